@@ -4,17 +4,16 @@
 #include <string.h>
 
 #include "cache.h"
+#include "common/base/idmap.h"
 #include "common/base/xmalloc.h"
+#include "common/config/cache_room.h"
 #include "common/hash/hash.h"
 
-#define BUCKETS 4096U
-
 struct entry {
-	struct entry *next;  /* in its bucket */
-	struct entry *newer; /* the clock algorithm's ring, hand at oldest */
+	struct idmap_node node; /* by the hash of name and type */
+	struct entry *newer;	/* the clock algorithm's ring, hand at oldest */
 	struct entry *older;
 	struct dns_answer *answer; /* owned */
-	uint64_t hash;
 	uint64_t epoch;
 	struct instant until; /* when an entry without stamps expires */
 	uint16_t type;
@@ -31,7 +30,7 @@ struct cache {
 	uint64_t secret; /* so that clients cannot make names collide */
 	struct entry *newest;
 	struct entry *oldest;
-	struct entry *buckets[BUCKETS];
+	struct idmap by_hash;
 };
 
 static uint8_t *
@@ -91,11 +90,7 @@ ring_add(struct cache *c, struct entry *e)
 static void
 entry_drop(struct cache *c, struct entry *e)
 {
-	struct entry **at = &c->buckets[e->hash % BUCKETS];
-
-	while (*at != e)
-		at = &(*at)->next;
-	*at = e->next;
+	(void)idmap_take(&c->by_hash, e->node.id);
 	ring_remove(c, e);
 	assert(c->bytes >= entry_size(e));
 	c->bytes -= entry_size(e);
@@ -109,6 +104,7 @@ cache_clear(struct cache *c)
 	while (c->oldest != NULL)
 		entry_drop(c, c->oldest);
 	assert(c->bytes == 0);
+	idmap_deinit(&c->by_hash);
 }
 
 void
@@ -123,12 +119,11 @@ cache_free(struct cache *c)
 static struct entry *
 entry_find(struct cache *c, uint64_t hash, struct slice name, uint16_t type)
 {
-	struct entry *e = c->buckets[hash % BUCKETS];
+	struct entry *e = idmap_get(&c->by_hash, hash);
 
-	while (e != NULL &&
-	       (e->hash != hash || e->type != type ||
-		   !slice_equal(slice(entry_name(e), e->name_size), name)))
-		e = e->next;
+	if (e == NULL || e->type != type ||
+	    !slice_equal(slice(entry_name(e), e->name_size), name))
+		return (NULL);
 	return (e);
 }
 
@@ -180,22 +175,36 @@ cache_find(struct cache *c, struct slice name, uint16_t type,
 	return (e->answer);
 }
 
-/* Remove the oldest entries; one that was used gets a second chance. */
+/* Remove the oldest entry; one that was used gets a second chance. */
 static void
-make_room(struct cache *c, size_t size)
+oldest_judge(struct cache *c)
 {
-	while (c->oldest != NULL && c->bytes + size > c->bytes_max) {
-		struct entry *e = c->oldest;
+	struct entry *e = c->oldest;
 
-		assert(e->older == NULL);
-		if (!e->was_used) {
-			entry_drop(c, e);
-			continue;
-		}
-		e->was_used = false;
-		ring_remove(c, e);
-		ring_add(c, e);
+	assert(e != NULL);
+	assert(e->older == NULL);
+	if (!e->was_used) {
+		entry_drop(c, e);
+		return;
 	}
+	e->was_used = false;
+	ring_remove(c, e);
+	ring_add(c, e);
+}
+
+bool
+cache_has_grown(const struct cache *c)
+{
+	return (c->bytes > DNS_CACHE_BASE_BYTES);
+}
+
+void
+cache_age(struct cache *c)
+{
+	size_t left = c->by_hash.count / CACHE_AGING_STEPS + 1;
+
+	for (; left > 0 && cache_has_grown(c); left--)
+		oldest_judge(c);
 }
 
 static struct entry *
@@ -207,7 +216,7 @@ entry_new(const struct cache *c, struct slice name, uint16_t type,
 
 	*e = (struct entry){
 		.answer = answer,
-		.hash = hash_of(c, name, type),
+		.node.id = hash_of(c, name, type),
 		.type = type,
 		.stamp_count = (uint32_t)stamp_count,
 		.name_size = name.size,
@@ -216,12 +225,11 @@ entry_new(const struct cache *c, struct slice name, uint16_t type,
 	return (e);
 }
 
-/* Add an entry, in place of an older one for the same name and type. */
+/* Add an entry, in place of an older one with the same hash. */
 static void
 entry_add(struct cache *c, struct entry *e)
 {
-	struct entry *old =
-	    entry_find(c, e->hash, slice(entry_name(e), e->name_size), e->type);
+	struct entry *old = idmap_get(&c->by_hash, e->node.id);
 
 	if (old != NULL)
 		entry_drop(c, old);
@@ -231,9 +239,9 @@ entry_add(struct cache *c, struct entry *e)
 		free(e);
 		return;
 	}
-	make_room(c, entry_size(e));
-	e->next = c->buckets[e->hash % BUCKETS];
-	c->buckets[e->hash % BUCKETS] = e;
+	while (c->bytes + entry_size(e) > c->bytes_max)
+		oldest_judge(c);
+	idmap_put(&c->by_hash, &e->node);
 	ring_add(c, e);
 	c->bytes += entry_size(e);
 }

@@ -25,6 +25,10 @@ struct lag {
 struct cache *cache_new(size_t bytes_max, uint64_t secret);
 void cache_free(struct cache *);
 void cache_clear(struct cache *);
+/* Returns whether the cache is above its base size. It must then be aged, as
+ * common/config/cache_room.h describes. */
+bool cache_has_grown(const struct cache *);
+void cache_age(struct cache *);
 /* Returns a valid answer, lent until the next call, or NULL. While the page is
  * not trusted, answers are valid only if the leader was last heard less than
  * max_stale ago. Sets *lag if there is an answer. */

@@ -40,6 +40,8 @@ struct dnsd {
 	struct daemon *daemon; /* lent */
 	struct dns_settings settings;
 	struct cache *cache;
+	size_t cache_bytes_max;
+	ev_timer aging;	      /* of the cache */
 	struct genpage *page; /* NULL until catalogd has made it */
 	struct writer writer;
 	struct dns_metrics metrics;

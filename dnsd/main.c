@@ -1,7 +1,9 @@
 /* dnsd: answers DNS from what catalogd knows; see dnsd.h. */
 #include <string.h>
 
+#include "common/base/memory_limit.h"
 #include "common/base/xmalloc.h"
+#include "common/config/cache_room.h"
 #include "common/daemon/listen_families.h"
 #include "common/log/log.h"
 #include "dnsd.h"
@@ -28,6 +30,8 @@ open_sockets(struct daemon *daemon)
 	int port = daemon->config->dns_port;
 
 	d->daemon = daemon;
+	d->cache_bytes_max =
+	    cache_room(daemon->config, memory_limit().bytes).dns;
 	TAILQ_INIT(&d->conns);
 	recursors_open(&d->recursors, daemon->config);
 	d->udp = xcalloc(2 * a->count, sizeof(struct udp_socket *));

@@ -11,6 +11,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/xmalloc.h"
+#include "common/config/cache_room.h"
 #include "common/log/log.h"
 #include "common/model/why_types.h"
 #include "dnsd.h"
@@ -54,6 +55,15 @@ random_word(void)
 	return (word);
 }
 
+static void
+on_aging(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)events;
+	cache_age(timer->data);
+	if (!cache_has_grown(timer->data))
+		ev_timer_stop(loop, timer);
+}
+
 void
 serve_init(struct dnsd *d)
 {
@@ -65,7 +75,9 @@ serve_init(struct dnsd *d)
 	TAILQ_INIT(&d->kept);
 	TAILQ_INIT(&d->forwards);
 	d->writer.random.state = random_word() | 1;
-	d->cache = cache_new(DNS_CACHE_BYTES_MAX, random_word());
+	d->cache = cache_new(d->cache_bytes_max, random_word());
+	ev_timer_init(&d->aging, on_aging, 0, CACHE_AGING_S);
+	d->aging.data = d->cache;
 	draft_init(&draft, &d->scratch);
 	draft.rcode = DNS_SERVFAIL;
 	d->overload = answer_new(&draft);
@@ -270,6 +282,8 @@ pending_keep(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 	else
 		answer_free(answer);
 	buf_deinit(&all);
+	if (!ev_is_active(&d->aging) && cache_has_grown(d->cache))
+		ev_timer_again(d->daemon->loop, &d->aging);
 }
 
 /* Returns whether a client would learn from the answer that the name has no

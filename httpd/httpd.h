@@ -36,6 +36,7 @@ struct httpd {
 	struct genpage *page;  /* NULL until catalogd has made it */
 	struct routes *routes;
 	struct answers *answers;
+	ev_timer aging; /* of `answers` */
 	struct asking *asking;
 	struct agent_cache *agent_cache;
 	struct leaves *leaves; /* NULL when Connect and xDS are off */

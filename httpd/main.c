@@ -6,7 +6,9 @@
 #include <unistd.h>
 
 #include "common/base/limits.h"
+#include "common/base/memory_limit.h"
 #include "common/base/xmalloc.h"
+#include "common/config/cache_room.h"
 #include "common/log/log.h"
 #include "httpd.h"
 #include "today.h"
@@ -49,6 +51,15 @@ static const struct conn_callbacks callbacks = {
 };
 
 static void
+on_aging(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)events;
+	answers_age(timer->data);
+	if (!answers_have_grown(timer->data))
+		ev_timer_stop(loop, timer);
+}
+
+static void
 httpd_open(struct daemon *d)
 {
 	struct httpd *h = d->state;
@@ -61,7 +72,10 @@ httpd_open(struct daemon *d)
 	    h->policy.txn_max);
 	files_raise();
 	h->routes = routes_new();
-	h->answers = answers_new(ANSWER_CACHE_BYTES_MAX);
+	h->answers =
+	    answers_new(cache_room(d->config, memory_limit().bytes).answers);
+	ev_timer_init(&h->aging, on_aging, 0, CACHE_AGING_S);
+	h->aging.data = h->answers;
 	h->asking = asking_new(h);
 	h->agent_cache = agent_cache_new(h);
 	h->leaves = leaves_new(h);
@@ -110,6 +124,8 @@ httpd_turn(struct daemon *d)
 	conns_turn(h->conns);
 	confirm_turn(h->asking);
 	asking_turn(h->asking);
+	if (!ev_is_active(&h->aging) && answers_have_grown(h->answers))
+		ev_timer_again(d->loop, &h->aging);
 }
 
 static enum drain_state

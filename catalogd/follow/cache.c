@@ -1,13 +1,16 @@
 /*
  * Holds the views of a client agent, and carries their calls; see follower.h.
  * If they exceed a limit, the least recently used end first, but none for which
- * a read waits.
+ * a read waits. A name that does not exist keeps its view only if it is asked
+ * for a second time.
  */
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
+#include "common/base/memory_limit.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
+#include "common/config/cache_room.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "common/model/errors.h"
@@ -16,6 +19,8 @@
 #define REFRESH_DEADLINE SECONDS(30)
 #define WAIT_DEADLINE	 SECONDS(360) /* above the default wait of a server */
 #define EMPTY_BYTES_MAX	 256	      /* a reply without rows is smaller */
+#define EMPTY_SHARE	 32	      /* empty views get one in so many bytes */
+#define MISSED_SLOTS	 4096U
 
 static void
 tell(struct cache_entry *e, enum view_event event)
@@ -63,8 +68,8 @@ lru_enter(struct cache_entry *e, enum lru_class class)
 static void
 lru_count(struct cache_entry *e, enum lru_class class)
 {
-	size_t bytes = sizeof(*e) + e->name.capacity + mirror_size(&e->copy) +
-		       e->overtaking.capacity + e->view.arena.size;
+	size_t bytes = VIEW_CALL_BYTES + e->name.capacity +
+		       mirror_size(&e->copy) + e->overtaking.capacity;
 
 	if (class != e->class) {
 		lru_leave(e);
@@ -75,12 +80,6 @@ lru_count(struct cache_entry *e, enum lru_class class)
 	lru_measure(e->owner);
 }
 
-static size_t
-bytes_max(const struct follower *w)
-{
-	return ((size_t)w->owner->daemon->config->keys.views.max_bytes);
-}
-
 /* Returns a class in which a view must end, or LRU_COUNT. */
 static enum lru_class
 lru_overfull(const struct follower *w, enum lru_class grown)
@@ -88,18 +87,33 @@ lru_overfull(const struct follower *w, enum lru_class grown)
 	enum lru_class largest = 0;
 	size_t bytes = 0;
 
-	if (grown != LRU_LOADING &&
-	    w->lru[grown].count >
-		(grown == LRU_EMPTY ? VIEWS_EMPTY_MAX : VIEWS_PER_SHELF))
+	if (grown == LRU_EMPTY && w->lru[grown].count > 1 &&
+	    w->lru[grown].bytes > w->bytes_max / EMPTY_SHARE)
 		return (grown);
 	for (enum lru_class i = 0; i < LRU_LOADING; i++) {
 		bytes += w->lru[i].bytes;
 		if (w->lru[i].bytes > w->lru[largest].bytes)
 			largest = i;
 	}
-	if (bytes <= bytes_max(w))
+	if (bytes <= w->bytes_max)
 		return (LRU_COUNT);
 	return (grown == LRU_EMPTY ? grown : largest);
+}
+
+/* Returns the view of a class that is to end first, or NULL. A view for which a
+ * read waits is in use, so it moves to the end and is not passed again soon. */
+static struct cache_entry *
+lru_victim(struct lru *lru, const struct cache_entry *spared)
+{
+	for (size_t left = lru->count; left > 0; left--) {
+		struct cache_entry *e = TAILQ_FIRST(&lru->list);
+
+		if (e != spared && TAILQ_EMPTY(&e->view.reads))
+			return (e);
+		TAILQ_REMOVE(&lru->list, e, entry);
+		TAILQ_INSERT_TAIL(&lru->list, e, entry);
+	}
+	return (NULL);
 }
 
 /* End other views until this one fits. Returns false if it does not. */
@@ -111,13 +125,10 @@ room_make(struct cache_entry *e)
 	enum lru_class class;
 
 	lru_count(e, e->class);
-	if (e->bytes > bytes_max(w))
+	if (e->bytes > w->bytes_max)
 		return (false);
 	while ((class = lru_overfull(w, e->class)) != LRU_COUNT) {
-		TAILQ_FOREACH(old, &w->lru[class].list, entry)
-			if (old != e && TAILQ_EMPTY(&old->view.reads))
-				break;
-		if (old == NULL)
+		if ((old = lru_victim(&w->lru[class], e)) == NULL)
 			return (false);
 		tell(old, VIEW_ON_END);
 	}
@@ -194,6 +205,7 @@ cache_add(struct follower *w, enum method method, const void *request)
 void
 cache_use(struct cache_entry *e)
 {
+	e->read_count++;
 	lru_leave(e);
 	lru_enter(e, e->class);
 }
@@ -280,6 +292,22 @@ has_rows(struct slice reply)
 	return (false);
 }
 
+/* Note a name whose reply is empty. Returns true if it was noted before, and no
+ * other has taken its slot since. */
+static bool
+missed_note(struct follower *w, struct slice name)
+{
+	uint64_t hash = slice_hash(name);
+	uint32_t mark = (uint32_t)(hash >> 32) | 1, *slot, before;
+
+	if (w->missed == NULL)
+		w->missed = xcalloc(MISSED_SLOTS, sizeof(*w->missed));
+	slot = &w->missed[(hash ^ hash >> 20) % MISSED_SLOTS];
+	before = *slot;
+	*slot = mark;
+	return (before == mark);
+}
+
 /* Bring the reply to the version of the ticket. Returns false if the content is
  * malformed. */
 static bool
@@ -291,7 +319,9 @@ content_apply(
 	if (unpack_peek(&in) == TOKEN_NIL)
 		return (e->copy.reply.size > 0 &&
 			slice_equal(t->digest, e->view.ticket.digest));
-	host_view_invalidate(&e->owner->core, &e->view);
+	/* Views share buckets, and a first reply has no cached answers. */
+	if (e->copy.reply.size > 0)
+		host_view_invalidate(&e->owner->core, &e->view);
 	return (mirror_update(&e->copy, content, t->digest));
 }
 
@@ -313,6 +343,9 @@ host_view_apply(struct follow *f, struct cached_view *v,
 	lru_count(e, has_rows(buf_slice(&e->copy.reply))
 			 ? (enum lru_class)followed_realm(method_of(e))
 			 : LRU_EMPTY);
+	v->is_fleeting = v->state == VIEW_LOADING && e->class == LRU_EMPTY &&
+			 e->read_count == 1 &&
+			 !missed_note(e->owner, buf_slice(&e->name));
 	return (true);
 }
 
@@ -389,6 +422,8 @@ host_call_rights(struct follow *f, struct cached_view *v, uint64_t floor)
 void
 cache_init(struct follower *w)
 {
+	w->bytes_max =
+	    cache_room(w->owner->daemon->config, memory_limit().bytes).views;
 	tree_init(&w->entries);
 	for (enum lru_class i = 0; i < LRU_COUNT; i++)
 		TAILQ_INIT(&w->lru[i].list);

@@ -17,8 +17,8 @@
 #include "catalogd/follow/core/host.h"
 #include "mirror.h"
 
-/* Each class has its own limit, so names that do not exist push out only each
- * other, and keys no services. */
+/* Names that do not exist push out only each other. Of the other classes, the
+ * larger makes room. */
 enum lru_class {
 	LRU_CATALOG = REALM_CATALOG,
 	LRU_KEYS = REALM_KEYS,
@@ -34,7 +34,8 @@ struct cache_entry {
 	struct follower *owner; /* lent */
 	TAILQ_ENTRY(cache_entry) entry;
 	enum lru_class class;
-	size_t bytes;	 /* as counted in its class */
+	size_t bytes; /* as counted in its class */
+	uint64_t read_count;
 	uint32_t bucket; /* raised when a reply changes or ends */
 	struct mirror copy;
 	struct buf overtaking; /* see forwarded_overtakes() */
@@ -51,6 +52,9 @@ struct follower {
 	struct catalogd *owner; /* lent */
 	struct tree entries;
 	struct lru lru[LRU_COUNT];
+	size_t bytes_max;
+	/* Owned; hashes of names whose first reply was empty, or NULL. */
+	uint32_t *missed;
 	struct cache_entry *grown; /* in this event; it may need room */
 	struct buf name;	   /* for looking an entry up */
 	struct buf address;	   /* of the upstream server */

@@ -80,15 +80,18 @@
 #define XDS_BUILD_BYTES_MAX (512 * 1024 * 1024)
 #define UI_FILE_BYTES_MAX   (16 * 1024 * 1024) /* of ui_dir; Consul: any */
 /* A full cache refuses no request. Consul has only the agent cache, which it
- * limits by age. */
-#define ANSWER_CACHE_BYTES_MAX	(8 * 1024 * 1024)
-#define AGENT_CACHE_BYTES_MAX	(16 * 1024 * 1024)
-#define AGENT_CACHE_ENTRIES_MAX 4096 /* each may keep a request open */
+ * limits by age. The caches of views and answers have at least their base size
+ * by default, and grow with the memory (common/config/cache_room.h). */
+#define CACHES_DEFAULT_BYTES_MAX ((size_t)512 * 1024 * 1024)
+#define VIEWS_BASE_BYTES	 ((size_t)64 * 1024 * 1024)
+#define ANSWER_CACHE_BASE_BYTES	 ((size_t)8 * 1024 * 1024)
+#define DNS_CACHE_BASE_BYTES	 ((size_t)4 * 1024 * 1024)
+#define AGENT_CACHE_BYTES_MAX	 (16 * 1024 * 1024)
+#define AGENT_CACHE_ENTRIES_MAX	 4096 /* each may keep a request open */
 
 /* Views (docs/views.md). A read beyond these is forwarded instead. */
 #define VIEW_BYTES_MAX	(32U * 1024 * 1024)
-#define VIEWS_PER_SHELF 2048 /* of the catalog, and of keys */
-#define VIEWS_EMPTY_MAX 256  /* of names that do not exist */
+#define VIEW_CALL_BYTES 4096 /* a view with its call, but without its reply */
 #define FEED_BYTES_MAX \
 	(512U * 1024 * 1024)  /* of all views that a server feeds */
 #define FEED_CALLS_MAX 200000 /* below IPC_ASKS_MAX */
@@ -109,7 +112,6 @@
  * cache answers is never open. */
 #define DNS_OPEN_MAX	       1024 /* distinct requests at catalogd */
 #define DNS_WAITERS_MAX	       4096 /* questions that await answers */
-#define DNS_CACHE_BYTES_MAX    (4 * 1024 * 1024)
 #define DNS_RECURSIONS_MAX     1536 /* questions to recursors, a socket each */
 #define DNS_RECURSIONS_TCP_MAX 256  /* of these by TCP: 64 KiB each */
 

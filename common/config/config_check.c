@@ -409,17 +409,20 @@ check_history(struct check *c)
 }
 
 static enum err
-check_views(struct check *c)
+check_caches(struct check *c)
 {
 	const struct views_keys *keys = &c->config->keys.views;
 
 	if (keys->idle_time.ns < SECONDS(1).ns)
 		return (config_refuse_text(
 		    c, "views.idle_time must be at least 1s"));
-	if (keys->max_bytes <= 0)
+	if (keys->max_bytes < 0)
 		return (config_refuse_text(c,
-		    "views.max_bytes must be positive; views.enabled = false "
+		    "views.max_bytes cannot be negative; views.enabled = false "
 		    "turns views off"));
+	if (c->config->keys.limits.cache_max_bytes < 0)
+		return (config_refuse_text(
+		    c, "limits.cache_max_bytes cannot be negative"));
 	return (ERR_OK);
 }
 
@@ -580,7 +583,7 @@ config_check(struct config_sources *sources, const struct config *config,
 		config_check_sizes,
 		config_check_initial_tokens,
 		check_history,
-		check_views,
+		check_caches,
 		check_grace,
 		check_successor,
 		config_check_cloud,

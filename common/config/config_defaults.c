@@ -31,7 +31,7 @@ const char config_defaults[] =
     "\"probe_interval\":\"5s\",\"probe_timeout\":\"3s\","
     "\"retransmit_mult\":4,\"suspicion_mult\":6},"
     "\"history\":{\"max_age\":\"168h\",\"max_bytes\":16777216},"
-    "\"views\":{\"enabled\":true,\"idle_time\":\"1h\",\"max_bytes\":67108864},"
+    "\"views\":{\"enabled\":true,\"idle_time\":\"1h\"},"
     "\"http_config\":{\"use_cache\":true},"
     "\"limits\":{\"http_max_conns_per_client\":200,"
     "\"http_request_memory\":67108864,"

@@ -205,6 +205,7 @@
 	X("http_config.use_cache", RESTART, IN(httpd), "Answer ?cached requests from the agent's cache.") \
 	X("key_file", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "PEM file with the key of cert_file, without a password. It may be readable for root alone.") \
 	X("leave_on_terminate", RESTART, LAUNCHER, "Leave the cluster on SIGTERM; true for clients, false for servers.") \
+	X("limits.cache_max_bytes", RESTART, IN(catalogd) | IN(httpd) | IN(dnsd), "How large the caches of an agent may grow: a half is for a client's views, three eighths for answers of HTTP, and an eighth for those of DNS. 0, the default, is an eighth of the memory and at most 512 MiB, but gives them at least 64, 8 and 4 MiB. Consul does not have it.") \
 	X("limits.http_max_conns_per_client", APPLIED, IN(httpd), "Connections to HTTP from one address at most; 0 is no limit. Further ones get 429, except for the requests that proconsul-limit(1) lists.") \
 	X("limits.http_request_memory", APPLIED, IN(httpd), "Bytes that open requests of HTTP and gRPC may hold; one address gets three quarters. At least 16 MiB. Consul does not have it.") \
 	X("limits.https_handshake_timeout", RESTART, IN(httpd), "How long a client of HTTPS may take for its handshake and the first byte of a request; 0 is no limit.") \
@@ -373,7 +374,7 @@
 	X("version_prerelease", NOTHING, 0, "Fixed.") \
 	X("views.enabled", RESTART, IN(catalogd), "A client agent follows the services, nodes and keys that it is asked for, and answers DNS, stale reads and blocking reads from these views, also while no server can be reached. If false, the agent forwards every read that it cannot answer from its own state. Consul lacks this key.") \
 	X("views.idle_time", RESTART, IN(catalogd), "A view that nobody asks for ends after this time at the earliest, and after twice this time at the latest. None ends while no server can be reached. Consul lacks this key.") \
-	X("views.max_bytes", RESTART, IN(catalogd), "How much memory a client agent uses for views. The least recently used ones end first. Consul lacks this key.") \
+	X("views.max_bytes", RESTART, IN(catalogd), "How much memory a client agent uses for views. 0, the default, is their part of limits.cache_max_bytes. The least recently used ones end first. Consul lacks this key.") \
 	X("watches", APPLIED, IN(healthd), "Queries whose changes run a command or are sent to a URL; see proconsul-watch(1).")
 
 /* Keys of services and of checks: path, text. */

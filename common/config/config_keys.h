@@ -213,6 +213,7 @@
 	F(FLOAT, _, write_rate, "write_rate", 0, 0)
 
 #define LIMITS_KEYS(F) \
+	F(INT, _, cache_max_bytes, "cache_max_bytes", 0, 0) /* ours */ \
 	F(INT, _, http_max_conns_per_client, "http_max_conns_per_client", 0, 0) \
 	F(U64, _, http_request_memory, "http_request_memory", 0, 0) /* ours */ \
 	F(DURATION, _, https_handshake_timeout, "https_handshake_timeout", 0, 0) \

@@ -5,24 +5,24 @@
 #include <string.h>
 
 #include "answer.h"
+#include "common/base/idmap.h"
 #include "common/base/xmalloc.h"
+#include "common/config/cache_room.h"
 #include "common/hash/hash.h"
 
-#define BUCKETS	   4096U /* a power of two */
-#define STAMPS_MAX 64	 /* answers with more are not cached */
+#define STAMPS_MAX 64 /* answers with more are not cached */
 /* An answer may take 1/SHARE_MAX of all room. */
 #define SHARE_MAX 4
 
 struct cached {
+	struct idmap_node node;	  /* by the hash of the key */
 	TAILQ_ENTRY(cached) link; /* newest first */
-	struct cached *next;	  /* in its bucket */
 	struct blob *blob;	  /* a reference */
-	uint64_t hash;
 	uint64_t index;
 	uint64_t epoch;
 	size_t key_size;
 	size_t stamp_count;
-	bool was_used;	       /* since room_make() last passed it */
+	bool was_used;	       /* since oldest_judge() last passed it */
 	struct stamp stamps[]; /* followed by the key */
 };
 
@@ -31,7 +31,7 @@ struct answers {
 	size_t bytes;
 	uint64_t seed;
 	TAILQ_HEAD(cached_queue, cached) queue;
-	struct cached *buckets[BUCKETS];
+	struct idmap by_hash;
 };
 
 struct answers *
@@ -52,21 +52,23 @@ cached_key(struct cached *cached)
 }
 
 static size_t
+cached_size_of(size_t key_size, const struct blob *blob, size_t stamp_count)
+{
+	return (sizeof(struct cached) + stamp_count * sizeof(struct stamp) +
+		key_size + sizeof(*blob) + blob->size);
+}
+
+static size_t
 cached_size(const struct cached *cached)
 {
-	return (sizeof(*cached) +
-		cached->stamp_count * sizeof(cached->stamps[0]) +
-		cached->key_size + sizeof(*cached->blob) + cached->blob->size);
+	return (cached_size_of(
+	    cached->key_size, cached->blob, cached->stamp_count));
 }
 
 static void
 cached_drop(struct answers *a, struct cached *cached)
 {
-	struct cached **at = &a->buckets[cached->hash % BUCKETS];
-
-	while (*at != cached)
-		at = &(*at)->next;
-	*at = cached->next;
+	(void)idmap_take(&a->by_hash, cached->node.id);
 	TAILQ_REMOVE(&a->queue, cached, link);
 	assert(a->bytes >= cached_size(cached));
 	a->bytes -= cached_size(cached);
@@ -83,18 +85,18 @@ answers_free(struct answers *a)
 		return;
 	while ((cached = TAILQ_FIRST(&a->queue)) != NULL)
 		cached_drop(a, cached);
+	idmap_deinit(&a->by_hash);
 	free(a);
 }
 
 static struct cached *
 cached_find(struct answers *a, struct slice key, uint64_t hash)
 {
-	struct cached *cached = a->buckets[hash % BUCKETS];
+	struct cached *cached = idmap_get(&a->by_hash, hash);
 
-	while (cached != NULL &&
-	       (cached->hash != hash || cached->key_size != key.size ||
-		   memcmp(cached_key(cached), key.data, key.size) != 0))
-		cached = cached->next;
+	if (cached == NULL ||
+	    !slice_equal(slice(cached_key(cached), cached->key_size), key))
+		return (NULL);
 	return (cached);
 }
 
@@ -169,10 +171,12 @@ answers_find_checked(struct answers *a, struct slice key,
 	return (cached != NULL ? cached->blob : NULL);
 }
 
+/* Keys with the same hash share one place, so this frees it for the key. */
 void
 answers_drop(struct answers *a, struct slice key)
 {
-	struct cached *cached = cached_find(a, key, hash_bytes(a->seed, key));
+	struct cached *cached =
+	    idmap_get(&a->by_hash, hash_bytes(a->seed, key));
 
 	if (cached != NULL)
 		cached_drop(a, cached);
@@ -207,20 +211,33 @@ answers_find_stale(struct answers *a, struct slice key,
 /* Evict from the end of the queue. An answer that was used since the last time
  * gets a second chance and moves to the front. */
 static void
-room_make(struct answers *a, size_t size)
+oldest_judge(struct answers *a)
 {
-	while (a->bytes + size > a->bytes_max) {
-		struct cached *oldest = TAILQ_LAST(&a->queue, cached_queue);
+	struct cached *oldest = TAILQ_LAST(&a->queue, cached_queue);
 
-		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): was unlinked */
-		if (!oldest->was_used) {
-			cached_drop(a, oldest);
-			continue;
-		}
-		oldest->was_used = false;
-		TAILQ_REMOVE(&a->queue, oldest, link);
-		TAILQ_INSERT_HEAD(&a->queue, oldest, link);
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): was unlinked */
+	if (!oldest->was_used) {
+		cached_drop(a, oldest);
+		return;
 	}
+	oldest->was_used = false;
+	TAILQ_REMOVE(&a->queue, oldest, link);
+	TAILQ_INSERT_HEAD(&a->queue, oldest, link);
+}
+
+bool
+answers_have_grown(const struct answers *a)
+{
+	return (a->bytes > ANSWER_CACHE_BASE_BYTES);
+}
+
+void
+answers_age(struct answers *a)
+{
+	size_t left = a->by_hash.count / CACHE_AGING_STEPS + 1;
+
+	for (; left > 0 && answers_have_grown(a); left--)
+		oldest_judge(a);
 }
 
 static bool
@@ -232,7 +249,8 @@ may_be_cached(const struct answers *a, struct slice key,
 	for (size_t i = 0; i < stamp_count; i++)
 		if (stamps[i].bucket >= GENPAGE_BUCKETS)
 			return (false);
-	return (key.size + blob->size < a->bytes_max / SHARE_MAX);
+	return (cached_size_of(key.size, blob, stamp_count) <
+		a->bytes_max / SHARE_MAX);
 }
 
 void
@@ -249,7 +267,7 @@ answers_add(struct answers *a, struct slice key, struct blob *blob,
 	cached =
 	    xmalloc(sizeof(*cached) + stamp_count * sizeof(*stamps) + key.size);
 	*cached = (struct cached){ .blob = blob,
-		.hash = hash,
+		.node.id = hash,
 		.index = index,
 		.epoch = epoch,
 		.key_size = key.size,
@@ -257,10 +275,10 @@ answers_add(struct answers *a, struct slice key, struct blob *blob,
 	memcpy(cached->stamps, stamps, stamp_count * sizeof(*stamps));
 	memcpy(cached_key(cached), key.data, key.size);
 	blob->references++;
-	room_make(a, cached_size(cached));
+	while (a->bytes + cached_size(cached) > a->bytes_max)
+		oldest_judge(a);
 	a->bytes += cached_size(cached);
-	cached->next = a->buckets[hash % BUCKETS];
-	a->buckets[hash % BUCKETS] = cached;
+	idmap_put(&a->by_hash, &cached->node);
 	TAILQ_INSERT_HEAD(&a->queue, cached, link);
 }
 

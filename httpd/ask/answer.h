@@ -54,5 +54,9 @@ void answers_add(struct answers *, struct slice key, struct blob *,
     uint64_t index, uint64_t epoch, const struct stamp *, size_t stamp_count);
 
 size_t answers_size(const struct answers *); /* bytes in use */
+/* Returns whether the cache is above its base size. It must then be aged, as
+ * common/config/cache_room.h describes. */
+bool answers_have_grown(const struct answers *);
+void answers_age(struct answers *);
 
 #endif

@@ -288,21 +288,27 @@ def rights_change(stage, client):
     same(seen("stale", other["SecretID"]), (1, "1"))
 
 
-def unknown_names(stage, client):
-    """names that do not exist push out only each other"""
+def unknown_names(stage, other):
+    """a name that does not exist gets a view at its second question, and pushes out no service"""
+    others = metric(other, "views_kept")
+    client = stage.client("asked", views={"max_bytes": 32 * 100 * 4096})
     register(client, "kept", "192.0.2.7")
     same(lookup(client, "kept"), (NOERROR, ["192.0.2.7"]))
     before = metric(client, "views_kept")
-    for number in range(700):
-        same(lookup(client, f"unknown{number}"), (NXDOMAIN, []))
+    for number in range(100):
+        same(lookup(client, f"once{number}"), (NXDOMAIN, []))
+    assert metric(client, "views_kept") <= before + 2
+    for number in range(600):
+        same(lookup(client, f"unknown{number // 2}"), (NXDOMAIN, []))
     kept = metric(client, "views_kept")
-    assert 256 < kept <= before + 256, (before, kept)
+    assert 80 < kept <= before + 100, (before, kept)
     wait_for(
         "the servers feed no more than is kept",
-        lambda: sum(metric(server, "views_fed") for server in stage.servers) <= kept,
+        lambda: sum(metric(server, "views_fed") for server in stage.servers) <= kept + others,
     )
-    register(stage.leader(), "unknown699", "192.0.2.8")
-    soon(lambda: lookup(client, "unknown699"), (NOERROR, ["192.0.2.8"]))
+    register(stage.leader(), "unknown299", "192.0.2.8")
+    soon(lambda: lookup(client, "unknown299"), (NOERROR, ["192.0.2.8"]))
+    client.stop()
 
 
 def bounds(stage, _):

@@ -201,6 +201,29 @@ test_bounds(void)
 	cache_free(c);
 }
 
+/* A cache that has grown keeps what is used, and gives the rest back. */
+static void
+test_aging(void)
+{
+	struct cache *c = cache_new(4 * DNS_CACHE_BASE_BYTES, 42);
+	char name[16];
+
+	for (int i = 0; i < 40000; i++) {
+		snprintf(name, sizeof(name), "n%d", i);
+		keep(c, name, 1);
+	}
+	CHECK(cache_has_grown(c));
+	for (int step = 0; step < 100 && cache_has_grown(c); step++) {
+		CHECK(has(c, "n0"));
+		cache_age(c);
+	}
+	CHECK(!cache_has_grown(c));
+	CHECK(has(c, "n0"));
+	CHECK(!has(c, "n1"));
+	CHECK(has(c, "n39999"));
+	cache_free(c);
+}
+
 /* An answer that would take a quarter of the cache is not cached. */
 static void
 test_too_large(void)
@@ -226,6 +249,7 @@ main(void)
 	RUN(test_lag);
 	RUN(test_replacing);
 	RUN(test_bounds);
+	RUN(test_aging);
 	RUN(test_too_large);
 	genpage_close(page);
 	unlink(path);

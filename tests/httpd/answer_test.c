@@ -191,6 +191,34 @@ test_bounds(void)
 	answers_free(answers);
 }
 
+/* A cache that has grown keeps what is used, and gives the rest back. */
+static void
+test_aging(void)
+{
+	char big[4096], key[16];
+
+	answers = answers_new(4 * ANSWER_CACHE_BASE_BYTES);
+	memset(big, 'x', sizeof(big) - 1);
+	big[sizeof(big) - 1] = '\0';
+	for (int i = 0; i < 6000; i++) {
+		snprintf(key, sizeof(key), "k%d", i);
+		add(key, big, 3);
+	}
+	CHECK(is_valid("k0"));
+	answers_age(answers);
+	CHECK(answers_size(answers) > 5800 * sizeof(big));
+	for (int step = 0; step < 100 && answers_have_grown(answers); step++) {
+		CHECK(is_valid("k0"));
+		answers_age(answers);
+	}
+	CHECK(!answers_have_grown(answers));
+	CHECK(
+	    answers_size(answers) > ANSWER_CACHE_BASE_BYTES - 2 * sizeof(big));
+	CHECK(is_valid("k0"));
+	CHECK(!is_valid("k1"));
+	answers_free(answers);
+}
+
 int
 main(void)
 {
@@ -207,6 +235,7 @@ main(void)
 	RUN(test_not_cached);
 	RUN(test_replaced);
 	RUN(test_bounds);
+	RUN(test_aging);
 	genpage_close(page);
 	unlink(path);
 	return (tap_done());

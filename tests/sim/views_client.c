@@ -272,6 +272,7 @@ host_view_apply(struct follow *f, struct cached_view *cached,
 	memcpy(&v->version, t->digest.data, sizeof(v->version));
 	if (t->applied >= cached->overtaking)
 		v->overtaking = 0;
+	cached->is_fleeting = cached->state == VIEW_LOADING && draw(8) == 0;
 	cached->size = v->key % 2 == 1 ? LARGE : 1;
 	return (true);
 }

@@ -358,6 +358,8 @@ cached_view_step(struct follow *f, struct cached_view *v, struct view_input in,
 			on_floor_missed(f, v, in.ticket, now);
 			return;
 		}
+		lives_on = !v->is_fleeting || !TAILQ_EMPTY(&v->reads);
+		v->is_fleeting = false;
 		break;
 	case VIEW_ON_REFUSAL:
 		refuse(f, v,

@@ -155,6 +155,8 @@ struct cached_view {
 	uint64_t overtaking; /* the entry of a later, forwarded reply; or 0 */
 	bool is_used;	     /* since the timer last ran */
 	bool may_rest;	     /* set by the host */
+	/* Set by the host for one reply: end the view if no read waits on. */
+	bool is_fleeting;
 	struct instant expires, idles;
 	/* The first change after the last read; or never. */
 	struct instant unread_since;

@@ -1,0 +1,47 @@
+#!/usr/bin/env python3
+"""The caches of an agent grow with their use, up to limits.cache_max_bytes."""
+
+import http.client
+
+import network
+import views
+from acls import MASTER, manage, with_token
+from federation import Federation, same
+from tap import Tap
+from views import NOERROR, lookup, metric
+
+SERVICES = 2200
+
+
+def read_all(agent, paths):
+    link = http.client.HTTPConnection(agent.address, 8500, timeout=60)
+    for path in paths:
+        link.request("GET", "/v1/" + with_token(path, MASTER))
+        answer = link.getresponse()
+        answer.read()
+        same(answer.status, 200)
+    link.close()
+
+
+def many_views(stage):
+    """a client keeps a view of each of thousands of services"""
+    server, client = stage.leader(), stage.client("many")
+    manage(server, "PUT", "catalog/register", {"Node": "n", "Address": "192.0.2.1"})
+    for first in range(0, SERVICES, 50):
+        services = ({"ID": f"s{n}", "Service": f"s{n}"} for n in range(first, first + 50))
+        operations = [{"Service": {"Verb": "set", "Node": "n", "Service": s}} for s in services]
+        manage(server, "PUT", "txn", operations)
+    read_all(client, (f"health/service/s{n}?stale" for n in range(SERVICES)))
+    assert metric(client, "views_kept") >= SERVICES
+    same(lookup(client, "s0"), (NOERROR, ["192.0.2.1"]))
+    client.stop()
+
+
+def main():
+    network.private()
+    with Tap() as tap, Federation(network.Loopback()) as f:
+        views.run(tap, f, (many_views,), views.Stage(f, multiplier=1, size=1))
+
+
+if __name__ == "__main__":
+    main()
