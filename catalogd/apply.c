@@ -11,6 +11,7 @@
 #include "catalogd/core/index.h"
 #include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
+#include "catalogd/read/addresses.h"
 #include "catalogd/status/backup.h"
 #include "common/ipc/ledger_page.h"
 
@@ -392,6 +393,7 @@ apply_changes(struct catalogd *c)
 	if (c->watches.count > 0) {
 		notify_streams(c);
 		mesh_notify(c);
+		addresses_notify(c);
 	}
 	lock_delays_note(&c->lock_delays, s, instant_now());
 	leader_changes(c);

@@ -506,11 +506,16 @@ reverse_find(struct build *b, const struct question *q, struct draft *d)
 {
 	char text[INET6_ADDRSTRLEN] = "";
 	struct slice dc = b->settings->zone.datacenter, name = { NULL, 0 };
+	struct slice address;
 	const struct fact *f;
 
 	if (q->address_size == 0)
 		return (name);
-	f = fact_find(b, FACT_NODES, dc, SLICE(""), SLICE(""));
+	inet_ntop(q->address_size == 4 ? AF_INET : AF_INET6, q->address, text,
+	    sizeof(text));
+	address = arena_copy(b->arena, slice_of_text(text));
+	f = fact_find(b, FACT_NODES, dc,
+	    b->facts->lists_all_nodes ? SLICE("") : address, SLICE(""));
 	if (f == NULL)
 		return (name);
 	/* A failed lookup may work the next time: do not cache this. */
@@ -519,15 +524,12 @@ reverse_find(struct build *b, const struct question *q, struct draft *d)
 		name = node_with(b, f, q);
 	if (name.size != 0)
 		return (name);
-	inet_ntop(q->address_size == 4 ? AF_INET : AF_INET6, q->address, text,
-	    sizeof(text));
-	f = fact_find(b, FACT_ADDRESS, dc,
-	    arena_copy(b->arena, slice_of_text(text)), SLICE(""));
+	f = fact_find(b, FACT_ADDRESS, dc, address, SLICE(""));
 	if (f == NULL)
 		return (name);
 	d->is_random |= f->state != FACT_IS_KNOWN;
 	if (f->state == FACT_IS_KNOWN)
-		name = service_with(b, f, slice_of_text(text));
+		name = service_with(b, f, address);
 	return (name);
 }
 

@@ -21,7 +21,7 @@ enum fact_kind {
 	FACT_CONNECT, /* the same with Connect */
 	FACT_INGRESS, /* the same with Ingress */
 	FACT_NODE,    /* Catalog.NodeServices */
-	FACT_NODES,   /* Catalog.ListNodes */
+	FACT_NODES,   /* Catalog.ListNodes, with at least those at an address */
 	FACT_ADDRESS, /* Catalog.ServiceNodes of a service address */
 	FACT_QUERY,   /* PreparedQuery.Execute */
 	/* To tell whether a name has names below it: */
@@ -62,6 +62,8 @@ struct facts {
 	const struct fact *items[FACTS_MAX]; /* lent */
 	size_t count;
 	uint32_t pick; /* random, but the same in all calls for a question */
+	bool
+	    lists_all_nodes; /* FACT_NODES is to be needed without an address */
 };
 
 /* The missing facts, without duplicates. */

@@ -59,6 +59,7 @@ struct dnsd {
 	struct lookup_list lookups;
 	struct lookup_list kept; /* ended ones; the oldest comes first */
 	size_t kept_count;
+	struct instant all_nodes_until; /* see lookups_list_all_nodes() */
 	struct instant quiet_until;	/* no line about unreachable servers */
 	TAILQ_HEAD(, forward) forwards; /* the oldest comes first */
 	/* Sockets. */
@@ -134,6 +135,10 @@ const struct stamp *lookup_stamps(
 void lookup_add_lag(const struct lookup *, struct lag *);
 /* Repeat the requests that were lost when catalogd died. */
 void lookups_retry(struct dnsd *);
+/* Returns whether a reverse question should ask for all nodes, instead of those
+ * at its address. Consul and earlier releases send all in any case, and then
+ * one list for all questions is cheaper than one for each address. */
+bool lookups_list_all_nodes(const struct dnsd *);
 
 /* --- forward.c --- */
 

@@ -14,6 +14,7 @@
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/duty.h"
+#include "common/model/dns_instance.h"
 #include "common/model/errors.h"
 #include "common/model/status_faults.h"
 #include "dnsd.h"
@@ -28,6 +29,8 @@
 /* How long facts are kept, and how many. */
 #define KEEP	 SECONDS(5)
 #define KEPT_MAX 32
+/* Between two tries whether the servers find nodes by address. */
+#define ADDRESS_RETRY SECONDS(600)
 
 struct lookup {
 	TAILQ_ENTRY(lookup) link; /* in dnsd.lookups, or dnsd.kept */
@@ -212,6 +215,54 @@ may_be_askers_fault(const struct lookup *l, struct slice why)
 	}
 }
 
+/* --- Servers that do not find nodes by address. --- */
+
+bool
+lookups_list_all_nodes(const struct dnsd *d)
+{
+	return (instant_before(instant_now(), d->all_nodes_until));
+}
+
+static bool
+is_for_nodes_at(const struct fact_key *key)
+{
+	return (key->kind == FACT_NODES && key->name.size > 0);
+}
+
+/* Returns whether the reply to a request for the nodes at an address has
+ * others.
+ */
+static bool
+is_address_ignored(const struct fact *f)
+{
+	uint8_t asked[16], ip[16];
+	size_t size = instance_parse_ip(f->key.name, asked);
+
+	for (size_t i = 0; i < f->nodes.nodes.count; i++)
+		if (instance_parse_ip(f->nodes.nodes.items[i].address, ip) !=
+			size ||
+		    memcmp(ip, asked, size) != 0)
+			return (true);
+	return (false);
+}
+
+/* After a pause one question tries an address again. The others go on sharing
+ * the list until the reply to that one has come. */
+static void
+address_try(struct dnsd *d)
+{
+	if (d->all_nodes_until.ns != 0)
+		d->all_nodes_until = instant_add(instant_now(), ADDRESS_RETRY);
+}
+
+static void
+address_learn(struct dnsd *d, const struct fact *f)
+{
+	d->all_nodes_until = is_address_ignored(f)
+				 ? instant_add(instant_now(), ADDRESS_RETRY)
+				 : INSTANT_NONE;
+}
+
 /* --- Replies. --- */
 
 struct reply {
@@ -348,6 +399,8 @@ reply_use(void *arg)
 		duty_fail(DUTY_ANSWER_DNS, "malformed reply");
 	else if (is_of_our_datacenter(l) && !is_too_stale(l))
 		duty_succeed(DUTY_ANSWER_DNS);
+	if (l->is_decoded && is_for_nodes_at(&l->fact.key))
+		address_learn(l->dnsd, &l->fact);
 	if (is_too_stale(l)) {
 		l->must_be_fresh = true;
 		lookup_ask(l);
@@ -462,6 +515,10 @@ ask_nodes(struct lookup *l, const struct query_options *options)
 	struct dc_specific_request q = { .datacenter = l->fact.key.datacenter,
 		.options = *options };
 
+	if (is_for_nodes_at(&l->fact.key)) {
+		q.node_address = l->fact.key.name;
+		address_try(l->dnsd);
+	}
 	if (l->fact.key.kind == FACT_DOTTED_NODES)
 		q.options.filter = SLICE("\".\" in Node");
 	ask(l, METHOD_Catalog_ListNodes, &q);

@@ -404,6 +404,8 @@ serve_missing(struct dnsd *d, const struct dns_query *q, struct slice name,
 		arena_reset(&d->scratch);
 		nothing.pick =
 		    (uint32_t)random_below(&d->writer.random, UINT32_MAX);
+		nothing.lists_all_nodes = question->kind == QUESTION_REVERSE &&
+					  lookups_list_all_nodes(d);
 		if (answer_build(&d->settings, question, name, &nothing,
 			&d->writer.random, &d->scratch, &answer, &d->needs)) {
 			size = answer_give(
@@ -419,6 +421,7 @@ serve_missing(struct dnsd *d, const struct dns_query *q, struct slice name,
 		p = pending_new(d, hash, name, q->type);
 		question_copy(&p->question, question);
 		p->facts.pick = nothing.pick;
+		p->facts.lists_all_nodes = nothing.lists_all_nodes;
 		pending_need(d, p, &d->needs);
 		assert(p->open_count > 0); /* the first facts are never kept */
 	}

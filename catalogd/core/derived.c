@@ -1,6 +1,7 @@
 /* Derived orders; see derived.h. */
 #include <assert.h>
 
+#include "common/model/dns_instance.h"
 #include "derived.h"
 #include "node.h"
 
@@ -116,6 +117,93 @@ service_change(struct state *s, const struct row *old, struct row *new)
 		instance_count(s, SERVICE_OF(old), false);
 }
 
+/* --- Links. --- */
+
+static void
+subjects_of_node(const struct node *node, derived_subject_fn *fn, void *arg)
+{
+	uint8_t ip[16];
+	size_t size = instance_parse_ip(node->address, ip);
+
+	if (size > 0)
+		fn(arg, slice(ip, size));
+}
+
+static void
+subjects_of_service(
+    const struct service_row *service, derived_subject_fn *fn, void *arg)
+{
+	if (service->address.size > 0)
+		fn(arg, service->address);
+	for (size_t i = 0; i < service->address_count; i++)
+		fn(arg, service->addresses[i].value.address);
+}
+
+static void
+subjects_of_session(
+    const struct session *session, derived_subject_fn *fn, void *arg)
+{
+	struct arena arena = { 0 };
+
+	for (size_t i = 0; i < session->checks.count; i++)
+		fn(arg, KEY(&arena, session->node, session->checks.items[i]));
+	for (size_t i = 0; i < session->node_checks.count; i++)
+		fn(arg,
+		    KEY(&arena, session->node, session->node_checks.items[i]));
+	for (size_t i = 0; i < session->service_checks.count; i++)
+		fn(arg, KEY(&arena, session->node,
+			    session->service_checks.items[i].id));
+	arena_deinit(&arena);
+}
+
+void
+derived_subjects(const struct row *row, derived_subject_fn *fn, void *arg)
+{
+	if (row->table == TABLE_NODES)
+		subjects_of_node(NODE_OF(row), fn, arg);
+	else if (row->table == TABLE_SERVICES)
+		subjects_of_service(SERVICE_OF(row), fn, arg);
+	else
+		subjects_of_session(SESSION_OF(row), fn, arg);
+}
+
+struct linking {
+	struct btree *tree;
+	const struct row *old;
+	struct row *new;
+};
+
+static void
+link_remove(void *arg, struct slice subject)
+{
+	const struct linking *l = arg;
+	const uint64_t key[] = { slice_hash(subject), (uintptr_t)l->old };
+
+	btree_remove(l->tree, slice(key, sizeof(key)));
+}
+
+static void
+link_add(void *arg, struct slice subject)
+{
+	const struct linking *l = arg;
+	const uint64_t key[] = { slice_hash(subject), (uintptr_t)l->new };
+	struct row *link = row_of_link(l->new, slice(key, sizeof(key)));
+
+	btree_put(l->tree, link->keys[0], link);
+	row_drop(link);
+}
+
+static void
+links_change(struct btree *tree, const struct row *old, struct row *new)
+{
+	struct linking linking = { tree, old, new };
+
+	if (old != NULL)
+		derived_subjects(old, link_remove, &linking);
+	if (new != NULL)
+		derived_subjects(new, link_add, &linking);
+}
+
 /* --- All tables. --- */
 
 void
@@ -124,8 +212,21 @@ derived_change(struct state *s, const struct row *old, struct row *new)
 	const struct row *either = old != NULL ? old : new;
 
 	assert(either != NULL);
-	if (either->table == TABLE_CHECKS)
-		check_change(s, old, new);
-	else if (either->table == TABLE_SERVICES)
+	switch (either->table) {
+	case TABLE_NODES:
+		links_change(&s->orders[ORDER_NODES_AT], old, new);
+		break;
+	case TABLE_SERVICES:
 		service_change(s, old, new);
+		links_change(&s->orders[ORDER_SERVICES_AT], old, new);
+		break;
+	case TABLE_CHECKS:
+		check_change(s, old, new);
+		break;
+	case TABLE_SESSIONS:
+		links_change(&s->orders[ORDER_SESSIONS_OF_CHECK], old, new);
+		break;
+	default:
+		break;
+	}
 }

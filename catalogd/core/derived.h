@@ -6,9 +6,15 @@
  * journal. They add no key to those rows and are no part of state_size(), so
  * that servers of all releases agree on the size that the quota limits.
  *
+ * A row that is found by any number of subjects, such as an instance by its
+ * addresses, has a link for each. The key of a link is the slice_hash() of the
+ * subject and then the row's place in memory, so its size does not depend on
+ * any name. Read links with state_linked(), whose order is the same on all
+ * servers.
+ *
  * Memory  a check that does not pass takes a place in a tree; each service name
- *         and each of its tags takes about 110 bytes beside its text
- * Tests   tests/catalogd/derived_test.c
+ *         and each of its tags takes about 110 bytes beside its text, and a
+ * link about 100 Tests   tests/catalogd/derived_test.c
  */
 #ifndef CATALOGD_DERIVED_H
 #define CATALOGD_DERIVED_H
@@ -30,5 +36,10 @@ struct slice derived_name(const struct row *name);
 struct slice derived_tags_prefix(const struct row *name);
 /* Returns the tag in a row of ORDER_SERVICE_TAGS. */
 struct slice derived_tag(const struct row *tag);
+
+typedef void derived_subject_fn(void *arg, struct slice subject);
+/* Call a function with each subject of a node, an instance or a session;
+ * `enum order` says what they are. A subject may come more than once. */
+void derived_subjects(const struct row *, derived_subject_fn *, void *arg);
 
 #endif

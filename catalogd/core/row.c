@@ -49,6 +49,7 @@ union any_row {
 	struct index_row index;
 	struct kept_row kept;
 	struct counter_row counter;
+	struct link_row link;
 	struct change_row change;
 };
 
@@ -640,6 +641,16 @@ row_of_counter(const struct counter_row *counter, struct slice key)
 		sizeof(struct counter_row), 1, pack_ready_key, &key };
 
 	return (row_new(&layout, counter));
+}
+
+struct row *
+row_of_link(struct row *target, struct slice key)
+{
+	const struct layout layout = { TABLE_LINKS, sizeof(struct link_row), 1,
+		pack_ready_key, &key };
+	struct link_row row = { .target = target };
+
+	return (row_new(&layout, &row));
 }
 
 static void

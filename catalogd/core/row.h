@@ -52,7 +52,8 @@ enum table {
 	TABLE_COUNT,
 	/* These are about the tables, and never in the journal. */
 	TABLE_CHANGES = TABLE_COUNT,
-	TABLE_COUNTERS
+	TABLE_COUNTERS,
+	TABLE_LINKS
 };
 
 #define ROW_KEYS_MAX 4
@@ -67,7 +68,7 @@ struct row {
 	uint32_t key_count : 3;
 };
 
-_Static_assert(TABLE_COUNTERS < 32, "a row has five bits for its table");
+_Static_assert(TABLE_LINKS < 32, "a row has five bits for its table");
 
 #define ROW_UNIT_BYTES 16
 #define ROW_UNITS_MAX  0xffffff
@@ -226,6 +227,12 @@ struct counter_row {
 	uint64_t serial; /* unique in the state; stays while the key is used */
 };
 
+/* A further place of a row, in a derived order (derived.h). */
+struct link_row {
+	struct row row;
+	struct row *target; /* lent by its table in the same state */
+};
+
 /* The time and author of a write. The texts are empty while ACLs are off, and
  * for the leader's own writes. */
 struct write_stamp {
@@ -288,6 +295,7 @@ struct row *row_of_event(const struct user_event_entry *);
 struct row *row_of_index(struct slice name, uint64_t value);
 struct row *row_of_kept(uint64_t number, struct slice record);
 struct row *row_of_counter(const struct counter_row *, struct slice key);
+struct row *row_of_link(struct row *target, struct slice key);
 struct row *row_of_change(const struct change_row *); /* takes old and new */
 
 struct row *row_keep(struct row *);
@@ -327,6 +335,7 @@ row_is_acl(const struct row *row)
 #define INDEX_OF(r)	       ROW_AS(index_row, r, INDEXES)
 #define CHANGE_OF(r)	       ROW_AS(change_row, r, CHANGES)
 #define COUNTER_OF(r)	       ROW_AS(counter_row, r, COUNTERS)
+#define LINK_OF(r)	       ROW_AS(link_row, r, LINKS)
 #define KEPT_OF(r)	       ROW_AS(kept_row, r, KEPT)
 #define WITHDRAWAL_OF(r)       (&ROW_AS(withdrawal_row, r, WITHDRAWALS)->withdrawal)
 #define SAFEGUARD_OF(r)	       (&ROW_AS(safeguard_row, r, SAFEGUARDS)->safeguard)

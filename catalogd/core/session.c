@@ -132,8 +132,11 @@ texts_have(const struct slice_list *list, struct slice text)
 }
 
 static bool
-is_bound_to(const struct session *session, struct slice check_id)
+is_bound_to(
+    const struct session *session, struct slice node, struct slice check_id)
 {
+	if (!slice_equal_fold(session->node, node))
+		return (false);
 	if (texts_have(&session->checks, check_id) ||
 	    texts_have(&session->node_checks, check_id))
 		return (true);
@@ -148,17 +151,13 @@ void
 sessions_destroy_of_check(
     struct state *s, struct slice node, struct slice check_id)
 {
-	struct slice prefix = KEY(&s->arena, node);
-	struct row *row = state_first(s, ORDER_SESSIONS_BY_NODE, prefix);
+	struct row_list found =
+	    state_linked(s, &s->arena, ORDER_SESSIONS_OF_CHECK,
+		KEY(&s->arena, node, check_id), ORDER_SESSIONS_BY_NODE);
 
-	while (row != NULL) {
-		struct row *next =
-		    state_next(s, ORDER_SESSIONS_BY_NODE, prefix, row);
-
-		if (is_bound_to(SESSION_OF(row), check_id))
-			session_destroy(s, row);
-		row = next;
-	}
+	for (size_t i = 0; i < found.count; i++)
+		if (is_bound_to(SESSION_OF(found.items[i]), node, check_id))
+			session_destroy(s, found.items[i]);
 }
 
 /* --- Checks that follow sessions. --- */

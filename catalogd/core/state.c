@@ -397,3 +397,34 @@ state_step(const struct state *s, enum order order, struct slice prefix,
 	return (state_is_over_budget(s) ? NULL
 					: state_charge(s, btree_next(cursor)));
 }
+
+/* Compare two rows by their keys in the order that `by` points to. */
+static int
+row_compare(const void *a, const void *b, void *by)
+{
+	enum order order = *(enum order *)by;
+
+	return (slice_compare(state_key_of(order, *(struct row *const *)a),
+	    state_key_of(order, *(struct row *const *)b)));
+}
+
+struct row_list
+state_linked(const struct state *s, struct arena *arena, enum order order,
+    struct slice subject, enum order by)
+{
+	uint64_t hash = slice_hash(subject);
+	struct slice prefix = slice(&hash, sizeof(hash));
+	size_t room = btree_sum(&s->orders[order], prefix).count;
+	struct row_list found = { 0 };
+	struct row *link;
+
+	if (room == 0)
+		return (found);
+	found.items = arena_array(arena, room, sizeof(struct row *));
+	STATE_EACH(s, order, prefix, link)
+		found.items[found.count++] =
+		    state_charge(s, LINK_OF(link)->target);
+	qsort_r(
+	    found.items, found.count, sizeof(struct row *), row_compare, &by);
+	return (found);
+}

@@ -79,6 +79,9 @@ enum order {
 	ORDER_CHECKS_OTHER,  /* node, id; neither of these, nor passing */
 	ORDER_SERVICE_NAMES, /* name, bytes of the name; counters */
 	ORDER_SERVICE_TAGS, /* serial of the name, bytes of the tag; counters */
+	ORDER_NODES_AT,	    /* links, by the bytes of the IP address */
+	ORDER_SERVICES_AT,  /* links, by the text of each address */
+	ORDER_SESSIONS_OF_CHECK, /* links, by KEY(node, id) of each check */
 
 	ORDER_LATEST,  /* bytes of a key; its newest change */
 	ORDER_CHANGES, /* index, sequence; one for each track */
@@ -196,6 +199,17 @@ struct slice state_key_of(enum order, const struct row *);
 struct row *state_first(const struct state *, enum order, struct slice prefix);
 struct row *state_next(
     const struct state *, enum order, struct slice prefix, struct row *);
+
+struct row_list {
+	struct row **items;
+	size_t count;
+};
+
+/* Returns the rows to which an order of links leads from a subject (derived.h),
+ * sorted as in the order `by`. Links hold only a hash of their subject, so the
+ * caller must skip rows that do not have it. */
+struct row_list state_linked(const struct state *, struct arena *, enum order,
+    struct slice subject, enum order by);
 
 /* Visit the rows whose keys begin with `prefix`. Their table must not change
  * meanwhile. */

@@ -9,6 +9,7 @@
 #include "catalogd/core/node.h"
 #include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
+#include "common/model/dns_instance.h"
 #include "view.h"
 
 static struct slice
@@ -17,24 +18,68 @@ node_of_node(const void *item)
 	return (((const struct node *)item)->node);
 }
 
+static void
+node_add(struct view *v, const struct row *row, const struct pair_list *meta,
+    size_t *room)
+{
+	struct indexed_nodes *reply = v->reply;
+
+	if (!meta_matches(&NODE_OF(row)->meta, meta))
+		return;
+	reply->nodes.items = view_grow(v, reply->nodes.items,
+	    reply->nodes.count, room, sizeof(*reply->nodes.items));
+	reply->nodes.items[reply->nodes.count++] = *NODE_OF(row);
+}
+
+static void
+nodes_all(struct view *v, const struct dc_specific_request *q)
+{
+	size_t room = 0;
+	struct row *row;
+
+	STATE_EACH(v->state, ORDER_NODES, SLICE(""), row)
+		node_add(v, row, &q->node_meta_filters, &room);
+	view_depends(v, GEN_NODES_TABLE, SLICE(""));
+}
+
+/* Returns the bytes of an IP address, or an empty slice if the text is none. */
+static struct slice
+ip_of(struct view *v, struct slice text)
+{
+	uint8_t *ip = arena_alloc(v->arena, 16);
+
+	return (slice(ip, instance_parse_ip(text, ip)));
+}
+
+/* Find nodes by their IP address in any spelling, for DNS. */
+static void
+nodes_at(struct view *v, const struct dc_specific_request *q)
+{
+	struct slice ip = ip_of(v, q->node_address);
+	struct row_list found =
+	    state_linked(v->state, v->arena, ORDER_NODES_AT, ip, ORDER_NODES);
+	size_t room = 0;
+
+	for (size_t i = 0; i < found.count; i++)
+		if (slice_equal(ip_of(v, NODE_OF(found.items[i])->address), ip))
+			node_add(
+			    v, found.items[i], &q->node_meta_filters, &room);
+	view_watches(v, WATCH_ADDRESS, ip);
+	view_shows(v, GEN_NODES_TABLE, SLICE(""));
+}
+
 void
 view_nodes(struct view *v, const void *request)
 {
 	const struct dc_specific_request *q = request;
 	struct indexed_nodes *reply = v->reply;
-	size_t room = 0;
-	struct row *row;
 
 	reply->nodes.items = TYPE_EMPTY;
-	STATE_EACH(v->state, ORDER_NODES, SLICE(""), row) {
-		if (!meta_matches(&NODE_OF(row)->meta, &q->node_meta_filters))
-			continue;
-		reply->nodes.items = view_grow(v, reply->nodes.items,
-		    reply->nodes.count, &room, sizeof(*reply->nodes.items));
-		reply->nodes.items[reply->nodes.count++] = *NODE_OF(row);
-	}
+	if (q->node_address.size > 0)
+		nodes_at(v, q);
+	else
+		nodes_all(v, q);
 	v->index = index_of(v->state, INDEX_NODES);
-	view_depends(v, GEN_NODES_TABLE, SLICE(""));
 	view_near(v, &q->source, reply->nodes.items, reply->nodes.count,
 	    sizeof(*reply->nodes.items), node_of_node);
 }
@@ -264,19 +309,25 @@ service_node_add(struct view *v, const struct row *row,
 	    &reply->service_nodes.items[reply->service_nodes.count++]);
 }
 
-/* Find instances by address, for DNS. */
+/* Find instances by address, for DNS. An address has no bucket of its own,
+ * since a leader of an earlier release would confirm that it has never changed.
+ */
 static void
 service_nodes_at(struct view *v, const struct service_specific_request *q)
 {
+	struct row_list found = state_linked(v->state, v->arena,
+	    ORDER_SERVICES_AT, q->service_address, ORDER_SERVICES);
 	size_t room = 0;
-	struct row *row;
 
-	STATE_EACH(v->state, ORDER_SERVICES, SLICE(""), row)
-		if (address_matches(SERVICE_OF(row), q->service_address))
-			service_node_add(v, row, &q->node_meta_filters, &room);
+	for (size_t i = 0; i < found.count; i++)
+		if (address_matches(
+			SERVICE_OF(found.items[i]), q->service_address))
+			service_node_add(
+			    v, found.items[i], &q->node_meta_filters, &room);
 	v->index = index_of_catalog(v->state, false);
-	view_depends(v, GEN_SERVICES_TABLE, SLICE(""));
-	view_depends(v, GEN_NODES_TABLE, SLICE(""));
+	view_watches(v, WATCH_ADDRESS, q->service_address);
+	view_shows(v, GEN_SERVICES_TABLE, SLICE(""));
+	view_shows(v, GEN_NODES_TABLE, SLICE(""));
 }
 
 static struct slice

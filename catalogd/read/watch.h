@@ -40,6 +40,7 @@ enum watch_kind {
 	WATCH_GATEWAYS,		   /* their entries and instances */
 	WATCH_RIGHTS,	   /* of any token; a second watch of a request */
 	WATCH_COORDINATES, /* by node */
+	WATCH_ADDRESS,	   /* of a node or instance; see addresses.h */
 	WATCH_TABLE,	   /* plus an enum table: any logged change of it */
 };
 

@@ -198,10 +198,13 @@
 
 /* Secondary datacenters give Kinds to ConfigEntry.ListAll, and those of a later
  * Consul give Legacy to Intention.List. */
+/* NodeAddress is ours: list only the nodes at this IP address. Consul and earlier
+ * releases ignore it. */
 #define DC_SPECIFIC_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STRS, _, kinds, "Kinds", 0, JSON_SKIP | WIRE_OMITEMPTY) \
 	F(BOOL, _, is_legacy, "Legacy", 0, JSON_SKIP | WIRE_OMITEMPTY) \
+	F(STR, _, node_address, "NodeAddress", NAME_BYTES_MAX, JSON_SKIP | WIRE_OMITEMPTY) \
 	F(MAP_STR, _, node_meta_filters, "NodeMetaFilters", PAIRS_MAX, 0) \
 	F(STRUCT, query_source, source, "Source", 0, 0) \
 	F(INC, query_options, options, "", 0, 0)
