@@ -383,7 +383,7 @@ round_begin(struct compare *all, uint64_t index)
 	struct round *r = &all->round;
 	struct member *m;
 
-	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
+	SERVERS_EACH(&c->leader.members, m) {
 		struct slice address;
 
 		if (member_is_gone(&m->serf) ||

@@ -136,6 +136,7 @@ catalogd_turn(struct daemon *d)
 	dispatch_turn(c);
 	resolve_turn(c);
 	lock_waits_turn(c);
+	rounds_turn(c);
 	unchanged_turn(c);
 	watch_turn(c);
 	scans_turn(c);

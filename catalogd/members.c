@@ -1,8 +1,10 @@
 /* The LAN pool; see members.h. */
+#include <ctype.h>
 #include <stdlib.h>
 
 #include "members.h"
 #include "common/base/xmalloc.h"
+#include "common/hash/hash.h"
 #include "common/model/clone.h"
 #include "common/model/trouble_tag.h"
 
@@ -10,23 +12,117 @@
 #define RETURNING SECONDS(180)
 #define MEETING	  SECONDS(5)
 
+#define BUCKETS_MIN	 16
+#define HASHED_BYTES_MAX 512 /* gossip carries no longer name or tag */
+
 void
 members_init(struct members *all)
 {
 	TAILQ_INIT(&all->list);
+	TAILQ_INIT(&all->servers);
 	TAILQ_INIT(&all->notable);
+	all->seed = hash_seed();
+}
+
+/* --- The hash table. --- */
+
+static struct slice
+key_of(const struct member *m, enum member_key key)
+{
+	return (
+	    key == MEMBER_BY_NAME ? m->serf.name : member_tag(&m->serf, "id"));
+}
+
+static uint64_t
+hash_of(const struct members *all, struct slice text)
+{
+	uint8_t folded[HASHED_BYTES_MAX] = { 0 };
+	size_t size = text.size < sizeof(folded) ? text.size : sizeof(folded);
+
+	for (size_t i = 0; i < size; i++)
+		folded[i] = (uint8_t)tolower(text.data[i]);
+	return (hash_bytes(all->seed, slice(folded, size)));
+}
+
+static struct member_bucket *
+bucket_of(const struct members *all, uint64_t hash)
+{
+	return (&all->buckets[hash & (all->bucket_count - 1)]);
+}
+
+static struct member *
+lookup(const struct members *all, enum member_key key, struct slice text,
+    const struct member *after)
+{
+	const struct member_link *link;
+	uint64_t hash;
+
+	if (all->count == 0)
+		return (NULL);
+	hash = hash_of(all, text);
+	link = after == NULL ? LIST_FIRST(bucket_of(all, hash))
+			     : LIST_NEXT(&after->links[key], entry);
+	for (; link != NULL; link = LIST_NEXT(link, entry))
+		if (link->hash == hash && link == &link->member->links[key] &&
+		    slice_equal_fold(key_of(link->member, key), text))
+			return (link->member);
+	return (NULL);
 }
 
 struct member *
 members_find(struct members *all, struct slice name)
 {
-	struct member *m;
-
-	TAILQ_FOREACH(m, &all->list, entry)
-		if (slice_equal_fold(m->serf.name, name))
-			return (m);
-	return (NULL);
+	return (lookup(all, MEMBER_BY_NAME, name, NULL));
 }
+
+struct member *
+members_with_id(
+    const struct members *all, struct slice id, const struct member *after)
+{
+	return (lookup(all, MEMBER_BY_ID, id, after));
+}
+
+static void
+link_remove(struct member *m, enum member_key key)
+{
+	if (m->links[key].member != NULL)
+		LIST_REMOVE(&m->links[key], entry);
+	m->links[key].member = NULL;
+}
+
+static void
+link_renew(struct members *all, struct member *m, enum member_key key)
+{
+	struct member_link *link = &m->links[key];
+	struct slice text = key_of(m, key);
+
+	link_remove(m, key);
+	if (key == MEMBER_BY_ID && text.size == 0)
+		return;
+	link->member = m;
+	link->hash = hash_of(all, text);
+	LIST_INSERT_HEAD(bucket_of(all, link->hash), link, entry);
+}
+
+static void
+buckets_grow(struct members *all)
+{
+	struct member_bucket *old = all->buckets;
+	size_t old_count = all->bucket_count;
+	struct member_link *link;
+
+	all->bucket_count = old_count == 0 ? BUCKETS_MIN : 2 * old_count;
+	all->buckets = xcalloc(all->bucket_count, sizeof(*all->buckets));
+	for (size_t i = 0; i < old_count; i++)
+		while ((link = LIST_FIRST(&old[i])) != NULL) {
+			LIST_REMOVE(link, entry);
+			LIST_INSERT_HEAD(
+			    bucket_of(all, link->hash), link, entry);
+		}
+	free(old);
+}
+
+/* --- The lists. --- */
 
 static bool
 is_notable(const struct serf_member *m)
@@ -47,21 +143,49 @@ notable_set(struct members *all, struct member *m, bool is_so)
 	m->is_notable = is_so;
 }
 
+static void
+role_set(struct members *all, struct member *m, struct slice role)
+{
+	bool is_server = slice_is(role, "consul");
+
+	if (is_server && !m->has_server_role)
+		TAILQ_INSERT_TAIL(&all->servers, m, server_entry);
+	else if (!is_server && m->has_server_role)
+		TAILQ_REMOVE(&all->servers, m, server_entry);
+	m->has_server_role = is_server;
+	all->live_client_count -= m->is_live_client;
+	m->is_live_client =
+	    m->serf.status == MEMBER_ALIVE && slice_is(role, "node");
+	all->live_client_count += m->is_live_client;
+}
+
+static struct member *
+member_add(struct members *all)
+{
+	struct member *m = xcalloc(1, sizeof(*m));
+
+	if (++all->count * MEMBER_KEY_COUNT > all->bucket_count)
+		buckets_grow(all);
+	arena_init(&m->arena);
+	m->first_report = all->report_count + 1;
+	TAILQ_INSERT_TAIL(&all->list, m, entry);
+	return (m);
+}
+
 struct member *
 members_put(struct members *all, const struct serf_member *serf)
 {
 	struct member *m = members_find(all, serf->name);
 
-	if (m == NULL) {
-		m = xcalloc(1, sizeof(*m));
-		arena_init(&m->arena);
-		TAILQ_INSERT_TAIL(&all->list, m, entry);
-	}
+	if (m == NULL)
+		m = member_add(all);
 	arena_reset(&m->arena);
 	type_copy(&serf_member_type, serf, &m->arena, &m->serf);
 	m->report = ++all->report_count;
-	m->is_reported = true;
 	m->is_doubted = false;
+	link_renew(all, m, MEMBER_BY_NAME);
+	link_renew(all, m, MEMBER_BY_ID);
+	role_set(all, m, member_tag(&m->serf, "role"));
 	notable_set(all, m, is_notable(&m->serf));
 	return (m);
 }
@@ -69,21 +193,21 @@ members_put(struct members *all, const struct serf_member *serf)
 void
 members_drop(struct members *all, struct member *m)
 {
+	link_remove(m, MEMBER_BY_NAME);
+	link_remove(m, MEMBER_BY_ID);
+	role_set(all, m, SLICE(""));
 	notable_set(all, m, false);
 	TAILQ_REMOVE(&all->list, m, entry);
 	arena_deinit(&m->arena);
 	free(m);
+	if (--all->count > 0)
+		return;
+	free(all->buckets);
+	all->buckets = NULL;
+	all->bucket_count = 0;
 }
 
-void
-members_begin(struct members *all)
-{
-	struct member *m;
-
-	all->is_complete = false;
-	TAILQ_FOREACH(m, &all->list, entry)
-		m->is_reported = false;
-}
+/* --- The age of the list. --- */
 
 static bool
 is_complete_for(const struct members *all, struct duration time)
@@ -112,6 +236,8 @@ members_may_return(const struct members *all)
 	return (instant_since(instant_now(), all->complete_since).ns <
 		RETURNING.ns);
 }
+
+/* --- Tags. --- */
 
 struct slice
 member_tag(const struct serf_member *m, const char *name)
@@ -286,11 +412,10 @@ members_are_later(const struct members *all)
 	const struct member *m;
 	int lead = 0;
 
-	TAILQ_FOREACH(m, &all->list, entry)
+	SERVERS_EACH(all, m)
 		if (member_is_later_server(&m->serf))
 			lead++;
 		else if (m->serf.status == MEMBER_ALIVE &&
-			 slice_is(member_tag(&m->serf, "role"), "consul") &&
 			 (member_release(&m->serf).size == 0 ||
 			     member_tag(&m->serf, "log_id").size > 0))
 			lead--;

@@ -2,7 +2,11 @@
  * The members of the LAN gossip pool, as gossipd reports them. Leaders,
  * followers and clients all keep the list. Also reads the tags of a member.
  *
+ * Time    finding, inserting and updating a member take constant time. Only the
+ *         leader's rounds (leader/rounds.h) and a few commands of operators may
+ *         walk `list`; all else walks one of the short lists
  * Source  docs/consul/gossip.md 13.1 (tags); Consul's metadata/server.go
+ * Tests   tests/catalogd/members_test.c
  */
 #ifndef CATALOGD_MEMBERS_H
 #define CATALOGD_MEMBERS_H
@@ -14,14 +18,30 @@
 #include "common/model/local_types.h"
 #include "common/model/member_status.h"
 
+/* The texts by which members are hashed, without regard to case. */
+enum member_key { MEMBER_BY_NAME, MEMBER_BY_ID, MEMBER_KEY_COUNT };
+
+/* A member's place in the table of one key. An empty ID has none. */
+struct member_link {
+	LIST_ENTRY(member_link) entry;
+	struct member *member; /* lent; NULL if it has no place */
+	uint64_t hash;
+};
+
 struct member {
+	struct member_link links[MEMBER_KEY_COUNT];
 	TAILQ_ENTRY(member) entry;
+	TAILQ_ENTRY(member) server_entry;  /* if has_server_role */
 	TAILQ_ENTRY(member) notable_entry; /* if is_notable */
+	TAILQ_ENTRY(member) review_entry;  /* if is_reviewed */
 	struct arena arena;		   /* of `serf` */
 	struct serf_member serf;
-	uint64_t report;  /* the number of gossipd's last report of it */
-	bool is_reported; /* reported by the current gossipd */
+	uint64_t first_report; /* the number of gossipd's first report of it */
+	uint64_t report;       /* and of the last */
+	bool has_server_role;
+	bool is_live_client;
 	bool is_notable;
+	bool is_reviewed; /* by leader/clones.c, which keeps that list */
 	bool is_doubted;  /* a server that may belong to another cluster */
 	bool is_kept_out; /* another node has its ID (leader/clones.h) */
 	struct instant kept_out_since;
@@ -29,22 +49,36 @@ struct member {
 
 struct members {
 	TAILQ_HEAD(, member) list;
+	/* Those with the role of a server, in any status. Use
+	 * member_is_server() to see whether one counts as a server. */
+	TAILQ_HEAD(, member) servers;
 	/* The live ones whose tags tell of a fault or an unmet need, so that
 	 * `status` need not look at all. */
 	TAILQ_HEAD(, member) notable;
+	LIST_HEAD(member_bucket, member_link) *
+	    buckets;	     /* owned; for both keys */
+	size_t bucket_count; /* a power of two, or 0 */
+	uint64_t seed;	     /* other machines choose the keys */
+	size_t count;
+	size_t live_client_count;
 	uint64_t report_count;
 	bool is_complete; /* the current gossipd has reported all members */
 	struct instant complete_since;
 };
 
+#define SERVERS_EACH(all, m) TAILQ_FOREACH(m, &(all)->servers, server_entry)
+
 void members_init(struct members *);
 /* Finds a member by name, ignoring case, or returns NULL. */
 struct member *members_find(struct members *, struct slice name);
+/* Returns the member with this node ID that follows `after`, which is NULL for
+ * the first; or NULL. Ignores case, and keeps no order. */
+struct member *members_with_id(
+    const struct members *, struct slice id, const struct member *after);
 /* Insert or update a member; returns the stored one. */
 struct member *members_put(struct members *, const struct serf_member *);
+/* Not for the leader's list, to whose members others keep pointers. */
 void members_drop(struct members *, struct member *);
-/* A new gossipd has connected, and has not reported any member yet. */
-void members_begin(struct members *);
 
 /* Is the list complete, so that a node without a member is gone? An agent that
  * has just started finds the members one by one, so we wait 30 s. (Consul does

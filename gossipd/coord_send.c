@@ -69,7 +69,7 @@ servers_understand(const struct pool *pool)
 	struct arena arena = { 0 };
 	struct slice role;
 
-	gossip_members(pool->core, &arena, &members, &count);
+	gossip_notable_members(pool->core, &arena, &members, &count);
 	for (size_t i = 0; i < count; i++) {
 		if (!gossip_meta_tag(members[i].meta, "role", &role) ||
 		    (!slice_is(role, "consul") && !slice_is(role, MOVE_ROLE)))

@@ -60,7 +60,7 @@ must_be_silent(const struct pool *lan)
 		is_missing |= lan->told.is_missing[i];
 	if (!is_missing || lan->daemon->config->is_server || lan->is_leaving)
 		return (false);
-	gossip_members(lan->core, &arena, &members, &count);
+	gossip_notable_members(lan->core, &arena, &members, &count);
 	for (size_t i = 0; i < count; i++)
 		is_ignored |= ignores_tag(&members[i]);
 	arena_deinit(&arena);

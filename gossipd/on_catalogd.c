@@ -36,6 +36,23 @@ on_members(struct daemon *d, struct call *call, const void *request)
 }
 
 static void
+on_self(struct daemon *d, struct call *call, const void *request)
+{
+	const struct pool *lan = pool_of(d, false);
+	struct serf_members members = { 0 };
+	struct serf_member self;
+	struct gossip_member m;
+
+	(void)request;
+	if (gossip_member_find(lan->core, slice_of_text(lan->name), &m)) {
+		view_member(&m, &call->arena, &self);
+		members.members.items = &self;
+		members.members.count = 1;
+	}
+	call_answer(call, &serf_members_type, &members);
+}
+
+static void
 on_stats(struct daemon *d, struct call *call, const void *request)
 {
 	struct gossipd *g = d->state;
@@ -307,7 +324,7 @@ call_fn *const catalogd_handlers[METHOD_COUNT] = {
 	[METHOD_Serf_Missing] = on_missing,
 	[METHOD_Serf_Move] = on_move,
 	[METHOD_Serf_Members] = on_members,
-	[METHOD_Serf_Self] = on_members,
+	[METHOD_Serf_Self] = on_self,
 	[METHOD_Serf_Stats] = on_stats,
 	[METHOD_Serf_Size] = on_stats,
 	[METHOD_Serf_Coordinates] = on_coordinates,

@@ -574,7 +574,7 @@ pool_knows_server(const struct pool *pool)
 	bool is_known = false;
 	size_t count;
 
-	gossip_members(pool->core, &arena, &members, &count);
+	gossip_notable_members(pool->core, &arena, &members, &count);
 	for (size_t i = 0; i < count && !is_known; i++) {
 		struct slice role, dc;
 

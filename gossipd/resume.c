@@ -130,7 +130,7 @@ on_restart_signal(struct ev_loop *loop, ev_signal *w, int events)
 		return;
 	lan->told.is_restarting = true;
 	pool_announce(lan);
-	gossip_members(lan->core, &arena, &members, &count);
+	gossip_notable_members(lan->core, &arena, &members, &count);
 	for (size_t i = 0; i < count; i++) {
 		struct gossip_event event = { .kind = GOSSIP_JOIN };
 		struct slice role;

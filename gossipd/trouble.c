@@ -74,7 +74,7 @@ carriers_count(const struct pool *lan)
 	size_t count, carriers = 0;
 	struct slice kinds;
 
-	gossip_members(lan->core, &arena, &members, &count);
+	gossip_notable_members(lan->core, &arena, &members, &count);
 	for (size_t i = 0; i < count; i++)
 		carriers +=
 		    members[i].status == MEMBER_ALIVE &&

@@ -135,7 +135,13 @@ view_coordinates(
 	struct gossip_member *members;
 	size_t count;
 
-	gossip_members(pool->core, arena, &members, &count);
+	if (pool->is_wan) {
+		gossip_members(pool->core, arena, &members, &count);
+	} else {
+		members = arena_alloc(arena, sizeof(*members));
+		count = gossip_member_find(
+		    pool->core, slice_of_text(pool->name), members);
+	}
 	out->value.items = arena_array(arena, count, sizeof(*out->value.items));
 	for (size_t i = 0; i < count; i++) {
 		struct coordinate *row = &out->value.items[out->value.count];

@@ -16,7 +16,8 @@ void view_stats(const struct pool *, struct arena *, struct stats_section *out);
  * was dropped because of an unknown key, malformed bytes or a limit. */
 void view_traffic(
     const struct pool *, struct arena *, struct stats_section *out);
-/* The coordinates of this agent, and of all members that have sent theirs. */
+/* The coordinate of this agent. In the WAN pool also those of all members that
+ * have sent theirs; the catalog has those of the LAN. */
 void view_coordinates(
     const struct pool *, struct arena *, struct coordinates *out);
 void view_coordinate(

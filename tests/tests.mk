@@ -86,6 +86,8 @@ $(BUILD)/tests/common/ipc_test: $(BUILD)/obj/catalogd/guard.o
 
 # These tests replace a function with one of their own.
 $(BUILD)/tests/common/drain_test: override LDFLAGS += -Wl,--wrap=instant_now
+$(BUILD)/tests/catalogd/members_test: override LDFLAGS += \
+    -Wl,--wrap=slice_equal_fold,--wrap=slice_is
 $(BUILD)/tests/healthd/persist_test: override LDFLAGS += -Wl,--wrap=privsep_uid
 $(BUILD)/tests/healthd/scale_test: override LDFLAGS += \
     -Wl,--wrap=slice_compare,--wrap=slice_equal

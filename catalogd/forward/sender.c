@@ -20,7 +20,7 @@ servers_renew(struct catalogd *c)
 
 	arena_reset(&s->arena);
 	s->count = 0;
-	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+	SERVERS_EACH(&c->leader.members, m)
 		if (s->count < RAFT_SERVERS_MAX && !member_is_gone(&m->serf) &&
 		    member_is_server(&m->serf, c->daemon->config->datacenter))
 			s->servers[s->count++] =

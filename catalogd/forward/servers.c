@@ -251,7 +251,7 @@ servers_member(struct catalogd *c, const struct serf_member *m)
 	if (slice_is(member_tag(m, "role"), "consul") &&
 	    s->are_later != members_are_later(&c->leader.members)) {
 		s->are_later = !s->are_later;
-		TAILQ_FOREACH(other, &c->leader.members.list, entry)
+		SERVERS_EACH(&c->leader.members, other)
 			server_update(c, &other->serf);
 	}
 	server_update(c, m);

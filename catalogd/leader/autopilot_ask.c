@@ -227,7 +227,7 @@ members_add(struct autopilot_round *round)
 	struct autopilot_servers *all = &round->servers;
 	struct member *m;
 
-	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
+	SERVERS_EACH(&c->leader.members, m) {
 		struct slice id = member_tag(&m->serf, "id");
 		struct autopilot_server *one = with_id(all, id);
 

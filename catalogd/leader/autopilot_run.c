@@ -168,7 +168,7 @@ has_others(struct catalogd *c)
 	struct member *m;
 	size_t count = 0;
 
-	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+	SERVERS_EACH(&c->leader.members, m)
 		count +=
 		    !member_is_gone(&m->serf) &&
 		    member_is_server(&m->serf, c->daemon->config->datacenter);

@@ -136,7 +136,7 @@ is_unchanged(struct catalogd *c)
 	const struct bootstrap *b = &c->bootstrap;
 	const struct member *m;
 
-	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+	SERVERS_EACH(&c->leader.members, m)
 		if (is_candidate(c, &m->serf) && member_is_later(&m->serf))
 			return (false);
 	for (size_t i = 0; i < b->count; i++)
@@ -320,7 +320,7 @@ gather(struct catalogd *c, struct bootstrap *b)
 	b->count = 0;
 	b->candidates =
 	    arena_array(&b->arena, RAFT_SERVERS_MAX, sizeof(*b->candidates));
-	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
+	SERVERS_EACH(&c->leader.members, m) {
 		if (!is_candidate(c, &m->serf))
 			continue;
 		if (c->daemon->config->has_bootstrap ? goes_first(c, &m->serf)

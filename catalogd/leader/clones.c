@@ -15,9 +15,21 @@
 /* --- Verdicts. --- */
 
 static bool
-has_server_role(const struct member *m)
+is_waiting(const struct member *m)
 {
-	return (slice_is(member_tag(&m->serf, "role"), "consul"));
+	return (m->is_kept_out && m->serf.status == MEMBER_ALIVE);
+}
+
+static void
+reviewed_update(struct clones *clones, struct member *m)
+{
+	bool is_so = is_waiting(m) || m->has_server_role;
+
+	if (is_so && !m->is_reviewed)
+		TAILQ_INSERT_TAIL(&clones->reviewed, m, review_entry);
+	else if (!is_so && m->is_reviewed)
+		TAILQ_REMOVE(&clones->reviewed, m, review_entry);
+	m->is_reviewed = is_so;
 }
 
 /* Returns true if the verdict has changed. raftd has one address for each ID,
@@ -28,16 +40,17 @@ verdict_renew(struct catalogd *c, struct member *m)
 	bool was_out = m->is_kept_out;
 
 	m->is_kept_out = node_id_is_taken(c, &m->serf);
+	reviewed_update(&c->leader.clones, m);
 	if (m->serf.status != MEMBER_ALIVE || !was_out)
 		m->kept_out_since = instant_now();
 	if (m->is_kept_out == was_out)
 		return (false);
-	if (m->is_kept_out && m->serf.status == MEMBER_ALIVE)
+	if (is_waiting(m))
 		log_warn(LOG_NAME,
 		    "member has the node ID of another one, and is kept out",
 		    "member=%.*s id=%.*s", SLICE_ARGS(m->serf.name),
 		    SLICE_ARGS(member_tag(&m->serf, "id")));
-	if (has_server_role(m)) {
+	if (m->has_server_role) {
 		peers_addresses(c);
 		peers_check(c);
 	}
@@ -64,8 +77,7 @@ clones_judge(struct catalogd *c, struct member *m)
 	(void)verdict_renew(c, m);
 	/* After our start, the catalog may be loaded later than the members. */
 	if (!ev_is_active(&clones->review) &&
-	    ((m->is_kept_out && m->serf.status == MEMBER_ALIVE) ||
-		member_is_server(&m->serf, config->datacenter)))
+	    (is_waiting(m) || member_is_server(&m->serf, config->datacenter)))
 		ev_timer_again(c->daemon->loop, &clones->review);
 	return (m->is_kept_out);
 }
@@ -151,16 +163,15 @@ on_review(struct ev_loop *loop, ev_timer *w, int events)
 	struct arena arena = { 0 };
 	bool has_any = false;
 	size_t count = 0;
-	struct member *m;
+	struct member *m, *next;
 
 	(void)events;
-	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
-		bool is_waiting =
-		    m->is_kept_out && m->serf.status == MEMBER_ALIVE;
+	for (m = TAILQ_FIRST(&c->leader.clones.reviewed); m != NULL; m = next) {
+		bool was_waiting = is_waiting(m);
 
-		if (is_waiting || has_server_role(m))
-			has_any |= member_review(c, m);
-		if (!is_waiting || !m->is_kept_out || !c->leader.is_leading ||
+		next = TAILQ_NEXT(m, review_entry);
+		has_any |= member_review(c, m);
+		if (!was_waiting || !m->is_kept_out || !c->leader.is_leading ||
 		    count == NAMED_MAX)
 			continue;
 		causes[count] = cause_of(c, m, &arena);
@@ -175,6 +186,7 @@ on_review(struct ev_loop *loop, ev_timer *w, int events)
 void
 clones_init(struct catalogd *c)
 {
+	TAILQ_INIT(&c->leader.clones.reviewed);
 	ev_timer_init(&c->leader.clones.review, on_review, 0, REVIEW_S);
 	c->leader.clones.review.data = c;
 }

@@ -17,6 +17,8 @@
 struct catalogd;
 
 struct clones {
+	/* The servers, and the live members that are kept out. */
+	TAILQ_HEAD(, member) reviewed;
 	ev_timer review; /* runs while a verdict may change */
 	bool is_self;	 /* this agent has the tag of a clone */
 };

@@ -78,7 +78,7 @@ is_back(
 {
 	const struct member *m;
 
-	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+	SERVERS_EACH(&c->leader.members, m)
 		if (m->serf.status == MEMBER_ALIVE &&
 		    member_is_server(&m->serf, c->daemon->config->datacenter) &&
 		    (slice_equal(member_tag(&m->serf, "id"), one->id) ||
@@ -196,7 +196,7 @@ on_exchange_due(struct ev_loop *loop, ev_timer *w, int events)
 	judge(c);
 	if (!c->leader.is_leading)
 		return;
-	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+	SERVERS_EACH(&c->leader.members, m)
 		if (dropped_is_keeper(c, &m->serf))
 			peer_ask(c, member_address(&m->serf, &arena),
 			    METHOD_Status_Dropped, &ours, ASK_DEADLINE,

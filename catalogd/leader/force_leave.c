@@ -67,7 +67,7 @@ on_force_leave(struct daemon *d, struct call *call, const void *request)
 	f = arena_alloc(&call->arena, sizeof(*f));
 	*f = (struct forcing){ .owner = c, .call = call, .request = q };
 	f->was_dropped = dropped_forget(c, q->node);
-	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
+	SERVERS_EACH(&c->leader.members, m) {
 		if (!dropped_is_keeper(c, &m->serf) ||
 		    slice_equal_fold(m->serf.name, q->node))
 			continue;

@@ -22,19 +22,28 @@
 
 /* --- Members. --- */
 
-/* A renamed node is in the list twice for a while; the live one counts. */
+/* A renamed node is in the list twice for a while. The newest live member
+ * counts, or else the oldest. */
+static bool
+counts_before(const struct member *a, const struct member *b)
+{
+	bool is_alive = a->serf.status == MEMBER_ALIVE;
+
+	if (is_alive != (b->serf.status == MEMBER_ALIVE))
+		return (is_alive);
+	return (is_alive == (a->first_report > b->first_report));
+}
+
 struct slice
 leader_member_name(struct catalogd *c, struct slice id)
 {
-	struct slice name = SLICE("");
-	struct member *m;
+	const struct member *best = NULL, *m = NULL;
 
-	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+	while ((m = members_with_id(&c->leader.members, id, m)) != NULL)
 		if (slice_equal(member_tag(&m->serf, "id"), id) &&
-		    !m->is_kept_out &&
-		    (name.size == 0 || m->serf.status == MEMBER_ALIVE))
-			name = m->serf.name;
-	return (name);
+		    !m->is_kept_out && (best == NULL || counts_before(m, best)))
+			best = m;
+	return (best != NULL ? best->serf.name : SLICE(""));
 }
 
 /* Let the withdrawals of instances that stay away expire. */
@@ -84,13 +93,10 @@ on_limits(struct ev_loop *loop, ev_timer *w, int events)
 static void
 reconcile(struct catalogd *c)
 {
-	struct instant begun = instant_now();
-
 	peers_check(c);
-	reconcile_all(c);
+	rounds_begin(c);
 	withdrawals_sweep(c);
 	laggards_review(c);
-	metrics_add_since(METRIC_leader_reconcile, begun);
 }
 
 static void
@@ -166,17 +172,15 @@ announce(struct catalogd *c)
 void
 leader_gossipd_up(struct catalogd *c)
 {
-	const struct serf_members_request request = { 0 };
-
 	announce(c);
 	acl_mode_announce(c);
 	peers_announce_log(c);
 
 	/* gossipd sends this answer after its first report of all members, so
 	 * it marks the end of the list. */
-	members_begin(&c->leader.members);
-	edge_ask(c->daemon->edges[DAEMON_gossipd], METHOD_Serf_Members,
-	    &serf_members_request_type, &request, SECONDS(10), on_members, c);
+	c->leader.members.is_complete = false;
+	edge_ask(c->daemon->edges[DAEMON_gossipd], METHOD_Serf_Size,
+	    &empty_type, &(struct empty){}, SECONDS(10), on_members, c);
 }
 
 /* --- Gaining and losing leadership. --- */
@@ -218,7 +222,7 @@ leader_gained(struct catalogd *c)
 	floors_reset(c);
 	ev_timer_again(c->daemon->loop, &c->leader.reconcile);
 	reconcile(c);
-	reconcile_grace_reset(c);
+	rounds_grace_reset(c);
 }
 
 static void
@@ -227,6 +231,7 @@ leader_lost(struct catalogd *c)
 	c->leader.is_leading = false;
 	log_info(LOG_NAME, "cluster leadership lost", "");
 	ev_timer_stop(c->daemon->loop, &c->leader.reconcile);
+	rounds_stop(c);
 	duty_succeed(DUTY_RECONCILE);
 	leader_acls_reset(c);
 	autopilot_stop(c);
@@ -235,7 +240,7 @@ leader_lost(struct catalogd *c)
 	sessions_stop(c);
 	tombstones_stop(c);
 	floors_reset(c);
-	reconcile_grace_reset(c);
+	rounds_grace_reset(c);
 }
 
 void
@@ -306,5 +311,5 @@ leader_restored(struct catalogd *c)
 	ev_timer_start(c->daemon->loop, &c->leader.limits);
 	floors_reset(c);
 	leader_acls_reset(c);
-	reconcile_grace_reset(c);
+	rounds_grace_reset(c);
 }

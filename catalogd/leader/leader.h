@@ -3,6 +3,7 @@
  *
  *	leader.c      gains and loses leadership
  *	reconcile.c   registers the members of the gossip pool in the catalog
+ *	rounds.c      compares all members with all nodes, in short steps
  *	clones.c      keeps out members that have the ID of another
  *	floors.c      reports the services whose floor holds
  *	peers.c       adds and removes servers in Raft, as quorum.h decides
@@ -27,6 +28,7 @@
 #include "common/model/rpc_types.h"
 #include "dropped.h"
 #include "missing.h"
+#include "rounds.h"
 
 struct catalogd;
 
@@ -66,8 +68,9 @@ struct leader {
 	bool
 	    has_failed; /* one of them, since the last round over all members */
 	bool is_moving_in; /* a snapshot of a later Consul is being restored */
-	ev_timer grace; /* runs while nodes of a restored snapshot may join */
-	ev_timer restarts; /* runs while agents that restart are awaited */
+	struct rounds rounds;
+	struct tree restarting; /* names of nodes; owns its links */
+	ev_timer restarts;	/* runs while there are such nodes */
 	struct peers peers;
 	int session_timer_count;
 	int overdue_count; /* of those, for sessions that we failed to end */
@@ -101,10 +104,14 @@ struct slice leader_member_name(struct catalogd *, struct slice id);
 
 /* --- reconcile.c --- */
 void reconcile_member(struct catalogd *, const struct serf_member *);
-void reconcile_all(struct catalogd *);
+/* Look at a node of the catalog, and follow its restart if it has one. If
+ * `may_reap`, deregister it, unless it restarts or a user has registered it. */
+void reconcile_node(struct catalogd *, struct slice name, bool may_reap);
+/* End the fault of failing writes if a whole round has had none. */
+void reconcile_review(const struct leader *);
+/* Returns the seconds for which restored nodes may still join, or 0. */
+uint64_t reconcile_grace_left(const struct catalogd *);
 void reconcile_init(struct catalogd *);
-/* Start or stop watching the grace after a restore. */
-void reconcile_grace_reset(struct catalogd *);
 
 /* --- floors.c --- */
 /* Bring the condition and the metric up to date, within about a second. */

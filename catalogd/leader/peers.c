@@ -60,13 +60,18 @@ peers_address(struct catalogd *c, const struct serf_member *m)
 void
 peers_addresses(struct catalogd *c)
 {
-	struct member *m;
+	const struct member *self = members_find(
+	    &c->leader.members, slice_of_text(c->daemon->config->node_name));
+	const struct member *m;
 
-	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+	SERVERS_EACH(&c->leader.members, m)
 		if (clones_is_self(c, &m->serf) ||
 		    (!m->is_kept_out && member_is_server(&m->serf,
 					    c->daemon->config->datacenter)))
 			peers_address(c, &m->serf);
+	if (self != NULL && !self->has_server_role &&
+	    clones_is_self(c, &self->serf))
+		peers_address(c, &self->serf);
 }
 
 void
@@ -172,7 +177,7 @@ doubt(struct work *work, struct slice why)
 	log_error(LOG_NAME, "not adding server to Raft",
 	    "address=%.*s error=\"%.*s\"", SLICE_ARGS(work->address),
 	    SLICE_ARGS(why));
-	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+	SERVERS_EACH(&c->leader.members, m)
 		if (m->serf.status == MEMBER_ALIVE &&
 		    slice_equal(member_tag(&m->serf, "id"), work->id))
 			m->is_doubted = true;
@@ -379,7 +384,7 @@ servers_of(struct catalogd *c, const struct raft_configuration_response *now)
 	struct quorum_members all = { .items = items };
 	struct member *m;
 
-	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
+	SERVERS_EACH(&c->leader.members, m) {
 		const struct serf_member *serf = &m->serf;
 		bool is_later = member_is_later_server(serf);
 
@@ -461,7 +466,7 @@ on_retry(struct ev_loop *loop, ev_timer *w, int events)
 
 	(void)events;
 	ev_timer_stop(loop, w);
-	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+	SERVERS_EACH(&c->leader.members, m)
 		m->is_doubted = false;
 	peers_check(c);
 }

@@ -7,6 +7,7 @@
  * Source  docs/consul/semantics.md 6; Consul's leader.go, handleAliveMember and
  *         others
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/catalogd.h"
@@ -15,9 +16,9 @@
 #include "catalogd/core/node.h"
 #include "catalogd/core/service.h"
 #include "common/archive/convert.h"
+#include "common/base/xmalloc.h"
 #include "common/config/today.h"
 #include "common/log/log.h"
-#include "common/metrics/condition.h"
 #include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
 #include "common/model/restart.h"
@@ -34,10 +35,11 @@
 
 /* Only a whole round shows that a failure is over, since other members'
  * writes succeed meanwhile. */
-static void
-duty_review(const struct leader *l)
+void
+reconcile_review(const struct leader *l)
 {
-	if (l->open_count == 0 && !l->has_failed)
+	if (l->open_count == 0 && !l->has_failed &&
+	    l->rounds.phase == ROUND_NONE)
 		duty_succeed(DUTY_RECONCILE);
 }
 
@@ -60,7 +62,7 @@ on_write(struct catalogd *c, struct slice name, const struct buf *why)
 {
 	c->leader.open_count--;
 	if (why == NULL) {
-		duty_review(&c->leader);
+		reconcile_review(&c->leader);
 		return;
 	}
 	log_error(LOG_NAME, "failed to reconcile member",
@@ -82,9 +84,8 @@ register_propose(
 	propose(c, FSM_REGISTER, &register_request_type, r, done, r->node);
 }
 
-/* Returns the seconds for which restored nodes may still join, or 0. */
-static uint64_t
-grace_left(const struct catalogd *c)
+uint64_t
+reconcile_grace_left(const struct catalogd *c)
 {
 	uint64_t left = index_of(c->state, INDEX_RESTORE_TIME) + GRACE_S -
 			(uint64_t)wall_now().seconds;
@@ -131,9 +132,17 @@ restart_of(struct catalogd *c, struct slice name)
 	return (RESTART_AWAITED);
 }
 
+/* Look at this node each second, until its restart is over. */
 static void
-restarts_watch(struct catalogd *c)
+restarts_watch(struct catalogd *c, struct slice name)
 {
+	struct link *link;
+
+	if (tree_find(&c->leader.restarting, name) != NULL)
+		return;
+	link = xcalloc(1, sizeof(*link) + name.size);
+	link->key = slice(memcpy(link + 1, name.data, name.size), name.size);
+	tree_put(&c->leader.restarting, link);
 	if (!ev_is_active(&c->leader.restarts))
 		ev_timer_again(c->daemon->loop, &c->leader.restarts);
 }
@@ -269,11 +278,10 @@ check_propose(struct catalogd *c, const struct serf_member *m,
 static bool
 has_live_member(struct catalogd *c, struct slice id)
 {
-	struct member *m;
+	const struct member *m = NULL;
 
-	TAILQ_FOREACH(m, &c->leader.members.list, entry)
-		if (m->serf.status == MEMBER_ALIVE &&
-		    slice_equal_fold(member_tag(&m->serf, "id"), id))
+	while ((m = members_with_id(&c->leader.members, id, m)) != NULL)
+		if (m->serf.status == MEMBER_ALIVE)
 			return (true);
 	return (false);
 }
@@ -292,7 +300,8 @@ is_outdated(
 
 	return (node->id.size > 0 && id.size > 0 &&
 		!slice_equal_fold(node->id, id) &&
-		(members_settled(&c->leader.members) || grace_left(c) > 0 ||
+		(members_settled(&c->leader.members) ||
+		    reconcile_grace_left(c) > 0 ||
 		    restart_of(c, m->name) != RESTART_NONE) &&
 		!has_live_member(c, node->id));
 }
@@ -399,7 +408,7 @@ on_restart_write(struct catalogd *c, struct slice name, const struct buf *why)
 	struct member *m = members_find(&c->leader.members, name);
 
 	on_write(c, name, why);
-	restarts_watch(c);
+	restarts_watch(c, name);
 	if (why == NULL && c->leader.is_leading && m != NULL &&
 	    m->serf.status == MEMBER_ALIVE &&
 	    member_tag(&m->serf, RESTART_TAG).size == 0)
@@ -481,160 +490,64 @@ reconcile_member(struct catalogd *c, const struct serf_member *m)
 	metrics_add_since(METRIC_leader_member, begun);
 }
 
-/* Returns whether a node was alive in a restored snapshot, and may still join.
- * The servers of that cluster are replaced, so only their locks are awaited. */
-static bool
-is_awaited(struct catalogd *c, struct slice name)
-{
-	struct arena *arena = &c->scratch;
-	struct row *check = check_find(c->state, arena, name, SERF_CHECK_ID);
-
-	return (check != NULL && grace_left(c) > 0 &&
-		slice_equal(CHECK_OF(check)->status, PASSING) &&
-		members_find(&c->leader.members, name) == NULL &&
-		(service_find(c->state, arena, name, SERVICE_CONSUL) == NULL ||
-		    state_first(c->state, ORDER_SESSIONS_BY_NODE,
-			KEY(arena, name)) != NULL));
-}
-
-static bool
-is_healthy_client(struct catalogd *c, struct slice name)
-{
-	struct arena *arena = &c->scratch;
-	struct row *check = check_find(c->state, arena, name, SERF_CHECK_ID);
-
-	return (check != NULL &&
-		slice_equal(CHECK_OF(check)->status, PASSING) &&
-		service_find(c->state, arena, name, SERVICE_CONSUL) == NULL);
-}
-
-/* Does a young list of members lack half of the healthy clients, or more? Then
- * it is likelier that the servers have not met them yet than that all died. */
-static bool
-lacks_clients(struct catalogd *c)
-{
-	size_t count = 0, unknown = 0;
-	struct row *row;
-
-	if (!members_may_return(&c->leader.members))
-		return (false);
-	STATE_EACH(c->state, ORDER_NODES, SLICE(""), row) {
-		struct slice name = NODE_OF(row)->node;
-
-		if (!is_healthy_client(c, name))
-			continue;
-		count++;
-		unknown += members_find(&c->leader.members, name) == NULL;
-	}
-	return (2 * unknown >= count);
-}
-
-/* Deregister nodes that have a serfHealth check, but are no longer members. */
-static void
-reconcile_reaped(struct catalogd *c)
-{
-	bool spares_clients = lacks_clients(c);
-	struct row *row;
-
-	arena_reset(&c->scratch);
-	STATE_EACH(c->state, ORDER_NODES, SLICE(""), row) {
-		struct slice name = NODE_OF(row)->node;
-
-		if (members_find(&c->leader.members, name) == NULL &&
-		    has_serf_check(c, name) && !is_awaited(c, name) &&
-		    restart_of(c, name) != RESTART_AWAITED &&
-		    !(spares_clients && is_healthy_client(c, name)))
-			node_deregister(c, name, "reaped");
-	}
-}
+/* --- Nodes. --- */
 
 void
-reconcile_all(struct catalogd *c)
+reconcile_node(struct catalogd *c, struct slice name, bool may_reap)
 {
-	struct member *m;
+	enum restart restart;
 
-	c->leader.has_failed = false;
-	TAILQ_FOREACH(m, &c->leader.members.list, entry)
-		clones_reconcile(c, m);
-	/* A restore renews the leadership, so the old servers go at once. */
-	if (members_settled(&c->leader.members) ||
-	    (c->leader.is_moving_in && grace_left(c) > 0))
-		reconcile_reaped(c);
-	c->leader.is_moving_in = false;
-	duty_review(&c->leader);
-	restarts_watch(c);
+	arena_reset(&c->scratch);
+	restart = restart_of(c, name);
+	if (restart != RESTART_NONE)
+		restarts_watch(c, name);
+	if (may_reap && restart != RESTART_AWAITED && has_serf_check(c, name))
+		node_deregister(c, name, "reaped");
 }
 
-/* End the restarts that are overdue, and stop once no node is awaited. */
+/* End a restart if it is overdue. Returns false if the node restarts no more.
+ */
+static bool
+restart_review(struct catalogd *c, struct slice name)
+{
+	struct member *m = members_find(&c->leader.members, name);
+	enum restart restart;
+
+	arena_reset(&c->scratch);
+	restart = c->leader.is_leading ? restart_of(c, name) : RESTART_NONE;
+	if (restart == RESTART_OVERDUE && m != NULL)
+		reconcile_member(c, &m->serf);
+	else if (restart == RESTART_OVERDUE &&
+		 members_settled(&c->leader.members))
+		node_deregister(c, name, "overdue");
+	return (restart != RESTART_NONE);
+}
+
 static void
 on_restarts(struct ev_loop *loop, ev_timer *w, int events)
 {
 	struct catalogd *c = w->data;
-	bool has_any = false;
-	struct row *row;
+	struct tree *names = &c->leader.restarting;
+	struct link *link, *next;
 
 	(void)events;
-	STATE_EACH(c->state, ORDER_NODES, SLICE(""), row) {
-		struct slice name = NODE_OF(row)->node;
-		enum restart restart;
-		struct member *m;
+	for (link = tree_from(names, SLICE("")); link != NULL; link = next) {
+		bool is_over = !restart_review(c, link->key);
 
-		arena_reset(&c->scratch);
-		restart =
-		    c->leader.is_leading ? restart_of(c, name) : RESTART_NONE;
-		has_any |= restart != RESTART_NONE;
-		if (restart != RESTART_OVERDUE)
-			continue;
-		if ((m = members_find(&c->leader.members, name)) != NULL)
-			reconcile_member(c, &m->serf);
-		else if (members_settled(&c->leader.members))
-			node_deregister(c, name, "overdue");
+		next = tree_next(link);
+		if (is_over) {
+			tree_remove(names, link);
+			free(link);
+		}
 	}
-	if (!has_any)
+	if (tree_from(names, SLICE("")) == NULL)
 		ev_timer_stop(loop, w);
 }
 
 void
 reconcile_init(struct catalogd *c)
 {
+	tree_init(&c->leader.restarting);
 	ev_timer_init(&c->leader.restarts, on_restarts, 0, 1.0);
 	c->leader.restarts.data = c;
-}
-
-/* Show the awaited nodes in `status`, until there are none. */
-static void
-on_grace(struct ev_loop *loop, ev_timer *w, int events)
-{
-	struct catalogd *c = w->data;
-	struct slice first = SLICE("");
-	size_t count = 0;
-	struct row *row;
-
-	(void)events;
-	arena_reset(&c->scratch);
-	STATE_EACH(c->state, ORDER_NODES, SLICE(""), row)
-		if (is_awaited(c, NODE_OF(row)->node) && count++ == 0)
-			first = NODE_OF(row)->node;
-	if (count > 0) {
-		condition_raise(FAULT_NODES_AWAITED,
-		    "%zu not joined, such as %.*s; removal in %ju min", count,
-		    SLICE_ARGS(first), (uintmax_t)(grace_left(c) + 59) / 60);
-		return;
-	}
-	condition_clear(FAULT_NODES_AWAITED);
-	ev_timer_stop(loop, w);
-}
-
-void
-reconcile_grace_reset(struct catalogd *c)
-{
-	ev_timer *timer = &c->leader.grace;
-
-	ev_timer_stop(c->daemon->loop, timer);
-	condition_clear(FAULT_NODES_AWAITED);
-	if (!c->leader.is_leading || grace_left(c) == 0)
-		return;
-	ev_timer_init(timer, on_grace, 0, 5.0);
-	timer->data = c;
-	ev_timer_start(c->daemon->loop, timer);
 }

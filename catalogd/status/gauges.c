@@ -31,19 +31,16 @@ gauge_set(const struct catalogd *c, enum metric_id id, size_t value)
 static void
 members_measure(const struct catalogd *c)
 {
-	size_t servers = 0, clients = 0;
+	size_t servers = 0;
 	const struct member *m;
 
 	if (!c->leader.members.is_complete)
 		return;
-	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
-		if (m->serf.status != MEMBER_ALIVE)
-			continue;
-		servers += slice_is(member_tag(&m->serf, "role"), "consul");
-		clients += slice_is(member_tag(&m->serf, "role"), "node");
-	}
+	SERVERS_EACH(&c->leader.members, m)
+		servers += m->serf.status == MEMBER_ALIVE;
 	gauge_set(c, METRIC_members_servers, servers);
-	gauge_set(c, METRIC_members_clients, clients);
+	gauge_set(
+	    c, METRIC_members_clients, c->leader.members.live_client_count);
 }
 
 static void

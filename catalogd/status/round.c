@@ -526,7 +526,7 @@ round_start(struct catalogd *c, round_token_fn *token,
 	if (config->is_server)
 		r->self =
 		    find_or_add(r, slice_of_text(config->node_id), SLICE(""));
-	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+	SERVERS_EACH(&c->leader.members, m)
 		if (member_is_server(&m->serf, config->datacenter) &&
 		    !member_is_gone(&m->serf) && !m->is_kept_out &&
 		    (!member_is_later_server(&m->serf) || c->servers.are_later))

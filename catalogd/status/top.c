@@ -207,7 +207,7 @@ on_agent_load(struct daemon *d, struct call *call, const void *request)
 		    &call->arena, slice_of_text(d->config->node_name));
 		report_add(s, &own);
 	}
-	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+	SERVERS_EACH(&c->leader.members, m)
 		if (s->count < ASKED_MAX && !member_is_gone(&m->serf) &&
 		    member_is_server(&m->serf, d->config->datacenter) &&
 		    !slice_is(m->serf.name, d->config->node_name))

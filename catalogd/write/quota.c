@@ -188,7 +188,7 @@ voters_update(struct catalogd *c)
 	if (!leads)
 		return;
 	q->next_ask = instant_add(instant_now(), ASK_INTERVAL);
-	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
+	SERVERS_EACH(&c->leader.members, m) {
 		struct slice address;
 
 		if (m->serf.status != MEMBER_ALIVE ||
@@ -309,7 +309,7 @@ quota_refuse(struct catalogd *c, const struct call *call, struct slice entry,
 	size_t wanted = 0;
 
 	room.is_operator = is_operator(call);
-	/* The search of the members is slow, and decides nothing before. */
+	/* Membership decides nothing before the quota is reached. */
 	room.is_for_member =
 	    quota_is_reached(c) && is_for_member(c, entry, request);
 	if (least.bytes == 0 ||

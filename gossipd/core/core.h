@@ -7,6 +7,8 @@
 #ifndef GOSSIPD_CORE_H
 #define GOSSIPD_CORE_H
 
+#include <sys/queue.h>
+
 #include "broadcast.h"
 #include "coord.h"
 #include "gossip.h"
@@ -33,17 +35,20 @@ struct member {
 	struct endpoint address;
 	struct versions versions;
 	struct buf meta;
+	LIST_ENTRY(member) notable_entry; /* if is_notable */
+	bool is_notable;
 
 	/* memberlist */
 	size_t place; /* in gossip.nodes, or UNLISTED */
 	enum swim_state state;
 	uint32_t incarnation;
 	struct instant changed_at;
-	struct suspicion *suspicion; /* owned; set exactly while SUSPECT */
-	struct broadcast *queued;    /* lent by swim_queue: newest gossip */
+	struct suspicion *suspicion;	  /* owned; set exactly while SUSPECT */
+	LIST_ENTRY(member) suspect_entry; /* likewise */
+	struct broadcast *queued; /* lent by swim_queue: newest gossip */
 
 	/* Serf */
-	enum member_status status;
+	enum member_status status; /* see serf_status_set() */
 	uint64_t status_ltime;
 	struct instant gone_at;	 /* since when it is LEAVING or gone */
 	struct instant prune_at; /* when to forget a LEAVING member that was
@@ -62,6 +67,7 @@ struct members {
 	size_t bucket_count;	 /* a power of two */
 	size_t count;
 	uint64_t key[2];
+	LIST_HEAD(, member) notable; /* see gossip_notable_members() */
 };
 
 void members_init(struct members *, uint64_t *random);
@@ -74,7 +80,7 @@ void members_remove(struct members *, struct member *); /* and free */
  * last. Get the next member before you remove one. */
 struct member *members_next(const struct members *, const struct member *);
 struct slice member_name(const struct member *);
-void member_set_meta(struct member *, struct slice);
+void member_set_meta(struct members *, struct member *, struct slice);
 
 /* --- Serf's buffers of recent events and queries, by Lamport time. --- */
 
@@ -172,7 +178,8 @@ struct clones {
 /* A query that we sent, until its timeout has passed. */
 #define QUERIES_MAX 32
 struct names_seen {
-	uint64_t *hashes; /* owned */
+	uint64_t
+	    *hashes; /* owned; a table with linear probing, where 0 is free */
 	size_t count, capacity;
 };
 
@@ -225,7 +232,7 @@ struct gossip {
 	struct member *self;
 	struct member **nodes; /* owned; listed members, in order of probing */
 	size_t node_count, node_capacity;
-	size_t suspect_count;
+	LIST_HEAD(, member) suspects;
 	size_t probe_place;
 	uint32_t incarnation;
 	uint32_t sequence;
@@ -246,6 +253,7 @@ struct gossip {
 
 	/* Serf */
 	size_t serf_count;
+	size_t status_counts[MEMBER_FAILED + 1]; /* without MEMBER_NONE */
 	uint64_t clock, event_clock, query_clock;
 	uint64_t event_min, query_min;
 	struct instant catches_up_until; /* see gossip_catch_up() */
@@ -416,6 +424,8 @@ void serf_force_leave(
     struct step *, uint64_t command, struct slice name, bool is_prune);
 void serf_leave(struct step *);
 void serf_leave_tick(struct step *);
+/* Change the status of a member, and keep the counts. */
+void serf_status_set(struct gossip *, struct member *, enum member_status);
 bool serf_has_others(const struct gossip *);
 void serf_view(
     const struct gossip *, const struct member *, struct gossip_member *);

@@ -230,15 +230,15 @@ forgive_lateness(struct step *s)
 	 * nothing to gossip for a while. */
 	struct duration late =
 	    instant_since(s->now, sooner(probe_deadline(g), g->suspicion_at));
+	struct member *member;
 
 	if (late.ns < g->options.timing.probe_timeout.ns ||
 	    g->options.is_without_lifeguard)
 		return;
 	swim_health(g, 1);
-	for (size_t i = 0; g->suspect_count > 0 && i < g->node_count; i++)
-		if (g->nodes[i]->suspicion != NULL)
-			g->nodes[i]->suspicion->start =
-			    instant_add(g->nodes[i]->suspicion->start, late);
+	LIST_FOREACH(member, &g->suspects, suspect_entry)
+		member->suspicion->start =
+		    instant_add(member->suspicion->start, late);
 }
 
 static void
@@ -587,6 +587,23 @@ gossip_members(const struct gossip *g, struct arena *arena,
 	*count = found;
 }
 
+void
+gossip_notable_members(const struct gossip *g, struct arena *arena,
+    struct gossip_member **out, size_t *count)
+{
+	const struct member *m;
+	size_t room = 1;
+
+	LIST_FOREACH(m, &g->members.notable, notable_entry)
+		room++;
+	*out = arena_array(arena, room, sizeof(**out));
+	*count = 0;
+	LIST_FOREACH(m, &g->members.notable, notable_entry)
+		if (m->status != MEMBER_NONE)
+			serf_view(g, m, &(*out)[(*count)++]);
+	qsort(*out, *count, sizeof(**out), by_name);
+}
+
 bool
 gossip_member_find(
     const struct gossip *g, struct slice name, struct gossip_member *out)
@@ -607,6 +624,9 @@ gossip_stats(const struct gossip *g, struct gossip_stats *out)
 		.event_clock = g->event_clock,
 		.query_clock = g->query_clock,
 		.members = g->serf_count,
+		.failed = g->status_counts[MEMBER_FAILED],
+		.left = g->status_counts[MEMBER_LEFT],
+		.alive = g->status_counts[MEMBER_ALIVE],
 		.intent_queue = g->intent_queue.count,
 		.event_queue = g->event_queue.count,
 		.query_queue = g->query_queue.count,
@@ -615,12 +635,6 @@ gossip_stats(const struct gossip *g, struct gossip_stats *out)
 		.coord_resets = g->coord.resets,
 		.dropped = g->dropped,
 	};
-	for (const struct member *m = members_next(&g->members, NULL);
-	     m != NULL; m = members_next(&g->members, m)) {
-		out->failed += m->status == MEMBER_FAILED;
-		out->left += m->status == MEMBER_LEFT;
-		out->alive += m->status == MEMBER_ALIVE;
-	}
 	assert(out->failed + out->left + out->alive <= out->members);
 }
 

@@ -364,6 +364,10 @@ bool gossip_allows(const struct gossip *, const struct endpoint *);
 size_t gossip_member_count(const struct gossip *);
 void gossip_members(const struct gossip *, struct arena *,
     struct gossip_member **, size_t *count);
+/* The same for only the few that have a role other than a client's, or that
+ * tell of faults. The time does not depend on the number of the others. */
+void gossip_notable_members(const struct gossip *, struct arena *,
+    struct gossip_member **, size_t *count);
 bool gossip_member_find(
     const struct gossip *, struct slice name, struct gossip_member *);
 

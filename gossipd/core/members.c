@@ -10,6 +10,7 @@
 
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
+#include "common/model/trouble_tag.h"
 #include "core.h"
 
 #define BUCKETS_MIN 16
@@ -126,6 +127,16 @@ members_add(struct members *members, struct slice name)
 	return (member);
 }
 
+static void
+notable_set(struct members *members, struct member *member, bool is_so)
+{
+	if (is_so && !member->is_notable)
+		LIST_INSERT_HEAD(&members->notable, member, notable_entry);
+	else if (!is_so && member->is_notable)
+		LIST_REMOVE(member, notable_entry);
+	member->is_notable = is_so;
+}
+
 void
 members_remove(struct members *members, struct member *member)
 {
@@ -138,6 +149,7 @@ members_remove(struct members *members, struct member *member)
 	}
 	*at = member->next;
 	members->count--;
+	notable_set(members, member, false);
 	member_free(member);
 }
 
@@ -159,12 +171,24 @@ members_next(const struct members *members, const struct member *member)
 	return (NULL);
 }
 
+static bool
+is_notable(struct slice meta)
+{
+	struct slice value;
+
+	return ((gossip_meta_tag(meta, "role", &value) &&
+		    !slice_is(value, "node")) ||
+		gossip_meta_tag(meta, TROUBLE_TAG, &value));
+}
+
 void
-member_set_meta(struct member *member, struct slice meta)
+member_set_meta(
+    struct members *members, struct member *member, struct slice meta)
 {
 	if (slice_equal(buf_slice(&member->meta), meta))
 		return;
 	buf_deinit(&member->meta);
 	buf_init(&member->meta);
 	buf_put_slice(&member->meta, meta);
+	notable_set(members, member, is_notable(meta));
 }

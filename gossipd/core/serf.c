@@ -64,6 +64,20 @@ change(
 	effects_change(s->fx, kind, &view);
 }
 
+void
+serf_status_set(struct gossip *g, struct member *member, enum member_status to)
+{
+	if (member->status != MEMBER_NONE) {
+		g->serf_count--;
+		g->status_counts[member->status]--;
+	}
+	member->status = to;
+	if (to != MEMBER_NONE) {
+		g->serf_count++;
+		g->status_counts[to]++;
+	}
+}
+
 bool
 serf_has_others(const struct gossip *g)
 {
@@ -84,13 +98,12 @@ serf_on_join(struct step *s, struct member *member)
 	assert(member->place != UNLISTED);
 	assert(!swim_is_gone(member));
 	if (member->status == MEMBER_NONE) {
-		s->g->serf_count++;
 		member->status_ltime = early->ltime;
-		member->status = MEMBER_ALIVE;
+		serf_status_set(s->g, member, MEMBER_ALIVE);
 		if (early->ltime > 0 && early->kind == MESSAGE_LEAVE_INTENT)
-			member->status = MEMBER_LEAVING;
+			serf_status_set(s->g, member, MEMBER_LEAVING);
 	} else {
-		member->status = MEMBER_ALIVE;
+		serf_status_set(s->g, member, MEMBER_ALIVE);
 	}
 	change(s, CHANGE_JOIN, member);
 }
@@ -116,7 +129,7 @@ serf_on_leave(struct step *s, struct member *member)
 	assert(swim_is_gone(member));
 	if (member->status != MEMBER_LEAVING && member->status != MEMBER_ALIVE)
 		return;
-	member->status = has_left ? MEMBER_LEFT : MEMBER_FAILED;
+	serf_status_set(s->g, member, has_left ? MEMBER_LEFT : MEMBER_FAILED);
 	member->gone_at = s->now;
 	change(s, has_left ? CHANGE_LEAVE : CHANGE_FAILED, member);
 }
@@ -176,10 +189,10 @@ on_leave_intent(
 	assert(intent->ltime > member->status_ltime);
 	member->status_ltime = intent->ltime;
 	if (member->status == MEMBER_ALIVE) {
-		member->status = MEMBER_LEAVING;
+		serf_status_set(s->g, member, MEMBER_LEAVING);
 		member->gone_at = s->now;
 	} else if (member->status == MEMBER_FAILED) {
-		member->status = MEMBER_LEFT;
+		serf_status_set(s->g, member, MEMBER_LEFT);
 		change(s, CHANGE_LEAVE, member);
 	}
 	if (intent->is_prune)
@@ -235,7 +248,7 @@ serf_on_intent(
 		return (on_leave_intent(s, member, intent));
 	member->status_ltime = intent->ltime;
 	if (member->status == MEMBER_LEAVING)
-		member->status = MEMBER_ALIVE;
+		serf_status_set(s->g, member, MEMBER_ALIVE);
 	return (true);
 }
 

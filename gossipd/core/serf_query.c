@@ -275,30 +275,53 @@ serf_query_fire(struct step *s, const struct gossip_event *event)
 	own->ltime = query->ltime;
 	own->id = query->id;
 	own->deadline = instant_add(s->now, query->timeout);
-	own->acks.count = own->responses.count = 0;
+	free(own->acks.hashes);
+	free(own->responses.hashes);
+	own->acks = own->responses = (struct names_seen){ 0 };
 	(void)serf_on_query(s, query);
 	broadcast_put(&g->query_queue, &message, NULL, NULL);
 }
 
 /* --- Responses to our queries. --- */
 
+/* Returns the slot that has the hash, or the free one where it belongs. */
+static uint64_t *
+seen_slot(const struct names_seen *seen, uint64_t hash)
+{
+	size_t at = (hash >> 1) % seen->capacity;
+
+	while (seen->hashes[at] != 0 && seen->hashes[at] != hash)
+		at = (at + 1) % seen->capacity;
+	return (&seen->hashes[at]);
+}
+
+static void
+seen_grow(struct names_seen *seen)
+{
+	struct names_seen old = *seen;
+
+	seen->capacity = old.capacity * 2 + 16;
+	seen->hashes = xcalloc(seen->capacity, sizeof(*seen->hashes));
+	for (size_t i = 0; i < old.capacity; i++)
+		if (old.hashes[i] != 0)
+			*seen_slot(seen, old.hashes[i]) = old.hashes[i];
+	free(old.hashes);
+}
+
 static bool
 is_first_from(struct gossip *g, struct names_seen *seen, struct slice name)
 {
-	uint64_t hash = hash_keyed(g->members.key, name);
+	uint64_t hash = hash_keyed(g->members.key, name) | 1, *slot;
 
-	assert(seen->count <= seen->capacity);
-	for (size_t i = 0; i < seen->count; i++)
-		if (seen->hashes[i] == hash)
-			return (false);
 	if (seen->count >= GOSSIP_NODES_MAX)
 		return (false);
-	if (seen->count == seen->capacity) {
-		seen->capacity = seen->capacity * 2 + 8;
-		seen->hashes = xreallocarray(
-		    seen->hashes, seen->capacity, sizeof(*seen->hashes));
-	}
-	seen->hashes[seen->count++] = hash;
+	if (2 * seen->count >= seen->capacity)
+		seen_grow(seen);
+	slot = seen_slot(seen, hash);
+	if (*slot != 0)
+		return (false);
+	*slot = hash;
+	seen->count++;
 	return (true);
 }
 

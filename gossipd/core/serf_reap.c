@@ -24,10 +24,9 @@ serf_erase(struct step *s, struct member *member)
 	assert(g->serf_count > 1);
 	serf_view(g, member, &view);
 	effects_change(s->fx, CHANGE_REAP, &view);
-	member->status = MEMBER_NONE;
+	serf_status_set(s->g, member, MEMBER_NONE);
 	member->status_ltime = 0;
 	member->prune_at = INSTANT_NEVER;
-	g->serf_count--;
 	/* memberlist 0.2.2 lists members that have left for ever; here they are
 	 * removed when Serf forgets them. */
 	if (member->place != UNLISTED && swim_is_gone(member))
@@ -90,7 +89,7 @@ doubt_leaving(struct step *s, struct member *member)
 	if (member->status == MEMBER_LEAVING && member != s->g->self &&
 	    !swim_is_gone(member) &&
 	    leaving_ns > LEAVING_MULT * t->broadcast_timeout.ns)
-		member->status = MEMBER_ALIVE;
+		serf_status_set(s->g, member, MEMBER_ALIVE);
 }
 
 static void

@@ -60,14 +60,13 @@ list(struct gossip *g, struct member *member)
 }
 
 static void
-end_suspicion(struct gossip *g, struct member *member)
+end_suspicion(struct member *member)
 {
 	if (member->suspicion == NULL)
 		return;
-	assert(g->suspect_count > 0);
 	free(member->suspicion);
 	member->suspicion = NULL;
-	g->suspect_count--;
+	LIST_REMOVE(member, suspect_entry);
 }
 
 void
@@ -78,7 +77,7 @@ swim_unlist(struct gossip *g, struct member *member)
 	assert(member->place != UNLISTED);
 	assert(member != g->self);
 	assert(g->nodes[member->place] == member);
-	end_suspicion(g, member);
+	end_suspicion(member);
 	g->nodes[member->place] = last;
 	last->place = member->place;
 	g->node_count--;
@@ -233,7 +232,7 @@ set_alive(struct step *s, struct member *member, const struct alive *a)
 	if (a->versions.count > 0)
 		member->versions = a->versions;
 	member->incarnation = a->incarnation;
-	member_set_meta(member, a->meta);
+	member_set_meta(&s->g->members, member, a->meta);
 	if (member->state != SWIM_ALIVE) {
 		member->state = SWIM_ALIVE;
 		member->changed_at = s->now;
@@ -251,7 +250,7 @@ swim_self_start(struct step *s)
 	self->address = g->options.address;
 	self->versions =
 	    (struct versions){ { 1, 5, 2, 2, 5, 4 }, GOSSIP_VERSION_BYTES };
-	member_set_meta(self, g->options.meta);
+	member_set_meta(&g->members, self, g->options.meta);
 	self->incarnation = ++g->incarnation;
 	self->state = SWIM_ALIVE;
 	self->changed_at = s->now;
@@ -270,7 +269,7 @@ swim_set_meta(struct step *s, struct slice meta)
 	    g->self->state != SWIM_ALIVE)
 		return;
 	g->self->incarnation = ++g->incarnation;
-	member_set_meta(g->self, meta);
+	member_set_meta(&g->members, g->self, meta);
 	gossip_self(s);
 	serf_on_update(s, g->self);
 }
@@ -426,7 +425,7 @@ believe_alive(struct step *s, struct member *member, const struct alive *a)
 			!endpoint_equal(&member->address, &a->address);
 
 	assert(member->place != UNLISTED);
-	end_suspicion(s->g, member);
+	end_suspicion(member);
 	if (!s->is_newcomer)
 		gossip_alive(s, member, a);
 	set_alive(s, member, a);
@@ -561,10 +560,9 @@ start_suspicion(struct step *s, struct member *member, struct slice from)
 	member->suspicion = xmalloc(sizeof(*member->suspicion));
 	suspicion_start(
 	    member->suspicion, accuser_hash(g, from), wanted, min, max, s->now);
-	g->suspect_count++;
+	LIST_INSERT_HEAD(&g->suspects, member, suspect_entry);
 	g->suspicion_at =
 	    sooner(g->suspicion_at, suspicion_deadline(member->suspicion));
-	assert(g->suspect_count < g->node_count);
 }
 
 static void
@@ -625,7 +623,7 @@ believe_dead(struct step *s, struct member *member, const struct accusation *a,
     bool *is_done)
 {
 	assert(!swim_is_gone(member));
-	end_suspicion(s->g, member);
+	end_suspicion(member);
 	gossip_accusation(s, member, MESSAGE_DEAD, a, is_done);
 	member->incarnation = a->incarnation;
 	member->state = slice_equal(a->node, a->from) ? SWIM_LEFT : SWIM_DEAD;
@@ -687,17 +685,15 @@ void
 swim_suspicions_tick(struct step *s)
 {
 	struct gossip *g = s->g;
+	struct member *member, *next;
 
 	if (!is_due(s, g->suspicion_at))
 		return;
 	g->suspicion_at = INSTANT_NEVER;
-	for (size_t i = 0; g->suspect_count > 0 && i < g->node_count; i++) {
-		struct member *member = g->nodes[i];
-		struct instant due;
+	for (member = LIST_FIRST(&g->suspects); member != NULL; member = next) {
+		struct instant due = suspicion_deadline(member->suspicion);
 
-		if (member->suspicion == NULL)
-			continue;
-		due = suspicion_deadline(member->suspicion);
+		next = LIST_NEXT(member, suspect_entry);
 		if (is_due(s, due))
 			suspicion_over(s, member);
 		else

@@ -47,7 +47,7 @@ servers_visit(const struct pool *pool, server_fn *visit)
 	struct arena arena = { 0 };
 	size_t count;
 
-	gossip_members(pool->core, &arena, &members, &count);
+	gossip_notable_members(pool->core, &arena, &members, &count);
 	for (size_t i = 0; i < count; i++)
 		if (is_other_server(pool, &members[i]))
 			visit(pool->daemon->state, &members[i], &arena);

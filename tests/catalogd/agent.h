@@ -95,6 +95,13 @@ agent_on_time_up(struct ev_loop *loop, ev_timer *w, int events)
 	ev_break(loop, EVBREAK_ALL);
 }
 
+static inline void
+agent_on_again(struct ev_loop *loop, ev_idle *w, int events)
+{
+	(void)events;
+	ev_idle_stop(loop, w);
+}
+
 /* Run the event loop of both ends for some milliseconds. */
 static inline void
 agent_run(struct agent *a, unsigned ms)
@@ -133,6 +140,7 @@ agent_init(struct agent *a, call_fn *const *handlers)
 	a->config.is_server = true;
 	a->d.config = &a->config;
 	a->d.loop = ev_loop_new(EVFLAG_NOENV);
+	ev_idle_init(&a->d.busy, agent_on_again);
 	a->d.state = &a->c;
 	a->c.daemon = &a->d;
 	a->c.methods = &catalogd_methods;
@@ -141,6 +149,8 @@ agent_init(struct agent *a, call_fn *const *handlers)
 	arena_init(&a->c.scratch);
 	propose_init(&a->c.proposals);
 	members_init(&a->c.leader.members);
+	clones_init(&a->c);
+	reconcile_init(&a->c);
 	lock_delays_init(&a->c.lock_delays);
 	TAILQ_INIT(&a->c.lock_waits);
 	a->d.edges[DAEMON_raftd] = agent_edge(a, DAEMON_raftd, true, none);

@@ -229,7 +229,7 @@ is_kept_after(struct agent *a, int64_t seconds)
 {
 	index_load(a->c.state, INDEX_RESTORE_TIME,
 	    (uint64_t)(wall_now().seconds - seconds));
-	reconcile_all(&a->c);
+	rounds_begin(&a->c);
 	AWAIT(a->c.proposals.open.count == 0, agent_run(a, 5));
 	return (node_now(a) != NULL);
 }
