@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "catalogd.h"
+#include "catalogd/acl/place.h"
 #include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/connect/mesh.h"
+#include "catalogd/core/acl.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/safeguard.h"
@@ -187,7 +189,14 @@ on_coordinate(struct catalogd *c, const struct row *old, const struct row *new)
 	watch_fire(c, thing_of(WATCH_COORDINATES, lower(c, node)), SLICE(""));
 }
 
-/* Requests for intentions watch the table, or the name at either end. */
+static void
+end_fire(struct catalogd *c, struct slice end, struct slice name)
+{
+	watch_fire(c, thing_of(GEN_INTENTIONS, KEY(&c->scratch, end, name)),
+	    SLICE(""));
+}
+
+/* Requests for intentions watch the table, or a name at one end. */
 static void
 on_intention(struct catalogd *c, const struct row *old, const struct row *new)
 {
@@ -197,10 +206,10 @@ on_intention(struct catalogd *c, const struct row *old, const struct row *new)
 	for (size_t i = 0; i < 2; i++) {
 		if (rows[i] == NULL)
 			continue;
-		notify(c, GEN_INTENTIONS,
-		    lower(c, INTENTION_OF(rows[i])->source_name));
-		notify(c, GEN_INTENTIONS,
-		    lower(c, INTENTION_OF(rows[i])->destination_name));
+		end_fire(
+		    c, SLICE("source"), INTENTION_OF(rows[i])->source_name);
+		end_fire(c, SLICE("destination"),
+		    INTENTION_OF(rows[i])->destination_name);
 	}
 }
 
@@ -224,7 +233,43 @@ on_entry(struct catalogd *c, const struct row *old, const struct row *new)
 	watch_fire(c, thing_of(GEN_ENTRIES_TABLE, kind), SLICE(""));
 }
 
-/* Requests for ACL objects watch one id, or the noun of the kind. */
+/* Returns whether the token may end the time in which others are judged without
+ * the table: by stand-ins (resolve.c), or as the primary datacenter says. */
+static bool
+may_be_first(const struct catalogd *c, const struct acl_token *token)
+{
+	return (
+	    slice_is(token->secret_id, ACL_ANONYMOUS_SECRET) ||
+	    acl_is_builtin(ACL_TOKENS, token->accessor_id) ||
+	    state_count(c->state, TABLE_ACL_TOKENS) <= c->state->change_count ||
+	    !place_has_tokens(c));
+}
+
+static void
+notify_all_callers(struct catalogd *c)
+{
+	count(c, GEN_ACL, SLICE(""));
+	resolve_forget(c);
+}
+
+static void
+notify_token(struct catalogd *c, const struct row *row)
+{
+	const struct acl_token *token;
+
+	if (row == NULL)
+		return;
+	token = &ACL_OF(row)->token;
+	resolve_forget_token(c, token);
+	feed_review(c, thing_of(WATCH_TOKEN, token->secret_id));
+	if (!token->local)
+		watch_fire(c, thing_of(GEN_ACL, ACL_GLOBAL_TOKENS), SLICE(""));
+	if (may_be_first(c, token))
+		notify_all_callers(c);
+}
+
+/* Requests for ACL objects watch one id, or the noun of the kind. Auth methods
+ * and binding rules decide only what future tokens get. */
 static void
 on_acl(struct catalogd *c, const struct row *old, const struct row *new)
 {
@@ -232,12 +277,25 @@ on_acl(struct catalogd *c, const struct row *old, const struct row *new)
 	enum acl_kind kind = ACL_KIND_OF(row);
 	struct slice noun = slice_of_text(acl_kinds[kind].noun);
 
-	count(c, GEN_ACL, SLICE(""));
-	resolve_forget(c);
+	if (kind == ACL_POLICIES || kind == ACL_ROLES)
+		notify_all_callers(c);
 	watch_fire(c, thing_of(GEN_ACL, SLICE("")), SLICE(""));
 	watch_fire(c, thing_of(GEN_ACL, noun), SLICE(""));
 	watch_fire(
 	    c, thing_of(GEN_ACL, *acl_id_of(kind, ACL_OF(row))), SLICE(""));
+}
+
+/* A token concerns only its own callers here. Other agents cache no refusal
+ * under a ticket, so a new token is nothing to them. But any ticket must tell
+ * them of a revocation, as the server that feeds their views may lag. */
+static void
+on_token(struct catalogd *c, const struct row *old, const struct row *new)
+{
+	notify_token(c, old);
+	notify_token(c, new);
+	if (old != NULL)
+		count(c, GEN_ACL, SLICE(""));
+	on_acl(c, old, new);
 }
 
 #define SERVICE_PREFIX SLICE("service.")
@@ -335,7 +393,8 @@ static change_fn *const handlers[TABLE_COUNT] = {
 	[TABLE_EVENTS] = on_unwatched,
 	[TABLE_WITHDRAWALS] = on_unwatched,
 	[TABLE_SAFEGUARDS] = on_safeguard,
-	[TABLE_ACL_TOKENS... TABLE_ACL_AUTH_METHODS] = on_acl,
+	[TABLE_ACL_TOKENS] = on_token,
+	[TABLE_ACL_POLICIES... TABLE_ACL_AUTH_METHODS] = on_acl,
 	[TABLE_INDEXES] = on_index,
 	[TABLE_KEPT] = on_kept,
 };

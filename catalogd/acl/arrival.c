@@ -98,7 +98,9 @@ on_cancel(struct call *call)
 static void
 on_wake(void *arg, bool is_over)
 {
-	const struct thing rights = thing_of(WATCH_RIGHTS, SLICE(""));
+	/* With the rights first, this does not count as a blocking query. */
+	const struct thing objects[] = { thing_of(WATCH_RIGHTS, SLICE("")),
+		thing_of(GEN_ACL, SLICE("")) };
 	struct arrival *a = arg;
 
 	if (is_over || !instant_before(instant_now(), a->until) ||
@@ -107,7 +109,7 @@ on_wake(void *arg, bool is_over)
 		call_answer_bytes(a->call, a->reply);
 		return;
 	}
-	a->watch = watch_new(a->owner, &rights, 1, a->until, on_wake, a);
+	a->watch = watch_new(a->owner, objects, 2, a->until, on_wake, a);
 	a->call->keeper = a;
 	a->call->on_cancel = on_cancel;
 }

@@ -18,7 +18,7 @@ struct identity {
 	struct slice accessor;
 	struct acl_token token; /* all zero if there is none */
 	struct rights *rights;	/* a reference */
-	bool is_of_state;	/* valid until our own ACL tables change */
+	bool is_of_state;	/* our own state has the token */
 	bool names_datacenters; /* its rights may differ elsewhere */
 	uint64_t digest;	/* of the rights; the same on all servers */
 	uint64_t edit_index; /* the rights have not changed after this entry */

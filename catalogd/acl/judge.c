@@ -186,6 +186,12 @@ judge_open(struct catalogd *c, struct call *call)
 	return (t);
 }
 
+static uint64_t
+generation_of(const struct trial *t)
+{
+	return (resolve_generation_of(t->resolving.owner, t->resolving.secret));
+}
+
 void
 judge_set_caller(struct trial *t, struct identity *caller)
 {
@@ -194,7 +200,7 @@ judge_set_caller(struct trial *t, struct identity *caller)
 	assert(caller->rights != NULL);
 	t->has_changed |= former != NULL && former->rights != caller->rights;
 	t->caller = identity_hold(caller);
-	t->generation = resolve_generation(t->resolving.owner);
+	t->generation = generation_of(t);
 	identity_release(former);
 }
 
@@ -232,13 +238,21 @@ judge_lasts(const struct call *call)
 	return (t == NULL ||
 		(t->caller != NULL && t->caller->is_of_state &&
 		    identity_expiry(t->caller).ns == INSTANT_NEVER.ns &&
-		    t->generation == resolve_generation(t->resolving.owner)));
+		    t->generation == generation_of(t)));
+}
+
+static void
+stamp(const struct trial *t, enum gen_kind kind, struct slice key)
+{
+	uint32_t bucket = genpage_bucket(kind, key);
+
+	call_stamp(t->call, bucket,
+	    genpage_generation(t->resolving.owner->page, bucket));
 }
 
 bool
 judge_stamp(struct call *call, bool with_pass)
 {
-	uint32_t pass = genpage_bucket(GEN_PASS, SLICE(""));
 	const struct trial *t = call->trial;
 
 	assert(judge_is_authorized(call));
@@ -246,12 +260,21 @@ judge_stamp(struct call *call, bool with_pass)
 		return (true);
 	if (!judge_lasts(call))
 		return (false);
-	call_stamp(call, genpage_bucket(GEN_ACL, SLICE("")), t->generation);
+	stamp(t, GEN_ALL_TOKENS, SLICE(""));
+	stamp(t, GEN_TOKEN, t->resolving.secret);
 	/* With a pass, the anonymous token would read unnoticed by usage.h. */
 	if (with_pass && !usage_is_noted(call))
-		call_stamp(call, pass,
-		    genpage_generation(t->resolving.owner->page, pass));
+		stamp(t, GEN_PASS, SLICE(""));
 	return (true);
+}
+
+struct thing
+judge_token_thing(const struct call *call)
+{
+	const struct trial *t = call->trial;
+
+	return (
+	    thing_of(WATCH_TOKEN, t != NULL ? t->resolving.secret : SLICE("")));
 }
 
 struct instant
@@ -262,7 +285,7 @@ judge_due(const struct call *call)
 	struct duration ttl = c->daemon->config->keys.acl.token_ttl;
 	struct instant expiry = identity_expiry(t->caller), renewal;
 
-	if (t->generation != resolve_generation(c))
+	if (t->generation != generation_of(t))
 		return (instant_now());
 	if (t->caller->is_of_state)
 		return (expiry);

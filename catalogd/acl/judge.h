@@ -13,6 +13,7 @@
 #ifndef CATALOGD_ACL_JUDGE_H
 #define CATALOGD_ACL_JUDGE_H
 
+#include "catalogd/read/watch.h"
 #include "common/acl/rights.h"
 #include "common/ipc/ipc.h"
 #include "resolve.h"
@@ -22,11 +23,13 @@
 /* Returns whether the caller keeps its rights until an ACL table changes: they
  * are up to date, and the token is of our state and does not expire. */
 bool judge_lasts(const struct call *);
-/* Tie the answer to the ACL tables. Returns false if it must not be cached,
- * because it does not last. */
+/* Tie the answer to the caller's rights. Returns false if it must not be
+ * cached, because it does not last. */
 bool judge_stamp(struct call *, bool with_pass);
-/* Returns when a waiting call is to be judged again, unless WATCH_RIGHTS fires
- * before. */
+/* Returns the thing that fires when the caller's token changes. */
+struct thing judge_token_thing(const struct call *);
+/* Returns when a waiting call is to be judged again, unless that thing or
+ * WATCH_RIGHTS fires before. */
 struct instant judge_due(const struct call *);
 /* Returns true if the caller certainly still has the same rights. */
 bool judge_confirm(struct call *);

@@ -12,8 +12,8 @@
 
 #define CACHED_MAX 8192
 
-/* Within a generation a token keeps its address, so the cache needs no copy of
- * a secret. */
+/* A token keeps its address until resolve_forget_token(), so the cache needs no
+ * copy of a secret. */
 struct cached {
 	struct idmap_node node;
 	uint64_t generation;
@@ -187,15 +187,40 @@ resolve_turn(struct catalogd *c)
 uint64_t
 resolve_generation(const struct catalogd *c)
 {
-	return (
-	    genpage_generation(c->page, genpage_bucket(GEN_ACL, SLICE(""))));
+	return (genpage_generation(
+	    c->page, genpage_bucket(GEN_ALL_TOKENS, SLICE(""))));
 }
 
+/* Both counters only grow, so their sum changes with each. On a client, the
+ * buckets of tokens count the changes of views. */
+uint64_t
+resolve_generation_of(const struct catalogd *c, struct slice secret)
+{
+	if (!c->daemon->config->is_server)
+		return (resolve_generation(c));
+	return (resolve_generation(c) +
+		genpage_generation(c->page, genpage_bucket(GEN_TOKEN, secret)));
+}
+
+/* Answers that other servers have judged carry GEN_ACL. */
 void
 resolve_forget(struct catalogd *c)
 {
 	genpage_raise(c->page, genpage_bucket(GEN_ACL, SLICE("")));
+	genpage_raise(c->page, genpage_bucket(GEN_ALL_TOKENS, SLICE("")));
 	watch_fire(c, thing_of(WATCH_RIGHTS, SLICE("")), SLICE(""));
+}
+
+void
+resolve_forget_token(struct catalogd *c, const struct acl_token *token)
+{
+	struct idmap *map = &c->resolver.identities;
+	struct cached *cached = idmap_get(map, (uintptr_t)token);
+
+	if (cached != NULL)
+		cached_free(map, cached);
+	genpage_raise(c->page, genpage_bucket(GEN_TOKEN, token->secret_id));
+	watch_fire(c, thing_of(WATCH_TOKEN, token->secret_id), SLICE(""));
 }
 
 void

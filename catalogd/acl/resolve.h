@@ -1,8 +1,9 @@
 /*
  * Resolves the secret of a token to an identity: an accessor and its rights.
  *
- * Memory  identities of our own state are cached until an ACL table changes.
- *         Tokens with the same policies and identities share their rights
+ * Memory  an identity of our own state is cached until its token, a policy or a
+ *         role changes. Tokens with the same policies and identities share
+ *         their rights
  * Source  docs/consul/acl.md 6.1, 7.1
  */
 #ifndef CATALOGD_ACL_RESOLVE_H
@@ -51,10 +52,16 @@ struct identity *resolve_token(
 /* The same by its secret. Neither looks at the expiry. */
 struct identity *resolve_here(
     struct catalogd *, struct slice secret, struct buf *why);
-/* Returns a number that changes whenever rights may have changed. */
+/* Returns a number that resolve_forget() changes. */
 uint64_t resolve_generation(const struct catalogd *);
-/* Rights may have changed. Drops the cached identities and answers, and has
- * the blocking reads judged again. */
+/* Returns a number that changes whenever the rights of this secret may have
+ * changed. About one in a thousand other tokens changes it too. */
+uint64_t resolve_generation_of(const struct catalogd *, struct slice secret);
+/* The rights of all tokens may have changed. Drops the cached identities and
+ * answers, and has the blocking reads judged again. */
 void resolve_forget(struct catalogd *);
+/* The same for one token, which has just entered or left our state. This also
+ * ends a cached refusal of its secret. */
+void resolve_forget_token(struct catalogd *, const struct acl_token *);
 
 #endif

@@ -175,7 +175,7 @@ renew(struct cached_token *t, struct slice secret)
 	if (t->queue == &cache->fetching)
 		return;
 	queue_enter(t, &cache->fetching);
-	t->fetch_generation = resolve_generation(t->owner);
+	t->fetch_generation = resolve_generation_of(t->owner, secret);
 	fetch_start(t->owner, secret, on_fetched, t);
 }
 
@@ -185,7 +185,7 @@ token_cache_resolve(struct resolving *r)
 	struct catalogd *c = r->owner;
 	struct token_cache *cache = &c->token_cache;
 	struct cached_token *t = token_of(c, r->secret);
-	bool is_current = t->generation == resolve_generation(t->owner);
+	bool is_current = t->generation == resolve_generation_of(c, r->secret);
 	/* Tokens that were valid before have room of their own. */
 	size_t room = t->identity != NULL ? 2 * FETCHES_MAX : FETCHES_MAX;
 

@@ -5,7 +5,7 @@
  * Time    a token is kept for its TTL, a failure for a second. Consul keeps
  *	   both for the TTL, so a token that is used a moment too early stays
  *	   unusable. Requests with the same token share one fetch.
- *	   resolve_forget() ends all TTLs
+ *	   resolve_forget() ends all TTLs, and resolve_forget_token() one
  * Limits  tokens and failures are limited separately, so that guessed secrets
  *	   cannot push out valid ones
  * Source  docs/consul/acl.md 7.1, 7.2

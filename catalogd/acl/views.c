@@ -16,13 +16,19 @@ may(const struct view *v, enum access access)
 	return (judge_allows(v->call, RESOURCE_ACL, SLICE(""), access));
 }
 
+static void
+depend_on(struct view *v, enum acl_kind kind, struct slice key)
+{
+	v->index = acl_index(v->state, kind);
+	v->bucket_count = 0;
+	view_watches(v, GEN_ACL, key);
+}
+
 /* The reply depends on one object or, if that is NULL, on all of the kind. */
 static void
 depend(struct view *v, enum acl_kind kind, const void *object)
 {
-	v->index = acl_index(v->state, kind);
-	v->bucket_count = 0;
-	view_watches(v, GEN_ACL,
+	depend_on(v, kind,
 	    object != NULL ? *acl_id_of(kind, object)
 			   : slice_of_text(acl_kinds[kind].noun));
 }
@@ -155,7 +161,10 @@ view_acl_list(struct view *v, const void *request)
 			     "methodName at a time";
 		return;
 	}
-	depend(v, kind, NULL);
+	if (kind == ACL_TOKENS && q->include_global && !q->include_local)
+		depend_on(v, kind, ACL_GLOBAL_TOKENS);
+	else
+		depend(v, kind, NULL);
 	((struct acl_found *)v->reply)->objects.items = TYPE_EMPTY;
 	ACL_EACH(v->state, kind, row)
 		if (is_listed(q, kind, ACL_OF(row), now))

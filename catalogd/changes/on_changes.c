@@ -177,15 +177,16 @@ on_cancel(struct call *call)
 static void
 wait_for(struct reading *r, const struct selection *selection)
 {
-	const struct thing rights = thing_of(WATCH_RIGHTS, SLICE(""));
+	const struct thing rights[] = { thing_of(WATCH_RIGHTS, SLICE("")),
+		judge_token_thing(r->call) };
 	struct instant due =
 	    judge_caller(r->call) != NULL ? judge_due(r->call) : INSTANT_NEVER;
 	struct buf things = { 0 };
 
 	selection_things(selection, &things);
-	buf_put(&things, &rights, sizeof(rights));
+	buf_put(&things, rights, sizeof(rights));
 	r->watch = watch_new(r->owner, (const void *)things.data,
-	    things.size / sizeof(rights),
+	    things.size / sizeof(*rights),
 	    instant_before(due, r->until) ? due : r->until, on_wake, r);
 	watch_note_entry(r->watch, &r->woken_by);
 	r->call->on_cancel = on_cancel;

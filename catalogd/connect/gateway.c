@@ -8,25 +8,26 @@
 #include "common/model/gateway_types.h"
 #include "gateway.h"
 
-#define WILDCARD "*"
-
 struct links {
 	struct gateway_service *items;
 	size_t count;
 	size_t room;
 };
 
-const struct config_entry *
-gateway_find(const struct state *s, struct arena *arena, struct slice name)
+/* Returns the entry of the gateway with this name, of either kind, or NULL. */
+static const struct config_entry *
+gateway_find(struct view *v, struct slice name)
 {
-	const struct config_entry *entry;
+	static const enum entry_kind kinds[] = { ENTRY_INGRESS,
+		ENTRY_TERMINATING };
+	const struct config_entry *entry = NULL;
 
-	if (state_count(s, TABLE_ENTRIES) == 0)
-		return (NULL);
-	entry = entries_find(s, arena, ENTRY_INGRESS, name);
-	return (entry != NULL
-		    ? entry
-		    : entries_find(s, arena, ENTRY_TERMINATING, name));
+	for (size_t i = 0; entry == NULL && i < 2; i++) {
+		view_watches_named(v, GEN_ENTRIES_TABLE,
+		    KEY(v->arena, entry_kind_name(kinds[i]), name));
+		entry = entries_find(v->state, v->arena, kinds[i], name);
+	}
+	return (entry);
 }
 
 static void
@@ -76,6 +77,29 @@ links_written(struct view *v, const struct config_entry *entry)
 
 /* --- Wildcards. --- */
 
+static bool
+is_covered(const struct service_row *s)
+{
+	return (s->kind.size == 0 && !slice_is(s->name, "consul"));
+}
+
+bool
+gateway_dates_from(const struct state *state, struct arena *arena,
+    const struct service_row *instance)
+{
+	struct slice prefix = KEY(arena, instance->name);
+	struct row *row;
+
+	if (!is_covered(instance))
+		return (false);
+	STATE_EACH(state, ORDER_SERVICES_BY_NAME, prefix, row)
+		if (is_covered(SERVICE_OF(row)) &&
+		    SERVICE_OF(row)->indexes.create_index <
+			instance->indexes.create_index)
+			return (false);
+	return (true);
+}
+
 /* Turn a wildcard into the link to this service, which dates from its oldest
  * instance. Returns false if wildcards do not cover the service. */
 static bool
@@ -88,8 +112,7 @@ wildcard_fill(struct view *v, struct gateway_service *link, struct slice name)
 	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, prefix, row) {
 		const struct service_row *s = SERVICE_OF(row);
 
-		if (s->kind.size == 0 && !slice_is(s->name, "consul") &&
-		    s->indexes.create_index < oldest)
+		if (is_covered(s) && s->indexes.create_index < oldest)
 			oldest = s->indexes.create_index;
 	}
 	if (oldest == UINT64_MAX)
@@ -112,8 +135,14 @@ wildcard_expand(
 	struct row *row;
 
 	view_raise(v, index_of(v->state, INDEX_EXTINCTION));
-	if (is_ingress)
+	view_watches_named(v, WATCH_WILDCARDS, SLICE(""));
+	if (is_ingress) {
 		view_raise(v, index_of(v->state, INDEX_ENTRIES));
+		view_watches_named(v, GEN_ENTRIES_TABLE,
+		    entries_prefix(v->arena, ENTRY_PROXY_DEFAULTS));
+		view_watches_named(v, GEN_ENTRIES_TABLE,
+		    entries_prefix(v->arena, ENTRY_SERVICE_DEFAULTS));
+	}
 	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, SLICE(""), row) {
 		struct gateway_service link = *wildcard;
 
@@ -137,7 +166,8 @@ gateway_leads_to(
 	struct gateway_service *wildcard = NULL;
 
 	for (size_t i = 0; i < written.count; i++)
-		if (slice_is(written.items[i].service.name, WILDCARD))
+		if (slice_equal(
+			written.items[i].service.name, GATEWAY_WILDCARD))
 			wildcard = &written.items[i];
 		else if (slice_equal_fold(
 			     written.items[i].service.name, service))
@@ -188,18 +218,18 @@ links_sort(struct links *all)
 static struct links
 links_find(struct view *v, struct slice gateway)
 {
-	const struct config_entry *entry =
-	    gateway_find(v->state, v->arena, gateway);
+	const struct config_entry *entry = gateway_find(v, gateway);
 	struct links written, all = { 0 };
 
 	v->index = index_of(v->state, INDEX_GATEWAYS);
-	view_depends(v, GEN_ENTRIES_TABLE, SLICE(""));
-	view_depends(v, GEN_SERVICES_TABLE, SLICE(""));
+	view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
+	view_shows(v, GEN_SERVICES_TABLE, SLICE(""));
 	if (entry == NULL)
 		return (all);
 	written = links_written(v, entry);
 	for (size_t i = 0; i < written.count; i++)
-		if (slice_is(written.items[i].service.name, WILDCARD))
+		if (slice_equal(
+			written.items[i].service.name, GATEWAY_WILDCARD))
 			wildcard_expand(v, &written.items[i], &all);
 		else
 			link_add(v, &all, &written.items[i]);
@@ -256,6 +286,7 @@ view_gateway_dump(struct view *v, const void *request)
 	for (size_t i = 0; i < all.count && !state_is_over_budget(v->state);
 	     i++)
 		link_dump(v, &all.items[i], &room);
+	view_depends(v, GEN_SERVICES_TABLE, SLICE(""));
 	view_depends(v, GEN_NODES_TABLE, SLICE(""));
 	view_depends(v, GEN_CHECKS_TABLE, SLICE(""));
 }

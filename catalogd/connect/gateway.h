@@ -13,9 +13,12 @@
 
 #include "catalogd/read/view.h"
 
-/* Returns the entry of the gateway with this name, of either kind, or NULL. */
-const struct config_entry *gateway_find(
-    const struct state *, struct arena *, struct slice name);
+#define GATEWAY_WILDCARD SLICE("*")
+
+/* Returns whether the link that a wildcard gives a service dates from this
+ * instance, or would if the state had the instance. */
+bool gateway_dates_from(
+    const struct state *, struct arena *, const struct service_row *);
 /* Returns whether a gateway has a link to the service. A wildcard raises the
  * index of the view to that of its link. As in Consul, protocols do not count
  * here. */

@@ -14,6 +14,8 @@
 #include "catalogd/handlers.h"
 #include "catalogd/read/view.h"
 
+#define DESTINATION SLICE("destination")
+
 struct found {
 	struct intention *items;
 	size_t count;
@@ -61,13 +63,14 @@ found_sort(struct found *found)
 }
 
 /* Every reply has the index of the table, but a blocked request wakes only for
- * intentions from or to this name; if it is empty, for all. */
+ * intentions with this name at this end; if the name is empty, for all. */
 static void
-name_watch(struct view *v, struct slice name)
+name_watch(struct view *v, struct slice end, struct slice name)
 {
 	v->index = index_of(v->state, INDEX_INTENTIONS);
 	view_shows(v, GEN_INTENTIONS, SLICE(""));
-	view_watches(v, GEN_INTENTIONS, view_name(v, name));
+	view_watches_named(
+	    v, GEN_INTENTIONS, name.size > 0 ? KEY(v->arena, end, name) : name);
 }
 
 /* --- Get and List. --- */
@@ -98,7 +101,7 @@ view_intention(struct view *v, const void *request)
 	}
 	reply->intentions.items = arena_alloc(v->arena, sizeof(*it));
 	reply->intentions.items[reply->intentions.count++] = *it;
-	name_watch(v, it->destination_name);
+	name_watch(v, DESTINATION, it->destination_name);
 }
 
 /* A new secondary of a later Consul turns to entries if Legacy gives nothing.
@@ -114,7 +117,7 @@ view_intentions(struct view *v, const void *request)
 		found_add(v, &found, ORDER_INTENTIONS, SLICE(""));
 	reply->intentions.items = found_sort(&found);
 	reply->intentions.count = found.count;
-	name_watch(v, SLICE(""));
+	name_watch(v, DESTINATION, SLICE(""));
 }
 
 /* --- As entries. --- */
@@ -177,7 +180,7 @@ view_intention_entries(struct view *v, const void *request)
 	const struct row *row;
 	size_t room = 0;
 
-	name_watch(v, is_one ? q->name : SLICE(""));
+	name_watch(v, DESTINATION, is_one ? q->name : SLICE(""));
 	view_raise(v, is_export ? index_of(v->state, INDEX_ENTRIES) : 0);
 	STATE_EACH(v->state, ORDER_INTENTIONS_TO, prefix, row) {
 		struct intention_group group;
@@ -265,6 +268,7 @@ matches_find(
 		struct intention_end end = match->ends.items[i];
 		struct found found = { 0 };
 
+		name_watch(v, match->by, end.name);
 		do
 			found_add(v, &found, order,
 			    KEY(v->arena, end.namespace, end.name));
@@ -274,9 +278,7 @@ matches_find(
 		reply->matches.items[i].items = found_sort(&found);
 		reply->matches.items[i].count = found.count;
 	}
-	name_watch(v, SLICE("*"));
-	name_watch(
-	    v, match->ends.count == 1 ? match->ends.items[0].name : SLICE(""));
+	name_watch(v, match->by, SLICE("*"));
 }
 
 void

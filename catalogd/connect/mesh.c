@@ -4,6 +4,7 @@
 #include "catalogd/core/entries.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/service.h"
+#include "common/model/entry.h"
 #include "gateway.h"
 #include "mesh.h"
 
@@ -33,13 +34,16 @@ static void
 gateways_add(struct view *v, enum entry_kind kind, struct slice service,
     struct mesh_instances *to)
 {
-	struct slice prefix = entries_prefix(v->arena, kind);
+	const struct slice linked[] = { service, GATEWAY_WILDCARD };
+	struct slice_list prefixes =
+	    entries_linking(v->state, v->arena, kind, linked, 2);
 	struct row *row;
 
-	STATE_EACH(v->state, ORDER_ENTRIES, prefix, row)
-		if (gateway_leads_to(v, ENTRY_OF(row), service))
-			instances_add(
-			    v, ORDER_SERVICES_BY_NAME, ENTRY_OF(row)->name, to);
+	for (size_t i = 0; i < prefixes.count; i++)
+		STATE_EACH(v->state, ORDER_ENTRIES, prefixes.items[i], row)
+			if (gateway_leads_to(v, ENTRY_OF(row), service))
+				instances_add(v, ORDER_SERVICES_BY_NAME,
+				    ENTRY_OF(row)->name, to);
 	view_raise(v, index_of(v->state, INDEX_GATEWAYS));
 }
 
@@ -47,10 +51,11 @@ struct mesh_instances
 mesh_find(struct view *v, const struct service_specific_request *q)
 {
 	struct slice name = q->service_name;
+	unsigned kind = q->connect ? WATCH_MESH : WATCH_INGRESS;
 	struct mesh_instances found = { 0 };
 
-	view_watches(v, WATCH_MESH, KEY(v->arena, name));
-	view_watches(v, WATCH_GATEWAYS, SLICE(""));
+	view_watches(v, kind, KEY(v->arena, name));
+	view_watches(v, kind, KEY(v->arena, GATEWAY_WILDCARD));
 	view_watches(v, GEN_SERVICE, view_name(v, name)); /* for wildcards */
 	view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
 	view_shows(v, GEN_SERVICES_TABLE, SLICE(""));
@@ -71,15 +76,36 @@ mesh_find(struct view *v, const struct service_specific_request *q)
 
 /* --- Waking. --- */
 
+/* Wake the requests for the services that a gateway leads to. */
+static void
+notify_gateway(struct catalogd *c, const struct config_entry *entry)
+{
+	struct slice_list names;
+	unsigned kind;
+
+	if (entry == NULL)
+		return;
+	kind = entry_kind_of(entry->kind) == ENTRY_INGRESS ? WATCH_INGRESS
+							   : WATCH_MESH;
+	names = entry_linked(entry, &c->scratch);
+	for (size_t i = 0; i < names.count; i++)
+		watch_fire(c, thing_of(kind, KEY(&c->scratch, names.items[i])),
+		    SLICE(""));
+}
+
 static void
 notify_instance(struct catalogd *c, const struct row *row)
 {
-	struct slice key = service_mesh_key(row);
+	struct slice key = service_mesh_key(row), name = SERVICE_OF(row)->name;
 
 	if (key.size > 0)
 		watch_fire(c, thing_of(WATCH_MESH, key), SLICE(""));
-	if (gateway_find(c->state, &c->scratch, SERVICE_OF(row)->name) != NULL)
-		watch_fire(c, thing_of(WATCH_GATEWAYS, SLICE("")), SLICE(""));
+	if (state_count(c->state, TABLE_ENTRIES) == 0)
+		return;
+	notify_gateway(
+	    c, entries_find(c->state, &c->scratch, ENTRY_INGRESS, name));
+	notify_gateway(
+	    c, entries_find(c->state, &c->scratch, ENTRY_TERMINATING, name));
 }
 
 /* An empty id stands for all instances on the node. */
@@ -107,12 +133,49 @@ notify_row(struct catalogd *c, const struct row *row)
 		notify_instance(c, row);
 	else if (row->table == TABLE_ENTRIES &&
 		 entries_is_gateway(ENTRY_OF(row)))
-		watch_fire(c, thing_of(WATCH_GATEWAYS, SLICE("")), SLICE(""));
+		notify_gateway(c, ENTRY_OF(row));
 	else if (row->table == TABLE_NODES)
 		notify_instances(c, NODE_OF(row)->node, SLICE(""));
 	else if (row->table == TABLE_CHECKS)
 		notify_instances(
 		    c, CHECK_OF(row)->node, CHECK_OF(row)->service_id);
+}
+
+static bool
+dates_link(struct catalogd *c, const struct row *row)
+{
+	return (row != NULL && row->table == TABLE_SERVICES &&
+		gateway_dates_from(c->state, &c->scratch, SERVICE_OF(row)));
+}
+
+static bool
+keeps_name_and_kind(const struct row *old, const struct row *new)
+{
+	if (old == NULL || new == NULL || old->table != TABLE_SERVICES)
+		return (false);
+	return (slice_equal(SERVICE_OF(old)->name, SERVICE_OF(new)->name) &&
+		slice_equal(SERVICE_OF(old)->kind, SERVICE_OF(new)->kind));
+}
+
+/* A wildcard reads all instances, but shows only the oldest of each service. */
+static void
+notify_wildcards(struct catalogd *c)
+{
+	const struct thing wildcards = thing_of(WATCH_WILDCARDS, SLICE(""));
+
+	if (!watch_has(c, wildcards))
+		return;
+	for (size_t i = 0; i < c->state->change_count; i++) {
+		const struct row *old = c->state->changes[i].old;
+		const struct row *new = c->state->changes[i].new;
+
+		if (keeps_name_and_kind(old, new))
+			continue;
+		if (dates_link(c, old) || dates_link(c, new)) {
+			watch_fire(c, wildcards, SLICE(""));
+			return;
+		}
+	}
 }
 
 void
@@ -122,4 +185,5 @@ mesh_notify(struct catalogd *c)
 		notify_row(c, c->state->changes[i].old);
 		notify_row(c, c->state->changes[i].new);
 	}
+	notify_wildcards(c);
 }

@@ -1,8 +1,10 @@
 /*
  * Views that are computed from configuration entries: the discovery chain of a
- * service, and the defaults of its proxies.
+ * service, and the defaults of its proxies. They have the index of the table,
+ * but a blocked request wakes only for the entries that were looked up.
  *
  * Source  docs/consul/connect.md 12 and 13
+ * Tests   tests/catalogd/mesh_watch_test.c
  */
 #include "ca_task.h"
 #include "catalogd/acl/rule.h"
@@ -15,6 +17,33 @@
 #include "common/model/access_logs.h"
 
 #define PROTOCOL SLICE("protocol")
+
+static void
+entry_watch(void *view, enum entry_kind kind, struct slice name)
+{
+	struct view *v = view;
+
+	view_watches_named(
+	    v, GEN_ENTRIES_TABLE, KEY(v->arena, entry_kind_name(kind), name));
+}
+
+static const struct config_entry *
+entry_find(struct view *v, enum entry_kind kind, struct slice name)
+{
+	entry_watch(v, kind, name);
+	return (entries_find(v->state, v->arena, kind, name));
+}
+
+/* Call this after the last lookup. A read that was cut short does not know what
+ * else a worker will look up. */
+static void
+table_depends(struct view *v)
+{
+	v->index = index_of(v->state, INDEX_ENTRIES);
+	view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
+	if (state_is_over_budget(v->state))
+		view_watches(v, GEN_ENTRIES_TABLE, SLICE(""));
+}
 
 /* --- Discovery chains. --- */
 
@@ -48,10 +77,10 @@ view_chain(struct view *v, const void *request)
 		.trust_domain = ca != NULL
 				    ? ca_trust_domain(ca->cluster_id, v->arena)
 				    : SLICE(""),
+		.on_lookup = entry_watch,
+		.arg = v,
 	};
 
-	v->index = index_of(v->state, INDEX_ENTRIES);
-	view_depends(v, GEN_ENTRIES_TABLE, SLICE(""));
 	view_depends(v, GEN_CA, SLICE(""));
 	if (q->name.size == 0)
 		v->refusal = "Must provide service name";
@@ -60,6 +89,7 @@ view_chain(struct view *v, const void *request)
 	else if (chain_compile(&source, q, v->arena, &reply->chain, &v->why) !=
 		 ERR_OK)
 		v->refusal = buf_text(&v->why);
+	table_depends(v);
 }
 
 /* --- The defaults of proxies. --- */
@@ -124,7 +154,7 @@ static struct slice
 protocol_of(struct view *v, struct slice service, struct slice fallback)
 {
 	const struct config_entry *e =
-	    entries_find(v->state, v->arena, ENTRY_SERVICE_DEFAULTS, service);
+	    entry_find(v, ENTRY_SERVICE_DEFAULTS, service);
 	struct buf encoded = { 0 };
 	struct slice protocol;
 
@@ -142,8 +172,8 @@ protocol_of(struct view *v, struct slice service, struct slice fallback)
 static struct slice
 global_take(struct view *v, struct defaults *d)
 {
-	const struct config_entry *e = entries_find(
-	    v->state, v->arena, ENTRY_PROXY_DEFAULTS, ENTRY_GLOBAL);
+	const struct config_entry *e =
+	    entry_find(v, ENTRY_PROXY_DEFAULTS, ENTRY_GLOBAL);
 	struct slice protocol = SLICE("");
 
 	d->config.items = arena_array(
@@ -167,7 +197,7 @@ service_take(struct view *v, struct defaults *d, struct slice name,
     struct slice fallback)
 {
 	const struct config_entry *e =
-	    entries_find(v->state, v->arena, ENTRY_SERVICE_DEFAULTS, name);
+	    entry_find(v, ENTRY_SERVICE_DEFAULTS, name);
 	struct pair protocol = { PROTOCOL, protocol_of(v, name, fallback) };
 
 	if (protocol.value.size > 0)
@@ -256,8 +286,6 @@ view_defaults(struct view *v, const void *request)
 	bool is_old = q->upstreams.count == 0;
 	size_t count = is_old ? q->old_upstreams.count : q->upstreams.count;
 
-	v->index = index_of(v->state, INDEX_ENTRIES);
-	view_depends(v, GEN_ENTRIES_TABLE, SLICE(""));
 	configs = service_take(v, d, q->name, protocol);
 	d->upstreams.items =
 	    arena_array(v->arena, count, sizeof(*d->upstreams.items));
@@ -268,4 +296,5 @@ view_defaults(struct view *v, const void *request)
 		    protocol, configs, q->mesh_gateway);
 	if (is_old && d->upstreams.count > 0)
 		upstreams_to_map(reply, v->arena);
+	table_depends(v);
 }

@@ -143,6 +143,8 @@ lookup(struct compiler *c, enum entry_kind kind, struct slice name)
 	const struct entry_change *change = c->source->change;
 	const struct config_entry *e;
 
+	if (c->source->on_lookup != NULL)
+		c->source->on_lookup(c->source->arg, kind, name);
 	if (change != NULL && change->kind == kind &&
 	    slice_equal(change->name, name))
 		e = change->entry;

@@ -30,6 +30,10 @@ struct chain_source {
 	const struct entry_change *change; /* lent, or NULL */
 	struct slice datacenter;	   /* ours */
 	struct slice trust_domain;
+	/* Is told of each entry that is looked up, found or not. May be NULL.
+	 */
+	void (*on_lookup)(void *arg, enum entry_kind, struct slice name);
+	void *arg;
 };
 
 /* Compile the chain of a service. The arena and the entries lend its parts.

@@ -85,9 +85,8 @@ is_affected(struct trial *t, const struct config_entry *e)
 }
 
 static bool
-kind_fits(struct trial *t, enum entry_kind kind)
+prefix_fits(struct trial *t, enum entry_kind kind, struct slice prefix)
 {
-	struct slice prefix = entries_prefix(&t->state->arena, kind);
 	struct row *row;
 
 	STATE_EACH(t->state, ORDER_ENTRIES, prefix, row) {
@@ -98,6 +97,21 @@ kind_fits(struct trial *t, enum entry_kind kind)
 					    : compiles(t, e->name)))
 			return (false);
 	}
+	return (true);
+}
+
+static bool
+kind_fits(struct trial *t, enum entry_kind kind)
+{
+	struct arena *arena = &t->state->arena;
+	struct slice_list prefixes;
+
+	if (t->change->kind == ENTRY_PROXY_DEFAULTS)
+		return (prefix_fits(t, kind, entries_prefix(arena, kind)));
+	prefixes = entries_linking(t->state, arena, kind, &t->change->name, 1);
+	for (size_t i = 0; i < prefixes.count; i++)
+		if (!prefix_fits(t, kind, prefixes.items[i]))
+			return (false);
 	return (true);
 }
 

@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "common/model/dns_instance.h"
+#include "common/model/entry.h"
 #include "derived.h"
 #include "node.h"
 
@@ -204,6 +205,41 @@ links_change(struct btree *tree, const struct row *old, struct row *new)
 		derived_subjects(new, link_add, &linking);
 }
 
+/* --- The links of configuration entries. --- */
+
+/* A link has only so much of its entry's key, since an entry may have a long
+ * name and thousands of links. */
+#define LINK_ENTRY_BYTES 96
+
+static void
+entry_count(struct state *s, const struct row *entry, bool is_up)
+{
+	struct arena arena = { 0 };
+	struct slice_list names = entry_linked(ENTRY_OF(entry), &arena);
+	struct slice head = entry->keys[0];
+	struct buf key = { 0 };
+
+	if (head.size > LINK_ENTRY_BYTES)
+		head.size = LINK_ENTRY_BYTES;
+	for (size_t i = 0; i < names.count; i++) {
+		buf_reset(&key);
+		key_put(&key, names.items[i]);
+		buf_put_slice(&key, head);
+		counter_change(s, ORDER_ENTRY_LINKS, buf_slice(&key), is_up);
+	}
+	buf_deinit(&key);
+	arena_deinit(&arena);
+}
+
+static void
+entry_change(struct state *s, const struct row *old, const struct row *new)
+{
+	if (new != NULL)
+		entry_count(s, new, true);
+	if (old != NULL)
+		entry_count(s, old, false);
+}
+
 /* --- All tables. --- */
 
 void
@@ -225,6 +261,9 @@ derived_change(struct state *s, const struct row *old, struct row *new)
 		break;
 	case TABLE_SESSIONS:
 		links_change(&s->orders[ORDER_SESSIONS_OF_CHECK], old, new);
+		break;
+	case TABLE_ENTRIES:
+		entry_change(s, old, new);
 		break;
 	default:
 		break;

@@ -3,6 +3,8 @@
  *
  * Tests  tests/compat/config_entries.py
  */
+#include <string.h>
+
 #include "chain.h"
 #include "entries.h"
 #include "index.h"
@@ -22,6 +24,34 @@ struct slice
 entries_prefix(struct arena *arena, enum entry_kind kind)
 {
 	return (KEY(arena, entry_kind_name(kind)));
+}
+
+struct slice_list
+entries_linking(const struct state *s, struct arena *arena,
+    enum entry_kind kind, const struct slice *services, size_t count)
+{
+	struct slice_list heads = { 0 };
+	struct buf found = { 0 };
+	const struct row *row;
+
+	for (size_t i = 0; i < count; i++) {
+		size_t skipped = KEY(arena, services[i]).size;
+		struct slice prefix =
+		    KEY(arena, services[i], entry_kind_name(kind));
+
+		STATE_EACH(s, ORDER_ENTRY_LINKS, prefix, row) {
+			struct slice head = slice_tail(row->keys[0], skipped);
+
+			buf_put(&found, &head, sizeof(head));
+		}
+	}
+	heads.count = found.size / sizeof(*heads.items);
+	heads.items = arena_array(arena, heads.count, sizeof(*heads.items));
+	if (heads.count > 0)
+		memcpy(heads.items, found.data, found.size);
+	buf_deinit(&found);
+	slices_sort_unique(heads.items, &heads.count);
+	return (heads);
 }
 
 bool

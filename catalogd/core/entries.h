@@ -17,6 +17,10 @@ uint64_t entries_version(
     const struct state *, struct arena *, const struct config_entry *);
 /* Returns the prefix of all entries of a kind in ORDER_ENTRIES. */
 struct slice entries_prefix(struct arena *, enum entry_kind);
+/* Returns sorted prefixes in ORDER_ENTRIES that lead to all entries of a kind
+ * that have one of these services in entry_linked(), and seldom to others. */
+struct slice_list entries_linking(const struct state *, struct arena *,
+    enum entry_kind, const struct slice *services, size_t count);
 bool entries_is_gateway(const struct config_entry *);
 
 /* Apply entry 22 of the log. *is_done is false if a compare-and-set failed. */

@@ -23,10 +23,18 @@
 #define LARGE_BYTES ((size_t)64 * 1024)
 #define UNSENT_MAX  ((size_t)16 * 1024 * 1024)
 
+/* The subscriptions of one token. */
+struct bearers {
+	struct idmap_node node; /* the hash of judge_token_thing() */
+	LIST_HEAD(, subscription) list;
+};
+
 /* The open call of one agent for one view; in the arena of the call. */
 struct subscription {
 	TAILQ_ENTRY(subscription) entry;
 	TAILQ_ENTRY(subscription) among_all;
+	LIST_ENTRY(subscription) among_bearers;
+	struct bearers *bearers;    /* lent; NULL without a caller */
 	struct subscriptions *list; /* that has `entry`, or NULL */
 	struct catalogd *owner;	    /* lent */
 	struct call *call;
@@ -110,6 +118,34 @@ list_enter(struct subscription *s, struct subscriptions *list)
 	s->list = list;
 }
 
+static void
+bearers_enter(struct subscription *s)
+{
+	struct idmap *map = &s->owner->feed.by_token;
+	uint64_t hash;
+
+	if (judge_caller(s->call) == NULL)
+		return;
+	hash = judge_token_thing(s->call).hash;
+	if ((s->bearers = idmap_get(map, hash)) == NULL) {
+		s->bearers = xcalloc(1, sizeof(*s->bearers));
+		s->bearers->node.id = hash;
+		idmap_put(map, &s->bearers->node);
+	}
+	LIST_INSERT_HEAD(&s->bearers->list, s, among_bearers);
+}
+
+static void
+bearers_leave(struct subscription *s)
+{
+	if (s->bearers == NULL)
+		return;
+	LIST_REMOVE(s, among_bearers);
+	if (LIST_EMPTY(&s->bearers->list))
+		free(idmap_take(&s->owner->feed.by_token, s->bearers->node.id));
+	s->bearers = NULL;
+}
+
 /* Take the call out of the feed. It still counts as a user of its view. */
 static void
 detach(struct subscription *s)
@@ -118,6 +154,7 @@ detach(struct subscription *s)
 
 	assert(feed->count > 0);
 	list_leave(s);
+	bearers_leave(s);
 	TAILQ_REMOVE(&feed->all, s, among_all);
 	metrics_add(METRIC_views_fed, (double)--feed->count);
 	ev_timer_stop(s->owner->daemon->loop, &s->timer);
@@ -364,6 +401,7 @@ enter(struct subscription *s)
 		return;
 	}
 	s->view->users++;
+	bearers_enter(s);
 	TAILQ_INSERT_TAIL(&feed->all, s, among_all);
 	metrics_add(METRIC_views_fed, (double)++feed->count);
 	s->call->on_cancel = on_cancel;
@@ -424,6 +462,31 @@ on_sweep(struct ev_loop *loop, ev_timer *timer, int events)
 	}
 	if (feed->unswept == 0)
 		ev_timer_stop(loop, timer);
+}
+
+static void
+sweep_start(struct catalogd *c)
+{
+	if (!ev_is_active(&c->feed.sweep))
+		ev_timer_again(c->daemon->loop, &c->feed.sweep);
+}
+
+/* The calls go to the front, where the sweep begins. */
+void
+feed_review(struct catalogd *c, struct thing token)
+{
+	struct feed *feed = &c->feed;
+	const struct bearers *bearers = idmap_get(&feed->by_token, token.hash);
+	struct subscription *s;
+
+	if (bearers == NULL)
+		return;
+	LIST_FOREACH(s, &bearers->list, among_bearers) {
+		TAILQ_REMOVE(&feed->all, s, among_all);
+		TAILQ_INSERT_HEAD(&feed->all, s, among_all);
+		feed->unswept += feed->unswept < feed->count;
+	}
+	sweep_start(c);
 }
 
 /* --- Time. --- */
@@ -570,8 +633,7 @@ feed_turn(struct catalogd *c)
 	if (feed->generation != resolve_generation(c)) {
 		feed->generation = resolve_generation(c);
 		feed->unswept = feed->count;
-		if (!ev_is_active(&feed->sweep))
-			ev_timer_again(c->daemon->loop, &feed->sweep);
+		sweep_start(c);
 	}
 	if (feed->applied != c->applied) {
 		feed->applied = c->applied;
@@ -595,6 +657,7 @@ feed_init(struct catalogd *c)
 	tree_init(&feed->views);
 	tree_init(&feed->by_service);
 	TAILQ_INIT(&feed->all);
+	idmap_init(&feed->by_token);
 	TAILQ_INIT(&feed->ahead);
 	TAILQ_INIT(&feed->ready);
 	TAILQ_INIT(&feed->large);

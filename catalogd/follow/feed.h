@@ -16,8 +16,8 @@
  *	ready    is answered at the end of the turn
  *
  * Going back  a subscription is placed again after a scan, and when its minimum
- *	       index is reached. It is authorized again when an ACL table
- *	       changes, its token expires, or its time is up
+ *	       index is reached. It is authorized again when its token, a policy
+ *	       or a role changes, its token expires, or its time is up
  * Bounds      FEED_CALLS_MAX and FEED_BYTES_MAX. A large view is scanned less
  *	       often, so one version may hold several changes
  * Tests       tests/cluster/views_test.py, views_lag_test.py
@@ -33,6 +33,7 @@ struct feed {
 	size_t bytes;
 	struct buf name;		/* for looking one up */
 	TAILQ_HEAD(, subscription) all; /* but those that are being scanned */
+	struct idmap by_token;		/* the same, if they have a caller */
 	size_t count;
 	struct subscriptions ahead, large, ready;
 	uint64_t applied;    /* when `ahead` was last looked at */
@@ -45,6 +46,8 @@ void feed_init(struct catalogd *);
 /* Make a subscription of an authorized call. */
 void feed_call(struct catalogd *, struct call *, const void *request,
     const struct view_wish *);
+/* A token has changed: authorize its calls again. See judge_token_thing(). */
+void feed_review(struct catalogd *, struct thing token);
 /* End of turn: answer the calls that are ready. */
 void feed_turn(struct catalogd *);
 

@@ -80,6 +80,7 @@ step_mark(struct scan *scan)
 	    &v->next_arena, &v->next_ticket);
 	v->has_woken |= v->fired_at != UINT64_MAX;
 	watch_free(v->watch);
+	assert(read->named_count == 0);
 	/* The call that lends a prefix ends before the watch does. */
 	arena_reset(&v->watched);
 	for (size_t i = 0; i < read->thing_count; i++) {

@@ -106,16 +106,20 @@ on_wake(void *arg, bool is_over)
 
 static watch_fn on_review;
 
-/* Watch the caller's rights apart from the rows, so that a change to another
- * token costs no scan. */
+/* Watch the caller's rights apart from the rows, so that a change to the
+ * policy of others costs no scan. */
 static void
 review_start(struct query *q)
 {
-	const struct thing rights = thing_of(WATCH_RIGHTS, SLICE(""));
+	const struct call *call = q->viewing.scan.call;
+	struct thing rights[2];
 
-	if (judge_caller(q->viewing.scan.call) != NULL)
-		q->review = watch_new(q->viewing.scan.owner, &rights, 1,
-		    judge_due(q->viewing.scan.call), on_review, q);
+	if (judge_caller(call) == NULL)
+		return;
+	rights[0] = thing_of(WATCH_RIGHTS, SLICE(""));
+	rights[1] = judge_token_thing(call);
+	q->review = watch_new(
+	    q->viewing.scan.owner, rights, 2, judge_due(call), on_review, q);
 }
 
 static void
@@ -173,9 +177,13 @@ query_mark(struct scan *scan)
 		ticket_prepare(q);
 	watch_free(q->watch);
 	q->watch = NULL;
-	if (q->viewing.min_index > 0 && !q->is_over && !scan_has_answer(scan))
-		q->watch = watch_new(scan->owner, v->things, v->thing_count,
-		    q->until, on_wake, q);
+	if (q->viewing.min_index > 0 && !q->is_over && !scan_has_answer(scan)) {
+		size_t count;
+		const struct thing *things = view_things(v, &count);
+
+		q->watch =
+		    watch_new(scan->owner, things, count, q->until, on_wake, q);
+	}
 }
 
 static void

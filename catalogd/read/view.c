@@ -20,6 +20,38 @@ view_watches(struct view *v, unsigned kind, struct slice key)
 }
 
 void
+view_watches_named(struct view *v, unsigned kind, struct slice key)
+{
+	struct thing thing;
+
+	if (v->named_count > VIEW_NAMED_MAX)
+		return;
+	thing = thing_of(kind, key);
+	for (size_t i = 0; i < v->named_count; i++)
+		if (v->named[i].hash == thing.hash)
+			return;
+	if (v->named_count == VIEW_NAMED_MAX)
+		thing = thing_of(kind, SLICE(""));
+	v->named = view_grow(
+	    v, v->named, v->named_count, &v->named_room, sizeof(thing));
+	v->named[v->named_count++] = thing;
+}
+
+const struct thing *
+view_things(const struct view *v, size_t *count)
+{
+	struct thing *all;
+
+	*count = v->thing_count + v->named_count;
+	if (v->named_count == 0)
+		return (v->things);
+	all = arena_array(v->arena, *count, sizeof(*all));
+	memcpy(all, v->things, v->thing_count * sizeof(*all));
+	memcpy(all + v->thing_count, v->named, v->named_count * sizeof(*all));
+	return (all);
+}
+
+void
 view_shows(struct view *v, enum gen_kind kind, struct slice key)
 {
 	uint32_t bucket = genpage_bucket(kind, key);

@@ -22,6 +22,7 @@
 #include "watch.h"
 
 #define VIEW_BUCKETS_MAX 8
+#define VIEW_NAMED_MAX	 512
 #define VIEW_RANGE_MAX	 32
 
 /* Limits view_instances() to the first instances in a range of the keys of
@@ -51,6 +52,8 @@ struct view {
 	struct buf why;	     /* buffer for `refusal` */
 	struct thing things[WATCH_THINGS_MAX];
 	size_t thing_count;
+	struct thing *named; /* in the arena; see view_watches_named() */
+	size_t named_count, named_room;
 	uint32_t buckets[VIEW_BUCKETS_MAX];
 	size_t bucket_count;
 };
@@ -66,6 +69,13 @@ void view_shows(struct view *, enum gen_kind, struct slice key);
 /* Wake blocked requests. For things that have no counter in the generation
  * page, such as one session. */
 void view_watches(struct view *, unsigned kind, struct slice key);
+
+/* The same for one of many things that a request or its rows name. Beyond
+ * VIEW_NAMED_MAX, the empty key stands for all of the kind. Views that clients
+ * follow cannot use this. */
+void view_watches_named(struct view *, unsigned kind, struct slice key);
+/* Returns all that a blocked request must watch, in the arena of the view. */
+const struct thing *view_things(const struct view *, size_t *count);
 
 /* Let the index be at least this. */
 void view_raise(struct view *, uint64_t index);
@@ -111,6 +121,8 @@ void view_instances(struct view *, const struct service_specific_request *,
     bool with_checks, view_add_fn *);
 
 /* --- acl/views.c --- */
+/* The key of GEN_ACL for the list that secondary datacenters follow. */
+#define ACL_GLOBAL_TOKENS SLICE("global tokens")
 view_fn view_acl_token;
 view_fn view_acl_list;
 view_fn view_acl_batch;

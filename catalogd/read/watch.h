@@ -37,8 +37,10 @@ enum watch_kind {
 	WATCH_SESSION,		   /* by id */
 	WATCH_NODE_SESSIONS,	   /* by node */
 	WATCH_MESH,		   /* by service_mesh_key() */
-	WATCH_GATEWAYS,		   /* their entries and instances */
-	WATCH_RIGHTS,	   /* of any token; a second watch of a request */
+	WATCH_INGRESS,	   /* ingress gateways, by the KEY() of a service */
+	WATCH_WILDCARDS,   /* the services that a gateway's "*" covers */
+	WATCH_RIGHTS,	   /* of all tokens; a second watch of a request */
+	WATCH_TOKEN,	   /* by secret */
 	WATCH_COORDINATES, /* by node */
 	WATCH_ADDRESS,	   /* of a node or instance; see addresses.h */
 	WATCH_TABLE,	   /* plus an enum table: any logged change of it */

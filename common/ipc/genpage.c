@@ -41,8 +41,10 @@ genpage_bucket(enum gen_kind kind, struct slice key)
 	case GEN_TOLD_ACL:
 	case GEN_WROTE_CATALOG:
 	case GEN_WROTE_KEYS:
+	case GEN_ALL_TOKENS:
 		return (STATE_BUCKETS + VIEW_BUCKETS + (kind - GEN_TOLD_ACL));
 	case GEN_VIEW:
+	case GEN_TOKEN:
 		return (STATE_BUCKETS + mixed % VIEW_BUCKETS);
 	default:
 		return (mixed % STATE_BUCKETS);

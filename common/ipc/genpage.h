@@ -47,13 +47,17 @@ enum gen_kind {
 	GEN_LEADER,	   /* who leads, or that nobody does */
 	GEN_QUERIES_TABLE, /* prepared queries */
 	/* These take no key, and share their buckets with nothing. */
-	GEN_ACL,  /* the rights of any token */
+	GEN_ACL,  /* the rights of any token that exists */
 	GEN_PASS, /* never raised; a stamp of it is a pass (httpd/ask/pass.h) */
 	GEN_TOLD_ACL,	   /* the rights of any token at the servers */
 	GEN_WROTE_CATALOG, /* a write has passed through this agent */
 	GEN_WROTE_KEYS,
+	GEN_ALL_TOKENS, /* a policy, a role, or else what many tokens share */
 	/* One view of a client agent. It shares buckets only with others. */
 	GEN_VIEW,
+	/* One token, by its secret. It has the buckets of views, since only
+	 * servers have tokens in their state. */
+	GEN_TOKEN,
 };
 
 /* Agents name buckets to each other, so all builds must compute the same. */

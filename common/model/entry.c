@@ -147,3 +147,26 @@ entry_related(const struct config_entry *e, struct arena *arena)
 	slices_sort_unique(names.items, &names.count);
 	return (names);
 }
+
+struct slice_list
+entry_linked(const struct config_entry *e, struct arena *arena)
+{
+	struct slice_list related = entry_related(e, arena), names = { 0 };
+	size_t room = related.count + e->services.count;
+
+	for (size_t i = 0; i < e->listeners.count; i++)
+		room += e->listeners.items[i].services.count;
+	names.items = arena_array(arena, room, sizeof(*names.items));
+	for (size_t i = 0; i < related.count; i++)
+		names.items[names.count++] = related.items[i];
+	for (size_t i = 0; i < e->listeners.count; i++) {
+		const struct ingress_listener *l = &e->listeners.items[i];
+
+		for (size_t at = 0; at < l->services.count; at++)
+			names.items[names.count++] = l->services.items[at].name;
+	}
+	for (size_t i = 0; i < e->services.count; i++)
+		names.items[names.count++] = e->services.items[i].name;
+	slices_sort_unique(names.items, &names.count);
+	return (names);
+}

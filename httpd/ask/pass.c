@@ -1,4 +1,6 @@
 /* Which tokens may have the cached answers of which scopes; see pass.h. */
+#include <assert.h>
+
 #include "answer.h"
 #include "common/codec/msgpack.h"
 #include "common/ipc/scope.h"
@@ -19,18 +21,6 @@ key_make(
 	return (buf_slice(&h->scratch));
 }
 
-static const struct stamp *
-stamp_find(const struct question *q, enum gen_kind kind)
-{
-	const struct stamp *stamps = (const void *)q->stamps.data;
-	uint32_t bucket = genpage_bucket(kind, SLICE(""));
-
-	for (size_t i = 0; i < q->stamps.size / sizeof(*stamps); i++)
-		if (stamps[i].bucket == bucket)
-			return (&stamps[i]);
-	return (NULL);
-}
-
 bool
 pass_is_held(struct httpd *h, enum method method, const void *request,
     struct slice token)
@@ -46,19 +36,44 @@ pass_is_held(struct httpd *h, enum method method, const void *request,
 bool
 pass_has_come(const struct question *q)
 {
-	return (stamp_find(q, GEN_PASS) != NULL);
+	const struct stamp *stamps = (const void *)q->stamps.data;
+	uint32_t bucket = genpage_bucket(GEN_PASS, SLICE(""));
+
+	for (size_t i = 0; i < q->stamps.size / sizeof(*stamps); i++)
+		if (stamps[i].bucket == bucket)
+			return (true);
+	return (false);
+}
+
+/* Append the stamps that end with the caller's rights: all but those of the
+ * rows. A catalogd of an earlier build names the rights by GEN_ACL. */
+static void
+rights_put(const struct question *q, struct buf *out)
+{
+	const struct stamp *stamps = (const void *)q->stamps.data;
+	uint32_t any = genpage_bucket(GEN_ACL, SLICE(""));
+
+	for (size_t i = 0; i < q->stamps.size / sizeof(*stamps); i++)
+		if (stamps[i].bucket == any ||
+		    !genpage_is_of_state(stamps[i].bucket))
+			buf_put(out, &stamps[i], sizeof(*stamps));
 }
 
 void
 pass_add(const struct question *q, const void *request, struct slice token)
 {
 	static struct blob empty = { .references = 1 };
-	const struct stamp *rights = stamp_find(q, GEN_ACL);
 	enum method method = q->pieces[0].method;
 	struct httpd *h = q->asking->httpd;
+	struct buf rights = { 0 };
 	struct slice scope;
 
-	if (rights != NULL && scope_of(method, request, &scope))
-		answers_add(h->answers, key_make(h, method, scope, token),
-		    &empty, 0, q->epoch, rights, 1);
+	assert(pass_has_come(q));
+	if (!scope_of(method, request, &scope))
+		return;
+	rights_put(q, &rights);
+	answers_add(h->answers, key_make(h, method, scope, token), &empty, 0,
+	    q->epoch, (const void *)rights.data,
+	    rights.size / sizeof(struct stamp));
+	buf_deinit(&rights);
 }

@@ -5,8 +5,8 @@
  * A read has a scope (common/ipc/scope.h). If the caller may read all of it,
  * catalogd adds the stamp GEN_PASS. The answer is then cached without its
  * token, and the token gets a pass for the scope, which is an empty answer in
- * the same cache. Only a token with a pass is given such an answer, and any
- * change to the ACL tables ends all passes.
+ * the same cache. Only a token with a pass is given such an answer. A pass
+ * ends when its token, a policy or a role changes.
  *
  * Tests  tests/cluster/judge_test.py
  */

@@ -4,6 +4,7 @@
 
 #include "agent.h"
 #include "catalogd/read/view.h"
+#include "common/base/xmalloc.h"
 
 struct watcher {
 	struct watch *watch; /* owned, or NULL */
@@ -12,9 +13,10 @@ struct watcher {
 };
 
 static struct agent agent;
-static struct arena arena; /* until watching_end() */
+static struct arena arena; /* for the tests; freed by watching_end() */
 static struct watcher *watchers;
 static size_t watcher_count;
+static struct call reader_call; /* of watcher_read(), without ACLs */
 static unsigned seed;
 
 static inline void
@@ -44,7 +46,7 @@ watching_begin(size_t count)
 	agent.c.page = genpage_create(path);
 	watch_init(&agent.c.watches);
 	watcher_count = count;
-	return (watchers = arena_array(&arena, count, sizeof(*watchers)));
+	return (watchers = xcalloc(count + 1, sizeof(*watchers)));
 }
 
 static inline void
@@ -54,6 +56,7 @@ watching_end(void)
 		watch_free(watchers[i].watch);
 		buf_deinit(&watchers[i].reply);
 	}
+	free(watchers);
 	CHECK_EQ(agent.c.watches.topics.count, 0);
 	idmap_deinit(&agent.c.watches.topics);
 	genpage_close(agent.c.page);
@@ -123,11 +126,12 @@ static inline void
 watcher_read(struct watcher *w, view_fn *look, const struct type *reply,
     const void *request)
 {
-	static const struct call call;
 	struct view v = { .state = agent.c.state,
-		.call = &call,
+		.call = &reader_call,
 		.arena = &agent.c.scratch,
 		.datacenter = T("dc1") };
+	const struct thing *things;
+	size_t count;
 
 	arena_reset(v.arena);
 	v.reply = arena_alloc(v.arena, reply->size);
@@ -137,7 +141,8 @@ watcher_read(struct watcher *w, view_fn *look, const struct type *reply,
 		buf_put_text(&w->reply, v.refusal);
 	else
 		type_encode(reply, v.reply, &w->reply);
-	watcher_start(w, v.things, v.thing_count);
+	things = view_things(&v, &count);
+	watcher_start(w, things, count);
 	buf_deinit(&v.why);
 }
 

@@ -1,0 +1,336 @@
+/* A token concerns only its own callers: catalogd/apply.c, acl/resolve.c and
+ * acl/judge.c. SEED=n replays one history. */
+#include "catalogd/acl/judge.h"
+#include "catalogd/acl/trial.h"
+#include "catalogd/core/acl.h"
+#include "common/model/fsm_kinds.h"
+#include "watching.h"
+
+#define POLICIES 3
+#define OTHER	 1000000 /* the number of a token that nobody uses */
+
+static struct call
+    *calls; /* one for each watcher, with the token of its number */
+
+static struct slice
+id_of(unsigned kind, size_t number)
+{
+	return (arena_printf(
+	    &arena, "%08x-0000-4000-8000-%012zu", kind + 1, number));
+}
+
+static struct slice
+secret_of(size_t number)
+{
+	return (id_of(ACL_KIND_COUNT, number));
+}
+
+static bool
+object_set(enum acl_kind kind, void *object)
+{
+	const struct acl_batch batch = { .objects = { object, 1 },
+		.allow_missing_links = true };
+
+	return (commit(acl_kinds[kind].set_entry,
+	    fsm_kind_of(acl_kinds[kind].set_entry).entry, &batch));
+}
+
+static void
+object_delete(enum acl_kind kind, size_t number)
+{
+	struct slice id = id_of(kind, number);
+	const struct acl_batch batch = { .ids = { &id, 1 } };
+
+	CHECK(commit(acl_kinds[kind].delete_entry,
+	    fsm_kind_of(acl_kinds[kind].delete_entry).entry, &batch));
+}
+
+static void
+token_set(size_t number, struct slice secret, size_t policy)
+{
+	struct acl_link link = { .id = id_of(ACL_POLICIES, policy) };
+	struct acl_token token = { .accessor_id = id_of(ACL_TOKENS, number),
+		.secret_id = secret,
+		.policies = { &link, 1 } };
+
+	CHECK(object_set(ACL_TOKENS, &token));
+}
+
+static void
+policy_set(size_t number, unsigned version)
+{
+	struct acl_policy policy = { .id = id_of(ACL_POLICIES, number),
+		.name = arena_printf(&arena, "p%zu", number),
+		.rules = arena_printf(
+		    &arena, "key \"%u\" { policy = \"read\" }", version) };
+
+	CHECK(object_set(ACL_POLICIES, &policy));
+}
+
+/* Judge a call and watch its rights, as a blocking read does. A call with an
+ * unknown token is left without a caller. */
+static void
+call_judge(size_t i, struct slice secret)
+{
+	struct call *call = &calls[i];
+	struct buf why = { 0 };
+	struct identity *caller = resolve_here(&agent.c, secret, &why);
+	struct thing things[2];
+	struct trial *t;
+
+	judge_close(call);
+	call->trial = NULL;
+	t = judge_open(&agent.c, call);
+	t->resolving.secret = secret;
+	t->is_authorized = true;
+	if (caller != NULL)
+		judge_set_caller(t, caller);
+	buf_reset(&call->stamps);
+	CHECK_EQ(judge_stamp(call, false), caller != NULL);
+	things[0] = thing_of(WATCH_RIGHTS, SLICE(""));
+	things[1] = judge_token_thing(call);
+	watcher_start(&watchers[i], things, 2);
+	buf_deinit(&why);
+}
+
+static bool
+has_valid_stamps(const struct call *call)
+{
+	const struct stamp *stamps = (const void *)call->stamps.data;
+
+	for (size_t i = 0; i < call->stamps.size / sizeof(*stamps); i++)
+		if (genpage_generation(agent.c.page, stamps[i].bucket) !=
+		    stamps[i].generation)
+			return (false);
+	return (call->stamps.size > 0);
+}
+
+static void
+begin(size_t count)
+{
+	watching_begin(count);
+	resolve_init(&agent.c);
+	calls = arena_array(&arena, count, sizeof(*calls));
+}
+
+static void
+begin_with_tokens(size_t count)
+{
+	begin(count);
+	for (size_t i = 0; i < POLICIES; i++)
+		policy_set(i, 0);
+	for (size_t i = 0; i < count; i++)
+		token_set(i, secret_of(i), i % POLICIES);
+	for (size_t i = 0; i < count; i++)
+		call_judge(i, secret_of(i));
+}
+
+/* The cache must have only tokens that still exist, by their addresses. */
+static void
+end(void)
+{
+	struct idmap *identities = &agent.c.resolver.identities;
+	const struct idmap_node *cached;
+
+	for (size_t i = 0; i < watcher_count; i++) {
+		judge_close(&calls[i]);
+		buf_deinit(&calls[i].stamps);
+		arena_deinit(&calls[i].arena);
+	}
+	while ((cached = idmap_any(identities)) != NULL)
+		resolve_forget_token(&agent.c, (void *)(uintptr_t)cached->id);
+	idmap_deinit(identities);
+	idmap_deinit(&agent.c.resolver.shared);
+	watching_end();
+}
+
+static size_t
+answers_ended(void)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < watcher_count; i++)
+		count += !has_valid_stamps(&calls[i]);
+	return (count);
+}
+
+/* Returns the last change that tickets report for all tokens. */
+static uint64_t
+told(void)
+{
+	return (ledger_changed(
+	    &agent.c.ledger, genpage_bucket(GEN_ACL, SLICE(""))));
+}
+
+static void
+a_login_and_a_logout_concern_nobody_else(void)
+{
+	for (size_t count = 100; count <= 1000; count *= 10) {
+		uint64_t before;
+		struct buf why = { 0 };
+
+		begin_with_tokens(count);
+		before = told();
+		token_set(OTHER, secret_of(OTHER), 0);
+		CHECK_EQ(told(), before);
+		object_delete(ACL_TOKENS, OTHER);
+		CHECK_EQ(told(), agent.c.applied);
+		CHECK_EQ(agent.c.watches.visits, 0);
+		CHECK(answers_ended() <= count / 100);
+		for (size_t i = 0; i < count; i++)
+			CHECK(resolve_here(&agent.c, secret_of(i), &why) ==
+			      judge_caller(&calls[i]));
+		object_delete(ACL_TOKENS, 7);
+		CHECK_EQ(agent.c.watches.visits, 1);
+		CHECK(watcher_has_woken(&watchers[7]));
+		end();
+	}
+}
+
+/* Returns a digest of the rights of a secret without any cache, or 0. */
+static uint64_t
+rights_now(struct slice secret)
+{
+	const struct acl_token *token = acl_find_secret(agent.c.state, secret);
+	const struct links links = resolve_links(&agent.c);
+	struct identity *identity;
+	struct buf why = { 0 };
+	uint64_t digest;
+
+	if (token == NULL)
+		return (0);
+	identity = identity_new(&agent.c, token, &links, &why);
+	digest = identity->digest;
+	identity_release(identity);
+	return (digest);
+}
+
+static uint64_t
+rights_judged(size_t i)
+{
+	const struct identity *caller = judge_caller(&calls[i]);
+
+	return (caller != NULL ? caller->digest : 0);
+}
+
+static void
+change_at_random(void)
+{
+	size_t number = below((unsigned)watcher_count);
+	unsigned kind = below(20);
+
+	if (kind == 0)
+		policy_set(below(POLICIES), below(3));
+	else if (kind == 1)
+		object_delete(ACL_POLICIES, below(POLICIES));
+	else if (kind == 2) /* another secret takes over the accessor */
+		token_set(number, secret_of(OTHER + number), 0);
+	else if (kind < 8)
+		object_delete(ACL_TOKENS, number);
+	else
+		token_set(number, secret_of(number), below(POLICIES));
+}
+
+static void
+no_rights_and_no_refusal_outlast_a_change(void)
+{
+	enum { COUNT = 20 };
+
+	begin_with_tokens(COUNT);
+	for (int step = 0; step < 1000; step++) {
+		uint64_t generations[COUNT];
+
+		for (size_t i = 0; i < COUNT; i++)
+			generations[i] =
+			    resolve_generation_of(&agent.c, secret_of(i));
+		change_at_random();
+		for (size_t i = 0; i < COUNT; i++) {
+			uint64_t now = rights_now(secret_of(i));
+
+			if (now != rights_judged(i)) {
+				CHECK(watcher_has_woken(&watchers[i]));
+				CHECK(!has_valid_stamps(&calls[i]));
+				CHECK(!judge_lasts(&calls[i]));
+				CHECK(resolve_generation_of(&agent.c,
+					  secret_of(i)) != generations[i]);
+				CHECK(rights_judged(i) == 0 ||
+				      told() == agent.c.applied);
+			}
+			call_judge(i, secret_of(i));
+			CHECK_EQ(rights_judged(i), now);
+		}
+	}
+	end();
+}
+
+static void
+stand_ins_end_with_the_first_tokens(void)
+{
+	const struct slice anonymous = SLICE(ACL_ANONYMOUS_SECRET);
+
+	begin(2);
+	agent.config.keys.acl.tokens.master = T("master");
+	call_judge(0, T("master"));
+	CHECK(has_valid_stamps(&calls[0]));
+	token_set(0, secret_of(0), 0);
+	CHECK(watcher_has_woken(&watchers[0]));
+	CHECK(!has_valid_stamps(&calls[0]));
+	CHECK_EQ(told(), agent.c.applied);
+
+	for (size_t i = 1; i < 10; i++)
+		token_set(i, secret_of(i), 0);
+	call_judge(1, anonymous);
+	token_set(OTHER, anonymous, 0);
+	CHECK(watcher_has_woken(&watchers[1]));
+	CHECK_EQ(told(), agent.c.applied);
+	end();
+}
+
+static void
+a_local_token_wakes_no_other_datacenter(void)
+{
+	const struct acl_query q = { .include_global = true };
+	struct acl_token local = { .local = true };
+	struct watcher list = { 0 };
+
+	begin_with_tokens(10);
+	local.accessor_id = id_of(ACL_TOKENS, OTHER);
+	local.secret_id = secret_of(OTHER);
+	reader_call.method = METHOD_ACL_TokenList;
+	watcher_read(
+	    &list, view_acl_list, method_rows[METHOD_ACL_TokenList].reply, &q);
+	CHECK(object_set(ACL_TOKENS, &local));
+	CHECK(!watcher_has_woken(&list));
+	object_delete(ACL_TOKENS, 1);
+	CHECK(watcher_has_woken(&list));
+	watch_free(list.watch);
+	buf_deinit(&list.reply);
+	end();
+}
+
+static void
+a_view_ends_no_token_of_a_client(void)
+{
+	uint64_t before;
+
+	begin(0);
+	agent.config.is_server = false;
+	before = resolve_generation_of(&agent.c, secret_of(0));
+	for (size_t i = 0; i < 10000; i++)
+		genpage_raise(
+		    agent.c.page, genpage_bucket(GEN_VIEW, id_of(0, i)));
+	CHECK_EQ(resolve_generation_of(&agent.c, secret_of(0)), before);
+	end();
+}
+
+int
+main(void)
+{
+	seed_choose();
+	RUN(a_login_and_a_logout_concern_nobody_else);
+	RUN(no_rights_and_no_refusal_outlast_a_change);
+	RUN(stand_ins_end_with_the_first_tokens);
+	RUN(a_local_token_wakes_no_other_datacenter);
+	RUN(a_view_ends_no_token_of_a_client);
+	return (tap_done());
+}
