@@ -47,62 +47,115 @@ derived_name(const struct row *name)
 	return (slice_tail(key, slice_find(key, '\0', 0) + 1));
 }
 
-struct slice
-derived_tags_prefix(const struct row *name)
+static void
+tags_encode(struct buf *to, const struct slice_list *tags)
 {
-	return (slice(&COUNTER_OF(name)->serial, sizeof(uint64_t)));
+	for (size_t i = 0; i < tags->count; i++) {
+		buf_put_be32(to, (uint32_t)tags->items[i].size);
+		buf_put_slice(to, tags->items[i]);
+	}
 }
 
-struct slice
-derived_tag(const struct row *tag)
+static void
+tags_decode(struct slice encoded, derived_text_fn *fn, void *arg)
 {
-	return (slice_tail(tag->keys[0], sizeof(uint64_t)));
+	for (struct reader r = reader(encoded); !reader_done(&r);)
+		fn(arg, read_bytes(&r, read_be32(&r)));
 }
 
-/* Count one use of a key more, or one less. A key has a row while it is used.
- * Returns the serial number of that row. */
-static uint64_t
-counter_change(struct state *s, enum order order, struct slice key, bool is_up)
+/* Append the prefix that the lists of a name have in ORDER_SERVICE_TAGS. */
+static void
+tags_prefix_put(struct buf *key, struct slice name)
 {
-	struct btree *tree = &s->orders[order];
-	const struct row *old = btree_find(tree, key);
-	struct counter_row new = { 0 };
+	tags_encode(key, &(struct slice_list){ &name, 1 });
+}
+
+void
+derived_tags(const struct state *s, const struct row *name, derived_text_fn *fn,
+    void *arg)
+{
+	const struct counter_row *counter = COUNTER_OF(name);
+	struct buf prefix = { 0 };
 	struct row *row;
 
-	assert(old != NULL || is_up);
-	if (old != NULL)
-		new = *COUNTER_OF(old);
-	else
-		new.serial = ++s->counter_serial;
-	new.count = is_up ? new.count + 1 : new.count - 1;
-	if (new.count == 0) {
-		btree_remove(tree, key);
-		return (new.serial);
-	}
-	row = row_of_counter(&new, key);
-	btree_put(tree, row->keys[0], row);
-	row_drop(row);
-	return (new.serial);
+	tags_decode(counter->usual_tags, fn, arg);
+	if (counter->usual_count == counter->count)
+		return;
+	tags_prefix_put(&prefix, derived_name(name));
+	STATE_EACH(s, ORDER_SERVICE_TAGS, buf_slice(&prefix), row)
+		tags_decode(slice_tail(row->keys[0], prefix.size), fn, arg);
+	buf_deinit(&prefix);
 }
 
-/* The key of a tag has the serial number of its name instead of the name, which
- * may be long and have thousands of tags. */
+/* Returns the counter of a key, which is zeroed if the key is not used. */
+static struct counter_row
+counter_get(const struct btree *tree, struct slice key)
+{
+	const struct row *row = btree_find(tree, key);
+
+	return (row == NULL ? (struct counter_row){ 0 } : *COUNTER_OF(row));
+}
+
+/* Store a counter with one use more (1) or less (-1). A key has a row while it
+ * is used. */
 static void
-instance_count(struct state *s, const struct service_row *service, bool is_up)
+counter_step(
+    struct btree *tree, struct slice key, struct counter_row counter, int step)
+{
+	struct row *row;
+
+	assert(counter.count > 0 || step > 0);
+	counter.count += (uint32_t)step;
+	if (counter.count == 0) {
+		btree_remove(tree, key);
+		return;
+	}
+	row = row_of_counter(&counter, key);
+	btree_put(tree, row->keys[0], row);
+	row_drop(row);
+}
+
+static void
+key_count(struct btree *tree, struct slice key, int step)
+{
+	counter_step(tree, key, counter_get(tree, key), step);
+}
+
+static void
+unusual_count(struct state *s, struct slice name, struct slice tags, int step)
 {
 	struct buf key = { 0 };
-	uint64_t serial;
+
+	tags_prefix_put(&key, name);
+	buf_put_slice(&key, tags);
+	key_count(&s->orders[ORDER_SERVICE_TAGS], buf_slice(&key), step);
+	buf_deinit(&key);
+}
+
+/* Only a new name gets usual tags. So an instance leaves the counter that it
+ * has entered. */
+static void
+instance_count(struct state *s, const struct service_row *service, int step)
+{
+	struct btree *names = &s->orders[ORDER_SERVICE_NAMES];
+	struct buf key = { 0 }, tags = { 0 };
+	struct counter_row name;
 
 	key_put(&key, service->name);
 	buf_put_slice(&key, service->name);
-	serial = counter_change(s, ORDER_SERVICE_NAMES, buf_slice(&key), is_up);
-	for (size_t i = 0; i < service->tags.count; i++) {
-		buf_reset(&key);
-		buf_put_slice(&key, slice(&serial, sizeof(serial)));
-		buf_put_slice(&key, service->tags.items[i]);
-		counter_change(s, ORDER_SERVICE_TAGS, buf_slice(&key), is_up);
-	}
+	tags_encode(&tags, &service->tags);
+	name = counter_get(names, buf_slice(&key));
+	if (name.count == 0)
+		name.usual_tags = buf_slice(&tags);
+	if (tags.size > 0 && slice_equal(name.usual_tags, buf_slice(&tags)))
+		name.usual_count += (uint32_t)step;
+	else if (tags.size > 0)
+		unusual_count(s, service->name, buf_slice(&tags), step);
+	if (name.usual_count == 0)
+		name.usual_tags = SLICE("");
+	counter_step(names, buf_slice(&key), name, step);
 	buf_deinit(&key);
+	buf_deinit(&tags);
 }
 
 static void
@@ -113,26 +166,24 @@ service_change(struct state *s, const struct row *old, struct row *new)
 	    texts_same(&SERVICE_OF(old)->tags, &SERVICE_OF(new)->tags))
 		return;
 	if (new != NULL)
-		instance_count(s, SERVICE_OF(new), true);
+		instance_count(s, SERVICE_OF(new), 1);
 	if (old != NULL)
-		instance_count(s, SERVICE_OF(old), false);
+		instance_count(s, SERVICE_OF(old), -1);
 }
 
 /* --- Links. --- */
 
-static void
-subjects_of_node(const struct node *node, derived_subject_fn *fn, void *arg)
+struct slice
+derived_node_subject(struct slice address, uint8_t ip[16])
 {
-	uint8_t ip[16];
-	size_t size = instance_parse_ip(node->address, ip);
+	size_t size = instance_parse_ip(address, ip);
 
-	if (size > 0)
-		fn(arg, slice(ip, size));
+	return (size > 0 ? slice(ip, size) : address);
 }
 
 static void
 subjects_of_service(
-    const struct service_row *service, derived_subject_fn *fn, void *arg)
+    const struct service_row *service, derived_text_fn *fn, void *arg)
 {
 	if (service->address.size > 0)
 		fn(arg, service->address);
@@ -142,7 +193,7 @@ subjects_of_service(
 
 static void
 subjects_of_session(
-    const struct session *session, derived_subject_fn *fn, void *arg)
+    const struct session *session, derived_text_fn *fn, void *arg)
 {
 	struct arena arena = { 0 };
 
@@ -158,10 +209,12 @@ subjects_of_session(
 }
 
 void
-derived_subjects(const struct row *row, derived_subject_fn *fn, void *arg)
+derived_subjects(const struct row *row, derived_text_fn *fn, void *arg)
 {
+	uint8_t ip[16];
+
 	if (row->table == TABLE_NODES)
-		subjects_of_node(NODE_OF(row), fn, arg);
+		fn(arg, derived_node_subject(NODE_OF(row)->address, ip));
 	else if (row->table == TABLE_SERVICES)
 		subjects_of_service(SERVICE_OF(row), fn, arg);
 	else
@@ -178,18 +231,26 @@ static void
 link_remove(void *arg, struct slice subject)
 {
 	const struct linking *l = arg;
-	const uint64_t key[] = { slice_hash(subject), (uintptr_t)l->old };
+	const struct link_key key = { slice_hash(subject), (uintptr_t)l->old };
 
-	btree_remove(l->tree, slice(key, sizeof(key)));
+	btree_remove(l->tree, slice(&key, sizeof(key)));
 }
 
 static void
 link_add(void *arg, struct slice subject)
 {
 	const struct linking *l = arg;
-	const uint64_t key[] = { slice_hash(subject), (uintptr_t)l->new };
-	struct row *link = row_of_link(l->new, slice(key, sizeof(key)));
+	const struct link_key key = { slice_hash(subject), (uintptr_t)l->new };
+	struct row *link;
 
+	if (l->new->table == TABLE_SERVICES &&
+	    SERVICE_OF(l->new)->address_key.hash == key.hash) {
+		btree_put(l->tree,
+		    slice(&SERVICE_OF(l->new)->address_key, sizeof(key)),
+		    l->new);
+		return;
+	}
+	link = row_of_link(l->new, slice(&key, sizeof(key)));
 	btree_put(l->tree, link->keys[0], link);
 	row_drop(link);
 }
@@ -212,7 +273,7 @@ links_change(struct btree *tree, const struct row *old, struct row *new)
 #define LINK_ENTRY_BYTES 96
 
 static void
-entry_count(struct state *s, const struct row *entry, bool is_up)
+entry_count(struct state *s, const struct row *entry, int step)
 {
 	struct arena arena = { 0 };
 	struct slice_list names = entry_linked(ENTRY_OF(entry), &arena);
@@ -225,7 +286,7 @@ entry_count(struct state *s, const struct row *entry, bool is_up)
 		buf_reset(&key);
 		key_put(&key, names.items[i]);
 		buf_put_slice(&key, head);
-		counter_change(s, ORDER_ENTRY_LINKS, buf_slice(&key), is_up);
+		key_count(&s->orders[ORDER_ENTRY_LINKS], buf_slice(&key), step);
 	}
 	buf_deinit(&key);
 	arena_deinit(&arena);
@@ -235,9 +296,9 @@ static void
 entry_change(struct state *s, const struct row *old, const struct row *new)
 {
 	if (new != NULL)
-		entry_count(s, new, true);
+		entry_count(s, new, 1);
 	if (old != NULL)
-		entry_count(s, old, false);
+		entry_count(s, old, -1);
 }
 
 /* --- All tables. --- */

@@ -7,14 +7,18 @@
  * that servers of all releases agree on the size that the quota limits.
  *
  * A row that is found by any number of subjects, such as an instance by its
- * addresses, has a link for each. The key of a link is the slice_hash() of the
- * subject and then the row's place in memory, so its size does not depend on
- * any name. Read links with state_linked(), whose order is the same on all
+ * addresses, has a link for each. The size of a struct link_key does not depend
+ * on any name. Read links with state_linked(), whose order is the same on all
  * servers.
  *
- * Memory  a check that does not pass takes a place in a tree; each service name
- *         and each of its tags takes about 110 bytes beside its text, and a
- * link about 100 Tests   tests/catalogd/derived_test.c
+ * Tags are counted as whole lists, since the instances of a service mostly have
+ * the same, and a row for each tag would be several times as large as the tag.
+ *
+ * Memory  A check that does not pass takes a place in a tree, and so does the
+ *         main address of an instance. Any other link takes about 100 bytes. A
+ *         service name, and each further list of tags that it has, takes about
+ *         120 bytes beside its text.
+ * Tests   tests/catalogd/derived_test.c, visits_test.c
  */
 #ifndef CATALOGD_DERIVED_H
 #define CATALOGD_DERIVED_H
@@ -31,15 +35,17 @@ enum order derived_order_of_status(struct slice status);
 
 /* Returns the name in a row of ORDER_SERVICE_NAMES, as it was registered. */
 struct slice derived_name(const struct row *name);
-/* Returns the prefix that finds the tags of a name in ORDER_SERVICE_TAGS. The
- * row lends it. */
-struct slice derived_tags_prefix(const struct row *name);
-/* Returns the tag in a row of ORDER_SERVICE_TAGS. */
-struct slice derived_tag(const struct row *tag);
 
-typedef void derived_subject_fn(void *arg, struct slice subject);
+typedef void derived_text_fn(void *arg, struct slice text);
+/* Call a function with each tag of the instances that have the name in this
+ * row. The tags are lent by the state, and may come more than once. */
+void derived_tags(
+    const struct state *, const struct row *name, derived_text_fn *, void *arg);
+/* Returns the subject by which a node with this address is linked: the bytes of
+ * an IP address, which are written to `ip`, or else the text. */
+struct slice derived_node_subject(struct slice address, uint8_t ip[16]);
 /* Call a function with each subject of a node, an instance or a session;
  * `enum order` says what they are. A subject may come more than once. */
-void derived_subjects(const struct row *, derived_subject_fn *, void *arg);
+void derived_subjects(const struct row *, derived_text_fn *, void *arg);
 
 #endif

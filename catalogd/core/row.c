@@ -174,8 +174,13 @@ row_of_service(const struct service_row *service, struct slice destination)
 	const struct layout layout = { TABLE_SERVICES,
 		sizeof(struct service_row), destination.size > 0 ? 3 : 2,
 		pack_service, &destination };
+	struct service_row *row = (void *)row_new(&layout, service);
 
-	return (row_new(&layout, service));
+	_Static_assert(sizeof(row->address_key) == ROW_UNIT_BYTES, "one unit");
+	row->address_key =
+	    (struct link_key){ slice_hash(row->address), (uintptr_t)row };
+	row->row.units--;
+	return (&row->row);
 }
 
 /* Pack a text in at least `room` bytes. */
@@ -634,11 +639,18 @@ pack_ready_key(struct packer *p, void *row)
 	pack_bytes_key(p, &((struct row *)row)->keys[0], p->keys[0]);
 }
 
+static void
+pack_counter(struct packer *p, void *row)
+{
+	pack_slice(p, &((struct counter_row *)row)->usual_tags);
+	pack_ready_key(p, row);
+}
+
 struct row *
 row_of_counter(const struct counter_row *counter, struct slice key)
 {
 	const struct layout layout = { TABLE_COUNTERS,
-		sizeof(struct counter_row), 1, pack_ready_key, &key };
+		sizeof(struct counter_row), 1, pack_counter, &key };
 
 	return (row_new(&layout, counter));
 }

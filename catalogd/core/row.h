@@ -80,6 +80,12 @@ row_size(const struct row *row)
 	return ((size_t)row->units * ROW_UNIT_BYTES);
 }
 
+/* The key of a row in an order of links (derived.h). */
+struct link_key {
+	uint64_t hash;	/* slice_hash() of the subject */
+	uint64_t place; /* of the row in memory */
+};
+
 struct node_row {
 	struct row row;
 	struct node node;
@@ -104,6 +110,9 @@ struct service_row {
 	uint16_t weight_warning;
 	bool has_tag_override;
 	struct raft_index indexes;
+	/* Most instances are linked only by `address`. The key lies here, so
+	 * that they need no struct link_row. row_size() leaves it out. */
+	struct link_key address_key;
 };
 
 /* The longest output that a session writes to a check that follows it. */
@@ -223,8 +232,11 @@ struct kept_row {
 /* The number of uses of its key, in a derived order (derived.h). */
 struct counter_row {
 	struct row row;
-	size_t count;
-	uint64_t serial; /* unique in the state; stays while the key is used */
+	uint32_t count;
+	/* Only for a service name: the encoded tags of its first instance, and
+	 * how many instances have just these. Empty once none has. */
+	uint32_t usual_count;
+	struct slice usual_tags;
 };
 
 /* A further place of a row, in a derived order (derived.h). */

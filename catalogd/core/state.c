@@ -81,7 +81,6 @@ state_init_copy(struct state *s, const struct state *of)
 	s->index = of->index;
 	s->log = of->log;
 	s->retargeted = of->retargeted;
-	s->counter_serial = of->counter_serial;
 }
 
 /* Returns a row's key in the i-th order of its table. The key has no data if
@@ -423,7 +422,9 @@ state_linked(const struct state *s, struct arena *arena, enum order order,
 	found.items = arena_array(arena, room, sizeof(struct row *));
 	STATE_EACH(s, order, prefix, link)
 		found.items[found.count++] =
-		    state_charge(s, LINK_OF(link)->target);
+		    link->table == TABLE_LINKS
+			? state_charge(s, LINK_OF(link)->target)
+			: link;
 	qsort_r(
 	    found.items, found.count, sizeof(struct row *), row_compare, &by);
 	return (found);

@@ -78,9 +78,9 @@ enum order {
 	ORDER_CHECKS_WARNING,		       /* node, id */
 	ORDER_CHECKS_OTHER,  /* node, id; neither of these, nor passing */
 	ORDER_SERVICE_NAMES, /* name, bytes of the name; counters */
-	ORDER_SERVICE_TAGS, /* serial of the name, bytes of the tag; counters */
-	ORDER_NODES_AT,	    /* links, by the bytes of the IP address */
-	ORDER_SERVICES_AT,  /* links, by the text of each address */
+	ORDER_SERVICE_TAGS,  /* size and bytes of the name, tags; counters */
+	ORDER_NODES_AT,	     /* links, by the bytes of the IP address */
+	ORDER_SERVICES_AT,   /* links, by the text of each address */
 	ORDER_SESSIONS_OF_CHECK, /* links, by KEY(node, id) of each check */
 	ORDER_ENTRY_LINKS,	 /* linked service, kind, name; counters */
 
@@ -142,7 +142,6 @@ struct state {
 	/* The last entry that took an instance from its destination without
 	 * deleting it. Consul has no such index, so snapshots leave it out. */
 	uint64_t retargeted;
-	uint64_t counter_serial; /* of the newest struct counter_row */
 	struct pieces pieces; /* of large entries that are not complete yet */
 	struct arena arena;   /* of the entry being applied */
 	struct buf why;	      /* why the last operation was refused */

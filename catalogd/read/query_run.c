@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "query_run.h"
+#include "catalogd/core/derived.h"
 #include "catalogd/core/rtt.h"
 #include "catalogd/core/service.h"
 #include "common/model/floor.h"
@@ -111,15 +112,21 @@ query_run(const struct state *s, const struct prepared_query *query,
 
 /* --- Sorting by distance. --- */
 
+/* Returns the first node that has this address, in the same spelling. */
 static struct slice
 node_at(const struct state *s, struct slice address)
 {
-	struct row *row;
+	struct slice name = SLICE("");
+	struct arena arena = { 0 };
+	uint8_t ip[16];
+	struct row_list found = state_linked(s, &arena, ORDER_NODES_AT,
+	    derived_node_subject(address, ip), ORDER_NODES);
 
-	STATE_EACH(s, ORDER_NODES, SLICE(""), row)
-		if (slice_equal(NODE_OF(row)->address, address))
-			return (NODE_OF(row)->node);
-	return (SLICE(""));
+	for (size_t i = 0; i < found.count && name.size == 0; i++)
+		if (slice_equal(NODE_OF(found.items[i])->address, address))
+			name = NODE_OF(found.items[i])->node;
+	arena_deinit(&arena);
+	return (name);
 }
 
 struct slice

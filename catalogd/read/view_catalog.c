@@ -146,6 +146,28 @@ tags_select(struct view *v, const struct dc_specific_request *q,
 	return (is_selected);
 }
 
+struct tagging {
+	struct view *view;
+	struct slice_list *tags;
+	size_t room;
+};
+
+static void
+on_tag(void *arg, struct slice tag)
+{
+	struct tagging *t = arg;
+
+	tag_add(t->view, t->tags, tag, &t->room);
+}
+
+/* Collect the tags of all instances of a name. */
+static void
+tags_collect(struct view *v, const struct row *name, struct slice_list *tags)
+{
+	derived_tags(v->state, name, on_tag, &(struct tagging){ v, tags, 0 });
+	slices_sort_unique(tags->items, &tags->count);
+}
+
 /* Append the entry for a row of ORDER_SERVICE_NAMES to the reply. Only a
  * request that selects instances has to read them. */
 static void
@@ -154,13 +176,9 @@ name_add(struct view *v, const struct dc_specific_request *q,
 {
 	struct indexed_services *reply = v->reply;
 	struct strs_entry entry = { derived_name(name), { TYPE_EMPTY, 0 } };
-	size_t tag_room = 0;
-	struct row *row;
 
 	if (!is_selective(v, q))
-		STATE_EACH(v->state, ORDER_SERVICE_TAGS,
-		    derived_tags_prefix(name), row)
-			tag_add(v, &entry.value, derived_tag(row), &tag_room);
+		tags_collect(v, name, &entry.value);
 	else if (!tags_select(v, q, entry.key, &entry.value))
 		return;
 	reply->services.items = view_grow(v, reply->services.items,

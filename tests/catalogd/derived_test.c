@@ -4,6 +4,8 @@
  * the state goes through snapshots and copies.
  */
 #include "catalogd/core/derived.h"
+#include "catalogd/read/query_run.h"
+#include "common/model/dns_instance.h"
 #include "fixture.h"
 #include "twin.h"
 
@@ -17,8 +19,12 @@ static const char *const names[] = { "web", "Web", "WEB", "web2", "db", "\1" };
 static const char *const tags[] = { "", "v1", "V1", "v10", "blue" };
 static const char *const statuses[] = { "passing", "warning", "critical",
 	"Critical", "unknown", "any" };
+static const char *const addresses[] = { "10.0.0.1", "::ffff:10.0.0.1",
+	"10.0.0.2", "fd00::1", "FD00:0::1", "host.example", "abcd",
+	"97.98.99.100" };
 
 static uint64_t seed = 1;
+static size_t sessions_seen;
 
 static size_t
 roll(size_t sides)
@@ -34,12 +40,17 @@ register_any(struct world *w)
 {
 	struct slice some[] = { PICK(tags), PICK(tags), PICK(tags) };
 	struct pair rack = { SLICE("rack"), PICK(ids) };
+	struct service_address_entry tagged[] = { { SLICE("lan"),
+						      { PICK(addresses) } },
+		{ SLICE("wan"), { PICK(addresses) } } };
 	struct node_service service = { .id = PICK(ids),
+		.address = roll(4) > 0 ? PICK(addresses) : SLICE(""),
+		.tagged_addresses = { tagged, roll(3) },
 		.service = PICK(names),
 		.tags = { some, roll(4) },
 		.port = (int64_t)roll(2) };
 	struct register_request r = { .node = PICK(nodes),
-		.address = T("10.0.0.1"),
+		.address = PICK(addresses),
 		.node_meta = { &rack, 1 },
 		.service = roll(4) > 0 ? &service : NULL };
 	/* A check of a missing instance undoes the whole entry. */
@@ -53,11 +64,28 @@ register_any(struct world *w)
 }
 
 static void
+session_any(struct world *w)
+{
+	struct slice checks[] = { PICK(ids), PICK(ids) };
+	struct service_check of_service = { .id = PICK(ids) };
+	struct session_request r = { .op = roll(8) > 0 ? T("create")
+						       : T("destroy"),
+		.session = { .node = PICK(nodes),
+		    .checks = { &checks[0], roll(2) },
+		    .node_checks = { &checks[1], roll(2) },
+		    .service_checks = { &of_service, roll(2) } } };
+
+	r.session.id =
+	    arena_printf(&w->arena, "11111111-2222-3333-4444-%012zu", roll(20));
+	apply(w, FSM_SESSION, &session_request_type, &r);
+}
+
+static void
 change_any(struct world *w)
 {
 	const char *node = nodes[roll(COUNT(nodes))],
 		   *id = ids[roll(COUNT(ids))];
-	size_t kind = roll(20);
+	size_t kind = roll(24);
 
 	if (kind == 0)
 		deregister(w, node, "", "");
@@ -65,6 +93,8 @@ change_any(struct world *w)
 		deregister(w, node, id, "");
 	else if (kind < 7)
 		deregister(w, node, "", id);
+	else if (kind < 11)
+		session_any(w);
 	else
 		register_any(w);
 }
@@ -136,13 +166,12 @@ names_compare(struct world *w, const struct state *s, struct pair_list meta)
 	struct dc_specific_request q = { .node_meta_filters = meta };
 	const struct indexed_services *got =
 	    read_in(w, s, view_services, &indexed_services_type, &q);
-	size_t count = 0, matched = 0, tag_count = 0;
+	size_t count = 0, matched = 0;
 
 	for (size_t i = 0; i < COUNT(names); i++) {
 		struct slice_list wanted = { 0 };
 
 		count += tags_walk(w, s, T(names[i]), &meta, &wanted);
-		tag_count += wanted.count;
 		for (size_t j = 0; j < got->services.count; j++)
 			matched +=
 			    slice_is(got->services.items[j].key, names[i]) &&
@@ -150,16 +179,146 @@ names_compare(struct world *w, const struct state *s, struct pair_list meta)
 	}
 	CHECK_EQ(got->services.count, count);
 	CHECK_EQ(matched, count);
-	if (meta.count == 0) /* nothing is left of names that are gone */
-		CHECK_EQ(
-		    btree_count(&s->orders[ORDER_SERVICE_TAGS]), tag_count);
+}
+
+/* Each instance with tags is counted once, so nothing is left of others. */
+static void
+counters_compare(const struct state *s)
+{
+	size_t counted = 0, tagged = 0;
+	struct row *row;
+
+	STATE_EACH(s, ORDER_SERVICE_NAMES, SLICE(""), row) {
+		counted += COUNTER_OF(row)->usual_count;
+		CHECK_EQ(COUNTER_OF(row)->usual_count > 0,
+		    COUNTER_OF(row)->usual_tags.size > 0);
+	}
+	STATE_EACH(s, ORDER_SERVICE_TAGS, SLICE(""), row)
+		counted += COUNTER_OF(row)->count;
+	STATE_EACH(s, ORDER_SERVICES, SLICE(""), row)
+		tagged += SERVICE_OF(row)->tags.count > 0;
+	CHECK_EQ(counted, tagged);
+}
+
+static bool
+is_same_ip(struct slice a, struct slice b)
+{
+	uint8_t left[16], right[16];
+	size_t size = instance_parse_ip(a, left);
+
+	return (size > 0 && instance_parse_ip(b, right) == size &&
+		memcmp(left, right, size) == 0);
+}
+
+static void
+nodes_at_compare(struct world *w, const struct state *s, struct slice address)
+{
+	const struct dc_specific_request q = { .node_address = address };
+	const struct indexed_nodes *got =
+	    read_in(w, s, view_nodes, &indexed_nodes_type, &q);
+	const struct prepared_query query = { .service.near = T("_ip") };
+	const struct prepared_query_execute_request caller = { .source.ip =
+								   address };
+	struct slice nearest = SLICE("");
+	size_t count = 0;
+	bool is_without;
+	struct row *row;
+
+	STATE_EACH(s, ORDER_NODES, SLICE(""), row) {
+		if (nearest.size == 0 &&
+		    slice_equal(NODE_OF(row)->address, address))
+			nearest = NODE_OF(row)->node;
+		if (!is_same_ip(NODE_OF(row)->address, address))
+			continue;
+		CHECK(count < got->nodes.count &&
+		      got->nodes.items[count].node.data ==
+			  NODE_OF(row)->node.data);
+		count++;
+	}
+	CHECK_EQ(got->nodes.count, count);
+	CHECK(slice_equal(
+	    query_near(s, &query, &caller, SLICE(""), &is_without), nearest));
+	CHECK_EQ(btree_count(&s->orders[ORDER_NODES_AT]),
+	    state_count(s, TABLE_NODES));
+}
+
+/* Returns the number of instances that have this address. */
+static size_t
+instances_at_compare(
+    struct world *w, const struct state *s, struct slice address)
+{
+	const struct service_specific_request q = { .service_address =
+							address };
+	const struct indexed_service_nodes *got =
+	    read_in(w, s, view_service_nodes, &indexed_service_nodes_type, &q);
+	size_t count = 0;
+	struct row *row;
+
+	STATE_EACH(s, ORDER_SERVICES, SLICE(""), row) {
+		const struct service_row *service = SERVICE_OF(row);
+		bool is_there = slice_equal(service->address, address);
+
+		for (size_t i = 0; i < service->address_count; i++)
+			is_there |= slice_equal(
+			    service->addresses[i].value.address, address);
+		if (!is_there)
+			continue;
+		CHECK(count < got->service_nodes.count &&
+		      got->service_nodes.items[count].service_id.data ==
+			  service->id.data);
+		count++;
+	}
+	CHECK_EQ(got->service_nodes.count, count);
+	return (count);
+}
+
+/* A check that is critical or gone has taken its sessions with it, and each
+ * other session has a link for each of its checks. */
+static void
+sessions_compare(struct world *w, const struct state *s)
+{
+	size_t links = 0;
+	struct row *row;
+
+	STATE_EACH(s, ORDER_SESSIONS, SLICE(""), row) {
+		const struct session *session = SESSION_OF(row);
+		struct slice bound[3];
+		size_t count = 0;
+
+		if (session->checks.count > 0)
+			bound[count++] = session->checks.items[0];
+		if (session->node_checks.count > 0)
+			bound[count++] = session->node_checks.items[0];
+		if (session->service_checks.count > 0)
+			bound[count++] = session->service_checks.items[0].id;
+		for (size_t i = 0; i < count; i++) {
+			const struct row *check =
+			    check_find(s, &w->arena, session->node, bound[i]);
+
+			CHECK(check != NULL &&
+			      !slice_equal(CHECK_OF(check)->status, CRITICAL));
+			bound[i] = KEY(&w->arena, bound[i]);
+		}
+		slices_sort_unique(bound, &count);
+		links += count;
+	}
+	CHECK_EQ(btree_count(&s->orders[ORDER_SESSIONS_OF_CHECK]), links);
+	sessions_seen += links;
 }
 
 static void
 all_compare(struct world *w, const struct state *s)
 {
 	struct pair rack = { SLICE("rack"), PICK(ids) };
+	size_t links = 0;
 
+	for (size_t i = 0; i < COUNT(addresses); i++) {
+		nodes_at_compare(w, s, T(addresses[i]));
+		links += instances_at_compare(w, s, T(addresses[i]));
+	}
+	CHECK_EQ(btree_count(&s->orders[ORDER_SERVICES_AT]), links);
+	sessions_compare(w, s);
+	counters_compare(s);
 	for (size_t i = 0; i < COUNT(statuses); i++)
 		status_compare(w, s, T(statuses[i]));
 	names_compare(w, s, (struct pair_list){ NULL, 0 });
@@ -189,6 +348,7 @@ test_derived_orders_agree_with_the_tables(void)
 		state_init_copy(&copy, &w.s);
 	}
 	CHECK(refusals > 10);
+	CHECK(sessions_seen > 1000);
 	state_deinit(&copy);
 	world_deinit(&w);
 }
@@ -206,10 +366,39 @@ test_the_quota_does_not_count_them(void)
 	world_deinit(&w);
 }
 
+/* A row for each tag would take several times what the quota counts. */
+static void
+test_tags_take_less_than_their_instances(void)
+{
+	struct slice many[1000];
+	struct node_service service = { .service = T("web"),
+		.tags = { many, COUNT(many) } };
+	size_t size = 0;
+	struct world w;
+
+	world_init(&w);
+	for (size_t n = 0; n < 10; n++) {
+		service.id = arena_printf(&w.arena, "web%zu", n);
+		for (size_t i = 0; i < COUNT(many); i++)
+			many[i] =
+			    arena_printf(&w.arena, "%zu", n * COUNT(many) + i);
+		apply(&w, FSM_REGISTER, &register_request_type,
+		    &(struct register_request){
+			.node = T("a"), .service = &service });
+	}
+	CHECK_EQ(state_count(&w.s, TABLE_SERVICES), 10);
+	for (enum order o = ORDER_SERVICE_NAMES; o <= ORDER_SERVICE_TAGS; o++)
+		size += btree_size(&w.s.orders[o]) +
+			btree_count(&w.s.orders[o]) * state_overhead(1);
+	CHECK(size < state_size(&w.s) / 2);
+	world_deinit(&w);
+}
+
 int
 main(void)
 {
 	RUN(test_derived_orders_agree_with_the_tables);
 	RUN(test_the_quota_does_not_count_them);
+	RUN(test_tags_take_less_than_their_instances);
 	return (tap_done());
 }
