@@ -85,6 +85,8 @@ $(BUILD)/tests/raftd/script_test: $(BUILD)/obj/tests/raftd/script_test.o \
 $(BUILD)/tests/common/ipc_test: $(BUILD)/obj/catalogd/guard.o
 
 # These tests replace a function with one of their own.
+$(BUILD)/tests/catalogd/visits_test: override LDFLAGS += \
+    -Wl,--wrap=btree_find,--wrap=btree_first,--wrap=btree_next
 $(BUILD)/tests/common/drain_test: override LDFLAGS += -Wl,--wrap=instant_now
 $(BUILD)/tests/catalogd/members_test: override LDFLAGS += \
     -Wl,--wrap=slice_equal_fold,--wrap=slice_is

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "catalogd/core/chain.h"
+#include "catalogd/core/derived.h"
 #include "catalogd/core/entries.h"
 #include "catalogd/core/index.h"
 #include "common/model/gateway_types.h"
@@ -114,6 +115,8 @@ wildcard_fill(struct view *v, struct gateway_service *link, struct slice name)
 
 		if (is_covered(s) && s->indexes.create_index < oldest)
 			oldest = s->indexes.create_index;
+		if (oldest <= link->indexes.modify_index)
+			break; /* the link dates from the gateway's entry */
 	}
 	if (oldest == UINT64_MAX)
 		return (false);
@@ -123,6 +126,16 @@ wildcard_fill(struct view *v, struct gateway_service *link, struct slice name)
 		link->indexes = (struct raft_index){ oldest, oldest };
 	view_raise(v, link->indexes.modify_index);
 	return (true);
+}
+
+/* Returns the name of a service as its first instance spells it. */
+static struct slice
+spelling_of(struct view *v, struct slice name)
+{
+	const struct row *first =
+	    state_first(v->state, ORDER_SERVICES_BY_NAME, KEY(v->arena, name));
+
+	return (SERVICE_OF(first)->name);
 }
 
 /* The wildcard of a listener covers only the services with its protocol. */
@@ -143,12 +156,12 @@ wildcard_expand(
 		view_watches_named(v, GEN_ENTRIES_TABLE,
 		    entries_prefix(v->arena, ENTRY_SERVICE_DEFAULTS));
 	}
-	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, SLICE(""), row) {
+	STATE_EACH(v->state, ORDER_SERVICE_NAMES, SLICE(""), row) {
 		struct gateway_service link = *wildcard;
 
-		if (slice_equal_fold(name, SERVICE_OF(row)->name))
+		if (slice_equal_fold(name, derived_name(row)))
 			continue;
-		name = SERVICE_OF(row)->name;
+		name = spelling_of(v, derived_name(row));
 		if (is_ingress &&
 		    !slice_equal(link.protocol,
 			chain_protocol_of(v->state, NULL, v->arena, name)))
