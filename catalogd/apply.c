@@ -337,7 +337,7 @@ notify_floor(struct catalogd *c, const struct safeguard *g)
 {
 	notify(c, GEN_SERVICE, lower(c, g->name));
 	count(c, GEN_SERVICES_TABLE, SLICE(""));
-	segments_invalidate_all(&c->feed.by_service);
+	segments_invalidate_all(&c->feed.lists);
 }
 
 /* Cached answers would let a caller go on reading beyond a new limit. */
@@ -446,7 +446,7 @@ apply_changes(struct catalogd *c)
 
 		handlers[new != NULL ? new->table : old->table](c, old, new);
 	}
-	segments_invalidate(&c->feed.by_service, s, &c->scratch);
+	segments_invalidate(&c->feed.lists, s, &c->scratch);
 	if (btree_count(&s->cut.before) > 0)
 		on_cut(c);
 	if (c->watches.count > 0) {
@@ -462,7 +462,7 @@ void
 apply_restored(struct catalogd *c)
 {
 	count_all(c);
-	segments_invalidate_all(&c->feed.by_service);
+	segments_invalidate_all(&c->feed.lists);
 	resolve_forget(c);
 	limiters_load(c);
 	watch_end_all(c);

@@ -24,6 +24,7 @@ struct slot {
 struct btree_node {
 	size_t rows;	     /* in all leaves below */
 	size_t size;	     /* of those rows */
+	uint64_t newest;     /* the highest index_of_row() among them */
 	uint32_t references; /* by trees and by other nodes */
 	uint16_t count;
 	bool is_leaf;
@@ -56,9 +57,46 @@ node_drop(struct btree_node *node)
 	free(node);
 }
 
+static uint64_t
+index_of_row(const struct row *row)
+{
+	if (row->table == TABLE_KV)
+		return (KV_OF(row)->indexes.modify_index);
+	return (row->table == TABLE_TOMBSTONES ? TOMBSTONE_OF(row)->index : 0);
+}
+
+/* Returns the highest index of the rows in or below a slot. */
+static uint64_t
+slot_newest(const struct btree_node *node, size_t at)
+{
+	const struct slot *slot = &node->slots[at];
+
+	return (node->is_leaf ? index_of_row(slot->row) : slot->child->newest);
+}
+
+static void
+newest_raise(struct btree_node *node, uint64_t index)
+{
+	if (node->newest < index)
+		node->newest = index;
+}
+
+/* Find the highest index again, after rows have left the node. It cannot have
+ * risen, so the search ends at a slot that still has the former one. */
+static void
+newest_find(struct btree_node *node)
+{
+	uint64_t former = node->newest;
+
+	node->newest = 0;
+	for (size_t i = 0; i < node->count && node->newest < former; i++)
+		newest_raise(node, slot_newest(node, i));
+}
+
 static void
 totals_add(struct btree_node *to, const struct btree_node *part)
 {
+	newest_raise(to, part->newest);
 	to->rows += part->rows;
 	to->size += part->size;
 }
@@ -220,6 +258,9 @@ node_split(struct btree_node *node, struct slice key)
 		}
 	}
 	totals_subtract(node, upper);
+	upper->newest = node->newest;
+	newest_find(upper);
+	newest_find(node);
 	return (upper);
 }
 
@@ -228,11 +269,14 @@ static void
 node_put(struct btree_node *node, struct slot slot)
 {
 	size_t at = slot_find(node, slot.key);
+	uint64_t replaced = 0, index = index_of_row(slot.row);
 	struct btree_node *child;
 
 	assert(node->references == 1);
+	newest_raise(node, index);
 	if (!node->is_leaf) {
 		child = node_own(&node->slots[at].child);
+		replaced = child->newest;
 		totals_subtract(node, child);
 		node_put(child, slot);
 		totals_add(node, child);
@@ -242,6 +286,7 @@ node_put(struct btree_node *node, struct slot slot)
 			    node, at + 1, slot_of(node_split(child, slot.key)));
 	} else if (at < node->count &&
 		   slice_equal(node->slots[at].key, slot.key)) {
+		replaced = index_of_row(node->slots[at].row);
 		node->size -= row_size(node->slots[at].row);
 		node->size += row_size(slot.row);
 		row_drop(node->slots[at].row);
@@ -251,6 +296,9 @@ node_put(struct btree_node *node, struct slot slot)
 		node->rows++;
 		node->size += row_size(slot.row);
 	}
+	/* Undoing an entry replaces rows by older ones. */
+	if (replaced > index && replaced == node->newest)
+		newest_find(node);
 }
 
 void
@@ -332,11 +380,16 @@ node_remove(struct btree_node *node, const struct range *range)
 
 	assert(node->references == 1);
 	if (node->is_leaf) {
+		bool loses_newest = false;
+
 		while (slot_is_in(node, at, range)) {
+			loses_newest |= slot_newest(node, at) == node->newest;
 			node->size -= row_size(node->slots[at].row);
 			slot_remove(node, at);
 		}
 		node->rows = node->count;
+		if (loses_newest)
+			newest_find(node);
 		return;
 	}
 	do
@@ -344,6 +397,7 @@ node_remove(struct btree_node *node, const struct range *range)
 	while (slot_is_in(node, at, range));
 	children_merge(node, first + 1);
 	children_merge(node, first);
+	newest_find(node);
 }
 
 static void
@@ -429,8 +483,10 @@ slot_sum(const struct btree_node *node, size_t at)
 	const struct slot *slot = &node->slots[at];
 
 	if (node->is_leaf)
-		return ((struct btree_sum){ 1, row_size(slot->row) });
-	return ((struct btree_sum){ slot->child->rows, slot->child->size });
+		return ((struct btree_sum){
+		    1, row_size(slot->row), index_of_row(slot->row) });
+	return ((struct btree_sum){
+	    slot->child->rows, slot->child->size, slot->child->newest });
 }
 
 /* Only the first and the last child in the range can have other keys too. */
@@ -444,8 +500,12 @@ node_sum(const struct btree_node *node, const struct range *range,
 		node_sum(node->slots[at++].child, range, sum);
 	for (; slot_is_in(node, at, range); at++) {
 		if (node->is_leaf || slot_is_in(node, at + 1, range)) {
-			sum->count += slot_sum(node, at).count;
-			sum->size += slot_sum(node, at).size;
+			struct btree_sum part = slot_sum(node, at);
+
+			sum->count += part.count;
+			sum->size += part.size;
+			if (sum->newest < part.newest)
+				sum->newest = part.newest;
 		} else {
 			node_sum(node->slots[at].child, range, sum);
 		}
@@ -547,4 +607,48 @@ btree_next(struct btree_cursor *c)
 	assert(c->depth > 0);
 	c->at[c->depth - 1]++;
 	return (cursor_row(c));
+}
+
+struct slice
+btree_key(const struct btree_cursor *c)
+{
+	assert(c->depth > 0);
+	return (c->nodes[c->depth - 1]->slots[c->at[c->depth - 1]].key);
+}
+
+/* Returns the last slot of a node, from `at` on, whose key is not beyond those
+ * with this prefix. */
+static size_t
+slot_last(const struct btree_node *node, size_t at, struct slice prefix)
+{
+	while (at + 1 < node->count &&
+	       slice_starts_with(node->slots[at + 1].key, prefix))
+		at++;
+	return (at);
+}
+
+/* Climb while the rest of a node has the prefix, and then descend to the last
+ * row that has it. */
+struct row *
+btree_skip(struct btree_cursor *c, struct slice prefix)
+{
+	unsigned level = c->depth - 1;
+
+	assert(slice_starts_with(btree_key(c), prefix));
+	while (level > 0 && slot_last(c->nodes[level], c->at[level], prefix) ==
+				c->nodes[level]->count - 1U)
+		level--;
+	for (;; level++) {
+		const struct btree_node *node = c->nodes[level];
+		size_t last = slot_last(node, c->at[level], prefix);
+
+		if (!node->is_leaf &&
+		    node->slots[last].child != c->nodes[level + 1]) {
+			c->nodes[level + 1] = node->slots[last].child;
+			c->at[level + 1] = 0;
+		}
+		c->at[level] = (uint8_t)last;
+		if (node->is_leaf)
+			return (btree_next(c));
+	}
 }

@@ -25,6 +25,8 @@ struct btree {
 
 struct btree_sum {
 	size_t count, size;
+	/* The highest index of a key or a tombstone; 0 in other tables. */
+	uint64_t newest;
 };
 
 /* A position among the rows whose keys have a prefix. It is valid until its
@@ -53,8 +55,8 @@ void btree_remove_prefix(struct btree *, struct slice prefix);
 size_t btree_count(const struct btree *);
 /* Returns the sum of row_size() of all rows, in constant time. */
 size_t btree_size(const struct btree *);
-/* Returns the number and the size of the rows whose keys have this prefix, in a
- * time that does not depend on their number. */
+/* Returns the sum of the rows whose keys have this prefix, in a time that does
+ * not depend on their number. */
 struct btree_sum btree_sum(const struct btree *, struct slice prefix);
 /* Returns the row that holds this byte, if all rows lay in their order and each
  * took `extra` bytes beside its size; or NULL. */
@@ -67,5 +69,11 @@ struct row *btree_at(const struct btree *, size_t rank);
 struct row *btree_first(const struct btree *, struct slice prefix,
     struct slice from, struct btree_cursor *);
 struct row *btree_next(struct btree_cursor *);
+/* Returns the next row whose key lacks this prefix, or NULL, in a time that
+ * does not depend on the number of rows between. The key at the cursor must
+ * have it. */
+struct row *btree_skip(struct btree_cursor *, struct slice prefix);
+/* Returns the key of the row at the cursor. */
+struct slice btree_key(const struct btree_cursor *);
 
 #endif

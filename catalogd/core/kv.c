@@ -27,17 +27,16 @@ kv_find(const struct state *s, struct slice key)
  * see a deletion. If there are neither keys nor tombstones, the index of the
  * whole table is shown. */
 uint64_t
-kv_index_of_prefix(
-    const struct state *s, struct slice prefix, uint64_t last_modified)
+kv_index_of_prefix(const struct state *s, struct slice prefix)
 {
-	uint64_t index = last_modified;
-	struct row *row;
+	uint64_t index, deleted;
 
 	if (prefix.size == 0)
 		return (index_of_kv(s));
-	STATE_EACH(s, ORDER_TOMBSTONES, prefix, row)
-		if (TOMBSTONE_OF(row)->index > index)
-			index = TOMBSTONE_OF(row)->index;
+	index = btree_sum(&s->orders[ORDER_KV], prefix).newest;
+	deleted = btree_sum(&s->orders[ORDER_TOMBSTONES], prefix).newest;
+	if (index < deleted)
+		index = deleted;
 	return (index > 0 ? index : index_of_kv(s));
 }
 

@@ -9,10 +9,9 @@
 #include "state.h"
 
 struct row *kv_find(const struct state *, struct slice key);
-/* The X-Consul-Index of a listing of `prefix`. last_modified is the highest
- * ModifyIndex of the listed keys, or 0 if there are none. */
-uint64_t kv_index_of_prefix(
-    const struct state *, struct slice prefix, uint64_t last_modified);
+/* Returns the X-Consul-Index of a listing of `prefix`, without reading its
+ * keys. */
+uint64_t kv_index_of_prefix(const struct state *, struct slice prefix);
 
 /* These fill in the indexes and the session of *entry as they are stored. */
 MUST_CHECK enum err kv_set(struct state *, struct dir_entry *);

@@ -375,6 +375,16 @@ on_reply(void *arg, const struct answer *answer)
 	arena_deinit(&arena);
 }
 
+/* Returns the size of the largest reply that a server should send. A larger one
+ * would only be dropped, and be sent again at each new try. */
+static size_t
+room_of(const struct follower *w)
+{
+	if (w->bytes_max < VIEW_ROOM_USUAL)
+		return (VIEW_ROOM_USUAL);
+	return (w->bytes_max < VIEW_BYTES_MAX ? w->bytes_max : VIEW_BYTES_MAX);
+}
+
 uint64_t
 host_call_view(
     struct follow *f, struct cached_view *v, const struct view_wish *wish)
@@ -384,7 +394,7 @@ host_call_view(
 	struct buf body = { 0 };
 	uint64_t id;
 
-	whole.room = VIEW_BYTES_MAX;
+	whole.room = room_of(e->owner);
 	wish_put(&whole, slice_tail(buf_slice(&e->name), 1), &body);
 	id = upstream_ask(follower_of(f), method_of(e), buf_slice(&body),
 	    wish->waits ? WAIT_DEADLINE : REFRESH_DEADLINE, on_reply, e);

@@ -655,7 +655,6 @@ feed_init(struct catalogd *c)
 	struct feed *feed = &c->feed;
 
 	tree_init(&feed->views);
-	tree_init(&feed->by_service);
 	TAILQ_INIT(&feed->all);
 	idmap_init(&feed->by_token);
 	TAILQ_INIT(&feed->ahead);

@@ -29,7 +29,7 @@
 
 struct feed {
 	struct tree views;
-	struct tree by_service; /* their segments; see segments_invalidate() */
+	struct segmented lists; /* their replies; see segments_invalidate() */
 	size_t bytes;
 	struct buf name;		/* for looking one up */
 	TAILQ_HEAD(, subscription) all; /* but those that are being scanned */

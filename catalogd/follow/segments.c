@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "catalogd/methods.h"
-#include "catalogd/read/filtered.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/delta.h"
 #include "common/codec/msgpack.h"
+#include "common/codec/type_shape.h"
 #include "common/hash/blake2b.h"
 #include "segments.h"
 
@@ -24,7 +24,7 @@ struct totals {
 	bool is_filtered;	 /* see query_meta */
 };
 
-/* The instances from the key `from` up to that of the next segment. */
+/* The rows from the key `from` up to that of the next segment. */
 struct segment {
 	struct buf from; /* empty in the first one */
 	struct buf rows;
@@ -32,9 +32,17 @@ struct segment {
 	bool is_dirty; /* changed since segments_prepare(); not for workers */
 	bool is_stale; /* changed before it */
 	/* While it is in `fresh`: */
-	size_t origin;	  /* the place in `all` of the one that it replaces */
-	size_t instances; /* that were read; also those that gave no row */
-	void *reply;	  /* lent by the arena of the read */
+	size_t origin;	   /* the place in `all` of the one that it replaces */
+	size_t read_count; /* rows or groups; also those that the reply lacks */
+	void *reply;	   /* lent by the arena of the read */
+};
+
+/* The lists of one kind and prefix, which differ in filters or rights. */
+struct audience {
+	struct link link;  /* by `prefix` */
+	struct tree *tree; /* lent */
+	LIST_HEAD(, segments) lists;
+	uint8_t prefix[];
 };
 
 static void
@@ -106,85 +114,150 @@ segment_at(const struct segment_list *list, struct slice key)
 	return (&list->items[low]);
 }
 
+/* Mark the segment with this key in all lists whose prefix the key has. Each
+ * search skips the lengths at which no list has a prefix of the key. */
 static void
-instance_invalidate(struct tree *by_service, const struct row *instance)
+key_invalidate(const struct tree *by_prefix, struct slice key)
 {
-	struct slice key = state_key_of(ORDER_SERVICES_BY_NAME, instance);
-	struct slice service = slice_head(key, slice_find(key, '\0', 0) + 1);
+	for (size_t size = 0; size <= key.size; size++) {
+		struct link *link = tree_from(by_prefix, slice_head(key, size));
+		struct segments *g;
 
-	for (struct link *link = tree_from(by_service, service);
-	     link != NULL && slice_starts_with(link->key, service);
-	     link = tree_next(link))
-		segment_at(&((struct segments *)link)->all, key)->is_dirty =
-		    true;
+		if (link == NULL ||
+		    !slice_starts_with(link->key, slice_head(key, size)))
+			return;
+		while (size < key.size && size < link->key.size &&
+		       key.data[size] == link->key.data[size])
+			size++;
+		if (size == link->key.size)
+			LIST_FOREACH(
+			    g, &((struct audience *)link)->lists, entry)
+				segment_at(&g->all, key)->is_dirty = true;
+	}
 }
 
-/* An instance shows its own row, its node, and the checks of both. Instances
- * that no longer exist need no search: the journal has their rows. */
+/* Returns the prefix, in the order `of_node`, of the rows of a list that show
+ * this node or check. It is empty if there are none. */
+static struct slice
+shown_by(
+    const struct list_row *list, const struct row *row, struct arena *arena)
+{
+	const struct check_row *check;
+
+	if (row->table == TABLE_NODES && list->shows_nodes)
+		return (KEY(arena, NODE_OF(row)->node));
+	if (row->table != TABLE_CHECKS || !list->shows_checks)
+		return (SLICE(""));
+	check = CHECK_OF(row);
+	return (check->service_id.size == 0
+		    ? KEY(arena, check->node)
+		    : KEY(arena, check->node, check->service_id));
+}
+
+/* Rows that no longer exist need no search, since the journal has them. */
 static void
-row_invalidate(struct tree *by_service, const struct state *s,
-    struct arena *arena, const struct row *row)
+row_invalidate(const struct tree *by_prefix, const struct list_row *list,
+    const struct state *s, struct arena *arena, const struct row *row)
 {
 	struct slice prefix;
-	struct row *instance;
+	struct row *other;
 
 	if (row == NULL)
 		return;
-	if (row->table == TABLE_SERVICES) {
-		instance_invalidate(by_service, row);
-		return;
+	if (row->table == list->table)
+		key_invalidate(by_prefix, state_key_of(list->order, row));
+	else if ((prefix = shown_by(list, row, arena)).size > 0)
+		STATE_EACH(s, list->of_node, prefix, other)
+			key_invalidate(
+			    by_prefix, state_key_of(list->order, other));
+}
+
+/* Mark the segments that may have had keys with this prefix, in all lists. */
+static void
+prefix_invalidate(const struct tree *by_prefix, struct slice prefix)
+{
+	for (struct link *link = tree_from(by_prefix, SLICE("")); link != NULL;
+	     link = tree_next(link)) {
+		struct segments *g;
+
+		if (!slice_starts_with(link->key, prefix) &&
+		    !slice_starts_with(prefix, link->key))
+			continue;
+		LIST_FOREACH(g, &((struct audience *)link)->lists, entry) {
+			struct segment *s = segment_at(&g->all, prefix);
+
+			do
+				s->is_dirty = true;
+			while (++s < g->all.items + g->all.count &&
+			       slice_starts_with(buf_slice(&s->from), prefix));
+		}
 	}
-	if (row->table == TABLE_NODES)
-		prefix = KEY(arena, NODE_OF(row)->node);
-	else if (row->table != TABLE_CHECKS)
-		return;
-	else if (CHECK_OF(row)->service_id.size == 0)
-		prefix = KEY(arena, CHECK_OF(row)->node);
-	else
-		prefix =
-		    KEY(arena, CHECK_OF(row)->node, CHECK_OF(row)->service_id);
-	STATE_EACH(s, ORDER_SERVICES, prefix, instance)
-		instance_invalidate(by_service, instance);
 }
 
 void
 segments_invalidate(
-    struct tree *by_service, const struct state *s, struct arena *arena)
+    struct segmented *all, const struct state *s, struct arena *arena)
 {
-	if (RB_EMPTY(by_service))
-		return;
-	for (size_t i = 0; i < s->change_count; i++) {
-		row_invalidate(by_service, s, arena, s->changes[i].old);
-		row_invalidate(by_service, s, arena, s->changes[i].new);
+	for (enum list_kind kind = 0; kind < LIST_KIND_COUNT; kind++) {
+		const struct tree *tree = &all->by_prefix[kind];
+		const struct list_row *list = &list_rows[kind];
+
+		for (size_t i = 0; !RB_EMPTY(tree) && i < s->change_count;
+		     i++) {
+			row_invalidate(tree, list, s, arena, s->changes[i].old);
+			row_invalidate(tree, list, s, arena, s->changes[i].new);
+		}
 	}
+	if (btree_count(&s->cut.before) == 0)
+		return;
+	for (const struct cut_prefix *cut = s->cut.prefixes; cut != NULL;
+	     cut = cut->next)
+		prefix_invalidate(&all->by_prefix[LIST_KEYS], cut->text);
 }
 
 void
-segments_invalidate_all(struct tree *by_service)
+segments_invalidate_all(struct segmented *all)
 {
-	for (struct link *link = tree_from(by_service, SLICE("")); link != NULL;
-	     link = tree_next(link)) {
-		struct segment_list *all = &((struct segments *)link)->all;
-
-		for (size_t i = 0; i < all->count; i++)
-			all->items[i].is_dirty = true;
-	}
+	for (enum list_kind kind = 0; kind < LIST_KIND_COUNT; kind++)
+		prefix_invalidate(&all->by_prefix[kind], SLICE(""));
 }
 
 void
 segments_subscribe(
-    struct segments *g, const struct viewing *r, struct tree *by_service)
+    struct segments *g, const struct viewing *r, struct segmented *all)
 {
-	uintptr_t address = (uintptr_t)g;
+	const struct walk_range *range = &r->view.range;
+	struct tree *tree = &all->by_prefix[range->kind];
+	struct audience *a;
 
 	assert(g->all.count > 0);
-	if (g->by_service != NULL || r->view.range.service.size == 0)
+	if (g->audience != NULL || range->kind == LIST_NONE)
 		return;
-	buf_put_slice(&g->key, r->view.range.service);
-	buf_put(&g->key, &address, sizeof(address));
-	g->link.key = buf_slice(&g->key);
-	g->by_service = by_service;
-	tree_put(by_service, &g->link);
+	if ((a = (void *)tree_find(tree, range->prefix)) == NULL) {
+		a = xcalloc(1, sizeof(*a) + range->prefix.size);
+		if (range->prefix.size > 0)
+			memcpy(
+			    a->prefix, range->prefix.data, range->prefix.size);
+		a->link.key = slice(a->prefix, range->prefix.size);
+		a->tree = tree;
+		tree_put(tree, &a->link);
+	}
+	LIST_INSERT_HEAD(&a->lists, g, entry);
+	g->audience = a;
+}
+
+static void
+unsubscribe(struct segments *g)
+{
+	struct audience *a = g->audience;
+
+	if (a == NULL)
+		return;
+	LIST_REMOVE(g, entry);
+	if (LIST_EMPTY(&a->lists)) {
+		tree_remove(a->tree, &a->link);
+		free(a);
+	}
 }
 
 /* --- Reading. --- */
@@ -216,7 +289,7 @@ range_read(struct segments *g, size_t origin, struct viewing *r,
     struct state *state, struct arena *arena)
 {
 	const struct segment *old = &g->all.items[origin];
-	struct view_range range = { .is_set = true,
+	struct walk_range range = { .is_set = true,
 		.from = buf_slice(&old->from) };
 
 	if (origin + 1 < g->all.count)
@@ -231,7 +304,8 @@ range_read(struct segments *g, size_t origin, struct viewing *r,
 		if (s.reply == NULL)
 			return (false);
 		r->earns_pass &= count == 0 || earned_pass;
-		s.instances = r->view.range.count;
+		s.read_count = r->view.range.count;
+		buf_set_capacity(&s.from, range.from.size);
 		buf_put_slice(&s.from, range.from);
 		if ((count & (count - 1)) == 0) /* the array is full */
 			g->fresh.items = xreallocarray(g->fresh.items,
@@ -248,20 +322,34 @@ meta_of(const struct viewing *r, void *reply)
 	return ((void *)((char *)reply + r->row->meta));
 }
 
+/* Returns the field of a reply that has its rows, as a list or a map. */
+static const struct slot *
+rows_field(const struct type *reply)
+{
+	const struct shape *shape = type_shape(reply);
+	size_t i = 0;
+
+	while (i < shape->wire_count &&
+	       kind_rows[shape->wire[i].field->kind].form == FORM_ONE)
+		i++;
+	assert(i < shape->wire_count);
+	return (&shape->wire[i]);
+}
+
 /* Move the rows of a fresh segment from its reply into its bytes. */
 static void
-rows_encode(struct segment *s, const struct viewing *r)
+rows_encode(
+    struct segment *s, const struct slot *field, const struct viewing *r)
 {
-	const struct type *type;
-	struct any_list *list =
-	    filtered_list(r->scan.call->method, s->reply, &type);
+	struct any_list *list = (void *)((char *)s->reply + field->offset);
+	size_t size = kind_element_size(field->field->kind, field->type);
 
 	for (size_t i = 0; i < list->count; i++) {
 		size_t at = s->rows.size;
 		uint64_t hash[SUM_WORDS];
 
-		type_encode(
-		    type, (char *)list->items + i * type->size, &s->rows);
+		slot_encode_item(
+		    field, (char *)list->items + i * size, &s->rows);
 		blake2b(slice_tail(buf_slice(&s->rows), at), (uint8_t *)hash);
 		for (size_t word = 0; word < SUM_WORDS; word++)
 			s->totals.sum[word] += le64toh(hash[word]);
@@ -273,20 +361,29 @@ rows_encode(struct segment *s, const struct viewing *r)
 	list->count = 0;
 }
 
-/* Make head and tail from an encoded reply whose only list is empty. */
+/* Make head and tail from an encoded reply without rows. If there are none at
+ * all, the view has chosen between nil and an empty list. */
 static void
-frame_make(struct version *v, struct slice reply, size_t row_count)
+frame_make(struct version *v, struct slice reply, const struct field *rows,
+    size_t row_count)
 {
 	struct reader in = reader(reply);
+	struct slice none;
 
 	(void)unpack_map(&in);
-	while (!in.has_failed && unpack_peek(&in) != TOKEN_ARRAY)
+	while (
+	    !in.has_failed && !slice_equal(unpack_raw(&in), field_name(rows)))
 		(void)unpack_object(&in);
-	assert(!in.has_failed);
 	buf_put(&v->frame, reply.data, reply.size - in.rest.size);
-	pack_array(&v->frame, row_count);
+	none = unpack_object(&in);
+	assert(!in.has_failed);
+	if (row_count == 0)
+		buf_put_slice(&v->frame, none);
+	else if (kind_rows[rows->kind].form == FORM_MAP)
+		pack_map(&v->frame, row_count);
+	else
+		pack_array(&v->frame, row_count);
 	v->head_size = v->frame.size;
-	(void)unpack_array(&in);
 	buf_put_slice(&v->frame, in.rest);
 }
 
@@ -294,20 +391,22 @@ frame_make(struct version *v, struct slice reply, size_t row_count)
 static struct totals
 list_encode(struct segments *g, const struct viewing *r)
 {
+	const struct type *type = method_rows[r->scan.call->method].reply;
+	const struct slot *field = rows_field(type);
 	void *reply = g->fresh.items[0].reply;
 	struct totals totals = { 0 };
 	struct buf scratch = { 0 };
 
 	for (size_t i = 0; i < g->fresh.count; i++) {
-		rows_encode(&g->fresh.items[i], r);
+		rows_encode(&g->fresh.items[i], field, r);
 		totals_add(&totals, &g->fresh.items[i].totals);
 	}
 	for (size_t i = 0; i < g->all.count; i++)
 		if (!g->all.items[i].is_stale)
 			totals_add(&totals, &g->all.items[i].totals);
 	meta_of(r, reply)->is_filtered = totals.is_filtered;
-	type_encode(method_rows[r->scan.call->method].reply, reply, &scratch);
-	frame_make(&g->next, buf_slice(&scratch), totals.count);
+	type_encode(type, reply, &scratch);
+	frame_make(&g->next, buf_slice(&scratch), field->field, totals.count);
 	buf_deinit(&scratch);
 	return (totals);
 }
@@ -365,7 +464,7 @@ segments_read(struct segments *g, struct viewing *r, struct state *state,
 		    !range_read(g, i, r, state, arena))
 			return (false);
 	assert(g->fresh.count > 0);
-	if (r->view.range.service.size > 0)
+	if (r->view.range.kind != LIST_NONE)
 		totals = list_encode(g, r);
 	else {
 		assert(g->all.count == 1);
@@ -415,12 +514,12 @@ segments_put_delta(const struct segments *g, struct buf *out)
 	delta_make_part(tail_of(&g->now), at, tail_of(&g->next), out);
 }
 
-/* Append a segment to the new list. The range of one without instances goes to
+/* Append a segment to the new list. The range of an empty one goes to
  * its predecessor instead, with the changes that have come during the scan. */
 static void
 segment_move(struct segment *s, struct segment_list *to)
 {
-	if (s->instances > 0 || to->count == 0) {
+	if (s->read_count > 0 || to->count == 0) {
 		to->items[to->count++] = *s;
 		return;
 	}
@@ -434,7 +533,7 @@ segments_commit(struct segments *g)
 {
 	struct segment_list all = { xreallocarray(
 	    NULL, g->all.count + g->fresh.count, sizeof(*all.items)) };
-	size_t next = 0, instances = 0;
+	size_t next = 0, read_count = 0;
 	struct segment *s;
 
 	assert(g->next.size > 0);
@@ -443,7 +542,7 @@ segments_commit(struct segments *g)
 
 		while ((s = fresh_next(g, i, &next)) != NULL) {
 			s->is_dirty = old->is_dirty;
-			instances += s->instances;
+			read_count += s->read_count;
 			segment_move(s, &all);
 		}
 		if (old->is_stale)
@@ -459,7 +558,7 @@ segments_commit(struct segments *g)
 	g->next.frame = (struct buf){ 0 };
 	g->fresh.count = 0;
 	segments_discard(g);
-	return (instances);
+	return (read_count);
 }
 
 void
@@ -486,8 +585,10 @@ segments_put(const struct segments *g, struct buf *out)
 size_t
 segments_memory(const struct segments *g)
 {
-	size_t size = g->key.capacity + g->now.size;
+	size_t size = g->now.size;
 
+	if (g->audience != NULL)
+		size += sizeof(*g->audience) + g->audience->link.key.size;
 	for (size_t i = 0; i < g->all.count; i++)
 		size += sizeof(*g->all.items) + g->all.items[i].from.capacity;
 	return (size);
@@ -496,10 +597,8 @@ segments_memory(const struct segments *g)
 void
 segments_deinit(struct segments *g)
 {
-	if (g->by_service != NULL)
-		tree_remove(g->by_service, &g->link);
+	unsubscribe(g);
 	segments_discard(g);
 	list_deinit(&g->all);
 	buf_deinit(&g->now.frame);
-	buf_deinit(&g->key);
 }

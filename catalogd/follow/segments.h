@@ -1,9 +1,9 @@
 /*
  * The encoded reply of a view at a server, maintained incrementally.
  *
- * The instances of a service are divided by their keys into segments of at most
- * VIEW_RANGE_MAX. The reply is a head, the encoded rows of each segment, and a
- * tail. A write marks the segments of the instances that it affects, and the
+ * A list (catalogd/read/walk.h) is divided by its keys into segments of at most
+ * WALK_RANGE_MAX rows. The reply is a head, the encoded rows of each segment,
+ * and a tail. A write marks the segments of the rows that it affects, and the
  * next scan reads only those. It runs the ordinary read on each such range, so
  * the rules of order, filters and access exist once. Any other kind of reply is
  * all head, and is read whole.
@@ -24,6 +24,7 @@
 #include "catalogd/core/tree.h"
 #include "catalogd/read/viewing.h"
 
+struct audience;
 struct segment;
 
 struct segment_list {
@@ -39,11 +40,15 @@ struct version {
 	uint64_t index;
 };
 
+/* All replies that are kept in segments. A zeroed struct has none. */
+struct segmented {
+	struct tree by_prefix[LIST_KIND_COUNT]; /* of audiences */
+};
+
 /* A zeroed struct has no reply yet. */
 struct segments {
-	struct link link;	 /* in `by_service` */
-	struct buf key;		 /* KEY() of the service, and our address */
-	struct tree *by_service; /* lent; NULL until segments_subscribe() */
+	LIST_ENTRY(segments) entry;
+	struct audience *audience; /* lent; NULL until segments_subscribe() */
 	struct version now;
 	struct segment_list all;
 	/* During a scan: */
@@ -61,11 +66,11 @@ bool segments_read(
 /* After a read in the event loop, even one that was cut short: let
  * segments_invalidate() find this reply, if the viewing has read a range. */
 void segments_subscribe(
-    struct segments *, const struct viewing *, struct tree *by_service);
+    struct segments *, const struct viewing *, struct segmented *);
 bool segments_differ(const struct segments *); /* `next` from `now` */
 /* Append the delta from `now` to `next`. */
 void segments_put_delta(const struct segments *, struct buf *);
-/* Let `next` become `now`. Returns how many instances were read for it. */
+/* Let `next` become `now`. Returns how many rows were read for it. */
 size_t segments_commit(struct segments *);
 void segments_discard(struct segments *);
 
@@ -76,8 +81,8 @@ void segments_deinit(struct segments *);
 
 /* Mark the segments that show a row of the state's journal. */
 void segments_invalidate(
-    struct tree *by_service, const struct state *, struct arena *);
+    struct segmented *, const struct state *, struct arena *);
 /* Mark all segments, since the state was replaced. */
-void segments_invalidate_all(struct tree *by_service);
+void segments_invalidate_all(struct segmented *);
 
 #endif

@@ -11,8 +11,11 @@
 /* A reply this small is sent whole. */
 #define DELTA_FROM  256
 #define DELTA_LASTS SECONDS(60)
-/* An agent copies the reply for each delta, in its event loop. */
-#define COPIED_MAX ((size_t)VIEW_BYTES_MAX)
+/* An agent may copy the reply for each delta, in its event loop. So a chain of
+ * deltas is limited by those bytes, unless it is short: taking the whole reply
+ * copies it several times too. */
+#define COPIED_MAX  ((size_t)32 * 1024 * 1024)
+#define CHAIN_SHORT 4
 
 static struct shared_view *
 view_of(struct scan *scan)
@@ -33,7 +36,8 @@ step_prepare(struct scan *scan)
 static bool
 wants_delta(size_t before, size_t after)
 {
-	if (before > VIEW_ROOM_DEFAULT && after <= VIEW_ROOM_DEFAULT)
+	if ((before > VIEW_ROOM_DEFAULT && after <= VIEW_ROOM_DEFAULT) ||
+	    (before > VIEW_ROOM_USUAL && after <= VIEW_ROOM_USUAL))
 		return (false);
 	return (after >= DELTA_FROM && before > 0 && before / 4 < after);
 }
@@ -50,8 +54,10 @@ step_read(struct scan *scan, struct state *state, struct arena *arena)
 	scan->meta = (struct query_meta){ .known_leader = true };
 	if (!segments_read(reply, &v->viewing, state, arena))
 		return (NULL);
-	if (reply->next.size > VIEW_BYTES_MAX)
-		scan->refusal = SLICE(VIEW_REFUSED "it exceeds 32 MiB");
+	if (reply->next.size > (v->viewing.view.range.kind != LIST_NONE
+				       ? VIEW_BYTES_MAX
+				       : VIEW_ROOM_USUAL))
+		scan->refusal = SLICE(VIEW_REFUSED "it is too large");
 	else if (segments_differ(reply) &&
 		 wants_delta(reply->now.size, reply->next.size))
 		segments_put_delta(reply, &v->next_delta);
@@ -74,7 +80,7 @@ step_mark(struct scan *scan)
 	const struct view *read = &v->viewing.view;
 	struct thing things[WATCH_THINGS_MAX];
 
-	segments_subscribe(&v->reply, &v->viewing, &v->owner->feed.by_service);
+	segments_subscribe(&v->reply, &v->viewing, &v->owner->feed.lists);
 	arena_reset(&v->next_arena);
 	ledger_ticket(v->owner, read->buckets, read->bucket_count,
 	    &v->next_arena, &v->next_ticket);
@@ -115,7 +121,8 @@ past_add(struct shared_view *v)
 	v->next_delta = (struct buf){ 0 };
 	for (size_t i = 0; i < v->past_count; i++) {
 		bytes += v->past[i].delta.size;
-		if (bytes >= size || (i + 1) * size > COPIED_MAX)
+		if (bytes >= size ||
+		    (i >= CHAIN_SHORT && (i + 1) * size > COPIED_MAX))
 			buf_deinit(&v->past[i].delta);
 	}
 }
@@ -124,6 +131,7 @@ static void
 next_commit(struct shared_view *v)
 {
 	struct arena former = v->arena;
+	size_t read_count;
 
 	assert(v->next_ticket.changes.count > 0);
 	if (segments_differ(&v->reply)) {
@@ -131,7 +139,9 @@ next_commit(struct shared_view *v)
 			past_add(v);
 		v->quiet_count = v->has_woken ? 0 : v->quiet_count + 1;
 	}
-	metrics_add(METRIC_views_read, (double)segments_commit(&v->reply));
+	read_count = segments_commit(&v->reply);
+	if (v->viewing.view.range.kind == LIST_INSTANCES)
+		metrics_add(METRIC_views_read, (double)read_count);
 	v->has_woken = false;
 	v->ticket = v->next_ticket;
 	v->arena = v->next_arena;
@@ -139,11 +149,26 @@ next_commit(struct shared_view *v)
 	arena_deinit(&v->next_arena);
 }
 
+/* Returns whether the server has room for the next version. Other views are
+ * only refused before they begin, but a few of the largest would fill the feed.
+ */
+static bool
+next_fits(const struct shared_view *v)
+{
+	size_t size = v->reply.next.size;
+
+	return (size <= VIEW_ROOM_USUAL ||
+		v->owner->feed.bytes - v->size + size <= FEED_BYTES_MAX);
+}
+
 static void
 step_end(struct scan *scan)
 {
 	struct shared_view *v = view_of(scan);
 
+	if (scan->refusal.size == 0 && !next_fits(v))
+		scan->refusal =
+		    SLICE(VIEW_REFUSED "this server has no room for it");
 	if (scan->refusal.size == 0 && v->is_open && !v->viewing.earns_pass)
 		v->is_split = true;
 	else if (scan->refusal.size == 0)

@@ -1,7 +1,6 @@
 /* Filtering replies; see filtered.h. */
 #include "filtered.h"
 
-#include <assert.h>
 #include <string.h>
 
 /* Returns the rows of a reply: a list of structs, or the values of a map. */
@@ -114,16 +113,6 @@ filtered_apply(enum method method, const struct filter *filter, void *reply)
 		kept++;
 	}
 	list->count = kept;
-}
-
-struct any_list *
-filtered_list(enum method method, void *reply, const struct type **type)
-{
-	const struct filtered_row *row = &filtered_rows[method];
-
-	assert(row->kind == KIND_LIST);
-	*type = row->type;
-	return (row->rows(reply));
 }
 
 unsigned

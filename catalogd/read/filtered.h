@@ -17,8 +17,6 @@ MUST_CHECK enum err filtered_read(enum method, struct slice text,
     struct arena *, const struct filter **out, struct buf *why);
 /* Remove the rows that do not match the filter. */
 void filtered_apply(enum method, const struct filter *, void *reply);
-/* Returns the list of rows in a reply that has one, and the type of a row. */
-struct any_list *filtered_list(enum method, void *reply, const struct type **);
 /* Estimate the cost of applying this filter to a row, in reads of a row. */
 unsigned filtered_cost(struct slice text);
 

@@ -160,60 +160,34 @@ view_service_index(
 	view_shows(v, GEN_CHECKS_TABLE, SLICE(""));
 }
 
-/* Find the instances to read of a range. Of too many, half the limit is taken,
- * so that the range has room to grow. Returns their number. */
-static size_t
-range_find(struct view *v, struct row *rows[VIEW_RANGE_MAX])
-{
-	struct view_range *r = &v->range;
-	struct btree_cursor cursor;
-	struct row *row = btree_first(&v->state->orders[ORDER_SERVICES_BY_NAME],
-	    r->service, r->from.size > 0 ? r->from : r->service, &cursor);
-
-	for (r->count = 0; row != NULL; row = btree_next(&cursor)) {
-		if (r->until.size > 0 &&
-		    slice_compare(state_key_of(ORDER_SERVICES_BY_NAME, row),
-			r->until) >= 0)
-			break;
-		if (r->count == VIEW_RANGE_MAX) {
-			r->count /= 2;
-			r->rest = state_key_of(
-			    ORDER_SERVICES_BY_NAME, rows[r->count]);
-			break;
-		}
-		rows[r->count++] = row;
-	}
-	return (r->count);
-}
-
 void
 view_instances(struct view *v, const struct service_specific_request *q,
     bool with_checks, view_add_fn *add)
 {
 	const struct slice_list *tags = tags_wanted(v, q);
-	struct slice prefix = KEY(v->arena, q->service_name);
-	struct row *row, *rows[VIEW_RANGE_MAX];
+	struct walk walk = { LIST_INSTANCES, ORDER_SERVICES_BY_NAME,
+		KEY(v->arena, q->service_name) };
 	bool is_there = false;
 	size_t room = 0;
+	struct row *row;
 
-	/* A reply that is sorted by distance cannot be read in ranges. */
-	if (v->range.is_set && q->source.node.size == 0) {
-		v->range.service = prefix;
-		for (size_t i = 0, count = range_find(v, rows); i < count;
-		     i++) {
-			row = state_charge(v->state, rows[i]);
-			if (tags_match(&SERVICE_OF(row)->tags, tags))
-				add(v, row, &q->node_meta_filters, &room);
-		}
-		is_there = state_first(v->state, ORDER_SERVICES_BY_NAME,
-			       prefix) != NULL;
-	} else
-		STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, prefix, row) {
-			is_there = true;
-			if (tags_match(&SERVICE_OF(row)->tags, tags))
-				add(v, row, &q->node_meta_filters, &room);
-		}
+	view_expect_near(v, &q->source);
+	WALK_EACH(&walk, v, row) {
+		is_there = true;
+		if (tags_match(&SERVICE_OF(row)->tags, tags))
+			add(v, row, &q->node_meta_filters, &room);
+	}
+	if (!is_there && v->range.is_set)
+		is_there =
+		    state_first(v->state, walk.order, walk.prefix) != NULL;
 	view_service_index(v, q->service_name, is_there, with_checks);
+}
+
+void
+view_expect_near(struct view *v, const struct query_source *source)
+{
+	if (source->node.size > 0)
+		v->range.is_set = false;
 }
 
 void

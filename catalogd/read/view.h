@@ -19,23 +19,11 @@
 #include "catalogd/core/state.h"
 #include "common/match/filter.h"
 #include "common/model/rpc_types.h"
+#include "walk.h"
 #include "watch.h"
 
 #define VIEW_BUCKETS_MAX 8
 #define VIEW_NAMED_MAX	 512
-#define VIEW_RANGE_MAX	 32
-
-/* Limits view_instances() to the first instances in a range of the keys of
- * ORDER_SERVICES_BY_NAME. The rows of consecutive ranges are those of the whole
- * reply. Other views ignore it. */
-struct view_range {
-	bool is_set;
-	struct slice from, until; /* lent; empty: no bound */
-	/* Set by the view: */
-	struct slice service; /* its KEY(); empty if the range was ignored */
-	struct slice rest;    /* the first key that was not read, or empty */
-	size_t count;	      /* at most VIEW_RANGE_MAX */
-};
 
 struct view {
 	const struct state *state;   /* lent */
@@ -43,9 +31,9 @@ struct view {
 	struct arena *arena;	     /* lent; for this view */
 	struct slice datacenter;     /* lent; ours */
 	const struct filter *filter; /* lent, or NULL; for views that sum up */
-	struct view_range range;
-	bool index_rises; /* also when the subject is deleted */
-	void *reply;	  /* of the type of the method, zeroed */
+	struct walk_range range;     /* only walks heed it */
+	bool index_rises;	     /* also when the subject is deleted */
+	void *reply;		     /* of the type of the method, zeroed */
 	uint64_t index;
 	bool has_hidden;     /* it has left out rows for lack of rights */
 	const char *refusal; /* an error; then ignore the rest */
@@ -95,6 +83,10 @@ void *view_grow(
  */
 void view_near(struct view *, const struct query_source *, void *items,
     size_t count, size_t size, rtt_node_fn *);
+
+/* Call this before a walk whose reply view_near() will sort, since such a reply
+ * cannot be read in ranges. */
+void view_expect_near(struct view *, const struct query_source *);
 
 /* Does the metadata contain all of these pairs? */
 bool meta_matches(const struct pair_list *meta, const struct pair_list *wanted);

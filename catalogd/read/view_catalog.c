@@ -34,10 +34,12 @@ node_add(struct view *v, const struct row *row, const struct pair_list *meta,
 static void
 nodes_all(struct view *v, const struct dc_specific_request *q)
 {
+	struct walk walk = { LIST_NODES, ORDER_NODES, SLICE("") };
 	size_t room = 0;
 	struct row *row;
 
-	STATE_EACH(v->state, ORDER_NODES, SLICE(""), row)
+	view_expect_near(v, &q->source);
+	WALK_EACH(&walk, v, row)
 		node_add(v, row, &q->node_meta_filters, &room);
 	view_depends(v, GEN_NODES_TABLE, SLICE(""));
 }
@@ -190,12 +192,16 @@ void
 view_services(struct view *v, const void *request)
 {
 	const struct dc_specific_request *q = request;
+	/* The spellings of a name are a group, as they share its instances. */
+	struct walk walk = { is_selective(v, q) ? LIST_NAMES_OF_MATCHES
+						: LIST_NAMES,
+		ORDER_SERVICE_NAMES, SLICE(""), SLICE("\0") };
 	struct indexed_services *reply = v->reply;
 	size_t room = 0;
 	struct row *row;
 
 	reply->services.items = TYPE_EMPTY;
-	STATE_EACH(v->state, ORDER_SERVICE_NAMES, SLICE(""), row)
+	WALK_EACH(&walk, v, row)
 		name_add(v, q, row, &room);
 	view_depends(v, GEN_SERVICES_TABLE, SLICE(""));
 	if (is_selective(v, q)) {

@@ -55,13 +55,15 @@ view_checks_in_state(struct view *v, const void *request)
 {
 	const struct checks_in_state_request *q = request;
 	bool is_any = slice_equal(q->state, STATE_ANY);
-	enum order order =
-	    is_any ? ORDER_CHECKS : derived_order_of_status(q->state);
+	struct walk walk = { LIST_CHECKS,
+		is_any ? ORDER_CHECKS : derived_order_of_status(q->state),
+		SLICE("") };
 	size_t room = 0;
 	struct row *row;
 
 	checks_begin(v);
-	STATE_EACH(v->state, order, SLICE(""), row)
+	view_expect_near(v, &q->source);
+	WALK_EACH(&walk, v, row)
 		if ((is_any || slice_equal(CHECK_OF(row)->status, q->state)) &&
 		    node_matches(v, CHECK_OF(row)->node, &q->node_meta_filters))
 			check_add(v, row, &room);
@@ -93,12 +95,14 @@ void
 view_service_checks(struct view *v, const void *request)
 {
 	const struct service_specific_request *q = request;
-	struct slice prefix = KEY(v->arena, q->service_name);
+	struct walk walk = { LIST_CHECKS_OF_SERVICE, ORDER_CHECKS_BY_NAME,
+		KEY(v->arena, q->service_name) };
 	size_t room = 0;
 	struct row *row;
 
 	checks_begin(v);
-	STATE_EACH(v->state, ORDER_CHECKS_BY_NAME, prefix, row)
+	view_expect_near(v, &q->source);
+	WALK_EACH(&walk, v, row)
 		if (node_matches(v, CHECK_OF(row)->node, &q->node_meta_filters))
 			check_add(v, row, &room);
 	view_watches(v, WATCH_SERVICE_CHECKS, view_name(v, q->service_name));

@@ -1,6 +1,5 @@
 /* Views of keys and values. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "catalogd/acl/judge.h"
 #include "catalogd/core/changelog.h"
@@ -70,82 +69,81 @@ entry_add(struct view *v, size_t *room, const struct row *row)
 	reply->entries.items[reply->entries.count++] = *KV_OF(row);
 }
 
+/* Set the index of a list, and what it depends on. No key is read for this, so
+ * all ranges of the list give the same. */
+static void
+list_index(struct view *v, struct slice prefix)
+{
+	v->index = kv_index_of_prefix(v->state, prefix);
+	prefix_depends(
+	    v, prefix, state_first(v->state, ORDER_KV, prefix) == NULL);
+}
+
 void
 view_kv_list(struct view *v, const void *request)
 {
 	const struct key_request *q = request;
-	const struct indexed_dir_entries *reply = v->reply;
-	uint64_t last = 0;
+	struct walk walk = { LIST_KEYS, ORDER_KV, q->key };
 	size_t room = 0;
 	struct row *row;
 
-	STATE_EACH(v->state, ORDER_KV, q->key, row) {
-		const struct dir_entry *entry = KV_OF(row);
-
+	WALK_EACH(&walk, v, row)
 		entry_add(v, &room, row);
-		if (entry->indexes.modify_index > last)
-			last = entry->indexes.modify_index;
-	}
-	v->index = kv_index_of_prefix(v->state, q->key, last);
-	prefix_depends(v, q->key, reply->entries.count == 0);
+	list_index(v, q->key);
 }
 
-/* Cut the key after the first separator that follows the prefix. */
-static struct slice
-key_cut(struct slice key, size_t prefix_size, struct slice separator)
-{
-	const uint8_t *at;
-	size_t rest = key.size - prefix_size;
-
-	if (separator.size == 0)
-		return (key);
-	at = memmem(
-	    key.data + prefix_size, rest, separator.data, separator.size);
-	if (at == NULL)
-		return (key);
-	return (slice_head(key, (size_t)(at - key.data) + separator.size));
-}
-
-/* Keys with the same cut form are adjacent. */
 static bool
-is_repeated(const struct slice_list *keys, struct slice key, bool is_cut)
+may_read(const struct view *v, struct slice key)
 {
-	return (is_cut && keys->count > 0 &&
-		slice_equal(keys->items[keys->count - 1], key));
+	return (judge_allows(v->call, RESOURCE_KEY, key, ACCESS_READ));
 }
 
+/* Returns whether the caller may read all keys of a folder, or none. */
+static bool
+is_uniform(const struct view *v, struct slice folder)
+{
+	const struct identity *caller = judge_caller(v->call);
+
+	return (caller == NULL ||
+		rights_agree_on_keys(caller->rights, folder, ACCESS_READ));
+}
+
+/* A folder is listed if the caller may read one of its keys, and the reply
+ * tells whether any key is hidden. As a rule, the first key of a folder decides
+ * both. */
 void
 view_kv_keys(struct view *v, const void *request)
 {
 	const struct key_list_request *q = request;
-	struct indexed_key_list *reply = v->reply;
-	uint64_t last = 0;
+	struct walk walk = { LIST_KEYS, ORDER_KV, q->prefix, q->seperator };
+	struct slice_list *keys = &((struct indexed_key_list *)v->reply)->keys;
+	struct row *row = walk_first(&walk, v->state, &v->range);
+	struct slice former = SLICE("");
+	bool is_listed = false;
 	size_t room = 0;
-	struct row *row;
 
-	STATE_EACH(v->state, ORDER_KV, q->prefix, row) {
-		const struct dir_entry *entry = KV_OF(row);
-		struct slice key =
-		    key_cut(entry->key, q->prefix.size, q->seperator);
+	while (row != NULL) {
+		struct slice key = walk_group(&walk);
+		bool is_first = !slice_equal(key, former);
 
-		if (entry->indexes.modify_index > last)
-			last = entry->indexes.modify_index;
-		if (!judge_allows(
-			v->call, RESOURCE_KEY, entry->key, ACCESS_READ)) {
+		former = key;
+		is_listed &= !is_first;
+		if (!may_read(v, KV_OF(row)->key)) {
 			v->has_hidden = true;
-			continue;
+		} else if (!is_listed) {
+			keys->items = view_grow(
+			    v, keys->items, keys->count, &room, sizeof(key));
+			keys->items[keys->count++] = key;
+			is_listed = true;
 		}
-		if (is_repeated(&reply->keys, key,
-			key.size < entry->key.size ||
-			    (q->seperator.size > 0 &&
-				slice_ends_with(key, q->seperator))))
-			continue;
-		reply->keys.items = view_grow(v, reply->keys.items,
-		    reply->keys.count, &room, sizeof(key));
-		reply->keys.items[reply->keys.count++] = key;
+		if (q->seperator.size > 0 &&
+		    ((is_listed && v->has_hidden) ||
+			(is_first && is_uniform(v, key))))
+			row = walk_next_group(&walk);
+		else
+			row = walk_next(&walk);
 	}
-	v->index = kv_index_of_prefix(v->state, q->prefix, last);
-	prefix_depends(v, q->prefix, last == 0);
+	list_index(v, q->prefix);
 }
 
 /* --- The past: docs/history.md. --- */
@@ -163,12 +161,6 @@ past_depends(struct view *v, struct key_range range)
 	v->index = index_of_kv(v->state);
 	if (v->index < history_start(v->state))
 		v->index = history_start(v->state);
-}
-
-static bool
-may_read(const struct view *v, struct slice key)
-{
-	return (judge_allows(v->call, RESOURCE_KEY, key, ACCESS_READ));
 }
 
 /* Keys that the caller may not read are removed from the reply later, so their

@@ -30,7 +30,7 @@ viewing_init(struct viewing *r, struct catalogd *c, struct call *call,
 
 void *
 viewing_read_range(struct viewing *r, struct state *state, struct arena *arena,
-    const struct view_range *range, bool is_continued)
+    const struct walk_range *range, bool is_continued)
 {
 	struct scan *scan = &r->scan;
 	struct view *v = &r->view;
@@ -82,7 +82,7 @@ viewing_read_range(struct viewing *r, struct state *state, struct arena *arena,
 const void *
 viewing_read(struct scan *scan, struct state *state, struct arena *arena)
 {
-	static const struct view_range all;
+	static const struct walk_range all;
 
 	return (viewing_read_range(
 	    (struct viewing *)scan, state, arena, &all, false));

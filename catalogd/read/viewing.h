@@ -28,6 +28,6 @@ const void *viewing_read(struct scan *, struct state *, struct arena *);
 /* The same for a range. With `is_continued`, the filter that the last read has
  * parsed into this arena is used again. */
 void *viewing_read_range(struct viewing *, struct state *, struct arena *,
-    const struct view_range *, bool is_continued);
+    const struct walk_range *, bool is_continued);
 
 #endif

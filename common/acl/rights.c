@@ -267,6 +267,29 @@ rights_allow_prefix(const struct rights *rights, enum resource resource,
 }
 
 bool
+rights_agree_on_keys(
+    const struct rights *rights, struct slice prefix, enum access access)
+{
+	const struct tree *tree = tree_of(rights, RESOURCE_KEY);
+	size_t at = place_of(tree, prefix);
+	const struct node *node =
+	    at > 0 ? covering(tree, &tree->nodes[at - 1], prefix) : NULL;
+	bool is_allowed =
+	    node == NULL ? default_allows(rights, RESOURCE_KEY)
+			 : suffices(node_grant(node, RESOURCE_KEY), access);
+
+	for (; at < tree->count; at++) {
+		node = &tree->nodes[at];
+		if (!slice_starts_with(node->policy->rule.name, prefix))
+			break;
+		if (suffices(node_grant(node, RESOURCE_KEY), access) !=
+		    is_allowed)
+			return (false);
+	}
+	return (true);
+}
+
+bool
 rights_allow_all(
     const struct rights *rights, enum resource resource, enum access access)
 {

@@ -68,6 +68,10 @@ bool rights_allow_all(const struct rights *, enum resource, enum access);
 /* The same for all keys with a prefix; visits the rules below it. */
 bool rights_allow_prefix(
     const struct rights *, enum resource, struct slice prefix, enum access);
+/* Returns true if the access is allowed to all keys with a prefix, or to none;
+ * visits the rules below it. */
+bool rights_agree_on_keys(
+    const struct rights *, struct slice prefix, enum access);
 
 /* Returns the rule by which rights_allow() decides, or NULL for the default.
  * The rule is lent by the rights. */

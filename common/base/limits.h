@@ -90,7 +90,7 @@
 #define AGENT_CACHE_ENTRIES_MAX	 4096 /* each may keep a request open */
 
 /* Views (docs/views.md). A read beyond these is forwarded instead. */
-#define VIEW_BYTES_MAX	(32U * 1024 * 1024)
+#define VIEW_BYTES_MAX	(192U * 1024 * 1024)
 #define VIEW_CALL_BYTES 4096 /* a view with its call, but without its reply */
 #define FEED_BYTES_MAX \
 	(512U * 1024 * 1024)  /* of all views that a server feeds */

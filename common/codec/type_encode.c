@@ -27,6 +27,23 @@ encode_time(struct buf *b, const struct wire_time *t)
 	buf_put_be16(b, (uint16_t)source->zone_minutes);
 }
 
+static inline void
+encode_item(
+    struct buf *b, enum kind kind, const struct type *type, const char *item)
+{
+	if (kind_rows[kind].form == FORM_MAP) {
+		pack_raw(b, *(const struct slice *)(const void *)item);
+		item += ENTRY_VALUE_OFFSET;
+	}
+	encode_value(b, kind_rows[kind].element, type, item);
+}
+
+void
+slot_encode_item(const struct slot *slot, const void *item, struct buf *b)
+{
+	encode_item(b, slot->field->kind, slot->type, item);
+}
+
 static void
 encode_list(struct buf *b, enum kind kind, const struct type *type,
     const struct any_list *list)
@@ -37,30 +54,13 @@ encode_list(struct buf *b, enum kind kind, const struct type *type,
 		pack_nil(b);
 		return;
 	}
-	pack_array(b, list->count);
+	if (kind_rows[kind].form == FORM_MAP)
+		pack_map(b, list->count);
+	else
+		pack_array(b, list->count);
 	for (size_t i = 0; i < list->count; i++)
-		encode_value(b, kind_rows[kind].element, type,
-		    (const char *)list->items + i * size);
-}
-
-static void
-encode_map(struct buf *b, enum kind kind, const struct type *type,
-    const struct any_list *map)
-{
-	size_t size = kind_element_size(kind, type);
-
-	if (map->items == NULL) {
-		pack_nil(b);
-		return;
-	}
-	pack_map(b, map->count);
-	for (size_t i = 0; i < map->count; i++) {
-		const char *entry = (const char *)map->items + i * size;
-
-		pack_raw(b, *(const struct slice *)(const void *)entry);
-		encode_value(b, kind_rows[kind].element, type,
-		    entry + ENTRY_VALUE_OFFSET);
-	}
+		encode_item(
+		    b, kind, type, (const char *)list->items + i * size);
 }
 
 static void
@@ -140,17 +140,10 @@ static void
 encode_value(
     struct buf *b, enum kind kind, const struct type *type, const void *at)
 {
-	switch (kind_rows[kind].form) {
-	case FORM_ONE:
+	if (kind_rows[kind].form == FORM_ONE)
 		encode_one(b, kind, type, at);
-		break;
-	case FORM_LIST:
+	else
 		encode_list(b, kind, type, at);
-		break;
-	case FORM_MAP:
-		encode_map(b, kind, type, at);
-		break;
-	}
 }
 
 /* Write a value whose first byte tells all about it, as most do. Returns its

@@ -61,6 +61,9 @@ size_t slot_size(const struct slot *);
 /* type_equal() and type_copy() for a single field. */
 bool slot_equal(const struct slot *, const void *a, const void *b);
 void slot_copy(const struct slot *, const void *from, struct arena *, void *to);
+/* Append the msgpack of one element of a field's list, or of one key and value
+ * of its map. */
+void slot_encode_item(const struct slot *, const void *item, struct buf *);
 
 /* The layout of every list and map in C. */
 struct any_list {

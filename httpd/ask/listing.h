@@ -16,8 +16,8 @@
 #include "reply.h"
 
 #define LISTINGS_BYTES_MAX ((size_t)16 * 1024 * 1024)
-/* Leaves room for the largest view and its JSON. */
-#define LISTINGS_CLIENT_BYTES_MAX ((size_t)2 * VIEW_BYTES_MAX)
+/* Leaves room for a view of about 60 MiB and its JSON. */
+#define LISTINGS_CLIENT_BYTES_MAX ((size_t)128 * 1024 * 1024)
 #define LISTING_IDLE_S		  600
 
 struct listing;

@@ -79,6 +79,52 @@ matches(const struct modelled *m)
 		btree_size(&m->tree) == size);
 }
 
+/* Check the highest index below a prefix, and the row that follows it. */
+static void
+check_prefix(const struct modelled *m, unsigned number, unsigned digits)
+{
+	struct btree_cursor cursor;
+	unsigned span = 1, newest = 0, at;
+	const struct row *row, *after;
+	struct slice prefix;
+
+	for (unsigned i = 0; i < digits; i++)
+		span *= 10;
+	for (at = number / span * span; at < KEYS && at / span == number / span;
+	     at++)
+		if (newest < m->versions[at])
+			newest = m->versions[at];
+	while (at < KEYS && m->versions[at] == 0)
+		at++;
+	after = btree_find(&m->tree, key_at(at));
+	prefix = slice_head(key_at(number), 5 - digits);
+	CHECK_EQ(btree_sum(&m->tree, prefix).newest, newest);
+	row = btree_first(&m->tree, SLICE(""), key_at(number), &cursor);
+	if (row != NULL && slice_starts_with(btree_key(&cursor), prefix))
+		CHECK(btree_skip(&cursor, prefix) == after);
+}
+
+/* The newest row leaves again and again, by removal or for an older one. */
+static void
+test_highest_index_falls(void)
+{
+	static struct modelled m;
+
+	for (unsigned i = 0; i < 3000; i++)
+		put(&m, i * 7 % 3000, 10 + i);
+	for (unsigned i = 3000; i-- > 0;) {
+		unsigned number = i * 7 % 3000;
+
+		if (below(2) == 0)
+			put(&m, number, 1 + below(9));
+		else
+			cut(&m, number, 0);
+		for (unsigned digits = 1; digits <= 4; digits++)
+			check_prefix(&m, number, digits);
+	}
+	btree_deinit(&m.tree);
+}
+
 static void
 test_copies_keep_their_moment(void)
 {
@@ -92,11 +138,15 @@ test_copies_keep_their_moment(void)
 		if (below(3000) == 0) {
 			cut(&live, number, below(5));
 		} else if (below(10) < (step / 100000 % 2 == 0 ? 9U : 1U)) {
-			put(&live, number, step);
+			put(&live, number,
+			    below(4) > 0 ? step : 1 + below(step));
 		} else {
 			btree_remove(&live.tree, key_at(number));
 			live.versions[number] = 0;
 		}
+		if (step % 50 == 0)
+			check_prefix(
+			    below(4) > 0 ? &live : copy, number, below(6));
 		if (step % 20000 != 0)
 			continue;
 		CHECK(matches(&live));
@@ -189,6 +239,7 @@ int
 main(void)
 {
 	RUN(test_copies_keep_their_moment);
+	RUN(test_highest_index_falls);
 	RUN(test_large_prefix_is_cut_and_comes_back);
 	RUN(test_budget_ends_loops_after_their_first_row);
 	RUN(test_trash_frees_all_rows_in_several_turns);

@@ -9,13 +9,20 @@
 #define COUNT(array)  (sizeof(array) / sizeof(*(array)))
 #define NODES	      60
 #define IDS	      4 /* on each node */
-#define STEPS	      150
+#define STEPS	      250
+#define FOLLOWERS     8
 #define READ_SERVICES "service_prefix \"\" { policy = \"read\" }\n"
 
 /* A view, and what an agent has made of its deltas. */
 struct follower {
 	struct call call;
-	struct service_specific_request request;
+	union {
+		struct service_specific_request service;
+		struct dc_specific_request all;
+		struct checks_in_state_request state;
+		struct key_request key;
+		struct key_list_request keys;
+	} request;
 	struct viewing viewing;
 	struct segments segments;
 	struct buf copy;
@@ -23,7 +30,7 @@ struct follower {
 
 static struct agent agent;
 static struct world world;
-static struct tree by_service;
+static struct segmented lists;
 static unsigned seed;
 
 static unsigned
@@ -39,7 +46,7 @@ below(unsigned end)
 static void
 invalidate(void)
 {
-	segments_invalidate(&by_service, &world.s, &world.arena);
+	segments_invalidate(&lists, &world.s, &world.arena);
 	arena_reset(&world.arena);
 }
 
@@ -69,7 +76,8 @@ check_change(const char *node, const char *id)
 		.check_id = T(ANY_OF("c0", "c1", "c2")),
 		.type = T(ANY_OF("http", "tcp")),
 		.service_id = T(below(4) > 0 ? id : ""),
-		.status = T(ANY_OF("passing", "critical")) };
+		.status =
+		    T(ANY_OF("passing", "critical", "critical", "warning")) };
 	struct register_request r = { .node = T(node),
 		.address = T("10.0.0.1"),
 		.skip_node_update = true,
@@ -81,19 +89,54 @@ check_change(const char *node, const char *id)
 static void
 change_at(unsigned number, unsigned kind)
 {
-	char node[16], id[16];
+	char node[16], id[16], name[16];
 
 	snprintf(node, sizeof(node), "%s%02u", ANY_OF("n", "n", "N"), number);
 	snprintf(id, sizeof(id), "i%u", below(IDS));
+	snprintf(name, sizeof(name), "%s%u", ANY_OF("s", "s", "S"), below(70));
 	if (kind < 8)
-		instance_put(
-		    node, id, below(6) > 0 ? "web" : ANY_OF("Web", "db"));
+		instance_put(node, id,
+		    below(2) > 0 ? "web"
+				 : ANY_OF("Web", name, name, name, name));
 	else if (kind < 13)
 		check_change(node, id);
 	else if (kind == 13)
 		deregister(&world, node, "", ANY_OF("c0", "c1", "c2"));
 	else
 		deregister(&world, node, kind == 14 ? id : "", "");
+	invalidate();
+}
+
+/* Keys are in two levels of folders. Some are named as a folder is, or only
+ * begin as the name of one does. */
+static void
+key_change(unsigned folder, unsigned kind)
+{
+	struct tombstone_request reap = { .op = T("reap"),
+		.reap_index = world.index - below(50) };
+	char key[32];
+
+	snprintf(key, sizeof(key), "%s%u%s%s",
+	    ANY_OF("app/", "app/", "app/", "ap", "b/"), folder,
+	    ANY_OF("/", "/", "/", "", "--"), ANY_OF("", "a", "b", "c/", "c/d"));
+	if (kind < 12)
+		kv_do(&world, "set", key, ANY_OF("", "1", "2"), "");
+	else if (kind == 12)
+		apply(&world, FSM_TOMBSTONE, &tombstone_request_type, &reap);
+	else
+		kv_do(
+		    &world, kind < 15 ? "delete" : "delete-tree", key, "", "");
+	invalidate();
+}
+
+/* Remove keys as the deletion of a large tree does, without listing them. */
+static void
+keys_cut(void)
+{
+	state_begin(&world.s, ++world.index);
+	state_cut_keys(
+	    &world.s, T(ANY_OF("app/1", "app/2", "app/33/", "ap", "b/")));
+	index_raise(&world.s, INDEX_KV);
 	invalidate();
 }
 
@@ -110,8 +153,18 @@ change(void)
 	else if (kind <= 2)
 		for (unsigned i = 0; i < NODES * 2; i++)
 			change_at((first + i / 6) % NODES, 0);
-	else
+	else if (kind <= 5)
+		for (unsigned i = 0; i < NODES * 2; i++)
+			change_at((first + i / 3) % NODES, 8);
+	else if (kind <= 8)
+		for (unsigned i = 0; i < NODES * 2; i++)
+			key_change((first + i / 3) % NODES, 0);
+	else if (kind == 9)
+		keys_cut();
+	else {
 		change_at(first, below(16));
+		key_change(first, below(16));
+	}
 }
 
 /* Without a policy, ACLs are off. */
@@ -124,9 +177,12 @@ follower_init(struct follower *f, enum method method, const char *policy)
 	struct rights *rights;
 	struct trial *trial;
 
-	*f = (struct follower){ .request.service_name = T("web"),
-		.call = {
-		    .edge = agent.d.edges[DAEMON_raftd], .method = method } };
+	*f = (struct follower){ .call = { .edge = agent.d.edges[DAEMON_raftd],
+				    .method = method } };
+	if (method == METHOD_Health_ServiceNodes ||
+	    method == METHOD_Catalog_ServiceNodes ||
+	    method == METHOD_Health_ServiceChecks)
+		f->request.service.service_name = T("web");
 	if (policy == NULL)
 		return;
 	source.name = T("test");
@@ -140,32 +196,120 @@ follower_init(struct follower *f, enum method method, const char *policy)
 	identity_release(caller);
 }
 
-static void
-follower_init_any(struct follower *f)
+static const char *
+catalog_policy(void)
 {
-	static struct slice tag = { (const uint8_t *)"blue", 4 };
+	return (ANY_OF(NULL, NULL, "",
+	    READ_SERVICES "node \"n07\" { policy = \"read\" }",
+	    READ_SERVICES "node_prefix \"\" { policy = \"read\" }\n"
+			  "node \"n31\" { policy = \"deny\" }",
+	    "node_prefix \"\" { policy = \"read\" }\n"
+	    "service \"web\" { policy = \"read\" }"));
+}
+
+static struct pair_list
+node_meta(void)
+{
 	static struct pair rack = { { (const uint8_t *)"rack", 4 },
 		{ (const uint8_t *)"a", 1 } };
+
+	return ((struct pair_list){ &rack, below(3) == 0 });
+}
+
+/* A reply that is sorted by distance is read whole. */
+static struct query_source
+near(void)
+{
+	return ((struct query_source){ .node = T(below(8) == 0 ? "n01" : "") });
+}
+
+static void
+follow_instances(struct follower *f)
+{
+	static struct slice tag = { (const uint8_t *)"blue", 4 };
+	struct service_specific_request *q = &f->request.service;
 	bool is_health = below(3) > 0;
 
 	follower_init(f,
 	    is_health ? METHOD_Health_ServiceNodes
 		      : METHOD_Catalog_ServiceNodes,
-	    ANY_OF(NULL, "", READ_SERVICES "node \"n07\" { policy = \"read\" }",
-		READ_SERVICES "node_prefix \"\" { policy = \"read\" }\n"
-			      "node \"n31\" { policy = \"deny\" }",
-		"node_prefix \"\" { policy = \"read\" }\n"
-		"service \"web\" { policy = \"read\" }"));
-	f->request.options.filter =
-	    T(is_health ? ANY_OF("", "", "Service.Port != 80",
-			      "Checks.Status == critical")
-			: ANY_OF("", "ServicePort == 81"));
-	f->request.tag_filter = below(4) == 0;
-	f->request.service_tags = (struct slice_list){ &tag, 1 };
-	f->request.node_meta_filters =
-	    (struct pair_list){ &rack, below(4) == 0 };
-	if (below(8) == 0) /* is read whole */
-		f->request.source.node = T("n01");
+	    catalog_policy());
+	q->options.filter = T(is_health ? ANY_OF("", "", "Service.Port != 80",
+					      "Checks.Status == critical")
+					: ANY_OF("", "ServicePort == 81"));
+	q->tag_filter = below(4) == 0;
+	q->service_tags = (struct slice_list){ &tag, 1 };
+	q->node_meta_filters = node_meta();
+	q->source = near();
+}
+
+static void
+follow_catalog(struct follower *f)
+{
+	struct dc_specific_request *q = &f->request.all;
+	bool is_nodes = below(3) == 0;
+
+	follower_init(f,
+	    is_nodes ? METHOD_Catalog_ListNodes : METHOD_Catalog_ListServices,
+	    catalog_policy());
+	q->options.filter = T(is_nodes ? ANY_OF("", "Meta.rack == b")
+				       : ANY_OF("", "", "ServicePort != 81",
+					     "NodeMeta.rack == b"));
+	q->node_meta_filters = node_meta();
+	q->source = near();
+}
+
+static void
+follow_checks(struct follower *f)
+{
+	struct slice filter =
+	    T(ANY_OF("", "", "Type == tcp", "blue in ServiceTags"));
+
+	if (below(3) == 0) {
+		follower_init(f, METHOD_Health_ServiceChecks, catalog_policy());
+		f->request.service.options.filter = filter;
+		f->request.service.node_meta_filters = node_meta();
+		f->request.service.source = near();
+		return;
+	}
+	follower_init(f, METHOD_Health_ChecksInState, catalog_policy());
+	f->request.state = (struct checks_in_state_request){
+		.state =
+		    T(ANY_OF("any", "any", "passing", "critical", "warning")),
+		.options.filter = filter,
+		.node_meta_filters = node_meta(),
+		.source = near()
+	};
+}
+
+static void
+follow_keys(struct follower *f)
+{
+	struct slice prefix =
+	    T(ANY_OF("", "ap", "app/", "app/", "app/", "app/1", "b/", "none"));
+	bool has_values = below(3) == 0;
+
+	follower_init(f, has_values ? METHOD_KVS_List : METHOD_KVS_ListKeys,
+	    ANY_OF(NULL, NULL, "", "key_prefix \"app/1\" { policy = \"read\" }",
+		"key_prefix \"\" { policy = \"read\" }\n"
+		"key \"app/12/b\" { policy = \"deny\" }",
+		"key_prefix \"app/20/c\" { policy = \"read\" }\n"
+		"key \"app/21/\" { policy = \"read\" }\n"
+		"key \"b/7/b\" { policy = \"read\" }"));
+	if (has_values)
+		f->request.key.key = prefix;
+	else
+		f->request.keys = (struct key_list_request){ .prefix = prefix,
+			.seperator = T(ANY_OF("", "/", "/", "/", "--", "/c")) };
+}
+
+static void
+follower_init_any(struct follower *f)
+{
+	static void (*const kinds[])(struct follower *) = { follow_instances,
+		follow_catalog, follow_checks, follow_keys };
+
+	kinds[below(COUNT(kinds))](f);
 }
 
 static void
@@ -184,6 +328,47 @@ segments_scan(struct follower *f, struct segments *g, struct state *state)
 	CHECK(segments_read(g, &f->viewing, state, &state->arena));
 }
 
+/* Compare the last full read of keys with one that skips no folder. */
+static void
+check_keys(const struct follower *f, const struct state *state)
+{
+	const struct key_list_request *q = &f->request.keys;
+	const struct indexed_key_list *reply = f->viewing.view.reply;
+	struct slice last = T("");
+	bool has_hidden = false;
+	uint64_t index = 0;
+	size_t count = 0;
+	struct row *row;
+
+	STATE_EACH(state, ORDER_KV, q->prefix, row) {
+		struct slice key = KV_OF(row)->key;
+		bool is_seen =
+		    judge_allows(&f->call, RESOURCE_KEY, key, ACCESS_READ);
+
+		if (index < KV_OF(row)->indexes.modify_index)
+			index = KV_OF(row)->indexes.modify_index;
+		for (size_t size = q->prefix.size + q->seperator.size;
+		     q->seperator.size > 0 && size < key.size; size++)
+			if (slice_ends_with(
+				slice_head(key, size), q->seperator))
+				key.size = size;
+		has_hidden |= !is_seen;
+		if (!is_seen || slice_equal(key, last))
+			continue;
+		CHECK(count < reply->keys.count &&
+		      slice_equal(reply->keys.items[count], key));
+		last = key;
+		count++;
+	}
+	STATE_EACH(state, ORDER_TOMBSTONES, q->prefix, row)
+		if (index < TOMBSTONE_OF(row)->index)
+			index = TOMBSTONE_OF(row)->index;
+	CHECK_EQ(reply->keys.count, count);
+	CHECK_EQ(f->viewing.view.has_hidden, has_hidden);
+	CHECK_EQ(f->viewing.view.index,
+	    index > 0 && q->prefix.size > 0 ? index : index_of_kv(state));
+}
+
 /* Compare with a full read, and with segments that have no history. */
 static void
 check_reply(struct follower *f, struct state *state)
@@ -196,6 +381,8 @@ check_reply(struct follower *f, struct state *state)
 	type_encode(method_rows[f->call.method].reply,
 	    viewing_read(&f->viewing.scan, state, &state->arena), &whole);
 	earns_pass = f->viewing.earns_pass;
+	if (f->call.method == METHOD_KVS_ListKeys)
+		check_keys(f, state);
 	segments_put(&f->segments, &joined);
 	CHECK(slice_equal(buf_slice(&joined), buf_slice(&whole)));
 	CHECK(slice_equal(buf_slice(&f->copy), buf_slice(&whole)));
@@ -252,7 +439,7 @@ scan_beside_changes(struct follower *f)
 	copy.budget = &budget;
 	(void)segments_read(&f->segments, &f->viewing, &copy, &copy.arena);
 	copy.budget = NULL;
-	segments_subscribe(&f->segments, &f->viewing, &by_service);
+	segments_subscribe(&f->segments, &f->viewing, &lists);
 	while (below(3) == 0)
 		change();
 	segments_scan(f, &f->segments, &copy);
@@ -268,7 +455,7 @@ scan_beside_changes(struct follower *f)
 static void
 history_run(unsigned first_seed)
 {
-	struct follower followers[3];
+	struct follower followers[FOLLOWERS];
 
 	printf("# SEED=%u\n", seed = first_seed);
 	world_init(&world);
@@ -286,7 +473,8 @@ history_run(unsigned first_seed)
 	}
 	for (size_t i = 0; i < COUNT(followers); i++)
 		follower_deinit(&followers[i]);
-	CHECK(RB_EMPTY(&by_service));
+	for (enum list_kind kind = 0; kind < LIST_KIND_COUNT; kind++)
+		CHECK(RB_EMPTY(&lists.by_prefix[kind]));
 	world_deinit(&world);
 }
 
@@ -297,7 +485,7 @@ test_random_histories(void)
 
 	if (only != NULL)
 		history_run((unsigned)strtoul(only, NULL, 10));
-	for (unsigned i = 1; only == NULL && i <= 4; i++)
+	for (unsigned i = 1; only == NULL && i <= 8; i++)
 		history_run(i);
 }
 
@@ -306,7 +494,7 @@ scan_at_once(struct follower *f, size_t *instances)
 {
 	segments_prepare(&f->segments);
 	segments_scan(f, &f->segments, &world.s);
-	segments_subscribe(&f->segments, &f->viewing, &by_service);
+	segments_subscribe(&f->segments, &f->viewing, &lists);
 	return (commit(f, instances));
 }
 
@@ -332,12 +520,144 @@ test_one_change_reads_one_segment(void)
 		check_put(&world, node, "up", i % 2 ? "web" : "", "critical");
 		invalidate();
 		CHECK(scan_at_once(&f, &instances) < 1024);
-		CHECK(instances <= VIEW_RANGE_MAX);
+		CHECK(instances <= WALK_RANGE_MAX);
 	}
 	check_reply(&f, &world.s);
-	segments_invalidate_all(&by_service);
+	segments_invalidate_all(&lists);
 	(void)scan_at_once(&f, &instances);
 	CHECK_EQ(instances, 2000);
+	follower_deinit(&f);
+	world_deinit(&world);
+}
+
+/* What a change has cost. */
+struct cost {
+	size_t rows, bytes;
+};
+
+/* Each node has four instances with a check, and a folder with four keys. */
+static void
+site_put(unsigned number, const char *status)
+{
+	char node[16], name[16], key[32];
+
+	snprintf(node, sizeof(node), "n%04u", number);
+	for (unsigned i = 0; i < 4; i++) {
+		snprintf(name, sizeof(name), "s%04u", number + i);
+		snprintf(key, sizeof(key), "app/%04u/%u", number, i);
+		service_put(&world, node, name, name, status[0]);
+		invalidate();
+		check_put(
+		    &world, node, name, name, i > 0 ? status : "critical");
+		invalidate();
+		kv_do(&world, "set", key, status, "");
+		invalidate();
+	}
+}
+
+static struct cost
+cost_of_scan(struct follower *f)
+{
+	size_t budget = SIZE_MAX, read;
+	struct cost cost;
+
+	world.s.budget = &budget;
+	cost.bytes = scan_at_once(f, &read);
+	cost.rows = SIZE_MAX - budget;
+	world.s.budget = NULL;
+	return (cost);
+}
+
+#define LONG_LISTS 9
+
+static void
+long_lists_init(struct follower f[LONG_LISTS])
+{
+	static const char *const policy =
+	    "key_prefix \"app/00\" { policy = \"read\" }";
+
+	follower_init(&f[0], METHOD_Catalog_ListServices, NULL);
+	follower_init(&f[1], METHOD_Catalog_ListServices, NULL);
+	f[1].request.all.options.filter = T("ServicePort != 1");
+	follower_init(&f[2], METHOD_Catalog_ListNodes, NULL);
+	follower_init(&f[3], METHOD_Health_ChecksInState, NULL);
+	f[3].request.state.state = T("any");
+	follower_init(&f[4], METHOD_Health_ChecksInState, NULL);
+	f[4].request.state.state = T("critical");
+	follower_init(&f[5], METHOD_KVS_List, NULL);
+	f[5].request.key.key = T("app/");
+	for (size_t i = 6; i < LONG_LISTS; i++) {
+		follower_init(
+		    &f[i], METHOD_KVS_ListKeys, i == 8 ? policy : NULL);
+		f[i].request.keys.prefix = T("app/");
+		f[i].request.keys.seperator = T(i == 6 ? "" : "/");
+	}
+}
+
+/* Measure what each list costs when all of one node changes. */
+static void
+costs_measure(unsigned nodes, struct cost costs[LONG_LISTS])
+{
+	struct follower f[LONG_LISTS];
+
+	world_init(&world);
+	for (unsigned i = 0; i < nodes; i++)
+		site_put(i, "passing");
+	long_lists_init(f);
+	for (size_t i = 0; i < LONG_LISTS; i++)
+		(void)cost_of_scan(&f[i]);
+	site_put(50, "critical");
+	node_put(&world, "n0050", "10.0.0.2");
+	invalidate();
+	for (size_t i = 0; i < LONG_LISTS; i++) {
+		costs[i] = cost_of_scan(&f[i]);
+		check_reply(&f[i], &world.s);
+		follower_deinit(&f[i]);
+	}
+	world_deinit(&world);
+}
+
+static void
+test_a_change_costs_the_same_in_ten_times_the_list(void)
+{
+	struct cost small[LONG_LISTS], large[LONG_LISTS];
+
+	costs_measure(200, small);
+	costs_measure(2000, large);
+	for (size_t i = 0; i < LONG_LISTS; i++) {
+		printf("# list %zu: %zu and %zu rows, %zu and %zu bytes\n", i,
+		    small[i].rows, large[i].rows, small[i].bytes,
+		    large[i].bytes);
+		CHECK(large[i].rows <= 2 * small[i].rows);
+		CHECK(large[i].bytes <= 2 * small[i].bytes);
+		CHECK(large[i].bytes < 1024);
+	}
+}
+
+/* This is a plain read, as a blocking query at a server makes it. */
+static void
+test_a_folder_costs_one_key(void)
+{
+	size_t budget = 20;
+	struct follower f;
+	char key[32];
+
+	world_init(&world);
+	for (unsigned i = 0; i < 3000; i++) {
+		snprintf(key, sizeof(key), "app/%u/%u", i % 5, i);
+		kv_do(&world, "set", key, "", "");
+		if (i % 2 == 0)
+			kv_do(&world, "delete", key, "", "");
+	}
+	follower_init(&f, METHOD_KVS_ListKeys,
+	    "key_prefix \"app/3\" { policy = \"read\" }");
+	f.request.keys = (struct key_list_request){ .prefix = T("app/"),
+		.seperator = T("/") };
+	viewing_init(&f.viewing, &agent.c, &f.call, &f.request, NULL);
+	world.s.budget = &budget;
+	CHECK(viewing_read(&f.viewing.scan, &world.s, &world.arena) != NULL);
+	world.s.budget = NULL;
+	check_keys(&f, &world.s);
 	follower_deinit(&f);
 	world_deinit(&world);
 }
@@ -352,7 +672,7 @@ test_one_segment_forfeits_the_pass(void)
 	char node[16];
 
 	world_init(&world);
-	for (unsigned i = 0; i < 4 * VIEW_RANGE_MAX; i++) {
+	for (unsigned i = 0; i < 4 * WALK_RANGE_MAX; i++) {
 		snprintf(node, sizeof(node), "n%u", i);
 		service_put(&world, node, "web", i > 0 ? "web" : "Web", 80);
 	}
@@ -373,9 +693,10 @@ main(void)
 	agent_init(&agent, none);
 	snprintf(path, sizeof(path), "%s/page", agent.folder);
 	agent.c.page = genpage_create(path);
-	tree_init(&by_service);
 	RUN(test_random_histories);
 	RUN(test_one_change_reads_one_segment);
+	RUN(test_a_change_costs_the_same_in_ten_times_the_list);
+	RUN(test_a_folder_costs_one_key);
 	RUN(test_one_segment_forfeits_the_pass);
 	genpage_close(agent.c.page);
 	agent_deinit(&agent);

@@ -334,19 +334,27 @@ def bounds(stage, _):
     small.stop()
 
 
-def too_large(stage, client):
-    """a reply that grows beyond 32 MiB is forwarded, also to a read that waits"""
+def too_large(stage, _):
+    """a list beyond 32 MiB follows by deltas, and is forwarded once it exceeds views.max_bytes"""
     leader, path = stage.leader(), "kv/huge/?recurse&stale"
-    for number in range(67):
+    client = stage.client("roomy", views={"max_bytes": 34_300_000})
+    for number in range(68):
         put(leader, f"huge/{number}", "x" * 500_000)
     stage.settle()
     waiting = block(stage.pool, client, path)
-    assert metric(client, "views_kept_bytes") > 33_000_000
+    before = received(client)
+    put(leader, "huge/30a", "small")
+    assert waiting.result().body == get(leader, path).body
+    moved = sum(int(count) - int(before.get(name, 0)) for name, count in received(client).items())
+    assert moved < 100_000, f"{moved} bytes for one change"
+    assert metric(client, "views_kept_bytes") > 34_000_000
+    waiting = block(stage.pool, client, path)
     put(leader, "huge/last", "x" * 500_000)
     assert waiting.result().body == get(leader, path).body
     assert metric(client, "views_kept_bytes") < 16_000_000
     manage(leader, "DELETE", "kv/huge/?recurse")
     soon(lambda: get(client, path).status, 404)
+    client.stop()
 
 
 def disabled(stage, _):
