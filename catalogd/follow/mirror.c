@@ -8,8 +8,28 @@
 #include "common/metrics/metrics.h"
 #include "mirror.h"
 
-/* Only a single delta is remembered: the first of several may hold values that
- * have been overwritten since. */
+/* A joined delta may take one in so many bytes of the reply. */
+#define JOINED_SHARE 8
+
+/* Remember the way from the version that httpd was given last. The deltas are
+ * joined, since earlier ones may hold values that have been overwritten. */
+static void
+delta_remember(struct mirror *r, struct slice delta)
+{
+	struct buf joined = { 0 };
+	bool is_large = r->reply.size > VIEW_LARGE_BYTES;
+
+	if (is_large && r->is_given)
+		buf_put_slice(&joined, delta);
+	else if (is_large && r->delta.size > 0 &&
+		 delta_join(buf_slice(&r->delta), delta,
+		     r->reply.size / JOINED_SHARE, &joined) != ERR_OK)
+		buf_deinit(&joined);
+	buf_deinit(&r->delta);
+	r->delta = joined;
+	r->is_given = false;
+}
+
 static bool
 deltas_apply(struct mirror *r, struct reader *in)
 {
@@ -21,10 +41,9 @@ deltas_apply(struct mirror *r, struct reader *in)
 		if (in->has_failed || delta_apply_in_place(&r->reply, delta,
 					  VIEW_BYTES_MAX) != ERR_OK)
 			return (false);
-		if (count == 1 && r->reply.size > VIEW_LARGE_BYTES)
-			buf_put_slice(&r->delta, delta);
+		delta_remember(r, delta);
 	}
-	return (reader_done(in) && r->reply.size > 0);
+	return (count > 0 && reader_done(in) && r->reply.size > 0);
 }
 
 bool
@@ -34,11 +53,13 @@ mirror_update(struct mirror *r, struct slice content, struct slice digest)
 
 	if (digest.size != VIEW_DIGEST_BYTES)
 		return (false);
-	memcpy(r->base, r->digest, sizeof(r->base));
+	if (r->is_given)
+		memcpy(r->base, r->digest, sizeof(r->base));
 	memcpy(r->digest, digest.data, sizeof(r->digest));
-	buf_deinit(&r->delta);
 	if (unpack_peek(&in) == TOKEN_ARRAY)
 		return (deltas_apply(r, &in));
+	r->is_given = false;
+	buf_deinit(&r->delta);
 	buf_deinit(&r->reply);
 	buf_set_capacity(&r->reply, content.size);
 	buf_put_slice(&r->reply, content);
@@ -71,7 +92,7 @@ put_against(const struct mirror *r, struct slice base, struct buf *out)
 }
 
 void
-mirror_answer(const struct mirror *r, struct call *call)
+mirror_answer(struct mirror *r, struct call *call)
 {
 	struct slice base = r->reply.size > VIEW_LARGE_BYTES
 				? mark_get(call->body, MARK_BASE)
@@ -79,6 +100,7 @@ mirror_answer(const struct mirror *r, struct call *call)
 	struct buf reply = { 0 };
 
 	assert(r->reply.size > 0);
+	r->is_given |= base.size > 0;
 	if (base.size > 0)
 		put_against(r, base, &reply);
 	else if (r->reply.size > IPC_FRAME_BYTES_MAX)

@@ -1,7 +1,8 @@
 /*
  * A client's copy of the encoded reply of a view. It takes deltas from a
- * server, and passes the last one on to httpd if httpd has the version before
- * it (MARK_BASE). So a large reply crosses the edge whole only once.
+ * server, and passes them on to httpd as one if httpd still has the version
+ * that it was given last (MARK_BASE). So a large reply crosses the edge whole
+ * only once, even for a reader that skips versions.
  *
  * Tests  tests/cluster/views_test.py, tests/fuzz/view_fuzz.c
  */
@@ -16,6 +17,7 @@ struct mirror {
 	uint8_t digest[VIEW_DIGEST_BYTES];
 	struct buf delta;		 /* that has made `reply`, or empty */
 	uint8_t base[VIEW_DIGEST_BYTES]; /* the digest before that delta */
+	bool is_given;			 /* httpd has got this version */
 };
 
 /* Apply a content other than nil (common/model/view_types.h), which leads to
@@ -24,7 +26,7 @@ struct mirror {
 MUST_CHECK bool mirror_update(
     struct mirror *, struct slice content, struct slice digest);
 /* Answer a call with the reply. */
-void mirror_answer(const struct mirror *, struct call *);
+void mirror_answer(struct mirror *, struct call *);
 /* Returns the memory that the mirror owns. */
 size_t mirror_size(const struct mirror *);
 void mirror_deinit(struct mirror *);

@@ -105,7 +105,7 @@ void
 host_read_answer(
     struct follow *f, struct waiting_read *r, struct view_answer how)
 {
-	const struct cache_entry *e = cache_entry_of(r->view);
+	struct cache_entry *e = cache_entry_of(r->view);
 	struct catalogd *c = follower_of(f)->owner;
 	struct call *call = release(r)->call;
 	struct duration age = genpage_age(c->page, instant_now());

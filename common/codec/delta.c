@@ -277,3 +277,74 @@ delta_apply_in_place(struct buf *version, struct slice delta, size_t size_max)
 	free(all.items);
 	return (err);
 }
+
+/* Returns the step that makes the byte at this offset of the new version. */
+static const struct step *
+step_at(const struct steps *all, size_t at)
+{
+	size_t low = 0, high = all->count - 1;
+
+	assert(at < all->size);
+	while (low < high) {
+		size_t middle = (low + high) / 2;
+		const struct match *kept = &all->items[middle].kept;
+
+		if (kept->new_at + kept->size > at)
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return (&all->items[low]);
+}
+
+/* Append the part of a step that makes the bytes from `at` on, at most up to
+ * `end`. Returns where that part ends. */
+static size_t
+step_put_part(const struct step *s, size_t at, size_t end, struct buf *out)
+{
+	size_t begin = s->kept.new_at - s->added.size, middle = s->kept.new_at;
+	struct slice added = SLICE("");
+
+	if (end > middle + s->kept.size)
+		end = middle + s->kept.size;
+	if (at < middle) {
+		added = slice(s->added.data + (at - begin),
+		    (end < middle ? end : middle) - at);
+		at += added.size;
+	}
+	step_put(added, at < end ? s->kept.old_at + (at - middle) : 0, end - at,
+	    out);
+	return (end);
+}
+
+/* Append a step whose kept bytes are those that the earlier steps make. */
+static enum err
+step_join(const struct steps *earlier, const struct step *s, size_t out_max,
+    struct buf *out)
+{
+	size_t at = s->kept.old_at, end = at + s->kept.size;
+
+	if (s->added.size > 0)
+		step_put(s->added, 0, 0, out);
+	while (at < end && out->size <= out_max)
+		at = step_put_part(step_at(earlier, at), at, end, out);
+	return (out->size <= out_max ? ERR_OK : ERR_TOO_BIG);
+}
+
+enum err
+delta_join(
+    struct slice first, struct slice second, size_t size_max, struct buf *out)
+{
+	const size_t version_max = UINT32_MAX - 1,
+		     out_max = out->size + size_max;
+	struct steps earlier, later = { 0 };
+	enum err err = steps_read(&earlier, version_max, first, version_max);
+
+	if (err == ERR_OK)
+		err = steps_read(&later, earlier.size, second, version_max);
+	for (size_t i = 0; err == ERR_OK && i < later.count; i++)
+		err = step_join(&earlier, &later.items[i], out_max, out);
+	free(earlier.items);
+	free(later.items);
+	return (err);
+}

@@ -31,5 +31,10 @@ MUST_CHECK enum err delta_apply(
  * error. As a rule this only moves the bytes whose offset changes. */
 MUST_CHECK enum err delta_apply_in_place(
     struct buf *version, struct slice delta, size_t size_max);
+/* Append one delta that does what `first` and then `second` do. It has no bytes
+ * that the last version lacks. ERR_INVALID if they do not fit each other,
+ * ERR_TOO_BIG if it would exceed `size_max`; *out then has a part of it. */
+MUST_CHECK enum err delta_join(
+    struct slice first, struct slice second, size_t size_max, struct buf *out);
 
 #endif

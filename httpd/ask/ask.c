@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/memory_limit.h"
 #include "common/base/xmalloc.h"
+#include "common/config/cache_room.h"
 #include "common/hash/hash.h"
 #include "common/ipc/mark.h"
 #include "common/ipc/spared.h"
@@ -24,6 +26,20 @@
  * sends them plain, so only workers need patch_apply(). */
 #define RENDER_HERE_BYTES VIEW_LARGE_BYTES
 
+/* At a client, the listings have room for each view and its JSON, which is
+ * about as large. */
+static size_t
+listings_room(const struct config *config)
+{
+	size_t views = cache_room(config, memory_limit().bytes).views;
+
+	if (config->is_server)
+		return (LISTINGS_BYTES_MAX);
+	if (views < VIEW_ROOM_USUAL)
+		views = VIEW_ROOM_USUAL;
+	return (2 * (views < VIEW_BYTES_MAX ? views : VIEW_BYTES_MAX));
+}
+
 struct asking *
 asking_new(struct httpd *h)
 {
@@ -33,7 +49,7 @@ asking_new(struct httpd *h)
 	a->datacenter = xstrdup(h->daemon->config->datacenter);
 	a->has_views = !h->daemon->config->is_server;
 	listings_init(&a->listings, slice_of_text(a->datacenter),
-	    a->has_views ? LISTINGS_CLIENT_BYTES_MAX : LISTINGS_BYTES_MAX);
+	    listings_room(h->daemon->config));
 	a->seed = hash_seed();
 	a->random = hash_seed() | 1;
 	return (a);

@@ -16,9 +16,7 @@
 #include "reply.h"
 
 #define LISTINGS_BYTES_MAX ((size_t)16 * 1024 * 1024)
-/* Leaves room for a view of about 60 MiB and its JSON. */
-#define LISTINGS_CLIENT_BYTES_MAX ((size_t)128 * 1024 * 1024)
-#define LISTING_IDLE_S		  600
+#define LISTING_IDLE_S	   600
 
 struct listing;
 

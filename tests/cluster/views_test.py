@@ -205,6 +205,17 @@ def differences(stage, client):
     moved = sum(int(count) - int(before.get(name, 0)) for name, count in received(client).items())
     assert 0 < moved < size / 4, f"{moved} bytes for five changes of {size}"
 
+    # httpd also gets a delta if its reader has skipped versions.
+    get(client, path + "stale")
+    deltas = metric(client, "views_deltas_total")
+    for port in range(1, 4):
+        before = metric(client, "views_kept_bytes")
+        register(leader, "large", "", ID=f"large{port * 99}", Tags=["long" * 50 * port])
+        wait_for("the change", lambda was=before: metric(client, "views_kept_bytes") != was)
+    stage.settle()
+    same(get(client, path + "stale").body, get(leader, path).body)
+    assert metric(client, "views_deltas_total") > deltas, "httpd got the reply whole"
+
 
 def fresh(stage, client):
     """default and consistent reads at a client and a follower show every write elsewhere"""

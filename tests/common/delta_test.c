@@ -126,6 +126,78 @@ runs_that_move_both_ways_stay_whole(void)
 	buf_deinit(&new);
 }
 
+/* Make the next version from parts of the last, and the delta to it. */
+static void
+version_edit(struct buf *version, unsigned *seed, struct buf *delta)
+{
+	struct buf next = { 0 };
+
+	random_put(&next, 1, 256, seed);
+	for (int edits = rand_r(seed) % 6; edits > 0; edits--) {
+		size_t at = (size_t)rand_r(seed) % version->size;
+
+		buf_put(&next, version->data + at,
+		    (size_t)rand_r(seed) % (version->size - at + 1));
+		random_put(&next, (size_t)rand_r(seed) % 50, 256, seed);
+	}
+	delta_make(buf_slice(version), buf_slice(&next), delta);
+	buf_deinit(version);
+	*version = next;
+}
+
+static void
+joined_deltas_lead_to_the_last_version(void)
+{
+	for (unsigned round = 0; round < 1000; round++) {
+		struct buf first = { 0 }, last = { 0 }, all = { 0 };
+		unsigned seed = round;
+
+		random_put(&first, 3000, 256, &seed);
+		buf_put_slice(&last, buf_slice(&first));
+		version_edit(&last, &seed, &all);
+		for (int i = 0; i < 4; i++) {
+			struct buf one = { 0 }, joined = { 0 }, made = { 0 };
+
+			version_edit(&last, &seed, &one);
+			CHECK_EQ(delta_join(buf_slice(&all), buf_slice(&one),
+				     1 << 24, &joined),
+			    ERR_OK);
+			CHECK_EQ(delta_apply(buf_slice(&first),
+				     buf_slice(&joined), last.size, &made),
+			    ERR_OK);
+			CHECK(slice_equal(buf_slice(&made), buf_slice(&last)));
+			buf_deinit(&all);
+			all = joined;
+			buf_deinit(&one);
+			buf_deinit(&made);
+		}
+		buf_deinit(&first);
+		buf_deinit(&last);
+		buf_deinit(&all);
+	}
+}
+
+static void
+a_joined_delta_lacks_what_was_overwritten(void)
+{
+	const struct slice adds = SLICE("\0\0\0\6"
+					"\0\0\0\0"
+					"\0\0\0\3"
+					"secret");
+	struct buf drops = { 0 }, kept = { 0 }, out = { 0 };
+
+	delta_keep(6, 3, &drops);
+	delta_keep(0, 3, &kept);
+	CHECK_EQ(delta_join(adds, buf_slice(&drops), 12, &out), ERR_OK);
+	CHECK(slice_equal(buf_slice(&out), buf_slice(&kept)));
+	CHECK_EQ(delta_join(adds, buf_slice(&drops), 11, &out), ERR_TOO_BIG);
+	CHECK_EQ(delta_join(buf_slice(&kept), buf_slice(&drops), 99, &out),
+	    ERR_INVALID);
+	buf_deinit(&drops);
+	buf_deinit(&kept);
+	buf_deinit(&out);
+}
+
 static void
 a_delta_that_does_not_fit_is_refused(void)
 {
@@ -153,6 +225,8 @@ main(void)
 	RUN(few_changed_rows_make_a_small_delta);
 	RUN(any_edit_is_exact_and_never_much_larger);
 	RUN(runs_that_move_both_ways_stay_whole);
+	RUN(joined_deltas_lead_to_the_last_version);
+	RUN(a_joined_delta_lacks_what_was_overwritten);
 	RUN(a_delta_that_does_not_fit_is_refused);
 	return (tap_done());
 }

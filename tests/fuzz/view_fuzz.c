@@ -51,6 +51,26 @@ delta_check(struct slice old, struct slice other)
 	buf_deinit(&made);
 }
 
+/* Two deltas that fit must lead to the same version as their join. */
+static void
+join_check(struct slice old, struct slice first, struct slice second)
+{
+	struct buf joined = { 0 }, middle = { 0 }, last = { 0 }, made = { 0 };
+
+	if (delta_join(first, second, MADE_MAX, &joined) == ERR_OK &&
+	    delta_apply(old, first, MADE_MAX, &middle) == ERR_OK &&
+	    delta_apply(buf_slice(&middle), second, MADE_MAX, &last) ==
+		ERR_OK) {
+		assert(delta_apply(old, buf_slice(&joined), MADE_MAX, &made) ==
+		       ERR_OK);
+		assert(slice_equal(buf_slice(&made), buf_slice(&last)));
+	}
+	buf_deinit(&joined);
+	buf_deinit(&middle);
+	buf_deinit(&last);
+	buf_deinit(&made);
+}
+
 static void
 content_check(struct slice old, struct slice content)
 {
@@ -77,6 +97,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	ticket_check(all);
 	delta_check(slice_head(all, size / 2), slice_tail(all, size / 2));
+	join_check(all, slice_head(all, size / 2), slice_tail(all, size / 2));
 	content_check(all, all);
 	return (0);
 }
