@@ -124,7 +124,6 @@ struct catalogd {
 	struct ca *ca; /* owned; NULL unless this is a server with Connect */
 	struct logins logins;
 	struct lock_delays lock_delays;
-	TAILQ_HEAD(, lock_wait) lock_waits; /* on_kvs.c */
 	struct bootstrap bootstrap;
 	bool has_left_raft; /* a leaving leader removed itself from Raft */
 	struct {
@@ -168,10 +167,6 @@ catalogd_of(struct daemon *d)
 void catalogd_ready(struct catalogd *);
 void raftd_up(struct catalogd *);
 void raftd_down(struct catalogd *);
-
-/* --- on_kvs.c --- */
-/* End of turn: resume the lock requests that no longer have to wait. */
-void lock_waits_turn(struct catalogd *);
 
 /* --- apply.c --- */
 /* Notify cached replies, blocking requests and the leader of the changes of the

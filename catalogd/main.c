@@ -61,7 +61,6 @@ catalogd_open(struct daemon *d)
 	logins_open(c);
 	ca_open(c);
 	lock_delays_init(&c->lock_delays);
-	TAILQ_INIT(&c->lock_waits);
 	unchanged_init(c);
 	autopilot_init(c);
 	coordinates_init(c);
@@ -135,7 +134,6 @@ catalogd_turn(struct daemon *d)
 	lag_turn(c);
 	dispatch_turn(c);
 	resolve_turn(c);
-	lock_waits_turn(c);
 	rounds_turn(c);
 	unchanged_turn(c);
 	watch_turn(c);

@@ -4,8 +4,8 @@
  *
  * Every server records the delays when it applies the end of a session, so that
  * they survive a change of the leader. Only the leader checks them, before it
- * proposes a lock: applying an entry never depends on the time. If the end of a
- * session is proposed, but not applied yet, locks wait for it. Replaying the
+ * proposes a lock: applying an entry never depends on the time. A lock waits if
+ * an entry that is not applied yet may start a delay (claims.h). Replaying the
  * log after a restart starts the delays again at full length, unless the log
  * has a later lock of the key. The stamps of entries are not used, because a
  * wrong wall clock would then cut a delay short.

@@ -162,8 +162,6 @@ on_txn_apply(struct daemon *d, struct call *call, const void *request)
 	struct txn_request r;
 	struct errors errors;
 
-	if (has_lock(q) && lock_waits(c, call, request, on_txn_apply))
-		return;
 	call_measure(call, METRIC_txn_apply);
 	type_copy(&txn_request_type, q, &call->arena, &r);
 	errors = precheck(c, call, r.ops.items, r.ops.count);

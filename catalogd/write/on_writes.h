@@ -13,11 +13,6 @@
 
 struct catalogd;
 
-/* A lock request must wait until all proposed session deletions are applied,
- * because they may put a lock-delay on its key. Returns true if the call has to
- * wait; `handler` is then called again later. */
-bool lock_waits(
-    struct catalogd *, struct call *, const void *request, call_fn *handler);
 /* ERR_REFUSED: the key has a lock-delay. */
 MUST_CHECK enum err kvs_check(struct catalogd *, struct slice op,
     const struct dir_entry *, struct buf *why);

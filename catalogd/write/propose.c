@@ -18,9 +18,9 @@ struct proposal {
 	struct call *call; /* kept until answered; or NULL */
 	propose_fn *done;
 	struct buf arg; /* for `done`, or the reply of propose_call_with() */
-	bool may_delay; /* may start a lock-delay; see delay_count */
-	bool is_upkeep; /* the quota does not apply */
-	size_t growth;	/* its part of proposals.growth */
+	struct claim claim; /* its part of proposals.claims */
+	bool is_upkeep;	    /* the quota does not apply */
+	size_t growth;	    /* its part of proposals.growth */
 };
 
 /* hashicorp/raft api.go, ErrLeadershipLost and ErrEnqueueTimeout. */
@@ -34,6 +34,7 @@ void
 propose_init(struct proposals *p)
 {
 	idmap_init(&p->open);
+	claims_init(&p->claims);
 	/* Proposal ids must differ from those of the previous process, whose
 	 * answers may still arrive. */
 	p->last_id = (uint64_t)instant_now().ns;
@@ -59,7 +60,7 @@ proposal_take(struct catalogd *c, uint64_t id)
 
 	if (p == NULL)
 		return (NULL);
-	c->proposals.delay_count -= p->may_delay;
+	claims_remove(&c->proposals.claims, &p->claim);
 	c->proposals.growth -= p->growth;
 	if (c->proposals.open.count == 0)
 		edge_expect(c->daemon->edges[DAEMON_raftd], false);
@@ -166,8 +167,7 @@ submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
 	enum err err;
 
 	assert(p->call == NULL || judge_is_authorized(p->call));
-	p->may_delay = lock_delay_may_start(c->state, type, request);
-	c->proposals.delay_count += p->may_delay;
+	claims_add(&c->proposals.claims, c->state, type, request, &p->claim);
 	if (p->call != NULL && judge_caller(p->call) != NULL) {
 		stamp.accessor = judge_caller(p->call)->accessor;
 		stamp.address = audit_origin(p->call);

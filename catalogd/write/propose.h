@@ -10,6 +10,7 @@
 #ifndef CATALOGD_PROPOSE_H
 #define CATALOGD_PROPOSE_H
 
+#include "catalogd/core/claims.h"
 #include "catalogd/core/fsm.h"
 #include "common/base/idmap.h"
 #include "common/ipc/ipc.h"
@@ -23,10 +24,10 @@ typedef void propose_fn(
 
 struct proposals {
 	struct idmap open;
+	struct claims claims; /* of the open ones */
 	uint64_t last_id;
-	uint64_t identity;  /* offered for a history that has none; or 0 */
-	size_t delay_count; /* open ones that may start a lock-delay */
-	size_t growth;	    /* bytes that the open ones may add to the state */
+	uint64_t identity; /* offered for a history that has none; or 0 */
+	size_t growth;	   /* bytes that the open ones may add to the state */
 };
 
 void propose_init(struct proposals *);

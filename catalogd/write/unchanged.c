@@ -2,25 +2,8 @@
 #include "catalogd/acl/hide.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/peer.h"
+#include "catalogd/methods.h"
 #include "unchanged.h"
-
-#define LOCK_CHANGED SLICE("the lock is being changed by other requests")
-
-/* In the arena of its call. */
-struct waiting_write {
-	TAILQ_ENTRY(waiting_write) entry;
-	struct catalogd *owner; /* lent */
-	struct call *call;
-	enum fsm_type type;
-	const struct type *shape;
-	const void *request;
-	uint64_t after;	    /* the last proposal that must have ended */
-	bool must_follow;   /* an earlier write of its node has been proposed */
-	uint64_t ask;	    /* the open Raft.Verify, or 0 while it is listed */
-	uint64_t term;	    /* of its last trial */
-	bool is_refused;    /* by that trial */
-	struct slice reply; /* or the text of the refusal */
-};
 
 /* --- Requests. --- */
 
@@ -195,17 +178,19 @@ propose_late(struct waiting_write *w)
 	propose_call(c, w->call, w->type, w->shape, w->request);
 }
 
-/* A lock that has become free may be under a lock-delay, which only the handler
- * checks. */
+/* A lock goes through its handler again, which alone checks lock-delays. */
 static void
 decide(struct waiting_write *w)
 {
-	if (!role_can_write(w->owner))
+	struct catalogd *c = w->owner;
+
+	if (!role_can_write(c))
 		forward_again(w->call, PEER_NO_LEADER);
 	else if (!w->must_follow && !has_effect(w))
 		verify(w);
 	else if (verb_count(w, "lock") > 0)
-		forward_again(w->call, LOCK_CHANGED);
+		c->methods->handlers[w->call->method](
+		    c->daemon, w->call, w->request);
 	else
 		propose_late(w);
 }
@@ -269,7 +254,8 @@ propose_change(struct catalogd *c, struct call *call, enum fsm_type type,
 		.type = type,
 		.shape = shape,
 		.request = request };
-	if (would_overtake(w))
+	if (would_overtake(w) ||
+	    claims_hold_up(&c->proposals.claims, c->state, type, request))
 		wait_begin(w);
 	else if (needs_no_trial(w) || has_effect(w))
 		propose_call(c, call, type, shape, request);

@@ -8,6 +8,8 @@
  *
  * Order   an agent sends a push before the last one is answered, so no write of
  *         the catalog overtakes a waiting one of the same node
+ * Locks   one that an open entry may put under a lock-delay (core/claims.h)
+ *         waits in the same way, even if it has an effect now
  * Except  setting keys is always proposed. Operators do that to see whether the
  *         cluster can write, and a trial would slow the most frequent write
  * Indexes one that rises is a change. As in Consul, storing the same check
@@ -23,6 +25,22 @@
 #include "common/ipc/ipc.h"
 
 struct catalogd;
+
+/* In the arena of its call. */
+struct waiting_write {
+	TAILQ_ENTRY(waiting_write) entry;
+	struct catalogd *owner; /* lent */
+	struct call *call;
+	enum fsm_type type;
+	const struct type *shape;
+	const void *request;
+	uint64_t after;	    /* the last proposal that must have ended */
+	bool must_follow;   /* an earlier write of its node has been proposed */
+	uint64_t ask;	    /* the open Raft.Verify, or 0 while it is listed */
+	uint64_t term;	    /* of its last trial */
+	bool is_refused;    /* by that trial */
+	struct slice reply; /* or the text of the refusal */
+};
 
 struct unchanged {
 	TAILQ_HEAD(, waiting_write) waiting; /* the oldest first */

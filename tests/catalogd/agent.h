@@ -110,7 +110,7 @@ agent_run(struct agent *a, unsigned ms)
 	ev_timer limit;
 
 	while (instant_before(instant_now(), end)) {
-		lock_waits_turn(&a->c);
+		unchanged_turn(&a->c);
 		edge_flush(a->raftd);
 		edge_flush(a->d.edges[DAEMON_raftd]);
 		if (a->httpd != NULL) {
@@ -152,7 +152,7 @@ agent_init(struct agent *a, call_fn *const *handlers)
 	clones_init(&a->c);
 	reconcile_init(&a->c);
 	lock_delays_init(&a->c.lock_delays);
-	TAILQ_INIT(&a->c.lock_waits);
+	unchanged_init(&a->c);
 	a->d.edges[DAEMON_raftd] = agent_edge(a, DAEMON_raftd, true, none);
 	a->raftd = agent_edge(a, DAEMON_raftd, false, handlers);
 	while (!edge_is_up(a->d.edges[DAEMON_raftd]))
