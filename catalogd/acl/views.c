@@ -145,6 +145,19 @@ is_listed(const struct acl_query *q, enum acl_kind kind,
 	return (true);
 }
 
+static void
+logins_list(struct view *v, const struct acl_query *q, struct wall now)
+{
+	struct row_list tokens =
+	    acl_tokens_of_method(v->state, v->arena, q->auth_method);
+	size_t room = 0;
+
+	for (size_t i = 0; i < tokens.count; i++)
+		if (is_listed(q, ACL_TOKENS, ACL_OF(tokens.items[i]), now))
+			object_add(
+			    v, ACL_TOKENS, ACL_OF(tokens.items[i]), &room);
+}
+
 void
 view_acl_list(struct view *v, const void *request)
 {
@@ -166,6 +179,10 @@ view_acl_list(struct view *v, const void *request)
 	else
 		depend(v, kind, NULL);
 	((struct acl_found *)v->reply)->objects.items = TYPE_EMPTY;
+	if (kind == ACL_TOKENS && q->auth_method.size > 0) {
+		logins_list(v, q, now);
+		return;
+	}
 	ACL_EACH(v->state, kind, row)
 		if (is_listed(q, kind, ACL_OF(row), now))
 			object_add(v, kind, ACL_OF(row), &room);

@@ -76,6 +76,22 @@ acl_find_secret(const struct state *s, struct slice secret)
 	return (find(s, ORDER_TOKENS_BY_DIGEST, slice(digest, sizeof(digest))));
 }
 
+struct row_list
+acl_tokens_of_method(
+    const struct state *s, struct arena *arena, struct slice method)
+{
+	struct row_list found = state_linked(
+	    s, arena, ORDER_TOKENS_OF_METHOD, KEY(arena, method), ORDER_TOKENS);
+	size_t kept = 0;
+
+	for (size_t i = 0; i < found.count; i++)
+		if (slice_equal_fold(
+			ACL_OF(found.items[i])->token.auth_method, method))
+			found.items[kept++] = found.items[i];
+	found.count = kept;
+	return (found);
+}
+
 enum err
 acl_id_check(enum acl_kind kind, struct slice id, struct buf *why)
 {

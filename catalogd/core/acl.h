@@ -41,6 +41,10 @@ const void *acl_find_named(
 /* The time that this takes tells nothing about the stored secrets. */
 const struct acl_token *acl_find_secret(
     const struct state *, struct slice secret);
+/* Returns the rows of the tokens that name an auth method, in any case, in the
+ * order of ACL_EACH(). */
+struct row_list acl_tokens_of_method(
+    const struct state *, struct arena *, struct slice method);
 
 /* Visit the rows of a kind in the order of Consul's lists; see ACL_OF(). */
 #define ACL_EACH(state, kind, row) \

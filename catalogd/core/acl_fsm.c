@@ -219,6 +219,8 @@ static void
 method_clear(struct state *s, const struct acl_auth_method *method)
 {
 	bool is_local = !slice_is(method->token_locality, "global");
+	struct row_list tokens =
+	    acl_tokens_of_method(s, &s->arena, method->name);
 	struct state before;
 	struct row *row;
 
@@ -227,12 +229,10 @@ method_clear(struct state *s, const struct acl_auth_method *method)
 		if (slice_equal_fold(
 			ACL_OF(row)->binding_rule.auth_method, method->name))
 			acl_remove(s, ACL_OF(row));
-	ACL_EACH(&before, ACL_TOKENS, row)
-		if (ACL_OF(row)->token.local == is_local &&
-		    slice_equal_fold(
-			ACL_OF(row)->token.auth_method, method->name))
-			acl_remove(s, ACL_OF(row));
 	state_deinit(&before);
+	for (size_t i = 0; i < tokens.count; i++)
+		if (ACL_OF(tokens.items[i])->token.local == is_local)
+			acl_remove(s, ACL_OF(tokens.items[i]));
 }
 
 static enum err

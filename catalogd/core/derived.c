@@ -208,6 +208,18 @@ subjects_of_session(
 	arena_deinit(&arena);
 }
 
+static void
+subjects_of_token(const struct acl_token *token, derived_text_fn *fn, void *arg)
+{
+	struct buf key = { 0 };
+
+	if (token->auth_method.size == 0)
+		return;
+	key_put(&key, token->auth_method);
+	fn(arg, buf_slice(&key));
+	buf_deinit(&key);
+}
+
 void
 derived_subjects(const struct row *row, derived_text_fn *fn, void *arg)
 {
@@ -217,6 +229,8 @@ derived_subjects(const struct row *row, derived_text_fn *fn, void *arg)
 		fn(arg, derived_node_subject(NODE_OF(row)->address, ip));
 	else if (row->table == TABLE_SERVICES)
 		subjects_of_service(SERVICE_OF(row), fn, arg);
+	else if (row->table == TABLE_ACL_TOKENS)
+		subjects_of_token(&ACL_OF(row)->token, fn, arg);
 	else
 		subjects_of_session(SESSION_OF(row), fn, arg);
 }
@@ -322,6 +336,9 @@ derived_change(struct state *s, const struct row *old, struct row *new)
 		break;
 	case TABLE_SESSIONS:
 		links_change(&s->orders[ORDER_SESSIONS_OF_CHECK], old, new);
+		break;
+	case TABLE_ACL_TOKENS:
+		links_change(&s->orders[ORDER_TOKENS_OF_METHOD], old, new);
 		break;
 	case TABLE_ENTRIES:
 		entry_change(s, old, new);

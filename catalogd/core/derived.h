@@ -44,8 +44,8 @@ void derived_tags(
 /* Returns the subject by which a node with this address is linked: the bytes of
  * an IP address, which are written to `ip`, or else the text. */
 struct slice derived_node_subject(struct slice address, uint8_t ip[16]);
-/* Call a function with each subject of a node, an instance or a session;
- * `enum order` says what they are. A subject may come more than once. */
+/* Call a function with each subject of a node, an instance, a session or a
+ * token; `enum order` says what they are. A subject may come more than once. */
 void derived_subjects(const struct row *, derived_text_fn *, void *arg);
 
 #endif

@@ -82,6 +82,7 @@ enum order {
 	ORDER_NODES_AT,	     /* links, by the bytes of the IP address */
 	ORDER_SERVICES_AT,   /* links, by the text of each address */
 	ORDER_SESSIONS_OF_CHECK, /* links, by KEY(node, id) of each check */
+	ORDER_TOKENS_OF_METHOD,	 /* links, by KEY(auth method) */
 	ORDER_ENTRY_LINKS,	 /* linked service, kind, name; counters */
 
 	ORDER_LATEST,  /* bytes of a key; its newest change */
