@@ -277,8 +277,6 @@ on_acl(struct catalogd *c, const struct row *old, const struct row *new)
 	enum acl_kind kind = ACL_KIND_OF(row);
 	struct slice noun = slice_of_text(acl_kinds[kind].noun);
 
-	if (kind == ACL_POLICIES || kind == ACL_ROLES)
-		notify_all_callers(c);
 	watch_fire(c, thing_of(GEN_ACL, SLICE("")), SLICE(""));
 	watch_fire(c, thing_of(GEN_ACL, noun), SLICE(""));
 	watch_fire(
@@ -294,6 +292,23 @@ on_token(struct catalogd *c, const struct row *old, const struct row *new)
 	notify_token(c, old);
 	notify_token(c, new);
 	if (old != NULL)
+		count(c, GEN_ACL, SLICE(""));
+	on_acl(c, old, new);
+}
+
+/* A new policy or role matters only to tokens that link to it already. Tickets
+ * report it in any case, since other servers may have judged such tokens. With
+ * its first policies, a secondary datacenter stops asking the primary. */
+static void
+on_policy_or_role(
+    struct catalogd *c, const struct row *old, const struct row *new)
+{
+	if (old != NULL ||
+	    state_count(c->state, TABLE_ACL_POLICIES) <=
+		c->state->change_count ||
+	    resolve_may_need(c, *acl_id_of(ACL_KIND_OF(new), ACL_OF(new))))
+		notify_all_callers(c);
+	else
 		count(c, GEN_ACL, SLICE(""));
 	on_acl(c, old, new);
 }
@@ -394,7 +409,10 @@ static change_fn *const handlers[TABLE_COUNT] = {
 	[TABLE_WITHDRAWALS] = on_unwatched,
 	[TABLE_SAFEGUARDS] = on_safeguard,
 	[TABLE_ACL_TOKENS] = on_token,
-	[TABLE_ACL_POLICIES... TABLE_ACL_AUTH_METHODS] = on_acl,
+	[TABLE_ACL_POLICIES] = on_policy_or_role,
+	[TABLE_ACL_ROLES] = on_policy_or_role,
+	[TABLE_ACL_BINDING_RULES] = on_acl,
+	[TABLE_ACL_AUTH_METHODS] = on_acl,
 	[TABLE_INDEXES] = on_index,
 	[TABLE_KEPT] = on_kept,
 };

@@ -13,6 +13,7 @@
 /* --- Collecting the rules that count in this datacenter. --- */
 
 struct sources {
+	struct resolver *resolver;
 	const struct links *links;
 	struct slice datacenter;
 	struct slice role; /* whose links are being followed, or empty */
@@ -60,6 +61,34 @@ edit_note(struct sources *s, enum acl_kind kind, const void *object)
 		s->edit_index = at.modify_index;
 }
 
+static size_t
+missed_bit(const struct resolver *resolver, struct slice id)
+{
+	struct buf key = { 0 };
+	uint64_t hash;
+
+	key_put(&key, id);
+	hash = hash_bytes(resolver->seed, buf_slice(&key));
+	buf_deinit(&key);
+	return (hash % (8 * sizeof(resolver->missed)));
+}
+
+static void
+miss_note(struct sources *s, struct slice id)
+{
+	size_t bit = missed_bit(s->resolver, id);
+
+	s->resolver->missed[bit / 8] |= (uint8_t)(1U << bit % 8);
+}
+
+bool
+identity_may_have_missed(const struct catalogd *c, struct slice id)
+{
+	size_t bit = missed_bit(&c->resolver, id);
+
+	return ((c->resolver.missed[bit / 8] >> bit % 8 & 1) != 0);
+}
+
 static bool
 counts_here(struct sources *s, const struct slice_list *datacenters)
 {
@@ -76,7 +105,9 @@ policy_add(struct sources *s, struct slice id)
 	const struct acl_policy *p = s->links->policy(s->links->arg, id);
 
 	edit_note(s, ACL_POLICIES, p);
-	if (p != NULL && counts_here(s, &p->datacenters))
+	if (p == NULL)
+		miss_note(s, id);
+	else if (counts_here(s, &p->datacenters))
 		source_add(s,
 		    p->syntax == RULES_LEGACY ? RIGHTS_LEGACY : RIGHTS_POLICY,
 		    p->name, p->rules);
@@ -120,8 +151,10 @@ role_add(struct sources *s, struct slice id)
 	const struct acl_role *r = s->links->role(s->links->arg, id);
 
 	edit_note(s, ACL_ROLES, r);
-	if (r == NULL)
+	if (r == NULL) {
+		miss_note(s, id);
 		return;
+	}
 	s->role = r->name;
 	for (size_t i = 0; i < r->policies.count; i++)
 		policy_add(s, r->policies.items[i].id);
@@ -221,6 +254,7 @@ identity_new(struct catalogd *c, const struct acl_token *token,
     const struct links *links, struct buf *why)
 {
 	struct sources s = {
+		.resolver = &c->resolver,
 		.links = links,
 		.state = c->state,
 		.datacenter = slice_of_text(c->daemon->config->datacenter),

@@ -48,5 +48,8 @@ struct identity *identity_hold(struct identity *);
 void identity_release(struct identity *); /* NULL is fine */
 /* Returns when the token expires, or INSTANT_NEVER. */
 struct instant identity_expiry(const struct identity *);
+/* Returns false if no identity that was made since the last resolve_forget()
+ * links to a missing policy or role with this id. */
+bool identity_may_have_missed(const struct catalogd *, struct slice id);
 
 #endif

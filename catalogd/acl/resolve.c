@@ -1,6 +1,7 @@
 /* From a secret to an identity; see resolve.h. */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
@@ -206,9 +207,18 @@ resolve_generation_of(const struct catalogd *c, struct slice secret)
 void
 resolve_forget(struct catalogd *c)
 {
+	memset(c->resolver.missed, 0, sizeof(c->resolver.missed));
 	genpage_raise(c->page, genpage_bucket(GEN_ACL, SLICE("")));
 	genpage_raise(c->page, genpage_bucket(GEN_ALL_TOKENS, SLICE("")));
 	watch_fire(c, thing_of(WATCH_RIGHTS, SLICE("")), SLICE(""));
+}
+
+/* An open fetch may have been told already that the object is missing. */
+bool
+resolve_may_need(const struct catalogd *c, struct slice id)
+{
+	return (c->token_cache.fetching.count > 0 ||
+		identity_may_have_missed(c, id));
 }
 
 void

@@ -22,6 +22,9 @@ struct resolver {
 	struct idmap identities; /* by the address of their token */
 	struct idmap shared;	 /* compiled rights, by their sources */
 	uint64_t seed;
+	/* The policies and roles that were linked but missing since the last
+	 * resolve_forget(); a bit for each hash of an id. */
+	uint8_t missed[512];
 	LIST_HEAD(, resolving) early;	/* wait for the state to be rebuilt */
 	LIST_HEAD(, resolving) initial; /* wait for acl.tokens.initial */
 };
@@ -60,8 +63,11 @@ uint64_t resolve_generation_of(const struct catalogd *, struct slice secret);
 /* The rights of all tokens may have changed. Drops the cached identities and
  * answers, and has the blocking reads judged again. */
 void resolve_forget(struct catalogd *);
-/* The same for one token, which has just entered or left our state. This also
- * ends a cached refusal of its secret. */
+/* A policy or role with this id is new. Returns false if that changes the
+ * rights of no caller that has been judged here. */
+bool resolve_may_need(const struct catalogd *, struct slice id);
+/* Like resolve_forget(), for one token, which has just entered or left
+ * our state. This also ends a cached refusal of its secret. */
 void resolve_forget_token(struct catalogd *, const struct acl_token *);
 
 #endif

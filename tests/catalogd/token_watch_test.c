@@ -49,9 +49,11 @@ static void
 token_set(size_t number, struct slice secret, size_t policy)
 {
 	struct acl_link link = { .id = id_of(ACL_POLICIES, policy) };
+	struct acl_link role = { .id = id_of(ACL_ROLES, policy) };
 	struct acl_token token = { .accessor_id = id_of(ACL_TOKENS, number),
 		.secret_id = secret,
-		.policies = { &link, 1 } };
+		.policies = { &link, 1 },
+		.roles = { &role, number % 2 } };
 
 	CHECK(object_set(ACL_TOKENS, &token));
 }
@@ -65,6 +67,17 @@ policy_set(size_t number, unsigned version)
 		    &arena, "key \"%u\" { policy = \"read\" }", version) };
 
 	CHECK(object_set(ACL_POLICIES, &policy));
+}
+
+static void
+role_set(size_t number, size_t policy)
+{
+	struct acl_link link = { .id = id_of(ACL_POLICIES, policy) };
+	struct acl_role role = { .id = id_of(ACL_ROLES, number),
+		.name = arena_printf(&arena, "r%zu", number),
+		.policies = { &link, 1 } };
+
+	CHECK(object_set(ACL_ROLES, &role));
 }
 
 /* Judge a call and watch its rights, as a blocking read does. A call with an
@@ -187,6 +200,24 @@ a_login_and_a_logout_concern_nobody_else(void)
 	}
 }
 
+/* Another server may have judged a token that links to them, so tickets report
+ * them. */
+static void
+new_policies_and_roles_concern_only_their_tokens(void)
+{
+	begin_with_tokens(100);
+	policy_set(OTHER, 0);
+	CHECK_EQ(told(), agent.c.applied);
+	role_set(OTHER, OTHER);
+	CHECK_EQ(told(), agent.c.applied);
+	CHECK_EQ(agent.c.watches.visits, 0);
+	CHECK_EQ(answers_ended(), 0);
+	role_set(1, OTHER);
+	CHECK(watcher_has_woken(&watchers[1]));
+	CHECK(!has_valid_stamps(&calls[1]));
+	end();
+}
+
 /* Returns a digest of the rights of a secret without any cache, or 0. */
 static uint64_t
 rights_now(struct slice secret)
@@ -217,12 +248,16 @@ static void
 change_at_random(void)
 {
 	size_t number = below((unsigned)watcher_count);
-	unsigned kind = below(20);
+	unsigned kind = below(24);
 
-	if (kind == 0)
-		policy_set(below(POLICIES), below(3));
+	if (kind == 0 || kind == 20)
+		policy_set(below(2 * POLICIES), below(3));
 	else if (kind == 1)
-		object_delete(ACL_POLICIES, below(POLICIES));
+		object_delete(ACL_POLICIES, below(2 * POLICIES));
+	else if (kind == 21 || kind == 22)
+		role_set(below(POLICIES), below(2 * POLICIES));
+	else if (kind == 23)
+		object_delete(ACL_ROLES, below(POLICIES));
 	else if (kind == 2) /* another secret takes over the accessor */
 		token_set(number, secret_of(OTHER + number), 0);
 	else if (kind < 8)
@@ -323,14 +358,79 @@ a_view_ends_no_token_of_a_client(void)
 	end();
 }
 
+static void
+login_set(size_t number, const char *method)
+{
+	struct acl_token token = { .accessor_id = id_of(ACL_TOKENS, number),
+		.secret_id = secret_of(OTHER - number),
+		.auth_method = T(method),
+		.local = true };
+
+	CHECK(object_set(ACL_TOKENS, &token));
+}
+
+static void
+method_set(const char *name)
+{
+	struct acl_auth_method method = { .name = T(name), .type = T("jwt") };
+
+	CHECK(object_set(ACL_AUTH_METHODS, &method));
+}
+
+/* Read the tokens of an auth method, or all of them. */
+static void
+logins_read(struct watcher *w, const char *method)
+{
+	const struct acl_query q = { .auth_method = T(method) };
+
+	reader_call.method = METHOD_ACL_TokenList;
+	watcher_read(
+	    w, view_acl_list, method_rows[METHOD_ACL_TokenList].reply, &q);
+}
+
+static void
+an_auth_method_reads_only_its_own_tokens(void)
+{
+	struct slice name = T("few");
+	const struct acl_batch batch = { .ids = { &name, 1 } };
+	uint8_t type = acl_kinds[ACL_AUTH_METHODS].delete_entry;
+	size_t rows[2];
+
+	for (size_t i = 0, count = 50; i < 2; i++, count *= 10) {
+		size_t budget = SIZE_MAX;
+
+		begin(2);
+		method_set("Few");
+		method_set("many");
+		for (size_t n = 0; n < 10; n++)
+			login_set(n, n % 2 == 0 ? "few" : "FEW");
+		logins_read(&watchers[0], "");
+		for (size_t n = 10; n < count; n++)
+			login_set(n, n % 2 == 0 ? "many" : "");
+		agent.c.state->budget = &budget;
+		logins_read(&watchers[1], "fEw");
+		CHECK(slice_equal(buf_slice(&watchers[0].reply),
+		    buf_slice(&watchers[1].reply)));
+		CHECK(commit(type, fsm_kind_of(type).entry, &batch));
+		agent.c.state->budget = NULL;
+		rows[i] = SIZE_MAX - budget;
+		CHECK_EQ(
+		    state_count(agent.c.state, TABLE_ACL_TOKENS), count - 10);
+		end();
+	}
+	CHECK_EQ(rows[1], rows[0]);
+}
+
 int
 main(void)
 {
 	seed_choose();
 	RUN(a_login_and_a_logout_concern_nobody_else);
+	RUN(new_policies_and_roles_concern_only_their_tokens);
 	RUN(no_rights_and_no_refusal_outlast_a_change);
 	RUN(stand_ins_end_with_the_first_tokens);
 	RUN(a_local_token_wakes_no_other_datacenter);
 	RUN(a_view_ends_no_token_of_a_client);
+	RUN(an_auth_method_reads_only_its_own_tokens);
 	return (tap_done());
 }
