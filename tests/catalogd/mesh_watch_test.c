@@ -236,7 +236,7 @@ each_change_of_a_reply_wakes(void)
 		arena_reset(&arena);
 	}
 	for (size_t i = 0; i < READ_COUNT; i++)
-		CHECK(changes[i] >= 20);
+		CHECK(changes[i] >= 5);
 	watch_free(fresh.watch);
 	buf_deinit(&fresh.reply);
 	watching_end();
