@@ -93,7 +93,9 @@ counter_get(const struct btree *tree, struct slice key)
 {
 	const struct row *row = btree_find(tree, key);
 
-	return (row == NULL ? (struct counter_row){ 0 } : *COUNTER_OF(row));
+	if (row == NULL)
+		return ((struct counter_row){ 0 });
+	return (*COUNTER_OF(row));
 }
 
 /* Store a counter with one use more (1) or less (-1). A key has a row while it
@@ -192,19 +194,31 @@ subjects_of_service(
 }
 
 static void
+subjects_of_checks(const struct session *session, struct arena *arena,
+    derived_text_fn *fn, void *arg)
+{
+	for (size_t i = 0; i < session->checks.count; i++)
+		fn(arg, KEY(arena, session->node, session->checks.items[i]));
+	for (size_t i = 0; i < session->node_checks.count; i++)
+		fn(arg,
+		    KEY(arena, session->node, session->node_checks.items[i]));
+	for (size_t i = 0; i < session->service_checks.count; i++)
+		fn(arg, KEY(arena, session->node,
+			    session->service_checks.items[i].id));
+}
+
+static void
 subjects_of_session(
     const struct session *session, derived_text_fn *fn, void *arg)
 {
+	size_t count = session->checks.count + session->node_checks.count +
+		       session->service_checks.count;
 	struct arena arena = { 0 };
 
-	for (size_t i = 0; i < session->checks.count; i++)
-		fn(arg, KEY(&arena, session->node, session->checks.items[i]));
-	for (size_t i = 0; i < session->node_checks.count; i++)
-		fn(arg,
-		    KEY(&arena, session->node, session->node_checks.items[i]));
-	for (size_t i = 0; i < session->service_checks.count; i++)
-		fn(arg, KEY(&arena, session->node,
-			    session->service_checks.items[i].id));
+	if (count > DERIVED_SESSION_CHECKS_MAX)
+		fn(arg, KEY(&arena, session->node));
+	else
+		subjects_of_checks(session, &arena, fn, arg);
 	arena_deinit(&arena);
 }
 
@@ -233,6 +247,14 @@ derived_subjects(const struct row *row, derived_text_fn *fn, void *arg)
 		subjects_of_token(&ACL_OF(row)->token, fn, arg);
 	else
 		subjects_of_session(SESSION_OF(row), fn, arg);
+}
+
+bool
+derived_has_links(const struct state *s, enum order order, struct slice subject)
+{
+	uint64_t hash = slice_hash(subject);
+
+	return (state_first(s, order, slice(&hash, sizeof(hash))) != NULL);
 }
 
 struct linking {

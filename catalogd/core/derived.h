@@ -25,6 +25,10 @@
 
 #include "state.h"
 
+/* A session with more checks has the one subject KEY(node), since its links
+ * would take several times the memory that the quota counts for it. */
+#define DERIVED_SESSION_CHECKS_MAX 8
+
 /* Follow the replacement of a row in its table. One of the rows may be NULL. */
 void derived_change(struct state *, const struct row *old, struct row *new);
 
@@ -47,5 +51,7 @@ struct slice derived_node_subject(struct slice address, uint8_t ip[16]);
 /* Call a function with each subject of a node, an instance, a session or a
  * token; `enum order` says what they are. A subject may come more than once. */
 void derived_subjects(const struct row *, derived_text_fn *, void *arg);
+/* Returns whether an order has a link with the hash of this subject. */
+bool derived_has_links(const struct state *, enum order, struct slice subject);
 
 #endif

@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "check.h"
+#include "derived.h"
 #include "index.h"
 #include "kv.h"
 #include "node.h"
@@ -147,13 +148,32 @@ is_bound_to(
 	return (false);
 }
 
+/* Returns at least the sessions that are bound to a check, in the order of
+ * their ids. If the node has one with too many checks for links (derived.h),
+ * these are all of its sessions. */
+static struct row_list
+candidates_find(struct state *s, struct slice node, struct slice check_id)
+{
+	struct slice prefix = KEY(&s->arena, node);
+	struct row_list all = { 0 };
+	struct row *row;
+
+	if (!derived_has_links(s, ORDER_SESSIONS_OF_CHECK, prefix))
+		return (state_linked(s, &s->arena, ORDER_SESSIONS_OF_CHECK,
+		    KEY(&s->arena, node, check_id), ORDER_SESSIONS_BY_NODE));
+	all.items = arena_array(&s->arena,
+	    btree_sum(&s->orders[ORDER_SESSIONS_BY_NODE], prefix).count + 1,
+	    sizeof(struct row *));
+	STATE_EACH(s, ORDER_SESSIONS_BY_NODE, prefix, row)
+		all.items[all.count++] = row;
+	return (all);
+}
+
 void
 sessions_destroy_of_check(
     struct state *s, struct slice node, struct slice check_id)
 {
-	struct row_list found =
-	    state_linked(s, &s->arena, ORDER_SESSIONS_OF_CHECK,
-		KEY(&s->arena, node, check_id), ORDER_SESSIONS_BY_NODE);
+	struct row_list found = candidates_find(s, node, check_id);
 
 	for (size_t i = 0; i < found.count; i++)
 		if (is_bound_to(SESSION_OF(found.items[i]), node, check_id))

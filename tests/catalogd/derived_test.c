@@ -10,6 +10,7 @@
 #include "twin.h"
 
 #define ENTRIES	     1500
+#define ID_HEAD	     "11111111-2222-3333-4444-55555555555"
 #define COUNT(array) (sizeof(array) / sizeof(*(array)))
 #define PICK(array)  T((array)[roll(COUNT(array))])
 
@@ -394,11 +395,44 @@ test_tags_take_less_than_their_instances(void)
 	world_deinit(&w);
 }
 
+/* Such a session has one link, and still ends with any of its checks. */
+static void
+test_a_session_with_many_checks(void)
+{
+	struct slice many[DERIVED_SESSION_CHECKS_MAX + 1];
+	struct session_request r = { .op = T("create"),
+		.session = { .id = T(ID_HEAD "1"),
+		    .node = T("A"),
+		    .node_checks = { many, COUNT(many) } } };
+	struct world w;
+
+	world_init(&w);
+	for (size_t i = 0; i < COUNT(many); i++) {
+		char id[] = { (char)('a' + i), '\0' };
+
+		check_put(&w, "a", id, "", "passing");
+		many[i] = arena_copy(&w.arena, T(id));
+	}
+	check_put(&w, "a", "other", "", "passing");
+	apply(&w, FSM_SESSION, &session_request_type, &r);
+	CHECK_EQ(btree_count(&w.s.orders[ORDER_SESSIONS_OF_CHECK]), 1);
+	session_put(&w, ID_HEAD "2", "a", "other", "");
+	session_put(&w, ID_HEAD "3", "a", "c", "");
+	session_put(&w, ID_HEAD "4", "a", "b", "");
+	check_put(&w, "a", "other", "", "critical");
+	CHECK_EQ(state_count(&w.s, TABLE_SESSIONS), 3);
+	check_put(&w, "a", "c", "", "critical");
+	CHECK_EQ(state_count(&w.s, TABLE_SESSIONS), 1);
+	CHECK_EQ(btree_count(&w.s.orders[ORDER_SESSIONS_OF_CHECK]), 1);
+	world_deinit(&w);
+}
+
 int
 main(void)
 {
 	RUN(test_derived_orders_agree_with_the_tables);
 	RUN(test_the_quota_does_not_count_them);
 	RUN(test_tags_take_less_than_their_instances);
+	RUN(test_a_session_with_many_checks);
 	return (tap_done());
 }
