@@ -1,8 +1,8 @@
 /*
  * Holds the views of a client agent, and carries their calls; see follower.h.
  * If they exceed a limit, the least recently used end first, but none for which
- * a read waits. A name that does not exist keeps its view only if it is asked
- * for a second time.
+ * a read waits, unless a large list needs the room. A name that does not exist
+ * keeps its view only if it is asked for a second time.
  */
 #include <stdlib.h>
 
@@ -116,21 +116,37 @@ lru_victim(struct lru *lru, const struct cache_entry *spared)
 	return (NULL);
 }
 
+/* Returns whether a view may end even those of this class for which a read
+ * waits. Many writes change a list, and without a view each sends all of it. */
+static bool
+has_precedence(const struct cache_entry *e, enum lru_class over)
+{
+	const struct follower *w = e->owner;
+
+	return (e->class == LRU_LISTS && over != LRU_LISTS &&
+		w->lru[LRU_LISTS].bytes <= w->bytes_max / 2);
+}
+
 /* End other views until this one fits. Returns false if it does not. */
 static bool
 room_make(struct cache_entry *e)
 {
 	struct follower *w = e->owner;
-	struct cache_entry *old;
+	bool is_all_in_use[LRU_COUNT] = { false };
 	enum lru_class class;
 
 	lru_count(e, e->class);
 	if (e->bytes > w->bytes_max)
 		return (false);
 	while ((class = lru_overfull(w, e->class)) != LRU_COUNT) {
-		if ((old = lru_victim(&w->lru[class], e)) == NULL)
+		struct lru *lru = &w->lru[class];
+		struct cache_entry *old =
+		    is_all_in_use[class] ? NULL : lru_victim(lru, e);
+
+		if (old == NULL && !has_precedence(e, class))
 			return (false);
-		tell(old, VIEW_ON_END);
+		is_all_in_use[class] = old == NULL;
+		tell(old != NULL ? old : TAILQ_FIRST(&lru->list), VIEW_ON_END);
 	}
 	return (true);
 }
@@ -292,6 +308,17 @@ has_rows(struct slice reply)
 	return (false);
 }
 
+static enum lru_class
+class_of(const struct cache_entry *e)
+{
+	if (!has_rows(buf_slice(&e->copy.reply)))
+		return (LRU_EMPTY);
+	if (followed_is_list(method_of(e)) &&
+	    e->copy.reply.size > VIEW_LARGE_BYTES)
+		return (LRU_LISTS);
+	return ((enum lru_class)followed_realm(method_of(e)));
+}
+
 /* Note a name whose reply is empty. Returns true if it was noted before, and no
  * other has taken its slot since. */
 static bool
@@ -340,9 +367,7 @@ host_view_apply(struct follow *f, struct cached_view *v,
 	v->size = e->copy.reply.size;
 	if (t->applied >= v->overtaking)
 		buf_deinit(&e->overtaking);
-	lru_count(e, has_rows(buf_slice(&e->copy.reply))
-			 ? (enum lru_class)followed_realm(method_of(e))
-			 : LRU_EMPTY);
+	lru_count(e, class_of(e));
 	v->is_fleeting = v->state == VIEW_LOADING && e->class == LRU_EMPTY &&
 			 e->read_count == 1 &&
 			 !missed_note(e->owner, buf_slice(&e->name));

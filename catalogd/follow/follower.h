@@ -18,10 +18,11 @@
 #include "mirror.h"
 
 /* Names that do not exist push out only each other. Of the other classes, the
- * larger makes room. */
+ * largest makes room. */
 enum lru_class {
 	LRU_CATALOG = REALM_CATALOG,
 	LRU_KEYS = REALM_KEYS,
+	LRU_LISTS, /* large ones, of either realm */
 	LRU_EMPTY, /* also views that are bypassed */
 	LRU_LOADING,
 	LRU_COUNT,

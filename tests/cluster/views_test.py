@@ -7,6 +7,7 @@ import re
 import signal
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import acls
 import network
@@ -368,6 +369,33 @@ def too_large(stage, _):
     client.stop()
 
 
+def crowded(stage, _):
+    """a large list keeps its view among blocking reads that fill views.max_bytes"""
+    leader, path = stage.leader(), "kv/listed/?recurse&stale"
+    client = stage.client("crowded", views={"max_bytes": 1_000_000})
+    keys = [f"crowd/{number}" for number in range(16)]
+    put(leader, "listed/large", "x" * 300_000)
+    for key in keys:
+        put(leader, key, "x" * 60_000)
+    stage.settle()
+    with ThreadPoolExecutor(len(keys)) as pool:
+        crowd = [block(pool, client, f"kv/{key}?raw&stale") for key in keys[:-1]]
+        get(client, path)
+        # No read waits for the list now, but a new view does not push it out.
+        crowd.append(block(pool, client, f"kv/{keys[-1]}?raw&stale"))
+        before = received(client)
+        waiting = block(stage.pool, client, path)
+        put(leader, "listed/small", "")
+        body, after = waiting.result().body, received(client)
+        for key in keys:
+            put(leader, key, "new")
+        same([one.result().body for one in crowd], [b"new"] * len(keys))
+    same(body, get(leader, path).body)
+    moved = sum(int(count) - int(before.get(name, 0)) for name, count in after.items())
+    assert moved < 100_000, f"{moved} bytes for one change"
+    client.stop()
+
+
 def disabled(stage, _):
     """with views.enabled=false every read is forwarded"""
     plain = stage.client("plain", views={"enabled": False})
@@ -393,6 +421,7 @@ CASES = (
     rights_change,
     unknown_names,
     bounds,
+    crowded,
     disabled,
     too_large,
 )
