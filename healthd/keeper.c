@@ -16,6 +16,7 @@
 
 #include "common/base/clock.h"
 #include "keeper.h"
+#include "launch.h"
 
 #define LINE		3 /* the socket to the runner */
 #define PROCESSES_MAX	65536
@@ -31,7 +32,8 @@ struct process {
 };
 
 struct keeper {
-	int children; /* signalfd for SIGCHLD */
+	int children;			    /* signalfd for SIGCHLD */
+	const struct script_limits *limits; /* lent */
 	pid_t script;
 	bool is_running;	   /* the script has not been reaped */
 	int status;		   /* of the script, once reaped */
@@ -169,7 +171,8 @@ static void __attribute__((noreturn)) all_kill(struct keeper *k)
 
 	if (k->is_running)
 		(void)kill(-k->script, SIGKILL);
-	children_wait(k, WAIT_BETWEEN_MS);
+	if (!are_all_reaped(k))
+		children_wait(k, WAIT_BETWEEN_MS);
 	if (are_all_reaped(k))
 		_exit(0);
 	k->processes = calloc(PROCESSES_MAX, sizeof(*k->processes));
@@ -188,40 +191,52 @@ static void __attribute__((noreturn)) all_kill(struct keeper *k)
 }
 
 static void
-word_send(pid_t pid, int status)
-{
-	struct keeper_word word = { pid, status };
-
-	(void)send(LINE, &word, sizeof(word), MSG_NOSIGNAL);
-}
-
-static void
 children_ended(struct keeper *k)
 {
 	bool was_running = k->is_running;
+	struct keeper_word word = { .pid = k->script };
 
 	children_wait(k, 0);
-	(void)are_all_reaped(k);
+	word.is_alone = are_all_reaped(k);
+	word.status = k->status;
 	if (was_running && !k->is_running)
-		word_send(k->script, k->status);
+		(void)send(LINE, &word, sizeof(word), MSG_NOSIGNAL);
+}
+
+/* A command has one byte, and a script has more. */
+static void
+runner_obey(struct keeper *k)
+{
+	char word = 0;
+	ssize_t size =
+	    recv(LINE, &word, 1, MSG_DONTWAIT | MSG_PEEK | MSG_TRUNC);
+
+	if (size > 1 && !k->is_running) {
+		k->script = launch_start(LINE, (size_t)size, k->limits);
+		if (k->script < 0)
+			_exit(1);
+		k->is_running = true;
+		return;
+	}
+	/* An unread message would make the runner's next read fail. */
+	if (recv(LINE, &word, 1, MSG_DONTWAIT) == 1 && word == KEEPER_LEAVE)
+		_exit(0);
+	all_kill(k);
 }
 
 static void __attribute__((noreturn)) keep(struct keeper *k)
 {
 	struct pollfd polls[] = { { LINE, POLLIN, 0 },
 		{ k->children, POLLIN, 0 } };
-	char word;
 
 	for (;;) {
-		if (poll(polls, 2, -1) < 0 && errno != EINTR)
+		int count = poll(polls, 2, -1);
+
+		if (count < 0 && errno != EINTR)
 			all_kill(k);
-		if (polls[0].revents != 0) {
-			if (recv(LINE, &word, 1, MSG_DONTWAIT) == 1 &&
-			    word == KEEPER_LEAVE)
-				_exit(0);
-			all_kill(k);
-		}
-		if (polls[1].revents != 0)
+		if (count > 0 && polls[0].revents != 0)
+			runner_obey(k);
+		if (count > 0 && polls[1].revents != 0)
 			children_ended(k);
 	}
 }
@@ -239,38 +254,17 @@ children_watch(void)
 	return (signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK));
 }
 
-/* Wait until the keeper has closed its inherited descriptors. A script may stop
- * the keeper at once, and they would then stay open. */
-static void
-gate_wait(const int gate[2])
-{
-	char byte;
-
-	close(gate[1]);
-	while (read(gate[0], &byte, 1) < 0 && errno == EINTR)
-		continue;
-}
-
 void
-keeper_main(int line, void (*run)(const void *), const void *arg)
+keeper_main(int line, const struct script_limits *limits)
 {
-	struct keeper k = { .is_running = true };
-	int gate[2];
+	struct keeper k = { .limits = limits };
 
 	prctl(PR_SET_NAME, "healthd-keeper");
-	if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 ||
-	    pipe2(gate, O_CLOEXEC) != 0)
+	if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 || dup2(line, LINE) < 0 ||
+	    fcntl(LINE, F_SETFD, FD_CLOEXEC) != 0)
 		_exit(1);
-	k.script = fork();
-	if (k.script == 0) {
-		gate_wait(gate);
-		run(arg);
-	}
-	if (k.script < 0 || dup2(line, LINE) < 0)
-		_exit(1);
-	word_send(k.script, 0);
 	/* Close what was inherited, or the runner would never see its pipes
-	 * end. This closes the gate too, and so starts the script. */
+	 * end. */
 	closefrom(LINE + 1);
 	k.children = children_watch();
 	if (k.children < 0)

@@ -4,11 +4,12 @@
  * script leaves behind, even of those in other sessions, and so can kill them
  * all.
  *
- * The keeper sends the script's process id to the runner, then its exit status,
- * and waits for a command. KEEPER_LEAVE lets the remaining processes live, as
- * Consul does: the script may have started a daemon. Any other command, or the
- * end of the runner, kills them all. They are stopped first, so that they can't
- * fork faster than they are killed.
+ * The keeper starts a script on a message of the runner (launch.h). The runner
+ * gets the script's process id, then its exit status, and sends a command.
+ * KEEPER_LEAVE lets the remaining processes live, as Consul does: the script
+ * may have started a daemon. Any other command, or the end of the runner, kills
+ * them all. They are stopped first, so that they can't fork faster than they
+ * are killed. If none remains, the runner may send the next script instead.
  *
  * Threads  the runner has one thread only, so it may fork
  */
@@ -17,6 +18,8 @@
 
 #include <sys/types.h>
 
+struct script_limits;
+
 #define KEEPER_LEAVE 'L'
 #define KEEPER_KILL  'K'
 
@@ -24,13 +27,13 @@
  * be started; then its status. */
 struct keeper_word {
 	pid_t pid;
-	int status; /* of waitpid() */
+	int status;   /* of waitpid() */
+	int is_alone; /* the keeper has no children left */
 };
 
 /* Turns the calling process, a child of the runner, into a keeper. `line` is
- * its end of a socket pair. `run` is called in a child and must exec the
- * script. */
+ * its end of a socket pair. */
 void __attribute__((noreturn))
-keeper_main(int line, void (*run)(const void *), const void *arg);
+keeper_main(int line, const struct script_limits *);
 
 #endif

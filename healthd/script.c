@@ -126,57 +126,6 @@ script_explain(const struct script *s, struct buf *output)
 	buf_deinit(&advice);
 }
 
-/* --- Fork and exec. --- */
-
-static char *
-text_make(struct slice in)
-{
-	char *text = xcalloc(1, in.size + 1);
-
-	if (in.size > 0)
-		memcpy(text, in.data, in.size);
-	return (text);
-}
-
-/* `file`, the script of a job, is the last argument, unless it is NULL. */
-static char **
-arguments_make(const struct slice_list *args, const char *file)
-{
-	char **argv = xcalloc(args->count + 2, sizeof(*argv));
-
-	for (size_t i = 0; i < args->count; i++)
-		argv[i] = text_make(args->items[i]);
-	if (file != NULL)
-		argv[args->count] = xstrdup(file);
-	return (argv);
-}
-
-/* Returns the runner's environment, then `more`. If a name occurs twice, the
- * last one counts. */
-static char **
-environment_make(const struct slice_list *more)
-{
-	size_t count = 0;
-	char **made;
-
-	while (environ[count] != NULL)
-		count++;
-	made = xcalloc(count + more->count + 1, sizeof(*made));
-	for (size_t i = 0; i < count; i++)
-		made[i] = xstrdup(environ[i]);
-	for (size_t i = 0; i < more->count; i++)
-		made[count + i] = text_make(more->items[i]);
-	return (made);
-}
-
-static void
-texts_free(char **texts)
-{
-	for (size_t i = 0; texts[i] != NULL; i++)
-		free(texts[i]);
-	free(texts);
-}
-
 /* --- Input. --- */
 
 /* Open the standard input. A handler's is a file in memory, because a pipe
@@ -221,40 +170,7 @@ file_make(struct script *s)
 	return (close(fd) == 0 && is_good);
 }
 
-/* --- Fork and exec, the child's side. --- */
-
-struct child {
-	const char *path;
-	char **argv;
-	char **environment;
-	const struct script_limits *limits;
-	bool is_check;
-	int input, output, failure;
-};
-
-/* In the child: start a session, reset signals, set descriptors and limits, and
- * exec the script. On failure the errno is written to `failure`. */
-static void
-child_run(const void *arg)
-{
-	const struct child *c = arg;
-	sigset_t none;
-	int error;
-
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	for (int i = 1; i < NSIG; i++)
-		signal(i, SIG_DFL);
-	if (setsid() >= 0 && dup2(c->input, STDIN_FILENO) >= 0 &&
-	    dup2(c->output, STDOUT_FILENO) >= 0 &&
-	    dup2(c->output, STDERR_FILENO) >= 0 &&
-	    script_limits_set(c->limits, c->is_check))
-		execve(c->path, c->argv, c->environment);
-	error = errno;
-	if (write(c->failure, &error, sizeof(error)) < 0)
-		_exit(126);
-	_exit(127);
-}
+/* --- The start. --- */
 
 /* Returns 0 if the script was started, else the errno. */
 static int
@@ -269,93 +185,55 @@ child_error(int failure)
 	return (size == sizeof(error) ? error : 0);
 }
 
-/* Connections to a script: a pipe for its output, a pipe for the errno if it
- * can't be started, and a socket to its keeper. */
-struct ways {
-	int output[2], failure[2], line[2];
-};
-
-static void
-pair_close(const int pair[2])
-{
-	if (pair[0] >= 0)
-		close(pair[0]);
-	if (pair[1] >= 0)
-		close(pair[1]);
-}
-
+/* Start the script with a pipe for its output, and one for the errno. */
 static int
-ways_open(struct ways *w)
+child_launch(struct script *s, struct launch *launch, struct keepers *keepers)
 {
-	int error;
+	int output[2], failure[2], error;
 
-	*w = (struct ways){ { -1, -1 }, { -1, -1 }, { -1, -1 } };
-	if (pipe2(w->output, O_CLOEXEC) == 0 &&
-	    pipe2(w->failure, O_CLOEXEC) == 0 &&
-	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, w->line) == 0)
-		return (0);
-	error = errno;
-	pair_close(w->output);
-	pair_close(w->failure);
-	return (error);
-}
-
-static int
-child_fork(struct script *s, struct child *c)
-{
-	struct ways w;
-	int error = ways_open(&w);
-
-	if (error != 0)
+	if (pipe2(output, O_CLOEXEC) != 0)
+		return (errno);
+	s->output = output[0];
+	if (pipe2(failure, O_CLOEXEC) != 0) {
+		error = errno;
+		close(output[1]);
 		return (error);
-	c->output = w.output[1];
-	c->failure = w.failure[1];
-	s->keeper = fork();
-	if (s->keeper == 0)
-		keeper_main(w.line[1], child_run, c);
-	error = s->keeper < 0 ? errno : 0;
-	close(w.output[1]);
-	close(w.failure[1]);
-	close(w.line[1]);
-	if (error == 0)
-		error = child_error(w.failure[0]);
-	close(w.failure[0]);
-	if (error != 0) {
-		close(w.output[0]);
-		close(w.line[0]);
-	} else {
-		s->output = w.output[0];
-		s->line = w.line[0];
 	}
+	launch->fds[LAUNCH_OUTPUT] = output[1];
+	launch->fds[LAUNCH_FAILURE] = failure[1];
+	error = keepers_launch(keepers, launch, &s->keeper);
+	close(output[1]);
+	close(failure[1]);
+	if (error == 0)
+		error = child_error(failure[0]);
+	close(failure[0]);
 	return (error);
 }
 
 static int
 child_start(struct script *s, const char *path, const struct probe_request *q,
-    const struct script_limits *limits)
+    struct keepers *keepers)
 {
-	struct child child = {
+	struct launch launch = {
 		.path = path,
-		.limits = limits,
+		.args = &q->check.script_args,
+		.file = s->file,
+		.environment = &q->environment,
 		.is_check = s->kind == PROBE_CHECK,
+		.fds[LAUNCH_INPUT] = input_open(s),
 	};
 	int error;
 
-	child.input = input_open(s);
-	if (child.input < 0)
+	if (launch.fds[LAUNCH_INPUT] < 0)
 		return (errno);
-	child.argv = arguments_make(&q->check.script_args, s->file);
-	child.environment = environment_make(&q->environment);
-	error = child_fork(s, &child);
-	texts_free(child.argv);
-	texts_free(child.environment);
-	close(child.input);
+	error = child_launch(s, &launch, keepers);
+	close(launch.fds[LAUNCH_INPUT]);
 	return (error);
 }
 
 bool
 script_start(struct script *s, const struct probe_request *q,
-    const struct script_limits *limits, struct buf *why)
+    struct keepers *keepers, struct buf *why)
 {
 	char path[PATH_SIZE];
 	int error;
@@ -371,7 +249,7 @@ script_start(struct script *s, const struct probe_request *q,
 		return (false);
 	}
 	s->is_privileged = is_privileged(path);
-	error = child_start(s, path, q, limits);
+	error = child_start(s, path, q, keepers);
 	buf_deinit(&s->input);
 	if (error != 0) {
 		buf_printf(why, "fork/exec %s: ", path);
@@ -426,8 +304,9 @@ script_listen(struct script *s)
 {
 	struct keeper_word word;
 
-	while (s->line >= 0 && recv(s->line, &word, sizeof(word),
-				   MSG_DONTWAIT) == sizeof(word)) {
+	while (s->keeper.line >= 0 && recv(s->keeper.line, &word, sizeof(word),
+					  MSG_DONTWAIT) == sizeof(word)) {
+		s->has_left_nothing = word.is_alone;
 		if (s->pid == 0)
 			s->pid = word.pid;
 		else
@@ -446,38 +325,48 @@ script_keeper_ended(struct script *s, int status)
 		script_kill(s);
 		exited(s, WIFSIGNALED(status) ? status : SIGKILL);
 	}
-	close(s->line);
-	s->line = -1;
+	close(s->keeper.line);
+	s->keeper.line = -1;
 }
 
 static void
 keeper_notify(const struct script *s, char word)
 {
-	if (s->line >= 0)
-		(void)send(s->line, &word, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+	if (s->keeper.line >= 0)
+		(void)send(
+		    s->keeper.line, &word, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 /* Kill the script's group directly, in case the keeper can't. After the script
  * was reaped, that number may belong to another group. */
 void
-script_kill(const struct script *s)
+script_kill(struct script *s)
 {
+	s->was_killed = true;
 	if (s->pid > 0 && !s->has_exited)
 		(void)kill(-s->pid, SIGKILL);
-	if (s->line >= 0) {
+	if (s->keeper.line >= 0) {
 		keeper_notify(s, KEEPER_KILL);
-		(void)kill(s->keeper, SIGCONT);
+		(void)kill(s->keeper.pid, SIGCONT);
 	}
 }
 
+static void
+keeper_release(const struct script *s, struct keepers *keepers)
+{
+	if (s->keeper.line < 0 || (s->has_left_nothing && !s->was_killed &&
+				      keepers_spare(keepers, s->keeper)))
+		return;
+	keeper_notify(s, KEEPER_LEAVE);
+	close(s->keeper.line);
+}
+
 void
-script_free(struct script *s)
+script_free(struct script *s, struct keepers *keepers)
 {
 	if (s->output >= 0)
 		close(s->output);
-	keeper_notify(s, KEEPER_LEAVE);
-	if (s->line >= 0)
-		close(s->line);
+	keeper_release(s, keepers);
 	if (s->file != NULL)
 		(void)unlink(s->file);
 	free(s->file);

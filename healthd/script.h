@@ -11,7 +11,7 @@
 
 #include "common/base/clock.h"
 #include "health_types.h"
-#include "script_rules.h"
+#include "keepers.h"
 #include "stream.h"
 #include "healthd/core/tail.h"
 
@@ -23,15 +23,16 @@ struct script {
 	struct buf input; /* collected until the start */
 	char *file;	  /* owned; a job's script, deleted at the end */
 	bool has_started;
-	pid_t keeper;
-	pid_t pid;  /* also of its session and group; 0 if unknown */
-	int line;   /* to the keeper, or -1 */
-	int output; /* our end of the pipe, or -1 */
+	struct keeper_end keeper;
+	bool has_left_nothing; /* none of its processes has outlived it */
+	pid_t pid;	       /* also of its session and group; 0 if unknown */
+	int output;	       /* our end of the pipe, or -1 */
 	struct tail tail;
 	struct stream *stream; /* owned; for a job, instead of `tail` */
 	struct instant deadline;
 	struct duration timeout;
 	bool has_exited;
+	bool was_killed;
 	bool has_timed_out;
 	bool is_cancelled;
 	int status;	    /* of waitpid() */
@@ -40,7 +41,7 @@ struct script {
 
 /* Start the script. Returns false, and Go's error text in *why, on failure. */
 MUST_CHECK bool script_start(struct script *, const struct probe_request *,
-    const struct script_limits *, struct buf *why);
+    struct keepers *, struct buf *why);
 /* If the script seems to have failed for lack of privileges or of a user,
  * append the reason to its output. */
 void script_explain(const struct script *, struct buf *output);
@@ -52,8 +53,8 @@ void script_listen(struct script *);
 /* The keeper has ended with this status, and so has the script. */
 void script_keeper_ended(struct script *, int status);
 /* Kill the script with all processes that it has started. */
-void script_kill(const struct script *);
+void script_kill(struct script *);
 /* Processes that the script left behind live on, unless it was killed. */
-void script_free(struct script *);
+void script_free(struct script *, struct keepers *);
 
 #endif

@@ -1,5 +1,7 @@
-/* The runner keeps to its limits, whatever it is sent. */
+/* The runner keeps to its limits, whatever it is sent, and reuses keepers. */
 #include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -11,7 +13,7 @@
 #include "healthd/core/local.h"
 #include "healthd/runner.h"
 #include "healthd/script_rules.h"
-#include "tests/lib/tap.h"
+#include "tests/lib/await.h"
 
 #define SCRIPTS_MAX 1024 /* of runner.c */
 #define PIECE	    (128 * 1024)
@@ -19,6 +21,7 @@
 
 static struct runner_ends ends;
 static struct arena arena;
+static struct slice last_output;
 static char piece[PIECE];
 static struct slice program = SLICE("/bin/true");
 
@@ -75,6 +78,7 @@ answer(uint64_t *run)
 		&arena, &result) != ERR_OK)
 		return (RUN_OUTPUT);
 	*run = result.run;
+	last_output = arena_printf(&arena, "%.*s", SLICE_ARGS(result.output));
 	return (result.end);
 }
 
@@ -135,6 +139,105 @@ test_processes_are_limited_of_an_own_user_only(void)
 		CHECK(shared.rows[i].resource != RLIMIT_NPROC);
 }
 
+/* --- Keepers. --- */
+
+/* Run a check in the shell. Returns the number that it prints. */
+static int
+shell_run(const char *command, struct duration timeout, enum run_end expected)
+{
+	static uint64_t last_run = 100 * SCRIPTS_MAX;
+	struct slice args[] = { SLICE("/bin/sh"), SLICE("-c"),
+		slice_of_text(command) };
+	struct probe_request q = {
+		.run = ++last_run,
+		.kind = PROBE_CHECK,
+		.check.script_args = { args, 3 },
+		.timeout = timeout,
+		.output_max = 4096,
+	};
+	struct buf bytes = { 0 };
+	uint64_t run;
+	int number;
+
+	type_encode(&probe_request_type, &q, &bytes);
+	CHECK(send(ends.scripts, bytes.data, bytes.size, MSG_NOSIGNAL) > 0);
+	CHECK_EQ(answer(&run), expected);
+	buf_reset(&bytes);
+	buf_put_slice(&bytes, last_output);
+	number = atoi(buf_text(&bytes));
+	buf_deinit(&bytes);
+	if (expected == RUN_TIMED_OUT)
+		CHECK_EQ(answer(&run), RUN_GONE);
+	return (number);
+}
+
+static pid_t
+keeper_next(void)
+{
+	pid_t pid = shell_run("echo $PPID", PATIENCE, RUN_DONE);
+
+	if (pid <= 1) /* The tests send signals to it. */
+		abort();
+	return (pid);
+}
+
+static void
+end_await(pid_t pid)
+{
+	AWAIT(kill(pid, 0) != 0, poll(NULL, 0, 5));
+}
+
+static void
+test_a_keeper_is_reused_and_ends_when_idle(void)
+{
+	pid_t last = keeper_next();
+	int new_count = 0;
+
+	for (int i = 0; i < 20; i++) {
+		pid_t next = keeper_next();
+
+		new_count += next != last;
+		last = next;
+	}
+	CHECK(new_count < 5); /* A busy machine may let a spare expire. */
+	end_await(last);
+}
+
+static void
+test_a_stopped_or_dead_spare_does_no_harm(void)
+{
+	pid_t pid;
+
+	kill(keeper_next(), SIGSTOP);
+	pid = keeper_next();
+	kill(pid, SIGKILL);
+	end_await(pid);
+	CHECK(keeper_next() != pid);
+}
+
+/* The next script's timeout kills all that its keeper has. */
+static void
+test_a_daemon_outlives_the_next_script(void)
+{
+	pid_t pid = shell_run(
+	    "sleep 600 >/dev/null 2>&1 & echo $!", PATIENCE, RUN_DONE);
+
+	shell_run(
+	    "kill -STOP $PPID; sleep 600", MILLISECONDS(100), RUN_TIMED_OUT);
+	CHECK(pid > 1 && kill(pid, SIGKILL) == 0);
+}
+
+static void
+test_a_script_gets_no_socket_or_further_pipe(void)
+{
+	for (int i = 0; i < 2; i++)
+		CHECK_EQ(shell_run("exec find /proc/self/fd/ -lname 'socket:*' "
+				   "-printf 1 -o -name '[3-9]' -lname 'pipe:*' "
+				   "-printf 1",
+			     PATIENCE, RUN_DONE),
+		    0);
+}
+
 int
 main(void)
 {
@@ -144,6 +247,10 @@ main(void)
 	RUN(test_more_runs_than_there_is_room_for);
 	RUN(test_more_input_than_a_script_may_be_given);
 	RUN(test_processes_are_limited_of_an_own_user_only);
+	RUN(test_a_keeper_is_reused_and_ends_when_idle);
+	RUN(test_a_stopped_or_dead_spare_does_no_harm);
+	RUN(test_a_daemon_outlives_the_next_script);
+	RUN(test_a_script_gets_no_socket_or_further_pipe);
 	arena_deinit(&arena);
 	return (tap_done());
 }
