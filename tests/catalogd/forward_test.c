@@ -141,12 +141,11 @@ on_members(struct daemon *d, struct call *call, const void *request)
 	if (is_gossipd_slow)
 		members_call = call;
 	else
-		call_answer(
-		    call, &serf_members_type, &(struct serf_members){ 0 });
+		call_answer(call, &stats_type, &(struct stats){ 0 });
 }
 
 static call_fn *const handlers[METHOD_COUNT] = {
-	[METHOD_Serf_Members] = on_members,
+	[METHOD_Serf_Size] = on_members,
 	[METHOD_Raft_Follow] = on_follow,
 	[METHOD_Raft_Submit] = on_submit,
 	[METHOD_Raft_Verify] = on_verify,
