@@ -21,6 +21,7 @@
 #define EMPTY_BYTES_MAX	 256	      /* a reply without rows is smaller */
 #define EMPTY_SHARE	 32	      /* empty views get one in so many bytes */
 #define MISSED_SLOTS	 4096U
+#define VICTIM_TRIES	 64U
 
 static void
 tell(struct cache_entry *e, enum view_event event)
@@ -95,17 +96,18 @@ lru_overfull(const struct follower *w, enum lru_class grown)
 		if (w->lru[i].bytes > w->lru[largest].bytes)
 			largest = i;
 	}
-	if (bytes <= w->bytes_max)
+	if (bytes <= w->bytes_max && w->core.view_count <= VIEWS_MAX)
 		return (LRU_COUNT);
 	return (grown == LRU_EMPTY ? grown : largest);
 }
 
 /* Returns the view of a class that is to end first, or NULL. A view for which a
- * read waits is in use, so it moves to the end and is not passed again soon. */
+ * read waits is in use, so it moves to the end and is not passed again soon.
+ * Blocking queries may wait for all views, so the search gives up early. */
 static struct cache_entry *
 lru_victim(struct lru *lru, const struct cache_entry *spared)
 {
-	for (size_t left = lru->count; left > 0; left--) {
+	for (size_t i = 0; i < lru->count && i < VICTIM_TRIES; i++) {
 		struct cache_entry *e = TAILQ_FIRST(&lru->list);
 
 		if (e != spared && TAILQ_EMPTY(&e->view.reads))

@@ -4,8 +4,10 @@
 
 #include "catalogd/acl/hide.h"
 #include "catalogd/catalogd.h"
+#include "common/base/memory_limit.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
+#include "common/config/cache_room.h"
 #include "common/metrics/metrics.h"
 #include "feed.h"
 
@@ -293,7 +295,7 @@ view_get(struct subscription *s, bool is_open)
 	buf_put_u8(name, !is_open && hide_is_told(s->call));
 	followed_put_name(c, s->call->method, s->request, SLICE(""), name);
 	v = (void *)tree_find(&c->feed.views, buf_slice(name));
-	if (v != NULL || c->feed.bytes > FEED_BYTES_MAX) {
+	if (v != NULL || c->feed.bytes > c->feed.bytes_max) {
 		identity_release(holder);
 		return (v);
 	}
@@ -396,8 +398,8 @@ enter(struct subscription *s)
 		s->view = view_get(s, false);
 	if (s->view == NULL) {
 		call_fail(s->call,
-		    VIEW_REFUSED "all views of this server exceed %u MiB",
-		    FEED_BYTES_MAX >> 20);
+		    VIEW_REFUSED "all views of this server exceed %zu MiB",
+		    feed->bytes_max >> 20);
 		return;
 	}
 	s->view->users++;
@@ -654,6 +656,8 @@ feed_init(struct catalogd *c)
 {
 	struct feed *feed = &c->feed;
 
+	feed->bytes_max =
+	    cache_room(c->daemon->config, memory_limit().bytes).feed;
 	tree_init(&feed->views);
 	TAILQ_INIT(&feed->all);
 	idmap_init(&feed->by_token);

@@ -18,7 +18,7 @@
  * Going back  a subscription is placed again after a scan, and when its minimum
  *	       index is reached. It is authorized again when its token, a policy
  *	       or a role changes, its token expires, or its time is up
- * Bounds      FEED_CALLS_MAX and FEED_BYTES_MAX. A large view is scanned less
+ * Bounds      FEED_CALLS_MAX and `bytes_max`. A large view is scanned less
  *	       often, so one version may hold several changes
  * Tests       tests/cluster/views_test.py, views_lag_test.py
  */
@@ -30,7 +30,7 @@
 struct feed {
 	struct tree views;
 	struct segmented lists; /* their replies; see segments_invalidate() */
-	size_t bytes;
+	size_t bytes, bytes_max;
 	struct buf name;		/* for looking one up */
 	TAILQ_HEAD(, subscription) all; /* but those that are being scanned */
 	struct idmap by_token;		/* the same, if they have a caller */

@@ -157,8 +157,9 @@ next_fits(const struct shared_view *v)
 {
 	size_t size = v->reply.next.size;
 
-	return (size <= VIEW_ROOM_USUAL ||
-		v->owner->feed.bytes - v->size + size <= FEED_BYTES_MAX);
+	return (
+	    size <= VIEW_ROOM_USUAL ||
+	    v->owner->feed.bytes - v->size + size <= v->owner->feed.bytes_max);
 }
 
 static void

@@ -82,7 +82,8 @@
 /* A full cache refuses no request. Consul has only the agent cache, which it
  * limits by age. The caches of views and answers have at least their base size
  * by default, and grow with the memory (common/config/cache_room.h). */
-#define CACHES_DEFAULT_BYTES_MAX ((size_t)512 * 1024 * 1024)
+#define CACHES_DEFAULT_BYTES_MAX ((size_t)2048 * 1024 * 1024)
+#define FEED_BASE_BYTES		 ((size_t)512 * 1024 * 1024)
 #define VIEWS_BASE_BYTES	 ((size_t)64 * 1024 * 1024)
 #define ANSWER_CACHE_BASE_BYTES	 ((size_t)8 * 1024 * 1024)
 #define DNS_CACHE_BASE_BYTES	 ((size_t)4 * 1024 * 1024)
@@ -91,10 +92,9 @@
 
 /* Views (docs/views.md). A read beyond these is forwarded instead. */
 #define VIEW_BYTES_MAX	(192U * 1024 * 1024)
-#define VIEW_CALL_BYTES 4096 /* a view with its call, but without its reply */
-#define FEED_BYTES_MAX \
-	(512U * 1024 * 1024)  /* of all views that a server feeds */
-#define FEED_CALLS_MAX 200000 /* below IPC_ASKS_MAX */
+#define VIEW_CALL_BYTES 4096   /* a view with its call, but without its reply */
+#define VIEWS_MAX	65536  /* of one client: a third of FEED_CALLS_MAX */
+#define FEED_CALLS_MAX	200000 /* below IPC_ASKS_MAX */
 
 /* Services, nodes, keys, prefixes and kinds of one stream of changes. */
 #define CHANGES_SELECTORS_MAX 16384

@@ -4,12 +4,6 @@
 
 #define MEMORY_SHARE 8
 
-/* One client with the default must not use up what a server can feed. */
-_Static_assert(CACHES_DEFAULT_BYTES_MAX / 2 <= FEED_BYTES_MAX / 2, "bytes");
-_Static_assert(
-    CACHES_DEFAULT_BYTES_MAX / 2 / VIEW_CALL_BYTES <= FEED_CALLS_MAX / 3,
-    "calls");
-
 static struct cache_room
 divide(uint64_t total)
 {
@@ -46,6 +40,8 @@ cache_room(const struct config *config, uint64_t memory)
 	struct cache_room room =
 	    total > 0 ? divide((uint64_t)total) : room_by_default(memory);
 
+	/* The default views of one client take at most half of it. */
+	room.feed = larger(2 * room.views, FEED_BASE_BYTES);
 	if (config->keys.views.max_bytes > 0)
 		room.views = (size_t)config->keys.views.max_bytes;
 	return (room);

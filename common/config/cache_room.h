@@ -17,6 +17,7 @@
 
 struct cache_room {
 	size_t views;	/* in a client's catalogd */
+	size_t feed;	/* the replies of all views that a server feeds */
 	size_t answers; /* in httpd */
 	size_t dns;
 };

@@ -205,7 +205,7 @@
 	X("http_config.use_cache", RESTART, IN(httpd), "Answer ?cached requests from the agent's cache.") \
 	X("key_file", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "PEM file with the key of cert_file, without a password. It may be readable for root alone.") \
 	X("leave_on_terminate", RESTART, LAUNCHER, "Leave the cluster on SIGTERM; true for clients, false for servers.") \
-	X("limits.cache_max_bytes", RESTART, IN(catalogd) | IN(httpd) | IN(dnsd), "How large the caches of an agent may grow: a half is for a client's views, three eighths for answers of HTTP, and an eighth for those of DNS. 0, the default, is an eighth of the memory and at most 512 MiB, but gives them at least 64, 8 and 4 MiB. Consul does not have it.") \
+	X("limits.cache_max_bytes", RESTART, IN(catalogd) | IN(httpd) | IN(dnsd), "How large the caches of an agent may grow: a half is for a client's views, three eighths for answers of HTTP, and an eighth for those of DNS. 0, the default, is an eighth of the memory and at most 2 GiB, but gives them at least 64, 8 and 4 MiB. A server may use the whole amount, and at least 512 MiB, for the views that it feeds. Consul does not have it.") \
 	X("limits.http_max_conns_per_client", APPLIED, IN(httpd), "Connections to HTTP from one address at most; 0 is no limit. Further ones get 429, except for the requests that proconsul-limit(1) lists.") \
 	X("limits.http_request_memory", APPLIED, IN(httpd), "Bytes that open requests of HTTP and gRPC may hold; one address gets three quarters. At least 16 MiB. Consul does not have it.") \
 	X("limits.https_handshake_timeout", RESTART, IN(httpd), "How long a client of HTTPS may take for its handshake and the first byte of a request; 0 is no limit.") \

@@ -23,7 +23,15 @@ test_default(void)
 	CHECK(is_room(512, 64, 24, 8));
 	CHECK(is_room(2048, 128, 96, 32));
 	CHECK(is_room(4096, 256, 192, 64));
-	CHECK(is_room(UINT64_MAX / MIB, 256, 192, 64));
+	CHECK(is_room(UINT64_MAX / MIB, 1024, 768, 256));
+}
+
+static void
+test_feed(void)
+{
+	CHECK(cache_room(&config, 128 * MIB).feed == 512 * MIB);
+	CHECK(cache_room(&config, 8192 * MIB).feed == 1024 * MIB);
+	CHECK(cache_room(&config, UINT64_MAX).feed == 2048 * MIB);
 }
 
 static void
@@ -43,6 +51,7 @@ int
 main(void)
 {
 	RUN(test_default);
+	RUN(test_feed);
 	RUN(test_keys);
 	return (tap_done());
 }
