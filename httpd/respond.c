@@ -352,8 +352,25 @@ blob_release(struct blob *blob)
 	xfree(blob, blob->size);
 }
 
+void
+blob_cache(struct blob *blob)
+{
+	blob->references++;
+	if (blob->cached_count++ == 0)
+		blob_bytes -= blob->size;
+}
+
+void
+blob_uncache(struct blob *blob)
+{
+	assert(blob->cached_count > 0);
+	if (--blob->cached_count == 0)
+		blob_bytes += blob->size;
+	blob_release(blob);
+}
+
 size_t
-blobs_size(void)
+blobs_backlog(void)
 {
 	return (blob_bytes);
 }

@@ -65,8 +65,9 @@ void response_meta(struct response *, const struct query_meta *);
 /* A finished answer: the head, with room for Date, and the body. */
 struct blob {
 	unsigned references;
-	size_t date_at;	   /* where its DATE_BYTES go */
-	size_t contact_at; /* digits of X-Consul-Lastcontact; 0: has none */
+	unsigned cached_count; /* of them, from the cache of answers */
+	size_t date_at;	       /* where its DATE_BYTES go */
+	size_t contact_at;     /* digits of X-Consul-Lastcontact; 0: has none */
 	size_t contact_size;
 	struct duration contact; /* what these digits say */
 	size_t cache_at;  /* where X-Cache would go; 0: the status is not 200 */
@@ -94,7 +95,12 @@ struct blob *blob_new(struct response *, const struct render_options *);
 /* Returns a piece of a streamed body, which has no head, for conn_push(). */
 struct blob *blob_of_piece(struct slice, bool is_chunk);
 void blob_release(struct blob *); /* NULL is fine */
-size_t blobs_size(void);	  /* bytes of all blobs */
+/* Take or give up a reference for the cache of answers. */
+void blob_cache(struct blob *);
+void blob_uncache(struct blob *);
+/* Returns the bytes of all blobs that are not cached. The cache has a limit of
+ * its own, and does not shrink when clients read their answers. */
+size_t blobs_backlog(void);
 
 /* "Sun, 22 Nov 2026 18:37:53 GMT". */
 void http_date(int64_t seconds, char out[DATE_BYTES + 1]);

@@ -72,7 +72,7 @@ cached_drop(struct answers *a, struct cached *cached)
 	TAILQ_REMOVE(&a->queue, cached, link);
 	assert(a->bytes >= cached_size(cached));
 	a->bytes -= cached_size(cached);
-	blob_release(cached->blob);
+	blob_uncache(cached->blob);
 	free(cached);
 }
 
@@ -274,7 +274,7 @@ answers_add(struct answers *a, struct slice key, struct blob *blob,
 		.stamp_count = stamp_count };
 	memcpy(cached->stamps, stamps, stamp_count * sizeof(*stamps));
 	memcpy(cached_key(cached), key.data, key.size);
-	blob->references++;
+	blob_cache(blob);
 	while (a->bytes + cached_size(cached) > a->bytes_max)
 		oldest_judge(a);
 	a->bytes += cached_size(cached);

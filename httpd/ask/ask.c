@@ -62,7 +62,7 @@ asking_turn(struct asking *a)
 	if (a->listings.size > 0)
 		listings_expire(&a->listings, instant_now());
 	edge_set_backlog(
-	    httpd_catalogd(a->httpd), a->rendering_bytes + blobs_size());
+	    httpd_catalogd(a->httpd), a->rendering_bytes + blobs_backlog());
 }
 
 /* --- Questions. --- */

@@ -219,6 +219,28 @@ test_aging(void)
 	answers_free(answers);
 }
 
+/* httpd fetches no huge reply while its backlog is large, so a full cache would
+ * hold up such replies for good. */
+static void
+test_backlog(void)
+{
+	const struct stamp stamp = { 3, genpage_generation(page, 3) };
+	size_t before = blobs_backlog();
+	struct blob *blob = blob_of("1");
+
+	setup();
+	CHECK_EQ(blobs_backlog(), before + blob->size);
+	answers_add(answers, SLICE("a"), blob, 7, 0, &stamp, 1);
+	answers_add(answers, SLICE("b"), blob, 7, 0, &stamp, 1);
+	CHECK_EQ(blobs_backlog(), before);
+	answers_drop(answers, SLICE("a"));
+	CHECK_EQ(blobs_backlog(), before);
+	answers_free(answers);
+	CHECK_EQ(blobs_backlog(), before + blob->size);
+	blob_release(blob);
+	CHECK_EQ(blobs_backlog(), before);
+}
+
 int
 main(void)
 {
@@ -236,6 +258,7 @@ main(void)
 	RUN(test_replaced);
 	RUN(test_bounds);
 	RUN(test_aging);
+	RUN(test_backlog);
 	genpage_close(page);
 	unlink(path);
 	return (tap_done());
