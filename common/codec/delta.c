@@ -162,14 +162,17 @@ delta_make(struct slice old, struct slice new, struct buf *out)
 struct step {
 	struct slice added;
 	struct match kept;
+	/* Its kept bytes begin before the end of those of an earlier step. Rows
+	 * resemble each other, so a few short matches are usually like that. */
+	bool is_stray;
 };
 
 /* The steps of a delta that fits its old version. */
 struct steps {
 	struct step *items; /* owned */
 	size_t count;
-	size_t size;	 /* of the new version */
-	bool is_ordered; /* the kept bytes keep their order, and occur once */
+	size_t size;	   /* of the new version */
+	size_t stray_size; /* of the kept bytes of stray steps */
 };
 
 static enum err
@@ -178,7 +181,7 @@ steps_read(struct steps *all, size_t old_size, struct slice delta, size_t max)
 	struct reader in = reader(delta);
 	size_t kept_end = 0;
 
-	*all = (struct steps){ .is_ordered = true };
+	*all = (struct steps){ 0 };
 	while (in.rest.size > 0) {
 		size_t added_size = read_be32(&in);
 		size_t at = read_be32(&in), size = read_be32(&in);
@@ -192,12 +195,12 @@ steps_read(struct steps *all, size_t old_size, struct slice delta, size_t max)
 			all->items = xreallocarray(all->items,
 			    2 * all->count + 1, sizeof(*all->items));
 		all->items[all->count++] = (struct step){ added,
-			{ at, all->size + added.size, size } };
+			{ at, all->size + added.size, size }, at < kept_end };
 		all->size += added.size + size;
-		if (size > 0) {
-			all->is_ordered &= at >= kept_end;
+		if (at < kept_end)
+			all->stray_size += size;
+		else if (size > 0)
 			kept_end = at + size;
-		}
 	}
 	return (ERR_OK);
 }
@@ -219,27 +222,48 @@ steps_copy(const struct steps *all, struct slice old, struct buf *out)
 /* Move bytes towards the start from first to last, and the others from last to
  * first. Since they keep their order, none is overwritten before it moves. */
 static void
-steps_move(const struct steps *all, uint8_t *bytes)
+ordered_move(const struct steps *all, uint8_t *bytes)
 {
 	for (size_t i = 0; i < all->count; i++) {
 		const struct match *m = &all->items[i].kept;
 
-		if (m->new_at < m->old_at)
+		if (!all->items[i].is_stray && m->new_at < m->old_at)
 			memmove(bytes + m->new_at, bytes + m->old_at, m->size);
 	}
 	for (size_t i = all->count; i-- > 0;) {
 		const struct match *m = &all->items[i].kept;
 
-		if (m->new_at > m->old_at)
+		if (!all->items[i].is_stray && m->new_at > m->old_at)
 			memmove(bytes + m->new_at, bytes + m->old_at, m->size);
 	}
+}
+
+/* The bytes of stray steps are put aside while the others move. */
+static void
+steps_move(const struct steps *all, uint8_t *bytes)
+{
+	uint8_t *aside = xmalloc(all->stray_size), *at = aside;
+
+	for (size_t i = 0; i < all->count; i++) {
+		const struct step *s = &all->items[i];
+
+		if (s->is_stray)
+			at = mempcpy(at, bytes + s->kept.old_at, s->kept.size);
+	}
+	ordered_move(all, bytes);
+	at = aside;
 	for (size_t i = 0; i < all->count; i++) {
 		const struct step *s = &all->items[i];
 
 		if (s->added.size > 0)
 			memcpy(bytes + s->kept.new_at - s->added.size,
 			    s->added.data, s->added.size);
+		if (s->is_stray) {
+			memcpy(bytes + s->kept.new_at, at, s->kept.size);
+			at += s->kept.size;
+		}
 	}
+	free(aside);
 }
 
 enum err
@@ -263,8 +287,7 @@ delta_apply_in_place(struct buf *version, struct slice delta, size_t size_max)
 	enum err err = steps_read(&all, version->size, delta, size_max);
 
 	/* A version that has shrunk much is copied, which frees its room. */
-	if (err == ERR_OK && all.is_ordered &&
-	    all.size > version->capacity / 8 * 7) {
+	if (err == ERR_OK && all.size > version->capacity / 8 * 7) {
 		if (all.size > version->capacity)
 			buf_set_capacity(version, all.size);
 		steps_move(&all, version->data);

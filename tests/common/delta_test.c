@@ -219,12 +219,34 @@ a_delta_that_does_not_fit_is_refused(void)
 	buf_deinit(&out);
 }
 
+/* A copy of a large version would stall the event loop with its page faults. */
+static void
+bytes_out_of_order_need_no_second_buffer(void)
+{
+	struct buf version = { 0 }, delta = { 0 };
+	const uint8_t *before;
+
+	buf_set_capacity(&version, 16);
+	buf_put_text(&version, "0123456789abcdef");
+	before = version.data;
+	delta_keep(4, 4, &delta);
+	delta_keep(0, 2, &delta);
+	delta_keep(6, 3, &delta);
+	delta_keep(8, 7, &delta);
+	CHECK_EQ(delta_apply_in_place(&version, buf_slice(&delta), 16), ERR_OK);
+	CHECK(slice_is(buf_slice(&version), "45670167889abcde"));
+	CHECK(version.data == before);
+	buf_deinit(&version);
+	buf_deinit(&delta);
+}
+
 int
 main(void)
 {
 	RUN(few_changed_rows_make_a_small_delta);
 	RUN(any_edit_is_exact_and_never_much_larger);
 	RUN(runs_that_move_both_ways_stay_whole);
+	RUN(bytes_out_of_order_need_no_second_buffer);
 	RUN(joined_deltas_lead_to_the_last_version);
 	RUN(a_joined_delta_lacks_what_was_overwritten);
 	RUN(a_delta_that_does_not_fit_is_refused);
