@@ -109,11 +109,12 @@ def many_at_once(agent):
 
 
 def unread_answers(agent):
-    """Six answers of 29 MB are more than httpd holds, so the last one waits for room."""
+    """Six answers of 29 MB are more than httpd holds, so the last one waits for room. They
+    are consistent reads, because the readers of a cached answer would share it."""
     connections = [http.client.HTTPConnection(agent.address, 8500, timeout=60) for _ in range(6)]
     answers = []
     for connection in connections:
-        connection.request("GET", ALL_KEYS)
+        connection.request("GET", ALL_KEYS + "&consistent")
         answers.append(connection.getresponse())
     assert len(json.loads(answers[-1].read())) == KEYS
     try:
