@@ -109,12 +109,11 @@ def many_at_once(agent):
 
 
 def unread_answers(agent):
-    """Six answers of 29 MB are more than httpd holds, so the last one waits for room. They
-    are consistent reads, because the readers of a cached answer would share it."""
+    """Six answers of 29 MB are more than httpd holds, so the last one waits for room."""
     connections = [http.client.HTTPConnection(agent.address, 8500, timeout=60) for _ in range(6)]
     answers = []
     for connection in connections:
-        connection.request("GET", ALL_KEYS + "&consistent")
+        connection.request("GET", ALL_KEYS)
         answers.append(connection.getresponse())
     assert len(json.loads(answers[-1].read())) == KEYS
     try:
@@ -179,7 +178,9 @@ def main(tap, cluster):
 
 
 with Tap() as TAP:
-    CLUSTER = Cluster("ours", Loopback(), servers=1, clients=1)
+    # The large answers must not fit into the cache, where their readers would share them.
+    SMALL_CACHES = ["-hcl=limits { cache_max_bytes = 134217728 }"]
+    CLUSTER = Cluster("ours", Loopback(), servers=1, clients=1, flags=SMALL_CACHES)
     try:
         main(TAP, CLUSTER)
     finally:
