@@ -5,10 +5,10 @@
  * Every server records the delays when it applies the end of a session, so that
  * they survive a change of the leader. Only the leader checks them, before it
  * proposes a lock: applying an entry never depends on the time. A lock waits if
- * an entry that is not applied yet may start a delay (claims.h). Replaying the
- * log after a restart starts the delays again at full length, unless the log
- * has a later lock of the key. The stamps of entries are not used, because a
- * wrong wall clock would then cut a delay short.
+ * an entry that is not applied yet may start a delay (open_locks.h). Replaying
+ * the log after a restart starts the delays again at full length, unless the
+ * log has a later lock of the key. The stamps of entries are not used, because
+ * a wrong wall clock would then cut a delay short.
  *
  * Source  Consul's state/delay.go and session.go, deleteSessionTxn
  * Time    `now` is the caller's clock

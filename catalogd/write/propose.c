@@ -18,9 +18,9 @@ struct proposal {
 	struct call *call; /* kept until answered; or NULL */
 	propose_fn *done;
 	struct buf arg; /* for `done`, or the reply of propose_call_with() */
-	struct claim claim; /* its part of proposals.claims */
-	bool is_upkeep;	    /* the quota does not apply */
-	size_t growth;	    /* its part of proposals.growth */
+	struct entry_locks locks; /* its part of proposals.locks */
+	bool is_upkeep;		  /* the quota does not apply */
+	size_t growth;		  /* its part of proposals.growth */
 };
 
 /* hashicorp/raft api.go, ErrLeadershipLost and ErrEnqueueTimeout. */
@@ -34,7 +34,7 @@ void
 propose_init(struct proposals *p)
 {
 	idmap_init(&p->open);
-	claims_init(&p->claims);
+	open_locks_init(&p->locks);
 	/* Proposal ids must differ from those of the previous process, whose
 	 * answers may still arrive. */
 	p->last_id = (uint64_t)instant_now().ns;
@@ -60,7 +60,7 @@ proposal_take(struct catalogd *c, uint64_t id)
 
 	if (p == NULL)
 		return (NULL);
-	claims_remove(&c->proposals.claims, &p->claim);
+	open_locks_remove(&c->proposals.locks, &p->locks);
 	c->proposals.growth -= p->growth;
 	if (c->proposals.open.count == 0)
 		edge_expect(c->daemon->edges[DAEMON_raftd], false);
@@ -167,7 +167,7 @@ submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
 	enum err err;
 
 	assert(p->call == NULL || judge_is_authorized(p->call));
-	claims_add(&c->proposals.claims, c->state, type, request, &p->claim);
+	open_locks_add(&c->proposals.locks, c->state, type, request, &p->locks);
 	if (p->call != NULL && judge_caller(p->call) != NULL) {
 		stamp.accessor = judge_caller(p->call)->accessor;
 		stamp.address = audit_origin(p->call);

@@ -10,7 +10,7 @@
 #ifndef CATALOGD_PROPOSE_H
 #define CATALOGD_PROPOSE_H
 
-#include "catalogd/core/claims.h"
+#include "catalogd/core/open_locks.h"
 #include "catalogd/core/fsm.h"
 #include "common/base/idmap.h"
 #include "common/ipc/ipc.h"
@@ -24,7 +24,7 @@ typedef void propose_fn(
 
 struct proposals {
 	struct idmap open;
-	struct claims claims; /* of the open ones */
+	struct open_locks locks; /* of the open ones */
 	uint64_t last_id;
 	uint64_t identity; /* offered for a history that has none; or 0 */
 	size_t growth;	   /* bytes that the open ones may add to the state */

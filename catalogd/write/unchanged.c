@@ -255,7 +255,7 @@ propose_change(struct catalogd *c, struct call *call, enum fsm_type type,
 		.shape = shape,
 		.request = request };
 	if (would_overtake(w) ||
-	    claims_hold_up(&c->proposals.claims, c->state, type, request))
+	    open_locks_hold_up(&c->proposals.locks, c->state, type, request))
 		wait_begin(w);
 	else if (needs_no_trial(w) || has_effect(w))
 		propose_call(c, call, type, shape, request);

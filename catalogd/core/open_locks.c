@@ -1,5 +1,5 @@
 /*
- * The locks of open entries; see claims.h.
+ * The locks of open entries; see open_locks.h.
  *
  * Tests  tests/catalogd/on_kvs_test.c
  */
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "claims.h"
+#include "open_locks.h"
 #include "common/base/xmalloc.h"
 #include "kv.h"
 #include "locks.h"
@@ -21,7 +21,7 @@ struct claimed_key {
 };
 
 static struct claimed_key *
-claimed_find(const struct claims *all, struct slice key)
+claimed_find(const struct open_locks *all, struct slice key)
 {
 	return ((struct claimed_key *)(void *)tree_find(&all->keys, key));
 }
@@ -47,9 +47,9 @@ lock_next(enum fsm_type type, const void *request, size_t *at)
 /* --- Counting. --- */
 
 void
-claims_init(struct claims *all)
+open_locks_init(struct open_locks *all)
 {
-	*all = (struct claims){ 0 };
+	*all = (struct open_locks){ 0 };
 	tree_init(&all->keys);
 }
 
@@ -62,7 +62,7 @@ bytes_copy(uint8_t *to, struct slice from)
 }
 
 static struct claimed_key *
-key_claim(struct claims *all, const struct dir_entry *lock)
+key_claim(struct open_locks *all, const struct dir_entry *lock)
 {
 	struct claimed_key *k = claimed_find(all, lock->key);
 
@@ -80,36 +80,36 @@ key_claim(struct claims *all, const struct dir_entry *lock)
 }
 
 void
-claims_add(struct claims *all, const struct state *s, enum fsm_type type,
-    const void *request, struct claim *claim)
+open_locks_add(struct open_locks *all, const struct state *s,
+    enum fsm_type type, const void *request, struct entry_locks *own)
 {
 	const struct dir_entry *lock;
 	size_t at = 0;
 
-	assert(claim->keys == NULL);
-	claim->may_end = lock_delay_may_start(s, type, request);
-	all->ending_count += claim->may_end;
+	assert(own->keys == NULL);
+	own->may_end = lock_delay_may_start(s, type, request);
+	all->ending_count += own->may_end;
 	while ((lock = lock_next(type, request, &at)) != NULL) {
-		claim->keys = xreallocarray(
-		    claim->keys, claim->key_count + 1, sizeof(*claim->keys));
-		claim->keys[claim->key_count++] = key_claim(all, lock);
+		own->keys = xreallocarray(
+		    own->keys, own->key_count + 1, sizeof(*own->keys));
+		own->keys[own->key_count++] = key_claim(all, lock);
 	}
 }
 
 void
-claims_remove(struct claims *all, struct claim *claim)
+open_locks_remove(struct open_locks *all, struct entry_locks *own)
 {
-	all->ending_count -= claim->may_end;
-	for (size_t i = 0; i < claim->key_count; i++) {
-		struct claimed_key *k = claim->keys[i];
+	all->ending_count -= own->may_end;
+	for (size_t i = 0; i < own->key_count; i++) {
+		struct claimed_key *k = own->keys[i];
 
 		if (--k->count > 0)
 			continue;
 		tree_remove(&all->keys, &k->link);
 		free(k);
 	}
-	free(claim->keys);
-	*claim = (struct claim){ 0 };
+	free(own->keys);
+	*own = (struct entry_locks){ 0 };
 }
 
 /* --- Deciding. --- */
@@ -124,7 +124,7 @@ is_held_by_rival(const struct state *s, const struct dir_entry *lock)
 }
 
 static bool
-is_claimed_by_rival(const struct claims *all, const struct dir_entry *lock)
+is_claimed_by_rival(const struct open_locks *all, const struct dir_entry *lock)
 {
 	const struct claimed_key *k = claimed_find(all, lock->key);
 
@@ -136,7 +136,7 @@ is_claimed_by_rival(const struct claims *all, const struct dir_entry *lock)
  * one for which it has just locked the key. on_txn.c finds that in a trial, but
  * only if the open entries do not change the outcome. */
 bool
-claims_hold_up(const struct claims *all, const struct state *s,
+open_locks_hold_up(const struct open_locks *all, const struct state *s,
     enum fsm_type type, const void *request)
 {
 	size_t at = 0;
