@@ -323,14 +323,19 @@ def grpc_call(data=b""):
     return connection
 
 
-def grpc_end(connection):
-    """Wait for the end of the connection's first call."""
+def frame_await(connection, wanted, flag):
+    """Wait for a frame of this kind that has the flag."""
     with connection.makefile("rb") as file:
         while True:
             size, kind, flags, _ = struct.unpack(">IBBI", b"\0" + file.read(9))
             file.read(size)
-            if kind == h2.HEADERS and flags & h2.END_STREAM:
+            if kind == wanted and flags & flag:
                 return
+
+
+def grpc_end(connection):
+    """Wait for the end of the connection's first call."""
+    frame_await(connection, h2.HEADERS, h2.END_STREAM)
 
 
 def idle_grpc_calls():
@@ -342,9 +347,10 @@ def idle_grpc_calls():
 
 
 def unfinished_grpc_messages():
+    """The answer to a ping shows that the data has been read, before the writes take the room."""
     data = h2.frame(h2.DATA, 0, 1, struct.pack(">BI", 0, MIB)) + h2.frame(h2.DATA, 0, 1, bytes(16000)) * 4
-    for _ in range(400):
-        grpc_call(data)
+    for call in [grpc_call(data + h2.frame(h2.PING, 0, 0, bytes(8))) for _ in range(400)]:
+        frame_await(call, h2.PING, h2.ACK)
     refused([send("PUT", "/v1/config", length=4 * MIB, agent=SERVER) for _ in range(10)])
 
 

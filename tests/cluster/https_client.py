@@ -13,6 +13,7 @@ from agents import ROOT, Agent, wait_for
 
 PORT = 8501
 DATA, HEADERS, RESET, SETTINGS, PING, GOAWAY, WINDOW, CONTINUATION = 0, 1, 3, 4, 6, 7, 8, 9
+ACK = 1  # a flag of SETTINGS and PING
 END_STREAM, END_HEADERS = 1, 4
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 FRAME_BYTES = 16384
