@@ -21,6 +21,8 @@
 /* Calls are authorized again in batches, with pauses between them. */
 #define SWEEP_BATCH   1024
 #define SWEEP_PAUSE_S 0.005
+/* So many scans begin at once in a turn. Further ones wait in `due`. */
+#define SCANS_AT_ONCE 16
 /* Large replies wait while raftd has this much to fetch. */
 #define LARGE_BYTES ((size_t)64 * 1024)
 #define UNSENT_MAX  ((size_t)16 * 1024 * 1024)
@@ -252,16 +254,14 @@ on_scanned(struct shared_view *v, struct slice refusal)
 	view_release(v);
 }
 
+/* Scan the view if a subscription needs that, or let it end if it has none. */
 static void
-on_view_timer(struct ev_loop *loop, ev_timer *timer, int events)
+view_tend(struct shared_view *v)
 {
 	static const struct shared_use use = { on_change, on_scanned };
-	struct shared_view *v = timer->data;
 	struct subscription *s = view_next_scanner(v);
 	bool was_scheduled = v->is_scheduled;
 
-	(void)loop;
-	(void)events;
 	v->is_scheduled = false;
 	if (s != NULL) {
 		detach(s);
@@ -276,6 +276,41 @@ on_view_timer(struct ev_loop *loop, ev_timer *timer, int events)
 		shared_deinit(v);
 		free(v);
 	}
+}
+
+/* A client that moves to this server can bring thousands of new views. Their
+ * scans take seconds in all, so they must not run in one turn. */
+static void
+on_view_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct shared_view *v = timer->data;
+	struct feed *feed = &v->owner->feed;
+
+	(void)loop;
+	(void)events;
+	if (v->is_scheduled && feed->scan_count++ >= SCANS_AT_ONCE)
+		TAILQ_INSERT_TAIL(&feed->due, v, among_due);
+	else
+		view_tend(v);
+}
+
+/* Begin the scans that have waited, for a few milliseconds. */
+static void
+due_turn(struct catalogd *c)
+{
+	struct shared_view *v;
+	struct instant end;
+
+	c->feed.scan_count = 0;
+	if (TAILQ_EMPTY(&c->feed.due))
+		return;
+	end = instant_add(instant_now(), MILLISECONDS(IPC_TURN_MS));
+	while ((v = TAILQ_FIRST(&c->feed.due)) != NULL &&
+	       instant_before(instant_now(), end)) {
+		TAILQ_REMOVE(&c->feed.due, v, among_due);
+		view_tend(v);
+	}
+	daemon_turn_again(c->daemon);
 }
 
 /* Returns the view for these rights, or NULL if there is no room for it. With
@@ -630,6 +665,7 @@ feed_turn(struct catalogd *c)
 	struct subscription *s;
 	struct instant end;
 
+	due_turn(c);
 	if (feed->count == 0)
 		return;
 	if (feed->generation != resolve_generation(c)) {
@@ -661,6 +697,7 @@ feed_init(struct catalogd *c)
 	tree_init(&feed->views);
 	TAILQ_INIT(&feed->all);
 	idmap_init(&feed->by_token);
+	TAILQ_INIT(&feed->due);
 	TAILQ_INIT(&feed->ahead);
 	TAILQ_INIT(&feed->ready);
 	TAILQ_INIT(&feed->large);

@@ -36,9 +36,11 @@ struct feed {
 	struct idmap by_token;		/* the same, if they have a caller */
 	size_t count;
 	struct subscriptions ahead, large, ready;
-	uint64_t applied;    /* when `ahead` was last looked at */
-	uint64_t generation; /* of the rights, at the last sweep */
-	size_t unswept;	     /* the first so many of `all` */
+	TAILQ_HEAD(, shared_view) due; /* whose scans wait for their turn */
+	size_t scan_count;	       /* that were due in this turn */
+	uint64_t applied;	       /* when `ahead` was last looked at */
+	uint64_t generation;	       /* of the rights, at the last sweep */
+	size_t unswept;		       /* the first so many of `all` */
 	ev_timer sweep;
 };
 
@@ -48,7 +50,8 @@ void feed_call(struct catalogd *, struct call *, const void *request,
     const struct view_wish *);
 /* A token has changed: authorize its calls again. See judge_token_thing(). */
 void feed_review(struct catalogd *, struct thing token);
-/* End of turn: answer the calls that are ready. */
+/* End of turn: begin the scans that wait, and answer the calls that are ready.
+ */
 void feed_turn(struct catalogd *);
 
 #endif

@@ -71,7 +71,8 @@ struct shared_view {
 	size_t users;
 	struct instant begun;	   /* the last scan */
 	struct instant not_before; /* the next one */
-	bool is_scheduled;
+	bool is_scheduled;	   /* by the timer, or in feed.due */
+	TAILQ_ENTRY(shared_view) among_due;
 	ev_timer timer; /* until a scan may begin, or the view ends */
 };
 
