@@ -40,7 +40,8 @@ cache_room(const struct config *config, uint64_t memory)
 	struct cache_room room =
 	    total > 0 ? divide((uint64_t)total) : room_by_default(memory);
 
-	/* The default views of one client take at most half of it. */
+	/* A server has twice the room of a client with the same memory, so
+	 * that one client cannot fill it. */
 	room.feed = larger(2 * room.views, FEED_BASE_BYTES);
 	if (config->keys.views.max_bytes > 0)
 		room.views = (size_t)config->keys.views.max_bytes;
