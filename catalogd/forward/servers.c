@@ -148,6 +148,7 @@ servers_failed(struct servers *s, struct slice address)
 	if (s->count < 2 || !slice_equal(servers_first(s), address))
 		return; /* it was moved already */
 	first = s->items[0];
+	first.has_failed = true;
 	memmove(s->items, s->items + 1, (s->count - 1) * sizeof(*s->items));
 	s->items[s->count - 1] = first;
 }
@@ -196,6 +197,29 @@ ping(struct catalogd *c)
 	    METHOD_Status_Ping, &(struct empty){}, PING_DEADLINE, on_ping, c);
 }
 
+/* Returns whether a failure has changed the random order of the list. */
+static bool
+is_skewed(const struct servers *s)
+{
+	for (size_t i = 0; i < s->count; i++)
+		if (s->items[i].has_failed)
+			return (true);
+	return (false);
+}
+
+static void
+shuffle(struct servers *s)
+{
+	for (size_t i = s->count; i > 0; i--) {
+		size_t k = entropy_below((uint32_t)i);
+		struct server picked = s->items[k];
+
+		picked.has_failed = false;
+		s->items[k] = s->items[i - 1];
+		s->items[i - 1] = picked;
+	}
+}
+
 static void
 on_rebalance(struct ev_loop *loop, ev_timer *w, int events)
 {
@@ -206,13 +230,11 @@ on_rebalance(struct ev_loop *loop, ev_timer *w, int events)
 	(void)events;
 	if (s->count == 0 || s->ping != 0)
 		return;
-	for (size_t i = s->count - 1; i > 0; i--) {
-		size_t k = entropy_below((uint32_t)i + 1);
-		struct server swap = s->items[i];
-
-		s->items[i] = s->items[k];
-		s->items[k] = swap;
+	if (!is_skewed(s)) {
+		rebalance_again(c);
+		return;
 	}
+	shuffle(s);
 	s->pinged = 0;
 	ping(c);
 }

@@ -1,10 +1,14 @@
 /*
  * The servers of our datacenter, to which a client agent sends its calls.
  *
- * Calls go to the first server of the list. A server that fails is moved to the
- * end. To spread the clients over all servers, the list is shuffled every two
- * to three minutes, and the first server that answers a ping is moved to the
- * front. New servers are inserted at a random place.
+ * Calls go to the first server of the list. New servers are inserted at a
+ * random place, which spreads the clients evenly. A server that fails is moved
+ * to the end. So that it gets its share of the clients back, the list is
+ * shuffled within three minutes, and the first server that answers a ping is
+ * moved to the front.
+ *
+ * Consul also shuffles when nothing has failed. We do not, because a client's
+ * new server must compute all its views again.
  *
  * Source  docs/consul/rpc.md 7, docs/consul/gossip.md 13.1; Consul's
  *         router/manager.go
@@ -23,6 +27,7 @@ struct catalogd;
 struct server {
 	struct buf name;	    /* of the member */
 	struct buf address;	    /* "ip:port" of its RPC */
+	bool has_failed;	    /* since the last shuffle */
 	bool feeds;		    /* it may know views */
 	struct instant unfed_until; /* but has shown that it does not */
 };
