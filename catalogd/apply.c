@@ -214,10 +214,9 @@ on_intention(struct catalogd *c, const struct row *old, const struct row *new)
 }
 
 static void
-on_ca(struct catalogd *c, const struct row *old, const struct row *new)
+on_ca(struct catalogd *c, const struct row *old UNUSED,
+    const struct row *new UNUSED)
 {
-	(void)old;
-	(void)new;
 	notify(c, GEN_CA, SLICE(""));
 	auto_encrypt_roots_changed(c);
 }
@@ -338,7 +337,7 @@ on_index(struct catalogd *c, const struct row *old, const struct row *new)
 		notify(c, GEN_SERVICE, slice_tail(name, SERVICE_PREFIX.size));
 		return;
 	}
-	for (size_t i = 0; i < sizeof(tables) / sizeof(*tables); i++)
+	for (size_t i = 0; i < COUNT_OF(tables); i++)
 		if (slice_is(name, tables[i].name))
 			notify(c, tables[i].kind, SLICE(""));
 	if (slice_equal(name, INDEX_BACKUP_TIME))
@@ -374,10 +373,9 @@ on_safeguard(struct catalogd *c, const struct row *old, const struct row *new)
 
 /* Federation states are the only kept records that anybody reads. */
 static void
-on_kept(struct catalogd *c, const struct row *old, const struct row *new)
+on_kept(struct catalogd *c, const struct row *old UNUSED,
+    const struct row *new UNUSED)
 {
-	(void)old;
-	(void)new;
 	notify(c, GEN_FEDERATION, SLICE(""));
 }
 
@@ -385,11 +383,9 @@ on_kept(struct catalogd *c, const struct row *old, const struct row *new)
  * withdrawals that of checks. Reads of autopilot's configuration are never
  * cached and never block. User events show only in the change log. */
 static void
-on_unwatched(struct catalogd *c, const struct row *old, const struct row *new)
+on_unwatched(struct catalogd *c UNUSED, const struct row *old UNUSED,
+    const struct row *new UNUSED)
 {
-	(void)c;
-	(void)old;
-	(void)new;
 }
 
 static change_fn *const handlers[TABLE_COUNT] = {

@@ -70,20 +70,17 @@ looks_end(struct auto_reload *r, bool has_changed)
 }
 
 static void
-on_patience(struct ev_loop *loop, ev_timer *w, int events)
+on_patience(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	looks_end(w->data, false);
 }
 
 static void
-on_answered(struct ev_loop *loop, ev_io *w, int events)
+on_answered(struct ev_loop *loop, ev_io *w, int events UNUSED)
 {
 	struct buf reading = { 0 }, why = { 0 };
 	struct auto_reload *r = w->data;
 
-	(void)events;
 	ev_io_stop(loop, w);
 	if (!configuration_watched(w->fd, &reading, &why))
 		return;
@@ -116,12 +113,10 @@ reader_ask(struct auto_reload *r)
 
 /* A reload may drop the answer, so the timer does not wait for it. */
 static void
-on_look(struct ev_loop *loop, ev_timer *w, int events)
+on_look(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct auto_reload *r = w->data;
 
-	(void)loop;
-	(void)events;
 	look_after(r, LOOK_S);
 	r->is_due = true;
 	reader_ask(r);

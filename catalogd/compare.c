@@ -409,11 +409,10 @@ round_begin(struct compare *all, uint64_t index)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct compare *all = w->data;
 
-	(void)events;
 	if (!clocks_are_trusted(&all->clocks) && all->pause > PAUSE_S_DOUBT)
 		all->pause = PAUSE_S_DOUBT;
 	w->repeat = all->pause;
@@ -425,11 +424,10 @@ on_timer(struct ev_loop *loop, ev_timer *w, int events)
 }
 
 static void
-on_collect(struct ev_loop *loop, ev_timer *w, int events)
+on_collect(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct compare *all = w->data;
 
-	(void)events;
 	if (all->round.left > 0)
 		return; /* the timer repeats */
 	ev_timer_stop(loop, w);

@@ -156,9 +156,8 @@ dispatch_release(struct catalogd *c)
 }
 
 static void
-on_briefed(struct ev_loop *loop, ev_timer *w, int events)
+on_briefed(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
-	(void)events;
 	ev_timer_stop(loop, w);
 	dispatch_release(w->data);
 }
@@ -192,8 +191,7 @@ self_supply(struct call *call, struct acl_query *q)
 		return;
 	q->id = q->options.token;
 	mark_put(&body, call->body, "TokenID", q->id);
-	call->body = arena_copy(&call->arena, buf_slice(&body));
-	buf_deinit(&body);
+	call->body = arena_take(&call->arena, &body);
 }
 
 /* Returns the request with the agent's token, if it has none of its own. The
@@ -213,8 +211,7 @@ token_supply(struct catalogd *c, struct call *call, const void *request)
 	/* The calls of other agents never get our tokens. */
 	assert(edge_peer(call->edge) != DAEMON_raftd);
 	mark_put(&body, call->body, "Token", token);
-	call->body = arena_copy(&call->arena, buf_slice(&body));
-	buf_deinit(&body);
+	call->body = arena_take(&call->arena, &body);
 	token = arena_copy(&call->arena, token);
 	copy = memcpy(arena_alloc(&call->arena, size), request, size);
 	memcpy(copy + at, &token, sizeof(token));

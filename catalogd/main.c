@@ -82,11 +82,10 @@ catalogd_start(struct daemon *d)
 }
 
 static void
-on_resigned(void *arg, const struct answer *answer)
+on_resigned(void *arg, const struct answer *answer UNUSED)
 {
 	struct catalogd *c = arg;
 
-	(void)answer;
 	c->ending.transfer = 0;
 }
 

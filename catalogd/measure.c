@@ -50,7 +50,7 @@ measure_entry(
 
 	metrics_add(METRIC_raft_fsm_apply, ms);
 	type &= (uint8_t)~FSM_IGNORE_UNKNOWN;
-	for (size_t i = 0; i < sizeof(entries) / sizeof(entries[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(entries); i++) {
 		if ((uint8_t)entries[i].type != type)
 			continue;
 		if (entries[i].has_op)

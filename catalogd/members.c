@@ -327,7 +327,7 @@ has_numbers(const struct serf_member *m)
 		const struct pair *tag = &m->tags.items[i];
 		bool is_named = slice_starts_with(tag->key, SLICE("ft_"));
 
-		for (size_t k = 0; k < sizeof(names) / sizeof(*names); k++)
+		for (size_t k = 0; k < COUNT_OF(names); k++)
 			is_named |= slice_is(tag->key, names[k]);
 		if (is_named && !is_number(tag->value))
 			return (false);
@@ -393,27 +393,27 @@ version_number(struct slice version)
 }
 
 bool
-member_is_later(const struct serf_member *m)
+member_is_newer(const struct serf_member *m)
 {
 	return (version_number(member_version(m)) >= 109);
 }
 
 bool
-member_is_later_server(const struct serf_member *m)
+member_is_newer_server(const struct serf_member *m)
 {
 	return (m->status == MEMBER_ALIVE &&
 		slice_is(member_tag(m, "role"), "consul") &&
-		member_is_later(m));
+		member_is_newer(m));
 }
 
 bool
-members_are_later(const struct members *all)
+members_are_newer(const struct members *all)
 {
 	const struct member *m;
 	int lead = 0;
 
 	SERVERS_EACH(all, m)
-		if (member_is_later_server(&m->serf))
+		if (member_is_newer_server(&m->serf))
 			lead++;
 		else if (m->serf.status == MEMBER_ALIVE &&
 			 (member_release(&m->serf).size == 0 ||
@@ -429,7 +429,7 @@ member_unmet_need(const struct serf_member *m)
 
 	if (m->status != MEMBER_ALIVE)
 		return (NULL);
-	if (member_is_later_server(m))
+	if (member_is_newer_server(m))
 		return ("its log entries cannot be applied here, so it is kept "
 			"out of our Raft");
 	if (version >= 119)

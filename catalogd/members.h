@@ -103,15 +103,15 @@ uint16_t member_port(const struct serf_member *); /* the RPC port, or 0 */
 struct slice member_address(const struct serf_member *, struct arena *);
 /* Returns the version "1.8.7" from the build "1.8.7:f2b7...". */
 struct slice member_version(const struct serf_member *);
-bool member_is_later(const struct serf_member *); /* Consul 1.9 or later */
+bool member_is_newer(const struct serf_member *); /* Consul 1.9 or later */
 /* Returns "12.0.0" from the build "1.8.7:1.8.7+12.0.0", and "1.8.7+7" from
  * "1.8.7:1.8.7+7". Consul and our first releases have none. */
 struct slice member_release(const struct serf_member *);
-/* Is the member a live server of a later Consul? We cannot apply its log. */
-bool member_is_later_server(const struct serf_member *);
-/* Is the cluster one of a later Consul? Its servers and ours never share a log,
+/* Is the member a live server of a newer Consul? We cannot apply its log. */
+bool member_is_newer_server(const struct serf_member *);
+/* Is the cluster one of a newer Consul? Its servers and ours never share a log,
  * so if the pool has both, the majority counts. Ours need a log for that. */
-bool members_are_later(const struct members *);
+bool members_are_newer(const struct members *);
 /* Returns what the member's version of Consul needs of servers, and ours lack;
  * or NULL. */
 const char *member_unmet_need(const struct serf_member *);

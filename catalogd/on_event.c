@@ -41,11 +41,10 @@ on_event_fire(struct daemon *d, struct call *call, const void *request)
 /* Gossip delivers events without Raft. The leader logs those that it hears only
  * to give them a place in the streams of changes, and nobody waits for that. */
 void
-on_event_heard(struct daemon *d, struct call *call, const void *request)
+on_event_heard(struct daemon *d, struct call *call UNUSED, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
 
-	(void)call;
 	if (role_can_write(c))
 		propose(c, FSM_EVENT | FSM_IGNORE_UNKNOWN,
 		    &user_event_entry_type, request, NULL, SLICE(""));
@@ -54,9 +53,8 @@ on_event_heard(struct daemon *d, struct call *call, const void *request)
 /* --- The event for a new leader. --- */
 
 static void
-on_leader_fired(void *arg, const struct answer *answer)
+on_leader_fired(void *arg UNUSED, const struct answer *answer)
 {
-	(void)arg;
 	if (answer->err != ERR_OK)
 		log_error("agent.server",
 		    "failed to broadcast new leader event", "error=\"%.*s\"",

@@ -146,7 +146,7 @@ is_operation(struct slice operation)
 	static const char *const names[] = { "list", "install", "use",
 		"remove" };
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+	for (size_t i = 0; i < COUNT_OF(names); i++)
 		if (slice_is(operation, names[i]))
 			return (true);
 	return (false);

@@ -81,13 +81,11 @@ remove_self(struct leaving *leaving)
 
 /* Wait until another server leads. */
 static void
-on_handed(struct ev_loop *loop, ev_timer *w, int events)
+on_handed(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct leaving *leaving = w->data;
 	const struct raft_state *raft = &leaving->owner->raft.state;
 
-	(void)loop;
-	(void)events;
 	if (!slice_is(raft->role, "Leader") && raft->leader_address.size > 0) {
 		leave_done(leaving);
 	} else if (instant_before(instant_now(), leaving->until)) {
@@ -100,9 +98,8 @@ on_handed(struct ev_loop *loop, ev_timer *w, int events)
 }
 
 static void
-on_transfer(void *arg, const struct answer *answer)
+on_transfer(void *arg, const struct answer *answer UNUSED)
 {
-	(void)answer;
 	leaving_again(arg);
 }
 
@@ -129,10 +126,8 @@ leave_raft(struct catalogd *c, struct call *call)
 static void look(struct leaving *);
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	look(w->data);
 }
 

@@ -10,16 +10,15 @@
 #include "handlers.h"
 
 void
-on_member_changed(struct daemon *d, struct call *call, const void *request)
+on_member_changed(
+    struct daemon *d, struct call *call UNUSED, const void *request)
 {
-	(void)call;
 	move_member(catalogd_of(d), request);
 }
 
 void
-on_wan_changed(struct daemon *d, struct call *call, const void *request)
+on_wan_changed(struct daemon *d, struct call *call UNUSED, const void *request)
 {
-	(void)call;
 	laggards_member(&catalogd_of(d)->laggards, request, true);
 	laggards_review(catalogd_of(d));
 	router_member(catalogd_of(d), request);
@@ -28,10 +27,9 @@ on_wan_changed(struct daemon *d, struct call *call, const void *request)
 }
 
 void
-on_searched(struct daemon *d, struct call *call, const void *request)
+on_searched(
+    struct daemon *d, struct call *call UNUSED, const void *request UNUSED)
 {
-	(void)call;
-	(void)request;
 	catalogd_of(d)->bootstrap.has_searched = true;
 	bootstrap_check(catalogd_of(d));
 }
@@ -39,12 +37,11 @@ on_searched(struct daemon *d, struct call *call, const void *request)
 /* healthd reloads first, and answers the API. Then we take the result, be it a
  * refusal, and notify the other daemons. */
 void
-on_reloaded(struct daemon *d, struct call *call, const void *request)
+on_reloaded(
+    struct daemon *d, struct call *call UNUSED, const void *request UNUSED)
 {
 	const struct empty notice = {};
 
-	(void)call;
-	(void)request;
 	if (configure_follow(d))
 		leader_bootstrap_entries(catalogd_of(d));
 	catalogd_of(d)->retention = (struct retention){ 0 };
@@ -81,19 +78,17 @@ line_to_httpd(struct daemon *d, const struct edge_log_line *line)
 }
 
 void
-on_log_line(struct daemon *d, struct call *call, const void *request)
+on_log_line(struct daemon *d, struct call *call UNUSED, const void *request)
 {
-	(void)call;
 	line_to_httpd(d, request);
 }
 
 static void
-on_own_line(void *arg, enum log_level level, struct slice text)
+on_own_line(void *arg, enum log_level level, struct slice text UNUSED)
 {
 	struct edge_log_line notice = { .level = level };
 	struct buf line = { 0 }, json = { 0 };
 
-	(void)text;
 	log_tap_line(false, &line);
 	log_tap_line(true, &json);
 	notice.line = buf_slice(&line);
@@ -119,19 +114,18 @@ level_set(struct catalogd *c, uint64_t level)
 }
 
 void
-on_agent_monitor(struct daemon *d, struct call *call, const void *request)
+on_agent_monitor(
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
-	(void)request;
 	catalogd_of(d)->may_monitor = true;
 	call_answer(call, &empty_type, &(struct empty){});
 }
 
 void
-on_monitor(struct daemon *d, struct call *call, const void *request)
+on_monitor(struct daemon *d, struct call *call UNUSED, const void *request)
 {
 	const struct edge_monitor *q = request;
 
-	(void)call;
 	if (!d->config->keys.acl.enabled || catalogd_of(d)->may_monitor)
 		level_set(catalogd_of(d), q->level);
 }

@@ -206,12 +206,12 @@ on_transfer_leader(struct daemon *d, struct call *call, const void *request)
 /* --- Autopilot. --- */
 
 void
-on_autopilot_get(struct daemon *d, struct call *call, const void *request)
+on_autopilot_get(
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	const struct autopilot_config *config =
 	    autopilot_config_of(catalogd_of(d)->state);
 
-	(void)request;
 	if (config == NULL)
 		call_fail(call, "autopilot config not initialized yet");
 	else
@@ -229,10 +229,10 @@ on_autopilot_set(struct daemon *d, struct call *call, const void *request)
 }
 
 void
-on_server_health(struct daemon *d, struct call *call, const void *request)
+on_server_health(
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct catalogd *c = catalogd_of(d);
 
-	(void)request;
 	autopilot_answer(c, call);
 }

@@ -68,7 +68,7 @@ leader_moved(const struct raft_state *a, const struct raft_state *b)
 }
 
 void
-on_raft_state(struct daemon *d, struct call *call, const void *request)
+on_raft_state(struct daemon *d, struct call *call UNUSED, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
 	const struct raft_state *new = request;
@@ -77,7 +77,6 @@ on_raft_state(struct daemon *d, struct call *call, const void *request)
 	bool is_new_log =
 	    !raft->is_known || !slice_equal(raft->state.log_id, new->log_id);
 
-	(void)call;
 	/* A new leader may have committed entries that we have not applied. */
 	if (new->is_leader && !raft->state.is_leader) {
 		raft->has_caught_up = false;
@@ -105,14 +104,13 @@ on_raft_state(struct daemon *d, struct call *call, const void *request)
 }
 
 void
-on_raft_contact(struct daemon *d, struct call *call, const void *request)
+on_raft_contact(struct daemon *d, struct call *call UNUSED, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
 	const struct raft_contact *new = request;
 	struct raft_contact *now = &c->raft.contact;
 	struct raft_contact old = *now;
 
-	(void)call;
 	if (new->lease_until < now->lease_until)
 		genpage_trust(c->page, INSTANT_NONE);
 	*now = *new;
@@ -236,12 +234,12 @@ piece_apply(struct catalogd *c, const struct raft_committed *entry)
 }
 
 void
-on_raft_committed(struct daemon *d, struct call *call, const void *request)
+on_raft_committed(
+    struct daemon *d, struct call *call UNUSED, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
 	const struct raft_committed *entry = request;
 
-	(void)call;
 	if (entry->index <= c->applied)
 		return; /* applied before raftd restarted */
 	if (entry->type == 0 && entry->extensions.size > 0)
@@ -256,11 +254,10 @@ on_raft_committed(struct daemon *d, struct call *call, const void *request)
 }
 
 void
-on_raft_refused(struct daemon *d, struct call *call, const void *request)
+on_raft_refused(struct daemon *d, struct call *call UNUSED, const void *request)
 {
 	const struct raft_refused *refused = request;
 
-	(void)call;
 	propose_refused(catalogd_of(d), refused->id, refused->why);
 }
 
@@ -278,9 +275,8 @@ on_piece_taken(void *arg, const struct answer *answer)
 }
 
 static void
-on_last_piece_taken(void *arg, const struct answer *answer)
+on_last_piece_taken(void *arg, const struct answer *answer UNUSED)
 {
-	(void)answer;
 	snapshot_end(arg);
 }
 
@@ -309,12 +305,10 @@ snapshot_send(struct catalogd *c)
 
 void
 on_raft_snapshot_wanted(
-    struct daemon *d, struct call *call, const void *request)
+    struct daemon *d, struct call *call UNUSED, const void *request UNUSED)
 {
 	struct catalogd *c = catalogd_of(d);
 
-	(void)call;
-	(void)request;
 	snapshot_end(c);
 	c->snapshot = snapshot_take(c->state);
 	snapshot_put_delays(c->snapshot, &c->lock_delays, instant_now());
@@ -392,13 +386,13 @@ load_done(struct catalogd *c, struct snapshot_load *load,
 }
 
 void
-on_raft_restore_piece(struct daemon *d, struct call *call, const void *request)
+on_raft_restore_piece(
+    struct daemon *d, struct call *call UNUSED, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
 	const struct snapshot_piece *piece = request;
 	struct buf why = { 0 };
 
-	(void)call;
 	if (piece->was_tried) {
 		if (c->trial.state == NULL || c->trial.state->is_loading)
 			fatal("raftd restores a snapshot that was not checked");

@@ -51,12 +51,10 @@ on_cancel(struct call *call)
 static void decide(struct opening *);
 
 static void
-on_pause_over(struct ev_loop *loop, ev_timer *w, int events)
+on_pause_over(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct opening *o = w->data;
 
-	(void)loop;
-	(void)events;
 	o->call->on_cancel = NULL;
 	decide(o);
 }
@@ -105,10 +103,9 @@ open_at(struct opening *o, struct slice address)
 
 /* The call has come through snapshot_forward(), which made its keeper. */
 void
-on_snapshot_open(struct daemon *d, struct call *call, const void *request)
+on_snapshot_open(
+    struct daemon *d UNUSED, struct call *call, const void *request UNUSED)
 {
-	(void)d;
-	(void)request;
 	open_at(call->keeper, SLICE(""));
 }
 

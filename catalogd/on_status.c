@@ -12,32 +12,30 @@
 
 /* Every server answers this from its own view, not only the leader. */
 void
-on_status_leader(struct daemon *d, struct call *call, const void *request)
+on_status_leader(
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct catalogd *c = catalogd_of(d);
 	struct text reply = { .value = c->raft.state.leader_address };
 
-	(void)request;
 	call_answer(call, &text_type, &reply);
 }
 
 void
-on_status_peers(struct daemon *d, struct call *call, const void *request)
+on_status_peers(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct catalogd *c = catalogd_of(d);
 	struct texts reply = { .value = c->raft.state.peers };
 
-	(void)request;
 	call_answer(call, &texts_type, &reply);
 }
 
 void
-on_status_ping(struct daemon *d, struct call *call, const void *request)
+on_status_ping(
+    struct daemon *d UNUSED, struct call *call, const void *request UNUSED)
 {
 	const struct empty reply = {};
 
-	(void)d;
-	(void)request;
 	call_answer(call, &empty_type, &reply);
 }
 
@@ -55,9 +53,9 @@ on_own_report(void *arg, const struct answer *answer)
 /* A client asks with its agent token on the chance that it has the right, so a
  * lack is no refusal, which would be logged. raftd has all conditions. */
 void
-on_status_causes(struct daemon *d, struct call *call, const void *request)
+on_status_causes(
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
-	(void)request;
 	if (judge_allows(call, RESOURCE_OPERATOR, SLICE(""), ACCESS_READ))
 		edge_ask(d->edges[DAEMON_raftd], METHOD_Status_RaftStats,
 		    &empty_type, &(struct empty){}, SECONDS(2), on_own_report,
@@ -78,11 +76,11 @@ on_status_prove(struct daemon *d, struct call *call, const void *request)
 /* --- The last good backup. --- */
 
 void
-on_status_backup(struct daemon *d, struct call *call, const void *request)
+on_status_backup(
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	const struct status_backup reply = backup_last(catalogd_of(d)->state);
 
-	(void)request;
 	call_answer(call, &status_backup_type, &reply);
 }
 
@@ -162,13 +160,13 @@ on_configuration(void *arg, const struct answer *answer)
 }
 
 void
-on_raft_configuration(struct daemon *d, struct call *call, const void *request)
+on_raft_configuration(
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct catalogd *c = catalogd_of(d);
 	const struct empty empty = {};
 	struct naming *naming;
 
-	(void)request;
 	naming = arena_alloc(&call->arena, sizeof(*naming));
 	*naming = (struct naming){ c, call };
 	edge_ask(d->edges[DAEMON_raftd], METHOD_Raft_Configuration, &empty_type,
@@ -206,7 +204,7 @@ client_stats(struct catalogd *c, struct call *call)
 	};
 	struct stats_section section = {
 		.name = SLICE("consul"),
-		.values = { values, sizeof(values) / sizeof(*values) },
+		.values = { values, COUNT_OF(values) },
 	};
 	struct stats reply = { .sections = { &section, 1 } };
 
@@ -214,7 +212,7 @@ client_stats(struct catalogd *c, struct call *call)
 }
 
 void
-on_agent_stats(struct daemon *d, struct call *call, const void *request)
+on_agent_stats(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct catalogd *c = catalogd_of(d);
 	struct pair values[] = {
@@ -229,11 +227,10 @@ on_agent_stats(struct daemon *d, struct call *call, const void *request)
 	};
 	struct stats_section section = {
 		.name = SLICE("consul"),
-		.values = { values, sizeof(values) / sizeof(*values) },
+		.values = { values, COUNT_OF(values) },
 	};
 	struct stats reply = { .sections = { &section, 1 } };
 
-	(void)request;
 	if (d->config->is_server)
 		call_answer(call, &stats_type, &reply);
 	else

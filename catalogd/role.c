@@ -125,9 +125,8 @@ role_turn(struct catalogd *c)
 }
 
 static void
-on_lag_timer(struct ev_loop *loop, ev_timer *timer, int events)
+on_lag_timer(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 {
-	(void)events;
 	ev_timer_stop(loop, timer);
 }
 

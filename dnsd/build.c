@@ -139,14 +139,11 @@ static struct slice
 rr_identity(struct build *b, const struct rr *rr)
 {
 	struct buf text = { 0 };
-	struct slice copy;
 
 	buf_put_be16(&text, rr->type);
 	buf_put_slice(&text, rr->data);
 	buf_put_slice(&text, rr->target);
-	copy = arena_copy(b->arena, buf_slice(&text));
-	buf_deinit(&text);
-	return (copy);
+	return (arena_take(b->arena, &text));
 }
 
 static void

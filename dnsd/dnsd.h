@@ -158,7 +158,7 @@ void silence_turn(struct dnsd *);
 
 /* Serve a socket that was opened for `address`. */
 void udp_open(struct dnsd *, int fd, const char *address);
-/* Read queries, or leave them in the socket for the successor. */
+/* Read queries, or leave them in the socket for the replacement. */
 void udp_listen(struct dnsd *, bool is_on);
 void udp_reply(struct dnsd *, const struct asker *, struct slice message);
 void udp_flush(struct dnsd *);

@@ -334,7 +334,6 @@ static struct slice
 txt_data(struct arena *arena, struct slice text)
 {
 	struct buf data = { 0 };
-	struct slice copy;
 
 	do {
 		size_t size = text.size;
@@ -345,9 +344,7 @@ txt_data(struct arena *arena, struct slice text)
 		buf_put(&data, text.data, size);
 		text = slice_tail(text, size);
 	} while (text.size > 0);
-	copy = arena_copy(arena, buf_slice(&data));
-	buf_deinit(&data);
-	return (copy);
+	return (arena_take(arena, &data));
 }
 
 void

@@ -107,10 +107,8 @@ kept_drop(struct lookup *l)
 }
 
 static void
-on_kept_too_long(struct ev_loop *loop, ev_timer *w, int events)
+on_kept_too_long(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	kept_drop(w->data);
 }
 
@@ -434,12 +432,10 @@ reply_take(struct lookup *l, const struct answer *answer)
 }
 
 static void
-on_patience(struct ev_loop *loop, ev_timer *w, int events)
+on_patience(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct lookup *l = w->data;
 
-	(void)loop;
-	(void)events;
 	duty_fail(DUTY_ANSWER_DNS, "dnsd has no connection to catalogd");
 	l->fact.state = FACT_HAS_FAILED;
 	lookup_end(l);

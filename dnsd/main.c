@@ -90,11 +90,10 @@ drain(struct daemon *daemon)
 }
 
 static void
-reload(struct daemon *daemon, const struct config *old)
+reload(struct daemon *daemon, const struct config *old UNUSED)
 {
 	struct dnsd *d = daemon->state;
 
-	(void)old;
 	/* Only a restart gives back the privileges that were dropped. */
 	if (!recursors_reload(&d->recursors, daemon->config)) {
 		daemon_drain(daemon, EXIT_RESTART);
@@ -106,11 +105,10 @@ reload(struct daemon *daemon, const struct config *old)
 
 /* A restarted catalogd may have made a new generation page. */
 static void
-on_peer(struct daemon *daemon, struct edge *edge, bool is_up)
+on_peer(struct daemon *daemon, struct edge *edge UNUSED, bool is_up)
 {
 	struct dnsd *d = daemon->state;
 
-	(void)edge;
 	if (!is_up)
 		return;
 	genpage_close(d->page);

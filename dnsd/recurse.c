@@ -223,10 +223,8 @@ go_on(struct recursion *r)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	go_on(w->data);
 }
 
@@ -318,11 +316,10 @@ read_stream(struct recursion *r)
 }
 
 static void
-on_ready(struct ev_loop *loop, ev_io *w, int events)
+on_ready(struct ev_loop *loop UNUSED, ev_io *w, int events)
 {
 	struct recursion *r = w->data;
 
-	(void)loop;
 	if (events & EV_WRITE) {
 		if (send_more(r))
 			watch(r);
@@ -391,10 +388,8 @@ recurse(struct dnsd *d, const struct recurse_goal *goal, recursed_fn *done,
 }
 
 static void
-on_probe_end(void *arg, uint8_t *data, size_t size)
+on_probe_end(void *arg, uint8_t *data UNUSED, size_t size UNUSED)
 {
-	(void)data;
-	(void)size;
 	free(arg);
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "common/base/ip.h"
 #include "common/base/limits.h"
 #include "common/config/config.h"
 #include "common/log/log.h"
@@ -20,19 +21,8 @@
 static bool
 literal_read(const struct config_recursor *r, struct recursor_address *out)
 {
-	struct sockaddr_in *v4 = (void *)&out->socket;
-	struct sockaddr_in6 *v6 = (void *)&out->socket;
-
-	memset(out, 0, sizeof(*out));
-	if (inet_pton(AF_INET, r->host, &v4->sin_addr) == 1) {
-		v4->sin_family = AF_INET;
-		v4->sin_port = htons(r->port);
-		out->size = sizeof(*v4);
-	} else if (inet_pton(AF_INET6, r->host, &v6->sin6_addr) == 1) {
-		v6->sin6_family = AF_INET6;
-		v6->sin6_port = htons(r->port);
-		out->size = sizeof(*v6);
-	}
+	out->size = ip_to_socket(
+	    ip_parse(slice_of_text(r->host)), r->port, &out->socket);
 	return (out->size != 0);
 }
 

@@ -56,9 +56,8 @@ random_word(void)
 }
 
 static void
-on_aging(struct ev_loop *loop, ev_timer *timer, int events)
+on_aging(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 {
-	(void)events;
 	cache_age(timer->data);
 	if (!cache_has_grown(timer->data))
 		ev_timer_stop(loop, timer);

@@ -9,11 +9,8 @@
 
 /* The rosters' steps are taken in the turn that follows. */
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w UNUSED, int events UNUSED)
 {
-	(void)loop;
-	(void)w;
-	(void)events;
 }
 
 static void

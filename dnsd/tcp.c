@@ -207,11 +207,10 @@ conn_read(struct tcp_conn *c)
 }
 
 static void
-on_ready(struct ev_loop *loop, ev_io *w, int events)
+on_ready(struct ev_loop *loop UNUSED, ev_io *w, int events)
 {
 	struct tcp_conn *c = w->data;
 
-	(void)loop;
 	serve_begin(c->dnsd);
 	if (events & EV_READ)
 		conn_read(c);
@@ -220,12 +219,10 @@ on_ready(struct ev_loop *loop, ev_io *w, int events)
 }
 
 static void
-on_idle(struct ev_loop *loop, ev_timer *w, int events)
+on_idle(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct tcp_conn *c = w->data;
 
-	(void)loop;
-	(void)events;
 	if (c->held > 0)
 		conn_touch(c);
 	else
@@ -255,12 +252,10 @@ conn_new(struct dnsd *d, int fd)
 }
 
 static void
-on_accept(struct ev_loop *loop, ev_io *w, int events)
+on_accept(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
 {
 	struct tcp_listener *l = w->data;
 
-	(void)loop;
-	(void)events;
 	for (size_t i = 0; i < ACCEPTS_A_TURN; i++) {
 		int fd =
 		    accept4(w->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
@@ -280,18 +275,16 @@ tcp_hold(struct tcp_conn *c)
 }
 
 void
-tcp_reply(struct dnsd *d, struct tcp_conn *c, struct slice message)
+tcp_reply(struct dnsd *d UNUSED, struct tcp_conn *c, struct slice message)
 {
-	(void)d;
 	assert(c->held > 0);
 	if (c->fd >= 0)
 		conn_queue(c, message);
 }
 
 void
-tcp_release(struct dnsd *d, struct tcp_conn *c)
+tcp_release(struct dnsd *d UNUSED, struct tcp_conn *c)
 {
-	(void)d;
 	assert(c->held > 0);
 	c->held--;
 	if (c->fd < 0)

@@ -115,11 +115,11 @@ socket_queue(struct udp_socket *s, const struct asker *asker, size_t size)
 }
 
 void
-udp_reply(struct dnsd *d, const struct asker *asker, struct slice message)
+udp_reply(
+    struct dnsd *d UNUSED, const struct asker *asker, struct slice message)
 {
 	uint8_t *room = socket_room(asker->udp);
 
-	(void)d;
 	memcpy(room, message.data, message.size);
 	socket_queue(asker->udp, asker, message.size);
 }
@@ -167,13 +167,11 @@ in_take(struct udp_socket *s, size_t i)
 }
 
 static void
-on_readable(struct ev_loop *loop, ev_io *w, int events)
+on_readable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
 {
 	struct udp_socket *s = w->data;
 	int count = recvmmsg(s->fd, s->in, BATCH, MSG_DONTWAIT, NULL);
 
-	(void)loop;
-	(void)events;
 	if (count <= 0)
 		return;
 	serve_begin(s->dnsd);

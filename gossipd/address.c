@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "address.h"
+#include "common/base/ip.h"
 
 /* An IPv4 address as IPv6 address begins with this: ::ffff:10.0.0.1. */
 static const uint8_t v4_in_v6[12] = { [10] = 0xff, [11] = 0xff };
@@ -13,15 +14,12 @@ static const uint8_t v4_in_v6[12] = { [10] = 0xff, [11] = 0xff };
 bool
 endpoint_parse_ip(const char *text, struct endpoint *e)
 {
-	uint8_t ip[16] = { 0 };
+	struct ip ip = ip_parse(slice_of_text(text));
 
-	if (inet_pton(AF_INET, text, ip) == 1)
-		e->ip_size = 4;
-	else if (inet_pton(AF_INET6, text, ip) == 1)
-		e->ip_size = 16;
-	else
+	if (ip.size == 0)
 		return (false);
-	memcpy(e->ip, ip, sizeof(ip));
+	e->ip_size = (uint8_t)ip.size;
+	memcpy(e->ip, ip.bytes, sizeof(ip.bytes));
 	return (true);
 }
 

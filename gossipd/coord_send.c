@@ -84,9 +84,8 @@ servers_understand(const struct pool *pool)
 /* --- Sending. --- */
 
 static void
-on_sent(void *arg, const struct answer *answer)
+on_sent(void *arg UNUSED, const struct answer *answer)
 {
-	(void)arg;
 	if (answer->err == ERR_OK)
 		return;
 	if (error_kind(answer->text) == ERROR_DENIED)
@@ -117,12 +116,10 @@ coord_send(const struct pool *pool)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct coord_sender *s = w->data;
 
-	(void)loop;
-	(void)events;
 	if (servers_understand(s->pool))
 		coord_send(s->pool);
 	else

@@ -165,9 +165,8 @@ events_keep(struct events *e, const struct user_event_entry *entry)
 /* --- Remote execution, which healthd does. --- */
 
 static void
-on_remote_sent(void *arg, const struct answer *answer)
+on_remote_sent(void *arg UNUSED, const struct answer *answer)
 {
-	(void)arg;
 	if (answer->err != ERR_OK)
 		log_error("agent", "Could not forward a remote exec event",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
@@ -190,10 +189,8 @@ remote_exec(struct daemon *d, const struct user_event_entry *entry)
 /* A failure is harmless: a watch that misses one event gets it with the
  * next. */
 static void
-on_event_sent(void *arg, const struct answer *answer)
+on_event_sent(void *arg UNUSED, const struct answer *answer UNUSED)
 {
-	(void)arg;
-	(void)answer;
 }
 
 /* Handle an event that is for this agent. */

@@ -26,10 +26,8 @@ struct state {
 };
 
 static void
-on_leave_signal(struct ev_loop *loop, ev_signal *w, int events)
+on_leave_signal(struct ev_loop *loop UNUSED, ev_signal *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	leave_begin(w->data, NULL);
 }
 
@@ -101,11 +99,10 @@ gossipd_turn(struct daemon *d)
 }
 
 static void
-gossipd_reload(struct daemon *d, const struct config *old)
+gossipd_reload(struct daemon *d, const struct config *old UNUSED)
 {
 	struct gossipd *g = d->state;
 
-	(void)old;
 	sinks_reload(g->sinks);
 }
 
@@ -120,11 +117,10 @@ gossipd_stop(struct daemon *d)
 }
 
 static void
-on_peer(struct daemon *d, struct edge *edge, bool is_up)
+on_peer(struct daemon *d, struct edge *edge UNUSED, bool is_up)
 {
 	struct gossipd *g = d->state;
 
-	(void)edge;
 	missing_on_peer(&g->missing, is_up);
 	if (!is_up)
 		return;

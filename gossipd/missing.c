@@ -68,13 +68,12 @@ must_be_silent(const struct pool *lan)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct missing *m = w->data;
 	struct daemon *d = m->lan->daemon;
 	bool is_silent;
 
-	(void)events;
 	see(m,
 	    edge_is_connected(d->edges[DAEMON_catalogd]) ? SEEN_UP : SEEN_GONE);
 	is_silent = must_be_silent(m->lan);

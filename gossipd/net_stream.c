@@ -169,8 +169,7 @@ stream_open(struct stream *s, struct slice *message)
 	in = slice_head(slice_tail(in, head.size), s->end.bytes);
 	err = keyring_open(n->options.keyring, in, head, &plain);
 	if (err == ERR_OK)
-		*message = arena_copy(&n->arena, buf_slice(&plain));
-	buf_deinit(&plain);
+		*message = arena_take(&n->arena, &plain);
 	return (err == ERR_OK ? NULL : WHY_NO_KEY);
 }
 
@@ -390,11 +389,10 @@ stream_connected(struct stream *s)
 }
 
 static void
-on_io(struct ev_loop *loop, ev_io *w, int events)
+on_io(struct ev_loop *loop UNUSED, ev_io *w, int events)
 {
 	struct stream *s = w->data;
 
-	(void)loop;
 	if (!s->is_connected)
 		stream_connected(s);
 	else if (events & EV_READ)
@@ -404,12 +402,10 @@ on_io(struct ev_loop *loop, ev_io *w, int events)
 }
 
 static void
-on_timeout(struct ev_loop *loop, ev_timer *w, int events)
+on_timeout(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct stream *s = w->data;
 
-	(void)loop;
-	(void)events;
 	if (s->is_ours && s->fd < 0)
 		stream_fail(
 		    s, s->in.size > 0 ? buf_text(&s->in) : "too many streams");
@@ -462,15 +458,13 @@ stream_accept(struct net *n, int fd, const struct sockaddr_storage *from)
 }
 
 static void
-on_acceptable(struct ev_loop *loop, ev_io *w, int events)
+on_acceptable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
 {
 	struct net *n = w->data;
 	struct sockaddr_storage from;
 	socklen_t size = sizeof(from);
 	int fd;
 
-	(void)loop;
-	(void)events;
 	while ((fd = accept4(n->tcp, (struct sockaddr *)&from, &size,
 		    SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0) {
 		stream_accept(n, fd, &from);

@@ -36,14 +36,13 @@ on_members(struct daemon *d, struct call *call, const void *request)
 }
 
 static void
-on_self(struct daemon *d, struct call *call, const void *request)
+on_self(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	const struct pool *lan = pool_of(d, false);
 	struct serf_members members = { 0 };
 	struct serf_member self;
 	struct gossip_member m;
 
-	(void)request;
 	if (gossip_member_find(lan->core, slice_of_text(lan->name), &m)) {
 		view_member(&m, &call->arena, &self);
 		members.members.items = &self;
@@ -53,14 +52,13 @@ on_self(struct daemon *d, struct call *call, const void *request)
 }
 
 static void
-on_stats(struct daemon *d, struct call *call, const void *request)
+on_stats(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct gossipd *g = d->state;
 	struct pool *pools[] = { g->lan, g->wan };
 	struct stats_section sections[4] = { 0 };
 	struct stats stats = { .sections = { sections, 0 } };
 
-	(void)request;
 	for (size_t i = 0; i < 2; i++) {
 		struct stats_section *next = &sections[stats.sections.count];
 
@@ -119,9 +117,8 @@ on_join(struct daemon *d, struct call *call, const void *request)
 }
 
 static void
-on_leave(struct daemon *d, struct call *call, const void *request)
+on_leave(struct daemon *d, struct call *call, const void *request UNUSED)
 {
-	(void)request;
 	leave_begin(d, call);
 }
 
@@ -276,10 +273,9 @@ acls_announce(struct pool *pool)
 }
 
 static void
-on_acls_ready(struct daemon *d, struct call *call, const void *request)
+on_acls_ready(
+    struct daemon *d, struct call *call UNUSED, const void *request UNUSED)
 {
-	(void)call;
-	(void)request;
 	acls_announce(pool_of(d, false));
 	acls_announce(pool_of(d, true));
 }
@@ -309,12 +305,11 @@ on_move(struct daemon *d, struct call *call, const void *request)
 }
 
 static void
-on_missing(struct daemon *d, struct call *call, const void *request)
+on_missing(struct daemon *d, struct call *call UNUSED, const void *request)
 {
 	const struct text *words = request;
 	struct gossipd *g = d->state;
 
-	(void)call;
 	missing_told(&g->missing, words->value);
 }
 

@@ -274,7 +274,7 @@ tick_set(struct pool *pool)
 
 /* Handle the waiting packets first, so that the acks among them still count. */
 static void
-on_tick(struct ev_loop *loop, ev_timer *w, int events)
+on_tick(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct gossip_event event = { .kind = GOSSIP_TICK };
 	struct pool *pool = w->data;
@@ -282,8 +282,6 @@ on_tick(struct ev_loop *loop, ev_timer *w, int events)
 	struct instant begun;
 	size_t count;
 
-	(void)loop;
-	(void)events;
 	net_read(pool->net);
 	fx = &pool->effects[pool->filling];
 	count = fx->packets.count;
@@ -294,12 +292,10 @@ on_tick(struct ev_loop *loop, ev_timer *w, int events)
 }
 
 static void
-on_flush(struct ev_loop *loop, ev_timer *w, int events)
+on_flush(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct pool *pool = w->data;
 
-	(void)loop;
-	(void)events;
 	snapshot_flush(pool->snapshot, pool->core);
 }
 

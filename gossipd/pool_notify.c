@@ -47,7 +47,7 @@ pool_notify_change(struct pool *pool, const struct member_change *c)
 	if (c->kind == CHANGE_REAP)
 		member.status = MEMBER_NONE;
 	member_notify(pool, &member);
-	/* A later Consul copies no Permissions from servers without its tag. */
+	/* A newer Consul copies no Permissions from servers without its tag. */
 	for (size_t i = 0; i < member.tags.count && pool->is_wan; i++)
 		if (!pool->told.has_ft_si &&
 		    slice_is(member.tags.items[i].key, "ft_si")) {

@@ -10,13 +10,13 @@
 #include "gossipd.h"
 
 #define FILE_BYTES_MAX (1U << 20)
-#define FRESH_S	       30 /* a later successor is not given old events */
+#define FRESH_S	       30 /* a later replacement is not given old events */
 #define PACE_S	       0.05
 #define CATCH_UP       SECONDS(15) /* longer than a join that times out */
 /* How long calls wait for the members of the last run. */
 #define LAN_WAIT SECONDS(2)
 #define WAN_WAIT MILLISECONDS(250)
-/* How long the end waits. The successor repeats only a join. */
+/* How long the end waits. The replacement repeats only a join. */
 #define JOIN_WAIT    MILLISECONDS(250)
 #define KEYRING_WAIT SECONDS(5)
 #define RESTART_WAIT SECONDS(3) /* for the servers to hear of a restart */
@@ -106,9 +106,8 @@ file_load(struct gossipd *g)
 /* --- The restart of the whole agent. --- */
 
 static void
-on_server_told(void *arg, bool is_ok, struct slice why)
+on_server_told(void *arg UNUSED, bool is_ok, struct slice why)
 {
-	(void)arg;
 	if (!is_ok)
 		log_warn("agent", "Failed to tell a server of the restart",
 		    "error=\"%.*s\"", SLICE_ARGS(why));
@@ -117,15 +116,13 @@ on_server_told(void *arg, bool is_ok, struct slice why)
 /* Gossip may reach only members that end too, so the tag also goes to each
  * server directly, by a join. */
 static void
-on_restart_signal(struct ev_loop *loop, ev_signal *w, int events)
+on_restart_signal(struct ev_loop *loop UNUSED, ev_signal *w, int events UNUSED)
 {
 	struct pool *lan = ((struct gossipd *)w->data)->lan;
 	struct gossip_member *members;
 	struct arena arena = { 0 };
 	size_t count;
 
-	(void)loop;
-	(void)events;
 	if (lan->is_leaving || lan->is_silent)
 		return;
 	lan->told.is_restarting = true;
@@ -148,11 +145,8 @@ on_restart_signal(struct ev_loop *loop, ev_signal *w, int events)
 /* --- The start. --- */
 
 static void
-on_pace(struct ev_loop *loop, ev_timer *w, int events)
+on_pace(struct ev_loop *loop UNUSED, ev_timer *w UNUSED, int events UNUSED)
 {
-	(void)loop;
-	(void)w;
-	(void)events;
 }
 
 void

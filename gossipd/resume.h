@@ -1,10 +1,10 @@
 /*
- * The planned end of gossipd, and the start of its successor.
+ * The planned end of gossipd, and the start of its replacement.
  *
  * At the end, joins and keyring operations are finished, and waiting gossip is
  * sent at once. The list of user events and the missing daemons go into the
- * file serf/resume. A successor that starts soon reads it, and takes the events
- * that were fired in between from the members that it joins.
+ * file serf/resume. A replacement that starts soon reads it, and takes the
+ * events that were fired in between from the members that it joins.
  *
  * After any start, calls wait until the members of the last run are found
  * again. Otherwise a new key could be installed on this agent alone.

@@ -50,14 +50,6 @@ tag_add_duration(struct tags *tags, const char *key, struct duration value,
 	buf_deinit(&text);
 }
 
-static int
-pair_compare(const void *a, const void *b)
-{
-	const struct pair *x = a, *y = b;
-
-	return (slice_compare(x->key, y->key));
-}
-
 static void
 server_tags_add(
     struct tags *tags, const struct config *c, bool is_wan, struct arena *arena)
@@ -155,7 +147,7 @@ tags_of_config(const struct config *c, bool is_wan,
 	if (c->is_server)
 		server_tags_add(&tags, c, is_wan, arena);
 	faults_add(&tags, told);
-	qsort(tags.items, tags.count, sizeof(*tags.items), pair_compare);
+	qsort(tags.items, tags.count, sizeof(*tags.items), slice_order);
 	return ((struct pair_list){ tags.items, tags.count });
 }
 
@@ -183,6 +175,6 @@ tags_of_meta(struct slice meta, struct arena *arena)
 	while (meta.size > 0 && list.count < META_TAGS_MAX &&
 	       meta_next(&from, &pair.key, &pair.value))
 		list.items[list.count++] = pair;
-	qsort(list.items, list.count, sizeof(*list.items), pair_compare);
+	qsort(list.items, list.count, sizeof(*list.items), slice_order);
 	return (list);
 }

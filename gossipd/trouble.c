@@ -84,7 +84,7 @@ carriers_count(const struct pool *lan)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct trouble *t = w->data;
 	struct pool *lan = t->lan;
@@ -92,8 +92,6 @@ on_timer(struct ev_loop *loop, ev_timer *w, int events)
 		.members = gossip_member_count(lan->core) };
 	struct buf kinds = { 0 };
 
-	(void)loop;
-	(void)events;
 	if (lan->is_leaving || daemon_is_draining(lan->daemon))
 		return;
 	kinds_put(t, facts.now, &kinds);

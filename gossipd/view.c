@@ -76,7 +76,7 @@ view_traffic(
 		{ "refused", n->refused },
 		{ "streams_over_limit", n->overload },
 	};
-	size_t count = sizeof(statistics) / sizeof(statistics[0]);
+	size_t count = COUNT_OF(statistics);
 
 	out->name = pool->is_wan ? SLICE("gossip_wan") : SLICE("gossip_lan");
 	out->values =
@@ -105,7 +105,7 @@ view_stats(
 		{ "query_queue", s.query_queue },
 		{ "query_time", s.query_clock },
 	};
-	size_t count = sizeof(statistics) / sizeof(statistics[0]);
+	size_t count = COUNT_OF(statistics);
 
 	items = statistics_print(statistics, count, arena);
 	items[count] = (struct pair){ SLICE("encrypted"),

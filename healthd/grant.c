@@ -3,22 +3,13 @@
 
 #include "grant.h"
 
-static bool
-list_has(struct slice_list list, struct slice name)
-{
-	for (size_t i = 0; i < list.count; i++)
-		if (slice_equal(list.items[i], name))
-			return (true);
-	return (false);
-}
-
 static void
 need(struct grant *g, struct slice name)
 {
 	size_t count = g->needed.count;
 	struct slice *items;
 
-	if (!g->is_judged || list_has(g->needed, name))
+	if (!g->is_judged || slices_have(&g->needed, name))
 		return;
 	items = arena_array(&g->call->arena, count + 1, sizeof(*items));
 	if (count > 0)
@@ -73,7 +64,7 @@ grant_suffices(struct grant *g)
 	const struct agent_needs reply = { g->needed };
 
 	for (size_t i = 0; i < g->needed.count; i++)
-		if (!list_has(g->granted, g->needed.items[i])) {
+		if (!slices_have(&g->granted, g->needed.items[i])) {
 			call_answer(g->call, &agent_needs_type, &reply);
 			return (false);
 		}

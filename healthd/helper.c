@@ -55,12 +55,10 @@ helper_end(struct helper *h)
 }
 
 static void
-on_readable(struct ev_loop *loop, ev_io *w, int events)
+on_readable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
 {
 	struct helper *h = w->data;
 
-	(void)events;
-	(void)loop;
 	/* A faulty helper may never stop sending. */
 	for (unsigned i = 0; i < MESSAGES_A_TURN; i++) {
 		ssize_t size =
@@ -92,11 +90,10 @@ message_send(struct helper *h, struct slice bytes)
 }
 
 static void
-on_writable(struct ev_loop *loop, ev_io *w, int events)
+on_writable(struct ev_loop *loop, ev_io *w, int events UNUSED)
 {
 	struct helper *h = w->data;
 
-	(void)events;
 	while (h->first != NULL) {
 		struct message *m = h->first;
 

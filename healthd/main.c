@@ -86,10 +86,8 @@ definitions_from(const struct config *c)
 /* --- The turn. --- */
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w UNUSED, int events)
 {
-	(void)loop;
-	(void)w;
 	(void)events; /* only wakes the loop for turn() */
 }
 
@@ -376,7 +374,7 @@ changes_log(const struct reload_changes *changes)
 }
 
 static void
-healthd_reload(struct daemon *d, const struct config *old)
+healthd_reload(struct daemon *d, const struct config *old UNUSED)
 {
 	struct healthd *h = healthd_of(d);
 	struct definitions all = definitions_from(d->config);
@@ -385,7 +383,6 @@ healthd_reload(struct daemon *d, const struct config *old)
 	struct arena arena = { 0 };
 	struct buf why = { 0 };
 
-	(void)old;
 	local_config_from(d->config, &config);
 	h->local.config = config;
 	sync_node_from(d->config, &node);
@@ -406,11 +403,10 @@ healthd_reload(struct daemon *d, const struct config *old)
 /* A restarted catalogd has only what is in the Raft log, which may lack our
  * latest changes. So compare again. */
 static void
-healthd_on_peer(struct daemon *d, struct edge *edge, bool is_up)
+healthd_on_peer(struct daemon *d, struct edge *edge UNUSED, bool is_up)
 {
 	struct healthd *h = healthd_of(d);
 
-	(void)edge;
 	if (!is_up)
 		return;
 	resume_ask(h);

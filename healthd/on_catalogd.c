@@ -135,9 +135,8 @@ services_answer(struct healthd *h, struct call *call,
 }
 
 static void
-on_services(struct daemon *d, struct call *call, const void *request)
+on_services(struct daemon *d, struct call *call, const void *request UNUSED)
 {
-	(void)request;
 	services_answer(healthd_of(d), call, &everything);
 }
 
@@ -204,12 +203,11 @@ service_waiters_answer(struct healthd *h)
 }
 
 static void
-on_checks(struct daemon *d, struct call *call, const void *request)
+on_checks(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct healthd *h = healthd_of(d);
 	struct agent_checks reply = { 0 };
 
-	(void)request;
 	reply.checks.items =
 	    checks_list(h, &everything, &call->arena, &reply.checks.count);
 	call_answer(call, &agent_checks_type, &reply);
@@ -506,7 +504,7 @@ on_node_maintenance(struct daemon *d, struct call *call, const void *request)
 /* --- The agent as a whole. --- */
 
 static void
-on_reload(struct daemon *d, struct call *call, const void *request)
+on_reload(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct reload_report report = { 0 };
 	struct empty nothing;
@@ -515,7 +513,6 @@ on_reload(struct daemon *d, struct call *call, const void *request)
 	struct slice_list known = config_warnings_copy(d->config, &arena);
 	bool is_done = daemon_reload(d, &why);
 
-	(void)request;
 	/* Without a reader the others would apply files that we refuse. */
 	if ((is_done || configure_is_accepted()) &&
 	    edge_notify(d->edges[DAEMON_catalogd], METHOD_Edge_Reloaded,
@@ -540,7 +537,7 @@ number(struct arena *arena, size_t value)
 }
 
 static void
-on_stats(struct daemon *d, struct call *call, const void *request)
+on_stats(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	const struct local *l = &healthd_of(d)->local;
 	size_t monitors = 0, ttls = 0;
@@ -548,7 +545,6 @@ on_stats(struct daemon *d, struct call *call, const void *request)
 	struct stats_section section = { .name = SLICE("agent") };
 	struct stats reply = { 0 };
 
-	(void)request;
 	for (size_t i = 0; i < l->checks.count; i++) {
 		const struct local_check *c =
 		    (const struct local_check *)l->checks.rows[i];
@@ -574,13 +570,12 @@ on_stats(struct daemon *d, struct call *call, const void *request)
  * not all agents ask the new server at once. The first comparison comes within
  * 1 s, as API calls may wait for it. */
 static void
-on_server_joined(struct daemon *d, struct call *call, const void *request)
+on_server_joined(
+    struct daemon *d, struct call *call UNUSED, const void *request UNUSED)
 {
 	struct healthd *h = healthd_of(d);
 	struct duration stagger = SECONDS(h->sync.has_compared ? 3 : 1);
 
-	(void)call;
-	(void)request;
 	sync_resume(&h->sync);
 	sync_hasten(&h->sync, &h->local,
 	    instant_add(
@@ -588,18 +583,16 @@ on_server_joined(struct daemon *d, struct call *call, const void *request)
 }
 
 static void
-on_tokens_changed(struct daemon *d, struct call *call, const void *request)
+on_tokens_changed(
+    struct daemon *d, struct call *call UNUSED, const void *request UNUSED)
 {
-	(void)call;
-	(void)request;
 	healthd_of(d)->has_new_tokens = true;
 }
 
 static void
-on_resume(struct daemon *d, struct call *call, const void *request)
+on_resume(
+    struct daemon *d, struct call *call UNUSED, const void *request UNUSED)
 {
-	(void)call;
-	(void)request;
 	resume_take(healthd_of(d));
 }
 

@@ -76,12 +76,12 @@ service_load(struct loader *load, const char *name, const struct json *tree)
 }
 
 static enum verdict
-defaults_load(struct loader *load, const char *name, const struct json *tree)
+defaults_load(
+    struct loader *load, const char *name UNUSED, const struct json *tree)
 {
 	struct saved_defaults saved = { 0 };
 	struct local_service *s;
 
-	(void)name;
 	if (!decode(load, tree, &saved_defaults_type, &saved))
 		return (FILE_DAMAGED);
 	s = local_service_find(load->local, saved.service_id);
@@ -180,13 +180,13 @@ check_load(struct loader *load, const char *name, const struct json *tree)
 }
 
 static enum verdict
-state_load(struct loader *load, const char *name, const struct json *tree)
+state_load(
+    struct loader *load, const char *name UNUSED, const struct json *tree)
 {
 	struct saved_state saved = { 0 };
 	enum check_status status;
 	struct duration left;
 
-	(void)name;
 	if (!decode(load, tree, &saved_state_type, &saved))
 		return (FILE_DAMAGED);
 	if (!check_status_parse(saved.status, &status) || saved.expires <= 0)

@@ -81,7 +81,7 @@ id_of(const struct json *content)
 		member(content, "CheckID"),
 	};
 
-	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(places); i++)
 		if (places[i] != NULL && places[i]->kind == JSON_STRING)
 			return (places[i]->text);
 	return (SLICE(""));

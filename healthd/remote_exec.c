@@ -201,12 +201,10 @@ next_write(struct remote *r)
 }
 
 static void
-on_quiet(struct ev_loop *loop, ev_timer *w, int events)
+on_quiet(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct remote *r = w->data;
 
-	(void)loop;
-	(void)events;
 	if (!r->is_writing && !r->has_ended)
 		output_write(r, SLICE(""));
 }

@@ -15,7 +15,8 @@
 #define FILE_NAME      "resume"
 #define FILE_BYTES_MAX (1U << 30)
 #define ASK_DEADLINE   SECONDS(2)
-/* Calls that still wait for the catalog then are repeated by the successor. */
+/* Calls that still wait for the catalog then are repeated by the replacement.
+ */
 #define CATALOG_WAIT MILLISECONDS(500)
 
 #define RESERVE_NAME	    "reserve"
@@ -66,7 +67,7 @@ resume_reserve(struct healthd *h, struct instant now)
 		r->reserve_retry = instant_add(now, RESERVE_RETRY);
 }
 
-/* Overwrite the start of the reserve, and make it the successor's file. The
+/* Overwrite the start of the reserve, and make it the replacement's file. The
  * rest stays, so that the room is still there for the next restart. */
 static bool
 reserve_use(const struct healthd *h, struct slice content)
@@ -95,14 +96,12 @@ reserve_regain(const struct healthd *h)
 /* --- The end. --- */
 
 static void
-on_restart_signal(struct ev_loop *loop, ev_signal *w, int events)
+on_restart_signal(struct ev_loop *loop UNUSED, ev_signal *w, int events UNUSED)
 {
 	struct healthd *h = w->data;
 	struct duration grace =
 	    restart_grace(h->daemon->config->keys.restart_grace);
 
-	(void)loop;
-	(void)events;
 	h->resume.restart_begun = instant_now();
 	h->resume.restart_limit = wall_now();
 	h->resume.restart_limit.seconds += grace.ns / SECONDS(1).ns + 1;
@@ -269,9 +268,8 @@ resume_end(struct healthd *h)
 }
 
 static void
-on_answer(void *arg, const struct answer *answer)
+on_answer(void *arg, const struct answer *answer UNUSED)
 {
-	(void)answer;
 	resume_end(arg);
 }
 

@@ -1,8 +1,8 @@
 /*
- * The planned end of healthd, and the start of its successor.
+ * The planned end of healthd, and the start of its replacement.
  *
  * At the end, each check's status, output, counters and next time go into the
- * file checks/state/resume. The successor goes on from there if catalogd says
+ * file checks/state/resume. The replacement goes on from there if catalogd says
  * that healthd alone was restarted; calls wait until that is known. After a
  * start of the whole agent, checks begin anew, as in Consul, unless it follows
  * RESTART_SIGNAL within the grace (common/model/restart.h).

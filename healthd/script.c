@@ -61,10 +61,8 @@ program_find(struct slice name, char path[PATH_SIZE], struct buf *why)
 {
 	char text[PATH_SIZE];
 
-	if (name.size >= sizeof(text)) {
-		buf_put_text(why, "file name too long");
-		return (false);
-	}
+	if (name.size >= sizeof(text))
+		return (FAIL(why, false, "file name too long"));
 	memcpy(text, name.data, name.size);
 	text[name.size] = '\0';
 	if (strchr(text, '/') != NULL) {
@@ -73,9 +71,8 @@ program_find(struct slice name, char path[PATH_SIZE], struct buf *why)
 	}
 	if (path_search(text, path))
 		return (true);
-	buf_printf(
-	    why, "exec: \"%s\": executable file not found in $PATH", text);
-	return (false);
+	return (FAIL(why, false,
+	    "exec: \"%s\": executable file not found in $PATH", text));
 }
 
 /* --- Privileges, which scripts can't get (PR_SET_NO_NEW_PRIVS). --- */
@@ -238,16 +235,12 @@ script_start(struct script *s, const struct probe_request *q,
 	char path[PATH_SIZE];
 	int error;
 
-	if (q->check.script_args.count == 0) {
-		buf_put_text(why, "need an executable to run");
-		return (false);
-	}
+	if (q->check.script_args.count == 0)
+		return (FAIL(why, false, "need an executable to run"));
 	if (!program_find(q->check.script_args.items[0], path, why))
 		return (false);
-	if (s->kind == PROBE_JOB && s->input.size > 0 && !file_make(s)) {
-		buf_put_text(why, "failed to make tmp file");
-		return (false);
-	}
+	if (s->kind == PROBE_JOB && s->input.size > 0 && !file_make(s))
+		return (FAIL(why, false, "failed to make tmp file"));
 	s->is_privileged = is_privileged(path);
 	error = child_start(s, path, q, keepers);
 	buf_deinit(&s->input);

@@ -30,7 +30,7 @@ is_kept(struct slice name, const struct slice_list *more)
 #undef X
 	};
 
-	for (size_t i = 0; i < sizeof(patterns) / sizeof(patterns[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(patterns); i++)
 		if (name_fits(name, slice_of_text(patterns[i])))
 			return (true);
 	for (size_t i = 0; i < more->count; i++)

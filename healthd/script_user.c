@@ -69,7 +69,7 @@ has_sign(struct slice output, uid_t uid)
 {
 	char number[16];
 
-	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++)
+	for (size_t i = 0; i < COUNT_OF(signs); i++)
 		if (contains(output, signs[i]))
 			return (true);
 	snprintf(number, sizeof(number), "%u", (unsigned)uid);

@@ -47,14 +47,13 @@ is_unsynced(const struct mark *m)
 
 /* A check is listed only if something has failed, and its service has not. */
 void
-on_why_sync(struct daemon *d, struct call *call, const void *request)
+on_why_sync(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	const struct local *l = &((struct healthd *)d->state)->local;
 	struct why_unsynced *rows = arena_array(&call->arena,
 	    l->services.count + l->checks.count + 1, sizeof(*rows));
 	size_t count = 0;
 
-	(void)request;
 	for (size_t i = 0; i < l->services.count; i++) {
 		const struct local_service *s =
 		    (const struct local_service *)l->services.rows[i];

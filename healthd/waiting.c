@@ -78,15 +78,13 @@ on_leader(void *arg, const struct answer *answer)
 }
 
 static void
-on_leader_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_leader_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct healthd *h = w->data;
 	const struct dc_specific_request request = {
 		.datacenter = slice_of_text(h->daemon->config->datacenter),
 	};
 
-	(void)loop;
-	(void)events;
 	if (h->waiters == NULL)
 		return;
 	if (instant_before(instant_add(h->waiters->since, CATALOG_WAIT_MAX),

@@ -452,12 +452,11 @@ watches_start(struct healthd *h)
 }
 
 void
-on_event_heard(struct daemon *d, struct call *call, const void *request)
+on_event_heard(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct healthd *h = d->state;
 	struct empty nothing;
 
-	(void)request;
 	for (struct watch *w = h->watches; w != NULL; w = w->next) {
 		if (w->plan->kind != WATCH_EVENT)
 			continue;

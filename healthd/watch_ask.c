@@ -347,10 +347,9 @@ read_own_service(struct reading *r)
 		return (
 		    object_shape(r, &agent_service_type, s, &api_service_type));
 	}
-	buf_printf(r->why,
+	return (FAIL(r->why, ERR_NOT_FOUND,
 	    "Unexpected response code: 404 (unknown service ID: %.*s)",
-	    SLICE_ARGS(r->plan->subject));
-	return (ERR_NOT_FOUND);
+	    SLICE_ARGS(r->plan->subject)));
 }
 
 static enum err (*const readers[])(struct reading *) = {

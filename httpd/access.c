@@ -54,7 +54,7 @@ put_path(struct buf *out, struct slice path, struct arena *arena)
 
 	if (slice_starts_with(clean, SLICE("/")))
 		clean = uri_path_clean(clean, arena);
-	for (size_t i = 0; i < sizeof(secret) / sizeof(secret[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(secret); i++)
 		if (slice_starts_with(clean, slice_of_text(secret[i]))) {
 			buf_put_text(out, secret[i]);
 			buf_put_text(out, "<hidden>");

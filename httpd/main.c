@@ -51,9 +51,8 @@ static const struct conn_callbacks callbacks = {
 };
 
 static void
-on_aging(struct ev_loop *loop, ev_timer *timer, int events)
+on_aging(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 {
-	(void)events;
 	answers_age(timer->data);
 	if (!answers_have_grown(timer->data))
 		ev_timer_stop(loop, timer);
@@ -94,19 +93,17 @@ httpd_open(struct daemon *d)
 }
 
 static void
-httpd_start(struct daemon *d)
+httpd_start(struct daemon *d UNUSED)
 {
-	(void)d;
 }
 
 /* Only the limits of connections and memory, the rates of the cache and the
  * default of intentions can be reloaded: docs/consul/semantics.md 13. */
 static void
-httpd_reload(struct daemon *d, const struct config *old)
+httpd_reload(struct daemon *d, const struct config *old UNUSED)
 {
 	struct httpd *h = d->state;
 
-	(void)old;
 	h->policy.connections_max =
 	    (unsigned)d->config->keys.limits.http_max_conns_per_client;
 	budget_set(&h->budget, d->config->keys.limits.http_request_memory,
@@ -143,11 +140,10 @@ httpd_drain(struct daemon *d)
 /* A restarted catalogd has a new generation page, which exists before catalogd
  * connects. */
 static void
-httpd_on_peer(struct daemon *d, struct edge *edge, bool is_up)
+httpd_on_peer(struct daemon *d, struct edge *edge UNUSED, bool is_up)
 {
 	struct httpd *h = d->state;
 
-	(void)edge;
 	if (!is_up)
 		return;
 	genpage_close(h->page);

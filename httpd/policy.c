@@ -1,17 +1,16 @@
 /* The configuration of HTTP; see policy.h. */
-#include <arpa/inet.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/ip.h"
 #include "common/base/limits.h"
 #include "common/log/log.h"
 #include "httpd/core/parse.h"
 #include "policy.h"
 
 struct network {
-	uint8_t address[16];
-	size_t size; /* of the address: 4 or 16 */
+	struct ip ip;
 	unsigned bits;
 };
 
@@ -27,14 +26,6 @@ put_canonical(struct buf *out, struct slice name)
 		buf_put_u8(out, (uint8_t)(is_first ? toupper(c) : tolower(c)));
 		is_first = c == '-';
 	}
-}
-
-static int
-pair_compare(const void *a, const void *b)
-{
-	const struct pair *x = a, *y = b;
-
-	return (slice_compare(x->key, y->key));
 }
 
 /* Returns false if the text has a line break, which would begin a new
@@ -59,7 +50,7 @@ headers_make(struct policy *p, const struct config *config)
 
 	if (given->count > 0)
 		memcpy(sorted, given->items, given->count * sizeof(*sorted));
-	qsort(sorted, given->count, sizeof(*sorted), pair_compare);
+	qsort(sorted, given->count, sizeof(*sorted), slice_order);
 	for (size_t i = 0; i < given->count; i++) {
 		if (!is_one_line(sorted[i].key) ||
 		    !is_one_line(sorted[i].value))
@@ -79,8 +70,7 @@ headers_make(struct policy *p, const struct config *config)
 		: "allow");
 	if (config->keys.translate_wan_addrs)
 		buf_put_text(&out, "X-Consul-Translate-Addresses: true\r\n");
-	p->api_headers = arena_copy(&p->arena, buf_slice(&out));
-	buf_deinit(&out);
+	p->api_headers = arena_take(&p->arena, &out);
 }
 
 /* Parse a network, such as "10.0.0.0/8" or "::1/128". */
@@ -98,14 +88,9 @@ network_parse(struct arena *arena, struct slice text, struct network *out)
 	bits = strtoul(slash + 1, &end, 10);
 	if (end == slash + 1 || *end != '\0')
 		return (false);
-	if (inet_pton(AF_INET, address, out->address) == 1)
-		out->size = 4;
-	else if (inet_pton(AF_INET6, address, out->address) == 1)
-		out->size = 16;
-	else
-		return (false);
+	out->ip = ip_parse(slice_of_text(address));
 	out->bits = (unsigned)bits;
-	return (bits <= out->size * 8);
+	return (out->ip.size > 0 && bits <= out->ip.size * 8);
 }
 
 static void
@@ -193,11 +178,11 @@ network_has(const struct network *n, struct slice address)
 {
 	unsigned whole = n->bits / 8, rest = n->bits % 8;
 
-	if (address.size != n->size ||
-	    memcmp(address.data, n->address, whole) != 0)
+	if (address.size != n->ip.size ||
+	    memcmp(address.data, n->ip.bytes, whole) != 0)
 		return (false);
 	return (rest == 0 ||
-		(address.data[whole] ^ n->address[whole]) >> (8 - rest) == 0);
+		(address.data[whole] ^ n->ip.bytes[whole]) >> (8 - rest) == 0);
 }
 
 bool

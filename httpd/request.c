@@ -1,11 +1,11 @@
 /* Helpers for handlers: answering, and reading common parameters; see
  * request.h. */
-#include <arpa/inet.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/base/ip.h"
 #include "common/base/limits.h"
 #include "common/log/log.h"
 #include "httpd.h"
@@ -184,45 +184,15 @@ request_near(const struct request *r, struct query_source *source)
 		    slice_of_text(r->httpd->daemon->config->node_name);
 }
 
-/* As Go's net.IP.String(): a mapped IPv4 address is printed as IPv4. */
-static struct slice
-address_text(struct arena *arena, const uint8_t *bytes, size_t size)
-{
-	static const uint8_t mapped[12] = { [10] = 0xff, [11] = 0xff };
-	char text[INET6_ADDRSTRLEN];
-
-	if (size == 16 && memcmp(bytes, mapped, sizeof(mapped)) == 0) {
-		bytes += sizeof(mapped);
-		size = 4;
-	}
-	if (inet_ntop(size == 4 ? AF_INET : AF_INET6, bytes, text,
-		sizeof(text)) == NULL)
-		return (SLICE(""));
-	return (arena_copy(arena, slice_of_text(text)));
-}
-
 /* Returns the client's address as the first proxy saw it (X-Forwarded-For);
  * empty if that is no address. */
 static struct slice
 forwarded_address(const struct request *r)
 {
-	struct slice first = r->head->forwarded_for;
-	size_t comma = slice_find(first, ',', 0);
-	uint8_t bytes[16];
-	const char *text;
+	struct slice all = r->head->forwarded_for;
+	struct slice first = slice_trim(slice_take_field(&all, ','), " ");
 
-	if (comma != SIZE_MAX)
-		first = slice_head(first, comma);
-	while (first.size > 0 && first.data[0] == ' ')
-		first = slice_tail(first, 1);
-	while (first.size > 0 && first.data[first.size - 1] == ' ')
-		first.size--;
-	text = arena_text(r->arena, first);
-	if (inet_pton(AF_INET, text, bytes) == 1)
-		return (address_text(r->arena, bytes, 4));
-	if (inet_pton(AF_INET6, text, bytes) == 1)
-		return (address_text(r->arena, bytes, 16));
-	return (SLICE(""));
+	return (ip_text(ip_unmap(ip_parse(first)), r->arena));
 }
 
 void
@@ -234,11 +204,11 @@ request_source(const struct request *r, struct query_source *source)
 	source->datacenter = request_datacenter(r);
 	source->ip = forwarded_address(r);
 	if (source->ip.size == 0 && peer.size > 0)
-		source->ip = address_text(r->arena, peer.data, peer.size);
+		source->ip = ip_text(ip_unmap(ip_of_bytes(peer)), r->arena);
 }
 
 bool
-request_refuse_namespace(struct request *r)
+request_check_namespace(struct request *r)
 {
 	static const char tail[] = "Namespaces are a Consul Enterprise feature";
 
@@ -302,7 +272,7 @@ request_options(struct request *r, struct query_options *options)
 		return (false);
 	options->filter = query_get(&r->query, "filter");
 	discovery_default(r, options);
-	return (request_refuse_namespace(r));
+	return (request_check_namespace(r));
 }
 
 bool
@@ -318,7 +288,7 @@ request_wait(struct request *r, struct query_options *options)
 	const char *why = query_wait_parse(&r->query, options);
 
 	if (why == NULL)
-		return (request_refuse_namespace(r));
+		return (request_check_namespace(r));
 	request_text(r, 400, "%s", why);
 	return (false);
 }
@@ -346,7 +316,7 @@ request_enable(struct request *r, bool *is_enabled)
 		request_text(r, 400, "Invalid value for enable: \"%.*s\"",
 		    SLICE_ARGS(enable));
 	else
-		return (request_refuse_namespace(r));
+		return (request_check_namespace(r));
 	return (false);
 }
 

@@ -73,7 +73,7 @@ MUST_CHECK bool request_wait(struct request *, struct query_options *);
 /* The same for consistency, Cache-Control and the token only. */
 MUST_CHECK bool request_consistency(struct request *, struct query_options *);
 /* Refuse namespaces only, for writes. Returns false if it has answered 400. */
-MUST_CHECK bool request_refuse_namespace(struct request *);
+MUST_CHECK bool request_check_namespace(struct request *);
 /* Read what all requests about one service have: its name (the argument), tags,
  * near, node metadata and options. Returns false if it has answered 400. */
 MUST_CHECK bool request_service(

@@ -31,7 +31,7 @@ static const struct {
 	{ "/v1/catalog/node-services/", "catalog_node_service_list" },
 };
 
-#define COUNTED (sizeof(counted) / sizeof(counted[0]))
+#define COUNTED COUNT_OF(counted)
 
 struct counted_endpoint {
 	const char *name;

@@ -81,7 +81,7 @@ http_status_text(int status)
 		{ 500, "Internal Server Error" }, { 501, "Not Implemented" },
 		{ 503, "Service Unavailable" } };
 
-	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(texts); i++)
 		if (texts[i].status == status)
 			return (texts[i].text);
 	return ("");

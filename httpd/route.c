@@ -37,7 +37,7 @@ static const struct route rows[] = {
 #undef ROW
 };
 
-#define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
+#define ROW_COUNT COUNT_OF(rows)
 
 /* A hash table of all patterns. The hash is a rolling one, so that one pass
  * over a path finds all prefixes that are patterns. */

@@ -46,7 +46,7 @@ static const struct {
 void
 today_show_blanks(const struct config *config)
 {
-	for (size_t i = 0; i < sizeof(blanks) / sizeof(*blanks); i++)
+	for (size_t i = 0; i < COUNT_OF(blanks); i++)
 		if (today(config, TODAY_blank_members))
 			json_show_blank(
 			    blanks[i].type, blanks[i].name, blanks[i].json);
@@ -60,7 +60,7 @@ today_reword(const struct config *config, struct response *out)
 	if (!today(config, TODAY_error_texts) || out->status < 400 ||
 	    out->content != CONTENT_TEXT || out->body.size == 0)
 		return;
-	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
+	for (size_t i = 0; i < COUNT_OF(words); i++) {
 		struct slice text = buf_slice(&out->body);
 		const char *was = words[i].was;
 		size_t size = strlen(was), before;

@@ -105,7 +105,7 @@ headers_put(const struct policy *policy, const char *tag, bool is_lasting,
 	if (policy_header(policy, "Cache-Control").size == 0)
 		buf_printf(out, "Cache-Control: %s\r\n",
 		    is_lasting ? "max-age=31536000, immutable" : "no-cache");
-	for (size_t i = 0; i < sizeof(headers) / sizeof(headers[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(headers); i++)
 		if (policy_header(policy, headers[i].name).size == 0)
 			buf_printf(out, "%s: %s\r\n", headers[i].name,
 			    headers[i].value);

@@ -85,7 +85,7 @@ static const struct {
 static struct slice
 type_of(struct slice name, struct slice text)
 {
-	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(types); i++)
 		if (slice_ends_with(name, slice_of_text(types[i].ending)))
 			return (slice_of_text(types[i].type));
 	for (size_t i = 0; i < text.size && i < SNIFF_SIZE; i++)

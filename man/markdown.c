@@ -173,11 +173,10 @@ shared_print(const struct flag *table)
 }
 
 static void
-command_print(const char *name, const char *synopsis)
+command_print(const char *name, const char *synopsis UNUSED)
 {
 	const struct command_spec *spec = spec_of(name);
 
-	(void)synopsis;
 	printf("### %s\n\n    proconsul %s\n\n", name, spec->usage);
 	plain_print(spec->about);
 	puts("\n");

@@ -28,8 +28,7 @@
 #include "httpd/route_rows.h"
 #include "pages.h"
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-#define FIELDS_MAX   64
+#define FIELDS_MAX 64
 
 /* clang-format off */
 static const struct {
@@ -95,7 +94,7 @@ struct page {
 	char **line;	  /* the one being printed */
 	const char *verb; /* of the latest route */
 	bool has_params;  /* that route has a table of parameters */
-	bool is_described[COUNT(routes)][COUNT(verbs)];
+	bool is_described[COUNT_OF(routes)][COUNT_OF(verbs)];
 };
 
 /* Returns what follows the mark, or NULL if the line has another or none. */
@@ -165,7 +164,7 @@ route_find(const char *path)
 {
 	size_t best = 0, longest = 0;
 
-	for (size_t i = 0; i < COUNT(routes); i++) {
+	for (size_t i = 0; i < COUNT_OF(routes); i++) {
 		size_t size = strlen(routes[i].pattern);
 
 		if (size > longest &&
@@ -186,9 +185,9 @@ route_print(struct page *p, char *path)
 	const char *verb = strsep(&path, " ");
 	size_t row = route_find(path != NULL ? path : ""), i = 0;
 
-	while (i < COUNT(verbs) && strcmp(verbs[i], verb) != 0)
+	while (i < COUNT_OF(verbs) && strcmp(verbs[i], verb) != 0)
 		i++;
-	if (i == COUNT(verbs) || strstr(routes[row].methods, verb) == NULL)
+	if (i == COUNT_OF(verbs) || strstr(routes[row].methods, verb) == NULL)
 		mistake("the route lacks this method", routes[row].pattern);
 	p->is_described[row][i] = true;
 	p->verb = verb;
@@ -371,8 +370,8 @@ markdown_http_print(char **lines)
 
 	for (; *p.line != NULL; p.line++)
 		line_print(&p);
-	for (size_t row = 0; row < COUNT(routes); row++)
-		for (size_t i = 0; i < COUNT(verbs); i++)
+	for (size_t row = 0; row < COUNT_OF(routes); row++)
+		for (size_t i = 0; i < COUNT_OF(verbs); i++)
 			if (strstr(routes[row].methods, verbs[i]) != NULL &&
 			    !p.is_described[row][i])
 				mistake("man/http.in lacks a method of",

@@ -112,7 +112,7 @@ metrics_list_print(void)
 	};
 
 	puts(".Bl -tag -width Ds -compact");
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(rows); i++)
 		metric_print(
 		    rows[i].kind, rows[i].name, rows[i].labels, rows[i].help);
 	puts(".El");

@@ -49,13 +49,11 @@ ping(struct raftd *d)
 }
 
 static void
-on_tick(struct ev_loop *loop, ev_timer *w, int events)
+on_tick(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct raftd *d = w->data;
 	struct checkup *c = &d->checkup;
 
-	(void)loop;
-	(void)events;
 	if (++c->ticks >= PING_TICKS && c->ping == 0 &&
 	    c->replay == REPLAY_DONE)
 		ping(d);
@@ -161,7 +159,7 @@ fitness_look(struct raftd *d)
 		c->well_at = instant_now();
 	c->ailment = is_watched ? ailment_of(d) : NULL;
 	if (d->raft.latest.count == 0 &&
-	    instant_before(instant_now(), d->net.later_until))
+	    instant_before(instant_now(), d->net.newer_until))
 		c->ailment = "it has joined the servers of a later Consul";
 	if (c->is_clone)
 		c->ailment = "another live server has its node ID";

@@ -126,28 +126,20 @@ raftd_open(struct daemon *daemon)
 /* --- Timers and wake-ups. on_wake() and on_again() only start a turn. --- */
 
 static void
-on_wake(struct ev_loop *loop, ev_async *w, int events)
+on_wake(struct ev_loop *loop UNUSED, ev_async *w UNUSED, int events UNUSED)
 {
-	(void)loop;
-	(void)w;
-	(void)events;
 }
 
 static void
-on_again(struct ev_loop *loop, ev_timer *w, int events)
+on_again(struct ev_loop *loop UNUSED, ev_timer *w UNUSED, int events UNUSED)
 {
-	(void)loop;
-	(void)w;
-	(void)events;
 }
 
 static void
-on_tick(struct ev_loop *loop, ev_timer *w, int events)
+on_tick(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct raftd *d = w->data;
 
-	(void)loop;
-	(void)events;
 	raft_metrics_contact(&d->raft, instant_now());
 	raftd_step(d, &(struct event){ .kind = RAFT_TICK });
 }
@@ -198,12 +190,10 @@ recover(struct raftd *d, const char *folder, struct buf *why)
 
 	if (err != ERR_OK || !is_there)
 		return (err);
-	if (index == 0) {
-		buf_put_text(why,
+	if (index == 0)
+		return (FAIL(why, ERR_INVALID,
 		    "recovery failed: refused to recover cluster with no "
-		    "initial state, this is probably an operator error");
-		return (ERR_INVALID);
-	}
+		    "initial state, this is probably an operator error"));
 	err = store_recover(d->store, index, &wanted, why);
 	if (err == ERR_OK)
 		err = peers_file_delete(folder, why);

@@ -17,24 +17,22 @@ self(struct daemon *daemon)
 }
 
 static void
-on_follow(struct daemon *daemon, struct call *call, const void *request)
+on_follow(struct daemon *daemon, struct call *call UNUSED, const void *request)
 {
 	const struct raft_follow *follow = request;
 
-	(void)call;
 	if (self(daemon)->store != NULL)
 		feed_start(self(daemon),
 		    (struct log_end){ follow->term, follow->index });
 }
 
 static void
-on_submit(struct daemon *daemon, struct call *call, const void *request)
+on_submit(struct daemon *daemon, struct call *call UNUSED, const void *request)
 {
 	const struct raft_submit *submit = request;
 	struct raftd *d = self(daemon);
 	struct inbox *inbox = &d->inbox;
 
-	(void)call;
 	if (d->store == NULL) {
 		feed_refuse(d, submit->id, "No cluster leader");
 		return;
@@ -82,12 +80,11 @@ on_verify_cancel(struct call *call)
 }
 
 static void
-on_verify(struct daemon *daemon, struct call *call, const void *request)
+on_verify(struct daemon *daemon, struct call *call, const void *request UNUSED)
 {
 	struct raftd *d = self(daemon);
 	struct verify *verify;
 
-	(void)request;
 	if (d->store == NULL || !raft_is_ready(&d->raft)) {
 		call_fail(call, "node is not the leader");
 		return;
@@ -137,14 +134,14 @@ raftd_answer_verifies(struct raftd *d)
 /* --- Statistics. --- */
 
 static void
-on_configuration(struct daemon *daemon, struct call *call, const void *request)
+on_configuration(
+    struct daemon *daemon, struct call *call, const void *request UNUSED)
 {
 	struct raftd *d = self(daemon);
 	const struct membership *all = &d->raft.latest;
 	struct raft_server rows[RAFT_SERVERS_MAX] = { 0 };
 	struct raft_configuration_response reply = { 0 };
 
-	(void)request;
 	/* Consul 1.8.7 always says index 0 here. */
 	reply.servers.items = rows;
 	reply.servers.count = all->count;
@@ -171,12 +168,9 @@ static struct slice
 print_membership(const struct raft *raft, struct arena *arena)
 {
 	struct buf text = { 0 };
-	struct slice copy;
 
 	notes_print_membership(&raft->latest, &text);
-	copy = arena_copy(arena, buf_slice(&text));
-	buf_deinit(&text);
-	return (copy);
+	return (arena_take(arena, &text));
 }
 
 static uint64_t
@@ -242,7 +236,7 @@ answer_stats(struct raftd *d, struct call *call)
 #undef NUMBER
 	struct stats_section section = {
 		.name = SLICE("raft"),
-		.values = { pairs, sizeof(pairs) / sizeof(pairs[0]) },
+		.values = { pairs, COUNT_OF(pairs) },
 	};
 
 	answer_sections(d, call, &section);
@@ -250,11 +244,10 @@ answer_stats(struct raftd *d, struct call *call)
 
 /* On a client agent `consul info` has no section `raft`. */
 static void
-on_stats(struct daemon *daemon, struct call *call, const void *request)
+on_stats(struct daemon *daemon, struct call *call, const void *request UNUSED)
 {
 	struct raftd *d = self(daemon);
 
-	(void)request;
 	if (d->store == NULL)
 		answer_sections(d, call, NULL);
 	else
@@ -262,11 +255,11 @@ on_stats(struct daemon *daemon, struct call *call, const void *request)
 }
 
 static void
-on_raft_stats(struct daemon *daemon, struct call *call, const void *request)
+on_raft_stats(
+    struct daemon *daemon, struct call *call, const void *request UNUSED)
 {
 	struct buf body = { 0 };
 
-	(void)request;
 	report_put(self(daemon), true, &body);
 	call_answer_bytes(call, buf_slice(&body));
 	buf_deinit(&body);
@@ -275,7 +268,8 @@ on_raft_stats(struct daemon *daemon, struct call *call, const void *request)
 /* --- Other servers. --- */
 
 static void
-on_bootstrap(struct daemon *daemon, struct call *call, const void *request)
+on_bootstrap(
+    struct daemon *daemon, struct call *call UNUSED, const void *request)
 {
 	const struct raft_bootstrap *wanted = request;
 	struct raftd *d = self(daemon);
@@ -283,7 +277,6 @@ on_bootstrap(struct daemon *daemon, struct call *call, const void *request)
 	struct buf body = { 0 };
 	enum err err;
 
-	(void)call;
 	/* The request has the fields of a configuration entry, so the same code
 	 * checks it. */
 	type_encode(&raft_bootstrap_type, wanted, &body);
@@ -296,12 +289,11 @@ on_bootstrap(struct daemon *daemon, struct call *call, const void *request)
 }
 
 static void
-on_address(struct daemon *daemon, struct call *call, const void *request)
+on_address(struct daemon *daemon, struct call *call UNUSED, const void *request)
 {
 	const struct raft_address *where = request;
 	struct raftd *d = self(daemon);
 
-	(void)call;
 	if (slice_is(where->id, daemon->config->node_id))
 		d->checkup.is_clone = where->is_clone;
 	if (d->store != NULL)
@@ -322,11 +314,10 @@ on_forward(struct daemon *daemon, struct call *call, const void *request)
 }
 
 void
-raftd_on_peer(struct daemon *daemon, struct edge *edge, bool is_up)
+raftd_on_peer(struct daemon *daemon, struct edge *edge UNUSED, bool is_up)
 {
 	struct raftd *d = self(daemon);
 
-	(void)edge;
 	if (d->store == NULL)
 		return;
 	/* catalogd has gone or was restarted. A new one calls Raft.Follow, and

@@ -42,8 +42,7 @@ static const char info[] =
 static enum err
 fail_errno(struct buf *why, const char *what)
 {
-	buf_printf(why, "%s: %s", what, strerror(errno));
-	return (ERR_IO);
+	return (FAIL(why, ERR_IO, "%s: %s", what, strerror(errno)));
 }
 
 /* --- Parsing. --- */
@@ -221,10 +220,9 @@ read_all(const char *path, struct buf *out, struct buf *why)
 	if (errno != EFBIG)
 		return (fail_errno(
 		    why, "recovery failed to parse peers.json: cannot read"));
-	buf_printf(why,
+	return (FAIL(why, ERR_TOO_BIG,
 	    "recovery failed to parse peers.json: larger than %d bytes",
-	    BYTES_MAX);
-	return (ERR_TOO_BIG);
+	    BYTES_MAX));
 }
 
 /* First start: create peers.info, and delete a peers.json that is older than

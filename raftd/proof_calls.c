@@ -24,20 +24,17 @@ on_cancel(struct call *call)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	daemon_turn_again(w->data);
 }
 
 void
-on_prove(struct daemon *daemon, struct call *call, const void *request)
+on_prove(struct daemon *daemon, struct call *call, const void *request UNUSED)
 {
 	struct raftd *d = daemon->state;
 	struct proof *p = &d->proof;
 
-	(void)request;
 	if (p->term == 0 || p->waiting_count == PROOF_WAITING_MAX) {
 		answer(d, call);
 		return;

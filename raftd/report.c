@@ -15,16 +15,13 @@ struct slice
 report_contact(const struct raft *raft, struct arena *arena)
 {
 	struct buf text = { 0 };
-	struct slice copy;
 
 	if (raft->role == ROLE_LEADER)
 		return (SLICE("0"));
 	if (!raft->has_contact)
 		return (SLICE("never"));
 	duration_print(instant_since(instant_now(), raft->contact), &text);
-	copy = arena_copy(arena, buf_slice(&text));
-	buf_deinit(&text);
-	return (copy);
+	return (arena_take(arena, &text));
 }
 
 static struct status_server

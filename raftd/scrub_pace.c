@@ -32,12 +32,10 @@ rest(struct raftd *d)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct raftd *d = w->data;
 
-	(void)loop;
-	(void)events;
 	d->scrub.is_reading = true;
 	store_scrub(d->store, d->scrub.pieces++ == 0);
 }

@@ -155,7 +155,7 @@ master_new(struct slice node)
 	const struct rights_source source = {
 		.origin = RIGHTS_LISTED,
 		.name = SLICE("agent_master"),
-		.rules = { rules, sizeof(rules) / sizeof(*rules) },
+		.rules = { rules, COUNT_OF(rules) },
 	};
 	struct buf why = { 0 };
 	struct rights *rights;

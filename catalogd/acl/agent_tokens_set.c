@@ -142,7 +142,7 @@ on_loaded(void *arg, const struct answer *answer)
 	struct kept_tokens copy;
 
 	if (answer->err == ERR_PEER_GONE && !c->tokens.is_loaded)
-		return; /* its successor is asked */
+		return; /* its replacement is asked */
 	if (answer->err == ERR_OK && type_decode_all(&kept_tokens_type,
 					 answer->body, &arena, &copy) == ERR_OK)
 		copy_take(c, copy.secrets);
@@ -189,11 +189,10 @@ agent_tokens_raftd_up(struct catalogd *c)
 }
 
 void
-agent_tokens_reload(struct daemon *d, const struct config *old)
+agent_tokens_reload(struct daemon *d, const struct config *old UNUSED)
 {
 	struct catalogd *c = catalogd_of(d);
 
-	(void)old;
 	if (!may_have_copy(d->config))
 		return;
 	if (!d->config->keys.acl.enable_token_persistence)

@@ -11,12 +11,6 @@
 #define ADDRESS_SHOWN 64
 
 static struct slice
-cut(struct slice text, size_t most)
-{
-	return (text.size > most ? slice_head(text, most) : text);
-}
-
-static struct slice
 accessor_of(const struct call *call)
 {
 	const struct identity *caller = judge_caller(call);
@@ -31,7 +25,8 @@ hop_of(const struct call *call)
 	enum daemon_id peer = edge_peer(call->edge);
 
 	if (peer == DAEMON_raftd)
-		return (cut(mark_get(call->body, MARK_AGENT), ADDRESS_SHOWN));
+		return (slice_at_most(
+		    mark_get(call->body, MARK_AGENT), ADDRESS_SHOWN));
 	return (slice_of_text(daemon_rows[peer].name));
 }
 
@@ -40,7 +35,8 @@ audit_origin(const struct call *call)
 {
 	struct slice client = mark_get(call->body, MARK_CLIENT);
 
-	return (client.size > 0 ? cut(client, ADDRESS_SHOWN) : hop_of(call));
+	return (client.size > 0 ? slice_at_most(client, ADDRESS_SHOWN)
+				: hop_of(call));
 }
 
 static void
@@ -62,7 +58,8 @@ record(const char *verdict, const struct call *call, const struct right *right)
 		buf_printf(&out, ",\"right\":\"%s:%s\"",
 		    resource_word(right->resource), access_word(right->access));
 	if (right->access != ACCESS_NONE || right->name.size > 0)
-		put_member(&out, "name", cut(right->name, NAME_SHOWN));
+		put_member(
+		    &out, "name", slice_at_most(right->name, NAME_SHOWN));
 	put_member(&out, "from", audit_origin(call));
 	put_member(&out, "via", hop_of(call));
 	log_record("agent.audit", verdict, buf_slice(&out));
@@ -121,7 +118,7 @@ audit_denied(const struct catalogd *c, const struct call *call,
 		return;
 	buf_put_quoted(&fields, audit_origin(call));
 	buf_put_text(&fields, " name=");
-	buf_put_quoted(&fields, cut(right->name, NAME_SHOWN));
+	buf_put_quoted(&fields, slice_at_most(right->name, NAME_SHOWN));
 	log_warn("agent.acl", "Permission denied",
 	    "accessorID=%.*s method=%s right=%s:%s from=%s",
 	    SLICE_ARGS(accessor_of(call)), method_rows[call->method].name,
@@ -140,6 +137,6 @@ audit_put_reason(
 		buf_put_text(out, " on a name that it may not read");
 	} else if (resource_has_names(right->resource)) {
 		buf_put_text(out, " on ");
-		buf_put_quoted(out, cut(right->name, NAME_SHOWN));
+		buf_put_quoted(out, slice_at_most(right->name, NAME_SHOWN));
 	}
 }

@@ -26,7 +26,7 @@ is_answerable(struct call *call, const struct acl_authorization *asked)
 }
 
 void
-on_authorize(struct daemon *d, struct call *call, const void *request)
+on_authorize(struct daemon *d UNUSED, struct call *call, const void *request)
 {
 	const struct acl_authorize_request *q = request;
 	struct acl_authorized *items =
@@ -34,7 +34,6 @@ on_authorize(struct daemon *d, struct call *call, const void *request)
 	const struct acl_authorize_response reply = { { items,
 	    q->requests.count } };
 
-	(void)d;
 	for (size_t i = 0; i < q->requests.count; i++) {
 		const struct acl_authorization *asked = &q->requests.items[i];
 
@@ -46,16 +45,6 @@ on_authorize(struct daemon *d, struct call *call, const void *request)
 			asked->segment, access_of_word(asked->access));
 	}
 	call_answer(call, &acl_authorize_response_type, &reply);
-}
-
-/* Move a text into the arena. */
-static struct slice
-keep(struct arena *arena, struct buf *text)
-{
-	struct slice copy = arena_copy(arena, buf_slice(text));
-
-	buf_deinit(text);
-	return (copy);
 }
 
 static struct acl_explanation
@@ -77,8 +66,8 @@ explain(const struct identity *of, const struct acl_authorization *asked,
 	return ((struct acl_explanation){
 	    .accessor_id = of->accessor,
 	    .allow = rights_allow(of->rights, resource, asked->segment, access),
-	    .rule = keep(arena, &rule),
-	    .source = keep(arena, &source),
+	    .rule = arena_take(arena, &rule),
+	    .source = arena_take(arena, &source),
 	});
 }
 
@@ -118,8 +107,8 @@ summarize(const struct identity *of, struct arena *arena)
 	    arena_array(arena, groups.count + 1, sizeof(*all.sources.items));
 	for (g = first; g != NULL; g = g->next)
 		all.sources.items[all.sources.count++] =
-		    (struct acl_source){ keep(arena, &g->source),
-			    keep(arena, &g->rules) };
+		    (struct acl_source){ arena_take(arena, &g->source),
+			    arena_take(arena, &g->rules) };
 	idmap_deinit(&groups);
 	return (all);
 }

@@ -116,10 +116,8 @@ missing(struct fetch *f)
 }
 
 static void
-on_pause_over(struct ev_loop *loop, ev_timer *w, int events)
+on_pause_over(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	token_ask(w->data);
 }
 

@@ -114,7 +114,7 @@ on_acl_bootstrap(struct daemon *d, struct call *call, const void *request)
 /* Real agents call this while they are in legacy mode. It knows no reset. */
 void
 on_acl_legacy_bootstrap(
-    struct daemon *d, struct call *call, const void *request)
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct catalogd *c = catalogd_of(d);
 	const struct acl_legacy_request entry = {
@@ -124,7 +124,6 @@ on_acl_legacy_bootstrap(
 		.acl.type = SLICE("management"),
 	};
 
-	(void)request;
 	if (index_of(c->state, INDEX_ACL_BOOTSTRAP) != 0 ||
 	    place_awaits_initial(c))
 		call_fail(call, ACL_BOOTSTRAP_IS_OVER);

@@ -15,7 +15,7 @@ acl_mode_of(const struct serf_member *m)
 {
 	struct slice tag = member_tag(m, "acls");
 
-	if (slice_is(tag, "1") || (tag.size == 0 && member_is_later(m)))
+	if (slice_is(tag, "1") || (tag.size == 0 && member_is_newer(m)))
 		return (ACL_MODE_ON);
 	return (slice_is(tag, "2") ? ACL_MODE_LEGACY : ACL_MODE_OFF);
 }
@@ -23,7 +23,7 @@ acl_mode_of(const struct serf_member *m)
 void
 acl_mode_announce(struct catalogd *c)
 {
-	/* If gossipd is down, its successor is told when it connects. */
+	/* If gossipd is down, its replacement is told when it connects. */
 	if (acl_mode(c) == ACL_MODE_ON)
 		(void)edge_notify(c->daemon->edges[DAEMON_gossipd],
 		    METHOD_Serf_ACLsReady, &empty_type, &(struct empty){});

@@ -33,7 +33,7 @@ enum acl_mode {
 };
 
 enum acl_mode acl_mode(const struct catalogd *);
-/* Without a known tag: ACL_MODE_OFF, but ACL_MODE_ON for a later Consul. */
+/* Without a known tag: ACL_MODE_OFF, but ACL_MODE_ON for a newer Consul. */
 enum acl_mode acl_mode_of(const struct serf_member *);
 /* Tell gossipd if we have left legacy mode. */
 void acl_mode_announce(struct catalogd *);

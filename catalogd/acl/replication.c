@@ -318,7 +318,7 @@ index_of(const struct catalogd *c, enum acl_kind kind)
 
 void
 on_acl_replication_status(
-    struct daemon *d, struct call *call, const void *request)
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	const struct catalogd *c = catalogd_of(d);
 	struct acl_replication_status status = {
@@ -329,7 +329,6 @@ on_acl_replication_status(
 		.last_error = c->replication.times.last_error,
 	};
 
-	(void)request;
 	if (is_enabled(c)) {
 		status.enabled = status.running = true;
 		status.source_datacenter = place_primary(c);

@@ -12,9 +12,9 @@
 /* --- Requests. --- */
 
 bool
-rule_own_node_write(struct catalogd *c, struct call *call, const void *request)
+rule_own_node_write(
+    struct catalogd *c, struct call *call, const void *request UNUSED)
 {
-	(void)request;
 	return (judge_needs_stored(call, RESOURCE_NODE,
 	    slice_of_text(c->daemon->config->node_name), ACCESS_WRITE));
 }
@@ -39,7 +39,6 @@ routed_request(
 	size_t grant = type_offset(type, KIND_STRS, "Granted");
 	char *copy = arena_alloc(&call->arena, type->size);
 	struct buf body = { 0 };
-	struct slice encoded;
 
 	memcpy(copy, request, type->size);
 	if (token != SIZE_MAX &&
@@ -50,9 +49,7 @@ routed_request(
 		copy[type_offset(type, KIND_BOOL, "IsJudged")] = true;
 	}
 	type_encode(type, copy, &body);
-	encoded = arena_copy(&call->arena, buf_slice(&body));
-	buf_deinit(&body);
-	return (encoded);
+	return (arena_take(&call->arena, &body));
 }
 
 /* --- Replies. --- */

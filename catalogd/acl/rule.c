@@ -9,10 +9,9 @@
 /* --- Rules that are the same for any request. --- */
 
 bool
-rule_known_token(struct catalogd *c, struct call *call, const void *request)
+rule_known_token(
+    struct catalogd *c UNUSED, struct call *call, const void *request UNUSED)
 {
-	(void)c;
-	(void)request;
 	return (judge_caller(call) != NULL);
 }
 
@@ -24,25 +23,23 @@ rule_filtered(struct catalogd *c, struct call *call, const void *request)
 }
 
 bool
-rule_acl_read(struct catalogd *c, struct call *call, const void *request)
+rule_acl_read(
+    struct catalogd *c UNUSED, struct call *call, const void *request UNUSED)
 {
-	(void)c;
-	(void)request;
 	return (judge_needs(call, RESOURCE_ACL, SLICE(""), ACCESS_READ));
 }
 
 bool
-rule_acl_write(struct catalogd *c, struct call *call, const void *request)
+rule_acl_write(
+    struct catalogd *c UNUSED, struct call *call, const void *request UNUSED)
 {
-	(void)c;
-	(void)request;
 	return (judge_needs(call, RESOURCE_ACL, SLICE(""), ACCESS_WRITE));
 }
 
 bool
-rule_agent_read(struct catalogd *c, struct call *call, const void *request)
+rule_agent_read(
+    struct catalogd *c, struct call *call, const void *request UNUSED)
 {
-	(void)request;
 	return (judge_needs_stored(call, RESOURCE_AGENT,
 	    slice_of_text(c->daemon->config->node_name), ACCESS_READ));
 }
@@ -58,58 +55,53 @@ reads_all(struct call *call, enum resource resource)
 
 /* An answer of DNS may tell of any node or service. */
 bool
-rule_catalog_read(struct catalogd *c, struct call *call, const void *request)
+rule_catalog_read(
+    struct catalogd *c UNUSED, struct call *call, const void *request UNUSED)
 {
-	(void)c;
-	(void)request;
 	return (reads_all(call, RESOURCE_NODE) &&
 		reads_all(call, RESOURCE_SERVICE));
 }
 
 bool
-rule_agent_write(struct catalogd *c, struct call *call, const void *request)
+rule_agent_write(
+    struct catalogd *c, struct call *call, const void *request UNUSED)
 {
-	(void)request;
 	return (judge_needs_stored(call, RESOURCE_AGENT,
 	    slice_of_text(c->daemon->config->node_name), ACCESS_WRITE));
 }
 
 bool
-rule_operator_read(struct catalogd *c, struct call *call, const void *request)
+rule_operator_read(
+    struct catalogd *c UNUSED, struct call *call, const void *request UNUSED)
 {
-	(void)c;
-	(void)request;
 	return (judge_needs(call, RESOURCE_OPERATOR, SLICE(""), ACCESS_READ));
 }
 
 bool
-rule_operator_write(struct catalogd *c, struct call *call, const void *request)
+rule_operator_write(
+    struct catalogd *c UNUSED, struct call *call, const void *request UNUSED)
 {
-	(void)c;
-	(void)request;
 	return (judge_needs(call, RESOURCE_OPERATOR, SLICE(""), ACCESS_WRITE));
 }
 
 /* --- Acting as a service. --- */
 
 bool
-rule_serve(struct catalogd *c, struct call *call, const void *request)
+rule_serve(struct catalogd *c UNUSED, struct call *call, const void *request)
 {
 	const struct service_claim *q = request;
 
-	(void)c;
 	return (judge_needs(call, RESOURCE_SERVICE, q->name, ACCESS_WRITE));
 }
 
 /* --- Gossip. --- */
 
 bool
-rule_keyring(struct catalogd *c, struct call *call, const void *request)
+rule_keyring(struct catalogd *c UNUSED, struct call *call, const void *request)
 {
 	const struct keyring_request *q = request;
 	bool is_list = slice_is(q->operation, "list");
 
-	(void)c;
 	judge_words(call, is_list ? "Reading keyring denied by ACLs"
 				  : "Modifying keyring denied due to ACLs");
 	return (judge_needs(call, RESOURCE_KEYRING, SLICE(""),
@@ -118,12 +110,12 @@ rule_keyring(struct catalogd *c, struct call *call, const void *request)
 
 /* Agents act on the name inside the payload, which Consul does not look at. */
 bool
-rule_event_write(struct catalogd *c, struct call *call, const void *request)
+rule_event_write(
+    struct catalogd *c UNUSED, struct call *call, const void *request)
 {
 	const struct event_fire_request *q = request;
 	struct user_event_entry event;
 
-	(void)c;
 	return (
 	    judge_needs(call, RESOURCE_EVENT, q->name, ACCESS_WRITE) &&
 	    (user_event_decode(q->payload, &event) != ERR_OK ||
@@ -133,11 +125,10 @@ rule_event_write(struct catalogd *c, struct call *call, const void *request)
 /* --- Keys. --- */
 
 bool
-rule_key_read(struct catalogd *c, struct call *call, const void *request)
+rule_key_read(struct catalogd *c UNUSED, struct call *call, const void *request)
 {
 	const struct key_request *q = request;
 
-	(void)c;
 	return (judge_needs(call, RESOURCE_KEY, q->key, ACCESS_READ));
 }
 
@@ -187,11 +178,11 @@ may_write_key(struct call *call, struct slice verb, struct slice key)
 }
 
 bool
-rule_key_write(struct catalogd *c, struct call *call, const void *request)
+rule_key_write(
+    struct catalogd *c UNUSED, struct call *call, const void *request)
 {
 	const struct kvs_request *q = request;
 
-	(void)c;
 	return (may_write_key(call, q->op, q->dir_ent.key));
 }
 
@@ -206,21 +197,21 @@ rule_key_past(struct catalogd *c, struct call *call, const void *request)
 }
 
 bool
-rule_key_rollback(struct catalogd *c, struct call *call, const void *request)
+rule_key_rollback(
+    struct catalogd *c UNUSED, struct call *call, const void *request)
 {
 	const struct rollback_request *q = request;
 
-	(void)c;
 	return (judge_needs(call, RESOURCE_KEY, q->range.key,
 	    q->range.is_prefix ? ACCESS_WRITE_PREFIX : ACCESS_WRITE));
 }
 
 bool
-rule_key_forget(struct catalogd *c, struct call *call, const void *request)
+rule_key_forget(
+    struct catalogd *c UNUSED, struct call *call, const void *request)
 {
 	const struct forget_request *q = request;
 
-	(void)c;
 	return (judge_needs(call, RESOURCE_KEY, q->range.key,
 	    q->range.is_prefix ? ACCESS_WRITE_PREFIX : ACCESS_WRITE));
 }

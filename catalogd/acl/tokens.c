@@ -320,12 +320,12 @@ on_acl_legacy_apply(struct daemon *d, struct call *call, const void *request)
 }
 
 void
-on_acl_translate(struct daemon *d, struct call *call, const void *request)
+on_acl_translate(
+    struct daemon *d UNUSED, struct call *call, const void *request)
 {
 	const struct acl_translate_request *r = request;
 	struct buf rules = { 0 }, why = { 0 };
 
-	(void)d;
 	buf_put_text(&why, "Bad request: ");
 	if (rules_translate(r->rules, &rules, &why) == ERR_OK)
 		call_answer(

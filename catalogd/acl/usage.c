@@ -143,7 +143,8 @@ usage_note_changes(struct catalogd *c, const struct call *call,
 }
 
 void
-on_anonymous_usage(struct daemon *d, struct call *call, const void *request)
+on_anonymous_usage(
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	const struct usage *u = &catalogd_of(d)->usage;
 	const struct acl_usage reply = {
@@ -151,6 +152,5 @@ on_anonymous_usage(struct daemon *d, struct call *call, const void *request)
 		.used = { (void *)u->items.data, u->seen.count },
 	};
 
-	(void)request;
 	call_answer(call, &acl_usage_type, &reply);
 }

@@ -289,12 +289,11 @@ view_acl_legacy(struct view *v, const void *request)
 }
 
 void
-view_acl_legacy_list(struct view *v, const void *request)
+view_acl_legacy_list(struct view *v, const void *request UNUSED)
 {
 	struct row *row;
 	size_t room = 0;
 
-	(void)request;
 	depend(v, ACL_TOKENS, NULL);
 	ACL_EACH(v->state, ACL_TOKENS, row)
 		legacy_add(v, &ACL_OF(row)->token, &room);

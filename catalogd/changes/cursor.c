@@ -6,7 +6,6 @@ struct slice
 cursor_encode(const struct cursor *c, struct arena *arena)
 {
 	struct buf out = { 0 };
-	struct slice bytes;
 
 	pack_uint(&out, c->phase);
 	pack_uint(&out, c->index);
@@ -15,9 +14,7 @@ cursor_encode(const struct cursor *c, struct arena *arena)
 	pack_uint(&out, c->step);
 	pack_uint(&out, c->held);
 	buf_put_slice(&out, c->key);
-	bytes = arena_copy(arena, buf_slice(&out));
-	buf_deinit(&out);
-	return (bytes);
+	return (arena_take(arena, &out));
 }
 
 bool

@@ -11,12 +11,11 @@ node_names(const struct row *row)
 }
 
 static bool
-node_show(const struct call *call, const struct row *row, struct arena *arena,
-    void *object)
+node_show(const struct call *call, const struct row *row,
+    struct arena *arena UNUSED, void *object)
 {
 	struct node *node = object;
 
-	(void)arena;
 	*node = *NODE_OF(row);
 	return (judge_allows(call, RESOURCE_NODE, node->node, ACCESS_READ));
 }
@@ -71,11 +70,10 @@ session_names(const struct row *row)
 
 static bool
 session_show(const struct call *call, const struct row *row,
-    struct arena *arena, void *object)
+    struct arena *arena UNUSED, void *object)
 {
 	struct session *s = object;
 
-	(void)arena;
 	*s = *SESSION_OF(row);
 	return (judge_allows(call, RESOURCE_SESSION, s->node, ACCESS_READ));
 }
@@ -87,12 +85,11 @@ kv_names(const struct row *row)
 }
 
 static bool
-kv_show(const struct call *call, const struct row *row, struct arena *arena,
-    void *object)
+kv_show(const struct call *call, const struct row *row,
+    struct arena *arena UNUSED, void *object)
 {
 	struct dir_entry *entry = object;
 
-	(void)arena;
 	*entry = *KV_OF(row);
 	return (judge_allows(call, RESOURCE_KEY, entry->key, ACCESS_READ));
 }
@@ -106,12 +103,11 @@ query_names(const struct row *row)
 }
 
 static bool
-query_show(const struct call *call, const struct row *row, struct arena *arena,
-    void *object)
+query_show(const struct call *call, const struct row *row,
+    struct arena *arena UNUSED, void *object)
 {
 	struct prepared_query *query = object;
 
-	(void)arena;
 	*query = *QUERY_OF(row);
 	return (hide_sees_query(call, query));
 }
@@ -124,11 +120,10 @@ intention_names(const struct row *row)
 
 static bool
 intention_show(const struct call *call, const struct row *row,
-    struct arena *arena, void *object)
+    struct arena *arena UNUSED, void *object)
 {
 	struct intention *it = object;
 
-	(void)arena;
 	*it = *INTENTION_OF(row);
 	return (hide_sees_intention(call, it));
 }
@@ -142,12 +137,11 @@ config_names(const struct row *row)
 }
 
 static bool
-config_show(const struct call *call, const struct row *row, struct arena *arena,
-    void *object)
+config_show(const struct call *call, const struct row *row,
+    struct arena *arena UNUSED, void *object)
 {
 	struct config_entry *entry = object;
 
-	(void)arena;
 	*entry = *ENTRY_OF(row);
 	return (hide_sees_entry(call, entry));
 }
@@ -161,12 +155,11 @@ event_names(const struct row *row)
 }
 
 static bool
-event_show(const struct call *call, const struct row *row, struct arena *arena,
-    void *object)
+event_show(const struct call *call, const struct row *row,
+    struct arena *arena UNUSED, void *object)
 {
 	struct user_event_entry *event = object;
 
-	(void)arena;
 	*event = *EVENT_OF(row);
 	return (judge_allows(call, RESOURCE_EVENT, event->name, ACCESS_READ));
 }

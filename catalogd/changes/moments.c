@@ -52,10 +52,8 @@ moment_free(struct moment *m)
 }
 
 static void
-on_idle(struct ev_loop *loop, ev_timer *timer, int events)
+on_idle(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	moment_free(timer->data);
 }
 

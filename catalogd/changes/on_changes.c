@@ -149,12 +149,11 @@ is_left_behind(const struct reading *r)
 }
 
 static void
-on_wake(void *arg, bool is_over)
+on_wake(void *arg, bool is_over UNUSED)
 {
 	struct reading *r = arg;
 	struct catalogd *c = r->owner;
 
-	(void)is_over;
 	r->call->on_cancel = NULL;
 	if (r->woken_by == UINT64_MAX)
 		r->cursor.index = changelog_end(c->state);

@@ -114,11 +114,10 @@ selection_read(const struct changes_request *q, struct arena *arena,
 	size_t count = q->services.count + q->nodes.count + q->prefixes.count +
 		       q->keys.count + q->kinds.count;
 
-	if (count > CHANGES_SELECTORS_MAX) {
-		buf_printf(why, "%zu selectors, but the limit is %d", count,
-		    CHANGES_SELECTORS_MAX);
-		return (ERR_INVALID);
-	}
+	if (count > CHANGES_SELECTORS_MAX)
+		return (
+		    FAIL(why, ERR_INVALID, "%zu selectors, but the limit is %d",
+			count, CHANGES_SELECTORS_MAX));
 	*s = (struct selection){ .arena = arena };
 	s->names[BY_KIND] =
 	    names_read(s, BY_KIND, (struct slice_list){ &SLICE(""), 1 });
@@ -128,11 +127,9 @@ selection_read(const struct changes_request *q, struct arena *arena,
 	s->names[BY_KEY] = names_read(s, BY_KEY, q->keys);
 	hidden_read(s, q->hidden);
 	if (has_empty_name(s, BY_SERVICE) || has_empty_name(s, BY_NODE) ||
-	    has_empty_name(s, BY_KEY)) {
-		buf_put_text(
-		    why, "the name of a service, node or key is empty");
-		return (ERR_INVALID);
-	}
+	    has_empty_name(s, BY_KEY))
+		return (FAIL(why, ERR_INVALID,
+		    "the name of a service, node or key is empty"));
 	for (size_t i = 0; i < q->kinds.count; i++) {
 		size_t kind = change_kind_named(q->kinds.items[i]);
 

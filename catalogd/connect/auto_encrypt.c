@@ -1,5 +1,4 @@
 /* Obtains and renews a client's certificate; see auto_encrypt.h. */
-#include <arpa/inet.h>
 #include <stdlib.h>
 
 #include "auto_encrypt.h"
@@ -8,6 +7,7 @@
 #include "catalogd/forward/peer.h"
 #include "catalogd/forward/sides.h"
 #include "common/base/entropy.h"
+#include "common/base/ip.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/longpoll.h"
 #include "common/log/log.h"
@@ -224,12 +224,11 @@ on_signed(struct auto_encrypt *a, struct slice why)
 static void
 address_add(struct slice_list *list, struct slice text, struct arena *arena)
 {
-	int family = slice_find(text, ':', 0) == SIZE_MAX ? AF_INET : AF_INET6;
-	size_t size = family == AF_INET ? 4 : 16;
-	void *bytes = arena_alloc(arena, size);
+	struct ip ip = ip_parse(text);
 
-	if (inet_pton(family, arena_text(arena, text), bytes) == 1)
-		list->items[list->count++] = slice(bytes, size);
+	if (ip.size > 0)
+		list->items[list->count++] =
+		    arena_copy(arena, slice(ip.bytes, ip.size));
 }
 
 static struct slice

@@ -75,7 +75,7 @@ config_create(struct ca_task *t)
 					      "72h") },
 		root_default(t->owner->daemon->config),
 	}; /* in msgpack */
-	const size_t count = sizeof(defaults) / sizeof(*defaults);
+	const size_t count = COUNT_OF(defaults);
 	struct ca_configuration config = { uuid_new(&t->arena),
 		SLICE(CA_PROVIDER) };
 	const struct ca_request r = { CA_SET_CONFIG, .config = &config };
@@ -341,10 +341,8 @@ upkeep_wake(struct catalogd *c)
 }
 
 static void
-on_upkeep(struct ev_loop *loop, ev_timer *w, int events)
+on_upkeep(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	upkeep_wake(w->data);
 }
 

@@ -10,7 +10,7 @@
  *
  * Faults   all that lasts is in the state (core/ca.h). A new root and its
  *          configuration take effect in one log entry, so a leader that dies
- *          earlier leaves only an unused key, which its successor deletes
+ *          earlier leaves only an unused key, which the next leader deletes
  * Threads  after the start, keys are made, decoded and used only in workers
  * Source   docs/consul/connect.md 1, 2, 4
  * Tests    tests/cluster/ca_test.py

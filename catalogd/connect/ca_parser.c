@@ -94,7 +94,7 @@ static void __attribute__((noreturn)) forker_exec(int end)
 	/* Signals to the process group or the unit are meant for catalogd. */
 	static const int ignored[] = { SIGHUP, SIGINT, SIGTERM, SIGUSR1 };
 
-	for (size_t i = 0; i < sizeof(ignored) / sizeof(*ignored); i++)
+	for (size_t i = 0; i < COUNT_OF(ignored); i++)
 		signal(ignored[i], SIG_IGN);
 	if (dup2(end, SOCKET) == SOCKET) {
 		close(STDIN_FILENO);

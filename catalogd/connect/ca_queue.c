@@ -68,12 +68,10 @@ ca_task_parse(
 }
 
 static void
-on_deadline(struct ev_loop *loop, ev_timer *w, int events)
+on_deadline(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 
-	(void)loop;
-	(void)events;
 	log_error(CA_LOG, PARSER_SILENT, "requests=%zu", c->ca->queue.count);
 	while (c->ca->queue.count > 0)
 		ca_task_fail(first_take(c), PARSER_SILENT);
@@ -121,14 +119,12 @@ is_closed(int fd)
 }
 
 static void
-on_readable(struct ev_loop *loop, ev_io *w, int events)
+on_readable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 	uint8_t *message = c->ca->queue.message.data;
 	ssize_t size = read(w->fd, message, CA_PARSER_BYTES_MAX);
 
-	(void)loop;
-	(void)events;
 	if (size > 0) {
 		on_message(c, reader(slice(message, (size_t)size)));
 	} else if (size == 0 && is_closed(w->fd)) {

@@ -80,7 +80,7 @@ provider_fits(struct ca_task *t, const struct ca_provider_state *p,
 			       root->signing_key_id));
 }
 
-/* A later Consul derives the ID from more settings. During a renewal, a
+/* A newer Consul derives the ID from more settings. During a renewal, a
  * secondary's own provider signs although it does not fit the root yet. */
 static const struct ca_provider_state *
 provider_find(struct ca_task *t, struct slice id, const struct ca_root *root)
@@ -115,12 +115,10 @@ ca_signer_load(struct ca_task *t, struct ca_signer *s)
 	if (ca_config_read(&config, &s->settings, &t->why) != ERR_OK)
 		return (ERR_INVALID);
 	id = ca_provider_id(&s->settings, is_primary, arena);
-	if ((provider = provider_find(t, id, root)) == NULL) {
-		buf_put_text(&t->why,
+	if ((provider = provider_find(t, id, root)) == NULL)
+		return (FAIL(&t->why, ERR_NOT_FOUND,
 		    "this datacenter has no key for its active CA "
-		    "root: has primary_datacenter changed?");
-		return (ERR_NOT_FOUND);
-	}
+		    "root: has primary_datacenter changed?"));
 	type_copy(&ca_provider_state_type, provider, arena, &s->provider);
 	s->is_misfiled = !slice_equal(provider->id, id);
 	s->provider.id = id;
@@ -147,12 +145,11 @@ ca_roots_copy(const struct state *state, struct arena *arena, size_t *count)
 /* --- The methods. --- */
 
 void
-view_ca_roots(struct view *v, const void *request)
+view_ca_roots(struct view *v, const void *request UNUSED)
 {
 	const struct ca_configuration *config = ca_config(v->state);
 	struct indexed_ca_roots *reply = v->reply;
 
-	(void)request;
 	view_depends(v, GEN_CA, SLICE(""));
 	v->index = index_of(v->state, INDEX_CA_ROOTS);
 	reply->roots.items =
@@ -188,11 +185,11 @@ on_ca_roots(struct daemon *d, struct call *call, const void *request)
 }
 
 void
-on_ca_config_get(struct daemon *d, struct call *call, const void *request)
+on_ca_config_get(
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct catalogd *c = catalogd_of(d);
 
-	(void)request;
 	if (!ca_is_on(c, call))
 		return;
 	if (ca_config(c->state) == NULL)

@@ -64,8 +64,7 @@ chain_of(struct signing *s)
 		if (!slice_equal(others->items[i], issuer))
 			buf_put_slice(&out, others->items[i]);
 	}
-	chain = arena_copy(&s->task.arena, buf_slice(&out));
-	buf_deinit(&out);
+	chain = arena_take(&s->task.arena, &out);
 	return (chain);
 }
 

@@ -49,12 +49,10 @@ ca_task_resume(struct ca_task *t, ca_step *next)
 }
 
 static void
-on_paused(struct ev_loop *loop, ev_timer *w, int events)
+on_paused(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct ca_task *t = w->data;
 
-	(void)loop;
-	(void)events;
 	ca_task_resume(t, t->next);
 }
 
@@ -94,11 +92,10 @@ ca_task_work(
 }
 
 static void
-on_written(struct catalogd *c, struct slice arg, const struct buf *why)
+on_written(struct catalogd *c UNUSED, struct slice arg, const struct buf *why)
 {
 	struct ca_task *t;
 
-	(void)c;
 	memcpy(&t, arg.data, sizeof(struct ca_task *));
 	if (why != NULL)
 		buf_put_slice(&t->why, buf_slice(why));

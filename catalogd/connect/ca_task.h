@@ -1,7 +1,7 @@
 /*
  * What the files of the certificate authority share; see ca.h.
  *
- * A task is a chain of steps. Each step hands its successor to a function that
+ * A task is a chain of steps. Each step hands the next step to a function that
  * waits for something, or ends the task. If that function fails, or leadership
  * is lost meanwhile, the task ends instead of going on.
  */

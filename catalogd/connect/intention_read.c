@@ -104,7 +104,7 @@ view_intention(struct view *v, const void *request)
 	name_watch(v, DESTINATION, it->destination_name);
 }
 
-/* A new secondary of a later Consul turns to entries if Legacy gives nothing.
+/* A new secondary of a newer Consul turns to entries if Legacy gives nothing.
  */
 void
 view_intentions(struct view *v, const void *request)
@@ -136,7 +136,7 @@ is_visible(const struct view *v, struct intention_group group)
 	return (group.count > 0);
 }
 
-/* Prepare an entry for a secondary datacenter of a later Consul. That copies it
+/* Prepare an entry for a secondary datacenter of a newer Consul. That copies it
  * only if ModifyIndex has risen, of which a deletion gives us no trace. */
 static void
 entry_export(
@@ -153,7 +153,7 @@ entry_export(
 	}
 }
 
-/* A later Consul would take a foreign source for the service of that name. */
+/* A newer Consul would take a foreign source for the service of that name. */
 static void
 group_drop_foreign(struct intention_group *group)
 {
@@ -211,11 +211,11 @@ view_intention_entries(struct view *v, const void *request)
 /* Consul asks for no right if a name is empty, and so shows the intentions with
  * wildcards to anybody. */
 bool
-rule_intention_match(struct catalogd *c, struct call *call, const void *request)
+rule_intention_match(
+    struct catalogd *c UNUSED, struct call *call, const void *request)
 {
 	const struct intention_query *q = request;
 
-	(void)c;
 	for (size_t i = 0; q->match != NULL && i < q->match->ends.count; i++)
 		if (!judge_needs(call, RESOURCE_INTENTION,
 			q->match->ends.items[i].name, ACCESS_READ))
@@ -240,7 +240,7 @@ narrow_for_consul(struct intention *it)
 	}
 }
 
-/* A later Consul ignores the namespaces in the rules for its Envoys, so it gets
+/* A newer Consul ignores the namespaces in the rules for its Envoys, so it gets
  * no foreign intention. */
 static void
 found_export(struct found *found)
@@ -297,11 +297,11 @@ view_intention_matches(struct view *v, const void *request)
 /* --- Check. --- */
 
 bool
-rule_intention_check(struct catalogd *c, struct call *call, const void *request)
+rule_intention_check(
+    struct catalogd *c UNUSED, struct call *call, const void *request)
 {
 	const struct intention_query *q = request;
 
-	(void)c;
 	return (
 	    q->check == NULL || judge_needs(call, RESOURCE_SERVICE,
 				    q->check->destination_name, ACCESS_READ));

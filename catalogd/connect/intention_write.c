@@ -17,7 +17,7 @@
 #include "common/model/entry_traffic.h"
 #include "idle.h"
 
-/* A later Consul deletes by the ends with "delete" and no ID. */
+/* A newer Consul deletes by the ends with "delete" and no ID. */
 static bool
 is_exact(const struct intention_request *q)
 {
@@ -124,8 +124,8 @@ ends_check(const struct config *config, const struct intention *old,
 		return (ERR_INVALID);
 	if (!lifts_denial)
 		return (ERR_OK);
-	buf_printf(why, "%sNo service has such a namespace or name", note);
-	return (ERR_INVALID);
+	return (FAIL(why, ERR_INVALID,
+	    "%sNo service has such a namespace or name", note));
 }
 
 static enum err

@@ -26,12 +26,12 @@
 
 /* The view refuses an unknown kind. */
 bool
-rule_entry_read(struct catalogd *c, struct call *call, const void *request)
+rule_entry_read(
+    struct catalogd *c UNUSED, struct call *call, const void *request)
 {
 	const struct config_entry_query *q = request;
 	enum entry_kind kind = entry_kind_of(q->kind);
 
-	(void)c;
 	return (kind == ENTRY_KIND_COUNT || entry_kind_is_public(q->kind) ||
 		judge_needs(call,
 		    kind == ENTRY_INTENTIONS ? RESOURCE_INTENTION
@@ -168,7 +168,7 @@ view_entries(struct view *v, const void *request)
 		view_filter(v, q);
 }
 
-/* A secondary of a later Consul deletes the intentions that this reply lacks.
+/* A secondary of a newer Consul deletes the intentions that this reply lacks.
  */
 void
 view_all_entries(struct view *v, const void *request)
@@ -198,7 +198,7 @@ sources_date(struct config_entry *e)
 		    e->sources.items[i].updated_at = now;
 }
 
-/* httpd refuses the fields that we lack, but a later Consul passes them on. */
+/* httpd refuses the fields that we lack, but a newer Consul passes them on. */
 static bool
 fields_refuse(
     const struct call *call, const struct config_entry *e, struct buf *why)
@@ -256,9 +256,9 @@ on_entry_write(struct daemon *d, struct call *call, const void *request)
 
 /* Consul gives up its leadership here, and so does each server after it. */
 static void
-on_bootstrapped(struct catalogd *c, struct slice entry, const struct buf *why)
+on_bootstrapped(
+    struct catalogd *c UNUSED, struct slice entry, const struct buf *why)
 {
-	(void)c;
 	if (why != NULL)
 		log_error("agent.server", "Failed to apply configuration entry",
 		    "entry=%.*s error=\"%.*s\"", SLICE_ARGS(entry),

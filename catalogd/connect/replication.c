@@ -39,7 +39,7 @@ struct entries_round {
 	bool is_sifted;
 };
 
-/* Without Kinds, a later Consul lists only the entries that 1.8 has. */
+/* Without Kinds, a newer Consul lists only the entries that 1.8 has. */
 static void
 list_ask(
     struct replica *r, enum method method, const struct query_options *options)
@@ -99,7 +99,7 @@ intentions_list(struct replica *r, const struct query_options *options)
 	list_ask(r, METHOD_Intention_List, options);
 }
 
-/* A later Consul lists the sources of its entries without an ID, and with the
+/* A newer Consul lists the sources of its entries without an ID, and with the
  * entry's Meta. Our copy keeps its ID, so that it is never briefly away. */
 static void
 source_adopt(struct intention *it, const struct state *s, struct arena *arena)

@@ -48,11 +48,11 @@ table_depends(struct view *v)
 /* --- Discovery chains. --- */
 
 bool
-rule_chain_read(struct catalogd *c, struct call *call, const void *request)
+rule_chain_read(
+    struct catalogd *c UNUSED, struct call *call, const void *request)
 {
 	const struct chain_request *q = request;
 
-	(void)c;
 	return (judge_needs(call, RESOURCE_SERVICE, q->name, ACCESS_READ));
 }
 
@@ -141,11 +141,11 @@ keys_take(struct view *v, struct pair_list *config, const struct type *keys,
 }
 
 bool
-rule_defaults_read(struct catalogd *c, struct call *call, const void *request)
+rule_defaults_read(
+    struct catalogd *c UNUSED, struct call *call, const void *request)
 {
 	const struct defaults_request *q = request;
 
-	(void)c;
 	return (judge_needs(call, RESOURCE_SERVICE, q->name, ACCESS_READ));
 }
 
@@ -156,15 +156,12 @@ protocol_of(struct view *v, struct slice service, struct slice fallback)
 	const struct config_entry *e =
 	    entry_find(v, ENTRY_SERVICE_DEFAULTS, service);
 	struct buf encoded = { 0 };
-	struct slice protocol;
 
 	state_spend(v->state, 1);
 	if (e == NULL || e->protocol.size == 0)
 		return (fallback);
 	pack_raw(&encoded, e->protocol);
-	protocol = arena_copy(v->arena, buf_slice(&encoded));
-	buf_deinit(&encoded);
-	return (protocol);
+	return (arena_take(v->arena, &encoded));
 }
 
 /* Start with proxy-defaults. Their protocol is returned instead of copied, and
@@ -222,7 +219,7 @@ upstream_config_take(struct view *v, struct upstream_defaults *u,
 		u->gateway_mode = config->mesh_gateway.mode;
 }
 
-/* A later Consul gives the mode of mesh gateways that its proxy has as `own`,
+/* A newer Consul gives the mode of mesh gateways that its proxy has as `own`,
  * and expects the mode of each upstream among the keys. */
 static void
 upstream_take(struct view *v, struct defaults *d, struct slice name,

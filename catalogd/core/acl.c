@@ -249,11 +249,10 @@ acl_management_check(const struct acl_policy *policy, struct buf *why)
 	if (!acl_is_builtin(ACL_POLICIES, policy->id) ||
 	    (!is_limited && slice_is(policy->rules, acl_management_rules)))
 		return (ERR_OK);
-	buf_printf(why,
+	return (FAIL(why, ERR_INVALID,
 	    "Changing the %s the builtin global-management policy is not "
 	    "permitted",
-	    is_limited ? "Datacenters of" : "Rules for");
-	return (ERR_INVALID);
+	    is_limited ? "Datacenters of" : "Rules for"));
 }
 
 /* --- Hashes: docs/consul/acl.md 3.1. --- */

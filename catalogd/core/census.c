@@ -34,7 +34,7 @@ static const struct {
 	{ TABLE_ACL_AUTH_METHODS, "auth methods" },
 };
 
-#define TABLES_MAX (sizeof(tables) / sizeof(*tables))
+#define TABLES_MAX COUNT_OF(tables)
 
 /* An order that is sampled, and in how many orders all its rows are. */
 struct source {

@@ -53,12 +53,6 @@ struct reference {
 	struct slice service, subset, namespace, datacenter;
 };
 
-static struct slice
-either(struct slice text, struct slice fallback)
-{
-	return (text.size > 0 ? text : fallback);
-}
-
 /* --- Errors and limits. --- */
 
 /* Note the first error. Each % in the format stands for the next text, in
@@ -215,7 +209,7 @@ protocol_of(struct compiler *c, struct slice service)
 
 	if (e != &absent && given.size == 0)
 		c->hider = e->name;
-	return (arena_lower(c->arena, either(given, SLICE("tcp"))));
+	return (arena_lower(c->arena, slice_or(given, SLICE("tcp"))));
 }
 
 /* Add to an error about a protocol which entry has hidden the default. */
@@ -259,7 +253,7 @@ protocol_note(struct compiler *c, struct slice service)
 {
 	struct slice protocol = protocol_of(c, service);
 
-	c->chain.protocol = either(c->chain.protocol, protocol);
+	c->chain.protocol = slice_or(c->chain.protocol, protocol);
 	if (!step(c, protocol.size) || slice_equal(protocol, c->chain.protocol))
 		return;
 	fail(c,
@@ -331,16 +325,16 @@ static struct vertex *
 refer(struct compiler *c, const struct chain_target *from, struct reference to)
 {
 	struct chain_target t = {
-		.service = either(to.service, from->service),
+		.service = slice_or(to.service, from->service),
 		.service_subset = to.subset,
-		.namespace = either(to.namespace, from->namespace),
+		.namespace = slice_or(to.namespace, from->namespace),
 		.partition = c->chain.partition,
-		.datacenter = either(to.datacenter, from->datacenter),
+		.datacenter = slice_or(to.datacenter, from->datacenter),
 	};
 	struct vertex *v;
 
 	if (slice_equal(t.service, from->service))
-		t.service_subset = either(to.subset, from->service_subset);
+		t.service_subset = slice_or(to.subset, from->service_subset);
 	t.id = target_name(c, &t, t.partition);
 	v = vertex_of(c, "resolver", t.id);
 	if (v->target.id.size == 0)
@@ -379,7 +373,7 @@ target_fill(struct compiler *c, struct chain_target *t,
 		subset_fill(c, t, resolver);
 	t->name = dotted(c, target_name(c, t, SLICE("")),
 	    dotted(c, SLICE("internal"), c->source->trust_domain));
-	t->sni = either(e->external_sni, t->name);
+	t->sni = slice_or(e->external_sni, t->name);
 	t->is_external = e->external_sni.size > 0;
 	if (t->is_external) {
 		if (resolver->redirect != NULL)
@@ -390,7 +384,7 @@ target_fill(struct compiler *c, struct chain_target *t,
 			fail(c, EXTERNAL("failover"), &t->service);
 	} else if (!slice_equal(t->datacenter, c->source->datacenter)) {
 		t->mesh_gateway.mode =
-		    either(e->mesh_gateway.mode, c->default_mode);
+		    slice_or(e->mesh_gateway.mode, c->default_mode);
 		if (wanted.mode.size > 0 &&
 		    !slice_equal(wanted.mode, t->mesh_gateway.mode))
 			t->mesh_gateway = c->used.mesh_gateway = wanted;
@@ -557,7 +551,7 @@ splitter_compile(struct compiler *c, struct reference to, unsigned depth)
 	for (size_t i = 0; i < e->splits.count && may_descend(c, depth); i++) {
 		struct service_split *s = &e->splits.items[i];
 		struct reference next = {
-			.service = either(s->service, to.service),
+			.service = slice_or(s->service, to.service),
 			.subset = s->service_subset,
 		};
 
@@ -596,7 +590,7 @@ route_compile(struct compiler *c, struct service_route *r)
 	struct reference to = { .service = c->request->name };
 
 	if (r->destination != NULL) {
-		to.service = either(r->destination->service, to.service);
+		to.service = slice_or(r->destination->service, to.service);
 		to.subset = r->destination->service_subset;
 		to.namespace = r->destination->namespace;
 	}
@@ -844,13 +838,12 @@ chain_compile(const struct chain_source *source, const struct chain_request *q,
 		.chain.namespace = NAMESPACE,
 		.chain.partition =
 		    q->partition.data != NULL ? NAMESPACE : SLICE(""),
-		.chain.datacenter = either(q->evaluate_in, source->datacenter),
+		.chain.datacenter =
+		    slice_or(q->evaluate_in, source->datacenter),
 	};
 
-	if (q->name.size == 0) {
-		buf_put_text(why, "serviceName is required");
-		return (ERR_REFUSED);
-	}
+	if (q->name.size == 0)
+		return (FAIL(why, ERR_REFUSED, "serviceName is required"));
 	tree_init(&c.vertices);
 	proxy_defaults_read(&c);
 	c.chain.start_node = router_compile(&c, q->name);

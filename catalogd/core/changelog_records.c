@@ -65,7 +65,7 @@ static const struct form {
 	{ TABLE_INTENTIONS, &intention_type },
 	{ TABLE_ENTRIES, &config_entry_request_type },
 };
-#define FORM_COUNT (sizeof(forms) / sizeof(*forms))
+#define FORM_COUNT COUNT_OF(forms)
 
 static const struct form *
 form_of(const struct row *row)

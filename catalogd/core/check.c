@@ -27,7 +27,6 @@ definition_encode(struct state *s, const struct health_check *c)
 {
 	static const struct health_check_definition none;
 	struct buf bytes = { 0 };
-	struct slice copy;
 
 	if (c->interval.size > 0 || c->timeout.size > 0 ||
 	    c->exposed_port != 0) {
@@ -41,9 +40,7 @@ definition_encode(struct state *s, const struct health_check *c)
 		    &health_check_definition_type, &c->definition, &bytes);
 	if (bytes.size == 0)
 		return (slice(NULL, 0));
-	copy = arena_copy(&s->arena, buf_slice(&bytes));
-	buf_deinit(&bytes);
-	return (copy);
+	return (arena_take(&s->arena, &bytes));
 }
 
 struct slice

@@ -357,8 +357,7 @@ additions_settle(struct planner *p, bool is_defaults_first)
 		ENTRY_SERVICE_DEFAULTS };
 
 	trial_reset(p);
-	for (size_t k = 0;
-	     is_defaults_first && k < sizeof(first) / sizeof(*first); k++)
+	for (size_t k = 0; is_defaults_first && k < COUNT_OF(first); k++)
 		for (size_t i = 0; i < p->count; i++)
 			if (p->items[i].kind == first[k])
 				item_advance(p, &p->items[i], FORM_THEIRS);

@@ -60,7 +60,7 @@ static const struct function functions[] = {
 static const struct function *
 function_find(struct slice name)
 {
-	for (size_t i = 0; i < sizeof(functions) / sizeof(*functions); i++)
+	for (size_t i = 0; i < COUNT_OF(functions); i++)
 		if (slice_is(name, functions[i].name))
 			return (&functions[i]);
 	return (NULL);
@@ -116,9 +116,8 @@ names_are_known(struct eval *e, const struct hil_node *node)
 	if (node->kind != HIL_VARIABLE ||
 	    variable_find(e->scope, node->text) != NULL)
 		return (true);
-	buf_printf(e->why, "%d:%d: unknown variable accessed: %.*s", node->line,
-	    node->column, SLICE_ARGS(node->text));
-	return (false);
+	return (FAIL(e->why, false, "%d:%d: unknown variable accessed: %.*s",
+	    node->line, node->column, SLICE_ARGS(node->text)));
 }
 
 /* --- Second pass: types (check_types.go). --- */
@@ -207,10 +206,9 @@ types_are_right(struct eval *e, const struct hil_node *node)
 	if (node->kind != HIL_ARITHMETIC || node->sign != '%' ||
 	    type_of(node) != TYPE_NUMBER)
 		return (true);
-	buf_printf(e->why,
+	return (FAIL(e->why, false,
 	    "At column %d, line %d: modulo cannot be used with floats",
-	    node->column, node->line);
-	return (false);
+	    node->column, node->line));
 }
 
 /* --- Third pass: values (eval.go, builtins.go). --- */
@@ -233,8 +231,7 @@ conversion_fail(struct eval *e, const char *function, const char *parser,
 	buf_printf(
 	    e->why, "__builtin_%s: strconv.%s: parsing ", function, parser);
 	buf_put_quoted(e->why, text);
-	buf_printf(e->why, ": %s", mistake);
-	return (false);
+	return (FAIL(e->why, false, ": %s", mistake));
 }
 
 static bool
@@ -303,10 +300,9 @@ integers_join(struct eval *e, char sign, int64_t a, int64_t b, int64_t *out)
 {
 	uint64_t left = (uint64_t)a, right = (uint64_t)b;
 
-	if ((sign == '/' || sign == '%') && b == 0) {
-		buf_put_text(e->why, "__builtin_IntMath: divide by zero");
-		return (false);
-	}
+	if ((sign == '/' || sign == '%') && b == 0)
+		return (
+		    FAIL(e->why, false, "__builtin_IntMath: divide by zero"));
 	if (sign == '+')
 		*out = (int64_t)(left + right);
 	else if (sign == '-')
@@ -395,8 +391,7 @@ eval_output(struct eval *e, const struct hil_node *node, struct value *out)
 			buf_put_slice(&text, v.text);
 	}
 	out->type = TYPE_ANY_TEXT;
-	out->text = arena_copy(e->arena, buf_slice(&text));
-	buf_deinit(&text);
+	out->text = arena_take(e->arena, &text);
 	return (is_done);
 }
 

@@ -36,7 +36,7 @@ base_take(struct slice *text)
 
 	if (text->size < 2 || text->data[0] != '0')
 		return (10);
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+	for (size_t i = 0; i < COUNT_OF(rows); i++)
 		if (text->size >= 3 &&
 		    (text->data[1] | 0x20) == rows[i].letter) {
 			*text = slice_tail(*text, 2);

@@ -317,7 +317,7 @@ scan_inside(struct parser *p)
 		return (TOKEN_CLOSE);
 	}
 	p->sign = (char)rune;
-	for (size_t i = 0; i < sizeof(marks) / sizeof(*marks); i++)
+	for (size_t i = 0; i < COUNT_OF(marks); i++)
 		if (marks[i].rune == rune)
 			return (marks[i].token);
 	backup(p);
@@ -617,6 +617,5 @@ hil_parse(struct slice text, struct arena *arena, struct hil_node **root,
 	buf_deinit(&p.text);
 	if (p.mistake == NULL)
 		return (ERR_OK);
-	buf_printf(why, "parse error: %s", p.mistake);
-	return (ERR_INVALID);
+	return (FAIL(why, ERR_INVALID, "parse error: %s", p.mistake));
 }

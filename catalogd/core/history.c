@@ -105,16 +105,14 @@ history_rewind(const struct state *s, struct key_range range, uint64_t index,
 	struct key_changes firsts = history_changes(s, range, index, arena);
 	uint64_t reach = reach_of(s, range, firsts);
 
-	if (index > changelog_end(s)) {
-		buf_printf(why, HISTORY_AHEAD " %ju: it is at %ju",
-		    (uintmax_t)index, (uintmax_t)changelog_end(s));
-		return (ERR_REFUSED);
-	}
-	if (index < reach) {
-		buf_printf(why, HISTORY_GONE " %ju: it begins at %ju",
-		    (uintmax_t)index, (uintmax_t)reach);
-		return (ERR_REFUSED);
-	}
+	if (index > changelog_end(s))
+		return (
+		    FAIL(why, ERR_REFUSED, HISTORY_AHEAD " %ju: it is at %ju",
+			(uintmax_t)index, (uintmax_t)changelog_end(s)));
+	if (index < reach)
+		return (FAIL(why, ERR_REFUSED,
+		    HISTORY_GONE " %ju: it begins at %ju", (uintmax_t)index,
+		    (uintmax_t)reach));
 	firsts_keep(&firsts);
 	assert(range.is_prefix || firsts.count <= 1);
 	*out = firsts;
@@ -126,10 +124,9 @@ history_check(struct key_change first, uint64_t index, struct buf *why)
 {
 	if (!first.row->lacks_old)
 		return (ERR_OK);
-	buf_printf(why,
+	return (FAIL(why, ERR_REFUSED,
 	    HISTORY_GONE " %ju for the key \"%.*s\": its past is "
 			 "excluded (history.exclude), "
 			 "was forgotten, or took too much room",
-	    (uintmax_t)index, SLICE_ARGS(first.key));
-	return (ERR_REFUSED);
+	    (uintmax_t)index, SLICE_ARGS(first.key)));
 }

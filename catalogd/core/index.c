@@ -66,7 +66,7 @@ kind_is_known(struct slice kind)
 	static const char *const kinds[] = { "typical", "connect-proxy",
 		"mesh-gateway", "terminating-gateway", "ingress-gateway" };
 
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
+	for (size_t i = 0; i < COUNT_OF(kinds); i++)
 		if (slice_equal_fold(kind, slice_of_text(kinds[i])))
 			return (true);
 	return (false);

@@ -63,14 +63,6 @@ pack_texts(struct packer *p, struct slice_list *list)
 	list->items = items;
 }
 
-int
-pack_compare(const void *a, const void *b)
-{
-	const struct slice *left = a, *right = b;
-
-	return (slice_compare(*left, *right));
-}
-
 void
 pack_pairs(struct packer *p, struct pair_list *list)
 {
@@ -86,7 +78,7 @@ pack_pairs(struct packer *p, struct pair_list *list)
 			items[i] = item;
 	}
 	if (p->base != NULL && list->count > 1)
-		qsort(items, list->count, sizeof(*items), pack_compare);
+		qsort(items, list->count, sizeof(*items), slice_order);
 	list->items = items;
 }
 
@@ -105,7 +97,7 @@ pack_addresses(struct packer *p, struct service_row *s)
 			items[i] = item;
 	}
 	if (p->base != NULL && s->address_count > 1)
-		qsort(items, s->address_count, sizeof(*items), pack_compare);
+		qsort(items, s->address_count, sizeof(*items), slice_order);
 	s->addresses = items;
 }
 
@@ -200,7 +192,7 @@ pack_container(
 	if (p->base == NULL)
 		return;
 	if (is_map && list.count > 1)
-		qsort(list.items, list.count, size, pack_compare);
+		qsort(list.items, list.count, size, slice_order);
 	memcpy(member, &list, sizeof(list));
 }
 

@@ -21,8 +21,6 @@ void pack_slice(struct packer *, struct slice *text);
 /* Copy an array. The caller then packs the texts that its elements point to. */
 void *pack_items(struct packer *, void *items, size_t count, size_t size);
 void pack_texts(struct packer *, struct slice_list *list);
-/* Compares pairs, or tagged addresses, by key, which is their first member. */
-int pack_compare(const void *a, const void *b);
 void pack_pairs(struct packer *, struct pair_list *list);
 void pack_addresses(struct packer *, struct service_row *s);
 /* A key of names, followed by raw bytes. */

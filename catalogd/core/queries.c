@@ -88,17 +88,14 @@ query_resolve(const struct state *s, struct slice id_or_name,
 {
 	struct row *row = NULL;
 
-	if (id_or_name.size == 0) {
-		buf_put_text(why, "Missing Query ID");
-		return (ERR_REFUSED);
-	}
+	if (id_or_name.size == 0)
+		return (FAIL(why, ERR_REFUSED, "Missing Query ID"));
 	if (uuid_is_valid(id_or_name) &&
 	    query_find(s, id_or_name, &row, why) == ERR_OK && row != NULL) {
-		if (query_is_template(QUERY_OF(row))) {
-			buf_put_text(why, "prepared query templates can only "
-					  "be resolved up by name, not by ID");
-			return (ERR_REFUSED);
-		}
+		if (query_is_template(QUERY_OF(row)))
+			return (FAIL(why, ERR_REFUSED,
+			    "prepared query templates can only "
+			    "be resolved up by name, not by ID"));
 		*query = *QUERY_OF(row);
 		return (ERR_OK);
 	}

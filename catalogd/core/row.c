@@ -799,7 +799,7 @@ pairs_same(const struct pair_list *a, const struct pair_list *b)
 	assert(b->items != NULL);
 	for (size_t i = 0; i < a->count; i++) {
 		const struct pair *other = bsearch(&a->items[i], b->items,
-		    b->count, sizeof(*b->items), pack_compare);
+		    b->count, sizeof(*b->items), slice_order);
 
 		if (other == NULL ||
 		    !slice_equal(a->items[i].value, other->value))

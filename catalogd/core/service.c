@@ -48,14 +48,11 @@ part_encode(struct state *s, const struct type *type, const void *part,
     const void *zero)
 {
 	struct buf bytes = { 0 };
-	struct slice copy;
 
 	if (type_equal(type, part, zero))
 		return (slice(NULL, 0));
 	type_encode(type, part, &bytes);
-	copy = arena_copy(&s->arena, buf_slice(&bytes));
-	buf_deinit(&bytes);
-	return (copy);
+	return (arena_take(&s->arena, &bytes));
 }
 
 /* Consul's ValidateWeights. Invalid weights are replaced by 1 and 1 without an

@@ -124,22 +124,13 @@ session_destroy(struct state *s, struct row *row)
 }
 
 static bool
-texts_have(const struct slice_list *list, struct slice text)
-{
-	for (size_t i = 0; i < list->count; i++)
-		if (slice_equal_fold(list->items[i], text))
-			return (true);
-	return (false);
-}
-
-static bool
 is_bound_to(
     const struct session *session, struct slice node, struct slice check_id)
 {
 	if (!slice_equal_fold(session->node, node))
 		return (false);
-	if (texts_have(&session->checks, check_id) ||
-	    texts_have(&session->node_checks, check_id))
+	if (slices_have_fold(&session->checks, check_id) ||
+	    slices_have_fold(&session->node_checks, check_id))
 		return (true);
 	for (size_t i = 0; i < session->service_checks.count; i++)
 		if (slice_equal_fold(

@@ -20,7 +20,7 @@ static const enum order sequence[] = { ORDER_NODES, ORDER_SERVICES,
 	ORDER_KV, ORDER_TOMBSTONES, ORDER_QUERIES, ORDER_AUTOPILOT, ORDER_CA,
 	ORDER_INTENTIONS, ORDER_ENTRIES, ORDER_WITHDRAWALS, ORDER_SAFEGUARDS,
 	ORDER_KEPT, ORDER_INDEXES };
-#define STAGES	    (sizeof(sequence) / sizeof(*sequence))
+#define STAGES	    COUNT_OF(sequence)
 #define NODE_STAGES 3
 
 struct snapshot {
@@ -161,28 +161,25 @@ write_check(struct snapshot *snap, struct row *row, struct buf *out)
 }
 
 static void
-write_session(struct snapshot *snap, struct row *row, struct buf *out)
+write_session(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
-	(void)snap;
 	record_write(FSM_SESSION, &session_type, SESSION_OF(row), out);
 }
 
 static void
-write_kv(struct snapshot *snap, struct row *row, struct buf *out)
+write_kv(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
-	(void)snap;
 	record_write(FSM_KVS, &dir_entry_type, KV_OF(row), out);
 }
 
 static void
-write_tombstone(struct snapshot *snap, struct row *row, struct buf *out)
+write_tombstone(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
 	const struct dir_entry entry = {
 		.key = TOMBSTONE_OF(row)->key,
 		.indexes = { .modify_index = TOMBSTONE_OF(row)->index },
 	};
 
-	(void)snap;
 	record_write(FSM_TOMBSTONE, &dir_entry_type, &entry, out);
 }
 
@@ -198,84 +195,74 @@ write_coordinate(struct snapshot *snap, struct row *row, struct buf *out)
 }
 
 static void
-write_intention(struct snapshot *snap, struct row *row, struct buf *out)
+write_intention(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
-	(void)snap;
 	record_write(FSM_INTENTION, &intention_type, INTENTION_OF(row), out);
 }
 
 static void
-write_query(struct snapshot *snap, struct row *row, struct buf *out)
+write_query(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
-	(void)snap;
 	record_write(FSM_QUERY, &prepared_query_type, QUERY_OF(row), out);
 }
 
 static void
-write_entry(struct snapshot *snap, struct row *row, struct buf *out)
+write_entry(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
 	const struct config_entry_request r = { .entry = *ENTRY_OF(row) };
 
-	(void)snap;
 	record_write(FSM_CONFIG_ENTRY, &config_entry_request_type, &r, out);
 }
 
 static void
-write_withdrawal(struct snapshot *snap, struct row *row, struct buf *out)
+write_withdrawal(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
-	(void)snap;
 	record_write(FSM_WITHDRAWAL, &withdrawal_type, WITHDRAWAL_OF(row), out);
 }
 
 static void
-write_safeguard(struct snapshot *snap, struct row *row, struct buf *out)
+write_safeguard(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
-	(void)snap;
 	record_write(FSM_SAFEGUARD, &safeguard_type, SAFEGUARD_OF(row), out);
 }
 
 static void
-write_autopilot(struct snapshot *snap, struct row *row, struct buf *out)
+write_autopilot(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
-	(void)snap;
 	record_write(
 	    FSM_AUTOPILOT, &autopilot_config_type, AUTOPILOT_OF(row), out);
 }
 
 static void
-write_ca(struct snapshot *snap, struct row *row, struct buf *out)
+write_ca(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
 	const struct ca_row *ca = CA_OF(row);
 
-	(void)snap;
 	record_write(ca->type, fsm_kind_of(ca->type).record, &ca->object, out);
 }
 
 static void
-write_acl(struct snapshot *snap, struct row *row, struct buf *out)
+write_acl(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
 	const struct acl_kind_row *kind = &acl_kinds[ACL_KIND_OF(row)];
 
-	(void)snap;
 	record_write(kind->set_entry, kind->type, ACL_OF(row), out);
 }
 
 static void
-write_index(struct snapshot *snap, struct row *row, struct buf *out)
+write_index(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
 	const struct index_entry entry = {
 		.key = INDEX_OF(row)->name,
 		.value = INDEX_OF(row)->value,
 	};
 
-	(void)snap;
 	record_write(FSM_INDEX, &index_entry_type, &entry, out);
 }
 
 static void
-write_kept(struct snapshot *snap, struct row *row, struct buf *out)
+write_kept(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
-	(void)snap;
 	buf_put_slice(out, KEPT_OF(row)->record);
 }
 

@@ -175,7 +175,7 @@ static const struct kept_name {
 const char *
 snapshot_kept_name(uint8_t type)
 {
-	for (size_t i = 0; i < sizeof(kept_names) / sizeof(*kept_names); i++)
+	for (size_t i = 0; i < COUNT_OF(kept_names); i++)
 		if (kept_names[i].type == type)
 			return (kept_names[i].name);
 	return (NULL);
@@ -202,8 +202,7 @@ kept_load(struct snapshot_load *load, uint8_t type, struct slice body)
 static enum err
 type_refuse(struct buf *why, uint8_t type)
 {
-	buf_printf(why, "Unrecognized msg type: %u", type);
-	return (ERR_UNAVAILABLE);
+	return (FAIL(why, ERR_UNAVAILABLE, "Unrecognized msg type: %u", type));
 }
 
 static enum err
@@ -233,7 +232,7 @@ record_load(struct snapshot_load *load, uint8_t type, struct reader *from)
 		ca_load(load->state, type, record);
 		return (ERR_OK);
 	}
-	assert(type < sizeof(loaders) / sizeof(*loaders));
+	assert(type < COUNT_OF(loaders));
 	assert(loaders[type] != NULL);
 	return (loaders[type](load, record));
 }

@@ -203,17 +203,15 @@ template_render(const struct prepared_query *q, struct slice name,
 		{ SLICE("agent.segment"), segment },
 	};
 	struct hil_scope scope = {
-		.variables = { variables,
-		    sizeof(variables) / sizeof(*variables) },
+		.variables = { variables, COUNT_OF(variables) },
 		.groups = groups,
 	};
 	enum err err;
 
 	if (!slice_is(q->template.type, TEMPLATE_NAME_PREFIX_MATCH)) {
 		buf_reset(why);
-		buf_printf(why, "Bad Template.Type '%.*s'",
-		    SLICE_ARGS(q->template.type));
-		return (ERR_INVALID);
+		return (FAIL(why, ERR_INVALID, "Bad Template.Type '%.*s'",
+		    SLICE_ARGS(q->template.type)));
 	}
 	*out = *q;
 	blanks_of(&t, &out->service);

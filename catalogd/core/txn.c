@@ -291,7 +291,7 @@ kv_run(struct txn *t, const struct txn_kv_op *op)
 	};
 	struct dir_entry entry = op->dir_ent;
 
-	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
+	for (size_t i = 0; i < COUNT_OF(verbs); i++)
 		if (slice_is(op->verb, verbs[i].verb))
 			return (verbs[i].run(t, &entry));
 	return (state_refuse(
@@ -384,7 +384,7 @@ node_run(struct txn *t, const struct txn_node_op *op)
 		{ "delete-cas", on_node_delete_cas },
 	};
 
-	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
+	for (size_t i = 0; i < COUNT_OF(verbs); i++)
 		if (slice_is(op->verb, verbs[i].verb))
 			return (verbs[i].run(t, &op->node));
 	return (state_refuse(
@@ -476,7 +476,7 @@ service_run(struct txn *t, const struct txn_service_op *op)
 		{ "delete-cas", on_service_delete_cas },
 	};
 
-	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
+	for (size_t i = 0; i < COUNT_OF(verbs); i++)
 		if (slice_is(op->verb, verbs[i].verb))
 			return (verbs[i].run(t, op->node, &op->service));
 	return (state_refuse(
@@ -568,7 +568,7 @@ check_run(struct txn *t, const struct txn_check_op *op)
 	    withdrawal_guard(t->state, op->check.node, op->check.check_id) !=
 		ERR_OK)
 		return (ERR_REFUSED);
-	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
+	for (size_t i = 0; i < COUNT_OF(verbs); i++)
 		if (slice_is(op->verb, verbs[i].verb))
 			return (verbs[i].run(t, &op->check));
 	return (state_refuse(
@@ -639,7 +639,7 @@ verb_writes(struct slice verb)
 	static const char *const verbs[] = { "set", "cas", "lock", "unlock",
 		"delete", "delete-cas", "delete-tree" };
 
-	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
+	for (size_t i = 0; i < COUNT_OF(verbs); i++)
 		if (slice_is(verb, verbs[i]))
 			return (true);
 	return (false);

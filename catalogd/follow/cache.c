@@ -193,10 +193,8 @@ cache_find(struct follower *w, enum method method, const void *request)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	tell(timer->data, VIEW_ON_TIMER);
 }
 
@@ -355,12 +353,11 @@ content_apply(
 }
 
 bool
-host_view_apply(struct follow *f, struct cached_view *v,
+host_view_apply(struct follow *f UNUSED, struct cached_view *v,
     const struct view_ticket *t, struct slice content)
 {
 	struct cache_entry *e = cache_entry_of(v);
 
-	(void)f;
 	if (!content_apply(e, t, content)) {
 		log_error("agent.client", "a server has sent a malformed view",
 		    "method=%s", method_rows[method_of(e)].name);

@@ -281,13 +281,11 @@ view_tend(struct shared_view *v)
 /* A client that moves to this server can bring thousands of new views. Their
  * scans take seconds in all, so they must not run in one turn. */
 static void
-on_view_timer(struct ev_loop *loop, ev_timer *timer, int events)
+on_view_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct shared_view *v = timer->data;
 	struct feed *feed = &v->owner->feed;
 
-	(void)loop;
-	(void)events;
 	if (v->is_scheduled && feed->scan_count++ >= SCANS_AT_ONCE)
 		TAILQ_INSERT_TAIL(&feed->due, v, among_due);
 	else
@@ -450,11 +448,10 @@ enter(struct subscription *s)
 
 /* A change of the rights ends the wait, as it ends a blocking read. */
 static void
-on_authorized(struct daemon *d, struct call *call, const void *request)
+on_authorized(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct subscription *s = call->keeper;
 
-	(void)request;
 	if (judge_has_changed(call)) {
 		s->wish.waits = false;
 		s->needed = catalogd_of(d)->applied;
@@ -483,12 +480,11 @@ still_has_rights(struct subscription *s)
 }
 
 static void
-on_sweep(struct ev_loop *loop, ev_timer *timer, int events)
+on_sweep(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 {
 	struct feed *feed = timer->data;
 	struct subscription *s;
 
-	(void)events;
 	for (size_t i = 0; i < SWEEP_BATCH && feed->unswept > 0; i++) {
 		feed->unswept--;
 		if ((s = TAILQ_FIRST(&feed->all)) == NULL)
@@ -529,13 +525,11 @@ feed_review(struct catalogd *c, struct thing token)
 /* --- Time. --- */
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct subscription *s = timer->data;
 	struct instant now = instant_now();
 
-	(void)loop;
-	(void)events;
 	if (is_behind(s) && !instant_before(now, floor_deadline(s))) {
 		s->is_late = true;
 		/* No server is ahead of the leader, so the agent's index is

@@ -121,8 +121,7 @@ forwarded_mark(struct catalogd *c, struct call *call, const void *request,
 	    read_mode_of(followed_options(c, call->method, request)),
 	    followed_realm(call->method), instant_now());
 	wish_put(&wish, call->body, &body);
-	call->body = arena_copy(&call->arena, buf_slice(&body));
-	buf_deinit(&body);
+	call->body = arena_take(&call->arena, &body);
 	return (true);
 }
 

@@ -96,11 +96,10 @@ check_answer(struct catalogd *c, struct call *call, const struct view_check *q)
 }
 
 static void
-on_pulse(void *arg, bool is_over)
+on_pulse(void *arg, bool is_over UNUSED)
 {
 	struct pulse *p = arg;
 
-	(void)is_over;
 	p->call->on_cancel = NULL;
 	check_answer(p->owner, p->call, p->request);
 }

@@ -66,9 +66,9 @@ host_read_forward(struct follow *f, struct waiting_read *r)
 }
 
 void
-host_read_fail(struct follow *f, struct waiting_read *r, struct slice why)
+host_read_fail(
+    struct follow *f UNUSED, struct waiting_read *r, struct slice why)
 {
-	(void)f;
 	call_fail_text(release(r)->call, why);
 }
 
@@ -196,12 +196,10 @@ host_call_confirmation(struct follow *f, struct confirmation *round)
 /* --- Calls that come in. --- */
 
 static void
-on_wait_over(struct ev_loop *loop, ev_timer *timer, int events)
+on_wait_over(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct waiting_call *w = timer->data;
 
-	(void)loop;
-	(void)events;
 	read_wait_over(&w->owner->core, &w->read, instant_now());
 }
 

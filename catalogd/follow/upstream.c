@@ -77,10 +77,8 @@ on_pulse(void *arg, const struct answer *answer)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	upstream_tell(timer->data, UPSTREAM_TIMER);
 }
 
@@ -192,9 +190,8 @@ host_upstream_publish(struct follow *f, struct instant timer)
 }
 
 struct duration
-host_jitter(struct follow *f, struct duration pause)
+host_jitter(struct follow *f UNUSED, struct duration pause)
 {
-	(void)f;
 	return (
 	    NANOSECONDS(pause.ns - entropy_below((uint32_t)(pause.ns / 2))));
 }

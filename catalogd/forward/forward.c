@@ -75,7 +75,7 @@ where_of(enum method method)
 		{ METHOD_ACL_ReplicationStatus, AT_LEADER },
 	};
 
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+	for (size_t i = 0; i < COUNT_OF(rows); i++)
 		if (rows[i].method == method)
 			return (rows[i].where);
 	return (BY_KIND);
@@ -146,12 +146,10 @@ is_prompt(const struct forward *f)
 }
 
 static void
-on_silence(struct ev_loop *loop, ev_timer *w, int events)
+on_silence(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	const struct forward *f = w->data;
 
-	(void)loop;
-	(void)events;
 	duty_fail(DUTY_FORWARD, "%.*s does not answer", SLICE_ARGS(f->address));
 }
 
@@ -214,12 +212,10 @@ list_enter(struct forward *f, struct forwards *list)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct forward *f = w->data;
 
-	(void)loop;
-	(void)events;
 	list_leave(f);
 	try(f);
 }
@@ -564,8 +560,7 @@ put_within_rate(struct forward *f, struct slice address)
 	if (sending == SENDING_IF_SPARED) {
 		f->is_over_rate = true;
 		mark_put(&body, call->body, MARK_OVER_RATE, SLICE("yes"));
-		call->body = arena_copy(&call->arena, buf_slice(&body));
-		buf_deinit(&body);
+		call->body = arena_take(&call->arena, &body);
 	}
 	put(f, address);
 }
@@ -597,7 +592,7 @@ try_as_client(struct forward *f)
  * if Status.Leader waits for the next one, rather than say that there is none.
  */
 static bool
-awaits_successor(struct forward *f)
+awaits_next_leader(struct forward *f)
 {
 	const struct raft_view *raft = &f->owner->raft;
 
@@ -617,7 +612,7 @@ try_as_server(struct forward *f)
 	const struct raft_view *raft = &f->owner->raft;
 	enum verdict verdict = verdict_of(f);
 
-	if (awaits_successor(f))
+	if (awaits_next_leader(f))
 		return;
 	if (verdict == FOR_US) {
 		sole_measure(f);

@@ -82,8 +82,8 @@ laggards_member(struct laggards *all, const struct serf_member *m, bool is_wan)
 	l = xcalloc(1, sizeof(*l));
 	l->name = arena_copy(&l->arena, m->name);
 	l->datacenter = arena_copy(&l->arena, member_tag(m, "dc"));
-	l->release = member_is_later(m) ? RELEASE_LAST : laggards_release_of(m);
-	if (member_is_later(m))
+	l->release = member_is_newer(m) ? RELEASE_LAST : laggards_release_of(m);
+	if (member_is_newer(m))
 		l->later = arena_text(&l->arena, member_version(m));
 	l->is_wan = is_wan;
 	LIST_INSERT_HEAD(all, l, entry);
@@ -159,9 +159,8 @@ laggards_release_of_entry(const struct config_entry *e)
 typedef const char *find_fn(const void *member);
 
 static const char *
-always(const void *member)
+always(const void *member UNUSED)
 {
-	(void)member;
 	return ("");
 }
 
@@ -324,7 +323,7 @@ is_replicated(enum method method)
 }
 
 bool
-laggards_later_lacks(const char *version, enum method method,
+laggards_newer_lacks(const char *version, enum method method,
     const void *request, struct buf *what)
 {
 	const struct type *type = method_rows[method].request;
@@ -361,7 +360,7 @@ laggards_refuse_request(const struct laggards *all, enum method method,
 		if (l->later != NULL && !is_own &&
 		    (is_replicated(method) ||
 			slice_equal(l->datacenter, datacenter)) &&
-		    laggards_later_lacks(l->later, method, request, why)) {
+		    laggards_newer_lacks(l->later, method, request, why)) {
 			buf_printf(why, " is not in Consul %s, which %.*s runs",
 			    l->later, SLICE_ARGS(l->name));
 			return (true);
@@ -383,9 +382,9 @@ laggards_refuse_request(const struct laggards *all, enum method method,
 	return (is_refused);
 }
 
-/* Returns the version of some server of a later Consul, or NULL. */
+/* Returns the version of some server of a newer Consul, or NULL. */
 static const char *
-later_find(const struct laggards *all)
+newer_server_find(const struct laggards *all)
 {
 	const struct laggard *l = LIST_FIRST(all);
 
@@ -408,13 +407,12 @@ laggards_refuse(struct catalogd *c, struct call *call, const void *request)
 		    sizeof(datacenter));
 	if (datacenter.size == 0)
 		datacenter = slice_of_text(c->daemon->config->datacenter);
-	/* A later Consul has "delete" without an ID for this. */
+	/* A newer Consul has "delete" without an ID for this. */
 	if (call->method == METHOD_Intention_Apply &&
-	    later_find(&c->laggards) != NULL &&
+	    newer_server_find(&c->laggards) != NULL &&
 	    slice_is(mark_get(call->body, "Op"), "delete-exact")) {
 		mark_put(&why, call->body, "Op", SLICE("delete"));
-		call->body = arena_copy(&call->arena, buf_slice(&why));
-		buf_deinit(&why);
+		call->body = arena_take(&call->arena, &why);
 	}
 	if (!laggards_refuse_request(&c->laggards, call->method, request,
 		edge_peer(call->edge) == DAEMON_httpd, datacenter, &why))
@@ -549,7 +547,7 @@ void
 laggards_review(struct catalogd *c)
 {
 	const char *version = c->leader.is_leading && place_is_primary(c)
-				  ? later_find(&c->laggards)
+				  ? newer_server_find(&c->laggards)
 				  : NULL;
 	struct buf what = { 0 };
 	const struct row *row;
@@ -564,7 +562,7 @@ laggards_review(struct catalogd *c)
 			buf_put_text(&what, "such Permissions, and denies");
 	STATE_EACH(c->state, ORDER_ENTRIES, SLICE(""), row)
 		if (version != NULL && what.size == 0)
-			laggards_later_lacks(version, METHOD_ConfigEntry_Apply,
+			laggards_newer_lacks(version, METHOD_ConfigEntry_Apply,
 			    &(struct config_entry_request){
 				.entry = *ENTRY_OF(row) },
 			    &what);

@@ -53,7 +53,7 @@ bool laggards_are_here(const struct catalogd *, enum release);
 /* Returns the first release that can keep this entry. */
 enum release laggards_release_of_entry(const struct config_entry *);
 /* Returns true, after appending what, if this Consul lacks a request's part. */
-bool laggards_later_lacks(
+bool laggards_newer_lacks(
     const char *version, enum method, const void *request, struct buf *what);
 /* Returns true, after appending why, if a laggard would lose a part of a
  * request for this datacenter. `is_of_user`: httpd has sent it. */
@@ -68,14 +68,14 @@ bool laggards_refuse_tls(struct catalogd *, const struct config_entry *,
 bool laggards_refuse(struct catalogd *, struct call *, const void *request);
 
 /* Returns true, after appending why, if a laggard of our datacenter stands in
- * the way of restoring this state. `is_converted`: it is a later Consul's. */
+ * the way of restoring this state. `is_converted`: it is a newer Consul's. */
 bool laggards_refuse_restore(struct catalogd *, const struct state *,
     bool is_converted, struct buf *why);
 /* Returns true, after appending why, if this server lags, and would lose a part
  * of our state. */
 bool laggards_refuse_server(
     struct catalogd *, const struct serf_member *, struct buf *why);
-/* Let the primary's leader report what a later Consul cannot copy from it. */
+/* Let the primary's leader report what a newer Consul cannot copy from it. */
 void laggards_review(struct catalogd *);
 
 #endif

@@ -76,12 +76,10 @@ is_spared(struct catalogd *c, struct call *call, const void *request)
 }
 
 static void
-on_refusal_due(struct ev_loop *loop, ev_timer *timer, int events)
+on_refusal_due(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct refusal *r = timer->data;
 
-	(void)loop;
-	(void)events;
 	r->call->on_cancel = NULL;
 	call_fail_text(r->call, r->text);
 }
@@ -220,14 +218,13 @@ key_set(struct catalogd *c, struct stored_limit *l)
 
 /* Follow the addresses of nodes, and warn of the limits that refuse calls. */
 static void
-on_review(struct ev_loop *loop, ev_timer *timer, int events)
+on_review(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 {
 	struct catalogd *c = timer->data;
 	struct slice causes[WARNINGS_MAX];
 	struct arena arena = { 0 };
 	size_t count = 0;
 
-	(void)events;
 	for (size_t i = 0; i < c->limiters.stored_count; i++) {
 		struct stored_limit *l = &c->limiters.stored[i];
 

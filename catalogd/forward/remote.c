@@ -24,16 +24,13 @@ mark_add(struct slice request, struct arena *arena)
 {
 	struct reader in = box_open(request);
 	struct buf out = { 0 };
-	struct slice marked;
 
 	pack_map(&out, unpack_map(&in) + 1);
 	pack_text(&out, MARK);
 	pack_bool(&out, true);
 	buf_put_slice(&out, in.rest);
 	box_close(request, &out, 0);
-	marked = arena_copy(arena, buf_slice(&out));
-	buf_deinit(&out);
-	return (marked);
+	return (arena_take(arena, &out));
 }
 
 static bool
@@ -83,10 +80,8 @@ fail(struct remote *r)
 }
 
 static void
-on_refusal(struct ev_loop *loop, ev_timer *w, int events)
+on_refusal(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	fail(w->data);
 }
 

@@ -3,8 +3,8 @@
  * are, unless ACLs apply (acl/routed.h).
  *
  * If that daemon dies during a call that may be repeated (AGAIN in
- * rpc_methods.h), the call is sent again to its successor. The client only sees
- * that it takes longer.
+ * rpc_methods.h), the call is sent again to its replacement. The client only
+ * sees that it takes longer.
  */
 #include "catalogd/acl/judge.h"
 #include "catalogd/acl/routed.h"

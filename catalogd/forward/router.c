@@ -265,7 +265,7 @@ router_member(struct catalogd *c, const struct serf_member *m)
 		mark_up(s);
 	}
 	s->is_alive = m->status == MEMBER_ALIVE;
-	s->is_later = member_is_later(m);
+	s->is_newer = member_is_newer(m);
 	s->acl_mode = acl_mode_of(m);
 	s->is_reported = true;
 	address_review(&c->router, address);
@@ -285,13 +285,12 @@ router_gossipd_up(struct catalogd *c)
 }
 
 static void
-on_tick(struct ev_loop *loop, ev_timer *w, int events)
+on_tick(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 	struct wan_server *s, *next;
 	bool is_needed = false;
 
-	(void)events;
 	for (s = TAILQ_FIRST(&c->router.servers); s != NULL; s = next) {
 		next = TAILQ_NEXT(s, entry);
 		if (!s->is_reported && members_settled(&c->leader.members))
@@ -336,7 +335,7 @@ router_others(const struct catalogd *c, struct arena *arena)
 	return (names);
 }
 
-/* Are the servers of a later Consul a minority in this one's datacenter? The
+/* Are the servers of a newer Consul a minority in this one's datacenter? The
  * others then keep them out of their Raft. */
 static bool
 is_outnumbered(const struct wan_server *s)
@@ -347,7 +346,7 @@ is_outnumbered(const struct wan_server *s)
 	TAILQ_FOREACH(other, &s->owner->router.servers, entry)
 		if (other->is_alive &&
 		    slice_equal(other->datacenter, s->datacenter))
-			lead += other->is_later ? 1 : -1;
+			lead += other->is_newer ? 1 : -1;
 	return (lead < 0);
 }
 
@@ -361,7 +360,7 @@ router_pick(struct catalogd *c, struct slice datacenter, struct slice *why)
 		if (s->is_replaced || !slice_equal(s->datacenter, datacenter))
 			continue;
 		is_known = true;
-		if (!s->is_down && !(s->is_later && is_outnumbered(s)) &&
+		if (!s->is_down && !(s->is_newer && is_outnumbered(s)) &&
 		    (best == NULL || (s->is_alive && !best->is_alive)))
 			best = s;
 	}

@@ -34,7 +34,7 @@ struct wan_server {
 	struct slice address; /* "ip:port" of its RPC */
 	enum acl_mode acl_mode;
 	bool is_alive;	  /* according to gossip */
-	bool is_later;	  /* it runs Consul 1.9 or later */
+	bool is_newer;	  /* it runs Consul 1.9 or later */
 	bool is_reported; /* by the current gossipd */
 	bool is_replaced; /* another datacenter's server has the address */
 	uint64_t cause;	  /* a hash of the last error that was logged */

@@ -221,13 +221,11 @@ shuffle(struct servers *s)
 }
 
 static void
-on_rebalance(struct ev_loop *loop, ev_timer *w, int events)
+on_rebalance(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 	struct servers *s = &c->servers;
 
-	(void)loop;
-	(void)events;
 	if (s->count == 0 || s->ping != 0)
 		return;
 	if (!is_skewed(s)) {
@@ -253,8 +251,8 @@ servers_sync_soon(struct catalogd *c)
 static void
 server_update(struct catalogd *c, const struct serf_member *m)
 {
-	bool is_stray = c->servers.are_later ? member_release(m).size > 0
-					     : member_is_later(m);
+	bool is_stray = c->servers.are_newer ? member_release(m).size > 0
+					     : member_is_newer(m);
 
 	if ((m->status == MEMBER_ALIVE || m->status == MEMBER_LEAVING) &&
 	    member_is_server(m, c->daemon->config->datacenter) && !is_stray)
@@ -271,8 +269,8 @@ servers_member(struct catalogd *c, const struct serf_member *m)
 	size_t before = s->count;
 
 	if (slice_is(member_tag(m, "role"), "consul") &&
-	    s->are_later != members_are_later(&c->leader.members)) {
-		s->are_later = !s->are_later;
+	    s->are_newer != members_are_newer(&c->leader.members)) {
+		s->are_newer = !s->are_newer;
 		SERVERS_EACH(&c->leader.members, other)
 			server_update(c, &other->serf);
 	}

@@ -35,7 +35,7 @@ struct server {
 struct servers {
 	struct server *items; /* in the order of use */
 	size_t count;
-	bool are_later; /* members_are_later(); the other kind is left out */
+	bool are_newer; /* members_are_newer(); the other kind is left out */
 	ev_timer rebalance; /* runs on client agents only */
 	size_t pinged;	    /* servers that failed in this rebalancing */
 	uint64_t ping;	    /* the id of the open ping, or 0 */

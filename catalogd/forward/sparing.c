@@ -121,34 +121,31 @@ holder_of(const struct catalogd *c, struct slice key)
 }
 
 static bool
-is_held(struct catalogd *c, struct call *call, const void *request)
+is_held(struct catalogd *c, struct call *call UNUSED, const void *request)
 {
 	const struct dir_entry *entry =
 	    &((const struct kvs_request *)request)->dir_ent;
 
-	(void)call;
 	return (entry->session.size > 0 &&
 		slice_equal(holder_of(c, entry->key), entry->session));
 }
 
 static bool
-is_locked(struct catalogd *c, struct call *call, const void *request)
+is_locked(struct catalogd *c, struct call *call UNUSED, const void *request)
 {
 	const struct key_request *q = request;
 
-	(void)call;
 	return (holder_of(c, q->key).size > 0);
 }
 
 static bool
-is_alive(struct catalogd *c, struct call *call, const void *request)
+is_alive(struct catalogd *c, struct call *call UNUSED, const void *request)
 {
 	const struct session_request *q = request;
 	struct buf why = { 0 };
 	struct row *row = NULL;
 	enum err err = session_find(c->state, q->session.id, &row, &why);
 
-	(void)call;
 	buf_deinit(&why);
 	return (err == ERR_OK && row != NULL);
 }

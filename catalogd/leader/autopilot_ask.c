@@ -270,11 +270,10 @@ raft_add(struct autopilot_round *round,
 }
 
 static void
-on_verified(void *arg, const struct answer *answer)
+on_verified(void *arg, const struct answer *answer UNUSED)
 {
 	struct autopilot_round *round = arg;
 
-	(void)answer;
 	/* Answers arrive only after this loop, so the try cannot end too
 	 * early. */
 	for (size_t i = 0; i < round->servers.count; i++) {
@@ -304,10 +303,8 @@ try_begin(struct autopilot_round *round)
 }
 
 static void
-on_pause(struct ev_loop *loop, ev_timer *w, int events)
+on_pause(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	try_begin(w->data);
 }
 

@@ -55,9 +55,8 @@ config_write(struct catalogd *c)
 /* --- Promoting and removing servers. --- */
 
 static void
-on_done(void *arg, const struct answer *answer)
+on_done(void *arg UNUSED, const struct answer *answer)
 {
-	(void)arg;
 	if (answer->err != ERR_OK)
 		log_error(LOG_NAME, "Error changing the servers",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
@@ -176,11 +175,10 @@ has_others(struct catalogd *c)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 
-	(void)events;
 	if (has_others(c))
 		autopilot_ask(c);
 	else

@@ -90,10 +90,8 @@ attempt(struct catalogd *c)
 static void ask(struct candidate *);
 
 static void
-on_retry(struct ev_loop *loop, ev_timer *w, int events)
+on_retry(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	ask(w->data);
 }
 
@@ -115,21 +113,21 @@ has_log_id(struct catalogd *c, const struct candidate *one)
 }
 
 /* Is this a live server, whose id is usable in a Raft configuration? With
- * `bootstrap`, one of a later Consul does not count: it cannot fill our log. */
+ * `bootstrap`, one of a newer Consul does not count: it cannot fill our log. */
 static bool
 is_candidate(const struct catalogd *c, const struct serf_member *m)
 {
 	const struct config *config = c->daemon->config;
 	size_t size = member_tag(m, "id").size;
 
-	if (config->has_bootstrap && member_is_later(m))
+	if (config->has_bootstrap && member_is_newer(m))
 		return (false);
 	return (member_is_server(m, config->datacenter) &&
 		m->status == MEMBER_ALIVE && size > 0 &&
 		size <= RAFT_NAME_BYTES_MAX);
 }
 
-/* Are all candidates still alive, and has no later Consul joined meanwhile? */
+/* Are all candidates still alive, and has no newer Consul joined meanwhile? */
 static bool
 is_unchanged(struct catalogd *c)
 {
@@ -137,7 +135,7 @@ is_unchanged(struct catalogd *c)
 	const struct member *m;
 
 	SERVERS_EACH(&c->leader.members, m)
-		if (is_candidate(c, &m->serf) && member_is_later(&m->serf))
+		if (is_candidate(c, &m->serf) && member_is_newer(&m->serf))
 			return (false);
 	for (size_t i = 0; i < b->count; i++)
 		if (!is_alive(c, &b->candidates[i]))
@@ -247,14 +245,14 @@ ask_all(struct catalogd *c)
 /* --- Finding the servers. --- */
 
 /* Returns false if this member makes a bootstrap impossible. A server of a
- * later Consul may have a cluster already, beside which we would begin a second
+ * newer Consul may have a cluster already, beside which we would begin a second
  * one. The other messages are Consul's. */
 static bool
 may_expect(struct catalogd *c, const struct serf_member *m)
 {
 	char expect[24];
 
-	if (member_is_later(m)) {
+	if (member_is_newer(m)) {
 		log_error(LOG_NAME,
 		    "Member runs a later Consul. Expect disabled until it is "
 		    "stopped.",

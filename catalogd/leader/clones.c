@@ -156,7 +156,7 @@ member_review(struct catalogd *c, struct member *m)
 }
 
 static void
-on_review(struct ev_loop *loop, ev_timer *w, int events)
+on_review(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 	struct slice causes[NAMED_MAX] = { 0 };
@@ -165,7 +165,6 @@ on_review(struct ev_loop *loop, ev_timer *w, int events)
 	size_t count = 0;
 	struct member *m, *next;
 
-	(void)events;
 	for (m = TAILQ_FIRST(&c->leader.clones.reviewed); m != NULL; m = next) {
 		bool was_waiting = is_waiting(m);
 

@@ -183,7 +183,7 @@ on_theirs(void *arg, const struct answer *answer)
 /* Open records are sent again and again, since a catalogd that restarts has
  * lost them. */
 static void
-on_exchange_due(struct ev_loop *loop, ev_timer *w, int events)
+on_exchange_due(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 	struct dropped *all = &c->leader.dropped;
@@ -191,8 +191,6 @@ on_exchange_due(struct ev_loop *loop, ev_timer *w, int events)
 	struct arena arena = { 0 };
 	const struct member *m;
 
-	(void)loop;
-	(void)events;
 	judge(c);
 	if (!c->leader.is_leading)
 		return;

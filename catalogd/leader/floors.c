@@ -129,13 +129,11 @@ index_now(const struct state *s)
 }
 
 static void
-on_pause(struct ev_loop *loop, ev_timer *w, int events)
+on_pause(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 	struct census *n = xcalloc(1, sizeof(*n));
 
-	(void)loop;
-	(void)events;
 	c->leader.floors.index = index_now(c->state);
 	n->owner = c;
 	n->job =

@@ -68,14 +68,13 @@ withdrawals_sweep(struct catalogd *c)
 
 /* Remove the limits that have expired. */
 static void
-on_limits(struct ev_loop *loop, ev_timer *w, int events)
+on_limits(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct safeguard_entry entry = { .op = SLICE("expire") };
 	struct catalogd *c = w->data;
 	struct wall now;
 	struct row *row;
 
-	(void)events;
 	if (!c->leader.is_leading || !safeguards_have_limits(c->state)) {
 		ev_timer_stop(loop, w);
 		return;
@@ -100,10 +99,8 @@ reconcile(struct catalogd *c)
 }
 
 static void
-on_reconcile(struct ev_loop *loop, ev_timer *w, int events)
+on_reconcile(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	reconcile(w->data);
 }
 

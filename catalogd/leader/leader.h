@@ -67,7 +67,7 @@ struct leader {
 	size_t open_count; /* writes of reconcile.c that have no result yet */
 	bool
 	    has_failed; /* one of them, since the last round over all members */
-	bool is_moving_in; /* a snapshot of a later Consul is being restored */
+	bool is_moving_in; /* a snapshot of a newer Consul is being restored */
 	struct rounds rounds;
 	struct tree restarting; /* names of nodes; owns its links */
 	ev_timer restarts;	/* runs while there are such nodes */

@@ -30,9 +30,8 @@ gossipd_see(struct catalogd *c, enum sighting sighting)
 }
 
 static void
-on_resigned(void *arg, const struct answer *answer)
+on_resigned(void *arg UNUSED, const struct answer *answer)
 {
-	(void)arg;
 	if (answer->err != ERR_OK)
 		log_warn("agent.server", "failed to hand leadership over",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
@@ -63,12 +62,11 @@ resign_consider(struct catalogd *c)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 	struct daemon *d = c->daemon;
 
-	(void)events;
 	for (size_t i = 0; i < MISSING_WATCHED; i++)
 		see(c, i,
 		    edge_is_connected(d->edges[watched[i]]) ? SEEN_UP

@@ -40,7 +40,7 @@ peers_address(struct catalogd *c, const struct serf_member *m)
 {
 	struct edge *raftd = c->daemon->edges[DAEMON_raftd];
 	struct raft_address notice = { .id = member_tag(m, "id"),
-		.is_later = member_is_later_server(m),
+		.is_newer = member_is_newer_server(m),
 		.is_clone = clones_is_self(c, m) };
 
 	if (!edge_is_up(raftd) || notice.id.size == 0 ||
@@ -77,7 +77,7 @@ peers_addresses(struct catalogd *c)
 void
 peers_announce_log(struct catalogd *c)
 {
-	/* If gossipd is down, its successor is told when it connects. */
+	/* If gossipd is down, its replacement is told when it connects. */
 	if (c->raft.is_known)
 		(void)edge_notify(c->daemon->edges[DAEMON_gossipd],
 		    METHOD_Serf_LogID, &text_type,
@@ -351,7 +351,7 @@ is_kept_out(const struct catalogd *c, const struct serf_member *m)
 static bool
 is_rival(const struct serf_member *m)
 {
-	return (!member_is_later(m) && member_release(m).size == 0 &&
+	return (!member_is_newer(m) && member_release(m).size == 0 &&
 		slice_is(member_tag(m, "bootstrap"), "1"));
 }
 
@@ -372,7 +372,7 @@ is_forgotten(const struct serf_member *m,
 	return (true);
 }
 
-/* Returns the servers among the members, in the scratch arena. One of a later
+/* Returns the servers among the members, in the scratch arena. One of a newer
  * Consul counts as having left: it could never lead, so as a voter it would
  * only feign tolerance of failures. */
 static struct quorum_members
@@ -386,21 +386,21 @@ servers_of(struct catalogd *c, const struct raft_configuration_response *now)
 
 	SERVERS_EACH(&c->leader.members, m) {
 		const struct serf_member *serf = &m->serf;
-		bool is_later = member_is_later_server(serf);
+		bool is_newer = member_is_newer_server(serf);
 
 		if (all.count == RAFT_SERVERS_MAX || m->is_kept_out ||
 		    member_tag(serf, "id").size > RAFT_NAME_BYTES_MAX ||
 		    !member_is_server(serf, c->daemon->config->datacenter) ||
 		    is_forgotten(serf, now, arena))
 			continue;
-		if (!is_later && (m->is_doubted || is_kept_out(c, serf)))
+		if (!is_newer && (m->is_doubted || is_kept_out(c, serf)))
 			continue;
 		items[all.count++] = (struct quorum_member){
 			.name = serf->name,
 			.id = member_tag(serf, "id"),
 			.address = member_address(serf, arena),
-			.is_alive = serf->status == MEMBER_ALIVE && !is_later,
-			.has_left = member_is_gone(serf) || is_later,
+			.is_alive = serf->status == MEMBER_ALIVE && !is_newer,
+			.has_left = member_is_gone(serf) || is_newer,
 			.is_bootstrap = is_rival(serf),
 		};
 	}
@@ -459,12 +459,11 @@ peers_check(struct catalogd *c)
 }
 
 static void
-on_retry(struct ev_loop *loop, ev_timer *w, int events)
+on_retry(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 	struct member *m;
 
-	(void)events;
 	ev_timer_stop(loop, w);
 	SERVERS_EACH(&c->leader.members, m)
 		m->is_doubted = false;

@@ -102,14 +102,11 @@ restart_output(struct arena *arena, struct duration grace)
 {
 	struct wall end = wall_now();
 	struct buf text = { 0 };
-	struct slice copy;
 
 	end.seconds += (grace.ns + SECONDS(1).ns - 1) / SECONDS(1).ns;
 	buf_put_text(&text, OUTPUT_RESTARTS);
 	wall_print(end, 0, &text);
-	copy = arena_copy(arena, buf_slice(&text));
-	buf_deinit(&text);
-	return (copy);
+	return (arena_take(arena, &text));
 }
 
 enum restart { RESTART_NONE, RESTART_AWAITED, RESTART_OVERDUE };
@@ -322,7 +319,7 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 	};
 	bool is_replaced = node != NULL && is_outdated(c, node, m);
 
-	if (slice_is(member_tag(m, "role"), "consul") && !member_is_later(m))
+	if (slice_is(member_tag(m, "role"), "consul") && !member_is_newer(m))
 		r.service = server_service(c->daemon->config, arena, m);
 	if (node != NULL && !is_replaced &&
 	    slice_equal(node->address, m->addr) &&
@@ -435,9 +432,8 @@ restart_begin(
 }
 
 static void
-on_forced(void *arg, const struct answer *answer)
+on_forced(void *arg UNUSED, const struct answer *answer)
 {
-	(void)arg;
 	(void)answer; /* the node is deregistered either way */
 }
 
@@ -524,13 +520,12 @@ restart_review(struct catalogd *c, struct slice name)
 }
 
 static void
-on_restarts(struct ev_loop *loop, ev_timer *w, int events)
+on_restarts(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 	struct tree *names = &c->leader.restarting;
 	struct link *link, *next;
 
-	(void)events;
 	for (link = tree_from(names, SLICE("")); link != NULL; link = next) {
 		bool is_over = !restart_review(c, link->key);
 

@@ -27,12 +27,10 @@
 #define NAMES_BYTES 700 /* in a line of the log; then no more are added */
 
 static void
-on_stall(struct ev_loop *loop, ev_timer *w, int events)
+on_stall(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	const struct replica *r = w->data;
 
-	(void)loop;
-	(void)events;
 	condition_raise_part(FAULT_REPLICATION_FAILS, r->kind->plural,
 	    "no progress for more than %d s, waiting for %s", STALL_S,
 	    r->is_busy ? "this server" : "the primary datacenter");
@@ -150,11 +148,10 @@ resume(struct replica *r, struct slice why)
 }
 
 static void
-on_written(struct catalogd *c, struct slice arg, const struct buf *why)
+on_written(struct catalogd *c UNUSED, struct slice arg, const struct buf *why)
 {
 	void *r;
 
-	(void)c;
 	memcpy(&r, arg.data, sizeof(r));
 	resume(r, why != NULL ? buf_slice(why) : SLICE(""));
 }
@@ -182,18 +179,11 @@ replica_log_deletions(const struct replica *r, struct slice_list names)
 	buf_deinit(&fields);
 }
 
-static int
-name_compare(const void *a, const void *b)
-{
-	return (
-	    slice_compare(*(const struct slice *)a, *(const struct slice *)b));
-}
-
 bool
 replica_lists(struct slice_list names, struct slice name)
 {
 	return (names.count > 0 && bsearch(&name, names.items, names.count,
-				       sizeof(name), name_compare) != NULL);
+				       sizeof(name), slice_order) != NULL);
 }
 
 void

@@ -231,12 +231,10 @@ awaited_step(struct catalogd *c)
 }
 
 static void
-on_awaited(struct ev_loop *loop, ev_timer *w, int events)
+on_awaited(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct awaited *a = w->data;
 
-	(void)loop;
-	(void)events;
 	a->is_counting = true;
 }
 

@@ -97,7 +97,7 @@ on_destroyed(struct catalogd *c, struct slice id, const struct buf *why)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct session_timer *t = w->data;
 	struct catalogd *c = t->owner;
@@ -107,8 +107,6 @@ on_timer(struct ev_loop *loop, ev_timer *w, int events)
 		.session = { .id = slice_of_text(t->id) },
 	};
 
-	(void)loop;
-	(void)events;
 	propose(c, FSM_SESSION, &session_request_type, &r, on_destroyed,
 	    r.session.id);
 }

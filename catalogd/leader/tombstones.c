@@ -37,17 +37,16 @@ tombstones_hint(struct catalogd *c, uint64_t index)
 }
 
 static void
-on_reaped(struct catalogd *c, struct slice arg, const struct buf *why)
+on_reaped(
+    struct catalogd *c UNUSED, struct slice arg UNUSED, const struct buf *why)
 {
-	(void)c;
-	(void)arg;
 	if (why != NULL)
 		log_error("agent.server", "failed to reap tombstones",
 		    "error=\"%.*s\"", SLICE_ARGS(buf_slice(why)));
 }
 
 static void
-on_step(struct ev_loop *loop, ev_timer *w, int events)
+on_step(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 	struct leader *l = &c->leader;
@@ -58,8 +57,6 @@ on_step(struct ev_loop *loop, ev_timer *w, int events)
 	struct instant now = instant_now();
 	size_t over = 0;
 
-	(void)loop;
-	(void)events;
 	while (over < l->step_count && l->steps[over].expires.ns <= now.ns)
 		r.reap_index = l->steps[over++].index;
 	if (over == 0)

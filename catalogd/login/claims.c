@@ -16,16 +16,6 @@ struct times {
 	double issued, start, end;
 };
 
-static bool
-list_has(struct slice_list list, struct slice text)
-{
-	for (size_t i = 0; i < list.count; i++) {
-		if (slice_equal(list.items[i], text))
-			return (true);
-	}
-	return (false);
-}
-
 /* Returns the first value of a claim that is a list or a single value. */
 static const struct json *
 element_first(const struct json *claim)
@@ -131,7 +121,7 @@ algorithm_check(
 
 	if (allowed.count == 0 && config->discovery_url.size > 0)
 		allowed = (struct slice_list){ &usual, 1 };
-	if (allowed.count == 0 || list_has(allowed, used))
+	if (allowed.count == 0 || slices_have(&allowed, used))
 		return (true);
 	buf_put_text(why,
 	    BAD_OIDC "id token signed with unsupported algorithm, expected [");
@@ -153,7 +143,7 @@ audience_check(
 					       "but no audiences are bound"));
 	for (; one != NULL; one = element_next(claim, one)) {
 		if (one->kind == JSON_STRING &&
-		    list_has(config->audiences, one->text))
+		    slices_have(&config->audiences, one->text))
 			return (true);
 	}
 	return (REFUSE(

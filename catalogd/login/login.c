@@ -69,11 +69,10 @@ method_finish(struct attempt *a)
 }
 
 static void
-on_method_keys(void *arg, struct slice keys, struct slice why)
+on_method_keys(void *arg, struct slice keys UNUSED, struct slice why)
 {
 	struct attempt *a = arg;
 
-	(void)keys;
 	a->is_valid = why.size == 0;
 	if (!a->is_valid)
 		buf_printf(&a->why, "error checking %sURL: %.*s",

@@ -47,8 +47,7 @@ reply_read(struct attempt *a, const char *prefix, const struct web_reply *reply,
 			    "unexpected reply from Kubernetes: %.*s",
 			    SLICE_ARGS(reply->status));
 	}
-	buf_printf(&a->why, "%s%.*s", prefix, SLICE_ARGS(why));
-	return (NULL);
+	return (FAIL(&a->why, NULL, "%s%.*s", prefix, SLICE_ARGS(why)));
 }
 
 static void

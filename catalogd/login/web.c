@@ -1,7 +1,6 @@
 /* Requests to identity providers; see web.h. */
-#include <arpa/inet.h>
-
 #include "common/base/base64.h"
+#include "common/base/ip.h"
 #include "web.h"
 
 #define REDIRECTS_MAX 10
@@ -133,17 +132,6 @@ exchange(struct visit *v)
 	buf_deinit(&bytes);
 }
 
-static bool
-is_address(struct visit *v, struct slice text)
-{
-	const char *copy = arena_text(v->request.arena, text);
-	struct in6_addr address;
-
-	return (text.size < INET6_ADDRSTRLEN &&
-		(inet_pton(AF_INET, copy, &address) == 1 ||
-		    inet_pton(AF_INET6, copy, &address) == 1));
-}
-
 static void
 on_resolved(void *arg, const struct answer *answer)
 {
@@ -153,7 +141,7 @@ on_resolved(void *arg, const struct answer *answer)
 			found.value.count > 0;
 
 	for (size_t i = 0; is_valid && i < found.value.count; i++)
-		is_valid = is_address(v, found.value.items[i]);
+		is_valid = ip_is_valid(found.value.items[i]);
 	if (is_valid) {
 		v->addresses = found.value;
 		exchange(v);
@@ -175,7 +163,7 @@ begin(struct visit *v)
 		fail(v, "", SLICE("stopped after 10 redirects"));
 	} else if (was_secure && !v->url.is_secure) {
 		fail(v, "", SLICE("redirected from HTTPS to HTTP"));
-	} else if (is_address(v, v->url.host)) {
+	} else if (ip_is_valid(v->url.host)) {
 		v->addresses = (struct slice_list){ &v->url.host, 1 };
 		exchange(v);
 	} else {

@@ -43,9 +43,8 @@ indexed_node_service_list_rows(void *reply)
 
 /* view_services() applies the filter, before it sums instances up. */
 static struct any_list *
-indexed_services_rows(void *reply)
+indexed_services_rows(void *reply UNUSED)
 {
-	(void)reply;
 	return (NULL);
 }
 

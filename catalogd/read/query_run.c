@@ -36,15 +36,6 @@ instances_find(struct view *v, struct slice service, bool must_connect,
 /* --- Selecting instances. --- */
 
 static bool
-texts_have(const struct slice_list *list, struct slice text)
-{
-	for (size_t i = 0; i < list->count; i++)
-		if (slice_equal(list->items[i], text))
-			return (true);
-	return (false);
-}
-
-static bool
 tags_fit(const struct slice_list *have, const struct slice_list *wanted)
 {
 	for (size_t i = 0; i < wanted->count; i++) {
@@ -203,9 +194,9 @@ query_datacenters(const struct prepared_query *query,
 		struct slice name = o->datacenters.items[i];
 		const struct slice_list first = { chosen.items, nearest };
 
-		if (!texts_have(known, name))
+		if (!slices_have(known, name))
 			skipped->items[skipped->count++] = name;
-		else if (!texts_have(&first, name))
+		else if (!slices_have(&first, name))
 			chosen.items[chosen.count++] = name;
 	}
 	return (chosen);

@@ -51,12 +51,11 @@ read_wait_of(const struct query_options *options)
 
 /* Other rights show other rows, so they end the wait like a change. */
 static void
-on_judged(struct daemon *d, struct call *call, const void *request)
+on_judged(
+    struct daemon *d UNUSED, struct call *call, const void *request UNUSED)
 {
 	struct query *q = call->keeper;
 
-	(void)d;
-	(void)request;
 	if (judge_has_changed(call))
 		q->viewing.min_index = 0;
 	q->is_scanning = true;
@@ -123,11 +122,10 @@ review_start(struct query *q)
 }
 
 static void
-on_review(void *arg, bool is_due)
+on_review(void *arg, bool is_due UNUSED)
 {
 	struct query *q = arg;
 
-	(void)is_due;
 	q->review = NULL;
 	if (judge_confirm(q->viewing.scan.call))
 		review_start(q);
@@ -157,8 +155,7 @@ ticket_prepare(struct query *q)
 	ticket.is_lasting = v->bucket_count > 0 && judge_lasts(scan->call) &&
 			    !limiters_bar_cache(scan->owner, scan->call);
 	ticket_put(&ticket, &front);
-	scan->front = arena_copy(&scan->call->arena, buf_slice(&front));
-	buf_deinit(&front);
+	scan->front = arena_take(&scan->call->arena, &front);
 }
 
 /* Stamps and the watch date from the moment that the reply shows, so a change

@@ -127,20 +127,11 @@ node_matches(struct view *v, struct slice node, const struct pair_list *wanted)
 	return (row != NULL && meta_matches(&NODE_OF(row)->meta, wanted));
 }
 
-static bool
-tags_have(const struct slice_list *have, struct slice tag)
-{
-	for (size_t i = 0; i < have->count; i++)
-		if (slice_equal_fold(have->items[i], tag))
-			return (true);
-	return (false);
-}
-
 bool
 tags_match(const struct slice_list *have, const struct slice_list *wanted)
 {
 	for (size_t i = 0; i < wanted->count; i++)
-		if (!tags_have(have, wanted->items[i]))
+		if (!slices_have_fold(have, wanted->items[i]))
 			return (false);
 	return (true);
 }

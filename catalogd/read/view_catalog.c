@@ -213,13 +213,12 @@ view_services(struct view *v, const void *request)
 }
 
 void
-view_service_list(struct view *v, const void *request)
+view_service_list(struct view *v, const void *request UNUSED)
 {
 	struct indexed_service_list *reply = v->reply;
 	size_t room = 0;
 	struct row *row;
 
-	(void)request;
 	reply->services.items = TYPE_EMPTY;
 	STATE_EACH(v->state, ORDER_SERVICE_NAMES, SLICE(""), row) {
 		reply->services.items =
@@ -256,7 +255,7 @@ usage_add(
 }
 
 void
-view_usage(struct view *v, const void *request)
+view_usage(struct view *v, const void *request UNUSED)
 {
 	static const char *const kinds[] = { "api-gateway", "connect-native",
 		"connect-proxy", "ingress-gateway", "mesh-gateway",
@@ -265,13 +264,12 @@ view_usage(struct view *v, const void *request)
 	struct service_usage *u;
 	struct row *row;
 
-	(void)request;
 	reply->datacenters.items =
 	    arena_alloc(v->arena, sizeof(*reply->datacenters.items));
 	reply->datacenters.count = 1;
 	reply->datacenters.items->key = v->datacenter;
 	u = &reply->datacenters.items->value;
-	u->in_mesh.count = sizeof(kinds) / sizeof(*kinds);
+	u->in_mesh.count = COUNT_OF(kinds);
 	u->in_mesh.items =
 	    arena_array(v->arena, u->in_mesh.count, sizeof(*u->in_mesh.items));
 	for (size_t i = 0; i < u->in_mesh.count; i++)
@@ -497,14 +495,13 @@ view_node_service_list(struct view *v, const void *request)
 
 /* Lists the floors or the limits, by the method. */
 void
-view_safeguards(struct view *v, const void *request)
+view_safeguards(struct view *v, const void *request UNUSED)
 {
 	bool wants_floors = v->call->method == METHOD_Catalog_FloorList;
 	struct indexed_safeguards *reply = v->reply;
 	size_t room = 0;
 	struct row *row;
 
-	(void)request;
 	STATE_EACH(v->state, ORDER_SAFEGUARDS, SLICE(""), row) {
 		if (safeguard_is_floor(SAFEGUARD_OF(row)) != wants_floors)
 			continue;

@@ -21,9 +21,8 @@ coordinates_add(struct view *v, struct slice prefix)
 }
 
 void
-view_coordinates(struct view *v, const void *request)
+view_coordinates(struct view *v, const void *request UNUSED)
 {
-	(void)request;
 	coordinates_add(v, SLICE(""));
 	view_depends(v, GEN_COORDINATES_TABLE, SLICE(""));
 }

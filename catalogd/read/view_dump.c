@@ -91,12 +91,11 @@ dump_depends(struct view *v)
 }
 
 void
-view_node_dump(struct view *v, const void *request)
+view_node_dump(struct view *v, const void *request UNUSED)
 {
 	size_t room = 0;
 	struct row *row;
 
-	(void)request;
 	STATE_EACH(v->state, ORDER_NODES, SLICE(""), row)
 		node_add(v, NODE_OF(row), &room);
 	dump_depends(v);

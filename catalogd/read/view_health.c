@@ -119,13 +119,12 @@ view_service_checks(struct view *v, const void *request)
 }
 
 void
-view_withdrawals(struct view *v, const void *request)
+view_withdrawals(struct view *v, const void *request UNUSED)
 {
 	struct indexed_withdrawals *reply = v->reply;
 	size_t room = 0;
 	struct row *row;
 
-	(void)request;
 	STATE_EACH(v->state, ORDER_WITHDRAWALS, SLICE(""), row) {
 		struct listed_withdrawal *to;
 

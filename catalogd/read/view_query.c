@@ -36,12 +36,11 @@ view_query(struct view *v, const void *request)
 }
 
 void
-view_queries(struct view *v, const void *request)
+view_queries(struct view *v, const void *request UNUSED)
 {
 	size_t room = 0;
 	struct row *row;
 
-	(void)request;
 	STATE_EACH(v->state, ORDER_QUERIES, SLICE(""), row)
 		query_add(v, row, &room);
 	v->index = index_of(v->state, INDEX_QUERIES);

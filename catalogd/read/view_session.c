@@ -46,13 +46,12 @@ view_session(struct view *v, const void *request)
 }
 
 void
-view_sessions(struct view *v, const void *request)
+view_sessions(struct view *v, const void *request UNUSED)
 {
 	struct indexed_sessions *reply = v->reply;
 	size_t room = 0;
 	struct row *row;
 
-	(void)request;
 	reply->sessions.items =
 	    arena_array(v->arena, 1, sizeof(*reply->sessions.items));
 	STATE_EACH(v->state, ORDER_SESSIONS, SLICE(""), row)

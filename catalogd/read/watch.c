@@ -138,10 +138,8 @@ watch_wake(struct watch *w, bool is_over)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	watch_wake(timer->data, true);
 }
 

@@ -529,7 +529,7 @@ round_start(struct catalogd *c, round_token_fn *token,
 	SERVERS_EACH(&c->leader.members, m)
 		if (member_is_server(&m->serf, config->datacenter) &&
 		    !member_is_gone(&m->serf) && !m->is_kept_out &&
-		    (!member_is_later_server(&m->serf) || c->servers.are_later))
+		    (!member_is_newer_server(&m->serf) || c->servers.are_newer))
 			member_add(r, &m->serf);
 	go_on(r);
 }

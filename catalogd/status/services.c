@@ -180,12 +180,10 @@ job_done(void *arg)
 }
 
 static void
-on_deadline(struct ev_loop *loop, ev_timer *w, int events)
+on_deadline(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct counting *n = w->data;
 
-	(void)loop;
-	(void)events;
 	n->done(n->arg, NULL);
 	n->done = NULL;
 }

@@ -155,10 +155,10 @@ versions_judge(struct catalogd *c, const struct call *call,
 	TAILQ_FOREACH(m, &c->leader.members.notable, notable_entry) {
 		const char *need = member_unmet_need(&m->serf);
 
-		/* Under a later Consul, only a server of ours is out of place.
+		/* Under a newer Consul, only a server of ours is out of place.
 		 */
-		if (c->servers.are_later &&
-		    !(s->is_server && member_is_later_server(&m->serf)))
+		if (c->servers.are_newer &&
+		    !(s->is_server && member_is_newer_server(&m->serf)))
 			continue;
 		if (need != NULL &&
 		    may_read(call, RESOURCE_NODE, m->serf.name) &&
@@ -262,7 +262,7 @@ faults_measure(const struct agent_status *s)
 		FAULT_IMPAIRED, FAULT_LAGS, FAULT_TOLERANCE, FAULT_ELSEWHERE,
 		FAULT_TROUBLED, FAULT_TOO_NEW, FAULT_BACKUP };
 
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
+	for (size_t i = 0; i < COUNT_OF(kinds); i++)
 		condition_measure(kinds[i], status_count(s, kinds[i]));
 }
 
@@ -349,9 +349,9 @@ on_counted_for_client(void *arg, struct status_services *services)
 }
 
 void
-on_status_services(struct daemon *d, struct call *call, const void *request)
+on_status_services(
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
-	(void)request;
 	services_count(catalogd_of(d), judge_hold_caller(call),
 	    on_counted_for_client, call);
 }
@@ -429,21 +429,17 @@ on_agent_status(struct daemon *d, struct call *call, const void *request)
 }
 
 static void
-on_wanted(struct ev_loop *loop, ev_signal *w, int events)
+on_wanted(struct ev_loop *loop UNUSED, ev_signal *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 
-	(void)loop;
-	(void)events;
 	c->survey->is_reporting = true;
 	ask(c);
 }
 
 static void
-on_next_round(struct ev_loop *loop, ev_timer *w, int events)
+on_next_round(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	ask(w->data);
 }
 
@@ -498,11 +494,11 @@ scrape_ask(struct scrape *s)
 }
 
 void
-on_agent_metrics(struct daemon *d, struct call *call, const void *request)
+on_agent_metrics(
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct scrape *s;
 
-	(void)request;
 	if (d->config->is_server) {
 		call_answer(call, &empty_type, &(struct empty){});
 		return;
@@ -523,7 +519,7 @@ state_measure(struct catalogd *c)
 		{ TABLE_KV, METRIC_state_keys } };
 	struct slice datacenter = slice_of_text(c->daemon->config->datacenter);
 
-	for (size_t i = 0; i < sizeof(counted) / sizeof(*counted); i++) {
+	for (size_t i = 0; i < COUNT_OF(counted); i++) {
 		size_t count = state_count(c->state, counted[i].table);
 
 		if (c->survey->is_measured && c->survey->counts[i] == count)

@@ -216,12 +216,11 @@ on_agent_load(struct daemon *d, struct call *call, const void *request)
 }
 
 void
-on_status_load(struct daemon *d, struct call *call, const void *request)
+on_status_load(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct meter *meter = catalogd_of(d)->meter;
 	struct load_report report;
 
-	(void)request;
 	if (meter == NULL) {
 		call_fail(call, "this agent is no server");
 		return;

@@ -71,11 +71,10 @@ agent_of(const struct config *config, struct call *call)
 }
 
 void
-on_why_agent(struct daemon *d, struct call *call, const void *request)
+on_why_agent(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	struct looking *l = arena_alloc(&call->arena, sizeof(*l));
 
-	(void)request;
 	*l = (struct looking){ .look.done = on_looked,
 		.call = call,
 		.reply = agent_of(d->config, call) };

@@ -4,7 +4,6 @@
  *
  * Source  docs/consul/http.md 5; Consul's catalog_endpoint.go
  */
-#include <arpa/inet.h>
 #include <string.h>
 
 #include "catalogd/catalogd.h"
@@ -12,6 +11,7 @@
 #include "catalogd/core/withdrawal.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/distance.h"
+#include "common/base/ip.h"
 #include "common/config/config_proxies.h"
 #include "common/model/ports.h"
 #include "node_id.h"
@@ -47,24 +47,6 @@ node_check(struct slice name, struct slice id, struct buf *why)
 	return (why->size == 0 ? ERR_OK : ERR_INVALID);
 }
 
-/* 0.0.0.0 or ::, in any notation. */
-static bool
-text_is_any(struct slice text)
-{
-	static const uint8_t zero[16];
-	char copy[INET6_ADDRSTRLEN];
-	uint8_t address[16];
-
-	if (text.size == 0 || text.size >= sizeof(copy))
-		return (false);
-	memcpy(copy, text.data, text.size);
-	copy[text.size] = '\0';
-	if (inet_pton(AF_INET, copy, address) == 1)
-		return (memcmp(address, zero, 4) == 0);
-	return (inet_pton(AF_INET6, copy, address) == 1 &&
-		memcmp(address, zero, 16) == 0);
-}
-
 enum err
 service_prepare(
     const struct catalogd *c, struct node_service *service, struct buf *why)
@@ -80,7 +62,7 @@ service_prepare(
 		service->id = service->service;
 	if (service->id.size > 0 && service->service.size == 0)
 		buf_put_text(why, "Must provide service name with ID");
-	else if (text_is_any(service->address))
+	else if (ip_is_any(ip_parse(service->address)))
 		buf_put_text(why, "Invalid service address");
 	return (why->size == 0 ? ERR_OK : ERR_INVALID);
 }
@@ -90,9 +72,8 @@ service_has_name(const struct node_service *service, struct buf *why)
 {
 	if (service->service.size > 0)
 		return (ERR_OK);
-	buf_put_text(
-	    why, "failed inserting service: object missing primary index");
-	return (ERR_INVALID);
+	return (FAIL(why, ERR_INVALID,
+	    "failed inserting service: object missing primary index"));
 }
 
 /* Consul's CheckType.Type: derives the type from the fields of the
@@ -190,11 +171,9 @@ register_prepare(const struct catalogd *c, struct arena *arena,
 {
 	if (node_check(r->node, r->id, why) != ERR_OK)
 		return (ERR_INVALID);
-	if (r->address.size == 0 && !r->skip_node_update) {
-		buf_put_text(
-		    why, "Must provide address if SkipNodeUpdate is not set");
-		return (ERR_INVALID);
-	}
+	if (r->address.size == 0 && !r->skip_node_update)
+		return (FAIL(why, ERR_INVALID,
+		    "Must provide address if SkipNodeUpdate is not set"));
 	if (r->service != NULL && register_service(c, arena, r, why) != ERR_OK)
 		return (ERR_INVALID);
 	checks_prepare(c, arena, r);
@@ -244,8 +223,8 @@ on_sorted(void *arg, struct slice_list datacenters)
 }
 
 void
-on_catalog_datacenters(struct daemon *d, struct call *call, const void *request)
+on_catalog_datacenters(
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
-	(void)request;
 	distance_sort(catalogd_of(d), &call->arena, on_sorted, call);
 }

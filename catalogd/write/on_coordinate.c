@@ -72,13 +72,11 @@ batches_propose(struct catalogd *c, struct pending_coordinates *pending)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 	struct pending_coordinates *pending = &c->coordinates;
 
-	(void)loop;
-	(void)events;
 	if (pending->discarded > 0)
 		log_warn(LOG_NAME, "Discarded coordinate updates",
 		    "number_discarded=%zu", pending->discarded);
@@ -241,12 +239,11 @@ on_coordinates(void *arg, const struct answer *answer)
 
 void
 on_coordinate_datacenters(
-    struct daemon *d, struct call *call, const void *request)
+    struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	const struct serf_members_request wan = { .is_wan = true };
 	struct wan_work *work = arena_alloc(&call->arena, sizeof(*work));
 
-	(void)request;
 	work->owner = catalogd_of(d);
 	work->call = call;
 	edge_ask(d->edges[DAEMON_gossipd], METHOD_Serf_Coordinates,

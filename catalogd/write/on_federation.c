@@ -61,9 +61,8 @@ states_find(struct view *v, struct indexed_federation_states *reply)
 }
 
 void
-view_federation_states(struct view *v, const void *request)
+view_federation_states(struct view *v, const void *request UNUSED)
 {
-	(void)request;
 	states_find(v, v->reply);
 }
 
@@ -82,13 +81,12 @@ view_federation_state(struct view *v, const void *request)
 }
 
 void
-view_mesh_gateways(struct view *v, const void *request)
+view_mesh_gateways(struct view *v, const void *request UNUSED)
 {
 	struct indexed_mesh_gateways *reply = v->reply;
 	struct indexed_federation_states all = { 0 };
 	struct check_service_node_list_entry *to;
 
-	(void)request;
 	states_find(v, &all);
 	reply->datacenters.items =
 	    arena_array(v->arena, all.states.count + 1, sizeof(*to));

@@ -38,11 +38,10 @@ struct witness {
 };
 
 void
-on_forgotten(struct daemon *d, struct call *call, const void *request)
+on_forgotten(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	const struct applied_index reply = { catalogd_of(d)->applied };
 
-	(void)request;
 	call_answer(call, &applied_index_type, &reply);
 }
 
@@ -105,11 +104,10 @@ on_witness_answer(void *arg, const struct answer *answer)
 }
 
 static void
-on_witness_due(struct ev_loop *loop, ev_timer *timer, int events)
+on_witness_due(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 {
 	struct witness *w = timer->data;
 
-	(void)events;
 	ev_timer_stop(loop, timer);
 	peer_ask(w->of->owner, w->address, METHOD_KVS_Forgotten,
 	    &(struct empty){}, PATIENCE, on_witness_answer, w);

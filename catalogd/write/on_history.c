@@ -142,8 +142,7 @@ rollback_read(struct scan *scan, struct state *state, struct arena *arena)
 		err = history_rewind(
 		    state, q->range, q->seen, arena, &unseen, &why);
 	if (err != ERR_OK) {
-		scan->refusal = arena_copy(&scan->call->arena, buf_slice(&why));
-		buf_deinit(&why);
+		scan->refusal = arena_take(&scan->call->arena, &why);
 		return (NULL);
 	}
 	if (unseen.count > 0)

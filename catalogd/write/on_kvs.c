@@ -10,10 +10,8 @@ enum err
 kvs_check(struct catalogd *c, struct slice op, const struct dir_entry *entry,
     struct buf *why)
 {
-	if (entry->key.size == 0 && !slice_is(op, "delete-tree")) {
-		buf_put_text(why, "Must provide key");
-		return (ERR_INVALID);
-	}
+	if (entry->key.size == 0 && !slice_is(op, "delete-tree"))
+		return (FAIL(why, ERR_INVALID, "Must provide key"));
 	if (slice_is(op, "lock") &&
 	    lock_is_delayed(&c->lock_delays, entry->key, instant_now())) {
 		log_warn("agent.server.kvs",

@@ -5,7 +5,6 @@
  *          as that of a token or an agent, as it may be a secret by mistake
  * Tests    tests/cluster/safeguard_test.py
  */
-#include <arpa/inet.h>
 #include <math.h>
 
 #include "catalogd/acl/audit.h"
@@ -15,6 +14,7 @@
 #include "catalogd/core/acl.h"
 #include "catalogd/core/safeguard.h"
 #include "catalogd/handlers.h"
+#include "common/base/ip.h"
 
 #define LIMITS_MAX   256
 #define FLOORS_MAX   4096
@@ -82,20 +82,6 @@ accessor_complete(const struct state *s, struct arena *arena, bool is_set,
 		g->name = arena_copy(arena, ACL_OF(row)->token.accessor_id);
 }
 
-/* Returns an IP address as peers' addresses are printed, or an empty text. */
-static struct slice
-address_of(struct slice name, struct arena *arena)
-{
-	int family = slice_find(name, ':', 0) != SIZE_MAX ? AF_INET6 : AF_INET;
-	char text[INET6_ADDRSTRLEN];
-	struct in6_addr bytes;
-
-	if (inet_pton(family, arena_text(arena, name), &bytes) != 1)
-		return (SLICE(""));
-	return (arena_printf(
-	    arena, "%s", inet_ntop(family, &bytes, text, sizeof(text))));
-}
-
 /* Replace the name by that of the token or agent, as it is spelt there. An
  * agent behind NAT is named by the address that its calls come from. */
 static const char *
@@ -106,7 +92,8 @@ caller_find(struct catalogd *c, struct call *call, struct safeguard *g)
 	if (slice_equal(g->kind, SAFEGUARD_TOKEN))
 		return (token_find(c, call, &g->name));
 	m = members_find(&c->leader.members, g->name);
-	g->name = m != NULL ? m->serf.name : address_of(g->name, &call->arena);
+	g->name =
+	    m != NULL ? m->serf.name : ip_text(ip_parse(g->name), &call->arena);
 	if (g->name.size == 0)
 		return (SAFEGUARD_UNKNOWN
 		    "agent: no member of this datacenter has that name");
@@ -219,7 +206,7 @@ on_safeguard_apply(struct daemon *d, struct call *call, const void *request)
 		.safeguard = { q->safeguard.kind, q->safeguard.name },
 	};
 	struct safeguard *g = &entry.safeguard;
-	struct slice address = address_of(g->name, &call->arena);
+	struct slice address = ip_text(ip_parse(g->name), &call->arena);
 	const char *error;
 
 	if (slice_equal(g->kind, SAFEGUARD_TOKEN) &&

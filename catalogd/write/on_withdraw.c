@@ -32,8 +32,7 @@ author_put(struct call *call, struct withdrawal *w)
 	}
 	buf_printf(&text, " from %.*s through agent %.*s",
 	    SLICE_ARGS(w->address), SLICE_ARGS(w->agent));
-	w->output = arena_copy(&call->arena, buf_slice(&text));
-	buf_deinit(&text);
+	w->output = arena_take(&call->arena, &text);
 }
 
 /* Returns true, after failing the call, if the instance is a sidecar that only

@@ -91,13 +91,12 @@ least_quota(const struct catalogd *c)
 }
 
 void
-on_status_quota(struct daemon *d, struct call *call, const void *request)
+on_status_quota(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	const struct catalogd *c = catalogd_of(d);
 	const struct status_quota reply = { c->quota != NULL ? own_quota(c)
 							     : 0 };
 
-	(void)request;
 	call_answer(call, &status_quota_type, &reply);
 }
 

@@ -584,7 +584,7 @@ trees_fold(struct rights *rights)
 	static const enum resource caseless[] = { RESOURCE_NODE,
 		RESOURCE_SERVICE, RESOURCE_SESSION, RESOURCE_QUERY,
 		RESOURCE_INTENTION };
-	const size_t kinds = sizeof(caseless) / sizeof(*caseless);
+	const size_t kinds = COUNT_OF(caseless);
 	struct node *next;
 	size_t count = 0;
 

@@ -32,7 +32,7 @@ static const struct {
 bool
 template_at(size_t index, struct acl_template *out)
 {
-	if (index >= sizeof(rows) / sizeof(*rows))
+	if (index >= COUNT_OF(rows))
 		return (false);
 	*out = (struct acl_template){
 		.name = slice_of_text(rows[index].name),
@@ -111,8 +111,7 @@ templated_rules(const struct acl_templated *t, struct arena *arena)
 		    is_variable ? templated_variable(t) : slice_head(rest, 1));
 		rest = slice_tail(rest, is_variable ? strlen(VARIABLE) : 1);
 	}
-	rules = arena_copy(arena, buf_slice(&text));
-	buf_deinit(&text);
+	rules = arena_take(arena, &text);
 	buf_deinit(&why);
 	return (rules);
 }

@@ -120,10 +120,9 @@ archive_reader_state_size(const struct archive_reader *r)
 static enum err
 fail_here(const struct archive_reader *r, const char *text, struct buf *why)
 {
-	if (!r->has_header) {
-		buf_printf(why, "failed to decompress snapshot: %s", text);
-		return (ERR_INVALID);
-	}
+	if (!r->has_header)
+		return (FAIL(why, ERR_INVALID,
+		    "failed to decompress snapshot: %s", text));
 	if (r->place != IN_TAIL)
 		buf_printf(why, READING "%s: ",
 		    r->place == IN_FILE ? file_rows[r->file].failure
@@ -157,8 +156,7 @@ begin_file(
 	if (file == FILE_COUNT || r->has_file[file]) {
 		buf_put_text(why, READING "unexpected file ");
 		buf_put_quoted(why, slice_of_text(header->name));
-		buf_put_text(why, " in snapshot");
-		return (ERR_INVALID);
+		return (FAIL(why, ERR_INVALID, " in snapshot"));
 	}
 	r->file = file;
 	r->place = IN_FILE;
@@ -478,8 +476,8 @@ read_meta(struct archive_reader *r, struct archive_meta *meta, struct buf *why)
 	    json_to_type(json, JSON_API_LAX, &archive_meta_type, &r->arena,
 		meta, text) == ERR_OK)
 		return (ERR_OK);
-	buf_printf(why, READING "failed to decode snapshot metadata: %s", text);
-	return (ERR_INVALID);
+	return (FAIL(why, ERR_INVALID,
+	    READING "failed to decode snapshot metadata: %s", text));
 }
 
 /* The archive may end after a file, in its padding, or after one or two empty

@@ -1,4 +1,4 @@
-/* Converts the records of a later Consul; see convert.h. */
+/* Converts the records of a newer Consul; see convert.h. */
 #include <string.h>
 
 #include "common/acl/rules.h"
@@ -57,7 +57,7 @@ static const struct {
 };
 /* clang-format on */
 
-#define TYPE_COUNT (sizeof(types) / sizeof(*types))
+#define TYPE_COUNT COUNT_OF(types)
 
 const char *
 convert_type_name(uint8_t type)
@@ -71,7 +71,7 @@ convert_deinit(struct convert *c)
 	omissions_deinit(&c->omissions);
 	buf_deinit(&c->ca_root);
 	buf_deinit(&c->refusal);
-	buf_deinit(&c->later_refusal);
+	buf_deinit(&c->newer_refusal);
 	arena_deinit(&c->arena);
 }
 
@@ -86,7 +86,7 @@ quote(struct convert *c, struct slice text)
 static void
 leave_out(struct convert *c, struct slice what, struct slice name)
 {
-	c->is_later = true;
+	c->is_newer = true;
 	omissions_add(&c->omissions, what, name);
 }
 
@@ -162,7 +162,7 @@ index_convert(struct convert *c, const struct record *r, struct buf *out)
 	struct index_entry *entry;
 
 	if (is_local) {
-		c->is_later = c->has_peer_indexes = true;
+		c->is_newer = c->has_peer_indexes = true;
 		name = slice_tail(name, LOCAL_PEER.size);
 	}
 	if (is_index_dropped(c, name, is_local))
@@ -186,7 +186,7 @@ policy_judge(struct convert *c, const struct acl_policy *policy)
 	if (policy->syntax == RULES_CURRENT &&
 	    !slice_starts_with(policy->id, SLICE(ACL_RESERVED_PREFIX)) &&
 	    rules_check_new(policy->rules, &why) != ERR_OK)
-		refuse(&c->later_refusal,
+		refuse(&c->newer_refusal,
 		    arena_printf(&c->arena, "ACL policy %s: %s",
 			quote(c, policy->name), buf_text(&why)));
 	buf_deinit(&why);
@@ -196,7 +196,7 @@ static void
 ca_judge(struct convert *c, const struct ca_configuration *config)
 {
 	if (config->provider.size > 0 && !slice_is(config->provider, "consul"))
-		refuse(&c->later_refusal,
+		refuse(&c->newer_refusal,
 		    arena_printf(&c->arena,
 			"the CA has the provider %s, and proconsul has only "
 			"\"consul\"",
@@ -232,7 +232,7 @@ intentions_convert(struct convert *c, struct config_entry *e,
 	struct reader sources = reader(record_field(encoded, "Sources"));
 	size_t count = 0;
 
-	c->is_later = c->has_intention_entries = true;
+	c->is_newer = c->has_intention_entries = true;
 	if (e->jwt != NULL)
 		refuse(&c->refusal,
 		    arena_printf(&c->arena,
@@ -433,8 +433,8 @@ convert_end(
 		buf_put_slice(why, buf_slice(&c->refusal));
 	else if (!records_are_whole(records))
 		buf_put_text(why, CORRUPT);
-	else if (c->is_later && c->later_refusal.size > 0)
-		buf_put_slice(why, buf_slice(&c->later_refusal));
+	else if (c->is_newer && c->newer_refusal.size > 0)
+		buf_put_slice(why, buf_slice(&c->newer_refusal));
 	else
 		return (ERR_OK);
 	return (ERR_REFUSED);
@@ -448,7 +448,7 @@ convert_warn(const struct convert *c, const bool *has_connect, struct buf *out)
 	for (size_t i = 0; i < c->omissions.count && has_connect == NULL; i++)
 		is_transparent |= slice_starts_with(
 		    c->omissions.items[i].what, SLICE("the field \"Mode\""));
-	if (has_ca && c->is_later && (has_connect == NULL || !*has_connect))
+	if (has_ca && c->is_newer && (has_connect == NULL || !*has_connect))
 		buf_put_text(out, "Warning: Connect is off on servers without "
 				  "connect.enabled or consul_version\n");
 	if (has_ca && !c->has_ca_key)

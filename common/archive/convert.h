@@ -1,5 +1,5 @@
 /*
- * Turns the state.bin of a later Consul into ours, record by record.
+ * Turns the state.bin of a newer Consul into ours, record by record.
  *
  * The leader converts a user's snapshot before anything is stored. So servers
  * load only what they all understand, and a secret that we have no use for
@@ -9,7 +9,7 @@
  * What we lack is left out and listed. A snapshot is refused if that would
  * allow something that it denies.
  *
- * Source  docs/migrate.md, "From a later Consul"
+ * Source  docs/migrate.md, "From a newer Consul"
  * Tests   tests/cluster/later_snapshot_test.py, tests/fuzz/snapshot_fuzz.c
  */
 #ifndef COMMON_CONVERT_H
@@ -25,15 +25,15 @@
 /* Starts zeroed. */
 struct convert {
 	struct omissions omissions;
-	bool is_later; /* than Consul 1.8.7, as far as the records have shown */
+	bool is_newer; /* than Consul 1.8.7, as far as the records have shown */
 	bool has_peer_indexes;
 	bool has_intention_entries;
 	struct buf ca_root; /* the active one, as PEM */
 	bool has_ca_key;    /* for that root, or for its intermediate */
 	struct buf refusal; /* the first */
-	/* The first refusal that counts only if is_later. Consul 1.8.7 ignores
+	/* The first refusal that counts only if is_newer. Consul 1.8.7 ignores
 	 * newer rules too, and its snapshots restore whatever their CA is. */
-	struct buf later_refusal;
+	struct buf newer_refusal;
 	struct arena arena; /* of one record */
 };
 

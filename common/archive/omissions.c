@@ -23,14 +23,11 @@ omission_quote(struct arena *arena, struct slice text)
 {
 	bool is_long = text.size > QUOTED_BYTES_MAX;
 	struct buf quoted = { 0 };
-	const char *copy;
 
 	buf_put_quoted(
 	    &quoted, is_long ? slice_head(text, QUOTED_BYTES_MAX) : text);
 	buf_put_text(&quoted, is_long ? "..." : "");
-	copy = arena_text(arena, buf_slice(&quoted));
-	buf_deinit(&quoted);
-	return (copy);
+	return (arena_take_text(arena, &quoted));
 }
 
 void
@@ -115,7 +112,7 @@ is_blank(struct reader *rd, const char *harmless)
 static bool
 is_guard(struct slice field)
 {
-	for (size_t i = 0; i < sizeof(guards) / sizeof(*guards); i++)
+	for (size_t i = 0; i < COUNT_OF(guards); i++)
 		if (slice_is(field, guards[i]))
 			return (true);
 	return (false);

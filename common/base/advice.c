@@ -118,12 +118,9 @@ const char *
 advice_word(struct arena *arena, struct slice word)
 {
 	struct buf quoted = { 0 };
-	const char *text;
 
 	put_word(&quoted, word);
-	text = arena_text(arena, buf_slice(&quoted));
-	buf_deinit(&quoted);
-	return (text);
+	return (arena_take_text(arena, &quoted));
 }
 
 enum err
@@ -132,8 +129,7 @@ advice_refuse(struct buf *why, const char *path, const char *what,
 {
 	buf_printf(why, "%s %s: run `%s ", path, what, command);
 	advice_put_word(why, on);
-	buf_put_text(why, "`");
-	return (ERR_REFUSED);
+	return (FAIL(why, ERR_REFUSED, "`"));
 }
 
 enum err

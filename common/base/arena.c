@@ -149,6 +149,24 @@ arena_text(struct arena *a, struct slice s)
 }
 
 struct slice
+arena_take(struct arena *a, struct buf *b)
+{
+	struct slice copy = arena_copy(a, buf_slice(b));
+
+	buf_deinit(b);
+	return (copy);
+}
+
+char *
+arena_take_text(struct arena *a, struct buf *b)
+{
+	char *text = arena_text(a, buf_slice(b));
+
+	buf_deinit(b);
+	return (text);
+}
+
+struct slice
 arena_printf(struct arena *a, const char *format, ...)
 {
 	va_list args, again;

@@ -32,6 +32,9 @@ void *arena_array(struct arena *, size_t count, size_t size)
 struct slice arena_copy(struct arena *, struct slice);
 struct slice arena_lower(struct arena *, struct slice); /* a copy; ASCII */
 char *arena_text(struct arena *, struct slice);		/* adds a NUL */
+/* Move the bytes of a buf into the arena, and free the buf. */
+struct slice arena_take(struct arena *, struct buf *);
+char *arena_take_text(struct arena *, struct buf *); /* adds a NUL */
 struct slice arena_printf(struct arena *, const char *format, ...)
     PRINTF_LIKE(2, 3);
 

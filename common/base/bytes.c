@@ -39,6 +39,50 @@ slice_head(struct slice s, size_t size)
 	return (slice(s.data, size));
 }
 
+struct slice
+slice_at_most(struct slice s, size_t size)
+{
+	return (s.size > size ? slice_head(s, size) : s);
+}
+
+struct slice
+slice_or(struct slice text, struct slice fallback)
+{
+	return (text.size > 0 ? text : fallback);
+}
+
+static bool
+is_in_set(uint8_t c, const char *set)
+{
+	return (c != '\0' && strchr(set, c) != NULL);
+}
+
+struct slice
+slice_trim(struct slice s, const char *set)
+{
+	while (s.size > 0 && is_in_set(s.data[0], set))
+		s = slice_tail(s, 1);
+	while (s.size > 0 && is_in_set(s.data[s.size - 1], set))
+		s.size--;
+	return (s);
+}
+
+struct slice
+slice_trim_space(struct slice s)
+{
+	return (slice_trim(s, " \t\n\v\f\r"));
+}
+
+struct slice
+slice_take_field(struct slice *rest, uint8_t separator)
+{
+	size_t end = slice_find(*rest, separator, 0);
+	struct slice field = slice_at_most(*rest, end);
+
+	*rest = slice_tail(*rest, end == SIZE_MAX ? rest->size : end + 1);
+	return (field);
+}
+
 bool
 slice_equal(struct slice a, struct slice b)
 {
@@ -94,18 +138,47 @@ slice_compare(struct slice a, struct slice b)
 	return (a.size < b.size ? -1 : a.size > b.size);
 }
 
-static int
-element_compare(const void *a, const void *b)
+int
+slice_order(const void *a, const void *b)
 {
 	return (
 	    slice_compare(*(const struct slice *)a, *(const struct slice *)b));
+}
+
+bool
+slice_is_among(struct slice word, const char *words)
+{
+	struct slice rest = slice_of_text(words);
+
+	while (word.size > 0 && rest.size > 0)
+		if (slice_equal(slice_take_field(&rest, ' '), word))
+			return (true);
+	return (false);
+}
+
+bool
+slices_have(const struct slice_list *list, struct slice text)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (slice_equal(list->items[i], text))
+			return (true);
+	return (false);
+}
+
+bool
+slices_have_fold(const struct slice_list *list, struct slice text)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (slice_equal_fold(list->items[i], text))
+			return (true);
+	return (false);
 }
 
 void
 slices_sort(struct slice *items, size_t count)
 {
 	if (count > 1)
-		qsort(items, count, sizeof(*items), element_compare);
+		qsort(items, count, sizeof(*items), slice_order);
 }
 
 void
@@ -128,6 +201,14 @@ slice_find(struct slice s, uint8_t byte, size_t from)
 	if (from >= s.size)
 		return (SIZE_MAX);
 	hit = memchr(s.data + from, byte, s.size - from);
+	return (hit == NULL ? SIZE_MAX : (size_t)(hit - s.data));
+}
+
+size_t
+slice_find_last(struct slice s, uint8_t byte)
+{
+	const uint8_t *hit = s.size > 0 ? memrchr(s.data, byte, s.size) : NULL;
+
 	return (hit == NULL ? SIZE_MAX : (size_t)(hit - s.data));
 }
 

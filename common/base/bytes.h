@@ -17,10 +17,17 @@
 
 #define MUST_CHECK	       __attribute__((warn_unused_result))
 #define PRINTF_LIKE(at, first) __attribute__((format(printf, at, first)))
+#define UNUSED		       __attribute__((unused)) /* follows the name of a parameter */
+#define COUNT_OF(array)	       (sizeof(array) / sizeof((array)[0]))
 
 struct slice {
 	const uint8_t *data; /* lent; NULL stands for nil on the wire */
 	size_t size;
+};
+
+struct slice_list {
+	struct slice *items;
+	size_t count;
 };
 
 struct buf {
@@ -39,22 +46,45 @@ struct reader {
 /* A slice of a string literal. */
 #define SLICE(literal) \
 	((struct slice){ (const uint8_t *)(literal), sizeof(literal) - 1 })
+/* Append the reason for a failure to the buf `why`, and yield `result`:
+ *
+ *	return (FAIL(why, ERR_INVALID, "no such key: %s", key));
+ *
+ * This is a macro so that compilers and analyzers see the result. */
+#define FAIL(why, result, ...) (buf_printf(why, __VA_ARGS__), (result))
 
 struct slice slice(const void *data, size_t size);
 struct slice slice_of_text(const char *text);	    /* without its NUL; lent */
 struct slice slice_tail(struct slice, size_t from); /* from <= size */
 struct slice slice_head(struct slice, size_t size); /* size <= old size */
+struct slice slice_at_most(struct slice, size_t size); /* cut if longer */
+/* Returns the text, or the fallback if the text is empty. */
+struct slice slice_or(struct slice text, struct slice fallback);
+/* Returns the text without the characters of `set` at both of its ends. */
+struct slice slice_trim(struct slice, const char *set);
+struct slice slice_trim_space(struct slice); /* the set of isspace() */
+/* Remove the first field of a list like "a,b,c" from *rest, with the separator
+ * after it, and return the field. Without a separator that is all of *rest. */
+struct slice slice_take_field(struct slice *rest, uint8_t separator);
 bool slice_equal(struct slice, struct slice);
 bool slice_is(struct slice, const char *text);
 bool slice_equal_fold(struct slice, struct slice); /* ASCII case ignored */
 bool slice_starts_with(struct slice, struct slice prefix);
 bool slice_ends_with(struct slice, struct slice suffix);
 int slice_compare(struct slice, struct slice); /* bytewise, as memcmp */
+/* slice_compare() for qsort() and bsearch(). The elements are slices, or
+ * structs that begin with one. */
+int slice_order(const void *, const void *);
+/* Returns whether a text is one of the words in "get put delete". */
+bool slice_is_among(struct slice, const char *words);
+bool slices_have(const struct slice_list *, struct slice);
+bool slices_have_fold(const struct slice_list *, struct slice);
 /* Sort an array bytewise; the second function also removes duplicates. */
 void slices_sort(struct slice *, size_t count);
 void slices_sort_unique(struct slice *, size_t *count);
 /* Index of the first `byte` at or after `from`, or SIZE_MAX. */
 size_t slice_find(struct slice, uint8_t byte, size_t from);
+size_t slice_find_last(struct slice, uint8_t byte); /* or SIZE_MAX */
 uint64_t slice_hash(struct slice); /* FNV-1a; clients could make it collide */
 
 void buf_init(struct buf *);

@@ -46,6 +46,18 @@ instant_before(struct instant a, struct instant b)
 	return (a.ns < b.ns);
 }
 
+struct instant
+instant_min(struct instant a, struct instant b)
+{
+	return (instant_before(a, b) ? a : b);
+}
+
+struct instant
+instant_max(struct instant a, struct instant b)
+{
+	return (instant_before(a, b) ? b : a);
+}
+
 double
 duration_seconds(struct duration d)
 {
@@ -80,7 +92,7 @@ static const struct unit {
 static const struct unit *
 unit_find(struct slice name)
 {
-	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(units); i++)
 		if (slice_is(name, units[i].name))
 			return (&units[i]);
 	return (NULL);

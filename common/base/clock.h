@@ -36,6 +36,8 @@ struct instant instant_now(void);
 struct instant instant_add(struct instant, struct duration); /* saturates */
 struct duration instant_since(struct instant later, struct instant earlier);
 bool instant_before(struct instant, struct instant);
+struct instant instant_min(struct instant, struct instant);
+struct instant instant_max(struct instant, struct instant);
 double duration_seconds(struct duration); /* for libev's timers */
 struct wall wall_now(void);
 

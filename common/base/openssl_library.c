@@ -16,8 +16,8 @@ openssl_load_crypto(struct buf *why)
 
 	if (openssl.has_crypto)
 		return (true);
-	if (library_load("libcrypto.so.3", rows, sizeof(rows) / sizeof(*rows),
-		&openssl, why) != ERR_OK)
+	if (library_load("libcrypto.so.3", rows, COUNT_OF(rows), &openssl,
+		why) != ERR_OK)
 		return (false);
 	openssl.has_crypto = true;
 	return (true);
@@ -34,8 +34,8 @@ openssl_load_ssl(struct buf *why)
 
 	if (openssl.has_ssl)
 		return (true);
-	if (library_load("libssl.so.3", rows, sizeof(rows) / sizeof(*rows),
-		&openssl, why) != ERR_OK ||
+	if (library_load("libssl.so.3", rows, COUNT_OF(rows), &openssl, why) !=
+		ERR_OK ||
 	    !openssl_load_crypto(why))
 		return (false);
 	/* The agent's configuration decides alone, not openssl.cnf. */

@@ -40,7 +40,6 @@ path_join(struct arena *arena, const struct slice *parts, size_t count)
 {
 	bool is_rooted = false, has_any = false;
 	struct buf out = { 0 };
-	struct slice made;
 	size_t kept = 0;
 
 	for (size_t i = 0; i < count; i++) {
@@ -55,7 +54,5 @@ path_join(struct arena *arena, const struct slice *parts, size_t count)
 	}
 	if (has_any && out.size == 0)
 		buf_put_u8(&out, '.');
-	made = arena_copy(arena, buf_slice(&out));
-	buf_deinit(&out);
-	return (made);
+	return (arena_take(arena, &out));
 }

@@ -97,6 +97,6 @@ utf8_skip_mark(struct slice *text, struct buf *why)
 	if (!slice_starts_with(*text, SLICE("\xff\xfe")) &&
 	    !slice_starts_with(*text, SLICE("\xfe\xff")))
 		return (ERR_OK);
-	buf_put_text(why, "this text is UTF-16: save it as UTF-8");
-	return (ERR_INVALID);
+	return (
+	    FAIL(why, ERR_INVALID, "this text is UTF-16: save it as UTF-8"));
 }

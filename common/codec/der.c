@@ -103,7 +103,6 @@ der_of(
     struct arena *arena, uint8_t tag, const struct slice *parts, size_t count)
 {
 	struct buf out = { 0 };
-	struct slice element;
 	size_t size = 0;
 
 	for (size_t i = 0; i < count; i++)
@@ -111,7 +110,5 @@ der_of(
 	head_put(&out, tag, size);
 	for (size_t i = 0; i < count; i++)
 		buf_put_slice(&out, parts[i]);
-	element = arena_copy(arena, buf_slice(&out));
-	buf_deinit(&out);
-	return (element);
+	return (arena_take(arena, &out));
 }

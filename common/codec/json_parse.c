@@ -82,7 +82,6 @@ static struct slice
 clean_text(struct builder *b, const unsigned char *text, size_t size)
 {
 	struct slice s = slice(text, size);
-	struct slice out;
 	struct buf clean;
 
 	if (json_is_utf8(s))
@@ -90,9 +89,7 @@ clean_text(struct builder *b, const unsigned char *text, size_t size)
 		    slice(size == 0 ? (const void *)"" : text, size)));
 	buf_init(&clean);
 	json_put_utf8(&clean, s);
-	out = arena_copy(b->arena, buf_slice(&clean));
-	buf_deinit(&clean);
-	return (out);
+	return (arena_take(b->arena, &clean));
 }
 
 static int

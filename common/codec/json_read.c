@@ -88,8 +88,7 @@ find_slot(const struct json_reader *r, const struct type *type,
 	if (slot != NULL ||
 	    (r->dialect != JSON_CONFIG && !json_read_has_aliases(type)))
 		return (slot);
-	for (size_t i = 0;
-	     slot == NULL && i < sizeof(aliases) / sizeof(aliases[0]); i++) {
+	for (size_t i = 0; slot == NULL && i < COUNT_OF(aliases); i++) {
 		*name = slice_of_text(aliases[i].name);
 		if (slice_equal_fold(key, *name))
 			slot =
@@ -407,8 +406,7 @@ read_bytes64(struct json_reader *r, const struct place *at,
 	else if (raw.size > (at->limit == 0 ? TYPE_TEXT_MAX : at->limit))
 		json_read_too_big(r, at);
 	else
-		*out = arena_copy(r->arena, buf_slice(&raw));
-	buf_deinit(&raw);
+		*out = arena_take(r->arena, &raw);
 }
 
 static void
@@ -418,8 +416,7 @@ read_any(struct json_reader *r, const struct json *value, struct slice *out)
 
 	buf_init(&packed);
 	json_to_any(value, &packed);
-	*out = arena_copy(r->arena, buf_slice(&packed));
-	buf_deinit(&packed);
+	*out = arena_take(r->arena, &packed);
 }
 
 static void

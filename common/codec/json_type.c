@@ -355,14 +355,6 @@ put_any_array(struct buf *b, struct reader *rd, size_t count)
 	buf_put_u8(b, ']');
 }
 
-static int
-pair_compare(const void *a, const void *b)
-{
-	const struct pair *left = a, *right = b;
-
-	return (slice_compare(left->key, right->key));
-}
-
 static void
 put_any_map(struct buf *b, struct reader *rd, size_t count)
 {
@@ -372,7 +364,7 @@ put_any_map(struct buf *b, struct reader *rd, size_t count)
 		pairs[i].key = unpack_raw(rd);
 		pairs[i].value = unpack_object(rd);
 	}
-	qsort(pairs, count, sizeof(*pairs), pair_compare);
+	qsort(pairs, count, sizeof(*pairs), slice_order);
 	buf_put_u8(b, '{');
 	for (size_t i = 0; i < count; i++) {
 		struct reader value = reader(pairs[i].value);

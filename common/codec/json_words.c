@@ -25,8 +25,7 @@ json_read_fail(struct json_reader *r, const char *format, ...)
 	va_end(args);
 	buf_init(&text);
 	buf_put_text(&text, line);
-	r->errors[r->error_count++] = arena_copy(r->arena, buf_slice(&text));
-	buf_deinit(&text);
+	r->errors[r->error_count++] = arena_take(r->arena, &text);
 }
 
 bool
@@ -51,7 +50,7 @@ is_opaque(const struct type *type)
 		"DeregisterRequest", "Session", "ACLToken", "ACLPolicy",
 		"ACLRole", "ACLAuthMethod", "Intention", "CAConfiguration" };
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(names); i++)
 		if (strcmp(type->name, names[i]) == 0)
 			return (true);
 	return (false);
@@ -131,7 +130,7 @@ static const struct go_name {
 static const char *
 go_name(const struct place *at)
 {
-	for (size_t i = 0; i < sizeof(go_names) / sizeof(go_names[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(go_names); i++)
 		if (at->owner != NULL &&
 		    strcmp(at->owner->name, go_names[i].owner) == 0 &&
 		    slice_is(at->name, go_names[i].field))
@@ -184,8 +183,7 @@ put_go_type(struct buf *b, const struct place *at)
 		buf_put_text(b, own);
 		return;
 	}
-	if ((size_t)at->kind < sizeof(names) / sizeof(names[0]) &&
-	    names[at->kind] != NULL)
+	if ((size_t)at->kind < COUNT_OF(names) && names[at->kind] != NULL)
 		buf_put_text(b, names[at->kind]);
 	if (at->type == NULL)
 		return;
@@ -262,12 +260,9 @@ const char *
 json_read_path(const struct json_reader *r, const struct place *at)
 {
 	struct buf path = { 0 };
-	const char *text;
 
 	put_config_path(&path, at);
-	text = arena_text(r->arena, buf_slice(&path));
-	buf_deinit(&path);
-	return (text);
+	return (arena_take_text(r->arena, &path));
 }
 
 static void
@@ -383,15 +378,7 @@ json_read_unknown(struct json_reader *r, const struct place *at)
 		return;
 	buf_init(&path);
 	put_config_path(&path, at);
-	r->unknown[r->unknown_count++] = arena_copy(r->arena, buf_slice(&path));
-	buf_deinit(&path);
-}
-
-static int
-text_compare(const void *a, const void *b)
-{
-	return (
-	    slice_compare(*(const struct slice *)a, *(const struct slice *)b));
+	r->unknown[r->unknown_count++] = arena_take(r->arena, &path);
 }
 
 static void
@@ -400,7 +387,7 @@ put_config_errors(const struct json_reader *r, struct buf *b)
 	struct slice errors[JSON_ERRORS_MAX];
 
 	memcpy(errors, r->errors, sizeof(errors));
-	qsort(errors, r->error_count, sizeof(errors[0]), text_compare);
+	qsort(errors, r->error_count, sizeof(errors[0]), slice_order);
 	buf_printf(b, "%zu error(s) decoding:\n\n", r->error_count);
 	for (size_t i = 0; i < r->error_count; i++)
 		buf_printf(

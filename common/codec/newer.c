@@ -11,7 +11,7 @@ static const struct newer rows[] = {
 #include "newer_rows.h"
 };
 
-#define ROW_COUNT (sizeof(rows) / sizeof(*rows))
+#define ROW_COUNT COUNT_OF(rows)
 
 /* Workers read bodies too. */
 enum { UNSEEN, IGNORED, TOLD };

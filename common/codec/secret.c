@@ -21,7 +21,7 @@ contains_fold(struct slice text, struct slice word)
 bool
 secret_is_named(struct slice name)
 {
-	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(words); i++)
 		if (contains_fold(name, words[i]))
 			return (true);
 	return (false);
@@ -142,16 +142,6 @@ is_host_and_port(struct slice text)
 		slice_ends_with(text, SLICE("]")));
 }
 
-/* Returns the position of the last "@", or SIZE_MAX. */
-static size_t
-find_last_at(struct slice text)
-{
-	const uint8_t *at =
-	    text.size > 0 ? memrchr(text.data, '@', text.size) : NULL;
-
-	return (at != NULL ? (size_t)(at - text.data) : SIZE_MAX);
-}
-
 /* Returns the position of the "@" after user and password, or SIZE_MAX. People
  * forget to escape "/", "?" and "#" in passwords. So a later "@" counts too if
  * the port makes no sense, or if a "#" follows the host directly. */
@@ -159,12 +149,12 @@ static size_t
 find_user_end(struct slice rest)
 {
 	struct slice authority = slice_head(rest, find_any(rest, "/?#"));
-	size_t at = find_last_at(authority);
+	size_t at = slice_find_last(authority, '@');
 	struct slice host = slice_tail(authority, at == SIZE_MAX ? 0 : at + 1);
 
 	if (!is_host_and_port(host) ||
 	    slice_starts_with(slice_tail(rest, authority.size), SLICE("#")))
-		return (find_last_at(rest));
+		return (slice_find_last(rest, '@'));
 	return (at);
 }
 

@@ -92,11 +92,8 @@ wire_time_of(struct wall at)
 	    (struct wire_time){ at.seconds + WIRE_TIME_UNIX, at.ns, -1, true });
 }
 
-/* If count is 0, `items` tells nil (NULL) from an empty list (TYPE_EMPTY). */
-struct slice_list {
-	struct slice *items;
-	size_t count;
-};
+/* In all lists, `items` tells nil (NULL) from an empty list (TYPE_EMPTY) if the
+ * count is 0. */
 
 struct pair {
 	struct slice key;

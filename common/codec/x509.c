@@ -126,7 +126,7 @@ curve_of(struct slice point)
 	};
 
 	/* SEC 1, 2.3.3: a point is a 4 and both of its coordinates. */
-	for (size_t i = 0; i < sizeof(curves) / sizeof(*curves); i++)
+	for (size_t i = 0; i < COUNT_OF(curves); i++)
 		if (point.size == 1 + 2 * (((size_t)curves[i].bits + 7) / 8) &&
 		    point.data[0] == 4)
 			return (curves[i]);
@@ -376,17 +376,13 @@ signed_read(struct slice pem, const char *label, body_fn *body_read,
 	der_read(&whole, DER_SEQUENCE); /* the algorithm */
 	der_read(&whole, DER_BITS);	/* the signature */
 	der_leave(&in, &whole);
-	if (!reader_done(&in)) {
-		buf_printf(why, "x509: malformed %s", label);
-		return (ERR_INVALID);
-	}
-	if (x.key_bits == 0 || (x.is_rsa && x.key_bits < rsa_bits_min)) {
-		buf_printf(why,
+	if (!reader_done(&in))
+		return (FAIL(why, ERR_INVALID, "x509: malformed %s", label));
+	if (x.key_bits == 0 || (x.is_rsa && x.key_bits < rsa_bits_min))
+		return (FAIL(why, ERR_INVALID,
 		    "x509: the public key must be EC on a NIST curve, or RSA "
 		    "of %d to %d bits",
-		    X509_RSA_BITS_NEW, RSA_BITS_MAX);
-		return (ERR_INVALID);
-	}
+		    X509_RSA_BITS_NEW, RSA_BITS_MAX));
 	*out = x;
 	return (ERR_OK);
 }

@@ -19,7 +19,7 @@ static const struct key {
 };
 
 #define NO_COMMAS "separate the pairs by blanks, without commas"
-#define KEY_COUNT (sizeof(keys) / sizeof(keys[0]))
+#define KEY_COUNT COUNT_OF(keys)
 
 struct pair {
 	struct slice key, value; /* as written, with their quotes */
@@ -45,18 +45,6 @@ cloud_provider_name(enum cloud_provider id)
 #undef X
 
 	return (names[id]);
-}
-
-static bool
-is_among(const char *word, const char *words)
-{
-	size_t size = strlen(word);
-
-	for (const char *at = words; size > 0 && (at = strstr(at, word)); at++)
-		if ((at == words || at[-1] == ' ') &&
-		    (at[size] == ' ' || at[size] == '\0'))
-			return (true);
-	return (false);
 }
 
 /* --- Pairs. --- */
@@ -220,11 +208,10 @@ pairs_read(struct slice text, struct arena *arena, struct cloud_line *line,
 			name = arena_text(
 			    arena, arena_printf(arena, "the word after %s",
 				       secret->name));
-		if (fault != NULL) {
-			buf_printf(why, "%s%s%s", name == fault ? "" : name,
-			    name == fault ? "" : ": ", fault);
-			return (ERR_INVALID);
-		}
+		if (fault != NULL)
+			return (FAIL(why, ERR_INVALID, "%s%s%s",
+			    name == fault ? "" : name,
+			    name == fault ? "" : ": ", fault));
 		if (key != NULL)
 			value_take(line, key, &pair, value, arena);
 		else if (line->ignored == NULL)
@@ -277,7 +264,8 @@ aws_fault(struct cloud_line *line)
 	if (line->tag_key == NULL || line->tag_value == NULL)
 		return ("tag_key and tag_value are required");
 	if (line->addr_type != NULL &&
-	    !is_among(line->addr_type, "private_v4 public_v4 public_v6")) {
+	    !slice_is_among(slice_of_text(line->addr_type),
+		"private_v4 public_v4 public_v6")) {
 		line->addr_type = NULL;
 		line->ignored = "the value of addr_type";
 	}
@@ -307,9 +295,10 @@ k8s_fault(struct cloud_line *line)
 {
 	const char *word = line->host_network ? line->host_network : "false";
 
-	line->is_host_network = is_among(word, "1 t T TRUE true True");
+	line->is_host_network =
+	    slice_is_among(slice_of_text(word), "1 t T TRUE true True");
 	if (!line->is_host_network &&
-	    !is_among(word, "0 f F FALSE false False"))
+	    !slice_is_among(slice_of_text(word), "0 f F FALSE false False"))
 		return ("host_network must be true or false");
 	return (NULL);
 }
@@ -337,20 +326,17 @@ provider_check(struct cloud_line *line, struct buf *why)
 	CLOUD_PROVIDERS(X)
 #undef X
 	for (enum cloud_provider id = 0; id < CLOUD_PROVIDER_COUNT; id++)
-		if (strcasecmp(line->provider, cloud_provider_name(id)) == 0) {
-			buf_printf(why, "write provider=%s, in small letters",
-			    cloud_provider_name(id));
-			return (ERR_INVALID);
-		}
-	if ((fault = cloud_value_doubt("provider", line->provider)) != NULL) {
-		buf_printf(why, "the value of provider %s", fault);
-		return (ERR_INVALID);
-	}
-	buf_printf(why,
+		if (strcasecmp(line->provider, cloud_provider_name(id)) == 0)
+			return (FAIL(why, ERR_INVALID,
+			    "write provider=%s, in small letters",
+			    cloud_provider_name(id)));
+	if ((fault = cloud_value_doubt("provider", line->provider)) != NULL)
+		return (
+		    FAIL(why, ERR_INVALID, "the value of provider %s", fault));
+	return (FAIL(why, ERR_UNAVAILABLE,
 	    "it asks for the provider %s, and only aws, gce, k8s and srv are "
 	    "built",
-	    line->provider);
-	return (ERR_UNAVAILABLE);
+	    line->provider));
 }
 
 enum err
@@ -358,24 +344,22 @@ cloud_line_parse(struct slice text, struct arena *arena,
     struct cloud_line *line, struct buf *why)
 {
 	*line = (struct cloud_line){ 0 };
-	if (text.size > CLOUD_LINE_BYTES_MAX) {
-		buf_printf(why, "the line is longer than the limit of %d bytes",
-		    CLOUD_LINE_BYTES_MAX);
-		return (ERR_TOO_BIG);
-	}
+	if (text.size > CLOUD_LINE_BYTES_MAX)
+		return (FAIL(why, ERR_TOO_BIG,
+		    "the line is longer than the limit of %d bytes",
+		    CLOUD_LINE_BYTES_MAX));
 	if (pairs_read(text, arena, line, why) != ERR_OK)
 		return (ERR_INVALID);
-	if (line->provider == NULL || line->provider[0] == '\0') {
-		buf_put_text(why, "discover: no provider");
-		return (ERR_INVALID);
-	}
+	if (line->provider == NULL || line->provider[0] == '\0')
+		return (FAIL(why, ERR_INVALID, "discover: no provider"));
 	for (size_t i = 0; i < KEY_COUNT; i++) {
 		const char **value = value_of(line, &keys[i]);
 
 		if (*value != NULL && (*value)[0] == '\0')
 			*value = NULL;
 		if (*value != NULL && line->ignored == NULL &&
-		    !is_among(line->provider, keys[i].providers))
+		    !slice_is_among(
+			slice_of_text(line->provider), keys[i].providers))
 			line->ignored = keys[i].name;
 	}
 	return (provider_check(line, why));

@@ -137,7 +137,7 @@ cloud_value_doubt(const char *key, const char *value)
 		return (NULL);
 	if ((doubt = habit_of(value)) != NULL)
 		return (doubt);
-	for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(rules); i++)
 		if (strcmp(rules[i].key, key) == 0 && !rules[i].is_good(value))
 			return (rules[i].doubt);
 	return (NULL);

@@ -8,19 +8,20 @@
 #include <string.h>
 #include <sys/un.h>
 
+#include "common/base/ip.h"
 #include "config_address.h"
 
 #define UNIX_PREFIX "unix://"
 
 static bool
-ip_parse(const char *text, struct address *out)
+address_of_ip(const char *text, struct address *out)
 {
-	if (inet_pton(AF_INET, text, &out->ip) == 1)
-		out->family = AF_INET;
-	else if (inet_pton(AF_INET6, text, &out->ip) == 1)
-		out->family = AF_INET6;
-	else
+	struct ip ip = ip_parse(slice_of_text(text));
+
+	if (ip.size == 0)
 		return (false);
+	out->family = ip.size == IP_V4_BYTES ? AF_INET : AF_INET6;
+	memcpy(&out->ip, ip.bytes, ip.size);
 	inet_ntop(out->family, &out->ip, out->text, sizeof(out->text));
 	return (true);
 }
@@ -42,7 +43,7 @@ address_parse(struct slice text, struct address *out)
 	}
 	if (slice_is(text, "[::]"))
 		strcpy(out->text, "::");
-	return (ip_parse(out->text, out) ? ERR_OK : ERR_INVALID);
+	return (address_of_ip(out->text, out) ? ERR_OK : ERR_INVALID);
 }
 
 bool
@@ -61,7 +62,7 @@ address_is_in(const struct address *a, const char *network, unsigned bits)
 	const uint8_t *left = a->ip.s6_addr, *right = n.ip.s6_addr;
 	unsigned whole = bits / 8, rest = bits % 8;
 
-	if (!ip_parse(network, &n) || n.family != a->family)
+	if (!address_of_ip(network, &n) || n.family != a->family)
 		return (false);
 	if (memcmp(left, right, whole) != 0)
 		return (false);
@@ -105,7 +106,7 @@ address_is_private(const struct address *a)
 		{ "fe80::", 10 },
 	};
 
-	return (is_in_any(a, rows, sizeof(rows) / sizeof(rows[0])));
+	return (is_in_any(a, rows, COUNT_OF(rows)));
 }
 
 /* Source: RFC 6890, the rows whose "Forwardable" is false. */
@@ -127,7 +128,7 @@ address_is_forwardable(const struct address *a)
 		{ "fe80::", 10 },
 	};
 
-	return (!is_in_any(a, rows, sizeof(rows) / sizeof(rows[0])));
+	return (!is_in_any(a, rows, COUNT_OF(rows)));
 }
 
 bool
@@ -195,9 +196,8 @@ address_detect(int family, struct address *out, struct buf *why)
 
 	if (all != NULL)
 		return (address_detect_in(all, family, out, why));
-	buf_printf(why, "Error detecting %s address: %s", detected_name(family),
-	    strerror(errno));
-	return (ERR_IO);
+	return (FAIL(why, ERR_IO, "Error detecting %s address: %s",
+	    detected_name(family), strerror(errno)));
 }
 
 enum err

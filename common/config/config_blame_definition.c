@@ -95,7 +95,7 @@ static void
 part_blame(struct config_hints *h, enum part kind, const struct json *part,
     const char *error)
 {
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
 		const struct row *row = &rows[i];
 		const struct json *at = part;
 
@@ -201,7 +201,7 @@ config_blame_named(struct config_sources *s, const char *error)
 		namesakes_blame(s, PART_SERVICE, error + strlen(start));
 		return (true);
 	}
-	for (size_t i = 0; i < sizeof(namings) / sizeof(*namings); i++) {
+	for (size_t i = 0; i < COUNT_OF(namings); i++) {
 		const char *at = strstr(error, namings[i].words);
 
 		if (at == NULL)

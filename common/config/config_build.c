@@ -53,16 +53,6 @@ lower_text_of(struct build *b, struct slice text)
 	return (copy);
 }
 
-static struct slice
-trimmed(struct slice text)
-{
-	while (text.size > 0 && isspace(text.data[0]))
-		text = slice_tail(text, 1);
-	while (text.size > 0 && isspace(text.data[text.size - 1]))
-		text = slice_head(text, text.size - 1);
-	return (text);
-}
-
 /* The next word of *rest; empty at the end. */
 static struct slice
 word_next(struct slice *rest)
@@ -70,7 +60,7 @@ word_next(struct slice *rest)
 	struct slice word;
 	size_t size = 0;
 
-	*rest = trimmed(*rest);
+	*rest = slice_trim_space(*rest);
 	while (size < rest->size && !isspace(rest->data[size]))
 		size++;
 	word = slice_head(*rest, size);
@@ -162,20 +152,15 @@ bind_build(struct build *b, struct address *out)
 	struct addresses found;
 
 	addresses_read(b, "bind_addr", b->config->keys.bind_addr, &found);
-	if (found.count == 0) {
-		buf_put_text(b->why, "bind_addr cannot be empty");
-		return (ERR_INVALID);
-	}
-	if (found.count > 1) {
-		buf_put_text(b->why,
+	if (found.count == 0)
+		return (FAIL(b->why, ERR_INVALID, "bind_addr cannot be empty"));
+	if (found.count > 1)
+		return (FAIL(b->why, ERR_INVALID,
 		    "bind_addr cannot contain multiple addresses. Use "
-		    "'addresses.{dns,http,https}' instead.");
-		return (ERR_INVALID);
-	}
-	if (found.items[0].family == AF_UNIX) {
-		buf_put_text(b->why, "bind_addr cannot be a unix socket");
-		return (ERR_INVALID);
-	}
+		    "'addresses.{dns,http,https}' instead."));
+	if (found.items[0].family == AF_UNIX)
+		return (FAIL(
+		    b->why, ERR_INVALID, "bind_addr cannot be a unix socket"));
 	*out = found.items[0];
 	b->config->bind_address = text_of(b, slice_of_text(out->text));
 	return (ERR_OK);
@@ -216,11 +201,9 @@ family_build(struct build *b, const char *key, struct slice text, int family,
 		own = *general;
 	if (own.family == 0)
 		return (ERR_OK);
-	if (own.family != family) {
-		buf_printf(b->why, "%s must be an %s address", key,
-		    family == AF_INET ? "ipv4" : "ipv6");
-		return (ERR_INVALID);
-	}
+	if (own.family != family)
+		return (FAIL(b->why, ERR_INVALID, "%s must be an %s address",
+		    key, family == AF_INET ? "ipv4" : "ipv6"));
 	tagged_address_put(b, tag, text_of(b, slice_of_text(own.text)));
 	return (ERR_OK);
 }
@@ -254,7 +237,7 @@ families_build(
 	size_t i;
 	enum err err;
 
-	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+	for (i = 0; i < COUNT_OF(rows); i++) {
 		err = family_build(b, rows[i].key, rows[i].text, rows[i].family,
 		    rows[i].tag, rows[i].general);
 		if (err != ERR_OK)
@@ -297,16 +280,12 @@ advertise_build(struct build *b, const struct address *bind)
 	wan = ip_read(b, "advertise_addr", text, &none);
 	wan =
 	    ip_read(b, "advertise_addr_wan", c->keys.advertise_addr_wan, &wan);
-	if (lan.family != 0 && address_is_any(&lan)) {
-		buf_put_text(
-		    b->why, "Advertise address cannot be 0.0.0.0, :: or [::]");
-		return (ERR_INVALID);
-	}
-	if (wan.family != 0 && address_is_any(&wan)) {
-		buf_put_text(b->why,
-		    "Advertise WAN address cannot be 0.0.0.0, :: or [::]");
-		return (ERR_INVALID);
-	}
+	if (lan.family != 0 && address_is_any(&lan))
+		return (FAIL(b->why, ERR_INVALID,
+		    "Advertise address cannot be 0.0.0.0, :: or [::]"));
+	if (wan.family != 0 && address_is_any(&wan))
+		return (FAIL(b->why, ERR_INVALID,
+		    "Advertise WAN address cannot be 0.0.0.0, :: or [::]"));
 	if (lan.family == 0)
 		lan = *bind;
 	if (address_is_any(&lan)) {
@@ -476,18 +455,17 @@ port_ranges_build(struct build *b)
 	char key[32];
 	size_t i;
 
-	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+	for (i = 0; i < COUNT_OF(rows); i++) {
 		snprintf(key, sizeof(key), "ports.%s_min_port", rows[i].name);
 		port_build(b, key, rows[i].min);
 		snprintf(key, sizeof(key), "ports.%s_max_port", rows[i].name);
 		port_build(b, key, rows[i].max);
 		if (rows[i].min <= rows[i].max)
 			continue;
-		buf_printf(b->why,
+		return (FAIL(b->why, ERR_INVALID,
 		    "%s_min_port must be less than %s_max_port. To disable, "
 		    "set both to zero.",
-		    rows[i].name, rows[i].name);
-		return (ERR_INVALID);
+		    rows[i].name, rows[i].name));
 	}
 	return (ERR_OK);
 }
@@ -522,7 +500,7 @@ content_path_build(struct build *b, struct slice path)
 static const char *
 node_name_build(struct build *b)
 {
-	struct slice name = trimmed(b->config->keys.node_name);
+	struct slice name = slice_trim_space(b->config->keys.node_name);
 	char host[256] = "";
 
 	if (name.size > 0)
@@ -553,7 +531,7 @@ node_id_build(struct build *b)
 		close(file);
 	if (size < 0)
 		return ("");
-	return (lower_text_of(b, trimmed(slice(text, (size_t)size))));
+	return (lower_text_of(b, slice_trim_space(slice(text, (size_t)size))));
 }
 
 static void
@@ -689,7 +667,7 @@ connect_build(struct config_keys *k)
 	for (size_t i = 0; i < k->connect.ca_config.count; i++) {
 		struct slice *key = &k->connect.ca_config.items[i].key;
 
-		for (size_t j = 0; j < sizeof(names) / sizeof(names[0]); j++)
+		for (size_t j = 0; j < COUNT_OF(names); j++)
 			if (slice_equal_fold(
 				*key, slice_of_text(names[j].in_file)))
 				*key = slice_of_text(names[j].in_api);
@@ -727,11 +705,11 @@ ciphers_check(struct build *b)
 		&tls->https.tls_cipher_suites,
 		&tls->internal_rpc.tls_cipher_suites };
 
-	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
-		*lists[i] = trimmed(*lists[i]);
+	for (size_t i = 0; i < COUNT_OF(lists); i++)
+		*lists[i] = slice_trim_space(*lists[i]);
 	for (enum tls_use use = 0; use < TLS_USE_COUNT; use++)
 		c->tls[use].tls_cipher_suites =
-		    trimmed(c->tls[use].tls_cipher_suites);
+		    slice_trim_space(c->tls[use].tls_cipher_suites);
 	rest = config_cipher_unknown(c->keys.tls_cipher_suites);
 	if (rest.data == NULL)
 		return;

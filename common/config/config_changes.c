@@ -20,7 +20,7 @@ static const struct config_doc docs[] = {
 #undef X
 };
 
-#define DOC_COUNT (sizeof(docs) / sizeof(docs[0]))
+#define DOC_COUNT COUNT_OF(docs)
 
 _Static_assert(
     DOC_COUNT + WARNINGS_MAX < CHANGES_MAX, "every key may change at once");

@@ -92,18 +92,17 @@ check_content_path(struct check *c)
 	for (p = path; *p != '\0'; p++) {
 		if (isalnum((unsigned char)*p) || strchr("-_/", *p) != NULL)
 			continue;
-		buf_printf(c->why,
+		return (FAIL(c->why, ERR_INVALID,
 		    "ui-content-path can only contain alphanumeric, -, _, or "
 		    "/. received: %s",
-		    path);
-		return (ERR_INVALID);
+		    path));
 	}
 	for (p = strchr(path, 'v'); p != NULL; p = strchr(p + 1, 'v')) {
 		if (!isdigit((unsigned char)p[1]))
 			continue;
-		buf_printf(c->why,
-		    "ui-content-path cannot have 'v[0-9]'. received: %s", path);
-		return (ERR_INVALID);
+		return (FAIL(c->why, ERR_INVALID,
+		    "ui-content-path cannot have 'v[0-9]'. received: %s",
+		    path));
 	}
 	return (ERR_OK);
 }
@@ -129,10 +128,9 @@ check_primary_datacenter(struct check *c)
 	if (c->config->keys.primary_datacenter.size == 0 ||
 	    has_only(name, "-_"))
 		return (ERR_OK);
-	buf_printf(c->why,
+	return (FAIL(c->why, ERR_INVALID,
 	    "acl_datacenter cannot be \"%s\". Please use only [a-z0-9-_]",
-	    name);
-	return (ERR_INVALID);
+	    name));
 }
 
 static enum err
@@ -144,9 +142,8 @@ check_datacenter(struct check *c)
 		return (config_refuse_text(c, "datacenter cannot be empty"));
 	if (has_only(name, "-_"))
 		return (ERR_OK);
-	buf_printf(c->why,
-	    "datacenter cannot be \"%s\". Please use only [a-z0-9-_]", name);
-	return (ERR_INVALID);
+	return (FAIL(c->why, ERR_INVALID,
+	    "datacenter cannot be \"%s\". Please use only [a-z0-9-_]", name));
 }
 
 static enum err
@@ -174,8 +171,8 @@ check_data_dir(struct check *c)
 	}
 	if (S_ISDIR(st.st_mode))
 		return (ERR_OK);
-	buf_printf(c->why, "data_dir \"%s\" is not a directory", path);
-	return (ERR_INVALID);
+	return (FAIL(
+	    c->why, ERR_INVALID, "data_dir \"%s\" is not a directory", path));
 }
 
 /* A NUL would end our copies of names, addresses and paths. */
@@ -188,9 +185,9 @@ check_nuls(struct check *c)
 		if (child->kind != JSON_STRING ||
 		    slice_find(child->text, '\0', 0) == SIZE_MAX)
 			continue;
-		buf_printf(c->why, "%.*s cannot contain a NUL character",
-		    SLICE_ARGS(child->key));
-		return (ERR_INVALID);
+		return (FAIL(c->why, ERR_INVALID,
+		    "%.*s cannot contain a NUL character",
+		    SLICE_ARGS(child->key)));
 	}
 	return (ERR_OK);
 }
@@ -233,11 +230,10 @@ check_alt_domain(struct check *c)
 		if (!slice_starts_with(domain, slice_of_text(words[i])) ||
 		    domain.size == size || domain.data[size] != '.')
 			continue;
-		buf_printf(c->why,
+		return (FAIL(c->why, ERR_INVALID,
 		    "alt_domain cannot start with "
 		    "{service,connect,node,query,addr,%s}",
-		    c->config->datacenter);
-		return (ERR_INVALID);
+		    c->config->datacenter));
 	}
 	return (ERR_OK);
 }
@@ -251,13 +247,11 @@ check_bootstrap(struct check *c)
 	if (config->has_bootstrap && !config->is_server)
 		return (config_refuse_text(
 		    c, "'bootstrap = true' requires 'server = true'"));
-	if (expect < 0) {
-		buf_printf(c->why,
+	if (expect < 0)
+		return (FAIL(c->why, ERR_INVALID,
 		    "bootstrap_expect cannot be %lld. Must be greater than "
 		    "or equal to zero",
-		    (long long)expect);
-		return (ERR_INVALID);
-	}
+		    (long long)expect));
 	if (expect > 0 && !config->is_server)
 		return (config_refuse_text(
 		    c, "'bootstrap_expect > 0' requires 'server = true'"));
@@ -289,13 +283,11 @@ check_numbers(struct check *c)
 	};
 	size_t i;
 
-	if (multiplier < 1 || multiplier > 10) {
-		buf_printf(c->why,
+	if (multiplier < 1 || multiplier > 10)
+		return (FAIL(c->why, ERR_INVALID,
 		    "performance.raft_multiplier cannot be %lld. Must be "
 		    "between 1 and 10",
-		    (long long)multiplier);
-		return (ERR_INVALID);
-	}
+		    (long long)multiplier));
 	if (k->check_output_max_size < 1)
 		return (config_refuse_text(c,
 		    "check_output_max_size must be positive, to discard "
@@ -303,10 +295,9 @@ check_numbers(struct check *c)
 	for (i = 0; i < COUNT_OF(rows); i++) {
 		if (rows[i].value >= 0)
 			continue;
-		buf_printf(c->why,
+		return (FAIL(c->why, ERR_INVALID,
 		    "%s cannot be %lld. Must be greater than or equal to zero",
-		    rows[i].key, (long long)rows[i].value);
-		return (ERR_INVALID);
+		    rows[i].key, (long long)rows[i].value));
 	}
 	return (ERR_OK);
 }
@@ -316,19 +307,16 @@ check_cache(struct check *c)
 {
 	const struct cache_keys *k = &c->config->keys.cache;
 
-	if (k->entry_fetch_max_burst <= 0) {
-		buf_printf(c->why,
+	if (k->entry_fetch_max_burst <= 0)
+		return (FAIL(c->why, ERR_INVALID,
 		    "cache.entry_fetch_max_burst must be strictly positive, "
 		    "was: %lld",
-		    (long long)k->entry_fetch_max_burst);
-		return (ERR_INVALID);
-	}
+		    (long long)k->entry_fetch_max_burst));
 	if (!is_set(c, "cache.entry_fetch_rate") || k->entry_fetch_rate > 0)
 		return (ERR_OK);
-	buf_printf(c->why,
+	return (FAIL(c->why, ERR_INVALID,
 	    "cache.entry_fetch_rate must be strictly positive, was: %g",
-	    k->entry_fetch_rate);
-	return (ERR_INVALID);
+	    k->entry_fetch_rate));
 }
 
 static enum err
@@ -515,10 +503,9 @@ check_intention_policy(struct check *c)
 
 	if (word.size == 0 || slice_is(word, "allow") || slice_is(word, "deny"))
 		return (ERR_OK);
-	buf_printf(c->why,
+	return (FAIL(c->why, ERR_INVALID,
 	    "default_intention_policy must be allow or deny, not \"%.*s\"",
-	    SLICE_ARGS(word));
-	return (ERR_INVALID);
+	    SLICE_ARGS(word)));
 }
 
 static enum err
@@ -538,9 +525,8 @@ check_mesh(struct check *c)
 		if (slice_is(provider, providers[i]))
 			return (ERR_OK);
 	}
-	buf_printf(
-	    c->why, "%.*s is not a valid CA provider", SLICE_ARGS(provider));
-	return (ERR_INVALID);
+	return (FAIL(c->why, ERR_INVALID, "%.*s is not a valid CA provider",
+	    SLICE_ARGS(provider)));
 }
 
 static enum err

@@ -89,13 +89,11 @@ config_check_agent(const struct config *config, struct buf *why)
 	struct slice level = config->keys.log_level;
 	enum log_level ignored;
 
-	if (!log_level_parse(level, &ignored)) {
-		buf_printf(why,
+	if (!log_level_parse(level, &ignored))
+		return (FAIL(why, ERR_INVALID,
 		    "Invalid log level: %.*s. Valid log levels are: [TRACE "
 		    "DEBUG INFO WARN ERR ERROR]",
-		    SLICE_ARGS(level));
-		return (ERR_INVALID);
-	}
+		    SLICE_ARGS(level)));
 	return (node_id_check(config, why));
 }
 
@@ -126,14 +124,12 @@ config_check_ca(struct check *c)
 
 	if (!k->enabled || !c->config->is_server)
 		return (ERR_OK);
-	if (k->ca_provider.size > 0 && !slice_is(k->ca_provider, "consul")) {
-		buf_printf(c->why,
+	if (k->ca_provider.size > 0 && !slice_is(k->ca_provider, "consul"))
+		return (FAIL(c->why, ERR_UNAVAILABLE,
 		    "connect.ca_provider \"%.*s\" is not supported by "
 		    "proconsul "
 		    "yet: only the built-in provider \"consul\" is",
-		    SLICE_ARGS(k->ca_provider));
-		return (ERR_UNAVAILABLE);
-	}
+		    SLICE_ARGS(k->ca_provider)));
 	err = ca_settings_read(&k->ca_config, &settings, &why);
 	if (err != ERR_OK)
 		buf_printf(c->why, "connect.ca_config: %s", buf_text(&why));

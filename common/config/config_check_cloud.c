@@ -120,11 +120,10 @@ static enum err
 retry_check(struct check *c, const char *key, const struct slice_list *list,
     bool is_wan)
 {
-	if (lines_count(list) > CLOUD_LINES_MAX) {
-		buf_printf(c->why, "%s: more than the limit of %d providers",
-		    key, CLOUD_LINES_MAX);
-		return (ERR_INVALID);
-	}
+	if (lines_count(list) > CLOUD_LINES_MAX)
+		return (FAIL(c->why, ERR_INVALID,
+		    "%s: more than the limit of %d providers", key,
+		    CLOUD_LINES_MAX));
 	for (size_t i = 0; i < list->count; i++)
 		if (cloud_line_is(list->items[i]) &&
 		    line_check(c, key, list->items[i]) != ERR_OK)

@@ -163,12 +163,11 @@ config_check_descriptors(struct check *c)
 
 	if (per_client <= 0 || (uint64_t)needed <= limit->rlim_cur)
 		return (ERR_OK);
-	buf_printf(c->why,
+	return (FAIL(c->why, ERR_INVALID,
 	    "system allows a max of %llu file descriptors, but "
 	    "limits.http_max_conns_per_client: %lld needs at least %lld",
 	    (unsigned long long)limit->rlim_cur, (long long)per_client,
-	    (long long)needed);
-	return (ERR_INVALID);
+	    (long long)needed));
 }
 
 /* Refuses sizes of `limits` that are larger than we support. Consul accepts
@@ -189,22 +188,19 @@ config_check_sizes(struct check *c)
 		    SIZE_MAX / 2 },
 	};
 
-	if (limits->http_request_memory < HTTP_MEMORY_BYTES_MIN) {
-		buf_printf(c->why,
+	if (limits->http_request_memory < HTTP_MEMORY_BYTES_MIN)
+		return (FAIL(c->why, ERR_INVALID,
 		    "limits.http_request_memory: %ju bytes are fewer than the "
 		    "least, %d",
 		    (uintmax_t)limits->http_request_memory,
-		    HTTP_MEMORY_BYTES_MIN);
-		return (ERR_INVALID);
-	}
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		    HTTP_MEMORY_BYTES_MIN));
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
 		if (rows[i].value <= rows[i].most)
 			continue;
-		buf_printf(c->why,
+		return (FAIL(c->why, ERR_INVALID,
 		    "limits.%s: %ju is more than this version can hold (%ju)",
 		    rows[i].name, (uintmax_t)rows[i].value,
-		    (uintmax_t)rows[i].most);
-		return (ERR_INVALID);
+		    (uintmax_t)rows[i].most));
 	}
 	return (ERR_OK);
 }

@@ -5,8 +5,6 @@
 #include "config.h"
 #include "config_sources.h"
 
-#define COUNT_OF(a) (sizeof(a) / sizeof((a)[0]))
-
 struct check {
 	struct config_sources *sources; /* lent; takes warnings */
 	const struct config *config;

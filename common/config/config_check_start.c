@@ -40,9 +40,9 @@ check_key(const struct config *config, struct buf *why)
 	buf_deinit(&key);
 	if (size == 16 || size == 24 || size == 32)
 		return (ERR_OK);
-	buf_put_text(why, "Failed to configure keyring: Invalid key: key size "
-			  "must be 16, 24 or 32 bytes");
-	return (ERR_INVALID);
+	return (FAIL(why, ERR_INVALID,
+	    "Failed to configure keyring: Invalid key: key size "
+	    "must be 16, 24 or 32 bytes"));
 }
 
 /* Checks the version of the gossip protocol; 0 stands for the default. */
@@ -54,13 +54,12 @@ check_protocol(const struct config *config, struct buf *why)
 	if (version == 0 ||
 	    (version >= GOSSIP_PROTOCOL_MIN && version <= GOSSIP_PROTOCOL_MAX))
 		return (ERR_OK);
-	buf_printf(why,
+	return (FAIL(why, ERR_INVALID,
 	    "Failed to start Consul %s: Protocol version '%lld' too %s. Must "
 	    "be in range: [%d, %d]",
 	    config->is_server ? "server" : "client", (long long)version,
 	    version < GOSSIP_PROTOCOL_MIN ? "low" : "high", GOSSIP_PROTOCOL_MIN,
-	    GOSSIP_PROTOCOL_MAX);
-	return (ERR_INVALID);
+	    GOSSIP_PROTOCOL_MAX));
 }
 
 static enum err
@@ -71,11 +70,10 @@ check_raft_protocol(const struct config *config, struct buf *why)
 	if (!config->is_server ||
 	    (version >= 0 && version <= RAFT_PROTOCOL_MAX))
 		return (ERR_OK);
-	buf_printf(why,
+	return (FAIL(why, ERR_INVALID,
 	    "Failed to start Consul server: Failed to start Raft: Protocol "
 	    "version %lld must be >= 1 and <= %d",
-	    (long long)version, RAFT_PROTOCOL_MAX);
-	return (ERR_INVALID);
+	    (long long)version, RAFT_PROTOCOL_MAX));
 }
 
 /* Refuses to turn off the ports serf_lan and server, without which Consul
@@ -87,10 +85,10 @@ check_ports(const struct config *config, struct buf *why)
 
 	if (has_lan && config->server_port > 0)
 		return (ERR_OK);
-	buf_printf(why, "Failed to start Consul %s: ports.%s cannot be off",
+	return (FAIL(why, ERR_INVALID,
+	    "Failed to start Consul %s: ports.%s cannot be off",
 	    config->is_server ? "server" : "client",
-	    has_lan ? "server" : "serf_lan");
-	return (ERR_INVALID);
+	    has_lan ? "server" : "serf_lan"));
 }
 
 enum err
@@ -109,9 +107,8 @@ config_check_acl(const struct config *config, struct buf *why)
 		    slice_is(word, "async-cache"))
 			return (ERR_OK);
 	}
-	buf_printf(
-	    why, "Unsupported %s ACL policy: %.*s", which, SLICE_ARGS(word));
-	return (ERR_INVALID);
+	return (FAIL(why, ERR_INVALID, "Unsupported %s ACL policy: %.*s", which,
+	    SLICE_ARGS(word)));
 }
 
 static enum err

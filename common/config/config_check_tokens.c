@@ -79,8 +79,8 @@ config_check_initial_tokens(struct check *c)
 
 		if (fault == NULL)
 			continue;
-		buf_printf(c->why, "acl.tokens.initial[%zu]: %s", i, fault);
-		return (ERR_INVALID);
+		return (FAIL(c->why, ERR_INVALID, "acl.tokens.initial[%zu]: %s",
+		    i, fault));
 	}
 	return (ERR_OK);
 }

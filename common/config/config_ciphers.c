@@ -24,7 +24,7 @@ config_cipher_next(struct slice *list)
 	size_t end = slice_find(*list, ',', 0);
 	struct slice name = end == SIZE_MAX ? *list : slice_head(*list, end);
 
-	for (size_t i = 0; i < sizeof(ciphers) / sizeof(*ciphers); i++) {
+	for (size_t i = 0; i < COUNT_OF(ciphers); i++) {
 		if (!slice_is(name, ciphers[i].name))
 			continue;
 		*list = slice_tail(*list, name.size + (end != SIZE_MAX));

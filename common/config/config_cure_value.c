@@ -66,7 +66,7 @@ duration_guess(struct slice text, struct buf *out)
 		return;
 	}
 	singular.size -= text.size > 2 && slice_ends_with(text, SLICE("s"));
-	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++)
+	for (size_t i = 0; i < COUNT_OF(units); i++)
 		if (slice_equal_fold(singular, slice_of_text(units[i].written)))
 			buf_printf(out, "\"%" PRIu64 "%s\"",
 			    number * units[i].factor, units[i].unit);

@@ -106,7 +106,7 @@ gateway_mode_check(struct slice mode, struct config_errors *errors)
 	static const char *const modes[] = { "", "none", "local", "remote" };
 	size_t i;
 
-	for (i = 0; i < sizeof(modes) / sizeof(modes[0]); i++) {
+	for (i = 0; i < COUNT_OF(modes); i++) {
 		if (slice_is(mode, modes[i]))
 			return;
 	}

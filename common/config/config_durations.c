@@ -47,14 +47,13 @@ duration_check(
 	config_cure_value(to->hints,
 	    strncmp(name, "check[", 6) == 0 ? strrchr(name, '.') + 1 : name,
 	    KIND_DURATION, value);
-	for (i = 0; i < sizeof(odd_names) / sizeof(odd_names[0]); i++) {
+	for (i = 0; i < COUNT_OF(odd_names); i++) {
 		if (strcmp(odd_names[i].path, name) == 0)
 			name = odd_names[i].shown;
 	}
-	buf_printf(to->why,
+	return (FAIL(to->why, err,
 	    "1 error occurred:\n\t* %s: invalid duration: \"%.*s\": %s\n\n",
-	    name, SLICE_ARGS(value->text), reason);
-	return (err);
+	    name, SLICE_ARGS(value->text), reason));
 }
 
 /* dns_config.service_ttl is a map whose values are durations. */

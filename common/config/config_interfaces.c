@@ -11,7 +11,6 @@
 #include "flags.h"
 #include "common/base/xmalloc.h"
 
-#define COUNT_OF(a)   (sizeof(a) / sizeof((a)[0]))
 #define SORT_KEYS_MAX 8
 #define SORT_GAP      6 /* gap of the first Shell sort pass */
 
@@ -133,10 +132,8 @@ by_name(const struct interface *a, const struct interface *b)
 
 /* All are equal, because addresses of interfaces have no port. */
 static int
-by_port(const struct interface *a, const struct interface *b)
+by_port(const struct interface *a UNUSED, const struct interface *b UNUSED)
 {
-	(void)a;
-	(void)b;
 	return (0);
 }
 
@@ -275,13 +272,11 @@ interfaces_offset(struct interface_list *list, int64_t offset, struct buf *why)
 	uint64_t size = offset < 0 ? -(uint64_t)offset : (uint64_t)offset;
 	size_t from;
 
-	if (size > list->count) {
-		buf_printf(why,
+	if (size > list->count)
+		return (FAIL(why, ERR_INVALID,
 		    "unable to seek past the end of the interface array: "
 		    "offset (%ju) exceeds the number of interfaces (%zu)",
-		    (uintmax_t)size, list->count);
-		return (ERR_INVALID);
-	}
+		    (uintmax_t)size, list->count));
 	from = offset < 0 ? list->count - (size_t)size : (size_t)size;
 	list->count -= from;
 	memmove(list->items, list->items + from,

@@ -14,8 +14,6 @@
 #include "common/base/xmalloc.h"
 #include "common/match/pattern.h"
 
-#define COUNT_OF(a) (sizeof(a) / sizeof((a)[0]))
-
 /* The networks that each RFC reserves. */
 /* clang-format off */
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): reads as a CIDR */
@@ -176,10 +174,9 @@ match_address(const struct interface *i, const char *value, bool *matches,
 
 /* Addresses of interfaces have no port. */
 static enum err
-match_port(const struct interface *i, const char *value, bool *matches,
+match_port(const struct interface *i UNUSED, const char *value, bool *matches,
     struct buf *why)
 {
-	(void)i;
 	return (match_pattern("port", "0", value, matches, why));
 }
 
@@ -234,8 +231,7 @@ match_rfc(const struct interface *i, const char *value, bool *matches,
 	}
 	if (err != ERR_OK || is_known)
 		return (err);
-	buf_printf(why, "unsupported RFC %lu", number);
-	return (ERR_INVALID);
+	return (FAIL(why, ERR_INVALID, "unsupported RFC %lu", number));
 }
 
 bool
@@ -263,12 +259,10 @@ match_size(const struct interface *i, const char *value, bool *matches,
 	buf_deinit(&reason);
 	if (err != ERR_OK)
 		return (err);
-	if (size > (is_ipv4 ? 32 : 128)) {
-		buf_printf(why,
+	if (size > (is_ipv4 ? 32 : 128))
+		return (FAIL(why, ERR_INVALID,
 		    "mask size out of bounds for IPv%d address: %lu",
-		    is_ipv4 ? 4 : 6, size);
-		return (ERR_INVALID);
-	}
+		    is_ipv4 ? 4 : 6, size));
 	*matches = i->prefix == size;
 	return (ERR_OK);
 }

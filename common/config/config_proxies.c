@@ -216,7 +216,7 @@ gateway_check(const struct node_service *s, struct config_errors *errors)
 		config_errors_add(errors,
 		    "A %.*s cannot have a sidecar service defined",
 		    SLICE_ARGS(s->kind));
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
 		if (rows[i].is_set)
 			config_errors_add(errors,
 			    "The Proxy.%s configuration is invalid for a %.*s",

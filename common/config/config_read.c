@@ -58,8 +58,6 @@ static const struct {
 	{ &config_check_type_type, "token", NULL },
 };
 
-#define COUNT_OF(a) (sizeof(a) / sizeof((a)[0]))
-
 static struct json *value_read(struct reading *, const struct path *, enum kind,
     const struct type *, const struct json *);
 
@@ -81,12 +79,9 @@ static const char *
 path_text(struct reading *r, const struct path *path)
 {
 	struct buf text = { 0 };
-	const char *kept;
 
 	put_path(&text, path);
-	kept = arena_text(r->arena, buf_slice(&text));
-	buf_deinit(&text);
-	return (kept);
+	return (arena_take_text(r->arena, &text));
 }
 
 static void
@@ -544,14 +539,6 @@ value_read(struct reading *r, const struct path *path, enum kind kind,
 	return (scalar_read(r, path, kind, value));
 }
 
-static int
-compare_texts(const void *a, const void *b)
-{
-	const struct slice *left = a, *right = b;
-
-	return (slice_compare(*left, *right));
-}
-
 enum err
 config_tree_read(const struct json *tree, const struct type *type,
     struct arena *arena, struct slice_list *inert, struct config_hints *hints,
@@ -577,7 +564,7 @@ config_tree_read(const struct json *tree, const struct type *type,
 	read = struct_read(&r, NULL, type, tree);
 	n = r.mistakes.count;
 	if (n > 0) {
-		qsort(r.mistakes.items, n, sizeof(struct slice), compare_texts);
+		qsort(r.mistakes.items, n, sizeof(struct slice), slice_order);
 		buf_printf(why, "%zu error(s) decoding:\n", n);
 		for (i = 0; i < n; i++)
 			buf_printf(

@@ -1,8 +1,8 @@
 /* Recursors of the configuration; see config_recursors.h. */
-#include <arpa/inet.h>
 #include <ctype.h>
 #include <string.h>
 
+#include "common/base/ip.h"
 #include "config.h"
 #include "config_recursors.h"
 #include "config_template.h"
@@ -25,42 +25,25 @@ port_read(struct slice text, uint16_t *port, struct buf *why)
 		return (ERR_OK);
 	}
 	for (i = 0; i < text.size; i++) {
-		if (!isdigit(text.data[i])) {
-			buf_printf(why,
+		if (!isdigit(text.data[i]))
+			return (FAIL(why, ERR_INVALID,
 			    INVALID "address tcp/%.*s: unknown port",
-			    SLICE_ARGS(text));
-			return (ERR_INVALID);
-		}
+			    SLICE_ARGS(text)));
 		if (value <= PORT_MAX)
 			value = value * 10 + (text.data[i] - '0');
 	}
-	if (value > PORT_MAX) {
-		buf_printf(why, INVALID "address %.*s: invalid port",
-		    SLICE_ARGS(text));
-		return (ERR_INVALID);
-	}
+	if (value > PORT_MAX)
+		return (FAIL(why, ERR_INVALID,
+		    INVALID "address %.*s: invalid port", SLICE_ARGS(text)));
 	*port = (uint16_t)value;
 	return (ERR_OK);
-}
-
-static bool
-is_ipv6(struct slice text)
-{
-	char copy[INET6_ADDRSTRLEN];
-	struct in6_addr ignored;
-
-	if (text.size >= sizeof(copy))
-		return (false);
-	memcpy(copy, text.data, text.size);
-	copy[text.size] = '\0';
-	return (inet_pton(AF_INET6, copy, &ignored) == 1);
 }
 
 static enum err
 refuse(struct buf *why, struct slice text, const char *mistake)
 {
-	buf_printf(why, INVALID "address %.*s: %s", SLICE_ARGS(text), mistake);
-	return (ERR_INVALID);
+	return (FAIL(why, ERR_INVALID, INVALID "address %.*s: %s",
+	    SLICE_ARGS(text), mistake));
 }
 
 /* Splits host and port as Go's net.SplitHostPort does. An IPv6 address needs no
@@ -86,7 +69,7 @@ split(
 		*port = slice_tail(text, end + 2);
 		return (ERR_OK);
 	}
-	if (colon == SIZE_MAX || is_ipv6(text))
+	if (colon == SIZE_MAX || ip_parse(text).size == IP_V6_BYTES)
 		return (ERR_OK);
 	if (slice_find(text, ':', colon + 1) != SIZE_MAX)
 		return (refuse(why, text, "too many colons in address"));
@@ -104,11 +87,10 @@ recursor_add(struct arena *arena, struct slice text,
 	enum err err;
 	size_t i;
 
-	if (slice_starts_with(text, SLICE("unix://"))) {
-		buf_printf(why, "DNS Recursors cannot be unix sockets: %.*s",
-		    SLICE_ARGS(text));
-		return (ERR_INVALID);
-	}
+	if (slice_starts_with(text, SLICE("unix://")))
+		return (FAIL(why, ERR_INVALID,
+		    "DNS Recursors cannot be unix sockets: %.*s",
+		    SLICE_ARGS(text)));
 	err = split(text, &host, &port, why);
 	if (err == ERR_OK)
 		err = port_read(port, &r.port, why);
@@ -119,11 +101,9 @@ recursor_add(struct arena *arena, struct slice text,
 		    slice_is(host, out->items[i].host))
 			return (ERR_OK);
 	}
-	if (out->count == CONFIG_RECURSORS_MAX) {
-		buf_printf(
-		    why, "recursors: more than %d", CONFIG_RECURSORS_MAX);
-		return (ERR_INVALID);
-	}
+	if (out->count == CONFIG_RECURSORS_MAX)
+		return (FAIL(why, ERR_INVALID, "recursors: more than %d",
+		    CONFIG_RECURSORS_MAX));
 	r.host = arena_text(arena, host);
 	out->items[out->count++] = r;
 	return (ERR_OK);

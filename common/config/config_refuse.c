@@ -59,14 +59,13 @@ config_refuse(const struct config_sources *s, struct buf *why)
 	const struct json *value;
 	size_t i;
 
-	for (i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
+	for (i = 0; i < COUNT_OF(refused); i++) {
 		value = config_tree_find(s->set, refused[i].key);
 		if (value == NULL || !asks(value, refused[i].when))
 			continue;
-		buf_printf(why,
+		return (FAIL(why, ERR_UNAVAILABLE,
 		    "%s is not supported by proconsul yet: it asks for %s",
-		    refused[i].key, refused[i].capability);
-		return (ERR_UNAVAILABLE);
+		    refused[i].key, refused[i].capability));
 	}
 	return (ERR_OK);
 }
@@ -74,7 +73,5 @@ config_refuse(const struct config_sources *s, struct buf *why)
 const char *
 config_refused_key(size_t index)
 {
-	return (index < sizeof(refused) / sizeof(refused[0])
-		    ? refused[index].key
-		    : NULL);
+	return (index < COUNT_OF(refused) ? refused[index].key : NULL);
 }

@@ -217,13 +217,12 @@ text_read(int file, const char *path, struct buf *out, struct buf *why)
 {
 	if (file_read_open(file, CONFIG_FILE_BYTES_MAX, out))
 		return (ERR_OK);
-	if (errno == EFBIG) {
-		buf_printf(why, "config: %s has more than %d bytes", path,
-		    CONFIG_FILE_BYTES_MAX);
-		return (ERR_TOO_BIG);
-	}
-	buf_printf(why, "config: Read failed on %s: %s", path, strerror(errno));
-	return (ERR_IO);
+	if (errno == EFBIG)
+		return (
+		    FAIL(why, ERR_TOO_BIG, "config: %s has more than %d bytes",
+			path, CONFIG_FILE_BYTES_MAX));
+	return (FAIL(why, ERR_IO, "config: Read failed on %s: %s", path,
+	    strerror(errno)));
 }
 
 static enum format
@@ -305,7 +304,7 @@ may_hold_secrets(const char *text)
 	static const char words[][16] = { "token", "ca_config", "access_key",
 		"add_headers", "client_secret" };
 
-	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
+	for (size_t i = 0; i < COUNT_OF(words); i++)
 		if (strcasestr(text, words[i]) != NULL)
 			return (true);
 	return (false);
@@ -356,10 +355,9 @@ copy_read(struct config_sources *s, const char *format, struct buf *why)
 			tree_add(s, config_secrets_unpack(&rd, &s->arena));
 		else
 			text = read_bytes(&rd, read_be32(&rd));
-		if (rd.has_failed) {
-			buf_put_text(why, "config: the copy is damaged");
-			return (ERR_INVALID);
-		}
+		if (rd.has_failed)
+			return (FAIL(
+			    why, ERR_INVALID, "config: the copy is damaged"));
 		if (path.size > 0)
 			err = text_add(
 			    s, arena_text(&s->arena, path), format, text, why);
@@ -511,11 +509,9 @@ config_sources_read(
 	enum err err;
 
 	if (*flags->format != '\0' && strcmp(flags->format, "hcl") != 0 &&
-	    strcmp(flags->format, "json") != 0) {
-		buf_put_text(why,
-		    "config: -config-format must be either 'hcl' or 'json'");
-		return (ERR_INVALID);
-	}
+	    strcmp(flags->format, "json") != 0)
+		return (FAIL(why, ERR_INVALID,
+		    "config: -config-format must be either 'hcl' or 'json'"));
 	err = defaults_read(s, flags->is_dev, why);
 	tree_add(s, flags->lists);
 	if (err == ERR_OK)

@@ -106,9 +106,9 @@ count_check(struct run *r, const struct operand *o,
 	if (count == wanted || (is_open && count > wanted))
 		return (ERR_OK);
 	place_put(r, o, o->text);
-	buf_printf(r->why, "wrong number of args for %s: want %s%zu got %zu",
-	    f->name, is_open ? "at least " : "", wanted, count);
-	return (ERR_INVALID);
+	return (FAIL(r->why, ERR_INVALID,
+	    "wrong number of args for %s: want %s%zu got %zu", f->name,
+	    is_open ? "at least " : "", wanted, count));
 }
 
 /* `source` is the command, for errors. */
@@ -137,9 +137,9 @@ fields_read(struct run *r, const struct operand *o, struct value *v)
 		if (value_field(v, o->fields[i], &r->arena))
 			continue;
 		place_put(r, o, o->source);
-		buf_printf(r->why, "can't evaluate field %.*s in type %s",
-		    SLICE_ARGS(o->fields[i]), value_type(v));
-		return (ERR_INVALID);
+		return (FAIL(r->why, ERR_INVALID,
+		    "can't evaluate field %.*s in type %s",
+		    SLICE_ARGS(o->fields[i]), value_type(v)));
 	}
 	return (ERR_OK);
 }
@@ -234,9 +234,9 @@ command_run(struct run *r, const struct command *c, const struct value *dot,
 	if (c->count == 1 && before == NULL)
 		return (operand_run(r, first, dot, out));
 	place_put(r, first, first->source);
-	buf_printf(r->why, "can't give argument to non-function %.*s",
-	    SLICE_ARGS(first->source));
-	return (ERR_INVALID);
+	return (FAIL(r->why, ERR_INVALID,
+	    "can't give argument to non-function %.*s",
+	    SLICE_ARGS(first->source)));
 }
 
 static enum err

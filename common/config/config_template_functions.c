@@ -131,7 +131,7 @@ value_field(struct value *v, struct slice name, struct arena *arena)
 		v->kind = VALUE_ADDRESS;
 		return (true);
 	}
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
 		if (slice_is(name, rows[i].name) &&
 		    (is_interface || !rows[i].is_of_interface))
 			has_it = interface_attribute(v->one, rows[i].attribute,
@@ -441,10 +441,9 @@ compare(struct template_call *c, size_t other, int *out)
 {
 	const struct value *a = &c->arguments[0], *b = &c->arguments[other];
 
-	if (a->kind != b->kind || a->kind > VALUE_TEXT) {
-		buf_put_text(c->why, "incompatible types for comparison");
-		return (ERR_INVALID);
-	}
+	if (a->kind != b->kind || a->kind > VALUE_TEXT)
+		return (FAIL(
+		    c->why, ERR_INVALID, "incompatible types for comparison"));
 	*out = a->kind == VALUE_TEXT
 		   ? slice_compare(a->text, b->text)
 		   : (a->number > b->number) - (a->number < b->number);
@@ -492,8 +491,8 @@ len(struct template_call *c)
 	else if (v->kind == VALUE_TEXT)
 		c->result->number = (int64_t)v->text.size;
 	else {
-		buf_printf(c->why, "len of type %s", value_type(v));
-		return (ERR_INVALID);
+		return (
+		    FAIL(c->why, ERR_INVALID, "len of type %s", value_type(v)));
 	}
 	return (ERR_OK);
 }
@@ -504,16 +503,12 @@ index_(struct template_call *c)
 	const struct value *at = &c->arguments[1];
 	const struct interface_list *list = c->arguments[0].list;
 
-	if (at->kind != VALUE_NUMBER) {
-		buf_printf(c->why, "cannot index slice/array with type %s",
-		    value_type(at));
-		return (ERR_INVALID);
-	}
-	if (at->number < 0 || (uint64_t)at->number >= list->count) {
-		buf_printf(
-		    c->why, "index out of range: %lld", (long long)at->number);
-		return (ERR_INVALID);
-	}
+	if (at->kind != VALUE_NUMBER)
+		return (FAIL(c->why, ERR_INVALID,
+		    "cannot index slice/array with type %s", value_type(at)));
+	if (at->number < 0 || (uint64_t)at->number >= list->count)
+		return (FAIL(c->why, ERR_INVALID, "index out of range: %lld",
+		    (long long)at->number));
 	*c->result = (struct value){ .kind = VALUE_INTERFACE,
 		.one = &list->items[at->number] };
 	return (ERR_OK);
@@ -632,7 +627,7 @@ static const struct template_function functions[] = {
 const struct template_function *
 template_function_find(struct slice name)
 {
-	for (size_t i = 0; i < sizeof(functions) / sizeof(functions[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(functions); i++) {
 		if (slice_is(name, functions[i].name))
 			return (&functions[i]);
 	}

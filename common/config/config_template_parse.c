@@ -133,8 +133,7 @@ quoted_parse(struct parser *p, struct operand *o)
 	}
 	p->at++;
 	o->kind = OPERAND_TEXT;
-	o->text = arena_copy(p->arena, buf_slice(&text));
-	buf_deinit(&text);
+	o->text = arena_take(p->arena, &text);
 	return (ERR_OK);
 }
 
@@ -434,7 +433,7 @@ action_parse(struct parser *p, struct node *node)
 	struct pipeline *pipeline;
 	enum err err;
 
-	for (size_t i = 0; i < sizeof(blocks) / sizeof(blocks[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(blocks); i++) {
 		node->kind = blocks[i].kind;
 		if (word_take(p, blocks[i].word))
 			return (block_parse(p, blocks[i].word, node));

@@ -29,7 +29,7 @@ config_tls_version(struct slice name)
 		name = SLICE("tls10");
 	else if (slice_is(name, "TLS_AUTO"))
 		name = SLICE("tls12");
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+	for (size_t i = 0; i < COUNT_OF(names); i++)
 		if (slice_is(name, names[i][0]) || slice_is(name, names[i][1]))
 			return (0x0301 + (int)i);
 	return (0);

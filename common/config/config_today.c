@@ -22,7 +22,7 @@ config_today_rename(struct json *tree, struct arena *arena)
 		{ "ui_config.enabled", "ui" },
 	};
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+	for (size_t i = 0; i < COUNT_OF(names); i++) {
 		const struct json *value =
 		    config_tree_find(tree, names[i].newer);
 		struct json *copy;
@@ -115,12 +115,10 @@ config_today_choose(struct config_sources *s, struct config *c, struct buf *why)
 {
 	struct slice chosen = c->keys.consul_version;
 
-	if (!config_today_parse(chosen, &c->is_today)) {
-		buf_printf(why,
+	if (!config_today_parse(chosen, &c->is_today))
+		return (FAIL(why, ERR_INVALID,
 		    "consul_version must be \"1.8\" or \"1.22\", not \"%.*s\"",
-		    SLICE_ARGS(chosen));
-		return (ERR_INVALID);
-	}
+		    SLICE_ARGS(chosen)));
 	if (chosen.size == 0 && has_newer_key(s))
 		config_sources_warn(s,
 		    "The configuration has keys that are newer than Consul "

@@ -51,7 +51,7 @@ flag_parse_bool(const char *text, bool *out)
 		"False" };
 	size_t i;
 
-	for (i = 0; i < sizeof(yes) / sizeof(yes[0]); i++) {
+	for (i = 0; i < COUNT_OF(yes); i++) {
 		if (strcmp(text, yes[i]) == 0 || strcmp(text, no[i]) == 0) {
 			*out = strcmp(text, yes[i]) == 0;
 			return (ERR_OK);
@@ -78,8 +78,7 @@ flag_parse_int(const char *text, int64_t *out, struct buf *why)
 	if (reason != NULL) {
 		buf_put_text(why, "strconv.Atoi: parsing ");
 		flag_put_quoted(why, text);
-		buf_printf(why, ": %s", reason);
-		return (ERR_INVALID);
+		return (FAIL(why, ERR_INVALID, ": %s", reason));
 	}
 	*out = value;
 	return (ERR_OK);
@@ -126,22 +125,17 @@ flags_next(const struct flag *table, int *argc, char ***argv,
 	if (strcmp(arg, "--") == 0)
 		return (false);
 	*err = ERR_INVALID;
-	if (*name == '\0' || *name == '-' || *name == '=') {
-		buf_printf(why, "bad flag syntax: %s", arg);
-		return (false);
-	}
+	if (*name == '\0' || *name == '-' || *name == '=')
+		return (FAIL(why, false, "bad flag syntax: %s", arg));
 	equals = strchr(name, '=');
 	size = equals != NULL ? (size_t)(equals - name) : strlen(name);
 	flag = flag_find(table, name, size);
-	if (flag == NULL) {
-		buf_printf(why, "flag provided but not defined: -%.*s",
-		    (int)size, name);
-		return (false);
-	}
-	if (equals == NULL && !flag_is_bool(flag) && *argc == 0) {
-		buf_printf(why, "flag needs an argument: -%s", flag->name);
-		return (false);
-	}
+	if (flag == NULL)
+		return (FAIL(why, false, "flag provided but not defined: -%.*s",
+		    (int)size, name));
+	if (equals == NULL && !flag_is_bool(flag) && *argc == 0)
+		return (FAIL(
+		    why, false, "flag needs an argument: -%s", flag->name));
 	*err = ERR_OK;
 	*out = flag;
 	*value = equals != NULL ? equals + 1 : "true";
@@ -298,11 +292,9 @@ flag_store(const struct flag *flag, const char *value, struct arena *arena,
 	case FLAG_DURATION_VAR:
 		return (store_duration(flag, value, member, why));
 	case FLAG_PAIRS:
-		if (strchr(value, '=') == NULL) {
-			buf_printf(
-			    why, "Missing \"=\" value in argument: %s", value);
-			return (ERR_INVALID);
-		}
+		if (strchr(value, '=') == NULL)
+			return (FAIL(why, ERR_INVALID,
+			    "Missing \"=\" value in argument: %s", value));
 		flag_list_add(member, value, arena);
 		return (ERR_OK);
 	case FLAG_LIST:

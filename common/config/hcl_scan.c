@@ -177,7 +177,7 @@ is_letter(uint32_t c)
 	if (c < 0x80)
 		return ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
 			c == '_');
-	for (i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+	for (i = 0; i < COUNT_OF(others); i++) {
 		if (c >= others[i].first && c <= others[i].last)
 			return (false);
 	}
@@ -470,7 +470,7 @@ scan_sign(struct hcl_scan *s, uint32_t c)
 		{ '=', HCL_ASSIGN }, { '+', HCL_ADD } };
 	size_t i;
 
-	for (i = 0; i < sizeof(signs) / sizeof(signs[0]); i++) {
+	for (i = 0; i < COUNT_OF(signs); i++) {
 		if (c == (uint32_t)signs[i].sign)
 			return (signs[i].kind);
 	}

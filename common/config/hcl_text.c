@@ -212,7 +212,6 @@ hcl_text_value(
 				  token->text.size - 2),
 		    &value);
 	if (err == ERR_OK)
-		*out = arena_copy(arena, buf_slice(&value));
-	buf_deinit(&value);
+		*out = arena_take(arena, &value);
 	return (err);
 }

@@ -19,7 +19,7 @@ join_port_advise(const struct config *c, bool is_wan, int port, struct buf *out)
 
 	if (port <= 0 || gossip <= 0 || port == gossip)
 		return (false);
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(rows); i++)
 		if (port == rows[i].usual || port == rows[i].own) {
 			buf_printf(out,
 			    "port %d is usually for %s; a join needs the "

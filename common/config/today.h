@@ -68,9 +68,8 @@ enum today {
 
 /* Returns whether this agent takes today's side of a row. */
 static inline bool
-today(const struct config *config, enum today row)
+today(const struct config *config, enum today row UNUSED)
 {
-	(void)row;
 	return (config->is_today);
 }
 

@@ -78,10 +78,9 @@ take_text(struct params *p, const char *name, struct slice *out)
 
 	if (!find(p, name, &value))
 		return (ERR_OK);
-	if (!text_of(value, out)) {
-		buf_printf(p->why, "Expecting %s to be a string", name);
-		return (ERR_INVALID);
-	}
+	if (!text_of(value, out))
+		return (FAIL(
+		    p->why, ERR_INVALID, "Expecting %s to be a string", name));
 	drop(p, name);
 	return (ERR_OK);
 }
@@ -94,10 +93,9 @@ take_bool(struct params *p, const char *name, bool *out)
 
 	if (!find(p, name, &value))
 		return (ERR_OK);
-	if (kind_of(value) != TOKEN_BOOL) {
-		buf_printf(p->why, "Expecting %s to be a boolean", name);
-		return (ERR_INVALID);
-	}
+	if (kind_of(value) != TOKEN_BOOL)
+		return (FAIL(
+		    p->why, ERR_INVALID, "Expecting %s to be a boolean", name));
 	rd = reader(value);
 	*out = unpack_bool(&rd);
 	drop(p, name);
@@ -141,11 +139,9 @@ take_texts(struct params *p, const char *name, struct slice_list *out)
 
 	if (!find(p, name, &value))
 		return (ERR_OK);
-	if (!texts_or_text_of(value, p->arena, out)) {
-		buf_printf(
-		    p->why, "Expecting %s to be a string or []string", name);
-		return (ERR_INVALID);
-	}
+	if (!texts_or_text_of(value, p->arena, out))
+		return (FAIL(p->why, ERR_INVALID,
+		    "Expecting %s to be a string or []string", name));
 	drop(p, name);
 	return (ERR_OK);
 }
@@ -263,15 +259,12 @@ http_fields_read(struct params *p, struct check_type *http)
 		err = take_bool(p, "tls_skip_verify", &http->tls_skip_verify);
 	if (err != ERR_OK)
 		return (err);
-	if (http->http.size == 0) {
-		buf_put_text(p->why, "Requires 'path' to be set");
-		return (ERR_INVALID);
-	}
-	if (timeout.size > 0 && duration_parse(timeout, &http->timeout, why,
-				    sizeof(why)) != ERR_OK) {
-		buf_printf(p->why, "Failed to parse timeout: %s", why);
-		return (ERR_INVALID);
-	}
+	if (http->http.size == 0)
+		return (FAIL(p->why, ERR_INVALID, "Requires 'path' to be set"));
+	if (timeout.size > 0 &&
+	    duration_parse(timeout, &http->timeout, why, sizeof(why)) != ERR_OK)
+		return (FAIL(
+		    p->why, ERR_INVALID, "Failed to parse timeout: %s", why));
 	if (take(p, "header", &value)) {
 		struct reader rd = reader(only_of(value));
 		size_t count = unpack_map(&rd);
@@ -333,31 +326,27 @@ handler_type_read(struct params *p, struct watch_plan *plan)
 			drop(p, "http_handler_config");
 		return (err);
 	}
-	buf_put_text(p->why, "Handler type 'http' requires "
-			     "'http_handler_config' to be set");
-	return (ERR_INVALID);
+	return (FAIL(p->why, ERR_INVALID,
+	    "Handler type 'http' requires "
+	    "'http_handler_config' to be set"));
 }
 
 static enum err
 handler_check(struct params *p, bool has_handler, struct slice handler,
     bool has_args, struct slice args, struct watch_plan *plan)
 {
-	if (has_handler && !text_of(handler, &plan->handler)) {
-		buf_put_text(p->why, "Watch handler must be a string");
-		return (ERR_INVALID);
-	}
-	if (has_args && !texts_or_text_of(args, p->arena, &plan->args)) {
-		buf_put_text(p->why, "Watch args must be a list of strings");
-		return (ERR_INVALID);
-	}
-	if (has_handler + has_args + plan->is_http > 1) {
-		buf_put_text(p->why, "Only one watch handler allowed");
-		return (ERR_INVALID);
-	}
-	if (has_handler + has_args + plan->is_http == 0) {
-		buf_put_text(p->why, "Must define a watch handler");
-		return (ERR_INVALID);
-	}
+	if (has_handler && !text_of(handler, &plan->handler))
+		return (FAIL(
+		    p->why, ERR_INVALID, "Watch handler must be a string"));
+	if (has_args && !texts_or_text_of(args, p->arena, &plan->args))
+		return (FAIL(p->why, ERR_INVALID,
+		    "Watch args must be a list of strings"));
+	if (has_handler + has_args + plan->is_http > 1)
+		return (FAIL(
+		    p->why, ERR_INVALID, "Only one watch handler allowed"));
+	if (has_handler + has_args + plan->is_http == 0)
+		return (
+		    FAIL(p->why, ERR_INVALID, "Must define a watch handler"));
 	return (ERR_OK);
 }
 
@@ -390,10 +379,8 @@ keyprefix_read(struct params *p, struct watch_plan *plan)
 }
 
 static enum err
-nothing_read(struct params *p, struct watch_plan *plan)
+nothing_read(struct params *p UNUSED, struct watch_plan *plan UNUSED)
 {
-	(void)p;
-	(void)plan;
 	return (ERR_OK);
 }
 
@@ -422,10 +409,9 @@ checks_read(struct params *p, struct watch_plan *plan)
 		err = take_text(p, "state", &plan->state);
 	if (err != ERR_OK)
 		return (err);
-	if (plan->subject.size > 0 && plan->state.size > 0) {
-		buf_put_text(p->why, "Cannot specify service and state");
-		return (ERR_INVALID);
-	}
+	if (plan->subject.size > 0 && plan->state.size > 0)
+		return (FAIL(
+		    p->why, ERR_INVALID, "Cannot specify service and state"));
 	if (plan->subject.size == 0 && plan->state.size == 0)
 		plan->state = SLICE("any");
 	return (ERR_OK);
@@ -458,7 +444,7 @@ change_kind_check(struct slice kind, struct buf *why)
 	static const char *const known[] = { "kv", "service", "check", "node",
 		"session", "query", "event", "config", "intention" };
 
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(known); i++)
 		if (slice_is(kind, known[i]))
 			return (ERR_OK);
 	buf_put_text(why, "Unknown kind ");
@@ -512,7 +498,7 @@ kind_read(struct params *p, struct watch_plan *plan)
 {
 	enum err err = ERR_OK;
 
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(kinds); i++) {
 		if (!slice_is(plan->type, kinds[i].name))
 			continue;
 		plan->kind = (enum watch_kind)i;
@@ -520,9 +506,8 @@ kind_read(struct params *p, struct watch_plan *plan)
 			err = take_bool(p, "stale", &plan->is_stale);
 		return (err == ERR_OK ? kinds[i].read(p, plan) : err);
 	}
-	buf_printf(
-	    p->why, "Unsupported watch type: %.*s", SLICE_ARGS(plan->type));
-	return (ERR_INVALID);
+	return (FAIL(p->why, ERR_INVALID, "Unsupported watch type: %.*s",
+	    SLICE_ARGS(plan->type)));
 }
 
 /* --- One watch. --- */
@@ -574,19 +559,16 @@ agent_check(const struct pair_list *all, struct buf *why)
 			buf_put_text(why, "Handler type '");
 			if (text_of(all->items[i].value, &text))
 				buf_put_slice(why, text);
-			buf_put_text(why, "' not recognized");
-			return (ERR_INVALID);
+			return (FAIL(why, ERR_INVALID, "' not recognized"));
 		}
 	}
 	for (size_t i = 0; i < all->count; i++) {
 		if (slice_is(all->items[i].key, "type") &&
 		    text_of(all->items[i].value, &text) &&
-		    slice_starts_with(text, SLICE("connect_"))) {
-			buf_printf(why,
+		    slice_starts_with(text, SLICE("connect_")))
+			return (FAIL(why, ERR_INVALID,
 			    "Watch type %.*s is not allowed in agent config",
-			    SLICE_ARGS(text));
-			return (ERR_INVALID);
-		}
+			    SLICE_ARGS(text)));
 	}
 	return (ERR_OK);
 }
@@ -654,11 +636,9 @@ watch_plans_read(const struct config *c, struct arena *arena,
 	if (count == 0)
 		return (ERR_OK);
 	if ((c->http_port <= 0 || c->http_addresses.count == 0) &&
-	    (c->https_port <= 0 || c->https_addresses.count == 0)) {
-		buf_put_text(
-		    why, "watch plans require an HTTP or HTTPS endpoint");
-		return (ERR_INVALID);
-	}
+	    (c->https_port <= 0 || c->https_addresses.count == 0))
+		return (FAIL(why, ERR_INVALID,
+		    "watch plans require an HTTP or HTTPS endpoint"));
 	out->items = arena_array(arena, count, sizeof(*out->items));
 	while (err == ERR_OK && out->count < count) {
 		err = plan_read(&c->keys.watches.items[out->count], arena,

@@ -31,11 +31,10 @@ needs_library(const struct daemon *d, const struct config *config)
 static bool
 restart(struct daemon *d, struct buf *why)
 {
-	if (!d->certificates.has_reader) {
-		buf_printf(why, "%s was started without TLS: restart it",
-		    daemon_name(d->id));
-		return (false);
-	}
+	if (!d->certificates.has_reader)
+		return (
+		    FAIL(why, false, "%s was started without TLS: restart it",
+			daemon_name(d->id)));
 	log_info(LOG_TLS, "Restarting to load libssl", "daemon=%s",
 	    daemon_name(d->id));
 	daemon_drain(d, EXIT_RESTART);
@@ -202,12 +201,11 @@ reading_use(struct daemon *d, struct buf *copy, struct buf *why)
 }
 
 static void
-on_answered(struct ev_loop *loop, ev_io *w, int events)
+on_answered(struct ev_loop *loop, ev_io *w, int events UNUSED)
 {
 	struct buf copy = { 0 }, why = { 0 };
 	struct daemon *d = w->data;
 
-	(void)events;
 	ev_io_stop(loop, w);
 	if (configuration_watched(d->configuration, &copy, &why))
 		reading_use(d, &copy, &why);
@@ -297,13 +295,12 @@ expiries_warn(struct daemon *d, const struct config *config)
 }
 
 static void
-on_look(struct ev_loop *loop, ev_timer *w, int events)
+on_look(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct buf copy = { 0 }, why = { 0 }, request = { 0 };
 	struct daemon *d = w->data;
 	struct certificates *c = &d->certificates;
 
-	(void)events;
 	expiries_warn(d, d->config);
 	if (!c->has_reader) {
 		if (files_read(d, d->config, &copy, &why) == ERR_REFUSED)

@@ -121,11 +121,10 @@ is_for_watch(char status)
 static enum err
 silence_put(struct buf *why)
 {
-	buf_printf(why,
+	return (FAIL(why, ERR_IO,
 	    "the reader of the configuration does not answer (%s): "
 	    "restart this daemon",
-	    strerror(errno));
-	return (ERR_IO);
+	    strerror(errno)));
 }
 
 enum err

@@ -45,7 +45,7 @@ tokens_check(const struct daemon *d)
 		k->agent_master, k->default_token, k->dns, k->registration };
 	bool has_token = false;
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++) {
+	for (size_t i = 0; i < COUNT_OF(all); i++) {
 		if (d->id == DAEMON_catalogd &&
 		    slice_starts_with(all[i], SLICE(CONFIG_WITHHELD)))
 			fatal("the reader of the configuration withholds "

@@ -64,9 +64,8 @@ daemon_turn_again(struct daemon *d)
 }
 
 static void
-on_busy(struct ev_loop *loop, ev_idle *w, int events)
+on_busy(struct ev_loop *loop, ev_idle *w, int events UNUSED)
 {
-	(void)events;
 	ev_idle_stop(loop, w);
 }
 
@@ -111,53 +110,44 @@ log_owner_check(const struct daemon *d)
 }
 
 static void
-on_terminate(struct ev_loop *loop, ev_signal *w, int events)
+on_terminate(struct ev_loop *loop UNUSED, ev_signal *w, int events UNUSED)
 {
 	struct watchers *watchers = w->data;
 
-	(void)loop;
-	(void)events;
 	if (watchers->has_keeper && !daemon_is_draining(watchers->daemon))
 		listen_given_store_again();
 	daemon_drain(watchers->daemon, 0);
 }
 
 static void
-on_hang_up(struct ev_loop *loop, ev_signal *w, int events)
+on_hang_up(struct ev_loop *loop UNUSED, ev_signal *w, int events UNUSED)
 {
 	struct watchers *watchers = w->data;
 
-	(void)loop;
-	(void)events;
 	configure_hang_up(watchers->daemon);
 }
 
 static void
-on_dump(struct ev_loop *loop, ev_signal *w, int events)
+on_dump(struct ev_loop *loop UNUSED, ev_signal *w, int events UNUSED)
 {
 	struct watchers *watchers = w->data;
 
-	(void)loop;
-	(void)events;
 	metrics_dump_own(watchers->daemon->config);
 }
 
 /* Runs at the start of each turn, and sets the timestamp for the turn's
  * metrics. */
 static void
-on_begin(struct ev_loop *loop, ev_check *w, int events)
+on_begin(struct ev_loop *loop, ev_check *w UNUSED, int events UNUSED)
 {
-	(void)w;
-	(void)events;
 	metrics_turn(ev_now(loop));
 }
 
 static void
-on_ready(struct ev_loop *loop, ev_timer *w, int events)
+on_ready(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct watchers *watchers = w->data;
 
-	(void)events;
 	ev_timer_stop(loop, w);
 	if (watchers->starting >= 0)
 		close(watchers->starting);
@@ -199,13 +189,11 @@ ignored_log(void)
 
 /* The end of a turn: let the daemon act, then send the gathered frames. */
 static void
-on_turn(struct ev_loop *loop, ev_prepare *w, int events)
+on_turn(struct ev_loop *loop UNUSED, ev_prepare *w, int events UNUSED)
 {
 	struct watchers *watchers = w->data;
 	struct daemon *d = watchers->daemon;
 
-	(void)loop;
-	(void)events;
 	if (d->spec->turn != NULL)
 		d->spec->turn(d);
 	ignored_log();
@@ -223,35 +211,29 @@ on_turn(struct ev_loop *loop, ev_prepare *w, int events)
 
 /* Returns unused memory to the kernel (trim.h), unless the loop was busy. */
 static void
-on_trim(struct ev_loop *loop, ev_timer *w, int events)
+on_trim(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct watchers *watchers = w->data;
 	unsigned turns = ev_iteration(loop);
 
-	(void)events;
 	if (turns - watchers->turns < TRIM_TURNS_MAX)
 		trim_memory();
 	watchers->turns = turns;
 }
 
 static void
-on_pulse(struct ev_loop *loop, ev_timer *w, int events)
+on_pulse(struct ev_loop *loop UNUSED, ev_timer *w UNUSED, int events UNUSED)
 {
-	(void)loop;
-	(void)w;
-	(void)events;
 	metrics_pulse();
 	duties_review(instant_now());
 }
 
 /* If the event loop hangs, the watchdog is not notified. */
 static void
-on_watchdog(struct ev_loop *loop, ev_timer *w, int events)
+on_watchdog(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct watchers *watchers = w->data;
 
-	(void)loop;
-	(void)events;
 	notify_send(watchers->daemon->notify, "WATCHDOG=1");
 }
 
@@ -341,13 +323,12 @@ edge_open(struct daemon *d, enum daemon_id peer)
 
 /* Send a line of our log to `consul monitor`. */
 static void
-on_log_line(void *arg, enum log_level level, struct slice line)
+on_log_line(void *arg, enum log_level level, struct slice line UNUSED)
 {
 	struct daemon *d = arg;
 	struct edge_log_line notice = { .level = level };
 	struct buf text = { 0 }, json = { 0 };
 
-	(void)line;
 	log_tap_line(false, &text);
 	log_tap_line(true, &json);
 	notice.line = buf_slice(&text);
@@ -360,27 +341,24 @@ on_log_line(void *arg, enum log_level level, struct slice line)
 }
 
 static void
-on_monitor(struct daemon *d, struct call *call, const void *request)
+on_monitor(struct daemon *d, struct call *call UNUSED, const void *request)
 {
 	const struct edge_monitor *q = request;
 
-	(void)call;
 	log_set_tap((enum log_level)q->level,
 	    q->level < LOG_LEVEL_NONE ? on_log_line : NULL, d);
 }
 
 static void
-on_reload(struct daemon *d, struct call *call, const void *request)
+on_reload(
+    struct daemon *d, struct call *call UNUSED, const void *request UNUSED)
 {
-	(void)call;
-	(void)request;
 	(void)configure_follow(d);
 }
 
 static void
-on_issued(struct daemon *d, struct call *call, const void *request)
+on_issued(struct daemon *d, struct call *call UNUSED, const void *request)
 {
-	(void)call;
 	certificates_issued(d, request);
 }
 

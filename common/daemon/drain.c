@@ -5,11 +5,8 @@
 #define PACE_S 0.005 /* between two turns, at most */
 
 static void
-on_pace(struct ev_loop *loop, ev_timer *w, int events)
+on_pace(struct ev_loop *loop UNUSED, ev_timer *w UNUSED, int events UNUSED)
 {
-	(void)loop;
-	(void)w;
-	(void)events;
 }
 
 bool

@@ -3,10 +3,10 @@
  *
  * After each turn spec->drain says how far the daemon is. When it no longer
  * needs its neighbours' calls, its edges are closed: the neighbours keep new
- * calls for the successor, and those that are open are answered (ipc.h). Then
+ * calls for the replacement, and those that are open are answered (ipc.h). Then
  * it exits.
  *
- * Time  the successor cannot start before that, so a daemon should go on
+ * Time  the replacement cannot start before that, so a daemon should go on
  *       serving while it waits for long work. It ends after DRAIN_MAX, or after
  *       DRAIN_PATIENCE without the neighbour that its work needs
  */

@@ -5,6 +5,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "common/base/bytes.h"
 #include "inherited.h"
 
 /* The next file would get the number of a closed descriptor, and with it the
@@ -30,7 +31,7 @@ signals_reset(void)
 	static const int needed[] = { SIGCHLD, SIGTERM, SIGALRM, SIGPROF };
 	sigset_t none;
 
-	for (size_t i = 0; i < sizeof(needed) / sizeof(needed[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(needed); i++)
 		signal(needed[i], SIG_DFL);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);

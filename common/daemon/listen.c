@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "common/base/bytes.h"
+#include "common/base/ip.h"
 #include "common/log/log.h"
 #include "listen.h"
 #include "listen_families.h"
@@ -32,23 +33,9 @@ struct endpoint {
 static bool
 endpoint_parse(const char *address, int port, struct endpoint *out)
 {
-	struct sockaddr_in *v4 = (void *)&out->address;
-	struct sockaddr_in6 *v6 = (void *)&out->address;
-
-	memset(out, 0, sizeof(*out));
-	if (inet_pton(AF_INET, address, &v4->sin_addr) == 1) {
-		v4->sin_family = AF_INET;
-		v4->sin_port = htons((uint16_t)port);
-		out->size = sizeof(*v4);
-		return (true);
-	}
-	if (inet_pton(AF_INET6, address, &v6->sin6_addr) == 1) {
-		v6->sin6_family = AF_INET6;
-		v6->sin6_port = htons((uint16_t)port);
-		out->size = sizeof(*v6);
-		return (true);
-	}
-	return (false);
+	out->size = ip_to_socket(
+	    ip_parse(slice_of_text(address)), (uint16_t)port, &out->address);
+	return (out->size > 0);
 }
 
 /* Find the inode of the socket with this port in /proc/net; 0 if there is
@@ -429,10 +416,8 @@ listen_look(const char *address, int port, const char *what, bool is_udp,
 bool
 listen_is_mixed(const struct config_addresses *all)
 {
-	struct in6_addr v6;
-
 	for (size_t i = 0; all->has_v4 && i < all->count; i++)
-		if (inet_pton(AF_INET6, all->text[i], &v6) == 1)
+		if (ip_parse(slice_of_text(all->text[i])).size == IP_V6_BYTES)
 			return (true);
 	return (false);
 }

@@ -3,7 +3,7 @@
  * restarts instead of being refused. There are two kinds.
  *
  * Held        httpd and dnsd give copies of the sockets that they have opened
- *             to systemd, the launcher or the keeper, and the successor gets
+ *             to systemd, the launcher or the keeper, and the replacement gets
  *             them back. A held socket that it cannot use is closed
  * Activation  the sockets of a socket unit, with which a daemon needs no
  *             capability for ports below 1024. One that the daemon does not use

@@ -1,11 +1,11 @@
 /*
  * Finds the moment at which a draining daemon stops taking clients.
  *
- * From then on new clients wait in the kernel for the successor, so that pause
- * must be short. The daemon first finishes what is under way while it goes on
- * serving, and then pauses to finish what has come meanwhile. If some of that
- * is slow, it serves again until this is done too, and then allows a pause of
- * twice the length. The last pause begins shortly before DRAIN_MAX.
+ * From then on new clients wait in the kernel for the replacement, so that
+ * pause must be short. The daemon first finishes what is under way while it
+ * goes on serving, and then pauses to finish what has come meanwhile. If some
+ * of that is slow, it serves again until this is done too, and then allows a
+ * pause of twice the length. The last pause begins shortly before DRAIN_MAX.
  *
  * Tests  tests/cluster/front_restart_test.py
  */

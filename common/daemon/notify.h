@@ -17,8 +17,8 @@
 #define NOTIFY_RESTART "X_RESTART=1" /* SIGTERM not from the launcher */
 #define NOTIFY_LEFT    "X_LEFT=1"    /* gossipd has left the cluster */
 
-/* The service manager holds the descriptors of this message for our successor,
- * or closes those that it holds (listen_given.h). */
+/* The service manager holds the descriptors of this message for our
+ * replacement, or closes those that it holds (listen_given.h). */
 #define NOTIFY_HELD_NAME "held"
 #define NOTIFY_STORE	 "FDSTORE=1\nFDNAME=" NOTIFY_HELD_NAME
 #define NOTIFY_RELEASE	 "FDSTOREREMOVE=1\nFDNAME=" NOTIFY_HELD_NAME

@@ -108,7 +108,7 @@ is_written(const char *path)
 		"remote.snapshot" };
 	const char *name = strrchr(path, '/') + 1;
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+	for (size_t i = 0; i < COUNT_OF(names); i++)
 		if (strcmp(name, names[i]) == 0)
 			return (true);
 	return (is_keyring(path));
@@ -212,11 +212,10 @@ places_check_part(const struct places_part *part, struct buf *why)
 	struct stat st;
 	enum err err;
 
-	if (stat(path, &st) != 0 || !S_ISDIR(st.st_mode)) {
-		buf_printf(why, "%s is not a folder that can be read: %s", path,
-		    strerror(errno));
-		return (ERR_REFUSED);
-	}
+	if (stat(path, &st) != 0 || !S_ISDIR(st.st_mode))
+		return (FAIL(why, ERR_REFUSED,
+		    "%s is not a folder that can be read: %s", path,
+		    strerror(errno)));
 	if (access(path, W_OK) != 0 && errno == EROFS) {
 		mount_point(path, mount);
 		return (advice_refuse(why, path,

@@ -205,9 +205,8 @@ rlimit_parse(struct parse *p, struct slice rest)
 }
 
 static bool
-version_parse(struct parse *p, struct slice rest)
+version_parse(struct parse *p UNUSED, struct slice rest)
 {
-	(void)p;
 	return (slice_is(rest, "1"));
 }
 
@@ -229,7 +228,7 @@ line_parse(struct parse *p, struct slice line)
 	struct slice word = word_take(&line);
 	size_t i;
 
-	for (i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+	for (i = 0; i < COUNT_OF(lines); i++) {
 		if (slice_is(word, lines[i].word))
 			return (lines[i].parse(p, line));
 	}
@@ -269,10 +268,8 @@ powers_record_parse(struct slice text, struct arena *arena,
 	size_t count = lines_count(text), at, size;
 	struct slice line;
 
-	if (text.size > POWERS_BYTES_MAX || count > POWERS_LINES_MAX) {
-		buf_put_text(why, "it is too long");
-		return (ERR_TOO_BIG);
-	}
+	if (text.size > POWERS_BYTES_MAX || count > POWERS_LINES_MAX)
+		return (FAIL(why, ERR_TOO_BIG, "it is too long"));
 	record_init(&p, count + 1);
 	for (at = 1; (size = slice_find(text, '\n', 0)) != SIZE_MAX; at++) {
 		line = slice_head(text, size);
@@ -281,13 +278,11 @@ powers_record_parse(struct slice text, struct arena *arena,
 			*out = p.record;
 			return (ERR_OK);
 		}
-		if (!line_parse(&p, line)) {
-			buf_printf(why, "line %zu is malformed", at);
-			return (ERR_CORRUPT);
-		}
+		if (!line_parse(&p, line))
+			return (FAIL(
+			    why, ERR_CORRUPT, "line %zu is malformed", at));
 	}
-	buf_put_text(why, "its end is missing");
-	return (ERR_CORRUPT);
+	return (FAIL(why, ERR_CORRUPT, "its end is missing"));
 }
 
 /* --- Files. --- */
@@ -302,10 +297,8 @@ powers_record_read(const char *run_dir, const char *name, struct arena *arena,
 	int fd;
 
 	if (snprintf(path, sizeof(path), "%s/%s/%s", run_dir, POWERS_FOLDER,
-		name) >= (int)sizeof(path)) {
-		buf_put_text(why, "its path is too long");
-		return (ERR_TOO_BIG);
-	}
+		name) >= (int)sizeof(path))
+		return (FAIL(why, ERR_TOO_BIG, "its path is too long"));
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	if (fd < 0) {
 		buf_put_text(why, strerror(errno));

@@ -49,8 +49,8 @@ static void
 environment_clear(void)
 {
 	static const char *const kept[] = { "TZ", "SHELL" };
-	char *values[sizeof(kept) / sizeof(kept[0])];
-	size_t count = sizeof(kept) / sizeof(kept[0]), i;
+	char *values[COUNT_OF(kept)];
+	size_t count = COUNT_OF(kept), i;
 
 	for (i = 0; i < count; i++)
 		values[i] =

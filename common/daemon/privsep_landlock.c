@@ -231,8 +231,8 @@ allow_reads(const struct ruleset *ruleset, const struct privsep_scope *scope)
 	static const char *const host_paths[] = { "/proc/meminfo",
 		"/proc/cpuinfo", "/proc/sys/kernel/random/boot_id",
 		"/etc/os-release", "/etc/debian_version", "/etc/machine-id" };
-	size_t count = sizeof(system_paths) / sizeof(system_paths[0]);
-	size_t host_count = sizeof(host_paths) / sizeof(host_paths[0]);
+	size_t count = COUNT_OF(system_paths);
+	size_t host_count = COUNT_OF(host_paths);
 
 	for (size_t i = 0;
 	     (scope->row->reads & READ_CONFIG) && i < scope->config->path_count;

@@ -39,7 +39,7 @@ static const struct limit {
 };
 /* clang-format on */
 
-#define LIMIT_COUNT (sizeof(limits) / sizeof(limits[0]))
+#define LIMIT_COUNT COUNT_OF(limits)
 
 static bool
 is_file(int fd)

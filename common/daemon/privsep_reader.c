@@ -44,7 +44,7 @@ privsep_confine_reader(enum daemon_id id)
 	filter = seccomp_init(SCMP_ACT_ERRNO(EPERM));
 	if (filter == NULL)
 		fatal("seccomp gives no filter");
-	for (size_t i = 0; i < sizeof(calls) / sizeof(*calls); i++) {
+	for (size_t i = 0; i < COUNT_OF(calls); i++) {
 		int number = seccomp_syscall_resolve_name(calls[i]);
 
 		if (error == 0 && number >= 0)

@@ -76,7 +76,7 @@ static const struct call {
 #undef X
 };
 
-#define CALL_COUNT (sizeof(calls) / sizeof(calls[0]))
+#define CALL_COUNT COUNT_OF(calls)
 
 static const struct substitute {
 	uint32_t architecture;
@@ -89,7 +89,7 @@ static const struct substitute {
 #undef X
 };
 
-#define SUBSTITUTE_COUNT (sizeof(substitutes) / sizeof(substitutes[0]))
+#define SUBSTITUTE_COUNT COUNT_OF(substitutes)
 
 /* The calls that one program may make on one architecture. */
 struct allowed {
@@ -326,7 +326,7 @@ breach_name(int number)
 /* Runs if on_breach() hangs: the forbidden call came from malloc, whose lock
  * the log needs, so write a shorter line without the log. */
 static void
-on_stuck(int signal_number)
+on_stuck(int signal_number UNUSED)
 {
 	static const char before[] = "    agent: System call not allowed, "
 				     "ending this daemon: syscall=";
@@ -338,19 +338,16 @@ on_stuck(int signal_number)
 	};
 	ssize_t ignored;
 
-	(void)signal_number;
 	ignored = writev(STDOUT_FILENO, parts, 3);
 	(void)ignored;
 	_exit(128 + SIGSYS);
 }
 
 static void
-on_breach(int signal_number, siginfo_t *info, void *context)
+on_breach(int signal_number UNUSED, siginfo_t *info, void *context UNUSED)
 {
 	char *name;
 
-	(void)signal_number;
-	(void)context;
 	breach_number = info->si_syscall;
 	(void)alarm(STUCK_AFTER_S);
 	name =

@@ -3,11 +3,10 @@
 #include "refusing.h"
 
 static void
-on_end(struct ev_loop *loop, ev_timer *timer, int events)
+on_end(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 {
 	const struct refusing *r = timer->data;
 
-	(void)events;
 	ev_timer_stop(loop, timer);
 	condition_clear_part(FAULT_LIMIT_REFUSES, r->setting);
 }

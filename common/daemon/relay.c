@@ -14,11 +14,10 @@ static struct {
 } state;
 
 void
-on_conditions(struct daemon *d, struct call *call, const void *request)
+on_conditions(struct daemon *d UNUSED, struct call *call, const void *request)
 {
 	enum daemon_id peer = edge_peer(call->edge);
 
-	(void)d;
 	relay_forget(peer);
 	type_encode(&status_raised_type, request, &state.heard[peer]);
 }

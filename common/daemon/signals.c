@@ -11,11 +11,10 @@ static pid_t launcher_pid;
 static int launcher_socket = -1;
 
 static void
-on_signal(int number, siginfo_t *info, void *context)
+on_signal(int number, siginfo_t *info, void *context UNUSED)
 {
 	int error = errno;
 
-	(void)context;
 	if (info->si_code == SI_QUEUE || info->si_pid == launcher_pid)
 		ev_feed_signal(number);
 	else if (number == SIGTERM)

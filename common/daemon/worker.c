@@ -45,13 +45,11 @@ work(void *arg)
 }
 
 static void
-on_done(struct ev_loop *loop, ev_async *async, int events)
+on_done(struct ev_loop *loop UNUSED, ev_async *async, int events UNUSED)
 {
 	struct worker *w = async->data;
 	struct job *job, *next;
 
-	(void)loop;
-	(void)events;
 	pthread_mutex_lock(&w->lock);
 	job = STAILQ_FIRST(&w->done);
 	STAILQ_INIT(&w->done);

@@ -5,8 +5,8 @@
  * Both ends send HELLO until each knows the other's epoch; then frames flow.
  * When the peer is lost (its connection is gone, or it has a new epoch), every
  * open request fails and the queue is emptied, so nothing meant for a dead
- * process reaches its successor. Requests that are made while the peer is away
- * or closing wait until its successor is there or their deadline passes.
+ * process reaches its replacement. Requests that are made while the peer is
+ * away or closing wait until its replacement is there or their deadline passes.
  */
 #include <assert.h>
 #include <errno.h>
@@ -91,7 +91,7 @@ edge_hello(struct edge *e, uint8_t flags)
 	bool is_sent;
 
 	if (e->stage != EDGE_OPEN)
-		return (false); /* the peer would take us for our successor */
+		return (false); /* the peer would take us for our replacement */
 	hello_put(&frame, flags);
 	is_sent = edge_send(e, buf_slice(&frame));
 	buf_deinit(&frame);
@@ -160,11 +160,10 @@ edge_flush(struct edge *e)
 }
 
 static void
-on_writable(struct ev_loop *loop, ev_io *w, int events)
+on_writable(struct ev_loop *loop, ev_io *w, int events UNUSED)
 {
 	struct edge *e = w->data;
 
-	(void)events;
 	ev_io_stop(loop, w);
 	e->is_blocked = false;
 	edge_liveness(e);
@@ -212,12 +211,10 @@ edge_lost(struct edge *e)
 }
 
 static void
-on_liveness(struct ev_loop *loop, ev_timer *w, int events)
+on_liveness(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct edge *e = w->data;
 
-	(void)loop;
-	(void)events;
 	if (edge_is_up(e) && !edge_is_connected(e))
 		edge_lost(e);
 }
@@ -259,21 +256,17 @@ edge_found(struct edge *e, uint64_t epoch)
 }
 
 static void
-on_readable(struct ev_loop *loop, ev_io *w, int events)
+on_readable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
 {
 	struct edge *e = w->data;
 
-	(void)loop;
-	(void)events;
 	direct_listen(&e->direct);
 	edge_read(e);
 }
 
 static void
-on_more(struct ev_loop *loop, ev_timer *w, int events)
+on_more(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	edge_read(w->data);
 }
 
@@ -333,12 +326,11 @@ zombie_check(struct edge *e, bool is_sent)
 }
 
 static void
-on_hello_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_hello_timer(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct edge *e = w->data;
 	bool is_sent = edge_hello(e, FRAME_WANTS_ANSWER);
 
-	(void)events;
 	edge_refuse_asks(e);
 	zombie_check(e, is_sent);
 	if (w->repeat < HELLO_SLOWEST_S)

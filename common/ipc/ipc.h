@@ -8,13 +8,13 @@
  * Frames are gathered during a turn of the event loop and leave together at its
  * end (edge_flush). Nothing is sent while an edge is idle. While requests are
  * open, the loss of the connection shows that the peer is dead; otherwise the
- * new epoch of its successor does.
+ * new epoch of its replacement does.
  *
  * Delivery   at most once: what was on its way to a peer that dies is lost, and
  *            open requests then end with ERR_PEER_GONE
  * Restart    a daemon that ends as planned closes its edges first. It answers
  *            all calls that may not be repeated, while its peer keeps new ones
- *            for the successor (ipc_close.c)
+ *            for the replacement (ipc_close.c)
  * Builds     each end names its methods at the start, so their tables may
  * differ Bounds     limits.h, IPC_*; if a queue is full, ERR_FULL is returned
  * at once Fairness   an edge handles its peer's frames for at most IPC_TURN_MS
@@ -194,7 +194,7 @@ void edge_set_backlog(struct edge *, size_t bytes);
 
 /* --- A planned end, in two steps (drain.c takes them). --- */
 
-/* Ask the peer to keep new requests for our successor. Returns true once it
+/* Ask the peer to keep new requests for our replacement. Returns true once it
  * does, and all calls are answered that may not be repeated. */
 bool edge_close(struct edge *);
 /* Say that nothing follows. Returns true once the peer has all that we sent. */

@@ -13,7 +13,7 @@ struct ask {
 	answer_fn *done;
 	void *arg;
 	struct pull *pull; /* owned; of a large answer, or NULL */
-	bool is_kept;	   /* for the successor of a closing peer */
+	bool is_kept;	   /* for the replacement of a closing peer */
 };
 
 static struct ask *
@@ -66,12 +66,10 @@ cancel_send(const struct ask *ask)
 }
 
 static void
-on_deadline(struct ev_loop *loop, ev_timer *w, int events)
+on_deadline(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct ask *ask = w->data;
 
-	(void)loop;
-	(void)events;
 	if (ask->failure == ERR_TIMEOUT)
 		cancel_send(ask);
 	ask_fail(ask, ask->failure);

@@ -2,7 +2,7 @@
  * The planned end of one side of an edge, in which no request is lost.
  *
  *	the daemon that ends		its peer
- *	CLOSING			=>	keeps new requests for the successor
+ *	CLOSING			=>	keeps new requests for the replacement
  *				<=	HOLDING, behind its last request
  *	answers what is open
  *	GOODBYE			=>	repeats the reads that are still open

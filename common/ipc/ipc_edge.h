@@ -53,7 +53,7 @@ struct edge {
 	enum edge_stage stage;
 	struct instant closing_since;
 	bool is_peer_closing;
-	struct buf kept; /* requests for the successor of a closing peer */
+	struct buf kept; /* requests for the replacement of a closing peer */
 	uint64_t last_id;
 	struct buf out; /* frames waiting; from out_start on */
 	size_t out_start;
@@ -147,7 +147,7 @@ void closing_receive(struct edge *, enum frame_kind);
 /* ipc_ask.c */
 void asks_receive(struct edge *, const struct frame *answer);
 void asks_receive_large(struct edge *, const struct frame *offer_or_part);
-/* Fail all requests but those that are kept for a successor. */
+/* Fail all requests but those that are kept for a replacement. */
 void asks_fail(struct edge *, enum err);
 void asks_deinit(struct edge *);
 

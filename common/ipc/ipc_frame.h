@@ -31,7 +31,7 @@ enum frame_kind {
 	FRAME_PULL,  /* asks for the next part */
 	FRAME_PART,  /* payload: bytes of the reply */
 	/* A planned end (ipc_close.c): */
-	FRAME_CLOSING,	/* keep new requests for my successor */
+	FRAME_CLOSING,	/* keep new requests for my replacement */
 	FRAME_HOLDING,	/* I do */
 	FRAME_GOODBYE,	/* nothing follows */
 	FRAME_FAREWELL, /* I have all that you sent */

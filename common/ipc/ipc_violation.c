@@ -129,12 +129,10 @@ edge_judge(struct edge *e)
 }
 
 static void
-on_cut_end(struct ev_loop *loop, ev_timer *w, int events)
+on_cut_end(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct edge *e = w->data;
 
-	(void)loop;
-	(void)events;
 	e->config.guard->refuse(e->violations.guard, GUARD_NOBODY);
 	log_warn(LOG_NAME, "Edge is open again", "peer=%s",
 	    daemon_name(e->config.peer));
@@ -155,13 +153,11 @@ on_guard(void *arg, const char *what, pid_t pid)
 }
 
 static void
-on_breach(struct ev_loop *loop, ev_async *w, int events)
+on_breach(struct ev_loop *loop UNUSED, ev_async *w, int events UNUSED)
 {
 	struct edge *e = w->data;
 	unsigned count = atomic_exchange(&e->violations.seen_count, 0);
 
-	(void)loop;
-	(void)events;
 	while (count-- > 0 && !edge_is_cut(e)) {
 		violation_add(e, atomic_load(&e->violations.seen),
 		    atomic_load(&e->violations.seen_pid));

@@ -16,10 +16,8 @@ cancel(struct longpoll *p)
 }
 
 static void
-on_pause_over(struct ev_loop *loop, ev_timer *timer, int events)
+on_pause_over(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	cancel(timer->data);
 	longpoll_wake(timer->data);
 }

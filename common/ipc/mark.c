@@ -113,7 +113,7 @@ mark_put_lack(struct buf *out, struct slice reason)
 	struct slice words[4], rest = reason;
 	bool is_anonymous;
 
-	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
+	for (size_t i = 0; i < COUNT_OF(words); i++) {
 		size_t blank;
 
 		if (rest.size == 0)

@@ -78,7 +78,7 @@ is_named(const struct spared_row *row, const char *name)
 static enum spared_if
 row_find(enum method method)
 {
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+	for (size_t i = 0; i < COUNT_OF(rows); i++)
 		if (is_named(&rows[i], method_rows[method].name))
 			return (rows[i].when);
 	return (SPARED_NEVER);
@@ -140,7 +140,7 @@ spared_target(struct slice target)
 
 	if (has_parameter(query, "index") || has_parameter(query, "hash"))
 		return (false);
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+	for (size_t i = 0; i < COUNT_OF(rows); i++)
 		for (size_t k = 0; k < ROUTES_MAX; k++)
 			if (is_on_route(&rows[i].routes[k], path, query))
 				return (true);

@@ -97,7 +97,7 @@ log_level_parse(struct slice text, enum log_level *level)
 		{ "ERROR", LOG_LEVEL_ERROR },
 	};
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(names); i++)
 		if (slice_equal_fold(text, slice_of_text(names[i].name))) {
 			*level = names[i].level;
 			return (true);

@@ -45,9 +45,8 @@ line_write(void *arg, struct slice line, bool may_wait)
 }
 
 static void
-note_put(void *arg, uint64_t count, struct buf *out)
+note_put(void *arg UNUSED, uint64_t count, struct buf *out)
 {
-	(void)arg;
 	log_put_dropped(count, true, out);
 }
 

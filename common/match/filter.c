@@ -14,15 +14,6 @@ struct value {
 
 /* --- Values at the end of a selector. --- */
 
-static bool
-list_has(const struct slice_list *list, struct slice wanted)
-{
-	for (size_t i = 0; i < list->count; i++)
-		if (slice_equal(list->items[i], wanted))
-			return (true);
-	return (false);
-}
-
 /* The value of a key; NULL if the map has none. */
 static const void *
 map_find(const struct value *map, struct slice key)
@@ -46,7 +37,7 @@ is_in(const struct filter_match *m, const struct value *v)
 	const struct slice *text = v->at;
 
 	if (v->kind == KIND_STRS)
-		return (list_has(v->at, m->value));
+		return (slices_have(v->at, m->value));
 	if (kind_rows[v->kind].form == FORM_MAP)
 		return (map_find(v, m->value) != NULL);
 	assert(v->kind == KIND_STR);

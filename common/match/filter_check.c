@@ -37,7 +37,7 @@ static const struct hidden {
 static bool
 is_hidden(const struct type *type, struct slice name)
 {
-	for (size_t i = 0; i < sizeof(hidden) / sizeof(hidden[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(hidden); i++)
 		if ((hidden[i].type == NULL ||
 			strcmp(hidden[i].type, type->name) == 0) &&
 		    slice_is(name, hidden[i].field))
@@ -111,8 +111,7 @@ check_selector(
 		if (!step_from(kind, type, m->selector.items[i], step)) {
 			buf_put_text(c->why, "Selector ");
 			buf_put_quoted(c->why, selector_text(c, m, i + 1));
-			buf_put_text(c->why, " is not valid");
-			return (ERR_INVALID);
+			return (FAIL(c->why, ERR_INVALID, " is not valid"));
 		}
 		kind = step->kind;
 		type = step->type;
@@ -180,8 +179,7 @@ check_value(struct checker *c, struct filter_match *m, enum kind kind)
 	buf_printf(c->why, ": strconv.%s: parsing ",
 	    kind == KIND_BOOL ? "ParseBool" : "ParseInt");
 	buf_put_quoted(c->why, m->value);
-	buf_printf(c->why, ": %s", fault);
-	return (ERR_INVALID);
+	return (FAIL(c->why, ERR_INVALID, ": %s", fault));
 }
 
 static enum err

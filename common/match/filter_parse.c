@@ -59,16 +59,13 @@ struct slice
 filter_join(const struct slice_list *parts, size_t count, struct arena *arena)
 {
 	struct buf text = { 0 };
-	struct slice joined;
 
 	for (size_t i = 0; i < count; i++) {
 		if (i > 0)
 			buf_put_u8(&text, '.');
 		buf_put_slice(&text, parts->items[i]);
 	}
-	joined = arena_copy(arena, buf_slice(&text));
-	buf_deinit(&text);
-	return (joined);
+	return (arena_take(arena, &text));
 }
 
 static bool
@@ -373,10 +370,9 @@ filter_parse(struct slice text, struct arena *arena, struct filter_node **out,
 	p.memos = arena_array(arena, text.size + 1, sizeof(struct memo *));
 	scan_look(&p);
 	is_read = input(&p, out);
-	if (p.is_too_deep) {
-		buf_printf(why, "expression nests deeper than %d", DEPTH_MAX);
-		return (ERR_INVALID);
-	}
+	if (p.is_too_deep)
+		return (FAIL(why, ERR_INVALID,
+		    "expression nests deeper than %d", DEPTH_MAX));
 	if (!is_read && p.mistake_count == 0)
 		scan_report_wanted(&p);
 	for (size_t i = 0; i < p.mistake_count; i++) {

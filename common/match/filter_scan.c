@@ -211,9 +211,8 @@ scan_is_not_literal(struct parser *p, enum terminal terminal)
 }
 
 static bool
-rule_space(struct parser *p, struct slice *out)
+rule_space(struct parser *p, struct slice *out UNUSED)
 {
-	(void)out;
 	return (one_of(p, T_SPACE) && many_of(p, T_SPACE));
 }
 
@@ -231,19 +230,17 @@ scan_maybe_space(struct parser *p)
 }
 
 static bool
-rule_any(struct parser *p, struct slice *out)
+rule_any(struct parser *p, struct slice *out UNUSED)
 {
-	(void)out;
 	return (one_of(p, T_ANY));
 }
 
 static bool
-rule_end(struct parser *p, struct slice *out)
+rule_end(struct parser *p, struct slice *out UNUSED)
 {
 	size_t start = p->at;
 	bool is_there;
 
-	(void)out;
 	p->is_inverted = !p->is_inverted;
 	is_there = rule_any(p, NULL);
 	p->is_inverted = !p->is_inverted;
@@ -277,16 +274,14 @@ quoted_one(struct parser *p, enum terminal quote)
 }
 
 static bool
-rule_raw_one(struct parser *p, struct slice *out)
+rule_raw_one(struct parser *p, struct slice *out UNUSED)
 {
-	(void)out;
 	return (quoted_one(p, T_BACKQUOTE));
 }
 
 static bool
-rule_double_one(struct parser *p, struct slice *out)
+rule_double_one(struct parser *p, struct slice *out UNUSED)
 {
-	(void)out;
 	return (quoted_one(p, T_QUOTE));
 }
 
@@ -414,9 +409,8 @@ fraction(struct parser *p)
 }
 
 static bool
-rule_integer_or_float(struct parser *p, struct slice *out)
+rule_integer_or_float(struct parser *p, struct slice *out UNUSED)
 {
-	(void)out;
 	if (!scan_literal(p, T_ZERO) &&
 	    (!one_of(p, T_DIGIT_1) || !many_of(p, T_DIGIT)))
 		return (false);
@@ -424,13 +418,12 @@ rule_integer_or_float(struct parser *p, struct slice *out)
 }
 
 static bool
-rule_after_numbers(struct parser *p, struct slice *out)
+rule_after_numbers(struct parser *p, struct slice *out UNUSED)
 {
 	size_t start = p->at;
 	bool is_there =
 	    scan_space(p) || scan_end(p) || scan_literal(p, T_CLOSE);
 
-	(void)out;
 	scan_restore(p, start);
 	return (is_there);
 }

@@ -94,7 +94,6 @@ filter_unquote(struct slice quoted, struct arena *arena, struct slice *out)
 	else
 		err = unquote_double(text, &plain);
 	if (err == ERR_OK)
-		*out = arena_copy(arena, buf_slice(&plain));
-	buf_deinit(&plain);
+		*out = arena_take(arena, &plain);
 	return (err);
 }

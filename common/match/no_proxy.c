@@ -1,12 +1,11 @@
 /* Matches hosts against NO_PROXY; see no_proxy.h. */
-#include <arpa/inet.h>
 #include <string.h>
 
 #include "common/base/host_port.h"
+#include "common/base/ip.h"
 #include "no_proxy.h"
 
 #define ADDRESS_BYTES	 16
-#define ADDRESS_TEXT_MAX 64
 #define IPV4_BITS_BEFORE 96 /* ::ffff:a.b.c.d */
 
 /* The destination of a request. */
@@ -24,15 +23,11 @@ static const uint8_t loopback[ADDRESS_BYTES] = { [15] = 1 };
 static bool
 address_parse(struct slice text, uint8_t out[ADDRESS_BYTES])
 {
-	char copy[ADDRESS_TEXT_MAX];
+	struct ip ip = ip_parse(text);
 
-	if (text.size == 0 || text.size >= sizeof(copy))
-		return (false);
-	memcpy(copy, text.data, text.size);
-	copy[text.size] = '\0';
 	memcpy(out, mapped, ADDRESS_BYTES);
-	return (inet_pton(AF_INET, copy, out + 12) == 1 ||
-		inet_pton(AF_INET6, copy, out) == 1);
+	memcpy(out + ADDRESS_BYTES - ip.size, ip.bytes, ip.size);
+	return (ip.size > 0);
 }
 
 static bool
@@ -143,15 +138,11 @@ static bool
 is_among(struct slice exceptions, const struct target *t)
 {
 	while (exceptions.size > 0) {
-		size_t comma = slice_find(exceptions, ',', 0);
-		size_t size = comma == SIZE_MAX ? exceptions.size : comma;
-		struct slice entry = trim(slice_head(exceptions, size));
+		struct slice entry = trim(slice_take_field(&exceptions, ','));
 
 		if (slice_is(entry, "*") ||
 		    (entry.size > 0 && is_excepted(entry, t)))
 			return (true);
-		exceptions = slice_tail(
-		    exceptions, comma == SIZE_MAX ? size : comma + 1);
 	}
 	return (false);
 }

@@ -379,7 +379,7 @@ escaped_class(struct compiler *c, struct pattern_set *set)
 		unicode_class(c, set, byte == 'P');
 		return (true);
 	}
-	for (size_t i = 0; i < sizeof(escapes) / sizeof(escapes[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(escapes); i++) {
 		if (byte < 0 || (byte | 0x20) != escapes[i].name[0])
 			continue;
 		c->at++;
@@ -403,7 +403,7 @@ posix_class(struct compiler *c, struct pattern_set *set)
 	if (!eat(c, ":"))
 		return (false);
 	is_inverted = eat(c, "^");
-	for (size_t i = 0; i < sizeof(posix) / sizeof(posix[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(posix); i++) {
 		size_t name = c->at;
 
 		if (eat(c, posix[i].name) && eat(c, ":]")) {
@@ -495,7 +495,7 @@ parse_escape(struct compiler *c)
 	int byte = peek(c);
 	int32_t rune;
 
-	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(places); i++) {
 		if (byte != places[i].name)
 			continue;
 		c->at++;

@@ -138,7 +138,7 @@ duty_needs_leader(struct slice cause)
 	static const enum duty needy[] = { DUTY_FORWARD, DUTY_RESOLVE,
 		DUTY_ANSWER_DNS };
 
-	for (size_t i = 0; i < sizeof(needy) / sizeof(*needy); i++)
+	for (size_t i = 0; i < COUNT_OF(needy); i++)
 		if (slice_starts_with(
 			cause, slice_of_text(rows[needy[i]].words)))
 			return (true);

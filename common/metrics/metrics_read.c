@@ -280,8 +280,7 @@ key_make(struct arena *arena, struct slice name, struct slice labels)
 		buf_put_u8(&key, '=');
 		put_without_blanks(&key, value);
 	}
-	copy = arena_copy(arena, buf_slice(&key));
-	buf_deinit(&key);
+	copy = arena_take(arena, &key);
 	return (copy);
 }
 
@@ -429,7 +428,7 @@ facts_gather(struct metrics_set *set, const struct metrics_naming *naming,
 		{ METRIC_daemon_release, facts->state != DAEMON_IS_MISSING },
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+	for (size_t i = 0; i < COUNT_OF(all); i++)
 		fact_add(set, naming, id, facts->release, all[i]);
 }
 
@@ -449,7 +448,7 @@ process_gather(struct metrics_set *set, enum daemon_id id,
 		{ METRIC_process_start, (double)facts->started },
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+	for (size_t i = 0; i < COUNT_OF(all); i++)
 		fact_add(set, &bare, id, facts->release, all[i]);
 }
 
@@ -461,7 +460,7 @@ zeros_gather(struct metrics_set *set, const struct metrics_naming *naming)
 	static const enum metric_id counters[] = { METRIC_client_exceeded,
 		METRIC_client_failed };
 
-	for (size_t i = 0; i < sizeof(counters) / sizeof(*counters); i++) {
+	for (size_t i = 0; i < COUNT_OF(counters); i++) {
 		struct metric_row row =
 		    fact_row((struct fact){ counters[i], 0 });
 

@@ -14,7 +14,7 @@ const char *access_logs_mistake(const struct access_logs *, struct arena *);
  * accepted, since a newer Envoy may know it, and the default is used instead.
  */
 const char *access_logs_flaw(const struct access_logs *, struct arena *);
-/* Returns NULL for settings with nothing set, which a later Consul has in every
+/* Returns NULL for settings with nothing set, which a newer Consul has in every
  * service. */
 struct access_logs *access_logs_or_null(struct access_logs *);
 

@@ -90,7 +90,7 @@
 	F(STR, _, id, "ID", NAME_BYTES_MAX, 0)
 
 /* Agents before Consul 1.7 send Upstreams, and read UpstreamConfigs. Those of
- * a later Consul send the MeshGateway of their proxy. */
+ * a newer Consul send the MeshGateway of their proxy. */
 #define DEFAULTS_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \

@@ -5,7 +5,7 @@
 #include "common/codec/json.h"
 
 #define VALUE_BYTES_MAX 8192
-#define VARIABLE_COUNT	(sizeof(variables) / sizeof(variables[0]))
+#define VARIABLE_COUNT	COUNT_OF(variables)
 
 /* clang-format off */
 static const struct {

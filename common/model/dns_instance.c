@@ -1,7 +1,7 @@
 /* Health, weight and address of an instance in DNS; see dns_instance.h. */
-#include <arpa/inet.h>
 #include <string.h>
 
+#include "common/base/ip.h"
 #include "dns_instance.h"
 #include "tagged.h"
 
@@ -58,22 +58,10 @@ instance_weight(const struct check_service_node *i)
 size_t
 instance_parse_ip(struct slice text, uint8_t *out)
 {
-	static const uint8_t mapped[12] = { [10] = 0xff, [11] = 0xff };
-	char copy[INET6_ADDRSTRLEN + 1];
+	struct ip ip = ip_unmap(ip_parse(text));
 
-	if (text.size == 0 || text.size >= sizeof(copy))
-		return (0);
-	memcpy(copy, text.data, text.size);
-	copy[text.size] = '\0';
-	if (inet_pton(AF_INET, copy, out) == 1)
-		return (4);
-	if (inet_pton(AF_INET6, copy, out) != 1)
-		return (0);
-	/* Go's IP.To4 */
-	if (memcmp(out, mapped, sizeof(mapped)) != 0)
-		return (16);
-	memmove(out, out + 12, 4);
-	return (4);
+	memcpy(out, ip.bytes, ip.size);
+	return (ip.size);
 }
 
 /* Instances in other datacenters are given with their WAN address, if

@@ -72,7 +72,7 @@ static const struct {
 uint16_t
 dns_type_named(struct slice name)
 {
-	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)
+	for (size_t i = 0; i < COUNT_OF(types); i++)
 		if (slice_equal_fold(name, slice_of_text(types[i].name)))
 			return (types[i].type);
 	return (0);
@@ -81,7 +81,7 @@ dns_type_named(struct slice name)
 const char *
 dns_type_name(uint16_t type)
 {
-	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)
+	for (size_t i = 0; i < COUNT_OF(types); i++)
 		if (types[i].type == type)
 			return (types[i].name);
 	return (NULL);

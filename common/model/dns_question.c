@@ -197,7 +197,7 @@ static const struct keyword keywords[] = {
 static const struct keyword *
 keyword_find(struct slice label)
 {
-	for (size_t i = 0; i < sizeof(keywords) / sizeof(keywords[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(keywords); i++)
 		if (slice_is(label, keywords[i].text))
 			return (&keywords[i]);
 	return (NULL);

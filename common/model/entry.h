@@ -12,7 +12,7 @@
 #include "common/codec/json.h"
 #include "entry_types.h"
 
-/* Returns whether a later Consul has this kind, and we refuse it. */
+/* Returns whether a newer Consul has this kind, and we refuse it. */
 bool entry_kind_is_refused(struct slice);
 /* Append why there is no such kind. */
 void entry_kind_explain(struct slice, struct buf *why);

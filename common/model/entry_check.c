@@ -25,12 +25,9 @@ const char *
 entry_quote(struct arena *arena, struct slice text)
 {
 	struct buf quoted = { 0 };
-	const char *copy;
 
 	buf_put_quoted(&quoted, text);
-	copy = arena_text(arena, buf_slice(&quoted));
-	buf_deinit(&quoted);
-	return (copy);
+	return (arena_take_text(arena, &quoted));
 }
 
 enum err
@@ -45,14 +42,6 @@ entry_refuse(const struct slice *mistakes, size_t count, struct buf *why)
 	return (ERR_INVALID);
 }
 
-static int
-key_compare(const void *a, const void *b)
-{
-	const struct slice *left = a, *right = b;
-
-	return (slice_compare(*left, *right));
-}
-
 size_t
 checker_first_repeat(struct checker *c, const struct slice *keys, size_t count)
 {
@@ -65,7 +54,7 @@ checker_first_repeat(struct checker *c, const struct slice *keys, size_t count)
 	slices_sort_unique(set, &distinct);
 	for (size_t i = 0; distinct < count && i < count; i++) {
 		const struct slice *found =
-		    bsearch(&keys[i], set, distinct, sizeof(*set), key_compare);
+		    bsearch(&keys[i], set, distinct, sizeof(*set), slice_order);
 
 		if (is_seen[found - set])
 			return (i);
@@ -356,7 +345,7 @@ static bool
 is_subset(const struct checker *c, struct slice name)
 {
 	return (bsearch(&name, c->subsets.items, c->subsets.count, sizeof(name),
-		    key_compare) != NULL);
+		    slice_order) != NULL);
 }
 
 /* The subsets of other services are checked when chains are compiled. */
@@ -690,10 +679,9 @@ size_check(const struct config_entry *e, struct buf *why)
 	buf_deinit(&encoded);
 	if (size / 1024 < ENTRY_KIB_MAX)
 		return (ERR_OK);
-	buf_printf(why,
+	return (FAIL(why, ERR_INVALID,
 	    "config entry is too large: %zu bytes, the limit is %d KiB", size,
-	    ENTRY_KIB_MAX);
-	return (ERR_INVALID);
+	    ENTRY_KIB_MAX));
 }
 
 struct slice_list

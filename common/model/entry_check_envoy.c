@@ -29,14 +29,11 @@ struct slice
 route_methods_join(struct slice_list methods, struct arena *arena)
 {
 	struct buf all = { 0 };
-	struct slice copy;
 
 	for (size_t i = 0; i < methods.count; i++)
 		buf_printf(&all, i > 0 ? "|%.*s" : "%.*s",
 		    SLICE_ARGS(methods.items[i]));
-	copy = arena_copy(arena, buf_slice(&all));
-	buf_deinit(&all);
-	return (copy);
+	return (arena_take(arena, &all));
 }
 
 /* --- Single values. `at` is the path to a field, with its last dot. --- */

@@ -90,7 +90,7 @@ as_boolean(struct json_reader *r, const struct place *at, const struct json *v)
 
 	if (v->kind == JSON_NUMBER)
 		return (&values[json_real(v->text) != 0]);
-	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
+	for (size_t i = 0; i < COUNT_OF(words); i++)
 		if (slice_is(v->text, words[i]))
 			return (&values[i % 2]);
 	return (unparsable(r, at, v->text, "bool", false));

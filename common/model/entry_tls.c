@@ -38,7 +38,7 @@ static const struct {
 	0x07U		   /* of these, the ones that Envoy has by itself \
 			    */
 #define CIPHERS_CBC  0x18U /* and the ones that work before TLS 1.2 */
-#define CIPHER_COUNT (sizeof(ciphers) / sizeof(*ciphers))
+#define CIPHER_COUNT COUNT_OF(ciphers)
 
 static enum version
 version_of(struct slice name, enum version usual)

@@ -18,16 +18,6 @@
 #define CHOICES_MAX 1000 /* Envoy draws so many for each request */
 #define NONE	    SLICE("")
 
-/* Returns whether the word is in a list that has a space around each. */
-static bool
-is_among(struct slice word, const char *list)
-{
-	for (const char *end; (end = strchr(++list, ' ')) != NULL; list = end)
-		if (slice_equal(word, slice(list, (size_t)(end - list))))
-			return (true);
-	return (false);
-}
-
 /* Returns whether a text has only letters, digits and these marks. */
 static bool
 is_made_of(struct slice text, const char *marks)
@@ -72,7 +62,7 @@ is_variable(struct slice name, struct slice argument)
 		return (is_made_of(argument, "%:-+_.,/= ") &&
 			slice_find(argument, 'n', 0) == SIZE_MAX);
 	return (argument.size == 0 &&
-		is_among(name,
+		slice_is_among(name,
 		    " DOWNSTREAM_LOCAL_ADDRESS"
 		    " DOWNSTREAM_LOCAL_ADDRESS_WITHOUT_PORT"
 		    " DOWNSTREAM_LOCAL_PORT DOWNSTREAM_REMOTE_ADDRESS"
@@ -170,7 +160,7 @@ hash_fault(const struct hash_policy *p)
 		return ("has a CookieConfig, but its Field is not cookie");
 	if (p->is_source_ip)
 		return (NULL);
-	if (!is_among(p->field, " cookie header query_parameter "))
+	if (!slice_is_among(p->field, "cookie header query_parameter"))
 		return ("needs a Field of cookie, header or query_parameter");
 	if (p->value.size == 0 || has_control(p->value) ||
 	    (slice_is(p->field, "cookie") && !is_token(p->value)))
@@ -211,8 +201,8 @@ balancer_mistake(const struct balancer *lb, struct arena *arena)
 	if (lb == NULL)
 		return (NONE);
 	if (lb->policy.size > 0 &&
-	    !is_among(lb->policy,
-		" least_request maglev random ring_hash round_robin "))
+	    !slice_is_among(lb->policy,
+		"least_request maglev random ring_hash round_robin"))
 		return (arena_printf(arena,
 		    "Policy %s is none of least_request, maglev, random, "
 		    "ring_hash and round_robin",
@@ -225,7 +215,8 @@ balancer_mistake(const struct balancer *lb, struct arena *arena)
 		return (arena_printf(arena,
 		    "LeastRequestConfig.ChoiceCount must be from 2 to %d",
 		    CHOICES_MAX));
-	if (lb->hashes.count > 0 && !is_among(lb->policy, " maglev ring_hash "))
+	if (lb->hashes.count > 0 &&
+	    !slice_is_among(lb->policy, "maglev ring_hash"))
 		return (
 		    SLICE("HashPolicies need the Policy maglev or ring_hash"));
 	for (size_t i = 0; i < lb->hashes.count; i++)
@@ -241,7 +232,7 @@ struct slice
 retries_mistake(const struct service_route_destination *d, struct arena *arena)
 {
 	for (size_t i = 0; d != NULL && i < d->retry_on.count; i++)
-		if (!is_among(d->retry_on.items[i],
+		if (!slice_is_among(d->retry_on.items[i],
 			" 5xx cancelled connect-failure deadline-exceeded"
 			" envoy-ratelimited gateway-error internal"
 			" refused-stream reset resource-exhausted"

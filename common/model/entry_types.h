@@ -99,7 +99,7 @@
 	ENTRY_TARGET(F) BLANK_PARTITION(F) \
 	F(STR, _, datacenter, "Datacenter", 0, JSON_OMITEMPTY)
 
-/* Only a later Consul has a peer. */
+/* Only a newer Consul has a peer. */
 #define FAILOVER_TARGET(F) \
 	F(STR, _, service, "Service", 0, JSON_OMITEMPTY) \
 	F(STR, _, service_subset, "ServiceSubset", 0, JSON_OMITEMPTY) \
@@ -178,7 +178,7 @@
 	F(STR, _, sni, "SNI", 0, JSON_OMITEMPTY) \
 	F(BOOL, _, keeps_host, "DisableAutoHostRewrite", 0, JSON_OMITEMPTY | WIRE_MESH)
 
-/* The leader sets the times. Only snapshots of a later Consul have an ID, a
+/* The leader sets the times. Only snapshots of a newer Consul have an ID, a
  * peer or a JWT. */
 #define SOURCE_INTENTION(F) \
 	F(STR, _, name, "Name", 0, 0) \
@@ -221,7 +221,7 @@
 	F(PTR, given_number, max_ejection_percent, "MaxEjectionPercent", 0, JSON_OMITEMPTY) \
 	F(PTR, given_duration, base_ejection_time, "BaseEjectionTime", 0, JSON_OMITEMPTY)
 
-/* Only a later Consul has a peer. */
+/* Only a newer Consul has a peer. */
 #define UPSTREAM_CONFIG(F) \
 	F(STR, _, name, "Name", 0, JSON_OMITEMPTY) \
 	F(STR, _, namespace, "Namespace", 0, WIRE_BLANK) \

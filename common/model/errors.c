@@ -72,7 +72,7 @@ static const struct error_row {
 struct slice
 error_cause(struct slice text)
 {
-	for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes);) {
+	for (size_t i = 0; i < COUNT_OF(prefixes);) {
 		struct slice prefix = slice_of_text(prefixes[i++]);
 
 		if (slice_starts_with(text, prefix)) {
@@ -98,7 +98,7 @@ enum error_kind
 error_kind(struct slice text)
 {
 	text = error_cause(text);
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+	for (size_t i = 0; i < COUNT_OF(rows); i++)
 		if (fits(&rows[i], text))
 			return (rows[i].kind);
 	return (ERROR_OTHER);

@@ -58,7 +58,7 @@ fsm_kind_of(uint8_t first)
 	struct fsm_kind kind = { .name = "unknown to Consul 1.8" };
 	size_t type = first & (MAY_BE_IGNORED - 1);
 
-	if (type < sizeof(kinds) / sizeof(*kinds))
+	if (type < COUNT_OF(kinds))
 		kind = kinds[type];
 	else if (first == USER_EVENT)
 		kind = (struct fsm_kind){ .name = "user event",

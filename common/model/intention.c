@@ -40,14 +40,6 @@ intention_precedence(const struct intention *it)
 		exact_parts(INTENTION_END_OF(it, source)) + 1);
 }
 
-static int
-pair_compare(const void *a, const void *b)
-{
-	const struct pair *left = a, *right = b;
-
-	return (slice_compare(left->key, right->key));
-}
-
 struct slice
 intention_hash(const struct intention *it, struct arena *arena)
 {
@@ -61,8 +53,8 @@ intention_hash(const struct intention *it, struct arena *arena)
 	for (size_t i = 0; i < it->meta.count; i++)
 		meta[i] = it->meta.items[i];
 	if (it->meta.count > 1)
-		qsort(meta, it->meta.count, sizeof(*meta), pair_compare);
-	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+		qsort(meta, it->meta.count, sizeof(*meta), slice_order);
+	for (size_t i = 0; i < COUNT_OF(texts); i++)
 		buf_put_slice(&all, texts[i]);
 	for (size_t i = 0; i < it->meta.count; i++) {
 		buf_put_slice(&all, meta[i].key);
@@ -84,7 +76,7 @@ intention_derive_id(
 	struct buf all = { 0 };
 
 	buf_printf(&all, "%" PRIu64, index);
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+	for (size_t i = 0; i < COUNT_OF(names); i++) {
 		buf_printf(&all, " %zu:", names[i].size);
 		buf_put_slice(&all, names[i]);
 	}

@@ -14,7 +14,7 @@
 
 /* clang-format off */
 
-/* A source or a destination. Either part may be the wildcard "*". Only a later
+/* A source or a destination. Either part may be the wildcard "*". Only a newer
  * Consul names a partition, which may be empty. */
 #define INTENTION_END(F) \
 	F(STR, _, namespace, "Namespace", NAME_BYTES_MAX, 0) \

@@ -297,7 +297,7 @@
 	F(BOOL, _, is_last, "IsLast", 0, 0) \
 	/* No data follows: it is the snapshot of the last Raft.TrySnapshot. */ \
 	F(BOOL, _, was_tried, "WasTried", 0, 0) \
-	/* In Raft.TrySnapshot: it was converted from a later Consul's. */ \
+	/* In Raft.TrySnapshot: it was converted from a newer Consul's. */ \
 	F(BOOL, _, is_converted, "IsConverted", 0, WIRE_OMITEMPTY)
 
 /* From raftd: times of CLOCK_MONOTONIC in ns. LastContact: the entries before
@@ -341,7 +341,7 @@
 #define RAFT_ADDRESS(F) \
 	F(STR, _, id, "ID", RAFT_NAME_BYTES_MAX, 0) \
 	F(STR, _, address, "Address", RAFT_NAME_BYTES_MAX, 0) /* "" when it has left */ \
-	F(BOOL, _, is_later, "Later", 0, WIRE_OMITEMPTY) /* it runs Consul 1.9 or later */ \
+	F(BOOL, _, is_newer, "Later", 0, WIRE_OMITEMPTY) /* it runs Consul 1.9 or later */ \
 	F(BOOL, _, is_clone, "Clone", 0, WIRE_OMITEMPTY) /* the ID is ours, and another live server has it */
 
 /* --- Calls to other agents' port 8300. --- */

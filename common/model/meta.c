@@ -34,12 +34,10 @@ pair_fault(const struct pair *pair, bool may_be_reserved)
 static enum err
 pairs_check(const struct pair_list *meta, const char *allowed, struct buf *why)
 {
-	if (meta->count > META_PAIRS_MAX) {
-		buf_printf(why,
+	if (meta->count > META_PAIRS_MAX)
+		return (FAIL(why, ERR_INVALID,
 		    "Node metadata cannot contain more than %d key/value pairs",
-		    META_PAIRS_MAX);
-		return (ERR_INVALID);
-	}
+		    META_PAIRS_MAX));
 	for (size_t i = 0; i < meta->count; i++) {
 		const struct pair *pair = &meta->items[i];
 		const char *fault = pair_fault(
@@ -47,10 +45,9 @@ pairs_check(const struct pair_list *meta, const char *allowed, struct buf *why)
 
 		if (fault == NULL)
 			continue;
-		buf_printf(why,
+		return (FAIL(why, ERR_INVALID,
 		    "Couldn't load metadata pair ('%.*s', '%.*s'): %s",
-		    SLICE_ARGS(pair->key), SLICE_ARGS(pair->value), fault);
-		return (ERR_INVALID);
+		    SLICE_ARGS(pair->key), SLICE_ARGS(pair->value), fault));
 	}
 	return (ERR_OK);
 }

@@ -108,6 +108,6 @@ raft_receipt_may_lose(const char *folder, struct buf *why)
 				"folder raft away. If not, to");
 	buf_put_text(why, " go on with what is intact, run `touch ");
 	advice_put_word(why, folder_name(path, name));
-	buf_put_text(why, "` and start again; see \"Damage\" in raftd(8)");
-	return (false);
+	return (
+	    FAIL(why, false, "` and start again; see \"Damage\" in raftd(8)"));
 }

@@ -4,7 +4,7 @@
  * The launcher or systemd sends RESTART_SIGNAL to gossipd and healthd, and then
  * stops all daemons. gossipd does not leave, but puts the grace into its tag
  * RESTART_TAG. The leader awaits the node for that long, although the member
- * fails (catalogd/leader/reconcile.c). healthd's successor goes on with the
+ * fails (catalogd/leader/reconcile.c). healthd's replacement goes on with the
  * results of its checks (healthd/resume.h).
  *
  * Tests  tests/cluster/grace_test.py

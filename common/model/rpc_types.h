@@ -53,7 +53,7 @@
 	F(U64, _, create_index, "CreateIndex", 0, 0) \
 	F(U64, _, modify_index, "ModifyIndex", 0, 0)
 
-/* Only the Raft library of a later Consul names the sender here. */
+/* Only the Raft library of a newer Consul names the sender here. */
 #define RPC_HEADER(F) \
 	F(BYTES, _, sender, "ID", 0, WIRE_OMITEMPTY) \
 	F(INT, _, protocol_version, "ProtocolVersion", 0, 0)
@@ -196,7 +196,7 @@
 	F(STR, _, segment, "Segment", NAME_BYTES_MAX, 0) \
 	F(INC, write_request, write, "", 0, 0)
 
-/* Secondary datacenters give Kinds to ConfigEntry.ListAll, and those of a later
+/* Secondary datacenters give Kinds to ConfigEntry.ListAll, and those of a newer
  * Consul give Legacy to Intention.List. */
 /* NodeAddress is ours: list only the nodes at this IP address. Consul and earlier
  * releases ignore it. */
@@ -440,7 +440,7 @@
 	F(U64, _, source_count, "SourceCount", 0, 0)
 
 /* With Permissions the Action is empty, which all versions take for "deny".
- * Only replies of a later Consul have a peer. */
+ * Only replies of a newer Consul have a peer. */
 #define INTENTION(F) \
 	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
 	F(STR, _, description, "Description", 0, 0) \

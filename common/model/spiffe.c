@@ -57,23 +57,17 @@ escape(struct slice text, struct arena *arena)
 	return (escaped);
 }
 
-static struct slice
-cut(struct slice text, size_t size)
-{
-	return (text.size > size ? slice_head(text, size) : text);
-}
-
 /* Split at slashes. Returns the number of parts, or 0 if there are too many or
  * the path has an empty one. */
 static size_t
 split(struct slice rest, struct arena *arena, struct slice parts[PARTS])
 {
-	rest = cut(rest, slice_find(rest, '#', 0));
-	rest = cut(rest, slice_find(rest, '?', 0));
+	rest = slice_at_most(rest, slice_find(rest, '#', 0));
+	rest = slice_at_most(rest, slice_find(rest, '?', 0));
 	for (size_t i = 0; i < PARTS; i++) {
 		size_t slash = slice_find(rest, '/', 0);
 
-		parts[i] = unescape(cut(rest, slash), arena);
+		parts[i] = unescape(slice_at_most(rest, slash), arena);
 		if (i > 0 && parts[i].size == 0)
 			break;
 		if (slash == SIZE_MAX)
@@ -91,10 +85,9 @@ spiffe_parse(struct slice uri, struct arena *arena, struct spiffe_id *id,
 	size_t count;
 	bool has_dc;
 
-	if (!slice_equal_fold(cut(uri, SCHEME.size), SCHEME)) {
-		buf_put_text(why, "SPIFFE ID must have 'spiffe' scheme");
-		return (ERR_INVALID);
-	}
+	if (!slice_equal_fold(slice_at_most(uri, SCHEME.size), SCHEME))
+		return (FAIL(
+		    why, ERR_INVALID, "SPIFFE ID must have 'spiffe' scheme"));
 	count = split(slice_tail(uri, SCHEME.size), arena, p);
 	has_dc = count == PARTS && slice_is(p[3], "dc");
 	if (has_dc && slice_is(p[1], "ns") && slice_is(p[5], "svc")) {
@@ -108,9 +101,9 @@ spiffe_parse(struct slice uri, struct arena *arena, struct spiffe_id *id,
 		   p[0].data[0] != '.') {
 		*id = (struct spiffe_id){ SPIFFE_AUTHORITY, p[0] };
 	} else {
-		buf_printf(why, "SPIFFE ID is not in the expected format: %.*s",
-		    SLICE_ARGS(uri));
-		return (ERR_INVALID);
+		return (FAIL(why, ERR_INVALID,
+		    "SPIFFE ID is not in the expected format: %.*s",
+		    SLICE_ARGS(uri)));
 	}
 	return (ERR_OK);
 }
@@ -153,7 +146,8 @@ label_of(struct slice name, size_t size, struct arena *arena)
 struct slice
 spiffe_common_name(const struct spiffe_id *id, struct arena *arena)
 {
-	const char *cluster = arena_text(arena, cut(id->host, CLUSTER_BYTES));
+	const char *cluster =
+	    arena_text(arena, slice_at_most(id->host, CLUSTER_BYTES));
 	const char *namespace =
 	    label_of(namespace_of(id), NAMESPACE_BYTES, arena);
 

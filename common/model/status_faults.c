@@ -147,7 +147,7 @@ status_error_brief(struct slice error)
 	const uint8_t *colon;
 	size_t i = 0;
 
-	while (i < sizeof(steps) / sizeof(*steps)) {
+	while (i < COUNT_OF(steps)) {
 		if (!slice_starts_with(error, slice_of_text(steps[i++])) ||
 		    (colon = memmem(error.data, error.size, ": ", 2)) == NULL)
 			continue;

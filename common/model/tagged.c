@@ -21,18 +21,12 @@ take(struct side *lan, struct side *wan, struct slice tag, struct slice address)
 }
 
 static struct slice
-either(struct slice preferred, struct slice other)
-{
-	return (preferred.size > 0 ? preferred : other);
-}
-
-static struct slice
 choose(struct side use, const struct side *wan, unsigned wanted)
 {
 	if (wanted & TAGGED_WAN)
-		use = (struct side){ either(wan->any, use.any),
-			either(wan->ipv4, use.ipv4),
-			either(wan->ipv6, use.ipv6) };
+		use = (struct side){ slice_or(wan->any, use.any),
+			slice_or(wan->ipv4, use.ipv4),
+			slice_or(wan->ipv6, use.ipv6) };
 	if ((wanted & TAGGED_IPV6) && use.ipv6.size > 0)
 		return (use.ipv6);
 	if ((wanted & TAGGED_IPV4) && use.ipv4.size > 0)
@@ -68,9 +62,9 @@ tagged_service(const struct node_service *s, unsigned wanted)
 	/* Agents copy the plain address to wan_ipv4 or wan_ipv6. In Consul that
 	 * copy hides the user's `wan` address, though not its port. */
 	if (wan.ipv4.size > 0 && slice_equal(wan.ipv4, s->address))
-		wan.ipv4 = either(wan.any, wan.ipv4);
+		wan.ipv4 = slice_or(wan.any, wan.ipv4);
 	if (wan.ipv6.size > 0 && slice_equal(wan.ipv6, s->address))
-		wan.ipv6 = either(wan.any, wan.ipv6);
+		wan.ipv6 = slice_or(wan.any, wan.ipv6);
 	chosen.address = choose(lan, &wan, wanted);
 	return (chosen);
 }

@@ -77,10 +77,8 @@ chain_use(struct tls *tls, struct slice text, struct buf *why)
 			tls_text_error(openssl.ERR_peek_last_error(), why);
 		}
 		openssl.X509_free(one);
-		if (!is_used) {
-			buf_put_text(why, " in certificate input");
-			return (false);
-		}
+		if (!is_used)
+			return (FAIL(why, false, " in certificate input"));
 	}
 	if ((fault = chain_fault(tls, text)) != NULL)
 		buf_printf(why, TLS_PAIR_FAILED "tls: %s", fault);

@@ -144,7 +144,7 @@ folders_add(const struct config_tls *keys, struct arena *arena,
 	if (keys->ca_file.size == 0)
 		folder_add(
 		    arena_text(arena, keys->ca_path), arena, folders, count);
-	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++) {
+	for (size_t i = 0; i < COUNT_OF(files); i++) {
 		char *path = arena_text(arena, files[i]);
 		char *real = realpath(path, NULL);
 
@@ -360,7 +360,7 @@ tls_files_put(const struct tls_files *files, struct buf *copy)
 	const struct slice parts[] = { files->certificate, files->authorities,
 		files->key };
 
-	for (size_t i = 0; i < sizeof(parts) / sizeof(*parts); i++) {
+	for (size_t i = 0; i < COUNT_OF(parts); i++) {
 		buf_put_be32(copy, (uint32_t)parts[i].size);
 		buf_put_slice(copy, parts[i]);
 	}

@@ -1,9 +1,9 @@
 /* A TLS connection between buffers; see tls_stream.h. */
-#include <arpa/inet.h>
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/ip.h"
 #include "common/base/openssl_library.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
@@ -56,11 +56,9 @@ on_write(BIO *bio, const char *from, size_t size, size_t *written)
 }
 
 static long
-on_control(BIO *bio, int command, long number, void *pointer)
+on_control(
+    BIO *bio UNUSED, int command, long number UNUSED, void *pointer UNUSED)
 {
-	(void)bio;
-	(void)number;
-	(void)pointer;
 	return (command == BIO_CTRL_FLUSH);
 }
 
@@ -89,11 +87,10 @@ stream_of(const SSL *ssl)
 }
 
 static int
-on_hello(SSL *ssl, int *alert, void *arg)
+on_hello(SSL *ssl, int *alert, void *arg UNUSED)
 {
 	struct tls_stream *s = stream_of(ssl);
 
-	(void)arg;
 	if (s->has_certificate)
 		return (SSL_CLIENT_HELLO_SUCCESS);
 	buf_put_text(&s->error, "tls: no certificates configured");
@@ -103,11 +100,10 @@ on_hello(SSL *ssl, int *alert, void *arg)
 
 static int
 on_protocols(SSL *ssl, const uint8_t **chosen, uint8_t *chosen_size,
-    const uint8_t *offered, unsigned size, void *arg)
+    const uint8_t *offered, unsigned size, void *arg UNUSED)
 {
 	const char *const *ours = stream_of(ssl)->protocols;
 
-	(void)arg;
 	for (; ours != NULL && *ours != NULL; ours++) {
 		struct reader in = reader(slice(offered, size));
 
@@ -201,14 +197,13 @@ client_verify(struct tls_stream *s, X509_STORE_CTX *chain)
 }
 
 static int
-on_chain(X509_STORE_CTX *chain, void *arg)
+on_chain(X509_STORE_CTX *chain, void *arg UNUSED)
 {
 	const SSL *ssl = openssl.X509_STORE_CTX_get_ex_data(
 	    chain, openssl.SSL_get_ex_data_X509_STORE_CTX_idx());
 	struct tls_stream *s = stream_of(ssl);
 	const struct tls_demand demand = { TLS_FOR_SERVER, s->name };
 
-	(void)arg;
 	s->is_of_connect =
 	    has_connect_uri(openssl.X509_STORE_CTX_get0_cert(chain));
 	if (s->is_of_connect && s->expected != TLS_EXPECT_TRUSTED) {
@@ -240,13 +235,9 @@ has_expired(SSL_SESSION *session)
 
 /* A ticket must not let a client in after any part of its chain has expired. */
 static SSL_TICKET_RETURN
-on_ticket(SSL *ssl, SSL_SESSION *session, const uint8_t *key_name, size_t size,
-    SSL_TICKET_STATUS status, void *arg)
+on_ticket(SSL *ssl UNUSED, SSL_SESSION *session, const uint8_t *key_name UNUSED,
+    size_t size UNUSED, SSL_TICKET_STATUS status, void *arg UNUSED)
 {
-	(void)ssl;
-	(void)key_name;
-	(void)size;
-	(void)arg;
 	if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW)
 		return (SSL_TICKET_RETURN_IGNORE_RENEW);
 	if (has_expired(session))
@@ -349,10 +340,7 @@ tls_accept(
 static bool
 is_address(const char *name)
 {
-	struct in_addr address;
-
-	return (strchr(name, ':') != NULL ||
-		inet_pton(AF_INET, name, &address) == 1);
+	return (strchr(name, ':') != NULL || ip_is_valid(slice_of_text(name)));
 }
 
 struct tls_stream *

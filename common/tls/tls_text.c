@@ -174,7 +174,7 @@ tls_text_error(unsigned long error, struct buf *out)
 		buf_put_text(out, "remote error: ");
 		text = openssl.SSL_alert_desc_string_long(alert);
 	}
-	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+	for (size_t i = 0; i < COUNT_OF(texts); i++)
 		if (texts[i].reason == reason)
 			text = texts[i].text;
 	buf_printf(out, "tls: %s", text != NULL ? text : "internal error");

@@ -197,7 +197,7 @@ claim_ping(struct step *s, struct claim *claim)
 	(void)machine_ping(s, &claim->newcomer);
 	claim->misses++;
 	s->g->clones.ping_at =
-	    sooner(s->g->clones.ping_at, instant_add(s->now, PING_TIME));
+	    instant_min(s->g->clones.ping_at, instant_add(s->now, PING_TIME));
 }
 
 void
@@ -274,7 +274,8 @@ claim_close(struct step *s, struct claim *claim)
 }
 
 /* If the holder has failed without ever answering, the newcomer is its
- * successor. We invite that one, since an agent of Consul may not try again. */
+ * replacement. We invite that one, since an agent of Consul may not try again.
+ */
 static void
 claim_review(struct step *s, struct claim *claim)
 {

@@ -461,12 +461,6 @@ bool filter_matches(struct slice filter, struct slice name, struct slice meta);
 
 /* --- Times. --- */
 
-static inline struct instant
-sooner(struct instant a, struct instant b)
-{
-	return (instant_before(a, b) ? a : b);
-}
-
 /* Returns the first tick after `now`: missed ticks are skipped, as by Go's
  * tickers. */
 static inline struct instant

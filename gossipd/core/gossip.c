@@ -150,12 +150,11 @@ staggered(struct step *s, struct duration interval)
 }
 
 static void
-start(struct step *s, const struct gossip_event *event)
+start(struct step *s, const struct gossip_event *event UNUSED)
 {
 	struct gossip *g = s->g;
 	const struct gossip_timing *t = &g->options.timing;
 
-	(void)event;
 	assert(!g->is_started);
 	g->is_started = true;
 	g->gossip_at = staggered(s, t->gossip_interval);
@@ -228,8 +227,8 @@ forgive_lateness(struct step *s)
 	struct gossip *g = s->g;
 	/* gossip_at does not count: it lies in the past whenever there was
 	 * nothing to gossip for a while. */
-	struct duration late =
-	    instant_since(s->now, sooner(probe_deadline(g), g->suspicion_at));
+	struct duration late = instant_since(
+	    s->now, instant_min(probe_deadline(g), g->suspicion_at));
 	struct member *member;
 
 	if (late.ns < g->options.timing.probe_timeout.ns ||
@@ -242,9 +241,8 @@ forgive_lateness(struct step *s)
 }
 
 static void
-tick(struct step *s, const struct gossip_event *event)
+tick(struct step *s, const struct gossip_event *event UNUSED)
 {
-	(void)event;
 	forgive_lateness(s);
 	probe_tick(s);
 	swim_suspicions_tick(s);
@@ -256,9 +254,8 @@ tick(struct step *s, const struct gossip_event *event)
 }
 
 static void
-hurry(struct step *s, const struct gossip_event *event)
+hurry(struct step *s, const struct gossip_event *event UNUSED)
 {
-	(void)event;
 	s->g->gossip_at = s->now;
 	gossip_tick(s);
 }
@@ -273,18 +270,18 @@ gossip_deadline(const struct gossip *g)
 	/* Do not wake up for gossip if there is none, or no other member. */
 	if (g->node_count > 1 && send_has_gossip(g))
 		due = g->gossip_at;
-	due = sooner(due, probe_deadline(g));
-	due = sooner(due, g->push_pull_at);
-	due = sooner(due, g->settle_at);
-	due = sooner(due, g->clones.ping_at);
-	due = sooner(due, g->suspicion_at);
-	due = sooner(due, g->reap_at);
-	due = sooner(due, g->reconnect_at);
-	due = sooner(due, g->queue_check_at);
-	due = sooner(due, g->prune_at);
-	due = sooner(due, serf_query_deadline(g));
+	due = instant_min(due, probe_deadline(g));
+	due = instant_min(due, g->push_pull_at);
+	due = instant_min(due, g->settle_at);
+	due = instant_min(due, g->clones.ping_at);
+	due = instant_min(due, g->suspicion_at);
+	due = instant_min(due, g->reap_at);
+	due = instant_min(due, g->reconnect_at);
+	due = instant_min(due, g->queue_check_at);
+	due = instant_min(due, g->prune_at);
+	due = instant_min(due, serf_query_deadline(g));
 	if (g->leaving.phase != LEAVE_NONE && g->leaving.phase != LEAVE_DONE)
-		due = sooner(due, g->leaving.until);
+		due = instant_min(due, g->leaving.until);
 	return (due);
 }
 
@@ -307,23 +304,23 @@ on_indirect_ping(
 }
 
 static void
-on_ack(struct step *s, const struct endpoint *from, const struct message *m)
+on_ack(
+    struct step *s, const struct endpoint *from UNUSED, const struct message *m)
 {
-	(void)from;
 	probe_on_ack(s, &m->as.ack);
 }
 
 static void
-on_nack(struct step *s, const struct endpoint *from, const struct message *m)
+on_nack(
+    struct step *s, const struct endpoint *from UNUSED, const struct message *m)
 {
-	(void)from;
 	probe_on_nack(s, &m->as.nack);
 }
 
 static void
-on_suspect(struct step *s, const struct endpoint *from, const struct message *m)
+on_suspect(
+    struct step *s, const struct endpoint *from UNUSED, const struct message *m)
 {
-	(void)from;
 	swim_on_suspect(s, &m->as.accusation);
 }
 
@@ -336,9 +333,9 @@ on_alive(struct step *s, const struct endpoint *from, const struct message *m)
 }
 
 static void
-on_dead(struct step *s, const struct endpoint *from, const struct message *m)
+on_dead(
+    struct step *s, const struct endpoint *from UNUSED, const struct message *m)
 {
-	(void)from;
 	swim_on_dead(s, &m->as.accusation);
 }
 
@@ -353,42 +350,40 @@ pass_on(struct step *s, struct broadcast_queue *queue, const struct message *m)
 }
 
 static void
-on_intent(struct step *s, const struct endpoint *from, const struct message *m)
+on_intent(
+    struct step *s, const struct endpoint *from UNUSED, const struct message *m)
 {
-	(void)from;
 	if (serf_on_intent(s, m->kind, &m->as.intent))
 		pass_on(s, &s->g->intent_queue, m);
 }
 
 static void
 on_user_event(
-    struct step *s, const struct endpoint *from, const struct message *m)
+    struct step *s, const struct endpoint *from UNUSED, const struct message *m)
 {
-	(void)from;
 	if (serf_on_event(s, &m->as.user_event))
 		pass_on(s, &s->g->event_queue, m);
 }
 
 static void
-on_query(struct step *s, const struct endpoint *from, const struct message *m)
+on_query(
+    struct step *s, const struct endpoint *from UNUSED, const struct message *m)
 {
-	(void)from;
 	if (serf_on_query(s, &m->as.query))
 		pass_on(s, &s->g->query_queue, m);
 }
 
 static void
 on_query_response(
-    struct step *s, const struct endpoint *from, const struct message *m)
+    struct step *s, const struct endpoint *from UNUSED, const struct message *m)
 {
-	(void)from;
 	serf_on_response(s, &m->as.query_response);
 }
 
 static void
-on_relay(struct step *s, const struct endpoint *from, const struct message *m)
+on_relay(
+    struct step *s, const struct endpoint *from UNUSED, const struct message *m)
 {
-	(void)from;
 	serf_on_relay(s, &m->as.relay);
 }
 
@@ -456,9 +451,8 @@ join(struct step *s, const struct gossip_event *event)
 }
 
 static void
-leave(struct step *s, const struct gossip_event *event)
+leave(struct step *s, const struct gossip_event *event UNUSED)
 {
-	(void)event;
 	serf_leave(s);
 }
 

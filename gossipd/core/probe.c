@@ -291,10 +291,10 @@ phase_deadline(const struct gossip *g)
 struct instant
 probe_deadline(const struct gossip *g)
 {
-	struct instant due = sooner(g->probe_at, phase_deadline(g));
+	struct instant due = instant_min(g->probe_at, phase_deadline(g));
 
 	if (g->errand_count > 0)
-		due = sooner(due, g->errands[g->errand_first].until);
+		due = instant_min(due, g->errands[g->errand_first].until);
 	return (due);
 }
 

@@ -178,7 +178,7 @@ prune(struct step *s, struct member *member)
 	}
 	member->prune_at = instant_add(s->now,
 	    NANOSECONDS(t->broadcast_timeout.ns + t->leave_propagate_delay.ns));
-	s->g->prune_at = sooner(s->g->prune_at, member->prune_at);
+	s->g->prune_at = instant_min(s->g->prune_at, member->prune_at);
 }
 
 /* serf.go, handleNodeLeaveIntent. */

@@ -380,7 +380,7 @@ serf_query_deadline(const struct gossip *g)
 
 	for (size_t i = 0; i < QUERIES_MAX; i++)
 		if (g->own_queries[i].is_open)
-			due = sooner(due, g->own_queries[i].deadline);
+			due = instant_min(due, g->own_queries[i].deadline);
 	return (due);
 }
 

@@ -123,7 +123,8 @@ prune_due(struct step *s)
 		if (is_due(s, member->prune_at))
 			serf_erase(s, member);
 		else
-			g->prune_at = sooner(g->prune_at, member->prune_at);
+			g->prune_at =
+			    instant_min(g->prune_at, member->prune_at);
 		member = next;
 	}
 	assert(instant_before(s->now, g->prune_at));

@@ -562,7 +562,7 @@ start_suspicion(struct step *s, struct member *member, struct slice from)
 	    member->suspicion, accuser_hash(g, from), wanted, min, max, s->now);
 	LIST_INSERT_HEAD(&g->suspects, member, suspect_entry);
 	g->suspicion_at =
-	    sooner(g->suspicion_at, suspicion_deadline(member->suspicion));
+	    instant_min(g->suspicion_at, suspicion_deadline(member->suspicion));
 }
 
 static void
@@ -576,7 +576,7 @@ confirm(
 		member->suspicion, accuser_hash(g, accusation->from)))
 		return;
 	g->suspicion_at =
-	    sooner(g->suspicion_at, suspicion_deadline(member->suspicion));
+	    instant_min(g->suspicion_at, suspicion_deadline(member->suspicion));
 	gossip_accusation(s, member, MESSAGE_SUSPECT, accusation, NULL);
 }
 
@@ -697,7 +697,7 @@ swim_suspicions_tick(struct step *s)
 		if (is_due(s, due))
 			suspicion_over(s, member);
 		else
-			g->suspicion_at = sooner(g->suspicion_at, due);
+			g->suspicion_at = instant_min(g->suspicion_at, due);
 	}
 	assert(instant_before(s->now, g->suspicion_at));
 }

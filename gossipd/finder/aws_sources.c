@@ -5,12 +5,12 @@
  * variables are often meant for other programs. A warning then names the
  * identity that is used. If Amazon refuses that one, no other is tried.
  */
-#include <arpa/inet.h>
 #include <curl/curl.h>
 #include <string.h>
 #include <strings.h>
 
 #include "aws.h"
+#include "common/base/ip.h"
 #include "common/config/cloud_value.h"
 
 /* Set a base address from its key in the line, or else from a variable. If
@@ -142,14 +142,15 @@ is_container_url(const char *text)
 		"169.254.170.2", "169.254.170.23", "[fd00:ec2::23]" };
 	CURLU *url = curl_url();
 	char *host = NULL;
-	uint8_t ip[4];
 	bool is_allowed = strncmp(text, "https://", 8) == 0;
 
 	if (url != NULL && strncmp(text, "http://", 7) == 0 &&
 	    curl_url_set(url, CURLUPART_URL, text, 0) == CURLUE_OK &&
 	    curl_url_get(url, CURLUPART_HOST, &host, 0) == CURLUE_OK) {
-		is_allowed = inet_pton(AF_INET, host, ip) == 1 && ip[0] == 127;
-		for (size_t i = 0; i < sizeof(hosts) / sizeof(hosts[0]); i++)
+		struct ip ip = ip_parse(slice_of_text(host));
+
+		is_allowed = ip.size == IP_V4_BYTES && ip.bytes[0] == 127;
+		for (size_t i = 0; i < COUNT_OF(hosts); i++)
 			is_allowed |= strcasecmp(host, hosts[i]) == 0;
 	}
 	curl_free(host);

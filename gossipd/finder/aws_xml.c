@@ -48,7 +48,7 @@ member_at(struct aws_reply *reply, struct slice path)
 		{ CREDENTIALS "SessionToken", &reply->key.token },
 	};
 
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(rows); i++)
 		if (slice_is(path, rows[i].path))
 			return (rows[i].member);
 	return (NULL);
@@ -73,11 +73,10 @@ on_doctype(void *reading, const char *name, const char *system,
 }
 
 static void
-on_start(void *context, const char *name, const char **attributes)
+on_start(void *context, const char *name, const char **attributes UNUSED)
 {
 	struct reading *reading = context;
 
-	(void)attributes;
 	buf_reset(&reading->text);
 	if (reading->reply->root == NULL)
 		reading->reply->root = lookup_text(reading->lookup, "%s", name);

@@ -110,9 +110,9 @@ zones_read(struct lookup *lookup, struct gce *gce, const struct json *page)
 }
 
 static bool
-one_zone_read(struct lookup *lookup, struct gce *gce, const struct json *page)
+one_zone_read(
+    struct lookup *lookup, struct gce *gce UNUSED, const struct json *page)
 {
-	(void)gce;
 	return (gce_instances_read(lookup, lookup_member(page, "items")));
 }
 

@@ -19,13 +19,6 @@
 	" client-certificate client-certificate-data client-key " \
 	"client-key-data token tokenFile "
 
-static bool
-is_among(struct lookup *lookup, struct slice word, const char *words)
-{
-	return (strstr(words,
-		    lookup_text(lookup, " %.*s ", SLICE_ARGS(word))) != NULL);
-}
-
 /* Check the values of the keys that we know, and list the others in *lacking,
  * each after a blank. */
 static bool
@@ -38,7 +31,7 @@ keys_check(struct lookup *lookup, const struct json *entry, const char *keys,
 		if ((at->first == NULL && at->text.size == 0) ||
 		    slice_is(at->key, "extensions"))
 			continue;
-		if (!is_among(lookup, at->key, keys))
+		if (!slice_is_among(at->key, keys))
 			*lacking = lookup_text(lookup, "%.200s %.*s", *lacking,
 			    SLICE_ARGS(at->key));
 		else if (at->first != NULL ||
@@ -116,8 +109,7 @@ pem_read(struct lookup *lookup, const struct k8s_access *access,
 		return (path == NULL || (file_read(lookup, access, path, pem) &&
 					    pem_check(lookup, *pem, path)));
 	err = base64_decode(slice_of_text(data), &bytes);
-	*pem = arena_copy(&lookup->arena, buf_slice(&bytes));
-	buf_deinit(&bytes);
+	*pem = arena_take(&lookup->arena, &bytes);
 	return (err == ERR_OK
 		    ? pem_check(lookup, *pem, data_key)
 		    : lookup_fail(lookup, "%s is not base64", data_key));
@@ -156,9 +148,8 @@ cluster_read(
 	    (int)strlen(server) - (server[strlen(server) - 1] == '/'), server);
 	request->server_name = lookup_string(lookup, entry, "tls-server-name");
 	request->proxy = lookup_string(lookup, entry, "proxy-url");
-	request->is_unverified = is_among(lookup, word, " true yes on ");
-	if (!request->is_unverified &&
-	    !is_among(lookup, word, " false no off "))
+	request->is_unverified = slice_is_among(word, "true yes on");
+	if (!request->is_unverified && !slice_is_among(word, "false no off"))
 		return (lookup_fail(
 		    lookup, "insecure-skip-tls-verify must be true or false"));
 	if (!pem_read(lookup, access, entry, "certificate-authority",

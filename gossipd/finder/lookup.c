@@ -1,5 +1,4 @@
 /* What all providers share, apart from requests; see finder.h. */
-#include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
 #include <pwd.h>
@@ -11,6 +10,8 @@
 #include <unistd.h>
 
 #include "common/base/file.h"
+#include "common/base/ip.h"
+#include "common/base/url.h"
 #include "common/base/utf8.h"
 #include "common/codec/secret.h"
 #include "common/log/log.h"
@@ -50,15 +51,10 @@ lookup_text(struct lookup *l, const char *format, ...)
 const char *
 lookup_escape(struct lookup *l, const char *text)
 {
-	char *escaped = arena_array(&l->arena, strlen(text) + 1, 3);
+	struct buf escaped = { 0 };
 
-	for (char *at = escaped; *text != '\0'; text++) {
-		if (isalnum((uint8_t)*text) || strchr("-._~", *text) != NULL)
-			*at++ = *text;
-		else
-			at += snprintf(at, 4, "%%%02X", (uint8_t)*text);
-	}
-	return (escaped);
+	url_escape(&escaped, slice_of_text(text), "");
+	return (arena_take_text(&l->arena, &escaped));
 }
 
 /* --- Failures. --- */
@@ -168,11 +164,9 @@ bool
 lookup_add(struct lookup *l, struct slice host, unsigned port)
 {
 	char text[HOST_BYTES_MAX + 1];
-	struct in6_addr ip;
-	bool is_ipv6;
+	bool is_ipv6 = ip_parse(host).size == IP_V6_BYTES;
 
 	snprintf(text, sizeof(text), "%.*s", SLICE_ARGS(host));
-	is_ipv6 = inet_pton(AF_INET6, text, &ip) == 1;
 	if (strlen(text) != host.size || (!is_ipv6 && !is_name(host)) ||
 	    port > UINT16_MAX)
 		return (lookup_fail(

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/base/ip.h"
 #include "common/base/xmalloc.h"
 #include "common/config/cloud_value.h"
 #include "srv.h"
@@ -175,9 +176,7 @@ addresses_add(struct lookup *lookup, struct slice reply, ns_sect section,
 static bool
 name_add(struct lookup *lookup, const char *target, unsigned port)
 {
-	struct in_addr ip;
-
-	if (inet_pton(AF_INET, target, &ip) != 1)
+	if (ip_parse(slice_of_text(target)).size != IP_V4_BYTES)
 		target = lookup_text(lookup, "%s.", target);
 	return (lookup_add(lookup, slice_of_text(target), port));
 }
@@ -197,7 +196,7 @@ target_add(struct lookup *lookup, struct srv *srv, struct slice reply,
 		return (true);
 	if (lookup->line.resolver == NULL)
 		return (name_add(lookup, target, port));
-	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(types); i++)
 		if (ask(lookup, srv, target, types[i], &reply) &&
 		    !addresses_add(lookup, reply, ns_s_an, NULL, port))
 			return (false);

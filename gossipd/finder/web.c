@@ -10,6 +10,7 @@
 #include "common/base/entropy.h"
 #include "common/base/release.h"
 #include "common/log/log.h"
+#include "common/tls/curl_setup.h"
 #include "common/tls/tls_system.h"
 #include "route.h"
 #include "web.h"
@@ -102,7 +103,7 @@ blob_set(CURL *curl, CURLoption option, struct slice pem)
 /* Give a new connection its CAs; libcurl takes them from memory only since
  * 7.77. */
 static CURLcode
-on_context(CURL *curl, void *context, void *arg)
+on_context(CURL *curl UNUSED, void *context, void *arg)
 {
 	const struct web *w = arg;
 	BIO *pem =
@@ -110,7 +111,6 @@ on_context(CURL *curl, void *context, void *arg)
 	X509_STORE *store = X509_STORE_new();
 	X509 *one;
 
-	(void)curl;
 	if (store == NULL)
 		fatal("out of memory");
 	while (pem != NULL &&
@@ -136,14 +136,8 @@ security_set(struct web *w, const struct web_request *q)
 
 	w->authorities =
 	    q->authorities.size > 0 ? q->authorities : buf_slice(&w->system);
-	curl_easy_setopt(c, CURLOPT_CAINFO, NULL);
-	curl_easy_setopt(c, CURLOPT_CAPATH, NULL);
-	curl_easy_setopt(c, CURLOPT_PROXY_CAINFO, NULL);
-	curl_easy_setopt(c, CURLOPT_PROXY_CAPATH, NULL);
-	curl_easy_setopt(c, CURLOPT_SSL_CTX_FUNCTION, on_context);
-	curl_easy_setopt(c, CURLOPT_SSL_CTX_DATA, w);
-	curl_easy_setopt(c, CURLOPT_SSL_VERIFYPEER, (long)!q->is_unverified);
-	curl_easy_setopt(c, CURLOPT_SSL_VERIFYHOST, q->is_unverified ? 0L : 2L);
+	(void)curl_setup_tls(
+	    curl_easy_setopt, c, on_context, w, !q->is_unverified);
 	curl_easy_setopt(c, CURLOPT_USERNAME, q->key_id);
 	curl_easy_setopt(c, CURLOPT_PASSWORD, q->secret_key);
 	return (blob_set(c, CURLOPT_SSLCERT_BLOB, q->certificate) &&
@@ -187,11 +181,9 @@ try_once(
 	curl_easy_setopt(c, CURLOPT_PROXY, route->proxy);
 	curl_easy_setopt(c, CURLOPT_PROXYPORT, route->proxy_port);
 	curl_easy_setopt(c, CURLOPT_NOPROXY, "");
-	curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
-	curl_easy_setopt(c, CURLOPT_TIMEOUT_MS,
+	curl_setup_transfer(curl_easy_setopt, c, w->error,
 	    left < 1 ? 1 : (left < limit_ms ? left : limit_ms));
-	curl_easy_setopt(c, CURLOPT_ERRORBUFFER, w->error);
 	curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, on_data);
 	curl_easy_setopt(c, CURLOPT_WRITEDATA, w);
 	curl_easy_setopt(c, CURLOPT_XFERINFOFUNCTION, on_progress);

@@ -40,12 +40,11 @@ report(void)
 
 /* A look-up without a result matters until a server is known by other means. */
 static void
-on_lonely(struct ev_loop *loop, ev_timer *w, int events)
+on_lonely(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	const struct cloud *c = w->data;
 	struct slice why = c->last.error;
 
-	(void)events;
 	if (c->addresses.count > 0 || pool_knows_server(c->pool)) {
 		condition_clear_part(FAULT_LOOKUP_FAILED, c->part);
 		ev_timer_stop(loop, w);
@@ -177,13 +176,11 @@ finish(struct cloud *c, enum finding finding, struct slice text)
 }
 
 static void
-on_readable(struct ev_loop *loop, ev_io *w, int events)
+on_readable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
 {
 	struct cloud *c = w->data;
 	ssize_t size;
 
-	(void)loop;
-	(void)events;
 	buf_reserve(&c->read, READ_BYTES);
 	size = read(w->fd, c->read.data + c->read.size, READ_BYTES);
 	if (size < 0 && (errno == EAGAIN || errno == EINTR))
@@ -199,12 +196,10 @@ on_readable(struct ev_loop *loop, ev_io *w, int events)
 
 /* This timer also delivers the failures of cloud_look_up(), from `read`. */
 static void
-on_impatient(struct ev_loop *loop, ev_timer *w, int events)
+on_impatient(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct cloud *c = w->data;
 
-	(void)loop;
-	(void)events;
 	finish(c, FINDING_ERROR,
 	    ev_is_active(&c->pipe)
 		? SLICE("the look-up has not ended within its limit of time: "

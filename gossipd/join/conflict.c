@@ -35,12 +35,11 @@ vote_end(struct vote *v)
 }
 
 static void
-on_rival_tried(void *arg, bool is_there, struct slice why)
+on_rival_tried(void *arg, bool is_there, struct slice why UNUSED)
 {
 	struct vote *v = arg;
 	const struct gossipd *g = v->pool->daemon->state;
 
-	(void)why;
 	if (!is_there)
 		vote_log(v, LOG_LEVEL_INFO,
 		    "the other node with this name does not answer, staying");

@@ -98,12 +98,10 @@ server_join(struct gossipd *g, const struct gossip_member *m, struct arena *a)
 }
 
 static void
-on_join(struct ev_loop *loop, ev_timer *w, int events)
+on_join(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	const struct gossipd *g = w->data;
 
-	(void)loop;
-	(void)events;
 	servers_visit(g->lan, server_join);
 }
 
@@ -128,11 +126,10 @@ stranger_warn(struct gossipd *g, const struct gossip_member *m, struct arena *a)
 }
 
 static void
-on_strangers(struct ev_loop *loop, ev_timer *w, int events)
+on_strangers(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	const struct gossipd *g = w->data;
 
-	(void)events;
 	ev_timer_stop(loop, w);
 	servers_visit(g->wan, stranger_warn);
 }

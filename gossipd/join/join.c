@@ -114,12 +114,10 @@ failure_forget(struct pool *pool)
 
 /* A failed join matters until a server is known, which may also join us. */
 static void
-on_lonely(struct ev_loop *loop, ev_timer *w, int events)
+on_lonely(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct pool *pool = w->data;
 
-	(void)loop;
-	(void)events;
 	if (pool_knows_server(pool))
 		failure_forget(pool);
 	else
@@ -150,10 +148,8 @@ result_note(const struct joining *j)
 /* --- Steps. --- */
 
 static void
-on_turn(struct ev_loop *loop, ev_timer *w, int events)
+on_turn(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	next_step(w->data);
 }
 
@@ -272,7 +268,7 @@ text_take(struct joining *j, struct slice text)
 		address_join(j);
 		return;
 	}
-	/* If we restart, the join stays open, and our successor gets it. */
+	/* If we restart, the join stays open, and our replacement gets it. */
 	if (resolve_check_files(j->pool->daemon))
 		resolve(j->pool->daemon->loop, host, on_resolved, j);
 }

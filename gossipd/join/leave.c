@@ -9,10 +9,8 @@
 #define RAFT_DEADLINE SECONDS(8)
 
 static void
-on_flushed(struct ev_loop *loop, ev_timer *w, int events)
+on_flushed(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	daemon_stop(w->data, EXIT_HAS_LEFT);
 }
 
@@ -45,19 +43,16 @@ gone(struct daemon *d)
 }
 
 static void
-on_out_of_raft(void *arg, const struct answer *answer)
+on_out_of_raft(void *arg, const struct answer *answer UNUSED)
 {
-	(void)answer;
 	gone(arg);
 }
 
 static void
-on_drained(struct ev_loop *loop, ev_timer *w, int events)
+on_drained(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct daemon *d = w->data;
 
-	(void)loop;
-	(void)events;
 	if (d->config->is_server)
 		raft_leave(d, true, on_out_of_raft);
 	else
@@ -116,9 +111,8 @@ pools_leave(struct daemon *d)
 }
 
 static void
-on_raft_ready(void *arg, const struct answer *answer)
+on_raft_ready(void *arg, const struct answer *answer UNUSED)
 {
-	(void)answer;
 	pools_leave(arg);
 }
 

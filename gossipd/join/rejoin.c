@@ -54,12 +54,11 @@ address_join(struct pool *pool, const struct endpoint *to,
 static void advance(struct rejoin *);
 
 static void
-on_attempted(void *arg, bool is_ok, struct slice why)
+on_attempted(void *arg, bool is_ok, struct slice why UNUSED)
 {
 	const struct attempt *attempt = arg;
 	struct rejoin *r = attempt->rejoin;
 
-	(void)why;
 	if (is_ok)
 		log_info(r->pool->serf_log,
 		    "serf: Re-joined to previously known node", "node=%.*s",
@@ -124,12 +123,10 @@ advance(struct rejoin *r)
 }
 
 static void
-on_pace(struct ev_loop *loop, ev_timer *w, int events)
+on_pace(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct rejoin *r = w->data;
 
-	(void)loop;
-	(void)events;
 	if (r->open_count < ATTEMPTS_MAX)
 		advance(r);
 }

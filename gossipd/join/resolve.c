@@ -89,11 +89,10 @@ run(void *arg)
 }
 
 static void
-on_done(struct ev_loop *loop, ev_async *w, int events)
+on_done(struct ev_loop *loop, ev_async *w, int events UNUSED)
 {
 	struct lookup *q = w->data;
 
-	(void)events;
 	if (q->has_thread) /* which has only to return */
 		pthread_join(q->thread, NULL);
 	ev_async_stop(loop, w);

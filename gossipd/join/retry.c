@@ -142,13 +142,11 @@ on_found(void *arg, const struct cloud *c)
 
 /* The extra attempts use the last addresses, to spare the cloud's API. */
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct retry_source *s = w->data;
 	const struct retry *r = s->retry;
 
-	(void)loop;
-	(void)events;
 	if (r->has_joined && pool_knows_server(r->pool))
 		timer_set(s, duration_seconds(r->interval));
 	else if (s->cloud != NULL && !s->is_knocking)
@@ -234,10 +232,8 @@ begin(struct retry *r)
 }
 
 static void
-on_held(struct ev_loop *loop, ev_timer *w, int events)
+on_held(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	begin(w->data);
 }
 

@@ -51,11 +51,10 @@ goes_on(struct search *s)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct search *s = w->data;
 
-	(void)events;
 	if (goes_on(s))
 		return;
 	ev_timer_stop(loop, w);
@@ -82,7 +81,7 @@ search_start(struct search *s, const struct retry *lan, const struct pool *wan)
 void
 search_tell(const struct search *s)
 {
-	/* If catalogd is down, its successor is told when it connects. */
+	/* If catalogd is down, its replacement is told when it connects. */
 	if (s->is_over)
 		(void)edge_notify(
 		    s->retry->pool->daemon->edges[DAEMON_catalogd],

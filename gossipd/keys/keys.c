@@ -58,8 +58,7 @@ list_fill(struct pool *pool, struct arena *arena, struct key_response *r)
 		struct buf text = { 0 };
 
 		base64_encode(keyring_key(pool->keyring, i), &text);
-		r->keys[i] = arena_copy(arena, buf_slice(&text));
-		buf_deinit(&text);
+		r->keys[i] = arena_take(arena, &text);
 		bytes += r->keys[i].size + 2;
 		if (bytes <= LIST_BYTES_MAX)
 			r->key_count++;
@@ -102,7 +101,7 @@ static const struct operation {
 	{ "use", "_serf_use-key", keyring_use },
 	{ "remove", "_serf_remove-key", keyring_remove },
 };
-#define OPERATION_COUNT (sizeof(operations) / sizeof(operations[0]))
+#define OPERATION_COUNT COUNT_OF(operations)
 
 /* Carry out an operation that another member requests with a query. Always
  * responds; after a failure, with the reason. */

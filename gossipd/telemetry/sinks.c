@@ -186,14 +186,12 @@ levels_send(struct sinks *s)
 /* --- The timer, start and reload. --- */
 
 static void
-on_tick(struct ev_loop *loop, ev_timer *w, int events)
+on_tick(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct sinks *s = w->data;
 	struct instant now = instant_now();
 	bool is_waiting = false;
 
-	(void)loop;
-	(void)events;
 	for (size_t i = 0; i < SINK_COUNT; i++) {
 		sink_open(&s->items[i], now);
 		is_waiting |= s->items[i].is_resolving;

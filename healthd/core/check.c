@@ -38,8 +38,7 @@ check_status_text(enum check_status status)
 bool
 check_status_parse(struct slice text, enum check_status *out)
 {
-	for (size_t i = 0; i < sizeof(status_texts) / sizeof(*status_texts);
-	     i++) {
+	for (size_t i = 0; i < COUNT_OF(status_texts); i++) {
 		if (slice_is(text, status_texts[i])) {
 			*out = (enum check_status)i;
 			return (true);

@@ -60,7 +60,6 @@ value_merge(struct slice own, struct slice central, struct arena *arena)
 {
 	struct buf map = { 0 };
 	struct pair_list all;
-	struct slice merged;
 
 	if (token_of(own) != TOKEN_MAP || token_of(central) != TOKEN_MAP)
 		return (is_set(own) ? own : central);
@@ -71,9 +70,7 @@ value_merge(struct slice own, struct slice central, struct arena *arena)
 		pack_raw(&map, all.items[i].key);
 		buf_put_slice(&map, all.items[i].value);
 	}
-	merged = arena_copy(arena, buf_slice(&map));
-	buf_deinit(&map);
-	return (merged);
+	return (arena_take(arena, &map));
 }
 
 static struct pair_list
@@ -131,7 +128,7 @@ upstream_merge(struct merge *m, struct upstream u)
 
 		if (!slice_equal(d->upstream.id, u.destination_name))
 			continue;
-		/* A later Consul sends the mode among the settings. */
+		/* A newer Consul sends the mode among the settings. */
 		for (size_t k = 0; k < d->config.count; k++) {
 			struct pair p = d->config.items[k];
 

@@ -3,12 +3,12 @@
  *
  * Tests  tests/healthd/check_test.c
  */
-#include <arpa/inet.h>
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "check.h"
+#include "common/base/ip.h"
 #include "common/base/limits.h"
 #include "common/log/log.h"
 #include "common/model/access_logs.h"
@@ -17,7 +17,6 @@
 #include "definition.h"
 
 #define LOG_NAME	    "agent"
-#define ADDRESS_TEXT_MAX    64
 #define DNS_LABEL_BYTES_MAX 63
 #define WEIGHT_MAX	    65535
 
@@ -32,18 +31,11 @@ enum family {
 static enum family
 family_of(struct slice address)
 {
-	char text[ADDRESS_TEXT_MAX];
-	struct in6_addr ip;
+	size_t size = ip_unmap(ip_parse(address)).size;
 
-	if (address.size == 0 || address.size >= sizeof(text))
+	if (size == 0)
 		return (FAMILY_NONE);
-	memcpy(text, address.data, address.size);
-	text[address.size] = '\0';
-	if (inet_pton(AF_INET, text, &ip) == 1)
-		return (FAMILY_IPV4);
-	if (inet_pton(AF_INET6, text, &ip) != 1)
-		return (FAMILY_NONE);
-	return (IN6_IS_ADDR_V4MAPPED(&ip) ? FAMILY_IPV4 : FAMILY_IPV6);
+	return (size == IP_V4_BYTES ? FAMILY_IPV4 : FAMILY_IPV6);
 }
 
 static bool
@@ -103,18 +95,12 @@ definition_service_validate(const struct service_definition *s, struct buf *why)
 	const char *fault =
 	    s->weights != NULL ? weights_fault(s->weights) : NULL;
 
-	if (s->name.size == 0) {
-		buf_put_text(why, "Missing service name");
-		return (false);
-	}
-	if (address_is_any(s->address)) {
-		buf_put_text(why, "Invalid service address");
-		return (false);
-	}
-	if (fault != NULL) {
-		buf_printf(why, "Invalid Weights: %s", fault);
-		return (false);
-	}
+	if (s->name.size == 0)
+		return (FAIL(why, false, "Missing service name"));
+	if (address_is_any(s->address))
+		return (FAIL(why, false, "Invalid service address"));
+	if (fault != NULL)
+		return (FAIL(why, false, "Invalid Weights: %s", fault));
 	return (meta_validate(s, "Invalid Service Meta", why) &&
 		checks_validate(s, "Invalid check", why));
 }
@@ -154,14 +140,10 @@ definition_check_validate(const struct check_definition *d, struct buf *why)
 	enum check_status status;
 	const char *fault;
 
-	if (d->name.size == 0) {
-		buf_put_text(why, "Missing check name");
-		return (false);
-	}
-	if (d->status.size > 0 && !check_status_parse(d->status, &status)) {
-		buf_put_text(why, "Bad check status");
-		return (false);
-	}
+	if (d->name.size == 0)
+		return (FAIL(why, false, "Missing check name"));
+	if (d->status.size > 0 && !check_status_parse(d->status, &status))
+		return (FAIL(why, false, "Bad check status"));
 	definition_to_check_type(d, &type);
 	fault = check_validate(&type);
 	if (fault != NULL)
@@ -306,15 +288,14 @@ definition_addresses_validate(const struct node_service *s, struct buf *why)
 		const struct service_address_entry *e =
 		    &s->tagged_addresses.items[i];
 
-		for (size_t r = 0; r < sizeof(rules) / sizeof(*rules); r++) {
+		for (size_t r = 0; r < COUNT_OF(rules); r++) {
 			if (!slice_is(e->key, rules[r].name) ||
 			    family_of(e->value.address) == rules[r].family)
 				continue;
-			buf_printf(why,
+			return (FAIL(why, false,
 			    "Service tagged address \"%s\" must be a valid %s "
 			    "address",
-			    rules[r].name, rules[r].text);
-			return (false);
+			    rules[r].name, rules[r].text));
 		}
 	}
 	return (true);

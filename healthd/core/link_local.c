@@ -4,6 +4,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "common/base/bytes.h"
 #include "link_local.h"
 
 #define IPV6_BYTES 16
@@ -38,7 +39,7 @@ is_link_local_6(const uint8_t *bytes)
 {
 	if (bytes[0] == 0xfe && (bytes[1] & 0xc0) == 0x80)
 		return (true);
-	for (size_t i = 0; i < sizeof(carriers) / sizeof(carriers[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(carriers); i++)
 		if (memcmp(bytes, carriers[i].prefix,
 			carriers[i].prefix_size) == 0 &&
 		    is_link_local_4(

@@ -26,19 +26,15 @@ local_check_allowed(const struct local *l, const struct check_type *t,
 
 	if (kind != CHECK_SCRIPT && kind != CHECK_DOCKER)
 		return (ERR_OK);
-	if (source == SOURCE_API && !l->config.has_remote_scripts) {
-		buf_put_text(why,
+	if (source == SOURCE_API && !l->config.has_remote_scripts)
+		return (FAIL(why, ERR_REFUSED,
 		    "Scripts are disabled on this agent from remote calls; to "
-		    "enable, configure 'enable_script_checks' to true");
-		return (ERR_REFUSED);
-	}
-	if (source == SOURCE_FILE && !l->config.has_local_scripts) {
-		buf_put_text(why,
+		    "enable, configure 'enable_script_checks' to true"));
+	if (source == SOURCE_FILE && !l->config.has_local_scripts)
+		return (FAIL(why, ERR_REFUSED,
 		    "Scripts are disabled on this agent; to enable, configure "
 		    "'enable_script_checks' or 'enable_local_script_checks' to "
-		    "true");
-		return (ERR_REFUSED);
-	}
+		    "true"));
 	return (ERR_OK);
 }
 
@@ -485,8 +481,8 @@ local_update_ttl(struct local *l, struct slice id, enum check_status status,
 	if (c == NULL || c->kind != CHECK_TTL) {
 		buf_put_text(why, "CheckID ");
 		buf_put_quoted(why, id);
-		buf_put_text(why, " does not have associated TTL");
-		return (ERR_REFUSED);
+		return (
+		    FAIL(why, ERR_REFUSED, " does not have associated TTL"));
 	}
 	log_debug(LOG_NAME, "Check status updated", "check=%.*s status=%s",
 	    SLICE_ARGS(id), check_status_text(status));

@@ -22,10 +22,8 @@ service_validate(const struct local *l, const struct service_definition *d,
 	struct node_service service;
 	enum err err = ERR_OK;
 
-	if (d->name.size == 0) {
-		buf_put_text(why, "Service name missing");
-		return (ERR_REFUSED);
-	}
+	if (d->name.size == 0)
+		return (FAIL(why, ERR_REFUSED, "Service name missing"));
 	if (!is_sidecar && !definition_service_validate(d, why))
 		return (ERR_REFUSED);
 	arena_init(&arena);

@@ -166,18 +166,15 @@ local_prepare_check(const struct local *l, const struct check_registration *r,
 	    local_service_find(l, r->check.service_id);
 
 	*out = (struct arrivals){ .keeps_schedule = r->keeps_schedule };
-	if (r->check.check_id.size == 0) {
-		buf_put_text(why, "CheckID missing");
-		return (ERR_REFUSED);
-	}
+	if (r->check.check_id.size == 0)
+		return (FAIL(why, ERR_REFUSED, "CheckID missing"));
 	if (r->type != NULL &&
 	    local_check_allowed(l, r->type, r->source, why) != ERR_OK)
 		return (ERR_REFUSED);
-	if (r->check.service_id.size > 0 && s == NULL) {
-		buf_printf(why, "ServiceID \"%.*s\" does not exist",
-		    SLICE_ARGS(r->check.service_id));
-		return (ERR_REFUSED);
-	}
+	if (r->check.service_id.size > 0 && s == NULL)
+		return (
+		    FAIL(why, ERR_REFUSED, "ServiceID \"%.*s\" does not exist",
+			SLICE_ARGS(r->check.service_id)));
 	out->checks = xcalloc(1, sizeof(struct local_check *));
 	out->checks[out->check_count++] = local_check_new(l, r, s);
 	return (ERR_OK);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/host_port.h"
+#include "common/base/url.h"
 #include "common/codec/secret.h"
 #include "probe_text.h"
 
@@ -73,17 +74,6 @@ probe_url_authority(struct slice url)
 	return (authority);
 }
 
-/* Returns the position of the last colon, or SIZE_MAX. As for Go, the port
- * follows that one, so "::1:80" needs no brackets. */
-static size_t
-last_colon(struct slice text)
-{
-	const uint8_t *colon =
-	    text.size > 0 ? memrchr(text.data, ':', text.size) : NULL;
-
-	return (colon != NULL ? (size_t)(colon - text.data) : SIZE_MAX);
-}
-
 struct slice
 probe_url_host(struct slice url)
 {
@@ -96,7 +86,7 @@ probe_url_host(struct slice url)
 			    ? host
 			    : slice_head(slice_tail(host, 1), end - 1));
 	}
-	end = last_colon(host);
+	end = slice_find_last(host, ':');
 	return (end == SIZE_MAX ? host : slice_head(host, end));
 }
 
@@ -120,7 +110,7 @@ probe_url_encode(struct slice url, struct buf *out)
 
 		is_path = is_path && c != '?' && c != '#';
 		if (c == ' ' || (is_path && !is_bare_in_path(c)))
-			buf_printf(out, "%%%02X", c);
+			url_put_byte(out, c);
 		else
 			buf_put_u8(out, c);
 	}
@@ -131,7 +121,7 @@ static struct slice
 port_of(struct slice url)
 {
 	struct slice host = probe_url_authority(url);
-	size_t from = last_colon(host);
+	size_t from = slice_find_last(host, ':');
 
 	if (host.size > 0 && host.data[0] == '[') {
 		from = slice_find(host, ']', 0);
@@ -344,7 +334,7 @@ probe_header_is_secret(struct slice name)
 	static const char *const names[] = { "Authorization",
 		"Www-Authenticate", "Cookie", "Cookie2" };
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(names); i++)
 		if (slice_equal_fold(name, slice_of_text(names[i])))
 			return (true);
 	return (false);

@@ -174,11 +174,9 @@ sidecar_build(const struct local *l, struct ports *ports,
 	struct slice id = parent->id.size > 0 ? parent->id : parent->name;
 	struct arena *arena = ports->arena;
 
-	if (parent->connect->sidecar_service->newer.ports.count > 0) {
-		buf_put_text(
-		    why, "Invalid SidecarService: a sidecar cannot have Ports");
-		return (ERR_REFUSED);
-	}
+	if (parent->connect->sidecar_service->newer.ports.count > 0)
+		return (FAIL(why, ERR_REFUSED,
+		    "Invalid SidecarService: a sidecar cannot have Ports"));
 	*out = *parent->connect->sidecar_service;
 	out->connect = NULL;
 	out->id = arena_printf(arena, "%.*s" SUFFIX, SLICE_ARGS(id));

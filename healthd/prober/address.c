@@ -6,7 +6,6 @@
  *         (canonicalAddr)
  * Tests   tests/cluster/host_names_test.py
  */
-#include <arpa/inet.h>
 #include <idn2.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +13,7 @@
 #include <strings.h>
 
 #include "common/base/hex.h"
+#include "common/base/ip.h"
 #include "healthd/core/probe_text.h"
 #include "prober.h"
 
@@ -41,11 +41,10 @@ static bool
 ipv6_put(struct probe *probe, char *host, struct buf *out)
 {
 	char *zone = strchr(host, '%');
-	struct in6_addr address;
 
 	if (zone != NULL)
 		*zone++ = '\0';
-	if (inet_pton(AF_INET6, host, &address) != 1 ||
+	if (ip_parse(slice_of_text(host)).size != IP_V6_BYTES ||
 	    (zone != NULL && !is_plain(zone)))
 		return (false);
 	probe->zone = zone;
@@ -113,9 +112,8 @@ host_put(
 		      : ipv4_put(text, out) || name_put(text, out);
 	if (is_good && slice_find(host, '\0', 0) == SIZE_MAX)
 		return (true);
-	buf_printf(why, "dial %s: lookup %.*s: no such host",
-	    dial_network(probe), SLICE_ARGS(host));
-	return (false);
+	return (FAIL(why, false, "dial %s: lookup %.*s: no such host",
+	    dial_network(probe), SLICE_ARGS(host)));
 }
 
 /* --- Ports. --- */

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "common/base/advice.h"
+#include "common/base/url.h"
 #include "common/codec/json.h"
 #include "common/log/log.h"
 #include "healthd/core/probe_text.h"
@@ -34,7 +35,7 @@ static const char *const step_names[] = { "create", "start", "inspect" };
 
 static void fail(struct probe *, const char *, ...) PRINTF_LIKE(2, 3);
 
-#define FAIL(probe, format, ...)                                    \
+#define STEP_FAIL(probe, format, ...)                               \
 	fail(probe, "%s exec failed for container %.*s" format,     \
 	    step_names[(probe)->step],                              \
 	    SLICE_ARGS((probe)->request.check.docker_container_id), \
@@ -58,11 +59,10 @@ fail(struct probe *probe, const char *format, ...)
 /* --- Requests. --- */
 
 static size_t
-on_body(char *data, size_t one, size_t size, void *arg)
+on_body(char *data, size_t one UNUSED, size_t size, void *arg)
 {
 	struct probe *probe = arg;
 
-	(void)one;
 	if (probe->step == START)
 		tail_put(&probe->body, data, size);
 	else if (probe->answer.size + size <= ANSWER_MAX)
@@ -71,9 +71,8 @@ on_body(char *data, size_t one, size_t size, void *arg)
 }
 
 static size_t
-on_header(char *data, size_t one, size_t size, void *arg)
+on_header(char *data, size_t one UNUSED, size_t size, void *arg)
 {
-	(void)one;
 	return (head_add(arg, slice(data, size)) ? size : 0);
 }
 
@@ -131,24 +130,6 @@ ask(struct probe *probe, struct slice path)
 	probe_go(probe);
 }
 
-/* Append the text with the escapes of Go's url.QueryEscape. */
-static void
-put_escaped(struct buf *out, struct slice text)
-{
-	for (size_t i = 0; i < text.size; i++) {
-		uint8_t c = text.data[i];
-
-		if ((c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') ||
-		    (c >= 'a' && c <= 'z') ||
-		    (c != '\0' && strchr("-_.~", c) != NULL))
-			buf_put_u8(out, c);
-		else if (c == ' ')
-			buf_put_u8(out, '+');
-		else
-			buf_printf(out, "%%%02X", c);
-	}
-}
-
 static void
 begin(struct probe *probe)
 {
@@ -165,7 +146,7 @@ begin(struct probe *probe)
 	}
 	buf_put_text(&probe->input, "]}\n");
 	buf_put_text(&path, "/containers/");
-	put_escaped(&path, check->docker_container_id);
+	url_put_query(&path, check->docker_container_id);
 	buf_put_text(&path, "/exec");
 	ask(probe, buf_slice(&path));
 	buf_deinit(&path);
@@ -251,16 +232,17 @@ refused(struct probe *probe, long code)
 		fail(probe, "create exec failed for unknown container %.*s",
 		    SLICE_ARGS(container));
 	else if (code == 404)
-		FAIL(probe, ": invalid exec id %s", probe->exec_id);
+		STEP_FAIL(probe, ": invalid exec id %s", probe->exec_id);
 	else if (code == 409 && probe->step != INSPECT)
 		fail(probe,
 		    "%s exec failed since container %.*s is paused or stopped",
 		    step_names[probe->step], SLICE_ARGS(container));
 	else if (probe->step == START)
-		FAIL(probe, " with status %ld: body: %.*s err: <nil>", code,
-		    SLICE_ARGS(body));
+		STEP_FAIL(probe, " with status %ld: body: %.*s err: <nil>",
+		    code, SLICE_ARGS(body));
 	else
-		FAIL(probe, " with status %ld: %.*s", code, SLICE_ARGS(body));
+		STEP_FAIL(
+		    probe, " with status %ld: %.*s", code, SLICE_ARGS(body));
 }
 
 /* Name our user, who is often not the one that has started the agent. */
@@ -291,7 +273,7 @@ unanswered(struct probe *probe, CURLcode code)
 			access_advise(&fault);
 	} else if (!head_fault(probe, code, &fault))
 		buf_put_text(&fault, "context deadline exceeded");
-	FAIL(probe, ": %s", buf_text(&fault));
+	STEP_FAIL(probe, ": %s", buf_text(&fault));
 	buf_deinit(&fault);
 }
 

@@ -100,8 +100,8 @@ call_send(struct probe *probe)
 		{ SLICE("te"), SLICE("trailers") },
 	};
 
-	http2_request(&probe->http2, probe->easy, fields,
-	    sizeof(fields) / sizeof(fields[0]), buf_slice(&probe->input));
+	http2_request(&probe->http2, probe->easy, fields, COUNT_OF(fields),
+	    buf_slice(&probe->input));
 	probe_listen(probe);
 }
 
@@ -205,7 +205,7 @@ head_fail(struct probe *probe)
 	const char *code = "Unknown", *text = "";
 	struct buf why = { 0 };
 
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(rows); i++)
 		if (slice_is(status, rows[i].status)) {
 			code = rows[i].code;
 			text = rows[i].text;
@@ -245,9 +245,7 @@ trailers_fault(struct probe *probe, struct buf *why)
 	if (code == GRPC_STATUS_OK)
 		return (NULL);
 	message_decode(field_of(trailers, "grpc-message"), why);
-	return (code < sizeof(code_names) / sizeof(code_names[0])
-		    ? code_names[code]
-		    : "Unknown");
+	return (code < COUNT_OF(code_names) ? code_names[code] : "Unknown");
 }
 
 /* --- The message. --- */

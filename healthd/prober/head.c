@@ -200,12 +200,10 @@ head_add(struct probe *probe, struct slice line)
 		return (true); /* a trailer */
 	if (is_complete(&probe->head))
 		buf_reset(&probe->head);
-	if (probe->head.size + line.size > HEAD_BYTES_MAX) {
-		buf_printf(&probe->head_fault,
+	if (probe->head.size + line.size > HEAD_BYTES_MAX)
+		return (FAIL(&probe->head_fault, false,
 		    "server response headers exceeded %d bytes",
-		    HEAD_BYTES_MAX);
-		return (false);
-	}
+		    HEAD_BYTES_MAX));
 	buf_put_slice(&probe->head, line);
 	/* libcurl has no status while a proxy answers to CONNECT. */
 	curl_easy_getinfo(probe->easy, CURLINFO_RESPONSE_CODE, &status);

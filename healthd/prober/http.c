@@ -201,11 +201,10 @@ headers_add(struct probe *probe)
 }
 
 static size_t
-on_body(char *data, size_t one, size_t size, void *arg)
+on_body(char *data, size_t one UNUSED, size_t size, void *arg)
 {
 	struct probe *probe = arg;
 
-	(void)one;
 	tail_put(&probe->body, data, size);
 	return (size);
 }
@@ -214,11 +213,10 @@ on_body(char *data, size_t one, size_t size, void *arg)
  * has no body, whatever length it announces. The body of a redirect does not
  * count; Consul waits for up to 2 KiB of it. */
 static size_t
-on_header(char *data, size_t one, size_t size, void *arg)
+on_header(char *data, size_t one UNUSED, size_t size, void *arg)
 {
 	struct probe *probe = arg;
 
-	(void)one;
 	if (!head_add(probe, slice(data, size)))
 		return (0);
 	probe->has_all =

@@ -64,16 +64,14 @@ field_put(struct buf *lines, struct slice name, struct slice value)
 }
 
 static int
-on_field(nghttp2_session *session, const nghttp2_frame *frame,
+on_field(nghttp2_session *session UNUSED, const nghttp2_frame *frame,
     const uint8_t *name_data, size_t name_size, const uint8_t *value_data,
-    size_t value_size, uint8_t flags, void *arg)
+    size_t value_size, uint8_t flags UNUSED, void *arg)
 {
 	struct slice name = slice(name_data, name_size);
 	struct slice value = slice(value_data, value_size);
 	struct http2 *h = arg;
 
-	(void)session;
-	(void)flags;
 	if (!is_of_answer(h, frame) || !received_add(h, name.size + value.size))
 		return (0);
 	if (!nghttp2_check_header_name(name.data, name.size))
@@ -90,13 +88,11 @@ on_field(nghttp2_session *session, const nghttp2_frame *frame,
 }
 
 static int
-on_data(nghttp2_session *session, uint8_t flags, int32_t stream,
+on_data(nghttp2_session *session UNUSED, uint8_t flags UNUSED, int32_t stream,
     const uint8_t *data, size_t size, void *arg)
 {
 	struct http2 *h = arg;
 
-	(void)session;
-	(void)flags;
 	if (h->state == HTTP2_WAITING && stream == h->stream)
 		buf_put(&h->body, data, size);
 	return (0);
@@ -133,11 +129,10 @@ is_farewell(const struct http2 *h, const nghttp2_frame *frame)
 }
 
 static int
-on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
+on_frame(nghttp2_session *session UNUSED, const nghttp2_frame *frame, void *arg)
 {
 	struct http2 *h = arg;
 
-	(void)session;
 	h->has_settings = true; /* libnghttp2 takes no other frame first */
 	if (is_of_answer(h, frame))
 		answer_take(h, frame);
@@ -152,11 +147,10 @@ on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
 
 static int
 on_stream_close(
-    nghttp2_session *session, int32_t stream, uint32_t error, void *arg)
+    nghttp2_session *session UNUSED, int32_t stream, uint32_t error, void *arg)
 {
 	struct http2 *h = arg;
 
-	(void)session;
 	if (stream == h->stream)
 		state_set(h, HTTP2_STREAM_BROKEN,
 		    "stream terminated by RST_STREAM with error code: ",
@@ -167,14 +161,12 @@ on_stream_close(
 /* --- Frames to the server. --- */
 
 static ssize_t
-on_body_wanted(nghttp2_session *session, int32_t stream, uint8_t *out,
-    size_t size, uint32_t *flags, nghttp2_data_source *source, void *arg)
+on_body_wanted(nghttp2_session *session UNUSED, int32_t stream UNUSED,
+    uint8_t *out, size_t size, uint32_t *flags,
+    nghttp2_data_source *source UNUSED, void *arg)
 {
 	struct http2 *h = arg;
 
-	(void)session;
-	(void)stream;
-	(void)source;
 	if (size >= h->unsent.size) {
 		size = h->unsent.size;
 		*flags |= NGHTTP2_DATA_FLAG_EOF;
@@ -186,11 +178,11 @@ on_body_wanted(nghttp2_session *session, int32_t stream, uint8_t *out,
 
 /* libnghttp2 sends GOAWAY if the server has broken the rules. */
 static int
-on_frame_sent(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
+on_frame_sent(
+    nghttp2_session *session UNUSED, const nghttp2_frame *frame, void *arg)
 {
 	struct http2 *h = arg;
 
-	(void)session;
 	if (frame->hd.type != NGHTTP2_GOAWAY)
 		return (0);
 	if (h->has_settings)

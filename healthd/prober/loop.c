@@ -12,6 +12,7 @@
 #include "common/codec/secret.h"
 #include "common/daemon/names.h"
 #include "common/log/log.h"
+#include "common/tls/curl_setup.h"
 #include "healthd/core/link_local.h"
 #include "healthd/helper.h"
 #include "healthd/result.h"
@@ -153,11 +154,11 @@ address_put(const struct probe *probe, const struct curl_sockaddr *address,
  * the configuration says so. At this point names are resolved and redirects
  * followed, so this is the real destination. */
 static curl_socket_t
-on_socket_open(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
+on_socket_open(
+    void *arg, curlsocktype purpose UNUSED, struct curl_sockaddr *address)
 {
 	struct probe *probe = arg;
 
-	(void)purpose;
 	if (probe->is_abandoned)
 		return (CURL_SOCKET_BAD);
 	probe->is_resolving = false;
@@ -204,15 +205,14 @@ probe_handle_new(struct probe *probe)
 	if (easy == NULL)
 		fatal("libcurl has no handle for us");
 	curl_easy_setopt(easy, CURLOPT_PRIVATE, probe);
-	curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, probe->error);
-	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+	curl_setup_transfer(
+	    curl_easy_setopt, easy, probe->error, left_ms < 1 ? 1 : left_ms);
 #if CURL_AT_LEAST_VERSION(7, 85, 0)
 	curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
 #else
 	curl_easy_setopt(
 	    easy, CURLOPT_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
 #endif
-	curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, left_ms < 1 ? 1 : left_ms);
 	curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
 	curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
 	curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
@@ -225,12 +225,10 @@ probe_handle_new(struct probe *probe)
 }
 
 static void
-on_late(struct ev_loop *loop, ev_timer *w, int events)
+on_late(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct probe *probe = w->data;
 
-	(void)loop;
-	(void)events;
 	if (probe->is_transferring)
 		probe->kind->over(probe, CURLE_OPERATION_TIMEDOUT);
 	else
@@ -278,12 +276,10 @@ probe_hold(struct probe *probe)
 }
 
 static void
-on_readable(struct ev_loop *loop, ev_io *w, int events)
+on_readable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
 {
 	struct probe *probe = w->data;
 
-	(void)loop;
-	(void)events;
 	probe->kind->ready(probe, false);
 }
 
@@ -424,11 +420,10 @@ asker_run(void *arg)
 }
 
 static void
-on_asked(struct ev_loop *loop, ev_async *w, int events)
+on_asked(struct ev_loop *loop, ev_async *w, int events UNUSED)
 {
 	struct probe *probe = w->data;
 
-	(void)events;
 	pthread_join(probe->asker, NULL);
 	ev_async_stop(loop, w);
 	transfer_end(probe, CURLE_COULDNT_RESOLVE_HOST);
@@ -483,30 +478,26 @@ act(struct prober *p, curl_socket_t socket, int events)
 }
 
 static void
-on_ready(struct ev_loop *loop, ev_io *w, int events)
+on_ready(struct ev_loop *loop UNUSED, ev_io *w, int events)
 {
 	struct watched *watched = w->data;
 	int action = (events & EV_READ ? CURL_CSELECT_IN : 0) |
 		     (events & EV_WRITE ? CURL_CSELECT_OUT : 0);
 
-	(void)loop;
 	act(watched->prober, w->fd, action);
 }
 
 static void
-on_timeout(struct ev_loop *loop, ev_timer *w, int events)
+on_timeout(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	act(w->data, CURL_SOCKET_TIMEOUT, 0);
 }
 
 static int
-on_curl_timer(CURLM *multi, long timeout_ms, void *arg)
+on_curl_timer(CURLM *multi UNUSED, long timeout_ms, void *arg)
 {
 	struct prober *p = arg;
 
-	(void)multi;
 	ev_timer_stop(p->loop, &p->timeout);
 	if (timeout_ms < 0)
 		return (0);
@@ -516,14 +507,14 @@ on_curl_timer(CURLM *multi, long timeout_ms, void *arg)
 }
 
 static int
-on_curl_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *mine)
+on_curl_socket(
+    CURL *easy UNUSED, curl_socket_t fd, int what, void *arg, void *mine)
 {
 	struct prober *p = arg;
 	struct watched *w = mine;
 	int events = (what & CURL_POLL_IN ? EV_READ : 0) |
 		     (what & CURL_POLL_OUT ? EV_WRITE : 0);
 
-	(void)easy;
 	if (w != NULL)
 		ev_io_stop(p->loop, &w->io);
 	if (what == CURL_POLL_REMOVE) {
@@ -601,11 +592,10 @@ renew(struct prober *p)
 }
 
 static void
-on_request(struct ev_loop *loop, ev_io *w, int events)
+on_request(struct ev_loop *loop, ev_io *w, int events UNUSED)
 {
 	struct prober *p = w->data;
 
-	(void)events;
 	if (is_to_renew(p)) {
 		renew(p);
 		return;
@@ -625,10 +615,8 @@ on_request(struct ev_loop *loop, ev_io *w, int events)
 }
 
 static void
-on_idle(struct ev_loop *loop, ev_timer *w, int events)
+on_idle(struct ev_loop *loop, ev_timer *w UNUSED, int events UNUSED)
 {
-	(void)w;
-	(void)events;
 	ev_break(loop, EVBREAK_ALL);
 }
 

@@ -152,10 +152,9 @@ target_find(struct probe *probe, long code, struct buf *to, struct buf *fault)
 	struct slice location = location_of(probe);
 	struct buf why = { 0 }, shown = { 0 };
 
-	if (location.size == 0) {
-		buf_printf(fault, "%ld response missing Location header", code);
-		return (false);
-	}
+	if (location.size == 0)
+		return (FAIL(fault, false,
+		    "%ld response missing Location header", code));
 	if (!probe_url_parse_fault(location, &why) &&
 	    resolve(probe, to, &why)) {
 		buf_deinit(&why);

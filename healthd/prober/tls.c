@@ -4,16 +4,17 @@
  *
  * Source  Go 1.14, crypto/tls and crypto/x509
  */
-#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/ip.h"
 #include "common/base/openssl_library.h"
 #include "common/daemon/configuration.h"
 #include "common/hash/hash.h"
 #include "common/log/log.h"
+#include "common/tls/curl_setup.h"
 #include "common/tls/tls.h"
 #include "common/tls/tls_pem.h"
 #include "common/tls/tls_system.h"
@@ -206,7 +207,6 @@ on_server_step(const SSL *ssl, int step, int alert)
 		const SSL *given;
 		SSL *writable;
 	} own = { ssl };
-	struct in_addr ip;
 	char *name;
 
 	on_step(ssl, step, alert);
@@ -214,7 +214,7 @@ on_server_step(const SSL *ssl, int step, int alert)
 	    probe->request.check.tls_server_name.size == 0)
 		return;
 	name = probe_text_of(probe, probe->request.check.tls_server_name);
-	if (strchr(name, ':') != NULL || inet_pton(AF_INET, name, &ip) == 1)
+	if (strchr(name, ':') != NULL || ip_is_valid(slice_of_text(name)))
 		name = NULL;
 	SSL_set_tlsext_host_name(own.writable, name);
 }
@@ -222,14 +222,13 @@ on_server_step(const SSL *ssl, int step, int alert)
 /* OpenSSL 3 allows TLS 1.0 and 1.1, and SHA-1 in certificates, at security
  * level 0 only, and expects secure renegotiation, which old servers lack. */
 static CURLcode
-on_context(CURL *easy, void *context, void *arg)
+on_context(CURL *easy UNUSED, void *context, void *arg)
 {
 	SSL_CTX *tls = context;
 	struct probe *probe = arg;
 	/* If libcurl still verifies, this is the connection to a proxy. */
 	bool is_proxy = SSL_CTX_get_verify_mode(tls) != SSL_VERIFY_NONE;
 
-	(void)easy;
 	SSL_CTX_set_security_level(tls, 0);
 	SSL_CTX_set_options(tls, SSL_OP_LEGACY_SERVER_CONNECT);
 	SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, NULL);
@@ -251,19 +250,10 @@ on_context(CURL *easy, void *context, void *arg)
 void
 tls_set(struct probe *probe)
 {
-	CURL *easy = probe->easy;
-
-	if (curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_context) !=
-	    CURLE_OK)
-		fatal("libcurl is not built with OpenSSL");
-	curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, probe);
 	/* on_context() puts tls_verify() in the place of libcurl's checks. */
-	curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
-	curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
+	if (!curl_setup_tls(
+		curl_easy_setopt, probe->easy, on_context, probe, false))
+		fatal("libcurl is not built with OpenSSL");
 	/* A check must not resume the session of one that verifies nothing. */
-	curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
-	curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
-	curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
-	curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, NULL);
-	curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, NULL);
+	curl_easy_setopt(probe->easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
 }

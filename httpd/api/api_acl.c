@@ -60,12 +60,11 @@ is_missed_as_today(const struct request *r, enum acl_kind kind)
 
 static void
 render_found(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct acl_found *found = replies[0];
 	enum acl_kind kind = kind_of(view->note);
 
-	(void)arena;
 	render_meta(view, &found->meta, out);
 	if (found->object != NULL)
 		json_from_type(acl_kinds[kind].type, found->object, &out->body);
@@ -103,11 +102,10 @@ members_put(const struct type *type, const void *object, struct buf *out)
 /* The note begins the answer. */
 static void
 render_expanded(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct acl_found *found = replies[0];
 
-	(void)arena;
 	render_meta(view, &found->meta, out);
 	if (found->object == NULL) {
 		response_text(out, 403, ACL_NOT_FOUND);
@@ -135,8 +133,7 @@ view_expanded(struct request *r)
 	json_put_text(&head, config->keys.acl.down_policy);
 	buf_put_text(&head, ",\"ResolvedByAgent\":");
 	json_put_text(&head, slice_of_text(config->node_name));
-	view.note = arena_copy(r->arena, buf_slice(&head));
-	buf_deinit(&head);
+	view.note = arena_take(r->arena, &head);
 	return (view);
 }
 
@@ -176,11 +173,10 @@ render_of_service(const struct view *view, const void *const *replies,
 
 static void
 render_listed(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct acl_found *found = replies[0];
 
-	(void)arena;
 	render_meta(view, &found->meta, out);
 	render_list(acl_kinds[kind_of(view->note)].stub, found->objects.items,
 	    found->objects.count, &out->body);
@@ -272,9 +268,8 @@ api_acl_self(struct request *r)
 
 static void
 render_written(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)arena;
 	out->content = CONTENT_JSON;
 	json_from_type(
 	    acl_kinds[kind_of(view->note)].type, replies[0], &out->body);
@@ -329,7 +324,7 @@ body_decode(struct request *r, struct slice failure, const struct type *type,
 	char why[JSON_WHY_MAX] = "";
 	struct json *body;
 
-	if (!request_refuse_namespace(r))
+	if (!request_check_namespace(r))
 		return (false);
 	if (r->body_error == NULL &&
 	    json_parse_bounded(r->body, JSON_VALUES_MAX, r->arena, &body, NULL,
@@ -418,7 +413,7 @@ api_acl_object(struct request *r)
 		    acl_kinds[kind].noun, words[kind].id_in_path);
 	else if (r->head->method == HTTP_GET)
 		query_ask(r, &q, false);
-	else if (request_refuse_namespace(r))
+	else if (request_check_namespace(r))
 		write_ask(r, acl_methods[kind].delete, &w,
 		    is_missed_as_today(r, kind) ? render_deleted_today
 						: render_true);
@@ -453,13 +448,11 @@ api_acl_logout(struct request *r)
 
 /* Old clients look for the secret in one more member, ID. */
 static void
-render_bootstrap(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_bootstrap(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct acl_token *token = replies[0];
 
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	buf_put_text(&out->body, "{\"ID\":");
 	json_put_text(&out->body, token->secret_id);

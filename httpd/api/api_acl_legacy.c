@@ -28,11 +28,10 @@ has_id(struct request *r)
 
 static void
 render_legacy(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct acl_found *found = replies[0];
 
-	(void)arena;
 	render_meta(view, &found->meta, out);
 	render_list(&acl_legacy_type, found->objects.items,
 	    found->objects.count, &out->body);
@@ -131,13 +130,11 @@ api_acl_legacy_clone(struct request *r)
 /* --- Translating. --- */
 
 static void
-render_rules(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_rules(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct text *rules = replies[0];
 
-	(void)view;
-	(void)arena;
 	if (rules->value.size > 0)
 		response_text_slice(out, 200, rules->value);
 }
@@ -157,15 +154,14 @@ api_acl_translate(struct request *r)
 }
 
 static void
-render_rules_of_token(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_rules_of_token(const struct view *view UNUSED,
+    const void *const *replies, struct arena *arena UNUSED,
+    struct response *out)
 {
 	const struct acl_found *found = replies[0];
 	const struct acl_token *token = found->object;
 	struct buf rules = { 0 }, why = { 0 };
 
-	(void)view;
-	(void)arena;
 	if (token == NULL)
 		response_text(out, 403, ACL_NOT_FOUND);
 	else if (token->rules.size == 0)

@@ -38,13 +38,11 @@ is_valid(struct request *r, const struct acl_authorization *asked)
 }
 
 static void
-render_authorized(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_authorized(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct acl_authorize_response *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	render_list(&acl_authorized_type, reply->value.items,
 	    reply->value.count, &out->body);
@@ -83,13 +81,11 @@ api_acl_authorize(struct request *r)
 }
 
 static void
-render_rights(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_rights(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct acl_rights *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	if (reply->explanation.source.size > 0)
 		json_from_type(
@@ -148,11 +144,9 @@ api_acl_explain(struct request *r)
 }
 
 static void
-render_usage(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_usage(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	json_from_type(&acl_usage_type, replies[0], &out->body);
 }

@@ -5,11 +5,9 @@
 #include "render.h"
 
 static void
-render_note(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_note(const struct view *view, const void *const *replies UNUSED,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)replies;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	buf_put_slice(&out->body, view->note);
 }

@@ -51,13 +51,11 @@ api_agent_leave(struct request *r)
 }
 
 static void
-render_reload(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_reload(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct reload_report *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	render_list(&reload_change_type, reply->changes.items,
 	    reply->changes.count, &out->body);
@@ -322,14 +320,6 @@ api_agent_version(struct request *r)
 	request_answer(r, &out);
 }
 
-static int
-pair_compare(const void *a, const void *b)
-{
-	const struct pair *x = a, *y = b;
-
-	return (slice_compare(x->key, y->key));
-}
-
 static void
 put_meta(struct buf *out, const struct pair_list *meta, struct arena *arena)
 {
@@ -338,7 +328,7 @@ put_meta(struct buf *out, const struct pair_list *meta, struct arena *arena)
 
 	if (meta->count > 0)
 		memcpy(sorted, meta->items, meta->count * sizeof(*sorted));
-	qsort(sorted, meta->count, sizeof(*sorted), pair_compare);
+	qsort(sorted, meta->count, sizeof(*sorted), slice_order);
 	buf_put_text(out, ",\"Meta\":{");
 	for (size_t i = 0; i < meta->count; i++) {
 		if (i > 0)
@@ -372,7 +362,7 @@ render_self(const struct view *view, const void *const *replies,
 	put_coordinate(&out->body, replies[SELF_COORDINATES], config);
 	put_member(&out->body, replies[SELF_MEMBERS],
 	    slice_of_text(config->node_name));
-	put_stats(&out->body, stats, sizeof(stats) / sizeof(stats[0]), arena);
+	put_stats(&out->body, stats, COUNT_OF(stats), arena);
 	put_meta(&out->body, &config->node_meta, arena);
 	/* Nomad runs the first of these. */
 	if (config->grpc_port > 0 || config->grpc_tls_port > 0)

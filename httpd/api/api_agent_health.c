@@ -188,7 +188,7 @@ health_ask(
 {
 	struct view view = { .render = render, .note = r->argument };
 
-	if (!request_refuse_namespace(r))
+	if (!request_check_namespace(r))
 		return;
 	if (slice_is(query_get(&r->query, "format"), "text") ||
 	    slice_starts_with(r->head->accept, SLICE("text/plain")))

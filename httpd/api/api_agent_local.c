@@ -54,7 +54,7 @@ api_agent_services(struct request *r)
 	struct view view = { .render = render_services,
 		.note = query_get(&r->query, "filter") };
 
-	if (request_refuse_namespace(r))
+	if (request_check_namespace(r))
 		ask(r, METHOD_Agent_ServicesAfter, &q, &view);
 }
 
@@ -106,7 +106,7 @@ api_agent_checks(struct request *r)
 	struct view view = { .render = render_checks,
 		.note = query_get(&r->query, "filter") };
 
-	if (request_refuse_namespace(r))
+	if (request_check_namespace(r))
 		ask(r, METHOD_Agent_Checks, &caller, &view);
 }
 
@@ -118,7 +118,7 @@ api_agent_service_register(struct request *r)
 	struct agent_register_service q = { .token = r->token };
 	struct slice replace = query_get(&r->query, "replace-existing-checks");
 
-	if (!request_refuse_namespace(r) ||
+	if (!request_check_namespace(r) ||
 	    !request_decode(r, JSON_API, &service_definition_type, &q.service,
 		"Request decode failed: "))
 		return;
@@ -133,7 +133,7 @@ api_agent_check_register(struct request *r)
 {
 	struct agent_register_check q = { .token = r->token };
 
-	if (request_refuse_namespace(r) &&
+	if (request_check_namespace(r) &&
 	    request_decode(r, JSON_API, &check_definition_type, &q.check,
 		"Request decode failed: "))
 		ask(r, METHOD_Agent_RegisterCheck, &q, &quiet);
@@ -144,7 +144,7 @@ api_agent_service_deregister(struct request *r)
 {
 	struct agent_id q = { .id = r->argument, .token = r->token };
 
-	if (request_refuse_namespace(r))
+	if (request_check_namespace(r))
 		ask(r, METHOD_Agent_DeregisterService, &q, &quiet);
 }
 
@@ -153,7 +153,7 @@ api_agent_check_deregister(struct request *r)
 {
 	struct agent_id q = { .id = r->argument, .token = r->token };
 
-	if (request_refuse_namespace(r))
+	if (request_check_namespace(r))
 		ask(r, METHOD_Agent_DeregisterCheck, &q, &quiet);
 }
 
@@ -167,7 +167,7 @@ check_ask(struct request *r, struct slice status)
 		.output = query_get(&r->query, "note"),
 		.token = r->token };
 
-	if (request_refuse_namespace(r))
+	if (request_check_namespace(r))
 		ask(r, METHOD_Agent_UpdateCheck, &q, &quiet);
 }
 
@@ -220,7 +220,7 @@ api_agent_check_update(struct request *r)
 		    SLICE_ARGS(body.status));
 		return;
 	}
-	if (!request_refuse_namespace(r))
+	if (!request_check_namespace(r))
 		return;
 	q.status = body.status;
 	q.output = body.output;

@@ -8,11 +8,10 @@
 /* Consul loses all of the reply's metadata but the index. */
 static void
 render_ca_roots(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_ca_roots *reply = replies[0];
 
-	(void)arena;
 	render_meta(
 	    view, &(struct query_meta){ .index = reply->meta.index }, out);
 	out->content = CONTENT_JSON;
@@ -28,13 +27,11 @@ pem_put(struct buf *out, struct slice pem)
 }
 
 static void
-render_pem(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_pem(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_ca_roots *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_PLAIN;
 	out->content_type = SLICE("application/pem-certificate-chain");
 	for (size_t i = 0; i < reply->roots.count; i++) {
@@ -78,11 +75,9 @@ api_agent_roots(struct request *r)
 }
 
 static void
-render_configuration(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_configuration(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	json_from_type(&ca_configuration_type, replies[0], &out->body);
 }

@@ -14,7 +14,7 @@ api_catalog_register(struct request *r)
 	struct register_request q = { 0 };
 	struct view view = { .render = render_true };
 
-	if (!request_refuse_namespace(r) ||
+	if (!request_check_namespace(r) ||
 	    !request_decode(r, JSON_API, &register_request_type, &q,
 		"Request decode failed: "))
 		return;
@@ -31,7 +31,7 @@ api_catalog_deregister(struct request *r)
 	struct deregister_request q = { 0 };
 	struct view view = { .render = render_true };
 
-	if (!request_refuse_namespace(r) ||
+	if (!request_check_namespace(r) ||
 	    !request_decode(r, JSON_API, &deregister_request_type, &q,
 		"Request decode failed: "))
 		return;
@@ -67,11 +67,10 @@ api_catalog_datacenters(struct request *r)
 
 static void
 render_nodes(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_nodes *reply = replies[0];
 
-	(void)arena;
 	render_meta_consistency(view, &reply->meta, out);
 	render_list(
 	    &node_type, reply->nodes.items, reply->nodes.count, &out->body);
@@ -144,11 +143,10 @@ api_catalog_services(struct request *r)
 
 static void
 render_service_nodes(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_service_nodes *reply = replies[0];
 
-	(void)arena;
 	render_meta_consistency(view, &reply->meta, out);
 	render_list(&service_node_type, reply->service_nodes.items,
 	    reply->service_nodes.count, &out->body);
@@ -187,11 +185,10 @@ api_catalog_connect(struct request *r)
 
 static void
 render_node_services(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_node_services *reply = replies[0];
 
-	(void)arena;
 	render_meta_consistency(view, &reply->meta, out);
 	if (reply->node_services == NULL)
 		buf_put_text(&out->body, "null");
@@ -202,11 +199,10 @@ render_node_services(const struct view *view, const void *const *replies,
 
 static void
 render_node_service_list(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_node_service_list *reply = replies[0];
 
-	(void)arena;
 	render_meta_consistency(view, &reply->meta, out);
 	json_from_type(
 	    &node_service_list_type, &reply->node_services, &out->body);

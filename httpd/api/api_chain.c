@@ -10,11 +10,10 @@
 
 static void
 render_chain(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct chain_response *reply = replies[0];
 
-	(void)arena;
 	for (size_t i = 0; i < reply->chain.nodes.count; i++) {
 		const struct chain_node *n = &reply->chain.nodes.items[i].value;
 

@@ -128,7 +128,7 @@ api_changes(struct request *r)
 
 	if (!start_take(r, &q) || !flag_take(r, "output", &q.output) ||
 	    !flag_take(r, "progress", &form.has_progress) ||
-	    !request_consistency(r, &q.options) || !request_refuse_namespace(r))
+	    !request_consistency(r, &q.options) || !request_check_namespace(r))
 		return;
 	if (!changes_block(&q, r->httpd->policy.blocked, r->arena, &refused)) {
 		request_text(r, 403,

@@ -21,11 +21,10 @@ path_split(struct slice path, struct slice *kind, struct slice *name)
 
 static void
 render_entries(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_config_entries *reply = replies[0];
 
-	(void)arena;
 	render_meta(view, &reply->meta, out);
 	buf_put_u8(&out->body, '[');
 	for (size_t i = 0; i < reply->entries.count; i++) {
@@ -38,12 +37,11 @@ render_entries(const struct view *view, const void *const *replies,
 
 static void
 render_entry(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_config_entries *reply = replies[0];
 	struct slice kind, name;
 
-	(void)arena;
 	render_meta(view, &reply->meta, out);
 	if (reply->entries.count > 0) {
 		entry_to_json(reply->entries.items, &out->body);
@@ -93,11 +91,10 @@ write_of(const struct request *r, struct slice op)
 /* The note is the operation. */
 static void
 render_deleted(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct entry_deletion *reply = replies[0];
 
-	(void)arena;
 	out->content = CONTENT_JSON;
 	if (slice_is(view->note, "delete"))
 		buf_put_text(&out->body, "{}");
@@ -120,7 +117,7 @@ entry_delete(struct request *r)
 	} else if (entry_kind_of(q.entry.kind) == ENTRY_KIND_COUNT) {
 		entry_kind_explain(q.entry.kind, &why);
 		request_text(r, 400, "%s", buf_text(&why));
-	} else if (request_refuse_namespace(r) &&
+	} else if (request_check_namespace(r) &&
 		   (!is_cas || request_number(
 				   r, "cas", &q.entry.indexes.modify_index))) {
 		ask(r, METHOD_ConfigEntry_Delete, &q, &view);
@@ -152,7 +149,7 @@ api_config_write(struct request *r)
 	    write_of(r, is_cas ? SLICE("upsert-cas") : SLICE("upsert"));
 	const struct view view = { .render = render_boolean };
 
-	if (!entry_take(r, &q.entry) || !request_refuse_namespace(r) ||
+	if (!entry_take(r, &q.entry) || !request_check_namespace(r) ||
 	    (is_cas &&
 		!request_number(r, "cas", &q.entry.indexes.modify_index)))
 		return;

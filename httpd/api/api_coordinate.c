@@ -20,13 +20,11 @@ coordinates_are_on(struct request *r)
 /* --- Datacenters. --- */
 
 static void
-render_datacenters(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_datacenters(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct datacenter_maps *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	render_list(&datacenter_map_type, reply->value.items,
 	    reply->value.count, &out->body);
@@ -71,11 +69,10 @@ put_coordinates(const struct view *view,
 
 static void
 render_coordinates(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_coordinates *reply = replies[0];
 
-	(void)arena;
 	render_meta(view, &reply->meta, out);
 	if (put_coordinates(view, reply, &out->body) == 0 &&
 	    (view->flags & VIEW_OF_NODE) != 0)

@@ -15,11 +15,9 @@
 
 /* The view's note is the event as JSON, since the reply is empty. */
 static void
-render_fired(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_fired(const struct view *view, const void *const *replies UNUSED,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)replies;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	buf_put_slice(&out->body, view->note);
 }
@@ -62,7 +60,7 @@ filters_check(struct request *r, const struct user_event_entry *event)
 	struct buf why = { 0 };
 	bool is_good = true;
 
-	for (size_t i = 0; i < sizeof(filters) / sizeof(filters[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(filters); i++) {
 		if (pattern_check(filters[i].pattern, &why) == ERR_OK)
 			continue;
 		request_text(r, 500, "Invalid %s filter: %.*s", filters[i].name,
@@ -116,12 +114,11 @@ index_of(const struct user_events *events)
 /* The view's note is the client's index. */
 static void
 render_events(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct user_events *reply = replies[0];
 	uint64_t known;
 
-	(void)arena;
 	memcpy(&known, view->note.data, sizeof(known));
 	out->content = CONTENT_JSON;
 	out->index = index_of(reply);

@@ -5,11 +5,10 @@
 
 static void
 render_state(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct federation_state_response *reply = replies[0];
 
-	(void)arena;
 	render_meta(view, &reply->meta, out);
 	if (reply->state == NULL)
 		render_not_found(out);
@@ -43,11 +42,10 @@ list_ask(struct request *r, enum method method, render_fn *render)
 
 static void
 render_states(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_federation_states *reply = replies[0];
 
-	(void)arena;
 	render_meta(view, &reply->meta, out);
 	render_list(&federation_state_type, reply->states.items,
 	    reply->states.count, &out->body);
@@ -61,11 +59,10 @@ api_federation_states(struct request *r)
 
 static void
 render_gateways(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_mesh_gateways *reply = replies[0];
 
-	(void)arena;
 	render_meta(view, &reply->meta, out);
 	buf_put_u8(&out->body, '{');
 	for (size_t i = 0; i < reply->datacenters.count; i++) {
@@ -92,11 +89,10 @@ api_mesh_gateways(struct request *r)
 
 static void
 render_no_peers(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_prepared_queries *reply = replies[0];
 
-	(void)arena;
 	render_meta(view, &reply->meta, out);
 	out->is_filtered = false;
 	buf_put_text(&out->body, "[]");

@@ -24,11 +24,10 @@ gateway_ask(struct request *r, enum method method, const struct view *view)
 
 static void
 render_links(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_gateway_services *reply = replies[0];
 
-	(void)arena;
 	render_meta_consistency(view, &reply->meta, out);
 	if (reply->services.items == NULL)
 		buf_put_slice(&out->body, view->note); /* null or [] */

@@ -7,11 +7,10 @@
 
 static void
 render_checks(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_health_checks *reply = replies[0];
 
-	(void)arena;
 	render_meta_consistency(view, &reply->meta, out);
 	render_list(&health_check_type, reply->health_checks.items,
 	    reply->health_checks.count, &out->body);
@@ -68,13 +67,12 @@ api_health_state(struct request *r)
 
 static void
 render_instances(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_check_service_nodes *reply = replies[0];
 	struct check_service_node *rows = reply->nodes.items;
 	size_t count = reply->nodes.count;
 
-	(void)arena;
 	render_meta_consistency(view, &reply->meta, out);
 	if ((view->flags & VIEW_PASSING) != 0) {
 		struct floor floor = { .is_only_passing = true };

@@ -29,36 +29,23 @@ static struct slice
 text_of_file(const char *path, struct arena *arena)
 {
 	struct buf text = { 0 };
-	struct slice copy;
 
 	(void)file_read(path, FILE_BYTES_MAX, &text);
-	copy = arena_copy(arena, buf_slice(&text));
-	buf_deinit(&text);
-	return (copy);
+	return (arena_take(arena, &text));
 }
 
 static struct slice
 trim(struct slice s)
 {
-	while (s.size > 0 && strchr(" \t\"\n", s.data[0]) != NULL)
-		s = slice_tail(s, 1);
-	while (s.size > 0 && strchr(" \t\"\n", s.data[s.size - 1]) != NULL)
-		s.size--;
-	return (s);
+	return (slice_trim(s, " \t\"\n"));
 }
 
 static bool
 line_take(struct slice *rest, struct slice *line)
 {
-	size_t end;
-
 	if (rest->size == 0)
 		return (false);
-	end = slice_find(*rest, '\n', 0);
-	if (end == SIZE_MAX)
-		end = rest->size;
-	*line = slice_head(*rest, end);
-	*rest = slice_tail(*rest, end < rest->size ? end + 1 : end);
+	*line = slice_take_field(rest, '\n');
 	return (true);
 }
 
@@ -183,8 +170,7 @@ put_memory(struct buf *out, struct arena *arena)
 	put_number(out, "used", used);
 	put_percent(out, "usedPercent", used, total);
 	put_number(out, "free", free);
-	for (size_t i = 0; i < sizeof(memory_rows) / sizeof(memory_rows[0]);
-	     i++) {
+	for (size_t i = 0; i < COUNT_OF(memory_rows); i++) {
 		const char *row = memory_rows[i].row;
 		uint64_t value =
 		    row == NULL ? 0 : number_of(value_of(text, row, ':'));
@@ -280,7 +266,7 @@ family_of(struct slice platform)
 		{ "almalinux", "rhel" }, { "ol", "rhel" }, { "amzn", "rhel" },
 		{ "opensuse-leap", "suse" }, { "sles", "suse" } };
 
-	for (size_t i = 0; i < sizeof(families) / sizeof(families[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(families); i++)
 		if (slice_is(platform, families[i][0]))
 			return (slice_of_text(families[i][1]));
 	return (platform);
@@ -357,7 +343,7 @@ filesystem_name(uint64_t magic)
 		{ 0x794c7630, "overlayfs" }, { 0x6969, "nfs" },
 		{ 0x2fc12fc1, "zfs" }, { 0xf2f52010, "f2fs" } };
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(names); i++)
 		if (names[i].magic == magic)
 			return (slice_of_text(names[i].name));
 	return (SLICE(""));
@@ -390,14 +376,12 @@ put_disk(struct buf *out)
 }
 
 static void
-render_host(const struct view *view, const void *const *replies,
+render_host(const struct view *view UNUSED, const void *const *replies UNUSED,
     struct arena *arena, struct response *out)
 {
 	struct slice cpuinfo = text_of_file("/proc/cpuinfo", arena);
 	struct timespec now;
 
-	(void)view;
-	(void)replies;
 	out->content = CONTENT_JSON;
 	clock_gettime(CLOCK_REALTIME, &now);
 	put_memory(&out->body, arena);

@@ -112,11 +112,10 @@ intention_write(struct request *r, struct slice op)
 
 static void
 render_intentions(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_intentions *reply = replies[0];
 
-	(void)arena;
 	render_meta(view, &reply->meta, out);
 	render_list(&intention_type, reply->intentions.items,
 	    reply->intentions.count, &out->body);
@@ -135,13 +134,11 @@ api_intentions(struct request *r)
 }
 
 static void
-render_intention(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_intention(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_intentions *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	if (reply->intentions.count == 0) {
 		response_text(out, 404, INTENTION_NOT_FOUND);
 		return;
@@ -255,13 +252,12 @@ is_end(struct intention_end end, struct reader *note)
  */
 static void
 render_exact(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct intention_matches *reply = replies[0];
 	size_t count =
 	    reply->matches.count > 0 ? reply->matches.items[0].count : 0;
 
-	(void)arena;
 	render_meta(view, &reply->meta, out);
 	for (size_t i = 0; i < count; i++) {
 		const struct intention *it = &reply->matches.items[0].items[i];
@@ -328,12 +324,11 @@ api_intention_exact(struct request *r)
 /* The note has the names as they were typed. */
 static void
 render_matches(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct intention_matches *reply = replies[0];
 	struct reader names = reader(view->note);
 
-	(void)arena;
 	if (view->flags & VIEW_INDEXED)
 		render_meta_consistency(view, &reply->meta, out);
 	out->content = CONTENT_JSON;
@@ -375,11 +370,9 @@ api_intention_match(struct request *r)
 }
 
 static void
-render_verdict(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_verdict(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	json_from_type(&intention_verdict_type, replies[0], &out->body);
 }
@@ -460,7 +453,7 @@ api_connect_authorize(struct request *r)
 	struct intention_end source = { 0 };
 	const char *fault;
 
-	if (!request_refuse_namespace(r) ||
+	if (!request_check_namespace(r) ||
 	    !request_decode(r, JSON_API, &connect_authorize_type, &body,
 		"Bad request: Request decode failed: "))
 		return;

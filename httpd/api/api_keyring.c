@@ -36,7 +36,7 @@ static const struct operation {
 static struct slice
 operation_of(const struct request *r)
 {
-	for (size_t i = 0; i < sizeof(operations) / sizeof(operations[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(operations); i++)
 		if (operations[i].method == r->head->method)
 			return (slice_of_text(operations[i].name));
 	return ((struct slice){
@@ -159,22 +159,18 @@ errors_render(const struct keyring_responses *reply, struct response *out)
 }
 
 static void
-render_changed(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_changed(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)view;
-	(void)arena;
 	(void)errors_render(replies[0], out);
 }
 
 static void
-render_keys(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_keys(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct keyring_responses *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	if (errors_render(reply, out))
 		return;
 	out->content = CONTENT_JSON;

@@ -52,11 +52,10 @@ flags_conflict(struct request *r, const char *const names[3])
 
 static void
 render_entries(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_dir_entries *reply = replies[0];
 
-	(void)arena;
 	render_meta(view, &reply->meta, out);
 	if (reply->entries.count == 0) {
 		out->status = 404;
@@ -249,11 +248,10 @@ range_take(struct request *r, struct key_range *range)
 
 static void
 render_history(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_key_history *reply = replies[0];
 
-	(void)arena;
 	render_meta(view, &reply->meta, out);
 	json_from_type(&key_history_type, &reply->history, &out->body);
 }

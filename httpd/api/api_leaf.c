@@ -35,13 +35,11 @@ struct leaf_request {
 };
 
 static void
-render_leaf(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_leaf(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct issued_cert *cert = replies[0];
 
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	out->has_index = true;
 	out->index = cert->indexes.modify_index;
@@ -49,11 +47,9 @@ render_leaf(const struct view *view, const void *const *replies,
 }
 
 static void
-render_note(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_note(const struct view *view, const void *const *replies UNUSED,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)replies;
-	(void)arena;
 	response_text_slice(out, 500, view->note);
 }
 
@@ -104,12 +100,10 @@ answer_send(struct leaf_request *l)
 /* --- From one step to the next, always through the event loop. --- */
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct leaf_request *l = timer->data;
 
-	(void)loop;
-	(void)events;
 	l->next(l);
 }
 

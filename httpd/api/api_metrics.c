@@ -20,34 +20,16 @@
 #include "metrics_json.h"
 #include "metrics_prometheus.h"
 
-static struct slice
-blanks_trim(struct slice s)
-{
-	while (s.size > 0 && s.data[0] == ' ')
-		s = slice_tail(s, 1);
-	while (s.size > 0 && s.data[s.size - 1] == ' ')
-		s.size--;
-	return (s);
-}
-
 /* Returns whether Prometheus asks for this media type. */
 static bool
 is_for_prometheus(struct slice type)
 {
-	size_t end = slice_find(type, ';', 0);
-	struct slice rest = { 0 }, name = type;
+	struct slice name = slice_trim(slice_take_field(&type, ';'), " ");
+	struct slice option = slice_trim(slice_take_field(&type, ';'), " ");
 
-	if (end < type.size) {
-		name = slice_head(type, end);
-		rest = slice_tail(type, end + 1);
-		rest = slice_head(rest, slice_find(rest, ';', 0) < rest.size
-					    ? slice_find(rest, ';', 0)
-					    : rest.size);
-	}
-	name = blanks_trim(name);
 	return (slice_equal_fold(name, SLICE("application/openmetrics-text")) ||
 		(slice_equal_fold(name, SLICE("text/plain")) &&
-		    slice_is(blanks_trim(rest), "version=0.0.4")));
+		    slice_is(option, "version=0.0.4")));
 }
 
 static bool
@@ -70,8 +52,8 @@ wants_prometheus(const struct request *r)
 
 /* The view's note holds a pointer to struct daemon. */
 static void
-render_metrics(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_metrics(const struct view *view, const void *const *replies UNUSED,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct daemon *d;
 	struct duration retention;
@@ -79,8 +61,6 @@ render_metrics(const struct view *view, const void *const *replies,
 	struct metrics_naming naming;
 	struct metrics_set set = { 0 };
 
-	(void)replies;
-	(void)arena;
 	memcpy(&d, view->note.data, sizeof(d));
 	retention = d->config->keys.telemetry.prometheus_retention_time;
 	if (is_prometheus && retention.ns <= 0) {

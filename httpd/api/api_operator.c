@@ -13,11 +13,10 @@
 /* --- Raft's servers. --- */
 
 static void
-render_raft_configuration(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_raft_configuration(const struct view *view UNUSED,
+    const void *const *replies, struct arena *arena UNUSED,
+    struct response *out)
 {
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	json_from_type(
 	    &raft_configuration_response_type, replies[0], &out->body);
@@ -72,12 +71,10 @@ api_operator_raft_peer(struct request *r)
 }
 
 static void
-render_transfer(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_transfer(const struct view *view UNUSED,
+    const void *const *replies UNUSED, struct arena *arena UNUSED,
+    struct response *out)
 {
-	(void)view;
-	(void)replies;
-	(void)arena;
 	response_json_text(out, "{\"Success\":true}");
 }
 
@@ -159,11 +156,9 @@ TYPE_DEFINE(autopilot_body, AUTOPILOT_BODY, "api.AutopilotConfiguration")
 /* clang-format on */
 
 static void
-render_autopilot(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_autopilot(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	json_from_type(&autopilot_config_type, replies[0], &out->body);
 }
@@ -259,7 +254,7 @@ serf_status(int64_t status)
 	static const char *const words[] = { "none", "alive", "leaving", "left",
 		"failed" };
 
-	if (status < 0 || status >= (int64_t)(sizeof(words) / sizeof(words[0])))
+	if (status < 0 || status >= (int64_t)(COUNT_OF(words)))
 		return (SLICE("unknown"));
 	return (slice_of_text(words[status]));
 }
@@ -312,13 +307,11 @@ put_health(struct buf *out, const struct operator_health_reply *health)
 }
 
 static void
-render_server_health(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_server_health(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct leader_report *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	out->status = reply->health.healthy ? 200 : 429;
 	out->content = CONTENT_JSON;
 	/* Consul sets no Content-Type here, so Go guesses one. */
@@ -427,13 +420,11 @@ api_operator_autopilot_state(struct request *r)
 
 /* For the web page: bad health is no error, and the leader tells its age. */
 static void
-render_ui_servers(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_ui_servers(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct leader_report *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	buf_put_u8(&out->body, '{');
 	if (reply->leads_for.ns > 0)
@@ -452,11 +443,10 @@ api_ui_servers(struct request *r)
 
 static void
 render_usage(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_usage *reply = replies[0];
 
-	(void)arena;
 	render_meta_consistency(view, &reply->meta, out);
 	json_from_type(&indexed_usage_type, reply, &out->body);
 }

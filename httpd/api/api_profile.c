@@ -9,12 +9,10 @@
 #include "httpd/httpd.h"
 
 static void
-render_profile(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_profile(const struct view *view UNUSED,
+    const void *const *replies UNUSED, struct arena *arena UNUSED,
+    struct response *out)
 {
-	(void)view;
-	(void)replies;
-	(void)arena;
 	response_text(out, 501,
 	    "proconsul is not a Go program and has no pprof profiles: see "
 	    "/v1/agent/metrics, or run perf(1) on its daemons");

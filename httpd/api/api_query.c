@@ -81,11 +81,10 @@ query_delete(struct request *r, struct slice id)
 
 static void
 render_queries(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_prepared_queries *reply = replies[0];
 
-	(void)arena;
 	render_meta_consistency(view, &reply->meta, out);
 	render_list(&prepared_query_type, reply->queries.items,
 	    reply->queries.count, &out->body);
@@ -124,12 +123,11 @@ consistency_of(const struct view *view)
 
 static void
 render_executed(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	struct prepared_query_execute_response reply =
 	    *(const struct prepared_query_execute_response *)replies[0];
 
-	(void)arena;
 	render_meta_consistency(view, &reply.meta, out);
 	reply.meta.consistency_level = slice_of_text(consistency_of(view));
 	out->floor = reply.floor;
@@ -141,12 +139,11 @@ render_executed(const struct view *view, const void *const *replies,
 
 static void
 render_explained(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	struct prepared_query_explain_response reply =
 	    *(const struct prepared_query_explain_response *)replies[0];
 
-	(void)arena;
 	render_meta_consistency(view, &reply.meta, out);
 	reply.meta.consistency_level = slice_of_text(consistency_of(view));
 	json_from_type(

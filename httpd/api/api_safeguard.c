@@ -22,11 +22,10 @@ safeguard_put(struct buf *out, const struct safeguard *g)
 
 static void
 render_all(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_safeguards *reply = replies[0];
 
-	(void)arena;
 	render_meta(view, &reply->meta, out);
 	buf_put_u8(&out->body, '[');
 	for (size_t i = 0; i < reply->safeguards.count; i++) {
@@ -37,11 +36,9 @@ render_all(const struct view *view, const void *const *replies,
 }
 
 static void
-render_one(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_one(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	safeguard_put(&out->body, replies[0]);
 }
@@ -79,7 +76,7 @@ change_ask(struct request *r, enum method method, struct safeguard_request *q)
 	q->safeguard.name = r->argument;
 	if (r->argument.size > NAME_BYTES_MAX)
 		request_text(r, 400, "The name is too long");
-	else if (request_refuse_namespace(r))
+	else if (request_check_namespace(r))
 		ask(r, method, q, &view);
 }
 

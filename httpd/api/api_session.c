@@ -69,7 +69,7 @@ api_session_create(struct request *r)
 	struct session *s = &q.session;
 	struct view view = { .render = render_created };
 
-	if (!request_refuse_namespace(r))
+	if (!request_check_namespace(r))
 		return;
 	s->node = slice_of_text(r->httpd->daemon->config->node_name);
 	s->node_checks = (struct slice_list){ &node_check, 1 };
@@ -101,7 +101,7 @@ api_session_destroy(struct request *r)
 		.write.token = r->token };
 	struct view view = { .render = render_true };
 
-	if (!request_refuse_namespace(r))
+	if (!request_check_namespace(r))
 		return;
 	q.session.id = id_of(r);
 	if (r->argument.size == 0)
@@ -112,11 +112,10 @@ api_session_destroy(struct request *r)
 
 static void
 render_sessions(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_sessions *reply = replies[0];
 
-	(void)arena;
 	render_meta(view, &reply->meta, out);
 	render_list(&session_type, reply->sessions.items, reply->sessions.count,
 	    &out->body);
@@ -125,11 +124,10 @@ render_sessions(const struct view *view, const void *const *replies,
 /* The view's note is the id. Index headers are not sent here. */
 static void
 render_renewed(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_sessions *reply = replies[0];
 
-	(void)arena;
 	if (reply->sessions.count == 0) {
 		response_text(out, 404, "Session id '%.*s' not found",
 		    SLICE_ARGS(view->note));

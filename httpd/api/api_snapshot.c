@@ -41,10 +41,8 @@ catalogd(const struct transfer *transfer)
 /* --- The end. --- */
 
 static void
-on_closed(void *arg, const struct answer *answer)
+on_closed(void *arg UNUSED, const struct answer *answer UNUSED)
 {
-	(void)arg;
-	(void)answer;
 }
 
 static void

@@ -27,11 +27,9 @@ api_status_peers(struct request *r)
 }
 
 static void
-render_replication(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_replication(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	json_from_type(&acl_replication_status_type, replies[0], &out->body);
 }

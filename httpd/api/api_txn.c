@@ -63,7 +63,7 @@ is_kv_write(struct slice verb)
 	static const char *const writes[] = { "set", "cas", "lock", "unlock",
 		"delete", "delete-tree", "delete-cas" };
 
-	for (size_t i = 0; i < sizeof(writes) / sizeof(writes[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(writes); i++)
 		if (slice_is(verb, writes[i]))
 			return (true);
 	return (false);
@@ -166,13 +166,11 @@ ops_convert(
 }
 
 static void
-render_read(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_read(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct txn_read_response *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	out->status = reply->errors.count > 0 ? 409 : 200;
 	out->content = CONTENT_JSON;
 	response_meta(out, &reply->meta);
@@ -202,7 +200,7 @@ write_ask(struct request *r, struct txn_op *ops, size_t count)
 		.write.token = r->token };
 	struct view view = { .render = render_txn };
 
-	if (!request_refuse_namespace(r))
+	if (!request_check_namespace(r))
 		return;
 	q.ops.items = ops;
 	q.ops.count = count;

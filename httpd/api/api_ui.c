@@ -49,13 +49,11 @@ _Static_assert(sizeof(struct ui_service) == sizeof(struct node_service) &&
     "the page's structs are those of the wire");
 
 static void
-render_nodes(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_nodes(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_node_dump *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	response_meta(out, &reply->meta);
 	out->content = CONTENT_JSON;
 	render_list(
@@ -75,11 +73,10 @@ api_ui_nodes(struct request *r)
 
 static void
 render_node(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_node_dump *reply = replies[0];
 
-	(void)arena;
 	render_meta(view, &reply->meta, out);
 	if (reply->dump.count == 0) {
 		render_not_found(out);

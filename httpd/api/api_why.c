@@ -27,11 +27,9 @@ api_why_agent(struct request *r)
 }
 
 static void
-render_answer(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_answer(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	json_from_type(&why_answer_type, replies[0], &out->body);
 }
@@ -56,11 +54,9 @@ api_why_answer(struct request *r)
 }
 
 static void
-render_rights(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_rights(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	json_from_type(&why_rights_type, replies[0], &out->body);
 }
@@ -77,11 +73,9 @@ api_why_rights(struct request *r)
 }
 
 static void
-render_sync(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_sync(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	json_from_type(&why_sync_type, replies[0], &out->body);
 }

@@ -64,11 +64,10 @@ api_withdraw(struct request *r)
 
 static void
 render_withdrawals(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct indexed_withdrawals *reply = replies[0];
 
-	(void)arena;
 	render_meta_consistency(view, &reply->meta, out);
 	render_list(&listed_withdrawal_type, reply->withdrawals.items,
 	    reply->withdrawals.count, &out->body);

@@ -669,7 +669,7 @@ debug_config_put(const struct config *c, struct buf *out)
 	bool is_first = true;
 
 	buf_put_u8(out, '{');
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
 		const struct row *row = &rows[i];
 
 		if (row->kind == PUT_CLOSE) {

@@ -118,7 +118,7 @@ put_metric(struct buf *out, const struct line *line, double now)
 						: line->item->level);
 		return;
 	}
-	for (size_t i = 0; i < sizeof(quantiles) / sizeof(quantiles[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(quantiles); i++)
 		put_line(out, line, "", quantiles[i],
 		    metric_quantile(row, strtod(quantiles[i], NULL), now_ms));
 	put_line(out, line, "_sum", NULL, line->sum);
@@ -141,7 +141,7 @@ help_of(const struct metric_row *row)
 	};
 	struct slice name = slice(row->name, row->name_size);
 
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+	for (size_t i = 0; i < COUNT_OF(rows); i++)
 		if (rows[i].is_whole
 			? slice_is(name, rows[i].name)
 			: slice_starts_with(name, slice_of_text(rows[i].name)))

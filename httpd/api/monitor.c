@@ -62,11 +62,10 @@ line_send(struct monitors *all, enum log_level level, struct slice line,
 }
 
 static void
-on_own_line(void *arg, enum log_level level, struct slice line)
+on_own_line(void *arg, enum log_level level, struct slice line UNUSED)
 {
 	struct buf text = { 0 }, json = { 0 };
 
-	(void)line;
 	log_tap_line(false, &text);
 	log_tap_line(true, &json);
 	line_send(arg, level, buf_slice(&text), buf_slice(&json));
@@ -75,22 +74,19 @@ on_own_line(void *arg, enum log_level level, struct slice line)
 }
 
 void
-on_log_line(struct daemon *d, struct call *call, const void *request)
+on_log_line(struct daemon *d, struct call *call UNUSED, const void *request)
 {
 	const struct edge_log_line *line = request;
 	struct httpd *h = d->state;
 
-	(void)call;
 	line_send(
 	    h->monitors, (enum log_level)line->level, line->line, line->json);
 }
 
 void
-on_monitor(struct daemon *d, struct call *call, const void *request)
+on_monitor(struct daemon *d UNUSED, struct call *call UNUSED,
+    const void *request UNUSED)
 {
-	(void)d;
-	(void)call;
-	(void)request;
 }
 
 /* If this fails, catalogd is told when it has connected again. */
@@ -161,12 +157,9 @@ on_hurry(void *arg)
 }
 
 static void
-render_head(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_head(const struct view *view UNUSED, const void *const *replies UNUSED,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)view;
-	(void)replies;
-	(void)arena;
 	out->is_stream = true;
 }
 

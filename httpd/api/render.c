@@ -17,10 +17,9 @@ render_list(const struct type *element, const void *items, size_t count,
 }
 
 void
-render_meta(const struct view *view, const struct query_meta *meta,
+render_meta(const struct view *view UNUSED, const struct query_meta *meta,
     struct response *out)
 {
-	(void)view;
 	out->content = CONTENT_JSON;
 	response_meta(out, meta);
 }
@@ -58,56 +57,43 @@ render_not_found(struct response *out)
 }
 
 void
-render_empty(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_empty(const struct view *view UNUSED, const void *const *replies UNUSED,
+    struct arena *arena UNUSED, struct response *out UNUSED)
 {
-	(void)view;
-	(void)replies;
-	(void)arena;
-	(void)out;
 }
 
 void
-render_true(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_true(const struct view *view UNUSED, const void *const *replies UNUSED,
+    struct arena *arena UNUSED, struct response *out)
 {
-	(void)view;
-	(void)replies;
-	(void)arena;
 	response_json_text(out, "true");
 }
 
 void
-render_boolean(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_boolean(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct boolean *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	response_json_text(out, reply->value ? "true" : "false");
 }
 
 void
-render_text(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_text(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct text *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	json_put_text(&out->body, reply->value);
 }
 
 void
-render_texts(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_texts(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct texts *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	buf_put_u8(&out->body, '[');
 	for (size_t i = 0; i < reply->value.count; i++) {
@@ -119,13 +105,11 @@ render_texts(const struct view *view, const void *const *replies,
 }
 
 void
-render_created(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_created(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct text *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	out->content = CONTENT_JSON;
 	buf_put_text(&out->body, "{\"ID\":");
 	json_put_text(&out->body, reply->value);
@@ -133,13 +117,11 @@ render_created(const struct view *view, const void *const *replies,
 }
 
 void
-render_txn(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
+render_txn(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
 {
 	const struct txn_response *reply = replies[0];
 
-	(void)view;
-	(void)arena;
 	out->status = reply->errors.count > 0 ? 409 : 200;
 	out->content = CONTENT_JSON;
 	json_from_type_nulls(&txn_response_type, reply, &out->body);

@@ -17,7 +17,7 @@
 #include "question.h"
 
 #define BUCKETS	       1024U		  /* a power of two */
-#define UNUSED	       SECONDS(72 * 3600) /* Consul's LastGetTTL */
+#define UNUSED_MAX     SECONDS(72 * 3600) /* Consul's LastGetTTL */
 #define FETCH_DEADLINE SECONDS(30)
 /* For so long after entry_rewind(), clients wait no longer than this. They may
  * have been between two requests. */
@@ -405,7 +405,7 @@ on_fetched(void *arg, const struct answer *answer)
 		longpoll_next(&e->poll, e->index);
 	waiters_answer(e, SLICE(""));
 	entry_rest(e);
-	if (instant_since(e->fetched, e->used).ns > UNUSED.ns &&
+	if (instant_since(e->fetched, e->used).ns > UNUSED_MAX.ns &&
 	    TAILQ_EMPTY(&e->waiters)) {
 		entry_unlink(e);
 		entry_free(e);
@@ -518,12 +518,10 @@ on_gone(void *arg)
 
 /* The wait of a blocking request is over: answer with what the entry has. */
 static void
-on_impatient(struct ev_loop *loop, ev_timer *timer, int events)
+on_impatient(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct cache_waiter *w = timer->data;
 
-	(void)loop;
-	(void)events;
 	w->min_index = 0;
 	if (w->entry->reply == NULL || w->claim_id != 0)
 		return; /* the open request will answer it */
@@ -735,7 +733,8 @@ agent_cache_ask_as(struct request *r, struct slice service, enum method method,
 		e = entry_new(cache, key, hash, method,
 		    (size_t)((const uint8_t *)options -
 			     (const uint8_t *)request));
-	else if (!e->is_watched && instant_since(now, e->used).ns > UNUSED.ns) {
+	else if (!e->is_watched &&
+		 instant_since(now, e->used).ns > UNUSED_MAX.ns) {
 		reply_release(e->reply);
 		e->reply = NULL;
 	}

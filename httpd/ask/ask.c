@@ -134,12 +134,10 @@ wait_on(struct question *q)
 }
 
 static void
-on_again(struct ev_loop *loop, ev_timer *timer, int events)
+on_again(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct question *q = timer->data;
 
-	(void)loop;
-	(void)events;
 	if (q->is_rendering)
 		return; /* wait_on() starts the timer again */
 	if (q->pieces[0].ask_id != 0)

@@ -151,7 +151,7 @@ read_join(struct asking *a, const struct read *read, struct waiter *w)
 
 /* The wait of a blocking read is over: answer with the current state. */
 static void
-on_impatient(struct ev_loop *loop, ev_timer *timer, int events)
+on_impatient(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct waiter *w = timer->data;
 	struct question *watch = w->question;
@@ -165,8 +165,6 @@ on_impatient(struct ev_loop *loop, ev_timer *timer, int events)
 	struct blob *cached;
 	uint64_t index;
 
-	(void)loop;
-	(void)events;
 	read.wire = key_request(&read);
 	waiter_leave(w);
 	cached = answers_find(

@@ -73,8 +73,7 @@ error_answer(enum err err, enum error_kind kind, enum method method)
 {
 	if (err == ERR_FULL) /* refused early, under load */
 		kind = ERROR_RATE_EXCEEDED;
-	for (size_t i = 0; i < sizeof(error_answers) / sizeof(*error_answers);
-	     i++)
+	for (size_t i = 0; i < COUNT_OF(error_answers); i++)
 		if (error_answers[i].kind == kind &&
 		    (error_answers[i].method == ANY_METHOD ||
 			error_answers[i].method == method))
@@ -147,7 +146,7 @@ render_error(const struct question *q, struct response *out)
 
 /* Returns a setting that the answer would lack, so that a program would erase
  * it by writing the object back. The instances of a service are always shown,
- * since discovery needs them. Replies of a later Consul begin with Backend. */
+ * since discovery needs them. Replies of a newer Consul begin with Backend. */
 static struct slice
 lost_find(enum method method, struct slice bytes, const void *reply)
 {

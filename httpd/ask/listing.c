@@ -315,8 +315,7 @@ head_render(struct printer *p, struct slice before, struct slice after,
 	buf_put_slice(&wire, before);
 	pack_nil(&wire);
 	buf_put_slice(&wire, after);
-	head = arena_copy(p->arena, buf_slice(&wire));
-	buf_deinit(&wire);
+	head = arena_take(p->arena, &wire);
 	reply = arena_alloc(p->arena, p->type->size);
 	if (type_decode_all(p->type, head, p->arena, reply) != ERR_OK ||
 	    list_in(p, reply)->items != NULL)

@@ -2,7 +2,7 @@
 #include "changes_block.h"
 
 #define PATHS_MAX  2
-#define KIND_COUNT (sizeof(kinds) / sizeof(kinds[0]))
+#define KIND_COUNT COUNT_OF(kinds)
 
 /* A path that ends in a slash is followed by the name of a thing. */
 /* clang-format off */

@@ -219,7 +219,7 @@ page_share(struct page *p)
 
 /* --- Answers. --- */
 
-/* Give the page its text and its successor. Returns false if the reply is
+/* Give the page its text and the page after it. Returns false if the reply is
  * malformed. */
 static bool
 page_fill(struct page *p, struct slice body)

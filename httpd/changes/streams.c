@@ -75,12 +75,10 @@ on_written(void *arg)
 }
 
 static void
-on_heartbeat(struct ev_loop *loop, ev_timer *timer, int events)
+on_heartbeat(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct stream *s = timer->data;
 
-	(void)loop;
-	(void)events;
 	if (s->state != STREAM_WRITING && !s->is_stalled)
 		(void)conn_chunk(s->reader.conn,
 		    change_text_heartbeat(s->reader.form.format));
@@ -167,13 +165,11 @@ on_hurry(void *arg)
 /* --- Outages. --- */
 
 static void
-on_outage(struct ev_loop *loop, ev_timer *timer, int events)
+on_outage(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct stream *s = timer->data;
 	struct slice why;
 
-	(void)loop;
-	(void)events;
 	assert(s->state == STREAM_READING);
 	(void)feed_error(&s->reader, &why);
 	if (s->reader.form.has_progress)

@@ -51,11 +51,10 @@ struct port {
 };
 
 static void
-on_rested(struct ev_loop *loop, ev_timer *w, int events)
+on_rested(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct listener *listener = w->data;
 
-	(void)events;
 	ev_io_start(loop, &listener->io);
 }
 
@@ -82,11 +81,10 @@ room_make(const struct listener *listener)
 }
 
 static void
-on_connection(struct ev_loop *loop, ev_io *w, int events)
+on_connection(struct ev_loop *loop, ev_io *w, int events UNUSED)
 {
 	struct listener *listener = w->data;
 
-	(void)events;
 	for (unsigned i = 0; i < ACCEPTS_A_TURN; i++) {
 		struct sockaddr_storage from = { 0 };
 		socklen_t size = sizeof(from);

@@ -16,7 +16,7 @@ struct httpd;
  * privileges for that. fatal() if one cannot be opened. */
 void accept_open(struct httpd *, const struct config *);
 /* Leave new connections in the backlog, or accept them again. The sockets stay
- * as they are, since the successor may get them. */
+ * as they are, since the replacement may get them. */
 void accept_pause(struct httpd *, bool is_paused);
 
 #endif

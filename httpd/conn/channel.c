@@ -113,12 +113,11 @@ queue_run(struct channels *all, enum channel_queue queue)
 }
 
 static void
-on_after_sockets(struct ev_loop *loop, ev_check *w, int events)
+on_after_sockets(struct ev_loop *loop, ev_check *w, int events UNUSED)
 {
 	struct channels *all = w->data;
 	enum channel_queue queue;
 
-	(void)events;
 	for (queue = 0; queue < CHANNEL_QUEUE_COUNT; queue++)
 		if (all->counts[queue] > 0)
 			queue_run(all, queue);
@@ -129,11 +128,8 @@ on_after_sockets(struct ev_loop *loop, ev_check *w, int events)
 }
 
 static void
-on_busy(struct ev_loop *loop, ev_idle *w, int events)
+on_busy(struct ev_loop *loop UNUSED, ev_idle *w UNUSED, int events UNUSED)
 {
-	(void)loop;
-	(void)w;
-	(void)events;
 }
 
 struct channels *

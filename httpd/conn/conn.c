@@ -350,11 +350,10 @@ on_readable(struct conn *c)
 }
 
 void
-conn_on_io(struct ev_loop *loop, ev_io *w, int events)
+conn_on_io(struct ev_loop *loop UNUSED, ev_io *w, int events)
 {
 	struct conn *c = w->data;
 
-	(void)loop;
 	if (events & EV_WRITE)
 		conn_settle(c);
 	else if (events & EV_READ)

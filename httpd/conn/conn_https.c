@@ -143,9 +143,8 @@ frames_read(struct conn *c)
 }
 
 static void
-on_carrier_io(struct ev_loop *loop, ev_io *w, int events)
+on_carrier_io(struct ev_loop *loop UNUSED, ev_io *w, int events)
 {
-	(void)loop;
 	if (events == EV_READ)
 		frames_read(w->data);
 	else

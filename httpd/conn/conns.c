@@ -175,14 +175,12 @@ is_overdue(const struct conn *c, struct instant now)
 }
 
 static void
-on_tick(struct ev_loop *loop, ev_timer *w, int events)
+on_tick(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct conns *all = w->data;
 	struct instant now = instant_now();
 	struct conn *c, *next;
 
-	(void)loop;
-	(void)events;
 	/* Streams are newer than their carrier, so `next` is never freed with
 	 * it. */
 	for (c = TAILQ_FIRST(&all->all); c != NULL; c = next) {

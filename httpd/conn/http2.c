@@ -138,13 +138,12 @@ on_head_begin(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
 static int
 on_field(nghttp2_session *session, const nghttp2_frame *frame,
     const uint8_t *name, size_t name_size, const uint8_t *value,
-    size_t value_size, uint8_t flags, void *arg)
+    size_t value_size, uint8_t flags UNUSED, void *arg)
 {
 	struct http2 *h2 = arg;
 	struct http2_stream *s = stream_find(h2, frame->hd.stream_id);
 	size_t size = name_size + value_size + FIELD_OVERHEAD;
 
-	(void)flags;
 	if (s == NULL)
 		return (0);
 	s->head_size += size;
@@ -161,13 +160,12 @@ on_field(nghttp2_session *session, const nghttp2_frame *frame,
 }
 
 static int
-on_data(nghttp2_session *session, uint8_t flags, int32_t id,
+on_data(nghttp2_session *session, uint8_t flags UNUSED, int32_t id,
     const uint8_t *data, size_t size, void *arg)
 {
 	struct http2 *h2 = arg;
 	struct http2_stream *s = stream_find(h2, id);
 
-	(void)flags;
 	/* A stream that is not read must not hold up the others. */
 	check(h2, nghttp2.session_consume_connection(session, size));
 	if (s == NULL || s->owner == NULL || size == 0)
@@ -182,12 +180,11 @@ on_data(nghttp2_session *session, uint8_t flags, int32_t id,
 }
 
 static int
-on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
+on_frame(nghttp2_session *session UNUSED, const nghttp2_frame *frame, void *arg)
 {
 	struct http2 *h2 = arg;
 	struct http2_stream *s = stream_find(h2, frame->hd.stream_id);
 
-	(void)session;
 	if (h2->has_warned && frame->hd.type == NGHTTP2_PING &&
 	    (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0)
 		http2_go_away(h2);
@@ -253,15 +250,12 @@ body_end(struct http2_stream *s)
 }
 
 static ssize_t
-on_room(nghttp2_session *session, int32_t id, uint8_t *to, size_t room,
-    uint32_t *flags, nghttp2_data_source *source, void *arg)
+on_room(nghttp2_session *session UNUSED, int32_t id UNUSED, uint8_t *to,
+    size_t room, uint32_t *flags, nghttp2_data_source *source, void *arg UNUSED)
 {
 	struct http2_stream *s = source->ptr;
 	size_t size = drain(&s->out, to, room);
 
-	(void)session;
-	(void)id;
-	(void)arg;
 	s->h2->out_size -= size;
 	if (s->out.size == 0 && s->has_answer)
 		*flags |= body_end(s);
@@ -302,12 +296,11 @@ on_frame_dropped(
 }
 
 static int
-on_stream_closed(nghttp2_session *session, int32_t id, uint32_t code, void *arg)
+on_stream_closed(nghttp2_session *session UNUSED, int32_t id,
+    uint32_t code UNUSED, void *arg)
 {
 	struct http2_stream *s = stream_find(arg, id);
 
-	(void)session;
-	(void)code;
 	if (s != NULL)
 		stream_free(s);
 	return (0);
@@ -429,8 +422,8 @@ http2_new(const struct http2_callbacks *callbacks, void *arg)
 	h2->arg = arg;
 	LIST_INIT(&h2->streams);
 	session_open(h2);
-	check(h2, nghttp2.submit_settings(h2->session, 0, settings,
-		      sizeof(settings) / sizeof(*settings)));
+	check(h2, nghttp2.submit_settings(
+		      h2->session, 0, settings, COUNT_OF(settings)));
 	check(h2, nghttp2.session_set_local_window_size(
 		      h2->session, 0, 0, CONNECTION_WINDOW_BYTES));
 	return (h2);

@@ -14,6 +14,6 @@ http2_library_load(struct buf *why)
 #undef X
 	};
 
-	return (library_load("libnghttp2.so.14", functions,
-	    sizeof(functions) / sizeof(*functions), &nghttp2, why));
+	return (library_load(
+	    "libnghttp2.so.14", functions, COUNT_OF(functions), &nghttp2, why));
 }

@@ -172,10 +172,8 @@ leaf_enqueue(struct leaf *l)
 }
 
 static void
-on_renewal(struct ev_loop *loop, ev_timer *timer, int events)
+on_renewal(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	leaf_enqueue(timer->data);
 }
 
@@ -195,13 +193,12 @@ leaf_renew_soon(struct leaf *l)
 /* Our clock may have been set. A leaf for which only blocking requests wait has
  * no other event that would show this. */
 static void
-on_clock(struct ev_loop *loop, ev_timer *timer, int events)
+on_clock(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 {
 	struct leaves *all = timer->data;
 	struct wall now = wall_now();
 	struct leaf *l;
 
-	(void)events;
 	if (all->count == 0)
 		ev_timer_stop(loop, timer);
 	TAILQ_FOREACH(l, &all->by_use, by_use)

@@ -121,12 +121,7 @@ head_find_end(struct slice bytes, size_t *scanned)
 struct slice
 header_trim(struct slice s)
 {
-	while (s.size > 0 && (s.data[0] == ' ' || s.data[0] == '\t'))
-		s = slice_tail(s, 1);
-	while (s.size > 0 &&
-	       (s.data[s.size - 1] == ' ' || s.data[s.size - 1] == '\t'))
-		s.size--;
-	return (s);
+	return (slice_trim(s, " \t"));
 }
 
 /* The next line of *rest without its end; RFC 7230 3.5: a lone LF will do. */
@@ -151,7 +146,7 @@ method_of(struct slice text)
 	static const char *const names[] = { "GET", "PUT", "POST", "DELETE",
 		"HEAD", "OPTIONS", "CONNECT" };
 
-	for (unsigned i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (unsigned i = 0; i < COUNT_OF(names); i++)
 		if (slice_is(text, names[i]))
 			return ((enum http_method)(1U << i));
 	return (HTTP_OTHER);
@@ -314,7 +309,7 @@ static const struct known {
 static const struct known *
 known_find(struct slice name)
 {
-	for (size_t i = 0; i < sizeof(knowns) / sizeof(knowns[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(knowns); i++)
 		if (knowns[i].size == name.size &&
 		    strncasecmp(knowns[i].name, (const char *)name.data,
 			name.size) == 0)

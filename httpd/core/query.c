@@ -186,7 +186,7 @@ query_bool(struct slice value, bool *out)
 	static const char *const lies[] = { "0", "f", "F", "FALSE", "false",
 		"False" };
 
-	for (size_t i = 0; i < sizeof(truths) / sizeof(truths[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(truths); i++) {
 		if (slice_is(value, truths[i]) || slice_is(value, lies[i])) {
 			*out = slice_is(value, truths[i]);
 			return (true);

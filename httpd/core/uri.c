@@ -82,7 +82,7 @@ is_printable_rune(uint32_t rune)
 		{ 0xfff9, 0xfffb }, { 0xfffe, 0xffff }, { 0xe0000, 0xe00ff },
 		{ 0xf0000, 0x10ffff } };
 
-	for (size_t i = 0; i < sizeof(hidden) / sizeof(hidden[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(hidden); i++)
 		if (rune >= hidden[i].first && rune <= hidden[i].last)
 			return (false);
 	return (true);

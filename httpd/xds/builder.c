@@ -216,15 +216,13 @@ build(void *arg)
 }
 
 static void
-on_next(struct ev_loop *loop, ev_timer *timer, int events)
+on_next(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct builder *b = timer->data;
 	bool is_short =
 	    facts_lend(b) < SHORT_BYTES &&
 	    (b->took.ns < SHORT_TIME.ns || b->input.scope == SCOPE_SECURITY);
 
-	(void)loop;
-	(void)events;
 	b->input.allows_by_default =
 	    fallback_allows(verdict_fallback(b->httpd->daemon->config));
 	b->input.rejected_types = b->rejected_types;

@@ -325,12 +325,10 @@ deltas_receive(struct stream *s)
 /* --- The stream. --- */
 
 static void
-on_retry(struct ev_loop *loop, ev_timer *timer, int events)
+on_retry(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct stream *s = timer->data;
 
-	(void)loop;
-	(void)events;
 	delta_retry(&s->delta);
 	grpc_wake(s->call);
 }
@@ -367,12 +365,10 @@ rejections_follow(struct stream *s)
 }
 
 static void
-on_silence(struct ev_loop *loop, ev_timer *timer, int events)
+on_silence(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct stream *s = timer->data;
 
-	(void)loop;
-	(void)events;
 	if (!s->has_failed)
 		troubles_set(s->troubles, TROUBLE_UNANSWERED,
 		    SLICE("Envoy does not confirm its new rules\0"));

@@ -230,19 +230,12 @@ fact_ask(void *arg)
 
 /* --- Followers. --- */
 
-static int
-fact_compare(const void *a, const void *b)
-{
-	return (
-	    slice_compare(*(const struct slice *)a, *(const struct slice *)b));
-}
-
 static void
 fact_free(struct fact *f)
 {
 	leaves_cancel(&f->waiter);
 	longpoll_stop(&f->poll);
-	tdelete(f, &f->httpd->xds.facts, fact_compare);
+	tdelete(f, &f->httpd->xds.facts, slice_order);
 	reply_release(f->reply);
 	buf_deinit(&f->error);
 	explicit_bzero(f->key_bytes, f->key.size);
@@ -250,12 +243,10 @@ fact_free(struct fact *f)
 }
 
 static void
-on_idle(struct ev_loop *loop, ev_timer *timer, int events)
+on_idle(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct fact *f = timer->data;
 
-	(void)loop;
-	(void)events;
 	f->httpd->xds.idle_facts--;
 	fact_free(f);
 }
@@ -281,7 +272,7 @@ fact_new(struct httpd *h, struct slice key)
 	ev_timer_init(&f->idle, on_idle, 0, 0);
 	f->idle.data = f;
 	if (f->kind != FACT_PROXY &&
-	    tsearch(f, &h->xds.facts, fact_compare) == NULL)
+	    tsearch(f, &h->xds.facts, slice_order) == NULL)
 		fatal("out of memory");
 	longpoll_start(&f->poll, f->kind == FACT_INTENTIONS ? &urgent : &kind,
 	    httpd_catalogd(h), f);
@@ -291,7 +282,7 @@ fact_new(struct httpd *h, struct slice key)
 void
 fact_follow(struct httpd *h, struct slice key, struct follower *follower)
 {
-	struct fact *const *found = tfind(&key, &h->xds.facts, fact_compare);
+	struct fact *const *found = tfind(&key, &h->xds.facts, slice_order);
 	struct fact *f = found != NULL ? *found : fact_new(h, key);
 
 	if (found != NULL && LIST_EMPTY(&f->followers)) {
@@ -323,11 +314,10 @@ fact_leave(struct follower *follower)
 }
 
 static void
-intentions_notify(const void *node, VISIT visit, int depth)
+intentions_notify(const void *node, VISIT visit, int depth UNUSED)
 {
 	const struct fact *f = *(struct fact *const *)node;
 
-	(void)depth;
 	if (f->kind == FACT_INTENTIONS && (visit == postorder || visit == leaf))
 		followers_notify(f);
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/base/url.h"
 #include "common/base/xmalloc.h"
 #include "grpc.h"
 #include "httpd/core/parse.h"
@@ -79,9 +80,10 @@ grpc_end(struct grpc_call *c, enum grpc_status status, const char *format, ...)
 	head_put(c);
 	buf_printf(&c->trailers, "grpc-status: %d\r\ngrpc-message: ", status);
 	for (const char *at = reason; *at != '\0'; at++)
-		buf_printf(&c->trailers,
-		    *at < ' ' || *at > '~' || *at == '%' ? "%%%02X" : "%c",
-		    (uint8_t)*at);
+		if (*at < ' ' || *at > '~' || *at == '%')
+			url_put_byte(&c->trailers, (uint8_t)*at);
+		else
+			buf_put_u8(&c->trailers, (uint8_t)*at);
 	buf_put_text(&c->trailers, "\r\n");
 	grpc_wake(c);
 }
@@ -173,7 +175,7 @@ method_open(struct grpc_call *c)
 		grpc_end(c, GRPC_INTERNAL, "malformed headers");
 		return;
 	}
-	for (size_t i = 0; i < sizeof(methods) / sizeof(*methods); i++)
+	for (size_t i = 0; i < COUNT_OF(methods); i++)
 		if (head.method == HTTP_POST &&
 		    slice_is(head.path, methods[i].path))
 			c->method = methods[i].method;
@@ -231,21 +233,17 @@ method_run(struct grpc_call *c)
 }
 
 static void
-on_silence(struct ev_loop *loop, ev_timer *timer, int events)
+on_silence(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	grpc_end(timer->data, GRPC_UNAVAILABLE, "no request within %d seconds",
 	    GRPC_FIRST_MESSAGE_S);
 }
 
 static void
-on_wake(struct ev_loop *loop, ev_timer *timer, int events)
+on_wake(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct grpc_call *c = timer->data;
 
-	(void)loop;
-	(void)events;
 	if (c->trailers.size == 0)
 		method_run(c);
 	out_write(c);

@@ -104,10 +104,8 @@ troubles_free(struct troubles *t)
 }
 
 static void
-on_end(struct ev_loop *loop, ev_timer *timer, int events)
+on_end(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	troubles_free(timer->data);
 }
 

@@ -50,7 +50,7 @@ login_work(struct run *run, const void *options)
 	if (!option_given(o->bearer_file))
 		return (option_missing("bearer-token-file"));
 	err = user_file_read_text(o->bearer_file, &content, &run->why);
-	bearer = slice_trim(slice_of_text(run_keep(run, &content)));
+	bearer = slice_trim_space(slice_of_text(run_keep(run, &content)));
 	if (err != ERR_OK)
 		return (say_error("%s", buf_text(&run->why)));
 	if (bearer.size == 0)

@@ -38,11 +38,9 @@ object_complete_id(
 		 * which is global-management. */
 		if (*prefix == '\0' || strncmp(id, prefix, strlen(prefix)) != 0)
 			continue;
-		if (found != NULL) {
-			buf_printf(
-			    &run->why, "Partial %s ID is not unique", noun);
-			return (NULL);
-		}
+		if (found != NULL)
+			return (FAIL(&run->why, NULL,
+			    "Partial %s ID is not unique", noun));
 		found = id;
 	}
 	if (found == NULL)
@@ -68,8 +66,8 @@ id_of_name(struct run *run, const struct object_kind *kind, const char *name)
 		return (NULL);
 	if ((item = doc_find(list, "Name", name)) != NULL)
 		return (doc_text(run, item, kind->key));
-	buf_printf(&run->why, "No such %s with name %s", kind->noun, name);
-	return (NULL);
+	return (
+	    FAIL(&run->why, NULL, "No such %s with name %s", kind->noun, name));
 }
 
 const char *

@@ -34,10 +34,9 @@ option_read(struct run *run, const char *argument)
 	if (err != ERR_OK)
 		return (NULL);
 	/* Rules that were cut short could grant more than was meant. */
-	if (strlen(text) != size) {
-		buf_printf(&run->why, "%s contains a NUL byte", argument);
-		return (NULL);
-	}
+	if (strlen(text) != size)
+		return (
+		    FAIL(&run->why, NULL, "%s contains a NUL byte", argument));
 	return (text);
 }
 
@@ -48,5 +47,5 @@ option_read_token(struct run *run, const char *argument)
 
 	if (text == NULL)
 		return (NULL);
-	return (arena_text(&run->arena, slice_trim(slice_of_text(text))));
+	return (arena_text(&run->arena, slice_trim_space(slice_of_text(text))));
 }

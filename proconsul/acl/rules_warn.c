@@ -106,7 +106,7 @@ tokens_warn(struct slice text)
 		if (token.kind != HCL_COMMENT)
 			last = token;
 		else if (!slice_starts_with(token.text, SLICE("/*")) &&
-			 slice_find(slice_trim(token.text), '\r', 0) !=
+			 slice_find(slice_trim_space(token.text), '\r', 0) !=
 			     SIZE_MAX)
 			say_error(
 			    "Warning: line %zu: a comment ends in CR alone, so "
@@ -134,7 +134,7 @@ rules_warn(struct slice text, struct arena *arena)
 		return;
 	for (const struct hcl_item *i = items; i != NULL; i = i->next)
 		rule_warn(i, arena);
-	if (!slice_starts_with(slice_trim(text), SLICE("{")))
+	if (!slice_starts_with(slice_trim_space(text), SLICE("{")))
 		tokens_warn(text);
 	else if (json_parse_all(text, arena, &tree, why) != ERR_OK)
 		say_error("Warning: the JSON has a mistake, after which rules "

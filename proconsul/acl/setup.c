@@ -478,7 +478,7 @@ static const struct step {
 	{ "default", step_default, NULL },
 };
 
-#define STEP_COUNT (sizeof(steps) / sizeof(steps[0]))
+#define STEP_COUNT COUNT_OF(steps)
 
 static int
 go_forward(struct setup *s)

@@ -71,7 +71,7 @@ file_link(struct run *run, const char *path, struct json *object)
 	if (content == NULL)
 		return (run_fail(run, "Error reading templated policies"));
 	text = slice_of_text(content);
-	if (slice_starts_with(slice_trim(text), SLICE("{")))
+	if (slice_starts_with(slice_trim_space(text), SLICE("{")))
 		err = json_parse_all(text, &run->arena, &tree, why);
 	else
 		err = hcl_parse(text, &run->arena, &tree, why);

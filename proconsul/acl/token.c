@@ -1,9 +1,9 @@
 /* `acl token` and `acl set-agent-token`. */
 #include <stdlib.h>
 
+#include "common/base/url.h"
 #include "common/config/today.h"
 #include "object.h"
-#include "proconsul/lib/url.h"
 
 static int
 fill_new(struct run *run, const struct acl_options *o, struct json *token)

@@ -112,8 +112,7 @@ config_choose(struct audit_suite *suite, int argc, char **argv)
 
 	suite->has_reader = access(path, F_OK) == 0;
 	suite->config = config_load(argc, argv, &why);
-	suite->config_why = arena_text(suite->arena, buf_slice(&why));
-	buf_deinit(&why);
+	suite->config_why = arena_take_text(suite->arena, &why);
 	if (accepted != NULL) {
 		if (suite->config == NULL)
 			suite->files_why = suite->config_why;

@@ -350,8 +350,7 @@ audit_arguments_read(
 		return (-1);
 	}
 	size = text.size;
-	words = arena_text(arena, buf_slice(&text));
-	buf_deinit(&text);
+	words = arena_take_text(arena, &text);
 	for (word = words; word < words + size; word += strlen(word) + 1) {
 		if (skipped++ < 3)
 			continue;
@@ -442,8 +441,7 @@ audit_look(struct arena *arena, pid_t pid, const char *run_dir,
 	}
 	p->record_err = powers_record_read(
 	    run_dir, audit_row(p->subject)->name, arena, &p->record, &why);
-	p->record_why = arena_text(arena, buf_slice(&why));
-	buf_deinit(&why);
+	p->record_why = arena_take_text(arena, &why);
 	/* If the process has exited meanwhile, missing data does not mean that
 	 * access was denied. */
 	return (audit_is_running(pid));

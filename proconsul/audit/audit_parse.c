@@ -154,7 +154,7 @@ static const struct limit_name {
 	{ "Max realtime timeout", "rttime" },
 };
 
-#define LIMIT_NAMES (sizeof(limit_names) / sizeof(limit_names[0]))
+#define LIMIT_NAMES COUNT_OF(limit_names)
 
 static bool
 limit_value(const char *text, uint64_t *out)

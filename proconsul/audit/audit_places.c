@@ -142,7 +142,7 @@ is_known(const char *name)
 		FINDING_SOCKET,
 	};
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(names); i++)
 		if (strcmp(name, names[i]) == 0)
 			return (true);
 	return (false);

@@ -22,8 +22,7 @@ static const char *const capability_names[] = { "chown", "dac_override",
 	"mac_override", "mac_admin", "syslog", "wake_alarm", "block_suspend",
 	"audit_read", "perfmon", "bpf", "checkpoint_restore" };
 
-#define CAPABILITY_NAMES \
-	(sizeof(capability_names) / sizeof(capability_names[0]))
+#define CAPABILITY_NAMES (COUNT_OF(capability_names))
 
 static const char *
 names_text(struct arena *arena, uint64_t set)
@@ -102,16 +101,14 @@ group_text(struct arena *arena, const struct audit_thread *thread)
 }
 
 static const char *
-groups_text(struct arena *arena, const struct audit_thread *thread)
+groups_text(struct arena *arena UNUSED, const struct audit_thread *thread)
 {
-	(void)arena;
 	return (thread->groups);
 }
 
 static const char *
-privileges_text(struct arena *arena, const struct audit_thread *thread)
+privileges_text(struct arena *arena UNUSED, const struct audit_thread *thread)
 {
-	(void)arena;
 	return (thread->no_new_privs == 1 ? "yes" : "no");
 }
 

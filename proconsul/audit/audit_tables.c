@@ -39,7 +39,7 @@ reads_print(unsigned reads)
 		"metrics", "host", "ui", "names", "tls" };
 	const char *before = " ";
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(names); i++) {
 		if (!(reads & (1U << i)))
 			continue;
 		printf("%s%s", before, names[i]);

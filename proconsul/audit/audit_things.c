@@ -2,11 +2,11 @@
  * Finds for each open file and socket the entry of wiring.h that allows it; see
  * audit.h. Pure: reads no file or process.
  */
-#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "audit.h"
+#include "common/base/ip.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/keeper.h"
 
@@ -35,7 +35,7 @@ is_event(const char *target)
 		"anon_inode:[eventfd]", "anon_inode:[signalfd]",
 		"anon_inode:[timerfd]" };
 
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(kinds); i++)
 		if (strcmp(target, kinds[i]) == 0)
 			return (true);
 	return (false);
@@ -136,15 +136,12 @@ file_compare(struct audit_report *r, const struct audit_process *p,
 static bool
 is_same_address(const char *one, const char *other)
 {
-	unsigned char a[16], b[16];
+	struct ip a = ip_parse(slice_of_text(one));
+	struct ip b = ip_parse(slice_of_text(other));
 
-	if (inet_pton(AF_INET, one, a) == 1)
-		return (
-		    inet_pton(AF_INET, other, b) == 1 && memcmp(a, b, 4) == 0);
-	if (inet_pton(AF_INET6, one, a) == 1)
-		return (inet_pton(AF_INET6, other, b) == 1 &&
-			memcmp(a, b, 16) == 0);
-	return (strcmp(one, other) == 0);
+	if (a.size == 0)
+		return (strcmp(one, other) == 0);
+	return (a.size == b.size && memcmp(a.bytes, b.bytes, a.size) == 0);
 }
 
 /* A listener at 0.0.0.0 takes IPv6 as well, with a socket at `::`. */

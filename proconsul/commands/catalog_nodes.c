@@ -38,32 +38,21 @@ static const struct flag flags[] = {
 };
 /* clang-format on */
 
-static int
-pair_compare(const void *a, const void *b)
-{
-	const struct pair *x = a, *y = b;
-
-	return (slice_compare(x->key, y->key));
-}
-
 /* Returns a text like "a=1, b=2". */
 static struct slice
 pairs_text(const struct pair_list *pairs, struct arena *arena)
 {
 	struct buf text = { 0 };
-	struct slice kept;
 	size_t i;
 
 	if (pairs->count > 0)
 		qsort(pairs->items, pairs->count, sizeof(struct pair),
-		    pair_compare);
+		    slice_order);
 	for (i = 0; i < pairs->count; i++)
 		buf_printf(&text, "%s%.*s=%.*s", i > 0 ? ", " : "",
 		    SLICE_ARGS(pairs->items[i].key),
 		    SLICE_ARGS(pairs->items[i].value));
-	kept = arena_copy(arena, buf_slice(&text));
-	buf_deinit(&text);
-	return (kept);
+	return (arena_take(arena, &text));
 }
 
 static void

@@ -37,30 +37,20 @@ name_compare(const void *a, const void *b)
 	return (slice_compare(x->key, y->key));
 }
 
-static int
-tag_compare(const void *a, const void *b)
-{
-	return (
-	    slice_compare(*(const struct slice *)a, *(const struct slice *)b));
-}
-
 /* Returns a text like "a,b". */
 static struct slice
 tags_text(const struct slice_list *tags, struct arena *arena)
 {
 	struct buf text = { 0 };
-	struct slice kept;
 	size_t i;
 
 	if (tags->count > 0)
 		qsort(tags->items, tags->count, sizeof(struct slice),
-		    tag_compare);
+		    slice_order);
 	for (i = 0; i < tags->count; i++)
 		buf_printf(&text, "%s%.*s", i > 0 ? "," : "",
 		    SLICE_ARGS(tags->items[i]));
-	kept = arena_copy(arena, buf_slice(&text));
-	buf_deinit(&text);
-	return (kept);
+	return (arena_take(arena, &text));
 }
 
 static void

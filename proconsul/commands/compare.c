@@ -1,6 +1,6 @@
 /*
  * `compare`: names the differences between two clusters. It compares the JSON
- * of the HTTP API, not our structs, so it also sees what a later Consul adds.
+ * of the HTTP API, not our structs, so it also sees what a newer Consul adds.
  *
  * Memory  the answers about one kind of object, from both clusters
  * Tests   tests/cluster/compare_clusters_test.py
@@ -15,7 +15,7 @@
 #define UUID_REST  28 /* characters after the first group */
 #define MANAGEMENT "00000000-0000-0000-0000-000000000001"
 #define READ_ONLY  "00000000-0000-0000-0000-000000000002"
-#define KINDS_END  (kinds + sizeof(kinds) / sizeof(*kinds))
+#define KINDS_END  (kinds + COUNT_OF(kinds))
 #define HEADING	   "Kind            First    Other   Differ\n"
 
 struct compare_options {
@@ -90,15 +90,6 @@ struct comparison {
 	struct idmap objects;
 	struct object *first, **last; /* in the order of the answers */
 };
-
-static bool
-is_among(const char *words, struct slice word)
-{
-	for (const char *at = words; (at = strchr(at, ' ')) != NULL; at++)
-		if (slice_equal(slice(at + 1, strcspn(at + 1, " ")), word))
-			return (word.size > 0);
-	return (false);
-}
 
 /* Returns the answer, which is null if the cluster has no such objects. On
  * failure returns NULL, and run->why is set. */
@@ -275,7 +266,7 @@ value_hash(uint64_t seed, const struct json *json, bool is_exact)
 		return (0);
 	DOC_FOREACH(child, json) {
 		one = value_hash(
-		    seed, child, is_exact || is_among(maps, json->key));
+		    seed, child, is_exact || slice_is_among(json->key, maps));
 		if (json->kind == JSON_ARRAY)
 			sum = hash_bytes(seed + sum, slice(&one, sizeof(one)));
 		else if (one != 0)
@@ -295,11 +286,11 @@ field_differs(struct comparison *c, struct object *o, const char *key)
 
 	/* Consul shows an intention that was written as an entry without an
 	 * ID, and with the Meta of the entry, which is compared there. */
-	if (is_kind(c, "intention") && is_among(" ID Meta ", name) &&
+	if (is_kind(c, "intention") && slice_is_among(name, "ID Meta") &&
 	    (doc_is(o->sides[0], "ID", "") || doc_is(o->sides[1], "ID", "")))
 		return (false);
-	return (!is_among(" CreateIndex ModifyIndex Hash ", name) &&
-		!is_among(c->kind->ignored, name) &&
+	return (!slice_is_among(name, "CreateIndex ModifyIndex Hash") &&
+		!slice_is_among(name, c->kind->ignored) &&
 		value_hash(c->seed, json_get(o->sides[0], key), false) !=
 		    value_hash(c->seed, json_get(o->sides[1], key), false));
 }

@@ -116,7 +116,7 @@ entry_shown(struct run *run, const struct json *entry)
 		"Splits", "Services" };
 	struct json *shown = doc_copy(run, entry, JSON_OBJECT);
 
-	for (size_t i = 0; i < sizeof(optional) / sizeof(*optional); i++)
+	for (size_t i = 0; i < COUNT_OF(optional); i++)
 		if (doc_is(entry, optional[i], "") &&
 		    doc_first(json_get(entry, optional[i])) == NULL)
 			doc_set(run, shown, optional[i], NULL);

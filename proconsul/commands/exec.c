@@ -217,8 +217,7 @@ put_for_id(struct run *run, struct request *request, const char **out)
 	if (id == NULL || id->text.size == 0) {
 		/* The ID names the keys that are deleted at the end: an empty
 		 * one would delete all below the prefix. */
-		buf_put_text(&run->why, "no ID in the answer");
-		return (ERR_INVALID);
+		return (FAIL(&run->why, ERR_INVALID, "no ID in the answer"));
 	}
 	*out = arena_text(&run->arena, id->text);
 	return (ERR_OK);
@@ -299,11 +298,9 @@ job_upload(struct exec *x)
 	struct response response;
 	enum err err;
 
-	if (*key == '/') {
-		buf_printf(&run->why,
-		    "Invalid key. Key must not begin with a '/': %s", key);
-		return (ERR_INVALID);
-	}
+	if (*key == '/')
+		return (FAIL(&run->why, ERR_INVALID,
+		    "Invalid key. Key must not begin with a '/': %s", key));
 	job_put(x, &body);
 	request_init_key(&request, &run->arena, "PUT", slice_of_text(key));
 	request_param(&request, "acquire", x->session);
@@ -373,8 +370,7 @@ command_read(struct exec *x)
 
 	for (int i = 0; i < run->argc; i++)
 		buf_printf(&line, "%s%s", i > 0 ? " " : "", run->argv[i]);
-	x->command = arena_text(&run->arena, buf_slice(&line));
-	buf_deinit(&line);
+	x->command = arena_take_text(&run->arena, &line);
 	if (strcmp(x->command, "-") == 0) {
 		if (!x->options->uses_shell) {
 			say_error("Cannot configure -shell=false when reading "

@@ -22,8 +22,7 @@ intention_set_side(
 	doc_set_text(run, doc, run_printf(run, "%sName", side), name);
 	if (strchr(target, '/') == strrchr(target, '/'))
 		return (true);
-	buf_put_text(&run->why, "target can contain at most one '/'");
-	return (false);
+	return (FAIL(&run->why, false, "target can contain at most one '/'"));
 }
 
 static const char *
@@ -98,7 +97,7 @@ of_arguments(struct run *run)
 	return (NULL);
 }
 
-/* Like doc_ask(), for a stored intention. A later Consul gives those of entries
+/* Like doc_ask(), for a stored intention. A newer Consul gives those of entries
  * no ID, so they are named by their ends. */
 static const struct json *
 stored_ask(struct run *run, const char *method, const struct json *stored,
@@ -306,7 +305,7 @@ list_work(struct run *run, const void *options)
 {
 	static const char *const heads[] = { "ID", "Source", "Action",
 		"Destination", "Precedence" };
-	const size_t width = sizeof(heads) / sizeof(*heads);
+	const size_t width = COUNT_OF(heads);
 	const struct mesh_options *o = options;
 	const struct json *all;
 	struct table table;

@@ -7,13 +7,11 @@
 #define GOSSIP_KEY_BYTES 32
 
 static int
-keygen_work(struct run *run, const void *options)
+keygen_work(struct run *run UNUSED, const void *options UNUSED)
 {
 	uint8_t key[GOSSIP_KEY_BYTES];
 	struct buf text = { 0 };
 
-	(void)run;
-	(void)options;
 	/* A request this small is never cut short. */
 	if (getrandom(key, sizeof(key), 0) != (ssize_t)sizeof(key))
 		return (say_error("Error reading random data: %m"));

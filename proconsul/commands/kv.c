@@ -16,8 +16,8 @@ kv_key_check(const char *key, struct buf *why)
 {
 	if (*key != '/')
 		return (ERR_OK);
-	buf_printf(why, "Invalid key. Key must not begin with a '/': %s", key);
-	return (ERR_INVALID);
+	return (FAIL(why, ERR_INVALID,
+	    "Invalid key. Key must not begin with a '/': %s", key));
 }
 
 enum err

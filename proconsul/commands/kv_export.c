@@ -75,17 +75,12 @@ record_take(struct pass *p, struct slice body, struct buf *why)
 	struct dir_entry entry;
 
 	arena_reset(&p->arena);
-	if (type_decode_all(&dir_entry_type, body, &p->arena, &entry) !=
-	    ERR_OK) {
-		buf_put_text(why, "the record of a key is damaged");
-		return (false);
-	}
+	if (type_decode_all(&dir_entry_type, body, &p->arena, &entry) != ERR_OK)
+		return (FAIL(why, false, "the record of a key is damaged"));
 	if (!slice_starts_with(entry.key, p->prefix))
 		return (true);
-	if (space.size > 0 && !slice_is(space, "default")) {
-		buf_put_text(why, "a key is in a namespace");
-		return (false);
-	}
+	if (space.size > 0 && !slice_is(space, "default"))
+		return (FAIL(why, false, "a key is in a namespace"));
 	if (p->prints)
 		print_pair(&(struct api_kv_pair){ .key = entry.key,
 			       .flags = entry.flags,

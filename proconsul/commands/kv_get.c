@@ -46,8 +46,7 @@ printed_value(const struct api_kv_pair *pair, const struct kv_get_options *o,
 
 	if (o->is_base64) {
 		base64_encode(value, &text);
-		value = arena_copy(arena, buf_slice(&text));
-		buf_deinit(&text);
+		value = arena_take(arena, &text);
 	}
 	return (value);
 }

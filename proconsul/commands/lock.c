@@ -114,16 +114,13 @@ static const char *
 name_make(struct run *run, const char *prefix)
 {
 	struct buf name = { 0 };
-	const char *made;
 	int i;
 
 	buf_put_text(&name, "Consul lock for '");
 	for (i = 1; i < run->argc; i++)
 		buf_printf(&name, "%s%s", i > 1 ? " " : "", run->argv[i]);
 	buf_printf(&name, "' at '%s'", prefix);
-	made = arena_text(&run->arena, buf_slice(&name));
-	buf_deinit(&name);
-	return (made);
+	return (arena_take_text(&run->arena, &name));
 }
 
 /* --- While the lock is held. --- */

@@ -190,11 +190,9 @@ lock_key_remove(struct lock *l)
 	}
 	if (pair.key.size == 0)
 		return (ERR_OK);
-	if (pair.flags != LOCK_FLAGS) {
-		buf_put_text(
-		    &l->run->why, "Existing key does not match lock use");
-		return (ERR_INVALID);
-	}
+	if (pair.flags != LOCK_FLAGS)
+		return (FAIL(&l->run->why, ERR_INVALID,
+		    "Existing key does not match lock use"));
 	if (pair.session.size > 0)
 		return (ERR_EXISTS);
 	request_init_key(

@@ -45,10 +45,9 @@ holders_read(struct lock *l, struct arena *arena, struct slice value,
 	out->names = arena_array(arena, HOLDERS_MAX + 1, sizeof(*out->names));
 	if (value.size == 0)
 		return (ERR_OK);
-	if (json_parse_all(value, arena, &json, why) != ERR_OK) {
-		buf_printf(&l->run->why, "lock decoding failed: %s", why);
-		return (ERR_INVALID);
-	}
+	if (json_parse_all(value, arena, &json, why) != ERR_OK)
+		return (FAIL(&l->run->why, ERR_INVALID,
+		    "lock decoding failed: %s", why));
 	limit = json_get(json, "Limit");
 	holders = json_get(json, "Holders");
 	if (limit != NULL && limit->kind == JSON_NUMBER)
@@ -171,11 +170,9 @@ holders_find(struct lock *l, struct arena *arena,
 		if (slice_is(pairs->list.items[i].key, l->key))
 			pair = &pairs->list.items[i];
 	}
-	if (pair != NULL && pair->flags != SEMAPHORE_FLAGS) {
-		buf_put_text(
-		    &l->run->why, "Existing key does not match semaphore use");
-		return (ERR_INVALID);
-	}
+	if (pair != NULL && pair->flags != SEMAPHORE_FLAGS)
+		return (FAIL(&l->run->why, ERR_INVALID,
+		    "Existing key does not match semaphore use"));
 	err = holders_read(
 	    l, arena, pair == NULL ? SLICE("") : pair->value, holders);
 	if (err != ERR_OK)
@@ -261,13 +258,11 @@ holders_join(struct lock *l, const struct api_kv_pairs *pairs, uint64_t *index,
 	err = holders_find(l, &l->scratch, pairs, &holders, &modify_index);
 	if (err != ERR_OK)
 		return (err);
-	if (holders.limit != l->limit) {
-		buf_printf(&l->run->why,
+	if (holders.limit != l->limit)
+		return (FAIL(&l->run->why, ERR_INVALID,
 		    "semaphore limit conflict (lock: %" PRId64
 		    ", local: %" PRId64 ")",
-		    holders.limit, l->limit);
-		return (ERR_INVALID);
-	}
+		    holders.limit, l->limit));
 	/* A write whose answer was lost may have added us. */
 	*is_held = holders_have(&holders, slice_of_text(l->session));
 	if (*is_held || holders.count >= (size_t)l->limit)

@@ -1,9 +1,9 @@
 /* `maint`: maintenance mode of the node or of a service, and instances that are
  * out of traffic; set or shown. */
+#include "common/base/url.h"
 #include "common/model/api_types.h"
 #include "proconsul/lib/client_servers.h"
 #include "proconsul/lib/doc.h"
-#include "proconsul/lib/url.h"
 
 #define NODE_CHECK_ID	     "_node_maintenance"
 #define SERVICE_CHECK_PREFIX "_service_maintenance:"
@@ -186,8 +186,8 @@ node_read(struct run *run, const char *route, const char *node)
 		return (NULL);
 	if (!response.is_filtered)
 		return (run_parse(run, response.body));
-	buf_put_text(&run->why, "the token may not read all of its services");
-	return (NULL);
+	return (FAIL(
+	    &run->why, NULL, "the token may not read all of its services"));
 }
 
 /* Mark the sidecars among the instances, or all others. One that is out already

@@ -48,8 +48,7 @@ static const char *const statuses[] = { "none", "alive", "leaving", "left",
 static const char *
 status_name(const struct api_member *m)
 {
-	if (m->status < 0 ||
-	    (size_t)m->status >= sizeof(statuses) / sizeof(statuses[0]))
+	if (m->status < 0 || (size_t)m->status >= COUNT_OF(statuses))
 		return ("unknown");
 	return (statuses[m->status]);
 }
@@ -154,14 +153,6 @@ print_standard(struct run *run, const struct members_options *o,
 	table_print(&t, 2, stdout);
 }
 
-static int
-pair_compare(const void *a, const void *b)
-{
-	const struct pair *x = a, *y = b;
-
-	return (slice_compare(x->key, y->key));
-}
-
 /* Returns a text like "acls=0,build=1.8.7:,...", which always includes the
  * segment. */
 static struct slice
@@ -171,7 +162,6 @@ tags_text(const struct api_member *m, const struct members_options *o,
 	struct pair *tags =
 	    arena_array(arena, m->tags.count + 1, sizeof(*tags));
 	struct buf text = { 0 };
-	struct slice kept;
 	size_t i, count = 0;
 
 	for (i = 0; i < m->tags.count; i++) {
@@ -179,13 +169,11 @@ tags_text(const struct api_member *m, const struct members_options *o,
 			tags[count++] = m->tags.items[i];
 	}
 	tags[count++] = (struct pair){ SLICE("segment"), segment_of(m, o) };
-	qsort(tags, count, sizeof(*tags), pair_compare);
+	qsort(tags, count, sizeof(*tags), slice_order);
 	for (i = 0; i < count; i++)
 		buf_printf(&text, "%s%.*s=%.*s", i > 0 ? "," : "",
 		    SLICE_ARGS(tags[i].key), SLICE_ARGS(tags[i].value));
-	kept = arena_copy(arena, buf_slice(&text));
-	buf_deinit(&text);
-	return (kept);
+	return (arena_take(arena, &text));
 }
 
 static void

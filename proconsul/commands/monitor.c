@@ -27,9 +27,8 @@ static const struct flag flags[] = {
 /* clang-format on */
 
 static void
-on_lines(void *arg, struct slice bytes)
+on_lines(void *arg UNUSED, struct slice bytes)
 {
-	(void)arg;
 	fwrite(bytes.data, 1, bytes.size, stdout);
 	fflush(stdout);
 }

@@ -37,7 +37,7 @@ static const char *const state_lines[][2] = {
 static void
 print_state(struct run *run, const struct json *state)
 {
-	for (size_t i = 0; i < sizeof(state_lines) / sizeof(*state_lines); i++)
+	for (size_t i = 0; i < COUNT_OF(state_lines); i++)
 		printf("%-30s%s\n", state_lines[i][0],
 		    doc_text(run, state, state_lines[i][1]));
 	puts("Voters:");
@@ -46,8 +46,7 @@ print_state(struct run *run, const struct json *state)
 	puts("Servers:");
 	DOC_FOREACH(server, json_get(state, "Servers")) {
 		printf("   %.*s\n", SLICE_ARGS(server->key));
-		for (size_t i = 0;
-		     i < sizeof(server_lines) / sizeof(*server_lines); i++)
+		for (size_t i = 0; i < COUNT_OF(server_lines); i++)
 			printf("      %-17s%s\n", server_lines[i][0],
 			    doc_text(run, server, server_lines[i][1]));
 	}

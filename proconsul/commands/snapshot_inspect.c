@@ -63,7 +63,7 @@ struct inspection {
 	struct records records;
 	struct convert convert;
 	struct shares types, keys;
-	struct buf removals; /* commands for what a later Consul cannot take */
+	struct buf removals; /* commands for what a newer Consul cannot take */
 	uint64_t size;	     /* of the state so far */
 };
 
@@ -194,13 +194,12 @@ removal_note(struct buf *out, struct run *run, const struct record *r)
 }
 
 static bool
-on_state(void *arg, struct slice bytes, struct buf *why)
+on_state(void *arg, struct slice bytes, struct buf *why UNUSED)
 {
 	struct inspection *in = arg;
 	struct buf converted = { 0 };
 	struct record record;
 
-	(void)why;
 	in->size += bytes.size;
 	records_put(&in->records, bytes);
 	while (records_next(&in->records, &record)) {

@@ -204,7 +204,7 @@ is_address_local(void)
 		return (true);
 	if ((scheme_end = strstr(address, "://")) != NULL)
 		address = scheme_end + 3;
-	for (size_t i = 0; i < sizeof(hosts) / sizeof(*hosts); i++)
+	for (size_t i = 0; i < COUNT_OF(hosts); i++)
 		if (strncmp(address, hosts[i], strlen(hosts[i])) == 0)
 			return (true);
 	return (false);

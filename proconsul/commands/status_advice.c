@@ -49,7 +49,7 @@ static const struct {
 const char *
 status_advice(const struct slice_list *unknown)
 {
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+	for (size_t i = 0; i < COUNT_OF(rows); i++)
 		for (size_t k = 0; k < unknown->count; k++)
 			if (memmem(unknown->items[k].data,
 				unknown->items[k].size, rows[i].words,

@@ -1,7 +1,7 @@
 /* Parses the lists of agents of `tls init`; see tls_agents.h. */
+#include "common/base/ip.h"
 #include "tls_agents.h"
 
-#include <arpa/inet.h>
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
@@ -28,15 +28,6 @@ is_host_name(const char *text)
 	return (label > 0);
 }
 
-bool
-is_ip_address(const char *text)
-{
-	struct in6_addr address;
-
-	return (inet_pton(AF_INET, text, &address) == 1 ||
-		inet_pton(AF_INET6, text, &address) == 1);
-}
-
 /* Whether a certificate for this name passes for that of a server. */
 static bool
 is_server_name(const char *name, const char *domain)
@@ -53,8 +44,7 @@ static enum err
 refuse(const char *text, const char *fault, struct buf *why)
 {
 	buf_put_quoted(why, slice_of_text(text));
-	buf_printf(why, " %s", fault);
-	return (ERR_INVALID);
+	return (FAIL(why, ERR_INVALID, " %s", fault));
 }
 
 static enum err
@@ -75,7 +65,7 @@ static enum err
 host_add(
     struct order *order, const char *host, struct arena *arena, struct buf *why)
 {
-	if (is_ip_address(host)) {
+	if (ip_is_valid(slice_of_text(host))) {
 		flag_list_add(&order->addresses, host, arena);
 		return (ERR_OK);
 	}
@@ -117,7 +107,7 @@ agent_parse(
 		return (ERR_INVALID);
 	agent->node = node;
 	err = name_check(order, node, why);
-	if (is_ip_address(node))
+	if (ip_is_valid(slice_of_text(node)))
 		flag_list_add(&order->addresses, node, arena);
 	else
 		order->optional_name = node;

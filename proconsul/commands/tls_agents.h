@@ -25,6 +25,5 @@ MUST_CHECK enum err named_agents_parse(const char *list,
 /* Whether the text is made of labels of letters, digits, "-" and "_", with one
  * dot between each two. */
 bool is_host_name(const char *);
-bool is_ip_address(const char *);
 
 #endif

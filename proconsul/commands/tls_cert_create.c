@@ -70,7 +70,8 @@ trimmed(struct arena *arena, struct flag_list list)
 	struct flag_list out = { 0 };
 
 	for (size_t i = 0; i < list.count; i++) {
-		struct slice text = slice_trim(slice_of_text(list.items[i]));
+		struct slice text =
+		    slice_trim_space(slice_of_text(list.items[i]));
 
 		if (text.size > 0)
 			flag_list_add(&out, arena_text(arena, text), arena);

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdarg.h>
 
+#include "common/base/ip.h"
 #include "proconsul/lib/client_target.h"
 #include "tls_agents.h"
 #include "tls_pair.h"
@@ -170,7 +171,7 @@ host_split(struct run *run, const char *address, int64_t *port)
 	struct slice host = host_without_port(address);
 	const char *text;
 
-	if (is_ip_address(address))
+	if (ip_is_valid(slice_of_text(address)))
 		return (address);
 	if (address[host.size] == ':' &&
 	    (*port = port_of(address + host.size + 1)) == 0)
@@ -181,7 +182,8 @@ host_split(struct run *run, const char *address, int64_t *port)
 	else if (slice_ends_with(host, SLICE(".")))
 		host.size--;
 	text = *address == ':' ? "localhost" : arena_text(&run->arena, host);
-	return (is_ip_address(text) || is_host_name(text) ? text : NULL);
+	return (ip_is_valid(slice_of_text(text)) || is_host_name(text) ? text
+								       : NULL);
 }
 
 static int
@@ -215,7 +217,7 @@ try_ports(struct checkup *c, const struct client_target *target)
 
 	/* A server mostly has its API on 127.0.0.1, and RPC elsewhere. */
 	advertised = text_of(c, member(member(c->self, "Member"), "Addr"));
-	if (c->run->argc == 0 && is_ip_address(advertised))
+	if (c->run->argc == 0 && ip_is_valid(slice_of_text(advertised)))
 		c->probes[PORT_RPC].host = advertised;
 	c->probes[PORT_RPC].name = server_name(c);
 	try_port(c, PORT_RPC);

@@ -1,4 +1,5 @@
 /* Makes and signs certificates with OpenSSL; see tls_issue.h. */
+#include "common/base/ip.h"
 #include "tls_issue.h"
 
 #include <arpa/inet.h>
@@ -124,12 +125,10 @@ static enum err
 terms_check(struct validity validity, struct flag_list names, struct buf *why)
 {
 	if (validity.days > VALIDITY_DAYS_MAX ||
-	    validity.days < -VALIDITY_DAYS_MAX) {
-		buf_printf(why,
+	    validity.days < -VALIDITY_DAYS_MAX)
+		return (FAIL(why, ERR_INVALID,
 		    "%" PRId64 " days are out of range: the limit is %d",
-		    validity.days, VALIDITY_DAYS_MAX);
-		return (ERR_INVALID);
-	}
+		    validity.days, VALIDITY_DAYS_MAX));
 	for (size_t i = 0; i < names.count; i++) {
 		for (const char *p = names.items[i]; *p != '\0'; p++) {
 			if (*p >= ' ' && *p <= '~')
@@ -363,34 +362,30 @@ order_check(const struct key_pair *authority, const struct order *order,
 	const char *fault = NULL;
 
 	for (size_t i = 0; i < order->addresses.count; i++) {
-		if (is_ip_address(order->addresses.items[i]))
+		if (ip_is_valid(slice_of_text(order->addresses.items[i])))
 			continue;
-		buf_printf(why,
+		return (FAIL(why, ERR_INVALID,
 		    "failed to parse certificate: \"%s\" is not an IP address",
-		    order->addresses.items[i]);
-		return (ERR_INVALID);
+		    order->addresses.items[i]));
 	}
 	if (openssl.X509_check_private_key(
 		authority->certificate, authority->key) != 1)
 		fault = "the key is not that of the CA";
 	else if (openssl.X509_check_ca(authority->certificate) == 0)
 		fault = "the signing certificate is not a CA";
-	if (fault != NULL) {
-		buf_printf(why,
+	if (fault != NULL)
+		return (FAIL(why, ERR_INVALID,
 		    "x509: certificate signed by unknown authority (%s)",
-		    fault);
-		return (ERR_INVALID);
-	}
+		    fault));
 	for (size_t i = 0; i < order->names.count; i++) {
 		if (permits(authority->certificate, order->names.items[i]))
 			continue;
-		buf_printf(why,
+		return (FAIL(why, ERR_INVALID,
 		    "x509: a root or intermediate certificate is not "
 		    "authorized "
 		    "to sign for this name: DNS name \"%s\" is not permitted "
 		    "by any constraint",
-		    order->names.items[i]);
-		return (ERR_INVALID);
+		    order->names.items[i]));
 	}
 	return (ERR_OK);
 }

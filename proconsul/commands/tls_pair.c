@@ -49,8 +49,7 @@ read_whole(struct run *run, const char *path, struct slice *out)
 	enum err err = user_file_read_text(path, &content, &run->why);
 
 	if (err == ERR_OK)
-		*out = arena_copy(&run->arena, buf_slice(&content));
-	buf_deinit(&content);
+		*out = arena_take(&run->arena, &content);
 	return (err);
 }
 

@@ -1,4 +1,5 @@
 /* Connects to a port and notes what happens; see tls_probe.h. */
+#include "common/base/ip.h"
 #include "tls_probe.h"
 
 #include <errno.h>
@@ -32,16 +33,6 @@ struct attempt {
 	SSL *ssl; /* owned; NULL in the clear */
 	struct buf answer;
 };
-
-/* Move a text into the arena. */
-static const char *
-keep(const struct attempt *a, struct buf *text)
-{
-	const char *kept = arena_text(a->arena, buf_slice(text));
-
-	buf_deinit(text);
-	return (kept);
-}
 
 static bool
 wait_for(const struct attempt *a, short events)
@@ -97,7 +88,8 @@ dial(struct attempt *a)
 	int error;
 
 	buf_put_decimal(&text, (uint64_t)a->probe->port);
-	error = getaddrinfo(a->probe->host, keep(a, &text), &hints, &all);
+	error = getaddrinfo(
+	    a->probe->host, arena_take_text(a->arena, &text), &hints, &all);
 	if (error != 0) {
 		a->found->unreachable = gai_strerror(error);
 		return (false);
@@ -111,7 +103,7 @@ dial(struct attempt *a)
 	if (error == 0)
 		return (true);
 	errno_put(&text, a->found->is_closed ? ECONNREFUSED : error);
-	a->found->unreachable = keep(a, &text);
+	a->found->unreachable = arena_take_text(a->arena, &text);
 	return (false);
 }
 
@@ -130,7 +122,7 @@ may_retry(struct attempt *a, int result, short events)
 		events = kind == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT;
 		if (kind == SSL_ERROR_SSL) {
 			tls_text_error(openssl.ERR_peek_last_error(), &text);
-			a->found->failure = keep(a, &text);
+			a->found->failure = arena_take_text(a->arena, &text);
 		}
 	}
 	if (is_blocked && wait_for(a, events))
@@ -155,10 +147,11 @@ on_chain(X509_STORE_CTX *chain, void *arg)
 	found->end = tls_wall(openssl.X509_get0_notAfter(own));
 	found->chain_end = found->end;
 	if (!tls_verify(chain, &demand, &found->chain_end, &text))
-		found->distrust = keep(a, &text);
+		found->distrust = arena_take_text(a->arena, &text);
 	tls_text_names(own, GEN_DNS, &text);
 	tls_text_names(own, GEN_IPADD, &text);
-	found->names = text.size > 0 ? keep(a, &text) : "none";
+	found->names =
+	    text.size > 0 ? arena_take_text(a->arena, &text) : "none";
 	openssl.X509_NAME_oneline(
 	    openssl.X509_get_issuer_name(own), issuer, sizeof(issuer));
 	found->issuer =
@@ -166,17 +159,16 @@ on_chain(X509_STORE_CTX *chain, void *arg)
 	buf_printf(&text, "%s, %s", openssl.SSL_get_version(a->ssl),
 	    openssl.SSL_CIPHER_standard_name(
 		openssl.SSL_get_pending_cipher(a->ssl)));
-	found->cipher = keep(a, &text);
+	found->cipher = arena_take_text(a->arena, &text);
 	openssl.ERR_clear_error();
 	return (1);
 }
 
 static int
-on_certificate_request(SSL *ssl, void *arg)
+on_certificate_request(SSL *ssl UNUSED, void *arg)
 {
 	struct findings *found = arg;
 
-	(void)ssl;
 	found->wants_certificate = true;
 	return (1);
 }
@@ -199,7 +191,7 @@ handshake(struct attempt *a, enum manner manner)
 	if (manner == WITHOUT_CERTIFICATE)
 		openssl.SSL_certs_clear(a->ssl);
 	openssl.SSL_set_cert_cb(a->ssl, on_certificate_request, a->found);
-	if (name != NULL && !is_ip_address(name))
+	if (name != NULL && !ip_is_valid(slice_of_text(name)))
 		openssl.SSL_set_tlsext_host_name(
 		    a->ssl, arena_text(a->arena, slice_of_text(name)));
 	while ((result = openssl.SSL_connect(a->ssl)) != 1) {

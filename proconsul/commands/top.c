@@ -92,7 +92,7 @@ rows_print(struct arena *arena, const struct top_options *o, const char *first,
 		"     MiB", last };
 	struct table t;
 
-	table_init(&t, arena, sizeof(heads) / sizeof(*heads));
+	table_init(&t, arena, COUNT_OF(heads));
 	for (size_t i = 0; i < t.column_count; i++)
 		table_add_text(&t, heads[i]);
 	if (count > 0)

@@ -19,13 +19,12 @@ static const struct flag flags[] = {
 /* clang-format on */
 
 static int
-version_work(struct run *run, const void *options)
+version_work(struct run *run UNUSED, const void *options)
 {
 	const struct version_options *o = options;
 	const char *chosen = getenv(TODAY_VARIABLE), *version;
 	bool is_today = false;
 
-	(void)run;
 	if (chosen != NULL &&
 	    !config_today_parse(slice_of_text(chosen), &is_today))
 		return (say_error(

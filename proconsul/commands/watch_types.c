@@ -56,20 +56,19 @@ type_named(const char *name, const struct watch_type **out, struct buf *why)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+	for (i = 0; i < COUNT_OF(types); i++) {
 		if (strcmp(types[i].name, name) == 0) {
 			*out = &types[i];
 			return (ERR_OK);
 		}
 	}
-	for (i = 0; i < sizeof(not_in_cli) / sizeof(not_in_cli[0]); i++) {
+	for (i = 0; i < COUNT_OF(not_in_cli); i++) {
 		if (strcmp(not_in_cli[i].name, name) == 0) {
 			*out = &not_in_cli[i];
 			return (ERR_OK);
 		}
 	}
-	buf_printf(why, "Unsupported watch type: %s", name);
-	return (ERR_INVALID);
+	return (FAIL(why, ERR_INVALID, "Unsupported watch type: %s", name));
 }
 
 /* Refuse parameters that this type does not take. */
@@ -100,13 +99,11 @@ watch_check(const struct watch_options *o, const struct watch_type **out,
 	const struct watch_type *type;
 	bool ignored;
 
-	if (*passing != '\0' && flag_parse_bool(passing, &ignored) != ERR_OK) {
-		buf_printf(why,
+	if (*passing != '\0' && flag_parse_bool(passing, &ignored) != ERR_OK)
+		return (FAIL(why, ERR_INVALID,
 		    "Failed to parse passingonly flag: strconv.ParseBool: "
 		    "parsing \"%s\": invalid syntax",
-		    passing);
-		return (ERR_INVALID);
-	}
+		    passing));
 	if (type_named(o->type, &type, why) != ERR_OK)
 		return (ERR_INVALID);
 	if (type->needs >= 0 && !is_given(o, type->needs)) {
@@ -114,17 +111,14 @@ watch_check(const struct watch_options *o, const struct watch_type **out,
 		return (ERR_INVALID);
 	}
 	if (strcmp(type->name, "checks") == 0 && is_given(o, WATCH_SERVICE) &&
-	    is_given(o, WATCH_STATE)) {
-		buf_put_text(why, "Cannot specify service and state");
-		return (ERR_INVALID);
-	}
+	    is_given(o, WATCH_STATE))
+		return (
+		    FAIL(why, ERR_INVALID, "Cannot specify service and state"));
 	if (parameters_check(type, o, why) != ERR_OK)
 		return (ERR_INVALID);
-	if (type->answer == NULL) {
-		buf_printf(why, "Type %s is not supported in the CLI tool",
-		    type->name);
-		return (ERR_INVALID);
-	}
+	if (type->answer == NULL)
+		return (FAIL(why, ERR_INVALID,
+		    "Type %s is not supported in the CLI tool", type->name));
 	*out = type;
 	return (ERR_OK);
 }
@@ -146,15 +140,14 @@ checks_request(const struct watch_options *o, struct arena *arena,
 	}
 	if (*state == '\0')
 		state = "any";
-	for (i = 0; i < sizeof(states) / sizeof(states[0]); i++) {
+	for (i = 0; i < COUNT_OF(states); i++) {
 		if (strcmp(states[i], state) == 0) {
 			request_init_name(request, arena, "GET",
 			    "/v1/health/state/", slice_of_text(state));
 			return (ERR_OK);
 		}
 	}
-	buf_printf(why, "Unsupported state: %s", state);
-	return (ERR_INVALID);
+	return (FAIL(why, ERR_INVALID, "Unsupported state: %s", state));
 }
 
 enum err

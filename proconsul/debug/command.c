@@ -57,7 +57,7 @@ static const char *const captures[] = { "agent", "cluster", "host", "logs",
 static bool
 capture_add(struct debug *d, const char *name)
 {
-	for (size_t i = 0; i < sizeof(captures) / sizeof(*captures); i++)
+	for (size_t i = 0; i < COUNT_OF(captures); i++)
 		if (strcmp(name, captures[i]) == 0) {
 			d->captures |= 1U << i;
 			return (true);
@@ -177,7 +177,7 @@ static void
 missing_put(struct debug *d, struct part *p, struct buf *out)
 {
 	struct slice why =
-	    scrub_text(&d->secrets, slice_trim(buf_slice(&p->why)));
+	    scrub_text(&d->secrets, slice_trim_space(buf_slice(&p->why)));
 
 	buf_printf(
 	    out, "    %s%s: ", p->name, p->text.size > 0 ? " (in part)" : "");

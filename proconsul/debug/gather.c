@@ -170,8 +170,8 @@ turn(struct debug *d, struct instant begun, int signals)
 	nfds_t count = 1;
 	bool is_busy = false;
 
-	for (struct part *p = d->parts;
-	     p != NULL && count < sizeof(fds) / sizeof(*fds); p = p->next) {
+	for (struct part *p = d->parts; p != NULL && count < COUNT_OF(fds);
+	     p = p->next) {
 		if (p->make != NULL && !instant_before(instant_now(),
 					   instant_add(begun, p->delay)))
 			part_begin(d, p);

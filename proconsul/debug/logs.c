@@ -19,12 +19,11 @@
 /* --- Files. --- */
 
 static int
-file_make(struct debug *d, const struct part *p)
+file_make(struct debug *d UNUSED, const struct part *p)
 {
 	struct buf text = { 0 };
 	struct slice lines;
 
-	(void)d;
 	if (!debug_file_read(p->source, LOG_BYTES_MAX, &text))
 		return (say_error("%s: %s", p->source,
 		    errno == EINVAL ? "not a regular file" : strerror(errno)));
@@ -95,8 +94,8 @@ section_get(struct run *run, const char *section, const char *key)
 	at += strspn(at, " \t");
 	if (*at++ != '=')
 		return (section_get(run, at - 1, key));
-	return (
-	    arena_text(&run->arena, slice_trim(slice(at, strcspn(at, ";\n")))));
+	return (arena_text(
+	    &run->arena, slice_trim_space(slice(at, strcspn(at, ";\n")))));
 }
 
 /* `section` begins with the name of a program. */
@@ -150,10 +149,8 @@ supervisord_add(struct debug *d, size_t *count)
 /* --- The journal, and the monitor. --- */
 
 static int
-journal_make(struct debug *d, const struct part *p)
+journal_make(struct debug *d UNUSED, const struct part *p UNUSED)
 {
-	(void)d;
-	(void)p;
 	execlp("journalctl", "journalctl", "--no-pager", "--lines=20000",
 	    "--output=short-iso-precise", "--unit=proconsul*",
 	    "--unit=consul.service", (char *)NULL);

@@ -95,12 +95,11 @@ status_make(struct debug *d, const struct part *p)
 
 /* Differences are a result, so only what `audit` prints as an error counts. */
 static int
-audit_make(struct debug *d, const struct part *p)
+audit_make(struct debug *d, const struct part *p UNUSED)
 {
 	char *argv[] = { run_printf(d->run, "-long"),
 		run_printf(d->run, "-run-dir=%s", d->run_dir), NULL };
 
-	(void)p;
 	(void)audit_run(2, argv);
 	return (0);
 }
@@ -152,7 +151,7 @@ parts_plan(struct debug *d)
 		    "no agent runs here, or several do: see -run-dir");
 	else if ((d->captures & CAPTURE_AGENT) != 0)
 		part_add(d, "audit.txt", "proconsul audit", audit_make);
-	for (size_t i = 0; i < sizeof(answers) / sizeof(*answers); i++)
+	for (size_t i = 0; i < COUNT_OF(answers); i++)
 		if ((d->captures & answers[i].capture) != 0)
 			part_add(
 			    d, answers[i].name, answers[i].path, answer_make)

@@ -123,13 +123,6 @@ secrets_allow(struct secrets *s, struct slice text)
 	set_add(s->arena, &s->harmless, text);
 }
 
-static int
-compare(const void *a, const void *b)
-{
-	return (
-	    slice_compare(*(const struct slice *)a, *(const struct slice *)b));
-}
-
 void
 secrets_seal(struct secrets *s)
 {
@@ -140,7 +133,7 @@ secrets_seal(struct secrets *s)
 	for (size_t i = 0; i < s->possible.count; i++)
 		if (bsearch(&s->possible.items[i], s->harmless.items,
 			s->harmless.count, sizeof(struct slice),
-			compare) == NULL)
+			slice_order) == NULL)
 			set_add(s->arena, &s->certain, s->possible.items[i]);
 	if (s->certain.count > 0)
 		slices_sort_unique(s->certain.items, &s->certain.count);
@@ -232,7 +225,7 @@ is_harmless_parameter(struct slice pair)
 		"pretty", "raw", "recurse", "stale", "wait", "wan" };
 
 	pair = slice_head(pair, span(pair, "=", false));
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+	for (size_t i = 0; i < COUNT_OF(names); i++)
 		if (slice_is(pair, names[i]))
 			return (true);
 	return (false);
@@ -287,7 +280,7 @@ tokens_mark(struct slice line, uint8_t *mask)
 	static const char *const starts[] = { "/v1/acl/token/", "/v1/acl/info/",
 		"/v1/acl/clone/", "/v1/acl/destroy/" };
 
-	for (size_t i = 0; i < sizeof(starts) / sizeof(*starts); i++) {
+	for (size_t i = 0; i < COUNT_OF(starts); i++) {
 		struct slice start = slice_of_text(starts[i]), token;
 
 		for (size_t at = 0; (at = find(line, start, at)) != SIZE_MAX;) {
@@ -311,7 +304,7 @@ rests_mark(struct slice line, uint8_t *mask)
 		" --hcl", "PRIVATE KEY-----" };
 	size_t end = line.size - (slice_ends_with(line, SLICE("\"}")) ? 2 : 0);
 
-	for (size_t i = 0; i < sizeof(starts) / sizeof(*starts); i++) {
+	for (size_t i = 0; i < COUNT_OF(starts); i++) {
 		size_t at = find(line, slice_of_text(starts[i]), 0);
 
 		if (at != SIZE_MAX && (at += strlen(starts[i])) < end)
@@ -331,7 +324,7 @@ scrub_parse_error(struct slice error)
 		{ "(line ", DIGITS ", column)" },
 	};
 
-	for (size_t i = 0; i < sizeof(forms) / sizeof(*forms); i++) {
+	for (size_t i = 0; i < COUNT_OF(forms); i++) {
 		size_t at = find(error, slice_of_text(forms[i].start), 0);
 		size_t size = strlen(forms[i].start);
 
@@ -394,8 +387,7 @@ scrub(const struct secrets *s, struct slice text, const char *line_end)
 			buf_put_u8(&out, text.data[i]);
 		else if (mask[i + 1] == 0)
 			buf_put_text(&out, SCRUB_HIDDEN);
-	text = arena_copy(s->arena, buf_slice(&out));
-	buf_deinit(&out);
+	text = arena_take(s->arena, &out);
 	free(mask);
 	return (text);
 }

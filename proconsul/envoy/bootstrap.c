@@ -58,7 +58,7 @@ usual_form(struct run *run, const struct bootstrap *b)
 		      *b->name_space != '\0' ? text_escape(run, b->name_space)
 					     : "default",
 		      text_escape(run, b->envoy_version)));
-	for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(members); i++)
 		buf_put_text(
 		    &out, text_member(run, members[i][0], members[i][1]));
 	buf_put_text(&out, "}\n");

@@ -341,7 +341,7 @@ grpc_choose(struct run *run, const struct envoy_options *o, struct bootstrap *b)
 static bool
 authorities_take(struct run *run, struct slice pem, const char **out)
 {
-	if (pem.size > 0 && slice_trim(pem).size == 0)
+	if (pem.size > 0 && slice_trim_space(pem).size == 0)
 		return (run_explain(
 		    run, "Error loading from CAPath: no CAs found"));
 	*out = arena_text(&run->arena, pem);

@@ -34,9 +34,8 @@ errno_explain(struct run *run, const char *doing, const char *what)
 /* --- The writer. --- */
 
 static void
-on_give_up(int number)
+on_give_up(int number UNUSED)
 {
-	(void)number;
 	unlink(pipe_path);
 	_exit(EXIT_NOT_READ);
 }
@@ -251,9 +250,8 @@ input_send(struct run *run, const char *path)
 }
 
 static int
-pipe_work(struct run *run, const void *options)
+pipe_work(struct run *run, const void *options UNUSED)
 {
-	(void)options;
 	if (run->argc != 1)
 		return (say_error("Expecting named pipe path as argument"));
 	if (!input_send(run, run->argv[0]))

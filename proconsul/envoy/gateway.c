@@ -6,7 +6,7 @@
 #define GATEWAY_PORT 443
 
 static bool
-ip_parse(const char *text, struct address *ip)
+bare_ip_parse(const char *text, struct address *ip)
 {
 	return (*text != '[' &&
 		address_parse(slice_of_text(text), ip) == ERR_OK &&
@@ -21,7 +21,7 @@ address_split(struct run *run, const char *text, struct host_port *out)
 	const char *port;
 
 	*out = (struct host_port){ text, GATEWAY_PORT };
-	if (ip_parse(text, &ip))
+	if (bare_ip_parse(text, &ip))
 		return (true);
 	if (strchr(text, ':') == NULL)
 		return (run_explain(run,
@@ -133,7 +133,7 @@ is_local(const char *host)
 	struct ifaddrs *all;
 	bool is_found = false;
 
-	if (!ip_parse(host, &wanted) || getifaddrs(&all) != 0)
+	if (!bare_ip_parse(host, &wanted) || getifaddrs(&all) != 0)
 		return (false);
 	for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next)
 		is_found |= one->ifa_addr != NULL &&

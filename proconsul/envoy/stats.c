@@ -171,7 +171,7 @@ lower_case(struct run *run, struct slice text)
 static void
 ends_put(struct run *run, struct buf *out, const struct bootstrap *b)
 {
-	for (size_t i = 0; i < sizeof(name_tags) / sizeof(name_tags[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(name_tags); i++)
 		name_tag_put(run, out,
 		    run_printf(run, "destination.%s", name_tags[i].name),
 		    name_tags[i].pattern);
@@ -185,7 +185,7 @@ stats_config_make(struct run *run, const struct bootstrap *b)
 	struct buf tags = { 0 };
 	bool has_cluster = false;
 
-	for (size_t i = 0; i < sizeof(name_tags) / sizeof(name_tags[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(name_tags); i++)
 		name_tag_put(
 		    run, &tags, name_tags[i].name, name_tags[i].pattern);
 	if (is_v3(b))

@@ -2,8 +2,7 @@
  * TLS in the bootstrap: towards the agent, and of the Prometheus listener; see
  * envoy.h. Private keys are named by their files, and are never in the text.
  */
-#include <arpa/inet.h>
-
+#include "common/base/ip.h"
 #include "envoy.h"
 
 /* clang-format off */
@@ -51,15 +50,6 @@ trust_member(struct run *run, const char *authorities, const char *names)
 		    text_enclose(run, "[]", names)))));
 }
 
-static bool
-is_ip(const char *name)
-{
-	struct in6_addr address;
-
-	return (inet_pton(AF_INET, name, &address) == 1 ||
-		inet_pton(AF_INET6, name, &address) == 1);
-}
-
 static const char *
 names_accepted(struct run *run, const struct bootstrap *b)
 {
@@ -69,7 +59,8 @@ names_accepted(struct run *run, const struct bootstrap *b)
 		const char *name = b->agent_names.items[i];
 
 		names = text_join(run, names,
-		    FILL(run, name_format, is_ip(name) ? "IP_ADDRESS" : "DNS",
+		    FILL(run, name_format,
+			ip_is_valid(slice_of_text(name)) ? "IP_ADDRESS" : "DNS",
 			text_escape(run, name)));
 	}
 	return (names);
@@ -85,7 +76,8 @@ tls_of_agent(struct run *run, const struct bootstrap *b)
 	if (!is_v3(b))
 		return (text_member(run, "tls_context",
 		    FILL(run, v2_format, text_escape(run, b->authorities))));
-	if (b->agent_names.count > 0 && !is_ip(b->agent_names.items[0]))
+	if (b->agent_names.count > 0 &&
+	    !ip_is_valid(slice_of_text(b->agent_names.items[0])))
 		sni = text_escape(run, b->agent_names.items[0]);
 	return (text_member(run, "transport_socket",
 	    FILL(run, socket_format, "Upstream",

@@ -109,7 +109,7 @@ flaw_warn(const char *version)
 	long minor = minor_of(version);
 	long patch = dot != NULL ? strtol(dot + 1, NULL, 10) : 0;
 
-	for (size_t i = 0; i < sizeof(mended) / sizeof(*mended); i++)
+	for (size_t i = 0; i < COUNT_OF(mended); i++)
 		if (minor == mended[i].minor && patch < mended[i].patch)
 			say_error(
 			    "==> Warning: Envoy %s can take a refused "

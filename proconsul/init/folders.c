@@ -375,7 +375,7 @@ folders_delete(struct init *init, const struct machine *m)
 		"/certs/agent-ca.pem", "/certs", "" };
 	const char *folder = init_path(init, m->name);
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+	for (size_t i = 0; i < COUNT_OF(names); i++) {
 		const char *path =
 		    run_printf(init->run, "%s%s", folder, names[i]);
 

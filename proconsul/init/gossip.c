@@ -89,7 +89,7 @@ gossip_key_follow(struct init *init)
 	struct run *run = init->run;
 	const struct json *pools = pools_get(run, true), *used;
 
-	/* A member that has just died must not keep its successor out. */
+	/* A member that has just died must not keep its replacement out. */
 	if (pools == NULL) {
 		run_fail(run, "Warning: the gossip key could not be compared "
 			      "with the cluster's");

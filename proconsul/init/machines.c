@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <strings.h>
 
+#include "common/base/ip.h"
 #include "common/base/limits.h"
 #include "init.h"
 #include "proconsul/acl/setup.h"
@@ -56,7 +57,8 @@ address_spell(struct run *run, const char *given)
 static const char *
 fault_of(const struct init *init, const struct named_agent *agent)
 {
-	if (agent->order.addresses.count == 0 || is_ip_address(agent->node))
+	if (agent->order.addresses.count == 0 ||
+	    ip_is_valid(slice_of_text(agent->node)))
 		return ("needs a name and an IP address, as in s1@10.0.0.1");
 	if (strcasecmp(agent->node, INIT_ADMIN) == 0)
 		return ("is the name of the operator's folder");

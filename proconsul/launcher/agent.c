@@ -54,7 +54,7 @@ static const unsigned stop_stages[] = {
 	FROM(healthd) | FROM(gossipd) | FROM(raftd),
 	FROM(catalogd),
 };
-#define STOP_STAGE_COUNT (sizeof(stop_stages) / sizeof(*stop_stages))
+#define STOP_STAGE_COUNT COUNT_OF(stop_stages)
 
 enum phase {
 	STARTING, /* not all daemons have been up yet */
@@ -157,7 +157,7 @@ restart_begin(struct agent *a)
 	static const enum daemon_id ids[] = { DAEMON_gossipd, DAEMON_healthd };
 
 	log_info(LOG_NAME, "Ending for a restart; services and locks stay", "");
-	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++) {
+	for (size_t i = 0; i < COUNT_OF(ids); i++) {
 		const struct child *child = &a->children.items[ids[i]];
 
 		if (child->pid > 0 && child->is_ready)
@@ -428,12 +428,12 @@ children_tend(struct agent *a)
 	struct instant watch = children_watch(c, now);
 
 	if (a->phase <= RUNNING && !c->items[DAEMON_gossipd].has_left)
-		next = earlier(next, move_tend(&a->move, now));
+		next = instant_min(next, move_tend(&a->move, now));
 	if (a->phase != STOPPING && !a->move.is_lost)
-		next = earlier(next, children_restart(c, now));
+		next = instant_min(next, children_restart(c, now));
 	if (a->phase >= LEAVING)
-		return (earlier(next, a->deadline));
-	return (earlier(next, earlier(watch, children_end(c, now))));
+		return (instant_min(next, a->deadline));
+	return (instant_min(next, instant_min(watch, children_end(c, now))));
 }
 
 static void
@@ -450,8 +450,8 @@ loop(struct agent *a)
 
 	while (
 	    a->phase != STOPPING || children_count_running(&a->children) > 0) {
-		next =
-		    earlier(children_tend(a), earlier(a->trim_at, a->beat_at));
+		next = instant_min(
+		    children_tend(a), instant_min(a->trim_at, a->beat_at));
 		fds[1].fd = a->place.run.notify; /* a move replaces it */
 		if (poll(fds, 4, wait_ms(next)) < 0 && errno != EINTR)
 			fatal("poll: %s", strerror(errno));

@@ -70,9 +70,8 @@ file_write(void *arg, struct slice line, bool may_wait)
 }
 
 static void
-file_note(void *arg, uint64_t count, struct buf *out)
+file_note(void *arg UNUSED, uint64_t count, struct buf *out)
 {
-	(void)arg;
 	log_put_dropped(count, false, out);
 }
 
@@ -182,12 +181,10 @@ agent_log_read(struct agent_log *l)
 /* --- Our own lines. --- */
 
 static void
-on_own_line(void *arg, enum log_level level, struct slice text)
+on_own_line(void *arg UNUSED, enum log_level level UNUSED, struct slice text)
 {
 	struct buf line = { 0 };
 
-	(void)arg;
-	(void)level;
 	buf_put_slice(&line, text);
 	buf_put_u8(&line, '\n');
 	line_put(buf_slice(&line));
@@ -247,11 +244,9 @@ syslog_open(const struct config_keys *keys, struct buf *why)
 {
 	unsigned facility;
 
-	if (!log_syslog_facility(keys->syslog_facility, &facility)) {
-		buf_printf(why, "invalid syslog facility: %.*s",
-		    SLICE_ARGS(keys->syslog_facility));
-		return (ERR_INVALID);
-	}
+	if (!log_syslog_facility(keys->syslog_facility, &facility))
+		return (FAIL(why, ERR_INVALID, "invalid syslog facility: %.*s",
+		    SLICE_ARGS(keys->syslog_facility)));
 	for (int i = 0; i <= SYSLOG_TRIES; i++) {
 		if (i > 0)
 			sleep(SYSLOG_WAIT_S);
@@ -260,9 +255,9 @@ syslog_open(const struct config_keys *keys, struct buf *why)
 			return (ERR_OK);
 		}
 	}
-	buf_printf(why, "Syslog setup did not succeed within timeout (%dm0s).",
-	    SYSLOG_TRIES * SYSLOG_WAIT_S / 60);
-	return (ERR_TIMEOUT);
+	return (FAIL(why, ERR_TIMEOUT,
+	    "Syslog setup did not succeed within timeout (%dm0s).",
+	    SYSLOG_TRIES * SYSLOG_WAIT_S / 60));
 }
 
 static enum err
@@ -271,10 +266,9 @@ pipe_open(struct agent_log *l, struct buf *why)
 	int ends[2];
 
 	if (pipe2(ends, O_CLOEXEC) != 0 ||
-	    fcntl(ends[0], F_SETFL, O_NONBLOCK) != 0) {
-		buf_printf(why, "Failed to setup logging: %s", strerror(errno));
-		return (ERR_IO);
-	}
+	    fcntl(ends[0], F_SETFL, O_NONBLOCK) != 0)
+		return (FAIL(why, ERR_IO, "Failed to setup logging: %s",
+		    strerror(errno)));
 	l->input = ends[0];
 	l->output = ends[1];
 	return (ERR_OK);

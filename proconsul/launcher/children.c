@@ -15,12 +15,6 @@
 #include "common/log/log.h"
 #include "programs.h"
 
-struct instant
-earlier(struct instant a, struct instant b)
-{
-	return (instant_before(a, b) ? a : b);
-}
-
 int
 wait_ms(struct instant until)
 {
@@ -193,7 +187,7 @@ child_ended(struct child *child, struct instant now)
 {
 	child->pid = 0;
 	child->restart_at = now;
-	child->away_since = earlier(child->away_since, now);
+	child->away_since = instant_min(child->away_since, now);
 }
 
 void
@@ -268,7 +262,7 @@ children_expire(struct children *c, struct instant now)
 			continue;
 		due = instant_add(child->away_since, HOLD_TIME);
 		if (instant_before(now, due)) {
-			next = earlier(next, due);
+			next = instant_min(next, due);
 			continue;
 		}
 		log_warn("agent", "Daemon stays away, closing its ports",

@@ -15,9 +15,10 @@
  * default). A daemon that sends more than SAID_MAX in a quarter of
  * WATCHDOG_TIME may keep the others from being heard, so it is killed.
  *
- * Listening sockets are held for a daemon's successor (listen_given.h), and
+ * Listening sockets are held for a daemon's replacement (listen_given.h), and
  * never read. They are taken only from a daemon that is not ready yet, and so
- * has served nobody. If no successor listens after HOLD_TIME, they are closed.
+ * has served nobody. If no replacement listens after HOLD_TIME, they are
+ * closed.
  *
  * Source  sd_watchdog_enabled(3)
  */
@@ -119,7 +120,6 @@ void children_signal(struct children *, int signal);
 size_t children_count_running(const struct children *);
 bool children_are_ready(const struct children *); /* each has been ready once */
 
-struct instant earlier(struct instant, struct instant);
 /* Returns the timeout for a poll(2) that lasts until then. */
 int wait_ms(struct instant until);
 

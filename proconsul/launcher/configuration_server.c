@@ -177,7 +177,7 @@ is_guarded(const struct accepted *a, struct slice files)
 		const char *key =
 		    arena_text(&next->arena, next->changes.items[i].key);
 
-		for (size_t j = 0; j < sizeof(parts) / sizeof(*parts); j++)
+		for (size_t j = 0; j < COUNT_OF(parts); j++)
 			is_found |=
 			    strstr(key, parts[j]) != NULL &&
 			    config_doc_find(key)->fate == CONFIG_APPLIED;
@@ -198,11 +198,10 @@ files_answer(const struct accepted *a, struct buf *out, struct buf *why)
 	enum configuration_files verdict = FILES_CHANGED;
 	bool is_read;
 
-	if (!a->has_files) {
-		buf_put_text(why, "the reader keeps no accepted configuration: "
-				  "see proconsul-setup(8)");
-		return (ERR_REFUSED);
-	}
+	if (!a->has_files)
+		return (FAIL(why, ERR_REFUSED,
+		    "the reader keeps no accepted configuration: "
+		    "see proconsul-setup(8)"));
 	is_read = config_copy(DAEMON_COUNT, a->argc, a->argv, &files,
 		      &reason) == ERR_OK;
 	if (seed == 0)

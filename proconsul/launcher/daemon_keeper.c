@@ -162,8 +162,8 @@ start_answer(struct keeper *k, enum daemon_id id, struct instant now)
 	return (INSTANT_NEVER);
 }
 
-/* supervisord notes an end in one turn of its loop and starts the successor in
- * the next, which takes a second unless a program writes something. */
+/* supervisord notes an end in one turn of its loop and starts the replacement
+ * in the next, which takes a second unless a program writes something. */
 static struct instant
 nudge(struct keeper *k, enum daemon_id id, struct instant now)
 {
@@ -186,18 +186,18 @@ turn(struct keeper *k)
 		[DAEMON_COUNT + 2] = { k->ended, POLLIN, 0 },
 	};
 	struct instant now = instant_now();
-	struct instant next = earlier(children_watch(&k->children, now),
+	struct instant next = instant_min(children_watch(&k->children, now),
 	    children_expire(&k->children, now));
 	enum daemon_id id;
 
 	for (id = 0; id < DAEMON_COUNT; id++) {
-		next = earlier(next, start_answer(k, id, now));
-		next = earlier(next, nudge(k, id, now));
+		next = instant_min(next, start_answer(k, id, now));
+		next = instant_min(next, nudge(k, id, now));
 		fds[id] =
 		    (struct pollfd){ k->wards[id].process.pidfd, POLLIN, 0 };
 		if (fds[id].fd < 0 && k->children.items[id].pid != 0)
-			next =
-			    earlier(next, instant_add(now, DAEMON_LOOK_EVERY));
+			next = instant_min(
+			    next, instant_add(now, DAEMON_LOOK_EVERY));
 	}
 	if (poll(fds, DAEMON_COUNT + 3, wait_ms(next)) < 0 && errno != EINTR)
 		fatal("poll: %s", strerror(errno));
@@ -272,11 +272,9 @@ sockets_open(struct keeper *k, struct buf *why)
 	k->lock = open(run_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (k->lock < 0)
 		return (place_error(why, "open", run_dir));
-	if (flock(k->lock, LOCK_EX | LOCK_NB) != 0) {
-		buf_printf(
-		    why, "%s has a keeper or a launcher already", run_dir);
-		return (ERR_REFUSED);
-	}
+	if (flock(k->lock, LOCK_EX | LOCK_NB) != 0)
+		return (FAIL(why, ERR_REFUSED,
+		    "%s has a keeper or a launcher already", run_dir));
 	unlink(place_path(path, run_dir, CONFIGURATION_SOCKET));
 	err = configuration_listen(&k->configuration, run_dir, why);
 	if (err == ERR_OK)

@@ -83,11 +83,10 @@ daemon_process_open(struct daemon_process *p, const char *run_dir,
 	/* The owner of the page that we have mapped: another file may have its
 	 * name by now. */
 	page = metrics_page_map_owned(path, &owner);
-	if (page == NULL) {
-		buf_printf(why, "%s: %s is not there, or may not be read",
-		    daemon_name(id), path);
-		return (ERR_NOT_FOUND);
-	}
+	if (page == NULL)
+		return (FAIL(why, ERR_NOT_FOUND,
+		    "%s: %s is not there, or may not be read", daemon_name(id),
+		    path));
 	/* Open the handle before checking the process: the pid may soon be
 	 * another's. */
 	is_running =
@@ -125,9 +124,8 @@ daemon_process_signal(
 				&info, 0) == 0
 			  : sigqueue(p->pid, signal, info.si_value) == 0)
 		return (ERR_OK);
-	buf_printf(why, "%s: cannot send it a signal: %s", daemon_name(p->id),
-	    strerror(errno));
-	return (ERR_REFUSED);
+	return (FAIL(why, ERR_REFUSED, "%s: cannot send it a signal: %s",
+	    daemon_name(p->id), strerror(errno)));
 }
 
 /* A process has ended if it is gone, or a zombie without further threads. */

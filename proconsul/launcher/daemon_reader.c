@@ -32,14 +32,13 @@ request_await(int ended)
 }
 
 static int
-reader_work(struct run *run, const void *options)
+reader_work(struct run *run UNUSED, const void *options)
 {
 	const struct reader_options *o = options;
 	enum daemon_id id = configuration_daemon_at(STDIN_FILENO);
 	int ended = finders_watch(), type = 0;
 	socklen_t size = sizeof(type);
 
-	(void)run;
 	if (getsockopt(STDIN_FILENO, SOL_SOCKET, SO_TYPE, &type, &size) != 0 ||
 	    type != SOCK_SEQPACKET)
 		return (say_error("Standard input must be the connection of a "

@@ -33,16 +33,14 @@ answer_wait(const struct daemon_process *p,
 		bool has_ended = daemon_process_wait(p, LOOK_MS);
 
 		now = metrics_page_reloads(p->page);
-		if (now.refused != before->refused) {
-			buf_printf(why, "%s: %s", daemon_name(p->id), now.why);
-			return (ERR_REFUSED);
-		}
+		if (now.refused != before->refused)
+			return (FAIL(why, ERR_REFUSED, "%s: %s",
+			    daemon_name(p->id), now.why));
 		if (now.done != before->done || has_ended)
 			return (ERR_OK);
 	}
-	buf_printf(why, "%s: no answer after %d seconds", daemon_name(p->id),
-	    ANSWER_MS / 1000);
-	return (ERR_TIMEOUT);
+	return (FAIL(why, ERR_TIMEOUT, "%s: no answer after %d seconds",
+	    daemon_name(p->id), ANSWER_MS / 1000));
 }
 
 static enum err

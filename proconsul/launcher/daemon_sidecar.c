@@ -157,7 +157,7 @@ proxy_run(struct buf *words)
 }
 
 static int
-sidecar_work(struct run *run, const void *options)
+sidecar_work(struct run *run UNUSED, const void *options)
 {
 	const struct sidecar_options *o = options;
 	struct buf words = { 0 };
@@ -165,7 +165,6 @@ sidecar_work(struct run *run, const void *options)
 	bool has_words;
 	pid_t child;
 
-	(void)run;
 	if (*o->service_id == '\0')
 		return (say_error("Must specify -for"));
 	if (pipe(ends) != 0 || (child = fork()) < 0)

@@ -101,10 +101,9 @@ finder_open(const char *run_dir, struct buf *why)
 	if (!programs_find(FINDER_NAME, path, why))
 		return (-1);
 	if (access(path, X_OK) != 0 ||
-	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
-		buf_printf(why, "cannot start %s: %s", path, strerror(errno));
-		return (-1);
-	}
+	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
+		return (FAIL(
+		    why, -1, "cannot start %s: %s", path, strerror(errno)));
 	if ((pid = fork()) == 0)
 		finder_run(path, run_dir, ends[1]);
 	close(ends[1]);

@@ -180,10 +180,9 @@ log_file_open(struct log_file *f, struct buf *why)
 
 	used = snprintf(timed, sizeof(timed), "%s%s%" PRId64 "%s", f->folder,
 	    f->stem, now.seconds * 1000000000 + now.ns, f->ending);
-	if (used < 0 || used >= PATH_SIZE) {
-		buf_printf(why, "open %s: file name too long", timed);
-		return (ERR_TOO_BIG);
-	}
+	if (used < 0 || used >= PATH_SIZE)
+		return (FAIL(
+		    why, ERR_TOO_BIG, "open %s: file name too long", timed));
 	snprintf(named, sizeof(named), "%s%s", f->folder, f->name);
 	/* Another program may have moved the file away. A device stays where it
 	 * is. */

@@ -32,8 +32,7 @@ static const char *const places[] = { "/dev/log", "/var/run/syslog",
 bool
 log_syslog_facility(struct slice name, unsigned *out)
 {
-	for (size_t i = 0; i < sizeof(facilities) / sizeof(facilities[0]);
-	     i++) {
+	for (size_t i = 0; i < COUNT_OF(facilities); i++) {
 		if (!slice_equal_fold(name, slice_of_text(facilities[i].name)))
 			continue;
 		*out = facilities[i].number;
@@ -64,7 +63,7 @@ reconnect(struct log_syslog *s)
 	if (s->fd >= 0)
 		close(s->fd);
 	s->fd = -1;
-	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(places); i++) {
 		if (connect_to(s, places[i], SOCK_DGRAM) ||
 		    connect_to(s, places[i], SOCK_STREAM))
 			return (ERR_OK);

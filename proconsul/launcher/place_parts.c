@@ -20,9 +20,8 @@ place_error(struct buf *why, const char *doing, const char *path)
 	const char *text = strerror(errno);
 
 	/* As Go prints it, in lower case. */
-	buf_printf(why, "%s %s: %c%s", doing, path,
-	    tolower((unsigned char)text[0]), text + 1);
-	return (ERR_IO);
+	return (FAIL(why, ERR_IO, "%s %s: %c%s", doing, path,
+	    tolower((unsigned char)text[0]), text + 1));
 }
 
 /* See place_parts.h. */

@@ -105,9 +105,9 @@ link_refuse(const char *path, struct buf *why)
 	    "the folder in its place (`mount --bind FOLDER ",
 	    path);
 	advice_put_word(why, path);
-	buf_put_text(why, "`), or move the whole data directory and name its "
-			  "real path with data_dir");
-	return (ERR_REFUSED);
+	return (FAIL(why, ERR_REFUSED,
+	    "`), or move the whole data directory and name its "
+	    "real path with data_dir"));
 }
 
 static struct places_part
@@ -229,12 +229,11 @@ root_take(int fd, const char *path, enum daemon_id id, const struct heir *heir,
 		return (ERR_OK);
 	if (heir->taking->is_launched)
 		return (volume_user_choose(fd, &st, path, id, why));
-	buf_printf(why,
+	return (FAIL(why, ERR_REFUSED,
 	    "%s is on a volume that does not let root give it to the user of "
 	    "%s: move data_dir to another volume, or run `proconsul agent`, "
 	    "which can use this one",
-	    path, daemon_name(id));
-	return (ERR_REFUSED);
+	    path, daemon_name(id)));
 }
 
 /* Close the part to others. If that is not possible, note why. */

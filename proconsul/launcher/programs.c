@@ -39,8 +39,7 @@ is_ours_alone(const char *path, const struct stat *st, struct buf *why)
 static bool
 failure(const char *path, int error, struct buf *why)
 {
-	buf_printf(why, "%s: %s", path, strerror(error));
-	return (false);
+	return (FAIL(why, false, "%s: %s", path, strerror(error)));
 }
 
 /* Replace a link by the path that it holds. Returns an errno, or 0. */
@@ -122,11 +121,10 @@ folder_find(char path[PLACE_PATH_MAX], struct buf *why)
 		memcpy(slash, installed, sizeof(installed));
 	if (has_daemons(path))
 		return (true);
-	buf_printf(why,
+	return (FAIL(why, false,
 	    "No daemons in %s. To copy a lone program, take that of `make "
 	    "dist`",
-	    path);
-	return (false);
+	    path));
 }
 
 /* Links stay in the path, since installers upgrade by pointing one elsewhere.
@@ -148,13 +146,11 @@ programs_find_home(char out[PLACE_PATH_MAX], struct buf *why)
 {
 	ssize_t size = readlink(RUNNING, out, PLACE_PATH_MAX - 1);
 
-	if (size <= 0) {
-		buf_printf(why,
+	if (size <= 0)
+		return (FAIL(why, false,
 		    "Cannot find the daemons: " RUNNING
 		    ": %s. Is /proc mounted?",
-		    strerror(errno));
-		return (false);
-	}
+		    strerror(errno)));
 	out[size] = '\0';
 	if (!is_single_file)
 		return (folder_find(out, why));

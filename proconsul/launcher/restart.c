@@ -52,8 +52,7 @@ static enum err
 failure(const struct renewal *r, const char *what)
 {
 	buf_reset(r->why);
-	buf_printf(r->why, "%s: %s", daemon_name(r->id), what);
-	return (ERR_REFUSED);
+	return (FAIL(r->why, ERR_REFUSED, "%s: %s", daemon_name(r->id), what));
 }
 
 static bool
@@ -109,7 +108,7 @@ predecessor_end(const struct renewal *r)
 }
 
 static enum err
-successor_wait(const struct renewal *r, pid_t *pid)
+replacement_wait(const struct renewal *r, pid_t *pid)
 {
 	struct daemon_process p;
 	enum err err;
@@ -148,7 +147,7 @@ renew(const char *run_dir, enum daemon_id id, struct duration timeout,
 	pid_t pid = 0;
 
 	if (err == ERR_OK)
-		err = successor_wait(&r, &pid);
+		err = replacement_wait(&r, &pid);
 	if (err == ERR_OK && runs_removed_program(pid))
 		err = failure(&r, OLD_PROGRAM);
 	if (err == ERR_OK)

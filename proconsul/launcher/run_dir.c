@@ -174,7 +174,7 @@ make_in_system(struct run_dir *r, struct buf *faults)
 		"/dev/shm",
 	};
 
-	for (size_t i = 0; i < sizeof(parents) / sizeof(*parents); i++)
+	for (size_t i = 0; i < COUNT_OF(parents); i++)
 		if (parents[i] != NULL && has_room(parents[i], faults) &&
 		    make_in(r, parents[i], faults))
 			return (true);

@@ -45,26 +45,21 @@ run_dir_make(const char *path, FILE *report, struct buf *why)
 		if (report != NULL)
 			fprintf(report, "made %s\n", path);
 	} else if (errno != EEXIST) {
-		buf_printf(why, "mkdir %s: %s", path, strerror(errno));
-		return (ERR_IO);
+		return (
+		    FAIL(why, ERR_IO, "mkdir %s: %s", path, strerror(errno)));
 	}
-	if (lstat(path, &st) != 0 || !S_ISDIR(st.st_mode)) {
-		buf_printf(why, "%s is no directory", path);
-		return (ERR_REFUSED);
-	}
-	if (st.st_uid != geteuid()) {
-		buf_printf(why,
+	if (lstat(path, &st) != 0 || !S_ISDIR(st.st_mode))
+		return (FAIL(why, ERR_REFUSED, "%s is no directory", path));
+	if (st.st_uid != geteuid())
+		return (FAIL(why, ERR_REFUSED,
 		    "%s belongs to user %u, and this is user %u: run setup "
 		    "as its owner, or name another -run-dir",
-		    path, (unsigned)st.st_uid, (unsigned)geteuid());
-		return (ERR_REFUSED);
-	}
+		    path, (unsigned)st.st_uid, (unsigned)geteuid()));
 	/* Daemons started by root are other users. They must pass through the
 	 * directory, but need not list it. */
-	if ((st.st_mode & 07777) != mode && chmod(path, mode) != 0) {
-		buf_printf(why, "chmod %s: %s", path, strerror(errno));
-		return (ERR_IO);
-	}
+	if ((st.st_mode & 07777) != mode && chmod(path, mode) != 0)
+		return (
+		    FAIL(why, ERR_IO, "chmod %s: %s", path, strerror(errno)));
 	return (ERR_OK);
 }
 
@@ -78,10 +73,9 @@ launcher_keys_check(const struct config *config, struct buf *why)
 			  "of their own write none");
 	if (!config->is_dev || *config->node_id != '\0')
 		return (ERR_OK);
-	buf_put_text(why,
+	return (FAIL(why, ERR_REFUSED,
 	    "-dev keeps no node ID that the daemons could share: "
-	    "give one with -node-id, or run `proconsul agent -dev`");
-	return (ERR_REFUSED);
+	    "give one with -node-id, or run `proconsul agent -dev`"));
 }
 
 /* Check that daemons which start as their own users can reach their parts of

@@ -72,12 +72,9 @@ judge(const struct config_tls *keys, uint64_t hash, struct slice copy,
 		judged[i] = hash;
 		buf_reset(&verdicts[i]);
 	}
-	if (verdicts[i].size == 0 &&
-	    !parse_in_child(keys, copy, &verdicts[i])) {
-		buf_put_text(
-		    why, "the process that checks the TLS files has failed");
-		return (ERR_IO);
-	}
+	if (verdicts[i].size == 0 && !parse_in_child(keys, copy, &verdicts[i]))
+		return (FAIL(why, ERR_IO,
+		    "the process that checks the TLS files has failed"));
 	if (verdicts[i].data[0] == USABLE)
 		return (ERR_OK);
 	buf_put_slice(why, buf_slice(&verdicts[i]));
@@ -260,10 +257,9 @@ tls_reader_answer(struct accepted *a, enum daemon_id id, struct slice request,
 		if (!grant(a, id, wish != CONFIGURATION_TLS_CHECK,
 			configuration_paths_next(&rest, &keys), why))
 			return (ERR_REFUSED);
-	if (rest.size > 0) {
-		buf_put_text(why, "the request names too many TLS files");
-		return (ERR_REFUSED);
-	}
+	if (rest.size > 0)
+		return (FAIL(
+		    why, ERR_REFUSED, "the request names too many TLS files"));
 	err =
 	    copies_make(a->has_files && !is_watch ? a : NULL, sets, copy, why);
 	if (err == ERR_OK && a->has_files && is_watch)

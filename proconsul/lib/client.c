@@ -16,10 +16,11 @@
 
 #include "client.h"
 #include "client_call.h"
+#include "common/base/url.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "common/tls/curl_setup.h"
 #include "files.h"
-#include "url.h"
 
 #define ANSWER_BYTES_MAX (1024UL * 1024 * 1024)
 #define REPEATS_MAX	 40
@@ -92,10 +93,9 @@ client_token(const struct client *c)
 enum err
 client_set_token(struct client *c, const char *token, struct buf *why)
 {
-	if (strpbrk(token, "\r\n") != NULL) {
-		buf_put_text(why, "the token has more than one line");
-		return (ERR_INVALID);
-	}
+	if (strpbrk(token, "\r\n") != NULL)
+		return (
+		    FAIL(why, ERR_INVALID, "the token has more than one line"));
 	c->target.token = arena_text(&c->target.arena, slice_of_text(token));
 	return (ERR_OK);
 }
@@ -142,8 +142,7 @@ init_escaped(struct request *r, struct arena *arena, const char *method,
 	buf_put_text(&text, path);
 	put(&text, name);
 	request_init(r, arena, method, "");
-	r->path = arena_copy(arena, buf_slice(&text));
-	buf_deinit(&text);
+	r->path = arena_take(arena, &text);
 }
 
 void
@@ -252,18 +251,17 @@ header_value(struct slice line, struct slice name)
 	if (line.size < name.size ||
 	    !slice_equal_fold(slice_head(line, name.size), name))
 		return (SLICE(""));
-	return (slice_trim(slice_tail(line, name.size)));
+	return (slice_trim_space(slice_tail(line, name.size)));
 }
 
 static size_t
-on_header(char *data, size_t one, size_t size, void *arg)
+on_header(char *data, size_t one UNUSED, size_t size, void *arg)
 {
 	struct slice line = slice(data, size);
 	struct slice index = header_value(line, SLICE("X-Consul-Index:"));
 	struct call *call = arg;
 	char digits[24] = "";
 
-	(void)one;
 	client_settle(call->client);
 	if (index.size > 0 && index.size < sizeof(digits)) {
 		memcpy(digits, index.data, index.size);
@@ -283,11 +281,10 @@ on_header(char *data, size_t one, size_t size, void *arg)
  * host has IPv4 and IPv6 addresses, errors name the IPv4 one, whichever was
  * tried first. */
 static curl_socket_t
-on_open_socket(void *arg, curlsocktype purpose, struct curl_sockaddr *to)
+on_open_socket(void *arg, curlsocktype purpose UNUSED, struct curl_sockaddr *to)
 {
 	struct call *call = arg;
 
-	(void)purpose;
 	if (call->peer.ss_family != AF_INET &&
 	    to->addrlen <= sizeof(call->peer))
 		memcpy(&call->peer, &to->addr, to->addrlen);
@@ -384,10 +381,8 @@ set_request(struct call *call, const struct request *r)
 	__typeof__(curl_easy_setopt) *set = call->client->curl->easy_setopt;
 
 	set(call->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-	set(call->easy, CURLOPT_NOSIGNAL, 1L);
-	set(call->easy, CURLOPT_TIMEOUT_MS,
+	curl_setup_transfer(set, call->easy, call->curl_why,
 	    (long)(call->client->timeout.ns / MILLISECONDS(1).ns));
-	set(call->easy, CURLOPT_ERRORBUFFER, call->curl_why);
 	set(call->easy, CURLOPT_WRITEFUNCTION, on_body);
 	set(call->easy, CURLOPT_WRITEDATA, call);
 	set(call->easy, CURLOPT_HEADERFUNCTION, on_header);
@@ -452,8 +447,7 @@ client_start(struct client *c, const struct request *r, client_data_fn *on_data,
 	call->on_data = on_data;
 	call->on_data_arg = arg;
 	put_url(&path, c, r);
-	call->path = arena_text(&call->arena, buf_slice(&path));
-	buf_deinit(&path);
+	call->path = arena_take_text(&call->arena, &path);
 	call->method = arena_text(&call->arena, slice_of_text(r->method));
 	call->place = (struct call_place){ c->target.is_https, c->target.host };
 	call_name(call);

@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "client_call.h"
+#include "common/base/url.h"
 #include "common/tls/tls_text.h"
 #include "files.h"
-#include "url.h"
 
 void
 call_name(struct call *call)

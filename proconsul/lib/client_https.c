@@ -6,6 +6,7 @@
 #include "client_tls.h"
 #include "common/base/openssl_library.h"
 #include "common/log/log.h"
+#include "common/tls/curl_setup.h"
 #include "common/tls/tls.h"
 #include "common/tls/tls_verify.h"
 
@@ -43,12 +44,11 @@ on_chain(X509_STORE_CTX *chain, void *arg)
 }
 
 static CURLcode
-on_context(CURL *easy, void *context, void *arg)
+on_context(CURL *easy UNUSED, void *context, void *arg)
 {
 	struct call *call = arg;
 	const struct client_target *t = &call->client->target;
 
-	(void)easy;
 	if (!openssl_load_ssl(&call->why))
 		return (CURLE_SSL_CONNECT_ERROR);
 	/* If libcurl still verifies, this is the connection to a proxy. */
@@ -72,18 +72,8 @@ on_context(CURL *easy, void *context, void *arg)
 void
 call_use_tls(struct call *call)
 {
-	__typeof__(curl_easy_setopt) *set = call->client->curl->easy_setopt;
-
-	if (set(call->easy, CURLOPT_SSL_CTX_FUNCTION, on_context) != CURLE_OK) {
-		if (call->place.is_https)
-			fatal("libcurl is not built with OpenSSL");
-		return;
-	}
-	set(call->easy, CURLOPT_SSL_CTX_DATA, call);
-	set(call->easy, CURLOPT_SSL_VERIFYPEER, 0L);
-	set(call->easy, CURLOPT_SSL_VERIFYHOST, 0L);
-	set(call->easy, CURLOPT_CAINFO, NULL);
-	set(call->easy, CURLOPT_CAPATH, NULL);
-	set(call->easy, CURLOPT_PROXY_CAINFO, NULL);
-	set(call->easy, CURLOPT_PROXY_CAPATH, NULL);
+	if (!curl_setup_tls(call->client->curl->easy_setopt, call->easy,
+		on_context, call, false) &&
+	    call->place.is_https)
+		fatal("libcurl is not built with OpenSSL");
 }

@@ -51,7 +51,7 @@ static const struct {
 bool
 command_suits_any_server(const char *usage)
 {
-	for (size_t i = 0; i < sizeof(commands) / sizeof(*commands); i++) {
+	for (size_t i = 0; i < COUNT_OF(commands); i++) {
 		size_t size = strlen(commands[i].name);
 
 		if (strncmp(usage, commands[i].name, size) == 0 &&

@@ -1,13 +1,13 @@
 /* Works out which agent to ask, and how; see client_target.h. */
-#include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client_target.h"
 #include "client_tls.h"
+#include "common/base/ip.h"
+#include "common/base/url.h"
 #include "files.h"
 #include "say.h"
-#include "url.h"
 
 #define DEFAULT_ADDRESS "127.0.0.1:8500"
 #define HTTP_PORT_MAX	65535
@@ -48,9 +48,8 @@ host_bracketed(struct arena *arena, const char *host)
 {
 	const char *ip = arena_text(arena, host_without_port(host));
 	const char *port = host + strlen(ip);
-	struct in6_addr v6;
 
-	if (*port == '\0' || inet_pton(AF_INET6, ip, &v6) != 1)
+	if (*port == '\0' || ip_parse(slice_of_text(ip)).size != IP_V6_BYTES)
 		return (host);
 	return (arena_text(arena, arena_printf(arena, "[%s]%s", ip, port)));
 }
@@ -100,9 +99,8 @@ address_parse(struct client_target *t, const char *address, struct buf *why)
 	if (slice_is(scheme, "https")) {
 		t->is_https = true;
 	} else if (!slice_is(scheme, "http")) {
-		buf_printf(
-		    why, "Unknown protocol scheme: %.*s", SLICE_ARGS(scheme));
-		return (ERR_INVALID);
+		return (FAIL(why, ERR_INVALID, "Unknown protocol scheme: %.*s",
+		    SLICE_ARGS(scheme)));
 	}
 	return (ERR_OK);
 }
@@ -127,10 +125,8 @@ client_host_check(const char *host, struct buf *why)
 				      "0123456789-_.:[]%";
 	const char *port = strrchr(host, ':');
 
-	if (*host == '\0') {
-		buf_put_text(why, "http: no Host in request URL");
-		return (ERR_INVALID);
-	}
+	if (*host == '\0')
+		return (FAIL(why, ERR_INVALID, "http: no Host in request URL"));
 	if (host[strspn(host, allowed)] == '\0') {
 		if (port == NULL || strchr(port, ']') != NULL)
 			return (ERR_OK);
@@ -139,14 +135,12 @@ client_host_check(const char *host, struct buf *why)
 			if (strlen(port) <= 6 &&
 			    strtol(port + 1, NULL, 10) <= HTTP_PORT_MAX)
 				return (ERR_OK);
-			buf_printf(why, "dial tcp: address %s: invalid port",
-			    port + 1);
-			return (ERR_INVALID);
+			return (FAIL(why, ERR_INVALID,
+			    "dial tcp: address %s: invalid port", port + 1));
 		}
 	}
-	buf_printf(why, "dial tcp: lookup %.*s: no such host",
-	    SLICE_ARGS(host_without_port(host)));
-	return (ERR_INVALID);
+	return (FAIL(why, ERR_INVALID, "dial tcp: lookup %.*s: no such host",
+	    SLICE_ARGS(host_without_port(host))));
 }
 
 /* Whether the text fits into a header: no control characters. */
@@ -175,7 +169,7 @@ token_load(struct client_target *t, const char *path, struct buf *why)
 		buf_printf(
 		    why, "Error loading token file: %s", buf_text(&reason));
 	} else {
-		token = slice_trim(buf_slice(&content));
+		token = slice_trim_space(buf_slice(&content));
 		if (!is_line(token)) {
 			buf_printf(why,
 			    "Error loading token file: %s holds more than a "
@@ -249,11 +243,9 @@ certificate_check(struct client_target *t, struct buf *why)
 
 	if (t->client_cert == NULL && t->client_key == NULL)
 		return (ERR_OK);
-	if (t->client_cert == NULL || t->client_key == NULL) {
-		buf_put_text(
-		    why, "both client cert and client key must be provided");
-		return (ERR_INVALID);
-	}
+	if (t->client_cert == NULL || t->client_key == NULL)
+		return (FAIL(why, ERR_INVALID,
+		    "both client cert and client key must be provided"));
 	for (i = 0; err == ERR_OK && i < 2; i++) {
 		err = user_file_read(paths[i], contents[i], why);
 		if (err == ERR_OK &&

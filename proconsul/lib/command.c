@@ -116,12 +116,11 @@ run_connect(struct run *run, const struct client_options *options)
 }
 
 bool
-command_today(enum today row)
+command_today(enum today row UNUSED)
 {
 	const char *chosen = getenv(TODAY_VARIABLE);
 	bool is_today = false;
 
-	(void)row;
 	return (chosen != NULL &&
 		config_today_parse(slice_of_text(chosen), &is_today) &&
 		is_today);
@@ -237,11 +236,9 @@ run_read_text(struct run *run, const char *path)
 
 	if (err != ERR_OK)
 		return (NULL);
-	if (strlen(text) < size) {
-		buf_printf(
-		    &run->why, "%s has NUL bytes: save it as UTF-8", path);
-		return (NULL);
-	}
+	if (strlen(text) < size)
+		return (FAIL(&run->why, NULL,
+		    "%s has NUL bytes: save it as UTF-8", path));
 	return (text);
 }
 

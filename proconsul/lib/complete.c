@@ -128,8 +128,8 @@ complete_line(FILE *to)
 		    to, command_name_below(c->name, parent), line.last);
 	if (found != NULL && *line.last == '-')
 		flags_print(to, found, line.last);
-	for (n = 0; *parent == '\0' && *line.last == '-' &&
-		    n < sizeof(first_flags) / sizeof(first_flags[0]);
+	for (n = 0;
+	     *parent == '\0' && *line.last == '-' && n < COUNT_OF(first_flags);
 	     n++)
 		print_if_fits(to, first_flags[n], line.last);
 	return (true);

@@ -146,7 +146,7 @@ bash_change(struct shells *s)
 	const char *path;
 	size_t i;
 
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+	for (i = 0; i < COUNT_OF(names); i++) {
 		path = text(s, "%s/%s", s->home, names[i]);
 		if (is_kind(path, S_IFREG)) {
 			start_file_change(s, path, NULL,

@@ -18,8 +18,7 @@ curl_library_load(struct buf *why)
 
 	if (is_loaded)
 		return (&library);
-	if (library_load(CURL_LIBRARY, functions,
-		sizeof(functions) / sizeof(*functions), &library,
+	if (library_load(CURL_LIBRARY, functions, COUNT_OF(functions), &library,
 		why) != ERR_OK)
 		return (NULL);
 	if (library.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {

@@ -27,16 +27,6 @@ errno_put(struct buf *out, int error)
 	buf_put_text(out, text + 1);
 }
 
-struct slice
-slice_trim(struct slice text)
-{
-	while (text.size > 0 && isspace(text.data[0]))
-		text = slice_tail(text, 1);
-	while (text.size > 0 && isspace(text.data[text.size - 1]))
-		text.size--;
-	return (text);
-}
-
 static enum err
 descriptor_read(int fd, const char *name, struct buf *out, struct buf *why)
 {
@@ -46,11 +36,9 @@ descriptor_read(int fd, const char *name, struct buf *out, struct buf *why)
 		return (ERR_OK);
 	error = errno;
 	buf_printf(why, "read %s: ", name);
-	if (error == EFBIG) {
-		buf_printf(
-		    why, "larger than %d bytes", ARGUMENT_FILE_BYTES_MAX);
-		return (ERR_TOO_BIG);
-	}
+	if (error == EFBIG)
+		return (FAIL(why, ERR_TOO_BIG, "larger than %d bytes",
+		    ARGUMENT_FILE_BYTES_MAX));
 	errno_put(why, error);
 	return (ERR_IO);
 }
@@ -161,10 +149,9 @@ user_file_replace(
 {
 	struct file_update update = { AT_FDCWD, path, DRAFT_UNIQUE, mode };
 
-	if (path_is_special(path)) {
-		buf_printf(why, "write %s: not a regular file", path);
-		return (ERR_INVALID);
-	}
+	if (path_is_special(path))
+		return (FAIL(
+		    why, ERR_INVALID, "write %s: not a regular file", path));
 	if (file_replace(&update, content))
 		return (ERR_OK);
 	file_discard(&update);

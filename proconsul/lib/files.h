@@ -33,6 +33,5 @@ MUST_CHECK enum err user_file_replace(
 void folders_make_above(const char *path);
 /* The text of an errno, as Go spells it. */
 void errno_put(struct buf *, int error);
-struct slice slice_trim(struct slice); /* blanks off both ends */
 
 #endif

@@ -21,7 +21,6 @@ const char *
 say_text(struct arena *arena, struct slice text)
 {
 	struct buf shown = { 0 };
-	const char *kept;
 	size_t i;
 
 	for (i = 0; i < text.size; i++) {
@@ -30,9 +29,7 @@ say_text(struct arena *arena, struct slice text)
 		else
 			buf_put_u8(&shown, text.data[i]);
 	}
-	kept = arena_text(arena, buf_slice(&shown));
-	buf_deinit(&shown);
-	return (kept);
+	return (arena_take_text(arena, &shown));
 }
 
 void

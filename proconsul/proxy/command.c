@@ -87,12 +87,10 @@ configure_public(struct proxy *p, const struct proxy_options *o)
 
 	if (!endpoint_parse(&p->plan.arena, o->listen, &r.bind, why))
 		return (false);
-	if (!is_given(o->service_addr)) {
-		buf_put_text(why,
+	if (!is_given(o->service_addr))
+		return (FAIL(why, false,
 		    "-service-addr must be specified with -listen so the "
-		    "proxy knows the backend service address.");
-		return (false);
-	}
+		    "proxy knows the backend service address."));
 	if (!endpoint_parse(&p->plan.arena, o->service_addr, &r.local, why))
 		return (false);
 	p->plan.routes[p->plan.count++] = r;
@@ -107,12 +105,10 @@ configure_by_flags(struct proxy *p, const struct proxy_options *o)
 	struct plan *plan = &p->plan;
 	struct run *run = p->run;
 
-	if (!is_given(o->service)) {
-		buf_put_text(&run->why,
+	if (!is_given(o->service))
+		return (FAIL(&run->why, false,
 		    "-service or -proxy-id must be specified so "
-		    "that proxy can configure itself.");
-		return (false);
-	}
+		    "that proxy can configure itself."));
 	banner("Configuration mode", "Flags");
 	banner("Service", o->service);
 	plan->service = o->service;

@@ -18,16 +18,12 @@ endpoint_parse(struct arena *arena, const char *text, struct endpoint *out,
 	struct host_and_port parts;
 	int64_t port;
 
-	if (!host_port_split(slice_of_text(text), &parts)) {
-		buf_printf(why, "address %s: %s", text, parts.fault);
-		return (false);
-	}
+	if (!host_port_split(slice_of_text(text), &parts))
+		return (FAIL(why, false, "address %s: %s", text, parts.fault));
 	if (flag_parse_int(arena_text(arena, parts.port), &port, why) != ERR_OK)
 		return (false);
-	if (port < 1 || port > UINT16_MAX) {
-		buf_printf(why, "address %s: invalid port", text);
-		return (false);
-	}
+	if (port < 1 || port > UINT16_MAX)
+		return (FAIL(why, false, "address %s: invalid port", text));
 	*out = (struct endpoint){ arena_text(arena, parts.host), (int)port };
 	return (true);
 }
@@ -72,11 +68,9 @@ socket_open(struct run *run, struct endpoint e, bool listens)
 
 	error =
 	    getaddrinfo(e.host, run_printf(run, "%d", e.port), &hints, &all);
-	if (error != 0) {
-		buf_printf(
-		    &run->why, "lookup %s: %s", e.host, gai_strerror(error));
-		return (-1);
-	}
+	if (error != 0)
+		return (FAIL(&run->why, -1, "lookup %s: %s", e.host,
+		    gai_strerror(error)));
 	at = host_prefer_ipv4(all);
 	fd = socket(
 	    at->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

@@ -24,13 +24,12 @@ struct caller {
 
 /* If the channel is full, the next turn of the timer tries again. */
 static void
-on_review_due(struct ev_loop *loop, ev_timer *timer, int events)
+on_review_due(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 {
 	struct relay *r = ev_userdata(loop);
 	struct caller *c = timer->data;
 	struct message ask = { .kind = MESSAGE_REVIEW, .caller = c->node.id };
 
-	(void)events;
 	if (!c->is_asked)
 		c->is_asked =
 		    message_send(r->reviewer.fd, ask, buf_slice(&c->names), -1);
@@ -100,14 +99,13 @@ verdict_obey(struct relay *r, const struct message *verdict)
 }
 
 static void
-on_reviewer(struct ev_loop *loop, ev_io *io, int events)
+on_reviewer(struct ev_loop *loop, ev_io *io, int events UNUSED)
 {
 	static struct message_room room;
 	struct message message;
 	struct slice text;
 	enum err err;
 
-	(void)events;
 	while ((err = message_receive(io->fd, &room, &message, &text, NULL)) ==
 	       ERR_OK)
 		verdict_obey(ev_userdata(loop), &message);

@@ -37,12 +37,11 @@ struct port {
 /* --- Ports. --- */
 
 static void
-on_accept(struct ev_loop *loop, ev_io *io, int events)
+on_accept(struct ev_loop *loop, ev_io *io, int events UNUSED)
 {
 	struct port *port = io->data;
 	int fd, count = 0;
 
-	(void)events;
 	while ((fd = accept4(io->fd, NULL, NULL, SOCK_NONBLOCK)) >= 0) {
 		tunnel_start(ev_userdata(loop), &port->message,
 		    buf_slice(&port->service), fd);
@@ -59,11 +58,10 @@ on_accept(struct ev_loop *loop, ev_io *io, int events)
 }
 
 static void
-on_pause_end(struct ev_loop *loop, ev_timer *timer, int events)
+on_pause_end(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 {
 	struct port *port = timer->data;
 
-	(void)events;
 	ev_timer_stop(loop, timer);
 	ev_io_start(loop, &port->io);
 }

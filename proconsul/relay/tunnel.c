@@ -299,11 +299,10 @@ dial_finish(struct tunnel *t, int fd)
 }
 
 static void
-on_socket(struct ev_loop *loop, ev_io *io, int events)
+on_socket(struct ev_loop *loop UNUSED, ev_io *io, int events)
 {
 	struct tunnel *t = io->data;
 
-	(void)loop;
 	if (t->stage == DIALING)
 		dial_finish(t, io->fd);
 	else if ((events & EV_READ) != 0)
@@ -312,12 +311,10 @@ on_socket(struct ev_loop *loop, ev_io *io, int events)
 }
 
 static void
-on_deadline(struct ev_loop *loop, ev_timer *timer, int events)
+on_deadline(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct tunnel *t = timer->data;
 
-	(void)loop;
-	(void)events;
 	fail(t, t->stage == OPEN ? "connection reset by peer" : "i/o timeout");
 	settle(t);
 }

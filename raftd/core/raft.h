@@ -104,7 +104,7 @@ struct message {
 	uint64_t after; /* outgoing: the write that must be on disk; 0: none */
 	uint64_t term;
 	bool knows_log_ids; /* false: from Consul or an earlier release */
-	bool is_later;	    /* a request with the header of a later Consul */
+	bool is_newer;	    /* a request with the header of a newer Consul */
 	uint64_t log_id;    /* the sender's, or one that it offers; 0: none */
 	struct refill refill;
 	struct timing timing;

@@ -754,12 +754,6 @@ replication_restored(struct step *s)
 
 /* --- Time. --- */
 
-static struct instant
-earlier(struct instant a, struct instant b)
-{
-	return (instant_before(b, a) ? b : a);
-}
-
 void
 replication_tick(struct step *s)
 {
@@ -800,21 +794,21 @@ replication_deadline(const struct raft *raft)
 
 	assert(raft->role == ROLE_LEADER);
 	if (raft->handover.stage != HANDOVER_NONE)
-		next = earlier(next, raft->handover.at);
+		next = instant_min(next, raft->handover.at);
 	if (raft->stall == STALL_WAITING)
-		next = earlier(next, raft->repeat_at);
+		next = instant_min(next, raft->repeat_at);
 	/* The lease and give_up_at are inclusive, so they expire one nanosecond
 	 * later. */
 	if (lease.ns != INSTANT_NEVER.ns)
-		next = earlier(next, instant_add(lease, NANOSECONDS(1)));
+		next = instant_min(next, instant_add(lease, NANOSECONDS(1)));
 	for (size_t i = 0; i < raft->progress_count; i++) {
 		const struct progress *one = &raft->progress[i];
 
 		if (one->give_up_at.ns != INSTANT_NEVER.ns)
-			next = earlier(
+			next = instant_min(
 			    next, instant_add(one->give_up_at, NANOSECONDS(1)));
 		if (one->mode == REPLICATE_PROBE && one->in_flight == 0)
-			next = earlier(next, one->wait_until);
+			next = instant_min(next, one->wait_until);
 	}
 	return (next);
 }

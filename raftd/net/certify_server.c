@@ -51,9 +51,8 @@ hang_up(struct link *link)
 }
 
 static void
-on_end(struct link *link, const char *why)
+on_end(struct link *link, const char *why UNUSED)
 {
-	(void)why;
 	hang_up(link);
 }
 

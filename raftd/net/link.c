@@ -1,4 +1,6 @@
 /* TCP connections. See link.h. */
+#include "common/base/host_port.h"
+#include "common/base/ip.h"
 #include "link.h"
 
 #include <arpa/inet.h>
@@ -331,12 +333,10 @@ links_greet(struct links *links)
 }
 
 static void
-on_readable(struct ev_loop *loop, ev_io *w, int events)
+on_readable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
 {
 	struct link *link = w->data;
 
-	(void)loop;
-	(void)events;
 	if (link->is_newcomer)
 		lobby_enter(link);
 	else
@@ -473,12 +473,10 @@ connected(struct link *link)
 }
 
 static void
-on_writable(struct ev_loop *loop, ev_io *w, int events)
+on_writable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
 {
 	struct link *link = w->data;
 
-	(void)loop;
-	(void)events;
 	if (!link->is_reached)
 		connected(link);
 	if (!link->is_closed)
@@ -486,12 +484,10 @@ on_writable(struct ev_loop *loop, ev_io *w, int events)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct link *link = w->data;
 
-	(void)loop;
-	(void)events;
 	if (link->use->on_timer != NULL)
 		link->use->on_timer(link);
 }
@@ -499,20 +495,16 @@ on_timer(struct ev_loop *loop, ev_timer *w, int events)
 /* --- Opening. --- */
 
 static void
-on_dialing(struct ev_loop *loop, ev_timer *w, int events)
+on_dialing(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	end_dial(w->data, 0);
 }
 
 static void
-on_refused(struct ev_loop *loop, ev_timer *w, int events)
+on_refused(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct link *link = w->data;
 
-	(void)loop;
-	(void)events;
 	end_dial(link, link->dial_errno);
 }
 
@@ -569,33 +561,20 @@ link_accepted(struct links *links, int fd, const char *remote,
 static bool
 parse(const char *text, struct endpoint *out)
 {
-	char host[RAFT_NAME_BYTES_MAX + 1];
-	const char *colon = strrchr(text, ':');
-	struct sockaddr_in *v4 = (struct sockaddr_in *)&out->address;
-	struct sockaddr_in6 *v6 = (struct sockaddr_in6 *)&out->address;
-	bool is_v6 = text[0] == '[';
-	size_t size;
+	struct host_and_port parts;
+	struct ip ip;
 	long port;
 
 	memset(out, 0, sizeof(*out));
-	if (colon == NULL || colon == text || (is_v6 && colon[-1] != ']'))
+	if (!host_port_split(slice_of_text(text), &parts))
 		return (false);
-	size = (size_t)(colon - text) - (is_v6 ? 2 : 0);
-	memcpy(host, text + (is_v6 ? 1 : 0), size);
-	host[size] = '\0';
-	port = strtol(colon + 1, NULL, 10);
-	if (port < 0 || port > UINT16_MAX)
+	ip = ip_parse(parts.host);
+	port = strtol((const char *)parts.port.data, NULL, 10);
+	if (ip.size != (text[0] == '[' ? IP_V6_BYTES : IP_V4_BYTES) ||
+	    port < 0 || port > UINT16_MAX)
 		return (false);
-	if (is_v6) {
-		v6->sin6_family = AF_INET6;
-		v6->sin6_port = htons((uint16_t)port);
-		out->size = sizeof(*v6);
-		return (inet_pton(AF_INET6, host, &v6->sin6_addr) == 1);
-	}
-	v4->sin_family = AF_INET;
-	v4->sin_port = htons((uint16_t)port);
-	out->size = sizeof(*v4);
-	return (inet_pton(AF_INET, host, &v4->sin_addr) == 1);
+	out->size = ip_to_socket(ip, (uint16_t)port, &out->address);
+	return (true);
 }
 
 /* Consul dials from the address it is bound to. */

@@ -343,12 +343,10 @@ accept_one(struct net *net)
 }
 
 static void
-on_acceptable(struct ev_loop *loop, ev_io *w, int events)
+on_acceptable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
 {
 	struct net *net = w->data;
 
-	(void)loop;
-	(void)events;
 	for (unsigned i = 0; i < ACCEPTS_A_TURN && accept_one(net); i++)
 		continue;
 }

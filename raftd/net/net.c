@@ -143,7 +143,7 @@ void
 net_moved(struct net *net, const struct raft_address *where)
 {
 	struct moved now = { name_of(where->id), name_of(where->address),
-		where->is_later };
+		where->is_newer };
 	struct moved *known = find_moved(net, &now.id);
 
 	if (known != NULL && !raft_name_is_set(&now.address))
@@ -159,13 +159,13 @@ net_moved(struct net *net, const struct raft_address *where)
 /* A request may arrive before gossip has reported its sender, so the header
  * counts too. It does not suffice: that of Consul 1.9 is the old one. */
 bool
-net_is_later(const struct net *net, const struct message *request)
+net_is_newer(const struct net *net, const struct message *request)
 {
 	for (size_t i = 0; !request->knows_log_ids && i < net->moved_count; i++)
-		if (net->moved[i].is_later &&
+		if (net->moved[i].is_newer &&
 		    raft_name_is(&net->moved[i].address, &request->peer))
 			return (true);
-	return (request->is_later);
+	return (request->is_newer);
 }
 
 struct raft_name

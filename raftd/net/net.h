@@ -61,7 +61,7 @@ struct snapshot_conn;
 struct moved {
 	struct raft_name id;
 	struct raft_name address;
-	bool is_later; /* it is alive, and runs a later Consul */
+	bool is_newer; /* it is alive, and runs a newer Consul */
 };
 
 /* A request that got no reply, or a connection that has ended. The core is told
@@ -107,8 +107,8 @@ struct net {
 	ev_timer probe_again;
 	struct raft_name probed;
 	struct instant probed_at;
-	/* A later Consul counts as leading this server until then. */
-	struct instant later_until;
+	/* A newer Consul counts as leading this server until then. */
+	struct instant newer_until;
 	bool is_renewing; /* addresses or members have changed */
 	struct moved moved[RAFT_SERVERS_MAX];
 	size_t moved_count;
@@ -149,7 +149,7 @@ void net_disconnected(struct net *, const struct raft_name *peer);
 /* Note the address at which gossip sees a server; "" removes it. */
 void net_moved(struct net *, const struct raft_address *);
 /* Is this request from Consul 1.9 or later, whose log we cannot apply? */
-bool net_is_later(const struct net *, const struct message *);
+bool net_is_newer(const struct net *, const struct message *);
 /* Returns where to dial a server that the configuration lists at `address`. */
 struct raft_name net_address(
     const struct net *, const struct raft_name *address);

@@ -413,9 +413,8 @@ pump(struct follower *follower)
 
 void
 raft_client_read(
-    struct net *net, struct follower *follower, struct batch *batch)
+    struct net *net UNUSED, struct follower *follower, struct batch *batch)
 {
-	(void)net;
 	follower->is_reading = false;
 	if (batch != NULL && follower->queue_count > 0)
 		follower->read[follower->read_count++] = batch_hold(batch);

@@ -24,7 +24,7 @@
 #define OPEN_MAX	      128   /* hashicorp/raft's pipeline */
 #define PROBE_AGAIN_S	      0.001 /* a restarted raftd listens in 15 ms */
 /* A leader of Consul tries again at least every ten seconds. */
-#define LATER_LEADS SECONDS(25)
+#define NEWER_LEADS SECONDS(25)
 
 /* A request that was not answered yet. */
 struct request {
@@ -152,13 +152,12 @@ gone(struct net *net)
  * and drop us at once, so we dial again until the limit.
  */
 static void
-on_probe_end(struct link *link, const char *why)
+on_probe_end(struct link *link, const char *why UNUSED)
 {
 	struct net *net = link->keeper;
 	struct instant limit =
 	    instant_add(net->probed_at, net->raftd->raft.options.lease_timeout);
 
-	(void)why;
 	net->probe = NULL;
 	if (is_heard(net, &net->probed))
 		return;
@@ -238,10 +237,8 @@ probe(struct net *net)
 }
 
 static void
-on_probe_again(struct ev_loop *loop, ev_timer *w, int events)
+on_probe_again(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	(void)loop;
-	(void)events;
 	probe(w->data);
 }
 
@@ -288,9 +285,8 @@ conn_free(struct leader_conn *conn)
 }
 
 static void
-on_end(struct link *link, const char *why)
+on_end(struct link *link, const char *why UNUSED)
 {
-	(void)why;
 	conn_free(link->keeper);
 }
 
@@ -375,14 +371,14 @@ refuse_foreign(struct leader_conn *conn, const struct message *request)
 	struct net *net = conn->net;
 	struct buf why = { 0 };
 
-	if (net_is_later(net, request)) {
+	if (net_is_newer(net, request)) {
 		buf_put_text(&why,
 		    "proconsul cannot apply the log of Consul 1.9 or later, so "
 		    "their servers share no cluster: stop the kind that joined "
 		    "last, and move by snapshot");
 		if (request->kind == MESSAGE_APPEND)
-			net->later_until =
-			    instant_add(instant_now(), LATER_LEADS);
+			net->newer_until =
+			    instant_add(instant_now(), NEWER_LEADS);
 	} else if (raft_is_foreign(&net->raftd->raft, request))
 		advice_put_other_log(&why, net->daemon->config->data_dir);
 	else

@@ -241,7 +241,7 @@ on_answer(void *arg, const struct answer *answer)
 static bool
 is_service(struct slice name)
 {
-	for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(services); i++)
 		if (slice_is(name, services[i]))
 			return (true);
 	return (false);
@@ -534,9 +534,8 @@ on_mux_timer(struct link *link)
 }
 
 static void
-on_end(struct link *link, const char *why)
+on_end(struct link *link, const char *why UNUSED)
 {
-	(void)why;
 	caller_free(link->keeper);
 }
 

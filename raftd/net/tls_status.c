@@ -97,12 +97,9 @@ static struct slice
 date_of(struct wall end, struct arena *arena)
 {
 	struct buf text = { 0 };
-	struct slice date;
 
 	wall_print(end, 0, &text);
-	date = arena_copy(arena, buf_slice(&text));
-	buf_deinit(&text);
-	return (date);
+	return (arena_take(arena, &text));
 }
 
 /* Report the days left whenever their number changes. `end` is NULL if there is

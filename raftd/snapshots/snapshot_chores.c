@@ -38,7 +38,7 @@ unsynced_find(struct raftd *d)
 	struct snapshot_file *files[] = { &d->taking.file, &d->net.received,
 		restore == NULL ? NULL : &restore->as.restoring.file };
 
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(files); i++)
 		if (files[i] != NULL && files[i]->fd >= 0 &&
 		    files[i]->size - files[i]->synced >= SYNC_EVERY_BYTES)
 			return (files[i]);

@@ -105,10 +105,8 @@ snapshot_restore_begin(struct transfer *t)
 }
 
 static void
-on_discarded(void *arg, const struct answer *answer)
+on_discarded(void *arg UNUSED, const struct answer *answer UNUSED)
 {
-	(void)arg;
-	(void)answer;
 }
 
 /* Let catalogd free the state that it has loaded for a restore that failed. */
@@ -213,7 +211,7 @@ try_piece(struct transfer *t)
 	struct raftd *d = t->d;
 	struct restoring *restoring = &t->as.restoring;
 	struct snapshot_piece piece = { .offset = restoring->tried,
-		.is_converted = restoring->convert.is_later };
+		.is_converted = restoring->convert.is_newer };
 	struct buf bytes = { 0 }, why = { 0 };
 
 	if (restoring->tried > 0 && restoring->tried == restoring->file.size) {
@@ -248,7 +246,7 @@ time_note(struct transfer *t, const struct archive_meta *meta, struct buf *why)
 	enum err err;
 
 	for (size_t i = 0; i < meta->configuration.servers.count; i++)
-		for (size_t k = 0; k < ours->count && !r->convert.is_later; k++)
+		for (size_t k = 0; k < ours->count && !r->convert.is_newer; k++)
 			if (slice_is(meta->configuration.servers.items[i].id,
 				ours->members[k].id.text))
 				return (ERR_OK);
@@ -405,7 +403,7 @@ on_applied(void *arg, const struct answer *answer)
 
 	t->as.restoring.ask = 0;
 	omissions_print(&c->omissions, "Left out ", &lines);
-	if (c->is_later)
+	if (c->is_newer)
 		convert_warn(c, &has_connect, &lines);
 	if (answer->err == ERR_OK)
 		transfer_piece(t, buf_slice(&lines), true);

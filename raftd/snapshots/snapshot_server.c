@@ -65,9 +65,8 @@ conn_free(struct snapshot_conn *conn)
 }
 
 static void
-on_end(struct link *link, const char *why)
+on_end(struct link *link, const char *why UNUSED)
 {
-	(void)why;
 	conn_free(link->keeper);
 }
 

@@ -74,12 +74,11 @@ snapshot_take_ask(struct raftd *d)
 }
 
 void
-snapshot_take_on_timer(struct ev_loop *loop, ev_timer *w, int events)
+snapshot_take_on_timer(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct raftd *d = w->data;
 	struct duration wait = d->snapshot_interval;
 
-	(void)events;
 	/* Wait between one and two SnapshotIntervals, as hashicorp/raft does,
 	 * so that servers do not all take snapshots at once. */
 	wait.ns += (int64_t)((double)wait.ns * drand48());

@@ -109,14 +109,12 @@ transfers_stop(struct raftd *d, const char *why)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct raftd *d = w->data;
 	struct transfer *t, *next;
 	struct instant now = instant_now();
 
-	(void)loop;
-	(void)events;
 	for (t = TAILQ_FIRST(&d->transfers.all); t != NULL; t = next) {
 		next = TAILQ_NEXT(t, entry);
 		if (t->done == NULL && t->opening == NULL &&

@@ -22,9 +22,8 @@ static bool is_salvaging;
  * targets, which may be in folders that we have no right to enter (folder.h).
  */
 static int
-path_keep(sqlite3_vfs *vfs, const char *path, int size, char *out)
+path_keep(sqlite3_vfs *vfs UNUSED, const char *path, int size, char *out)
 {
-	(void)vfs;
 	return (snprintf(out, (size_t)size, "%s", path) < size
 		    ? SQLITE_OK
 		    : SQLITE_CANTOPEN);
@@ -59,7 +58,7 @@ db_vfs_register(void)
 	vfs.zName = DB_VFS_NAME;
 	vfs.pNext = NULL;
 	vfs.xFullPathname = path_keep;
-	for (size_t i = 0; i < sizeof(reads) / sizeof(reads[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(reads); i++)
 		(void)vfs.xSetSystemCall(
 		    &vfs, reads[i], (sqlite3_syscall_ptr)page_read);
 	return (sqlite3_vfs_register(&vfs, 0) == SQLITE_OK);

@@ -197,13 +197,11 @@ draft_end(struct salvage *s, struct buf *why)
 	/* The operator of a lone server has agreed to the loss. */
 	if (!raft_receipt_has_help(s->is_given ? &s->given : &s->to.done))
 		debt = (struct debt){ .is_incomplete = false };
-	if (s->to.done.last_index == 0 && !debt.is_incomplete) {
-		buf_put_text(why,
+	if (s->to.done.last_index == 0 && !debt.is_incomplete)
+		return (FAIL(why, ERR_REFUSED,
 		    ". Nothing of the log is intact: move the folder raft "
 		    "away, start again, and restore a backup; see \"Damage\" "
-		    "in raftd(8)");
-		return (ERR_REFUSED);
-	}
+		    "in raftd(8)"));
 	if (s->is_given && s->given.generation >= state->generation)
 		state = &s->given;
 	return (copy_state(s, state, debt));
@@ -335,10 +333,10 @@ fail_errno(const char *folder, struct buf *why)
 	char name[FOLDER_NAME_MAX];
 	int error = errno;
 
-	buf_printf(why, "%sfailed to set damaged files aside in %s: %s",
-	    why->size > 0 ? "; " : "", folder_name(folder, name),
-	    strerror(error));
-	return (ERR_IO);
+	return (
+	    FAIL(why, ERR_IO, "%sfailed to set damaged files aside in %s: %s",
+		why->size > 0 ? "; " : "", folder_name(folder, name),
+		strerror(error)));
 }
 
 enum err

@@ -72,9 +72,8 @@ fail_errno(struct buf *why, const char *what, const char *path)
 	int error = errno;
 	char name[FOLDER_NAME_MAX];
 
-	buf_printf(why, "failed to %s %s: %s", what, folder_name(path, name),
-	    strerror(error));
-	return (ERR_IO);
+	return (FAIL(why, ERR_IO, "failed to %s %s: %s", what,
+	    folder_name(path, name), strerror(error)));
 }
 
 /* Like fail_errno(), for a snapshot that was published. */
@@ -464,8 +463,7 @@ snapshot_meta(const struct snapshot *snapshot, struct arena *arena)
 			.address = slice_of_text(all->members[i].address.text),
 		};
 	codec_put_peers(&peers, all);
-	meta.peers = arena_copy(arena, buf_slice(&peers));
-	buf_deinit(&peers);
+	meta.peers = arena_take(arena, &peers);
 	return (meta);
 }
 

@@ -18,7 +18,6 @@ sqlite_library_load(struct buf *why)
 
 	if (!l->is_loaded)
 		l->is_loaded = library_load("libsqlite3.so.0", functions,
-				   sizeof(functions) / sizeof(*functions), l,
-				   why) == ERR_OK;
+				   COUNT_OF(functions), l, why) == ERR_OK;
 	return (l->is_loaded);
 }

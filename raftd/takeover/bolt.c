@@ -62,8 +62,7 @@ struct walk {
 static enum err
 damaged(struct buf *why, const char *fault)
 {
-	buf_printf(why, "is damaged: %s", fault);
-	return (ERR_CORRUPT);
+	return (FAIL(why, ERR_CORRUPT, "is damaged: %s", fault));
 }
 
 static enum err
@@ -132,8 +131,8 @@ bolt_open(struct bolt *bolt, int fd, struct buf *why)
 static enum err
 bad_page(const struct walk *w, uint64_t id, const char *fault)
 {
-	buf_printf(w->why, "is damaged: page %" PRIu64 " %s", id, fault);
-	return (ERR_CORRUPT);
+	return (FAIL(
+	    w->why, ERR_CORRUPT, "is damaged: page %" PRIu64 " %s", id, fault));
 }
 
 static enum err page_walk(struct walk *, uint64_t id, unsigned depth);
@@ -262,6 +261,5 @@ bolt_walk(const struct bolt *bolt, const char *bucket, bolt_pair_fn *visit,
 
 	if (err != ERR_OK || search.is_found)
 		return (err);
-	buf_printf(why, "has no bucket \"%s\"", bucket);
-	return (ERR_CORRUPT);
+	return (FAIL(why, ERR_CORRUPT, "has no bucket \"%s\"", bucket));
 }

@@ -26,8 +26,8 @@
 	"; to go on without it, start Consul, run `consul snapshot save " \
 	"-stale FILE` on this server, and stop Consul again"
 
-#define IS_LATER(type) ((type) >= 31 && (type) < 64) /* 64 is Enterprise's */
-#define LATER_ADVICE                                                      \
+#define IS_NEWER(type) ((type) >= 31 && (type) < 64) /* 64 is Enterprise's */
+#define NEWER_ADVICE                                                      \
 	"; Consul 1.9 or later has written this: start it again, save a " \
 	"snapshot, and restore that into servers with empty data directories"
 
@@ -78,10 +78,8 @@ meta_parse(struct slice text, struct arena *arena, struct snapshot *out,
 
 	if (json_parse_all(text, arena, &json, fault) != ERR_OK ||
 	    json_to_type(json, JSON_API_LAX, &stored_meta_type, arena, &stored,
-		fault) != ERR_OK) {
-		buf_printf(why, "meta.json: %s", fault);
-		return (ERR_CORRUPT);
-	}
+		fault) != ERR_OK)
+		return (FAIL(why, ERR_CORRUPT, "meta.json: %s", fault));
 	if (meta->version != 1)
 		return (corrupt(why, "meta.json: Version is not 1"));
 	crc = reader(stored.crc);
@@ -130,7 +128,7 @@ record_check(struct slice record, struct arena *arena, struct buf *why)
 	buf_printf(why, "state.bin has a record of type %u (%s) that is %s%s",
 	    record.data[0], kind.name,
 	    kind.is_record_taken ? err_text(err) : "not supported",
-	    IS_LATER(record.data[0]) ? LATER_ADVICE : "");
+	    IS_NEWER(record.data[0]) ? NEWER_ADVICE : "");
 	return (kind.is_record_taken ? ERR_CORRUPT : ERR_UNAVAILABLE);
 }
 
@@ -222,8 +220,8 @@ on_conf(void *arg, struct slice key, struct slice value, struct buf *why)
 static enum err
 bad_entry(struct buf *why, uint64_t index, const char *fault)
 {
-	buf_printf(why, "entry %" PRIu64 " is %s", index, fault);
-	return (ERR_CORRUPT);
+	return (
+	    FAIL(why, ERR_CORRUPT, "entry %" PRIu64 " is %s", index, fault));
 }
 
 static enum err
@@ -238,21 +236,18 @@ command_check(const struct raft_log *log, struct arena *arena, struct buf *why)
 	if (log->data.size == 0)
 		return (bad_entry(why, log->index, "empty"));
 	kind = fsm_kind_of(log->data.data[0]);
-	if (!kind.is_entry_taken) {
-		buf_printf(why,
+	if (!kind.is_entry_taken)
+		return (FAIL(why, ERR_UNAVAILABLE,
 		    "entry %" PRIu64 " has type %u (%s), which is not "
 		    "supported%s",
 		    log->index, log->data.data[0], kind.name,
-		    IS_LATER(log->data.data[0]) ? LATER_ADVICE
-						: SNAPSHOT_ADVICE);
-		return (ERR_UNAVAILABLE);
-	}
+		    IS_NEWER(log->data.data[0]) ? NEWER_ADVICE
+						: SNAPSHOT_ADVICE));
 	err = body_check(kind.entry, slice_tail(log->data, 1), arena);
 	if (err == ERR_OK)
 		return (ERR_OK);
-	buf_printf(why, "entry %" PRIu64 " (%s) is %s", log->index, kind.name,
-	    err_text(err));
-	return (ERR_CORRUPT);
+	return (FAIL(why, ERR_CORRUPT, "entry %" PRIu64 " (%s) is %s",
+	    log->index, kind.name, err_text(err)));
 }
 
 static enum err
@@ -302,7 +297,7 @@ on_log(void *arg, struct slice key, struct slice value, struct buf *why)
 	if (type_decode_all(&raft_log_type, value, &r->arena, &log) != ERR_OK ||
 	    log.index != index || log.term == 0)
 		return (bad_entry(why, index, "malformed"));
-	/* Entries of a deposed leader may outlast its successor's snapshot.
+	/* Entries of a deposed leader may outlast the next leader's snapshot.
 	 * Terms never fall along a log, so these were not committed. */
 	if (r->log.last_index == r->snapshot->index &&
 	    log.term < r->snapshot->term)

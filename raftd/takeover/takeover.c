@@ -28,10 +28,9 @@
 static enum err
 fail_errno(const struct takeover *t, const char *name, struct buf *why)
 {
-	buf_printf(why, "%s/%s: %s", t->shown, name,
+	return (FAIL(why, ERR_IO, "%s/%s: %s", t->shown, name,
 	    errno == ELOOP ? "is a symbolic link, which is not followed"
-			   : strerror(errno));
-	return (ERR_IO);
+			   : strerror(errno)));
 }
 
 /* --- Opening. --- */
@@ -135,10 +134,9 @@ bolt_lock(struct takeover *t, struct buf *why)
 		return (ERR_OK);
 	if (errno != EWOULDBLOCK)
 		return (fail_errno(t, "raft.db", why));
-	buf_printf(why,
+	return (FAIL(why, ERR_REFUSED,
 	    "%s/raft.db: is locked by a running Consul: stop Consul first",
-	    t->shown);
-	return (ERR_REFUSED);
+	    t->shown));
 }
 
 enum err
@@ -171,7 +169,7 @@ takeover_close(struct takeover *t)
 {
 	const int fds[] = { t->directory, t->db, t->origin, t->meta, t->state };
 
-	for (size_t i = 0; i < sizeof(fds) / sizeof(*fds); i++)
+	for (size_t i = 0; i < COUNT_OF(fds); i++)
 		if (fds[i] >= 0)
 			close(fds[i]);
 }
@@ -197,13 +195,11 @@ origin_check(const struct takeover *t, struct buf *why)
 
 	if (pread(t->origin, then, sizeof(then) - 1, 0) < 0)
 		return (fail_errno(t, RAFT_FILE_BESIDE "/origin", why));
-	if (!slice_starts_with(slice_of_text(then), SLICE(LAYOUT))) {
-		buf_printf(why,
+	if (!slice_starts_with(slice_of_text(then), SLICE(LAYOUT)))
+		return (FAIL(why, ERR_CORRUPT,
 		    "%s/" RAFT_FILE_BESIDE "/origin: is damaged, or of a "
 		    "layout that this program does not know",
-		    t->shown);
-		return (ERR_CORRUPT);
-	}
+		    t->shown));
 	if (t->db < 0)
 		return (ERR_OK);
 	if (bolt_open(&bolt, t->db, &ignored) == ERR_OK)
@@ -211,13 +207,12 @@ origin_check(const struct takeover *t, struct buf *why)
 	buf_deinit(&ignored);
 	if (strcmp(then, now) == 0)
 		return (ERR_OK);
-	buf_printf(why,
+	return (FAIL(why, ERR_REFUSED,
 	    "%s/raft.db: has changed since it was taken over, so there are two "
 	    "logs. On a single server, move this file away to keep proconsul's "
 	    "state, or %s/" RAFT_FILE_BESIDE " to keep Consul's. On one of "
 	    "several, move all of %s away and let the server join anew",
-	    t->shown, t->shown, t->shown);
-	return (ERR_REFUSED);
+	    t->shown, t->shown, t->shown));
 }
 
 /* --- Reading Consul's files, with or without a copy. --- */
@@ -454,12 +449,9 @@ copy_make(struct takeover *t, int notify, struct buf *why)
 	struct bolt bolt;
 	enum err err;
 
-	if (flock(t->directory, LOCK_EX | LOCK_NB) != 0 &&
-	    errno == EWOULDBLOCK) {
-		buf_printf(
-		    why, "%s: another raftd is taking it over", t->shown);
-		return (ERR_REFUSED);
-	}
+	if (flock(t->directory, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+		return (FAIL(why, ERR_REFUSED,
+		    "%s: another raftd is taking it over", t->shown));
 	snprintf(copy.folder, sizeof(copy.folder), "%s/" UNFINISHED, t->folder);
 	tree_remove(copy.folder);
 	if (mkdir(copy.folder, 0700) != 0)

@@ -282,7 +282,7 @@ get_header(const struct rpc_header *header, struct message *message)
 {
 	int64_t version = header->protocol_version;
 
-	message->is_later = header->sender.size > 0;
+	message->is_newer = header->sender.size > 0;
 	return (version > WIRE_VERSION || version < WIRE_VERSION - 1
 		    ? ERR_UNAVAILABLE
 		    : ERR_OK);

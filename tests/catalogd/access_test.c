@@ -4,8 +4,6 @@
 #include "catalogd/acl/hide.h"
 #include "catalogd/acl/trial.h"
 
-#define COUNT(array) (sizeof(array) / sizeof(*(array)))
-
 static struct agent agent;
 
 /* Start a call whose caller has this policy, under default deny. */
@@ -67,7 +65,7 @@ test_reading_is_not_writing(void)
 	/* clang-format on */
 	char policy[64];
 
-	for (size_t i = 0; i < COUNT(rows); i++) {
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
 		CHECK(!may("", rows[i].read));
 		CHECK(!may("", rows[i].write));
 		snprintf(policy, sizeof(policy), rows[i].format, "read");
@@ -100,9 +98,9 @@ test_node_dump_hides_nodes_services_and_checks(void)
 		{ .service_name = T("") }, { .service_name = T("web") } };
 	struct node_info nodes[] = { { .node = T("hidden") },
 		{ .node = T("shown"),
-		    .services = { services, COUNT(services) },
-		    .checks = { checks, COUNT(checks) } } };
-	struct indexed_node_dump reply = { .dump = { nodes, COUNT(nodes) } };
+		    .services = { services, COUNT_OF(services) },
+		    .checks = { checks, COUNT_OF(checks) } } };
+	struct indexed_node_dump reply = { .dump = { nodes, COUNT_OF(nodes) } };
 	struct call call;
 
 	call_begin(&call, METHOD_Internal_NodeDump,

@@ -2,8 +2,7 @@
  * change elsewhere: catalogd/read/addresses.c. SEED=n replays one history. */
 #include "watching.h"
 
-#define COUNT(array) (sizeof(array) / sizeof(*(array)))
-#define PICK(array)  T((array)[below(COUNT(array))])
+#define PICK(array) T((array)[below(COUNT_OF(array))])
 
 static const char *const nodes[] = { "a", "A", "b", "c" };
 static const char *const node_ids[] = { "", "",
@@ -55,7 +54,7 @@ change_any(void)
 static void
 a_changed_reply_wakes_its_request(void)
 {
-	struct watcher *all = watching_begin(2 * COUNT(addresses));
+	struct watcher *all = watching_begin(2 * COUNT_OF(addresses));
 	size_t changes = 0;
 
 	for (size_t i = 0; i < watcher_count; i++)
@@ -80,7 +79,7 @@ a_changed_reply_wakes_its_request(void)
 static void
 a_change_elsewhere_wakes_nobody(void)
 {
-	struct watcher *all = watching_begin(2 * COUNT(addresses));
+	struct watcher *all = watching_begin(2 * COUNT_OF(addresses));
 	struct node_service service = { .service = T("web"),
 		.address = T("10.0.0.8") };
 

@@ -2,8 +2,6 @@
 #include "catalogd/core/autopilot.h"
 #include "tests/lib/tap.h"
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-
 static const struct autopilot_target target = { 1000, 7 };
 
 static struct autopilot_server
@@ -111,7 +109,8 @@ test_tolerance(void)
 	struct autopilot_server items[] = { healthy_server("a", true),
 		healthy_server("b", true), healthy_server("c", true),
 		healthy_server("d", false) };
-	struct autopilot_servers all = { items, COUNT(items) }, before = { 0 };
+	struct autopilot_servers all = { items, COUNT_OF(items) },
+				 before = { 0 };
 	struct operator_health_reply reply;
 	struct arena arena;
 

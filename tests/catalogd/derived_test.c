@@ -9,10 +9,9 @@
 #include "fixture.h"
 #include "twin.h"
 
-#define ENTRIES	     1500
-#define ID_HEAD	     "11111111-2222-3333-4444-55555555555"
-#define COUNT(array) (sizeof(array) / sizeof(*(array)))
-#define PICK(array)  T((array)[roll(COUNT(array))])
+#define ENTRIES	    1500
+#define ID_HEAD	    "11111111-2222-3333-4444-55555555555"
+#define PICK(array) T((array)[roll(COUNT_OF(array))])
 
 static const char *const nodes[] = { "a", "A", "ab", "b", "c" };
 static const char *const ids[] = { "x", "X", "y", "z" };
@@ -84,8 +83,8 @@ session_any(struct world *w)
 static void
 change_any(struct world *w)
 {
-	const char *node = nodes[roll(COUNT(nodes))],
-		   *id = ids[roll(COUNT(ids))];
+	const char *node = nodes[roll(COUNT_OF(nodes))],
+		   *id = ids[roll(COUNT_OF(ids))];
 	size_t kind = roll(24);
 
 	if (kind == 0)
@@ -144,8 +143,8 @@ tags_walk(struct world *w, const struct state *s, struct slice name,
 	bool is_there = false;
 	struct row *row;
 
-	found->items =
-	    arena_array(&w->arena, 3 * COUNT(nodes) * COUNT(ids), sizeof(name));
+	found->items = arena_array(
+	    &w->arena, 3 * COUNT_OF(nodes) * COUNT_OF(ids), sizeof(name));
 	STATE_EACH(s, ORDER_SERVICES, SLICE(""), row) {
 		const struct service_row *service = SERVICE_OF(row);
 		const struct row *node = node_find(s, &w->arena, service->node);
@@ -169,7 +168,7 @@ names_compare(struct world *w, const struct state *s, struct pair_list meta)
 	    read_in(w, s, view_services, &indexed_services_type, &q);
 	size_t count = 0, matched = 0;
 
-	for (size_t i = 0; i < COUNT(names); i++) {
+	for (size_t i = 0; i < COUNT_OF(names); i++) {
 		struct slice_list wanted = { 0 };
 
 		count += tags_walk(w, s, T(names[i]), &meta, &wanted);
@@ -313,14 +312,14 @@ all_compare(struct world *w, const struct state *s)
 	struct pair rack = { SLICE("rack"), PICK(ids) };
 	size_t links = 0;
 
-	for (size_t i = 0; i < COUNT(addresses); i++) {
+	for (size_t i = 0; i < COUNT_OF(addresses); i++) {
 		nodes_at_compare(w, s, T(addresses[i]));
 		links += instances_at_compare(w, s, T(addresses[i]));
 	}
 	CHECK_EQ(btree_count(&s->orders[ORDER_SERVICES_AT]), links);
 	sessions_compare(w, s);
 	counters_compare(s);
-	for (size_t i = 0; i < COUNT(statuses); i++)
+	for (size_t i = 0; i < COUNT_OF(statuses); i++)
 		status_compare(w, s, T(statuses[i]));
 	names_compare(w, s, (struct pair_list){ NULL, 0 });
 	names_compare(w, s, (struct pair_list){ &rack, 1 });
@@ -373,16 +372,16 @@ test_tags_take_less_than_their_instances(void)
 {
 	struct slice many[1000];
 	struct node_service service = { .service = T("web"),
-		.tags = { many, COUNT(many) } };
+		.tags = { many, COUNT_OF(many) } };
 	size_t size = 0;
 	struct world w;
 
 	world_init(&w);
 	for (size_t n = 0; n < 10; n++) {
 		service.id = arena_printf(&w.arena, "web%zu", n);
-		for (size_t i = 0; i < COUNT(many); i++)
-			many[i] =
-			    arena_printf(&w.arena, "%zu", n * COUNT(many) + i);
+		for (size_t i = 0; i < COUNT_OF(many); i++)
+			many[i] = arena_printf(
+			    &w.arena, "%zu", n * COUNT_OF(many) + i);
 		apply(&w, FSM_REGISTER, &register_request_type,
 		    &(struct register_request){
 			.node = T("a"), .service = &service });
@@ -403,11 +402,11 @@ test_a_session_with_many_checks(void)
 	struct session_request r = { .op = T("create"),
 		.session = { .id = T(ID_HEAD "1"),
 		    .node = T("A"),
-		    .node_checks = { many, COUNT(many) } } };
+		    .node_checks = { many, COUNT_OF(many) } } };
 	struct world w;
 
 	world_init(&w);
-	for (size_t i = 0; i < COUNT(many); i++) {
+	for (size_t i = 0; i < COUNT_OF(many); i++) {
 		char id[] = { (char)('a' + i), '\0' };
 
 		check_put(&w, "a", id, "", "passing");

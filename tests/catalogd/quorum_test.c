@@ -20,14 +20,12 @@ member(const char *name, const char *id, const char *address)
 	    .is_alive = true });
 }
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-
 /* Returns the next step; our own id is "a". */
-#define NEXT(servers, members)                            \
-	quorum_next(                                      \
-	    &(struct raft_configuration_response){        \
-		.servers = { servers, COUNT(servers) } }, \
-	    &(struct quorum_members){ members, COUNT(members) }, S("a"))
+#define NEXT(servers, members)                               \
+	quorum_next(                                         \
+	    &(struct raft_configuration_response){           \
+		.servers = { servers, COUNT_OF(servers) } }, \
+	    &(struct quorum_members){ members, COUNT_OF(members) }, S("a"))
 
 static void
 test_nothing_to_change(void)
@@ -143,7 +141,7 @@ test_two_in_bootstrap_mode(void)
 	struct raft_server servers[] = { server("a", "1:1", true) };
 	struct quorum_member members[] = { member("na", "a", "1:1"),
 		member("nb", "b", "2:1"), member("nc", "c", "3:1") };
-	struct quorum_members all = { members, COUNT(members) };
+	struct quorum_members all = { members, COUNT_OF(members) };
 	struct quorum_step step;
 
 	members[0].is_bootstrap = members[1].is_bootstrap = true;

@@ -38,7 +38,7 @@ file_read(const char *path)
 /* Types of records that are not compared one by one: autopilot, federation
  * states, coordinates. */
 static bool
-is_later(uint8_t type)
+is_newer(uint8_t type)
 {
 	return (type == 9 || type == 30 || type == 6);
 }
@@ -82,7 +82,7 @@ record_next(struct reader *from, uint8_t *type, struct slice *body)
 	while (from->rest.size > 0 && !from->has_failed) {
 		*type = read_u8(from);
 		*body = unpack_object(from);
-		if (is_later(*type))
+		if (is_newer(*type))
 			continue;
 		if (*type == FSM_INDEX &&
 		    (memmem(body->data, body->size, "federation-", 11) ||

@@ -6,7 +6,6 @@
 #include "common/hash/blake2b.h"
 #include "fixture.h"
 
-#define COUNT(array)  (sizeof(array) / sizeof(*(array)))
 #define NODES	      60
 #define IDS	      4 /* on each node */
 #define STEPS	      250
@@ -309,7 +308,7 @@ follower_init_any(struct follower *f)
 	static void (*const kinds[])(struct follower *) = { follow_instances,
 		follow_catalog, follow_checks, follow_keys };
 
-	kinds[below(COUNT(kinds))](f);
+	kinds[below(COUNT_OF(kinds))](f);
 }
 
 static void
@@ -459,10 +458,10 @@ history_run(unsigned first_seed)
 
 	printf("# SEED=%u\n", seed = first_seed);
 	world_init(&world);
-	for (size_t i = 0; i < COUNT(followers); i++)
+	for (size_t i = 0; i < COUNT_OF(followers); i++)
 		follower_init_any(&followers[i]);
 	for (unsigned step = 0; step < STEPS; step++) {
-		struct follower *f = &followers[below(COUNT(followers))];
+		struct follower *f = &followers[below(COUNT_OF(followers))];
 
 		change();
 		if (below(20) == 0) { /* other rights, or another request */
@@ -471,7 +470,7 @@ history_run(unsigned first_seed)
 		}
 		scan_beside_changes(f);
 	}
-	for (size_t i = 0; i < COUNT(followers); i++)
+	for (size_t i = 0; i < COUNT_OF(followers); i++)
 		follower_deinit(&followers[i]);
 	for (enum list_kind kind = 0; kind < LIST_KIND_COUNT; kind++)
 		CHECK(RB_EMPTY(&lists.by_prefix[kind]));

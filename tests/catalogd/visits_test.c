@@ -11,11 +11,10 @@
 #include "common/model/fsm_kinds.h"
 #include "watching.h"
 
-#define COUNT(array) (sizeof(array) / sizeof(*(array)))
-#define SMALL	     100 /* machines */
-#define OWN	     7	 /* the machine that the operations concern */
-#define BUSY	     0	 /* the machine that has a session for each other one */
-#define NEW	     999999
+#define SMALL 100 /* machines */
+#define OWN   7	  /* the machine that the operations concern */
+#define BUSY  0	  /* the machine that has a session for each other one */
+#define NEW   999999
 
 /* --- Counting. --- */
 
@@ -293,7 +292,7 @@ txn_submit(size_t n)
 		.dir_ent = entry_at(n, "") };
 	struct txn_op ops[] = { { .kv = &set }, { .kv = &get } };
 
-	submit(FSM_TXN, &(struct txn_request){ .ops = { ops, COUNT(ops) } });
+	submit(FSM_TXN, &(struct txn_request){ .ops = { ops, COUNT_OF(ops) } });
 }
 
 static void
@@ -637,12 +636,12 @@ visits_count(size_t machines, size_t *counts)
 {
 	watching_begin(1);
 	for (size_t n = 0; n < machines; n++)
-		for (size_t i = 0; i < COUNT(filling); i++)
+		for (size_t i = 0; i < COUNT_OF(filling); i++)
 			filling[i](n);
 	gateway_write();
 	ca_configure();
 	node_read(OWN); /* some work is done only while there is a watch */
-	for (size_t i = 0; i < COUNT(operations); i++) {
+	for (size_t i = 0; i < COUNT_OF(operations); i++) {
 		visits = 0;
 		operations[i].run(operations[i].machine);
 		counts[i] = visits;
@@ -653,11 +652,11 @@ visits_count(size_t machines, size_t *counts)
 static void
 ten_times_the_state_takes_at_most_twice_the_visits(void)
 {
-	size_t small[COUNT(operations)], large[COUNT(operations)];
+	size_t small[COUNT_OF(operations)], large[COUNT_OF(operations)];
 
 	visits_count(SMALL, small);
 	visits_count(10 * SMALL, large);
-	for (size_t i = 0; i < COUNT(operations); i++) {
+	for (size_t i = 0; i < COUNT_OF(operations); i++) {
 		printf("# %s: %zu rows, then %zu\n", operations[i].name,
 		    small[i], large[i]);
 		CHECK(small[i] > 0);

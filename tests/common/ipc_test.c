@@ -352,7 +352,7 @@ test_death_of_the_server_fails_open_requests(void)
 	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
 	CHECK_EQ(client.last_err, ERR_PEER_GONE);
 	/* A request that is made while the peer is away waits for its
-	 * successor. */
+	 * replacement. */
 	ask(METHOD_KVS_Get, "a", PATIENCE_MS);
 	turn_until(&client.answers, 2, 50);
 	server.edge = open_end(DAEMON_catalogd);

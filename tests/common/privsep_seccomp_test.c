@@ -16,8 +16,7 @@
 #include "common/daemon/privsep_parts.h"
 #include "tests/lib/tap.h"
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-#define NUMBER_END   6000 /* above all calls; those of mips64el begin at 5000 */
+#define NUMBER_END 6000 /* above all calls; those of mips64el begin at 5000 */
 
 static const char *const architectures[] = { "x86_64", "aarch64", "mipsel64",
 	"ppc64le", "riscv64" };
@@ -25,7 +24,7 @@ static const char *const architectures[] = { "x86_64", "aarch64", "mipsel64",
 /* The calls that one function of glibc 2.36 makes on each of the architectures,
  * if they differ. Traced with `qemu-ARCHITECTURE -strace`. */
 /* clang-format off */
-static const char *const traced[][COUNT(architectures)] = {
+static const char *const traced[][COUNT_OF(architectures)] = {
 	{ "access",     "faccessat",     "access",        "access",     "faccessat" },
 	{ "alarm",      "setitimer",     "alarm",         "alarm",      "setitimer" },
 	{ "epoll_wait", "epoll_pwait",   "epoll_wait",    "epoll_wait", "epoll_pwait" },
@@ -134,7 +133,7 @@ allows(const struct filter *f, const char *name, uint64_t argument)
 static void
 check_allowed(const struct filter *f, size_t column, const char *name)
 {
-	for (size_t i = 0; i < COUNT(traced); i++)
+	for (size_t i = 0; i < COUNT_OF(traced); i++)
 		if (strcmp(traced[i][0], name) == 0) {
 			name = traced[i][column];
 			break;
@@ -158,11 +157,11 @@ test_declared_calls_are_allowed(void)
 	};
 	static struct filter f;
 
-	for (size_t a = 0; a < COUNT(architectures); a++) {
+	for (size_t a = 0; a < COUNT_OF(architectures); a++) {
 		names_load(architectures[a]);
 		for (size_t p = 0; p < PRIVSEP_PROGRAM_COUNT; p++) {
 			filter_build(architectures[a], p, &f);
-			for (size_t i = 0; i < COUNT(rows); i++)
+			for (size_t i = 0; i < COUNT_OF(rows); i++)
 				if (strcmp(rows[i].condition, "ANY") != 0)
 					CHECK(number_of(rows[i].name) >= 0);
 				else if (rows[i].programs[p] == '+')
@@ -176,7 +175,7 @@ test_catalogd_has_neither_network_nor_disk(void)
 {
 	static struct filter f;
 
-	for (size_t a = 0; a < COUNT(architectures); a++) {
+	for (size_t a = 0; a < COUNT_OF(architectures); a++) {
 		names_load(architectures[a]);
 		filter_build(architectures[a], DAEMON_catalogd, &f);
 		CHECK(allows(&f, "socket", AF_UNIX));
@@ -198,11 +197,11 @@ test_relay_and_helpers_of_ca_can_name_nothing(void)
 		"kill", "ptrace", "ioctl" };
 	static struct filter f;
 
-	for (size_t a = 0; a < COUNT(architectures); a++) {
+	for (size_t a = 0; a < COUNT_OF(architectures); a++) {
 		names_load(architectures[a]);
 		for (size_t p = PRIVSEP_RELAY; p <= PRIVSEP_PARSER; p++) {
 			filter_build(architectures[a], p, &f);
-			for (size_t i = 0; i < COUNT(calls); i++)
+			for (size_t i = 0; i < COUNT_OF(calls); i++)
 				CHECK(!allows(&f, calls[i], AF_UNIX));
 			CHECK_EQ(
 			    allows(&f, "clone", SIGCHLD), p == PRIVSEP_FORKER);

@@ -352,8 +352,6 @@ static const struct {
 	/* clang-format on */
 };
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-
 /* --- One child. --- */
 
 /* Drop privileges as the program does. The extra thread stands for
@@ -468,7 +466,7 @@ static void
 test_attempts(void)
 {
 	for (size_t program = 0; program <= FINDER; program++)
-		for (size_t i = 0; i < COUNT(attempts); i++)
+		for (size_t i = 0; i < COUNT_OF(attempts); i++)
 			attempt_check(program, &attempts[i]);
 }
 
@@ -492,8 +490,8 @@ test_forbidden(void)
 	static const size_t programs[] = { DAEMON_gossipd, DAEMON_raftd };
 	char out[4096];
 
-	for (size_t p = 0; p < COUNT(programs); p++) {
-		for (size_t i = 0; i < COUNT(forbidden); i++) {
+	for (size_t p = 0; p < COUNT_OF(programs); p++) {
+		for (size_t i = 0; i < COUNT_OF(forbidden); i++) {
 			const char *name = forbidden[i].name;
 			bool ends =
 			    programs[p] == DAEMON_raftd || is_alarm(name);

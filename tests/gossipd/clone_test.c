@@ -9,8 +9,6 @@
 	      "clone\xa1"                    \
 	      "1")
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-
 /* We are "me" at address 1, with the ID "M". */
 static void
 begin(struct member_test *t)
@@ -111,10 +109,10 @@ join(struct member_test *t, const struct push_pull *state)
 	answer(t, stream_to(t, STREAM_PUSH_PULL, 2), state);
 }
 
-#define POOL(all)                                                         \
-	&(struct push_pull)                                               \
-	{                                                                 \
-		.is_join = true, .nodes = (all), .node_count = COUNT(all) \
+#define POOL(all)                                                            \
+	&(struct push_pull)                                                  \
+	{                                                                    \
+		.is_join = true, .nodes = (all), .node_count = COUNT_OF(all) \
 	}
 
 static bool
@@ -129,7 +127,7 @@ test_a_clone_stays_out_for_good(void)
 {
 	static const char *const names[] = { "old", "me" };
 
-	for (size_t i = 0; i < COUNT(names); i++) {
+	for (size_t i = 0; i < COUNT_OF(names); i++) {
 		struct push_node pool[] = { node("door", 2, META("D")),
 			node(names[i], 3, META("M")) };
 		struct member_test t;
@@ -282,7 +280,7 @@ test_a_restarted_clone_replaces_no_live_holder(void)
 }
 
 static void
-test_a_successor_is_invited(void)
+test_a_replacement_is_invited(void)
 {
 	struct member_test t;
 
@@ -330,7 +328,7 @@ main(void)
 	RUN(test_a_clone_with_a_new_id_is_let_in);
 	RUN(test_a_restarted_clone_replaces_a_failed_holder);
 	RUN(test_a_restarted_clone_replaces_no_live_holder);
-	RUN(test_a_successor_is_invited);
+	RUN(test_a_replacement_is_invited);
 	RUN(test_the_original_may_join_again);
 	RUN(test_a_known_clone_never_takes_the_name);
 	return (tap_done());

@@ -9,8 +9,7 @@
 #include "tests/lib/tap.h"
 
 #define T(text)	     slice_of_text(text)
-#define COUNT(array) (sizeof(array) / sizeof(*(array)))
-#define PICK(array)  ((array)[dice(COUNT(array))])
+#define PICK(array)  ((array)[dice(COUNT_OF(array))])
 #define TRUST_DOMAIN "test.consul"
 #define PATTERNS_MAX 512
 #define WORDS_MAX    8
@@ -294,19 +293,19 @@ rows_check(const struct row *rows, size_t count, bool allows)
 static void
 test_denials_match_each_spelling_of_a_path(void)
 {
-	rows_check(denied_paths, COUNT(denied_paths), false);
+	rows_check(denied_paths, COUNT_OF(denied_paths), false);
 }
 
 static void
 test_denials_match_each_spelling_of_a_value(void)
 {
-	rows_check(denied_values, COUNT(denied_values), false);
+	rows_check(denied_values, COUNT_OF(denied_values), false);
 }
 
 static void
 test_allowances_are_no_wider_than_written(void)
 {
-	rows_check(allowed, COUNT(allowed), true);
+	rows_check(allowed, COUNT_OF(allowed), true);
 }
 
 static void
@@ -439,7 +438,7 @@ test_random_intentions_follow_the_model(void)
 {
 	for (int round = 0; round < 300 && tap_is_ok; round++) {
 		struct intention all[4];
-		struct rbac rbac = { all, dice(COUNT(all) + 1) };
+		struct rbac rbac = { all, dice(COUNT_OF(all) + 1) };
 		const struct tree *principal;
 
 		rbac.allows_by_default = dice(2);

@@ -250,7 +250,7 @@ test_sockets_are_held_for_a_while(void)
 	say(&c, child, NOTIFY_STORE, fd, now);
 	CHECK_EQ(children_expire(&c, now).ns, INSTANT_NEVER.ns);
 	child_died(child, now);
-	/* Successors that die at their start gain no time. */
+	/* Replacements that die at their start gain no time. */
 	child_begin(child, 100000001, now);
 	child_died(child, instant_add(now, SECONDS(1)));
 	CHECK_EQ(children_expire(&c, now).ns, now.ns + HOLD_TIME.ns);

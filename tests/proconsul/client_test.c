@@ -3,8 +3,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/url.h"
 #include "proconsul/lib/client_target.h"
-#include "proconsul/lib/url.h"
 #include "tests/lib/tap.h"
 
 static struct arena arena;

@@ -98,7 +98,7 @@ run_for(int64_t time, struct load load)
 
 /* --- Faults. --- */
 
-/* The leader's clock stands still, while the others elect its successor. */
+/* The leader's clock stands still, while the others elect the next one. */
 static void
 leader_pause(void)
 {

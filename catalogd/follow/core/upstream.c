@@ -36,12 +36,6 @@
 #define RETRY_DOUBLINGS 6U
 #define NO_TIME		((struct instant){ 0 })
 
-static struct instant
-earlier(struct instant a, struct instant b)
-{
-	return (instant_before(a, b) ? a : b);
-}
-
 /* --- What the agent's answers say. --- */
 
 bool
@@ -144,7 +138,7 @@ fail(struct follow *f, struct slice why, struct instant now)
 	buf_reset(&u->why);
 	buf_put_slice(&u->why, why);
 	u->has_sign_of_life = false;
-	u->silent_since = earlier(u->silent_since, now);
+	u->silent_since = instant_min(u->silent_since, now);
 	back_off(f, now);
 }
 
@@ -207,7 +201,7 @@ hear(struct follow *f, const struct view_ticket *t, enum standing standing,
 	u->silent_since = INSTANT_NEVER;
 	u->stale_since = standing == STANDING_CURRENT
 			     ? INSTANT_NEVER
-			     : earlier(u->stale_since, now);
+			     : instant_min(u->stale_since, now);
 	u->overdue = NO_TIME;
 	if (f->outdated_count > 0)
 		return;
@@ -362,10 +356,11 @@ timer_of(const struct upstream_server *u)
 	    u->state == UPSTREAM_BACKOFF ? u->retry_at : INSTANT_NEVER;
 
 	if (u->outage != OUTAGE_UNREACHABLE)
-		at = earlier(at, instant_add(u->silent_since, GRACE));
+		at = instant_min(at, instant_add(u->silent_since, GRACE));
 	if (u->outage == OUTAGE_NONE)
-		at = earlier(at, instant_add(u->stale_since, GRACE));
-	return (u->respite_until.ns != 0 ? earlier(at, u->respite_until) : at);
+		at = instant_min(at, instant_add(u->stale_since, GRACE));
+	return (
+	    u->respite_until.ns != 0 ? instant_min(at, u->respite_until) : at);
 }
 
 static void

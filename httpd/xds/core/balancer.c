@@ -35,7 +35,7 @@ balancer_put(struct build *b, struct tree *t, const struct balancer *lb)
 
 	if (!is_usable(b, lb))
 		return;
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+	for (size_t i = 0; i < COUNT_OF(rows); i++)
 		if (slice_is(lb->policy, rows[i].policy))
 			tree_word(t, "lb_policy", rows[i].value);
 	if (lb->least_request != NULL && lb->least_request->choices > 0)

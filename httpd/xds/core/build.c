@@ -68,12 +68,12 @@ proxy_build(struct build *b)
 	if (reply == NULL)
 		return;
 	b->service = reply->services.count > 0 ? reply->services.items : NULL;
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
+	for (size_t i = 0; i < COUNT_OF(kinds); i++) {
 		if (b->service == NULL || b->service->proxy == NULL ||
 		    !slice_is(b->service->kind, kinds[i].name))
 			continue;
 		b->result->service = arena_copy(&b->result->arena,
-		    text_or(b->service->proxy->destination_service_name,
+		    slice_or(b->service->proxy->destination_service_name,
 			b->service->service));
 		scope_build(b, &kinds[i]);
 		return;

@@ -51,8 +51,8 @@ chain_need(struct build *b, struct chain_request *request)
 	bool is_sound;
 
 	request->evaluate_in =
-	    text_or(request->evaluate_in, b->input->datacenter);
-	request->namespace = text_or(request->namespace, SLICE("default"));
+	    slice_or(request->evaluate_in, b->input->datacenter);
+	request->namespace = slice_or(request->namespace, SLICE("default"));
 	if ((reply = build_need(b, FACT_CHAIN, request->name, request)) == NULL)
 		return (NULL);
 	MAP_SORT(reply->chain.nodes);

@@ -3,9 +3,9 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
-#include <arpa/inet.h>
 #include <sys/param.h>
 
+#include "common/base/ip.h"
 #include "encode.h"
 #include "common/model/floor.h"
 #include "parts.h"
@@ -36,7 +36,7 @@ instance_address(const struct build *b, const struct check_service_node *it)
 			if (slice_is(tagged->key, "wan"))
 				of_node = tagged->value;
 	}
-	at.address = text_or(at.address, of_node);
+	at.address = slice_or(at.address, of_node);
 	at.port = at.port != 0 ? at.port : it->service->port;
 	return (at);
 }
@@ -105,16 +105,13 @@ address_fit(struct build *b, struct service_address *at, struct slice what,
     struct slice of)
 {
 	const char *host = arena_text(&b->trees, at->address);
-	struct in6_addr ip;
 
 	if (!is_v3(b))
 		return (true);
 	if (slice_equal_fold(at->address, SLICE("localhost")))
 		host = "127.0.0.1";
 	at->address = slice_of_text(host);
-	if ((uint64_t)at->port <= UINT16_MAX &&
-	    (inet_pton(AF_INET, host, &ip) == 1 ||
-		inet_pton(AF_INET6, host, &ip) == 1))
+	if ((uint64_t)at->port <= UINT16_MAX && ip_is_valid(at->address))
 		return (true);
 	build_warn(b,
 	    FORMAT(b,
@@ -149,7 +146,8 @@ endpoints_put(struct build *b, struct tree *assignment, struct instances all,
 
 		if (s != NULL && !all.are_named &&
 		    !address_fit(b, &at, s->id,
-			text_or(s->proxy.destination_service_name, s->service)))
+			slice_or(
+			    s->proxy.destination_service_name, s->service)))
 			continue;
 		t = tree_at(group, "lb_endpoints[]");
 		if (behind == NULL)
@@ -234,7 +232,7 @@ limits_put(struct build *b, struct tree *breakers, const struct json *limits)
 	};
 	struct tree *t = NULL;
 
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
 		int64_t most =
 		    setting_number(b, setting(limits, rows[i].setting), -1);
 
@@ -276,7 +274,7 @@ outliers_put_newer(struct build *b, struct tree *t, const struct json *check)
 	struct duration time = setting_duration(
 	    b, setting_newer(b, setting(check, "base_ejection_time")));
 
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
 		int64_t number = setting_newer_number(
 		    b, setting(check, rows[i].name), rows[i].most);
 

@@ -372,9 +372,8 @@ delta_update(struct delta *d, struct build_result *result)
 /* --- Responses. --- */
 
 static void
-held_unmark(void *node, void *arg)
+held_unmark(void *node, void *arg UNUSED)
 {
-	(void)arg;
 	((struct held *)node)->is_built = false;
 }
 
@@ -577,7 +576,7 @@ delta_next(struct delta *d, struct buf *out)
 		XDS_CLUSTERS, XDS_ENDPOINTS, XDS_ROUTES, XDS_LISTENERS,
 		XDS_CLUSTERS };
 
-	for (size_t i = 0; i < sizeof(order) / sizeof(*order); i++)
+	for (size_t i = 0; i < COUNT_OF(order); i++)
 		if (response_put(d, order[i], out))
 			return (true);
 	return (false);

@@ -243,7 +243,7 @@ type_of_url(const struct encoder *e, struct slice url)
 
 	while ((slash = slice_find(url, '/', 0)) != SIZE_MAX)
 		url = slice_tail(url, slash + 1);
-	for (size_t i = 0; i < sizeof(messages) / sizeof(*messages); i++)
+	for (size_t i = 0; i < COUNT_OF(messages); i++)
 		if ((messages[i].type > ENVOY_v3) == e->is_v3 &&
 		    slice_is(url, messages[i].name))
 			return (messages[i].type);

@@ -52,7 +52,7 @@ extensions_complete(struct build *b, struct tree *t)
 		extensions_complete(b, c);
 	if (only == NULL || !slice_is(only->key, "name"))
 		return;
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+	for (size_t i = 0; i < COUNT_OF(rows); i++)
 		if (slice_is(only->text, rows[i].names[XDS_V3]))
 			extension_begin(b, t, i);
 }

@@ -5,9 +5,9 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/envoy/gateways_test.py
  */
-#include <arpa/inet.h>
 #include <string.h>
 
+#include "common/base/ip.h"
 #include "common/match/filter.h"
 #include "parts.h"
 
@@ -38,27 +38,23 @@ struct gateway {
 /* --- Clusters. --- */
 
 static bool
-has_hostname(
-    struct build *b, const struct check_service_node *it, const void *arg)
+has_hostname(struct build *b, const struct check_service_node *it,
+    const void *arg UNUSED)
 {
 	struct service_address at = instance_address(b, it);
 	const char *host = arena_text(&b->arena, at.address);
-	struct in6_addr ip;
 
-	(void)arg;
 	if (is_v3(b)) /* neither 010.0.0.1 nor a URL is a name */
 		return (host[strspn(host, "0123456789.")] != '\0' &&
 			host[strcspn(host, ":/% ")] == '\0' &&
 			(uint64_t)at.port <= UINT16_MAX);
-	return (inet_pton(AF_INET, host, &ip) != 1 &&
-		inet_pton(AF_INET6, host, &ip) != 1);
+	return (!ip_is_valid(at.address));
 }
 
 static bool
-passes_filter(
-    struct build *b, const struct check_service_node *it, const void *filter)
+passes_filter(struct build *b UNUSED, const struct check_service_node *it,
+    const void *filter)
 {
-	(void)b;
 	return (filter_holds(filter, it));
 }
 

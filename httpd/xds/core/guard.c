@@ -148,7 +148,7 @@ caller_put(struct tree *manager)
 	if (tree_find(manager, SLICE("forward_client_cert_details")) != NULL)
 		return;
 	tree_word(manager, "forward_client_cert_details", "SANITIZE_SET");
-	for (size_t i = 0; i < sizeof(parts) / sizeof(*parts); i++)
+	for (size_t i = 0; i < COUNT_OF(parts); i++)
 		tree_bool(tree_at(manager, "set_current_client_cert_details"),
 		    parts[i], true);
 }

@@ -193,7 +193,7 @@ entrance_add(struct build *b, struct ingress *in,
 
 		if (link->port != listener->port)
 			continue;
-		e.name = text_or(e.name, link->service.name);
+		e.name = slice_or(e.name, link->service.name);
 		if (!link_emit(b, in, &e, link, &next->to))
 			continue;
 		next->link = link;
@@ -216,12 +216,11 @@ tls_put(struct build *b, struct tree *chain, struct gateway_tls_config tls)
 }
 
 static void
-listeners_emit(struct build *b, struct slice name, struct service_address at,
-    const void *arg)
+listeners_emit(struct build *b, struct slice name UNUSED,
+    struct service_address at, const void *arg)
 {
 	const struct ingress *in = arg;
 
-	(void)name;
 	EACH(e, in->entrances) {
 		const struct forward f = { e->listener->protocol,
 			"ingress_upstream_", routes_name(b, e) };

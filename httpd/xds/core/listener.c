@@ -3,8 +3,9 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
-#include <arpa/inet.h>
+#include <string.h>
 
+#include "common/base/ip.h"
 #include "parts.h"
 
 #define TRACING_KEY "envoy_listener_tracing_json"
@@ -31,7 +32,7 @@ listener_address(const struct build *b)
 			 is_ipv6(b->input->agent_wan_address) ||
 			 is_ipv6(b->service->proxy->local_service_address);
 
-	return (text_or(b->service->address,
+	return (slice_or(b->service->address,
 	    is_v3(b) && uses_ipv6 ? SLICE("::") : SLICE("0.0.0.0")));
 }
 
@@ -41,8 +42,9 @@ is_first(struct build *b, struct slice name, struct service_address at)
 {
 	int family = is_ipv6(at.address) ? AF_INET6 : AF_INET;
 	int64_t key[4] = { family, at.port };
+	struct ip ip = ip_parse(at.address);
 
-	inet_pton(family, arena_text(&b->trees, at.address), &key[2]);
+	memcpy(&key[2], ip.bytes, sizeof(ip.bytes));
 	if (build_claim(b, slice(key, sizeof(key))))
 		return (build_claim(b, name));
 	if (build_claim(b, name))
@@ -185,7 +187,7 @@ http_put(struct build *b, struct tree *config, const struct forward *f)
 		single_route_put(tree_at(config, "route_config"), f);
 	else {
 		tree_text(config, "rds.route_config_name",
-		    text_or(f->routes, f->name));
+		    slice_or(f->routes, f->name));
 		source_put_agent(b, tree_at(config, "rds.config_source"));
 	}
 	if (is_grpc)

@@ -62,7 +62,7 @@ format_put(struct build *b, struct tree *t, const struct access_logs *l)
 		t->last = own->last;
 		return;
 	}
-	for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults); i++)
+	for (size_t i = 0; i < COUNT_OF(defaults); i++)
 		tree_word(t, defaults[i].key, defaults[i].value);
 }
 

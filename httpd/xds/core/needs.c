@@ -20,25 +20,18 @@ const struct fact_row fact_rows[FACT_KIND_COUNT] = {
 #undef X
 };
 
-static int
-key_compare(const void *a, const void *b)
-{
-	return (
-	    slice_compare(*(const struct slice *)a, *(const struct slice *)b));
-}
-
 void
 keys_sort(void *items, size_t count, size_t size)
 {
 	if (count > 1)
-		qsort(items, count, size, key_compare);
+		qsort(items, count, size, slice_order);
 }
 
 void *
 keys_find(void *items, size_t count, size_t size, struct slice key)
 {
 	return (
-	    count > 0 ? bsearch(&key, items, count, size, key_compare) : NULL);
+	    count > 0 ? bsearch(&key, items, count, size, slice_order) : NULL);
 }
 
 /* --- The outcome. --- */
@@ -153,7 +146,7 @@ request_fill(
 	if (at != SIZE_MAX) {
 		struct slice *field = (void *)(request + at);
 
-		*field = text_or(*field, text);
+		*field = slice_or(*field, text);
 	}
 }
 
@@ -231,7 +224,7 @@ fact_read(struct build *b, enum fact_kind kind, struct slice subject,
 		return (fact->decoded);
 	if (kind == FACT_ENTRIES && error_kind(fact->error) == ERROR_NO_MESH)
 		return (NULL); /* no failure: no such entry can be written */
-	why = text_or(fact->error, SLICE("malformed reply"));
+	why = slice_or(fact->error, SLICE("malformed reply"));
 	why = FORMAT(b, "cannot get %s for %.*s: %.*s", row->name,
 	    SLICE_ARGS(subject), SLICE_ARGS(why));
 	if (is_needed && b->result->outcome < BUILD_UNAVAILABLE)

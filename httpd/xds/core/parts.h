@@ -55,12 +55,6 @@ is_ipv6(struct slice address)
 	return (slice_find(address, ':', 0) != SIZE_MAX);
 }
 
-static inline struct slice
-text_or(struct slice text, struct slice fallback)
-{
-	return (text.size > 0 ? text : fallback);
-}
-
 /* Envoy rejects the longest durations, so they end at about 68 years. */
 static inline struct duration
 duration_for_envoy(struct duration d)

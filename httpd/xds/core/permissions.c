@@ -80,7 +80,7 @@ way_of(const struct permission_header *h, struct slice *text)
 	const struct slice texts[] = { h->exact, h->prefix, h->suffix,
 		h->contains, h->regex };
 
-	for (size_t i = 0; i < sizeof(ways) / sizeof(*ways); i++)
+	for (size_t i = 0; i < COUNT_OF(ways); i++)
 		if ((*text = texts[i]).size > 0)
 			return (ways[i]);
 	return (NULL);
@@ -90,15 +90,6 @@ static bool
 is_among(int32_t c, const char *others)
 {
 	return (c > 0 && c < 0x80 && (isalnum(c) || strchr(others, c) != NULL));
-}
-
-static struct slice
-buf_take(struct arena *arena, struct buf *b)
-{
-	struct slice text = arena_copy(arena, buf_slice(b));
-
-	buf_deinit(b);
-	return (text);
 }
 
 /* Returns a path as Envoy normalises it, with escapes in the given format.
@@ -122,7 +113,7 @@ recoded(struct arena *arena, struct slice text, const char *format)
 			buf_printf(
 			    &out, format != NULL ? format : "\\x%02x", c);
 	}
-	return (buf_take(arena, &out));
+	return (arena_take(arena, &out));
 }
 
 /* --- Denials. --- */
@@ -167,7 +158,7 @@ quoted(struct speller *s, struct slice text)
 		buf_printf(
 		    &s->w.out, c > 0x7f || is_among(c, "%") ? "%c" : "\\%c", c);
 	}
-	return (buf_take(s->w.arena, &s->w.out));
+	return (arena_take(s->w.arena, &s->w.out));
 }
 
 /* Add the alternative for a character that is escaped, or is not ASCII.
@@ -182,7 +173,7 @@ other_put(struct speller *s, int32_t c)
 		buf_printf(
 		    &s->w.out, s->of == &paths ? "|(?i:%%%02X)" : "|\\C", c);
 	utf8_put(&bytes, c);
-	text = buf_take(s->w.arena, &bytes);
+	text = arena_take(s->w.arena, &bytes);
 	if (s->of == &paths)
 		text = recoded(s->w.arena, text, "%%%02X");
 	if (c > 0x7f)
@@ -249,7 +240,7 @@ forms_put(struct tree *any, struct speller *s, struct slice pattern)
 		buf_printf(&s->w.out, "%s(?:", s->is_start ? s->of->head : ANY);
 		is_valid &= pattern_rewrite(pattern, &s->w);
 		buf_printf(&s->w.out, ")%s", s->is_end ? s->of->tail : ANY);
-		forms[i] = buf_take(any->arena, &s->w.out);
+		forms[i] = arena_take(any->arena, &s->w.out);
 	}
 	if (!is_valid)
 		return (false);
@@ -327,7 +318,7 @@ other_value_put(struct tree *t, const struct permission_header *h)
 	buf_put_text(&out, "\\C+");
 	for (size_t i = 0; i < h->exact.size; i++)
 		buf_put_text(&out, ")?");
-	regex_put(t, h->name, buf_take(t->arena, &out));
+	regex_put(t, h->name, arena_take(t->arena, &out));
 }
 
 /* An inverted value in a rule that allows is a denial of that value, and the

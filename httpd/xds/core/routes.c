@@ -90,7 +90,7 @@ match_put(struct build *b, struct tree *t,
 	else if (http->path_regex.size > 0)
 		regex_put(b, t, "safe_regex", "regex", regex);
 	else
-		tree_text(t, "prefix", text_or(http->path_prefix, SLICE("/")));
+		tree_text(t, "prefix", slice_or(http->path_prefix, SLICE("/")));
 	EACH(it, http->header)
 		header_put(b, t, it);
 	if (http->methods.count > 0)

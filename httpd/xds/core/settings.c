@@ -36,7 +36,7 @@ settings_read(struct build *b, const struct pair_list *config)
 const struct json *
 setting(const struct json *settings, const char *key)
 {
-	/* Inside a block, a later Consul spells keys as MaxConnections. */
+	/* Inside a block, a newer Consul spells keys as MaxConnections. */
 	bool is_block = settings != NULL && settings->key.size > 0;
 
 	if (settings != NULL && settings->kind == JSON_ARRAY &&
@@ -181,7 +181,7 @@ settings_warn(struct build *b)
 	};
 	const struct access_logs *logs = b->service->proxy->access_logs;
 
-	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
+	for (size_t i = 0; i < COUNT_OF(keys); i++)
 		if (setting(b->settings, keys[i]) != NULL)
 			build_warn(b,
 			    FORMAT(b,

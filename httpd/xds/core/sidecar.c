@@ -14,7 +14,7 @@
 static struct slice
 bind_address(struct build *b)
 {
-	return (text_or(setting_text(b, setting(b->settings, "bind_address")),
+	return (slice_or(setting_text(b, setting(b->settings, "bind_address")),
 	    listener_address(b)));
 }
 
@@ -37,7 +37,7 @@ local_cluster(
 		    t, "circuit_breakers.thresholds[].max_connections", most);
 	tree_word(t, "type", "STATIC");
 	tree_text(t, "load_assignment.cluster_name", name);
-	at.address = text_or(at.address, SLICE("127.0.0.1"));
+	at.address = slice_or(at.address, SLICE("127.0.0.1"));
 	if (address_fit(b, &at, SLICE("the address"), name))
 		address_put(tree_at(t, LOCAL_ENDPOINT), at);
 	if (protocol_is_http2(protocol))
@@ -181,7 +181,7 @@ path_emit(struct build *b, const struct expose_path *p)
 	const struct slice name = FORMAT(b, "exposed_path_%s", label);
 	const struct service_address at = { bind_address(b), p->listener_port };
 	struct forward f = {
-		.protocol = text_or(p->protocol, SLICE("http")),
+		.protocol = slice_or(p->protocol, SLICE("http")),
 		.stat_prefix = "",
 		.name = FORMAT(b, "exposed_path_filter_%s_%lld", label,
 		    (long long)p->listener_port),

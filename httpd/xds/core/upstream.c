@@ -41,7 +41,7 @@ identities_add(struct build *b, struct buf *identities, struct slice datacenter,
 
 		if (s == NULL)
 			continue;
-		name = text_or(s->proxy.destination_service_name, s->service);
+		name = slice_or(s->proxy.destination_service_name, s->service);
 		if (slice_equal_fold(name, service) &&
 		    !slice_equal(name, service))
 			identity_add(b, identities, datacenter, name);
@@ -78,7 +78,7 @@ cluster_make(struct build *b, const struct destination *d, struct slice name,
 	cluster_put_discovery(b, t);
 	cluster_put_limits(b, t, d->settings);
 	if (d->chain != NULL) {
-		protocol = text_or(protocol, d->chain->protocol);
+		protocol = slice_or(protocol, d->chain->protocol);
 		tree_text(t, "alt_stat_name", name);
 		/* 0 %: unhealthy instances never get traffic. */
 		tree_at(t, "common_lb_config.healthy_panic_threshold");
@@ -166,7 +166,7 @@ choice_read(struct build *b, const struct chain_target *target)
 	if (reply != NULL)
 		c.instances = INSTANCES(reply->nodes);
 	c.instances.is_only_passing = target->subset.only_passing;
-	/* A later Consul gives a mode also to targets in our datacenter. */
+	/* A newer Consul gives a mode also to targets in our datacenter. */
 	c.has_gateways =
 	    !slice_equal(target->datacenter, b->input->datacenter) &&
 	    (is_local || slice_is(target->mesh_gateway.mode, "remote"));
@@ -288,7 +288,7 @@ destination_put_forward(
 	const struct chain *c = d->chain;
 
 	if (has_routes(b, c))
-		f.protocol = text_or(f.protocol, c->protocol);
+		f.protocol = slice_or(f.protocol, c->protocol);
 	if (c != NULL && !(has_routes(b, c) && protocol_is_http(f.protocol))) {
 		const struct chain_node *start = chain_node(c, c->start_node);
 
@@ -327,7 +327,7 @@ static void
 query_emit(struct build *b, const struct upstream *u, struct destination *d)
 {
 	struct prepared_query_execute_request request = { .connect = true,
-		.datacenter = text_or(u->datacenter, b->input->datacenter),
+		.datacenter = slice_or(u->datacenter, b->input->datacenter),
 		.query_id_or_name = u->destination_name };
 	const struct prepared_query_execute_response *reply =
 	    build_want(b, FACT_QUERY, u->destination_name, &request);
@@ -370,8 +370,8 @@ service_emit(struct build *b, const struct upstream *u, struct destination *d)
 	};
 	struct tree *t;
 
-	request.overrides.mesh_gateway.mode =
-	    text_or(u->mesh_gateway.mode, b->service->proxy->mesh_gateway.mode);
+	request.overrides.mesh_gateway.mode = slice_or(
+	    u->mesh_gateway.mode, b->service->proxy->mesh_gateway.mode);
 	request.overrides.connect_timeout =
 	    setting_ms(b, setting(d->settings, "connect_timeout_ms"), 0);
 	if ((d->chain = chain_need(b, &request)) == NULL)
@@ -409,7 +409,7 @@ custom_cluster_follow(struct build *b, struct destination *d)
 	if (t == NULL)
 		return;
 	if (d->chain != NULL)
-		d->protocol = text_or(d->protocol, d->chain->protocol);
+		d->protocol = slice_or(d->protocol, d->chain->protocol);
 	d->chain = NULL;
 	d->query_cluster = tree_find(t, SLICE("name"))->text;
 }
@@ -437,7 +437,7 @@ upstream_emit(struct build *b, const struct upstream *u)
 {
 	bool is_query = slice_is(u->destination_type, "prepared_query");
 	struct destination d = { .id = id_of(b, u, is_query) };
-	const struct service_address at = { text_or(u->local_bind_address,
+	const struct service_address at = { slice_or(u->local_bind_address,
 						SLICE("127.0.0.1")),
 		u->local_bind_port };
 	struct slice subject = FORMAT(b, "the upstream %.*s", SLICE_ARGS(d.id));

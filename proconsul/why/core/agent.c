@@ -82,12 +82,9 @@ time_before(const struct judge *j, uint64_t seconds)
 {
 	struct wall then = { j->facts->now.seconds - (int64_t)seconds, 0 };
 	struct buf text = { 0 };
-	struct slice copy;
 
 	wall_print(then, 0, &text);
-	copy = arena_copy(j->arena, buf_slice(&text));
-	buf_deinit(&text);
-	return (copy);
+	return (arena_take(j->arena, &text));
 }
 
 static void

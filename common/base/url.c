@@ -3,8 +3,14 @@
 
 #include "url.h"
 
-static void
-put_escaped(struct buf *out, struct slice text, const char *kept)
+void
+url_put_byte(struct buf *out, uint8_t c)
+{
+	buf_printf(out, "%%%02X", c);
+}
+
+void
+url_escape(struct buf *out, struct slice text, const char *kept)
 {
 	static const char alphabet[] = "abcdefghijklmnopqrstuvwxyz"
 				       "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -18,14 +24,14 @@ put_escaped(struct buf *out, struct slice text, const char *kept)
 		    (strchr(alphabet, c) != NULL || strchr(kept, c) != NULL))
 			buf_put_u8(out, c);
 		else
-			buf_printf(out, "%%%02X", c);
+			url_put_byte(out, c);
 	}
 }
 
 void
 url_put_name(struct buf *out, struct slice name)
 {
-	put_escaped(out, name, "$&+,:;=@");
+	url_escape(out, name, "$&+,:;=@");
 }
 
 void
@@ -53,15 +59,15 @@ url_put_query(struct buf *out, struct slice text)
 	/* In a query, a blank is encoded as a plus. */
 	while ((end = slice_find(text, ' ', 0)) != SIZE_MAX) {
 		word = slice_head(text, end);
-		put_escaped(out, word, "");
+		url_escape(out, word, "");
 		buf_put_u8(out, '+');
 		text = slice_tail(text, end + 1);
 	}
-	put_escaped(out, text, "");
+	url_escape(out, text, "");
 }
 
 void
 url_put_host(struct buf *out, struct slice host)
 {
-	put_escaped(out, host, "!$&'()*+,;=:[]<>\"");
+	url_escape(out, host, "!$&'()*+,;=:[]<>\"");
 }
