@@ -1,7 +1,7 @@
 /*
  * Gives answers the members and words of today's Consul (consul_version).
  *
- * Tests  tests/compat/later.py
+ * Tests  tests/compat/newer.py
  */
 #ifndef HTTPD_TODAY_H
 #define HTTPD_TODAY_H

@@ -22,7 +22,7 @@ LAST_RELEASE := 3e8cb924
 # The real Consul, fetched when a recipe first names it.
 CONSUL_REAL ?= $(shell tests/lib/tool consul)/usr/bin/consul
 # Consul 1.14.3, for the benchmark. Its first build takes five minutes.
-CONSUL_LATER ?= $(shell tests/lib/tool consul-1.14)/consul
+CONSUL_NEWER ?= $(shell tests/lib/tool consul-1.14)/consul
 # Fetched before the tests start, since these have no network.
 TOOLS	  := bindfs dnsmasq systemd-resolved \
 	    haproxy patroni postgresql prometheus prometheus-sd \
@@ -269,7 +269,7 @@ fuzz: fuzzers
 bench: all $(BENCH)
 	@conf/packages bench
 	PATH=$$(tests/lib/tool nginx)/usr/sbin:$$(tests/lib/tool etcd)/usr/bin:$$PATH \
-	    CONSUL_REAL=$(CONSUL_REAL) CONSUL_LATER='$(CONSUL_LATER)' \
+	    CONSUL_REAL=$(CONSUL_REAL) CONSUL_NEWER='$(CONSUL_NEWER)' \
 	    tests/bench/bench.py $(BENCH_ARGS)
 
 .PHONY: chaos

@@ -10,7 +10,7 @@
  * allow something that it denies.
  *
  * Source  docs/migrate.md, "From a newer Consul"
- * Tests   tests/cluster/later_snapshot_test.py, tests/fuzz/snapshot_fuzz.c
+ * Tests   tests/cluster/newer_snapshot_test.py, tests/fuzz/snapshot_fuzz.c
  */
 #ifndef COMMON_CONVERT_H
 #define COMMON_CONVERT_H

@@ -3,7 +3,7 @@
  *
  * Memory  the last piece, and an incomplete record of at most RECORD_BYTES_MAX
  * Source  docs/consul/raft.md 7
- * Tests   tests/cluster/later_snapshot_test.py, tests/fuzz/snapshot_fuzz.c
+ * Tests   tests/cluster/newer_snapshot_test.py, tests/fuzz/snapshot_fuzz.c
  */
 #ifndef COMMON_RECORDS_H
 #define COMMON_RECORDS_H

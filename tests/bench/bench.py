@@ -3,7 +3,7 @@
 
     tests/bench/bench.py [--rounds 5] [--starts 2] [--seconds 2] [--clients 100] [--agents 5000]
                          [--machines 10000] [--site-seconds 600] [--changes 100] [--list-pause 0]
-                         [--shapes PATTERN] [--systems real,later,ours] [--tables FILE] [ROW...]
+                         [--shapes PATTERN] [--systems real,newer,ours] [--tables FILE] [ROW...]
 
 Each system has a loopback address of its own and a data directory on disk;
 all stay up, and samples alternate, so that a noisy machine affects all alike. Systems that
@@ -21,7 +21,7 @@ https-get https-handshake https-idle, and of clusters
 change (change.py). With --machines: large-site (large_site.py) and shapes (shapes.py), which take
 Consul 1.8.7 only if --systems names it. --shapes selects by title. --list-pause is the least
 number of seconds between two reads of a list by the Traefik-like watcher.
-Consul 1.8.7 is CONSUL_REAL, and 1.14.3 CONSUL_LATER, which streams as by its default.
+Consul 1.8.7 is CONSUL_REAL, and 1.14.3 CONSUL_NEWER, which streams as by its default.
 Ours is that of PROCONSUL_BUILD, or of build/. `--systems earlier,ours` compares it with
 the program PROCONSUL_EARLIER.
 """
@@ -232,7 +232,7 @@ def main():
     rows = options.rows or ROWS
     if unknown := [row for row in rows if row not in ROWS]:
         parser.error("no such row: " + ", ".join(unknown))
-    wanted = options.systems or ["real", "later", "ours"]
+    wanted = options.systems or ["real", "newer", "ours"]
     if unknown := [kind for kind in wanted if kind not in results.NAMES]:
         parser.error("no such system: " + ", ".join(unknown))
     if options.machines < site_stage.EACH or options.changes <= 0 or options.site_seconds <= 0:

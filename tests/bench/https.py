@@ -46,7 +46,7 @@ class Nginx(Server):
 
 
 ADDRESSES = {"real": "127.60.85.1", "ours": "127.60.85.2", "nginx": "127.60.85.3",
-             "later": "127.60.85.4", "earlier": "127.60.85.5"}
+             "newer": "127.60.85.4", "earlier": "127.60.85.5"}
 
 
 @contextlib.contextmanager

@@ -10,7 +10,7 @@ from cluster import NAMES
 from https import sampled
 from proxies import Mesh, echoes
 
-ADDRESSES = {"real": "127.60.172.1", "ours": "127.60.172.2", "later": "127.60.172.3",
+ADDRESSES = {"real": "127.60.172.1", "ours": "127.60.172.2", "newer": "127.60.172.3",
              "earlier": "127.60.172.4"}
 SERVICE, PUBLIC, UPSTREAM = 19000, 19001, 19002
 IDLE = 400

@@ -8,7 +8,7 @@ import statistics
 
 NAMES = {
     "real": "Consul 1.8.7",
-    "later": "Consul 1.14.3",
+    "newer": "Consul 1.14.3",
     "earlier": "earlier proconsul",
     "ours": "proconsul",
 }
@@ -24,7 +24,7 @@ class Unable(str):
 
 def ratio_of(medians, unit):
     """Returns the ratio, or None. Without a Consul, it is that of a row's two columns."""
-    peers = [medians[NAMES[kind]] for kind in ("real", "later") if NAMES[kind] in medians]
+    peers = [medians[NAMES[kind]] for kind in ("real", "newer") if NAMES[kind] in medians]
     if peers and NAMES["ours"] in medians:
         base, value = (max if unit in RATES else min)(peers), medians[NAMES["ours"]]
     elif not peers and len(medians) == 2:

@@ -48,7 +48,7 @@ def attach_to_follower(stage):
     for _ in range(20):
         servers = set(re.findall(r"([\d.]+):8300", sockets("src", client.address)))
         # Consul 1.14.3 has a second connection for gRPC, which may go to another server.
-        is_mixed = stage.kind == "later" and stage.head.address in servers
+        is_mixed = stage.kind == "newer" and stage.head.address in servers
         if servers - {stage.head.address} and not is_mixed:
             return
         client.kill()

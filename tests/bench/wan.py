@@ -51,7 +51,7 @@ def main():
         sys.exit("wan.py needs namespaces and /dev/net/tun")
     net = network.Routed(5)
     delay.start(net, {n: ms / 1e3 for n, ms in enumerate((0, *ROUND_TRIPS_MS), 1)})
-    for kind in sys.argv[1:] or filter(have, ("real", "later", "ours")):
+    for kind in sys.argv[1:] or filter(have, ("real", "newer", "ours")):
         with Federation(net) as f:
             for name, value in rows(kind, f):
                 print(f"{kind}  {name:45} {value:9.1f}", flush=True)

@@ -41,8 +41,8 @@ def checked(agent, channel):
 
 def lines(kinds, options):
     """Yields the arguments of report()."""
-    changes, checks = ({NAMES[kind]: NO_V2 if kind == "later" else [] for kind in kinds} for _ in range(2))
-    for kind, rounds in turns([kind for kind in kinds if kind != "later"], options):
+    changes, checks = ({NAMES[kind]: NO_V2 if kind == "newer" else [] for kind in kinds} for _ in range(2))
+    for kind, rounds in turns([kind for kind in kinds if kind != "newer"], options):
         cluster = Cluster(kind, Loopback(), servers=1, flags=["-grpc-port=8502"], settings={
             "performance": {"raft_multiplier": 1}, "connect": {"enabled": True, "ca_config": {"csr_max_per_second": 0}}})
         agent = cluster.servers[0]

@@ -82,7 +82,7 @@ test_transaction_is_atomic(void)
 }
 
 static void
-test_entry_of_a_later_snapshot(void)
+test_entry_of_a_newer_snapshot(void)
 {
 	struct source_intention sources[] = {
 		{ .name = T("web"), .action = T("deny"), .id = T(ID1) },
@@ -119,6 +119,6 @@ main(void)
 {
 	RUN(test_malformed_entries);
 	RUN(test_transaction_is_atomic);
-	RUN(test_entry_of_a_later_snapshot);
+	RUN(test_entry_of_a_newer_snapshot);
 	return (tap_done());
 }

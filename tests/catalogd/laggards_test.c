@@ -143,7 +143,7 @@ a_request_needs_the_release_of_its_row(void)
 #define LACKS " is not in Consul 1.14.3, which later runs"
 
 static void
-a_later_consul_lags_only_in_what_it_lacks(void)
+a_newer_consul_lags_only_in_what_it_lacks(void)
 {
 	struct given_number five = { 5 };
 	struct passive_check check = { .enforcing_5xx = &five };
@@ -180,7 +180,7 @@ a_later_consul_lags_only_in_what_it_lacks(void)
 }
 
 static void
-a_later_consul_without_the_tag_may_have_acls(void)
+a_newer_consul_without_the_tag_may_have_acls(void)
 {
 	struct pair tags[] = { { T("build"), T("1.8.7:") },
 		{ T("acls"), T("0") } };
@@ -220,8 +220,8 @@ main(void)
 	RUN(a_server_lags_until_it_is_upgraded_or_has_left);
 	RUN(only_replicated_writes_wait_for_other_datacenters);
 	RUN(a_request_needs_the_release_of_its_row);
-	RUN(a_later_consul_lags_only_in_what_it_lacks);
-	RUN(a_later_consul_without_the_tag_may_have_acls);
+	RUN(a_newer_consul_lags_only_in_what_it_lacks);
+	RUN(a_newer_consul_without_the_tag_may_have_acls);
 	RUN(session_name_is_refused_from_any_caller);
 	return (tap_done());
 }

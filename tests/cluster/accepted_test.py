@@ -105,7 +105,7 @@ def today(f):
     server.call("POST", ALL, {**SLASHED, "Action": "allow"})
 
 
-def later_consul(f):
+def newer_consul(f):
     """a later Consul, which ignores namespaces, gets no intention of another one"""
     server = start(f)
     for ends in FOREIGN:
@@ -199,4 +199,4 @@ def filters(f):
 
 
 if __name__ == "__main__":
-    run_cases(namespaces, denials, parameter, today, later_consul, entries, empty_values, filters)
+    run_cases(namespaces, denials, parameter, today, newer_consul, entries, empty_values, filters)

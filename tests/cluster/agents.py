@@ -34,9 +34,9 @@ TICKS = os.sysconf("SC_CLK_TCK")
 
 
 def binary(kind):
-    """The path of the program: "ours", an "earlier" one of ours, the "real" or a "later" Consul."""
+    """The path of the program: "ours", an "earlier" one of ours, the "real" or a "newer" Consul."""
     return {"ours": OURS, "real": REAL, "earlier": os.environ.get("PROCONSUL_EARLIER"),
-            "later": os.environ.get("CONSUL_LATER", "")}[kind]
+            "newer": os.environ.get("CONSUL_NEWER", "")}[kind]
 
 
 def have(kind):
@@ -189,7 +189,7 @@ class Agent:
         self.log = os.path.join(folder, name + ".log")
         self.flags, self.prefix, self.environment = list(flags), list(prefix), environment
         self.process, self.paused = None, []
-        if kind == "ours" and "COMPAT_LATER" in os.environ:  # see compat/later.py
+        if kind == "ours" and "COMPAT_NEWER" in os.environ:  # see compat/newer.py
             self.flags.append('-hcl=consul_version="1.22"')
 
     @property

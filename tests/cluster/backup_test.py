@@ -15,14 +15,14 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-import later_snapshot
 import network
+import newer_snapshot
 from agents import OURS, REAL, ROOT, Agent, Cluster, need_real, wait_for
 from federation import contains, same
 from tap import Skip, Tap
 
 METRIC = "consul.proconsul.backup.last_success_seconds"
-ARCHIVE = later_snapshot.archive(later_snapshot.records())
+ARCHIVE = newer_snapshot.archive(newer_snapshot.records())
 
 
 def cli(*words, status=0, **more):
@@ -262,14 +262,14 @@ class Test:
         file.write_bytes(ARCHIVE)
         keys = json.loads(cli("kv", "export", "-snapshot", file, "app/").stdout)
         same([base64.b64decode(key["value"]) for key in keys], [b"1", b"2"])
-        good = later_snapshot.records()
+        good = newer_snapshot.records()
         for body in (
             b"",
             ARCHIVE[:-30],
             gzip.compress(gzip.decompress(ARCHIVE).replace(b"top", b"tip")),
-            later_snapshot.archive([*good, b"\x02\x81"]),
-            later_snapshot.archive([*good, later_snapshot.record(2, Key="k", Flags="many")]),
-            later_snapshot.archive([*good, later_snapshot.record(2, Key="k", Namespace="n")]),
+            newer_snapshot.archive([*good, b"\x02\x81"]),
+            newer_snapshot.archive([*good, newer_snapshot.record(2, Key="k", Flags="many")]),
+            newer_snapshot.archive([*good, newer_snapshot.record(2, Key="k", Namespace="n")]),
         ):
             file.write_bytes(body)
             done = cli("kv", "export", "-snapshot", file, status=1)
@@ -279,8 +279,8 @@ class Test:
 
     def export_is_small(self):
         file = self.top / "large.snap"
-        keys = [later_snapshot.record(2, Key=f"k{n}", Value=bytes(60000)) for n in range(400)]
-        file.write_bytes(later_snapshot.archive(keys))
+        keys = [newer_snapshot.record(2, Key=f"k{n}", Value=bytes(60000)) for n in range(400)]
+        file.write_bytes(newer_snapshot.archive(keys))
         subprocess.run(
             [OURS, "kv", "export", "-snapshot", file],
             check=True,

@@ -5,10 +5,10 @@ import json
 from pathlib import Path
 
 import acls
-import later_snapshot as later
+import newer_snapshot as newer
 from acls import MASTER, expect, manage, outcome, soon, tell
 from federation import contains, same
-from later_snapshot_test import announce
+from newer_snapshot_test import announce
 
 WEB = {"Kind": "service-defaults", "Name": "web"}
 GLOBAL = {"Kind": "proxy-defaults", "Name": "global"}
@@ -125,7 +125,7 @@ def among_earlier(f):
     server = f.server("ours", "a", "dc1", **mesh, **QUIET)
     expect("ok", primary, "", "config/service-defaults/first")
     server.wait_for_path("dc1")
-    newer = primary.call("GET", "snapshot")
+    saved = primary.call("GET", "snapshot")
     primary.call("PUT", "config", {"Kind": "mesh"})
     server.call("PUT", REGISTER, sidecar(AccessLogs=LOGS))
 
@@ -137,7 +137,7 @@ def among_earlier(f):
     announce(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+10")
     server.wait_for_log("the state holds AccessLogs, which" + NEEDS)
     refusal = NEEDS + " on all servers; upgrade lagging"
-    contains(server.error("PUT", "snapshot", newer), "MaxInboundConnections" + refusal)
+    contains(server.error("PUT", "snapshot", saved), "MaxInboundConnections" + refusal)
     contains(server.error("PUT", "config", json.dumps(defaults(Protocol="http"))), refusal)
     node = {"Node": "n", "Address": "192.0.2.1"}
     node["Service"] = {"Service": "s", "Proxy": {"AccessLogs": LOGS}}
@@ -163,16 +163,16 @@ def restored(f):
     limits = {"MaxConnections": 0, "MaxPendingRequests": None, "MaxConcurrentRequests": 5}
     overrides = [{"Name": "db", "Peer": "east"}, {"Name": "db", "Peer": "", "Limits": limits}]
     blank = {"AccessLogs": {"Enabled": False, "Path": ""}}
-    plain = [later.register("old", Service=later.service("web", Proxy=blank))]
-    entry = later.entry("service-defaults", Name="web", UpstreamConfig={"Overrides": overrides})
-    server.call("PUT", "snapshot", later.archive([*plain, entry]))
+    plain = [newer.register("old", Service=newer.service("web", Proxy=blank))]
+    entry = newer.entry("service-defaults", Name="web", UpstreamConfig={"Overrides": overrides})
+    server.call("PUT", "snapshot", newer.archive([*plain, entry]))
     server.wait_for_log("settings for upstreams of peers")
     stored = server.call("GET", "config/service-defaults/web")["UpstreamConfig"]
     same(stored, {"Overrides": [{"Name": "db", "Limits": limits, "MeshGateway": {}}]})
     assert "AccessLogs" not in server.call("GET", "catalog/service/web")[0]["ServiceProxy"]
 
     announce(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+10")
-    server.call("PUT", "snapshot", later.archive(plain))
+    server.call("PUT", "snapshot", newer.archive(plain))
     server.wait_for_log('entry=service-defaults/first error="' + NEEDS.strip())
 
 

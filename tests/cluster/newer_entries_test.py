@@ -5,10 +5,10 @@ import json
 from pathlib import Path
 
 import acls
-import later_snapshot as later
+import newer_snapshot as newer
 from acls import MASTER, expect, manage, outcome, tell
 from federation import contains, same
-from later_snapshot_test import announce
+from newer_snapshot_test import announce
 
 ECDSA, RSA = (f"TLS_ECDHE_{key}_WITH_AES_128_GCM_SHA256" for key in ("ECDSA", "RSA"))
 DEFAULT = {"Partition": "default"}
@@ -249,7 +249,7 @@ def restored(f):
     transparent = {"Mode": "transparent", "TransparentProxy": {"DialedDirectly": True}}
     kept = [BUILT["TLS"], ingress({"TLSMaxVersion": "TLSv1_2"}, "a.test", CipherSuites=[ECDSA])]
     entries = [*kept, failover(*targets), entry("service-defaults", "a", **transparent)]
-    server.call("PUT", "snapshot", later.archive([later.entry(e["Kind"], **e) for e in entries]))
+    server.call("PUT", "snapshot", newer.archive([newer.entry(e["Kind"], **e) for e in entries]))
     for body in *kept, failover({"Datacenter": "dc2"}):
         stored = server.call("GET", "config/{Kind}/{Name}".format(**body))
         same(stored, {**stored, **body})

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Restores snapshots of the real Consul 1.14.3: the CA, intentions, and the nodes' grace.
 
-tests/release/later_snapshot_test.py --record writes them, and runs these checks on fresh ones.
+tests/release/newer_snapshot_test.py --record writes them, and runs these checks on fresh ones.
 """
 
 import gzip
@@ -12,9 +12,9 @@ from pathlib import Path
 from acls import soon, tell
 from agents import binary, wait_for
 from federation import contains, same
-from later_snapshot import archive, record
+from newer_snapshot import archive, record
 
-VECTORS = Path(__file__).resolve().parents[1] / "vectors" / "later"
+VECTORS = Path(__file__).resolve().parents[1] / "vectors" / "newer"
 TODAY = {"consul_version": "1.22", "primary_datacenter": "dc1"}
 CONNECT_OFF = "Warning: Connect is off"
 NO_KEY = "Warning: the CA cannot sign"

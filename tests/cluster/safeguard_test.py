@@ -9,7 +9,7 @@ import acls
 from acls import MASTER, manage, soon, tell, with_token
 from agents import wait_for
 from federation import contains, same
-from later_snapshot_test import announce
+from newer_snapshot_test import announce
 
 LIMITS, FLOORS = "operator/limits", "catalog/floors"
 NEEDS = " needs proconsul 17.0.0 or later"

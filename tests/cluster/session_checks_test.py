@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from acls import soon, tell
 from federation import contains, same
-from later_snapshot_test import announce
+from newer_snapshot_test import announce
 
 NEEDS = "SessionName needs proconsul 16.0.0 or later on all servers; upgrade lagging"
 DEFINITION = {"SessionName": "health", "DeregisterCriticalServiceAfter": "30m0s"}

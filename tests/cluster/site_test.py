@@ -57,11 +57,11 @@ def runs():
 
 def reports():
     def samples(failed):
-        of = {kind: "too slow" if kind == failed else {"row": (1,)} for kind in ("later", "ours")}
+        of = {kind: "too slow" if kind == failed else {"row": (1,)} for kind in ("newer", "ours")}
         return site_stage.samples_of(of, "row")
 
-    assert isinstance(samples("later")["Consul 1.14.3"], Unable)
-    assert Results().report("# row", samples("later"), [("s", 0)])
+    assert isinstance(samples("newer")["Consul 1.14.3"], Unable)
+    assert Results().report("# row", samples("newer"), [("s", 0)])
     assert not Results().report("# row", samples("ours"), [("s", 0)])
 
 

@@ -8,8 +8,8 @@ import acls
 from acls import MASTER, REAL, manage, soon, tell, with_token
 from agents import wait_for
 from federation import contains, same
-from later_snapshot_test import announce
 from network import FAMILY, record_type
+from newer_snapshot_test import announce
 
 OUT = "catalog/maintenance/c1/web-1?enable=true&reason=leaks"
 WEB = {

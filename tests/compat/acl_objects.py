@@ -19,7 +19,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)),
                                 "lib"))
 from alike import PATIENCE, Alike                # noqa: E402
 from pair import PORT, UUID, Agent, Pair, until  # noqa: E402
-from record import IS_LATER                      # noqa: E402
+from record import IS_NEWER                      # noqa: E402
 
 NONE, ACCESSOR, SECRET, READER = ("%d1111111-2222-3333-4444-55555555555a" % i
                                   for i in range(4))
@@ -260,7 +260,7 @@ def main():
     alike = Alike("http")
     with Pair("acl-objects", agent=WithACLs) as pair:
         for part in (any_kind, names, policies, grants, tokens, methods,
-                     *(() if IS_LATER else (legacy, upgraded))):
+                     *(() if IS_NEWER else (legacy, upgraded))):
             if part is upgraded:
                 for agent in pair:
                     upgrade_wait(agent)
@@ -274,7 +274,7 @@ def main():
         for content in (b"", b"x", b"0", b"-N", b"99999", b" Nx", b"N\n"):
             alike.same(f"acl objects: reset by {content}",
                        [reset(agent, content) for agent in pair], "reset")
-        if not IS_LATER:
+        if not IS_NEWER:
             alike.only_live("snapshots of each other", snapshots, alike, pair)
     return alike.done()
 

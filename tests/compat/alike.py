@@ -22,13 +22,13 @@ do not always show (times, races). Listed comparisons are not recorded, because
 many of their answers are new in each run.
 
 A name that begins with ~ is a mask, for what differs in many answers: a regular expression
-that is removed from each value of both, written as `Member.Member=value`. later.py fails if
+that is removed from each value of both, written as `Member.Member=value`. newer.py fails if
 no comparison needs a mask.
 
 Fields and headers of later versions are in added.txt. Our answers may have them where
 the real one does not (lib/added.py).
 
-later.py runs the same programs with consul_version = "1.22" against Consul 1.14.3. Both
+newer.py runs the same programs with consul_version = "1.22" against Consul 1.14.3. Both
 lists and the record are then those of later/.
 
 Run by itself, this file tests itself and both lists.
@@ -45,7 +45,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
 sys.path.append(os.path.join(HERE, "../cluster"))
 from added import Added  # noqa: E402
-from record import HOME, IS_LATER, Record, as_trees, portable  # noqa: E402
+from record import HOME, IS_NEWER, Record, as_trees, portable  # noqa: E402
 from tap import Tap  # noqa: E402
 
 LIST = os.path.join(HOME, "differences.txt")
@@ -178,13 +178,13 @@ class Alike:
         return [d for d in self.listed if d.pattern.fullmatch(name)]
 
     def _how_to_record(self):
-        if IS_LATER:
-            return "to record: LIVE=1 RECORD=1 tests/compat/later.py %s" % PROGRAM
+        if IS_NEWER:
+            return "to record: LIVE=1 RECORD=1 tests/compat/newer.py %s" % PROGRAM
         return "to record: make test T=compat/%s.py LIVE=1 RECORD=1" % PROGRAM
 
     def _comparable(self, real, ours):
         """Returns both answers in the form of a record, ours without what it adds."""
-        if IS_LATER:
+        if IS_NEWER:
             real, ours = as_trees(portable(real, str)), as_trees(portable(ours, str))
         real, whole = portable(real), portable(ours, str)
         return real, portable(whole if whole == real else self.added.without(real, whole))
@@ -441,7 +441,7 @@ def self_test():
                               *tree_checks(), *mask_checks()):
             alike.holds(name, is_true)
     def lines(name):
-        return [line for folder in (HOME, HOME / "later")
+        return [line for folder in (HOME, HOME / "newer")
                 for line in (folder / name).read_text(encoding="utf-8").splitlines()]
 
     wrong = [line for line in lines("differences.txt") if not re.fullmatch(

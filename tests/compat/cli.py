@@ -31,7 +31,7 @@ import urllib.request
 
 from alike import BUILD, HAS_REAL, OURS, PATIENCE, PROGRAMS, REAL, Alike
 from pair import SPAN, Agent
-from record import IS_LATER
+from record import IS_NEWER
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)),
                                 "cli"))
@@ -222,7 +222,7 @@ def world_of(name, folder, flags):
     number = list(WORLDS).index(name) + 1
     world = World(program, NET + str(number), "%s/world%d" % (folder, number),
                   name == "real")
-    if IS_LATER and agent_program == OURS:
+    if IS_NEWER and agent_program == OURS:
         flags = [*flags, '-hcl=consul_version="1.22"']
     agent = Agent("agent%d" % number, agent_program, world.address, folder,
                   ["-dev", *flags])

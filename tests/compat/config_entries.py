@@ -13,7 +13,7 @@ import urllib.request
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "lib"))
 from alike import PATIENCE, Alike, consuls_part  # noqa: E402
 from pair import PORT, Agent, Pair, plain   # noqa: E402
-from record import IS_LATER                 # noqa: E402
+from record import IS_NEWER                 # noqa: E402
 
 # Consul 1.14.3 does not start with a filter that it cannot parse.
 BOOTSTRAP = """-hcl=config_entries { bootstrap = [
@@ -22,7 +22,7 @@ BOOTSTRAP = """-hcl=config_entries { bootstrap = [
     subsets "v1" { only_passing = true } subsets "v2" { filter = "%s" } },
   { kind = "service-router" name = "first" routes = [
     { match { http { path_prefix = "/a" } } destination { service_subset = "v1" } } ] } ] }""" % (
-    "Service.Port == 1" if IS_LATER else "x")
+    "Service.Port == 1" if IS_NEWER else "x")
 
 
 def route(http=None, **destination):
@@ -216,7 +216,7 @@ def main():
                 alike.same("entries: " + sides[0][0], [answer for _, answer in sides],
                            part.__name__.replace("_", " "))
         only_ours(alike, pair.ours)
-        if not IS_LATER:
+        if not IS_NEWER:
             alike.only_live("snapshots of each other", snapshots, alike, *pair)
     return alike.done()
 

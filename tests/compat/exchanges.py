@@ -2,7 +2,7 @@
 """Compares the verdicts of checks on a server that cuts, stalls, resets or garbles its answers.
 
 lib/exchange_sets.py makes the exchanges, and all of them are checked at once. Consul 1.8.7 has
-no HTTP/2 pings, so this program runs again through later.py for those. With the real Consul,
+no HTTP/2 pings, so this program runs again through newer.py for those. With the real Consul,
 SEED=N picks other bytes. Prints TAP.
 """
 
@@ -18,7 +18,7 @@ from alike import Alike
 from exchange_sets import grpc, http, pings
 from faulty_server import serve
 from pair import Agent, Pair, until
-from record import IS_LATER
+from record import IS_NEWER
 
 # The timeout of each round, in seconds. A busy machine can make a good answer late, so an
 # exchange whose verdicts differ is played again with more time.
@@ -89,9 +89,9 @@ def compare(alike, pair, exchanges):
     alike.holds("we give the verdicts that differ on purpose", not wrong, *wrong)
 
 
-def later_compare(alike):
+def newer_compare(alike):
     """Compare the pings with the record of Consul 1.14.3."""
-    command = [sys.executable, Path(__file__).with_name("later.py"), "exchanges"]
+    command = [sys.executable, Path(__file__).with_name("newer.py"), "exchanges"]
     environment = os.environ | {"LIVE": "", "RECORD": "", "SEED": ""}
     done = subprocess.run(command, env=environment, capture_output=True, text=True)
     alike.holds("pings end as in Consul 1.14.3", done.returncode == 0, *done.stdout.splitlines())
@@ -100,12 +100,12 @@ def later_compare(alike):
 def main():
     seed = os.environ.get("SEED")
     alike = Alike("http", is_usual=not seed)
-    sets = (pings,) if IS_LATER else (http, grpc)
+    sets = (pings,) if IS_NEWER else (http, grpc)
     exchanges = [one for make in sets for one in make(random.Random(int(seed or 1)))]
     with Pair("exchanges", ["-dev"], Checking) as pair:
         compare(alike, pair, sorted(exchanges, key=lambda one: one.name))
-    if not IS_LATER:
-        later_compare(alike)
+    if not IS_NEWER:
+        newer_compare(alike)
     return alike.done()
 
 

@@ -17,7 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "lib"))
 from alike import Alike                   # noqa: E402
 from pair import PORT, UUID, Agent, Pair  # noqa: E402
-from record import IS_LATER               # noqa: E402
+from record import IS_NEWER               # noqa: E402
 
 ALL = "connect/intentions"
 NOBODY = "11111111-2222-3333-4444-555555555555"
@@ -43,7 +43,7 @@ BAD = [b"", b"null", b"{}", b"{", intention(action=1), intention(SourceType=1),
        intention(action="ALLOW"), intention(SourceType="x"), intention("a*/*b", "**/c*"),
        intention("*/a", "*/"), intention(Description="x" * 513), intention(DefaultPort="1"),
        intention(Meta={'"' * 129: "v" * 513}), intention(Meta={str(n): "" for n in range(65)})]
-if IS_LATER:  # Consul 1.14.3 has no namespaces, crashes on null, and takes WEB beside web
+if IS_NEWER:  # Consul 1.14.3 has no namespaces, crashes on null, and takes WEB beside web
     BAD.remove(b"null")
     BAD.remove(intention("WEB", "db"))
     IDLE.append(GOOD.pop())
@@ -72,7 +72,7 @@ class Server(Agent):
         got = self.open(method, path, body)
         return (got.status, got.headers["Content-Type"], got.headers["X-Cache"],
                 sorted(name.lower() for name in got.headers if name.startswith(("X-", "Age"))),
-                OWN.sub(r'"\1":0' if IS_LATER else r"\1",
+                OWN.sub(r'"\1":0' if IS_NEWER else r"\1",
                         UUID.sub("U", got.read().decode())))
 
 
@@ -143,7 +143,7 @@ def main():
         for body in IDLE:
             alike.same(f"an intention that governs nothing: {body}",
                        [server.answer("POST", ALL, body) for server in pair])
-        if not IS_LATER:
+        if not IS_NEWER:
             alike.only_live("snapshots of each other", snapshots, alike, *pair)
     return alike.done()
 

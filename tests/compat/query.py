@@ -22,7 +22,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)),
 import dns                         # noqa: E402  (beside this file)
 from alike import PATIENCE, Alike  # noqa: E402
 from pair import PORT, Pair, UUID, until  # noqa: E402
-from record import IS_LATER  # noqa: E402
+from record import IS_NEWER  # noqa: E402
 
 NO_UUID = "11111111-2222-3333-4444-555555555555"
 HEADERS = ("content-type", "x-consul-effective-consistency", "allow",
@@ -50,7 +50,7 @@ def registrations():
         "ID": "db", "Service": "db-main", "Port": 5432,
         "Address": "10.9.1.1"}}
     yield {"Node": "na", "Address": "10.9.0.1", "Service": {
-        "ID": "api", "Service": "api", "Port": 1 if IS_LATER else 0,
+        "ID": "api", "Service": "api", "Port": 1 if IS_NEWER else 0,
         "Connect": {"Native": True}}}
     yield {"Node": "nb", "Address": "10.9.0.2", "Service": {
         "ID": "px", "Service": "api-proxy", "Kind": "connect-proxy",

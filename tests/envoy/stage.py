@@ -21,8 +21,8 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
 
 import acls
-import later_snapshot
 import network
+import newer_snapshot
 import views
 import web_socket
 from acls import manage
@@ -201,9 +201,9 @@ class Stage(views.Stage):
 
 def plant(agent, *entries):
     """Store entries without any check, as the snapshot of an earlier release would."""
-    more = [later_snapshot.entry(entry["Kind"], **entry) for entry in entries]
+    more = [newer_snapshot.entry(entry["Kind"], **entry) for entry in entries]
     saved = manage(agent, "GET", "snapshot")
-    manage(agent, "PUT", "snapshot", later_snapshot.extended(saved, more))
+    manage(agent, "PUT", "snapshot", newer_snapshot.extended(saved, more))
 
 
 def answers(port, wanted, *request, **options):

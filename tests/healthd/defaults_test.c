@@ -1,6 +1,6 @@
 /* Central configuration as Consul 1.14.3 sends it: healthd/core/defaults.c. */
 #include "healthd/core/defaults.h"
-#include "tests/lib/later_client.h"
+#include "tests/lib/newer_client.h"
 
 static void
 the_mode_of_gateways_is_taken_out_of_the_settings(void)
@@ -12,7 +12,7 @@ the_mode_of_gateways_is_taken_out_of_the_settings(void)
 	struct arena arena = { 0 };
 	struct buf names = { 0 };
 
-	later_reply("defaults", &defaults_response_type, &arena, &reply);
+	newer_reply("defaults", &defaults_response_type, &arena, &reply);
 	defaults_put_lacking(&s, &reply.defaults, &names);
 	CHECK(strstr(buf_text(&names), "limits of api") != NULL);
 	CHECK(strstr(buf_text(&names), "MeshGateway of api") != NULL);

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Gives Consul 1.14.3 and our agents the same mesh (later_mesh.py), in two datacenters.
+"""Gives Consul 1.14.3 and our agents the same mesh (newer_mesh.py), in two datacenters.
 
 A third cluster has our client under its servers, and is compared in the same way.
 Compares the discovery chains, and what each proxy gets by version 3 of xDS (xds_effect.py).
@@ -23,7 +23,7 @@ import envoy_schema
 import network
 from agents import ROOT, Agent, wait_for
 from envoy import DOMAIN, connect
-from later_mesh import PHASES
+from newer_mesh import PHASES
 from tap import Tap
 from xds_delta import Stream
 from xds_effect import effect
@@ -90,7 +90,7 @@ class World:
     def is_quiet(self):
         """Consul ends a stream if one fact overtakes another. Envoy then connects again."""
         for name, stream in self.streams.items():
-            if stream.end and self.agent.kind == "later":
+            if stream.end and self.agent.kind == "newer":
                 self.streams[name] = Stream(self.channel, name)
         last = max(self.written, *(stream.heard for stream in self.streams.values()))
         return time.monotonic() - last > QUIET
@@ -140,12 +140,12 @@ def all_occur(unused):
 
 
 def main(tap):
-    if not os.environ.get("CONSUL_LATER"):
+    if not os.environ.get("CONSUL_NEWER"):
         tool = subprocess.check_output([f"{ROOT}/tests/lib/tool", "consul-1.14"], text=True).strip()
         if tool.startswith("needs "):
             tap.skip("the comparison with Consul 1.14.3", tool)
             return
-        os.environ["CONSUL_LATER"] = tool + "/consul"
+        os.environ["CONSUL_NEWER"] = tool + "/consul"
     envoy_schema.package()  # while there is a network
     network.private()
     if network.is_private():
@@ -153,7 +153,7 @@ def main(tap):
     net, unused = network.Loopback(), set(INTENDED)
     with contextlib.ExitStack() as stack:
         worlds = []
-        for number, kind, client in (11, "later", None), (21, "ours", None), (31, "later", "ours"):
+        for number, kind, client in (11, "newer", None), (21, "ours", None), (31, "newer", "ours"):
             folder = stack.enter_context(tempfile.TemporaryDirectory())
             addresses = map(net.address, range(number, number + 3))
             worlds.append(World(kind, addresses, folder, client))

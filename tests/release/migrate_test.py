@@ -66,7 +66,7 @@ class Machine(Member):
     """Runs Consul or proconsul, each with its own data directory."""
 
     def __init__(self, name, folder, settings):
-        super().__init__("later", name, f"10.0.0.{HOSTS[name]}", folder, (), settings)
+        super().__init__("newer", name, f"10.0.0.{HOSTS[name]}", folder, (), settings)
         self.root, self.common = Path(folder, name), settings
         for path in "etc/proconsul.d", "opt", "var/lib":
             (self.root / path).mkdir(parents=True)
@@ -74,14 +74,14 @@ class Machine(Member):
 
     def run(self, kind):
         self.kind, self.settings = kind, dict(self.common)
-        self.data = str(self.root / ("opt/consul" if kind == "later" else "var/lib/proconsul"))
+        self.data = str(self.root / ("opt/consul" if kind == "newer" else "var/lib/proconsul"))
         if kind == "ours":
             joins = [f"10.0.0.{n}" for n in list(HOSTS.values())[:6]]
             self.settings.update(consul_version="1.22", leave_on_terminate=False, retry_join=joins)
         self.start()
 
     def systemctl(self, verb, *words):
-        kind = {"consul": "later", "proconsul.target": "ours"}[words[-1]]
+        kind = {"consul": "newer", "proconsul.target": "ours"}[words[-1]]
         assert kind == self.kind or not self.running()
         if verb == "kill":
             self.kill()
@@ -169,7 +169,7 @@ class Site:
         body = {"Name": name, "Port": backend.port, "Connect": {"SidecarService": sidecar}}
         acls.expect("ok", agent, secret, "agent/service/register", "PUT", body)
         manage(agent, "PUT", "agent/check/pass/" + name)  # so that it passes after a restart
-        words = [binary("later"), "connect", "envoy", "-bootstrap", "-sidecar-for=" + name]
+        words = [binary("newer"), "connect", "envoy", "-bootstrap", "-sidecar-for=" + name]
         words += [f"-http-addr={agent.host}:8500", f"-grpc-addr={agent.host}:8502"]
         words += ["-token=" + secret, f"-admin-bind=127.0.0.1:{admin}"]
         bootstrap = self.folder / f"{name}.json"
@@ -218,7 +218,7 @@ class Site:
     def begin(self):
         """Consul runs a secured mesh"""
         for name in "o1", "o2", "o3":
-            self.at[name].run("later")
+            self.at[name].run("newer")
         acls.soon(lambda: acls.outcome(self.old, MASTER, "kv/ready", "PUT", 1), "ok", 120)
         self.old.call("GET", "status/leader")
         policy = acls.policy(self.old, "catalog", views.READ_ALL)
@@ -226,7 +226,7 @@ class Site:
         defaults = {"Kind": "service-defaults", "Name": "db", "Protocol": "http"}
         manage(self.old, "PUT", "config", defaults)
         for agent in self.app1, self.app2:
-            agent.run("later")
+            agent.run("newer")
         for agent in self.app1, self.app2:
             acls.soon(lambda a=agent: acls.outcome(a, MASTER, "kv/ready", "PUT", 1), "ok", 120)
         self.service(self.app2, "db")
@@ -324,7 +324,7 @@ class Site:
         self.shell(FINISH)
         self.check(self.new)
         known = len(self.new.logged())
-        self.old.run("later")
+        self.old.run("newer")
         wait_for("n1 refuses o1", lambda: "No installed keys" in self.new.logged()[known:], 90)
         members = manage(self.app1, "GET", "agent/members")
         found = {m["Name"]: m["Tags"]["role"] for m in members if m["Status"] == 1}
@@ -349,10 +349,10 @@ class Site:
 
 def main(tap):
     why = network.can_unshare() or (platform.machine() != "x86_64" and "needs x86-64")
-    if not why and not os.environ.get("CONSUL_LATER"):
+    if not why and not os.environ.get("CONSUL_NEWER"):
         tool = subprocess.check_output([f"{ROOT}/tests/lib/tool", "consul-1.14"], text=True).strip()
         why = tool.startswith("needs ") and tool
-        os.environ["CONSUL_LATER"] = tool + "/consul"
+        os.environ["CONSUL_NEWER"] = tool + "/consul"
     if why:
         tap.skip("docs/migrate.md", why)
         return

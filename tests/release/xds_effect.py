@@ -9,7 +9,7 @@ import re
 import subprocess
 
 from envoy import DOMAIN, uri
-from later_mesh import CALLERS, REQUESTS
+from newer_mesh import CALLERS, REQUESTS
 from xds_delta import CLUSTERS, ENDPOINTS, FILTERS, LISTENERS, ROUTES, SECRETS
 
 LABELS = ("@type", "stat_prefix", "alt_stat_name", "cluster_name", "google_re2")

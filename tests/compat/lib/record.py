@@ -15,8 +15,8 @@ import pathlib
 import re
 import tempfile
 
-IS_LATER = "COMPAT_LATER" in os.environ  # set by later.py
-HOME = pathlib.Path(__file__).resolve().parent.parent / ("later" if IS_LATER else "")
+IS_NEWER = "COMPAT_NEWER" in os.environ  # set by newer.py
+HOME = pathlib.Path(__file__).resolve().parent.parent / ("newer" if IS_NEWER else "")
 FOLDER = HOME / "recorded"
 PLAIN_BYTES_MAX = 64 * 1024  # a larger file is compressed
 TEXT_MAX = 4000  # a longer text is kept as its beginning and a hash
@@ -24,7 +24,7 @@ TEXT_MAX = 4000  # a longer text is kept as its beginning and a hash
 # Addresses that pair.py reserves, and temporary folders whose names begin with "compat-".
 SPAN = re.compile(r"\b127\.(2[4-9]|[3-9]\d)\.(?=\d)")
 TEMPORARY = re.compile(re.escape(tempfile.gettempdir()) + r"/compat-[\w.-]+")
-HIDDEN = dict.fromkeys(("1.14.3", "1.22.0"), "<version>") if IS_LATER else {}
+HIDDEN = dict.fromkeys(("1.14.3", "1.22.0"), "<version>") if IS_NEWER else {}
 MASKED_NUMBER = re.compile(r'(?<=":) ?(N\b|<index>)')
 
 

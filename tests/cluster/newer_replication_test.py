@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Replication with a later Consul, without one: its requests, and its recorded replies.
 
-tests/release/later_federation_test.py has the real program, and records later_replies.txt.
+tests/release/newer_federation_test.py has the real program, and records newer_replies.txt.
 """
 
 import contextlib
@@ -10,11 +10,11 @@ import socket
 import struct
 import threading
 
-import later_snapshot
+import newer_snapshot
 import wire
 from acls import MASTER, expect, manage, settings, soon, tell
 from federation import contains, same
-from later_entries import (
+from newer_entries import (
     HTTP,
     MESH,
     REPLIES,
@@ -149,11 +149,11 @@ def its_secondary(f):
 def moved_policy(f):
     """Its secondary fetches a policy whose hash changes, and refuses our built-in rules."""
     server = f.server("ours", "a1", "dc1", **settings())
-    built_in = {"ID": later_snapshot.MANAGEMENT_ID, "Name": "global-management", "Hash": b"abc"}
-    policy = later_snapshot.record(19, Rules='mesh = "write"', **built_in, **later_snapshot.INDEXES)
+    built_in = {"ID": newer_snapshot.MANAGEMENT_ID, "Name": "global-management", "Hash": b"abc"}
+    policy = newer_snapshot.record(19, Rules='mesh = "write"', **built_in, **newer_snapshot.INDEXES)
     path = "acl/policy/" + built_in["ID"]
     expect("ok", server, MASTER, path)
-    manage(server, "PUT", "snapshot", later_snapshot.archive([policy]))
+    manage(server, "PUT", "snapshot", newer_snapshot.archive([policy]))
     expect("ok", server, MASTER, path)
     same(manage(server, "GET", path)["Hash"], "YWJj")
 

@@ -25,7 +25,7 @@ from agents import OURS, ROOT, wait_for
 from envoy import DOMAIN, connect
 from envoy_compare_test import INTENDED, World, differences
 from federation import Federation, contains, same
-from later_mesh import PHASES
+from newer_mesh import PHASES
 from tap import Tap
 from xds_delta import Stream
 from xds_effect import effect
@@ -94,7 +94,7 @@ def its_client(stage):
     """its client works under our server, and lets in nothing that is denied"""
     server = stage.server("ours", "s1", 1)
     ports = {"grpc": 8502, "grpc_tls": 8503 if stage.is_secured else -1}
-    client = stage.client("later", "c1", use_streaming_backend=False, ports=ports)
+    client = stage.client("newer", "c1", use_streaming_backend=False, ports=ports)
     basics(stage, client)
 
     def entry(kind, name, agent=client, **fields):
@@ -128,7 +128,7 @@ def its_client(stage):
 
 def ours_joins(stage):
     """our server among its servers has no vote, is unhealthy, and says why"""
-    leader = stage.server("later", "s1", 1)
+    leader = stage.server("newer", "s1", 1)
     client = stage.client("ours", "c1")
     same(faults(client), {})
     ours = stage.server("ours", "s2", 0)
@@ -152,7 +152,7 @@ def theirs_joins(stage):
     """its server among ours is kept out of Raft, also if it leads a cluster of its own"""
     ours = [stage.server("ours", name, 2) for name in ("s1", "s2")]
     client = stage.client("ours", "c1")
-    theirs = stage.server("later", "s3", 0)
+    theirs = stage.server("newer", "s3", 0)
     wait_for("the fault", lambda: ("node-too-new", "s3") in faults(client), 60)
     views.put(client, "before", "1")
     theirs.kill()
@@ -170,7 +170,7 @@ def theirs_joins(stage):
 def begin_together(stage):
     """its server gets no votes if it bootstraps with ours, which begin once it has gone"""
     ours = [stage.server("ours", name, 3) for name in ("s1", "s2")]
-    theirs = stage.server("later", "s3", 3)
+    theirs = stage.server("newer", "s3", 3)
     for server in ours:
         wait_for("a refusal", lambda s=server: REFUSAL in s.logged(), 90)
         contains(server.logged(), "Member runs a later Consul. Expect disabled")
@@ -203,10 +203,10 @@ def same_envoys():
     net = network.Loopback()
     with contextlib.ExitStack() as stack:
         worlds = []
-        for number, kind in (101, "later"), (111, "ours"):
+        for number, kind in (101, "newer"), (111, "ours"):
             folder = stack.enter_context(tempfile.TemporaryDirectory())
             addresses = map(net.address, range(number, number + 3))
-            worlds.append(World(kind, addresses, folder, client="later"))
+            worlds.append(World(kind, addresses, folder, client="newer"))
             stack.callback(worlds[-1].close)
 
         def unlisted():
@@ -224,12 +224,12 @@ def same_envoys():
 
 
 def main(tap):
-    if not os.environ.get("CONSUL_LATER"):
+    if not os.environ.get("CONSUL_NEWER"):
         tool = subprocess.check_output([f"{ROOT}/tests/lib/tool", "consul-1.14"], text=True).strip()
         if tool.startswith("needs "):
             tap.skip("mixed clusters with Consul 1.14.3", tool)
             return
-        os.environ["CONSUL_LATER"] = tool + "/consul"
+        os.environ["CONSUL_NEWER"] = tool + "/consul"
     envoy_schema.package()  # while there is a network
     network.private()
     if network.is_private():

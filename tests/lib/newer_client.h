@@ -1,14 +1,14 @@
-/* Reads replies of Consul 1.14.3. tests/release/later_client_test.py records
+/* Reads replies of Consul 1.14.3. tests/release/newer_client_test.py records
  * them. */
-#ifndef TESTS_LIB_LATER_CLIENT_H
-#define TESTS_LIB_LATER_CLIENT_H
+#ifndef TESTS_LIB_NEWER_CLIENT_H
+#define TESTS_LIB_NEWER_CLIENT_H
 
 #include "common/codec/type.h"
 #include "tap.h"
 
 /* Returns the bytes, after decoding them into *reply. */
 static inline struct slice
-later_reply(
+newer_reply(
     const char *name, const struct type *type, struct arena *arena, void *reply)
 {
 	enum { ROOM = 8192 };
@@ -17,7 +17,7 @@ later_reply(
 	size_t size = 0;
 	FILE *file;
 
-	snprintf(path, sizeof(path), "tests/vectors/later-client/%s.bin", name);
+	snprintf(path, sizeof(path), "tests/vectors/newer-client/%s.bin", name);
 	if ((file = fopen(path, "rb")) != NULL) {
 		size = fread(bytes, 1, ROOM, file);
 		fclose(file);

@@ -42,7 +42,7 @@ def rotate(server, **config):
 
 
 def ready(f, name, dc="dc1", **more):
-    server = start(f, "later", name, dc, **LATER, **more)
+    server = start(f, "newer", name, dc, **LATER, **more)
     check_leaf(f, server, "first", active_root(server))
     return server
 
@@ -166,7 +166,7 @@ def secured(f):
     server["cert_file"] = f.folder + "/dc1-server-consul-0.pem"
     server["key_file"] = f.folder + "/dc1-server-consul-0-key.pem"
     leaf = "/v1/agent/connect/ca/leaf/web?token=" + MASTER
-    theirs = f.server("later", "a", "dc1", **server)
+    theirs = f.server("newer", "a", "dc1", **server)
     wait_for("a leaf", lambda: theirs.get(leaf), 60)
     root, snapshot = active_root(theirs), manage(theirs, "GET", "snapshot")
     theirs.kill()
@@ -210,7 +210,7 @@ def data_directory(f):
     write(server, {"Kind": "service-intentions", "Name": "a", "Sources": [DENIAL]})
     for has_snapshot in False, True:
         if has_snapshot:
-            server.kind = "later"
+            server.kind = "newer"
             server.start()
             server.wait_for_path("dc1")
             server.call("GET", "snapshot")
@@ -233,12 +233,12 @@ STORIES = {
 
 
 def main(tap):
-    if not have("later"):
+    if not have("newer"):
         tool = subprocess.check_output([f"{ROOT}/tests/lib/tool", "consul-1.14"], text=True).strip()
         if tool.startswith("needs "):
             tap.skip("snapshots of Consul 1.14.3", tool)
             return
-        os.environ["CONSUL_LATER"] = tool + "/consul"
+        os.environ["CONSUL_NEWER"] = tool + "/consul"
     network.private()
     net, stories = network.Loopback(), dict(STORIES)
     if binary("earlier"):

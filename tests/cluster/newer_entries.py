@@ -4,7 +4,7 @@ from pathlib import Path
 
 from acls import manage
 
-REPLIES = Path(__file__).with_name("later_replies.txt")
+REPLIES = Path(__file__).with_name("newer_replies.txt")
 RULES = [
     {"Action": "deny", "HTTP": {"PathPrefix": "/admin"}},
     {"Action": "allow", "HTTP": {"Header": [{"Name": "x-role", "Exact": "staff"}]}},

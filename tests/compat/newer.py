@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """Runs programs of this folder with consul_version = "1.22", against Consul 1.14.3.
 
-    later.py [NAME...]                    compares with the answers in later/recorded/
-    LIVE=1 later.py [NAME...]             compares with the program, as `make check-release` does
-    LIVE=1 RECORD=1 later.py [NAME...]    also records its answers
+    newer.py [NAME...]                    compares with the answers in newer/recorded/
+    LIVE=1 newer.py [NAME...]             compares with the program, as `make check-release` does
+    LIVE=1 RECORD=1 newer.py [NAME...]    also records its answers
 
-A NAME is that of a program here or in later/, without ".py". Deliberate differences are in
-later/differences.txt, and the fields of Consul after 1.14.3 in later/added.txt; alike.py
+A NAME is that of a program here or in newer/, without ".py". Deliberate differences are in
+newer/differences.txt, and the fields of Consul after 1.14.3 in newer/added.txt; alike.py
 explains both. Bodies are compared as JSON, so the order of members does not count.
 """
 
@@ -43,8 +43,8 @@ ONLY_LIVE = [
 
 
 def real_consul():
-    """Returns the path of Consul 1.14.3, which is built unless CONSUL_LATER names one."""
-    if named := os.environ.get("CONSUL_LATER"):
+    """Returns the path of Consul 1.14.3, which is built unless CONSUL_NEWER names one."""
+    if named := os.environ.get("CONSUL_NEWER"):
         return named
     folder = subprocess.check_output([HERE / "../lib/tool", "consul-1.14"], text=True)
     return folder.strip() + "/consul"
@@ -53,9 +53,9 @@ def real_consul():
 def run(name, real, needed):
     """Run one program, and add the masks that it needs to a set. It fails with all that it
     prints, except the cases that pass."""
-    path = HERE / f"later/{name}.py"
+    path = HERE / f"newer/{name}.py"
     environment = os.environ | {
-        "COMPAT_LATER": "1",
+        "COMPAT_NEWER": "1",
         "CONSUL_REAL": real,
         "PROCONSUL_CONSUL_VERSION": "1.22",
         "PYTHONPATH": f"{HERE}:{HERE}/lib",
@@ -77,7 +77,7 @@ def run(name, real, needed):
 
 
 def masks_check(needed):
-    lines = (HERE / "later/differences.txt").read_text(encoding="utf-8").splitlines()
+    lines = (HERE / "newer/differences.txt").read_text(encoding="utf-8").splitlines()
     masks = {line.split("\t")[1] for line in lines if re.match(r"\w+\t~", line)}
     assert masks <= needed, "listed, and needed no more:\n" + "\n".join(sorted(masks - needed))
 

@@ -1,6 +1,6 @@
 """Compares what consul_version = "1.22" changes in HTTP, on a server whose ACLs deny.
 
-Refusals, routes that 1.8.7 lacks, and blocking reads whose subject is deleted. later.py runs it.
+Refusals, routes that 1.8.7 lacks, and blocking reads whose subject is deleted. newer.py runs it.
 """
 
 import http.client

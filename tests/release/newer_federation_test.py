@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Federations with Consul 1.14.3, open and secured; arguments select cases by name.
 
-With --record it writes the replies that tests/cluster/later_replication_test.py plays.
+With --record it writes the replies that tests/cluster/newer_replication_test.py plays.
 """
 
 import os
@@ -18,7 +18,7 @@ import wire
 from acls import MASTER, manage, outcome, soon
 from agents import OURS, ROOT, wait_for
 from federation import contains, same
-from later_entries import (
+from newer_entries import (
     HTTP,
     MESH,
     REPLIES,
@@ -141,7 +141,7 @@ def rights(primary, secondary):
     policy = acls.policy(
         secondary, "mesh", 'mesh = "write" peering = "read" key "k" {policy="write"}'
     )
-    if primary.kind == "later":
+    if primary.kind == "newer":
         path = "acl/policy/00000000-0000-0000-0000-000000000001"
         manage(primary, "PUT", path, manage(primary, "GET", path) | {"Description": "all"})
         soon(lambda: manage(secondary, "GET", path)["Description"], "all")
@@ -193,7 +193,7 @@ def everything(world, primary, secondary):
 
 def its_primary(f, is_secured):
     world = World(f, is_secured)
-    primary = world.server("later", "a1", "dc1")
+    primary = world.server("newer", "a1", "dc1")
     secondary = world.server("ours", "b1", "dc2", primary)
     everything(world, primary, secondary)
     write(primary, intentions("db", {**allow("web"), "Peer": "east"}, deny("*")))
@@ -220,7 +220,7 @@ def its_secondary(f, is_secured):
     world = World(f, is_secured)
     primary = world.server("ours", "a1", "dc1")
     intend(primary, "early", "cache", "deny")
-    secondary = world.server("later", "b1", "dc2", primary)
+    secondary = world.server("newer", "b1", "dc2", primary)
     everything(world, primary, secondary)
     forwarded_refusals(primary, secondary)
     acls.expect("ok", primary, MASTER, "internal/federation-state/dc2")
@@ -228,8 +228,8 @@ def its_secondary(f, is_secured):
 
 def moved_primary(f, is_secured):
     world = World(f, is_secured)
-    old = world.server("later", "a1", "dc1")
-    secondary = world.server("later", "b1", "dc2", old)
+    old = world.server("newer", "a1", "dc1")
+    secondary = world.server("newer", "b1", "dc2", old)
     write(old, entry("service-defaults", "shop", Protocol="http"), MESH)
     write(
         old, intentions("shop", deny("foe"), {"Name": "web", "Permissions": RULES}, Meta={"a": "b"})
@@ -276,7 +276,7 @@ def late_secondary(f):
     rules = [{"Action": "allow", "HTTP": header}]
     write(primary, HTTP, intentions("db", {"Name": "web", "Permissions": rules}))
     write(primary, entry("proxy-defaults", "global", AccessLogs={"Enabled": True}))
-    secondary = world.server("later", "b1", "dc2", primary)
+    secondary = world.server("newer", "b1", "dc2", primary)
     soon(lambda: decisions(secondary), {("web", "db"): "deny"})
 
     def lacks(*what):
@@ -310,7 +310,7 @@ def reply_of(server, method, request):
 
 
 def record(f):
-    server = World(f, False).server("later", "a1", "dc1")
+    server = World(f, False).server("newer", "a1", "dc1")
     listener = {"Port": 80, "Protocol": "http", "Services": [{"Name": "db"}]}
     tls = {"SDS": {"ClusterName": "sds", "CertResource": "door"}}
     sources = deny("foe"), {**allow("foe"), "Peer": "east"}, {"Name": "web", "Permissions": RULES}
@@ -328,12 +328,12 @@ def record(f):
     REPLIES.write_text("".join(lines))
 
 
-if not os.environ.get("CONSUL_LATER"):
+if not os.environ.get("CONSUL_NEWER"):
     tool = subprocess.check_output([f"{ROOT}/tests/lib/tool", "consul-1.14"], text=True).strip()
     if tool.startswith("needs "):
         with Tap() as tap:
             tap.skip("the federations with Consul 1.14.3", tool)
-    os.environ["CONSUL_LATER"] = tool + "/consul"
+    os.environ["CONSUL_NEWER"] = tool + "/consul"
 STORIES = {
     f"{name}, {'secured' if is_secured else 'open'}": (story, is_secured)
     for name, story in (

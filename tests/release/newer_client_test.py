@@ -3,7 +3,7 @@
 
 Each case runs in an open cluster, and in one with a gossip key, TLS by auto_encrypt and ACLs that
 deny. Arguments select: `open`, `secured`, and cases by the names of their functions.
-With RECORD=1, the open cluster rewrites tests/vectors/later-client/, for the unit tests.
+With RECORD=1, the open cluster rewrites tests/vectors/newer-client/, for the unit tests.
 """
 
 import json
@@ -22,7 +22,7 @@ import wire
 from acls import MASTER, manage, outcome, soon
 from agents import OURS, ROOT, wait_for
 from federation import Federation, contains, same
-from later_mesh import CORNERS, GLOBAL, NEWER
+from newer_mesh import CORNERS, GLOBAL, NEWER
 from tap import Tap
 
 LIMITS = {"MaxConnections": 77, "MaxPendingRequests": 78, "MaxConcurrentRequests": 79}
@@ -65,9 +65,9 @@ class Stage(envoys.Stage):
             server |= {"cert_file": stem + ".pem", "key_file": stem + "-key.pem"}
             server |= {"verify_incoming_rpc": True, "auto_encrypt": {"allow_tls": True}}
             client |= {"auto_encrypt": {"tls": True}}
-        self.server = f.server("later", "s1", "dc1", **both, **server)
+        self.server = f.server("newer", "s1", "dc1", **both, **server)
         self.wait_for_writes(self.server)
-        self.agent = f.client("later", "c1", "dc1", **both, **client)
+        self.agent = f.client("newer", "c1", "dc1", **both, **client)
         self.wait_for_writes(self.agent)
 
     def identity(self, name):
@@ -332,7 +332,7 @@ def record(stage):
     stage.write("service-resolver", "odd", Redirect=REDIRECT)
     match = {"Type": "destination", "Entries": [{"Namespace": "default", "Name": "db"}]}
     defaults = {"Name": "web", "UpstreamIDs": [{"ID": "api"}]}
-    folder = Path(ROOT, "tests/vectors/later-client")
+    folder = Path(ROOT, "tests/vectors/newer-client")
     folder.mkdir(exist_ok=True)
     for name, method, request in (
         ("defaults", "ConfigEntry.ResolveServiceConfig", defaults),
@@ -368,9 +368,9 @@ def play(tap, mode):
 
 
 def main():
-    if not os.environ.get("CONSUL_LATER"):
+    if not os.environ.get("CONSUL_NEWER"):
         tool = subprocess.check_output([f"{ROOT}/tests/lib/tool", "consul-1.14"], text=True)
-        os.environ["CONSUL_LATER"] = tool.strip() + "/consul"
+        os.environ["CONSUL_NEWER"] = tool.strip() + "/consul"
     envoys.program(envoys.NEWEST)
     network.private()
     with Tap() as tap:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Servers and client agents of a later Consul, played by what 1.14.3 sends.
 
-tests/release/later_mixed_test.py has the same stories with the program itself.
+tests/release/newer_mixed_test.py has the same stories with the program itself.
 """
 
 import io
@@ -13,8 +13,8 @@ import wire
 from acls import soon, tell
 from agents import wait_for
 from federation import contains, same
-from later_snapshot import pack
-from later_snapshot_test import gossip
+from newer_snapshot import pack
+from newer_snapshot_test import gossip
 
 REFUSAL = "proconsul cannot apply the log of Consul 1.9 or later"
 APPEND, VOTE, TIMEOUT_NOW = 0, 1, 3

@@ -2,7 +2,7 @@
 #include "common/model/entry.h"
 #include "httpd/connect/verdict.h"
 #include "httpd/xds/core/parts.h"
-#include "tests/lib/later_client.h"
+#include "tests/lib/newer_client.h"
 
 static struct arena arena;
 
@@ -13,7 +13,7 @@ a_source_of_a_peer_is_no_local_service(void)
 	struct verdict verdict = { .is_allowed = true };
 	struct intention_matches reply;
 	struct slice bytes =
-	    later_reply("match", &intention_matches_type, &arena, &reply);
+	    newer_reply("match", &intention_matches_type, &arena, &reply);
 
 	CHECK_EQ(verdict_reach(&reply, web, NO_ACLS, &arena, &verdict), ERR_OK);
 	CHECK(!verdict.is_allowed);
@@ -29,7 +29,7 @@ a_peer_is_shown_and_cannot_be_written_back(void)
 	struct config_entry back = { 0 };
 	struct json *tree;
 
-	later_reply("intentions", &config_entry_found_type, &arena, &reply);
+	newer_reply("intentions", &config_entry_found_type, &arena, &reply);
 	CHECK_EQ(reply.lost.size, 0);
 	entry_to_json(reply.entries.items, &text);
 	CHECK_EQ(
@@ -47,7 +47,7 @@ loses(const char *name, const char *field)
 	struct indexed_service_nodes reply;
 
 	return (slice_is(
-	    type_find_lost(type, later_reply(name, type, &arena, &reply)),
+	    type_find_lost(type, newer_reply(name, type, &arena, &reply)),
 	    field));
 }
 
@@ -56,7 +56,7 @@ a_dropped_setting_is_named(void)
 {
 	struct indexed_config_entries reply;
 
-	later_reply("redirect", &config_entry_found_type, &arena, &reply);
+	newer_reply("redirect", &config_entry_found_type, &arena, &reply);
 	CHECK(slice_is(reply.lost, "Peer in service-resolver/odd"));
 	CHECK(loses("peered", "DestinationPeer"));
 	CHECK(loses("sidecar", ""));
@@ -70,7 +70,7 @@ limits_are_found_in_either_spelling(void)
 	struct defaults_response reply;
 	const struct json *all;
 
-	later_reply("defaults", &defaults_response_type, &arena, &reply);
+	newer_reply("defaults", &defaults_response_type, &arena, &reply);
 	all = settings_read(&b, &reply.defaults.upstreams.items[0].config);
 	CHECK_EQ(setting_number(
 		     &b, setting(setting(all, "limits"), "max_connections"), 0),

@@ -6,12 +6,12 @@ import json
 import subprocess
 from pathlib import Path
 
-import later_snapshot as later
+import newer_snapshot as newer
 from acls import soon, tell
 from agents import binary, wait_for
 from federation import contains, same
-from later_snapshot import archive, entry, intentions, pack, policy, record
 from network import udp_socket
+from newer_snapshot import archive, entry, intentions, pack, policy, record
 
 LEFT_OUT = [
     "virtual addresses of services: 1",
@@ -66,14 +66,14 @@ def stored_intentions(agent):
 
 
 def check_state(agent):
-    same(agent.call("GET", "kv/app/db/a")[0]["Session"], later.SESSION_ID)
+    same(agent.call("GET", "kv/app/db/a")[0]["Session"], newer.SESSION_ID)
     same([s["Node"] for s in agent.call("GET", "catalog/service/web")], ["old"])
     same(agent.ask("GET", "/v1/catalog/service/web").headers["X-Consul-Index"], "700")
     same(agent.ask("GET", "/v1/connect/intentions").headers["X-Consul-Index"], "900")
     same(agent.call("GET", "config/service-defaults/web")["Protocol"], "http")
     same(agent.call("GET", "config/proxy-defaults/global")["Config"], {"a": "b"})
     assert agent.call("GET", "config/mesh/mesh")["TransparentProxy"]["MeshDestinationsOnly"]
-    same(stored_intentions(agent)["web", "db"]["ID"], later.LEGACY_ID)
+    same(stored_intentions(agent)["web", "db"]["ID"], newer.LEGACY_ID)
     for pair, is_allowed in (("web db", True), ("other db", False), ("edge web", False)):
         query = "connect/intentions/check?source={}&destination={}".format(*pair.split())
         same(agent.call("GET", query)["Allowed"], is_allowed)
@@ -85,7 +85,7 @@ def restores(f):
         server.wait_for_path("dc1")
     leads = wait_for("a leader", lambda: servers[0].get("/v1/status/leader"))
     leader, follower = sorted(servers, key=lambda s: leads != s.host + ":8300")
-    done = follower.cli("snapshot", "restore", save(f, later.records()))
+    done = follower.cli("snapshot", "restore", save(f, newer.records()))
     wanted = ["Restored snapshot"] + ["Left out " + line for line in LEFT_OUT]
     same(done.stdout.splitlines() or done.stderr, wanted)
     for line in LEFT_OUT:
@@ -97,9 +97,9 @@ def restores(f):
     follower.kill()
     files = [p for p in Path(follower.data, "raft").glob("**/*") if p.is_file()]
     stored = b"".join(p.read_bytes() for p in files)
-    assert later.TOKEN.encode() in stored
-    assert later.SECRET.encode() not in stored
-    assert later.SECRET not in leader.logged()
+    assert newer.TOKEN.encode() in stored
+    assert newer.SECRET.encode() not in stored
+    assert newer.SECRET not in leader.logged()
     alone = f.server("ours", "c", "dc2", connect={"enabled": True})
     alone.wait_for_path("dc2")
     same(alone.call("PUT", "snapshot", saved), b"")
@@ -126,7 +126,7 @@ def names_the_file(f):
 
 
 def inspects(f):
-    path = save(f, later.records())
+    path = save(f, newer.records())
     lines = inspect(path).stdout.splitlines()
     same(lines[2], "Index        900")
     same(next(line.split()[1] for line in lines if line.startswith(" KVS ")), "3")
@@ -138,12 +138,12 @@ def inspects(f):
     ):
         facts = json.loads(inspect("-format=json", "-kvdetails", *flags, path).stdout)
         same({row["Name"]: row["Count"] for row in facts["StatsKV"]}, groups)
-        same(facts["TotalSize"], len(b"".join(later.records())))
+        same(facts["TotalSize"], len(b"".join(newer.records())))
     contains(inspect("-kvfilter=a", path).stderr, "need -kvdetails")
     bare = Path(f.folder, "state.bin")
-    bare.write_bytes(later.state(later.records()))
+    bare.write_bytes(newer.state(newer.records()))
     contains(inspect(bare).stderr, "state.bin needs its meta.json")
-    bare.with_name("meta.json").write_bytes(later.meta(bare.read_bytes()))
+    bare.with_name("meta.json").write_bytes(newer.meta(bare.read_bytes()))
     same(inspect(bare).stdout.splitlines(), lines)
     contains(inspect(save(f, [VAULT, NOTE])).stdout, "A restore would be refused: the CA")
     for real in (Path(__file__).parents[1] / "vectors").glob("**/*.snap"):
@@ -191,11 +191,11 @@ def among_others(f):
 
     plain = server.call("GET", "snapshot")
     server.call("PUT", "config", {"Kind": "mesh"})
-    newer = server.call("GET", "snapshot")
+    saved = server.call("GET", "snapshot")
     announce(f, server, 4, "lagging", "consul", "1.8.7:ab")
     server.wait_for_log("the state holds mesh, which needs proconsul 1.8.7+9")
     needs = " needs proconsul 1.8.7+9 or later on all servers; upgrade lagging"
-    contains(server.error("PUT", "snapshot", newer), "mesh" + needs)
+    contains(server.error("PUT", "snapshot", saved), "mesh" + needs)
     contains(server.error("PUT", "snapshot", archive([NOTE])), "a later Consul" + needs)
     server.call("PUT", "snapshot", plain)
 

@@ -13,7 +13,7 @@ TESTS = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(TESTS / "cluster"))
 for variable, tool, program in (
     ("CONSUL_REAL", "consul", "/usr/bin/consul"),
-    ("CONSUL_LATER", "consul-1.14", "/consul"),
+    ("CONSUL_NEWER", "consul-1.14", "/consul"),
 ):
     if not os.environ.get(variable):
         folder = subprocess.check_output([TESTS / "lib/tool", tool], text=True)
@@ -73,12 +73,12 @@ def judge(kind, network):
         ids = base.fill(consul)
         base.copy(consul, ours)
         TAP.test("each difference is named", base.differences, consul, ours, ids)
-        for entry in NEWER if kind == "later" else ():
+        for entry in NEWER if kind == "newer" else ():
             base.ask(consul, "PUT", "config", entry)
         base.copy(consul, ours)
         TAP.test("our restore of its snapshot is the same", base.same, consul, ours)
         TAP.test("so it is the other way round", base.same, ours, consul)
-        if kind == "later":
+        if kind == "newer":
             TAP.test("one key among 100,000 is found", large, consul, ours)
         TAP.test("a token that might hide something is refused", base.tokens, consul, ours)
     finally:
@@ -88,5 +88,5 @@ def judge(kind, network):
 
 with Tap() as TAP:
     NETWORK = Loopback()
-    for TAP.prefix, KIND in (("Consul 1.8.7: ", "real"), ("Consul 1.14.3: ", "later")):
+    for TAP.prefix, KIND in (("Consul 1.8.7: ", "real"), ("Consul 1.14.3: ", "newer")):
         judge(KIND, NETWORK)
