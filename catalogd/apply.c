@@ -283,8 +283,9 @@ on_acl(struct catalogd *c, const struct row *old, const struct row *new)
 }
 
 /* A token concerns only its own callers here. Other agents cache no refusal
- * under a ticket, so a new token is nothing to them. But any ticket must tell
- * them of a revocation, as the server that feeds their views may lag. */
+ * under a version vector, so a new token is nothing to them. But any version
+ * vector must tell them of a revocation, as the server that feeds their views
+ * may lag. */
 static void
 on_token(struct catalogd *c, const struct row *old, const struct row *new)
 {
@@ -295,9 +296,10 @@ on_token(struct catalogd *c, const struct row *old, const struct row *new)
 	on_acl(c, old, new);
 }
 
-/* A new policy or role matters only to tokens that link to it already. Tickets
- * report it in any case, since other servers may have judged such tokens. With
- * its first policies, a secondary datacenter stops asking the primary. */
+/* A new policy or role matters only to tokens that link to it already. Version
+ * vectors report it in any case, since other servers may have judged such
+ * tokens. With its first policies, a secondary datacenter stops asking the
+ * primary. */
 static void
 on_policy_or_role(
     struct catalogd *c, const struct row *old, const struct row *new)

@@ -22,7 +22,7 @@
  *	scan       runs a read in the event loop, or a large one in a thread
  *	watch      blocking requests
  *	changes/   streams of changes, read from the change log
- *	follow/    views that servers feed and clients keep, and tickets
+ *	follow/    views that servers feed and clients keep, and version vectors
  *	route      forwards calls to the daemon that answers them
  *	leader     duties of the leader: members, sessions, tombstones
  *	compare    compares the state and the clock with other servers'

@@ -80,14 +80,14 @@ role_meta(const struct catalogd *c, struct query_meta *meta)
 }
 
 void
-role_ticket_meta(const struct catalogd *c, struct query_meta *meta)
+role_vector_meta(const struct catalogd *c, struct query_meta *meta)
 {
 	role_meta(c, meta);
 	if (c->raft.lag != LAG_NONE)
 		meta->known_leader = false;
 }
 
-/* Pulses watch the leader, and streams watch their rights. */
+/* Heartbeats watch the leader, and streams watch their rights. */
 static void
 lag_set(struct catalogd *c, enum lag lag)
 {

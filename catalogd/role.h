@@ -41,9 +41,9 @@ void role_trust(struct catalogd *);
 /* Set the fields of a reply about the leader: whether there is one, and the
  * time since the last contact. */
 void role_meta(const struct catalogd *, struct query_meta *);
-/* The same for a ticket. A server that is behind names no leader there, because
- * that makes clients of every release leave it. */
-void role_ticket_meta(const struct catalogd *, struct query_meta *);
+/* The same for a version vector. A server that is behind names no leader there,
+ * because that makes clients of every release leave it. */
+void role_vector_meta(const struct catalogd *, struct query_meta *);
 /* Is the server at this address a voter, as far as we know? */
 bool role_has_voter(const struct catalogd *, struct slice address);
 

@@ -70,7 +70,7 @@ static void
 lru_count(struct cache_entry *e, enum lru_class class)
 {
 	size_t bytes = VIEW_CALL_BYTES + e->name.capacity +
-		       mirror_size(&e->copy) + e->overtaking.capacity;
+		       mirror_size(&e->copy) + e->forwarded.capacity;
 
 	if (class != e->class) {
 		lru_leave(e);
@@ -211,7 +211,7 @@ cache_add(struct follower *w, enum method method, const void *request)
 	e->timer.data = e;
 	/* Many writes change a list, and it is large. Other views are cheap to
 	 * feed, and DNS needs them to be current when an outage begins. */
-	e->view.may_rest = followed_is_list(method);
+	e->view.may_suspend = followed_is_list(method);
 	tree_put(&w->entries, &e->link);
 	lru_enter(e, LRU_LOADING);
 	cached_view_begin(&w->core, &e->view, instant_now());
@@ -227,11 +227,11 @@ cache_use(struct cache_entry *e)
 }
 
 void
-cache_overtake(struct cache_entry *e, struct slice reply)
+cache_keep_forwarded(struct cache_entry *e, struct slice reply)
 {
-	buf_deinit(&e->overtaking);
-	buf_set_capacity(&e->overtaking, reply.size);
-	buf_put_slice(&e->overtaking, reply);
+	buf_deinit(&e->forwarded);
+	buf_set_capacity(&e->forwarded, reply.size);
+	buf_put_slice(&e->forwarded, reply);
 	e->owner->grown = e;
 	trim(e->owner);
 }
@@ -248,7 +248,7 @@ host_view_clear(struct follow *f, struct cached_view *v)
 	struct cache_entry *e = cache_entry_of(v);
 
 	mirror_deinit(&e->copy);
-	buf_deinit(&e->overtaking);
+	buf_deinit(&e->forwarded);
 	lru_count(e, v->state == VIEW_BYPASSED ? LRU_EMPTY : LRU_LOADING);
 	host_view_invalidate(f, v);
 }
@@ -335,17 +335,17 @@ missed_note(struct follower *w, struct slice name)
 	return (before == mark);
 }
 
-/* Bring the reply to the version of the ticket. Returns false if the content is
- * malformed. */
+/* Bring the reply to the version of the version vector. Returns false if the
+ * content is malformed. */
 static bool
 content_apply(
-    struct cache_entry *e, const struct view_ticket *t, struct slice content)
+    struct cache_entry *e, const struct version_vector *t, struct slice content)
 {
 	struct reader in = reader(content);
 
 	if (unpack_peek(&in) == TOKEN_NIL)
 		return (e->copy.reply.size > 0 &&
-			slice_equal(t->digest, e->view.ticket.digest));
+			slice_equal(t->digest, e->view.vector.digest));
 	/* Views share buckets, and a first reply has no cached answers. */
 	if (e->copy.reply.size > 0)
 		host_view_invalidate(&e->owner->core, &e->view);
@@ -354,7 +354,7 @@ content_apply(
 
 bool
 host_view_apply(struct follow *f UNUSED, struct cached_view *v,
-    const struct view_ticket *t, struct slice content)
+    const struct version_vector *t, struct slice content)
 {
 	struct cache_entry *e = cache_entry_of(v);
 
@@ -364,8 +364,8 @@ host_view_apply(struct follow *f UNUSED, struct cached_view *v,
 		return (false);
 	}
 	v->size = e->copy.reply.size;
-	if (t->applied >= v->overtaking)
-		buf_deinit(&e->overtaking);
+	if (t->applied >= v->forwarded_index)
+		buf_deinit(&e->forwarded);
 	lru_count(e, class_of(e));
 	v->is_fleeting = v->state == VIEW_LOADING && e->class == LRU_EMPTY &&
 			 e->read_count == 1 &&
@@ -379,8 +379,8 @@ on_reply(void *arg, const struct answer *answer)
 	struct cache_entry *e = arg;
 	struct follower *w = e->owner;
 	struct arena arena = { 0 };
-	struct view_ticket ticket;
-	struct view_input in = { .event = VIEW_ON_REPLY, .ticket = &ticket };
+	struct version_vector vector;
+	struct view_input in = { .event = VIEW_ON_REPLY, .vector = &vector };
 
 	e->view.call = 0;
 	if (answer->err != ERR_OK && upstream_blame(w, answer))
@@ -391,7 +391,7 @@ on_reply(void *arg, const struct answer *answer)
 			.is_lasting =
 			    error_kind(answer->text) == ERROR_VIEW_REFUSED };
 	if (answer->err != ERR_OK ||
-	    ticket_take(answer->body, &arena, &ticket, &in.content))
+	    vector_take(answer->body, &arena, &vector, &in.content))
 		cached_view_step(&w->core, &e->view, in, instant_now());
 	else
 		upstream_tell(w, UPSTREAM_UNSUPPORTED);
@@ -411,26 +411,27 @@ room_of(const struct follower *w)
 
 uint64_t
 host_call_view(
-    struct follow *f, struct cached_view *v, const struct view_wish *wish)
+    struct follow *f, struct cached_view *v, const struct view_options *options)
 {
 	struct cache_entry *e = cache_entry_of(v);
-	struct view_wish whole = *wish;
+	struct view_options whole = *options;
 	struct buf body = { 0 };
 	uint64_t id;
 
 	whole.room = room_of(e->owner);
-	wish_put(&whole, slice_tail(buf_slice(&e->name), 1), &body);
+	view_options_put(&whole, slice_tail(buf_slice(&e->name), 1), &body);
 	id = upstream_ask(follower_of(f), method_of(e), buf_slice(&body),
-	    wish->waits ? WAIT_DEADLINE : REFRESH_DEADLINE, on_reply, e);
+	    options->waits ? WAIT_DEADLINE : REFRESH_DEADLINE, on_reply, e);
 	buf_deinit(&body);
 	return (id);
 }
 
 /* Any token may list the checks of a node, which need not exist. */
 uint64_t
-host_call_rights(struct follow *f, struct cached_view *v, uint64_t floor)
+host_call_rights(struct follow *f, struct cached_view *v, uint64_t min_index)
 {
-	const struct view_wish wish = { .follows = true, .floor = floor };
+	const struct view_options options = { .follows = true,
+		.min_index = min_index };
 	struct cache_entry *e = cache_entry_of(v);
 	const struct catalogd *c = e->owner->owner;
 	struct arena arena = { 0 };
@@ -444,7 +445,7 @@ host_call_rights(struct follow *f, struct cached_view *v, uint64_t floor)
 	uint64_t id;
 
 	type_encode(&node_specific_request_type, &request, &plain);
-	wish_put(&wish, buf_slice(&plain), &body);
+	view_options_put(&options, buf_slice(&plain), &body);
 	id = upstream_ask(follower_of(f), METHOD_Health_NodeChecks,
 	    buf_slice(&body), REFRESH_DEADLINE, on_reply, e);
 	buf_deinit(&body);

@@ -29,7 +29,8 @@ bool follower_give_up(struct catalogd *, struct call *);
 /* A call of this method is about to be answered. If it was a write, later reads
  * must show it. */
 void forwarded_note_write(struct catalogd *, enum method);
-/* Ask for a ticket, if one is of use. Returns whether the call was marked. */
+/* Ask for a version vector, if one is of use. Returns whether the call was
+ * marked. */
 bool forwarded_mark(struct catalogd *, struct call *, const void *request,
     struct forwarded_read *);
 /* Take the reply to a marked call or to a Views.Check. The call has ended if

@@ -11,8 +11,8 @@
 #include "common/metrics/metrics.h"
 #include "feed.h"
 
-#define FLOOR_WAIT SECONDS(1)
-#define LINGER_S   10 /* an agent calls again within a round trip */
+#define MIN_INDEX_WAIT SECONDS(1)
+#define LINGER_S       10 /* an agent calls again within a round trip */
 /* The pause between two scans of a view; see pause_of(). */
 #define PAUSE_TIMES	  2
 #define PAUSE_FROM_BYTES  ((size_t)256 * 1024)
@@ -44,9 +44,9 @@ struct subscription {
 	struct call *call;
 	const void *request;
 	struct shared_view *view; /* lent */
-	struct view_wish wish;
+	struct view_options options;
 	uint64_t needed; /* an answer must show this entry */
-	bool is_late;	 /* FLOOR_WAIT is over */
+	bool is_late;	 /* MIN_INDEX_WAIT is over */
 	struct instant until;
 	ev_timer timer;
 };
@@ -192,7 +192,7 @@ list_each(struct subscriptions *list, void (*then)(struct subscription *))
 static void
 wait_end(struct subscription *s)
 {
-	s->wish.waits = false;
+	s->options.waits = false;
 	s->needed = s->owner->applied;
 	place(s);
 }
@@ -372,15 +372,15 @@ set_timer(struct subscription *s, struct instant until)
 }
 
 static struct instant
-floor_deadline(const struct subscription *s)
+min_index_deadline(const struct subscription *s)
 {
-	return (instant_add(s->call->begun, FLOOR_WAIT));
+	return (instant_add(s->call->begun, MIN_INDEX_WAIT));
 }
 
 static bool
 is_behind(const struct subscription *s)
 {
-	return (s->owner->applied < s->wish.floor);
+	return (s->owner->applied < s->options.min_index);
 }
 
 /* Put a subscription on the list of its state. */
@@ -389,23 +389,24 @@ place(struct subscription *s)
 {
 	struct feed *feed = &s->owner->feed;
 	struct shared_view *v = s->view;
-	size_t age = shared_age_of(v, s->wish.digest);
-	bool is_known = s->wish.waits && age != SIZE_MAX;
+	size_t age = shared_age_of(v, s->options.digest);
+	bool is_known = s->options.waits && age != SIZE_MAX;
 
 	if (is_behind(s)) {
 		list_enter(s, s->is_late ? &feed->ready : &feed->ahead);
 		if (!s->is_late)
-			set_timer(s, floor_deadline(s));
+			set_timer(s, min_index_deadline(s));
 		return;
 	}
 	shared_renew(v);
 	if (is_known && age <= v->quiet_count)
 		list_enter(s, &v->waiting);
-	else if (v->reply.now.size == 0 || v->ticket.applied < s->wish.floor ||
-		 (!is_known && v->ticket.applied < s->needed))
+	else if (v->reply.now.size == 0 ||
+		 v->vector.applied < s->options.min_index ||
+		 (!is_known && v->vector.applied < s->needed))
 		list_enter(s, &v->pending);
 	else if (v->reply.now.size > LARGE_BYTES &&
-		 shared_is_whole(v, s->wish.digest))
+		 shared_is_whole(v, s->options.digest))
 		list_enter(s, &feed->large);
 	else
 		list_enter(s, &feed->ready);
@@ -440,7 +441,7 @@ enter(struct subscription *s)
 	TAILQ_INSERT_TAIL(&feed->all, s, among_all);
 	metrics_add(METRIC_views_fed, (double)++feed->count);
 	s->call->on_cancel = on_cancel;
-	set_timer(s, s->wish.waits ? s->until : INSTANT_NEVER);
+	set_timer(s, s->options.waits ? s->until : INSTANT_NEVER);
 	place(s);
 }
 
@@ -453,7 +454,7 @@ on_authorized(struct daemon *d, struct call *call, const void *request UNUSED)
 	struct subscription *s = call->keeper;
 
 	if (judge_has_changed(call)) {
-		s->wish.waits = false;
+		s->options.waits = false;
 		s->needed = catalogd_of(d)->applied;
 	}
 	enter(s);
@@ -530,15 +531,15 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 	struct subscription *s = timer->data;
 	struct instant now = instant_now();
 
-	if (is_behind(s) && !instant_before(now, floor_deadline(s))) {
+	if (is_behind(s) && !instant_before(now, min_index_deadline(s))) {
 		s->is_late = true;
 		/* No server is ahead of the leader, so the agent's index is
 		 * from before a restore, or from another cluster. */
 		if (role_is_fresh(s->owner))
-			s->wish.floor = 0;
+			s->options.min_index = 0;
 	}
 	if ((s->is_late && !is_behind(s)) || !instant_before(now, s->until)) {
-		s->wish.waits = false;
+		s->options.waits = false;
 		s->needed = s->owner->applied;
 	}
 	reauthorize(s);
@@ -546,13 +547,13 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 
 void
 feed_call(struct catalogd *c, struct call *call, const void *request,
-    const struct view_wish *wish)
+    const struct view_options *options)
 {
-	const struct query_options *options =
+	const struct query_options *query =
 	    followed_options(c, call->method, request);
 	struct subscription *s;
 
-	if (!options->allow_stale) {
+	if (!query->allow_stale) {
 		call_fail(call, VIEW_REFUSED "it must allow stale replies");
 		return;
 	}
@@ -565,10 +566,10 @@ feed_call(struct catalogd *c, struct call *call, const void *request,
 	*s = (struct subscription){ .owner = c,
 		.call = call,
 		.request = request,
-		.wish = *wish,
+		.options = *options,
 		.needed = c->applied,
-		.until = wish->waits
-			     ? instant_add(call->begun, read_wait_of(options))
+		.until = options->waits
+			     ? instant_add(call->begun, read_wait_of(query))
 			     : INSTANT_NEVER };
 	ev_timer_init(&s->timer, on_timer, 0, 0);
 	s->timer.data = s;
@@ -579,14 +580,14 @@ feed_call(struct catalogd *c, struct call *call, const void *request,
 /* --- Answers. --- */
 
 static void
-ticket_complete(const struct subscription *s, struct view_ticket *t)
+vector_complete(const struct subscription *s, struct version_vector *t)
 {
 	const struct identity *caller = judge_caller(s->call);
 	struct instant expiry =
 	    caller != NULL ? identity_expiry(caller) : INSTANT_NEVER;
 
 	t->meta = (struct query_meta){ .index = s->view->reply.now.index };
-	role_ticket_meta(s->owner, &t->meta);
+	role_vector_meta(s->owner, &t->meta);
 	t->digest = slice(s->view->reply.now.digest, VIEW_DIGEST_BYTES);
 	t->rights = caller != NULL ? caller->digest : 0;
 	if (expiry.ns != INSTANT_NEVER.ns)
@@ -599,19 +600,20 @@ static void
 answer(struct subscription *s)
 {
 	const struct shared_view *v = s->view;
-	struct view_ticket ticket = v->ticket;
-	size_t room = s->wish.room > 0 ? s->wish.room : VIEW_ROOM_DEFAULT;
+	struct version_vector vector = v->vector;
+	size_t room = s->options.room > 0 ? s->options.room : VIEW_ROOM_DEFAULT;
 	struct buf reply = { 0 };
 
 	assert(v->scanner != s);
 	if (!still_has_rights(s))
 		return;
 	if (is_behind(s)) {
-		ticket = (struct view_ticket){ .is_behind = true };
-		role_meta(s->owner, &ticket.meta);
-		ticket_put(&ticket, &reply);
+		vector = (struct version_vector){ .is_behind = true };
+		role_meta(s->owner, &vector.meta);
+		vector_put(&vector, &reply);
 		pack_nil(&reply);
-	} else if (v->reply.now.size == 0 || ticket.applied < s->wish.floor) {
+	} else if (v->reply.now.size == 0 ||
+		   vector.applied < s->options.min_index) {
 		place(s); /* it was late, but the server has caught up */
 		return;
 	} else if (v->reply.now.size > room) {
@@ -620,9 +622,9 @@ answer(struct subscription *s)
 		    s->call, VIEW_REFUSED "it exceeds %zu MiB", room >> 20);
 		return;
 	} else {
-		ticket_complete(s, &ticket);
-		ticket_put(&ticket, &reply);
-		shared_put_content(v, s->wish.digest, &reply);
+		vector_complete(s, &vector);
+		vector_put(&vector, &reply);
+		shared_put_content(v, s->options.digest, &reply);
 	}
 	leave(s);
 	call_answer_buf(s->call, &reply, 0);

@@ -7,20 +7,21 @@
  * The state of a subscription is the list that it is on. place() chooses the
  * first that fits:
  *
- *	ahead    the server has not applied the agent's minimum index (`floor`).
- *		 After FLOOR_WAIT the agent is told so
+ *	ahead    the server has not applied the agent's minimum index. After
+ *		 MIN_INDEX_WAIT the agent is told so
  *	waiting  the agent has the current version, and waits for a change
  *	pending  the view must be scanned first. For that time one subscription,
  *		 the scanner, is on no list, and lends its call to the scan
  *	large    can be answered with a large whole reply, once raftd has room
  *	ready    is answered at the end of the turn
  *
- * Going back  a subscription is placed again after a scan, and when its minimum
- *	       index is reached. It is authorized again when its token, a policy
- *	       or a role changes, its token expires, or its time is up
- * Bounds      FEED_CALLS_MAX and `bytes_max`. A large view is scanned less
- *	       often, so one version may hold several changes
- * Tests       tests/cluster/views_test.py, views_lag_test.py
+ * A subscription is placed again after a scan, and when its minimum index is
+ * reached. It is authorized again when its token, a policy or a role changes,
+ * when its token expires, and when its time is up.
+ *
+ * Limits  FEED_CALLS_MAX and `bytes_max`. A large view is scanned less often,
+ *	   so one version may hold several changes
+ * Tests   tests/cluster/views_test.py, views_lag_test.py
  */
 #ifndef CATALOGD_FEED_H
 #define CATALOGD_FEED_H
@@ -47,7 +48,7 @@ struct feed {
 void feed_init(struct catalogd *);
 /* Make a subscription of an authorized call. */
 void feed_call(struct catalogd *, struct call *, const void *request,
-    const struct view_wish *);
+    const struct view_options *);
 /* A token has changed: authorize its calls again. See judge_token_thing(). */
 void feed_review(struct catalogd *, struct thing token);
 /* End of turn: begin the scans that wait, and answer the calls that are ready.

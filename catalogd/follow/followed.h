@@ -1,4 +1,5 @@
-/* The reads that agents follow and get tickets for, and what names a view. */
+/* The reads that agents follow and get version vectors for, and what names a
+ * view. */
 #ifndef CATALOGD_FOLLOWED_H
 #define CATALOGD_FOLLOWED_H
 

@@ -4,8 +4,8 @@
  *
  *	reads.c      calls of httpd, dnsd and healthd; confirmations
  *	cache.c      the bytes, calls and timers of views, and their limits
- *	upstream.c   pulses, the list of servers, and the generation page
- *	forwarded.c  tickets of forwarded calls, and the stamps of answers
+ *	upstream.c   heartbeats, the list of servers, and the generation page
+ *	forwarded.c  vectors of forwarded calls, and the stamps of answers
  */
 #ifndef CATALOGD_FOLLOWER_H
 #define CATALOGD_FOLLOWER_H
@@ -39,7 +39,7 @@ struct cache_entry {
 	uint64_t read_count;
 	uint32_t bucket; /* raised when a reply changes or ends */
 	struct mirror copy;
-	struct buf overtaking; /* see forwarded_overtakes() */
+	struct buf forwarded; /* see forwarded_keep() */
 	ev_timer timer;
 };
 
@@ -86,7 +86,7 @@ struct cache_entry *cache_add(
     struct follower *, enum method, const void *request);
 void cache_use(struct cache_entry *);
 /* Keep a forwarded reply beside the view. The entry may end. */
-void cache_overtake(struct cache_entry *, struct slice reply);
+void cache_keep_forwarded(struct cache_entry *, struct slice reply);
 
 /* --- upstream.c --- */
 /* Call the upstream server; otherwise as peer_ask_bytes(). */
@@ -99,8 +99,8 @@ void upstream_tell(struct follower *, enum upstream_event);
 
 /* --- forwarded.c --- */
 enum read_mode read_mode_of(const struct query_options *);
-/* Stamp the answer that a ticket was for. */
+/* Stamp the answer that a version vector was for. */
 void forwarded_stamp(
-    struct catalogd *, struct call *, const struct view_ticket *);
+    struct catalogd *, struct call *, const struct version_vector *);
 
 #endif

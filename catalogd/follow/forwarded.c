@@ -42,7 +42,7 @@ stamp(const struct catalogd *c, struct call *call, uint32_t bucket)
 
 void
 forwarded_stamp(
-    struct catalogd *c, struct call *call, const struct view_ticket *t)
+    struct catalogd *c, struct call *call, const struct version_vector *t)
 {
 	for (size_t i = 0; i < t->changes.count; i += 2)
 		stamp(c, call, (uint32_t)t->changes.items[i]);
@@ -50,10 +50,10 @@ forwarded_stamp(
 	stamp(c, call, bucket_of_writes(followed_realm(call->method)));
 }
 
-/* Returns true if no later change of the ticket's buckets is known, from other
- * servers or from our own state. */
+/* Returns true if no later change of the version vector's buckets is known,
+ * from other servers or from our own state. */
 static bool
-is_latest(const struct catalogd *c, const struct view_ticket *t)
+is_latest(const struct catalogd *c, const struct version_vector *t)
 {
 	for (size_t i = 0; i < t->changes.count; i += 2)
 		if (ledger_changed(&c->ledger, (uint32_t)t->changes.items[i]) >
@@ -109,7 +109,7 @@ forwarded_mark(struct catalogd *c, struct call *call, const void *request,
     struct forwarded_read *r)
 {
 	enum daemon_id peer = edge_peer(call->edge);
-	struct view_wish wish = { 0 };
+	struct view_options options = { 0 };
 	struct buf body = { 0 };
 
 	if ((peer != DAEMON_httpd && peer != DAEMON_dnsd) ||
@@ -117,10 +117,10 @@ forwarded_mark(struct catalogd *c, struct call *call, const void *request,
 	    !followed_is_ours(c, call->method, request) ||
 	    !servers_first_feeds(&c->servers))
 		return (false);
-	wish.floor = forwarded_begin(&c->follower->core, r,
+	options.min_index = forwarded_begin(&c->follower->core, r,
 	    read_mode_of(followed_options(c, call->method, request)),
 	    followed_realm(call->method), instant_now());
-	wish_put(&wish, call->body, &body);
+	view_options_put(&options, call->body, &body);
 	call->body = arena_take(&call->arena, &body);
 	return (true);
 }
@@ -129,10 +129,10 @@ static void
 check_answer(struct catalogd *c, struct call *call,
     const struct view_check *request, struct slice reply)
 {
-	struct view_ticket t;
+	struct version_vector t;
 
-	if (!ticket_decode(reply, &call->arena, &t)) {
-		call_fail_text(call, TICKET_MALFORMED);
+	if (!vector_decode(reply, &call->arena, &t)) {
+		call_fail_text(call, VECTOR_MALFORMED);
 		return;
 	}
 	(void)seen_hear(&c->follower->core, &t,
@@ -150,14 +150,14 @@ forwarded_answer(struct catalogd *c, struct call *call, const void *request,
 {
 	struct follow *f = &c->follower->core;
 	struct slice content = answer->body;
-	struct view_ticket t;
+	struct version_vector t;
 	struct buf reply;
 
 	if (call->method == METHOD_Views_Check) {
 		check_answer(c, call, request, answer->body);
 		return (FORWARDED_PASS);
 	}
-	if (ticket_take(answer->body, &call->arena, &t, &content)) {
+	if (vector_take(answer->body, &call->arena, &t, &content)) {
 		enum forwarded_verdict verdict =
 		    forwarded_judge(f, r, &t, instant_now());
 		struct cache_entry *e;
@@ -165,8 +165,8 @@ forwarded_answer(struct catalogd *c, struct call *call, const void *request,
 		if (verdict != FORWARDED_PASS)
 			return (verdict);
 		e = cache_find(c->follower, call->method, request);
-		if (e != NULL && forwarded_overtakes(f, &e->view, &t))
-			cache_overtake(e, content);
+		if (e != NULL && forwarded_keep(f, &e->view, &t))
+			cache_keep_forwarded(e, content);
 		if (r->mode != READ_STALE && t.is_lasting &&
 		    edge_peer(call->edge) == DAEMON_httpd && is_latest(c, &t))
 			forwarded_stamp(c, call, &t);

@@ -1,4 +1,5 @@
-/* Makes tickets from the ledger, and answers Views.Check; see ledger.h. */
+/* Makes version vectors from the ledger, and answers Views.Check; see ledger.h.
+ */
 #include "catalogd/catalogd.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/handlers.h"
@@ -6,10 +7,10 @@
 #include "common/metrics/metrics.h"
 #include "ledger.h"
 
-#define PULSE_MAX	  SECONDS(60)
-#define PULSE_LAGGING_MAX MILLISECONDS(500)
-/* Pulses end on this grid, so that thousands share a few wake-ups. */
-#define PULSE_GRID MILLISECONDS(100)
+#define HEARTBEAT_MAX	      SECONDS(60)
+#define HEARTBEAT_LAGGING_MAX MILLISECONDS(500)
+/* Heartbeats end on this grid, so that thousands share a few wake-ups. */
+#define HEARTBEAT_GRID MILLISECONDS(100)
 
 /* Servers that differ in these show different rows to the same token. */
 static uint64_t
@@ -24,7 +25,7 @@ rules_of(const struct catalogd *c)
 }
 
 static void
-change_add(const struct catalogd *c, struct view_ticket *t, uint32_t bucket)
+change_add(const struct catalogd *c, struct version_vector *t, uint32_t bucket)
 {
 	t->changes.items[t->changes.count++] = bucket;
 	t->changes.items[t->changes.count++] =
@@ -32,23 +33,23 @@ change_add(const struct catalogd *c, struct view_ticket *t, uint32_t bucket)
 }
 
 static void
-ticket_begin(const struct catalogd *c, size_t bucket_count, struct arena *arena,
-    struct view_ticket *t)
+vector_begin(const struct catalogd *c, size_t bucket_count, struct arena *arena,
+    struct version_vector *t)
 {
-	*t = (struct view_ticket){ .applied = c->applied,
+	*t = (struct version_vector){ .applied = c->applied,
 		.history = changelog_identity(c->state),
 		.rules = rules_of(c),
 		.changes.items = arena_array(
 		    arena, 2 * (bucket_count + 1), sizeof(*t->changes.items)) };
-	role_ticket_meta(c, &t->meta);
+	role_vector_meta(c, &t->meta);
 	change_add(c, t, genpage_bucket(GEN_ACL, SLICE("")));
 }
 
 void
-ledger_ticket(const struct catalogd *c, const uint32_t *buckets, size_t count,
-    struct arena *arena, struct view_ticket *t)
+ledger_vector(const struct catalogd *c, const uint32_t *buckets, size_t count,
+    struct arena *arena, struct version_vector *t)
 {
-	ticket_begin(c, count, arena, t);
+	vector_begin(c, count, arena, t);
 	for (size_t i = 0; i < count; i++)
 		change_add(c, t, buckets[i]);
 }
@@ -69,7 +70,7 @@ ledger_turn(struct catalogd *c)
 /* --- Views.Check. --- */
 
 /* A check that waits; in the arena of its call. */
-struct pulse {
+struct heartbeat {
 	struct catalogd *owner; /* lent */
 	struct call *call;
 	const struct view_check *request;
@@ -79,11 +80,11 @@ struct pulse {
 static void
 check_answer(struct catalogd *c, struct call *call, const struct view_check *q)
 {
-	struct view_ticket t;
+	struct version_vector t;
 
-	ticket_begin(c, q->buckets.count, &call->arena, &t);
+	vector_begin(c, q->buckets.count, &call->arena, &t);
 	for (size_t i = 0; i < q->buckets.count; i++) {
-		if (!ticket_is_bucket(q->buckets.items[i])) {
+		if (!vector_is_bucket(q->buckets.items[i])) {
 			call_fail(call, "there is no bucket %jd",
 			    (intmax_t)q->buckets.items[i]);
 			return;
@@ -92,13 +93,13 @@ check_answer(struct catalogd *c, struct call *call, const struct view_check *q)
 	}
 	t.is_behind = c->raft.lag != LAG_NONE;
 	t.leader = c->raft.state.leader_address;
-	call_answer(call, &view_ticket_type, &t);
+	call_answer(call, &version_vector_type, &t);
 }
 
 static void
-on_pulse(void *arg, bool is_over UNUSED)
+on_heartbeat(void *arg, bool is_over UNUSED)
 {
-	struct pulse *p = arg;
+	struct heartbeat *p = arg;
 
 	p->call->on_cancel = NULL;
 	check_answer(p->owner, p->call, p->request);
@@ -107,7 +108,7 @@ on_pulse(void *arg, bool is_over UNUSED)
 static void
 on_cancel(struct call *call)
 {
-	struct pulse *p = call->keeper;
+	struct heartbeat *p = call->keeper;
 
 	watch_free(p->watch);
 }
@@ -119,10 +120,10 @@ on_views_check(struct daemon *d, struct call *call, const void *request)
 	struct duration wait = q->options.max_query_time;
 	struct catalogd *c = catalogd_of(d);
 	struct duration most =
-	    c->raft.lag == LAG_NONE ? PULSE_MAX : PULSE_LAGGING_MAX;
+	    c->raft.lag == LAG_NONE ? HEARTBEAT_MAX : HEARTBEAT_LAGGING_MAX;
 	struct instant until;
 	struct thing leader;
-	struct pulse *p;
+	struct heartbeat *p;
 
 	/* After a wait we might no longer lead, so only stale checks wait. */
 	if (wait.ns <= 0 || !q->options.allow_stale) {
@@ -132,10 +133,10 @@ on_views_check(struct daemon *d, struct call *call, const void *request)
 	}
 	leader = thing_of(GEN_LEADER, SLICE(""));
 	p = arena_alloc(&call->arena, sizeof(*p));
-	*p = (struct pulse){ .owner = c, .call = call, .request = q };
+	*p = (struct heartbeat){ .owner = c, .call = call, .request = q };
 	until = instant_add(instant_now(), wait.ns < most.ns ? wait : most);
-	until.ns -= until.ns % PULSE_GRID.ns;
-	p->watch = watch_new(c, &leader, 1, until, on_pulse, p);
+	until.ns -= until.ns % HEARTBEAT_GRID.ns;
+	p->watch = watch_new(c, &leader, 1, until, on_heartbeat, p);
 	call->keeper = p;
 	call->on_cancel = on_cancel;
 }

@@ -1,9 +1,8 @@
 /*
- * The ledger is a version vector of the state: for each bucket of the
- * generation page, the Raft index of the last entry that changed it. A ticket
- * quotes it for the buckets of one reply, and Views.Check for those that an
- * agent names. A cached reply is current if none of these indexes is above its
- * own.
+ * The ledger holds, for each bucket of the generation page, the Raft index of
+ * the last entry that changed it. A version vector quotes the ledger for the
+ * buckets of one reply, or for those that an agent names in Views.Check. A
+ * cached reply is current if none of these indexes is above its own.
  *
  * The counters of the page cannot serve for this, since they differ from agent
  * to agent. The ledger is the same on all servers, except that one which has
@@ -13,7 +12,7 @@
 #define CATALOGD_LEDGER_H
 
 #include "common/ipc/genpage.h"
-#include "ticket.h"
+#include "vector.h"
 
 struct catalogd;
 
@@ -28,9 +27,10 @@ ledger_changed(const struct ledger *l, uint32_t bucket)
 	return (l->changed[bucket] > l->base ? l->changed[bucket] : l->base);
 }
 
-/* Make a ticket for the present state, with these buckets and that of ACLs. */
-void ledger_ticket(const struct catalogd *, const uint32_t *buckets,
-    size_t count, struct arena *, struct view_ticket *);
+/* Make a version vector for the present state, with these buckets and that of
+ * ACLs. */
+void ledger_vector(const struct catalogd *, const uint32_t *buckets,
+    size_t count, struct arena *, struct version_vector *);
 /* End of turn: publish the head of the ledger's page for raftd. */
 void ledger_turn(struct catalogd *);
 

@@ -61,8 +61,8 @@ host_read_forward(struct follow *f, struct waiting_read *r)
 		forward_call(c, w->call, w->request);
 	else
 		forward_resume(c, w->call, w->request,
-		    r->min_index > 0 ? instant_since(w->until, instant_now())
-				     : SECONDS(0));
+		    r->wait_index > 0 ? instant_since(w->until, instant_now())
+				      : SECONDS(0));
 }
 
 void
@@ -117,7 +117,7 @@ host_read_answer(
 	if (how.least_age.ns > age.ns)
 		age = how.least_age;
 	if (is_cached)
-		forwarded_stamp(c, call, &e->view.ticket);
+		forwarded_stamp(c, call, &e->view.vector);
 	call_stamp(call, e->bucket,
 	    genpage_generation(c->page, e->bucket) - !is_cached);
 	if (r->mode != READ_STALE || (age.ns <= 0 && upstream_has_leader(f))) {
@@ -125,7 +125,7 @@ host_read_answer(
 		return;
 	}
 	put_aged(&reply,
-	    buf_slice(how.is_overtaking ? &e->overtaking : &e->copy.reply),
+	    buf_slice(how.is_forwarded_reply ? &e->forwarded : &e->copy.reply),
 	    upstream_has_leader(f), age);
 	call_answer_buf(call, &reply, 0);
 }
@@ -147,7 +147,7 @@ on_confirmed(void *arg, const struct answer *answer)
 	struct confirmation *round = arg;
 	struct follow *f = round->owner;
 	struct arena arena = { 0 };
-	struct view_ticket ticket;
+	struct version_vector vector;
 
 	round->call = 0;
 	if (answer->err != ERR_OK) {
@@ -156,11 +156,11 @@ on_confirmed(void *arg, const struct answer *answer)
 		if (!upstream_blame(follower_of(f), answer))
 			confirmation_fail(
 			    f, round, failure_of(why), why, instant_now());
-	} else if (ticket_decode(answer->body, &arena, &ticket))
-		confirmation_succeed(f, round, &ticket, instant_now());
+	} else if (vector_decode(answer->body, &arena, &vector))
+		confirmation_succeed(f, round, &vector, instant_now());
 	else
 		confirmation_fail(f, round, CONFIRMATION_BROKEN,
-		    TICKET_MALFORMED, instant_now());
+		    VECTOR_MALFORMED, instant_now());
 	arena_deinit(&arena);
 }
 
@@ -178,7 +178,7 @@ host_call_confirmation(struct follow *f, struct confirmation *round)
 	uint64_t id;
 
 	TAILQ_FOREACH(r, &round->reads, confirming) {
-		const struct view_ticket *t = &r->view->ticket;
+		const struct version_vector *t = &r->view->vector;
 
 		for (size_t i = 0; i < t->changes.count; i += 2)
 			bucket_set_add(&buckets, (uint32_t)t->changes.items[i]);
@@ -243,7 +243,7 @@ wait_begin(struct catalogd *c, struct call *call, const void *request)
 	const struct waiting_read read = { .mode = read_mode_of(options),
 		.realm = followed_realm(call->method),
 		.max_stale = options->max_stale_duration,
-		.min_index = options->min_query_index };
+		.wait_index = options->min_query_index };
 	struct cache_entry *e = entry_for(c, call, request, &read);
 	struct waiting_call *w;
 
@@ -252,12 +252,12 @@ wait_begin(struct catalogd *c, struct call *call, const void *request)
 	call->keeper = w = arena_alloc(&call->arena, sizeof(*w));
 	call->on_cancel = on_cancel;
 	*w = (struct waiting_call){ read, c->follower, call, request,
-		.is_blocking = read.min_index > 0 };
+		.is_blocking = read.wait_index > 0 };
 	ev_timer_init(&w->timer, on_wait_over, 0, 0);
 	w->timer.data = w;
 	if (w->is_blocking) {
 		struct duration wait =
-		    watch_limit(c, read.min_index, read_wait_of(options));
+		    watch_limit(c, read.wait_index, read_wait_of(options));
 
 		w->until = instant_add(instant_now(), wait);
 		ev_timer_set(&w->timer, duration_seconds(wait), 0);

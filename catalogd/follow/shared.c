@@ -43,7 +43,7 @@ wants_delta(size_t before, size_t after)
 }
 
 /* The reply claims to be a leader's, so that its bytes are the same on all
- * servers. The ticket has the true metadata. */
+ * servers. The version vector has the true metadata. */
 static const void *
 step_read(struct scan *scan, struct state *state, struct arena *arena)
 {
@@ -82,8 +82,8 @@ step_mark(struct scan *scan)
 
 	segments_subscribe(&v->reply, &v->viewing, &v->owner->feed.lists);
 	arena_reset(&v->next_arena);
-	ledger_ticket(v->owner, read->buckets, read->bucket_count,
-	    &v->next_arena, &v->next_ticket);
+	ledger_vector(v->owner, read->buckets, read->bucket_count,
+	    &v->next_arena, &v->next_vector);
 	v->has_woken |= v->fired_at != UINT64_MAX;
 	watch_free(v->watch);
 	assert(read->named_count == 0);
@@ -133,7 +133,7 @@ next_commit(struct shared_view *v)
 	struct arena former = v->arena;
 	size_t read_count;
 
-	assert(v->next_ticket.changes.count > 0);
+	assert(v->next_vector.changes.count > 0);
 	if (segments_differ(&v->reply)) {
 		if (v->reply.now.size > 0)
 			past_add(v);
@@ -143,7 +143,7 @@ next_commit(struct shared_view *v)
 	if (v->viewing.view.range.kind == LIST_INSTANCES)
 		metrics_add(METRIC_views_read, (double)read_count);
 	v->has_woken = false;
-	v->ticket = v->next_ticket;
+	v->vector = v->next_vector;
 	v->arena = v->next_arena;
 	v->next_arena = former;
 	arena_deinit(&v->next_arena);
@@ -207,7 +207,7 @@ void
 shared_renew(struct shared_view *v)
 {
 	const struct catalogd *c = v->owner;
-	struct view_ticket *t = &v->ticket;
+	struct version_vector *t = &v->vector;
 	uint32_t buckets[VIEW_BUCKETS_MAX];
 	size_t count = 0;
 
@@ -219,7 +219,7 @@ shared_renew(struct shared_view *v)
 			return;
 	}
 	arena_reset(&v->arena);
-	ledger_ticket(c, buckets, count, &v->arena, t);
+	ledger_vector(c, buckets, count, &v->arena, t);
 }
 
 size_t

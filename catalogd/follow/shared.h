@@ -5,16 +5,17 @@
  *
  *	1 prepare  note which segments of the reply are stale (segments.h)
  *	2 read     read and encode those, and make the digest and the delta
- *	3 mark     take the ticket and set the watch, both for the moment that
- *		   was read
+ *	3 mark     make the version vector and set the watch, both for the
+ *		   moment that was read
  *	4 end      commit the version, and report to feed.c
  *
  * If step 2 is too long for the event loop, it is repeated in a worker, on a
  * copy of the state from the moment of step 3 (read/scan.h).
  *
- * Quiet versions  a version is quiet if no blocking read would have woken for
- *		   it. It differs only in its index, and wakes no subscription
- * Tests	   tests/cluster/views_test.py
+ * A version is quiet if no blocking read would have woken for it. It differs
+ * from the one before only in its index, and wakes no subscription.
+ *
+ * Tests  tests/cluster/views_test.py
  */
 #ifndef CATALOGD_SHARED_H
 #define CATALOGD_SHARED_H
@@ -44,9 +45,10 @@ struct shared_view {
 	bool is_open;  /* for all tokens that may read the whole scope */
 	bool is_split; /* open, but unusable: the reply exceeds that scope */
 	struct segments reply;
-	struct arena arena; /* of the ticket */
-	/* The ticket of the last entry at which the reply is current. */
-	struct view_ticket ticket;
+	struct arena arena; /* of the version vector */
+	/* The version vector of the last entry at which the reply is current.
+	 */
+	struct version_vector vector;
 	struct past past[SHARED_PAST_MAX]; /* the newest first */
 	size_t past_count;
 	size_t quiet_count;   /* quiet versions since the last other one */
@@ -60,7 +62,7 @@ struct shared_view {
 	const struct shared_use *use; /* lent */
 	struct buf next_delta;
 	struct arena next_arena;
-	struct view_ticket next_ticket;
+	struct version_vector next_vector;
 	bool has_woken; /* the watch has fired since the last version */
 
 	/* For feed.c. */
@@ -89,7 +91,8 @@ void shared_scan(struct shared_view *, const struct shared_use *, struct call *,
     const void *request);
 /* Returns whether the watch has fired since the last version. */
 bool shared_has_changed(const struct shared_view *);
-/* Advance the ticket to the last entry, if none of its buckets has changed. */
+/* Advance the version vector to the last entry, if none of its buckets has
+ * changed. */
 void shared_renew(struct shared_view *);
 /* Returns how many versions ago the view had this digest, or SIZE_MAX. */
 size_t shared_age_of(const struct shared_view *, struct slice digest);

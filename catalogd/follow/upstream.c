@@ -44,14 +44,14 @@ upstream_blame(struct follower *w, const struct answer *answer)
 }
 
 static void
-pulse_failed(struct follower *w, const struct answer *answer)
+heartbeat_failed(struct follower *w, const struct answer *answer)
 {
 	struct slice why = peer_failure(answer);
 
 	if (peer_lacks_method(why))
 		upstream_tell(w, UPSTREAM_UNSUPPORTED);
 	else if (answer->err == ERR_TIMEOUT) {
-		upstream_tell(w, UPSTREAM_PULSE_LATE);
+		upstream_tell(w, UPSTREAM_HEARTBEAT_LATE);
 		if (w->core.upstream.state == UPSTREAM_BACKOFF)
 			forward_abandon(w->owner, buf_slice(&w->address));
 	} else if (!upstream_blame(w, answer))
@@ -59,20 +59,20 @@ pulse_failed(struct follower *w, const struct answer *answer)
 }
 
 static void
-on_pulse(void *arg, const struct answer *answer)
+on_heartbeat(void *arg, const struct answer *answer)
 {
 	struct follower *w = arg;
 	struct arena arena = { 0 };
-	struct view_ticket ticket;
-	const struct upstream_input pulse = { UPSTREAM_PULSE, &ticket };
+	struct version_vector vector;
+	const struct upstream_input heartbeat = { UPSTREAM_HEARTBEAT, &vector };
 
-	w->core.upstream.pulse = 0;
+	w->core.upstream.heartbeat = 0;
 	if (answer->err != ERR_OK)
-		pulse_failed(w, answer);
-	else if (ticket_decode(answer->body, &arena, &ticket))
-		upstream_step(&w->core, pulse, instant_now());
+		heartbeat_failed(w, answer);
+	else if (vector_decode(answer->body, &arena, &vector))
+		upstream_step(&w->core, heartbeat, instant_now());
 	else
-		tell_failure(w, UPSTREAM_FAILED, TICKET_MALFORMED);
+		tell_failure(w, UPSTREAM_FAILED, VECTOR_MALFORMED);
 	arena_deinit(&arena);
 }
 
@@ -85,7 +85,7 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 void
 follower_leave(struct catalogd *c)
 {
-	if (c->follower->core.upstream.pulse != 0)
+	if (c->follower->core.upstream.heartbeat != 0)
 		tell_failure(c->follower, UPSTREAM_LINK_LOST, SERVERS_NONE);
 }
 
@@ -197,7 +197,7 @@ host_jitter(struct follow *f UNUSED, struct duration pause)
 }
 
 uint64_t
-host_call_pulse(
+host_call_heartbeat(
     struct follow *f, struct duration wait, struct duration deadline)
 {
 	const struct view_check check = { .options = { .allow_stale = true,
@@ -205,7 +205,7 @@ host_call_pulse(
 	struct follower *w = follower_of(f);
 
 	return (peer_ask(w->owner, buf_slice(&w->address), METHOD_Views_Check,
-	    &check, deadline, on_pulse, w));
+	    &check, deadline, on_heartbeat, w));
 }
 
 void

@@ -41,8 +41,8 @@ struct forward {
 	unsigned servers_tried;
 	uint32_t pause_ms; /* the bound of the last pause */
 	bool is_listed;
-	bool has_wish;		    /* its body asks for a ticket */
-	struct forwarded_read read; /* if it has a wish */
+	bool wants_vector;	    /* its body asks for a version vector */
+	struct forwarded_read read; /* if it does */
 	bool was_abandoned;
 	bool is_over_rate; /* it has MARK_OVER_RATE */
 	bool is_shortcut;  /* sent to the leader, past our own server */
@@ -362,7 +362,7 @@ is_our_check(const struct forward *f)
 
 /* A reply that is older than an earlier answer is asked for again. */
 static void
-ticketed_answer(struct forward *f, const struct answer *answer)
+vector_answer(struct forward *f, const struct answer *answer)
 {
 	enum forwarded_verdict verdict =
 	    forwarded_answer(f->owner, f->call, f->request, &f->read, answer);
@@ -389,8 +389,8 @@ on_reply(void *arg, const struct answer *answer)
 	duty_report(f, answer);
 	forwarded_note_write(f->owner, f->call->method);
 	f->owner->servers.news += answer->err == ERR_OK;
-	if (answer->err == ERR_OK && (f->has_wish || is_our_check(f)))
-		ticketed_answer(f, answer);
+	if (answer->err == ERR_OK && (f->wants_vector || is_our_check(f)))
+		vector_answer(f, answer);
 	else if (answer->err == ERR_OK)
 		arrival_answer(f->owner, f->call, datacenter_of(f), answer);
 	else if (f->is_shortcut) {
@@ -414,8 +414,8 @@ put(struct forward *f, struct slice address)
 
 	f->address = arena_copy(&f->call->arena, address);
 	f->put_at = instant_now();
-	if (!f->has_wish)
-		f->has_wish =
+	if (!f->wants_vector)
+		f->wants_vector =
 		    forwarded_mark(f->owner, f->call, f->request, &f->read);
 	f->ask = peer_ask_bytes(f->owner, address, f->call->method,
 	    sender_mark(f->owner, f->call, &marked),
@@ -436,17 +436,17 @@ enum verdict {
 };
 
 /* Has the agent of a stale read seen or written more than we have applied? A
- * view waits for its floor instead (follow/feed.h). */
+ * view waits for its minimum index instead (follow/feed.h). */
 static bool
 lags_behind_caller(const struct forward *f)
 {
 	const struct catalogd *c = f->owner;
-	struct view_wish wish;
+	struct view_options options;
 
 	return (!c->raft.state.is_leader &&
 		c->raft.state.leader_address.size > 0 &&
-		wish_take(f->call, &wish) && !wish.follows &&
-		wish.floor > c->applied);
+		view_options_take(f->call, &options) && !options.follows &&
+		options.min_index > c->applied);
 }
 
 /* Consul's forward(), for calls to our own datacenter. */
@@ -461,7 +461,7 @@ verdict_of(const struct forward *f)
 
 	if (where == ANYWHERE)
 		return (FOR_US);
-	/* A pulse must tell the client that we lag. */
+	/* A heartbeat must tell the client that we lag. */
 	if (may_be_old && f->call->method == METHOD_Views_Check &&
 	    c->raft.lag != LAG_NONE)
 		return (FOR_US);
@@ -720,7 +720,7 @@ forward_resume(struct catalogd *c, struct call *call, const void *request,
 		call->body = arena_copy(&call->arena, buf_slice(&body));
 	}
 	buf_deinit(&body);
-	f->has_wish = false;
+	f->wants_vector = false;
 	f->request = copy;
 	f->why = SLICE("");
 	f->until.ns = 0;

@@ -7,7 +7,7 @@
 #include "catalogd/core/service.h"
 #include "catalogd/core/session.h"
 #include "catalogd/follow/followed.h"
-#include "catalogd/follow/ticket.h"
+#include "catalogd/follow/vector.h"
 #include "common/ipc/mark.h"
 #include "common/ipc/spared.h"
 #include "sparing.h"
@@ -163,9 +163,10 @@ static state_test_fn *const state_tests[SPARED_KIND_COUNT] = {
 static bool
 is_view_update(struct call *call)
 {
-	struct view_wish wish;
+	struct view_options options;
 
-	return (wish_take(call, &wish) && wish.follows && wish.digest.size > 0);
+	return (view_options_take(call, &options) && options.follows &&
+		options.digest.size > 0);
 }
 
 enum sparing

@@ -23,7 +23,7 @@ struct query {
 	struct viewing viewing;
 	struct stamp stamps[VIEW_BUCKETS_MAX];
 	size_t stamp_count;
-	bool wants_ticket;
+	bool wants_vector;
 	/* Blocking: */
 	struct instant until;
 	struct watch *watch;  /* owned; NULL once it has fired */
@@ -141,20 +141,20 @@ on_cancel(struct call *call)
 
 /* --- The steps of the scan. --- */
 
-/* The call of another agent gets a ticket in place of stamps. */
+/* The call of another agent gets a version vector in place of stamps. */
 static void
-ticket_prepare(struct query *q)
+vector_prepare(struct query *q)
 {
 	struct scan *scan = &q->viewing.scan;
 	const struct view *v = &q->viewing.view;
-	struct view_ticket ticket;
+	struct version_vector vector;
 	struct buf front = { 0 };
 
-	ledger_ticket(scan->owner, v->buckets, v->bucket_count,
-	    &scan->owner->scratch, &ticket);
-	ticket.is_lasting = v->bucket_count > 0 && judge_lasts(scan->call) &&
+	ledger_vector(scan->owner, v->buckets, v->bucket_count,
+	    &scan->owner->scratch, &vector);
+	vector.is_lasting = v->bucket_count > 0 && judge_lasts(scan->call) &&
 			    !limiters_bar_cache(scan->owner, scan->call);
-	ticket_put(&ticket, &front);
+	vector_put(&vector, &front);
 	scan->front = arena_take(&scan->call->arena, &front);
 }
 
@@ -170,8 +170,8 @@ query_mark(struct scan *scan)
 		q->stamps[i] = (struct stamp){ v->buckets[i],
 			genpage_generation(scan->owner->page, v->buckets[i]) };
 	q->stamp_count = v->bucket_count;
-	if (q->wants_ticket && (scan->is_deferred || scan_has_answer(scan)))
-		ticket_prepare(q);
+	if (q->wants_vector && (scan->is_deferred || scan_has_answer(scan)))
+		vector_prepare(q);
 	watch_free(q->watch);
 	q->watch = NULL;
 	if (q->viewing.min_index > 0 && !q->is_over && !scan_has_answer(scan)) {
@@ -219,19 +219,19 @@ on_read(struct daemon *d, struct call *call, const void *request)
 	static const struct scan_steps steps = { viewing_read, query_mark,
 		query_end };
 	struct catalogd *c = catalogd_of(d);
-	struct view_wish wish;
-	bool has_wish = followed_realm(call->method) != REALM_COUNT &&
-			wish_take(call, &wish);
+	struct view_options options;
+	bool has_options = followed_realm(call->method) != REALM_COUNT &&
+			   view_options_take(call, &options);
 	struct query *q;
 	struct viewing *r;
 
 	metrics_add(METRIC_rpc_query, 1);
-	if (has_wish && wish.follows) {
-		feed_call(c, call, request, &wish);
+	if (has_options && options.follows) {
+		feed_call(c, call, request, &options);
 		return;
 	}
 	call->keeper = q = arena_alloc(&call->arena, sizeof(*q));
-	q->wants_ticket = has_wish;
+	q->wants_vector = has_options;
 	r = &q->viewing;
 	viewing_init(r, c, call, request, &steps);
 	r->min_index = r->options->min_query_index;

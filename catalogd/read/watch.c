@@ -103,7 +103,7 @@ watch_init(struct watches *w)
 }
 
 /* The second watch of a request, that of its rights, is not counted. Nor is a
- * pulse. */
+ * heartbeat. */
 static bool
 is_counted(const struct watch *w)
 {

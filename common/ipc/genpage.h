@@ -89,7 +89,7 @@ void genpage_trust(struct genpage *, struct instant until);
  * use cached answers for requests that allow stale results, and report their
  * age. INSTANT_NONE: they may not. */
 void genpage_contact(struct genpage *, struct instant heard);
-/* On a client: changes are told at once, so until the next pulse is overdue
+/* On a client: changes are told at once, so until the next heartbeat is overdue
  * answers have no age. */
 void genpage_expect(struct genpage *, struct instant overdue);
 

@@ -59,7 +59,7 @@ ledger_page_open(const char *path)
 
 static bool
 change_add(
-    const struct ledger_page *page, struct view_ticket *t, int64_t bucket)
+    const struct ledger_page *page, struct version_vector *t, int64_t bucket)
 {
 	if (bucket < 0 || bucket >= GENPAGE_BUCKETS ||
 	    !genpage_is_of_state((uint32_t)bucket))
@@ -71,9 +71,9 @@ change_add(
 }
 
 bool
-ledger_page_ticket(const struct ledger_page *page,
+ledger_page_vector(const struct ledger_page *page,
     const struct genpage *generations, uint64_t term, uint64_t index,
-    const struct view_check *q, struct arena *arena, struct view_ticket *t)
+    const struct view_check *q, struct arena *arena, struct version_vector *t)
 {
 	uint64_t epoch = LOAD(page->epoch);
 	bool is_valid;
@@ -81,7 +81,7 @@ ledger_page_ticket(const struct ledger_page *page,
 	assert(term > 0);
 	if (LOAD(page->term) != term || LOAD(page->applied) != index)
 		return (false);
-	*t = (struct view_ticket){ .applied = index,
+	*t = (struct version_vector){ .applied = index,
 		.history = LOAD(page->history),
 		.rules = LOAD(page->rules),
 		.changes.items = arena_array(arena, 2 * (q->buckets.count + 1),

@@ -24,7 +24,7 @@ struct ledger_page;
 struct ledger_head {
 	uint64_t epoch; /* of the generation page */
 	uint64_t term;	/* in which catalogd leads; 0: it does not */
-	uint64_t applied, history, rules; /* as in a ticket */
+	uint64_t applied, history, rules; /* as in a version vector */
 };
 
 /* Writer; call it after genpage_create(). Notes for NULL are ignored. */
@@ -35,11 +35,12 @@ void ledger_page_publish(struct ledger_page *, const struct ledger_head *);
 
 /* Reader: returns NULL if there is no page. */
 struct ledger_page *ledger_page_open(const char *path);
-/* Make the ticket for these buckets, without its leader and meta. Returns false
- * if the page is not that of this term and entry, or a bucket is invalid. */
-bool ledger_page_ticket(const struct ledger_page *, const struct genpage *,
+/* Make the version vector for these buckets, without its leader and meta.
+ * Returns false if the page is not that of this term and entry, or a bucket is
+ * invalid. */
+bool ledger_page_vector(const struct ledger_page *, const struct genpage *,
     uint64_t term, uint64_t index, const struct view_check *, struct arena *,
-    struct view_ticket *);
+    struct version_vector *);
 void ledger_page_close(struct ledger_page *);
 
 #endif

@@ -33,7 +33,7 @@
 #define MARK_OVER_RATE "OverRate"
 /* healthd repeats this push soon, so a stored limit may refuse it. */
 #define MARK_MAY_WAIT "MayWait"
-#define MARK_VIEW     "View" /* an encoded view_wish, by catalogd */
+#define MARK_VIEW     "View" /* an encoded view_options, by catalogd */
 #define MARK_BASE     "Base" /* the digest of an earlier reply, by httpd */
 
 /* Append the request with this key set to a text. A request that is no map is

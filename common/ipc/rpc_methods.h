@@ -89,7 +89,7 @@
 	X(DiscoveryChain, Get,       catalogd, chain_request,            chain_response,              READ,   CHAIN_READ,    FROM(httpd) | PEER) \
 	X(ConfigEntry, ResolveServiceConfig, catalogd, defaults_request, defaults_response,           READ,   DEFAULTS_READ, FROM(healthd) | PEER) \
 	X(Changes, Read,             catalogd, changes_request,          changes_reply,               READ,   CHANGES,       ASK | PEER) \
-	X(Views,   Check,            catalogd, view_check,               view_ticket,                 READ,   ANYONE,        FROM(httpd) | PEER) \
+	X(Views,   Check,            catalogd, view_check,               version_vector,              READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(Intention, Apply,          catalogd, intention_request,        text,                        WRITE,  INTENTION_WRITE, FROM(httpd) | PEER) \
 	X(Intention, Get,            catalogd, intention_query,          indexed_intentions,          READ,   INTENTION_READ, FROM(httpd) | PEER) \
 	X(Intention, List,           catalogd, dc_specific_request,      indexed_intentions,          READ,   FILTERED,      FROM(httpd) | PEER) \

@@ -2,13 +2,14 @@
  * The structs by which agents follow views and check cached answers
  * (docs/views.md). type.h explains the rows.
  *
- * A read may carry a wish, as the mark MARK_VIEW. A server that knows the mark
- * replies with an array of a ticket and a content; any other replies as usual,
- * with a map. The content is one of these:
+ * A read may carry subscription options (struct view_options), as the mark
+ * MARK_VIEW. A server that knows the mark replies with an array of a version
+ * vector and a content; any other replies as usual, with a map. The content is
+ * one of these:
  *
  *	a map     the whole reply
  *	an array  deltas (common/codec/delta.h), which lead from the reply with
- *	          the digest of the wish to the one with that of the ticket
+ *	          the digest in the options to the one with that in the vector
  *	nil       nothing: the digests are equal, or the server is behind
  *
  * httpd may name the digest of the reply that it has, as the mark MARK_BASE; a
@@ -24,7 +25,7 @@
 #define VIEW_DIGEST_BYTES 16
 #define VIEW_CHECKED_MAX  8192 /* buckets */
 #define VIEW_LARGE_BYTES  ((size_t)128 * 1024)
-/* The largest reply for an agent whose wish names no room. */
+/* The largest reply for an agent whose options name no room. */
 #define VIEW_ROOM_DEFAULT ((size_t)16 * 1024 * 1024)
 /* The least room that an agent names, and the only one up to release 18. Only a
  * list that a server keeps in segments may be larger. */
@@ -35,30 +36,35 @@
 /* clang-format off */
 
 /*
- * follows  the agent keeps the reply; otherwise it only wants a ticket
- * waits    reply when the view has changed, or after MaxQueryTime
- * digest   of the reply that the agent has; empty if it has none
- * floor    the reply must show the state after this entry, or a later one
- * room     the size of the largest reply that the agent takes
+ * The options of a subscription, or of a single forwarded read.
+ *
+ * follows    the agent keeps the reply; otherwise it only wants the vector
+ * waits      reply when the view has changed, or after MaxQueryTime
+ * digest     of the reply that the agent has; empty if it has none
+ * min_index  the reply must show the state after this entry, or a later one
+ * room       the size of the largest reply that the agent takes
  */
-#define VIEW_WISH(F) \
+#define VIEW_OPTIONS(F) \
 	F(BOOL, _, follows, "Follows", 0, 0) \
 	F(BOOL, _, waits, "Waits", 0, 0) \
 	F(BYTES, _, digest, "Digest", VIEW_DIGEST_BYTES, 0) \
-	F(U64, _, floor, "Floor", 0, 0) \
+	F(U64, _, min_index, "Floor", 0, 0) \
 	F(U64, _, room, "Room", 0, WIRE_OMITEMPTY)
 
 /*
  * Views.Check asks when these buckets of the generation page have last changed,
- * and gets a ticket. With a MaxQueryTime it is a pulse: the reply comes after
- * that time, or when the leader changes. A server that lags (catalogd/role.h)
- * replies within half a second, with Behind and without KnownLeader.
+ * and gets a version vector. With a MaxQueryTime it asks for a heartbeat: the
+ * reply comes after that time, or when the leader changes. A server that lags
+ * (catalogd/role.h) replies within half a second, with Behind and without
+ * KnownLeader.
  */
 #define VIEW_CHECK(F) \
 	F(INTS, _, buckets, "Buckets", VIEW_CHECKED_MAX, 0) \
 	F(INC, query_options, options, "", 0, 0)
 
 /*
+ * A version vector says which state a reply shows.
+ *
  * applied     the last entry in the state that the reply shows
  * history     the identity of the change log; another after a restore
  * rules       a digest of the server's configuration of ACLs
@@ -66,11 +72,11 @@
  * is_lasting  the reply is valid for as long as these buckets do not change
  * leader      its address; only for Views.Check
  * For views:
- * is_behind   the server has not reached the floor
+ * is_behind   the server has not reached the minimum index
  * rights      a digest of the token's rights
  * expires     the time that the token has left; 0: it does not expire
  */
-#define VIEW_TICKET(F) \
+#define VERSION_VECTOR(F) \
 	F(U64, _, applied, "Applied", 0, 0) \
 	F(U64, _, history, "History", 0, 0) \
 	F(U64, _, rules, "Rules", 0, 0) \
@@ -84,9 +90,9 @@
 	F(INC, query_meta, meta, "", 0, 0)
 
 #define VIEW_TYPES(X) \
-	X(view_wish, VIEW_WISH, "ViewWish") \
+	X(view_options, VIEW_OPTIONS, "ViewWish") \
 	X(view_check, VIEW_CHECK, "ViewCheck") \
-	X(view_ticket, VIEW_TICKET, "ViewTicket")
+	X(version_vector, VERSION_VECTOR, "ViewTicket")
 
 VIEW_TYPES(TYPE_DECLARE)
 /* clang-format on */

@@ -540,7 +540,7 @@ on_hurry(void *arg)
 }
 
 /* The client's requirements for a cached answer. */
-struct wish {
+struct demand {
 	uint64_t min_index;
 	struct duration wait;
 	struct cache_control control;
@@ -548,13 +548,13 @@ struct wish {
 };
 
 static bool
-is_hit(const struct entry *e, const struct wish *wish)
+is_hit(const struct entry *e, const struct demand *demand)
 {
-	const struct cache_control *control = &wish->control;
+	const struct cache_control *control = &demand->control;
 	struct duration age = age_of(e);
 
-	if (e->reply == NULL || (wish->min_index > 0 && e->is_watched &&
-				    e->index <= wish->min_index))
+	if (e->reply == NULL || (demand->min_index > 0 && e->is_watched &&
+				    e->index <= demand->min_index))
 		return (false);
 	if (e->is_watched)
 		return (true);
@@ -594,10 +594,10 @@ on_claim_judged(void *arg, const struct answer *answer)
 
 static void
 entry_wait(struct entry *e, struct request *r, const struct view *view,
-    const struct wish *wish)
+    const struct demand *demand)
 {
 	struct cache_waiter *w = xcalloc(1, sizeof(*w));
-	struct duration most = patience(r->httpd->asking, wish->wait);
+	struct duration most = patience(r->httpd->asking, demand->wait);
 
 	if (most.ns > REWOUND.ns &&
 	    instant_since(instant_now(), e->rewound).ns < REWOUND.ns)
@@ -607,8 +607,8 @@ entry_wait(struct entry *e, struct request *r, const struct view *view,
 	w->view = *view;
 	buf_put_slice(&w->note, view->note);
 	w->view.note = buf_slice(&w->note);
-	w->min_index = e->is_watched ? wish->min_index : 0;
-	w->stale_if_error = wish->control.stale_if_error;
+	w->min_index = e->is_watched ? demand->min_index : 0;
+	w->stale_if_error = demand->control.stale_if_error;
 	ev_timer_init(&w->patience, on_impatient, duration_seconds(most), 0);
 	w->patience.data = w;
 	if (w->min_index > 0)
@@ -616,8 +616,9 @@ entry_wait(struct entry *e, struct request *r, const struct view *view,
 	TAILQ_INSERT_TAIL(&e->waiters, w, link);
 	conn_own(r->conn, NULL, on_gone, w);
 	conn_watch(r->conn, on_hurry);
-	if (wish->service.size > 0) {
-		const struct service_claim claim = { wish->service, r->token };
+	if (demand->service.size > 0) {
+		const struct service_claim claim = { demand->service,
+			r->token };
 
 		type_encode(&service_claim_type, &claim, &w->claim);
 		claim_ask(w);
@@ -715,7 +716,7 @@ agent_cache_ask_as(struct request *r, struct slice service, enum method method,
 	struct agent_cache *cache = r->httpd->agent_cache;
 	struct instant now = instant_now();
 	struct view full = view_of(r, view);
-	struct wish wish = { .min_index = options->min_query_index,
+	struct demand demand = { .min_index = options->min_query_index,
 		.wait = options->max_query_time };
 	struct entry *e;
 	struct slice key;
@@ -723,8 +724,8 @@ agent_cache_ask_as(struct request *r, struct slice service, enum method method,
 
 	if (options->allow_stale)
 		full.flags |= VIEW_STALE;
-	if (!query_cache_control_parse(r->head->cache_control, &wish.control))
-		wish.control =
+	if (!query_cache_control_parse(r->head->cache_control, &demand.control))
+		demand.control =
 		    (struct cache_control){ 0 }; /* refused by options_take() */
 	key = key_make(r->httpd, method, request, options);
 	hash = hash_bytes(cache->seed, key);
@@ -740,11 +741,11 @@ agent_cache_ask_as(struct request *r, struct slice service, enum method method,
 	}
 	entry_use(e);
 	if (r->httpd->daemon->config->keys.acl.enabled)
-		wish.service = service;
-	if (wish.service.size == 0 && is_hit(e, &wish))
+		demand.service = service;
+	if (demand.service.size == 0 && is_hit(e, &demand))
 		hit_answer(e, r, &full);
 	else
-		entry_wait(e, r, &full, &wish);
+		entry_wait(e, r, &full, &demand);
 	entry_count(e);
 	room_make(cache);
 }

@@ -51,7 +51,7 @@ check_server_answer(struct net *net, struct slice request, struct buf *reply)
 {
 	const struct raftd *d = net->raftd;
 	struct reader in = reader(request);
-	struct view_ticket t;
+	struct version_vector t;
 	struct view_check q;
 	struct arena arena;
 	bool is_ours;
@@ -64,12 +64,12 @@ check_server_answer(struct net *net, struct slice request, struct buf *reply)
 	is_ours =
 	    type_decode_all(&view_check_type, request, &arena, &q) == ERR_OK &&
 	    !q.options.allow_stale && !q.options.require_consistent &&
-	    ledger_page_ticket(net->ledger, net->genpage, d->raft.term,
+	    ledger_page_vector(net->ledger, net->genpage, d->raft.term,
 		known_commit(d), &q, &arena, &t);
 	if (is_ours) {
 		t.leader = slice_of_text(d->raft.leader.text);
 		t.meta.known_leader = true;
-		type_encode(&view_ticket_type, &t, reply);
+		type_encode(&version_vector_type, &t, reply);
 		metrics_add(METRIC_views_checks, 1);
 	}
 	arena_deinit(&arena);

@@ -20,7 +20,7 @@ from via import WATCHERS, Watcher
 
 ROWS = ["change"]
 SIZES = (2000, 20000)
-IDLE_SECONDS = 4  # two pulses of each client
+IDLE_SECONDS = 4  # two heartbeats of each client
 BATCH = 20  # instances; a transaction takes 64 operations
 
 

@@ -3,10 +3,10 @@
  *
  *	crowd ADDRESS:PORT AGENTS SERVICES [CA CERTIFICATE KEY TOKEN_PREFIX]
  *
- * Each agent has a connection from an address of its own, a pulse, and VIEWS
- * long polls for Health.ServiceNodes, as catalogd/follow/cache.c sends them.
- * All follow the service "web0", and some of "web1" and above. A token is the
- * prefix and the agent's number in 12 digits.
+ * Each agent has a connection from an address of its own, a heartbeat, and
+ * VIEWS long polls for Health.ServiceNodes, as catalogd/follow/cache.c sends
+ * them. All follow the service "web0", and some of "web1" and above. A token is
+ * the prefix and the agent's number in 12 digits.
  *
  * Commands come in lines, one at a time:
  *
@@ -14,8 +14,8 @@
  *	await INDEX  done when all agents have "web0" with a higher index
  *
  * When a command is done, a line gives these totals: bytes received, whole
- * replies, replies with deltas, connections that were lost, and pulses so late
- * that an agent would have left its server.
+ * replies, replies with deltas, connections that were lost, and heartbeats so
+ * late that an agent would have left its server.
  *
  * Errors  an error from the server or a wrong reply ends the program. One agent
  *         of SAMPLED_EVERY applies the deltas, and checks the result's digest
@@ -38,12 +38,12 @@
 #include "raftd/net/net.h"
 #include "raftd/wire/call_frame.h"
 
-#define VIEWS	       20
-#define SAMPLED_EVERY  16
-#define AGENTS_PER_NET 250
-#define PULSE_WAIT_MS  2000
-#define PULSE_LATE     SECONDS(2)
-#define REDIAL_MS      1000
+#define VIEWS		  20
+#define SAMPLED_EVERY	  16
+#define AGENTS_PER_NET	  250
+#define HEARTBEAT_WAIT_MS 2000
+#define HEARTBEAT_LATE	  SECONDS(2)
+#define REDIAL_MS	  1000
 
 /* The view of one service; its stream's keeper. */
 struct view {
@@ -60,8 +60,8 @@ struct agent {
 	size_t number;
 	struct link *link; /* NULL while it waits to dial */
 	struct mux mux;
-	struct mux_stream *pulse; /* lent */
-	struct instant overdue;	  /* the open pulse */
+	struct mux_stream *heartbeat; /* lent */
+	struct instant overdue;	      /* the open heartbeat */
 	struct view views[VIEWS];
 	ev_timer redial;
 };
@@ -76,9 +76,9 @@ struct crowd {
 	uint64_t awaited; /* the index of `await`; 0 for `connect` */
 	bool is_commanded;
 	size_t bytes, wholes, deltas, lost, late;
-	struct arena arena;	       /* for one reply */
-	struct buf wish, plain, body;  /* for one request */
-	struct buf name, token, frame; /* likewise */
+	struct arena arena;		 /* for one reply */
+	struct buf options, plain, body; /* for one request */
+	struct buf name, token, frame;	 /* likewise */
 };
 
 /* --- Calls. --- */
@@ -96,27 +96,27 @@ call(struct agent *a, struct mux_stream *stream, const char *method)
 }
 
 static void
-pulse_ask(struct agent *a, uint32_t wait_ms)
+heartbeat_ask(struct agent *a, uint32_t wait_ms)
 {
 	const struct view_check check = { .options = { .allow_stale = true,
 					      .max_query_time =
 						  MILLISECONDS(wait_ms) } };
 
 	a->overdue = instant_add(
-	    instant_add(instant_now(), PULSE_LATE), MILLISECONDS(wait_ms));
+	    instant_add(instant_now(), HEARTBEAT_LATE), MILLISECONDS(wait_ms));
 	type_encode(&view_check_type, &check, &a->crowd->body);
-	call(a, a->pulse, "Views.Check");
+	call(a, a->heartbeat, "Views.Check");
 }
 
 static void
 view_ask(struct agent *a, const struct view *v)
 {
 	struct crowd *c = a->crowd;
-	const struct view_wish wish = { .follows = true,
+	const struct view_options options = { .follows = true,
 		.waits = v->is_current,
 		.digest =
 		    slice(v->digest, v->index > 0 ? VIEW_DIGEST_BYTES : 0),
-		.floor = v->applied };
+		.min_index = v->applied };
 	struct service_specific_request request = { .datacenter = SLICE("dc1"),
 		.options.allow_stale = true };
 
@@ -127,24 +127,25 @@ view_ask(struct agent *a, const struct view *v)
 	if (c->token_prefix != NULL)
 		buf_printf(&c->token, "%s%012zu", c->token_prefix, a->number);
 	request.options.token = buf_slice(&c->token);
-	buf_reset(&c->wish);
-	type_encode(&view_wish_type, &wish, &c->wish);
+	buf_reset(&c->options);
+	type_encode(&view_options_type, &options, &c->options);
 	buf_reset(&c->plain);
 	type_encode(&service_specific_request_type, &request, &c->plain);
 	mark_put(
-	    &c->body, buf_slice(&c->plain), MARK_VIEW, buf_slice(&c->wish));
+	    &c->body, buf_slice(&c->plain), MARK_VIEW, buf_slice(&c->options));
 	call(a, v->stream, "Health.ServiceNodes");
 }
 
 /* --- Replies. --- */
 
-/* The first reply opens the views. Pulses vary around their real length, or
+/* The first reply opens the views. Heartbeats vary around their real length, or
  * agents that were started together would stay in step. */
 static void
-on_pulse(struct agent *a)
+on_heartbeat(struct agent *a)
 {
 	a->crowd->late += instant_before(a->overdue, instant_now());
-	pulse_ask(a, PULSE_WAIT_MS / 2 + entropy_below(PULSE_WAIT_MS));
+	heartbeat_ask(
+	    a, HEARTBEAT_WAIT_MS / 2 + entropy_below(HEARTBEAT_WAIT_MS));
 	if (a->views[0].stream != NULL)
 		return;
 	for (struct view *v = a->views; v < a->views + VIEWS; v++) {
@@ -187,11 +188,11 @@ on_view(struct agent *a, struct view *v, struct slice body)
 {
 	struct crowd *c = a->crowd;
 	struct reader in = reader(body);
-	struct view_ticket t;
+	struct version_vector t;
 
 	arena_reset(&c->arena);
 	if (unpack_array(&in) != 2 ||
-	    type_decode(&view_ticket_type, &in, &c->arena, &t) != ERR_OK ||
+	    type_decode(&version_vector_type, &in, &c->arena, &t) != ERR_OK ||
 	    t.digest.size != VIEW_DIGEST_BYTES || t.meta.index < v->index)
 		errx(1, "web%zu has a wrong ticket", v->service);
 	c->wholes += unpack_peek(&in) == TOKEN_MAP;
@@ -228,8 +229,8 @@ on_data(struct agent *a, struct mux_stream *stream)
 	if (head.error.size > 0)
 		errx(1, "%.*s: %.*s", SLICE_ARGS(head.method),
 		    SLICE_ARGS(head.error));
-	if (stream == a->pulse)
-		on_pulse(a);
+	if (stream == a->heartbeat)
+		on_heartbeat(a);
 	else
 		on_view(a, stream->keeper, call_frame_body(&frame, in));
 	mux_take(&a->mux, stream, in.size);
@@ -307,8 +308,8 @@ dial(struct agent *a)
 	}
 	buf_put_u8(link_out(a->link), FIRST_MUX);
 	mux_init(&a->mux, true);
-	a->pulse = mux_open(&a->mux);
-	pulse_ask(a, 0);
+	a->heartbeat = mux_open(&a->mux);
+	heartbeat_ask(a, 0);
 	push(a);
 }
 

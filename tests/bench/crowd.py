@@ -6,7 +6,7 @@ no gossip, and Consul has no such protocol.
 
 The columns are two numbers of agents, so a ratio of 1 for each agent means linear cost. CPU and
 memory are the server's, without the kernel's memory for sockets. An agent would leave a server
-whose pulse is late; these only count it.
+whose heartbeat is late; these only count it.
 """
 
 import collections
@@ -25,7 +25,7 @@ ROWS = ["crowd", "crowd-secure"]
 SERVICES = 200
 INSTANCES = 10
 VIEWS = 20
-IDLE_SECONDS = 4  # two pulses
+IDLE_SECONDS = 4  # two heartbeats
 PATIENCE = 120
 # What a command took: seconds until the last agent was done, CPU seconds of the server and of the
 # simulator until both were at rest again, and the counts of crowd.c.
@@ -42,7 +42,7 @@ class Crowd:
         return self.server.cpu_seconds(), wake.cpu_ns(self) / 1e9
 
     def rest(self):
-        """Wait until the server has little but pulses to answer."""
+        """Wait until the server has little but heartbeats to answer."""
         for _ in range(PATIENCE * 10):
             before = self.server.cpu_seconds()
             time.sleep(0.1)
@@ -116,7 +116,7 @@ def sample_idle(crowd, kib_before):
 
 
 COST = [("ms to last", 0), ("CPU us each", 0), ("sim. us each", 0), ("KiB each", 2)]
-CONNECT = [*COST, ("lost conns", 0), ("late pulses", 0)]
+CONNECT = [*COST, ("lost conns", 0), ("late heartbeats", 0)]
 UNITS = {
     "first connect": CONNECT,
     "idle": [("mem KiB each", 1), ("us/s each", 1), ("% of a core", 1)],

@@ -1,4 +1,5 @@
-/* What tickets do to the generation page of the agent that gets them. */
+/* What version vectors do to the generation page of the agent that gets them.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -37,7 +38,7 @@ begin(void)
 }
 
 static void
-ticket_hear(const struct view_ticket *t, bool is_leaders)
+vector_hear(const struct version_vector *t, bool is_leaders)
 {
 	resets += seen_hear(&w.core, t,
 	    is_leaders ? FROM_LEADER : FROM_ANY_SERVER, instant_now());
@@ -49,17 +50,17 @@ generation(enum gen_kind kind)
 	return (genpage_generation(c.page, genpage_bucket(kind, SLICE(""))));
 }
 
-/* Returns whether the ticket has raised BUCKET. */
+/* Returns whether the version vector has raised BUCKET. */
 static bool
 hear(bool is_leaders, uint64_t history, uint64_t applied, int64_t changed)
 {
 	int64_t changes[] = { BUCKET, changed };
-	struct view_ticket t = { .applied = applied,
+	struct version_vector t = { .applied = applied,
 		.history = history,
 		.changes = { changes, 2 } };
 	uint64_t before = genpage_generation(c.page, BUCKET);
 
-	ticket_hear(&t, is_leaders);
+	vector_hear(&t, is_leaders);
 	return (genpage_generation(c.page, BUCKET) != before);
 }
 
@@ -71,7 +72,7 @@ a_change_is_raised_once(void)
 	CHECK(!hear(true, 1, 20, 5));
 	CHECK(hear(true, 1, 30, 25));
 	CHECK(!hear(false, 1, 30, 25));
-	CHECK_EQ(w.core.seen.floor, 30);
+	CHECK_EQ(w.core.seen.applied, 30);
 }
 
 static void
@@ -86,7 +87,7 @@ only_the_leader_takes_a_change_back(void)
 }
 
 static void
-an_overtaken_ticket_takes_nothing_back(void)
+a_delayed_vector_takes_nothing_back(void)
 {
 	begin();
 	hear(true, 1, 30, 25);
@@ -96,20 +97,20 @@ an_overtaken_ticket_takes_nothing_back(void)
 
 /* Each names the index of its own snapshot for all earlier changes. */
 static void
-a_pulse_does_not_quarrel_with_the_leader(void)
+a_heartbeat_does_not_quarrel_with_the_leader(void)
 {
 	int64_t changes[] = { genpage_bucket(GEN_ACL, SLICE("")), 5 };
-	struct view_ticket t = { .applied = 30, .changes = { changes, 2 } };
+	struct version_vector t = { .applied = 30, .changes = { changes, 2 } };
 	uint64_t before;
 
 	begin();
-	ticket_hear(&t, true);
+	vector_hear(&t, true);
 	before = generation(GEN_TOLD_ACL);
 	changes[1] = 20;
-	ticket_hear(&t, false);
+	vector_hear(&t, false);
 	CHECK_EQ(generation(GEN_TOLD_ACL), before);
 	t.applied = changes[1] = 31;
-	ticket_hear(&t, false);
+	vector_hear(&t, false);
 	CHECK(generation(GEN_TOLD_ACL) != before);
 }
 
@@ -130,7 +131,7 @@ another_history_resets_all_unless_a_follower_lags(void)
 	CHECK_EQ(w.core.seen.history, 2);
 	hear(true, 3, 4, 2);
 	CHECK_EQ(resets, 2);
-	CHECK_EQ(w.core.seen.floor, 4);
+	CHECK_EQ(w.core.seen.applied, 4);
 }
 
 static void
@@ -190,8 +191,8 @@ main(void)
 {
 	RUN(a_change_is_raised_once);
 	RUN(only_the_leader_takes_a_change_back);
-	RUN(an_overtaken_ticket_takes_nothing_back);
-	RUN(a_pulse_does_not_quarrel_with_the_leader);
+	RUN(a_delayed_vector_takes_nothing_back);
+	RUN(a_heartbeat_does_not_quarrel_with_the_leader);
 	RUN(another_history_resets_all_unless_a_follower_lags);
 	RUN(a_write_ends_the_answers_of_its_realm);
 	RUN(only_frequent_checks_take_the_shortcut);

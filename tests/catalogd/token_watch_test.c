@@ -167,7 +167,7 @@ answers_ended(void)
 	return (count);
 }
 
-/* Returns the last change that tickets report for all tokens. */
+/* Returns the last change that version vectors report for all tokens. */
 static uint64_t
 told(void)
 {
@@ -200,8 +200,8 @@ a_login_and_a_logout_concern_nobody_else(void)
 	}
 }
 
-/* Another server may have judged a token that links to them, so tickets report
- * them. */
+/* Another server may have judged a token that links to them, so version vectors
+ * report them. */
 static void
 new_policies_and_roles_concern_only_their_tokens(void)
 {

@@ -38,9 +38,9 @@ class Caller:
         self.peer.sendall(wire.pack({"ServiceMethod": "Views.Check"}) + wire.pack(request))
 
     def receive(self):
-        """Return the ticket, or the text of the error."""
-        error, ticket = wire.unpack(self.stream)["Error"], wire.unpack(self.stream)
-        return error or ticket
+        """Return the vector, or the text of the error."""
+        error, vector = wire.unpack(self.stream)["Error"], wire.unpack(self.stream)
+        return error or vector
 
     def check(self, **options):
         self.send(**options)
@@ -84,11 +84,11 @@ def spares_catalogd(server, agent):
     return sleeps(pid) - before < READS / 2
 
 
-def has_same_tickets(server):
+def has_same_vectors(server):
     """Only catalogd answers a consistent check."""
     with contextlib.closing(Caller(server)) as caller:
-        ticket = caller.check()
-        return isinstance(ticket, dict) and ticket == caller.check(RequireConsistent=True)
+        vector = caller.check()
+        return isinstance(vector, dict) and vector == caller.check(RequireConsistent=True)
 
 
 def alone(f):
@@ -101,7 +101,7 @@ def alone(f):
         for text in "abc":
             put(server, "key", text)
             same([value(client, "key", "") for _ in range(3)], [text] * 3)
-        wait_for("the same tickets", lambda: has_same_tickets(server), 60)
+        wait_for("the same vectors", lambda: has_same_vectors(server), 60)
         wait_for("catalogd sleeps", lambda: spares_catalogd(server, client), 60)
 
     writes_show()
@@ -148,7 +148,7 @@ def under_lease(servers):
     leader, followers = leader_of(servers)
     put(leader, "key", "old")
     wait_for("catalogd sleeps", lambda: spares_catalogd(leader_of(servers)[0], followers[0]), 60)
-    wait_for("the same tickets", lambda: has_same_tickets(leader_of(servers)[0]), 60)
+    wait_for("the same vectors", lambda: has_same_vectors(leader_of(servers)[0]), 60)
     raftd_leaves_it(leader_of(servers)[0], RequireConsistent=True)
 
 

@@ -202,7 +202,7 @@ def wiped(stage, client):
 
 
 def after_outage(f):
-    """A sole server leads at once, so the write may come before the next pulse."""
+    """A sole server leads at once, so the write may come before the next heartbeat."""
     server, client = f.server("ours", "s", "dc1"), f.client("ours", "c", "dc1")
     client.wait_for_path("dc1")
     head = "/v1/kv/key?raw&stale HTTP/1.1\r\nHost: agent\r\n"

@@ -34,24 +34,24 @@ def call(server, method, **fields):
 
 
 def malformed(f):
-    """malformed wishes are ignored or refused, and so are malformed checks"""
+    """malformed view options are ignored or refused, and so are malformed checks"""
     server = f.server("ours", "s", "dc1", **MEASURED)
     server.wait_for_path("dc1")
 
-    def read(wish, stale=TRUE):
-        return call(server, "KVS.Get", Key=wire.pack("ready"), AllowStale=stale, View=wish)
+    def read(options, stale=TRUE):
+        return call(server, "KVS.Get", Key=wire.pack("ready"), AllowStale=stale, View=options)
 
     def follow(stale=TRUE, **fields):
         return read(wire.pack(table(Follows=TRUE, **fields)), stale)
 
-    plain, with_ticket = read(wire.pack("")), 0x92
-    same(follow(), with_ticket)
-    for wish in (b"\x01", wire.pack([1]), wire.pack(b"\xc1"), wire.pack(table(Follows=TRUE)[:-1])):
-        same(read(wish), plain)
+    plain, with_vector = read(wire.pack("")), 0x92
+    same(follow(), with_vector)
+    for options in (b"\x01", wire.pack([1]), wire.pack(b"\xc1"), wire.pack(table(Follows=TRUE)[:-1])):
+        same(read(options), plain)
     for fields in ({"Digest": wire.pack("x" * 17)}, {"Floor": wire.pack("high")}):
         same(follow(**fields), plain)
     for fields in ({"Digest": wire.pack("x")}, {"Digest": wire.pack("x" * 16)}, {"Floor": HUGE}):
-        same(follow(Waits=TRUE, **fields), with_ticket)
+        same(follow(Waits=TRUE, **fields), with_vector)
     contains(follow(Room=b"\x01"), "The view is not fed: it exceeds")
     contains(follow(b"\xc2"), "must allow stale replies")
     other = call(server, "Session.List", View=wire.pack(table(Follows=TRUE)))

@@ -1,10 +1,10 @@
-/* Any bytes as a reply with a ticket, as a delta, as two versions, and as
- * the content of a view for catalogd and for httpd. */
+/* Any bytes as a reply with a version vector, as a delta, as two versions, and
+ * as the content of a view for catalogd and for httpd. */
 #include <assert.h>
 
 #include "common/codec/delta.h"
 #include "catalogd/follow/mirror.h"
-#include "catalogd/follow/ticket.h"
+#include "catalogd/follow/vector.h"
 #include "httpd/ask/patch.h"
 #include "common/ipc/genpage.h"
 
@@ -13,14 +13,14 @@
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
 static void
-ticket_check(struct slice reply)
+vector_check(struct slice reply)
 {
 	struct arena arena = { 0 };
-	struct view_ticket t;
+	struct version_vector t;
 	struct slice content;
 
-	if (ticket_take(reply, &arena, &t, &content) ||
-	    ticket_decode(reply, &arena, &t)) {
+	if (vector_take(reply, &arena, &t, &content) ||
+	    vector_decode(reply, &arena, &t)) {
 		assert(t.changes.count % 2 == 0);
 		for (size_t i = 0; i < t.changes.count; i += 2)
 			assert((uint64_t)t.changes.items[i] < GENPAGE_BUCKETS);
@@ -95,7 +95,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct slice all = slice(data, size);
 
-	ticket_check(all);
+	vector_check(all);
 	delta_check(slice_head(all, size / 2), slice_tail(all, size / 2));
 	join_check(all, slice_head(all, size / 2), slice_tail(all, size / 2));
 	content_check(all, all);

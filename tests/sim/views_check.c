@@ -4,15 +4,17 @@
 #include "views_sim.h"
 
 /* What an age may hide: a leader says 0 until it lags, and a view gets nothing
- * while its call waits for a floor. While pulses are on time, it is 0. */
-#define AGE_SLACK    (3 * SECOND)
-#define PULSE_SLACK  (4 * SECOND)
-#define LEAVE_WITHIN (3 * SECOND)
-#define SETTLED	     (12 * SECOND) /* after the last fault */
-#define UNREAD_LASTS (10 * SECOND)
-#define RIGHTS_SLACK (4 * SECOND) /* a pulse, and a call */
-#define READ_LASTS   (45 * SECOND)
-/* A crowded server has 6 s for its first pulse, and an outage begins 1 s later.
+ * while its call waits for a minimum index. While heartbeats are on time, it is
+ * 0. */
+#define AGE_SLACK	(3 * SECOND)
+#define HEARTBEAT_SLACK (4 * SECOND)
+#define LEAVE_WITHIN	(3 * SECOND)
+#define SETTLED		(12 * SECOND) /* after the last fault */
+#define UNREAD_LASTS	(10 * SECOND)
+#define RIGHTS_SLACK	(4 * SECOND) /* a heartbeat, and a call */
+#define READ_LASTS	(45 * SECOND)
+/* A crowded server has 6 s for its first heartbeat, and an outage begins 1 s
+ * later.
  */
 #define CUT_NOTICED (8 * SECOND)
 
@@ -23,7 +25,7 @@ is_settled(void)
 }
 
 /* Views have an age until their new server has confirmed them all. If it
- * refuses the last one, that lasts until its next pulse. */
+ * refuses the last one, that lasts until its next heartbeat. */
 static bool
 is_moving(void)
 {
@@ -65,7 +67,8 @@ check_age(const struct read *r, struct outcome o)
 	int64_t slack = AGE_SLACK + 4 * world.delay_max + world.heard_transit;
 	int64_t most = r->waiting.max_stale.ns;
 
-	if (age > o.age + slack + (o.is_local && o.age == 0 ? PULSE_SLACK : 0))
+	if (age >
+	    o.age + slack + (o.is_local && o.age == 0 ? HEARTBEAT_SLACK : 0))
 		broken("an answer hides its age: it says %" PRId64
 		       " ms, and has %" PRId64,
 		    o.age / MS, age / MS);
@@ -131,12 +134,12 @@ check_forwarding(const struct read *r)
 
 	if (r->waiting.mode == READ_STALE && r->waiting.max_stale.ns == 0 &&
 	    world.now - world.cut_off_since > CUT_NOTICED &&
-	    cached_view_has_reply(v) && v->shown == v->overtaking &&
+	    cached_view_has_reply(v) && v->shown == v->forwarded_index &&
 	    world.now < v->expires.ns && world.client.heard.ns != 0)
 		broken("a view is not used while all servers are gone");
 }
 
-/* Only a list rests, and only while nobody reads its changes. */
+/* Only a list is suspended, and only while nobody reads its changes. */
 void
 check_change(struct view *v)
 {
@@ -146,9 +149,9 @@ check_change(struct view *v)
 		v->unread_since = world.now;
 	is_forgotten =
 	    v->key >= LIST_KEY && world.now - v->unread_since >= UNREAD_LASTS;
-	if (v->core.state == VIEW_RESTING && !is_forgotten)
-		broken("a view rests although it is needed");
-	if (v->core.state != VIEW_RESTING && is_forgotten && is_settled() &&
+	if (v->core.state == VIEW_SUSPENDED && !is_forgotten)
+		broken("a view is suspended although it is needed");
+	if (v->core.state != VIEW_SUSPENDED && is_forgotten && is_settled() &&
 	    !is_moving())
 		broken("a view is fed although nobody reads it");
 }
@@ -187,15 +190,16 @@ check_waiting(const struct read *r)
 
 	if (world.now - r->wait_until > READ_LASTS)
 		broken("a read never ends");
-	if (r->phase == READ_AT_VIEW && r->waiting.min_index > 0 &&
+	if (r->phase == READ_AT_VIEW && r->waiting.wait_index > 0 &&
 	    r->begun_at < world.reset_at)
 		broken("a blocking read outlasts a reset");
 	if (r->phase != READ_AT_VIEW || !is_settled())
 		return;
-	if (r->waiting.min_index == 0 && world.now - r->wait_until > SETTLED)
+	if (r->waiting.wait_index == 0 && world.now - r->wait_until > SETTLED)
 		broken("a read waits although all is well");
-	if (now->index > r->waiting.min_index && now->history == had->history &&
-	    r->waiting.min_index > 0 && world.now - r->begun_at > 3 * SECOND &&
+	if (now->index > r->waiting.wait_index &&
+	    now->history == had->history && r->waiting.wait_index > 0 &&
+	    world.now - r->begun_at > 3 * SECOND &&
 	    world.now - world.log[now->index].committed_at > 3 * SECOND)
 		broken("a blocking read misses a change");
 }

@@ -55,10 +55,11 @@ host_call_cancel(struct follow *f, uint64_t id)
 }
 
 uint64_t
-host_call_pulse(
+host_call_heartbeat(
     struct follow *f, struct duration wait, struct duration deadline)
 {
-	struct call *c = call_new(CALL_PULSE, client->upstream, f, deadline.ns);
+	struct call *c =
+	    call_new(CALL_HEARTBEAT, client->upstream, f, deadline.ns);
 
 	c->waits = wait.ns > 0;
 	return (c->id);
@@ -66,25 +67,26 @@ host_call_pulse(
 
 uint64_t
 host_call_view(
-    struct follow *f, struct cached_view *v, const struct view_wish *wish)
+    struct follow *f, struct cached_view *v, const struct view_options *options)
 {
-	struct call *c = call_new(
-	    CALL_VIEW, client->upstream, v, (wish->waits ? 360 : 30) * SECOND);
+	struct call *c = call_new(CALL_VIEW, client->upstream, v,
+	    (options->waits ? 360 : 30) * SECOND);
 
 	assert(f->upstream.state == UPSTREAM_OPEN);
 	c->key = ((struct view *)v)->key;
-	c->waits = wish->waits;
-	c->floor = wish->floor;
-	if (wish->digest.size == sizeof(c->base))
-		memcpy(&c->base, wish->digest.data, sizeof(c->base));
+	c->waits = options->waits;
+	c->min_index = options->min_index;
+	if (options->digest.size == sizeof(c->base))
+		memcpy(&c->base, options->digest.data, sizeof(c->base));
 	return (c->id);
 }
 
 uint64_t
-host_call_rights(struct follow *f, struct cached_view *v, uint64_t floor)
+host_call_rights(struct follow *f, struct cached_view *v, uint64_t min_index)
 {
-	assert(v->state == VIEW_RESTING);
-	return (host_call_view(f, v, &(struct view_wish){ .floor = floor }));
+	assert(v->state == VIEW_SUSPENDED);
+	return (host_call_view(
+	    f, v, &(struct view_options){ .min_index = min_index }));
 }
 
 uint64_t
@@ -97,8 +99,8 @@ host_call_confirmation(struct follow *f, struct confirmation *round)
 	assert(f->upstream.state == UPSTREAM_OPEN);
 	c->mode = round->is_consistent ? READ_CONSISTENT : READ_DEFAULT;
 	TAILQ_FOREACH(r, &round->reads, confirming)
-		for (size_t i = 0; i < r->view->ticket.changes.count; i += 2)
-			c->buckets |= 1U << r->view->ticket.changes.items[i];
+		for (size_t i = 0; i < r->view->vector.changes.count; i += 2)
+			c->buckets |= 1U << r->view->vector.changes.items[i];
 	return (c->id);
 }
 
@@ -183,7 +185,7 @@ host_upstream_publish(struct follow *f, struct instant timer)
 void
 host_history_replaced(struct follow *f, uint64_t entry)
 {
-	assert(entry == f->seen.floor);
+	assert(entry == f->seen.applied);
 	world.resets++;
 	world.reset_at = world.now;
 	for (int key = 0; key < KEYS; key++)
@@ -261,17 +263,17 @@ client_evict(int key)
 /* The content is the version to which a delta applies. */
 bool
 host_view_apply(struct follow *f, struct cached_view *cached,
-    const struct view_ticket *t, struct slice content)
+    const struct version_vector *t, struct slice content)
 {
 	struct view *v = (struct view *)cached;
 
 	if (memcmp(content.data, &v->version, sizeof(v->version)) != 0)
 		broken("a delta is applied to another reply");
-	if (!slice_equal(t->digest, cached->ticket.digest))
+	if (!slice_equal(t->digest, cached->vector.digest))
 		host_view_invalidate(f, cached);
 	memcpy(&v->version, t->digest.data, sizeof(v->version));
-	if (t->applied >= cached->overtaking)
-		v->overtaking = 0;
+	if (t->applied >= cached->forwarded_index)
+		v->forwarded = 0;
 	cached->is_fleeting = cached->state == VIEW_LOADING && draw(8) == 0;
 	cached->size = v->key % 2 == 1 ? LARGE : 1;
 	return (true);
@@ -287,7 +289,7 @@ host_view_invalidate(struct follow *f, struct cached_view *v)
 void
 host_view_clear(struct follow *f, struct cached_view *v)
 {
-	((struct view *)v)->version = ((struct view *)v)->overtaking = 0;
+	((struct view *)v)->version = ((struct view *)v)->forwarded = 0;
 	host_view_invalidate(f, v);
 }
 
@@ -317,7 +319,7 @@ read_send(struct read *r)
 	r->phase = READ_FORWARDED;
 	c->key = r->key;
 	c->mode = r->waiting.mode;
-	c->floor = r->floor;
+	c->min_index = r->min_index;
 }
 
 /* A forwarded read does not block here. Only an agent with a view knows when
@@ -327,7 +329,7 @@ read_forward(struct read *r)
 {
 	if (core->upstream.state == UPSTREAM_IDLE)
 		r->written = 0;
-	r->floor = forwarded_begin(
+	r->min_index = forwarded_begin(
 	    core, &r->forwarded, r->waiting.mode, REALM_KEYS, now());
 	read_send(r);
 }
@@ -355,13 +357,14 @@ host_read_answer(
 	const struct view *v = (struct view *)r->view;
 	int64_t age = age_shown();
 
-	world.overtaken += how.is_overtaking;
-	world.rested += how.least_age.ns > 0;
+	world.kept += how.is_forwarded_reply;
+	world.suspended += how.least_age.ns > 0;
 	read_end((struct read *)r,
-	    (struct outcome){ how.is_overtaking ? v->overtaking : v->version,
+	    (struct outcome){
+		how.is_forwarded_reply ? v->forwarded : v->version,
 		upstream_has_leader(f),
 		how.least_age.ns > age ? how.least_age.ns : age, true,
-		v->core.ticket.rules },
+		v->core.vector.rules },
 	    how.may_be_cached);
 }
 
@@ -380,7 +383,7 @@ read_ask(struct read *r)
 	if (admission == ADMIT_TO_NEW_VIEW) {
 		*v = xcalloc(1, sizeof(**v));
 		(*v)->key = r->key;
-		(*v)->core.may_rest = r->key >= LIST_KEY;
+		(*v)->core.may_suspend = r->key >= LIST_KEY;
 		cached_view_begin(core, &(*v)->core, now());
 	}
 	r->phase = READ_AT_VIEW;
@@ -417,7 +420,7 @@ client_read(int key, enum read_mode mode, bool blocks, int64_t max_stale)
 		.written = world.written[key],
 		.shown = world.shown[key] };
 	if (blocks)
-		r->waiting.min_index = world.versions[r->shown].index;
+		r->waiting.wait_index = world.versions[r->shown].index;
 	if (blocks || !is_cached(r))
 		read_ask(r);
 	else if (mode != READ_STALE)
@@ -442,7 +445,7 @@ client_write(int key)
 /* --- Replies. --- */
 
 static void
-upstream_tell(enum upstream_event event, const struct view_ticket *t)
+upstream_tell(enum upstream_event event, const struct version_vector *t)
 {
 	upstream_step(core,
 	    (struct upstream_input){ event, t, .why = SLICE("a failure") },
@@ -450,15 +453,15 @@ upstream_tell(enum upstream_event event, const struct view_ticket *t)
 }
 
 static void
-on_pulse(struct call *c)
+on_heartbeat(struct call *c)
 {
-	core->upstream.pulse = 0;
+	core->upstream.heartbeat = 0;
 	if (c->error == CALL_TIMED_OUT)
-		upstream_tell(UPSTREAM_PULSE_LATE, NULL);
+		upstream_tell(UPSTREAM_HEARTBEAT_LATE, NULL);
 	else
 		upstream_tell(
-		    c->error == CALL_OK ? UPSTREAM_PULSE : UPSTREAM_FAILED,
-		    &c->ticket);
+		    c->error == CALL_OK ? UPSTREAM_HEARTBEAT : UPSTREAM_FAILED,
+		    &c->vector);
 }
 
 static void
@@ -475,7 +478,7 @@ on_view(struct call *c)
 		view_tell(v, VIEW_ON_REFUSAL);
 	else
 		cached_view_step(core, &v->core,
-		    (struct view_input){ VIEW_ON_REPLY, &c->ticket,
+		    (struct view_input){ VIEW_ON_REPLY, &c->vector,
 			slice(&c->base, sizeof(c->base)) },
 		    now());
 	v = client->views[c->key];
@@ -490,7 +493,7 @@ on_confirmation(struct call *c)
 
 	round->call = 0;
 	if (c->error == CALL_OK)
-		confirmation_succeed(core, round, &c->ticket, now());
+		confirmation_succeed(core, round, &c->vector, now());
 	else if (c->error == CALL_LEADERLESS)
 		confirmation_fail(core, round, CONFIRMATION_LEADERLESS,
 		    SLICE("no leader"), now());
@@ -502,7 +505,7 @@ static void
 on_round(struct call *c)
 {
 	if (c->error == CALL_OK)
-		(void)seen_hear(core, &c->ticket, FROM_LEADER, now());
+		(void)seen_hear(core, &c->vector, FROM_LEADER, now());
 	for (struct read *r = client->reads; r < client->reads + READS_MAX;
 	     r++) {
 		if (r->phase != READ_IN_ROUND || r->round != c->owner)
@@ -527,7 +530,7 @@ on_round(struct call *c)
 static void
 on_read(struct call *c)
 {
-	const struct view_ticket *t = &c->ticket;
+	const struct version_vector *t = &c->vector;
 	struct read *r = c->owner;
 	enum forwarded_verdict verdict;
 	struct view *v;
@@ -546,8 +549,8 @@ on_read(struct call *c)
 	if (verdict != FORWARDED_PASS)
 		return;
 	v = client->views[r->key];
-	if (v != NULL && forwarded_overtakes(core, &v->core, t))
-		v->overtaking = c->version;
+	if (v != NULL && forwarded_keep(core, &v->core, t))
+		v->forwarded = c->version;
 	read_end(r,
 	    (struct outcome){ c->version, t->meta.known_leader,
 		t->meta.last_contact.ns + world.now - c->answered_at, false,
@@ -572,7 +575,7 @@ static void
 deliver(struct call *c)
 {
 	static void (*const handlers[])(struct call *) = {
-		[CALL_PULSE] = on_pulse,
+		[CALL_HEARTBEAT] = on_heartbeat,
 		[CALL_VIEW] = on_view,
 		[CALL_CONFIRMATION] = on_confirmation,
 		[CALL_ROUND] = on_round,
@@ -646,7 +649,8 @@ timers_run(void)
 	for (struct read *r = client->reads; r < client->reads + READS_MAX; r++)
 		if (r->phase == READ_PAUSED && world.now >= r->resume_at)
 			read_send(r);
-		else if (r->phase == READ_AT_VIEW && r->waiting.min_index > 0 &&
+		else if (r->phase == READ_AT_VIEW &&
+			 r->waiting.wait_index > 0 &&
 			 world.now >= r->wait_until)
 			read_wait_over(core, &r->waiting, now());
 }

@@ -4,14 +4,14 @@
 #include "views_sim.h"
 
 /* As in catalogd/role.c and catalogd/follow/feed.c. */
-#define LAG_LIMIT     (2 * SECOND)
-#define FLOOR_WAIT    SECOND
-#define PULSE_WAIT    (2 * SECOND)
-#define PULSE_LAGGING (500 * MS)
-#define VIEW_WAIT     (40 * SECOND)
-#define HOLD	      (4 * SECOND)
-#define LEASE	      (500 * MS)
-#define LEADER_KNOWN  (5 * SECOND) /* after its last heartbeat */
+#define LAG_LIMIT	  (2 * SECOND)
+#define MIN_INDEX_WAIT	  SECOND
+#define HEARTBEAT_WAIT	  (2 * SECOND)
+#define HEARTBEAT_LAGGING (500 * MS)
+#define VIEW_WAIT	  (40 * SECOND)
+#define HOLD		  (4 * SECOND)
+#define LEASE		  (500 * MS)
+#define LEADER_KNOWN	  (5 * SECOND) /* after its last heartbeat */
 
 /* --- The log. --- */
 
@@ -197,13 +197,13 @@ lags(const struct server *s)
 }
 
 static void
-ticket_make(struct call *c, int at)
+vector_make(struct call *c, int at)
 {
 	const struct server *s = &world.servers[at];
 	const struct state *state = &world.log[s->applied];
-	struct view_ticket *t = &c->ticket;
+	struct version_vector *t = &c->vector;
 
-	*t = (struct view_ticket){ .applied = s->applied,
+	*t = (struct version_vector){ .applied = s->applied,
 		.history = state->history,
 		.rules = s->rules,
 		.changes.items = c->changes,
@@ -229,13 +229,13 @@ key_read(struct call *c, int at)
 	const struct version *v;
 
 	c->buckets = 1U << bucket_of(c->key);
-	ticket_make(c, at);
-	c->version = world.log[c->ticket.applied].versions[c->key];
+	vector_make(c, at);
+	c->version = world.log[c->vector.applied].versions[c->key];
 	v = &world.versions[c->version];
-	c->ticket.meta.index = v->index;
-	c->ticket.digest = slice(&c->version, sizeof(c->version));
+	c->vector.meta.index = v->index;
+	c->vector.digest = slice(&c->version, sizeof(c->version));
 	if (c->key == EXPIRING_KEY)
-		c->ticket.expires.ns = world.expires_at - world.now;
+		c->vector.expires.ns = world.expires_at - world.now;
 	c->error = v->is_denied || (c->key == EXPIRING_KEY &&
 				       world.now >= world.expires_at)
 		       ? CALL_DENIED
@@ -243,19 +243,20 @@ key_read(struct call *c, int at)
 }
 
 static bool
-pulse_answer(struct call *c)
+heartbeat_answer(struct call *c)
 {
 	const struct server *s = &world.servers[c->server];
-	int standing = 1 + knows_leader(s) + 2 * lags(s);
+	int status = 1 + knows_leader(s) + 2 * lags(s);
 
-	if (c->standing == 0)
-		c->standing = standing;
-	if (c->waits && standing == c->standing &&
-	    world.now - c->held_at < (lags(s) ? PULSE_LAGGING : PULSE_WAIT))
+	if (c->status == 0)
+		c->status = status;
+	if (c->waits && status == c->status &&
+	    world.now - c->held_at <
+		(lags(s) ? HEARTBEAT_LAGGING : HEARTBEAT_WAIT))
 		return (false);
-	ticket_make(c, c->server);
-	c->ticket.is_behind = lags(s);
-	c->ticket.leader = knows_leader(s) ? SLICE("leader") : SLICE("");
+	vector_make(c, c->server);
+	c->vector.is_behind = lags(s);
+	c->vector.leader = knows_leader(s) ? SLICE("leader") : SLICE("");
 	return (true);
 }
 
@@ -263,15 +264,15 @@ static bool
 view_answer(struct call *c)
 {
 	const struct server *s = &world.servers[c->server];
-	bool is_behind = s->applied < c->floor;
+	bool is_behind = s->applied < c->min_index;
 
-	if (is_behind && world.now - c->held_at < FLOOR_WAIT)
+	if (is_behind && world.now - c->held_at < MIN_INDEX_WAIT)
 		return (false);
 	if (is_behind && !leads(c->server)) {
-		ticket_make(c, c->server);
-		c->ticket = (struct view_ticket){ .is_behind = true,
+		vector_make(c, c->server);
+		c->vector = (struct version_vector){ .is_behind = true,
 			.meta.known_leader = knows_leader(s),
-			.meta.last_contact = c->ticket.meta.last_contact };
+			.meta.last_contact = c->vector.meta.last_contact };
 		return (true);
 	}
 	key_read(c, c->server);
@@ -310,11 +311,11 @@ server_answer(struct call *c)
 
 	c->error = CALL_OK;
 	if (c->mode == READ_STALE && s->freshness.is_known) {
-		if (c->kind == CALL_PULSE)
-			return (pulse_answer(c));
+		if (c->kind == CALL_HEARTBEAT)
+			return (heartbeat_answer(c));
 		if (c->kind == CALL_VIEW)
 			return (view_answer(c));
-		if (s->applied >= c->floor || !knows_leader(s))
+		if (s->applied >= c->min_index || !knows_leader(s))
 			leader = c->server;
 	} else if (c->mode == READ_STALE)
 		leader = NOBODY;
@@ -327,6 +328,6 @@ server_answer(struct call *c)
 	if (c->kind == CALL_READ)
 		key_read(c, leader);
 	else
-		ticket_make(c, leader);
+		vector_make(c, leader);
 	return (true);
 }

@@ -249,10 +249,10 @@ run_seed(uint64_t seed)
 	client_stop();
 	printf("ok - views seed %" PRIu64 ": %" PRIu64
 	       " local answers, %" PRIu64 " with an age, %" PRIu64
-	       " after a rest, %" PRIu64 " overtaken, %" PRIu64
-	       " forwarded, %" PRIu64 " rejected, %" PRIu64 " moves, %" PRIu64
-	       " resets\n",
-	    seed, world.local, world.aged, world.rested, world.overtaken,
+	       " after a suspension, %" PRIu64
+	       " from a forwarded reply, %" PRIu64 " forwarded, %" PRIu64
+	       " rejected, %" PRIu64 " moves, %" PRIu64 " resets\n",
+	    seed, world.local, world.aged, world.suspended, world.kept,
 	    world.forwarded, world.rejected, world.moves, world.resets);
 	fflush(stdout);
 }

@@ -23,7 +23,8 @@
 #define NOBODY	     (-1)
 #define KEYS	     6
 #define EXPIRING_KEY 0 /* is read with a token that expires */
-#define LIST_KEY     2 /* the views of this key and all later ones may rest */
+#define LIST_KEY \
+	2 /* the views of this key and all later ones may be suspended */
 #define BUCKETS	     5 /* so that keys share them */
 #define ACL_BUCKET   0
 #define ENTRIES_MAX  8192
@@ -69,7 +70,7 @@ struct server {
 };
 
 enum call_kind {
-	CALL_PULSE,
+	CALL_HEARTBEAT,
 	CALL_VIEW,
 	CALL_CONFIRMATION,
 	CALL_ROUND, /* httpd's confirmation */
@@ -103,14 +104,14 @@ struct call {
 	/* The request. */
 	enum read_mode mode;
 	bool waits;
-	uint64_t floor;
+	uint64_t min_index;
 	uint32_t base;	  /* the version that the client has */
 	unsigned buckets; /* a bit for each */
-	int standing;	  /* of the server, when the pulse arrived */
+	int status;	  /* of the server, when the heartbeat arrived */
 	uint64_t written; /* the entry of a write */
 	/* The reply. */
 	enum call_error error;
-	struct view_ticket ticket;
+	struct version_vector vector;
 	int64_t changes[2 * BUCKETS];
 	uint32_t version;
 };
@@ -129,7 +130,7 @@ struct read {
 	enum read_phase phase;
 	int key;
 	int64_t begun_at, wait_until, resume_at;
-	uint64_t floor;
+	uint64_t min_index;
 	struct round *round;
 	/* Versions, when the read began. */
 	uint32_t acknowledged, written, shown;
@@ -147,7 +148,7 @@ struct outcome {
 struct view {
 	struct cached_view core;
 	int key;
-	uint32_t version, overtaking;
+	uint32_t version, forwarded;
 	int64_t timer;
 	/* The first change after its last read, or 0. */
 	int64_t unread_since;
@@ -198,8 +199,8 @@ struct world {
 	int64_t heard_transit;	    /* of the message that has set `heard` */
 	int64_t reset_at;	    /* of all views */
 	bool has_lone_fault;	    /* of one server, after a long calm */
-	uint64_t local, forwarded, aged, overtaken, rejected, resets, moves;
-	uint64_t rested; /* answers from a view that has rested */
+	uint64_t local, forwarded, aged, kept, rejected, resets, moves;
+	uint64_t suspended; /* answers from a view that was suspended */
 };
 
 extern struct world world;

@@ -1,39 +1,44 @@
 /*
- * One view: the reply to one request and token, which the upstream server keeps
- * current. While that server is open, each view that neither rests nor is
- * bypassed has one call there. cached_view_step() makes every transition:
+ * The state machine of one view. A view is the reply to one request and token,
+ * which the upstream server keeps current. While that server is open, each view
+ * that is neither suspended nor bypassed has one call there.
+ * cached_view_step() makes every transition:
  *
  *	any with a call       REPLY    RECEIVED, while its reads take the reply;
- *				       then WATCHING. If the server has missed
- *				       the floor: LOADING or OUTDATED. If nobody
- *				       reads the changes: RESTING
+ *				       then WATCHING. If the server lacks the
+ *				       minimum index: LOADING or OUTDATED. If
+ *				       nobody reads the changes: SUSPENDED
  *	RECEIVED, WATCHING    WANTED   REFRESHING
- *	RESTING               WANTED   REFRESHING; OUTDATED without a server
- *	RESTING               REPLY    the same; REFRESHING if it names other
+ *	SUSPENDED             WANTED   REFRESHING; OUTDATED without a server
+ *	SUSPENDED             REPLY    the same; REFRESHING if it names other
  *				       rights
  *	WATCHING, REFRESHING  LEFT     OUTDATED
  *	LOADING, OUTDATED     OPENED   the same, with a call
  *	any                   RESET    LOADING; a bypassed view ends
  *	any                   REFUSAL  BYPASSED, until it ends by its timer
  *
- * Order  a call names the entry of the view's reply as its floor, so no server
- *	  can take a view back
- * Rest   a change ends the cached answers, so the next read reaches the view.
- *If changes keep coming for UNREAD_LASTS without one, the view rests: it keeps
- *its reply for an outage, and the next read refreshes it. After a change of
- *ACLs it asks for the rights of its token, so that it keeps nothing that the
- *token may no longer read End    httpd and dnsd answer from their caches
- *unseen. So those answers are ended once in views.idle_time, and a view that no
- *read has reached by the next time ends. It also ends when its token expires
+ * Each call names the index of the view's reply as its minimum index, so no
+ * server can take a view back to an older state.
+ *
+ * A change invalidates the answers that httpd and dnsd have cached, so the next
+ * read reaches the view. If changes keep coming for UNREAD_LASTS without a
+ * read, the view is suspended: it keeps its reply for an outage, and the next
+ * read refreshes it. After a change of ACLs, a suspended view asks for the
+ * rights of its token, so that it keeps nothing that the token may not read.
+ *
+ * catalogd does not see the reads that httpd and dnsd answer from their caches.
+ * So a view invalidates those answers once in views.idle_time, and ends if no
+ * read has reached it by the next time. It also ends when its token expires.
+ *
  * Tests  tests/sim/views_sim.c
  */
 #include <assert.h>
 
 #include "host.h"
 
-#define REFUSAL_LASTS SECONDS(10)
-#define UNREAD_LASTS  SECONDS(10)
-#define DOUBT_LASTS   MILLISECONDS(1500)
+#define REFUSAL_LASTS	SECONDS(10)
+#define UNREAD_LASTS	SECONDS(10)
+#define LOG_CHECK_DELAY MILLISECONDS(1500)
 
 static void
 state_set(struct follow *f, struct cached_view *v, enum view_state state)
@@ -62,9 +67,9 @@ call_cancel(struct follow *f, struct cached_view *v)
 static void
 rights_ask(struct follow *f, struct cached_view *v)
 {
-	v->floor = f->seen.changed[f->options.acl_bucket];
-	if (v->floor > v->rights_at)
-		v->call = host_call_rights(f, v, v->floor);
+	v->min_index = f->seen.changed[f->options.acl_bucket];
+	if (v->min_index > v->rights_at)
+		v->call = host_call_rights(f, v, v->min_index);
 }
 
 /* Make the call that the state needs. Without a leader, the server may never
@@ -72,24 +77,25 @@ rights_ask(struct follow *f, struct cached_view *v)
 static void
 call_make(struct follow *f, struct cached_view *v)
 {
-	struct view_wish wish = { .follows = true,
+	struct view_options options = { .follows = true,
 		.waits = v->state == VIEW_WATCHING,
-		.digest = v->ticket.digest,
-		.floor = v->ticket.applied };
+		.digest = v->vector.digest,
+		.min_index = v->vector.applied };
 	bool is_leaderless =
 	    upstream_is_out(f) && f->upstream.outage == OUTAGE_LEADERLESS;
 
 	if (f->upstream.state != UPSTREAM_OPEN || v->state == VIEW_BYPASSED ||
 	    v->call != 0)
 		return;
-	if (v->state == VIEW_RESTING) {
+	if (v->state == VIEW_SUSPENDED) {
 		rights_ask(f, v);
 		return;
 	}
-	if (!wish.waits && !is_leaderless && f->seen.floor > wish.floor)
-		wish.floor = f->seen.floor;
-	v->floor = wish.floor;
-	v->call = host_call_view(f, v, &wish);
+	if (!options.waits && !is_leaderless &&
+	    f->seen.applied > options.min_index)
+		options.min_index = f->seen.applied;
+	v->min_index = options.min_index;
+	v->call = host_call_view(f, v, &options);
 }
 
 /* Ask for the present state, unless that has been done. */
@@ -97,7 +103,7 @@ static void
 refresh(struct follow *f, struct cached_view *v)
 {
 	if (v->state != VIEW_WATCHING && v->state != VIEW_RECEIVED &&
-	    v->state != VIEW_RESTING)
+	    v->state != VIEW_SUSPENDED)
 		return;
 	call_cancel(f, v);
 	state_set(f, v,
@@ -106,43 +112,46 @@ refresh(struct follow *f, struct cached_view *v)
 }
 
 /* The call has brought no reply. In an outage, reads wait for only one attempt
- * to end a rest. */
+ * to refresh a suspended view. */
 static void
 outdate(struct follow *f, struct cached_view *v, struct instant now)
 {
-	if (!cached_view_has_reply(v) || v->state == VIEW_RESTING)
+	if (!cached_view_has_reply(v) || v->state == VIEW_SUSPENDED)
 		return;
 	state_set(f, v, VIEW_OUTDATED);
-	if (cached_view_has_rested(v) && upstream_is_out(f))
+	if (cached_view_was_suspended(v) && upstream_is_out(f))
 		reads_step(f, v, now);
 }
 
-/* --- Resting. --- */
+/* --- Suspension. --- */
 
-/* The reply has changed while no read waited. A rest begins only while `heard`
- * is the time of this reply, since that becomes the age of the view. */
+/* Note that the reply has changed while no read waited, and suspend the view if
+ * that has gone on for long. It is suspended only while `heard` is the time of
+ * this reply, since that becomes the age of the view. */
 static void
 unread_change_note(struct follow *f, struct cached_view *v, struct instant now)
 {
 	if (instant_before(now, v->unread_since))
 		v->unread_since = now;
-	if (!v->may_rest || !upstream_has_leader(f) || f->outdated_count > 0 ||
-	    f->upstream.heard.ns == 0 ||
+	if (!v->may_suspend || !upstream_has_leader(f) ||
+	    f->outdated_count > 0 || f->upstream.heard.ns == 0 ||
 	    instant_since(now, v->unread_since).ns < UNREAD_LASTS.ns)
 		return;
-	v->rested_at = f->upstream.heard;
-	state_set(f, v, VIEW_RESTING);
+	v->suspended_at = f->upstream.heard;
+	state_set(f, v, VIEW_SUSPENDED);
 }
 
-/* A leader ignores a floor that it lacks, so asking again would be in vain. */
+/* A leader ignores a minimum index that it lacks, so asking again would be in
+ * vain. */
 static void
-on_rights(struct follow *f, struct cached_view *v, const struct view_ticket *t)
+on_rights(
+    struct follow *f, struct cached_view *v, const struct version_vector *t)
 {
 	assert(v->call == 0);
 	if (t->is_behind)
 		return;
-	v->rights_at = v->floor;
-	if (t->rights != v->ticket.rights)
+	v->rights_at = v->min_index;
+	if (t->rights != v->vector.rights)
 		refresh(f, v);
 }
 
@@ -154,9 +163,9 @@ clear(struct follow *f, struct cached_view *v, enum view_state state)
 	call_cancel(f, v);
 	state_set(f, v, state);
 	arena_deinit(&v->arena);
-	v->ticket = (struct view_ticket){ 0 };
-	v->shown = v->overtaking = 0;
-	v->rested_at = (struct instant){ 0 };
+	v->vector = (struct version_vector){ 0 };
+	v->shown = v->forwarded_index = 0;
+	v->suspended_at = (struct instant){ 0 };
 	v->size = 0;
 	v->version++;
 	host_view_clear(f, v);
@@ -202,46 +211,48 @@ idle_check(struct follow *f, struct cached_view *v, struct instant now)
 /* --- Replies. --- */
 
 static void
-ticket_keep(struct follow *f, struct cached_view *v,
-    const struct view_ticket *t, struct instant now)
+vector_keep(struct follow *f, struct cached_view *v,
+    const struct version_vector *t, struct instant now)
 {
-	uint64_t applied = v->ticket.applied;
-	bool is_same = slice_equal(t->digest, v->ticket.digest);
+	uint64_t applied = v->vector.applied;
+	bool is_same = slice_equal(t->digest, v->vector.digest);
 
 	arena_reset(&v->arena);
-	type_copy(&view_ticket_type, t, &v->arena, &v->ticket);
+	type_copy(&version_vector_type, t, &v->arena, &v->vector);
 	v->version += !is_same;
 	v->rights_at = t->applied;
-	v->rested_at = (struct instant){ 0 };
+	v->suspended_at = (struct instant){ 0 };
 	/* The leader may have confirmed this version meanwhile. */
 	if (is_same && applied > t->applied)
-		v->ticket.applied = applied;
+		v->vector.applied = applied;
 	v->expires =
 	    t->expires.ns > 0 ? instant_add(now, t->expires) : INSTANT_NEVER;
 	timer_set(f, v);
 }
 
-/* A first reply has no floor while there is no leader. It may then be older
- * than an answer that was given before the view. */
+/* A first reply has no minimum index while there is no leader. It may then be
+ * older than an answer that was given before the view. */
 static void
 first_reply_date(
-    struct follow *f, struct cached_view *v, const struct view_ticket *t)
+    struct follow *f, struct cached_view *v, const struct version_vector *t)
 {
 	uint64_t shown = t->history == f->seen.history ? seen_data_changed(f, t)
-						       : f->seen.floor;
+						       : f->seen.applied;
 
 	if (shown > v->shown)
 		v->shown = shown;
 }
 
-/* It may also be older than the other views, and so may the first reply after a
- * rest. All views have the age of the oldest. */
+/* Raise the age of all views to that of this reply, since they share one age.
+ * Without a leader, a first reply may be older than the other views, and so may
+ * the first one after a suspension. */
 static void
-age_include(struct follow *f, const struct view_ticket *t, struct instant now)
+age_include(
+    struct follow *f, const struct version_vector *t, struct instant now)
 {
 	int64_t heard = now.ns - t->meta.last_contact.ns;
 
-	if (t->applied < f->seen.floor && !t->meta.known_leader &&
+	if (t->applied < f->seen.applied && !t->meta.known_leader &&
 	    heard < f->upstream.heard.ns)
 		f->upstream.heard.ns = heard > 0 ? heard : 1;
 }
@@ -250,29 +261,29 @@ static void
 accept_reply(struct follow *f, struct cached_view *v, struct view_input in,
     struct instant now)
 {
-	const struct view_ticket *t = in.ticket;
+	const struct version_vector *t = in.vector;
 	bool is_first = v->state == VIEW_LOADING;
-	bool has_rested = cached_view_has_rested(v);
+	bool was_suspended = cached_view_was_suspended(v);
 	bool is_unread_change =
-	    TAILQ_EMPTY(&v->reads) && !slice_equal(t->digest, v->ticket.digest);
-	bool is_rewound = !is_first && (t->meta.index < v->ticket.meta.index ||
-					   t->rights != v->ticket.rights);
+	    TAILQ_EMPTY(&v->reads) && !slice_equal(t->digest, v->vector.digest);
+	bool is_rewound = !is_first && (t->meta.index < v->vector.meta.index ||
+					   t->rights != v->vector.rights);
 
-	assert(t->applied >= v->floor);
+	assert(t->applied >= v->min_index);
 	if (!host_view_apply(f, v, t, in.content)) {
 		refuse(f, v, instant_add(now, REFUSAL_LASTS));
 		return;
 	}
-	ticket_keep(f, v, t, now);
+	vector_keep(f, v, t, now);
 	if (is_first)
 		first_reply_date(f, v, t);
-	if (is_first || has_rested)
+	if (is_first || was_suspended)
 		age_include(f, t, now);
 	state_set(f, v, VIEW_RECEIVED);
 	if (is_rewound)
 		reads_rewind(v);
 	upstream_step(f,
-	    (struct upstream_input){ .event = UPSTREAM_REPLY, .ticket = t },
+	    (struct upstream_input){ .event = UPSTREAM_REPLY, .vector = t },
 	    now);
 	reads_step(f, v, now);
 	if (v->state == VIEW_RECEIVED)
@@ -281,19 +292,19 @@ accept_reply(struct follow *f, struct cached_view *v, struct view_input in,
 		unread_change_note(f, v, now);
 }
 
-/* Only a leader ignores a floor. It may have another log than the one that was
- * seen. But it may also be deposed without knowing, which a majority can tell,
- * or be slower than a follower, which it soon says itself. */
+/* Only a leader ignores a minimum index. It may have another log than the one
+ * that was seen. But it may also be deposed without knowing, which a majority
+ * can tell, or be slower than a follower, which it soon says itself. */
 static void
-floor_doubt(struct follow *f, const struct view_ticket *t, uint64_t floor,
-    struct instant now)
+log_check_schedule(struct follow *f, const struct version_vector *t,
+    uint64_t min_index, struct instant now)
 {
-	struct doubt *d = &f->doubt;
+	struct log_check *d = &f->log_check;
 
-	if (d->floor != floor)
-		*d = (struct doubt){ .floor = floor, .since = now };
+	if (d->min_index != min_index)
+		*d = (struct log_check){ .min_index = min_index, .since = now };
 	d->is_due |= t->history != f->seen.history ||
-		     instant_since(now, d->since).ns >= DOUBT_LASTS.ns;
+		     instant_since(now, d->since).ns >= LOG_CHECK_DELAY.ns;
 }
 
 static void
@@ -301,21 +312,22 @@ on_reply(struct follow *f, struct cached_view *v, struct view_input in,
     struct instant now)
 {
 	assert(v->call == 0);
-	if (in.ticket->applied < v->floor) {
-		floor_doubt(f, in.ticket, v->floor, now);
+	if (in.vector->applied < v->min_index) {
+		log_check_schedule(f, in.vector, v->min_index, now);
 		outdate(f, v, now);
-	} else if (!seen_hear(f, in.ticket, FROM_ANY_SERVER, now))
+	} else if (!seen_hear(f, in.vector, FROM_ANY_SERVER, now))
 		accept_reply(f, v, in, now);
 }
 
 /* The view asks again, unless the server is left. The view may end. */
 static void
-on_floor_missed(struct follow *f, struct cached_view *v,
-    const struct view_ticket *t, struct instant now)
+on_min_index_missed(struct follow *f, struct cached_view *v,
+    const struct version_vector *t, struct instant now)
 {
-	const struct upstream_input missed = {
-		.event = UPSTREAM_FLOOR_MISSED, .ticket = t, .floor = v->floor
-	};
+	const struct upstream_input missed = { .event =
+						   UPSTREAM_MIN_INDEX_MISSED,
+		.vector = t,
+		.min_index = v->min_index };
 
 	outdate(f, v, now);
 	call_make(f, v);
@@ -330,15 +342,15 @@ invariants_check(const struct follow *f, const struct cached_view *v)
 	bool is_open = f->upstream.state == UPSTREAM_OPEN;
 
 	assert(is_open || v->call == 0);
-	assert(v->state == VIEW_RECEIVED || v->state == VIEW_RESTING ||
+	assert(v->state == VIEW_RECEIVED || v->state == VIEW_SUSPENDED ||
 	       (v->call != 0) == (is_open && v->state != VIEW_BYPASSED));
 	assert(is_open ||
 	       (v->state != VIEW_WATCHING && v->state != VIEW_REFRESHING));
 	assert(cached_view_has_reply(v) == (v->size > 0));
 	assert(v->state != VIEW_BYPASSED || TAILQ_EMPTY(&v->reads));
-	assert(v->state != VIEW_RESTING || cached_view_has_rested(v));
-	assert(v->state != VIEW_WATCHING || !cached_view_has_rested(v));
-	assert(v->overtaking <= v->shown);
+	assert(v->state != VIEW_SUSPENDED || cached_view_was_suspended(v));
+	assert(v->state != VIEW_WATCHING || !cached_view_was_suspended(v));
+	assert(v->forwarded_index <= v->shown);
 }
 
 void
@@ -349,13 +361,13 @@ cached_view_step(struct follow *f, struct cached_view *v, struct view_input in,
 
 	switch (in.event) {
 	case VIEW_ON_REPLY:
-		assert(in.ticket != NULL);
-		if (v->state == VIEW_RESTING)
-			on_rights(f, v, in.ticket);
-		else if (!in.ticket->is_behind)
+		assert(in.vector != NULL);
+		if (v->state == VIEW_SUSPENDED)
+			on_rights(f, v, in.vector);
+		else if (!in.vector->is_behind)
 			on_reply(f, v, in, now);
 		else {
-			on_floor_missed(f, v, in.ticket, now);
+			on_min_index_missed(f, v, in.vector, now);
 			return;
 		}
 		lives_on = !v->is_fleeting || !TAILQ_EMPTY(&v->reads);

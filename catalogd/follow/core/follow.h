@@ -9,10 +9,9 @@
  *	forwarded.c    whether the reply to a forwarded read may be passed on
  *	seen.c         the last indexes that servers have named; a new history
  *
- * Each reply of a server has a ticket (common/model/view_types.h): the entry
- * that the server had applied, and for each bucket that the reply depends on
- * the entry that last changed it. A floor is the lowest entry that a reply may
- * show. A pulse is a ticket alone, which a server sends as its heartbeat.
+ * Each reply of a server has a version vector (common/model/view_types.h): the
+ * entry that the server had applied, and for each bucket that the reply depends
+ * on the entry that last changed it. A heartbeat is such a vector alone.
  *
  * Time   comes with each event; the host is told when the next timer is due
  * Tests  tests/sim/views_sim.c
@@ -35,16 +34,17 @@ struct follow;
 
 enum upstream_state {
 	UPSTREAM_IDLE,	  /* no view needs a server */
-	UPSTREAM_PROBING, /* one is chosen, and its first pulse is awaited */
+	UPSTREAM_PROBING, /* one is chosen, and its first heartbeat is awaited
+			   */
 	UPSTREAM_OPEN,	  /* views and confirmations may call it */
 	UPSTREAM_BACKOFF, /* it was left; the next is chosen after a pause */
 };
 
 /* What the last server that answered has said of itself. */
-enum standing {
-	STANDING_LEADERLESS,
-	STANDING_BEHIND, /* it knows a leader, but lacks its entries */
-	STANDING_CURRENT,
+enum replica_status {
+	REPLICA_LEADERLESS,
+	REPLICA_BEHIND, /* it knows a leader, but lacks its entries */
+	REPLICA_CURRENT,
 };
 
 /* Why no current server has been heard for more than a second. */
@@ -56,11 +56,12 @@ enum outage {
 };
 
 enum upstream_event {
-	UPSTREAM_NEEDED,       /* a view or a resolver needs it watched */
-	UPSTREAM_PULSE,	       /* it has sent a pulse */
-	UPSTREAM_REPLY,	       /* it has sent a view its reply */
-	UPSTREAM_FLOOR_MISSED, /* it has not reached the floor of a view */
-	UPSTREAM_PULSE_LATE,
+	UPSTREAM_NEEDED,	   /* a view or a resolver needs it watched */
+	UPSTREAM_HEARTBEAT,	   /* it has sent a heartbeat */
+	UPSTREAM_REPLY,		   /* it has sent a view its reply */
+	UPSTREAM_MIN_INDEX_MISSED, /* it has not reached the minimum index of a
+				      view */
+	UPSTREAM_HEARTBEAT_LATE,
 	UPSTREAM_FAILED,    /* a call has failed, and the server is to blame */
 	UPSTREAM_LINK_LOST, /* our own raftd restarts */
 	UPSTREAM_UNSUPPORTED,  /* it does not know views */
@@ -71,16 +72,17 @@ enum upstream_event {
 
 struct upstream_input {
 	enum upstream_event event;
-	const struct view_ticket *ticket; /* PULSE, REPLY, FLOOR_MISSED */
-	uint64_t floor;			  /* FLOOR_MISSED */
-	struct slice why;		  /* FAILED, LINK_LOST */
+	const struct version_vector
+	    *vector;	    /* HEARTBEAT, REPLY, MIN_INDEX_MISSED */
+	uint64_t min_index; /* MIN_INDEX_MISSED */
+	struct slice why;   /* FAILED, LINK_LOST */
 };
 
 struct upstream_server {
 	enum upstream_state state;
-	enum standing standing;
+	enum replica_status status;
 	enum outage outage;
-	uint64_t pulse;	       /* the open call, or 0 */
+	uint64_t heartbeat;    /* the open call, or 0 */
 	unsigned failures;     /* servers that were left in a row */
 	struct buf why;	       /* the last failure */
 	uint64_t missed;       /* a server without this entry is behind */
@@ -88,8 +90,8 @@ struct upstream_server {
 	struct instant chosen_at, replied_at, retry_at;
 	/* Since when no server, or no current one, has answered; or never. */
 	struct instant silent_since, stale_since;
-	struct instant rest_until;    /* all were behind, so none is left */
-	struct instant respite_until; /* a write has suspended the outage */
+	struct instant hold_down_until;	  /* all were behind, so none is left */
+	struct instant write_grace_until; /* a write has suspended the outage */
 	struct instant heard;	/* the views show the leader's state of then */
 	struct instant overdue; /* until then, answers have no age */
 	uint64_t acl_change;	/* the last that the views were told of */
@@ -114,7 +116,7 @@ enum view_state {
 	VIEW_WATCHING,	 /* its call waits for a change */
 	VIEW_REFRESHING, /* its call asks for the present state */
 	VIEW_OUTDATED,	 /* its reply is from a server that was left */
-	VIEW_RESTING,	 /* nobody reads it, so it is not fed */
+	VIEW_SUSPENDED,	 /* nobody reads it, so it is not fed */
 	VIEW_BYPASSED,	 /* its reads are forwarded for a while */
 };
 
@@ -133,8 +135,8 @@ enum view_event {
 
 struct view_input {
 	enum view_event event;
-	const struct view_ticket *ticket; /* REPLY */
-	struct slice content;		  /* REPLY; only the host reads it */
+	const struct version_vector *vector; /* REPLY */
+	struct slice content;		     /* REPLY; only the host reads it */
 	bool is_lasting; /* REFUSAL: a new try is in vain soon */
 };
 
@@ -144,17 +146,18 @@ TAILQ_HEAD(waiting_reads, waiting_read);
 struct cached_view {
 	LIST_ENTRY(cached_view) entry;
 	enum view_state state;
-	struct view_ticket ticket; /* of the reply */
-	struct arena arena;	   /* of the ticket */
-	size_t size;		   /* of the reply; set by the host */
-	uint64_t version;	   /* counts the changes of the reply */
-	uint64_t call;		   /* the open one, or 0 */
-	uint64_t floor;		   /* of that call */
+	struct version_vector vector; /* of the reply */
+	struct arena arena;	      /* of the version vector */
+	size_t size;		      /* of the reply; set by the host */
+	uint64_t version;	      /* counts the changes of the reply */
+	uint64_t call;		      /* the open one, or 0 */
+	uint64_t min_index;	      /* of that call */
 	/* This agent may have shown the state at this entry for the request. */
 	uint64_t shown;
-	uint64_t overtaking; /* the entry of a later, forwarded reply; or 0 */
+	uint64_t
+	    forwarded_index; /* the entry of a later, forwarded reply; or 0 */
 	bool is_used;	     /* since the timer last ran */
-	bool may_rest;	     /* set by the host */
+	bool may_suspend;    /* set by the host */
 	/* Set by the host for one reply: end the view if no read waits on. */
 	bool is_fleeting;
 	struct instant expires, idles;
@@ -162,13 +165,14 @@ struct cached_view {
 	struct instant unread_since;
 	/* From its rest until its next reply: when it was current. Else zero.
 	 */
-	struct instant rested_at;
-	uint64_t
-	    rights_at; /* the token had the ticket's rights at this entry */
+	struct instant suspended_at;
+	uint64_t rights_at; /* the token had the version vector's rights at this
+			       entry */
 	struct waiting_reads reads;
 };
 
-/* Begin to follow a request. The struct must be zeroed, but for `may_rest`. */
+/* Begin to follow a request. The struct must be zeroed, but for `may_suspend`.
+ */
 void cached_view_begin(
     struct follow *, struct cached_view *, struct instant now);
 /* The view may end, and is then freed by host_view_free(). */
@@ -185,9 +189,9 @@ cached_view_has_reply(const struct cached_view *v)
 
 /* Returns true if the reply may lack changes, because the view has rested. */
 static inline bool
-cached_view_has_rested(const struct cached_view *v)
+cached_view_was_suspended(const struct cached_view *v)
 {
-	return (v->rested_at.ns != 0);
+	return (v->suspended_at.ns != 0);
 }
 
 /* --- Reads. --- */
@@ -209,7 +213,7 @@ struct waiting_read {
 	enum read_mode mode;
 	enum realm realm;
 	struct duration max_stale; /* 0: any age */
-	uint64_t min_index;	   /* only a higher index is an answer */
+	uint64_t wait_index;	   /* only a higher index is an answer */
 	TAILQ_ENTRY(waiting_read) entry, confirming;
 	struct cached_view *view;    /* lent */
 	struct waiting_reads *queue; /* that has `confirming`, or NULL */
@@ -227,7 +231,7 @@ struct confirmation {
 	struct waiting_reads reads;
 	bool is_consistent;
 	uint64_t writes[REALM_COUNT]; /* before it was sent */
-	uint64_t doubted; /* a leader without this entry has a new log */
+	uint64_t expected_index; /* a leader without this entry has a new log */
 	uint64_t call;
 };
 
@@ -255,7 +259,7 @@ void reads_forward(struct follow *, struct cached_view *);
 void confirmations_send(struct follow *);
 /* These two free the confirmation. */
 void confirmation_succeed(struct follow *, struct confirmation *,
-    const struct view_ticket *, struct instant now);
+    const struct version_vector *, struct instant now);
 void confirmation_fail(struct follow *, struct confirmation *,
     enum confirmation_failure, struct slice why, struct instant now);
 /* The upstream server was left: their reads wait for the next. */
@@ -265,7 +269,7 @@ void confirmations_cancel(struct follow *);
 
 struct forwarded_read {
 	enum read_mode mode;
-	uint64_t floor;		/* the last entry that was seen when it began */
+	uint64_t min_index;	/* the last entry that was seen when it began */
 	unsigned servers_tried; /* that have no leader */
 	unsigned rejections;	/* of replies from a leader */
 	struct instant first_rejection;
@@ -278,22 +282,22 @@ enum forwarded_verdict {
 	FORWARDED_LEADERLESS, /* fail the read */
 };
 
-/* Returns the floor to send with the read. */
+/* Returns the minimum index to send with the read. */
 uint64_t forwarded_begin(struct follow *, struct forwarded_read *,
     enum read_mode, enum realm, struct instant now);
-/* Take in the ticket of its reply, and judge that. */
+/* Take in the version vector of its reply, and judge that. */
 enum forwarded_verdict forwarded_judge(struct follow *, struct forwarded_read *,
-    const struct view_ticket *, struct instant now);
+    const struct version_vector *, struct instant now);
 /* A reply is passed on, and its request has this view. Returns true if the host
- * must keep the reply beside the view, which it has overtaken. */
-bool forwarded_overtakes(
-    struct follow *, struct cached_view *, const struct view_ticket *);
+ * must keep the reply beside the view, which it has kept. */
+bool forwarded_keep(
+    struct follow *, struct cached_view *, const struct version_vector *);
 
 /* --- What servers have said. --- */
 
 struct seen {
 	uint64_t history, rules;
-	uint64_t floor;	    /* the last entry that any server has shown */
+	uint64_t applied;   /* the last entry that any server has shown */
 	uint64_t confirmed; /* the last one that the leader has shown */
 	uint64_t writes[REALM_COUNT]; /* that have passed through this agent */
 	/* So many of these lie at or before that entry. */
@@ -307,13 +311,14 @@ enum speaker {
 	FROM_NEW_LOG, /* the leader, whose log ends before what was seen */
 };
 
-/* Take in a ticket. Returns true if that has reset all views. */
-bool seen_hear(struct follow *, const struct view_ticket *, enum speaker,
+/* Take in a version vector. Returns true if that has reset all views. */
+bool seen_hear(struct follow *, const struct version_vector *, enum speaker,
     struct instant now);
-/* Returns the last known change of the buckets of a ticket. */
-uint64_t seen_changed(const struct follow *, const struct view_ticket *);
+/* Returns the last known change of the buckets of a version vector. */
+uint64_t seen_changed(const struct follow *, const struct version_vector *);
 /* The same without the bucket of ACLs, whose changes raise no index. */
-uint64_t seen_data_changed(const struct follow *, const struct view_ticket *);
+uint64_t seen_data_changed(
+    const struct follow *, const struct version_vector *);
 /* Returns true if the leader should be asked for the entry of a write. */
 bool seen_has_unplaced_writes(
     const struct follow *, enum realm, struct instant now);
@@ -326,9 +331,9 @@ struct follow_options {
 	bool denies_when_down; /* acl.down_policy */
 };
 
-/* A leader has ignored this floor. */
-struct doubt {
-	uint64_t floor;
+/* A leader has ignored this minimum index. */
+struct log_check {
+	uint64_t min_index;
 	struct instant since;
 	bool is_due; /* for a consistent confirmation, in this turn */
 };
@@ -340,7 +345,7 @@ struct follow {
 	size_t view_count, outdated_count;
 	struct waiting_reads unconfirmed; /* for the end of the turn */
 	bool wants_confirmation;	  /* in this turn, also without them */
-	struct doubt doubt;
+	struct log_check log_check;
 	LIST_HEAD(, confirmation) confirmations;
 	struct instant unconfirmable_until; /* the leader does not know views */
 	struct seen seen;

@@ -1,13 +1,14 @@
 /*
- * Keeps forwarded reads in order with all other answers of this agent.
+ * Keeps forwarded reads in order with all other answers of this agent, in three
+ * steps:
  *
- *	1 floor     a stale read names the last entry that was seen. A follower
- *		    that lacks it passes the read on to the leader
- *	2 reject    a server without a leader cannot, and a leader may be
- *		    deposed or slower than a follower. A reply that lacks a
- *		    change which was seen before the read began is dropped
- *	3 overtake  a reply that is later than the view of its request is kept
- *		    beside it, since an outage may come before the view has it
+ * 1. A stale read names the last entry that was seen as its minimum index. A
+ *    follower that lacks this entry passes the read on to the leader.
+ * 2. A reply is rejected if it lacks a change that was seen before the read
+ *    began. That happens because a server without a leader cannot pass the read
+ *    on, and because a leader may be deposed, or slower than a follower.
+ * 3. A reply that is later than the view of its request is kept beside that
+ *    view, since an outage may begin before the view has caught up.
  *
  * Tests  tests/sim/views_sim.c
  */
@@ -28,27 +29,28 @@ forwarded_begin(struct follow *f, struct forwarded_read *r, enum read_mode mode,
     enum realm realm, struct instant now)
 {
 	assert(realm < REALM_COUNT);
-	*r = (struct forwarded_read){ .mode = mode, .floor = f->seen.floor };
+	*r = (struct forwarded_read){ .mode = mode,
+		.min_index = f->seen.applied };
 	if (mode != READ_STALE)
 		return (0);
 	if (f->upstream.state == UPSTREAM_IDLE ||
 	    !seen_has_unplaced_writes(f, realm, now))
-		return (r->floor);
+		return (r->min_index);
 	f->wants_confirmation = true;
 	return (UINT64_MAX);
 }
 
 static bool
 goes_back(const struct follow *f, const struct forwarded_read *r,
-    const struct view_ticket *t)
+    const struct version_vector *t)
 {
-	return (t->history == f->seen.history && t->applied < r->floor &&
+	return (t->history == f->seen.history && t->applied < r->min_index &&
 		t->applied < seen_data_changed(f, t));
 }
 
 enum forwarded_verdict
 forwarded_judge(struct follow *f, struct forwarded_read *r,
-    const struct view_ticket *t, struct instant now)
+    const struct version_vector *t, struct instant now)
 {
 	enum speaker speaker =
 	    r->mode == READ_STALE ? FROM_ANY_SERVER : FROM_LEADER;
@@ -74,15 +76,15 @@ forwarded_judge(struct follow *f, struct forwarded_read *r,
 }
 
 bool
-forwarded_overtakes(
-    struct follow *f, struct cached_view *v, const struct view_ticket *t)
+forwarded_keep(
+    struct follow *f, struct cached_view *v, const struct version_vector *t)
 {
 	if (v->state == VIEW_BYPASSED || t->history != f->seen.history ||
-	    t->applied <= v->overtaking || t->applied < v->shown ||
-	    t->applied <= v->ticket.applied ||
-	    seen_data_changed(f, t) <= v->ticket.applied)
+	    t->applied <= v->forwarded_index || t->applied < v->shown ||
+	    t->applied <= v->vector.applied ||
+	    seen_data_changed(f, t) <= v->vector.applied)
 		return (false);
-	v->shown = v->overtaking = t->applied;
+	v->shown = v->forwarded_index = t->applied;
 	host_view_invalidate(f, v);
 	return (true);
 }

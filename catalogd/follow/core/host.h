@@ -33,22 +33,24 @@ struct duration host_jitter(struct follow *, struct duration);
 
 /* --- Calls to the upstream server. --- */
 
-uint64_t host_call_pulse(
+uint64_t host_call_heartbeat(
     struct follow *, struct duration wait, struct duration deadline);
 uint64_t host_call_view(
-    struct follow *, struct cached_view *, const struct view_wish *);
-/* Make a small read with the view's token, for the rights in its ticket. */
+    struct follow *, struct cached_view *, const struct view_options *);
+/* Make a small read with the view's token, for the rights in its version
+ * vector. */
 uint64_t host_call_rights(
-    struct follow *, struct cached_view *, uint64_t floor);
+    struct follow *, struct cached_view *, uint64_t min_index);
 uint64_t host_call_confirmation(struct follow *, struct confirmation *);
 void host_call_cancel(struct follow *, uint64_t id); /* 0 is none */
 
 /* --- Views. --- */
 
-/* Bring the reply to the version of the ticket, and end the answers that were
- * cached from it if it changes. Returns false if the content is malformed. */
+/* Bring the reply to the version of the version vector, and end the answers
+ * that were cached from it if it changes. Returns false if the content is
+ * malformed. */
 bool host_view_apply(struct follow *, struct cached_view *,
-    const struct view_ticket *, struct slice content);
+    const struct version_vector *, struct slice content);
 /* Discard its replies, and end the answers that were cached from them. */
 void host_view_clear(struct follow *, struct cached_view *);
 /* End the answers that were cached from it. */
@@ -59,7 +61,7 @@ void host_view_free(struct follow *, struct cached_view *);
 /* --- The ends of a read, which has left its view. --- */
 
 struct view_answer {
-	bool is_overtaking; /* send the forwarded reply beside the view */
+	bool is_forwarded_reply; /* send the forwarded reply beside the view */
 	bool may_be_cached;
 	struct duration least_age; /* of a view that has rested */
 };

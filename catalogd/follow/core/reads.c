@@ -7,15 +7,15 @@
  *	3 confirm  ask the leader for its last entry: always for a default or a
  *		   consistent read, and for a stale one after a write has passed
  *		   through this agent
- *	4 refresh  wait until the view holds at that entry, and at each change
- *		   that was seen when the read began; after a rest, also for
- *		   its next reply
+ *	4 refresh  wait until the view is current at that entry, and at each
+ *		   change that was seen when the read began. If the view was
+ *		   suspended, also wait for its next reply
  *	5 answer   a stale read if the view is young enough; any other if the
  *		   leader has got as far as the view
  *
  * In an outage a stale read skips steps 3 and 4, but gets nothing older than
- * what this agent has shown for its request. It still waits while a server is
- * first asked to end a rest. All reads of a turn share one confirmation.
+ * what this agent has shown for its request. It still waits for one attempt to
+ * refresh a suspended view. All reads of a turn share one confirmation.
  *
  * Tests  tests/sim/views_sim.c
  */
@@ -52,7 +52,7 @@ later(uint64_t a, uint64_t b)
 static uint64_t
 entry_needed(const struct follow *f, const struct waiting_read *r)
 {
-	return (later(later(seen_changed(f, &r->view->ticket), r->view->shown),
+	return (later(later(seen_changed(f, &r->view->vector), r->view->shown),
 	    f->seen.placed_at[r->realm]));
 }
 
@@ -62,9 +62,9 @@ is_young_enough(
 {
 	struct instant heard = upstream_heard(f);
 
-	if (cached_view_has_rested(r->view) &&
-	    instant_before(r->view->rested_at, heard))
-		heard = r->view->rested_at;
+	if (cached_view_was_suspended(r->view) &&
+	    instant_before(r->view->suspended_at, heard))
+		heard = r->view->suspended_at;
 	return (heard.ns != 0 &&
 		(r->max_stale.ns <= 0 ||
 		    instant_since(now, heard).ns <= r->max_stale.ns));
@@ -91,15 +91,15 @@ next_of_stale(
 	const struct cached_view *v = r->view;
 
 	if (upstream_is_out(f)) {
-		if (cached_view_has_rested(v) && v->state == VIEW_REFRESHING)
+		if (cached_view_was_suspended(v) && v->state == VIEW_REFRESHING)
 			return (NEXT_WAIT);
-		if (later(v->ticket.applied, v->overtaking) < v->shown)
+		if (later(v->vector.applied, v->forwarded_index) < v->shown)
 			return (NEXT_FORWARD);
 	} else if (r->queue != NULL)
 		return (NEXT_WAIT);
 	else if (!r->is_confirmed)
 		return (NEXT_CONFIRM);
-	else if (cached_view_has_rested(v) || v->ticket.applied < r->needed)
+	else if (cached_view_was_suspended(v) || v->vector.applied < r->needed)
 		return (NEXT_REFRESH);
 	return (is_young_enough(f, r, now) ? NEXT_ANSWER : NEXT_FORWARD);
 }
@@ -107,7 +107,7 @@ next_of_stale(
 /* A follower may have applied an entry that the leader has yet to apply. If we
  * showed it, a later read at the leader could go back. */
 static bool
-is_ahead_of_leader(const struct follow *f, const struct view_ticket *t)
+is_ahead_of_leader(const struct follow *f, const struct version_vector *t)
 {
 	for (size_t i = 1; i < t->changes.count; i += 2)
 		if ((uint64_t)t->changes.items[i] > f->seen.confirmed)
@@ -125,12 +125,12 @@ next_of_fresh(const struct follow *f, const struct waiting_read *r)
 		return (NEXT_WAIT);
 	if (!r->is_confirmed)
 		return (NEXT_CONFIRM);
-	if (v->state == VIEW_OUTDATED || cached_view_has_rested(v) ||
-	    v->ticket.applied < r->needed)
+	if (v->state == VIEW_OUTDATED || cached_view_was_suspended(v) ||
+	    v->vector.applied < r->needed)
 		return (NEXT_REFRESH);
-	if (is_ahead_of_leader(f, &v->ticket))
+	if (is_ahead_of_leader(f, &v->vector))
 		return (NEXT_CONFIRM);
-	return (v->ticket.rules == f->seen.rules ? NEXT_ANSWER : NEXT_FORWARD);
+	return (v->vector.rules == f->seen.rules ? NEXT_ANSWER : NEXT_FORWARD);
 }
 
 static enum next_step
@@ -140,7 +140,7 @@ next_of(
 	if (is_unserved(f, r))
 		return (NEXT_FORWARD);
 	if (!cached_view_has_reply(r->view) ||
-	    r->view->ticket.meta.index <= r->min_index)
+	    r->view->vector.meta.index <= r->wait_index)
 		return (NEXT_WAIT);
 	return (r->mode == READ_STALE ? next_of_stale(f, r, now)
 				      : next_of_fresh(f, r));
@@ -154,12 +154,12 @@ static bool
 may_be_cached(
     const struct follow *f, const struct waiting_read *r, struct instant now)
 {
-	const struct view_ticket *t = &r->view->ticket;
+	const struct version_vector *t = &r->view->vector;
 
 	if (r->mode != READ_STALE)
 		return (t->applied >= seen_changed(f, t));
 	if (upstream_is_out(f))
-		return (!cached_view_has_rested(r->view));
+		return (!cached_view_was_suspended(r->view));
 	return (!seen_has_unplaced_writes(f, r->realm, now) &&
 		t->applied >= entry_needed(f, r));
 }
@@ -171,7 +171,7 @@ read_admit(const struct follow *f, const struct waiting_read *r,
 	if (r->mode != READ_STALE &&
 	    (upstream_is_out(f) || instant_before(now, f->unconfirmable_until)))
 		return (ADMIT_FORWARD);
-	if (r->mode != READ_STALE && r->min_index == 0 &&
+	if (r->mode != READ_STALE && r->wait_index == 0 &&
 	    (v == NULL || v->size <= LARGE_BYTES))
 		return (ADMIT_FORWARD);
 	if (v != NULL)
@@ -214,18 +214,18 @@ answer(struct follow *f, struct waiting_read *r, struct instant now)
 {
 	const struct cached_view *v = r->view;
 	const struct view_answer how = {
-		.is_overtaking =
-		    upstream_is_out(f) && v->overtaking > v->ticket.applied,
+		.is_forwarded_reply = upstream_is_out(f) &&
+				      v->forwarded_index > v->vector.applied,
 		.may_be_cached = may_be_cached(f, r, now),
-		.least_age = cached_view_has_rested(v)
-				 ? instant_since(now, v->rested_at)
+		.least_age = cached_view_was_suspended(v)
+				 ? instant_since(now, v->suspended_at)
 				 : SECONDS(0),
 	};
 
 	assert(cached_view_has_reply(v));
 	assert(r->mode == READ_STALE || r->is_confirmed);
-	assert(upstream_is_out(f) || v->ticket.applied >= r->needed);
-	assert(upstream_is_out(f) || !cached_view_has_rested(v));
+	assert(upstream_is_out(f) || v->vector.applied >= r->needed);
+	assert(upstream_is_out(f) || !cached_view_was_suspended(v));
 	read_leave(r);
 	host_read_answer(f, r, how);
 }
@@ -280,7 +280,7 @@ read_begin(struct follow *f, struct waiting_read *r, struct cached_view *v,
 	v->is_used = true;
 	v->unread_since = INSTANT_NEVER;
 	/* A caller with a higher index has it from elsewhere. */
-	if (v->state == VIEW_RESTING || r->min_index > v->ticket.meta.index)
+	if (v->state == VIEW_SUSPENDED || r->wait_index > v->vector.meta.index)
 		refresh(f, v, now);
 	step(f, r, now);
 }
@@ -288,7 +288,7 @@ read_begin(struct follow *f, struct waiting_read *r, struct cached_view *v,
 void
 read_wait_over(struct follow *f, struct waiting_read *r, struct instant now)
 {
-	r->min_index = 0;
+	r->wait_index = 0;
 	step(f, r, now);
 }
 
@@ -310,7 +310,7 @@ reads_rewind(struct cached_view *v)
 
 	TAILQ_FOREACH(r, &v->reads, entry) {
 		queue_set(r, NULL);
-		r->min_index = r->needed = 0;
+		r->wait_index = r->needed = 0;
 		r->is_dated = false;
 		r->is_confirmed &= r->mode == READ_STALE;
 	}
@@ -328,7 +328,7 @@ reads_forward(struct follow *f, struct cached_view *v)
 void
 confirmations_send(struct follow *f)
 {
-	bool is_wanted = !TAILQ_EMPTY(&f->unconfirmed) || f->doubt.is_due ||
+	bool is_wanted = !TAILQ_EMPTY(&f->unconfirmed) || f->log_check.is_due ||
 			 (f->wants_confirmation && !upstream_is_out(f));
 	struct confirmation *c;
 	struct waiting_read *r;
@@ -338,9 +338,9 @@ confirmations_send(struct follow *f)
 		return;
 	c = xcalloc(1, sizeof(*c));
 	c->owner = f;
-	c->doubted = f->doubt.is_due ? f->doubt.floor : 0;
-	c->is_consistent = f->doubt.is_due;
-	f->doubt.is_due = false;
+	c->expected_index = f->log_check.is_due ? f->log_check.min_index : 0;
+	c->is_consistent = f->log_check.is_due;
+	f->log_check.is_due = false;
 	TAILQ_INIT(&c->reads);
 	memcpy(c->writes, f->seen.writes, sizeof(c->writes));
 	while ((r = TAILQ_FIRST(&f->unconfirmed)) != NULL) {
@@ -369,8 +369,8 @@ confirm(struct follow *f, struct waiting_read *r, uint64_t applied)
 
 	if (r->version == v->version && v->state != VIEW_OUTDATED &&
 	    cached_view_has_reply(v) &&
-	    seen_changed(f, &v->ticket) <= v->ticket.applied)
-		v->ticket.applied = later(v->ticket.applied, applied);
+	    seen_changed(f, &v->vector) <= v->vector.applied)
+		v->vector.applied = later(v->vector.applied, applied);
 	if (!r->is_confirmed)
 		r->needed = later(r->needed, applied);
 	r->is_confirmed = true;
@@ -378,9 +378,10 @@ confirm(struct follow *f, struct waiting_read *r, uint64_t applied)
 
 void
 confirmation_succeed(struct follow *f, struct confirmation *c,
-    const struct view_ticket *t, struct instant now)
+    const struct version_vector *t, struct instant now)
 {
-	bool is_new_log = t->applied < c->doubted && t->meta.known_leader;
+	bool is_new_log =
+	    t->applied < c->expected_index && t->meta.known_leader;
 	struct waiting_read *r;
 
 	assert(c->call == 0);

@@ -1,14 +1,15 @@
 /*
- * The last indexes that servers have named in their tickets.
+ * The highest indexes that servers have named in their version vectors.
  *
- * For each bucket we remember the entry of its last change, and end the cached
- * answers that depend on it when a ticket names another. So httpd may send a
- * cached answer to a default read if it has outlived a confirmation that began
- * after the read.
+ * For each bucket we remember the entry of its last change, and invalidate the
+ * cached answers that depend on it when a vector names another. So httpd may
+ * send a cached answer to a default read if it has outlived a confirmation that
+ * began after the read.
  *
- * Reset  all is forgotten, and all views load again, when the servers have
- *	  another history, after a restore or in a new cluster, or when the
- *	  leader has lost entries, after a recovery by peers.json
+ * All is forgotten, and all views load again, in two cases. The servers have
+ * another history after a restore, or in a new cluster. And the leader may have
+ * lost entries after a recovery by peers.json.
+ *
  * Tests  tests/catalogd/seen_test.c, tests/sim/views_sim.c
  */
 #include <assert.h>
@@ -24,16 +25,17 @@ forget(struct follow *f)
 
 	memset(seen->changed, 0, sizeof(seen->changed));
 	memset(seen->placed_at, 0, sizeof(seen->placed_at));
-	seen->floor = seen->confirmed = seen->history = 0;
+	seen->applied = seen->confirmed = seen->history = 0;
 	f->upstream.missed = 0;
-	f->doubt = (struct doubt){ 0 };
+	f->log_check = (struct log_check){ 0 };
 	LIST_FOREACH(c, &f->confirmations, entry)
-		c->doubted = 0;
+		c->expected_index = 0;
 	host_bucket_raise(f, f->options.acl_bucket);
 }
 
-/* A ticket that was made before the known change may have been overtaken, so it
- * ends the cached answers, but views must still show that change. */
+/* Note the last change of a bucket as the leader names it. A vector that was
+ * made before the known change may only have been delayed. It invalidates the
+ * cached answers, but views must still show that change. */
 static void
 leaders_change_hear(
     struct follow *f, uint32_t bucket, uint64_t index, uint64_t applied)
@@ -46,8 +48,8 @@ leaders_change_hear(
 		*known = index;
 }
 
-/* Every ticket of the leader has the bucket of ACLs. Up to there, a follower
- * differs only if it names its snapshot. */
+/* Every version vector of the leader has the bucket of ACLs. Up to there, a
+ * follower differs only if it names its snapshot. */
 static void
 followers_change_hear(struct follow *f, uint32_t bucket, uint64_t index)
 {
@@ -59,7 +61,7 @@ followers_change_hear(struct follow *f, uint32_t bucket, uint64_t index)
 }
 
 static void
-ticket_note(struct follow *f, const struct view_ticket *t, bool is_leaders)
+vector_note(struct follow *f, const struct version_vector *t, bool is_leaders)
 {
 	struct seen *seen = &f->seen;
 
@@ -68,8 +70,8 @@ ticket_note(struct follow *f, const struct view_ticket *t, bool is_leaders)
 		seen->rules = t->rules;
 		host_bucket_raise(f, f->options.acl_bucket);
 	}
-	if (t->applied > seen->floor)
-		seen->floor = t->applied;
+	if (t->applied > seen->applied)
+		seen->applied = t->applied;
 	if (is_leaders && t->applied > seen->confirmed)
 		seen->confirmed = t->applied;
 	for (size_t i = 0; i < t->changes.count; i += 2) {
@@ -82,27 +84,28 @@ ticket_note(struct follow *f, const struct view_ticket *t, bool is_leaders)
 		else
 			followers_change_hear(f, bucket, index);
 	}
-	assert(seen->confirmed <= seen->floor);
+	assert(seen->confirmed <= seen->applied);
 }
 
 /* A follower may lag, so only the leader can take a change back, or bring back
  * an earlier history. A log gets its history with its first write. */
 bool
-seen_hear(struct follow *f, const struct view_ticket *t, enum speaker speaker,
-    struct instant now)
+seen_hear(struct follow *f, const struct version_vector *t,
+    enum speaker speaker, struct instant now)
 {
 	const struct seen *seen = &f->seen;
 	bool is_other = t->history != seen->history;
 	bool resets =
 	    speaker == FROM_NEW_LOG || (is_other && seen->history != 0);
 
-	if (is_other && speaker == FROM_ANY_SERVER && t->applied < seen->floor)
+	if (is_other && speaker == FROM_ANY_SERVER &&
+	    t->applied < seen->applied)
 		return (false);
 	if (resets)
 		forget(f);
-	ticket_note(f, t, speaker != FROM_ANY_SERVER);
+	vector_note(f, t, speaker != FROM_ANY_SERVER);
 	if (resets) {
-		host_history_replaced(f, seen->floor);
+		host_history_replaced(f, seen->applied);
 		cached_views_step(f, VIEW_ON_RESET, now);
 	}
 	return (resets);
@@ -110,7 +113,7 @@ seen_hear(struct follow *f, const struct view_ticket *t, enum speaker speaker,
 
 static uint64_t
 changed_except(
-    const struct seen *seen, const struct view_ticket *t, int64_t bucket)
+    const struct seen *seen, const struct version_vector *t, int64_t bucket)
 {
 	uint64_t last = 0;
 
@@ -122,13 +125,13 @@ changed_except(
 }
 
 uint64_t
-seen_changed(const struct follow *f, const struct view_ticket *t)
+seen_changed(const struct follow *f, const struct version_vector *t)
 {
 	return (changed_except(&f->seen, t, -1));
 }
 
 uint64_t
-seen_data_changed(const struct follow *f, const struct view_ticket *t)
+seen_data_changed(const struct follow *f, const struct version_vector *t)
 {
 	return (changed_except(&f->seen, t, f->options.acl_bucket));
 }

@@ -1,36 +1,39 @@
 /*
- * The upstream server: the first of the agent's list, which feeds all views.
- * One pulse is always open there. upstream_step() makes every transition:
+ * The state machine of the upstream server, which is the first of the agent's
+ * list and feeds all views. One call for a heartbeat is always open there.
+ * upstream_step() makes every transition:
  *
- *	IDLE     NEEDED         OPEN, without waiting for a pulse
- *	PROBING  PULSE          OPEN, and the views call it; BACKOFF if it is
- *				behind and another is yet to be tried
- *	OPEN     PULSE          BACKOFF if it is behind; PROBING if another is
- *				first, or if it has long been without a leader
- *	OPEN     FLOOR_MISSED   BACKOFF
- *	either   PULSE          IDLE if no view is left
- *	either   FAILED, LINK_LOST, PULSE_LATE
- *				BACKOFF
- *	either   UNSUPPORTED    PROBING; IDLE if the next lacks views too
+ *	IDLE     NEEDED            OPEN, without waiting for a heartbeat
+ *	PROBING  HEARTBEAT         OPEN, and the views call it; BACKOFF if it is
+ *				   behind and another is yet to be tried
+ *	OPEN     HEARTBEAT         BACKOFF if it is behind; PROBING if another
+ *				   is first, or if it has long had no leader
+ *	OPEN     MIN_INDEX_MISSED  BACKOFF
+ *	either   HEARTBEAT         IDLE if no view is left
+ *	either   FAILED, LINK_LOST, HEARTBEAT_LATE
+ *				   BACKOFF
+ *	either   UNSUPPORTED       PROBING; IDLE if the next lacks views too
  *	BACKOFF  TIMER, SIGN_OF_LIFE, WRITE_DONE
- *				PROBING
+ *				   PROBING
  *
- * Outage  begins when no current server has been heard for a second. Reads then
- *	   stop waiting for one: stale ones get what is known, with its age
- * Rest    without a leader all servers are behind. So after one round in vain
- *	   the agent stays where it is for a while
- * Tests   tests/sim/views_sim.c
+ * An outage begins when no current server has been heard for a second. Reads
+ * then stop waiting for one, and stale reads get what is known, with its age.
+ *
+ * Without a leader all servers are behind. So after the agent has tried each in
+ * vain, it stays with the last one for HOLD_DOWN.
+ *
+ * Tests  tests/sim/views_sim.c
  */
 #include <assert.h>
 
 #include "host.h"
 
-#define PULSE_WAIT SECONDS(2)
-#define PULSE_LATE SECONDS(2) /* what a reply may take beyond its wait */
+#define HEARTBEAT_WAIT SECONDS(2)
+#define HEARTBEAT_LATE SECONDS(2) /* what a reply may take beyond its wait */
 /* Longer than a planned restart of a daemon, and than an election after one. */
 #define GRACE		SECONDS(1)
-#define REST		SECONDS(3)
-#define RESPITE		SECONDS(2)
+#define HOLD_DOWN	SECONDS(3)
+#define WRITE_GRACE	SECONDS(2)
 #define CROWDED_TIMES	3
 #define RETRY_FIRST_MS	16U
 #define RETRY_DOUBLINGS 6U
@@ -42,13 +45,13 @@ bool
 upstream_is_out(const struct follow *f)
 {
 	return (f->upstream.outage != OUTAGE_NONE &&
-		f->upstream.respite_until.ns == 0);
+		f->upstream.write_grace_until.ns == 0);
 }
 
 bool
 upstream_has_leader(const struct follow *f)
 {
-	return (f->upstream.standing == STANDING_CURRENT &&
+	return (f->upstream.status == REPLICA_CURRENT &&
 		f->upstream.outage == OUTAGE_NONE);
 }
 
@@ -72,15 +75,16 @@ upstream_is_hopeless(const struct follow *f)
 /* --- Choosing and leaving a server. --- */
 
 static void
-pulse_ask(struct follow *f, struct duration wait)
+heartbeat_ask(struct follow *f, struct duration wait)
 {
 	struct upstream_server *u = &f->upstream;
 	/* If all servers are late, they may be greeting a crowd of agents. */
 	bool is_crowded = wait.ns == 0 && u->failures >= host_servers(f).count;
-	int64_t late = PULSE_LATE.ns * (is_crowded ? CROWDED_TIMES : 1);
+	int64_t late = HEARTBEAT_LATE.ns * (is_crowded ? CROWDED_TIMES : 1);
 
-	assert(u->pulse == 0);
-	u->pulse = host_call_pulse(f, wait, NANOSECONDS(wait.ns + late));
+	assert(u->heartbeat == 0);
+	u->heartbeat =
+	    host_call_heartbeat(f, wait, NANOSECONDS(wait.ns + late));
 }
 
 /* Cancel all calls to the server. */
@@ -89,8 +93,8 @@ leave(struct follow *f, struct instant now)
 {
 	struct upstream_server *u = &f->upstream;
 
-	host_call_cancel(f, u->pulse);
-	u->pulse = 0;
+	host_call_cancel(f, u->heartbeat);
+	u->heartbeat = 0;
 	u->state = UPSTREAM_BACKOFF;
 	confirmations_cancel(f);
 	cached_views_step(f, VIEW_ON_LEFT, now);
@@ -101,11 +105,11 @@ stop(struct follow *f)
 {
 	struct upstream_server *u = &f->upstream;
 
-	assert(u->pulse == 0);
+	assert(u->heartbeat == 0);
 	u->state = UPSTREAM_IDLE;
 	u->heard = u->overdue = NO_TIME;
 	u->silent_since = u->stale_since = INSTANT_NEVER;
-	u->standing = STANDING_LEADERLESS;
+	u->status = REPLICA_LEADERLESS;
 	u->failures = 0;
 }
 
@@ -156,7 +160,7 @@ choose(struct follow *f, enum upstream_state next, struct instant now)
 		host_upstream_choose(f);
 		f->upstream.state = next;
 		f->upstream.chosen_at = now;
-		pulse_ask(f, SECONDS(0));
+		heartbeat_ask(f, SECONDS(0));
 	}
 }
 
@@ -175,11 +179,11 @@ leave_for_better(struct follow *f, struct instant now)
 	size_t count = host_servers(f).count;
 
 	if (u->state == UPSTREAM_PROBING && u->failures + 1 >= count) {
-		u->rest_until = instant_add(now, REST);
+		u->hold_down_until = instant_add(now, HOLD_DOWN);
 		return (false);
 	}
 	if (u->state == UPSTREAM_OPEN &&
-	    (count < 2 || instant_before(now, u->rest_until)))
+	    (count < 2 || instant_before(now, u->hold_down_until)))
 		return (false);
 	host_upstream_demote(f, SLICE("the server lags"));
 	back_off(f, now);
@@ -188,18 +192,18 @@ leave_for_better(struct follow *f, struct instant now)
 
 /* --- What the server says. --- */
 
-/* Note a ticket. It says nothing of the age of an outdated view. */
+/* Note a version vector. It says nothing of the age of an outdated view. */
 static void
-hear(struct follow *f, const struct view_ticket *t, enum standing standing,
-    struct instant now)
+hear(struct follow *f, const struct version_vector *t,
+    enum replica_status status, struct instant now)
 {
 	struct upstream_server *u = &f->upstream;
 	int64_t lag = t->meta.last_contact.ns;
 
-	u->standing = standing;
+	u->status = status;
 	u->replied_at = now;
 	u->silent_since = INSTANT_NEVER;
-	u->stale_since = standing == STANDING_CURRENT
+	u->stale_since = status == REPLICA_CURRENT
 			     ? INSTANT_NEVER
 			     : instant_min(u->stale_since, now);
 	u->overdue = NO_TIME;
@@ -207,21 +211,22 @@ hear(struct follow *f, const struct view_ticket *t, enum standing standing,
 		return;
 	if (lag >= 0 && lag < now.ns - u->heard.ns)
 		u->heard.ns = now.ns - lag;
-	if (standing == STANDING_CURRENT)
+	if (status == REPLICA_CURRENT)
 		u->overdue = instant_add(
-		    now, NANOSECONDS(PULSE_WAIT.ns + PULSE_LATE.ns));
+		    now, NANOSECONDS(HEARTBEAT_WAIT.ns + HEARTBEAT_LATE.ns));
 }
 
 /* A server of release 13 or earlier does not say that it is behind, but it may
- * have missed a floor. */
-static enum standing
-standing_in_pulse(const struct upstream_server *u, const struct view_ticket *t)
+ * have missed a minimum index. */
+static enum replica_status
+status_in_heartbeat(
+    const struct upstream_server *u, const struct version_vector *t)
 {
 	if (t->is_behind && t->leader.size > 0)
-		return (STANDING_BEHIND);
+		return (REPLICA_BEHIND);
 	if (t->is_behind || !t->meta.known_leader)
-		return (STANDING_LEADERLESS);
-	return (t->applied < u->missed ? STANDING_BEHIND : STANDING_CURRENT);
+		return (REPLICA_LEADERLESS);
+	return (t->applied < u->missed ? REPLICA_BEHIND : REPLICA_CURRENT);
 }
 
 /* Returns true if the list has another first server. One that has long been
@@ -233,25 +238,26 @@ is_superseded(struct follow *f, struct instant now)
 	struct server_list servers;
 
 	if (u->outage == OUTAGE_LEADERLESS &&
-	    instant_since(now, u->chosen_at).ns > REST.ns)
+	    instant_since(now, u->chosen_at).ns > HOLD_DOWN.ns)
 		host_upstream_demote(f, SLICE("the server has no leader"));
 	servers = host_servers(f);
 	return (servers.count > 0 && !servers.first_is_upstream);
 }
 
 static void
-on_pulse(struct follow *f, const struct view_ticket *t, struct instant now)
+on_heartbeat(
+    struct follow *f, const struct version_vector *t, struct instant now)
 {
 	struct upstream_server *u = &f->upstream;
 	bool was_open = u->state == UPSTREAM_OPEN;
-	enum standing before = u->standing;
+	enum replica_status before = u->status;
 	bool is_catching_up;
 
 	(void)seen_hear(f, t, FROM_ANY_SERVER, now);
-	hear(f, t, standing_in_pulse(u, t), now);
+	hear(f, t, status_in_heartbeat(u, t), now);
 	/* Right after an election, each follower is behind for a moment. */
-	is_catching_up = was_open && before == STANDING_LEADERLESS &&
-			 u->standing == STANDING_BEHIND;
+	is_catching_up = was_open && before == REPLICA_LEADERLESS &&
+			 u->status == REPLICA_BEHIND;
 	if (was_open)
 		u->failures = 0;
 	if (f->view_count == 0) {
@@ -263,12 +269,12 @@ on_pulse(struct follow *f, const struct view_ticket *t, struct instant now)
 		move_to_first(f, now);
 	else {
 		u->state = UPSTREAM_OPEN;
-		pulse_ask(f, PULSE_WAIT);
+		heartbeat_ask(f, HEARTBEAT_WAIT);
 	}
 }
 
-/* Only pulses lead here, so a view that rests makes at most one call for each
- * of them. */
+/* Only heartbeats lead here, so a suspended view makes at most one call for
+ * each of them. */
 static void
 acl_change_tell(struct follow *f, struct instant now)
 {
@@ -280,45 +286,46 @@ acl_change_tell(struct follow *f, struct instant now)
 	cached_views_step(f, VIEW_ON_ACL, now);
 }
 
-/* Only a pulse shows that a server has caught up. */
+/* Only a heartbeat shows that a server has caught up. */
 static void
-on_reply(struct follow *f, const struct view_ticket *t, struct instant now)
+on_reply(struct follow *f, const struct version_vector *t, struct instant now)
 {
-	enum standing standing =
-	    t->meta.known_leader ? STANDING_CURRENT : STANDING_LEADERLESS;
+	enum replica_status status =
+	    t->meta.known_leader ? REPLICA_CURRENT : REPLICA_LEADERLESS;
 
-	if (f->upstream.standing == STANDING_BEHIND)
-		standing = STANDING_BEHIND;
-	hear(f, t, standing, now);
+	if (f->upstream.status == REPLICA_BEHIND)
+		status = REPLICA_BEHIND;
+	hear(f, t, status, now);
 }
 
 static void
-on_floor_missed(struct follow *f, struct upstream_input in, struct instant now)
+on_min_index_missed(
+    struct follow *f, struct upstream_input in, struct instant now)
 {
 	struct upstream_server *u = &f->upstream;
 	struct instant heard = u->heard;
 
-	if (!in.ticket->meta.known_leader) {
-		on_reply(f, in.ticket, now);
+	if (!in.vector->meta.known_leader) {
+		on_reply(f, in.vector, now);
 		return;
 	}
-	if (in.floor > u->missed)
-		u->missed = in.floor;
-	hear(f, in.ticket, STANDING_BEHIND, now);
+	if (in.min_index > u->missed)
+		u->missed = in.min_index;
+	hear(f, in.vector, REPLICA_BEHIND, now);
 	u->heard = heard;
 	(void)leave_for_better(f, now);
 }
 
 /* A server that answers other calls is busy, and leaving it would add work. */
 static void
-on_pulse_late(struct follow *f, struct instant now)
+on_heartbeat_late(struct follow *f, struct instant now)
 {
 	const struct slice why = SLICE("the server does not answer");
 	struct upstream_server *u = &f->upstream;
 
 	if (u->state == UPSTREAM_OPEN &&
-	    instant_since(now, u->replied_at).ns < PULSE_LATE.ns) {
-		pulse_ask(f, SECONDS(0));
+	    instant_since(now, u->replied_at).ns < HEARTBEAT_LATE.ns) {
+		heartbeat_ask(f, SECONDS(0));
 		return;
 	}
 	host_upstream_demote(f, why);
@@ -328,9 +335,9 @@ on_pulse_late(struct follow *f, struct instant now)
 /* A write has succeeded, so there is a leader, and the next read must wait for
  * a server that shows the write. */
 static void
-respite_begin(struct follow *f, struct instant now)
+write_grace_begin(struct follow *f, struct instant now)
 {
-	f->upstream.respite_until = instant_add(now, RESPITE);
+	f->upstream.write_grace_until = instant_add(now, WRITE_GRACE);
 	if (f->upstream.state == UPSTREAM_OPEN &&
 	    !host_servers(f).first_is_upstream)
 		move_to_first(f, now);
@@ -345,8 +352,8 @@ outage_at(const struct upstream_server *u, struct instant now)
 		return (OUTAGE_UNREACHABLE);
 	if (instant_before(now, instant_add(u->stale_since, GRACE)))
 		return (OUTAGE_NONE);
-	return (u->standing == STANDING_BEHIND ? OUTAGE_LAGGING
-					       : OUTAGE_LEADERLESS);
+	return (
+	    u->status == REPLICA_BEHIND ? OUTAGE_LAGGING : OUTAGE_LEADERLESS);
 }
 
 static struct instant
@@ -359,8 +366,9 @@ timer_of(const struct upstream_server *u)
 		at = instant_min(at, instant_add(u->silent_since, GRACE));
 	if (u->outage == OUTAGE_NONE)
 		at = instant_min(at, instant_add(u->stale_since, GRACE));
-	return (
-	    u->respite_until.ns != 0 ? instant_min(at, u->respite_until) : at);
+	return (u->write_grace_until.ns != 0
+		    ? instant_min(at, u->write_grace_until)
+		    : at);
 }
 
 static void
@@ -368,7 +376,7 @@ invariants_check(const struct follow *f)
 {
 	const struct upstream_server *u = &f->upstream;
 
-	assert((u->pulse != 0) ==
+	assert((u->heartbeat != 0) ==
 	       (u->state == UPSTREAM_PROBING || u->state == UPSTREAM_OPEN));
 	assert(u->state != UPSTREAM_IDLE || f->view_count == 0);
 	assert(u->state != UPSTREAM_IDLE || u->outage == OUTAGE_NONE);
@@ -386,8 +394,8 @@ settle(struct follow *f, enum upstream_state before, struct instant now)
 	bool was_out = upstream_is_out(f);
 
 	u->outage = outage_at(u, now);
-	if (!instant_before(now, u->respite_until))
-		u->respite_until = NO_TIME;
+	if (!instant_before(now, u->write_grace_until))
+		u->write_grace_until = NO_TIME;
 	invariants_check(f);
 	host_upstream_publish(f, timer_of(u));
 	if (before == UPSTREAM_PROBING && u->state == UPSTREAM_OPEN)
@@ -408,20 +416,20 @@ upstream_step(struct follow *f, struct upstream_input in, struct instant now)
 		if (before == UPSTREAM_IDLE)
 			choose(f, UPSTREAM_OPEN, now);
 		break;
-	case UPSTREAM_PULSE:
-		on_pulse(f, in.ticket, now);
+	case UPSTREAM_HEARTBEAT:
+		on_heartbeat(f, in.vector, now);
 		acl_change_tell(f, now);
 		break;
 	case UPSTREAM_REPLY:
 		assert(before == UPSTREAM_OPEN);
-		on_reply(f, in.ticket, now);
+		on_reply(f, in.vector, now);
 		break;
-	case UPSTREAM_FLOOR_MISSED:
+	case UPSTREAM_MIN_INDEX_MISSED:
 		assert(before == UPSTREAM_OPEN);
-		on_floor_missed(f, in, now);
+		on_min_index_missed(f, in, now);
 		break;
-	case UPSTREAM_PULSE_LATE:
-		on_pulse_late(f, now);
+	case UPSTREAM_HEARTBEAT_LATE:
+		on_heartbeat_late(f, now);
 		break;
 	case UPSTREAM_FAILED:
 		host_upstream_demote(f, in.why);
@@ -437,7 +445,7 @@ upstream_step(struct follow *f, struct upstream_input in, struct instant now)
 	case UPSTREAM_WRITE_DONE:
 	case UPSTREAM_SIGN_OF_LIFE:
 		if (in.event == UPSTREAM_WRITE_DONE && upstream_is_out(f))
-			respite_begin(f, now);
+			write_grace_begin(f, now);
 		u->has_sign_of_life = u->outage == OUTAGE_UNREACHABLE;
 		if (u->state == UPSTREAM_BACKOFF)
 			choose(f, UPSTREAM_PROBING, now);

@@ -26,7 +26,7 @@ def change(server):
     put(server, "app/key", number)
 
 
-def rest(stage, client, tokens):
+def suspension(stage, client, tokens):
     """the server stops feeding lists that nobody reads, but not a service"""
     server = stage.leader()
     change(server)
@@ -36,7 +36,7 @@ def rest(stage, client, tokens):
         same(get(client, path, token["SecretID"]).status, 200)
     soon(lambda: metric(server, "views_fed"), 1 + len(LISTS) * len(tokens))
     kept = metric(client, "views_kept")
-    wait_for("the lists rest", lambda: change(server) or metric(server, "views_fed") == 1, 60)
+    wait_for("the lists are suspended", lambda: change(server) or metric(server, "views_fed") == 1, 60)
     same(metric(client, "views_kept"), kept)
 
 
@@ -51,7 +51,7 @@ def refresh(stage, client, tokens):
 
 
 def rights(stage, client, tokens):
-    """a list that rests loses what its token may no longer read"""
+    """a suspended list loses what its token may no longer read"""
     server, (policy, _) = stage.leader(), tokens["narrowed"]
     before = metric(client, "views_kept_bytes")
     manage(server, "DELETE", "acl/token/" + tokens["deleted"][1]["AccessorID"])
@@ -62,16 +62,16 @@ def rights(stage, client, tokens):
 
 
 def outage(stage, client, tokens):
-    """without servers a list that rests answers with its age, but not beyond its rights"""
+    """without servers a suspended list answers with its age, but not beyond its rights"""
     server, secret = stage.leader(), tokens["forgotten"][1]["SecretID"]
     latest = get(server, LISTS[2]).json()[0]["ModifyIndex"]
     server.kill()
     wait_for("the outage", lambda: not has_leader(get(client, SERVICE)))
     for _ in range(2):
-        fed, rested = get(client, SERVICE), get(client, LISTS[2], secret)
-        assert not has_leader(rested)
-        assert rested.json()[0]["ModifyIndex"] < latest
-        assert age_of(rested) > age_of(fed), (age_of(rested), age_of(fed))
+        fed, suspended = get(client, SERVICE), get(client, LISTS[2], secret)
+        assert not has_leader(suspended)
+        assert suspended.json()[0]["ModifyIndex"] < latest
+        assert age_of(suspended) > age_of(fed), (age_of(suspended), age_of(fed))
     same(get(client, LISTS[2], tokens["narrowed"][1]["SecretID"]).status, 404)
     assert status_within(client, LISTS[2], 0.3, tokens["deleted"][1]["SecretID"]) != 200
     server.start()
@@ -84,7 +84,7 @@ def main():
         stage = views.Stage(f, multiplier=1, size=1)
         names = ("reading", "forgotten", "narrowed", "deleted")
         tokens = {name: stage.token(name, RULES) for name in names}
-        views.run(tap, f, (rest, refresh, rights, outage), stage, stage.client("c1"), tokens)
+        views.run(tap, f, (suspension, refresh, rights, outage), stage, stage.client("c1"), tokens)
 
 
 if __name__ == "__main__":
