@@ -16,7 +16,9 @@
 /* How long calls wait for the members of the last run. */
 #define LAN_WAIT SECONDS(2)
 #define WAN_WAIT MILLISECONDS(250)
-/* How long the end waits. The replacement repeats only a join. */
+/* How long a shutdown waits for open joins and keyring calls. The wait for
+ * joins is short, because the replacement repeats them; it does not repeat
+ * keyring calls. */
 #define JOIN_WAIT    MILLISECONDS(250)
 #define KEYRING_WAIT SECONDS(5)
 #define RESTART_WAIT SECONDS(3) /* for the servers to hear of a restart */

@@ -357,7 +357,8 @@ limiters_refuse_stored(struct catalogd *c, struct call *call,
 	return (true);
 }
 
-/* DNS answers are small, and a name must not fail for want of its cache. */
+/* dnsd may always cache, so that a limit on reads does not make names fail to
+ * resolve. Its answers are small. */
 bool
 limiters_bar_cache(struct catalogd *c, struct call *call)
 {

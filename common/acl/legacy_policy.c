@@ -50,7 +50,9 @@ access_pack(struct buf *out, const struct rights *rights,
 		    rights_allow(rights, resource, buf_slice(&longer), a))
 			most = a;
 	if (rule != NULL && rule->rule.name.size > name.size)
-		most = ACCESS_DENY; /* our sample does have a rule */
+		/* The longer name has a rule of its own, so it says nothing
+		 * about other names with this prefix. */
+		most = ACCESS_DENY;
 	buf_deinit(&longer);
 	pack_text(out, access_word(most));
 }

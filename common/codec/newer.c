@@ -13,7 +13,9 @@ static const struct newer rows[] = {
 
 #define ROW_COUNT COUNT_OF(rows)
 
-/* Workers read bodies too. */
+/* For each row, whether a request has used it without effect, and whether that
+ * was logged. These are atomic because worker threads also decode request
+ * bodies. */
 enum { UNSEEN, IGNORED, TOLD };
 static atomic_uchar states[ROW_COUNT];
 static atomic_uint untold;

@@ -1,10 +1,11 @@
 /*
- * Shows the keys that have changed but wait for a restart, as the condition
- * restart-awaited.
+ * Raises the condition restart-awaited, which lists the configuration keys that
+ * have changed but take effect only after a restart.
  *
  * Only the daemon that uses a key knows which value it runs with, so each
- * daemon shows its own keys. A key of several daemons is shown by the first of
- * them. healthd shows those of the launcher, which has no conditions.
+ * daemon shows its own keys. A key that several daemons use is shown by the
+ * first of them. healthd also shows the launcher's keys, because the launcher
+ * cannot raise conditions.
  *
  * Tests  tests/cluster/awaited_test.py
  */
@@ -13,8 +14,9 @@
 
 #include "daemon.h"
 
-/* Raises or clears the condition by d->config->changes. `of_launcher` is
- * `awaited` of struct configuration_state. */
+/* Raises or clears the condition according to d->config->changes. `of_launcher`
+ * lists the launcher's keys, and comes from `awaited` in struct
+ * configuration_state. */
 void awaited_show(const struct daemon *, struct slice of_launcher);
 
 #endif

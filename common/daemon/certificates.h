@@ -1,6 +1,6 @@
 /*
- * Keeps a daemon's TLS up to date: at its start, at a reload, and when the
- * files change.
+ * Loads a daemon's TLS certificates and keys at its start, at a reload, and
+ * whenever their files change.
  *
  * The reader of the configuration (configuration.h) checks the files, and gives
  * them only to the daemons that use TLS. The others learn just whether they are
@@ -21,27 +21,31 @@ struct daemon;
 struct tls;
 
 struct certificates {
-	struct buf copy; /* of the files in use, for each set of paths */
+	struct buf copy; /* the files in use, for each set of paths */
 	uint64_t paths;	 /* hash of their paths */
-	uint64_t seen;	 /* hash of the last reading, or of its error */
+	uint64_t seen;	 /* hash of the files as last read, or of the error */
 	bool is_settled; /* that reading was applied or reported */
 	struct edge_issued issued;
-	struct arena arena; /* of `issued` */
+	struct arena arena; /* holds `issued` */
 	struct buf merged;  /* for healthd: `copy` with what was issued */
-	struct tls *grpc;   /* owned; in httpd, whose `tls` is for HTTPS */
-	int64_t days_told[TLS_USE_COUNT]; /* of the last warning of expiry */
+	/* Owned. Only httpd has it, because its `tls` serves HTTPS. */
+	struct tls *grpc;
+	/* Marks the day of the last warning that a certificate expires. */
+	int64_t days_told[TLS_USE_COUNT];
 	bool is_started;
 	bool has_reader;
 	ev_timer look;
 	ev_io answered;
 };
 
-/* Load the files that this configuration names, replace `tls` of the daemon,
- * and watch them from now on. Returns false and *why if nothing was changed.
- * The first call must come before privsep_drop(). */
+/* Loads the files that this configuration names, replaces the daemon's `tls`,
+ * and watches the files from now on. On failure it changes nothing, and returns
+ * false with the reason in *why. The first call must come before
+ * privsep_drop(). */
 MUST_CHECK bool certificates_load(
     struct daemon *, const struct config *, struct buf *why);
-/* Use what auto_encrypt has obtained, together with the files. */
+/* Combines the certificate and CAs that auto_encrypt has obtained with the
+ * loaded files, and replaces the daemon's `tls`. */
 void certificates_issued(struct daemon *, const struct edge_issued *);
 
 #endif

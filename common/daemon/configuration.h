@@ -1,22 +1,24 @@
 /*
- * Asks a reader for the files of the configuration: the launcher, or under
- * systemd `proconsul daemon reader`.
+ * Fetches the configuration files for a daemon from a reader. The reader is the
+ * launcher, or `proconsul daemon reader` under systemd, or the keeper under
+ * supervisord. So only the reader has to be able to open these files. A daemon
+ * connects at its start, and keeps the connection for reloads.
  *
- * Only the reader has to be able to open these files. A daemon connects at its
- * start, and keeps the connection for reloads.
+ * Every request begins with the daemon's configuration_id(). The answer is a
+ * status byte and the descriptor of a file, which holds either the result (the
+ * "copy") or the reason why there is none. A request with nothing after the id
+ * gets a config_copy() of the files. In all others a byte of enum
+ * configuration_wish follows the id, and selects one of these:
  *
- * Protocol  a request is the daemon's configuration_id(); the answer is a
- *           status byte with a descriptor, whose file holds a copy
- *           (config_copy) or the reason why there is none
- * State     after the id comes a wish; the copy is a configuration_state.
- *           Readers of earlier releases refuse this
- * TLS       after the id come a wish and one or more sets of paths; the copy is
- *           a tls_files_copy() for each. Earlier releases know only one set
- * Files     after the id comes that wish; the copy is a byte of enum
- *           configuration_files, and a digest of the files as a be64
- * Reset     after the id come that wish and an index as a be64; the copy is the
- *           number of reset_file_take(). Only catalogd may ask
- * Find      see finding.h. Only gossipd may ask
+ * State  The copy is a configuration_state. Readers of earlier releases refuse
+ *        this request.
+ * TLS    The request goes on with one or more sets of paths, and the copy has a
+ *        tls_files_copy() for each. Earlier releases accept only one set.
+ * Files  The copy is a byte of enum configuration_files, and a digest of the
+ *        files as a be64.
+ * Reset  The request goes on with an index as a be64, and the copy is the
+ *        number from reset_file_take(). Only catalogd may ask.
+ * Find   finding.h describes this request. Only gossipd may ask.
  */
 #ifndef COMMON_CONFIGURATION_H
 #define COMMON_CONFIGURATION_H
@@ -33,33 +35,36 @@
 #define CONFIGURATION_WATCH_REFUSED	'R'
 #define CONFIGURATION_REQUEST_BYTES_MAX (5 * 4096)
 
-/* With this flag before the agent's, healthd reads a configuration_state from
- * standard input, prints why it would refuse it or that it passed, and ends. */
+/* If this flag precedes the agent's flags, healthd only checks a configuration.
+ * It reads a configuration_state from standard input, prints either why it
+ * would refuse it or CONFIGURATION_CHECK_PASSED, and exits. */
 #define CONFIGURATION_CHECK_FLAG   "-check"
 #define CONFIGURATION_CHECK_PASSED "passed"
 
+/* The kind of a request to the reader. */
 enum configuration_wish {
 	CONFIGURATION_TLS,
 	CONFIGURATION_TLS_CHECK, /* an empty copy if the files are usable */
-	CONFIGURATION_TLS_WATCH, /* answered with a status of its own */
+	CONFIGURATION_TLS_WATCH, /* answered with CONFIGURATION_WATCH_* */
 	CONFIGURATION_RESET,
-	CONFIGURATION_ACCEPTED, /* the state as it is */
+	CONFIGURATION_ACCEPTED, /* the state as last accepted */
 	CONFIGURATION_RELOAD,	/* the state after the files were read anew */
 	CONFIGURATION_FILES_WATCH, /* answered like CONFIGURATION_TLS_WATCH */
 	CONFIGURATION_FIND,
 };
 
 enum configuration_files {
-	FILES_ACCEPTED, /* at the last reload */
+	FILES_ACCEPTED, /* the files that the last reload accepted */
 	FILES_CHANGED,
-	FILES_GUARDED, /* changed in a key that decides who is let in */
+	FILES_GUARDED, /* changed in a key that controls access */
 };
 
 /*
- * The configuration that a reader has accepted last. Keys that need a restart
- * have the values of `base`. That is `files` as well, unless these change a key
- * on which several daemons must agree: then it stays what it was, until the
- * whole agent restarts.
+ * The configuration that a reader has accepted last. Keys that can be reloaded
+ * take their values from `files`, and keys that need a restart take them from
+ * `base`. The two are normally the same. But if the new files change a key on
+ * which several daemons must agree, `base` keeps the old files until the whole
+ * agent restarts.
  */
 struct configuration_state {
 	bool has_files;	    /* false until something is accepted */
@@ -74,37 +79,44 @@ struct configuration_state {
 uint64_t configuration_id(int argc, char **argv);
 /* Connects to the socket at this path. Returns -1 and errno on failure. */
 int configuration_connect(const char *path);
-/* Waits for the answer. ERR_NOT_FOUND: the reader has another id. ERR_REFUSED:
- * *why is what config_load() would say. */
+/* Asks for a copy of the files, and waits for the answer. Returns ERR_NOT_FOUND
+ * if the reader has another id, and ERR_IO if it does not answer. Returns
+ * ERR_REFUSED if it refuses the files; *why then has the error that
+ * config_load() would give. */
 MUST_CHECK enum err configuration_ask(
     int fd, uint64_t id, struct buf *copy, struct buf *why);
 
 void configuration_state_put(const struct configuration_state *, struct buf *);
-/* The result is lent by the bytes. */
+/* Decodes a state. The slices of the result point into the given bytes. */
 struct configuration_state configuration_state_of(struct slice);
-/* As config_load_copy(), for a daemon that starts. */
+/* Builds the configuration of a starting daemon from a state. It fails like
+ * config_load_copy(). */
 MUST_CHECK struct config *configuration_state_load(
     const struct configuration_state *, int argc, char **argv, struct buf *why);
 
-/* Append a set of paths of TLS files, with tls_min_version, on which it depends
- * whether they are usable. */
+/* Appends a set: the paths of one port's TLS files, and its tls_min_version.
+ * The version is included because it decides whether the files are usable. */
 void configuration_paths_put(const struct config_tls *, struct buf *);
-/* Take the first set off the front of several, and return its bytes. They lend
- * the texts of the struct. */
+/* Removes the first set from *sets, decodes it into the struct, and returns its
+ * bytes. The texts in the struct point into these bytes. */
 struct slice configuration_paths_next(struct slice *sets, struct config_tls *);
-/* Returns the sets of the ports with these TLS_BIT(), equal ones once. */
+/* Returns the sets of all ports whose TLS_BIT() is in `uses`, without
+ * duplicates. */
 struct buf configuration_sets(const struct config *, unsigned uses);
-/* Find the copy that belongs to a set. Returns false if `sets` lacks it. */
+/* Finds `set` in `sets`, and sets *copy to the copy at the same position in
+ * `copies`. Returns false if the set is not there. */
 bool configuration_sets_find(struct slice sets, struct slice copies,
     struct slice set, struct slice *copy);
 void configuration_request_put(
     uint64_t id, enum configuration_wish, struct slice sets, struct buf *);
-/* As configuration_ask(), for any request. */
+/* Like configuration_ask(), but sends any encoded request. */
 MUST_CHECK enum err configuration_request(
     int fd, struct slice request, struct buf *copy, struct buf *why);
-/* Send the request of a watch, unless that would block. */
+/* Sends a *_WATCH request without waiting for the answer. The request is
+ * dropped if sending would block. */
 void configuration_watch(int fd, struct slice request);
-/* Returns false if its answer has not come; otherwise fills *copy or *why. */
+/* Reads the answer to configuration_watch() into *copy or *why. Returns false
+ * if no answer has come yet. */
 MUST_CHECK bool configuration_watched(
     int fd, struct buf *copy, struct buf *why);
 

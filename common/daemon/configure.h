@@ -1,9 +1,11 @@
 /*
- * Gives a daemon its configuration. daemon.h has daemon_reload().
+ * Loads a daemon's configuration at its start and at each reload.
+ * daemon_reload() is declared in daemon.h.
  *
- * A daemon that has a reader starts with what was accepted last, and only a
- * reload makes the reader look at the files (configuration.h). While the last
- * reload stands refused, the metrics page has the reason.
+ * A daemon that has a reader (configuration.h) starts with the configuration
+ * that the reader accepted last. The reader takes up changed files only at a
+ * reload. If the last reload was refused, the daemon's metrics page shows the
+ * reason.
  */
 #ifndef COMMON_DAEMON_CONFIGURE_H
 #define COMMON_DAEMON_CONFIGURE_H
@@ -14,16 +16,17 @@
 void configure_connect(struct daemon *);
 /* Set d->config; fatal() on failure. */
 void configure_start(struct daemon *);
-/* Show a refusal from before our start, and the keys that wait for a restart,
- * once the metrics page is open. */
+/* Reports a reload that was refused before this daemon started, and the keys
+ * that wait for a restart. Call this once the metrics page is open. */
 void configure_show(struct daemon *);
-/* End the start with this error of the configuration, and say where it is. */
+/* Exits with this error in the configuration, and adds its place in the files
+ * if that is known. */
 void configure_fatal(const struct daemon *, struct buf *why)
     __attribute__((noreturn));
-/* Reload, and log a refusal. */
+/* Handles SIGHUP: reloads the configuration, and logs a refusal. */
 void configure_hang_up(struct daemon *);
-/* Take the result of a reload that another daemon has asked for. Returns false
- * if that was refused. */
+/* Applies the result of a reload that another daemon has requested. Returns
+ * false if that reload was refused. */
 bool configure_follow(struct daemon *);
 /* Returns whether the configuration in use is one that a reader has accepted.
  */

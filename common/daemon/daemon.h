@@ -1,31 +1,41 @@
 /*
- * The main program of all six daemons: the same steps at the start, then one
- * event loop, and one function that runs at the end of each of its turns.
+ * The main program of all six daemons. Each daemon is started as
  *
- *	config_load      flags and files, as `consul agent` reads them
- *	certificates     libssl and the files of TLS, where they are used
- *	spec->open       all that needs privileges: ports, keys, files
- *	privsep_drop     user, groups, no_new_privs, Landlock
- *	ipc, workers     the first threads, which are confined too
- *	privsep_lock     seccomp on every thread
- *	spec->start      timers, first requests
- *	loop             spec->turn at the end of every turn, then edges flush
- * Every daemon is started as
- *	NAME -run-dir DIR [flags of `consul agent`]
+ *     NAME -run-dir DIR [flags of `consul agent`]
  *
- * SIGTERM ends it when its work is done (drain.h); SIGINT is ignored, because a
- *terminal sends it to the launcher as well; SIGHUP reloads; SIGUSR1 writes its
- *metrics (metrics.h) to standard error, but makes gossipd leave the cluster. A
- *daemon that has a launcher obeys SIGTERM and SIGUSR1 only from there
- *(signals.h).
+ * and passes a struct daemon_spec to daemon_main(), which takes these steps:
  *
- * Exit status:
- *	0	stopped as asked
- *	1	cannot start; the reason is on standard error
- *	64	has left the cluster
- *	65	gives up: the whole agent must end
- *	66	must be restarted, for example because a reload needs privileges
- *		that it has dropped
+ *     configure_start  reads flags and files, as `consul agent` does
+ *     certificates     loads libssl and the TLS files, if they are used
+ *     spec->open       opens all that needs privileges: ports, keys, files
+ *     privsep_drop     sets the user, groups, no_new_privs and Landlock
+ *     edges, workers   starts the first threads, which are confined too
+ *     privsep_lock     installs seccomp on every thread
+ *     spec->start      starts timers and sends the first requests
+ *     event loop       calls spec->turn after each turn, then flushes edges
+ *
+ * healthd runs spec->open before it loads the certificates, so that its runner
+ * of scripts does not inherit the private key.
+ *
+ * A daemon handles these signals:
+ *
+ *     SIGTERM  ends it once its work is done (drain.h)
+ *     SIGINT   is ignored, because a terminal sends it to the launcher too
+ *     SIGHUP   reloads the configuration
+ *     SIGUSR1  writes its metrics (metrics.h) to standard error, but makes
+ *              gossipd leave the cluster
+ *
+ * If the daemon has a launcher, it obeys SIGTERM and SIGUSR1 only from the
+ * launcher or from `proconsul daemon` (signals.h).
+ *
+ * Its exit status is one of these:
+ *
+ *     0   it has stopped as asked
+ *     1   it cannot start, and the reason is on standard error
+ *     64  it has left the cluster
+ *     65  it gives up, and the whole agent must end
+ *     66  it must be restarted, for example because a reload needs
+ *         privileges that it has dropped
  */
 #ifndef COMMON_DAEMON_H
 #define COMMON_DAEMON_H
@@ -68,27 +78,30 @@ struct daemon {
 	char **argv; /* without -run-dir */
 	int exit_status;
 	int configuration; /* owned; see configuration.h; -1: no reader */
-	bool is_launched;  /* by `proconsul agent` */
+	bool is_launched;  /* started by `proconsul agent` */
 	int notify;	   /* owned; see notify_open() */
 	char path[128];
 	call_fn *handlers[METHOD_COUNT];
 };
 
+/* The settings and functions that a daemon passes to daemon_main(). */
 struct daemon_spec {
 	enum daemon_id id;
-	size_t state_size; /* zeroed before open */
+	size_t state_size; /* size of d->state, which starts zeroed */
 	bool has_workers;
 	void (*open)(struct daemon *); /* fatal() on failure */
 	void (*start)(struct daemon *);
 	void (*turn)(struct daemon *); /* may be NULL */
-	/* Can a reload apply this configuration? If not, returns false and
-	 * *why. May be NULL. */
+	/* Returns whether a reload can apply this configuration. If not, it
+	 * puts the reason into *why. May be NULL. */
 	bool (*check)(
 	    const struct daemon *, const struct config *, struct buf *why);
-	/* The new configuration is in d->config, the old one still valid. */
+	/* Called after a reload has put the new configuration into d->config.
+	 * `old` is valid until this function returns. May be NULL. */
 	void (*reload)(struct daemon *, const struct config *old);
-	/* Called after each turn once the daemon must end; see drain.h. NULL if
-	 * it has nothing to finish but its neighbours' calls. */
+	/* Called after each turn of a graceful shutdown, and returns how far
+	 * the daemon has come (drain.h). It is NULL if the daemon only has to
+	 * answer its neighbours' open calls. */
 	enum drain_state (*drain)(struct daemon *);
 	void (*stop)(struct daemon *); /* may be NULL; before exit */
 	void (*on_peer)(struct daemon *, struct edge *, bool is_up);
@@ -105,13 +118,14 @@ struct daemon_spec {
 int daemon_main(const struct daemon_spec *, int argc, char **argv);
 /* Leave the event loop at once, and exit with this status. */
 void daemon_stop(struct daemon *, int status);
-/* Begin the next turn without waiting for an event: for work that is done a
- * little in each turn. */
+/* Makes the next turn begin without waiting for an event. Use this for work
+ * that is done a little in each turn. */
 void daemon_turn_again(struct daemon *);
-/* Read the configuration again and call spec->reload. If it is invalid, the old
- * one stays, and this returns false and `why` in Consul's words. */
+/* Reads the configuration again and calls spec->reload. If the new one is
+ * invalid, the old one stays, and this returns false with Consul's error text
+ * in *why. */
 bool daemon_reload(struct daemon *, struct buf *why);
-/* RUN_DIR/name; lent until the next call. */
+/* Returns the path RUN_DIR/name, which is valid until the next call. */
 const char *daemon_run_path(struct daemon *, const char *name);
 
 #endif

@@ -8,8 +8,9 @@
 
 #include <stdint.h>
 
-/* Returns a bit for each capability that must be in the bounding set, or else
- * execve() of this file fails. Returns 0 if the file cannot be examined. */
+/* Returns the capabilities, one bit each, that must be in the bounding set for
+ * execve() of this file to succeed. Returns 0 if the file cannot be
+ * examined. */
 uint64_t file_capabilities_needed(const char *path);
 
 #endif

@@ -1,27 +1,31 @@
 /*
- * How gossipd gets the addresses for a line of cloud auto-join, without ever
- * having its credentials or being able to choose what is asked.
+ * The protocol by which gossipd gets the addresses for a line of cloud
+ * auto-join. A helper process, the finder, asks the cloud, so gossipd never has
+ * the credentials and cannot choose what is asked.
  *
- * 1. gossipd sends the wish CONFIGURATION_FIND to the reader (configuration.h),
- *    with a byte that is 1 for the WAN, the line's number among those that name
- *    a provider as a byte, and the writing end of a pipe. There is no answer.
- * 2. The reader starts a finder: by connecting to FINDING_SOCKET where systemd
- *    listens there, or else as a program. Its standard input gets one message:
- *    the line, with the pipe (proconsul/launcher/finder_start.h).
+ * 1. gossipd sends the request CONFIGURATION_FIND to the reader
+ *    (configuration.h). It carries a byte that is 1 for the WAN, a byte with
+ *    the line's number among those that name a provider, and the writing end
+ *    of a pipe. The reader does not answer.
+ * 2. The reader starts a finder. If systemd listens on FINDING_SOCKET, the
+ *    reader connects there; otherwise it runs the program itself. The finder
+ *    gets one message on its standard input, with the line and the pipe
+ *    (proconsul/launcher/finder_start.h).
  * 3. The finder writes a byte of enum finding, a text, any warnings and a NUL
- *    to the pipe, and ends. It also ends when gossipd closes the pipe.
+ *    to the pipe, and exits. It also exits when gossipd closes the pipe.
  */
 #ifndef COMMON_FINDING_H
 #define COMMON_FINDING_H
 
 #define FINDING_SOCKET	  "finder" /* in the run directory */
 #define FINDING_BYTES_MAX (4 << 20)
-/* Then gossipd gives up, and soon after the finder is killed. It has a shorter
- * limit of its own, but the C library's resolver may wait for ever. */
+/* After this many seconds gossipd gives up, and soon afterwards the finder is
+ * killed. The finder has a shorter timeout of its own, but the C library's
+ * resolver may wait for ever. */
 #define FINDING_S_MAX 65
 
-/* Begins each warning. A gossipd of an earlier release skips what follows the
- * last address, so it still understands this finder. */
+/* This byte begins each warning. A gossipd of an earlier release skips whatever
+ * follows the last address, so it still understands this finder. */
 #define FINDING_WARNING_MARK '\t'
 #define FINDING_WARNINGS_MAX 10 /* more than any provider gives */
 

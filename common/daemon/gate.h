@@ -1,6 +1,7 @@
 /*
- * Holds the calls that reach a daemon before it knows what its predecessor
- * knew. A gate of zeros is closed, and once open it stays so. Notices pass.
+ * Holds back the calls that reach a starting daemon until it has recovered the
+ * state of its predecessor. A gate of zeros is closed, and a gate that was
+ * opened stays open. Notices are never held.
  *
  * Memory  held calls count against the limits of their edge
  */
@@ -16,9 +17,10 @@ struct gate {
 	struct held_call *first, *last; /* in the arenas of their calls */
 };
 
-/* For spec->intercept. Returns whether the call is held. */
+/* Holds the call if the gate is closed, and returns whether it did. Call this
+ * from spec->intercept. */
 bool gate_hold(struct gate *, struct call *, const void *request);
-/* Pass the held calls to their handlers, in order. */
+/* Opens the gate, and passes the held calls to their handlers in order. */
 void gate_open(struct gate *, struct daemon *);
 
 #endif

@@ -1,14 +1,16 @@
 /*
- * Resets what a program inherits from its parent and can't work with.
+ * Resets the timers, signal settings and closed standard descriptors that a
+ * program may inherit from its parent, and that would break it.
  *
  * Tests  tests/cluster/inherited_test.py
  */
 #ifndef COMMON_DAEMON_INHERITED_H
 #define COMMON_DAEMON_INHERITED_H
 
-/* Call this first in main(). It stops timers, unblocks all signals, gives those
- * that we rely on their default action, and fills the places of standard
- * descriptors that are closed. Other signals stay ignored, as nohup wants. */
+/* Call this first in main(). It stops interval timers, unblocks all signals,
+ * and restores the default action of the signals that we rely on. Other ignored
+ * signals stay ignored, as nohup expects. It also opens a placeholder for each
+ * closed standard descriptor, so that no later file gets that number. */
 void inherited_reset(void);
 
 #endif

@@ -1,11 +1,13 @@
 /*
- * Reports to `proconsul daemon keeper`, which does for daemons of supervisord
- * what the launcher does for its children (proconsul/launcher/daemon_keeper.c).
+ * Registers a daemon with `proconsul daemon keeper`. The keeper does for
+ * daemons under supervisord what the launcher does for its children
+ * (proconsul/launcher/daemon_keeper.c).
  *
  * Protocol  $NOTIFY_SOCKET names KEEPER_SOCKET. A daemon sends KEEPER_START and
- *           its name there, with one end of a socket pair. The answer on that
- *           pair is the value for $WATCHDOG_USEC, with the held sockets
- *           (listen_given.h). The rest is as with systemd (notify.h)
+ *           its name there, with one end of a socket pair. The keeper answers
+ *           on that pair with the value for $WATCHDOG_USEC and the sockets that
+ *           it holds (listen_given.h). Later messages are the same as under
+ *           systemd (notify.h)
  */
 #ifndef COMMON_DAEMON_KEEPER_H
 #define COMMON_DAEMON_KEEPER_H
@@ -15,7 +17,8 @@
 #define KEEPER_SOCKET "keeper" /* in the run directory */
 #define KEEPER_START  "X_START="
 
-/* Wait some seconds for the keeper's answer; without one, warn and go on. */
+/* Sends KEEPER_START, and waits some seconds for the answer. If none comes, it
+ * logs a warning and the daemon starts without the keeper. */
 void keeper_join(enum daemon_id);
 
 #endif

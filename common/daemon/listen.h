@@ -21,8 +21,8 @@ int listen_udp(const char *address, int port, const char *what, bool is_mixed);
  * Make that an IPv4 address; leave any other as it is. */
 void listen_unmap(struct sockaddr_storage *peer);
 
-/* Could listen_tcp() or listen_udp() open this socket now? If not, ERR_REFUSED
- * and *why with their error text. */
+/* Checks whether listen_tcp() or listen_udp() could open this socket now. If
+ * not, returns ERR_REFUSED with their error text in *why. */
 MUST_CHECK enum err listen_look(const char *address, int port, const char *what,
     bool is_udp, bool is_mixed, struct buf *why);
 

@@ -1,11 +1,13 @@
 /*
- * Finds the moment at which a draining daemon stops taking clients.
+ * Chooses the moment at which a daemon that is shutting down (drain.h) stops
+ * accepting clients.
  *
- * From then on new clients wait in the kernel for the replacement, so that
- * pause must be short. The daemon first finishes what is under way while it
- * goes on serving, and then pauses to finish what has come meanwhile. If some
- * of that is slow, it serves again until this is done too, and then allows a
- * pause of twice the length. The last pause begins shortly before DRAIN_MAX.
+ * From that moment new clients wait in the kernel's backlog for the
+ * replacement, so the pause must be short. The daemon therefore goes on
+ * accepting while it finishes the work that is under way, and only then pauses
+ * to finish what has arrived meanwhile. If that takes too long, it accepts
+ * again until this work is done too, and then tries a pause that may last twice
+ * as long. The last pause begins shortly before DRAIN_MAX.
  *
  * Tests  tests/cluster/front_restart_test.py
  */
@@ -22,13 +24,15 @@ struct daemon;
 struct lull {
 	bool is_paused;		  /* the daemon takes no new clients */
 	struct instant since;	  /* the last change of is_paused */
-	struct duration patience; /* for one pause */
-	struct instant oldest;	  /* of the work in this turn; 0: none */
+	struct duration patience; /* how long a pause may last */
+	struct instant oldest;	  /* start of the oldest work; 0: none */
 };
 
-/* In each turn, report all unfinished work by the time at which it began. */
+/* Reports a piece of unfinished work by the time at which it began. Call this
+ * for all such work in each turn. */
 void lull_note(struct lull *, struct instant begun);
-/* Then set is_paused. Returns true if a pause has left no work. */
+/* Updates is_paused from the work that was reported in this turn. Returns true
+ * if the daemon has paused and no work is left, so that it may end. */
 bool lull_step(struct lull *, struct daemon *);
 
 #endif

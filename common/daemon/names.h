@@ -26,14 +26,15 @@ bool names_path(size_t file, char *out, size_t size);
 /* Load the modules, and remember the identity of each file. */
 void names_load(void);
 
-/* What the sandbox of the caller may read. */
+/* The files that the caller's sandbox may read. */
 enum names_reach {
 	NAMES_ALONE,	/* the paths of names_path() */
 	NAMES_WITH_ETC, /* those and all of /etc */
 };
 
-/* Returns whether, since names_load(), a file has come that the sandbox doesn't
- * allow, or the list of modules has been changed. */
+/* Returns whether the process must restart to resolve names correctly. That is
+ * so if, since names_load(), one of the files was created or replaced where the
+ * sandbox does not allow it, or /etc/nsswitch.conf has changed. */
 bool names_are_stale(enum names_reach);
 
 #endif

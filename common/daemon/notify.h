@@ -1,7 +1,7 @@
 /*
  * Notifies the service manager that we are ready, by systemd's protocol: a
- * datagram to the socket that $NOTIFY_SOCKET names. The launcher does the same
- * for its daemons.
+ * datagram to the socket that $NOTIFY_SOCKET names. Daemons notify their
+ * launcher in the same way.
  *
  * Source  sd_notify(3), sd_watchdog_enabled(3)
  */
@@ -14,11 +14,12 @@
 #include "common/base/err.h"
 
 /* Messages that only the launcher understands. */
-#define NOTIFY_RESTART "X_RESTART=1" /* SIGTERM not from the launcher */
+#define NOTIFY_RESTART "X_RESTART=1" /* another process has sent us SIGTERM */
 #define NOTIFY_LEFT    "X_LEFT=1"    /* gossipd has left the cluster */
 
-/* The service manager holds the descriptors of this message for our
- * replacement, or closes those that it holds (listen_given.h). */
+/* NOTIFY_STORE asks the service manager to hold the message's descriptors for
+ * our replacement. NOTIFY_RELEASE asks it to close those that it holds
+ * (listen_given.h). */
 #define NOTIFY_HELD_NAME "held"
 #define NOTIFY_STORE	 "FDSTORE=1\nFDNAME=" NOTIFY_HELD_NAME
 #define NOTIFY_RELEASE	 "FDSTOREREMOVE=1\nFDNAME=" NOTIFY_HELD_NAME
@@ -31,12 +32,12 @@ struct notify_message {
 	size_t fd_count;
 };
 
-/* Call this before privileges are dropped. Returns -1 if nobody waits for
- * notifications. */
+/* Returns a socket that is connected to $NOTIFY_SOCKET, or -1 if nobody waits
+ * for notifications. Call this before privileges are dropped. */
 int notify_open(void);
-/* How often to send "WATCHDOG=1", in seconds: half of the time after which the
- * service manager assumes that we hang. 0 if it does not watch us
- * (WATCHDOG_USEC is missing or meant for another process). */
+/* Returns how often to send "WATCHDOG=1", in seconds: half of the time after
+ * which the service manager assumes that we hang. Returns 0 if it does not
+ * watch us (WATCHDOG_USEC is missing or meant for another process). */
 double notify_watchdog_s(void);
 /* Send "WATCHDOG=1" or the like; does nothing for -1. The message is lost if
  * the receiver's queue is full, so a stopped launcher does not stop daemons. */

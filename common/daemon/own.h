@@ -14,10 +14,11 @@
 /* Open the file, folder or link of this name in `folder`, for fstat and
  * own_give() only. The caller closes it. -1 and errno on failure. */
 int own_open(int folder, const char *name, struct stat *);
-/* May the owner be changed? ERR_REFUSED and errno EMLINK if a file has a second
- * hard link: it may be somebody else's that was linked into this folder. */
+/* Checks whether it is safe to change the owner. Returns ERR_REFUSED with errno
+ * EMLINK if a file has a second hard link, because it may be somebody else's
+ * file that was linked into this folder. */
 MUST_CHECK enum err own_may_give(const struct stat *);
-/* Change the owner. Errors as of own_may_give(), or ERR_IO and errno. */
+/* Changes the owner. Fails like own_may_give(), or with ERR_IO and errno. */
 MUST_CHECK enum err own_give(int fd, const struct stat *, uid_t, gid_t);
 
 #endif

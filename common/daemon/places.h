@@ -3,17 +3,24 @@
  * user and are closed to others. Each error contains, in backquotes, the
  * command that corrects it, for root to run.
  *
- *	DATA and all above it    its user may enter, if the daemon is started as
- *	                         that user
- *	DATA/PART and all in it  its user may read and write; not mounted
- *	                         read-only. Without a launcher, it is that
- *	                         user's and closed to others, as are keys
- *	RUN/PEER                 catalogd's, 2710, the other end's group
- *	RUN/PEER/s               catalogd's, if the socket exists
- *	RUN/genpage              catalogd's, 2750, the group _proconsul
- *	RUN/metrics, RUN/powers  its user may write there, and owns the files
- *	                         that an earlier run of the daemon left
- *	configuration            its user may read it, if no launcher does
+ * DATA is the data directory, PART a folder in it that the daemon writes to,
+ * and RUN the run directory. These are the rules:
+ *
+ *     DATA and all above it    the daemon's user may enter them, if the
+ *                              daemon is started as that user
+ *     DATA/PART and all in it  the user may read and write them, and they are
+ *                              not mounted read-only. Without a launcher,
+ *                              PART also belongs to that user, and it and any
+ *                              keyring are closed to others
+ *     RUN/PEER                 belongs to catalogd and the peer's group, with
+ *                              mode 2710
+ *     RUN/PEER/s               belongs to catalogd, if the socket exists
+ *     RUN/genpage              belongs to catalogd and the group _proconsul,
+ *                              with mode 2750
+ *     RUN/metrics, RUN/powers  the user may write there, and owns the files
+ *                              that an earlier run of the daemon left
+ *     configuration            the user may read it, unless a reader
+ *                              (configuration.h) provides it
  *
  * The checks change nothing. `proconsul setup` makes the folders, and the
  * launcher, if it is root, changes the owner of what it finds
@@ -36,7 +43,8 @@ struct places {
 	bool is_launched;
 };
 
-/* ERR_REFUSED, and *why: the fault and the command that corrects it. */
+/* Checks the data and run directories. On a fault it returns ERR_REFUSED, and
+ * *why names the fault and the command that corrects it. */
 MUST_CHECK enum err places_check(
     const struct places *, const struct config *, struct buf *why);
 /* Check the files and folders of the configuration, before they are read. */
@@ -47,17 +55,19 @@ MUST_CHECK enum err places_check_configuration(
  * user, who needs them at the next start. */
 void places_hand_over(const struct places *, const struct config *);
 
-/* May the daemon's user enter this folder and all folders above it? */
+/* Checks that the daemon's user may enter this folder and all above it. */
 MUST_CHECK enum err places_check_way(
     const char *to, enum daemon_id, struct buf *why);
 
 /* A folder of the data directory, and the user who needs it. */
 struct places_part {
 	const char *path;
-	const char *tree; /* on which to advise `chown -R` */
+	const char *tree; /* the path for an advised `chown -R` */
 	uid_t uid;
 	gid_t gid;
-	bool may_be_open; /* to others; the launcher closes it, or warns */
+	/* True if the folder may be open to others, because the launcher closes
+	 * it or warns. */
+	bool may_be_open;
 };
 
 MUST_CHECK enum err places_check_part(
@@ -65,11 +75,13 @@ MUST_CHECK enum err places_check_part(
 /* Like places_check_part(), but check only what is in the folder. */
 MUST_CHECK enum err places_check_inside(
     const struct places_part *, struct buf *why);
-/* Append that `path` has another owner, and the command that corrects it. */
+/* Appends an error which says that `path` belongs to the wrong user `is`, and
+ * the command that corrects it. */
 void places_put_owner(
     const struct places_part *, const char *path, uid_t is, struct buf *out);
-/* The name of the i-th file that a daemon makes in RUN/metrics or RUN/powers,
- * for itself and its helpers; false after the last one. */
+/* places_file_name() gives the name of the i-th file that a daemon makes in
+ * RUN/metrics or RUN/powers, for itself and its helpers. It returns false after
+ * the last one. */
 #define PLACES_NAME_MAX 64
 
 bool places_file_name(enum daemon_id, size_t i, char out[PLACES_NAME_MAX]);

@@ -1,19 +1,22 @@
 /*
- * Privileges: the only place that may change users, Landlock or seccomp.
+ * Drops a process's privileges. No other code may change users or set up
+ * Landlock or seccomp. A daemon takes two steps:
  *
- * drop  become the user of wiring.h for good, without new privileges, not
- *       dumpable, and restricted by Landlock to the folders of wiring.h
- * lock  seccomp on every thread, after nanomsg has started its own
+ * drop  It becomes the user that wiring.h names, for good. It can gain no new
+ *       privileges, is not dumpable, and Landlock restricts it to the folders
+ *       that wiring.h lists.
+ * lock  It installs seccomp on every thread, after nanomsg has started its own
+ *       thread.
  *
  * The thread of the log (log_output.h) starts between the two, so that it has
  * no more privileges than its process.
  *
- * A daemon that may change users (as root, or with CAP_SETUID and CAP_SETGID)
- * becomes the user that wiring.h names. If the system has no such user (nothing
- * is installed yet), its uid and gid are PRIVSEP_UID_BASE + id, in the range
- * from which systemd takes its short-lived users. If it may not change users,
- * for example because systemd has started it as that very user, all daemons
- * keep theirs; everything else above still holds, and no capability is left.
+ * A daemon changes its user only if it may, that is, as root or with CAP_SETUID
+ * and CAP_SETGID. If the system lacks the user because nothing is installed
+ * yet, the uid and gid are PRIVSEP_UID_BASE + id, in the range from which
+ * systemd takes its short-lived users. A daemon that may not change users, for
+ * example because systemd has started it as the right one, keeps its user. All
+ * other restrictions still apply to it, and it keeps no capability.
  */
 #ifndef COMMON_PRIVSEP_H
 #define COMMON_PRIVSEP_H
@@ -28,26 +31,29 @@
 uid_t privsep_uid(enum daemon_id);
 gid_t privsep_gid(enum daemon_id);
 bool privsep_may_change_users(void);
-/* The group that may read the configuration, the generation page and the
- * metrics pages; Landlock then limits each daemon to those that wiring.h lists.
- * Returns our own group if we are not a member and may not change that. */
+/* Returns the group that may read the configuration, the generation page and
+ * the metrics pages; Landlock then limits each daemon to those that wiring.h
+ * lists. Returns our own group if we are not a member and may not change
+ * that. */
 gid_t privsep_page_gid(void);
 
-/* fatal() if the kernel has a mechanism but refuses it; if the kernel lacks
- * one, the log says so once. Before dropping anything, privsep_drop() records
- * the privileges that will remain (powers_record.h). */
+/* These take the two steps above. They call fatal() if the kernel has a
+ * mechanism but refuses it. If the kernel lacks a mechanism, they log that and
+ * go on. Before dropping anything, privsep_drop() records the privileges that
+ * will remain (powers_record.h). */
 void privsep_drop(enum daemon_id, const struct config *, const char *run_dir);
 void privsep_lock(enum daemon_id, const struct config *);
 
-/* For the launcher. If root has started it, it stays root, to be able to
- * restart each daemon; it keeps only the capabilities that daemons need at
- * their start, and its children cannot have others, except those of setcap(8)
- * on its own file. Then it starts the thread of the log. */
+/* Restricts the launcher, and then starts the thread of the log. A launcher
+ * that was started as root stays root, so that it can restart each daemon. It
+ * keeps only the capabilities that daemons need at their start. Its children
+ * cannot have others, except those that setcap(8) has given to its own file. */
 void privsep_bound_launcher(void);
-/* Get killed when our parent process dies, and exit if it is dead already. Only
- * for processes that the launcher or a helper has started: the kernel sends the
- * signal when the thread that started us ends, and a supervisor's thread, or a
- * shell, may end while we should go on. A change of users undoes this. */
+/* Makes the kernel kill this process when its parent dies, and exits if the
+ * parent is dead already. A change of users undoes this. Use it only in
+ * processes that the launcher or a helper has started. The kernel sends the
+ * signal when the thread that started us ends, and a supervisor's thread or a
+ * shell may end while we should go on. */
 void privsep_tie_to_parent(pid_t parent);
 
 /* For healthd's helpers (wiring.h, HELPERS). The runner only changes its user,
@@ -72,10 +78,11 @@ void privsep_drop_sidecar(void);
  * for memory and for the descriptors that are open. */
 void privsep_confine_reader(enum daemon_id);
 
-/* For the audit: the privileges that the tables and this configuration give to
- * a subject, independent of the caller's user. `subject` is a daemon's id, or
- * DAEMON_COUNT + a helper's id. `record` gets the lines of powers_record.h from
- * "landlock" on. */
+/* The privileges that the tables and the configuration give to a subject,
+ * whichever user asks. `proconsul audit` compares them with what runs.
+ * `subject` is a daemon's id, or DAEMON_COUNT + a helper's id.
+ * privsep_declare_record() appends the lines of powers_record.h from "landlock"
+ * on. */
 struct privsep_declared {
 	uid_t uid;
 	gid_t gid;

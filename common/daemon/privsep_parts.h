@@ -14,7 +14,7 @@ struct privsep_ids {
 };
 
 struct privsep_scope {
-	size_t id;		      /* of a program; see below */
+	size_t id;		      /* the program's number; see below */
 	const struct daemon_row *row; /* lent */
 	const struct config *config;  /* lent */
 	const char *run_dir;	      /* lent */
@@ -31,20 +31,24 @@ struct privsep_scope {
 /* Set when this process enters its sandbox, where it cannot be traced. */
 extern bool privsep_is_confined;
 
-/* The ids of the user of this name, or PRIVSEP_UID_BASE + number if the system
- * has no such user; our own ids if we may not change users. */
+/* Returns the ids of the user with this name, or PRIVSEP_UID_BASE + number if
+ * the system has no such user. If we may not change users, privsep_ids_of()
+ * returns our own ids instead, but privsep_ids_named() does not. */
 struct privsep_ids privsep_ids_of(const char *name, size_t number);
-struct privsep_ids privsep_ids_named(const char *, size_t); /* never our own */
+struct privsep_ids privsep_ids_named(const char *, size_t);
 gid_t privsep_page_gid_named(void);
-bool privsep_users_are_mapped(void); /* is there more than one user? */
+/* Returns whether there is more than one user. A container may have only
+ * one. */
+bool privsep_users_are_mapped(void);
 /* Become this user for good, if we may change users, and drop all
  * capabilities. Only those of `bounding` stay in the bounding set. Here and
  * below, a set has a bit for each capability. */
 void privsep_become(struct privsep_ids, bool has_page_group, uint64_t bounding);
-/* Drop all other capabilities from the bounding set, if we have CAP_SETPCAP. */
+/* Drops all capabilities but `kept` from the bounding set, if we have
+ * CAP_SETPCAP. */
 void privsep_bounding_keep(uint64_t kept);
-/* Drop all other capabilities from the remaining sets. For root, none stays
- * inheritable. */
+/* Drops all capabilities but `kept` from the permitted, effective and
+ * inheritable sets. For root, none stays inheritable. */
 void privsep_capabilities_keep(uint64_t kept);
 
 /* Make a Landlock ruleset for privsep_landlock_restrict(), and append its lines
@@ -54,7 +58,8 @@ int privsep_landlock_prepare(
     const struct privsep_scope *, bool is_ours, struct buf *record);
 void privsep_landlock_restrict(int ruleset);
 
-/* `reaches_out`: allow also the calls marked `r` in privsep_calls.h. */
+/* Installs the program's seccomp filter on every thread. If `reaches_out` is
+ * true, the filter also allows the calls marked `r` in privsep_calls.h. */
 void privsep_seccomp(size_t program, bool reaches_out);
 /* Returns the filter that privsep_seccomp() installs on an architecture
  * (SCMP_ARCH_*). The caller releases it. */
@@ -62,10 +67,11 @@ scmp_filter_ctx privsep_seccomp_filter(
     uint32_t architecture, size_t program, bool reaches_out);
 void privsep_seccomp_put(size_t program, bool reaches_out, struct buf *record);
 
-/* `is_late` selects the limits that must wait until all threads are started. */
+/* Sets the program's resource limits. `is_late` selects those that must wait
+ * until all threads are started. */
 void privsep_limits_set(size_t program, bool is_late);
-/* Append the limits to the record: those that will be in force, and those that
- * the table declares. */
+/* These append resource limits to the record. The first appends the limits that
+ * will be in force, and the second those that the table declares. */
 void privsep_limits_put(size_t program, struct buf *record);
 void privsep_limits_declare(size_t program, struct buf *record);
 

@@ -13,13 +13,15 @@
 
 #define REFUSING_LASTS SECONDS(10) /* after the last refusal */
 
-/* One for each setting. It begins zeroed, and must outlast the event loop. */
+/* The state for one setting. It starts zeroed, and must outlive the event
+ * loop. */
 struct refusing {
 	const char *setting; /* a constant */
 	ev_timer end;
 };
 
-/* The limit with this key has refused something just now. */
+/* Reports that the limit named `setting` has just refused something. The
+ * condition stays raised for REFUSING_LASTS from now. */
 void refusing_note(struct refusing *, struct ev_loop *, const char *setting);
 
 #endif

@@ -1,14 +1,16 @@
 /*
- * Carries the conditions of a server's daemons (condition.h) through catalogd
- * to raftd, which tells their kinds to every agent that asks for
- * Status.RaftStats, and their causes to servers. So they need no leader, and
- * those of raftd no catalogd.
+ * Passes the conditions of a server's daemons (condition.h) through catalogd to
+ * raftd. In its reply to Status.RaftStats, raftd tells every agent their kinds,
+ * and tells servers their causes too. So conditions can be read without a
+ * leader, and those of raftd even without catalogd.
  *
- * Each notice has the sender's whole list. A list is forgotten with its sender,
- * and sent again to a new peer. A daemon that raises nothing sends nothing.
+ * Each notice has the sender's whole list. The receiver forgets a list when its
+ * sender goes away, and the sender repeats its list for a new peer. A daemon
+ * that has never raised a condition sends nothing.
  *
- * The conditions of proxies and refused registrations are not carried: they
- * name services, and one service must not make `status` fail at every agent.
+ * The conditions of proxies and of refused registrations are not passed on.
+ * They concern single services, and one service must not make `status` fail at
+ * every agent.
  *
  * Tests  tests/cluster/conditions_test.py
  */
@@ -23,11 +25,13 @@ struct status_raised;
 call_fn on_conditions; /* Edge.Conditions */
 /* Returns false for a condition that stays at its agent. */
 bool relay_carries(const struct status_fault *);
-/* Call this when the peer of an edge has come or gone. */
+/* Forgets this peer's list, and marks our own to be sent again. Call this when
+ * the peer of an edge has come or gone. */
 void relay_forget(enum daemon_id peer);
-/* End a turn: pass on what has changed. */
+/* Sends the list on if it has changed. Call this at the end of each turn. */
 void relay_turn(struct daemon *);
-/* Get this daemon's conditions and those that it has heard; in the arena. */
+/* Collects this daemon's conditions and those that its peers have sent, as far
+ * as relay_carries() them. The result is allocated in the arena. */
 void relay_gather(struct arena *, struct status_raised *out);
 
 #endif

@@ -5,8 +5,8 @@
  * catalogd cannot open a file that is made while it runs, so it asks the reader
  * of the configuration (configuration.h), which answers with the number only.
  *
- * Trust   the file counts if it belongs to root or to the owner of the data
- *         directory, is no link, and not everybody may write it
+ * Trust   the file is accepted only if it belongs to root or to the owner of
+ *         the data directory, is not a link, and is not world-writable
  * Source  docs/consul/acl.md 2
  * Tests   tests/cluster/acl_store_test.py, tests/compat/acl_objects.py
  */

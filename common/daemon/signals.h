@@ -1,5 +1,5 @@
 /*
- * SIGTERM and SIGUSR1 of a daemon.
+ * Decides by their sender whether a daemon obeys SIGTERM and SIGUSR1.
  *
  * Supervisors send signals to all processes of an agent at once (KillMode= of
  * systemd, stopasgroup of supervisord, dumb-init), but only the launcher knows

@@ -11,7 +11,8 @@
 
 #include "common/base/wiring.h"
 
-/* Returns a descriptor to close when the daemon is ready, or -1. */
+/* Takes the lock. Returns a descriptor, which the caller closes when the daemon
+ * is ready, or -1. */
 int starting_begin(const char *run_dir, enum daemon_id);
 bool starting_is_under_way(const char *run_dir, enum daemon_id);
 

@@ -32,7 +32,8 @@ struct worker *worker_new(struct ev_loop *);
 /* Queue a job. It cannot be cancelled, and is lent until `done` is called. */
 void worker_add(struct worker *, struct job *);
 /* Call `run` once for each index below `count`, in this thread and in the idle
- * workers, and return when all calls have. A busy worker is not waited for. */
+ * workers, and return when all these calls have finished. A busy worker is not
+ * waited for. */
 void worker_share(struct worker *const[WORKER_COUNT],
     void (*run)(void *arg, size_t index), void *arg, size_t count);
 

@@ -1,14 +1,16 @@
 /*
- * The generation page: counters by which httpd and dnsd know whether a cached
- * answer is still valid.
+ * The generation page is a page of shared memory with counters, by which httpd
+ * and dnsd know whether a cached answer is still valid.
  *
- * catalogd writes the page; httpd and dnsd map it read only. It holds no data.
- * A cached answer carries stamps (bucket, generation), and may be used again
- * while every stamped bucket has the same generation, the epoch is the same,
- * and the page is trusted. catalogd raises the counters while it applies an
- * entry, before anyone is told that the write is done. On an agent that does
- * not lead, it also raises them when a server tells it of a change
- * (catalogd/follow/core/seen.c).
+ * catalogd writes the page, and httpd and dnsd map it read only. It holds no
+ * data. Everything that can change is hashed to a bucket, and each bucket has a
+ * counter, its generation. A cached answer carries stamps, which are pairs of a
+ * bucket and its generation. The answer may be used again while those
+ * generations and the page's epoch are unchanged, and the page is trusted.
+ *
+ * catalogd raises the counters while it applies an entry, before anyone is told
+ * that the write is done. On an agent that does not lead, it also raises them
+ * when a server tells it of a change (catalogd/follow/core/seen.c).
  */
 #ifndef COMMON_GENPAGE_H
 #define COMMON_GENPAGE_H
@@ -18,17 +20,18 @@
 #include "common/base/err.h"
 
 #define GENPAGE_BUCKETS 8192U
-/* Below the run folder. The page has its own folder, so that Landlock can allow
- * it before catalogd has made the file. */
+/* The page's path in the run folder. It has its own folder, so that Landlock
+ * can allow it before catalogd has made the file. */
 #define GENPAGE_FILE "genpage/page"
 
 struct genpage; /* a mapped page */
 
 #define INSTANT_NONE ((struct instant){ 0 })
 
-/* Things whose changes are counted. Together with a key this gives the bucket:
- * a KV key, the first part of a KV path (with its "/"), or a service or node
- * name in lower case; empty for a whole table. */
+/* The kinds of things whose changes are counted. A kind and a key together
+ * select a bucket. The key is a KV key, the first part of a KV path with its
+ * "/", or the name of a service or node in lower case. It is empty for a whole
+ * table. */
 enum gen_kind {
 	GEN_KV_KEY,
 	GEN_KV_TOP,
@@ -44,7 +47,7 @@ enum gen_kind {
 	GEN_COORDINATES_TABLE,
 	GEN_CA,		   /* the roots and the configuration of Connect's CA */
 	GEN_ENTRIES_TABLE, /* configuration entries */
-	GEN_LEADER,	   /* who leads, or that nobody does */
+	GEN_LEADER,	   /* the leader, or that there is none */
 	GEN_QUERIES_TABLE, /* prepared queries */
 	/* These take no key, and share their buckets with nothing. */
 	GEN_ACL,  /* the rights of any token that exists */
@@ -52,48 +55,56 @@ enum gen_kind {
 	GEN_TOLD_ACL,	   /* the rights of any token at the servers */
 	GEN_WROTE_CATALOG, /* a write has passed through this agent */
 	GEN_WROTE_KEYS,
-	GEN_ALL_TOKENS, /* a policy, a role, or else what many tokens share */
-	/* One view of a client agent. It shares buckets only with others. */
+	GEN_ALL_TOKENS, /* policies, roles and all else that tokens share */
+	/* One view of a client agent. Views share no bucket with the state. */
 	GEN_VIEW,
-	/* One token, by its secret. It has the buckets of views, since only
-	 * servers have tokens in their state. */
+	/* One token, by its secret. Tokens reuse the buckets of views, because
+	 * only servers have tokens in their state. */
 	GEN_TOKEN,
 };
 
-/* Agents name buckets to each other, so all builds must compute the same. */
+/* Returns the bucket for a kind and a key. Agents send bucket numbers to each
+ * other, so all builds must compute the same ones. */
 uint32_t genpage_bucket(enum gen_kind, struct slice key);
 /* Returns whether the bucket counts changes of the replicated state. */
 bool genpage_is_of_state(uint32_t bucket);
 
-/* Buckets for a Views.Check. Starts as zeroes; free `list`. */
+/* A set of buckets to name in a Views.Check. It starts as zeroes, and its owner
+ * frees `list`. */
 struct bucket_set {
 	uint8_t has[GENPAGE_BUCKETS / 8];
-	struct buf list; /* int64_t */
+	struct buf list; /* the buckets, each an int64_t */
 };
 
-/* Add a bucket, unless it is there or is not of the state. */
+/* Adds a bucket, unless it is in the set or does not count changes of the
+ * replicated state. */
 void bucket_set_add(struct bucket_set *, uint32_t bucket);
-/* Returns whether the set has all that bucket_set_add() would add. */
+/* Returns true if bucket_set_add() would not change the set. */
 bool bucket_set_covers(const struct bucket_set *, uint32_t bucket);
 
-/* Writer: create the file (mode 0640) or reuse an existing one, with a new
- * epoch; readers do not trust it yet. fatal() on failure. */
+/* For the writer: creates the file (mode 0640) or reuses an existing one, and
+ * gives the page a new epoch. Readers do not trust it yet. Calls fatal() on
+ * failure. */
 struct genpage *genpage_create(const char *path);
 void genpage_raise(struct genpage *, uint32_t bucket);
-void genpage_raise_all(struct genpage *); /* no cached answer is valid */
+/* Gives the page a new epoch, which invalidates every cached answer, and
+ * withdraws the trust in it. */
+void genpage_raise_all(struct genpage *);
 uint64_t genpage_generation(const struct genpage *, uint32_t bucket);
-/* Until when readers may trust the page; INSTANT_NEVER if this server is the
- * only voter, so that no other server can accept a write. */
+/* Sets the time until which readers may trust the page. It is INSTANT_NEVER if
+ * this server is the only voter, because no other server can then accept a
+ * write. */
 void genpage_trust(struct genpage *, struct instant until);
-/* On a follower or a client: when the leader was last heard. Readers may then
- * use cached answers for requests that allow stale results, and report their
- * age. INSTANT_NONE: they may not. */
+/* On a follower or a client, records when the leader was last heard. Readers
+ * may then use cached answers for requests that allow stale results, and report
+ * their age. INSTANT_NONE forbids that. */
 void genpage_contact(struct genpage *, struct instant heard);
-/* On a client: changes are told at once, so until the next heartbeat is overdue
- * answers have no age. */
+/* On a client, sets the time at which the server's next heartbeat is overdue.
+ * Until then genpage_age() returns 0, because the server reports each change at
+ * once. */
 void genpage_expect(struct genpage *, struct instant overdue);
 
-/* Reader: returns NULL if the page can't be mapped (yet). */
+/* For readers: maps the page. Returns NULL if it cannot be mapped (yet). */
 struct genpage *genpage_open(const char *path);
 uint64_t genpage_epoch(const struct genpage *);
 bool genpage_is_trusted(const struct genpage *, struct instant now);

@@ -16,9 +16,10 @@
  * notices the end of a connection, and completes messages that come in parts.
  * In a program without our recvmsg(), it also receives every message.
  *
- * A connecting socket is given only one message at a time. nanomsg keeps what
- * it has read ahead when a connection ends, and takes it for the start of the
- * next one. It would then refuse the greeting of every later catalogd.
+ * On the connection to catalogd, our recvmsg() gives nanomsg only one message
+ * at a time. Otherwise nanomsg would keep the bytes that it has read ahead when
+ * a connection ends, and take them for the start of the next one. It would then
+ * refuse the greeting of every later catalogd.
  *
  * Threads  nanomsg calls recvmsg(), connect() and close() from its own thread
  *          or the loop's, while it holds the lock of the edge's socket
@@ -43,46 +44,57 @@ struct direct {
 	/* An epoll set, which becomes readable when something new has come for
 	 * the socket or its connection. */
 	int bell;
-	bool has_rung;	   /* since the last nn_recv() */
+	bool has_rung;	   /* the bell has rung since the last nn_recv() */
 	bool is_filled;	   /* the last nn_recv() was given a filler */
-	bool has_received; /* a message, since the bell has last rung */
-	bool is_drained;   /* likewise, a read has found few bytes */
-	bool was_reset;	   /* the bell, since a read has last found none */
+	bool has_received; /* a message has come since the last ring */
+	/* A read since the last ring was short, so the connection is probably
+	 * empty. */
+	bool is_drained;
+	/* The bell's events were cleared, and no read has found the connection
+	 * empty since then. */
+	bool was_reset;
 };
 
-/* A socket that will connect names its `path`, which is lent; else NULL. Only
- * the last such socket of a process gets fillers. */
+/* Sets up the bell for a nanomsg socket. `path` is lent, and names the socket
+ * file if the socket will connect, or is NULL if it will bind. Of the
+ * connecting sockets of a process, only the last one gets fillers. */
 void direct_init(struct direct *, int socket, int receive_fd, const char *path);
 void direct_deinit(struct direct *, const char *path); /* after nn_close() */
-/* Call this when `bell` is readable. It may ring only once for what has come,
- * so go on to call direct_receive(), now or later, until that fails. */
+/* Call this when `bell` is readable. The bell may ring only once for several
+ * messages, so call direct_receive() afterwards, now or later, until it
+ * fails. */
 void direct_listen(struct direct *);
-/* Returns the size of the next message, which is for nn_freemsg(), or -1. */
+/* Receives the next message, which the caller frees with nn_freemsg(). Returns
+ * its size, or -1 if there is none. */
 int direct_receive(struct direct *, void **message);
 
 /* --- For the functions that replace libc's. --- */
 
-/* How far the bytes of one connection have come; all zero at its start. */
+/* The position of one connection in nanomsg's wire format. It is all zeros when
+ * the connection starts. */
 struct transport {
-	uint64_t body_left; /* of the message being received */
+	uint64_t body_left; /* bytes of the current message still to come */
 	uint8_t head_size;
 	bool has_greeted;
-	bool is_watched; /* by a bell */
+	bool is_watched; /* the connection was added to a bell */
 	uint8_t head[TRANSPORT_HEAD_SIZE];
 };
 
-/* Parse received bytes as nanomsg will; returns their fault, or NULL. */
+/* Parses received bytes as nanomsg will. Returns a text that says what is wrong
+ * with them, or NULL if they are valid. */
 const char *transport_follow(struct transport *, const uint8_t *, size_t size);
-/* recvmsg(), which fails with EAGAIN at once if the bell makes it needless. */
+/* Reads like recvmsg(). If the connection is probably empty and the bell will
+ * report any further bytes, it fails with EAGAIN and saves the system call. */
 ssize_t transport_read(
     const struct transport *, int fd, struct msghdr *, int flags);
-/* Call this when that has failed. Returns the size of the filler that it
- * has put into the message, or else -1 with errno unchanged. */
+/* Puts a filler into the message after transport_read() has failed. Returns the
+ * filler's size, or -1 with errno unchanged if none may be given now. */
 ssize_t transport_fill(struct transport *, int fd, struct msghdr *);
 
-/* A daemon that connects to catalogd replaces three functions, by
- * DIRECT_REPLACE_LIBC in a file of its own: in the library of common/, they
- * would get into every program. catalogd has its own (ipc_guard.h). */
+/* These replace three functions of libc in a daemon that connects to catalogd.
+ * The daemon expands DIRECT_REPLACE_LIBC in one of its own files, because
+ * definitions in the library of common/ would get into every program. catalogd
+ * has its own replacements (ipc_guard.h). */
 ssize_t direct_recvmsg(int fd, struct msghdr *, int flags);
 int direct_connect(int fd, const struct sockaddr *, socklen_t);
 int direct_close(int fd);
@@ -101,8 +113,9 @@ int direct_close(int fd);
 		return (direct_close(fd));                             \
 	}
 
-/* Calls the function that ours replaces. ThreadSanitizer must see descriptors
- * come and go, or it takes two with the same number for one. */
+/* Calls the original of a function that we replace. Under ThreadSanitizer the
+ * call goes through its interceptor. It must see descriptors being opened and
+ * closed, or it confuses two that have had the same number. */
 #ifdef __SANITIZE_THREAD__
 int __interceptor_accept4(int, struct sockaddr *, socklen_t *, int);
 int __interceptor_connect(int, const struct sockaddr *, socklen_t);

@@ -32,7 +32,7 @@ enum frame_kind {
 	FRAME_PART,  /* payload: bytes of the reply */
 	/* A planned end (ipc_close.c): */
 	FRAME_CLOSING,	/* keep new requests for my replacement */
-	FRAME_HOLDING,	/* I do */
+	FRAME_HOLDING,	/* I keep them from now on */
 	FRAME_GOODBYE,	/* nothing follows */
 	FRAME_FAREWELL, /* I have all that you sent */
 	FRAME_KIND_COUNT
@@ -49,7 +49,7 @@ struct batch_head {
 };
 
 struct frame_head {
-	uint32_t size; /* of the payload that follows */
+	uint32_t size; /* bytes of the payload that follows */
 	uint8_t kind;
 	uint8_t flags;
 	uint16_t method; /* the sender's number for it */
@@ -61,7 +61,8 @@ struct frame {
 	struct slice payload; /* lent */
 };
 
-/* Our numbers for the methods of a peer; METHOD_COUNT for one that we lack. */
+/* Maps each method number of a peer to ours, or to METHOD_COUNT if we lack that
+ * method. */
 struct peer_methods {
 	uint16_t ours[HELLO_METHODS_MAX];
 	size_t count;
@@ -73,19 +74,21 @@ struct peer_methods {
 size_t frame_begin(struct buf *);
 void frame_end(struct buf *, size_t begun, enum frame_kind, uint8_t flags,
     enum method, uint64_t id);
-/* Returns the size of the frames at the front that fit into `room` as a whole,
- * but at least that of the first frame. */
+/* Returns the size of as many whole frames from the front as fit into `room`.
+ * The first frame is included even if it does not fit. */
 size_t frames_fit(struct slice frames, size_t room);
 
 MUST_CHECK enum err batch_head_read(struct reader *, struct batch_head *);
 MUST_CHECK enum err frame_read(struct reader *, struct frame *);
 
-/* Append a whole FRAME_HELLO, and read the payload of one. */
+/* hello_put() appends a whole FRAME_HELLO. hello_read() parses the payload of
+ * one. */
 void hello_put(struct buf *, uint8_t flags);
 MUST_CHECK enum err hello_read(struct slice payload, struct peer_methods *);
 
-/* Write the beginning of an answer's payload, and read a whole one; its stamps
- * are in the arena. */
+/* answer_head_put() appends the stamps with which an answer's payload begins.
+ * answer_read() parses a whole payload, and allocates the stamps in the
+ * arena. */
 void answer_head_put(struct buf *, const struct stamp *, size_t count);
 MUST_CHECK enum err answer_read(
     struct slice payload, struct arena *, struct answer *);

@@ -18,8 +18,9 @@
  * states), and nanomsg turns every later peer away. Only a restart of this
  * process frees the edge.
  *
- * Only catalogd, the binder of all edges, is guarded. The others need no guard
- * against catalogd: whoever has taken it over gains nothing by killing them.
+ * Only catalogd, which binds the sockets of all edges, is guarded. The others
+ * need no guard against catalogd: an attacker who controls it gains nothing by
+ * killing them.
  *
  * Threads  nanomsg's worker thread and the event loop's, each while nanomsg
  *          holds the lock of the edge's socket; on_breach is called from either
@@ -46,22 +47,24 @@ enum guard_state {
 
 struct guard;
 
+/* The functions of the guard, which catalogd/guard.c provides. */
 struct guard_calls {
-	/* Call this before the socket file `path` is bound. NULL if there are
-	 * too many guards. on_breach is told which process broke the
-	 * transport's rules and how, in a static text; `what` is NULL when the
-	 * state becomes GUARD_WANTED. */
+	/* Creates a guard for the socket file `path`, which must not be bound
+	 * yet. Returns NULL if there are too many guards. on_breach gets the
+	 * process that broke the transport's rules, and a static text that says
+	 * how. It is also called, with `what` NULL, when the state becomes
+	 * GUARD_WANTED. */
 	struct guard *(*create)(const char *path,
 	    void (*on_breach)(void *arg, const char *what, pid_t), void *arg);
 	void (*destroy)(struct guard *);
-	/* The process that has connected last; 0 if none has, or if the kernel
-	 * does not tell. */
+	/* Returns the process that has connected last, or 0 if none has or the
+	 * kernel does not tell. */
 	pid_t (*peer)(const struct guard *);
-	/* Refuse all connections and bytes of this process (0: of every
-	 * process) until GUARD_NOBODY is given. An open connection is closed
-	 * at its next read. */
+	/* Refuses all connections and bytes of this process, or of every
+	 * process if the pid is 0, until it is called with GUARD_NOBODY. An
+	 * open connection is closed at its next read. */
 	void (*refuse)(struct guard *, pid_t);
-	/* Does the guard refuse the process that has connected last? */
+	/* Returns whether the process that has connected last is refused. */
 	bool (*is_refusing)(const struct guard *);
 	enum guard_state (*state)(const struct guard *);
 };

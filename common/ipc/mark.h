@@ -1,17 +1,20 @@
 /*
- * Marks: keys of our own in an encoded request, which say where it is from.
- * The client's is set while ACLs are on, on a withdrawal, and where limits must
- * tell users from agents (spared.h).
- * Consul ignores marks, and drops them when it forwards a request.
+ * A mark is an extra key that our daemons add to an encoded request, mostly to
+ * say where the request comes from. Consul ignores marks, and drops them when
+ * it forwards a request.
  *
- * If a request has MARK_CLIENT, its refusal ends up at an httpd of ours, and
- * with MARK_WHY at a healthd. Only then does the text go on with MARK_REASON
- * and the missing right, which httpd moves into a header.
+ * httpd sets MARK_CLIENT while ACLs are on, on a withdrawal, and for methods
+ * whose limits must tell users from agents (spared.h).
  *
- * Trust  a peer can claim any client, so that mark grants no right. raftd
- *        overrides any MARK_AGENT. MARK_FIRST counts only from a server,
- *        MARK_AS_AGENT and MARK_OF_FILE only from healthd, and MARK_VIEW and
- *        MARK_BASE only change the form of a reply
+ * If ACLs refuse a request that has MARK_CLIENT or MARK_WHY, the error text
+ * goes on with MARK_REASON and the missing right. These marks show that the
+ * refusal ends up at an httpd or a healthd of ours, and httpd moves the reason
+ * into a header. All other refusals have only Consul's text.
+ *
+ * Trust  A peer can claim any client, so MARK_CLIENT grants no right. raftd
+ *        overrides any MARK_AGENT. MARK_FIRST counts only from a server, and
+ *        MARK_AS_AGENT and MARK_OF_FILE only from healthd. MARK_VIEW and
+ *        MARK_BASE only change the form of a reply.
  * Tests  tests/fuzz/mark_fuzz.c
  */
 #ifndef COMMON_MARK_H
@@ -19,10 +22,16 @@
 
 #include "ipc.h"
 
-#define MARK_CLIENT "FromClient" /* the HTTP client's address, by httpd */
-#define MARK_AGENT  "FromAgent"	 /* that of the last agent, by raftd */
-#define MARK_FIRST  "FirstAgent" /* that of the first agent, by a follower */
-#define MARK_WHY    "WhyRefused"
+/* httpd sets this to the address of the HTTP client. */
+#define MARK_CLIENT "FromClient"
+/* raftd sets this to the address of the agent from which it got the request. */
+#define MARK_AGENT "FromAgent"
+/* A server that forwards a request sets this to the agent that first sent
+ * it. */
+#define MARK_FIRST "FirstAgent"
+/* healthd sets this to learn which right a refused request lacks. */
+#define MARK_WHY "WhyRefused"
+/* This is not a mark. It separates an error text from the missing right. */
 #define MARK_REASON "\nACL: "
 /* Asks for the agent token in place of the default token, for a removal. */
 #define MARK_AS_AGENT "AsAgent"
@@ -33,28 +42,32 @@
 #define MARK_OVER_RATE "OverRate"
 /* healthd repeats this push soon, so a stored limit may refuse it. */
 #define MARK_MAY_WAIT "MayWait"
-#define MARK_VIEW     "View" /* an encoded view_options, by catalogd */
-#define MARK_BASE     "Base" /* the digest of an earlier reply, by httpd */
+/* catalogd sets this to an encoded view_options. */
+#define MARK_VIEW "View"
+/* httpd sets this to the digest of an earlier reply that it still has. */
+#define MARK_BASE "Base"
 
-/* Append the request with this key set to a text. A request that is no map is
- * appended as it is. */
+/* Appends a copy of the request in which this key has the given text. A request
+ * that is not a map is appended unchanged. */
 void mark_put(
     struct buf *out, struct slice request, const char *key, struct slice text);
-/* The same for a request that is one whole object, without reading it. An
- * earlier entry with this key stays, but mark_get() takes the last. */
+/* Like mark_put(), but does not read the request's entries, so the request must
+ * be exactly one object. An earlier entry with this key stays, but mark_get()
+ * returns the last. */
 void mark_append(
     struct buf *out, struct slice request, const char *key, struct slice text);
-/* Like edge_ask_bytes(), after mark_append() unless the text is NULL. */
+/* Like edge_ask_bytes(), but first adds the mark with mark_append(), unless the
+ * text is NULL. */
 uint64_t mark_ask(struct edge *, enum method, struct slice request,
     const char *key, const char *text, struct duration deadline,
     answer_fn *done, void *arg);
-/* Returns the text of a key, or an empty one. */
+/* Returns the text of a mark, or an empty text if the request lacks it. */
 struct slice mark_get(struct slice request, const char *key);
-/* Cut the reason off an error text and return it. It is empty, or one line that
- * is safe in a header. */
+/* Removes the reason from the end of an error text, and returns it. The result
+ * is empty, or one line that is safe in an HTTP header. */
 struct slice mark_take_reason(struct slice *error);
-/* Append a reason, unless it is empty, in the words with which today's Consul
- * goes on after "Permission denied". */
+/* Appends a reason, unless it is empty, in the words that a newer Consul puts
+ * after "Permission denied". */
 void mark_put_lack(struct buf *, struct slice reason);
 
 #endif

@@ -314,7 +314,8 @@ extern const struct acl_methods {
 enum method method_find(struct slice name);
 /* Append the names of all methods, a line each. */
 void method_names_put(struct buf *);
-/* May a call be sent again if it is not known whether it was handled? */
+/* Returns whether a call may be sent again when it is not known whether it was
+ * handled. */
 bool method_may_repeat(enum method);
 
 #endif

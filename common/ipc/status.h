@@ -1,10 +1,11 @@
 /*
  * Error texts that carry an HTTP status.
  *
- * httpd answers a refused request with the error text and the status of its
- * kind (errors.h). The methods of the agent itself replace Consul's HTTP
- * handlers, which also answer 400 and 404: then the text begins with byte 1 and
- * the three digits of the status. Such texts never leave the machine.
+ * httpd answers a refused request with the error text, and normally derives the
+ * status from the kind of error (errors.h). The agent's own methods do the work
+ * of Consul's HTTP handlers, which also answer 400 and 404. To choose the
+ * status, such a method begins its text with the byte 1 and the three digits of
+ * the status. These texts never leave the machine.
  */
 #ifndef COMMON_STATUS_H
 #define COMMON_STATUS_H

@@ -1,6 +1,7 @@
 /*
- * A queue of messages to gossip; each stays until it was sent often enough.
- * Order: fewest transmissions first, then the longest, then the newest.
+ * A queue of messages to gossip. Each message stays until it has been sent
+ * often enough. Messages with the fewest transmissions go first; among those
+ * the longest, and then the newest.
  *
  * Source     memberlist queue.go, TransmitLimitedQueue
  * Ownership  messages are copied in; broadcast_take() lends them to `use` for
@@ -18,8 +19,9 @@ struct broadcast {
 	size_t bytes;		/* message_size() of it */
 	unsigned transmits;
 	uint64_t id; /* higher: newer */
-	/* Lent, or NULL. The subject's own pointer to this broadcast: newer
-	 * gossip about the same subject replaces this one. */
+	/* Lent, or NULL. The place where the member that this message is about
+	 * keeps its pointer to the broadcast. A newer broadcast with the same
+	 * place replaces this one. */
 	struct broadcast **place;
 	/* Lent, or NULL. Set to true when this was sent often enough, or
 	 * dropped. */
@@ -34,7 +36,8 @@ struct broadcast_queue {
 	uint64_t last_id;
 };
 
-/* RetransmitMult x ceil(log10(members + 1)) (memberlist util.go). */
+/* Returns how often a message is sent in a pool of this size: RetransmitMult x
+ * ceil(log10(members + 1)) (memberlist util.go). */
 unsigned broadcast_limit(unsigned mult, size_t members);
 
 void broadcast_init(struct broadcast_queue *, size_t count_max);

@@ -14,7 +14,7 @@
 #define COORD_WINDOW 20 /* samples of the adjustment */
 #define COORD_FILTER 3	/* round trips of a member, for their median */
 
-/* What we know of another member. */
+/* The recent round-trip times and the coordinate of another member. */
 struct coord_peer {
 	double rtts[COORD_FILTER]; /* oldest first */
 	unsigned rtt_count;
@@ -25,17 +25,18 @@ struct coord_self {
 	struct coord coord;
 	double samples[COORD_WINDOW];
 	unsigned next_sample;
-	uint64_t resets; /* resets, after it was NaN or infinite */
+	uint64_t resets; /* how often `coord` was reset for not being finite */
 };
 
 void coord_init(struct coord_self *);
 bool coord_is_finite(const struct coord *);
-/* The estimated round-trip time, cut to whole nanoseconds like Go's
+/* Returns the estimated round-trip time, cut to whole nanoseconds like Go's
  * Duration. */
 double coord_distance(const struct coord *, const struct coord *);
-/* Learn from a ping: the ack of `peer` took `rtt` and says that its coordinate
- * is `where`. Returns false, and changes nothing, if one of them is out of
- * range. `random` chooses a direction if both members are at the same place. */
+/* Updates our coordinate from a ping whose ack took `rtt` and gave `where` as
+ * the coordinate of `peer`. Returns false, and changes nothing, if either value
+ * is out of range. `random` chooses a direction if both members are at the same
+ * place. */
 bool coord_update(struct coord_self *, struct coord_peer *peer,
     const struct coord *where, struct duration rtt, uint64_t *random);
 

@@ -25,9 +25,10 @@ struct early_intent {
 };
 
 /*
- * All we know about one name: memberlist's half while the member is listed,
- * Serf's half while its status is not NONE, and an intent that came early.
- * swim_release() frees the member when none of these is left.
+ * Everything that we know about one name. It has three parts: memberlist's
+ * state while the member is listed (in gossip.nodes), Serf's state while its
+ * status is not NONE, and an intent that came early. swim_release() frees the
+ * member when none of these is left.
  */
 struct member {
 	struct member *next; /* in its bucket */
@@ -44,15 +45,16 @@ struct member {
 	uint32_t incarnation;
 	struct instant changed_at;
 	struct suspicion *suspicion;	  /* owned; set exactly while SUSPECT */
-	LIST_ENTRY(member) suspect_entry; /* likewise */
+	LIST_ENTRY(member) suspect_entry; /* in gossip.suspects, if SUSPECT */
 	struct broadcast *queued; /* lent by swim_queue: newest gossip */
 
 	/* Serf */
 	enum member_status status; /* see serf_status_set() */
 	uint64_t status_ltime;
-	struct instant gone_at;	 /* since when it is LEAVING or gone */
-	struct instant prune_at; /* when to forget a LEAVING member that was
-				    pruned; else NEVER */
+	struct instant gone_at; /* since when it is LEAVING or gone */
+	/* When to forget a LEAVING member that was pruned, or else
+	 * INSTANT_NEVER. */
+	struct instant prune_at;
 	struct early_intent early;
 	struct coord_peer *peer; /* owned, or NULL: never pinged */
 
@@ -114,20 +116,20 @@ enum probe_phase {
 struct probe {
 	enum probe_phase phase;
 	struct member *target; /* NULL: no longer listed */
-	uint32_t incarnation;  /* of the target when pinged */
+	uint32_t incarnation;  /* the target's, when it was pinged */
 	uint32_t sequence;
 	struct instant sent;
 	struct instant end;
 	unsigned expected_nacks;
 	unsigned nacks;
-	uint64_t stream; /* of the ping over TCP; 0: none */
+	uint64_t stream; /* the ping over TCP; 0: none */
 	bool is_stream_acked;
 };
 
 /* A ping that another member asked us to send (INDIRECT_PING). */
 #define ERRANDS_MAX 256
 struct errand {
-	uint32_t sequence; /* of our ping; 0: it was acked */
+	uint32_t sequence; /* our ping's number; 0 once it was acked */
 	uint32_t asked_sequence;
 	struct endpoint asker;
 	bool wants_nack;
@@ -152,14 +154,16 @@ struct pull {
 	bool has_pinged; /* the holder has not answered */
 };
 
-/* One of two machines with the same node ID. */
+/* A machine whose node ID another machine has too. */
 struct machine {
 	struct buf name;
 	struct endpoint address;
-	uint64_t stream; /* of the last ping */
+	uint64_t stream; /* the stream of the last ping */
 	bool has_answered;
 };
 
+/* A newcomer's claim to the node ID of a live member, the holder. We ping both
+ * to find out whether the newcomer is a clone (clone.c). */
 struct claim {
 	bool is_open;
 	bool was_tagged; /* the newcomer has called itself a clone */
@@ -169,7 +173,7 @@ struct claim {
 
 struct clones {
 	bool is_out;		 /* we are a clone */
-	struct machine holder;	 /* of our own ID */
+	struct machine holder;	 /* the other machine with our ID */
 	struct endpoint witness; /* a server to tell; ip_size 0: none */
 	struct claim claims[GOSSIP_CLONES_MAX];
 	struct instant ping_at;
@@ -308,18 +312,20 @@ bool send_has_gossip(const struct gossip *);
 /* Returns whether any gossip about members has had fewer than half of its
  * transmissions. */
 bool send_has_news(const struct gossip *);
-/* Is the message too large for a packet, so that it can never be sent? */
+/* Returns whether the message is too large for a packet, so that it can never
+ * be sent. */
 bool send_is_too_big(const struct gossip *, const struct message *);
 
 /* --- swim.c --- */
 
 struct member *swim_self_start(struct step *);
 void swim_set_meta(struct step *, struct slice meta);
-/* Is the address in an allowed network? */
+/* Returns whether the address is in an allowed network. */
 bool swim_is_inside(const struct gossip *, const struct endpoint *);
 void swim_on_alive(struct step *, const struct alive *);
-/* Suspect a member that has come back as a server of another cluster. It
- * answers probes, but its refutation is refused too, and so it fails. */
+/* Suspects a known member that has come back as a server of another cluster. It
+ * would still answer our probes and so stay alive. Because its refutation is
+ * refused too, the suspicion makes it fail. */
 void swim_on_refused(struct step *, const struct push_node *);
 void swim_on_suspect(struct step *, const struct accusation *);
 void swim_on_dead(struct step *, const struct accusation *);
@@ -351,7 +357,8 @@ void probe_on_nack(struct step *, const struct nack *);
 /* Ping a name at an address over TCP. Returns the stream. */
 uint64_t probe_by_stream(struct step *, struct slice name,
     const struct endpoint *, uint32_t sequence, struct instant deadline);
-/* Returns false if the stream is not the current probe's. */
+/* Records the result of the current probe's ping over TCP. Returns false if the
+ * stream is another one. */
 bool probe_on_stream(struct step *, uint64_t stream, bool is_acked);
 
 /* --- pull.c --- */
@@ -359,7 +366,8 @@ bool probe_on_stream(struct step *, uint64_t stream, bool is_acked);
 void pull_tick(struct step *);
 void pull_join(struct step *, uint64_t command, const struct endpoint *);
 void pull_reconnect(struct step *, const struct member *);
-/* Show ourselves to a member as a join does, but without a command. */
+/* Starts a push/pull that the other side sees as a join, but that has no JOIN
+ * event and so no `done` effect. */
 void pull_introduce(struct step *, const struct endpoint *);
 /* Exchange states with a machine whose join we have refused. */
 void pull_invite(struct step *, const struct endpoint *);
@@ -375,10 +383,11 @@ void pull_settle(struct step *);
 
 /* --- rule.c --- */
 
-/* Is this a server whose Raft log has another ID than those that we know? */
+/* Returns whether this node is a live server whose Raft log ID differs from
+ * that of our cluster. */
 bool rule_is_foreign(const struct gossip *, const struct push_node *);
-/* Does the pool's rule accept these members? If not, *why is Consul's error
- * text. */
+/* Returns whether the pool's rule accepts these members. If not, *why is
+ * Consul's error text. */
 bool rule_allows(const struct gossip *, const struct push_node *, size_t count,
     struct arena *, struct slice *why);
 /* Returns Consul's error text for a member that has our ID. */
@@ -387,26 +396,31 @@ struct slice rule_own_id_refusal(
 
 /* --- clone.c --- */
 
-/* If we know no member yet, returns the node of this state that has our ID at
- * another address. Otherwise returns NULL. */
+/* Returns the node in this state that has our node ID at another address, or
+ * NULL. It looks only while we know no other member. */
 const struct push_node *clone_find_holder(
     const struct gossip *, const struct push_pull *);
-/* Ping that node of the state which `asked` has sent. Returns the stream. */
+/* Pings the node that clone_find_holder() has found, to see whether it still
+ * runs. `asked` is the member that sent the state. Returns the stream. */
 uint64_t clone_ping_holder(struct step *, const struct push_node *,
     const struct push_pull *, const struct endpoint *asked);
-/* Stay out of the pool from now on. Returns the reason. */
+/* Marks us as a clone, which stays out of the pool until it restarts. Returns
+ * the error text that says why. */
 struct slice clone_stay_out(struct step *);
-/* May a node join that knows no other member? */
+/* Returns whether a node that knows no other member may join. It may not if it
+ * is a clone, or if a live member has its node ID; *why then says so. */
 bool clone_allows_join(
     struct step *, const struct push_node *, struct slice *why);
-/* Watch a node that was refused, if it has the ID of `holder`. */
+/* Opens a claim for a node that was refused, if it has the node ID of
+ * `holder`. */
 void clone_on_claim(
     struct step *, const struct member *holder, const struct push_node *);
-/* Returns true if we are a clone, or if a clone would take the name of this
- * member, which may be NULL. */
+/* Returns whether to ignore this alive message. We do if we are a clone, or if
+ * the message would give a clone the name of this member, which may be NULL. */
 bool clone_ignores(
     const struct gossip *, const struct member *, const struct alive *);
-/* Returns false if the stream is not that of a claim. */
+/* Records the ack of a ping for a claim. Returns false if the stream belongs to
+ * no claim. */
 bool clone_on_ack(struct step *, uint64_t stream);
 void clone_tick(struct step *);
 void clone_free(struct gossip *);

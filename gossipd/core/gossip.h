@@ -1,22 +1,24 @@
 /*
- * One member of one pool (LAN or WAN): an event comes in, effects go out.
- * Nothing else happens here: no clock, no file, no socket, no random source of
- * its own, no log line.
+ * One member of one gossip pool (LAN or WAN), as a pure state machine.
+ * gossip_step() takes an event and returns effects, which the caller carries
+ * out. The core itself uses no clock, file, socket or log, and its random
+ * numbers come from a seed, so tests can simulate it.
  *
  * The rules are those of memberlist 0.2.2 and Serf 0.9.4 as Consul 1.8.7 sets
  * them (docs/consul/gossip.md). Comments name the Go function that the code
  * follows.
  *
- * Time       comes with each event; gossip_deadline() says when the next
- *            GOSSIP_TICK is due. A caller that is late (no CPU, a stopped
- *            process) hands in the waiting packets before the tick, so that the
- *            acks among them still count
- * Memory     bounded by the limits in message.h and below; messages over a
- *            limit are dropped and counted
- * Ownership  events are lent for the step. Effects own or copy what they point
- *            to: they stay whole until gossip_effects_reset(), over any number
- *            of steps
- * Threads    none; one struct gossip is one member, and there may be many
+ * Time       Each event carries the time. gossip_deadline() says when the next
+ *            GOSSIP_TICK is due. A caller that is late, because it had no CPU
+ *            or was stopped, must pass in the waiting packets before the tick,
+ *            so that the acks among them still count.
+ * Memory     It is bounded by the limits in message.h and below. Messages over
+ *            a limit are dropped and counted.
+ * Ownership  Events are lent for the step. Effects own or copy what they point
+ *            to, so they stay valid over any number of steps, until
+ *            gossip_effects_reset().
+ * Threads    There are none. One struct gossip is one member, and a process may
+ *            have many.
  */
 #ifndef GOSSIPD_GOSSIP_H
 #define GOSSIPD_GOSSIP_H
@@ -81,7 +83,9 @@ struct gossip_options {
 	struct slice datacenter; /* for RULE_CONSUL_* */
 	struct slice segment;
 	struct slice node_id;
-	struct slice other_log_advice; /* ends the refusal of another log ID */
+	/* This text is appended to the error that refuses a server with another
+	 * log ID. */
+	struct slice other_log_advice;
 	const struct gossip_network *networks; /* none: all are allowed */
 	size_t network_count;
 	size_t packet_bytes;	   /* 0: GOSSIP_PACKET_BYTES */
@@ -129,7 +133,8 @@ struct gossip_event {
 	enum gossip_event_kind kind;
 	struct instant now; /* never earlier than the step before */
 	union {
-		/* HURRY: a round of gossip, before its time. */
+		/* HURRY: send a round of gossip now, without waiting for its
+		 * timer. */
 		/* MESSAGE: one message of a packet or of a user stream. */
 		struct {
 			struct endpoint from;
@@ -221,7 +226,7 @@ struct gossip_stream {
 	struct ping ping;
 };
 
-/* What the rest of gossipd sees of a member. */
+/* A member as the rest of gossipd sees it. */
 struct gossip_member {
 	struct slice name;
 	struct endpoint address;
@@ -260,7 +265,7 @@ struct gossip_asked {
 };
 
 struct gossip_reply {
-	uint64_t id; /* of the QUERY */
+	uint64_t id; /* the id of the QUERY event */
 	struct slice from;
 	bool is_ack;
 	struct slice payload;
@@ -347,25 +352,30 @@ struct gossip *gossip_new(const struct gossip_options *);
 void gossip_free(struct gossip *);
 void gossip_step(
     struct gossip *, const struct gossip_event *, struct gossip_effects *);
-/* When GOSSIP_TICK is due. */
+/* Returns when the next GOSSIP_TICK is due. */
 struct instant gossip_deadline(const struct gossip *);
 
-/* Until this time, deliver the user events that a join shows, as far as they
- * are later than options.event_clock. Otherwise a join marks them as old. */
+/* A join normally treats the user events in the other side's state as old, and
+ * does not deliver them. Until this time it does deliver those that are later
+ * than options.event_clock, so that a restarted gossipd gets the events that it
+ * has missed. */
 void gossip_catch_up(struct gossip *, struct instant until);
 
 /* Call this when the keyring gets its first key or loses its last one. */
 void gossip_set_encrypted(struct gossip *, bool);
 
-/* Is the address in a network from which members are accepted? */
+/* Returns whether the address is in a network from which members are
+ * accepted. */
 bool gossip_allows(const struct gossip *, const struct endpoint *);
 
-/* All members, in order of their names; lent until the next step. */
+/* gossip_members() lists all members, sorted by name. Their slices are valid
+ * until the next step. */
 size_t gossip_member_count(const struct gossip *);
 void gossip_members(const struct gossip *, struct arena *,
     struct gossip_member **, size_t *count);
-/* The same for only the few that have a role other than a client's, or that
- * tell of faults. The time does not depend on the number of the others. */
+/* Like gossip_members(), but lists only the few members that have a role other
+ * than a client's, or a tag that reports faults. Its cost does not grow with
+ * the number of other members. */
 void gossip_notable_members(const struct gossip *, struct arena *,
     struct gossip_member **, size_t *count);
 bool gossip_member_find(
@@ -379,8 +389,8 @@ struct gossip_clone {
 	struct slice holder;
 	struct endpoint holder_address;
 };
-/* Get the clones that we know, which may be ourselves; lent until the next
- * step. Returns their number. */
+/* Lists the clones that we know, and returns their number. If we are a clone,
+ * the list has only us. The slices are valid until the next step. */
 size_t gossip_clones(
     const struct gossip *, struct gossip_clone[GOSSIP_CLONES_MAX]);
 
@@ -396,7 +406,8 @@ struct gossip_stats {
 };
 void gossip_stats(const struct gossip *, struct gossip_stats *);
 
-/* Our own coordinate; and the last one that a member sent, if it sent any. */
+/* gossip_coord() gets our own coordinate. gossip_coord_of() gets the last one
+ * that a member has sent, and returns false if there is none. */
 void gossip_coord(const struct gossip *, struct coord *);
 bool gossip_coord_of(const struct gossip *, struct slice name, struct coord *);
 

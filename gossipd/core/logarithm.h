@@ -9,10 +9,11 @@
 
 #include <stddef.h>
 
-/* The argument is at least 1; the result is exact to fourteen digits. */
+/* These return the natural and the decimal logarithm, exact to fourteen digits.
+ * The argument must be at least 1. */
 double logarithm(double);
 double logarithm10(double);
-/* The logarithm, rounded up; the argument is at least 1. */
+/* These return the logarithm, rounded up. The argument must be at least 1. */
 unsigned logarithm2_up(size_t);
 unsigned logarithm10_up(size_t);
 

@@ -18,11 +18,11 @@
 
 /* --- Limits on received messages; the codec refuses what exceeds them. --- */
 
-#define GOSSIP_NAME_BYTES_MAX	  512	/* of a node */
+#define GOSSIP_NAME_BYTES_MAX	  512	/* a node's name */
 #define GOSSIP_META_BYTES_MAX	  512	/* docs/consul/gossip.md 3 */
 #define GOSSIP_TEXT_BYTES_MAX	  9216	/* name or payload of event and query */
-#define GOSSIP_FILTERS_MAX	  64	/* of a query */
-#define GOSSIP_NODES_MAX	  65536 /* of a push/pull, and of a pool */
+#define GOSSIP_FILTERS_MAX	  64	/* filters in one query */
+#define GOSSIP_NODES_MAX	  65536 /* nodes in a push/pull or a pool */
 #define GOSSIP_EVENTS_PER_TICK	  64	/* user events of one Lamport time */
 #define GOSSIP_EVENT_TICKS	  512	/* Lamport times remembered */
 #define GOSSIP_VERSION_BYTES	  6
@@ -57,7 +57,7 @@ struct coord {
 /* Protocol versions: memberlist's min, max and current, then Serf's. */
 struct versions {
 	uint8_t of[GOSSIP_VERSION_BYTES];
-	uint8_t count; /* how many were sent: 0 or 6, by old nodes 3 */
+	uint8_t count; /* number sent: 0 or 6, or 3 by old nodes */
 };
 
 /* memberlist's states, with the wire's numbers. */
@@ -119,7 +119,7 @@ struct indirect_ping {
 
 struct ack {
 	uint32_t sequence;
-	bool has_coord; /* false, too, if the payload is something else */
+	bool has_coord; /* also false if the payload is no coordinate */
 	struct coord coord;
 };
 
@@ -256,12 +256,12 @@ struct push_pull {
 
 /* --- message.c --- */
 
-/* The exact number of bytes that the codec writes for a message, with its type
- * bytes but without what surrounds it in a packet. */
+/* Returns the exact number of bytes that the codec writes for a message, with
+ * its type bytes but without what surrounds it in a packet. */
 size_t message_size(const struct message *);
-/* Copy a message, and its texts into `memory`, which is aligned and has
- * message_text_bytes(). The `response` of a relay is not copied, only pointed
- * to. */
+/* message_copy() copies a message, and puts its texts into `memory`, which must
+ * be aligned and have message_text_bytes() bytes. The `response` of a relay is
+ * not copied; the copy points to the same one. */
 size_t message_text_bytes(const struct message *);
 void message_copy(struct message *to, const struct message *from, void *memory);
 bool endpoint_equal(const struct endpoint *, const struct endpoint *);

@@ -15,7 +15,8 @@ struct meta_tags {
 	struct slice role; /* the whole meta, if it is no map */
 };
 
-struct meta_tags meta_tags(struct slice meta); /* keep `meta` meanwhile */
+/* Begins to read the tags. `meta` must stay valid while they are read. */
+struct meta_tags meta_tags(struct slice meta);
 /* Get the next tag. Returns false at the end, and if the meta is malformed. */
 bool meta_next(struct meta_tags *, struct slice *key, struct slice *value);
 

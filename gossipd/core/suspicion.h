@@ -1,6 +1,6 @@
 /*
- * How long a suspect has to defend itself: the more members suspect it
- * independently, the shorter.
+ * Computes how long a suspected member has to refute the suspicion. The more
+ * members suspect it independently, the shorter that time is.
  *
  * Source  Lifeguard paper, LHA-Suspicion; memberlist suspicion.go
  * Memory  at most SUSPICION_ACCUSERS_MAX accusers are told apart, by hash
@@ -21,8 +21,9 @@ struct suspicion {
 	uint64_t accusers[SUSPICION_ACCUSERS_MAX];
 };
 
-/* SuspicionMult x log10(members) x interval, the logarithm at least 1 and cut
- * to 3 decimals (memberlist util.go, suspicionTimeout). */
+/* Returns the shortest time for a suspicion: SuspicionMult x log10(members) x
+ * interval, where the logarithm is at least 1 and is cut to 3 decimals
+ * (memberlist util.go, suspicionTimeout). */
 struct duration suspicion_timeout(
     unsigned mult, size_t members, struct duration interval);
 

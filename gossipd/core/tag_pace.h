@@ -1,13 +1,13 @@
 /*
- * Decides when an agent changes its tag of faults (common/model/trouble_tag.h).
- * Each change goes to all members, so a fault at all of them must not make all
- * of them speak.
+ * Decides when an agent changes the tag that reports its faults
+ * (common/model/trouble_tag.h). Each change is gossiped to all members, so a
+ * fault that strikes all of them must not make all of them set the tag.
  *
- * An agent waits for a random number of rounds, each as long as gossip needs to
- * reach all members. It stays silent if TROUBLE_CARRIERS_MAX members have the
- * tag by then. About that many agents draw no wait, and each further round is
- * drawn by twice as many. So the wait is 0 in a small pool, and up to 20 s
- * among 10,000 members.
+ * Before it sets the tag, an agent waits for a random number of rounds, each as
+ * long as gossip needs to reach all members. It leaves the tag unset if
+ * TROUBLE_CARRIERS_MAX members have it by then. About that many agents do not
+ * wait at all, and the number whose wait has ended doubles with each round. So
+ * the wait is 0 in a small pool, and up to 20 s among 10,000 members.
  *
  * Each time that a fault comes back, its tag is kept longer after the fault
  * ends.
@@ -27,7 +27,7 @@ enum tag_pace_phase {
 	TAG_PACE_WAITING, /* the tag changes when the time is due */
 };
 
-/* Zeros and a seed in `random` mean that there is no tag yet. */
+/* The state of one agent. It starts as zeros, with a seed in `random`. */
 struct tag_pace {
 	char tag[TROUBLE_TAG_BYTES_MAX + 1]; /* "": none */
 	enum tag_pace_phase phase;
@@ -39,7 +39,7 @@ struct tag_pace {
 
 struct tag_pace_facts {
 	struct instant now;
-	struct slice wanted; /* the value that would be true now */
+	struct slice wanted; /* the tag for the current faults */
 	size_t members;
 	size_t carriers; /* live members with the tag, if tag_pace_counts() */
 };

@@ -1,11 +1,12 @@
 /*
  * Parses the head of an HTTP/1.1 request.
  *
- * Memory  nothing is copied: slices of a head lend the caller's bytes
- * Source  RFC 7230; Go's net/http, whose refusals and texts these are
- * Strict  where Go is not: folded lines (3.2.4), and Content-Length together
- *	   with Transfer-Encoding (3.3.3), are refused, since both are used for
- *	   request smuggling
+ * The refusals and their texts are those of Go. Unlike Go, it also refuses
+ * folded lines (RFC 7230 3.2.4), and Content-Length together with
+ * Transfer-Encoding (3.3.3), because both are used for request smuggling.
+ *
+ * Memory  nothing is copied; the slices of a head point into the caller's bytes
+ * Source  RFC 7230; Go's net/http
  */
 #ifndef HTTPD_PARSE_H
 #define HTTPD_PARSE_H
@@ -25,24 +26,25 @@ enum http_method {
 };
 
 struct head {
-	size_t size; /* of the head with its empty line */
+	size_t size; /* bytes of the head, with its empty line */
 	enum http_method method;
 	struct slice method_text;
-	struct slice path;  /* of the target, as sent; "*" for OPTIONS * */
+	struct slice path;  /* as sent; "*" for OPTIONS * */
 	struct slice query; /* behind the first '?', as sent */
 	uint64_t content_length;
 	bool is_http10;
-	bool has_query; /* also an empty one */
+	bool has_query; /* true for an empty query too */
 	bool has_length;
 	bool is_chunked;
-	bool wants_close; /* or we must close: RFC 9112 6.1 */
+	bool wants_close; /* also set if we must close (RFC 9112 6.1) */
 	bool wants_keep_alive;
 	bool expects_continue;
 	bool expects_more; /* an Expect that is not 100-continue */
 	bool accepts_gzip;
 	unsigned host_count;
 	unsigned transfer_encoding_count;
-	/* Values of headers: the first of several; nil if absent. */
+	/* The values of headers. If a header is repeated, the first counts. If
+	 * it is absent, the slice's data is NULL. */
 	struct slice host;
 	struct slice transfer_encoding;
 	struct slice expect;
@@ -61,8 +63,9 @@ struct head {
 	struct slice forwarded_for;
 };
 
-/* Why a head is refused, in the order in which Go checks: the status line after
- * "HTTP/1.1 ", and the body (NULL: the same text). */
+/* The reasons to refuse a head, in the order in which Go checks them. Each row
+ * has the status line after "HTTP/1.1 ", and the body, which is NULL if it
+ * repeats that line. */
 /* clang-format off */
 #define REFUSALS(X)                                                               \
 	X(MALFORMED,   "400 Bad Request",                   "400 Bad Request")    \
@@ -86,9 +89,9 @@ enum refusal {
 const char *refusal_status(enum refusal);
 const char *refusal_text(enum refusal); /* the body */
 
-/* Returns the size of the head at the front of `bytes`, with its empty line; 0
- * if its end has not come. *scanned (0 at first) is where the next call
- * continues. */
+/* Returns the size of the head at the front of `bytes`, including its empty
+ * line, or 0 if its end has not arrived yet. Set *scanned to 0 at first; it
+ * records where the next call continues. */
 size_t head_find_end(struct slice bytes, size_t *scanned);
 
 /* Parse a complete head, as head_find_end() delimits it. If it is refused,

@@ -13,7 +13,7 @@
 #include "common/model/rpc_types.h"
 
 #define QUERY_PARAMS_MAX      256 /* our own limit: a query with more is invalid */
-#define QUERY_MANY_PARAMS_MAX 16384 /* where each one is a subscription */
+#define QUERY_MANY_PARAMS_MAX 16384 /* for /v1/changes */
 
 struct param {
 	struct slice name;
@@ -25,50 +25,56 @@ struct query {
 	size_t count;
 };
 
-/* Returns false if an escape is broken. */
+/* Splits a query into decoded parameters. Returns false if an escape is
+ * malformed, or if there are more than QUERY_PARAMS_MAX parameters. */
 MUST_CHECK bool query_parse(struct slice text, struct arena *, struct query *);
-/* The same with up to QUERY_MANY_PARAMS_MAX parameters, which is too many for
- * query_encode(). */
+/* Like query_parse(), but allows QUERY_MANY_PARAMS_MAX parameters. Do not pass
+ * the result to query_encode(), which cannot take so many. */
 MUST_CHECK bool query_parse_many(
     struct slice text, struct arena *, struct query *);
 
 bool query_has(const struct query *, const char *name);
-/* The first value of that name; empty if there is none. */
+/* Returns the first value with that name, or an empty one if there is none. */
 struct slice query_get(const struct query *, const char *name);
-/* All values of that name, in order. */
+/* Returns all values with that name, in order. */
 struct slice_list query_all(
     const struct query *, const char *name, struct arena *);
-/* All parameters, sorted by name and escaped: Go's Values.Encode(). */
+/* Appends all parameters, sorted by name and escaped, as Go's Values.Encode()
+ * does. */
 void query_encode(const struct query *, struct buf *out);
 
-/* Go's strconv.ParseUint(value, 10, 64). */
+/* Parses a number as Go's strconv.ParseUint(value, 10, 64) does. On failure
+ * *why is Go's reason. */
 MUST_CHECK bool query_u64(struct slice value, uint64_t *out, const char **why);
-/* Go's strconv.Atoi: a sign is allowed. */
+/* Parses a number that may have a sign, as Go's strconv.Atoi does. */
 MUST_CHECK bool query_int(struct slice value, int64_t *out, const char **why);
-/* Go's strconv.ParseBool: 1 t T TRUE true True and their opposites. */
+/* Parses a boolean as Go's strconv.ParseBool does: 1, t, T, TRUE, true, True
+ * and their opposites. */
 MUST_CHECK bool query_bool(struct slice value, bool *out);
 
-/* What Consul uses of a Cache-Control header; 0 if absent. */
+/* The directives of a Cache-Control header that Consul uses. Absent ones are
+ * 0. */
 struct cache_control {
 	struct duration max_age; /* 0: any */
 	struct duration stale_if_error;
 	bool must_revalidate;
 };
 
-/* Returns false if a number in it is invalid. */
+/* Parses the header. Returns false if a number in it is invalid. */
 MUST_CHECK bool query_cache_control_parse(
     struct slice header, struct cache_control *out);
-/* Read index, wait, max_stale and consistency into `options`. Returns NULL, or
- * the text of the 400. */
+/* Reads index, wait, max_stale and the consistency mode into `options`. Returns
+ * NULL on success, or else the error text for a 400 response. */
 const char *query_options_parse(
     const struct query *, struct arena *, struct query_options *options);
-/* The two halves of query_options_parse(), since some endpoints have only one:
- * stale, consistent, cached and max_stale; and wait and index. */
+/* These are the two halves of query_options_parse(), for endpoints that take
+ * only one. The first reads stale, consistent, cached and max_stale. The second
+ * reads wait and index. */
 const char *query_consistency_parse(
     const struct query *, struct arena *, struct query_options *options);
 const char *query_wait_parse(
     const struct query *, struct query_options *options);
-/* node-meta=k:v, any number of them. */
+/* Collects all parameters of the form node-meta=KEY:VALUE. */
 void query_node_meta(
     const struct query *, struct arena *, struct pair_list *out);
 

@@ -1,13 +1,15 @@
 /*
- * Decides which answer of the leader may confirm which read. A round is one
- * Views.Check and the reads that share it; httpd/ask/confirm.c carries it out.
+ * Decides when a cached answer may be sent for a read that needs the leader's
+ * confirmation. Reads that arrive together share one request to the leader, a
+ * Views.Check. That request and its reads are a round, which
+ * httpd/ask/confirm.c carries out. A round has two states:
  *
- *	GATHERING  reads join; rounds_send() leads to
- *	SENT       no read joins; round_judge() decides for each that has
+ *     GATHERING  reads may join, until rounds_send() ends this state
+ *     SENT       no read may join; round_judge() decides for each member
  *
- * A read joins only a round that has not been sent, so the leader answers after
- * the read has arrived. Consistent reads have rounds of their own, for which
- * the leader asks a majority and does not trust its lease.
+ * Because a read joins only a round that has not been sent, the leader always
+ * answers after the read has arrived. Consistent reads have rounds of their
+ * own, for which the leader asks a majority instead of trusting its lease.
  *
  * Tests  tests/httpd/round_test.c
  */
@@ -27,8 +29,8 @@ struct round {
 	struct instant sent;
 };
 
-/* The rounds that gather: for default and for consistent reads. Starts as
- * zeroes. */
+/* The rounds that are gathering, one for default reads and one for consistent
+ * reads. It starts as zeroes. */
 struct rounds {
 	struct round *gathering[2]; /* lent, or NULL */
 };
@@ -42,7 +44,7 @@ enum round_outcome {
 
 enum round_verdict {
 	ROUND_GIVE,   /* send the cached answer */
-	ROUND_ASK,    /* drop it, and make the read itself */
+	ROUND_ASK,    /* drop that answer, and send the read to catalogd */
 	ROUND_REFUSE, /* send the error of the check */
 };
 
@@ -50,12 +52,13 @@ enum round_verdict {
  * open one. */
 struct round *rounds_find(const struct rounds *, bool is_consistent);
 void rounds_open(struct rounds *, struct round *, bool is_consistent);
-/* Returns a round whose check must be sent now, with these options, or NULL if
- * there is no more. */
+/* Returns the next round whose check must be sent now, and sets the options for
+ * that check. Returns NULL if no round is left. */
 struct round *rounds_send(
     struct rounds *, struct instant now, struct query_options *);
-/* Decide for one read of the round. `is_unchanged`: it has a cached answer
- * whose stamps are still valid, and the check has named all their buckets. */
+/* Decides what to do with one read of the round. `is_unchanged` says that the
+ * read has a cached answer whose stamps are still valid, and that the check has
+ * named all their buckets. */
 enum round_verdict round_judge(const struct round *, enum round_outcome,
     bool is_unchanged, struct instant now);
 

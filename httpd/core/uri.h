@@ -1,8 +1,8 @@
 /*
- * Paths: percent escapes, unprintable characters, and cleaning.
+ * Decodes, checks, cleans and encodes the paths and queries of URIs.
  *
  * Source  Go's net/url, net/http (cleanPath, Redirect) and go-cleanhttp's
- *	   filter of unprintable characters; docs/consul/http.md 1.1
+ *         filter of unprintable characters; docs/consul/http.md 1.1
  */
 #ifndef HTTPD_URI_H
 #define HTTPD_URI_H
@@ -10,12 +10,13 @@
 #include "common/base/arena.h"
 #include "common/base/bytes.h"
 
-/* Returns the decoded path, lent by `path` if nothing is escaped, else by the
- * arena. head_parse() has checked the escapes. */
+/* Returns the decoded path, which is `path` itself if nothing is escaped, and
+ * otherwise a copy in the arena. head_parse() has already checked the
+ * escapes. */
 struct slice uri_path_decode(struct slice path, struct arena *);
-/* The same, but an escaped slash or percent sign stays escaped: "a%2Fb" is one
- * part of a path, whose name has a slash. Decode the parts with
- * uri_path_decode(). */
+/* Like uri_path_decode(), but leaves slashes and percent signs escaped, so that
+ * "a%2Fb" stays one part of the path. Decode each part with uri_path_decode()
+ * afterwards. */
 struct slice uri_parts_decode(struct slice path, struct arena *);
 /* Decode a part of a query, where '+' is a blank. Returns false if an escape is
  * broken. */
@@ -29,10 +30,11 @@ bool uri_is_printable(struct slice path);
  * clean already. */
 struct slice uri_path_clean(struct slice path, struct arena *);
 
-/* Escape a result of uri_parts_decode() as Go prints paths: all but unreserved
- * characters, "$&+,/:;=@" and existing escapes. */
+/* Appends a result of uri_parts_decode(), escaped as Go escapes paths. Only
+ * unreserved characters, "$&+,/:;=@" and existing escapes stay as they are. */
 void uri_parts_encode(struct slice path, struct buf *out);
-/* Escape as Go prints a query's parts: blank is '+'. */
+/* Appends a name or value of a query, escaped as Go does it: a blank becomes
+ * '+'. */
 void uri_query_encode(struct slice text, struct buf *out);
 /* Escape < > & " ' for HTML. */
 void uri_html_escape(struct slice text, struct buf *out);

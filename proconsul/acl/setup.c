@@ -291,8 +291,10 @@ step_agents(struct setup *s)
 	return (0);
 }
 
-/* What is registered is written again only when it changes, which may not have
- * happened since the agents began to keep their record. */
+/* Adds write access for every registered service, and for every node with a
+ * check of its own. The agents' record of used rights may lack these, because a
+ * registration is written again only when it changes. If the setup is forced,
+ * this also covers the nodes of agents that have no token. */
 static void
 want_registered(struct setup *s)
 {

@@ -1,8 +1,8 @@
 /*
  * Functions that the files of the core share; no other file includes this.
  *
- * A step is the handling of one event: the server, the effects collected so
- * far, and the time of the event.
+ * A step is the handling of one event. struct step holds the server, the
+ * effects collected so far, and the time of the event.
  */
 #ifndef RAFTD_CORE_H
 #define RAFTD_CORE_H
@@ -34,14 +34,15 @@ void effects_truncate(struct effects *, uint64_t from);
 
 /* Returns a random time between `low` and twice `low`. */
 struct duration step_random(struct step *, struct duration low);
-/* Write term and vote: they must be on disk before a message that has them
- * leaves. */
+/* Adds term and vote to this step's write. They must be on disk before a
+ * message that carries them is sent. */
 void step_write_state(struct step *);
-/* Has a write been unfinished for longer than options.disk_timeout? */
+/* Returns whether writes are pending and none has ended for longer than
+ * options.disk_timeout. */
 bool step_disk_hangs(const struct step *);
-/* Return the number of the write that must be on disk before a message may
- * leave: the last write of term and vote, or the last write of anything.
- * 0: it is on disk already. */
+/* These return the number of the write that must be on disk before a message
+ * may be sent, or 0 if it is there already. The first names the last write of
+ * term and vote, and the second the last write of any kind. */
 uint64_t step_after_state(struct step *);
 uint64_t step_after_all(struct step *);
 /* Append an entry to our own log and write it. */
@@ -57,18 +58,22 @@ void step_lose_from(struct step *, uint64_t index, enum refusal why);
 
 /* --- election.c --- */
 
+/* Restarts the election timer. */
 void election_arm(struct step *);
 /* Returns how long after a leader's message we give no vote. */
 struct duration election_hold(const struct raft *);
 void election_start(struct step *, bool is_transfer);
 void election_tick(struct step *);
-/* Term and vote have reached the disk: allow for as slow a disk at the other
- * servers. */
+/* Called when term and vote have reached the disk. It postpones the next
+ * election if our write was slow, because the other servers may need as long
+ * for theirs. */
 void election_state_written(struct step *);
 void election_persisted(struct step *); /* counts our own vote */
-/* Set the timer after the first configuration was written. */
+/* Sets a short election timer after bootstrap, since a new cluster has no
+ * leader to wait for. */
 void election_begun(struct step *);
-/* Stand soon, if only being unfit has kept us from it. */
+/* Brings the next election forward if this server has skipped one only because
+ * it was unfit. */
 void election_fit_again(struct step *);
 void election_leader_gone(
     struct step *, const struct raft_name *leader, struct instant at);
@@ -85,9 +90,11 @@ void replication_commit(struct step *); /* commit what a quorum has */
 uint64_t replication_quorum_index(const struct raft *);
 void replication_tick(struct step *);
 void replication_verify(struct step *);
-/* Is this leader no longer a voter, by a committed configuration? */
+/* Returns whether a committed configuration has taken this leader's vote
+ * away. */
 bool replication_is_removed(const struct raft *);
-/* Note that our commit index was the cluster's when a quorum last answered. */
+/* Updates the leader's last contact (freshness.h). When a quorum last answered,
+ * the cluster had committed nothing beyond our commit index. */
 void replication_note_commit(struct step *);
 void replication_disconnected(struct step *, const struct raft_name *);
 void replication_set_members(struct step *);
@@ -99,26 +106,32 @@ struct instant replication_deadline(const struct raft *);
 
 /* --- handover.c --- */
 
-/* Begin to let this voter lead, or any if its ID is "". */
+/* Begins a leadership transfer to the voter with this ID, or to any voter if
+ * the ID is "". */
 void handover_begin(struct step *, const struct raft_name *heir);
 void handover_tick(struct step *);
 void handover_fitness(struct step *, enum fitness);
-/* A write of entries has ended after this time. Hand over if our disk keeps
- * being slower than those of the others. */
+/* Called when the leader has written entries, with the time that this took. It
+ * begins a handover if our disk is repeatedly much slower than those of a
+ * quorum of the others. */
 void handover_written(struct step *, struct duration took);
-/* End a step: an unfit leader begins to hand over. */
+/* Begins a handover if this leader is unfit. Called at the end of each step. */
 void handover_consider(struct step *);
 
 /* --- stall.c --- */
 
-/* The write of entries that were sent has failed: keep them, and lead on. */
+/* Called when the leader has failed to write entries that it has already sent.
+ * It keeps them and stays leader, because a follower may have them. */
 void stall_begin(struct step *);
-/* A write begins: it must include the entries that are not on disk. */
+/* Called when a write begins. During a stall, it makes that write repeat the
+ * entries that are not on disk. */
 void stall_on_write(struct step *);
 void stall_on_persisted(struct step *);
-/* The leader steps down: drop the entries that no write includes. */
+/* Ends a stall when the leader steps down, and drops the entries that are
+ * neither on disk nor being written. */
 void stall_abandon(struct step *);
-/* End a step: repeat the write, or step down. */
+/* Called at the end of each step. During a stall, it repeats the write when
+ * that is due, or steps down if the others can commit without us. */
 void stall_consider(struct step *);
 
 /* --- follower.c --- */
@@ -130,27 +143,36 @@ void follower_commit(struct step *);
 
 /* --- refill.c --- */
 
-/* Is the log incomplete, and does nothing prove where it ended? */
+/* Returns whether this server is blind: its log is incomplete, and nothing
+ * proves where that log ended. */
 bool refill_is_blind(const struct raft *);
-/* Learn from a message, before it is handled. */
+/* Marks an empty server's log as incomplete if this message shows that the
+ * cluster is not new. Called before the message is handled. */
 void refill_hear(struct step *, const struct message *);
-/* Our log now matches the leader's up to the end of this append. */
+/* Called when our log matches the leader's up to the end of this append. A
+ * blind server learns here which entry will make its log complete. */
 void refill_on_append(struct step *, const struct message *);
-/* Vote and stand again if the entries that were lacking are on disk. */
+/* Marks the log as complete once the missing entries are on disk. The server
+ * may then vote and stand for election again. */
 void refill_finish(struct step *);
-/* Returns true if this reply is the first of a run with an incomplete log. The
- * caller must then begin a leadership check. */
+/* Returns true if this is the first reply from a run of a blind follower. That
+ * follower then counts for no quorum, because it may have forgotten a later
+ * term, and the caller must begin a leadership check. */
 bool refill_doubt(struct step *, struct progress *, const struct message *);
-/* End the doubts that others have dispelled. Returns whether there were any. */
+/* Lets such followers count again once enough other voters have confirmed that
+ * we lead. Returns whether there were any. */
 bool refill_vouch(struct step *);
-/* End a step: fill in the struct refill of its messages. */
+/* Fills in the struct refill of each outgoing message. Called at the end of
+ * each step. */
 void refill_tell(struct step *);
 
 /* --- log_id.c --- */
 
-/* Learn from a message, before it is handled. */
+/* Adopts the log ID of this message if we have none yet. Called before the
+ * message is handled. */
 void log_id_hear(struct step *, const struct message *);
-/* End a step: put the ID into its messages. */
+/* Puts the log ID into each outgoing message. Called at the end of each
+ * step. */
 void log_id_tell(struct step *);
 
 #endif

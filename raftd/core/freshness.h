@@ -3,12 +3,13 @@
  * that the leader had committed. A heartbeat alone does not count, since it
  * also reaches a server that cannot store or apply entries.
  *
- * Each message of a leader says how far it has committed. Once the state has
- * got that far, it is as fresh as that message. So under steady writes, when a
- * follower is never level with its leader, its last contact still moves on.
+ * Each message of a leader says how far it has committed. Once the server has
+ * applied that much, its state is as fresh as that message. So the last contact
+ * advances even under steady writes, when a follower never quite catches up
+ * with its leader.
  *
- * Memory  only two messages are remembered, so a server that is always one
- *         second late may report up to two
+ * Memory  only two messages are remembered, so a server that always lags by one
+ *         second may report a lag of up to two seconds
  */
 #ifndef RAFTD_FRESHNESS_H
 #define RAFTD_FRESHNESS_H
@@ -33,9 +34,10 @@ struct freshness {
 	struct commit_point newest;
 };
 
+/* Records how far a leader had committed at some time. */
 void freshness_hear(struct freshness *, struct commit_point);
-/* The state has the entries up to this one. Call this after either the state or
- * the newest point has changed. */
+/* Advances the last contact, given that the state has applied the entries up to
+ * this one. Call this whenever the state or the newest point has changed. */
 void freshness_apply(struct freshness *, uint64_t index, uint64_t term);
 
 #endif

@@ -1,20 +1,25 @@
 /*
- * Raft: an event comes in, effects go out. Nothing else happens here: no
- * clock, no file, no socket, no random source, no log line.
+ * The Raft protocol as a pure state machine. raft_step() takes an event and
+ * returns effects, which the caller carries out. The core itself uses no clock,
+ * file, socket or random source, and prints nothing, so tests can simulate it.
  *
- * The vocabulary and the rules are those of Ongaro's dissertation; where
- * hashicorp/raft, our peer on the wire, has a rule of its own, it is named at
- * the line that obeys it (docs/consul/raft.md 2).
+ * The vocabulary and the rules are those of Ongaro's dissertation. Consul's
+ * servers run hashicorp/raft. Where that has a rule of its own, the rule is
+ * named at the line that obeys it (docs/consul/raft.md 2).
  *
- * Time     comes with each event; raft_deadline() says when the next
- *          RAFT_TICK is due
- * Disk     an effect `write` must be on disk before a message whose `after`
- *          is its number or higher may leave; RAFT_PERSISTED or
- *          RAFT_WRITE_FAILED says how the write ended. Writes end in order
- * Bodies   raft keeps the terms of entries, not their data: the sender of a
- *          MESSAGE_APPEND reads the entries from first_index on from the log
- * Memory   bounded by RAFT_SERVERS_MAX, and one trail run a term
- * Threads  none; one struct raft is one server, and there may be many
+ * Time     Each event carries the time. raft_deadline() says when the next
+ *          RAFT_TICK is due.
+ * Disk     Each effect `write` has a number. It must be on disk before a
+ *          message whose `after` is that number or higher is sent. The caller
+ *          reports the result with RAFT_PERSISTED or RAFT_WRITE_FAILED, in the
+ *          order of the writes.
+ * Bodies   The core keeps the terms of entries, but not their data. To send a
+ *          MESSAGE_APPEND, the caller reads the entries from first_index on
+ *          from the log.
+ * Memory   It is bounded by RAFT_SERVERS_MAX, plus one run of the trail for
+ *          each term.
+ * Threads  There are none. One struct raft is one server, and a process may
+ *          have many.
  */
 #ifndef RAFTD_RAFT_H
 #define RAFTD_RAFT_H
@@ -44,7 +49,7 @@ struct entry {
 	struct slice extensions; /* lent; chunking, docs/consul/raft.md 4 */
 	/* Lent; the data of an ENTRY_CONFIGURATION, NULL for other types. */
 	const struct membership *membership;
-	uint64_t id; /* of our own proposal; 0 for any other entry */
+	uint64_t id; /* id of our own proposal; 0 for any other entry */
 };
 
 /* --- Messages between servers, as hashicorp/raft has them. --- */
@@ -65,9 +70,10 @@ enum message_kind {
 };
 
 /*
- * What the sender of a request must remember until the reply. A ticket is not
- * sent: replies come in order on a connection, so the transport pairs them
- * with the requests and copies the request's ticket into the reply's message.
+ * The facts that the sender of a request must remember until the reply. A
+ * ticket does not go over the wire. Replies come in order on a connection, so
+ * the transport pairs them with their requests, and copies each request's
+ * ticket into the message of its reply.
  */
 struct ticket {
 	struct instant sent_at;
@@ -78,24 +84,34 @@ struct ticket {
 	bool is_heartbeat;
 };
 
-/* What messages say about a server whose log is incomplete; see refill.c.
- * Consul and earlier releases send none of it. */
+/* The fields with which messages help to refill an incomplete log (refill.c).
+ * Consul and earlier releases send none of them. */
 struct refill {
-	/* In a reply: the sender's run, if its log is incomplete. In an append:
-	 * the receiver's run, once the leader has made sure that it leads. */
+	/* In a reply, this is the sender's options.run_id if its log is
+	 * incomplete and it does not know where that log ended. In an append,
+	 * the leader echoes that ID once it has made sure that it still
+	 * leads. */
 	uint64_t run_id;
-	uint64_t index;	   /* append: the log is whole with this entry */
-	bool is_supported; /* append: the leader will name run and index */
-	bool is_waived;	   /* vote: an incomplete log need not keep it back */
+	/* In an append: the entry that makes the receiver's log complete. */
+	uint64_t index;
+	/* In an append: the leader will send run_id and index when needed. */
+	bool is_supported;
+	/* In a request for a vote: the receiver may vote although its log is
+	 * incomplete. */
+	bool is_waived;
 };
 
-/* What messages say for the last contact (freshness.h). Consul and earlier
- * releases send none of it, and 0 stands for nothing. */
+/* The fields from which a follower computes its last contact (freshness.h).
+ * Consul and earlier releases send none of them, and 0 means absent. */
 struct timing {
-	/* A time on the follower's clock: in the reply to a heartbeat the
-	 * present, in an append a time that had passed when it was sent. */
+	/* A time on the follower's clock. In the reply to a heartbeat it is the
+	 * current time. In an append it is a time that had already passed when
+	 * the leader sent the message, so the follower can tell that a message
+	 * was delayed. */
 	struct instant clock;
-	uint64_t commit_index; /* of a heartbeat, whose own field must be 0 */
+	/* The leader's commit index in a heartbeat, whose
+	 * as.append.commit_index must be 0. */
+	uint64_t commit_index;
 };
 
 struct message {
@@ -105,7 +121,7 @@ struct message {
 	uint64_t term;
 	bool knows_log_ids; /* false: from Consul or an earlier release */
 	bool is_newer;	    /* a request with the header of a newer Consul */
-	uint64_t log_id;    /* the sender's, or one that it offers; 0: none */
+	uint64_t log_id;    /* the sender's, or an offered one; 0: none */
 	struct refill refill;
 	struct timing timing;
 	struct ticket ticket;
@@ -151,13 +167,15 @@ enum event_kind {
 	RAFT_BOOTSTRAP, /* write the first configuration */
 	RAFT_TICK,
 	RAFT_PROPOSE,
-	RAFT_CHANGE,   /* of the membership */
+	RAFT_CHANGE,   /* change the membership */
 	RAFT_VERIFY,   /* start a leadership check: raft_verify_round() */
 	RAFT_TRANSFER, /* let another server lead */
 	RAFT_FITNESS,  /* this server's fitness has changed */
 	RAFT_RECEIVE,
-	RAFT_UNREACHABLE,  /* a request got no reply */
-	RAFT_LEADER_GONE,  /* its connections ended, and its port refuses */
+	RAFT_UNREACHABLE, /* a request got no reply */
+	/* The leader's connections have ended, and its port refuses new
+	 * ones. */
+	RAFT_LEADER_GONE,
 	RAFT_DISCONNECTED, /* the connection to a follower has ended */
 	RAFT_PERSISTED,
 	RAFT_WRITE_FAILED,
@@ -166,21 +184,26 @@ enum event_kind {
 	RAFT_RESTORE, /* a user restores a snapshot; raft_may_restore() */
 };
 
-/* Could this server serve as the leader? That depends on its state machine,
- * which is another process. */
+/* Whether this server could serve as the leader. That depends on its state
+ * machine, catalogd, which is another process. */
 enum fitness {
 	FITNESS_FIT,
-	FITNESS_SLOW, /* it takes no lead that is offered, and gives no lease */
-	FITNESS_UNFIT, /* it hands the lead over, and does not stand */
-	/* Another server has its ID. It neither leads, stands nor votes, since
-	   that ID would otherwise have two votes. */
+	/* The server accepts no leadership transfer, and as leader it gives
+	 * readers no lease. */
+	FITNESS_SLOW,
+	/* The server hands over if it leads, and stands for election only if
+	 * its log is newer than a candidate's. */
+	FITNESS_UNFIT,
+	/* Another server has the same ID. This one neither leads, stands for
+	 * election nor votes, because that ID would otherwise have two
+	 * votes. */
 	FITNESS_CLONE,
 };
 
 struct proposal {
 	uint64_t id;
 	struct slice data;	 /* lent until the effects have been used */
-	struct slice extensions; /* lent likewise; docs/consul/raft.md 4 */
+	struct slice extensions; /* also lent; docs/consul/raft.md 4 */
 	bool is_barrier; /* an entry without data, which changes nothing */
 };
 
@@ -225,8 +248,8 @@ struct event {
 			uint64_t term;
 			const struct membership *membership; /* at `index` */
 			uint64_t membership_index;
-			/* It has replaced a damaged log, of which only the
-			 * later entries are left. */
+			/* The snapshot has replaced a damaged log, of which
+			 * only the entries after `index` are left. */
 			bool is_renewal;
 		} snapshot_saved;
 		struct {
@@ -249,8 +272,8 @@ enum refusal {
 	REFUSED_RESTORED, /* a user's snapshot has replaced the log */
 };
 
-/* What happened, for the log and the transcripts of tests. notes.c has Consul's
- * words for each. */
+/* Notes report what has happened, for the log and for the transcripts of tests.
+ * notes.c has Consul's words for each. */
 #define RAFT_NOTES(X)            \
 	X(INITIAL_CONFIGURATION) \
 	X(ENTERING_FOLLOWER)     \
@@ -304,8 +327,8 @@ struct write {
 	struct entry *entries; /* owned; their data is lent */
 	size_t entry_count;
 	size_t entry_capacity;
-	/* Instead of new entries: write those from this index on again, after a
-	 * failure. 0: none. */
+	/* After a failed write, the entries from this index on must be written
+	 * again, and there are no new ones. 0: none. */
 	uint64_t repeat_from;
 	uint64_t last_index; /* end of the log with these entries */
 	uint64_t last_term;
@@ -328,11 +351,11 @@ struct install {
 	const struct membership *membership; /* lent by struct raft */
 };
 
-/* What the caller must do after a step, in this order: write, messages,
- * refused, lost, the rest. */
+/* The work that the caller must do after a step, in this order: `write`,
+ * `messages`, `refused`, `lost_from`, and then the rest. */
 struct effects {
-	/* One transaction. The first of these entries replaces the log's entry
-	 * of the same index and all after it. */
+	/* This is written in one transaction. Its first entry replaces the
+	 * log's entry with the same index, and all after that. */
 	struct write write;
 	struct message *messages; /* owned */
 	size_t message_count;
@@ -346,8 +369,8 @@ struct effects {
 	enum refusal lost_why;
 	struct install install;
 	uint64_t trim_to; /* drop entries up to here; 0: none */
-	/* The leader's log contradicts our snapshot. Empty the log, with the
-	 * debt of raft_debt_if_emptied(), and start again. */
+	/* The leader's log contradicts our snapshot. The caller must empty the
+	 * log, record the debt from raft_debt_if_emptied(), and start again. */
 	bool is_diverged;
 	bool has_committed; /* raft->commit_index moved */
 	bool has_changed;   /* role, term, leader, readiness or membership */
@@ -373,18 +396,19 @@ struct raft_options {
 	/* How long the other daemons of a leader may still trust its lease
 	 * after its raftd has died. */
 	struct duration gone_wait;
-	struct duration reply_timeout; /* of one request */
+	struct duration reply_timeout; /* for the reply to one request */
 	/* The disk counts as hanging if no write ends for so long; 0: never. */
 	struct duration disk_timeout;
 	/* A write that takes so long is slow; 0: none is. */
 	struct duration slow_write;
 	uint64_t append_entries_max; /* in one message */
 	uint64_t trailing_logs;
-	/* The ID for a log that has none: random. With 0 this server knows no
-	 * log IDs, like Consul's. */
+	/* A random ID for a log that has none yet (log_id.c). If it is 0, this
+	 * server ignores log IDs, as Consul's servers do. */
 	uint64_t fresh_log_id;
-	/* Tells this run of the server from its others: random. With 0 it sends
-	 * no struct refill and no struct timing, like Consul's. */
+	/* A random number that distinguishes this run of the server from its
+	 * other runs. If it is 0, the server sends no struct refill and no
+	 * struct timing, like Consul's servers. */
 	uint64_t run_id;
 	uint64_t seed;
 };
@@ -401,12 +425,12 @@ enum replication_mode {
 	REPLICATE_SNAPSHOT, /* a snapshot is being sent */
 };
 
-/* What the leader knows of another server. */
+/* The leader's record of one other server. */
 struct progress {
 	struct raft_name id;
 	struct raft_name address;
 	bool is_voter;
-	bool lacks_log_id; /* it has said so in this term */
+	bool lacks_log_id; /* it said in this term that it has no log ID */
 	enum replication_mode mode;
 	uint32_t generation;
 	uint32_t in_flight;
@@ -426,9 +450,10 @@ struct progress {
 	/* The time from sending the newest entries to their confirmation. */
 	struct duration store_time;
 	bool is_faster; /* it stored our last write far sooner than we did */
-	/* The server's run that had an incomplete log, and the entry that fills
-	 * it. Its replies count for no quorum until others have confirmed the
-	 * leadership check doubt_round, which is 0 after that. */
+	/* If the server has reported an incomplete log, run_id is that run of
+	 * it, and fill_index is the entry that completes its log. Its replies
+	 * count for no quorum until others have confirmed the leadership check
+	 * doubt_round, which then becomes 0. */
 	uint64_t run_id;
 	uint64_t fill_index;
 	uint64_t doubt_round;
@@ -443,11 +468,11 @@ struct handover {
 		HANDOVER_WAITING,  /* until no reader trusts the lease */
 		HANDOVER_OFFERING, /* proposals are refused */
 	} stage;
-	bool is_asked;	       /* false: begun for being unfit */
-	bool needs_faster;     /* begun for our slow disk */
+	bool is_asked;	       /* false if it began because we are unfit */
+	bool needs_faster;     /* it began because our disk is slow */
 	struct raft_name heir; /* its ID; "": any voter */
 	size_t next;	       /* the follower that gets the next offer */
-	struct instant at;     /* of the next step */
+	struct instant at;     /* when the next step is due */
 	struct instant limit;  /* stay leader if no heir is found by then */
 };
 
@@ -461,9 +486,9 @@ struct raft {
 	uint64_t term;
 	struct raft_name vote; /* in this term */
 	uint64_t log_id;       /* 0: none yet; it never changes after that */
-	/* The log may lack entries that this server has acknowledged, so it
-	 * does not stand. It votes only if it knows the end that it owes; see
-	 * refill.c. */
+	/* True if the log may lack entries that this server has acknowledged.
+	 * The server then does not stand for election, and normally votes only
+	 * if it knows where its log ended (`owed`). See refill.c. */
 	bool is_incomplete;
 	struct log_end owed; /* index 0: not known, or nothing is owed */
 	struct trail trail;
@@ -473,8 +498,10 @@ struct raft {
 	uint64_t committed_index;
 	bool is_recovered; /* `latest` is from peers.json, not in the log */
 
-	/* What is on disk: entries up to persisted_index; writes up to
-	 * persisted_write; term and vote are in write state_write. */
+	/* The entries up to persisted_index and the writes up to
+	 * persisted_write are on disk. `write` is the number of the newest
+	 * write, and state_write that of the last write with a new term or
+	 * vote. */
 	uint64_t persisted_index;
 	uint64_t write;
 	uint64_t persisted_write;
@@ -483,18 +510,18 @@ struct raft {
 	struct instant disk_since;
 	/* The write of term and vote failed: the next write repeats them. */
 	bool is_state_unsaved;
-	struct duration
-	    write_times[2]; /* of the last write and the one before */
+	/* How long the last write took, and the one before it. */
+	struct duration write_times[2];
 
 	uint64_t commit_index;
 	struct raft_name leader; /* address; "" if unknown */
 	struct instant contact;	 /* last heard from a leader */
 	bool has_contact;
-	/* The caller tells it what is applied, by freshness_apply(). */
+	/* The caller reports applied entries to this with freshness_apply(). */
 	struct freshness freshness;
 
-	/* A leader that we have answered may hold its lease until then, so we
-	 * give no vote before, unless that leader hands over itself. */
+	/* A leader that we have answered may hold its lease until this time. So
+	 * we give no vote before it, unless that leader itself hands over. */
 	struct instant lease_end;
 
 	/* Follower and candidate. */
@@ -525,13 +552,16 @@ struct raft {
 	uint64_t round;	     /* number of the newest leadership check */
 	struct instant heartbeat_at;
 	struct handover handover;
-	/* Readers may trust a lease that we have withdrawn until then. */
+	/* Until this time, readers may still trust a lease that we have
+	 * withdrawn. */
 	struct instant trusted_until;
-	/* Only later answers of followers count for the lease. */
+	/* Only requests sent from this time on count for the lease, because an
+	 * offer to hand over may still be on its way. */
 	struct instant lease_after;
 	/* Slow writes in a row that a quorum of others stored far sooner. */
 	unsigned slow_writes;
-	struct instant slow_handover_after; /* none before */
+	/* No handover for a slow disk begins before this time. */
+	struct instant slow_handover_after;
 	/* Entries that were sent are not on our disk; see stall.c. */
 	enum {
 		STALL_NONE,
@@ -561,37 +591,45 @@ void raft_load_entry(struct raft *, uint64_t term, const struct membership *);
 void raft_load_recovered(
     struct raft *, uint64_t index, const struct membership *);
 
-/* Note that the log may lack entries that this server has acknowledged, and the
- * end that it owes. Call this last. Only a later raft_load_recovered() or a
- * leader undoes it. */
+/* Records that the log may lack entries that this server has acknowledged, and
+ * where it ended if that is known. Call this last. Only a later
+ * raft_load_recovered(), or a leader that refills the log, undoes it. */
 void raft_load_incomplete(struct raft *, struct log_end owed);
 
+/* Handles one event, and adds what the caller must do to the effects. The
+ * effects of the previous step must have been carried out and reset. */
 void raft_step(struct raft *, const struct event *, struct effects *);
 
-/* When RAFT_TICK is due; INSTANT_NEVER if only an event can change things. */
+/* Returns when RAFT_TICK is due, or INSTANT_NEVER if no timer is running. */
 struct instant raft_deadline(const struct raft *);
-/* Is this server the leader, and is an entry of its own term committed? Only
- * then does it know which entries are committed. */
+/* Returns whether this server leads and has committed an entry of its own term,
+ * since only then does it know which entries are committed. It returns false
+ * while the server is offering the lead to another. */
 bool raft_is_ready(const struct raft *);
-/* Is this server the leader, but has yet to commit an entry of its term? */
+/* Returns whether this server leads but has not yet committed an entry of its
+ * own term. */
 bool raft_is_taking_over(const struct raft *);
 bool raft_is_sole_voter(const struct raft *);
 /* Returns the debt that this server would have without its log and snapshots.
  */
 struct debt raft_debt_if_emptied(const struct raft *);
-/* Is this message from another cluster? RAFT_RECEIVE then ignores it. */
+/* Returns whether this message is from another cluster, in which case
+ * RAFT_RECEIVE ignores it. */
 bool raft_is_foreign(const struct raft *, const struct message *);
-/* Is RAFT_RESTORE allowed now? If not, *why is hashicorp/raft's text. */
+/* Returns whether RAFT_RESTORE is allowed now. If not, *why is the error text,
+ * in hashicorp/raft's words where that has the same error. */
 bool raft_may_restore(const struct raft *, const char **why);
-/* Is a user's snapshot being written to disk? Proposals are refused then. */
+/* Returns whether a user's snapshot is being written to disk. Proposals are
+ * refused during that time. */
 bool raft_is_restoring(const struct raft *);
-/* The round of the newest RAFT_VERIFY, and the newest that a quorum has
- * confirmed. Only meaningful while leader. */
+/* Leadership checks are numbered. These return the number of the newest check,
+ * and that of the newest one that a quorum has confirmed. They are meaningful
+ * only on the leader. */
 uint64_t raft_verify_round(const struct raft *);
 uint64_t raft_verified_round(const struct raft *);
-/* Returns until when no other server can commit anything, so that readers may
- * trust this leader: INSTANT_NEVER for a sole voter, a time in the past if it
- * is about to hand over or is not fit. */
+/* Returns the time until which no other server can commit anything, so that
+ * readers may trust this leader. That is INSTANT_NEVER for a sole voter, and a
+ * time in the past if the leader is about to hand over or is not fit. */
 struct instant raft_lease(const struct raft *);
 
 #endif

@@ -14,20 +14,23 @@
 
 #include "trail.h"
 
-/* A new leader may take no snapshot before it has committed an entry, and
- * cannot commit while followers wait for a damaged one. After so many reads of
- * that, in about 2.5 s, it gives up and salvages its files. */
+/* A new leader can be stuck on a damaged entry: it may take no snapshot before
+ * it has committed an entry, and it cannot commit while its followers wait for
+ * the damaged one. After this many reads of that entry, which take about 2.5 s,
+ * it gives up and salvages its files. */
 #define REPAIR_BLOCKED_READS_MAX 8
 
-/* What a log lacks of that which its server may have acknowledged. */
+/* Says whether a log may lack entries that its server has acknowledged. */
 struct debt {
 	bool is_incomplete;
-	/* An incomplete log is whole once it reaches this end. The index is 0
-	 * if nothing proves where it ended. */
+	/* An incomplete log is complete again once it reaches this end. The
+	 * index is 0 if nothing proves where the log ended. */
 	struct log_end owed;
 };
 
-/* How term and vote of the damaged file compare with its receipt. */
+/* How the term and vote in the damaged file compare with those in its receipt.
+ * The receipt is a small file beside the log that records how far the log had
+ * come. */
 enum standing {
 	STANDING_UNPROVEN, /* there is no receipt, or the file is older */
 	STANDING_UNREADABLE,
@@ -35,17 +38,21 @@ enum standing {
 	STANDING_AHEAD, /* the server died before it wrote the receipt */
 };
 
+/* The facts that could still be read from a damaged log's files. */
 struct remains {
-	struct log_end
-	    kept; /* of the intact snapshot and the entries after it */
-	struct log_end
-	    last; /* of the damaged file; index 0: that is damaged too */
+	/* The end of the intact snapshot and of the entries after it. */
+	struct log_end kept;
+	/* The last entry in the damaged file. The index is 0 if that entry is
+	 * damaged too. */
+	struct log_end last;
 	enum standing standing;
 	uint64_t receipt_term; /* the server's term, not that of an entry */
 	uint64_t receipt_index;
 	struct debt before; /* from an earlier damage */
 };
 
+/* Returns whether the repaired log is incomplete, and if possible the end that
+ * it must reach again. */
 struct debt repair_judge(const struct remains *);
 
 #endif

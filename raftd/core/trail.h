@@ -1,9 +1,9 @@
 /*
  * The trail: the term of each entry of the log, without the entries.
  *
- * Terms never fall along a log, so the trail is a list of runs, one a term:
- * a million entries of one leader are 16 bytes. What lies before the oldest
- * kept entry is known only as the snapshot's last index and term.
+ * Terms never fall along a log, so the trail is a list of runs, one a term: a
+ * million entries of one leader are 16 bytes. For the part of the log before
+ * the oldest kept entry, only the snapshot's last index and term are known.
  *
  * Memory  one run a term that still has entries; trimmed with the log
  */
