@@ -370,7 +370,6 @@ on_safeguard(struct catalogd *c, const struct row *old, const struct row *new)
 		count_all(c);
 		role_trust(c); /* the generation page was reset */
 	}
-	notify(c, GEN_ENTRIES_TABLE, INDEX_SAFEGUARDS);
 }
 
 /* Federation states are the only kept records that anybody reads. */
@@ -381,15 +380,10 @@ on_kept(struct catalogd *c, const struct row *old UNUSED,
 	notify(c, GEN_FEDERATION, SLICE(""));
 }
 
-/* Requests for prepared queries watch the index of their table, and those for
- * withdrawals that of checks. Reads of autopilot's configuration are never
- * cached and never block. User events show only in the change log. */
-static void
-on_unwatched(struct catalogd *c UNUSED, const struct row *old UNUSED,
-    const struct row *new UNUSED)
-{
-}
-
+/* The tables that are missing here need no function. Reads of prepared queries
+ * watch the index of their table, and those of withdrawals that of checks.
+ * Reads of autopilot's configuration are never cached and never block. User
+ * events show only in the change log. */
 static change_fn *const handlers[TABLE_COUNT] = {
 	[TABLE_NODES] = on_node,
 	[TABLE_SERVICES] = on_service,
@@ -401,10 +395,6 @@ static change_fn *const handlers[TABLE_COUNT] = {
 	[TABLE_INTENTIONS] = on_intention,
 	[TABLE_ENTRIES] = on_entry,
 	[TABLE_CA] = on_ca,
-	[TABLE_QUERIES] = on_unwatched,
-	[TABLE_AUTOPILOT] = on_unwatched,
-	[TABLE_EVENTS] = on_unwatched,
-	[TABLE_WITHDRAWALS] = on_unwatched,
 	[TABLE_SAFEGUARDS] = on_safeguard,
 	[TABLE_ACL_TOKENS] = on_token,
 	[TABLE_ACL_POLICIES] = on_policy_or_role,
@@ -414,6 +404,17 @@ static change_fn *const handlers[TABLE_COUNT] = {
 	[TABLE_INDEXES] = on_index,
 	[TABLE_KEPT] = on_kept,
 };
+
+static void
+on_change(struct catalogd *c, const struct row *old, const struct row *new)
+{
+	enum table table = new != NULL ? new->table : old->table;
+
+	if (handlers[table] != NULL)
+		handlers[table](c, old, new);
+	if (state_tables[table].index != NULL)
+		notify(c, GEN_ENTRIES_TABLE, table_index_name(table));
+}
 
 /* Many keys were deleted at once, and the journal does not list them. Notify
  * all readers of keys. */
@@ -456,12 +457,8 @@ apply_changes(struct catalogd *c)
 	const struct state *s = c->state;
 
 	arena_reset(&c->scratch);
-	for (size_t i = 0; i < s->change_count; i++) {
-		const struct row *old = s->changes[i].old;
-		const struct row *new = s->changes[i].new;
-
-		handlers[new != NULL ? new->table : old->table](c, old, new);
-	}
+	for (size_t i = 0; i < s->change_count; i++)
+		on_change(c, s->changes[i].old, s->changes[i].new);
 	segments_invalidate(&c->feed.lists, s, &c->scratch);
 	if (btree_count(&s->cut.before) > 0)
 		on_cut(c);

@@ -10,32 +10,6 @@
 #define FOUND_MAX   ((size_t)4 * CENSUS_SAMPLES)
 #define HOLDERS_MAX 100
 
-/* The tables that grow with what callers write. */
-static const struct {
-	enum table table;
-	const char *name;
-} tables[] = {
-	{ TABLE_KV, "keys" },
-	{ TABLE_TOMBSTONES, "deleted keys" },
-	{ TABLE_NODES, "nodes" },
-	{ TABLE_SERVICES, "services" },
-	{ TABLE_CHECKS, "checks" },
-	{ TABLE_COORDINATES, "coordinates" },
-	{ TABLE_SESSIONS, "sessions" },
-	{ TABLE_QUERIES, "prepared queries" },
-	{ TABLE_INTENTIONS, "intentions" },
-	{ TABLE_ENTRIES, "configuration entries" },
-	{ TABLE_WITHDRAWALS, "instances out of traffic" },
-	{ TABLE_SAFEGUARDS, "limits and floors" },
-	{ TABLE_ACL_TOKENS, "tokens" },
-	{ TABLE_ACL_POLICIES, "policies" },
-	{ TABLE_ACL_ROLES, "roles" },
-	{ TABLE_ACL_BINDING_RULES, "binding rules" },
-	{ TABLE_ACL_AUTH_METHODS, "auth methods" },
-};
-
-#define TABLES_MAX COUNT_OF(tables)
-
 /* An order that is sampled, and in how many orders all its rows are. */
 struct source {
 	enum order order;
@@ -163,14 +137,16 @@ tables_measure(const struct state *s, struct stored_row *rows)
 {
 	size_t used = 0;
 
-	for (size_t i = 0; i < TABLES_MAX; i++)
-		if (state_count(s, tables[i].table) > 0)
+	for (enum table table = 0; table < TABLE_COUNT; table++) {
+		const char *name = state_tables[table].name;
+
+		if (name != NULL && state_count(s, table) > 0)
 			rows[used++] = (struct stored_row){
-				.name = slice_of_text(tables[i].name),
-				.count = state_count(s, tables[i].table),
-				.bytes =
-				    state_size_of_table(s, tables[i].table),
+				.name = slice_of_text(name),
+				.count = state_count(s, table),
+				.bytes = state_size_of_table(s, table),
 			};
+	}
 	qsort(rows, used, sizeof(*rows), by_bytes);
 	return (used);
 }
@@ -178,7 +154,8 @@ tables_measure(const struct state *s, struct stored_row *rows)
 struct stored_report
 census_take(const struct state *s, struct arena *arena)
 {
-	struct stored_row *rows = arena_array(arena, TABLES_MAX, sizeof(*rows));
+	struct stored_row *rows =
+	    arena_array(arena, TABLE_COUNT, sizeof(*rows));
 	struct census c = { .state = s,
 		.arena = arena,
 		.found = arena_array(arena, FOUND_MAX, sizeof(*c.found)) };

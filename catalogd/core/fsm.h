@@ -9,39 +9,8 @@
 #ifndef CATALOGD_FSM_H
 #define CATALOGD_FSM_H
 
+#include "common/model/fsm_kinds.h"
 #include "state.h"
-
-/* First byte of an entry: the types that we implement. Those that set and
- * delete ACL objects are in acl_kinds (acl_types.h). */
-enum fsm_type {
-	FSM_REGISTER = 0,
-	FSM_DEREGISTER = 1,
-	FSM_KVS = 2,
-	FSM_SESSION = 3,
-	FSM_ACL_LEGACY = 4,
-	FSM_TOMBSTONE = 5,
-	FSM_COORDINATES = 6,
-	FSM_QUERY = 7,
-	FSM_TXN = 8,
-	FSM_AUTOPILOT = 9,
-	FSM_ACL_BOOTSTRAP = 11,
-	FSM_INTENTION = 12,
-	FSM_CA = 13,	      /* in snapshots, a root */
-	FSM_CA_PROVIDER = 14, /* only in snapshots */
-	FSM_CA_CONFIG = 15,   /* only in snapshots */
-	FSM_INDEX = 16,	      /* only in snapshots */
-	FSM_CA_LEAF = 21,     /* with FSM_IGNORE_UNKNOWN; changes nothing */
-	FSM_CONFIG_ENTRY = 22,
-	FSM_CHUNKING = 29, /* only in snapshots */
-	FSM_FEDERATION = 30,
-	FSM_EVENT = 100,      /* ours, so always with FSM_IGNORE_UNKNOWN */
-	FSM_FORGET = 101,     /* likewise */
-	FSM_WITHDRAWAL = 102, /* likewise, but not in snapshots */
-	FSM_BACKUP = 103,     /* always with FSM_IGNORE_UNKNOWN */
-	FSM_SAFEGUARD = 104,  /* likewise, but not in snapshots */
-};
-
-#define FSM_IGNORE_UNKNOWN 0x80 /* unknown types are ignored */
 
 /* The answer for the proposer; fsm_apply() empties the bufs, but keeps their
  * memory. */

@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "check.h"
+#include "common/model/withdrawal_types.h"
 #include "growth.h"
 #include "index.h"
 #include "service.h"
@@ -16,16 +17,6 @@
 			     */
 #define LOCK_BYTES_MAX 4096 /* that a lock may take from the reserve */
 #define OUTPUT_CUT     " ... (cut: limits.state_max_bytes is exceeded)"
-
-/* How far a row may make the state grow. */
-enum claim {
-	CLAIM_DATA,	/* to the quota */
-	CLAIM_WORK,	/* what keeps services and locks running */
-	CLAIM_DENIAL,	/* intentions that may take a right away */
-	CLAIM_OPERATOR, /* to the ceiling */
-	CLAIM_FREE, /* no caller can have many such rows, so they do not count
-		     */
-};
 
 /* Returns the size that a write with this claim may not pass. The write of data
  * that crosses the quota needs a part of the reserve too. */
@@ -233,6 +224,16 @@ claim_of_acl(const struct row *old, const struct row *new)
 }
 
 static enum claim
+claim_of_plain(const struct row *row)
+{
+	const struct table_description *t = &state_tables[row->table];
+
+	if (t->claim == NULL)
+		return (CLAIM_DATA);
+	return (t->claim(row_object(row, row->table)));
+}
+
+static enum claim
 claim_of(const struct headroom *a, const struct row *old, const struct row *new)
 {
 	enum claim of_catalog = a->is_for_member ? CLAIM_WORK : CLAIM_DATA;
@@ -251,16 +252,12 @@ claim_of(const struct headroom *a, const struct row *old, const struct row *new)
 	case TABLE_KV:
 		return (claim_of_key(old, new));
 	case TABLE_SESSIONS:
-	case TABLE_WITHDRAWALS:
 		return (CLAIM_WORK);
 	case TABLE_INTENTIONS:
 		return (claim_of_intention(a, old, new));
-	case TABLE_SAFEGUARDS:
-		/* A limit may have to stop the caller that fills the state. */
-		return (safeguard_is_floor(SAFEGUARD_OF(new)) ? CLAIM_WORK
-							      : CLAIM_FREE);
 	default:
-		return (row_is_acl(new) ? claim_of_acl(old, new) : CLAIM_DATA);
+		return (row_is_acl(new) ? claim_of_acl(old, new)
+					: claim_of_plain(new));
 	}
 }
 

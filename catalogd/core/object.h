@@ -9,7 +9,8 @@ struct object {
 	const void *data; /* lent by the row or the arena */
 };
 
-/* Not for tombstones, coordinates, events, indexes and kept records. */
+/* Returns the struct that a row stands for. Tombstones, coordinates, indexes
+ * and kept records have none, and must not be passed. */
 struct object object_of_row(const struct row *, struct arena *);
 
 #endif

@@ -1,6 +1,7 @@
 /*
  * Copies the texts and lists of a struct behind it, into the one allocation of
- * a row, and makes the struct point to the copies. For row.c only.
+ * a row, and makes the struct point to the copies. Only row.c and tables.c
+ * use this.
  */
 #ifndef CATALOGD_PACKER_H
 #define CATALOGD_PACKER_H

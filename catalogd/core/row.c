@@ -27,7 +27,8 @@ struct layout {
 	const struct slice *keys; /* ready-made, or NULL if `pack` makes them */
 };
 
-/* Room for the struct of any row while measuring. */
+/* Room for the struct of any row while measuring. The rows of plain tables must
+ * fit as well, which row_of_plain() asserts. */
 union any_row {
 	struct row row;
 	struct node_row node;
@@ -43,8 +44,6 @@ union any_row {
 	struct acl_row acl;
 	struct ca_row ca;
 	struct entry_row entry;
-	struct withdrawal_row withdrawal;
-	struct safeguard_row safeguard;
 	struct event_row event;
 	struct index_row index;
 	struct kept_row kept;
@@ -499,42 +498,28 @@ row_of_ca(uint8_t type, const void *object, struct slice key)
 }
 
 static void
-pack_withdrawal(struct packer *p, void *row)
+pack_plain(struct packer *p, void *row)
 {
-	struct withdrawal *w = &((struct withdrawal_row *)row)->withdrawal;
-	struct slice *keys = ((struct row *)row)->keys;
+	struct row *head = row;
+	const struct table_description *table = &state_tables[head->table];
 
-	pack_struct(p, &withdrawal_type, w);
-	PACK_KEY(p, &keys[0], w->node, w->service_id, w->service_name);
+	pack_struct(p, table->type, head + 1);
+	table->keys(p, head + 1, head->keys);
 }
 
 struct row *
-row_of_withdrawal(const struct withdrawal *withdrawal)
+row_of_plain(enum table table, const void *object)
 {
-	static const struct layout layout = { TABLE_WITHDRAWALS,
-		sizeof(struct withdrawal_row), 1, pack_withdrawal };
-	struct withdrawal_row row = { .withdrawal = *withdrawal };
+	const struct table_description *t = &state_tables[table];
+	const struct layout layout = { table,
+		sizeof(struct row) + t->type->size, (uint8_t)t->order_count,
+		pack_plain };
+	union any_row room = { .row.table = (uint8_t)table };
 
-	return (row_new(&layout, &row));
-}
-
-static void
-pack_safeguard(struct packer *p, void *row)
-{
-	struct safeguard *g = &((struct safeguard_row *)row)->safeguard;
-
-	pack_struct(p, &safeguard_type, g);
-	PACK_KEY(p, &((struct row *)row)->keys[0], g->kind, g->name);
-}
-
-struct row *
-row_of_safeguard(const struct safeguard *safeguard)
-{
-	static const struct layout layout = { TABLE_SAFEGUARDS,
-		sizeof(struct safeguard_row), 1, pack_safeguard };
-	struct safeguard_row row = { .safeguard = *safeguard };
-
-	return (row_new(&layout, &row));
+	assert(t->keys != NULL);
+	assert(layout.size <= sizeof(room));
+	memcpy((uint8_t *)&room + sizeof(struct row), object, t->type->size);
+	return (row_new(&layout, &room));
 }
 
 static void

@@ -23,38 +23,7 @@
 #include "common/model/ca_types.h"
 #include "common/model/entry_types.h"
 #include "common/model/local_types.h"
-#include "common/model/safeguard_types.h"
-#include "common/model/withdrawal_types.h"
-
-enum table {
-	TABLE_NODES,
-	TABLE_SERVICES,
-	TABLE_CHECKS,
-	TABLE_KV,
-	TABLE_TOMBSTONES,
-	TABLE_SESSIONS,
-	TABLE_COORDINATES,
-	TABLE_INTENTIONS,
-	TABLE_CA,
-	TABLE_QUERIES,
-	TABLE_AUTOPILOT,  /* one row at most */
-	TABLE_ACL_TOKENS, /* these five as in enum acl_kind */
-	TABLE_ACL_POLICIES,
-	TABLE_ACL_ROLES,
-	TABLE_ACL_BINDING_RULES,
-	TABLE_ACL_AUTH_METHODS,
-	TABLE_EVENTS,  /* user events; only in the journal and the change log */
-	TABLE_ENTRIES, /* configuration entries */
-	TABLE_WITHDRAWALS,
-	TABLE_SAFEGUARDS, /* limits and floors */
-	TABLE_INDEXES,
-	TABLE_KEPT,
-	TABLE_COUNT,
-	/* These are about the tables, and never in the journal. */
-	TABLE_CHANGES = TABLE_COUNT,
-	TABLE_COUNTERS,
-	TABLE_LINKS
-};
+#include "tables.h"
 
 #define ROW_KEYS_MAX 4
 
@@ -201,16 +170,6 @@ struct entry_row {
 	struct slice id; /* "KIND/NAME" in lower case */
 };
 
-struct withdrawal_row {
-	struct row row;
-	struct withdrawal withdrawal;
-};
-
-struct safeguard_row {
-	struct row row;
-	struct safeguard safeguard;
-};
-
 struct event_row {
 	struct row row;
 	struct user_event_entry event;
@@ -301,8 +260,8 @@ struct row *row_of_autopilot(const struct autopilot_config *);
 struct row *row_of_acl(
     enum acl_kind, const void *object, const struct slice keys[ROW_KEYS_MAX]);
 struct row *row_of_entry(const struct config_entry *);
-struct row *row_of_withdrawal(const struct withdrawal *);
-struct row *row_of_safeguard(const struct safeguard *);
+/* The object is the struct of this plain table (tables.h). */
+struct row *row_of_plain(enum table, const void *object);
 struct row *row_of_event(const struct user_event_entry *);
 struct row *row_of_index(struct slice name, uint64_t value);
 struct row *row_of_kept(uint64_t number, struct slice record);
@@ -319,6 +278,15 @@ row_in(const struct row *row, enum table table)
 {
 	assert(row->table == table);
 	return (row);
+}
+
+/* Returns the struct that directly follows the head of a row, as it does in all
+ * plain tables. Asserts that the row is of this table. */
+static inline const void *
+row_object(const struct row *row, enum table table)
+{
+	assert(row->table == table);
+	return (row + 1);
 }
 
 static inline bool
@@ -349,8 +317,6 @@ row_is_acl(const struct row *row)
 #define COUNTER_OF(r)	       ROW_AS(counter_row, r, COUNTERS)
 #define LINK_OF(r)	       ROW_AS(link_row, r, LINKS)
 #define KEPT_OF(r)	       ROW_AS(kept_row, r, KEPT)
-#define WITHDRAWAL_OF(r)       (&ROW_AS(withdrawal_row, r, WITHDRAWALS)->withdrawal)
-#define SAFEGUARD_OF(r)	       (&ROW_AS(safeguard_row, r, SAFEGUARDS)->safeguard)
 
 /* A key of several names: each in lower case and followed by a NUL. So the key
  * of the first names is a prefix of the longer keys, and finds them all. */

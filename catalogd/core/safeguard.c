@@ -64,7 +64,7 @@ safeguard_apply(struct state *s, const struct safeguard_entry *e)
 	bool is_expiry = slice_is(e->op, "expire");
 
 	if (slice_is(e->op, "set"))
-		state_put(s, row_of_safeguard(g));
+		state_put(s, row_of_plain(TABLE_SAFEGUARDS, g));
 	else if (!is_expiry && !slice_is(e->op, "delete"))
 		return (state_refuse(s, "Invalid safeguard operation '%.*s'",
 		    SLICE_ARGS(e->op)));

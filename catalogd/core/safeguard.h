@@ -8,10 +8,12 @@
 #ifndef CATALOGD_SAFEGUARD_H
 #define CATALOGD_SAFEGUARD_H
 
+#include "common/model/safeguard_types.h"
 #include "state.h"
 
-/* The name is also the key of the table's counter in the generation page. */
-#define INDEX_SAFEGUARDS SLICE("proconsul-safeguards")
+#define SAFEGUARD_OF(r) \
+	((const struct safeguard *)row_object(r, TABLE_SAFEGUARDS))
+#define INDEX_SAFEGUARDS table_index_name(TABLE_SAFEGUARDS)
 
 /* Returns NULL if there is none. The arena is for the key. */
 const struct safeguard *safeguard_find(

@@ -8,25 +8,19 @@
 #include "common/model/fsm_kinds.h"
 #include "coordinate.h"
 #include "fsm.h"
+#include "object.h"
 #include "service.h"
 #include "snapshot.h"
 #include "stamp.h"
 
-/* The orders whose rows are written, one after the other. The first three
- * repeat: each node is followed by its services and checks. */
-static const enum order sequence[] = { ORDER_NODES, ORDER_SERVICES,
-	ORDER_CHECKS, ORDER_COORDINATES, ORDER_SESSIONS, ORDER_TOKENS,
-	ORDER_POLICIES, ORDER_ROLES, ORDER_BINDING_RULES, ORDER_AUTH_METHODS,
-	ORDER_KV, ORDER_TOMBSTONES, ORDER_QUERIES, ORDER_AUTOPILOT, ORDER_CA,
-	ORDER_INTENTIONS, ORDER_ENTRIES, ORDER_WITHDRAWALS, ORDER_SAFEGUARDS,
-	ORDER_KEPT, ORDER_INDEXES };
-#define STAGES	    COUNT_OF(sequence)
-#define NODE_STAGES 3
+/* The tables are written in the order of enum table, but the first three take
+ * turns: each node is followed by its services and checks. */
+#define AFTER_NODES (TABLE_CHECKS + 1)
 
 struct snapshot {
 	struct state state; /* a copy */
-	size_t stage;	    /* the position in `sequence` */
-	struct btree_cursor cursors[STAGES];
+	enum table table;   /* the one being written */
+	struct btree_cursor cursors[TABLE_COUNT];
 	size_t rows_left;
 	const struct row *node; /* the last node written */
 	bool has_head;
@@ -47,8 +41,8 @@ snapshot_take(const struct state *s)
 	struct snapshot *snap = xcalloc(1, sizeof(*snap));
 
 	state_init_copy(&snap->state, s);
-	for (size_t stage = 0; stage < STAGES; stage++)
-		snap->rows_left += btree_count(&s->orders[sequence[stage]]);
+	for (enum table table = 0; table < TABLE_COUNT; table++)
+		snap->rows_left += state_count(s, table);
 	buf_put_u8(&snap->tail, FSM_CHUNKING);
 	pieces_write(&s->pieces, &snap->tail);
 	arena_init(&snap->arena);
@@ -97,16 +91,24 @@ snapshot_free(struct snapshot *snap)
 	free(snap);
 }
 
-/* --- Writing: one function for each table. --- */
+/* --- Writing. --- */
 
 typedef void write_fn(struct snapshot *, struct row *, struct buf *);
 
 static void
-record_write(enum fsm_type type, const struct type *shape, const void *record,
-    struct buf *out)
+record_write(const struct row *row, const struct type *shape,
+    const void *record, struct buf *out)
 {
-	buf_put_u8(out, (uint8_t)type);
+	buf_put_u8(out, (uint8_t)state_tables[row->table].record);
 	type_encode(shape, record, out);
+}
+
+static void
+write_object(struct snapshot *snap, struct row *row, struct buf *out)
+{
+	struct object o = object_of_row(row, &snap->arena);
+
+	record_write(row, o.type, o.data, out);
 }
 
 static struct register_request
@@ -129,7 +131,7 @@ write_node(struct snapshot *snap, struct row *row, struct buf *out)
 	const struct register_request r = node_register(NODE_OF(row));
 
 	snap->node = row;
-	record_write(FSM_REGISTER, &register_request_type, &r, out);
+	record_write(row, &register_request_type, &r, out);
 }
 
 static void
@@ -142,7 +144,7 @@ write_service(struct snapshot *snap, struct row *row, struct buf *out)
 	    slice_equal_fold(SERVICE_OF(row)->node, NODE_OF(snap->node)->node));
 	service_to_node_service(SERVICE_OF(row), &snap->arena, &service);
 	r.service = &service;
-	record_write(FSM_REGISTER, &register_request_type, &r, out);
+	record_write(row, &register_request_type, &r, out);
 }
 
 static void
@@ -157,19 +159,7 @@ write_check(struct snapshot *snap, struct row *row, struct buf *out)
 	check.has_passed = snap->has_passes && CHECK_OF(row)->has_passed &&
 			   slice_is(check.status, "critical");
 	r.check = &check;
-	record_write(FSM_REGISTER, &register_request_type, &r, out);
-}
-
-static void
-write_session(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
-{
-	record_write(FSM_SESSION, &session_type, SESSION_OF(row), out);
-}
-
-static void
-write_kv(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
-{
-	record_write(FSM_KVS, &dir_entry_type, KV_OF(row), out);
+	record_write(row, &register_request_type, &r, out);
 }
 
 static void
@@ -180,7 +170,7 @@ write_tombstone(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 		.indexes = { .modify_index = TOMBSTONE_OF(row)->index },
 	};
 
-	record_write(FSM_TOMBSTONE, &dir_entry_type, &entry, out);
+	record_write(row, &dir_entry_type, &entry, out);
 }
 
 /* Each coordinate is an array with one item, as in Consul. */
@@ -191,19 +181,7 @@ write_coordinate(struct snapshot *snap, struct row *row, struct buf *out)
 	const struct coordinates record = { .value = { &one, 1 } };
 
 	coordinate_of_row(COORDINATE_OF(row), &snap->arena, &one);
-	record_write(FSM_COORDINATES, &coordinates_type, &record, out);
-}
-
-static void
-write_intention(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
-{
-	record_write(FSM_INTENTION, &intention_type, INTENTION_OF(row), out);
-}
-
-static void
-write_query(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
-{
-	record_write(FSM_QUERY, &prepared_query_type, QUERY_OF(row), out);
+	record_write(row, &coordinates_type, &record, out);
 }
 
 static void
@@ -211,26 +189,7 @@ write_entry(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
 	const struct config_entry_request r = { .entry = *ENTRY_OF(row) };
 
-	record_write(FSM_CONFIG_ENTRY, &config_entry_request_type, &r, out);
-}
-
-static void
-write_withdrawal(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
-{
-	record_write(FSM_WITHDRAWAL, &withdrawal_type, WITHDRAWAL_OF(row), out);
-}
-
-static void
-write_safeguard(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
-{
-	record_write(FSM_SAFEGUARD, &safeguard_type, SAFEGUARD_OF(row), out);
-}
-
-static void
-write_autopilot(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
-{
-	record_write(
-	    FSM_AUTOPILOT, &autopilot_config_type, AUTOPILOT_OF(row), out);
+	record_write(row, &config_entry_request_type, &r, out);
 }
 
 static void
@@ -238,15 +197,8 @@ write_ca(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 {
 	const struct ca_row *ca = CA_OF(row);
 
-	record_write(ca->type, fsm_kind_of(ca->type).record, &ca->object, out);
-}
-
-static void
-write_acl(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
-{
-	const struct acl_kind_row *kind = &acl_kinds[ACL_KIND_OF(row)];
-
-	record_write(kind->set_entry, kind->type, ACL_OF(row), out);
+	buf_put_u8(out, ca->type);
+	type_encode(fsm_kind_of(ca->type).record, &ca->object, out);
 }
 
 static void
@@ -257,7 +209,7 @@ write_index(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 		.value = INDEX_OF(row)->value,
 	};
 
-	record_write(FSM_INDEX, &index_entry_type, &entry, out);
+	record_write(row, &index_entry_type, &entry, out);
 }
 
 static void
@@ -266,22 +218,16 @@ write_kept(struct snapshot *snap UNUSED, struct row *row, struct buf *out)
 	buf_put_slice(out, KEPT_OF(row)->record);
 }
 
+/* The tables whose records differ from the structs of their rows. All others
+ * are written by write_object(). */
 static write_fn *const writers[TABLE_COUNT] = {
 	[TABLE_NODES] = write_node,
 	[TABLE_SERVICES] = write_service,
 	[TABLE_CHECKS] = write_check,
-	[TABLE_KV] = write_kv,
 	[TABLE_TOMBSTONES] = write_tombstone,
-	[TABLE_SESSIONS] = write_session,
 	[TABLE_COORDINATES] = write_coordinate,
-	[TABLE_INTENTIONS] = write_intention,
 	[TABLE_CA] = write_ca,
-	[TABLE_QUERIES] = write_query,
 	[TABLE_ENTRIES] = write_entry,
-	[TABLE_WITHDRAWALS] = write_withdrawal,
-	[TABLE_SAFEGUARDS] = write_safeguard,
-	[TABLE_AUTOPILOT] = write_autopilot,
-	[TABLE_ACL_TOKENS... TABLE_ACL_AUTH_METHODS] = write_acl,
 	[TABLE_INDEXES] = write_index,
 	[TABLE_KEPT] = write_kept,
 };
@@ -320,18 +266,21 @@ row_next(struct snapshot *snap)
 	struct row *row = NULL;
 
 	while (row == NULL) {
-		size_t stage = snap->stage;
-		bool is_of_node = stage > 0 && stage < NODE_STAGES;
+		enum table table = snap->table;
+		bool is_of_node = table > TABLE_NODES && table < AFTER_NODES;
 
-		assert(stage < STAGES);
-		row = state_step(&snap->state, sequence[stage],
+		assert(table < TABLE_COUNT);
+		assert(state_tables[table].order_count > 0);
+		row = state_step(&snap->state, state_tables[table].order,
 		    is_of_node ? snap->node->keys[0] : SLICE(""),
-		    &snap->cursors[stage]);
-		if (stage == 0) {
-			snap->stage = row != NULL ? 1 : NODE_STAGES;
+		    &snap->cursors[table]);
+		if (table == TABLE_NODES) {
+			snap->table =
+			    row != NULL ? TABLE_SERVICES : AFTER_NODES;
 		} else if (row == NULL) {
-			snap->cursors[stage].depth = 0;
-			snap->stage = stage + 1 == NODE_STAGES ? 0 : stage + 1;
+			snap->cursors[table].depth = 0;
+			snap->table =
+			    table == TABLE_CHECKS ? TABLE_NODES : table + 1;
 		}
 	}
 	snap->rows_left--;
@@ -349,7 +298,10 @@ snapshot_write(struct snapshot *snap, size_t size, struct buf *out)
 		struct row *row = row_next(snap);
 
 		arena_reset(&snap->arena);
-		writers[row->table](snap, row, out);
+		if (writers[row->table] != NULL)
+			writers[row->table](snap, row, out);
+		else
+			write_object(snap, row, out);
 	}
 	while (snap->has_changes_left && out->size < end)
 		snap->has_changes_left =

@@ -43,7 +43,7 @@ snapshot_load_deinit(struct snapshot_load *load)
 	changelog_loader_deinit(&load->changelog);
 }
 
-/* --- One function for each type of record. --- */
+/* --- One function for each of Consul's types of records. --- */
 
 static enum err
 load_register(struct snapshot_load *load, const void *record)
@@ -120,20 +120,6 @@ load_query(struct snapshot_load *load, const void *record)
 	return (query_load(load->state, record));
 }
 
-static enum err
-load_withdrawal(struct snapshot_load *load, const void *record)
-{
-	state_put(load->state, row_of_withdrawal(record));
-	return (ERR_OK);
-}
-
-static enum err
-load_safeguard(struct snapshot_load *load, const void *record)
-{
-	state_put(load->state, row_of_safeguard(record));
-	return (ERR_OK);
-}
-
 /* The services come before the indexes in all snapshots. */
 static enum err
 load_index(struct snapshot_load *load, const void *record)
@@ -146,7 +132,7 @@ load_index(struct snapshot_load *load, const void *record)
 	return (ERR_OK);
 }
 
-/* Those of access control are in acl_fsm.c. */
+/* record_load() passes the other types to acl_fsm.c, ca.c or a plain table. */
 static load_fn *const loaders[] = {
 	[FSM_REGISTER] = load_register,
 	[FSM_SESSION] = load_session,
@@ -158,8 +144,6 @@ static load_fn *const loaders[] = {
 	[FSM_QUERY] = load_query,
 	[FSM_INDEX] = load_index,
 	[FSM_CONFIG_ENTRY] = load_entry,
-	[FSM_WITHDRAWAL] = load_withdrawal,
-	[FSM_SAFEGUARD] = load_safeguard,
 };
 
 /* Records of features that we do not have. They are kept and written to our own
@@ -169,7 +153,7 @@ static const struct kept_name {
 	uint8_t type;
 	const char *name;
 } kept_names[] = {
-	{ 30, "federation states" },
+	{ FSM_FEDERATION, "federation states" },
 };
 
 const char *
@@ -223,6 +207,7 @@ record_load(struct snapshot_load *load, uint8_t type, struct reader *from)
 	struct arena *arena = &load->state->arena;
 	void *record = arena_alloc(arena, shape->size);
 	enum err err = type_decode(shape, from, arena, record);
+	enum table table;
 
 	if (err != ERR_OK)
 		return (err);
@@ -232,9 +217,12 @@ record_load(struct snapshot_load *load, uint8_t type, struct reader *from)
 		ca_load(load->state, type, record);
 		return (ERR_OK);
 	}
-	assert(type < COUNT_OF(loaders));
-	assert(loaders[type] != NULL);
-	return (loaders[type](load, record));
+	if (type < COUNT_OF(loaders) && loaders[type] != NULL)
+		return (loaders[type](load, record));
+	table = table_of_record(type);
+	assert(table < TABLE_COUNT);
+	state_put(load->state, row_of_plain(table, record));
+	return (ERR_OK);
 }
 
 /* `body` is one msgpack object. */

@@ -18,52 +18,6 @@
 #define ALLOCATION_BYTES 24
 #define PLACE_BYTES	 40
 
-static const enum order first_orders[TABLE_COUNT] = {
-	[TABLE_NODES] = ORDER_NODES,
-	[TABLE_SERVICES] = ORDER_SERVICES,
-	[TABLE_CHECKS] = ORDER_CHECKS,
-	[TABLE_KV] = ORDER_KV,
-	[TABLE_TOMBSTONES] = ORDER_TOMBSTONES,
-	[TABLE_SESSIONS] = ORDER_SESSIONS,
-	[TABLE_COORDINATES] = ORDER_COORDINATES,
-	[TABLE_INTENTIONS] = ORDER_INTENTIONS,
-	[TABLE_CA] = ORDER_CA,
-	[TABLE_QUERIES] = ORDER_QUERIES,
-	[TABLE_ENTRIES] = ORDER_ENTRIES,
-	[TABLE_WITHDRAWALS] = ORDER_WITHDRAWALS,
-	[TABLE_SAFEGUARDS] = ORDER_SAFEGUARDS,
-	[TABLE_AUTOPILOT] = ORDER_AUTOPILOT,
-	[TABLE_ACL_TOKENS] = ORDER_TOKENS,
-	[TABLE_ACL_POLICIES] = ORDER_POLICIES,
-	[TABLE_ACL_ROLES] = ORDER_ROLES,
-	[TABLE_ACL_BINDING_RULES] = ORDER_BINDING_RULES,
-	[TABLE_ACL_AUTH_METHODS] = ORDER_AUTH_METHODS,
-	[TABLE_INDEXES] = ORDER_INDEXES,
-	[TABLE_KEPT] = ORDER_KEPT,
-};
-
-/* The position in row->keys that each order uses. */
-static const uint8_t order_keys[ORDER_COUNT] = {
-	[ORDER_NODES_BY_ID] = 1,
-	[ORDER_SERVICES_BY_NAME] = 1,
-	[ORDER_SERVICES_IN_MESH] = 2,
-	[ORDER_CHECKS_BY_SERVICE] = 1,
-	[ORDER_CHECKS_BY_NAME] = 2,
-	[ORDER_CHECKS_BY_SESSION] = 3,
-	[ORDER_KV_BY_SESSION] = 1,
-	[ORDER_SESSIONS_BY_NODE] = 1,
-	[ORDER_INTENTIONS_FROM] = 1,
-	[ORDER_INTENTIONS_TO] = 2,
-	[ORDER_QUERIES_BY_NAME] = 1,
-	[ORDER_QUERIES_BY_PREFIX] = 2,
-	[ORDER_QUERIES_BY_SESSION] = 3,
-	[ORDER_TOKENS_BY_ID] = 1,
-	[ORDER_TOKENS_BY_DIGEST] = 2,
-	[ORDER_TOKENS_BY_EXPIRY] = 3,
-	[ORDER_POLICIES_BY_NAME] = 1,
-	[ORDER_ROLES_BY_NAME] = 1,
-};
-
 void
 state_init(struct state *s)
 {
@@ -101,7 +55,7 @@ orders_change(struct state *s, const struct row *old, struct row *new)
 	struct btree *orders;
 
 	assert(either != NULL);
-	orders = &s->orders[first_orders[either->table]];
+	orders = &s->orders[state_tables[either->table].order];
 	for (size_t i = 0; i < ROW_KEYS_MAX; i++) {
 		struct slice from = key_in(old, i), to = key_in(new, i);
 
@@ -271,9 +225,9 @@ state_refuse_in(struct state *s, const char *format, ...)
 size_t
 state_count(const struct state *s, enum table table)
 {
-	if (table != TABLE_NODES && first_orders[table] == ORDER_NODES)
-		return (0); /* its rows are only in the change log */
-	return (btree_count(&s->orders[first_orders[table]]));
+	const struct table_description *t = &state_tables[table];
+
+	return (t->order_count > 0 ? btree_count(&s->orders[t->order]) : 0);
 }
 
 size_t
@@ -281,30 +235,23 @@ state_size(const struct state *s)
 {
 	size_t size = 0;
 
-	for (enum order order = 0; order < ORDER_DERIVED; order++) {
-		const struct btree *tree = &s->orders[order];
-		size_t count;
-
-		if (tree->root == NULL)
-			continue;
-		count = btree_count(tree);
-		size += count * PLACE_BYTES;
-		if (order_keys[order] == 0)
-			size += btree_size(tree) + count * ALLOCATION_BYTES;
-	}
+	for (enum table table = 0; table < TABLE_COUNT; table++)
+		size += state_size_of_table(s, table);
 	return (size);
 }
 
 size_t
 state_size_of_table(const struct state *s, enum table table)
 {
-	enum order order = first_orders[table];
-	size_t size = btree_size(&s->orders[order]) +
-		      btree_count(&s->orders[order]) * state_overhead(1);
+	const struct table_description *t = &state_tables[table];
+	const struct btree *orders = &s->orders[t->order];
+	size_t size;
 
-	assert(table == TABLE_NODES || order != ORDER_NODES);
-	while (order_keys[++order] != 0)
-		size += btree_count(&s->orders[order]) * PLACE_BYTES;
+	if (t->order_count == 0 || orders->root == NULL)
+		return (0);
+	size = btree_size(orders) + btree_count(orders) * state_overhead(1);
+	for (size_t i = 1; i < t->order_count; i++)
+		size += btree_count(&orders[i]) * PLACE_BYTES;
 	return (size);
 }
 
@@ -357,13 +304,19 @@ state_find(const struct state *s, enum order order, struct slice key)
 struct row *
 state_find_same(const struct state *s, const struct row *row)
 {
-	return (state_find(s, first_orders[row->table], row->keys[0]));
+	return (state_find(s, state_tables[row->table].order, row->keys[0]));
 }
 
 struct slice
 state_key_of(enum order order, const struct row *row)
 {
-	return (row->keys[order_keys[order]]);
+	const struct table_description *t;
+
+	if (order >= ORDER_DERIVED)
+		return (row->keys[0]);
+	t = &state_tables[row->table];
+	assert(order - t->order < t->order_count);
+	return (row->keys[order - t->order]);
 }
 
 struct row *

@@ -11,29 +11,27 @@
 
 #define PART_BYTES (STATE_DIGEST_BYTES / STATE_DIGEST_PARTS)
 
-/* The last part has two tables, so that digests keep their size, and can be
- * compared with those of earlier releases. */
-static const struct {
-	enum order order;
-	const char *name;
-} parts[STATE_DIGEST_PARTS + 1] = {
-	{ ORDER_TOKENS, "tokens" },
-	{ ORDER_POLICIES, "policies" },
-	{ ORDER_ROLES, "roles" },
-	{ ORDER_BINDING_RULES, "binding rules" },
-	{ ORDER_AUTH_METHODS, "auth methods" },
-	{ ORDER_CA, "the CA" },
-	{ ORDER_NODES, "nodes" },
-	{ ORDER_SERVICES, "services" },
-	{ ORDER_CHECKS, "checks" },
-	{ ORDER_SESSIONS, "sessions" },
-	{ ORDER_KV, "keys" },
-	{ ORDER_QUERIES, "prepared queries" },
-	{ ORDER_INTENTIONS, "intentions" },
-	{ ORDER_ENTRIES, "configuration entries" },
-	{ ORDER_WITHDRAWALS, "instances out of traffic" },
-	{ ORDER_AUTOPILOT, "autopilot's configuration, limits or floors" },
-	{ ORDER_SAFEGUARDS, NULL },
+_Static_assert(
+    DIGEST_OTHERS == STATE_DIGEST_PARTS, "digests have a fixed size");
+
+/* The names by which a report says where two states differ. */
+static const char *const part_names[] = {
+	[DIGEST_TOKENS] = "tokens",
+	[DIGEST_POLICIES] = "policies",
+	[DIGEST_ROLES] = "roles",
+	[DIGEST_BINDING_RULES] = "binding rules",
+	[DIGEST_AUTH_METHODS] = "auth methods",
+	[DIGEST_CA] = "the CA",
+	[DIGEST_NODES] = "nodes",
+	[DIGEST_SERVICES] = "services",
+	[DIGEST_CHECKS] = "checks",
+	[DIGEST_SESSIONS] = "sessions",
+	[DIGEST_KV] = "keys",
+	[DIGEST_QUERIES] = "prepared queries",
+	[DIGEST_INTENTIONS] = "intentions",
+	[DIGEST_ENTRIES] = "configuration entries",
+	[DIGEST_WITHDRAWALS] = "instances out of traffic",
+	[DIGEST_OTHERS] = "autopilot's configuration, limits or floors",
 };
 
 /* --- Hashes of values. That of anything empty is 0. --- */
@@ -218,6 +216,7 @@ digester_init(struct digester *d, const struct state *s)
 {
 	memset(d, 0, sizeof(*d));
 	state_init_copy(&d->state, s);
+	d->part = DIGEST_TOKENS;
 }
 
 void
@@ -227,29 +226,44 @@ digester_deinit(struct digester *d)
 	buf_deinit(&d->sums);
 }
 
+/* Returns the next row of the tables in the current part, or NULL. */
+static const struct row *
+part_next_row(struct digester *d)
+{
+	for (; d->table < TABLE_COUNT; d->table++) {
+		const struct table_description *t = &state_tables[d->table];
+		const struct row *row;
+
+		if (t->digest != d->part)
+			continue;
+		row = state_step(&d->state, t->order, SLICE(""), &d->cursor);
+		if (row != NULL)
+			return (row);
+		d->cursor.depth = 0;
+	}
+	return (NULL);
+}
+
 bool
 digester_step(struct digester *d)
 {
 	uint8_t hash[BLAKE2B_BYTES];
 	const struct row *row;
 
-	assert(d->part <= STATE_DIGEST_PARTS);
-	row =
-	    state_step(&d->state, parts[d->part].order, SLICE(""), &d->cursor);
-	if (row != NULL) {
+	assert(d->part <= DIGEST_OTHERS);
+	if ((row = part_next_row(d)) != NULL) {
 		arena_reset(&d->state.arena);
 		d->sum += hash_row(row, &d->state.arena);
 		return (true);
 	}
-	d->cursor.depth = 0;
-	if (++d->part == STATE_DIGEST_PARTS)
-		return (true);
 	buf_put_be64(&d->sums, d->sum);
 	blake2b(buf_slice(&d->sums), hash);
-	memcpy(d->parts + (d->sums.size / sizeof(d->sum) - 1) * PART_BYTES,
-	    hash, PART_BYTES);
+	memcpy(d->parts + (d->part - DIGEST_TOKENS) * PART_BYTES, hash,
+	    PART_BYTES);
 	d->sum = 0;
-	return (d->part < STATE_DIGEST_PARTS);
+	d->table = 0;
+	d->part++;
+	return (d->part <= DIGEST_OTHERS);
 }
 
 /* --- The verdict. --- */
@@ -316,7 +330,7 @@ differences_put(const struct state_digest *own,
 				first = at;
 	}
 	buf_printf(cause, " at index %ju, first in %s", (uintmax_t)own->index,
-	    parts[first / PART_BYTES].name);
+	    part_names[DIGEST_TOKENS + first / PART_BYTES]);
 	return (largest);
 }
 

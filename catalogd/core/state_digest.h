@@ -1,10 +1,10 @@
 /*
  * Digests of the state, and the verdict on those of several servers.
  *
- * A digest has a part for each table, and covers the values of its rows. It
- * leaves out what may differ between sound servers, because one has replayed
- * the log and another has loaded a snapshot, which Consul or an earlier release
- * may have written:
+ * A digest has 16 parts, and tables.c assigns each table to one of them. A part
+ * covers the values of the rows. The digest leaves out what may differ between
+ * sound servers, because one has replayed the log and another has loaded a
+ * snapshot, which Consul or an earlier release may have written:
  *
  *  - the change log, tombstones, coordinates, federation states and the indexes
  *    of tables;
@@ -34,7 +34,8 @@
 struct digester {
 	struct state state; /* a copy */
 	struct btree_cursor cursor;
-	size_t part;
+	enum digest_part part;
+	enum table table;
 	uint64_t sum;	 /* of the rows of this part so far */
 	struct buf sums; /* of the parts that are done */
 	uint8_t parts[STATE_DIGEST_BYTES];

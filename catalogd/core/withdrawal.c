@@ -161,7 +161,7 @@ put(struct state *s, const struct withdrawal *w, struct wire_time expires)
 	struct withdrawal new = *w;
 
 	new.expires = expires;
-	state_put(s, row_of_withdrawal(&new));
+	state_put(s, row_of_plain(TABLE_WITHDRAWALS, &new));
 	index_raise(s, INDEX_CHECKS);
 }
 

@@ -15,7 +15,11 @@
 #ifndef CATALOGD_WITHDRAWAL_H
 #define CATALOGD_WITHDRAWAL_H
 
+#include "common/model/withdrawal_types.h"
 #include "state.h"
+
+#define WITHDRAWAL_OF(r) \
+	((const struct withdrawal *)row_object(r, TABLE_WITHDRAWALS))
 
 /* Returns the instance of a withdrawal, or NULL if it is not registered. */
 struct row *withdrawal_instance(

@@ -247,7 +247,8 @@ newer_verb(const void *member)
 
 /* Later releases come first, so that a refusal names the highest need. Lifting
  * a withdrawal or a safeguard has no row: it is the way back to an earlier
- * release. */
+ * release. A table that earlier releases lack as a whole says so in its
+ * description (core/tables.c). */
 static const struct feature {
 	enum release since;
 	unsigned flag;	    /* of fields in any request or row; or 0 */
@@ -260,12 +261,10 @@ static const struct feature {
 } features[] = {
 	{ RELEASE_SAFEGUARDS, CALL(Operator_LimitApply, safeguard_request, is_set), if_true, "a limit" },
 	{ RELEASE_SAFEGUARDS, CALL(Catalog_FloorApply, safeguard_request, is_set), if_true, "a floor" },
-	{ RELEASE_SAFEGUARDS, ROW(SAFEGUARDS, safeguard_row, row), always, "a limit or floor" },
 	{ RELEASE_SESSION, FIELDS(WIRE_SESSION) },
 	{ RELEASE_MESH, FIELDS(WIRE_MESH) },
 	{ RELEASE_ENVOY, FIELDS(WIRE_ENVOY) },
 	{ RELEASE_WITHDRAWALS, CALL(Catalog_Withdraw, withdraw_request, is_enabled), if_true, "taking an instance out of traffic" },
-	{ RELEASE_WITHDRAWALS, ROW(WITHDRAWALS, withdrawal_row, row), always, "an instance that is out of traffic" },
 	{ RELEASE_NEWER, CALL(ConfigEntry_Apply, config_entry_request, op), if_delete_cas, "deleting an entry with cas", "1.11" },
 	{ RELEASE_NEWER, CALL(ConfigEntry_Delete, config_entry_request, op), if_delete_cas, "deleting an entry with cas", "1.11" },
 	{ RELEASE_NEWER, CALL(ConfigEntry_List, config_entry_query, options.filter), if_given, "filtering entries", "1.16" },
@@ -485,24 +484,49 @@ is_in_order(const struct feature *f, const struct state *s, enum order order,
 	return (is_found);
 }
 
+/* Returns true, after appending its name, if the state uses a feature. */
+static bool
+is_in_state(const struct feature *f, const struct state *s, struct buf *what)
+{
+	static const enum order with_fields[] = { ORDER_TOKENS, ORDER_POLICIES,
+		ORDER_ROLES, ORDER_BINDING_RULES, ORDER_AUTH_METHODS,
+		ORDER_ENTRIES, ORDER_INTENTIONS, ORDER_QUERIES, ORDER_SERVICES,
+		ORDER_CHECKS };
+
+	if (f->flag == 0)
+		return (f->order != ORDER_COUNT &&
+			is_in_order(f, s, f->order, what));
+	for (size_t i = 0; i < COUNT_OF(with_fields); i++)
+		if (is_in_order(f, s, with_fields[i], what))
+			return (true);
+	return (false);
+}
+
+/* Returns true, after appending its name, if the state has a table or uses a
+ * feature that this release has added. */
+static bool
+uses_release(const struct state *s, enum release release, struct buf *what)
+{
+	for (enum table table = 0; table < TABLE_COUNT; table++)
+		if (state_tables[table].since == release &&
+		    state_count(s, table) > 0) {
+			buf_put_text(what, state_tables[table].one_row);
+			return (true);
+		}
+	for (const struct feature *f = features; f->since > 0; f++)
+		if (f->since == release && is_in_state(f, s, what))
+			return (true);
+	return (false);
+}
+
 /* Returns the release that the state needs, after appending for what; or
  * RELEASE_ANY if a server of the given release can keep all of it. */
 static enum release
 need_of_state(const struct state *s, unsigned release, struct buf *what)
 {
-	static const enum order with_fields[] = { ORDER_TOKENS, ORDER_POLICIES,
-		ORDER_ROLES, ORDER_BINDING_RULES, ORDER_AUTH_METHODS,
-		ORDER_ENTRIES, ORDER_INTENTIONS, ORDER_QUERIES, ORDER_SERVICES,
-		ORDER_CHECKS, ORDER_COUNT };
-
-	for (const struct feature *f = features; f->since > release; f++) {
-		const enum order own[] = { f->order, ORDER_COUNT };
-
-		for (const enum order *o = f->flag != 0 ? with_fields : own;
-		     *o != ORDER_COUNT; o++)
-			if (is_in_order(f, s, *o, what))
-				return (f->since);
-	}
+	for (enum release need = RELEASE_LAST; need > release; need--)
+		if (uses_release(s, need, what))
+			return (need);
 	return (RELEASE_ANY);
 }
 

@@ -15,21 +15,8 @@
 
 #include <sys/queue.h>
 
+#include "catalogd/core/tables.h"
 #include "common/ipc/ipc.h"
-
-/* The releases that things need, by the number in "1.8.7+9" or "13.0.0". The
- * table `features` in laggards.c lists what users can ask of each. */
-enum release {
-	RELEASE_ANY = 0,   /* also Consul */
-	RELEASE_NEWER = 9, /* what Consul has added since 1.8.7 */
-	RELEASE_WITHDRAWALS = 10,
-	RELEASE_ENVOY = 11,   /* fields with WIRE_ENVOY */
-	RELEASE_COMPARE = 13, /* Status.Compare */
-	RELEASE_MESH = 15,    /* fields with WIRE_MESH */
-	RELEASE_SESSION = 16, /* fields with WIRE_SESSION */
-	RELEASE_SAFEGUARDS = 17,
-	RELEASE_LAST = RELEASE_SAFEGUARDS
-};
 
 struct catalogd;
 struct config_entry;

@@ -16,53 +16,44 @@
 #define LOCAL_PEER    SLICE("peer.~:")
 #define TYPE_RESOURCE 42
 
+/* The types of records that Consul has added since 1.8.7. We leave all of them
+ * out. fsm_kinds.h has the types that we keep. */
 /* clang-format off */
-static const struct {
+static const struct newer_type {
+	uint8_t type;
 	const char *name;
 	const char *label;    /* the field that names a record, and is no secret */
-	const char *left_out; /* for the list; only types after 1.8.7 have it */
-} types[] = {
-	[0]  = { "Register", "Node" },
-	[2]  = { "KVS", "Key" },
-	[3]  = { "Session", "Name" },
-	[4]  = { "ACL" },
-	[5]  = { "Tombstone", "Key" },
-	[6]  = { "CoordinateBatchUpdate" },
-	[7]  = { "PreparedQuery", "Name" },
-	[9]  = { "Autopilot" },
-	[11] = { "ACLBootstrap" },
-	[12] = { "Intention", "ID" },
-	[13] = { "ConnectCA", "Name" },
-	[14] = { "ConnectCAProviderState" },
-	[15] = { "ConnectCAConfig" },
-	[16] = { "Index" },
-	[17] = { "ACLToken", "AccessorID" },
-	[19] = { "ACLPolicy", "Name" },
-	[22] = { "ConfigEntry" },
-	[23] = { "ACLRole", "Name" },
-	[25] = { "ACLBindingRule", "ID" },
-	[27] = { "ACLAuthMethod", "Name" },
-	[29] = { "ChunkingState" },
-	[30] = { "FederationState" },
-	[31] = { "SystemMetadata",     NULL,       "Consul's notes about its servers" },
-	[32] = { "ServiceVirtualIP",   NULL,       "virtual addresses of services" },
-	[33] = { "FreeVirtualIP",      NULL,       "unused virtual addresses" },
-	[34] = { "KindServiceName",    NULL,       "names of services by kind" },
-	[35] = { "Peering",            "Name",     "peerings" },
-	[38] = { "PeeringTrustBundle", "PeerName", "certificates of peers" },
-	[40] = { "PeeringSecret",      NULL,       "secrets of peerings" },
-	[42] = { "Resource",           NULL,       "resources of previews" },
-	[102] = { "Withdrawal", "ServiceID" }, /* ours */
-	[104] = { "Safeguard", "Name" },
+	const char *left_out; /* for the list of omissions */
+} newer_types[] = {
+	{ 31, "SystemMetadata",     NULL,       "Consul's notes about its servers" },
+	{ 32, "ServiceVirtualIP",   NULL,       "virtual addresses of services" },
+	{ 33, "FreeVirtualIP",      NULL,       "unused virtual addresses" },
+	{ 34, "KindServiceName",    NULL,       "names of services by kind" },
+	{ 35, "Peering",            "Name",     "peerings" },
+	{ 38, "PeeringTrustBundle", "PeerName", "certificates of peers" },
+	{ 40, "PeeringSecret",      NULL,       "secrets of peerings" },
+	{ TYPE_RESOURCE, "Resource", NULL,      "resources of previews" },
 };
 /* clang-format on */
 
-#define TYPE_COUNT COUNT_OF(types)
+static const struct newer_type *
+newer_type_find(uint8_t type)
+{
+	for (size_t i = 0; i < COUNT_OF(newer_types); i++)
+		if (newer_types[i].type == type)
+			return (&newer_types[i]);
+	return (NULL);
+}
 
 const char *
 convert_type_name(uint8_t type)
 {
-	return (type < TYPE_COUNT ? types[type].name : NULL);
+	const char *name = fsm_kind_of(type).record_name;
+	const struct newer_type *newer;
+
+	if (name == NULL && (newer = newer_type_find(type)) != NULL)
+		return (newer->name);
+	return (name);
 }
 
 void
@@ -249,7 +240,7 @@ intentions_convert(struct convert *c, struct config_entry *e,
 	for (size_t i = 0; i < count && c->refusal.size == 0; i++) {
 		struct intention it = intention_of_source(e, i, &c->arena);
 
-		encode(RECORD_INTENTION, &intention_type, &it, out);
+		encode(FSM_INTENTION, &intention_type, &it, out);
 		if (out->size > RECORD_BYTES_MAX)
 			refuse(&c->refusal,
 			    arena_printf(&c->arena,
@@ -387,28 +378,43 @@ is_permission(const struct record *r)
 						kind.data, kind.size) != NULL);
 }
 
+/* Returns the text in the field `label` of a record, if its type has one. */
+static struct slice
+name_of(const struct record *r, const char *label)
+{
+	return (label != NULL ? record_text(r->body, label) : SLICE(""));
+}
+
 static void
 known_convert(struct convert *c, const struct record *r, struct buf *out)
 {
-	const struct type *type = fsm_kind_of(r->type).record;
-	const char *left_out = types[r->type].left_out;
-	struct slice name = SLICE("");
+	struct fsm_kind kind = fsm_kind_of(r->type);
 
-	if (types[r->type].label != NULL)
-		name = record_text(r->body, types[r->type].label);
-	if (is_permission(r))
-		refuse(&c->refusal,
-		    SLICE("a resource has the type TrafficPermissions" LIFTS));
-	else if (left_out != NULL)
-		leave_out(c, slice_of_text(left_out), name);
-	else if (type == NULL)
+	if (kind.record == NULL)
 		buf_put_slice(out, r->bytes);
-	else if (type == &index_entry_type)
+	else if (r->type == FSM_INDEX)
 		index_convert(c, r, out);
-	else if (type == &config_entry_request_type)
+	else if (r->type == FSM_CONFIG_ENTRY)
 		entry_convert(c, r, out);
 	else
-		plain_convert(c, r, name, out);
+		plain_convert(c, r, name_of(r, kind.label), out);
+}
+
+/* Leave out a record of a type that we lack. If the type is unknown, refuse the
+ * snapshot, because the record might deny something. */
+static void
+foreign_convert(struct convert *c, const struct record *r)
+{
+	const struct newer_type *newer = newer_type_find(r->type);
+
+	if (newer == NULL)
+		buf_printf(&c->refusal, "Unrecognized msg type: %u", r->type);
+	else if (is_permission(r))
+		refuse(&c->refusal,
+		    SLICE("a resource has the type TrafficPermissions" LIFTS));
+	else
+		leave_out(c, slice_of_text(newer->left_out),
+		    name_of(r, newer->label));
 }
 
 void
@@ -419,10 +425,10 @@ convert_record(struct convert *c, const struct record *r, struct buf *out)
 	arena_reset(&c->arena);
 	if (r->is_header)
 		buf_put_slice(out, r->bytes);
-	else if (convert_type_name(r->type) != NULL)
+	else if (fsm_kind_of(r->type).is_record_taken)
 		known_convert(c, r, out);
-	else /* nobody knows what it denies */
-		buf_printf(&c->refusal, "Unrecognized msg type: %u", r->type);
+	else
+		foreign_convert(c, r);
 }
 
 enum err

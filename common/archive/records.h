@@ -9,18 +9,14 @@
 #define COMMON_RECORDS_H
 
 #include "common/codec/msgpack_end.h"
+#include "common/model/fsm_kinds.h"
 
-#define RECORD_BYTES_MAX  (256 * 1024 * 1024)
-#define RECORD_KEY	  2 /* the type of a key with its value */
-#define RECORD_INTENTION  12
-#define RECORD_INDEX	  16
-#define RECORD_WITHDRAWAL 102
-#define RECORD_SAFEGUARD  104
+#define RECORD_BYTES_MAX (256 * 1024 * 1024)
 
 /* The slices are lent until the next piece is put. */
 struct record {
-	bool is_header; /* which has no type */
-	uint8_t type;
+	bool is_header;	    /* which has no type */
+	uint8_t type;	    /* usually an enum fsm_type */
 	struct slice body;  /* one msgpack object */
 	struct slice bytes; /* the type and the body */
 };

@@ -3,6 +3,7 @@
 #include <ctype.h>
 
 #include "acl_types.h"
+#include "fsm_kinds.h"
 
 #define IDENTITY_CHARACTERS_MAX 256
 
@@ -15,11 +16,11 @@ ACL_FACES(TYPE_DEFINE_FACE)
 	{ noun, title, &name##_type, &stub##_type, set, delete,                \
 	    offsetof(struct name, id), offsetof(struct name, indexes) }
 const struct acl_kind_row acl_kinds[ACL_KIND_COUNT] = {
-	[ACL_TOKENS]        = KIND("token",        "Token",        acl_token,        acl_token_stub,       17, 18, accessor_id),
-	[ACL_POLICIES]      = KIND("policy",       "Policy",       acl_policy,       acl_policy_stub,      19, 20, id),
-	[ACL_ROLES]         = KIND("role",         "Role",         acl_role,         acl_role,             23, 24, id),
-	[ACL_BINDING_RULES] = KIND("binding rule", "Binding Rule", acl_binding_rule, acl_binding_rule,     25, 26, id),
-	[ACL_AUTH_METHODS]  = KIND("auth method",  "Auth Method",  acl_auth_method,  acl_auth_method_stub, 27, 28, name),
+	[ACL_TOKENS]        = KIND("token",        "Token",        acl_token,        acl_token_stub,       FSM_TOKEN,        FSM_TOKEN_DELETE,        accessor_id),
+	[ACL_POLICIES]      = KIND("policy",       "Policy",       acl_policy,       acl_policy_stub,      FSM_POLICY,       FSM_POLICY_DELETE,       id),
+	[ACL_ROLES]         = KIND("role",         "Role",         acl_role,         acl_role,             FSM_ROLE,         FSM_ROLE_DELETE,         id),
+	[ACL_BINDING_RULES] = KIND("binding rule", "Binding Rule", acl_binding_rule, acl_binding_rule,     FSM_BINDING_RULE, FSM_BINDING_RULE_DELETE, id),
+	[ACL_AUTH_METHODS]  = KIND("auth method",  "Auth Method",  acl_auth_method,  acl_auth_method_stub, FSM_AUTH_METHOD,  FSM_AUTH_METHOD_DELETE,  name),
 };
 /* clang-format on */
 

@@ -9,46 +9,70 @@
 #include "status_types.h"
 #include "withdrawal_types.h"
 
-#define MAY_BE_IGNORED 0x80 /* a bit in the type of an entry */
-#define USER_EVENT     (MAY_BE_IGNORED | 100) /* ours, far above Consul's */
-#define FORGETTING     (MAY_BE_IGNORED | 101)
-#define WITHDRAWING    102 /* as an entry, with MAY_BE_IGNORED */
-#define BACKUP	       (MAY_BE_IGNORED | 103)
-#define SAFEGUARDING   104 /* as an entry, with MAY_BE_IGNORED */
-
 /* clang-format off */
-static const struct fsm_kind kinds[] = {
-	[0]  = { "registration", &register_request_type, &register_request_type, true },
-	[1]  = { "deregistration", &deregister_request_type },
-	[2]  = { "key", &kvs_request_type, &dir_entry_type, true },
-	[3]  = { "session", &session_request_type, &session_type, true },
-	[4]  = { "legacy ACL", &acl_legacy_request_type, &acl_legacy_type, true },
-	[5]  = { "tombstone", &tombstone_request_type, &dir_entry_type, true },
-	[6]  = { "coordinates", &coordinates_type, &coordinates_type, true },
-	[7]  = { "prepared query", &prepared_query_request_type, &prepared_query_type, true },
-	[8]  = { "transaction", &txn_request_type },
-	[9]  = { "autopilot", &autopilot_set_config_request_type, &autopilot_config_type, true },
-	[10] = { "network area" },
-	[11] = { "ACL bootstrap", &acl_bootstrap_entry_type, &acl_legacy_bootstrap_type, true },
-	[12] = { "intention", &intention_request_type, &intention_type, true },
-	[13] = { "Connect CA", &ca_request_type, &ca_root_type, true },
-	[14] = { "Connect CA provider state", NULL, &ca_provider_state_type, true },
-	[15] = { "Connect CA configuration", NULL, &ca_configuration_type, true },
-	[16] = { "index", NULL, &index_entry_type, true },
-	[17] = { "ACL token", &acl_tokens_set_type, &acl_token_type, true },
-	[18] = { "ACL token deletion", &acl_tokens_delete_type },
-	[19] = { "ACL policy", &acl_policies_set_type, &acl_policy_type, true },
-	[20] = { "ACL policy deletion", &acl_policies_delete_type },
-	[21] = { "Connect leaf certificate" },
-	[22] = { "config entry", &config_entry_request_type, &config_entry_request_type, true },
-	[23] = { "ACL role", &acl_roles_set_type, &acl_role_type, true },
-	[24] = { "ACL role deletion", &acl_roles_delete_type },
-	[25] = { "ACL binding rule", &acl_binding_rules_set_type, &acl_binding_rule_type, true },
-	[26] = { "ACL binding rule deletion", &acl_binding_rules_delete_type },
-	[27] = { "ACL auth method", &acl_auth_methods_set_type, &acl_auth_method_type, true },
-	[28] = { "ACL auth method deletion", &acl_auth_methods_delete_type },
-	[29] = { "pieces of large entries", NULL, NULL, true },
-	[30] = { "federation state", &federation_state_request_type, NULL, true },
+
+/* The columns are name, entry, record, record_name and label. */
+static const struct fsm_kind consul_kinds[] = {
+	[FSM_REGISTER]            = { "registration",              &register_request_type,             &register_request_type,     "Register",       "Node" },
+	[FSM_DEREGISTER]          = { "deregistration",            &deregister_request_type },
+	[FSM_KVS]                 = { "key",                       &kvs_request_type,                  &dir_entry_type,            "KVS",            "Key" },
+	[FSM_SESSION]             = { "session",                   &session_request_type,              &session_type,              "Session",        "Name" },
+	[FSM_ACL_LEGACY]          = { "legacy ACL",                &acl_legacy_request_type,           &acl_legacy_type,           "ACL" },
+	[FSM_TOMBSTONE]           = { "tombstone",                 &tombstone_request_type,            &dir_entry_type,            "Tombstone",      "Key" },
+	[FSM_COORDINATES]         = { "coordinates",               &coordinates_type,                  &coordinates_type,          "CoordinateBatchUpdate" },
+	[FSM_QUERY]               = { "prepared query",            &prepared_query_request_type,       &prepared_query_type,       "PreparedQuery",  "Name" },
+	[FSM_TXN]                 = { "transaction",               &txn_request_type },
+	[FSM_AUTOPILOT]           = { "autopilot",                 &autopilot_set_config_request_type, &autopilot_config_type,     "Autopilot" },
+	[FSM_AREA]                = { "network area" },
+	[FSM_ACL_BOOTSTRAP]       = { "ACL bootstrap",             &acl_bootstrap_entry_type,          &acl_legacy_bootstrap_type, "ACLBootstrap" },
+	[FSM_INTENTION]           = { "intention",                 &intention_request_type,            &intention_type,            "Intention",      "ID" },
+	[FSM_CA]                  = { "Connect CA",                &ca_request_type,                   &ca_root_type,              "ConnectCA",      "Name" },
+	[FSM_CA_PROVIDER]         = { "Connect CA provider state", NULL,                               &ca_provider_state_type,    "ConnectCAProviderState" },
+	[FSM_CA_CONFIG]           = { "Connect CA configuration",  NULL,                               &ca_configuration_type,     "ConnectCAConfig" },
+	[FSM_INDEX]               = { "index",                     NULL,                               &index_entry_type,          "Index" },
+	[FSM_TOKEN]               = { "ACL token",                 &acl_tokens_set_type,               &acl_token_type,            "ACLToken",       "AccessorID" },
+	[FSM_TOKEN_DELETE]        = { "ACL token deletion",        &acl_tokens_delete_type },
+	[FSM_POLICY]              = { "ACL policy",                &acl_policies_set_type,             &acl_policy_type,           "ACLPolicy",      "Name" },
+	[FSM_POLICY_DELETE]       = { "ACL policy deletion",       &acl_policies_delete_type },
+	[FSM_CA_LEAF]             = { "Connect leaf certificate" },
+	[FSM_CONFIG_ENTRY]        = { "config entry",              &config_entry_request_type,         &config_entry_request_type, "ConfigEntry" },
+	[FSM_ROLE]                = { "ACL role",                  &acl_roles_set_type,                &acl_role_type,             "ACLRole",        "Name" },
+	[FSM_ROLE_DELETE]         = { "ACL role deletion",         &acl_roles_delete_type },
+	[FSM_BINDING_RULE]        = { "ACL binding rule",          &acl_binding_rules_set_type,        &acl_binding_rule_type,     "ACLBindingRule", "ID" },
+	[FSM_BINDING_RULE_DELETE] = { "ACL binding rule deletion", &acl_binding_rules_delete_type },
+	[FSM_AUTH_METHOD]         = { "ACL auth method",           &acl_auth_methods_set_type,         &acl_auth_method_type,      "ACLAuthMethod",  "Name" },
+	[FSM_AUTH_METHOD_DELETE]  = { "ACL auth method deletion",  &acl_auth_methods_delete_type },
+	[FSM_CHUNKING]            = { "pieces of large entries",   NULL,                               NULL,                       "ChunkingState" },
+	[FSM_FEDERATION]          = { "federation state",          &federation_state_request_type,     NULL,                       "FederationState" },
+};
+
+static const struct fsm_kind own_kinds[] = {
+	[FSM_EVENT - FSM_OWN] = {
+		.name = "user event",
+		.entry = &user_event_entry_type,
+	},
+	[FSM_FORGET - FSM_OWN] = {
+		.name = "forgetting of keys",
+		.entry = &key_range_type,
+	},
+	[FSM_WITHDRAWAL - FSM_OWN] = {
+		.name = "withdrawal",
+		.entry = &withdrawal_entry_type,
+		.record = &withdrawal_type,
+		.record_name = "Withdrawal",
+		.label = "ServiceID",
+	},
+	[FSM_BACKUP - FSM_OWN] = {
+		.name = "note of a backup",
+		.entry = &backup_done_type,
+	},
+	[FSM_SAFEGUARD - FSM_OWN] = {
+		.name = "limit or floor",
+		.entry = &safeguard_entry_type,
+		.record = &safeguard_type,
+		.record_name = "Safeguard",
+		.label = "Name",
+	},
 };
 /* clang-format on */
 
@@ -56,37 +80,26 @@ struct fsm_kind
 fsm_kind_of(uint8_t first)
 {
 	struct fsm_kind kind = { .name = "unknown to Consul 1.8" };
-	size_t type = first & (MAY_BE_IGNORED - 1);
+	bool may_be_ignored = (first & FSM_IGNORE_UNKNOWN) != 0;
+	size_t type = first & (FSM_IGNORE_UNKNOWN - 1);
 
-	if (type < COUNT_OF(kinds))
-		kind = kinds[type];
-	else if (first == USER_EVENT)
-		kind = (struct fsm_kind){ .name = "user event",
-			.entry = &user_event_entry_type };
-	else if (first == FORGETTING)
-		kind = (struct fsm_kind){ .name = "forgetting of keys",
-			.entry = &key_range_type };
-	else if (first == (MAY_BE_IGNORED | WITHDRAWING))
-		kind = (struct fsm_kind){ .name = "withdrawal",
-			.entry = &withdrawal_entry_type };
-	else if (first == WITHDRAWING)
-		kind = (struct fsm_kind){ .name = "withdrawal",
-			.record = &withdrawal_type,
-			.is_record_taken = true };
-	else if (first == BACKUP)
-		kind = (struct fsm_kind){ .name = "note of a backup",
-			.entry = &backup_done_type };
-	else if (first == (MAY_BE_IGNORED | SAFEGUARDING))
-		kind = (struct fsm_kind){ .name = "limit or floor",
-			.entry = &safeguard_entry_type };
-	else if (first == SAFEGUARDING)
-		kind = (struct fsm_kind){ .name = "limit or floor",
-			.record = &safeguard_type,
-			.is_record_taken = true };
-	kind.is_entry_taken = kind.entry != NULL;
-	if ((first & MAY_BE_IGNORED) != 0) {
-		kind.is_entry_taken = true;
-		kind.is_record_taken = false;
+	if (type < COUNT_OF(consul_kinds)) {
+		kind = consul_kinds[type];
+	} else if (type >= FSM_OWN && type - FSM_OWN < COUNT_OF(own_kinds)) {
+		const struct fsm_kind *own = &own_kinds[type - FSM_OWN];
+
+		/* The bit tells our entries from our records. */
+		if (may_be_ignored) {
+			kind = *own;
+			kind.record = NULL;
+		} else if (own->record != NULL) {
+			kind = *own;
+			kind.entry = NULL;
+		}
 	}
+	if (may_be_ignored)
+		kind.record_name = NULL;
+	kind.is_entry_taken = may_be_ignored || kind.entry != NULL;
+	kind.is_record_taken = kind.record_name != NULL;
 	return (kind);
 }

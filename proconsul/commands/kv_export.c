@@ -97,7 +97,7 @@ on_state(void *arg, struct slice bytes, struct buf *why)
 
 	records_put(&p->records, bytes);
 	while (records_next(&p->records, &record))
-		if (!record.is_header && record.type == RECORD_KEY &&
+		if (!record.is_header && record.type == FSM_KVS &&
 		    !record_take(p, record.body, why))
 			return (false);
 	return (true);

@@ -153,7 +153,7 @@ record_count(struct inspection *in, const struct record *r)
 		name = unknown;
 	}
 	shares_add(&in->types, arena, slice_of_text(name), r->bytes.size);
-	if (r->type != RECORD_KEY || !in->o->wants_keys)
+	if (r->type != FSM_KVS || !in->o->wants_keys)
 		return;
 	key = record_text(r->body, "Key");
 	if (slice_starts_with(key, slice_of_text(in->o->prefix)))
@@ -172,17 +172,17 @@ word_of(struct run *run, const struct record *r, const char *field)
 static void
 removal_note(struct buf *out, struct run *run, const struct record *r)
 {
-	if (r->type == RECORD_INTENTION &&
+	if (r->type == FSM_INTENTION &&
 	    record_field(r->body, "Permissions").size > 0)
 		buf_printf(out,
 		    " proconsul intention create -replace -deny %s %s\n",
 		    word_of(run, r, "SourceName"),
 		    word_of(run, r, "DestinationName"));
-	if (r->type == RECORD_WITHDRAWAL)
+	if (r->type == FSM_WITHDRAWAL)
 		buf_printf(out,
 		    " proconsul maint -disable -node=%s -service=%s\n",
 		    word_of(run, r, "Node"), word_of(run, r, "ServiceID"));
-	if (r->type == RECORD_SAFEGUARD) {
+	if (r->type == FSM_SAFEGUARD) {
 		struct slice kind = record_text(r->body, "Kind");
 
 		buf_printf(out, " proconsul %s=%s -remove\n",

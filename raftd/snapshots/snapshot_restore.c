@@ -250,7 +250,7 @@ time_note(struct transfer *t, const struct archive_meta *meta, struct buf *why)
 			if (slice_is(meta->configuration.servers.items[i].id,
 				ours->members[k].id.text))
 				return (ERR_OK);
-	buf_put_u8(&record, RECORD_INDEX);
+	buf_put_u8(&record, FSM_INDEX);
 	type_encode(&index_entry_type, &row, &record);
 	err = snapshot_put(&r->file, buf_slice(&record), why);
 	buf_deinit(&record);

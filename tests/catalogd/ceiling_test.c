@@ -7,6 +7,7 @@
 #include "catalogd/core/growth.h"
 #include "catalogd/core/intentions.h"
 #include "catalogd/core/safeguard.h"
+#include "catalogd/core/withdrawal.h"
 #include "common/model/fsm_kinds.h"
 #include "fixture.h"
 #include "twin.h"

@@ -370,7 +370,7 @@ test_deleting_a_node_deletes_all_it_has(void)
 	kv_do(&w, "lock", "k", "v", "11111111-2222-3333-4444-555555555555");
 	CHECK(answered_true(&w));
 	gone = deregister(&w, "n1", "", "");
-	for (size_t table = 0; table < TABLE_TOMBSTONES; table++)
+	for (enum table table = 0; table <= TABLE_KV; table++)
 		CHECK_EQ(state_count(&w.s, table), 0);
 	CHECK_EQ(state_count(&w.s, TABLE_SESSIONS), 0);
 	CHECK_EQ(index_of_key(&w, "k"), gone);

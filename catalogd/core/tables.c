@@ -1,0 +1,234 @@
+/* The descriptions of the tables; see tables.h. */
+#include <assert.h>
+
+#include "common/model/safeguard_types.h"
+#include "common/model/withdrawal_types.h"
+#include "packer.h"
+#include "tables.h"
+
+/* --- The functions of plain tables. --- */
+
+static void
+withdrawal_keys(struct packer *p, const void *object, struct slice *keys)
+{
+	const struct withdrawal *w = object;
+
+	PACK_KEY(p, &keys[0], w->node, w->service_id, w->service_name);
+}
+
+static enum claim
+withdrawal_claim(const void *object UNUSED)
+{
+	return (CLAIM_WORK);
+}
+
+static void
+safeguard_keys(struct packer *p, const void *object, struct slice *keys)
+{
+	const struct safeguard *g = object;
+
+	PACK_KEY(p, &keys[0], g->kind, g->name);
+}
+
+/* A limit is admitted at any size, because it may have to stop the caller that
+ * fills the state. */
+static enum claim
+safeguard_claim(const void *object)
+{
+	return (safeguard_is_floor(object) ? CLAIM_WORK : CLAIM_FREE);
+}
+
+/* --- All tables. --- */
+
+/* clang-format off */
+const struct table_description state_tables[TABLE_COUNT] = {
+	[TABLE_NODES] = {
+		.name = "nodes",
+		.type = &node_type,
+		.record = FSM_REGISTER,
+		.order = ORDER_NODES,
+		.order_count = 2,
+		.digest = DIGEST_NODES,
+	},
+	[TABLE_SERVICES] = {
+		.name = "services",
+		.type = &node_service_type,
+		.record = FSM_REGISTER,
+		.order = ORDER_SERVICES,
+		.order_count = 3,
+		.digest = DIGEST_SERVICES,
+	},
+	[TABLE_CHECKS] = {
+		.name = "checks",
+		.type = &health_check_type,
+		.record = FSM_REGISTER,
+		.order = ORDER_CHECKS,
+		.order_count = 4,
+		.digest = DIGEST_CHECKS,
+	},
+	[TABLE_COORDINATES] = {
+		.name = "coordinates",
+		.record = FSM_COORDINATES,
+		.order = ORDER_COORDINATES,
+		.order_count = 1,
+		.digest = DIGEST_NONE,
+	},
+	[TABLE_SESSIONS] = {
+		.name = "sessions",
+		.type = &session_type,
+		.record = FSM_SESSION,
+		.order = ORDER_SESSIONS,
+		.order_count = 2,
+		.digest = DIGEST_SESSIONS,
+	},
+	[TABLE_ACL_TOKENS] = {
+		.name = "tokens",
+		.type = &acl_token_type,
+		.record = FSM_TOKEN,
+		.order = ORDER_TOKENS,
+		.order_count = 4,
+		.digest = DIGEST_TOKENS,
+	},
+	[TABLE_ACL_POLICIES] = {
+		.name = "policies",
+		.type = &acl_policy_type,
+		.record = FSM_POLICY,
+		.order = ORDER_POLICIES,
+		.order_count = 2,
+		.digest = DIGEST_POLICIES,
+	},
+	[TABLE_ACL_ROLES] = {
+		.name = "roles",
+		.type = &acl_role_type,
+		.record = FSM_ROLE,
+		.order = ORDER_ROLES,
+		.order_count = 2,
+		.digest = DIGEST_ROLES,
+	},
+	[TABLE_ACL_BINDING_RULES] = {
+		.name = "binding rules",
+		.type = &acl_binding_rule_type,
+		.record = FSM_BINDING_RULE,
+		.order = ORDER_BINDING_RULES,
+		.order_count = 1,
+		.digest = DIGEST_BINDING_RULES,
+	},
+	[TABLE_ACL_AUTH_METHODS] = {
+		.name = "auth methods",
+		.type = &acl_auth_method_type,
+		.record = FSM_AUTH_METHOD,
+		.order = ORDER_AUTH_METHODS,
+		.order_count = 1,
+		.digest = DIGEST_AUTH_METHODS,
+	},
+	[TABLE_KV] = {
+		.name = "keys",
+		.type = &dir_entry_type,
+		.record = FSM_KVS,
+		.order = ORDER_KV,
+		.order_count = 2,
+		.digest = DIGEST_KV,
+	},
+	[TABLE_TOMBSTONES] = {
+		.name = "deleted keys",
+		.record = FSM_TOMBSTONE,
+		.order = ORDER_TOMBSTONES,
+		.order_count = 1,
+		.digest = DIGEST_NONE,
+	},
+	[TABLE_QUERIES] = {
+		.name = "prepared queries",
+		.type = &prepared_query_type,
+		.record = FSM_QUERY,
+		.order = ORDER_QUERIES,
+		.order_count = 4,
+		.digest = DIGEST_QUERIES,
+	},
+	[TABLE_AUTOPILOT] = {
+		.type = &autopilot_config_type,
+		.record = FSM_AUTOPILOT,
+		.order = ORDER_AUTOPILOT,
+		.order_count = 1,
+		.digest = DIGEST_OTHERS,
+	},
+	[TABLE_CA] = {
+		.order = ORDER_CA,
+		.order_count = 1,
+		.digest = DIGEST_CA,
+	},
+	[TABLE_INTENTIONS] = {
+		.name = "intentions",
+		.type = &intention_type,
+		.record = FSM_INTENTION,
+		.order = ORDER_INTENTIONS,
+		.order_count = 3,
+		.digest = DIGEST_INTENTIONS,
+	},
+	[TABLE_ENTRIES] = {
+		.name = "configuration entries",
+		.type = &config_entry_type,
+		.record = FSM_CONFIG_ENTRY,
+		.order = ORDER_ENTRIES,
+		.order_count = 1,
+		.digest = DIGEST_ENTRIES,
+	},
+	[TABLE_WITHDRAWALS] = {
+		.name = "instances out of traffic",
+		.type = &withdrawal_type,
+		.record = FSM_WITHDRAWAL,
+		.order = ORDER_WITHDRAWALS,
+		.order_count = 1,
+		.digest = DIGEST_WITHDRAWALS,
+		.since = RELEASE_WITHDRAWALS,
+		.one_row = "an instance that is out of traffic",
+		.keys = withdrawal_keys,
+		.claim = withdrawal_claim,
+	},
+	[TABLE_SAFEGUARDS] = {
+		.name = "limits and floors",
+		.type = &safeguard_type,
+		.record = FSM_SAFEGUARD,
+		.order = ORDER_SAFEGUARDS,
+		.order_count = 1,
+		.digest = DIGEST_OTHERS,
+		.since = RELEASE_SAFEGUARDS,
+		.one_row = "a limit or floor",
+		.keys = safeguard_keys,
+		.claim = safeguard_claim,
+		.index = "proconsul-safeguards",
+	},
+	[TABLE_KEPT] = {
+		.order = ORDER_KEPT,
+		.order_count = 1,
+		.digest = DIGEST_NONE,
+	},
+	[TABLE_INDEXES] = {
+		.record = FSM_INDEX,
+		.order = ORDER_INDEXES,
+		.order_count = 1,
+		.digest = DIGEST_NONE,
+	},
+	[TABLE_EVENTS] = {
+		.type = &user_event_entry_type,
+		.order_count = 0,
+		.digest = DIGEST_NONE,
+	},
+};
+/* clang-format on */
+
+struct slice
+table_index_name(enum table table)
+{
+	assert(state_tables[table].index != NULL);
+	return (slice_of_text(state_tables[table].index));
+}
+
+enum table
+table_of_record(uint8_t type)
+{
+	for (enum table table = 0; table < TABLE_COUNT; table++)
+		if (state_tables[table].keys != NULL &&
+		    state_tables[table].record == type)
+			return (table);
+	return (TABLE_COUNT);
+}
