@@ -19,8 +19,8 @@ retention_has_history(const struct catalogd *c)
 	return (keys->max_bytes > 0 && keys->max_age.ns > 0);
 }
 
-/* The default is not in config_defaults.c, because lists are appended to those
- * there, and a user could not remove it. */
+/* The default is not in the key's row, because a list is appended to its
+ * default, and a user could not remove it. */
 static struct slice_list
 excluded(const struct catalogd *c)
 {

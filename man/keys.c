@@ -6,6 +6,7 @@
 #include "common/codec/type_shape.h"
 #include "common/config/config_defaults.h"
 #include "common/config/config_docs.h"
+#include "common/config/config_rows.h"
 #include "common/config/config_tree.h"
 #include "pages.h"
 
@@ -15,9 +16,9 @@ struct doc {
 };
 
 /* clang-format off */
-#define X(path, fate, daemons, text) { path, text },
-static const struct doc key_docs[] = { CONFIG_DOCS(X) { NULL, NULL } };
-#undef X
+#define KEY(kind, type, member, path, initial, range, reload, daemons, text) { path, text },
+#define STANZA(type, member, rows) rows
+static const struct doc key_docs[] = { CONFIG_KEYS(KEY, STANZA) { NULL, NULL } };
 #define X(path, text) { path, text },
 static const struct doc service_docs[] = { CONFIG_SERVICE_DOCS(X) { NULL, NULL } };
 static const struct doc check_docs[] = { CONFIG_CHECK_DOCS(X) { NULL, NULL } };
@@ -31,7 +32,8 @@ doc_find(const struct doc *docs, const char *path)
 		if (strcmp(docs->path, path) == 0)
 			return (docs->text);
 	}
-	mistake("config_docs.h has no row", path);
+	mistake(
+	    "config_rows.h and config_docs.h have no row with this path", path);
 }
 
 static const char *
@@ -72,17 +74,6 @@ struct walk {
 	key_fn *print;
 	const char *prefix;
 };
-
-static struct json *
-defaults_parse(const char *text, struct arena *arena)
-{
-	char why[JSON_WHY_MAX];
-	struct json *tree;
-
-	if (json_parse_all(slice_of_text(text), arena, &tree, why) != ERR_OK)
-		mistake("config_defaults.c", why);
-	return (tree);
-}
 
 /* Returns the default as a text, which is empty if there is none. */
 static struct slice
@@ -152,8 +143,8 @@ keys_each(enum key_set set, key_fn *print, const char *prefix)
 		type_walk(&w, &config_check_type, "");
 	} else {
 		w.docs = key_docs;
-		w.defaults = defaults_parse(config_defaults, &arena);
-		w.dev_defaults = defaults_parse(config_dev_defaults, &arena);
+		w.defaults = config_defaults(&arena);
+		w.dev_defaults = config_dev_defaults(&arena);
 		type_walk(&w, &config_keys_type, "");
 	}
 	arena_deinit(&arena);

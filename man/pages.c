@@ -4,9 +4,10 @@
  *	pages keys <man/proconsul.conf.5 >build/man/proconsul.conf.5
  *
  * copies a page and replaces lines such as `.\" @keys` by lists: the keys of
- * configuration files (config_keys.h) with their texts in config_docs.h. A key
- * without a text there fails the build. Pages of commands are made in
- * pages_commands.c, and those of docs/reference/ in markdown.c.
+ * configuration files (config_rows.h), and those of services and checks with
+ * their texts in config_docs.h. A key without a text fails the build. Pages of
+ * commands are made in pages_commands.c, and those of docs/reference/ in
+ * markdown.c.
  *
  *	pages list
  *

@@ -14,12 +14,12 @@ static const struct {
 	const char *name, *old_name;
 	size_t at;
 } kinds[AGENT_TOKEN_COUNT] = {
-	[AGENT_TOKEN_DEFAULT]      = { "default",      "acl_token",              AT(default_token) },
+	[AGENT_TOKEN_DEFAULT]      = { "default",      "acl_token",              AT(default_) },
 	[AGENT_TOKEN_AGENT]        = { "agent",        "acl_agent_token",        AT(agent) },
 	[AGENT_TOKEN_AGENT_MASTER] = { "agent_master", "acl_agent_master_token", AT(agent_master) },
 	[AGENT_TOKEN_REPLICATION]  = { "replication",  "acl_replication_token",  AT(replication) },
 	[AGENT_TOKEN_DNS]          = { "dns",          NULL,                     AT(dns) },
-	[AGENT_TOKEN_REGISTRATION] = { "config_file_service_registration", NULL, AT(registration) },
+	[AGENT_TOKEN_REGISTRATION] = { "config_file_service_registration", NULL, AT(config_file_service_registration) },
 };
 /* clang-format on */
 

@@ -1,7 +1,7 @@
 /*
  * The agent's configuration: flags, files and defaults, merged as Consul does.
  *
- * Every key of Consul 1.8.7 is a row of config_keys.h; a key or flag whose
+ * Every key of Consul 1.8.7 is a row of config_rows.h; a key or flag whose
  * capability is not built yet is refused by name (config_refuse). A daemon
  * reads the members it needs, and nothing else.
  *

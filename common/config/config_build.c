@@ -19,7 +19,7 @@
 #include "config_tree.h"
 #include "today.h"
 
-#define DEV_GRPC_PORT 8502 /* as in config_dev_defaults */
+#define DEV_GRPC_PORT 8502 /* the default of ports.grpc with -dev */
 
 #define JOIN_ADDRESSES_MORE 64 /* how many addresses templates may add */
 
@@ -625,7 +625,7 @@ acl_build(struct build *b)
 	INHERIT("tokens.agent", tokens.agent, acl_agent_token);
 	INHERIT(
 	    "tokens.agent_master", tokens.agent_master, acl_agent_master_token);
-	INHERIT("tokens.default", tokens.default_token, acl_token);
+	INHERIT("tokens.default", tokens.default_, acl_token);
 	INHERIT("tokens.master", tokens.master, acl_master_token);
 	INHERIT(
 	    "tokens.replication", tokens.replication, acl_replication_token);

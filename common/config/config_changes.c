@@ -8,17 +8,21 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/type_shape.h"
 #include "config_changes.h"
-#include "config_docs.h"
+#include "config_rows.h"
 
 #define CHANGES_MAX   512 /* more than there are keys */
 #define WARNINGS_MAX  20  /* in one report */
 #define LAUNCHER_NAME "proconsul"
 
-static const struct config_doc docs[] = {
-#define X(path, fate, daemons, text) { path, CONFIG_##fate, daemons },
-	CONFIG_DOCS(X)
-#undef X
-};
+/* These are the words of the column `daemons` in config_rows.h. */
+#define IN(id)	 (1U << DAEMON_##id)
+#define ALL	 ((1U << DAEMON_COUNT) - 1)
+#define LAUNCHER CONFIG_LAUNCHER
+
+#define KEY(kind, type, member, path, initial, range, reload, daemons, text) \
+	{ path, CONFIG_##reload, daemons },
+#define STANZA(type, member, rows) rows
+static const struct config_doc docs[] = { CONFIG_KEYS(KEY, STANZA) };
 
 #define DOC_COUNT COUNT_OF(docs)
 
@@ -35,6 +39,12 @@ config_doc_find(const char *path)
 			return (&docs[i]);
 	}
 	return (NULL);
+}
+
+const struct config_doc *
+config_doc_at(size_t index)
+{
+	return (index < DOC_COUNT ? &docs[index] : NULL);
 }
 
 /* --- Every leaf of the tree of keys. --- */

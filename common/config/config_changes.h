@@ -1,7 +1,7 @@
 /*
  * What a reload changes: each key that differs, and what becomes of it.
  *
- * A reload applies only the keys that config_docs.h marks APPLIED. All others
+ * A reload applies only the keys that config_rows.h marks APPLIED. All others
  * keep the value that the agent was started with (config_pin), in every daemon,
  * so that no daemon applies a change that another one ignores.
  *
@@ -18,8 +18,8 @@ enum config_fate {
 	CONFIG_NOTHING,
 };
 
-/* A row of config_docs.h. The path is an array because a pointer would need a
- * relocation. */
+/* The columns of config_rows.h that a reload needs. The path is an array
+ * because a pointer would need a relocation. */
 struct config_doc {
 	char path[58];
 	uint8_t fate;	 /* enum config_fate */
@@ -34,6 +34,8 @@ struct config_doc {
 
 /* Finds the row of a key by its path, or returns NULL. */
 const struct config_doc *config_doc_find(const char *path);
+/* Returns the keys in the order of their rows, and NULL after the last one. */
+const struct config_doc *config_doc_at(size_t index);
 
 /* Lists the keys that differ from `now` in next->changes. Services, checks and
  * watches are counted, not named. A change that waits for a restart of the

@@ -9,14 +9,12 @@
 #include "common/base/base64.h"
 #include "common/codec/json.h"
 #include "common/model/meta.h"
-#include "common/model/restart.h"
 #include "config_check.h"
 #include "config_check_parts.h"
 #include "config_definitions.h"
 #include "config_tree.h"
 
 #define NODE_NAME_BYTES_MAX 63
-#define DAMPING_MAX	    SECONDS(24 * 3600)
 
 enum err
 config_refuse_text(struct check *c, const char *text)
@@ -265,53 +263,21 @@ check_bootstrap(struct check *c)
 	return (ERR_OK);
 }
 
-/* Checks the ranges of numbers. */
 static enum err
 check_numbers(struct check *c)
 {
-	const struct config_keys *k = &c->config->keys;
-	int64_t multiplier = k->performance.raft_multiplier;
-	const struct {
-		const char *key;
-		int64_t value;
-	} rows[] = {
-		{ "autopilot.max_trailing_logs",
-		    k->autopilot.max_trailing_logs },
-		{ "dns_config.udp_answer_limit",
-		    k->dns_config.udp_answer_limit },
-		{ "dns_config.a_record_limit", k->dns_config.a_record_limit },
-	};
-	size_t i;
-
-	if (multiplier < 1 || multiplier > 10)
-		return (FAIL(c->why, ERR_INVALID,
-		    "performance.raft_multiplier cannot be %lld. Must be "
-		    "between 1 and 10",
-		    (long long)multiplier));
-	if (k->check_output_max_size < 1)
-		return (config_refuse_text(c,
-		    "check_output_max_size must be positive, to discard "
-		    "check output use the discard_check_output flag"));
-	for (i = 0; i < COUNT_OF(rows); i++) {
-		if (rows[i].value >= 0)
-			continue;
-		return (FAIL(c->why, ERR_INVALID,
-		    "%s cannot be %lld. Must be greater than or equal to zero",
-		    rows[i].key, (long long)rows[i].value));
-	}
-	return (ERR_OK);
+	return (config_check_ranges_of(c,
+	    "performance.raft_multiplier check_output_max_size "
+	    "autopilot.max_trailing_logs dns_config.udp_answer_limit "
+	    "dns_config.a_record_limit cache.entry_fetch_max_burst"));
 }
 
+/* The rate is 0, which means no limit, only if the key is not set. */
 static enum err
-check_cache(struct check *c)
+check_fetch_rate(struct check *c)
 {
 	const struct cache_keys *k = &c->config->keys.cache;
 
-	if (k->entry_fetch_max_burst <= 0)
-		return (FAIL(c->why, ERR_INVALID,
-		    "cache.entry_fetch_max_burst must be strictly positive, "
-		    "was: %lld",
-		    (long long)k->entry_fetch_max_burst));
 	if (!is_set(c, "cache.entry_fetch_rate") || k->entry_fetch_rate > 0)
 		return (ERR_OK);
 	return (FAIL(c->why, ERR_INVALID,
@@ -377,17 +343,29 @@ check_encrypt(struct check *c)
 	return (err);
 }
 
+/* Refuses sizes of `limits` that are larger than we support. Consul accepts
+ * any, and fails later on a request of that size. */
+static enum err
+check_sizes(struct check *c)
+{
+	enum err err = config_check_least(c, "limits.http_request_memory");
+
+	if (err != ERR_OK)
+		return (err);
+	return (config_check_ranges_of(c,
+	    "limits.kv_max_value_size limits.txn_max_req_len "
+	    "limits.txn_max_ops limits.http_request_memory"));
+}
+
 static enum err
 check_history(struct check *c)
 {
 	const struct history_keys *keys = &c->config->keys.history;
+	enum err err =
+	    config_check_ranges_of(c, "history.max_age history.max_bytes");
 
-	if (keys->max_age.ns < 0)
-		return (config_refuse_text(
-		    c, "history.max_age cannot be negative"));
-	if (keys->max_bytes < 0)
-		return (config_refuse_text(
-		    c, "history.max_bytes cannot be negative"));
+	if (err != ERR_OK)
+		return (err);
 	for (size_t i = 0; i < keys->exclude.count; i++)
 		if (slice_starts_with(keys->exclude.items[i], SLICE("/")))
 			return (config_refuse_text(c,
@@ -399,37 +377,15 @@ check_history(struct check *c)
 static enum err
 check_caches(struct check *c)
 {
-	const struct views_keys *keys = &c->config->keys.views;
-
-	if (keys->idle_time.ns < SECONDS(1).ns)
-		return (config_refuse_text(
-		    c, "views.idle_time must be at least 1s"));
-	if (keys->max_bytes < 0)
-		return (config_refuse_text(c,
-		    "views.max_bytes cannot be negative; views.enabled = false "
-		    "turns views off"));
-	if (c->config->keys.limits.cache_max_bytes < 0)
-		return (config_refuse_text(
-		    c, "limits.cache_max_bytes cannot be negative"));
-	return (ERR_OK);
+	return (config_check_ranges_of(
+	    c, "views.idle_time views.max_bytes limits.cache_max_bytes"));
 }
 
 static enum err
 check_grace(struct check *c)
 {
-	const struct config_keys *k = &c->config->keys;
-
-	if (k->missing_daemon_grace.ns < 0)
-		return (config_refuse_text(
-		    c, "missing_daemon_grace cannot be negative"));
-	if (k->restart_grace.ns < 0 ||
-	    k->restart_grace.ns > RESTART_GRACE_MAX.ns)
-		return (config_refuse_text(
-		    c, "restart_grace must be between 0s and 1h"));
-	if (k->check_damping.ns < 0 || k->check_damping.ns > DAMPING_MAX.ns)
-		return (config_refuse_text(
-		    c, "check_damping must be between 0s and 24h"));
-	return (ERR_OK);
+	return (config_check_ranges_of(
+	    c, "missing_daemon_grace restart_grace check_damping"));
 }
 
 static enum err
@@ -449,22 +405,12 @@ static enum err
 check_newer_keys(struct check *c)
 {
 	const struct config_keys *k = &c->config->keys;
-	struct slice mode = k->limits.request_limits.mode;
-	struct slice strategy = k->dns_config.recursor_strategy;
+	enum err err = config_check_ranges_of(c,
+	    "limits.request_limits.mode dns_config.recursor_strategy "
+	    "advertise_reconnect_timeout");
 
-	if (mode.size > 0 && !slice_is(mode, "disabled") &&
-	    !slice_is(mode, "permissive") && !slice_is(mode, "enforcing"))
-		return (config_refuse_text(c,
-		    "limits.request_limits.mode must be disabled, permissive "
-		    "or enforcing"));
-	if (strategy.size > 0 && !slice_is(strategy, "sequential") &&
-	    !slice_is(strategy, "random"))
-		return (config_refuse_text(c,
-		    "dns_config.recursor_strategy must be sequential or "
-		    "random"));
-	if (k->advertise_reconnect_timeout.ns < 0)
-		return (config_refuse_text(
-		    c, "advertise_reconnect_timeout cannot be negative"));
+	if (err != ERR_OK)
+		return (err);
 	if (k->advertise_reconnect_timeout.ns > 0 && k->server)
 		return (config_refuse_text(c,
 		    "advertise_reconnect_timeout can only be used on a "
@@ -497,36 +443,15 @@ check_roles(struct check *c)
 }
 
 static enum err
-check_intention_policy(struct check *c)
-{
-	struct slice word = c->config->keys.default_intention_policy;
-
-	if (word.size == 0 || slice_is(word, "allow") || slice_is(word, "deny"))
-		return (ERR_OK);
-	return (FAIL(c->why, ERR_INVALID,
-	    "default_intention_policy must be allow or deny, not \"%.*s\"",
-	    SLICE_ARGS(word)));
-}
-
-static enum err
 check_mesh(struct check *c)
 {
-	static const char *const providers[] = { "", "consul", "vault",
-		"aws-pca" };
-	struct slice provider = c->config->keys.connect.ca_provider;
-	size_t i;
-
 	if (c->config->keys.connect.enable_mesh_gateway_wan_federation &&
 	    !c->config->keys.connect.enabled)
 		return (config_refuse_text(c,
 		    "'connect.enable_mesh_gateway_wan_federation=true' "
 		    "requires 'connect.enabled=true'"));
-	for (i = 0; i < COUNT_OF(providers); i++) {
-		if (slice_is(provider, providers[i]))
-			return (ERR_OK);
-	}
-	return (FAIL(c->why, ERR_INVALID, "%.*s is not a valid CA provider",
-	    SLICE_ARGS(provider)));
+	return (config_check_ranges_of(
+	    c, "connect.ca_provider default_intention_policy"));
 }
 
 static enum err
@@ -535,6 +460,9 @@ check_services(struct check *c)
 	return (config_proxies_check(c->config, c->why));
 }
 
+/* Only the first mistake is reported, so the order of the checks is visible to
+ * users. A new key with a range needs no place in this list, because
+ * config_check_ranges() checks all keys. */
 enum err
 config_check(struct config_sources *sources, const struct config *config,
     struct buf *why)
@@ -554,19 +482,18 @@ config_check(struct config_sources *sources, const struct config *config,
 		check_primary_datacenter,
 		check_bootstrap,
 		check_numbers,
-		check_cache,
+		check_fetch_rate,
 		check_gateways,
 		check_ui,
 		check_node_meta,
 		check_encrypt,
 		config_check_listeners,
 		check_mesh,
-		check_intention_policy,
 		config_check_ca,
 		check_services,
 		config_check_entries,
 		config_check_descriptors,
-		config_check_sizes,
+		check_sizes,
 		config_check_initial_tokens,
 		check_history,
 		check_caches,
@@ -574,6 +501,7 @@ config_check(struct config_sources *sources, const struct config *config,
 		check_successor,
 		config_check_cloud,
 		check_newer_keys,
+		config_check_ranges,
 		config_warn_bootstrap,
 		config_warn_scripts,
 		config_warn_filters,

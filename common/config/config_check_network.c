@@ -9,7 +9,6 @@
 #include "config_errors.h"
 #include "common/base/xmalloc.h"
 #include "config_recursors.h"
-#include "common/base/limits.h"
 
 #define DESCRIPTORS_FOR_SELF 20 /* besides those of clients */
 
@@ -168,39 +167,4 @@ config_check_descriptors(struct check *c)
 	    "limits.http_max_conns_per_client: %lld needs at least %lld",
 	    (unsigned long long)limit->rlim_cur, (long long)per_client,
 	    (long long)needed));
-}
-
-/* Refuses sizes of `limits` that are larger than we support. Consul accepts
- * any, and fails later on a request of that size. */
-enum err
-config_check_sizes(struct check *c)
-{
-	const struct limits_keys *limits = &c->config->keys.limits;
-	const struct {
-		const char *name;
-		uint64_t value, most;
-	} rows[] = {
-		{ "kv_max_value_size", limits->kv_max_value_size,
-		    LIMIT_BYTES_MAX },
-		{ "txn_max_req_len", limits->txn_max_req_len, LIMIT_BYTES_MAX },
-		{ "txn_max_ops", limits->txn_max_ops, LIMIT_OPS_MAX },
-		{ "http_request_memory", limits->http_request_memory,
-		    SIZE_MAX / 2 },
-	};
-
-	if (limits->http_request_memory < HTTP_MEMORY_BYTES_MIN)
-		return (FAIL(c->why, ERR_INVALID,
-		    "limits.http_request_memory: %ju bytes are fewer than the "
-		    "least, %d",
-		    (uintmax_t)limits->http_request_memory,
-		    HTTP_MEMORY_BYTES_MIN));
-	for (size_t i = 0; i < COUNT_OF(rows); i++) {
-		if (rows[i].value <= rows[i].most)
-			continue;
-		return (FAIL(c->why, ERR_INVALID,
-		    "limits.%s: %ju is more than this version can hold (%ju)",
-		    rows[i].name, (uintmax_t)rows[i].value,
-		    (uintmax_t)rows[i].most));
-	}
-	return (ERR_OK);
 }

@@ -22,7 +22,14 @@ enum err config_check_gossip_networks(struct check *);
 enum err config_check_initial_tokens(struct check *);
 enum err config_check_listeners(struct check *);
 enum err config_check_descriptors(struct check *);
-enum err config_check_sizes(struct check *);
+
+/* Checks every key against the range in its row (config_rows.h). */
+enum err config_check_ranges(struct check *);
+/* Checks only the keys in "a.b c", in this order. Only the first mistake is
+ * reported, so this gives their errors a place among those of other checks. */
+MUST_CHECK enum err config_check_ranges_of(struct check *, const char *paths);
+/* Checks only the lower limit of one key. */
+MUST_CHECK enum err config_check_least(struct check *, const char *path);
 
 /* The next functions only add warnings. */
 enum err config_warn_bootstrap(struct check *);

@@ -1,76 +1,67 @@
 /*
- * The default configuration, as a file would have it.
+ * Builds the default configuration from the column `default` of config_rows.h;
+ * see config_defaults.h.
  *
- * Source  docs/consul/config.md 3
+ * A column is compiled into one string. For each row, that string has the value
+ * as JSON, or nothing if there is none, and then a NUL. An array of pointers
+ * would need a relocation for each key in each daemon.
  */
+#include <assert.h>
+#include <string.h>
+
+#include "config_changes.h"
 #include "config_defaults.h"
+#include "config_rows.h"
+#include "config_tree.h"
 
-const char config_defaults[] =
-    "{\"acl\":{\"default_policy\":\"allow\",\"down_policy\":\"extend-cache\","
-    "\"policy_ttl\":\"30s\",\"role_ttl\":\"0s\",\"token_ttl\":\"30s\"},"
-    "\"autopilot\":{\"cleanup_dead_servers\":true,"
-    "\"last_contact_threshold\":\"200ms\",\"max_trailing_logs\":250,"
-    "\"min_quorum\":0,\"server_stabilization_time\":\"10s\"},"
-    "\"bind_addr\":\"0.0.0.0\","
-    "\"cache\":{\"entry_fetch_max_burst\":2},"
-    "\"check_output_max_size\":4096,\"check_update_interval\":\"5m\","
-    "\"client_addr\":\"127.0.0.1\",\"datacenter\":\"dc1\","
-    "\"default_query_time\":\"300s\",\"disable_host_node_id\":true,"
-    "\"disable_remote_exec\":true,\"discovery_max_stale\":\"0s\","
-    "\"dns_config\":{\"allow_stale\":true,\"cache_max_age\":\"0s\","
-    "\"enable_additional_node_meta_txt\":true,\"max_stale\":\"87600h\","
-    "\"node_ttl\":\"0s\",\"recursor_timeout\":\"2s\","
-    "\"soa\":{\"expire\":86400,\"min_ttl\":0,\"refresh\":3600,"
-    "\"retry\":600},\"udp_answer_limit\":3},"
-    "\"domain\":\"consul.\",\"encrypt_verify_incoming\":true,"
-    "\"encrypt_verify_outgoing\":true,"
-    "\"gossip_lan\":{\"gossip_interval\":\"200ms\",\"gossip_nodes\":3,"
-    "\"probe_interval\":\"1s\",\"probe_timeout\":\"500ms\","
-    "\"retransmit_mult\":4,\"suspicion_mult\":4},"
-    "\"gossip_wan\":{\"gossip_interval\":\"500ms\",\"gossip_nodes\":3,"
-    "\"probe_interval\":\"5s\",\"probe_timeout\":\"3s\","
-    "\"retransmit_mult\":4,\"suspicion_mult\":6},"
-    "\"history\":{\"max_age\":\"168h\",\"max_bytes\":16777216},"
-    "\"views\":{\"enabled\":true,\"idle_time\":\"1h\"},"
-    "\"http_config\":{\"use_cache\":true},"
-    "\"limits\":{\"http_max_conns_per_client\":200,"
-    "\"http_request_memory\":67108864,"
-    "\"https_handshake_timeout\":\"5s\",\"kv_max_value_size\":524288,"
-    "\"request_limits\":{\"read_rate\":-1,\"write_rate\":-1},"
-    "\"rpc_handshake_timeout\":\"5s\",\"rpc_max_burst\":1000,"
-    "\"rpc_max_conns_per_client\":100,\"rpc_rate\":-1,"
-    "\"script_max_file_size\":1073741824,\"script_max_open_files\":4096,"
-    "\"script_max_processes\":2048,"
-    "\"txn_max_ops\":64,\"txn_max_req_len\":524288},"
-    "\"log_level\":\"INFO\",\"log_rotate_duration\":\"24h\","
-    "\"max_query_time\":\"600s\",\"missing_daemon_grace\":\"30s\","
-    "\"performance\":{\"leave_drain_time\":\"5s\",\"raft_multiplier\":5,"
-    "\"rpc_hold_timeout\":\"7s\"},"
-    "\"ports\":{\"dns\":8600,\"expose_max_port\":21755,"
-    "\"expose_min_port\":21500,\"grpc\":-1,\"http\":8500,\"https\":-1,"
-    "\"proxy_max_port\":20255,\"proxy_min_port\":20000,\"serf_lan\":8301,"
-    "\"serf_wan\":8302,\"server\":8300,\"sidecar_max_port\":21255,"
-    "\"sidecar_min_port\":21000},"
-    "\"primary_gateways_interval\":\"30s\",\"protocol\":2,"
-    "\"raft_protocol\":3,\"raft_snapshot_interval\":\"30s\","
-    "\"raft_snapshot_threshold\":16384,\"raft_trailing_logs\":10240,"
-    "\"reconnect_timeout\":\"72h\",\"reconnect_timeout_wan\":\"72h\","
-    "\"retry_interval\":\"30s\",\"retry_interval_wan\":\"30s\","
-    "\"session_ttl_min\":\"10s\",\"syslog_facility\":\"LOCAL0\","
-    "\"telemetry\":{\"filter_default\":true,"
-    "\"metrics_prefix\":\"consul\",\"prometheus_retention_time\":\"0s\"},"
-    "\"tls_min_version\":\"tls12\",\"ui_content_path\":\"/ui/\"}";
+#define KEY(kind, type, member, path, initial, ...) initial "\0"
+#define STANZA(type, member, rows)		    rows
+#define NO_DEFAULT
 
-/* Defaults of -dev. */
-const char config_dev_defaults[] =
-    "{\"bind_addr\":\"127.0.0.1\",\"disable_anonymous_signature\":true,"
-    "\"connect\":{\"enabled\":true},"
-    "\"disable_keyring_file\":true,\"enable_debug\":true,"
-    "\"gossip_lan\":{\"gossip_interval\":\"100ms\","
-    "\"probe_interval\":\"100ms\",\"probe_timeout\":\"100ms\","
-    "\"suspicion_mult\":3},"
-    "\"gossip_wan\":{\"gossip_interval\":\"100ms\","
-    "\"probe_interval\":\"100ms\",\"probe_timeout\":\"100ms\","
-    "\"suspicion_mult\":3},"
-    "\"log_level\":\"DEBUG\",\"performance\":{\"raft_multiplier\":1},"
-    "\"ports\":{\"grpc\":8502},\"server\":true,\"ui\":true}";
+#define DEFAULT(value) #value
+#define DEV(value)
+static const char usual_column[] = CONFIG_KEYS(KEY, STANZA);
+#undef DEFAULT
+#undef DEV
+
+#define DEFAULT(value)
+#define DEV(value) #value
+static const char dev_column[] = CONFIG_KEYS(KEY, STANZA);
+
+static struct json *
+value_parse(const char *text, struct arena *arena)
+{
+	char why[JSON_WHY_MAX];
+	struct json *value = NULL;
+	enum err err = json_parse_all(slice_of_text(text), arena, &value, why);
+
+	assert(err == ERR_OK);
+	return (value);
+}
+
+static struct json *
+tree_build(const char *column, struct arena *arena)
+{
+	struct json *tree = config_tree_object(arena);
+	const struct config_doc *key;
+
+	for (size_t i = 0; (key = config_doc_at(i)) != NULL; i++) {
+		if (*column != '\0')
+			config_tree_put(
+			    tree, key->path, value_parse(column, arena), arena);
+		column += strlen(column) + 1;
+	}
+	return (tree);
+}
+
+struct json *
+config_defaults(struct arena *arena)
+{
+	return (tree_build(usual_column, arena));
+}
+
+struct json *
+config_dev_defaults(struct arena *arena)
+{
+	return (tree_build(dev_column, arena));
+}

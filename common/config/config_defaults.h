@@ -1,8 +1,12 @@
-/* The default configuration, as JSON. */
+/* The defaults of config_rows.h, as the trees that files with these values
+ * would give (config_tree.h). The trees live in the arena. */
 #ifndef COMMON_CONFIG_DEFAULTS_H
 #define COMMON_CONFIG_DEFAULTS_H
 
-extern const char config_defaults[];
-extern const char config_dev_defaults[]; /* added by -dev */
+#include "common/codec/json.h"
+
+struct json *config_defaults(struct arena *);
+/* Returns only the values that -dev adds or replaces. */
+struct json *config_dev_defaults(struct arena *);
 
 #endif

@@ -6,29 +6,46 @@
 CONFIG_DEFINITION_TYPES(X)
 #undef X
 #define X(name, rows) extern const struct type name##_type;
+CONFIG_ELEMENT_TYPES(X)
 CONFIG_STANZA_TYPES(X)
 #undef X
 
-/* Like TYPE_DEFINE, for a table that fills a struct with another name. */
-#define X(name, struct_, rows)                                                 \
-	static struct type_rows name##_rows(void)                              \
-	{                                                                      \
-		typedef struct struct_ type_self;                              \
-		static const struct field fields[] = { rows(TYPE_FIELD) };     \
-		static const struct type *const inner[] = { rows(TYPE_INNER)   \
-		    NULL };                                                    \
-                                                                               \
-		return ((struct type_rows){ fields,                            \
-		    sizeof(fields) / sizeof(struct field), inner });           \
-	}                                                                      \
-	static struct shape *name##_shape;                                     \
-	const struct type name##_type = { #name, sizeof(struct struct_),       \
-		name##_rows, &name##_shape, false };
+#define X(name, struct_, rows) TYPE_DEFINE_FACE(name, rows, struct_)
 CONFIG_DEFINITION_TYPES(X)
 #undef X
 
 #define X(name, rows) TYPE_DEFINE(name, rows, #name)
-CONFIG_STANZA_TYPES(X)
+CONFIG_ELEMENT_TYPES(X)
 #undef X
 TYPE_DEFINE_BARE(any_map_keys, ANY_MAP_KEYS, "any_map_keys")
+
+/* A key has the name of its member, without a trailing underscore. */
+#define NAME_SIZE(text) (sizeof(text) - (text[sizeof(text) - 2] == '_' ? 2 : 1))
+
+#define KEY_FIELD(kind_, type, member, ...)                                    \
+	{ .offset = offsetof(type_self, member), .kind = KIND_##kind_,         \
+	  .name_size = NAME_SIZE(#member), .name = #member },
+#define STANZA_FIELD(type, member, rows) KEY_FIELD(STRUCT, type, member)
+#define KEY_INNER(kind, type, ...)       TYPE_INNER_##kind(type)
+#define STANZA_INNER(type, member, rows) TYPE_INNER_STRUCT(type)
+
+/* Like TYPE_DEFINE, for the rows of config_rows.h. */
+#define X(name, rows)                                                          \
+	static struct type_rows name##_rows(void)                              \
+	{                                                                      \
+		typedef struct name type_self;                                 \
+		static const struct field fields[] = {                         \
+			rows(KEY_FIELD, STANZA_FIELD) };                       \
+		static const struct type *const inner[] = {                    \
+			rows(KEY_INNER, STANZA_INNER) NULL };                  \
+                                                                               \
+		_Static_assert(                                                \
+		    sizeof(type_self) <= UINT16_MAX, "offsets have 16 bits");  \
+		return ((struct type_rows){ fields, COUNT_OF(fields), inner });\
+	}                                                                      \
+	static struct shape *name##_shape;                                     \
+	const struct type name##_type = { #name, sizeof(struct name),          \
+		name##_rows, &name##_shape, false };
+CONFIG_STANZA_TYPES(X)
+#undef X
 /* clang-format on */

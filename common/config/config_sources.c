@@ -29,7 +29,6 @@ enum format {
 	FORMAT_NONE,
 	FORMAT_HCL,
 	FORMAT_JSON,
-	FORMAT_OWN, /* JSON of the defaults, which has no lines to name */
 };
 
 void
@@ -121,11 +120,8 @@ source_parse(struct config_sources *s, const char *name, enum format format,
 	enum err err = format == FORMAT_HCL
 			   ? hcl_read(text, &s->arena, out, why)
 			   : text_parse(text, &s->arena, out, why);
-	uint32_t base;
+	uint32_t base = config_hints_begin(&s->hints, name, text);
 
-	if (format == FORMAT_OWN)
-		return (err);
-	base = config_hints_begin(&s->hints, name, text);
 	if (err != ERR_OK) {
 		config_cure_syntax(&s->hints, base, text, buf_text(why));
 		return (err);
@@ -450,23 +446,6 @@ path_read(struct config_sources *s, const char *path, const char *format,
 	return (err);
 }
 
-static enum err
-defaults_read(struct config_sources *s, bool is_dev, struct buf *why)
-{
-	struct json *dev;
-	enum err err;
-
-	err = source_read(s, "defaults", FORMAT_OWN,
-	    slice_of_text(config_defaults), &s->merged, why);
-	if (err != ERR_OK || !is_dev)
-		return (err);
-	err = source_read(s, "-dev", FORMAT_OWN,
-	    slice_of_text(config_dev_defaults), &dev, why);
-	if (err == ERR_OK)
-		s->merged = merge(s, s->merged, dev);
-	return (err);
-}
-
 /* Reads the texts of -hcl. */
 static enum err
 texts_read(
@@ -512,10 +491,11 @@ config_sources_read(
 	    strcmp(flags->format, "json") != 0)
 		return (FAIL(why, ERR_INVALID,
 		    "config: -config-format must be either 'hcl' or 'json'"));
-	err = defaults_read(s, flags->is_dev, why);
+	s->merged = config_defaults(&s->arena);
+	if (flags->is_dev)
+		s->merged = merge(s, s->merged, config_dev_defaults(&s->arena));
 	tree_add(s, flags->lists);
-	if (err == ERR_OK)
-		err = files_read(s, flags, why);
+	err = files_read(s, flags, why);
 	if (err != ERR_OK)
 		return (err);
 	tree_add(s, flags->values);

@@ -42,7 +42,8 @@ tokens_check(const struct daemon *d)
 {
 	const struct acl_tokens_keys *k = &d->config->keys.acl.tokens;
 	const struct slice all[] = { k->master, k->replication, k->agent,
-		k->agent_master, k->default_token, k->dns, k->registration };
+		k->agent_master, k->default_, k->dns,
+		k->config_file_service_registration };
 	bool has_token = false;
 
 	for (size_t i = 0; i < COUNT_OF(all); i++) {

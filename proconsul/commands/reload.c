@@ -118,7 +118,7 @@ is_root_denied(struct run *run)
 	struct config *config = units_config(run);
 	bool is_denied = config != NULL && config->keys.acl.enabled &&
 			 slice_is(config->keys.acl.default_policy, "deny") &&
-			 config->keys.acl.tokens.default_token.size == 0;
+			 config->keys.acl.tokens.default_.size == 0;
 
 	config_free(config);
 	return (is_denied);

@@ -102,7 +102,7 @@ test_old_spellings(void)
 	CHECK(c->keys.acl.enabled);
 	CHECK(strcmp(c->primary_datacenter, "a") == 0);
 	CHECK(c->keys.acl.token_ttl.ns == SECONDS(1).ns);
-	CHECK(slice_is(c->keys.acl.tokens.default_token, "old"));
+	CHECK(slice_is(c->keys.acl.tokens.default_, "old"));
 	config_free(c);
 }
 

@@ -48,8 +48,7 @@ merge_and_bind(const struct json *tree, struct arena *arena)
 	char why[JSON_WHY_MAX];
 	struct json *merged;
 
-	merged = tree_of(slice_of_text(config_defaults), arena);
-	assert(merged != NULL);
+	merged = config_defaults(arena);
 	merged = config_tree_merge(merged, tree, &config_keys_type, arena);
 	merged = config_tree_merge(merged, tree, &config_keys_type, arena);
 	/* A tree that was read without an error fits the struct. */
