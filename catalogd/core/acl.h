@@ -3,8 +3,9 @@
  * methods.
  *
  * Ownership  objects are lent until the state changes
- * Links      are stored as they were written: their names may be outdated, and
- *            their targets gone. acl_show() mends that for replies
+ * Links      links to policies and roles are stored as they were written, so
+ *            their names may be outdated and their targets deleted.
+ *            acl_show() corrects them for replies
  * Time       expired tokens are found until the leader has deleted them, so
  *            callers ask acl_token_is_expired()
  * Source     docs/consul/acl.md 2, 3 and 7.4
@@ -64,7 +65,8 @@ void acl_show(const struct state *, enum acl_kind, const void *object,
  * can have this id. */
 MUST_CHECK enum err acl_id_check(
     enum acl_kind, struct slice id, struct buf *why);
-bool acl_has_names(enum acl_kind); /* beside the ids */
+/* Returns whether objects of this kind have a name in addition to their id. */
+bool acl_has_names(enum acl_kind);
 /* Returns the id if the kind has no names. */
 struct slice acl_name_of(enum acl_kind, const void *object);
 /* Objects other than tokens and roles have empty grants. */
@@ -73,7 +75,8 @@ void acl_grants_set(enum acl_kind, void *object, const struct acl_grants *);
 bool acl_links_have(struct acl_links, struct slice id);
 bool acl_token_has_grants(const struct acl_token *);
 bool acl_token_expires(const struct acl_token *);
-/* Is this one of the words that name a default policy, and so no token? */
+/* Returns whether a secret is the name of a default policy, which no token may
+ * have as its secret. */
 bool acl_secret_is_root(struct slice secret);
 bool acl_is_builtin(enum acl_kind, struct slice id);
 /* ERR_INVALID if this is the built-in policy, but with other rights. */

@@ -1,11 +1,11 @@
 /*
- * The log entries and snapshot records of access control.
+ * Applies the log entries and loads the snapshot records of access control.
  *
- * The leader has checked an object against its state before proposing it
- * (catalogd/acl/objects.h). Entries that were on their way then may have
- * changed the state since, so names and links are checked again here.
+ * The leader checks an object against its state before it proposes the entry
+ * (catalogd/acl/objects.h). Earlier entries may still change the state before
+ * this one is applied, so names and links are checked again here.
  *
- * Errors  ERR_REFUSED (state.h), for the entries that a real server refuses
+ * Errors  ERR_REFUSED (state.h), for the entries that Consul's servers refuse
  * Source  docs/consul/acl.md 7.4
  */
 #ifndef CATALOGD_ACL_FSM_H
@@ -13,7 +13,7 @@
 
 #include "fsm.h"
 
-/* Is this the first byte of an entry or record of access control? */
+/* Returns whether entries or records of this type belong to access control. */
 bool acl_fsm_takes(uint8_t type);
 /* Apply an entry, decoded as fsm_kinds.h says. If the entry sets one object,
  * the reply is that object as it is now. */

@@ -47,7 +47,7 @@ void autopilot_judge(struct autopilot_servers *,
 void autopilot_reply(const struct autopilot_servers *, struct arena *,
     struct operator_health_reply *);
 
-/* Should this server be made a voter now? */
+/* Returns whether this server should be made a voter now. */
 bool autopilot_promotes(const struct autopilot_server *,
     const struct autopilot_config *, struct instant now);
 

@@ -55,11 +55,12 @@ void btree_remove_prefix(struct btree *, struct slice prefix);
 size_t btree_count(const struct btree *);
 /* Returns the sum of row_size() of all rows, in constant time. */
 size_t btree_size(const struct btree *);
-/* Returns the sum of the rows whose keys have this prefix, in a time that does
- * not depend on their number. */
+/* Returns the count, the total size and the newest index of the rows whose keys
+ * have this prefix. The time does not depend on their number. */
 struct btree_sum btree_sum(const struct btree *, struct slice prefix);
-/* Returns the row that holds this byte, if all rows lay in their order and each
- * took `extra` bytes beside its size; or NULL. */
+/* Returns the row that covers this byte offset when all rows are laid end to
+ * end, each taking row_size() plus `extra` bytes. Returns NULL beyond the last
+ * row. The census uses this to sample rows in proportion to their size. */
 struct row *btree_at_byte(const struct btree *, size_t offset, size_t extra);
 struct row *btree_find(const struct btree *, struct slice key);
 /* Returns the row that has `rank` rows before it, or NULL. */
@@ -69,9 +70,9 @@ struct row *btree_at(const struct btree *, size_t rank);
 struct row *btree_first(const struct btree *, struct slice prefix,
     struct slice from, struct btree_cursor *);
 struct row *btree_next(struct btree_cursor *);
-/* Returns the next row whose key lacks this prefix, or NULL, in a time that
- * does not depend on the number of rows between. The key at the cursor must
- * have it. */
+/* Skip all rows whose keys have this prefix, and return the next row or NULL.
+ * The row at the cursor must have the prefix. The time does not depend on the
+ * number of rows that are skipped. */
 struct row *btree_skip(struct btree_cursor *, struct slice prefix);
 /* Returns the key of the row at the cursor. */
 struct slice btree_key(const struct btree_cursor *);

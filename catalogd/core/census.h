@@ -1,13 +1,15 @@
 /*
- * Finds what holds the bytes of the state: tables, key prefixes and services.
+ * Reports which tables, key prefixes and services use the most memory in the
+ * state.
  *
- * The trees know the size of any range of rows. So we look at rows that lie
- * evenly apart by size, and measure the prefixes or services that these belong
- * to. The time does not grow with the number of rows.
+ * The B+ trees can sum the size of any range of rows quickly. The census
+ * samples rows at equal distances in bytes, and then measures the prefix or the
+ * service that each sample belongs to. So its time does not grow with the
+ * number of rows.
  *
- * Limits  a prefix or service is certain to be found if it has more than
- *         1/CENSUS_SAMPLES of its table. Its bytes leave out the 40 with which
- *         a row is listed as a lock or as a part of the mesh
+ * Limits  A prefix or service is certain to be found if it takes more than
+ *         1/CENSUS_SAMPLES of its table. Its size omits the 40 bytes that a
+ *         locked key or an instance in the mesh takes in a further order.
  * Tests   tests/catalogd/census_test.c
  */
 #ifndef CATALOGD_CENSUS_H
@@ -20,10 +22,12 @@
 #define CENSUS_KEY     SLICE("key")
 #define CENSUS_SERVICE SLICE("service")
 
-/* Returns the first part of a key, with the second if that is a folder. It ends
- * before any part that is long enough to be a secret. */
+/* Returns the prefix under which a key is reported: its first path segment, and
+ * the second too if that is a folder. The prefix ends before any segment that
+ * is long enough to be a secret. */
 struct slice census_prefix_of(struct slice key);
-/* Returns both lists, the largest first. All memory is the arena's. */
+/* Returns the sizes of the tables, and those of the largest prefixes and
+ * services. Both lists are in the arena, and sorted with the largest first. */
 struct stored_report census_take(const struct state *, struct arena *);
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * Compiles discovery chains; see chain.h.
  *
- * The first pass makes a graph of the entries. The second finds circles, and
+ * The first pass makes a graph of the entries. The second finds cycles, and
  * replaces each split that leads to a splitter by the splits of that one. The
  * third lists what can still be reached. After an error, every loop ends at its
  * next step.

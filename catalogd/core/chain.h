@@ -1,7 +1,7 @@
 /*
- * The compiler of discovery chains. A chain is the way of a request for a
- * service: through its router, through splitters, and by a resolver to a
- * target, which is a subset of a service in a datacenter.
+ * Compiles discovery chains. A chain is the path that a request for a service
+ * takes: through its router, its splitters and a resolver to a target. A target
+ * is a subset of the instances of a service in one datacenter.
  *
  * Limits  CHAIN_STEPS_MAX and CHAIN_DEPTH_MAX. Consul has none, although each
  *         nested splitter can double the size of a chain. Steps also count
@@ -30,7 +30,7 @@ struct chain_source {
 	const struct entry_change *change; /* lent, or NULL */
 	struct slice datacenter;	   /* ours */
 	struct slice trust_domain;
-	/* Is told of each entry that is looked up, found or not. May be NULL.
+	/* Called for each entry that is looked up, found or not. May be NULL.
 	 */
 	void (*on_lookup)(void *arg, enum entry_kind, struct slice name);
 	void *arg;
@@ -47,16 +47,17 @@ MUST_CHECK enum err chain_compile(const struct chain_source *,
 struct slice chain_protocol_of(const struct state *,
     const struct entry_change *, struct arena *, struct slice service);
 bool chain_is_http(struct slice protocol);
-/* If the service's defaults hide the protocol of proxy-defaults, because they
- * have none, append that to an error. */
+/* Append a hint to an error if the service has a service-defaults entry without
+ * a protocol, since that entry hides the protocol of proxy-defaults. */
 void chain_explain_protocol(const struct chain_source *, struct arena *,
     struct slice service, struct buf *why);
 
 /* ERR_REFUSED, and state->why, if the change would break a chain or a gateway
  * (chain_check.c). */
 MUST_CHECK enum err chain_check(struct state *, const struct entry_change *);
-/* Do all chains and gateways work? chain_check() looks only one entry far, so
- * it lets some break. */
+/* Returns whether all chains and gateways are valid. Some may not be, because
+ * chain_check() tests only the entries that directly name the changed service.
+ */
 bool chain_all_fit(struct state *);
 
 /* Returns the CustomizationHash of these overrides (chain_hash.c). */

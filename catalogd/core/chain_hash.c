@@ -1,9 +1,8 @@
 /*
- * The hash of a chain's overrides. Proxies name their connection pools by it,
- * so it must not depend on whether one of Consul's servers answers or one of
- * ours.
+ * Computes the hash of a chain's overrides. Proxies name their connection pools
+ * by it, so our servers must compute the same hash as Consul's.
  *
- * Tests   tests/compat/chain.py
+ * Tests  tests/compat/chain.py
  */
 #include <inttypes.h>
 

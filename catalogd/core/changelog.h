@@ -1,19 +1,22 @@
 /*
- * The change log: what the recent entries changed, when, and for whom. Streams
- * of changes and the history of keys both read it.
+ * The change log records what recent log entries have changed, when, and on
+ * whose request. Streams of changes and the history of keys both read it.
  *
- * A change is a row (struct change_row) that refers to the old and the new row
- * of one thing, so nothing is copied or encoded when it is noted. The log is
- * part of the state: a copy of the state has the log of that moment, another
+ * A change is a row (struct change_row) that points to the old and the new row
+ * of one object, so recording it copies and encodes nothing. The log is part of
+ * the state. A copy of the state therefore has the log of that moment, another
  * thread may read it, and reading is charged to state->budget.
  *
- * Changes lie in tracks (enum track). Each track has its own share of the
- * memory and so its own start, and a busy one cannot push out another.
+ * The log is divided into tracks (enum track). Each track has a fixed share of
+ * the memory and drops its own oldest changes, so a busy track cannot shorten
+ * the history of another.
  *
- * Order  by index, then by sequence; both are the same on all servers. An entry
- *        has at most one change for each thing, and an equal write has none.
- *        After these come the changes that have `services` (row.h), then the
- *        checks that moved to another service, which count as new things.
+ * Order  Changes are sorted by the index of their entry, then by their sequence
+ *        number; both are the same on all servers. An entry has at most one
+ *        change for each object, and none if it writes the same value again.
+ *        These are followed by the changes that have `services` (row.h), and
+ *        then by the checks that moved to another service, which count as new
+ *        objects.
  * Tests  tests/catalogd/changelog_test.c
  */
 #ifndef CATALOGD_CHANGELOG_H
@@ -25,9 +28,9 @@
 #define TRACK_BIT(track) (1U << (track))
 #define TRACKS_ALL	 (TRACK_BIT(TRACK_COUNT) - 1)
 
-/* If one entry cuts more keys than this (state_cut_keys()), listing them would
- * stall the daemon, so these keys lose their past, and streams of keys
- * start after that entry. */
+/* If one entry deletes more keys than this by prefix (state_cut_keys()), the
+ * deletions are not listed, because that would stall the daemon. The history of
+ * these keys is discarded, and streams of keys start after that entry. */
 #define CHANGELOG_CUT_MAX 16384
 
 /* --- Reading. Changes are lent until the state changes. --- */
@@ -38,15 +41,16 @@ enum track changelog_track(enum table);
  * entry that was applied, whatever it changed. */
 uint64_t changelog_start(const struct state *, unsigned tracks);
 uint64_t changelog_end(const struct state *);
-/* Returns the index up to which a track keeps nothing. Only that of keys can
- * lie before the start (changelog_keys.h). */
+/* Returns the index up to which a track has dropped all changes. This is the
+ * start of the track, except that the track of keys may still have some changes
+ * from before its start (changelog_keys.h). */
 uint64_t changelog_floor(const struct state *, enum track);
 /* Returns a random number that is the same on all servers, and changes when the
  * cluster begins anew or a user restores a snapshot. It is 0 from then until
  * the first write, and as long as no leader has stamped one (stamp.h). */
 uint64_t changelog_identity(const struct state *);
-/* Returns the last index after which one of the tracks has `count` changes, or
- * else their start. */
+/* Returns the index from which to read in order to get the last `count` changes
+ * of one of the tracks. If no track has that many, returns their start. */
 uint64_t changelog_back(const struct state *, unsigned tracks, uint64_t count);
 
 struct changelog_cursor {
@@ -74,15 +78,18 @@ change_subject(const struct change_row *change)
 
 /* --- Writing. --- */
 
-/* An identity, and the end of the log that had it. */
+/* Identifies a history: its changelog_identity(), and the index at which the
+ * log ended when this was written. */
 struct lineage {
 	uint64_t identity;
 	uint64_t end;
 };
 
-/* Take the identity from an entry. */
+/* Adopt the identity in a log entry, unless the entry was made before the last
+ * restore. */
 void changelog_adopt(struct state *, struct lineage);
-/* Take the identity from the snapshot that was loaded under this index. */
+/* Adopt the identity in a snapshot that was loaded at this index. A user's
+ * restore gives the snapshot a new index, and then the identity is cleared. */
 void changelog_inherit(struct state *, struct lineage, uint64_t index);
 /* Note the changes of the entry that fsm_apply() has just applied. */
 void changelog_note(struct state *, const struct write_stamp *);
@@ -91,7 +98,7 @@ struct row *changelog_put(
     struct state *, enum track, const struct change_row *);
 /* Remove a change. That of a key must be the oldest of the key. */
 void changelog_remove(struct state *, enum track, struct row *);
-/* Add a change to the memory of its track, or take it off. */
+/* Add the size of a change to the bytes that its track uses, or subtract it. */
 void changelog_count(struct state *, enum track, struct row *);
 void changelog_uncount(struct state *, enum track, struct row *);
 /* Move the end to an entry that changed nothing. */

@@ -1,11 +1,13 @@
 /*
- * The track of keys in the change log, where one key can lose its past while
- * the others keep theirs.
+ * The change log's track of keys. Unlike in the other tracks, the history of
+ * one key can be erased or dropped while the other keys keep theirs.
  *
- * The changes of a key form a chain. A value is erased by putting a row without
- * it into both changes that had it, so streams can still tell these changes.
- * If changes are removed from the middle of the track, streams start after
- * them (`starts`), but the history of other keys does not (`keys.start`).
+ * The changes of a key are linked in a chain. To erase an old value, both
+ * changes that point to it get a row without the value. The changes themselves
+ * stay, so streams can still report them. If changes are removed from the
+ * middle of the track, streams must start after them (`starts` in struct
+ * changelog), but the history of the other keys still reaches back to
+ * `keys.start`.
  *
  * Time   erasing and removing are linear in the changes of the affected keys
  * Tests  tests/catalogd/changelog_test.c
@@ -20,7 +22,7 @@
 void changelog_forget(struct state *, struct key_range);
 /* Erase the values under these prefixes that the last entry has replaced. */
 void changelog_exclude(struct state *, struct slice_list prefixes);
-/* Returns whether a key with this prefix has a past that is not erased. */
+/* Returns whether any key with this prefix has history that is not erased. */
 bool changelog_has_past(const struct state *, struct slice prefix);
 
 /* --- For the other parts of the change log. --- */
@@ -34,8 +36,10 @@ void changelog_chain_leave(struct state *, struct change_row *);
 /* Remove all changes under the prefixes that the entry has cut. Returns false,
  * and does nothing, if that would take too long. */
 bool changelog_drop_cut(struct state *);
-/* Take one step to make room at the cost of the keys that use most of it.
- * Returns false if that is needless, or if the oldest change has to go. */
+/* Take one step towards freeing memory, by dropping old changes of the keys
+ * that use most of it. `share` is the memory that the track may use. Returns
+ * false if no step is due; if the track is still too large, the caller then
+ * drops its oldest change. */
 bool changelog_thin(struct state *, size_t share);
 
 #endif

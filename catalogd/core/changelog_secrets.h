@@ -8,10 +8,11 @@
 
 #include "state.h"
 
-/* If a row has secrets, exchange this reference for one to a copy without them,
- * and return true. The reference may be NULL. */
+/* If *row has secrets, replace it by a copy without them, drop the reference to
+ * the original, and return true. *row may be NULL. */
 bool changelog_redact(struct state *, struct row **);
-/* Returns the new row of a change, with its secrets if it is still in use. */
+/* Returns the new row of a change. If the state still holds that version, the
+ * result is the stored row, which has its secrets. */
 const struct row *changelog_new_row(
     const struct state *, const struct change_row *);
 

@@ -1,18 +1,20 @@
 /*
- * Derived orders: indexes that state.c keeps beside the tables, so that a
- * request reads only the rows that it is about.
+ * Derived orders are further indexes that state.c maintains beside the tables,
+ * so that a request reads only the rows that it needs.
  *
- * They follow from the rows of the tables, and are in no snapshot, digest or
- * journal. They add no key to those rows and are no part of state_size(), so
- * that servers of all releases agree on the size that the quota limits.
+ * Each server builds them from its rows, so they are in no snapshot, digest or
+ * journal. They add no key to the rows and do not count in state_size(). That
+ * way, servers of all releases agree on the size that the quota limits.
  *
- * A row that is found by any number of subjects, such as an instance by its
- * addresses, has a link for each. The size of a struct link_key does not depend
- * on any name. Read links with state_linked(), whose order is the same on all
- * servers.
+ * Some rows must be found by any number of values, such as an instance by each
+ * of its addresses. Such a value is called a subject, and the row has one link
+ * for each. A link holds only a hash of its subject (struct link_key), so its
+ * size is fixed. Read links with state_linked(), which returns the rows in the
+ * same order on all servers.
  *
- * Tags are counted as whole lists, since the instances of a service mostly have
- * the same, and a row for each tag would be several times as large as the tag.
+ * The tags of a service are counted as whole lists, not one by one. Most
+ * instances of a service have the same list, and a row for each tag would be
+ * several times as large as the tag.
  *
  * Memory  A check that does not pass takes a place in a tree, and so does the
  *         main address of an instance. Any other link takes about 100 bytes. A
@@ -25,11 +27,13 @@
 
 #include "state.h"
 
-/* A session with more checks has the one subject KEY(node), since its links
- * would take several times the memory that the quota counts for it. */
+/* A session with more checks than this gets a single link, for the subject
+ * KEY(node). A link for each check would take several times the memory that the
+ * quota counts for the session. */
 #define DERIVED_SESSION_CHECKS_MAX 8
 
-/* Follow the replacement of a row in its table. One of the rows may be NULL. */
+/* Update the derived orders after `new` has replaced `old` in its table. One of
+ * them may be NULL. */
 void derived_change(struct state *, const struct row *old, struct row *new);
 
 /* Returns an order that has all checks with this status, under their keys of

@@ -3,9 +3,10 @@
  * primary datacenter. The log takes one entry at a time, and each must pass the
  * checks across entries, also on servers that run Consul.
  *
- * Sometimes no order passes: services that a router joins cannot change their
- * protocol one by one. The plan then detaches the entries in the way, and
- * writes them again at its end. Consul stops at the first refusal.
+ * Sometimes no order of writes passes. For example, the services behind one
+ * router cannot change their protocol one by one. The plan then first detaches
+ * the entries that block the change, and writes them again at its end. Consul
+ * instead stops at the first refusal.
  *
  * Threads  any; the writes are tried on a private state
  */

@@ -1,16 +1,17 @@
 /*
- * Decides whether an entry fits the quota of the state.
+ * Decides whether a log entry fits into the quota of the state.
  *
- * Far below the quota, the size of an entry is a good enough guess. Near it,
- * the entry is applied to a copy of the state, which shows exactly what it
- * adds, whatever its type.
+ * Far below the quota, the growth is estimated from the size of the entry. Near
+ * the quota, the entry is applied to a copy of the state. That shows exactly
+ * what it adds, whatever its type.
  *
- * Data is admitted until the state has reached the quota. Above that lies a
- * reserve. Three quarters of it are for the write that crosses the quota, and
+ * Ordinary data is admitted until the state has reached the quota. Above the
+ * quota lies a reserve, and the claim of a row (enum claim) says how much of it
+ * the row may use. Three quarters are for the write that crosses the quota, and
  * for what keeps services running: registrations of members, the output of
- * checks, maintenance, floors, sessions, locks and logins. Denials may take an
- * eighth more. The last eighth is for operators, so that they can deny a caller
- * and replace its token whatever it has written.
+ * checks, maintenance, floors, sessions, locks and logins. Intentions that deny
+ * may take an eighth more. The last eighth is for operators, so that they can
+ * still deny a caller and replace its token after it has filled the state.
  *
  * Writes that add nothing are admitted at any size.
  *
@@ -21,7 +22,7 @@
 
 #include "fsm.h"
 
-/* What the quota leaves for one write. */
+/* The circumstances in which one write is judged. */
 struct headroom {
 	size_t quota;
 	size_t pending;	    /* bytes that writes in flight may still add */

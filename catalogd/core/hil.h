@@ -1,7 +1,7 @@
 /*
  * HIL, HashiCorp's interpolation language, for the templates of prepared
  * queries and the names of binding rules. This is the version of July 2016,
- *which Consul 1.8.7 uses.
+ * which Consul 1.8.7 uses.
  *
  *	text        plain text, with ${expression} inside; $${ stands for ${
  *	expression  a number, a name, a call, "text", (expression), -expression,

@@ -1,10 +1,11 @@
 /*
- * The past of keys, worked out from the present and the change log: a key was
- * at index N what its first change after N replaced, or else what it is now.
+ * Reconstructs the earlier values of keys from the present state and the change
+ * log. The value of a key at index N is the one that its first change after N
+ * replaced. If there is no such change, it is the present value.
  *
  * Memory  lists are in the arena, and the state lends their rows
- * Time    each function reads the changes of all keys after its index, on the
- *         state's budget
+ * Time    each function reads the changes of all keys after its index, and
+ *         charges them to the state's budget
  */
 #ifndef CATALOGD_HISTORY_H
 #define CATALOGD_HISTORY_H
@@ -22,8 +23,9 @@ struct key_changes {
 	size_t count;
 };
 
-/* Returns the index after which all changes of keys are known, but for those
- * before a change with `lacks_old`. */
+/* Returns the index after which all changes of keys are known. The exception is
+ * a key whose history was erased: its changes before one with `lacks_old` may
+ * be missing. */
 uint64_t history_start(const struct state *);
 /* Returns the known changes after an index, the oldest first. */
 struct key_changes history_changes(

@@ -1,8 +1,9 @@
 /*
- * Decides which of two members with one node ID has it. The holder is the node
- * under whose name the catalog has the ID, so all servers agree, also after an
- * election. Registering the other name would delete the holder's services,
- * checks and sessions.
+ * Decides which of two members keeps a node ID that both claim. The holder is
+ * the node under whose name the catalog has the ID. All servers therefore agree
+ * on it, also after an election. The other member is the newcomer. The decision
+ * matters because registering the newcomer renames the node, which deletes the
+ * holder's services, checks and sessions.
  *
  * Tests  tests/catalogd/holder_test.c
  */

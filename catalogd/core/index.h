@@ -22,14 +22,16 @@
 #define INDEX_FEDERATION  SLICE("federation-states")
 /* The index at which any service last lost its final instance. */
 #define INDEX_EXTINCTION SLICE("service_last_extinction")
-/* Our own, in seconds (struct status_backup). They lie in this table because
- * Consul and all our releases load and save its rows whatever their names. */
+/* These two are our own, and hold seconds instead of a log index (struct
+ * status_backup). They are kept in this table because Consul and all our
+ * releases load and save its rows whatever their names. */
 #define INDEX_BACKUP_TIME    SLICE("proconsul-backup-time")
 #define INDEX_BACKUP_OVERDUE SLICE("proconsul-backup-overdue")
 
 /* Set an index to that of the entry being applied. */
 void index_raise(struct state *, struct slice name);
-/* The name must have an instance, or be dropped by the same entry. */
+/* Raise the indexes of a service name and of its kind. The service must have an
+ * instance, unless the same entry then calls index_drop_service(). */
 void index_raise_service(struct state *, struct slice name, struct slice kind);
 void index_drop_service(struct state *, struct slice name);
 /* Set an index to any value, such as that in a snapshot. */
@@ -37,10 +39,10 @@ void index_load(struct state *, struct slice name, uint64_t value);
 
 /* Returns whether the index of this name is that of one service. */
 bool index_is_of_service(struct slice name);
-/* Returns whether no deletion would ever remove the index of this name: it is
- * of an unknown kind, or of a service without instances. Snapshots of Consul
- * and of earlier releases have such rows. Digests do not cover indexes, so each
- * server may leave them out by itself. */
+/* Returns whether an index is left over and would never be deleted, because it
+ * belongs to an unknown kind of service or to a service without instances.
+ * Snapshots of Consul and of earlier releases have such rows. Digests do not
+ * cover indexes, so each server may drop them by itself. */
 bool index_is_orphan(const struct state *, struct arena *, struct slice name);
 
 /* Returns 0 if the index was never set. */

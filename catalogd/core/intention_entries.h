@@ -1,13 +1,15 @@
 /*
- * Entries of the kind service-intentions. None is stored: such an entry is a
- * view of the intentions of one destination, and writing it replaces them.
+ * Configuration entries of the kind service-intentions. These are not stored as
+ * entries. Reading one assembles it from the intentions of one destination, and
+ * writing one replaces those intentions.
  *
- * ModifyIndex  must rise also when one intention is deleted, which leaves no
- *              trace in the others. So it is the highest of the intentions only
- *              while they are those that the entry was written with, and else
- *              the index of their table
- * Ownership    results are in the arena, and lent until the state changes
- * Tests        tests/catalogd/intentions_test.c
+ * The ModifyIndex of such an entry must also rise when one of its intentions is
+ * deleted, which changes none of the others. So it is the highest ModifyIndex
+ * of the intentions only while they are exactly those that the entry was
+ * written with. Otherwise it is the index of the table of intentions.
+ *
+ * Ownership  results are in the arena, and lent until the state changes
+ * Tests      tests/catalogd/intentions_test.c
  */
 #ifndef CATALOGD_INTENTION_ENTRIES_H
 #define CATALOGD_INTENTION_ENTRIES_H
@@ -39,7 +41,8 @@ MUST_CHECK enum err intention_entry_load(
 #define INTENTION_NEEDS_HTTP                                                 \
 	"Permissions deny all connections unless the service's defaults or " \
 	"sidecars have the protocol http, http2 or grpc"
-/* Returns whether its defaults give a service such a protocol. */
+/* Returns whether the defaults give a service the protocol http, http2 or grpc.
+ */
 bool intention_has_http(
     const struct state *, struct arena *, struct slice service);
 /* Returns false if Consul 1.14 would refuse the Permissions or skip a part. */

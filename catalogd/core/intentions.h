@@ -26,8 +26,9 @@ const struct intention *intention_between(const struct state *, struct arena *,
 const struct intention *intention_deciding(
     const struct state *, struct arena *, const struct intention_check *);
 
-/* Replace the last exact part of *end by a wildcard. Returns false if it has
- * none. This leads through all that cover a service, by falling precedence. */
+/* Replace the last exact part of *end by a wildcard. Returns false if there is
+ * none left. Repeated calls visit every pattern that matches a service, from
+ * the highest precedence to the lowest. */
 bool intention_widen(struct intention_end *end);
 
 /* Run the operation "create", "update" or "delete". The first two are the same

@@ -36,8 +36,8 @@ void lock_delays_note(
  * in `old` and is not in `new` was released by an entry that we did not see. */
 void lock_delays_compare(struct lock_delays *, const struct state *old,
     const struct state *new, struct instant now);
-/* May this entry end a session, and so start a delay? Also returns true if that
- * is only known when the entry is applied. */
+/* Returns whether this entry may end a session, and so start a delay. It also
+ * returns true if that cannot be known until the entry is applied. */
 bool lock_delay_may_start(
     const struct state *, enum fsm_type, const void *request);
 bool lock_is_delayed(

@@ -1,11 +1,13 @@
 /*
- * Decides whether a lock must wait for the open entries: those that the leader
- * has proposed, but not applied. The leader checks lock-delays against its
- * state (locks.h), so it cannot see one that an open entry will start.
+ * Decides whether the leader must hold back a lock until its open entries are
+ * applied. An entry is open if the leader has proposed it but not yet applied
+ * it. The leader checks lock-delays against its state (locks.h), so it cannot
+ * see a delay that an open entry is going to start.
  *
- * A delay starts only on a key whose holder ends. So a lock waits only if an
- * open entry may end a session, and another session holds the key or claims it
- * in an open entry. If the lock's own session ends first, the lock fails.
+ * A delay starts only on a key whose session ends. So a lock waits only if an
+ * open entry may end a session, and another session holds the key or tries to
+ * lock it in an open entry. If the lock's own session ends first, the lock
+ * simply fails.
  */
 #ifndef CATALOGD_OPEN_LOCKS_H
 #define CATALOGD_OPEN_LOCKS_H
@@ -19,7 +21,8 @@ struct open_locks {
 	size_t ending_count; /* open entries that may end a session */
 };
 
-/* The part of one open entry. A zeroed one claims nothing. */
+/* What one open entry adds to struct open_locks. A zeroed struct adds nothing.
+ */
 struct entry_locks {
 	struct claimed_key **keys; /* owned array */
 	size_t key_count;
@@ -31,8 +34,9 @@ void open_locks_init(struct open_locks *);
 void open_locks_add(struct open_locks *, const struct state *, enum fsm_type,
     const void *request, struct entry_locks *);
 void open_locks_remove(struct open_locks *, struct entry_locks *);
-/* Returns true if the entry has a lock that must not be proposed yet. Then at
- * least one entry is open. */
+/* Returns true if the entry has a lock that must not be proposed yet. In that
+ * case at least one entry is open, so the caller can try again when it closes.
+ */
 bool open_locks_hold_up(const struct open_locks *, const struct state *,
     enum fsm_type, const void *request);
 

@@ -43,7 +43,7 @@ struct quorum_step {
 	const char *reason;   /* for the log; only for QUORUM_REMOVE */
 };
 
-/* The next change; texts are lent by the arguments. */
+/* Returns the next change to make. Its texts are lent by the arguments. */
 struct quorum_step quorum_next(const struct raft_configuration_response *now,
     const struct quorum_members *members, struct slice self_id);
 

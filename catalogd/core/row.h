@@ -49,7 +49,7 @@ row_size(const struct row *row)
 	return ((size_t)row->units * ROW_UNIT_BYTES);
 }
 
-/* The key of a row in an order of links (derived.h). */
+/* The key under which a row is found in an order of links (derived.h). */
 struct link_key {
 	uint64_t hash;	/* slice_hash() of the subject */
 	uint64_t place; /* of the row in memory */
@@ -79,8 +79,9 @@ struct service_row {
 	uint16_t weight_warning;
 	bool has_tag_override;
 	struct raft_index indexes;
-	/* Most instances are linked only by `address`. The key lies here, so
-	 * that they need no struct link_row. row_size() leaves it out. */
+	/* The key of this row in ORDER_SERVICES_AT, for `address`. Most
+	 * instances have no other address, so keeping the key here saves a
+	 * struct link_row. row_size() does not count it. */
 	struct link_key address_key;
 };
 
@@ -188,7 +189,8 @@ struct kept_row {
 	struct slice record; /* the type byte and the body */
 };
 
-/* The number of uses of its key, in a derived order (derived.h). */
+/* A row of a derived order (derived.h) that counts how often its key is used.
+ */
 struct counter_row {
 	struct row row;
 	uint32_t count;
@@ -198,7 +200,7 @@ struct counter_row {
 	struct slice usual_tags;
 };
 
-/* A further place of a row, in a derived order (derived.h). */
+/* A row of a derived order (derived.h) that points to a row of a table. */
 struct link_row {
 	struct row row;
 	struct row *target; /* lent by its table in the same state */
@@ -212,8 +214,9 @@ struct write_stamp {
 	struct slice address;
 };
 
-/* The place of a change among those of its key (changelog_keys.h). Unlike the
- * rest of a row this changes, so copies of the state must not read it. */
+/* Links a change to the other changes of its key (changelog_keys.h). Unlike the
+ * rest of a row, this is modified in place, so readers of a copy of the state
+ * must not use it. */
 struct change_chain {
 	struct change_row *earlier, *later; /* lent by the log; or NULL */
 	/* Running sums of replaced bytes and of changes. They may wrap. */
@@ -227,7 +230,8 @@ struct change_row {
 	struct row row;
 	uint64_t index;
 	uint32_t sequence; /* among the changes of its entry, from 0 */
-	/* What a key was before or after is erased: that row has no value. */
+	/* The old or the new value of a key is erased, so that row has no
+	 * value. */
 	bool lacks_old, lacks_new;
 	bool is_cut;	  /* the key of `old` is a prefix that was deleted */
 	bool is_redacted; /* `new` lacks secrets (changelog_secrets.h) */
@@ -318,8 +322,10 @@ row_is_acl(const struct row *row)
 #define LINK_OF(r)	       ROW_AS(link_row, r, LINKS)
 #define KEPT_OF(r)	       ROW_AS(kept_row, r, KEPT)
 
-/* A key of several names: each in lower case and followed by a NUL. So the key
- * of the first names is a prefix of the longer keys, and finds them all. */
+/* Returns the key for a list of names. Each name is put in lower case and
+ * followed by a NUL. So the key for the first few names is a prefix of all
+ * longer keys that begin with these names, and can be used to search for them.
+ */
 struct slice key_of(struct arena *, const struct slice *names, size_t count);
 void key_put(struct buf *, struct slice name); /* appends one name */
 #define KEY(arena, ...)                                      \

@@ -46,10 +46,10 @@ struct snapshot_load {
 };
 
 void snapshot_load_init(struct snapshot_load *, struct state *);
-/* To be called before the state is freed, and before entries are applied. */
+/* Call this before the state is freed, and before entries are applied to it. */
 void snapshot_load_deinit(struct snapshot_load *);
-/* The name of a type of records that we keep, but do not use, or
- * NULL. */
+/* Returns the name of a type of records that we do not use but pass on to our
+ * own snapshots, or NULL for any other type. */
 const char *snapshot_kept_name(uint8_t type);
 /* Load the next piece of the file. ERR_CORRUPT, or ERR_UNAVAILABLE for an
  * unknown type of record: *why gets a sentence, and the state must be

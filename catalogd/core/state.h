@@ -31,20 +31,23 @@ struct cut_prefix {
 	struct cut_prefix *next;
 };
 
-/* The journal's record of state_cut_keys(), which lists no rows. */
+/* How the journal records state_cut_keys(). It keeps the tree as it was before,
+ * instead of listing each deleted key. */
 struct cut {
 	struct btree before; /* ORDER_KV before the first cut; empty: no cut */
 	size_t change_count; /* journal length before the first cut */
 	struct cut_prefix *prefixes; /* in the arena of the entry */
 };
 
-/* See changelog_keys.h. */
+/* The bounds of the history of keys, and the progress of changelog_thin(). That
+ * function "weighs" each change once, from the oldest on: it decides whether
+ * the change is dropped early because its key uses too much memory. */
 struct key_track {
 	uint64_t start; /* of the history; not after that of the track */
 	size_t weighed_count;
 	size_t weighed_bytes;
 	uint64_t weighed_index; /* the entry that was weighed last */
-	bool is_oversized;	/* that entry gives way as a whole */
+	bool is_oversized;	/* all changes of that entry are dropped */
 };
 
 /* The bounds of the change log, whose rows are in ORDER_CHANGES. */
@@ -71,8 +74,9 @@ struct state {
 	size_t change_room;
 	struct cut cut;
 	struct changelog log;
-	/* The last entry that took an instance from its destination without
-	 * deleting it. Consul has no such index, so snapshots leave it out. */
+	/* The index of the last entry that moved an instance away from its
+	 * destination in the mesh without deleting it. Consul has no such
+	 * index, so snapshots leave it out. */
 	uint64_t retargeted;
 	struct pieces pieces; /* of large entries that are not complete yet */
 	struct arena arena;   /* of the entry being applied */
@@ -113,7 +117,8 @@ size_t state_count(const struct state *, enum table);
 size_t state_size(const struct state *);
 /* Returns a table's part of state_size(). */
 size_t state_size_of_table(const struct state *, enum table);
-/* Returns what a row in this many orders takes beside its row_size(). */
+/* Returns the bytes that a row takes in addition to row_size(), if it is in
+ * this many orders. */
 size_t state_overhead(size_t order_count);
 /* Returns a row's part of state_size(), or 0 for NULL. */
 size_t state_size_of(const struct row *);
@@ -137,9 +142,9 @@ struct row_list {
 	size_t count;
 };
 
-/* Returns the rows to which an order of links leads from a subject (derived.h),
+/* Look a subject up in an order of links (derived.h). Returns the linked rows,
  * sorted as in the order `by`. Links hold only a hash of their subject, so the
- * caller must skip rows that do not have it. */
+ * caller must skip the rows that do not really have that subject. */
 struct row_list state_linked(const struct state *, struct arena *, enum order,
     struct slice subject, enum order by);
 

@@ -1,10 +1,12 @@
 /*
- * Digests of the state, and the verdict on those of several servers.
+ * Computes digests of the state, and compares those of several servers to find
+ * a server whose state has diverged.
  *
  * A digest has 16 parts, and tables.c assigns each table to one of them. A part
  * covers the values of the rows. The digest leaves out what may differ between
- * sound servers, because one has replayed the log and another has loaded a
- * snapshot, which Consul or an earlier release may have written:
+ * sound servers. Such differences arise when one server has replayed the log
+ * and another has loaded a snapshot, which Consul or an earlier release may
+ * have written. It leaves out:
  *
  *  - the change log, tombstones, coordinates, federation states and the indexes
  *    of tables;
@@ -13,8 +15,9 @@
  *  - hashes, which loading may compute anew, and fields that Consul may drop;
  *  - the order of maps, nil against empty, time zones and widths of numbers.
  *
- * Each part also depends on the parts before it, and the first is that of the
- * tokens. So a stranger cannot test guesses of a value against a digest.
+ * Each part also depends on all parts before it, and the first part covers the
+ * tokens, whose secrets nobody can guess. So somebody who sees a digest cannot
+ * use it to test guesses of a stored value.
  *
  * Tests  tests/catalogd/state_digest_test.c, tests/fuzz/fsm_fuzz.c
  */
@@ -41,7 +44,7 @@ struct digester {
 	uint8_t parts[STATE_DIGEST_BYTES];
 };
 
-/* These two belong to the thread that changes the state. */
+/* Only the thread that changes the state may call these two. */
 void digester_init(struct digester *, const struct state *);
 void digester_deinit(struct digester *);
 /* Add one row. Returns false once `parts` is complete. */
@@ -62,8 +65,9 @@ enum state_verdict {
 	STATE_UNDECIDED	   /* the same, but a server's digest is missing */
 };
 
-/* Judge our state at the index at which most others have a digest. Unless we
- * are in the majority, `cause` gets who differs, and where. */
+/* Compare our digest with those of the other servers, at the index for which
+ * most of them have one. Unless we are in the majority, `cause` gets the
+ * servers that differ and the first part in which they do. */
 enum state_verdict state_digests_judge(const struct server_digests *own,
     const struct server_digests *others, size_t count, struct buf *cause);
 /* Returns how many servers have a digest that can be compared with this one. */

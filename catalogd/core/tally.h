@@ -1,13 +1,16 @@
 /*
- * Sums the load of the last minute for the heaviest of any number of names, in
- * a table of fixed size.
+ * Sums the load of the last minute by name, in a table of fixed size. There may
+ * be any number of names, and the table keeps those with the most load.
  *
- * A name hashes to one set of TALLY_WAYS rows. If it has no row there, it takes
- * over the lightest, and inherits its weight but not its sums. So light names
- * push out each other, while a steady heavy one soon outweighs them.
+ * A name hashes to a set of TALLY_WAYS rows. Each row has a weight, which
+ * combines its calls, bytes and processor time. If the name has no row in its
+ * set, it takes over the row with the least weight. It inherits that weight,
+ * but starts its sums at zero. So names with little load replace each other,
+ * while one with a steady high load soon outweighs them and stays.
  *
- * Limits  sums are never too high, and exact since the name got its row. A name
- *         whose sums weigh more than 1/TALLY_WAYS of its set keeps that row
+ * Limits  Sums are never too high, and are exact from when the name got its
+ *         row. A name keeps its row while its sums weigh more than 1/TALLY_WAYS
+ *         of its set.
  * Time    the minute is TALLY_SPANS spans, of which the newest is incomplete
  * Source  Metwally, Agrawal and El Abbadi, "Efficient Computation of Frequent
  *         and Top-k Elements in Data Streams" (Space-Saving)
@@ -37,8 +40,8 @@ struct tally_row {
 	uint64_t weights[TALLY_SPANS];
 };
 
-/* All zero but for a random seed at the start. Hashes and weights lie apart
- * from the rows, so that a search touches little memory. */
+/* Start with a zeroed struct and a random seed. Hashes and weights are kept
+ * apart from the rows, so that a search touches little memory. */
 struct tally {
 	uint64_t seed;
 	int64_t span; /* the number of the newest */

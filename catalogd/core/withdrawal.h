@@ -1,14 +1,18 @@
 /*
- * Withdrawals: marks that keep instances out of traffic.
+ * Withdrawals keep service instances out of traffic.
  *
- * A withdrawal is a row of its own, so it outlasts its instance and the node.
- * While the instance is registered, it and its sidecars have a critical check
- * that only this file writes. Readers of health need to know nothing more.
+ * A withdrawal is a row of its own, so it remains when its instance or the node
+ * is deregistered. While the instance is registered, it and its sidecars have a
+ * critical check that only this module writes. Code that reads health sees that
+ * check, and needs no rule for withdrawals.
  *
- * The key is node, ID and service name. So a token for one service cannot
- * prepare a withdrawal for another that later takes the same ID.
+ * The key is the node, the service ID and the service name. The name is
+ * included so that a token for one service cannot withdraw another service that
+ * later registers with the same ID.
  *
- * Mixed   while there is no withdrawal, all entries act as in Consul
+ * While there is no withdrawal, all log entries have the same effect as in
+ * Consul, so our servers can share a cluster with Consul's.
+ *
  * Source  docs/maintenance.md
  * Tests   tests/catalogd/withdrawal_test.c
  */
@@ -32,12 +36,15 @@ const struct withdrawal *withdrawal_covering(
  * there is neither an instance nor a withdrawal to lift. */
 struct slice withdrawal_subject(
     const struct state *, struct arena *, const struct withdraw_request *);
-/* Returns whether a withdrawal holds the check with this ID. */
+/* Returns whether the check with this ID is the critical check of a withdrawal.
+ */
 bool withdrawal_holds(
     const struct state *, struct arena *, struct slice node, struct slice id);
-/* Returns whether a deregistration is of such a check, held or absent, and so
- * changes nothing. Agents of Consul and of earlier releases send it at each
- * full sync. It needs no right and no entry, so that nobody logs a refusal. */
+/* Returns whether a deregistration changes nothing, because it names the check
+ * of a withdrawal, which is either protected or absent. Agents of Consul and of
+ * earlier releases send such a request at each full sync. It is answered
+ * without a check of rights and without a log entry, so that nobody logs a
+ * refusal. */
 bool withdrawal_ignores(
     const struct state *, struct arena *, const struct deregister_request *);
 /* Refuse a write to a check that a withdrawal holds. */
@@ -57,7 +64,8 @@ MUST_CHECK enum err withdrawal_apply(
 /* Returns whether a sweep at this time would change something. */
 bool withdrawals_need_sweep(
     const struct state *, struct arena *, struct wire_time now);
-/* At the end of any entry, write the checks of the instances that it wrote. */
+/* Update the critical checks of the instances that the current entry has
+ * written. fsm_apply() calls this at the end of each entry. */
 void withdrawals_follow(struct state *);
 
 #endif
