@@ -21,7 +21,8 @@ struct doc {
 static const struct doc key_docs[] = { CONFIG_KEYS(KEY, STANZA) { NULL, NULL } };
 #define X(path, text) { path, text },
 static const struct doc service_docs[] = { CONFIG_SERVICE_DOCS(X) { NULL, NULL } };
-static const struct doc check_docs[] = { CONFIG_CHECK_DOCS(X) { NULL, NULL } };
+#define FIELD_DOC(F, kind, member, name, key, limit, flags, text) { key, text },
+static const struct doc check_docs[] = { CONFIG_CHECK_DOCS(X) CHECK_FIELDS(FIELD_DOC, _, ) { NULL, NULL } };
 #undef X
 /* clang-format on */
 

@@ -1,10 +1,16 @@
 /* Finds the faulty part of a refused service or check; see config_blame.h. */
 #include <string.h>
 
+#include "common/model/check_fields.h"
 #include "config_blame.h"
 #include "config_tree.h"
 
-#define TIMED "http tcp grpc udp h2ping args "
+/* The keys of the checks that need an interval: as a list for the rows below,
+ * and as words of a hint. */
+#define AS_KEY(id, name, ...)  name " "
+#define AS_WORD(id, name, ...) name ", "
+#define TIMED		       CHECK_PROBES(AS_KEY) "args "
+#define TIMED_WORDS	       CHECK_PROBES(AS_WORD) "args"
 
 enum part {
 	PART_SERVICE, /* or a sidecar */
@@ -51,7 +57,7 @@ static const struct row {
 	{ "Interval must be > 0", PART_CHECK, TIMED, "interval", "This check has no interval. Add interval = \"10s\"." },
 	{ "Interval and TTL", PART_CHECK, "ttl", "", "A check takes either ttl or interval. Remove one of them.", "interval" },
 	{ "TTL must be > 0", PART_CHECK, "", TIMED "ttl alias_service alias_node",
-	    "This check tests nothing. Add http, tcp, grpc, udp, h2ping, args or ttl." },
+	    "This check tests nothing. Add " TIMED_WORDS " or ttl." },
 	{ "for Alias checks", PART_CHECK, "alias_service alias_node", "",
 	    "An alias check takes no ttl, and no test of its own." },
 	{ "FailuresBeforeWarning", PART_CHECK, "failures_before_warning", "",

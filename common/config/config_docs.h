@@ -48,40 +48,11 @@
 	X("weights.passing", "Weight in SRV records while passing; 1 by default.") \
 	X("weights.warning", "Weight in SRV records while warning; 1 by default.")
 
+/* The other keys of a check have their texts in common/model/check_fields.h. */
 #define CONFIG_CHECK_DOCS(X) \
-	X("alias_node", "Node whose health this check follows.") \
-	X("alias_service", "Service whose checks this one follows.") \
-	X("args", "Command and arguments to run. Exit status 0 is passing, 1 warning, others critical. Needs enable_local_script_checks or enable_script_checks.") \
-	X("body", "Body of the HTTP request.") \
-	X("deregister_critical_service_after", "Remove the service when the check was critical for so long, at least 1m.") \
-	X("disable_redirects", "Do not follow redirects: they are critical. Consul has it since 1.9.17.") \
-	X("docker_container_id", "Container in which args is run.") \
-	X("failures_before_critical", "Failures in a row that make the check critical.") \
-	X("failures_before_warning", "Failures in a row that make the check warning; by default, and at most, failures_before_critical.") \
-	X("grpc", "Address, and /service, of a gRPC health service.") \
-	X("grpc_use_tls", "Use TLS for the gRPC check.") \
-	X("h2ping", "Host and port to send an HTTP/2 ping to.") \
-	X("h2ping_use_tls", "Use TLS for the HTTP/2 ping; true by default.") \
-	X("header", "Headers of the HTTP request: lists of texts.") \
-	X("http", "URL to ask: 2xx is passing, 429 warning, others critical.") \
 	X("id", "Unique on this agent; the name by default.") \
-	X("interval", "Time between runs, at least 1s.") \
-	X("method", "Method of the HTTP request; GET by default.") \
-	X("name", "Name of the check.") \
-	X("notes", "For people.") \
-	X("output_max_size", "Bytes of output that are kept.") \
 	X("service_id", "Service that a check on its own belongs to.") \
-	X("shell", "Shell in the container.") \
-	X("status", "Status to begin with: passing, warning, or critical, which is the default.") \
-	X("success_before_passing", "Successes in a row that make the check passing.") \
-	X("tcp", "Host and port to connect to.") \
-	X("tcp_use_tls", "The connection must complete a TLS handshake.") \
-	X("timeout", "How long a run may take; 10s by default, and 30s for a command.") \
-	X("tls_server_name", "Name to send in TLS, which the certificate must have; the host by default.") \
-	X("tls_skip_verify", "Do not verify the server's certificate.") \
-	X("token", "Token to register the check with.") \
-	X("ttl", "The check becomes critical if its status is not updated through the API within this time.") \
-	X("udp", "Host and port to send a datagram to.")
+	X("token", "Token to register the check with.")
 /* clang-format on */
 
 #endif

@@ -1,10 +1,14 @@
 /*
- * The fields that define an agent's check, one row each. From this list come
- * the check of a service (CHECK_TYPE), the body of check/register
- * (CHECK_DEFINITION), the keys of both in files, and the copy between them.
+ * The types of checks that use the network, and the fields that define a check.
  *
- * Row    F, kind, member, name in the API, key in files, limit, flags (type.h)
- * Order  that of the JSON in stored files; new rows go to the end
+ * To add a type, add a row to CHECK_PROBES, its fields to CHECK_ADDED_FIELDS,
+ * and its probe as a file in healthd/prober/.
+ *
+ * The rows of the fields make the check of a service (CHECK_TYPE), the body of
+ * check/register (CHECK_DEFINITION), the keys of both in configuration files,
+ * the copy between them, and the texts in the manual.
+ *
+ * Order  stored files have the fields in this order, so do not move a row
  * Tests  tests/proconsul/check_fields_test.c
  */
 #ifndef COMMON_CHECK_FIELDS_H
@@ -13,48 +17,108 @@
 #include "common/codec/type.h"
 
 /* clang-format off */
-/* X makes a row for F. Further arguments are the caller's own rows, which Consul
- * has at that place. H2PingUseTLS is a boolean that is true unless given. */
+/*
+ * A row for each type of check that connects to an address.
+ *
+ * id      makes the constant CHECK_id of enum check_kind
+ * name    the check's Type in the catalog, and the key of `field` in files
+ * field   the text with the address. A check has this type if it is set
+ * rank    if a check sets the fields of several types, the lowest rank wins
+ * probe   the struct probe_kind in healthd/prober/ that runs the check
+ * shown   whether `proconsul debug` may show the field, as it holds no secret
+ * tls     the condition under which `check` may speak TLS
+ */
+#define CHECK_PROBES(X) \
+	/* id     name      field   rank  probe        shown  tls */ \
+	X(HTTP,   "http",   http,   1,    http_kind,   false, true) \
+	X(TCP,    "tcp",    tcp,    2,    tcp_kind,    true,  check->tcp_use_tls) \
+	X(GRPC,   "grpc",   grpc,   4,    grpc_kind,   true,  check->grpc_use_tls) \
+	X(UDP,    "udp",    udp,    3,    udp_kind,    true,  false) \
+	X(H2PING, "h2ping", h2ping, 5,    h2ping_kind, true,  !slice_is(check->h2ping_use_tls, PACKED_FALSE))
+
+/*
+ * A row for each field: its kind, member, name in the API, key in files, limit,
+ * flags (common/codec/type.h) and text in the manual. A field of the kind ANY is
+ * a boolean that is true unless it is given.
+ *
+ * X is one of the macros at the end, which turns the row into a row for F.
+ * Further arguments are the caller's own rows, which Consul has at that place.
+ */
 #define CHECK_FIELDS(X, F, ...) \
-	X(F, STR, name, "Name", "name", NAME_BYTES_MAX, 0) \
-	X(F, STR, status, "Status", "status", NAME_BYTES_MAX, 0) \
-	X(F, STR, notes, "Notes", "notes", 0, 0) \
-	X(F, STRS, script_args, "ScriptArgs", "args", 0, 0) \
-	X(F, STR, http, "HTTP", "http", 0, 0) \
-	X(F, MAP_STRS, header, "Header", "header", 0, 0) \
-	X(F, STR, method, "Method", "method", NAME_BYTES_MAX, 0) \
-	X(F, STR, body, "Body", "body", 0, 0) \
-	X(F, BOOL, disable_redirects, "DisableRedirects", "disable_redirects", 0, JSON_OMITEMPTY) \
-	X(F, STR, tcp, "TCP", "tcp", 0, 0) \
-	X(F, DURATION, interval, "Interval", "interval", 0, 0) \
-	X(F, STR, alias_node, "AliasNode", "alias_node", NAME_BYTES_MAX, 0) \
-	X(F, STR, alias_service, "AliasService", "alias_service", NAME_BYTES_MAX, 0) \
-	X(F, STR, docker_container_id, "DockerContainerID", "docker_container_id", NAME_BYTES_MAX, 0) \
-	X(F, STR, shell, "Shell", "shell", NAME_BYTES_MAX, 0) \
-	X(F, STR, grpc, "GRPC", "grpc", 0, 0) \
-	X(F, BOOL, grpc_use_tls, "GRPCUseTLS", "grpc_use_tls", 0, 0) \
-	X(F, BOOL, tls_skip_verify, "TLSSkipVerify", "tls_skip_verify", 0, 0) \
-	X(F, DURATION, timeout, "Timeout", "timeout", 0, 0) \
-	X(F, DURATION, ttl, "TTL", "ttl", 0, 0) \
-	X(F, INT, success_before_passing, "SuccessBeforePassing", "success_before_passing", 0, 0) \
-	X(F, INT, failures_before_critical, "FailuresBeforeCritical", "failures_before_critical", 0, 0) \
-	X(F, STR, tls_server_name, "TLSServerName", "tls_server_name", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER) \
-	X(F, BOOL, tcp_use_tls, "TCPUseTLS", "tcp_use_tls", 0, JSON_OMITEMPTY | WIRE_NEWER) \
-	X(F, STR, udp, "UDP", "udp", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER) \
-	X(F, STR, h2ping, "H2PING", "h2ping", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER) \
-	X(F, ANY, h2ping_use_tls, "H2PingUseTLS", "h2ping_use_tls", 0, JSON_OMITEMPTY | WIRE_NEWER) \
-	X(F, INT, failures_before_warning, "FailuresBeforeWarning", "failures_before_warning", 0, JSON_OMITEMPTY | WIRE_NEWER) \
+	X(F, STR, name, "Name", "name", NAME_BYTES_MAX, 0, \
+	    "Name of the check.") \
+	X(F, STR, status, "Status", "status", NAME_BYTES_MAX, 0, \
+	    "Status to begin with: passing, warning, or critical, which is the default.") \
+	X(F, STR, notes, "Notes", "notes", 0, 0, \
+	    "For people.") \
+	X(F, STRS, script_args, "ScriptArgs", "args", 0, 0, \
+	    "Command and arguments to run. Exit status 0 is passing, 1 warning, others critical. Needs enable_local_script_checks or enable_script_checks.") \
+	X(F, STR, http, "HTTP", "http", 0, 0, \
+	    "URL to ask: 2xx is passing, 429 warning, others critical.") \
+	X(F, MAP_STRS, header, "Header", "header", 0, 0, \
+	    "Headers of the HTTP request: lists of texts.") \
+	X(F, STR, method, "Method", "method", NAME_BYTES_MAX, 0, \
+	    "Method of the HTTP request; GET by default.") \
+	X(F, STR, body, "Body", "body", 0, 0, \
+	    "Body of the HTTP request.") \
+	X(F, BOOL, disable_redirects, "DisableRedirects", "disable_redirects", 0, JSON_OMITEMPTY, \
+	    "Do not follow redirects: they are critical. Consul has it since 1.9.17.") \
+	X(F, STR, tcp, "TCP", "tcp", 0, 0, \
+	    "Host and port to connect to.") \
+	X(F, DURATION, interval, "Interval", "interval", 0, 0, \
+	    "Time between runs, at least 1s.") \
+	X(F, STR, alias_node, "AliasNode", "alias_node", NAME_BYTES_MAX, 0, \
+	    "Node whose health this check follows.") \
+	X(F, STR, alias_service, "AliasService", "alias_service", NAME_BYTES_MAX, 0, \
+	    "Service whose checks this one follows.") \
+	X(F, STR, docker_container_id, "DockerContainerID", "docker_container_id", NAME_BYTES_MAX, 0, \
+	    "Container in which args is run.") \
+	X(F, STR, shell, "Shell", "shell", NAME_BYTES_MAX, 0, \
+	    "Shell in the container.") \
+	X(F, STR, grpc, "GRPC", "grpc", 0, 0, \
+	    "Address, and /service, of a gRPC health service.") \
+	X(F, BOOL, grpc_use_tls, "GRPCUseTLS", "grpc_use_tls", 0, 0, \
+	    "Use TLS for the gRPC check.") \
+	X(F, BOOL, tls_skip_verify, "TLSSkipVerify", "tls_skip_verify", 0, 0, \
+	    "Do not verify the server's certificate.") \
+	X(F, DURATION, timeout, "Timeout", "timeout", 0, 0, \
+	    "How long a run may take; 10s by default, and 30s for a command.") \
+	X(F, DURATION, ttl, "TTL", "ttl", 0, 0, \
+	    "The check becomes critical if its status is not updated through the API within this time.") \
+	X(F, INT, success_before_passing, "SuccessBeforePassing", "success_before_passing", 0, 0, \
+	    "Successes in a row that make the check passing.") \
+	X(F, INT, failures_before_critical, "FailuresBeforeCritical", "failures_before_critical", 0, 0, \
+	    "Failures in a row that make the check critical.") \
+	CHECK_ADDED_FIELDS(X, F) \
+	X(F, INT, failures_before_warning, "FailuresBeforeWarning", "failures_before_warning", 0, JSON_OMITEMPTY | WIRE_NEWER, \
+	    "Failures in a row that make the check warning; by default, and at most, failures_before_critical.") \
 	__VA_ARGS__ \
-	X(F, DURATION, deregister_critical_service_after, "DeregisterCriticalServiceAfter", "deregister_critical_service_after", 0, 0) \
-	X(F, INT, output_max_size, "OutputMaxSize", "output_max_size", 0, 0)
+	X(F, DURATION, deregister_critical_service_after, "DeregisterCriticalServiceAfter", "deregister_critical_service_after", 0, 0, \
+	    "Remove the service when the check was critical for so long, at least 1m.") \
+	X(F, INT, output_max_size, "OutputMaxSize", "output_max_size", 0, 0, \
+	    "Bytes of output that are kept.")
+
+/* Add new fields at the end of this part of CHECK_FIELDS. It is a list of its
+ * own because `services register` sends the other fields in another order. */
+#define CHECK_ADDED_FIELDS(X, F) \
+	X(F, STR, tls_server_name, "TLSServerName", "tls_server_name", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER, \
+	    "Name to send in TLS, which the certificate must have; the host by default.") \
+	X(F, BOOL, tcp_use_tls, "TCPUseTLS", "tcp_use_tls", 0, JSON_OMITEMPTY | WIRE_NEWER, \
+	    "The connection must complete a TLS handshake.") \
+	X(F, STR, udp, "UDP", "udp", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER, \
+	    "Host and port to send a datagram to.") \
+	X(F, STR, h2ping, "H2PING", "h2ping", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER, \
+	    "Host and port to send an HTTP/2 ping to.") \
+	X(F, ANY, h2ping_use_tls, "H2PingUseTLS", "h2ping_use_tls", 0, JSON_OMITEMPTY | WIRE_NEWER, \
+	    "Use TLS for the HTTP/2 ping; true by default.")
 
 /* Files and check/register do not limit the fields that Consul 1.8.7 has. */
 #define CHECK_LIMIT(limit, flags) (((flags) & WIRE_NEWER) != 0 ? (limit) : 0)
-#define CHECK_TYPE_ROW(F, kind, member, name, key, limit, flags) \
+#define CHECK_TYPE_ROW(F, kind, member, name, key, limit, flags, text) \
 	F(kind, _, member, name, limit, flags)
-#define CHECK_BODY_ROW(F, kind, member, name, key, limit, flags) \
+#define CHECK_BODY_ROW(F, kind, member, name, key, limit, flags, text) \
 	F(kind, _, member, name, CHECK_LIMIT(limit, flags), flags)
-#define CHECK_FILE_ROW(F, kind, member, name, key, limit, flags) \
+#define CHECK_FILE_ROW(F, kind, member, name, key, limit, flags, text) \
 	F(kind, _, member, key, CHECK_LIMIT(limit, flags), 0)
 /* clang-format on */
 

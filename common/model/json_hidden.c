@@ -43,7 +43,7 @@ put_one(struct buf *b, struct slice name, enum kind kind,
 	case KIND_INT:
 		buf_printf(b, "%lld", (long long)*(const int64_t *)at);
 		break;
-	case KIND_ANY: /* H2PingUseTLS */
+	case KIND_ANY: /* a check's boolean that is true unless given */
 		buf_put_text(b,
 		    slice_is(*(const struct slice *)at, PACKED_FALSE) ? "false"
 								      : "true");

@@ -1,14 +1,22 @@
 /* Definitions, thresholds and texts of checks; see check.h. */
 #include <assert.h>
+#include <limits.h>
 
 #include "check.h"
 #include "common/codec/msgpack.h"
 
+/* clang-format off */
+#define X(id, name, ...) [CHECK_##id] = name,
 static const char *const kind_texts[] = {
-#define X(kind, text) [CHECK_##kind] = text,
-	CHECK_KINDS(X)
-#undef X
+	[CHECK_MAINTENANCE] = "maintenance",
+	[CHECK_TTL] = "ttl",
+	[CHECK_DOCKER] = "docker",
+	[CHECK_SCRIPT] = "script",
+	[CHECK_ALIAS] = "alias",
+	CHECK_PROBES(X)
 };
+#undef X
+/* clang-format on */
 
 static const char *const status_texts[] = {
 	[CHECK_PASSING] = "passing",
@@ -59,21 +67,32 @@ is_alias(const struct check_type *t)
 	return (t->alias_node.size > 0 || t->alias_service.size > 0);
 }
 
+/* Finds the row of CHECK_PROBES with the lowest rank whose field is set.
+ * Returns false if the check sets none of these fields. */
+static bool
+probe_find(const struct check_type *t, enum check_kind *out)
+{
+	int best = INT_MAX;
+
+#define X(id, name, field, rank, ...)           \
+	if (t->field.size > 0 && rank < best) { \
+		best = rank;                    \
+		*out = CHECK_##id;              \
+	}
+	CHECK_PROBES(X)
+#undef X
+	return (best != INT_MAX);
+}
+
 enum check_kind
 check_kind_of(const struct check_type *t)
 {
+	enum check_kind kind = CHECK_ALIAS;
+
 	if (t->ttl.ns > 0)
 		return (CHECK_TTL);
-	if (t->http.size > 0)
-		return (CHECK_HTTP);
-	if (t->tcp.size > 0)
-		return (CHECK_TCP);
-	if (t->udp.size > 0)
-		return (CHECK_UDP);
-	if (t->grpc.size > 0)
-		return (CHECK_GRPC);
-	if (t->h2ping.size > 0)
-		return (CHECK_H2PING);
+	if (probe_find(t, &kind))
+		return (kind);
 	if (is_script(t) && t->docker_container_id.size > 0)
 		return (CHECK_DOCKER);
 	if (is_script(t))
@@ -82,29 +101,40 @@ check_kind_of(const struct check_type *t)
 }
 
 bool
-check_may_use_tls(const struct check_type *t)
+check_may_use_tls(const struct check_type *check)
 {
-	switch (check_kind_of(t)) {
-	case CHECK_HTTP:
-		return (true);
-	case CHECK_TCP:
-		return (t->tcp_use_tls);
-	case CHECK_GRPC:
-		return (t->grpc_use_tls);
-	case CHECK_H2PING:
-		return (!slice_is(t->h2ping_use_tls, PACKED_FALSE));
-	default:
-		return (false);
-	}
+	enum check_kind kind = check_kind_of(check);
+
+#define X(id, name, field, rank, probe, shown, tls) \
+	if (kind == CHECK_##id)                     \
+		return (tls);
+	CHECK_PROBES(X)
+#undef X
+	return (false);
 }
 
+/* Returns whether a field of the kind ANY is unset, null or a boolean. */
 static bool
-is_boolean(struct slice encoded)
+is_boolean(const void *field)
 {
-	struct reader rd = reader(encoded);
+	const struct slice *encoded = field;
+	struct reader rd = reader(*encoded);
 
-	return (encoded.size == 0 || unpack_peek(&rd) == TOKEN_BOOL ||
+	return (encoded->size == 0 || unpack_peek(&rd) == TOKEN_BOOL ||
 		unpack_peek(&rd) == TOKEN_NIL);
+}
+
+/* The decoder takes any value for a field of the kind ANY, so this checks that
+ * each is a boolean. Returns the text for the first that is not, or NULL. */
+static const char *
+booleans_validate(const struct check_type *t)
+{
+#define X(F, kind, member, name, ...)                           \
+	if (KIND_##kind == KIND_ANY && !is_boolean(&t->member)) \
+		return (name " must be true or false");
+	CHECK_FIELDS(X, _, )
+#undef X
+	return (NULL);
 }
 
 bool
@@ -120,9 +150,8 @@ check_is_empty(const struct check_type *t)
 const char *
 check_validate(const struct check_type *t)
 {
-	bool is_timed = is_script(t) || t->http.size > 0 || t->tcp.size > 0 ||
-			t->grpc.size > 0 || t->udp.size > 0 ||
-			t->h2ping.size > 0;
+	enum check_kind kind;
+	bool is_timed = is_script(t) || probe_find(t, &kind);
 
 	if (t->interval.ns > 0 && t->ttl.ns > 0)
 		return ("Interval and TTL cannot both be specified");
@@ -140,9 +169,7 @@ check_validate(const struct check_type *t)
 	    t->failures_before_warning > t->failures_before_critical)
 		return ("FailuresBeforeWarning can't be higher than "
 			"FailuresBeforeCritical");
-	if (!is_boolean(t->h2ping_use_tls))
-		return ("H2PingUseTLS must be true or false");
-	return (NULL);
+	return (booleans_validate(t));
 }
 
 struct duration

@@ -22,27 +22,20 @@
  * message. */
 #define OUTPUT_BYTES_MAX ((size_t)128 * 1024)
 
-/* The kinds of checks, in the order in which Consul tests a definition for
- * them. The text is the check's Type. */
+/* The kinds that connect to an address come from the table CHECK_PROBES in
+ * common/model/check_fields.h. */
 /* clang-format off */
-#define CHECK_KINDS(X)                                                         \
-	X(MAINTENANCE, "maintenance") /* has no definition */                  \
-	X(TTL,         "ttl")                                                  \
-	X(HTTP,        "http")                                                 \
-	X(TCP,         "tcp")                                                  \
-	X(UDP,         "udp")                                                  \
-	X(GRPC,        "grpc")                                                 \
-	X(H2PING,      "h2ping")                                               \
-	X(DOCKER,      "docker")                                               \
-	X(SCRIPT,      "script")                                               \
-	X(ALIAS,       "alias")
-/* clang-format on */
-
+#define X(id, ...) CHECK_##id,
 enum check_kind {
-#define X(kind, text) CHECK_##kind,
-	CHECK_KINDS(X)
-#undef X
+	CHECK_MAINTENANCE, /* has no definition */
+	CHECK_TTL,
+	CHECK_DOCKER,
+	CHECK_SCRIPT,
+	CHECK_ALIAS,
+	CHECK_PROBES(X)
 };
+#undef X
+/* clang-format on */
 
 enum check_status {
 	CHECK_PASSING,

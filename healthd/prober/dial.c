@@ -42,7 +42,7 @@ proxy_put(const struct probe *probe, struct buf *out)
 const char *
 dial_network(const struct probe *probe)
 {
-	return (probe->kind == &udp_kind ? "udp" : "tcp");
+	return (probe->kind->is_datagram ? "udp" : "tcp");
 }
 
 struct slice

@@ -369,5 +369,5 @@ ready(struct probe *probe, bool is_late)
 }
 
 const struct probe_kind grpc_kind = {
-	.begin = begin, .over = over, .ready = ready
+	.begin = begin, .over = over, .ready = ready, .offers_http2 = true
 };

@@ -47,5 +47,5 @@ ready(struct probe *probe, bool is_late)
 }
 
 const struct probe_kind h2ping_kind = {
-	.begin = begin, .over = over, .ready = ready
+	.begin = begin, .over = over, .ready = ready, .offers_http2 = true
 };

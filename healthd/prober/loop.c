@@ -168,7 +168,7 @@ on_socket_open(
 		return (CURL_SOCKET_BAD);
 	}
 	/* libcurl resolves the name and connects, as it would for TCP. */
-	if (probe->kind == &udp_kind)
+	if (probe->kind->is_datagram)
 		return (socket(address->family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
 	return (socket(address->family, address->socktype | SOCK_CLOEXEC,
 	    address->protocol));
@@ -218,7 +218,7 @@ probe_handle_new(struct probe *probe)
 	curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
 	curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, on_socket_open);
 	curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, probe);
-	if (probe->kind != &udp_kind)
+	if (!probe->kind->is_datagram)
 		curl_easy_setopt(easy, CURLOPT_CONNECT_TO, any_address_rule());
 	curl_easy_setopt(
 	    easy, CURLOPT_PROXY, ""); /* only HTTP checks use a proxy */
@@ -333,20 +333,14 @@ probe_new(struct prober *p, uint64_t run)
 static const struct probe_kind *
 kind_of(const struct check_type *check)
 {
-	switch (check_kind_of(check)) {
-	case CHECK_HTTP:
-		return (&http_kind);
-	case CHECK_TCP:
-		return (&tcp_kind);
-	case CHECK_UDP:
-		return (&udp_kind);
-	case CHECK_GRPC:
-		return (&grpc_kind);
-	case CHECK_H2PING:
-		return (&h2ping_kind);
-	default:
-		return (&docker_kind);
-	}
+	enum check_kind kind = check_kind_of(check);
+
+#define X(id, name, field, rank, probe, ...) \
+	if (kind == CHECK_##id)              \
+		return (&probe);
+	CHECK_PROBES(X)
+#undef X
+	return (&docker_kind);
 }
 
 static void

@@ -37,7 +37,7 @@
 struct prober;
 struct probe;
 
-/* The functions of a kind of probe. */
+/* How a kind of probe runs. */
 struct probe_kind {
 	/* Start the first request, or end the probe if that fails. */
 	void (*begin)(struct probe *);
@@ -45,13 +45,15 @@ struct probe_kind {
 	void (*over)(struct probe *, CURLcode);
 	/* After probe_listen(): there is something to read, or time is up. */
 	void (*ready)(struct probe *, bool is_late);
+	bool is_datagram;  /* its socket is for UDP, not TCP */
+	bool offers_http2; /* in the TLS handshake, by ALPN */
 };
 
-extern const struct probe_kind http_kind;
-extern const struct probe_kind tcp_kind;
-extern const struct probe_kind udp_kind;
-extern const struct probe_kind h2ping_kind;
-extern const struct probe_kind grpc_kind;
+/* The file of each kind defines the struct that its row names. */
+#define X(id, name, field, rank, probe, ...) \
+	extern const struct probe_kind probe;
+CHECK_PROBES(X)
+#undef X
 extern const struct probe_kind docker_kind;
 
 struct probe {

@@ -236,7 +236,7 @@ on_context(CURL *easy UNUSED, void *context, void *arg)
 	    tls, is_proxy ? on_proxy_chain : on_server_chain, probe);
 	SSL_CTX_set_app_data(tls, probe);
 	SSL_CTX_set_info_callback(tls, is_proxy ? on_step : on_server_step);
-	if ((probe->kind == &grpc_kind || probe->kind == &h2ping_kind) &&
+	if (probe->kind->offers_http2 &&
 	    SSL_CTX_set_alpn_protos(tls, (const uint8_t *)"\2h2", 3) != 0)
 		return (CURLE_SSL_CONNECT_ERROR);
 	if (SSL_CTX_set_min_proto_version(tls, TLS1_VERSION) != 1)

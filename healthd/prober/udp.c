@@ -75,5 +75,5 @@ ready(struct probe *probe, bool is_late)
 }
 
 const struct probe_kind udp_kind = {
-	.begin = begin, .over = over, .ready = ready
+	.begin = begin, .over = over, .ready = ready, .is_datagram = true
 };

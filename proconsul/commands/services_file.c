@@ -14,6 +14,8 @@
  * command forgets.
  */
 /* clang-format off */
+#define REGISTERED_ROW(F, kind, member, name, ...) \
+	F(kind, _, api.member, name, 0, JSON_OMITEMPTY | JSON_DURATION_TEXT)
 #define REGISTERED_CHECK(F) \
 	F(STR, _, api.check_id, "CheckID", 0, JSON_OMITEMPTY) \
 	F(STR, _, api.name, "Name", 0, JSON_OMITEMPTY) \
@@ -39,18 +41,14 @@
 	F(INT, _, api.success_before_passing, "SuccessBeforePassing", 0, JSON_OMITEMPTY) \
 	F(INT, _, api.failures_before_critical, "FailuresBeforeCritical", 0, JSON_OMITEMPTY) \
 	F(INT, _, api.failures_before_warning, "FailuresBeforeWarning", 0, JSON_OMITEMPTY) \
-	F(STR, _, api.tls_server_name, "TLSServerName", 0, JSON_OMITEMPTY) \
-	F(BOOL, _, api.tcp_use_tls, "TCPUseTLS", 0, JSON_OMITEMPTY) \
-	F(STR, _, api.udp, "UDP", 0, JSON_OMITEMPTY) \
-	F(STR, _, api.h2ping, "H2PING", 0, JSON_OMITEMPTY) \
-	F(ANY, _, api.h2ping_use_tls, "H2PingUseTLS", 0, JSON_OMITEMPTY) \
+	CHECK_ADDED_FIELDS(REGISTERED_ROW, F) \
 	F(DURATION, _, api.deregister_critical_service_after, "DeregisterCriticalServiceAfter", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT) \
 	F(INT, _, api.output_max_size, "OutputMaxSize", 0, JSON_OMITEMPTY)
 
 #define ONE(...) 1,
 _Static_assert(sizeof((char[]){ REGISTERED_CHECK(ONE) }) ==
     sizeof((char[]){ ONE(check_id) CHECK_FIELDS(ONE, _, ) }),
-    "each row of check_fields.h needs one in REGISTERED_CHECK");
+    "a new field of a check belongs in CHECK_ADDED_FIELDS");
 
 #define REGISTERED_SERVICE(F) \
 	F(STR, _, api.kind, "Kind", 0, JSON_OMITEMPTY) \

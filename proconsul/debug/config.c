@@ -13,6 +13,7 @@
 #include "common/codec/secret.h"
 #include "common/config/config_sources.h"
 #include "debug.h"
+#include "common/model/check_fields.h"
 #include "proconsul/audit/audit.h"
 #include "proconsul/lib/doc.h"
 
@@ -27,12 +28,12 @@
 static const char *const harmless_ends[] = {
 	"addr", "address", "addresses", "addrs", "after", "cidrs", "datacenter",
 	"dir", "dns", "domain", "duration", "endpoints", "facility", "file",
-	"grace", "grpc", "h2ping", "httpfrom", "https", "id", "interval",
+	"grace", "httpfrom", "https", "id", "interval",
 	"ipv4", "ipv6", "kind", "lan", "leeway", "level", "maxage", "maxstale",
 	"method", "metricsprefix", "min", "mode", "name", "path", "period",
 	"policy", "prefixfilter", "protocol", "provider", "recursors",
-	"revision", "san", "spread", "status", "suites", "tcp", "threshold",
-	"time", "timeout", "ttl", "type", "udp", "version", "wan", NULL
+	"revision", "san", "spread", "status", "suites", "threshold",
+	"time", "timeout", "ttl", "type", "version", "wan", NULL
 };
 /* The endings of keys below which users choose the keys, and nothing is shown. */
 static const char *const opaque_ends[] = {
@@ -126,6 +127,19 @@ has_end(const char *key, const char *const *ends)
 	return (false);
 }
 
+/* Returns whether the texts of a key are shown. The table of check types says
+ * that for their addresses. */
+static bool
+is_harmless(const char *key)
+{
+#define X(id, name, field, rank, probe, shown, tls)                    \
+	if (shown && slice_ends_with(slice_of_text(key), SLICE(name))) \
+		return (true);
+	CHECK_PROBES(X)
+#undef X
+	return (has_end(key, harmless_ends));
+}
+
 /* Returns how many bytes at the start of a text are harmless. Of a command that
  * is the program, and of a URL without a user all before the path. */
 static size_t
@@ -136,7 +150,7 @@ harmless_size(const char *key, const char *text, bool is_first)
 
 	if (strstr(key, "join") != NULL || strcmp(key, "primarygateways") == 0)
 		return (strchr(text, '=') == NULL ? size : 0);
-	if (has_end(key, harmless_ends))
+	if (is_harmless(key))
 		return (size);
 	if (slice_ends_with(slice_of_text(key), SLICE("args")))
 		return (is_first && strpbrk(text, " \t\n=") == NULL ? size : 0);

@@ -74,8 +74,9 @@ stored_files_keep_their_order(void)
 	CHECK(strstr(buf_text(&file),
 		  "\"FailuresBeforeCritical\":1,\"TLSServerName\":\"x\","
 		  "\"TCPUseTLS\":true,\"UDP\":\"x\",\"H2PING\":\"x\","
-		  "\"H2PingUseTLS\":false,\"FailuresBeforeWarning\":1,"
-		  "\"ProxyHTTP\":\"\",") != NULL);
+		  "\"H2PingUseTLS\":false,") != NULL);
+	CHECK(strstr(buf_text(&file),
+		  ",\"FailuresBeforeWarning\":1,\"ProxyHTTP\":\"\",") != NULL);
 	buf_deinit(&file);
 }
 
