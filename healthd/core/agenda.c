@@ -34,6 +34,18 @@ is_earlier(const struct agenda *a, size_t left, size_t right)
 	    instant_before(a->heap[left - 1]->due, a->heap[right - 1]->due));
 }
 
+/* Returns whether the entry at this place points back to it, and is due neither
+ * before its parent nor after a child. A change moves entries along one path,
+ * so this check at the end of the path finds a wrong move at constant cost. */
+static bool
+is_in_order(const struct agenda *a, size_t at)
+{
+	return (a->heap[at - 1]->place == at &&
+		(at == 1 || !is_earlier(a, at, at / 2)) &&
+		(2 * at > a->count || !is_earlier(a, 2 * at, at)) &&
+		(2 * at + 1 > a->count || !is_earlier(a, 2 * at + 1, at)));
+}
+
 static void
 swap(struct agenda *a, size_t left, size_t right)
 {
@@ -85,9 +97,11 @@ agenda_set(struct agenda *a, struct agenda_entry *e, struct instant due)
 	e->due = due;
 	if (!agenda_has(e))
 		append(a, e);
+	assert(e->place <= a->count);
 	assert(a->heap[e->place - 1] == e);
 	sift_up(a, e->place);
 	sift_down(a, e->place);
+	assert(is_in_order(a, e->place));
 }
 
 void
@@ -98,6 +112,7 @@ agenda_clear(struct agenda *a, struct agenda_entry *e)
 
 	if (at == 0)
 		return;
+	assert(at <= a->count);
 	assert(a->heap[at - 1] == e);
 	last = a->heap[a->count - 1];
 	a->count--;
@@ -107,6 +122,7 @@ agenda_clear(struct agenda *a, struct agenda_entry *e)
 	place(a, at, last);
 	sift_up(a, at);
 	sift_down(a, last->place);
+	assert(is_in_order(a, last->place));
 }
 
 struct instant
@@ -123,6 +139,8 @@ agenda_next(struct agenda *a, struct instant now)
 	if (a->count == 0 || instant_before(now, a->heap[0]->due))
 		return (NULL);
 	e = a->heap[0];
+	assert(e->place == 1);
 	agenda_clear(a, e);
+	assert(a->count == 0 || !instant_before(a->heap[0]->due, e->due));
 	return (e);
 }

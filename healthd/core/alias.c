@@ -3,6 +3,8 @@
  *
  * Tests  tests/healthd/local_test.c
  */
+#include <assert.h>
+
 #include "alias.h"
 
 bool
@@ -73,6 +75,7 @@ alias_of_local(
 		.text = text,
 	};
 
+	assert(alias_is_local(l, c));
 	/* Merge the node's and the service's checks, which may be one list. */
 	for (size_t n = 0, s = 0;;) {
 		struct local_check *node = local_check_of(l, SLICE(""), n);

@@ -169,6 +169,9 @@ check_validate(const struct check_type *t)
 	    t->failures_before_warning > t->failures_before_critical)
 		return ("FailuresBeforeWarning can't be higher than "
 			"FailuresBeforeCritical");
+	/* Whatever has passed these tests can run as the kind that it is. */
+	assert(check_is_probe(check_kind_of(t)) == is_timed);
+	assert((check_kind_of(t) == CHECK_ALIAS) == is_alias(t));
 	return (booleans_validate(t));
 }
 

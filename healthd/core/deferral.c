@@ -3,6 +3,7 @@
  *
  * Tests  tests/healthd/sync_test.c
  */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,6 +23,7 @@ deferral_begin(
 {
 	struct deferral *d;
 
+	assert(table == &l->deferred_services || table == &l->deferred_checks);
 	if (table_find(table, id) != NULL)
 		return;
 	d = xcalloc(1, sizeof(*d) + id.size);
@@ -35,6 +37,7 @@ deferral_begin(
 void
 deferral_end(struct local *l, struct deferral *d)
 {
+	assert(table_find(d->table, d->row.id) == &d->row);
 	agenda_clear(&l->agenda, &d->timer);
 	table_remove(d->table, &d->row);
 	free(d);

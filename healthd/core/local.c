@@ -31,6 +31,8 @@ local_deinit(struct local *l)
 		local_service_forget(
 		    l, (struct local_service *)l->services.rows[0]);
 	local_effects_clear(l);
+	assert(l->pending_services.count == 0);
+	assert(l->suspect_run == 0);
 	free(l->effects);
 	buf_deinit(&l->failure.text);
 	table_deinit(&l->services);
@@ -84,10 +86,22 @@ local_check_of(const struct local *l, struct slice service_id, size_t index)
 	return (row == NULL ? NULL : (void *)(row - offset));
 }
 
+/* Every check is in the index by service, and the other indexes have only rows
+ * of the main table. An index with one row more would point to freed memory. */
+static void
+indexes_assert(const struct local *l)
+{
+	assert(l->by_service.count == l->checks.count);
+	assert(l->aliases.count <= l->checks.count);
+	assert(l->pending_checks.count <= l->checks.count);
+}
+
 static void
 mark_change(
     struct local *l, struct mark *m, struct table *pending, struct row *row)
 {
+	assert(m->change <= l->changes);
+	assert(m->pushing <= m->change);
 	m->change = ++l->changes;
 	m->is_in_sync = false;
 	m->has_failed = false;
@@ -115,6 +129,10 @@ local_effect(
 {
 	struct effect *e;
 
+	/* Exactly the effects that concern a run carry its number. */
+	assert((run != 0) == (kind == EFFECT_RUN || kind == EFFECT_CANCEL ||
+				 kind == EFFECT_HANGS));
+	assert(run <= l->runs);
 	if (l->effect_count == l->effect_capacity) {
 		l->effect_capacity = l->effect_capacity == 0
 					 ? EFFECTS_MIN
@@ -156,6 +174,11 @@ local_service_forget(struct local *l, struct local_service *s)
 void
 local_check_free(struct local_check *c)
 {
+	/* The agenda would keep a pointer into the freed check. */
+	assert(!agenda_has(&c->timer));
+	assert(!agenda_has(&c->output_timer));
+	assert(!agenda_has(&c->hold.timer));
+	assert(c->run == 0);
 	buf_deinit(&c->output);
 	buf_deinit(&c->last_note);
 	buf_deinit(&c->hold.output);
@@ -183,12 +206,16 @@ local_run_cancel(struct local *l, struct local_check *c)
 void
 local_check_link(struct local *l, struct local_check *c)
 {
+	size_t count = l->checks.count;
+
 	c->in_service = (struct row){ c->row.id, c->check.service_id };
 	table_insert(&l->checks, &c->row);
 	table_insert(&l->by_service, &c->in_service);
 	if (c->kind == CHECK_ALIAS)
 		table_insert(&l->aliases, &c->row);
 	local_check_changed(l, c);
+	assert(l->checks.count == count + 1); /* it has replaced no row */
+	indexes_assert(l);
 }
 
 void
@@ -203,6 +230,7 @@ local_check_forget(struct local *l, struct local_check *c)
 	agenda_clear(&l->agenda, &c->hold.timer);
 	local_run_cancel(l, c);
 	local_check_free(c);
+	indexes_assert(l);
 }
 
 void
@@ -210,6 +238,7 @@ local_service_shadow(struct local *l, struct slice id)
 {
 	struct local_service *s = xcalloc(1, sizeof(*s));
 
+	assert(table_find(&l->services, id) == NULL);
 	arena_init(&s->arena);
 	s->row.id = arena_copy(&s->arena, id);
 	s->service.id = s->row.id;

@@ -148,6 +148,7 @@ local_check_new(const struct local *l, const struct check_registration *r,
 {
 	struct local_check *c = xcalloc(1, sizeof(*c));
 
+	assert(s == NULL || slice_equal(s->row.id, r->check.service_id));
 	arena_init(&c->arena);
 	type_copy(&health_check_type, &r->check, &c->arena, &c->check);
 	if (r->type != NULL) {
@@ -234,6 +235,8 @@ timer_move(struct local *l, struct agenda_entry *from, struct agenda_entry *to)
 static void
 schedule_move(struct local *l, struct local_check *from, struct local_check *to)
 {
+	assert(from->kind == to->kind);
+	assert(to->run == 0);
 	timer_move(l, &from->timer, &to->timer);
 	timer_move(l, &from->output_timer, &to->output_timer);
 	to->counts = from->counts;
@@ -263,6 +266,7 @@ local_check_insert(struct local *l, struct local_check *c, bool keeps_schedule,
 	    old != NULL && !old->mark.is_deleted && is_same_work(old, c);
 	bool keeps = keeps_schedule && is_same;
 
+	assert(c->mark.change == 0); /* it is in no table yet */
 	c->has_had_output = is_same && old->has_had_output;
 	if (keeps)
 		schedule_move(l, old, c);
@@ -339,6 +343,7 @@ local_withhold(struct local *l, struct local_check *c, enum check_status status,
 {
 	struct buf copy = { 0 };
 
+	assert(!c->mark.is_deleted);
 	buf_put_slice(&copy, output); /* output may point into the old text */
 	buf_deinit(&c->hold.output);
 	c->hold.output = copy;
@@ -354,6 +359,8 @@ hold_show(struct local *l, struct local_check *c)
 	int64_t until_ns = c->hold.damping.until.ns + l->wall_lead.ns;
 	struct buf text = { 0 };
 
+	assert(agenda_has(&c->hold.timer));
+	assert(c->hold.timer.due.ns == c->hold.damping.until.ns);
 	log_warn(LOG_NAME, "Check is flapping, and is held critical",
 	    "check=%.*s", SLICE_ARGS(c->row.id));
 	buf_put_text(&text, "Held critical until ");
@@ -442,6 +449,7 @@ held_take(struct local *l, struct local_check *c, struct instant now)
 {
 	bool is_over = !instant_before(now, c->ttl.held_due);
 
+	assert(c->kind == CHECK_TTL);
 	local_restore_status(l, c,
 	    is_over ? CHECK_CRITICAL : c->ttl.held_status, c->check.output,
 	    now);

@@ -26,7 +26,9 @@ run_start(struct local *l, struct local_check *c, struct instant now)
 {
 	struct duration latest = check_timeout(&c->type);
 
+	assert(check_is_probe(c->kind));
 	assert(c->run == 0);
+	assert(!is_suspect(c) || l->suspect_run == 0);
 	c->run = ++l->runs;
 	if (is_suspect(c))
 		l->suspect_run = c->run;
@@ -122,6 +124,7 @@ reap(struct local *l, struct instant now)
 static void
 check_due(struct local *l, struct local_check *c, struct instant now)
 {
+	assert(!c->mark.is_deleted); /* deregistering clears the timers */
 	if (c->kind == CHECK_TTL)
 		ttl_expire(l, c, now);
 	else if (c->run != 0)
@@ -247,6 +250,7 @@ local_run_ended(struct local *l, struct slice check_id, uint64_t run,
 
 	if (c == NULL || c->run != run || run == 0)
 		return;
+	assert(check_is_probe(c->kind));
 	if (end == RUN_AGAIN) {
 		run_repeat(l, c, now);
 		return;
@@ -279,6 +283,7 @@ local_run_lost(struct local *l, struct local_check *c, struct slice output,
     struct instant now)
 {
 	assert(c->run != 0);
+	assert(!c->mark.is_deleted); /* deregistering cancels the run */
 	if (is_suspect(c)) {
 		local_run_ended(l, c->row.id, c->run, RUN_DONE, CHECK_CRITICAL,
 		    output, now);

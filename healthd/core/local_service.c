@@ -3,6 +3,7 @@
  *
  * Tests  tests/healthd/local_test.c
  */
+#include <assert.h>
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
@@ -42,6 +43,7 @@ service_insert(struct local *l, struct local_service *s)
 	if (old != NULL)
 		local_service_forget(l, (struct local_service *)old);
 	table_insert(&l->services, &s->row);
+	assert(l->pending_services.count <= l->services.count);
 	l->has_stale_aliases = true;
 }
 
@@ -187,8 +189,14 @@ local_arrive(struct local *l, struct arrivals *a, struct instant now)
 
 	if (a->service != NULL)
 		service_insert(l, a->service);
-	for (size_t i = 0; i < a->check_count; i++)
+	for (size_t i = 0; i < a->check_count; i++) {
+		struct slice service_id = a->checks[i]->check.service_id;
+
+		/* Nothing deregisters the service between the two halves. */
+		assert(service_id.size == 0 ||
+		       local_service_find(l, service_id) != NULL);
 		local_check_insert(l, a->checks[i], a->keeps_schedule, now);
+	}
 	if (a->replaces_checks)
 		checks_remove(l, a->service->row.id, before);
 	free(a->checks); /* the rows are in the tables now */

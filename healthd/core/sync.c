@@ -66,6 +66,7 @@ sync_cluster_set(struct sync *s, const struct stats *stats)
 struct duration
 sync_stagger(const struct sync *s, struct local *l, struct duration span)
 {
+	assert(s->scale >= 1);
 	return (local_random(l, NANOSECONDS(s->scale * span.ns)));
 }
 
@@ -73,6 +74,7 @@ static void
 timer_set(struct sync *s, struct local *l, struct instant now,
     struct duration interval, struct duration stagger)
 {
+	assert(!s->is_comparing); /* the end of a comparison sets the timer */
 	agenda_set(&l->agenda, &s->timer,
 	    instant_add(
 		instant_add(now, interval), sync_stagger(s, l, stagger)));
@@ -362,6 +364,7 @@ void
 sync_compare_failed(
     struct sync *s, struct local *l, struct slice text, struct instant now)
 {
+	assert(s->is_comparing);
 	s->is_comparing = false;
 	log_error(SYNC_LOG_NAME, "failed to sync remote state",
 	    "error=\"%.*s\"", SLICE_ARGS(text));

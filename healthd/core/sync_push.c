@@ -73,6 +73,12 @@ push_new(struct sync *s, enum push_kind kind, struct slice id,
 	struct push *p = xcalloc(1, sizeof(*p));
 	struct sync_node *node = &s->node;
 
+	assert(s->has_compared);
+	assert(!s->is_comparing);
+	assert(s->pushes < SYNC_PUSHES_MAX);
+	/* The node comes first, because the other pushes do not update it. */
+	assert(s->is_node_in_sync == (kind != PUSH_NODE));
+	assert(kind == PUSH_NODE || mark_is_open(mark));
 	arena_init(&p->arena);
 	p->kind = kind;
 	p->id = arena_copy(&p->arena, id);
@@ -125,6 +131,8 @@ static void
 check_ride(struct local *l, struct push *p, struct local_check *c,
     struct health_check *to)
 {
+	assert(p->kind == PUSH_SERVICE);
+	assert(slice_equal(c->check.service_id, p->id));
 	type_copy(&health_check_type, &c->check, &p->arena, to);
 	p->check_ids[p->check_count] = arena_copy(&p->arena, c->row.id);
 	p->check_changes[p->check_count++] = c->mark.pushing = c->mark.change;
@@ -249,6 +257,9 @@ static const struct {
 static bool
 mark_end(struct mark *m, uint64_t change, bool is_synced)
 {
+	assert(change != 0);
+	assert(
+	    change <= m->change); /* a later row with the ID has a higher one */
 	if (m->pushing == change)
 		m->pushing = 0;
 	if (m->change != change)
@@ -264,6 +275,7 @@ service_gone(struct local *l, struct local_service *s)
 {
 	struct local_check *c;
 
+	assert(s->mark.is_deleted);
 	for (size_t i = 0; (c = local_check_of(l, s->row.id, i)) != NULL;)
 		if (c->mark.is_deleted)
 			local_check_forget(l, c);
@@ -305,6 +317,7 @@ static void
 push_end(struct sync *s, struct local *l, const struct push *p, bool is_synced)
 {
 	if (p->kind == PUSH_NODE) {
+		assert(s->is_node_pushing);
 		s->is_node_pushing = false;
 		s->is_node_in_sync = is_synced;
 		s->has_node_failed = !is_synced;
@@ -438,6 +451,7 @@ removal_repeat(struct local *l, const struct push *p)
 	m = removal_mark(l, p);
 	if (m == NULL)
 		return (false);
+	assert(m->is_deleted); /* the agent token never registers */
 	m->refused = p->change;
 	m->pushing = 0;
 	return (true);
@@ -453,6 +467,8 @@ push_defer(struct local *l, const struct push *p, struct instant now)
 	    table_find(is_service ? &l->services : &l->checks, p->id);
 	struct mark *m;
 
+	assert(p->kind != PUSH_NODE);
+	assert(p->kind != PUSH_SERVICE_GONE);
 	log_debug(LOG_NAME, "A limit has deferred the sync", "%s=%.*s",
 	    push_texts[p->kind].field, SLICE_ARGS(p->id));
 	deferral_begin(l,

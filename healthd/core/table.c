@@ -3,6 +3,7 @@
  *
  * Tests  tests/healthd/local_test.c
  */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -82,6 +83,8 @@ table_insert(struct table *t, struct row *row)
 		t->count++;
 	}
 	t->rows[at] = row;
+	assert(at == 0 || row_compare(t->rows[at - 1], row) < 0);
+	assert(at + 1 == t->count || row_compare(row, t->rows[at + 1]) < 0);
 }
 
 void

@@ -3,6 +3,8 @@
  *
  * Tests  tests/healthd/probe_text_test.c
  */
+#include <assert.h>
+
 #include "tail.h"
 
 void
@@ -28,6 +30,8 @@ tail_put(struct tail *t, const void *data, size_t size)
 	buf_put_slice(&t->bytes, in);
 	if (t->bytes.size > 2 * t->max)
 		buf_drop_front(&t->bytes, t->bytes.size - t->max);
+	assert(t->bytes.size <= t->total);
+	assert(t->bytes.size >= t->max || t->bytes.size == t->total);
 }
 
 struct slice

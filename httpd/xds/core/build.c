@@ -3,6 +3,7 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
+#include <assert.h>
 #include <string.h>
 
 #include "parts.h"
@@ -90,11 +91,14 @@ build_run(const struct build_input *input, struct build_result *result)
 	struct build b = { .input = input, .result = result };
 	struct slice_list *missing = &result->missing;
 
+	assert(input->api == XDS_V3 || input->scope == SCOPE_TRAFFIC);
 	*result = (struct build_result){ .scope = input->scope };
 	keys_sort(input->facts, input->fact_count, sizeof(*input->facts));
 	for (size_t i = 0; i < input->fact_count; i++)
 		input->facts[i].decoded = NULL;
 	proxy_build(&b);
+	assert(b.forms.size == 0); /* whatever was offered has been emitted */
+	assert((result->outcome > BUILD_BLOCKED) == (result->error.size > 0));
 	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
 		resources_finish(&b, r);
 	if (b.missing.size > 0) {

@@ -1,4 +1,5 @@
 /* Sends an Envoy what has changed; see delta.h. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -43,6 +44,21 @@ is_wildcard(enum xds_resource r)
 	return (r == XDS_CLUSTERS || r == XDS_LISTENERS);
 }
 
+/* Asserts what holds for a type between requests and responses. Envoy chooses
+ * the nonces of its answers, but answer_take() ignores those that are not open.
+ */
+static void
+type_assert(const struct delta *d, const struct delta_type *type)
+{
+	assert(type->awaited <= d->nonce);
+	assert(type->answered <= d->nonce);
+	assert(type->awaited == 0 || type->awaited > type->answered);
+	assert(type->last_batch <= MAX(type->awaited, type->answered));
+	assert(type->awaited != 0 || type->removals.size == 0);
+	assert(type->rejected <= type->held.count);
+	assert(type->is_requested || !type->is_answered);
+}
+
 /* --- What Envoy holds. --- */
 
 static struct held *
@@ -73,6 +89,8 @@ held_free(struct delta *d, enum xds_resource r, struct held *h)
 {
 	if (h == NULL)
 		return;
+	assert(d->bytes >= sizeof(*h) + h->name_size);
+	assert(h->reason.size == 0 || d->types[r].rejected > 0);
 	d->bytes -= sizeof(*h) + h->name_size;
 	d->types[r].rejected -= h->reason.size > 0;
 	buf_deinit(&h->reason);
@@ -100,10 +118,12 @@ delta_deinit(struct delta *d)
 	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++) {
 		while (d->types[r].held.count > 0)
 			held_free(d, r, idmap_any(&d->types[r].held));
+		assert(d->types[r].rejected == 0);
 		idmap_deinit(&d->types[r].held);
 		buf_deinit(&d->types[r].removals);
 		secret_wipe(&d->types[r].resources);
 	}
+	assert(d->bytes == 0);
 	buf_deinit(&d->kept_listeners);
 }
 
@@ -231,6 +251,8 @@ answer_take(struct delta *d, enum xds_resource r, uint64_t nonce,
 		buf_printf(&reason, "%s%.*s%c", size > 0 ? ": " : "",
 		    SLICE_ARGS(slice_tail(q->error, q->error.size - size)), 0);
 	a.reason = buf_slice(&reason);
+	/* The count of rejections goes by whether a resource has a reason. */
+	assert((a.reason.size > 0) == a.is_rejection);
 	if (q->is_rejection || type->rejected > 0) {
 		idmap_each(&type->held, held_answer, &a);
 		type->is_due = type->is_careful = true;
@@ -243,6 +265,7 @@ answer_take(struct delta *d, enum xds_resource r, uint64_t nonce,
 		buf_reset(&type->removals);
 	}
 	buf_deinit(&reason);
+	type_assert(d, type);
 	return (a.is_news);
 }
 
@@ -348,6 +371,8 @@ keeps_take(struct delta *d, struct build_result *result)
 void
 delta_update(struct delta *d, struct build_result *result)
 {
+	/* A failed build lacks resources, which would be removed from Envoy. */
+	assert(result->outcome <= BUILD_PARTIAL);
 	if (result->scope == SCOPE_TRAFFIC) {
 		keeps_take(d, result);
 		d->was_built = true;
@@ -384,6 +409,8 @@ kept_mark(struct delta *d, enum xds_resource r, size_t marked)
 	struct slice rest = buf_slice(&d->kept_listeners);
 	size_t all = d->types[r].held.count - marked, count = 0, end;
 
+	assert(is_wildcard(r));
+	assert(marked <= d->types[r].held.count);
 	if (r == XDS_CLUSTERS)
 		return (d->keeps_clusters ? all : 0);
 	for (; (end = slice_find(rest, '\0', 0)) != SIZE_MAX;
@@ -397,6 +424,7 @@ kept_mark(struct delta *d, enum xds_resource r, size_t marked)
 		count += !h->is_built;
 		h->is_built = true;
 	}
+	assert(count <= all);
 	return (count);
 }
 
@@ -420,6 +448,7 @@ form_choose(const struct delta *d, enum xds_resource r, struct held *h,
 {
 	struct protobuf_field next = { .bytes = first };
 
+	assert(h->nonce <= d->types[r].answered);
 	for (unsigned i = 0; i < h->skips && next.bytes.size > 0; i++)
 		if (!protobuf_next(&rest, &next) || next.number != XDS_FALLBACK)
 			next.bytes = SLICE("");
@@ -463,6 +492,9 @@ changes_put(struct delta *d, enum xds_resource r, size_t most, struct buf *out)
 			is.value, slice(h->version, XDS_VERSION_BYTES)) ||
 		    ++changed > most)
 			continue;
+		assert(is.value.size == XDS_VERSION_BYTES);
+		assert(
+		    is.value.data[0] != 0); /* zeros mean that Envoy lacks it */
 		memcpy(h->version, is.value.data, XDS_VERSION_BYTES);
 		h->nonce = d->nonce + 1;
 		h->epoch = h->skips == 0 ? type->epoch : h->epoch;
@@ -488,6 +520,8 @@ held_remove(void *node, void *arg)
 	struct removal *removal = arg;
 	struct held *h = node;
 
+	/* Envoy drops the resources of the other types by itself. */
+	assert(is_wildcard(removal->resource));
 	if (h->is_built)
 		return;
 	protobuf_put_text(
@@ -564,6 +598,7 @@ response_put(struct delta *d, enum xds_resource r, struct buf *out)
 		type->last_batch = type->awaited;
 	protobuf_put_bytes(out, RESPONSE_TYPE, xds_type_url(XDS_V3, r));
 	message_counter_put(out, RESPONSE_NONCE, type->awaited);
+	type_assert(d, type);
 	return (true);
 }
 

@@ -333,6 +333,8 @@ value_put(struct encoder *e, const struct row *row, unsigned number,
 	double real;
 	size_t start;
 
+	assert(row->name_size > 0); /* the row is a field */
+	assert(number > 0);
 	if (row->as <= AS_INT64) {
 		if (!varint_read(e, row, t, &varint))
 			return (false);
@@ -448,6 +450,9 @@ message_put(struct encoder *e, enum envoy_type type, const struct tree *t)
 	const struct row *fields = &rows[type + 1];
 	unsigned last_form = ONE;
 
+	/* The schema refers only to the heads of types. */
+	assert(type != ENVOY__);
+	assert(rows[type].name_size == 0);
 	if (t->kind != JSON_OBJECT)
 		return (fail(e, "must be an object"));
 	if (!members_sort(e, type, t, members))

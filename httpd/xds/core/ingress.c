@@ -3,6 +3,8 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/envoy/gateways_test.py
  */
+#include <assert.h>
+
 #include "common/codec/x509.h"
 #include "common/model/entry_tls.h"
 #include "parts.h"
@@ -165,6 +167,7 @@ routes_emit(struct build *b, const struct entrance *e)
 		if (named->first == NULL)
 			continue;
 		host = route_table_put_host(b, t, it->to.id, it->to.chain);
+		assert(named->first == named->last); /* only "domains" */
 		host->last->next = named->first;
 		host->last = named->first;
 		header_changes_put(b, host,

@@ -26,8 +26,10 @@ part_begin(struct build *b)
 static void
 part_drop(struct build *b, const struct part *p, struct arena *own)
 {
-	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
+	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++) {
+		assert(b->emitted[r].size >= p->emitted[r]);
 		b->emitted[r].size = p->emitted[r];
+	}
 	for (size_t i = 0; i < b->input->fact_count; i++)
 		b->input->facts[i].decoded = NULL;
 	arena_deinit(own);
@@ -42,6 +44,7 @@ part_end(struct build *b, const struct part *p, struct slice subject)
 	enum build_outcome outcome = result->outcome;
 	struct arena own = b->arena;
 
+	assert(outcome >= p->outcome); /* a part can only worsen it */
 	assert(b->other_bytes >= p->arena.size);
 	b->arena = p->arena;
 	b->other_bytes -= p->arena.size;
@@ -75,7 +78,10 @@ parts_deinit(struct build *b)
 {
 	struct arena *all = (void *)b->arenas.data;
 
-	for (size_t i = 0; i < b->arenas.size / sizeof(*all); i++)
+	for (size_t i = 0; i < b->arenas.size / sizeof(*all); i++) {
+		b->other_bytes -= all[i].size;
 		arena_deinit(&all[i]);
+	}
+	assert(b->other_bytes == 0); /* every part that began has ended */
 	buf_deinit(&b->arenas);
 }

@@ -3,6 +3,7 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -39,6 +40,8 @@ keys_find(void *items, size_t count, size_t size, struct slice key)
 void
 build_worsen(struct build *b, enum build_outcome outcome, struct slice why)
 {
+	/* A failure has a reason for the user, and waiting has none. */
+	assert((outcome > BUILD_BLOCKED) == (why.size > 0));
 	if (outcome <= b->result->outcome)
 		return;
 	b->result->outcome = outcome;
@@ -70,6 +73,7 @@ build_may_grow(struct build *b)
 static void
 warning_add(struct buf *all, struct slice text)
 {
+	assert(all->size == 0 || all->data[all->size - 1] == '\0');
 	if (all->size > WARNINGS_BYTES_MAX ||
 	    (all->size > 0 &&
 		memmem(all->data, all->size, text.data, text.size) != NULL))

@@ -3,6 +3,7 @@
  *
  * Tests  tests/httpd/forms_test.c, tests/cluster/xds_compare_test.py
  */
+#include <assert.h>
 #include <string.h>
 
 #include "common/codec/protobuf.h"
@@ -30,6 +31,7 @@ static const struct resource_row {
 struct slice
 xds_type_url(enum xds_api api, enum xds_resource resource)
 {
+	assert(api == XDS_V3 || resource < XDS_V2_RESOURCE_COUNT);
 	return (slice_of_text(resource_rows[api][resource].url));
 }
 
@@ -115,6 +117,8 @@ build_emit(struct build *b, enum xds_resource resource, struct tree *t)
 {
 	struct pair emitted = { form_add(b, resource, t) };
 
+	assert(scope_of(resource) == b->input->scope);
+	assert(t->arena == &b->trees);
 	if (resource == XDS_ROUTES)
 		route_table_offer(b, t);
 	if (resource == XDS_LISTENERS && logs_strip(b, t))
@@ -220,6 +224,8 @@ resources_finish(struct build *b, enum xds_resource resource)
 	struct pair_list all = { (void *)b->emitted[resource].data,
 		b->emitted[resource].size / sizeof(struct pair) };
 
+	assert(b->emitted[resource].size % sizeof(struct pair) == 0);
+	assert(out->size == 0);
 	MAP_SORT(all);
 	EACH(it, all)
 		if (it == all.items || (it->key.size == 0 && !is_v3(b)) ||

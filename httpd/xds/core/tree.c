@@ -3,6 +3,7 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -23,6 +24,10 @@ tree_new(struct arena *arena)
 static struct tree *
 append(struct tree *parent, struct slice key, struct tree *child)
 {
+	/* Other files splice these lists by hand, and must leave both ends
+	 * right. */
+	assert((parent->first == NULL) == (parent->last == NULL));
+	assert(parent->last == NULL || parent->last->next == NULL);
 	child->key = key;
 	*(parent->first == NULL ? &parent->first : &parent->last->next) = child;
 	parent->last = child;
@@ -97,6 +102,7 @@ tree_at(struct tree *t, const char *path)
 		path += field.size;
 		t->kind = *path == '[' ? JSON_ARRAY : JSON_OBJECT;
 		if (t->kind == JSON_ARRAY) {
+			assert(path[1] == ']'); /* paths are our own literals */
 			t = append(t, SLICE(""), tree_new(t->arena));
 			path += strlen("[]");
 		}
@@ -118,6 +124,7 @@ tree_prepend(struct tree *t, const char *path)
 {
 	struct tree *list = tree_at(t, path), *element = tree_new(t->arena);
 
+	assert((list->first == NULL) == (list->last == NULL));
 	list->kind = JSON_ARRAY;
 	if (list->first == NULL)
 		list->last = element;
