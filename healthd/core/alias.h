@@ -13,11 +13,11 @@
  * is watched (alias_remote.c). */
 bool alias_is_local(const struct local *, const struct local_check *);
 
-/* Computes the status and text of an alias from all checks of its node. Checks
- * of other services are ignored; so is the alias itself. */
+/* The state of computing an alias's status and text. The caller passes each
+ * check of the node to alias_look(), which ignores those of other services and
+ * the alias itself. */
 struct alias_view {
-	/* ID of the alias, which is ignored itself; "" if the service is on
-	 * another node. */
+	/* The ID of the alias, or "" if the service is on another node. */
 	struct slice self;
 	struct slice service_id;
 	struct slice node; /* as the definition names it */

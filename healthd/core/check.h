@@ -15,7 +15,8 @@
 #define CHECK_DEREGISTER_MIN SECONDS(60)
 #define CHECK_REAP_INTERVAL  SECONDS(30)
 #define CHECK_ALIAS_REFRESH  SECONDS(60)
-#define CHECK_TIMEOUT	     SECONDS(10) /* all but scripts */
+/* The default timeouts: of checks without a command, and of those with one. */
+#define CHECK_TIMEOUT	     SECONDS(10)
 #define CHECK_SCRIPT_TIMEOUT SECONDS(30)
 
 /* The upper limit for all configured sizes, so that an output fits into a
@@ -50,27 +51,27 @@ bool check_is_probe(enum check_kind);
 const char *check_status_text(enum check_status);
 bool check_status_parse(struct slice, enum check_status *);
 
-/* Whether the check speaks TLS, or may come to by a redirect. */
+/* Returns whether the check may use TLS. An HTTP check always may, because a
+ * redirect can lead to an https URL. */
 bool check_may_use_tls(const struct check_type *);
 
 /* Whether all fields are zero, which means that there is no check. */
 bool check_is_empty(const struct check_type *);
 /* Returns NULL if valid, else the text that follows "Invalid check: ". */
 const char *check_validate(const struct check_type *);
-/* Time between the end of a run and the next. */
+/* Returns the time between the end of a run and the start of the next. */
 struct duration check_interval(const struct check_type *);
 struct duration check_timeout(const struct check_type *);
-/* Time after which the service of a critical check is deregistered; 0: never.
- */
+/* Returns how long the check may be critical before its service is
+ * deregistered, or 0 if there is no limit. */
 struct duration check_deregister_after(const struct check_type *);
 /* Returns the limit for the output: the smaller of the agent's and the check's
  * own. */
 size_t check_output_max(const struct check_type *, size_t agent_max);
 
-/*
- * success_before_passing and failures_before_critical. The counters start at
- * their thresholds, so that a first result counts at once.
- */
+/* Counts the results in a row, for success_before_passing and
+ * failures_before_critical. The counters start at their thresholds, so the
+ * first result sets the status at once. */
 struct check_counts {
 	int64_t success_threshold, failure_threshold;
 	int64_t successes, failures;

@@ -1,8 +1,11 @@
 /*
- * Decides how long a flapping check is held critical. A fall is a change to
- * critical, and is never delayed. The third fall begins a hold, and each
- * further one a hold of twice the length, up to a limit. The falls are forgiven
- * once the check has not been critical for DAMPING_CALM.
+ * Keeps a flapping check critical for a while, so that its service does not
+ * keep entering and leaving traffic. That time is called a hold.
+ *
+ * A change to critical is called a fall, and is never delayed. The third fall
+ * begins a hold of DAMPING_FIRST_HOLD, and each further fall a hold twice as
+ * long as the last, up to a limit. The count starts again once the check has
+ * not been critical for DAMPING_CALM.
  *
  * Tests  tests/healthd/damping_test.c, tests/cluster/damping_test.py
  */
@@ -17,16 +20,18 @@
 
 /* All zero for a check that has never changed. */
 struct damping {
-	int64_t falls;	      /* that are not forgiven */
+	/* The number of falls since the count last started again. */
+	int64_t falls;
 	struct instant risen; /* when the check last ceased to be critical */
 	struct instant until; /* the end of the last hold */
 };
 
-/* `limit` is the longest hold. With 0 nothing is counted or held. */
+/* Count a fall, and begin a hold if there have been too many. `limit` is the
+ * longest hold; if it is 0, the check is never held. */
 void damping_fall(struct damping *, struct duration limit, struct instant now);
 void damping_rise(struct damping *, struct instant now);
-/* Returns whether the check is held. A hold ends early if the limit has become
- * shorter than its rest. */
+/* Returns whether the check is held. If a reload has made the limit shorter
+ * than the remaining time, the hold ends at once. */
 bool damping_holds(
     const struct damping *, struct duration limit, struct instant now);
 

@@ -11,7 +11,8 @@
 #include "common/model/chain_types.h"
 #include "local.h"
 
-/* The two sources of a service's `proxy`. */
+/* The two sources from which a service's `proxy` is merged. They are kept so
+ * that the merge can be repeated when the defaults change. */
 struct merge {
 	struct connect_proxy_config own; /* as it was registered */
 	struct defaults defaults;
@@ -32,7 +33,8 @@ bool defaults_set(
  * as in "protocol, limits of db". */
 void defaults_put_lacking(
     const struct local_service *, const struct defaults *, struct buf *);
-/* Pass the defaults on to a new registration, so that it never lacks them. */
+/* Copy the defaults of the old registration to the new one, so that the proxy
+ * does not lose them until the servers have answered again. */
 void defaults_inherit(
     struct local *, struct local_service *, const struct local_service *old);
 

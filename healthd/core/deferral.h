@@ -1,7 +1,8 @@
 /*
- * Deferrals: a server has refused the push of a service or a check because of a
- * limit, so that row waits for a moment. Its changes meanwhile merge into one
- * push. A deferral belongs to the ID, and so outlasts a new registration.
+ * Delays the next push of a service or check after a server has refused one
+ * because of a rate limit. Changes during the delay are merged into one push.
+ * The delay is kept by ID, so registering the service or check again does not
+ * end it.
  *
  * Tests  tests/healthd/sync_test.c, tests/cluster/limit_sync_test.py
  */
@@ -12,8 +13,9 @@
 
 struct deferral;
 
-/* The table is the `deferred_services` or `deferred_checks` of the local state.
- * A deferral that exists is not prolonged. */
+/* Delay the pushes for this ID until `until`. The table is `deferred_services`
+ * or `deferred_checks` of the local state. If the ID is delayed already, its
+ * time stays as it is. */
 void deferral_begin(
     struct local *, struct table *, struct slice id, struct instant until);
 void deferral_end(struct local *, struct deferral *);

@@ -10,10 +10,12 @@
 
 #include "local.h"
 
-/* Give a port to each exposed check that has none, and take back the others. A
- * check for which none is left keeps going to its service. */
+/* Give a port to each exposed check that has none, and release the ports of
+ * checks that are no longer exposed. If no port is free, the check keeps
+ * connecting to its service directly. */
 void expose_refresh(struct local *);
-/* Returns the check as it is to be run. A new target is lent by `text`. */
+/* Returns the definition with which the check is to run. If it is exposed, its
+ * address is that of the proxy, and points into `text`. */
 struct check_type expose_route(
     const struct local *, const struct local_check *, struct buf *text);
 /* Returns a copy of a proxy whose paths include those of its exposed checks. */

@@ -36,21 +36,29 @@ enum source {
 	SOURCE_AGENT, /* maintenance mode; saved */
 };
 
-/* Why requests to the catalog fail. The text is empty while none does. */
+/* The error of the requests to the catalog that have failed in a row. The text
+ * is empty if the last request succeeded. */
 struct failure {
 	struct buf text;      /* of the last one */
 	struct instant since; /* of the first one */
 };
 
-/* The state of a row's copy in the catalog. */
+/* Whether the catalog has the current state of a service or check. Each change
+ * of a row gets the next number of `changes` in struct local. The answer to a
+ * push is matched by that number, so a row that has changed during its push is
+ * pushed again. */
 struct mark {
-	bool is_in_sync;   /* the catalog has the same */
-	bool is_deleted;   /* deleted here, maybe not in the catalog */
-	bool has_failed;   /* the push failed; wait for the next comparison */
-	uint64_t change;   /* number of the last change, never 0 */
-	uint64_t pushing;  /* change that is being pushed, or 0 */
-	uint64_t refused;  /* removal that needs the agent token, or 0 */
-	uint64_t deferred; /* removal that a limit has held back, or 0 */
+	bool is_in_sync;  /* the catalog has the same */
+	bool is_deleted;  /* deleted here, maybe not in the catalog */
+	bool has_failed;  /* the push failed; wait for the next comparison */
+	uint64_t change;  /* number of the last change, never 0 */
+	uint64_t pushing; /* change that is being pushed, or 0 */
+	/* The change whose deregistration ACLs have refused, or 0. It is
+	 * repeated with the agent token. */
+	uint64_t refused;
+	/* The change whose deregistration a rate limit has delayed, or 0. It is
+	 * not delayed a second time. */
+	uint64_t deferred;
 	struct failure failure; /* also of a push that ACLs have refused */
 };
 
@@ -63,17 +71,24 @@ struct local_service {
 	/* As in its file, encoded; compared at a reload. */
 	struct slice definition;
 	enum source source;
-	bool is_sidecar; /* of a sidecar_service block: goes with its service */
-	bool is_listed;	 /* during a reload: it is in the files */
-	bool is_followed;   /* its defaults are being watched */
-	bool is_over_quota; /* refused, so its checks are pushed without it */
-	bool is_reap_held;  /* and that is logged; see local_reap() */
-	uint64_t offered; /* the round of sync.h in which it was pushed, or 0 */
+	/* It comes from a sidecar_service block, and is deregistered with the
+	 * service of that block. */
+	bool is_sidecar;
+	bool is_listed;	  /* during a reload: it is in the files */
+	bool is_followed; /* its defaults are being watched */
+	/* The quota has refused it, so its checks are pushed without it. */
+	bool is_over_quota;
+	/* local_reap() has kept it although it is critical for too long, and
+	 * has logged that. */
+	bool is_reap_held;
+	/* The `round` of struct sync in which it was last pushed, or 0. */
+	uint64_t offered;
 	struct mark mark;
 };
 
-/* What a TTL check needs to outlast a crash of healthd. Unlike a heartbeat, the
- * status of a registration does not outlast a start of the whole agent. */
+/* The state with which a TTL check survives a crash of healthd. A status from a
+ * heartbeat also survives a restart of the whole agent, but the initial status
+ * of a registration does not. */
 struct ttl_memory {
 	bool has_heartbeat;
 	bool is_unsaved; /* its state file is missing or outdated */
@@ -83,7 +98,8 @@ struct ttl_memory {
 	struct instant held_due;
 };
 
-/* While a check is held, it shows as critical and its results wait here. */
+/* A flapping check is held critical for a while (damping.h). Its latest result
+ * is kept here, and shown when the hold ends. */
 struct hold {
 	struct damping damping;
 	struct agenda_entry timer; /* is set while the check is held */
@@ -100,7 +116,8 @@ struct local_check {
 	enum check_kind kind;
 	enum source source;
 	bool is_listed;
-	bool is_stand_in; /* for a saved check that cannot be read; critical */
+	/* It replaces a saved check that cannot be read, and is critical. */
+	bool is_stand_in;
 	struct slice token;
 	struct buf output;    /* check.output points to it */
 	struct buf last_note; /* of a TTL check; shown when it expires */
@@ -115,8 +132,10 @@ struct local_check {
 	/* healthd alone was restarted, and the check has not run since, so the
 	 * catalog's status is the latest. */
 	bool is_unproven;
-	unsigned losses;     /* runs in a row during which the prober died */
-	bool has_had_output; /* of its own, since this process has known it */
+	unsigned losses; /* runs in a row during which the prober died */
+	/* A result since healthd started has had output. The first output is
+	 * pushed at once, and later ones after a delay. */
+	bool has_had_output;
 	struct mark mark;
 };
 
@@ -170,13 +189,19 @@ struct local {
 	uint64_t changes;	  /* counts every change of a row */
 	uint64_t service_changes; /* counts changes of services */
 	uint64_t runs;
-	struct duration wall_lead; /* of the wall clock over `now`, for texts */
-	uint64_t suspect_run;	   /* under way in the second prober, or 0 */
-	uint64_t random;	   /* state of the generator */
-	struct failure failure;	   /* of comparisons and pushes of the node */
+	/* How far the wall clock is ahead of `now`. It is used to print times
+	 * in outputs. */
+	struct duration wall_lead;
+	/* The run that is under way in the second prober, or 0; see
+	 * local_run_lost(). */
+	uint64_t suspect_run;
+	uint64_t random;	/* state of the generator */
+	struct failure failure; /* of comparisons and pushes of the node */
 	bool has_stale_aliases;
 	bool has_stale_exposures;
-	bool has_exposed; /* a proxy has asked for that, at any time */
+	/* Some proxy has had Expose.Checks since the start. Until then,
+	 * expose_refresh() has nothing to do. */
+	bool has_exposed;
 	bool has_unsaved_ttls;
 	bool has_held_ttls;
 };
@@ -219,7 +244,8 @@ struct arrivals {
 	bool keeps_schedule;
 };
 
-/* The first half of local_register_service() and local_register_check(). */
+/* Validate a registration and build its rows, without changing the state. This
+ * is the first half of local_register_service() and local_register_check(). */
 MUST_CHECK enum err local_prepare_service(const struct local *,
     const struct service_registration *, struct arrivals *, struct buf *why);
 struct check_registration;
@@ -266,16 +292,17 @@ MUST_CHECK enum err local_update_ttl(struct local *, struct slice id,
 /* Restore the saved state of a TTL check. `left` is the rest of its time. */
 void local_restore_ttl(struct local *, struct slice id, enum check_status,
     struct slice output, struct duration left, struct instant now);
-/* The same for a state that applies only after local_resume(): that of a
- * registration, or one whose time is over. Returns false if that state would
- * change nothing. */
+/* Keep the saved state of a TTL check until local_resume() applies it. This is
+ * for the initial status of a registration, and for a heartbeat whose TTL is
+ * over. Returns false if the state would change nothing. */
 bool local_hold_ttl(struct local *, struct slice id, enum check_status,
     struct duration left, struct instant now);
 /* Set status and output, and mark the check to be pushed to the catalog. If the
  * check is held, they take effect when the hold ends. */
 void local_set_status(struct local *, struct local_check *, enum check_status,
     struct slice output, struct instant now);
-/* Keep a result until the end of the hold in `damping`. */
+/* Keep a result of a held check, and set the timer that shows it at the end of
+ * the hold. */
 void local_withhold(struct local *, struct local_check *, enum check_status,
     struct slice output);
 /* Like local_set_status(), for a result from before a restart. The next output
@@ -289,8 +316,9 @@ struct slice local_maintenance_id(const struct local_service *, struct arena *);
 void local_maintenance(struct local *, const struct local_service *,
     bool is_enabled, struct slice reason, struct slice token,
     struct instant now);
-/* Call this if healthd alone was restarted: checks take over their status from
- * the catalog until they have run, and TTL checks their held state. */
+/* Continue after a restart of healthd alone. Until they have run, checks take
+ * their status from the catalog. TTL checks take the state that
+ * local_hold_ttl() has kept. */
 void local_resume(struct local *, struct instant now);
 /* Update alias checks and exposed ones. Call it after all other events of a
  * turn. */
@@ -314,15 +342,16 @@ enum run_end {
 /* Handle all that is due by `now`. Returns true if AGENDA_SYNC was among it,
  * which the caller handles (sync.h). */
 bool local_due(struct local *, struct instant now);
-/* Deregister a service if it is still critical for too long, unless `hold` has
- * a reason to keep it. A service that is kept gets another EFFECT_REAP later.
- */
+/* Deregister a service if one of its checks is still critical for too long. If
+ * `hold` is not empty, the service is kept instead, the text is logged as the
+ * reason, and another EFFECT_REAP follows later. */
 void local_reap(
     struct local *, struct slice id, struct slice hold, struct instant now);
-/* The prober died during the run, and any of its runs may be the cause. The
- * check runs again at once. After a second loss it is a suspect, until one of
- * its runs ends. Suspects run one at a time in a second prober (`suspect_run`),
- * and only one that is lost there becomes critical. */
+/* Handle a run that was lost because the prober died. Any of the prober's runs
+ * may be the cause, so the check runs again at once. After a second loss in a
+ * row it is a suspect, until one of its runs ends. Suspects run one at a time
+ * in a second prober, where they cannot harm other checks. Only a check whose
+ * run is lost there becomes critical. */
 void local_run_lost(
     struct local *, struct local_check *, struct slice output, struct instant);
 /* A run has ended. Unknown checks and old runs are ignored. */
@@ -351,9 +380,12 @@ MUST_CHECK enum err local_reload_check(
     const struct local *, const struct definitions *, struct buf *why);
 
 /* --- Shared by local*.c and sync*.c. --- */
-void local_run_forget(struct local *, struct local_check *); /* it is over */
-void local_run_cancel(struct local *, struct local_check *); /* if it has one */
-bool mark_is_open(const struct mark *); /* does its change await a push? */
+/* Note that the check's run is over. */
+void local_run_forget(struct local *, struct local_check *);
+/* Cancel the check's run, if it has one. */
+void local_run_cancel(struct local *, struct local_check *);
+/* Returns whether the row has a change that is still to be pushed. */
+bool mark_is_open(const struct mark *);
 void local_check_changed(struct local *, struct local_check *);
 void local_service_changed(struct local *, struct local_service *);
 void local_effect(
@@ -361,11 +393,12 @@ void local_effect(
 /* Remove a row for good, once the catalog doesn't have it either. */
 void local_service_forget(struct local *, struct local_service *);
 void local_check_forget(struct local *, struct local_check *);
-/* Create a check, and put it into the table. */
+/* Create a check. It is in no table until local_check_insert(). */
 struct local_check *local_check_new(const struct local *,
     const struct check_registration *, const struct local_service *);
 void local_check_free(struct local_check *);
-void local_check_link(struct local *, struct local_check *); /* to the tables */
+/* Add a check to the table of checks and to its indexes. */
+void local_check_link(struct local *, struct local_check *);
 void local_check_insert(struct local *, struct local_check *,
     bool keeps_schedule, struct instant now);
 void local_service_free(struct local_service *);

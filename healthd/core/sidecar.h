@@ -1,6 +1,6 @@
 /*
- * Sidecars: the second service that a `sidecar_service` block asks for, a proxy
- * beside the first.
+ * Turns the `sidecar_service` block of a service into a second service, the
+ * proxy that runs beside it.
  *
  * Memory  results are in the arena, and point into the definitions
  * Errors  Consul's texts

@@ -1,23 +1,28 @@
 /*
  * Anti-entropy: keeps the catalog in agreement with the agent's own services
- * and checks. A comparison marks what differs, and pushes remove the marks.
- * Between comparisons every local change is pushed at once.
+ * and checks. A push is a request that registers or deregisters one of them,
+ * and every local change is pushed at once. From time to time a comparison
+ * reads the node's entries from the catalog, and marks each row that differs,
+ * so that it is pushed again.
  *
  * Pure: callers pass in the catalog's answers and send the requests.
  *
- * Order   the node first, on its own; then each service, together with its
- *         changed checks that have the same token; then all other checks
- * Errors  a push that fails is logged, and waits for the next comparison. A
- *         push that ACLs refuse counts as done until then, but a removal is
- *         first repeated with the agent token. If the quota refuses the node or
- *         a service, their checks are pushed without them
- * Limits  a push that a limit refuses is deferred (deferral.h), and no caller
- *         waits for it. The checks of a deferred service wait with it, or one
- *         could bring it into the catalog without the others. The removal of a
- *         check is deferred once at most, and that of a service never
- * Mixed   while a server lags (catalogd/forward/laggards.h), the catalog drops
- *         newer fields. If only these are missing, a check counts as in sync,
- *         and a service is pushed once more after each join of a server
+ * Order   The node is pushed first, on its own. Each service follows, together
+ *         with its changed checks that have the same token, and then all other
+ *         checks.
+ * Errors  A push that fails is logged, and is repeated after the next
+ *         comparison. A push that ACLs refuse counts as done until then, but a
+ *         deregistration is first repeated with the agent token. If the quota
+ *         refuses the node or a service, their checks are pushed without them.
+ * Limits  A push that a rate limit refuses is delayed (deferral.h), and no
+ *         caller waits for it. The checks of a delayed service wait too,
+ *         because the push of one check would register the service without the
+ *         others. The deregistration of a check is delayed at most once, and
+ *         that of a service never.
+ * Mixed   While some server runs an earlier release
+ *         (catalogd/forward/laggards.h), the catalog drops newer fields. A
+ *         check that lacks only these counts as in sync. Such a service is
+ *         pushed once more whenever a server joins.
  * Source  docs/consul/semantics.md 8, docs/consul/rpc.md 7; Consul
  *         agent/local/state.go, agent/ae/ae.go
  */
@@ -56,11 +61,16 @@ struct sync {
 	bool has_compared; /* at least once; nothing is pushed before */
 	bool is_node_in_sync;
 	bool has_node_failed;
-	bool was_node_blocked; /* by ACLs, at any time */
+	/* ACLs have refused a push of the node since the start. */
+	bool was_node_blocked;
 	bool is_node_pushing;
-	bool is_cut_off; /* no leader takes pushes, so no call waits */
-	size_t pushes;	 /* not answered yet */
-	uint64_t round;	 /* from 1; rises whenever a server joins */
+	/* No leader takes pushes, so API calls return without waiting for the
+	 * catalog. */
+	bool is_cut_off;
+	size_t pushes; /* not answered yet */
+	/* Starts at 1, and rises whenever a server joins, since that may end
+	 * the dropping of newer fields. */
+	uint64_t round;
 };
 
 enum push_kind {
@@ -85,10 +95,11 @@ struct push {
 	struct deregister_request deregistration;
 	bool is_as_agent; /* to be sent with the agent token */
 	bool is_of_file;  /* of a definition in the configuration */
-	bool may_wait;	  /* a limit may refuse it */
-	void *sender;	  /* for the caller's use */
-	/* Lent for sync_pushed(): the accessor and right of a refusal, if
-	 * known. */
+	/* If a rate limit refuses it, it is delayed and has not failed. */
+	bool may_wait;
+	void *sender; /* for the caller's use */
+	/* The accessor and the missing right if ACLs have refused the push and
+	 * said why. The caller lends it for sync_pushed(). */
 	struct slice reason;
 };
 
@@ -111,7 +122,9 @@ struct duration sync_stagger(
 
 /* Compare at `now`, unless a comparison is under way. */
 void sync_hasten(struct sync *, struct local *, struct instant now);
-/* AGENDA_SYNC is due. Returns false if a comparison is under way. */
+/* Begin a comparison, when AGENDA_SYNC is due. Returns false if one is under
+ * way. Otherwise the caller reads the catalog, and then calls sync_compare() or
+ * sync_compare_failed(). */
 bool sync_begin(struct sync *);
 /* Compare with what the catalog has of this node. `services->node` may be
  * NULL. */
@@ -128,11 +141,11 @@ struct push *sync_next(struct sync *, struct local *);
 enum push_result sync_pushed(struct sync *, struct local *, struct push *,
     bool is_ok, struct slice text, struct instant now);
 
-/* There is no leader, or it doesn't answer. This lasts until a push succeeds,
- * or a comparison finds no difference. */
+/* Note that there is no leader, or that it does not answer, so that API calls
+ * stop waiting for the catalog. This lasts until a push succeeds, or a
+ * comparison finds no difference. */
 void sync_cut_off(struct sync *);
-/* End a cut-off early, because a server has joined: calls wait for the catalog
- * again. */
+/* Note that a server has joined. API calls wait for the catalog again. */
 void sync_resume(struct sync *);
 
 /* Whether all changes up to this one are in the catalog, or can't be pushed

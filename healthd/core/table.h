@@ -1,6 +1,7 @@
 /*
- * Rows in the order of their groups and ids (bytewise), found by bisection.
- * Most tables have only the empty group.
+ * A sorted array of pointers to rows, with binary search. Rows are sorted
+ * bytewise by group, and then by ID. Most tables leave the group empty; the
+ * index of checks by service uses it for the ID of the service.
  *
  * Ownership  rows are the caller's; the table only points at them
  */
@@ -28,7 +29,8 @@ struct row *table_in_group(
     const struct table *, struct slice group, size_t index);
 /* Add a row. It replaces one with the same group and id. */
 void table_insert(struct table *, struct row *);
-/* Remove this very row, if the table has it. */
+/* Remove this row. Nothing happens if the table lacks it, or has another row
+ * with the same ID in its place. */
 void table_remove(struct table *, struct row *);
 
 #endif

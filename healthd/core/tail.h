@@ -1,6 +1,6 @@
 /*
- * Keeps the last bytes of an output, and counts all of them. For scripts and
- * HTTP bodies.
+ * Keeps the last bytes of an output, and counts all of them. It limits the
+ * output of scripts and the bodies of HTTP responses.
  *
  * Source  docs/consul/config.md 5; Consul keeps a circular buffer
  */

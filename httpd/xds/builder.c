@@ -8,15 +8,17 @@
 #include "facts.h"
 #include "httpd/connect/verdict.h"
 
-/* How long a partial result is held back. The first may go to an Envoy that
- * has had a whole one from an earlier stream. */
+/* Wait this long for missing facts before a partial result is sent. The first
+ * result waits longer, because Envoy may still have a whole configuration from
+ * an earlier stream. */
 #define HOLD_FIRST SECONDS(5)
 #define HOLD	   SECONDS(1)
-/* The rest after a result, and how much longer it is than the build was. */
+/* After a result, pause for three times the duration of its build, and at least
+ * 20 ms, so that frequent changes cannot keep a worker busy. */
 #define REST_MIN    MILLISECONDS(20)
 #define REST_FACTOR 3
-/* The most for WORKER_SHORT: the size of the facts, and the last build's time.
- */
+/* A build runs in WORKER_SHORT if its facts are smaller than this, and the last
+ * build took less than this time. For SCOPE_SECURITY only the size counts. */
 #define SHORT_BYTES (256 * 1024)
 #define SHORT_TIME  MILLISECONDS(100)
 

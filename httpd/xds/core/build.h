@@ -1,14 +1,16 @@
 /*
- * Builds the configuration of one Envoy from facts: replies of catalogd, and
- * leaf certificates.
+ * Builds the configuration of one Envoy. Its inputs are called facts: replies
+ * of catalogd, and leaf certificates.
  *
- * A build says which facts it lacks and which it has used. The caller follows
- * exactly these, and builds again when one changes. So no state lasts from one
- * build to the next.
+ * A build reports which facts it lacks and which it has used. The caller
+ * watches exactly these, and builds again when one changes. So no state lasts
+ * from one build to the next.
  *
- * In version 3, rules and certificates are built apart from all else (enum
- * build_scope), so nothing that goes wrong there holds back a denial. Within a
- * scope, a part that fails is left as Envoy has it, and the others go on.
+ * In version 3 of xDS, the RBAC rules and the certificates have a build of
+ * their own (enum build_scope), so that a failure in clusters, routes or
+ * listeners cannot delay a denial. Each build is divided into parts, such as
+ * one upstream. If a part fails, Envoy keeps its old resources for that part,
+ * and the other parts are updated.
  *
  * Threads  any
  * Source   docs/consul/connect.md 15
@@ -25,7 +27,8 @@
 
 /* clang-format off */
 
-/* Name, and type in version 3. Version 2 has the first four, and sends them in
+/* A row for each type of resource: its name, its message in schema.def, and its
+ * full name in version 3. Version 2 has the first four types, and sends them in
  * this order. FILTERS are configurations of filters that can change while a
  * listener stays as it is. */
 #define RESOURCES(X)                                                           \
@@ -36,7 +39,8 @@
 	X(SECRETS,   tls_Secret,                     "extensions.transport_sockets.tls.v3.Secret") \
 	X(FILTERS,   core_TypedExtensionConfig,      "config.core.v3.TypedExtensionConfig")
 
-/* Kind, its name in errors, method, request, reply. */
+/* A row for each kind of fact: its constant, its name in errors, the method
+ * that fetches it, and the types of request and reply. */
 #define FACTS(X)                                                               \
 	X(PROXY,       "the registration",       Agent_ServicesAfter,     agent_services_request,   agent_services) \
 	X(ROOTS,       "the CA's roots",         ConnectCA_Roots,         dc_specific_request,      indexed_ca_roots) \
@@ -69,13 +73,18 @@ enum fact_kind { FACTS(X) FACT_KIND_COUNT };
 
 #define XDS_V2_RESOURCE_COUNT (XDS_LISTENERS + 1)
 #define XDS_VERSION_BYTES     32 /* of a resource: a hash in hexadecimal */
-#define XDS_FALLBACK	      15 /* a field like `resources`, which no response has */
-/* The same for empty endpoints, which only an Envoy that has none is to get. */
+/* These two field numbers mark special resources in a build_result, and never
+ * appear in a response. A fallback is a reduced form of the resource before it,
+ * and is sent if Envoy rejects that one. */
+#define XDS_FALLBACK 15
+/* A stand-in is an empty list of endpoints. It is sent only to an Envoy that
+ * has no endpoints for that cluster yet. */
 #define XDS_STAND_IN 14
 
 enum xds_api { XDS_V2, XDS_V3 };
 
-/* What a build makes. Version 2 has only the first. */
+/* The types of resources that a build makes. Version 2 has only the first
+ * scope. */
 enum build_scope {
 	SCOPE_TRAFFIC,	/* clusters, endpoints, routes and listeners */
 	SCOPE_SECURITY, /* secrets, and the filters with the rules */
@@ -106,7 +115,7 @@ struct build_fact {
 	bool is_used;	 /* set by the build */
 };
 
-/* All is lent. */
+/* The input of a build. The caller lends all texts and facts. */
 struct build_input {
 	struct slice proxy_id;
 	struct slice token;
@@ -116,15 +125,18 @@ struct build_input {
 	struct slice agent_address, agent_wan_address;
 	enum xds_api api;
 	enum build_scope scope;
-	uint32_t
-	    rules_salt; /* unless 0, it makes the rules look new to Envoy */
+	/* Unless it is 0, this number becomes part of the RBAC rules, so that
+	 * they differ from those that Envoy has from an earlier stream. */
+	uint32_t rules_salt;
 	struct build_fact *facts; /* the build sorts them */
 	size_t fact_count;
-	bool allows_by_default;	 /* a source that no intention covers */
-	unsigned rejected_types; /* a bit for each that has a rejection */
+	bool allows_by_default; /* a source that no intention covers */
+	/* A bit for each type of which Envoy has rejected a resource. The build
+	 * adds fallbacks to these types. */
+	unsigned rejected_types;
 };
 
-/* From the best to the worst. */
+/* The outcomes of a build, from the best to the worst. */
 enum build_outcome {
 	BUILD_WHOLE,
 	BUILD_PARTIAL, /* usable, but lacks parts whose facts have not come */

@@ -1,5 +1,5 @@
 /*
- * Parts of clusters and of their endpoints.
+ * Writes the parts of clusters and endpoints that all kinds of proxies share.
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */

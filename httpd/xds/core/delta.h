@@ -2,19 +2,23 @@
  * The incremental protocol of xDS: knows which resources an Envoy has, and
  * sends only those that differ from the last build.
  *
- * Order   a resource is sent before any that refers to it. Listeners and routes
+ * Order   A resource is sent before any that refers to it. Listeners and routes
  *         wait until Envoy has acknowledged the clusters, which it does when
- *         they can take traffic. A cluster is removed last
- * Parts   what a build could not make is neither changed nor removed
- * Resume  an Envoy that brings clusters from an earlier stream gets only
- *         secrets and filters until a build is whole
- * Faults  the resources of a rejected response are sent again singly. If one is
- *         rejected alone, its fallbacks (build.h) follow in their order. It is
- *         tried again after each change, since the cause may lie elsewhere
- * Rules   Envoy acknowledges a filter that it has just rejected. So filters go
- *         singly from the start, and never twice without a fallback between.
- *         For rules from an earlier stream that is not known: see has_old_rules
- * Limits  XDS_NAMES_BYTES_MAX for the names that one Envoy asks for
+ *         they can take traffic. A cluster is removed last.
+ * Parts   If a part of a build has failed, its resources are neither changed
+ *         nor removed.
+ * Resume  An Envoy that has clusters from an earlier stream gets only secrets
+ *         and filters until a build is whole, so that a partial build does not
+ *         replace a working configuration.
+ * Faults  If Envoy rejects a response, its resources are sent again one at a
+ *         time, to find the faulty one. For that one, its fallbacks (build.h)
+ *         are tried in their order. It is sent again after each change, since
+ *         the cause may lie in another resource.
+ * Rules   If Envoy gets a filter again that it has just rejected, it
+ *         acknowledges it without using it. So filters are always sent one at a
+ *         time, and a rejected one is repeated only after a fallback. See
+ *         has_old_rules for filters from an earlier stream.
+ * Limits  XDS_NAMES_BYTES_MAX limits the names that one Envoy asks for.
  * Source  "Incremental xDS" in the documentation of Envoy
  * Tests   tests/httpd/delta_test.c
  */
@@ -24,20 +28,33 @@
 #include "common/base/idmap.h"
 #include "messages.h"
 
+/* The state of one type of resource on a stream. Each response has the next
+ * nonce of the stream, and Envoy repeats that in its answer. */
 struct delta_type {
 	struct buf resources; /* of the last build */
 	struct idmap held;    /* what Envoy has or has asked for, by name */
 	struct buf removals;  /* in responses that Envoy has not answered */
-	uint64_t awaited;     /* the last nonce, or 0 if it is answered */
-	uint64_t answered;    /* the last nonce that is */
-	uint64_t last_batch;  /* the last nonce that was sent without care */
-	uint64_t epoch;	 /* rises when a rejection may have lost its cause */
-	size_t rejected; /* resources whose rejection stands */
+	/* The nonce of the last response, or 0 if Envoy has answered it. */
+	uint64_t awaited;
+	/* The nonce of the last response that Envoy has answered. */
+	uint64_t answered;
+	/* The nonce of the last response that was sent while is_careful was
+	 * false. A rejection of such a response does not tell which resource is
+	 * faulty. */
+	uint64_t last_batch;
+	/* Rises with each change that may have removed the cause of a
+	 * rejection. Rejected resources are then tried again. */
+	uint64_t epoch;
+	/* The number of resources that Envoy has rejected, and not accepted
+	 * since. */
+	size_t rejected;
 	bool is_requested;
 	bool is_answered; /* at least once */
 	bool is_due;	  /* Envoy may lack something */
 	bool has_surplus; /* Envoy has something that is to be removed */
-	bool is_careful;  /* a response has one resource, or only removals */
+	/* Each response has one resource, or only removals, so that a rejection
+	 * tells which resource is faulty. */
+	bool is_careful;
 };
 
 struct delta {
@@ -47,10 +64,11 @@ struct delta {
 	size_t bytes;	 /* of all that is held */
 	bool is_resumed; /* Envoy has clusters from an earlier stream */
 	bool was_built;	 /* SCOPE_TRAFFIC has had a build */
-	bool was_whole;	 /* any such build so far */
-	/* Envoy names filters from an earlier stream. It does so even for one
-	 * that it has rejected, so only other content shows whether it has
-	 * them. */
+	/* Some build of SCOPE_TRAFFIC has been whole. */
+	bool was_whole;
+	/* Envoy has said that it has filters from an earlier stream. It says so
+	 * even of a filter that it has rejected. So the rules are sent with a
+	 * salt (build.h), which makes Envoy judge them anew. */
 	bool has_old_rules;
 	bool keeps_clusters; /* these two are from the last build */
 	struct buf kept_listeners;
@@ -65,10 +83,13 @@ MUST_CHECK enum err delta_request_read(
  * lack are ignored, and so is a rejection that says nothing new. */
 MUST_CHECK enum err delta_request(
     struct delta *, struct slice message, struct discovery_request *);
-/* Take over the resources of a build, and leave others in their place. */
+/* Take the resources of a build that has not failed. Those that have changed
+ * are swapped with the old ones, which the caller frees with the result. */
 void delta_update(struct delta *, struct build_result *);
-void delta_retry(struct delta *); /* all that is rejected */
-/* Append a text and a NUL for each rejection. Returns the rejected_types. */
+/* Send all rejected resources again. */
+void delta_retry(struct delta *);
+/* Append a text and a NUL for each rejected resource. Returns a bit for each
+ * type that has one, as in `rejected_types` of build.h. */
 unsigned delta_rejections(struct delta *, struct buf *out);
 /* Returns 0 if Envoy has answered the newest rules. Otherwise returns a number
  * that changes with each of its answers. */

@@ -1,5 +1,6 @@
 /*
- * An ingress gateway: ports on which outsiders reach services of the mesh.
+ * Builds the configuration of an ingress gateway, on whose ports clients
+ * outside the mesh reach its services.
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/envoy/gateways_test.py
  */

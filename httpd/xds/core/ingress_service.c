@@ -1,5 +1,5 @@
 /*
- * What an ingress-gateway entry says about one of its services.
+ * Reads the settings that an ingress-gateway entry has for one of its services.
  *
  * Tests  tests/envoy/routes_test.py, tests/fuzz/xds_fuzz.c
  */

@@ -1,8 +1,10 @@
 /*
- * Keeps the failure of one part of a configuration from the other parts.
+ * Keeps the failure of one part of a configuration, such as an upstream, from
+ * affecting the other parts.
  *
- * Each part has an arena of its own. So one that passes XDS_BUILD_BYTES_MAX
- * leaves that room to the next.
+ * Each part allocates from an arena of its own, which is freed if the part
+ * fails. So a part that exceeds XDS_BUILD_BYTES_MAX does not make the later
+ * parts exceed it too.
  *
  * Tests  tests/httpd/forms_test.c, tests/envoy/isolation_test.py
  */

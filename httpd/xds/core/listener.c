@@ -1,5 +1,5 @@
 /*
- * Parts of listeners.
+ * Writes the parts of listeners that all kinds of proxies share.
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */

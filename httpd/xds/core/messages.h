@@ -1,5 +1,6 @@
 /*
- * Reads Envoy's requests, and writes the responses around our results.
+ * Reads Envoy's requests, and wraps the results of builds and of authorization
+ * in responses.
  *
  * Memory  texts point into the request
  * Source  discovery.proto and external_auth.proto of Envoy's API, version 2
@@ -15,7 +16,9 @@ struct discovery_request {
 	struct slice proxy_id; /* only the first request must have it */
 	bool has_safe_regex;   /* likewise */
 	uint64_t names_hash;   /* of the wanted resources, in any order */
-	bool has_resources; /* from an earlier stream; only version 3 says so */
+	/* Envoy has resources from an earlier stream. Only version 3 tells
+	 * that. */
+	bool has_resources;
 	bool is_rejection;  /* of our last response */
 	struct slice error; /* Envoy's reason */
 };

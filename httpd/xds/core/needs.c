@@ -1,5 +1,6 @@
 /*
- * What a build needs and lacks: its facts, warnings and outcome.
+ * Looks up the facts of a build, notes those that are missing, and records its
+ * warnings and its outcome.
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */

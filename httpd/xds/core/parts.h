@@ -1,4 +1,5 @@
-/* What the files behind build.h share. */
+/* The state of a build, and the functions that its files share. Callers outside
+ * this folder need only build.h. */
 #ifndef HTTPD_XDS_PARTS_H
 #define HTTPD_XDS_PARTS_H
 
@@ -16,13 +17,16 @@ struct build {
 	struct build_result *result;
 	struct arena arena; /* of decoded facts, and names */
 	struct buf arenas;  /* struct arena: those of finished parts */
-	size_t other_bytes; /* in these, and in those of the enclosing parts */
+	/* The size of those arenas and of the arenas of the enclosing parts. It
+	 * counts against XDS_BUILD_BYTES_MAX. */
+	size_t other_bytes;
 	struct arena trees; /* of the one resource that is being made */
 	struct buf scratch;
-	struct buf forms;   /* of that resource: the first, and its fallbacks */
-	bool is_unfit;	    /* that resource is left out */
-	bool is_stand_in;   /* that resource goes as XDS_STAND_IN */
-	struct buf missing; /* struct slice */
+	/* The encoded resource that is being made, and then its fallbacks. */
+	struct buf forms;
+	bool is_unfit;	     /* that resource is left out */
+	bool is_stand_in;    /* that resource goes as XDS_STAND_IN */
+	struct buf missing;  /* struct slice */
 	struct idmap claims; /* its nodes are in the arena of the result */
 	struct buf emitted[XDS_RESOURCE_COUNT]; /* struct pair: name, bytes */
 	const struct agent_service *service;	/* the proxy or gateway */
@@ -64,42 +68,50 @@ duration_for_envoy(struct duration d)
 
 /* --- needs.c --- */
 
-/* For arrays of structs that begin with a struct slice. */
+/* Sort and search an array of structs whose first member, a struct slice, is
+ * the key. */
 void keys_sort(void *items, size_t count, size_t size);
 void *keys_find(void *items, size_t count, size_t size, struct slice key);
 
-/* Return a fact's reply, or NULL. Without a needed fact, nothing is sent. Both
- * put the token into the request, and our datacenter if it has none. `subject`
- * is for errors. */
+/* Return a fact's reply, or NULL if it is missing or has failed. After a NULL
+ * from build_need(), the current part cannot be sent; after one from
+ * build_want(), it is sent without what depends on the fact. Both put the token
+ * into the request, and our datacenter if it has none. `subject` names the fact
+ * in errors. */
 void *build_need(
     struct build *, enum fact_kind, struct slice subject, void *request);
 void *build_want(
     struct build *, enum fact_kind, struct slice subject, void *request);
-/* Follow a fact without waiting for it, so that others find it at hand. Returns
- * NULL if it has not come. */
+/* Have a fact watched without waiting for it, so that it is cached when others
+ * need it. Returns NULL if it has not come. */
 void *build_keep(
     struct build *, enum fact_kind, struct slice subject, void *request);
-/* Only the worst outcome counts, with its first reason. */
+/* Set the outcome of the build, unless it is already as bad. Only outcomes
+ * after BUILD_BLOCKED have a reason. */
 void build_worsen(struct build *, enum build_outcome, struct slice why);
-/* Say what is left out or ignored, and why. The text is logged, and is the
- * condition proxy-omits; `why` shows it for the services that it names. */
+/* Report a setting or resource that is left out or ignored. The text is logged,
+ * and raises the condition proxy-omits; `proconsul why` shows it for the
+ * services that it names. */
 void build_warn(struct build *, struct slice text);
-/* Only log: it may pass by itself, or nothing is left out. */
+/* Log a text without raising a condition. This is for trouble that may end by
+ * itself, or that leaves nothing out. */
 void build_remark(struct build *, struct slice text);
 void build_refuse(struct build *, struct slice why);
-/* Say what Envoy does not get, although it needs it. The text is logged, and is
- * a fault. */
+/* Report something that Envoy needs but does not get. The text is logged, and
+ * is reported as a fault of the proxy. */
 void build_report(struct build *, struct slice text);
-/* Returns false if the build has failed, or fails now for its size. Loops that
- * multiply their input ask this. */
+/* Returns false if the build has failed, and fails it if it has become too
+ * large. Loops whose output can be much larger than their input call this. */
 bool build_may_grow(struct build *);
-/* Returns true only the first time for a key: Envoy takes some things once. */
+/* Returns true only the first time that it is called with a key. Envoy rejects
+ * some duplicates, such as the domains of a route table. */
 bool build_claim(struct build *, struct slice key);
 /* Returns the name that listener_new() gives. */
 struct slice build_listener_name(
     struct build *, struct slice name, struct service_address);
-/* Returns a resource's name, changed if it is a URI or a wildcard to Envoy, or
- * is LOCAL_ROUTES. */
+/* Returns a name that is safe for a resource. In version 3 it gets a "~" in
+ * front if Envoy would take it for a URI or a wildcard, or if it is
+ * LOCAL_ROUTES. */
 struct slice build_name(struct build *, struct slice);
 
 /* --- isolation.c --- */
@@ -112,10 +124,10 @@ struct part {
 	size_t emitted[XDS_RESOURCE_COUNT];
 };
 
-/* In version 3, what goes wrong between these two calls harms only that part.
- * If it has failed or must wait, part_end() drops what it has emitted and what
- * it has allocated, and returns false. `subject` must be older than the part.
- */
+/* Begin and end a part of a build. In version 3, a failure between the two
+ * calls affects only that part: if it has failed or must wait, part_end() drops
+ * what it has emitted and allocated, and returns false. `subject` names the
+ * part in errors, and must be allocated before part_begin(). */
 struct part part_begin(struct build *);
 bool part_end(struct build *, const struct part *, struct slice subject);
 /* Let Envoy keep the listener of a part that has failed. An empty name keeps
@@ -127,8 +139,9 @@ void parts_deinit(struct build *);
 
 /* Add a resource to the result, and free all trees. */
 void build_emit(struct build *, enum xds_resource, struct tree *);
-/* If Envoy rejects a resource of this type, keep the tree as it is now and
- * return true. The caller then reduces the tree to a fallback, and emits it. */
+/* If Envoy has rejected a resource of this type, encode the tree as it is now
+ * and return true. The caller then reduces the tree to a fallback, and emits
+ * it. Otherwise do nothing, and return false. */
 bool build_offer(struct build *, enum xds_resource, const struct tree *);
 /* Returns the resource that a user has written as JSON in this setting. NULL if
  * there is none, or if it is refused. In version 3 it has a name. */
@@ -149,12 +162,13 @@ bool setting_flag(struct build *, const struct json *);
 struct duration setting_ms(
     struct build *, const struct json *, int64_t fallback);
 struct duration setting_duration(struct build *, const struct json *);
-/* Returns -1 if the key is missing, or the proxy has version 2. That gets a
- * warning. */
+/* Read a number that only version 3 supports. Returns -1 if the key is missing,
+ * and also, after a warning, if the proxy speaks version 2. */
 int64_t setting_newer_number(struct build *, const struct json *, int64_t most);
-/* Returns the setting, or NULL after a warning if the proxy has version 2. */
+/* Returns a setting that only version 3 supports, or NULL after a warning if
+ * the proxy speaks version 2. */
 const struct json *setting_newer(struct build *, const struct json *);
-/* Warn of the proxy's settings that no Envoy gets from us. */
+/* Warn of each setting of the proxy that is not supported in any version. */
 void settings_warn(struct build *);
 
 /* --- cluster.c --- */
@@ -185,8 +199,9 @@ void address_put(struct tree *, struct service_address);
 struct tree *endpoints_put(struct build *, struct tree *, struct instances,
     const struct instances *behind);
 void endpoints_emit(struct build *, struct slice cluster, struct instances);
-/* For a cluster whose instances are not known. Envoy would wait 15 s for them,
- * and hold back all other clusters meanwhile. */
+/* Emit an empty list of endpoints for a cluster whose instances are not known.
+ * Otherwise Envoy would wait 15 s for them, and hold back all other clusters
+ * meanwhile. */
 void endpoints_emit_stand_in(struct build *, struct slice cluster);
 struct tree *cluster_new(
     struct build *, struct slice name, struct duration connect_timeout);
@@ -197,11 +212,12 @@ void cluster_put_http2(struct build *, struct tree *);
 /* Apply `limits` and `passive_health_check` of an upstream's settings. */
 void cluster_put_limits(struct build *, struct tree *, const struct json *);
 
-/* --- balancer.c: NULL and wrong balancers put nothing, nor does version 2. */
+/* --- balancer.c: these add nothing in version 2, or if the balancer is NULL or
+ * invalid. --- */
 
 void balancer_put(
     struct build *, struct tree *cluster, const struct balancer *);
-/* Say what is hashed: in the action of a route, and in a TCP proxy. */
+/* Add the hash policies to the action of a route, and to a TCP proxy. */
 void balancer_put_hashes(
     struct build *, struct tree *, const struct balancer *);
 void balancer_put_source(
@@ -212,8 +228,9 @@ void balancer_put_source(
 /* Fill in b->leaf. */
 void build_need_leaf(
     struct build *, struct slice service, struct slice_list dns_names);
-/* In version 3, leaves and roots are resources of their own. So new ones change
- * no cluster and drain no listener. */
+/* Emit a leaf certificate, or the roots, as a secret. In version 3 they are
+ * resources of their own, so that renewing them changes no cluster and drains
+ * no listener. */
 void leaf_emit(struct build *, struct slice service,
     struct slice_list dns_names, bool is_needed);
 void roots_emit(struct build *);
@@ -263,8 +280,9 @@ struct tree *extension_begin(struct build *, struct tree *, enum extension);
 /* The same for one that needs no settings. */
 void extension_put(struct build *, struct tree *, enum extension);
 struct slice extension_url(enum extension); /* of its configuration */
-/* Add the type to each of these extensions that a user has only named, as
- * Consul's manual does. Envoy finds an extension only by its type. */
+/* Add the type to each of these extensions for which a user has given only the
+ * name, as the examples in Consul's manual do. Envoy finds an extension only by
+ * its type. */
 void extensions_complete(struct build *, struct tree *);
 /* Let a ConfigSource point to the agent. */
 void source_put_agent(struct build *, struct tree *);

@@ -22,7 +22,9 @@ struct rbac {
 	bool allows_by_default;
 	uint32_t salt; /* unless 0, it is a part of the policy's name */
 	bool is_http;  /* without it, an intention with Permissions denies */
-	bool denies_patterns; /* each source whose Permissions have one */
+	/* Deny each source whose Permissions have a regular expression. This
+	 * makes the fallback for rules that Envoy has rejected. */
+	bool denies_patterns;
 	/* Result: a source that is denied because Envoy could not read one of
 	 * its Permissions, or NULL. */
 	const struct intention *unreadable;

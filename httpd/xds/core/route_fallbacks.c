@@ -1,11 +1,13 @@
 /*
- * The fallbacks of a route table that several services share, as those on a
- * port of an ingress gateway do. Each lacks the routes of some services, so
- * that the others get their changes although Envoy rejects the whole table.
+ * Makes the fallbacks of a route table that several services share, as those on
+ * a port of an ingress gateway do. Each fallback omits the routes of some
+ * services, so that the others get their changes although Envoy rejects the
+ * whole table.
  *
- * Envoy takes the first fallback that it can, so they lack ever more: any one
- * service, then two of those with patterns, then all with patterns. Patterns
- * are what we cannot check as Envoy does.
+ * Envoy gets the first fallback that it accepts, so they omit more and more:
+ * any one service, then any two services whose routes have regular expressions,
+ * then all of those. Regular expressions are suspected because we cannot check
+ * them exactly as Envoy does.
  *
  * Tests  tests/httpd/forms_test.c, tests/envoy/rejects_test.py
  */

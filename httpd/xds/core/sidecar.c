@@ -1,5 +1,6 @@
 /*
- * A sidecar: the traffic that comes in to its service, and its upstreams.
+ * Builds the configuration of a sidecar: the listeners and clusters for traffic
+ * to its service, and those of its upstreams.
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */

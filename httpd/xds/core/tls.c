@@ -1,5 +1,6 @@
 /*
- * TLS of clusters and filter chains.
+ * Writes the TLS settings of clusters and filter chains, and the secrets that
+ * they refer to.
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/envoy/traffic_test.py
  */

@@ -1,6 +1,7 @@
 /*
- * A message of Envoy's API while it is being made, in the form that it has in
- * JSON. So parts that a user has written and our own are edited alike.
+ * Builds a message of Envoy's API as a tree, in the form that the message has
+ * in JSON. The same functions can therefore edit our own resources and those
+ * that users write as JSON. encode.h turns a tree into Protocol Buffers.
  *
  * Paths   "address.socket_address.port_value" names a member of a member.
  *         Missing ones are made, and "" is the tree itself. "filters[]" appends
@@ -32,8 +33,8 @@ struct tree *tree_find(const struct tree *, struct slice field);
 /* Returns the object at this path. tree_clear() also empties it. */
 struct tree *tree_at(struct tree *, const char *path);
 struct tree *tree_clear(struct tree *, const char *path);
-/* Returns the member with this key, which may have dots; it is made if need be.
- */
+/* Returns the member with this key, and adds it if it is missing. Unlike a
+ * path, the key may contain dots. */
 struct tree *tree_member(struct tree *, struct slice key);
 /* Returns a new first element of the list at this path. */
 struct tree *tree_prepend(struct tree *, const char *path);
