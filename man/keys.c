@@ -17,8 +17,7 @@ struct doc {
 
 /* clang-format off */
 #define KEY(kind, type, member, path, initial, range, reload, daemons, text) { path, text },
-#define STANZA(type, member, rows) rows
-static const struct doc key_docs[] = { CONFIG_KEYS(KEY, STANZA) { NULL, NULL } };
+static const struct doc key_docs[] = { CONFIG_EVERY_KEY(KEY) { NULL, NULL } };
 #define X(path, text) { path, text },
 static const struct doc service_docs[] = { CONFIG_SERVICE_DOCS(X) { NULL, NULL } };
 #define FIELD_DOC(F, kind, member, name, key, limit, flags, text) { key, text },

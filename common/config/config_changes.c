@@ -21,8 +21,7 @@
 
 #define KEY(kind, type, member, path, initial, range, reload, daemons, text) \
 	{ path, CONFIG_##reload, daemons },
-#define STANZA(type, member, rows) rows
-static const struct config_doc docs[] = { CONFIG_KEYS(KEY, STANZA) };
+static const struct config_doc docs[] = { CONFIG_EVERY_KEY(KEY) };
 
 #define DOC_COUNT COUNT_OF(docs)
 

@@ -161,7 +161,6 @@ word_check(struct pass *p, const char *words, const char *error)
 #define ONE_OF(words, error)        word_check(&pass, words, error);
 
 #define KEY(kind, type, member, path_, initial, range, ...) pass.path = path_; range
-#define STANZA(type, member, rows) rows
 /* clang-format on */
 
 static enum err
@@ -169,7 +168,7 @@ pass_run(struct check *c, const char *only_path, bool checks_most)
 {
 	struct pass pass = { c, only_path, checks_most, ERR_OK };
 
-	CONFIG_KEYS(KEY, STANZA)
+	CONFIG_EVERY_KEY(KEY)
 	return (pass.err);
 }
 

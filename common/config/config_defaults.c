@@ -15,18 +15,17 @@
 #include "config_tree.h"
 
 #define KEY(kind, type, member, path, initial, ...) initial "\0"
-#define STANZA(type, member, rows)		    rows
 #define NO_DEFAULT
 
 #define DEFAULT(value) #value
 #define DEV(value)
-static const char usual_column[] = CONFIG_KEYS(KEY, STANZA);
+static const char usual_column[] = CONFIG_EVERY_KEY(KEY);
 #undef DEFAULT
 #undef DEV
 
 #define DEFAULT(value)
 #define DEV(value) #value
-static const char dev_column[] = CONFIG_KEYS(KEY, STANZA);
+static const char dev_column[] = CONFIG_EVERY_KEY(KEY);
 
 static struct json *
 value_parse(const char *text, struct arena *arena)
