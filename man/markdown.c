@@ -108,7 +108,7 @@ inert_print(const struct key *key, const char *prefix)
 static bool
 is_shared(const struct flag *flag)
 {
-	const struct flag *f = spec_of(SHARING_COMMAND)->flags;
+	const struct flag *f = command_flags(spec_of(SHARING_COMMAND));
 
 	for (; f->name != NULL; f++)
 		if (f->is_common && strcmp(f->help, flag->help) == 0)
@@ -157,7 +157,8 @@ has_shared(const struct flag *table, const char *name)
 static void
 shared_print(const struct flag *table)
 {
-	const struct flag *all = spec_of(SHARING_COMMAND)->flags, *f = NULL;
+	const struct flag *all = command_flags(spec_of(SHARING_COMMAND)),
+			  *f = NULL;
 	const char *before = ", without";
 
 	if (!has_shared(table, "http-addr"))
@@ -180,8 +181,8 @@ command_print(const char *name, const char *synopsis UNUSED)
 	printf("### %s\n\n    proconsul %s\n\n", name, spec->usage);
 	plain_print(spec->about);
 	puts("\n");
-	flags_print(spec->flags, false);
-	shared_print(spec->flags);
+	flags_print(command_flags(spec), false);
+	shared_print(command_flags(spec));
 }
 
 static void
@@ -197,7 +198,7 @@ synopsis_print(const char *name, const char *synopsis)
 static void
 commands_each(void (*print)(const char *name, const char *synopsis))
 {
-#define X(name, run, synopsis) print(name, synopsis);
+#define X(name, spec, synopsis) print(name, synopsis);
 	COMMANDS(X)
 #undef X
 }
@@ -221,7 +222,7 @@ line_print(const char *line)
 	else if (strcmp(line, "@commands") == 0)
 		commands_each(command_print);
 	else if (strcmp(line, "@common") == 0)
-		flags_print(spec_of(SHARING_COMMAND)->flags, true);
+		flags_print(command_flags(spec_of(SHARING_COMMAND)), true);
 	else if (strcmp(line, "@inert") == 0) {
 		puts("| key | type | remark |\n| --- | --- | --- |");
 		keys_each(KEYS_AGENT, inert_print, "");

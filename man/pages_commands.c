@@ -26,7 +26,6 @@ const struct command_spec *
 spec_of(const char *name)
 {
 	char text[SPEC_BYTES_MAX], *words[WORDS_MAX], *rest = text;
-	const struct command_spec *spec;
 	const struct command *c;
 	int count = 0, used = 0;
 
@@ -34,11 +33,9 @@ spec_of(const char *name)
 	while (count < WORDS_MAX && rest != NULL)
 		words[count++] = strsep(&rest, " ");
 	c = command_find(count, words, &used);
-	if (c == NULL || c->run == NULL || used != count)
+	if (c == NULL || c->spec == NULL || used != count)
 		mistake("no such command", name);
-	if ((spec = command_spec_of(c)) == NULL)
-		mistake("has no table", name);
-	return (spec);
+	return (c->spec);
 }
 
 static void
@@ -77,7 +74,7 @@ synopsis_print(const char *name)
 	const struct flag *f = NULL;
 
 	printf(".Nm proconsul %s\n", name);
-	while ((f = flag_after(spec->flags, f)) != NULL) {
+	while ((f = flag_after(command_flags(spec), f)) != NULL) {
 		if (f->is_common)
 			continue;
 		fputs(".Op ", stdout);
@@ -134,14 +131,14 @@ command_print(const char *name)
 
 	printf(".Ss %s\n", name);
 	text_print(spec->about);
-	flags_print(spec->flags, false);
+	flags_print(command_flags(spec), false);
 }
 
 static void
 list_print(void)
 {
 	puts(".Bl -tag -width Ds");
-#define X(name, run, synopsis)       \
+#define X(name, spec, synopsis)      \
 	printf(".It Ic %s\n", name); \
 	text_print(synopsis ".");
 	COMMANDS(X)
@@ -164,9 +161,9 @@ mark_print(char *mark)
 	else if (name != NULL && strcmp(mark, "command") == 0)
 		command_print(name);
 	else if (name != NULL && strcmp(mark, "common") == 0)
-		flags_print(spec_of(name)->flags, true);
+		flags_print(command_flags(spec_of(name)), true);
 	else if (name != NULL && strcmp(mark, "flags") == 0)
-		flags_print(spec_of(name)->flags, false);
+		flags_print(command_flags(spec_of(name)), false);
 	else
 		mistake("no such mark", mark);
 }

@@ -18,7 +18,7 @@
 #include "common/codec/newer.h"
 #include "common/config/cloud_line.h"
 #include "common/daemon/inherited.h"
-#include "proconsul/lib/commands.h"
+#include "proconsul/lib/command.h"
 #include "proconsul/why/core/facts.h"
 
 #define EXIT_NO_COMMAND 127
@@ -52,7 +52,7 @@ static int
 help_run(const struct command *c)
 {
 	char help[] = "-h", *only_help[] = { help, NULL };
-	int status = c->run(1, only_help);
+	int status = command_main(c->spec, 1, only_help);
 
 	if (command_after(c->name, NULL) != NULL) {
 		puts("\nSubcommands:");
@@ -86,7 +86,7 @@ unknown_tell(const char *parent, const char *word)
 static int
 command_run(const struct command *c, int argc, char **argv, bool wants_help)
 {
-	if (c->run == NULL) {
+	if (c->spec == NULL) {
 		print_group_usage(wants_help ? stdout : stderr, c);
 		if (!wants_help && argc > 0 && argv[0][0] != '-') {
 			fputc('\n', stderr);
@@ -96,7 +96,7 @@ command_run(const struct command *c, int argc, char **argv, bool wants_help)
 	}
 	if (wants_help)
 		return (help_run(c));
-	return (c->run(argc, argv));
+	return (command_main(c->spec, argc, argv));
 }
 
 /* The flags before the name of the command, and the position of the name. */

@@ -126,28 +126,28 @@ static const struct object_kind kind = {
     TEXT_FLAG("kubernetes-service-account-jwt", jwt,                           \
 	"Token of a service account that may review tokens.")
 
-OBJECT_COMMAND(acl_auth_method_create_run, &kind, object_create,
+OBJECT_COMMAND(acl_auth_method_create_spec, &kind, object_create,
     "acl auth-method create [options]",
     "Creates an auth method, which verifies the credentials of a login. Needs "
     "-name, -type, and either -config or the three -kubernetes flags.",
     METHOD_FLAGS, TEXT_FLAG("type", type, "Either jwt or kubernetes."))
 
-OBJECT_COMMAND(acl_auth_method_read_run, &kind, object_read,
+OBJECT_COMMAND(acl_auth_method_read_spec, &kind, object_read,
     "acl auth-method read [options]",
     "Prints the auth method given by -name, with its settings.",
     NAME_FLAG("auth method"), PRINT_FLAGS)
 
-OBJECT_COMMAND(acl_auth_method_update_run, &kind, object_update,
+OBJECT_COMMAND(acl_auth_method_update_spec, &kind, object_update,
     "acl auth-method update [options]",
     "Changes the auth method given by -name.",
     METHOD_FLAGS, NO_MERGE_FLAG)
 
-OBJECT_COMMAND(acl_auth_method_delete_run, &kind, object_delete,
+OBJECT_COMMAND(acl_auth_method_delete_spec, &kind, object_delete,
     "acl auth-method delete [options]",
     "Deletes the auth method given by -name, its binding rules and its tokens.",
     NAME_FLAG("auth method"))
 
-OBJECT_COMMAND(acl_auth_method_list_run, &kind, object_list,
+OBJECT_COMMAND(acl_auth_method_list_spec, &kind, object_list,
     "acl auth-method list [options]",
     "Lists all auth methods.",
     PRINT_FLAGS)

@@ -64,28 +64,28 @@ static const struct object_kind kind = {
     TEXT_FLAG("bind-name", bind_name, "Name of what it gets. "                 \
 	"It may contain claims, like ${serviceaccount.name}.")
 
-OBJECT_COMMAND(acl_binding_rule_create_run, &kind, object_create,
+OBJECT_COMMAND(acl_binding_rule_create_spec, &kind, object_create,
     "acl binding-rule create [options]",
     "Creates a binding rule, which gives the token of a login an identity or "
     "a role. Needs -method and -bind-name.",
     METHOD_FLAG, RULE_FLAGS)
 
-OBJECT_COMMAND(acl_binding_rule_read_run, &kind, object_read,
+OBJECT_COMMAND(acl_binding_rule_read_spec, &kind, object_read,
     "acl binding-rule read [options]",
     "Prints the binding rule given by -id.",
     ID_FLAG("binding rule"), PRINT_FLAGS)
 
-OBJECT_COMMAND(acl_binding_rule_update_run, &kind, object_update,
+OBJECT_COMMAND(acl_binding_rule_update_spec, &kind, object_update,
     "acl binding-rule update [options]",
     "Changes the binding rule given by -id. Existing tokens keep their links.",
     ID_FLAG("binding rule"), RULE_FLAGS, NO_MERGE_FLAG)
 
-OBJECT_COMMAND(acl_binding_rule_delete_run, &kind, object_delete,
+OBJECT_COMMAND(acl_binding_rule_delete_spec, &kind, object_delete,
     "acl binding-rule delete [options]",
     "Deletes the binding rule given by -id.",
     ID_FLAG("binding rule"))
 
-OBJECT_COMMAND(acl_binding_rule_list_run, &kind, object_list,
+OBJECT_COMMAND(acl_binding_rule_list_spec, &kind, object_list,
     "acl binding-rule list [options]",
     "Lists all binding rules, or those of one auth method.",
     METHOD_FLAG, PRINT_FLAGS)

@@ -132,14 +132,14 @@ recover_work(struct run *run, const void *options)
 }
 
 /* clang-format off */
-ACL_COMMAND(acl_bootstrap_run, &token_kind, bootstrap_work,
+ACL_COMMAND(acl_bootstrap_spec, &token_kind, bootstrap_work,
     "acl bootstrap [options] [FILE]",
     "Creates the first token, which may do everything. This needs no token, "
     "and works once. Its secret is random, or the UUID in the file, where - is "
     "standard input.",
     FORMAT_FLAG)
 
-ACL_COMMAND(acl_recover_run, &token_kind, recover_work,
+ACL_COMMAND(acl_recover_spec, &token_kind, recover_work,
     "acl recover [options]",
     "Creates a management token in place of a lost one, without a restart. Run "
     "it as root on the leader of the primary datacenter. The lost token stays "

@@ -112,7 +112,7 @@ explain_work(struct run *run, const void *options)
 }
 
 /* clang-format off */
-ACL_COMMAND(acl_explain_run, NULL, explain_work,
+ACL_COMMAND(acl_explain_spec, NULL, explain_work,
     "acl explain [options] TOKEN [RESOURCE] [NAME] [ACCESS]",
     "Says whether a token has a right, such as \"service web write\" or "
     "\"operator read\", and names the rule, policy and role that decide. Exits "

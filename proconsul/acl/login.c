@@ -73,7 +73,7 @@ logout_work(struct run *run, const void *options)
 }
 
 /* clang-format off */
-OBJECT_COMMAND(login_run, NULL, login_work,
+OBJECT_COMMAND(login_spec, NULL, login_work,
     "login [options]",
     "Trades a credential for a new token. Needs -method, -bearer-token-file "
     "and -token-sink-file.",
@@ -85,7 +85,7 @@ OBJECT_COMMAND(login_run, NULL, login_work,
     ACL_FLAG(PAIRS, "meta", meta, "value",
 	"KEY=VALUE to note in the token's description. May be repeated."))
 
-ACL_COMMAND(logout_run, NULL, logout_work,
+ACL_COMMAND(logout_spec, NULL, logout_work,
     "logout [options]",
     "Deletes your own token, which must come from a login.")
 /* clang-format on */

@@ -3,6 +3,15 @@
 
 #include "proconsul/lib/files.h"
 
+struct acl_options *
+acl_options_new(const struct object_kind *kind)
+{
+	struct acl_options *o = xmalloc(sizeof(*o));
+
+	*o = (struct acl_options){ .kind = kind };
+	return (o);
+}
+
 const char *
 option_given(const char *text)
 {

@@ -1,4 +1,10 @@
-/* The flags of the ACL commands, and a short way to define such a command. */
+/*
+ * The flags of the ACL commands, and a short way to define such a command.
+ *
+ * The same functions serve tokens, policies, roles and the other objects. So
+ * these commands share one struct of options, which is written out here instead
+ * of being made from rows as proconsul/lib/options.h does for other commands.
+ */
 #ifndef PROCONSUL_OPTIONS_H
 #define PROCONSUL_OPTIONS_H
 
@@ -15,7 +21,7 @@ struct link_flags {
 	struct flag_list services, nodes;
 };
 
-/* Texts are NULL if their flag was not given. */
+/* Texts are NULL if their flag was not given. `client` must come first. */
 struct acl_options {
 	struct client_options client;
 	const struct object_kind *kind;
@@ -84,25 +90,28 @@ struct acl_options {
 #define TEMPLATED_UPDATE_FLAGS TEMPLATED_FLAGS("append-", added, "Add"),       \
 	TEMPLATED_FLAGS("replace-", replacing, "Have only"), VARIABLE_FLAG
 
-/* Define a function of commands.h. The command's own flags come last. */
-#define ACL_COMMAND(function, object_kind, work, usage, about, ...)            \
-	int                                                                    \
-	function(int argc, char **argv)                                        \
+/* Define the spec that commands.h names, with its table of flags. The command's
+ * own flags come last. */
+#define ACL_COMMAND(spec, object_kind, function, usage, about, ...)            \
+	static const struct flag *                                             \
+	spec##_options(void **options)                                         \
 	{                                                                      \
 		static const struct flag flags[] = {                           \
-			CLIENT_FLAGS(acl_options), SERVER_FLAGS(acl_options),  \
-			##__VA_ARGS__, FLAGS_END                               \
+			CLIENT_FLAGS, SERVER_FLAGS, ##__VA_ARGS__, FLAGS_END   \
 		};                                                             \
-		static const struct command_spec spec = {                      \
-			usage, about, flags, work                              \
-		};                                                             \
-		struct acl_options options = { .kind = (object_kind) };        \
                                                                                \
-		return (command_main(&spec, argc, argv, &options));            \
-	}
-#define OBJECT_COMMAND(...) ACL_COMMAND(__VA_ARGS__, NAMESPACE_FLAG(acl_options))
+		if (options != NULL)                                           \
+			*options = acl_options_new(object_kind);               \
+		return (flags);                                                \
+	}                                                                      \
+	const struct command_spec spec = {                                     \
+		usage, about, spec##_options, function                         \
+	};
+#define OBJECT_COMMAND(...) ACL_COMMAND(__VA_ARGS__, NAMESPACE_FLAG)
 /* clang-format on */
 
+/* Returns options in which no flag is given. The caller frees them. */
+struct acl_options *acl_options_new(const struct object_kind *);
 /* Returns NULL for an empty text: most flags then count as not given. */
 const char *option_given(const char *);
 /* Report a missing flag, the second with the usage. Both return 1. */

@@ -159,7 +159,7 @@ const struct object_kind policy_kind = {
     LIST_FLAG("valid-datacenter", datacenters,                                 \
 	"A datacenter in which the policy counts; all by default.")
 
-OBJECT_COMMAND(acl_policy_create_run, &policy_kind, object_create,
+OBJECT_COMMAND(acl_policy_create_spec, &policy_kind, object_create,
     "acl policy create [options]",
     "Creates a policy: a named set of rules. Needs -name.",
     POLICY_FLAGS,
@@ -167,27 +167,27 @@ OBJECT_COMMAND(acl_policy_create_run, &policy_kind, object_create,
 	"with this accessor, translated. Also takes @FILE and -."),
     BOOL_FLAG("token-secret", is_secret, "The value of -from-token is a secret."))
 
-OBJECT_COMMAND(acl_policy_read_run, &policy_kind, object_read,
+OBJECT_COMMAND(acl_policy_read_spec, &policy_kind, object_read,
     "acl policy read [options]",
     "Prints the policy given by -id or -name, with its rules.",
     ID_FLAG("policy"), NAME_FLAG("policy"), PRINT_FLAGS)
 
-OBJECT_COMMAND(acl_policy_update_run, &policy_kind, object_update,
+OBJECT_COMMAND(acl_policy_update_spec, &policy_kind, object_update,
     "acl policy update [options]",
     "Changes the policy given by -id or -name. With both, renames it.",
     ID_FLAG("policy"), POLICY_FLAGS, NO_MERGE_FLAG)
 
-OBJECT_COMMAND(acl_policy_delete_run, &policy_kind, object_delete,
+OBJECT_COMMAND(acl_policy_delete_spec, &policy_kind, object_delete,
     "acl policy delete [options]",
     "Deletes the policy given by -id or -name, even if it is in use.",
     ID_FLAG("policy"), NAME_FLAG("policy"))
 
-OBJECT_COMMAND(acl_policy_list_run, &policy_kind, object_list,
+OBJECT_COMMAND(acl_policy_list_spec, &policy_kind, object_list,
     "acl policy list [options]",
     "Lists all policies, without their rules.",
     PRINT_FLAGS)
 
-ACL_COMMAND(acl_translate_rules_run, NULL, translate_work,
+ACL_COMMAND(acl_translate_rules_spec, NULL, translate_work,
     "acl translate-rules [options] RULES",
     "Prints legacy rules in the current syntax. The argument is their text, "
     "@FILE, or - for standard input.",

@@ -63,29 +63,29 @@ const struct object_kind role_kind = {
 
 #define ROLE_FLAGS NAME_FLAG("role"), DESCRIPTION_FLAG, LINK_FLAGS, PRINT_FLAGS
 
-OBJECT_COMMAND(acl_role_create_run, &role_kind, object_create,
+OBJECT_COMMAND(acl_role_create_spec, &role_kind, object_create,
     "acl role create [options]",
     "Creates a role: a named set of policies and identities. Needs -name and "
     "at least one link.",
     ROLE_FLAGS, TEMPLATED_CREATE_FLAGS)
 
-OBJECT_COMMAND(acl_role_read_run, &role_kind, read_work,
+OBJECT_COMMAND(acl_role_read_spec, &role_kind, read_work,
     "acl role read [options]",
     "Prints the role given by -id or -name.",
     ID_FLAG("role"), NAME_FLAG("role"), PRINT_FLAGS)
 
-OBJECT_COMMAND(acl_role_update_run, &role_kind, object_update,
+OBJECT_COMMAND(acl_role_update_spec, &role_kind, object_update,
     "acl role update [options]",
     "Changes the role given by -id or -name. With both, renames it. Links are "
     "added to those it has.",
     ID_FLAG("role"), ROLE_FLAGS, TEMPLATED_UPDATE_FLAGS, NO_MERGE_FLAG)
 
-OBJECT_COMMAND(acl_role_delete_run, &role_kind, object_delete,
+OBJECT_COMMAND(acl_role_delete_spec, &role_kind, object_delete,
     "acl role delete [options]",
     "Deletes the role given by -id or -name, even if it is in use.",
     ID_FLAG("role"), NAME_FLAG("role"))
 
-OBJECT_COMMAND(acl_role_list_run, &role_kind, object_list,
+OBJECT_COMMAND(acl_role_list_spec, &role_kind, object_list,
     "acl role list [options]",
     "Lists all roles.",
     PRINT_FLAGS)

@@ -579,35 +579,10 @@ setup_work(struct run *run, const void *options)
 }
 
 /* clang-format off */
-#define AT(member) offsetof(struct setup_options, member)
-
-static const struct flag flags[] = {
-	CLIENT_FLAGS(setup_options),
-	{ "token-sink-file", FLAG_TEXT, AT(sink_file), "file",
-	    "File that gets the management token, and from which later runs "
-	    "take it; " SINK_FILE " by default." },
-	{ "node", FLAG_LIST, AT(nodes), "name",
-	    "Visit only this agent. NAME@ADDRESS also says where its API is. "
-	    "May be repeated." },
-	{ "agent-token-file", FLAG_TEXT, AT(agent_token_file), "file",
-	    "Give the agent of -http-addr the token that a run elsewhere has "
-	    "written for it, and report to the next run. Needs no other token. "
-	    "\"-\" is standard input." },
-	{ "finish", FLAG_BOOL, AT(finishes), NULL,
-	    "Take the last step even if some agents cannot be asked whether "
-	    "their default_policy is deny." },
-	{ "no-deny", FLAG_BOOL, AT(stays_open), NULL,
-	    "Stop before anything is denied." },
-	{ "force", FLAG_BOOL, AT(forces), NULL,
-	    "Deny even if some agents have no token or no record of what was "
-	    "used, or if there are other datacenters." },
-	{ "undo", FLAG_TEXT, AT(undo), "step",
-	    "Undo this step and those after it: agents, anonymous or deny." },
-	FLAGS_END,
-};
+OPTIONS_FLAGS(setup_options, SETUP_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
-static const struct command_spec spec = {
+const struct command_spec acl_setup_spec = {
 	.usage = "acl setup [options]",
 	.about =
 	    "Takes a running cluster to ACLs. It creates the management "
@@ -615,14 +590,6 @@ static const struct command_spec spec = {
 	    "without a token what they have used so far, and denies them "
 	    "the rest. If a step needs you, it says what to do and exits "
 	    "with 2. It is safe to run again.",
-	.flags = flags,
+	.options = setup_options,
 	.work = setup_work,
 };
-
-int
-acl_setup_run(int argc, char **argv)
-{
-	struct setup_options options = { .sink_file = SINK_FILE };
-
-	return (command_main(&spec, argc, argv, &options));
-}

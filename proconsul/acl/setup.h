@@ -21,14 +21,30 @@
 
 #define REPORT_WAITING "Waiting" /* a field, with the text "true" */
 
-struct setup_options {
-	struct client_options client;
-	struct flag_list nodes;
-	const char *sink_file;
-	const char *agent_token_file;
-	const char *undo;
-	bool stays_open, forces, finishes;
-};
+/* clang-format off */
+#define SETUP_OPTIONS(F)                                                       \
+	F(TEXT, sink_file, "token-sink-file", "file", SINK_FILE,               \
+	    "File that gets the management token, and from which later runs "  \
+	    "take it; " SINK_FILE " by default.")                              \
+	F(LIST, nodes, "node", "name", { 0 },                                  \
+	    "Visit only this agent. NAME@ADDRESS also says where its API "     \
+	    "is. May be repeated.")                                            \
+	F(TEXT, agent_token_file, "agent-token-file", "file", NULL,            \
+	    "Give the agent of -http-addr the token that a run elsewhere "     \
+	    "has written for it, and report to the next run. Needs no other "  \
+	    "token. \"-\" is standard input.")                                 \
+	F(BOOL, finishes, "finish", "", false,                                 \
+	    "Take the last step even if some agents cannot be asked whether "  \
+	    "their default_policy is deny.")                                   \
+	F(BOOL, stays_open, "no-deny", "", false,                              \
+	    "Stop before anything is denied.")                                 \
+	F(BOOL, forces, "force", "", false,                                    \
+	    "Deny even if some agents have no token or no record of what "     \
+	    "was used, or if there are other datacenters.")                    \
+	F(TEXT, undo, "undo", "step", NULL,                                    \
+	    "Undo this step and those after it: agents, anonymous or deny.")
+OPTIONS_STRUCT(setup_options, SETUP_OPTIONS);
+/* clang-format on */
 
 /* A member of this datacenter that has not left. */
 struct setup_agent {

@@ -185,17 +185,17 @@ static const struct object_kind kind = {
 	.label_width = 17,
 };
 
-OBJECT_COMMAND(acl_templated_list_run, &kind, list_work,
+OBJECT_COMMAND(acl_templated_list_spec, &kind, list_work,
     "acl templated-policy list [options]",
     "Lists the templates, which are built in.",
     FORMAT_FLAG)
 
-OBJECT_COMMAND(acl_templated_read_run, &kind, read_work,
+OBJECT_COMMAND(acl_templated_read_spec, &kind, read_work,
     "acl templated-policy read [options]",
     "Prints the template given by -name.",
     NAME_FLAG("template"), PRINT_FLAGS)
 
-OBJECT_COMMAND(acl_templated_preview_run, &policy_kind, preview_work,
+OBJECT_COMMAND(acl_templated_preview_spec, &policy_kind, preview_work,
     "acl templated-policy preview [options]",
     "Prints the policy that a template and its variable stand for.",
     TEXT_FLAG("name", added.name, "Name of the template."),

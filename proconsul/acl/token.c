@@ -227,7 +227,7 @@ const struct object_kind token_kind = {
     LIST_FLAG("role-id", links.role_ids, "Link the role with this ID."),       \
     LIST_FLAG("role-name", links.role_names, "Link the role with this name.")
 
-OBJECT_COMMAND(acl_token_create_run, &token_kind, object_create,
+OBJECT_COMMAND(acl_token_create_spec, &token_kind, object_create,
     "acl token create [options]",
     "Creates a token with at least one policy, role or identity, and prints "
     "it with its secret.",
@@ -239,12 +239,12 @@ OBJECT_COMMAND(acl_token_create_run, &token_kind, object_create,
 	"Lifetime of the token: at least 1m and, unless the servers set "
 	"consul_version, at most 24h. Unlimited by default."))
 
-OBJECT_COMMAND(acl_token_clone_run, &token_kind, clone_work,
+OBJECT_COMMAND(acl_token_clone_spec, &token_kind, clone_work,
     "acl token clone [options]",
     "Creates a token with the links and the expiry of the one given by -id.",
     ACCESSOR_FLAG, DESCRIPTION_FLAG, FORMAT_FLAG)
 
-OBJECT_COMMAND(acl_token_read_run, &token_kind, read_work,
+OBJECT_COMMAND(acl_token_read_spec, &token_kind, read_work,
     "acl token read [options]",
     "Prints the token given by -id. Its secret is shown only to those who may "
     "write ACLs.",
@@ -252,7 +252,7 @@ OBJECT_COMMAND(acl_token_read_run, &token_kind, read_work,
     BOOL_FLAG("expanded", is_expanded, "Print the rules of all its policies."),
     BOOL_FLAG("self", is_self, "Print your own token, which needs no right."))
 
-OBJECT_COMMAND(acl_token_update_run, &token_kind, object_update,
+OBJECT_COMMAND(acl_token_update_spec, &token_kind, object_update,
     "acl token update [options]",
     "Changes the token given by -id. It loses all its links, except those "
     "that are given again or kept by a -merge flag, and its templated "
@@ -276,17 +276,17 @@ OBJECT_COMMAND(acl_token_update_run, &token_kind, object_update,
     BOOL_FLAG("upgrade-legacy", upgrades,
 	"Replace the rules of a legacy token by the links given."))
 
-OBJECT_COMMAND(acl_token_delete_run, &token_kind, object_delete,
+OBJECT_COMMAND(acl_token_delete_spec, &token_kind, object_delete,
     "acl token delete [options]",
     "Deletes the token given by -id.",
     ACCESSOR_FLAG)
 
-OBJECT_COMMAND(acl_token_list_run, &token_kind, object_list,
+OBJECT_COMMAND(acl_token_list_spec, &token_kind, object_list,
     "acl token list [options]",
     "Lists all tokens, without their secrets unless " TODAY_VARIABLE " is 1.22.",
     PRINT_FLAGS)
 
-ACL_COMMAND(acl_set_agent_token_run, NULL, set_agent_work,
+ACL_COMMAND(acl_set_agent_token_spec, NULL, set_agent_work,
     "acl set-agent-token [options] TYPE TOKEN",
     "Gives the agent a token: its secret, @FILE, or - for standard input. The "
     "type is default (for requests without a token, and DNS), agent (for its "

@@ -20,35 +20,24 @@
 #define PROBERS_MAX   2 /* the second repeats checks after a crash */
 #define FINDERS_MAX   (2 * CLOUD_LINES_MAX) /* one a line, for LAN and WAN */
 
-struct audit_options {
-	const char *format;
-	const char *run_dir;
-	bool is_summary;
-	bool is_long;
-	bool is_quiet;
-	bool is_declared;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	{ "format", FLAG_TEXT, offsetof(struct audit_options, format),
-	    "string", "How to print it: pretty or json.", "\"pretty\"", false },
-	{ "run-dir", FLAG_TEXT, offsetof(struct audit_options, run_dir),
-	    "directory", "Only the suite with this run directory. Without it "
-	    "every suite that runs here.", NULL, false },
-	{ "summary", FLAG_BOOL, offsetof(struct audit_options, is_summary), "",
-	    "One screen: a row for each daemon, then the differences. The "
-	    "default on a terminal.", NULL, false },
-	{ "long", FLAG_BOOL, offsetof(struct audit_options, is_long), "",
-	    "Every fact. The default if the output is no terminal.", NULL,
-	    false },
-	{ "quiet", FLAG_BOOL, offsetof(struct audit_options, is_quiet), "",
-	    "Only what is not as declared.", NULL, false },
-	{ "declared", FLAG_BOOL, offsetof(struct audit_options, is_declared),
-	    "", "Only print what is declared: daemons, edges and what they "
-	    "may carry, system calls.", NULL, false },
-	FLAGS_END,
-};
+#define AUDIT_OPTIONS(F)                                                       \
+	F(TEXT, format, "format", "string", "pretty",                          \
+	    "How to print it: pretty or json.", .initial = "\"pretty\"")       \
+	F(TEXT, run_dir, "run-dir", "directory", "",                           \
+	    "Only the suite with this run directory. Without it every suite "  \
+	    "that runs here.")                                                 \
+	F(BOOL, is_summary, "summary", "", false,                              \
+	    "One screen: a row for each daemon, then the differences. The "    \
+	    "default on a terminal.")                                          \
+	F(BOOL, is_long, "long", "", false,                                    \
+	    "Every fact. The default if the output is no terminal.")           \
+	F(BOOL, is_quiet, "quiet", "", false,                                  \
+	    "Only what is not as declared.")                                   \
+	F(BOOL, is_declared, "declared", "", false,                            \
+	    "Only print what is declared: daemons, edges and what they may "   \
+	    "carry, system calls.")
+OPTIONS(audit_options, AUDIT_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
 /* --- One suite. --- */
@@ -494,21 +483,13 @@ audit_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec audit_spec = {
 	.usage = "audit [options]",
 	.about = "Compares what is declared of the daemons that run on this "
 		 "machine with what they are: users, capabilities, system "
 		 "calls, files, sockets, edges and folders. Exits with 0 when "
 		 "all is as declared, 1 on any difference, 2 when it cannot "
 		 "tell. Run it as root.",
-	.flags = flags,
+	.options = audit_options,
 	.work = audit_work,
 };
-
-int
-audit_run(int argc, char **argv)
-{
-	struct audit_options options = { .format = "pretty", .run_dir = "" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

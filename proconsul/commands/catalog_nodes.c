@@ -6,36 +6,19 @@
 
 #define SHORT_ID_BYTES 8
 
-struct nodes_options {
-	struct client_options client;
-	bool is_detailed;
-	const char *filter;
-	const char *near;
-	struct flag_list meta;
-	const char *service;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(nodes_options),
-	SERVER_FLAGS(nodes_options),
-	{ "detailed", FLAG_BOOL, offsetof(struct nodes_options, is_detailed),
-	    "", "Show whole IDs, tagged addresses and metadata too.", NULL,
-	    false },
-	{ "filter", FLAG_TEXT, offsetof(struct nodes_options, filter),
-	    "string", "Filter expression for the agent to apply.", NULL,
-	    false },
-	{ "near", FLAG_TEXT, offsetof(struct nodes_options, near), "string",
-	    "Sort by the distance to this node; _agent is the agent's own.",
-	    NULL, false },
-	{ "node-meta", FLAG_PAIRS, offsetof(struct nodes_options, meta),
-	    "key=value", "Show nodes with this metadata; may be given more "
-	    "than once.", NULL, false },
-	{ "service", FLAG_TEXT, offsetof(struct nodes_options, service),
-	    "id or name", "Show the nodes that have this service.", NULL,
-	    false },
-	FLAGS_END,
-};
+#define NODES_OPTIONS(F)                                                       \
+	F(BOOL, is_detailed, "detailed", "", false,                            \
+	    "Show whole IDs, tagged addresses and metadata too.")              \
+	F(TEXT, filter, "filter", "string", "",                                \
+	    "Filter expression for the agent to apply.")                       \
+	F(TEXT, near, "near", "string", "",                                    \
+	    "Sort by the distance to this node; _agent is the agent's own.")   \
+	F(PAIRS, meta, "node-meta", "key=value", { 0 },                        \
+	    "Show nodes with this metadata; may be given more than once.")     \
+	F(TEXT, service, "service", "id or name", "",                          \
+	    "Show the nodes that have this service.")
+OPTIONS(nodes_options, NODES_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
 /* Returns a text like "a=1, b=2". */
@@ -165,19 +148,9 @@ nodes_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec catalog_nodes_spec = {
 	.usage = "catalog nodes [options]",
 	.about = "Lists the nodes of a datacenter, all or those that match.",
-	.flags = flags,
+	.options = nodes_options,
 	.work = nodes_work,
 };
-
-int
-catalog_nodes_run(int argc, char **argv)
-{
-	struct nodes_options options = {
-		.filter = "", .near = "", .service = ""
-	};
-
-	return (command_main(&spec, argc, argv, &options));
-}

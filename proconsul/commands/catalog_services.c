@@ -6,27 +6,17 @@
 
 #define TAGS_GAP 6
 
-struct services_options {
-	struct client_options client;
-	const char *node;
-	struct flag_list meta;
-	bool wants_tags;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(services_options),
-	SERVER_FLAGS(services_options),
-	NAMESPACE_FLAG(services_options),
-	{ "node", FLAG_TEXT, offsetof(struct services_options, node),
-	    "id or name", "Show the services of this node.", NULL, false },
-	{ "node-meta", FLAG_PAIRS, offsetof(struct services_options, meta),
-	    "key=value", "Show services of nodes with this metadata; may be "
-	    "given more than once.", NULL, false },
-	{ "tags", FLAG_BOOL, offsetof(struct services_options, wants_tags), "",
-	    "Show the tags of each service.", NULL, false },
-	FLAGS_END,
-};
+#define SERVICES_OPTIONS(F)                                                    \
+	F(TEXT, node, "node", "id or name", "",                                \
+	    "Show the services of this node.")                                 \
+	F(PAIRS, meta, "node-meta", "key=value", { 0 },                        \
+	    "Show services of nodes with this metadata; may be given more "    \
+	    "than once.")                                                      \
+	F(BOOL, wants_tags, "tags", "", false,                                 \
+	    "Show the tags of each service.")
+OPTIONS(services_options, SERVICES_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
+    NAMESPACE_FLAG)
 /* clang-format on */
 
 static int
@@ -164,18 +154,10 @@ services_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec catalog_services_spec = {
 	.usage = "catalog services [options]",
 	.about = "Lists the services of a datacenter, all or those that "
 		 "match.",
-	.flags = flags,
+	.options = services_options,
 	.work = services_work,
 };
-
-int
-catalog_services_run(int argc, char **argv)
-{
-	struct services_options options = { .node = "" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -20,44 +20,8 @@
 #define RETRY_MAX_MS   3200
 #define SILENCE_MAX    SECONDS(45) /* three heartbeats */
 
-#define AT(member) offsetof(struct changes_options, member)
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(changes_options),
-	SERVER_FLAGS(changes_options),
-	{ "batch", FLAG_BOOL, AT(is_batch), "",
-	    "Run the command once for all changes that have come, not once for "
-	    "each.", NULL, false },
-	{ "filter", FLAG_TEXT, AT(filter), "expression",
-	    "Follow only the things that match this expression.", NULL, false },
-	{ "history", FLAG_TEXT, AT(history), "id",
-	    "The History to which -index belongs. If the servers have another, "
-	    "begin with a reset.", NULL, false },
-	{ "index", FLAG_UINT, AT(index), "uint",
-	    "Begin with the changes after this index.", NULL, false,
-	    AT(has_index) },
-	{ "initial", FLAG_BOOL, AT(wants_initial), "",
-	    "Begin with the present state.", NULL, false },
-	{ "key", FLAG_LIST, AT(keys), "key",
-	    "Follow this key; may be repeated.", NULL, false },
-	{ "kind", FLAG_LIST, AT(kinds), "kind",
-	    "Follow this kind of thing: kv, service, check, node, session, "
-	    "query, event, config or intention; may be repeated.", NULL, false },
-	{ "node", FLAG_LIST, AT(nodes), "name",
-	    "Follow this node and what is on it; may be repeated.", NULL,
-	    false },
-	{ "output", FLAG_BOOL, AT(wants_output), "",
-	    "Count a new output of a check as a change.", NULL, false },
-	{ "prefix", FLAG_LIST, AT(prefixes), "prefix",
-	    "Follow the keys with this prefix; may be repeated.", NULL, false },
-	{ "service", FLAG_LIST, AT(services), "name",
-	    "Follow the instances of this service and their health; may be "
-	    "repeated.", NULL, false },
-	{ "shell", FLAG_BOOL, AT(uses_shell), "",
-	    "Run the command in the shell that SHELL names.", "true", false },
-	FLAGS_END,
-};
+OPTIONS_FLAGS(changes_options, CHANGES_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
 struct follower {
@@ -281,7 +245,7 @@ request_make(
 		request_param(r, "kind", o->kinds.items[i]);
 	if (o->filter != NULL)
 		request_param(r, "filter", o->filter);
-	if (o->has_index)
+	if (o->given.index)
 		request_param_uint(r, "index", o->index);
 	if (o->wants_initial)
 		request_param(r, "initial", "");
@@ -341,9 +305,9 @@ changes_work(struct run *run, const void *options)
 		.reader.wants_ready = run->argc == 0,
 	};
 
-	if (o->has_index && o->wants_initial)
+	if (o->given.index && o->wants_initial)
 		return (say_error("Cannot specify both -index and -initial"));
-	if (o->history != NULL && !o->has_index)
+	if (o->history != NULL && !o->given.index)
 		return (say_error("Cannot specify -history without -index"));
 	if (o->is_batch && run->argc == 0)
 		return (say_error("Cannot specify -batch without a command"));
@@ -359,20 +323,12 @@ changes_work(struct run *run, const void *options)
 	return (f.status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec changes_spec = {
 	.usage = "changes [options] [command...]",
 	.about = "Prints each change of keys, services, checks and nodes as a "
 		 "line of JSON, until it is interrupted. With a command, runs "
 		 "it for each change, with the line on its standard input. "
 		 "After a lost connection it resumes where it was.",
-	.flags = flags,
+	.options = changes_options,
 	.work = changes_work,
 };
-
-int
-changes_run(int argc, char **argv)
-{
-	struct changes_options options = { .uses_shell = true };
-
-	return (command_main(&spec, argc, argv, &options));
-}

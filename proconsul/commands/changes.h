@@ -8,18 +8,39 @@
 
 #include "proconsul/lib/command.h"
 
-struct changes_options {
-	struct client_options client;
-	struct flag_list services, nodes, keys, prefixes, kinds;
-	const char *filter;  /* NULL: none */
-	const char *history; /* of the index; NULL: unknown */
-	uint64_t index;
-	bool has_index;
-	bool wants_initial;
-	bool wants_output;
-	bool is_batch;
-	bool uses_shell;
-};
+/* clang-format off */
+#define CHANGES_OPTIONS(F)                                                     \
+	F(BOOL, is_batch, "batch", "", false,                                  \
+	    "Run the command once for all changes that have come, not once "   \
+	    "for each.")                                                       \
+	F(TEXT, filter, "filter", "expression", NULL,                          \
+	    "Follow only the things that match this expression.")              \
+	F(TEXT, history, "history", "id", NULL,                                \
+	    "The History to which -index belongs. If the servers have "        \
+	    "another, begin with a reset.")                                    \
+	F(UINT, index, "index", "uint", 0,                                     \
+	    "Begin with the changes after this index.")                        \
+	F(BOOL, wants_initial, "initial", "", false,                           \
+	    "Begin with the present state.")                                   \
+	F(LIST, keys, "key", "key", { 0 },                                     \
+	    "Follow this key; may be repeated.")                               \
+	F(LIST, kinds, "kind", "kind", { 0 },                                  \
+	    "Follow this kind of thing: kv, service, check, node, session, "   \
+	    "query, event, config or intention; may be repeated.")             \
+	F(LIST, nodes, "node", "name", { 0 },                                  \
+	    "Follow this node and what is on it; may be repeated.")            \
+	F(BOOL, wants_output, "output", "", false,                             \
+	    "Count a new output of a check as a change.")                      \
+	F(LIST, prefixes, "prefix", "prefix", { 0 },                           \
+	    "Follow the keys with this prefix; may be repeated.")              \
+	F(LIST, services, "service", "name", { 0 },                            \
+	    "Follow the instances of this service and their health; may be "   \
+	    "repeated.")                                                       \
+	F(BOOL, uses_shell, "shell", "", true,                                 \
+	    "Run the command in the shell that SHELL names.",                  \
+	    .initial = "true")
+OPTIONS_STRUCT(changes_options, CHANGES_OPTIONS);
+/* clang-format on */
 
 /* Run the command with a struct changes_options. Returns its exit status. */
 int changes_work(struct run *, const void *options);

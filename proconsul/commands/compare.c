@@ -18,10 +18,6 @@
 #define KINDS_END  (kinds + COUNT_OF(kinds))
 #define HEADING	   "Kind            First    Other   Differ\n"
 
-struct compare_options {
-	struct client_options client, other;
-};
-
 /* clang-format off */
 static const struct object_kind {
 	const char *name;
@@ -60,16 +56,22 @@ static const char *const lacks[] = { "ACL support disabled", "Connect must be en
 /* Users choose the keys in these fields, so an empty value is not an absent one. */
 static const char maps[] = " Add Config Header Meta NodeMeta ServiceMeta Set Subsets ";
 
-#define OTHER_FLAG(name, member) { "other-" name, FLAG_TEXT, offsetof(struct compare_options, other.member), \
-	"value", "Like -" name ", for the other cluster.", NULL, false }
-static const struct flag flags[] = {
-	CLIENT_FLAGS(compare_options),
-	OTHER_FLAG("ca-file", ca_file), OTHER_FLAG("ca-path", ca_path),
-	OTHER_FLAG("client-cert", client_cert), OTHER_FLAG("client-key", client_key),
-	OTHER_FLAG("tls-server-name", tls_server_name),
-	OTHER_FLAG("token", token), OTHER_FLAG("token-file", token_file),
-	FLAGS_END,
-};
+#define COMPARE_OPTIONS(F)                                                     \
+	F(TEXT, other_ca_file, "other-ca-file", "value", NULL,                 \
+	    "Like -ca-file, for the other cluster.")                           \
+	F(TEXT, other_ca_path, "other-ca-path", "value", NULL,                 \
+	    "Like -ca-path, for the other cluster.")                           \
+	F(TEXT, other_client_cert, "other-client-cert", "value", NULL,         \
+	    "Like -client-cert, for the other cluster.")                       \
+	F(TEXT, other_client_key, "other-client-key", "value", NULL,           \
+	    "Like -client-key, for the other cluster.")                        \
+	F(TEXT, other_tls_server_name, "other-tls-server-name", "value", NULL, \
+	    "Like -tls-server-name, for the other cluster.")                   \
+	F(TEXT, other_token, "other-token", "value", NULL,                     \
+	    "Like -token, for the other cluster.")                             \
+	F(TEXT, other_token_file, "other-token-file", "value", NULL,           \
+	    "Like -token-file, for the other cluster.")
+OPTIONS(compare_options, COMPARE_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
 struct object {
@@ -347,15 +349,24 @@ kind_compare(struct comparison *c, struct buf *table)
 static int
 compare_work(struct run *run, const void *options)
 {
-	struct compare_options o = *(const struct compare_options *)options;
+	const struct compare_options *o = options;
+	struct client_options other = {
+		.token = o->other_token,
+		.token_file = o->other_token_file,
+		.ca_file = o->other_ca_file,
+		.ca_path = o->other_ca_path,
+		.client_cert = o->other_client_cert,
+		.client_key = o->other_client_key,
+		.tls_server_name = o->other_tls_server_name,
+	};
 	struct comparison c = { run, hash_seed(), .arena = &run->arena };
 	struct arena answers = { 0 };
 	struct buf table = { 0 };
 	int status = 0;
 
-	if (run->argc != 1 || *(o.other.http_addr = run->argv[0]) == '\0')
+	if (run->argc != 1 || *(other.http_addr = run->argv[0]) == '\0')
 		return (TROUBLE * say_error("Expected the other address"));
-	if (!side_open(&c, &o.client) || (c.side = 1, !side_open(&c, &o.other)))
+	if (!side_open(&c, &o->client) || (c.side = 1, !side_open(&c, &other)))
 		status = TROUBLE;
 	c.arena = &answers;
 	for (c.kind = kinds; status < TROUBLE && c.kind < KINDS_END; c.kind++) {
@@ -380,20 +391,12 @@ compare_work(struct run *run, const void *options)
 	return (status > TROUBLE ? TROUBLE : status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec compare_spec = {
 	.usage = "compare [options] OTHER_ADDRESS",
 	.about =
 	    "Names each difference between the data of two clusters. Exits as "
 	    "diff does: 0 if there is none, 1 if any, 2 on errors.",
-	.flags = flags,
+	.options = compare_options,
 	.work = compare_work,
 	.flag_status = TROUBLE,
 };
-
-int
-compare_run(int argc, char **argv)
-{
-	struct compare_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -6,6 +6,44 @@
 #define NO_AGENT    "Error connect to Consul agent"
 #define UNDECODABLE "Failed to decode config entry input"
 
+/* clang-format off */
+#define WRITE_OPTIONS(F)                                                       \
+	F(BOOL, is_cas, "cas", "", false,                                      \
+	    "Write only if the entry still has -modify-index.")                \
+	F(UINT, modify_index, "modify-index", "uint", 0,                       \
+	    "ModifyIndex that -cas compares; 0 if the entry must be new.")
+OPTIONS(write_options, WRITE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
+    NAMESPACE_FLAG)
+
+#define READ_OPTIONS(F)                                                        \
+	F(TEXT, kind, "kind", "string", "",                                    \
+	    "Kind, such as service-defaults.")                                 \
+	F(TEXT, name, "name", "string", "",                                    \
+	    "Name of the entry.")
+OPTIONS(read_options, READ_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS, NAMESPACE_FLAG)
+
+#define LIST_OPTIONS(F)                                                        \
+	F(TEXT, kind, "kind", "string", "",                                    \
+	    "Kind, such as service-defaults.")                                 \
+	F(TEXT, filter, "filter", "string", "",                                \
+	    "List only the entries that match this expression.")
+OPTIONS(list_options, LIST_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS, NAMESPACE_FLAG)
+
+#define DELETE_OPTIONS(F)                                                      \
+	F(TEXT, kind, "kind", "string", "",                                    \
+	    "Kind, such as service-defaults.")                                 \
+	F(TEXT, name, "name", "string", "",                                    \
+	    "Name of the entry.")                                              \
+	F(BOOL, is_cas, "cas", "", false,                                      \
+	    "Delete only if the entry still has -modify-index.")               \
+	F(TEXT, file, "filename", "string", "",                                \
+	    "File with the entry, in place of -kind and -name.")               \
+	F(UINT, modify_index, "modify-index", "uint", 0,                       \
+	    "ModifyIndex that -cas compares.")
+OPTIONS(delete_options, DELETE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
+    NAMESPACE_FLAG)
+/* clang-format on */
+
 /* --- Writing. --- */
 
 const struct json *
@@ -48,7 +86,7 @@ entry_parse(struct run *run, const char *text, struct config_entry *entry)
 static int
 write_work(struct run *run, const void *options)
 {
-	const struct mesh_options *o = options;
+	const struct write_options *o = options;
 	const struct json *tree, *is_written;
 	struct config_entry entry = { 0 };
 	const char *text, *name;
@@ -78,33 +116,39 @@ write_work(struct run *run, const void *options)
 
 /* --- Commands that take -kind and -name. --- */
 
+/* The entries that a request is about. A text is "" if it is not given. */
+struct selection {
+	const char *kind, *name, *filter;
+	const char *cas; /* the ModifyIndex to compare, or NULL */
+};
+
 /* Check the flags, and connect. Returns false after an error. */
 static bool
-prepare(struct run *run, const struct mesh_options *o, bool needs_name)
+prepare(struct run *run, const struct client_options *client,
+    const struct selection *s, bool needs_name)
 {
-	if (*o->kind != '\0' && (*o->name != '\0' || !needs_name))
-		return (run_connect(run, &o->client));
+	if (*s->kind != '\0' && (*s->name != '\0' || !needs_name))
+		return (run_connect(run, client));
 	say_error("Must specify the -%s parameter",
-	    *o->kind == '\0' ? "kind" : "name");
+	    *s->kind == '\0' ? "kind" : "name");
 	return (false);
 }
 
 static const struct json *
-ask(struct run *run, const struct mesh_options *o, const char *method)
+ask(struct run *run, const struct selection *s, const char *method)
 {
 	struct request request;
 
 	request_init_name(&request, &run->arena, method, "/v1/config/",
-	    slice_of_text(o->kind));
-	if (*o->name != '\0')
+	    slice_of_text(s->kind));
+	if (*s->name != '\0')
 		request_init_name(&request, &run->arena, method,
 		    run_printf(run, "%.*s/", SLICE_ARGS(request.path)),
-		    slice_of_text(o->name));
-	if (*o->filter != '\0')
-		request_param(&request, "filter", o->filter);
-	if (o->is_cas)
-		request_param(&request, "cas",
-		    run_printf(run, "%" PRIu64, o->modify_index));
+		    slice_of_text(s->name));
+	if (*s->filter != '\0')
+		request_param(&request, "filter", s->filter);
+	if (s->cas != NULL)
+		request_param(&request, "cas", s->cas);
 	return (run_get(run, &request));
 }
 
@@ -126,15 +170,16 @@ entry_shown(struct run *run, const struct json *entry)
 static int
 read_work(struct run *run, const void *options)
 {
-	const struct mesh_options *o = options;
+	const struct read_options *o = options;
+	const struct selection s = { o->kind, o->name, "" };
 	const struct json *entry = NULL;
 
-	if (!prepare(run, o, true))
+	if (!prepare(run, &o->client, &s, true))
 		return (1);
 	if (entry_kind_of(slice_of_text(o->kind)) == ENTRY_KIND_COUNT)
 		entry_kind_explain(slice_of_text(o->kind), &run->why);
 	else
-		entry = ask(run, o, "GET");
+		entry = ask(run, &s, "GET");
 	if (entry == NULL)
 		return (run_fail(
 		    run, "Error reading config entry %s/%s", o->kind, o->name));
@@ -146,12 +191,13 @@ read_work(struct run *run, const void *options)
 static int
 list_work(struct run *run, const void *options)
 {
-	const struct mesh_options *o = options;
+	const struct list_options *o = options;
+	const struct selection s = { o->kind, "", o->filter };
 	const struct json *all;
 
-	if (!prepare(run, o, false))
+	if (!prepare(run, &o->client, &s, false))
 		return (1);
-	if ((all = ask(run, o, "GET")) == NULL)
+	if ((all = ask(run, &s, "GET")) == NULL)
 		return (
 		    run_fail(run, "Error listing config entries for kind %s",
 			run_quote(run, o->kind)));
@@ -162,20 +208,20 @@ list_work(struct run *run, const void *options)
 
 /* Take the kind and the name from -filename. Returns false after an error. */
 static bool
-names_take(struct run *run, struct mesh_options *o)
+names_take(struct run *run, const char *file, struct selection *s)
 {
 	struct config_entry entry = { 0 };
 	const char *text;
 
-	if (*o->kind != '\0' || *o->name != '\0') {
+	if (*s->kind != '\0' || *s->name != '\0') {
 		say_error("Cannot specify -filename with -kind or -name");
-	} else if ((text = run_read_text(run, o->file)) == NULL) {
+	} else if ((text = run_read_text(run, file)) == NULL) {
 		run_fail(run, "Failed to load data: Failed to read file");
 	} else if (entry_parse(run, text, &entry) == NULL) {
 		run_fail(run, UNDECODABLE);
 	} else {
-		o->kind = arena_text(&run->arena, entry.kind);
-		o->name = arena_text(&run->arena, entry.name);
+		s->kind = arena_text(&run->arena, entry.kind);
+		s->name = arena_text(&run->arena, entry.name);
 		return (true);
 	}
 	return (false);
@@ -184,67 +230,65 @@ names_take(struct run *run, struct mesh_options *o)
 static int
 delete_work(struct run *run, const void *options)
 {
-	struct mesh_options o = *(const struct mesh_options *)options;
+	const struct delete_options *o = options;
+	struct selection s = { o->kind, o->name, "" };
 	const struct json *answer;
 
-	if (o.is_cas && o.modify_index == 0)
+	if (o->is_cas && o->modify_index == 0)
 		return (say_error(
 		    "Must specify a -modify-index greater than 0 with -cas"));
-	if (!o.is_cas && o.modify_index != 0)
+	if (!o->is_cas && o->modify_index != 0)
 		return (say_error("Cannot specify -modify-index without -cas"));
-	if ((*o.file != '\0' && !names_take(run, &o)) ||
-	    !prepare(run, &o, true))
+	if ((*o->file != '\0' && !names_take(run, o->file, &s)) ||
+	    !prepare(run, &o->client, &s, true))
 		return (1);
-	if ((answer = ask(run, &o, "DELETE")) == NULL)
+	if (o->is_cas)
+		s.cas = run_printf(run, "%" PRIu64, o->modify_index);
+	if ((answer = ask(run, &s, "DELETE")) == NULL)
 		return (run_fail(
-		    run, "Error deleting config entry %s/%s", o.kind, o.name));
-	if (o.is_cas && answer->kind != JSON_BOOL)
+		    run, "Error deleting config entry %s/%s", s.kind, s.name));
+	if (o->is_cas && answer->kind != JSON_BOOL)
 		say_error("Warning: the agent is too old for -cas, and has "
 			  "ignored it");
-	else if (o.is_cas && !answer->boolean)
+	else if (o->is_cas && !answer->boolean)
 		return (say_error(
-		    "Config entry not deleted: %s/%s", o.kind, o.name));
-	printf("Config entry deleted: %s/%s\n", o.kind, o.name);
+		    "Config entry not deleted: %s/%s", s.kind, s.name));
+	printf("Config entry deleted: %s/%s\n", s.kind, s.name);
 	return (0);
 }
 
-/* clang-format off */
-#define KIND_FLAGS NAMESPACE_FLAG(mesh_options), \
-	MESH_FLAG(TEXT, "kind", kind, "string", "Kind, such as service-defaults.")
-#define NAME_FLAG MESH_FLAG(TEXT, "name", name, "string", "Name of the entry.")
+const struct command_spec config_write_spec = {
+	.usage = "config write [options] <configuration>",
+	.about = "Creates or replaces a configuration entry. It is read as HCL "
+		 "or JSON from a file, or with - from standard input.",
+	.options = write_options,
+	.work = write_work,
+	.connect_error = NO_AGENT,
+};
 
-MESH_COMMAND(config_write_run, "config write [options] <configuration>",
-    "Creates or replaces a configuration entry. It is read as HCL or JSON "
-    "from a file, or with - from standard input.",
-    MESH_FLAGS(NAMESPACE_FLAG(mesh_options),
-	MESH_FLAG(BOOL, "cas", is_cas, "",
-	    "Write only if the entry still has -modify-index."),
-	MESH_FLAG(UINT, "modify-index", modify_index, "uint",
-	    "ModifyIndex that -cas compares; 0 if the entry must be new.")),
-    write_work, NO_AGENT)
+const struct command_spec config_read_spec = {
+	.usage =
+	    "config read [options] -kind <config kind> -name <config name>",
+	.about = "Prints a configuration entry as JSON.",
+	.options = read_options,
+	.work = read_work,
+	.connect_error = NO_AGENT,
+};
 
-MESH_COMMAND(config_read_run,
-    "config read [options] -kind <config kind> -name <config name>",
-    "Prints a configuration entry as JSON.",
-    MESH_FLAGS(KIND_FLAGS, NAME_FLAG), read_work, NO_AGENT)
+const struct command_spec config_list_spec = {
+	.usage = "config list [options] -kind <config kind>",
+	.about = "Lists the names of the configuration entries of one kind.",
+	.options = list_options,
+	.work = list_work,
+	.connect_error = NO_AGENT,
+};
 
-MESH_COMMAND(config_list_run, "config list [options] -kind <config kind>",
-    "Lists the names of the configuration entries of one kind.",
-    MESH_FLAGS(KIND_FLAGS,
-	MESH_FLAG(TEXT, "filter", filter, "string",
-	    "List only the entries that match this expression.")),
-    list_work, NO_AGENT)
-
-MESH_COMMAND(config_delete_run,
-    "config delete [options] -kind <config kind> -name <config name>",
-    "Deletes a configuration entry, unless another one depends on it. One "
-    "that does not exist counts as deleted.",
-    MESH_FLAGS(KIND_FLAGS, NAME_FLAG,
-	MESH_FLAG(BOOL, "cas", is_cas, "",
-	    "Delete only if the entry still has -modify-index."),
-	MESH_FLAG(TEXT, "filename", file, "string",
-	    "File with the entry, in place of -kind and -name."),
-	MESH_FLAG(UINT, "modify-index", modify_index, "uint",
-	    "ModifyIndex that -cas compares.")),
-    delete_work, NO_AGENT)
-/* clang-format on */
+const struct command_spec config_delete_spec = {
+	.usage =
+	    "config delete [options] -kind <config kind> -name <config name>",
+	.about = "Deletes a configuration entry, unless another one depends on "
+		 "it. One that does not exist counts as deleted.",
+	.options = delete_options,
+	.work = delete_work,
+	.connect_error = NO_AGENT,
+};

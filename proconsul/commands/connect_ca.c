@@ -4,15 +4,21 @@
 #define CONFIGURATION "/v1/connect/ca/configuration"
 #define NO_CLIENT     "Error initializing client"
 
+/* clang-format off */
+#define SET_OPTIONS(F)                                                         \
+	F(TEXT, file, "config-file", "value", "",                              \
+	    "File with the configuration, as get-config prints it.")
+OPTIONS(set_options, SET_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
+/* clang-format on */
+
 static int
 get_work(struct run *run, const void *options)
 {
 	static const char *const fields[] = { "Provider", "Config", "State",
 		"CreateIndex", "ModifyIndex", NULL };
-	const struct mesh_options *o = options;
 	const struct json *doc;
 
-	if (!run_connect(run, &o->client))
+	if (!run_connect(run, options))
 		return (1);
 	if ((doc = doc_get(run, CONFIGURATION)) == NULL)
 		return (run_fail(run, "Error querying CA configuration"));
@@ -25,7 +31,7 @@ set_work(struct run *run, const void *options)
 {
 	static const char *const fields[] = { "Provider", "Config", "State",
 		"ForceWithoutCrossSigning", NULL };
-	const struct mesh_options *o = options;
+	const struct set_options *o = options;
 	char why[JSON_WHY_MAX];
 	struct json *doc;
 	const char *text;
@@ -46,15 +52,19 @@ set_work(struct run *run, const void *options)
 	return (0);
 }
 
-/* clang-format off */
-MESH_COMMAND(connect_ca_get_run, "connect ca get-config [options]",
-    "Prints the configuration of the CA as JSON.",
-    MESH_FLAGS(), get_work, NO_CLIENT)
+const struct command_spec connect_ca_get_spec = {
+	.usage = "connect ca get-config [options]",
+	.about = "Prints the configuration of the CA as JSON.",
+	.options = server_flags,
+	.work = get_work,
+	.connect_error = NO_CLIENT,
+};
 
-MESH_COMMAND(connect_ca_set_run, "connect ca set-config [options]",
-    "Replaces the configuration of the CA. Another PrivateKey or RootCert "
-    "rotates the root.",
-    MESH_FLAGS(MESH_FLAG(TEXT, "config-file", file, "value",
-	"File with the configuration, as get-config prints it.")),
-    set_work, NO_CLIENT)
-/* clang-format on */
+const struct command_spec connect_ca_set_spec = {
+	.usage = "connect ca set-config [options]",
+	.about = "Replaces the configuration of the CA. Another PrivateKey or "
+		 "RootCert rotates the root.",
+	.options = set_options,
+	.work = set_work,
+	.connect_error = NO_CLIENT,
+};

@@ -1,6 +1,21 @@
 /* `connect expose`: lets an ingress gateway pass a port on to a service. */
 #include "mesh.h"
 
+/* clang-format off */
+#define EXPOSE_OPTIONS(F)                                                      \
+	F(LIST, hosts, "host", "value", { 0 },                                 \
+	    "Host name that leads to the service; may be repeated.")           \
+	F(TEXT, gateway, "ingress-gateway", "string", "",                      \
+	    "Name of the gateway; required.")                                  \
+	F(INT, port, "port", "int", 0,                                         \
+	    "Port of the listener; required.")                                 \
+	F(TEXT, protocol, "protocol", "string", "tcp",                         \
+	    "Protocol of the listener; tcp by default.")                       \
+	F(TEXT, service, "service", "string", "",                              \
+	    "Name of the service; required.")
+OPTIONS(expose_options, EXPOSE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
+/* clang-format on */
+
 /* Returns a copy of a list with `new` in place of `old`, or at its end if `old`
  * is NULL. */
 static struct json *
@@ -17,7 +32,7 @@ list_with(struct run *run, const struct json *list, const struct json *old,
 }
 
 static void
-service_put(struct run *run, const struct mesh_options *o,
+service_put(struct run *run, const struct expose_options *o,
     struct json *listener, const char *name)
 {
 	const struct json *all = json_get(listener, "Services");
@@ -35,8 +50,8 @@ service_put(struct run *run, const struct mesh_options *o,
 }
 
 static int
-listener_put(struct run *run, const struct mesh_options *o, struct json *entry,
-    const char *service)
+listener_put(struct run *run, const struct expose_options *o,
+    struct json *entry, const char *service)
 {
 	const char *port = run_printf(run, "%" PRId64, o->port);
 	const struct json *all = json_get(entry, "Listeners");
@@ -55,7 +70,7 @@ listener_put(struct run *run, const struct mesh_options *o, struct json *entry,
 }
 
 static int
-gateway_update(struct run *run, const struct mesh_options *o,
+gateway_update(struct run *run, const struct expose_options *o,
     const char *gateway, const char *service)
 {
 	const struct json *old =
@@ -83,7 +98,8 @@ gateway_update(struct run *run, const struct mesh_options *o,
 }
 
 static int
-allow(struct run *run, const struct mesh_options *o, const struct json *wanted)
+allow(
+    struct run *run, const struct expose_options *o, const struct json *wanted)
 {
 	const struct json *stored = intention_stored(run, wanted);
 	const char *pair = run_printf(run, "%s -> %s",
@@ -111,7 +127,7 @@ has_other_namespace(const struct json *intention, const char *key)
 static int
 expose_work(struct run *run, const void *options)
 {
-	const struct mesh_options *o = options;
+	const struct expose_options *o = options;
 	struct json *intention = doc_of_pair(run, "Action", "allow");
 
 	doc_set_text(run, intention, "SourceType", "consul");
@@ -139,19 +155,11 @@ expose_work(struct run *run, const void *options)
 	return (allow(run, o, intention));
 }
 
-/* clang-format off */
-MESH_COMMAND(connect_expose_run, "connect expose [options]",
-    "Adds a service to a listener of an ingress gateway, and allows the "
-    "gateway to connect to it.",
-    MESH_FLAGS(
-	MESH_FLAG(LIST, "host", hosts, "value",
-	    "Host name that leads to the service; may be repeated."),
-	MESH_FLAG(TEXT, "ingress-gateway", gateway, "string",
-	    "Name of the gateway; required."),
-	MESH_FLAG(INT, "port", port, "int", "Port of the listener; required."),
-	MESH_FLAG(TEXT, "protocol", protocol, "string",
-	    "Protocol of the listener; tcp by default."),
-	MESH_FLAG(TEXT, "service", service, "string",
-	    "Name of the service; required.")),
-    expose_work, "Error initializing client")
-/* clang-format on */
+const struct command_spec connect_expose_spec = {
+	.usage = "connect expose [options]",
+	.about = "Adds a service to a listener of an ingress gateway, and "
+		 "allows the gateway to connect to it.",
+	.options = expose_options,
+	.work = expose_work,
+	.connect_error = "Error initializing client",
+};

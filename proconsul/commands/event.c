@@ -3,30 +3,18 @@
 #include "proconsul/lib/command.h"
 #include "event_filters.h"
 
-struct event_options {
-	struct client_options client;
-	const char *name;
-	const char *node;
-	const char *service;
-	const char *tag;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(event_options),
-	{ "name", FLAG_TEXT, offsetof(struct event_options, name), "string",
-	    "Name of the event.", NULL, false },
-	{ "node", FLAG_TEXT, offsetof(struct event_options, node), "string",
-	    "For nodes whose name matches this regular expression.", NULL,
-	    false },
-	{ "service", FLAG_TEXT, offsetof(struct event_options, service),
-	    "string", "For nodes with a service whose name matches.", NULL,
-	    false },
-	{ "tag", FLAG_TEXT, offsetof(struct event_options, tag), "string",
-	    "For nodes where one of that service's tags matches; with -service "
-	    "only.", NULL, false },
-	FLAGS_END,
-};
+#define EVENT_OPTIONS(F)                                                       \
+	F(TEXT, name, "name", "string", "",                                    \
+	    "Name of the event.")                                              \
+	F(TEXT, node, "node", "string", "",                                    \
+	    "For nodes whose name matches this regular expression.")           \
+	F(TEXT, service, "service", "string", "",                              \
+	    "For nodes with a service whose name matches.")                    \
+	F(TEXT, tag, "tag", "string", "",                                      \
+	    "For nodes where one of that service's tags matches; with "        \
+	    "-service only.")
+OPTIONS(event_options, EVENT_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
 static void
@@ -89,21 +77,11 @@ event_work(struct run *run, const void *options)
 	return (fire(run, o));
 }
 
-static const struct command_spec spec = {
+const struct command_spec event_spec = {
 	.usage = "event [options] [payload]",
 	.about = "Fires an event: it goes to all nodes of the datacenter, "
 		 "or to those that the filters match. The nodes decide what "
 		 "it means; `watch -type=event` receives it.",
-	.flags = flags,
+	.options = event_options,
 	.work = event_work,
 };
-
-int
-event_run(int argc, char **argv)
-{
-	struct event_options options = {
-		.name = "", .node = "", .service = "", .tag = ""
-	};
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -9,35 +9,7 @@
 #define RENEW_EVERY SECONDS(5)
 
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(exec_options),
-	SERVER_FLAGS(exec_options),
-	{ "node", FLAG_TEXT, offsetof(struct exec_options, node), "string",
-	    "For nodes whose name matches this regular expression.", NULL,
-	    false },
-	{ "prefix", FLAG_TEXT, offsetof(struct exec_options, prefix), "string",
-	    "Where in the KV store the job and its answers are kept.",
-	    "_rexec", false },
-	{ "service", FLAG_TEXT, offsetof(struct exec_options, service),
-	    "string", "For nodes with a service whose name matches.", NULL,
-	    false },
-	{ "shell", FLAG_BOOL, offsetof(struct exec_options, uses_shell), "",
-	    "Run the command by a shell: the one in the agent's environment.",
-	    "true", false },
-	{ "tag", FLAG_TEXT, offsetof(struct exec_options, tag), "string",
-	    "For nodes where one of that service's tags matches; with -service "
-	    "only.", NULL, false },
-	{ "verbose", FLAG_BOOL, offsetof(struct exec_options, is_verbose), "",
-	    "Say what is being done.", NULL, false },
-	{ "wait", FLAG_DURATION, offsetof(struct exec_options, wait),
-	    "duration", "End when no node has answered for this long.",
-	    "2s", false },
-	{ "wait-repl", FLAG_DURATION,
-	    offsetof(struct exec_options, replication_wait), "duration",
-	    "How long to wait before the event is fired, so that the job has "
-	    "come to all servers by then.", "200ms", false },
-	FLAGS_END,
-};
+OPTIONS_FLAGS(exec_options, EXEC_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
 /* --- Shared with exec_wait.c. --- */
@@ -446,29 +418,13 @@ exec_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec exec_spec = {
 	.usage = "exec [options] [-|command...]",
 	.about = "Runs a command on all nodes, or on those that the filters "
 		 "match, and shows what it says there. With -, a script is "
 		 "read from standard input. Agents take part only where "
 		 "disable_remote_exec is false. The status is 2 where a node "
 		 "failed.",
-	.flags = flags,
+	.options = exec_options,
 	.work = exec_work,
 };
-
-int
-exec_run(int argc, char **argv)
-{
-	struct exec_options options = {
-		.node = "",
-		.service = "",
-		.tag = "",
-		.prefix = "_rexec",
-		.uses_shell = true,
-		.wait = SECONDS(2),
-		.replication_wait = MILLISECONDS(200),
-	};
-
-	return (command_main(&spec, argc, argv, &options));
-}

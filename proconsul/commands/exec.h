@@ -20,17 +20,31 @@
 
 #define EXEC_JOB "job"
 
-struct exec_options {
-	struct client_options client;
-	const char *node;
-	const char *service;
-	const char *tag;
-	const char *prefix;
-	bool uses_shell;
-	bool is_verbose;
-	struct duration wait;
-	struct duration replication_wait;
-};
+/* clang-format off */
+#define EXEC_OPTIONS(F)                                                        \
+	F(TEXT, node, "node", "string", "",                                    \
+	    "For nodes whose name matches this regular expression.")           \
+	F(TEXT, prefix, "prefix", "string", "_rexec",                          \
+	    "Where in the KV store the job and its answers are kept.",         \
+	    .initial = "_rexec")                                               \
+	F(TEXT, service, "service", "string", "",                              \
+	    "For nodes with a service whose name matches.")                    \
+	F(BOOL, uses_shell, "shell", "", true,                                 \
+	    "Run the command by a shell: the one in the agent's environment.", \
+	    .initial = "true")                                                 \
+	F(TEXT, tag, "tag", "string", "",                                      \
+	    "For nodes where one of that service's tags matches; with "        \
+	    "-service only.")                                                  \
+	F(BOOL, is_verbose, "verbose", "", false,                              \
+	    "Say what is being done.")                                         \
+	F(DURATION, wait, "wait", "duration", SECONDS(2),                      \
+	    "End when no node has answered for this long.", .initial = "2s")   \
+	F(DURATION, replication_wait, "wait-repl", "duration",                 \
+	    MILLISECONDS(200),                                                 \
+	    "How long to wait before the event is fired, so that the job "     \
+	    "has come to all servers by then.", .initial = "200ms")
+OPTIONS_STRUCT(exec_options, EXEC_OPTIONS);
+/* clang-format on */
 
 struct exec {
 	struct run *run; /* lent */

@@ -1,22 +1,13 @@
 /* `force-leave`: marks a failed member as left. */
 #include "proconsul/lib/command.h"
 
-struct force_leave_options {
-	struct client_options client;
-	bool prunes;
-	bool is_wan;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(force_leave_options),
-	{ "prune", FLAG_BOOL, offsetof(struct force_leave_options, prunes), "",
-	    "Drop the member from the list at once.", NULL, false },
-	{ "wan", FLAG_BOOL, offsetof(struct force_leave_options, is_wan), "",
-	    "Look for the member in the WAN pool only, as NODE.DATACENTER.",
-	    NULL, false },
-	FLAGS_END,
-};
+#define FORCE_LEAVE_OPTIONS(F)                                                 \
+	F(BOOL, prunes, "prune", "", false,                                    \
+	    "Drop the member from the list at once.")                          \
+	F(BOOL, is_wan, "wan", "", false,                                      \
+	    "Look for the member in the WAN pool only, as NODE.DATACENTER.")
+OPTIONS(force_leave_options, FORCE_LEAVE_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
 static int
@@ -46,19 +37,11 @@ force_leave_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec force_leave_spec = {
 	.usage = "force-leave [options] name",
 	.about = "Marks a failed member as left, so that the cluster no "
 		 "longer waits for it. A member that is alive comes back by "
 		 "itself.",
-	.flags = flags,
+	.options = force_leave_options,
 	.work = force_leave_work,
 };
-
-int
-force_leave_run(int argc, char **argv)
-{
-	struct force_leave_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

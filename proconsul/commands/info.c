@@ -1,15 +1,6 @@
 /* `info`: prints the agent's statistics, section by section. */
 #include "proconsul/lib/command.h"
 
-struct info_options {
-	struct client_options client;
-};
-
-static const struct flag flags[] = {
-	CLIENT_FLAGS(info_options),
-	FLAGS_END,
-};
-
 static int
 key_compare(const void *a, const void *b)
 {
@@ -35,11 +26,10 @@ sorted(const struct json *object, struct arena *arena)
 static int
 info_work(struct run *run, const void *options)
 {
-	const struct info_options *o = options;
 	const struct json **sections, **values, *self, *stats;
 	struct request request;
 
-	if (!run_connect(run, &o->client))
+	if (!run_connect(run, options))
 		return (1);
 	request_init(&request, &run->arena, "GET", "/v1/agent/self");
 	if ((self = run_get(run, &request)) == NULL)
@@ -58,17 +48,9 @@ info_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec info_spec = {
 	.usage = "info [options]",
 	.about = "Prints statistics of the running agent.",
-	.flags = flags,
+	.options = client_flags,
 	.work = info_work,
 };
-
-int
-info_run(int argc, char **argv)
-{
-	struct info_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -8,6 +8,29 @@
 /* For `check`, whose status 1 means "denied". */
 #define EXIT_TROUBLE 2
 
+/* clang-format off */
+#define CREATE_OPTIONS(F)                                                      \
+	F(BOOL, allows, "allow", "", false,                                    \
+	    "Allow them, which is the default.")                               \
+	F(BOOL, denies, "deny", "", false,                                     \
+	    "Deny them.")                                                      \
+	F(BOOL, has_files, "file", "", false,                                  \
+	    "The arguments are files, each with an intention in JSON.")        \
+	F(PAIRS, meta, "meta", "value", { 0 },                                 \
+	    "Metadata as key=value; may be repeated.")                         \
+	F(BOOL, replaces, "replace", "", false,                                \
+	    "Replace the intention of the same two services, if there is "     \
+	    "one.")
+OPTIONS(create_options, CREATE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
+
+#define MATCH_OPTIONS(F)                                                       \
+	F(BOOL, by_destination, "destination", "", false,                      \
+	    "The service is the destination, which is the default.")           \
+	F(BOOL, by_source, "source", "", false,                                \
+	    "The service is the source.")
+OPTIONS(match_options, MATCH_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
+/* clang-format on */
+
 /* --- Naming an intention. --- */
 
 bool
@@ -119,11 +142,11 @@ stored_ask(struct run *run, const char *method, const struct json *stored,
 
 /* Connect. Returns the named intention, or only its ID; NULL after an error. */
 static const struct json *
-named_find(struct run *run, const struct mesh_options *o)
+named_find(struct run *run, const struct client_options *o)
 {
 	const struct json *doc, *stored;
 
-	if (!run_connect(run, &o->client))
+	if (!run_connect(run, o))
 		return (NULL);
 	if (run->argc == 1)
 		return (doc_of_pair(run, "ID", run->argv[0]));
@@ -202,7 +225,7 @@ files_read(struct run *run, struct json *all)
 static int
 create_work(struct run *run, const void *options)
 {
-	const struct mesh_options *o = options;
+	const struct create_options *o = options;
 	struct json *all = doc_new(run, JSON_ARRAY), *one;
 
 	if (o->allows && o->denies)
@@ -306,11 +329,10 @@ list_work(struct run *run, const void *options)
 	static const char *const heads[] = { "ID", "Source", "Action",
 		"Destination", "Precedence" };
 	const size_t width = COUNT_OF(heads);
-	const struct mesh_options *o = options;
 	const struct json *all;
 	struct table table;
 
-	if (!run_connect(run, &o->client))
+	if (!run_connect(run, options))
 		return (1);
 	if ((all = doc_get(run, INTENTIONS)) == NULL)
 		return (
@@ -336,7 +358,7 @@ list_work(struct run *run, const void *options)
 static int
 match_work(struct run *run, const void *options)
 {
-	const struct mesh_options *o = options;
+	const struct match_options *o = options;
 	const struct json *matches;
 	struct request request;
 
@@ -361,7 +383,6 @@ match_work(struct run *run, const void *options)
 static int
 check_work(struct run *run, const void *options)
 {
-	const struct mesh_options *o = options;
 	const struct json *verdict;
 	struct request request;
 	bool is_allowed;
@@ -371,7 +392,7 @@ check_work(struct run *run, const void *options)
 			  "and dst");
 		return (EXIT_TROUBLE);
 	}
-	if (!run_connect(run, &o->client))
+	if (!run_connect(run, options))
 		return (EXIT_TROUBLE);
 	request_init(&request, &run->arena, "GET", INTENTIONS "/check");
 	request_param(&request, "source", run->argv[0]);
@@ -386,44 +407,52 @@ check_work(struct run *run, const void *options)
 	return (is_allowed ? 0 : 1);
 }
 
-/* clang-format off */
-MESH_COMMAND(intention_create_run, "intention create [options] SRC DST",
-    "Allows or denies connections from the service SRC to the service DST. "
-    "Either may be *, for all services.",
-    MESH_FLAGS(
-	MESH_FLAG(BOOL, "allow", allows, "", "Allow them, which is the default."),
-	MESH_FLAG(BOOL, "deny", denies, "", "Deny them."),
-	MESH_FLAG(BOOL, "file", has_files, "",
-	    "The arguments are files, each with an intention in JSON."),
-	MESH_FLAG(PAIRS, "meta", meta, "value",
-	    "Metadata as key=value; may be repeated."),
-	MESH_FLAG(BOOL, "replace", replaces, "",
-	    "Replace the intention of the same two services, if there is one.")),
-    create_work)
+const struct command_spec intention_create_spec = {
+	.usage = "intention create [options] SRC DST",
+	.about = "Allows or denies connections from the service SRC to the "
+		 "service DST. Either may be *, for all services.",
+	.options = create_options,
+	.work = create_work,
+};
 
-MESH_COMMAND(intention_delete_run, "intention delete [options] SRC DST",
-    "Deletes the intention of two services, or the one whose ID is given.",
-    MESH_FLAGS(), delete_work)
+const struct command_spec intention_delete_spec = {
+	.usage = "intention delete [options] SRC DST",
+	.about = "Deletes the intention of two services, or the one whose ID "
+		 "is given.",
+	.options = server_flags,
+	.work = delete_work,
+};
 
-MESH_COMMAND(intention_get_run, "intention get [options] SRC DST",
-    "Prints the intention of two services, or the one whose ID is given.",
-    MESH_FLAGS(), get_work)
+const struct command_spec intention_get_spec = {
+	.usage = "intention get [options] SRC DST",
+	.about = "Prints the intention of two services, or the one whose ID is "
+		 "given.",
+	.options = server_flags,
+	.work = get_work,
+};
 
-MESH_COMMAND(intention_list_run, "intention list [options]",
-    "Lists all intentions, the strongest first. Exits with 2 if there are "
-    "none.",
-    MESH_FLAGS(), list_work)
+const struct command_spec intention_list_spec = {
+	.usage = "intention list [options]",
+	.about = "Lists all intentions, the strongest first. Exits with 2 if "
+		 "there are none.",
+	.options = server_flags,
+	.work = list_work,
+};
 
-MESH_COMMAND(intention_match_run, "intention match [options] SRC|DST",
-    "Lists the intentions that apply to a service, the strongest first.",
-    MESH_FLAGS(
-	MESH_FLAG(BOOL, "destination", by_destination, "",
-	    "The service is the destination, which is the default."),
-	MESH_FLAG(BOOL, "source", by_source, "", "The service is the source.")),
-    match_work, .flag_status = EXIT_TROUBLE)
+const struct command_spec intention_match_spec = {
+	.usage = "intention match [options] SRC|DST",
+	.about = "Lists the intentions that apply to a service, the strongest "
+		 "first.",
+	.options = match_options,
+	.work = match_work,
+	.flag_status = EXIT_TROUBLE,
+};
 
-MESH_COMMAND(intention_check_run, "intention check [options] SRC DST",
-    "Says whether SRC may connect to DST. Exits with 0 if it may, 1 if not, "
-    "and 2 on an error.",
-    MESH_FLAGS(), check_work, .flag_status = EXIT_TROUBLE)
-/* clang-format on */
+const struct command_spec intention_check_spec = {
+	.usage = "intention check [options] SRC DST",
+	.about = "Says whether SRC may connect to DST. Exits with 0 if it may, "
+		 "1 if not, and 2 on an error.",
+	.options = server_flags,
+	.work = check_work,
+	.flag_status = EXIT_TROUBLE,
+};

@@ -1,18 +1,11 @@
 /* `join`: the agent joins the cluster of the addresses given. */
 #include "proconsul/lib/command.h"
 
-struct join_options {
-	struct client_options client;
-	bool is_wan;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(join_options),
-	{ "wan", FLAG_BOOL, offsetof(struct join_options, is_wan), "",
-	    "Join the pool of the servers of all datacenters.", NULL, false },
-	FLAGS_END,
-};
+#define JOIN_OPTIONS(F)                                                        \
+	F(BOOL, is_wan, "wan", "", false,                                      \
+	    "Join the pool of the servers of all datacenters.")
+OPTIONS(join_options, JOIN_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
 static int
@@ -48,18 +41,10 @@ join_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec join_spec = {
 	.usage = "join [options] address ...",
 	.about = "Makes the agent join the cluster that has a member at "
 		 "one of these addresses.",
-	.flags = flags,
+	.options = join_options,
 	.work = join_work,
 };
-
-int
-join_run(int argc, char **argv)
-{
-	struct join_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -22,15 +22,9 @@ keygen_work(struct run *run UNUSED, const void *options UNUSED)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec keygen_spec = {
 	.usage = "keygen",
 	.about = "Prints 32 random bytes in base64: a key for the agent's "
 		 "-encrypt flag.",
 	.work = keygen_work,
 };
-
-int
-keygen_run(int argc, char **argv)
-{
-	return (command_main(&spec, argc, argv, NULL));
-}

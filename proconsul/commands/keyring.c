@@ -5,43 +5,24 @@
 #define PATH		 "/v1/operator/keyring"
 #define RELAY_FACTOR_MAX 5
 
-struct keyring_options {
-	struct client_options client;
-	const char *install;
-	const char *use;
-	const char *remove;
-	bool lists;
-	bool lists_primary;
-	bool is_local_only;
-	int64_t relay_factor;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(keyring_options),
-	{ "install", FLAG_TEXT, offsetof(struct keyring_options, install),
-	    "string", "Give all members this key, as one that they can read.",
-	    NULL, false },
-	{ "list", FLAG_BOOL, offsetof(struct keyring_options, lists), "",
-	    "List the keys, and how many members have each.", NULL, false },
-	{ "list-primary", FLAG_BOOL,
-	    offsetof(struct keyring_options, lists_primary), "",
-	    "List the keys that members write with.", NULL, false },
-	{ "local-only", FLAG_BOOL,
-	    offsetof(struct keyring_options, is_local_only), "",
-	    "Ask this datacenter only; with -list.", NULL, false },
-	{ "relay-factor", FLAG_INT,
-	    offsetof(struct keyring_options, relay_factor), "int",
-	    "Have answers come back by way of this many other members, too: 5 "
-	    "at most.", NULL, false },
-	{ "remove", FLAG_TEXT, offsetof(struct keyring_options, remove),
-	    "string", "Take this key from all members; not the one they write "
-	    "with.", NULL, false },
-	{ "use", FLAG_TEXT, offsetof(struct keyring_options, use), "string",
-	    "Have all members write with this key, which they must have.",
-	    NULL, false },
-	FLAGS_END,
-};
+#define KEYRING_OPTIONS(F)                                                     \
+	F(TEXT, install, "install", "string", "",                              \
+	    "Give all members this key, as one that they can read.")           \
+	F(BOOL, lists, "list", "", false,                                      \
+	    "List the keys, and how many members have each.")                  \
+	F(BOOL, lists_primary, "list-primary", "", false,                      \
+	    "List the keys that members write with.")                          \
+	F(BOOL, is_local_only, "local-only", "", false,                        \
+	    "Ask this datacenter only; with -list.")                           \
+	F(INT, relay_factor, "relay-factor", "int", 0,                         \
+	    "Have answers come back by way of this many other members, too: "  \
+	    "5 at most.")                                                      \
+	F(TEXT, remove, "remove", "string", "",                                \
+	    "Take this key from all members; not the one they write with.")    \
+	F(TEXT, use, "use", "string", "",                                      \
+	    "Have all members write with this key, which they must have.")
+OPTIONS(keyring_options, KEYRING_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
 static void
@@ -220,22 +201,12 @@ keyring_work(struct run *run, const void *options)
 	return (act(run, o));
 }
 
-static const struct command_spec spec = {
+const struct command_spec keyring_spec = {
 	.usage = "keyring [options]",
 	.about = "Lists or changes the keys that gossip is encrypted with, on "
 		 "all members at once; ask a server. To replace a key, install "
 		 "the new one, use it, and remove the old one. Exits with 1 "
 		 "if any member did not do as asked.",
-	.flags = flags,
+	.options = keyring_options,
 	.work = keyring_work,
 };
-
-int
-keyring_run(int argc, char **argv)
-{
-	struct keyring_options options = {
-		.install = "", .use = "", .remove = ""
-	};
-
-	return (command_main(&spec, argc, argv, &options));
-}

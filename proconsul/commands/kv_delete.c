@@ -2,28 +2,16 @@
 #include "proconsul/lib/command.h"
 #include "kv.h"
 
-struct kv_delete_options {
-	struct client_options client;
-	bool is_cas;
-	bool is_recursive;
-	uint64_t modify_index;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(kv_delete_options),
-	SERVER_FLAGS(kv_delete_options),
-	NAMESPACE_FLAG(kv_delete_options),
-	{ "cas", FLAG_BOOL, offsetof(struct kv_delete_options, is_cas), "",
-	    "Delete only if the key still has -modify-index.", NULL, false },
-	{ "modify-index", FLAG_UINT,
-	    offsetof(struct kv_delete_options, modify_index), "uint",
-	    "ModifyIndex that -cas compares.", NULL, false },
-	{ "recurse", FLAG_BOOL,
-	    offsetof(struct kv_delete_options, is_recursive), "",
-	    "Delete every key with this prefix.", NULL, false },
-	FLAGS_END,
-};
+#define KV_DELETE_OPTIONS(F)                                                   \
+	F(BOOL, is_cas, "cas", "", false,                                      \
+	    "Delete only if the key still has -modify-index.")                 \
+	F(UINT, modify_index, "modify-index", "uint", 0,                       \
+	    "ModifyIndex that -cas compares.")                                 \
+	F(BOOL, is_recursive, "recurse", "", false,                            \
+	    "Delete every key with this prefix.")
+OPTIONS(kv_delete_options, KV_DELETE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
+    NAMESPACE_FLAG)
 /* clang-format on */
 
 /* Consul has a different error text for each kind of delete. */
@@ -84,18 +72,10 @@ kv_delete_work(struct run *run, const void *options)
 	return (key_delete(run, o, key));
 }
 
-static const struct command_spec spec = {
+const struct command_spec kv_delete_spec = {
 	.usage = "kv delete [options] KEY_OR_PREFIX",
 	.about = "Deletes a key, or with -recurse all keys with a prefix. A "
 		 "key that does not exist counts as deleted.",
-	.flags = flags,
+	.options = kv_delete_options,
 	.work = kv_delete_work,
 };
-
-int
-kv_delete_run(int argc, char **argv)
-{
-	struct kv_delete_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

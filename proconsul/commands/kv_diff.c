@@ -3,18 +3,6 @@
 #include "kv_past.h"
 #include "proconsul/lib/diff.h"
 
-struct kv_diff_options {
-	struct client_options client;
-};
-
-/* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(kv_diff_options),
-	SERVER_FLAGS(kv_diff_options),
-	FLAGS_END,
-};
-/* clang-format on */
-
 static bool
 is_text(struct slice value)
 {
@@ -57,7 +45,7 @@ print_difference(struct run *run, const struct difference *d)
 static int
 kv_diff_work(struct run *run, const void *options)
 {
-	const struct kv_diff_options *o = options;
+	const struct client_options *o = options;
 	struct differences all;
 	struct past past;
 	uint64_t from = 0, to = 0;
@@ -65,7 +53,7 @@ kv_diff_work(struct run *run, const void *options)
 	if (run_check_count(run, 3) != 0 ||
 	    (run->argc > 1 && !past_parse_index(run->argv[1], &from)) ||
 	    (run->argc > 2 && !past_parse_index(run->argv[2], &to)) ||
-	    !past_open(&past, run, &o->client, 1))
+	    !past_open(&past, run, o, 1))
 		return (1);
 	if (past.history.versions.count == 0 &&
 	    (from == 0 || !past.range.is_prefix))
@@ -81,20 +69,12 @@ kv_diff_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec kv_diff_spec = {
 	.usage = "kv diff [options] KEY_OR_PREFIX [INDEX [INDEX]]",
 	.about =
 	    "Shows as a unified diff what the last write changed, what has "
 	    "changed since an index, or what changed between two. A "
 	    "prefix ends in a slash.",
-	.flags = flags,
+	.options = server_flags,
 	.work = kv_diff_work,
 };
-
-int
-kv_diff_run(int argc, char **argv)
-{
-	struct kv_diff_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

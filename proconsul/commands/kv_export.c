@@ -7,24 +7,14 @@
 #include "proconsul/lib/command.h"
 #include "snapshot_file.h"
 
-struct kv_export_options {
-	struct client_options client;
-	const char *index;
-	const char *snapshot;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(kv_export_options),
-	SERVER_FLAGS(kv_export_options),
-	NAMESPACE_FLAG(kv_export_options),
-	{ "index", FLAG_TEXT, offsetof(struct kv_export_options, index), "uint",
-	    "Print the keys as they were at this index.", NULL, false },
-	{ "snapshot", FLAG_TEXT, offsetof(struct kv_export_options, snapshot),
-	    "file", "Print the keys of this snapshot. Needs no agent.", NULL,
-	    false },
-	FLAGS_END,
-};
+#define KV_EXPORT_OPTIONS(F)                                                   \
+	F(TEXT, index, "index", "uint", NULL,                                  \
+	    "Print the keys as they were at this index.")                      \
+	F(TEXT, snapshot, "snapshot", "file", NULL,                            \
+	    "Print the keys of this snapshot. Needs no agent.")
+OPTIONS(kv_export_options, KV_EXPORT_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
+    NAMESPACE_FLAG)
 /* clang-format on */
 
 /* `count`: how many pairs were printed before. */
@@ -188,18 +178,10 @@ kv_export_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec kv_export_spec = {
 	.usage = "kv export [KEY_OR_PREFIX]",
 	.about = "Prints all keys with a prefix, their flags and values "
 		 "(in base64) as JSON.",
-	.flags = flags,
+	.options = kv_export_options,
 	.work = kv_export_work,
 };
-
-int
-kv_export_run(int argc, char **argv)
-{
-	struct kv_export_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

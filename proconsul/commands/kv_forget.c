@@ -1,18 +1,6 @@
 /* `kv forget`: erases the past of keys on all servers. */
 #include "kv_past.h"
 
-struct kv_forget_options {
-	struct client_options client;
-};
-
-/* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(kv_forget_options),
-	SERVER_FLAGS(kv_forget_options),
-	FLAGS_END,
-};
-/* clang-format on */
-
 static bool
 forget_send(struct run *run, struct key_range range)
 {
@@ -36,11 +24,10 @@ forget_send(struct run *run, struct key_range range)
 static int
 kv_forget_work(struct run *run, const void *options)
 {
-	const struct kv_forget_options *o = options;
 	struct key_range range;
 
 	if (run_check_count(run, 1) != 0 || !past_parse_range(run, &range) ||
-	    !run_connect(run, &o->client))
+	    !run_connect(run, options))
 		return (1);
 	if (!forget_send(run, range))
 		return (run_fail(run, "Error forgetting %s", run->argv[0]));
@@ -50,19 +37,11 @@ kv_forget_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec kv_forget_spec = {
 	.usage = "kv forget [options] KEY_OR_PREFIX",
 	.about = "Erases the overwritten and deleted values of keys from the "
 		 "history of all servers, for good. Present values stay. A "
 		 "prefix ends in a slash.",
-	.flags = flags,
+	.options = server_flags,
 	.work = kv_forget_work,
 };
-
-int
-kv_forget_run(int argc, char **argv)
-{
-	struct kv_forget_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -5,36 +5,22 @@
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/table.h"
 
-struct kv_get_options {
-	struct client_options client;
-	bool is_base64;
-	bool is_detailed;
-	bool wants_keys;
-	bool is_recursive;
-	const char *separator;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(kv_get_options),
-	SERVER_FLAGS(kv_get_options),
-	NAMESPACE_FLAG(kv_get_options),
-	{ "base64", FLAG_BOOL, offsetof(struct kv_get_options, is_base64), "",
-	    "Print values in base64.", NULL, false },
-	{ "detailed", FLAG_BOOL, offsetof(struct kv_get_options, is_detailed),
-	    "", "Print indexes, flags and session beside the value.", NULL,
-	    false },
-	{ "keys", FLAG_BOOL, offsetof(struct kv_get_options, wants_keys), "",
-	    "Print the keys below the prefix, up to the next separator, and "
-	    "no values.", NULL, false },
-	{ "recurse", FLAG_BOOL, offsetof(struct kv_get_options, is_recursive),
-	    "", "Print all keys with the prefix, and their values.", NULL,
-	    false },
-	{ "separator", FLAG_TEXT, offsetof(struct kv_get_options, separator),
-	    "string", "Where -keys cuts keys off; empty for nowhere.",
-	    "\"/\"", false },
-	FLAGS_END,
-};
+#define KV_GET_OPTIONS(F)                                                      \
+	F(BOOL, is_base64, "base64", "", false,                                \
+	    "Print values in base64.")                                         \
+	F(BOOL, is_detailed, "detailed", "", false,                            \
+	    "Print indexes, flags and session beside the value.")              \
+	F(BOOL, wants_keys, "keys", "", false,                                 \
+	    "Print the keys below the prefix, up to the next separator, and "  \
+	    "no values.")                                                      \
+	F(BOOL, is_recursive, "recurse", "", false,                            \
+	    "Print all keys with the prefix, and their values.")               \
+	F(TEXT, separator, "separator", "string", "/",                         \
+	    "Where -keys cuts keys off; empty for nowhere.",                   \
+	    .initial = "\"/\"")
+OPTIONS(kv_get_options, KV_GET_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
+    NAMESPACE_FLAG)
 /* clang-format on */
 
 static struct slice
@@ -201,18 +187,10 @@ kv_get_work(struct run *run, const void *options)
 	return (print_one(run, o, key));
 }
 
-static const struct command_spec spec = {
+const struct command_spec kv_get_spec = {
 	.usage = "kv get [options] [KEY_OR_PREFIX]",
 	.about = "Prints the value of a key. With -recurse, keys and "
 		 "values below a prefix; with -keys, only the keys.",
-	.flags = flags,
+	.options = kv_get_options,
 	.work = kv_get_work,
 };
-
-int
-kv_get_run(int argc, char **argv)
-{
-	struct kv_get_options options = { .separator = "/" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

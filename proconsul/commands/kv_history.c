@@ -5,24 +5,14 @@
 
 #define PREVIEW_BYTES 48
 
-struct kv_history_options {
-	struct client_options client;
-	const char *format;
-	uint64_t limit;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(kv_history_options),
-	SERVER_FLAGS(kv_history_options),
-	{ "format", FLAG_TEXT, offsetof(struct kv_history_options, format),
-	    "string", "pretty, or json, which has the whole values.",
-	    "\"pretty\"", false },
-	{ "limit", FLAG_UINT, offsetof(struct kv_history_options, limit),
-	    "uint", "Stop after the write that makes so many versions.", NULL,
-	    false },
-	FLAGS_END,
-};
+#define KV_HISTORY_OPTIONS(F)                                                  \
+	F(TEXT, format, "format", "string", "pretty",                          \
+	    "pretty, or json, which has the whole values.",                    \
+	    .initial = "\"pretty\"")                                           \
+	F(UINT, limit, "limit", "uint", 0,                                     \
+	    "Stop after the write that makes so many versions.")
+OPTIONS(kv_history_options, KV_HISTORY_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
 /* Returns the start of the value, and what else the version has. */
@@ -136,18 +126,10 @@ kv_history_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec kv_history_spec = {
 	.usage = "kv history [options] KEY_OR_PREFIX",
 	.about = "Lists the versions of a key, the newest first, with the time "
 		 "and, if ACLs are on, the writer. A prefix ends in a slash.",
-	.flags = flags,
+	.options = kv_history_options,
 	.work = kv_history_work,
 };
-
-int
-kv_history_run(int argc, char **argv)
-{
-	struct kv_history_options options = { .format = "pretty" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

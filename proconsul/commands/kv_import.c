@@ -7,24 +7,15 @@
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"
 
-struct kv_import_options {
-	struct client_options client;
-	const char *index;
-	const char *prefix;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(kv_import_options),
-	SERVER_FLAGS(kv_import_options),
-	NAMESPACE_FLAG(kv_import_options),
-	{ "index", FLAG_TEXT, offsetof(struct kv_import_options, index), "uint",
-	    "Take DATA as a prefix, and write its keys as they were at this "
-	    "index.", NULL, false },
-	{ "prefix", FLAG_TEXT, offsetof(struct kv_import_options, prefix),
-	    "string", "Write the keys into this folder.", NULL, false },
-	FLAGS_END,
-};
+#define KV_IMPORT_OPTIONS(F)                                                   \
+	F(TEXT, index, "index", "uint", NULL,                                  \
+	    "Take DATA as a prefix, and write its keys as they were at this "  \
+	    "index.")                                                          \
+	F(TEXT, prefix, "prefix", "string", "",                                \
+	    "Write the keys into this folder.")
+OPTIONS(kv_import_options, KV_IMPORT_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
+    NAMESPACE_FLAG)
 /* clang-format on */
 
 /* Returns the key below the folder, with one slash between them. */
@@ -171,19 +162,11 @@ kv_import_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec kv_import_spec = {
 	.usage = "kv import [DATA]",
 	.about = "Writes the keys of a JSON text such as `kv export` "
 		 "prints. @FILE stands for the contents of the file, - for "
 		 "standard input.",
-	.flags = flags,
+	.options = kv_import_options,
 	.work = kv_import_work,
 };
-
-int
-kv_import_run(int argc, char **argv)
-{
-	struct kv_import_options options = { .prefix = "" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -3,42 +3,24 @@
 #include "proconsul/lib/files.h"
 #include "kv.h"
 
-struct kv_put_options {
-	struct client_options client;
-	bool acquires;
-	bool releases;
-	bool is_base64;
-	bool is_cas;
-	uint64_t flags;
-	uint64_t modify_index;
-	const char *session;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(kv_put_options),
-	SERVER_FLAGS(kv_put_options),
-	NAMESPACE_FLAG(kv_put_options),
-	{ "acquire", FLAG_BOOL, offsetof(struct kv_put_options, acquires), "",
-	    "Lock the key for -session, and write it if that works.", NULL,
-	    false },
-	{ "base64", FLAG_BOOL, offsetof(struct kv_put_options, is_base64), "",
-	    "The data is base64; store what it stands for.", NULL, false },
-	{ "cas", FLAG_BOOL, offsetof(struct kv_put_options, is_cas), "",
-	    "Write only if the key still has -modify-index.", NULL, false },
-	{ "flags", FLAG_UINT, offsetof(struct kv_put_options, flags), "uint",
-	    "A number to keep beside the value; Consul does not read it.",
-	    NULL, false },
-	{ "modify-index", FLAG_UINT,
-	    offsetof(struct kv_put_options, modify_index), "uint",
-	    "ModifyIndex that -cas compares.", NULL, false },
-	{ "release", FLAG_BOOL, offsetof(struct kv_put_options, releases), "",
-	    "Unlock the key that -session holds, and write it.", NULL, false },
-	{ "session", FLAG_TEXT, offsetof(struct kv_put_options, session),
-	    "string", "ID of the session for -acquire and -release.", NULL,
-	    false },
-	FLAGS_END,
-};
+#define KV_PUT_OPTIONS(F)                                                      \
+	F(BOOL, acquires, "acquire", "", false,                                \
+	    "Lock the key for -session, and write it if that works.")          \
+	F(BOOL, is_base64, "base64", "", false,                                \
+	    "The data is base64; store what it stands for.")                   \
+	F(BOOL, is_cas, "cas", "", false,                                      \
+	    "Write only if the key still has -modify-index.")                  \
+	F(UINT, flags, "flags", "uint", 0,                                     \
+	    "A number to keep beside the value; Consul does not read it.")     \
+	F(UINT, modify_index, "modify-index", "uint", 0,                       \
+	    "ModifyIndex that -cas compares.")                                 \
+	F(BOOL, releases, "release", "", false,                                \
+	    "Unlock the key that -session holds, and write it.")               \
+	F(TEXT, session, "session", "string", "",                              \
+	    "ID of the session for -acquire and -release.")
+OPTIONS(kv_put_options, KV_PUT_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
+    NAMESPACE_FLAG)
 /* clang-format on */
 
 /* Read the data that the arguments give. Prints an error and returns 1 if they
@@ -148,19 +130,11 @@ kv_put_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec kv_put_spec = {
 	.usage = "kv put [options] KEY [DATA]",
 	.about = "Writes DATA to a key; without DATA the value is empty. "
 		 "@FILE stands for the contents of the file, - for standard "
 		 "input.",
-	.flags = flags,
+	.options = kv_put_options,
 	.work = kv_put_work,
 };
-
-int
-kv_put_run(int argc, char **argv)
-{
-	struct kv_put_options options = { .session = "" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

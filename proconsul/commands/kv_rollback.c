@@ -1,27 +1,16 @@
 /* `kv rollback`: puts keys back as they were at an index. */
 #include "kv_past.h"
 
-struct kv_rollback_options {
-	struct client_options client;
-	bool is_dry;
-	bool is_forced;
-	const char *seen;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(kv_rollback_options),
-	SERVER_FLAGS(kv_rollback_options),
-	{ "dry-run", FLAG_BOOL, offsetof(struct kv_rollback_options, is_dry),
-	    "", "Only list the keys that would change.", NULL, false },
-	{ "force", FLAG_BOOL, offsetof(struct kv_rollback_options, is_forced),
-	    "", "Go ahead even if a key is locked or was written meanwhile.",
-	    NULL, false },
-	{ "modify-index", FLAG_TEXT, offsetof(struct kv_rollback_options, seen),
-	    "uint", "Refuse if a key was written after this index, such as the "
-	    "newest that you saw in the history.", NULL, false },
-	FLAGS_END,
-};
+#define KV_ROLLBACK_OPTIONS(F)                                                 \
+	F(BOOL, is_dry, "dry-run", "", false,                                  \
+	    "Only list the keys that would change.")                           \
+	F(BOOL, is_forced, "force", "", false,                                 \
+	    "Go ahead even if a key is locked or was written meanwhile.")      \
+	F(TEXT, seen, "modify-index", "uint", NULL,                            \
+	    "Refuse if a key was written after this index, such as the "       \
+	    "newest that you saw in the history.")
+OPTIONS(kv_rollback_options, KV_ROLLBACK_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
 static int
@@ -115,19 +104,11 @@ kv_rollback_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec kv_rollback_spec = {
 	.usage = "kv rollback [options] KEY_OR_PREFIX INDEX",
 	.about = "Gives keys the values and flags that they had at an index, "
 		 "and deletes those that did not exist then, all in one "
 		 "transaction. A prefix ends in a slash.",
-	.flags = flags,
+	.options = kv_rollback_options,
 	.work = kv_rollback_work,
 };
-
-int
-kv_rollback_run(int argc, char **argv)
-{
-	struct kv_rollback_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

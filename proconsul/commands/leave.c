@@ -1,19 +1,9 @@
 /* `leave`: the agent leaves its cluster and ends. */
 #include "proconsul/lib/command.h"
 
-struct leave_options {
-	struct client_options client;
-};
-
-static const struct flag flags[] = {
-	CLIENT_FLAGS(leave_options),
-	FLAGS_END,
-};
-
 static int
 leave_work(struct run *run, const void *options)
 {
-	const struct leave_options *o = options;
 	struct request request;
 	struct response response;
 	int i;
@@ -26,7 +16,7 @@ leave_work(struct run *run, const void *options)
 		command_usage(stdout, run->spec);
 		return (1);
 	}
-	if (!run_connect(run, &o->client))
+	if (!run_connect(run, options))
 		return (1);
 	request_init(&request, &run->arena, "PUT", "/v1/agent/leave");
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=
@@ -36,18 +26,10 @@ leave_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec leave_spec = {
 	.usage = "leave [options]",
 	.about = "Makes the agent leave its cluster in good order, and "
 		 "end.",
-	.flags = flags,
+	.options = client_flags,
 	.work = leave_work,
 };
-
-int
-leave_run(int argc, char **argv)
-{
-	struct leave_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

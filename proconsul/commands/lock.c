@@ -16,51 +16,32 @@
 #define EXIT_CHILD_FAILED 2
 #define MONITOR_RETRY	  SECONDS(1)
 
-struct lock_options {
-	struct client_options client;
-	bool wants_child_status;
-	int64_t monitor_retry;
-	int64_t limit;
-	const char *name;
-	bool passes_input;
-	bool uses_shell;
-	struct duration timeout;
-	struct duration old_timeout; /* of -try, an older name of -timeout */
-	bool is_verbose;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(lock_options),
-	SERVER_FLAGS(lock_options),
-	{ "child-exit-code", FLAG_BOOL,
-	    offsetof(struct lock_options, wants_child_status), "",
-	    "End with status 2 when the program fails.", NULL, false },
-	{ "monitor-retry", FLAG_INT,
-	    offsetof(struct lock_options, monitor_retry), "int",
-	    "How often to ask again, a second apart, when servers fail while "
-	    "the lock is held, before it counts as lost.", "3", false },
-	{ "n", FLAG_INT, offsetof(struct lock_options, limit), "int",
-	    "How many may hold it at a time; with more than one it is a "
-	    "semaphore.", "1", false },
-	{ "name", FLAG_TEXT, offsetof(struct lock_options, name), "string",
-	    "Name of the session; made from the program by default.", NULL,
-	    false },
-	{ "pass-stdin", FLAG_BOOL, offsetof(struct lock_options, passes_input),
-	    "", "Give the program our standard input.", NULL, false },
-	{ "shell", FLAG_BOOL, offsetof(struct lock_options, uses_shell), "",
-	    "Run the program by a shell: that of the environment's SHELL.",
-	    "true", false },
-	{ "timeout", FLAG_DURATION, offsetof(struct lock_options, timeout),
-	    "duration", "How long to wait for the lock, such as 10s; for ever "
-	    "by default.", NULL, false },
-	{ "try", FLAG_DURATION, offsetof(struct lock_options, old_timeout),
-	    "duration",
-	    "The same; an older name of -timeout.", NULL, false },
-	{ "verbose", FLAG_BOOL, offsetof(struct lock_options, is_verbose), "",
-	    "Say what is being done.", NULL, false },
-	FLAGS_END,
-};
+#define LOCK_OPTIONS(F)                                                        \
+	F(BOOL, wants_child_status, "child-exit-code", "", false,              \
+	    "End with status 2 when the program fails.")                       \
+	F(INT, monitor_retry, "monitor-retry", "int", 3,                       \
+	    "How often to ask again, a second apart, when servers fail "       \
+	    "while the lock is held, before it counts as lost.",               \
+	    .initial = "3")                                                    \
+	F(INT, limit, "n", "int", 1,                                           \
+	    "How many may hold it at a time; with more than one it is a "      \
+	    "semaphore.", .initial = "1")                                      \
+	F(TEXT, name, "name", "string", "",                                    \
+	    "Name of the session; made from the program by default.")          \
+	F(BOOL, passes_input, "pass-stdin", "", false,                         \
+	    "Give the program our standard input.")                            \
+	F(BOOL, uses_shell, "shell", "", true,                                 \
+	    "Run the program by a shell: that of the environment's SHELL.",    \
+	    .initial = "true")                                                 \
+	F(DURATION, timeout, "timeout", "duration", SECONDS(0),                \
+	    "How long to wait for the lock, such as 10s; for ever by "         \
+	    "default.")                                                        \
+	F(DURATION, old_timeout, "try", "duration", SECONDS(0),                \
+	    "The same; an older name of -timeout.")                            \
+	F(BOOL, is_verbose, "verbose", "", false,                              \
+	    "Say what is being done.")
+OPTIONS(lock_options, LOCK_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
 /* A lock, and the program that runs while it is held. */
@@ -397,22 +378,12 @@ lock_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec lock_spec = {
 	.usage = "lock [options] prefix child...",
 	.about = "Waits for a lock (with -n, for one of several), runs a "
 		 "program while it is held, and gives it back. If the lock "
 		 "is lost the program gets SIGTERM, and SIGKILL five "
 		 "seconds later.",
-	.flags = flags,
+	.options = lock_options,
 	.work = lock_work,
 };
-
-int
-lock_run(int argc, char **argv)
-{
-	struct lock_options options = {
-		.limit = 1, .monitor_retry = 3, .name = "", .uses_shell = true
-	};
-
-	return (command_main(&spec, argc, argv, &options));
-}

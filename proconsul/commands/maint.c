@@ -11,37 +11,24 @@
 /* Begins the reason of the marks that were set for a whole node. */
 #define WHOLE_NODE "(whole node)"
 
-struct maint_options {
-	struct client_options client;
-	bool enables;
-	bool disables;
-	const char *node; /* NULL if not given */
-	const char *reason;
-	const char *service; /* NULL if not given */
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(maint_options),
-	{ "datacenter", FLAG_TEXT,
-	    offsetof(struct maint_options, client.datacenter), "string",
-	    "Datacenter of -node; that of the agent by default.", NULL, false },
-	{ "disable", FLAG_BOOL, offsetof(struct maint_options, disables), "",
-	    "End maintenance.", NULL, false },
-	{ "enable", FLAG_BOOL, offsetof(struct maint_options, enables), "",
-	    "Begin maintenance: the node or service counts as critical.", NULL,
-	    false },
-	{ "node", FLAG_TEXT, offsetof(struct maint_options, node), "string",
-	    "Node whose instances the servers keep out of traffic, whether or "
-	    "not it has an agent: all of them, or the one that -service names.", NULL,
-	    false },
-	{ "reason", FLAG_TEXT, offsetof(struct maint_options, reason), "string",
-	    "Why, for others to read.", NULL, false },
-	{ "service", FLAG_TEXT, offsetof(struct maint_options, service),
-	    "string", "ID of a service, instead of the whole node.", NULL,
-	    false },
-	FLAGS_END,
-};
+#define MAINT_OPTIONS(F)                                                       \
+	F(BOOL, disables, "disable", "", false,                                \
+	    "End maintenance.")                                                \
+	F(BOOL, enables, "enable", "", false,                                  \
+	    "Begin maintenance: the node or service counts as critical.")      \
+	F(TEXT, node, "node", "string", NULL,                                  \
+	    "Node whose instances the servers keep out of traffic, whether "   \
+	    "or not it has an agent: all of them, or the one that -service "   \
+	    "names.")                                                          \
+	F(TEXT, reason, "reason", "string", "",                                \
+	    "Why, for others to read.")                                        \
+	F(TEXT, service, "service", "string", NULL,                            \
+	    "ID of a service, instead of the whole node.")
+OPTIONS(maint_options, MAINT_OPTIONS, CLIENT_FLAGS,
+    { "datacenter", FLAG_TEXT, offsetof(struct client_options, datacenter),
+	"string",
+	"Datacenter of -node; that of the agent by default." })
 /* clang-format on */
 
 static struct slice
@@ -339,7 +326,7 @@ maint_work(struct run *run, const void *options)
 	return (sets ? node_set(run, o) : withdrawals_show(run, o->node));
 }
 
-static const struct command_spec spec = {
+const struct command_spec maint_spec = {
 	.usage = "maint [options]",
 	.about = "Puts the agent's node, or one service of it, into "
 		 "maintenance and out again: meanwhile it counts as "
@@ -348,14 +335,6 @@ static const struct command_spec spec = {
 		 "on any node out of traffic, or puts them back. Without "
 		 "-enable and "
 		 "-disable, lists what is in maintenance.",
-	.flags = flags,
+	.options = maint_options,
 	.work = maint_work,
 };
-
-int
-maint_run(int argc, char **argv)
-{
-	struct maint_options options = { .reason = "" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

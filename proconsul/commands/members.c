@@ -11,35 +11,21 @@
 #define EXIT_NO_MEMBERS 2
 #define ALL_SEGMENTS	"_all"
 
-struct members_options {
-	struct client_options client;
-	bool is_detailed;
-	bool is_wan;
-	const char *filter;
-	const char *segment;
-	const char *status;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(members_options),
-	{ "detailed", FLAG_BOOL, offsetof(struct members_options, is_detailed),
-	    "", "Show every tag of each member instead of the usual columns.",
-	    NULL, false },
-	{ "filter", FLAG_TEXT, offsetof(struct members_options, filter),
-	    "string", "Show members that match this filter expression.", NULL,
-	    false },
-	{ "segment", FLAG_TEXT, offsetof(struct members_options, segment),
-	    "string", "Network segment to show (Consul Enterprise).",
-	    "\"_all\"", false },
-	{ "status", FLAG_TEXT, offsetof(struct members_options, status),
-	    "string", "Show members whose status matches this regular "
-	    "expression.", "\".*\"", false },
-	{ "wan", FLAG_BOOL, offsetof(struct members_options, is_wan), "",
-	    "Show the servers of all datacenters; on a server only.", NULL,
-	    false },
-	FLAGS_END,
-};
+#define MEMBERS_OPTIONS(F)                                                     \
+	F(BOOL, is_detailed, "detailed", "", false,                            \
+	    "Show every tag of each member instead of the usual columns.")     \
+	F(TEXT, filter, "filter", "string", NULL,                              \
+	    "Show members that match this filter expression.")                 \
+	F(TEXT, segment, "segment", "string", ALL_SEGMENTS,                    \
+	    "Network segment to show (Consul Enterprise).",                    \
+	    .initial = "\"_all\"")                                             \
+	F(TEXT, status, "status", "string", ".*",                              \
+	    "Show members whose status matches this regular expression.",      \
+	    .initial = "\".*\"")                                               \
+	F(BOOL, is_wan, "wan", "", false,                                      \
+	    "Show the servers of all datacenters; on a server only.")
+OPTIONS(members_options, MEMBERS_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
 static const char *const statuses[] = { "none", "alive", "leaving", "left",
@@ -275,19 +261,10 @@ members_work(struct run *run, const void *options)
 	return (members_show(run, o));
 }
 
-static const struct command_spec spec = {
+const struct command_spec members_spec = {
 	.usage = "members [options]",
 	.about = "Lists the members of the pool the agent is in, with "
 		 "their status.",
-	.flags = flags,
+	.options = members_options,
 	.work = members_work,
 };
-
-int
-members_run(int argc, char **argv)
-{
-	struct members_options options = { .segment = ALL_SEGMENTS,
-		.status = ".*" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -9,39 +9,6 @@
 
 #include "proconsul/lib/doc.h"
 
-struct mesh_options {
-	struct client_options client;
-	const char *kind, *name, *file, *filter;
-	bool is_cas;
-	uint64_t modify_index;
-	bool allows, denies, has_files, replaces, by_source, by_destination;
-	struct flag_list meta;
-	const char *gateway, *service, *protocol;
-	int64_t port;
-	struct flag_list hosts;
-};
-
-/* clang-format off */
-#define MESH_FLAG(kind, name, member, value, help) \
-	{ name, FLAG_##kind, offsetof(struct mesh_options, member), value, help }
-
-/* Define a function of commands.h. Its arguments are the fields of its spec. */
-#define MESH_COMMAND(function, ...)                                            \
-	static const struct command_spec function##_spec = { __VA_ARGS__ };    \
-	int                                                                    \
-	function(int argc, char **argv)                                        \
-	{                                                                      \
-		struct mesh_options options = { .kind = "", .name = "",        \
-		    .file = "", .filter = "", .gateway = "",                   \
-		    .service = "", .protocol = "tcp" };                        \
-                                                                               \
-		return (command_main(&function##_spec, argc, argv, &options)); \
-	}
-#define MESH_FLAGS(...)                                                        \
-	(const struct flag[]){ CLIENT_FLAGS(mesh_options),                     \
-	    SERVER_FLAGS(mesh_options), ##__VA_ARGS__, FLAGS_END }
-/* clang-format on */
-
 /* These return NULL or false on failure, and set run->why. */
 
 /* Set an intention's "Source" or "Destination" to NAME or NAMESPACE/NAME. */

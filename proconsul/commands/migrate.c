@@ -7,21 +7,13 @@
 
 #define KEY "kv/" MOVE_KEY
 
-struct migrate_options {
-	struct client_options client;
-	struct duration max_pause;
-	bool rehearses;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(migrate_options),
-	{ "max-pause", FLAG_DURATION, offsetof(struct migrate_options, max_pause),
-	    "duration", "When the pause ends by itself; 20s by default." },
-	{ "rehearse", FLAG_BOOL, offsetof(struct migrate_options, rehearses), "",
-	    "Only copy, and check that all client agents are ready." },
-	FLAGS_END,
-};
+#define MIGRATE_OPTIONS(F)                                                     \
+	F(DURATION, max_pause, "max-pause", "duration", SECONDS(20),           \
+	    "When the pause ends by itself; 20s by default.")                  \
+	F(BOOL, rehearses, "rehearse", "", false,                              \
+	    "Only copy, and check that all client agents are ready.")
+OPTIONS(migrate_options, MIGRATE_OPTIONS, CLIENT_FLAGS)
 
 /* The index of these reads shows the last write to each kind of data. The first
  * three also change by themselves on servers that the clients have left. */
@@ -450,18 +442,10 @@ migrate_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec migrate_spec = {
 	.usage = "migrate [options] TARGET",
 	.about = "Pauses the writes of all client agents, copies the state to "
 		 "the server at TARGET, and moves the clients there.",
-	.flags = flags,
+	.options = migrate_options,
 	.work = migrate_work,
 };
-
-int
-migrate_run(int argc, char **argv)
-{
-	struct migrate_options options = { .max_pause = SECONDS(20) };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -8,22 +8,14 @@
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/signals.h"
 
-struct monitor_options {
-	struct client_options client;
-	bool is_json;
-	const char *level;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(monitor_options),
-	{ "log-json", FLAG_BOOL, offsetof(struct monitor_options, is_json), "",
-	    "Print each line as JSON.", NULL, false },
-	{ "log-level", FLAG_TEXT, offsetof(struct monitor_options, level),
-	    "string", "Least level to print: trace, debug, info, warn or err.",
-	    "\"INFO\"", false },
-	FLAGS_END,
-};
+#define MONITOR_OPTIONS(F)                                                     \
+	F(BOOL, is_json, "log-json", "", false,                                \
+	    "Print each line as JSON.")                                        \
+	F(TEXT, level, "log-level", "string", "INFO",                          \
+	    "Least level to print: trace, debug, info, warn or err.",          \
+	    .initial = "\"INFO\"")
+OPTIONS(monitor_options, MONITOR_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
 static void
@@ -75,18 +67,10 @@ monitor_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec monitor_spec = {
 	.usage = "monitor [options]",
 	.about = "Prints the log of the running agent as it goes on, at a "
 		 "level of its own, until it is interrupted.",
-	.flags = flags,
+	.options = monitor_options,
 	.work = monitor_work,
 };
-
-int
-monitor_run(int argc, char **argv)
-{
-	struct monitor_options options = { .level = "INFO" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

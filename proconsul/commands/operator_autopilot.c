@@ -5,65 +5,34 @@
 
 #define PATH "/v1/operator/autopilot/configuration"
 
-struct get_options {
-	struct client_options client;
-};
-
 /* Settings whose flag is not given stay as they are. */
-struct set_options {
-	struct client_options client;
-	struct autopilot_config wanted;
-	struct {
-		bool cleanup, contact, trailing, quorum, stabilization;
-		bool zone_tag, no_migration, version_tag;
-	} given;
-	const char *zone_tag;
-	const char *version_tag;
-};
-
 /* clang-format off */
-#define SET_FLAG(kind, name, member, given_member, value, help)                \
-	{ name, FLAG_##kind, offsetof(struct set_options, member), value,      \
-	    help, NULL, false, offsetof(struct set_options, given.given_member) }
-
-static const struct flag get_flags[] = {
-	CLIENT_FLAGS(get_options),
-	SERVER_FLAGS(get_options),
-	FLAGS_END,
-};
-
-static const struct flag set_flags[] = {
-	CLIENT_FLAGS(set_options),
-	SERVER_FLAGS(set_options),
-	SET_FLAG(BOOL_VAR, "cleanup-dead-servers",
-	    wanted.cleanup_dead_servers, cleanup, "true|false",
-	    "Whether a server that failed goes from the configuration when a "
-	    "new one has come."),
-	SET_FLAG(BOOL_VAR, "disable-upgrade-migration",
-	    wanted.disable_upgrade_migration, no_migration, "true|false",
-	    "(Enterprise-only) Whether new versions wait no more for each "
-	    "other."),
-	SET_FLAG(DURATION_VAR, "last-contact-threshold",
-	    wanted.last_contact_threshold, contact, "200ms",
-	    "Time without a word from the leader after which a server is not "
-	    "healthy."),
-	SET_FLAG(UINT_VAR, "max-trailing-logs",
-	    wanted.max_trailing_logs, trailing, "value",
-	    "Entries that a healthy server may be behind the leader."),
-	SET_FLAG(UINT_VAR, "min-quorum", wanted.min_quorum, quorum, "value",
-	    "Servers that must remain when one is cleaned up."),
-	SET_FLAG(TEXT, "redundancy-zone-tag", zone_tag, zone_tag, "value",
-	    "(Enterprise-only) Key of the node's metadata that tells its "
-	    "zone."),
-	SET_FLAG(DURATION_VAR, "server-stabilization-time",
-	    wanted.server_stabilization_time, stabilization, "10s",
-	    "Time that a new server must be healthy before it gets a vote."),
-	SET_FLAG(TEXT, "upgrade-version-tag", version_tag, version_tag,
-	    "value",
-	    "(Enterprise-only) Key of the node's metadata that tells its "
-	    "version."),
-	FLAGS_END,
-};
+#define SET_OPTIONS(F)                                                         \
+	F(BOOL_VAR, cleanup, "cleanup-dead-servers", "true|false", false,      \
+	    "Whether a server that failed goes from the configuration when "   \
+	    "a new one has come.")                                             \
+	F(BOOL_VAR, no_migration, "disable-upgrade-migration", "true|false",   \
+	    false,                                                             \
+	    "(Enterprise-only) Whether new versions wait no more for each "    \
+	    "other.")                                                          \
+	F(DURATION_VAR, contact, "last-contact-threshold", "200ms",            \
+	    SECONDS(0),                                                        \
+	    "Time without a word from the leader after which a server is "     \
+	    "not healthy.")                                                    \
+	F(UINT_VAR, trailing, "max-trailing-logs", "value", 0,                 \
+	    "Entries that a healthy server may be behind the leader.")         \
+	F(UINT_VAR, quorum, "min-quorum", "value", 0,                          \
+	    "Servers that must remain when one is cleaned up.")                \
+	F(TEXT, zone_tag, "redundancy-zone-tag", "value", NULL,                \
+	    "(Enterprise-only) Key of the node's metadata that tells its "     \
+	    "zone.")                                                           \
+	F(DURATION_VAR, stabilization, "server-stabilization-time", "10s",     \
+	    SECONDS(0),                                                        \
+	    "Time that a new server must be healthy before it gets a vote.")   \
+	F(TEXT, version_tag, "upgrade-version-tag", "value", NULL,             \
+	    "(Enterprise-only) Key of the node's metadata that tells its "     \
+	    "version.")
+OPTIONS(set_options, SET_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
 static enum err
@@ -108,12 +77,12 @@ print_truth(const char *name, bool value)
 static int
 get_work(struct run *run, const void *options)
 {
-	const struct get_options *o = options;
+	const struct client_options *o = options;
 	struct autopilot_config c = { 0 };
 
-	if (!run_connect(run, &o->client))
+	if (!run_connect(run, o))
 		return (1);
-	if (config_get(run, o->client.is_stale, &c) != ERR_OK)
+	if (config_get(run, o->is_stale, &c) != ERR_OK)
 		return (
 		    run_fail(run, "Error querying Autopilot configuration"));
 	print_truth("CleanupDeadServers", c.cleanup_dead_servers);
@@ -131,19 +100,17 @@ static void
 config_change(const struct set_options *o, struct autopilot_config *c)
 {
 	if (o->given.cleanup)
-		c->cleanup_dead_servers = o->wanted.cleanup_dead_servers;
+		c->cleanup_dead_servers = o->cleanup;
 	if (o->given.contact)
-		c->last_contact_threshold = o->wanted.last_contact_threshold;
+		c->last_contact_threshold = o->contact;
 	if (o->given.trailing)
-		c->max_trailing_logs = o->wanted.max_trailing_logs;
+		c->max_trailing_logs = o->trailing;
 	if (o->given.quorum)
-		c->min_quorum = o->wanted.min_quorum;
+		c->min_quorum = o->quorum;
 	if (o->given.stabilization)
-		c->server_stabilization_time =
-		    o->wanted.server_stabilization_time;
+		c->server_stabilization_time = o->stabilization;
 	if (o->given.no_migration)
-		c->disable_upgrade_migration =
-		    o->wanted.disable_upgrade_migration;
+		c->disable_upgrade_migration = o->no_migration;
 	if (o->given.zone_tag)
 		c->redundancy_zone_tag = slice_of_text(o->zone_tag);
 	if (o->given.version_tag)
@@ -188,35 +155,19 @@ set_work(struct run *run, const void *options)
 	return (config_put(run, &config));
 }
 
-static const struct command_spec get_spec = {
+const struct command_spec operator_autopilot_get_spec = {
 	.usage = "operator autopilot get-config [options]",
 	.about = "Prints how the leader looks after its servers.",
-	.flags = get_flags,
+	.options = server_flags,
 	.work = get_work,
 	.connect_error = "Error initializing client",
 };
 
-static const struct command_spec set_spec = {
+const struct command_spec operator_autopilot_set_spec = {
 	.usage = "operator autopilot set-config [options]",
 	.about = "Changes how the leader looks after its servers; what is not "
 		 "given stays as it is.",
-	.flags = set_flags,
+	.options = set_options,
 	.work = set_work,
 	.connect_error = "Error initializing client",
 };
-
-int
-operator_autopilot_get_run(int argc, char **argv)
-{
-	struct get_options options = { 0 };
-
-	return (command_main(&get_spec, argc, argv, &options));
-}
-
-int
-operator_autopilot_set_run(int argc, char **argv)
-{
-	struct set_options options = { 0 };
-
-	return (command_main(&set_spec, argc, argv, &options));
-}

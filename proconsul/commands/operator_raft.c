@@ -5,46 +5,19 @@
 #include "proconsul/lib/table.h"
 #include "status.h"
 
-struct list_options {
-	struct client_options client;
-};
-
-struct remove_options {
-	struct client_options client;
-	const char *address;
-	const char *id;
-};
-
-struct transfer_options {
-	struct client_options client;
-	const char *id;
-};
-
 /* clang-format off */
-static const struct flag list_flags[] = {
-	CLIENT_FLAGS(list_options),
-	SERVER_FLAGS(list_options),
-	FLAGS_END,
-};
+#define REMOVE_OPTIONS(F)                                                      \
+	F(TEXT, address, "address", "string", "",                              \
+	    "Address of the server, with its port.")                           \
+	F(TEXT, id, "id", "string", "",                                        \
+	    "ID of the server.")
+OPTIONS(remove_options, REMOVE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 
-static const struct flag remove_flags[] = {
-	CLIENT_FLAGS(remove_options),
-	SERVER_FLAGS(remove_options),
-	{ "address", FLAG_TEXT, offsetof(struct remove_options, address),
-	    "string", "Address of the server, with its port.", NULL, false },
-	{ "id", FLAG_TEXT, offsetof(struct remove_options, id), "string",
-	    "ID of the server.", NULL, false },
-	FLAGS_END,
-};
-
-static const struct flag transfer_flags[] = {
-	CLIENT_FLAGS(transfer_options),
-	SERVER_FLAGS(transfer_options),
-	{ "id", FLAG_TEXT, offsetof(struct transfer_options, id), "string",
-	    "ID of the server that shall lead. Without it, any voter that "
-	    "has the whole log.", NULL, false },
-	FLAGS_END,
-};
+#define TRANSFER_OPTIONS(F)                                                    \
+	F(TEXT, id, "id", "string", "",                                        \
+	    "ID of the server that shall lead. Without it, any voter that "    \
+	    "has the whole log.")
+OPTIONS(transfer_options, TRANSFER_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
 /* An index of 0 is unknown: only a leader of ours tells them. */
@@ -102,16 +75,16 @@ print_peers(struct run *run, const struct api_raft_configuration *peers)
 static int
 list_work(struct run *run, const void *options)
 {
-	const struct list_options *o = options;
+	const struct client_options *o = options;
 	struct api_raft_configuration peers = { 0 };
 	struct request request;
 	struct response response;
 
-	if (!run_connect(run, &o->client))
+	if (!run_connect(run, o))
 		return (1);
 	request_init(
 	    &request, &run->arena, "GET", "/v1/operator/raft/configuration");
-	if (o->client.is_stale)
+	if (o->is_stale)
 		request_param(&request, "stale", "");
 	if (run_get_type(run, &request, &api_raft_configuration_type, &peers,
 		&response) != ERR_OK) {
@@ -170,52 +143,28 @@ transfer_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec list_spec = {
+const struct command_spec operator_raft_list_spec = {
 	.usage = "operator raft list-peers [options]",
 	.about = "Lists the servers of the Raft configuration.",
-	.flags = list_flags,
+	.options = server_flags,
 	.work = list_work,
 	.connect_error = "Error initializing client",
 };
 
-static const struct command_spec remove_spec = {
+const struct command_spec operator_raft_remove_spec = {
 	.usage = "operator raft remove-peer [options]",
 	.about = "Removes a server that is gone for good from the Raft "
 		 "configuration.",
-	.flags = remove_flags,
+	.options = remove_options,
 	.work = remove_work,
 	.connect_error = "Error initializing client",
 };
 
-static const struct command_spec transfer_spec = {
+const struct command_spec operator_raft_transfer_spec = {
 	.usage = "operator raft transfer-leader [options]",
 	.about = "Lets another server lead, and waits until it does. No write "
 		 "fails meanwhile.",
-	.flags = transfer_flags,
+	.options = transfer_options,
 	.work = transfer_work,
 	.connect_error = "Error initializing client",
 };
-
-int
-operator_raft_list_run(int argc, char **argv)
-{
-	struct list_options options = { 0 };
-
-	return (command_main(&list_spec, argc, argv, &options));
-}
-
-int
-operator_raft_remove_run(int argc, char **argv)
-{
-	struct remove_options options = { .address = "", .id = "" };
-
-	return (command_main(&remove_spec, argc, argv, &options));
-}
-
-int
-operator_raft_transfer_run(int argc, char **argv)
-{
-	struct transfer_options options = { .id = "" };
-
-	return (command_main(&transfer_spec, argc, argv, &options));
-}

@@ -1,19 +1,11 @@
 /* `operator autopilot state`: the health of the servers. */
 #include "proconsul/lib/doc.h"
 
-struct state_options {
-	struct client_options client;
-	const char *format;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(state_options),
-	SERVER_FLAGS(state_options),
-	{ "format", FLAG_TEXT, offsetof(struct state_options, format),
-	    "string", "How to print it: pretty or json.", "\"pretty\"", false },
-	FLAGS_END,
-};
+#define STATE_OPTIONS(F)                                                       \
+	F(TEXT, format, "format", "string", "pretty",                          \
+	    "How to print it: pretty or json.", .initial = "\"pretty\"")
+OPTIONS(state_options, STATE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 
 static const char *const state_lines[][2] = {
 	{ "Healthy:", "Healthy" },
@@ -76,17 +68,9 @@ state_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec operator_state_spec = {
 	.usage = "operator autopilot state [options]",
 	.about = "Prints the health of each server, as the leader sees it.",
-	.flags = flags,
+	.options = state_options,
 	.work = state_work,
 };
-
-int
-operator_state_run(int argc, char **argv)
-{
-	struct state_options options = { .format = "pretty" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

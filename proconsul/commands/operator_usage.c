@@ -6,26 +6,15 @@
 
 #define GAP 6
 
-struct usage_options {
-	struct client_options client;
-	bool is_of_all;
-	bool is_billable_only;
-	bool is_mesh_only;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(usage_options),
-	SERVER_FLAGS(usage_options),
-	{ "all-datacenters", FLAG_BOOL, offsetof(struct usage_options, is_of_all),
-	    "", "Count in each known datacenter.", NULL, false },
-	{ "billable", FLAG_BOOL,
-	    offsetof(struct usage_options, is_billable_only), "",
-	    "Leave out proxies and gateways.", NULL, false },
-	{ "connect", FLAG_BOOL, offsetof(struct usage_options, is_mesh_only),
-	    "", "Count only the instances of the service mesh.", NULL, false },
-	FLAGS_END,
-};
+#define USAGE_OPTIONS(F)                                                       \
+	F(BOOL, is_of_all, "all-datacenters", "", false,                       \
+	    "Count in each known datacenter.")                                 \
+	F(BOOL, is_billable_only, "billable", "", false,                       \
+	    "Leave out proxies and gateways.")                                 \
+	F(BOOL, is_mesh_only, "connect", "", false,                            \
+	    "Count only the instances of the service mesh.")
+OPTIONS(usage_options, USAGE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
 struct report {
@@ -198,17 +187,9 @@ usage_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec operator_usage_spec = {
 	.usage = "operator usage instances [options]",
 	.about = "Counts the nodes, services and instances of the catalog.",
-	.flags = flags,
+	.options = usage_options,
 	.work = usage_work,
 };
-
-int
-operator_usage_run(int argc, char **argv)
-{
-	struct usage_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -12,15 +12,6 @@
 #define SYNC_RETRY   SECONDS(1) /* for a service that has failed before */
 #define SYNC_WAIT    SECONDS(5) /* for one that has not been tried yet */
 
-struct reload_options {
-	struct client_options client;
-};
-
-static const struct flag flags[] = {
-	CLIENT_FLAGS(reload_options),
-	FLAGS_END,
-};
-
 /* Print whether each changed configuration key is in use now. Consul's own
  * agent sends no list. Returns true if services have changed. */
 static bool
@@ -100,7 +91,7 @@ reload_by_signal(struct run *run)
 	char run_dir[] = "-run-dir=" UNITS_RUN_DIR;
 	char *argv[] = { run_dir, NULL };
 
-	if (daemon_reload_run(1, argv) != 0)
+	if (command_main(&daemon_reload_spec, 1, argv) != 0)
 		return (1);
 	puts("Configuration reload triggered\n"
 	     "Without a token, only the log tells what has changed: "
@@ -160,12 +151,11 @@ reload_failed(struct run *run)
 static int
 reload_work(struct run *run, const void *options)
 {
-	const struct reload_options *o = options;
 	struct request request;
 	struct response response = { 0 };
 	enum err err;
 
-	if (!run_connect(run, &o->client))
+	if (!run_connect(run, options))
 		return (1);
 	if (is_root_denied(run))
 		return (reload_by_signal(run));
@@ -182,18 +172,10 @@ reload_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec reload_spec = {
 	.usage = "reload",
 	.about = "Makes the agent read its configuration files again. Not "
 		 "every key can change while it runs.",
-	.flags = flags,
+	.options = client_flags,
 	.work = reload_work,
 };
-
-int
-reload_run(int argc, char **argv)
-{
-	struct reload_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -9,19 +9,12 @@
 #include "common/model/rpc_types.h"
 #include "proconsul/lib/command.h"
 
-struct rtt_options {
-	struct client_options client;
-	bool is_wan;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(rtt_options),
-	{ "wan", FLAG_BOOL, offsetof(struct rtt_options, is_wan), "",
-	    "Between servers, by the coordinates of the pool of all "
-	    "datacenters.", NULL, false },
-	FLAGS_END,
-};
+#define RTT_OPTIONS(F)                                                         \
+	F(BOOL, is_wan, "wan", "", false,                                      \
+	    "Between servers, by the coordinates of the pool of all "          \
+	    "datacenters.")
+OPTIONS(rtt_options, RTT_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
 /* One of the two nodes. */
@@ -244,20 +237,12 @@ rtt_work(struct run *run, const void *options)
 	return (o->is_wan ? wan_show(run, ends) : lan_show(run, ends));
 }
 
-static const struct command_spec spec = {
+const struct command_spec rtt_spec = {
 	.usage = "rtt [options] node1 [node2]",
 	.about = "Estimates the round trip time between two nodes by their "
 		 "network coordinates. The second one is the agent's own node "
 		 "if none is given. With -wan both are servers, named as in "
 		 "node.datacenter.",
-	.flags = flags,
+	.options = rtt_options,
 	.work = rtt_work,
 };
-
-int
-rtt_run(int argc, char **argv)
-{
-	struct rtt_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -9,54 +9,33 @@
 #define LIMITS "/v1/operator/limits"
 #define FLOORS "/v1/catalog/floors"
 
-/* Texts are NULL if their flags were not given. */
-struct limit_options {
-	struct client_options client;
-	const char *accessor, *node;
-	const char *read, *write, *lifetime;
-	bool removes;
-};
-
-struct protect_options {
-	struct client_options client;
-	const char *service, *floor;
-	bool removes;
-};
-
 /* clang-format off */
-static const struct flag limit_flags[] = {
-	CLIENT_FLAGS(limit_options),
-	SERVER_FLAGS(limit_options),
-	{ "accessor", FLAG_TEXT, offsetof(struct limit_options, accessor),
-	    "string", "AccessorID of the token to limit, or at least its first "
-	    "8 characters, or anonymous.", NULL, false },
-	{ "for", FLAG_TEXT, offsetof(struct limit_options, lifetime),
-	    "duration", "How long the limit lasts, from 1s to 720h. The "
-	    "default is 1h.", NULL, false },
-	{ "node", FLAG_TEXT, offsetof(struct limit_options, node), "string",
-	    "Name of the agent to limit, or the IP address that its calls come "
-	    "from.", NULL, false },
-	{ "read", FLAG_TEXT, offsetof(struct limit_options, read), "rate",
-	    "Reads a second; 0 stops all. Not limited by default.", NULL, false },
-	{ "remove", FLAG_BOOL, offsetof(struct limit_options, removes), "",
-	    "Remove the limit.", NULL, false },
-	{ "write", FLAG_TEXT, offsetof(struct limit_options, write), "rate",
-	    "Writes a second; 0 stops all. Not limited by default.", NULL, false },
-	FLAGS_END,
-};
+#define LIMIT_OPTIONS(F)                                                       \
+	F(TEXT, accessor, "accessor", "string", NULL,                          \
+	    "AccessorID of the token to limit, or at least its first 8 "       \
+	    "characters, or anonymous.")                                       \
+	F(TEXT, lifetime, "for", "duration", NULL,                             \
+	    "How long the limit lasts, from 1s to 720h. The default is 1h.")   \
+	F(TEXT, node, "node", "string", NULL,                                  \
+	    "Name of the agent to limit, or the IP address that its calls "    \
+	    "come from.")                                                      \
+	F(TEXT, read, "read", "rate", NULL,                                    \
+	    "Reads a second; 0 stops all. Not limited by default.")            \
+	F(BOOL, removes, "remove", "", false,                                  \
+	    "Remove the limit.")                                               \
+	F(TEXT, write, "write", "rate", NULL,                                  \
+	    "Writes a second; 0 stops all. Not limited by default.")
+OPTIONS(limit_options, LIMIT_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 
-static const struct flag protect_flags[] = {
-	CLIENT_FLAGS(protect_options),
-	SERVER_FLAGS(protect_options),
-	{ "floor", FLAG_TEXT, offsetof(struct protect_options, floor), "percent",
-	    "Share of healthy instances, from 1 to 100, below which the failing "
-	    "ones are returned too.", NULL, false },
-	{ "remove", FLAG_BOOL, offsetof(struct protect_options, removes), "",
-	    "Remove the floor.", NULL, false },
-	{ "service", FLAG_TEXT, offsetof(struct protect_options, service),
-	    "string", "Name of the service.", NULL, false },
-	FLAGS_END,
-};
+#define PROTECT_OPTIONS(F)                                                     \
+	F(TEXT, floor, "floor", "percent", NULL,                               \
+	    "Share of healthy instances, from 1 to 100, below which the "      \
+	    "failing ones are returned too.")                                  \
+	F(BOOL, removes, "remove", "", false,                                  \
+	    "Remove the floor.")                                               \
+	F(TEXT, service, "service", "string", NULL,                            \
+	    "Name of the service.")
+OPTIONS(protect_options, PROTECT_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
 /* Returns the answer. On failure returns NULL, and run->why is set. */
@@ -183,21 +162,14 @@ limit_work(struct run *run, const void *options)
 	return (limit_change(run, o, name));
 }
 
-int
-limit_run(int argc, char **argv)
-{
-	static const struct command_spec spec = {
-		.usage = "limit [options]",
-		.about = "Limits the calls that one token or agent makes to "
-			 "the servers, for a time. Without -accessor and "
-			 "-node, lists the limits.",
-		.flags = limit_flags,
-		.work = limit_work,
-	};
-	struct limit_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}
+const struct command_spec limit_spec = {
+	.usage = "limit [options]",
+	.about = "Limits the calls that one token or agent makes to "
+		 "the servers, for a time. Without -accessor and "
+		 "-node, lists the limits.",
+	.options = limit_options,
+	.work = limit_work,
+};
 
 /* --- protect --- */
 
@@ -258,21 +230,13 @@ protect_work(struct run *run, const void *options)
 	return (floor_change(run, o));
 }
 
-int
-protect_run(int argc, char **argv)
-{
-	static const struct command_spec spec = {
-		.usage = "protect [options]",
-		.about =
-		    "Gives a service a floor: while a smaller share of its "
-		    "instances is healthy, the failing ones are returned "
-		    "too. Never protect a name whose checks select "
-		    "one instance, such as a database's primary. Without "
-		    "-service, lists the floors.",
-		.flags = protect_flags,
-		.work = protect_work,
-	};
-	struct protect_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}
+const struct command_spec protect_spec = {
+	.usage = "protect [options]",
+	.about = "Gives a service a floor: while a smaller share of its "
+		 "instances is healthy, the failing ones are returned "
+		 "too. Never protect a name whose checks select "
+		 "one instance, such as a database's primary. Without "
+		 "-service, lists the floors.",
+	.options = protect_options,
+	.work = protect_work,
+};

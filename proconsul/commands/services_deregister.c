@@ -1,20 +1,12 @@
 /* `services deregister`: takes services off the local agent. */
 #include "services_file.h"
 
-struct deregister_options {
-	struct client_options client;
-	const char *id;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(deregister_options),
-	SERVER_FLAGS(deregister_options),
-	NAMESPACE_FLAG(deregister_options),
-	{ "id", FLAG_TEXT, offsetof(struct deregister_options, id), "string",
-	    "ID of the service; not together with files.", NULL, false },
-	FLAGS_END,
-};
+#define DEREGISTER_OPTIONS(F)                                                  \
+	F(TEXT, id, "id", "string", "",                                        \
+	    "ID of the service; not together with files.")
+OPTIONS(deregister_options, DEREGISTER_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
+    NAMESPACE_FLAG)
 /* clang-format on */
 
 /* `name` is only shown in the error. With -id it is empty, as in Consul. */
@@ -64,18 +56,10 @@ deregister_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec services_deregister_spec = {
 	.usage = "services deregister [options] [FILE...]",
 	.about = "Deregisters services of the local agent: those that "
 		 "configuration files define, or the one with the ID in -id.",
-	.flags = flags,
+	.options = deregister_options,
 	.work = deregister_work,
 };
-
-int
-services_deregister_run(int argc, char **argv)
-{
-	struct deregister_options options = { .id = "" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -3,46 +3,27 @@
 #include "proconsul/lib/host.h"
 #include "services_file.h"
 
-struct register_options {
-	struct client_options client;
-	const char *address;
-	const char *id;
-	const char *kind;
-	struct flag_list meta;
-	const char *name;
-	int64_t port;
-	struct flag_list tags;
-	struct flag_list tagged_addresses;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(register_options),
-	SERVER_FLAGS(register_options),
-	NAMESPACE_FLAG(register_options),
-	{ "address", FLAG_TEXT, offsetof(struct register_options, address),
-	    "string", "Address of the service; the node's by default.", NULL,
-	    false },
-	{ "id", FLAG_TEXT, offsetof(struct register_options, id), "string",
-	    "ID of the service; its name by default.", NULL, false },
-	{ "kind", FLAG_TEXT, offsetof(struct register_options, kind),
-	    "string", "Kind of the service; empty for an ordinary one.", NULL,
-	    false },
-	{ "meta", FLAG_PAIRS, offsetof(struct register_options, meta),
-	    "value", "Metadata as key=value; may be given more than once.",
-	    NULL, false },
-	{ "name", FLAG_TEXT, offsetof(struct register_options, name),
-	    "string", "Name of the service.", NULL, false },
-	{ "port", FLAG_INT, offsetof(struct register_options, port), "int",
-	    "Port of the service.", NULL, false },
-	{ "tag", FLAG_LIST, offsetof(struct register_options, tags), "value",
-	    "A tag; may be given more than once.", NULL, false },
-	{ "tagged-address", FLAG_PAIRS,
-	    offsetof(struct register_options, tagged_addresses), "value",
-	    "One more address as name=host:port; may be given more than once.",
-	    NULL, false },
-	FLAGS_END,
-};
+#define REGISTER_OPTIONS(F)                                                    \
+	F(TEXT, address, "address", "string", "",                              \
+	    "Address of the service; the node's by default.")                  \
+	F(TEXT, id, "id", "string", "",                                        \
+	    "ID of the service; its name by default.")                         \
+	F(TEXT, kind, "kind", "string", "",                                    \
+	    "Kind of the service; empty for an ordinary one.")                 \
+	F(PAIRS, meta, "meta", "value", { 0 },                                 \
+	    "Metadata as key=value; may be given more than once.")             \
+	F(TEXT, name, "name", "string", "",                                    \
+	    "Name of the service.")                                            \
+	F(INT, port, "port", "int", 0,                                         \
+	    "Port of the service.")                                            \
+	F(LIST, tags, "tag", "value", { 0 },                                   \
+	    "A tag; may be given more than once.")                             \
+	F(PAIRS, tagged_addresses, "tagged-address", "value", { 0 },           \
+	    "One more address as name=host:port; may be given more than "      \
+	    "once.")
+OPTIONS(register_options, REGISTER_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
+    NAMESPACE_FLAG)
 /* clang-format on */
 
 /* Split "key=value" for a map. If a key is given twice, the last one counts, as
@@ -202,21 +183,11 @@ register_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec services_register_spec = {
 	.usage = "services register [options] [FILE...]",
 	.about = "Registers services with the local agent: those that "
 		 "configuration files define, or the one that the flags "
 		 "describe.",
-	.flags = flags,
+	.options = register_options,
 	.work = register_work,
 };
-
-int
-services_register_run(int argc, char **argv)
-{
-	struct register_options options = {
-		.address = "", .id = "", .kind = "", .name = ""
-	};
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -30,30 +30,17 @@
 #define TELL_TIMEOUT   SECONDS(5)
 #define RETRY_PAUSE    SECONDS(60)
 
-struct snapshot_backup_options {
-	struct client_options client;
-	int64_t retain;
-	struct duration interval;
-	struct duration overdue;
-	bool has_overdue;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(snapshot_backup_options),
-	{ "interval", FLAG_DURATION,
-	    offsetof(struct snapshot_backup_options, interval), "duration",
-	    "Keep running, and pause this long after each backup; after a "
-	    "failure for a minute at most.", NULL, false },
-	{ "overdue", FLAG_DURATION,
-	    offsetof(struct snapshot_backup_options, overdue), "duration",
-	    "Let `status` report a fault if no backup follows within this "
-	    "time; with 0, never. The servers keep the last value given.",
-	    NULL, false, offsetof(struct snapshot_backup_options, has_overdue) },
-	{ "retain", FLAG_INT, offsetof(struct snapshot_backup_options, retain),
-	    "int", "How many backups to keep; 0 keeps all.", "30", false },
-	FLAGS_END,
-};
+#define SNAPSHOT_BACKUP_OPTIONS(F)                                             \
+	F(DURATION, interval, "interval", "duration", SECONDS(0),              \
+	    "Keep running, and pause this long after each backup; after a "    \
+	    "failure for a minute at most.")                                   \
+	F(DURATION, overdue, "overdue", "duration", SECONDS(0),                \
+	    "Let `status` report a fault if no backup follows within this "    \
+	    "time; with 0, never. The servers keep the last value given.")     \
+	F(INT, retain, "retain", "int", 30,                                    \
+	    "How many backups to keep; 0 keeps all.", .initial = "30")
+OPTIONS(snapshot_backup_options, SNAPSHOT_BACKUP_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
 struct backup {
@@ -242,7 +229,7 @@ record(struct run *run, const struct snapshot_backup_options *o)
 
 	request_init(&request, &run->arena, "PUT", "/v1/operator/backup");
 	request.may_repeat = true;
-	if (o->has_overdue) {
+	if (o->given.overdue) {
 		duration_print(o->overdue, &overdue);
 		request_param(&request, "overdue", run_keep(run, &overdue));
 	}
@@ -350,20 +337,12 @@ snapshot_backup_work(struct run *run, const void *options)
 	}
 }
 
-static const struct command_spec spec = {
+const struct command_spec snapshot_backup_spec = {
 	.usage = "snapshot backup [options] DIR",
 	.about = "Saves a snapshot into a folder and verifies it. Then removes "
 		 "the oldest backups there, and tells the servers, so that "
 		 "`status` shows the age of the last good one. The token needs "
 		 "acl:write, and the files hold all secrets of the cluster.",
-	.flags = flags,
+	.options = snapshot_backup_options,
 	.work = snapshot_backup_work,
 };
-
-int
-snapshot_backup_run(int argc, char **argv)
-{
-	struct snapshot_backup_options options = { .retain = 30 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

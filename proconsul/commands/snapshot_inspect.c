@@ -18,29 +18,19 @@
 #define BARE_NAME  "state.bin"
 #define READ_BYTES (64 * 1024)
 
-struct snapshot_inspect_options {
-	bool wants_keys;
-	int64_t depth;
-	const char *prefix;
-	const char *format;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	{ "format", FLAG_TEXT, offsetof(struct snapshot_inspect_options, format),
-	    "string", "The form of the output: pretty or json.", "\"pretty\"",
-	    false },
-	{ "kvdepth", FLAG_INT, offsetof(struct snapshot_inspect_options, depth),
-	    "int", "With -kvdetails, how many parts of a key name its group.",
-	    "2", false },
-	{ "kvdetails", FLAG_BOOL,
-	    offsetof(struct snapshot_inspect_options, wants_keys), "",
-	    "Also print the count and size of each group of keys.", NULL, false },
-	{ "kvfilter", FLAG_TEXT, offsetof(struct snapshot_inspect_options, prefix),
-	    "string", "With -kvdetails, count only the keys with this prefix.",
-	    NULL, false },
-	FLAGS_END,
-};
+#define SNAPSHOT_INSPECT_OPTIONS(F)                                            \
+	F(TEXT, format, "format", "string", "pretty",                          \
+	    "The form of the output: pretty or json.",                         \
+	    .initial = "\"pretty\"")                                           \
+	F(INT, depth, "kvdepth", "int", 2,                                     \
+	    "With -kvdetails, how many parts of a key name its group.",        \
+	    .initial = "2")                                                    \
+	F(BOOL, wants_keys, "kvdetails", "", false,                            \
+	    "Also print the count and size of each group of keys.")            \
+	F(TEXT, prefix, "kvfilter", "string", "",                              \
+	    "With -kvdetails, count only the keys with this prefix.")
+OPTIONS(snapshot_inspect_options, SNAPSHOT_INSPECT_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
 /* The records of one type, or the keys of one group. */
@@ -428,21 +418,11 @@ snapshot_inspect_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec snapshot_inspect_spec = {
 	.usage = "snapshot inspect [options] FILE",
 	.about = "Checks that a snapshot file is complete, and shows its "
 		 "ID, size, index and term, the count and size of each type of "
 		 "record, and what a restore would lose. Needs no agent.",
-	.flags = flags,
+	.options = snapshot_inspect_options,
 	.work = snapshot_inspect_work,
 };
-
-int
-snapshot_inspect_run(int argc, char **argv)
-{
-	struct snapshot_inspect_options options = {
-		.depth = 2, .prefix = "", .format = "pretty"
-	};
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -3,18 +3,6 @@
 #include "proconsul/lib/command.h"
 #include "snapshot_file.h"
 
-struct snapshot_restore_options {
-	struct client_options client;
-};
-
-/* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(snapshot_restore_options),
-	SERVER_FLAGS(snapshot_restore_options),
-	FLAGS_END,
-};
-/* clang-format on */
-
 static int
 restore_fail(struct run *run)
 {
@@ -53,7 +41,7 @@ restore(struct run *run, const struct client_options *o, FILE *file,
 static int
 snapshot_restore_work(struct run *run, const void *options)
 {
-	const struct snapshot_restore_options *o = options;
+	const struct client_options *o = options;
 	FILE *file;
 	int status;
 
@@ -63,26 +51,18 @@ snapshot_restore_work(struct run *run, const void *options)
 		return (status);
 	if ((file = snapshot_open(run, run->argv[0])) == NULL)
 		return (1);
-	status = restore(run, &o->client, file, run->argv[0]);
+	status = restore(run, o, file, run->argv[0]);
 	fclose(file);
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec snapshot_restore_spec = {
 	.usage = "snapshot restore [options] FILE",
 	.about = "Replaces all that the servers hold by what `snapshot "
 		 "save` has saved. Meant for disasters, and best done on "
 		 "servers that have just been set up. If the leader fails "
 		 "meanwhile, do it again. Of a snapshot of a later Consul it "
 		 "lists what it leaves out.",
-	.flags = flags,
+	.options = server_flags,
 	.work = snapshot_restore_work,
 };
-
-int
-snapshot_restore_run(int argc, char **argv)
-{
-	struct snapshot_restore_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

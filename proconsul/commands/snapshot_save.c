@@ -8,22 +8,14 @@
 #include "proconsul/lib/files.h"
 #include "snapshot_file.h"
 
-struct snapshot_save_options {
-	struct client_options client;
-	const char *facts;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(snapshot_save_options),
-	SERVER_FLAGS(snapshot_save_options),
-	{ "append-filename", FLAG_TEXT,
-	    offsetof(struct snapshot_save_options, facts), "string",
-	    "Facts about the agent to put before the extension of the file, "
-	    "with commas between them: version, dc, node, and status (leader "
-	    "or follower).", NULL, false },
-	FLAGS_END,
-};
+#define SNAPSHOT_SAVE_OPTIONS(F)                                               \
+	F(TEXT, facts, "append-filename", "string", NULL,                      \
+	    "Facts about the agent to put before the extension of the file, "  \
+	    "with commas between them: version, dc, node, and status "         \
+	    "(leader or follower).")
+OPTIONS(snapshot_save_options, SNAPSHOT_SAVE_OPTIONS, CLIENT_FLAGS,
+    SERVER_FLAGS)
 /* clang-format on */
 
 /* Returns a text in an object of /v1/agent/self, or an empty one. */
@@ -173,20 +165,12 @@ snapshot_save_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec snapshot_save_spec = {
 	.usage = "snapshot save [options] FILE",
 	.about = "Saves all that the servers hold at one moment into a "
 		 "file: keys, nodes and services, sessions, prepared "
 		 "queries, ACLs. With -stale any server will do, even "
 		 "without a leader.",
-	.flags = flags,
+	.options = snapshot_save_options,
 	.work = snapshot_save_work,
 };
-
-int
-snapshot_save_run(int argc, char **argv)
-{
-	struct snapshot_save_options options = { 0 };
-
-	return (command_main(&spec, argc, argv, &options));
-}

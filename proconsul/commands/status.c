@@ -22,22 +22,14 @@
 #define ANSWER_MS      10000 /* a token may take 7 s to fail, a round 6 s */
 #define LOOK_MS	       5
 
-struct status_options {
-	struct client_options client;
-	const char *run_dir;
-	const char *format;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(status_options),
-	{ "format", FLAG_TEXT, offsetof(struct status_options, format),
-	    "string", "How to print it: pretty or json.", "\"pretty\"", false },
-	{ "run-dir", FLAG_TEXT, offsetof(struct status_options, run_dir),
-	    "string", "Run directory of the agent to look at, in place of "
-	    "its HTTP API.", NULL, false },
-	FLAGS_END,
-};
+#define STATUS_OPTIONS(F)                                                      \
+	F(TEXT, format, "format", "string", "pretty",                          \
+	    "How to print it: pretty or json.", .initial = "\"pretty\"")       \
+	F(TEXT, run_dir, "run-dir", "string", NULL,                            \
+	    "Run directory of the agent to look at, in place of its HTTP "     \
+	    "API.")
+OPTIONS(status_options, STATUS_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
 /* --- From the run directory. --- */
@@ -294,22 +286,14 @@ status_work(struct run *run, const void *options)
 	return (s.unknown.count > 0 ? STATUS_UNKNOWN : 0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec status_spec = {
 	.usage = "status [options]",
 	.about = "Shows the daemons of an agent, the servers of its "
 		 "datacenter, and what is wrong. It needs no leader, and on "
 		 "the agent's machine neither httpd nor a token. Exits with 0 "
 		 "if it finds no fault, 1 if it finds one, and 2 if it cannot "
 		 "tell. Warnings and services that are down are no faults.",
-	.flags = flags,
+	.options = status_options,
 	.work = status_work,
 	.flag_status = STATUS_UNKNOWN,
 };
-
-int
-status_run(int argc, char **argv)
-{
-	struct status_options options = { .format = "pretty" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -1,36 +1,27 @@
 /* `tls ca create`: a certificate authority, in the current folder. */
 #include "tls_pair.h"
 
-struct tls_ca_options {
-	struct validity validity;
-	const char *domain, *common_name, *cluster_id;
-	bool is_constrained;
-	struct flag_list permitted;
-};
-
 /* clang-format off */
-#define AT(member) offsetof(struct tls_ca_options, member)
-static const struct flag flags[] = {
-	{ "additional-name-constraint", FLAG_LIST, AT(permitted), "value",
-	    "One more DNS name that -name-constraint permits, with all names "
-	    "below it. May be repeated.", NULL, false },
-	{ "cluster-id", FLAG_TEXT, AT(cluster_id), "string",
-	    "Give the authority the name spiffe://ID.DOMAIN, as a root of "
-	    "Connect has it.", NULL, false },
-	{ "common-name", FLAG_TEXT, AT(common_name), "string",
-	    "Name of the authority; by default Consul Agent CA with its serial "
-	    "number.", NULL, false },
-	{ "days", FLAG_INT, AT(validity.days), "int",
-	    "Days until the authority expires; five years by default.", "1825",
-	    false },
-	{ "domain", FLAG_TEXT, AT(domain), "string",
-	    "Domain of the cluster, consul by default. The names of the files "
-	    "begin with it.", "\"consul\"", false },
-	{ "name-constraint", FLAG_BOOL, AT(is_constrained), "",
-	    "Let the authority sign for no DNS names but those in the domain "
-	    "and localhost. This cannot be changed later.", NULL, false },
-	FLAGS_END,
-};
+#define TLS_CA_OPTIONS(F)                                                      \
+	F(LIST, permitted, "additional-name-constraint", "value", { 0 },       \
+	    "One more DNS name that -name-constraint permits, with all "       \
+	    "names below it. May be repeated.")                                \
+	F(TEXT, cluster_id, "cluster-id", "string", "",                        \
+	    "Give the authority the name spiffe://ID.DOMAIN, as a root of "    \
+	    "Connect has it.")                                                 \
+	F(TEXT, common_name, "common-name", "string", "",                      \
+	    "Name of the authority; by default Consul Agent CA with its "      \
+	    "serial number.")                                                  \
+	F(INT, days, "days", "int", ISSUE_AUTHORITY_DAYS,                      \
+	    "Days until the authority expires; five years by default.",        \
+	    .initial = "1825")                                                 \
+	F(TEXT, domain, "domain", "string", "consul",                          \
+	    "Domain of the cluster, consul by default. The names of the "      \
+	    "files begin with it.", .initial = "\"consul\"")                   \
+	F(BOOL, is_constrained, "name-constraint", "", false,                  \
+	    "Let the authority sign for no DNS names but those in the "        \
+	    "domain and localhost. This cannot be changed later.")
+OPTIONS(tls_ca_options, TLS_CA_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
 static int
@@ -40,7 +31,7 @@ tls_ca_work(struct run *run, const void *options)
 	struct pair_paths paths =
 	    pair_paths_of(run, run_printf(run, "%s-agent-ca", o->domain));
 	const char *taken = pair_taken(paths);
-	struct charter c = { o->validity };
+	struct charter c = { .validity.days = o->days };
 	struct pem_pair pair;
 
 	if (taken != NULL)
@@ -60,22 +51,11 @@ tls_ca_work(struct run *run, const void *options)
 	return (pair_save(run, paths, &pair));
 }
 
-static const struct command_spec spec = {
+const struct command_spec tls_ca_create_spec = {
 	.usage = "tls ca create [options]",
 	.about = "Makes a certificate authority in the current folder: "
 		 "DOMAIN-agent-ca.pem, which every agent needs, and "
 		 "DOMAIN-agent-ca-key.pem, which no agent should have.",
-	.flags = flags,
+	.options = tls_ca_options,
 	.work = tls_ca_work,
 };
-
-int
-tls_ca_create_run(int argc, char **argv)
-{
-	struct tls_ca_options options = { .validity.days = ISSUE_AUTHORITY_DAYS,
-		.domain = "consul",
-		.common_name = "",
-		.cluster_id = "" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

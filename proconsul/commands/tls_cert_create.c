@@ -11,45 +11,38 @@
 	"    and all ACL tokens. Do not distribute them to production hosts\n" \
 	"    that are not server nodes. Store them as securely as CA keys.\n"
 
-struct tls_cert_options {
-	struct order order;
-	struct pair_paths authority;
-	const char *node;
-	bool is_server, is_client, is_cli;
-};
-
 /* clang-format off */
-#define AT(member) offsetof(struct tls_cert_options, member)
-static const struct flag flags[] = {
-	{ "additional-dnsname", FLAG_LIST, AT(order.names), "value",
-	    "One more DNS name of the agent, besides localhost. May be "
-	    "repeated.", NULL, false },
-	{ "additional-ipaddress", FLAG_LIST, AT(order.addresses), "value",
-	    "One more IP address of the agent, besides 127.0.0.1. May be "
-	    "repeated.", NULL, false },
-	{ "ca", FLAG_TEXT, AT(authority.certificate), "string",
-	    "File with the certificate of the authority; DOMAIN-agent-ca.pem "
-	    "by default.", "\"" DOMAIN_MARK "-agent-ca.pem\"", false },
-	{ "cli", FLAG_BOOL, AT(is_cli), "",
-	    "Make a certificate for the command line.", NULL, false },
-	{ "client", FLAG_BOOL, AT(is_client), "",
-	    "Make a certificate for a client agent.", NULL, false },
-	{ "days", FLAG_INT, AT(order.validity.days), "int",
-	    "Days until the certificate expires; one year by default.", "365",
-	    false },
-	{ "dc", FLAG_TEXT, AT(order.datacenter), "string",
-	    "Datacenter of the agent, dc1 by default.", "\"dc1\"", false },
-	{ "domain", FLAG_TEXT, AT(order.domain), "string",
-	    "Domain of the cluster, consul by default.", "\"consul\"", false },
-	{ "key", FLAG_TEXT, AT(authority.key), "string",
-	    "File with the key of the authority; DOMAIN-agent-ca-key.pem by "
-	    "default.", "\"" DOMAIN_MARK "-agent-ca-key.pem\"", false },
-	{ "node", FLAG_TEXT, AT(node), "string",
-	    "With -server, add the name NODE.server.DC.DOMAIN.", NULL, false },
-	{ "server", FLAG_BOOL, AT(is_server), "",
-	    "Make a certificate for a server.", NULL, false },
-	FLAGS_END,
-};
+#define TLS_CERT_OPTIONS(F)                                                    \
+	F(LIST, names, "additional-dnsname", "value", { 0 },                   \
+	    "One more DNS name of the agent, besides localhost. May be "       \
+	    "repeated.")                                                       \
+	F(LIST, addresses, "additional-ipaddress", "value", { 0 },             \
+	    "One more IP address of the agent, besides 127.0.0.1. May be "     \
+	    "repeated.")                                                       \
+	F(TEXT, ca_file, "ca", "string", DOMAIN_MARK "-agent-ca.pem",          \
+	    "File with the certificate of the authority; "                     \
+	    "DOMAIN-agent-ca.pem by default.",                                 \
+	    .initial = "\"" DOMAIN_MARK "-agent-ca.pem\"")                     \
+	F(BOOL, is_cli, "cli", "", false,                                      \
+	    "Make a certificate for the command line.")                        \
+	F(BOOL, is_client, "client", "", false,                                \
+	    "Make a certificate for a client agent.")                          \
+	F(INT, days, "days", "int", ISSUE_CERTIFICATE_DAYS,                    \
+	    "Days until the certificate expires; one year by default.",        \
+	    .initial = "365")                                                  \
+	F(TEXT, datacenter, "dc", "string", "dc1",                             \
+	    "Datacenter of the agent, dc1 by default.", .initial = "\"dc1\"")  \
+	F(TEXT, domain, "domain", "string", "consul",                          \
+	    "Domain of the cluster, consul by default.",                       \
+	    .initial = "\"consul\"")                                           \
+	F(TEXT, key_file, "key", "string", DOMAIN_MARK "-agent-ca-key.pem",    \
+	    "File with the key of the authority; DOMAIN-agent-ca-key.pem by "  \
+	    "default.", .initial = "\"" DOMAIN_MARK "-agent-ca-key.pem\"")     \
+	F(TEXT, node, "node", "string", "",                                    \
+	    "With -server, add the name NODE.server.DC.DOMAIN.")               \
+	F(BOOL, is_server, "server", "", false,                                \
+	    "Make a certificate for a server.")
+OPTIONS(tls_cert_options, TLS_CERT_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
 static const char *
@@ -82,11 +75,15 @@ trimmed(struct arena *arena, struct flag_list list)
 static struct order
 order_of(struct run *run, const struct tls_cert_options *o)
 {
-	struct order order = o->order;
+	struct order order = {
+		.holder = o->is_server ? HOLDER_SERVER : HOLDER_CLIENT,
+		.datacenter = o->datacenter,
+		.domain = o->domain,
+		.names = trimmed(&run->arena, o->names),
+		.addresses = trimmed(&run->arena, o->addresses),
+		.validity.days = o->days,
+	};
 
-	order.holder = o->is_server ? HOLDER_SERVER : HOLDER_CLIENT;
-	order.names = trimmed(&run->arena, order.names);
-	order.addresses = trimmed(&run->arena, order.addresses);
 	if (o->is_cli) {
 		order.holder = HOLDER_CLI;
 		order.names = (struct flag_list){ 0 };
@@ -121,8 +118,8 @@ tls_cert_work(struct run *run, const void *options)
 	const struct tls_cert_options *o = options;
 	struct order order = order_of(run, o);
 	struct pair_paths paths = {
-		with_domain(run, o->authority.certificate, order.domain),
-		with_domain(run, o->authority.key, order.domain),
+		with_domain(run, o->ca_file, order.domain),
+		with_domain(run, o->key_file, order.domain),
 	};
 	struct pem_pair authority, pair;
 	enum err err;
@@ -147,28 +144,13 @@ tls_cert_work(struct run *run, const void *options)
 	return (save(run, &order, &pair));
 }
 
-static const struct command_spec spec = {
+const struct command_spec tls_cert_create_spec = {
 	.usage = "tls cert create [options]",
 	.about = "Makes a certificate and its key for a server, a client agent "
 		 "or the command line, signed by the authority of `tls ca "
 		 "create`. They are saved in the current folder as "
 		 "DC-KIND-DOMAIN-N.pem and DC-KIND-DOMAIN-N-key.pem, with the "
 		 "first number that is free.",
-	.flags = flags,
+	.options = tls_cert_options,
 	.work = tls_cert_work,
 };
-
-int
-tls_cert_create_run(int argc, char **argv)
-{
-	struct tls_cert_options options = {
-		.order.datacenter = "dc1",
-		.order.domain = "consul",
-		.order.validity.days = ISSUE_CERTIFICATE_DAYS,
-		.authority.certificate = DOMAIN_MARK "-agent-ca.pem",
-		.authority.key = DOMAIN_MARK "-agent-ca-key.pem",
-		.node = "",
-	};
-
-	return (command_main(&spec, argc, argv, &options));
-}

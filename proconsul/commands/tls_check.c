@@ -16,12 +16,38 @@
 #define TCP_PORT_MAX   65535
 #define STATUS_PROBLEM 2
 
-struct tls_check_options {
-	struct client_options client;
-	int64_t ports[PORT_RPC + 1]; /* 0: not given */
-	int64_t warn_days;
-	struct duration timeout;
-};
+/* clang-format off */
+#define TLS_CHECK_OPTIONS(F)                                                   \
+	F(INT, http_port, "http-port", "port", 0,                              \
+	    "Port of plain HTTP. By default the one in -http-addr, or the "    \
+	    "one that the agent names, or 8500.")                              \
+	F(INT, https_port, "https-port", "port", 0,                            \
+	    "Port of HTTPS. By default the one in -http-addr, or the one "     \
+	    "that the agent names, or 8501.")                                  \
+	F(INT, server_port, "server-port", "port", 0,                          \
+	    "Port of RPC and Raft. By default the one that the agent names, "  \
+	    "or 8300.")                                                        \
+	F(DURATION, timeout, "timeout", "duration", SECONDS(5),                \
+	    "How long each connection may take; 5s by default.",               \
+	    .initial = "5s")                                                   \
+	F(INT, warn_days, "warn-days", "int", 30,                              \
+	    "A certificate with fewer days left is a problem; 30 by default.", \
+	    .initial = "30")
+OPTIONS(tls_check_options, TLS_CHECK_OPTIONS, CLIENT_FLAGS)
+/* clang-format on */
+
+/* Returns the port that a flag names, or 0 if that flag was not given. */
+static int64_t
+port_given(const struct tls_check_options *o, enum port_kind kind)
+{
+	const int64_t ports[] = {
+		[PORT_HTTP] = o->http_port,
+		[PORT_HTTPS] = o->https_port,
+		[PORT_RPC] = o->server_port,
+	};
+
+	return (ports[kind]);
+}
 
 struct checkup {
 	struct run *run;			 /* lent */
@@ -45,25 +71,6 @@ static const struct {
 	[PORT_RPC]   = { "RPC",   "ServerPort", 8300 },
 };
 
-#define AT(member) offsetof(struct tls_check_options, member)
-static const struct flag flags[] = {
-	CLIENT_FLAGS(tls_check_options),
-	{ "http-port", FLAG_INT, AT(ports[PORT_HTTP]), "port",
-	    "Port of plain HTTP. By default the one in -http-addr, or the one "
-	    "that the agent names, or 8500.", NULL, false },
-	{ "https-port", FLAG_INT, AT(ports[PORT_HTTPS]), "port",
-	    "Port of HTTPS. By default the one in -http-addr, or the one that "
-	    "the agent names, or 8501.", NULL, false },
-	{ "server-port", FLAG_INT, AT(ports[PORT_RPC]), "port",
-	    "Port of RPC and Raft. By default the one that the agent names, or "
-	    "8300.", NULL, false },
-	{ "timeout", FLAG_DURATION, AT(timeout), "duration",
-	    "How long each connection may take; 5s by default.", "5s", false },
-	{ "warn-days", FLAG_INT, AT(warn_days), "int",
-	    "A certificate with fewer days left is a problem; 30 by default.",
-	    "30", false },
-	FLAGS_END,
-};
 /* clang-format on */
 
 /* --- What the agent says of itself. --- */
@@ -202,7 +209,7 @@ try_ports(struct checkup *c, const struct client_target *target)
 	for (enum port_kind kind = PORT_HTTP; kind <= PORT_RPC; kind++)
 		c->probes[kind] = (struct port_probe){ .kind = kind,
 			.host = host,
-			.port = c->options->ports[kind],
+			.port = port_given(c->options, kind),
 			.timeout = c->options->timeout,
 			.tls = target->tls };
 	if (c->probes[first].port == 0)
@@ -416,9 +423,10 @@ tls_check_work(struct run *run, const void *options)
 	if (run_check_count(run, 1) != 0)
 		return (1);
 	for (enum port_kind kind = PORT_HTTP; kind <= PORT_RPC; kind++) {
-		if (o->ports[kind] < 0 || o->ports[kind] > TCP_PORT_MAX)
+		if (port_given(o, kind) < 0 ||
+		    port_given(o, kind) > TCP_PORT_MAX)
 			return (say_error(
-			    "Invalid port: %" PRId64, o->ports[kind]));
+			    "Invalid port: %" PRId64, port_given(o, kind)));
 	}
 	if (o->timeout.ns <= 0)
 		return (say_error("-timeout must be positive"));
@@ -435,22 +443,13 @@ tls_check_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec tls_check_spec = {
 	.usage = "tls check [options] [HOST]",
 	.about = "Tries the ports of an agent, and says for each whether it is "
 		 "encrypted, who has signed its certificate, until when that "
 		 "is valid, and whom the port lets in. HOST is that of "
 		 "-http-addr by default. The exit status is 2 if there are "
 		 "problems.",
-	.flags = flags,
+	.options = tls_check_options,
 	.work = tls_check_work,
 };
-
-int
-tls_check_run(int argc, char **argv)
-{
-	struct tls_check_options options = { .warn_days = 30,
-		.timeout = SECONDS(5) };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -13,13 +13,35 @@
 #define STEP_2 "tls-2-outgoing.hcl"
 #define STEP_3 "tls-3-incoming.hcl"
 
-struct tls_init_options {
-	struct flag_list servers, clients;
-	struct order common;
-	struct validity authority;
-	const char *folder;
-	const char *config_dir;
-};
+/* clang-format off */
+#define TLS_INIT_OPTIONS(F)                                                    \
+	F(INT, ca_days, "ca-days", "int", ISSUE_AUTHORITY_DAYS,                \
+	    "Days until a new authority expires; five years by default.",      \
+	    .initial = "1825")                                                 \
+	F(LIST, clients, "client", "agents", { 0 },                            \
+	    "Client agents, written as for -server.")                          \
+	F(TEXT, config_dir, "config-dir", "path", "/etc/proconsul.d",          \
+	    "Where the files will be on the agents' machines; "                \
+	    "/etc/proconsul.d by default. With an empty path they are used "   \
+	    "where they are written.", .initial = "\"/etc/proconsul.d\"")      \
+	F(INT, days, "days", "int", ISSUE_CERTIFICATE_DAYS,                    \
+	    "Days until the certificates expire; one year by default.",        \
+	    .initial = "365")                                                  \
+	F(TEXT, datacenter, "dc", "string", "dc1",                             \
+	    "Datacenter of agents that are named without one; dc1 by "         \
+	    "default.", .initial = "\"dc1\"")                                  \
+	F(TEXT, folder, "dir", "path", "tls",                                  \
+	    "Folder to write to, tls by default. If it has an authority, "     \
+	    "that one signs.", .initial = "\"tls\"")                           \
+	F(TEXT, domain, "domain", "string", "consul",                          \
+	    "Domain of the cluster, consul by default.",                       \
+	    .initial = "\"consul\"")                                           \
+	F(LIST, servers, "server", "agents", { 0 },                            \
+	    "Servers, separated by commas: NODE or DC/NODE, and then @HOST "   \
+	    "for each further name or IP address by which HTTPS clients "      \
+	    "reach it, as in s1,s2@10.0.0.2,dc2/s3. May be repeated.")
+OPTIONS(tls_init_options, TLS_INIT_OPTIONS, NO_CLIENT_FLAGS)
+/* clang-format on */
 
 struct init {
 	struct run *run;			/* lent */
@@ -31,37 +53,6 @@ struct init {
 	struct buf news; /* printed once the files are written */
 };
 
-/* clang-format off */
-#define AT(member) offsetof(struct tls_init_options, member)
-static const struct flag flags[] = {
-	{ "ca-days", FLAG_INT, AT(authority.days), "int",
-	    "Days until a new authority expires; five years by default.",
-	    "1825", false },
-	{ "client", FLAG_LIST, AT(clients), "agents",
-	    "Client agents, written as for -server.", NULL, false },
-	{ "config-dir", FLAG_TEXT, AT(config_dir), "path",
-	    "Where the files will be on the agents' machines; "
-	    "/etc/proconsul.d by default. With an empty path they are used "
-	    "where they are written.", "\"/etc/proconsul.d\"", false },
-	{ "days", FLAG_INT, AT(common.validity.days), "int",
-	    "Days until the certificates expire; one year by default.", "365",
-	    false },
-	{ "dc", FLAG_TEXT, AT(common.datacenter), "string",
-	    "Datacenter of agents that are named without one; dc1 by default.",
-	    "\"dc1\"", false },
-	{ "dir", FLAG_TEXT, AT(folder), "path",
-	    "Folder to write to, tls by default. If it has an authority, that "
-	    "one signs.", "\"tls\"", false },
-	{ "domain", FLAG_TEXT, AT(common.domain), "string",
-	    "Domain of the cluster, consul by default.", "\"consul\"", false },
-	{ "server", FLAG_LIST, AT(servers), "agents",
-	    "Servers, separated by commas: NODE or DC/NODE, and then @HOST for "
-	    "each further name or IP address by which HTTPS clients reach it, "
-	    "as in s1,s2@10.0.0.2,dc2/s3. May be repeated.", NULL, false },
-	FLAGS_END,
-};
-/* clang-format on */
-
 static int
 options_check(const struct run *run, const struct tls_init_options *o)
 {
@@ -70,12 +61,12 @@ options_check(const struct run *run, const struct tls_init_options *o)
 		    say_error("Unexpected argument \"%s\": name agents as in "
 			      "-server=s1,s2,s3 -client=c1",
 			run->argv[0]));
-	if (o->common.validity.days < 1 || o->authority.days < 1)
+	if (o->days < 1 || o->ca_days < 1)
 		return (say_error("-days and -ca-days must be at least 1"));
-	if (!is_host_name(o->common.domain))
+	if (!is_host_name(o->domain))
 		return (say_error("-domain must be a DNS name without a dot at "
 				  "its end, not \"%s\"",
-		    o->common.domain));
+		    o->domain));
 	if (*o->folder == '\0')
 		return (say_error("-dir must not be empty"));
 	if (*o->config_dir != '/' && *o->config_dir != '\0')
@@ -83,10 +74,19 @@ options_check(const struct run *run, const struct tls_init_options *o)
 	return (0);
 }
 
+/* Returns the part of an order that all certificates of the cluster share. */
+static struct order
+order_common(const struct tls_init_options *o)
+{
+	return ((struct order){ .datacenter = o->datacenter,
+	    .domain = o->domain,
+	    .validity = { o->days, ISSUE_BACKDATE } });
+}
+
 static int
 agents_read(struct init *init, enum holder holder, struct flag_list lists)
 {
-	struct order common = init->options->common;
+	struct order common = order_common(init->options);
 	struct run *run = init->run;
 
 	common.holder = holder;
@@ -124,7 +124,9 @@ plan_authority(struct init *init)
 		    "%s is missing, but its folder has been used "
 		    "before. Give the same -domain as then, or another -dir.",
 		    paths.certificate));
-	if (issue_authority(&(struct charter){ init->options->authority },
+	if (issue_authority(
+		&(struct charter){
+		    .validity = { init->options->ca_days, ISSUE_BACKDATE } },
 		&run->arena, &init->authority, &run->why) != ERR_OK)
 		return (run_fail(run, "Error making the CA"));
 	new_files_add(
@@ -184,7 +186,7 @@ static int
 plan_cli(struct init *init, const char *root)
 {
 	const struct tls_init_options *o = init->options;
-	struct order order = o->common;
+	struct order order = order_common(o);
 	struct pem_pair pair;
 
 	if (!path_is_taken(run_printf(init->run, "%s/cli.env", o->folder)))
@@ -334,8 +336,8 @@ tls_init_work(struct run *run, const void *options)
 	    agents_read(&init, HOLDER_SERVER, o->servers) != 0 ||
 	    agents_read(&init, HOLDER_CLIENT, o->clients) != 0)
 		return (1);
-	init.authority_paths = pair_paths_of(run,
-	    run_printf(run, "%s/%s-agent-ca", o->folder, o->common.domain));
+	init.authority_paths = pair_paths_of(
+	    run, run_printf(run, "%s/%s-agent-ca", o->folder, o->domain));
 	init.cli_paths =
 	    pair_paths_of(run, run_printf(run, "%s/cli", o->folder));
 	if (init.agents == NULL && pair_taken(init.authority_paths) == NULL)
@@ -348,7 +350,7 @@ tls_init_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec tls_init_spec = {
 	.usage = "tls init [options]",
 	.about = "Makes all that a cluster needs for TLS: an authority, a "
 		 "certificate for the command line and a browser, and for each "
@@ -356,21 +358,6 @@ static const struct command_spec spec = {
 		 "configuration. Run "
 		 "it again to add agents. Nothing is overwritten, and after "
 		 "an error nothing is left behind.",
-	.flags = flags,
+	.options = tls_init_options,
 	.work = tls_init_work,
 };
-
-int
-tls_init_run(int argc, char **argv)
-{
-	struct tls_init_options options = {
-		.common.datacenter = "dc1",
-		.common.domain = "consul",
-		.common.validity = { ISSUE_CERTIFICATE_DAYS, ISSUE_BACKDATE },
-		.authority = { ISSUE_AUTHORITY_DAYS, ISSUE_BACKDATE },
-		.folder = "tls",
-		.config_dir = "/etc/proconsul.d",
-	};
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -10,28 +10,19 @@
 #define FOLLOW_S  5
 #define MIB(size) ((double)(size) / (1 << 20))
 
-struct top_options {
-	struct client_options client;
-	const char *sort;
-	const char *format;
-	uint64_t rows;
-	bool follows;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(top_options),
-	{ "follow", FLAG_BOOL, offsetof(struct top_options, follows), "",
-	    "Print again every five seconds, until interrupted.", NULL, false },
-	{ "format", FLAG_TEXT, offsetof(struct top_options, format), "string",
-	    "How to print it: pretty, or json with all rows on one line.",
-	    "\"pretty\"", false },
-	{ "rows", FLAG_UINT, offsetof(struct top_options, rows), "uint",
-	    "Rows of each table.", "5", false },
-	{ "sort", FLAG_TEXT, offsetof(struct top_options, sort), "string",
-	    "Order of the tables of load: time, calls or bytes.", "\"time\"", false },
-	FLAGS_END,
-};
+#define TOP_OPTIONS(F)                                                         \
+	F(BOOL, follows, "follow", "", false,                                  \
+	    "Print again every five seconds, until interrupted.")              \
+	F(TEXT, format, "format", "string", "pretty",                          \
+	    "How to print it: pretty, or json with all rows on one line.",     \
+	    .initial = "\"pretty\"")                                           \
+	F(UINT, rows, "rows", "uint", 5,                                       \
+	    "Rows of each table.", .initial = "5")                             \
+	F(TEXT, sort, "sort", "string", "time",                                \
+	    "Order of the tables of load: time, calls or bytes.",              \
+	    .initial = "\"time\"")
+OPTIONS(top_options, TOP_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
 /* Returns the number that the tables are sorted by, or NULL for a wrong word.
@@ -232,22 +223,12 @@ top_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec top_spec = {
 	.usage = "top [options]",
 	.about = "Shows the tokens, agents, services and key prefixes that "
 		 "have loaded the servers most in the last minute, and what "
 		 "holds the most bytes of their state. It needs "
 		 "operator:read, and no leader.",
-	.flags = flags,
+	.options = top_options,
 	.work = top_work,
 };
-
-int
-top_run(int argc, char **argv)
-{
-	struct top_options options = {
-		.sort = "time", .format = "pretty", .rows = 5
-	};
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -2,20 +2,13 @@
 #include "proconsul/lib/command.h"
 #include "common/config/config.h"
 
-struct validate_options {
-	const char *format;
-	bool is_quiet;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	{ "config-format", FLAG_TEXT, offsetof(struct validate_options, format),
-	    "string", "How to read every file, whatever its name: hcl or "
-	    "json.", NULL, false },
-	{ "quiet", FLAG_BOOL, offsetof(struct validate_options, is_quiet), "",
-	    "Say nothing when all is well.", NULL, false },
-	FLAGS_END,
-};
+#define VALIDATE_OPTIONS(F)                                                    \
+	F(TEXT, format, "config-format", "string", "",                         \
+	    "How to read every file, whatever its name: hcl or json.")         \
+	F(BOOL, is_quiet, "quiet", "", false,                                  \
+	    "Say nothing when all is well.")
+OPTIONS(validate_options, VALIDATE_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
 /* Check the files with config_validate(), which takes the format as a flag in
@@ -60,19 +53,11 @@ validate_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec validate_spec = {
 	.usage = "validate [options] FILE_OR_DIRECTORY...",
 	.about = "Checks configuration files as the agent would on its "
 		 "start. They must be all of them: a part alone, without "
 		 "data_dir, does not pass.",
-	.flags = flags,
+	.options = validate_options,
 	.work = validate_work,
 };
-
-int
-validate_run(int argc, char **argv)
-{
-	struct validate_options options = { .format = "" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -6,16 +6,11 @@
 #include "common/config/today.h"
 #include "proconsul/lib/command.h"
 
-struct version_options {
-	const char *format;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	{ "format", FLAG_TEXT, offsetof(struct version_options, format),
-	    "string", "How to print it: pretty or json.", "\"pretty\"", false },
-	FLAGS_END,
-};
+#define VERSION_OPTIONS(F)                                                     \
+	F(TEXT, format, "format", "string", "pretty",                          \
+	    "How to print it: pretty or json.", .initial = "\"pretty\"")
+OPTIONS(version_options, VERSION_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
 static int
@@ -56,18 +51,10 @@ version_work(struct run *run UNUSED, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec version_spec = {
 	.usage = "version [options]",
 	.about = "Prints the version of Consul that this program is "
 		 "compatible with, and its own.",
-	.flags = flags,
+	.options = version_options,
 	.work = version_work,
 };
-
-int
-version_run(int argc, char **argv)
-{
-	struct version_options options = { .format = "pretty" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -17,44 +17,7 @@
 static const struct pace_rules rules = PACE_OF_WATCHES;
 
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(watch_options),
-	SERVER_FLAGS(watch_options),
-	{ "filter", FLAG_TEXT,
-	    offsetof(struct watch_options, values[WATCH_FILTER]), "string",
-	    "Filter expression; for types services, nodes, service and checks.",
-	    NULL, false },
-	{ "key", FLAG_TEXT, offsetof(struct watch_options, values[WATCH_KEY]),
-	    "string", "Key to watch; for types key and changes.", NULL, false },
-	{ "name", FLAG_TEXT, offsetof(struct watch_options, values[WATCH_NAME]),
-	    "string", "Name of the events to watch; for type event.", NULL,
-	    false },
-	{ "passingonly", FLAG_TEXT,
-	    offsetof(struct watch_options, values[WATCH_PASSINGONLY]),
-	    "[true|false]", "Whether to show only instances that pass all "
-	    "checks; for type service.", NULL, false },
-	{ "prefix", FLAG_TEXT,
-	    offsetof(struct watch_options, values[WATCH_PREFIX]), "string",
-	    "Prefix of the keys to watch; for types keyprefix and changes.",
-	    NULL, false },
-	{ "service", FLAG_TEXT,
-	    offsetof(struct watch_options, values[WATCH_SERVICE]), "string",
-	    "Service to watch; for types service, checks and changes.",
-	    NULL, false },
-	{ "shell", FLAG_BOOL, offsetof(struct watch_options, uses_shell), "",
-	    "Run the program by a shell: that of the environment's SHELL.",
-	    "true", false },
-	{ "state", FLAG_TEXT,
-	    offsetof(struct watch_options, values[WATCH_STATE]), "string",
-	    "State of the checks to watch; for type checks.", NULL, false },
-	{ "tag", FLAG_LIST, offsetof(struct watch_options, tags), "value",
-	    "Tag that instances must have; for type service, may be given "
-	    "more than once.", NULL, false },
-	{ "type", FLAG_TEXT, offsetof(struct watch_options, type), "string",
-	    "What to watch: key, keyprefix, services, nodes, service, checks, "
-	    "event or changes.", NULL, false },
-	FLAGS_END,
-};
+OPTIONS_FLAGS(watch_options, WATCH_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
 struct watch {
@@ -112,9 +75,8 @@ watch_ask(struct watch *w, struct response *response)
 	    w->type, w->options, &w->arena, &request, &w->run->why);
 	if (err != ERR_OK)
 		return (err);
-	if (*w->options->values[WATCH_FILTER] != '\0')
-		request_param(
-		    &request, "filter", w->options->values[WATCH_FILTER]);
+	if (*w->options->filter != '\0')
+		request_param(&request, "filter", w->options->filter);
 	if (w->options->client.is_stale)
 		request_param(&request, "stale", "");
 	if (w->pace.index != 0)
@@ -274,9 +236,9 @@ watch_changes(struct run *run, const struct watch_options *o)
 {
 	struct changes_options changes = {
 		.client = o->client,
-		.services = selector_of(o->values[WATCH_SERVICE], &run->arena),
-		.keys = selector_of(o->values[WATCH_KEY], &run->arena),
-		.prefixes = selector_of(o->values[WATCH_PREFIX], &run->arena),
+		.services = selector_of(o->service, &run->arena),
+		.keys = selector_of(o->key, &run->arena),
+		.prefixes = selector_of(o->prefix, &run->arena),
 		.uses_shell = o->uses_shell,
 	};
 
@@ -319,23 +281,12 @@ watch_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec watch_spec = {
 	.usage = "watch [options] [child...]",
 	.about = "Shows what the agent says about keys, services, nodes or "
 		 "checks. With a program, runs it now and at each change, "
 		 "with the JSON on its standard input and the index in "
 		 "CONSUL_INDEX, until it fails or is interrupted.",
-	.flags = flags,
+	.options = watch_options,
 	.work = watch_work,
 };
-
-int
-watch_run(int argc, char **argv)
-{
-	struct watch_options options = { .type = "", .uses_shell = true };
-	size_t i;
-
-	for (i = 0; i < WATCH_VALUE_COUNT; i++)
-		options.values[i] = "";
-	return (command_main(&spec, argc, argv, &options));
-}

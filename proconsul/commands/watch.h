@@ -6,7 +6,7 @@
 #define PROCONSUL_WATCH_H
 
 #include "common/codec/json.h"
-#include "proconsul/lib/client.h"
+#include "proconsul/lib/options.h"
 
 /* Parameters that only some types have, by the names of their flags. */
 enum watch_value {
@@ -21,13 +21,35 @@ enum watch_value {
 	WATCH_VALUE_COUNT
 };
 
-struct watch_options {
-	struct client_options client;
-	const char *type;
-	const char *values[WATCH_VALUE_COUNT]; /* "" where not given */
-	struct flag_list tags;
-	bool uses_shell;
-};
+/* clang-format off */
+#define WATCH_OPTIONS(F)                                                       \
+	F(TEXT, filter, "filter", "string", "",                                \
+	    "Filter expression; for types services, nodes, service and "       \
+	    "checks.")                                                         \
+	F(TEXT, key, "key", "string", "",                                      \
+	    "Key to watch; for types key and changes.")                        \
+	F(TEXT, name, "name", "string", "",                                    \
+	    "Name of the events to watch; for type event.")                    \
+	F(TEXT, passing_only, "passingonly", "[true|false]", "",               \
+	    "Whether to show only instances that pass all checks; for type "   \
+	    "service.")                                                        \
+	F(TEXT, prefix, "prefix", "string", "",                                \
+	    "Prefix of the keys to watch; for types keyprefix and changes.")   \
+	F(TEXT, service, "service", "string", "",                              \
+	    "Service to watch; for types service, checks and changes.")        \
+	F(BOOL, uses_shell, "shell", "", true,                                 \
+	    "Run the program by a shell: that of the environment's SHELL.",    \
+	    .initial = "true")                                                 \
+	F(TEXT, state, "state", "string", "",                                  \
+	    "State of the checks to watch; for type checks.")                  \
+	F(LIST, tags, "tag", "value", { 0 },                                   \
+	    "Tag that instances must have; for type service, may be given "    \
+	    "more than once.")                                                 \
+	F(TEXT, type, "type", "string", "",                                    \
+	    "What to watch: key, keyprefix, services, nodes, service, "        \
+	    "checks, event or changes.")
+OPTIONS_STRUCT(watch_options, WATCH_OPTIONS);
+/* clang-format on */
 
 struct watch_type {
 	const char *name;

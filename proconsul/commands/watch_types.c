@@ -43,12 +43,30 @@ static const struct watch_type not_in_cli[] = {
 };
 /* clang-format on */
 
+/* Returns the text of a parameter, or "" if it was not given. */
+static const char *
+value_of(const struct watch_options *o, enum watch_value value)
+{
+	const char *const values[WATCH_VALUE_COUNT] = {
+		[WATCH_FILTER] = o->filter,
+		[WATCH_KEY] = o->key,
+		[WATCH_NAME] = o->name,
+		[WATCH_PASSINGONLY] = o->passing_only,
+		[WATCH_PREFIX] = o->prefix,
+		[WATCH_SERVICE] = o->service,
+		[WATCH_STATE] = o->state,
+		[WATCH_TAG] = "",
+	};
+
+	return (values[value]);
+}
+
 static bool
 is_given(const struct watch_options *o, enum watch_value value)
 {
 	if (value == WATCH_TAG)
 		return (o->tags.count > 0);
-	return (*o->values[value] != '\0');
+	return (*value_of(o, value) != '\0');
 }
 
 static enum err
@@ -95,7 +113,7 @@ enum err
 watch_check(const struct watch_options *o, const struct watch_type **out,
     struct buf *why)
 {
-	const char *passing = o->values[WATCH_PASSINGONLY];
+	const char *passing = o->passing_only;
 	const struct watch_type *type;
 	bool ignored;
 
@@ -130,12 +148,12 @@ checks_request(const struct watch_options *o, struct arena *arena,
 {
 	static const char *const states[] = { "any", "passing", "warning",
 		"critical" };
-	const char *state = o->values[WATCH_STATE];
+	const char *state = o->state;
 	size_t i;
 
 	if (is_given(o, WATCH_SERVICE)) {
 		request_init_name(request, arena, "GET", "/v1/health/checks/",
-		    slice_of_text(o->values[WATCH_SERVICE]));
+		    slice_of_text(o->service));
 		return (ERR_OK);
 	}
 	if (*state == '\0')
@@ -154,7 +172,7 @@ enum err
 watch_request(const struct watch_type *type, const struct watch_options *o,
     struct arena *arena, struct request *request, struct buf *why)
 {
-	const char *value = type->needs < 0 ? "" : o->values[type->needs];
+	const char *value = type->needs < 0 ? "" : value_of(o, type->needs);
 	bool is_passing_only = false;
 	size_t i;
 
@@ -169,12 +187,11 @@ watch_request(const struct watch_type *type, const struct watch_options *o,
 	if (type->needs == WATCH_PREFIX)
 		request_param(request, "recurse", "");
 	if (is_given(o, WATCH_NAME))
-		request_param(request, "name", o->values[WATCH_NAME]);
+		request_param(request, "name", o->name);
 	for (i = 0; i < o->tags.count; i++)
 		request_param(request, "tag", o->tags.items[i]);
 	if (is_given(o, WATCH_PASSINGONLY) &&
-	    flag_parse_bool(o->values[WATCH_PASSINGONLY], &is_passing_only) ==
-		ERR_OK &&
+	    flag_parse_bool(o->passing_only, &is_passing_only) == ERR_OK &&
 	    is_passing_only)
 		request_param(request, "passing", "1");
 	return (ERR_OK);

@@ -17,35 +17,7 @@
 #define ENDING	    ".tar.gz"
 
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(debug_options),
-	{ "archive", FLAG_BOOL, offsetof(struct debug_options, is_archive), "",
-	    "Write a .tar.gz file. With -archive=false, write a directory.",
-	    "true", false },
-	{ "capture", FLAG_LIST, offsetof(struct debug_options, captures),
-	    "value", "Take only this: agent, cluster, host, logs or metrics. "
-	    "May be repeated.", NULL, false },
-	{ "config-dir", FLAG_LIST, offsetof(struct debug_options, config_paths),
-	    "path", "Directory or file with the configuration of an agent that "
-	    "does not run, if it is not /etc/proconsul.d. May be repeated.",
-	    NULL, false },
-	{ "duration", FLAG_DURATION, offsetof(struct debug_options, duration),
-	    "duration", "How long to record the log and metrics. The default "
-	    "is 30s.", "30s", false },
-	{ "interval", FLAG_DURATION, offsetof(struct debug_options, interval),
-	    "duration", "Time between samples of the metrics. The default is "
-	    "10s.", "10s", false },
-	{ "log-file", FLAG_LIST, offsetof(struct debug_options, log_paths),
-	    "path", "One more file with the agent's log. May be repeated.",
-	    NULL, false },
-	{ "output", FLAG_TEXT, offsetof(struct debug_options, output), "string",
-	    "Path to write, to which .tar.gz is added. The default is "
-	    "proconsul-debug-SECONDS.", NULL, false },
-	{ "run-dir", FLAG_TEXT, offsetof(struct debug_options, run_dir),
-	    "string", "Run directory of the agent, if several run here.", NULL,
-	    false },
-	FLAGS_END,
-};
+OPTIONS_FLAGS(debug_options, DEBUG_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
 /* In the order of enum capture. */
@@ -325,23 +297,13 @@ debug_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec debug_spec = {
 	.usage = "debug [options]",
 	.about = "Writes one archive with an agent's status, members, logs, "
 		 "metrics, audit and configuration, without its secrets. It "
 		 "also works while daemons are down, and lists what it could "
 		 "not get. Run it as root on the agent's machine, with a token "
 		 "that may read agents, nodes, services and operator.",
-	.flags = flags,
+	.options = debug_options,
 	.work = debug_work,
 };
-
-int
-debug_run(int argc, char **argv)
-{
-	struct debug_options options = { .duration = SECONDS(30),
-		.interval = SECONDS(10),
-		.is_archive = true };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -31,14 +31,32 @@ enum capture {
 	CAPTURE_ALL = (1 << 5) - 1,
 };
 
-struct debug_options {
-	struct client_options client;
-	struct duration duration, interval;
-	const char *output;
-	const char *run_dir;
-	struct flag_list captures, config_paths, log_paths;
-	bool is_archive;
-};
+/* clang-format off */
+#define DEBUG_OPTIONS(F)                                                       \
+	F(BOOL, is_archive, "archive", "", true,                               \
+	    "Write a .tar.gz file. With -archive=false, write a directory.",   \
+	    .initial = "true")                                                 \
+	F(LIST, captures, "capture", "value", { 0 },                           \
+	    "Take only this: agent, cluster, host, logs or metrics. May be "   \
+	    "repeated.")                                                       \
+	F(LIST, config_paths, "config-dir", "path", { 0 },                     \
+	    "Directory or file with the configuration of an agent that does "  \
+	    "not run, if it is not /etc/proconsul.d. May be repeated.")        \
+	F(DURATION, duration, "duration", "duration", SECONDS(30),             \
+	    "How long to record the log and metrics. The default is 30s.",     \
+	    .initial = "30s")                                                  \
+	F(DURATION, interval, "interval", "duration", SECONDS(10),             \
+	    "Time between samples of the metrics. The default is 10s.",        \
+	    .initial = "10s")                                                  \
+	F(LIST, log_paths, "log-file", "path", { 0 },                          \
+	    "One more file with the agent's log. May be repeated.")            \
+	F(TEXT, output, "output", "string", NULL,                              \
+	    "Path to write, to which .tar.gz is added. The default is "        \
+	    "proconsul-debug-SECONDS.")                                        \
+	F(TEXT, run_dir, "run-dir", "string", NULL,                            \
+	    "Run directory of the agent, if several run here.")
+OPTIONS_STRUCT(debug_options, DEBUG_OPTIONS);
+/* clang-format on */
 
 struct debug;
 struct part;

@@ -100,7 +100,7 @@ audit_make(struct debug *d, const struct part *p UNUSED)
 	char *argv[] = { run_printf(d->run, "-long"),
 		run_printf(d->run, "-run-dir=%s", d->run_dir), NULL };
 
-	(void)audit_run(2, argv);
+	(void)command_main(&audit_spec, 2, argv);
 	return (0);
 }
 

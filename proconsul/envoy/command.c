@@ -12,111 +12,103 @@
 #define ADMIN_BIND  "localhost:19000"
 #define ACCESS_LOG  "/dev/null"
 
-struct envoy_options {
-	struct client_options client;
-	const char *proxy_id, *sidecar_for, *gateway, *service;
-	const char *address, *wan_address; /* NULL if not given */
-	const char *deregister_after;
-	struct flag_list binds;
-	const char *grpc_addr, *admin_bind, *access_log, *program, *version;
-	const char *grpc_ca_file, *grpc_ca_path;
-	struct key_files grpc_files;
-	const char *ready_address, *backend_port;
-	int64_t ready_port;
-	struct prometheus prometheus;
-	bool is_mesh_gateway, registers, exposes_servers;
-	bool prints, skips_config, takes_any_envoy, explains;
-};
+/* Returns the value of an environment variable, or "" if it is not set. */
+static const char *
+variable(const char *name)
+{
+	const char *value = getenv(name);
 
-#define AT(member) offsetof(struct envoy_options, member)
+	return (value != NULL ? value : "");
+}
 
 /* clang-format off */
-static const struct flag flags[] = {
-	{ "sidecar-for", FLAG_TEXT, AT(sidecar_for), "string",
-	    "ID of a service of the agent; be the one proxy that is "
-	    "registered for it. Environment: CONNECT_SIDECAR_FOR." },
-	{ "proxy-id", FLAG_TEXT, AT(proxy_id), "string",
-	    "ID of the proxy or gateway at the agent. Environment: "
-	    "CONNECT_PROXY_ID." },
-	{ "gateway", FLAG_TEXT, AT(gateway), "string",
-	    "Be a gateway of this kind: mesh, terminating or ingress." },
-	{ "mesh-gateway", FLAG_BOOL, AT(is_mesh_gateway), NULL,
-	    "The older form of -gateway=mesh." },
-	{ "register", FLAG_BOOL, AT(registers), NULL,
-	    "Register the gateway first, with a TCP check." },
-	{ "service", FLAG_TEXT, AT(service), "string",
-	    "Name of the gateway's service; KIND-gateway by default." },
-	{ "address", FLAG_TEXT, AT(address), "value",
-	    "The gateway's address in its datacenter, as IP or [HOST]:PORT. "
-	    "May be an address template. The default port is 443." },
-	{ "wan-address", FLAG_TEXT, AT(wan_address), "value",
-	    "The gateway's address for other datacenters, like -address." },
-	{ "bind-address", FLAG_LIST, AT(binds), "<name>=<ip>:<port>",
-	    "With -register: listen here, and not at the registered "
-	    "addresses. May be repeated." },
-	{ "deregister-after-critical", FLAG_TEXT, AT(deregister_after),
-	    "string", "With -register: remove the gateway once its check has "
-	    "failed for this long.", "\"6h\"" },
-	{ "expose-servers", FLAG_BOOL, AT(exposes_servers), NULL,
-	    "Refused: servers do not federate through mesh gateways." },
-	{ "grpc-addr", FLAG_TEXT, AT(grpc_addr), "string",
-	    "Where the agent serves xDS: host:port, http://host:port, "
-	    "https://host:port or unix:///path. Environment: "
-	    "CONSUL_GRPC_ADDR. The default is localhost with the agent's "
-	    "ports.grpc or ports.grpc_tls, or else 8502." },
-	{ "grpc-ca-file", FLAG_TEXT, AT(grpc_ca_file), "string",
-	    "Speak TLS to the agent's xDS, and trust the CAs of this file. "
-	    "Environment: CONSUL_GRPC_CACERT." },
-	{ "grpc-ca-path", FLAG_TEXT, AT(grpc_ca_path), "string",
-	    "The same with a folder of such files. Environment: "
-	    "CONSUL_GRPC_CAPATH." },
-	{ "grpc-cert-file", FLAG_TEXT, AT(grpc_files.certificate), "string",
-	    "Certificate that Envoy shows to an xDS port with "
-	    "verify_incoming." },
-	{ "grpc-key-file", FLAG_TEXT, AT(grpc_files.key), "string",
-	    "Private key of -grpc-cert-file." },
-	{ "admin-bind", FLAG_TEXT, AT(admin_bind), "string",
-	    "HOST:PORT of Envoy's admin server. Anybody who reaches it can "
-	    "read the token and stop Envoy.", "\"" ADMIN_BIND "\"" },
-	{ "admin-access-log-path", FLAG_TEXT, AT(access_log), "string",
-	    "File for the requests to the admin server.",
-	    "\"" ACCESS_LOG "\"" },
-	{ "envoy-binary", FLAG_TEXT, AT(program), "string",
-	    "Path of Envoy; by default, envoy is looked for in PATH." },
-	{ "envoy-version", FLAG_TEXT, AT(version), "string",
-	    "Version of that Envoy; by default, the program is asked." },
-	{ "ignore-envoy-compatibility", FLAG_BOOL, AT(takes_any_envoy), NULL,
-	    "Do not refuse Envoy 1.17 to 1.27." },
-	{ "envoy-ready-bind-address", FLAG_TEXT, AT(ready_address), "string",
-	    "IP address for -envoy-ready-bind-port; 127.0.0.1 by default." },
-	{ "envoy-ready-bind-port", FLAG_INT, AT(ready_port), "int",
-	    "Offer Envoy's /ready at this port." },
-	{ "prometheus-scrape-path", FLAG_TEXT, AT(prometheus.path), "string",
-	    "Path of the metrics at envoy_prometheus_bind_addr.",
-	    "\"" SCRAPE_PATH "\"" },
-	{ "prometheus-backend-port", FLAG_TEXT, AT(backend_port), "string",
-	    "Take those metrics from /stats/prometheus at this port of "
-	    "127.0.0.1." },
-	{ "prometheus-cert-file", FLAG_TEXT, AT(prometheus.files.certificate),
-	    "string", "Serve those metrics by TLS, with this certificate." },
-	{ "prometheus-key-file", FLAG_TEXT, AT(prometheus.files.key), "string",
-	    "Private key of -prometheus-cert-file." },
-	{ "prometheus-ca-file", FLAG_TEXT, AT(prometheus.ca_file), "string",
-	    "If a scraper shows a certificate, it must be of these CAs." },
-	{ "prometheus-ca-path", FLAG_TEXT, AT(prometheus.ca_path), "string",
-	    "The same with a folder of such files." },
-	{ "enable-config-gen-logging", FLAG_BOOL, AT(explains), NULL,
-	    "Say on standard error which Envoy, proxy and xDS port were "
-	    "chosen." },
-	{ "bootstrap", FLAG_BOOL, AT(prints), NULL,
-	    "Print the bootstrap, token included, and do not run Envoy." },
-	{ "no-central-config", FLAG_BOOL, AT(skips_config), NULL,
-	    "Do not read the proxy's registration. With -proxy-id and "
-	    "-grpc-addr, no agent is needed." },
-	CLIENT_FLAGS(envoy_options),
-	NAMESPACE_FLAG(envoy_options),
-	FLAGS_END,
-};
+#define ENVOY_OPTIONS(F)                                                       \
+	F(TEXT, sidecar_for, "sidecar-for", "string",                          \
+	    variable("CONNECT_SIDECAR_FOR"),                                   \
+	    "ID of a service of the agent; be the one proxy that is "          \
+	    "registered for it. Environment: CONNECT_SIDECAR_FOR.")            \
+	F(TEXT, proxy_id, "proxy-id", "string", variable("CONNECT_PROXY_ID"),  \
+	    "ID of the proxy or gateway at the agent. Environment: "           \
+	    "CONNECT_PROXY_ID.")                                               \
+	F(TEXT, gateway, "gateway", "string", "",                              \
+	    "Be a gateway of this kind: mesh, terminating or ingress.")        \
+	F(BOOL, is_mesh_gateway, "mesh-gateway", "", false,                    \
+	    "The older form of -gateway=mesh.")                                \
+	F(BOOL, registers, "register", "", false,                              \
+	    "Register the gateway first, with a TCP check.")                   \
+	F(TEXT, service, "service", "string", "",                              \
+	    "Name of the gateway's service; KIND-gateway by default.")         \
+	F(TEXT, address, "address", "value", NULL,                             \
+	    "The gateway's address in its datacenter, as IP or [HOST]:PORT. "  \
+	    "May be an address template. The default port is 443.")            \
+	F(TEXT, wan_address, "wan-address", "value", NULL,                     \
+	    "The gateway's address for other datacenters, like -address.")     \
+	F(LIST, binds, "bind-address", "<name>=<ip>:<port>", { 0 },            \
+	    "With -register: listen here, and not at the registered "          \
+	    "addresses. May be repeated.")                                     \
+	F(TEXT, deregister_after, "deregister-after-critical", "string", "6h", \
+	    "With -register: remove the gateway once its check has failed "    \
+	    "for this long.", .initial = "\"6h\"")                             \
+	F(BOOL, exposes_servers, "expose-servers", "", false,                  \
+	    "Refused: servers do not federate through mesh gateways.")         \
+	F(TEXT, grpc_addr, "grpc-addr", "string",                              \
+	    variable("CONSUL_GRPC_ADDR"),                                      \
+	    "Where the agent serves xDS: host:port, http://host:port, "        \
+	    "https://host:port or unix:///path. Environment: "                 \
+	    "CONSUL_GRPC_ADDR. The default is localhost with the agent's "     \
+	    "ports.grpc or ports.grpc_tls, or else 8502.")                     \
+	F(TEXT, grpc_ca_file, "grpc-ca-file", "string",                        \
+	    variable("CONSUL_GRPC_CACERT"),                                    \
+	    "Speak TLS to the agent's xDS, and trust the CAs of this file. "   \
+	    "Environment: CONSUL_GRPC_CACERT.")                                \
+	F(TEXT, grpc_ca_path, "grpc-ca-path", "string",                        \
+	    variable("CONSUL_GRPC_CAPATH"),                                    \
+	    "The same with a folder of such files. Environment: "              \
+	    "CONSUL_GRPC_CAPATH.")                                             \
+	F(TEXT, grpc_cert_file, "grpc-cert-file", "string", "",                \
+	    "Certificate that Envoy shows to an xDS port with "                \
+	    "verify_incoming.")                                                \
+	F(TEXT, grpc_key_file, "grpc-key-file", "string", "",                  \
+	    "Private key of -grpc-cert-file.")                                 \
+	F(TEXT, admin_bind, "admin-bind", "string", ADMIN_BIND,                \
+	    "HOST:PORT of Envoy's admin server. Anybody who reaches it can "   \
+	    "read the token and stop Envoy.", .initial = "\"" ADMIN_BIND "\"") \
+	F(TEXT, access_log, "admin-access-log-path", "string", ACCESS_LOG,     \
+	    "File for the requests to the admin server.",                      \
+	    .initial = "\"" ACCESS_LOG "\"")                                   \
+	F(TEXT, program, "envoy-binary", "string", "",                         \
+	    "Path of Envoy; by default, envoy is looked for in PATH.")         \
+	F(TEXT, version, "envoy-version", "string", "",                        \
+	    "Version of that Envoy; by default, the program is asked.")        \
+	F(BOOL, takes_any_envoy, "ignore-envoy-compatibility", "", false,      \
+	    "Do not refuse Envoy 1.17 to 1.27.")                               \
+	F(TEXT, ready_address, "envoy-ready-bind-address", "string", "",       \
+	    "IP address for -envoy-ready-bind-port; 127.0.0.1 by default.")    \
+	F(INT, ready_port, "envoy-ready-bind-port", "int", 0,                  \
+	    "Offer Envoy's /ready at this port.")                              \
+	F(TEXT, scrape_path, "prometheus-scrape-path", "string", SCRAPE_PATH,  \
+	    "Path of the metrics at envoy_prometheus_bind_addr.",              \
+	    .initial = "\"" SCRAPE_PATH "\"")                                  \
+	F(TEXT, backend_port, "prometheus-backend-port", "string", "",         \
+	    "Take those metrics from /stats/prometheus at this port of "       \
+	    "127.0.0.1.")                                                      \
+	F(TEXT, scrape_cert_file, "prometheus-cert-file", "string", "",        \
+	    "Serve those metrics by TLS, with this certificate.")              \
+	F(TEXT, scrape_key_file, "prometheus-key-file", "string", "",          \
+	    "Private key of -prometheus-cert-file.")                           \
+	F(TEXT, scrape_ca_file, "prometheus-ca-file", "string", "",            \
+	    "If a scraper shows a certificate, it must be of these CAs.")      \
+	F(TEXT, scrape_ca_path, "prometheus-ca-path", "string", "",            \
+	    "The same with a folder of such files.")                           \
+	F(BOOL, explains, "enable-config-gen-logging", "", false,              \
+	    "Say on standard error which Envoy, proxy and xDS port were "      \
+	    "chosen.")                                                         \
+	F(BOOL, prints, "bootstrap", "", false,                                \
+	    "Print the bootstrap, token included, and do not run Envoy.")      \
+	F(BOOL, skips_config, "no-central-config", "", false,                  \
+	    "Do not read the proxy's registration. With -proxy-id and "        \
+	    "-grpc-addr, no agent is needed.")
+OPTIONS(envoy_options, ENVOY_OPTIONS, CLIENT_FLAGS, NAMESPACE_FLAG)
 /* clang-format on */
 
 /* --- Which proxy. --- */
@@ -401,7 +393,12 @@ static bool
 prometheus_choose(
     struct run *run, const struct envoy_options *o, struct prometheus *p)
 {
-	*p = o->prometheus;
+	*p = (struct prometheus){
+		.path = o->scrape_path,
+		.files = { o->scrape_cert_file, o->scrape_key_file },
+		.ca_file = o->scrape_ca_file,
+		.ca_path = o->scrape_ca_path,
+	};
 	if (*p->path == '\0')
 		p->path = SCRAPE_PATH;
 	if (*p->path != '/')
@@ -439,7 +436,8 @@ newer_choose(
 {
 	const struct prometheus *p = &b->prometheus;
 
-	b->own_files = o->grpc_files;
+	b->own_files =
+	    (struct key_files){ o->grpc_cert_file, o->grpc_key_file };
 	if (!pair_check(run, "grpc", &b->own_files) ||
 	    !probe_choose(run, o, &b->probe) ||
 	    !prometheus_choose(run, o, &b->prometheus))
@@ -483,7 +481,7 @@ bootstrap_make(struct run *run, const struct envoy_options *o,
 		.agent.host = "",
 		.agent_socket = "",
 		.uses_tls = target->is_https || has_grpc_ca(o) ||
-			    *o->grpc_files.key != '\0',
+			    *o->grpc_key_file != '\0',
 		.ready.host = "",
 	};
 	if (!version_choose(
@@ -516,7 +514,7 @@ envoy_work(struct run *run, const void *options)
 	if (!gateway_read_addresses(
 		run, o->address, o->wan_address, o->binds, &g)) {
 		say_error("%s", buf_text(&run->why));
-		flags_usage(stderr, flags);
+		flags_usage(stderr, command_flags(run->spec));
 		return (1);
 	}
 	if (!run_connect(run, &o->client))
@@ -531,49 +529,13 @@ envoy_work(struct run *run, const void *options)
 	return (run_fail(run, "==> %s", run_keep(run, &run->why)));
 }
 
-static const struct command_spec spec = {
+const struct command_spec connect_envoy_spec = {
 	.usage = "connect envoy [options]",
 	.about =
 	    "Makes the bootstrap with which Envoy gets its configuration from "
 	    "the agent, and becomes Envoy. Arguments after -- go to Envoy. The "
 	    "token needs service:write for the service or gateway.",
-	.flags = flags,
+	.options = envoy_options,
 	.work = envoy_work,
 	.connect_error = "==> Error connecting to Consul agent",
 };
-
-static const char *
-variable(const char *name)
-{
-	const char *value = getenv(name);
-
-	return (value != NULL ? value : "");
-}
-
-int
-connect_envoy_run(int argc, char **argv)
-{
-	struct envoy_options options = {
-		.proxy_id = variable("CONNECT_PROXY_ID"),
-		.sidecar_for = variable("CONNECT_SIDECAR_FOR"),
-		.grpc_addr = variable("CONSUL_GRPC_ADDR"),
-		.grpc_ca_file = variable("CONSUL_GRPC_CACERT"),
-		.grpc_ca_path = variable("CONSUL_GRPC_CAPATH"),
-		.gateway = "",
-		.service = "",
-		.deregister_after = "6h",
-		.admin_bind = ADMIN_BIND,
-		.access_log = ACCESS_LOG,
-		.program = "",
-		.version = "",
-		.grpc_files = { "", "" },
-		.ready_address = "",
-		.backend_port = "",
-		.prometheus = { .path = SCRAPE_PATH,
-		    .files = { "", "" },
-		    .ca_file = "",
-		    .ca_path = "" },
-	};
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -260,15 +260,9 @@ pipe_work(struct run *run, const void *options UNUSED)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec connect_envoy_pipe_spec = {
 	.usage = "connect envoy pipe-bootstrap PIPE",
 	.about = "Copies standard input to a named pipe, and removes the pipe. "
 		 "Gives up with status 99 after 10 seconds.",
 	.work = pipe_work,
 };
-
-int
-connect_envoy_pipe_run(int argc, char **argv)
-{
-	return (command_main(&spec, argc, argv, NULL));
-}

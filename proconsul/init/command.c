@@ -9,52 +9,42 @@
 #include "init.h"
 #include "proconsul/lib/files.h"
 
-/* The last five are NULL unless they are given. */
-struct init_options {
-	struct flag_list servers, clients;
-	const char *folder;
-	int64_t days;
-	bool renews, changes_key;
-	const char *datacenter, *domain, *config_dir, *consul_version, *removed;
-};
-
 /* clang-format off */
-#define AT(member) offsetof(struct init_options, member)
-static const struct flag flags[] = {
-	{ "client", FLAG_LIST, AT(clients), "machines",
-	    "Machines with a client agent, written as for -server.", NULL, false },
-	{ "config-dir", FLAG_TEXT, AT(config_dir), "path",
-	    "Where the files will be on the machines; /etc/proconsul.d by "
-	    "default. Later runs remember it.", NULL, false },
-	{ "consul-version", FLAG_TEXT, AT(consul_version), "string",
-	    "The agents' consul_version: 1.8, the default, or 1.22. Later runs "
-	    "remember it, and may change it.", NULL, false },
-	{ "days", FLAG_INT, AT(days), "int",
-	    "Days until the first new certificate expires; one year by default. "
-	    "The others last up to a quarter longer.", "365", false },
-	{ "dc", FLAG_TEXT, AT(datacenter), "string",
-	    "Name of the datacenter; dc1 by default. Later runs remember it.",
-	    NULL, false },
-	{ "dir", FLAG_TEXT, AT(folder), "path",
-	    "Folder to write to; cluster by default.", "\"cluster\"", false },
-	{ "domain", FLAG_TEXT, AT(domain), "string",
-	    "Domain of the cluster; consul by default. Later runs remember it.",
-	    NULL, false },
-	{ "new-gossip-key", FLAG_BOOL, AT(changes_key), "",
-	    "Replace the gossip key in the running cluster, the record and the "
-	    "folders.", NULL, false },
-	{ "remove", FLAG_TEXT, AT(removed), "name",
-	    "Take a machine that is not alive out of the running cluster, the "
-	    "record and the folders.", NULL, false },
-	{ "renew", FLAG_BOOL, AT(renews), "",
-	    "Make all certificates anew, also if they have expired. The cluster "
-	    "need not answer.", NULL, false },
-	{ "server", FLAG_LIST, AT(servers), "machines",
-	    "Servers, separated by commas: NAME@ADDRESS, and then @HOST for "
-	    "each further name or IP address by which HTTPS clients reach it. "
-	    "May be repeated.", NULL, false },
-	FLAGS_END,
-};
+#define INIT_OPTIONS(F)                                                        \
+	F(LIST, clients, "client", "machines", { 0 },                          \
+	    "Machines with a client agent, written as for -server.")           \
+	F(TEXT, config_dir, "config-dir", "path", NULL,                        \
+	    "Where the files will be on the machines; /etc/proconsul.d by "    \
+	    "default. Later runs remember it.")                                \
+	F(TEXT, consul_version, "consul-version", "string", NULL,              \
+	    "The agents' consul_version: 1.8, the default, or 1.22. Later "    \
+	    "runs remember it, and may change it.")                            \
+	F(INT, days, "days", "int", ISSUE_CERTIFICATE_DAYS,                    \
+	    "Days until the first new certificate expires; one year by "       \
+	    "default. The others last up to a quarter longer.",                \
+	    .initial = "365")                                                  \
+	F(TEXT, datacenter, "dc", "string", NULL,                              \
+	    "Name of the datacenter; dc1 by default. Later runs remember it.") \
+	F(TEXT, folder, "dir", "path", "cluster",                              \
+	    "Folder to write to; cluster by default.",                         \
+	    .initial = "\"cluster\"")                                          \
+	F(TEXT, domain, "domain", "string", NULL,                              \
+	    "Domain of the cluster; consul by default. Later runs remember "   \
+	    "it.")                                                             \
+	F(BOOL, changes_key, "new-gossip-key", "", false,                      \
+	    "Replace the gossip key in the running cluster, the record and "   \
+	    "the folders.")                                                    \
+	F(TEXT, removed, "remove", "name", NULL,                               \
+	    "Take a machine that is not alive out of the running cluster, "    \
+	    "the record and the folders.")                                     \
+	F(BOOL, renews, "renew", "", false,                                    \
+	    "Make all certificates anew, also if they have expired. The "      \
+	    "cluster need not answer.")                                        \
+	F(LIST, servers, "server", "machines", { 0 },                          \
+	    "Servers, separated by commas: NAME@ADDRESS, and then @HOST for "  \
+	    "each further name or IP address by which HTTPS clients reach "    \
+	    "it. May be repeated.")
+OPTIONS(init_options, INIT_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
 /* --- The record, and what the flags add to it. --- */
@@ -337,7 +327,7 @@ init_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec init_spec = {
 	.usage = "init [options]",
 	.about =
 	    "Writes a folder for each machine of a cluster with a gossip "
@@ -345,17 +335,6 @@ static const struct command_spec spec = {
 	    "and start the agent. Run it again to add machines, or to "
 	    "complete missing files: no secret changes. Flags renew the "
 	    "certificates, remove a machine, or change the gossip key.",
-	.flags = flags,
+	.options = init_options,
 	.work = init_work,
 };
-
-int
-init_run(int argc, char **argv)
-{
-	struct init_options options = {
-		.folder = "cluster",
-		.days = ISSUE_CERTIFICATE_DAYS,
-	};
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -40,7 +40,7 @@
 #include "move.h"
 #include "place.h"
 #include "programs.h"
-#include "proconsul/lib/commands.h"
+#include "proconsul/lib/command.h"
 #include "tls_reader.h"
 
 #define LOG_NAME      "agent"
@@ -709,8 +709,8 @@ were_sockets_given(void)
 	return (true);
 }
 
-int
-agent_run(int argc, char **argv)
+static int
+agent_main(int argc, char **argv)
 {
 	struct agent a = { .phase = STARTING, .deadline = INSTANT_NEVER };
 	char home[PLACE_PATH_MAX];
@@ -759,3 +759,17 @@ agent_run(int argc, char **argv)
 	agent_log_close(&a.log);
 	return (a.exit_status);
 }
+
+static const struct flag *
+agent_flags(void **options UNUSED)
+{
+	return (config_flag_table);
+}
+
+const struct command_spec agent_spec = {
+	.usage = "agent [options]",
+	.about = "Runs an agent, the part of Consul that every node has, until "
+		 "it is interrupted.",
+	.options = agent_flags,
+	.main = agent_main,
+};

@@ -29,19 +29,11 @@
 #define KEEPER_SAID_MAX 1000
 #define NUDGE_DELAY	MILLISECONDS(15)
 
-struct keeper_options {
-	const char *run_dir;
-	int own_argc; /* the flags of `agent` follow our own */
-	int argc;
-	char **argv;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	{ "run-dir", FLAG_TEXT, offsetof(struct keeper_options, run_dir),
-	    "string", "Run directory of the daemons.", NULL, false },
-	FLAGS_END,
-};
+#define KEEPER_OPTIONS(F)                                                      \
+	F(TEXT, run_dir, "run-dir", "string", "",                              \
+	    "Run directory of the daemons.")
+OPTIONS(keeper_options, KEEPER_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
 /* A daemon's process, which is not our child. */
@@ -237,7 +229,7 @@ running_adopt(struct keeper *k)
 /* Daemons that ran before us have no connection to our reader, and their
  * sandboxes let them make none: restart them in turn, by a child. */
 static void
-running_renew(const struct keeper_options *o)
+running_renew(const struct run *run)
 {
 	pid_t keeper = getpid(), pid;
 
@@ -249,7 +241,7 @@ running_renew(const struct keeper_options *o)
 		return;
 	privsep_tie_to_parent(keeper);
 	closefrom(STDERR_FILENO + 1);
-	_exit(restart_run(o->own_argc, o->argv));
+	_exit(command_main(&restart_spec, run->own_argc, run->own_argv));
 }
 
 static enum err
@@ -301,12 +293,14 @@ keeper_work(struct run *run, const void *options)
 	children_read_watchdog(&k.children);
 	k.children.said_max = KEEPER_SAID_MAX;
 	k.children.run_dir = o->run_dir;
-	k.children.argc = o->argc - o->own_argc;
-	k.children.argv = o->argv + o->own_argc;
+	k.children.argc = run->agent_argc;
+	k.children.argv = run->agent_argv;
 	for (size_t i = 0; i < DAEMON_COUNT; i++)
 		k.wards[i] =
 		    (struct ward){ { .pidfd = -1 }, -1, INSTANT_NEVER };
-	if (!running_adopt(&k) && setup_run(o->argc, o->argv) != 0)
+	if (!running_adopt(&k) &&
+	    command_main(&setup_spec, run->own_argc + run->agent_argc,
+		run->own_argv) != 0)
 		return (1);
 	if (sockets_open(&k, &run->why) != ERR_OK)
 		return (run_fail(run, "Cannot keep the daemons"));
@@ -314,30 +308,18 @@ keeper_work(struct run *run, const void *options)
 	k.ended = finders_watch();
 	/* A daemon may have given up waiting during a long setup. */
 	if (running_adopt(&k))
-		running_renew(o);
+		running_renew(run);
 	for (;;)
 		turn(&k);
 }
 
-static const struct command_spec spec = {
+const struct command_spec daemon_keeper_spec = {
 	.usage = "daemon keeper [options] [AGENT_OPTION...]",
 	.about = "Serves daemons that supervisord starts one by one: makes "
 		 "their directories, reads their configuration, kills one "
 		 "that hangs, and holds the listening sockets of httpd and "
 		 "dnsd. Runs until it gets a signal.",
-	.flags = flags,
+	.options = keeper_options,
+	.takes_agent_flags = true,
 	.work = keeper_work,
 };
-
-int
-daemon_keeper_run(int argc, char **argv)
-{
-	struct keeper_options options = {
-		.run_dir = "",
-		.own_argc = command_own_flags(flags, argc, argv),
-		.argc = argc,
-		.argv = argv,
-	};
-
-	return (command_main(&spec, options.own_argc, argv, &options));
-}

@@ -8,31 +8,25 @@
 
 #define LEAVE_MS 15000 /* as long as the launcher waits */
 
-struct leave_options {
-	const char *run_dir;
-	int agent_argc; /* flags of `agent`, behind our own */
-	char **agent_argv;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	{ "run-dir", FLAG_TEXT, offsetof(struct leave_options, run_dir),
-	    "string", "Run directory of the daemons.", NULL, false },
-	FLAGS_END,
-};
+#define LEAVE_OPTIONS(F)                                                       \
+	F(TEXT, run_dir, "run-dir", "string", "",                              \
+	    "Run directory of the daemons.")
+OPTIONS(leave_options, LEAVE_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
 /* Leave if leave_on_terminate is true in the agent's configuration, or if no
  * agent flags were given to find the configuration by. */
 static enum err
-is_wanted(const struct leave_options *o, bool *wanted, struct buf *why)
+is_wanted(struct run *run, const struct leave_options *o, bool *wanted)
 {
 	struct config *config;
 
 	*wanted = true;
-	if (o->agent_argc == 0)
+	if (run->agent_argc == 0)
 		return (ERR_OK);
-	config = accepted_load(o->run_dir, o->agent_argc, o->agent_argv, why);
+	config = accepted_load(
+	    o->run_dir, run->agent_argc, run->agent_argv, &run->why);
 	if (config == NULL)
 		return (ERR_INVALID);
 	*wanted = config->leave_on_terminate;
@@ -49,7 +43,7 @@ leave_work(struct run *run, const void *options)
 
 	if (*o->run_dir == '\0')
 		return (say_error("Must specify -run-dir"));
-	if (is_wanted(o, &wanted, &run->why) != ERR_OK)
+	if (is_wanted(run, o, &wanted) != ERR_OK)
 		return (run_fail(run, "Config validation failed"));
 	if (!wanted)
 		return (0);
@@ -65,23 +59,13 @@ leave_work(struct run *run, const void *options)
 	return (is_over ? 0 : say_error("Timeout on graceful leave"));
 }
 
-static const struct command_spec spec = {
+const struct command_spec daemon_leave_spec = {
 	.usage = "daemon leave [options] [AGENT_OPTION...]",
 	.about = "Makes gossipd leave the cluster and end, before the other "
 		 "daemons of this machine are stopped; given the options of "
 		 "the agent, only if leave_on_terminate is true there. Waits "
 		 "until it is done, 15 seconds at most.",
-	.flags = flags,
+	.options = leave_options,
+	.takes_agent_flags = true,
 	.work = leave_work,
 };
-
-int
-daemon_leave_run(int argc, char **argv)
-{
-	struct leave_options options = { .run_dir = "" };
-	int own = command_own_flags(flags, argc, argv);
-
-	options.agent_argc = argc - own;
-	options.agent_argv = argv + own;
-	return (command_main(&spec, own, argv, &options));
-}

@@ -9,13 +9,6 @@
 #include "finder_start.h"
 #include "proconsul/lib/command.h"
 
-struct reader_options {
-	int agent_argc; /* flags of `agent` */
-	char **agent_argv;
-};
-
-static const struct flag flags[] = { FLAGS_END };
-
 /* Wait for the daemon's next request. Returns false if that fails. */
 static bool
 request_await(int ended)
@@ -32,9 +25,8 @@ request_await(int ended)
 }
 
 static int
-reader_work(struct run *run UNUSED, const void *options)
+reader_work(struct run *run, const void *options UNUSED)
 {
-	const struct reader_options *o = options;
 	enum daemon_id id = configuration_daemon_at(STDIN_FILENO);
 	int ended = finders_watch(), type = 0;
 	socklen_t size = sizeof(type);
@@ -46,25 +38,16 @@ reader_work(struct run *run UNUSED, const void *options)
 	/* Without their folder the readers share nothing, and must keep
 	 * nothing. */
 	while (request_await(ended) && configuration_answer(STDIN_FILENO, id,
-					   o->agent_argc, o->agent_argv))
+					   run->agent_argc, run->agent_argv))
 		accepted_forget_own();
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec daemon_reader_spec = {
 	.usage = "daemon reader [AGENT_OPTION...]",
 	.about = "Sends copies of the configuration files that the options "
 		 "name to the daemon that is connected to standard input, at "
 		 "its start and at each reload. Ends when that daemon ends.",
-	.flags = flags,
+	.takes_agent_flags = true,
 	.work = reader_work,
 };
-
-int
-daemon_reader_run(int argc, char **argv)
-{
-	int own = command_own_flags(flags, argc, argv);
-	struct reader_options options = { argc - own, argv + own };
-
-	return (command_main(&spec, own, argv, &options));
-}

@@ -8,16 +8,11 @@
 #define ANSWER_MS 20000 /* the longest that a daemon may hang */
 #define LOOK_MS	  5
 
-struct reload_options {
-	const char *run_dir;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	{ "run-dir", FLAG_TEXT, offsetof(struct reload_options, run_dir),
-	    "string", "Run directory of the daemons.", NULL, false },
-	FLAGS_END,
-};
+#define RELOAD_OPTIONS(F)                                                      \
+	F(TEXT, run_dir, "run-dir", "string", "",                              \
+	    "Run directory of the daemons.")
+OPTIONS(reload_options, RELOAD_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
 /* A daemon counts its reloads in its metrics page. A daemon that exits instead
@@ -86,20 +81,12 @@ reload_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec daemon_reload_spec = {
 	.usage = "daemon reload [options] [DAEMON...]",
 	.about = "Makes daemons of this machine, all unless some are named, "
 		 "read their configuration again, by a signal instead of "
 		 "the HTTP API. Waits until each has done so, and prints "
 		 "why one refuses.",
-	.flags = flags,
+	.options = reload_options,
 	.work = reload_work,
 };
-
-int
-daemon_reload_run(int argc, char **argv)
-{
-	struct reload_options options = { .run_dir = "" };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -22,22 +22,14 @@
 #define LOOK_MS		1000
 #define FLAGS_BYTES_MAX 65536
 
-struct sidecar_options {
-	const char *run_dir, *service_id;
-	int agent_argc; /* flags of `agent`, behind our own */
-	char **agent_argv;
-};
-
 /* clang-format off */
-#define AT(member) offsetof(struct sidecar_options, member)
-static const struct flag flags[] = {
-	{ "for", FLAG_TEXT, AT(service_id), "string",
-	    "ID of the service, or its name if it has no ID.", NULL, false },
-	{ "run-dir", FLAG_TEXT, AT(run_dir), "string",
-	    "Run directory of the daemons. With it, the configuration that "
-	    "they accepted last counts, and not the files.", NULL, false },
-	FLAGS_END,
-};
+#define SIDECAR_OPTIONS(F)                                                     \
+	F(TEXT, service_id, "for", "string", "",                               \
+	    "ID of the service, or its name if it has no ID.")                 \
+	F(TEXT, run_dir, "run-dir", "string", NULL,                            \
+	    "Run directory of the daemons. With it, the configuration that "   \
+	    "they accepted last counts, and not the files.")
+OPTIONS(sidecar_options, SIDECAR_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
 /* --- The child. Each flag that it writes ends in a NUL. --- */
@@ -96,12 +88,13 @@ address_put(const struct config *config, struct buf *out)
 }
 
 static bool
-look(const struct sidecar_options *o, struct buf *out, struct buf *why)
+look(const struct run *run, const struct sidecar_options *o, struct buf *out,
+    struct buf *why)
 {
 	struct config *config;
 	struct accepted a;
 
-	accepted_open(&a, o->run_dir, o->agent_argc, o->agent_argv);
+	accepted_open(&a, o->run_dir, run->agent_argc, run->agent_argv);
 	config = a.has_files ? config_load_copy(a.argc, a.argv, a.files, why)
 			     : config_load(a.argc, a.argv, why);
 	accepted_close(&a);
@@ -122,12 +115,12 @@ look(const struct sidecar_options *o, struct buf *out, struct buf *why)
 
 /* Write the flags to `fd` as soon as the configuration has them. */
 static _Noreturn void
-child_run(const struct sidecar_options *o, int fd)
+child_run(const struct run *run, const struct sidecar_options *o, int fd)
 {
 	struct buf out = { 0 }, why = { 0 }, logged = { 0 };
 	struct pollfd parent = { .fd = fd };
 
-	while (!look(o, &out, &why)) {
+	while (!look(run, o, &out, &why)) {
 		if (!slice_equal(buf_slice(&why), buf_slice(&logged)))
 			log_warn("proxy", "waiting for the configuration",
 			    "reason=%s", buf_text(&why));
@@ -153,7 +146,7 @@ proxy_run(struct buf *words)
 	for (size_t at = 0; argc < 3 && at < words->size;
 	     at += strlen(text + at) + 1)
 		argv[argc++] = text + at;
-	return (connect_proxy_run(argc, argv));
+	return (command_main(&connect_proxy_spec, argc, argv));
 }
 
 static int
@@ -172,7 +165,7 @@ sidecar_work(struct run *run UNUSED, const void *options)
 		    say_error("Cannot start a reader: %s", strerror(errno)));
 	if (child == 0) {
 		close(ends[0]);
-		child_run(o, ends[1]);
+		child_run(run, o, ends[1]);
 	}
 	close(ends[1]);
 	privsep_drop_sidecar();
@@ -186,24 +179,14 @@ sidecar_work(struct run *run UNUSED, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec daemon_sidecar_spec = {
 	.usage = "daemon sidecar [options] [AGENT_OPTION...]",
 	.about = "Runs the built-in proxy for a service that the agent's files "
 		 "define with a sidecar, with the token and the agent's "
 		 "address that they name. Waits for the definition and for the "
 		 "agent. The proxy keeps no capability; started as root, it "
 		 "becomes the user _sidecar.",
-	.flags = flags,
+	.options = sidecar_options,
+	.takes_agent_flags = true,
 	.work = sidecar_work,
 };
-
-int
-daemon_sidecar_run(int argc, char **argv)
-{
-	struct sidecar_options options = { .service_id = "" };
-	int own = command_own_flags(flags, argc, argv);
-
-	options.agent_argc = argc - own;
-	options.agent_argv = argv + own;
-	return (command_main(&spec, own, argv, &options));
-}

@@ -18,21 +18,14 @@
 	"must be writable only by root or the agent's user; the agent's " \
 	"log names the cause"
 
-struct restart_options {
-	const char *run_dir;
-	struct duration timeout;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	{ "run-dir", FLAG_TEXT, offsetof(struct restart_options, run_dir),
-	    "directory", "Run directory of the daemons; needed only if several "
-	    "agents run here.", NULL, false },
-	{ "timeout", FLAG_DURATION, offsetof(struct restart_options, timeout),
-	    "duration", "How long to wait for each daemon; 1m by default.",
-	    NULL, false },
-	FLAGS_END,
-};
+#define RESTART_OPTIONS(F)                                                     \
+	F(TEXT, run_dir, "run-dir", "directory", "",                           \
+	    "Run directory of the daemons; needed only if several agents "     \
+	    "run here.")                                                       \
+	F(DURATION, timeout, "timeout", "duration", SECONDS(60),               \
+	    "How long to wait for each daemon; 1m by default.")
+OPTIONS(restart_options, RESTART_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
 /* httpd and dnsd, which clients talk to, come last. */
@@ -248,20 +241,12 @@ restart_work(struct run *run, const void *options)
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec restart_spec = {
 	.usage = "restart [options] [DAEMON...]",
 	.about = "Restarts daemons of this machine, all unless some are named, "
 		 "each when the one before is ready. The agent stays in its "
 		 "cluster, and requests wait meanwhile. Stops at the first "
 		 "daemon that does not come back.",
-	.flags = flags,
+	.options = restart_options,
 	.work = restart_work,
 };
-
-int
-restart_run(int argc, char **argv)
-{
-	struct restart_options options = { "", SECONDS(60) };
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -15,22 +15,14 @@
 #include "common/daemon/places.h"
 #include "place.h"
 
-struct setup_options {
-	const char *run_dir;
-	bool is_verbose;
-	int agent_argc; /* flags of `agent`, behind our own */
-	char **agent_argv;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	{ "run-dir", FLAG_TEXT, offsetof(struct setup_options, run_dir),
-	    "string", "Directory of the daemons' sockets and pages, as each of "
-	    "them is told with -run-dir.", NULL, false },
-	{ "verbose", FLAG_BOOL, offsetof(struct setup_options, is_verbose), "",
-	    "Tell the release, and what was made or changed.", NULL, false },
-	FLAGS_END,
-};
+#define SETUP_OPTIONS(F)                                                       \
+	F(TEXT, run_dir, "run-dir", "string", "",                              \
+	    "Directory of the daemons' sockets and pages, as each of them "    \
+	    "is told with -run-dir.")                                          \
+	F(BOOL, is_verbose, "verbose", "", false,                              \
+	    "Tell the release, and what was made or changed.")
+OPTIONS(setup_options, SETUP_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
 /* Make the run directory itself. It must belong to us, and nobody else may
@@ -95,8 +87,8 @@ ways_check(const struct config *config, struct buf *why)
 }
 
 static enum err
-place_set_up(
-    const struct setup_options *o, const struct config *config, struct buf *why)
+place_set_up(const struct run *run, const struct setup_options *o,
+    const struct config *config, struct buf *why)
 {
 	FILE *report = o->is_verbose ? stdout : NULL;
 	struct taking taking = { config->data_dir, .is_launched = false };
@@ -107,7 +99,7 @@ place_set_up(
 	err = config_check_start(config, why);
 	if (err != ERR_OK)
 		config_blame_loaded(
-		    config, o->agent_argc, o->agent_argv, NULL, why);
+		    config, run->agent_argc, run->agent_argv, NULL, why);
 	else
 		err = launcher_keys_check(config, why);
 	if (err == ERR_OK)
@@ -150,36 +142,26 @@ setup_work(struct run *run, const void *options)
 	/* Under the units there is no banner, and this begins the log. */
 	if (o->is_verbose)
 		fprintf(stderr, "proconsul %s\n", release_text());
-	config = config_load(o->agent_argc, o->agent_argv, &run->why);
+	config = config_load(run->agent_argc, run->agent_argv, &run->why);
 	if (config == NULL)
 		return (run_fail(run, "Config validation failed"));
 	for (i = 0; i < config->warning_count; i++)
 		say_error("%s", config->warnings[i]);
-	err = place_set_up(o, config, &run->why);
+	err = place_set_up(run, o, config, &run->why);
 	config_free(config);
 	if (err != ERR_OK)
 		return (run_fail(run, "Setup failed"));
 	return (0);
 }
 
-static const struct command_spec spec = {
+const struct command_spec setup_spec = {
 	.usage = "setup [options] [AGENT_OPTION...]",
 	.about = "Makes the directories that the daemons need: those of the "
 		 "data directory and of the run directory, with their "
 		 "owners and modes. Its own options come first, then those "
 		 "that each daemon gets, too. It may be run again at any "
 		 "time.",
-	.flags = flags,
+	.options = setup_options,
+	.takes_agent_flags = true,
 	.work = setup_work,
 };
-
-int
-setup_run(int argc, char **argv)
-{
-	struct setup_options options = { .run_dir = "" };
-	int own = command_own_flags(flags, argc, argv);
-
-	options.agent_argc = argc - own;
-	options.agent_argv = argv + own;
-	return (command_main(&spec, own, argv, &options));
-}

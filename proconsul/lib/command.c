@@ -8,7 +8,6 @@
 #include "command.h"
 #include "common/base/advice.h"
 #include "common/codec/newer.h"
-#include "common/config/config_flags.h"
 #include "common/config/config_today.h"
 #include "common/log/log.h"
 #include "files.h"
@@ -17,21 +16,135 @@
 #define ABOUT_INDENT  2
 #define ABOUT_COLUMNS 78
 
-/* While this is set, command_main() only stores its spec there. */
-static const struct command_spec **spec_wanted;
+/* Returns the flag that this argument names; *has_value: "=VALUE" follows the
+ * name. */
+static const struct flag *
+flag_given(const struct flag *flags, const char *arg, bool *has_value)
+{
+	size_t size;
 
-int
-command_main(
-    const struct command_spec *spec, int argc, char **argv, void *options)
+	if (*arg != '-')
+		return (NULL);
+	arg += arg[1] == '-' ? 2 : 1;
+	size = strcspn(arg, "=");
+	*has_value = arg[size] == '=';
+	for (; flags != NULL && flags->name != NULL; flags++) {
+		if (strlen(flags->name) == size &&
+		    strncmp(flags->name, arg, size) == 0)
+			return (flags);
+	}
+	return (NULL);
+}
+
+/* Count the arguments at the front that are -h, or flags of this table and
+ * their values. */
+static int
+own_flags_count(const struct flag *flags, int argc, char **argv)
+{
+	const struct flag *flag;
+	bool has_value = false;
+	int count = 0;
+
+	while (count < argc) {
+		flag = flag_given(flags, argv[count], &has_value);
+		if (flag == NULL && strcmp(argv[count], "-h") != 0)
+			break;
+		count++;
+		if (flag != NULL && !has_value && flag->kind != FLAG_BOOL &&
+		    count < argc)
+			count++;
+	}
+	return (count);
+}
+
+/* Returns the row of a flag of today's Consul that is refused, or NULL. */
+static const struct newer *
+newer_flag_find(const struct command_spec *spec, const char *arg)
+{
+	const struct newer *row;
+	struct slice name;
+
+	if (*arg != '-')
+		return (NULL);
+	arg += arg[1] == '-';
+	name = slice(arg, strcspn(arg, "="));
+	for (size_t i = 0; (row = newer_row(i)) != NULL; i++)
+		if (row->area == NEWER_COMMAND && row->fate == NEWER_REFUSED &&
+		    slice_is(name, row->name) &&
+		    strncmp(spec->usage, row->owner, strlen(row->owner)) == 0)
+			return (row);
+	return (NULL);
+}
+
+/* Judge the flags of a newer Consul that the command lacks, and remove those
+ * that ask for nothing. Returns false, with run->why, if one is refused. */
+static bool
+newer_flags_take(struct run *run, int *argc, char **argv)
+{
+	const struct flag *flags = command_flags(run->spec);
+	const struct newer *row;
+	int at = 0;
+
+	while (flags != NULL &&
+	       (at += own_flags_count(flags, *argc - at, argv + at)) < *argc &&
+	       (row = newer_flag_find(run->spec, argv[at])) != NULL) {
+		const char *equals = strchr(argv[at], '=');
+		int count = equals == NULL && at + 1 < *argc ? 2 : 1;
+
+		if (!newer_accept_text(row,
+			slice_of_text(
+			    equals != NULL ? equals + 1 : argv[at + count - 1]),
+			&run->why))
+			return (false);
+		*argc -= count;
+		memmove(argv + at, argv + at + count,
+		    (size_t)(*argc - at) * sizeof(*argv));
+		argv[*argc] = NULL;
+	}
+	return (true);
+}
+
+/* Parse the flags, and do the work. Returns the exit status. */
+static int
+parse_and_work(struct run *run, int argc, char **argv)
 {
 	static const struct flag no_flags[] = { FLAGS_END };
-	const struct flag *flags = spec->flags != NULL ? spec->flags : no_flags;
-	struct run run = { .spec = spec };
+	const struct command_spec *spec = run->spec;
+	void *options = NULL;
+	const struct flag *flags =
+	    spec->options != NULL ? spec->options(&options) : no_flags;
 	int status = spec->flag_status != 0 ? spec->flag_status : 1;
 
-	if (spec_wanted != NULL) {
-		*spec_wanted = spec;
-		return (0);
+	if (!newer_flags_take(run, &argc, argv)) {
+		say_error("%s", buf_text(&run->why));
+	} else if (flags_parse(flags, &argc, &argv, &run->arena, options,
+		       &run->why) != ERR_OK) {
+		say_error("%s", buf_text(&run->why));
+		flags_usage(stderr, flags);
+	} else {
+		run->argc = argc;
+		run->argv = argv;
+		status = spec->work(run, options);
+	}
+	run_deinit(run);
+	free(options);
+	return (status);
+}
+
+int
+command_main(const struct command_spec *spec, int argc, char **argv)
+{
+	struct run run = { .spec = spec };
+	int status;
+
+	if (spec->main != NULL)
+		return (spec->main(argc, argv));
+	if (spec->takes_agent_flags) {
+		run.own_argc = own_flags_count(command_flags(spec), argc, argv);
+		run.own_argv = argv;
+		run.agent_argc = argc - run.own_argc;
+		run.agent_argv = argv + run.own_argc;
+		argc = run.own_argc;
 	}
 	if (argc == 1 && strcmp(argv[0], "-h") == 0) {
 		command_usage(stdout, spec);
@@ -39,42 +152,16 @@ command_main(
 	}
 	terminal_guard();
 	arena_init(&run.arena);
-	if (!run_take_newer_flags(&run, &argc, argv)) {
-		say_error("%s", buf_text(&run.why));
-	} else if (flags_parse(flags, &argc, &argv, &run.arena, options,
-		       &run.why) != ERR_OK) {
-		say_error("%s", buf_text(&run.why));
-		flags_usage(stderr, flags);
-	} else {
-		run.argc = argc;
-		run.argv = argv;
-		status = spec->work(&run, options);
-	}
-	run_deinit(&run);
+	status = parse_and_work(&run, argc, argv);
 	if ((fflush(stdout) != 0 || ferror(stdout)) && status == 0)
 		status = say_error("write error on standard output");
 	return (status);
 }
 
-const struct command_spec *
-command_spec_of(const struct command *c)
+const struct flag *
+command_flags(const struct command_spec *spec)
 {
-	/* The launcher reads its flags by itself. */
-	static const struct command_spec agent = {
-		.usage = "agent [options]",
-		.about = "Runs an agent, the part of Consul that every node "
-			 "has, until it is interrupted.",
-		.flags = config_flag_table,
-	};
-	const struct command_spec *spec = NULL;
-	char *none = NULL;
-
-	if (c->run == NULL || c->run == agent_run)
-		return (c->run == NULL ? NULL : &agent);
-	spec_wanted = &spec;
-	c->run(0, &none);
-	spec_wanted = NULL;
-	return (spec);
+	return (spec->options != NULL ? spec->options(NULL) : NULL);
 }
 
 void
@@ -83,8 +170,7 @@ command_usage(FILE *to, const struct command_spec *spec)
 	fprintf(
 	    to, "Usage: %s %s\n\n", program_invocation_short_name, spec->usage);
 	print_wrapped(to, spec->about, ABOUT_INDENT, ABOUT_COLUMNS);
-	if (spec->flags != NULL)
-		flags_help(to, spec->flags);
+	flags_help(to, command_flags(spec));
 }
 
 void
@@ -291,89 +377,4 @@ run_get_type(struct run *run, const struct request *request,
 	if (err == ERR_OK)
 		err = run_parse_type(run, response->body, type, out);
 	return (err);
-}
-
-/* Returns the flag that this argument names; *has_value: "=VALUE" follows the
- * name. */
-static const struct flag *
-flag_given(const struct flag *flags, const char *arg, bool *has_value)
-{
-	size_t size;
-
-	if (*arg != '-')
-		return (NULL);
-	arg += arg[1] == '-' ? 2 : 1;
-	size = strcspn(arg, "=");
-	*has_value = arg[size] == '=';
-	for (; flags->name != NULL; flags++) {
-		if (strlen(flags->name) == size &&
-		    strncmp(flags->name, arg, size) == 0)
-			return (flags);
-	}
-	return (NULL);
-}
-
-/* Returns the row of a flag of today's Consul that is refused, or NULL. */
-static const struct newer *
-newer_flag_find(const struct command_spec *spec, const char *arg)
-{
-	const struct newer *row;
-	struct slice name;
-
-	if (*arg != '-')
-		return (NULL);
-	arg += arg[1] == '-';
-	name = slice(arg, strcspn(arg, "="));
-	for (size_t i = 0; (row = newer_row(i)) != NULL; i++)
-		if (row->area == NEWER_COMMAND && row->fate == NEWER_REFUSED &&
-		    slice_is(name, row->name) &&
-		    strncmp(spec->usage, row->owner, strlen(row->owner)) == 0)
-			return (row);
-	return (NULL);
-}
-
-bool
-run_take_newer_flags(struct run *run, int *argc, char **argv)
-{
-	const struct flag *flags = run->spec->flags;
-	const struct newer *row;
-	int at = 0;
-
-	while (
-	    flags != NULL &&
-	    (at += command_own_flags(flags, *argc - at, argv + at)) < *argc &&
-	    (row = newer_flag_find(run->spec, argv[at])) != NULL) {
-		const char *equals = strchr(argv[at], '=');
-		int count = equals == NULL && at + 1 < *argc ? 2 : 1;
-
-		if (!newer_accept_text(row,
-			slice_of_text(
-			    equals != NULL ? equals + 1 : argv[at + count - 1]),
-			&run->why))
-			return (false);
-		*argc -= count;
-		memmove(argv + at, argv + at + count,
-		    (size_t)(*argc - at) * sizeof(*argv));
-		argv[*argc] = NULL;
-	}
-	return (true);
-}
-
-int
-command_own_flags(const struct flag *flags, int argc, char **argv)
-{
-	const struct flag *flag;
-	bool has_value = false;
-	int count = 0;
-
-	while (count < argc) {
-		flag = flag_given(flags, argv[count], &has_value);
-		if (flag == NULL && strcmp(argv[count], "-h") != 0)
-			break;
-		count++;
-		if (flag != NULL && !has_value && flag->kind != FLAG_BOOL &&
-		    count < argc)
-			count++;
-	}
-	return (count);
 }

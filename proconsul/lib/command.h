@@ -1,9 +1,8 @@
 /*
  * What all commands share: flags, usage, the client, the exit status.
  *
- * A command's file has its options (a struct, filled from its flag table), its
- * command_spec, and the work; its function in commands.h hands them to
- * command_main.
+ * A command's file has the rows of its flags (options.h), a function that does
+ * the work, and a command_spec that names both. commands.h lists the spec.
  */
 #ifndef PROCONSUL_COMMAND_H
 #define PROCONSUL_COMMAND_H
@@ -13,10 +12,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client_options.h"
 #include "common/config/today.h"
 #include "commands.h"
 #include "common/codec/json.h"
+#include "options.h"
 #include "say.h"
 
 /* One run of a command. */
@@ -24,6 +23,10 @@ struct run {
 	const struct command_spec *spec;
 	int argc; /* arguments after the flags */
 	char **argv;
+	/* For a spec with takes_agent_flags: the command's own flags, and the
+	 * flags of `agent`, which directly follow them in the same array. */
+	int own_argc, agent_argc;
+	char **own_argv, **agent_argv;
 	struct arena arena;
 	struct client *client; /* owned; set by run_connect */
 	struct buf why;	       /* of the last failure; emptied by run_fail */
@@ -31,25 +34,23 @@ struct run {
 };
 
 struct command_spec {
-	const char *usage; /* "kv get [options] [KEY_OR_PREFIX]" */
-	const char *about; /* what it does: one paragraph */
-	const struct flag *flags;
+	const char *usage;   /* "kv get [options] [KEY_OR_PREFIX]" */
+	const char *about;   /* what it does: one paragraph */
+	options_fn *options; /* NULL if the command has no flags */
+	/* Does the command with its parsed flags. Returns the exit status. */
 	int (*work)(struct run *, const void *options);
-	const char
-	    *connect_error; /* NULL: "Error connecting to Consul agent" */
-	int flag_status;    /* the exit status after a wrong flag; 0 means 1 */
+	/* Replaces `work` for a command that parses its flags itself. */
+	int (*main)(int argc, char **argv);
+	/* NULL means "Error connecting to Consul agent". */
+	const char *connect_error;
+	int flag_status; /* the exit status after a wrong flag; 0 means 1 */
+	bool takes_agent_flags; /* flags of `agent` may follow its own */
 };
 
-/* `options` holds the defaults, and is filled from the flags. */
-int command_main(
-    const struct command_spec *, int argc, char **argv, void *options);
-/* Returns the spec of a command without running it, or NULL for a group. So a
- * command's function must do nothing before command_main(). */
-const struct command_spec *command_spec_of(const struct command *);
-/* Counts the arguments at the front that are flags of this table (or -h) and
- * their values. For commands that also take flags of `agent`, which follow
- * their own. */
-int command_own_flags(const struct flag *, int argc, char **argv);
+/* Run a command with the arguments after its name. Returns its exit status. */
+int command_main(const struct command_spec *, int argc, char **argv);
+/* Returns the command's table of flags, or NULL if it has none. */
+const struct flag *command_flags(const struct command_spec *);
 void command_usage(FILE *, const struct command_spec *);
 
 void run_deinit(struct run *);
@@ -88,8 +89,5 @@ MUST_CHECK enum err run_parse_type(
 bool command_today(enum today);
 /* The same, but without that variable the agent's consul_version decides. */
 bool run_today(struct run *, enum today);
-/* Judge the flags of today's Consul that the command lacks, and remove those
- * that ask for nothing. Returns false, with run->why, if one is refused. */
-MUST_CHECK bool run_take_newer_flags(struct run *, int *argc, char **argv);
 
 #endif

@@ -12,7 +12,7 @@
 #define NAME_WORDS_MAX 3 /* "operator raft list-peers" */
 
 static const struct command commands[] = {
-#define X(name, run, synopsis) { name, synopsis, run, NULL },
+#define X(name, spec, synopsis) { name, synopsis, &spec, NULL },
 	COMMANDS(X)
 #undef X
 #define X(name, synopsis, about) { name, synopsis, NULL, about },

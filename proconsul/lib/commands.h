@@ -1,10 +1,10 @@
 /*
  * The commands of `proconsul`, a row each: a new one is a row here and a file
- * with its function.
+ * with its spec (command.h).
  *
- * Each gets the arguments behind its name and returns the exit status. The
- * argument "-h" alone asks for its usage on standard output (flags_help) and
- * status 0. Command line mistakes go to standard error and are status 1.
+ * Each command gets the arguments behind its name and returns the exit status.
+ * The argument "-h" alone asks for its usage on standard output (flags_help)
+ * and status 0. Command line mistakes go to standard error and are status 1.
  *
  * Source  docs/consul/cli.md 1 and 3
  */
@@ -15,243 +15,243 @@
 #include <stdio.h>
 
 /* clang-format off */
-/*	name              function         synopsis */
+/*	name              spec             synopsis */
 #define COMMANDS(X)                                                            \
-	X("acl auth-method create",    acl_auth_method_create_run,             \
+	X("acl auth-method create",    acl_auth_method_create_spec,            \
 	    "Creates an auth method")                                          \
-	X("acl auth-method delete",    acl_auth_method_delete_run,             \
+	X("acl auth-method delete",    acl_auth_method_delete_spec,            \
 	    "Deletes an auth method")                                          \
-	X("acl auth-method list",      acl_auth_method_list_run,               \
+	X("acl auth-method list",      acl_auth_method_list_spec,              \
 	    "Lists the auth methods")                                          \
-	X("acl auth-method read",      acl_auth_method_read_run,               \
+	X("acl auth-method read",      acl_auth_method_read_spec,              \
 	    "Prints an auth method")                                           \
-	X("acl auth-method update",    acl_auth_method_update_run,             \
+	X("acl auth-method update",    acl_auth_method_update_spec,            \
 	    "Changes an auth method")                                          \
-	X("acl binding-rule create",   acl_binding_rule_create_run,            \
+	X("acl binding-rule create",   acl_binding_rule_create_spec,           \
 	    "Creates a binding rule")                                          \
-	X("acl binding-rule delete",   acl_binding_rule_delete_run,            \
+	X("acl binding-rule delete",   acl_binding_rule_delete_spec,           \
 	    "Deletes a binding rule")                                          \
-	X("acl binding-rule list",     acl_binding_rule_list_run,              \
+	X("acl binding-rule list",     acl_binding_rule_list_spec,             \
 	    "Lists the binding rules")                                         \
-	X("acl binding-rule read",     acl_binding_rule_read_run,              \
+	X("acl binding-rule read",     acl_binding_rule_read_spec,             \
 	    "Prints a binding rule")                                           \
-	X("acl binding-rule update",   acl_binding_rule_update_run,            \
+	X("acl binding-rule update",   acl_binding_rule_update_spec,           \
 	    "Changes a binding rule")                                          \
-	X("acl bootstrap",             acl_bootstrap_run,                      \
+	X("acl bootstrap",             acl_bootstrap_spec,                     \
 	    "Creates the first management token")                              \
-	X("acl explain",               acl_explain_run,                        \
+	X("acl explain",               acl_explain_spec,                       \
 	    "Says what a token may do, and why")                               \
-	X("acl policy create",         acl_policy_create_run,                  \
+	X("acl policy create",         acl_policy_create_spec,                 \
 	    "Creates a policy")                                                \
-	X("acl policy delete",         acl_policy_delete_run,                  \
+	X("acl policy delete",         acl_policy_delete_spec,                 \
 	    "Deletes a policy")                                                \
-	X("acl policy list",           acl_policy_list_run,                    \
+	X("acl policy list",           acl_policy_list_spec,                   \
 	    "Lists the policies")                                              \
-	X("acl policy read",           acl_policy_read_run,                    \
+	X("acl policy read",           acl_policy_read_spec,                   \
 	    "Prints a policy")                                                 \
-	X("acl policy update",         acl_policy_update_run,                  \
+	X("acl policy update",         acl_policy_update_spec,                 \
 	    "Changes a policy")                                                \
-	X("acl recover",               acl_recover_run,                        \
+	X("acl recover",               acl_recover_spec,                       \
 	    "Replaces a lost management token")                                \
-	X("acl role create",           acl_role_create_run,                    \
+	X("acl role create",           acl_role_create_spec,                   \
 	    "Creates a role")                                                  \
-	X("acl role delete",           acl_role_delete_run,                    \
+	X("acl role delete",           acl_role_delete_spec,                   \
 	    "Deletes a role")                                                  \
-	X("acl role list",             acl_role_list_run,                      \
+	X("acl role list",             acl_role_list_spec,                     \
 	    "Lists the roles")                                                 \
-	X("acl role read",             acl_role_read_run,                      \
+	X("acl role read",             acl_role_read_spec,                     \
 	    "Prints a role")                                                   \
-	X("acl role update",           acl_role_update_run,                    \
+	X("acl role update",           acl_role_update_spec,                   \
 	    "Changes a role")                                                  \
-	X("acl set-agent-token",       acl_set_agent_token_run,                \
+	X("acl set-agent-token",       acl_set_agent_token_spec,               \
 	    "Gives the agent one of its tokens")                               \
-	X("acl setup",                 acl_setup_run,                          \
+	X("acl setup",                 acl_setup_spec,                         \
 	    "Takes a running cluster to ACLs, step by step")                   \
-	X("acl templated-policy list", acl_templated_list_run,                 \
+	X("acl templated-policy list", acl_templated_list_spec,                \
 	    "Lists the templates of policies")                                 \
-	X("acl templated-policy preview", acl_templated_preview_run,           \
+	X("acl templated-policy preview", acl_templated_preview_spec,          \
 	    "Prints the policy that a template stands for")                    \
-	X("acl templated-policy read", acl_templated_read_run,                 \
+	X("acl templated-policy read", acl_templated_read_spec,                \
 	    "Prints a template")                                               \
-	X("acl token clone",           acl_token_clone_run,                    \
+	X("acl token clone",           acl_token_clone_spec,                   \
 	    "Copies a token")                                                  \
-	X("acl token create",          acl_token_create_run,                   \
+	X("acl token create",          acl_token_create_spec,                  \
 	    "Creates a token")                                                 \
-	X("acl token delete",          acl_token_delete_run,                   \
+	X("acl token delete",          acl_token_delete_spec,                  \
 	    "Deletes a token")                                                 \
-	X("acl token list",            acl_token_list_run,                     \
+	X("acl token list",            acl_token_list_spec,                    \
 	    "Lists the tokens")                                                \
-	X("acl token read",            acl_token_read_run,                     \
+	X("acl token read",            acl_token_read_spec,                    \
 	    "Prints a token")                                                  \
-	X("acl token update",          acl_token_update_run,                   \
+	X("acl token update",          acl_token_update_spec,                  \
 	    "Changes a token")                                                 \
-	X("acl translate-rules",       acl_translate_rules_run,                \
+	X("acl translate-rules",       acl_translate_rules_spec,               \
 	    "Prints legacy rules in the current syntax")                       \
-	X("agent",                     agent_run,                              \
+	X("agent",                     agent_spec,                             \
 	    "Runs an agent of the cluster")                                    \
-	X("audit",                     audit_run,                              \
+	X("audit",                     audit_spec,                             \
 	    "Compares what daemons may do with what is declared")              \
-	X("catalog datacenters",       catalog_datacenters_run,                \
+	X("catalog datacenters",       catalog_datacenters_spec,               \
 	    "Lists the datacenters known")                                     \
-	X("catalog nodes",             catalog_nodes_run,                      \
+	X("catalog nodes",             catalog_nodes_spec,                     \
 	    "Lists the nodes of a datacenter")                                 \
-	X("catalog services",          catalog_services_run,                   \
+	X("catalog services",          catalog_services_spec,                  \
 	    "Lists the services of a datacenter")                              \
-	X("changes",                   changes_run,                            \
+	X("changes",                   changes_spec,                           \
 	    "Prints changes as they happen, or runs a command for each")       \
-	X("compare",                   compare_run,                            \
+	X("compare",                   compare_spec,                           \
 	    "Names the differences between two clusters")                      \
-	X("config delete",             config_delete_run,                      \
+	X("config delete",             config_delete_spec,                     \
 	    "Deletes a configuration entry")                                   \
-	X("config list",               config_list_run,                        \
+	X("config list",               config_list_spec,                       \
 	    "Lists the configuration entries of a kind")                       \
-	X("config read",               config_read_run,                        \
+	X("config read",               config_read_spec,                       \
 	    "Prints a configuration entry")                                    \
-	X("config write",              config_write_run,                       \
+	X("config write",              config_write_spec,                      \
 	    "Creates or replaces a configuration entry")                       \
-	X("connect ca get-config",     connect_ca_get_run,                     \
+	X("connect ca get-config",     connect_ca_get_spec,                    \
 	    "Prints the configuration of the CA")                              \
-	X("connect ca set-config",     connect_ca_set_run,                     \
+	X("connect ca set-config",     connect_ca_set_spec,                    \
 	    "Replaces the configuration of the CA")                            \
-	X("connect envoy",             connect_envoy_run,                      \
+	X("connect envoy",             connect_envoy_spec,                     \
 	    "Runs Envoy as a sidecar or gateway")                              \
-	X("connect envoy pipe-bootstrap", connect_envoy_pipe_run,              \
+	X("connect envoy pipe-bootstrap", connect_envoy_pipe_spec,             \
 	    "Passes a bootstrap to Envoy through a named pipe")                \
-	X("connect expose",            connect_expose_run,                     \
+	X("connect expose",            connect_expose_spec,                    \
 	    "Offers a service through an ingress gateway")                     \
-	X("connect proxy",             connect_proxy_run,                      \
+	X("connect proxy",             connect_proxy_spec,                     \
 	    "Carries a service's connections in mutual TLS")                   \
-	X("daemon keeper",             daemon_keeper_run,                      \
+	X("daemon keeper",             daemon_keeper_spec,                     \
 	    "Serves daemons that supervisord starts one by one")               \
-	X("daemon leave",              daemon_leave_run,                       \
+	X("daemon leave",              daemon_leave_spec,                      \
 	    "Makes gossipd leave before the daemons are stopped")              \
-	X("daemon reader",             daemon_reader_run,                      \
+	X("daemon reader",             daemon_reader_spec,                     \
 	    "Reads the configuration for a daemon of systemd")                 \
-	X("daemon reload",             daemon_reload_run,                      \
+	X("daemon reload",             daemon_reload_spec,                     \
 	    "Makes single daemons read their configuration again")             \
-	X("daemon sidecar",            daemon_sidecar_run,                     \
+	X("daemon sidecar",            daemon_sidecar_spec,                    \
 	    "Runs the proxy of a service, with the token of its file")         \
-	X("debug",                     debug_run,                              \
+	X("debug",                     debug_spec,                             \
 	    "Records an archive for debugging")                                \
-	X("event",                     event_run,                              \
+	X("event",                     event_spec,                             \
 	    "Fires an event")                                                  \
-	X("exec",                      exec_run,                               \
+	X("exec",                      exec_spec,                              \
 	    "Runs a command on many nodes")                                    \
-	X("force-leave",               force_leave_run,                        \
+	X("force-leave",               force_leave_spec,                       \
 	    "Marks a failed member as left")                                   \
-	X("info",                      info_run,                               \
+	X("info",                      info_spec,                              \
 	    "Prints statistics of the agent")                                  \
-	X("init",                      init_run,                               \
+	X("init",                      init_spec,                              \
 	    "Writes the files for each machine of a secured cluster")          \
-	X("intention check",           intention_check_run,                    \
+	X("intention check",           intention_check_spec,                   \
 	    "Says whether one service may connect to another")                 \
-	X("intention create",          intention_create_run,                   \
+	X("intention create",          intention_create_spec,                  \
 	    "Allows or denies connections between services")                   \
-	X("intention delete",          intention_delete_run,                   \
+	X("intention delete",          intention_delete_spec,                  \
 	    "Deletes an intention")                                            \
-	X("intention get",             intention_get_run,                      \
+	X("intention get",             intention_get_spec,                     \
 	    "Prints an intention")                                             \
-	X("intention list",            intention_list_run,                     \
+	X("intention list",            intention_list_spec,                    \
 	    "Lists all intentions")                                            \
-	X("intention match",           intention_match_run,                    \
+	X("intention match",           intention_match_spec,                   \
 	    "Lists the intentions that apply to a service")                    \
-	X("join",                      join_run,                               \
+	X("join",                      join_spec,                              \
 	    "Makes the agent join a cluster")                                  \
-	X("keygen",                    keygen_run,                             \
+	X("keygen",                    keygen_spec,                            \
 	    "Prints a new encryption key")                                     \
-	X("keyring",                   keyring_run,                            \
+	X("keyring",                   keyring_spec,                           \
 	    "Manages gossip encryption keys")                                  \
-	X("kv delete",                 kv_delete_run,                          \
+	X("kv delete",                 kv_delete_spec,                         \
 	    "Deletes keys")                                                    \
-	X("kv diff",                   kv_diff_run,                            \
+	X("kv diff",                   kv_diff_spec,                           \
 	    "Shows how keys have changed")                                     \
-	X("kv export",                 kv_export_run,                          \
+	X("kv export",                 kv_export_spec,                         \
 	    "Prints keys and values as JSON")                                  \
-	X("kv forget",                 kv_forget_run,                          \
+	X("kv forget",                 kv_forget_spec,                         \
 	    "Erases the past values of keys")                                  \
-	X("kv get",                    kv_get_run,                             \
+	X("kv get",                    kv_get_spec,                            \
 	    "Prints values or keys")                                           \
-	X("kv history",                kv_history_run,                         \
+	X("kv history",                kv_history_spec,                        \
 	    "Lists the versions of keys")                                      \
-	X("kv import",                 kv_import_run,                          \
+	X("kv import",                 kv_import_spec,                         \
 	    "Writes what export has printed")                                  \
-	X("kv put",                    kv_put_run,                             \
+	X("kv put",                    kv_put_spec,                            \
 	    "Writes a key")                                                    \
-	X("kv rollback",               kv_rollback_run,                        \
+	X("kv rollback",               kv_rollback_spec,                       \
 	    "Puts keys back as they were")                                     \
-	X("leave",                     leave_run,                              \
+	X("leave",                     leave_spec,                             \
 	    "Makes the agent leave its cluster and end")                       \
-	X("limit",                     limit_run,                              \
+	X("limit",                     limit_spec,                             \
 	    "Limits the calls of one token or agent")                          \
-	X("lock",                      lock_run,                               \
+	X("lock",                      lock_spec,                              \
 	    "Runs a program while a lock is held")                             \
-	X("login",                     login_run,                              \
+	X("login",                     login_spec,                             \
 	    "Trades a credential for a token")                                 \
-	X("logout",                    logout_run,                             \
+	X("logout",                    logout_spec,                            \
 	    "Deletes the token of a login")                                    \
-	X("maint",                     maint_run,                              \
+	X("maint",                     maint_spec,                             \
 	    "Controls maintenance of the node or a service")                   \
-	X("members",                   members_run,                            \
+	X("members",                   members_spec,                           \
 	    "Lists the members of the cluster")                                \
-	X("migrate",                   migrate_run,                            \
+	X("migrate",                   migrate_spec,                           \
 	    "Moves client agents and state to other servers")                  \
-	X("monitor",                   monitor_run,                            \
+	X("monitor",                   monitor_spec,                           \
 	    "Prints the agent's log as it goes on")                            \
-	X("operator autopilot get-config", operator_autopilot_get_run,         \
+	X("operator autopilot get-config", operator_autopilot_get_spec,        \
 	    "Prints autopilot's settings")                                     \
-	X("operator autopilot set-config", operator_autopilot_set_run,         \
+	X("operator autopilot set-config", operator_autopilot_set_spec,        \
 	    "Changes autopilot's settings")                                    \
-	X("operator autopilot state",  operator_state_run,                     \
+	X("operator autopilot state",  operator_state_spec,                    \
 	    "Prints the health of the servers")                                \
-	X("operator raft list-peers",  operator_raft_list_run,                 \
+	X("operator raft list-peers",  operator_raft_list_spec,                \
 	    "Lists the servers in the Raft configuration")                     \
-	X("operator raft remove-peer", operator_raft_remove_run,               \
+	X("operator raft remove-peer", operator_raft_remove_spec,              \
 	    "Removes a server from the Raft configuration")                    \
-	X("operator raft transfer-leader", operator_raft_transfer_run,         \
+	X("operator raft transfer-leader", operator_raft_transfer_spec,        \
 	    "Lets another server lead")                                        \
-	X("operator usage instances",  operator_usage_run,                     \
+	X("operator usage instances",  operator_usage_spec,                    \
 	    "Counts nodes, services and their instances")                      \
-	X("protect",                   protect_run,                            \
+	X("protect",                   protect_spec,                           \
 	    "Keeps failing checks from emptying a service")                    \
-	X("reload",                    reload_run,                             \
+	X("reload",                    reload_spec,                            \
 	    "Makes the agent read its configuration again")                    \
-	X("restart",                   restart_run,                            \
+	X("restart",                   restart_spec,                           \
 	    "Restarts the daemons of this machine in turn")                    \
-	X("rtt",                       rtt_run,                                \
+	X("rtt",                       rtt_spec,                               \
 	    "Estimates the round trip between nodes")                          \
-	X("services deregister",       services_deregister_run,                \
+	X("services deregister",       services_deregister_spec,               \
 	    "Deregisters services of the agent")                               \
-	X("services register",         services_register_run,                  \
+	X("services register",         services_register_spec,                 \
 	    "Registers services with the agent")                               \
-	X("setup",                     setup_run,                              \
+	X("setup",                     setup_spec,                             \
 	    "Makes the directories for daemons that start as units")           \
-	X("snapshot backup",           snapshot_backup_run,                    \
+	X("snapshot backup",           snapshot_backup_spec,                   \
 	    "Saves a snapshot into a folder, and prunes old ones")             \
-	X("snapshot inspect",          snapshot_inspect_run,                   \
+	X("snapshot inspect",          snapshot_inspect_spec,                  \
 	    "Checks and describes a snapshot file")                            \
-	X("snapshot restore",          snapshot_restore_run,                   \
+	X("snapshot restore",          snapshot_restore_spec,                  \
 	    "Replaces the servers' state by a snapshot")                       \
-	X("snapshot save",             snapshot_save_run,                      \
+	X("snapshot save",             snapshot_save_spec,                     \
 	    "Saves the servers' state into a file")                            \
-	X("status",                    status_run,                             \
+	X("status",                    status_spec,                            \
 	    "Shows the daemons, the servers, and what is wrong")               \
-	X("tls ca create",             tls_ca_create_run,                      \
+	X("tls ca create",             tls_ca_create_spec,                     \
 	    "Makes a certificate authority")                                   \
-	X("tls cert create",           tls_cert_create_run,                    \
+	X("tls cert create",           tls_cert_create_spec,                   \
 	    "Makes a certificate and its key")                                 \
-	X("tls check",                 tls_check_run,                          \
+	X("tls check",                 tls_check_spec,                         \
 	    "Shows how each port of an agent is protected")                    \
-	X("tls init",                  tls_init_run,                           \
+	X("tls init",                  tls_init_spec,                          \
 	    "Makes certificates and configuration for a cluster")              \
-	X("top",                       top_run,                                \
+	X("top",                       top_spec,                               \
 	    "Shows who loads the servers")                                     \
-	X("validate",                  validate_run,                           \
+	X("validate",                  validate_spec,                          \
 	    "Checks configuration files")                                      \
-	X("version",                   version_run,                            \
+	X("version",                   version_spec,                           \
 	    "Prints the version")                                              \
-	X("watch",                     watch_run,                              \
+	X("watch",                     watch_spec,                             \
 	    "Shows data, or runs a program at each change")                    \
-	X("why",                       why_run,                                \
+	X("why",                       why_spec,                               \
 	    "Says why a service or name is not found in DNS")
 
 /* Groups: first words of commands that are no commands themselves, like `kv` in
@@ -307,15 +307,15 @@
 	    "  Certificates for servers, clients and the command line.")
 /* clang-format on */
 
-/* `run` is NULL for groups. */
+/* `spec` is NULL for groups. */
 struct command {
 	const char *name; /* words separated by one blank */
 	const char *synopsis;
-	int (*run)(int argc, char **argv);
+	const struct command_spec *spec;
 	const char *about; /* of a group */
 };
 
-#define X(name, run, synopsis) int run(int argc, char **argv);
+#define X(name, spec, synopsis) extern const struct command_spec spec;
 COMMANDS(X)
 #undef X
 

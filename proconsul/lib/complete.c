@@ -88,12 +88,13 @@ print_if_fits(FILE *to, const char *word, const char *start)
 static void
 flags_print(FILE *to, const struct command *c, const char *start)
 {
-	const struct command_spec *spec = command_spec_of(c);
+	const struct command_spec *spec = c->spec;
 	const char *dashes = start[1] == '-' ? "--" : "-";
 	const struct flag *f = NULL;
 	char word[NAME_BYTES_MAX];
 
-	while (spec != NULL && (f = flag_after(spec->flags, f)) != NULL) {
+	while (
+	    spec != NULL && (f = flag_after(command_flags(spec), f)) != NULL) {
 		snprintf(word, sizeof(word), "%s%s", dashes, f->name);
 		print_if_fits(to, word, start);
 	}

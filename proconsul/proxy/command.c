@@ -4,48 +4,37 @@
 #include "proconsul/commands/mesh.h"
 #include "proxy.h"
 
-struct proxy_options {
-	struct client_options client;
-	const char *proxy_id, *sidecar_for;
-	const char *service, *service_addr, *listen, *register_id;
-	const char *log_level, *pprof_addr;
-	struct flag_list upstreams;
-	bool registers, logs_json;
-};
-
-#define AT(member) offsetof(struct proxy_options, member)
-
 /* clang-format off */
-static const struct flag flags[] = {
-	{ "sidecar-for", FLAG_TEXT, AT(sidecar_for), "string",
-	    "ID of a service of the agent; run the one proxy that is "
-	    "registered for it. Environment: CONNECT_SIDECAR_FOR." },
-	{ "proxy-id", FLAG_TEXT, AT(proxy_id), "string",
-	    "ID of the proxy's own registration at the agent. Environment: "
-	    "CONNECT_PROXY_ID." },
-	{ "service", FLAG_TEXT, AT(service), "string",
-	    "Name of the service to act as, without a registration." },
-	{ "upstream", FLAG_LIST, AT(upstreams), "value",
-	    "With -service: offer a service on a local port, as "
-	    "NAME:[HOST:]PORT. NAME.query is a prepared query. May be "
-	    "repeated." },
-	{ "listen", FLAG_TEXT, AT(listen), "string",
-	    "With -service: accept mutual TLS at this [HOST]:PORT." },
-	{ "service-addr", FLAG_TEXT, AT(service_addr), "string",
-	    "HOST:PORT of the service, which gets the connections of -listen." },
-	{ "register", FLAG_BOOL, AT(registers), NULL,
-	    "With -listen: register as SERVICE-proxy while running." },
-	{ "register-id", FLAG_TEXT, AT(register_id), "string",
-	    "Suffix for the ID of -register, to tell proxies apart." },
-	{ "log-level", FLAG_TEXT, AT(log_level), "string",
-	    "TRACE, DEBUG, INFO, WARN or ERR.", "\"INFO\"" },
-	{ "log-json", FLAG_BOOL, AT(logs_json), NULL, "Log in JSON." },
-	{ "pprof-addr", FLAG_TEXT, AT(pprof_addr), "string",
-	    "Refused: the proxy has no profiles of Go." },
-	CLIENT_FLAGS(proxy_options),
-	SERVER_FLAGS(proxy_options),
-	FLAGS_END,
-};
+#define PROXY_OPTIONS(F)                                                       \
+	F(TEXT, sidecar_for, "sidecar-for", "string",                          \
+	    getenv("CONNECT_SIDECAR_FOR"),                                     \
+	    "ID of a service of the agent; run the one proxy that is "         \
+	    "registered for it. Environment: CONNECT_SIDECAR_FOR.")            \
+	F(TEXT, proxy_id, "proxy-id", "string", getenv("CONNECT_PROXY_ID"),    \
+	    "ID of the proxy's own registration at the agent. Environment: "   \
+	    "CONNECT_PROXY_ID.")                                               \
+	F(TEXT, service, "service", "string", NULL,                            \
+	    "Name of the service to act as, without a registration.")          \
+	F(LIST, upstreams, "upstream", "value", { 0 },                         \
+	    "With -service: offer a service on a local port, as "              \
+	    "NAME:[HOST:]PORT. NAME.query is a prepared query. May be "        \
+	    "repeated.")                                                       \
+	F(TEXT, listen, "listen", "string", NULL,                              \
+	    "With -service: accept mutual TLS at this [HOST]:PORT.")           \
+	F(TEXT, service_addr, "service-addr", "string", NULL,                  \
+	    "HOST:PORT of the service, which gets the connections of "         \
+	    "-listen.")                                                        \
+	F(BOOL, registers, "register", "", false,                              \
+	    "With -listen: register as SERVICE-proxy while running.")          \
+	F(TEXT, register_id, "register-id", "string", NULL,                    \
+	    "Suffix for the ID of -register, to tell proxies apart.")          \
+	F(TEXT, log_level, "log-level", "string", "INFO",                      \
+	    "TRACE, DEBUG, INFO, WARN or ERR.", .initial = "\"INFO\"")         \
+	F(BOOL, logs_json, "log-json", "", false,                              \
+	    "Log in JSON.")                                                    \
+	F(TEXT, pprof_addr, "pprof-addr", "string", NULL,                      \
+	    "Refused: the proxy has no profiles of Go.")
+OPTIONS(proxy_options, PROXY_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
 static bool
@@ -183,25 +172,13 @@ proxy_work(struct run *run, const void *options)
 	return (status);
 }
 
-static const struct command_spec spec = {
+const struct command_spec connect_proxy_spec = {
 	.usage = "connect proxy [options]",
 	.about = "Lets a service that knows only plain TCP use the mesh: "
 		 "accepts mutual TLS for it, and offers its upstreams on local "
 		 "ports. Runs until it is interrupted. The token needs "
 		 "service:write for the service.",
-	.flags = flags,
+	.options = proxy_options,
 	.work = proxy_work,
 	.connect_error = "==> Error connecting to Consul agent",
 };
-
-int
-connect_proxy_run(int argc, char **argv)
-{
-	struct proxy_options options = {
-		.proxy_id = getenv("CONNECT_PROXY_ID"),
-		.sidecar_for = getenv("CONNECT_SIDECAR_FOR"),
-		.log_level = "INFO",
-	};
-
-	return (command_main(&spec, argc, argv, &options));
-}

@@ -4,23 +4,14 @@
 #define EXIT_NOT_FOUND 1
 #define EXIT_UNKNOWN   2
 
-struct why_options {
-	struct client_options client;
-	const char *format;
-	const char *type;
-};
-
 /* clang-format off */
-static const struct flag flags[] = {
-	CLIENT_FLAGS(why_options),
-	{ "format", FLAG_TEXT, offsetof(struct why_options, format),
-	    "string", "How to print it: pretty or json.", "\"pretty\"", false },
-	{ "type", FLAG_TEXT, offsetof(struct why_options, type),
-	    "string", "Type of the question: " DNS_TYPE_NAMES ". The "
-	    "default is SRV for names like _web._tcp.consul, PTR for addresses, "
-	    "else ANY.", NULL, false },
-	FLAGS_END,
-};
+#define WHY_OPTIONS(F)                                                         \
+	F(TEXT, format, "format", "string", "pretty",                          \
+	    "How to print it: pretty or json.", .initial = "\"pretty\"")       \
+	F(TEXT, type, "type", "string", NULL,                                  \
+	    "Type of the question: " DNS_TYPE_NAMES ". The default is SRV "    \
+	    "for names like _web._tcp.consul, PTR for addresses, else ANY.")
+OPTIONS(why_options, WHY_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
 /* Returns 0 if the type is unknown or not given. */
@@ -116,7 +107,7 @@ why_work(struct run *run, const void *options)
 	return (slice_is(r.verdict, VERDICT_FOUND) ? 0 : EXIT_NOT_FOUND);
 }
 
-static const struct command_spec spec = {
+const struct command_spec why_spec = {
 	.usage = "why [options] NAME",
 	.about = "Says whether the agent's DNS finds a name, and for each "
 		 "instance what keeps it out, since when, and what to do. NAME "
@@ -124,15 +115,7 @@ static const struct command_spec spec = {
 		 "v2.web.service.consul. "
 		 "Exits with 0 if it is found, 1 if it is not, and 2 if it "
 		 "cannot tell.",
-	.flags = flags,
+	.options = why_options,
 	.work = why_work,
 	.flag_status = EXIT_UNKNOWN,
 };
-
-int
-why_run(int argc, char **argv)
-{
-	struct why_options options = { .format = "pretty" };
-
-	return (command_main(&spec, argc, argv, &options));
-}
