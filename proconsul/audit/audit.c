@@ -364,8 +364,9 @@ processes_sum(const struct audit_result *result)
 	return (sum);
 }
 
-/* A restart looks like differences. So look until there is none, or until they
- * have stayed while nothing came or went, or for as long as a restart takes. */
+/* Repeat the audit, because a daemon that restarts shows false differences.
+ * Stop when no difference is left, when LOOKS_STEADY looks in a row have seen
+ * the same processes, or when the time that a restart may take is over. */
 static void
 look_until_sure(const struct audit_options *o, struct audit_result *result)
 {

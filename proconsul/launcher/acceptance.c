@@ -88,8 +88,10 @@ definitions_check(const struct accepted *a,
 
 /* --- The whole. --- */
 
-/* Returns the base of `config`: its own files, unless they change a key on
- * which several daemons must agree. */
+/* Returns the files from which keys that need a restart take their values.
+ * These are the new `files`, unless they change a key on which several daemons
+ * must agree. Then the old ones stay, so that a daemon that restarts alone
+ * still agrees with the others. */
 static struct slice
 base_of(const struct accepted *a, struct config *config, struct slice files)
 {

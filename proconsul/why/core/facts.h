@@ -1,7 +1,13 @@
 /*
- * The facts that `proconsul why` judges. They are what the caller may read.
+ * The input of `proconsul why`: what the agent, the catalog and DNS say about
+ * one name. The files above this folder gather these facts through the HTTP
+ * API, and report_of() (report.h) explains them without any input or output.
  *
- * Memory  everything is in one arena
+ * The facts are read with the user's token, so they lack what ACLs hide from
+ * it. A "row" is one result of the catalog: an instance with its node and its
+ * checks, or only a node.
+ *
+ * Memory  all facts are in one arena
  */
 #ifndef WHY_FACTS_H
 #define WHY_FACTS_H
@@ -11,6 +17,7 @@
 #include "common/model/dns_question.h"
 #include "common/model/why_types.h"
 
+/* The result of looking the name up in the catalog. */
 enum lookup {
 	LOOKUP_NONE, /* the name asks for nothing in the catalog */
 	LOOKUP_DONE,
@@ -19,19 +26,22 @@ enum lookup {
 	LOOKUP_NO_QUERY,
 };
 
+/* The result of asking dnsd for the name. */
 enum dns_word {
-	DNS_IS_NOT_ASKED, /* the agent or the caller cannot */
+	DNS_IS_NOT_ASKED, /* the agent cannot, or the token may not */
 	DNS_HAS_ANSWERED,
 	DNS_IS_SILENT,
 };
 
-/* A name that a row has in place of an address, and what DNS answers for it. */
+/* A host name that a row has in place of an IP address, with the answer of DNS
+ * for that name. */
 struct alias {
 	struct slice name;
 	struct why_answer answer;
 };
 
-/* The last time that something came to be as it is; see facts_key(). */
+/* The time at which an instance, its tags, its address or one of its checks
+ * last changed. facts_key() makes the key. */
 struct moment {
 	struct slice key;
 	struct slice time; /* RFC 3339 */
@@ -53,8 +63,8 @@ struct facts {
 	struct dns_name wire;  /* of size 0 if DNS cannot carry the name */
 	struct question question;
 
-	/* The rows have any health and any tags. Those of a node have no
-	 * service. */
+	/* The rows are not filtered by health or tags. If the name asks for a
+	 * node, its row has no service. */
 	enum lookup lookup;
 	struct slice service; /* of the question, or of its prepared query */
 	struct check_service_node *rows;
@@ -77,7 +87,7 @@ struct facts {
 	struct alias *aliases;
 	size_t alias_count;
 
-	/* Gathered only if there is something to explain. */
+	/* These are gathered only if there is something to explain. */
 	uint64_t floor;		 /* of the service, in percent; or 0 */
 	struct slice_list known; /* services, nodes or queries, as asked for */
 	struct slice_list datacenters;
@@ -96,18 +106,20 @@ void facts_set_name(struct facts *, struct arena *, uint16_t type);
 /* Returns the name in wire form, and what it asks this agent for. */
 struct dns_name facts_route(
     const struct facts *, struct slice name, uint16_t type, struct question *);
+/* Returns whether the name asks for proxies or gateways of the service mesh. */
 bool facts_are_of_mesh(const struct facts *);
 /* Returns whether a part of a question has a byte that dnsd spells with a
  * backslash, so that it matches nothing in the catalog. */
 bool name_is_escaped(struct slice);
-/* Returns whether a state of STATUS_DAEMON is that of a daemon that is silent.
- */
+/* Returns whether a daemon's state, as STATUS_DAEMON gives it, means that the
+ * daemon does not answer. */
 bool daemon_is_away(struct slice state);
 
 /* Returns the address that DNS gives for a row. */
 struct dns_target facts_target_of(
     const struct facts *, const struct check_service_node *);
-/* Returns NULL if DNS was not asked for this name. */
+/* Returns the answer of DNS for an alias, or NULL if DNS was not asked for it.
+ */
 const struct why_answer *facts_alias_of(
     const struct facts *, struct slice name);
 /* Returns whether resolvers take the text as the name of a host. dnsd makes a
@@ -123,11 +135,12 @@ struct slice facts_key_of(struct arena *, const struct check_service_node *,
 /* Returns the time of a key, or an empty text. */
 struct slice facts_time_of(const struct facts *, struct slice key);
 
-/* Returns the array with room for one more item. It was made by this function,
- * or is empty. */
+/* Returns an array with the same items and room for one more. `items` must be
+ * empty or come from this function, which infers the capacity from the count.
+ */
 void *array_grow(struct arena *, void *items, size_t count, size_t item_size);
 void names_add(struct slice_list *, struct arena *, struct slice);
-/* The list is sorted. */
+/* Returns whether the list has the name. The list must be sorted. */
 bool names_have(const struct slice_list *, struct slice);
 /* Returns the few names that differ least from `name`, the nearest first.
  * Neither `name` itself nor names far from it are among them (near.c). */

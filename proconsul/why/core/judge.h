@@ -1,4 +1,9 @@
-/* The state of one report_of(), which the files of this folder share. */
+/*
+ * The steps by which report_of() turns facts into a report, and the state that
+ * they share. Each step examines one subject, such as the token or the checks,
+ * and adds a finding for each problem that it sees. Only the files of this
+ * folder include this header.
+ */
 #ifndef WHY_JUDGE_H
 #define WHY_JUDGE_H
 
@@ -27,17 +32,20 @@ struct judge {
 
 /* --- finding.c --- */
 
-/* Add a finding that keeps something out. The pointer lasts until the next. */
+/* Add a finding, marked as one that keeps something out of DNS. The pointer is
+ * valid until the next finding is added. */
 struct finding *finding_add(
     struct judge *, enum cause, struct slice text, struct slice advice);
-/* The same about a row, whose name is put before the text. */
+/* Add a finding about one row. The names of its instance and node are put
+ * before the text. */
 struct finding *finding_add_row(struct judge *, enum cause,
     const struct check_service_node *, struct slice text, struct slice advice);
-/* The same for a cause that keeps all out. */
+/* Add a finding whose cause keeps every instance out of DNS. */
 void finding_block(
     struct judge *, enum cause, struct slice text, struct slice advice);
+/* Add a sentence about something that could not be found out. */
 void finding_add_unknown(struct judge *, struct slice text);
-/* Put the findings into the report. */
+/* Put the findings into the report, in the order of their causes. */
 void findings_collect(struct judge *);
 
 /* --- The steps, in their order. --- */
@@ -50,7 +58,8 @@ void judge_rows(struct judge *);     /* rows.c */
 void judge_sync(struct judge *);     /* agent.c */
 void judge_troubled(struct judge *); /* troubled.c */
 void judge_name(struct judge *);     /* name.c */
-/* Returns the verdict, given the one that the catalog suggests. */
+/* Returns the final verdict. `expected` follows from the catalog, and the real
+ * answer of dnsd overrules it. */
 struct slice judge_answer(struct judge *, struct slice expected); /* answer.c */
 void judge_files(struct judge *);				  /* agent.c */
 

@@ -1,9 +1,12 @@
 /*
- * Judges the facts about a name: is it found, and what keeps it or its
- * instances out of DNS? Pure. The rules are dnsd's (dns_question.h,
- * dns_instance.h).
+ * Makes the report of `proconsul why` from the facts about a name (facts.h).
+ * The report has a verdict, which says whether DNS finds the name, and a
+ * finding for each cause that keeps the name or an instance out of DNS.
  *
- * Memory  a report is in the arena, or lent by the facts
+ * This code does no input or output. It applies the same rules as dnsd
+ * (dns_question.h, dns_instance.h), so that it can explain dnsd's answer.
+ *
+ * Memory  the parts of a report are in the arena, or point into the facts
  */
 #ifndef WHY_REPORT_H
 #define WHY_REPORT_H
@@ -12,9 +15,9 @@
 
 /* clang-format off */
 
-/* Findings come in this order. Programs know them by these words, which
- * proconsul-why(1) lists. The last column says whether a cause has a beginning.
- */
+/* The causes, in the order in which the report lists their findings. Scripts
+ * rely on the words of the second column, which proconsul-why(1) lists. The
+ * last column says whether the cause begins at a time that can be shown. */
 #define CAUSES(X)                                                              \
 	X(DNS_OFF,             "dns-off",             false)                   \
 	X(DNSD_MISSING,        "dnsd-missing",        true)                    \
@@ -61,7 +64,8 @@
 	X(PROXY_REJECTS,       "proxy-rejects",       false)                   \
 	X(PROXY_OMITS,         "proxy-omits",         false)
 
-/* A finding without KeepsOut is a remark. Since is empty if it is not known. */
+/* If KeepsOut is false, the finding is only a remark. Since is the time at
+ * which the cause began, or empty if that is not known. */
 #define FINDING(F) \
 	F(STR, _, cause, "Cause", 0, 0) \
 	F(BOOL, _, keeps_out, "KeepsOut", 0, 0) \
