@@ -22,13 +22,9 @@ static struct slice
 field_find(struct slice text, const char *name)
 {
 	struct slice line, wanted = slice_of_text(name);
-	size_t size;
 
 	while (text.size > 0) {
-		size = slice_find(text, '\n', 0);
-		line = size == SIZE_MAX ? text : slice_head(text, size);
-		text =
-		    slice_tail(text, size == SIZE_MAX ? text.size : size + 1);
+		line = slice_take_field(&text, '\n');
 		if (!slice_starts_with(line, wanted) ||
 		    line.size <= wanted.size || line.data[wanted.size] != ':')
 			continue;

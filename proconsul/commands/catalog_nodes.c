@@ -129,10 +129,8 @@ nodes_work(struct run *run, const void *options)
 		    "/v1/catalog/service/", slice_of_text(o->service));
 	else
 		request_init(&request, &run->arena, "GET", "/v1/catalog/nodes");
-	if (*o->filter != '\0')
-		request_param(&request, "filter", o->filter);
-	if (*o->near != '\0')
-		request_param(&request, "near", o->near);
+	request_param_unless_empty(&request, "filter", o->filter);
+	request_param_unless_empty(&request, "near", o->near);
 	catalog_param_meta(&request, &o->meta);
 	err = is_service ? service_nodes_get(run, &request, &nodes)
 			 : nodes_get(run, &request, &nodes);

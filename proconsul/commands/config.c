@@ -145,8 +145,7 @@ ask(struct run *run, const struct selection *s, const char *method)
 		request_init_name(&request, &run->arena, method,
 		    run_printf(run, "%.*s/", SLICE_ARGS(request.path)),
 		    slice_of_text(s->name));
-	if (*s->filter != '\0')
-		request_param(&request, "filter", s->filter);
+	request_param_unless_empty(&request, "filter", s->filter);
 	if (s->cas != NULL)
 		request_param(&request, "cas", s->cas);
 	return (run_get(run, &request));

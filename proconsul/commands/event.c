@@ -17,13 +17,6 @@
 OPTIONS(event_options, EVENT_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
-static void
-param_unless_empty(struct request *request, const char *name, const char *value)
-{
-	if (*value != '\0')
-		request_param(request, name, value);
-}
-
 static int
 fire(struct run *run, const struct event_options *o)
 {
@@ -40,9 +33,9 @@ fire(struct run *run, const struct event_options *o)
 		return (run_fail(run, "Error querying Consul agent"));
 	request_init_name(&request, &run->arena, "PUT", "/v1/event/fire/",
 	    slice_of_text(o->name));
-	param_unless_empty(&request, "node", o->node);
-	param_unless_empty(&request, "service", o->service);
-	param_unless_empty(&request, "tag", o->tag);
+	request_param_unless_empty(&request, "node", o->node);
+	request_param_unless_empty(&request, "service", o->service);
+	request_param_unless_empty(&request, "tag", o->tag);
 	if (run->argc > 0)
 		request.body = slice_of_text(run->argv[0]);
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=

@@ -300,13 +300,6 @@ job_remove(struct exec *x)
 		buf_reset(&x->run->why);
 }
 
-static void
-param_unless_empty(struct request *request, const char *name, const char *value)
-{
-	if (*value != '\0')
-		request_param(request, name, value);
-}
-
 static enum err
 event_fire(struct exec *x, const char **id)
 {
@@ -321,9 +314,9 @@ event_fire(struct exec *x, const char **id)
 	json_put_text(&body, slice_of_text(x->session));
 	buf_put_u8(&body, '}');
 	request_init(&request, &x->run->arena, "PUT", "/v1/event/fire/_rexec");
-	param_unless_empty(&request, "node", o->node);
-	param_unless_empty(&request, "service", o->service);
-	param_unless_empty(&request, "tag", o->tag);
+	request_param_unless_empty(&request, "node", o->node);
+	request_param_unless_empty(&request, "service", o->service);
+	request_param_unless_empty(&request, "tag", o->tag);
 	request.body = buf_slice(&body);
 	err = put_for_id(x->run, &request, id);
 	buf_deinit(&body);

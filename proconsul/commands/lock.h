@@ -70,6 +70,9 @@ bool lock_time_left(
 /* Send a PUT or DELETE; *is_written is its answer, true or false. */
 MUST_CHECK enum err lock_write(
     struct lock *, const struct request *, bool *is_written);
+/* Put `what: ` before the reason in run->why, unless `err` is ERR_TIMEOUT,
+ * which means that the caller has given up. Returns `err`. */
+enum err lock_explain(struct lock *, enum err err, const char *what);
 
 /* --- lock_key.c and lock_semaphore.c, which have the same functions. --- */
 

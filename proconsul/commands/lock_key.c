@@ -68,15 +68,8 @@ pair_write(struct lock *l, const char *operation, bool *is_written)
 static enum lock_outcome
 fail(struct lock *l, enum err err, const char *what)
 {
-	struct buf why = { 0 };
-
-	if (err == ERR_TIMEOUT)
-		return (LOCK_GIVEN_UP);
-	buf_printf(&why, "%s: %s", what, buf_text(&l->run->why));
-	buf_reset(&l->run->why);
-	buf_put_slice(&l->run->why, buf_slice(&why));
-	buf_deinit(&why);
-	return (LOCK_FAILED);
+	lock_explain(l, err, what);
+	return (err == ERR_TIMEOUT ? LOCK_GIVEN_UP : LOCK_FAILED);
 }
 
 /* Try to acquire a key that looks free. If that fails, *index is the index to
@@ -170,7 +163,7 @@ lock_key_release(struct lock *l)
 
 	err = pair_write(l, "release", &is_released);
 	if (err != ERR_OK)
-		(void)fail(l, err, "failed to release lock");
+		lock_explain(l, err, "failed to release lock");
 	return (err);
 }
 
@@ -185,7 +178,7 @@ lock_key_remove(struct lock *l)
 
 	err = pair_read(l, &index, 0, true, &pair);
 	if (err != ERR_OK) {
-		(void)fail(l, err, "failed to read lock");
+		lock_explain(l, err, "failed to read lock");
 		return (err);
 	}
 	if (pair.key.size == 0)
@@ -200,7 +193,7 @@ lock_key_remove(struct lock *l)
 	request_param_uint(&request, "cas", pair.modify_index);
 	err = lock_write(l, &request, &is_removed);
 	if (err != ERR_OK) {
-		(void)fail(l, err, "failed to remove lock");
+		lock_explain(l, err, "failed to remove lock");
 		return (err);
 	}
 	return (is_removed ? ERR_OK : ERR_EXISTS);

@@ -17,20 +17,6 @@ struct holders {
 	size_t count;
 };
 
-static enum err
-fail(struct lock *l, enum err err, const char *what)
-{
-	struct buf why = { 0 };
-
-	if (err == ERR_TIMEOUT)
-		return (err);
-	buf_printf(&why, "%s: %s", what, buf_text(&l->run->why));
-	buf_reset(&l->run->why);
-	buf_put_slice(&l->run->why, buf_slice(&why));
-	buf_deinit(&why);
-	return (err);
-}
-
 /* --- The list of holders. --- */
 
 static enum err
@@ -211,7 +197,7 @@ pairs_read(struct lock *l, uint64_t *index, int64_t wait_ms, bool is_patient,
 	if (err == ERR_OK)
 		err = pairs_parse(l, &l->scratch, &response, pairs);
 	if (err != ERR_OK)
-		return (fail(l, err, "failed to read prefix"));
+		return (lock_explain(l, err, "failed to read prefix"));
 	*index = response.index;
 	return (ERR_OK);
 }
@@ -241,7 +227,7 @@ contender_make(struct lock *l)
 		err = ERR_EXISTS;
 	}
 	if (err != ERR_OK)
-		return (fail(l, err, "failed to make contender entry"));
+		return (lock_explain(l, err, "failed to make contender entry"));
 	return (ERR_OK);
 }
 
@@ -270,7 +256,7 @@ holders_join(struct lock *l, const struct api_kv_pairs *pairs, uint64_t *index,
 	holders.names[holders.count++] = slice_of_text(l->session);
 	err = holders_write(l, &holders, modify_index, is_held);
 	if (err != ERR_OK)
-		return (fail(l, err, "failed to update lock"));
+		return (lock_explain(l, err, "failed to update lock"));
 	if (!*is_held)
 		*index = 0;
 	return (ERR_OK);
@@ -354,12 +340,13 @@ lock_semaphore_release(struct lock *l)
 		holders_remove(&holders, slice_of_text(l->session));
 		err = holders_write(l, &holders, modify_index, &is_written);
 		if (err != ERR_OK)
-			return (fail(l, err, "failed to update lock"));
+			return (lock_explain(l, err, "failed to update lock"));
 	}
 	contender_request(l, "DELETE", &request);
 	err = lock_write(l, &request, &is_written);
 	if (err != ERR_OK)
-		return (fail(l, err, "failed to remove contender entry"));
+		return (
+		    lock_explain(l, err, "failed to remove contender entry"));
 	return (ERR_OK);
 }
 
@@ -386,6 +373,6 @@ lock_semaphore_remove(struct lock *l)
 	request_param_uint(&request, "cas", modify_index);
 	err = lock_write(l, &request, &is_removed);
 	if (err != ERR_OK)
-		return (fail(l, err, "failed to remove semaphore"));
+		return (lock_explain(l, err, "failed to remove semaphore"));
 	return (is_removed ? ERR_OK : ERR_EXISTS);
 }

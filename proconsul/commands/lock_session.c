@@ -193,3 +193,16 @@ lock_write(struct lock *l, const struct request *request, bool *is_written)
 		*is_written = slice_starts_with(response.body, SLICE("true"));
 	return (err);
 }
+
+enum err
+lock_explain(struct lock *l, enum err err, const char *what)
+{
+	struct buf why = { 0 };
+
+	if (err == ERR_TIMEOUT)
+		return (err);
+	buf_printf(&why, "%s: %s", what, buf_text(&l->run->why));
+	buf_deinit(&l->run->why);
+	l->run->why = why;
+	return (err);
+}

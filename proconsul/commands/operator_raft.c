@@ -134,8 +134,7 @@ transfer_work(struct run *run, const void *options)
 		return (1);
 	request_init(
 	    &request, &run->arena, "POST", "/v1/operator/raft/transfer-leader");
-	if (*o->id != '\0')
-		request_param(&request, "id", o->id);
+	request_param_unless_empty(&request, "id", o->id);
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=
 	    ERR_OK)
 		return (run_fail(run, "Error transferring leadership"));

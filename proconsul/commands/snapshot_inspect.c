@@ -35,7 +35,7 @@ OPTIONS(snapshot_inspect_options, SNAPSHOT_INSPECT_OPTIONS, NO_CLIENT_FLAGS)
 
 /* The records of one type, or the keys of one group. */
 struct share {
-	struct slice name;
+	struct slice name; /* first, for slice_order() */
 	uint64_t count;
 	uint64_t size;
 };
@@ -59,27 +59,19 @@ struct inspection {
 
 /* --- Counting. --- */
 
-static int
-name_compare(const void *a, const void *b)
-{
-	const struct share *x = a, *y = b;
-
-	return (slice_compare(x->name, y->name));
-}
-
 static void
 shares_add(
     struct shares *all, struct arena *arena, struct slice name, size_t size)
 {
 	struct share wanted = { .name = name }, *share;
-	struct share **found = tfind(&wanted, &all->tree, name_compare);
+	struct share **found = tfind(&wanted, &all->tree, slice_order);
 
 	if (found != NULL) {
 		share = *found;
 	} else {
 		share = arena_alloc(arena, sizeof(*share));
 		share->name = arena_copy(arena, name);
-		tsearch(share, &all->tree, name_compare);
+		tsearch(share, &all->tree, slice_order);
 		buf_put(&all->list, &share, sizeof(struct share *));
 	}
 	share->count++;
@@ -95,7 +87,7 @@ size_compare(const void *a, const void *b)
 
 	if (x->size != y->size)
 		return (x->size > y->size ? -1 : 1);
-	return (name_compare(x, y));
+	return (slice_compare(x->name, y->name));
 }
 
 /* Returns the shares, the largest first. */
@@ -117,7 +109,7 @@ shares_deinit(struct shares *all)
 	struct share **items = shares_sorted(all, &count);
 
 	while (count > 0)
-		tdelete(items[--count], &all->tree, name_compare);
+		tdelete(items[--count], &all->tree, slice_order);
 	buf_deinit(&all->list);
 }
 

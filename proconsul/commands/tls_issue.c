@@ -212,12 +212,11 @@ static void
 name_push(void *names, int type, const char *text)
 {
 	char v4[INET_ADDRSTRLEN];
-	struct in6_addr v6;
+	struct ip ip = ip_unmap(ip_parse(slice_of_text(text)));
 	GENERAL_NAME *name;
 
-	if (type == GEN_IPADD && inet_pton(AF_INET6, text, &v6) == 1 &&
-	    IN6_IS_ADDR_V4MAPPED(&v6))
-		text = inet_ntop(AF_INET, &v6.s6_addr[12], v4, sizeof(v4));
+	if (type == GEN_IPADD && ip.size == IP_V4_BYTES)
+		text = inet_ntop(AF_INET, ip.bytes, v4, sizeof(v4));
 	name = openssl.a2i_GENERAL_NAME(NULL, NULL, NULL, type, text, 0);
 	must(name != NULL && openssl.OPENSSL_sk_push(names, name) > 0);
 }

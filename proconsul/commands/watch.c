@@ -75,8 +75,7 @@ watch_ask(struct watch *w, struct response *response)
 	    w->type, w->options, &w->arena, &request, &w->run->why);
 	if (err != ERR_OK)
 		return (err);
-	if (*w->options->filter != '\0')
-		request_param(&request, "filter", w->options->filter);
+	request_param_unless_empty(&request, "filter", w->options->filter);
 	if (w->options->client.is_stale)
 		request_param(&request, "stale", "");
 	if (w->pace.index != 0)

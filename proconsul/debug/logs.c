@@ -29,12 +29,8 @@ file_make(struct debug *d UNUSED, const struct part *p)
 		    errno == EINVAL ? "not a regular file" : strerror(errno)));
 	/* A line that was cut may begin with the rest of a secret. */
 	lines = buf_slice(&text);
-	if (lines.size >= LOG_BYTES_MAX) {
-		size_t end = slice_find(lines, '\n', 0);
-
-		lines =
-		    slice_tail(lines, end < lines.size ? end + 1 : lines.size);
-	}
+	if (lines.size >= LOG_BYTES_MAX)
+		slice_take_field(&lines, '\n');
 	if (lines.size > 0)
 		fwrite(lines.data, 1, lines.size, stdout);
 	return (0);

@@ -183,6 +183,14 @@ request_param(struct request *r, const char *name, const char *value)
 }
 
 void
+request_param_unless_empty(
+    struct request *r, const char *name, const char *value)
+{
+	if (*value != '\0')
+		request_param(r, name, value);
+}
+
+void
 request_param_uint(struct request *r, const char *name, uint64_t value)
 {
 	char text[24];
@@ -197,10 +205,8 @@ put_url(struct buf *out, const struct client *c, const struct request *r)
 	struct request full = *r;
 	size_t i;
 
-	if (*c->target.datacenter != '\0')
-		request_param(&full, "dc", c->target.datacenter);
-	if (*c->target.name_space != '\0')
-		request_param(&full, "ns", c->target.name_space);
+	request_param_unless_empty(&full, "dc", c->target.datacenter);
+	request_param_unless_empty(&full, "ns", c->target.name_space);
 	buf_put_text(out, c->target.prefix);
 	buf_put_slice(out, full.path);
 	for (i = 0; i < full.param_count; i++) {

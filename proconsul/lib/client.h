@@ -96,6 +96,8 @@ void request_init_name(struct request *, struct arena *, const char *method,
 void request_init_key(
     struct request *, struct arena *, const char *method, struct slice key);
 void request_param(struct request *, const char *name, const char *value);
+void request_param_unless_empty(
+    struct request *, const char *name, const char *value);
 void request_param_uint(struct request *, const char *name, uint64_t value);
 
 /* Send a request and wait for its answer, whatever the status. *why: `Get

@@ -181,8 +181,7 @@ request_instances(
 		request_param(out, "passing", "1");
 	}
 	request_param(out, "stale", "");
-	if (*r->datacenter != '\0')
-		request_param(out, "dc", r->datacenter);
+	request_param_unless_empty(out, "dc", r->datacenter);
 }
 
 static void

@@ -124,16 +124,6 @@ check_add(struct judge *j, const struct check_service_node *row,
 			"dns_config.only_passing.")));
 }
 
-static bool
-is_among(const struct slice_list *list, struct slice text,
-    bool (*equal)(struct slice, struct slice))
-{
-	for (size_t i = 0; i < list->count; i++)
-		if (equal(list->items[i], text))
-			return (true);
-	return (false);
-}
-
 /* Returns false if a check keeps the row out. The reason of a maintenance is in
  * the notes of its check. */
 static bool
@@ -149,8 +139,7 @@ checks_judge(struct judge *j, const struct check_service_node *row,
 		struct finding *finding;
 
 		if (slice_is(c->status, "passing") ||
-		    is_among(
-			&wanted->ignore_check_ids, c->check_id, slice_equal))
+		    slices_have(&wanted->ignore_check_ids, c->check_id))
 			continue;
 		finding = fails ? state_add(j, row, c) : NULL;
 		if (finding != NULL && c->notes.size > 0) {
@@ -185,8 +174,7 @@ tags_judge(struct judge *j, const struct check_service_node *row,
 
 		if (is_unwanted)
 			tag = slice_tail(tag, 1);
-		if (is_among(&row->service->tags, tag, slice_equal_fold) !=
-		    is_unwanted)
+		if (slices_have_fold(&row->service->tags, tag) != is_unwanted)
 			continue;
 		finding_add_row(j, CAUSE_TAG, row,
 		    SAY(j, "it %s the tag \"%.*s\"",
@@ -233,8 +221,7 @@ floor_rows(struct judge *j, size_t *count)
 		    !names_have(&j->denied.nodes, row->node->node) &&
 		    !names_have(&j->denied.services, row->service->service) &&
 		    (f->question.tag.size == 0 ||
-			is_among(&row->service->tags, f->question.tag,
-			    slice_equal_fold)))
+			slices_have_fold(&row->service->tags, f->question.tag)))
 			rows[(*count)++] = *row;
 	}
 	return (rows);
@@ -347,8 +334,7 @@ selection_judge(struct judge *j, const struct check_service_node *row)
 	is_in = checks_judge(j, row, &wanted);
 	if (name_is_escaped(
 		tag)) /* judge_name() tells why it matches no other */
-		return (is_in &&
-			is_among(&row->service->tags, tag, slice_equal_fold));
+		return (is_in && slices_have_fold(&row->service->tags, tag));
 	return (tags_judge(j, row, &wanted.tags) && is_in);
 }
 
