@@ -3,7 +3,7 @@
 
 #include "autopilot_run.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/forward/fanout.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
@@ -20,7 +20,7 @@ struct autopilot_round {
 	struct arena arena;
 	struct autopilot_servers servers;
 	struct autopilot_target target;
-	size_t left; /* number of answers still missing */
+	struct fanout fanout;
 	unsigned tries;
 	ev_timer pause;
 };
@@ -117,10 +117,13 @@ is_late(const struct autopilot_round *round, const struct autopilot_server *one)
 }
 
 static void
-try_end(struct autopilot_round *round)
+try_end_if_complete(void *arg)
 {
+	struct autopilot_round *round = arg;
 	bool has_late = false;
 
+	if (round->fanout.left > 0)
+		return;
 	for (size_t i = 0; i < round->servers.count; i++)
 		has_late |= is_late(round, &round->servers.items[i]);
 	if (++round->tries == TRIES_MAX || !has_late) {
@@ -149,44 +152,35 @@ stats_note(struct probe *probe, const struct server_stats *stats)
 }
 
 static void
-on_stats(void *arg, const struct answer *answer)
+on_stats(void *arg, const void *stats, const struct answer *answer)
 {
 	struct probe *probe = arg;
-	struct autopilot_round *round = probe->round;
-	struct arena arena = { 0 };
-	struct server_stats stats;
 
-	if (answer->err == ERR_OK &&
-	    type_decode_all(&server_stats_type, answer->body, &arena, &stats) ==
-		ERR_OK)
-		stats_note(probe, &stats);
+	if (stats != NULL)
+		stats_note(probe, stats);
 	else
 		log_debug(LOG_NAME, "error getting server health",
 		    "server=%.*s error=\"%.*s\"",
 		    SLICE_ARGS(probe->server->health.name),
 		    SLICE_ARGS(answer->text));
-	arena_deinit(&arena);
-	if (--round->left == 0)
-		try_end(round);
 }
 
 static void
 ask_one(struct autopilot_round *round, struct autopilot_server *server)
 {
-	struct daemon *d = round->owner->daemon;
+	const struct fanout_call stats = { METHOD_Status_RaftStats,
+		&(struct empty){}, &server_stats_type, STATS_DEADLINE,
+		on_stats };
 	struct probe *probe = arena_alloc(&round->arena, sizeof(*probe));
-	const struct empty empty = {};
 
 	*probe = (struct probe){ round, server,
-		slice_is(server->health.id, d->config->node_id) };
-	round->left++;
-	if (probe->is_self) {
-		edge_ask(d->edges[DAEMON_raftd], METHOD_Status_RaftStats,
-		    &empty_type, &empty, STATS_DEADLINE, on_stats, probe);
-		return;
-	}
-	peer_ask(round->owner, server->health.address, METHOD_Status_RaftStats,
-	    &empty, STATS_DEADLINE, on_stats, probe);
+		slice_is(
+		    server->health.id, round->owner->daemon->config->node_id) };
+	if (probe->is_self)
+		fanout_ask_raftd(&round->fanout, &stats, probe);
+	else
+		fanout_ask(
+		    &round->fanout, server->health.address, &stats, probe);
 }
 
 /* --- The list: Raft's servers, and those that only the gossip pool has. --- */
@@ -283,8 +277,7 @@ on_verified(void *arg, const struct answer *answer UNUSED)
 		    (round->tries == 0 || is_late(round, one)))
 			ask_one(round, one);
 	}
-	if (round->left == 0)
-		try_end(round);
+	try_end_if_complete(round);
 }
 
 /*
@@ -338,6 +331,8 @@ autopilot_ask(struct catalogd *c)
 		return;
 	a->round = xcalloc(1, sizeof(*a->round));
 	a->round->owner = c;
+	a->round->fanout = (struct fanout){ c, &a->round->arena,
+		try_end_if_complete, a->round };
 	ev_timer_init(&a->round->pause, on_pause, 0, 0);
 	a->round->pause.data = a->round;
 	edge_ask(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Configuration,

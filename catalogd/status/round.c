@@ -4,7 +4,7 @@
 
 #include "backup.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/forward/fanout.h"
 #include "common/base/xmalloc.h"
 #include "round.h"
 
@@ -31,7 +31,7 @@ struct round {
 	struct asked all[ASKED_MAX];
 	size_t count;
 	struct asked *self; /* NULL on a client */
-	size_t left;	    /* answers that are missing */
+	struct fanout fanout;
 	bool has_sought_proof;
 	bool has_sought_more;	      /* the backup and the causes */
 	struct status_backup *backup; /* in the arena; NULL: not known */
@@ -286,8 +286,6 @@ cluster_of(struct round *r)
 
 /* --- Asking. --- */
 
-static void go_on(struct round *);
-
 /* Consul and our earlier releases say only what autopilot needs. */
 static void
 report_take(struct round *r, struct asked *one)
@@ -316,47 +314,34 @@ report_take(struct round *r, struct asked *one)
 }
 
 static void
-on_report(void *arg, const struct answer *answer)
+on_report(void *arg, const void *reply, const struct answer *answer)
 {
+	const struct raft_report *report = reply;
 	struct asked *one = arg;
-	struct round *r = one->round;
-	struct raft_report report;
 
-	if (answer->err == ERR_TIMEOUT) {
-		one->row.error = SLICE("no reply in time");
-	} else if (answer->err != ERR_OK) {
-		one->row.error = arena_copy(
-		    &r->arena, status_error_brief(peer_failure(answer)));
-	} else if (type_decode_all(&raft_report_type,
-		       arena_copy(&r->arena, answer->body), &r->arena,
-		       &report) != ERR_OK) {
-		one->row.error = SLICE("malformed reply");
-	} else if (report.self != NULL &&
-		   !slice_equal(report.self->id, one->row.id)) {
+	if (report == NULL) {
+		one->row.error = fanout_failure(&one->round->fanout, answer);
+	} else if (report->self != NULL &&
+		   !slice_equal(report->self->id, one->row.id)) {
 		one->row.error = SLICE("another server has its address");
 	} else {
 		one->has_answered = true;
-		one->report = report;
-		report_take(r, one);
+		one->report = *report;
+		report_take(one->round, one);
 	}
-	r->left--;
-	go_on(r);
 }
 
 static void
 ask(struct round *r, struct asked *one)
 {
-	const struct empty empty = {};
+	const struct fanout_call stats = { METHOD_Status_RaftStats,
+		&(struct empty){}, &raft_report_type, ASK_DEADLINE, on_report };
 
 	one->asks++;
-	r->left++;
 	if (one == r->self)
-		edge_ask(r->owner->daemon->edges[DAEMON_raftd],
-		    METHOD_Status_RaftStats, &empty_type, &empty, ASK_DEADLINE,
-		    on_report, one);
+		fanout_ask_raftd(&r->fanout, &stats, one);
 	else
-		peer_ask(r->owner, one->row.address, METHOD_Status_RaftStats,
-		    &empty, ASK_DEADLINE, on_report, one);
+		fanout_ask(&r->fanout, one->row.address, &stats, one);
 }
 
 /* Under load a server seems to lag only because it has answered before the
@@ -377,17 +362,12 @@ backup_keep(struct round *r, struct status_backup backup)
 }
 
 static void
-on_backup(void *arg, const struct answer *answer)
+on_backup(void *arg, const void *reply, const struct answer *answer UNUSED)
 {
-	struct round *r = arg;
-	struct status_backup backup;
+	const struct status_backup *backup = reply;
 
-	if (answer->err == ERR_OK &&
-	    type_decode_all(&status_backup_type, answer->body, &r->arena,
-		&backup) == ERR_OK)
-		backup_keep(r, backup);
-	r->left--;
-	go_on(r);
+	if (backup != NULL)
+		backup_keep(arg, *backup);
 }
 
 /* A server knows the last backup. A client asks the leader, unless that runs
@@ -395,30 +375,25 @@ on_backup(void *arg, const struct answer *answer)
 static void
 backup_seek(struct round *r)
 {
+	const struct fanout_call backup = { METHOD_Status_Backup,
+		&(struct empty){}, &status_backup_type, ASK_DEADLINE,
+		on_backup };
 	const struct asked *leader = leader_of(r);
 
-	if (r->self != NULL) {
+	if (r->self != NULL)
 		backup_keep(r, backup_last(r->owner->state));
-	} else if (leader != NULL && leader->report.self != NULL) {
-		r->left++;
-		peer_ask(r->owner, leader->row.address, METHOD_Status_Backup,
-		    &(struct empty){}, ASK_DEADLINE, on_backup, r);
-	}
+	else if (leader != NULL && leader->report.self != NULL)
+		fanout_ask(&r->fanout, leader->row.address, &backup, r);
 }
 
 static void
-on_causes(void *arg, const struct answer *answer)
+on_causes(void *arg, const void *reply, const struct answer *answer UNUSED)
 {
+	const struct raft_report *report = reply;
 	struct asked *one = arg;
-	struct round *r = one->round;
-	struct raft_report report;
 
-	if (answer->err == ERR_OK && type_decode_all(&raft_report_type,
-					 arena_copy(&r->arena, answer->body),
-					 &r->arena, &report) == ERR_OK)
-		one->causes = report.raised;
-	r->left--;
-	go_on(r);
+	if (report != NULL)
+		one->causes = report->raised;
 }
 
 /* If a server does not tell the causes, the kinds of its first answer stay. */
@@ -426,36 +401,27 @@ static void
 causes_seek(struct round *r)
 {
 	const struct agent_caller caller = { r->token(r->owner) };
+	const struct fanout_call causes = { METHOD_Status_Causes, &caller,
+		&raft_report_type, ASK_DEADLINE, on_causes };
 
-	for (struct asked *one = r->all; one < r->all + r->count; one++) {
-		if (!one->report.hides_causes || one->report.raised == NULL ||
-		    one->report.raised->faults.count == 0)
-			continue;
-		r->left++;
-		peer_ask(r->owner, one->row.address, METHOD_Status_Causes,
-		    &caller, ASK_DEADLINE, on_causes, one);
-	}
+	for (struct asked *one = r->all; one < r->all + r->count; one++)
+		if (one->report.hides_causes && one->report.raised != NULL &&
+		    one->report.raised->faults.count > 0)
+			fanout_ask(&r->fanout, one->row.address, &causes, one);
 }
 
 /* If the leader brings no new evidence, that of its first answer stays. */
 static void
-on_proof(void *arg, const struct answer *answer)
+on_proof(void *arg, const void *reply, const struct answer *answer UNUSED)
 {
+	const struct raft_report *report = reply;
 	struct asked *one = arg;
-	struct round *r = one->round;
-	struct raft_report report;
 
-	if (answer->err == ERR_OK &&
-	    type_decode_all(&raft_report_type,
-		arena_copy(&r->arena, answer->body), &r->arena,
-		&report) == ERR_OK &&
-	    report.proof != NULL) {
-		one->row.index = report.stats.last_index;
-		one->report.proof = report.proof;
-		one->report.servers = report.servers;
-	}
-	r->left--;
-	go_on(r);
+	if (report == NULL || report->proof == NULL)
+		return;
+	one->row.index = report->stats.last_index;
+	one->report.proof = report->proof;
+	one->report.servers = report->servers;
 }
 
 /* The leader is asked as soon as it has answered, so that this wait runs
@@ -463,6 +429,8 @@ on_proof(void *arg, const struct answer *answer)
 static void
 proof_seek(struct round *r)
 {
+	struct fanout_call prove = { METHOD_Status_Prove, &(struct empty){},
+		&raft_report_type, ROUND_PROOF_DEADLINE, on_proof };
 	struct asked *leader = claimant_of(r);
 
 	if (r->has_sought_proof || leader == NULL ||
@@ -470,26 +438,24 @@ proof_seek(struct round *r)
 	    !r->is_wanted(r->owner))
 		return;
 	r->has_sought_proof = true;
-	r->left++;
-	if (leader == r->self)
-		edge_ask(r->owner->daemon->edges[DAEMON_raftd],
-		    METHOD_Raft_Prove, &empty_type, &(struct empty){},
-		    ROUND_PROOF_DEADLINE, on_proof, leader);
-	else
-		peer_ask(r->owner, leader->row.address, METHOD_Status_Prove,
-		    &(struct empty){}, ROUND_PROOF_DEADLINE, on_proof, leader);
+	if (leader == r->self) {
+		prove.method = METHOD_Raft_Prove;
+		fanout_ask_raftd(&r->fanout, &prove, leader);
+	} else
+		fanout_ask(&r->fanout, leader->row.address, &prove, leader);
 }
 
 static void
-go_on(struct round *r)
+go_on(void *arg)
 {
+	struct round *r = arg;
 	struct status_cluster all;
 
 	for (struct asked *one = r->all; one < r->all + r->count; one++)
 		if (one->asks == 0)
 			ask(r, one);
 	proof_seek(r);
-	if (r->left > 0)
+	if (r->fanout.left > 0)
 		return;
 	if (!r->has_sought_more) {
 		r->has_sought_more = true;
@@ -498,7 +464,7 @@ go_on(struct round *r)
 	}
 	all = cluster_of(r);
 	laggards_ask(r, &all);
-	if (r->left > 0)
+	if (r->fanout.left > 0)
 		return;
 	r->done(
 	    r->owner, r->self == NULL || r->self->has_answered ? &all : NULL);
@@ -520,6 +486,7 @@ round_start(struct catalogd *c, round_token_fn *token,
 	}
 	r = xcalloc(1, sizeof(*r));
 	r->owner = c;
+	r->fanout = (struct fanout){ c, &r->arena, go_on, r };
 	r->token = token;
 	r->is_wanted = is_wanted;
 	r->done = done;

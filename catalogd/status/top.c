@@ -9,9 +9,9 @@
 
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/forward/fanout.h"
 #include "catalogd/forward/peer.h"
 #include "catalogd/handlers.h"
-#include "common/model/status_faults.h"
 #include "meter.h"
 
 #define ASK_DEADLINE SECONDS(5) /* these are the servers that are busy */
@@ -25,12 +25,11 @@ struct asked {
 
 /* In the arena of its call, which stays until it is answered. */
 struct summing {
-	struct catalogd *owner; /* lent */
+	struct fanout fanout;
 	struct call *call;
 	struct load_server servers[ASKED_MAX];
 	struct asked asked[ASKED_MAX];
 	size_t count;
-	size_t left; /* answers that are missing */
 	struct load_row total;
 	struct buf tokens, agents, subjects; /* struct load_row */
 	struct stored_report stored; /* the largest, as a server may lag */
@@ -77,7 +76,7 @@ agents_describe(struct summing *s, struct load_row *rows, size_t count)
 {
 	struct member *m;
 
-	TAILQ_FOREACH(m, &s->owner->leader.members.list, entry) {
+	TAILQ_FOREACH(m, &s->fanout.owner->leader.members.list, entry) {
 		struct load_row *row =
 		    bsearch(&(struct load_row){ .name = m->serf.addr }, rows,
 			count, sizeof(*rows), by_name);
@@ -115,12 +114,13 @@ rows_merge(struct summing *s, struct buf *all)
 }
 
 static void
-answer_if_complete(struct summing *s)
+answer_if_complete(void *arg)
 {
+	struct summing *s = arg;
 	struct buf tokens = s->tokens, agents = s->agents;
 	struct buf subjects = s->subjects;
 
-	if (s->left > 0)
+	if (s->fanout.left > 0)
 		return;
 	call_answer(s->call, &load_report_type,
 	    &(struct load_report){ { s->servers, s->count }, s->total,
@@ -147,27 +147,17 @@ report_add(struct summing *s, const struct load_report *r)
 }
 
 static void
-on_report(void *arg, const struct answer *answer)
+on_report(void *arg, const void *report, const struct answer *answer)
 {
 	const struct asked *one = arg;
-	struct arena *arena = &one->summing->call->arena;
-	struct load_report report;
 
-	if (answer->err == ERR_TIMEOUT)
-		one->row->error = SLICE("no reply in time");
-	else if (answer->err != ERR_OK)
-		one->row->error =
-		    peer_lacks_method(peer_failure(answer))
-			? TOO_OLD
-			: arena_copy(
-			      arena, status_error_brief(peer_failure(answer)));
-	else if (type_decode_all(&load_report_type,
-		     arena_copy(arena, answer->body), arena, &report) != ERR_OK)
-		one->row->error = SLICE("malformed reply");
+	if (report != NULL)
+		report_add(one->summing, report);
+	else if (answer->err != ERR_OK &&
+		 peer_lacks_method(peer_failure(answer)))
+		one->row->error = TOO_OLD;
 	else
-		report_add(one->summing, &report);
-	one->summing->left--;
-	answer_if_complete(one->summing);
+		one->row->error = fanout_failure(&one->summing->fanout, answer);
 }
 
 /* Consul is not asked, since it would log an error. Nor is a failed member,
@@ -176,6 +166,8 @@ static void
 server_ask(struct summing *s, const struct serf_member *m, const void *request)
 {
 	struct arena *arena = &s->call->arena;
+	const struct fanout_call load = { METHOD_Status_Load, request,
+		&load_report_type, ASK_DEADLINE, on_report };
 	struct asked *one = &s->asked[s->count];
 
 	*one = (struct asked){ s, &s->servers[s->count++] };
@@ -185,9 +177,7 @@ server_ask(struct summing *s, const struct serf_member *m, const void *request)
 	} else if (member_release(m).size == 0) {
 		one->row->error = TOO_OLD;
 	} else {
-		s->left++;
-		peer_ask(s->owner, member_address(m, arena), METHOD_Status_Load,
-		    request, ASK_DEADLINE, on_report, one);
+		fanout_ask(&s->fanout, member_address(m, arena), &load, one);
 	}
 }
 
@@ -198,7 +188,7 @@ on_agent_load(struct daemon *d, struct call *call, const void *request)
 	struct catalogd *c = catalogd_of(d);
 	struct member *m;
 
-	s->owner = c;
+	s->fanout = (struct fanout){ c, &call->arena, answer_if_complete, s };
 	s->call = call;
 	if (c->meter != NULL) {
 		struct load_report own = meter_report(c->meter, call);
