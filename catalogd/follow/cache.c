@@ -26,8 +26,11 @@
 static void
 tell(struct cache_entry *e, enum view_event event)
 {
-	cached_view_step(&e->owner->core, &e->view,
+	struct follower *w = e->owner;
+
+	cached_view_step(&w->core, &e->view,
 	    (struct view_input){ .event = event }, instant_now());
+	effects_run(w);
 }
 
 /* --- Limits. --- */
@@ -214,7 +217,9 @@ cache_add(struct follower *w, enum method method, const void *request)
 	e->view.may_suspend = followed_is_list(method);
 	tree_put(&w->entries, &e->link);
 	lru_enter(e, LRU_LOADING);
-	cached_view_begin(&w->core, &e->view, instant_now());
+	cached_view_begin(
+	    &w->core, &e->view, upstream_servers(w), instant_now());
+	effects_run(w);
 	return (e);
 }
 
@@ -237,39 +242,36 @@ cache_keep_forwarded(struct cache_entry *e, struct slice reply)
 }
 
 void
-host_view_invalidate(struct follow *f, struct cached_view *v)
+cache_invalidate(struct cache_entry *e)
 {
-	genpage_raise(follower_of(f)->owner->page, cache_entry_of(v)->bucket);
+	genpage_raise(e->owner->owner->page, e->bucket);
 }
 
 void
-host_view_clear(struct follow *f, struct cached_view *v)
+cache_clear(struct cache_entry *e, bool is_bypassed)
 {
-	struct cache_entry *e = cache_entry_of(v);
-
+	arena_deinit(&e->view.arena);
 	mirror_deinit(&e->copy);
 	buf_deinit(&e->forwarded);
-	lru_count(e, v->state == VIEW_BYPASSED ? LRU_EMPTY : LRU_LOADING);
-	host_view_invalidate(f, v);
+	lru_count(e, is_bypassed ? LRU_EMPTY : LRU_LOADING);
+	cache_invalidate(e);
 }
 
 void
-host_view_timer(struct follow *f, struct cached_view *v, struct instant at)
+cache_set_timer(struct cache_entry *e, struct instant at)
 {
-	struct ev_loop *loop = follower_of(f)->owner->daemon->loop;
-	ev_timer *timer = &cache_entry_of(v)->timer;
+	struct ev_loop *loop = e->owner->owner->daemon->loop;
 
-	ev_timer_stop(loop, timer);
+	ev_timer_stop(loop, &e->timer);
 	ev_timer_set(
-	    timer, duration_seconds(instant_since(at, instant_now())), 0);
-	ev_timer_start(loop, timer);
+	    &e->timer, duration_seconds(instant_since(at, instant_now())), 0);
+	ev_timer_start(loop, &e->timer);
 }
 
 void
-host_view_free(struct follow *f, struct cached_view *v)
+cache_free(struct cache_entry *e)
 {
-	struct follower *w = follower_of(f);
-	struct cache_entry *e = cache_entry_of(v);
+	struct follower *w = e->owner;
 
 	if (w->grown == e)
 		w->grown = NULL;
@@ -348,29 +350,37 @@ content_apply(
 			slice_equal(t->digest, e->view.vector.digest));
 	/* Views share buckets, and a first reply has no cached answers. */
 	if (e->copy.reply.size > 0)
-		host_view_invalidate(&e->owner->core, &e->view);
+		cache_invalidate(e);
 	return (mirror_update(&e->copy, content, t->digest));
 }
 
-bool
-host_view_apply(struct follow *f UNUSED, struct cached_view *v,
-    const struct version_vector *t, struct slice content)
+/* Returns the event that tells the core whether the reply was applied. */
+static struct view_input
+reply_apply(struct cache_entry *e, const struct accepted_reply *reply)
 {
-	struct cache_entry *e = cache_entry_of(v);
+	struct view_input in = { VIEW_ON_APPLIED, reply->vector };
 
-	if (!content_apply(e, t, content)) {
+	if (!content_apply(e, reply->vector, reply->content)) {
 		log_error("agent.client", "a server has sent a malformed view",
 		    "method=%s", method_rows[method_of(e)].name);
-		return (false);
+		return ((struct view_input){ .event = VIEW_ON_REFUSAL });
 	}
-	v->size = e->copy.reply.size;
-	if (t->applied >= v->forwarded_index)
+	if (reply->vector->applied >= e->view.forwarded_index)
 		buf_deinit(&e->forwarded);
 	lru_count(e, class_of(e));
-	v->is_fleeting = v->state == VIEW_LOADING && e->class == LRU_EMPTY &&
-			 e->read_count == 1 &&
+	in.size = e->copy.reply.size;
+	in.is_fleeting = e->view.state == VIEW_LOADING &&
+			 e->class == LRU_EMPTY && e->read_count == 1 &&
 			 !missed_note(e->owner, buf_slice(&e->name));
-	return (true);
+	return (in);
+}
+
+/* The effects_run() that has called this also carries out the new effects. */
+void
+cache_apply(struct cache_entry *e, const struct accepted_reply *reply)
+{
+	cached_view_step(&e->owner->core, &e->view, reply_apply(e, reply),
+	    reply->received_at);
 }
 
 static void
@@ -380,9 +390,11 @@ on_reply(void *arg, const struct answer *answer)
 	struct follower *w = e->owner;
 	struct arena arena = { 0 };
 	struct version_vector vector;
-	struct view_input in = { .event = VIEW_ON_REPLY, .vector = &vector };
+	struct view_input in = { .event = VIEW_ON_REPLY,
+		.vector = &vector,
+		.servers = upstream_servers(w) };
 
-	e->view.call = 0;
+	e->call = 0;
 	if (answer->err != ERR_OK && upstream_blame(w, answer))
 		return;
 	w->grown = e;
@@ -395,6 +407,7 @@ on_reply(void *arg, const struct answer *answer)
 		cached_view_step(&w->core, &e->view, in, instant_now());
 	else
 		upstream_tell(w, UPSTREAM_UNSUPPORTED);
+	effects_run(w);
 	trim(w);
 	arena_deinit(&arena);
 }
@@ -409,30 +422,28 @@ room_of(const struct follower *w)
 	return (w->bytes_max < VIEW_BYTES_MAX ? w->bytes_max : VIEW_BYTES_MAX);
 }
 
-uint64_t
-host_call_view(
-    struct follow *f, struct cached_view *v, const struct view_options *options)
+void
+cache_call(struct cache_entry *e, const struct subscription_call *call)
 {
-	struct cache_entry *e = cache_entry_of(v);
-	struct view_options whole = *options;
+	const struct view_options options = { .follows = true,
+		.waits = call->waits,
+		.digest = slice(call->digest, call->digest_size),
+		.min_index = call->min_index,
+		.room = room_of(e->owner) };
 	struct buf body = { 0 };
-	uint64_t id;
 
-	whole.room = room_of(e->owner);
-	view_options_put(&whole, slice_tail(buf_slice(&e->name), 1), &body);
-	id = upstream_ask(follower_of(f), method_of(e), buf_slice(&body),
-	    options->waits ? WAIT_DEADLINE : REFRESH_DEADLINE, on_reply, e);
+	view_options_put(&options, slice_tail(buf_slice(&e->name), 1), &body);
+	e->call = upstream_ask(e->owner, method_of(e), buf_slice(&body),
+	    call->waits ? WAIT_DEADLINE : REFRESH_DEADLINE, on_reply, e);
 	buf_deinit(&body);
-	return (id);
 }
 
 /* Any token may list the checks of a node, which need not exist. */
-uint64_t
-host_call_rights(struct follow *f, struct cached_view *v, uint64_t min_index)
+void
+cache_call_rights(struct cache_entry *e, uint64_t min_index)
 {
 	const struct view_options options = { .follows = true,
 		.min_index = min_index };
-	struct cache_entry *e = cache_entry_of(v);
 	const struct catalogd *c = e->owner->owner;
 	struct arena arena = { 0 };
 	const struct node_specific_request request = {
@@ -442,16 +453,14 @@ host_call_rights(struct follow *f, struct cached_view *v, uint64_t min_index)
 		    .token = followed_token(c, buf_slice(&e->name), &arena) },
 	};
 	struct buf plain = { 0 }, body = { 0 };
-	uint64_t id;
 
 	type_encode(&node_specific_request_type, &request, &plain);
 	view_options_put(&options, buf_slice(&plain), &body);
-	id = upstream_ask(follower_of(f), METHOD_Health_NodeChecks,
+	e->call = upstream_ask(e->owner, METHOD_Health_NodeChecks,
 	    buf_slice(&body), REFRESH_DEADLINE, on_reply, e);
 	buf_deinit(&body);
 	buf_deinit(&plain);
 	arena_deinit(&arena);
-	return (id);
 }
 
 void

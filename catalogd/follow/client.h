@@ -14,23 +14,28 @@
 struct catalogd;
 
 void follower_open(struct catalogd *);
+/* Call this at the end of a turn. It tells the core whether a server has
+ * answered, and sends the confirmation of this turn. */
 void follower_turn(struct catalogd *);
-/* The client has moved to other servers, which must feed its views now. */
+/* Leave the upstream server, because the client has moved to other servers. */
 void follower_leave(struct catalogd *);
 /* Answer a call from a view, at once or after a wait. Returns false if the call
  * is to be forwarded. */
 bool follower_take(struct catalogd *, struct call *, const void *request);
-/* A forwarded call has not reached its server. If it is dnsd's, watch the
- * servers, and fail it once none answers. Returns true if it was failed. */
+/* Call this when a forwarded call has not reached its server. For a call of
+ * dnsd it begins to watch the servers by heartbeats, and fails the call if none
+ * is reachable. Returns true if the call was failed. */
 bool follower_give_up(struct catalogd *, struct call *);
 
 /* --- For calls that are forwarded. --- */
 
-/* A call of this method is about to be answered. If it was a write, later reads
- * must show it. */
+/* Call this before a forwarded call is answered. If the method is a write, this
+ * invalidates the cached answers that it may have changed, so that later reads
+ * show it. */
 void forwarded_note_write(struct catalogd *, enum method);
-/* Ask for a version vector, if one is of use. Returns whether the call was
- * marked. */
+/* Mark a read of httpd or dnsd so that the server sends a version vector with
+ * its reply. Returns false, and leaves the call unmarked, if views do not apply
+ * to it. */
 bool forwarded_mark(struct catalogd *, struct call *, const void *request,
     struct forwarded_read *);
 /* Take the reply to a marked call or to a Views.Check. The call has ended if

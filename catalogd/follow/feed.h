@@ -32,8 +32,8 @@ struct feed {
 	struct tree views;
 	struct segmented lists; /* their replies; see segments_invalidate() */
 	size_t bytes, bytes_max;
-	struct buf name;		/* for looking one up */
-	TAILQ_HEAD(, subscription) all; /* but those that are being scanned */
+	struct buf name;		/* for looking a view up */
+	TAILQ_HEAD(, subscription) all; /* except for scanners */
 	struct idmap by_token;		/* the same, if they have a caller */
 	size_t count;
 	struct subscriptions ahead, large, ready;
@@ -41,7 +41,7 @@ struct feed {
 	size_t scan_count;	       /* that were due in this turn */
 	uint64_t applied;	       /* when `ahead` was last looked at */
 	uint64_t generation;	       /* of the rights, at the last sweep */
-	size_t unswept;		       /* the first so many of `all` */
+	size_t unswept;		       /* the sweep has so many of `all` left */
 	ev_timer sweep;
 };
 

@@ -1,5 +1,5 @@
-/* The reads that agents follow and get version vectors for, and what names a
- * view. */
+/* Says which methods are followed, that is, may have views and version vectors,
+ * and makes the names by which views are looked up. */
 #ifndef CATALOGD_FOLLOWED_H
 #define CATALOGD_FOLLOWED_H
 
@@ -21,7 +21,7 @@ const struct query_options *followed_options(
 bool followed_is_ours(
     const struct catalogd *, enum method, const void *request);
 /* Returns whether the reply is sorted by distance, which changes without waking
- * anybody. */
+ * a blocking query. */
 bool followed_is_near(enum method, const void *request);
 /* Append the name of a view: the method in one byte, then the request with only
  * those options that decide the reply, and this token. */

@@ -1,11 +1,13 @@
 /*
- * What the files share that give the core its events and carry out its effects
- * (core/host.h). They decide only what fits into memory.
+ * The host of the core (core/follow.h) in catalogd. These files turn calls,
+ * replies and timers into events, and carry out the effects. The only thing
+ * that they decide is which views fit into memory.
  *
  *	reads.c      calls of httpd, dnsd and healthd; confirmations
  *	cache.c      the bytes, calls and timers of views, and their limits
  *	upstream.c   heartbeats, the list of servers, and the generation page
- *	forwarded.c  vectors of forwarded calls, and the stamps of answers
+ *	forwarded.c  version vectors of forwarded calls; the stamps of answers
+ *	effects.c    passes each effect to its function in one of those files
  */
 #ifndef CATALOGD_FOLLOWER_H
 #define CATALOGD_FOLLOWER_H
@@ -13,12 +15,14 @@
 #include <ev.h>
 
 #include "catalogd/core/tree.h"
+#include "catalogd/follow/core/effects.h"
 #include "client.h"
-#include "catalogd/follow/core/host.h"
 #include "mirror.h"
 
-/* Names that do not exist push out only each other. Of the other classes, the
- * largest makes room. */
+/* Each class of views has its own LRU list. If memory is short, a view with an
+ * empty reply evicts only others of its class, so that queries for names that
+ * do not exist cannot empty the cache. Any other evicts from the largest class.
+ */
 enum lru_class {
 	LRU_CATALOG = REALM_CATALOG,
 	LRU_KEYS = REALM_KEYS,
@@ -33,13 +37,14 @@ struct cache_entry {
 	struct buf name;  /* see followed_put_name() */
 	struct cached_view view;
 	struct follower *owner; /* lent */
+	uint64_t call;		/* the id of its open call, or 0 */
 	TAILQ_ENTRY(cache_entry) entry;
 	enum lru_class class;
 	size_t bytes; /* as counted in its class */
 	uint64_t read_count;
 	uint32_t bucket; /* raised when a reply changes or ends */
 	struct mirror copy;
-	struct buf forwarded; /* see forwarded_keep() */
+	struct buf forwarded; /* the reply of forwarded_keep() */
 	ev_timer timer;
 };
 
@@ -56,9 +61,10 @@ struct follower {
 	size_t bytes_max;
 	/* Owned; hashes of names whose first reply was empty, or NULL. */
 	uint32_t *missed;
-	struct cache_entry *grown; /* in this event; it may need room */
+	struct cache_entry *grown; /* lent; may need room after this event */
 	struct buf name;	   /* for looking an entry up */
 	struct buf address;	   /* of the upstream server */
+	uint64_t heartbeat;	   /* the id of its open call, or 0 */
 	ev_timer timer;		   /* for UPSTREAM_TIMER */
 	bool shows_leader, shows_unreachable; /* as last published */
 	uint64_t news, writes; /* of `servers` and `seen`, at the last turn */
@@ -76,7 +82,14 @@ cache_entry_of(struct cached_view *v)
 	return ((void *)((char *)v - offsetof(struct cache_entry, view)));
 }
 
+/* --- effects.c --- */
+
+/* Carry out the effects of an event. Call this after each event that the core
+ * was given. It may free views, and end calls. */
+void effects_run(struct follower *);
+
 /* --- cache.c --- */
+
 void cache_init(struct follower *);
 /* Returns the entry of a request, or NULL. */
 struct cache_entry *cache_find(
@@ -84,23 +97,60 @@ struct cache_entry *cache_find(
 /* Begin to follow a request that has no entry. */
 struct cache_entry *cache_add(
     struct follower *, enum method, const void *request);
+/* Count a read, and make the entry the most recently used of its class. */
 void cache_use(struct cache_entry *);
-/* Keep a forwarded reply beside the view. The entry may end. */
+/* Keep a forwarded reply beside the view. The entry may be freed. */
 void cache_keep_forwarded(struct cache_entry *, struct slice reply);
 
+/* These carry out the effects FOLLOW_VIEW_. */
+void cache_call(struct cache_entry *, const struct subscription_call *);
+void cache_call_rights(struct cache_entry *, uint64_t min_index);
+void cache_apply(struct cache_entry *, const struct accepted_reply *);
+void cache_invalidate(struct cache_entry *);
+void cache_clear(struct cache_entry *, bool is_bypassed);
+void cache_set_timer(struct cache_entry *, struct instant);
+void cache_free(struct cache_entry *);
+
 /* --- upstream.c --- */
+
+/* Returns the head of the agent's list of servers, for an event. */
+struct server_list upstream_servers(const struct follower *);
+/* Give the core an event that has no further values. */
+void upstream_tell(struct follower *, enum upstream_event);
 /* Call the upstream server; otherwise as peer_ask_bytes(). */
 uint64_t upstream_ask(struct follower *, enum method, struct slice body,
     struct duration deadline, answer_fn *done, void *arg);
-/* A call has failed. If the way to the server is to blame, tell the core and
- * return true. All calls there have then ended. */
+/* Cancel such a call, unless its id is 0, and zero the id. */
+void upstream_cancel(struct follower *, uint64_t *id);
+/* Examine a call that has failed. If the server or the connection is to blame,
+ * tell the core and return true. All calls to that server have then ended. */
 bool upstream_blame(struct follower *, const struct answer *);
-void upstream_tell(struct follower *, enum upstream_event);
+
+/* These carry out the effects FOLLOW_SERVER_ and FOLLOW_HEARTBEAT_CALL. */
+void upstream_choose(struct follower *);
+void upstream_demote(struct follower *, struct slice why);
+void upstream_exclude(struct follower *);
+void upstream_publish(struct follower *, const struct upstream_report *);
+void upstream_call_heartbeat(struct follower *, struct heartbeat_call);
+
+/* --- reads.c --- */
+
+/* These carry out the effects FOLLOW_READ_ and FOLLOW_CONFIRMATION_CALL. */
+void reads_answer(struct waiting_read *, const struct view_answer *);
+void reads_pass_on(struct waiting_read *, bool is_hopeless);
+void reads_fail(struct waiting_read *, struct slice why);
+void reads_call_confirmation(struct follower *, struct confirmation *);
 
 /* --- forwarded.c --- */
+
 enum read_mode read_mode_of(const struct query_options *);
-/* Stamp the answer that a version vector was for. */
+/* Stamp the answer to a call with the buckets in the `changes` of its version
+ * vector. The caller may then cache the answer until one of them is raised. */
 void forwarded_stamp(
-    struct catalogd *, struct call *, const struct version_vector *);
+    struct catalogd *, struct call *, const int64_t *changes, size_t count);
+
+/* These carry out FOLLOW_BUCKET_RAISE and FOLLOW_HISTORY_REPLACED. */
+void forwarded_raise(struct follower *, uint32_t bucket);
+void forwarded_note_history(struct follower *, uint64_t entry);
 
 #endif

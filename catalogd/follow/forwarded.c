@@ -19,19 +19,21 @@ bucket_of_writes(enum realm realm)
 	    realm == REALM_KEYS ? GEN_WROTE_KEYS : GEN_WROTE_CATALOG));
 }
 
-/* GEN_ACL of our own page also ends the TTLs of fetched tokens. */
+/* A server's bucket of ACLs is raised as GEN_TOLD_ACL, because GEN_ACL of our
+ * own page would also end the TTLs of fetched tokens. */
 void
-host_bucket_raise(struct follow *f, uint32_t bucket)
+forwarded_raise(struct follower *w, uint32_t bucket)
 {
-	genpage_raise(follower_of(f)->owner->page,
-	    bucket == f->options.acl_bucket ? bucket_of(GEN_TOLD_ACL) : bucket);
+	genpage_raise(w->owner->page, bucket == w->core.options.acl_bucket
+					  ? bucket_of(GEN_TOLD_ACL)
+					  : bucket);
 }
 
 void
-host_history_replaced(struct follow *f, uint64_t entry)
+forwarded_note_history(struct follower *w, uint64_t entry)
 {
-	watch_unsettle(follower_of(f)->owner, entry);
-	servers_sync_soon(follower_of(f)->owner);
+	watch_unsettle(w->owner, entry);
+	servers_sync_soon(w->owner);
 }
 
 static void
@@ -42,10 +44,10 @@ stamp(const struct catalogd *c, struct call *call, uint32_t bucket)
 
 void
 forwarded_stamp(
-    struct catalogd *c, struct call *call, const struct version_vector *t)
+    struct catalogd *c, struct call *call, const int64_t *changes, size_t count)
 {
-	for (size_t i = 0; i < t->changes.count; i += 2)
-		stamp(c, call, (uint32_t)t->changes.items[i]);
+	for (size_t i = 0; i < count; i += 2)
+		stamp(c, call, (uint32_t)changes[i]);
 	stamp(c, call, bucket_of(GEN_TOLD_ACL));
 	stamp(c, call, bucket_of_writes(followed_realm(call->method)));
 }
@@ -115,7 +117,7 @@ forwarded_mark(struct catalogd *c, struct call *call, const void *request,
 	if ((peer != DAEMON_httpd && peer != DAEMON_dnsd) ||
 	    !c->daemon->config->keys.views.enabled ||
 	    !followed_is_ours(c, call->method, request) ||
-	    !servers_first_feeds(&c->servers))
+	    !servers_feeds(&c->servers, 0))
 		return (false);
 	options.min_index = forwarded_begin(&c->follower->core, r,
 	    read_mode_of(followed_options(c, call->method, request)),
@@ -138,6 +140,7 @@ check_answer(struct catalogd *c, struct call *call,
 	(void)seen_hear(&c->follower->core, &t,
 	    request->options.allow_stale ? FROM_ANY_SERVER : FROM_LEADER,
 	    instant_now());
+	effects_run(c->follower);
 	servers_checked(&c->servers, t.leader);
 	call_answer_bytes(call, reply);
 }
@@ -158,18 +161,22 @@ forwarded_answer(struct catalogd *c, struct call *call, const void *request,
 		return (FORWARDED_PASS);
 	}
 	if (vector_take(answer->body, &call->arena, &t, &content)) {
-		enum forwarded_verdict verdict =
-		    forwarded_judge(f, r, &t, instant_now());
+		enum forwarded_verdict verdict = forwarded_judge(
+		    f, r, &t, servers_count(&c->servers), instant_now());
 		struct cache_entry *e;
 
+		effects_run(c->follower);
 		if (verdict != FORWARDED_PASS)
 			return (verdict);
 		e = cache_find(c->follower, call->method, request);
-		if (e != NULL && forwarded_keep(f, &e->view, &t))
+		if (e != NULL && forwarded_keep(f, &e->view, &t)) {
+			effects_run(c->follower);
 			cache_keep_forwarded(e, content);
+		}
 		if (r->mode != READ_STALE && t.is_lasting &&
 		    edge_peer(call->edge) == DAEMON_httpd && is_latest(c, &t))
-			forwarded_stamp(c, call, &t);
+			forwarded_stamp(
+			    c, call, t.changes.items, t.changes.count);
 	}
 	reply = answer_take(answer);
 	call_answer_buf(call, &reply, reply.size - content.size);

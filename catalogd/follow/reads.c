@@ -38,24 +38,24 @@ on_cancel(struct call *call)
 	(void)release(call->keeper);
 }
 
-/* A resolver gives up long before a forwarded call would. Returns true if the
- * call was failed. */
+/* Fail a call of dnsd if no server can be reached, since a resolver gives up
+ * long before a forwarded call would. Returns true if the call was failed. */
 static bool
-dns_fail(const struct follow *f, struct call *call)
+dns_fail(const struct follow *f, struct call *call, bool is_hopeless)
 {
-	if (edge_peer(call->edge) != DAEMON_dnsd || !upstream_is_hopeless(f))
+	if (edge_peer(call->edge) != DAEMON_dnsd || !is_hopeless)
 		return (false);
 	call_fail_text(call, buf_slice(&f->upstream.why));
 	return (true);
 }
 
 void
-host_read_forward(struct follow *f, struct waiting_read *r)
+reads_pass_on(struct waiting_read *r, bool is_hopeless)
 {
 	struct waiting_call *w = release(r);
 	struct catalogd *c = w->owner->owner;
 
-	if (dns_fail(f, w->call))
+	if (dns_fail(&w->owner->core, w->call, is_hopeless))
 		return;
 	if (!w->is_blocking)
 		forward_call(c, w->call, w->request);
@@ -66,8 +66,7 @@ host_read_forward(struct follow *f, struct waiting_read *r)
 }
 
 void
-host_read_fail(
-    struct follow *f UNUSED, struct waiting_read *r, struct slice why)
+reads_fail(struct waiting_read *r, struct slice why)
 {
 	call_fail_text(release(r)->call, why);
 }
@@ -99,34 +98,34 @@ put_aged(
 	buf_put_slice(out, in.rest);
 }
 
-/* Only httpd confirms cached answers that may not be stale. An outdated stamp
- * keeps an answer out of caches that go by age. */
+/* Answer a read from its view. The answer to a read that is not stale may be
+ * cached only by httpd, since no other daemon has its cached answers confirmed.
+ * To forbid caching, send a generation that is already old. */
 void
-host_read_answer(
-    struct follow *f, struct waiting_read *r, struct view_answer how)
+reads_answer(struct waiting_read *r, const struct view_answer *how)
 {
 	struct cache_entry *e = cache_entry_of(r->view);
-	struct catalogd *c = follower_of(f)->owner;
+	struct catalogd *c = e->owner->owner;
 	struct call *call = release(r)->call;
 	struct duration age = genpage_age(c->page, instant_now());
 	bool is_cached =
-	    how.may_be_cached &&
+	    how->may_be_cached &&
 	    (r->mode == READ_STALE || edge_peer(call->edge) == DAEMON_httpd);
 	struct buf reply = { 0 };
 
-	if (how.least_age.ns > age.ns)
-		age = how.least_age;
+	if (how->least_age.ns > age.ns)
+		age = how->least_age;
 	if (is_cached)
-		forwarded_stamp(c, call, &e->view.vector);
+		forwarded_stamp(c, call, how->changes, how->change_count);
 	call_stamp(call, e->bucket,
 	    genpage_generation(c->page, e->bucket) - !is_cached);
-	if (r->mode != READ_STALE || (age.ns <= 0 && upstream_has_leader(f))) {
+	if (r->mode != READ_STALE || (age.ns <= 0 && how->has_leader)) {
 		mirror_answer(&e->copy, call);
 		return;
 	}
 	put_aged(&reply,
-	    buf_slice(how.is_forwarded_reply ? &e->forwarded : &e->copy.reply),
-	    upstream_has_leader(f), age);
+	    buf_slice(how->is_forwarded_reply ? &e->forwarded : &e->copy.reply),
+	    how->has_leader, age);
 	call_answer_buf(call, &reply, 0);
 }
 
@@ -146,6 +145,7 @@ on_confirmed(void *arg, const struct answer *answer)
 {
 	struct confirmation *round = arg;
 	struct follow *f = round->owner;
+	struct follower *w = follower_of(f);
 	struct arena arena = { 0 };
 	struct version_vector vector;
 
@@ -153,7 +153,7 @@ on_confirmed(void *arg, const struct answer *answer)
 	if (answer->err != ERR_OK) {
 		struct slice why = peer_failure(answer);
 
-		if (!upstream_blame(follower_of(f), answer))
+		if (!upstream_blame(w, answer))
 			confirmation_fail(
 			    f, round, failure_of(why), why, instant_now());
 	} else if (vector_decode(answer->body, &arena, &vector))
@@ -161,13 +161,13 @@ on_confirmed(void *arg, const struct answer *answer)
 	else
 		confirmation_fail(f, round, CONFIRMATION_BROKEN,
 		    VECTOR_MALFORMED, instant_now());
+	effects_run(w);
 	arena_deinit(&arena);
 }
 
-uint64_t
-host_call_confirmation(struct follow *f, struct confirmation *round)
+void
+reads_call_confirmation(struct follower *w, struct confirmation *round)
 {
-	struct follower *w = follower_of(f);
 	struct duration hold =
 	    w->owner->daemon->config->keys.performance.rpc_hold_timeout;
 	struct view_check request = { .options.require_consistent =
@@ -175,7 +175,6 @@ host_call_confirmation(struct follow *f, struct confirmation *round)
 	struct bucket_set buckets = { 0 };
 	const struct waiting_read *r;
 	struct buf body = { 0 };
-	uint64_t id;
 
 	TAILQ_FOREACH(r, &round->reads, confirming) {
 		const struct version_vector *t = &r->view->vector;
@@ -186,11 +185,10 @@ host_call_confirmation(struct follow *f, struct confirmation *round)
 	request.buckets.items = (void *)buckets.list.data;
 	request.buckets.count = buckets.list.size / sizeof(int64_t);
 	type_encode(&view_check_type, &request, &body);
-	id = upstream_ask(w, METHOD_Views_Check, buf_slice(&body),
+	round->call = upstream_ask(w, METHOD_Views_Check, buf_slice(&body),
 	    NANOSECONDS(hold.ns + CONFIRMATION_LATE.ns), on_confirmed, round);
 	buf_deinit(&body);
 	buf_deinit(&buckets.list);
-	return (id);
 }
 
 /* --- Calls that come in. --- */
@@ -201,6 +199,7 @@ on_wait_over(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 	struct waiting_call *w = timer->data;
 
 	read_wait_over(&w->owner->core, &w->read, instant_now());
+	effects_run(w->owner);
 }
 
 /* healthd reads once in a while to compare, which needs no view. */
@@ -228,7 +227,8 @@ entry_for(struct catalogd *c, struct call *call, const void *request,
 
 	if (admission == ADMIT_TO_VIEW)
 		return (e);
-	if (admission == ADMIT_FORWARD || auto_encrypt_obstacle(c).size > 0 ||
+	if (admission == ADMIT_FORWARD || !servers_feeds(&c->servers, 0) ||
+	    auto_encrypt_obstacle(c).size > 0 ||
 	    limiters_sending(c, call, request) != SENDING_ALLOWED)
 		return (NULL);
 	return (cache_add(c->follower, call->method, request));
@@ -265,26 +265,31 @@ wait_begin(struct catalogd *c, struct call *call, const void *request)
 	}
 	cache_use(e);
 	read_begin(&c->follower->core, &w->read, &e->view, instant_now());
+	effects_run(c->follower);
 	return (true);
 }
 
 bool
 follower_take(struct catalogd *c, struct call *call, const void *request)
 {
+	const struct follow *f = &c->follower->core;
+
 	if (c->daemon->config->is_server ||
 	    !c->daemon->config->keys.views.enabled)
 		return (false);
 	return (
 	    (may_follow(c, call, request) && wait_begin(c, call, request)) ||
-	    dns_fail(&c->follower->core, call));
+	    dns_fail(f, call, upstream_is_hopeless(f)));
 }
 
 bool
 follower_give_up(struct catalogd *c, struct call *call)
 {
+	const struct follow *f = &c->follower->core;
+
 	if (edge_peer(call->edge) == DAEMON_dnsd &&
 	    c->daemon->config->keys.views.enabled &&
-	    servers_first_feeds(&c->servers))
+	    servers_feeds(&c->servers, 0))
 		upstream_tell(c->follower, UPSTREAM_NEEDED);
-	return (dns_fail(&c->follower->core, call));
+	return (dns_fail(f, call, upstream_is_hopeless(f)));
 }

@@ -60,14 +60,16 @@ struct segments {
  * the moment that the read will show. */
 void segments_prepare(struct segments *);
 /* Make `next`. Returns false if the viewing has refused, or has run out of
- * budget. The viewing earns a pass if all that was read does. */
+ * budget. The viewing earns a pass, which lets other tokens share the reply,
+ * only if each segment that was read does. */
 bool segments_read(
     struct segments *, struct viewing *, struct state *, struct arena *);
 /* After a read in the event loop, even one that was cut short: let
  * segments_invalidate() find this reply, if the viewing has read a range. */
 void segments_subscribe(
     struct segments *, const struct viewing *, struct segmented *);
-bool segments_differ(const struct segments *); /* `next` from `now` */
+/* Returns whether `next` differs from `now`. */
+bool segments_differ(const struct segments *);
 /* Append the delta from `now` to `next`. */
 void segments_put_delta(const struct segments *, struct buf *);
 /* Let `next` become `now`. Returns how many rows were read for it. */

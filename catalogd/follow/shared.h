@@ -40,10 +40,14 @@ struct shared_use;
 struct shared_view {
 	struct link link; /* by `name` */
 	struct buf name;  /* of the view, and of the rights */
-	/* A reference that keeps these rights, or NULL. */
+	/* A reference that keeps these rights in memory, or NULL. */
 	struct identity *holder;
-	bool is_open;  /* for all tokens that may read the whole scope */
-	bool is_split; /* open, but unusable: the reply exceeds that scope */
+	/* All tokens share the view that may read its whole service or folder.
+	 */
+	bool is_open;
+	/* An open view cannot be shared after all, since its reply shows more
+	 * than that service or folder. */
+	bool is_split;
 	struct segments reply;
 	struct arena arena; /* of the version vector */
 	/* The version vector of the last entry at which the reply is current.
@@ -78,7 +82,7 @@ struct shared_view {
 	ev_timer timer; /* until a scan may begin, or the view ends */
 };
 
-/* What shared_scan() reports to. */
+/* The callbacks of shared_scan(). */
 struct shared_use {
 	/* The state has changed, or was replaced. */
 	watch_fn *on_change;

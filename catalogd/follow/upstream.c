@@ -1,6 +1,4 @@
 /* Input and output for core/upstream.c; see follower.h. */
-#include <assert.h>
-
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/peer.h"
 #include "common/base/entropy.h"
@@ -13,19 +11,37 @@
 
 /* --- Events. --- */
 
+struct server_list
+upstream_servers(const struct follower *w)
+{
+	const struct servers *s = &w->owner->servers;
+	struct slice upstream = buf_slice(&w->address);
+
+	return ((struct server_list){ .count = servers_count(s),
+	    .first = { servers_feeds(s, 0),
+		slice_equal(servers_at(s, 0), upstream) },
+	    .second = { servers_feeds(s, 1),
+		slice_equal(servers_at(s, 1), upstream) } });
+}
+
+static void
+tell(struct follower *w, struct upstream_input in)
+{
+	in.servers = upstream_servers(w);
+	upstream_step(&w->core, in, instant_now());
+	effects_run(w);
+}
+
 void
 upstream_tell(struct follower *w, enum upstream_event event)
 {
-	upstream_step(
-	    &w->core, (struct upstream_input){ .event = event }, instant_now());
+	tell(w, (struct upstream_input){ .event = event });
 }
 
 static void
 tell_failure(struct follower *w, enum upstream_event event, struct slice why)
 {
-	upstream_step(&w->core,
-	    (struct upstream_input){ .event = event, .why = why },
-	    instant_now());
+	tell(w, (struct upstream_input){ .event = event, .why = why });
 }
 
 bool
@@ -64,13 +80,14 @@ on_heartbeat(void *arg, const struct answer *answer)
 	struct follower *w = arg;
 	struct arena arena = { 0 };
 	struct version_vector vector;
-	const struct upstream_input heartbeat = { UPSTREAM_HEARTBEAT, &vector };
+	const struct upstream_input heartbeat = { .event = UPSTREAM_HEARTBEAT,
+		.vector = &vector };
 
-	w->core.upstream.heartbeat = 0;
+	w->heartbeat = 0;
 	if (answer->err != ERR_OK)
 		heartbeat_failed(w, answer);
 	else if (vector_decode(answer->body, &arena, &vector))
-		upstream_step(&w->core, heartbeat, instant_now());
+		tell(w, heartbeat);
 	else
 		tell_failure(w, UPSTREAM_FAILED, VECTOR_MALFORMED);
 	arena_deinit(&arena);
@@ -85,7 +102,7 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 void
 follower_leave(struct catalogd *c)
 {
-	if (c->follower->core.upstream.heartbeat != 0)
+	if (c->follower->heartbeat != 0)
 		tell_failure(c->follower, UPSTREAM_LINK_LOST, SERVERS_NONE);
 }
 
@@ -103,35 +120,21 @@ follower_turn(struct catalogd *c)
 	w->news = c->servers.news;
 	w->writes = writes;
 	confirmations_send(&w->core);
+	effects_run(w);
 }
 
 /* --- Effects. --- */
 
-struct server_list
-host_servers(const struct follow *f)
-{
-	const struct follower *w = (const struct follower *)f;
-	const struct servers *s = &w->owner->servers;
-
-	return ((struct server_list){ .count = servers_count(s),
-	    .first_has_views = servers_first_feeds(s),
-	    .first_is_upstream =
-		slice_equal(servers_first(s), buf_slice(&w->address)) });
-}
-
 void
-host_upstream_choose(struct follow *f)
+upstream_choose(struct follower *w)
 {
-	struct follower *w = follower_of(f);
-
 	buf_reset(&w->address);
 	buf_put_slice(&w->address, servers_first(&w->owner->servers));
 }
 
 void
-host_upstream_demote(struct follow *f, struct slice why)
+upstream_demote(struct follower *w, struct slice why)
 {
-	struct follower *w = follower_of(f);
 	struct slice address = buf_slice(&w->address);
 
 	log_debug(LOG_NAME, "views leave their server",
@@ -140,18 +143,16 @@ host_upstream_demote(struct follow *f, struct slice why)
 }
 
 void
-host_upstream_exclude(struct follow *f)
+upstream_exclude(struct follower *w)
 {
-	struct follower *w = follower_of(f);
-
 	servers_unfed(&w->owner->servers, buf_slice(&w->address));
 }
 
 static void
-reachability_log(struct follower *w)
+reachability_log(struct follower *w, const struct upstream_report *report)
 {
 	const struct follow *f = &w->core;
-	bool is_unreachable = f->upstream.outage == OUTAGE_UNREACHABLE;
+	bool is_unreachable = report->is_unreachable;
 
 	if (is_unreachable && !w->shows_unreachable)
 		log_warn(LOG_NAME,
@@ -160,7 +161,7 @@ reachability_log(struct follower *w)
 			  "are not used"
 			: "no server answers; DNS and stale reads use what is "
 			  "known",
-		    "views=%zu error=\"%.*s\"", f->view_count,
+		    "views=%zu error=\"%.*s\"", report->view_count,
 		    SLICE_ARGS(buf_slice(&f->upstream.why)));
 	else if (!is_unreachable && w->shows_unreachable)
 		log_info(LOG_NAME, "a server answers again", "server=%.*s",
@@ -169,56 +170,46 @@ reachability_log(struct follower *w)
 }
 
 void
-host_upstream_publish(struct follow *f, struct instant timer)
+upstream_publish(struct follower *w, const struct upstream_report *report)
 {
-	struct follower *w = follower_of(f);
 	struct catalogd *c = w->owner;
 
-	reachability_log(w);
-	if (w->shows_leader != upstream_has_leader(f))
+	reachability_log(w, report);
+	if (w->shows_leader != report->has_leader)
 		genpage_raise(c->page, genpage_bucket(GEN_LEADER, SLICE("")));
-	w->shows_leader = upstream_has_leader(f);
-	genpage_contact(c->page, upstream_heard(f));
-	genpage_expect(c->page, f->upstream.overdue);
-	metrics_add(METRIC_views_current, !upstream_is_out(f));
+	w->shows_leader = report->has_leader;
+	genpage_contact(c->page, report->heard);
+	genpage_expect(c->page, report->overdue);
+	metrics_add(METRIC_views_current, !report->is_out);
 	ev_timer_stop(c->daemon->loop, &w->timer);
-	if (timer.ns == INSTANT_NEVER.ns)
+	if (report->timer.ns == INSTANT_NEVER.ns)
 		return;
 	ev_timer_set(&w->timer,
-	    duration_seconds(instant_since(timer, instant_now())), 0);
+	    duration_seconds(instant_since(report->timer, instant_now())), 0);
 	ev_timer_start(c->daemon->loop, &w->timer);
 }
 
-struct duration
-host_jitter(struct follow *f UNUSED, struct duration pause)
-{
-	return (
-	    NANOSECONDS(pause.ns - entropy_below((uint32_t)(pause.ns / 2))));
-}
-
-uint64_t
-host_call_heartbeat(
-    struct follow *f, struct duration wait, struct duration deadline)
+void
+upstream_call_heartbeat(struct follower *w, struct heartbeat_call call)
 {
 	const struct view_check check = { .options = { .allow_stale = true,
-					      .max_query_time = wait } };
-	struct follower *w = follower_of(f);
+					      .max_query_time = call.wait } };
 
-	return (peer_ask(w->owner, buf_slice(&w->address), METHOD_Views_Check,
-	    &check, deadline, on_heartbeat, w));
+	w->heartbeat = peer_ask(w->owner, buf_slice(&w->address),
+	    METHOD_Views_Check, &check, call.deadline, on_heartbeat, w);
 }
 
 void
-host_call_cancel(struct follow *f, uint64_t id)
+upstream_cancel(struct follower *w, uint64_t *id)
 {
-	edge_cancel(follower_of(f)->owner->daemon->edges[DAEMON_raftd], id);
+	edge_cancel(w->owner->daemon->edges[DAEMON_raftd], *id);
+	*id = 0;
 }
 
 uint64_t
 upstream_ask(struct follower *w, enum method method, struct slice body,
     struct duration deadline, answer_fn *done, void *arg)
 {
-	assert(w->core.upstream.state == UPSTREAM_OPEN);
 	return (peer_ask_bytes(w->owner, buf_slice(&w->address), method, body,
 	    deadline, done, arg));
 }
@@ -235,6 +226,7 @@ follower_open(struct catalogd *c)
 	    (struct follow_options){
 		.acl_bucket = genpage_bucket(GEN_ACL, SLICE("")),
 		.idle_time = c->daemon->config->keys.views.idle_time,
+		.seed = entropy_word(),
 		.denies_when_down =
 		    acl->enabled && slice_is(acl->down_policy, "deny") });
 	cache_init(w);

@@ -14,10 +14,11 @@
 
 /* Returns whether a number from the wire names a bucket of the state. */
 bool vector_is_bucket(int64_t);
-/* Append the front of a reply that has a version vector. Its content must
- * follow. */
+/* Append the beginning of a reply, up to the end of its version vector. The
+ * caller must append the content. */
 void vector_put(const struct version_vector *, struct buf *);
-/* Split such a reply. Returns false if it is another, or malformed. */
+/* Split such a reply into its vector and its content. Returns false if it has
+ * no vector, or is malformed. */
 bool vector_take(struct slice reply, struct arena *, struct version_vector *,
     struct slice *content);
 /* The same for the reply to Views.Check, which is a version vector alone. */

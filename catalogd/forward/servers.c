@@ -93,16 +93,23 @@ server_put(struct catalogd *c, const struct serf_member *m)
 }
 
 struct slice
+servers_at(const struct servers *s, size_t place)
+{
+	return (
+	    place < s->count ? buf_slice(&s->items[place].address) : SLICE(""));
+}
+
+struct slice
 servers_first(const struct servers *s)
 {
-	return (s->count == 0 ? SLICE("") : buf_slice(&s->items[0].address));
+	return (servers_at(s, 0));
 }
 
 bool
-servers_first_feeds(const struct servers *s)
+servers_feeds(const struct servers *s, size_t place)
 {
-	return (s->count > 0 && s->items[0].feeds &&
-		!instant_before(instant_now(), s->items[0].unfed_until));
+	return (place < s->count && s->items[place].feeds &&
+		!instant_before(instant_now(), s->items[place].unfed_until));
 }
 
 void

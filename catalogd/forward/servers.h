@@ -55,8 +55,11 @@ void servers_sync_soon(struct catalogd *);
 /* The address of the first server, or an empty text. Lent until the list
  * changes. */
 struct slice servers_first(const struct servers *);
-/* May the first server know views? Those of Consul do not. */
-bool servers_first_feeds(const struct servers *);
+/* The same for any place in the list; the first is 0. */
+struct slice servers_at(const struct servers *, size_t place);
+/* Returns true if there is a server at this place, and it may know views. Those
+ * of Consul do not. */
+bool servers_feeds(const struct servers *, size_t place);
 /* The server at this address does not. It is tried again after a while. */
 void servers_unfed(struct servers *, struct slice address);
 /* A Views.Check has named this leader; an empty text if it has failed there. */

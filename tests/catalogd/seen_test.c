@@ -28,6 +28,7 @@ begin(void)
 	close(mkstemp(path));
 	c.page = genpage_create(path);
 	unlink(path);
+	buf_deinit(&w.core.effects);
 	memset(&w, 0, sizeof(w));
 	w.owner = &c;
 	c.follower = &w;
@@ -42,6 +43,7 @@ vector_hear(const struct version_vector *t, bool is_leaders)
 {
 	resets += seen_hear(&w.core, t,
 	    is_leaders ? FROM_LEADER : FROM_ANY_SERVER, instant_now());
+	effects_run(&w);
 }
 
 static uint64_t

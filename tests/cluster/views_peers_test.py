@@ -46,8 +46,8 @@ def malformed(f):
 
     plain, with_vector = read(wire.pack("")), 0x92
     same(follow(), with_vector)
-    for options in (b"\x01", wire.pack([1]), wire.pack(b"\xc1"), wire.pack(table(Follows=TRUE)[:-1])):
-        same(read(options), plain)
+    for bad in (b"\x01", wire.pack([1]), wire.pack(b"\xc1"), wire.pack(table(Follows=TRUE)[:-1])):
+        same(read(bad), plain)
     for fields in ({"Digest": wire.pack("x" * 17)}, {"Floor": wire.pack("high")}):
         same(follow(**fields), plain)
     for fields in ({"Digest": wire.pack("x")}, {"Digest": wire.pack("x" * 16)}, {"Floor": HUGE}):

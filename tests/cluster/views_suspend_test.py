@@ -36,7 +36,7 @@ def suspension(stage, client, tokens):
         same(get(client, path, token["SecretID"]).status, 200)
     soon(lambda: metric(server, "views_fed"), 1 + len(LISTS) * len(tokens))
     kept = metric(client, "views_kept")
-    wait_for("the lists are suspended", lambda: change(server) or metric(server, "views_fed") == 1, 60)
+    wait_for("suspended lists", lambda: change(server) or metric(server, "views_fed") == 1, 60)
     same(metric(client, "views_kept"), kept)
 
 

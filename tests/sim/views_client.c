@@ -14,6 +14,8 @@
 static struct client *const client = &world.client;
 static struct follow *const core = &world.client.core;
 
+static void effects_run(void);
+
 /* --- Calls. --- */
 
 static struct call *
@@ -43,65 +45,53 @@ calls_break(int server)
 		}
 }
 
-void
-host_call_cancel(struct follow *f, uint64_t id)
+static void
+call_cancel(uint64_t id)
 {
 	struct call *c;
 
-	(void)f;
 	TAILQ_FOREACH(c, &world.calls, entry)
 		if (c->id == id)
 			c->phase = CALL_OVER;
 }
 
-uint64_t
-host_call_heartbeat(
-    struct follow *f, struct duration wait, struct duration deadline)
+static void
+heartbeat_call(struct heartbeat_call how)
 {
 	struct call *c =
-	    call_new(CALL_HEARTBEAT, client->upstream, f, deadline.ns);
+	    call_new(CALL_HEARTBEAT, client->upstream, core, how.deadline.ns);
 
-	c->waits = wait.ns > 0;
-	return (c->id);
+	c->waits = how.wait.ns > 0;
+	client->heartbeat = c->id;
 }
 
-uint64_t
-host_call_view(
-    struct follow *f, struct cached_view *v, const struct view_options *options)
+static void
+view_call(struct view *v, struct subscription_call how)
 {
-	struct call *c = call_new(CALL_VIEW, client->upstream, v,
-	    (options->waits ? 360 : 30) * SECOND);
+	struct call *c = call_new(
+	    CALL_VIEW, client->upstream, v, (how.waits ? 360 : 30) * SECOND);
 
-	assert(f->upstream.state == UPSTREAM_OPEN);
-	c->key = ((struct view *)v)->key;
-	c->waits = options->waits;
-	c->min_index = options->min_index;
-	if (options->digest.size == sizeof(c->base))
-		memcpy(&c->base, options->digest.data, sizeof(c->base));
-	return (c->id);
+	c->key = v->key;
+	c->waits = how.waits;
+	c->min_index = how.min_index;
+	if (how.digest_size == sizeof(c->base))
+		memcpy(&c->base, how.digest, sizeof(c->base));
+	v->call = c->id;
 }
 
-uint64_t
-host_call_rights(struct follow *f, struct cached_view *v, uint64_t min_index)
-{
-	assert(v->state == VIEW_SUSPENDED);
-	return (host_call_view(
-	    f, v, &(struct view_options){ .min_index = min_index }));
-}
-
-uint64_t
-host_call_confirmation(struct follow *f, struct confirmation *round)
+static void
+confirmation_call(struct confirmation *round)
 {
 	struct call *c =
 	    call_new(CALL_CONFIRMATION, client->upstream, round, READ_DEADLINE);
 	struct waiting_read *r;
 
-	assert(f->upstream.state == UPSTREAM_OPEN);
+	assert(core->upstream.state == UPSTREAM_OPEN);
 	c->mode = round->is_consistent ? READ_CONSISTENT : READ_DEFAULT;
 	TAILQ_FOREACH(r, &round->reads, confirming)
 		for (size_t i = 0; i < r->view->vector.changes.count; i += 2)
 			c->buckets |= 1U << r->view->vector.changes.items[i];
-	return (c->id);
+	round->call = c->id;
 }
 
 /* --- The list of servers. --- */
@@ -121,78 +111,42 @@ client_rebalance(void)
 	server_demote(client->order[0]);
 }
 
-struct server_list
-host_servers(const struct follow *f)
+static struct server_list
+server_list(void)
 {
-	(void)f;
-	return ((struct server_list){
-	    SERVERS, true, client->order[0] == client->upstream });
-}
-
-void
-host_upstream_choose(struct follow *f)
-{
-	(void)f;
-	world.moves += client->upstream != client->order[0];
-	client->upstream = client->order[0];
-}
-
-void
-host_upstream_demote(struct follow *f, struct slice why)
-{
-	(void)f;
-	assert(why.size > 0);
-	server_demote(client->upstream);
-}
-
-void
-host_upstream_exclude(struct follow *f)
-{
-	(void)f;
-	broken("a server that knows views is excluded");
-}
-
-struct duration
-host_jitter(struct follow *f, struct duration pause)
-{
-	(void)f;
-	return (NANOSECONDS(pause.ns - draw(pause.ns / 2)));
+	return ((struct server_list){ SERVERS,
+	    { true, client->order[0] == client->upstream },
+	    { true, client->order[1] == client->upstream } });
 }
 
 /* --- The generation page, and httpd's cache. --- */
 
 /* All answers have the buckets of ACLs, of writes and of the leader, so here
  * these are one. */
-void
-host_bucket_raise(struct follow *f, uint32_t bucket)
+static void
+publish(struct upstream_report report)
 {
-	(void)f;
-	client->buckets[bucket]++;
-}
-
-void
-host_upstream_publish(struct follow *f, struct instant timer)
-{
-	if (client->shows_leader != upstream_has_leader(f))
-		host_bucket_raise(f, ACL_BUCKET);
-	client->shows_leader = upstream_has_leader(f);
-	client->heard = upstream_heard(f);
-	client->overdue = f->upstream.overdue;
-	client->timer = timer.ns;
+	if (client->shows_leader != report.has_leader)
+		client->buckets[ACL_BUCKET]++;
+	client->shows_leader = report.has_leader;
+	client->heard = report.heard;
+	client->overdue = report.overdue;
+	client->timer = report.timer.ns;
 }
 
 /* Only another history excuses a lower index. */
-void
-host_history_replaced(struct follow *f, uint64_t entry)
+static void
+history_replace(uint64_t entry)
 {
-	assert(entry == f->seen.applied);
+	assert(entry == core->seen.applied);
 	world.resets++;
 	world.reset_at = world.now;
 	for (int key = 0; key < KEYS; key++)
-		if (world.versions[world.shown[key]].history != f->seen.history)
+		if (world.versions[world.shown[key]].history !=
+		    core->seen.history)
 			world.shown[key] = 0;
 	for (struct read *r = client->reads; r < client->reads + READS_MAX; r++)
-		if (world.versions[r->shown].history != f->seen.history)
+		if (world.versions[r->shown].history != core->seen.history)
 			r->shown = 0;
 }
 
@@ -249,6 +203,7 @@ view_tell(struct view *v, enum view_event event)
 {
 	cached_view_step(
 	    core, &v->core, (struct view_input){ .event = event }, now());
+	effects_run();
 }
 
 void
@@ -261,51 +216,31 @@ client_evict(int key)
 }
 
 /* The content is the version to which a delta applies. */
-bool
-host_view_apply(struct follow *f, struct cached_view *cached,
-    const struct version_vector *t, struct slice content)
+static void
+view_apply(struct view *v, struct accepted_reply reply)
 {
-	struct view *v = (struct view *)cached;
+	const struct version_vector *t = reply.vector;
+	const struct view_input applied = { VIEW_ON_APPLIED, t,
+		.size = v->key % 2 == 1 ? LARGE : 1,
+		.is_fleeting = v->core.state == VIEW_LOADING && draw(8) == 0 };
 
-	if (memcmp(content.data, &v->version, sizeof(v->version)) != 0)
+	if (memcmp(reply.content.data, &v->version, sizeof(v->version)) != 0)
 		broken("a delta is applied to another reply");
-	if (!slice_equal(t->digest, cached->vector.digest))
-		host_view_invalidate(f, cached);
+	if (!slice_equal(t->digest, v->core.vector.digest))
+		client->view_buckets[v->key]++;
 	memcpy(&v->version, t->digest.data, sizeof(v->version));
-	if (t->applied >= cached->forwarded_index)
+	v->rules = t->rules;
+	if (t->applied >= v->core.forwarded_index)
 		v->forwarded = 0;
-	cached->is_fleeting = cached->state == VIEW_LOADING && draw(8) == 0;
-	cached->size = v->key % 2 == 1 ? LARGE : 1;
-	return (true);
+	cached_view_step(core, &v->core, applied, reply.received_at);
 }
 
-void
-host_view_invalidate(struct follow *f, struct cached_view *v)
+static void
+view_clear(struct view *v)
 {
-	(void)f;
-	client->view_buckets[((struct view *)v)->key]++;
-}
-
-void
-host_view_clear(struct follow *f, struct cached_view *v)
-{
-	((struct view *)v)->version = ((struct view *)v)->forwarded = 0;
-	host_view_invalidate(f, v);
-}
-
-void
-host_view_timer(struct follow *f, struct cached_view *v, struct instant at)
-{
-	(void)f;
-	((struct view *)v)->timer = at.ns;
-}
-
-void
-host_view_free(struct follow *f, struct cached_view *v)
-{
-	(void)f;
-	client->views[((struct view *)v)->key] = NULL;
-	free(v);
+	arena_deinit(&v->core.arena);
+	v->version = v->forwarded = 0;
+	client->view_buckets[v->key]++;
 }
 
 /* --- Reads. --- */
@@ -334,37 +269,22 @@ read_forward(struct read *r)
 	read_send(r);
 }
 
-void
-host_read_forward(struct follow *f, struct waiting_read *r)
+static void
+read_answer(struct read *r, struct view_answer how)
 {
-	(void)f;
-	check_forwarding((struct read *)r);
-	read_forward((struct read *)r);
-}
-
-void
-host_read_fail(struct follow *f, struct waiting_read *r, struct slice why)
-{
-	(void)f;
-	assert(why.size > 0);
-	((struct read *)r)->phase = READ_OVER;
-}
-
-void
-host_read_answer(
-    struct follow *f, struct waiting_read *r, struct view_answer how)
-{
-	const struct view *v = (struct view *)r->view;
+	const struct view *v = (struct view *)r->waiting.view;
 	int64_t age = age_shown();
 
+	/* The vector must have outlived the end of its view. */
+	assert(how.change_count > 0);
+	assert(how.changes[0] == ACL_BUCKET);
 	world.kept += how.is_forwarded_reply;
 	world.suspended += how.least_age.ns > 0;
-	read_end((struct read *)r,
+	read_end(r,
 	    (struct outcome){
 		how.is_forwarded_reply ? v->forwarded : v->version,
-		upstream_has_leader(f),
-		how.least_age.ns > age ? how.least_age.ns : age, true,
-		v->core.vector.rules },
+		how.has_leader, how.least_age.ns > age ? how.least_age.ns : age,
+		true, v->rules },
 	    how.may_be_cached);
 }
 
@@ -384,11 +304,13 @@ read_ask(struct read *r)
 		*v = xcalloc(1, sizeof(**v));
 		(*v)->key = r->key;
 		(*v)->core.may_suspend = r->key >= LIST_KEY;
-		cached_view_begin(core, &(*v)->core, now());
+		cached_view_begin(core, &(*v)->core, server_list(), now());
+		effects_run();
 	}
 	r->phase = READ_AT_VIEW;
 	(*v)->unread_since = 0;
 	read_begin(core, &r->waiting, &(*v)->core, now());
+	effects_run();
 }
 
 static void
@@ -442,20 +364,119 @@ client_write(int key)
 	c->mode = READ_CONSISTENT;
 }
 
+/* --- Effects. --- */
+
+static void
+view_effect(struct view *v, const struct follow_effect *e)
+{
+	switch (e->kind) {
+	case FOLLOW_VIEW_CALL:
+		view_call(v, e->subscription);
+		break;
+	case FOLLOW_VIEW_CALL_RIGHTS:
+		view_call(
+		    v, (struct subscription_call){ .min_index = e->min_index });
+		break;
+	case FOLLOW_VIEW_CANCEL:
+		call_cancel(v->call);
+		break;
+	case FOLLOW_VIEW_APPLY:
+		view_apply(v, e->reply);
+		break;
+	case FOLLOW_VIEW_INVALIDATE:
+		client->view_buckets[v->key]++;
+		break;
+	case FOLLOW_VIEW_CLEAR:
+		view_clear(v);
+		break;
+	case FOLLOW_VIEW_TIMER:
+		v->timer = e->at.ns;
+		break;
+	case FOLLOW_VIEW_FREE:
+		client->views[v->key] = NULL;
+		free(v);
+		break;
+	default:
+		broken("an effect is unknown");
+	}
+}
+
+static void
+carry_out(const struct follow_effect *e)
+{
+	switch (e->kind) {
+	case FOLLOW_SERVER_CHOOSE:
+		world.moves += client->upstream != client->order[0];
+		client->upstream = client->order[0];
+		break;
+	case FOLLOW_SERVER_DEMOTE:
+		assert(e->why.size > 0);
+		server_demote(client->upstream);
+		break;
+	case FOLLOW_SERVER_EXCLUDE:
+		broken("a server that knows views is excluded");
+	case FOLLOW_SERVER_PUBLISH:
+		publish(e->report);
+		break;
+	case FOLLOW_HEARTBEAT_CALL:
+		heartbeat_call(e->heartbeat);
+		break;
+	case FOLLOW_HEARTBEAT_CANCEL:
+		call_cancel(client->heartbeat);
+		break;
+	case FOLLOW_CONFIRMATION_CALL:
+		confirmation_call(e->confirmation);
+		break;
+	case FOLLOW_CONFIRMATION_CANCEL:
+		call_cancel(e->call_id);
+		break;
+	case FOLLOW_READ_ANSWER:
+		read_answer((struct read *)e->read, e->answer);
+		break;
+	case FOLLOW_READ_FORWARD:
+		check_forwarding((struct read *)e->read);
+		read_forward((struct read *)e->read);
+		break;
+	case FOLLOW_READ_FAIL:
+		assert(e->why.size > 0);
+		((struct read *)e->read)->phase = READ_OVER;
+		break;
+	case FOLLOW_BUCKET_RAISE:
+		client->buckets[e->bucket]++;
+		break;
+	case FOLLOW_HISTORY_REPLACED:
+		history_replace(e->entry);
+		break;
+	default:
+		view_effect((struct view *)e->view, e);
+	}
+}
+
+static void
+effects_run(void)
+{
+	struct follow_effect effect;
+
+	while (effects_take(core, &effect))
+		carry_out(&effect);
+}
+
 /* --- Replies. --- */
 
 static void
 upstream_tell(enum upstream_event event, const struct version_vector *t)
 {
 	upstream_step(core,
-	    (struct upstream_input){ event, t, .why = SLICE("a failure") },
+	    (struct upstream_input){
+		event, server_list(), t, .why = SLICE("a failure") },
 	    now());
+	effects_run();
 }
 
 static void
 on_heartbeat(struct call *c)
 {
-	core->upstream.heartbeat = 0;
+	client->heartbeat = 0;
 	if (c->error == CALL_TIMED_OUT)
 		upstream_tell(UPSTREAM_HEARTBEAT_LATE, NULL);
 	else
@@ -471,7 +492,7 @@ on_view(struct call *c)
 	uint32_t version = v->version;
 	bool is_unread = TAILQ_EMPTY(&v->core.reads);
 
-	v->core.call = 0;
+	v->call = 0;
 	if (c->error == CALL_BROKEN || c->error == CALL_TIMED_OUT)
 		upstream_tell(UPSTREAM_FAILED, NULL);
 	else if (c->error != CALL_OK)
@@ -479,8 +500,9 @@ on_view(struct call *c)
 	else
 		cached_view_step(core, &v->core,
 		    (struct view_input){ VIEW_ON_REPLY, &c->vector,
-			slice(&c->base, sizeof(c->base)) },
+			server_list(), slice(&c->base, sizeof(c->base)) },
 		    now());
+	effects_run();
 	v = client->views[c->key];
 	if (v != NULL && is_unread && v->version != version && v->version != 0)
 		check_change(v);
@@ -499,6 +521,7 @@ on_confirmation(struct call *c)
 		    SLICE("no leader"), now());
 	else
 		upstream_tell(UPSTREAM_FAILED, NULL);
+	effects_run();
 }
 
 static void
@@ -506,6 +529,7 @@ on_round(struct call *c)
 {
 	if (c->error == CALL_OK)
 		(void)seen_hear(core, &c->vector, FROM_LEADER, now());
+	effects_run();
 	for (struct read *r = client->reads; r < client->reads + READS_MAX;
 	     r++) {
 		if (r->phase != READ_IN_ROUND || r->round != c->owner)
@@ -538,7 +562,8 @@ on_read(struct call *c)
 	r->phase = READ_OVER;
 	if (c->error != CALL_OK)
 		return;
-	verdict = forwarded_judge(core, &r->forwarded, t, now());
+	verdict = forwarded_judge(core, &r->forwarded, t, SERVERS, now());
+	effects_run();
 	world.rejected += verdict != FORWARDED_PASS;
 	if (verdict == FORWARDED_ELSEWHERE)
 		server_demote(c->server);
@@ -551,6 +576,7 @@ on_read(struct call *c)
 	v = client->views[r->key];
 	if (v != NULL && forwarded_keep(core, &v->core, t))
 		v->forwarded = c->version;
+	effects_run();
 	read_end(r,
 	    (struct outcome){ c->version, t->meta.known_leader,
 		t->meta.last_contact.ns + world.now - c->answered_at, false,
@@ -563,7 +589,7 @@ static void
 on_write(struct call *c)
 {
 	core->seen.writes[REALM_KEYS]++;
-	host_bucket_raise(core, ACL_BUCKET);
+	client->buckets[ACL_BUCKET]++;
 	client->has_written = true;
 	/* A deposed leader with a broken lease may misplace the write. */
 	if (c->error == CALL_OK && c->version > world.written[c->key] &&
@@ -651,8 +677,10 @@ timers_run(void)
 			read_send(r);
 		else if (r->phase == READ_AT_VIEW &&
 			 r->waiting.wait_index > 0 &&
-			 world.now >= r->wait_until)
+			 world.now >= r->wait_until) {
 			read_wait_over(core, &r->waiting, now());
+			effects_run();
+		}
 }
 
 static void
@@ -695,6 +723,7 @@ client_tick(void)
 		    NULL);
 	client->has_news = client->has_written = false;
 	confirmations_send(core);
+	effects_run();
 }
 
 void
@@ -707,8 +736,8 @@ client_start(bool denies_when_down)
 	for (int i = 0; i < SERVERS; i++)
 		client->order[i] = (first + i) % SERVERS;
 	client->timer = INT64_MAX;
-	follow_init(core,
-	    (struct follow_options){ ACL_BUCKET, IDLE_TIME, denies_when_down });
+	follow_init(core, (struct follow_options){ ACL_BUCKET, IDLE_TIME,
+			      denies_when_down, world.seed });
 }
 
 void
@@ -722,6 +751,8 @@ client_stop(void)
 			read_leave(&client->reads[i].waiting);
 	cached_views_step(core, VIEW_ON_END, now());
 	confirmations_cancel(core);
+	effects_run();
+	buf_deinit(&core->effects);
 	buf_deinit(&core->upstream.why);
 	TAILQ_FOREACH(c, &world.calls, entry) {
 		if (c->kind == CALL_ROUND && c->phase != CALL_OVER)

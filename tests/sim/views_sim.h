@@ -11,7 +11,7 @@
 #ifndef TESTS_VIEWS_SIM_H
 #define TESTS_VIEWS_SIM_H
 
-#include "catalogd/follow/core/host.h"
+#include "catalogd/follow/core/effects.h"
 #include "httpd/core/round.h"
 #include "raftd/core/freshness.h"
 
@@ -149,6 +149,8 @@ struct view {
 	struct cached_view core;
 	int key;
 	uint32_t version, forwarded;
+	uint64_t rules; /* of the server that has sent `version` */
+	uint64_t call;	/* the id of the open one, or 0 */
 	int64_t timer;
 	/* The first change after its last read, or 0. */
 	int64_t unread_since;
@@ -166,6 +168,7 @@ struct client {
 	struct view *views[KEYS];
 	struct read reads[READS_MAX];
 	int order[SERVERS], upstream;
+	uint64_t heartbeat; /* the id of the open call, or 0 */
 	int64_t timer;
 	bool has_news, has_written;
 	/* The generation page. */

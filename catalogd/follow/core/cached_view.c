@@ -4,10 +4,12 @@
  * that is neither suspended nor bypassed has one call there.
  * cached_view_step() makes every transition:
  *
- *	any with a call       REPLY    RECEIVED, while its reads take the reply;
- *				       then WATCHING. If the server lacks the
- *				       minimum index: LOADING or OUTDATED. If
- *				       nobody reads the changes: SUSPENDED
+ *	any with a call       REPLY    the same, while the host applies it. If
+ *				       the server lacks the minimum index:
+ *				       LOADING or OUTDATED
+ *	after such a REPLY    APPLIED  RECEIVED, while its reads take the reply;
+ *				       then WATCHING. If nobody reads the
+ *				       changes: SUSPENDED
  *	RECEIVED, WATCHING    WANTED   REFRESHING
  *	SUSPENDED             WANTED   REFRESHING; OUTDATED without a server
  *	SUSPENDED             REPLY    the same; REFRESHING if it names other
@@ -33,8 +35,9 @@
  * Tests  tests/sim/views_sim.c
  */
 #include <assert.h>
+#include <string.h>
 
-#include "host.h"
+#include "effects.h"
 
 #define REFUSAL_LASTS	SECONDS(10)
 #define UNREAD_LASTS	SECONDS(10)
@@ -51,8 +54,8 @@ state_set(struct follow *f, struct cached_view *v, enum view_state state)
 static void
 timer_set(struct follow *f, struct cached_view *v)
 {
-	host_view_timer(
-	    f, v, instant_before(v->expires, v->idles) ? v->expires : v->idles);
+	effects_put(f, (struct follow_effect){ FOLLOW_VIEW_TIMER, .view = v,
+			   .at = instant_min(v->expires, v->idles) });
 }
 
 /* --- Calls. --- */
@@ -60,42 +63,57 @@ timer_set(struct follow *f, struct cached_view *v)
 static void
 call_cancel(struct follow *f, struct cached_view *v)
 {
-	host_call_cancel(f, v->call);
-	v->call = 0;
+	if (v->has_call)
+		effects_put(
+		    f, (struct follow_effect){ FOLLOW_VIEW_CANCEL, .view = v });
+	v->has_call = false;
 }
 
 static void
 rights_ask(struct follow *f, struct cached_view *v)
 {
 	v->min_index = f->seen.changed[f->options.acl_bucket];
-	if (v->min_index > v->rights_at)
-		v->call = host_call_rights(f, v, v->min_index);
+	if (v->min_index > v->rights_at) {
+		v->has_call = true;
+		effects_put(f, (struct follow_effect){ FOLLOW_VIEW_CALL_RIGHTS,
+				   .view = v, .min_index = v->min_index });
+	}
 }
 
-/* Make the call that the state needs. Without a leader, the server may never
- * get as far as others were, so only the view's own entry is asked for. */
+/* Ask for the reply. Without a leader, the server may never get as far as
+ * others were, so only the view's own entry is asked for. */
 static void
-call_make(struct follow *f, struct cached_view *v)
+reply_ask(struct follow *f, struct cached_view *v)
 {
-	struct view_options options = { .follows = true,
+	struct slice digest = v->vector.digest;
+	struct subscription_call call = { .min_index = v->vector.applied,
 		.waits = v->state == VIEW_WATCHING,
-		.digest = v->vector.digest,
-		.min_index = v->vector.applied };
+		.digest_size = (uint8_t)digest.size };
 	bool is_leaderless =
 	    upstream_is_out(f) && f->upstream.outage == OUTAGE_LEADERLESS;
 
+	assert(digest.size <= sizeof(call.digest));
+	if (digest.size > 0)
+		memcpy(call.digest, digest.data, digest.size);
+	if (!call.waits && !is_leaderless && f->seen.applied > call.min_index)
+		call.min_index = f->seen.applied;
+	v->min_index = call.min_index;
+	v->has_call = true;
+	effects_put(f, (struct follow_effect){
+			   FOLLOW_VIEW_CALL, .view = v, .subscription = call });
+}
+
+/* Make the call that the state needs. */
+static void
+call_make(struct follow *f, struct cached_view *v)
+{
 	if (f->upstream.state != UPSTREAM_OPEN || v->state == VIEW_BYPASSED ||
-	    v->call != 0)
+	    v->has_call)
 		return;
-	if (v->state == VIEW_SUSPENDED) {
+	if (v->state == VIEW_SUSPENDED)
 		rights_ask(f, v);
-		return;
-	}
-	if (!options.waits && !is_leaderless &&
-	    f->seen.applied > options.min_index)
-		options.min_index = f->seen.applied;
-	v->min_index = options.min_index;
-	v->call = host_call_view(f, v, &options);
+	else
+		reply_ask(f, v);
 }
 
 /* Ask for the present state, unless that has been done. */
@@ -147,7 +165,6 @@ static void
 on_rights(
     struct follow *f, struct cached_view *v, const struct version_vector *t)
 {
-	assert(v->call == 0);
 	if (t->is_behind)
 		return;
 	v->rights_at = v->min_index;
@@ -157,18 +174,20 @@ on_rights(
 
 /* --- Losing the reply. --- */
 
+/* Drop the reply. The host frees the arena, since answers that are still in the
+ * queue of effects point into it. */
 static void
 clear(struct follow *f, struct cached_view *v, enum view_state state)
 {
 	call_cancel(f, v);
 	state_set(f, v, state);
-	arena_deinit(&v->arena);
 	v->vector = (struct version_vector){ 0 };
 	v->shown = v->forwarded_index = 0;
 	v->suspended_at = (struct instant){ 0 };
 	v->size = 0;
 	v->version++;
-	host_view_clear(f, v);
+	effects_put(f, (struct follow_effect){ FOLLOW_VIEW_CLEAR, .view = v,
+			   .is_bypassed = state == VIEW_BYPASSED });
 }
 
 /* The reads are forwarded, so that a server words their error. */
@@ -189,7 +208,7 @@ end(struct follow *f, struct cached_view *v)
 	clear(f, v, VIEW_BYPASSED);
 	LIST_REMOVE(v, entry);
 	f->view_count--;
-	host_view_free(f, v);
+	effects_put(f, (struct follow_effect){ FOLLOW_VIEW_FREE, .view = v });
 }
 
 /* Returns true if the view lives on. */
@@ -203,7 +222,8 @@ idle_check(struct follow *f, struct cached_view *v, struct instant now)
 		return (false);
 	v->is_used = false;
 	v->idles = instant_add(now, f->options.idle_time);
-	host_view_invalidate(f, v);
+	effects_put(
+	    f, (struct follow_effect){ FOLLOW_VIEW_INVALIDATE, .view = v });
 	timer_set(f, v);
 	return (true);
 }
@@ -257,8 +277,9 @@ age_include(
 		f->upstream.heard.ns = heard > 0 ? heard : 1;
 }
 
+/* The host has updated the bytes of the view, so its reads may take them. */
 static void
-accept_reply(struct follow *f, struct cached_view *v, struct view_input in,
+on_applied(struct follow *f, struct cached_view *v, struct view_input in,
     struct instant now)
 {
 	const struct version_vector *t = in.vector;
@@ -270,10 +291,8 @@ accept_reply(struct follow *f, struct cached_view *v, struct view_input in,
 					   t->rights != v->vector.rights);
 
 	assert(t->applied >= v->min_index);
-	if (!host_view_apply(f, v, t, in.content)) {
-		refuse(f, v, instant_add(now, REFUSAL_LASTS));
-		return;
-	}
+	assert(!v->has_call);
+	v->size = in.size;
 	vector_keep(f, v, t, now);
 	if (is_first)
 		first_reply_date(f, v, t);
@@ -307,31 +326,46 @@ log_check_schedule(struct follow *f, const struct version_vector *t,
 		     instant_since(now, d->since).ns >= LOG_CHECK_DELAY.ns;
 }
 
-static void
-on_reply(struct follow *f, struct cached_view *v, struct view_input in,
-    struct instant now)
-{
-	assert(v->call == 0);
-	if (in.vector->applied < v->min_index) {
-		log_check_schedule(f, in.vector, v->min_index, now);
-		outdate(f, v, now);
-	} else if (!seen_hear(f, in.vector, FROM_ANY_SERVER, now))
-		accept_reply(f, v, in, now);
-}
-
 /* The view asks again, unless the server is left. The view may end. */
 static void
 on_min_index_missed(struct follow *f, struct cached_view *v,
-    const struct version_vector *t, struct instant now)
+    struct view_input in, struct instant now)
 {
 	const struct upstream_input missed = { .event =
 						   UPSTREAM_MIN_INDEX_MISSED,
-		.vector = t,
+		.servers = in.servers,
+		.vector = in.vector,
 		.min_index = v->min_index };
 
 	outdate(f, v, now);
 	call_make(f, v);
 	upstream_step(f, missed, now);
+}
+
+/* Decide whether the host is to apply a reply. Returns true if the view has yet
+ * to make its next call. */
+static bool
+on_reply(struct follow *f, struct cached_view *v, struct view_input in,
+    struct instant now)
+{
+	assert(in.vector != NULL);
+	assert(v->has_call);
+	v->has_call = false;
+	if (v->state == VIEW_SUSPENDED)
+		on_rights(f, v, in.vector);
+	else if (in.vector->is_behind) {
+		on_min_index_missed(f, v, in, now);
+		return (false);
+	} else if (in.vector->applied < v->min_index) {
+		log_check_schedule(f, in.vector, v->min_index, now);
+		outdate(f, v, now);
+	} else if (!seen_hear(f, in.vector, FROM_ANY_SERVER, now)) {
+		effects_put(
+		    f, (struct follow_effect){ FOLLOW_VIEW_APPLY, .view = v,
+			   .reply = { in.vector, in.content, now } });
+		return (false);
+	}
+	return (true);
 }
 
 /* --- Transitions. --- */
@@ -341,9 +375,9 @@ invariants_check(const struct follow *f, const struct cached_view *v)
 {
 	bool is_open = f->upstream.state == UPSTREAM_OPEN;
 
-	assert(is_open || v->call == 0);
+	assert(is_open || !v->has_call);
 	assert(v->state == VIEW_RECEIVED || v->state == VIEW_SUSPENDED ||
-	       (v->call != 0) == (is_open && v->state != VIEW_BYPASSED));
+	       v->has_call == (is_open && v->state != VIEW_BYPASSED));
 	assert(is_open ||
 	       (v->state != VIEW_WATCHING && v->state != VIEW_REFRESHING));
 	assert(cached_view_has_reply(v) == (v->size > 0));
@@ -361,17 +395,12 @@ cached_view_step(struct follow *f, struct cached_view *v, struct view_input in,
 
 	switch (in.event) {
 	case VIEW_ON_REPLY:
-		assert(in.vector != NULL);
-		if (v->state == VIEW_SUSPENDED)
-			on_rights(f, v, in.vector);
-		else if (!in.vector->is_behind)
-			on_reply(f, v, in, now);
-		else {
-			on_min_index_missed(f, v, in.vector, now);
+		if (!on_reply(f, v, in, now))
 			return;
-		}
-		lives_on = !v->is_fleeting || !TAILQ_EMPTY(&v->reads);
-		v->is_fleeting = false;
+		break;
+	case VIEW_ON_APPLIED:
+		on_applied(f, v, in, now);
+		lives_on = !in.is_fleeting || !TAILQ_EMPTY(&v->reads);
 		break;
 	case VIEW_ON_REFUSAL:
 		refuse(f, v,
@@ -426,11 +455,12 @@ cached_views_step(struct follow *f, enum view_event event, struct instant now)
 }
 
 void
-cached_view_begin(struct follow *f, struct cached_view *v, struct instant now)
+cached_view_begin(struct follow *f, struct cached_view *v,
+    struct server_list servers, struct instant now)
 {
-	assert(host_servers(f).first_has_views);
+	assert(servers.first.has_views);
 	upstream_step(
-	    f, (struct upstream_input){ .event = UPSTREAM_NEEDED }, now);
+	    f, (struct upstream_input){ UPSTREAM_NEEDED, servers }, now);
 	v->state = VIEW_LOADING;
 	v->expires = v->unread_since = INSTANT_NEVER;
 	v->idles = instant_add(now, f->options.idle_time);

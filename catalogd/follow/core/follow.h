@@ -1,19 +1,25 @@
 /*
- * How an agent follows the servers: every decision behind the promises of
- * docs/views.md. An event comes in with its time, and effects go out through
- * host.h. No clock, socket or timer is used here.
+ * The core of a client agent's views. It makes every decision behind the
+ * guarantees of docs/views.md, and uses no clock, socket or timer. Its host is
+ * the code that gives it events and carries out the effects that result
+ * (effects.h).
  *
  *	upstream.c     which server feeds the views, and how old they are
  *	cached_view.c  which call a view has open, and which reply it accepts
  *	reads.c        whether a read is answered, waits, or is forwarded
  *	forwarded.c    whether the reply to a forwarded read may be passed on
- *	seen.c         the last indexes that servers have named; a new history
+ *	seen.c         the highest indexes that servers have named
  *
- * Each reply of a server has a version vector (common/model/view_types.h): the
- * entry that the server had applied, and for each bucket that the reply depends
- * on the entry that last changed it. A heartbeat is such a vector alone.
+ * An entry is one of the Raft log, and is named by its index. A bucket is a
+ * part of the state, as on the generation page (common/ipc/genpage.h). Each
+ * reply of a server has a version vector (common/model/view_types.h). That
+ * names the last entry that the server had applied, and for each bucket that
+ * the reply depends on, the entry that last changed it. A heartbeat is a
+ * version vector without a reply.
  *
- * Time   comes with each event; the host is told when the next timer is due
+ * Time   comes with each event; an effect says when the next timer is due
+ * Order  each function that takes `now` and may change the struct follow is an
+ *	  event, unless its comment says otherwise. So is confirmations_send()
  * Tests  tests/sim/views_sim.c
  */
 #ifndef CATALOGD_FOLLOW_H
@@ -30,24 +36,35 @@
 
 struct follow;
 
-/* --- The upstream server. --- */
+/* --- The upstream server, which feeds all views of the agent. --- */
+
+struct listed_server {
+	bool has_views;	  /* it can feed views */
+	bool is_upstream; /* it has the address of the last chosen server */
+};
+
+/* The head of the agent's list of servers. The second server is there because
+ * it becomes the first if the core demotes that one. */
+struct server_list {
+	size_t count;
+	struct listed_server first, second;
+};
 
 enum upstream_state {
 	UPSTREAM_IDLE,	  /* no view needs a server */
-	UPSTREAM_PROBING, /* one is chosen, and its first heartbeat is awaited
-			   */
+	UPSTREAM_PROBING, /* one is chosen, but has sent no heartbeat yet */
 	UPSTREAM_OPEN,	  /* views and confirmations may call it */
 	UPSTREAM_BACKOFF, /* it was left; the next is chosen after a pause */
 };
 
-/* What the last server that answered has said of itself. */
+/* How far a server has got, by its own word. */
 enum replica_status {
 	REPLICA_LEADERLESS,
 	REPLICA_BEHIND, /* it knows a leader, but lacks its entries */
 	REPLICA_CURRENT,
 };
 
-/* Why no current server has been heard for more than a second. */
+/* The reason why no current server has been heard for more than a second. */
 enum outage {
 	OUTAGE_NONE,
 	OUTAGE_LAGGING,
@@ -56,56 +73,70 @@ enum outage {
 };
 
 enum upstream_event {
-	UPSTREAM_NEEDED,	   /* a view or a resolver needs it watched */
-	UPSTREAM_HEARTBEAT,	   /* it has sent a heartbeat */
-	UPSTREAM_REPLY,		   /* it has sent a view its reply */
-	UPSTREAM_MIN_INDEX_MISSED, /* it has not reached the minimum index of a
-				      view */
-	UPSTREAM_HEARTBEAT_LATE,
-	UPSTREAM_FAILED,    /* a call has failed, and the server is to blame */
-	UPSTREAM_LINK_LOST, /* our own raftd restarts */
-	UPSTREAM_UNSUPPORTED,  /* it does not know views */
-	UPSTREAM_SIGN_OF_LIFE, /* a server has joined, or answered a call */
-	UPSTREAM_WRITE_DONE,   /* the same, and a write has passed through */
+	UPSTREAM_NEEDED,	   /* a view or dnsd needs a server watched */
+	UPSTREAM_HEARTBEAT,	   /* the server has sent a heartbeat */
+	UPSTREAM_REPLY,		   /* it has sent the reply of a view */
+	UPSTREAM_MIN_INDEX_MISSED, /* it lacks the minimum index of a view */
+	UPSTREAM_HEARTBEAT_LATE,   /* the call for a heartbeat has timed out */
+	UPSTREAM_FAILED,	   /* a call has failed by the server's fault */
+	UPSTREAM_LINK_LOST,	   /* our own raftd restarts */
+	UPSTREAM_UNSUPPORTED,	   /* the server does not know views */
+	UPSTREAM_SIGN_OF_LIFE,	   /* some server has joined or answered */
+	UPSTREAM_WRITE_DONE,	   /* the same, and a write was forwarded */
 	UPSTREAM_TIMER,
 };
 
 struct upstream_input {
 	enum upstream_event event;
-	const struct version_vector
-	    *vector;	    /* HEARTBEAT, REPLY, MIN_INDEX_MISSED */
-	uint64_t min_index; /* MIN_INDEX_MISSED */
-	struct slice why;   /* FAILED, LINK_LOST */
+	struct server_list servers; /* for all events but REPLY */
+	/* For HEARTBEAT, REPLY and MIN_INDEX_MISSED. */
+	const struct version_vector *vector;
+	uint64_t min_index; /* for MIN_INDEX_MISSED */
+	struct slice why;   /* for FAILED and LINK_LOST */
 };
 
 struct upstream_server {
 	enum upstream_state state;
-	enum replica_status status;
+	enum replica_status status; /* of the last server that has answered */
 	enum outage outage;
-	uint64_t heartbeat;    /* the open call, or 0 */
-	unsigned failures;     /* servers that were left in a row */
-	struct buf why;	       /* the last failure */
-	uint64_t missed;       /* a server without this entry is behind */
+	/* The list of the present event, with the effects on it applied. */
+	struct server_list servers;
+	bool has_call;	       /* a call for a heartbeat is open */
 	bool has_sign_of_life; /* since the last failure */
+	unsigned failures;     /* how many servers were left in a row */
+	struct buf why;	       /* the text of the last failure */
+	uint64_t random;       /* the generator for the jitter of pauses */
+	/* The highest minimum index that a server has missed. Any server that
+	 * lacks this entry is behind. */
+	uint64_t missed;
+	/* The last change of ACLs that the views were told of. */
+	uint64_t acl_change;
 	struct instant chosen_at, replied_at, retry_at;
-	/* Since when no server, or no current one, has answered; or never. */
+	/* Since when no server has answered, and since when no current one has.
+	 * INSTANT_NEVER if one does. */
 	struct instant silent_since, stale_since;
-	struct instant hold_down_until;	  /* all were behind, so none is left */
-	struct instant write_grace_until; /* a write has suspended the outage */
-	struct instant heard;	/* the views show the leader's state of then */
-	struct instant overdue; /* until then, answers have no age */
-	uint64_t acl_change;	/* the last that the views were told of */
+	/* Until then a server is not left for being behind, since all were. */
+	struct instant hold_down_until;
+	/* Until then reads wait for a current server despite an outage, because
+	 * a write has shown that there is a leader. Otherwise zero. */
+	struct instant write_grace_until;
+	/* The views are known to show the leader's state of this moment. */
+	struct instant heard;
+	/* When the next heartbeat is late. Until then answers have the age 0.
+	 */
+	struct instant overdue;
 };
 
 void upstream_step(struct follow *, struct upstream_input, struct instant now);
-/* Returns true if reads must not wait for a current server. */
+/* Returns true in an outage, when reads must not wait for a current server. */
 bool upstream_is_out(const struct follow *);
 /* Returns the value of KnownLeader in stale answers. */
 bool upstream_has_leader(const struct follow *);
 /* Returns when the views were last known to be current, or zero if they must
  * not be used. */
 struct instant upstream_heard(const struct follow *);
-/* Returns true if a call that cannot wait long, as for DNS, should fail now. */
+/* Returns true if no server can be reached and none has shown a sign of life. A
+ * call that cannot wait long, as for DNS, should then fail at once. */
 bool upstream_is_hopeless(const struct follow *);
 
 /* --- Views. --- */
@@ -116,16 +147,17 @@ enum view_state {
 	VIEW_WATCHING,	 /* its call waits for a change */
 	VIEW_REFRESHING, /* its call asks for the present state */
 	VIEW_OUTDATED,	 /* its reply is from a server that was left */
-	VIEW_SUSPENDED,	 /* nobody reads it, so it is not fed */
+	VIEW_SUSPENDED,	 /* nobody reads it, so the server sends no changes */
 	VIEW_BYPASSED,	 /* its reads are forwarded for a while */
 };
 
 enum view_event {
-	VIEW_ON_REPLY,	 /* its call was answered */
-	VIEW_ON_REFUSAL, /* it has failed, or the reply has found no room */
+	VIEW_ON_REPLY,	 /* the view's call was answered */
+	VIEW_ON_APPLIED, /* the host has carried out FOLLOW_VIEW_APPLY */
+	VIEW_ON_REFUSAL, /* the call has failed, or the reply cannot be kept */
 	VIEW_ON_WANTED,	 /* a read needs a later state */
 	VIEW_ON_LEFT,	 /* the upstream server was left */
-	VIEW_ON_OPENED,	 /* another has answered */
+	VIEW_ON_OPENED,	 /* a new upstream server has answered */
 	VIEW_ON_OUTAGE,	 /* an outage has begun or changed */
 	VIEW_ON_ACL,	 /* the rights of some token have changed */
 	VIEW_ON_RESET,	 /* the servers have another history */
@@ -135,47 +167,57 @@ enum view_event {
 
 struct view_input {
 	enum view_event event;
-	const struct version_vector *vector; /* REPLY */
-	struct slice content;		     /* REPLY; only the host reads it */
-	bool is_lasting; /* REFUSAL: a new try is in vain soon */
+	/* For REPLY and APPLIED. */
+	const struct version_vector *vector;
+	/* For REPLY. The core only hands the content back to the host. */
+	struct server_list servers;
+	struct slice content;
+	/* For APPLIED: the size of the whole reply, and whether the view is to
+	 * end once its reads have their answers. */
+	size_t size;
+	bool is_fleeting;
+	/* For REFUSAL: another try would be refused too, for a long time. */
+	bool is_lasting;
 };
 
 TAILQ_HEAD(waiting_reads, waiting_read);
 
-/* The host embeds it, and holds the bytes of its replies. */
+/* The host embeds this struct in its own, which holds the bytes of replies. */
 struct cached_view {
 	LIST_ENTRY(cached_view) entry;
 	enum view_state state;
-	struct version_vector vector; /* of the reply */
-	struct arena arena;	      /* of the version vector */
-	size_t size;		      /* of the reply; set by the host */
-	uint64_t version;	      /* counts the changes of the reply */
-	uint64_t call;		      /* the open one, or 0 */
+	bool may_suspend;	      /* set by the host */
+	bool is_used;		      /* a read has come since the timer ran */
+	bool has_call;		      /* a call to the server is open */
 	uint64_t min_index;	      /* of that call */
-	/* This agent may have shown the state at this entry for the request. */
+	struct version_vector vector; /* of the reply */
+	struct arena arena;	      /* of the vector */
+	size_t size;		      /* of the reply */
+	uint64_t version;	      /* counts the changes of the reply */
+	/* The agent may have answered this request with the state at this
+	 * entry, so no later answer may be older. */
 	uint64_t shown;
-	uint64_t
-	    forwarded_index; /* the entry of a later, forwarded reply; or 0 */
-	bool is_used;	     /* since the timer last ran */
-	bool may_suspend;    /* set by the host */
-	/* Set by the host for one reply: end the view if no read waits on. */
-	bool is_fleeting;
-	struct instant expires, idles;
-	/* The first change after the last read; or never. */
-	struct instant unread_since;
-	/* From its rest until its next reply: when it was current. Else zero.
+	/* The entry of the reply that forwarded_keep() has kept, or 0. */
+	uint64_t forwarded_index;
+	/* At this entry, the token still had the rights that `vector` names. */
+	uint64_t rights_at;
+	/* When the view ends, because its token expires or a refusal is over.
 	 */
+	struct instant expires;
+	/* When it is next checked for being unused. */
+	struct instant idles;
+	/* The time of the first change after the last read, or never. */
+	struct instant unread_since;
+	/* When a suspended view was last current. The next reply zeroes it. */
 	struct instant suspended_at;
-	uint64_t rights_at; /* the token had the version vector's rights at this
-			       entry */
 	struct waiting_reads reads;
 };
 
-/* Begin to follow a request. The struct must be zeroed, but for `may_suspend`.
- */
-void cached_view_begin(
-    struct follow *, struct cached_view *, struct instant now);
-/* The view may end, and is then freed by host_view_free(). */
+/* Begin to follow a request. The struct must be zeroed, but for `may_suspend`,
+ * and the first server must have views. */
+void cached_view_begin(struct follow *, struct cached_view *,
+    struct server_list, struct instant now);
+/* Give the view an event. If the view ends, FOLLOW_VIEW_FREE says so. */
 void cached_view_step(struct follow *, struct cached_view *, struct view_input,
     struct instant now);
 /* Give an event to all views. */
@@ -187,7 +229,8 @@ cached_view_has_reply(const struct cached_view *v)
 	return (v->state != VIEW_LOADING && v->state != VIEW_BYPASSED);
 }
 
-/* Returns true if the reply may lack changes, because the view has rested. */
+/* Returns true if the reply may lack changes, because the view was suspended
+ * and has had no reply since. */
 static inline bool
 cached_view_was_suspended(const struct cached_view *v)
 {
@@ -205,33 +248,39 @@ enum read_mode {
 enum admission {
 	ADMIT_FORWARD,
 	ADMIT_TO_VIEW,
-	ADMIT_TO_NEW_VIEW,
+	ADMIT_TO_NEW_VIEW, /* if the first server has views; else forward it */
 };
 
-/* A read at its view. The host embeds it, and sets the first four members. */
+/* A read that waits at its view. The host embeds this struct in its own, and
+ * sets the first four members. */
 struct waiting_read {
 	enum read_mode mode;
 	enum realm realm;
 	struct duration max_stale; /* 0: any age */
-	uint64_t wait_index;	   /* only a higher index is an answer */
+	uint64_t wait_index;	   /* a blocking query needs a higher index */
 	TAILQ_ENTRY(waiting_read) entry, confirming;
 	struct cached_view *view;    /* lent */
-	struct waiting_reads *queue; /* that has `confirming`, or NULL */
-	uint64_t needed;	     /* the view must hold at this entry */
-	bool is_dated;		     /* `needed` covers what was seen */
-	bool is_confirmed;	     /* the leader has nothing more to say */
-	unsigned confirmations;
-	uint64_t version; /* of the view, when the leader was asked */
+	struct waiting_reads *queue; /* the list of `confirming`, or NULL */
+	uint64_t needed;	/* the view must be current at this entry */
+	bool is_dated;		/* `needed` includes all changes seen */
+	bool is_confirmed;	/* the leader has answered, or need not */
+	unsigned confirmations; /* how often it has needed one */
+	uint64_t version;	/* of the view, when the leader was asked */
 };
 
-/* One Views.Check, and the reads that share it. */
+/* One Views.Check, which asks the leader whether views are still current, and
+ * the reads that wait for its answer. */
 struct confirmation {
 	LIST_ENTRY(confirmation) entry;
 	struct follow *owner; /* lent */
 	struct waiting_reads reads;
 	bool is_consistent;
-	uint64_t writes[REALM_COUNT]; /* before it was sent */
-	uint64_t expected_index; /* a leader without this entry has a new log */
+	uint64_t writes[REALM_COUNT]; /* those of `seen`, when it was sent */
+	/* A leader that lacks this entry has a new log. See struct log_check.
+	 */
+	uint64_t expected_index;
+	/* The id of the call. The host sets it, and zeroes it when that ends.
+	 */
 	uint64_t call;
 };
 
@@ -244,25 +293,32 @@ enum confirmation_failure {
 /* Decide where a read goes. The view is that of its request, or NULL. */
 enum admission read_admit(const struct follow *, const struct waiting_read *,
     const struct cached_view *, struct instant now);
-/* The read ends by a call of the host, perhaps at once, or by read_leave(). */
+/* Let a read wait at its view. An effect ends it, perhaps at once. */
 void read_begin(struct follow *, struct waiting_read *, struct cached_view *,
     struct instant now);
+/* The time of a blocking query is up, so any index will do as an answer. */
 void read_wait_over(struct follow *, struct waiting_read *, struct instant now);
+/* Take a read from its view without an effect, as when it is cancelled. */
 void read_leave(struct waiting_read *);
-/* For cached_view.c: the view has changed; the indexes that callers have mean
- * nothing any more; the view ends. */
+
+/* For cached_view.c: decide again for each read, since the view has changed. */
 void reads_step(struct follow *, struct cached_view *, struct instant now);
+/* For cached_view.c: let the reads begin again, and none of them block, since
+ * the indexes that their callers have mean nothing any more. */
 void reads_rewind(struct cached_view *);
+/* For cached_view.c: forward all reads, since the view loses its reply. */
 void reads_forward(struct follow *, struct cached_view *);
 
-/* End of turn: ask the leader once for all reads that wait for its word. */
+/* Call this at the end of a turn. It asks the leader once for all reads that
+ * need a confirmation. */
 void confirmations_send(struct follow *);
-/* These two free the confirmation. */
+/* Report how a confirmation has ended. Both functions free it. */
 void confirmation_succeed(struct follow *, struct confirmation *,
     const struct version_vector *, struct instant now);
 void confirmation_fail(struct follow *, struct confirmation *,
     enum confirmation_failure, struct slice why, struct instant now);
-/* The upstream server was left: their reads wait for the next. */
+/* For upstream.c: cancel all confirmations, since their server is left. Their
+ * reads are confirmed through the next one. */
 void confirmations_cancel(struct follow *);
 
 /* --- Forwarded reads. --- */
@@ -270,8 +326,8 @@ void confirmations_cancel(struct follow *);
 struct forwarded_read {
 	enum read_mode mode;
 	uint64_t min_index;	/* the last entry that was seen when it began */
-	unsigned servers_tried; /* that have no leader */
-	unsigned rejections;	/* of replies from a leader */
+	unsigned servers_tried; /* that had no leader */
+	unsigned rejections;	/* of other replies that were too old */
 	struct instant first_rejection;
 };
 
@@ -282,60 +338,71 @@ enum forwarded_verdict {
 	FORWARDED_LEADERLESS, /* fail the read */
 };
 
-/* Returns the minimum index to send with the read. */
+/* Returns the minimum index to send with the read. This is no event, so the
+ * host may call it while it carries out FOLLOW_READ_FORWARD. */
 uint64_t forwarded_begin(struct follow *, struct forwarded_read *,
     enum read_mode, enum realm, struct instant now);
-/* Take in the version vector of its reply, and judge that. */
+/* Note the version vector of the read's reply, and decide whether that reply is
+ * recent enough to be passed on. */
 enum forwarded_verdict forwarded_judge(struct follow *, struct forwarded_read *,
-    const struct version_vector *, struct instant now);
-/* A reply is passed on, and its request has this view. Returns true if the host
- * must keep the reply beside the view, which it has kept. */
+    const struct version_vector *, size_t server_count, struct instant now);
+/* This event says that a reply is passed on whose request has this view.
+ * Returns true if the reply is later than the view's. The host must then keep
+ * it beside the view, to answer from it in an outage. */
 bool forwarded_keep(
     struct follow *, struct cached_view *, const struct version_vector *);
 
 /* --- What servers have said. --- */
 
 struct seen {
-	uint64_t history, rules;
-	uint64_t applied;   /* the last entry that any server has shown */
-	uint64_t confirmed; /* the last one that the leader has shown */
-	uint64_t writes[REALM_COUNT]; /* that have passed through this agent */
-	/* So many of these lie at or before that entry. */
+	uint64_t history, rules; /* as in a version vector */
+	uint64_t applied;	 /* the last entry that any server has shown */
+	uint64_t confirmed;	 /* the last one that the leader has shown */
+	/* The host counts the writes that have passed through this agent. */
+	uint64_t writes[REALM_COUNT];
+	/* The reply to a write does not name its entry. A later confirmation
+	 * places it: the first `placed` writes lie at or before `placed_at`. */
 	uint64_t placed[REALM_COUNT], placed_at[REALM_COUNT];
+	/* For each bucket, the entry that is known to have changed it last. */
 	uint64_t changed[FOLLOW_BUCKETS];
 };
 
+/* The sender of a version vector. */
 enum speaker {
 	FROM_ANY_SERVER,
 	FROM_LEADER,  /* it answers a read that may not be stale */
 	FROM_NEW_LOG, /* the leader, whose log ends before what was seen */
 };
 
-/* Take in a version vector. Returns true if that has reset all views. */
+/* Note what a version vector says. Returns true if that has reset all views. */
 bool seen_hear(struct follow *, const struct version_vector *, enum speaker,
     struct instant now);
-/* Returns the last known change of the buckets of a version vector. */
+/* Returns the last entry that is known to have changed one of the buckets of
+ * this vector. */
 uint64_t seen_changed(const struct follow *, const struct version_vector *);
 /* The same without the bucket of ACLs, whose changes raise no index. */
 uint64_t seen_data_changed(
     const struct follow *, const struct version_vector *);
-/* Returns true if the leader should be asked for the entry of a write. */
+/* Returns true if a write has passed through this agent whose entry is not
+ * known yet, and if the leader can be asked for it. */
 bool seen_has_unplaced_writes(
     const struct follow *, enum realm, struct instant now);
 
-/* --- All of it. --- */
+/* --- The whole core. --- */
 
 struct follow_options {
 	uint32_t acl_bucket;
-	struct duration idle_time;
-	bool denies_when_down; /* acl.down_policy */
+	struct duration idle_time; /* views.idle_time */
+	bool denies_when_down;	   /* acl.down_policy is "deny" */
+	uint64_t seed;		   /* random, for the jitter of pauses */
 };
 
-/* A leader has ignored this minimum index. */
+/* A leader has replied although it lacks the minimum index of the call, so it
+ * may have a new log. A consistent confirmation finds that out. */
 struct log_check {
 	uint64_t min_index;
-	struct instant since;
-	bool is_due; /* for a consistent confirmation, in this turn */
+	struct instant since; /* the first such reply */
+	bool is_due;	      /* send the confirmation in this turn */
 };
 
 struct follow {
@@ -343,11 +410,17 @@ struct follow {
 	struct upstream_server upstream;
 	LIST_HEAD(, cached_view) views;
 	size_t view_count, outdated_count;
-	struct waiting_reads unconfirmed; /* for the end of the turn */
-	bool wants_confirmation;	  /* in this turn, also without them */
+	/* The reads for the confirmation that is sent at the end of the turn.
+	 */
+	struct waiting_reads unconfirmed;
+	bool wants_confirmation; /* send one even if there are no such reads */
 	struct log_check log_check;
-	LIST_HEAD(, confirmation) confirmations;
-	struct instant unconfirmable_until; /* the leader does not know views */
+	LIST_HEAD(, confirmation) confirmations; /* that were sent */
+	/* Until then the leader is assumed not to know views. */
+	struct instant unconfirmable_until;
+	/* The queue of struct follow_effect, and how many bytes were taken. */
+	struct buf effects;
+	size_t effects_taken;
 	struct seen seen;
 };
 

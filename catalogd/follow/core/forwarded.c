@@ -14,7 +14,7 @@
  */
 #include <assert.h>
 
-#include "host.h"
+#include "effects.h"
 
 /* A leader that stays below what was seen for so long has another log, as after
  * a recovery by peers.json. A deposed one steps down sooner, and a slow one
@@ -50,7 +50,7 @@ goes_back(const struct follow *f, const struct forwarded_read *r,
 
 enum forwarded_verdict
 forwarded_judge(struct follow *f, struct forwarded_read *r,
-    const struct version_vector *t, struct instant now)
+    const struct version_vector *t, size_t server_count, struct instant now)
 {
 	enum speaker speaker =
 	    r->mode == READ_STALE ? FROM_ANY_SERVER : FROM_LEADER;
@@ -60,7 +60,7 @@ forwarded_judge(struct follow *f, struct forwarded_read *r,
 		return (FORWARDED_PASS);
 	}
 	if (!t->meta.known_leader && r->mode == READ_STALE)
-		return (++r->servers_tried < host_servers(f).count
+		return (++r->servers_tried < server_count
 			    ? FORWARDED_ELSEWHERE
 			    : FORWARDED_LEADERLESS);
 	if (r->rejections++ == 0)
@@ -85,6 +85,7 @@ forwarded_keep(
 	    seen_data_changed(f, t) <= v->vector.applied)
 		return (false);
 	v->shown = v->forwarded_index = t->applied;
-	host_view_invalidate(f, v);
+	effects_put(
+	    f, (struct follow_effect){ FOLLOW_VIEW_INVALIDATE, .view = v });
 	return (true);
 }

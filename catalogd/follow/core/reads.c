@@ -24,7 +24,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
-#include "host.h"
+#include "effects.h"
 
 /* A default read of a smaller view is as quick if it is forwarded. */
 #define LARGE_BYTES	    ((size_t)64 * 1024)
@@ -177,8 +177,7 @@ read_admit(const struct follow *f, const struct waiting_read *r,
 	if (v != NULL)
 		return (
 		    v->state == VIEW_BYPASSED ? ADMIT_FORWARD : ADMIT_TO_VIEW);
-	if (f->upstream.outage == OUTAGE_UNREACHABLE ||
-	    !host_servers(f).first_has_views)
+	if (f->upstream.outage == OUTAGE_UNREACHABLE)
 		return (ADMIT_FORWARD);
 	return (ADMIT_TO_NEW_VIEW);
 }
@@ -206,7 +205,16 @@ static void
 forward(struct follow *f, struct waiting_read *r)
 {
 	read_leave(r);
-	host_read_forward(f, r);
+	effects_put(f, (struct follow_effect){ FOLLOW_READ_FORWARD, .read = r,
+			   .is_hopeless = upstream_is_hopeless(f) });
+}
+
+static void
+fail(struct follow *f, struct waiting_read *r, struct slice why)
+{
+	read_leave(r);
+	effects_put(f,
+	    (struct follow_effect){ FOLLOW_READ_FAIL, .read = r, .why = why });
 }
 
 static void
@@ -214,6 +222,9 @@ answer(struct follow *f, struct waiting_read *r, struct instant now)
 {
 	const struct cached_view *v = r->view;
 	const struct view_answer how = {
+		.changes = v->vector.changes.items,
+		.change_count = v->vector.changes.count,
+		.has_leader = upstream_has_leader(f),
 		.is_forwarded_reply = upstream_is_out(f) &&
 				      v->forwarded_index > v->vector.applied,
 		.may_be_cached = may_be_cached(f, r, now),
@@ -227,7 +238,8 @@ answer(struct follow *f, struct waiting_read *r, struct instant now)
 	assert(upstream_is_out(f) || v->vector.applied >= r->needed);
 	assert(upstream_is_out(f) || !cached_view_was_suspended(v));
 	read_leave(r);
-	host_read_answer(f, r, how);
+	effects_put(f, (struct follow_effect){
+			   FOLLOW_READ_ANSWER, .read = r, .answer = how });
 }
 
 static void
@@ -349,7 +361,8 @@ confirmations_send(struct follow *f)
 		c->is_consistent |= r->mode == READ_CONSISTENT;
 	}
 	LIST_INSERT_HEAD(&f->confirmations, c, entry);
-	c->call = host_call_confirmation(f, c);
+	effects_put(f, (struct follow_effect){
+			   FOLLOW_CONFIRMATION_CALL, .confirmation = c });
 }
 
 static void
@@ -410,13 +423,11 @@ confirmation_fail(struct follow *f, struct confirmation *c,
 	assert(c->call == 0);
 	if (failure == CONFIRMATION_UNSUPPORTED)
 		f->unconfirmable_until = instant_add(now, UNCONFIRMABLE_LASTS);
-	while ((r = TAILQ_FIRST(&c->reads)) != NULL) {
-		read_leave(r);
+	while ((r = TAILQ_FIRST(&c->reads)) != NULL)
 		if (r->mode != READ_STALE && failure == CONFIRMATION_LEADERLESS)
-			host_read_fail(f, r, why);
+			fail(f, r, why);
 		else
-			host_read_forward(f, r);
-	}
+			forward(f, r);
 	confirmation_free(c);
 }
 
@@ -429,7 +440,9 @@ confirmations_cancel(struct follow *f)
 		next = LIST_NEXT(c, entry);
 		while (!TAILQ_EMPTY(&c->reads))
 			queue_set(TAILQ_FIRST(&c->reads), &f->unconfirmed);
-		host_call_cancel(f, c->call);
+		effects_put(
+		    f, (struct follow_effect){
+			   FOLLOW_CONFIRMATION_CANCEL, .call_id = c->call });
 		confirmation_free(c);
 	}
 }

@@ -1,4 +1,5 @@
-/* The parts of the state that a write may change, and that a read shows. */
+/* A realm is a part of the state. An agent counts its writes for each realm, so
+ * that a write to a key does not delay the next read of the catalog. */
 #ifndef CATALOGD_REALM_H
 #define CATALOGD_REALM_H
 

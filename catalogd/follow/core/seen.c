@@ -15,7 +15,14 @@
 #include <assert.h>
 #include <string.h>
 
-#include "host.h"
+#include "effects.h"
+
+static void
+bucket_raise(struct follow *f, uint32_t bucket)
+{
+	effects_put(
+	    f, (struct follow_effect){ FOLLOW_BUCKET_RAISE, .bucket = bucket });
+}
 
 static void
 forget(struct follow *f)
@@ -30,7 +37,7 @@ forget(struct follow *f)
 	f->log_check = (struct log_check){ 0 };
 	LIST_FOREACH(c, &f->confirmations, entry)
 		c->expected_index = 0;
-	host_bucket_raise(f, f->options.acl_bucket);
+	bucket_raise(f, f->options.acl_bucket);
 }
 
 /* Note the last change of a bucket as the leader names it. A vector that was
@@ -43,7 +50,7 @@ leaders_change_hear(
 	uint64_t *known = &f->seen.changed[bucket];
 
 	if (index != *known)
-		host_bucket_raise(f, bucket);
+		bucket_raise(f, bucket);
 	if (applied >= *known)
 		*known = index;
 }
@@ -57,7 +64,7 @@ followers_change_hear(struct follow *f, uint32_t bucket, uint64_t index)
 	    (bucket == f->options.acl_bucket && index <= f->seen.confirmed))
 		return;
 	f->seen.changed[bucket] = index;
-	host_bucket_raise(f, bucket);
+	bucket_raise(f, bucket);
 }
 
 static void
@@ -68,7 +75,7 @@ vector_note(struct follow *f, const struct version_vector *t, bool is_leaders)
 	seen->history = t->history;
 	if (is_leaders && t->rules != seen->rules) {
 		seen->rules = t->rules;
-		host_bucket_raise(f, f->options.acl_bucket);
+		bucket_raise(f, f->options.acl_bucket);
 	}
 	if (t->applied > seen->applied)
 		seen->applied = t->applied;
@@ -105,7 +112,8 @@ seen_hear(struct follow *f, const struct version_vector *t,
 		forget(f);
 	vector_note(f, t, speaker != FROM_ANY_SERVER);
 	if (resets) {
-		host_history_replaced(f, seen->applied);
+		effects_put(f, (struct follow_effect){ FOLLOW_HISTORY_REPLACED,
+				   .entry = seen->applied });
 		cached_views_step(f, VIEW_ON_RESET, now);
 	}
 	return (resets);

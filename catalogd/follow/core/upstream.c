@@ -26,7 +26,7 @@
  */
 #include <assert.h>
 
-#include "host.h"
+#include "effects.h"
 
 #define HEARTBEAT_WAIT SECONDS(2)
 #define HEARTBEAT_LATE SECONDS(2) /* what a reply may take beyond its wait */
@@ -74,17 +74,54 @@ upstream_is_hopeless(const struct follow *f)
 
 /* --- Choosing and leaving a server. --- */
 
+/* Move the upstream server to the end of the list, if it is still the first. */
+static void
+demote(struct follow *f, struct slice why)
+{
+	struct server_list *servers = &f->upstream.servers;
+
+	if (servers->count > 1 && servers->first.is_upstream)
+		servers->first = servers->second;
+	effects_put(
+	    f, (struct follow_effect){ FOLLOW_SERVER_DEMOTE, .why = why });
+}
+
+/* Note that the upstream server does not know views. */
+static void
+exclude(struct follow *f)
+{
+	struct server_list *servers = &f->upstream.servers;
+
+	if (servers->first.is_upstream)
+		servers->first.has_views = false;
+	effects_put(f, (struct follow_effect){ FOLLOW_SERVER_EXCLUDE });
+}
+
+/* Returns a pause between half of this one and all of it, so that the agents of
+ * a cluster do not try again together. The generator is that of Knuth's MMIX.
+ */
+static struct duration
+jitter(struct upstream_server *u, struct duration pause)
+{
+	u->random = u->random * UINT64_C(6364136223846793005) +
+		    UINT64_C(1442695040888963407);
+	return (NANOSECONDS(
+	    pause.ns - (int64_t)(u->random >> 16) % (pause.ns / 2)));
+}
+
 static void
 heartbeat_ask(struct follow *f, struct duration wait)
 {
 	struct upstream_server *u = &f->upstream;
 	/* If all servers are late, they may be greeting a crowd of agents. */
-	bool is_crowded = wait.ns == 0 && u->failures >= host_servers(f).count;
+	bool is_crowded = wait.ns == 0 && u->failures >= u->servers.count;
 	int64_t late = HEARTBEAT_LATE.ns * (is_crowded ? CROWDED_TIMES : 1);
 
-	assert(u->heartbeat == 0);
-	u->heartbeat =
-	    host_call_heartbeat(f, wait, NANOSECONDS(wait.ns + late));
+	assert(!u->has_call);
+	u->has_call = true;
+	effects_put(
+	    f, (struct follow_effect){ FOLLOW_HEARTBEAT_CALL,
+		   .heartbeat = { wait, NANOSECONDS(wait.ns + late) } });
 }
 
 /* Cancel all calls to the server. */
@@ -93,8 +130,10 @@ leave(struct follow *f, struct instant now)
 {
 	struct upstream_server *u = &f->upstream;
 
-	host_call_cancel(f, u->heartbeat);
-	u->heartbeat = 0;
+	if (u->has_call)
+		effects_put(
+		    f, (struct follow_effect){ FOLLOW_HEARTBEAT_CANCEL });
+	u->has_call = false;
 	u->state = UPSTREAM_BACKOFF;
 	confirmations_cancel(f);
 	cached_views_step(f, VIEW_ON_LEFT, now);
@@ -105,7 +144,7 @@ stop(struct follow *f)
 {
 	struct upstream_server *u = &f->upstream;
 
-	assert(u->heartbeat == 0);
+	assert(!u->has_call);
 	u->state = UPSTREAM_IDLE;
 	u->heard = u->overdue = NO_TIME;
 	u->silent_since = u->stale_since = INSTANT_NEVER;
@@ -118,7 +157,7 @@ static void
 back_off(struct follow *f, struct instant now)
 {
 	struct upstream_server *u = &f->upstream;
-	size_t count = host_servers(f).count;
+	size_t count = u->servers.count;
 	struct duration pause = { 0 };
 
 	leave(f, now);
@@ -126,8 +165,8 @@ back_off(struct follow *f, struct instant now)
 	if (++u->failures >= count) {
 		size_t beyond = u->failures - count;
 
-		pause = host_jitter(
-		    f, MILLISECONDS(RETRY_FIRST_MS << (beyond < RETRY_DOUBLINGS
+		pause = jitter(
+		    u, MILLISECONDS(RETRY_FIRST_MS << (beyond < RETRY_DOUBLINGS
 							   ? beyond
 							   : RETRY_DOUBLINGS)));
 	}
@@ -149,15 +188,16 @@ fail(struct follow *f, struct slice why, struct instant now)
 static void
 choose(struct follow *f, enum upstream_state next, struct instant now)
 {
-	struct server_list servers = host_servers(f);
+	struct server_list *servers = &f->upstream.servers;
 
-	if (servers.count == 0)
+	if (servers->count == 0)
 		fail(f, SLICE("No known Consul servers"), now);
-	else if (!servers.first_has_views) {
+	else if (!servers->first.has_views) {
 		stop(f);
 		cached_views_step(f, VIEW_ON_END, now);
 	} else {
-		host_upstream_choose(f);
+		effects_put(f, (struct follow_effect){ FOLLOW_SERVER_CHOOSE });
+		servers->first.is_upstream = true;
 		f->upstream.state = next;
 		f->upstream.chosen_at = now;
 		heartbeat_ask(f, SECONDS(0));
@@ -176,7 +216,7 @@ static bool
 leave_for_better(struct follow *f, struct instant now)
 {
 	struct upstream_server *u = &f->upstream;
-	size_t count = host_servers(f).count;
+	size_t count = u->servers.count;
 
 	if (u->state == UPSTREAM_PROBING && u->failures + 1 >= count) {
 		u->hold_down_until = instant_add(now, HOLD_DOWN);
@@ -185,7 +225,7 @@ leave_for_better(struct follow *f, struct instant now)
 	if (u->state == UPSTREAM_OPEN &&
 	    (count < 2 || instant_before(now, u->hold_down_until)))
 		return (false);
-	host_upstream_demote(f, SLICE("the server lags"));
+	demote(f, SLICE("the server lags"));
 	back_off(f, now);
 	return (true);
 }
@@ -235,13 +275,11 @@ static bool
 is_superseded(struct follow *f, struct instant now)
 {
 	const struct upstream_server *u = &f->upstream;
-	struct server_list servers;
 
 	if (u->outage == OUTAGE_LEADERLESS &&
 	    instant_since(now, u->chosen_at).ns > HOLD_DOWN.ns)
-		host_upstream_demote(f, SLICE("the server has no leader"));
-	servers = host_servers(f);
-	return (servers.count > 0 && !servers.first_is_upstream);
+		demote(f, SLICE("the server has no leader"));
+	return (u->servers.count > 0 && !u->servers.first.is_upstream);
 }
 
 static void
@@ -328,7 +366,7 @@ on_heartbeat_late(struct follow *f, struct instant now)
 		heartbeat_ask(f, SECONDS(0));
 		return;
 	}
-	host_upstream_demote(f, why);
+	demote(f, why);
 	fail(f, why, now);
 }
 
@@ -339,7 +377,7 @@ write_grace_begin(struct follow *f, struct instant now)
 {
 	f->upstream.write_grace_until = instant_add(now, WRITE_GRACE);
 	if (f->upstream.state == UPSTREAM_OPEN &&
-	    !host_servers(f).first_is_upstream)
+	    !f->upstream.servers.first.is_upstream)
 		move_to_first(f, now);
 }
 
@@ -376,13 +414,31 @@ invariants_check(const struct follow *f)
 {
 	const struct upstream_server *u = &f->upstream;
 
-	assert((u->heartbeat != 0) ==
+	assert(u->has_call ==
 	       (u->state == UPSTREAM_PROBING || u->state == UPSTREAM_OPEN));
 	assert(u->state != UPSTREAM_IDLE || f->view_count == 0);
 	assert(u->state != UPSTREAM_IDLE || u->outage == OUTAGE_NONE);
 	assert(u->state == UPSTREAM_OPEN || LIST_EMPTY(&f->confirmations));
 	assert(u->overdue.ns == 0 || upstream_has_leader(f));
 	assert(f->outdated_count <= f->view_count);
+}
+
+static void
+publish(struct follow *f)
+{
+	const struct upstream_server *u = &f->upstream;
+	const struct upstream_report report = {
+		.timer = timer_of(u),
+		.heard = upstream_heard(f),
+		.overdue = u->overdue,
+		.view_count = f->view_count,
+		.has_leader = upstream_has_leader(f),
+		.is_out = upstream_is_out(f),
+		.is_unreachable = u->outage == OUTAGE_UNREACHABLE,
+	};
+
+	effects_put(f,
+	    (struct follow_effect){ FOLLOW_SERVER_PUBLISH, .report = report });
 }
 
 /* Let time take effect, and tell the host and the views what has changed. */
@@ -397,7 +453,7 @@ settle(struct follow *f, enum upstream_state before, struct instant now)
 	if (!instant_before(now, u->write_grace_until))
 		u->write_grace_until = NO_TIME;
 	invariants_check(f);
-	host_upstream_publish(f, timer_of(u));
+	publish(f);
 	if (before == UPSTREAM_PROBING && u->state == UPSTREAM_OPEN)
 		cached_views_step(f, VIEW_ON_OPENED, now);
 	if (u->outage != OUTAGE_NONE &&
@@ -411,12 +467,14 @@ upstream_step(struct follow *f, struct upstream_input in, struct instant now)
 	struct upstream_server *u = &f->upstream;
 	enum upstream_state before = u->state;
 
+	u->servers = in.servers;
 	switch (in.event) {
 	case UPSTREAM_NEEDED:
 		if (before == UPSTREAM_IDLE)
 			choose(f, UPSTREAM_OPEN, now);
 		break;
 	case UPSTREAM_HEARTBEAT:
+		u->has_call = false;
 		on_heartbeat(f, in.vector, now);
 		acl_change_tell(f, now);
 		break;
@@ -429,17 +487,18 @@ upstream_step(struct follow *f, struct upstream_input in, struct instant now)
 		on_min_index_missed(f, in, now);
 		break;
 	case UPSTREAM_HEARTBEAT_LATE:
+		u->has_call = false;
 		on_heartbeat_late(f, now);
 		break;
 	case UPSTREAM_FAILED:
-		host_upstream_demote(f, in.why);
+		demote(f, in.why);
 		fail(f, in.why, now);
 		break;
 	case UPSTREAM_LINK_LOST:
 		fail(f, in.why, now);
 		break;
 	case UPSTREAM_UNSUPPORTED:
-		host_upstream_exclude(f);
+		exclude(f);
 		move_to_first(f, now);
 		break;
 	case UPSTREAM_WRITE_DONE:
@@ -464,6 +523,7 @@ follow_init(struct follow *f, struct follow_options options)
 {
 	assert(options.acl_bucket < FOLLOW_BUCKETS);
 	f->options = options;
+	f->upstream.random = options.seed;
 	TAILQ_INIT(&f->unconfirmed);
 	/* The last catalogd may have acknowledged some. */
 	for (enum realm i = 0; i < REALM_COUNT; i++)
