@@ -179,8 +179,6 @@ void apply_restored(struct catalogd *);
 /* The leader may have changed: decide again who answers the blocking reads that
  * wait here. */
 void read_moved(struct catalogd *);
-/* Returns how long a blocking request waits, with jitter. */
-struct duration read_wait_of(const struct query_options *);
 
 void coordinates_init(struct catalogd *);
 /* Notify all agents that this server leads now. */

@@ -285,7 +285,7 @@ on_changes_read(struct daemon *d, struct call *call, const void *request)
 		.call = call,
 		.request = q,
 		.until =
-		    instant_add(instant_now(), read_wait_of(&q->options)) };
+		    instant_add(instant_now(), watch_wait_of(&q->options)) };
 	r->cursor =
 	    (struct cursor){ .phase = PHASE_BEHIND, .rights = rights_of(r) };
 	if (!q->initial)

@@ -569,7 +569,7 @@ feed_call(struct catalogd *c, struct call *call, const void *request,
 		.options = *options,
 		.needed = c->applied,
 		.until = options->waits
-			     ? instant_add(call->begun, read_wait_of(query))
+			     ? instant_add(call->begun, watch_wait_of(query))
 			     : INSTANT_NEVER };
 	ev_timer_init(&s->timer, on_timer, 0, 0);
 	s->timer.data = s;

@@ -257,7 +257,7 @@ wait_begin(struct catalogd *c, struct call *call, const void *request)
 	w->timer.data = w;
 	if (w->is_blocking) {
 		struct duration wait =
-		    watch_limit(c, read.wait_index, read_wait_of(options));
+		    watch_limit(c, read.wait_index, watch_wait_of(options));
 
 		w->until = instant_add(instant_now(), wait);
 		ev_timer_set(&w->timer, duration_seconds(wait), 0);

@@ -10,13 +10,8 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/handlers.h"
 #include "catalogd/measure.h"
-#include "common/base/entropy.h"
 #include "common/metrics/metrics.h"
 #include "viewing.h"
-
-#define WAIT_DEFAULT SECONDS(300) /* default_query_time */
-#define WAIT_MAX     SECONDS(600) /* max_query_time */
-#define JITTER	     16		  /* a wait is up to 1/16 longer */
 
 /* A request that is being answered; in the arena of its call. */
 struct query {
@@ -33,21 +28,6 @@ struct query {
 };
 
 /* --- Blocking. --- */
-
-struct duration
-read_wait_of(const struct query_options *options)
-{
-	struct duration wait = options->max_query_time;
-	int64_t jitter_ms;
-
-	if (wait.ns <= 0)
-		wait = WAIT_DEFAULT;
-	if (wait.ns > WAIT_MAX.ns)
-		wait = WAIT_MAX;
-	jitter_ms = wait.ns / JITTER / MILLISECONDS(1).ns;
-	wait.ns += MILLISECONDS(entropy_below((uint32_t)jitter_ms + 1)).ns;
-	return (wait);
-}
 
 /* Other rights show other rows, so they end the wait like a change. */
 static void
@@ -237,7 +217,7 @@ on_read(struct daemon *d, struct call *call, const void *request)
 	r->min_index = r->options->min_query_index;
 	if (r->min_index > 0)
 		q->until = instant_add(instant_now(),
-		    watch_limit(c, r->min_index, read_wait_of(r->options)));
+		    watch_limit(c, r->min_index, watch_wait_of(r->options)));
 	q->is_scanning = true;
 	scan_start(&r->scan);
 }

@@ -2,10 +2,14 @@
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
+#include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
 #include "common/metrics/metrics.h"
 
+#define WAIT_DEFAULT   SECONDS(300) /* default_query_time */
+#define WAIT_MAX       SECONDS(600) /* max_query_time */
+#define JITTER	       16	    /* a wait is up to 1/16 longer */
 #define UNSETTLED      SECONDS(10)
 #define UNSETTLED_WAIT SECONDS(2)
 
@@ -272,6 +276,21 @@ watch_unsettle(struct catalogd *c, uint64_t index)
 {
 	c->watches.unsettled_until = instant_add(instant_now(), UNSETTLED);
 	c->watches.replaced_index = index;
+}
+
+struct duration
+watch_wait_of(const struct query_options *options)
+{
+	struct duration wait = options->max_query_time;
+	int64_t jitter_ms;
+
+	if (wait.ns <= 0)
+		wait = WAIT_DEFAULT;
+	if (wait.ns > WAIT_MAX.ns)
+		wait = WAIT_MAX;
+	jitter_ms = wait.ns / JITTER / MILLISECONDS(1).ns;
+	wait.ns += MILLISECONDS(entropy_below((uint32_t)jitter_ms + 1)).ns;
+	return (wait);
 }
 
 struct duration

@@ -96,6 +96,8 @@ void watch_fire_all(struct catalogd *);
 void watch_end_all(struct catalogd *);
 /* The state was replaced at this entry; see watch_limit(). */
 void watch_unsettle(struct catalogd *, uint64_t index);
+/* Returns how long a blocking request waits, with jitter. */
+struct duration watch_wait_of(const struct query_options *);
 /* Returns how long a request may wait for a higher index. A caller that was
  * between two requests when the state was replaced brings an index that means
  * nothing any more. So waits are short for some seconds afterwards. */
