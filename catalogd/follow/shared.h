@@ -42,8 +42,8 @@ struct shared_view {
 	struct buf name;  /* of the view, and of the rights */
 	/* A reference that keeps these rights in memory, or NULL. */
 	struct identity *holder;
-	/* All tokens share the view that may read its whole service or folder.
-	 */
+	/* The view is shared by all tokens that may read the whole service or
+	 * folder. */
 	bool is_open;
 	/* An open view cannot be shared after all, since its reply shows more
 	 * than that service or folder. */

@@ -23,8 +23,7 @@ typedef void fanout_fn(void *arg, const void *reply, const struct answer *);
 struct fanout {
 	struct catalogd *owner; /* lent */
 	struct arena *arena;	/* lent; for the calls and their replies */
-	/* Runs after the `on_answer` of each call, when `left` has gone down.
-	 */
+	/* Runs after each `on_answer`, when `left` has gone down. */
 	void (*on_progress)(void *arg);
 	void *arg;
 	size_t left; /* answers that are missing */

@@ -36,8 +36,7 @@ enum follow_effect_kind {
 	/* Cancel the call with this id, unless it is 0 (`call_id`). */
 	FOLLOW_CONFIRMATION_CANCEL,
 
-	/* Ask the upstream server for the reply of the view (`subscription`).
-	 */
+	/* Ask the upstream server for the view's reply (`subscription`). */
 	FOLLOW_VIEW_CALL,
 	/* Make a small read with the view's token, so as to learn the token's
 	 * rights from the version vector (`min_index`). */

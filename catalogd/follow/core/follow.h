@@ -122,8 +122,7 @@ struct upstream_server {
 	struct instant write_grace_until;
 	/* The views are known to show the leader's state of this moment. */
 	struct instant heard;
-	/* When the next heartbeat is late. Until then answers have the age 0.
-	 */
+	/* When the next heartbeat is late. Until then answers have no age. */
 	struct instant overdue;
 };
 
@@ -276,11 +275,9 @@ struct confirmation {
 	struct waiting_reads reads;
 	bool is_consistent;
 	uint64_t writes[REALM_COUNT]; /* those of `seen`, when it was sent */
-	/* A leader that lacks this entry has a new log. See struct log_check.
-	 */
+	/* A leader that lacks this entry has a new log (struct log_check). */
 	uint64_t expected_index;
-	/* The id of the call. The host sets it, and zeroes it when that ends.
-	 */
+	/* The host stores the id of the call here, and 0 when it ends. */
 	uint64_t call;
 };
 
@@ -410,8 +407,7 @@ struct follow {
 	struct upstream_server upstream;
 	LIST_HEAD(, cached_view) views;
 	size_t view_count, outdated_count;
-	/* The reads for the confirmation that is sent at the end of the turn.
-	 */
+	/* The reads for the confirmation at the end of this turn. */
 	struct waiting_reads unconfirmed;
 	bool wants_confirmation; /* send one even if there are no such reads */
 	struct log_check log_check;
