@@ -14,6 +14,9 @@ carry_out(struct follower *w, const struct follow_effect *e)
 	case FOLLOW_SERVER_EXCLUDE:
 		upstream_exclude(w);
 		break;
+	case FOLLOW_SERVER_RETRY:
+		upstream_retry(w, e->pause);
+		break;
 	case FOLLOW_SERVER_PUBLISH:
 		upstream_publish(w, &e->report);
 		break;

@@ -66,6 +66,7 @@ struct follower {
 	struct buf address;	   /* of the upstream server */
 	uint64_t heartbeat;	   /* the id of its open call, or 0 */
 	ev_timer timer;		   /* for UPSTREAM_TIMER */
+	ev_timer retry;		   /* for UPSTREAM_RETRY */
 	bool shows_leader, shows_unreachable; /* as last published */
 	uint64_t news, writes; /* of `servers` and `seen`, at the last turn */
 };
@@ -130,6 +131,7 @@ bool upstream_blame(struct follower *, const struct answer *);
 void upstream_choose(struct follower *);
 void upstream_demote(struct follower *, struct slice why);
 void upstream_exclude(struct follower *);
+void upstream_retry(struct follower *, struct duration pause);
 void upstream_publish(struct follower *, const struct upstream_report *);
 void upstream_call_heartbeat(struct follower *, struct heartbeat_call);
 

@@ -99,6 +99,12 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 	upstream_tell(timer->data, UPSTREAM_TIMER);
 }
 
+static void
+on_retry(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
+{
+	upstream_tell(timer->data, UPSTREAM_RETRY);
+}
+
 void
 follower_leave(struct catalogd *c)
 {
@@ -146,6 +152,17 @@ void
 upstream_exclude(struct follower *w)
 {
 	servers_unfed(&w->owner->servers, buf_slice(&w->address));
+}
+
+void
+upstream_retry(struct follower *w, struct duration pause)
+{
+	struct ev_loop *loop = w->owner->daemon->loop;
+
+	pause.ns -= entropy_below((uint32_t)(pause.ns / 2));
+	ev_timer_stop(loop, &w->retry);
+	ev_timer_set(&w->retry, duration_seconds(pause), 0);
+	ev_timer_start(loop, &w->retry);
 }
 
 static void
@@ -226,10 +243,10 @@ follower_open(struct catalogd *c)
 	    (struct follow_options){
 		.acl_bucket = genpage_bucket(GEN_ACL, SLICE("")),
 		.idle_time = c->daemon->config->keys.views.idle_time,
-		.seed = entropy_word(),
 		.denies_when_down =
 		    acl->enabled && slice_is(acl->down_policy, "deny") });
 	cache_init(w);
 	ev_timer_init(&w->timer, on_timer, 0, 0);
-	w->timer.data = w;
+	ev_timer_init(&w->retry, on_retry, 0, 0);
+	w->timer.data = w->retry.data = w;
 }

@@ -13,9 +13,8 @@
 #define UNREAD_LASTS	(10 * SECOND)
 #define RIGHTS_SLACK	(4 * SECOND) /* a heartbeat, and a call */
 #define READ_LASTS	(45 * SECOND)
-/* A crowded server has 6 s for its first heartbeat, and an outage begins 1 s
- * later.
- */
+/* A crowded server has 6 s for its first heartbeat. An outage begins after one
+ * more second. */
 #define CUT_NOTICED (8 * SECOND)
 
 static bool

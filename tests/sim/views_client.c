@@ -415,6 +415,11 @@ carry_out(const struct follow_effect *e)
 		break;
 	case FOLLOW_SERVER_EXCLUDE:
 		broken("a server that knows views is excluded");
+	case FOLLOW_SERVER_RETRY:
+		client->retry_at = world.now + e->pause.ns;
+		if (e->pause.ns > 0)
+			client->retry_at -= draw(e->pause.ns / 2);
+		break;
 	case FOLLOW_SERVER_PUBLISH:
 		publish(e->report);
 		break;
@@ -666,7 +671,10 @@ calls_sweep(void)
 static void
 timers_run(void)
 {
-	if (world.now >= client->timer)
+	if (world.now >= client->retry_at) {
+		client->retry_at = INT64_MAX;
+		upstream_tell(UPSTREAM_RETRY, NULL);
+	} else if (world.now >= client->timer)
 		upstream_tell(UPSTREAM_TIMER, NULL);
 	for (int key = 0; key < KEYS; key++)
 		if (client->views[key] != NULL &&
@@ -735,9 +743,9 @@ client_start(bool denies_when_down)
 	memset(world.shown, 0, sizeof(world.shown));
 	for (int i = 0; i < SERVERS; i++)
 		client->order[i] = (first + i) % SERVERS;
-	client->timer = INT64_MAX;
-	follow_init(core, (struct follow_options){ ACL_BUCKET, IDLE_TIME,
-			      denies_when_down, world.seed });
+	client->timer = client->retry_at = INT64_MAX;
+	follow_init(core,
+	    (struct follow_options){ ACL_BUCKET, IDLE_TIME, denies_when_down });
 }
 
 void

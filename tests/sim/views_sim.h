@@ -169,7 +169,7 @@ struct client {
 	struct read reads[READS_MAX];
 	int order[SERVERS], upstream;
 	uint64_t heartbeat; /* the id of the open call, or 0 */
-	int64_t timer;
+	int64_t timer, retry_at;
 	bool has_news, has_written;
 	/* The generation page. */
 	uint64_t buckets[BUCKETS], view_buckets[KEYS];

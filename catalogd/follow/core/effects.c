@@ -1,4 +1,8 @@
-/* The queue of effects; see effects.h. */
+/*
+ * The queue of effects; see effects.h.
+ *
+ * Tests  tests/sim/views_sim.c
+ */
 #include <assert.h>
 #include <string.h>
 

@@ -25,6 +25,9 @@ enum follow_effect_kind {
 	FOLLOW_SERVER_DEMOTE,
 	/* Note for a while that the upstream server does not know views. */
 	FOLLOW_SERVER_EXCLUDE,
+	/* Set the time of UPSTREAM_RETRY: a random one between half of `pause`
+	   and all of it, so that agents do not try again together. */
+	FOLLOW_SERVER_RETRY,
 	/* Show its state to httpd and dnsd, and set the timer (`report`). */
 	FOLLOW_SERVER_PUBLISH,
 
@@ -125,6 +128,7 @@ struct follow_effect {
 		struct view_answer answer;
 		struct slice why; /* a constant, or lent by the event */
 		struct instant at;
+		struct duration pause; /* may be 0 */
 		uint64_t call_id, min_index, entry;
 		uint32_t bucket;
 		bool is_bypassed; /* if not, the view is loading again */

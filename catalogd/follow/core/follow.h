@@ -83,7 +83,8 @@ enum upstream_event {
 	UPSTREAM_UNSUPPORTED,	   /* the server does not know views */
 	UPSTREAM_SIGN_OF_LIFE,	   /* some server has joined or answered */
 	UPSTREAM_WRITE_DONE,	   /* the same, and a write was forwarded */
-	UPSTREAM_TIMER,
+	UPSTREAM_RETRY,		   /* the pause of a backoff is over */
+	UPSTREAM_TIMER,		   /* an outage may begin, or begin again */
 };
 
 struct upstream_input {
@@ -105,13 +106,12 @@ struct upstream_server {
 	bool has_sign_of_life; /* since the last failure */
 	unsigned failures;     /* how many servers were left in a row */
 	struct buf why;	       /* the text of the last failure */
-	uint64_t random;       /* the generator for the jitter of pauses */
 	/* The highest minimum index that a server has missed. Any server that
 	 * lacks this entry is behind. */
 	uint64_t missed;
 	/* The last change of ACLs that the views were told of. */
 	uint64_t acl_change;
-	struct instant chosen_at, replied_at, retry_at;
+	struct instant chosen_at, replied_at;
 	/* Since when no server has answered, and since when no current one has.
 	 * INSTANT_NEVER if one does. */
 	struct instant silent_since, stale_since;
@@ -391,7 +391,6 @@ struct follow_options {
 	uint32_t acl_bucket;
 	struct duration idle_time; /* views.idle_time */
 	bool denies_when_down;	   /* acl.down_policy is "deny" */
-	uint64_t seed;		   /* random, for the jitter of pauses */
 };
 
 /* A leader has replied although it lacks the minimum index of the call, so it

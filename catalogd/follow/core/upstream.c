@@ -13,7 +13,7 @@
  *	either   FAILED, LINK_LOST, HEARTBEAT_LATE
  *				   BACKOFF
  *	either   UNSUPPORTED       PROBING; IDLE if the next lacks views too
- *	BACKOFF  TIMER, SIGN_OF_LIFE, WRITE_DONE
+ *	BACKOFF  RETRY, SIGN_OF_LIFE, WRITE_DONE
  *				   PROBING
  *
  * An outage begins when no current server has been heard for a second. Reads
@@ -97,18 +97,6 @@ exclude(struct follow *f)
 	effects_put(f, (struct follow_effect){ FOLLOW_SERVER_EXCLUDE });
 }
 
-/* Returns a pause between half of this one and all of it, so that the agents of
- * a cluster do not try again together. The generator is that of Knuth's MMIX.
- */
-static struct duration
-jitter(struct upstream_server *u, struct duration pause)
-{
-	u->random = u->random * UINT64_C(6364136223846793005) +
-		    UINT64_C(1442695040888963407);
-	return (NANOSECONDS(
-	    pause.ns - (int64_t)(u->random >> 16) % (pause.ns / 2)));
-}
-
 static void
 heartbeat_ask(struct follow *f, struct duration wait)
 {
@@ -165,12 +153,12 @@ back_off(struct follow *f, struct instant now)
 	if (++u->failures >= count) {
 		size_t beyond = u->failures - count;
 
-		pause = jitter(
-		    u, MILLISECONDS(RETRY_FIRST_MS << (beyond < RETRY_DOUBLINGS
-							   ? beyond
-							   : RETRY_DOUBLINGS)));
+		pause = MILLISECONDS(
+		    RETRY_FIRST_MS
+		    << (beyond < RETRY_DOUBLINGS ? beyond : RETRY_DOUBLINGS));
 	}
-	u->retry_at = instant_add(now, pause);
+	effects_put(
+	    f, (struct follow_effect){ FOLLOW_SERVER_RETRY, .pause = pause });
 }
 
 static void
@@ -397,8 +385,7 @@ outage_at(const struct upstream_server *u, struct instant now)
 static struct instant
 timer_of(const struct upstream_server *u)
 {
-	struct instant at =
-	    u->state == UPSTREAM_BACKOFF ? u->retry_at : INSTANT_NEVER;
+	struct instant at = INSTANT_NEVER;
 
 	if (u->outage != OUTAGE_UNREACHABLE)
 		at = instant_min(at, instant_add(u->silent_since, GRACE));
@@ -509,10 +496,11 @@ upstream_step(struct follow *f, struct upstream_input in, struct instant now)
 		if (u->state == UPSTREAM_BACKOFF)
 			choose(f, UPSTREAM_PROBING, now);
 		break;
-	case UPSTREAM_TIMER:
-		if (before == UPSTREAM_BACKOFF &&
-		    !instant_before(now, u->retry_at))
+	case UPSTREAM_RETRY:
+		if (before == UPSTREAM_BACKOFF)
 			choose(f, UPSTREAM_PROBING, now);
+		break;
+	case UPSTREAM_TIMER:
 		break;
 	}
 	settle(f, before, now);
@@ -523,7 +511,6 @@ follow_init(struct follow *f, struct follow_options options)
 {
 	assert(options.acl_bucket < FOLLOW_BUCKETS);
 	f->options = options;
-	f->upstream.random = options.seed;
 	TAILQ_INIT(&f->unconfirmed);
 	/* The last catalogd may have acknowledged some. */
 	for (enum realm i = 0; i < REALM_COUNT; i++)
