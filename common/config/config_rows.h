@@ -14,11 +14,11 @@
  * path     the name after those of the enclosing stanzas
  * default  DEFAULT(value), with the value written as JSON, or NO_DEFAULT, which
  *          leaves the member zero. DEV(value) is the default with -dev.
- *Defaults that are computed are in config_build.c and config_today.c range
- *NO_RANGE, NOT_NEGATIVE, AT_LEAST(least, error), AT_MOST(most, error),
- *          BETWEEN(least, most, error), or ONE_OF(words, error), which also
- *          allows the empty text. Durations are compared in nanoseconds. In
- *          the error, {key}, {value} and {limit} are filled in. Checks that
+ *          Computed defaults are in config_build.c and config_today.c
+ * range    NO_RANGE, NOT_NEGATIVE, AT_LEAST(least, error), AT_MOST(most,
+ *          error), BETWEEN(least, most, error), or ONE_OF(words, error), which
+ *          also allows the empty text. Durations are compared in nanoseconds.
+ *          In the error, {key}, {value} and {limit} are filled in. Checks that
  *          relate several keys are in config_check.c
  * reload   APPLIED: the daemons follow a change at once. RESTART: they keep the
  *          old value until they are restarted. NOTHING: the key is accepted

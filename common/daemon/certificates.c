@@ -213,7 +213,7 @@ on_answered(struct ev_loop *loop, ev_io *w, int events UNUSED)
 
 static void
 request_put(const struct daemon *d, const struct config *config, unsigned uses,
-    enum configuration_wish wish, struct buf *out)
+    enum configuration_request wish, struct buf *out)
 {
 	struct buf sets = configuration_sets(config, uses);
 

@@ -274,7 +274,7 @@ configuration_sets(const struct config *config, unsigned uses)
 }
 
 void
-configuration_request_put(uint64_t id, enum configuration_wish wish,
+configuration_request_put(uint64_t id, enum configuration_request wish,
     struct slice sets, struct buf *out)
 {
 	buf_put(out, &id, sizeof(id));

@@ -8,7 +8,7 @@
  * status byte and the descriptor of a file, which holds either the result (the
  * "copy") or the reason why there is none. A request with nothing after the id
  * gets a config_copy() of the files. In all others a byte of enum
- * configuration_wish follows the id, and selects one of these:
+ * configuration_request follows the id, and selects one of these:
  *
  * State  The copy is a configuration_state. Readers of earlier releases refuse
  *        this request.
@@ -42,7 +42,7 @@
 #define CONFIGURATION_CHECK_PASSED "passed"
 
 /* The kind of a request to the reader. */
-enum configuration_wish {
+enum configuration_request {
 	CONFIGURATION_TLS,
 	CONFIGURATION_TLS_CHECK, /* an empty copy if the files are usable */
 	CONFIGURATION_TLS_WATCH, /* answered with CONFIGURATION_WATCH_* */
@@ -108,7 +108,7 @@ struct buf configuration_sets(const struct config *, unsigned uses);
 bool configuration_sets_find(struct slice sets, struct slice copies,
     struct slice set, struct slice *copy);
 void configuration_request_put(
-    uint64_t id, enum configuration_wish, struct slice sets, struct buf *);
+    uint64_t id, enum configuration_request, struct slice sets, struct buf *);
 /* Like configuration_ask(), but sends any encoded request. */
 MUST_CHECK enum err configuration_request(
     int fd, struct slice request, struct buf *copy, struct buf *why);

@@ -64,7 +64,7 @@ tokens_check(const struct daemon *d)
 /* Fill *state, which is lent by *answer. A reader of an earlier release keeps
  * nothing, which looks as if nothing were accepted yet. */
 static enum err
-state_ask(const struct daemon *d, enum configuration_wish wish,
+state_ask(const struct daemon *d, enum configuration_request wish,
     struct buf *answer, struct configuration_state *state, struct buf *why)
 {
 	uint64_t id = configuration_id(d->argc, d->argv);
@@ -269,7 +269,7 @@ result_show(const struct daemon *d, const char *why, const char *notice)
 
 /* Logs a refusal, unless the reader or the daemon that we follow has. */
 static bool
-reload(struct daemon *d, enum configuration_wish wish, struct buf *why)
+reload(struct daemon *d, enum configuration_request wish, struct buf *why)
 {
 	struct buf text = { 0 }, answer = { 0 };
 	struct configuration_state state;

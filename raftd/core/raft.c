@@ -772,7 +772,7 @@ raft_debt_if_emptied(const struct raft *raft)
 {
 	return (repair_judge(&(struct remains){
 	    .last = trail_end(&raft->trail),
-	    .standing = STANDING_SAME,
+	    .match = RECEIPT_SAME,
 	    .before = { raft->is_incomplete, raft->owed },
 	}));
 }

@@ -18,16 +18,16 @@ is_end_proven(const struct remains *r)
 	if (r->last.index == 0 ||
 	    (r->before.is_incomplete && r->before.owed.index == 0))
 		return (false);
-	switch (r->standing) {
-	case STANDING_UNPROVEN:
+	switch (r->match) {
+	case RECEIPT_UNPROVEN:
 		return (false);
-	case STANDING_UNREADABLE:
+	case RECEIPT_UNREADABLE:
 		/* No later leader can have replaced an entry of this term. */
 		return (r->last.term == r->receipt_term &&
 			r->last.index >= r->receipt_index);
-	case STANDING_SAME:
+	case RECEIPT_SAME:
 		return (r->last.index >= r->receipt_index);
-	case STANDING_AHEAD:
+	case RECEIPT_AHEAD:
 		return (true);
 	}
 	return (false);

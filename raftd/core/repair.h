@@ -31,11 +31,11 @@ struct debt {
 /* How the term and vote in the damaged file compare with those in its receipt.
  * The receipt is a small file beside the log that records how far the log had
  * come. */
-enum standing {
-	STANDING_UNPROVEN, /* there is no receipt, or the file is older */
-	STANDING_UNREADABLE,
-	STANDING_SAME,
-	STANDING_AHEAD, /* the server died before it wrote the receipt */
+enum receipt_match {
+	RECEIPT_UNPROVEN, /* there is no receipt, or the file is older */
+	RECEIPT_UNREADABLE,
+	RECEIPT_SAME,
+	RECEIPT_AHEAD, /* the server died before it wrote the receipt */
 };
 
 /* The facts that could still be read from a damaged log's files. */
@@ -45,7 +45,7 @@ struct remains {
 	/* The last entry in the damaged file. The index is 0 if that entry is
 	 * damaged too. */
 	struct log_end last;
-	enum standing standing;
+	enum receipt_match match;
 	uint64_t receipt_term; /* the server's term, not that of an entry */
 	uint64_t receipt_index;
 	struct debt before; /* from an earlier damage */

@@ -131,8 +131,8 @@ state_read(struct salvage *s)
 
 /* The servers of a peers.json are not copied, so that log is not taken for
  * whole. */
-static enum standing
-standing_read(struct salvage *s)
+static enum receipt_match
+match_read(struct salvage *s)
 {
 	bool is_read = state_read(s);
 	uint64_t generation = s->from->next.generation;
@@ -142,13 +142,13 @@ standing_read(struct salvage *s)
 		s->from->owed = (struct log_end){ 0 };
 	}
 	if (!s->is_given || s->from->has_recovered)
-		return (STANDING_UNPROVEN);
+		return (RECEIPT_UNPROVEN);
 	if (!is_read)
-		return (STANDING_UNREADABLE);
+		return (RECEIPT_UNREADABLE);
 	if (generation < s->given.generation)
-		return (STANDING_UNPROVEN);
+		return (RECEIPT_UNPROVEN);
 	return (
-	    generation == s->given.generation ? STANDING_SAME : STANDING_AHEAD);
+	    generation == s->given.generation ? RECEIPT_SAME : RECEIPT_AHEAD);
 }
 
 /* Returns the end of the old log, or zeroes if that is damaged. A log without
@@ -178,7 +178,7 @@ debt_find(struct salvage *s)
 		.receipt_index = s->given.last_index,
 	};
 
-	remains.standing = standing_read(s);
+	remains.match = match_read(s);
 	remains.before =
 	    (struct debt){ s->from->next.is_incomplete, s->from->owed };
 	return (repair_judge(&remains));

@@ -144,7 +144,7 @@ void
 disk_salvage(struct disk *disk)
 {
 	struct remains remains = {
-		.standing = STANDING_SAME,
+		.match = RECEIPT_SAME,
 		.receipt_term = disk->term,
 		.receipt_index = disk_last_index(disk),
 		.before = { disk->is_incomplete, disk->owed },
