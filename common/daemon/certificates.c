@@ -213,12 +213,12 @@ on_answered(struct ev_loop *loop, ev_io *w, int events UNUSED)
 
 static void
 request_put(const struct daemon *d, const struct config *config, unsigned uses,
-    enum configuration_request wish, struct buf *out)
+    enum reader_request kind, struct buf *out)
 {
 	struct buf sets = configuration_sets(config, uses);
 
 	configuration_request_put(
-	    configuration_id(d->argc, d->argv), wish, buf_slice(&sets), out);
+	    configuration_id(d->argc, d->argv), kind, buf_slice(&sets), out);
 	buf_deinit(&sets);
 }
 

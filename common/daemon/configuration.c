@@ -274,11 +274,11 @@ configuration_sets(const struct config *config, unsigned uses)
 }
 
 void
-configuration_request_put(uint64_t id, enum configuration_request wish,
-    struct slice sets, struct buf *out)
+configuration_request_put(
+    uint64_t id, enum reader_request kind, struct slice sets, struct buf *out)
 {
 	buf_put(out, &id, sizeof(id));
-	buf_put_u8(out, (uint8_t)wish);
+	buf_put_u8(out, (uint8_t)kind);
 	buf_put_slice(out, sets);
 }
 

@@ -42,7 +42,7 @@
 #define CONFIGURATION_CHECK_PASSED "passed"
 
 /* The kind of a request to the reader. */
-enum configuration_request {
+enum reader_request {
 	CONFIGURATION_TLS,
 	CONFIGURATION_TLS_CHECK, /* an empty copy if the files are usable */
 	CONFIGURATION_TLS_WATCH, /* answered with CONFIGURATION_WATCH_* */
@@ -108,7 +108,7 @@ struct buf configuration_sets(const struct config *, unsigned uses);
 bool configuration_sets_find(struct slice sets, struct slice copies,
     struct slice set, struct slice *copy);
 void configuration_request_put(
-    uint64_t id, enum configuration_request, struct slice sets, struct buf *);
+    uint64_t id, enum reader_request, struct slice sets, struct buf *);
 /* Like configuration_ask(), but sends any encoded request. */
 MUST_CHECK enum err configuration_request(
     int fd, struct slice request, struct buf *copy, struct buf *why);

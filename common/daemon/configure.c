@@ -64,15 +64,15 @@ tokens_check(const struct daemon *d)
 /* Fill *state, which is lent by *answer. A reader of an earlier release keeps
  * nothing, which looks as if nothing were accepted yet. */
 static enum err
-state_ask(const struct daemon *d, enum configuration_request wish,
-    struct buf *answer, struct configuration_state *state, struct buf *why)
+state_ask(const struct daemon *d, enum reader_request kind, struct buf *answer,
+    struct configuration_state *state, struct buf *why)
 {
 	uint64_t id = configuration_id(d->argc, d->argv);
 	struct buf request = { 0 }, reason = { 0 };
 	enum err err = ERR_REFUSED;
 
 	buf_put(&request, &id, sizeof(id));
-	buf_put_u8(&request, (uint8_t)wish);
+	buf_put_u8(&request, (uint8_t)kind);
 	if (d->configuration >= 0)
 		err = configuration_request(
 		    d->configuration, buf_slice(&request), answer, &reason);
@@ -269,7 +269,7 @@ result_show(const struct daemon *d, const char *why, const char *notice)
 
 /* Logs a refusal, unless the reader or the daemon that we follow has. */
 static bool
-reload(struct daemon *d, enum configuration_request wish, struct buf *why)
+reload(struct daemon *d, enum reader_request kind, struct buf *why)
 {
 	struct buf text = { 0 }, answer = { 0 };
 	struct configuration_state state;
@@ -280,7 +280,7 @@ reload(struct daemon *d, enum configuration_request wish, struct buf *why)
 	buf_printf(&text, "RELOADING=1\nMONOTONIC_USEC=%lld",
 	    (long long)now.tv_sec * 1000000 + now.tv_nsec / 1000);
 	manager_notify(d, buf_text(&text));
-	is_done = state_ask(d, wish, &answer, &state, why) == ERR_OK &&
+	is_done = state_ask(d, kind, &answer, &state, why) == ERR_OK &&
 		  state_apply(d, &state, why);
 	if (!is_done &&
 	    !(state.is_logged && slice_equal(state.refusal, buf_slice(why))))

@@ -8,7 +8,7 @@
 
 /* Whether the reader's error contains `text`. */
 static bool
-says(enum daemon_id id, enum configuration_request wish, const char *key,
+says(enum daemon_id id, enum reader_request wish, const char *key,
     const char *text)
 {
 	char flag[] = "-hcl=cert_file=\"/none/a\" key_file=\"/none/b\"";
