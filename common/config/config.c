@@ -13,6 +13,7 @@
 #include "config_copy.h"
 #include "config_flags.h"
 #include "config_refuse.h"
+#include "config_sample.h"
 #include "config_sources.h"
 #include "config_today.h"
 #include "config_tree.h"
@@ -117,6 +118,8 @@ config_make(struct config_sources *s, const struct config_flags *flags,
 		err = config_check_agent(config, why);
 	if (err == ERR_OK)
 		err = config_refuse(s, why);
+	if (err == ERR_OK)
+		err = config_sample_check(s, config, why);
 	if (err != ERR_OK && s->hidden_keys.size > 0)
 		buf_printf(why, " (%.*s)", SLICE_ARGS(s->hidden_keys));
 	if (err != ERR_OK)

@@ -19,6 +19,7 @@
 #include "config_definitions.h"
 #include "config_keys.h"
 #include "config_lines.h"
+#include "config_sample.h"
 #include "config_secrets.h"
 #include "config_sources.h"
 #include "config_today.h"
@@ -281,9 +282,14 @@ text_merge(struct config_sources *s, const char *path, const char *format,
 	misreading_warn(s, path, is_in, text);
 	err = source_read(
 	    s, path, is_in, arena_copy(&s->arena, text), &tree, why);
-	if (err == ERR_OK && tree != NULL)
-		tree_add(s, tree);
-	return (err);
+	if (err != ERR_OK || tree == NULL)
+		return (err);
+	tree_add(s, tree);
+	if (config_sample_is(path, tree)) {
+		s->sample = tree;
+		s->sample_path = arena_text(&s->arena, slice_of_text(path));
+	}
+	return (ERR_OK);
 }
 
 static void

@@ -17,6 +17,8 @@ struct config_sources {
 	size_t tree_count, tree_capacity;
 	struct json *set;	     /* all trees merged */
 	struct json *merged;	     /* `set` merged over the defaults */
+	const struct json *sample;   /* one of the trees, or NULL */
+	const char *sample_path;     /* in the arena; see config_sample.h */
 	struct config_hints hints;   /* for the error; see config_blame() */
 	struct config_hints skipped; /* for the files that were not read */
 	struct slice_list warnings;
