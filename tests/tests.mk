@@ -13,6 +13,8 @@ GOSSIP_SIM := $(call core_objects,gossipd) \
 VIEWS_SIM  := $(call core_objects,catalogd/follow) \
 	      $(patsubst %,$(BUILD)/obj/%.o,httpd/core/round raftd/core/freshness) \
 	      $(call simulation,views_sim views_servers views_client views_check)
+MOVE_SIM   := $(call core_objects,catalogd/forward) \
+	      $(call simulation,move_sim move_servers move_client move_tool)
 
 SEEDS	  ?= 40
 CORES	  := $(shell nproc)
@@ -106,9 +108,14 @@ $(BUILD)/tests/sim/views_sim: $(VIEWS_SIM) $(COMMON)
 	@mkdir -p $(@D)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_common)
 
+$(BUILD)/tests/sim/move_sim: $(MOVE_SIM) $(COMMON)
+	@mkdir -p $(@D)
+	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_common)
+
 .PHONY: sim
 sim: $(SIMS)
 	$(BUILD)/tests/sim/gossip_sim $(if $(SEED),-s $(SEED) -n 1,-n $(SEEDS))
+	$(BUILD)/tests/sim/move_sim $(if $(SEED),-s $(SEED) -n 1,-n $(SEEDS))
 	$(BUILD)/tests/sim/raft_sim $(if $(SEED),-s $(SEED) -n 1,-n $(SEEDS))
 	$(BUILD)/tests/sim/views_sim $(if $(SEED),-s $(SEED) -n 1,-n $(SEEDS))
 

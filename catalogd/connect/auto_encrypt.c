@@ -361,7 +361,7 @@ ask(void *arg)
 	a->server = arena_copy(&a->attempt, servers_first(&c->servers));
 	/* Without a certificate we could not learn that we have moved. */
 	if (a->server.size == 0 && a->obstacle.size > 0)
-		a->server = sides_server(c->move, 1, &a->attempt);
+		a->server = sides_server(c->move, MOVE_SUCCESSORS, &a->attempt);
 	if (!c->tokens.is_loaded || a->server.size == 0)
 		return;
 	if (left.ns > 0)

@@ -1,18 +1,15 @@
 /* Keeps two sets of servers apart, and moves a client; see move.h. */
-#include <stdlib.h>
-
 #include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/follow/client.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/model/errors.h"
-#include "common/model/move_key.h"
 #include "move.h"
 #include "peer.h"
 #include "sides.h"
 
-static const char *const names[] = { "old servers", "successors" };
+/* --- The members that the rest of catalogd sees. --- */
 
 static void
 pass_on(struct catalogd *c, const struct serf_member *m)
@@ -22,21 +19,29 @@ pass_on(struct catalogd *c, const struct serf_member *m)
 	servers_member(c, m);
 }
 
-/* A server never hides a member again, or it would remove it from Raft. */
+/* Returns whether a server is of the set that this agent uses. A server never
+ * hides a member again, or it would remove that member from Raft. */
+static bool
+is_ours(const struct catalogd *c, const struct serf_member *m, bool was_shown)
+{
+	if (!c->daemon->config->is_server)
+		return (sides_of(c->move, m) == mover_home(&c->move->mover));
+	return (was_shown ||
+		sides_is_successor(m) == c->daemon->config->keys.successor ||
+		sides_has_log(m, c->raft.state.log_id));
+}
+
+/* Pass a server of our set on with the tags of an ordinary one, and a server of
+ * the other set as gone. */
 static void
 show(struct catalogd *c, struct serf_member m, bool has_changed)
 {
 	const struct member *known = members_find(&c->leader.members, m.name);
 	bool was_shown = known != NULL && known->serf.status != MEMBER_NONE;
-	bool is_ours =
-	    sides_is_successor(&m) == c->daemon->config->keys.successor ||
-	    was_shown || sides_has_log(&m, c->raft.state.log_id);
 	struct arena arena = { 0 };
 	struct serf_member copy;
 
-	if (c->daemon->config->is_server
-		? !is_ours
-		: sides_is_new(c->move, &m) != c->move->count % 2)
+	if (!is_ours(c, &m, was_shown))
 		m.status = MEMBER_NONE;
 	if (m.status == MEMBER_NONE ? !was_shown : was_shown && !has_changed)
 		return;
@@ -50,179 +55,175 @@ show(struct catalogd *c, struct serf_member m, bool has_changed)
 	arena_deinit(&arena);
 }
 
-/* What we know of a new home is older than the copy, so we ask again. */
 static void
-stage_set(struct catalogd *c, long count)
+show_all(struct catalogd *c)
 {
 	struct member *m;
 
-	c->move->count = count;
-	for (size_t i = 0; i < 2; i++) {
-		longpoll_stop(&c->move->sides[i].poll);
-		c->move->sides[i].state = KEY_UNASKED;
-		buf_reset(&c->move->sides[i].said);
-		buf_put_text(&c->move->sides[i].said, "no answer yet");
-	}
 	TAILQ_FOREACH(m, &c->move->servers.list, entry)
 		show(c, m->serf, false);
-	if (count == 0)
-		return;
-	log_info("agent.client", "moved to other servers", "home=\"%s\"",
-	    names[count % 2]);
-	follower_leave(c);
-	forward_moved(c);
 }
 
-/* After a move we keep its log ID, for as long as an old server is alive. */
+/* --- The effects of the core, and its events. --- */
+
+static void
+effects_run(struct catalogd *c, struct mover_effects effects)
+{
+	struct move *v = c->move;
+
+	if (effects.starts_over) {
+		/* move_turn() starts the watches again. */
+		for (size_t i = 0; i < MOVE_SIDES; i++)
+			longpoll_stop(&v->watches[i].poll);
+		show_all(c);
+	}
+	if (effects.leaves_home) {
+		log_info("agent.client", "moved to other servers",
+		    "home=\"%s\"", mover_home_name(&v->mover));
+		follower_leave(c);
+		forward_moved(c);
+	}
+	if (effects.retries_calls)
+		forward_release(c);
+}
+
 void
 move_member(struct catalogd *c, const struct serf_member *m)
 {
 	struct move *v = c->move;
-	struct slice id = member_tag(m, MOVE_ID_TAG), old = buf_slice(&v->id);
-	bool has_moved = v->count % 2 == 1, is_open = false;
-	struct member *one = members_find(&v->servers, m->name);
+	struct member *known = members_find(&v->servers, m->name);
+	struct mover_pool pool;
 
-	if (one != NULL)
-		members_drop(&v->servers, one);
+	if (known != NULL)
+		members_drop(&v->servers, known);
 	if (sides_is_successor(m) || slice_is(member_tag(m, "role"), "consul"))
 		show(c, members_put(&v->servers, m)->serf, true);
 	else
 		pass_on(c, m);
-	TAILQ_FOREACH(one, &v->servers.list, entry)
-		if (sides_is_successor(&one->serf))
-			is_open |=
-			    one->serf.status != MEMBER_NONE &&
-			    (has_moved || one->serf.status != MEMBER_LEFT);
-		else if (one->serf.status == MEMBER_ALIVE)
-			is_open |= has_moved && !sides_has_log(&one->serf, old);
-	if (!is_open)
-		id = SLICE("");
-	else if (has_moved || id.size == 0 || m->status != MEMBER_ALIVE)
-		return;
-	if (slice_equal(id, old))
-		return;
-	buf_reset(&v->id);
-	buf_put_slice(&v->id, id);
-	stage_set(c, 0);
+	pool = sides_pool(v, m);
+	effects_run(c, mover_on_pool(&v->mover, &pool));
 }
 
 static void
 on_key(void *arg, const struct answer *answer)
 {
-	struct side *s = arg;
-	struct catalogd *c = s->owner;
-	const struct indexed_dir_entries *reply = s->poll.reply;
-	const struct dir_entry *key;
-	struct slice id = buf_slice(&c->move->id);
-	long count = 0;
+	struct key_watch *w = arg;
+	struct mover *mover = &w->owner->move->mover;
+	const struct indexed_dir_entries *reply = w->poll.reply;
+	struct dir_entry key = { 0 };
 
-	buf_reset(&s->said);
 	if (answer->err != ERR_OK) {
-		buf_put_slice(&s->said, peer_failure(answer));
-		s->state =
-		    error_is_denial(answer->text) ? KEY_DENIED : KEY_FAILED;
-		(void)longpoll_retry(&s->poll);
+		mover_on_failure(mover, w->side, peer_failure(answer),
+		    error_is_denial(answer->text));
+		(void)longpoll_retry(&w->poll);
 		return;
 	}
-	key = reply->entries.items;
-	if (reply->entries.count > 0 && key->value.size > id.size &&
-	    slice_starts_with(key->value, id)) {
-		count = atol(arena_text(&c->scratch, key->value) + id.size + 1);
-		buf_put_slice(&s->said, key->session);
-	}
-	s->state = KEY_READ;
-	longpoll_next(&s->poll, reply->meta.index);
-	if (count > c->move->count)
-		stage_set(c, count);
-	forward_release(c);
+	if (reply->entries.count > 0)
+		key = reply->entries.items[0];
+	longpoll_next(&w->poll, reply->meta.index);
+	effects_run(
+	    w->owner, mover_on_key(mover, w->side, key.value, key.session));
 }
 
 /* The read is anonymous, so one policy serves all agents. */
 static void
 key_ask(void *arg)
 {
-	struct side *s = arg;
-	struct catalogd *c = s->owner;
-	struct slice to =
-	    sides_server(c->move, s - c->move->sides, &c->scratch);
+	struct key_watch *w = arg;
+	struct catalogd *c = w->owner;
+	struct slice to = sides_server(c->move, w->side, &c->scratch);
 	struct key_request q = { .key = SLICE(MOVE_KEY) };
 
 	q.datacenter = slice_of_text(c->daemon->config->datacenter);
 	q.options.require_consistent = true;
-	q.options.min_query_index = s->poll.pace.index;
+	q.options.min_query_index = w->poll.pace.index;
 	q.options.max_query_time = SECONDS(10);
-	s->poll.reply_type = &indexed_dir_entries_type;
+	w->poll.reply_type = &indexed_dir_entries_type;
 	if (to.size == 0)
-		on_key(s, &(struct answer){ ERR_REFUSED, SERVERS_NONE });
+		on_key(w, &(struct answer){ ERR_REFUSED, SERVERS_NONE });
 	else
-		s->poll.ask_id = peer_ask(c, to, METHOD_KVS_Get, &q,
-		    SECONDS(s->poll.pace.index > 0 ? 15 : 5), longpoll_done,
-		    &s->poll);
+		w->poll.ask_id = peer_ask(c, to, METHOD_KVS_Get, &q,
+		    SECONDS(w->poll.pace.index > 0 ? 15 : 5), longpoll_done,
+		    &w->poll);
 }
 
-/* Tell the tool by the tag, and the operator by conditions. */
 static void
-tell(struct catalogd *c, struct move *v, long at)
-{
-	struct edge *gossipd = c->daemon->edges[DAEMON_gossipd];
-	struct side *home = &v->sides[at];
-	struct side *s = home->state == KEY_READ ? &v->sides[!at] : home;
-	bool is_paused = home->state == KEY_READ && home->said.size > 0;
-	const char *word = s->state == KEY_READ ? MOVE_READY : "";
-	struct text tag = { SLICE("") };
-
-	if (is_paused && !forward_has_writes(c))
-		word = buf_text(&home->said);
-	if (v->id.size > 0)
-		tag.value = arena_printf(
-		    &c->scratch, "%s/%ld %s", buf_text(&v->id), v->count, word);
-	if (!edge_is_up(gossipd))
-		buf_put_u8(&v->tag, 0); /* the next one has no tag */
-	else if (!slice_equal(tag.value, buf_slice(&v->tag)) &&
-		 edge_notify(gossipd, METHOD_Serf_Move, &text_type, &tag) ==
-		     ERR_OK) {
-		buf_reset(&v->tag);
-		buf_put_slice(&v->tag, tag.value);
-	}
-	if (is_paused)
-		condition_raise(
-		    FAULT_MOVE_HOLDS, "session %s", buf_text(&home->said));
-	else
-		condition_clear(FAULT_MOVE_HOLDS);
-	if (v->id.size > 0)
-		condition_raise(FAULT_MOVE_OPEN,
-		    "it uses the %s; at the %s: %s", names[at],
-		    names[s - v->sides],
-		    s->state == KEY_READ ? "writes are lost"
-					 : buf_text(&s->said));
-	else
-		condition_clear(FAULT_MOVE_OPEN);
-}
-
-void
-move_turn(struct catalogd *c)
+watches_start(struct catalogd *c)
 {
 	static const struct longpoll_kind kind = {
 		key_ask, on_key,
 		{ .retry_ms = 50, .retry_max_ms = 1000, .jitter_percent = 50 }
 	};
-	struct move *v = c->move;
-	struct member *m;
 
-	if (v->id.size == 0 && v->tag.size == 0)
-		return;
-	arena_reset(&c->scratch);
-	if (c->daemon->config->is_server) { /* its log ID may be known now */
-		TAILQ_FOREACH(m, &v->servers.list, entry)
-			show(c, m->serf, false);
+	for (size_t i = 0; i < MOVE_SIDES; i++) {
+		struct key_watch *w = &c->move->watches[i];
+
+		if (!longpoll_is_active(&w->poll))
+			longpoll_start(
+			    &w->poll, &kind, c->daemon->edges[DAEMON_raftd], w);
+	}
+}
+
+/* --- What the tool and the operator are told. --- */
+
+static void
+tag_publish(struct catalogd *c)
+{
+	struct edge *gossipd = c->daemon->edges[DAEMON_gossipd];
+	struct move *v = c->move;
+	struct text tag = { mover_tag(&v->mover, &c->scratch) };
+
+	if (!edge_is_up(gossipd)) {
+		v->is_tag_stale = true;
 		return;
 	}
-	for (struct side *s = v->sides; s < v->sides + 2; s++)
-		if (v->id.size > 0 && auto_encrypt_obstacle(c).size == 0 &&
-		    !longpoll_is_active(&s->poll))
-			longpoll_start(
-			    &s->poll, &kind, c->daemon->edges[DAEMON_raftd], s);
-	tell(c, v, v->count % 2);
+	if (!v->is_tag_stale && slice_equal(tag.value, buf_slice(&v->tag)))
+		return;
+	if (edge_notify(gossipd, METHOD_Serf_Move, &text_type, &tag) != ERR_OK)
+		return; /* The next turn tries again. */
+	v->is_tag_stale = false;
+	buf_reset(&v->tag);
+	buf_put_slice(&v->tag, tag.value);
+}
+
+static void
+conditions_update(const struct mover *mover)
+{
+	struct buf sentence = { 0 };
+
+	if (mover_is_pausing(mover))
+		condition_raise(FAULT_MOVE_HOLDS, "session %.*s",
+		    SLICE_ARGS(mover->session));
+	else
+		condition_clear(FAULT_MOVE_HOLDS);
+	if (mover->state == MOVER_CLOSED) {
+		condition_clear(FAULT_MOVE_OPEN);
+		return;
+	}
+	mover_describe(mover, &sentence);
+	condition_raise(FAULT_MOVE_OPEN, "%s", buf_text(&sentence));
+	buf_deinit(&sentence);
+}
+
+void
+move_turn(struct catalogd *c)
+{
+	struct move *v = c->move;
+	bool is_open = v->mover.state != MOVER_CLOSED;
+
+	if (!is_open && v->tag.size == 0 && !v->is_tag_stale)
+		return;
+	arena_reset(&c->scratch);
+	if (c->daemon->config->is_server) {
+		show_all(c); /* Our log ID may be known now. */
+		return;
+	}
+	if (is_open && auto_encrypt_obstacle(c).size == 0)
+		watches_start(c);
+	if (v->mover.state == MOVER_DRAINING)
+		mover_on_writes(&v->mover, forward_has_writes(c));
+	tag_publish(c);
+	conditions_update(&v->mover);
 }
 
 void
@@ -230,5 +231,7 @@ move_open(struct catalogd *c)
 {
 	c->move = xcalloc(1, sizeof(*c->move));
 	members_init(&c->move->servers);
-	c->move->sides[0].owner = c->move->sides[1].owner = c;
+	for (enum move_side side = 0; side < MOVE_SIDES; side++)
+		c->move->watches[side] =
+		    (struct key_watch){ .owner = c, .side = side };
 }

@@ -1,7 +1,8 @@
 /*
  * Two sets of servers in one pool, each with its own Raft log: the old ones and
- * their successors. The rest of catalogd hears of only one set. A client takes
- * the highest count in the keys of both (move_key.h), and stores nothing.
+ * their successors. The rest of catalogd hears of only one set.
+ * core/mover.h decides which one that is for a client. This module gives it the
+ * members and the keys, and carries out its effects.
  *
  * Tests  tests/cluster/move_test.py, tests/release/migrate_test.py
  */

@@ -2,35 +2,37 @@
 #ifndef CATALOGD_SIDES_H
 #define CATALOGD_SIDES_H
 
+#include "catalogd/forward/core/mover.h"
 #include "catalogd/members.h"
 #include "common/ipc/longpoll.h"
 
-/* What a client knows of the key at one set of servers. */
-struct side {
+/* A client's watch of the key at one set of servers. */
+struct key_watch {
 	struct catalogd *owner; /* lent */
+	enum move_side side;
 	struct longpoll poll;
-	enum { KEY_UNASKED, KEY_FAILED, KEY_DENIED, KEY_READ } state;
-	struct buf said; /* the session that locks the key, or the failure */
 };
 
 struct move {
 	struct members servers; /* of both sets, as gossipd reports them */
-	struct buf id;		/* of the successors' log; empty without them */
-	long count;
-	struct side sides[2];
-	struct buf tag; /* as gossipd knows it */
+	struct mover mover;
+	struct key_watch watches[MOVE_SIDES];
+	struct buf tag;	   /* the last one that a gossipd was sent */
+	bool is_tag_stale; /* that gossipd has ended, and the next has no tag */
 };
 
 bool sides_is_successor(const struct serf_member *);
 /* Does a server have this log, with or without the setting `successor`? */
 bool sides_has_log(const struct serf_member *, struct slice id);
-/* Is it a successor, or has it been one? */
-bool sides_is_new(const struct move *, const struct serf_member *);
+/* Returns a server's set. A successor stays one when it drops the setting. */
+enum move_side sides_of(const struct move *, const struct serf_member *);
+/* Sums up the servers for the core, after a change of this member. */
+struct mover_pool sides_pool(const struct move *, const struct serf_member *);
 /* Returns why a client may not send a call yet, or an empty text. If the cause
  * is a pause, *until becomes the call's deadline. */
 struct slice sides_obstacle(
     struct move *, struct call *, struct instant *until);
-/* Returns a live old server (0) or successor (1), or an empty text. */
-struct slice sides_server(struct move *, long side, struct arena *);
+/* Returns the address of a random live server of a set, or an empty text. */
+struct slice sides_server(struct move *, enum move_side, struct arena *);
 
 #endif

@@ -1,0 +1,52 @@
+#!/usr/bin/env python3
+"""What a client says about a move, and where it writes after a restart. The test plays
+`proconsul migrate` by the key, where the tool would have to die at a certain step."""
+
+import os
+import signal
+
+import views
+from agents import wait_for
+from federation import same
+from fixture import run_cases
+
+KEY = "kv/proconsul/move"
+FAILED = 4
+
+
+def member(client, name):
+    (one,) = (one for one in client.call("GET", "agent/members") if one["Name"] == name)
+    return one
+
+
+def status_says(client, text):
+    wait_for(f"status says {text}", lambda: text in client.cli("status", "-format=json").stdout)
+
+
+def moved(f):
+    """Returns the old server, the client and the successor after a move whose tool has died
+    before it wrote the successor's key."""
+    old = f.server("ours", "old", "dc1")
+    client = f.client("ours", "c1", "dc1")
+    new = f.server("ours", "new", "dc1", successor=True)
+    status_says(client, "it uses the old servers, and is ready to move")
+    old.call("PUT", KEY, member(client, "new")["Tags"]["next_log_id"] + "/1")
+    status_says(client, "it uses the successors. It has moved, and is ready to move back")
+    return old, client, new
+
+
+def restart_without_successors(f):
+    """a catalogd that restarts while the successors are down does not write to the old servers"""
+    old, client, new = moved(f)
+    new.kill()
+    wait_for("the failure", lambda: member(client, "new")["Status"] == FAILED, 120)
+    before = client.daemon("catalogd")
+    os.kill(before, signal.SIGKILL)
+    wait_for("the next catalogd", lambda: client.daemon("catalogd") not in (None, before))
+    status_says(client, "it uses the successors, and holds its writes")
+    same(client.ask("PUT", "/v1/kv/late", b"1").status, 500)
+    same(views.value(old, "late"), 404)
+
+
+if __name__ == "__main__":
+    run_cases(restart_without_successors)
