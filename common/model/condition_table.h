@@ -177,7 +177,7 @@
 	    "Configuration entries have a setting for a sidecar or gateway of this agent, but enable_central_service_config is off on the agent. Only this agent reports the condition.", \
 	    "Set enable_central_service_config = true and restart the agent, or put the setting into the registration.") \
 	X(MOVE_OPEN, "move-unfinished", WARNING, "MoveUnfinished", " is migrating to other servers", \
-	    "The gossip pool has servers with successor = true. Either this client agent is not ready to migrate, or its previous servers are still running.", \
+	    "The gossip pool has servers with successor = true, or the previous servers are still running. The cause says which servers this client agent uses, and whether it is ready to migrate.", \
 	    "Continue with the steps in proconsul-migrate(1).") \
 	X(NOT_LISTENING, "address-unbound", WARNING, "AddressUnbound", " advertises an address on which it does not listen", \
 	    "The agent advertises an address of this machine to other agents, but nothing was listening on that address when the agent started.", \

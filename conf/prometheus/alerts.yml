@@ -402,7 +402,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The gossip pool has servers with successor = true. Either this client agent is not ready to migrate, or its previous servers are still running."
+          summary: "{{ $labels.instance }} reports: The gossip pool has servers with successor = true, or the previous servers are still running. The cause says which servers this client agent uses, and whether it is ready to migrate."
           description: "proconsul status there names the cause. Continue with the steps in proconsul-migrate(1)."
 
       - alert: ProconsulAddressUnbound
