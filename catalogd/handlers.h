@@ -135,6 +135,7 @@ void on_status_peers(struct daemon *, struct call *, const void *);
 void on_status_ping(struct daemon *, struct call *, const void *);
 void on_status_causes(struct daemon *, struct call *, const void *);
 void on_status_backup(struct daemon *, struct call *, const void *);
+void on_status_consul_clients(struct daemon *, struct call *, const void *);
 void on_status_prove(struct daemon *, struct call *, const void *);
 void on_backup_done(struct daemon *, struct call *, const void *);
 void on_raft_configuration(struct daemon *, struct call *, const void *);

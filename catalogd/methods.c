@@ -126,6 +126,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Status_Dropped] = on_dropped,
 	[METHOD_Status_ForgetServer] = on_forget_server,
 	[METHOD_Status_Backup] = on_status_backup,
+	[METHOD_Status_ConsulClients] = on_status_consul_clients,
 	[METHOD_Status_Quota] = on_status_quota,
 	[METHOD_Status_Compare] = on_status_compare,
 	[METHOD_Operator_RaftGetConfiguration] = on_raft_configuration,

@@ -73,6 +73,16 @@ on_status_prove(struct daemon *d, struct call *call, const void *request)
 	    request, ROUND_PROOF_DEADLINE, on_own_report, call);
 }
 
+/* --- The nodes that keep Consul's client. --- */
+
+void
+on_status_consul_clients(
+    struct daemon *d, struct call *call, const void *request UNUSED)
+{
+	call_answer(call, &texts_type,
+	    &(struct texts){ d->config->keys.consul_clients });
+}
+
 /* --- The last good backup. --- */
 
 void

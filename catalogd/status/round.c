@@ -33,8 +33,9 @@ struct round {
 	struct asked *self; /* NULL on a client */
 	struct fanout fanout;
 	bool has_sought_proof;
-	bool has_sought_more;	      /* the backup and the causes */
-	struct status_backup *backup; /* in the arena; NULL: not known */
+	bool has_sought_more;		  /* what follows the reports */
+	struct status_backup *backup;	  /* in the arena; NULL: not known */
+	struct slice_list consul_clients; /* in the arena; a server's answer */
 };
 
 /* --- Who is asked. --- */
@@ -251,6 +252,7 @@ cluster_of(struct round *r)
 	struct status_cluster all = {
 		.servers = rows,
 		.backup = r->backup,
+		.consul_clients = r->consul_clients,
 		.proof = leader != NULL ? leader->report.proof : NULL,
 		.expected = expected_of(r),
 		.trailing_max =
@@ -387,6 +389,52 @@ backup_seek(struct round *r)
 }
 
 static void
+on_consul_clients(
+    void *arg, const void *reply, const struct answer *answer UNUSED)
+{
+	const struct texts *names = reply;
+	struct round *r = arg;
+
+	if (names != NULL)
+		r->consul_clients = names->value;
+}
+
+/* Returns the leader, or else another server that has answered. Servers of
+ * Consul do not count, and without any other the result is NULL. */
+static const struct asked *
+informant_of(struct round *r)
+{
+	const struct asked *leader = leader_of(r);
+
+	if (leader != NULL && leader->report.self != NULL)
+		return (leader);
+	for (struct asked *one = r->all; one < r->all + r->count; one++)
+		if (one->report.self != NULL)
+			return (one);
+	return (NULL);
+}
+
+/* Only servers have the key consul_clients. A client asks for it, but only if
+ * the pool has a member that the key could excuse. */
+static void
+consul_clients_seek(struct round *r)
+{
+	const struct fanout_call names = { METHOD_Status_ConsulClients,
+		&(struct empty){}, &texts_type, ASK_DEADLINE,
+		on_consul_clients };
+	const struct asked *server = informant_of(r);
+	const struct member *m;
+
+	if (r->self != NULL || server == NULL)
+		return;
+	TAILQ_FOREACH(m, &r->owner->leader.members.notable, notable_entry)
+		if (member_unmet_need(&m->serf) != NULL) {
+			fanout_ask(&r->fanout, server->row.address, &names, r);
+			return;
+		}
+}
+
+static void
 on_causes(void *arg, const void *reply, const struct answer *answer UNUSED)
 {
 	const struct raft_report *report = reply;
@@ -460,6 +508,7 @@ go_on(void *arg)
 	if (!r->has_sought_more) {
 		r->has_sought_more = true;
 		backup_seek(r);
+		consul_clients_seek(r);
 		causes_seek(r);
 	}
 	all = cluster_of(r);

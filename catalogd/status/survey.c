@@ -9,6 +9,7 @@
 #include "catalogd/forward/peer.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "common/match/node_list.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
 #include "common/model/trouble_tag.h"
@@ -144,10 +145,26 @@ troubled_judge(struct catalogd *c, const struct call *call,
 			  "token lacks node:read"));
 }
 
+/* Returns whether the operator has said that a node keeps Consul's client. */
+static bool
+is_excused(const struct catalogd *c, const struct status_cluster *all,
+    const struct serf_member *m)
+{
+	const struct config *config = c->daemon->config;
+
+	if (member_is_newer_server(m))
+		return (false);
+	if (config->is_server)
+		return (
+		    node_list_covers(&config->keys.consul_clients, m->name));
+	return (all != NULL && node_list_covers(&all->consul_clients, m->name));
+}
+
 /* Add the nodes whose version of Consul needs what our servers lack. */
 static void
 versions_judge(struct catalogd *c, const struct call *call,
-    struct agent_status *s, struct arena *arena)
+    const struct status_cluster *all, struct agent_status *s,
+    struct arena *arena)
 {
 	size_t count = 0;
 	struct member *m;
@@ -160,7 +177,7 @@ versions_judge(struct catalogd *c, const struct call *call,
 		if (c->servers.are_newer &&
 		    !(s->is_server && member_is_newer_server(&m->serf)))
 			continue;
-		if (need != NULL &&
+		if (need != NULL && !is_excused(c, all, &m->serf) &&
 		    may_read(call, RESOURCE_NODE, m->serf.name) &&
 		    count++ < NODES_MAX)
 			status_add_fault(s, arena, FAULT_TOO_NEW, m->serf.name,
@@ -204,7 +221,7 @@ status_of(struct catalogd *c, const struct call *call,
 	struct status_cluster hidden;
 
 	nodes_judge(c, call, &s, arena);
-	versions_judge(c, call, &s, arena);
+	versions_judge(c, call, all, &s, arena);
 	if (all == NULL) {
 		status_add_unknown(&s, arena,
 		    SLICE("The servers were not asked: raftd does not answer"));

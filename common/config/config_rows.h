@@ -131,6 +131,8 @@
 	STANZA(config_entries_keys, config_entries, CONFIG_ENTRIES_KEYS(KEY, STANZA)) \
 	STANZA(connect_keys, connect, CONNECT_KEYS(KEY, STANZA)) \
 	STANZA(consul_keys, consul, CONSUL_KEYS(KEY, STANZA)) \
+	KEY(STRS, _, consul_clients, "consul_clients", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | IN(httpd), \
+	    "For servers: the names of the nodes that keep Consul's client agent, such as Windows hosts. A * stands for any text, and case is ignored. proconsul status does not count their version as a fault, and proconsul migrate does not wait for them to be replaced. Consul does not have it.") \
 	KEY(STR, _, consul_version, "consul_version", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
 	    "Whose side the agent takes where today's Consul contradicts 1.8.7: 1.8, the default, or 1.22. See proconsul-today(7). Consul lacks this key.") \
 	KEY(STR, _, data_dir, "data_dir", NO_DEFAULT, NO_RANGE, RESTART, ALL, \

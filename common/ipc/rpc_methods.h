@@ -100,6 +100,7 @@
 	X(Status,  Ping,             catalogd, empty,                    empty,                       READ,   ANYONE,        PEER) \
 	X(Status,  Quota,            catalogd, empty,                    status_quota,                LOCAL,  ANYONE,        PEER) \
 	X(Status,  Backup,           catalogd, empty,                    status_backup,               LOCAL,  ANYONE,        PEER) \
+	X(Status,  ConsulClients,    catalogd, empty,                    texts,                       LOCAL,  ANYONE,        PEER) \
 	X(Status,  Services,         catalogd, agent_caller,             status_services,             LOCAL,  TOKEN,         PEER) \
 	X(Status,  Causes,           catalogd, agent_caller,             raft_report,                 LOCAL,  TOKEN,         PEER) \
 	X(Status,  Load,             catalogd, agent_caller,             load_report,                 LOCAL,  OPERATOR_READ, PEER) \

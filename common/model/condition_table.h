@@ -110,8 +110,8 @@
 	    "The servers refuse a service or check of this agent, so the catalog lacks it or has an outdated status. Only this agent names it.", \
 	    "Register it with a token that has the missing right: service:write, or node:write for a check of the node. In a definition file, set the token field and reload.") \
 	X(TOO_NEW, "node-too-new", DEGRADED, "NodeTooNew", " runs a newer version of Consul", \
-	    "An agent runs a version of Consul that needs features which these servers do not have.", \
-	    "If it is a client, replace it with proconsul. If it is a server, it cannot be in one cluster with proconsul servers: stop whichever kind of server joined last, and migrate the data with a snapshot.") \
+	    "An agent runs a version of Consul that needs features which these servers do not have. Clients that the servers name in consul_clients do not count.", \
+	    "If it is a client, replace it with proconsul. If it must keep Consul, add its name to consul_clients on each server, and reload them. If it is a server, it cannot be in one cluster with proconsul servers: stop whichever kind of server joined last, and migrate the data with a snapshot.") \
 	X(SAVED_DAMAGED, "saved-file-damaged", DEGRADED, "SavedFileDamaged", " cannot read a saved service or check", \
 	    "The file of a service, a check or the state of a TTL check in the agent's data directory is damaged. Such a service is not registered, and such a check counts as critical. If the agent cannot tell which service the check belongs to, all its services are critical.", \
 	    "Register the service or check again, or update the TTL check. Or repair the file, or delete it if it is not needed, and then run: proconsul reload") \

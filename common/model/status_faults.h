@@ -37,6 +37,7 @@ struct status_cluster {
 	struct slice
 	    counter; /* address of one that counts services, or empty */
 	const struct status_proof *proof; /* lent; NULL: the leader gave none */
+	struct slice_list consul_clients; /* lent; as told to a client */
 };
 
 /* Returns a fault with the words and the advice of its row, and no text. */

@@ -25,9 +25,10 @@ enum put {
 	PUT_DURATION, /* `number` in seconds */
 	PUT_RAFT_MS,  /* `number` ms times performance.raft_multiplier */
 	PUT_STRS,
-	PUT_JOINS,   /* a list whose texts may hold secrets */
-	PUT_ALLOWED, /* items of a list that begin with +, without it */
-	PUT_BLOCKED, /* the same with - */
+	PUT_OUR_STRS, /* a list that Consul lacks; left out if it is empty */
+	PUT_JOINS,    /* a list whose texts may hold secrets */
+	PUT_ALLOWED,  /* items of a list that begin with +, without it */
+	PUT_BLOCKED,  /* the same with - */
 	PUT_MAP,
 	PUT_DURATIONS, /* a map of durations */
 	PUT_ADDRESSES,
@@ -158,6 +159,7 @@ static const struct row rows[] = {
 	{ "ConnectSidecarMaxPort", PUT_INT, AT(keys.ports.sidecar_max_port) },
 	{ "ConnectSidecarMinPort", PUT_INT, AT(keys.ports.sidecar_min_port) },
 	{ "ConnectTestCALeafRootChangeSpread", PUT_FIXED, .text = "\"0s\"" },
+	{ "ConsulClients", PUT_OUR_STRS, AT(keys.consul_clients) },
 	{ "ConsulCoordinateUpdateBatchSize", PUT_FIXED, .text = "128" },
 	{ "ConsulCoordinateUpdateMaxBatches", PUT_FIXED, .text = "5" },
 	{ "ConsulCoordinateUpdatePeriod", PUT_FIXED, .text = "\"5s\"" },
@@ -626,6 +628,7 @@ put_value(struct buf *out, const struct row *row, const struct config *c)
 				      : "false");
 		break;
 	case PUT_STRS:
+	case PUT_OUR_STRS:
 	case PUT_ALLOWED:
 	case PUT_BLOCKED:
 		put_list(out, at,
@@ -663,6 +666,15 @@ put_value(struct buf *out, const struct row *row, const struct config *c)
 	}
 }
 
+static bool
+is_left_out(const struct row *row, const struct config *c)
+{
+	const void *at = (const uint8_t *)c + row->at;
+
+	return (row->kind == PUT_OUR_STRS &&
+		((const struct slice_list *)at)->count == 0);
+}
+
 void
 debug_config_put(const struct config *c, struct buf *out)
 {
@@ -677,6 +689,8 @@ debug_config_put(const struct config *c, struct buf *out)
 			is_first = false;
 			continue;
 		}
+		if (is_left_out(row, c))
+			continue;
 		if (!is_first)
 			buf_put_u8(out, ',');
 		is_first = row->kind == PUT_OPEN;

@@ -48,9 +48,9 @@ def causes(agent, kind):
     return {row["Subject"]: row["Cause"] for row in rows if row["Kind"] == kind}
 
 
-def announce_server(f, agent, number, name, build, node_id=None):
+def announce(f, agent, number, name, role, build, node_id=None):
     def is_known():
-        gossip(f, agent, number, name, "consul", build, node_id)
+        gossip(f, agent, number, name, role, build, node_id)
         members = agent.get("/v1/agent/members") or []
         return any(m["Name"] == name and m["Tags"]["build"] == build for m in members)
 
@@ -64,14 +64,50 @@ def refused(f):
     same(server.call("GET", "agent/self")["Stats"]["raft"]["term"], "0")
     contains(wire.call(server, "Status.Ping"), "it has joined the servers of a later Consul")
     same(raft(server, VOTE, first, False), "")
-    announce_server(f, server, 2, "nine", "1.9.17:ab")
+    announce(f, server, 2, "nine", "consul", "1.9.17:ab")
     wait_for("a refusal by the tags", lambda: REFUSAL in raft(server, VOTE, second, False))
     contains(causes(server, "node-too-new")["nine"], "kept out of our Raft")
 
 
+def kept_clients(f):
+    def prepare(agent):
+        agent.names = Path(agent.data, "names.json")
+        agent.names.parent.mkdir(parents=True, exist_ok=True)
+        agent.names.write_text("{}")
+        agent.flags.append(f"-config-file={agent.names}")
+
+    def faults():
+        return [sorted(causes(agent, "node-too-new")) for agent in (server, client)]
+
+    def name(*names):
+        server.names.write_text(json.dumps({"consul_clients": names}))
+        server.call("PUT", "agent/reload")
+
+    def shown():
+        return server.call("GET", "agent/self")["DebugConfig"].get("ConsulClients")
+
+    server = f.server("ours", "a", "dc1", 1, prepare, **QUIET)
+    client = f.client("ours", "c", "dc1", **QUIET)
+    for agent in server, client:
+        announce(f, agent, 5, "Win1", "node", "1.14.3:ab")
+        announce(f, agent, 6, "mac", "node", "1.14.3:ab")
+    soon(faults, [["Win1", "mac"]] * 2)
+    contains(client.call("GET", "agent/status")["Faults"][0]["Advice"], "consul_clients")
+    same(shown(), None)
+    name("win*")
+    soon(faults, [["mac"]] * 2)
+    soon(shown, ["win*"])
+    name("win*", "mac")
+    for agent in server, client:
+        soon(lambda agent=agent: agent.call("GET", "agent/status")["Faults"], [])
+    for agent in server, client:
+        announce(f, agent, 7, "win2", "consul", "1.14.3:ab")
+    soon(faults, [["win2"]] * 2)
+
+
 def no_bootstrap(f):
     first = empty_server(f, "a", 2)
-    announce_server(f, first, 5, "later", "1.14.3:ab")
+    announce(f, first, 5, "later", "consul", "1.14.3:ab")
     for server in first, empty_server(f, "b", 2):
         server.wait_for_log("Member runs a later Consul. Expect disabled")
         assert "attempting bootstrap" not in server.logged()
@@ -91,7 +127,7 @@ def removed(f):
     other.kill()
     node_id = Path(other.data, "node-id").read_text().strip()
     for agent in leader, client:
-        announce_server(f, agent, 1, "b", "1.14.3:ab", node_id)
+        announce(f, agent, 1, "b", "consul", "1.14.3:ab", node_id)
     soon(seen, (["a"], "1"))
 
 
@@ -167,6 +203,7 @@ if __name__ == "__main__":
     tell(
         {
             "a later server gets no vote, and cannot lead": (refused,),
+            "the clients in consul_clients are no faults, at any agent": (kept_clients,),
             "no cluster begins beside a later server": (no_bootstrap,),
             "a later server is taken out of Raft, and gets no calls": (removed,),
             "a server that cannot apply its log does not look healthy": (cannot_apply,),
