@@ -422,6 +422,12 @@ members_are_newer(const struct members *all)
 	return (lead > 0);
 }
 
+bool
+member_leaves_filtering(const struct serf_member *m)
+{
+	return (version_number(member_version(m)) >= 119);
+}
+
 const char *
 member_unmet_need(const struct serf_member *m)
 {
@@ -432,7 +438,7 @@ member_unmet_need(const struct serf_member *m)
 	if (member_is_newer_server(m))
 		return ("its log entries cannot be applied here, so it is kept "
 			"out of our Raft");
-	if (version >= 119)
+	if (member_leaves_filtering(m))
 		return ("it leaves filtering by health to the servers, and so "
 			"returns failing instances");
 	if (version >= 113)

@@ -22,6 +22,7 @@
 	X(node_version,     "the node meta consul-version", "absent", TODAY_VERSION) \
 	X(connect,          "the default of connect.enabled", "false", "true") \
 	X(central_config,   "the default of enable_central_service_config", "false", "true") \
+	X(lone_proxy,       "central defaults for a proxy without DestinationServiceID", "do not apply", "apply") \
 	X(sidecar_check,    "the check of a sidecar that has an address, and a bind_address for all addresses", "goes to local_service_address", "goes to its address") \
 	X(plain_grpc,       "ports.grpc while HTTPS is on", "TLS", "plain") \
 	X(grpc_tls_port,    "the default of ports.grpc_tls on a server", "off", "8503") \

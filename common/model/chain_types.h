@@ -114,6 +114,7 @@
 #define DEFAULTS_RESPONSE(F) \
 	F(INC, defaults, defaults, "", 0, 0) \
 	F(MAP_MAP_ANY, _, old_upstreams, "UpstreamConfigs", 0, 0) \
+	F(STR, _, mode, "Mode", 0, WIRE_OMITEMPTY) /* only a newer Consul sends it */ \
 	F(INC, query_meta, meta, "", 0, 0)
 
 #define CHAIN_TYPES(X) \

@@ -111,7 +111,7 @@
 	    "Register it with a token that has the missing right: service:write, or node:write for a check of the node. In a definition file, set the token field and reload.") \
 	X(TOO_NEW, "node-too-new", DEGRADED, "NodeTooNew", " runs a newer version of Consul", \
 	    "An agent runs a version of Consul that needs features which these servers do not have. Clients that the servers name in consul_clients do not count.", \
-	    "If it is a client, replace it with proconsul. If it must keep Consul, add its name to consul_clients on each server, and reload them. If it is a server, it cannot be in one cluster with proconsul servers: stop whichever kind of server joined last, and migrate the data with a snapshot.") \
+	    "If it is a client, replace it with proconsul. If it must keep Consul, give it use_streaming_backend = false, add its name to consul_clients on each server, and reload the servers. If it is a server, it cannot be in one cluster with proconsul servers: stop whichever kind of server joined last, and migrate the data with a snapshot.") \
 	X(SAVED_DAMAGED, "saved-file-damaged", DEGRADED, "SavedFileDamaged", " cannot read a saved service or check", \
 	    "The file of a service, a check or the state of a TTL check in the agent's data directory is damaged. Such a service is not registered, and such a check counts as critical. If the agent cannot tell which service the check belongs to, all its services are critical.", \
 	    "Register the service or check again, or update the TTL check. Or repair the file, or delete it if it is not needed, and then run: proconsul reload") \
@@ -165,11 +165,14 @@
 	    "One of the agent's certificates, the last of its CA certificates, or the Connect root certificate expires within 30 days. Certificates that are renewed automatically do not count.", \
 	    "To renew it, run proconsul init -renew, and copy each certs/ folder to its machine. If the cluster was not set up with init, see proconsul-tls(1). For Connect, see proconsul-ca(7).") \
 	X(PROXY_OMITS, "proxy-omits", WARNING, "ProxyOmits", " omits a part of an Envoy's configuration", \
-	    "The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, or because a lookup keeps failing. Only this agent reports the condition.", \
+	    "The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because proconsul lacks the feature, or because a lookup keeps failing. Only this agent reports the condition.", \
 	    "Correct the configuration entry, service registration or lookup that is named.") \
 	X(REPLICATION_OMITS, "replication-omits", WARNING, "ReplicationOmits", " cannot replicate everything", \
 	    "A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not have. It is left out in that datacenter, and such an intention denies connections there.", \
 	    "Change that configuration entry or intention, or run the same release in all datacenters.") \
+	X(CLIENT_UNFILTERED, "client-unfiltered", WARNING, "ClientUnfiltered", " may return failing instances", \
+	    "A node that is named in consul_clients runs Consul 1.19 or later. Such a client expects the servers to filter instances by health, which these servers do not do for it.", \
+	    "Run Consul 1.18 or earlier on that machine, or let its programs ask an agent of proconsul for healthy instances.") \
 	X(BACKUP_FAILS, "backup-fails", WARNING, "BackupFails", " reports a failed backup", \
 	    "A run of proconsul snapshot backup through this agent has failed, and none has succeeded since.", \
 	    "Read the log of proconsul snapshot backup. With systemd: journalctl -u proconsul-backup") \

@@ -126,6 +126,9 @@ status_count(const struct agent_status *s, enum status_fault_kind kind)
 	for (size_t i = 0; i < s->faults.count; i++)
 		count += slice_is(
 		    s->faults.items[i].kind, condition_rows[kind].kind);
+	for (size_t i = 0; i < s->warnings.count; i++)
+		count += slice_is(
+		    s->warnings.items[i].kind, condition_rows[kind].kind);
 	return (count);
 }
 

@@ -52,7 +52,7 @@ void status_add(struct agent_status *, struct arena *, struct status_fault);
 void status_add_fault(struct agent_status *, struct arena *,
     enum status_fault_kind, struct slice subject, struct slice cause,
     struct slice advice);
-/* Returns how many of the faults, without the warnings, are of a kind. */
+/* Returns how many faults and warnings are of a kind. */
 size_t status_count(const struct agent_status *, enum status_fault_kind);
 void status_add_unknown(struct agent_status *, struct arena *, struct slice);
 /* Add the faults of status->daemons. */

@@ -258,8 +258,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An agent runs a version of Consul that needs features which these servers do not have."
-          description: "proconsul status there names the cause. If it is a client, replace it with proconsul. If it is a server, it cannot be in one cluster with proconsul servers: stop whichever kind of server joined last, and migrate the data with a snapshot."
+          summary: "{{ $labels.instance }} reports: An agent runs a version of Consul that needs features which these servers do not have. Clients that the servers name in consul_clients do not count."
+          description: "proconsul status there names the cause. If it is a client, replace it with proconsul. If it must keep Consul, give it use_streaming_backend = false, add its name to consul_clients on each server, and reload the servers. If it is a server, it cannot be in one cluster with proconsul servers: stop whichever kind of server joined last, and migrate the data with a snapshot."
 
       - alert: ProconsulSavedFileDamaged
         expr: consul_proconsul_condition{kind="saved-file-damaged"} > 0
@@ -370,7 +370,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, or because a lookup keeps failing. Only this agent reports the condition."
+          summary: "{{ $labels.instance }} reports: The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because proconsul lacks the feature, or because a lookup keeps failing. Only this agent reports the condition."
           description: "proconsul status there names the cause. Correct the configuration entry, service registration or lookup that is named."
 
       - alert: ProconsulReplicationOmits
@@ -380,6 +380,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not have. It is left out in that datacenter, and such an intention denies connections there."
           description: "proconsul status there names the cause. Change that configuration entry or intention, or run the same release in all datacenters."
+
+      - alert: ProconsulClientUnfiltered
+        expr: consul_proconsul_condition{kind="client-unfiltered"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: A node that is named in consul_clients runs Consul 1.19 or later. Such a client expects the servers to filter instances by health, which these servers do not do for it."
+          description: "proconsul status there names the cause. Run Consul 1.18 or earlier on that machine, or let its programs ask an agent of proconsul for healthy instances."
 
       - alert: ProconsulBackupFails
         expr: consul_proconsul_condition{kind="backup-fails"} > 0

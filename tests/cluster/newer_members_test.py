@@ -13,6 +13,7 @@ import wire
 from acls import soon, tell
 from agents import wait_for
 from federation import contains, same
+from newer_entries import conditions
 from newer_snapshot import pack
 from newer_snapshot_test import gossip
 
@@ -70,23 +71,23 @@ def refused(f):
 
 
 def kept_clients(f):
+    file = Path(f.folder, "names.json")
+    file.write_text("{}")
+
     def prepare(agent):
-        agent.names = Path(agent.data, "names.json")
-        agent.names.parent.mkdir(parents=True, exist_ok=True)
-        agent.names.write_text("{}")
-        agent.flags.append(f"-config-file={agent.names}")
+        agent.flags.append(f"-config-file={file}")
 
     def faults():
         return [sorted(causes(agent, "node-too-new")) for agent in (server, client)]
 
     def name(*names):
-        server.names.write_text(json.dumps({"consul_clients": names}))
+        file.write_text(json.dumps({"consul_clients": names}))
         server.call("PUT", "agent/reload")
 
     def shown():
         return server.call("GET", "agent/self")["DebugConfig"].get("ConsulClients")
 
-    server = f.server("ours", "a", "dc1", 1, prepare, **QUIET)
+    server = f.server("ours", "a", "dc1", prepare=prepare, **QUIET)
     client = f.client("ours", "c", "dc1", **QUIET)
     for agent in server, client:
         announce(f, agent, 5, "Win1", "node", "1.14.3:ab")
@@ -100,6 +101,11 @@ def kept_clients(f):
     name("win*", "mac")
     for agent in server, client:
         soon(lambda agent=agent: agent.call("GET", "agent/status")["Faults"], [])
+    same(conditions(server, "client-unfiltered"), [])
+    for agent in server, client:
+        announce(f, agent, 8, "win19", "node", "1.19.2:ab")
+        warning = "win19 may return failing instances: it runs Consul 1.19.2"
+        soon(lambda agent=agent: conditions(agent, "client-unfiltered"), [warning])
     for agent in server, client:
         announce(f, agent, 7, "win2", "consul", "1.14.3:ab")
     soon(faults, [["win2"]] * 2)
