@@ -176,18 +176,16 @@ integer_read(struct reading *r, const struct path *path, bool is_unsigned,
 	return (copy);
 }
 
-/* The type that Go's struct has where our row has an unsigned number. */
+/* Returns the Go type that messages name for an unsigned key. It is uint64,
+ * except for a few keys that have another type in Consul 1.8.7. */
 static const char *
-unsigned_type_of(struct slice key)
+unsigned_type_of(const struct path *key)
 {
-	if (slice_is(key, "min_quorum"))
+	if (slice_is(key->name, "min_quorum"))
 		return ("uint");
-	if (slice_is(key, "kv_max_value_size") ||
-	    slice_is(key, "txn_max_req_len") || slice_is(key, "txn_max_ops") ||
-	    slice_is(key, "http_request_memory") ||
-	    slice_starts_with(key, SLICE("script_max_")))
-		return ("uint64");
-	return ("uint32"); /* dns_config.soa */
+	if (key->parent != NULL && slice_is(key->parent->name, "soa"))
+		return ("uint32");
+	return ("uint64");
 }
 
 /* Reads a value that Consul stores without a type. A one-element list is
@@ -247,7 +245,7 @@ scalar_read(struct reading *r, const struct path *path, enum kind kind,
 	go_type = rows[kind].go_type;
 	if (value->kind != rows[kind].takes) {
 		if (go_type == NULL)
-			go_type = unsigned_type_of(path->name);
+			go_type = unsigned_type_of(path);
 		buf_put_u8(&text, '\'');
 		put_path(&text, path);
 		buf_printf(&text,
