@@ -6,6 +6,7 @@ tests/release/migrate_test.py moves a real Consul 1.14.3.
 
 import json
 import os
+import re
 import signal
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
@@ -92,7 +93,7 @@ class Story:
         acls.policy(self.old, "others", everything + ' key_prefix "proconsul/" { policy = "read" }')
         status, said = self.migrate(self.old, self.new, "-rehearse")
         assert status == 0 and "Copied" in said, said
-        writers = said.partition("These policies allow that:")[2].split()
+        writers = re.findall(r"(?m)^  (\S+)$", said.partition("These policies allow that:")[2])
         same(sorted(writers), ["all-keys", "global-management"])
         same(views.value(self.new, "lock"), "mine")
         self.writes_go_to(self.old, self.new)

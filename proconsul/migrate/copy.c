@@ -1,0 +1,68 @@
+/* Copies the state, and explains a pause that ends too early; see migrate.h. */
+#include "migrate.h"
+
+#define ROUND_S 10 /* advice is a multiple of this */
+
+unsigned
+migrate_ample_seconds(double seconds)
+{
+	return (((unsigned)(2 * seconds) / ROUND_S + 1) * ROUND_S);
+}
+
+void
+migrate_stop_unpaused(struct migration *m)
+{
+	struct buf *why = &m->run->why;
+	double paused = migrate_seconds_since(m->paused_at);
+
+	if (m->copy.step != NULL)
+		buf_printf(why, "the copy had %.1f s, and was still %s.",
+		    migrate_seconds_since(m->copy.begun), m->copy.step);
+	else if (m->copy.time.ns > 0)
+		buf_printf(why, "the copy took %.1f s of them.",
+		    duration_seconds(m->copy.time));
+	else
+		buf_put_text(why, "the copy had not begun.");
+	if (paused < duration_seconds(m->max_pause))
+		buf_put_text(why, "\nIts session ended before -max-pause, so "
+				  "it was destroyed, or its node has failed. "
+				  "Run this again.");
+	else
+		buf_printf(why,
+		    "\nGive a longer pause, such as -max-pause=%us. A run "
+		    "with -rehearse tells how long it must be.",
+		    migrate_ample_seconds(paused));
+	if (m->copy.step != NULL && strcmp(m->copy.step, "restoring") == 0)
+		buf_put_text(why,
+		    "\nThe target may still complete this restore. Let it do "
+		    "so before you run this again.");
+	migrate_stop(
+	    m, run_printf(m->run, "The pause ended after %.1f s", paused));
+}
+
+void
+migrate_check_pause(struct migration *m)
+{
+	if (m->phase == MIGRATE_PAUSED &&
+	    instant_before(
+		instant_add(m->paused_at, m->max_pause), instant_now()))
+		migrate_stop_unpaused(m);
+}
+
+void
+migrate_copy(struct migration *m)
+{
+	struct slice snapshot, left_out;
+
+	m->copy.begun = instant_now();
+	m->copy.step = "saving";
+	snapshot = migrate_ask(m, m->source, "GET", "snapshot", SLICE(""));
+	m->index = m->last.index;
+	m->copy.step = "restoring";
+	left_out = migrate_ask(m, m->target, "PUT", "snapshot", snapshot);
+	m->copy.step = NULL;
+	m->copy.time = instant_since(instant_now(), m->copy.begun);
+	printf("Copied up to index %" PRIu64 " in %.2f s\n%.*s", m->index,
+	    duration_seconds(m->copy.time), SLICE_ARGS(left_out));
+	fflush(stdout);
+}

@@ -1,0 +1,121 @@
+/* What `migrate` finds out before a move; see migrate.h. */
+#include "common/acl/rights.h"
+#include "migrate.h"
+
+#define WRITE_WAIT_S 30	 /* after which a paused write fails */
+#define NEAR_SHARE   0.7 /* of a limit, from which on we warn */
+#define GOSSIP_S     0.2 /* Consul's interval */
+
+/* Consul restores such intentions, but then refuses to change any. */
+void
+migrate_check_permissions(struct migration *m)
+{
+	struct run *run = m->run;
+	struct slice all =
+	    migrate_ask(m, m->source, "GET", "connect/intentions", SLICE(""));
+
+	if (m->last.status != 200) /* Connect is off */
+		return;
+	DOC_FOREACH(one, run_parse(run, all))
+		if (doc_first(json_get(one, "Permissions")) != NULL)
+			buf_printf(&run->why, "\n  %s => %s",
+			    doc_text(run, one, "SourceName"),
+			    doc_text(run, one, "DestinationName"));
+	if (run->why.size > 0)
+		migrate_stop(m,
+		    "Consul cannot restore Permissions, so first replace "
+		    "these intentions");
+}
+
+/* Print the name of a policy if it lets a token write the key. */
+static void
+writer_print(struct migration *m, const struct json *policy)
+{
+	const char *name = doc_text(m->run, policy, "Name");
+	const struct rights_source source = { .origin = RIGHTS_POLICY,
+		.text = slice_of_text(doc_text(m->run, policy, "Rules")) };
+	struct buf why = { 0 };
+	struct rights *rights = NULL;
+
+	if (rights_new(&source, 1, RIGHTS_DENY, &rights, &why) != ERR_OK)
+		printf("  %s, perhaps: %s\n", name, buf_text(&why));
+	else if (rights_allow(
+		     rights, RESOURCE_KEY, SLICE(MOVE_KEY), ACCESS_WRITE))
+		printf("  %s\n", name);
+	rights_release(rights);
+	buf_deinit(&why);
+}
+
+/* Later versions of Consul have this setting one level deeper. */
+static bool
+allows_by_default(struct migration *m)
+{
+	const struct json *config =
+	    json_get(migrate_get(m, m->source, "agent/self"), "DebugConfig");
+
+	return (doc_is(config, "ACLDefaultPolicy", "allow") ||
+		doc_is(json_get(config, "ACLResolverSettings"),
+		    "ACLDefaultPolicy", "allow"));
+}
+
+/* Say who may write the key, since from now on that moves the clients to a copy
+ * that grows old. */
+void
+migrate_print_key_writers(struct migration *m)
+{
+	struct run *run = m->run;
+	struct slice all =
+	    migrate_ask(m, m->source, "GET", "acl/policies", SLICE(""));
+	bool has_acls = m->last.status == 200;
+
+	puts("Whoever may write the key " MOVE_KEY
+	     " can move the clients to the copy.");
+	if (!has_acls || allows_by_default(m)) {
+		printf("Anybody may write it, because ACLs %s.\n",
+		    has_acls ? "allow by default" : "are off");
+		return;
+	}
+	puts("These policies allow that:");
+	DOC_FOREACH(one, run_parse(run, all))
+		writer_print(m, migrate_get(m, m->source,
+				    run_printf(run, "acl/policy/%s",
+					doc_text(run, one, "ID"))));
+}
+
+/* Returns the time in which a tag reaches the source. Each interval of gossip
+ * doubles the members that know it, or better. */
+static double
+gossip_seconds(size_t client_count)
+{
+	double seconds = GOSSIP_S;
+
+	for (; client_count > 1; client_count /= 2)
+		seconds += GOSSIP_S;
+	return (seconds);
+}
+
+/* The pause has the copy, two rounds of gossip, and the check for writes. That
+ * reads a list at both sides if it has changed. */
+void
+migrate_predict_pause(struct migration *m)
+{
+	struct instant begun = instant_now();
+	double limit = duration_seconds(m->max_pause), seconds;
+
+	migrate_read_lists(m);
+	seconds = duration_seconds(m->copy.time) +
+		  2 * migrate_seconds_since(begun) +
+		  2 * gossip_seconds(m->client_count);
+	printf("The move will pause writes for about %.1f s\n", seconds);
+	fflush(stdout);
+	if (seconds > NEAR_SHARE * limit)
+		say_error("Warning: that is %s the limit of %g s, at which the "
+			  "move fails. Give -max-pause=%us.",
+		    seconds > limit ? "above" : "near", limit,
+		    migrate_ample_seconds(seconds));
+	if (seconds > NEAR_SHARE * WRITE_WAIT_S)
+		say_error("Warning: a write that has been paused for %d s "
+			  "fails, and has no effect. Move at a time when "
+			  "programs can repeat their writes.",
+		    WRITE_WAIT_S);
+}
