@@ -155,14 +155,17 @@ check_change(struct view *v)
 		broken("a view is fed although nobody reads it");
 }
 
-/* An outage may begin at any time, and the view would then answer. */
+/* An outage may begin at any time, and the view would then answer. A follower
+ * may show that the token is back before the leader has applied that. */
 static void
 check_rights(const struct view *v)
 {
 	const struct version *now = &world.versions[world.acknowledged[v->key]];
+	int64_t denied_until = now->died_at != 0 ? now->died_at : world.now;
 
 	if (is_settled() && now->is_denied && v->version != 0 &&
-	    world.now - now->born_at > RIGHTS_SLACK)
+	    v->version < world.acknowledged[v->key] &&
+	    denied_until - now->born_at > RIGHTS_SLACK)
 		broken("a view outlives the rights of its token");
 }
 

@@ -275,6 +275,8 @@ view_answer(struct call *c)
 			.meta.last_contact = c->vector.meta.last_contact };
 		return (true);
 	}
+	if (c->waits && world.now < s->scans_until)
+		return (false);
 	key_read(c, c->server);
 	return (is_behind || !c->waits || c->version != c->base ||
 		c->error != CALL_OK || world.now - c->held_at > VIEW_WAIT);

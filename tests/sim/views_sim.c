@@ -225,6 +225,57 @@ episode(void)
 	heal();
 }
 
+/* --- Scenes that random faults seldom bring about. --- */
+
+static const struct load quiet = { true, 1000 * SECOND, 0 };
+static const struct load busy = { false, SECOND, 0 };
+
+/* A deleted token comes back, and the followers apply that first. */
+static void
+token_return(void)
+{
+	const int key = 1;
+
+	if (!world.versions[world.log[world.committed].versions[key]].is_denied)
+		(void)servers_commit(CHANGE_TOKEN, key);
+	run_for(5 * SECOND, quiet);
+	if (world.leader != NOBODY)
+		world.servers[world.leader].apply_delay = 400 * MS;
+	(void)servers_commit(CHANGE_TOKEN, key);
+	client_evict(key);
+	client_read(key, READ_STALE, false, 0);
+	run_for(SECOND, quiet);
+}
+
+/* The client reaches only a server that is cut off from the others. When that
+ * server catches up, its heartbeat overtakes the changes of the views. Under a
+ * quiet load, nothing else tells the client of these changes. */
+static void
+catch_up(void)
+{
+	const struct load load = draw(4) == 0 ? busy : quiet;
+	const struct follow *core = &world.client.core;
+	struct server *s = &world.servers[world.client.upstream];
+
+	world.calm_since = INT64_MAX;
+	for (int i = 0; i < SERVERS; i++)
+		world.servers[i].is_silent = &world.servers[i] != s;
+	s->is_isolated = true;
+	for (int i = 0; i < 3 * KEYS; i++) {
+		(void)servers_commit(CHANGE_KEY, i % KEYS);
+		run_for(draw(2 * SECOND), load);
+	}
+	for (int i = 0; i < 200 && core->upstream.state != UPSTREAM_OPEN; i++)
+		run_for(100 * MS, load);
+	run_for(500 * MS, load);
+	heal();
+	s->apply_delay = draw(2) == 0 ? draw(5 * SECOND) : 0;
+	s->scans_until = world.now + SECOND;
+	run_for(2 * SECOND, load);
+	s->apply_delay = 0;
+	run_for(13 * SECOND, load);
+}
+
 static void
 run_seed(uint64_t seed)
 {
@@ -245,7 +296,9 @@ run_seed(uint64_t seed)
 	client_start(seed % 5 == 0);
 	for (int i = 0; i < EPISODES; i++)
 		episode();
-	run_for(20 * SECOND, (struct load){ false, SECOND, 0 });
+	run_for(20 * SECOND, busy);
+	token_return();
+	catch_up();
 	client_stop();
 	printf("ok - views seed %" PRIu64 ": %" PRIu64
 	       " local answers, %" PRIu64 " with an age, %" PRIu64

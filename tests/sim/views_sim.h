@@ -62,7 +62,8 @@ struct server {
 	bool is_silent;	  /* messages from and to the client are held */
 	uint64_t rules;	  /* stands for its settings of ACLs */
 	int64_t apply_delay;
-	int64_t led_at; /* when it last answered as the leader */
+	int64_t scans_until; /* so long it sends no changes of views */
+	int64_t led_at;	     /* when it last answered as the leader */
 	uint64_t applied, base;
 	int64_t heard_at, lease_until;
 	struct freshness freshness;

@@ -153,6 +153,7 @@ unread_change_note(struct follow *f, struct cached_view *v, struct instant now)
 		v->unread_since = now;
 	if (!v->may_suspend || !upstream_has_leader(f) ||
 	    f->outdated_count > 0 || f->upstream.heard.ns == 0 ||
+	    f->upstream.peak_lag.ns > 0 ||
 	    instant_since(now, v->unread_since).ns < UNREAD_LASTS.ns)
 		return;
 	v->suspended_at = f->upstream.heard;

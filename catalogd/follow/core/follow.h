@@ -120,6 +120,11 @@ struct upstream_server {
 	/* Until then reads wait for a current server despite an outage, because
 	 * a write has shown that there is a leader. Otherwise zero. */
 	struct instant write_grace_until;
+	/* The highest lag that the server has reported, for as long as views
+	 * may lack the changes that it has applied since. Otherwise zero. */
+	struct duration peak_lag;
+	/* The first heartbeat after that lag has ended, or INSTANT_NEVER. */
+	struct instant caught_up_at;
 	/* The views are known to show the leader's state of this moment. */
 	struct instant heard;
 	/* When the next heartbeat is late. Until then answers have no age. */

@@ -19,6 +19,9 @@
  * An outage begins when no current server has been heard for a second. Reads
  * then stop waiting for one, and stale reads get what is known, with its age.
  *
+ * A server that catches up says so before it has sent the changes of all views.
+ * So the views keep its highest lag as their age until its next heartbeat.
+ *
  * Without a leader all servers are behind. So after the agent has tried each in
  * vain, it stays with the last one for HOLD_DOWN.
  *
@@ -32,6 +35,8 @@
 #define HEARTBEAT_LATE SECONDS(2) /* what a reply may take beyond its wait */
 /* Longer than a planned restart of a daemon, and than an election after one. */
 #define GRACE		SECONDS(1)
+#define USUAL_LAG	SECONDS(2) /* a server with more says that it is behind */
+#define CHANGES_SENT	SECONDS(1) /* after a server has applied them */
 #define HOLD_DOWN	SECONDS(3)
 #define WRITE_GRACE	SECONDS(2)
 #define CROWDED_TIMES	3
@@ -123,6 +128,7 @@ leave(struct follow *f, struct instant now)
 		    f, (struct follow_effect){ FOLLOW_HEARTBEAT_CANCEL });
 	u->has_call = false;
 	u->state = UPSTREAM_BACKOFF;
+	u->peak_lag = SECONDS(0);
 	confirmations_cancel(f);
 	cached_views_step(f, VIEW_ON_LEFT, now);
 }
@@ -220,13 +226,36 @@ leave_for_better(struct follow *f, struct instant now)
 
 /* --- What the server says. --- */
 
+/* Returns by how much the views may lag, if their server lags by so much. */
+static struct duration
+lag_of_views(struct upstream_server *u, struct duration lag)
+{
+	if (lag.ns > USUAL_LAG.ns) {
+		u->caught_up_at = INSTANT_NEVER;
+		if (lag.ns > u->peak_lag.ns)
+			u->peak_lag = lag;
+	}
+	return (u->peak_lag.ns > 0 ? u->peak_lag : lag);
+}
+
+/* Forget the peak of the lag once the server has had the time to send what it
+ * has caught up on. Only two heartbeats show that, since the second is asked
+ * for after the first, whereas any other reply may just have been delayed. */
+static void
+peak_lag_expire(struct upstream_server *u, struct instant now)
+{
+	if (!instant_before(now, instant_add(u->caught_up_at, CHANGES_SENT)))
+		u->peak_lag = SECONDS(0);
+	u->caught_up_at = instant_min(u->caught_up_at, now);
+}
+
 /* Note a version vector. It says nothing of the age of an outdated view. */
 static void
 hear(struct follow *f, const struct version_vector *t,
     enum replica_status status, struct instant now)
 {
 	struct upstream_server *u = &f->upstream;
-	int64_t lag = t->meta.last_contact.ns;
+	int64_t lag = lag_of_views(u, t->meta.last_contact).ns;
 
 	u->status = status;
 	u->replied_at = now;
@@ -239,7 +268,7 @@ hear(struct follow *f, const struct version_vector *t,
 		return;
 	if (lag >= 0 && lag < now.ns - u->heard.ns)
 		u->heard.ns = now.ns - lag;
-	if (status == REPLICA_CURRENT)
+	if (status == REPLICA_CURRENT && u->peak_lag.ns == 0)
 		u->overdue = instant_add(
 		    now, NANOSECONDS(HEARTBEAT_WAIT.ns + HEARTBEAT_LATE.ns));
 }
@@ -280,6 +309,7 @@ on_heartbeat(
 	bool is_catching_up;
 
 	(void)seen_hear(f, t, FROM_ANY_SERVER, now);
+	peak_lag_expire(u, now);
 	hear(f, t, status_in_heartbeat(u, t), now);
 	/* Right after an election, each follower is behind for a moment. */
 	is_catching_up = was_open && before == REPLICA_LEADERLESS &&
