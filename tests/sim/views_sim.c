@@ -247,6 +247,21 @@ token_return(void)
 	run_for(SECOND, quiet);
 }
 
+/* The client's server cannot write any more, and only its heartbeat says so. */
+static void
+fall_behind(void)
+{
+	if (world.client.upstream == world.leader)
+		return;
+	world.has_lone_fault = true;
+	world.calm_since = INT64_MAX;
+	world.servers[world.client.upstream].is_unwritable = true;
+	(void)servers_commit(CHANGE_KEY, 1);
+	run_for(5 * SECOND, quiet);
+	heal();
+	run_for(SECOND, quiet);
+}
+
 /* The client reaches only a server that is cut off from the others. When that
  * server catches up, its heartbeat overtakes the changes of the views. Under a
  * quiet load, nothing else tells the client of these changes. */
@@ -298,6 +313,7 @@ run_seed(uint64_t seed)
 		episode();
 	run_for(20 * SECOND, busy);
 	token_return();
+	fall_behind();
 	catch_up();
 	client_stop();
 	printf("ok - views seed %" PRIu64 ": %" PRIu64
