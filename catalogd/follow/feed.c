@@ -292,7 +292,8 @@ on_view_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 		view_tend(v);
 }
 
-/* Begin the scans that have waited, for a few milliseconds. */
+/* Begin the scans that have waited, for a few milliseconds. A view in `due`
+ * stays scheduled, so nothing sets its timer, and it cannot end. */
 static void
 due_turn(struct catalogd *c)
 {
@@ -305,6 +306,8 @@ due_turn(struct catalogd *c)
 	end = instant_add(instant_now(), MILLISECONDS(IPC_TURN_MS));
 	while ((v = TAILQ_FIRST(&c->feed.due)) != NULL &&
 	       instant_before(instant_now(), end)) {
+		assert(v->is_scheduled);
+		assert(!ev_is_active(&v->timer));
 		TAILQ_REMOVE(&c->feed.due, v, among_due);
 		view_tend(v);
 	}

@@ -168,6 +168,22 @@ def wakes(stage, client):
         same(essence(one.result(), True), essence(get(leader, path), True))
 
 
+def many_at_once(stage, client):
+    """one write changes more views than a server scans at once, and all of them follow"""
+    leader = stage.leader()
+    keys = [f"many/{number}" for number in range(60)]
+
+    def write(text):
+        manage(leader, "PUT", "txn", [key_set(key, text.encode()) for key in keys])
+        # The client has not seen this write, so only the server can update its views.
+        soon(lambda: {value(client, key) for key in keys}, {text})
+
+    write("loaded")
+    assert metric(client, "views_kept") >= len(keys)
+    write("queued")
+    write("queued again")
+
+
 def received(agent):
     """Return the bytes that have come on each of an agent's connections to servers."""
     words = ["ss", "-tinHO", "src", agent.host, "dport", ":8300"]
@@ -415,6 +431,7 @@ CASES = (
     equal_answers,
     random_history,
     wakes,
+    many_at_once,
     differences,
     fresh,
     one_check,
