@@ -400,6 +400,7 @@ cached_view_step(struct follow *f, struct cached_view *v, struct view_input in,
 			return;
 		break;
 	case VIEW_ON_APPLIED:
+		assert(in.vector != NULL);
 		on_applied(f, v, in, now);
 		lives_on = !in.is_fleeting || !TAILQ_EMPTY(&v->reads);
 		break;
