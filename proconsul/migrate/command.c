@@ -72,6 +72,11 @@ count_moves(struct migration *m)
 static void
 rehearse(struct migration *m, uint64_t count)
 {
+	/* The copy replaces the target's key. If the last move was interrupted,
+	 * only that key tells a restarted client of it. */
+	if (migrate_read_key(m, m->source).count < count)
+		migrate_write_key(
+		    m, m->source, "", (struct move_value){ .count = count });
 	migrate_copy(m);
 	migrate_print_key_writers(m);
 	migrate_print_consul_clients(

@@ -48,5 +48,17 @@ def restart_without_successors(f):
     same(views.value(old, "late"), 404)
 
 
+def restart_after_rehearsal(f):
+    """a rehearsal of the way back does not make a restarted client forget the move"""
+    old, client, new = moved(f)
+    said = new.cli("migrate", "-rehearse", old.address + ":8500")
+    assert said.returncode == 0, said
+    client.kill()
+    client.start()
+    wait_for("a server", lambda: client.get("/v1/status/leader"))
+    views.put(client, "late", "1")
+    same((views.value(new, "late"), views.value(old, "late")), ("1", 404))
+
+
 if __name__ == "__main__":
-    run_cases(restart_without_successors)
+    run_cases(restart_without_successors, restart_after_rehearsal)
