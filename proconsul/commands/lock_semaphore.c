@@ -185,6 +185,7 @@ pairs_read(struct lock *l, uint64_t *index, int64_t wait_ms, bool is_patient,
 	struct response response;
 	enum err err;
 
+	*pairs = (struct api_kv_pairs){ 0 };
 	request_init_key(&request, &l->scratch, "GET", folder_of(l));
 	request_param(&request, "recurse", "");
 	if (*index != 0)
