@@ -160,6 +160,18 @@ self_check_compared(struct healthd *h, const struct answer *failed)
 	read_succeeded(h);
 }
 
+/* A token that lacks the right is a fault at once. Otherwise `status` would
+ * pass after each restart, just when an operator asks it. */
+static void
+node_fail(struct self_check *v, struct slice error)
+{
+	round_fail(v, "the agent cannot register its node", error);
+	if (error_kind(error) != ERROR_DENIED)
+		return;
+	duty_fail(DUTY_SYNC, "%s", buf_text(&v->sync_failure));
+	duty_lose_patience(DUTY_SYNC);
+}
+
 /* A verdict on a service or check stays with its row. The cause of a duty
  * travels to other agents, so it must not name one. */
 void
@@ -174,7 +186,7 @@ self_check_pushed(
 	if (answer->err == ERR_OK)
 		return;
 	if (push->kind == PUSH_NODE)
-		round_fail(v, "the agent cannot register its node", error);
+		node_fail(v, error);
 	else if (answer->err != ERR_REFUSED || !is_verdict(error))
 		round_fail(v, "a change does not reach the catalog", error);
 	else if (push->kind == PUSH_SERVICE || push->kind == PUSH_CHECK)

@@ -28,6 +28,7 @@ static const struct duty_row {
 static struct record {
 	struct instant awaited_at; /* the oldest work without a result */
 	struct instant first_failure, last_failure;
+	bool is_hopeless; /* see duty_lose_patience() */
 	bool is_raised;
 	bool has_news; /* the condition has another cause than this one */
 	char cause[STATUS_TEXT_MAX + 1]; /* or what is awaited */
@@ -56,6 +57,7 @@ duty_succeed(enum duty duty)
 
 	assert(duty < DUTY_COUNT);
 	r->awaited_at = r->first_failure = r->last_failure = NOT_YET;
+	r->is_hopeless = false;
 }
 
 /* Work that hangs and then fails has been failing since it began. */
@@ -77,6 +79,15 @@ duty_fail(enum duty duty, const char *cause, ...)
 	va_end(args);
 }
 
+void
+duty_lose_patience(enum duty duty)
+{
+	assert(duty < DUTY_COUNT);
+	assert(rows[duty].retries);
+	assert(records[duty].first_failure.ns != 0);
+	records[duty].is_hopeless = true;
+}
+
 static bool
 has_lasted(struct instant from, struct instant to, struct duration time)
 {
@@ -89,7 +100,7 @@ is_at_fault(
 {
 	struct duration patience = SECONDS(row->patience_s);
 
-	return (has_lasted(r->awaited_at, now, patience) ||
+	return (r->is_hopeless || has_lasted(r->awaited_at, now, patience) ||
 		has_lasted(r->first_failure,
 		    row->retries ? now : r->last_failure, patience));
 }

@@ -32,7 +32,7 @@
 	X(REACH_SERVERS, "reaching the servers", 12, true, \
 	    "DNS and the catalog may show outdated health for this node. Check its connection to the servers' RPC port, its certificate, and that its agent token exists.") \
 	X(SYNC, "syncing with the catalog", 12, true, \
-	    "DNS and the catalog may show outdated health for this node. Read the agent's log, and check that its agent token has node:write.") \
+	    "DNS and the catalog may show outdated health for this node. Read the agent's log. If the agent token lacks node:write, make one with proconsul acl token create -node-identity=NODE:DATACENTER, and set it as acl.tokens.agent on that machine.") \
 	X(SAVE_REGISTRATIONS, "saving services and checks", 4, true, \
 	    "Registrations and updates of TTL checks fail meanwhile. Free up space on the disk of the data directory, or make it writable.") \
 	X(RUN_CHECKS, "running checks", 10, true, \
@@ -71,6 +71,8 @@ void duty_await(enum duty, const char *what);
 void duty_succeed(enum duty);
 /* A piece of work has failed. The cause must hold no secret (condition.h). */
 void duty_fail(enum duty, const char *cause, ...) PRINTF_LIKE(2, 3);
+/* Waiting cannot mend the failure just reported, so it is a fault at once. */
+void duty_lose_patience(enum duty);
 
 /* Returns whether the cause of a duty-fails is of a duty that must fail while
  * the agent reaches no leader. */

@@ -80,6 +80,29 @@ def node_is_refused(f):
     is_content(client, server)
 
 
+def server_lacks_its_token(f):
+    """a new server without an agent token says so at once, and with the cure"""
+    old = f.server("ours", "o1", "dc1", **acls.settings())
+    acls.expect("ok", old, MASTER, "kv/ready", "PUT", 1)
+    saved = manage(old, "GET", "snapshot")
+    old.kill()
+    new = f.server("ours", "n1", "dc1", retry_join=[], **acls.settings({"agent": ""}))
+    acls.expect("ok", new, MASTER, "kv/ready", "PUT", 1)
+    manage(new, "PUT", "snapshot", saved)
+    assert new.stop()
+    blocked = "Node info update blocked by ACLs"
+    before = new.logged().count(blocked)
+    new.start()
+    wait_for("the refusal", lambda: new.logged().count(blocked) > before, 60)
+    began = time.monotonic()
+    until(new, "duty-fails", "n1 .*the agent cannot register its node: .*node:write.*")
+    assert time.monotonic() - began < 10, "too slow: the fault has waited for the duty's patience"
+    contains(" ".join(command(new).stdout.split()), "-node-identity=NODE:DATACENTER")
+    token = acls.token(new, NodeIdentities=[{"NodeName": "n1", "Datacenter": "dc1"}])
+    manage(new, "PUT", "agent/token/agent", {"Token": token["SecretID"]})
+    is_content(new)
+
+
 def service_is_refused(f):
     """a refused service is named with the missing right, but only at its own agent"""
     server, client, _, _ = pair(f)
@@ -186,6 +209,7 @@ if __name__ == "__main__":
     run_cases(
         token_is_deleted,
         node_is_refused,
+        server_lacks_its_token,
         service_is_refused,
         service_of_a_file_is_refused,
         servers_hang,

@@ -49,11 +49,25 @@ test_a_failure_ends_the_wait(void)
 	duty_succeed(DUTY_RENEW_LEAF);
 }
 
+static void
+test_a_hopeless_failure_is_a_fault_at_once(void)
+{
+	duty_fail(DUTY_SYNC, "denied");
+	CHECK(!fails_in(0));
+	duty_lose_patience(DUTY_SYNC);
+	CHECK(fails_in(0));
+	duty_succeed(DUTY_SYNC);
+	duty_fail(DUTY_SYNC, "no route");
+	CHECK(!fails_in(0));
+	duty_succeed(DUTY_SYNC);
+}
+
 int
 main(void)
 {
 	RUN(test_work_that_hangs_is_a_fault_until_it_succeeds);
 	RUN(test_a_single_failure_of_callers_work_is_no_fault);
 	RUN(test_a_failure_ends_the_wait);
+	RUN(test_a_hopeless_failure_is_a_fault_at_once);
 	return (tap_done());
 }
