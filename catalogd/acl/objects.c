@@ -325,6 +325,20 @@ acl_read_only_create(struct catalogd *c)
 	arena_deinit(&arena);
 }
 
+/* The secondaries of a newer Consul fetch a policy whose hash has changed. They
+ * refuse our rules of the built-in one, and then copy no policy any more. */
+static void
+management_hash_keep(
+    struct catalogd *c, struct acl_policy *policy, struct arena *arena)
+{
+	const struct acl_policy *old =
+	    acl_find(c->state, ACL_POLICIES, policy->id);
+
+	if (old != NULL && acl_is_builtin(ACL_POLICIES, policy->id) &&
+	    laggards_have_newer(&c->laggards))
+		policy->hash = arena_copy(arena, old->hash);
+}
+
 void
 acl_propose(struct catalogd *c, struct call *call, enum acl_kind kind,
     const void *object)
@@ -346,6 +360,8 @@ acl_propose(struct catalogd *c, struct call *call, enum acl_kind kind,
 		acl_read_only_create(c);
 	memcpy(&copy, object, acl_kinds[kind].type->size);
 	acl_hash(kind, &copy, &call->arena);
+	if (kind == ACL_POLICIES)
+		management_hash_keep(c, &copy.policy, &call->arena);
 	measure_acl_write(call);
 	audit_object(c, call, *acl_id_of(kind, object));
 	propose_call(c, call, type, fsm_kind_of(type).entry, &batch);

@@ -70,9 +70,8 @@ management_write(struct catalogd *c, struct arena *arena)
 	    acl_find(c->state, ACL_POLICIES, SLICE(ACL_MANAGEMENT_ID));
 	struct acl_policy policy = {
 		.id = SLICE(ACL_MANAGEMENT_ID),
-		.name = SLICE("global-management"),
-		.description =
-		    SLICE("Builtin Policy that grants unlimited access"),
+		.name = SLICE(ACL_MANAGEMENT_NAME),
+		.description = SLICE(ACL_MANAGEMENT_DESCRIPTION),
 	};
 
 	if (old != NULL)

@@ -30,7 +30,10 @@ struct acl_grants {
 	ACL_ROWS_IDENTITIES(TYPE_MEMBER)
 };
 
-extern const char acl_management_rules[]; /* of the built-in policy */
+/* The built-in policy. Users may change its name and its description. */
+#define ACL_MANAGEMENT_NAME	   "global-management"
+#define ACL_MANAGEMENT_DESCRIPTION "Builtin Policy that grants unlimited access"
+extern const char acl_management_rules[];
 
 /* --- Reading. Lookups return the struct of the kind, or NULL. --- */
 

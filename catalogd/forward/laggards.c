@@ -4,6 +4,7 @@
 
 #include "catalogd/acl/place.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/core/acl.h"
 #include "catalogd/core/intention_entries.h"
 #include "catalogd/core/object.h"
 #include "catalogd/core/txn.h"
@@ -393,6 +394,12 @@ newer_server_find(const struct laggards *all)
 }
 
 bool
+laggards_have_newer(const struct laggards *all)
+{
+	return (newer_server_find(all) != NULL);
+}
+
+bool
 laggards_refuse(struct catalogd *c, struct call *call, const void *request)
 {
 	size_t at = c->forwarding.methods[call->method].datacenter;
@@ -567,6 +574,18 @@ laggards_refuse_server(
 	return (need != RELEASE_ANY);
 }
 
+static bool
+is_management_renamed(const struct state *s)
+{
+	const struct acl_policy *policy =
+	    acl_find(s, ACL_POLICIES, SLICE(ACL_MANAGEMENT_ID));
+
+	return (
+	    policy != NULL &&
+	    (!slice_is(policy->name, ACL_MANAGEMENT_NAME) ||
+		!slice_is(policy->description, ACL_MANAGEMENT_DESCRIPTION)));
+}
+
 void
 laggards_review(struct catalogd *c)
 {
@@ -590,6 +609,11 @@ laggards_review(struct catalogd *c)
 			    &(struct config_entry_request){
 				.entry = *ENTRY_OF(row) },
 			    &what);
+	if (version != NULL && what.size == 0 &&
+	    is_management_renamed(c->state))
+		buf_put_text(&what, "our rules of " ACL_MANAGEMENT_NAME
+				    ", so no secondary gets a change of its "
+				    "name or description");
 	if (what.size > 0)
 		condition_raise_part(FAULT_REPLICATION_OMITS, "#later",
 		    "Consul %s lacks %s", version, buf_text(&what));

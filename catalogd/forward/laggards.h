@@ -37,6 +37,8 @@ bool laggards_name(const struct laggards *, enum release,
     const struct slice *datacenter, struct buf *);
 /* Returns whether a server of our datacenter is before this release. */
 bool laggards_are_here(const struct catalogd *, enum release);
+/* Returns whether a server of any datacenter runs Consul 1.9 or later. */
+bool laggards_have_newer(const struct laggards *);
 /* Returns the first release that can keep this entry. */
 enum release laggards_release_of_entry(const struct config_entry *);
 /* Returns true, after appending what, if this Consul lacks a request's part. */

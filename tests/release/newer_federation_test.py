@@ -268,6 +268,20 @@ def moved_primary(f, is_secured):
     )
 
 
+def renamed_policy(f):
+    world = World(f, True)
+    primary = world.server("ours", "a1", "dc1")
+    secondary = world.server("newer", "b1", "dc2", primary)
+    acls.expect("ok", secondary, MASTER, "acl/policy/name/replicator")
+    path = "acl/policy/00000000-0000-0000-0000-000000000001"
+    manage(primary, "PUT", path, manage(primary, "GET", path) | {"Name": "everything"})
+    for name in "first", "second":
+        acls.policy(primary, name, "")
+        acls.expect("ok", secondary, MASTER, "acl/policy/name/" + name)
+    (warning,) = wait_for("the warning", lambda: conditions(primary, "replication-omits"), 120)
+    contains(warning, "no secondary gets a change of its name or description")
+
+
 def late_secondary(f):
     """The primary has things already that the secondary lacks."""
     world = World(f, False)
@@ -342,5 +356,8 @@ STORIES = {
         ("its secondary under a moved primary", moved_primary),
     )
     for is_secured in (False, True)
-} | {"what its secondary lacks is reported": (late_secondary,)}
+} | {
+    "what its secondary lacks is reported": (late_secondary,),
+    "a renamed global-management does not stop its secondary": (renamed_policy,),
+}
 acls.tell({"--record": (record,)} if "--record" in sys.argv else STORIES)
