@@ -138,6 +138,20 @@ raft_begin(struct net *net, struct link *link)
 	buf_deinit(&name);
 }
 
+/* Every agent of a newer Consul keeps opening this connection, whether it wants
+ * to stream or not. So one line in the log is enough. */
+static void
+grpc_refuse(struct net *net, struct link *link)
+{
+	if (!net->has_warned_of_grpc)
+		log_warn(LOG_RPC,
+		    "gRPC is not served here, so the clients of a later Consul "
+		    "need use_streaming_backend = false",
+		    "conn=from=%s", link->remote);
+	net->has_warned_of_grpc = true;
+	link_close(link);
+}
+
 static void
 begin(struct link *link, uint8_t first)
 {
@@ -160,6 +174,9 @@ begin(struct link *link, uint8_t first)
 		break;
 	case FIRST_SNAPSHOT:
 		snapshot_server_begin(net, link);
+		break;
+	case FIRST_GRPC:
+		grpc_refuse(net, link);
 		break;
 	default:
 		log_error(LOG_RPC, "unrecognized RPC byte",

@@ -39,6 +39,7 @@ enum first_byte {
 	FIRST_MUX = 4,
 	FIRST_SNAPSHOT = 5,
 	FIRST_TLS_INSECURE = 7,
+	FIRST_GRPC = 8, /* of a newer Consul; not served */
 };
 
 /* Both ends of a yamux connection send pings (docs/consul/rpc.md 2). */
@@ -82,6 +83,7 @@ struct net {
 	struct refusing refusing; /* because of conns_per_address */
 	size_t body_max;	  /* bytes in a call of another agent */
 	struct duration handshake_timeout;
+	bool has_warned_of_grpc;
 	uint64_t last_seq; /* of our own calls */
 	TAILQ_HEAD(rpc_client_conns, rpc_client_conn) pool;
 	LIST_HEAD(, caller) callers;
