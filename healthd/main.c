@@ -53,6 +53,7 @@ local_config_from(const struct config *c, struct local_config *out)
 				     keys->enable_local_script_checks,
 		.discards_output = keys->discard_check_output,
 		.checks_sidecar_address = today(c, TODAY_sidecar_check),
+		.merges_lone_proxies = today(c, TODAY_lone_proxy),
 		.shows_zeros = today(c, TODAY_zero_durations),
 	};
 	if (out->output_max > OUTPUT_BYTES_MAX)

@@ -85,7 +85,7 @@ defaults_load(
 	if (!decode(load, tree, &saved_defaults_type, &saved))
 		return (FILE_DAMAGED);
 	s = local_service_find(load->local, saved.service_id);
-	if (defaults_name(s).size > 0)
+	if (defaults_apply(load->local, s))
 		defaults_set(load->local, s, &saved.defaults);
 	else
 		persist_drop_defaults(load->persist, saved.service_id);

@@ -171,17 +171,29 @@ proxy_merge(struct merge *m)
 
 /* --- Services. --- */
 
-struct slice
-defaults_name(const struct local_service *s)
+static bool
+is_gateway(const struct local_service *s)
 {
-	if (s == NULL || s->mark.is_deleted)
-		return (SLICE(""));
-	if (slice_ends_with(s->service.kind, SLICE("-gateway")))
-		return (s->service.service);
-	if (slice_is(s->service.kind, "connect-proxy") &&
-	    s->service.proxy.destination_service_id.size > 0)
-		return (s->service.proxy.destination_service_name);
-	return (SLICE(""));
+	return (slice_ends_with(s->service.kind, SLICE("-gateway")));
+}
+
+/* Returns the name whose service-defaults apply. */
+static struct slice
+name_of(const struct local_service *s)
+{
+	return (is_gateway(s) ? s->service.service
+			      : s->service.proxy.destination_service_name);
+}
+
+bool
+defaults_apply(const struct local *l, const struct local_service *s)
+{
+	if (s == NULL || s->mark.is_deleted || name_of(s).size == 0)
+		return (false);
+	if (!slice_is(s->service.kind, "connect-proxy"))
+		return (is_gateway(s));
+	return (l->config.merges_lone_proxies ||
+		s->service.proxy.destination_service_id.size > 0);
 }
 
 void
@@ -190,7 +202,7 @@ defaults_request_fill(const struct local_service *s, struct arena *arena,
 {
 	const struct connect_proxy_config *p = &s->service.proxy;
 
-	q->name = defaults_name(s);
+	q->name = name_of(s);
 	q->options.token = s->token;
 	q->upstreams.items =
 	    arena_array(arena, p->upstreams.count, sizeof(struct upstream_id));
@@ -205,7 +217,7 @@ defaults_set(struct local *l, struct local_service *s, const struct defaults *d)
 {
 	const struct mark before = s->mark;
 
-	assert(defaults_name(s).size > 0);
+	assert(defaults_apply(l, s));
 	if (s->merge == NULL) {
 		s->merge = arena_alloc(&s->arena, sizeof(*s->merge));
 		s->merge->own = s->service.proxy;
@@ -229,7 +241,7 @@ defaults_inherit(
     struct local *l, struct local_service *s, const struct local_service *old)
 {
 	if (old != NULL && old->merge != NULL && !old->mark.is_deleted &&
-	    slice_equal(defaults_name(s), defaults_name(old)))
+	    defaults_apply(l, s) && slice_equal(name_of(s), name_of(old)))
 		defaults_set(l, s, &old->merge->defaults);
 }
 

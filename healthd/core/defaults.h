@@ -19,9 +19,8 @@ struct merge {
 	struct arena arena; /* of the defaults and the result */
 };
 
-/* Returns the name whose service-defaults apply; empty if the service, which
- * may be NULL, takes no defaults. */
-struct slice defaults_name(const struct local_service *);
+/* Returns whether a service, which may be NULL, takes defaults. */
+bool defaults_apply(const struct local *, const struct local_service *);
 /* Fill in the name, upstreams and token to ask the servers with. */
 void defaults_request_fill(
     const struct local_service *, struct arena *, struct defaults_request *);

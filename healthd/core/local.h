@@ -152,6 +152,7 @@ struct local_config {
 	bool has_local_scripts;
 	bool discards_output;
 	bool checks_sidecar_address; /* even if it listens on all addresses */
+	bool merges_lone_proxies;    /* those without DestinationServiceID */
 	bool shows_zeros;	     /* an unset Interval or Timeout is "0s" */
 };
 

@@ -155,6 +155,28 @@ def cannot_apply(f):
     server.wait_for_log("of type 31, cannot be applied by this version")
 
 
+def asks_for_grpc(f):
+    server = empty_server(f)
+    for first in 8, 8, 9:
+        with socket.create_connection((server.address, 8300), 30) as peer:
+            peer.sendall(bytes([first]))
+            same(peer.recv(1), b"")
+    server.wait_for_log("unrecognized RPC byte: byte=9")
+    same(server.logged().count("need use_streaming_backend = false"), 1)
+    assert "byte=8" not in server.logged()
+
+
+def lone_proxy(f):
+    server = f.server("ours", "a", "dc1", consul_version="1.22")
+    server.wait_for_path("dc1")
+    defaults = {"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": "http"}}
+    server.call("PUT", "config", defaults)
+    proxy = {"DestinationServiceName": "web"}
+    service = {"Kind": "connect-proxy", "Name": "lone", "Port": 5, "Proxy": proxy}
+    server.call("PUT", "agent/service/register", service)
+    soon(lambda: server.call("GET", "agent/service/lone")["Proxy"].get("Config"), defaults["Config"])
+
+
 def for_proxies(f):
     server = f.server("ours", "a", "dc1", connect={"enabled": True})
     wait_for("a CA", lambda: server.get("/v1/discovery-chain/db"), 60)
@@ -213,6 +235,8 @@ if __name__ == "__main__":
             "no cluster begins beside a later server": (no_bootstrap,),
             "a later server is taken out of Raft, and gets no calls": (removed,),
             "a server that cannot apply its log does not look healthy": (cannot_apply,),
+            "a later client's gRPC is refused, and logged once": (asks_for_grpc,),
+            "with 1.22, a proxy without a service ID gets central defaults": (lone_proxy,),
             "a later client gets chains, modes and intentions as it needs them": (for_proxies,),
         }
     )

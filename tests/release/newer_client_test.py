@@ -22,6 +22,7 @@ import wire
 from acls import MASTER, manage, outcome, soon
 from agents import OURS, ROOT, wait_for
 from federation import Federation, contains, same
+from newer_entries import conditions
 from newer_mesh import CORNERS, GLOBAL, NEWER
 from tap import Tap
 
@@ -301,6 +302,19 @@ def nothing_dropped(stage):
             same(*(without(x, "ModifyIndex") for x in (manage(stage.server, "GET", path), before)))
 
 
+def transparent(stage):
+    """a central Mode of transparent is a warning for as long as it is set"""
+
+    def warnings():
+        return [text for text in conditions(stage.agent, "proxy-omits") if "transparent" in text]
+
+    stage.write("service-defaults", "web", Protocol="http", Mode="transparent")
+    (warning,) = wait_for("the warning", warnings, 60)
+    contains(warning, 'web-sidecar-proxy: the central Mode "transparent" is not supported')
+    stage.write("service-defaults", "web", Protocol="http")
+    soon(warnings, [])
+
+
 def refusals(stage):
     """what the server has is asked of it, and the rest is refused with the true reason"""
     same(list(manage(stage.agent, "GET", "catalog/services?filter=ServiceName==api")), ["api"])
@@ -352,7 +366,7 @@ def record(stage):
 
 
 def play(tap, mode):
-    cases = (goes_on, traffic, entries, intentions, peers, nothing_dropped, refusals)
+    cases = (goes_on, traffic, entries, intentions, peers, nothing_dropped, transparent, refusals)
     with Federation(network.Loopback()) as f:
         stage = Stage(f, mode == "secured")
         try:
