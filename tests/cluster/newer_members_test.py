@@ -169,12 +169,12 @@ def asks_for_grpc(f):
 def lone_proxy(f):
     server = f.server("ours", "a", "dc1", consul_version="1.22")
     server.wait_for_path("dc1")
-    defaults = {"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": "http"}}
-    server.call("PUT", "config", defaults)
+    config = {"protocol": "http"}
+    server.call("PUT", "config", {"Kind": "proxy-defaults", "Name": "global", "Config": config})
     proxy = {"DestinationServiceName": "web"}
     service = {"Kind": "connect-proxy", "Name": "lone", "Port": 5, "Proxy": proxy}
     server.call("PUT", "agent/service/register", service)
-    soon(lambda: server.call("GET", "agent/service/lone")["Proxy"].get("Config"), defaults["Config"])
+    soon(lambda: server.call("GET", "agent/service/lone")["Proxy"].get("Config"), config)
 
 
 def for_proxies(f):

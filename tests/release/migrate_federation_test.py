@@ -19,8 +19,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
 import acls
 import views
 from acls import MASTER, manage, soon
-from agents import OURS, ROOT
-from federation import contains, same
+from agents import OURS, ROOT, wait_for
+from federation import LEFT, contains, same
 from fixture import run_cases
 from newer_entries import HTTP, RULES, decisions, deny, intentions
 from tap import Tap
@@ -32,7 +32,7 @@ ADDRESS = {"dc1": "192.0.2.1", "dc2": "192.0.2.2"}  # of the service db
 REPLICATOR = """acl = "write" operator = "write"
 service_prefix "" { policy = "read" intentions = "read" }"""
 TOOLS = {
-    "ssh": """export MACHINE=${1#root@}; shift
+    "ssh": """export MACHINE=${1#root@} CONSUL_HTTP_ADDR=${1#root@}:8500 CONSUL_HTTP_TOKEN=; shift
         exec sh -ec "$(echo "$*" | sed "s,/etc/,$PWD/$MACHINE&,g")" """,
     "systemctl": 'exec curl -fsS -X POST "$CONTROL/$MACHINE/$(echo "$*" | tr " " /)"',
 }
@@ -165,7 +165,8 @@ class Site:
         assert done.returncode == 0, f"{block}status {done.returncode}: {done.stdout[-3000:]}"
         return done.stdout
 
-    def move(self, dc):
+    def move(self, dc, is_slow):
+        """If the operator is slow, gossip notices the end of the old server before the restore."""
         old, other = self.servers[dc], self.servers[OTHER[dc]]
         new = self.f.network.address(self.f.first + len(self.f.agents))
         variables = {
@@ -183,8 +184,10 @@ class Site:
         (self.folder / f"new-{dc}/etc/proconsul.d").mkdir(parents=True)
         self.shell(PREPARE, variables)
         soon(lambda: bool(self.servers[dc].get("/v1/status/leader")), True)
-        for block in STOP, PRIMARY if dc == "dc1" else SECONDARY:
-            self.shell(block, variables)
+        self.shell(STOP, variables)
+        if is_slow:
+            self.clients[dc].wait_for_log("EventMemberFailed: " + old.name)
+        self.shell(PRIMARY if dc == "dc1" else SECONDARY, variables)
         contains(self.shell(FINISH, variables), "All is well")
         self.check()
 
@@ -226,20 +229,30 @@ class Site:
 
     def check_end(self):
         for dc, server in self.servers.items():
-            wan = manage(server, "GET", "agent/members?wan=1")
-            alive = sorted(one["Name"] for one in wan if one["Status"] == 1)
-            same(alive, ["new-dc1.dc1", "new-dc2.dc2"])
-            path = "catalog/node/" + server.name
-            soon(lambda s=server, p=path: bool(manage(s, "GET", p)["Node"]["TaggedAddresses"]), True)
-            for agent in server, self.clients[dc]:
+            client = self.clients[dc]
+            soon(lambda s=server: members(s, "?wan=1"), ["new-dc1.dc1", "new-dc2.dc2"])
+            soon(lambda c=client: members(c), [client.name, server.name])
+            wait_for("the server's own registration", lambda s=server: has_registered(s), 120)
+            for agent in server, client:
                 soon(lambda a=agent: manage(a, "GET", "agent/status")["Faults"], [])
+
+
+def members(agent, pool=""):
+    """Returns the names of the members that have not left."""
+    found = manage(agent, "GET", "agent/members" + pool)
+    return sorted(one["Name"] for one in found if one["Status"] != LEFT)
+
+
+def has_registered(server):
+    """Only the agent itself writes these addresses, and it needs its token for that."""
+    return manage(server, "GET", "catalog/node/" + server.name)["Node"]["TaggedAddresses"]
 
 
 def move_all(f, *order):
     site = Site(f)
     site.check()
     for dc in order:
-        site.move(dc)
+        site.move(dc, is_slow=dc == order[0])
     site.check_end()
 
 
