@@ -54,7 +54,7 @@ put_completions = install -d -m 755 $(bashdir) $(zshdir) $(fishdir) && \
 
 .PHONY: install install-programs install-pages install-units install-conf \
 	install-docs install-name install-scripts install-single install-service \
-	uninstall
+	install-consul-user uninstall
 install: install-programs install-pages install-units install-conf install-docs
 ifeq ($(CONSUL_NAME),yes)
 install: install-name
@@ -148,6 +148,10 @@ install-service:
 	    $(libdir)/sysusers.d/proconsul-consul.conf
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/proconsul systemd/consul/consul.hcl
 	install -D -m 755 -t $(libexecdir) systemd/consul/consul-folders
+
+# The main package needs this script before it makes its own users.
+install-consul-user:
+	install -D -m 755 -t $(libexecdir) systemd/consul/consul-user
 
 # All but the configuration. A `consul` that is not ours stays.
 uninstall:

@@ -9,6 +9,8 @@
 %global has_systemd [ -d /run/systemd/system ]
 %global units /usr/lib/systemd/system
 %global no_restart %{units}/proconsul-setup.service.d/no-restart.conf
+# This folder exists during the transaction that first installs proconsul-consul.
+%global kept /var/lib/rpm-state/proconsul-consul
 
 Name: proconsul
 Version: %{own_version}
@@ -18,7 +20,7 @@ License: ISC, and those of LICENSES.txt
 AutoReqProv: no
 Requires: systemd >= 239
 Requires(pre,post,preun,postun): systemd >= 239
-Requires(post): coreutils
+Requires(pre,post): coreutils
 Recommends: ca-certificates
 
 %description
@@ -35,19 +37,24 @@ Summary: Consul's name for proconsul
 BuildArch: noarch
 AutoReqProv: no
 Requires: proconsul = %{version}-%{release}
-Requires(post): systemd >= 239, coreutils, gawk
+Requires(post,posttrans): systemd >= 239, coreutils, gawk, grep, sed
 Provides: consul = %{consul_version}
 Conflicts: consul
 
 %description consul
 The command consul, consul.service and the user consul, for scripts and
-installers that expect them. Configuration and data of Consul stay where they
-are and are not touched.
+installers that expect them. In place of Consul's package, it keeps the user,
+the configuration and the data.
 
 %install
 cp -a %{stage}/proconsul/. %{stage}/proconsul-consul/. %{buildroot}
 
 %pre
+# The script gets no argument, which it would take for a root directory.
+[ "$1" -ne 1 ] || (
+set --
+%include %{stage}/proconsul/usr/libexec/proconsul/consul-user
+)
 # The configuration belongs to a group that must exist before the files come.
 systemd-sysusers --replace=/usr/lib/sysusers.d/proconsul.conf - <<'END'
 %include %{stage}/proconsul/usr/lib/sysusers.d/proconsul.conf
@@ -89,8 +96,30 @@ systemctl --no-reload disable proconsul.target proconsul-httpd.socket \
 [ "$1" -ne 0 ] || ! %{has_systemd} || systemctl daemon-reload || :
 
 %post consul
+# In a swap, rpm removes Consul's package after this script. That deletes the
+# user, and deletes or renames these files.
+[ "$1" -eq 1 ] || exec /usr/libexec/proconsul/consul-folders
+/usr/libexec/proconsul/consul-folders -first && install -d -m 700 %{kept} || exit
+for name in consul.hcl consul.env; do
+	[ ! -e /etc/consul.d/$name ] || cp -a /etc/consul.d/$name %{kept} || exit
+done
+
+%posttrans consul
+if [ -d %{kept} ]; then
+	for name in consul.hcl consul.env; do
+		file=/etc/consul.d/$name
+		[ ! -e $file ] && [ -e %{kept}/$name ] || continue
+		if [ -e $file.rpmsave ] &&
+			[ "$(sha256sum <$file.rpmsave)" = "$(sha256sum <%{kept}/$name)" ]; then
+			mv $file.rpmsave $file
+		else
+			cp -a %{kept}/$name $file
+		fi || exit
+	done
+	rm -r %{kept}
+	/usr/libexec/proconsul/consul-folders || exit
+fi
 # A client would leave its cluster, so the operator chooses when to restart.
-systemd-sysusers proconsul-consul.conf && /usr/libexec/proconsul/consul-folders || exit
 %{has_systemd} || exit 0
 systemctl daemon-reload
 if systemctl --quiet is-active consul.service; then

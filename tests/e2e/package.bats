@@ -450,3 +450,69 @@ next_make() {
 	# A second purge is no error.
 	inside dpkg -P proconsul
 }
+
+# --- In place of a stand-in for Consul's package. ---
+
+inside_apt() {
+	inside sh -c "apt-get -qy -o Dpkg::Options::=--force-confold $*"
+}
+
+# Prints what a swap must keep. The key stands for Consul's files in other places.
+belongings() {
+	inside sh -ec 'id consul; cd /etc/consul.d; grep -r "" . | sort
+		stat -c "%n %U:%G %a" . * /opt/consul /opt/consul/node-id /srv/key'
+}
+
+# Leaves the system with only Consul's package, and with edited settings. Our
+# users are deleted, so that they could take the numbers of the user consul.
+consul_install() {
+	"$TREE/tests/lib/consul-package" deb "$BATS_TEST_TMPDIR"
+	inside_copy "$BATS_TEST_TMPDIR/consul.deb" "$BATS_FILE_TMPDIR"/one/*.deb
+	inside sh -ec 'rm -f /tmp/proconsul_99*
+		dpkg -P proconsul-consul proconsul consul
+		rm -rf /etc/consul.d /opt/consul
+		sed -Ei "/^(_(gossipd|raftd|catalogd|healthd|httpd|dnsd|runner|sidecar|finder|proconsul)|consul):/d" \
+			/etc/passwd /etc/shadow /etc/group /etc/gshadow
+		dpkg -i /tmp/consul.deb
+		echo "ui = true" >>/etc/consul.d/consul.hcl
+		echo CONSUL_HTTP_ADDR=127.0.0.1:8500 >/etc/consul.d/consul.env
+		touch /opt/consul/node-id /srv/key
+		chown consul: /opt/consul/node-id /srv/key'
+}
+
+@test "a swap for Consul's package keeps user, configuration and data, also back and after its purge" {
+	system_make
+	consul_install
+	local before
+	before=$(belongings)
+	inside_apt install '/tmp/proconsul*.deb'
+	[ "$(belongings)" = "$before" ]
+	inside_apt install /tmp/consul.deb
+	[ "$(belongings)" = "$before" ]
+	[ "$(inside consul)" = stand-in ]
+	inside grep -q Stand-in /usr/lib/systemd/system/consul.service
+	not inside sh -c 'dpkg-divert --list | grep consul'
+
+	inside dpkg -r consul
+	inside sh -c 'dpkg -i /tmp/proconsul-consul_*.deb'
+	inside_apt purge consul
+	not inside dpkg -s consul
+	[ "$(belongings)" = "$before" ]
+	[ -z "$(inside dpkg --verify proconsul-consul | grep -v /usr/share/)" ]
+	inside setpriv --reuid=consul --regid=consul --clear-groups consul validate /etc/consul.d
+	inside_apt install /tmp/consul.deb
+	[ "$(belongings | grep -v dpkg-dist)" = "$before" ]
+}
+
+@test "after a purge of Consul's package, the user gets its numbers back" {
+	system_make
+	consul_install
+	local before
+	before=$(inside id consul)
+	inside dpkg -P consul
+	not inside id consul
+	inside sh -c 'dpkg -i /tmp/proconsul*.deb'
+	[ "$(inside id consul)" = "$before" ]
+	[ "$(owner /srv/key)" = "consul:consul 644" ]
+	inside grep -qx 'data_dir = "/opt/consul"' /etc/consul.d/consul.hcl
+}

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Installs, upgrades and removes the packages of `make rpm`, on a machine with systemd."""
+"""Installs, upgrades and removes the packages of `make rpm` on a machine with systemd, and swaps
+them for a stand-in of Consul's package."""
 
 import subprocess
 import tempfile
@@ -25,17 +26,29 @@ services {
 """
 SIDECARS = "proconsul-sidecar@web proconsul-sidecar@api"
 THROUGH_MESH = HAS_LEADER.replace("8500", "9191")
-# The machine is a Debian, so this stands in for the packages that ours require.
-BASE = """Name: base
+EMPTY = """Name: {name}
 Version: 1
 Release: 1
-Summary: base
+Summary: {name}
 License: ISC
 BuildArch: noarch
-Provides: systemd = 239, coreutils, gawk, /bin/sh
+{relation}
 %description
 %files
 """
+ALONE = 'server = true, bootstrap = true, bind_addr = "127.0.0.1"'
+NODE_ID = "6f1c1f0e-3d5b-4c57-9a53-0c8f3b1d2e4a"
+OURS = "/srv/first/proconsul-*.rpm"
+# What a swap must keep. The key stands for Consul's files in other places.
+BELONGINGS = """id consul; cd /etc/consul.d; grep -r '' . | sort
+stat -c '%n %U:%G %a' . * /opt/consul /opt/consul/node-id /srv/key"""
+
+
+def empty_package(machine, name, relation):
+    """Build a package without files, and return its path."""
+    machine.write("/srv/empty.spec", EMPTY.format(name=name, relation=relation))
+    machine.shell("rpmbuild --quiet -bb --define '_rpmdir /srv' /srv/empty.spec")
+    return f"/srv/noarch/{name}-1-1.noarch.rpm"
 
 
 def packages(machine):
@@ -54,9 +67,9 @@ def packages(machine):
 
 def installs(machine):
     """installed: users, private configuration, manual pages, and nothing that runs"""
-    machine.write("/srv/base.spec", BASE)
-    machine.shell("rpmbuild --quiet -bb --define '_rpmdir /srv' /srv/base.spec")
-    machine.shell("rpm -i /srv/noarch/base-*.rpm")
+    # The machine is a Debian, so this stands in for the packages that ours require.
+    required = "systemd = 239, coreutils, gawk, grep, sed, /bin/sh"
+    machine.shell("rpm -i " + empty_package(machine, "base", f"Provides: {required}"))
     said = machine.shell("rpm -i /srv/first/proconsul-[0-9]*.rpm")
     assert "warning" not in said, said
     assert "(_proconsul)" in machine.shell("id _raftd")
@@ -110,9 +123,7 @@ def takes_name(machine):
     machine.shell("rpm -i /srv/next/proconsul-consul-*.rpm; rpm -V proconsul-consul")
     assert machine.shell("rpm -q --whatprovides consul").startswith("proconsul-consul-")
     assert machine.shell("stat -c %U /etc/consul.d /opt/consul | uniq") == "consul"
-    machine.write(
-        "/etc/consul.d/one.hcl", 'server = true, bootstrap = true, bind_addr = "127.0.0.1"'
-    )
+    machine.write("/etc/consul.d/one.hcl", ALONE)
     assert machine.shell("systemctl start consul", False)[1]
     machine.shell("systemctl stop proconsul.target 'proconsul-*'; systemctl enable --now consul")
     machine.eventually(HAS_LEADER)
@@ -135,6 +146,74 @@ def removes(machine):
     machine.eventually("proconsul kv get kept")
 
 
+def swap(machine, old, files):
+    """Remove a package and install others in one transaction, as dnf does. The command rpm
+    does that only for a package that is obsolete, so an empty one says so."""
+    remover = empty_package(machine, "swap", f"Obsoletes: {old}")
+    said = machine.shell(f"rpm -U {files} {remover}; rpm -e swap")
+    assert "failed" not in said, said
+    assert machine.shell(f"rpm -q {old}", False)[1]
+
+
+def consul_install(machine, file):
+    """Leave the machine with only Consul's package, and with an agent's settings in `file`.
+    Returns what a swap must keep."""
+    machine.write("/etc/login.defs", "USERGROUPS_ENAB yes\n")  # userdel deletes the group too
+    machine.copy(f"{ROOT}/tests/lib/consul-package", "/srv/consul-package")
+    machine.shell(f"""rpm -e proconsul-consul || :; rpm -e proconsul || :; rpm -e consul || :
+        rm -rf /etc/consul.d /opt/consul /etc/proconsul.d /var/lib/proconsul
+        sed -i '/^_/d; /^consul:/d' /etc/passwd /etc/shadow /etc/group /etc/gshadow
+        /srv/consul-package rpm /srv; rpm -i /srv/consul.rpm
+        echo '{ALONE}' >>/etc/consul.d/{file}
+        echo {NODE_ID} >/opt/consul/node-id; touch /srv/key
+        chown -R consul: /etc/consul.d /opt/consul /srv/key; chmod 600 /etc/consul.d/{file}""")
+    if file == "consul.hcl":
+        machine.shell("echo CONSUL_HTTP_ADDR=127.0.0.1:8500 >/etc/consul.d/consul.env")
+    return machine.shell(BELONGINGS)
+
+
+def consul_serves(machine):
+    machine.shell("systemctl enable --now consul")
+    machine.eventually(HAS_LEADER)
+    assert NODE_ID in machine.shell("curl -fsS http://127.0.0.1:8500/v1/agent/self")
+
+
+def swaps(machine):
+    """a swap for Consul's package, and back, keeps the user, the configuration and the data"""
+    for file in "consul.hcl", "own.hcl":
+        before = consul_install(machine, file)
+        swap(machine, "consul", OURS)
+        assert machine.shell(BELONGINGS) == before, (before, machine.shell(BELONGINGS))
+        machine.shell("rpm -V proconsul-consul; test ! -e /var/lib/rpm-state/proconsul-consul")
+        consul_serves(machine)
+        swap(machine, "proconsul-consul", "/srv/consul.rpm")
+        machine.shell("rm -f /etc/consul.d/*.rpmnew; test -d /opt/consul/raft")
+        assert machine.shell(BELONGINGS) == before, (before, machine.shell(BELONGINGS))
+        assert machine.shell("consul; pgrep -u consul || :") == "stand-in"
+        assert "Stand-in" in machine.shell("systemctl show -p Description consul")
+
+
+def follows_removal(machine):
+    """so does an installation after Consul's package was removed"""
+    before = consul_install(machine, "consul.hcl")
+    machine.shell(f"rpm -e consul; rpm -i {OURS}")
+    assert machine.shell(BELONGINGS) == before, (before, machine.shell(BELONGINGS))
+    consul_serves(machine)
+
+
+def replaces_sample(machine):
+    """an unedited consul.hcl that was removed is replaced, and overrides no data_dir"""
+    consul_install(machine, "own.hcl")
+    assert "check data_dir" in machine.shell(f"rpm -e consul; rpm -i {OURS}")
+    consul_serves(machine)
+    consul_install(machine, "agent.hcl")
+    machine.shell(f"""cd /etc/consul.d; rm consul.hcl; cp -a /opt/consul /srv/data
+        echo 'data_dir = "/srv/data"' >>agent.hcl; rpm -e consul; rpm -i {OURS}""")
+    consul_serves(machine)
+    machine.shell("test -d /srv/data/raft; test ! -e /opt/consul/raft")
+
+
 if __name__ == "__main__":
     subprocess.run([f"{ROOT}/conf/packages", "rpm"], check=True)
-    walk(packages, installs, runs, upgrades, spares, takes_name, removes)
+    own_life = installs, runs, upgrades, spares, takes_name, removes
+    walk(packages, *own_life, swaps, follows_removal, replaces_sample)
