@@ -278,7 +278,8 @@ query_start(struct pool *pool, struct call *call, const struct operation *o,
 	pool->keyring_calls++;
 	a->pool = pool;
 	a->call = call;
-	a->node_count = stats.alive;
+	/* A member that is leaving still answers, so it counts, as in Serf. */
+	a->node_count = stats.members - stats.failed - stats.left;
 	key_request_put(key, &payload);
 	event.as.query.name = slice_of_text(o->query);
 	event.as.query.payload = buf_slice(&payload);

@@ -61,3 +61,18 @@ file_is() { # file_is KEY...: the client's key file, primary key first
 	wait_until 20 client_is 1
 	[ "$(grep -c "using keyring: keyring=WAN" "$BATS_FILE_TMPDIR/server.log")" -eq 1 ]
 }
+
+# Such a member may still answer. If it were not counted, its answer could stand
+# in for that of a live member that has missed the query.
+@test "a member that is leaving must answer too" {
+	agent_stop server
+	agent_start server -server -bootstrap-expect=1 -encrypt=$NEW \
+		-hcl='gossip_lan { probe_interval = "1h" }'
+	wait_until 20 client_is 1
+	agent_stop client KILL
+	cli force-leave client
+	wait_until 20 client_is 2
+	run cli keyring -install=$OLD
+	[ "$status" -eq 1 ]
+	[[ "$output" == *"1/2 nodes reported success"* ]]
+}
