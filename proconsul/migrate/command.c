@@ -148,13 +148,15 @@ switch_clients(struct migration *m, uint64_t count)
 /* --- After the move. A later run repeats these steps. --- */
 
 /* Write the target's key until its index is above all that clients have seen at
- * the source. */
+ * the source. Only a write that changes the key raises its index, so each has
+ * other flags. */
 static void
 raise_target(struct migration *m, uint64_t count, uint64_t seen)
 {
 	do {
-		migrate_write_key(
-		    m, m->target, "", (struct move_value){ .count = count });
+		migrate_write_key(m, m->target,
+		    run_printf(m->run, "?flags=%" PRIu64, m->last.index),
+		    (struct move_value){ .count = count });
 		migrate_read_key(m, m->target);
 	} while (m->last.index < seen);
 }

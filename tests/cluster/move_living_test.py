@@ -208,6 +208,22 @@ def direct(f):
     contains(said, "/v1/catalog/nodes at the source: \n  outside\n")
 
 
+def ahead(f):
+    """writes resume at once, even if the source's index has run far ahead of the copy"""
+    s = Site(f)
+    s.put("kv/same", "1")
+
+    def raise_index():
+        for _ in range(50):
+            s.put("kv/same", "1")  # changes nothing, but takes an index
+
+    contains(s.migrate(0, "-max-pause=40s", meanwhile=raise_index), MOVED)
+    at_source, at_target = (s.get("kv/proconsul/move", agent)[0] for agent in (s.old, s.new))
+    assert at_target["ModifyIndex"] >= at_source["ModifyIndex"]
+    # The command has not just waited until the end of the session changed the key.
+    assert at_target["ModifyIndex"] < at_source["ModifyIndex"] + 50, (at_source, at_target)
+
+
 def slow(f):
     """a copy that outlasts the pause stops with it, and a rehearsal warns of that"""
     s = Site(f)
@@ -265,4 +281,4 @@ def kept(f):
 
 
 if __name__ == "__main__":
-    run_cases(expiring, by_itself, direct, slow, kept)
+    run_cases(expiring, by_itself, direct, ahead, slow, kept)
