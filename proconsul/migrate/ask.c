@@ -4,6 +4,7 @@
 
 #define WAIT_MS	   100
 #define PROGRESS_S 5
+#define FAREWELL_S 10 /* to end our session, which also ends by itself */
 
 void
 migrate_stop(struct migration *m, const char *what)
@@ -20,6 +21,7 @@ migrate_stop(struct migration *m, const char *what)
 	m->phase = MIGRATE_PREPARING;
 	m->session = NULL;
 	m->copy.step = NULL;
+	client_set_timeout(m->source, SECONDS(FAREWELL_S));
 	if (session != NULL)
 		migrate_end_session(m, m->source, slice_of_text(session));
 	exit(1);

@@ -191,7 +191,7 @@ poll_once(struct migration *m, struct wait *w)
 }
 
 /* The list of a large pool takes the source long to print. We rest for as long
- * as a poll took, so that the source has time for gossip. */
+ * as a poll took, up to JOIN_MS, so that the source has time for gossip. */
 void
 migrate_await_clients(struct migration *m, uint64_t count, const char *word)
 {

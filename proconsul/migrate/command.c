@@ -84,6 +84,8 @@ rehearse(struct migration *m, uint64_t count)
 	fflush(stdout);
 	migrate_await_clients(m, count, MOVE_READY);
 	migrate_predict_pause(m);
+	if (!m->is_back)
+		migrate_check_successors(m);
 }
 
 /* --- In the pause. --- */

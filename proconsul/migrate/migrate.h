@@ -109,6 +109,8 @@ void migrate_read_lists(struct migration *);
 /* Stop if the target runs Consul, and could not take the source's data. */
 void migrate_check_permissions(struct migration *);
 void migrate_print_key_writers(struct migration *);
+/* Warn of successors whose agent token does not let them register. */
+void migrate_check_successors(struct migration *);
 void migrate_predict_pause(struct migration *);
 
 #endif

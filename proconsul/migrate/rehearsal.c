@@ -119,3 +119,36 @@ migrate_predict_pause(struct migration *m)
 			  "programs can repeat their writes.",
 		    WRITE_WAIT_S);
 }
+
+/* An agent's token cannot be read, so we rely on the faults that it reports. A
+ * token that only the copy has brought may not have been tried again yet. */
+void
+migrate_check_successors(struct migration *m)
+{
+	struct run *run = m->run;
+	const struct json *members = migrate_get(m, m->source, "agent/members");
+	const struct json *status = migrate_get(m, m->target, "agent/status");
+
+	DOC_FOREACH(fault, json_get(status, "Faults")) {
+		const char *name = doc_text(run, fault, "Subject");
+		const char *cause = doc_text(run, fault, "Cause");
+
+		if (!doc_is(fault, "Kind", "duty-fails") ||
+		    !doc_is(json_get(doc_find(members, "Name", name), "Tags"),
+			"role", MOVE_ROLE))
+			continue;
+		if (strstr(cause, "the agent token is refused") != NULL)
+			say_error("Warning: the agent token of %s was unknown "
+				  "when it was last used. That is normal for "
+				  "a minute after the first copy. If it lasts, "
+				  "create the token at the source.",
+			    name);
+		else if (strstr(cause, "cannot register its node") != NULL)
+			say_error("Warning: %s: %s\nCreate a token for it at "
+				  "the source, with: proconsul acl token "
+				  "create -node-identity=%s:DATACENTER\nSet "
+				  "that as its acl.tokens.agent, and rehearse "
+				  "again.",
+			    name, cause, name);
+	}
+}

@@ -40,7 +40,7 @@ class Site:
         }
         self.old = f.server(self.source_kind, "old", "dc1", **settings)
         self.client = f.client("ours", "c1", "dc1", **settings)
-        self.new = f.server("ours", "new", "dc1", successor=True, **settings, **successor)
+        self.new = f.server("ours", "new", "dc1", successor=True, **{**settings, **successor})
         for agent in self.old, self.new, self.client:
             acls.expect("ok", agent, MASTER, "kv/ready", "PUT", 1)
         policy = acls.policy(self.old, "move", 'key "proconsul/move" { policy = "read" }')
@@ -280,5 +280,23 @@ def kept(f):
     contains(s.migrate(0), "until you stop its servers:\n  win3")
 
 
+def tokenless(f):
+    """a rehearsal warns of a successor whose agent token is missing or unknown"""
+    s = Site(f, **acls.settings({"agent": ""}))
+
+    def warns(cause, warning):
+        wait_for(cause, lambda: cause in str(s.get("agent/status", s.new)), 120, 0.5)
+        contains(s.migrate(0, "-rehearse"), warning)
+
+    warns("cannot register its node", "-node-identity=new:")
+    secret = "11111111-2222-4333-8444-555555555555"
+    manage(s.new, "PUT", "agent/token/agent", {"Token": secret})
+    warns("the agent token is refused", "the agent token of new was unknown")
+    acls.token(s.old, SecretID=secret, NodeIdentities=[{"NodeName": "new", "Datacenter": "dc1"}])
+    s.migrate(0, "-rehearse")
+    wait_for("no fault", lambda: "duty-fails" not in str(s.get("agent/status", s.new)), 120, 0.5)
+    assert "Warning" not in s.migrate(0, "-rehearse")
+
+
 if __name__ == "__main__":
-    run_cases(expiring, by_itself, direct, ahead, slow, kept)
+    run_cases(expiring, tokenless, by_itself, direct, ahead, slow, kept)
