@@ -53,7 +53,7 @@ enum table {
 /* The parts of the change log (changelog.h). Snapshots hold these numbers. */
 enum track {
 	TRACK_KEYS,
-	TRACK_CATALOG,	/* nodes, services, checks and prepared queries */
+	TRACK_CATALOG,	/* the catalog, queries, intentions and entries */
 	TRACK_SESSIONS, /* and user events */
 	TRACK_OUTPUT,	/* checks of which only the output changed */
 	TRACK_COUNT
