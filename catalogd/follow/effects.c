@@ -2,7 +2,7 @@
 #include "follower.h"
 
 static void
-carry_out(struct follower *w, const struct follow_effect *e)
+carry_out(struct follower *w, struct follow_effect *e)
 {
 	switch (e->kind) {
 	case FOLLOW_SERVER_CHOOSE:
@@ -30,7 +30,7 @@ carry_out(struct follower *w, const struct follow_effect *e)
 		reads_call_confirmation(w, e->confirmation);
 		break;
 	case FOLLOW_CONFIRMATION_CANCEL:
-		upstream_cancel(w, &(uint64_t){ e->call_id });
+		upstream_cancel(w, &e->call_id);
 		break;
 	case FOLLOW_VIEW_CALL:
 		cache_call(cache_entry_of(e->view), &e->subscription);
