@@ -19,9 +19,10 @@ consul_clients_of(struct run *run, const struct json *self)
 	    json_get(json_get(self, "DebugConfig"), "ConsulClients");
 	struct slice_list list = { 0 };
 
-	if (names != NULL)
-		list.items = arena_array(
-		    &run->arena, names->count, sizeof(struct slice));
+	if (names == NULL)
+		return (list);
+	list.items =
+	    arena_array(&run->arena, names->count, sizeof(struct slice));
 	DOC_FOREACH(name, names)
 		list.items[list.count++] = name->text;
 	return (list);
