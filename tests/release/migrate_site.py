@@ -22,6 +22,7 @@ from restarts_stage import run
 
 OLD_KEY = "cg8StVXbQJ0gPvMd9o7yrg=="
 UPSTREAM = 19001
+LOST_SNAPSHOT = "Error with snapshot at the source: .*connection reset by peer"
 COMMON = """
 node_name = "%s"
 data_dir = "/opt/consul"
@@ -92,7 +93,7 @@ class Site:
     def named(self, *prefixes):
         return [host for name, host in self.at.items() if name.startswith(prefixes)]
 
-    def shell(self, block, statuses=(0,)):
+    def shell(self, block, statuses=(0,), tries=3):
         """Run commands as the operator. Returns what they print."""
         done = subprocess.run(
             ["timeout", "400", "sh", "-ec", self.preamble + block],
@@ -103,6 +104,9 @@ class Site:
             stderr=subprocess.STDOUT,
             text=True,
         )
+        # A follower of Consul sometimes loses a forwarded snapshot. The pages say to try again.
+        if done.returncode == 1 and tries > 1 and re.search(LOST_SNAPSHOT, done.stdout):
+            return self.shell(block, statuses, tries - 1)
         assert done.returncode in statuses, f"status {done.returncode}: {done.stdout[-3000:]}"
         return done.stdout
 

@@ -130,9 +130,6 @@ class Walk:
         self.shell(CONFIGURE + START)
         wait_for_writes(self.new)
         said = self.shell("proconsul migrate -rehearse $new", (1,))
-        # A follower of Consul sometimes loses a forwarded snapshot, so the page tries again.
-        if "connection reset by peer" in said:
-            said = self.shell("proconsul migrate -rehearse $new", (1,))
         contains(said, "app1 runs Consul")
         contains(said, "keep1 runs Consul")
         self.shell(CLIENTS.replace("app1 app2", "app1") + NAME_STAYING)
