@@ -31,7 +31,7 @@ BEGIN, SWAP, CLIENTS, CLIENT_BACK, CONFIGURE, START, REHEARSE, MOVE, BACK, FINIS
 NAME_STAYING, MOVE_STAYING = blocks("migrate-consul-clients.md")
 KEYS = int(os.environ.get("MIGRATE_KEYS", "50000"))
 # The lines of `compare` that the load causes.
-LIVING = r"key (load|brief)/|token |session |(check|service) \S*flap"
+LIVING = r"key (load|brief)/|token |session |\w+ \w+ flap:|\w+ keep1\b"
 STATUS = "proconsul status -token=" + MASTER
 NODE = {"Node": "outside", "Address": "192.0.2.9"}
 DIRECT = (
@@ -192,10 +192,16 @@ class Walk:
         self.server_flapper.check_seen(self.old)
         for mortals in self.mortals:
             mortals.wait_for_an_end(self.old)
-        said = self.shell(REHEARSE, (1,))
+
+        def compared():
+            """`compare` fails if a token expires while it is read."""
+            said = self.shell(REHEARSE, (1, 2))
+            return "kind token: Unexpected response code: 403" not in said and said
+
+        said = wait_for("a whole comparison", compared, 180)
         self.tap.note("\n".join(re.findall(r"(?m)^(?:Copied|The move will|Warning:) .*", said)))
         contains(said, "The clusters differ")
-        differing = re.findall(r"(?m)^[\w-]+ \S+: .*", said)
+        differing = re.findall(r"(?m)^.*: (?:only in|differs in) .*", said)
         same([line for line in differing if not re.match(LIVING, line)], [])
         self.check(self.old)
 
