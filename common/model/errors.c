@@ -24,6 +24,9 @@ static const struct error_row {
 } rows[] = {
 	{ ERROR_NO_SERVERS,       "No known Consul servers" },
 	{ ERROR_NOT_SENT,         "rpc error getting client: " },
+	/* In TLS 1.3 the server refuses a certificate only after the client has
+	 * sent its call, but it reads none of that. */
+	{ ERROR_NOT_SENT,         "remote error: tls: ", "certificate", "" },
 	{ ERROR_TURNED_AWAY,      "server ", TURNED_AWAY_WORDS, TURNED_AWAY_END },
 	{ ERROR_BROKEN,           "EOF" },
 	{ ERROR_BROKEN,           "unexpected EOF" },

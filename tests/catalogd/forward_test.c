@@ -28,6 +28,8 @@
 	"rpc error getting client: failed to get conn: dial tcp " \
 	"10.0.0.1:8300: connect: connection refused"
 
+#define ALERT_TEXT "rpc error making call: remote error: tls: bad certificate"
+
 static struct ev_loop *loop;
 static struct edge *as_raftd, *as_httpd, *as_gossipd;
 static char folder[64];
@@ -779,6 +781,12 @@ test_a_write_that_is_turned_away_takes_another_server(void)
 	CHECK(turn_until(&answers, 2, 3000));
 	CHECK_EQ(last_err, ERR_OK);
 	CHECK(text_is(&last_address, was_first ? LEADER_2 : LEADER_1));
+	/* A server that has just started may not know Connect's roots yet. */
+	refusals[3] = ALERT_TEXT;
+	ask_write();
+	CHECK(turn_until(&answers, 3, 3000));
+	CHECK_EQ(last_err, ERR_OK);
+	CHECK(text_is(&last_address, was_first ? LEADER_1 : LEADER_2));
 	end();
 }
 
