@@ -182,6 +182,27 @@ resume_clients(struct migration *m, uint64_t count)
 		migrate_end_session(m, m->target, value.session);
 }
 
+/* The target's leader removes the nodes of the source's servers, but only those
+ * with the check serfHealth. A server that has just come back may lack it. */
+static void
+drop_unchecked_servers(struct migration *m)
+{
+	struct run *run = m->run;
+
+	DOC_FOREACH(one, migrate_get(m, m->source, "agent/members")) {
+		const char *name = doc_text(run, one, "Name");
+		const char *checks = migrate_path(
+		    m, "health/node/", slice_of_text(name), "?consistent");
+
+		if (doc_is(json_get(one, "Tags"), "role",
+			m->is_back ? MOVE_ROLE : "consul") &&
+		    !doc_find(migrate_get(m, m->target, checks), "CheckID",
+			"serfHealth"))
+			migrate_ask(m, m->target, "PUT", "catalog/deregister",
+			    doc_encode(run, doc_of_pair(run, "Node", name)));
+	}
+}
+
 static void
 report(struct migration *m)
 {
@@ -226,6 +247,7 @@ migrate(struct migration *m)
 	if (!has_moved)
 		printf("Writes were paused for %.2f s\n",
 		    migrate_seconds_since(m->paused_at));
+	drop_unchecked_servers(m);
 	report(m);
 }
 

@@ -224,6 +224,16 @@ def ahead(f):
     assert at_target["ModifyIndex"] < at_source["ModifyIndex"] + 50, (at_source, at_target)
 
 
+def unchecked(f):
+    """an old server that was copied before it had its serfHealth does not stay in the catalog"""
+    s = Site(f)
+    s.put("catalog/register", OUTSIDE)
+    s.put("catalog/deregister", {"Node": "old", "CheckID": "serfHealth"})
+    same(s.health("old"), [])
+    contains(s.migrate(0), MOVED)
+    same({node["Node"] for node in s.get("catalog/nodes", s.new)} - {"new"}, {"c1", "outside"})
+
+
 def slow(f):
     """a copy that outlasts the pause stops with it, and a rehearsal warns of that"""
     s = Site(f)
@@ -299,4 +309,4 @@ def tokenless(f):
 
 
 if __name__ == "__main__":
-    run_cases(expiring, tokenless, by_itself, direct, ahead, slow, kept)
+    run_cases(expiring, tokenless, by_itself, direct, ahead, unchecked, slow, kept)
