@@ -1,4 +1,6 @@
 /* Compares the source with the copy where an index has moved; see writes.h. */
+#include <assert.h>
+
 #include "writes.h"
 
 /* A folder with more entries is read at once, instead of entry by entry. */
@@ -137,10 +139,13 @@ row_judge(struct writes *w, const struct list *list, const struct row *source,
     const struct row *target)
 {
 	const struct row *row = source != NULL ? source : target;
-	const struct change change = { source != NULL ? source->doc : NULL,
-		target != NULL ? target->doc : NULL, row->node };
-	struct slice name = row->id;
+	struct change change = { source != NULL ? source->doc : NULL,
+		target != NULL ? target->doc : NULL };
+	struct slice name;
 
+	assert(row != NULL);
+	change.node = row->node;
+	name = row->id;
 	if (source != NULL ? !writes_is_later(w, row->doc, "ModifyIndex")
 			   : writes_is_later(w, row->doc, "CreateIndex"))
 		return;
