@@ -169,7 +169,8 @@ stream_open(struct stream *s, struct slice *message)
 	in = slice_head(slice_tail(in, head.size), s->end.bytes);
 	err = keyring_open(n->options.keyring, in, head, &plain);
 	if (err == ERR_OK)
-		*message = arena_take(&n->arena, &plain);
+		*message = arena_copy(&n->arena, buf_slice(&plain));
+	buf_deinit(&plain);
 	return (err == ERR_OK ? NULL : WHY_NO_KEY);
 }
 

@@ -406,7 +406,8 @@ read_bytes64(struct json_reader *r, const struct place *at,
 	else if (raw.size > (at->limit == 0 ? TYPE_TEXT_MAX : at->limit))
 		json_read_too_big(r, at);
 	else
-		*out = arena_take(r->arena, &raw);
+		*out = arena_copy(r->arena, buf_slice(&raw));
+	buf_deinit(&raw);
 }
 
 static void

@@ -212,6 +212,7 @@ hcl_text_value(
 				  token->text.size - 2),
 		    &value);
 	if (err == ERR_OK)
-		*out = arena_take(arena, &value);
+		*out = arena_copy(arena, buf_slice(&value));
+	buf_deinit(&value);
 	return (err);
 }

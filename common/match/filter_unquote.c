@@ -94,6 +94,7 @@ filter_unquote(struct slice quoted, struct arena *arena, struct slice *out)
 	else
 		err = unquote_double(text, &plain);
 	if (err == ERR_OK)
-		*out = arena_take(arena, &plain);
+		*out = arena_copy(arena, buf_slice(&plain));
+	buf_deinit(&plain);
 	return (err);
 }

@@ -130,7 +130,8 @@ packed_get(
 		return (ERR_INVALID);
 	err = lzw_expand(packed, limit, &plain);
 	if (err == ERR_OK)
-		*out = arena_take(arena, &plain);
+		*out = arena_copy(arena, buf_slice(&plain));
+	buf_deinit(&plain);
 	return (err);
 }
 

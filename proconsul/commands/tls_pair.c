@@ -49,7 +49,8 @@ read_whole(struct run *run, const char *path, struct slice *out)
 	enum err err = user_file_read_text(path, &content, &run->why);
 
 	if (err == ERR_OK)
-		*out = arena_take(&run->arena, &content);
+		*out = arena_copy(&run->arena, buf_slice(&content));
+	buf_deinit(&content);
 	return (err);
 }
 
