@@ -23,7 +23,7 @@ enum fsm_type {
 	FSM_QUERY = 7,
 	FSM_TXN = 8,
 	FSM_AUTOPILOT = 9,
-	FSM_AREA = 10, /* not implemented */
+	FSM_AREA = 10, /* a network area of Consul Enterprise */
 	FSM_ACL_BOOTSTRAP = 11,
 	FSM_INTENTION = 12,
 	FSM_CA = 13, /* in snapshots, a root */
