@@ -176,7 +176,8 @@ $(BUILD)/proconsul-relay: $(OBJECTS_proconsul-relay) $(COMMON)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_common)
 
 # A build tool that generates the lists in manual pages from the tables.
-$(BUILD)/pages: $(call objects,man) $(call cores,proconsul) $(COMMON)
+$(BUILD)/pages: $(call objects,man) \
+    $(filter-out %/bundle_bytes.o,$(call cores,proconsul)) $(COMMON)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_proconsul) $(LIBS_common)
 
 $(BUILD)/man/proconsul.conf.5 $(BUILD)/man/proconsul-today.7: $(BUILD)/man/%: man/% $(BUILD)/pages
@@ -190,6 +191,17 @@ $(BUILD)/man/proconsul%: man/proconsul% $(BUILD)/pages
 $(BUILD)/man/%: man/%
 	@mkdir -p $(@D)
 	@cp $< $@
+
+# The command line carries the pages and units (proconsul/lib/bundle.h). A build
+# for another processor cannot run its tool for pages, so it is given a BUNDLE.
+BUNDLE	 := $(BUILD)/bundle.gz
+$(BUILD)/bundle.gz: $(PAGES) man systemd $(wildcard systemd/* systemd/*/* \
+    conf/proconsul.* conf/completion/* conf/supervisord/*) conf/bundle \
+    conf/install.mk conf/debian/changelog
+	$(call say,PACK)conf/bundle $@ BUILD=$(BUILD) RELEASE=$(RELEASE) \
+	    PAGES='$(PAGES)' DAEMONS='$(DAEMONS)'
+$(BUILD)/obj/proconsul/lib/bundle_bytes.o: $(BUNDLE)
+%/bundle_bytes.o: private ALL_CFLAGS += -DBUNDLE_BYTES='"$(BUNDLE)"'
 
 # A test of folder X links all objects of X but its main.
 define test_folder

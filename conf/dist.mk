@@ -21,9 +21,9 @@ dist:
 
 # Another architecture has a build folder and a compiler of its own, and takes
 # the libraries' headers from the fetched packages.
-$(ARCHES:%=dist-%): dist-%: $(DIST)/%/root/LICENSES.txt
+$(ARCHES:%=dist-%): dist-%: $(DIST)/%/root/LICENSES.txt $(BUNDLE)
 	@$(MAKE) --no-print-directory SINGLE_ARCH=$* DIST=$(DIST) \
-	    $(if $(filter-out $(OWN_ARCH),$*),BUILD=$(DIST)/$*/build \
+	    $(if $(filter-out $(OWN_ARCH),$*),BUILD=$(DIST)/$*/build BUNDLE=$(BUNDLE) \
 	    CC='$(TRIPLET_$*)-gcc --sysroot=$(DIST)/$*/root') $(call zip_of,$*)
 
 $(DIST)/%/root/LICENSES.txt: conf/dist/libraries

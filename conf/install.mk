@@ -54,7 +54,7 @@ put_completions = install -d -m 755 $(bashdir) $(zshdir) $(fishdir) && \
 
 .PHONY: install install-programs install-pages install-units install-conf \
 	install-docs install-name install-scripts install-single install-service \
-	install-consul-user uninstall
+	install-consul-user install-completions bundle-main bundle-name uninstall
 install: install-programs install-pages install-units install-conf install-docs
 ifeq ($(CONSUL_NAME),yes)
 install: install-name
@@ -62,6 +62,12 @@ endif
 install:
 	@[ -n "$(DESTDIR)" ] || PREFIX=$(PREFIX) SYSCONFDIR=$(SYSCONFDIR) \
 	    conf/after-install
+
+# What the program carries for `consul install` (conf/bundle). The second group
+# is left out where another program has the name consul.
+bundle-main: install-single install-pages install-units install-conf \
+    install-completions install-consul-user
+bundle-name: install-name
 
 install-scripts:
 	install -d -m 755 $(bindir) $(libexecdir)
@@ -114,7 +120,7 @@ install-conf:
 	$(call put_new,640,conf/proconsul.hcl,$(confdir)/proconsul.hcl)
 	$(call put_new,644,conf/proconsul.default,$(defaultdir)/proconsul)
 
-install-docs:
+install-docs: install-completions
 	install -d -m 755 $(docdir)/examples/supervisord \
 	    $(addprefix $(docdir)/,$(sort $(dir $(GUIDES))) docs/pictures) \
 	    $(docdir)/examples/prometheus $(docdir)/examples/resolvers
@@ -129,6 +135,8 @@ install-docs:
 	for file in conf/resolvers/*.conf conf/supervisord/*.conf; do \
 		$(call put,644,$$file,$(docdir)/examples/$${file#conf/}) || exit 1; \
 	done
+
+install-completions:
 	$(call put_completions,proconsul)
 
 # The name that scripts expect: the program, its page and its completion.
