@@ -4,6 +4,7 @@
 #include "common/base/release.h"
 #include "common/codec/msgpack.h"
 #include "common/model/clone.h"
+#include "common/model/level.h"
 #include "common/model/move_key.h"
 #include "common/model/restart.h"
 #include "common/tls/tls_files.h"
@@ -114,7 +115,7 @@ tags_of_config(const struct config *c, bool is_wan,
 	else
 		tag_add_text(&tags, "acls", "0");
 	/* Agents choose their calls by this, so consul_version must not count.
-	 * Releases up to 1.8.7+11 read the number that follows the plus. */
+	 * Releases up to 18.0.0 take the number after the plus for a level. */
 	tag_add(&tags, "build",
 	    arena_printf(arena, PROCONSUL_VERSION ":" PROCONSUL_VERSION "+%s",
 		release_text()));
@@ -124,6 +125,7 @@ tags_of_config(const struct config *c, bool is_wan,
 	if (told->has_ft_si)
 		tag_add_text(&tags, "ft_si", "1");
 	tag_add_text(&tags, "id", c->node_id);
+	tag_add_number(&tags, LEVEL_TAG, LEVEL_OWN, arena);
 	if (told->log_id[0] != '\0')
 		tag_add_text(
 		    &tags, is_apart ? MOVE_ID_TAG : "log_id", told->log_id);

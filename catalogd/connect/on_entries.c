@@ -270,12 +270,12 @@ static bool
 all_can_keep(
     struct catalogd *c, const struct config_entry *e, struct arena *arena)
 {
-	enum release needed = laggards_release_of_entry(e);
+	enum level needed = laggards_level_of_entry(e);
 	struct buf why = { 0 };
 	bool has_laggards;
 
-	buf_printf(&why, "needs proconsul %s or later on all servers; upgrade ",
-	    laggards_release_name(needed));
+	buf_printf(
+	    &why, "needs %s on all servers; upgrade ", level_words(needed));
 	has_laggards = laggards_name(&c->laggards, needed, NULL, &why);
 	if (has_laggards)
 		on_bootstrapped(c,

@@ -344,7 +344,7 @@ all_can_keep(struct catalogd *c, const struct config_entry *e)
 	struct slice here = slice_of_text(c->daemon->config->datacenter);
 	struct buf names = { 0 };
 	bool has_laggards = laggards_name(
-	    &c->laggards, laggards_release_of_entry(e), &here, &names);
+	    &c->laggards, laggards_level_of_entry(e), &here, &names);
 
 	if (has_laggards)
 		log_warn("agent.server.replication.config_entry",

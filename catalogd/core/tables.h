@@ -17,6 +17,7 @@
 #define CATALOGD_TABLES_H
 
 #include "common/model/fsm_kinds.h"
+#include "common/model/level.h"
 
 /* Snapshots have the tables in this order. Add a new one before TABLE_KEPT. */
 enum table {
@@ -152,21 +153,6 @@ enum claim {
 	CLAIM_FREE,	/* not counted, as no caller can have many such rows */
 };
 
-/* Our releases that added something which earlier servers cannot keep or
- * answer, by the number in "1.8.7+9" or "13.0.0". forward/laggards.c has their
- * names, and lists the calls and fields that need each. */
-enum release {
-	RELEASE_ANY = 0,   /* also Consul */
-	RELEASE_NEWER = 9, /* what Consul has added since 1.8.7 */
-	RELEASE_WITHDRAWALS = 10,
-	RELEASE_ENVOY = 11,   /* fields with WIRE_ENVOY */
-	RELEASE_COMPARE = 13, /* Status.Compare */
-	RELEASE_MESH = 15,    /* fields with WIRE_MESH */
-	RELEASE_SESSION = 16, /* fields with WIRE_SESSION */
-	RELEASE_SAFEGUARDS = 17,
-	RELEASE_LAST = RELEASE_SAFEGUARDS
-};
-
 struct packer;
 
 struct table_description {
@@ -181,9 +167,9 @@ struct table_description {
 	enum order order;     /* the main one */
 	unsigned order_count; /* 0 if the state does not keep the rows */
 	enum digest_part digest;
-	/* The first release that can load the records. Earlier servers are kept
+	/* The lowest level that can load the records. Earlier servers are kept
 	 * out while the table has rows, and the refusal names `one_row`. */
-	enum release since;
+	enum level since;
 	const char *one_row;
 
 	/* The other members are for plain tables. */

@@ -14,55 +14,31 @@
 #include "common/metrics/condition.h"
 #include "laggards.h"
 
-#define NEEDS_UPGRADE " needs proconsul %s or later on all servers; upgrade %s"
+#define NEEDS_UPGRADE " needs %s on all servers; upgrade %s"
 
 struct laggard {
 	LIST_ENTRY(laggard) entry;
 	struct arena arena; /* of the texts */
 	struct slice name, datacenter;
-	unsigned release;  /* 0 for Consul 1.8 */
+	enum level level;  /* LEVEL_ANY for Consul 1.8 */
 	const char *later; /* the version of Consul from 1.9 on; or NULL */
 	bool is_wan;
 };
 
 /* --- The list. --- */
 
-static unsigned
-release_number(const struct serf_member *m)
+static enum level
+level_of_member(const struct serf_member *m)
 {
-	struct slice release = member_release(m);
-	size_t plus = slice_find(release, '+', 0);
-	size_t at = plus == SIZE_MAX ? 0 : plus + 1;
-	unsigned number = 0;
-
-	while (at < release.size && number < RELEASE_LAST &&
-	       release.data[at] >= '0' && release.data[at] <= '9')
-		number = number * 10 + (unsigned)(release.data[at++] - '0');
-	return (number);
+	return (level_of_agent(member_tag(m, LEVEL_TAG), member_release(m)));
 }
 
-unsigned
-laggards_release_of(const struct serf_member *m)
+enum level
+laggards_level_of(const struct serf_member *m)
 {
-	if (!slice_is(member_tag(m, "role"), "consul") ||
-	    m->status == MEMBER_LEFT || m->status == MEMBER_NONE)
-		return (RELEASE_LAST);
-	return (release_number(m));
-}
-
-const char *
-laggards_release_name(enum release release)
-{
-	static const char *const names[] = { [RELEASE_ANY] = "1.8.7",
-		[RELEASE_NEWER] = "1.8.7+9",
-		[RELEASE_WITHDRAWALS] = "1.8.7+10",
-		[RELEASE_ENVOY] = "1.8.7+11",
-		[RELEASE_COMPARE] = "13.0.0",
-		[RELEASE_MESH] = "15.0.0",
-		[RELEASE_SESSION] = "16.0.0",
-		[RELEASE_SAFEGUARDS] = "17.0.0" };
-
-	return (names[release]);
+	if (!slice_is(member_tag(m, "role"), "consul") || member_is_gone(m))
+		return (LEVEL_OWN);
+	return (level_of_member(m));
 }
 
 void
@@ -78,12 +54,12 @@ laggards_member(struct laggards *all, const struct serf_member *m, bool is_wan)
 		arena_deinit(&l->arena);
 		free(l);
 	}
-	if (laggards_release_of(m) >= RELEASE_LAST)
+	if (laggards_level_of(m) >= LEVEL_OWN)
 		return;
 	l = xcalloc(1, sizeof(*l));
 	l->name = arena_copy(&l->arena, m->name);
 	l->datacenter = arena_copy(&l->arena, member_tag(m, "dc"));
-	l->release = member_is_newer(m) ? RELEASE_LAST : laggards_release_of(m);
+	l->level = member_is_newer(m) ? LEVEL_OWN : laggards_level_of(m);
 	if (member_is_newer(m))
 		l->later = arena_text(&l->arena, member_version(m));
 	l->is_wan = is_wan;
@@ -104,14 +80,14 @@ is_repeated(const struct laggards *all, const struct laggard *wan)
 }
 
 bool
-laggards_name(const struct laggards *all, enum release needed,
+laggards_name(const struct laggards *all, enum level needed,
     const struct slice *datacenter, struct buf *out)
 {
 	const struct laggard *l;
 	bool has_any = false;
 
 	LIST_FOREACH(l, all, entry) {
-		if (l->release >= needed ||
+		if (l->level >= needed ||
 		    (datacenter != NULL &&
 			!slice_equal(l->datacenter, *datacenter)) ||
 		    is_repeated(all, l))
@@ -123,37 +99,37 @@ laggards_name(const struct laggards *all, enum release needed,
 	return (has_any);
 }
 
-/* Returns the earliest release among the servers of our datacenter. */
-static unsigned
-earliest_here(const struct catalogd *c)
+/* Returns the lowest level among the servers of our datacenter. */
+static enum level
+lowest_here(const struct catalogd *c)
 {
-	unsigned earliest = RELEASE_LAST;
+	enum level lowest = LEVEL_OWN;
 	const struct laggard *l;
 
 	LIST_FOREACH(l, &c->laggards, entry)
-		if (l->release < earliest &&
+		if (l->level < lowest &&
 		    slice_is(l->datacenter, c->daemon->config->datacenter))
-			earliest = l->release;
-	return (earliest);
+			lowest = l->level;
+	return (lowest);
 }
 
 bool
-laggards_are_here(const struct catalogd *c, enum release needed)
+laggards_are_here(const struct catalogd *c, enum level needed)
 {
-	return (earliest_here(c) < needed);
+	return (lowest_here(c) < needed);
 }
 
-enum release
-laggards_release_of_entry(const struct config_entry *e)
+enum level
+laggards_level_of_entry(const struct config_entry *e)
 {
 	if (type_find_newer(&config_entry_type, e, WIRE_MESH).size > 0)
-		return (RELEASE_MESH);
+		return (LEVEL_MESH);
 	if (type_find_newer(&config_entry_type, e, WIRE_ENVOY).size > 0)
-		return (RELEASE_ENVOY);
-	return (entry_kind_is_newer(e->kind) ? RELEASE_NEWER : RELEASE_ANY);
+		return (LEVEL_ENVOY);
+	return (entry_kind_is_newer(e->kind) ? LEVEL_NEWER : LEVEL_ANY);
 }
 
-/* --- Which release has what. --- */
+/* --- Which level has what. --- */
 
 /* A finder looks at a member of a request or a row. It returns NULL unless the
  * feature is used there, and otherwise the word that names it, or "". */
@@ -246,12 +222,12 @@ newer_verb(const void *member)
 	0, METHOD_COUNT, ORDER_##order, offsetof(struct type, member)
 #define FIELDS(flag) flag, METHOD_COUNT, ORDER_COUNT, 0, NULL, ""
 
-/* Later releases come first, so that a refusal names the highest need. Lifting
+/* Higher levels come first, so that a refusal names the highest need. Lifting
  * a withdrawal or a safeguard has no row: it is the way back to an earlier
  * release. A table that earlier releases lack as a whole says so in its
  * description (core/tables.c). */
 static const struct feature {
-	enum release since;
+	enum level since;
 	unsigned flag;	    /* of fields in any request or row; or 0 */
 	enum method method; /* whose requests may use it */
 	enum order order;   /* whose rows may use it */
@@ -260,32 +236,32 @@ static const struct feature {
 	const char *words;  /* for users; the finder's word follows */
 	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
-	{ RELEASE_SAFEGUARDS, CALL(Operator_LimitApply, safeguard_request, is_set), if_true, "a limit" },
-	{ RELEASE_SAFEGUARDS, CALL(Catalog_FloorApply, safeguard_request, is_set), if_true, "a floor" },
-	{ RELEASE_SESSION, FIELDS(WIRE_SESSION) },
-	{ RELEASE_MESH, FIELDS(WIRE_MESH) },
-	{ RELEASE_ENVOY, FIELDS(WIRE_ENVOY) },
-	{ RELEASE_WITHDRAWALS, CALL(Catalog_Withdraw, withdraw_request, is_enabled), if_true, "taking an instance out of traffic" },
-	{ RELEASE_NEWER, CALL(ConfigEntry_Apply, config_entry_request, op), if_delete_cas, "deleting an entry with cas", "1.11" },
-	{ RELEASE_NEWER, CALL(ConfigEntry_Delete, config_entry_request, op), if_delete_cas, "deleting an entry with cas", "1.11" },
-	{ RELEASE_NEWER, CALL(ConfigEntry_List, config_entry_query, options.filter), if_given, "filtering entries", "1.16" },
-	{ RELEASE_NEWER, CALL(ConfigEntry_Apply, config_entry_request, entry.kind), newer_kind, "", "1.9" },
-	{ RELEASE_NEWER, CALL(ConfigEntry_Delete, config_entry_request, entry.kind), newer_kind, "", "1.9" },
-	{ RELEASE_NEWER, CALL(ConfigEntry_Get, config_entry_query, kind), newer_kind, "", "1.9" },
-	{ RELEASE_NEWER, CALL(ConfigEntry_List, config_entry_query, kind), newer_kind, "", "1.9" },
-	{ RELEASE_NEWER, ROW(ENTRIES, entry_row, entry.kind), newer_kind, "" },
-	{ RELEASE_NEWER, CALL(Intention_Apply, intention_request, op), if_exact, "writing to intentions/exact", "1.9" },
-	{ RELEASE_NEWER, CALL(ACL_BindingRuleSet, acl_write, object.binding_rule.bind_type), newer_binding, "BindType ", "1.17" },
-	{ RELEASE_NEWER, ROW(BINDING_RULES, acl_row, object.binding_rule.bind_type), newer_binding, "BindType " },
-	{ RELEASE_NEWER, CALL(ACL_PolicySet, acl_write, object.policy.rules), newer_rule, "The rule ", "1.13" },
-	{ RELEASE_NEWER, ROW(POLICIES, acl_row, object.policy), stored_rule, "" },
-	{ RELEASE_NEWER, CALL(ACL_BootstrapTokens, acl_bootstrap_request, secret), if_given, "BootstrapSecret", "1.15" },
-	{ RELEASE_NEWER, CALL(Operator_Usage, dc_specific_request, options), always, "operator/usage", "1.15" },
-	{ RELEASE_NEWER, CALL(Catalog_ListServices, dc_specific_request, options.filter), if_given, "a filter of catalog/services", "1.14" },
-	{ RELEASE_NEWER, CALL(Txn_Read, txn_read_request, ops), newer_verb, "", "1.14" },
-	{ RELEASE_NEWER, CALL(Txn_Apply, txn_request, ops), newer_verb, "", "1.14" },
-	{ RELEASE_NEWER, FIELDS(WIRE_NEWER) },
-	{ RELEASE_ANY, FIELDS(0) } /* the end */
+	{ LEVEL_SAFEGUARDS, CALL(Operator_LimitApply, safeguard_request, is_set), if_true, "a limit" },
+	{ LEVEL_SAFEGUARDS, CALL(Catalog_FloorApply, safeguard_request, is_set), if_true, "a floor" },
+	{ LEVEL_SESSION, FIELDS(WIRE_SESSION) },
+	{ LEVEL_MESH, FIELDS(WIRE_MESH) },
+	{ LEVEL_ENVOY, FIELDS(WIRE_ENVOY) },
+	{ LEVEL_WITHDRAWALS, CALL(Catalog_Withdraw, withdraw_request, is_enabled), if_true, "taking an instance out of traffic" },
+	{ LEVEL_NEWER, CALL(ConfigEntry_Apply, config_entry_request, op), if_delete_cas, "deleting an entry with cas", "1.11" },
+	{ LEVEL_NEWER, CALL(ConfigEntry_Delete, config_entry_request, op), if_delete_cas, "deleting an entry with cas", "1.11" },
+	{ LEVEL_NEWER, CALL(ConfigEntry_List, config_entry_query, options.filter), if_given, "filtering entries", "1.16" },
+	{ LEVEL_NEWER, CALL(ConfigEntry_Apply, config_entry_request, entry.kind), newer_kind, "", "1.9" },
+	{ LEVEL_NEWER, CALL(ConfigEntry_Delete, config_entry_request, entry.kind), newer_kind, "", "1.9" },
+	{ LEVEL_NEWER, CALL(ConfigEntry_Get, config_entry_query, kind), newer_kind, "", "1.9" },
+	{ LEVEL_NEWER, CALL(ConfigEntry_List, config_entry_query, kind), newer_kind, "", "1.9" },
+	{ LEVEL_NEWER, ROW(ENTRIES, entry_row, entry.kind), newer_kind, "" },
+	{ LEVEL_NEWER, CALL(Intention_Apply, intention_request, op), if_exact, "writing to intentions/exact", "1.9" },
+	{ LEVEL_NEWER, CALL(ACL_BindingRuleSet, acl_write, object.binding_rule.bind_type), newer_binding, "BindType ", "1.17" },
+	{ LEVEL_NEWER, ROW(BINDING_RULES, acl_row, object.binding_rule.bind_type), newer_binding, "BindType " },
+	{ LEVEL_NEWER, CALL(ACL_PolicySet, acl_write, object.policy.rules), newer_rule, "The rule ", "1.13" },
+	{ LEVEL_NEWER, ROW(POLICIES, acl_row, object.policy), stored_rule, "" },
+	{ LEVEL_NEWER, CALL(ACL_BootstrapTokens, acl_bootstrap_request, secret), if_given, "BootstrapSecret", "1.15" },
+	{ LEVEL_NEWER, CALL(Operator_Usage, dc_specific_request, options), always, "operator/usage", "1.15" },
+	{ LEVEL_NEWER, CALL(Catalog_ListServices, dc_specific_request, options.filter), if_given, "a filter of catalog/services", "1.14" },
+	{ LEVEL_NEWER, CALL(Txn_Read, txn_read_request, ops), newer_verb, "", "1.14" },
+	{ LEVEL_NEWER, CALL(Txn_Apply, txn_request, ops), newer_verb, "", "1.14" },
+	{ LEVEL_NEWER, FIELDS(WIRE_NEWER) },
+	{ LEVEL_ANY, FIELDS(0) } /* the end */
 };
 /* clang-format on */
 
@@ -375,8 +351,8 @@ laggards_refuse_request(const struct laggards *all, enum method method,
 			is_replicated(method) ? NULL : &datacenter, &names) &&
 		    is_used(f, method_rows[method].request, request, why);
 		if (is_refused)
-			buf_printf(why, NEEDS_UPGRADE,
-			    laggards_release_name(f->since), buf_text(&names));
+			buf_printf(why, NEEDS_UPGRADE, level_words(f->since),
+			    buf_text(&names));
 	}
 	buf_deinit(&names);
 	return (is_refused);
@@ -446,20 +422,20 @@ laggards_refuse_tls(struct catalogd *c, const struct config_entry *e,
 	const struct member *m;
 	const struct row *row;
 
-	if (laggards_release_of_entry(e) < RELEASE_MESH)
+	if (laggards_level_of_entry(e) < LEVEL_MESH)
 		return (false);
 	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
 		struct slice node = KEY(arena, m->serf.name);
 
 		if (m->serf.status != MEMBER_ALIVE ||
-		    release_number(&m->serf) >= RELEASE_MESH)
+		    level_of_member(&m->serf) >= LEVEL_MESH)
 			continue;
 		STATE_EACH(c->state, ORDER_SERVICES, node, row)
 			if (sets_tls_of(e, SERVICE_OF(row))) {
 				buf_printf(why,
-				    "TLS needs proconsul %s or later on the "
-				    "agent of %.*s; upgrade %.*s",
-				    laggards_release_name(RELEASE_MESH),
+				    "TLS needs %s on the agent of %.*s; "
+				    "upgrade %.*s",
+				    level_words(LEVEL_MESH),
 				    SLICE_ARGS(SERVICE_OF(row)->id),
 				    SLICE_ARGS(m->serf.name));
 				return (true);
@@ -510,31 +486,31 @@ is_in_state(const struct feature *f, const struct state *s, struct buf *what)
 }
 
 /* Returns true, after appending its name, if the state has a table or uses a
- * feature that this release has added. */
+ * feature that this level has added. */
 static bool
-uses_release(const struct state *s, enum release release, struct buf *what)
+uses_level(const struct state *s, enum level level, struct buf *what)
 {
 	for (enum table table = 0; table < TABLE_COUNT; table++)
-		if (state_tables[table].since == release &&
+		if (state_tables[table].since == level &&
 		    state_count(s, table) > 0) {
 			buf_put_text(what, state_tables[table].one_row);
 			return (true);
 		}
 	for (const struct feature *f = features; f->since > 0; f++)
-		if (f->since == release && is_in_state(f, s, what))
+		if (f->since == level && is_in_state(f, s, what))
 			return (true);
 	return (false);
 }
 
-/* Returns the release that the state needs, after appending for what; or
- * RELEASE_ANY if a server of the given release can keep all of it. */
-static enum release
-need_of_state(const struct state *s, unsigned release, struct buf *what)
+/* Returns the level that the state needs, after appending for what; or
+ * LEVEL_ANY if a server of the given level can keep all of it. */
+static enum level
+need_of_state(const struct state *s, enum level level, struct buf *what)
 {
-	for (enum release need = RELEASE_LAST; need > release; need--)
-		if (uses_release(s, need, what))
+	for (enum level need = LEVEL_OWN; need > level; need--)
+		if (uses_level(s, need, what))
 			return (need);
-	return (RELEASE_ANY);
+	return (LEVEL_ANY);
 }
 
 bool
@@ -542,18 +518,18 @@ laggards_refuse_restore(struct catalogd *c, const struct state *s,
     bool is_converted, struct buf *why)
 {
 	struct slice datacenter = slice_of_text(c->daemon->config->datacenter);
-	enum release need = RELEASE_NEWER;
+	enum level need = LEVEL_NEWER;
 	struct buf names = { 0 };
 
 	if (is_converted && laggards_are_here(c, need))
 		buf_put_text(why, "a snapshot of a later Consul");
 	else
-		need = need_of_state(s, earliest_here(c), why);
+		need = need_of_state(s, lowest_here(c), why);
 	if (laggards_name(&c->laggards, need, &datacenter, &names))
-		buf_printf(why, NEEDS_UPGRADE, laggards_release_name(need),
-		    buf_text(&names));
+		buf_printf(
+		    why, NEEDS_UPGRADE, level_words(need), buf_text(&names));
 	buf_deinit(&names);
-	return (need != RELEASE_ANY);
+	return (need != LEVEL_ANY);
 }
 
 bool
@@ -561,17 +537,14 @@ laggards_refuse_server(
     struct catalogd *c, const struct serf_member *m, struct buf *why)
 {
 	struct buf what = { 0 };
-	enum release need =
-	    need_of_state(c->state, laggards_release_of(m), &what);
+	enum level need = need_of_state(c->state, laggards_level_of(m), &what);
 
-	if (need != RELEASE_ANY)
+	if (need != LEVEL_ANY)
 		buf_printf(why,
-		    "the state holds %s, which needs proconsul %s or "
-		    "later; upgrade %.*s",
-		    buf_text(&what), laggards_release_name(need),
-		    SLICE_ARGS(m->name));
+		    "the state holds %s, which needs %s; upgrade %.*s",
+		    buf_text(&what), level_words(need), SLICE_ARGS(m->name));
 	buf_deinit(&what);
-	return (need != RELEASE_ANY);
+	return (need != LEVEL_ANY);
 }
 
 static bool

@@ -1,12 +1,12 @@
 /*
- * Laggards: servers that run Consul, or a release of ours that is earlier than
- * the one that a thing needs.
+ * Laggards: servers that run Consul, or a release of ours whose level
+ * (common/model/level.h) is below the one that a thing needs.
  *
  * A laggard would drop a newer field in silence, or stop at an entry of a newer
  * kind. So a call that has such a thing is refused while one of the servers
- * that must keep it lags. Every agent judges this by the gossip tag `build`,
- * before it forwards the call. The leader judges restores and new servers. A
- * Consul from 1.9 on lags only for calls that use what its version lacks.
+ * that must keep it lags. Every agent judges this by the gossip tags, before it
+ * forwards the call. The leader judges restores and new servers. A Consul from
+ * 1.9 on lags only for calls that use what its version lacks.
  *
  * Tests  tests/catalogd/laggards_test.c, tests/cluster/newer_snapshot_test.py
  */
@@ -23,24 +23,22 @@ struct config_entry;
 struct state;
 LIST_HEAD(laggards, laggard);
 
-/* Returns the number of a server's release, or 0 for Consul. A client, or a
- * server that has left, cannot lag and has RELEASE_LAST. */
-unsigned laggards_release_of(const struct serf_member *);
-/* Returns a release as users know it. */
-const char *laggards_release_name(enum release);
+/* Returns the level of a server, which is LEVEL_ANY for Consul. A client, or a
+ * server that has left, cannot lag and has LEVEL_OWN. */
+enum level laggards_level_of(const struct serf_member *);
 /* Update the list after a change of any member of a pool. */
 void laggards_member(
     struct laggards *, const struct serf_member *, bool is_wan);
-/* Append the names of the servers before a release in this datacenter, or in
+/* Append the names of the servers below a level in this datacenter, or in
  * any if it is NULL. Returns whether there are some. */
-bool laggards_name(const struct laggards *, enum release,
+bool laggards_name(const struct laggards *, enum level,
     const struct slice *datacenter, struct buf *);
-/* Returns whether a server of our datacenter is before this release. */
-bool laggards_are_here(const struct catalogd *, enum release);
+/* Returns whether a server of our datacenter is below this level. */
+bool laggards_are_here(const struct catalogd *, enum level);
 /* Returns whether a server of any datacenter runs Consul 1.9 or later. */
 bool laggards_have_newer(const struct laggards *);
-/* Returns the first release that can keep this entry. */
-enum release laggards_release_of_entry(const struct config_entry *);
+/* Returns the lowest level that can keep this entry. */
+enum level laggards_level_of_entry(const struct config_entry *);
 /* Returns true, after appending what, if this Consul lacks a request's part. */
 bool laggards_newer_lacks(
     const char *version, enum method, const void *request, struct buf *what);

@@ -160,7 +160,7 @@ voter_ask(struct catalogd *c, const struct serf_member *m, struct slice address)
 	buf_reset(&v->name);
 	buf_put_slice(&v->name, m->name);
 	/* An earlier release has no quota, and would log the question. */
-	if (laggards_release_of(m) < RELEASE_COMPARE) {
+	if (laggards_level_of(m) < LEVEL_COMPARE) {
 		v->bytes = 0;
 		return;
 	}

@@ -8,26 +8,35 @@
 
 static struct laggards all;
 
+/* `level` is the value of the tag, or NULL for a member that has none. */
 static void
-report(const char *name, const char *role, const char *dc, const char *build,
-    enum member_status status)
+report_level(const char *name, const char *role, const char *dc,
+    const char *build, const char *level, enum member_status status)
 {
 	struct pair tags[] = { { T("role"), T(role) }, { T("dc"), T(dc) },
-		{ T("build"), T(build) } };
-	struct serf_member m = {
-		.name = T(name), .tags = { tags, 3 }, .status = status
-	};
+		{ T("build"), T(build) },
+		{ T("level"), T(level != NULL ? level : "") } };
+	struct serf_member m = { .name = T(name),
+		.tags = { tags, level != NULL ? 4 : 3 },
+		.status = status };
 
 	laggards_member(&all, &m, slice_find(m.name, '.', 0) != SIZE_MAX);
 }
 
+static void
+report(const char *name, const char *role, const char *dc, const char *build,
+    enum member_status status)
+{
+	report_level(name, role, dc, build, NULL, status);
+}
+
 static bool
-are_before(enum release release, const char *datacenter, const char *names)
+are_before(enum level level, const char *datacenter, const char *names)
 {
 	struct slice dc = T(datacenter);
 	struct buf out = { 0 };
 	bool has_any =
-	    laggards_name(&all, release, dc.size > 0 ? &dc : NULL, &out);
+	    laggards_name(&all, level, dc.size > 0 ? &dc : NULL, &out);
 	bool is_right =
 	    slice_is(buf_slice(&out), names) && has_any == (out.size > 0);
 
@@ -38,7 +47,7 @@ are_before(enum release release, const char *datacenter, const char *names)
 static bool
 are(const char *datacenter, const char *names)
 {
-	return (are_before(RELEASE_NEWER, datacenter, names));
+	return (are_before(LEVEL_NEWER, datacenter, names));
 }
 
 static void
@@ -59,14 +68,14 @@ a_server_lags_until_it_is_upgraded_or_has_left(void)
 	report("b", "consul", "dc1", "1.8.7:1.8.7+8", MEMBER_LEFT);
 	report("c.dc2", "consul", "dc2", "1.8.7:", MEMBER_NONE);
 	CHECK(are("", ""));
-	CHECK(are_before(RELEASE_WITHDRAWALS, "dc1", "a"));
-	CHECK(are_before(RELEASE_ENVOY, "dc1", "a, new"));
-	CHECK(are_before(RELEASE_ANY, "", ""));
+	CHECK(are_before(LEVEL_WITHDRAWALS, "dc1", "a"));
+	CHECK(are_before(LEVEL_ENVOY, "dc1", "a, new"));
+	CHECK(are_before(LEVEL_ANY, "", ""));
 	report("a", "consul", "dc1", "1.8.7:1.8.7+12.0.0", MEMBER_ALIVE);
-	CHECK(are_before(RELEASE_ENVOY, "dc1", "new"));
+	CHECK(are_before(LEVEL_ENVOY, "dc1", "new"));
 	report("a", "consul", "dc1", "1.8.7:1.8.7+101", MEMBER_ALIVE);
 	report("a.dc1", "consul", "dc1", "1.8.7:1.8.7+101", MEMBER_ALIVE);
-	CHECK(are_before(RELEASE_WITHDRAWALS, "", ""));
+	CHECK(are_before(LEVEL_WITHDRAWALS, "", ""));
 }
 
 /* Returns whether a user's request for dc1 gets this refusal; "" for none. */
@@ -116,7 +125,7 @@ only_replicated_writes_wait_for_other_datacenters(void)
 }
 
 static void
-a_request_needs_the_release_of_its_row(void)
+a_request_needs_the_level_of_its_row(void)
 {
 	struct txn_kv_op kv = { .verb = T("get-or-empty") };
 	struct txn_op op = { .kv = &kv };
@@ -138,6 +147,27 @@ a_request_needs_the_release_of_its_row(void)
 	    gets(METHOD_Catalog_Register, &socket, "SocketPath" NEEDS(9, "a")));
 	CHECK(!laggards_refuse_request(
 	    &all, METHOD_Catalog_Register, &socket, false, T("dc1"), &why));
+}
+
+static void
+the_tag_tells_builds_of_one_version_apart(void)
+{
+	const char *same = "1.8.7:1.8.7+18.0.0", *next = "1.8.7:1.8.7+18.1.0";
+
+	report("a", "consul", "dc1", "1.8.7:", MEMBER_LEFT);
+	report("old", "consul", "dc3", same, MEMBER_ALIVE);
+	report("client", "node", "dc3", same, MEMBER_ALIVE);
+	report_level("same", "consul", "dc3", same, "19", MEMBER_ALIVE);
+	report_level("next", "consul", "dc3", next, "19", MEMBER_ALIVE);
+	report_level("future", "consul", "dc3", next, "25", MEMBER_ALIVE);
+	CHECK(are_before(LEVEL_AFTER_18, "dc3", "old"));
+	CHECK(are_before(LEVEL_UNTAGGED, "dc3", ""));
+	report_level("old", "consul", "dc3", same, "19", MEMBER_ALIVE);
+	CHECK(are_before(LEVEL_AFTER_18, "dc3", ""));
+	report("next", "consul", "dc3", same, MEMBER_FAILED); /* a downgrade */
+	CHECK(are_before(LEVEL_AFTER_18, "dc3", "next"));
+	report("next", "consul", "dc3", same, MEMBER_LEFT);
+	CHECK(are_before(LEVEL_AFTER_18, "dc3", ""));
 }
 
 #define LACKS " is not in Consul 1.14.3, which later runs"
@@ -219,7 +249,8 @@ main(void)
 {
 	RUN(a_server_lags_until_it_is_upgraded_or_has_left);
 	RUN(only_replicated_writes_wait_for_other_datacenters);
-	RUN(a_request_needs_the_release_of_its_row);
+	RUN(a_request_needs_the_level_of_its_row);
+	RUN(the_tag_tells_builds_of_one_version_apart);
 	RUN(a_newer_consul_lags_only_in_what_it_lacks);
 	RUN(a_newer_consul_without_the_tag_may_have_acls);
 	RUN(session_name_is_refused_from_any_caller);

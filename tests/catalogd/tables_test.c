@@ -41,7 +41,7 @@ test_plain_tables_are_complete(void)
 			continue;
 		CHECK(fsm_kind_of(t->record).record == t->type);
 		CHECK(t->digest != DIGEST_NONE);
-		CHECK(t->since > RELEASE_ANY && t->since <= RELEASE_LAST);
+		CHECK(t->since > LEVEL_ANY && t->since <= LEVEL_OWN);
 		CHECK(t->one_row != NULL);
 		row = row_of_plain(table, arena_alloc(&arena, t->type->size));
 		CHECK(row->keys[0].data != NULL);

@@ -151,10 +151,12 @@ def inspects(f):
         assert done.returncode == 0 and "A restore" not in done.stdout, done
 
 
-def gossip(f, agent, number, name, role, build, node_id=None):
+def gossip(f, agent, number, name, role, build, node_id=None, level=None):
     """Send news of a member that does not exist, or of the new life of the one with this ID."""
     tags = {"role": role, "build": build, "dc": "dc1", "port": "8300", "vsn": "2"}
     tags["id"] = node_id or f"00000000-0000-4000-8000-{number:012}"
+    if level is not None:
+        tags["level"] = level
     alive = {
         "Addr": ipaddress.ip_address(f.network.address(f.first + number)).packed,
         "Incarnation": 1000 if node_id else 1,
@@ -167,11 +169,14 @@ def gossip(f, agent, number, name, role, build, node_id=None):
         udp.sendto(b"\x04" + pack(alive), (agent.address, 8301))
 
 
-def announce(f, server, number, name, role, build):
-    """Tell the server by gossip of a member that does not exist."""
+def announce(f, server, number, name, role, build, level=None):
+    """Tell the server by gossip of a member that does not exist.
+
+    Without a level, it is like an agent up to 18.0.0, which has that of its major number.
+    """
 
     def is_known():
-        gossip(f, server, number, name, role, build)
+        gossip(f, server, number, name, role, build, level=level)
         return server.get("/v1/catalog/node/" + name)
 
     wait_for(f"{name} is a member", is_known)
@@ -200,6 +205,20 @@ def among_others(f):
     server.call("PUT", "snapshot", plain)
 
 
+def levels(f):
+    server = f.server("ours", "a", "dc1", gossip_lan={"probe_interval": "1h"})
+    server.wait_for_path("dc1")
+    same(server.get("/v1/agent/self")["Member"]["Tags"]["level"], "19")
+    limit = "operator/limits/node/untagged?read=1"
+    announce(f, server, 1, "untagged", "consul", "1.8.7:1.8.7+18.0.0")
+    announce(f, server, 2, "next", "consul", "1.8.7:1.8.7+18.1.0", level="19")
+    announce(f, server, 3, "future", "consul", "1.8.7:1.8.7+18.2.0", level="20")
+    same(server.call("PUT", limit)["ReadRate"], 1)
+    announce(f, server, 4, "low", "consul", "1.8.7:1.8.7+18.1.0", level="16")
+    server.wait_for_log("a limit or floor, which needs proconsul 17.0.0 or later; upgrade low")
+    same(server.error("PUT", limit).partition("on all servers; ")[2].strip(), "upgrade low")
+
+
 if __name__ == "__main__":
     tell(
         {
@@ -208,5 +227,6 @@ if __name__ == "__main__":
             "save puts facts into the name of the file": (names_the_file,),
             "inspect counts, and says what a restore would do": (inspects,),
             "later members are named, and a laggard gets no newer state": (among_others,),
+            "a server's level counts, and without that tag its major number": (levels,),
         }
     )

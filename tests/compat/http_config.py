@@ -184,6 +184,7 @@ def shape(tree):
 
 def compare_self(result, pair):
     trees = [tree_of(server, "/v1/agent/self") for server in pair]
+    del trees[-1]["Member"]["Tags"]["level"]  # only our agents have it
     del trees[-1]["Member"]["Tags"]["log_id"]  # only our servers have it
     trees[-1]["Member"]["Tags"]["build"] = "1.8.7:"  # ours goes on with the release
     rows = [flat(tree["DebugConfig"]) for tree in trees]

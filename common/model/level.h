@@ -1,0 +1,54 @@
+/*
+ * Levels number what an agent can store and answer. A release that adds
+ * something which earlier servers cannot keep, or would apply in another way,
+ * has the next level. The level is independent of the version, whose major
+ * number rises only for a break.
+ *
+ * Every agent announces its level in a gossip tag, which Consul and our
+ * releases up to 18.0.0 ignore. Those releases take the major number of a
+ * version for its level. So they judge all later ones rightly, as they know
+ * nothing that needs more than level 17.
+ *
+ * catalogd/forward/laggards.c lists the calls and fields that need each level.
+ *
+ * Tests  tests/common/level_test.c
+ */
+#ifndef COMMON_LEVEL_H
+#define COMMON_LEVEL_H
+
+#include "common/base/bytes.h"
+
+#define LEVEL_TAG "level"
+
+/* A row has the name, the number, and the words with which a refusal says what
+ * to install. The rows ascend, and the last one is the level of this build. */
+/* clang-format off */
+#define LEVELS(X) \
+	X(ANY,          0, "proconsul 1.8.7 or later")    /* also Consul */ \
+	X(NEWER,        9, "proconsul 1.8.7+9 or later")  /* what Consul has added since 1.8.7 */ \
+	X(WITHDRAWALS, 10, "proconsul 1.8.7+10 or later") \
+	X(ENVOY,       11, "proconsul 1.8.7+11 or later") /* fields with WIRE_ENVOY */ \
+	X(COMPARE,     13, "proconsul 13.0.0 or later")   /* Status.Compare */ \
+	X(MESH,        15, "proconsul 15.0.0 or later")   /* fields with WIRE_MESH */ \
+	X(SESSION,     16, "proconsul 16.0.0 or later")   /* fields with WIRE_SESSION */ \
+	X(SAFEGUARDS,  17, "proconsul 17.0.0 or later") \
+	X(UNTAGGED,    18, "proconsul 18.0.0 or later")   /* the last without the tag */ \
+	X(AFTER_18,    19, "a proconsul later than 18.0.0 (level 19)")
+
+enum level {
+#define X(name, number, words) LEVEL_##name = number,
+	LEVELS(X)
+#undef X
+	LEVEL_END,
+	LEVEL_OWN = LEVEL_END - 1
+};
+/* clang-format on */
+
+/* Returns the level of an agent from the value of its tag and its release, such
+ * as "18.0.0" or "1.8.7+11". Both may be empty. A level above ours counts as
+ * LEVEL_OWN. The result may be a number that has no row. */
+enum level level_of_agent(struct slice tag, struct slice release);
+/* Returns the words of a level, which must have a row. */
+const char *level_words(enum level);
+
+#endif
