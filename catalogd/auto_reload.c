@@ -1,6 +1,7 @@
 /* Reloads when the files change; see auto_reload.h. */
 #include "auto_reload.h"
 
+#include "common/base/called.h"
 #include "common/daemon/configuration.h"
 #include "common/log/log.h"
 
@@ -43,8 +44,9 @@ reading_use(struct auto_reload *r, struct slice reading)
 		look_after(r, SETTLE_S);
 	} else if (digest != r->tried && verdict == FILES_GUARDED) {
 		log_warn(LOG_NAME,
-		    "The changed configuration files need `proconsul reload`: "
-		    "they change verify_*, ca_file, ca_path or default_policy",
+		    ADVICE("The changed configuration files need `proconsul "
+			   "reload`: they change verify_*, ca_file, ca_path or "
+			   "default_policy"),
 		    "");
 		r->tried = digest;
 	} else if (digest != r->tried && r->ask == 0 && edge_is_up(healthd)) {
@@ -168,7 +170,8 @@ auto_reload_start(struct auto_reload *r, struct daemon *d)
 		look_after(r, LOOK_S);
 	else
 		log_error(LOG_NAME,
-		    "auto_reload_config is refused: catalogd has no reader of "
-		    "the configuration, see proconsul-daemon(8)",
+		    ADVICE(
+			"auto_reload_config is refused: catalogd has no reader "
+			"of the configuration, see proconsul-daemon(8)"),
 		    "");
 }

@@ -14,6 +14,7 @@
 #include "catalogd.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/write/quota.h"
+#include "common/base/called.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
@@ -189,9 +190,9 @@ raftd_down(struct catalogd *c)
 static void
 cannot_apply(const struct raft_committed *entry, enum err err)
 {
-	fatal("entry %ju of the log, of type %u, cannot be applied by this "
-	      "version: %s. Upgrade this server, or see raftd(8) if a later "
-	      "Consul has written the entry",
+	fatal(ADVICE("entry %ju of the log, of type %u, cannot be applied by "
+		     "this version: %s. Upgrade this server, or see raftd(8) "
+		     "if a later Consul has written the entry"),
 	    (uintmax_t)entry->index,
 	    entry->data.size > 0 ? entry->data.data[0] : 0, err_text(err));
 }

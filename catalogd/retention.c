@@ -3,6 +3,7 @@
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/changelog_keys.h"
 #include "catalogd/core/stamp.h"
+#include "common/base/called.h"
 #include "common/log/log.h"
 #include "compare.h"
 #include "retention.h"
@@ -67,9 +68,9 @@ excluded_search(struct catalogd *c)
 			continue;
 		r->has_warned = true;
 		log_warn("agent.server",
-		    "the history has keys from before history.exclude applied "
-		    "to them; they stay until they age out or `proconsul kv "
-		    "forget` erases them",
+		    ADVICE("the history has keys from before history.exclude "
+			   "applied to them; they stay until they age out or "
+			   "`proconsul kv forget` erases them"),
 		    "prefix=%.*s", SLICE_ARGS(prefixes.items[i]));
 	}
 }

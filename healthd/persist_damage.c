@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/base/called.h"
 #include "common/base/xmalloc.h"
 #include "common/metrics/condition.h"
 #include "persist_damage.h"
@@ -180,8 +181,8 @@ output_of(struct casting *cast, const struct damage *d)
 
 	damage_put_path(cast->all, d, &path);
 	output = arena_printf(&cast->arena,
-	    "The saved check in %s cannot be read%s. Register that check "
-	    "again, or delete the file and run proconsul reload.",
+	    ADVICE("The saved check in %s cannot be read%s. Register that "
+		   "check again, or delete the file and run proconsul reload."),
 	    buf_text(&path),
 	    concerns_all(d) ? ", and it may apply to any service of this agent"
 			    : "");

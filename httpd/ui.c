@@ -8,6 +8,7 @@
 #include "request.h"
 #include "ui.h"
 #include "ui_dir.h"
+#include "common/base/called.h"
 #include "common/base/xmalloc.h"
 
 /* The name and the text of each file that the Makefile lists in UI_FILES, both
@@ -158,6 +159,7 @@ index_send(struct request *r)
 	ui_dir_fill_in(&text, "/ui/",
 	    arena_printf(r->arena, "%.*s%.*s",
 		SLICE_ARGS(r->httpd->policy.ui_path), SLICE_ARGS(folder)));
+	ui_dir_fill_in(&text, "{{program}}", slice_of_text(called_name()));
 	file_send(r, SLICE(UI_INDEX), buf_slice(&text), false);
 	buf_deinit(&text);
 }

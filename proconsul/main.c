@@ -14,6 +14,8 @@
 #include <unistd.h>
 
 #include "common/base/advice.h"
+#include "common/base/called.h"
+#include "common/base/library.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/newer.h"
 #include "common/config/cloud_line.h"
@@ -197,6 +199,7 @@ main(int argc, char **argv)
 	struct words w = { 0 };
 	int used = 0, behind;
 
+	called_set(program_invocation_short_name, is_single_file);
 	arguments_mask(argc, argv);
 	inherited_reset();
 	signal(SIGPIPE, SIG_IGN);

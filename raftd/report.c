@@ -7,8 +7,8 @@
 
 #define REPORT_EVERY SECONDS(1)
 /* Agents of all releases print this in place of the cause. */
-#define CAUSE_HIDDEN                                                   \
-	"to see the cause, run proconsul status on a server, or with " \
+#define CAUSE_HIDDEN                                                       \
+	"to see the cause, run the command `status` on a server, or with " \
 	"-http-addr and a token that has operator:read"
 
 struct slice

@@ -250,8 +250,8 @@ live_check(
 	return (serf_check(arena, m, CRITICAL,
 	    arena_printf(arena,
 		"Agent runs without %.*s, so the results of its checks do not "
-		"reach the catalog. Run \"proconsul status\" on that node, and "
-		"start what is missing",
+		"reach the catalog. Run the command `status` on that node, "
+		"and start what is missing",
 		SLICE_ARGS(missing))));
 }
 

@@ -90,8 +90,8 @@ nodes_judge(struct catalogd *c, const struct call *call, struct agent_status *s,
 	if (count > NODES_MAX)
 		status_add_unknown(s, arena,
 		    arena_printf(arena,
-			"%zu more nodes lack a daemon; proconsul members "
-			"-detailed shows them",
+			"%zu more nodes lack a daemon; the command `members "
+			"-detailed` shows them",
 			count - NODES_MAX));
 }
 
@@ -136,8 +136,9 @@ troubled_judge(struct catalogd *c, const struct call *call,
 	if (named == NODES_MAX && count > named)
 		status_add_unknown(s, arena,
 		    arena_printf(arena,
-			"At least %zu nodes report faults; proconsul members "
-			"-detailed shows them by the tag " TROUBLE_TAG,
+			"At least %zu nodes report faults; the command "
+			"`members -detailed` shows them by the "
+			"tag " TROUBLE_TAG,
 			count));
 	else if (count > named)
 		status_add_unknown(s, arena,
@@ -199,7 +200,7 @@ versions_judge(struct catalogd *c, const struct call *call,
 		status_add_unknown(s, arena,
 		    arena_printf(arena,
 			"%zu more nodes run a newer version of Consul; "
-			"proconsul members shows them",
+			"the command `members` shows them",
 			count - NODES_MAX));
 }
 

@@ -5,6 +5,7 @@
 #include "catalogd/core/holder.h"
 #include "catalogd/core/node.h"
 #include "catalogd/core/service.h"
+#include "common/base/called.h"
 #include "common/model/restart.h"
 
 const struct node *
@@ -110,8 +111,8 @@ node_id_refuse_node(
 	if (!member_is_clone(newcomer) && !keeps_id(c, node, newcomer))
 		return (false);
 	buf_printf(why,
-	    "Node ID %.*s belongs to another node, which is alive; run "
-	    "\"proconsul status\" on a server",
+	    ADVICE("Node ID %.*s belongs to another node, which is alive; run "
+		   "\"proconsul status\" on a server"),
 	    SLICE_ARGS(r->id));
 	return (true);
 }

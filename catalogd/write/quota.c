@@ -4,6 +4,7 @@
 #include "catalogd/core/growth.h"
 #include "catalogd/forward/peer.h"
 #include "catalogd/handlers.h"
+#include "common/base/called.h"
 #include "common/base/memory_limit.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
@@ -318,10 +319,10 @@ quota_refuse(struct catalogd *c, const struct call *call, struct slice entry,
 	}
 	metrics_add(METRIC_quota_refusals, 1);
 	buf_printf(why,
-	    QUOTA_EXCEEDED
-	    ": " FIGURES "; this write adds %zu bytes, and "
-	    "those in flight %zu. Delete data, or raise that key; "
-	    "proconsul top shows what holds the most bytes",
+	    ADVICE(QUOTA_EXCEEDED
+		": " FIGURES "; this write adds %zu bytes, and those in flight "
+		"%zu. Delete data, or raise that key; proconsul "
+		"top shows what holds the most bytes"),
 	    MIB(state_size(c->state)), MIB(least.bytes), SLICE_ARGS(least.name),
 	    wanted, room.pending);
 	return (true);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/called.h"
 #include "config_blame.h"
 #include "config_tree.h"
 #include "watch_plan.h"
@@ -145,7 +146,8 @@ value_blame(struct search *s, struct slice path, const struct json *value)
 	if (!is_meant(s, value))
 		return;
 	config_hints_add(s->hints, value->line, "%.*s is set here.%s%s",
-	    SLICE_ARGS(path), *s->cure != '\0' ? " " : "", s->cure);
+	    SLICE_ARGS(path), *s->cure != '\0' ? " " : "",
+	    called_text(s->cure));
 	s->found++;
 }
 

@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "common/base/called.h"
 #include "common/codec/type_shape.h"
 #include "config_cures.h"
 #include "config_keys.h"
@@ -177,8 +178,9 @@ cure_of(struct arena *arena, const char *path, const struct type *type,
 		    arena, "Did you mean %.*s?", SLICE_ARGS(found)));
 	if (is_label(type, object, member))
 		return (SLICE("Remove the label, and set name in the block."));
-	return (cure.size > 0 ? cure
-			      : SLICE("Remove it, or see proconsul.conf(5)."));
+	return (cure.size > 0
+		    ? cure
+		    : ADVICE_SLICE("Remove it, or see proconsul.conf(5)."));
 }
 
 void

@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/called.h"
+#include "common/base/library.h"
 #include "common/base/trim.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/newer.h"
@@ -511,6 +513,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	struct watchers watchers = { 0 };
 	pid_t parent = getppid();
 
+	called_set(getenv(CALLED_VARIABLE), is_single_file);
 	inherited_reset();
 	log_output_prepare();
 	threads_check();

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/base/advice.h"
+#include "common/base/called.h"
 #include "common/config/config_flags.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics_read.h"
@@ -49,7 +50,8 @@ static enum err
 refuse_setup(
     const struct places *p, struct buf *why, const char *path, const char *what)
 {
-	buf_printf(why, "%s %s: run `proconsul setup -run-dir ", path, what);
+	buf_printf(
+	    why, ADVICE("%s %s: run `proconsul setup -run-dir "), path, what);
 	advice_put_word(why, p->run_dir);
 	for (int i = 0; i < p->argc; i++) {
 		buf_put_u8(why, ' ');

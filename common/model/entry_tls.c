@@ -1,6 +1,7 @@
 /* TLS versions and cipher suites in entries; see entry_tls.h. */
 #include <inttypes.h>
 
+#include "common/base/called.h"
 #include "entry_tls.h"
 #include "entry_words.h"
 
@@ -133,8 +134,8 @@ names_mistake(const char *at, const struct tls_limits *l, struct arena *arena)
 	for (size_t i = 0; i < l->ciphers.count; i++)
 		if (cipher_row(l->ciphers.items[i]) == CIPHER_COUNT)
 			return (arena_printf(arena,
-			    "%s.CipherSuites: %s is not among the suites that "
-			    "proconsul-entries(5) lists",
+			    ADVICE("%s.CipherSuites: %s is not among the "
+				   "suites that proconsul-entries(5) lists"),
 			    at, entry_quote(arena, l->ciphers.items[i])));
 	if (l->ciphers.count > 0 && slice_is(l->least, versions[TLS_1_3]))
 		return (arena_printf(arena,

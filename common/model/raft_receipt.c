@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/base/advice.h"
+#include "common/base/called.h"
 #include "common/base/file.h"
 #include "common/hash/hash.h"
 
@@ -108,6 +109,6 @@ raft_receipt_may_lose(const char *folder, struct buf *why)
 				"folder raft away. If not, to");
 	buf_put_text(why, " go on with what is intact, run `touch ");
 	advice_put_word(why, folder_name(path, name));
-	return (
-	    FAIL(why, false, "` and start again; see \"Damage\" in raftd(8)"));
+	return (FAIL(why, false,
+	    ADVICE("` and start again; see \"Damage\" in raftd(8)")));
 }

@@ -70,8 +70,8 @@ main(void)
 	alarm(FINDING_S_MAX + 1);
 	size = fd_message_receive(STDIN_FILENO, text, sizeof(text), 0, &pipe);
 	if (size <= 0 || pipe < 0)
-		fatal(FINDER_NAME " is started by the agent: see "
-				  "proconsul-cloud(7)");
+		fatal(FINDER_NAME
+		    " is started by the agent, if retry_join names a provider");
 	/* The host's openssl.cnf could load modules before the sandbox, and
 	 * those of another OpenSSL than the one in the single file. */
 	if (OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) != 1)

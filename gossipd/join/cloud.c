@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cloud.h"
+#include "common/base/called.h"
 #include "common/base/utf8.h"
 #include "common/config/cloud_line.h"
 #include "common/daemon/configuration.h"
@@ -241,8 +242,8 @@ cloud_look_up(struct cloud *c)
 
 	if (d->configuration < 0)
 		buf_put_text(&c->read,
-		    "a look-up needs the launcher, the keeper or the units of "
-		    "systemd: see proconsul-cloud(7)");
+		    ADVICE("a look-up needs the launcher, the keeper or the "
+			   "units of systemd: see proconsul-cloud(7)"));
 	else if ((fd = request_send(c)) < 0)
 		buf_printf(&c->read,
 		    "cannot ask the reader of the configuration: %s",

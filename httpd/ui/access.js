@@ -6,6 +6,7 @@ import {
 import { methodShow, methodsList } from "./access_methods.js";
 import { rights } from "./access_rights.js";
 import { ask, get, token } from "./api.js";
+import { PROGRAM } from "./called.js";
 import { h, patch } from "./dom.js";
 import { list } from "./list.js";
 import { loader, poll, watch } from "./live.js";
@@ -53,7 +54,7 @@ function offShow({ main }) {
 	main.append(heading(TITLE), card(t("Access control is off", "访问控制未启用"),
 		h("p", t("Anybody who reaches this agent may read and change everything.",
 			"任何能连接此代理的人都可以读取和修改所有内容。")),
-		copyable(t("This command leads you through turning it on", "此命令会引导你逐步启用"), "proconsul acl setup")));
+		copyable(t("This command leads you through turning it on", "此命令会引导你逐步启用"), PROGRAM + " acl setup")));
 }
 
 /* --- Lists. --- */

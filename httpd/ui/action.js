@@ -1,5 +1,6 @@
 /* The dialog of every action. It shows the same as curl and as a command. */
 import { ask, encode, remote, token, urlOf } from "./api.js";
+import { PROGRAM } from "./called.js";
 import { h, patch } from "./dom.js";
 import { t } from "./text.js";
 import { announce, button, copyable, notice } from "./widgets.js";
@@ -30,7 +31,7 @@ export function curl({ method = "GET", path, url = urlOf(path), body }) {
 
 /* cli("kv delete", "-recurse", key) leaves out words that are false or undefined. */
 export function cli(command, ...words) {
-	return ["proconsul", command, ...[remote() ? "-datacenter=" + remote() : false, ...words.flat()]
+	return [PROGRAM, command, ...[remote() ? "-datacenter=" + remote() : false, ...words.flat()]
 		.filter((word) => (word ?? false) !== false).map(quote)].join(" ");
 }
 

@@ -1,5 +1,6 @@
 /* The daemons of the agent that serves the page: how they are, and what each may touch. */
 import { ask, remote } from "./api.js";
+import { PROGRAM } from "./called.js";
 import { h, patch } from "./dom.js";
 import { poll } from "./live.js";
 import { datacenters } from "./place.js";
@@ -116,7 +117,7 @@ function privilegesCard({ Processes, CAKeyHolders }) {
 
 	return card(t("What each may touch", "各自的权限"),
 		notice("info", t("This is what the release declares; the page verifies none of it. ",
-			"以下是此版本声明的权限，本页面不作任何验证。在该机器上以 root 运行 "), h("code.address", "proconsul audit"),
+			"以下是此版本声明的权限，本页面不作任何验证。在该机器上以 root 运行 "), h("code.address", PROGRAM + " audit"),
 		t(", run as root on the machine, compares it with the running processes.", "，可将其与运行中的进程逐项核对。")),
 		table([NAME, t("User", "用户"), t("Reads", "读取"), t("Writes", "写入"), t("Network", "网络"), t("Starts", "启动")],
 			ordered.map((process) => privilegesRow(process, CAKeyHolders.includes(process.Name)))),

@@ -1,5 +1,6 @@
 /* What is done to many keys at once: copy, move, delete, export and import. */
 import { action, cli, dialog } from "./action.js";
+import { PROGRAM } from "./called.js";
 import { h } from "./dom.js";
 import { commandOf, entriesRead, foldersAbove, isTidy, namesRead, operand, parentOf, parse, perform,
 	readPath, requestsOf, stringify } from "./kv.js";
@@ -247,7 +248,7 @@ export function importAsk() {
 	bulkAction({
 		title: t("Import keys", "导入键"), verb: t("Import", "导入"),
 		content: [field(t("File", "文件"), h("input", { type: "file", required: true, onchange }),
-			t("From this page or from “proconsul kv export”.", "来自本页面或“proconsul kv export”。")), found,
+			t(`From this page or from “${PROGRAM} kv export”.`, `来自本页面或“${PROGRAM} kv export”。`)), found,
 		field(t("Prefix", "前缀"), h("input.mono", { name: "prefix", spellcheck: "false" }),
 			t("Optional; it is put before each name.", "可选，将加在每个名称之前。")), replaceOption()],
 		things: () => entries,

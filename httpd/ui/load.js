@@ -1,5 +1,6 @@
 /* The heaviest callers of the servers in the last minute, and the limits that are in force. */
 import { ask, remote } from "./api.js";
+import { PROGRAM } from "./called.js";
 import { h, patch } from "./dom.js";
 import { folderHref } from "./kv.js";
 import { poll } from "./live.js";
@@ -98,7 +99,7 @@ function limitsTable(limits) {
 		limits.map(({ Kind, Name, ReadRate, WriteRate, Expires }) => [
 			Kind === "token" ? tokenCell({ Name }) : link(Name, "nodes", Name), rate(ReadRate), rate(WriteRate), ago(Expires)])) :
 		h("p.quiet", t("None. To slow a caller down: ", "无。限制某个调用方："),
-			h("code", "proconsul limit -accessor=ID -read=10 -write=1"));
+			h("code", PROGRAM + " limit -accessor=ID -read=10 -write=1"));
 }
 
 /** @param {{ main: HTMLElement, signal: AbortSignal }} view */

@@ -1,5 +1,6 @@
 /* The login. A token is judged in the agent's datacenter, whichever is shown. */
 import { ask, cluster, setToken, token } from "./api.js";
+import { PROGRAM } from "./called.js";
 import { h, patch } from "./dom.js";
 import { datacenters, go } from "./place.js";
 import { t } from "./text.js";
@@ -67,7 +68,7 @@ export function loginCard() {
 		h("form.stack", { onsubmit },
 			field(t("Secret", "密钥"), input, t("It is kept until you close this tab.", "关闭此标签页后即被清除。")),
 			fault, h("div.row", h("button.primary", t("Log in", "登录")))),
-		!token() && h("p.quiet", t("The first token comes from ", "第一个令牌来自 "), h("code", "proconsul acl setup")));
+		!token() && h("p.quiet", t("The first token comes from ", "第一个令牌来自 "), h("code", PROGRAM + " acl setup")));
 }
 
 /**

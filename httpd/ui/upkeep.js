@@ -5,6 +5,7 @@
  */
 import { action, cli, dialog, equivalents, quote } from "./action.js";
 import { ask, remote } from "./api.js";
+import { PROGRAM } from "./called.js";
 import { h } from "./dom.js";
 import { datacenters, go, href } from "./place.js";
 import { t } from "./text.js";
@@ -64,7 +65,7 @@ async function maintain(verb, enable, node, id) {
 	const request = ({ reason }) => ({ method: "PUT",
 		path: (id ? "agent/service/maintenance/" + encodeURIComponent(id) : "agent/maintenance") +
 			"?" + new URLSearchParams({ enable, ...reason && { reason } }) });
-	const command = ({ reason }) => ["proconsul maint", enable ? "-enable" : "-disable",
+	const command = ({ reason }) => [PROGRAM + " maint", enable ? "-enable" : "-disable",
 		id && "-service=" + quote(id), reason && "-reason=" + quote(reason)].filter(Boolean).join(" ");
 
 	if (!own) {
@@ -155,7 +156,7 @@ const NO_AGENT = t("This node has no agent, so nothing comes back unless a progr
 
 async function deregister({ Node, Service, Checks }) {
 	const gossip = gossipCheck(Checks);
-	const command = "proconsul services deregister -id=" + quote(Service.ID);
+	const command = PROGRAM + " services deregister -id=" + quote(Service.ID);
 	const common = { title: t("Deregister ", "注销 ") + Service.ID, verb: t("Deregister", "注销"),
 		isDangerous: true, done: t("The instance is deregistered.", "实例已注销。"),
 		then: () => go(href("services", Service.Service)) };
@@ -180,7 +181,7 @@ async function deregister({ Node, Service, Checks }) {
 function remove(node) {
 	const title = t("Remove ", "移除 ") + node.Node;
 	const request = { method: "PUT", path: `agent/force-leave/${encodeURIComponent(node.Node)}?prune` };
-	const command = "proconsul force-leave -prune " + quote(node.Node);
+	const command = PROGRAM + " force-leave -prune " + quote(node.Node);
 	const loss = h("p", t("The node leaves the catalog with its instances, checks and sessions.",
 		"此节点及其实例、健康检查和会话将从目录中移除。"));
 	const common = { title, verb: t("Remove", "移除"), isDangerous: true,

@@ -1,5 +1,6 @@
 /* The top of the overview: all that is wrong, the worst first, or that nothing is. */
 import { plainError, remote } from "./api.js";
+import { reword } from "./called.js";
 import { h } from "./dom.js";
 import { HAS_FAILED, WEIGHTS, checkCause, nodeFaults, serviceFaults } from "./faults.js";
 import { checkState } from "./health.js";
@@ -71,7 +72,7 @@ function conditions({ status: own }) {
 	return [...own?.Faults ?? [], ...own?.Warnings ?? []].map((one) => {
 		const words = one.Words || one.Text;
 
-		return { ...one, state: one.Severity === "critical" ? "critical" : "warning",
+		return { ...one, Advice: reword(one.Advice ?? ""), state: one.Severity === "critical" ? "critical" : "warning",
 			words: t(words, CHINESE[one.Kind] ?? words), isOfNode: one.Subject && !one.Kind.startsWith("daemon-") };
 	});
 }

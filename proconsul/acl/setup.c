@@ -1,6 +1,7 @@
 /* The steps of `acl setup`, forwards and backwards; see setup.h. */
 #include "setup.h"
 
+#include "common/base/called.h"
 #include "common/model/member_status.h"
 #include "proconsul/lib/files.h"
 #include "proconsul/lib/new_files.h"
@@ -197,8 +198,8 @@ tell_files(void)
 {
 	tell("If their API is not open to this machine, give each the file "
 	     "with its token, and then come back here within an hour:");
-	puts("       ssh NODE proconsul acl setup -agent-token-file=- "
-	     "<agent-NODE.token");
+	puts(ADVICE("       ssh NODE proconsul acl setup -agent-token-file=- "
+		    "<agent-NODE.token"));
 }
 
 /* Link the anonymous token to both policies, or to neither. The first one is

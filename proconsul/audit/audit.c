@@ -8,6 +8,7 @@
 
 #include "audit.h"
 #include "common/base/advice.h"
+#include "common/base/called.h"
 #include "common/config/cloud_line.h"
 #include "common/daemon/drain.h"
 #include "proconsul/lib/command.h"
@@ -267,7 +268,8 @@ elsewhere_report(const struct audit_suite *suite, struct audit_report *r)
 {
 	audit_block_add(r, "suite", "in a container", 0);
 	audit_add(r, AUDIT_UNSEEN, "root directory", "ours", "another one",
-	    audit_text(r->arena, "nsenter -a -t %d proconsul audit -run-dir=%s",
+	    audit_text(r->arena,
+		ADVICE("nsenter -a -t %d proconsul audit -run-dir=%s"),
 		(int)audit_suite_container(suite),
 		advice_word(r->arena, slice_of_text(suite->run_dir))));
 }

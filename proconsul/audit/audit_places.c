@@ -9,6 +9,7 @@
 
 #include "audit.h"
 #include "common/base/advice.h"
+#include "common/base/called.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/finding.h"
 #include "common/daemon/keeper.h"
@@ -360,8 +361,8 @@ key_look(
 		audit_add(r, AUDIT_NOTE, "file", "closed to other users", path,
 		    suite->has_reader
 			? "others may read it; mode 0600 is enough"
-			: "others may read it; mode 0600 is enough only with a "
-			  "reader, see proconsul-daemon(8)");
+			: ADVICE("others may read it; mode 0600 is enough only "
+				 "with a reader, see proconsul-daemon(8)"));
 	else
 		audit_add(
 		    r, AUDIT_SAME, "file", "closed to other users", path, "");

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "audit.h"
+#include "common/base/called.h"
 #include "common/base/utf8.h"
 #include "common/codec/json.h"
 
@@ -277,7 +278,7 @@ audit_print_summary(const struct audit_report *r)
 	if (count > shown)
 		printf("%zu of them are left out. ", count - shown);
 	if (count > 0 || audit_count(r, AUDIT_NOTE) > 0)
-		puts("Details and remedies: proconsul audit -quiet");
+		puts(ADVICE("Details and remedies: proconsul audit -quiet"));
 }
 
 /* --- JSON. --- */

@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "common/archive/convert.h"
+#include "common/base/called.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"
 #include "proconsul/lib/table.h"
@@ -157,17 +158,18 @@ removal_note(struct buf *out, struct run *run, const struct record *r)
 	if (r->type == FSM_INTENTION &&
 	    record_field(r->body, "Permissions").size > 0)
 		buf_printf(out,
-		    " proconsul intention create -replace -deny %s %s\n",
+		    ADVICE(
+			" proconsul intention create -replace -deny %s %s\n"),
 		    word_of(run, r, "SourceName"),
 		    word_of(run, r, "DestinationName"));
 	if (r->type == FSM_WITHDRAWAL)
 		buf_printf(out,
-		    " proconsul maint -disable -node=%s -service=%s\n",
+		    ADVICE(" proconsul maint -disable -node=%s -service=%s\n"),
 		    word_of(run, r, "Node"), word_of(run, r, "ServiceID"));
 	if (r->type == FSM_SAFEGUARD) {
 		struct slice kind = record_text(r->body, "Kind");
 
-		buf_printf(out, " proconsul %s=%s -remove\n",
+		buf_printf(out, ADVICE(" proconsul %s=%s -remove\n"),
 		    slice_is(kind, "service") ? "protect -service"
 		    : slice_is(kind, "node")  ? "limit -node"
 					      : "limit -accessor",

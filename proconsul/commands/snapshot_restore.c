@@ -1,4 +1,5 @@
 /* `snapshot restore`: replaces the servers' state by that of a file. */
+#include "common/base/called.h"
 #include "common/model/acl_types.h"
 #include "proconsul/lib/command.h"
 #include "snapshot_file.h"
@@ -8,10 +9,10 @@ restore_fail(struct run *run)
 {
 	if (response_error_in(&run->why) == ERROR_NO_TOKEN)
 		buf_put_text(&run->why,
-		    "\nThe servers do not know this token: those in a snapshot "
-		    "count only after its restore.\nOn new servers, first make "
-		    "it their management token: proconsul acl bootstrap "
-		    "TOKEN_FILE");
+		    ADVICE("\nThe servers do not know this token: those in a "
+			   "snapshot count only after its restore.\nOn new "
+			   "servers, first make it their management token: "
+			   "proconsul acl bootstrap TOKEN_FILE"));
 	return (run_fail(run, "Error restoring snapshot"));
 }
 

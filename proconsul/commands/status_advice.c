@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "common/base/called.h"
 #include "status.h"
 
 #define ASK_ANOTHER "ask another agent with -http-addr=ADDRESS."
@@ -54,6 +55,6 @@ status_advice(const struct slice_list *unknown)
 			if (memmem(unknown->items[k].data,
 				unknown->items[k].size, rows[i].words,
 				strlen(rows[i].words)) != NULL)
-				return (rows[i].advice);
+				return (called_text(rows[i].advice));
 	return (OTHERWISE);
 }

@@ -1,6 +1,7 @@
 /* Prints an agent's status on one screen; see status.h. */
 #include <inttypes.h>
 
+#include "common/base/called.h"
 #include "common/base/utf8.h"
 #include "common/model/status_faults.h"
 #include "proconsul/lib/table.h"
@@ -109,7 +110,8 @@ faults_print(struct arena *arena, char mark, const struct status_fault *faults,
 	for (size_t i = 0; i < count; i++)
 		printf("%c %.*s\n  %.*s\n", mark,
 		    SLICE_ARGS(status_safe(arena, faults[i].text)),
-		    SLICE_ARGS(status_safe(arena, faults[i].advice)));
+		    SLICE_ARGS(status_safe(
+			arena, called_reword(arena, faults[i].advice))));
 }
 
 static const char *

@@ -6,6 +6,7 @@
  * running cluster takes TLS on without a failed call (docs/consul/tls.md 7).
  * Everything is made in memory first, so a mistake leaves nothing on disk.
  */
+#include "common/base/called.h"
 #include "tls_agents.h"
 #include "tls_pair.h"
 
@@ -276,8 +277,8 @@ print_next_step(struct run *run, const struct tls_init_options *o,
 			      first->order.datacenter, first->node));
 
 	if (*o->config_dir == '\0')
-		printf("\nNext, start each agent with its folder:\n"
-		       "    proconsul agent -config-dir=%s ...\n",
+		printf(ADVICE("\nNext, start each agent with its folder:\n"
+			      "    proconsul agent -config-dir=%s ...\n"),
 		    own);
 	else
 		printf("\nNext, copy each agent's files to its machine, and "
@@ -286,13 +287,15 @@ print_next_step(struct run *run, const struct tls_init_options *o,
 		    own,
 		    run_word(run, run_printf(run, "root@%s:%s", first->node,
 				      o->config_dir)));
-	printf("If the cluster already runs without TLS, take three rounds "
-	       "over all agents:\n"
-	       "    1. certs/ and " STEP_1 ", then reload and restart httpd\n"
-	       "    2. " STEP_2 ", then reload\n"
-	       "    3. " STEP_3 ", then reload\n"
-	       "To see the result:\n"
-	       "    . %s/cli.env && proconsul tls check [HOST]\n",
+	printf(
+	    ADVICE(
+		"If the cluster already runs without TLS, take three rounds "
+		"over all agents:\n"
+		"    1. certs/ and " STEP_1 ", then reload and restart httpd\n"
+		"    2. " STEP_2 ", then reload\n"
+		"    3. " STEP_3 ", then reload\n"
+		"To see the result:\n"
+		"    . %s/cli.env && proconsul tls check [HOST]\n"),
 	    run_word(run, o->folder));
 }
 

@@ -1,4 +1,5 @@
 /* Adds machines to the running cluster, and removes them; see init.h. */
+#include "common/base/called.h"
 #include "common/model/member_status.h"
 #include "init.h"
 #include "proconsul/acl/object.h"
@@ -110,12 +111,13 @@ miss_report(const struct init *init, const char *misses)
 		if (m->is_new)
 			buf_printf(&names, " %s", m->name);
 	fflush(stdout);
-	say_error("\nThe folders are complete, but no server could be asked to "
-		  "create the tokens of%s:\n%s"
-		  "If the servers have never started, copy their folders as "
-		  "they are now: the first\nleader creates these tokens too. "
-		  "Otherwise run this when the cluster answers,\nbefore you "
-		  "start the new machines:\n    proconsul init -dir=%s",
+	say_error(
+	    ADVICE("\nThe folders are complete, but no server could be asked "
+		   "to create the tokens of%s:\n%sIf the servers have never "
+		   "started, copy their folders as they are now: the "
+		   "first\nleader creates these tokens too. Otherwise run this "
+		   "when the cluster answers,\nbefore you start the new "
+		   "machines:\n    proconsul init -dir=%s"),
 	    run_keep(init->run, &names), misses,
 	    run_word(init->run, init->folder));
 	return (INIT_NEEDS_YOU);
@@ -143,8 +145,9 @@ cluster_update(struct init *init)
 		return (1);
 	for (; m != NULL; m = m->next) {
 		if (m->is_new && token_create(&c, m) != 0)
-			return (say_error("Run `proconsul init -dir=%s` again "
-					  "before you start the new machines.",
+			return (say_error(
+			    ADVICE("Run `proconsul init -dir=%s` again before "
+				   "you start the new machines."),
 			    run_word(init->run, init->folder)));
 		m->is_new = false;
 	}
@@ -209,8 +212,9 @@ cluster_remove(struct init *init, const char *name)
 	member = doc_find(members, "Name", m->name);
 	if (doc_is(member, "Status", run_printf(run, "%d", MEMBER_ALIVE)))
 		return (say_error(
-		    "%s is alive. Stop its agent, and run this again once "
-		    "`proconsul members` shows it as left or failed.",
+		    ADVICE(
+			"%s is alive. Stop its agent, and run this again once "
+			"`proconsul members` shows it as left or failed."),
 		    m->name));
 	if (folders_plan(init) != 0)
 		return (1);

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/called.h"
 #include "init.h"
 #include "proconsul/lib/files.h"
 
@@ -244,13 +245,13 @@ report_steps(const struct init *init)
 		    "    ssh root@%s systemctl enable --now proconsul.target\n",
 		    word, run_word(run, first->name), target_of(init, first),
 		    first->address);
-	printf("\nThe command line:\n"
-	       "    . %s/" INIT_ADMIN "/env && proconsul status\n"
-	       "The page is at https://%s:" INIT_HTTPS_PORT
-	       "/ui/. In the browser,\n"
-	       "    trust        %s/" INIT_CA ".pem\n"
-	       "    import       %s/" INIT_CLI ".p12 (password: %s)\n"
-	       "    log in with  %s/" INIT_MANAGEMENT "\n",
+	printf(ADVICE("\nThe command line:\n"
+		      "    . %s/" INIT_ADMIN "/env && proconsul status\n"
+		      "The page is at https://%s:" INIT_HTTPS_PORT
+		      "/ui/. In the browser,\n"
+		      "    trust        %s/" INIT_CA ".pem\n"
+		      "    import       %s/" INIT_CLI ".p12 (password: %s)\n"
+		      "    log in with  %s/" INIT_MANAGEMENT "\n"),
 	    word, machine_host(run, init->contact), folder, folder,
 	    ISSUE_PKCS12_PASSWORD, folder);
 }
@@ -319,9 +320,10 @@ init_work(struct run *run, const void *options)
 	else if ((status = work_locked(&init, o)) != 0 && is_made)
 		(void)rmdir(o->folder);
 	if (init.next_key != NULL)
-		say_error("The change of the gossip key is not finished. "
-			  "Before you copy a whole folder, run:\n    proconsul "
-			  "init -dir=%s -new-gossip-key",
+		say_error(
+		    ADVICE("The change of the gossip key is not finished. "
+			   "Before you copy a whole folder, run:\n    "
+			   "proconsul init -dir=%s -new-gossip-key"),
 		    run_word(run, o->folder));
 	close(fd);
 	return (status);

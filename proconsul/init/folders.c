@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <sys/param.h>
 
+#include "common/base/called.h"
 #include "common/base/file.h"
 #include "init.h"
 #include "proconsul/acl/setup.h"
@@ -118,10 +119,11 @@ folders_plan_dates(struct init *init)
 		return (run_fail(
 		    run, "Error reading %s", init_path(init, INIT_CA ".pem")));
 	if (left < 1)
-		return (say_error(
-		    "%s has expired, or does within a day. For a new CA, move "
-		    "it and ca-key.pem away, and run `proconsul init -renew`.",
-		    init_path(init, INIT_CA ".pem")));
+		return (
+		    say_error(ADVICE("%s has expired, or does within a day. "
+				     "For a new CA, move it and ca-key.pem "
+				     "away, and run `proconsul init -renew`."),
+			init_path(init, INIT_CA ".pem")));
 	if (left < days)
 		say_error("Warning: the CA ends in %" PRId64
 			  " days, and no certificate outlasts it.",
@@ -504,9 +506,9 @@ folders_plan(struct init *init)
 			return (1);
 	if (init->stale_count > 0)
 		return (say_error(
-		    "Nothing was changed. For new certificates, run `proconsul "
-		    "init -renew`. Move the other files away if the record is "
-		    "right, and run init again."));
+		    ADVICE("Nothing was changed. For new certificates, run "
+			   "`proconsul init -renew`. Move the other files away "
+			   "if the record is right, and run init again.")));
 	return (0);
 }
 

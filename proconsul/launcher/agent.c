@@ -25,6 +25,7 @@
 #include "agent_log.h"
 #include "agent_place.h"
 #include "children.h"
+#include "common/base/called.h"
 #include "common/base/trim.h"
 #include "common/config/config_blame.h"
 #include "common/config/config_check.h"
@@ -701,11 +702,12 @@ were_sockets_given(void)
 	if (count == NULL || pid == NULL || strtol(count, NULL, 10) <= 0 ||
 	    strtol(pid, NULL, 10) != (long)getpid())
 		return (false);
-	fprintf(stderr,
-	    "==> LISTEN_FDS: `proconsul agent` takes no sockets from a service "
-	    "manager: start the daemons as units of their own "
-	    "(proconsul.target with proconsul-httpd.socket and "
-	    "proconsul-dnsd.socket), or the agent without a socket unit\n");
+	fprintf(
+	    stderr, ADVICE("==> LISTEN_FDS: `proconsul agent` takes no sockets "
+			   "from a service manager: start the daemons as units "
+			   "of their own (proconsul.target with "
+			   "proconsul-httpd.socket and proconsul-dnsd.socket), "
+			   "or the agent without a socket unit\n"));
 	return (true);
 }
 

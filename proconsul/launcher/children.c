@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "children.h"
+#include "common/base/called.h"
 #include "common/base/xmalloc.h"
 #include "common/config/cloud_line.h"
 #include "common/daemon/listen_given.h"
@@ -130,6 +131,7 @@ child_run(const struct children *c, enum daemon_id id, const char *path,
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	snprintf(socket, sizeof(socket), "%s/notify", c->run_dir);
 	setenv("NOTIFY_SOCKET", socket, 1);
+	setenv(CALLED_VARIABLE, called_name(), 1);
 	watchdog_set(c);
 	if (c->log >= 0)
 		dup2(c->log, STDOUT_FILENO);

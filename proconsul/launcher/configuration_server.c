@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "acceptance.h"
+#include "common/base/called.h"
 #include "common/codec/secret.h"
 #include "common/config/config_changes.h"
 #include "common/config/config_copy.h"
@@ -200,8 +201,8 @@ files_answer(const struct accepted *a, struct buf *out, struct buf *why)
 
 	if (!a->has_files)
 		return (FAIL(why, ERR_REFUSED,
-		    "the reader keeps no accepted configuration: "
-		    "see proconsul-setup(8)"));
+		    ADVICE("the reader keeps no accepted configuration: see "
+			   "proconsul-setup(8)")));
 	is_read = config_copy(DAEMON_COUNT, a->argc, a->argv, &files,
 		      &reason) == ERR_OK;
 	if (seed == 0)

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "accepted.h"
+#include "common/base/called.h"
 #include "configuration_server.h"
 #include "finder_start.h"
 #include "proconsul/lib/command.h"
@@ -33,8 +34,9 @@ reader_work(struct run *run, const void *options UNUSED)
 
 	if (getsockopt(STDIN_FILENO, SOL_SOCKET, SO_TYPE, &type, &size) != 0 ||
 	    type != SOCK_SEQPACKET)
-		return (say_error("Standard input must be the connection of a "
-				  "daemon: see proconsul-daemon(8)"));
+		return (
+		    say_error(ADVICE("Standard input must be the connection of "
+				     "a daemon: see proconsul-daemon(8)")));
 	/* Without their folder the readers share nothing, and must keep
 	 * nothing. */
 	while (request_await(ended) && configuration_answer(STDIN_FILENO, id,

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/base/advice.h"
+#include "common/base/called.h"
 #include "common/base/entropy.h"
 #include "common/base/uuid.h"
 #include "common/base/wiring.h"
@@ -145,7 +146,7 @@ way_back_report(const struct taking *t, FILE *report)
 			    "%s and run %s",
 	    t->data_dir,
 	    raft_file_is_from_consul(place_path(raft, t->data_dir, "raft"))
-		? "follow \"Back to Consul\" in raftd(8)"
+		? ADVICE("follow \"Back to Consul\" in raftd(8)")
 		: "end this one",
 	    buf_text(&command));
 	buf_deinit(&command);

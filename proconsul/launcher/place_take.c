@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/base/advice.h"
+#include "common/base/called.h"
 #include "common/daemon/own.h"
 #include "place_parts.h"
 #include "place_take.h"
@@ -230,9 +231,9 @@ root_take(int fd, const char *path, enum daemon_id id, const struct heir *heir,
 	if (heir->taking->is_launched)
 		return (volume_user_choose(fd, &st, path, id, why));
 	return (FAIL(why, ERR_REFUSED,
-	    "%s is on a volume that does not let root give it to the user of "
-	    "%s: move data_dir to another volume, or run `proconsul agent`, "
-	    "which can use this one",
+	    ADVICE("%s is on a volume that does not let root give it to the "
+		   "user of %s: move data_dir to another volume, or run "
+		   "`proconsul agent`, which can use this one"),
 	    path, daemon_name(id)));
 }
 

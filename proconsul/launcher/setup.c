@@ -8,6 +8,7 @@
 
 #include "proconsul/lib/command.h"
 #include "accepted.h"
+#include "common/base/called.h"
 #include "common/base/release.h"
 #include "common/config/config.h"
 #include "common/config/config_blame.h"
@@ -66,8 +67,8 @@ launcher_keys_check(const struct config *config, struct buf *why)
 	if (!config->is_dev || *config->node_id != '\0')
 		return (ERR_OK);
 	return (FAIL(why, ERR_REFUSED,
-	    "-dev keeps no node ID that the daemons could share: "
-	    "give one with -node-id, or run `proconsul agent -dev`"));
+	    ADVICE("-dev keeps no node ID that the daemons could share: give "
+		   "one with -node-id, or run `proconsul agent -dev`")));
 }
 
 /* Check that daemons which start as their own users can reach their parts of

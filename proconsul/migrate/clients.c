@@ -1,6 +1,7 @@
 /* Follows the client agents by their gossip tags; see migrate.h. */
 #include <unistd.h>
 
+#include "common/base/called.h"
 #include "common/match/node_list.h"
 #include "common/model/member_status.h"
 #include "migrate.h"
@@ -131,7 +132,8 @@ give_up(struct migration *m, const struct roll *roll)
 	for (enum standing standing = 0; standing < STANDINGS; standing++)
 		if (stands_in_way(m, roll, standing)) {
 			names_put(m, roll, standing, why);
-			buf_printf(why, "\n%s", obstacles[standing].advice);
+			buf_printf(why, "\n%s",
+			    called_text(obstacles[standing].advice));
 		}
 	if (m->phase == MIGRATE_MOVED)
 		buf_put_text(why,

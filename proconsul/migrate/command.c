@@ -1,4 +1,5 @@
 /* `migrate`: the steps of a move, in their order; see migrate.h. */
+#include "common/base/called.h"
 #include "migrate.h"
 
 /* clang-format off */
@@ -53,8 +54,8 @@ survey(struct migration *m)
 		migrate_stop(m, "Give two servers of one pool, each with a "
 				"leader: an old one and a successor");
 	if (dc != NULL && dc->next != NULL)
-		migrate_stop(m,
-		    "A federation cannot be paused: see proconsul-migrate(1)");
+		migrate_stop(m, ADVICE("A federation cannot be paused: see "
+				       "proconsul-migrate(1)"));
 	/* Only our tag `build` has a plus. */
 	if (!strchr(doc_text(run, to, "build"), '+'))
 		migrate_check_permissions(m);

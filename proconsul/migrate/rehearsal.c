@@ -1,5 +1,6 @@
 /* What `migrate` finds out before a move; see migrate.h. */
 #include "common/acl/rights.h"
+#include "common/base/called.h"
 #include "migrate.h"
 
 #define WRITE_WAIT_S 30	 /* after which a paused write fails */
@@ -144,11 +145,12 @@ migrate_check_successors(struct migration *m)
 				  "create the token at the source.",
 			    name);
 		else if (strstr(cause, "cannot register its node") != NULL)
-			say_error("Warning: %s: %s\nCreate a token for it at "
-				  "the source, with: proconsul acl token "
-				  "create -node-identity=%s:DATACENTER\nSet "
-				  "that as its acl.tokens.agent, and rehearse "
-				  "again.",
+			say_error(
+			    ADVICE(
+				"Warning: %s: %s\nCreate a token for it at the "
+				"source, with: proconsul acl token create "
+				"-node-identity=%s:DATACENTER\nSet that as its "
+				"acl.tokens.agent, and rehearse again."),
 			    name, cause, name);
 	}
 }

@@ -184,7 +184,7 @@ main(int argc, char **argv)
 	enum log_level level;
 
 	if (argc != 3 || !log_level_parse(slice_of_text(argv[1]), &level))
-		fatal("only `proconsul connect proxy` starts this program");
+		fatal("only the command `connect proxy` starts this program");
 	log_set_level(level);
 	log_set_json(strcmp(argv[2], "json") == 0);
 	signal(SIGPIPE, SIG_IGN);

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/called.h"
 #include "common/base/file.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
@@ -199,9 +200,9 @@ draft_end(struct salvage *s, struct buf *why)
 		debt = (struct debt){ .is_incomplete = false };
 	if (s->to.done.last_index == 0 && !debt.is_incomplete)
 		return (FAIL(why, ERR_REFUSED,
-		    ". Nothing of the log is intact: move the folder raft "
-		    "away, start again, and restore a backup; see \"Damage\" "
-		    "in raftd(8)"));
+		    ADVICE(". Nothing of the log is intact: move the folder "
+			   "raft away, start again, and restore a backup; see "
+			   "\"Damage\" in raftd(8)")));
 	if (s->is_given && s->given.generation >= state->generation)
 		state = &s->given;
 	return (copy_state(s, state, debt));

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import acls
 from agents import ROOT, wait_for
-from conditions import METRICS, command, gauges, kinds
+from conditions import METRICS, call_consul, command, gauges, kinds
 from federation import same
 from page_overview import WATCHFUL, own_agents
 
@@ -90,6 +90,24 @@ def missing_evidence(page):
         page.see("Cannot tell whether the cluster is well", *seen["Unknown"], within=".verdict")
 
 
+def other_name(page):
+    with own_agents(page) as cluster:
+        page.agent = agent = cluster.server("ours", "ag", "ag-named", ui=True, prepare=call_consul)
+        agent.wait_for_path("ag-named")
+        Path(agent.file).write_text("{")
+        agent.cli("reload")
+        page.open("?faults=all")
+        page.see("then run: consul reload", within=".verdict")
+        page.open("ag-named/daemons")
+        page.see(" consul audit")
+        script = "return import('/ui/called.js').then(({ reword }) => reword(arguments[0]))"
+        kept = "proconsul servers, perf(1), -node='it'\\''s proconsul top raftd(8)'"
+        same(
+            page.run(script, kept + ": proconsul top, raftd(8), proconsul-ca(7)"),
+            kept + ": consul top, `consul help raftd`, `consul help ca`",
+        )
+
+
 def words(_):
     script = Path(ROOT, "httpd/ui/verdict.js").read_text()
     same(sorted(re.findall(r'(?m)^\t"([a-z-]+)": "', script)), sorted(ALERTS))
@@ -101,5 +119,6 @@ PROMTOOL += "/usr/bin/promtool"
 CASES = {
     "status, the page, the gauges and the alerts name the same conditions": conditions,
     "the page cannot tell where status cannot": missing_evidence,
+    "commands have the name by which the agent was called": other_name,
     "each kind of condition has Chinese words": words,
 }

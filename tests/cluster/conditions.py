@@ -16,6 +16,11 @@ def command(agent, *words, token=None):
     return subprocess.run([OURS, "status", *flags, *words], capture_output=True, text=True)
 
 
+def call_consul(agent):
+    """Let an agent that has not started yet run under the name of the zip's program."""
+    agent.prefix += ["bash", "-c", 'exec -a consul "$0" "$@"']
+
+
 def found(agent, kind, token=None):
     seen = json.loads(command(agent, "-format=json", token=token).stdout)
     return [one["Text"] for one in seen["Faults"] + seen["Warnings"] if one["Kind"] == kind]

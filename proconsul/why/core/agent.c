@@ -6,6 +6,7 @@
  */
 #include <ctype.h>
 
+#include "common/base/called.h"
 #include "common/model/errors.h"
 #include "judge.h"
 
@@ -27,8 +28,8 @@ proxies_judge(struct judge *j, enum cause cause, struct slice_list texts)
 	for (size_t i = 0; i < texts.count; i++)
 		if (has_word(texts.items[i], j->facts->service))
 			finding_add(j, cause, texts.items[i],
-			    SLICE("This concerns the mesh, not DNS. See "
-				  "proconsul status."))
+			    ADVICE_SLICE("This concerns the mesh, not DNS. See "
+					 "proconsul status."))
 			    ->keeps_out = false;
 }
 
@@ -36,7 +37,8 @@ void
 judge_agent(struct judge *j)
 {
 	const struct why_agent *a = &j->facts->agent;
-	const struct slice advice = SLICE("Start it; see proconsul status.");
+	const struct slice advice =
+	    ADVICE_SLICE("Start it; see proconsul status.");
 
 	if (!a->has_port)
 		finding_block(j, CAUSE_DNS_OFF,
@@ -106,8 +108,8 @@ unsynced_add(struct judge *j, const struct why_unsynced *u, bool is_there)
 		      "\"%.*s\". In a service definition file, set the token "
 		      "field.",
 		      SLICE_ARGS(u->service))
-		: SLICE("The agent keeps trying. See its log, and proconsul "
-			"status."));
+		: ADVICE_SLICE("The agent keeps trying. See its log, and "
+			       "proconsul status."));
 
 	finding->keeps_out = !is_there;
 	finding->node = j->facts->agent.node;
@@ -165,12 +167,13 @@ judge_files(struct judge *j)
 		finding = finding_add(j, CAUSE_RELOAD_REFUSED,
 		    SLICE("This agent has refused its last reload, so new "
 			  "definitions in its files are not applied"),
-		    SLICE("Correct the files, and run proconsul reload."));
+		    ADVICE_SLICE(
+			"Correct the files, and run proconsul reload."));
 	else if (a->has_changed_files)
 		finding = finding_add(j, CAUSE_RELOAD_MISSING,
 		    SLICE("The configuration files of this agent have changed, "
 			  "but have not been reloaded"),
-		    SLICE("Run proconsul reload."));
+		    ADVICE_SLICE("Run proconsul reload."));
 	else if (!a->sees_agent && j->facts->row_count == 0)
 		finding_add_unknown(
 		    j, SLICE("Could not check whether this agent's "

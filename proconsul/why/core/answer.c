@@ -5,6 +5,7 @@
  *
  * Tests  tests/proconsul/why_test.c, tests/cluster/words_test.py
  */
+#include "common/base/called.h"
 #include "judge.h"
 
 static void
@@ -15,9 +16,9 @@ stale_add(struct judge *j, const char *subject)
 	finding_add(j, CAUSE_DNS_STALE,
 	    SAY(j, "%s from data that no leader has confirmed%s%.*s", subject,
 		age.size > 0 ? ", " : "", SLICE_ARGS(age)),
-	    SLICE("The answers do not reflect new changes or failed checks, "
-		  "and names that were not queried recently may fail to "
-		  "resolve. See proconsul status."))
+	    ADVICE_SLICE("The answers do not reflect new changes or failed "
+			 "checks, and names that were not queried recently may "
+			 "fail to resolve. See proconsul status."))
 	    ->keeps_out = false;
 }
 
@@ -39,7 +40,7 @@ absence_judge(struct judge *j, struct slice expected)
 		finding_add(j, CAUSE_DNS_FAILS,
 		    SAY(j, "DNS answers SERVFAIL%s%.*s",
 			a->error.size > 0 ? ": " : "", SLICE_ARGS(a->error)),
-		    SLICE("See proconsul status, and the agent's log."));
+		    ADVICE_SLICE("See proconsul status, and the agent's log."));
 	else if (j->report.given > 0 || slice_is(expected, VERDICT_FOUND))
 		finding_add(j, CAUSE_DNS_DIFFERS,
 		    SAY(j, "DNS answers %.*s without a record",

@@ -3,6 +3,7 @@
  *
  * Tests  tests/proconsul/why_test.c, tests/cluster/why_test.py
  */
+#include "common/base/called.h"
 #include "judge.h"
 
 /* --- The form of the name. --- */
@@ -258,8 +259,8 @@ judge_name(struct judge *j)
 		finding_block(j, CAUSE_NO_DATACENTER,
 		    SAY(j, "The servers know no datacenter %.*s",
 			SLICE_ARGS(q->datacenter)),
-		    SLICE("proconsul catalog datacenters lists those that have "
-			  "joined."));
+		    ADVICE_SLICE("proconsul catalog datacenters lists those "
+				 "that have joined."));
 		j->report.near =
 		    names_near(&f->datacenters, q->datacenter, j->arena);
 	} else if (f->lookup == LOOKUP_NO_QUERY) {

@@ -5,6 +5,7 @@
  * Tests  tests/proconsul/why_test.c, tests/cluster/why_test.py
  */
 #include "common/base/advice.h"
+#include "common/base/called.h"
 #include "common/model/dns_instance.h"
 #include "common/model/maintenance_id.h"
 #include "common/model/withdrawal_types.h"
@@ -42,7 +43,8 @@ withdrawal_advice(const struct judge *j, const struct check_service_node *row)
 	    !slice_equal(f->question.datacenter, f->agent.datacenter);
 
 	return (SAY(j,
-	    "Put it back%s: proconsul maint -disable -node=%s -service=%s%s%s",
+	    ADVICE("Put it back%s: proconsul maint -disable -node=%s "
+		   "-service=%s%s%s"),
 	    slice_is(row->service->kind, "connect-proxy")
 		? " (if the sidecar was taken out together with its service, "
 		  "give that service's ID instead)"
@@ -64,7 +66,7 @@ state_add(struct judge *j, const struct check_service_node *row,
 	    slice_starts_with(c->output, SLICE("Agent runs without ")))
 		return (finding_add_row(j, CAUSE_DAEMON_MISSING, row,
 		    SLICE("the agent of the node lacks a daemon"),
-		    SLICE("Run proconsul status on the node.")));
+		    ADVICE_SLICE("Run proconsul status on the node.")));
 	if (slice_is(c->check_id, "serfHealth"))
 		return (finding_add_row(j, CAUSE_NODE_FAILED, row,
 		    SLICE("the node has failed"),
@@ -74,15 +76,15 @@ state_add(struct judge *j, const struct check_service_node *row,
 		return (finding_add_row(j, CAUSE_NODE_MAINTENANCE, row,
 		    SLICE("the node is in maintenance"),
 		    SAY(j,
-			"To end maintenance, run on %.*s: proconsul maint "
-			"-disable",
+			ADVICE("To end maintenance, run on %.*s: proconsul "
+			       "maint -disable"),
 			SLICE_ARGS(node))));
 	if (slice_starts_with(c->check_id, SLICE(SERVICE_MAINTENANCE_PREFIX)))
 		return (finding_add_row(j, CAUSE_SERVICE_MAINTENANCE, row,
 		    SLICE("it is in maintenance"),
 		    SAY(j,
-			"To end maintenance, run on %.*s: proconsul maint "
-			"-disable -service=%s",
+			ADVICE("To end maintenance, run on %.*s: proconsul "
+			       "maint -disable -service=%s"),
 			SLICE_ARGS(node), advice_word(j->arena, id))));
 	if (withdrawal_is_check(c->check_id))
 		return (finding_add_row(j, CAUSE_OUT_OF_TRAFFIC, row,
@@ -276,9 +278,9 @@ floor_tell(struct judge *j)
 	if (percent > 0)
 		finding_add(j, CAUSE_FLOOR_HOLDS,
 		    SAY(j,
-			"The floor set with proconsul protect is in effect: "
-			"less than %ju %% of the instances are healthy, so DNS "
-			"also returns failing ones",
+			ADVICE("The floor set with proconsul protect is in "
+			       "effect: less than %ju %% of the instances are "
+			       "healthy, so DNS also returns failing ones"),
 			(uintmax_t)percent),
 		    SLICE("Fix the problems that their checks report. The "
 			  "floor does not keep an instance in DNS if it is in "
@@ -429,7 +431,7 @@ alias_judge(
 		"its address \"%.*s\" does not resolve to an IP address (%.*s)",
 		SLICE_ARGS(name), SLICE_ARGS(a->code)),
 	    is_ours(j, name)
-		? SAY(j, "Find the cause: proconsul why %s",
+		? SAY(j, ADVICE("Find the cause: proconsul why %s"),
 		      advice_word(j->arena, name))
 		: SLICE("Correct the name, or the agent's recursors."));
 	return (false);

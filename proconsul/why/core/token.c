@@ -3,6 +3,7 @@
  *
  * Tests  tests/proconsul/why_test.c, tests/cluster/why_test.py
  */
+#include "common/base/called.h"
 #include "judge.h"
 
 /* The agent tells the accessor and the setting only with acl:read. */
@@ -26,8 +27,9 @@ static struct slice
 right_advice(const struct judge *j, const char *resource)
 {
 	return (SAY(j,
-	    "Give that token %s:read, or give the agent one with the templated "
-	    "policy builtin/dns: proconsul acl set-agent-token dns SECRET",
+	    ADVICE("Give that token %s:read, or give the agent one with the "
+		   "templated policy builtin/dns: proconsul acl "
+		   "set-agent-token dns SECRET"),
 	    resource));
 }
 
@@ -82,8 +84,8 @@ judge_token(struct judge *j)
 	    f->question.datacenter.size > 0 &&
 	    !slice_equal(f->question.datacenter, f->agent.datacenter);
 	const struct slice set =
-	    SLICE("Give the agent another DNS token: proconsul acl "
-		  "set-agent-token dns SECRET");
+	    ADVICE_SLICE("Give the agent another DNS token: proconsul acl "
+			 "set-agent-token dns SECRET");
 
 	if (!f->has_rights) {
 		j->is_unsure = true;
