@@ -203,6 +203,19 @@ def namespaces(f):
     soon(lambda: follower.call("GET", "connect/intentions?stale"), stored)
 
 
+def levels(f):
+    """18.0.0 reads no tag `level`. Both releases must allow a limit, which needs level 17."""
+    ours = f.server("ours", "s0", "dc1")
+    ours.wait_for_path("dc1")
+    earlier = f.server("earlier", "s1", "dc1", 0)
+    for agent in ours, earlier:
+        soon(lambda a=agent: {m["Name"]: m["Tags"].get("level") for m in a.get("/v1/agent/members") or []},
+             {"s0": "19", "s1": None})
+        agent.wait_for_path("dc1")
+        same(agent.call("PUT", f"operator/limits/node/{agent.name}?read=100")["ReadRate"], 100)
+    soon(lambda: len(earlier.call("GET", "operator/limits?stale")), 2)
+
+
 def upgrade_open(f):
     """For the releases that had neither ACLs nor Connect. Agents without ACLs ignore tokens."""
     servers = [f.server("earlier", f"s{n}", "dc1", 3, **BASIC) for n in range(3)]
@@ -230,7 +243,10 @@ if __name__ == "__main__":
     # The first release does not print its name in `version`.
     version = subprocess.check_output([binary("earlier"), "version"], text=True)
     if re.search(r"^proconsul (?!1\.8\.7\+2$)", version, re.M):
-        acls.tell({"no write, history or change is lost, also when a server goes back and forth": (upgrade,),
-                   "a follower of that release stores intentions of other namespaces": (namespaces,)})
+        cases = {"no write, history or change is lost, also when a server goes back and forth": (upgrade,),
+                 "a follower of that release stores intentions of other namespaces": (namespaces,)}
+        if "proconsul 18.0.0" in version:
+            cases["neither release takes the other for a laggard"] = (levels,)
+        acls.tell(cases)
     else:
         acls.tell({"no write or service is lost, also when a server goes back and forth": (upgrade_open,)})
