@@ -69,6 +69,9 @@ if [ "$2" -lt 244 ]; then
 else
 	rm -f %{no_restart}
 fi
+[ ! -e /usr/local/lib/proconsul/installed ] ||
+	echo "proconsul: the program and units of \`consul install\` hide this" \
+		"package's; remove them with: /usr/local/bin/proconsul install -undo" >&2
 
 %posttrans
 # After an upgrade, restart what runs, each daemon when the one before is ready.

@@ -143,6 +143,8 @@
 	    "Prints statistics of the agent")                                  \
 	X("init",                      init_spec,                              \
 	    "Writes the files for each machine of a secured cluster")          \
+	X("install",                   install_spec,                           \
+	    "Installs the single file, with users and units")                  \
 	X("intention check",           intention_check_spec,                   \
 	    "Says whether one service may connect to another")                 \
 	X("intention create",          intention_create_spec,                  \

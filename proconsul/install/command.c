@@ -1,0 +1,71 @@
+/* `install`: its flags, and where it is refused; see install.h. */
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/base/library.h"
+#include "install.h"
+
+/* clang-format off */
+#define INSTALL_OPTIONS(F)                                                     \
+	F(BOOL, purges, "purge", "", false,                                    \
+	    "With -undo, also delete the configuration and the agent's data.") \
+	F(TEXT, root, "root", "directory", NULL,                               \
+	    "Install into the image below this directory. No systemd has to "  \
+	    "run there.")                                                      \
+	F(BOOL, undoes, "undo", "", false,                                     \
+	    "Stop the agent, and remove what was installed. The configuration " \
+	    "and the data stay.")
+/* clang-format on */
+OPTIONS(install_options, INSTALL_OPTIONS, NO_CLIENT_FLAGS)
+
+static bool
+options_accept(struct run *run, const struct install_options *o)
+{
+	if (run->argc > 0)
+		return (run_explain(run, "it takes only flags, not %s",
+		    run_word(run, run->argv[0])));
+	if (o->purges && !o->undoes)
+		return (run_explain(run, "-purge needs -undo"));
+	/* An unset variable in a script must not mean this machine. */
+	if (o->root != NULL && *o->root == '\0')
+		return (run_explain(run, "-root needs a directory"));
+	if (!is_single_file)
+		return (run_explain(run,
+		    "this command is for the single file of the zip. This "
+		    "program is one of several, which a package or `make "
+		    "install` installs with their users and units. The package "
+		    "manager or `make uninstall` removes them"));
+	if (geteuid() != 0)
+		return (run_explain(run,
+		    "only root can manage users and units. Run it with sudo"));
+	return (true);
+}
+
+static int
+install_work(struct run *run, const void *options)
+{
+	const struct install_options *o = options;
+	struct install in = { .run = run, .outer_root = -1, .lock = -1 };
+	bool is_done;
+
+	umask(022);
+	is_done = options_accept(run, o) && machine_enter(&in, o->root) &&
+		  (o->undoes ? install_undo(&in, o->purges) : install_put(&in));
+	record_close(&in);
+	if (in.outer_root >= 0)
+		close(in.outer_root);
+	if (is_done)
+		return (0);
+	return (run_fail(
+	    run, "Cannot %s", o->undoes ? "undo the installation" : "install"));
+}
+
+const struct command_spec install_spec = {
+	.usage = "install [options]",
+	.about = "Installs the single file of the zip below /usr/local, with "
+		 "the users, folders, systemd units and manual pages that the "
+		 "packages have. It starts nothing. Run it again to repair or "
+		 "to upgrade.",
+	.options = install_options,
+	.work = install_work,
+};

@@ -1,0 +1,256 @@
+/* Carries out the plan of `install`, and names the next step; see install.h. */
+#include <errno.h>
+#include <sys/stat.h>
+
+#include "common/base/folder.h"
+#include "common/base/release.h"
+#include "install.h"
+
+#define CONSUL_USER BUNDLE_PREFIX "/libexec/proconsul/consul-user"
+/* The name of our file in sysusers.d and in tmpfiles.d. */
+#define TOOL_FILE "proconsul.conf"
+
+static bool
+machine_accept(struct install *in)
+{
+	const char *unit = machine_packaged_unit(in, "proconsul.target");
+
+	if (unit != NULL)
+		return (run_explain(in->run,
+		    "the package proconsul is installed (%s), and has all that "
+		    "this command makes. Upgrade that package, or remove it "
+		    "first",
+		    unit));
+	if ((unit = machine_packaged_unit(in, "consul.service")) != NULL)
+		return (run_explain(in->run,
+		    "Consul's package is installed (%s), and its agent would "
+		    "use the same ports. Remove it first, or replace it by the "
+		    "package proconsul-consul, which keeps its configuration "
+		    "and data",
+		    unit));
+	if (!in->is_live && !in->is_image)
+		return (run_explain(in->run,
+		    "systemd does not run on this machine. Without it the "
+		    "program needs no installation: run `%s agent` under your "
+		    "supervisor. To prepare an image from inside, add -root=/",
+		    program_invocation_name));
+	if (!machine_run(in, WORDS("systemd-sysusers", "--version")) ||
+	    !machine_run(in, WORDS("systemd-tmpfiles", "--version")))
+		return (run_explain(
+		    in->run, "it needs systemd's tools for users and folders"));
+	return (true);
+}
+
+/* --- The steps. --- */
+
+static bool
+intent_record(struct install *in)
+{
+	for (struct item *i = in->first; i != NULL; i = i->next)
+		if (i->is_due)
+			item_record(in, i, i->wanted_sum);
+	return (record_write(in));
+}
+
+static bool
+item_prepare(struct install *in, const struct item *item)
+{
+	if (!item_is_folder(item))
+		return (draft_write(in, item->wanted));
+	if (mkdir(item->path, item->wanted->mode) != 0 ||
+	    !folder_sync_above(item->path))
+		return (install_fail(in, "create", item->path));
+	return (true);
+}
+
+/* All drafts are written before the first is renamed, so a full disk leaves the
+ * earlier release whole. */
+static bool
+files_write(struct install *in)
+{
+	bool is_done = true;
+	const struct item *i;
+
+	for (i = in->first; i != NULL && is_done; i = i->next)
+		is_done = !i->is_due || item_prepare(in, i);
+	for (i = in->first; i != NULL && is_done; i = i->next)
+		if (i->is_due && !item_is_folder(i))
+			is_done = draft_commit(in, i->path);
+	for (i = in->last; i != NULL; i = i->previous) {
+		if (i->wanted == NULL && is_done)
+			is_done = item_remove(in, i);
+		else
+			draft_discard(in, i->path);
+	}
+	return (is_done);
+}
+
+/* As in the packages, a deleted user consul gets its number back first, or one
+ * of our users would own the files that Consul has left. */
+static bool
+users_make(struct install *in, const struct bundle *bundle)
+{
+	const char *script = arena_text(
+	    &in->run->arena, bundle_find(bundle, CONSUL_USER)->content);
+
+	if (in->release == NULL &&
+	    !machine_run(
+		in, WORDS("sh", "-c", script, "consul-user", in->root)))
+		return (false);
+	if (in->is_image) {
+		const char *root = run_printf(in->run, "--root=%s/", in->root);
+
+		return (machine_run(
+			    in, WORDS("systemd-sysusers", root, TOOL_FILE)) &&
+			machine_run(in, WORDS("systemd-tmpfiles", root,
+					    "--create", TOOL_FILE)));
+	}
+	return (
+	    machine_run(in, WORDS("systemd-sysusers", TOOL_FILE)) &&
+	    machine_run(in, WORDS("systemd-tmpfiles", "--create", TOOL_FILE)));
+}
+
+/* An edited file keeps its earlier sum, so it counts as ours again if the edit
+ * is taken back. A folder is ours only if we have created it. */
+static bool
+result_record(struct install *in)
+{
+	for (struct item *i = in->first; i != NULL; i = i->next) {
+		if (i->wanted == NULL) {
+			i->recorded = NULL;
+		} else if (!item_is_folder(i) &&
+			   (i->is_due || i->found == FOUND_CURRENT)) {
+			i->recorded = NULL;
+			item_record(in, i, i->wanted_sum);
+		}
+	}
+	in->release = release_text();
+	return (record_write(in));
+}
+
+/* --- The report. --- */
+
+static void
+item_tell(const struct install *in, const struct item *i)
+{
+	if (i->is_due || item_is_below(i, "/etc"))
+		return;
+	if (i->found == FOUND_EDITED && i->wanted != NULL)
+		say_error(
+		    "Warning: %s%s was edited, and stays as it is. To get "
+		    "the file of this release, remove it and install "
+		    "again.",
+		    in->root, i->path);
+	else if (i->found == FOUND_EDITED)
+		say_error("Warning: %s%s was edited, and stays, although this "
+			  "installation has no such file any more.",
+		    in->root, i->path);
+	else if (i->wanted != NULL && item_is_folder(i) &&
+		 !item_is_below(i, BUNDLE_PREFIX "/share") &&
+		 path_is_open_to_others(i->path))
+		say_error("Warning: others than root can write to %s%s, and so "
+			  "replace what systemd runs as root. Use `chown root` "
+			  "and `chmod go-w` on it.",
+		    in->root, i->path);
+}
+
+/* Returns a name that runs the installed program from the caller's shell. */
+static const char *
+name_of(struct install *in)
+{
+	bool is_consul =
+	    in->other_consul == NULL &&
+	    strcmp(program_invocation_short_name, "proconsul") != 0;
+
+	return (run_printf(in->run, "%s%s",
+	    in->is_image || machine_finds_program() ? "" : INSTALL_BIN "/",
+	    is_consul ? "consul" : "proconsul"));
+}
+
+static bool
+agent_runs(struct install *in)
+{
+	bool runs = in->is_live &&
+		    machine_run(in,
+			WORDS("systemctl", "is-active", "proconsul.target"));
+
+	buf_reset(&in->run->why);
+	return (runs);
+}
+
+static void
+next_step_tell(struct install *in, bool has_changed)
+{
+	const char *name = name_of(in);
+
+	if (agent_runs(in)) {
+		printf("%s, restart the daemons in turn:\n\n"
+		       "    systemctl reload proconsul-setup && %s restart\n"
+		       "    systemctl try-restart 'proconsul-sidecar@*'\n",
+		    has_changed
+			? "The agent still runs the earlier files. To use the "
+			  "new"
+			: "The agent runs. If it is older than these files",
+		    name);
+		return;
+	}
+	printf("Nothing was started. %s\n\n    %s enroll -h\n\n"
+	       "To run the agent as " INSTALL_CONFIGURATION
+	       " configures it now:\n\n"
+	       "    systemctl enable --now proconsul.target\n",
+	    in->is_image ? "On each machine from this image, create a cluster "
+			   "or join one:"
+			 : "Next, create a cluster or join one:",
+	    name);
+}
+
+static void
+report(struct install *in, const char *earlier)
+{
+	size_t count = 0;
+
+	for (const struct item *i = in->first; i != NULL; i = i->next) {
+		item_tell(in, i);
+		count += i->is_due && !item_is_folder(i);
+	}
+	if (earlier != NULL && strcmp(earlier, in->release) != 0)
+		printf("Replaced release %s by %s in", earlier, in->release);
+	else if (earlier == NULL)
+		printf("Installed release %s, with its users, units and manual "
+		       "pages, in",
+		    in->release);
+	else if (count > 0)
+		printf("Wrote %zu file%s of release %s again in", count,
+		    count == 1 ? "" : "s", in->release);
+	else
+		printf("Release %s is already installed in", in->release);
+	printf(" %s" BUNDLE_PREFIX ".\n", in->root);
+	if (in->other_consul != NULL)
+		printf("The command is proconsul. The name consul stays with "
+		       "%s%s.\n",
+		    in->root, in->other_consul);
+	next_step_tell(in, count > 0);
+}
+
+bool
+install_put(struct install *in)
+{
+	struct bundle bundle = bundle_unpack(&in->run->arena);
+	const char *earlier;
+
+	if (!machine_accept(in) || !record_open(in) ||
+	    !install_plan(in, &bundle))
+		return (false);
+	earlier = in->release;
+	if (!intent_record(in) || !files_write(in) ||
+	    !users_make(in, &bundle) ||
+	    (in->is_live &&
+		!machine_run(in, WORDS("systemctl", "daemon-reload"))) ||
+	    !result_record(in)) {
+		buf_put_text(&in->run->why, "\nCorrect that, and run the "
+					    "command again to complete it.");
+		return (false);
+	}
+	report(in, earlier);
+	return (true);
+}

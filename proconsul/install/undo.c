@@ -1,0 +1,221 @@
+/* `install -undo`: removes what the record lists; see install.h. */
+#include <errno.h>
+#include <ftw.h>
+#include <glob.h>
+#include <limits.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "install.h"
+#include "proconsul/lib/new_files.h"
+
+#define BACKUPS		 "/var/lib/proconsul-backup"
+#define OPEN_FOLDERS_MAX 16
+
+/* What stays unless -purge is given. */
+static const struct {
+	const char *path, *what;
+} lasting[] = {
+	{ INSTALL_CONFIGURATION, "the configuration" },
+	{ "/etc/default/proconsul", "the agent's flags" },
+	{ "/etc/default/proconsul-cloud", "the credentials for the cloud" },
+	{ "/var/lib/proconsul", "the data" },
+	{ "/run/proconsul", "sockets, until the next boot" },
+};
+
+/* --- Units. --- */
+
+/* Returns the name of the unit that an item is, or NULL. */
+static const char *
+unit_name(const struct item *item)
+{
+	if (!item_is_below(item, INSTALL_UNITS) || item_is_folder(item) ||
+	    strchr(item->path + strlen(INSTALL_UNITS), '/') != NULL)
+		return (NULL);
+	return (item->path + strlen(INSTALL_UNITS));
+}
+
+/* Stop the plain units, or the instances of the templates. */
+static bool
+units_stop(struct install *in, bool are_instances)
+{
+	size_t size = 3, count = 2;
+	const struct item *i;
+	const char **words;
+
+	for (i = in->first; i != NULL; i = i->next)
+		size++;
+	words = arena_array(&in->run->arena, size, sizeof(*words));
+	words[0] = "systemctl";
+	words[1] = "stop";
+	for (i = in->first; i != NULL; i = i->next) {
+		const char *name = unit_name(i), *at;
+
+		if (name == NULL || i->found == FOUND_NOTHING)
+			continue;
+		at = strchr(name, '@');
+		if (at != NULL && are_instances)
+			words[count++] = run_printf(in->run, "%.*s@*%s",
+			    (int)(at - name), name, at + 1);
+		else if (at == NULL && !are_instances)
+			words[count++] = name;
+	}
+	return (count == 2 || machine_run(in, words));
+}
+
+static bool
+link_leads_to_unit(const struct install *in, const char *path)
+{
+	char target[PATH_MAX] = "";
+
+	if (readlink(path, target, sizeof(target) - 1) < 0)
+		return (false);
+	for (const struct item *i = in->first; i != NULL; i = i->next)
+		if (unit_name(i) != NULL && strcmp(i->path, target) == 0)
+			return (true);
+	return (false);
+}
+
+/* Remove the links of `systemctl enable`. `systemctl disable` would also remove
+ * those that lead to a package's units. */
+static bool
+units_disable(struct install *in)
+{
+	bool is_done = true;
+	glob_t found;
+
+	if (glob("/etc/systemd/system/*.{wants,requires}/*", GLOB_BRACE, NULL,
+		&found) == 0)
+		for (char **p = found.gl_pathv; *p != NULL && is_done; p++)
+			if (link_leads_to_unit(in, *p) && unlink(*p) != 0)
+				is_done = install_fail(in, "remove", *p);
+	globfree(&found);
+	return (is_done);
+}
+
+/* --- Files. --- */
+
+/* A mount point stays, and so do the folders above it. */
+static int
+entry_delete(const char *path, const struct stat *st UNUSED, int kind UNUSED,
+    struct FTW *walk UNUSED)
+{
+	return (
+	    remove(path) == 0 || errno == EBUSY || errno == ENOTEMPTY ? 0 : -1);
+}
+
+/* A link stays, so that the report names it: what it leads to is not ours. */
+static bool
+lasting_purge(struct install *in)
+{
+	for (size_t i = 0; i < COUNT_OF(lasting); i++) {
+		struct stat st;
+
+		if (lstat(lasting[i].path, &st) != 0 || S_ISLNK(st.st_mode))
+			continue;
+		if (nftw(lasting[i].path, entry_delete, OPEN_FOLDERS_MAX,
+			FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0)
+			return (install_fail(in, "delete", lasting[i].path));
+	}
+	return (true);
+}
+
+/* Going backwards empties each folder before its turn, and leaves the program
+ * to the end, so that a run that was killed can be repeated. */
+static bool
+files_remove(struct install *in)
+{
+	for (const struct item *i = in->last; i != NULL; i = i->previous) {
+		if (item_is_below(i, "/etc"))
+			draft_discard(in, i->path);
+		else if (!item_remove(in, i))
+			return (false);
+	}
+	return (true);
+}
+
+static bool
+items_look(struct install *in)
+{
+	for (struct item *i = in->first; i != NULL; i = i->next) {
+		if (!item_look(in, i))
+			return (false);
+		/* The operator may have moved this file over an earlier one. */
+		if (i->found == FOUND_EDITED && path_is_program(in, i->path))
+			i->found = FOUND_EARLIER;
+	}
+	return (true);
+}
+
+static void
+kept_tell(const struct install *in, const char *path, const char *what)
+{
+	if (path_is_taken(path))
+		printf("    %s%s: %s\n", in->root, path, what);
+}
+
+static void
+report(const struct install *in, bool purges)
+{
+	if (in->first == NULL)
+		puts("This command has installed nothing here.");
+	else if (in->is_live)
+		puts("Stopped all units, and removed the program, its units "
+		     "and its manual pages.");
+	else
+		puts("Removed the program, its units and its manual pages.");
+	if (in->first == NULL && !purges)
+		return;
+	puts(purges ? "Deleted the configuration and the data. These stay:"
+		    : "These stay:");
+	for (const struct item *i = in->first; i != NULL; i = i->next)
+		if (i->found == FOUND_EDITED && !item_is_below(i, "/etc"))
+			kept_tell(in, i->path, "it was edited");
+	for (size_t i = 0; i < COUNT_OF(lasting); i++)
+		kept_tell(in, lasting[i].path,
+		    purges ? "it is a link, or has a mount point"
+			   : lasting[i].what);
+	kept_tell(in, BACKUPS, "the backups");
+	puts("    the daemons' users, so that nobody else gets their IDs");
+	if (!purges)
+		puts("To delete the configuration and the data too, run the "
+		     "file of the zip with `install -undo -purge`.");
+}
+
+/* The configuration and the data may be those of another installation. */
+static bool
+purge_accept(struct install *in)
+{
+	const char *unit = machine_packaged_unit(in, "proconsul.target");
+	const char *local = INSTALL_UNITS "proconsul.target";
+
+	if (unit == NULL && in->first == NULL && path_is_taken(local))
+		unit = run_printf(in->run, "%s%s", in->root, local);
+	return (unit == NULL ||
+		run_explain(in->run,
+		    "-purge would delete the configuration and the data of "
+		    "another installation, which has %s. Nothing was changed",
+		    unit));
+}
+
+bool
+install_undo(struct install *in, bool purges)
+{
+	bool is_live;
+
+	if ((path_is_taken(INSTALL_RECORD_FOLDER) && !record_open(in)) ||
+	    (purges && !purge_accept(in)) || !items_look(in))
+		return (false);
+	is_live = in->is_live && in->first != NULL;
+	/* The daemons need their readers, which are instances, to the end. */
+	if (is_live && (!units_stop(in, false) || !units_stop(in, true)))
+		return (false);
+	if (!units_disable(in) || (purges && !lasting_purge(in)) ||
+	    !files_remove(in) ||
+	    (is_live && !machine_run(in, WORDS("systemctl", "daemon-reload"))))
+		return (false);
+	if (unlink(INSTALL_RECORD) != 0 && errno != ENOENT)
+		return (install_fail(in, "remove", INSTALL_RECORD));
+	report(in, purges);
+	return (true);
+}
