@@ -197,7 +197,7 @@ $(BUILD)/man/%: man/%
 BUNDLE	 := $(BUILD)/bundle.gz
 $(BUILD)/bundle.gz: $(PAGES) man systemd $(wildcard systemd/* systemd/*/* \
     conf/proconsul.* conf/completion/* conf/supervisord/*) conf/bundle \
-    conf/install.mk conf/debian/changelog
+    conf/help-texts conf/install.mk conf/debian/changelog
 	$(call say,PACK)conf/bundle $@ BUILD=$(BUILD) RELEASE=$(RELEASE) \
 	    PAGES='$(PAGES)' DAEMONS='$(DAEMONS)'
 $(BUILD)/obj/proconsul/lib/bundle_bytes.o: $(BUNDLE)

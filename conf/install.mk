@@ -54,7 +54,8 @@ put_completions = install -d -m 755 $(bashdir) $(zshdir) $(fishdir) && \
 
 .PHONY: install install-programs install-pages install-units install-conf \
 	install-docs install-name install-scripts install-single install-service \
-	install-consul-user install-completions bundle-main bundle-name uninstall
+	install-consul-user install-completions bundle-main bundle-name bundle-help \
+	uninstall
 install: install-programs install-pages install-units install-conf install-docs
 ifeq ($(CONSUL_NAME),yes)
 install: install-name
@@ -68,6 +69,9 @@ install:
 bundle-main: install-single install-pages install-units install-conf \
     install-completions install-consul-user
 bundle-name: install-name
+# The third group is not installed. It has the texts that `help` prints.
+bundle-help:
+	conf/help-texts $(DESTDIR) $(PAGES)
 
 install-scripts:
 	install -d -m 755 $(bindir) $(libexecdir)

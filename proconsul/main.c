@@ -23,19 +23,6 @@
 #include "proconsul/lib/command.h"
 #include "proconsul/why/core/facts.h"
 
-#define EXIT_NO_COMMAND 127
-
-static void
-print_usage(FILE *to)
-{
-	fprintf(to,
-	    "Usage: %s [--version] [--help] <command> [<args>]\n\n"
-	    "Available commands are:\n",
-	    program_invocation_short_name);
-	print_commands_below(to, "");
-	fputc('\n', to);
-}
-
 static bool
 is_help_flag(const char *arg)
 {

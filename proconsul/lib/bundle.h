@@ -40,6 +40,8 @@ struct bundle {
 };
 
 struct bundle bundle_unpack(struct arena *);
+/* Returns the pages as text, which are not installed (conf/help-texts). */
+struct bundle bundle_unpack_help(struct arena *);
 /* Returns the entry with this path, or NULL. */
 const struct bundle_entry *bundle_find(const struct bundle *, const char *path);
 

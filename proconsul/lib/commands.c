@@ -66,6 +66,17 @@ print_commands_below(FILE *to, const char *parent)
 }
 
 void
+print_usage(FILE *to)
+{
+	fprintf(to,
+	    "Usage: %s [--version] [--help] <command> [<args>]\n\n"
+	    "Available commands are:\n",
+	    program_invocation_short_name);
+	print_commands_below(to, "");
+	fputc('\n', to);
+}
+
+void
 print_group_usage(FILE *to, const struct command *group)
 {
 	/* Commands below `operator` take no arguments, and Consul leaves

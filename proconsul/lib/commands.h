@@ -14,6 +14,8 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#define EXIT_NO_COMMAND 127
+
 /* clang-format off */
 /*	name              spec             synopsis */
 #define COMMANDS(X)                                                            \
@@ -139,6 +141,8 @@
 	    "Runs a command on many nodes")                                    \
 	X("force-leave",               force_leave_spec,                       \
 	    "Marks a failed member as left")                                   \
+	X("help",                      help_spec,                              \
+	    "Prints a page of the manual")                                     \
 	X("info",                      info_spec,                              \
 	    "Prints statistics of the agent")                                  \
 	X("init",                      init_spec,                              \
@@ -332,6 +336,7 @@ const struct command *command_after(const char *parent, const char *previous);
 const char *command_name_below(const char *name, const char *parent);
 /* A line each: "    get    Prints values or keys". */
 void print_commands_below(FILE *, const char *parent);
+void print_usage(FILE *);
 void print_group_usage(FILE *, const struct command *group);
 
 /* Print completions if a shell asks for them (COMP_LINE). Returns false if it

@@ -53,6 +53,7 @@ test_content_kind_and_mode(void)
 	CHECK(e->kind == BUNDLE_FOLDER && e->mode == 0750);
 	CHECK(entry(BUNDLE_PROGRAM, "")->content.size == 0);
 	CHECK(entry(BUNDLE_PAGES, "man1/none.1") == NULL);
+	CHECK(entry("/", "raftd") == NULL); /* is only for `help` */
 }
 
 int

@@ -1,0 +1,200 @@
+/*
+ * `help`: prints a page of the manual. mandoc has rendered the pages during the
+ * build (conf/help-texts), so the machine needs no tools for it.
+ *
+ * Tests  tests/cluster/help_test.py
+ */
+#include <assert.h>
+#include <ctype.h>
+#include <signal.h>
+#include <sys/wait.h>
+
+#include "common/base/advice.h"
+#include "common/base/called.h"
+#include "proconsul/lib/bundle.h"
+#include "proconsul/lib/command.h"
+#include "proconsul/lib/terminal.h"
+#include "proconsul/why/core/facts.h"
+
+#define LIST_PATH      "/Topics"
+#define DEFAULT_PAGER  "command -v less >/dev/null || exit 127; exec less"
+#define EXIT_NOT_FOUND 127 /* of a shell */
+
+/* clang-format off */
+#define HELP_OPTIONS(F)                                                        \
+	F(BOOL, lists, "list", "", false, "List the pages.")
+OPTIONS(help_options, HELP_OPTIONS, NO_CLIENT_FLAGS)
+/* clang-format on */
+
+/* --- Finding a page. --- */
+
+/* Returns the topic that the arguments name, in the form of the bundle: "limit"
+ * for "proconsul-limit(1)", and "acl-setup" for "acl setup". */
+static struct slice
+topic_of(struct run *run)
+{
+	static const char *const prefixes[] = { "proconsul-", "proconsul.",
+		"consul-", "consul." };
+	struct buf words = { 0 };
+	struct slice topic;
+
+	for (int i = 0; i < run->argc; i++) {
+		if (i > 0)
+			buf_put_u8(&words, '-');
+		for (const char *c = run->argv[i]; *c != '\0'; c++)
+			buf_put_u8(&words,
+			    *c == ' ' ? '-' : tolower((unsigned char)*c));
+	}
+	topic = slice_of_text(run_keep(run, &words));
+	topic = slice_take_field(&topic, '(');
+	for (size_t i = 0; i < COUNT_OF(prefixes); i++)
+		if (slice_starts_with(topic, slice_of_text(prefixes[i])))
+			return (slice_tail(topic, strlen(prefixes[i])));
+	return (topic);
+}
+
+static const struct bundle_entry *
+page_find(struct run *run, const struct bundle *texts, struct slice topic)
+{
+	const struct bundle_entry *e =
+	    bundle_find(texts, run_printf(run, "/%.*s", SLICE_ARGS(topic)));
+
+	if (e != NULL && e->kind == BUNDLE_LINK)
+		e = bundle_find(
+		    texts, run_printf(run, "/%.*s", SLICE_ARGS(e->content)));
+	return (e);
+}
+
+static void
+list_advise(void)
+{
+	say_error(ADVICE("To read a page of the manual, run `proconsul help "
+			 "TOPIC`; `proconsul help -list` lists the topics."));
+}
+
+static int
+unknown_tell(struct run *run, const struct bundle *texts, struct slice topic)
+{
+	struct slice_list all = { 0 }, near;
+
+	for (size_t i = 0; i < texts->count; i++)
+		if (strcmp(texts->entries[i].path, LIST_PATH) != 0)
+			names_add(&all, &run->arena,
+			    slice_of_text(texts->entries[i].path + 1));
+	near = names_near(&all, topic, &run->arena);
+	say_error("Unknown topic: %s", advice_word(&run->arena, topic));
+	if (near.count > 0)
+		say_error("Did you mean %.*s?", SLICE_ARGS(near.items[0]));
+	list_advise();
+	return (EXIT_NO_COMMAND);
+}
+
+/* --- Showing it. --- */
+
+/* Write the text without bold and underlined letters. mandoc makes each of two
+ * characters with a backspace between them. */
+static void
+plain_print(struct slice text)
+{
+	for (size_t i = 0; i < text.size; i++) {
+		if (i + 1 < text.size && text.data[i + 1] == '\b')
+			i++;
+		else
+			putchar(text.data[i]);
+	}
+}
+
+/* Returns the shell's command for the pager, or NULL if none is wanted. */
+static const char *
+pager_choose(void)
+{
+	const char *pager = getenv("PAGER"), *terminal = getenv("TERM");
+
+	if (!terminal_is_stdout())
+		return (NULL);
+	if (pager != NULL)
+		return (*pager != '\0' ? pager : NULL);
+	if (terminal == NULL || strcmp(terminal, "dumb") == 0)
+		return (NULL);
+	return (DEFAULT_PAGER);
+}
+
+/* Show the text in a pager, and wait for its end. Returns false if the machine
+ * lacks that pager, or a shell. */
+static bool
+pager_show(const char *command, struct slice text)
+{
+	FILE *pager = popen(command, "we");
+	int status;
+
+	if (pager == NULL)
+		return (false);
+	/* The pager uses this key, and must not outlive us on the terminal. */
+	signal(SIGINT, SIG_IGN);
+	/* A short write only means that the reader has quit. */
+	fwrite(text.data, 1, text.size, pager);
+	status = pclose(pager);
+	signal(SIGINT, SIG_DFL);
+	return (!WIFEXITED(status) || WEXITSTATUS(status) != EXIT_NOT_FOUND);
+}
+
+/* A page is not reworded as advice is, since there the word proconsul is as
+ * often the product, a user or a folder. */
+static void
+page_show(struct run *run, struct slice text)
+{
+	const char *pager = pager_choose();
+
+	if (strcmp(called_name(), "proconsul") != 0)
+		text = arena_printf(&run->arena,
+		    "Where the manual has the command `proconsul`, type `%s`.\n"
+		    "For a page that it names, such as raftd, run `%s help "
+		    "raftd`.\n\n%.*s",
+		    called_name(), called_name(), SLICE_ARGS(text));
+	if (pager != NULL && pager_show(pager, text))
+		return;
+	/* End without an error if the reader is head(1). */
+	signal(SIGPIPE, SIG_DFL);
+	plain_print(text);
+}
+
+static int
+help_work(struct run *run, const void *options)
+{
+	const struct help_options *o = options;
+	const struct bundle_entry *page;
+	struct bundle texts;
+	struct slice topic;
+
+	/* Consul has no such command, and scripts know what it does then. */
+	if (!o->lists && run->argc == 0) {
+		print_usage(stderr);
+		list_advise();
+		return (EXIT_NO_COMMAND);
+	}
+	texts = bundle_unpack_help(&run->arena);
+	if (o->lists) {
+		page = bundle_find(&texts, LIST_PATH);
+		assert(page != NULL);
+		printf(
+		    "The pages of the manual:\n%.*s\nEach command is a topic "
+		    "too, as in `%s help acl setup`.\n",
+		    SLICE_ARGS(page->content), called_name());
+		return (0);
+	}
+	topic = topic_of(run);
+	if ((page = page_find(run, &texts, topic)) == NULL)
+		return (unknown_tell(run, &texts, topic));
+	page_show(run, page->content);
+	return (0);
+}
+
+const struct command_spec help_spec = {
+	.usage = "help [options] [TOPIC]",
+	.about = "Prints a page of the manual, which the program carries. The "
+		 "topic is the name of a page, such as raftd or limit, or a "
+		 "command, such as acl setup. On a terminal, the page is shown "
+		 "by $PAGER, or else by less if the machine has it.",
+	.options = help_options,
+	.work = help_work,
+};

@@ -1,0 +1,124 @@
+#!/usr/bin/env python3
+"""`help` prints the manual on a machine that has no tools for manual pages."""
+
+import contextlib
+import os
+import pty
+import re
+import subprocess
+from pathlib import Path
+
+from agents import OURS, ROOT
+from federation import contains, same
+from fixture import run_cases
+
+BARE = {"PATH": "/nowhere"}
+
+
+def run(*words, name="proconsul"):
+    return subprocess.run(
+        [name, "help", *words],
+        executable=OURS,
+        env=BARE,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+
+
+def title(*words):
+    done = run(*words)
+    same((done.returncode, done.stderr), (0, ""))
+    return done.stdout.split()[0].lower()
+
+
+def on_terminal(**variables):
+    """Returns what `help lock` shows on a terminal."""
+    ours, theirs = pty.openpty()
+    env = {**BARE, "TERM": "xterm", **variables}
+    shown = b""
+    with subprocess.Popen([OURS, "help", "lock"], env=env, stdout=theirs, stderr=theirs) as child:
+        os.close(theirs)
+        with contextlib.suppress(OSError):  # the terminal has no writer left
+            while more := os.read(ours, 65536):
+                shown += more
+    os.close(ours)
+    same(child.returncode, 0)
+    return shown.decode().replace("\r\n", "\n")
+
+
+def every_page(_):
+    """each page is listed, and is printed whole and as plain text"""
+    pages = sorted(f"{p.stem}({p.suffix[1:]})" for p in Path(ROOT, "man").glob("*.[0-9]"))
+    topics = re.findall(r"(?m)^  (\S+) +\w", run("-list").stdout)
+    same(sorted(title(topic) for topic in topics), pages)
+    for page in pages:
+        text = run(page).stdout
+        assert re.fullmatch(r"[ -~\n]+", text), f"{page} has control characters"
+        same(text.split()[0].lower(), page)
+        same(text.splitlines()[-1].split()[0], "proconsul")
+    contains(run("raftd").stdout, "peers.json")
+    contains(run("conf").stdout, "retry_join_wan")
+
+
+def every_command(_):
+    """each command and each group of commands leads to a page that has it"""
+    for name in re.findall(r'X\("([a-z -]+)"', Path(ROOT, "proconsul/lib/commands.h").read_text()):
+        contains(" ".join(run(*name.split()).stdout.split()), name)
+    same(title("acl", "setup"), "proconsul-acl(1)")
+    same(title("connect envoy"), "proconsul-envoy(1)")
+    same(title("members"), "proconsul-cluster(1)")
+
+
+def spellings(_):
+    """a topic may be typed as advice and pages name it"""
+    for topic in "limit", "proconsul-limit", "proconsul-limit(1)", "consul-limit", "LIMIT(1)":
+        same(title(topic), "proconsul-limit(1)")
+    same(title("ca"), "proconsul-ca(7)")
+    same(title("consul"), "proconsul(1)")
+    contains(run("ca", name="consul").stdout, "`proconsul`, type `consul`.")
+
+
+def mistakes(_):
+    """without a known topic, it exits with 127 as Consul does, and tells what to type"""
+    usage = subprocess.run([OURS, "-h"], capture_output=True, text=True, check=True).stdout
+    for words, start in (
+        ((), usage),
+        (("rafdt",), "Unknown topic: rafdt\nDid you mean raftd?\n"),
+        (("acl", "setpu"), "Unknown topic: acl-setpu\nDid you mean acl-setup?\n"),
+        (("../x",), "Unknown topic: ../x\n"),
+        (("",), "Unknown topic: ''\n"),
+    ):
+        done = run(*words)
+        same((done.returncode, done.stdout, done.stderr[: len(start)]), (127, "", start))
+        contains(done.stderr, "`proconsul help -list`")
+    contains(run(name="consul").stderr, "`consul help -list`")
+
+
+def terminals(f):
+    """a terminal gets the pager with bold letters, and plain text if there is no pager"""
+    plain = run("lock").stdout
+    same(on_terminal(), plain)
+    contains(on_terminal(PAGER="no-such-pager"), plain)
+    less = Path(f.folder, "less")
+    less.write_text("#!/bin/sh\necho paged; exec /bin/cat\n")
+    less.chmod(0o755)
+    paged = on_terminal(PATH=f.folder)
+    contains(paged, "N\bNA\bAM\bME\bE")
+    same(re.sub(".\b", "", paged), "paged\n" + plain)
+    same(on_terminal(PATH=f.folder, PAGER=""), plain)
+    same(on_terminal(PATH=f.folder, TERM="dumb"), plain)
+    same(on_terminal(PATH=f.folder, PAGER="echo quits"), "quits\n")
+
+
+def short_reader(_):
+    """a reader that has quit causes no error"""
+    ours, theirs = os.pipe()
+    os.close(ours)
+    words = [OURS, "help", "conf"]
+    done = subprocess.run(words, stdout=theirs, stderr=subprocess.PIPE, check=False)
+    os.close(theirs)
+    same(done.stderr, b"")
+
+
+run_cases(every_page, every_command, spellings, mistakes, terminals, short_reader)
