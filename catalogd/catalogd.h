@@ -26,6 +26,7 @@
  *	route      forwards calls to the daemon that answers them
  *	leader     duties of the leader: members, sessions, tombstones
  *	compare    compares the state and the clock with other servers'
+ *	enroll/    lets machines join, and renews their certificates
  *	status/    asks the servers how they are, and says what is wrong
  *	meter      counts the load of each token, agent and subject
  */
@@ -46,6 +47,7 @@
 #include "catalogd/core/locks.h"
 #include "catalogd/core/snapshot.h"
 #include "catalogd/core/state.h"
+#include "catalogd/enroll/enroll.h"
 #include "catalogd/follow/feed.h"
 #include "catalogd/follow/followed.h"
 #include "catalogd/follow/ledger.h"
@@ -67,6 +69,7 @@
 #include "common/daemon/daemon.h"
 #include "common/ipc/genpage.h"
 #include "dispatch.h"
+#include "issued.h"
 #include "retention.h"
 #include "role.h"
 #include "trash.h"
@@ -139,6 +142,8 @@ struct catalogd {
 	struct compare *compare; /* owned */
 	struct agent_tokens tokens;
 	struct auto_encrypt *auto_encrypt; /* owned; NULL if it is off */
+	struct enroll enroll;
+	struct issued issued;
 	struct pending_coordinates coordinates;
 	struct snapshot *snapshot; /* owned; being sent to raftd */
 	uint64_t snapshot_index;

@@ -54,6 +54,7 @@ catalogd_open(struct daemon *d)
 	servers_init(c);
 	move_open(c);
 	auto_encrypt_open(c);
+	enroll_open(c);
 	router_init(c);
 	token_cache_init(&c->token_cache);
 	dispatch_init(c);
@@ -141,6 +142,8 @@ catalogd_turn(struct daemon *d)
 	move_turn(c);
 	follower_turn(c);
 	auto_encrypt_turn(c);
+	enroll_turn(c);
+	issued_turn(c);
 	compare_turn(c);
 	retention_turn(c);
 	quota_turn(c);
@@ -175,7 +178,7 @@ catalogd_on_peer(struct daemon *d, struct edge *edge, bool is_up)
 		healthd_up(c, edge);
 	if (is_up) {
 		monitor_peer_up(c, edge);
-		auto_encrypt_tell(c, peer);
+		issued_tell(c, peer);
 	} else if (peer == DAEMON_httpd)
 		monitor_httpd_down(c);
 	if (peer == DAEMON_gossipd && is_up) {

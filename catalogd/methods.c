@@ -3,6 +3,7 @@
 #include "catalogd/acl/legacy.h"
 #include "catalogd/acl/replication.h"
 #include "catalogd/connect/ca.h"
+#include "catalogd/enroll/enroll.h"
 #include "catalogd/login/login.h"
 #include "catalogd/status/survey.h"
 #include "handlers.h"
@@ -141,6 +142,14 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Operator_ServerHealth] = on_server_health,
 	[METHOD_Operator_Usage] = on_read,
 	[METHOD_Internal_KeyringOperation] = on_keyring,
+	[METHOD_Enroll_Join] = on_enroll_join,
+	[METHOD_Enroll_Certify] = on_enroll_certify,
+	[METHOD_Enroll_TokenCreate] = on_join_token_create,
+	[METHOD_Enroll_TokenRevoke] = on_join_token_revoke,
+	[METHOD_Enroll_TokenList] = on_read,
+	[METHOD_Enroll_MachineAdd] = on_machine_add,
+	[METHOD_Enroll_MachineRemove] = on_machine_remove,
+	[METHOD_Enroll_MachineList] = on_read,
 	[METHOD_ConnectCA_Roots] = on_ca_roots,
 	[METHOD_ConnectCA_ConfigurationGet] = on_ca_config_get,
 	[METHOD_ConnectCA_ConfigurationSet] = on_ca_config_set,
@@ -240,6 +249,8 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(Catalog, Withdrawals,     view_withdrawals,         dc_specific_request,      indexed_withdrawals)         \
 	X(Catalog, FloorList,       view_safeguards,          dc_specific_request,      indexed_safeguards)          \
 	X(Operator, LimitList,      view_safeguards,          dc_specific_request,      indexed_safeguards)          \
+	X(Enroll,  TokenList,       view_join_tokens,         dc_specific_request,      indexed_join_tokens)         \
+	X(Enroll,  MachineList,     view_machines,            dc_specific_request,      indexed_machines)            \
 	X(Health,  ChecksInState,   view_checks_in_state,     checks_in_state_request,  indexed_health_checks)       \
 	X(Health,  NodeChecks,      view_node_checks,         node_specific_request,    indexed_health_checks)       \
 	X(Health,  ServiceChecks,   view_service_checks,      service_specific_request, indexed_health_checks)       \

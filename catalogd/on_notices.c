@@ -2,7 +2,6 @@
  * Notices from other daemons: changes of members, a reload, log lines.
  */
 #include "catalogd.h"
-#include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/forward/move.h"
 #include "common/base/utf8.h"
 #include "common/daemon/configure.h"
@@ -51,7 +50,7 @@ on_reloaded(
 			(void)edge_notify(d->edges[i], METHOD_Edge_Reload,
 			    &empty_type, &notice);
 	/* enable_agent_tls_for_checks may be new. */
-	auto_encrypt_tell(catalogd_of(d), DAEMON_healthd);
+	issued_tell(catalogd_of(d), DAEMON_healthd);
 }
 
 /* --- Monitor: httpd gets the log lines of all daemons. --- */

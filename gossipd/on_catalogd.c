@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "address.h"
+#include "common/base/base64.h"
+#include "common/codec/secret.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/status.h"
 #include "common/model/user_event.h"
@@ -313,6 +315,20 @@ on_missing(struct daemon *d, struct call *call UNUSED, const void *request)
 	missing_told(&g->missing, words->value);
 }
 
+/* Answer with the key that seals the gossip of the LAN pool, in base64, for a
+ * machine that enrolls. The text is empty if gossip is not encrypted. */
+static void
+on_primary_key(struct daemon *d, struct call *call, const void *request UNUSED)
+{
+	const struct keyring *keyring = pool_of(d, false)->keyring;
+	struct buf key = { 0 };
+
+	if (keyring_count(keyring) > 0)
+		base64_encode(keyring_key(keyring, 0), &key);
+	call_answer(call, &text_type, &(struct text){ buf_slice(&key) });
+	secret_wipe(&key);
+}
+
 call_fn *const catalogd_handlers[METHOD_COUNT] = {
 	[METHOD_Serf_ACLsReady] = on_acls_ready,
 	[METHOD_Serf_LogID] = on_log_id,
@@ -330,4 +346,5 @@ call_fn *const catalogd_handlers[METHOD_COUNT] = {
 	[METHOD_Serf_FireEvent] = on_fire_event,
 	[METHOD_Serf_Resolve] = on_resolve,
 	[METHOD_Serf_Keyring] = on_keyring,
+	[METHOD_Serf_PrimaryKey] = on_primary_key,
 };

@@ -39,12 +39,14 @@ access_begin(struct access *a, const struct head *head)
 }
 
 /* Append the path. Legacy ACL endpoints have a token in it, and those of
- * limits may have one by mistake. It is hidden however the path is spelt. */
+ * limits and join tokens may have one by mistake. It is hidden however the path
+ * is spelt. */
 static void
 put_path(struct buf *out, struct slice path, struct arena *arena)
 {
 	static const char *const secret[] = { "/v1/acl/destroy/",
-		"/v1/acl/info/", "/v1/acl/clone/", "/v1/operator/limits/" };
+		"/v1/acl/info/", "/v1/acl/clone/", "/v1/operator/limits/",
+		"/v1/operator/enroll/tokens/" };
 	/* put_part() may have cut an escape. */
 	size_t cut = path.size > PART_BYTES_MAX
 			 ? slice_find(path, '%', PART_BYTES_MAX - 2)

@@ -305,10 +305,10 @@ on_forward(struct daemon *daemon, struct call *call, const void *request)
 {
 	/* A connection lasts, so none is opened before we know how to verify
 	 * the server. */
-	if (daemon->config->keys.auto_encrypt.tls &&
-	    daemon->certificates.issued.key.size == 0)
-		call_fail(
-		    call, "rpc error getting client: " AUTO_ENCRYPT_NOT_YET);
+	if (net_awaits_certificate(&self(daemon)->net))
+		call_fail(call, "rpc error getting client: %s",
+		    config_is_enrolled(daemon->config) ? ENROLL_NOT_YET
+						       : AUTO_ENCRYPT_NOT_YET);
 	else
 		rpc_client_forward(&self(daemon)->net, call, request);
 }

@@ -17,7 +17,6 @@
 #include "common/model/status_faults.h"
 #include "common/tls/pki.h"
 #include "common/tls/renewal.h"
-#include "common/tls/tls_files.h"
 
 #define LOG_AUTO   "agent.auto_config"
 #define ASK_S	   30
@@ -27,14 +26,10 @@
 
 struct auto_encrypt {
 	struct catalogd *owner; /* lent */
-	struct edge_issued issued;
-	struct arena arena; /* of `issued` */
-	unsigned untold;    /* FROM_BIT() of the daemons that lack `issued` */
-	bool has_new_roots; /* in the state of a server */
+	bool has_new_roots;	/* in the state of a server */
 
 	/* Of a client. */
 	struct buf root_id; /* active when the certificate was signed */
-	struct buf obstacle;
 	struct renewal validity;
 	struct instant renew_at;
 	struct longpoll poll; /* asks for the certificate or the roots */
@@ -42,49 +37,11 @@ struct auto_encrypt {
 	struct slice server, key;
 };
 
-/* --- Telling the other daemons. --- */
-
+/* Pass these roots on, and free them. */
 static void
-untold_tell(struct auto_encrypt *a)
+roots_set(struct auto_encrypt *a, struct buf roots)
 {
-	const struct daemon *d = a->owner->daemon;
-
-	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
-		if ((a->untold & FROM_BIT(id)) == 0)
-			continue;
-		if (tls_uses_of(d->config, id) == 0 ||
-		    edge_notify(d->edges[id], METHOD_Edge_Issued,
-			&edge_issued_type, &a->issued) != ERR_FULL)
-			a->untold &= ~FROM_BIT(id);
-	}
-}
-
-void
-auto_encrypt_tell(struct catalogd *c, enum daemon_id id)
-{
-	struct auto_encrypt *a = c->auto_encrypt;
-
-	if (a == NULL || a->issued.connect_roots.size == 0)
-		return;
-	a->untold |= FROM_BIT(id);
-	untold_tell(a);
-}
-
-/* Keep a copy of `next` with these roots, and pass it on if it is new. Frees
- * the roots. */
-static void
-issued_set(struct auto_encrypt *a, struct edge_issued next, struct buf roots)
-{
-	next.connect_roots = buf_slice(&roots);
-	if (!type_equal(&edge_issued_type, &next, &a->issued)) {
-		struct arena former = a->arena;
-
-		arena_init(&a->arena);
-		type_copy(&edge_issued_type, &next, &a->arena, &a->issued);
-		arena_wipe(&former);
-		a->untold = ~0U;
-		untold_tell(a);
-	}
+	issued_set_roots(a->owner, buf_slice(&roots));
 	buf_deinit(&roots);
 }
 
@@ -147,15 +104,16 @@ certificate_take(struct auto_encrypt *a, const struct signed_response *reply)
 		.key = a->key,
 		.verify_server_hostname = reply->verify_server_hostname,
 	};
-	bool is_first = a->obstacle.size > 0;
-	struct buf authorities = { 0 };
+	bool is_first = issued_obstacle(a->owner).size > 0;
+	struct buf authorities = { 0 }, roots = pems_of(&reply->roots);
 
 	for (size_t i = 0; i < reply->authorities.count; i++)
 		pem_put(&authorities, reply->authorities.items[i]);
 	next.authorities = buf_slice(&authorities);
-	issued_set(a, next, pems_of(&reply->roots));
+	next.connect_roots = buf_slice(&roots);
+	issued_set_pair(a->owner, &next);
 	buf_deinit(&authorities);
-	buf_deinit(&a->obstacle);
+	buf_deinit(&roots);
 	buf_reset(&a->root_id);
 	buf_put_slice(&a->root_id, reply->roots.active_root_id);
 	longpoll_next(&a->poll, reply->roots.meta.index);
@@ -168,10 +126,6 @@ certificate_take(struct auto_encrypt *a, const struct signed_response *reply)
 	    is_first ? "automatically upgraded to TLS"
 		     : "renewed the certificate",
 	    "serial=%.*s", SLICE_ARGS(reply->issued.serial_number));
-	/* healthd may have failed to register the node so far. */
-	if (is_first)
-		(void)edge_notify(a->owner->daemon->edges[DAEMON_healthd],
-		    METHOD_Edge_ServerJoined, &empty_type, &(struct empty){});
 }
 
 /* After a rotation all agents renew, and the CA's limit makes them queue. That
@@ -187,7 +141,7 @@ duty_report(const struct auto_encrypt *a, struct slice why)
 	is_queued = error_kind(why) == ERROR_RATE_EXCEEDED ||
 		    slice_is(error_cause(why), CA_RATE_LIMITED);
 	if (why.size == 0 || error_kind(why) == ERROR_NO_LEADER ||
-	    (is_queued && a->obstacle.size == 0))
+	    (is_queued && issued_obstacle(a->owner).size == 0))
 		duty_succeed(DUTY_AUTO_ENCRYPT);
 	else
 		duty_fail(DUTY_AUTO_ENCRYPT, "%.*s",
@@ -212,11 +166,7 @@ on_signed(struct auto_encrypt *a, struct slice why)
 		certificate_take(a, reply);
 		return;
 	}
-	if (a->obstacle.size > 0) {
-		buf_reset(&a->obstacle);
-		buf_printf(&a->obstacle, AUTO_ENCRYPT_NOT_YET ": %.*s",
-		    SLICE_ARGS(why));
-	}
+	issued_explain(a->owner, why);
 	attempt_fail(a, "AutoEncrypt.Sign RPC failed", why);
 }
 
@@ -312,7 +262,7 @@ on_roots(struct auto_encrypt *a, struct slice why)
 	longpoll_next(&a->poll, reply->meta.index);
 	if (reply->roots.count == 0)
 		return;
-	issued_set(a, a->issued, pems_of(reply));
+	roots_set(a, pems_of(reply));
 	if (!slice_equal(reply->active_root_id, buf_slice(&a->root_id)))
 		renew_soon(a);
 }
@@ -360,7 +310,7 @@ ask(void *arg)
 	arena_wipe(&a->attempt);
 	a->server = arena_copy(&a->attempt, servers_first(&c->servers));
 	/* Without a certificate we could not learn that we have moved. */
-	if (a->server.size == 0 && a->obstacle.size > 0)
+	if (a->server.size == 0 && issued_obstacle(c).size > 0)
 		a->server = sides_server(c->move, MOVE_SUCCESSORS, &a->attempt);
 	if (!c->tokens.is_loaded || a->server.size == 0)
 		return;
@@ -411,7 +361,7 @@ server_turn(struct auto_encrypt *a)
 	a->has_new_roots = false;
 	CA_EACH(c->state, FSM_CA, row)
 		pem_put(&roots, CA_OF(row)->object.root.root_cert);
-	issued_set(a, a->issued, roots);
+	roots_set(a, roots);
 }
 
 void
@@ -419,18 +369,10 @@ auto_encrypt_turn(struct catalogd *c)
 {
 	if (c->auto_encrypt == NULL)
 		return;
-	untold_tell(c->auto_encrypt);
 	if (c->daemon->config->is_server)
 		server_turn(c->auto_encrypt);
 	else
 		client_turn(c->auto_encrypt);
-}
-
-struct slice
-auto_encrypt_obstacle(const struct catalogd *c)
-{
-	return (c->auto_encrypt != NULL ? buf_slice(&c->auto_encrypt->obstacle)
-					: SLICE(""));
 }
 
 void
@@ -449,5 +391,5 @@ auto_encrypt_open(struct catalogd *c)
 		return;
 	if (pki_load(&why) != ERR_OK)
 		fatal("auto_encrypt: %s", buf_text(&why));
-	buf_put_text(&a->obstacle, AUTO_ENCRYPT_NOT_YET);
+	issued_await(c, AUTO_ENCRYPT_NOT_YET);
 }

@@ -4,8 +4,7 @@
  * A client makes a key and has it signed by a server that gossip has found. It
  * then watches the roots until a new certificate is due. A server only follows
  * the roots in its state; raftd/net/certify_server.c answers its clients. Both
- * pass what they have to the daemons that use TLS
- * (common/daemon/certificates.h).
+ * pass what they have to the daemons that use TLS (catalogd/issued.h).
  *
  * Time    a certificate is renewed at 60 to 90 % of its life by the monotonic
  *         clock, when the active root changes, and when a server refuses it
@@ -16,21 +15,14 @@
 #ifndef CATALOGD_AUTO_ENCRYPT_H
 #define CATALOGD_AUTO_ENCRYPT_H
 
-#include "common/base/bytes.h"
-#include "common/base/wiring.h"
-
 struct catalogd;
 
 /* Must come before privsep_drop(). */
 void auto_encrypt_open(struct catalogd *);
 void auto_encrypt_turn(struct catalogd *);
-/* A daemon has started or reloaded, and may need what was issued. */
-void auto_encrypt_tell(struct catalogd *, enum daemon_id);
 /* An entry or a snapshot has changed the CA in our state. */
 void auto_encrypt_roots_changed(struct catalogd *);
 /* The agent token may have changed: do not wait for the next attempt. */
 void auto_encrypt_retry(struct catalogd *);
-/* Returns why this client cannot call servers yet, or an empty text. */
-struct slice auto_encrypt_obstacle(const struct catalogd *);
 
 #endif

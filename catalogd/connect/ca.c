@@ -453,7 +453,7 @@ ca_open(struct catalogd *c)
 		fatal("Connect needs libcrypto: %s", buf_text(&why));
 	if (ca_settings_read(&connect->ca_config, &settings, &why) == ERR_OK &&
 	    settings.private_key.size > 0)
-		pki_key_free(ca_key_read(&settings, &arena, &why));
+		pki_key_free(ca_key_read(c, &settings, &arena, &why));
 	if (why.size > 0)
 		fatal("connect.ca_config: %s", buf_text(&why));
 	arena_deinit(&arena);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "ca_task.h"
+#include "catalogd/enroll/signer.h"
 #include "catalogd/acl/place.h"
 #include "catalogd/core/index.h"
 #include "common/base/entropy.h"
@@ -155,7 +156,8 @@ root_check(struct slice pem, const struct pki_key *key, struct arena *arena,
 }
 
 struct pki_key *
-ca_key_read(const struct ca_settings *s, struct arena *arena, struct buf *why)
+ca_key_read(const struct catalogd *c, const struct ca_settings *s,
+    struct arena *arena, struct buf *why)
 {
 	struct pki_key *key = pki_key_read(s->private_key);
 
@@ -164,6 +166,11 @@ ca_key_read(const struct ca_settings *s, struct arena *arena, struct buf *why)
 	if (why->size == 0 && key == NULL)
 		buf_put_text(why, "error parsing PrivateKey: it must be an EC "
 				  "or RSA key in PEM, without a password");
+	if (why->size == 0 && c->enroll.signer != NULL &&
+	    slice_equal(
+		pki_key_public(key), signer_public_key(c->enroll.signer)))
+		buf_put_text(why, "PrivateKey is enroll.ca_key, but Connect "
+				  "must not share a key with the agents' CA");
 	if (why->size == 0)
 		return (key);
 	pki_key_free(key);
@@ -191,7 +198,8 @@ root_key_make(struct ca_task *t)
 	ch->provider.private_key = ch->settings.private_key;
 	ch->provider.root_cert = ch->settings.root_cert;
 	if (ch->settings.private_key.size > 0)
-		pki_key_free(ca_key_read(&ch->settings, &t->arena, &t->why));
+		pki_key_free(
+		    ca_key_read(t->owner, &ch->settings, &t->arena, &t->why));
 	else
 		pki_key_free(key_make(ch));
 }

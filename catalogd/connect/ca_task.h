@@ -153,7 +153,7 @@ struct ca_task *ca_change_new(
 ca_step ca_change_start;
 /* Returns the key of the settings; NULL and *why if it cannot serve as a root.
  */
-struct pki_key *ca_key_read(
-    const struct ca_settings *, struct arena *, struct buf *why);
+struct pki_key *ca_key_read(const struct catalogd *, const struct ca_settings *,
+    struct arena *, struct buf *why);
 
 #endif

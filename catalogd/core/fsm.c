@@ -13,6 +13,7 @@
 #include "common/model/fsm_kinds.h"
 #include "common/model/status_types.h"
 #include "coordinate.h"
+#include "enrollment.h"
 #include "entries.h"
 #include "federation.h"
 #include "fsm.h"
@@ -393,6 +394,20 @@ apply_safeguard(struct apply *a, const void *request)
 	return (safeguard_apply(a->state, request));
 }
 
+static enum err
+apply_join_token(struct apply *a, const void *request)
+{
+	reply_set(a, &empty_type, &(struct empty){});
+	return (join_token_apply(a->state, request));
+}
+
+static enum err
+apply_machine(struct apply *a, const void *request)
+{
+	reply_set(a, &empty_type, &(struct empty){});
+	return (machine_apply(a->state, request));
+}
+
 /* --- All types. --- */
 
 /* Those of access control are in acl_fsm.c. */
@@ -415,6 +430,8 @@ static apply_fn *const appliers[] = {
 	[FSM_WITHDRAWAL] = apply_withdrawal,
 	[FSM_BACKUP] = apply_backup,
 	[FSM_SAFEGUARD] = apply_safeguard,
+	[FSM_JOIN_TOKEN] = apply_join_token,
+	[FSM_MACHINE] = apply_machine,
 };
 
 void

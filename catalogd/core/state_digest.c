@@ -31,7 +31,8 @@ static const char *const part_names[] = {
 	[DIGEST_INTENTIONS] = "intentions",
 	[DIGEST_ENTRIES] = "configuration entries",
 	[DIGEST_WITHDRAWALS] = "instances out of traffic",
-	[DIGEST_OTHERS] = "autopilot's configuration, limits or floors",
+	[DIGEST_OTHERS] =
+	    "autopilot's configuration, limits, floors or enrollment",
 };
 
 /* --- Hashes of values. That of anything empty is 0. --- */

@@ -1,6 +1,7 @@
 /* The descriptions of the tables; see tables.h. */
 #include <assert.h>
 
+#include "common/model/enroll_types.h"
 #include "common/model/safeguard_types.h"
 #include "common/model/withdrawal_types.h"
 #include "packer.h"
@@ -36,6 +37,22 @@ static enum claim
 safeguard_claim(const void *object)
 {
 	return (safeguard_is_floor(object) ? CLAIM_WORK : CLAIM_FREE);
+}
+
+static void
+join_token_keys(struct packer *p, const void *object, struct slice *keys)
+{
+	const struct join_token *token = object;
+
+	PACK_KEY(p, &keys[0], token->id);
+}
+
+static void
+machine_keys(struct packer *p, const void *object, struct slice *keys)
+{
+	const struct enrolled_machine *machine = object;
+
+	PACK_KEY(p, &keys[0], machine->name);
 }
 
 /* --- All tables. --- */
@@ -196,6 +213,30 @@ const struct table_description state_tables[TABLE_COUNT] = {
 		.keys = safeguard_keys,
 		.claim = safeguard_claim,
 		.index = "proconsul-safeguards",
+	},
+	[TABLE_JOIN_TOKENS] = {
+		.name = "join tokens",
+		.type = &join_token_type,
+		.record = FSM_JOIN_TOKEN,
+		.order = ORDER_JOIN_TOKENS,
+		.order_count = 1,
+		.digest = DIGEST_OTHERS,
+		.since = LEVEL_AFTER_18,
+		.one_row = "a join token",
+		.keys = join_token_keys,
+		.index = "proconsul-join-tokens",
+	},
+	[TABLE_MACHINES] = {
+		.name = "enrolled machines",
+		.type = &enrolled_machine_type,
+		.record = FSM_MACHINE,
+		.order = ORDER_MACHINES,
+		.order_count = 1,
+		.digest = DIGEST_OTHERS,
+		.since = LEVEL_AFTER_18,
+		.one_row = "an enrolled machine",
+		.keys = machine_keys,
+		.index = "proconsul-machines",
 	},
 	[TABLE_KEPT] = {
 		.order = ORDER_KEPT,

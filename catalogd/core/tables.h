@@ -40,7 +40,9 @@ enum table {
 	TABLE_ENTRIES, /* configuration entries */
 	TABLE_WITHDRAWALS,
 	TABLE_SAFEGUARDS, /* limits and floors */
-	TABLE_KEPT,	  /* records that we only pass on to our snapshots */
+	TABLE_JOIN_TOKENS,
+	TABLE_MACHINES, /* that have enrolled */
+	TABLE_KEPT,	/* records that we only pass on to our snapshots */
 	TABLE_INDEXES,
 	TABLE_EVENTS, /* user events; only in the journal and the change log */
 	TABLE_COUNT,
@@ -91,6 +93,8 @@ enum order {
 	ORDER_ENTRIES,		  /* kind, name */
 	ORDER_WITHDRAWALS,	  /* node, service id, service name */
 	ORDER_SAFEGUARDS,	  /* kind, name */
+	ORDER_JOIN_TOKENS,	  /* id */
+	ORDER_MACHINES,		  /* name */
 	ORDER_AUTOPILOT,	  /* a constant, as there is only one row */
 	ORDER_TOKENS,		  /* bytes of the secret */
 	ORDER_TOKENS_BY_ID,	  /* accessor; before it has one: "", digest */

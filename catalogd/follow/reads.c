@@ -1,6 +1,5 @@
 /* Input and output for core/reads.c; see follower.h. */
 #include "catalogd/catalogd.h"
-#include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/forward/peer.h"
 #include "common/codec/msgpack.h"
 #include "common/model/errors.h"
@@ -228,7 +227,7 @@ entry_for(struct catalogd *c, struct call *call, const void *request,
 	if (admission == ADMIT_TO_VIEW)
 		return (e);
 	if (admission == ADMIT_FORWARD || !servers_feeds(&c->servers, 0) ||
-	    auto_encrypt_obstacle(c).size > 0 ||
+	    issued_obstacle(c).size > 0 ||
 	    limiters_sending(c, call, request) != SENDING_ALLOWED)
 		return (NULL);
 	return (cache_add(c->follower, call->method, request));

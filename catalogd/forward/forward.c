@@ -5,7 +5,6 @@
 
 #include "catalogd/acl/arrival.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/follow/client.h"
 #include "common/base/entropy.h"
 #include "common/ipc/mark.h"
@@ -570,7 +569,7 @@ try_as_client(struct forward *f)
 {
 	struct slice address = servers_first(&f->owner->servers);
 	struct slice shortcut = servers_shortcut(&f->owner->servers);
-	struct slice obstacle = auto_encrypt_obstacle(f->owner);
+	struct slice obstacle = issued_obstacle(f->owner);
 
 	if (obstacle.size == 0)
 		obstacle = sides_obstacle(f->owner->move, f->call, &f->until);

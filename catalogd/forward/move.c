@@ -1,5 +1,4 @@
 /* Keeps two sets of servers apart, and moves a client; see move.h. */
-#include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/follow/client.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
@@ -218,7 +217,7 @@ move_turn(struct catalogd *c)
 		show_all(c); /* Our log ID may be known now. */
 		return;
 	}
-	if (is_open && auto_encrypt_obstacle(c).size == 0)
+	if (is_open && issued_obstacle(c).size == 0)
 		watches_start(c);
 	if (v->mover.state == MOVER_DRAINING)
 		mover_on_writes(&v->mover, forward_has_writes(c));

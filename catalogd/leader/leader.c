@@ -216,6 +216,7 @@ leader_gained(struct catalogd *c)
 	sessions_start(c);
 	tombstones_start(c);
 	ev_timer_start(c->daemon->loop, &c->leader.limits);
+	enroll_upkeep_wake(c);
 	floors_reset(c);
 	ev_timer_again(c->daemon->loop, &c->leader.reconcile);
 	reconcile(c);
@@ -292,6 +293,10 @@ leader_changes(struct catalogd *c)
 			acl_leader_wake(c);
 		else if (new != NULL &&new->table == TABLE_SAFEGUARDS)
 			ev_timer_start(c->daemon->loop, &c->leader.limits);
+		else if (new != NULL &&new->table == TABLE_JOIN_TOKENS)
+			enroll_upkeep_wake(c);
+		else if ((old != NULL ? old : new)->table == TABLE_MACHINES)
+			enroll_machine_changed(c, old, new);
 	}
 	floors_follow(c);
 }
@@ -306,6 +311,7 @@ leader_restored(struct catalogd *c)
 	ca_reset(c);
 	tombstones_hint(c, c->applied);
 	ev_timer_start(c->daemon->loop, &c->leader.limits);
+	enroll_upkeep_wake(c);
 	floors_reset(c);
 	leader_acls_reset(c);
 	rounds_grace_reset(c);

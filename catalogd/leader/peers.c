@@ -278,14 +278,16 @@ has_our_log_id(const struct work *work)
 		slice_equal(member_tag(&m->serf, "log_id"), ours));
 }
 
-/* Returns true, and ends the work, if a newcomer could not keep our state. */
+/* Returns true, and ends the work, if a newcomer could not keep our state, or
+ * was removed. */
 static bool
-doubt_as_laggard(struct work *work)
+doubt_as_unfit(struct work *work)
 {
 	const struct member *m = member_of(work);
 	struct buf why = { 0 };
 	bool is_refused =
-	    m != NULL && laggards_refuse_server(work->owner, &m->serf, &why);
+	    m != NULL && (laggards_refuse_server(work->owner, &m->serf, &why) ||
+			     enroll_refuse_server(work->owner, &m->serf, &why));
 
 	if (is_refused)
 		doubt(work, buf_slice(&why));
@@ -306,7 +308,7 @@ change(struct catalogd *c, const struct quorum_step *step)
 	work->id = arena_copy(&work->arena, step->id);
 	work->address = arena_copy(&work->arena, step->address);
 	work->reason = step->reason;
-	if (step->is_newcomer && doubt_as_laggard(work))
+	if (step->is_newcomer && doubt_as_unfit(work))
 		return;
 	if (step->is_newcomer && !has_our_log_id(work))
 		newcomer_ask(work, METHOD_Status_Peers, on_peers);

@@ -442,6 +442,37 @@ check_roles(struct check *c)
 	return (ERR_OK);
 }
 
+/* A machine sends its secret to any server that TLS accepts, and a server hands
+ * out tokens. */
+static enum err
+check_enrollment(struct check *c)
+{
+	const struct config *config = c->config;
+	const struct enroll_keys *e = &config->keys.enroll;
+	const struct config_tls *tls = &config->tls[TLS_RPC];
+	bool is_enrolled = config_is_enrolled(config);
+	bool has_ca = e->ca_key.size > 0;
+	const char *fault = NULL;
+
+	if (has_ca != (e->ca_cert.size > 0))
+		fault = "enroll.ca_key and enroll.ca_cert need each other";
+	else if (has_ca && !config->is_server)
+		fault = "enroll.ca_key can only be used on a server";
+	else if (has_ca && (!config->keys.acl.enabled || !tls->verify_incoming))
+		fault = "enroll.ca_key needs acl.enabled and verify_incoming";
+	else if (is_enrolled && config->is_server && !has_ca)
+		fault = "enroll.secret needs enroll.ca_key on a server";
+	else if (is_enrolled && config->keys.auto_encrypt.tls)
+		fault = "enroll.secret cannot be used with auto_encrypt.tls";
+	else if ((is_enrolled || has_ca) &&
+		 (!tls->verify_outgoing || !tls->verify_server_hostname))
+		fault = "enroll.secret and enroll.ca_key need verify_outgoing "
+			"and verify_server_hostname";
+	else if (e->hosts.count > 0 && !config->is_server)
+		fault = "enroll.hosts can only be used on a server";
+	return (fault != NULL ? config_refuse_text(c, fault) : ERR_OK);
+}
+
 static enum err
 check_mesh(struct check *c)
 {
@@ -472,6 +503,7 @@ config_check(struct config_sources *sources, const struct config *config,
 		check_nuls,
 		config_check_gossip_networks,
 		check_roles,
+		check_enrollment,
 		check_enterprise,
 		check_content_path,
 		check_datacenter,

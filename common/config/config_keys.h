@@ -191,6 +191,7 @@
 	X(consul_keys, CONSUL_KEYS) \
 	X(soa_keys, SOA_KEYS) \
 	X(dns_config_keys, DNS_CONFIG_KEYS) \
+	X(enroll_keys, ENROLL_KEYS) \
 	X(gossip_keys, GOSSIP_LAN_KEYS) \
 	X(history_keys, HISTORY_KEYS) \
 	X(views_keys, VIEWS_KEYS) \

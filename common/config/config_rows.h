@@ -190,6 +190,7 @@
 	    "Refuse gossip that is not encrypted.") \
 	KEY(BOOL, _, encrypt_verify_outgoing, "encrypt_verify_outgoing", DEFAULT(true), NO_RANGE, RESTART, IN(gossipd), \
 	    "Encrypt gossip that is sent.") \
+	STANZA(enroll_keys, enroll, ENROLL_KEYS(KEY, STANZA)) \
 	STANZA(gossip_keys, gossip_lan, GOSSIP_LAN_KEYS(KEY, STANZA)) \
 	STANZA(gossip_keys, gossip_wan, GOSSIP_WAN_KEYS(KEY, STANZA)) \
 	STANZA(history_keys, history, HISTORY_KEYS(KEY, STANZA)) \

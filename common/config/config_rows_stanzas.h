@@ -287,6 +287,23 @@
 	KEY(INT, _, suspicion_mult, "gossip_wan.suspicion_mult", DEFAULT(6) DEV(3), NO_RANGE, RESTART, IN(gossipd), \
 	    "As gossip_lan.suspicion_mult, between datacenters.")
 
+#define ENROLL_KEYS(KEY, STANZA) \
+	KEY(STR, _, backup_token, "enroll.backup_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	    "The ACL token that this server gives to a server that enrolls, for its backups. Consul lacks this key.") \
+	KEY(STR, _, ca_cert, "enroll.ca_cert", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
+	    "The certificate of the agents' CA, as PEM. Consul lacks this key.") \
+	KEY(STR, _, ca_key, "enroll.ca_key", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
+	    "The private key of the agents' CA, as PEM. With it, this server lets machines enroll and signs their certificates; see proconsul-enrollment(7). Consul lacks this key.") \
+	KEY(DURATION, _, cert_ttl, "enroll.cert_ttl", DEFAULT("720h"), \
+	    BETWEEN(SECONDS(5).ns, SECONDS(INT64_C(87600) * 3600).ns, "{key} must be from 5s to 87600h"), APPLIED, IN(catalogd), \
+	    "How long the certificates last that this server signs for enrolled agents. They are renewed after a third to a half of that time. The clocks of the machines must differ by less than a quarter of it. Consul lacks this key.") \
+	KEY(STR, _, dns_token, "enroll.dns_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	    "The ACL token that this server gives to every machine that enrolls, for DNS. Consul lacks this key.") \
+	KEY(STRS, _, hosts, "enroll.hosts", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
+	    "More DNS names and IP addresses for the certificate of this enrolled server. Consul lacks this key.") \
+	KEY(STR, _, secret, "enroll.secret", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
+	    "The secret of this enrolled machine, which proconsul enroll writes. With it, the agent gets and renews its own certificate, and uses that in place of cert_file. Consul lacks this key.")
+
 #define HISTORY_KEYS(KEY, STANZA) \
 	KEY(STRS, _, exclude, "history.exclude", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
 	    "Prefixes of keys whose overwritten and deleted values a server never keeps; vault/ by default. A list replaces that default, and an empty one excludes nothing. Consul lacks this key.") \

@@ -16,6 +16,10 @@ is_withheld(struct slice top, struct slice key, enum daemon_id id)
 		return (id != DAEMON_catalogd &&
 			(slice_is(key, "tokens") ||
 			    slice_ends_with(key, SLICE("_token"))));
+	if (slice_is(top, "enroll"))
+		return (id != DAEMON_catalogd &&
+			(slice_is(key, "secret") || slice_is(key, "ca_key") ||
+			    slice_ends_with(key, SLICE("_token"))));
 	if (slice_is(top, "connect"))
 		return (id != DAEMON_catalogd &&
 			(slice_equal_fold(key, SLICE("private_key")) ||

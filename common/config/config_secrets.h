@@ -1,12 +1,12 @@
 /*
  * Keeps the secrets of the configuration from the daemons that do not use them.
  *
- * The agent's tokens and the private key of Connect's authority are for
- * catalogd, and the tokens of services, checks and watches for healthd. Other
- * daemons get a stand-in for each, which changes when the secret does, so that
- * a reload can report it. A file that mentions tokens or ca_config travels as a
- * tree, which also leaves its comments behind. No daemon gets the credentials
- * in a line of cloud auto-join.
+ * The agent's tokens, the secrets of enrollment and the private key of
+ * Connect's authority are for catalogd, and the tokens of services, checks and
+ * watches for healthd. Other daemons get a stand-in for each, which changes
+ * when the secret does, so that a reload can report it. A file that mentions
+ * tokens, enroll or ca_config travels as a tree, which also leaves its comments
+ * behind. No daemon gets the credentials in a line of cloud auto-join.
  *
  * Tests  tests/common/config_secrets_test.c
  */

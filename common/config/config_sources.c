@@ -303,8 +303,8 @@ copy_put(struct buf *copy, struct slice part)
 static bool
 may_hold_secrets(const char *text)
 {
-	static const char words[][16] = { "token", "ca_config", "access_key",
-		"add_headers", "client_secret" };
+	static const char words[][16] = { "token", "ca_config", "enroll",
+		"access_key", "add_headers", "client_secret" };
 
 	for (size_t i = 0; i < COUNT_OF(words); i++)
 		if (strcasestr(text, words[i]) != NULL)

@@ -36,6 +36,18 @@ config_tls_version(struct slice name)
 }
 
 bool
+config_is_enrolled(const struct config *c)
+{
+	return (c->keys.enroll.secret.size > 0);
+}
+
+bool
+config_is_issued(const struct config *c)
+{
+	return (c->keys.auto_encrypt.tls || config_is_enrolled(c));
+}
+
+bool
 config_grpc_follows_https(const struct config *c)
 {
 	return (c->keys.ports.grpc > 0 && c->keys.ports.https > 0 &&
@@ -45,9 +57,8 @@ config_grpc_follows_https(const struct config *c)
 bool
 config_grpc_is_tls(const struct config *c)
 {
-	return (
-	    config_grpc_follows_https(c) &&
-	    (c->tls[TLS_GRPC].cert_file.size > 0 || c->keys.auto_encrypt.tls));
+	return (config_grpc_follows_https(c) &&
+		(c->tls[TLS_GRPC].cert_file.size > 0 || config_is_issued(c)));
 }
 
 /* --- Which key counts. --- */

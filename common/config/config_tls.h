@@ -41,6 +41,11 @@ void config_tls_resolve(const struct config_sources *, struct config *);
 void config_tls_check(const struct config *, struct config_errors *);
 /* Returns the version as on the wire, or 0 if the name is unknown. */
 int config_tls_version(struct slice name);
+/* Returns whether the agent has enroll.secret. */
+bool config_is_enrolled(const struct config *);
+/* Returns whether catalogd obtains the agent's certificate, by auto_encrypt or
+ * by enrollment. */
+bool config_is_issued(const struct config *);
 /* Returns whether ports.grpc speaks TLS if there is a certificate, as it does
  * in Consul 1.8.7. No reload changes this. */
 bool config_grpc_follows_https(const struct config *);

@@ -42,10 +42,14 @@ restart(struct daemon *d, struct buf *why)
 }
 
 /* As in Consul, calls prefer the issued certificate, and the ports of httpd
- * that of the files. */
+ * that of the files. An enrolled agent's replaces the agent's own file on every
+ * port, because nothing renews that file. */
 static bool
 takes_issued(const struct config *config, enum tls_use use, bool has_own)
 {
+	if (config_is_enrolled(config))
+		return (!has_own || slice_equal(config->tls[use].cert_file,
+					config->tls[TLS_RPC].cert_file));
 	if (use == TLS_GRPC && !config->keys.tls.grpc.use_auto_cert &&
 	    !config_grpc_follows_https(config))
 		return (false);
@@ -152,7 +156,10 @@ certificates_issued(struct daemon *d, const struct edge_issued *issued)
 	if (needs_library(d, d->config) && !openssl.has_ssl)
 		return; /* about to restart */
 	if (!rebuild(d, d->config, issued, buf_slice(&c->copy), &why)) {
-		log_error(LOG_TLS, "Cannot use the certificate of auto_encrypt",
+		log_error(LOG_TLS,
+		    config_is_enrolled(d->config)
+			? "Cannot use the certificate of enrollment"
+			: "Cannot use the certificate of auto_encrypt",
 		    "daemon=%s error=\"%s\"", daemon_name(d->id),
 		    buf_text(&why));
 		buf_deinit(&why);

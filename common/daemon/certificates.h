@@ -44,7 +44,7 @@ struct certificates {
  * privsep_drop(). */
 MUST_CHECK bool certificates_load(
     struct daemon *, const struct config *, struct buf *why);
-/* Combines the certificate and CAs that auto_encrypt has obtained with the
+/* Combines the certificate and CAs that catalogd has obtained with the
  * loaded files, and replaces the daemon's `tls`. */
 void certificates_issued(struct daemon *, const struct edge_issued *);
 

@@ -27,6 +27,7 @@
 #include "common/model/ca_types.h"
 #include "common/model/chain_types.h"
 #include "common/model/change_types.h"
+#include "common/model/enroll_types.h"
 #include "common/model/entry_types.h"
 #include "common/model/gateway_types.h"
 #include "common/model/history_types.h"
@@ -132,6 +133,14 @@
 	X(ConnectCA, ConfigurationSet, catalogd, ca_request,             empty,                       WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
 	X(ConnectCA, Sign,             catalogd, ca_sign_request,        issued_cert,                 WRITE,  TOKEN,         FROM(httpd) | PEER) \
 	X(ConnectCA, SignIntermediate, catalogd, ca_sign_request,        text,                        WRITE,  OPERATOR_WRITE, PEER) \
+	X(Enroll,    Join,             catalogd, join_request,           join_reply,                  WRITE,  ANYONE,         PEER) \
+	X(Enroll,    Certify,          catalogd, certify_request,        certify_reply,               LOCAL,  ANYONE,         PEER) \
+	X(Enroll,    TokenCreate,      catalogd, join_token_request,     join_token_created,          WRITE,  ACL_WRITE,      FROM(httpd) | PEER) \
+	X(Enroll,    TokenRevoke,      catalogd, enroll_removal,         empty,                       WRITE,  ACL_WRITE,      FROM(httpd) | PEER) \
+	X(Enroll,    TokenList,        catalogd, dc_specific_request,    indexed_join_tokens,         READ,   ACL_READ,       FROM(httpd) | PEER) \
+	X(Enroll,    MachineAdd,       catalogd, machine_request,        empty,                       WRITE,  ACL_WRITE,      FROM(httpd) | PEER) \
+	X(Enroll,    MachineRemove,    catalogd, enroll_removal,         empty,                       WRITE,  ACL_WRITE,      FROM(httpd) | PEER) \
+	X(Enroll,    MachineList,      catalogd, dc_specific_request,    indexed_machines,            READ,   ACL_READ,       FROM(httpd) | PEER) \
 	X(Coordinate, Update,         catalogd, coordinate_update_request,  empty,                       WRITE,  COORD_WRITE,   FROM(httpd) | FROM(gossipd) | PEER) \
 	X(Coordinate, ListDatacenters, catalogd, datacenters_request,        datacenter_maps,             READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(Coordinate, ListNodes,      catalogd, dc_specific_request,        indexed_coordinates,         READ,   FILTERED,      FROM(httpd) | PEER) \
@@ -219,6 +228,7 @@
 	X(Serf,    FireEvent,        gossipd,  serf_fire_request,        empty,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Serf,    Resolve,          gossipd,  text,                     texts,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Serf,    Keyring,          gossipd,  serf_keyring_request,     serf_keyring_reply,          LOCAL,  ANYONE,        ROUTED) \
+	X(Serf,    PrimaryKey,       gossipd,  empty,                    text,                        LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    Stats,            raftd,    agent_caller,             stats,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
 	X(Raft,    KeepToken,        raftd,    agent_set_token,          empty,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    KeptTokens,       raftd,    kept_tokens_request,      kept_tokens,                 LOCAL,  ANYONE,        ROUTED) \

@@ -45,6 +45,8 @@
 	    "Questions get SERVFAIL. If a token is not found, correct acl.tokens.dns or acl.tokens.default. Otherwise run proconsul why NAME.") \
 	X(AUTO_ENCRYPT, "getting a certificate by auto_encrypt", 25, true, \
 	    "Check that acl.tokens.agent may write this node, and that the servers have auto_encrypt.allow_tls and a working CA.") \
+	X(RENEW_OWN, "renewing the certificate of this enrolled agent", 25, true, \
+	    "The present certificate works until it expires; proconsul info shows when. Check the connection to the servers' RPC port, and the clocks. If the machine was removed, stop its agent and enroll it again: see proconsul-enroll(1).") \
 	X(RECONCILE, "registering members in the catalog", 25, true, \
 	    "The leader's log names the member. Compare proconsul members with proconsul catalog nodes, and deregister the node that is in the way.") \
 	X(END_SESSIONS, "ending expired sessions", 25, true, \

@@ -4,6 +4,7 @@
 #include "acl_types.h"
 #include "change_types.h"
 #include "errors.h"
+#include "enroll_types.h"
 #include "history_types.h"
 #include "intention_types.h"
 #include "safeguard_types.h"
@@ -68,6 +69,8 @@ static const struct error_row {
 	{ ERROR_OF_SIDECAR,       "\"", WITHDRAWAL_OF_SIDECAR, ": put that back" },
 	{ ERROR_BAD_SAFEGUARD,    SAFEGUARD_BAD_LIMIT },
 	{ ERROR_BAD_SAFEGUARD,    SAFEGUARD_BAD_FLOOR },
+	{ ERROR_BAD_ENROLLMENT,   ENROLL_INVALID },
+	{ ERROR_NOT_ENROLLING,    ENROLL_REFUSED },
 	{ ERROR_NO_SUBJECT,       SAFEGUARD_UNKNOWN },
 };
 /* clang-format on */

@@ -64,7 +64,9 @@ enum error_kind {
 	ERROR_HISTORY_KEPT,
 	ERROR_OF_SIDECAR,
 	ERROR_BAD_SAFEGUARD,
-	ERROR_NO_SUBJECT, /* of a limit or floor */
+	ERROR_BAD_ENROLLMENT,
+	ERROR_NOT_ENROLLING,
+	ERROR_NO_SUBJECT, /* of a limit or floor, or of enrollment */
 };
 
 /* Returns the text without the prefixes of forwarding. */

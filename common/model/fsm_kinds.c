@@ -3,6 +3,7 @@
 #include "acl_types.h"
 #include "ca_types.h"
 #include "entry_types.h"
+#include "enroll_types.h"
 #include "history_types.h"
 #include "local_types.h"
 #include "safeguard_types.h"
@@ -71,6 +72,20 @@ static const struct fsm_kind own_kinds[] = {
 		.entry = &safeguard_entry_type,
 		.record = &safeguard_type,
 		.record_name = "Safeguard",
+		.label = "Name",
+	},
+	[FSM_JOIN_TOKEN - FSM_OWN] = {
+		.name = "join token",
+		.entry = &join_token_entry_type,
+		.record = &join_token_type,
+		.record_name = "JoinToken",
+		.label = "ID",
+	},
+	[FSM_MACHINE - FSM_OWN] = {
+		.name = "enrolled machine",
+		.entry = &machine_entry_type,
+		.record = &enrolled_machine_type,
+		.record_name = "EnrolledMachine",
 		.label = "Name",
 	},
 };

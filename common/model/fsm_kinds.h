@@ -53,6 +53,8 @@ enum fsm_type {
 	FSM_WITHDRAWAL = 102,
 	FSM_BACKUP = 103,
 	FSM_SAFEGUARD = 104,
+	FSM_JOIN_TOKEN = 105,
+	FSM_MACHINE = 106,
 };
 
 /* A server skips an entry of an unknown type if its first byte has this bit.

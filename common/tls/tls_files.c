@@ -45,7 +45,7 @@ tls_uses_of(const struct config *c, enum daemon_id id)
 	unsigned uses = 0;
 
 	if (id == DAEMON_raftd &&
-	    (tls_has_files(&c->tls[TLS_RPC]) || keys->auto_encrypt.tls))
+	    (tls_has_files(&c->tls[TLS_RPC]) || config_is_issued(c)))
 		uses |= TLS_BIT(TLS_RPC);
 	if (id == DAEMON_healthd && keys->enable_agent_tls_for_checks)
 		uses |= TLS_BIT(TLS_RPC);
@@ -84,8 +84,7 @@ port_check(const struct config *c, enum tls_use use, struct buf *why)
 	else if (is_incoming && !tls_has_authorities(keys))
 		buf_put_text(why,
 		    "VerifyIncoming set but no CA certificates were provided");
-	else if (is_incoming && !tls_has_pair(keys) &&
-		 !c->keys.auto_encrypt.tls)
+	else if (is_incoming && !tls_has_pair(keys) && !config_is_issued(c))
 		buf_put_text(why, "VerifyIncoming requires either a Cert and "
 				  "Key pair in the configuration file, or "
 				  "auto_encrypt/auto_config be enabled");

@@ -42,6 +42,10 @@ route_fn api_catalog_node_services;
 route_fn api_withdraw;
 route_fn api_withdrawals;
 
+route_fn api_join_tokens;
+route_fn api_join_token;
+route_fn api_machines;
+route_fn api_machine;
 route_fn api_limits;
 route_fn api_limit_token;
 route_fn api_limit_node;

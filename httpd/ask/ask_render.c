@@ -23,6 +23,8 @@
 	"Instances cannot be taken out of traffic: a server runs Consul or " \
 	"an "                                                                \
 	"older proconsul"
+#define NO_ENROLLMENT \
+	"Enrollment needs a proconsul later than 18.0.0 on the servers"
 #define NO_SAFEGUARDS "Limits and floors need proconsul 17.0.0 on the servers"
 
 /* The answers to errors; all others get 500 and their text. The body is `body`,
@@ -65,6 +67,12 @@ static const struct error_answer {
 	{ ERROR_NO_SUBJECT,       METHOD_Operator_LimitApply,   404, false, "" },
 	{ ERROR_NO_SUBJECT,       METHOD_Catalog_FloorApply,    404, false, "" },
 	{ ERROR_BAD_SAFEGUARD,    ANY_METHOD,                   400, false, "" },
+	{ ERROR_NO_METHOD,        METHOD_Enroll_TokenList,      501, true,  NO_ENROLLMENT },
+	{ ERROR_NO_METHOD,        METHOD_Enroll_MachineList,    501, true,  NO_ENROLLMENT },
+	{ ERROR_NO_SUBJECT,       METHOD_Enroll_TokenRevoke,    404, false, "" },
+	{ ERROR_NO_SUBJECT,       METHOD_Enroll_MachineRemove,  404, false, "" },
+	{ ERROR_BAD_ENROLLMENT,   ANY_METHOD,                   400, false, "" },
+	{ ERROR_NOT_ENROLLING,    ANY_METHOD,                   409, false, "" },
 };
 /* clang-format on */
 
@@ -99,9 +107,10 @@ render_error(const struct question *q, struct response *out)
 	out->acl_reason = mark_take_reason(&text);
 	out->retry_after = error_retry_after(text);
 	kind = error_kind(text);
-	/* Consul has no limits and floors, so no client expects the prefixes of
-	 * forwarding before their errors. */
+	/* Consul has no limits, floors or enrollment, so no client expects the
+	 * prefixes of forwarding before their errors. */
 	if (out->retry_after.size > 0 || kind == ERROR_BAD_SAFEGUARD ||
+	    kind == ERROR_BAD_ENROLLMENT || kind == ERROR_NOT_ENROLLING ||
 	    kind == ERROR_NO_SUBJECT)
 		text = error_cause(text);
 	/* As in Consul, a missing query is 500 if the agent's cache has asked.

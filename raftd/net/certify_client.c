@@ -1,6 +1,6 @@
 /*
- * Carries AutoEncrypt.Sign of our catalogd to a server, on a connection of its
- * own that needs no certificate.
+ * Carries AutoEncrypt.Sign or Enroll.Certify of our catalogd to a server, on a
+ * connection of its own that needs no certificate.
  *
  * Source  docs/consul/tls.md 13
  */

@@ -1,15 +1,18 @@
 /*
- * Answers AutoEncrypt.Sign with ConnectCA.Sign and ConnectCA.Roots of our
- * catalogd, which judges the token.
+ * Answers the calls by which a machine gets a certificate. AutoEncrypt.Sign
+ * becomes ConnectCA.Sign and ConnectCA.Roots of our catalogd. Enroll.Join and
+ * Enroll.Certify go to catalogd as they are. catalogd judges all secrets.
  *
- * The caller has shown no certificate, so it gets one small call of this one
- * method, for this datacenter. Unlike Consul, we do not give it the certificate
- * of a service.
+ * The caller has shown no certificate, so it gets one small call of one of
+ * these methods, for this datacenter. Unlike Consul, we do not give it the
+ * certificate of a service.
  *
- * Source  docs/consul/tls.md 13
- * Tests   tests/cluster/auto_encrypt_test.py
+ * Source  docs/consul/tls.md 13; proconsul-enrollment(7)
+ * Tests   tests/cluster/auto_encrypt_test.py, tests/cluster/enroll_test.py
  */
+#include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
@@ -73,6 +76,41 @@ refuse(const struct applicant *a, struct slice why)
 	finish(a);
 }
 
+static void
+reply_send(
+    const struct applicant *a, const struct type *type, const void *reply)
+{
+	struct buf body = { 0 };
+
+	type_encode(type, reply, &body);
+	call_put_reply(
+	    link_out(a->link), a->head.seq, a->head.method, buf_slice(&body));
+	buf_deinit(&body);
+	finish(a);
+}
+
+static struct slice
+authorities_of(const struct applicant *a)
+{
+	return (tls_files_of(buf_slice(&a->net->daemon->certificates.copy))
+		    .authorities);
+}
+
+static void
+on_enrolled(void *arg, const struct answer *answer)
+{
+	struct applicant *a = arg;
+
+	a->ask = 0;
+	if (answer->err != ERR_OK) {
+		refuse(a, rpc_server_failure(answer));
+		return;
+	}
+	call_put_reply(
+	    link_out(a->link), a->head.seq, a->head.method, answer->body);
+	finish(a);
+}
+
 /* Decode a part of the reply. Returns false after refusing the call. */
 static bool
 part_take(struct applicant *a, const struct answer *answer,
@@ -94,23 +132,16 @@ on_roots(void *arg, const struct answer *answer)
 {
 	struct applicant *a = arg;
 	const struct daemon *d = a->net->daemon;
-	struct tls_files files = tls_files_of(buf_slice(&d->certificates.copy));
+	struct slice authorities = authorities_of(a);
 	struct signed_response reply = {
 		.issued = a->issued,
-		.authorities = { &files.authorities,
-		    files.authorities.size > 0 },
+		.authorities = { &authorities, authorities.size > 0 },
 		.verify_server_hostname =
 		    d->config->tls[TLS_RPC].verify_server_hostname,
 	};
-	struct buf body = { 0 };
 
-	if (!part_take(a, answer, &indexed_ca_roots_type, &reply.roots))
-		return;
-	type_encode(&signed_response_type, &reply, &body);
-	call_put_reply(
-	    link_out(a->link), a->head.seq, a->head.method, buf_slice(&body));
-	buf_deinit(&body);
-	finish(a);
+	if (part_take(a, answer, &indexed_ca_roots_type, &reply.roots))
+		reply_send(a, &signed_response_type, &reply);
 }
 
 static void
@@ -133,19 +164,6 @@ on_signed(void *arg, const struct answer *answer)
 
 /* --- The request. --- */
 
-/* The request is encoded anew, so that a leader sees only what we have checked.
- */
-static void
-sign(struct applicant *a, const struct ca_sign_request *request)
-{
-	struct buf body = { 0 };
-
-	type_encode(&ca_sign_request_type, request, &body);
-	a->ask = mark_ask(catalogd(a), METHOD_ConnectCA_Sign, buf_slice(&body),
-	    MARK_AGENT, net_origin(a->net, a->link), ASK_TIMEOUT, on_signed, a);
-	buf_deinit(&body);
-}
-
 static void
 turn_away(struct applicant *a)
 {
@@ -156,14 +174,49 @@ turn_away(struct applicant *a)
 	buf_deinit(&why);
 }
 
+/* Check a request, and give it to catalogd. It is encoded anew, so that a
+ * leader sees only what we have checked. */
+static void
+pass_on(
+    struct applicant *a, enum method method, struct slice body, answer_fn *done)
+{
+	const struct type *type = method_rows[method].request;
+	size_t at = type_offset(type, KIND_STR, "Datacenter");
+	char *request = arena_alloc(&a->arena, type->size);
+	struct buf checked = { 0 };
+	struct slice datacenter;
+
+	assert(at != SIZE_MAX);
+	if (type_decode_all(type, body, &a->arena, request) != ERR_OK) {
+		refuse(a, SLICE("malformed request"));
+		return;
+	}
+	memcpy(&datacenter, request + at, sizeof(datacenter));
+	if (!slice_is(datacenter, a->net->daemon->config->datacenter)) {
+		refuse(a, SLICE("No path to datacenter"));
+	} else if (net_turns_away(a->net)) {
+		turn_away(a);
+	} else {
+		type_encode(type, request, &checked);
+		a->ask = mark_ask(catalogd(a), method, buf_slice(&checked),
+		    MARK_AGENT, net_origin(a->net, a->link), ASK_TIMEOUT, done,
+		    a);
+		buf_deinit(&checked);
+	}
+}
+
 static void
 serve(struct applicant *a, struct slice body)
 {
 	const struct config *config = a->net->daemon->config;
-	struct ca_sign_request request;
+	enum method method = method_find(a->head.method);
 
 	metrics_add(METRIC_rpc_request, 1);
-	if (!slice_equal(a->head.method, AUTO_ENCRYPT_SIGN))
+	if (method == METHOD_Enroll_Join || method == METHOD_Enroll_Certify)
+		pass_on(a, method, body, on_enrolled);
+	else if (slice_equal(a->head.method, ENROLL_AUTHORITIES))
+		reply_send(a, &text_type, &(struct text){ authorities_of(a) });
+	else if (!slice_equal(a->head.method, AUTO_ENCRYPT_SIGN))
 		refuse(
 		    a, arena_printf(&a->arena, "rpc: can't find service %.*s",
 			   SLICE_ARGS(a->head.method)));
@@ -172,15 +225,8 @@ serve(struct applicant *a, struct slice body)
 	else if (!config->keys.auto_encrypt.allow_tls)
 		refuse(a, SLICE("AutoEncrypt.AllowTLS must be enabled in order "
 				"to use this endpoint"));
-	else if (type_decode_all(&ca_sign_request_type, body, &a->arena,
-		     &request) != ERR_OK)
-		refuse(a, SLICE("malformed request"));
-	else if (!slice_is(request.datacenter, config->datacenter))
-		refuse(a, SLICE("No path to datacenter"));
-	else if (net_turns_away(a->net))
-		turn_away(a);
 	else
-		sign(a, &request);
+		pass_on(a, METHOD_ConnectCA_Sign, body, on_signed);
 }
 
 static void

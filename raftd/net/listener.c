@@ -15,8 +15,9 @@
 #include "common/tls/tls.h"
 #include "raftd/raftd.h"
 
-#define ACCEPTS_A_TURN 64
-#define CALLERS_WAIT   MILLISECONDS(500) /* for them to hear of our end */
+#define ACCEPTS_A_TURN	 64
+#define CERTIFICATE_WAIT SECONDS(2)
+#define CALLERS_WAIT	 MILLISECONDS(500) /* for them to hear of our end */
 
 void
 net_open(struct net *net, struct daemon *daemon, struct raftd *raftd)
@@ -41,6 +42,17 @@ server_name_put(
 {
 	buf_printf(out, "server.%.*s.%.*s", SLICE_ARGS(datacenter),
 	    (int)strlen(config->domain) - 1, config->domain);
+}
+
+bool
+net_awaits_certificate(const struct net *net)
+{
+	const struct daemon *d = net->daemon;
+
+	return (d->certificates.issued.key.size == 0 &&
+		(d->config->keys.auto_encrypt.tls ||
+		    (config_is_enrolled(d->config) &&
+			!tls_has_pair(&d->config->tls[TLS_RPC]))));
 }
 
 struct link *
@@ -398,6 +410,19 @@ limits_read(struct net *net)
 		net->handshake_timeout = keys->rpc_handshake_timeout;
 }
 
+/* An enrolled server gets its certificate from catalogd, a moment after the
+ * start. Callers wait in the backlog for that moment, but not for a catalogd
+ * that stays away. */
+static void
+accept_begin(struct net *net)
+{
+	if (net->fd >= 0 && !ev_is_active(&net->acceptable) &&
+	    (!net_awaits_certificate(net) ||
+		instant_since(instant_now(), net->started_at).ns >
+		    CERTIFICATE_WAIT.ns))
+		ev_io_start(net->daemon->loop, &net->acceptable);
+}
+
 void
 net_start(struct net *net)
 {
@@ -417,7 +442,8 @@ net_start(struct net *net)
 		return;
 	ev_io_init(&net->acceptable, on_acceptable, net->fd, EV_READ);
 	net->acceptable.data = net;
-	ev_io_start(net->daemon->loop, &net->acceptable);
+	net->started_at = instant_now();
+	accept_begin(net);
 }
 
 /* --- A planned end. --- */
@@ -464,6 +490,7 @@ net_is_quiet(const struct net *net)
 void
 net_turn(struct net *net)
 {
+	accept_begin(net);
 	if (net->is_renewing)
 		raft_client_renew(net);
 	net->is_renewing = false;

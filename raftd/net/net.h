@@ -88,6 +88,7 @@ struct net {
 	TAILQ_HEAD(rpc_client_conns, rpc_client_conn) pool;
 	LIST_HEAD(, caller) callers;
 	size_t calls_due; /* open calls of others that may not be repeated */
+	struct instant started_at;
 	struct instant closed_at; /* by net_close(); 0: not yet */
 
 	/* catalogd's pages, for check_server.c; owned, or NULL. */
@@ -128,6 +129,8 @@ struct net {
 void net_open(struct net *, struct daemon *, struct raftd *);
 void net_start(struct net *);
 void net_turn(struct net *);
+/* Returns whether catalogd has yet to give us our only certificate. */
+bool net_awaits_certificate(const struct net *);
 /* Before a planned end: close the port, and tell callers to send no more. */
 void net_close(struct net *);
 /* After that: have they stopped, and got all answers that they depend on? */

@@ -42,7 +42,7 @@ void
 tls_status_start(const struct config *config)
 {
 	const struct config_tls *keys = &config->tls[TLS_RPC];
-	bool is_issued = config->keys.auto_encrypt.tls;
+	bool is_issued = config_is_issued(config);
 	bool has_half = false, has_files = false;
 
 	for (const struct config_tls *t = config->tls;
@@ -103,7 +103,7 @@ date_of(struct wall end, struct arena *arena)
 }
 
 /* Report the days left whenever their number changes. `end` is NULL if there is
- * no such certificate. One without a file is renewed by auto_encrypt. */
+ * no such certificate. One without a file is renewed by catalogd. */
 static void
 expiry_follow(struct expiry *told, enum metric_id metric, struct slice file,
     const struct wall *end, int64_t now)
@@ -133,7 +133,7 @@ expiry_follow(struct expiry *told, enum metric_id metric, struct slice file,
 	buf_deinit(&fields);
 }
 
-/* Measure in at most one turn a second. A certificate of auto_encrypt is always
+/* Measure in at most one turn a second. An issued certificate is always
  * near its end, and would set off alerts. */
 static void
 expiry_measure(struct raftd *d, int64_t now)
@@ -142,7 +142,7 @@ expiry_measure(struct raftd *d, int64_t now)
 	const struct tls *tls = d->daemon->tls;
 	bool has_own = tls != NULL && tls->has_certificate;
 	bool has_ca = tls != NULL && tls->has_authorities;
-	bool is_issued = d->daemon->config->keys.auto_encrypt.tls;
+	bool is_issued = config_is_issued(d->daemon->config);
 
 	if (d->metrics.expiry_at == now)
 		return;
@@ -171,8 +171,7 @@ tls_status_turn(struct raftd *d)
 
 	expiry_measure(d, now);
 	expiry_follow(&d->certificate, METRIC_tls_days,
-	    d->daemon->config->keys.auto_encrypt.tls ? SLICE("")
-						     : keys->cert_file,
+	    config_is_issued(d->daemon->config) ? SLICE("") : keys->cert_file,
 	    tls != NULL && tls->has_certificate ? &tls->certificate_end : NULL,
 	    now);
 	expiry_follow(&d->authorities, METRIC_tls_ca_days,

@@ -151,9 +151,9 @@ def inspects(f):
         assert done.returncode == 0 and "A restore" not in done.stdout, done
 
 
-def gossip(f, agent, number, name, role, build, node_id=None, level=None):
+def gossip(f, agent, number, name, role, build, node_id=None, level=None, **more):
     """Send news of a member that does not exist, or of the new life of the one with this ID."""
-    tags = {"role": role, "build": build, "dc": "dc1", "port": "8300", "vsn": "2"}
+    tags = {"role": role, "build": build, "dc": "dc1", "port": "8300", "vsn": "2", **more}
     tags["id"] = node_id or f"00000000-0000-4000-8000-{number:012}"
     if level is not None:
         tags["level"] = level

@@ -1,0 +1,239 @@
+/*
+ * Creates, lists and revokes join tokens, and adds, lists and removes machines;
+ * see enroll.h.
+ *
+ * Secrets  no error repeats a name or an ID that the state does not have,
+ *          because a mistake may have put a secret in its place
+ */
+#include <string.h>
+
+#include "catalogd/acl/audit.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/acl.h"
+#include "catalogd/core/enrollment.h"
+#include "catalogd/core/index.h"
+#include "catalogd/enroll/core/verdict.h"
+#include "common/codec/x509.h"
+#include "signer.h"
+
+#define DAYS(count)	   SECONDS(INT64_C(count) * 24 * 3600)
+#define SERVER_TTL_DEFAULT DAYS(1)
+#define CLIENT_TTL_DEFAULT DAYS(30)
+#define FORGET_DEFAULT	   DAYS(90)
+#define DURATION_MAX	   DAYS(3650)
+#define BAD_ROLE	   "Role must be server or client"
+
+/* --- Join tokens. --- */
+
+static bool
+is_in_range(struct duration d)
+{
+	return (
+	    d.ns == 0 || (d.ns >= SECONDS(1).ns && d.ns <= DURATION_MAX.ns));
+}
+
+/* Returns NULL, or what is wrong with a request. */
+static const char *
+token_fault(const struct join_token_request *q)
+{
+	if (!enroll_is_role(q->role))
+		return (BAD_ROLE);
+	if (!is_in_range(q->ttl))
+		return ("TTL must be from 1s to 87600h");
+	if (!is_in_range(q->forget_after))
+		return ("ForgetAfter must be from 1s to 87600h");
+	if (q->forget_after.ns != 0 && slice_equal(q->role, ENROLL_SERVER))
+		return ("ForgetAfter is only for clients");
+	return (NULL);
+}
+
+static struct join_token
+token_of(const struct catalogd *c, const struct join_token_request *q,
+    struct slice secret, struct arena *arena)
+{
+	bool is_server = slice_equal(q->role, ENROLL_SERVER);
+	struct duration ttl = q->ttl;
+	struct join_token token = { .role = q->role,
+		.description = q->description,
+		.forget_after = q->forget_after,
+		.digest = enroll_digest(secret, arena) };
+
+	do
+		token.id = enroll_digits_new(JOIN_TOKEN_ID_DIGITS, arena);
+	while (join_token_find(c->state, arena, token.id) != NULL);
+	if (ttl.ns == 0)
+		ttl = is_server ? SERVER_TTL_DEFAULT : CLIENT_TTL_DEFAULT;
+	if (token.forget_after.ns == 0 && !is_server)
+		token.forget_after = FORGET_DEFAULT;
+	token.created = token.expires =
+	    wire_time_of((struct wall){ .seconds = wall_now().seconds });
+	token.expires.seconds += ttl.ns / SECONDS(1).ns;
+	return (token);
+}
+
+void
+on_join_token_create(struct daemon *d, struct call *call, const void *request)
+{
+	const struct join_token_request *q = request;
+	struct join_token_entry entry = { .op = SLICE("set") };
+	struct catalogd *c = catalogd_of(d);
+	struct arena *arena = &call->arena;
+	struct join_token_created reply;
+	struct slice secret;
+
+	if (!enroll_is_on(c, call))
+		return;
+	if (token_fault(q) != NULL) {
+		call_fail(call, ENROLL_INVALID "%s", token_fault(q));
+		return;
+	}
+	secret = enroll_digits_new(JOIN_TOKEN_SECRET_DIGITS, arena);
+	entry.token = token_of(c, q, secret, arena);
+	reply = (struct join_token_created){
+		.stored = entry.token,
+		.text =
+		    arena_printf(arena, "%.*s.%.*s.%.*s", SLICE_ARGS(q->role),
+			SLICE_ARGS(entry.token.id), SLICE_ARGS(secret)),
+		.fingerprint = signer_fingerprint(c->enroll.signer, arena),
+		.servers = enroll_servers(c, true, arena),
+		.datacenter = slice_of_text(d->config->datacenter),
+		.domain =
+		    slice(d->config->domain, strlen(d->config->domain) - 1),
+	};
+	reply.stored.digest = SLICE("");
+	audit_object(c, call, entry.token.id);
+	propose_call_with(c, call, FSM_JOIN_TOKEN | FSM_IGNORE_UNKNOWN,
+	    &join_token_entry_type, &entry, &reply);
+}
+
+void
+on_join_token_revoke(struct daemon *d, struct call *call, const void *request)
+{
+	const struct enroll_removal *q = request;
+	const struct join_token_entry entry = { .op = SLICE("delete"),
+		.token.id = q->name };
+	struct catalogd *c = catalogd_of(d);
+
+	if (join_token_find(c->state, &call->arena, q->name) == NULL) {
+		call_fail(call, ENROLL_UNKNOWN "join token: give its ID, which "
+					       "is the part between its dots");
+		return;
+	}
+	audit_object(c, call, q->name);
+	propose_call(c, call, FSM_JOIN_TOKEN | FSM_IGNORE_UNKNOWN,
+	    &join_token_entry_type, &entry);
+}
+
+/* --- Machines. --- */
+
+/* A machine of `init` may have a name that could not join. It must still be a
+ * name in certificates, and no wildcard there. */
+static const char *
+machine_fault(const struct catalogd *c, const struct machine_request *q)
+{
+	if (!enroll_is_role(q->role))
+		return (BAD_ROLE);
+	if (q->name.size == 0 || !x509_is_printable(q->name) ||
+	    slice_find(q->name, '*', 0) != SIZE_MAX)
+		return ("the name must be printable ASCII without *");
+	if (!enroll_is_digits(q->secret, MACHINE_SECRET_DIGITS))
+		return ("Secret must have 64 lowercase hexadecimal digits");
+	if (acl_find(c->state, ACL_TOKENS, q->accessor_id) == NULL ||
+	    acl_is_builtin(ACL_TOKENS, q->accessor_id))
+		return ("AccessorID must be that of the machine's ACL token");
+	return (NULL);
+}
+
+void
+on_machine_add(struct daemon *d, struct call *call, const void *request)
+{
+	const struct machine_request *q = request;
+	const struct machine_entry entry = {
+		.op = SLICE("add"),
+		.machine = {
+			.name = q->name,
+			.role = q->role,
+			.accessor_id = q->accessor_id,
+			.created = wire_time_of(wall_now()),
+			.digest = enroll_digest(q->secret, &call->arena),
+		},
+	};
+	struct catalogd *c = catalogd_of(d);
+
+	if (machine_fault(c, q) != NULL) {
+		call_fail(call, ENROLL_INVALID "%s", machine_fault(c, q));
+		return;
+	}
+	audit_object(c, call, q->name);
+	propose_call(c, call, FSM_MACHINE | FSM_IGNORE_UNKNOWN,
+	    &machine_entry_type, &entry);
+}
+
+/* A server that runs would stay in Raft, and go on signing for itself. */
+void
+on_machine_remove(struct daemon *d, struct call *call, const void *request)
+{
+	const struct enroll_removal *q = request;
+	struct catalogd *c = catalogd_of(d);
+	const struct enrolled_machine *m =
+	    machine_find(c->state, &call->arena, q->name);
+	const struct member *member = members_find(&c->leader.members, q->name);
+
+	if (m == NULL || m->is_removed) {
+		call_fail(call, ENROLL_UNKNOWN "enrolled machine");
+	} else if (slice_equal(m->role, ENROLL_SERVER) &&
+		   (!c->leader.members.is_complete ||
+		       (member != NULL &&
+			   member->serf.status == MEMBER_ALIVE))) {
+		call_fail(call,
+		    ENROLL_INVALID "the server %.*s is alive; let it leave, "
+				   "or stop it and wait until it has failed",
+		    SLICE_ARGS(m->name));
+	} else {
+		audit_object(c, call, m->name);
+		propose_call(c, call, FSM_MACHINE | FSM_IGNORE_UNKNOWN,
+		    &machine_entry_type,
+		    &(struct machine_entry){ SLICE("remove"), *m });
+	}
+}
+
+/* --- Lists. --- */
+
+static void
+view_follow(struct view *v, enum table table)
+{
+	v->index = index_of(v->state, table_index_name(table));
+	view_depends(v, GEN_ENTRIES_TABLE, table_index_name(table));
+}
+
+void
+view_join_tokens(struct view *v, const void *request UNUSED)
+{
+	struct indexed_join_tokens *r = v->reply;
+	size_t room = 0;
+	struct row *row;
+
+	STATE_EACH(v->state, ORDER_JOIN_TOKENS, SLICE(""), row) {
+		r->tokens.items = view_grow(v, r->tokens.items, r->tokens.count,
+		    &room, sizeof(*r->tokens.items));
+		r->tokens.items[r->tokens.count] = *JOIN_TOKEN_OF(row);
+		r->tokens.items[r->tokens.count++].digest = SLICE("");
+	}
+	view_follow(v, TABLE_JOIN_TOKENS);
+}
+
+void
+view_machines(struct view *v, const void *request UNUSED)
+{
+	struct indexed_machines *r = v->reply;
+	size_t room = 0;
+	struct row *row;
+
+	STATE_EACH(v->state, ORDER_MACHINES, SLICE(""), row) {
+		r->machines.items = view_grow(v, r->machines.items,
+		    r->machines.count, &room, sizeof(*r->machines.items));
+		r->machines.items[r->machines.count] = *MACHINE_OF(row);
+		r->machines.items[r->machines.count++].digest = SLICE("");
+	}
+	view_follow(v, TABLE_MACHINES);
+}

@@ -1,0 +1,174 @@
+/*
+ * The leader's part of enrollment; see enroll.h. It logs who has come and gone,
+ * forgets clients that stay away, and deletes obsolete join tokens.
+ *
+ * Time  each second it visits STEP_MAX rows of each table, and goes on there
+ *       the next time
+ */
+#include "catalogd/catalogd.h"
+#include "catalogd/compare.h"
+#include "catalogd/core/enrollment.h"
+#include "catalogd/enroll/core/verdict.h"
+#include "common/log/log.h"
+
+#define STEP_MAX     256
+#define STEP_S	     1.0
+#define ASK_DEADLINE SECONDS(10)
+
+typedef void visit_fn(struct catalogd *, const struct row *, struct wall now);
+
+static void
+token_visit(struct catalogd *c, const struct row *row, struct wall now)
+{
+	const struct join_token_entry entry = { .op = SLICE("delete"),
+		.token.id = JOIN_TOKEN_OF(row)->id };
+
+	if (enroll_token_is_obsolete(JOIN_TOKEN_OF(row), now))
+		propose(c, FSM_JOIN_TOKEN | FSM_IGNORE_UNKNOWN,
+		    &join_token_entry_type, &entry, NULL, SLICE(""));
+}
+
+static void
+machine_visit(struct catalogd *c, const struct row *row, struct wall now)
+{
+	struct machine_entry entry = { SLICE("mark"), *MACHINE_OF(row) };
+	struct enrolled_machine *m = &entry.machine;
+	const struct member *member = members_find(&c->leader.members, m->name);
+
+	switch (enroll_judge_absence(m,
+	    member != NULL && member->serf.status == MEMBER_ALIVE, now,
+	    instant_since(instant_now(), c->raft.leads_since))) {
+	case UPKEEP_NOTHING:
+		return;
+	case UPKEEP_MARK_ABSENT:
+		m->absent_since =
+		    wire_time_of((struct wall){ .seconds = now.seconds });
+		break;
+	case UPKEEP_MARK_PRESENT:
+		m->absent_since = (struct wire_time){ 0 };
+		break;
+	case UPKEEP_FORGET:
+		entry.op = SLICE("forget");
+		break;
+	}
+	propose(c, FSM_MACHINE | FSM_IGNORE_UNKNOWN, &machine_entry_type,
+	    &entry, NULL, SLICE(""));
+}
+
+/* Visit the next rows of an order. *next has the key of the first one, or is
+ * empty for the beginning. */
+static void
+step(struct catalogd *c, enum order order, struct buf *next, visit_fn *visit,
+    struct wall now)
+{
+	struct btree_cursor cursor;
+	struct row *row = btree_first(&c->state->orders[order], SLICE(""),
+	    next->size > 0 ? buf_slice(next) : SLICE(""), &cursor);
+
+	for (size_t i = 0; row != NULL && i < STEP_MAX; i++) {
+		visit(c, row, now);
+		row = state_next(c->state, order, SLICE(""), row);
+	}
+	buf_reset(next);
+	if (row != NULL)
+		buf_put_slice(next, state_key_of(order, row));
+}
+
+static void
+on_upkeep(struct ev_loop *loop, ev_timer *w, int events UNUSED)
+{
+	struct catalogd *c = w->data;
+	struct enroll *e = &c->enroll;
+	struct wall now;
+
+	if (!c->leader.is_leading ||
+	    state_count(c->state, TABLE_JOIN_TOKENS) +
+		    state_count(c->state, TABLE_MACHINES) ==
+		0) {
+		ev_timer_stop(loop, w);
+		return;
+	}
+	if (!compare_trusts_clock(c, &now))
+		return;
+	step(c, ORDER_JOIN_TOKENS, &e->next_token, token_visit, now);
+	if (members_settled(&c->leader.members))
+		step(c, ORDER_MACHINES, &e->next_machine, machine_visit, now);
+}
+
+void
+enroll_upkeep_wake(struct catalogd *c)
+{
+	ev_timer *upkeep = &c->enroll.upkeep;
+
+	if (ev_is_active(upkeep))
+		return;
+	ev_timer_init(upkeep, on_upkeep, STEP_S, STEP_S);
+	upkeep->data = c;
+	ev_timer_start(c->daemon->loop, upkeep);
+}
+
+/* --- Machines that come and go. --- */
+
+static void
+on_pruned(void *arg UNUSED, const struct answer *answer)
+{
+	if (answer->err != ERR_OK)
+		log_warn(ENROLL_LOG,
+		    "cannot take a removed machine out of the members; use "
+		    "force-leave",
+		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
+}
+
+/* A failed member would keep its node, and so its name, for three days. */
+static void
+member_prune(struct catalogd *c, struct slice name)
+{
+	const struct member *m = members_find(&c->leader.members, name);
+
+	if (m != NULL && m->serf.status == MEMBER_FAILED)
+		edge_ask(c->daemon->edges[DAEMON_gossipd],
+		    METHOD_Serf_ForceLeave, &serf_force_leave_request_type,
+		    &(struct serf_force_leave_request){
+			.node = m->serf.name, .is_prune = true },
+		    ASK_DEADLINE, on_pruned, NULL);
+}
+
+void
+enroll_machine_changed(
+    struct catalogd *c, const struct row *old, const struct row *new)
+{
+	const struct enrolled_machine *m = MACHINE_OF(new != NULL ? new : old);
+
+	enroll_upkeep_wake(c);
+	if (new == NULL || m->is_removed) {
+		log_info(ENROLL_LOG, "removed a machine",
+		    "node=%.*s role=%.*s absent=%s", SLICE_ARGS(m->name),
+		    SLICE_ARGS(m->role),
+		    m->absent_since.is_set ? "true" : "false");
+		member_prune(c, m->name);
+	} else if (old == NULL || MACHINE_OF(old)->is_removed ||
+		   !slice_equal(MACHINE_OF(old)->digest, m->digest)) {
+		log_info(ENROLL_LOG, "enrolled a machine",
+		    "node=%.*s role=%.*s from=%.*s join_id=%.*s accessor=%.*s",
+		    SLICE_ARGS(m->name), SLICE_ARGS(m->role),
+		    SLICE_ARGS(m->address), SLICE_ARGS(m->join_token),
+		    SLICE_ARGS(m->accessor_id));
+	}
+}
+
+bool
+enroll_refuse_server(
+    struct catalogd *c, const struct serf_member *server, struct buf *why)
+{
+	struct arena arena = { 0 };
+	const struct enrolled_machine *m =
+	    machine_find(c->state, &arena, server->name);
+
+	arena_deinit(&arena);
+	if (m == NULL || !m->is_removed)
+		return (false);
+	return (FAIL(why, true,
+	    "the server %.*s was removed from the cluster; stop it, or enroll "
+	    "it again",
+	    SLICE_ARGS(m->name)));
+}

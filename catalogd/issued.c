@@ -1,0 +1,99 @@
+/* Passes an issued certificate to the other daemons; see issued.h. */
+#include "catalogd.h"
+#include "common/tls/tls_files.h"
+
+void
+issued_turn(struct catalogd *c)
+{
+	const struct daemon *d = c->daemon;
+	struct issued *i = &c->issued;
+
+	for (enum daemon_id id = 0; i->untold != 0 && id < DAEMON_COUNT; id++) {
+		if ((i->untold & FROM_BIT(id)) == 0)
+			continue;
+		if (tls_uses_of(d->config, id) == 0 ||
+		    edge_notify(d->edges[id], METHOD_Edge_Issued,
+			&edge_issued_type, &i->current) != ERR_FULL)
+			i->untold &= ~FROM_BIT(id);
+	}
+}
+
+void
+issued_tell(struct catalogd *c, enum daemon_id id)
+{
+	struct issued *i = &c->issued;
+
+	if (i->current.connect_roots.size + i->current.key.size == 0)
+		return;
+	i->untold |= FROM_BIT(id);
+	issued_turn(c);
+}
+
+/* Keep a copy, and pass it on if it is new. */
+static void
+current_set(struct catalogd *c, const struct edge_issued *next)
+{
+	struct issued *i = &c->issued;
+	struct arena former = i->arena;
+
+	if (type_equal(&edge_issued_type, next, &i->current))
+		return;
+	arena_init(&i->arena);
+	type_copy(&edge_issued_type, next, &i->arena, &i->current);
+	arena_wipe(&former);
+	i->untold = FROM_BIT(DAEMON_COUNT) - 1;
+	issued_turn(c);
+}
+
+void
+issued_set_pair(struct catalogd *c, const struct edge_issued *pair)
+{
+	struct issued *i = &c->issued;
+	struct edge_issued next = *pair;
+
+	if (next.connect_roots.size == 0)
+		next.connect_roots = i->current.connect_roots;
+	current_set(c, &next);
+	if (i->awaited == NULL)
+		return;
+	i->awaited = NULL;
+	buf_deinit(&i->obstacle);
+	/* healthd may have failed to register the node so far. */
+	(void)edge_notify(c->daemon->edges[DAEMON_healthd],
+	    METHOD_Edge_ServerJoined, &empty_type, &(struct empty){});
+}
+
+void
+issued_set_roots(struct catalogd *c, struct slice connect_roots)
+{
+	struct edge_issued next = c->issued.current;
+
+	next.connect_roots = connect_roots;
+	current_set(c, &next);
+}
+
+/* --- Until the first certificate. --- */
+
+void
+issued_await(struct catalogd *c, const char *words)
+{
+	c->issued.awaited = words;
+	buf_put_text(&c->issued.obstacle, words);
+}
+
+void
+issued_explain(struct catalogd *c, struct slice why)
+{
+	struct issued *i = &c->issued;
+
+	if (i->awaited == NULL)
+		return;
+	buf_reset(&i->obstacle);
+	buf_printf(&i->obstacle, "%s: %.*s", i->awaited, SLICE_ARGS(why));
+}
+
+struct slice
+issued_obstacle(const struct catalogd *c)
+{
+	return (buf_slice(&c->issued.obstacle));
+}

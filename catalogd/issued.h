@@ -1,0 +1,41 @@
+/*
+ * The certificate, key and roots that auto_encrypt or enrollment have obtained.
+ * catalogd keeps them in memory, and gives them to each daemon that uses TLS
+ * (common/daemon/certificates.h).
+ *
+ * Tests  tests/cluster/auto_encrypt_test.py, tests/cluster/enroll_test.py
+ */
+#ifndef CATALOGD_ISSUED_H
+#define CATALOGD_ISSUED_H
+
+#include "common/base/arena.h"
+#include "common/base/wiring.h"
+#include "common/model/local_types.h"
+
+struct catalogd;
+
+struct issued {
+	struct edge_issued current;
+	struct arena arena;  /* of `current` */
+	unsigned untold;     /* FROM_BIT() of the daemons that lack it */
+	const char *awaited; /* set until the first certificate has come */
+	struct buf obstacle;
+};
+
+/* Replace the certificate with all that comes with it. The roots of Connect
+ * stay unless there are new ones. */
+void issued_set_pair(struct catalogd *, const struct edge_issued *);
+void issued_set_roots(struct catalogd *, struct slice connect_roots);
+/* A daemon has started or reloaded, and may need what was issued. */
+void issued_tell(struct catalogd *, enum daemon_id);
+void issued_turn(struct catalogd *);
+
+/* Hold back calls to servers until there is a certificate. `words` must be
+ * static, and begin the error of such calls. */
+void issued_await(struct catalogd *, const char *words);
+/* Add the cause of the last failure to that error, if calls are held back. */
+void issued_explain(struct catalogd *, struct slice why);
+/* Returns why this client cannot call servers yet, or an empty text. */
+struct slice issued_obstacle(const struct catalogd *);
+
+#endif

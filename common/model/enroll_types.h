@@ -1,0 +1,192 @@
+/*
+ * Enrollment: join tokens, enrolled machines, and the calls by which a machine
+ * joins and gets its certificates. Consul has none of these. type.h explains
+ * the rows, and proconsul-enrollment(7) the protocol.
+ *
+ * Tests  tests/catalogd/enroll_test.c, tests/fuzz/enroll_fuzz.c
+ */
+#ifndef COMMON_ENROLL_TYPES_H
+#define COMMON_ENROLL_TYPES_H
+
+#include "acl_types.h"
+#include "ca_types.h"
+
+/* raftd answers this call itself, with a `text` that has its CA certificates.
+ * So it has no row in rpc_methods.h. */
+#define ENROLL_AUTHORITIES SLICE("Enroll.Authorities")
+
+#define ENROLL_SERVER SLICE("server")
+#define ENROLL_CLIENT SLICE("client")
+
+/* The sizes of texts. IDs and secrets are in lowercase hexadecimal digits. */
+#define JOIN_TOKEN_ID_DIGITS	 12
+#define JOIN_TOKEN_SECRET_DIGITS 40
+#define MACHINE_SECRET_DIGITS	 64
+#define ENROLL_NAME_BYTES_MAX	 63
+
+/* An error that begins with one of these is final. A machine repeats its call
+ * after any other. The last two are for operators, and httpd knows their
+ * status. */
+#define ENROLL_REFUSED "Enrollment refused: "
+#define ENROLL_INVALID "Invalid enrollment request: "
+#define ENROLL_UNKNOWN "No such "
+
+#define ENROLL_NOT_YET "this enrolled agent has no certificate yet"
+
+/* clang-format off */
+
+/* --- Stored records. Digest is that of the secret, and is in no reply. --- */
+
+/* ForgetAfter goes to each client that enrolls with this token. */
+#define JOIN_TOKEN(F) \
+	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
+	F(STR, _, role, "Role", NAME_BYTES_MAX, 0) \
+	F(STR, _, description, "Description", 1024, 0) \
+	F(TIME, _, created, "CreateTime", 0, 0) \
+	F(TIME, _, expires, "ExpirationTime", 0, 0) \
+	F(DURATION, _, forget_after, "ForgetAfter", 0, JSON_DURATION_TEXT) \
+	F(BYTES, _, digest, "Digest", 64, JSON_SKIP)
+
+/* AccessorID is that of its ACL token. JoinToken is an ID, and Address is where
+ * the call came from; both are empty if an operator has added the machine. The
+ * leader removes it when it has been absent for ForgetAfter, unless that is 0.
+ * Only the record of a server stays after its removal. */
+#define ENROLLED_MACHINE(F) \
+	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
+	F(STR, _, role, "Role", NAME_BYTES_MAX, 0) \
+	F(STR, _, accessor_id, "AccessorID", NAME_BYTES_MAX, 0) \
+	F(STR, _, join_token, "JoinToken", NAME_BYTES_MAX, 0) \
+	F(STR, _, address, "Address", NAME_BYTES_MAX, 0) \
+	F(TIME, _, created, "CreateTime", 0, 0) \
+	F(DURATION, _, forget_after, "ForgetAfter", 0, JSON_DURATION_TEXT) \
+	F(TIME_PTR, _, absent_since, "AbsentSince", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, is_removed, "Removed", 0, JSON_OMITEMPTY) \
+	F(BYTES, _, digest, "Digest", 64, JSON_SKIP)
+
+/* --- Log entries; catalogd/core/enrollment.h has the operations. --- */
+
+#define JOIN_TOKEN_ENTRY(F) \
+	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \
+	F(STRUCT, join_token, token, "JoinToken", 0, 0)
+
+#define MACHINE_ENTRY(F) \
+	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \
+	F(STRUCT, enrolled_machine, machine, "Machine", 0, 0) \
+	F(STRUCT, acl_token, token, "ACLToken", 0, 0)
+
+/* --- The calls of machines. --- */
+
+#define JOIN_REQUEST(F) \
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
+	F(STR, _, join_token, "JoinToken", 256, 0) \
+	F(STR, _, role, "Role", NAME_BYTES_MAX, 0) \
+	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
+	F(STR, _, secret, "Secret", 256, 0) \
+	F(INC, write_request, write, "", 0, 0)
+
+/* Servers has the addresses of their gossip, as "ip:port". The fields from
+ * CACert on are the leader's keys of `enroll`, and only a server gets them. */
+#define JOIN_REPLY(F) \
+	F(STR, _, gossip_key, "GossipKey", 0, 0) \
+	F(STR, _, agent_token, "AgentToken", 0, 0) \
+	F(STR, _, dns_token, "DNSToken", 0, 0) \
+	F(STRS, _, servers, "Servers", 0, 0) \
+	F(STR, _, primary_datacenter, "PrimaryDatacenter", 0, 0) \
+	F(STR, _, consul_version, "ConsulVersion", 0, 0) \
+	F(STR, _, ca_cert, "CACert", 0, 0) \
+	F(STR, _, ca_key, "CAKey", 0, 0) \
+	F(STR, _, backup_token, "BackupToken", 0, 0) \
+	F(DURATION, _, cert_ttl, "CertTTL", 0, 0)
+
+/* Point is an uncompressed point of P-256. */
+#define CERTIFY_REQUEST(F) \
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
+	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
+	F(STR, _, secret, "Secret", 256, 0) \
+	F(BYTES, _, point, "Point", 256, 0)
+
+/* Life is the time from the signature to the end of the certificate. */
+#define CERTIFY_REPLY(F) \
+	F(STRUCT, issued_cert, issued, "IssuedCert", 0, 0) \
+	F(DURATION, _, life, "Life", 0, 0)
+
+/* --- The calls of operators. --- */
+
+/* Enroll.TokenCreate. A duration of 0 stands for its default. */
+#define JOIN_TOKEN_REQUEST(F) \
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, JSON_SKIP) \
+	F(STR, _, role, "Role", NAME_BYTES_MAX, 0) \
+	F(STR, _, description, "Description", 1024, 0) \
+	F(DURATION, _, ttl, "TTL", 0, JSON_DURATION_TEXT) \
+	F(DURATION, _, forget_after, "ForgetAfter", 0, JSON_DURATION_TEXT) \
+	F(INC, write_request, write, "", 0, JSON_SKIP)
+
+/* All that the line of a new machine needs. Servers has the addresses of their
+ * RPC ports, and Fingerprint is "sha256:" and 64 digits. */
+#define JOIN_TOKEN_CREATED(F) \
+	F(INC, join_token, stored, "", 0, 0) \
+	F(STR, _, text, "JoinToken", 0, 0) \
+	F(STR, _, fingerprint, "Fingerprint", 0, 0) \
+	F(STRS, _, servers, "Servers", 0, 0) \
+	F(STR, _, datacenter, "Datacenter", 0, 0) \
+	F(STR, _, domain, "Domain", 0, 0)
+
+/* Enroll.MachineAdd: record a machine that has its ACL token already. */
+#define MACHINE_REQUEST(F) \
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, JSON_SKIP) \
+	F(STR, _, name, "Name", NAME_BYTES_MAX, JSON_SKIP) \
+	F(STR, _, role, "Role", NAME_BYTES_MAX, 0) \
+	F(STR, _, secret, "Secret", 256, 0) \
+	F(STR, _, accessor_id, "AccessorID", NAME_BYTES_MAX, 0) \
+	F(INC, write_request, write, "", 0, JSON_SKIP)
+
+/* Enroll.TokenRevoke and Enroll.MachineRemove; Name is an ID for the first. */
+#define ENROLL_REMOVAL(F) \
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
+	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
+	F(INC, write_request, write, "", 0, 0)
+
+#define INDEXED_JOIN_TOKENS(F) \
+	F(LIST, join_token, tokens, "JoinTokens", 0, 0) \
+	F(INC, query_meta, meta, "", 0, 0)
+
+#define INDEXED_MACHINES(F) \
+	F(LIST, enrolled_machine, machines, "Machines", 0, 0) \
+	F(INC, query_meta, meta, "", 0, 0)
+
+#define ENROLL_TYPES(X) \
+	X(join_token, JOIN_TOKEN, "JoinToken") \
+	X(enrolled_machine, ENROLLED_MACHINE, "EnrolledMachine") \
+	X(join_token_entry, JOIN_TOKEN_ENTRY, "JoinTokenEntry") \
+	X(machine_entry, MACHINE_ENTRY, "MachineEntry") \
+	X(join_request, JOIN_REQUEST, "JoinRequest") \
+	X(join_reply, JOIN_REPLY, "JoinReply") \
+	X(certify_request, CERTIFY_REQUEST, "CertifyRequest") \
+	X(certify_reply, CERTIFY_REPLY, "CertifyReply") \
+	X(join_token_request, JOIN_TOKEN_REQUEST, "JoinTokenRequest") \
+	X(join_token_created, JOIN_TOKEN_CREATED, "JoinTokenCreated") \
+	X(machine_request, MACHINE_REQUEST, "MachineRequest") \
+	X(enroll_removal, ENROLL_REMOVAL, "EnrollRemoval") \
+	X(indexed_join_tokens, INDEXED_JOIN_TOKENS, "IndexedJoinTokens") \
+	X(indexed_machines, INDEXED_MACHINES, "IndexedMachines")
+
+/* clang-format on */
+
+ENROLL_TYPES(TYPE_DECLARE)
+
+/* The parts of the text "ROLE.ID.SECRET", which they point into. */
+struct join_token_parts {
+	struct slice role, id, secret;
+};
+
+/* Returns false unless the text has exactly the form of a join token. */
+MUST_CHECK bool join_token_parse(struct slice, struct join_token_parts *);
+/* Returns a new ID or secret with this number of digits. */
+struct slice enroll_digits_new(size_t count, struct arena *);
+bool enroll_is_digits(struct slice, size_t count);
+bool enroll_is_role(struct slice);
+/* Returns whether a machine may join under this name. Such a name is valid in a
+ * node identity, and is one label of DNS. */
+bool enroll_is_name(struct slice);
+
+#endif

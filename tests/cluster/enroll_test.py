@@ -1,0 +1,213 @@
+#!/usr/bin/env python3
+"""Whom the servers enroll and certify, and whom they refuse; see proconsul-enrollment(7)."""
+
+import gzip
+import subprocess
+
+from agents import OURS, wait_for
+from enrolling import GOSSIP_KEY, POINT, REFUSED, Site, manage, managed, new_secret, read
+from federation import ALIVE, contains, same
+from fixture import run_cases
+from newer_snapshot_test import gossip
+
+TOKENS, MACHINES = "operator/enroll/tokens", "operator/enroll/machines"
+
+
+def refused(reply, cause):
+    assert isinstance(reply, str), f"not refused: {reply!r}"
+    contains(reply, REFUSED + cause)
+
+
+def names_in(reply):
+    assert isinstance(reply, dict), reply
+    command = ["openssl", "x509", "-noout", "-ext", "subjectAltName"]
+    pem = reply["IssuedCert"]["CertPEM"]
+    done = subprocess.run(command, input=pem, capture_output=True, text=True, check=True)
+    return done.stdout.splitlines()[1].strip().split(", ")
+
+
+def status_of(site, name):
+    members = managed(site.alive(), "GET", "agent/members")
+    return {m["Name"]: m["Status"] for m in members}.get(name)
+
+
+def admitted(f):
+    "a machine gets its tokens, the gossip key and a certificate that names only itself"
+    site = Site(f)
+    server, secret, token = site.alive(), new_secret(), site.token()
+    same(site.call("Enroll.Authorities").strip(), read(site.ca).strip())
+    reply = site.join(token, "server", secret)
+    same((reply["GossipKey"], reply["DNSToken"]), (GOSSIP_KEY, "for-dns"))
+    same(reply["Servers"], [server.host + ":8301"])
+    assert not reply["CAKey"] and not reply["BackupToken"], "a client got a server's secrets"
+    own = server.get("/v1/acl/token/self?token=" + reply["AgentToken"])
+    same(own["NodeIdentities"], [{"NodeName": "server", "Datacenter": "dc1"}])
+    same(site.machines()["server"]["AccessorID"], own["AccessorID"])
+    source = f.network.address(f.first + 5)
+    names = names_in(site.certify("server", secret, source=source))
+    same(names[:3], ["DNS:client.dc1.consul", "DNS:server.node.dc1.consul", "DNS:localhost"])
+    same(len(names), 5)
+    if ":" not in source:
+        same(names[4], "IP Address:" + source)
+    contains(site.certify("server", secret, POINT[:-1]), "must be an uncompressed point")
+    contains(server.logged(), "enrolled a machine: node=server role=client")
+
+    # A call that was cut short is repeated, also after the token has gone.
+    managed(server, "DELETE", f"{TOKENS}/{token.split('.')[1]}")
+    same(site.join(token, "server", secret), reply)
+
+    # A new machine gets the key that is in use now.
+    key = subprocess.check_output([OURS, "keygen"], text=True).strip()
+    for method in ("POST", "PUT"):
+        same(manage(server, method, "operator/keyring", {"Key": key}).status, 200)
+    same(site.join(site.token(), "later")["GossipKey"], key)
+
+
+def roles(f):
+    "a client's token or secret never yields what a server has"
+    site = Site(f)
+    token, secret = site.token(), new_secret()
+    refused(site.join(token, "x", role="server"), "the join token is for another role")
+    forged = token.replace("client", "server")
+    refused(site.join(forged, "x", role="server"), "the join token is for another role")
+    assert not site.join(forged, "x", secret)["CAKey"]
+    refused(site.join(token, "x", secret, "server"), "this machine has enrolled in another role")
+    for name in ("server.dc1.consul", "*", "X", "", "a" * 64):
+        refused(site.join(token, name), "a name must have")
+    reply = site.join(site.token("server"), "s2", secret, "server")
+    same((reply["CAKey"], reply["BackupToken"]), (site.key, "for-backups"))
+    refused(site.certify("s2", secret), "a server signs its own certificate")
+
+    shared = {"Provider": "consul", "Config": {"PrivateKey": site.key, "LeafCertTTL": "72h"}}
+    server = site.alive()
+    server.stop()
+    server.settings["connect"] = {"enabled": True}
+    server.start()
+    wait_for("a root", lambda: (server.get("/v1/connect/ca/roots") or {}).get("Roots"))
+    answer = manage(server, "PUT", "connect/ca/configuration", shared)
+    contains(answer.body.decode(), "Connect must not share a key with the agents' CA")
+
+
+def names(f):
+    "no token takes the name of a machine, a node or a member"
+    site = Site(f)
+    token, secret = site.token(), new_secret()
+    site.join(token, "first", secret)
+    refused(site.join(token, "first"), "another machine has enrolled under this name")
+    refused(site.certify("first", new_secret()), "this machine is not enrolled")
+    managed(site.alive(), "PUT", "catalog/register", {"Node": "Legacy", "Address": "192.0.2.1"})
+    refused(site.join(token, "legacy"), "a node with this name exists")
+    refused(site.join(site.token("server"), "s1", role="server"), "a node with this name exists")
+    same(list(site.machines()), ["first"])
+
+
+def tokens(f):
+    "join tokens expire, are listed without secrets, and can be revoked"
+    site = Site(f)
+    server, token, brief = site.alive(), site.token(Description="web"), site.token(TTL="1s")
+    _, number, secret = token.split(".")
+    listed = manage(server, "GET", TOKENS)
+    same({t["ID"]: t["Description"] for t in listed.json()}[number], "web")
+    refused(site.join(token[:-1] + "01"[token[-1] == "0"], "x"), "the join token is wrong")
+    refused(site.join(secret, "x"), "the join token is malformed")
+    refused(site.join(token, "x", "short"), "the machine's secret must have")
+    site.join(token, token)
+    wait_for("the expiry", lambda: "has expired" in site.join(brief, "*"))
+    same(manage(server, "DELETE", f"{TOKENS}/{token}").status, 404)
+    managed(server, "DELETE", f"{TOKENS}/{number}")
+    refused(site.join(token, "x", source=f.network.address(f.first + 5)), "the join token is wrong")
+    for body in ({"Role": "boss"}, {"Role": "client", "TTL": "-1s"}, {"Role": "client", "x": 1}):
+        same(manage(server, "PUT", TOKENS, body).status, 400)
+    for method, path in (("GET", TOKENS), ("PUT", TOKENS), ("DELETE", MACHINES + "/s1")):
+        same(server.ask(method, "/v1/" + path, '{"Role":"server"}').status, 403)
+
+    kept, own = site.token(), new_secret()
+    site.join(kept, "kept", own)
+    saved = manage(server, "GET", "snapshot").body
+    seen = server.logged() + listed.body.decode() + gzip.decompress(saved).decode("latin-1")
+    for hidden in (secret, kept.split(".")[2], own, site.key.splitlines()[1]):
+        assert hidden not in seen, "a secret is in the log, a list or a snapshot"
+    site.join(kept, "newer", own)
+    same(manage(server, "PUT", "snapshot", saved).status, 200)
+    names_in(site.certify("kept", own))
+    refused(site.certify("newer", own, source=f.network.address(f.first + 6)), "this machine is not")
+
+
+def flood(f):
+    "wrong secrets are limited for their address, and right ones are not"
+    site = Site(f, 3)
+    follower = next(s for s in site.servers if s is not site.leader())
+    token, secret = site.token(), new_secret()
+    wrong = token[:-4] + "0" * 4 if token[-4:] != "0" * 4 else token[:-4] + "1" * 4
+    site.join(token, "good", secret)
+    wait_for("the follower", lambda: "IssuedCert" in site.certify("good", secret, server=follower))
+    where = {"server": follower, "source": f.network.address(f.first + 5)}
+    wait_for("the limit", lambda: "too many" in site.join(wrong, "x", **where), every=0)
+    wait_for("that of secrets", lambda: "too many" in site.certify("good", "x", **where), every=0)
+    assert site.join(token, "next", **where)["AgentToken"]
+    names_in(site.certify("good", secret, **where))
+    count = sum(s.logged().count("refused a machine") for s in site.servers)
+    assert 20 <= count < 60, count
+
+
+def removal(f):
+    "a removed machine gets no certificate, and its token ends"
+    site = Site(f, cert_ttl="6s")
+    server, client = site.alive(), site.client("c1")
+    own = "/v1/acl/token/self?token=" + client.settings["acl"]["tokens"]["agent"]
+    assert server.get(own)
+    managed(server, "DELETE", MACHINES + "/c1")
+    same(server.ask("GET", own).status, 403)
+    client.wait_for_log(REFUSED + "this machine is not enrolled")
+    wait_for("the end of its certificate", lambda: not site.served(client))
+    same(manage(server, "DELETE", MACHINES + "/c1").status, 404)
+    contains(server.logged(), "removed a machine: node=c1")
+
+    secret = new_secret()
+    site.join(site.token(), "c2", secret)
+    managed(server, "DELETE", "acl/token/" + site.machines()["c2"]["AccessorID"])
+    reply = site.certify("c2", secret, source=f.network.address(f.first + 5))
+    refused(reply, "the ACL token of this machine was deleted")
+
+
+def removed_server(f):
+    "a server is removed only when it is not alive, and is then kept out of Raft"
+    site = Site(f)
+    first, secret = site.alive(), new_secret()
+    site.join(site.token("server"), "s2", secret, "server")
+    site.count = 0
+    second = site.server("s2", secret)
+    wait_for("a second server", lambda: status_of(site, "s2") == ALIVE)
+    contains(manage(first, "DELETE", MACHINES + "/s2").body.decode(), "the server s2 is alive")
+    same(manage(second, "PUT", "agent/leave").status, 200)
+    wait_for("the removal", lambda: manage(first, "DELETE", MACHINES + "/s2").status == 200)
+    assert site.machines()["s2"]["Removed"]
+    refused(site.join("", "s2", secret, "server"), "the join token is malformed")
+    second.stop()
+    second.start()
+    first.wait_for_log("the server s2 was removed from the cluster")
+    same(len(first.get("/v1/status/peers")), 1)
+
+
+def earlier(f):
+    "nothing is stored that a server of 18.0.0 would lose, and none is let in afterwards"
+    site = Site(f)
+    server, token = site.alive(), site.token()
+    server.stop()
+    del server.settings["encrypt"]
+    server.settings |= {"encrypt_verify_incoming": False, "gossip_lan": {"probe_interval": "1h"}}
+    server.start()
+    site.wait_for_write(server)
+
+    def is_known():
+        gossip(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+18.0.0", acls="1")
+        return status_of(site, "lagging") == ALIVE
+
+    wait_for("the earlier server", is_known)
+    server.wait_for_log("the state holds a join token, which needs a proconsul later than 18.0.0")
+    contains(site.join(token, "x"), "an enrolled machine needs a proconsul later than 18.0.0")
+    contains(manage(server, "PUT", TOKENS, {"Role": "client"}).body.decode(), "upgrade lagging")
+
+
+if __name__ == "__main__":
+    run_cases(admitted, roles, names, tokens, flood, removal, removed_server, earlier)
