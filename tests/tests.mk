@@ -133,6 +133,7 @@ FUZZ_bolt_fuzz := $(addprefix raftd/,takeover/bolt.c takeover/consul_files.c \
     store/snapshot.c) $(FUZZ_membership_fuzz)
 FUZZ_x509_fuzz := catalogd/connect/ca_fields.c
 FUZZ_view_fuzz := httpd/ask/patch.c catalogd/follow/mirror.c catalogd/follow/vector.c
+FUZZ_enroll_fuzz := catalogd/enroll/core/verdict.c
 FUZZ_yamux_fuzz := raftd/wire/yamux.c
 FUZZ_calls_fuzz := raftd/wire/call_frame.c
 FUZZ_raft_wire_fuzz := $(addprefix raftd/,wire/raft_wire.c wire/codec.c \

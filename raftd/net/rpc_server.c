@@ -54,10 +54,10 @@ struct server_call {
 	bool is_ending; /* end it once the last reply is sent */
 };
 
-/* The services of Consul's RPC server, and our Changes and Views. The error for
- * an unknown method depends on whether its service is known. */
+/* The services of Consul's RPC server, and our Changes, Enroll and Views. The
+ * error for an unknown method depends on whether its service is known. */
 static const char *const services[] = { "ACL", "Catalog", "Changes",
-	"ConfigEntry", "ConnectCA", "Coordinate", "DiscoveryChain",
+	"ConfigEntry", "ConnectCA", "Coordinate", "DiscoveryChain", "Enroll",
 	"FederationState", "Health", "Intention", "Internal", "KVS", "Operator",
 	"PreparedQuery", "Session", "Status", "Txn", "Views" };
 

@@ -130,7 +130,8 @@ def tokens(f):
     site.join(kept, "newer", own)
     same(manage(server, "PUT", "snapshot", saved).status, 200)
     names_in(site.certify("kept", own))
-    refused(site.certify("newer", own, source=f.network.address(f.first + 6)), "this machine is not")
+    reply = site.certify("newer", own, source=f.network.address(f.first + 6))
+    refused(reply, "this machine is not enrolled")
 
 
 def flood(f):
