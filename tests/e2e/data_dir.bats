@@ -149,7 +149,8 @@ value_is() {
 	mv "$DATA/raft" "$DATA/raft.old"
 	chown -R 12345:12345 "$DATA"
 	consul_start "${server[@]}"
-	wait_until 20 cli snapshot restore "$BATS_TEST_TMPDIR/back.snap"
+	wait_for_real_leader "$(address)"
+	cli snapshot restore "$BATS_TEST_TMPDIR/back.snap"
 	value_is kept yes
 	value_is new too
 }

@@ -170,18 +170,21 @@ none_runs() {
 	! pgrep -f -- "$1" >/dev/null
 }
 
-# wait_until SECONDS command...: poll until it succeeds. SECONDS is for a busy
-# machine; bounds that the product must keep are in timing.bats.
+# wait_until SECONDS command...: poll until it succeeds, or else show the end of
+# its last output. SECONDS is for a busy machine; bounds that the product must keep
+# are in timing.bats.
 # A try starts programs, which cost more than the agent that it waits for. So the
 # pauses grow from 30 ms to WAIT_MS_MAX, and bats does not trace the command.
 WAIT_MS_MAX=400
 wait_until() {
 	local - end=$((SECONDS + $1)) wait_ms=30 wait_pause
+	local wait_output=$BATS_RUN_TMPDIR/wait.$BASHPID.${#FUNCNAME[@]}
 	shift
 	set +T
-	until "$@" >/dev/null 2>&1; do
+	until "$@" >"$wait_output" 2>&1; do
 		[ "$SECONDS" -lt "$end" ] || {
 			echo "timed out waiting for: $*" >&2
+			tail -c 2000 "$wait_output" >&2
 			return 1
 		}
 		printf -v wait_pause 0.%03d "$wait_ms"
@@ -211,6 +214,14 @@ has_leader() {
 
 wait_for_leader() {
 	wait_until 20 has_leader
+}
+
+# wait_for_real_leader ADDRESS: waits until a real Consul may be given a snapshot.
+# A restore right after its election aborts the new leader's first entries, and all
+# restores then fail for a minute with "leadership has not been established". It
+# answers consistent reads only after those entries.
+wait_for_real_leader() {
+	wait_until 30 curl -sS --fail -m 20 "http://$1:8500/v1/catalog/nodes?consistent"
 }
 
 # cli ARGS: our command line, talking to this file's agent.

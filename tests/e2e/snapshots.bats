@@ -294,7 +294,8 @@ repack_variants() {
 	real_launch real -server -bootstrap -node=real -bind="$theirs" \
 		-client="$theirs" -data-dir="$dir/real"
 	export CONSUL_HTTP_ADDR=$theirs:8500
-	wait_until 30 "$CONSUL_REAL" kv put before restore
+	wait_for_real_leader "$theirs"
+	"$CONSUL_REAL" kv put before restore
 	"$CONSUL_REAL" snapshot restore "$dir/ours.snap"
 	[ "$("$CONSUL_REAL" kv get ours)" = mine ]
 	[ "$(curl -sS "http://$theirs:8500/v1/health/service/web?passing" |
