@@ -22,8 +22,21 @@ def change(server):
     number = str(next(SERIAL))
     check = {"CheckID": "up", "Name": "up", "Output": number}
     manage(server, "PUT", "catalog/register", {"Node": "n", "Address": "192.0.2.1", "Check": check})
-    register(server, "web", "192.0.2.1", Tags=[number])
     put(server, "app/key", number)
+    register(server, "web", "192.0.2.1", Tags=[number])
+    return number
+
+
+def fed_after_change(server, client):
+    """Change all views, and return how many of them the server still feeds.
+
+    The server does not count a view between its answer and the client's next call. So wait
+    until the client has the last write, and later calls have been to the server and back."""
+    number = change(server)
+    soon(lambda: get(client, SERVICE).json()[0]["Service"]["Tags"], [number])
+    for _ in range(3):
+        get(client, "status/peers")
+    return metric(server, "views_fed")
 
 
 def suspension(stage, client, tokens):
@@ -36,7 +49,7 @@ def suspension(stage, client, tokens):
         same(get(client, path, token["SecretID"]).status, 200)
     soon(lambda: metric(server, "views_fed"), 1 + len(LISTS) * len(tokens))
     kept = metric(client, "views_kept")
-    wait_for("suspended lists", lambda: change(server) or metric(server, "views_fed") == 1, 60)
+    wait_for("suspended lists", lambda: fed_after_change(server, client) == 1, 60)
     same(metric(client, "views_kept"), kept)
 
 
