@@ -253,12 +253,23 @@ clone_on_ack(struct step *s, uint64_t stream)
 	return (false);
 }
 
+/* Returns the member with this name, or NULL if it is gone and forgotten. */
+static const struct member *
+member_named(const struct gossip *g, struct slice name)
+{
+	const struct member *member = members_find(&g->members, name);
+
+	if (member == NULL ||
+	    (member->status == MEMBER_NONE && swim_is_gone(member)))
+		return (NULL);
+	return (member);
+}
+
 /* Returns the member that the machine is, or NULL. */
 static const struct member *
 member_of(const struct gossip *g, const struct machine *m)
 {
-	const struct member *member =
-	    members_find(&g->members, buf_slice(&m->name));
+	const struct member *member = member_named(g, buf_slice(&m->name));
 
 	if (member == NULL || !endpoint_equal(&member->address, &m->address))
 		return (NULL);
@@ -330,7 +341,7 @@ live_holder(const struct gossip *g, const struct push_node *node)
 static bool
 is_known(const struct gossip *g, const struct push_node *node)
 {
-	const struct member *member = members_find(&g->members, node->name);
+	const struct member *member = member_named(g, node->name);
 
 	return (member != NULL && !is_tagged(node->meta) &&
 		has_id(buf_slice(&member->meta), id_of(node->meta)));

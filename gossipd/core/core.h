@@ -331,7 +331,7 @@ void swim_on_suspect(struct step *, const struct accusation *);
 void swim_on_dead(struct step *, const struct accusation *);
 void swim_leave(struct step *); /* gossip that we have left */
 void swim_suspicions_tick(struct step *);
-/* Unlist the members that have been dead for long, and shuffle the others. */
+/* Unlist the members that have been gone for long, and shuffle the others. */
 void swim_reshuffle(struct step *);
 bool swim_is_gone(const struct member *); /* dead or left */
 /* Choose up to `count` random listed members for which `fits` returns true.
@@ -340,7 +340,6 @@ size_t swim_choose(struct step *, size_t count, struct member **out,
     bool (*fits)(const struct step *, const struct member *));
 bool swim_fits_alive(const struct step *, const struct member *);
 void swim_health(struct gossip *, int delta);
-void swim_unlist(struct gossip *, struct member *);
 /* Free the member if it is not listed and Serf knows nothing of it. */
 void swim_release(struct gossip *, struct member *);
 

@@ -29,8 +29,19 @@ pull_interval(const struct gossip *g)
 
 /* --- The state that we send. --- */
 
-static struct push_node *
-nodes_state(struct step *s)
+/* Returns true if the member was pruned before a probe has noticed its end.
+ * memberlist sends it as alive, and so a newcomer lists it again, soon as
+ * failed. We leave it out. */
+static bool
+is_pruned_alive(const struct member *member)
+{
+	return (member->state == SWIM_ALIVE &&
+		(member->status == MEMBER_NONE ||
+		    member->prune_at.ns != INSTANT_NEVER.ns));
+}
+
+static void
+nodes_state(struct step *s, struct push_pull *state)
 {
 	struct gossip *g = s->g;
 	struct arena *arena = &s->fx->arena;
@@ -40,7 +51,9 @@ nodes_state(struct step *s)
 	for (size_t i = 0; i < g->node_count; i++) {
 		const struct member *member = g->nodes[i];
 
-		nodes[i] = (struct push_node){
+		if (is_pruned_alive(member))
+			continue;
+		nodes[state->node_count++] = (struct push_node){
 			.name = arena_copy(arena, member_name(member)),
 			.address = member->address,
 			.meta = arena_copy(arena, buf_slice(&member->meta)),
@@ -49,7 +62,7 @@ nodes_state(struct step *s)
 			.state = member->state,
 		};
 	}
-	return (nodes);
+	state->nodes = nodes;
 }
 
 /* serf delegate.go, LocalState. */
@@ -121,8 +134,7 @@ make_state(struct step *s, bool is_join)
 	struct push_pull *state = arena_alloc(&s->fx->arena, sizeof(*state));
 
 	state->is_join = is_join;
-	state->nodes = nodes_state(s);
-	state->node_count = s->g->node_count;
+	nodes_state(s, state);
 	serf_state(s, state);
 	events_state(s, state);
 	return (state);

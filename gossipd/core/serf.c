@@ -164,7 +164,8 @@ keep_early(struct step *s, enum message_kind kind, const struct intent *intent)
 	return (true);
 }
 
-/* Forget the member, after the others had time to hear that it leaves. */
+/* Forget the member, after the others had time to hear that it leaves. Until
+ * then, tell nobody that it is alive. */
 static void
 prune(struct step *s, struct member *member)
 {
@@ -176,6 +177,8 @@ prune(struct step *s, struct member *member)
 		serf_erase(s, member);
 		return;
 	}
+	if (member->state == SWIM_ALIVE && member->queued != NULL)
+		broadcast_drop(&s->g->swim_queue, member->queued);
 	member->prune_at = instant_add(s->now,
 	    NANOSECONDS(t->broadcast_timeout.ns + t->leave_propagate_delay.ns));
 	s->g->prune_at = instant_min(s->g->prune_at, member->prune_at);

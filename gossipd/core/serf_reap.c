@@ -27,10 +27,6 @@ serf_erase(struct step *s, struct member *member)
 	serf_status_set(s->g, member, MEMBER_NONE);
 	member->status_ltime = 0;
 	member->prune_at = INSTANT_NEVER;
-	/* memberlist 0.2.2 lists members that have left for ever; here they are
-	 * removed when Serf forgets them. */
-	if (member->place != UNLISTED && swim_is_gone(member))
-		swim_unlist(g, member);
 	swim_release(g, member);
 }
 

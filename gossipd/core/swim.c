@@ -69,8 +69,8 @@ end_suspicion(struct member *member)
 	LIST_REMOVE(member, suspect_entry);
 }
 
-void
-swim_unlist(struct gossip *g, struct member *member)
+static void
+unlist(struct gossip *g, struct member *member)
 {
 	struct member *last = g->nodes[g->node_count - 1];
 
@@ -110,18 +110,29 @@ swap(struct gossip *g, size_t a, size_t b)
 	g->nodes[b]->place = b;
 }
 
+/* A member that is gone stays listed for a while, even if it is pruned, so that
+ * its incarnation keeps out old alive messages. memberlist 0.2.2 lists those
+ * that have left for ever; here they go when Serf has forgotten them. */
+static bool
+is_long_gone(const struct step *s, const struct member *member)
+{
+	if (!swim_is_gone(member) ||
+	    (member->state == SWIM_LEFT && member->status != MEMBER_NONE))
+		return (false);
+	return (instant_since(s->now, member->changed_at).ns >
+		s->g->options.timing.gossip_to_the_dead_time.ns);
+}
+
 void
 swim_reshuffle(struct step *s)
 {
 	struct gossip *g = s->g;
-	int64_t keep_ns = g->options.timing.gossip_to_the_dead_time.ns;
 
 	for (size_t i = g->node_count; i > 0; i--) {
 		struct member *member = g->nodes[i - 1];
 
-		if (member->state == SWIM_DEAD &&
-		    instant_since(s->now, member->changed_at).ns > keep_ns) {
-			swim_unlist(g, member);
+		if (is_long_gone(s, member)) {
+			unlist(g, member);
 			swim_release(g, member);
 		}
 	}
@@ -393,16 +404,19 @@ is_back_elsewhere(const struct member *member, const struct alive *a)
 
 /* May a member have a new address? Consul accepts one only if the member has
  * left or has been dead for 30 s, so pods must leave before they are moved. We
- * also accept it at once if the node ID is the same. */
+ * also accept it at once if the node ID is the same, or if the dead member was
+ * pruned. */
 static bool
 may_move(struct step *s, const struct member *member, const struct alive *a)
 {
 	int64_t gone_ns = instant_since(s->now, member->changed_at).ns;
 	int64_t reclaim_ns = s->g->options.timing.dead_node_reclaim_time.ns;
-	bool may = member->state == SWIM_LEFT ||
-		   (member->state == SWIM_DEAD && reclaim_ns > 0 &&
-		       gone_ns > reclaim_ns) ||
-		   is_back_elsewhere(member, a);
+	bool may =
+	    member->state == SWIM_LEFT ||
+	    (member->state == SWIM_DEAD && member->status == MEMBER_NONE) ||
+	    (member->state == SWIM_DEAD && reclaim_ns > 0 &&
+		gone_ns > reclaim_ns) ||
+	    is_back_elsewhere(member, a);
 	struct push_node node = node_of(a);
 
 	assert(member->place != UNLISTED);

@@ -249,6 +249,23 @@ test_a_clone_with_a_new_id_is_let_in(void)
 	member_end(&t);
 }
 
+static void
+test_a_pruned_holder_keeps_nobody_out(void)
+{
+	struct message prune = make_intent(MESSAGE_LEAVE_INTENT, "a", 5);
+	struct member_test t;
+
+	claim(&t, true);
+	prune.as.intent.is_prune = true;
+	member_hears(&t, 4, prune);
+	is_joined_by(&t, node("b", 3, META("A")));
+	CHECK_EQ(member_sees(&t, "b").status, MEMBER_ALIVE);
+	/* Its name is that of a newcomer again. */
+	is_joined_by(&t, node("a", 2, META("A")));
+	CHECK(has_noted(&t, GOSSIP_NOTE_MERGE_REFUSED));
+	member_end(&t);
+}
+
 /* The operator has stopped the original, and restarts the clone so quickly that
  * it misses no ping. */
 static void
@@ -326,6 +343,7 @@ main(void)
 	RUN(test_joins_that_need_no_ping);
 	RUN(test_a_clone_is_refused_until_it_is_gone);
 	RUN(test_a_clone_with_a_new_id_is_let_in);
+	RUN(test_a_pruned_holder_keeps_nobody_out);
 	RUN(test_a_restarted_clone_replaces_a_failed_holder);
 	RUN(test_a_restarted_clone_replaces_no_live_holder);
 	RUN(test_a_replacement_is_invited);

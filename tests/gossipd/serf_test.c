@@ -296,6 +296,115 @@ test_prune_with_an_old_time(void)
 }
 
 static void
+hears_prune_of_a(struct member_test *t)
+{
+	struct message leave = make_intent(MESSAGE_LEAVE_INTENT, "a", 5);
+
+	leave.as.intent.is_prune = true;
+	member_hears(t, 3, leave);
+}
+
+/* Returns true if a new member lists "a" after it has joined this one. */
+static bool
+newcomer_lists_a(struct member_test *t)
+{
+	struct gossip_options options = member_options();
+	struct gossip_event join = { .kind = GOSSIP_JOIN };
+	struct gossip_event push = { .kind = GOSSIP_PUSH_PULL };
+	struct gossip_event answer = { .kind = GOSSIP_STREAM_ANSWER };
+	struct member_test new;
+	bool lists_a;
+
+	options.name = SLICE("new");
+	options.address = push.as.push_pull.from = address_of(9);
+	member_begin_with(&new, &options);
+	join.as.join.to = address_of(1);
+	member_step(&new, join);
+	answer.as.answer.stream = new.fx.streams.items[0].id;
+	push.as.push_pull.state = new.fx.streams.items[0].state;
+	member_step(t, push);
+	answer.as.answer.state = t->fx.streams.items[0].state;
+	member_step(&new, answer);
+	CHECK_EQ(member_sees(&new, "me").status, MEMBER_ALIVE);
+	lists_a = member_sees(&new, "a").status != MEMBER_NONE;
+	member_end(&new);
+	return (lists_a);
+}
+
+/* A member may be pruned before a probe has noticed its end. A newcomer would
+ * take it for alive, and then list it as failed for three days. */
+static void
+test_pruned_member_is_not_passed_on(void)
+{
+	struct gossip_options options = member_options();
+	const struct message *said;
+	struct member_test t;
+
+	options.timing.probe_interval = SECONDS(3600);
+	member_begin_with(&t, &options);
+	member_hears(&t, 2, make_alive("a", 2, 1));
+	CHECK(newcomer_lists_a(&t));
+	hears_prune_of_a(&t);
+	CHECK_EQ(member_sees(&t, "a").status, MEMBER_LEAVING);
+	CHECK(!newcomer_lists_a(&t));
+	said = member_runs(&t, SECONDS(1), MESSAGE_ALIVE, NULL);
+	CHECK(said != NULL);
+	for (size_t i = 0; i < t.fx.messages.count; i++) {
+		said = &t.fx.messages.items[i];
+		CHECK(said->kind != MESSAGE_ALIVE ||
+		      !slice_is(said->as.alive.node, "a"));
+	}
+	(void)member_runs(&t, SECONDS(10), MESSAGE_COUNT, NULL);
+	CHECK_EQ(member_sees(&t, "a").status, MEMBER_NONE);
+	CHECK(!newcomer_lists_a(&t));
+	member_end(&t);
+}
+
+/* `from` is the sender of the dead message: "a" if it has left. */
+static void
+begin_with_a_pruned(struct member_test *t, const char *from)
+{
+	begin_with_a(t);
+	member_hears(t, 3, make_accusation(MESSAGE_DEAD, "a", 1, from));
+	hears_prune_of_a(t);
+	CHECK(has_changed(t, CHANGE_REAP, "a"));
+}
+
+/* A peer that has not heard of the member's end still says that it is alive. */
+static void
+test_old_news_brings_no_pruned_member_back(void)
+{
+	for (int has_left = 0; has_left <= 1; has_left++) {
+		struct member_test t;
+
+		begin_with_a_pruned(&t, has_left ? "a" : "b");
+		(void)member_runs(&t, SECONDS(20), MESSAGE_COUNT, NULL);
+		member_hears(&t, 3, make_alive("a", 2, 1));
+		CHECK_EQ(member_sees(&t, "a").status, MEMBER_NONE);
+		/* Later even its incarnation is forgotten. */
+		(void)member_runs(&t, SECONDS(20), MESSAGE_COUNT, NULL);
+		member_hears(&t, 3, make_alive("a", 2, 1));
+		CHECK_EQ(member_sees(&t, "a").status, MEMBER_ALIVE);
+		member_end(&t);
+	}
+}
+
+static void
+test_pruned_name_may_return_at_once(void)
+{
+	struct member_test t;
+
+	begin_with_a_pruned(&t, "b");
+	member_hears(&t, 2, make_alive("a", 2, 2));
+	CHECK_EQ(member_sees(&t, "a").status, MEMBER_ALIVE);
+	member_end(&t);
+	begin_with_a_pruned(&t, "b");
+	member_hears(&t, 4, make_alive("a", 4, 1));
+	CHECK_EQ(member_sees(&t, "a").status, MEMBER_ALIVE);
+	member_end(&t);
+}
+
+static void
 test_reaping(void)
 {
 	struct member_test t;
@@ -368,6 +477,9 @@ main(void)
 	RUN(test_own_reconnect_timeout);
 	RUN(test_prune_waits);
 	RUN(test_prune_with_an_old_time);
+	RUN(test_pruned_member_is_not_passed_on);
+	RUN(test_old_news_brings_no_pruned_member_back);
+	RUN(test_pruned_name_may_return_at_once);
 	RUN(test_reaping);
 	RUN(test_reconnect);
 	return (tap_done());
