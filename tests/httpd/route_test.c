@@ -97,8 +97,8 @@ test_rows(void)
 	 * Enrollment has four, with six methods.
 	 * Later versions of Consul have added ten, with twelve methods.
 	 */
-	CHECK_EQ(i, 115 + 14 + 1 + 2 + 3 + 10 + 5);
-	CHECK_EQ(pairs, 143 - 2 + 16 + 1 + 2 + 3 + 12 + 8);
+	CHECK_EQ(i, 115 + 14 + 1 + 2 + 3 + 10 + 5 + 4);
+	CHECK_EQ(pairs, 143 - 2 + 16 + 1 + 2 + 3 + 12 + 8 + 6);
 }
 
 int
