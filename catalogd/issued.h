@@ -3,7 +3,7 @@
  * catalogd keeps them in memory, and gives them to each daemon that uses TLS
  * (common/daemon/certificates.h).
  *
- * Tests  tests/cluster/auto_encrypt_test.py, tests/cluster/enroll_test.py
+ * Tests  tests/cluster/auto_encrypt_test.py, tests/cluster/enroll_renew_test.py
  */
 #ifndef CATALOGD_ISSUED_H
 #define CATALOGD_ISSUED_H

@@ -117,6 +117,7 @@ httpd_turn(struct daemon *d)
 {
 	struct httpd *h = d->state;
 
+	accept_turn(h);
 	streams_turn(h->streams);
 	conns_turn(h->conns);
 	confirm_turn(h->asking);

@@ -305,7 +305,7 @@ on_forward(struct daemon *daemon, struct call *call, const void *request)
 {
 	/* A connection lasts, so none is opened before we know how to verify
 	 * the server. */
-	if (net_awaits_certificate(&self(daemon)->net))
+	if (certificates_are_awaited(daemon, TLS_RPC))
 		call_fail(call, "rpc error getting client: %s",
 		    config_is_enrolled(daemon->config) ? ENROLL_NOT_YET
 						       : AUTO_ENCRYPT_NOT_YET);

@@ -42,6 +42,9 @@ struct enroll {
 /* Must come before privsep_drop(). fatal() if the CA's keys are unusable. */
 void enroll_open(struct catalogd *);
 void enroll_turn(struct catalogd *);
+/* A call has failed with this error. If the server has refused our certificate,
+ * an enrolled client asks for another. */
+void enroll_call_failed(struct catalogd *, struct slice why);
 
 /* --- on_machines.c --- */
 

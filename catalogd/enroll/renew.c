@@ -3,9 +3,13 @@
  * signs its own, and a client asks the servers. Each certificate has a new key.
  *
  * Time    the monotonic clock says when to renew. The wall clock can only bring
- *         that forward, as after a suspend (common/tls/renewal.h)
+ *         that forward, as after a suspend (common/tls/renewal.h), and so can a
+ *         server that refuses the certificate
  * Memory  nothing is written to disk: each start of catalogd renews
+ * Tests   tests/cluster/enroll_renew_test.py
  */
+#include <sys/param.h>
+
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/peer.h"
 #include "common/base/entropy.h"
@@ -19,32 +23,43 @@
 #include "common/tls/tls_files.h"
 #include "signer.h"
 
-#define ASK_DEADLINE SECONDS(10)
-#define POINT_BYTES  65 /* at the end of the DER of a key of P-256 */
-#define LIFE_S_MAX   (INT64_C(3650) * 24 * 3600)
+/* A server that hangs is soon passed over. The deadline doubles with each
+ * failure, so that servers that are only busy do not sign in vain. */
+#define ASK_FIRST_S	  2
+#define ASK_DOUBLINGS_MAX 3U
+#define REFUSED_LIFE	  SECONDS(5) /* of a certificate that a server refuses */
+#define SPREAD_MS	  2000
+#define POINT_BYTES	  65 /* at the end of the DER of a key of P-256 */
+#define LIFE_S_MAX	  (INT64_C(3650) * 24 * 3600)
 
 struct renewer {
 	struct catalogd *owner; /* lent */
 	struct renewal validity;
 	bool has_certificate;
-	struct longpoll poll; /* pauses until the next renewal */
-	struct arena attempt; /* of the two texts below */
+	struct instant taken_at; /* of the certificate */
+	size_t server_count;	 /* at the last turn */
+	struct longpoll poll;	 /* pauses until the next renewal */
+	struct arena attempt;	 /* of the two texts below */
 	struct slice server, key;
 };
 
 static void
+server_blame(struct renewer *r, struct slice why)
+{
+	duty_fail(DUTY_RENEW_OWN, "%.*s", SLICE_ARGS(why));
+	if (!r->owner->daemon->config->is_server)
+		servers_failed(&r->owner->servers, r->server);
+}
+
+static void
 attempt_fail(struct renewer *r, struct slice why)
 {
-	struct catalogd *c = r->owner;
-
 	why = status_error_brief(why);
 	log_error(ENROLL_LOG, "failed to get a certificate",
 	    "server=%.*s error=\"%.*s\"", SLICE_ARGS(r->server),
 	    SLICE_ARGS(why));
-	duty_fail(DUTY_RENEW_OWN, "%.*s", SLICE_ARGS(why));
-	issued_explain(c, why);
-	if (!c->daemon->config->is_server)
-		servers_failed(&c->servers, r->server);
+	server_blame(r, why);
+	issued_explain(r->owner, why);
 	longpoll_retry(&r->poll);
 }
 
@@ -72,15 +87,20 @@ certificate_take(struct renewer *r, const struct certify_reply *reply)
 	longpoll_stop(&r->poll); /* forgets the failures */
 	longpoll_pause(&r->poll, renewal_take(&r->validity, &dependable, usual,
 				     instant_now(), wall_now()));
-	if (!r->validity.was_valid)
-		log_warn(ENROLL_LOG, RENEWAL_NOT_VALID, "");
+	if (r->validity.was_valid) {
+		duty_succeed(DUTY_RENEW_OWN);
+	} else {
+		log_warn(ENROLL_LOG, RENEWAL_NOT_VALID, "server=%.*s",
+		    SLICE_ARGS(r->server));
+		server_blame(r, SLICE(RENEWAL_NOT_VALID));
+	}
 	log_info(ENROLL_LOG,
 	    r->has_certificate ? "renewed the certificate"
 			       : "got a certificate",
 	    "serial=%.*s life=%jds", SLICE_ARGS(dependable.serial_number),
 	    (intmax_t)life_s);
 	r->has_certificate = true;
-	duty_succeed(DUTY_RENEW_OWN);
+	r->taken_at = instant_now();
 	issued_set_pair(r->owner, &(struct edge_issued){
 				      .certificate = dependable.cert_pem,
 				      .key = r->key,
@@ -170,8 +190,41 @@ client_ask(void *arg)
 	wanted.body = buf_slice(&body);
 	r->poll.reply_type = &certify_reply_type;
 	r->poll.ask_id = edge_ask(d->edges[DAEMON_raftd], METHOD_Peer_Certify,
-	    &peer_forward_type, &wanted, ASK_DEADLINE, longpoll_done, &r->poll);
+	    &peer_forward_type, &wanted,
+	    SECONDS(
+		ASK_FIRST_S << MIN(r->poll.pace.failures, ASK_DOUBLINGS_MAX)),
+	    longpoll_done, &r->poll);
 	buf_deinit(&body);
+}
+
+/* Our clocks have stood still if the machine was paused by its hypervisor, so
+ * only the servers know that the certificate has expired. */
+void
+enroll_call_failed(struct catalogd *c, struct slice why)
+{
+	struct renewer *r = c->enroll.renewer;
+	struct duration left;
+
+	if (r == NULL || !r->has_certificate || r->poll.ask_id != 0 ||
+	    r->poll.pace.failures > 0 ||
+	    !slice_ends_with(why, SLICE("tls: bad certificate")))
+		return;
+	left = instant_since(
+	    instant_add(r->taken_at, REFUSED_LIFE), instant_now());
+	longpoll_pause(&r->poll, left.ns > 0 ? left : SECONDS(0));
+}
+
+/* A server that has come back ends the long pause that an outage has caused.
+ * All clients hear of it at once, so they spread their calls. */
+static void
+servers_follow(struct renewer *r)
+{
+	size_t count = servers_count(&r->owner->servers);
+
+	if (count > r->server_count && r->poll.pace.failures > 0)
+		longpoll_pause(
+		    &r->poll, MILLISECONDS(entropy_below(SPREAD_MS)));
+	r->server_count = count;
 }
 
 /* --- Turns. --- */
@@ -192,7 +245,8 @@ enroll_turn(struct catalogd *c)
 
 	if (r == NULL || r->poll.ask_id != 0)
 		return;
-	/* Gossip causes a turn several times a minute. */
+	servers_follow(r);
+	/* The pulse causes a turn every few seconds. */
 	if (renewal_has_lapsed(&r->validity, wall_now()) ||
 	    !longpoll_is_active(&r->poll))
 		longpoll_start(&r->poll,

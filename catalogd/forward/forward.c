@@ -333,6 +333,7 @@ put_failed(struct forward *f, struct slice why)
 		    method_rows[f->call->method].name, SLICE_ARGS(f->address),
 		    SLICE_ARGS(why));
 		metrics_add_for(METRIC_client_failed, f->address);
+		enroll_call_failed(c, why);
 	}
 	if (is_client && may_try_again(f, why))
 		servers_failed(&c->servers, f->address);

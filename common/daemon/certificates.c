@@ -151,11 +151,16 @@ void
 certificates_issued(struct daemon *d, const struct edge_issued *issued)
 {
 	struct certificates *c = &d->certificates;
+	struct edge_issued next = issued->key.size > 0 ? *issued : c->issued;
+	struct arena former = c->arena;
 	struct buf why = { 0 };
 
 	if (needs_library(d, d->config) && !openssl.has_ssl)
 		return; /* about to restart */
-	if (!rebuild(d, d->config, issued, buf_slice(&c->copy), &why)) {
+	next.connect_roots = issued->connect_roots.size > 0
+				 ? issued->connect_roots
+				 : c->issued.connect_roots;
+	if (!rebuild(d, d->config, &next, buf_slice(&c->copy), &why)) {
 		log_error(LOG_TLS,
 		    config_is_enrolled(d->config)
 			? "Cannot use the certificate of enrollment"
@@ -165,8 +170,29 @@ certificates_issued(struct daemon *d, const struct edge_issued *issued)
 		buf_deinit(&why);
 		return;
 	}
-	arena_wipe(&c->arena);
-	type_copy(&edge_issued_type, issued, &c->arena, &c->issued);
+	arena_init(&c->arena);
+	type_copy(&edge_issued_type, &next, &c->arena, &c->issued);
+	arena_wipe(&former);
+}
+
+/* Calls of auto_encrypt also need the CAs that come with the certificate. An
+ * enrolled agent may have kept a file that has expired since. */
+bool
+certificates_are_awaited(const struct daemon *d, enum tls_use use)
+{
+	const struct tls *tls = use == TLS_GRPC ? d->certificates.grpc : d->tls;
+	bool has_own = tls != NULL && tls->has_certificate;
+	int64_t now;
+
+	if (d->certificates.issued.key.size > 0 ||
+	    !config_is_issued(d->config) ||
+	    !takes_issued(d->config, use, has_own))
+		return (false);
+	if (!has_own || d->config->keys.auto_encrypt.tls)
+		return (true);
+	now = wall_now().seconds;
+	return (now < tls->certificate_start.seconds ||
+		now >= tls->certificate_end.seconds);
 }
 
 /* --- Watching. --- */

@@ -45,7 +45,12 @@ struct certificates {
 MUST_CHECK bool certificates_load(
     struct daemon *, const struct config *, struct buf *why);
 /* Combines the certificate and CAs that catalogd has obtained with the
- * loaded files, and replaces the daemon's `tls`. */
+ * loaded files, and replaces the daemon's `tls`. A catalogd that has restarted
+ * may send the pair or the roots of Connect alone; the other part then stays.
+ */
 void certificates_issued(struct daemon *, const struct edge_issued *);
+/* Returns whether this use of TLS cannot work until catalogd has sent its first
+ * certificate. Only raftd and httpd may ask. */
+bool certificates_are_awaited(const struct daemon *, enum tls_use);
 
 #endif

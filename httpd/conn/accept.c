@@ -23,20 +23,22 @@
 #include "http2_library.h"
 #include "httpd/httpd.h"
 
-#define LOG_NAME       "agent"
-#define ACCEPTS_A_TURN 64
-#define BACKLOG	       1024
-#define REST_S	       0.2
-#define UNIX_PREFIX    "unix://"
-#define KEEPALIVE_S    30 /* as Consul: finds clients that have vanished */
+#define LOG_NAME	   "agent"
+#define ACCEPTS_A_TURN	   64
+#define BACKLOG		   1024
+#define REST_S		   0.2
+#define CERTIFICATE_WAIT_S 10.0
+#define UNIX_PREFIX	   "unix://"
+#define KEEPALIVE_S	   30 /* as Consul: finds clients that have vanished */
 
 struct listener {
 	struct listener *next;
 	ev_io io;
-	ev_timer rest;	     /* runs after a failed accept() */
+	ev_timer rest;	     /* runs while it does not accept */
 	struct conns *conns; /* lent */
 	bool is_tls;
 	bool is_grpc;
+	bool lacks_certificate; /* `rest` runs for this reason */
 };
 
 /* The port of HTTP, HTTPS or gRPC. */
@@ -55,6 +57,7 @@ on_rested(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct listener *listener = w->data;
 
+	listener->lacks_certificate = false;
 	ev_io_start(loop, &listener->io);
 }
 
@@ -108,7 +111,18 @@ on_connection(struct ev_loop *loop, ev_io *w, int events UNUSED)
 	}
 }
 
-/* As in Consul, a Unix socket is plain even if it is an address of HTTPS. */
+static bool
+awaits_certificate(const struct httpd *h, const struct listener *listener)
+{
+	return (
+	    listener->is_tls && certificates_are_awaited(h->daemon,
+				    listener->is_grpc ? TLS_GRPC : TLS_HTTPS));
+}
+
+/* As in Consul, a Unix socket is plain even if it is an address of HTTPS.
+ *
+ * An issued certificate comes from catalogd, after the start. Connections wait
+ * for it in the backlog, but not without end: then their handshakes fail. */
 static void
 listener_start(struct httpd *h, int fd, const struct port *port, bool is_unix)
 {
@@ -120,9 +134,13 @@ listener_start(struct httpd *h, int fd, const struct port *port, bool is_unix)
 	listener->is_tls = port->is_tls && (port->is_grpc || !is_unix);
 	listener->is_grpc = port->is_grpc;
 	ev_io_init(&listener->io, on_connection, fd, EV_READ);
-	ev_timer_init(&listener->rest, on_rested, REST_S, 0);
+	ev_timer_init(&listener->rest, on_rested, CERTIFICATE_WAIT_S, 0);
 	listener->io.data = listener->rest.data = listener;
-	ev_io_start(h->daemon->loop, &listener->io);
+	listener->lacks_certificate = awaits_certificate(h, listener);
+	if (listener->lacks_certificate)
+		ev_timer_start(h->daemon->loop, &listener->rest);
+	else
+		ev_io_start(h->daemon->loop, &listener->io);
 }
 
 static void
@@ -294,12 +312,27 @@ port_open(struct httpd *h, const struct port *port, const struct config *config)
 }
 
 void
+accept_turn(struct httpd *h)
+{
+	struct ev_loop *loop = h->daemon->loop;
+
+	for (struct listener *l = h->listeners; l != NULL; l = l->next)
+		if (l->lacks_certificate && !awaits_certificate(h, l)) {
+			ev_timer_stop(loop, &l->rest);
+			on_rested(loop, &l->rest, 0);
+		}
+}
+
+void
 accept_pause(struct httpd *h, bool is_paused)
 {
 	struct ev_loop *loop = h->daemon->loop;
 
 	for (struct listener *l = h->listeners; l != NULL; l = l->next)
-		if (is_paused) {
+		if (l->lacks_certificate) {
+			/* The backlog is left to the replacement. */
+			ev_timer_stop(loop, &l->rest);
+		} else if (is_paused) {
 			ev_io_stop(loop, &l->io);
 			ev_timer_stop(loop, &l->rest);
 		} else if (!ev_is_active(&l->rest))

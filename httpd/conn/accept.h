@@ -15,6 +15,8 @@ struct httpd;
 /* Open and log all addresses of the configuration, while httpd still has the
  * privileges for that. fatal() if one cannot be opened. */
 void accept_open(struct httpd *, const struct config *);
+/* Begin to accept on the TLS ports whose certificate has come. */
+void accept_turn(struct httpd *);
 /* Leave new connections in the backlog, or accept them again. The sockets stay
  * as they are, since the replacement may get them. */
 void accept_pause(struct httpd *, bool is_paused);

@@ -44,17 +44,6 @@ server_name_put(
 	    (int)strlen(config->domain) - 1, config->domain);
 }
 
-bool
-net_awaits_certificate(const struct net *net)
-{
-	const struct daemon *d = net->daemon;
-
-	return (d->certificates.issued.key.size == 0 &&
-		(d->config->keys.auto_encrypt.tls ||
-		    (config_is_enrolled(d->config) &&
-			!tls_has_pair(&d->config->tls[TLS_RPC]))));
-}
-
 struct link *
 net_dial(struct net *net, const char *address, struct slice datacenter,
     enum first_byte first, const struct link_use *use, void *keeper)
@@ -417,7 +406,7 @@ static void
 accept_begin(struct net *net)
 {
 	if (net->fd >= 0 && !ev_is_active(&net->acceptable) &&
-	    (!net_awaits_certificate(net) ||
+	    (!certificates_are_awaited(net->daemon, TLS_RPC) ||
 		instant_since(instant_now(), net->started_at).ns >
 		    CERTIFICATE_WAIT.ns))
 		ev_io_start(net->daemon->loop, &net->acceptable);

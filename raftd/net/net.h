@@ -129,8 +129,6 @@ struct net {
 void net_open(struct net *, struct daemon *, struct raftd *);
 void net_start(struct net *);
 void net_turn(struct net *);
-/* Returns whether catalogd has yet to give us our only certificate. */
-bool net_awaits_certificate(const struct net *);
 /* Before a planned end: close the port, and tell callers to send no more. */
 void net_close(struct net *);
 /* After that: have they stopped, and got all answers that they depend on? */

@@ -5,6 +5,7 @@
  */
 #include <inttypes.h>
 
+#include "common/base/called.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
@@ -14,6 +15,7 @@
 #define LOG_TLS	  "agent.tlsutil"
 #define DAY_S	  (24 * 60 * 60)
 #define WARN_DAYS 30
+#define OWN	  "own certificate"
 
 /* --- Plain ports. --- */
 
@@ -133,6 +135,28 @@ expiry_follow(struct expiry *told, enum metric_id metric, struct slice file,
 	buf_deinit(&fields);
 }
 
+/* A file does not count if it is about to be replaced. */
+static bool
+has_certificate(const struct daemon *d)
+{
+	return (d->tls != NULL && d->tls->has_certificate &&
+		!certificates_are_awaited(d, TLS_RPC));
+}
+
+/* The usual advice is about files. */
+static void
+enrolled_advise(void)
+{
+	const char *advice = ADVICE(
+	    "This enrolled agent renews its certificate by itself. Check its "
+	    "clock and those of the servers, and its connection to their RPC "
+	    "port. If the machine was removed, enroll it again: see "
+	    "proconsul-enroll(1).");
+
+	condition_advise(FAULT_CERT_ENDED, OWN, advice);
+	condition_advise(FAULT_CERT_EARLY, OWN, advice);
+}
+
 /* Measure in at most one turn a second. An issued certificate is always
  * near its end, and would set off alerts. */
 static void
@@ -140,17 +164,18 @@ expiry_measure(struct raftd *d, int64_t now)
 {
 	const struct config_tls *keys = &d->daemon->config->tls[TLS_RPC];
 	const struct tls *tls = d->daemon->tls;
-	bool has_own = tls != NULL && tls->has_certificate;
+	bool has_own = has_certificate(d->daemon);
 	bool has_ca = tls != NULL && tls->has_authorities;
 	bool is_issued = config_is_issued(d->daemon->config);
 
 	if (d->metrics.expiry_at == now)
 		return;
 	d->metrics.expiry_at = now;
-	condition_follow_expiry("own certificate",
-	    is_issued ? SLICE("") : keys->cert_file,
+	condition_follow_expiry(OWN, is_issued ? SLICE("") : keys->cert_file,
 	    has_own ? &tls->certificate_start : NULL,
 	    has_own ? &tls->certificate_end : NULL, !is_issued);
+	if (config_is_enrolled(d->daemon->config))
+		enrolled_advise();
 	condition_follow_expiry("CA",
 	    keys->ca_file.size > 0 ? keys->ca_file : keys->ca_path,
 	    has_ca ? &tls->authorities_start : NULL,
@@ -172,8 +197,7 @@ tls_status_turn(struct raftd *d)
 	expiry_measure(d, now);
 	expiry_follow(&d->certificate, METRIC_tls_days,
 	    config_is_issued(d->daemon->config) ? SLICE("") : keys->cert_file,
-	    tls != NULL && tls->has_certificate ? &tls->certificate_end : NULL,
-	    now);
+	    has_certificate(d->daemon) ? &tls->certificate_end : NULL, now);
 	expiry_follow(&d->authorities, METRIC_tls_ca_days,
 	    keys->ca_file.size > 0 ? keys->ca_file : keys->ca_path,
 	    tls != NULL && tls->has_authorities ? &tls->authorities_end : NULL,

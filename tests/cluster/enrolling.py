@@ -46,10 +46,10 @@ def managed(agent, method, path, body=None):
 
 
 class Site:
-    """Enrolled servers. `settings` go into their stanza `enroll`."""
+    """Enrolled servers. `settings` go into their stanza `enroll`, and `shared` to all agents."""
 
-    def __init__(self, f, count=1, prepare=None, **settings):
-        self.f, self.count, self.enroll = f, count, settings
+    def __init__(self, f, count=1, prepare=None, shared=None, **settings):
+        self.f, self.count, self.enroll, self.shared = f, count, settings, shared or {}
         subprocess.run([OURS, "tls", "ca", "create"], cwd=f.folder, check=True, capture_output=True)
         self.ca = os.path.join(f.folder, "consul-agent-ca.pem")
         self.key = read(os.path.join(f.folder, "consul-agent-ca-key.pem"))
@@ -65,9 +65,10 @@ class Site:
             "verify_server_hostname": True,
             "ports": {"https": 8501},
             "acl": {"enabled": True, "default_policy": "deny", "tokens": tokens},
+            **self.shared,
         }
 
-    def server(self, name, secret=None, **more):
+    def server(self, name, secret=None, dc="dc1", **more):
         enroll = {
             "secret": secret or new_secret(),
             "ca_cert": read(self.ca),
@@ -76,16 +77,16 @@ class Site:
             "backup_token": "for-backups",
             **self.enroll,
         }
-        settings = self.common(master=MASTER, agent=MASTER)
-        return self.f.server("ours", name, "dc1", self.count, enroll=enroll, **settings, **more)
+        settings = self.common(master=MASTER, agent=MASTER) | more
+        return self.f.server("ours", name, dc, self.count, enroll=enroll, **settings)
 
     def client(self, name, token=None, **more):
         """Enroll a client and start it. Returns once a write through it has succeeded."""
         secret = new_secret()
         reply = self.join(token or self.token(), name, secret)
         assert isinstance(reply, dict), reply
-        settings = self.common(agent=reply["AgentToken"])
-        agent = self.f.client("ours", name, "dc1", enroll={"secret": secret}, **settings, **more)
+        settings = self.common(agent=reply["AgentToken"]) | more
+        agent = self.f.client("ours", name, "dc1", enroll={"secret": secret}, **settings)
         self.wait_for_write(agent)
         return agent
 
@@ -132,15 +133,15 @@ class Site:
     def certify(self, name, secret, point=POINT, **where):
         return self.call("Enroll.Certify", Name=name, Secret=secret, Point=point, **where)
 
-    def served(self, agent):
+    def served(self, agent, port=8501, as_der=False):
         """Returns the certificate of an agent's HTTPS, or None if it is not valid."""
         context = ssl.create_default_context(cafile=self.ca)
         try:
             with (
-                socket.create_connection((agent.address, 8501), 30) as plain,
+                socket.create_connection((agent.address, port), 30) as plain,
                 context.wrap_socket(plain, server_hostname="localhost") as peer,
             ):
-                return peer.getpeercert()
+                return peer.getpeercert(as_der)
         except OSError:
             return None
 
