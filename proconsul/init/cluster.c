@@ -3,6 +3,7 @@
 #include "common/model/member_status.h"
 #include "init.h"
 #include "proconsul/acl/object.h"
+#include "texts.h"
 
 /* An agent holds a request for 7 s while there is no leader. */
 #define ASK_TIMEOUT SECONDS(10)
@@ -55,6 +56,12 @@ cluster_reach(struct init *init, struct cluster *c)
 		    m->name, run_keep(init->run, &init->run->why));
 	}
 	return (misses);
+}
+
+const char *
+cluster_connect(struct init *init)
+{
+	return (cluster_reach(init, &(struct cluster){ .run = init->run }));
 }
 
 static int
@@ -170,16 +177,17 @@ object_drop(struct run *run, const struct object_kind *kind,
 
 /* The leader then takes the member out of the catalog, and out of Raft. It may
  * also miss a server that is no member any more, and refuses any other name. */
-static bool
-member_drop(struct run *run, const struct machine *m, bool is_member)
+bool
+cluster_drop_member(
+    struct run *run, const char *name, bool is_server, bool is_member)
 {
 	struct request request;
 	struct response response;
 
-	if (!is_member && !machine_is_server(m))
+	if (!is_member && !is_server)
 		return (true);
 	request_init_name(&request, &run->arena, "PUT",
-	    "/v1/agent/force-leave/", slice_of_text(m->name));
+	    "/v1/agent/force-leave/", slice_of_text(name));
 	request_param(&request, "prune", "1");
 	if (client_ask_ok(run->client, &request, &response, &run->why) ==
 	    ERR_OK)
@@ -187,6 +195,24 @@ member_drop(struct run *run, const struct machine *m, bool is_member)
 	if (!is_member)
 		buf_reset(&run->why);
 	return (!is_member);
+}
+
+/* If `enroll enable` has recorded the machine, that record would keep its name
+ * from being used again. */
+static bool
+enrollment_drop(const struct init *init, const struct machine *m)
+{
+	struct run *run = init->run;
+
+	if (!path_is_taken(
+		init_path(init, run_printf(run, "%s/" FILE_ENROLL, m->name))) ||
+	    doc_ask(run, "DELETE", INIT_MACHINES_PATH "/", m->name, NULL) !=
+		NULL)
+		return (true);
+	if (response_status_in(&run->why) != 404)
+		return (false);
+	buf_reset(&run->why);
+	return (true);
 }
 
 int
@@ -218,11 +244,13 @@ cluster_remove(struct init *init, const char *name)
 		    m->name));
 	if (folders_plan(init) != 0)
 		return (1);
-	if (!member_drop(run, m, member != NULL) ||
+	if (!cluster_drop_member(
+		run, m->name, machine_is_server(m), member != NULL) ||
 	    !object_drop(
 		run, &token_kind, c.tokens, "AccessorID", m->token.accessor) ||
-	    !object_drop(
-		run, &policy_kind, c.policies, "Name", machine_policy(run, m)))
+	    !object_drop(run, &policy_kind, c.policies, "Name",
+		machine_policy(run, m)) ||
+	    !enrollment_drop(init, m))
 		return (run_fail(
 		    run, "Error removing %s; run this again", m->name));
 	if (folders_delete(init, m) || record_plan(init) || outputs_write(init))

@@ -1,14 +1,8 @@
 /* `init`: its flags, the order of its work, and the next steps; see init.h. */
-#include <errno.h>
-#include <fcntl.h>
 #include <strings.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "common/base/called.h"
 #include "init.h"
-#include "proconsul/lib/files.h"
 
 /* clang-format off */
 #define INIT_OPTIONS(F)                                                        \
@@ -51,57 +45,18 @@ OPTIONS(init_options, INIT_OPTIONS, NO_CLIENT_FLAGS)
 /* --- The record, and what the flags add to it. --- */
 
 static int
-setting_keep(const char *flag, const char *given, const char *recorded)
-{
-	if (given == NULL || strcmp(given, recorded) == 0)
-		return (0);
-	return (say_error("This cluster has -%s=%s, which cannot change. For "
-			  "another cluster, give another -dir.",
-	    flag, recorded));
-}
-
-static int
 record_get(struct init *init, const struct init_options *o)
 {
 	const char *record = init_path(init, INIT_RECORD);
+	const struct init_settings given = { o->datacenter, o->domain,
+		o->config_dir, o->consul_version };
 
-	if (path_is_taken(record))
-		return (
-		    record_read(init) ||
-		    setting_keep(
-			"dc", o->datacenter, init->common.datacenter) ||
-		    setting_keep("domain", o->domain, init->common.domain) ||
-		    setting_keep(
-			"config-dir", o->config_dir, init->config_dir));
-	if (o->renews || o->changes_key || o->removed != NULL)
+	if (!path_is_taken(record) &&
+	    (o->renews || o->changes_key || o->removed != NULL))
 		return (say_error(
 		    "%s is missing. Give the -dir that init has written.",
 		    record));
-	if (path_is_taken(init_path(init, INIT_MANAGEMENT)))
-		return (
-		    say_error("%s is missing, but its folder has been used "
-			      "before. Restore it, or give another -dir for "
-			      "a new cluster.",
-			record));
-	init->is_first = true;
-	init->common.datacenter = o->datacenter != NULL ? o->datacenter : "dc1";
-	init->common.domain = o->domain != NULL ? o->domain : "consul";
-	init->config_dir =
-	    o->config_dir != NULL ? o->config_dir : "/etc/proconsul.d";
-	init->consul_version = "1.8";
-	record_begin(init);
-	return (0);
-}
-
-static int
-settings_take(struct init *init, const struct init_options *o)
-{
-	const char *fault;
-
-	if (o->consul_version != NULL)
-		init->consul_version = o->consul_version;
-	fault = record_settings_fault(init);
-	return (fault != NULL ? say_error("Invalid setting: %s", fault) : 0);
+	return (record_provide(init, &given));
 }
 
 /* A machine that is known may be named again, also without its @HOSTs. On
@@ -263,9 +218,8 @@ work_locked(struct init *init, const struct init_options *o)
 {
 	int status;
 
-	if (record_get(init, o) || settings_take(init, o) ||
-	    machines_take(init, o) || folders_plan_authority(init) ||
-	    folders_plan_dates(init))
+	if (record_get(init, o) || machines_take(init, o) ||
+	    folders_plan_authority(init) || folders_plan_dates(init))
 		return (1);
 	if (o->removed != NULL)
 		return (cluster_remove(init, o->removed));
@@ -292,8 +246,7 @@ init_work(struct run *run, const void *options)
 		.common.validity = { o->days, ISSUE_BACKDATE } };
 	bool is_setup = o->servers.count + o->clients.count > 0 ||
 			o->consul_version != NULL;
-	bool is_made;
-	int fd, status;
+	int status;
 
 	if (run->argc > 0)
 		return (
@@ -308,24 +261,16 @@ init_work(struct run *run, const void *options)
 		return (say_error("-days must be at least 1"));
 	if (*o->folder == '\0')
 		return (say_error("-dir must not be empty"));
-	is_made = mkdir(o->folder, 0700) == 0;
-	if ((!is_made && errno != EEXIST) ||
-	    (fd = open(o->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0) {
-		errno_put(&run->why, errno);
-		return (run_fail(run, "Error opening %s", o->folder));
-	}
-	/* Of two runs at once, one would lose the other's machines. */
-	if (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-		status = say_error("Another init is at work in %s", o->folder);
-	else if ((status = work_locked(&init, o)) != 0 && is_made)
-		(void)rmdir(o->folder);
+	if (init_lock(&init) != 0)
+		return (1);
+	status = work_locked(&init, o);
 	if (init.next_key != NULL)
 		say_error(
 		    ADVICE("The change of the gossip key is not finished. "
 			   "Before you copy a whole folder, run:\n    "
 			   "proconsul init -dir=%s -new-gossip-key"),
 		    run_word(run, o->folder));
-	close(fd);
+	init_unlock(&init);
 	return (status);
 }
 

@@ -5,22 +5,13 @@
 #include "common/base/called.h"
 #include "common/base/file.h"
 #include "init.h"
-#include "proconsul/acl/setup.h"
 #include "proconsul/lib/client_servers.h"
 #include "proconsul/lib/files.h"
-
-/* Agents read files by name, so these override the package's proconsul.hcl,
- * which stays as it is and so raises no question at an upgrade. */
-#define FILE_MACHINE "proconsul.machine.hcl"
-#define FILE_PEERS   "proconsul.peers.hcl"
-#define FILE_TOKENS  "proconsul.tokens.hcl"
-#define FILE_BACKUP  "backup.token"
-/* This one is read first, so that the operator's files override it. */
-#define FILE_DEFAULTS "00-proconsul.hcl"
+#include "texts.h"
 
 #define PROMETHEUS INIT_ADMIN "/prometheus/"
-#define REPLACED \
-	"# Written by proconsul init, which replaces it. Do not edit.\n"
+/* Nobody is to look after the CA of a cluster that renews by itself. */
+#define ENROLLING_AUTHORITY_DAYS 7305
 
 static int
 text_add(struct init *init, enum output_kind kind, const char *name,
@@ -78,6 +69,8 @@ folders_plan_authority(struct init *init)
 	bool may_be_new = init->is_first || init->renews;
 	const char *text;
 
+	if (init->is_enrolling)
+		charter.validity.days = ENROLLING_AUTHORITY_DAYS;
 	if (may_be_new && pair_taken(paths) == NULL) {
 		if (init->renews)
 			say_error("Warning: %s is missing, so the CA is new. "
@@ -124,6 +117,8 @@ folders_plan_dates(struct init *init)
 				     "For a new CA, move it and ca-key.pem "
 				     "away, and run `proconsul init -renew`."),
 			init_path(init, INIT_CA ".pem")));
+	if (init->is_enrolling)
+		days = left;
 	if (left < days)
 		say_error("Warning: the CA ends in %" PRId64
 			  " days, and no certificate outlasts it.",
@@ -200,39 +195,17 @@ pair_provide(struct init *init, const struct order *order,
 static const char *
 identity_text(const struct init *init, const struct machine *m, const char *key)
 {
-	const char *home = init->config_dir;
-	bool is_server = machine_is_server(m);
-	struct buf text = { 0 };
+	const struct identity identity = {
+		.name = m->name,
+		.is_server = machine_is_server(m),
+		.data_dir = INIT_DATA_DIR,
+		.bind = m->address,
+		.gossip_key = key,
+		.agent_token = m->token.secret,
+		.dns_token = init->tokens[INIT_USE_DNS].secret,
+	};
 
-	buf_printf(&text,
-	    "# Written by proconsul init; see proconsul-init(1). Put your own "
-	    "settings into\n# other files. Of a key that is given twice, the "
-	    "later file's counts.\n"
-	    "node_name  = \"%s\"\nserver     = %s\ndatacenter = \"%s\"\n"
-	    "domain     = \"%s\"\ndata_dir   = \"/var/lib/proconsul\"\n"
-	    "bind_addr  = \"%s\"\nencrypt    = \"%s\"\n\n",
-	    m->name, is_server ? "true" : "false", init->common.datacenter,
-	    init->common.domain, m->address, key);
-	buf_printf(&text,
-	    "# Other machines get HTTPS only, and need a certificate.\n"
-	    "addresses { http = \"127.0.0.1\", https = \"%s\" }\n"
-	    "ports { https = " INIT_HTTPS_PORT " }\n"
-	    "ca_file   = \"%s/certs/agent-ca.pem\"\n"
-	    "cert_file = \"%s/certs/agent.pem\"\n"
-	    "key_file  = \"%s/certs/agent-key.pem\"\n"
-	    "verify_incoming        = true\n"
-	    "verify_outgoing        = true\n"
-	    "verify_server_hostname = true\n\n",
-	    m->address, home, home, home);
-	buf_printf(&text,
-	    "acl {\n  enabled        = true\n  default_policy = \"deny\"\n"
-	    "  tokens {\n    agent = \"%s\"\n    dns   = \"%s\"\n  }\n}\n\n"
-	    "connect { enabled = true }\n"
-	    "telemetry { prometheus_retention_time = \"24h\", "
-	    "disable_hostname = true }\n%s",
-	    m->token.secret, init->tokens[INIT_USE_DNS].secret,
-	    is_server ? "ui = true\n" : "");
-	return (run_keep(init->run, &text));
+	return (texts_identity(init, &identity));
 }
 
 /* While the gossip key is being changed, the file may still have the old one.
@@ -263,13 +236,7 @@ defaults_plan(struct init *init, struct machine *m)
 	if (init->consul_version != NULL &&
 	    output_add(init, OUTPUT_CHANGING,
 		run_printf(run, "%s/" FILE_DEFAULTS, m->name),
-		arena_printf(&run->arena,
-		    REPLACED
-		    "# It is read first, so your own files override it.\n"
-		    "consul_version = \"%s\"\n"
-		    "enable_central_service_config = true\n"
-		    "ports { grpc = 8502 } # for Envoy, on 127.0.0.1\n",
-		    init->consul_version)))
+		slice_of_text(texts_defaults(init))))
 		return (1);
 	m->needs_copy = init->last_output != before;
 	return (0);
@@ -281,63 +248,15 @@ peers_plan(struct init *init, const struct machine *m)
 {
 	struct buf text = { 0 };
 
-	buf_printf(&text, REPLACED "bootstrap_expect = %zu\nretry_join = [\n",
-	    machine_is_server(m) ? machines_count_servers(init) : 0);
 	for (const struct machine *s = init->machines; s != NULL; s = s->next)
 		if (machine_is_server(s) && s != m)
 			buf_printf(&text, "  \"%s:8301\", # %s\n",
 			    machine_host(init->run, s), s->name);
-	buf_put_text(&text, "]\n");
-	return (text_add(init, OUTPUT_CHANGING,
-	    run_printf(init->run, "%s/" FILE_PEERS, m->name), &text));
-}
-
-static void
-initial_put(struct buf *text, const char *policy, struct init_token token,
-    const char *rules)
-{
-	buf_printf(text,
-	    "  {\n    policy      = \"%s\"\n    accessor_id = \"%s\"\n"
-	    "    secret_id   = \"%s\"\n",
-	    policy, token.accessor, token.secret);
-	if (*rules != '\0')
-		buf_printf(text, "    rules       = <<END\n%sEND\n", rules);
-	buf_put_text(text, "  },\n");
-}
-
-/* Returns the servers' file of all tokens, or NULL after printing an error. */
-static const char *
-initial_text(const struct init *init)
-{
-	const struct init_token *tokens = init->tokens;
-	struct buf text = { 0 }, wanted = { 0 };
-	struct run *run = init->run;
-	const char *rules;
-
-	setup_want_dns(&wanted);
-	rules = setup_rules_extend(run, "", &wanted);
-	buf_deinit(&wanted);
-	if (rules == NULL)
-		return (NULL);
-	buf_put_text(&text,
-	    REPLACED "# The first leader of an empty cluster creates these "
-		     "tokens, once.\nacl { tokens { initial = [\n");
-	initial_put(
-	    &text, "global-management", tokens[INIT_USE_MANAGEMENT], "");
-	initial_put(&text, "dns", tokens[INIT_USE_DNS], rules);
-	initial_put(
-	    &text, "backup", tokens[INIT_USE_BACKUP], "acl = \"write\"\n");
-	initial_put(&text, "prometheus", tokens[INIT_USE_PROMETHEUS],
-	    "agent_prefix \"\" { policy = \"read\" }\n");
-	for (const struct machine *m = init->machines; m != NULL; m = m->next) {
-		if ((rules = machine_rules(run, m)) == NULL) {
-			buf_deinit(&text);
-			return (NULL);
-		}
-		initial_put(&text, machine_policy(run, m), m->token, rules);
-	}
-	buf_put_text(&text, "] } }\n");
-	return (run_keep(run, &text));
+	return (output_add(init, OUTPUT_CHANGING,
+	    run_printf(init->run, "%s/" FILE_PEERS, m->name),
+	    slice_of_text(texts_peers(init,
+		machine_is_server(m) ? machines_count_servers(init) : 0,
+		run_keep(init->run, &text)))));
 }
 
 static int
@@ -373,7 +292,7 @@ folders_delete(struct init *init, const struct machine *m)
 {
 	static const char *const names[] = { "/" FILE_MACHINE, "/" FILE_PEERS,
 		"/" FILE_TOKENS, "/" FILE_DEFAULTS, "/" FILE_BACKUP,
-		"/certs/agent.pem", "/certs/agent-key.pem",
+		"/" FILE_ENROLL, "/certs/agent.pem", "/certs/agent-key.pem",
 		"/certs/agent-ca.pem", "/certs", "" };
 	const char *folder = init_path(init, m->name);
 
@@ -432,8 +351,7 @@ env_plan(struct init *init)
 		init->contact = contact_recall(init);
 	return (output_add(init, OUTPUT_CHANGING, INIT_ADMIN "/env",
 	    arena_printf(&init->run->arena,
-		REPLACED
-		"export CONSUL_HTTP_ADDR=\"https://%s:" INIT_HTTPS_PORT "\"\n"
+		"%sexport CONSUL_HTTP_ADDR=\"https://%s:" INIT_HTTPS_PORT "\"\n"
 		"export " SERVERS_VARIABLE "=\"%s\"\n"
 		"export CONSUL_CACERT=\"%s/" INIT_CA ".pem\"\n"
 		"export CONSUL_CLIENT_CERT=\"%s/" INIT_CLI ".pem\"\n"
@@ -441,8 +359,8 @@ env_plan(struct init *init)
 		"export CONSUL_HTTP_TOKEN=\"$(cat \"%s/" INIT_MANAGEMENT
 		"\")\"\n"
 		"unset CONSUL_HTTP_TOKEN_FILE\n",
-		machine_host(init->run, init->contact), servers_text(init),
-		root, root, root, root)));
+		texts_heading(init), machine_host(init->run, init->contact),
+		servers_text(init), root, root, root, root)));
 }
 
 static int
@@ -490,7 +408,7 @@ prometheus_plan(struct init *init, const struct order *order)
 int
 folders_plan(struct init *init)
 {
-	const char *initial = initial_text(init);
+	const char *initial = texts_initial(init);
 	struct order cli = init->common;
 
 	cli.holder = HOLDER_CLI;
@@ -502,7 +420,7 @@ folders_plan(struct init *init)
 	    prometheus_plan(init, &cli))
 		return (1);
 	for (struct machine *m = init->machines; m != NULL; m = m->next)
-		if (machine_plan(init, m, initial) != 0)
+		if (!init->is_enrolling && machine_plan(init, m, initial) != 0)
 			return (1);
 	if (init->stale_count > 0)
 		return (say_error(

@@ -5,7 +5,8 @@
  *	command.c   flags, the order of the work, the next steps
  *	record.c    DIR/admin/record: settings, machines and tokens
  *	machines.c  checks of the machines
- *	folders.c   what each file holds
+ *	folders.c   the files of each folder
+ *	texts.c     the text of the configuration
  *	output.c    comparing files with the disk, and writing them
  *	cluster.c   adding and removing machines in the running cluster
  *	gossip.c    changing the gossip key there
@@ -31,8 +32,15 @@
 #define INIT_CA		INIT_ADMIN "/ca"
 #define INIT_CLI	INIT_ADMIN "/cli"
 
-#define INIT_HTTPS_PORT "8501"
-#define INIT_NEEDS_YOU	2 /* exit status */
+/* Defaults. */
+#define INIT_DATACENTER "dc1"
+#define INIT_DOMAIN	"consul"
+#define INIT_CONFIG_DIR "/etc/proconsul.d"
+#define INIT_DATA_DIR	"/var/lib/proconsul"
+
+#define INIT_HTTPS_PORT	   "8501"
+#define INIT_MACHINES_PATH "/v1/operator/enroll/machines"
+#define INIT_NEEDS_YOU	   2 /* exit status */
 
 struct init_token {
 	const char *accessor, *secret;
@@ -65,6 +73,10 @@ struct machine {
 struct init {
 	struct run *run; /* lent */
 	const char *folder;
+	int lock;	    /* owned, from init_lock() to init_unlock() */
+	bool is_folder_new; /* init_lock() has made it */
+	/* `enroll` is at work: machines get no folders and no certificates. */
+	bool is_enrolling;
 	/* The record. */
 	struct order common; /* datacenter, domain */
 	const char *config_dir;
@@ -85,14 +97,20 @@ struct init {
 
 /* --- record.c --- */
 
+/* The flags for the record's settings; NULL where none was given. */
+struct init_settings {
+	const char *datacenter, *domain, *config_dir, *consul_version;
+};
+
 const char *init_use_name(enum init_use); /* "dns" */
 struct init_token init_token_new(struct run *);
 const char *init_gossip_key_new(struct run *);
 /* Returns what is wrong with the settings of the record, or NULL. */
 const char *record_settings_fault(const struct init *);
-/* Make the secrets of a new cluster. */
-void record_begin(struct init *);
 int record_read(struct init *);
+/* Read the record and compare it with the flags. If there is none, make the
+ * settings and secrets of a new cluster. */
+int record_provide(struct init *, const struct init_settings *);
 /* Add the record to the outputs, if it differs from the file. */
 int record_plan(struct init *);
 
@@ -135,6 +153,11 @@ enum output_kind {
 	OUTPUT_CHANGING, /* it is replaced */
 };
 
+/* Make DIR if it is missing, and lock it: of two runs at once, one would lose
+ * the other's work. */
+int init_lock(struct init *);
+/* Also remove DIR if it is new and still empty. */
+void init_unlock(const struct init *);
 /* Returns the path of a name below DIR. */
 const char *init_path(const struct init *, const char *name);
 /* Note a file below DIR for outputs_write(), unless it has this content. */
@@ -146,10 +169,16 @@ int outputs_write(struct init *);
 
 /* --- cluster.c --- */
 
+/* Let run->client lead to a server, with the management token. Returns NULL
+ * once one answers, or else a line for each on why not. */
+const char *cluster_connect(struct init *);
 /* Create the tokens of new machines and change the gossip key, if either is
  * due, and note that in the record. Returns INIT_NEEDS_YOU if the cluster does
  * not answer for new machines. */
 int cluster_update(struct init *);
+/* Force a member to leave, and prune it. On failure run->why is set. */
+MUST_CHECK bool cluster_drop_member(
+    struct run *, const char *name, bool is_server, bool is_member);
 /* Take a machine that is not alive out of the cluster, folders and record. */
 int cluster_remove(struct init *, const char *name);
 

@@ -1,6 +1,8 @@
 /* Compares the files of `init` with the disk, and writes them; see init.h. */
 #include <errno.h>
+#include <sys/file.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "common/base/file.h"
 #include "init.h"
@@ -16,6 +18,31 @@ const char *
 init_path(const struct init *init, const char *name)
 {
 	return (run_printf(init->run, "%s/%s", init->folder, name));
+}
+
+int
+init_lock(struct init *init)
+{
+	init->is_folder_new = mkdir(init->folder, 0700) == 0;
+	if ((!init->is_folder_new && errno != EEXIST) ||
+	    (init->lock = open(
+		 init->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0) {
+		errno_put(&init->run->why, errno);
+		return (run_fail(init->run, "Error opening %s", init->folder));
+	}
+	if (flock(init->lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK)
+		return (0);
+	close(init->lock);
+	return (say_error("Another %s is at work in %s",
+	    init->is_enrolling ? "enroll" : "init", init->folder));
+}
+
+void
+init_unlock(const struct init *init)
+{
+	if (init->is_folder_new)
+		(void)rmdir(init->folder);
+	close(init->lock);
 }
 
 static int
@@ -92,6 +119,9 @@ outputs_write(struct init *init)
 			continue;
 		errno_put(&init->run->why, errno);
 		run_fail(init->run, "Error writing %s", o->path);
+		if (init->is_enrolling)
+			return (say_error(
+			    "Mend the cause, and run the same command again."));
 		return (say_error("Copy nothing yet. Mend the cause, and run "
 				  "the same command "
 				  "again: it completes the folders."));

@@ -47,9 +47,17 @@ init_gossip_key_new(struct run *run)
 	return (run_keep(run, &text));
 }
 
-void
-record_begin(struct init *init)
+static void
+record_begin(struct init *init, const struct init_settings *given)
 {
+	init->is_first = true;
+	init->common.datacenter =
+	    given->datacenter != NULL ? given->datacenter : INIT_DATACENTER;
+	init->common.domain =
+	    given->domain != NULL ? given->domain : INIT_DOMAIN;
+	init->config_dir =
+	    given->config_dir != NULL ? given->config_dir : INIT_CONFIG_DIR;
+	init->consul_version = "1.8";
 	init->gossip_key = init_gossip_key_new(init->run);
 	for (enum init_use use = 0; use < INIT_USE_COUNT; use++)
 		init->tokens[use] = init_token_new(init->run);
@@ -239,6 +247,45 @@ record_read(struct init *init)
 	return (
 	    run_fail(init->run, "%s is damaged; mend it or restore it. Line %u",
 		path, lines.number));
+}
+
+static int
+setting_keep(const char *flag, const char *given, const char *recorded)
+{
+	if (given == NULL || strcmp(given, recorded) == 0)
+		return (0);
+	return (say_error("This cluster has -%s=%s, which cannot change. For "
+			  "another cluster, give another -dir.",
+	    flag, recorded));
+}
+
+int
+record_provide(struct init *init, const struct init_settings *given)
+{
+	const char *record = init_path(init, INIT_RECORD), *fault;
+
+	if (path_is_taken(record)) {
+		if (record_read(init) ||
+		    setting_keep(
+			"dc", given->datacenter, init->common.datacenter) ||
+		    setting_keep(
+			"domain", given->domain, init->common.domain) ||
+		    setting_keep(
+			"config-dir", given->config_dir, init->config_dir))
+			return (1);
+	} else if (path_is_taken(init_path(init, INIT_MANAGEMENT))) {
+		return (
+		    say_error("%s is missing, but its folder has been used "
+			      "before. Restore it, or give another -dir for "
+			      "a new cluster.",
+			record));
+	} else {
+		record_begin(init, given);
+	}
+	if (given->consul_version != NULL)
+		init->consul_version = given->consul_version;
+	fault = record_settings_fault(init);
+	return (fault != NULL ? say_error("Invalid setting: %s", fault) : 0);
 }
 
 /* --- Writing. --- */

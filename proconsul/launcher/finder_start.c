@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -82,36 +83,45 @@ finder_run(const char *path, const char *run_dir, int socket)
 	_exit(1);
 }
 
-/* Returns a socket to a new finder, or -1 and *why. */
+/* Returns a socket to a new finder that is our child, or -1 and *why. */
 static int
-finder_open(const char *run_dir, struct buf *why)
+finder_fork(const char *run_dir, pid_t *pid, struct buf *why)
 {
 	char path[PLACE_PATH_MAX];
 	int ends[2];
-	pid_t pid;
 
-	if (access(place_path(path, run_dir, FINDING_SOCKET), F_OK) == 0) {
-		if ((ends[0] = configuration_connect(path)) < 0)
-			buf_printf(why,
-			    "cannot connect to %s (%s): restart "
-			    "proconsul.finder.socket",
-			    path, strerror(errno));
-		return (ends[0]);
-	}
 	if (!programs_find(FINDER_NAME, path, why))
 		return (-1);
 	if (access(path, X_OK) != 0 ||
 	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
 		return (FAIL(
 		    why, -1, "cannot start %s: %s", path, strerror(errno)));
-	if ((pid = fork()) == 0)
+	if ((*pid = fork()) == 0)
 		finder_run(path, run_dir, ends[1]);
 	close(ends[1]);
-	if (pid > 0)
+	if (*pid > 0)
 		return (ends[0]);
 	close(ends[0]);
 	buf_put_text(why, "cannot start " FINDER_NAME ": fork has failed");
 	return (-1);
+}
+
+/* Returns a socket to a new finder, or -1 and *why. */
+static int
+finder_open(const char *run_dir, struct buf *why)
+{
+	char path[PLACE_PATH_MAX];
+	pid_t pid;
+	int socket;
+
+	if (access(place_path(path, run_dir, FINDING_SOCKET), F_OK) != 0)
+		return (finder_fork(run_dir, &pid, why));
+	if ((socket = configuration_connect(path)) < 0)
+		buf_printf(why,
+		    "cannot connect to %s (%s): restart "
+		    "proconsul.finder.socket",
+		    path, strerror(errno));
+	return (socket);
 }
 
 static void
@@ -182,4 +192,42 @@ finder_start(const struct accepted *a, const char *run_dir,
 		failure_write(pipe, buf_text(&why));
 	config_free(config);
 	buf_deinit(&why);
+}
+
+/* The finder writes its result at once when it has one, and then exits. */
+static bool
+result_read(int pipe, struct instant deadline, struct buf *result)
+{
+	struct pollfd one = { .fd = pipe, .events = POLLIN };
+	int64_t ms =
+	    instant_since(deadline, instant_now()).ns / MILLISECONDS(1).ns;
+
+	return (ms > 0 &&
+		poll(&one, 1, (int)MIN(ms, FINDING_S_MAX * 1000)) == 1 &&
+		file_read_open(pipe, FINDING_BYTES_MAX, result) &&
+		result->size > 1 && result->data[result->size - 1] == '\0');
+}
+
+bool
+finder_look_up(struct slice line, struct instant deadline, struct buf *result,
+    struct buf *why)
+{
+	bool is_read = false;
+	int ends[2], socket;
+	pid_t pid = 0;
+
+	if (pipe2(ends, O_CLOEXEC) != 0)
+		return (FAIL(
+		    why, false, "cannot make a pipe: %s", strerror(errno)));
+	if ((socket = finder_fork("/nonexistent", &pid, why)) >= 0)
+		is_read = fd_message_send(socket, line, ends[1]);
+	close(ends[1]);
+	is_read = is_read && result_read(ends[0], deadline, result);
+	close(ends[0]);
+	if (socket < 0)
+		return (false);
+	close(socket);
+	kill(pid, SIGKILL);
+	waitpid(pid, NULL, 0);
+	return (is_read || FAIL(why, false, FINDER_NAME " has not answered"));
 }
