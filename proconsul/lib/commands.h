@@ -135,6 +135,22 @@
 	    "Runs the proxy of a service, with the token of its file")         \
 	X("debug",                     debug_spec,                             \
 	    "Records an archive for debugging")                                \
+	X("enroll create",             enroll_create_spec,                     \
+	    "Makes this machine the first server of a secured cluster")        \
+	X("enroll enable",             enroll_enable_spec,                     \
+	    "Switches enrollment on for a cluster from init")                  \
+	X("enroll join",               enroll_join_spec,                       \
+	    "Adds this machine to a cluster, with a join token")               \
+	X("enroll list",               enroll_list_spec,                       \
+	    "Lists the enrolled machines")                                     \
+	X("enroll remove",             enroll_remove_spec,                     \
+	    "Removes an enrolled machine")                                     \
+	X("enroll token create",       enroll_token_create_spec,               \
+	    "Creates a join token, and prints its line")                       \
+	X("enroll token list",         enroll_token_list_spec,                 \
+	    "Lists the join tokens")                                           \
+	X("enroll token revoke",       enroll_token_revoke_spec,               \
+	    "Revokes a join token")                                            \
 	X("event",                     event_spec,                             \
 	    "Fires an event")                                                  \
 	X("exec",                      exec_spec,                              \
@@ -288,6 +304,10 @@
 	    "  The authority that signs the certificates of services.")        \
 	X("daemon",        "Sends signals to the daemons of this machine",     \
 	    "  For service managers, and for callers without a token.")        \
+	X("enroll",        "Sets up a secured cluster, one line a machine",    \
+	    "  Begin with `enroll create` on the first server.")               \
+	X("enroll token",  "Manages join tokens",                              \
+	    "  A join token lets new machines enroll until it expires.")       \
 	X("intention",     "Manages who may talk to whom in the mesh",         \
 	    "  An intention allows or denies connections of services.")        \
 	X("kv",            "Reads and writes keys",                            \

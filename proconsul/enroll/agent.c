@@ -1,0 +1,184 @@
+/* Starts the agent of this machine, and waits; see enroll.h. */
+#include <poll.h>
+#include <sys/param.h>
+
+#include "common/base/called.h"
+#include "common/base/entropy.h"
+#include "enroll.h"
+#include "proconsul/commands/units.h"
+#include "proconsul/install/install.h"
+
+#define TARGET	       "proconsul.target"
+#define PAUSE_FIRST    MILLISECONDS(200)
+#define REPORT_FIRST   SECONDS(2)
+#define REPORT_SPACING SECONDS(15)
+
+/* --- Waiting. --- */
+
+struct patience
+patience_begin(struct run *run, const char *goal, struct duration timeout,
+    struct duration pause_max)
+{
+	return ((struct patience){ run, goal, timeout, pause_max,
+	    instant_add(instant_now(), timeout),
+	    instant_add(instant_now(), REPORT_FIRST), PAUSE_FIRST });
+}
+
+/* Machines that boot together must not keep calling together. */
+bool
+patience_lasts(struct patience *p, const char *cause)
+{
+	struct instant now = instant_now();
+	int64_t ms = p->pause.ns / MILLISECONDS(1).ns;
+	struct duration pause =
+	    MILLISECONDS(ms / 2 + (int64_t)entropy_below((uint32_t)ms));
+	struct slice lines = slice_trim_space(slice_of_text(cause));
+	struct buf timeout = { 0 };
+
+	fflush(stdout);
+	if (!instant_before(instant_add(now, pause), p->deadline)) {
+		duration_print(p->timeout, &timeout);
+		say_error("Gave up waiting for %s (-timeout=%s):\n    %.*s",
+		    p->goal, run_keep(p->run, &timeout), SLICE_ARGS(lines));
+		return (false);
+	}
+	if (!instant_before(now, p->next_report)) {
+		say_error("Still waiting for %s:\n    %.*s", p->goal,
+		    SLICE_ARGS(lines));
+		p->next_report = instant_add(now, REPORT_SPACING);
+	}
+	(void)poll(NULL, 0, (int)(pause.ns / MILLISECONDS(1).ns));
+	p->pause.ns = MIN(2 * p->pause.ns, p->pause_max.ns);
+	return (true);
+}
+
+/* --- The units. --- */
+
+static bool
+has_default_folder(const struct home *h)
+{
+	return (slice_equal(slice_trim(slice_of_text(h->files.folder), "/"),
+	    slice_trim(SLICE(INIT_CONFIG_DIR), "/")));
+}
+
+static bool
+has_units(void)
+{
+	return (path_is_taken(INSTALL_UNITS TARGET) ||
+		path_is_taken("/usr/lib/systemd/system/" TARGET) ||
+		path_is_taken("/lib/systemd/system/" TARGET) ||
+		path_is_taken("/etc/systemd/system/" TARGET));
+}
+
+bool
+agent_is_startable(const struct home *h)
+{
+	return (!h->skips_start && has_default_folder(h) && has_units() &&
+		path_is_taken("/run/systemd/system")); /* sd_booted(3) */
+}
+
+void
+agent_explain_start(const struct home *h)
+{
+	printf("\nStart the agent%s:\n", h->is_enrolled && h->has_changed
+					     ? ", or restart it if it runs"
+					     : ", unless it runs");
+	if (has_default_folder(h) && has_units())
+		printf("    systemctl enable --now " TARGET "\n");
+	else
+		printf(ADVICE("    proconsul agent -config-dir=%s\n"),
+		    run_word(h->files.run, h->files.folder));
+}
+
+/* Let run->client lead to an address without a token: any user of this machine
+ * may listen there while the agent does not. */
+static bool
+anonymous_connect(struct run *run, const char *address)
+{
+	const struct client_options options = { .http_addr = address };
+
+	client_free(run->client);
+	run->client = client_new(&options, &run->why);
+	return (run->client != NULL &&
+		client_set_token(run->client, "", &run->why) == ERR_OK);
+}
+
+/* An earlier run may have been killed between its files and the restart. */
+int
+agent_start(struct home *h)
+{
+	struct run *run = h->files.run;
+	struct install tools = { .run = run, .outer_root = -1 };
+	bool is_stale = false;
+
+	if (h->has_changed || !units_compare_files(run, &is_stale))
+		is_stale = h->has_changed;
+	printf(
+	    "==> Starting " TARGET "%s\n", is_stale ? "" : ", unless it runs");
+	h->has_changed = false;
+	if (machine_run(
+		&tools, WORDS("systemctl", "--quiet", "enable", TARGET)) &&
+	    machine_run(&tools,
+		WORDS("systemctl", is_stale ? "restart" : "start", TARGET)))
+		return (0);
+	run_fail(run, "Error starting the agent");
+	return (say_error("See `journalctl -u 'proconsul*'`, and then run the "
+			  "same line again."));
+}
+
+/* Returns the address of the agent's plain HTTP, or NULL if it has none. */
+static const char *
+http_address(const struct home *h)
+{
+	struct run *run = h->files.run;
+	char *flag = run_printf(run, "-config-dir=%s", h->files.folder);
+	struct config *c = config_load(1, &flag, &run->why);
+	const char *host, *address = NULL;
+
+	buf_reset(&run->why);
+	if (c != NULL && c->http_port > 0 && c->http_addresses.count > 0) {
+		host = c->http_addresses.text[0];
+		if (strncmp(host, "unix:", strlen("unix:")) == 0)
+			address = run_printf(run, "%s", host);
+		else if (strchr(host, ':') != NULL)
+			address = run_printf(
+			    run, "http://[%s]:%d", host, c->http_port);
+		else
+			address =
+			    run_printf(run, "http://%s:%d", host, c->http_port);
+	}
+	config_free(c);
+	return (address);
+}
+
+int
+agent_await(const struct home *h)
+{
+	struct run *run = h->files.run;
+	struct patience p =
+	    patience_begin(run, "the agent to join", h->timeout, SECONDS(1));
+	const char *address = http_address(h);
+	const struct json *leader;
+
+	if (address == NULL) {
+		printf(
+		    ADVICE("The agent has no plain HTTP, so see for yourself "
+			   "with `proconsul status`.\n"));
+		return (0);
+	}
+	if (!anonymous_connect(run, address))
+		return (run_fail(run, "Error connecting to the agent"));
+	client_set_timeout(run->client, SECONDS(10));
+	while ((leader = doc_get(run, "/v1/status/leader")) == NULL ||
+	       leader->text.size == 0)
+		if (!patience_lasts(&p, leader != NULL
+					    ? "it knows no leader"
+					    : run_keep(run, &run->why)))
+			return (say_error(ADVICE(
+			    "The machine is enrolled, and its agent keeps "
+			    "trying. It needs the servers' ports 8300 and "
+			    "8301, and they need its port 8301. See "
+			    "`proconsul status`.")));
+	printf("==> The agent has joined, and has its certificate\n");
+	return (0);
+}

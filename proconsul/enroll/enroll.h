@@ -1,0 +1,231 @@
+/*
+ * `enroll` sets up a secured cluster with one line on each machine. Consul has
+ * no such command. proconsul-enrollment(7) has the protocol.
+ *
+ *	create.c    the first server, with the record and texts of `init`
+ *	join.c      any further machine: flags, and the order of the work
+ *	exchange.c  its calls to the servers, repeated until one is final
+ *	targets.c   the servers that -server names
+ *	call.c      one call on port 8300
+ *	bind.c      the address of this machine
+ *	home.c      the configuration and data of this machine
+ *	agent.c     starting its agent, and waiting for it
+ *	enable.c    enrollment for a cluster from `init`
+ *	tokens.c    join tokens, and the line that has one
+ *	machines.c  listing and removing machines
+ *
+ * Memory  everything lives in the run's arena
+ * Errors  functions that return int print the error and return an exit status;
+ *         those that return bool set run->why
+ * Tests   tests/cluster/enroll_command_test.py
+ */
+#ifndef PROCONSUL_ENROLL_H
+#define PROCONSUL_ENROLL_H
+
+#include "common/base/ip.h"
+#include "common/config/config.h"
+#include "common/model/enroll_types.h"
+#include "proconsul/init/texts.h"
+#include "proconsul/lib/doc.h"
+
+#define RPC_PORT_DEFAULT   8300
+#define FINGERPRINT_PREFIX "sha256:"
+
+/* clang-format off */
+/* The flags that `create` and `join` share. */
+#define HOME_OPTIONS(F)                                                        \
+	F(TEXT, config_dir, "config-dir", "path", INIT_CONFIG_DIR,             \
+	    "Folder for the agent's configuration.",                           \
+	    .initial = "\"" INIT_CONFIG_DIR "\"")                              \
+	F(TEXT, data_dir, "data-dir", "path", NULL,                            \
+	    "Folder for the agent's data; by default the configured one, or "  \
+	    INIT_DATA_DIR ".")                                                 \
+	F(LIST, hosts, "host", "name", { 0 },                                  \
+	    "A further name or IP address by which HTTPS clients reach this "  \
+	    "server. May be repeated.")                                        \
+	F(TEXT, name, "name", "string", NULL,                                  \
+	    "Name of this machine's node; by default the configured one, or "  \
+	    "the short host name in lowercase.")                               \
+	F(BOOL, skips_start, "no-start", "", false,                            \
+	    "Only write the files, and do not start the agent.")
+#define HOME_OF(run_, o)                                                       \
+	{ .files = { .run = (run_), .folder = (o)->config_dir,                 \
+	      .config_dir = (o)->config_dir, .is_enrolling = true },           \
+	  .name = (o)->name, .data_dir = (o)->data_dir, .hosts = (o)->hosts,   \
+	  .skips_start = (o)->skips_start, .timeout = (o)->timeout }
+
+#define FORMAT_OPTION(F)                                                       \
+	F(TEXT, format, "format", "string", "pretty",                          \
+	    "How to print it: pretty or json.", .initial = "\"pretty\"")
+/* clang-format on */
+
+/* --- home.c --- */
+
+struct home {
+	struct init files; /* writes into -config-dir */
+	const char *name, *data_dir;
+	struct flag_list hosts;
+	struct duration timeout; /* of each wait */
+	bool skips_start;
+	struct config *found; /* owned; the keys from before this run */
+	bool is_enrolled;     /* an earlier run has written all files */
+	bool has_changed;     /* files, since the agent was last started */
+	const char *secret;   /* of this machine; NULL until it has one */
+};
+
+/* The stanza `enroll`. A client has only the secret. */
+struct stanza {
+	const char *secret;
+	struct pem_pair authority;
+	const char *dns_token, *backup_token;
+	struct duration cert_ttl; /* 0 for the default */
+	struct flag_list hosts;
+};
+
+/* Lock and read the configuration, and fill in the flags that were not given.
+ * After a success, call home_close(). */
+int home_open(struct home *);
+void home_close(struct home *);
+/* Refuse a machine that has the configuration or data of another cluster, or of
+ * another node. Otherwise set is_enrolled and secret. */
+int home_claim(struct home *, const char *fingerprint, bool is_server);
+bool home_has_raft(const struct home *);
+/* Write one file, unless it has this content. */
+int home_put(struct home *, const char *name, const char *text);
+/* Save a new secret and the CA, which says what cluster the secret is for. */
+int home_begin(struct home *, const char *authorities);
+/* Undo home_begin(). */
+void home_abandon(struct home *);
+/* Write the remaining files, and check that an agent would use them. The
+ * identity comes last, so a machine that has one has all. */
+int home_finish(struct home *, const struct stanza *, const struct identity *);
+
+const char *stanza_text(struct run *, const struct stanza *);
+/* Read the secret, the lifetime and the hosts from a file, if it exists. */
+int stanza_read(struct run *, const char *path, struct stanza *);
+
+/* --- bind.c. These return NULL after printing an error. --- */
+
+/* Returns the usual spelling of -bind, which must be of this machine. */
+const char *bind_check(struct run *, const char *given);
+const char *bind_detect(struct run *);
+bool bind_is_local(struct ip);
+/* Returns a template for an address that follows its interface, or else the
+ * address itself. */
+const char *bind_lasting(struct run *, const char *address);
+
+/* --- agent.c --- */
+
+/* Returns whether this run starts the agent. */
+bool agent_is_startable(const struct home *);
+/* Enable and start the units, or restart them if their files have changed. */
+int agent_start(struct home *);
+void agent_explain_start(const struct home *);
+/* Wait until the agent knows a leader, for which it needs its certificate. */
+int agent_await(const struct home *);
+
+/* The attempts of one wait. */
+struct patience {
+	struct run *run;  /* lent */
+	const char *goal; /* "a leader" */
+	struct duration timeout, pause_max;
+	struct instant deadline, next_report;
+	struct duration pause;
+};
+
+struct patience patience_begin(struct run *, const char *goal,
+    struct duration timeout, struct duration pause_max);
+/* Pause after a failed attempt, and show its cause now and then. Returns false,
+ * after printing the error, once the time is up. */
+MUST_CHECK bool patience_lasts(struct patience *, const char *cause);
+
+/* --- targets.c --- */
+
+struct target {
+	struct ip ip;
+	uint16_t port;
+	const char *text; /* "10.0.0.1:8300" */
+};
+
+struct targets {
+	struct target *items;
+	size_t count;
+};
+
+/* An element of -server. */
+struct place {
+	struct place *next;
+	const char *text; /* as it was given */
+	const char *host; /* NULL for a line that names a provider */
+	uint16_t port;
+};
+
+int places_parse(struct run *, struct flag_list, struct place **);
+/* Look all places up. What has failed is appended to *misses, line by line. */
+struct targets targets_find(struct run *, const struct place *,
+    struct instant deadline, struct buf *misses);
+
+/* --- call.c --- */
+
+enum call_end {
+	CALL_ANSWERED,
+	CALL_FAILED,	 /* the server has answered with the error run->why */
+	CALL_BROKEN,	 /* no answer came, because of run->why */
+	CALL_DISTRUSTED, /* run->why is its certificate's fault; nothing was
+			    sent */
+};
+
+struct server_call {
+	const struct target *target; /* lent */
+	struct ip source;	     /* of size 0 for any */
+	const struct tls *tls;	     /* lent; whom to trust */
+	const char *name; /* that the server must prove; NULL accepts any */
+	struct instant deadline;
+	struct ip local; /* result: our end of the connection */
+};
+
+MUST_CHECK enum call_end server_call(struct run *, struct server_call *,
+    struct slice method, const struct type *, const void *request,
+    const struct type *reply_type, void *reply);
+
+/* Returns the fingerprint of the first certificate in PEM, or "". */
+const char *fingerprint_first(struct run *, struct slice pem);
+/* Returns as PEM the certificate that has this fingerprint, or NULL. Both need
+ * digest_load(). */
+const char *fingerprint_find(
+    struct run *, struct slice pem, const char *fingerprint);
+
+/* --- exchange.c --- */
+
+struct exchange {
+	struct home *home; /* lent */
+	const struct place *places;
+	const char *fingerprint;
+	struct slice join_token, role;
+	struct ip source; /* of size 0 for any */
+	/* Results. */
+	const char *authorities; /* from a verified server */
+	struct ip local;
+	struct join_reply reply;
+};
+
+/* Enroll this machine at any of the servers. */
+int exchange_run(struct exchange *);
+
+/* --- tokens.c and machines.c; run->client leads to an agent --- */
+
+/* Create a join token from the body of a request, and print its line. Unless
+ * `servers` is NULL, it replaces the servers' addresses there. */
+int line_create(
+    struct run *, const struct json *body, const struct place *servers);
+/* Check the arguments and -format of a command without arguments, and connect.
+ */
+int format_connect(
+    struct run *, const struct client_options *, const char *format);
+/* Like doc_get(), but an empty list is never null. */
+MUST_CHECK const struct json *list_get(struct run *, const char *path);
+/* Record a machine that has its ACL token already. */
+MUST_CHECK bool machine_record(
+    struct run *, const struct machine *, const char *secret);
+
+#endif

@@ -1,0 +1,293 @@
+/*
+ * The calls by which a machine enrolls; see enroll.h, and "Joining" in
+ * proconsul-enrollment(7).
+ *
+ * A round tries each server once. Only a verified server can end the attempts
+ * at once. Any other answer may come from a stranger among the addresses.
+ */
+#include "common/base/called.h"
+#include "common/base/entropy.h"
+#include "common/model/rpc_types.h"
+#include "enroll.h"
+#include "proconsul/lib/client_tls.h"
+
+#define CALL_TIME_MAX SECONDS(30)
+#define PAUSE_MAX     SECONDS(10)
+/* Give up after this many rounds in which only strangers have answered. */
+#define STRANGE_ROUNDS_MAX 5
+/* Part of the refusal while the datacenter has a server of an old release. */
+#define NEEDS_UPGRADE " on all servers; upgrade "
+
+enum outcome {
+	OUTCOME_SILENT,	  /* no answer came */
+	OUTCOME_STRANGER, /* it is not a server that the line describes */
+	OUTCOME_LATER,	  /* a verified server cannot serve us now */
+	OUTCOME_ENDED,	  /* for good; the error has been printed */
+	OUTCOME_ENROLLED,
+	OUTCOME_COUNT
+};
+
+struct attempts {
+	struct exchange *x; /* lent, as is the run */
+	struct run *run;
+	struct patience patience;
+	struct tls *anybody, *cluster; /* owned; NULL until they are needed */
+	bool has_new_secret;	       /* no server can have recorded it */
+	const char *doubt;	       /* advice on the last stranger */
+};
+
+/* --- Refusals. --- */
+
+static bool
+says(const char *error, const char *words)
+{
+	return (strstr(error, words) != NULL);
+}
+
+/* The texts are those of catalogd/enroll/core/verdict.h. */
+static void
+refusal_advise(const struct exchange *x, const char *error)
+{
+	struct run *run = x->home->files.run;
+	const char *name = run_word(run, x->home->name);
+
+	if (says(error, NEEDS_UPGRADE))
+		say_error("Upgrade those servers, and run this line again.");
+	else if (says(error, "enrollment is off"))
+		say_error(ADVICE("Give every server its file from `proconsul "
+				 "enroll enable`, and restart it."));
+	else if (says(error, "join token"))
+		say_error(ADVICE("Get a new line with `proconsul enroll token "
+				 "create -role=%s`."),
+		    arena_text(&run->arena, x->role));
+	else if (says(error, "has enrolled under"))
+		say_error(
+		    ADVICE("Give another -name. If this machine replaces "
+			   "that one, first run with the\nmanagement token: "
+			   "proconsul enroll remove %s"),
+		    name);
+	else if (says(error, "a node with this name"))
+		say_error(
+		    ADVICE("Give another -name, unless the node is this "
+			   "machine's own or is gone for good.\nThen stop its "
+			   "agent (systemctl stop proconsul.target), and run "
+			   "this line again\nafter this, with the management "
+			   "token: proconsul force-leave -prune %s"),
+		    name);
+	else if (says(error, "another role") || says(error, "was deleted"))
+		say_error(
+		    ADVICE("Stop the agent, and run this line again after "
+			   "this, with the management token:\nproconsul "
+			   "enroll remove %s"),
+		    name);
+	else if (says(error, "secret must"))
+		say_error("%s is damaged. Restore it.",
+		    init_path(&x->home->files, FILE_ENROLL));
+	else
+		say_error(ADVICE("Mend that, and run this line again; see "
+				 "proconsul-enroll(1)."));
+}
+
+static enum outcome
+error_judge(const struct attempts *a, const struct target *target)
+{
+	struct slice why = buf_slice(&a->run->why);
+	const char *error;
+
+	if (!slice_starts_with(why, SLICE(ENROLL_REFUSED)) &&
+	    !slice_starts_with(why, SLICE(ENROLL_INVALID)) &&
+	    !says(buf_text(&a->run->why), NEEDS_UPGRADE))
+		return (OUTCOME_LATER);
+	error = run_keep(a->run, &a->run->why);
+	fflush(stdout);
+	say_error("The server %s has refused %s:\n    %s", target->text,
+	    a->x->home->name, error);
+	refusal_advise(a->x, error);
+	/* The servers do not know this secret, so the machine is as it was. */
+	if (a->has_new_secret)
+		home_abandon(a->x->home);
+	return (OUTCOME_ENDED);
+}
+
+/* --- One server. --- */
+
+static enum outcome
+stranger(struct attempts *a, const char *doubt)
+{
+	a->doubt = doubt;
+	return (OUTCOME_STRANGER);
+}
+
+static enum call_end
+authorities_ask(struct attempts *a, struct server_call *call, struct text *pem)
+{
+	return (server_call(a->run, call, ENROLL_AUTHORITIES, &empty_type,
+	    &(struct empty){}, &text_type, pem));
+}
+
+/* Steps 1 and 2. Returns OUTCOME_LATER once a->cluster trusts the CA. */
+static enum outcome
+authority_find(struct attempts *a, struct server_call call)
+{
+	struct tls_files files = { 0 };
+	const char *found;
+	struct text pem;
+	enum call_end end;
+
+	call.tls = a->anybody;
+	if ((end = authorities_ask(a, &call, &pem)) == CALL_FAILED)
+		return (stranger(a, "That server cannot enroll machines. Check "
+				    "-server, or upgrade the servers."));
+	if (end != CALL_ANSWERED)
+		return (OUTCOME_SILENT);
+	if ((found = fingerprint_find(a->run, pem.value, a->x->fingerprint)) ==
+	    NULL) {
+		run_explain(a->run, "its CA does not have this fingerprint");
+		return (stranger(a, "Check that the line is complete, and that "
+				    "-server names servers of its cluster."));
+	}
+	files.authorities = slice_of_text(found);
+	if ((a->cluster = client_tls_new(&files, &a->run->why)) == NULL)
+		return (stranger(a, "-fingerprint names no usable CA."));
+	return (OUTCOME_LATER);
+}
+
+static enum outcome
+end_judge(struct attempts *a, enum call_end end, const struct target *target)
+{
+	if (end == CALL_DISTRUSTED)
+		return (stranger(a,
+		    "Check that -server names servers of the cluster, that -dc "
+		    "and -domain are\nas in the printed line, and that this "
+		    "machine's clock is right."));
+	return (end == CALL_FAILED ? error_judge(a, target) : OUTCOME_SILENT);
+}
+
+/* Steps 3 to 6. */
+static enum outcome
+join_ask(struct attempts *a, struct server_call *call)
+{
+	struct exchange *x = a->x;
+	struct home *home = x->home;
+	struct join_request request = {
+		.datacenter = slice_of_text(home->files.common.datacenter),
+		.join_token = x->join_token,
+		.role = x->role,
+		.name = slice_of_text(home->name),
+	};
+	enum outcome outcome;
+	enum call_end end;
+
+	if (home->secret == NULL) {
+		if (home_begin(home, x->authorities) != 0)
+			return (OUTCOME_ENDED);
+		a->has_new_secret = true;
+	}
+	request.secret = slice_of_text(home->secret);
+	end = server_call(a->run, call, SLICE("Enroll.Join"),
+	    &join_request_type, &request, &join_reply_type, &x->reply);
+	x->local = call->local;
+	if (end == CALL_ANSWERED)
+		return (OUTCOME_ENROLLED);
+	outcome = end_judge(a, end, call->target);
+	a->has_new_secret = false; /* the call may have enrolled it */
+	return (outcome);
+}
+
+/* Unless the outcome is final, run->why has its cause. */
+static enum outcome
+server_try(struct attempts *a, const struct target *target)
+{
+	const struct order *common = &a->x->home->files.common;
+	struct server_call call = { target, a->x->source,
+		.deadline = instant_min(a->patience.deadline,
+		    instant_add(instant_now(), CALL_TIME_MAX)) };
+	enum outcome outcome;
+	enum call_end end;
+	struct text pem;
+
+	if (a->cluster == NULL &&
+	    (outcome = authority_find(a, call)) != OUTCOME_LATER)
+		return (outcome);
+	call.tls = a->cluster;
+	call.name = run_printf(
+	    a->run, "server.%s.%s", common->datacenter, common->domain);
+	if ((end = authorities_ask(a, &call, &pem)) != CALL_ANSWERED)
+		return (end_judge(a, end, target));
+	a->x->authorities = arena_text(&a->run->arena, pem.value);
+	/* A later run tells by this CA which cluster the secret is for. */
+	if (fingerprint_find(a->run, pem.value, a->x->fingerprint) == NULL) {
+		run_explain(a->run, "it no longer trusts the CA of this line");
+		return (stranger(a, "Get a new line."));
+	}
+	return (join_ask(a, &call));
+}
+
+/* --- Rounds. --- */
+
+/* Count the outcomes of a round, which begins at any server to spread the load.
+ * Returns a line for each failure. */
+static const char *
+round_run(struct attempts *a, size_t counts[OUTCOME_COUNT])
+{
+	struct buf misses = { 0 };
+	struct targets all =
+	    targets_find(a->run, a->x->places, a->patience.deadline, &misses);
+	size_t first = all.count > 0 ? entropy_below((uint32_t)all.count) : 0;
+
+	counts[OUTCOME_SILENT] += misses.size > 0;
+	for (size_t i = 0; i < all.count; i++) {
+		const struct target *t = &all.items[(first + i) % all.count];
+		enum outcome outcome = server_try(a, t);
+
+		counts[outcome]++;
+		if (outcome == OUTCOME_ENDED || outcome == OUTCOME_ENROLLED)
+			break;
+		buf_printf(&misses, "    %s: %s\n", t->text,
+		    run_keep(a->run, &a->run->why));
+	}
+	return (run_keep(a->run, &misses));
+}
+
+static int
+rounds_run(struct attempts *a)
+{
+	for (size_t strange_rounds = 0;;) {
+		size_t counts[OUTCOME_COUNT] = { 0 };
+		const char *misses = round_run(a, counts);
+
+		if (counts[OUTCOME_ENROLLED] + counts[OUTCOME_ENDED] > 0)
+			return (counts[OUTCOME_ENROLLED] == 0);
+		if (counts[OUTCOME_STRANGER] == 0 || counts[OUTCOME_LATER] > 0)
+			strange_rounds = 0;
+		else if (counts[OUTCOME_SILENT] == 0 ||
+			 ++strange_rounds == STRANGE_ROUNDS_MAX)
+			return (say_error(
+			    "These could not be verified as servers of the "
+			    "cluster, so they got no secret:\n%s%s",
+			    misses, a->doubt));
+		if (!patience_lasts(&a->patience, misses))
+			return (
+			    say_error("Check that this machine reaches the "
+				      "servers' port 8300, and run the same "
+				      "line again."));
+	}
+}
+
+int
+exchange_run(struct exchange *x)
+{
+	struct run *run = x->home->files.run;
+	struct attempts a = { x, run,
+		patience_begin(run, "a server", x->home->timeout, PAUSE_MAX) };
+	int status;
+
+	a.anybody = client_tls_new(&(struct tls_files){ 0 }, &run->why);
+	if (a.anybody == NULL)
+		return (run_fail(run, "Error loading libssl"));
+	fflush(stdout);
+	status = rounds_run(&a);
+	tls_free(a.anybody);
+	tls_free(a.cluster);
+	return (status);
+}

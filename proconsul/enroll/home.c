@@ -1,0 +1,346 @@
+/* Reads, checks and writes this machine's configuration; see enroll.h. */
+#include <ctype.h>
+#include <limits.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "common/base/called.h"
+#include "common/base/file.h"
+#include "common/hash/digest.h"
+#include "enroll.h"
+#include "proconsul/lib/files.h"
+
+/* --- The stanza. --- */
+
+static void
+key_put(struct run *run, struct buf *text, const char *key, struct slice value)
+{
+	buf_printf(text, "  %s = %s\n", key,
+	    texts_quote(run, arena_text(&run->arena, value)));
+}
+
+const char *
+stanza_text(struct run *run, const struct stanza *s)
+{
+	struct buf text = { 0 }, ttl = { 0 };
+
+	buf_put_text(&text,
+	    texts_heading(&(struct init){ .run = run, .is_enrolling = true }));
+	buf_put_text(&text, "enroll {\n");
+	key_put(run, &text, "secret", slice_of_text(s->secret));
+	if (s->authority.key.size > 0) {
+		key_put(run, &text, "ca_cert", s->authority.certificate);
+		key_put(run, &text, "ca_key", s->authority.key);
+		key_put(run, &text, "dns_token", slice_of_text(s->dns_token));
+		key_put(
+		    run, &text, "backup_token", slice_of_text(s->backup_token));
+	}
+	if (s->cert_ttl.ns != 0) {
+		duration_print(s->cert_ttl, &ttl);
+		key_put(run, &text, "cert_ttl", arena_take(&run->arena, &ttl));
+	}
+	for (size_t i = 0; i < s->hosts.count; i++)
+		buf_printf(&text, "%s%s%s", i == 0 ? "  hosts = [" : ", ",
+		    texts_quote(run, s->hosts.items[i]),
+		    i + 1 == s->hosts.count ? "]\n" : "");
+	buf_put_text(&text, "}\n");
+	return (run_keep(run, &text));
+}
+
+int
+stanza_read(struct run *run, const char *path, struct stanza *s)
+{
+	char *flag = run_printf(run, "-config-file=%s", path);
+	const struct enroll_keys *keys;
+	struct config *config;
+
+	if (!path_is_taken(path))
+		return (0);
+	if ((config = config_load_keys(1, &flag, &run->why)) == NULL)
+		return (run_fail(run, "Error reading %s", path));
+	keys = &config->keys.enroll;
+	if (keys->secret.size > 0)
+		s->secret = arena_text(&run->arena, keys->secret);
+	s->cert_ttl = keys->cert_ttl;
+	s->hosts.count = keys->hosts.count;
+	s->hosts.items =
+	    arena_array(&run->arena, s->hosts.count, sizeof(*s->hosts.items));
+	for (size_t i = 0; i < s->hosts.count; i++)
+		s->hosts.items[i] =
+		    arena_text(&run->arena, keys->hosts.items[i]);
+	config_free(config);
+	return (0);
+}
+
+/* --- What the machine has. --- */
+
+static const char *
+name_of_host(struct run *run)
+{
+	char name[HOST_NAME_MAX + 1] = "";
+
+	if (gethostname(name, sizeof(name) - 1) != 0)
+		return ("");
+	name[strcspn(name, ".")] = '\0';
+	for (char *p = name; *p != '\0'; p++)
+		*p = (char)tolower((unsigned char)*p);
+	return (run_printf(run, "%s", name));
+}
+
+static int
+flags_check(const struct home *h)
+{
+	if (*h->files.folder != '/')
+		return (say_error("-config-dir must be an absolute path"));
+	if (h->data_dir != NULL && *h->data_dir != '/')
+		return (say_error("-data-dir must be an absolute path"));
+	if (h->timeout.ns <= 0)
+		return (say_error("-timeout must be positive"));
+	for (size_t i = 0; i < h->hosts.count; i++)
+		if (!is_host_name(h->hosts.items[i]) &&
+		    !ip_is_valid(slice_of_text(h->hosts.items[i])))
+			return (say_error(
+			    "-host must be one DNS name or IP address"));
+	return (0);
+}
+
+int
+home_open(struct home *h)
+{
+	struct run *run = h->files.run;
+	char *flag = run_printf(run, "-config-dir=%s", h->files.folder);
+	const struct config_keys *keys;
+
+	if (flags_check(h) != 0)
+		return (1);
+	if (digest_load(&run->why) != ERR_OK)
+		return (run_fail(run, "Error loading libcrypto"));
+	if (init_lock(&h->files) != 0)
+		return (1);
+	if ((h->found = config_load_keys(1, &flag, &run->why)) == NULL) {
+		init_unlock(&h->files);
+		return (run_fail(run, "Error reading %s", h->files.folder));
+	}
+	keys = &h->found->keys;
+	if (h->name == NULL)
+		h->name = keys->node_name.size > 0
+			      ? arena_text(&run->arena, keys->node_name)
+			      : name_of_host(run);
+	if (h->data_dir == NULL)
+		h->data_dir = arena_text(&run->arena,
+		    slice_or(keys->data_dir, SLICE(INIT_DATA_DIR)));
+	return (0);
+}
+
+void
+home_close(struct home *h)
+{
+	config_free(h->found);
+	init_unlock(&h->files);
+}
+
+static bool
+has_data(const struct home *h, const char *name)
+{
+	return (path_is_taken(
+	    run_printf(h->files.run, "%s/%s", h->data_dir, name)));
+}
+
+bool
+home_has_raft(const struct home *h)
+{
+	return (has_data(h, "raft/raft.db"));
+}
+
+static bool
+trusts(const struct home *h, const char *fingerprint)
+{
+	struct buf text = { 0 };
+	bool is_found = file_read(init_path(&h->files, FILE_CA),
+			    ARGUMENT_FILE_BYTES_MAX, &text) &&
+			fingerprint_find(h->files.run, buf_slice(&text),
+			    fingerprint) != NULL;
+
+	buf_deinit(&text);
+	return (is_found);
+}
+
+/* Returns a key that ties the configuration to a cluster, or NULL. */
+static const char *
+tie_find(const struct config_keys *keys)
+{
+	if (keys->encrypt.size > 0)
+		return ("encrypt");
+	if (keys->ca_file.size > 0)
+		return ("ca_file");
+	if (keys->cert_file.size > 0)
+		return ("cert_file");
+	if (keys->retry_join.count > 0)
+		return ("retry_join");
+	return (keys->start_join.count > 0 ? "start_join" : NULL);
+}
+
+static int
+strangers_refuse(const struct home *h, bool is_ours)
+{
+	const char *tie = is_ours ? NULL : tie_find(&h->found->keys);
+	struct run *run = h->files.run;
+	const char *data = run_word(run, h->data_dir);
+
+	if (tie != NULL)
+		return (say_error(
+		    ADVICE("This machine has the configuration of another "
+			   "cluster: a file in %s sets %s.\nNothing was "
+			   "changed. To give up that cluster, stop the agent, "
+			   "and move its files\nthere and its data in %s away. "
+			   "If it is this cluster, and its files are from\n"
+			   "`proconsul init`, use `proconsul enroll enable`."),
+		    h->files.folder, tie, data));
+	if (home_has_raft(h) || has_data(h, "serf/local.snapshot") ||
+	    has_data(h, "serf/local.keyring"))
+		return (say_error(
+		    "This machine has the data of another cluster, or of the "
+		    "sample server, in %s.\nNothing was changed. To give up "
+		    "that data, run this, and then the same line again:\n"
+		    "    systemctl stop proconsul.target\n    mv %s %s",
+		    h->data_dir, data,
+		    run_word(run, run_printf(run, "%s.old", h->data_dir))));
+	return (0);
+}
+
+/* The data of an agent belongs to its name, role and datacenter. */
+static int
+node_keep(const struct home *h, bool is_server)
+{
+	const struct config_keys *keys = &h->found->keys;
+
+	if (slice_is(keys->node_name, h->name) && keys->server == is_server &&
+	    slice_is(keys->datacenter, h->files.common.datacenter) &&
+	    slice_is(keys->data_dir, h->data_dir))
+		return (0);
+	return (say_error(
+	    ADVICE("This machine has enrolled as the %s %.*s in %.*s, with its "
+		   "data in %.*s.\nNothing was changed. To enroll it anew, "
+		   "stop the agent, run `proconsul enroll remove`\nfor that "
+		   "name, and move its data and its files in %s away."),
+	    keys->server ? "server" : "client", SLICE_ARGS(keys->node_name),
+	    SLICE_ARGS(keys->datacenter), SLICE_ARGS(keys->data_dir),
+	    h->files.folder));
+}
+
+int
+home_claim(struct home *h, const char *fingerprint, bool is_server)
+{
+	struct stanza old = { 0 };
+	bool is_ours;
+
+	if (!is_server && h->hosts.count > 0)
+		return (say_error("-host is only for servers"));
+	if (stanza_read(h->files.run, init_path(&h->files, FILE_ENROLL), &old))
+		return (1);
+	is_ours = old.secret != NULL && trusts(h, fingerprint);
+	h->secret = is_ours ? old.secret : NULL;
+	h->is_enrolled =
+	    is_ours && path_is_taken(init_path(&h->files, FILE_MACHINE));
+	if (is_ours && h->hosts.count == 0)
+		h->hosts = old.hosts;
+	if (h->is_enrolled)
+		return (node_keep(h, is_server));
+	/* The name is not shown, since a mistake may have put a token there. */
+	if (!enroll_is_name(slice_of_text(h->name)))
+		return (say_error(
+		    "Give this machine a -name of 1 to 63 lowercase letters, "
+		    "digits, hyphens and underscores, with a letter or digit "
+		    "at both ends."));
+	return (strangers_refuse(h, is_ours));
+}
+
+/* --- Writing. --- */
+
+int
+home_put(struct home *h, const char *name, const char *text)
+{
+	if (output_add(&h->files, OUTPUT_CHANGING, name, slice_of_text(text)))
+		return (1);
+	h->has_changed |= h->files.outputs != NULL;
+	return (outputs_write(&h->files));
+}
+
+/* An agent refuses to start with this stanza and the package's sample, so a
+ * machine that is left like this founds no cluster of its own. */
+int
+home_begin(struct home *h, const char *authorities)
+{
+	struct run *run = h->files.run;
+
+	h->secret = arena_text(
+	    &run->arena, enroll_digits_new(MACHINE_SECRET_DIGITS, &run->arena));
+	if (home_put(h, FILE_ENROLL,
+		stanza_text(run, &(struct stanza){ .secret = h->secret })) ||
+	    home_put(h, FILE_CA, authorities))
+		return (1);
+	if (folder_sync_above(init_path(&h->files, "certs")) &&
+	    (!h->files.is_folder_new || folder_sync_above(h->files.folder)))
+		return (0);
+	return (say_error("Error syncing %s: %m", h->files.folder));
+}
+
+void
+home_abandon(struct home *h)
+{
+	static const char *const names[] = { FILE_ENROLL, FILE_CA, "certs" };
+
+	for (size_t i = 0; i < COUNT_OF(names); i++)
+		(void)remove(init_path(&h->files, names[i]));
+}
+
+/* Returns a key of the identity that another file overrides, or NULL. */
+static const char *
+overridden_find(
+    const struct home *h, const struct config *c, const struct identity *id)
+{
+	if (strcmp(c->node_name, id->name) != 0)
+		return ("node_name");
+	if (c->is_server != id->is_server)
+		return ("server");
+	if (strcasecmp(c->datacenter, h->files.common.datacenter) != 0)
+		return ("datacenter");
+	return (strcmp(c->data_dir, id->data_dir) != 0 ? "data_dir" : NULL);
+}
+
+static int
+result_check(const struct home *h, const struct identity *id)
+{
+	struct run *run = h->files.run;
+	char *flag = run_printf(run, "-config-dir=%s", h->files.folder);
+	struct config *config = config_load(1, &flag, &run->why);
+	const char *key;
+
+	if (config == NULL)
+		return (run_fail(run,
+		    "No agent would start with %s. Mend this, and run the same "
+		    "line again",
+		    h->files.folder));
+	key = overridden_find(h, config, id);
+	config_free(config);
+	if (key == NULL)
+		return (0);
+	return (say_error("Another file in %s overrides %s. Delete that "
+			  "setting, and run the same line again.",
+	    h->files.folder, key));
+}
+
+int
+home_finish(struct home *h, const struct stanza *s, const struct identity *id)
+{
+	struct run *run = h->files.run;
+
+	return (home_put(h, FILE_ENROLL, stanza_text(run, s)) ||
+		(id->is_server && *s->backup_token != '\0' &&
+		    home_put(h, FILE_BACKUP,
+			run_printf(run, "%s\n", s->backup_token))) ||
+		(h->files.consul_version != NULL &&
+		    home_put(h, FILE_DEFAULTS, texts_defaults(&h->files))) ||
+		home_put(h, FILE_MACHINE, texts_identity(&h->files, id)) ||
+		result_check(h, id));
+}

@@ -1,0 +1,150 @@
+/* `enroll list` and `enroll remove`; see enroll.h. */
+#include "common/base/called.h"
+#include "common/model/member_status.h"
+#include "enroll.h"
+#include "proconsul/lib/table.h"
+
+bool
+machine_record(struct run *run, const struct machine *m, const char *secret)
+{
+	struct json *body =
+	    doc_of_pair(run, "Role", holder_name(m->order.holder));
+
+	doc_set_text(run, body, "Secret", secret);
+	doc_set_text(run, body, "AccessorID", m->token.accessor);
+	return (
+	    doc_ask(run, "PUT", INIT_MACHINES_PATH "/", m->name, body) != NULL);
+}
+
+const struct json *
+list_get(struct run *run, const char *path)
+{
+	const struct json *list = doc_get(run, path);
+
+	return (list != NULL ? doc_copy(run, list, JSON_ARRAY) : NULL);
+}
+
+/* --- list --- */
+
+OPTIONS(machine_list_options, FORMAT_OPTION, CLIENT_FLAGS)
+
+static const char *
+status_of(struct run *run, const struct json *machine)
+{
+	const char *since = doc_text(run, machine, "AbsentSince");
+
+	if (doc_is(machine, "Removed", "true"))
+		return ("removed");
+	return (*since != '\0' ? run_printf(run, "absent since %s", since)
+			       : "enrolled");
+}
+
+static int
+list_work(struct run *run, const void *options)
+{
+	static const char *const heads[] = { "Name", "Role", "From", "Token",
+		"Enrolled", "Status" };
+	static const char *const keys[] = { "Name", "Role", "Address",
+		"JoinToken", "CreateTime" };
+	const struct machine_list_options *o = options;
+	const struct json *machines;
+	struct table table;
+
+	if (format_connect(run, &o->client, o->format) != 0)
+		return (1);
+	if ((machines = list_get(run, INIT_MACHINES_PATH)) == NULL)
+		return (run_fail(run, "Error listing the machines"));
+	if (strcmp(o->format, "json") == 0) {
+		doc_print_tabbed(run, machines);
+		return (0);
+	}
+	table_init(&table, &run->arena, COUNT_OF(heads));
+	for (size_t i = 0; i < COUNT_OF(heads); i++)
+		table_add_text(&table, heads[i]);
+	DOC_FOREACH(one, machines) {
+		for (size_t i = 0; i < COUNT_OF(keys); i++)
+			table_add(&table,
+			    slice_or(slice_of_text(doc_text(run, one, keys[i])),
+				SLICE("-")));
+		table_add_text(&table, status_of(run, one));
+	}
+	table_print(&table, 2, stdout);
+	return (0);
+}
+
+const struct command_spec enroll_list_spec = {
+	.usage = "enroll list [options]",
+	.about =
+	    "Lists the enrolled machines, each with the address and the ID "
+	    "of the join token with which it enrolled.",
+	.options = machine_list_options,
+	.work = list_work,
+};
+
+/* --- remove --- */
+
+static void
+removal_report(const char *name, bool is_server, bool is_alive)
+{
+	printf("Removed the %s %s. Its ACL token is deleted.\n",
+	    is_server ? "server" : "client", name);
+	if (is_server)
+		printf(ADVICE(
+		    "It still has the key of the CA, the gossip key and a copy "
+		    "of all data. Erase its\ndisk. If it was compromised, "
+		    "replace the CA, the gossip key and all tokens; see\n"
+		    "proconsul-enrollment(7).\n"));
+	else
+		printf(
+		    "It gets no further certificate. It still has its last "
+		    "one, the token for DNS and\nthe gossip key. If it was "
+		    "compromised, change the gossip key. It can enroll\nagain "
+		    "with any join token that is valid.\n");
+	if (is_alive)
+		printf("Its agent is alive, and stays a member until it is "
+		       "stopped.\n");
+}
+
+/* A server that was removed before may still be a member, so a second run
+ * finishes the first. */
+static int
+remove_work(struct run *run, const void *options)
+{
+	const char *name = run->argc == 1 ? run->argv[0] : "";
+	const struct json *machines, *members, *machine, *member;
+	bool is_server;
+
+	if (*name == '\0')
+		return (say_error("Please give the name of one machine"));
+	if (!run_connect(run, options))
+		return (1);
+	if ((machines = doc_get(run, INIT_MACHINES_PATH)) == NULL ||
+	    (members = doc_get(run, "/v1/agent/members")) == NULL)
+		return (run_fail(run, "Error listing the machines"));
+	if ((machine = doc_find(machines, "Name", name)) == NULL)
+		return (
+		    say_error(ADVICE("No machine has enrolled under this "
+				     "name; see `proconsul enroll list`.")));
+	is_server = doc_is(machine, "Role", "server");
+	member = doc_find(members, "Name", name);
+	if (!doc_is(machine, "Removed", "true") &&
+	    doc_ask(run, "DELETE", INIT_MACHINES_PATH "/", name, NULL) == NULL)
+		return (run_fail(run, "Error removing %s", name));
+	if (is_server && !cluster_drop_member(run, name, true, member != NULL))
+		return (run_fail(run,
+		    "%s is removed, but is still a member; run this again",
+		    name));
+	removal_report(name, is_server,
+	    doc_is(member, "Status", run_printf(run, "%d", MEMBER_ALIVE)));
+	return (0);
+}
+
+const struct command_spec enroll_remove_spec = {
+	.usage = "enroll remove [options] NAME",
+	.about =
+	    "Removes an enrolled machine and deletes its ACL token, so that "
+	    "it gets no further certificate. A server must not be alive, "
+	    "and is also taken out of the members and of Raft.",
+	.options = client_flags,
+	.work = remove_work,
+};

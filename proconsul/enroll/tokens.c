@@ -1,0 +1,235 @@
+/* `enroll token create`, `list` and `revoke`; see enroll.h. */
+#include "common/base/called.h"
+#include "common/base/host_port.h"
+#include "enroll.h"
+#include "proconsul/lib/table.h"
+
+#define TOKENS_PATH "/v1/operator/enroll/tokens"
+
+/* --- The line. --- */
+
+static void
+flag_put(struct run *run, struct buf *line, const char *name, const char *value)
+{
+	buf_printf(line, " -%s=%s", name, run_word(run, value));
+}
+
+/* Returns the servers' addresses with commas, and without the usual port. */
+static const char *
+addresses_text(struct run *run, const struct json *servers)
+{
+	struct buf text = { 0 };
+	struct host_and_port parts;
+
+	DOC_FOREACH(one, servers) {
+		bool is_usual = host_port_split(one->text, &parts) &&
+				slice_is(parts.port,
+				    run_printf(run, "%d", RPC_PORT_DEFAULT));
+
+		buf_printf(&text, "%s%.*s", text.size > 0 ? "," : "",
+		    SLICE_ARGS(is_usual ? parts.host : one->text));
+	}
+	return (run_keep(run, &text));
+}
+
+static const char *
+line_text(struct run *run, const struct json *made, const struct place *servers)
+{
+	struct buf line = { 0 };
+
+	buf_printf(&line, "%s enroll join", called_name());
+	if (servers == NULL)
+		flag_put(run, &line, "server",
+		    addresses_text(run, json_get(made, "Servers")));
+	for (; servers != NULL; servers = servers->next)
+		flag_put(run, &line, "server", servers->text);
+	if (!doc_is(made, "Datacenter", INIT_DATACENTER))
+		flag_put(run, &line, "dc", doc_text(run, made, "Datacenter"));
+	if (!doc_is(made, "Domain", INIT_DOMAIN))
+		flag_put(run, &line, "domain", doc_text(run, made, "Domain"));
+	flag_put(run, &line, "fingerprint", doc_text(run, made, "Fingerprint"));
+	flag_put(run, &line, "join-token", doc_text(run, made, "JoinToken"));
+	return (run_keep(run, &line));
+}
+
+static const struct json *
+token_ask(struct run *run, const struct json *body)
+{
+	const struct json *made = doc_ask(run, "PUT", TOKENS_PATH, "", body);
+
+	if (made == NULL)
+		run_fail(run, "Error creating a join token");
+	return (made);
+}
+
+int
+line_create(
+    struct run *run, const struct json *body, const struct place *servers)
+{
+	const struct json *made = token_ask(run, body);
+
+	if (made == NULL)
+		return (1);
+	printf("Run this on each %s, until %s:\n    %s\n",
+	    doc_is(made, "Role", "server") ? "further server" : "client",
+	    doc_text(run, made, "ExpirationTime"),
+	    line_text(run, made, servers));
+	return (0);
+}
+
+/* --- create --- */
+
+/* clang-format off */
+#define TOKEN_CREATE_OPTIONS(F)                                                \
+	F(TEXT, description, "description", "string", NULL,                    \
+	    "What the token is for.")                                          \
+	F(DURATION, forget_after, "forget-after", "duration", { 0 },           \
+	    "Remove a client of this token when it has not been alive for "    \
+	    "this time; 2160h (90 days) by default.")                          \
+	F(TEXT, role, "role", "string", "client",                              \
+	    "The machines' role: client or server.",                           \
+	    .initial = "\"client\"")                                           \
+	F(LIST, servers, "server", "addresses", { 0 },                         \
+	    "Put this into the line in place of the servers' addresses, such " \
+	    "as a host name or a line that names a provider. May be "          \
+	    "repeated.")                                                       \
+	F(DURATION, ttl, "ttl", "duration", { 0 },                             \
+	    "Time until the token expires; by default 720h for clients, and "  \
+	    "24h for servers.")                                                \
+	FORMAT_OPTION(F)
+OPTIONS(token_create_options, TOKEN_CREATE_OPTIONS, CLIENT_FLAGS)
+/* clang-format on */
+
+int
+format_connect(
+    struct run *run, const struct client_options *client, const char *format)
+{
+	if (!slice_is_among(slice_of_text(format), "pretty json"))
+		return (say_error("-format must be pretty or json"));
+	return (run_check_count(run, 0) || !run_connect(run, client));
+}
+
+static int
+token_create_work(struct run *run, const void *options)
+{
+	const struct token_create_options *o = options;
+	struct json *body = doc_of_pair(run, "Role", o->role), *shown;
+	struct place *servers = NULL;
+	const struct json *made;
+
+	if (!enroll_is_role(slice_of_text(o->role)))
+		return (say_error("-role must be client or server"));
+	if ((o->given.ttl && o->ttl.ns <= 0) ||
+	    (o->given.forget_after && o->forget_after.ns <= 0))
+		return (say_error("-ttl and -forget-after must be positive"));
+	if (places_parse(run, o->servers, &servers) ||
+	    format_connect(run, &o->client, o->format))
+		return (1);
+	doc_set_text(run, body, "Description", o->description);
+	doc_set_duration(run, body, "TTL", o->ttl);
+	doc_set_duration(run, body, "ForgetAfter", o->forget_after);
+	if (strcmp(o->format, "json") != 0)
+		return (line_create(run, body, servers));
+	if ((made = token_ask(run, body)) == NULL)
+		return (1);
+	shown = doc_copy(run, made, JSON_OBJECT);
+	doc_set_text(run, shown, "Line", line_text(run, made, servers));
+	doc_print_tabbed(run, shown);
+	return (0);
+}
+
+const struct command_spec enroll_token_create_spec = {
+	.usage = "enroll token create [options]",
+	.about =
+	    "Creates a join token, and prints the line with which any "
+	    "number of machines can enroll. Nothing shows the token again.",
+	.options = token_create_options,
+	.work = token_create_work,
+};
+
+/* --- list --- */
+
+OPTIONS(token_list_options, FORMAT_OPTION, CLIENT_FLAGS)
+
+static bool
+has_expired(struct run *run, const struct json *item)
+{
+	struct join_token token = { 0 };
+
+	return (run_parse_type(run, doc_encode(run, item), &join_token_type,
+		    &token) == ERR_OK &&
+		token.expires.seconds <= wire_time_of(wall_now()).seconds);
+}
+
+static int
+token_list_work(struct run *run, const void *options)
+{
+	static const char *const heads[] = { "ID", "Role", "Status", "Expires",
+		"Description" };
+	const struct token_list_options *o = options;
+	const struct json *tokens;
+	struct table table;
+
+	if (format_connect(run, &o->client, o->format) != 0)
+		return (1);
+	if ((tokens = list_get(run, TOKENS_PATH)) == NULL)
+		return (run_fail(run, "Error listing the join tokens"));
+	if (strcmp(o->format, "json") == 0) {
+		doc_print_tabbed(run, tokens);
+		return (0);
+	}
+	table_init(&table, &run->arena, COUNT_OF(heads));
+	for (size_t i = 0; i < COUNT_OF(heads); i++)
+		table_add_text(&table, heads[i]);
+	DOC_FOREACH(one, tokens) {
+		table_add_text(&table, doc_text(run, one, "ID"));
+		table_add_text(&table, doc_text(run, one, "Role"));
+		table_add_text(
+		    &table, has_expired(run, one) ? "expired" : "valid");
+		table_add_text(&table, doc_text(run, one, "ExpirationTime"));
+		table_add_text(&table, doc_text(run, one, "Description"));
+	}
+	table_print(&table, 2, stdout);
+	return (0);
+}
+
+const struct command_spec enroll_token_list_spec = {
+	.usage = "enroll token list [options]",
+	.about = "Lists the join tokens, without their secrets.",
+	.options = token_list_options,
+	.work = token_list_work,
+};
+
+/* --- revoke --- */
+
+/* The path of a request is logged, so nothing but an ID goes there. */
+static int
+token_revoke_work(struct run *run, const void *options)
+{
+	struct slice id = slice_of_text(run->argc == 1 ? run->argv[0] : "");
+	struct join_token_parts parts;
+
+	if (join_token_parse(id, &parts))
+		id = parts.id;
+	if (!enroll_is_digits(id, JOIN_TOKEN_ID_DIGITS))
+		return (say_error(
+		    ADVICE("Please give one join token, or its ID from "
+			   "`proconsul enroll token list`")));
+	if (!run_connect(run, options))
+		return (1);
+	if (doc_ask(run, "DELETE", TOKENS_PATH "/", arena_text(&run->arena, id),
+		NULL) == NULL)
+		return (run_fail(run, "Error revoking the join token"));
+	printf("Revoked the join token %.*s. The machines that have used it "
+	       "stay enrolled.\n",
+	    SLICE_ARGS(id));
+	return (0);
+}
+
+const struct command_spec enroll_token_revoke_spec = {
+	.usage = "enroll token revoke [options] ID",
+	.about = "Revokes a join token, so that no further machine can enroll "
+		 "with it. Given a whole token, it sends only the ID.",
+	.options = client_flags,
+	.work = token_revoke_work,
+};
