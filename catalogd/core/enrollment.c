@@ -1,4 +1,8 @@
-/* Join tokens and enrolled machines in the state; see enrollment.h. */
+/*
+ * Join tokens and enrolled machines in the state; see enrollment.h.
+ *
+ * Tests  tests/catalogd/enroll_test.c
+ */
 #include "acl.h"
 #include "common/base/uuid.h"
 #include "enrollment.h"

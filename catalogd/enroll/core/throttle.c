@@ -1,4 +1,8 @@
-/* The limit of refused calls; see throttle.h. */
+/*
+ * The limit of refused calls; see throttle.h.
+ *
+ * Tests  tests/catalogd/enroll_test.c
+ */
 #include "common/hash/hash.h"
 #include "throttle.h"
 

@@ -1,4 +1,8 @@
-/* The decisions of enrollment; see verdict.h. */
+/*
+ * The decisions of enrollment; see verdict.h.
+ *
+ * Tests  tests/catalogd/enroll_test.c
+ */
 #include <assert.h>
 #include <sys/param.h>
 
