@@ -25,7 +25,8 @@
  *          a use for them in this daemon (certificates.h); on a server with
  *          ACLs, raftd also reads the system's CAs at its start, to call the
  *          identity providers of auth methods (raftd/net/exchange.h). With
- *          auto_encrypt, catalogd makes the key and gives it to these daemons
+ *          auto_encrypt or enrollment, catalogd makes the key and gives it to
+ *          these daemons
  * writes   folders in the data directory that only this daemon uses
  * network  NONE; SERVE: accepts connections on sockets opened at the start;
  *          CONNECT: also reaches out by TCP and UDP, from ports that the
@@ -111,6 +112,22 @@
 	X(catalogd, "keeps it in the state, and signs")                        \
 	X(raftd,    "stores and replicates it in the log and in snapshots")    \
 	X(httpd,    "relays it in snapshots and in the CA's configuration")
+
+/*
+ * Who may hold the secrets of enrollment. The configuration of all daemons but
+ * catalogd has stand-ins, and no helper has them. SERVER is a server with
+ * enroll.ca_key, and MACHINE an agent with enroll.secret.
+ *
+ * Tests  tests/common/methods_test.c, tests/cluster/enroll_secrets_test.py
+ */
+#define ENROLL_SECRET_HOLDERS(X)                                               \
+	X(SERVER,  catalogd, "keeps the agents' CA key, and signs")            \
+	X(SERVER,  catalogd, "gets the gossip key from gossipd for each machine that enrolls") \
+	X(SERVER,  raftd,    "relays the agents' CA key and the backup token to a server that enrolls") \
+	X(SERVER,  raftd,    "relays the join tokens, secrets, ACL tokens and gossip key of other machines") \
+	X(MACHINE, catalogd, "keeps the machine's secret")                     \
+	X(MACHINE, raftd,    "on a client, relays the machine's secret to the servers") \
+	X(MACHINE, httpd,    "relays the join tokens that are created here")
 
 /*
  * One row per edge: the socket between catalogd and another daemon, after which

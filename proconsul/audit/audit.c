@@ -258,6 +258,7 @@ suite_compare(const struct audit_suite *suite, struct audit_report *r)
 	audit_compare_holders(r, suite);
 	if (has_ca(suite))
 		audit_compare_ca(r, suite);
+	audit_enroll_add(r, suite);
 	audit_places_look(r, suite);
 }
 

@@ -288,6 +288,7 @@ struct audit_suite {
 	/* catalogd, if there is no reader and it has a file of its own. */
 	const struct audit_process *token_reader;
 	bool has_reader; /* which opens the configuration for the daemons */
+	bool has_enroll_flag; /* -hcl has that stanza, for all daemons to see */
 	struct audit_socket *sockets; /* all in RUN, whoever holds them */
 	size_t socket_count;
 	bool knows_peers;   /* false if we may not use sock_diag */
@@ -393,6 +394,10 @@ void audit_compare_ends(
 void audit_compare_holders(struct audit_report *, const struct audit_suite *);
 /* Add the block of the CA's key, for a server with Connect. */
 void audit_compare_ca(struct audit_report *, const struct audit_suite *);
+/* Add the block of the secrets of enrollment, if the agent has any. */
+void audit_enroll_add(struct audit_report *, const struct audit_suite *);
+/* Returns whether a daemon may hold such secrets. */
+bool audit_enroll_is_holder(const struct audit_suite *, enum daemon_id);
 /* Add the blocks of the edges, the run directory and the data directory. */
 void audit_places_look(struct audit_report *, const struct audit_suite *);
 

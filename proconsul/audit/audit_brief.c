@@ -102,8 +102,7 @@ has_tls_key(const struct config *c, enum daemon_id id)
 	for (enum tls_use use = 0; use < TLS_USE_COUNT; use++)
 		if ((uses & TLS_BIT(use)) && tls_has_pair(&c->tls[use]))
 			return (true);
-	return (
-	    c->keys.auto_encrypt.tls && (uses != 0 || id == DAEMON_catalogd));
+	return (config_is_issued(c) && (uses != 0 || id == DAEMON_catalogd));
 }
 
 static const char *
@@ -128,6 +127,8 @@ keys_text(const struct audit_suite *suite, size_t subject)
 		text = word_add(suite->arena, text, "ca");
 	CA_KEY_HOLDERS(X)
 #undef X
+	if (subject < DAEMON_COUNT && audit_enroll_is_holder(suite, user))
+		text = word_add(suite->arena, text, "enroll");
 	return (*text != '\0' ? text : "-");
 }
 

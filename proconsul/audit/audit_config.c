@@ -79,18 +79,22 @@ path_absolute(struct arena *arena, const char *path)
 	return (copy);
 }
 
-/* Keep the files and folders that the flags name. Returns whether all of them
- * are absolute. */
+/* Keep what the audit needs of the flags. Returns whether all files and folders
+ * that they name are absolute. */
 static bool
-paths_keep(struct audit_suite *suite, int argc, char **argv)
+flags_keep(struct audit_suite *suite, int argc, char **argv)
 {
 	struct config_flags flags;
 	struct buf ignored = { 0 };
 	bool is_absolute = true;
 
 	if (config_flags_read(argc, argv, suite->arena, &flags, &ignored) ==
-	    ERR_OK)
+	    ERR_OK) {
 		suite->config_path_count = flags.paths.count;
+		for (size_t i = 0; i < flags.texts.count; i++)
+			suite->has_enroll_flag |=
+			    strcasestr(flags.texts.items[i], "enroll") != NULL;
+	}
 	buf_deinit(&ignored);
 	suite->config_paths = arena_array(suite->arena,
 	    suite->config_path_count + 1, sizeof(*suite->config_paths));
@@ -141,7 +145,7 @@ audit_config_read(struct audit_suite *suite, bool is_there)
 		return;
 	config_choose(suite, argc, argv);
 	data_dir = suite->config != NULL ? suite->config->data_dir : "";
-	is_absolute = paths_keep(suite, argc, argv) &&
+	is_absolute = flags_keep(suite, argc, argv) &&
 		      (*data_dir == '\0' || *data_dir == '/');
 	if (is_there || is_absolute) {
 		if (*data_dir != '\0')

@@ -328,7 +328,7 @@ key_look(
 	const struct config *c = suite->config;
 	const struct config_tls *keys = &c->tls[use];
 	const char *path = arena_text(r->arena, keys->key_file);
-	bool is_issued = use == TLS_RPC && c->keys.auto_encrypt.tls;
+	bool is_issued = use == TLS_RPC && config_is_issued(c);
 	unsigned uses = key_sharers(c, use);
 	struct buf users = { 0 };
 	struct stat st;
@@ -351,7 +351,9 @@ key_look(
 	buf_deinit(&users);
 	if (is_issued)
 		audit_add(r, AUDIT_NOTE, "made by", "catalogd", "catalogd",
-		    "auto_encrypt keeps its key in memory");
+		    config_is_enrolled(c)
+			? "an enrolled agent keeps its key in memory"
+			: "auto_encrypt keeps its key in memory");
 	if (!tls_has_pair(keys))
 		return;
 	if (path[0] != '/' || stat(path, &st) != 0)

@@ -90,6 +90,10 @@ key_holders_print(void)
 #define X(daemon, how) puts("ca-key " #daemon " " how);
 	CA_KEY_HOLDERS(X)
 #undef X
+	puts("# holders of the secrets of enrollment");
+#define X(where, daemon, how) puts("enroll " #where " " #daemon " " how);
+	ENROLL_SECRET_HOLDERS(X)
+#undef X
 }
 
 static void

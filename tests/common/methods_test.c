@@ -75,6 +75,28 @@ test_ca_key_travels_only_between_holders(void)
 }
 
 static void
+test_secrets_of_enrollment_travel_only_between_holders(void)
+{
+#define X(where, daemon, how) | FROM(daemon)
+	const unsigned holders = 0 ENROLL_SECRET_HOLDERS(X);
+#undef X
+	const unsigned relays = FROM(catalogd) | FROM(raftd);
+
+	CHECK_EQ(relays & ~holders, 0);
+	for (enum method m = 0; m < METHOD_COUNT; m++) {
+		const struct method_row *row = &method_rows[m];
+		unsigned ends = row->from | FROM_BIT(row->owner);
+
+		if (row->reply == &join_reply_type ||
+		    row->request == &certify_request_type)
+			CHECK_EQ(ends & ~relays, 0);
+		if (row->reply == &join_token_created_type)
+			CHECK_EQ(ends & ~holders, 0);
+	}
+	CHECK_EQ(method_rows[METHOD_Serf_PrimaryKey].from, FROM(catalogd));
+}
+
+static void
 test_daemons(void)
 {
 	CHECK(
@@ -88,6 +110,7 @@ main(void)
 	RUN(test_every_name_is_found);
 	RUN(test_rows_are_complete);
 	RUN(test_ca_key_travels_only_between_holders);
+	RUN(test_secrets_of_enrollment_travel_only_between_holders);
 	RUN(test_daemons);
 	return (tap_done());
 }

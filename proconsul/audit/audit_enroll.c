@@ -1,0 +1,63 @@
+/*
+ * Shows the holders of the secrets of enrollment; see audit.h. Pure: reads no
+ * file or process.
+ */
+#include "audit.h"
+
+enum where { ON_SERVER, ON_MACHINE };
+
+static const struct holder {
+	enum where where;
+	enum daemon_id daemon;
+	const char *how;
+} holders[] = {
+#define X(where, daemon, how) { ON_##where, DAEMON_##daemon, how },
+	ENROLL_SECRET_HOLDERS(X)
+#undef X
+};
+
+static bool
+is_here(const struct audit_suite *suite, enum where where)
+{
+	if (suite->config == NULL)
+		return (false);
+	return (where == ON_SERVER ? suite->config->keys.enroll.ca_key.size > 0
+				   : config_is_enrolled(suite->config));
+}
+
+/* Returns why no secret is withheld from any daemon, or NULL if they are. */
+static const char *
+exposure_of(const struct audit_suite *suite)
+{
+	if (!is_here(suite, ON_SERVER) && !is_here(suite, ON_MACHINE))
+		return (NULL);
+	if (suite->has_enroll_flag)
+		return ("-hcl has the stanza enroll; move it into a file");
+	if (!suite->has_reader)
+		return ("without a reader, each reads the files itself");
+	return (NULL);
+}
+
+bool
+audit_enroll_is_holder(const struct audit_suite *suite, enum daemon_id id)
+{
+	for (size_t i = 0; i < COUNT_OF(holders); i++)
+		if (holders[i].daemon == id && is_here(suite, holders[i].where))
+			return (true);
+	return (exposure_of(suite) != NULL);
+}
+
+void
+audit_enroll_add(struct audit_report *r, const struct audit_suite *suite)
+{
+	if (!is_here(suite, ON_SERVER) && !is_here(suite, ON_MACHINE))
+		return;
+	audit_block_add(r, "key", "enroll", 0);
+	for (size_t i = 0; i < COUNT_OF(holders); i++)
+		if (is_here(suite, holders[i].where))
+			audit_add(r, AUDIT_NOTE, "held by",
+			    daemon_name(holders[i].daemon), holders[i].how, "");
+	if (exposure_of(suite) != NULL)
+		audit_add(r, AUDIT_NOTE, "configured for", "catalogd",
+		    "all daemons", exposure_of(suite));
+}
