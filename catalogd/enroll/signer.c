@@ -7,7 +7,7 @@
 #include "common/base/entropy.h"
 #include "common/base/ip.h"
 #include "common/base/xmalloc.h"
-#include "common/tls/pki.h"
+#include "common/tls/agents_ca.h"
 #include "signer.h"
 
 #define FIXED_NAMES_MAX 6 /* beside the hosts of an order */
@@ -20,36 +20,13 @@ struct signer {
 	struct slice zone;  /* "dc1.consul" */
 };
 
-/* Returns false, after appending why, if the keys are unusable. */
-static bool
-keys_read(struct signer *s, const struct enroll_keys *keys, struct buf *why)
-{
-	buf_put_text(why, "enroll.ca_cert: ");
-	if (x509_read(keys->ca_cert, &s->arena, &s->cert, why) != ERR_OK)
-		return (false);
-	if (s->cert.role == X509_LEAF || s->cert.lacks_cert_sign)
-		return (FAIL(why, false, "it may not sign certificates"));
-	buf_reset(why);
-	if ((s->key = pki_key_read(keys->ca_key)) == NULL)
-		return (FAIL(why, false,
-		    "enroll.ca_key is not an EC or RSA key in PEM, or has a "
-		    "password"));
-	if (!slice_equal(pki_key_public(s->key), s->cert.public_key))
-		return (FAIL(why, false,
-		    "enroll.ca_key is not the key of enroll.ca_cert"));
-	return (true);
-}
-
 struct signer *
 signer_new(const struct config *config, struct buf *why)
 {
-	struct signer *s;
+	struct signer *s = xcalloc(1, sizeof(*s));
 
-	if (pki_load(why) != ERR_OK)
-		return (NULL);
-	s = xcalloc(1, sizeof(*s));
-	if (!keys_read(s, &config->keys.enroll, why)) {
-		pki_key_free(s->key);
+	s->key = agents_ca_read(&config->keys.enroll, &s->arena, &s->cert, why);
+	if (s->key == NULL) {
 		arena_deinit(&s->arena);
 		free(s);
 		return (NULL);

@@ -9,7 +9,9 @@
 #include "common/base/base64.h"
 #include "common/codec/json.h"
 #include "common/model/meta.h"
+#include "common/model/enroll_types.h"
 #include "config_check.h"
+#include "config_secrets.h"
 #include "config_check_parts.h"
 #include "config_definitions.h"
 #include "config_tree.h"
@@ -442,6 +444,15 @@ check_roles(struct check *c)
 	return (ERR_OK);
 }
 
+static bool
+has_private_key(struct slice pem)
+{
+	static const char mark[] = "PRIVATE KEY-----";
+
+	return (pem.size > 0 &&
+		memmem(pem.data, pem.size, mark, strlen(mark)) != NULL);
+}
+
 /* A machine sends its secret to any server that TLS accepts, and a server hands
  * out tokens. */
 static enum err
@@ -454,7 +465,15 @@ check_enrollment(struct check *c)
 	bool has_ca = e->ca_key.size > 0;
 	const char *fault = NULL;
 
-	if (has_ca != (e->ca_cert.size > 0))
+	if (is_enrolled &&
+	    !slice_starts_with(e->secret, SLICE(CONFIG_WITHHELD)) &&
+	    !enroll_is_digits(e->secret, MACHINE_SECRET_DIGITS))
+		fault = "enroll.secret must have 64 lowercase hexadecimal "
+			"digits";
+	else if (has_private_key(e->ca_cert))
+		fault = "enroll.ca_cert is sent to other machines, so it must "
+			"not hold a private key";
+	else if (has_ca != (e->ca_cert.size > 0))
 		fault = "enroll.ca_key and enroll.ca_cert need each other";
 	else if (has_ca && !config->is_server)
 		fault = "enroll.ca_key can only be used on a server";

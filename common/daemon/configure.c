@@ -44,8 +44,15 @@ tokens_check(const struct daemon *d)
 	const struct slice all[] = { k->master, k->replication, k->agent,
 		k->agent_master, k->default_, k->dns,
 		k->config_file_service_registration };
+	const struct enroll_keys *e = &d->config->keys.enroll;
 	bool has_token = false;
 
+	if (d->id == DAEMON_catalogd &&
+	    (slice_starts_with(e->secret, SLICE(CONFIG_WITHHELD)) ||
+		slice_starts_with(e->ca_key, SLICE(CONFIG_WITHHELD))))
+		fatal("the reader of the configuration withholds the secrets "
+		      "of enroll: run catalogd as %s",
+		    daemon_user(d->id));
 	for (size_t i = 0; i < COUNT_OF(all); i++) {
 		if (d->id == DAEMON_catalogd &&
 		    slice_starts_with(all[i], SLICE(CONFIG_WITHHELD)))

@@ -1,6 +1,7 @@
 /* `validate`: checks configuration files as the agent does. */
 #include "proconsul/lib/command.h"
 #include "common/config/config.h"
+#include "proconsul/launcher/tls_reader.h"
 
 /* clang-format off */
 #define VALIDATE_OPTIONS(F)                                                    \
@@ -45,6 +46,10 @@ validate_work(struct run *run, const void *options)
 		    say_error("-config-format must be either 'hcl' or 'json"));
 	if ((config = files_check(run, o)) == NULL)
 		return (run_fail(run, "Config validation failed"));
+	if (tls_reader_check_ca(config, &run->why) != ERR_OK) {
+		config_free(config);
+		return (run_fail(run, "Config validation failed"));
+	}
 	for (i = 0; i < config->warning_count; i++)
 		say_error("%s", config->warnings[i]);
 	config_free(config);

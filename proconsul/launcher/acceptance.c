@@ -140,6 +140,8 @@ take(struct accepted *a, struct config *config, struct slice files,
 		err = definitions_check(a, &state, config, why);
 	if (err == ERR_OK)
 		err = tls_take(a, config, why);
+	if (err == ERR_OK && !is_known)
+		err = tls_reader_check_ca(config, why);
 	if (err == ERR_OK)
 		err = config_check_start(config, why);
 	if (err != ERR_OK) {

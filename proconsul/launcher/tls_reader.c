@@ -8,6 +8,7 @@
 #include "common/config/config.h"
 #include "common/hash/hash.h"
 #include "common/log/log.h"
+#include "common/tls/agents_ca.h"
 #include "common/tls/tls.h"
 #include "tls_reader.h"
 
@@ -19,14 +20,34 @@
  * daemon goes on watching its files until it has taken a reload. */
 static struct buf granted[DAEMON_COUNT];
 
-static void __attribute__((noreturn))
-parse(const struct config_tls *keys, struct slice copy, int out)
+/* Runs in a child that ends afterwards, and so frees nothing. Returns false,
+ * after appending why, if the keys are unusable. */
+typedef bool parse_fn(const void *keys, struct slice copy, struct buf *why);
+
+static bool
+files_parse(const void *keys, struct slice copy, struct buf *why)
 {
 	const struct tls_files files = tls_files_of(copy);
+
+	return (tls_new(keys, &files, why) != NULL);
+}
+
+static bool
+agents_ca_parse(const void *keys, struct slice copy UNUSED, struct buf *why)
+{
+	struct arena arena = { 0 };
+	struct x509 cert;
+
+	return (agents_ca_read(keys, &arena, &cert, why) != NULL);
+}
+
+static void __attribute__((noreturn))
+child_run(parse_fn *parse, const void *keys, struct slice copy, int out)
+{
 	struct buf why = { 0 };
 
 	alarm(PARSE_S);
-	if (tls_new(keys, &files, &why) != NULL)
+	if (parse(keys, copy, &why))
 		buf_put_u8(&why, USABLE);
 	_exit(write(out, why.data, why.size) < 0 ? 1 : 0);
 }
@@ -34,7 +55,7 @@ parse(const struct config_tls *keys, struct slice copy, int out)
 /* Returns false if the child gave no verdict. */
 static bool
 parse_in_child(
-    const struct config_tls *keys, struct slice copy, struct buf *verdict)
+    parse_fn *parse, const void *keys, struct slice copy, struct buf *verdict)
 {
 	char text[1024];
 	ssize_t size;
@@ -45,7 +66,7 @@ parse_in_child(
 		return (false);
 	pid = fork();
 	if (pid == 0)
-		parse(keys, copy, ends[1]);
+		child_run(parse, keys, copy, ends[1]);
 	close(ends[1]);
 	while ((size = read(ends[0], text, sizeof(text))) > 0)
 		buf_put(verdict, text, (size_t)size);
@@ -72,7 +93,8 @@ judge(const struct config_tls *keys, uint64_t hash, struct slice copy,
 		judged[i] = hash;
 		buf_reset(&verdicts[i]);
 	}
-	if (verdicts[i].size == 0 && !parse_in_child(keys, copy, &verdicts[i]))
+	if (verdicts[i].size == 0 &&
+	    !parse_in_child(files_parse, keys, copy, &verdicts[i]))
 		return (FAIL(why, ERR_IO,
 		    "the process that checks the TLS files has failed"));
 	if (verdicts[i].data[0] == USABLE)
@@ -112,6 +134,24 @@ copies_make(const struct accepted *kept, struct slice sets, struct buf *copies,
 }
 
 enum err
+tls_reader_check_ca(const struct config *config, struct buf *why)
+{
+	const struct enroll_keys *keys = &config->keys.enroll;
+	struct buf verdict = { 0 };
+	enum err err = ERR_OK;
+
+	if (keys->ca_key.size == 0)
+		return (ERR_OK);
+	if (!parse_in_child(agents_ca_parse, keys, SLICE(""), &verdict))
+		err = FAIL(why, ERR_IO,
+		    "the process that checks enroll.ca_key has failed");
+	else if (verdict.data[0] != USABLE)
+		err = FAIL(why, ERR_INVALID, "%s", buf_text(&verdict));
+	buf_deinit(&verdict);
+	return (err);
+}
+
+enum err
 tls_reader_copy(const struct config *config, struct buf *copy, struct buf *why)
 {
 	struct buf sets = configuration_sets(config, TLS_ALL);
@@ -128,7 +168,7 @@ tls_reader_check(const struct config *config, struct buf *why)
 	enum err err = tls_reader_copy(config, &copy, why);
 
 	secret_wipe(&copy);
-	return (err);
+	return (err == ERR_OK ? tls_reader_check_ca(config, why) : err);
 }
 
 static bool

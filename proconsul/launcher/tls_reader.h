@@ -12,9 +12,12 @@
 #include "common/daemon/configuration.h"
 #include "common/tls/tls_files.h"
 
-/* Check the keys and files of TLS as the daemons will. */
+/* Check that enroll.ca_key and enroll.ca_cert, if set, can sign together. */
+MUST_CHECK enum err tls_reader_check_ca(const struct config *, struct buf *why);
+/* Check these, and the keys and files of TLS, as the daemons will. */
 MUST_CHECK enum err tls_reader_check(const struct config *, struct buf *why);
-/* The same, and append a copy of the files for each of configuration_sets(). */
+/* Check the keys and files of TLS, and append a copy of the files for each of
+ * configuration_sets(). */
 MUST_CHECK enum err tls_reader_copy(
     const struct config *, struct buf *copy, struct buf *why);
 /* Answer a request with the paths of TLS files. These must be the ones that the

@@ -16,23 +16,35 @@
 	"check { name = \"c\", ttl = \"1s\", token = \"HEALTH\" }\n"        \
 	"watches = [{ type = \"nodes\", stale = true, token = \"HEALTH\" }]\n"
 
-static struct buf copy;
+#define DIGITS "0123456789abcdef0123456789abcdef"
+#define SECURED                                            \
+	"acl { enabled = true }\nverify_incoming = true\n" \
+	"verify_outgoing = true\nverify_server_hostname = true\n"
+#define ENROLL(keys) "enroll {\n" keys "}\n"
+#define CA_KEYS	     "ca_cert = \"c\"\nca_key = \"k\"\n"
+#define SECRET	     "secret = \"" DIGITS DIGITS "\"\n"
+#define AGENTS_CA    ENROLL(CA_KEYS)
+#define ENROLLED     ENROLL(SECRET)
+
+static struct buf copy, refusal;
 
 /* Returns the configuration as this daemon gets it, and sets `copy`. */
 static struct config *
-load_as(enum daemon_id id, const char *hcl)
+load_as(enum daemon_id id, const char *text)
 {
-	char dev[] = "-dev", format[] = "-config-format=hcl", path[64];
+	char dev[] = "-dev", format[32], path[64];
 	char *argv[] = { dev, format, path };
 	int file = memfd_create("file", 0);
-	struct buf why = { 0 };
 
-	dprintf(file, "%s", hcl);
+	buf_reset(&refusal);
+	dprintf(file, "%s", text);
+	snprintf(format, sizeof(format), "-config-format=%s",
+	    *text == '{' ? "json" : "hcl");
 	snprintf(path, sizeof(path), "-config-file=/proc/self/fd/%d", file);
 	buf_reset(&copy);
-	CHECK(config_copy(id, 3, argv, &copy, &why) == ERR_OK);
+	CHECK(config_copy(id, 3, argv, &copy, &refusal) == ERR_OK);
 	close(file);
-	return (config_load_copy(3, argv, buf_slice(&copy), &why));
+	return (config_load_copy(3, argv, buf_slice(&copy), &refusal));
 }
 
 static bool
@@ -83,6 +95,66 @@ test_only_catalogd_gets_initial_tokens(void)
 }
 
 static void
+test_only_catalogd_gets_the_secrets_of_enrollment(void)
+{
+	static const char *const files[] = {
+		SECURED ENROLL(
+		    SECRET "ca_cert = \"c\"\nca_key = <<EOT\nHIDDEN\nEOT\n"),
+		SECURED "ENROLL = { Secret = \"" DIGITS DIGITS "\",\n"
+			"CA_Cert = \"c\", CA_Key = \"HIDDEN\" }",
+		SECURED ENROLL(SECRET CA_KEYS "DNS_Token = \"HIDDEN\"\n"),
+		SECURED ENROLL(SECRET CA_KEYS "backup_token = \"HIDDEN\"\n"),
+		"{\"acl\": {\"enabled\": true}, \"verify_incoming\": true,"
+		"\"verify_server_hostname\": true, \"verify_outgoing\": true,"
+		"\"Enroll\": [{\"secret\": \"" DIGITS DIGITS "\","
+		"\"ca_cert\": \"c\", \"CA_KEY\": \"HIDDEN\"}]}",
+	};
+
+	for (size_t i = 0; i < COUNT_OF(files); i++) {
+		for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+			struct config *c = load_as(id, files[i]);
+
+			CHECK(c != NULL && config_is_enrolled(c));
+			CHECK(copy_has("HIDDEN") == (id == DAEMON_catalogd));
+			CHECK(copy_has(DIGITS) == (id == DAEMON_catalogd));
+			config_free(c);
+		}
+	}
+}
+
+static void
+test_enrollment_is_refused_where_it_is_unsafe(void)
+{
+#define CLIENT "server = false\n"
+	/* clang-format off */
+	static const struct {
+		const char *file, *words;
+	} rows[] = {
+		{ SECURED ENROLL(CA_KEYS "secret = \"" DIGITS "\"\n"), "must have 64 lowercase" },
+		{ SECURED "enroll { ca_key = \"k\", ca_cert = \"-----BEGIN EC PRIVATE KEY-----\" }", "must not hold a private key" },
+		{ SECURED "enroll { ca_key = \"k\" }", "need each other" },
+		{ SECURED "enroll { ca_cert = \"c\" }", "need each other" },
+		{ SECURED CLIENT AGENTS_CA, "ca_key can only be used on a server" },
+		{ AGENTS_CA "verify_incoming = true", "needs acl.enabled and verify_incoming" },
+		{ AGENTS_CA "acl { enabled = true }", "needs acl.enabled and verify_incoming" },
+		{ SECURED ENROLLED, "needs enroll.ca_key on a server" },
+		{ SECURED CLIENT ENROLLED "auto_encrypt { tls = true }", "cannot be used with auto_encrypt.tls" },
+		{ CLIENT ENROLLED, "need verify_outgoing and verify_server_hostname" },
+		{ CLIENT ENROLLED "verify_outgoing = true", "need verify_outgoing and verify_server_hostname" },
+		{ AGENTS_CA "acl { enabled = true }\nverify_incoming = true", "need verify_outgoing and verify_server_hostname" },
+		{ SECURED CLIENT ENROLL(SECRET "hosts = [\"a\"]\n"), "hosts can only be used on a server" },
+	};
+	/* clang-format on */
+#undef CLIENT
+
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
+		CHECK(load_as(DAEMON_catalogd, rows[i].file) == NULL);
+		CHECK(strstr(buf_text(&refusal), rows[i].words) != NULL);
+		CHECK(strstr(buf_text(&refusal), DIGITS) == NULL);
+	}
+}
+
+static void
 test_a_tree_says_what_its_file_does(void)
 {
 	struct config *file = load_as(DAEMON_COUNT, HEALTH);
@@ -126,6 +198,8 @@ main(void)
 	RUN(test_each_daemon_gets_its_own);
 	RUN(test_only_catalogd_gets_the_key_of_the_ca);
 	RUN(test_only_catalogd_gets_initial_tokens);
+	RUN(test_only_catalogd_gets_the_secrets_of_enrollment);
+	RUN(test_enrollment_is_refused_where_it_is_unsafe);
 	RUN(test_a_tree_says_what_its_file_does);
 	RUN(test_old_spellings);
 	RUN(test_new_spellings_win);
