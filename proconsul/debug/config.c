@@ -28,7 +28,7 @@
 static const char *const harmless_ends[] = {
 	"addr", "address", "addresses", "addrs", "after", "cidrs", "datacenter",
 	"dir", "dns", "domain", "duration", "endpoints", "facility", "file",
-	"grace", "httpfrom", "https", "id", "interval",
+	"grace", "hosts", "httpfrom", "https", "id", "interval",
 	"ipv4", "ipv6", "kind", "lan", "leeway", "level", "maxage", "maxstale",
 	"method", "metricsprefix", "min", "mode", "name", "path", "period",
 	"policy", "prefixfilter", "protocol", "provider", "recursors",

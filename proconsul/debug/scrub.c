@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
+#include "common/model/enroll_types.h"
 
 #define SUSPECT_BYTES_MIN 6 /* shorter ones would match all over a log */
 #define INSIDE_BYTES_MIN  8 /* shorter ones only match whole words */
@@ -294,6 +295,26 @@ tokens_mark(struct slice line, uint8_t *mask)
 	}
 }
 
+/* Mark the secrets of join tokens, also of those that were cut short. No file
+ * has them, so they cannot be learnt. */
+static void
+join_tokens_mark(struct slice line, uint8_t *mask)
+{
+	static const char hex[] = DIGITS "abcdef";
+
+	for (size_t at = 0; (at = slice_find(line, '.', at)) != SIZE_MAX;) {
+		struct slice rest = slice_tail(line, ++at);
+
+		if (span(rest, hex, true) != JOIN_TOKEN_ID_DIGITS)
+			continue;
+		rest = slice_tail(rest, JOIN_TOKEN_ID_DIGITS);
+		if (slice_starts_with(rest, SLICE(".")) &&
+		    span(slice_tail(rest, 1), hex, true) >= SUSPECT_BYTES_MIN)
+			memset(mask + at + JOIN_TOKEN_ID_DIGITS + 1, 1,
+			    span(slice_tail(rest, 1), hex, true));
+	}
+}
+
 /* Mark the rest of a line after the output of a program, a command line, or a
  * private key. Nothing tells where these end. */
 static void
@@ -366,6 +387,7 @@ line_mark(const struct secrets *s, struct slice line, uint8_t *mask)
 	queries_mark(line, mask);
 	uuids_mark(line, mask);
 	tokens_mark(line, mask);
+	join_tokens_mark(line, mask);
 	rests_mark(line, mask);
 	parse_error_mark(line, mask);
 }
