@@ -34,6 +34,7 @@ struct enroll {
 	struct renewer *renewer; /* owned; NULL unless we are enrolled */
 	struct throttle *throttle; /* owned; NULL until the first refusal */
 	ev_timer upkeep;	   /* runs on the leader */
+	struct instant cut_off_at; /* when it last saw no sign of the clients */
 	struct buf next_token, next_machine; /* the keys at which it goes on */
 };
 

@@ -13,6 +13,7 @@
 
 #define STEP_MAX     256
 #define STEP_S	     1.0
+#define CUT_OFF_MIN  2 /* failed clients; a single one tells nothing */
 #define ASK_DEADLINE SECONDS(10)
 
 typedef void visit_fn(struct catalogd *, const struct row *, struct wall now);
@@ -28,6 +29,35 @@ token_visit(struct catalogd *c, const struct row *row, struct wall now)
 		    &join_token_entry_type, &entry, NULL, SLICE(""));
 }
 
+/* If all clients have failed, the servers are more likely cut off from them.
+ * Gossip drops a failed member after reconnect_timeout, which ends the doubt.
+ */
+static bool
+is_cut_off(const struct members *all)
+{
+	const struct member *m;
+	size_t failed = 0;
+
+	if (all->live_client_count > 0)
+		return (false);
+	TAILQ_FOREACH(m, &all->list, entry)
+		if (!m->has_server_role && m->serf.status == MEMBER_FAILED &&
+		    ++failed == CUT_OFF_MIN)
+			return (true);
+	return (false);
+}
+
+/* Returns for how long clients could have reached us as their leader. */
+static struct duration
+reachable_for(const struct catalogd *c)
+{
+	struct instant since = c->raft.leads_since;
+
+	if (instant_before(since, c->enroll.cut_off_at))
+		since = c->enroll.cut_off_at;
+	return (instant_since(instant_now(), since));
+}
+
 static void
 machine_visit(struct catalogd *c, const struct row *row, struct wall now)
 {
@@ -37,7 +67,7 @@ machine_visit(struct catalogd *c, const struct row *row, struct wall now)
 
 	switch (enroll_judge_absence(m,
 	    member != NULL && member->serf.status == MEMBER_ALIVE, now,
-	    instant_since(instant_now(), c->raft.leads_since))) {
+	    reachable_for(c))) {
 	case UPKEEP_NOTHING:
 		return;
 	case UPKEEP_MARK_ABSENT:
@@ -88,6 +118,8 @@ on_upkeep(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 		ev_timer_stop(loop, w);
 		return;
 	}
+	if (is_cut_off(&c->leader.members))
+		e->cut_off_at = instant_now();
 	if (!compare_trusts_clock(c, &now))
 		return;
 	step(c, ORDER_JOIN_TOKENS, &e->next_token, token_visit, now);
