@@ -193,7 +193,7 @@ answer_sections(
 		sections[stats.sections.count++] = *raft;
 	if (d->daemon->tls != NULL)
 		sections[stats.sections.count++] =
-		    tls_status_section(d->daemon->tls, &call->arena);
+		    tls_status_section(d->daemon, &call->arena);
 	call_answer(call, &stats_type, &stats);
 }
 

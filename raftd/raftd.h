@@ -193,6 +193,7 @@ struct raftd {
 	struct net net;
 	struct exchanges exchanges;
 	struct expiry certificate, authorities;
+	struct wall signer_end; /* of enroll.ca_cert; 0 until it is read */
 	struct raft raft;
 	struct effects fx;
 	struct store *store;	      /* owned; NULL on a client: no log */
@@ -366,7 +367,7 @@ void tls_status_start(const struct config *);
 /* Keep the metrics of days left up to date, and warn of their end. */
 void tls_status_turn(struct raftd *);
 /* Returns the section `tls` of `consul info`. */
-struct stats_section tls_status_section(const struct tls *, struct arena *);
+struct stats_section tls_status_section(const struct daemon *, struct arena *);
 
 /* --- transfer.c --- */
 

@@ -13,6 +13,7 @@
 #include "catalogd/core/session.h"
 #include "catalogd/core/withdrawal.h"
 #include "common/log/log.h"
+#include "common/metrics/condition.h"
 #include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
 
@@ -231,6 +232,7 @@ leader_lost(struct catalogd *c)
 	ev_timer_stop(c->daemon->loop, &c->leader.reconcile);
 	rounds_stop(c);
 	duty_succeed(DUTY_RECONCILE);
+	condition_clear(FAULT_KEPT_OUT);
 	leader_acls_reset(c);
 	autopilot_stop(c);
 	dropped_review(c);

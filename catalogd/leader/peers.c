@@ -14,6 +14,7 @@
 #include "common/base/advice.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "common/metrics/condition.h"
 
 #define LOG_NAME	"agent.server"
 #define ASK_DEADLINE	SECONDS(10)
@@ -278,16 +279,40 @@ has_our_log_id(const struct work *work)
 		slice_equal(member_tag(&m->serf, "log_id"), ours));
 }
 
-/* Returns true, and ends the work, if a newcomer could not keep our state, or
+/* Returns true, after appending why, if a server could not keep our state, or
  * was removed. */
+static bool
+is_unfit(struct catalogd *c, const struct member *m, struct buf *why)
+{
+	return (laggards_refuse_server(c, &m->serf, why) ||
+		enroll_refuse_server(c, &m->serf, why));
+}
+
+static void
+unfit_report(struct catalogd *c)
+{
+	struct slice causes[RAFT_SERVERS_MAX];
+	const struct member *m;
+	size_t count = 0;
+
+	SERVERS_EACH(&c->leader.members, m) {
+		struct buf why = { 0 };
+
+		if (count < COUNT_OF(causes) && m->is_doubted &&
+		    m->serf.status == MEMBER_ALIVE && is_unfit(c, m, &why))
+			causes[count++] = arena_take(&c->scratch, &why);
+		buf_deinit(&why);
+	}
+	condition_set(FAULT_KEPT_OUT, causes, count);
+}
+
+/* Returns true, and ends the work, if a newcomer is unfit. */
 static bool
 doubt_as_unfit(struct work *work)
 {
 	const struct member *m = member_of(work);
 	struct buf why = { 0 };
-	bool is_refused =
-	    m != NULL && (laggards_refuse_server(work->owner, &m->serf, &why) ||
-			     enroll_refuse_server(work->owner, &m->serf, &why));
+	bool is_refused = m != NULL && is_unfit(work->owner, m, &why);
 
 	if (is_refused)
 		doubt(work, buf_slice(&why));
@@ -432,6 +457,7 @@ on_configuration(void *arg, const struct answer *answer)
 		return;
 	}
 	rival_log(&all);
+	unfit_report(c);
 	legacy_on_leading(c, &now);
 	rest(c);
 }

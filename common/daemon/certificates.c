@@ -56,6 +56,13 @@ takes_issued(const struct config *config, enum tls_use use, bool has_own)
 	return (use == TLS_RPC || !has_own);
 }
 
+bool
+certificates_are_renewed(const struct config *config, enum tls_use use)
+{
+	return (config_is_issued(config) &&
+		takes_issued(config, use, tls_has_pair(&config->tls[use])));
+}
+
 /* Returns whether a port has other CAs than the agents have among themselves.
  * What auto_encrypt brings is not added to these. */
 static bool

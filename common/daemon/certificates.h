@@ -44,6 +44,8 @@ struct certificates {
  * privsep_drop(). */
 MUST_CHECK bool certificates_load(
     struct daemon *, const struct config *, struct buf *why);
+/* Returns whether a port gets a certificate that catalogd renews. */
+bool certificates_are_renewed(const struct config *, enum tls_use);
 /* Combines the certificate and CAs that catalogd has obtained with the
  * loaded files, and replaces the daemon's `tls`. A catalogd that has restarted
  * may send the pair or the roots of Connect alone; the other part then stays.

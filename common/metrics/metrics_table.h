@@ -178,7 +178,7 @@ enum metric_kind {
 	X(tls_ca_days,        LEVEL,   "proconsul.tls.ca.days_left", "", \
 	    "Whole days until the last of the agent's trusted CAs expires.") \
 	X(tls_expiry,         LEVEL,   "agent.tls.cert.expiry", "", \
-	    "Seconds until the agent's certificate expires, unless auto_encrypt renews it.") \
+	    "Seconds until the agent's certificate expires, unless it renews itself.") \
 	X(root_expiry,        LEVEL,   "mesh.active-root-ca.expiry", "", \
 	    "Seconds until the active root of Connect expires; clients lack it.") \
 	X(signer_expiry,      LEVEL,   "mesh.active-signing-ca.expiry", "", \

@@ -52,7 +52,7 @@
 	\
 	X(CERT_ENDED, "certificate-expired", CRITICAL, "CertificateExpired", " has an expired certificate", \
 	    "One of the agent's certificates, the last of its CA certificates, or the Connect root certificate has expired. New connections fail.", \
-	    "Do not restart anything until the certificate is renewed. Run proconsul init -renew, and copy each certs/ folder to its machine. If the cluster was not set up with init, see proconsul-tls(1). For Connect, see proconsul-ca(7).") \
+	    "Do not restart anything until the certificate is renewed. Run proconsul init -renew, and copy each certs/ folder to its machine. If the cluster was not set up with init, see proconsul-tls(1), and for an enrolled agent proconsul-enrollment(7). For Connect, see proconsul-ca(7).") \
 	\
 	X(CERT_EARLY, "certificate-not-yet-valid", CRITICAL, "CertificateNotYetValid", " has a certificate that is not valid yet", \
 	    "By the agent's clock, one of its certificates, each of its unexpired CA certificates, or the Connect root certificate begins in the future. New connections fail.", \
@@ -137,6 +137,9 @@
 	X(DROPPED, "server-dropped", WARNING, "ServerDropped", " misses a server", \
 	    "Autopilot has dropped a dead server from Raft, and that server has neither returned nor been removed by an operator.", \
 	    "Start that server again. If it is permanently lost, add another one, and remove the lost one: proconsul force-leave NAME") \
+	X(KEPT_OUT, "server-kept-out", WARNING, "ServerKeptOut", " keeps a server out of Raft", \
+	    "The leader does not add a running server, because that server was removed from the enrolled machines, or cannot keep the newer data of this cluster.", \
+	    "Stop a server that was removed, or enroll it again. Upgrade a server that is too old. The leader's log names the server, too.") \
 	X(NODES_AWAITED, "nodes-awaited", WARNING, "NodesAwaited", " waits for the nodes of a restored snapshot", \
 	    "A snapshot restored from another cluster contains nodes that have not joined. They keep their health status and their locks for 15 minutes, and are then removed.", \
 	    "Join the agents of those nodes to these servers. If a node no longer exists, remove it with PUT /v1/catalog/deregister.") \
@@ -163,7 +166,7 @@
 	\
 	X(CERT_ENDS, "certificate-expires", WARNING, "CertificateExpires", " has a certificate that expires soon", \
 	    "One of the agent's certificates, the last of its CA certificates, or the Connect root certificate expires within 30 days. Certificates that are renewed automatically do not count.", \
-	    "To renew it, run proconsul init -renew, and copy each certs/ folder to its machine. If the cluster was not set up with init, see proconsul-tls(1). For Connect, see proconsul-ca(7).") \
+	    "To renew it, run proconsul init -renew, and copy each certs/ folder to its machine. If the cluster was not set up with init, see proconsul-tls(1), and for an enrolled agent proconsul-enrollment(7). For Connect, see proconsul-ca(7).") \
 	X(PROXY_OMITS, "proxy-omits", WARNING, "ProxyOmits", " omits a part of an Envoy's configuration", \
 	    "The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because proconsul lacks the feature, or because a lookup keeps failing. Only this agent reports the condition.", \
 	    "Correct the configuration entry, service registration or lookup that is named.") \

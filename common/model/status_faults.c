@@ -345,7 +345,7 @@ status_judge_leader(struct agent_status *s, struct arena *arena,
 		    f->subject.size > 0 ? f->subject : SLICE("this server");
 
 		if (kind != FAULT_LOG_INCOMPLETE && kind != FAULT_CERT_ENDED &&
-		    kind != FAULT_CERT_EARLY)
+		    kind != FAULT_CERT_EARLY && kind != FAULT_KEPT_OUT)
 			continue;
 		buf_printf(&cause, "; %.*s %.*s", SLICE_ARGS(who),
 		    SLICE_ARGS(f->words));

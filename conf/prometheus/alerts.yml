@@ -147,7 +147,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: One of the agent's certificates, the last of its CA certificates, or the Connect root certificate has expired. New connections fail."
-          description: "proconsul status there names the cause. Do not restart anything until the certificate is renewed. Run proconsul init -renew, and copy each certs/ folder to its machine. If the cluster was not set up with init, see proconsul-tls(1). For Connect, see proconsul-ca(7)."
+          description: "proconsul status there names the cause. Do not restart anything until the certificate is renewed. Run proconsul init -renew, and copy each certs/ folder to its machine. If the cluster was not set up with init, see proconsul-tls(1), and for an enrolled agent proconsul-enrollment(7). For Connect, see proconsul-ca(7)."
 
       - alert: ProconsulCertificateNotYetValid
         expr: consul_proconsul_condition{kind="certificate-not-yet-valid"} > 0
@@ -316,6 +316,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: Autopilot has dropped a dead server from Raft, and that server has neither returned nor been removed by an operator."
           description: "proconsul status there names the cause. Start that server again. If it is permanently lost, add another one, and remove the lost one: proconsul force-leave NAME"
+
+      - alert: ProconsulServerKeptOut
+        expr: consul_proconsul_condition{kind="server-kept-out"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The leader does not add a running server, because that server was removed from the enrolled machines, or cannot keep the newer data of this cluster."
+          description: "proconsul status there names the cause. Stop a server that was removed, or enroll it again. Upgrade a server that is too old. The leader's log names the server, too."
 
       - alert: ProconsulNodesAwaited
         expr: consul_proconsul_condition{kind="nodes-awaited"} > 0

@@ -47,6 +47,7 @@ const CHINESE = {
 	"proxy-frozen": "上的 Envoy 规则未更新",
 	"proxy-rejects": "上的 Envoy 缺少部分配置",
 	"server-dropped": "缺少一台服务器",
+	"server-kept-out": "拒绝某台服务器加入 Raft",
 	"nodes-awaited": "正在等待快照中的节点",
 	"floor-holds": "受保护的服务正在返回检查失败的实例",
 	"quota-near": "即将达到配额",
@@ -77,12 +78,13 @@ function conditions({ status: own }) {
 	});
 }
 
-/* Returns the agent's certificates, the first to expire first. */
+/* Returns the agent's certificates, the first to expire first. One that renews itself counts only once it has expired. */
 export function certificates(agent) {
 	const tls = agent?.Stats.tls ?? {};
 
 	return [["cert", t("Certificate", "证书")], ["ca", t("CA certificate", "CA 证书")]]
 		.filter(([kind]) => tls[kind + "_expires"])
+		.filter(([kind]) => kind === "ca" || !tls.cert_renewed_for || !tls.ca_expires || Number(tls.cert_days_left) < 0)
 		.map(([kind, title]) => ({ title, days: Number(tls[kind + "_days_left"]) }))
 		.sort((a, b) => a.days - b.days);
 }

@@ -55,6 +55,7 @@ struct inspection {
 	struct convert convert;
 	struct shares types, keys;
 	struct buf removals; /* commands for what a newer Consul cannot take */
+	bool has_enrollment; /* which no command removes altogether */
 	uint64_t size;	     /* of the state so far */
 };
 
@@ -191,6 +192,8 @@ on_state(void *arg, struct slice bytes, struct buf *why UNUSED)
 		if (!record.is_header)
 			record_count(in, &record);
 		removal_note(&in->removals, in->run, &record);
+		in->has_enrollment |=
+		    record.type == FSM_JOIN_TOKEN || record.type == FSM_MACHINE;
 	}
 	buf_deinit(&converted);
 	return (true);
@@ -317,7 +320,11 @@ verdict_print(struct inspection *in, FILE *to)
 		omissions_print(&in->convert.omissions, " ", &text);
 		fputs(buf_text(&text), to);
 	}
-	if (in->removals.size > 0)
+	if (in->has_enrollment)
+		fputs("\nThis snapshot has records of enrollment, so Consul "
+		      "and the releases up to 18.0.0 cannot restore it.\n",
+		    to);
+	else if (in->removals.size > 0)
 		fprintf(to,
 		    "\nFor Consul 1.9 or later, run this and save again:\n%s",
 		    buf_text(&in->removals));

@@ -246,13 +246,28 @@ static PRINTF_LIKE(4, 5) void line(
 	putchar('\n');
 }
 
+static const struct json *
+tls_stat(const struct checkup *c, const char *key)
+{
+	return (member(member(member(c->self, "Stats"), "tls"), key));
+}
+
+/* Agents of 18.0.0 and earlier show only their settings. */
+static bool
+is_renewed_on(struct checkup *c, enum port_kind kind)
+{
+	return (strstr(text_of(c, tls_stat(c, "cert_renewed_for")),
+		    kind == PORT_RPC ? "rpc" : "https") != NULL ||
+		(setting(c, "AutoEncryptTLS")->boolean &&
+		    setting(c, "CertFile")->text.size == 0));
+}
+
 static void
-report_end(struct checkup *c, const char *label, struct wall end)
+report_end(
+    struct checkup *c, const char *label, struct wall end, bool is_renewed)
 {
 	int64_t left = end.seconds - wall_now().seconds;
 	int64_t days = left / DAY_SECONDS;
-	bool is_renewed = setting(c, "AutoEncryptTLS")->boolean &&
-			  setting(c, "CertFile")->text.size == 0;
 	struct buf text = { 0 };
 
 	wall_print(end, 0, &text);
@@ -260,8 +275,8 @@ report_end(struct checkup *c, const char *label, struct wall end)
 		line(c, false, label, "%s, expired", buf_text(&text));
 	else
 		line(c, is_renewed || days >= c->options->warn_days, label,
-		    "%s, %" PRId64 " day%s left", buf_text(&text), days,
-		    days == 1 ? "" : "s");
+		    "%s, %" PRId64 " day%s left%s", buf_text(&text), days,
+		    days == 1 ? "" : "s", is_renewed ? "; renews itself" : "");
 	buf_deinit(&text);
 }
 
@@ -284,9 +299,9 @@ report_certificate(
 	else
 		line(c, true, "verified",
 		    "yes, but for the name, which was not checked");
-	report_end(c, "until", f->end);
+	report_end(c, "until", f->end, is_renewed_on(c, probe->kind));
 	if (f->chain_end.seconds < f->end.seconds)
-		report_end(c, "CA until", f->chain_end);
+		report_end(c, "CA until", f->chain_end, false);
 }
 
 static void
@@ -361,12 +376,27 @@ report_gossip(struct checkup *c, const char *label, const char *pool)
 		line(c, true, label, "is encrypted with the keyring");
 }
 
+/* A certificate that renews itself hides the end of its CA. */
+static void
+report_authority(struct checkup *c)
+{
+	const char *left = text_of(c, tls_stat(c, "ca_days_left"));
+	int64_t days = strtoll(left, NULL, 10);
+
+	if (*left != '\0' && is_renewed_on(c, PORT_RPC))
+		line(c, days >= 0 && days >= c->options->warn_days, "CA until",
+		    "%s, %" PRId64 " day%s left",
+		    text_of(c, tls_stat(c, "ca_expires")), days,
+		    days == 1 ? "" : "s");
+}
+
 static void
 report_self(struct checkup *c)
 {
 	if (c->self == NULL) {
 		puts("Gossip and the agent's own calls were not checked: that "
-		     "needs access to its API.");
+		     "needs access to its API. So does telling that a "
+		     "certificate renews itself.");
 		return;
 	}
 	puts("By the agent's own account");
@@ -381,6 +411,7 @@ report_self(struct checkup *c)
 	else
 		line(c, false, "its calls",
 		    "are not encrypted (verify_outgoing)");
+	report_authority(c);
 	report_gossip(c, "LAN gossip", "serf_lan");
 	report_gossip(c, "WAN gossip", "serf_wan");
 	if (port_of(text_of(c, setting(c, "DNSPort"))) != 0)

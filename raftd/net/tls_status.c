@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 #include "common/base/called.h"
+#include "common/codec/x509.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
@@ -82,6 +83,48 @@ tls_status_start(const struct config *config)
 	    !is_local(&config->grpc_addresses))
 		plain_warn("gRPC from other machines",
 		    "ports.grpc_tls in place of ports.grpc");
+}
+
+/* --- The CA of an enrolled agent. --- */
+
+/* The CA that signs may end before the last of those that we trust. */
+static void
+signer_follow(struct raftd *d, const struct wall *trusted_end)
+{
+	struct slice pem = d->daemon->config->keys.enroll.ca_cert;
+	struct wall *end = &d->signer_end;
+	struct arena arena = { 0 };
+	struct buf ignored = { 0 };
+	struct x509 cert;
+
+	if (pem.size > 0 && end->seconds == 0 &&
+	    x509_read(pem, &arena, &cert, &ignored) == ERR_OK)
+		*end = cert.not_after;
+	arena_deinit(&arena);
+	buf_deinit(&ignored);
+	if (end->seconds == 0 ||
+	    (trusted_end != NULL && trusted_end->seconds == end->seconds))
+		end = NULL;
+	condition_follow_expiry(
+	    "enroll.ca_cert", SLICE(""), &(struct wall){ 0 }, end, true);
+}
+
+static void
+enrolled_ca_follow(struct raftd *d, const struct wall *trusted_end)
+{
+	static const char *const parts[] = { "CA", "enroll.ca_cert" };
+	static const char advice[] =
+	    "No certificate of an enrolled agent outlasts the agents' CA, and "
+	    "that does not renew itself. Replace it as "
+	    "proconsul-enrollment(7) describes.";
+
+	signer_follow(d, trusted_end);
+	if (!config_is_enrolled(d->daemon->config))
+		return;
+	for (size_t i = 0; i < COUNT_OF(parts); i++) {
+		condition_advise(FAULT_CERT_ENDS, parts[i], advice);
+		condition_advise(FAULT_CERT_ENDED, parts[i], advice);
+	}
 }
 
 /* --- Expiry. --- */
@@ -180,6 +223,7 @@ expiry_measure(struct raftd *d, int64_t now)
 	    keys->ca_file.size > 0 ? keys->ca_file : keys->ca_path,
 	    has_ca ? &tls->authorities_start : NULL,
 	    has_ca ? &tls->authorities_end : NULL, true);
+	enrolled_ca_follow(d, has_ca ? &tls->authorities_end : NULL);
 	if (!has_own || is_issued)
 		metrics_end(METRIC_tls_expiry);
 	else
@@ -218,14 +262,21 @@ expiry_add(struct pair_list *list, const char *name, struct wall end,
 }
 
 struct stats_section
-tls_status_section(const struct tls *tls, struct arena *arena)
+tls_status_section(const struct daemon *d, struct arena *arena)
 {
-	struct pair_list list = { arena_array(arena, 4, sizeof(struct pair)),
+	const struct tls *tls = d->tls;
+	struct pair_list list = { arena_array(arena, 5, sizeof(struct pair)),
 		0 };
 
 	if (tls->has_authorities)
 		expiry_add(&list, "ca", tls->authorities_end, arena);
 	if (tls->has_certificate)
 		expiry_add(&list, "cert", tls->certificate_end, arena);
+	if (certificates_are_renewed(d->config, TLS_RPC))
+		list.items[list.count++] =
+		    (struct pair){ SLICE("cert_renewed_for"),
+			    certificates_are_renewed(d->config, TLS_HTTPS)
+				? SLICE("rpc,https")
+				: SLICE("rpc") };
 	return ((struct stats_section){ SLICE("tls"), list });
 }
