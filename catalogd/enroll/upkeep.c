@@ -5,6 +5,8 @@
  * Time  each second it visits STEP_MAX rows of each table, and goes on there
  *       the next time
  */
+#include <assert.h>
+
 #include "catalogd/catalogd.h"
 #include "catalogd/compare.h"
 #include "catalogd/core/enrollment.h"
@@ -169,8 +171,11 @@ void
 enroll_machine_changed(
     struct catalogd *c, const struct row *old, const struct row *new)
 {
-	const struct enrolled_machine *m = MACHINE_OF(new != NULL ? new : old);
+	const struct enrolled_machine *was =
+	    old != NULL ? MACHINE_OF(old) : NULL;
+	const struct enrolled_machine *m = new != NULL ? MACHINE_OF(new) : was;
 
+	assert(m != NULL);
 	enroll_upkeep_wake(c);
 	if (new == NULL || m->is_removed) {
 		log_info(ENROLL_LOG, "removed a machine",
@@ -178,8 +183,8 @@ enroll_machine_changed(
 		    SLICE_ARGS(m->role),
 		    m->absent_since.is_set ? "true" : "false");
 		member_prune(c, m->name);
-	} else if (old == NULL || MACHINE_OF(old)->is_removed ||
-		   !slice_equal(MACHINE_OF(old)->digest, m->digest)) {
+	} else if (was == NULL || was->is_removed ||
+		   !slice_equal(was->digest, m->digest)) {
 		log_info(ENROLL_LOG, "enrolled a machine",
 		    "node=%.*s role=%.*s from=%.*s join_id=%.*s accessor=%.*s",
 		    SLICE_ARGS(m->name), SLICE_ARGS(m->role),
