@@ -5,7 +5,6 @@
  */
 #include <inttypes.h>
 
-#include "common/base/called.h"
 #include "common/codec/x509.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
@@ -190,11 +189,11 @@ has_certificate(const struct daemon *d)
 static void
 enrolled_advise(void)
 {
-	const char *advice = ADVICE(
+	static const char advice[] =
 	    "This enrolled agent renews its certificate by itself. Check its "
 	    "clock and those of the servers, and its connection to their RPC "
 	    "port. If the machine was removed, enroll it again: see "
-	    "proconsul-enroll(1).");
+	    "proconsul-enroll(1).";
 
 	condition_advise(FAULT_CERT_ENDED, OWN, advice);
 	condition_advise(FAULT_CERT_EARLY, OWN, advice);
