@@ -38,6 +38,10 @@ FAILURES = {
     "GET /debug/pprof/PROFILE": "not a Go program",
     "DELETE /v1/operator/raft/peer": "not found in the Raft configuration",
     "POST /v1/operator/raft/transfer-leader": "",
+    "PUT /v1/operator/enroll/tokens": "enrollment is off",
+    "DELETE /v1/operator/enroll/tokens/ID": "No such join token",
+    "PUT /v1/operator/enroll/machines/NAME": "Secret must have",
+    "DELETE /v1/operator/enroll/machines/NAME": "No such enrolled machine",
     "PUT /v1/acl/bootstrap": "bootstrap no longer allowed",
     "POST /v1/acl/login": "Failed to decode",
     "POST /v1/acl/logout": "Permission denied",
@@ -217,7 +221,7 @@ class Stage:
             "KEY": "app/color", "NODE": "n1", "SERVICE": "web", "SERVICE_ID": "web",
             "CHECK_ID": "service:web", "GATEWAY": "gate", "QUERY": "nearest", "ADDRESS": address,
             "PROFILE": "heap", "POLICY": "read-app", "ROLE": "readers", "METHOD": "ci",
-            "SECRET": "an-old-secret", "DATACENTER": "dc1",
+            "SECRET": "an-old-secret", "DATACENTER": "dc1", "ID": "0123456789ab", "NAME": "web1",
         }  # fmt: skip
 
     def ask(self, verb, target, body=None, token=MASTER):
