@@ -104,7 +104,9 @@ only_its_secret_speaks_for_a_machine(void)
 	CHECK_EQ(enroll_judge_certify(T(OWN), &f), ENROLL_IS_SERVER);
 	m.is_removed = true;
 	CHECK_EQ(join(&f, "", "server", OWN), ENROLL_BAD_TOKEN);
-	CHECK_EQ(join(&f, right, "client", OTHER), ENROLL_NEW);
+	CHECK_EQ(join(&f, right, "client", OTHER), ENROLL_NAME_OF_SERVER);
+	token.role = ENROLL_SERVER;
+	CHECK_EQ(join(&f, right, "server", OTHER), ENROLL_NEW);
 	world_deinit(&w);
 }
 

@@ -87,6 +87,9 @@ enroll_judge_join(const struct join_request *q, const struct enroll_facts *f)
 		return (ENROLL_BAD_NAME);
 	if (is_enrolled(f))
 		return (ENROLL_NAME_ENROLLED);
+	/* The record of a removed server is what keeps it out of Raft. */
+	if (f->machine != NULL && !slice_equal(q->role, ENROLL_SERVER))
+		return (ENROLL_NAME_OF_SERVER);
 	return (f->has_node ? ENROLL_NAME_OF_NODE : ENROLL_NEW);
 }
 

@@ -24,6 +24,7 @@
 	X(BAD_NAME,      "a name must have 1 to 63 lowercase letters, digits, hyphens and underscores, and begin and end with a letter or digit") \
 	X(NAME_ENROLLED, "another machine has enrolled under this name") \
 	X(NAME_OF_NODE,  "a node with this name exists") \
+	X(NAME_OF_SERVER, "this name belongs to a server that was removed, and only a server may take it") \
 	X(OTHER_ROLE,    "this machine has enrolled in another role") \
 	X(NOT_ENROLLED,  "this machine is not enrolled: it was removed, or the data was restored from before it enrolled") \
 	X(TOKEN_DELETED, "the ACL token of this machine was deleted") \
