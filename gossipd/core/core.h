@@ -429,6 +429,8 @@ void clone_free(struct gossip *);
 void serf_start(struct step *);
 void serf_on_join(struct step *, struct member *);
 void serf_on_update(struct step *, struct member *);
+/* Set a member that was leaving back to alive. */
+void serf_on_stay(struct step *, struct member *);
 void serf_on_leave(struct step *, struct member *);
 bool serf_on_intent(struct step *, enum message_kind, const struct intent *);
 void serf_merge(struct step *, const struct push_pull *, bool ignores_old);

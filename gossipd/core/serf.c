@@ -115,6 +115,16 @@ serf_on_update(struct step *s, struct member *member)
 		change(s, CHANGE_UPDATE, member);
 }
 
+/* Serf reports nothing here, since Consul reads its list again each minute. But
+ * catalogd keeps what it was told, which may be a join as a leaving member. */
+void
+serf_on_stay(struct step *s, struct member *member)
+{
+	assert(member->status == MEMBER_LEAVING);
+	serf_status_set(s->g, member, MEMBER_ALIVE);
+	change(s, CHANGE_UPDATE, member);
+}
+
 /*
  * serf.go, handleNodeLeave. In Serf a member has left only if its leave intent
  * arrived, else it has failed. Here its own dead message is enough, because the
@@ -251,7 +261,7 @@ serf_on_intent(
 		return (on_leave_intent(s, member, intent));
 	member->status_ltime = intent->ltime;
 	if (member->status == MEMBER_LEAVING)
-		serf_status_set(s->g, member, MEMBER_ALIVE);
+		serf_on_stay(s, member);
 	return (true);
 }
 

@@ -85,7 +85,7 @@ doubt_leaving(struct step *s, struct member *member)
 	if (member->status == MEMBER_LEAVING && member != s->g->self &&
 	    !swim_is_gone(member) &&
 	    leaving_ns > LEAVING_MULT * t->broadcast_timeout.ns)
-		serf_status_set(s->g, member, MEMBER_ALIVE);
+		serf_on_stay(s, member);
 }
 
 static void

@@ -83,6 +83,10 @@ test_intent_before_member(void)
 	member_hears(&t, 2, make_alive("a", 2, 1));
 	CHECK_EQ(member_sees(&t, "a").status, MEMBER_LEAVING);
 	CHECK_EQ(member_sees(&t, "a").status_ltime, 4);
+	/* It was reported as leaving, so its refutation is reported too. */
+	member_hears(&t, 2, make_intent(MESSAGE_JOIN_INTENT, "a", 5));
+	CHECK(has_changed(&t, CHANGE_UPDATE, "a"));
+	CHECK_EQ(member_sees(&t, "a").status, MEMBER_ALIVE);
 	member_hears(&t, 2, make_alive("b", 3, 1));
 	CHECK_EQ(member_sees(&t, "b").status, MEMBER_ALIVE);
 	CHECK_EQ(member_sees(&t, "b").status_ltime, 6);
