@@ -70,11 +70,17 @@ has_units(void)
 		path_is_taken("/etc/systemd/system/" TARGET));
 }
 
+static bool
+has_systemd(void)
+{
+	return (path_is_taken("/run/systemd/system")); /* sd_booted(3) */
+}
+
 bool
 agent_is_startable(const struct home *h)
 {
 	return (!h->skips_start && has_default_folder(h) && has_units() &&
-		path_is_taken("/run/systemd/system")); /* sd_booted(3) */
+		has_systemd());
 }
 
 void
@@ -88,6 +94,9 @@ agent_explain_start(const struct home *h)
 	else
 		printf(ADVICE("    proconsul agent -config-dir=%s\n"),
 		    run_word(h->files.run, h->files.folder));
+	if (has_default_folder(h) && !has_units() && has_systemd())
+		printf(ADVICE("Or get the units for systemd with `proconsul "
+			      "install`, and run this again.\n"));
 }
 
 /* Let run->client lead to an address without a token: any user of this machine

@@ -219,7 +219,11 @@ bootstrap_end(struct founding *f)
 		return (1);
 	printf("==> The cluster is founded, so this server will never found "
 	       "another\n");
-	return (agent_is_startable(h) && (agent_start(h) || leader_await(f)));
+	if (agent_is_startable(h))
+		return (agent_start(h) || leader_await(f));
+	printf("Restart the agent when it suits you, since its "
+	       "bootstrap_expect has changed.\n");
+	return (0);
 }
 
 /* A restored backup may lack the token of a server with a new name. */

@@ -1,5 +1,6 @@
 /* Reads, checks and writes this machine's configuration; see enroll.h. */
 #include <ctype.h>
+#include <errno.h>
 #include <limits.h>
 #include <strings.h>
 #include <unistd.h>
@@ -113,6 +114,9 @@ home_open(struct home *h)
 
 	if (flags_check(h) != 0)
 		return (1);
+	if (access(h->files.folder, W_OK) != 0 && errno == EACCES)
+		return (say_error("You may not write to %s. Run this as root.",
+		    h->files.folder));
 	if (digest_load(&run->why) != ERR_OK)
 		return (run_fail(run, "Error loading libcrypto"));
 	if (init_lock(&h->files) != 0)

@@ -28,10 +28,21 @@ list_get(struct run *run, const char *path)
 
 OPTIONS(machine_list_options, FORMAT_OPTION, CLIENT_FLAGS)
 
+/* Returns a time without the fraction of its second, or "". */
+static const char *
+time_of(struct run *run, const struct json *machine, const char *key)
+{
+	const char *text = doc_text(run, machine, key);
+	size_t whole = strcspn(text, ".");
+
+	return (run_printf(run, "%.*s%s", (int)whole, text,
+	    text + whole + strspn(text + whole, ".0123456789")));
+}
+
 static const char *
 status_of(struct run *run, const struct json *machine)
 {
-	const char *since = doc_text(run, machine, "AbsentSince");
+	const char *since = time_of(run, machine, "AbsentSince");
 
 	if (doc_is(machine, "Removed", "true"))
 		return ("removed");
@@ -45,7 +56,7 @@ list_work(struct run *run, const void *options)
 	static const char *const heads[] = { "Name", "Role", "From", "Token",
 		"Enrolled", "Status" };
 	static const char *const keys[] = { "Name", "Role", "Address",
-		"JoinToken", "CreateTime" };
+		"JoinToken" };
 	const struct machine_list_options *o = options;
 	const struct json *machines;
 	struct table table;
@@ -66,6 +77,7 @@ list_work(struct run *run, const void *options)
 			table_add(&table,
 			    slice_or(slice_of_text(doc_text(run, one, keys[i])),
 				SLICE("-")));
+		table_add_text(&table, time_of(run, one, "CreateTime"));
 		table_add_text(&table, status_of(run, one));
 	}
 	table_print(&table, 2, stdout);
@@ -130,7 +142,10 @@ remove_work(struct run *run, const void *options)
 	if (!doc_is(machine, "Removed", "true") &&
 	    doc_ask(run, "DELETE", INIT_MACHINES_PATH "/", name, NULL) == NULL)
 		return (run_fail(run, "Error removing %s", name));
-	if (is_server && !cluster_drop_member(run, name, true, member != NULL))
+	/* The leader prunes a failed member by itself, and may be faster. */
+	if (is_server &&
+	    !cluster_drop_member(run, name, true, member != NULL) &&
+	    strstr(buf_text(&run->why), "No node found") == NULL)
 		return (run_fail(run,
 		    "%s is removed, but is still a member; run this again",
 		    name));

@@ -23,7 +23,7 @@ texts_quote(struct run *run, const char *text)
 	struct buf out = { 0 };
 
 	for (const char *p = run_quote(run, text); *p != '\0'; p++) {
-		if (*p == '$')
+		if (p[0] == '$' && p[1] == '{')
 			buf_put_text(&out, "\\u0024");
 		else
 			buf_put_u8(&out, (uint8_t)*p);

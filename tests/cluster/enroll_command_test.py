@@ -249,6 +249,9 @@ class Story(Operator):
         before = self.s1.files()
         assert len(lines_in(self.create(self.s1))) == 2 and self.s1.files() == before
         assert key in (self.folder / "admin/record").read_text()
+        self.s1.enroll("join", *self.server_line)
+        assert self.s2.host + ":8301" in self.s1.files()["proconsul.peers.hcl"]
+        assert '"ui.example"' in self.s1.files()["proconsul.enroll.hcl"]
 
     def checks_flags(self):
         m, line = self.machine("x"), self.client_line
@@ -384,6 +387,14 @@ class Story(Operator):
         joins = json.loads(re.search(r"(?s)\[.*", peers).group().replace(",\n]", "]"))
         assert joins == [*sorted(s.host + ":8301" for s in (self.s1, self.s2, self.s3)), provider]
 
+    def finds_by_name(self):
+        m = self.machine("named")
+        m.own = without(m.own, "-bind")
+        with mock("127.0.0.1", self.pair("server"), self.forward) as (server, _):
+            m.enroll("join", *self.serverless, server.replace("127.0.0.1", "[::1]:1,localhost"))
+        assert '"localhost:8301"' in m.files()["proconsul.peers.hcl"]
+        assert "[::1]" not in m.files()["proconsul.peers.hcl"]
+
     def follows_its_address(self):
         if not network.is_private():
             raise Skip("needs root")
@@ -416,9 +427,14 @@ class Story(Operator):
         self.c2.start_and_join()
         assert "is alive" in self.does("enroll", "remove", "s3", status=1)
         self.s3.kill()
-        self.sees("key of the CA", "enroll", "remove", "s3")
+        self.sees(r"s3 .* (failed|left) ", "members")
+        assert "key of the CA" in self.does("enroll", "remove", "s3")
         self.sees(r"(?s)^(?!.*\ns3 )Node", "operator", "raft", "list-peers")
         assert re.search(r"(?m)^s3 .* removed", self.does("enroll", "list"))
+        self.sees(r"(?s)^(?!.*\ns3 )Node", "catalog", "nodes")
+        self.s3.enroll("join", *self.server_line)
+        self.s3.start()
+        self.sees(r"(?m)^s3 .* follower ", "operator", "raft", "list-peers")
 
     def recovers(self):
         backup = Path(self.parent, "backup.snap")
@@ -490,6 +506,7 @@ def main():
                     ("other errors are retried until -timeout", story.retries),
                     ("the same line mends kill -9", story.survives_kill),
                     ("a provider's line finds the servers, and stays text", story.finds_in_a_cloud),
+                    ("a host name finds a server, and stays in retry_join", story.finds_by_name),
                     ("the agent follows the address of its interface", story.follows_its_address),
                     ("a removed machine can enroll again", story.removes),
                     ("a copy of admin/ and a backup bring the cluster back", story.recovers),
