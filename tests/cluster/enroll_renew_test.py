@@ -252,7 +252,7 @@ def hanging_server(f):
     assert time.monotonic() - begun < 10, "too slow: the client has waited for its first server"
     del raftds[first]
     client.send_signal(signal.SIGCONT, raftds.values())
-    until_it_lasts(site, client, 52 * DAY)
+    client.wait_for_log(RENEWED)
 
 
 if __name__ == "__main__":
