@@ -3,6 +3,7 @@
 import math
 import re
 import time
+from pathlib import Path
 
 import damage
 from faults import CLIENT, SERVER
@@ -47,6 +48,58 @@ def renew(world, _rng):
         machine.copy_certificates()
 
 
+def enroll(world, _rng):
+    """A new machine enrolls and serves a write. At the end it is removed."""
+    site, guest = world.site, world.site.add_guest()
+    made = site.api("PUT", "operator/enroll/tokens", {"Role": "client"})
+    flags = {
+        "server": ",".join(server.address for server in site.servers),
+        "fingerprint": made["Fingerprint"],
+        "join-token": made["JoinToken"],
+        "name": guest.name,
+        "config-dir": guest.etc,
+        "data-dir": guest.data,
+        "timeout": "30s",
+    }
+
+    def join():
+        code, text = guest.cli("enroll", "join", *(f"-{k}={v}" for k, v in flags.items()))
+        return code == 0, text
+
+    insist(f"the enrollment of {guest.name}", join)
+    guest.start()
+    insist(f"a write through {guest.name}", lambda: guest.attempt("PUT", "kv/guest", "1"))
+    world.say(f"  {guest.name} has enrolled")
+    return lambda: remove_guest(world.site, guest)
+
+
+def remove_guest(site, guest):
+    log, known = Path(guest.log), 0
+
+    def remove():
+        path = "operator/enroll/machines/" + guest.name
+        is_done, said = site.any_server().attempt("DELETE", path)
+        return is_done or "404" in said, said
+
+    # Each start asks for a certificate. A server that is out of touch may still sign one.
+    def is_refused():
+        said = log.read_bytes()[known:].decode(errors="replace")
+        if "got a certificate" in said:
+            restart()
+        return "this machine is not enrolled" in said, said[-300:]
+
+    def restart():
+        nonlocal known
+        guest.kill()
+        known = len(log.read_bytes())
+        guest.start()
+
+    insist(f"the removal of {guest.name}", remove)
+    restart()
+    insist(f"a refusal of {guest.name}", is_refused)
+    guest.stop()
+
+
 def deny(world, _rng):
     """The observer changes the intention too, but only once traffic has followed it."""
     world.site.cli("intention", "create", "-replace", "-deny", "front", "api")
@@ -67,15 +120,16 @@ def restart_agent(_world, _rng, machine):
 
 LIMITED = "write fresh lock register dns traffic"
 # A restore would undo what these steps store, or what ends them.
-STORED = "web api quota limit"
+STORED = "web api quota limit enroll"
 
 # fmt: off
 ACTIONS = {
-    "replace_server":         Row("server", replace_server,  SERVER, "copy certs"),
+    "replace_server":         Row("server", replace_server,  SERVER, "copy certs machine"),
     "restore":                Row("",       restore,         "order dns traffic", STORED),
     "limit_node":             Row("client", limit_node,      LIMITED, "limit"),
     "limit_envoy":            Row("callee", limit_envoy,     "", "limit api"),
     "renew":                  Row("",       renew,           "", "certs"),
+    "enroll":                 Row("",       enroll,          "", "enroll machine"),
     "deny":                   Row("",       deny),
     "restart_leader_daemons": Row("leader", restart_daemons),
     "restart_client_daemons": Row("client", restart_daemons),
@@ -95,5 +149,5 @@ def do_chore(world, text):
     if name := min(named - world.forced, default=None):
         world.forced.add(name)
         site.cli("force-leave", name)
-        return f"runs force-leave for {name}, although init has removed it"
+        return f"runs force-leave for {name}, although it was removed"
     return None

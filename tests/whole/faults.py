@@ -139,6 +139,9 @@ def step_clock(world, rng, machine):
     seconds = rng.choice([-DAY, -HOUR // 2, -30, 30, HOUR, DAY])
     world.say(f"  the clock of {machine.name} is off by {seconds} s")
     world.ledger.excuse(["expiry"])
+    # Clocks must differ by less than a quarter of enroll.cert_ttl, and a server signs for others.
+    if machine.is_server and abs(seconds) > world.site.certificate_life / 4:
+        world.ledger.excuse(["*"])
     machine.clock.set(seconds)
     return lambda: machine.clock.set(0)
 

@@ -2,6 +2,7 @@
 
 The agents run with the files that init has written, so HTTP, DNS and xDS listen on each
 machine's own loopback. A thread reaches them by entering that machine's network for a moment.
+Enrollment is switched on, and some of the agents use it.
 """
 
 import contextlib
@@ -9,6 +10,8 @@ import ctypes
 import http.client
 import json
 import os
+import re
+import secrets
 import shutil
 import subprocess
 import threading
@@ -27,6 +30,9 @@ LIMITS = {
 }
 # An operator's command may have to outlast a fault, and then the recovery.
 INSIST_S = 180
+# Where the certificate of each slot comes from. With BOTH, an enrolled agent keeps its files.
+ENROLLED, BOTH, FILES = "enrolled", "both", "files"
+SLOTS = {"s1": ENROLLED, "s2": BOTH, "s3": FILES, "c1": ENROLLED, "c2": FILES}
 
 
 def command(*words, env=None, cwd=None):
@@ -87,11 +93,12 @@ class Link(Http):
 class Machine(Agent):
     """`is_cut_off` is true while no packet passes, and `is_hit` while a step has chosen it."""
 
-    def __init__(self, site, name, number):
+    def __init__(self, site, name, number, source):
         network.machine_make(number, network.addresses_of(number))
         address, prefix = site.net.address(number), site.net.prefix(number)
         super().__init__("ours", name, address, str(site.folder), (), prefix)
         self.site, self.number, self.is_server = site, number, name.startswith("s")
+        self.source, self.own_secret = source, secrets.token_hex(32)
         self.is_cut_off = self.is_hit = False
         self.copying = threading.Lock()
         self.etc = site.folder / f"{name}.etc"
@@ -107,13 +114,36 @@ class Machine(Agent):
         return [*self.prefix, OURS, "agent", f"-config-dir={self.etc}", f"-data-dir={self.data}"]
 
     def install(self):
-        """Copy the folder that init has written. Only the paths and the limits are our own."""
+        """Copy the folder that init has written. Paths, limits and enrollment are our own."""
         shutil.copytree(self.site.folder / "cluster" / self.name, self.etc)
         files = {"ca_file": "agent-ca.pem", "cert_file": "agent.pem", "key_file": "agent-key.pem"}
+        if self.source == ENROLLED:
+            del files["cert_file"], files["key_file"]
+            path = self.etc / "proconsul.machine.hcl"
+            path.write_text(re.sub(r"(?m)^(cert|key)_file .*", "", path.read_text()))
         settings = {key: str(self.etc / "certs" / name) for key, name in files.items()}
+        settings["enroll"] = {} if self.source == FILES else {"secret": self.own_secret}
         if self.is_server:
+            admin = self.site.folder / "cluster/admin"
             settings["limits"] = LIMITS
+            settings["enroll"] |= {
+                "ca_cert": (admin / "ca.pem").read_text(),
+                "ca_key": (admin / "ca-key.pem").read_text(),
+                "cert_ttl": f"{self.site.certificate_life}s",
+                "dns_token": self.token_of_init("dns"),
+            }
         (self.etc / "test.json").write_text(json.dumps(settings))
+
+    def token_of_init(self, kind):
+        text = (self.etc / "proconsul.machine.hcl").read_text()
+        return re.search(kind + r' *= "(.*)"', text).group(1)
+
+    def record(self):
+        """Tell the servers this client's secret."""
+        request = "GET", "acl/token/self", None, self.token_of_init("agent")
+        token = insist("its token", lambda: self.site.any_server().attempt(*request))
+        body = {"Role": "client", "Secret": self.own_secret, "AccessorID": token["AccessorID"]}
+        self.site.api("PUT", "operator/enroll/machines/" + self.name, body)
 
     def start(self):
         with self.copying:
@@ -176,11 +206,11 @@ class Machine(Agent):
 class Site:
     """The machines, and the operator's own. A new server takes the slot of the one it replaces."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, certificate_life):
         self.folder, self.net = Path(folder), network.Routed(0)
+        self.certificate_life = certificate_life  # in seconds, for enrolled agents
         self.network = os.open("/proc/self/ns/net", os.O_RDONLY)
-        names = ("s1", "s2", "s3", "c1", "c2")
-        self.machines = [Machine(self, name, number) for number, name in enumerate(names, 1)]
+        self.machines = [Machine(self, name, n, SLOTS[name]) for n, name in enumerate(SLOTS, 1)]
         self.former, self.turn = [], 0
         self.init("-consul-version=1.22", *map(self.flag_of, self.machines))
         self.secret = (self.folder / "cluster/admin/management.token").read_text().strip()
@@ -199,6 +229,8 @@ class Site:
     def start(self):
         for machine in self.machines:
             machine.install()
+            if not machine.is_server and machine.source != FILES:
+                machine.record()
             machine.start()
 
     def any_server(self):
@@ -234,10 +266,19 @@ class Site:
 
         insist("init " + " ".join(flags), attempt)
 
+    def next_number(self):
+        return len(self.machines) + len(self.former) + 1
+
+    def add_guest(self):
+        """Returns a bare machine that takes no slot, and is no longer needed after its step."""
+        number = self.next_number()
+        self.former.append(Machine(self, f"guest{number}", number, ENROLLED))
+        return self.former[-1]
+
     def replace(self, old):
         """Follow "A server is dead" in docs/incidents.md."""
-        number = len(self.machines) + len(self.former) + 1
-        new = Machine(self, f"s{number - len(self.clients)}", number)
+        number = self.next_number()
+        new = Machine(self, f"s{number - len(self.clients)}", number, old.source)
         self.init("-remove=" + old.name)
         self.init(self.flag_of(new))
         new.install()

@@ -16,6 +16,9 @@ from writes import Writes
 RECOVERY_S = 120  # docs/backup.md gives the agents two minutes to bring the catalog up to date
 CONTENT_S = 60
 LOG_LINES = 40
+# The life of enrolled agents' certificates, for even and odd seeds. The long one is the default,
+# with which a clock may be wrong by a day.
+LIVES_S = 30, 30 * 86400
 
 
 class Abort(Exception):
@@ -25,14 +28,15 @@ class Abort(Exception):
 class World:
     def __init__(self, folder, seed, out):
         self.seed, self.out, self.begun = seed, out, time.monotonic()
-        self.site, self.ledger = Site(folder), Ledger(self.say)
-        self.forced = set()  # former servers for which the operator has run force-leave
+        self.site, self.ledger = Site(folder, LIVES_S[seed % 2]), Ledger(self.say)
+        self.forced = set()  # former machines for which the operator has run force-leave
 
     def say(self, text):
         self.out(f"{time.strftime('%T')} {time.monotonic() - self.begun:5.1f} s {text}")
 
     def start(self):
         self.say(f"seed {self.seed} runs in {self.site.folder}")
+        self.say(f"certificates of enrollment last {self.site.certificate_life} s")
         self.site.start()
         self.apps = Apps(self.site)
         self.apps.start()
