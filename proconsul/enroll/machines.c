@@ -139,6 +139,13 @@ remove_work(struct run *run, const void *options)
 				     "name; see `proconsul enroll list`.")));
 	is_server = doc_is(machine, "Role", "server");
 	member = doc_find(members, "Name", name);
+	/* After a restore, the node of a lost server is in the catalog but no
+	 * member. It would keep its name from the server that replaces it. */
+	if (is_server && member == NULL &&
+	    !doc_is(machine, "Removed", "true") &&
+	    doc_ask(run, "PUT", "/v1/catalog/deregister", "",
+		doc_of_pair(run, "Node", name)) == NULL)
+		return (run_fail(run, "Error removing the node %s", name));
 	if (!doc_is(machine, "Removed", "true") &&
 	    doc_ask(run, "DELETE", INIT_MACHINES_PATH "/", name, NULL) == NULL)
 		return (run_fail(run, "Error removing %s", name));
