@@ -23,7 +23,7 @@ FAILED = 4
 SERVERS = ("s1", "s2", "s3")
 PAGE = Path(ROOT, "docs/backup.md").read_text()
 BLOCKS = re.findall(r"(?s)```sh\n(.*?)```", PAGE)
-TOKEN, COPY, CHOOSE, KEY_BACK, FROM_INIT, BY_HAND, JOIN, AGENT_TOKENS, CHECK = BLOCKS
+TOKEN, COPY, CHOOSE, KEY_BACK, _, FROM_INIT, BY_HAND, JOIN, AGENT_TOKENS, CHECK = BLOCKS
 UNIT = Path(ROOT, "systemd/proconsul-backup.service").read_text()
 BACKUP = re.search("ExecStart=/usr/bin/(.*)", UNIT)[1]
 BACKUP = BACKUP.replace("${CREDENTIALS_DIRECTORY}/token", "/etc/proconsul.d/backup.token")

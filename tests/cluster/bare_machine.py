@@ -6,6 +6,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "release"))
 
+from agents import wait_for
 from machines import ARCH, Machine
 from restarts_stage import BUILD
 
@@ -19,3 +20,13 @@ class BareMachine(Machine):
         with zipfile.ZipFile(archive) as opened:
             opened.extract("consul", self.path("/root"))
         self.path("/root/consul").chmod(0o755)
+        self.shell(f"hostname {self.name}; hostname >/etc/hostname")
+
+    def begin_reboot(self):
+        self.shell("kill -INT 1")  # which is Ctrl-Alt-Del
+
+    def await_reboot(self):
+        old = self.first
+        wait_for("the end of its process 1", lambda: not Path(f"/proc/{old}").exists(), 120, 0.2)
+        self.first = wait_for("the machine's new process 1", self.find_first, 120, 0.2)
+        wait_for("the machine's boot", self.has_booted, 120, 0.2)

@@ -128,7 +128,7 @@ class Reader(Walk):
                 self.type(script)
 
     def set_up(self):
-        """Make a new cluster as docs/cluster.md says, with a key that must survive."""
+        """Make a new cluster as docs/init.md says, with a key that must survive."""
         shutil.rmtree(self.folder / "cluster", ignore_errors=True)
         (self.folder / "variables").write_text("")
         self.power_off(*NAMES)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the first part of docs/cluster.md against four machines with systemd.
+"""Runs docs/init.md and the mesh of docs/cluster.md against four machines with systemd.
 
 The machines are those of e2e/machine.sh, each with a network of its own and the suite freshly
 installed. `ssh` and `scp` are scripts that enter them."""
@@ -33,10 +33,15 @@ class Network(network.Routed):
         return f"10.0.0.{number}"
 
 
+def section(page, heading):
+    """Returns the commands below a heading."""
+    part = Path(ROOT, "docs", page).read_text().split(f"# {heading}\n")[1].split("\n##")[0]
+    return re.findall(r"(?s)```sh\n(.*?)```", part)
+
+
 def blocks():
     """The commands for the cluster, for the services, and to see the result."""
-    part = Path(ROOT, "docs/cluster.md").read_text().split("\n## ")[1]
-    return re.findall(r"(?s)```sh\n(.*?)```", part)
+    return section("init.md", "Set it up") + section("cluster.md", "Two services")
 
 
 def is_short():
@@ -174,7 +179,7 @@ def main():
     with Tap() as tap, tempfile.TemporaryDirectory(prefix="init-") as folder:
         tap.test("the page takes at most 20 commands", is_short)
         if not network.is_private():
-            tap.skip("docs/cluster.md", network.can_unshare())
+            tap.skip("docs/init.md", network.can_unshare())
             return
         walk = Walk(folder)
         try:

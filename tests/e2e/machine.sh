@@ -54,8 +54,9 @@ ln -s /usr/lib/systemd/system/multi-user.target \
 	make -s install PREFIX=/usr DESTDIR="$root" ${MACHINE_BUILD:+BUILD="$MACHINE_BUILD"} >"$folder/install.log" 2>&1 </dev/null
 
 # The host may still use cgroups v1. Without a terminal on standard input nspawn
-# would wait for ever.
+# would wait for ever. It ends with status 133 if the machine asks for a reboot.
 export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1
-exec setsid script -qec "systemd-nspawn -q -D $root -M machine --register=no \
+exec setsid script -qec "while systemd-nspawn -q -D $root -M machine --register=no \
 	--keep-unit ${MACHINE_NETWORK:---private-network} \
-	--system-call-filter=\"landlock_create_ruleset landlock_add_rule landlock_restrict_self\" -b" "$folder/console" </dev/null
+	--system-call-filter=\"landlock_create_ruleset landlock_add_rule landlock_restrict_self\" -b
+	status=\$?; [ \$status = 133 ]; do :; done; exit \$status" "$folder/console" </dev/null

@@ -22,8 +22,8 @@ LEFT_OUT = [
     (
         "ipv4 ipv6 both",
         "it is about a service manager or another's program, or it measures time",
-        "completion init_systemd large monitoring porcupine resolvers restarts_supervisord"
-        " restarts_systemd restarts_timed",
+        "completion enroll_systemd init_systemd large monitoring porcupine resolvers"
+        " restarts_supervisord restarts_systemd restarts_timed",
     ),
     ("ipv6 both", "it is about the host's 127.0.0.1", "authorities"),
     ("ipv6 both", "the link that delays packets (delay.py) knows only IPv4", "wan_network"),
