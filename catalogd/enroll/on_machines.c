@@ -284,6 +284,7 @@ struct certifying {
 	struct call *call;
 	struct signer_order order;
 	struct certify_reply reply;
+	bool is_shortened;
 	const char *error;
 	struct job job;
 };
@@ -310,6 +311,7 @@ on_signed(void *arg)
 	    "node=%.*s from=%.*s serial=%.*s", SLICE_ARGS(s->order.node),
 	    SLICE_ARGS(s->order.address),
 	    SLICE_ARGS(s->reply.issued.serial_number));
+	s->reply.is_shortened = s->is_shortened;
 	call_answer(s->call, &certify_reply_type, &s->reply);
 }
 
@@ -335,7 +337,8 @@ sign_begin(struct catalogd *c, struct call *call,
 	o->public_key = x509_public_key(q->point, SLICE(""), &call->arena);
 	o->address = ip_text(ip_parse(sender_agent(c, call)), &call->arena);
 	o->life = c->daemon->config->keys.enroll.cert_ttl;
-	if (!is_current(c) && o->life.ns > PROVISIONAL_LIFE.ns)
+	s->is_shortened = !is_current(c) && o->life.ns > PROVISIONAL_LIFE.ns;
+	if (s->is_shortened)
 		o->life = PROVISIONAL_LIFE;
 	if (q->point.size != POINT_BYTES || o->public_key.size == 0) {
 		call_fail(call,

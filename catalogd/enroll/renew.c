@@ -37,6 +37,7 @@ struct renewer {
 	struct renewal validity;
 	bool has_certificate;
 	struct instant taken_at; /* of the certificate */
+	struct wire_time end;	 /* likewise */
 	size_t server_count;	 /* at the last turn */
 	struct longpoll poll;	 /* pauses until the next renewal */
 	struct arena attempt;	 /* of the two texts below */
@@ -77,6 +78,12 @@ certificate_take(struct renewer *r, const struct certify_reply *reply)
 		attempt_fail(r, SLICE("the reply has no usable certificate"));
 		return;
 	}
+	if (reply->is_shortened &&
+	    dependable.valid_before.seconds < r->end.seconds) {
+		attempt_fail(
+		    r, SLICE("the server is out of touch with the leader"));
+		return;
+	}
 	dependable.valid_before.seconds -= life_s / 4;
 	if (renewal_rejects(
 		&r->validity, &dependable, instant_now(), wall_now())) {
@@ -101,6 +108,7 @@ certificate_take(struct renewer *r, const struct certify_reply *reply)
 	    (intmax_t)life_s);
 	r->has_certificate = true;
 	r->taken_at = instant_now();
+	r->end = reply->issued.valid_before;
 	issued_set_pair(r->owner, &(struct edge_issued){
 				      .certificate = dependable.cert_pem,
 				      .key = r->key,

@@ -105,10 +105,12 @@
 	F(STR, _, secret, "Secret", 256, 0) \
 	F(BYTES, _, point, "Point", 256, 0)
 
-/* Life is the time from the signature to the end of the certificate. */
+/* Life is the time from the signature to the end of the certificate. It is
+ * Shortened if the server is out of touch with the leader. */
 #define CERTIFY_REPLY(F) \
 	F(STRUCT, issued_cert, issued, "IssuedCert", 0, 0) \
-	F(DURATION, _, life, "Life", 0, 0)
+	F(DURATION, _, life, "Life", 0, 0) \
+	F(BOOL, _, is_shortened, "Shortened", 0, 0)
 
 /* --- The calls of operators. --- */
 

@@ -238,6 +238,21 @@ def failing_renewal(f):
     conditions.until(client, "duty-fails")
 
 
+def without_leader(f):
+    "a client keeps its certificate rather than take a shorter one from a server without a leader"
+    site = Site(f, 2, clocked(f))
+    client = site.client("c1", prepare=clocked(f))
+    until_it_lasts(site, client, 29 * DAY)
+    site.servers[0].kill()
+    wait_for("no leader", lambda: site.alive().get("/v1/status/leader") == "")
+    for agent in f.agents:
+        agent.clock.sleep(23 * DAY)
+    client.wait_for_log("the server is out of touch with the leader")
+    assert life_left(site, client) > 29 * DAY
+    site.servers[0].start()
+    until_it_lasts(site, client, 52 * DAY)
+
+
 def hanging_server(f):
     "a client soon gives up a server that hangs, and gets its certificate from the next one"
     site = Site(f, 3, clocked(f))
@@ -252,7 +267,7 @@ def hanging_server(f):
     assert time.monotonic() - begun < 10, "too slow: the client has waited for its first server"
     del raftds[first]
     client.send_signal(signal.SIGCONT, raftds.values())
-    client.wait_for_log(RENEWED)
+    until_it_lasts(site, client, 52 * DAY)
 
 
 if __name__ == "__main__":
@@ -264,5 +279,6 @@ if __name__ == "__main__":
         early_callers,
         switched_off,
         clocks,
+        without_leader,
         hanging_server,
     )
