@@ -27,12 +27,10 @@ defaultdir  := $(DESTDIR)$(SYSCONFDIR)/default
 UNITS	    := $(sort $(wildcard $(addprefix systemd/*.,service socket target timer)))
 SYSUSERS    := $(wildcard systemd/sysusers.d/*.conf)
 TMPFILES    := $(wildcard systemd/tmpfiles.d/*.conf)
-GUIDES	    := README.md CONTRIBUTING.md SECURITY.md \
+GUIDES	    := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md \
 	       $(sort $(wildcard docs/*.md docs/*/*.md))
-# Points links at the installed changelog, and makes plain text of those into
-# the source tree.
-relink	    := sed -E -e 's,conf/debian/changelog\),changelog.gz),g' \
-	       -e 's,\[([^][]*)\]\((\.\./)*(conf|man|tests)/[^)]*\),\1,g'
+# Makes plain text of links into the source tree.
+relink	    := sed -E 's,\[([^][]*)\]\((\.\./)*(conf|man|tests)/[^)]*\),\1,g'
 # Puts this PREFIX into files that name paths of the package.
 fill	    := sed -e 's|/usr/libexec/proconsul|$(PREFIX)/libexec/proconsul|g' \
 	       -e 's|/usr/bin/proconsul|$(PREFIX)/bin/proconsul|g' \
@@ -134,8 +132,7 @@ install-docs: install-completions
 	for page in $(GUIDES); do \
 		$(relink) $$page >$(docdir)/$$page || exit 1; \
 	done
-	gzip -9n <conf/debian/changelog >$(docdir)/changelog.gz
-	cd $(docdir) && chmod 644 $(GUIDES) changelog.gz
+	cd $(docdir) && chmod 644 $(GUIDES)
 	for file in conf/resolvers/*.conf conf/supervisord/*.conf; do \
 		$(call put,644,$$file,$(docdir)/examples/$${file#conf/}) || exit 1; \
 	done

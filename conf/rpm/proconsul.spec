@@ -1,5 +1,5 @@
-# The packages of conf/rpm/build, which defines own_version, consul_version and
-# stage. The stage has a folder with the files of each package.
+# The packages of conf/rpm/build, which defines own_version, consul_version,
+# released and stage. The stage has a folder with the files of each package.
 
 # The program is finished: nothing is stripped, and no library is needed.
 %global debug_package %{nil}
@@ -152,3 +152,7 @@ systemctl --no-reload disable consul.service || :
 %files consul -f %{stage}/proconsul-consul.list
 %dir %{units}/proconsul-.service.d
 %dir /usr/share/proconsul
+
+%changelog
+* %{released} The proconsul authors - %{own_version}-1
+- Read the upgrade notes in /usr/share/doc/proconsul/CHANGELOG.md.

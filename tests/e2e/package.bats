@@ -197,6 +197,7 @@ suggestion_try() {
 	dpkg-deb -x "$deb" "$root"
 	(cd "$root" && dpkg-deb -I "$deb" md5sums | md5sum --quiet -c -)
 	guides_check "$root/usr/share/doc/proconsul"
+	zcat "$root/usr/share/doc/proconsul/NEWS.gz" | cmp - "$root/usr/share/doc/proconsul/CHANGELOG.md"
 	# Also on those opened at run time, which no tool finds.
 	depends=$(dpkg-deb -f "$deb" Depends)
 	for library in $(cat "$root/usr/bin/proconsul" "$root"/usr/libexec/proconsul/* |
