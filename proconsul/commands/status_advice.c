@@ -12,7 +12,8 @@
 #define ASK_ANOTHER "ask another agent with -http-addr=ADDRESS."
 #define RENEW                                                             \
 	"If the clocks are right, renew the certificates: run proconsul " \
-	"init -renew, and copy each certs/ folder to its machine."
+	"init -renew, and copy each certs/ folder to its machine. "       \
+	"Enrolled agents renew their own, so there check the CA's end."
 #define GIVE_TOKEN                                                           \
 	"Give a valid token with agent:read and operator:read by -token or " \
 	"CONSUL_HTTP_TOKEN, or run this as root on an agent's machine."

@@ -56,7 +56,15 @@ record_get(struct init *init, const struct init_options *o)
 		return (say_error(
 		    "%s is missing. Give the -dir that init has written.",
 		    record));
-	return (record_provide(init, &given));
+	if (record_provide(init, &given) != 0)
+		return (1);
+	if (init->is_of_enroll)
+		return (say_error(
+		    ADVICE("%s is from `proconsul enroll create`, so init "
+			   "cannot change that cluster. See "
+			   "proconsul-enroll(1), or give another -dir."),
+		    init->folder));
+	return (0);
 }
 
 /* A machine that is known may be named again, also without its @HOSTs. On

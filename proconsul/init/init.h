@@ -78,6 +78,7 @@ struct init {
 	/* `enroll` is at work: machines get no folders and no certificates. */
 	bool is_enrolling;
 	/* The record. */
+	bool is_of_enroll;   /* `enroll create` has begun it */
 	struct order common; /* datacenter, domain */
 	const char *config_dir;
 	const char *gossip_key;

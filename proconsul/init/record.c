@@ -5,6 +5,7 @@
  *	datacenter|domain|config-dir|gossip-key VALUE
  *	management|dns|backup|prometheus ACCESSOR SECRET
  *	consul-version VALUE, unless the record is from before 15.0.0
+ *	enrolled, if the record is from `enroll create`
  *	next-gossip-key VALUE, while the key is being changed
  *	server|client NAME@ADDRESS[@HOST]... ACCESSOR SECRET [new]
  *	end
@@ -51,6 +52,7 @@ static void
 record_begin(struct init *init, const struct init_settings *given)
 {
 	init->is_first = true;
+	init->is_of_enroll = init->is_enrolling;
 	init->common.datacenter =
 	    given->datacenter != NULL ? given->datacenter : INIT_DATACENTER;
 	init->common.domain =
@@ -224,6 +226,8 @@ lines_read(struct lines *l)
 	while (strcmp(word = line_next(l), "end") != 0)
 		if (strcmp(word, "consul-version") == 0)
 			l->init->consul_version = word_next(l);
+		else if (strcmp(word, "enrolled") == 0)
+			l->init->is_of_enroll = true;
 		else if (strcmp(word, "next-gossip-key") == 0
 			     ? !key_read(l, &l->init->next_key)
 			     : !machine_read(l, word))
@@ -308,6 +312,8 @@ record_plan(struct init *init)
 	if (init->consul_version != NULL)
 		buf_printf(
 		    &text, "\nconsul-version %s\n\n", init->consul_version);
+	if (init->is_of_enroll)
+		buf_put_text(&text, "enrolled\n");
 	if (init->next_key != NULL)
 		buf_printf(&text, "next-gossip-key %s\n", init->next_key);
 	for (const struct machine *m = init->machines; m != NULL; m = m->next)

@@ -249,6 +249,9 @@ class Story(Operator):
         before = self.s1.files()
         assert len(lines_in(self.create(self.s1))) == 2 and self.s1.files() == before
         assert key in (self.folder / "admin/record").read_text()
+        for flags in ((), ("-renew",), ("-new-gossip-key",)):
+            said = run(PROGRAM, "init", f"-dir={self.folder}", *flags, status=1)
+            assert "enroll create" in said and not (self.folder / "s1").exists()
         self.s1.enroll("join", *self.server_line)
         assert self.s2.host + ":8301" in self.s1.files()["proconsul.peers.hcl"]
         assert '"ui.example"' in self.s1.files()["proconsul.enroll.hcl"]
