@@ -12,17 +12,18 @@
 #define GZIP_LEVEL	 1 /* answers are short-lived: speed, not size */
 #define GZIP_WINDOW_BITS (15 + 16) /* 16: a gzip head, not zlib's */
 #define GZIP_MEMORY	 5
+#define GZIP_FILE_MEMORY 8 /* zlib's default; this stream is freed at once */
 
 struct gzip {
 	z_stream stream;
 };
 
 static struct gzip *
-gzip_of_level(int level)
+gzip_of_level(int level, int memory)
 {
 	struct gzip *gzip = xcalloc(1, sizeof(*gzip));
 	int error = deflateInit2(&gzip->stream, level, Z_DEFLATED,
-	    GZIP_WINDOW_BITS, GZIP_MEMORY, Z_DEFAULT_STRATEGY);
+	    GZIP_WINDOW_BITS, memory, Z_DEFAULT_STRATEGY);
 
 	/* Fails only for lack of memory or a wrong constant. */
 	assert(error == Z_OK);
@@ -33,7 +34,7 @@ gzip_of_level(int level)
 struct gzip *
 gzip_new(void)
 {
-	return (gzip_of_level(GZIP_LEVEL));
+	return (gzip_of_level(GZIP_LEVEL, GZIP_MEMORY));
 }
 
 void
@@ -68,7 +69,8 @@ gzip_deflate(struct gzip *gzip, struct slice in, struct buf *out)
 void
 gzip_deflate_file(struct slice in, struct buf *out)
 {
-	struct gzip *gzip = gzip_of_level(Z_DEFAULT_COMPRESSION);
+	struct gzip *gzip =
+	    gzip_of_level(Z_DEFAULT_COMPRESSION, GZIP_FILE_MEMORY);
 
 	gzip_deflate(gzip, in, out);
 	gzip_free(gzip);

@@ -1,4 +1,4 @@
-/* Puts the program's name into advice; see called.h. httpd/ui/called.js does
+/* Puts the program's name into advice; see called.h. httpd/ui/text.js does
  * the same for the web UI. */
 #include <stdatomic.h>
 #include <string.h>

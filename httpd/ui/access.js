@@ -6,13 +6,12 @@ import {
 import { methodShow, methodsList } from "./access_methods.js";
 import { rights } from "./access_rights.js";
 import { ask, get, token } from "./api.js";
-import { PROGRAM } from "./called.js";
 import { h, patch } from "./dom.js";
 import { list } from "./list.js";
 import { loader, poll, watch } from "./live.js";
 import { atHome, become, hasAcls, loginCard } from "./login.js";
 import { datacenters, href, parameter } from "./place.js";
-import { number, t } from "./text.js";
+import { number, PROGRAM, t } from "./text.js";
 import { ago, button, card, copyable, empty, heading, link, notice, search, tabs, tags } from "./widgets.js";
 
 const KINDS = [TOKEN, POLICY, ROLE, METHOD];

@@ -1,8 +1,7 @@
 /* The dialog of every action. It shows the same as curl and as a command. */
 import { ask, encode, remote, token, urlOf } from "./api.js";
-import { PROGRAM } from "./called.js";
 import { h, patch } from "./dom.js";
-import { t } from "./text.js";
+import { PROGRAM, t } from "./text.js";
 import { announce, button, copyable, notice } from "./widgets.js";
 
 /* Returns a word as the shell needs it. Control characters would act when they are pasted, so they are escaped. */

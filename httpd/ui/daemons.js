@@ -1,10 +1,9 @@
 /* The daemons of the agent that serves the page: how they are, and what each may touch. */
 import { ask, remote } from "./api.js";
-import { PROGRAM } from "./called.js";
 import { h, patch } from "./dom.js";
 import { poll } from "./live.js";
 import { datacenters } from "./place.js";
-import { number, t } from "./text.js";
+import { number, PROGRAM, t } from "./text.js";
 import { ago, card, heading, lacking, link, notice, status, table, tags } from "./widgets.js";
 
 /**

@@ -1,12 +1,11 @@
 /* What is done to many keys at once: copy, move, delete, export and import. */
 import { action, cli, dialog } from "./action.js";
-import { PROGRAM } from "./called.js";
 import { h } from "./dom.js";
 import { commandOf, entriesRead, foldersAbove, isTidy, namesRead, operand, parentOf, parse, perform,
 	readPath, requestsOf, stringify } from "./kv.js";
 import { flagsOf } from "./kv_value.js";
 import { datacenters } from "./place.js";
-import { count, number, t } from "./text.js";
+import { count, number, PROGRAM, t } from "./text.js";
 import { button, field, notice } from "./widgets.js";
 
 const NAMES_SHOWN = 8;

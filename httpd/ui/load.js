@@ -1,11 +1,10 @@
 /* The heaviest callers of the servers in the last minute, and the limits that are in force. */
 import { ask, remote } from "./api.js";
-import { PROGRAM } from "./called.js";
 import { h, patch } from "./dom.js";
 import { folderHref } from "./kv.js";
 import { poll } from "./live.js";
 import { parameter } from "./place.js";
-import { count, number, t } from "./text.js";
+import { count, number, PROGRAM, t } from "./text.js";
 import { ago, card, empty, filter, heading, lacking, link, notice, table } from "./widgets.js";
 
 /**

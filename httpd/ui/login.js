@@ -1,9 +1,8 @@
 /* The login. A token is judged in the agent's datacenter, whichever is shown. */
 import { ask, cluster, setToken, token } from "./api.js";
-import { PROGRAM } from "./called.js";
 import { h, patch } from "./dom.js";
 import { datacenters, go } from "./place.js";
-import { t } from "./text.js";
+import { PROGRAM, t } from "./text.js";
 import { button, card, field, heading, notice } from "./widgets.js";
 
 const UNKNOWN = t("The secret is unknown or has expired. An accessor does not work here.",

@@ -1,4 +1,4 @@
-/* The two languages of the page. Each text stands beside its translation. */
+/* The words of the page. Each text stands beside its translation. */
 
 export const language = localStorage.getItem("language") ??
 	navigator.languages.map((tag) => tag.slice(0, 2))
@@ -26,4 +26,22 @@ export function relative(time) {
 	return new Intl.RelativeTimeFormat(language,
 		{ numeric: size === 1 ? "auto" : "always" })
 		.format(Math.trunc(seconds / size), unit);
+}
+
+/* The name by which the agent was started, as in common/base/called.h. */
+export const PROGRAM = document.querySelector("meta[name=program]")?.getAttribute("content") ?? "proconsul";
+
+const QUOTED = /(?<=^|[ =$])'(?:'\\''|[^'])*'?/;
+const COMMAND = /(?<=^|[ \n`"(])(proconsul)(?= (?!servers\b|for\b)[a-z])/;
+const PAGE = /(?<=^|[ \n`"(])(?:proconsul[-.]([a-z.-]+)|(gossipd|raftd|catalogd|healthd|httpd|dnsd))\([1578]\)/;
+const ANY = new RegExp([QUOTED, COMMAND, PAGE].map(({ source }) => source).join("|"), "g");
+
+/**
+ * Returns the Advice of a status with the name in it. Words in a shell's quotes are the names of users, and stay.
+ * Manual pages always become `help`, since the reader's machine may have no manual.
+ * @param {string} advice
+ */
+export function reword(advice) {
+	return advice.replace(ANY, (whole, command, page, daemon) =>
+		command ? PROGRAM : page ?? daemon ? `\`${PROGRAM} help ${page ?? daemon}\`` : whole);
 }

@@ -5,10 +5,9 @@
  */
 import { action, cli, dialog, equivalents, quote } from "./action.js";
 import { ask, remote } from "./api.js";
-import { PROGRAM } from "./called.js";
 import { h } from "./dom.js";
 import { datacenters, go, href } from "./place.js";
-import { t } from "./text.js";
+import { PROGRAM, t } from "./text.js";
 import { ago, button, copyable, facts, field, notice } from "./widgets.js";
 
 /* A button whose dialog needs an answer of the agent first. */

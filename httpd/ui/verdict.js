@@ -1,11 +1,10 @@
 /* The top of the overview: all that is wrong, the worst first, or that nothing is. */
 import { plainError, remote } from "./api.js";
-import { reword } from "./called.js";
 import { h } from "./dom.js";
 import { HAS_FAILED, WEIGHTS, checkCause, nodeFaults, serviceFaults } from "./faults.js";
 import { checkState } from "./health.js";
 import { parameter, setParameter } from "./place.js";
-import { count, number, t } from "./text.js";
+import { count, number, reword, t } from "./text.js";
 import { ago, button, folding, status } from "./widgets.js";
 
 const SHOWN = 6;

@@ -100,7 +100,7 @@ def other_name(page):
         page.see("then run: consul reload", within=".verdict")
         page.open("ag-named/daemons")
         page.see(" consul audit")
-        script = "return import('/ui/called.js').then(({ reword }) => reword(arguments[0]))"
+        script = "return import('/ui/text.js').then(({ reword }) => reword(arguments[0]))"
         kept = "proconsul servers, perf(1), -node='it'\\''s proconsul top raftd(8)'"
         same(
             page.run(script, kept + ": proconsul top, raftd(8), proconsul-ca(7)"),

@@ -51,7 +51,8 @@ answers() { # answers STATUS METHOD HEADER...
 
 @test "any other path is the page, with links below the content path" {
 	for name in "" index.html dc1/services dc1/kv/app.js dc1/kv/a%2F%2Fb/edit ..%2Fapp.js; do
-		fetch "$name" --compressed | cmp - <(sed "s|/ui/|$PAGE/$(folder)/|" "$FILES/index.html")
+		fetch "$name" --compressed |
+			cmp - <(sed "s|/ui/|$PAGE/$(folder)/|; s|{{program}}|proconsul|" "$FILES/index.html")
 	done
 	[ "$(http_status GET /ui/app.js)" = 404 ]
 }
