@@ -380,7 +380,8 @@ libraries_named() {
 	{
 		objdump -p "$BUILD"/{gossipd,raftd,catalogd,healthd,healthd-prober} \
 			"$BUILD"/{httpd,dnsd,proconsul,gossipd-finder} | awk '/NEEDED/ { print $2 }'
-		git grep -ho '"lib[a-z0-9]*\.so\.[0-9]*"' -- '*.c' | tr -d '"'
+		(cd "$SOURCE" && tests/lib/sources '*.c' | xargs grep -ho '"lib[a-z0-9]*\.so\.[0-9]*"') |
+			tr -d '"'
 	} | sort -u | sed 's|^|*-linux-gnu/|'
 }
 

@@ -3,16 +3,15 @@
 The check takes hours. With this record it can be stopped, and later run only what is missing.
 """
 
+import hashlib
 import json
-import os
-import shutil
-import subprocess
-import tempfile
+import stat
 from collections import defaultdict
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from .job import Job
+from .sources import IS_CHECKOUT, TOP, git, present
 
 PASSED = "passed on this tree"
 EARLIER = "passed only on another tree"
@@ -24,16 +23,19 @@ ORDER = [FAILED, UNABLE, NEVER, EARLIER]
 NAMED_MAX = 20
 
 
-def git(*words: str, **variables: str) -> str:
-    return subprocess.check_output(["git", *words], env=os.environ | variables, text=True).strip()
-
-
 def tree_now() -> str:
-    """Returns git's hash of the working tree, with the changes that are not committed."""
-    with tempfile.TemporaryDirectory() as folder:
-        index = shutil.copy2(git("rev-parse", "--git-path", "index"), folder)
-        git("add", "--all", GIT_INDEX_FILE=index)
-        return git("write-tree", GIT_INDEX_FILE=index)
+    """Returns a hash of the source files as they are, whether they are committed or not."""
+    digest = hashlib.sha256()
+    for name in sorted(present()):
+        file = TOP / name
+        content = bytes(file.readlink()) if file.is_symlink() else file.read_bytes()
+        is_program = bool(file.lstat().st_mode & stat.S_IXUSR)
+        digest.update(repr((name, is_program, len(content))).encode() + content)
+    return digest.hexdigest()
+
+
+def commit_now() -> str:
+    return git("describe", "--always", "--dirty") if IS_CHECKOUT else "a tarball"
 
 
 @dataclass

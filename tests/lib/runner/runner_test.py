@@ -131,7 +131,7 @@ os.execlp("sh", "sh", "-c", f"printf {name} >>$STATE/ran; . $STATE/{name}")
 
 
 class Project:
-    """A repository with the runner, and with the tests a, b and c in the tier `release`."""
+    """A source tree with the runner, and with the tests a, b and c in the tier `release`."""
 
     def __init__(self, folder):
         self.root, self.state = Path(folder, "root"), Path(folder)
@@ -141,8 +141,6 @@ class Project:
         (self.root / "tests/plan.txt").write_text("*_test.py release no-asan\n")
         for name in "abc":
             (self.root / f"tests/{name}_test.py").write_text(SMALL_TEST)
-        commit = "git init && git add . && git -c user.name=a -c user.email=a@b commit -m a"
-        subprocess.run(commit, shell=True, cwd=self.root, check=True, capture_output=True)
 
     def run(self, a, b, c, *flags):
         """Returns the tests that have run, the exit status, and the output."""
