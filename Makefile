@@ -9,6 +9,8 @@
 #   make deb        Debian packages into build/
 #   make rpm        rpm packages of the single file into build/
 #   make dist       one program for all Linux hosts, as zip files in build/dist/
+#   make tarball    the source of the current commit, into build/
+#   make release    tarball, zips, packages and checksums, into build/release/
 #   make reference  rewrite docs/reference/ after a change of keys, routes or flags
 #   make clean      remove build/ and the builds for tests
 #   make help       the rest

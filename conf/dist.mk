@@ -1,4 +1,4 @@
-# The single file and its zip; included by the Makefile.
+# The single file, its zip, and a whole release; included by the Makefile.
 #
 # proconsul/single/main.c says how the file works.
 # The libraries are fetched once: `make clean` makes the next zip take the
@@ -19,6 +19,13 @@ dist:
 	    >consul_$(RELEASE)_SHA256SUMS
 	@ls $(DIST)/consul_$(RELEASE)_*
 
+.PHONY: release tarball
+release:
+	@conf/dist/release $(BUILD)/release $(RELEASE) $(ARCHES)
+tarball:
+	@conf/dist/tarball proconsul-$(RELEASE) $(BUILD)
+	@ls $(BUILD)/proconsul-$(RELEASE).tar.gz
+
 # Another architecture has a build folder and a compiler of its own, and takes
 # the libraries' headers from the fetched packages.
 $(ARCHES:%=dist-%): dist-%: $(DIST)/%/root/LICENSES.txt $(BUNDLE)
@@ -26,7 +33,7 @@ $(ARCHES:%=dist-%): dist-%: $(DIST)/%/root/LICENSES.txt $(BUNDLE)
 	    $(if $(filter-out $(OWN_ARCH),$*),BUILD=$(DIST)/$*/build BUNDLE=$(BUNDLE) \
 	    CC='$(TRIPLET_$*)-gcc --sysroot=$(DIST)/$*/root') $(call zip_of,$*)
 
-$(DIST)/%/root/LICENSES.txt: conf/dist/libraries
+$(DIST)/%/root/LICENSES.txt: conf/dist/libraries conf/dist/apt
 	@conf/dist/libraries $* $(@D)
 
 ifdef SINGLE_ARCH
@@ -68,23 +75,26 @@ $(SINGLE)/obj/parts.ld: proconsul/single/parts.ld proconsul/single/parts.h
 	$(call say,CPP)$(CC) -E -P -xc -o $@ $<
 
 # glibc warns of each function that may load modules. main.c sees to it that
-# none does, so the linker's words are shown only if it fails.
+# none does, so the linker's words are shown only if it fails. The file
+# is linked again when a library is replaced, as NOTICE promises.
 $(SINGLE)/consul: $(SINGLE)/obj/parts.ld $(SINGLE)/obj/proconsul/single/main.o \
-    $(call part_of,$(SINGLE_PROGRAMS))
+    $(call part_of,$(SINGLE_PROGRAMS)) $(wildcard $(ROOT_LIBRARIES)/*.a)
 	$(call say,LD)$(CC) --sysroot=$(ROOT) -B$(ROOT_LIBRARIES) -L$(ROOT_LIBRARIES) \
 	    -static-pie -s -Wl,-z,relro,-z,now,-z,noexecstack,--gc-sections -o $@ \
-	    -T $^ $(SINGLE_LIBRARIES) 2>$(SINGLE)/obj/log || ! cat $(SINGLE)/obj/log
+	    -T $(filter-out %.a,$^) $(SINGLE_LIBRARIES) 2>$(SINGLE)/obj/log || \
+	    ! cat $(SINGLE)/obj/log
 
 $(SINGLE)/LICENSES.txt: LICENSE NOTICE $(SINGLE)/root/LICENSES.txt
 	@cat $^ >$@
 
-# Installers look for a program named consul at the top of the zip. Times and
-# modes are fixed, so that the same program gives the same zip.
+# Installers look for a program named consul at the top of the zip. Order, times
+# and modes are fixed, so that the same program gives the same zip.
 $(call zip_of,$(SINGLE_ARCH)): $(SINGLE)/consul $(SINGLE)/LICENSES.txt
 	@rm -f $@ && install -D -m 755 -t $(SINGLE)/zip $<
 	@install -m 644 -t $(SINGLE)/zip $(SINGLE)/LICENSES.txt
 	@touch -d $(RELEASED) $(SINGLE)/zip/*
-	$(call say,ZIP)TZ=UTC zip -q -X -j -m $@ $(SINGLE)/zip/*
+	$(call say,ZIP)TZ=UTC zip -q -X -j -m $@ $(SINGLE)/zip/LICENSES.txt \
+	    $(SINGLE)/zip/consul
 
 -include $(shell find $(SINGLE)/obj -name '*.d' 2>/dev/null)
 endif

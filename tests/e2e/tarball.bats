@@ -1,0 +1,65 @@
+#!/usr/bin/env bats
+# The source tarball, of a small repository. tests/release/files_test.py makes a
+# whole release.
+
+load helpers
+
+TREE=$BATS_TEST_DIRNAME/../..
+
+setup() {
+	command -v git >/dev/null || skip "needs git"
+	export GIT_CONFIG_GLOBAL=/dev/null GIT_COMMITTER_DATE=2026-01-02T03:04:05Z
+	cd "$BATS_TEST_TMPDIR" || return
+	mkdir -p one/tests/lib/runner one/build one/a/build
+	cp "$TREE/.gitignore" one
+	cp "$TREE/tests/lib/runner/sources.py" one/tests/lib/runner
+	cd one || return
+	echo text | tee a/build/b.c a/c.h tests/d.c a/ignored.o >build/ignored.c
+	git init -q
+	git add .
+	git -c user.name=a -c user.email=a@b commit -q -m a
+}
+
+tarball() {
+	"$TREE/conf/dist/tarball" p-1 build
+}
+
+@test "two clones write the same tarball, with fixed owners, modes and times" {
+	tarball
+	umask 077
+	git clone -q -c tar.umask=user -c core.autocrlf=true . ../two
+	(cd ../two && TZ=Asia/Tokyo tarball)
+	cmp build/p-1.tar.gz ../two/build/p-1.tar.gz
+	[ "$(TZ=UTC tar -tvf build/p-1.tar.gz | awk '{ print $1, $2, $4, $5 }' | LC_ALL=C sort -u)" = \
+		"$(printf '%s root/root 2026-01-02 03:04\n' -rw-r--r-- -rwxr-xr-x drwxr-xr-x)" ]
+}
+
+@test "a changed or new file is refused by its name" {
+	local file
+	git config status.showUntrackedFiles no
+	for file in a/c.h new.c; do
+		echo more >>"$file"
+		run tarball
+		[[ $status -eq 1 && $output == *"Commit or remove"*"$file" ]]
+		[ ! -e build/p-1.tar.gz ]
+		git checkout -q .
+	done
+}
+
+@test "an unpacked tarball is not taken for the repository around it" {
+	tarball
+	tar -xf build/p-1.tar.gz -C build
+	cd build/p-1
+	run tarball
+	[[ $status -eq 1 && $output == *"not a git checkout"* ]]
+	mkdir build build-asan
+	touch build/x.c build-asan/x.c a/x.o
+	[ "$(tests/lib/runner/sources.py)" = "$(git -C ../.. ls-files)" ]
+	[ "$(tests/lib/runner/sources.py '*.[ch]' ':!tests' | xargs)" = "a/build/b.c a/c.h" ]
+}
+
+@test "the source package depends on all that the build installs" {
+	diff <("$TREE/conf/packages" -list build | grep -vxE 'gcc|make|libc6-dev' | sort) \
+		<(sed -n '/^Build-Depends:/,/[^,]$/p' "$TREE/conf/debian/control" |
+			tr -s ', ' '\n' | tail -n +2 | sort)
+}

@@ -1,0 +1,109 @@
+#!/usr/bin/env python3
+"""Runs the README's two commands from the tarball, in a minimal Debian 12 without git.
+
+    tests/release/bare_test.py [run|install|check]...
+
+That root has no network. Its apt takes the packages from a copy of Debian's, which has only
+those that the README and conf/packages name. The build heeds CFLAGS.
+"""
+
+import os
+import re
+import shlex
+import shutil
+import sys
+import tempfile
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "container"))
+
+import engine
+from setups import Tap, need_namespaces, same, skip_all, tool
+from tarball import TOP, checkout_make, passes
+
+README = (TOP / "README.md").read_text()
+FIRST_PACKAGES = sorted(set(re.search(r"apt-get install ([^#\n]*)", README)[1].split()) - {"git"})
+# Unlike chroot, pivot_root leaves the tests able to make user namespaces.
+ENTER = """
+mount --bind . .
+cd "$PWD"
+mount -t proc none proc
+mount -t sysfs -o ro none sys
+mount --rbind /dev dev
+ip link set lo up
+hostname bare
+pivot_root . mnt
+umount --lazy /mnt
+exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root ${CFLAGS:+"CFLAGS=$CFLAGS"} \
+    bash -ec "cd /usr/src/proconsul-*/; $0; exit"
+"""
+RUN = """
+make run >/tmp/run.log 2>&1 &
+until grep -qs 'proconsul agent -dev' /tmp/run.log; do
+    kill -0 $! || { tail -n 40 /tmp/run.log; exit 1; }
+    sleep 1
+done
+for try in $(seq 100); do
+    dig +short @127.0.0.1 -p 8600 consul.service.consul | grep -x 127.0.0.1 && exit
+    sleep 1
+done
+tail -n 40 /tmp/run.log
+exit 1
+"""
+
+
+def inside(root, script):
+    """Runs a script in the unpacked tarball. All that it has started ends with it."""
+    unshare = "unshare --mount --net --uts --ipc --pid --fork --kill-child"
+    return passes(root, f"{unshare} sh -ec {shlex.quote(ENTER)} {shlex.quote(script)}")
+
+
+def root_make(root):
+    """the root has the tarball and the README's packages, but no compiler and no git"""
+    packages = sorted({*FIRST_PACKAGES, *passes(TOP, "conf/packages -list build check").split()})
+    archive = engine.TOOL["cached"]("bare-archive", engine.archive_unpack, packages)
+    pins = str(tool("mmdebstrap")), str(archive)
+    base = engine.TOOL["cached"]("bare-base", engine.base_unpack, *pins)
+    checkout_make(root.parent / "checkout")
+    passes(root.parent / "checkout", "make tarball")
+    root.mkdir()
+    passes(root, f"tar -xf {base}/base.tar; tar -xf ../checkout/build/*.tar.gz -C usr/src")
+    (root / "etc/hosts").write_text("127.0.0.1 localhost bare\n::1 localhost\n")
+    install = "DEBIAN_FRONTEND=noninteractive apt-get install -y " + " ".join(FIRST_PACKAGES)
+    inside(root, f"apt-get update; {install}; if command -v git gcc; then exit 1; fi")
+
+
+def run(root):
+    """make run builds and starts an agent that answers DNS"""
+    same(inside(root, RUN), "127.0.0.1")
+
+
+def install(root):
+    """make install installs a program with the version of the checkout"""
+    version = re.search(r"\((.*)\)", (TOP / "conf/debian/changelog").read_text())[1]
+    said = inside(root, "conf/packages build; make install; proconsul version; make uninstall")
+    assert f"\nproconsul {version}\n" in said, said
+
+
+def check(root):
+    """make check passes, and has installed no git"""
+    said = inside(root, "make check; if command -v git; then exit 1; fi")
+    print("# " + said.splitlines()[-1], flush=True)
+
+
+def main():
+    steps = {step.__name__: step for step in (run, install, check)}
+    names = sys.argv[1:] or steps
+    if not set(names) <= set(steps):
+        sys.exit(__doc__)
+    if not shutil.which("git"):
+        skip_all("needs git")
+    need_namespaces()
+    os.umask(0o022)
+    with Tap() as tap, tempfile.TemporaryDirectory(prefix="bare-") as folder:
+        for step in (root_make, *map(steps.get, names)):
+            if not tap.test(step.__doc__, step, Path(folder, "root")):
+                break
+
+
+main()
