@@ -19,7 +19,7 @@ function coordinatesRead(signal) {
 	return get("coordinate/nodes", signal).catch((error) => error.status === 401 ? [] : Promise.reject(error));
 }
 
-/* Returns the seconds between two network coordinates, as `proconsul rtt` does. */
+/* Returns the seconds between two network coordinates, as the command rtt does. */
 function distance(a, b) {
 	const plain = Math.hypot(...a.Vec.map((x, i) => x - b.Vec[i])) + a.Height + b.Height;
 	const adjusted = plain + a.Adjustment + b.Adjustment;

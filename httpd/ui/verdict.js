@@ -167,7 +167,7 @@ function calm(v) {
 	return v.status.Unknown.length > 0 ? cannotTell : ["passing", t("All is well", "一切正常")];
 }
 
-/* Returns the last line, which has the numbers of `proconsul status`, and before it what the agent could not find out. */
+/* Returns the last line, which has the numbers of `status`, and before it what the agent could not find out. */
 function summary({ Faults, Warnings = [], Unknown, Servers, OlderServers, Services }) {
 	const parts = [
 		t("this agent", "本代理"),
