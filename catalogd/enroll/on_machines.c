@@ -195,27 +195,27 @@ node_token_new(const struct joining *j, struct wall now)
 }
 
 static void
-machine_propose(const struct joining *j, const struct enroll_facts *f,
-    struct slice gossip_key)
+machine_propose(const struct joining *j, const struct join_token *used,
+    struct wall now, struct slice gossip_key)
 {
 	struct call *call = j->call;
-	const struct acl_token token = node_token_new(j, f->now);
+	const struct acl_token token = node_token_new(j, now);
 	const struct machine_entry entry = {
 		.op = SLICE("join"),
 		.machine = {
 			.name = j->request->name,
-			.role = f->token->role,
+			.role = used->role,
 			.accessor_id = token.accessor_id,
-			.join_token = f->token->id,
+			.join_token = used->id,
 			.address = sender_agent(j->owner, call),
 			.created = token.create_time,
-			.forget_after = f->token->forget_after,
+			.forget_after = used->forget_after,
 			.digest = enroll_digest(j->request->secret, &call->arena),
 		},
 		.token = token,
 	};
 	const struct join_reply reply =
-	    reply_of(j, f->token->role, gossip_key, &token);
+	    reply_of(j, used->role, gossip_key, &token);
 
 	propose_call_with(j->owner, call, FSM_MACHINE | FSM_IGNORE_UNKNOWN,
 	    &machine_entry_type, &entry, &reply);
@@ -250,6 +250,8 @@ on_gossip_key(void *arg, const struct answer *answer)
 	enum enroll_verdict verdict = enroll_judge_join(q, &facts);
 	struct text key;
 
+	assert(verdict != ENROLL_NEW || facts.token != NULL);
+	assert(verdict != ENROLL_KNOWN || facts.machine != NULL);
 	if (forward_if_deposed(call))
 		return;
 	if (verdict != ENROLL_NEW && verdict != ENROLL_KNOWN)
@@ -259,7 +261,7 @@ on_gossip_key(void *arg, const struct answer *answer)
 		     &text_type, answer->body, &call->arena, &key) != ERR_OK)
 		call_fail(call, "the leader's gossipd is not ready");
 	else if (verdict == ENROLL_NEW)
-		machine_propose(j, &facts, key.value);
+		machine_propose(j, facts.token, facts.now, key.value);
 	else
 		machine_repeat(j, facts.machine, key.value);
 }
