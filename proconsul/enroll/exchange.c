@@ -12,7 +12,10 @@
 #include "proconsul/lib/client_tls.h"
 
 #define CALL_TIME_MAX SECONDS(30)
-#define PAUSE_MAX     SECONDS(10)
+/* A round that begins just before -timeout still gets this long. Otherwise its
+ * error would be a timeout, which hides why the earlier rounds have failed. */
+#define ROUND_TIME_MIN SECONDS(2)
+#define PAUSE_MAX      SECONDS(10)
 /* Give up after this many rounds in which only strangers have answered. */
 #define STRANGE_ROUNDS_MAX 5
 /* Part of the refusal while the datacenter has a server of an old release. */
@@ -31,6 +34,7 @@ struct attempts {
 	struct exchange *x; /* lent, as is the run */
 	struct run *run;
 	struct patience patience;
+	struct instant deadline;       /* of this round */
 	struct tls *anybody, *cluster; /* owned; NULL until they are needed */
 	bool has_new_secret;	       /* no server can have recorded it */
 	const char *doubt;	       /* advice on the last stranger */
@@ -200,8 +204,8 @@ server_try(struct attempts *a, const struct target *target)
 {
 	const struct order *common = &a->x->home->files.common;
 	struct server_call call = { target, a->x->source,
-		.deadline = instant_min(a->patience.deadline,
-		    instant_add(instant_now(), CALL_TIME_MAX)) };
+		.deadline = instant_min(
+		    a->deadline, instant_add(instant_now(), CALL_TIME_MAX)) };
 	enum outcome outcome;
 	enum call_end end;
 	struct text pem;
@@ -232,7 +236,7 @@ round_run(struct attempts *a, size_t counts[OUTCOME_COUNT])
 {
 	struct buf misses = { 0 };
 	struct targets all =
-	    targets_find(a->run, a->x->places, a->patience.deadline, &misses);
+	    targets_find(a->run, a->x->places, a->deadline, &misses);
 	size_t first = all.count > 0 ? entropy_below((uint32_t)all.count) : 0;
 
 	counts[OUTCOME_SILENT] += misses.size > 0;
@@ -254,8 +258,12 @@ rounds_run(struct attempts *a)
 {
 	for (size_t strange_rounds = 0;;) {
 		size_t counts[OUTCOME_COUNT] = { 0 };
-		const char *misses = round_run(a, counts);
+		const char *misses;
 
+		a->deadline = instant_add(instant_now(), ROUND_TIME_MIN);
+		if (instant_before(a->deadline, a->patience.deadline))
+			a->deadline = a->patience.deadline;
+		misses = round_run(a, counts);
 		if (counts[OUTCOME_ENROLLED] + counts[OUTCOME_ENDED] > 0)
 			return (counts[OUTCOME_ENROLLED] == 0);
 		if (counts[OUTCOME_STRANGER] == 0 || counts[OUTCOME_LATER] > 0)

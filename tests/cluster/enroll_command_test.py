@@ -347,7 +347,8 @@ class Story(Operator):
             return errors.pop() if errors else self.forward("Enroll.Join", request)
 
         closed = f"-server={self.s1.host}:1"
-        m.refuses("connection refused", "join", *self.serverless, closed, "-timeout=500ms")
+        for timeout in "-timeout=500ms", "-timeout=1ns":  # also the last round names the cause
+            m.refuses("connection refused", "join", *self.serverless, closed, timeout)
         with self.joins_by(answer) as (server, methods):
             m.enroll("join", *self.serverless, closed, server)
         assert methods.count("Enroll.Join") == 4, methods
