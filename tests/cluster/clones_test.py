@@ -301,7 +301,8 @@ def through_consul(f):
     """a clone that an agent of Consul lets in replaces nothing"""
     need_real()
     server, client = begin(f)
-    door = f.client(REAL, "door", "dc1")
+    # Nobody but the door passes the news of a clone on, and four messages can all miss the server.
+    door = f.client(REAL, "door", "dc1", gossip_lan={"retransmit_mult": 30})
     soon(lambda: len(members(door)), 3)
     session = lock(client)
     for name, kind in ("c2", "ours"), ("c3", REAL):
