@@ -26,6 +26,11 @@ def names_in(reply):
     return done.stdout.splitlines()[1].strip().split(", ")
 
 
+def elsewhere(f, server):
+    """Returns an address that no agent has. Every second one is of the server's family."""
+    return f.network.address(f.first + f.agents.index(server) + 4)
+
+
 def status_of(site, name):
     members = managed(site.alive(), "GET", "agent/members")
     return {m["Name"]: m["Status"] for m in members}.get(name)
@@ -43,7 +48,7 @@ def admitted(f):
     own = server.get("/v1/acl/token/self?token=" + reply["AgentToken"])
     same(own["NodeIdentities"], [{"NodeName": "server", "Datacenter": "dc1"}])
     same(site.machines()["server"]["AccessorID"], own["AccessorID"])
-    source = f.network.address(f.first + 5)
+    source = elsewhere(f, server)
     names = names_in(site.certify("server", secret, source=source))
     same(names[:3], ["DNS:client.dc1.consul", "DNS:server.node.dc1.consul", "DNS:localhost"])
     same(len(names), 5)
@@ -115,7 +120,7 @@ def tokens(f):
     wait_for("the expiry", lambda: "has expired" in site.join(brief, "*"))
     same(manage(server, "DELETE", f"{TOKENS}/{token}").status, 404)
     managed(server, "DELETE", f"{TOKENS}/{number}")
-    refused(site.join(token, "x", source=f.network.address(f.first + 5)), "the join token is wrong")
+    refused(site.join(token, "x", source=elsewhere(f, server)), "the join token is wrong")
     for body in ({"Role": "boss"}, {"Role": "client", "TTL": "-1s"}, {"Role": "client", "x": 1}):
         same(manage(server, "PUT", TOKENS, body).status, 400)
     for method, path in (("GET", TOKENS), ("PUT", TOKENS), ("DELETE", MACHINES + "/s1")):
@@ -130,7 +135,7 @@ def tokens(f):
     site.join(kept, "newer", own)
     same(manage(server, "PUT", "snapshot", saved).status, 200)
     names_in(site.certify("kept", own))
-    reply = site.certify("newer", own, source=f.network.address(f.first + 6))
+    reply = site.certify("newer", own, source=elsewhere(f, server))
     refused(reply, "this machine is not enrolled")
 
 
@@ -142,7 +147,7 @@ def flood(f):
     wrong = token[:-4] + "0" * 4 if token[-4:] != "0" * 4 else token[:-4] + "1" * 4
     site.join(token, "good", secret)
     wait_for("the follower", lambda: "IssuedCert" in site.certify("good", secret, server=follower))
-    where = {"server": follower, "source": f.network.address(f.first + 5)}
+    where = {"server": follower, "source": elsewhere(f, follower)}
     wait_for("the limit", lambda: "too many" in site.join(wrong, "x", **where), every=0)
     wait_for("that of secrets", lambda: "too many" in site.certify("good", "x", **where), every=0)
     assert site.join(token, "next", **where)["AgentToken"]
@@ -167,7 +172,7 @@ def removal(f):
     secret = new_secret()
     site.join(site.token(), "c2", secret)
     managed(server, "DELETE", "acl/token/" + site.machines()["c2"]["AccessorID"])
-    reply = site.certify("c2", secret, source=f.network.address(f.first + 5))
+    reply = site.certify("c2", secret, source=elsewhere(f, server))
     refused(reply, "the ACL token of this machine was deleted")
 
 
