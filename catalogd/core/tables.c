@@ -47,12 +47,29 @@ join_token_keys(struct packer *p, const void *object, struct slice *keys)
 	PACK_KEY(p, &keys[0], token->id);
 }
 
+static enum claim
+join_token_claim(const void *object UNUSED)
+{
+	return (CLAIM_OPERATOR);
+}
+
 static void
 machine_keys(struct packer *p, const void *object, struct slice *keys)
 {
 	const struct enrolled_machine *machine = object;
 
 	PACK_KEY(p, &keys[0], machine->name);
+}
+
+/* A full state must not keep an operator from replacing a server. A client
+ * counts like a login. */
+static enum claim
+machine_claim(const void *object)
+{
+	const struct enrolled_machine *machine = object;
+
+	return (slice_equal(machine->role, ENROLL_SERVER) ? CLAIM_OPERATOR
+							  : CLAIM_WORK);
 }
 
 /* --- All tables. --- */
@@ -224,6 +241,7 @@ const struct table_description state_tables[TABLE_COUNT] = {
 		.since = LEVEL_AFTER_18,
 		.one_row = "a join token",
 		.keys = join_token_keys,
+		.claim = join_token_claim,
 		.index = "proconsul-join-tokens",
 	},
 	[TABLE_MACHINES] = {
@@ -236,6 +254,7 @@ const struct table_description state_tables[TABLE_COUNT] = {
 		.since = LEVEL_AFTER_18,
 		.one_row = "an enrolled machine",
 		.keys = machine_keys,
+		.claim = machine_claim,
 		.index = "proconsul-machines",
 	},
 	[TABLE_KEPT] = {

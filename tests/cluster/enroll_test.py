@@ -195,6 +195,21 @@ def removed_server(f):
     same(len(first.get("/v1/status/peers")), 1)
 
 
+def full(f):
+    "machines can enroll while the data is at its quota"
+    site = Site(f)
+    server = site.alive()
+    server.stop()
+    server.settings["limits"] = {"state_max_bytes": 1 << 20}
+    server.start()
+    site.wait_for_write(server)
+    keys = (f"kv/fill/{number}" for number in range(100))
+    assert any(manage(server, "PUT", key, "x" * 100000).status == 507 for key in keys)
+    for role in "server", "client":
+        reply = site.join(site.token(role), "new-" + role, role=role)
+        assert isinstance(reply, dict), reply
+
+
 def earlier(f):
     "nothing is stored that a server of 18.0.0 would lose, and none is let in afterwards"
     site = Site(f)
@@ -216,4 +231,4 @@ def earlier(f):
 
 
 if __name__ == "__main__":
-    run_cases(admitted, roles, names, tokens, flood, removal, removed_server, earlier)
+    run_cases(admitted, roles, names, tokens, flood, removal, removed_server, full, earlier)
