@@ -236,9 +236,9 @@ static const struct feature {
 	const char *words;  /* for users; the finder's word follows */
 	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
-	{ LEVEL_AFTER_18, CALL(Enroll_TokenCreate, join_token_request, role), if_given, "a join token" },
-	{ LEVEL_AFTER_18, CALL(Enroll_MachineAdd, machine_request, name), if_given, "an enrolled machine" },
-	{ LEVEL_AFTER_18, CALL(Enroll_Join, join_request, name), if_given, "an enrolled machine" },
+	{ LEVEL_ENROLL, CALL(Enroll_TokenCreate, join_token_request, role), if_given, "a join token" },
+	{ LEVEL_ENROLL, CALL(Enroll_MachineAdd, machine_request, name), if_given, "an enrolled machine" },
+	{ LEVEL_ENROLL, CALL(Enroll_Join, join_request, name), if_given, "an enrolled machine" },
 	{ LEVEL_SAFEGUARDS, CALL(Operator_LimitApply, safeguard_request, is_set), if_true, "a limit" },
 	{ LEVEL_SAFEGUARDS, CALL(Catalog_FloorApply, safeguard_request, is_set), if_true, "a floor" },
 	{ LEVEL_SESSION, FIELDS(WIRE_SESSION) },

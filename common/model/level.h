@@ -33,7 +33,7 @@
 	X(SESSION,     16, "proconsul 16.0.0 or later")   /* fields with WIRE_SESSION */ \
 	X(SAFEGUARDS,  17, "proconsul 17.0.0 or later") \
 	X(UNTAGGED,    18, "proconsul 18.0.0 or later")   /* the last without the tag */ \
-	X(AFTER_18,    19, "a proconsul later than 18.0.0 (level 19)")
+	X(ENROLL,      19, "proconsul 19.0.0 or later")
 
 enum level {
 #define X(name, number, words) LEVEL_##name = number,

@@ -160,14 +160,14 @@ the_tag_tells_builds_of_one_version_apart(void)
 	report_level("same", "consul", "dc3", same, "19", MEMBER_ALIVE);
 	report_level("next", "consul", "dc3", next, "19", MEMBER_ALIVE);
 	report_level("future", "consul", "dc3", next, "25", MEMBER_ALIVE);
-	CHECK(are_before(LEVEL_AFTER_18, "dc3", "old"));
+	CHECK(are_before(LEVEL_ENROLL, "dc3", "old"));
 	CHECK(are_before(LEVEL_UNTAGGED, "dc3", ""));
 	report_level("old", "consul", "dc3", same, "19", MEMBER_ALIVE);
-	CHECK(are_before(LEVEL_AFTER_18, "dc3", ""));
+	CHECK(are_before(LEVEL_ENROLL, "dc3", ""));
 	report("next", "consul", "dc3", same, MEMBER_FAILED); /* a downgrade */
-	CHECK(are_before(LEVEL_AFTER_18, "dc3", "next"));
+	CHECK(are_before(LEVEL_ENROLL, "dc3", "next"));
 	report("next", "consul", "dc3", same, MEMBER_LEFT);
-	CHECK(are_before(LEVEL_AFTER_18, "dc3", ""));
+	CHECK(are_before(LEVEL_ENROLL, "dc3", ""));
 }
 
 #define LACKS " is not in Consul 1.14.3, which later runs"

@@ -225,8 +225,8 @@ def earlier(f):
         return status_of(site, "lagging") == ALIVE
 
     wait_for("the earlier server", is_known)
-    server.wait_for_log("the state holds a join token, which needs a proconsul later than 18.0.0")
-    contains(site.join(token, "x"), "an enrolled machine needs a proconsul later than 18.0.0")
+    server.wait_for_log("the state holds a join token, which needs proconsul 19.0.0 or later")
+    contains(site.join(token, "x"), "an enrolled machine needs proconsul 19.0.0 or later")
     contains(manage(server, "PUT", TOKENS, {"Role": "client"}).body.decode(), "upgrade lagging")
 
 

@@ -52,8 +52,8 @@ the_rows_ascend_to_our_own_level(void)
 	for (size_t i = 1; i < COUNT_OF(numbers); i++)
 		CHECK(numbers[i - 1] < numbers[i]);
 	CHECK_EQ(numbers[COUNT_OF(numbers) - 1], LEVEL_OWN);
-	CHECK(strcmp(level_words(LEVEL_AFTER_18),
-		  "a proconsul later than 18.0.0 (level 19)") == 0);
+	CHECK(strcmp(level_words(LEVEL_ENROLL), "proconsul 19.0.0 or later") ==
+	      0);
 }
 
 int
