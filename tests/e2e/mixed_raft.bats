@@ -166,11 +166,17 @@ log_has() {
 	wait_until 20 same_everywhere '/v1/health/state/any?stale'
 }
 
+# Consul gives up its candidacy if a heartbeat arrives while it stores its new
+# term. On a slow disk, a handover to it therefore needs several attempts.
+hands_over() {
+	leader_is 2 3 || at 2 /v1/operator/raft/transfer-leader -X POST
+}
+
 @test "ours hands the lead to a real follower" {
 	agent_stop s1 KILL
 	wait_until 60 leader_is 2 2
 	wait_until 30 put 2 before handover
-	at 2 /v1/operator/raft/transfer-leader -X POST
+	wait_until 60 hands_over
 	leader_is 2 3
 	wait_until 30 put 2 after handover
 }
