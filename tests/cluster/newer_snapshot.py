@@ -37,6 +37,8 @@ def pack(value):
     if isinstance(value, list):
         return b"\xdc" + len(value).to_bytes(2, "big") + b"".join(map(pack, value))
     raw = value.encode() if isinstance(value, str) else value
+    if len(raw) >= 2**16:
+        return b"\xdb" + len(raw).to_bytes(4, "big") + raw
     return b"\xda" + len(raw).to_bytes(2, "big") + raw
 
 
