@@ -120,6 +120,11 @@ def ip(address):
     return ("ip", "-6" if ":" in address else "-4")
 
 
+def address_add(address, link, inside=()):
+    """Without nodad, nothing can bind an IPv6 address until a worker of the kernel has run."""
+    run(*inside, *ip(address), "addr", "replace", address, "dev", link, *["nodad"] * (":" in address))
+
+
 def kernel_set(inside, name, value):
     run(*inside, "sh", "-c", f"echo {value} >/proc/sys/net/{name}")
 
@@ -147,9 +152,9 @@ def machine_make(number, addresses):
     run(*inside, "ip", "link", "set", "eth0", "up")
     for address, gate in zip(sorted(addresses), sorted(addresses_of(254))):
         kernel_set((), "ipv6/conf/all/forwarding" if ":" in address else "ipv4/ip_forward", 1)
-        run(*ip(gate), "addr", "add", gate, "dev", link)
+        address_add(gate, link)
         run(*ip(address), "route", "add", address, "dev", link)
-        run(*inside, *ip(address), "addr", "add", address, "dev", "eth0")
+        address_add(address, "eth0", inside)
         run(*inside, *ip(gate), "route", "add", gate, "dev", "eth0")
         run(*inside, *ip(gate), "route", "add", "default", "via", gate)
 
@@ -187,7 +192,7 @@ class Loopback:
         address = addresses_of(number)[0]
         if address not in NUMBERS:
             NUMBERS[address] = number
-            run(*ip(address), "addr", "replace", address, "dev", "lo")
+            address_add(address, "lo")
         return address
 
     def prefix(self, _):

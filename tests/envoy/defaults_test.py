@@ -153,7 +153,7 @@ def main():
             return
         network.run("ip", "link", "set", "lo", "up")
         for address in NODE, OWN4, OWN6:
-            network.run("ip", "address", "add", address, "dev", "lo")
+            network.address_add(address, "lo")
         with tempfile.TemporaryDirectory(prefix="defaults.") as folder:
             os.chmod(folder, 0o755)
             for name, text in ("hosts", HOSTS), ("resolv.conf", "nameserver 127.0.0.1\n"):
