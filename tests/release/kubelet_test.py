@@ -155,6 +155,8 @@ def strict(k):
 
     wait_for("one server is scheduled, and two are refused", lambda: counts() == (2, 1))
     k.helm("uninstall", "consul", "--wait", "--cascade=foreground")
+    # Helm can return while the StatefulSet still exists, and would then install into that one.
+    wait_for("all is gone", lambda: not k.kubectl("get statefulsets,daemonsets,pods -o name"))
 
 
 def install(k):
