@@ -22,8 +22,8 @@ LEFT_OUT = [
     (
         "ipv4 ipv6 both",
         "it is about a service manager or another's program, or it measures time",
-        "completion enroll_systemd init_systemd large monitoring porcupine resolvers"
-        " restarts_supervisord restarts_systemd restarts_timed",
+        "completion enroll_systemd init_systemd install_systemd large monitoring porcupine"
+        " resolvers restarts_supervisord restarts_systemd restarts_timed",
     ),
     ("ipv6 both", "it is about the host's 127.0.0.1", "authorities"),
     ("ipv6 both", "the link that delays packets (delay.py) knows only IPv4", "wan_network"),
@@ -42,7 +42,11 @@ LEFT_OUT = [
     ("ipv6", "its recorded answers are those of an agent with IPv4", "xds_compare"),
     ("both", "it dials all agents from one address", "budget judge"),
     ("both", "it expects an agent to call from the address that it advertises", "limit top"),
-    ("both", "an agent must reach the test at localhost", "cloud cloud_audit threads"),
+    (
+        "both",
+        "an agent must reach the test at localhost",
+        "cloud cloud_audit helper_processes threads",
+    ),
     ("both", "it reads the sockets of an agent, which is on another machine", "views wan_faults"),
 ]
 
