@@ -252,7 +252,7 @@ retry_has_tried_all(const struct retry *r)
 	for (size_t i = 0; i < r->source_count; i++)
 		if (!r->sources[i].was_tried)
 			return (false);
-	return (!ev_is_active(&r->hold) && r->pool->past.count == 0 &&
+	return (!r->hold.active && r->pool->past.count == 0 &&
 		(r->at_start.count == 0 || r->has_started));
 }
 

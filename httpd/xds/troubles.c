@@ -168,6 +168,6 @@ troubles_count_left(const struct httpd *h)
 	size_t count = 0;
 
 	LIST_FOREACH(t, &h->xds.troubles, link)
-		count += ev_is_active(&t->end) != 0;
+		count += t->end.active != 0;
 	return (count);
 }
