@@ -32,7 +32,7 @@ command -v proconsul consul
 # Each way to install builds in a folder, and returns the commands that install the result.
 def the_zip(folder):
     [archive] = dist().parent.glob(f"consul_*_linux_{ARCH}.zip")
-    return f"unzip -q {archive} && ./consul install && rm consul"
+    return f"unzip -q {archive} && ./consul install -root=/ && rm consul"
 
 
 def the_deb(folder):
