@@ -36,7 +36,8 @@ LEFT_OUT = [
     (
         "both",
         "it listens at an agent's address, which is on another machine",
-        "acl_setup front_restart grace newer_replication mesh_state proxy resume xds",
+        "acl_setup awaited front_restart grace grace_full_disk newer_replication mesh_state proxy"
+        " resume xds",
     ),
     ("ipv6 both", "the benchmark's callers know only IPv4", "crowd site"),
     ("ipv6", "its recorded answers are those of an agent with IPv4", "xds_compare"),
