@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Figures for calls between datacenters, of the real Consul and of ours. Needs root.
 
-    tests/bench/wan.py [real] [later] [ours]
+    tests/bench/wan.py [real] [newer] [ours]
 """
 import os
 import statistics
