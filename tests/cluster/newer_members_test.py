@@ -89,6 +89,7 @@ def kept_clients(f):
 
     server = f.server("ours", "a", "dc1", prepare=prepare, **QUIET)
     client = f.client("ours", "c", "dc1", **QUIET)
+    client.wait_for_path("dc1")
     for agent in server, client:
         announce(f, agent, 5, "Win1", "node", "1.14.3:ab")
         announce(f, agent, 6, "mac", "node", "1.14.3:ab")
