@@ -87,7 +87,9 @@ def install(root):
 
 def check(root):
     """make check passes, and has installed no git"""
-    said = inside(root, "make check; if command -v git; then exit 1; fi")
+    # A failure shows only the end of the output, which the passed jobs would fill.
+    command = "set -o pipefail; make check | grep -v ' passed  0 failed '"
+    said = inside(root, f"{command}; if command -v git; then exit 1; fi")
     print("# " + said.splitlines()[-1], flush=True)
 
 
