@@ -232,10 +232,17 @@ def little_rights(page):
     page.api("PUT", "catalog/deregister", {"Node": "ext-c"})
 
 
+def member_time(agent):
+    return acls.manage(agent, "GET", "agent/self")["Stats"]["serf_lan"]["member_time"]
+
+
 def failed_node(page):
     client = page.cluster.client("ours", "doomed", "dc1", disable_coordinates=True, **acls.settings())
     page.open("dc1/nodes/doomed")
     page.see("Start maintenance")
+    # The other servers would ignore the force-leave of one whose Lamport clock has missed the join.
+    client.wait_for_log("Join cluster completed")
+    page.until("all know of the join", lambda: len(set(map(member_time, [client, *page.servers]))) == 1, limit=60)
     client.kill()
     for node, x in ("doomed", 1), ("s2", 1.003):
         page.api("PUT", "coordinate/update", {
