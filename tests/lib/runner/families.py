@@ -31,22 +31,26 @@ LEFT_OUT = [
     (
         "both",
         "it starts agents itself, each bound to one address",
-        "backup_manual debug inherited init restarts",
+        "backup_manual debug enroll_command inherited init restarts",
     ),
     (
         "both",
         "it listens at an agent's address, which is on another machine",
-        "acl_setup awaited front_restart grace grace_full_disk newer_replication mesh_state proxy"
-        " resume xds",
+        "acl_setup awaited front_restart grace grace_full_disk http_addr newer_replication"
+        " mesh_state proxy proxy_denial resume troubled xds",
     ),
     ("ipv6 both", "the benchmark's callers know only IPv4", "crowd site"),
     ("ipv6", "its recorded answers are those of an agent with IPv4", "xds_compare"),
     ("both", "it dials all agents from one address", "budget judge"),
-    ("both", "it expects an agent to call from the address that it advertises", "limit top"),
+    (
+        "both",
+        "it expects an agent to call from the address that it advertises",
+        "limit limit_spared limit_sync top",
+    ),
     (
         "both",
         "an agent must reach the test at localhost",
-        "cloud cloud_audit helper_processes threads",
+        "cloud cloud_audit helper_processes join_names threads",
     ),
     ("both", "it reads the sockets of an agent, which is on another machine", "views wan_faults"),
 ]
