@@ -36,6 +36,10 @@
 #define TYPE_TEXT_MAX	  (64U << 20)
 #define TYPE_ELEMENTS_MAX (16U << 20)
 #define TYPE_DEPTH_MAX	  32
+/* A field of any value, such as a proxy's Config, may nest TYPE_DEPTH_MAX deep
+ * by itself. A message or a snapshot's record needs room for the structs around
+ * it too, or a value could be stored that cannot be sent or restored. */
+#define MSGPACK_DEPTH_MAX (2 * TYPE_DEPTH_MAX)
 /* Decoding may take TYPE_MEMORY_MIN bytes from an arena, and
  * TYPE_MEMORY_PER_BYTE for each encoded byte. Real objects stay far below,
  * because they carry their field names. */

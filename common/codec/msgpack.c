@@ -313,9 +313,9 @@ skip_short(struct reader *rd, size_t count)
 	return (count);
 }
 
-/* Skip `count` objects, which are in `depth` - 1 arrays and maps. */
+/* Skip `count` objects, which may be nested `depth_max` deep. */
 static void
-skip_objects(struct reader *rd, size_t count, unsigned depth)
+skip_objects(struct reader *rd, size_t count, unsigned depth_max)
 {
 	while (!rd->has_failed && (count = skip_short(rd, count)) > 0) {
 		struct unpacked u = unpack(rd);
@@ -323,24 +323,30 @@ skip_objects(struct reader *rd, size_t count, unsigned depth)
 		count--;
 		if (u.token != TOKEN_ARRAY && u.token != TOKEN_MAP)
 			continue;
-		if (depth == TYPE_DEPTH_MAX)
+		if (depth_max <= 1)
 			reader_fail(rd);
 		else
 			skip_objects(rd,
 			    u.token == TOKEN_MAP ? u.as.count * 2 : u.as.count,
-			    depth + 1);
+			    depth_max - 1);
 	}
+}
+
+struct slice
+unpack_nested(struct reader *rd, unsigned depth_max)
+{
+	struct slice start = rd->rest;
+
+	skip_objects(rd, 1, depth_max);
+	if (rd->has_failed)
+		return ((struct slice){ 0 });
+	return (slice_head(start, start.size - rd->rest.size));
 }
 
 struct slice
 unpack_object(struct reader *rd)
 {
-	struct slice start = rd->rest;
-
-	skip_objects(rd, 1, 1);
-	if (rd->has_failed)
-		return ((struct slice){ 0 });
-	return (slice_head(start, start.size - rd->rest.size));
+	return (unpack_nested(rd, MSGPACK_DEPTH_MAX));
 }
 
 bool

@@ -53,9 +53,11 @@ struct unpacked {
  * remaining bytes cannot hold its count of elements. */
 struct unpacked unpack(struct reader *);
 enum token unpack_peek(const struct reader *);
-/* Skip one whole object, nested at most TYPE_DEPTH_MAX deep; return its
+/* Skip one whole object, nested at most MSGPACK_DEPTH_MAX deep; return its
  * bytes. */
 struct slice unpack_object(struct reader *);
+/* Like unpack_object(), but with another limit, which is at least 1. */
+struct slice unpack_nested(struct reader *, unsigned depth_max);
 
 /* One object of the expected kind; anything else fails the reader. nil reads
  * as the zero value, as Go does it. */

@@ -142,7 +142,7 @@ msgpack_end_walk(struct msgpack_end *whole, struct slice bytes)
 		if (lead.holds == HOLDS_PAIRS)
 			length *= 2;
 		if (lead.holds >= HOLDS_ITEMS && length > 0) {
-			if (whole->depth == TYPE_DEPTH_MAX)
+			if (whole->depth == MSGPACK_DEPTH_MAX)
 				return (MSGPACK_BAD);
 			whole->left[whole->depth++] = length;
 		} else if (close_containers(whole))

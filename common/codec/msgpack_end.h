@@ -19,9 +19,9 @@ enum msgpack_end_state {
 };
 
 struct msgpack_end {
-	size_t at;		       /* bytes walked over */
-	size_t depth;		       /* how many containers are open */
-	uint64_t left[TYPE_DEPTH_MAX]; /* missing objects of each */
+	size_t at;			  /* bytes walked over */
+	size_t depth;			  /* how many containers are open */
+	uint64_t left[MSGPACK_DEPTH_MAX]; /* missing objects of each */
 	bool has_begun;
 };
 

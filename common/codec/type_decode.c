@@ -96,7 +96,14 @@ decode_any(struct decoder *d)
 {
 	if (decode_nil(d->rd))
 		return ((struct slice){ 0 });
-	return (unpack_object(d->rd));
+	return (unpack_nested(d->rd, TYPE_DEPTH_MAX));
+}
+
+/* Skip a field, with the depth that the structs around it have left. */
+static struct slice
+decode_skip(struct decoder *d)
+{
+	return (unpack_nested(d->rd, MSGPACK_DEPTH_MAX - d->depth - 1));
 }
 
 static void
@@ -252,7 +259,7 @@ is_asked(struct reader *rd)
 static void
 decode_unknown(struct decoder *d, struct slice key)
 {
-	struct reader value = reader(unpack_object(d->rd));
+	struct reader value = reader(decode_skip(d));
 
 	if (d->lost != NULL && is_asked(&value) && !slice_is(key, "Backend") &&
 	    !slice_is(key, "Hash") && !slice_is(key, "Locality") &&
@@ -429,7 +436,7 @@ decode_array(
 			if (shape->declared[next] < shape->wire_count)
 				slot = &shape->wire[shape->declared[next]];
 		if (slot == NULL)
-			unpack_object(d->rd);
+			decode_skip(d);
 		else
 			decode_slot(d, slot, object);
 	}

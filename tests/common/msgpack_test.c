@@ -153,15 +153,15 @@ test_counts_are_bounded(void)
 static void
 test_depth_is_bounded(void)
 {
-	uint8_t deep[TYPE_DEPTH_MAX + 2] = { 0 };
-	struct reader rd = reader(slice(deep, TYPE_DEPTH_MAX));
+	uint8_t deep[MSGPACK_DEPTH_MAX + 2] = { 0 };
+	struct reader rd = reader(slice(deep, MSGPACK_DEPTH_MAX));
 
 	memset(deep, 0x91, sizeof(deep));
-	deep[TYPE_DEPTH_MAX - 1] = 0x01;
-	CHECK_EQ(unpack_object(&rd).size, TYPE_DEPTH_MAX);
-	deep[TYPE_DEPTH_MAX - 1] = 0x91;
-	deep[TYPE_DEPTH_MAX] = 0x01;
-	rd = reader(slice(deep, TYPE_DEPTH_MAX + 1));
+	deep[MSGPACK_DEPTH_MAX - 1] = 0x01;
+	CHECK_EQ(unpack_object(&rd).size, MSGPACK_DEPTH_MAX);
+	deep[MSGPACK_DEPTH_MAX - 1] = 0x91;
+	deep[MSGPACK_DEPTH_MAX] = 0x01;
+	rd = reader(slice(deep, MSGPACK_DEPTH_MAX + 1));
 	CHECK_EQ(unpack_object(&rd).size, 0);
 	CHECK(rd.has_failed);
 }
