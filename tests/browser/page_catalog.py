@@ -240,7 +240,7 @@ def failed_node(page):
     client = page.cluster.client("ours", "doomed", "dc1", disable_coordinates=True, **acls.settings())
     page.open("dc1/nodes/doomed")
     page.see("Start maintenance")
-    # The other servers would ignore the force-leave of one whose Lamport clock has missed the join.
+    # If a server has missed the join, its Lamport clock lags, and others ignore its force-leave.
     client.wait_for_log("Join cluster completed")
     page.until("all know of the join", lambda: len(set(map(member_time, [client, *page.servers]))) == 1, limit=60)
     client.kill()
