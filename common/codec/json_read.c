@@ -410,14 +410,22 @@ read_bytes64(struct json_reader *r, const struct place *at,
 	buf_deinit(&raw);
 }
 
+/* Reads a free-form value. It is checked as type_decode() will check it, because
+ * only here can the error name the field. */
 static void
-read_any(struct json_reader *r, const struct json *value, struct slice *out)
+read_any(struct json_reader *r, const struct place *at,
+    const struct json *value, struct slice *out)
 {
 	struct buf packed;
+	struct reader rd;
 
 	buf_init(&packed);
 	json_to_any(value, &packed);
-	*out = arena_take(r->arena, &packed);
+	rd = reader(arena_take(r->arena, &packed));
+	*out = unpack_nested(&rd, TYPE_DEPTH_MAX);
+	if (rd.has_failed)
+		json_read_fail(r, "'%s' is nested deeper than %d levels",
+		    json_read_path(r, at), TYPE_DEPTH_MAX - 1);
 }
 
 static void
@@ -508,7 +516,7 @@ read_one(struct json_reader *r, const struct place *at,
 		break;
 	case KIND_MAP_MAP_ANY:
 	case KIND_ANY:
-		read_any(r, value, out);
+		read_any(r, at, value, out);
 		break;
 	case KIND_STRUCT:
 		read_struct(r, at, value, out);

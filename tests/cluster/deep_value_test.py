@@ -2,12 +2,16 @@
 """The deepest value that a registration may have can be read, saved and restored."""
 
 import json
+import os
+import subprocess
 
 from acls import manage, soon
-from federation import same
+from agents import binary
+from federation import contains, same
 from fixture import run_cases, secured
 
 DEEPEST = 31
+TOO_DEEP = f"' is nested deeper than {DEEPEST} levels"
 
 
 def nested(depth):
@@ -54,12 +58,31 @@ def deepest(f):
 
 
 def deeper(f):
-    """a deeper one is refused"""
+    """a deeper one is refused, and the error names the field and the limit"""
     server = f.server("ours", "s1", "dc1")
     server.wait_for_path("dc1")
-    server.error("PUT", "catalog/register", json.dumps(registration(DEEPEST + 1)))
+    for path, body in (
+        ("catalog/register", registration(DEEPEST + 1)),
+        ("agent/service/register", {"Name": "p", **proxy(DEEPEST + 1)}),
+    ):
+        answer = server.ask("PUT", "/v1/" + path, json.dumps(body))
+        same(answer.status, 400)
+        contains(answer.body.decode(), "Proxy.Config[deep]" + TOO_DEEP)
     same(server.call("GET", "health/service/p"), [])
+    same(server.call("GET", "agent/services"), {})
+
+
+def deeper_in_file(f):
+    """a deeper one in a configuration file is refused likewise"""
+    path = os.path.join(f.folder, "deep.json")
+    fields = {"destination_service_name": "web", "config": {"deep": [0, nested(DEEPEST)]}}
+    service = {"name": "p", "kind": "connect-proxy", "port": 1, "proxy": fields}
+    with open(path, "w") as file:
+        json.dump({"data_dir": f.folder, "bind_addr": "127.0.0.1", "service": service}, file)
+    done = subprocess.run([binary("ours"), "validate", path], capture_output=True, text=True)
+    same(done.returncode, 1)
+    contains(done.stderr, "proxy.config[deep]" + TOO_DEEP)
 
 
 if __name__ == "__main__":
-    run_cases(deepest, deeper)
+    run_cases(deepest, deeper, deeper_in_file)
