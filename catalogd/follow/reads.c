@@ -16,6 +16,7 @@ struct waiting_call {
 	bool is_blocking;
 	struct instant until;
 	ev_timer timer;
+	bool is_timer_early; /* it expires before `until`; see timer_start() */
 };
 
 /* --- The ends of a read. --- */
@@ -192,11 +193,32 @@ reads_call_confirmation(struct follower *w, struct confirmation *round)
 
 /* --- Calls that come in. --- */
 
+/* The timer expires early if a restore may have taken back the caller's index.
+ * The read then waits on if its view has reached that index meanwhile. */
+static void
+timer_start(struct waiting_call *w, const struct cached_view *v)
+{
+	const struct catalogd *c = w->owner->owner;
+	struct instant deadline = watch_deadline(c, w->read.wait_index,
+	    cached_view_has_reply(v) ? v->vector.meta.index : 0, w->until);
+
+	w->is_timer_early = instant_before(deadline, w->until);
+	ev_timer_set(&w->timer,
+	    duration_seconds(instant_since(deadline, instant_now())), 0);
+	ev_timer_start(c->daemon->loop, &w->timer);
+}
+
 static void
 on_wait_over(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct waiting_call *w = timer->data;
+	const struct cached_view *v = w->read.view;
 
+	if (w->is_timer_early && cached_view_has_reply(v) &&
+	    v->vector.meta.index >= w->read.wait_index) {
+		timer_start(w, v);
+		return;
+	}
 	read_wait_over(&w->owner->core, &w->read, instant_now());
 	effects_run(w->owner);
 }
@@ -259,8 +281,7 @@ wait_begin(struct catalogd *c, struct call *call, const void *request)
 		    watch_limit(c, read.wait_index, watch_wait_of(options));
 
 		w->until = instant_add(instant_now(), wait);
-		ev_timer_set(&w->timer, duration_seconds(wait), 0);
-		ev_timer_start(c->daemon->loop, &w->timer);
+		timer_start(w, &e->view);
 	}
 	cache_use(e);
 	read_begin(&c->follower->core, &w->read, &e->view, instant_now());

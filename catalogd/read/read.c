@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
@@ -113,6 +114,21 @@ on_review(void *arg, bool is_due UNUSED)
 		read_again(q);
 }
 
+/* Shorten the wait if the reply shows that a restore took back the caller's
+ * index. */
+static void
+deadline_check(struct query *q)
+{
+	const struct viewing *r = &q->viewing;
+	struct instant until = watch_deadline(
+	    r->scan.owner, r->min_index, MAX(r->view.index, 1), q->until);
+
+	if (instant_before(until, q->until)) {
+		q->until = until;
+		watch_set_until(q->watch, until);
+	}
+}
+
 static void
 on_cancel(struct call *call)
 {
@@ -187,6 +203,7 @@ query_end(struct scan *scan)
 		read_again(q);
 	} else {
 		call->on_cancel = on_cancel;
+		deadline_check(q);
 		review_start(q);
 	}
 }

@@ -147,12 +147,21 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 	watch_wake(timer->data, true);
 }
 
+void
+watch_set_until(struct watch *w, struct instant until)
+{
+	struct duration wait = instant_since(until, instant_now());
+
+	ev_timer_stop(w->owner->daemon->loop, &w->timer);
+	ev_timer_set(&w->timer, duration_seconds(wait), 0);
+	ev_timer_start(w->owner->daemon->loop, &w->timer);
+}
+
 struct watch *
 watch_new(struct catalogd *c, const struct thing *things, size_t count,
     struct instant until, watch_fn *wake, void *arg)
 {
 	struct watch *w = xcalloc(1, sizeof(*w) + count * sizeof(*w->links));
-	struct duration wait = instant_since(until, instant_now());
 
 	w->owner = c;
 	w->wake = wake;
@@ -162,9 +171,9 @@ watch_new(struct catalogd *c, const struct thing *things, size_t count,
 		w->links[i].watch = w;
 		link_add(&c->watches, &w->links[i], things[i]);
 	}
-	ev_timer_init(&w->timer, on_timer, duration_seconds(wait), 0);
+	ev_init(&w->timer, on_timer);
 	w->timer.data = w;
-	ev_timer_start(c->daemon->loop, &w->timer);
+	watch_set_until(w, until);
 	c->watches.count += is_counted(w);
 	metrics_add(METRIC_rpc_blocking, (double)c->watches.count);
 	return (w);
@@ -300,6 +309,18 @@ watch_limit(const struct catalogd *c, uint64_t index, struct duration wait)
 	    instant_before(instant_now(), c->watches.unsettled_until))
 		return (UNSETTLED_WAIT);
 	return (wait);
+}
+
+struct instant
+watch_deadline(const struct catalogd *c, uint64_t index, uint64_t reply_index,
+    struct instant until)
+{
+	struct instant soon;
+
+	if (index <= reply_index || index >= c->watches.replaced_index)
+		return (until);
+	soon = instant_add(instant_now(), UNSETTLED_WAIT);
+	return (instant_before(soon, until) ? soon : until);
 }
 
 void

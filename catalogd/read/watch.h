@@ -79,6 +79,8 @@ void watch_init(struct watches *);
 struct watch *watch_new(struct catalogd *, const struct thing *, size_t count,
     struct instant until, watch_fn *, void *arg);
 void watch_free(struct watch *);
+/* Change the time at which the wait is up. */
+void watch_set_until(struct watch *, struct instant until);
 /* Keep in *index the first entry that may have changed one of the things:
  * UINT64_MAX while there is none, 0 once the state was replaced. */
 void watch_note_entry(struct watch *, uint64_t *index);
@@ -103,6 +105,13 @@ struct duration watch_wait_of(const struct query_options *);
  * nothing any more. So waits are short for some seconds afterwards. */
 struct duration watch_limit(
     const struct catalogd *, uint64_t index, struct duration wait);
+/* Returns the time at which a request ends, once the index of its reply is
+ * known. A caller that was cut off may bring a void index long after the state
+ * was replaced. Such an index is higher than the reply's, and gets a short
+ * wait. It is not answered at once, because some callers never lower their
+ * index. */
+struct instant watch_deadline(const struct catalogd *, uint64_t index,
+    uint64_t reply_index, struct instant until);
 /* End of turn: wake the requests whose things have changed. If that takes long,
  * the rest follows in the next turns. */
 void watch_turn(struct catalogd *);

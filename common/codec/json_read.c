@@ -410,8 +410,8 @@ read_bytes64(struct json_reader *r, const struct place *at,
 	buf_deinit(&raw);
 }
 
-/* Reads a free-form value. It is checked as type_decode() will check it, because
- * only here can the error name the field. */
+/* Reads a free-form value. It is checked as type_decode() will check it,
+ * because only here can the error name the field. */
 static void
 read_any(struct json_reader *r, const struct place *at,
     const struct json *value, struct slice *out)

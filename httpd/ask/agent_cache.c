@@ -19,9 +19,7 @@
 #define BUCKETS	       1024U		  /* a power of two */
 #define UNUSED_MAX     SECONDS(72 * 3600) /* Consul's LastGetTTL */
 #define FETCH_DEADLINE SECONDS(30)
-/* For so long after entry_rewind(), clients wait no longer than this. They may
- * have been between two requests. */
-#define REWOUND SECONDS(1)
+#define REWOUND	       SECONDS(1) /* the longest wait if may_be_void() */
 
 struct entry {
 	TAILQ_ENTRY(entry) link;   /* most recently used first */
@@ -592,6 +590,16 @@ on_claim_judged(void *arg, const struct answer *answer)
 		entry_fetch(e);
 }
 
+/* Returns whether a client's index may be from before entry_rewind(). The
+ * client may have been between two requests, or cut off for longer. */
+static bool
+may_be_void(const struct entry *e, uint64_t index)
+{
+	return (e->rewound.ns != 0 &&
+		(index > e->index ||
+		    instant_since(instant_now(), e->rewound).ns < REWOUND.ns));
+}
+
 static void
 entry_wait(struct entry *e, struct request *r, const struct view *view,
     const struct demand *demand)
@@ -599,8 +607,7 @@ entry_wait(struct entry *e, struct request *r, const struct view *view,
 	struct cache_waiter *w = xcalloc(1, sizeof(*w));
 	struct duration most = patience(r->httpd->asking, demand->wait);
 
-	if (most.ns > REWOUND.ns &&
-	    instant_since(instant_now(), e->rewound).ns < REWOUND.ns)
+	if (most.ns > REWOUND.ns && may_be_void(e, demand->min_index))
 		most = REWOUND;
 	w->entry = e;
 	w->conn = r->conn;
