@@ -53,6 +53,11 @@ ln -s /usr/lib/systemd/system/multi-user.target \
 [ -n "${MACHINE_BARE:-}" ] ||
 	make -s install PREFIX=/usr DESTDIR="$root" ${MACHINE_BUILD:+BUILD="$MACHINE_BUILD"} >"$folder/install.log" 2>&1 </dev/null
 
+# Give this machine its own folder for nspawn's state. All machines have one
+# name, so one that ends would remove the folder that another needs to start.
+mkdir -p /run/systemd/nspawn
+mount -t tmpfs -o mode=755 nspawn /run/systemd/nspawn
+
 # The host may still use cgroups v1. Without a terminal on standard input nspawn
 # would wait for ever. It ends with status 133 if the machine asks for a reboot.
 export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1
