@@ -80,7 +80,9 @@ def second_datacenter(stage):
     settings = stage.settings("s", enable_token_replication=True)
     settings = json.loads(json.dumps(settings).replace("/dc1/", "/dc2/"))
     settings["acl"]["tokens"]["replication"] = MASTER
-    return stage.f.server("ours", "far", "dc2", wan=stage.servers[0], **settings)
+    far = stage.f.server("ours", "far", "dc2", wan=stage.servers[0], **settings)
+    stage.wait_for_writes(far)  # it refuses all tokens until it has joined the primary
+    return far
 
 
 def link(stage, mesh, *names, sni="secure.test"):
