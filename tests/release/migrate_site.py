@@ -180,6 +180,15 @@ class Site:
         acls.soon(lambda: self.call_db(paths[-1]), (200, "db"), 120)
         acls.soon(lambda: self.call_db("/denied")[0], 403)
 
+    def wait_for_routes(self):
+        """Wait until the Envoy of web gets the routes to db from the agent that runs now."""
+        path = "/" + os.urandom(4).hex()
+        route = {"Match": {"HTTP": {"PathExact": path}}, "Destination": {"PrefixRewrite": "/"}}
+        entry = {"Kind": "service-router", "Name": "db", "Routes": [route]}
+        manage(self.at["o1"], "PUT", "config", entry)
+        acls.soon(lambda: self.call_db(path), (200, "db"), 120)
+        manage(self.at["o1"], "DELETE", "config/service-router/db")
+
     def end(self, tap):
         for envoy in self.envoys:
             envoy.kill()

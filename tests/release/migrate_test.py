@@ -108,7 +108,8 @@ class Walk:
         manage(self.keep1, "PUT", "agent/service/register", {"Name": "kept"})
         self.root = manage(self.old, "GET", "connect/ca/roots")["ActiveRootID"]
         self.lock = Lock(self.app1, TTL="600s")
-        self.loops.append(Loop("the mesh", lambda: same(self.site.call_db(), (200, "db")), 0.1))
+        self.mesh = Loop("the mesh", lambda: same(self.site.call_db(), (200, "db")), 0.1)
+        self.loops.append(self.mesh)
 
     def clients(self):
         """the clients are replaced and one goes back, each with its data and its unit enabled"""
@@ -121,6 +122,11 @@ class Walk:
             line = "proconsul members | grep '^app1 .* client '"
             acls.soon(lambda v=version, line=line: v in self.shell(line), True)
             same(self.app1.shell(identity), before)
+            self.site.wait_for_routes()
+            if block is CLIENT_BACK:
+                # After a start, Consul may send Envoy its listeners before it knows the routes.
+                # The listener of the upstream is then missing for some seconds.
+                forgive(self.mesh)
             self.check(self.old)
         dns.check()
         dns.end()
