@@ -175,7 +175,7 @@ def offered_h2():
     """Yields answers in both versions of HTTP from servers that prefer HTTP/2."""
     for protocols in (H2, ("h2", "http/1.1")):
         base = Exchange("https with " + " and ".join(protocols), b"", CUT, tls=protocols)
-        yield named(base, "HTTP/1.1", answer=OK + b"\r\n")
+        yield named(base, "HTTP/1.1", answer=OK + b"\r\n", ours="passing")
         yield named(base, "HTTP/2", greeting=frame(SETTINGS), answer=headers({":status": "200"}, 1))
 
 
