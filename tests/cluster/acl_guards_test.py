@@ -296,7 +296,8 @@ def renamed_agent(w):
     w.client.start()
     expect("ok", server, secret, "catalog/register", "PUT",
            {"Node": "c2", "ID": node["ID"], "Address": node["Address"], "NodeMeta": {"a": "b"}})
-    same(manage(server, "GET", "catalog/node/c1"), None)
+    # catalog/node/c1 would also find a node whose ID begins with c1.
+    assert "c1" not in [row["Node"] for row in manage(server, "GET", "catalog/nodes")]
 
 
 def main():

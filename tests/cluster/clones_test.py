@@ -35,6 +35,11 @@ def instances(agent):
     return [(row["Node"]["Node"], row["Node"]["Address"]) for row in rows]
 
 
+def nodes(agent):
+    """Return the names in the catalog. catalog/node/c1 would also find an ID that begins so."""
+    return [row["Node"] for row in agent.call("GET", "catalog/nodes")]
+
+
 def seats(agent):
     rows = (agent.get("/v1/operator/raft/configuration") or {}).get("Servers", [])
     return sorted((row["Node"], row["Address"], row["Voter"]) for row in rows)
@@ -123,7 +128,7 @@ def other_name(f):
     soon(lambda: members(server)["c1"], FAILED)
     attempts = clone.logged().count("Join cluster failed")
     wait_for("more joins", lambda: clone.logged().count("Join cluster failed") > attempts + 2)
-    same(server.call("GET", "catalog/node/c2"), None)
+    assert "c2" not in nodes(server)
     client.resume()
     soon(lambda: instances(server), [("c1", client.address)])
 
@@ -293,7 +298,7 @@ def while_away(f):
     soon(lambda: members(fresh).get("s1"), ALIVE)
 
     clone.kill()
-    soon(lambda: server.get("/v1/catalog/node/c1") is not None, True)
+    soon(lambda: "c1" in nodes(server), True)
     until(server, KIND)
 
 
@@ -348,7 +353,7 @@ def after_crash(f):
         seconds = come_back(server, client, name, f.network.address(f.first + number))
         print(f"# figure: a new {what} took {seconds:.1f} s", flush=True)
         soon(lambda: [m["Addr"] for m in alive(server, client.name)], [client.address])
-    same(sorted(node["Node"] for node in server.call("GET", "catalog/nodes")), ["c3", "s1"])
+    same(sorted(nodes(server)), ["c3", "s1"])
     same(found(server, KIND), [])
 
 

@@ -186,7 +186,7 @@ class Story:
 
     def wrong_names(self):
         self.agree("wbe", 0, "not-registered", near=["web"])
-        self.agree("c3.node.consul", 0, "not-registered", near=["c1", "c2"])
+        self.agree("cx.node.consul", 0, "not-registered", near=["c1", "c2"])
         self.agree("v2.web.service.consul", 0, "tag", near=["v1"])
         contains(self.first("web.service.local", 0, "wrong-domain")["Advice"], "web.service.consul")
         self.agree("web.consul", 0, "wrong-form")

@@ -87,16 +87,16 @@ status() {
 	for name in $names; do
 		[ "$name $(status "$name.consul" A)" = "$name NXDOMAIN" ]
 	done
-	register db1.Example.com 10.1.0.7 dotted '"Tags": ["v1.2"]'
+	register pg1.Example.com 10.1.0.7 dotted '"Tags": ["v1.2"]'
 	for name in $names; do
 		[ "$name $(status "$name.consul" A)" = "$name NOERROR" ]
 		dig @"$(address)" -p 8600 "$name.consul" AAAA | grep 'ANSWER: 0, AUTHORITY: 1'
 	done
-	for name in om.node ample.com.node db1.node example.node x.db1.example.com.node \
+	for name in om.node ample.com.node pg1.node example.node x.pg1.example.com.node \
 		v1.dotted.service 1.2.dotted.service 2.web.service; do
 		[ "$name $(status "$name.consul" A)" = "$name NXDOMAIN" ]
 	done
-	http PUT /v1/catalog/deregister -d '{"Node": "db1.Example.com"}'
+	http PUT /v1/catalog/deregister -d '{"Node": "pg1.Example.com"}'
 	for name in $names; do
 		[ "$name $(status "$name.consul" A)" = "$name NXDOMAIN" ]
 	done
