@@ -157,6 +157,8 @@ class Trial:
         return seen == self.values
 
     def check_one(self, server):
+        """Check the server's own state. After a start it forwards stale reads at first."""
+        wait_for(f"{server.name} answers", lambda: server.get_own("/v1/kv/k/?keys&stale"), 90)
         wait_for(f"{server.name} has all keys", lambda: self.has_all(server, "stale"), 90)
 
     def check(self, victim):

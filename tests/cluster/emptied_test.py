@@ -34,6 +34,13 @@ def keys(server, mode="stale"):
     return [key.removeprefix("k/") for key in server.get("/v1/kv/k/?keys&" + mode) or []]
 
 
+def own_keys(server):
+    """Return the keys of the server's own state, or none while it forwards stale reads.
+
+    A server forwards them after a start, until it has heard from the leader."""
+    return [key.removeprefix("k/") for key in server.get_own("/v1/kv/k/?keys&stale") or []]
+
+
 def fault(server, kind):
     """Returns the server's own fault of this kind, or None."""
     status = server.get("/v1/agent/status") or {}
@@ -78,7 +85,7 @@ def one_emptied(f):
     c.start()
     loses_elections(c)
     a.start()
-    soon(lambda: (keys(b), fault(b, "log-incomplete")), (["new", "old"], None))
+    soon(lambda: (own_keys(b), fault(b, "log-incomplete")), (["new", "old"], None))
     a.kill()
     soon(lambda: keys(c, "consistent"), ["new", "old"])
 
@@ -104,11 +111,11 @@ def way_out(f):
     peers_write(c, a, b, c)
     c.start()
     write(c, "later")
-    soon(lambda: (keys(b), fault(b, "log-incomplete")), (["later", "old", "shared"], None))
+    soon(lambda: (own_keys(b), fault(b, "log-incomplete")), (["later", "old", "shared"], None))
 
     a.start()
     cause = wait_for("the fault", lambda: fault(a, "committed-erased"), 60)["Cause"]
-    soon(lambda: keys(a), ["later", "old", "shared"])
+    soon(lambda: own_keys(a), ["later", "old", "shared"])
     same([fault(s, "committed-erased") for s in (b, c)], [None, None])
     (copy,) = Path(a.data, "raft").glob("erased-*")
     contains(cause, str(copy))
@@ -132,7 +139,7 @@ def pair(f):
     empty(a)
     a.start()
     write(b, "new")
-    soon(lambda: keys(a), ["new", "old"])
+    soon(lambda: own_keys(a), ["new", "old"])
 
 
 def under_consul(f):

@@ -110,7 +110,7 @@ class FirstCluster:
                 assert agent.get("/v1/kv/before"), agent.name
         old.start()
         self.cluster.wait_for_write()
-        wait_for("the dead one has caught up", lambda: old.get("/v1/kv/after?stale"))
+        wait_for("the dead one has caught up", lambda: old.get_own("/v1/kv/after?stale"))
 
     def client_leaves(self):
         """Gone from the catalog, while a client that dies is critical there."""

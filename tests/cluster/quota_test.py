@@ -126,7 +126,7 @@ def a_larger_state_opens_whole(cluster):
     old = small.daemon("catalogd")
     os.kill(old, signal.SIGKILL)
     wait_for("a new catalogd", lambda: small.daemon("catalogd") not in (None, old), 60)
-    wait_for("all keys", lambda: small.get("/v1/kv/?keys&stale") == keys, 60)
+    wait_for("all keys", lambda: small.get_own("/v1/kv/?keys&stale") == keys, 60)
     settle(cluster, 100_000)
     ask(small, "PUT", "agent/check/warn/beat?note=" + "n" * 3000)
 

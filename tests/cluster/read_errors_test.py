@@ -25,7 +25,6 @@ from repairs import (
 )
 
 BLOCK = 4096
-PIPELINE = 128  # how many requests a leader sends before it waits for a reply
 
 
 def with_reads(f):
@@ -96,10 +95,6 @@ def pass_in_sent_snapshot(f):
     """a read that fails once while a snapshot is sent is no damage"""
     leader, other, lagging = servers = three(f, **with_reads(f))
     lagging.kill()
-    # A dial whose first packet is lost reaches the server after its restart, with the
-    # entries that have waited for it. Write more than those, so that a snapshot is needed.
-    for _ in range(PIPELINE):
-        put(leader, "ballast", b"")
     for key in ("first", "second", "third"):
         share(leader, [other], key)
     for server in (leader, other):

@@ -5,7 +5,7 @@ from pathlib import Path
 import damage
 from acls import soon
 from agents import wait_for
-from emptied_test import cluster, keys, term, write
+from emptied_test import cluster, keys, own_keys, term, write
 from federation import same
 
 # A busy machine causes no election with Consul's default timing.
@@ -77,7 +77,7 @@ def share(writer, servers, key):
 def have(servers, *wanted):
     """Wait until each server has exactly these keys, by its own state and by the leader's."""
     for server in servers:
-        soon(lambda s=server: (keys(s), keys(s, "consistent")), (sorted(wanted),) * 2, 90)
+        soon(lambda s=server: (own_keys(s), keys(s, "consistent")), (sorted(wanted),) * 2, 90)
 
 
 def wait_until_whole(server):
