@@ -59,10 +59,14 @@ comes_back() {
 }
 
 # clean COMMAND...: removes files, and waits until the last daemon has moved.
+# The launcher is paused meanwhile, or it could make new files before the command ends.
 clean() {
-	local old
+	local old result=0
 	old=$(daemon_pid one dnsd)
-	"$@"
+	kill -STOP "$(agent_pid one)"
+	"$@" || result=$?
+	kill -CONT "$(agent_pid one)"
+	[ "$result" -eq 0 ]
 	wait_until 60 has_restarted dnsd "$old"
 	wait_until 30 is_whole || is_whole
 }
@@ -117,10 +121,7 @@ only_data() {
 	clean find "$run" -type f -delete
 	[ "$(run_dir)" = "$run" ]
 	take() {
-		kill -STOP "$(agent_pid one)"
-		rm -rf "$run"
-		"${NOBODY[@]}" mkdir "$run"
-		kill -CONT "$(agent_pid one)"
+		rm -rf "$run" && "${NOBODY[@]}" mkdir "$run"
 	}
 	clean take
 	[ "$(run_dir)" != "$run" ]
