@@ -174,6 +174,10 @@ def lost_intentions(stage, mesh):
     shows(stage, "proxy-frozen")
     manage(stage.agent, "DELETE", "acl/token/" + mesh.token["AccessorID"])
     shows(stage, "proxy-frozen", "; for api-sidecar-proxy of api")
+    # The client has the token in its cache for acl.token_ttl. In that time a new httpd
+    # could still read the registration, and would know the service.
+    secret = mesh.token["SecretID"]
+    acls.expect(acls.NOT_FOUND, stage.agent, secret, "agent/service/api-sidecar-proxy")
     kill_httpd(stage)
     shows(stage, "proxy-frozen", "; for api-sidecar-proxy of some service")
     for envoy in stage.envoys:
