@@ -36,7 +36,7 @@ def instances(agent):
 
 
 def nodes(agent):
-    """Return the names in the catalog. catalog/node/c1 would also find an ID that begins so."""
+    """Return the names of all nodes. A lookup by name would also match the start of an ID."""
     return [row["Node"] for row in agent.call("GET", "catalog/nodes")]
 
 

@@ -157,7 +157,7 @@ class Trial:
         return seen == self.values
 
     def check_one(self, server):
-        """Check the server's own state. After a start it forwards stale reads at first."""
+        """Wait until the server no longer forwards stale reads, then check its own state."""
         wait_for(f"{server.name} answers", lambda: server.get_own("/v1/kv/k/?keys&stale"), 90)
         wait_for(f"{server.name} has all keys", lambda: self.has_all(server, "stale"), 90)
 

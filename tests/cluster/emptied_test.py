@@ -37,7 +37,7 @@ def keys(server, mode="stale"):
 def own_keys(server):
     """Return the keys of the server's own state, or none while it forwards stale reads.
 
-    A server forwards them after a start, until it has heard from the leader."""
+    A server forwards them after a start, until it has caught up with the leader."""
     return [key.removeprefix("k/") for key in server.get_own("/v1/kv/k/?keys&stale") or []]
 
 
