@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "catalogd.h"
-#include "catalogd/acl/place.h"
+#include "catalogd/acl/dc_role.h"
 #include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/connect/mesh.h"
 #include "catalogd/core/acl.h"
@@ -241,7 +241,7 @@ may_be_first(const struct catalogd *c, const struct acl_token *token)
 	    slice_is(token->secret_id, ACL_ANONYMOUS_SECRET) ||
 	    acl_is_builtin(ACL_TOKENS, token->accessor_id) ||
 	    state_count(c->state, TABLE_ACL_TOKENS) <= c->state->change_count ||
-	    !place_has_tokens(c));
+	    !dc_role_has_tokens(c));
 }
 
 static void

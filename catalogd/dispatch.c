@@ -85,7 +85,7 @@ struct held_call {
 static void
 held_remove(struct call *call)
 {
-	struct held_call *held = call->keeper;
+	struct held_call *held = call->user_data;
 
 	TAILQ_REMOVE(&held->owner->dispatch.held, held, entry);
 	call->on_cancel = NULL;
@@ -117,7 +117,7 @@ step_hold(struct catalogd *c, struct call *call, const void *request)
 	*held =
 	    (struct held_call){ .owner = c, .call = call, .request = request };
 	TAILQ_INSERT_TAIL(&c->dispatch.held, held, entry);
-	call->keeper = held;
+	call->user_data = held;
 	call->on_cancel = held_remove;
 }
 

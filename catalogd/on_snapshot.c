@@ -42,7 +42,7 @@ raftd_of(const struct opening *o)
 static void
 on_cancel(struct call *call)
 {
-	struct opening *o = call->keeper;
+	struct opening *o = call->user_data;
 
 	edge_cancel(raftd_of(o), o->ask);
 	ev_timer_stop(o->owner->daemon->loop, &o->pause);
@@ -101,12 +101,12 @@ open_at(struct opening *o, struct slice address)
 	    &raft_snapshot_open_type, &wanted, OPEN_DEADLINE, on_opened, o);
 }
 
-/* The call has come through snapshot_forward(), which made its keeper. */
+/* The call has come through snapshot_forward(), which made its user data. */
 void
 on_snapshot_open(
     struct daemon *d UNUSED, struct call *call, const void *request UNUSED)
 {
-	open_at(call->keeper, SLICE(""));
+	open_at(call->user_data, SLICE(""));
 }
 
 static void
@@ -255,6 +255,6 @@ snapshot_forward(
 	*o = (struct opening){
 		.owner = c, .call = call, .request = q, .here = here
 	};
-	call->keeper = o;
+	call->user_data = o;
 	decide(o);
 }

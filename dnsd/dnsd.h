@@ -7,7 +7,7 @@
  *	forward.c	   forwards questions outside our zone to recursors
  *	recurse, recursors sending questions to recursors, and their list
  *	silence.c	   probes and reports recursors that do not answer
- *	cache, write, build, packet, reply, roster, seats, ...   without I/O
+ *	cache, write, build, packet, reply, roster, slots, ...   without I/O
  */
 #ifndef DNSD_DNSD_H
 #define DNSD_DNSD_H
@@ -19,7 +19,7 @@
 #include "build.h"
 #include "cache.h"
 #include "common/daemon/daemon.h"
-#include "common/daemon/lull.h"
+#include "common/daemon/accept_pause.h"
 #include "dns_metrics.h"
 #include "recurse.h"
 #include "write.h"
@@ -72,7 +72,7 @@ struct dnsd {
 	size_t tcp_count;
 	struct tcp_conn_list conns; /* the longest idle one comes first */
 	size_t conn_count;
-	struct lull lull;
+	struct accept_pause lull;
 };
 
 /* --- Clients: an address on a UDP socket, a TCP connection, or a call. --- */

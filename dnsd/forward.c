@@ -69,5 +69,5 @@ void
 forward_drain(struct dnsd *d)
 {
 	if (!TAILQ_EMPTY(&d->forwards))
-		lull_note(&d->lull, TAILQ_FIRST(&d->forwards)->begun);
+		accept_pause_note(&d->lull, TAILQ_FIRST(&d->forwards)->begun);
 }

@@ -83,7 +83,7 @@ drain(struct daemon *daemon)
 	serve_drain(d);
 	forward_drain(d);
 	tcp_drain(d);
-	is_done = lull_step(&d->lull, daemon);
+	is_done = accept_pause_step(&d->lull, daemon);
 	udp_listen(d, !d->lull.is_paused);
 	tcp_listen(d, !d->lull.is_paused);
 	return (is_done ? DRAIN_DONE : DRAIN_SERVING);

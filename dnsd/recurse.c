@@ -24,10 +24,10 @@ struct recursion {
 	struct recurse_goal goal;
 	recursed_fn *done;
 	void *arg;
-	struct seat seat; /* a probe has none */
-	size_t asked;	  /* the recursor that has the question now */
-	uint64_t version; /* of the list at that time */
-	uint32_t tried;	  /* the recursors that are not asked again */
+	struct recursor_slot slot; /* a probe has none */
+	size_t asked;		   /* the recursor that has the question now */
+	uint64_t version;	   /* of the list at that time */
+	uint32_t tried;		   /* the recursors that are not asked again */
 	uint32_t left; /* those that the question has left before its timeout */
 	uint16_t id;
 	int fd; /* -1: none */
@@ -56,10 +56,10 @@ roster_of(const struct recursion *r)
 	return (&r->dnsd->recursors.rosters[transport_of(r)]);
 }
 
-static struct seats *
-seats_of(const struct recursion *r)
+static struct recursor_slots *
+slots_of(const struct recursion *r)
 {
-	return (&r->dnsd->recursors.seats[transport_of(r)]);
+	return (&r->dnsd->recursors.slots[transport_of(r)]);
 }
 
 static uint16_t
@@ -115,9 +115,9 @@ finish(struct recursion *r, uint8_t *data, size_t size)
 
 	socket_close(r);
 	serve_begin(d);
-	if (r->seat.is_taken)
+	if (r->slot.is_taken)
 		health_log(&d->recursors, size == 0, d->now);
-	seats_leave(seats_of(r), &r->seat);
+	recursor_slots_leave(slots_of(r), &r->slot);
 	r->done(r->arg, data, size);
 	buf_deinit(&r->out);
 	buf_deinit(&r->in);
@@ -199,17 +199,18 @@ next_choose(const struct recursion *r)
 	bool is_random = slice_is(keys->dns_config.recursor_strategy, "random");
 
 	return (roster_choose(roster_of(r), r->tried,
-	    seats_are_crowded(seats_of(r)), is_random ? random_id() : 0));
+	    recursor_slots_are_crowded(slots_of(r)),
+	    is_random ? random_id() : 0));
 }
 
 /* Ask the next recursor. Returns false if there is none left, or if the
- * question has no seat. */
+ * question has no slot. */
 static bool
 ask_next(struct recursion *r)
 {
 	size_t index;
 
-	while (r->seat.is_taken && (index = next_choose(r)) != ROSTER_NONE)
+	while (r->slot.is_taken && (index = next_choose(r)) != ROSTER_NONE)
 		if (ask(r, index))
 			return (true);
 	return (false);
@@ -238,7 +239,7 @@ reply_note(struct recursion *r)
 	if (r->version != r->dnsd->recursors.version)
 		return;
 	roster_heard(roster_of(r), r->asked);
-	if (r->seat.is_taken)
+	if (r->slot.is_taken)
 		roster_sample(
 		    roster_of(r), r->asked, slice(q->name, q->name_size));
 }
@@ -354,11 +355,11 @@ recursion_new(struct dnsd *d, const struct recurse_goal *goal,
 	reply_set_id(r->out.data + PREFIX_BYTES, r->id);
 	ev_init(&r->watcher, on_ready);
 	ev_timer_init(&r->timer, on_timer, 0, 0);
-	r->watcher.data = r->timer.data = r->seat.owner = r;
+	r->watcher.data = r->timer.data = r->slot.owner = r;
 	return (r);
 }
 
-/* End a question that has lost its seat. */
+/* End a question that has lost its slot. */
 static void
 give_way(struct recursion *r)
 {
@@ -371,7 +372,7 @@ give_way(struct recursion *r)
 	log_warn("agent.dns",
 	    "too many questions are open at recursors, so old ones fail",
 	    "network=%s limit=%zu", r->goal.is_tcp ? "tcp" : "udp",
-	    SEAT_KINDS * seats_of(r)->count_max);
+	    SLOT_KINDS * slots_of(r)->count_max);
 }
 
 void
@@ -379,7 +380,7 @@ recurse(struct dnsd *d, const struct recurse_goal *goal, recursed_fn *done,
     void *arg)
 {
 	struct recursion *r = recursion_new(d, goal, done, arg);
-	struct seat *lost = seats_take(seats_of(r), &r->seat);
+	struct recursor_slot *lost = recursor_slots_take(slots_of(r), &r->slot);
 
 	if (lost != NULL)
 		give_way(lost->owner);
@@ -442,10 +443,10 @@ hurry(struct recursion *r)
 void
 recurse_hurry(struct dnsd *d, enum transport transport)
 {
-	const struct seats *seats = &d->recursors.seats[transport];
-	const struct seat *seat;
+	const struct recursor_slots *slots = &d->recursors.slots[transport];
+	const struct recursor_slot *slot;
 
-	for (size_t kind = 0; kind < SEAT_KINDS; kind++)
-		TAILQ_FOREACH(seat, &seats->taken[kind], link)
-			hurry(seat->owner);
+	for (size_t kind = 0; kind < SLOT_KINDS; kind++)
+		TAILQ_FOREACH(slot, &slots->taken[kind], link)
+			hurry(slot->owner);
 }

@@ -7,7 +7,8 @@
  * chooses, and a random id. So an attacker who cannot see the question cannot
  * forge its answer, and answers to other questions are ignored (RFC 5452).
  *
- * Bounds  the number of open questions (seats.h), and the bytes of each
+ * Bounds  the number of open questions (recursor_slots.h), and the bytes of
+ *         each
  * Source  docs/consul/dns.md 7; Consul dns.go, handleRecurse and resolveCNAME
  */
 #ifndef DNSD_RECURSE_H
@@ -21,7 +22,7 @@
 #include "common/config/config_recursors.h"
 #include "packet.h"
 #include "roster.h"
-#include "seats.h"
+#include "recursor_slots.h"
 
 struct dnsd;
 struct config;
@@ -42,12 +43,12 @@ struct recursors {
 	size_t port_count;
 	uint64_t version; /* rises when indexes get another meaning */
 	struct roster rosters[TRANSPORT_COUNT];
-	struct seats seats[TRANSPORT_COUNT];
+	struct recursor_slots slots[TRANSPORT_COUNT];
 	ev_timer timer; /* until the next step of a roster */
 	struct instant timer_due;
 	bool is_failing;	    /* as logged last */
 	struct instant quiet_until; /* no line about failures before that */
-	struct instant full_until;  /* the same for a lack of seats */
+	struct instant full_until;  /* the same for a lack of slots */
 };
 
 /* Call this before privileges are dropped, because it looks up host names. */

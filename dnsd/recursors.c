@@ -15,7 +15,7 @@
 
 /* Descriptors for clients' connections, listeners, probes and catalogd. */
 #define OTHER_FILES (DNS_TCP_CONNS_MAX + 256U)
-#define SEATS_MIN   128U
+#define SLOTS_MIN   128U
 
 /* Returns false if the host is not an IP address. */
 static bool
@@ -75,21 +75,21 @@ names_read(const struct config *config, struct arena *arena,
 	buf_deinit(&why);
 }
 
-/* There are fewer seats if the hard limit of open files is too low for all. */
+/* There are fewer slots if the hard limit of open files is too low for all. */
 static void
-seats_open(struct recursors *all)
+slots_open(struct recursors *all)
 {
 	size_t count = DNS_RECURSIONS_MAX, tcp_count;
 	struct rlimit files;
 
 	if (getrlimit(RLIMIT_NOFILE, &files) == 0 &&
 	    files.rlim_max < count + OTHER_FILES)
-		count = files.rlim_max > SEATS_MIN + OTHER_FILES
+		count = files.rlim_max > SLOTS_MIN + OTHER_FILES
 			    ? (size_t)files.rlim_max - OTHER_FILES
-			    : SEATS_MIN;
+			    : SLOTS_MIN;
 	tcp_count = count * DNS_RECURSIONS_TCP_MAX / DNS_RECURSIONS_MAX;
-	seats_init(&all->seats[TRANSPORT_TCP], tcp_count);
-	seats_init(&all->seats[TRANSPORT_UDP], count - tcp_count);
+	recursor_slots_init(&all->slots[TRANSPORT_TCP], tcp_count);
+	recursor_slots_init(&all->slots[TRANSPORT_UDP], count - tcp_count);
 }
 
 static void
@@ -105,7 +105,7 @@ recursors_open(struct recursors *all, const struct config *config)
 {
 	names_read(config, &all->arena, &all->names);
 	rosters_reset(all, all->names.count);
-	seats_open(all);
+	slots_open(all);
 	for (size_t i = 0; i < all->names.count; i++) {
 		const struct config_recursor *r = &all->names.items[i];
 

@@ -363,7 +363,8 @@ serve_drain(struct dnsd *d)
 
 	for (size_t i = 0; i < PENDING_BUCKETS; i++)
 		TAILQ_FOREACH(p, &d->pendings[i], link)
-			lull_note(&d->lull, STAILQ_FIRST(&p->waiters)->begun);
+			accept_pause_note(
+			    &d->lull, STAILQ_FIRST(&p->waiters)->begun);
 }
 
 /* --- Queries. --- */

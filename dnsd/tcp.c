@@ -301,7 +301,7 @@ is_awaited(const struct tcp_conn *c)
 {
 	return ((!c->has_asked || c->in.size > 0 || c->out.size > 0) &&
 		instant_since(instant_now(), c->touched).ns <
-		    LULL_FIRST_REQUEST.ns);
+		    ACCEPT_PAUSE_FIRST_REQUEST.ns);
 }
 
 static bool
@@ -322,7 +322,7 @@ tcp_drain(struct dnsd *d)
 	for (; c != NULL; c = next) {
 		next = TAILQ_NEXT(c, link);
 		if (is_awaited(c) || (d->lull.is_paused && has_input(c)))
-			lull_note(&d->lull, c->touched);
+			accept_pause_note(&d->lull, c->touched);
 		else if (d->lull.is_paused && c->held == 0)
 			conn_close(c);
 	}

@@ -5,7 +5,7 @@
 #include "common/model/errors.h"
 #include "common/model/move_key.h"
 #include "coord_send.h"
-#include "view.h"
+#include "pool_report.h"
 
 #define INTERVAL_MIN_S 15.0
 #define RATE_TARGET    64.0 /* updates a second, of all agents together */
@@ -109,7 +109,7 @@ coord_send(const struct pool *pool)
 	struct coord coord;
 
 	gossip_coord(pool->core, &coord);
-	view_coordinate(&coord, &arena, &at);
+	pool_report_coordinate(&coord, &arena, &at);
 	edge_ask(pool->daemon->edges[DAEMON_catalogd], METHOD_Coordinate_Update,
 	    &coordinate_update_request_type, &request, DEADLINE, on_sent, NULL);
 	arena_deinit(&arena);

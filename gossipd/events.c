@@ -105,7 +105,7 @@ list_answer(struct events *e, struct call *call, struct slice name)
 static void
 on_cancel(struct call *call)
 {
-	struct event_waiter *p = call->keeper, **at = &p->events->waiters;
+	struct event_waiter *p = call->user_data, **at = &p->events->waiters;
 
 	while (*at != p)
 		at = &(*at)->next;
@@ -127,7 +127,7 @@ events_answer_after(
 	*p = (struct event_waiter){ e->waiters, e, call, name };
 	e->waiters = p;
 	call->on_cancel = on_cancel;
-	call->keeper = p;
+	call->user_data = p;
 }
 
 static void

@@ -13,7 +13,7 @@
 #include "gossipd/join/resolve.h"
 #include "gossipd/keys/keys.h"
 #include "on_catalogd.h"
-#include "view.h"
+#include "pool_report.h"
 
 static struct pool *
 pool_of(struct daemon *d, bool is_wan)
@@ -33,7 +33,7 @@ on_members(struct daemon *d, struct call *call, const void *request)
 	struct serf_members members = { 0 };
 
 	if (pool != NULL)
-		view_members(pool, &call->arena, &members);
+		pool_report_members(pool, &call->arena, &members);
 	call_answer(call, &serf_members_type, &members);
 }
 
@@ -46,7 +46,7 @@ on_self(struct daemon *d, struct call *call, const void *request UNUSED)
 	struct gossip_member m;
 
 	if (gossip_member_find(lan->core, slice_of_text(lan->name), &m)) {
-		view_member(&m, &call->arena, &self);
+		pool_report_member(&m, &call->arena, &self);
 		members.members.items = &self;
 		members.members.count = 1;
 	}
@@ -66,8 +66,8 @@ on_stats(struct daemon *d, struct call *call, const void *request UNUSED)
 
 		if (pools[i] == NULL)
 			continue;
-		view_traffic(pools[i], &call->arena, &next[0]);
-		view_stats(pools[i], &call->arena, &next[1]);
+		pool_report_traffic(pools[i], &call->arena, &next[0]);
+		pool_report_stats(pools[i], &call->arena, &next[1]);
 		stats.sections.count += 2;
 	}
 	call_answer(call, &stats_type, &stats);
@@ -81,7 +81,7 @@ on_coordinates(struct daemon *d, struct call *call, const void *request)
 	struct coordinates coordinates = { 0 };
 
 	if (pool != NULL)
-		view_coordinates(pool, &call->arena, &coordinates);
+		pool_report_coordinates(pool, &call->arena, &coordinates);
 	call_answer(call, &coordinates_type, &coordinates);
 }
 
@@ -93,7 +93,7 @@ on_joined(void *arg, size_t joined, struct slice why)
 	struct serf_joined reply = { joined };
 	struct call *call = arg;
 
-	join_log_end(call->keeper, joined, why);
+	join_log_end(call->user_data, joined, why);
 	if (joined == 0)
 		call_fail_text(call, why);
 	else
@@ -112,7 +112,7 @@ on_join(struct daemon *d, struct call *call, const void *request)
 				    : "Must be a server to join WAN cluster");
 		return;
 	}
-	call->keeper = pool;
+	call->user_data = pool;
 	join_log_start(pool, &q->addresses);
 	join_start(
 	    pool, q->addresses.items, q->addresses.count, on_joined, call);

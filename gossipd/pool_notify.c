@@ -3,7 +3,7 @@
 #include "common/model/user_event.h"
 #include "events.h"
 #include "pool_notify.h"
-#include "view.h"
+#include "pool_report.h"
 
 static const char *
 agent_log(const struct pool *pool)
@@ -43,7 +43,7 @@ pool_notify_change(struct pool *pool, const struct member_change *c)
 	struct arena arena = { 0 };
 	struct serf_member member;
 
-	view_member(&c->member, &arena, &member);
+	pool_report_member(&c->member, &arena, &member);
 	if (c->kind == CHANGE_REAP)
 		member.status = MEMBER_NONE;
 	member_notify(pool, &member);
@@ -63,7 +63,7 @@ pool_notify_all(struct pool *pool)
 	struct serf_members all;
 	struct arena arena = { 0 };
 
-	view_members(pool, &arena, &all);
+	pool_report_members(pool, &arena, &all);
 	for (size_t i = 0; i < all.members.count; i++)
 		member_notify(pool, &all.members.items[i]);
 	arena_deinit(&arena);

@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "common/base/entropy.h"
-#include "common/daemon/relay.h"
+#include "common/daemon/condition_sync.h"
 #include "common/metrics/status_pages.h"
 #include "common/model/status_faults.h"
 #include "trouble.h"
@@ -28,8 +28,9 @@ is_known_to_servers(const struct trouble *t, const struct status_fault *fault)
 
 	if (kind == FAULT_CLONED)
 		return (true);
-	return (t->lan->daemon->config->is_server && relay_carries(fault) &&
-		!may_be_planned(kind) && kind != FAULT_REFUSED);
+	return (t->lan->daemon->config->is_server &&
+		condition_sync_carries(fault) && !may_be_planned(kind) &&
+		kind != FAULT_REFUSED);
 }
 
 static void

@@ -4,7 +4,7 @@
  * The faults are those that `status` reads from the pages of the daemons, so a
  * daemon that hangs is among them. core/tag_pace.h decides when to speak.
  *
- * A server leaves out what it tells by RPC (common/daemon/relay.h).
+ * A server leaves out what it tells by RPC (common/daemon/condition_sync.h).
  *
  * Tests  tests/cluster/troubled_test.py
  */

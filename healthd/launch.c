@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "common/base/xmalloc.h"
-#include "keeper.h"
+#include "subreaper.h"
 #include "launch.h"
 
 /* The path, the arguments and the environment follow, each ended by a NUL. */
@@ -82,7 +82,8 @@ launch_send(int line, const struct launch *l)
 	return (error);
 }
 
-/* --- In the child, which uses the keeper's memory and must not change it. ---
+/* --- In the child, which uses the subreaper's memory and must not change it.
+ * ---
  */
 
 struct child {
@@ -116,7 +117,7 @@ fds_receive(int line, int fds[LAUNCH_FD_COUNT])
 /* Start a session, reset signals, set descriptors and limits, and exec. */
 static void __attribute__((noreturn, noinline)) child_run(const struct child *c)
 {
-	const struct keeper_word word = { .pid = getpid() };
+	const struct subreaper_word word = { .pid = getpid() };
 	int fds[LAUNCH_FD_COUNT], error;
 	sigset_t none;
 
@@ -138,7 +139,7 @@ static void __attribute__((noreturn, noinline)) child_run(const struct child *c)
 	_exit(127);
 }
 
-/* --- In the keeper. --- */
+/* --- In the subreaper. --- */
 
 /* posix_spawn() can set no limits. */
 static pid_t __attribute__((noinline)) child_start(const struct child *c)

@@ -1,10 +1,11 @@
 /*
- * The message by which the runner has a keeper (keeper.h) start a script. It
- * carries the arguments and the descriptors of the script.
+ * The message by which the runner has a subreaper (subreaper.h) start a script.
+ * It carries the arguments and the descriptors of the script.
  *
- * The keeper starts the script with vfork(), which copies no memory. Only the
- * child receives the descriptors. A script may stop its keeper at once, and the
- * runner would never see the end of a pipe that the keeper still holds.
+ * The subreaper starts the script with vfork(), which copies no memory. Only
+ * the child receives the descriptors. A script may stop its subreaper at once,
+ * and the runner would never see the end of a pipe that the subreaper still
+ * holds.
  */
 #ifndef HEALTHD_LAUNCH_H
 #define HEALTHD_LAUNCH_H
@@ -32,8 +33,9 @@ struct launch {
 
 /* In the runner: returns 0, or the errno. */
 int launch_send(int line, const struct launch *);
-/* In the keeper: start the script of the next message, which has `size` bytes.
- * The child sends the first keeper_word. Returns its process id, or -1. */
+/* In the subreaper: start the script of the next message, which has `size`
+ * bytes. The child sends the first subreaper_word. Returns its process id, or
+ * -1. */
 pid_t launch_start(int line, size_t size, const struct script_limits *);
 
 #endif

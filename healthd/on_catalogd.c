@@ -154,7 +154,7 @@ service_waiter_free(struct service_waiter *p)
 static void
 on_wait_cancelled(struct call *call)
 {
-	service_waiter_free(call->keeper);
+	service_waiter_free(call->user_data);
 }
 
 static bool
@@ -181,7 +181,7 @@ on_services_after(struct daemon *d, struct call *call, const void *request)
 	*p = (struct service_waiter){ h->service_waiters, call, q, h };
 	h->service_waiters = p;
 	call->on_cancel = on_wait_cancelled;
-	call->keeper = p;
+	call->user_data = p;
 }
 
 void

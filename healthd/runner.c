@@ -41,7 +41,7 @@ struct runner {
 	int children; /* signalfd for SIGCHLD */
 	struct prober_slot probers[PROBER_COUNT];
 	char prober_path[PATH_SIZE];
-	struct keepers keepers;
+	struct subreapers subreapers;
 	struct script *scripts; /* owned */
 	size_t script_count;
 	uint64_t refused; /* the last run whose input is dropped */
@@ -137,7 +137,7 @@ script_new(struct runner *r, const struct probe_request *q)
 
 	s->run = q->run;
 	s->kind = q->kind;
-	s->output = s->keeper.line = -1;
+	s->output = s->subreaper.line = -1;
 	s->deadline = INSTANT_NEVER;
 	buf_put_slice(&s->check_id, q->check_id);
 	tail_init(&s->tail, q->output_max);
@@ -160,7 +160,7 @@ script_drop(struct runner *r, struct script *s)
 		at = &(*at)->next;
 	*at = s->next;
 	r->script_count--;
-	script_free(s, &r->keepers);
+	script_free(s, &r->subreapers);
 }
 
 /* Handlers and jobs without a timeout may run for ever. */
@@ -172,7 +172,7 @@ script_begin(struct runner *r, struct script *s, const struct probe_request *q)
 	s->timeout = q->timeout;
 	if (q->timeout.ns > 0 || q->kind == PROBE_CHECK)
 		s->deadline = instant_add(instant_now(), q->timeout);
-	if (!script_start(s, q, &r->keepers, &why)) {
+	if (!script_start(s, q, &r->subreapers, &why)) {
 		script_report(
 		    r, s, RUN_NOT_STARTED, CHECK_CRITICAL, buf_slice(&why));
 		script_drop(r, s);
@@ -317,7 +317,7 @@ scripts_tend(struct runner *r, struct instant now)
 		exit_report(r, s);
 		*at = s->next;
 		r->script_count--;
-		script_free(s, &r->keepers);
+		script_free(s, &r->subreapers);
 	}
 }
 
@@ -428,20 +428,20 @@ children_reap(struct runner *r)
 	while (read(r->children, &info, sizeof(info)) > 0)
 		continue;
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
-		keepers_ended(&r->keepers, pid);
+		subreapers_ended(&r->subreapers, pid);
 		for (enum prober_id id = 0; id < PROBER_COUNT; id++)
 			if (pid == r->probers[id].pid)
 				prober_ended(r, id, status);
 		for (struct script *s = r->scripts; s != NULL; s = s->next)
-			if (s->has_started && s->keeper.pid == pid)
-				script_keeper_ended(s, status);
+			if (s->has_started && s->subreaper.pid == pid)
+				script_subreaper_ended(s, status);
 	}
 }
 
 static int
 wait_ms(const struct runner *r)
 {
-	struct instant first = keepers_due(&r->keepers);
+	struct instant first = subreapers_due(&r->subreapers);
 	struct instant now = instant_now();
 	int64_t ns;
 
@@ -478,9 +478,9 @@ turn(struct runner *r)
 		    (s->stream == NULL || stream_room(s->stream) > 0))
 			polls[count++] =
 			    (struct pollfd){ s->output, POLLIN, 0 };
-		if (s->keeper.line >= 0)
+		if (s->subreaper.line >= 0)
 			polls[count++] =
-			    (struct pollfd){ s->keeper.line, POLLIN, 0 };
+			    (struct pollfd){ s->subreaper.line, POLLIN, 0 };
 	}
 	if (poll(polls, count, wait_ms(r)) < 0 && errno != EINTR)
 		_exit(1);
@@ -492,7 +492,7 @@ turn(struct runner *r)
 		if (polls[2 + i].revents & POLLIN)
 			prober_start(r, &r->probers[i]);
 	scripts_tend(r, instant_now());
-	keepers_expire(&r->keepers, instant_now());
+	subreapers_expire(&r->subreapers, instant_now());
 }
 
 static int
@@ -604,7 +604,7 @@ runner_main(const struct config_keys *keys, const struct runner_ends *ends)
 	r.children = children_watch();
 	r.in = xmalloc(HELPER_MESSAGE_MAX);
 	log_output_prepare();
-	runner_narrow(keys, &r.keepers.limits);
+	runner_narrow(keys, &r.subreapers.limits);
 	log_output_start();
 	trim_memory();
 	for (;;)

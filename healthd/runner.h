@@ -11,7 +11,7 @@
  * prober dies, its requests are lost, and the runner notifies healthd. A second
  * prober is started in the same way; local_run_lost() says what for.
  *
- * Scripts  each has a session and a keeper (keeper.h). Standard input is
+ * Scripts  each has a session and a subreaper (subreaper.h). Standard input is
  *          /dev/null, and the tail of stdout and stderr is captured. After its
  *          timeout a script is killed with all its processes. It runs in the
  *          agent's folder, with the environment and limits of script_rules.h

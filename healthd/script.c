@@ -12,7 +12,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "keeper.h"
+#include "subreaper.h"
 #include "healthd/core/probe_text.h"
 #include "script.h"
 #include "script_user.h"
@@ -184,7 +184,8 @@ child_error(int failure)
 
 /* Start the script with a pipe for its output, and one for the errno. */
 static int
-child_launch(struct script *s, struct launch *launch, struct keepers *keepers)
+child_launch(
+    struct script *s, struct launch *launch, struct subreapers *subreapers)
 {
 	int output[2], failure[2], error;
 
@@ -198,7 +199,7 @@ child_launch(struct script *s, struct launch *launch, struct keepers *keepers)
 	}
 	launch->fds[LAUNCH_OUTPUT] = output[1];
 	launch->fds[LAUNCH_FAILURE] = failure[1];
-	error = keepers_launch(keepers, launch, &s->keeper);
+	error = subreapers_launch(subreapers, launch, &s->subreaper);
 	close(output[1]);
 	close(failure[1]);
 	if (error == 0)
@@ -209,7 +210,7 @@ child_launch(struct script *s, struct launch *launch, struct keepers *keepers)
 
 static int
 child_start(struct script *s, const char *path, const struct probe_request *q,
-    struct keepers *keepers)
+    struct subreapers *subreapers)
 {
 	struct launch launch = {
 		.path = path,
@@ -223,14 +224,14 @@ child_start(struct script *s, const char *path, const struct probe_request *q,
 
 	if (launch.fds[LAUNCH_INPUT] < 0)
 		return (errno);
-	error = child_launch(s, &launch, keepers);
+	error = child_launch(s, &launch, subreapers);
 	close(launch.fds[LAUNCH_INPUT]);
 	return (error);
 }
 
 bool
 script_start(struct script *s, const struct probe_request *q,
-    struct keepers *keepers, struct buf *why)
+    struct subreapers *subreapers, struct buf *why)
 {
 	char path[PATH_SIZE];
 	int error;
@@ -242,7 +243,7 @@ script_start(struct script *s, const struct probe_request *q,
 	if (s->kind == PROBE_JOB && s->input.size > 0 && !file_make(s))
 		return (FAIL(why, false, "failed to make tmp file"));
 	s->is_privileged = is_privileged(path);
-	error = child_start(s, path, q, keepers);
+	error = child_start(s, path, q, subreapers);
 	buf_deinit(&s->input);
 	if (error != 0) {
 		buf_printf(why, "fork/exec %s: ", path);
@@ -295,10 +296,11 @@ exited(struct script *s, int status)
 void
 script_listen(struct script *s)
 {
-	struct keeper_word word;
+	struct subreaper_word word;
 
-	while (s->keeper.line >= 0 && recv(s->keeper.line, &word, sizeof(word),
-					  MSG_DONTWAIT) == sizeof(word)) {
+	while (s->subreaper.line >= 0 &&
+	       recv(s->subreaper.line, &word, sizeof(word), MSG_DONTWAIT) ==
+		   sizeof(word)) {
 		s->has_left_nothing = word.is_alone;
 		if (s->pid == 0)
 			s->pid = word.pid;
@@ -307,59 +309,60 @@ script_listen(struct script *s)
 	}
 }
 
-/* The keeper has ended. If it did not report how the script ended, end the
- * script here: the keeper was told to kill the script, or was killed itself,
+/* The subreaper has ended. If it did not report how the script ended, end the
+ * script here: the subreaper was told to kill the script, or was killed itself,
  * which a script can do. */
 void
-script_keeper_ended(struct script *s, int status)
+script_subreaper_ended(struct script *s, int status)
 {
 	script_listen(s);
 	if (!s->has_exited) {
 		script_kill(s);
 		exited(s, WIFSIGNALED(status) ? status : SIGKILL);
 	}
-	close(s->keeper.line);
-	s->keeper.line = -1;
+	close(s->subreaper.line);
+	s->subreaper.line = -1;
 }
 
 static void
-keeper_notify(const struct script *s, char word)
+subreaper_notify(const struct script *s, char word)
 {
-	if (s->keeper.line >= 0)
+	if (s->subreaper.line >= 0)
 		(void)send(
-		    s->keeper.line, &word, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+		    s->subreaper.line, &word, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-/* Kill the script's group directly, in case the keeper can't. After the script
- * was reaped, that number may belong to another group. */
+/* Kill the script's group directly, in case the subreaper can't. After the
+ * script was reaped, that number may belong to another group. */
 void
 script_kill(struct script *s)
 {
 	s->was_killed = true;
 	if (s->pid > 0 && !s->has_exited)
 		(void)kill(-s->pid, SIGKILL);
-	if (s->keeper.line >= 0) {
-		keeper_notify(s, KEEPER_KILL);
-		(void)kill(s->keeper.pid, SIGCONT);
+	if (s->subreaper.line >= 0) {
+		subreaper_notify(s, SUBREAPER_KILL);
+		(void)kill(s->subreaper.pid, SIGCONT);
 	}
 }
 
 static void
-keeper_release(const struct script *s, struct keepers *keepers)
+subreaper_release(const struct script *s, struct subreapers *subreapers)
 {
-	if (s->keeper.line < 0 || (s->has_left_nothing && !s->was_killed &&
-				      keepers_spare(keepers, s->keeper)))
+	if (s->subreaper.line < 0 ||
+	    (s->has_left_nothing && !s->was_killed &&
+		subreapers_spare(subreapers, s->subreaper)))
 		return;
-	keeper_notify(s, KEEPER_LEAVE);
-	close(s->keeper.line);
+	subreaper_notify(s, SUBREAPER_LEAVE);
+	close(s->subreaper.line);
 }
 
 void
-script_free(struct script *s, struct keepers *keepers)
+script_free(struct script *s, struct subreapers *subreapers)
 {
 	if (s->output >= 0)
 		close(s->output);
-	keeper_release(s, keepers);
+	subreaper_release(s, subreapers);
 	if (s->file != NULL)
 		(void)unlink(s->file);
 	free(s->file);

@@ -1,8 +1,8 @@
 /*
  * One run of a script, from fork to its last byte.
  *
- * Ownership  a script owns its end of the output pipe, and its keeper
- *            (keeper.h) with all processes that the script starts
+ * Ownership  a script owns its end of the output pipe, and its subreaper
+ *            (subreaper.h) with all processes that the script starts
  */
 #ifndef HEALTHD_SCRIPT_H
 #define HEALTHD_SCRIPT_H
@@ -11,7 +11,7 @@
 
 #include "common/base/clock.h"
 #include "health_types.h"
-#include "keepers.h"
+#include "subreapers.h"
 #include "stream.h"
 #include "healthd/core/tail.h"
 
@@ -23,7 +23,7 @@ struct script {
 	struct buf input; /* collected until the start */
 	char *file;	  /* owned; a job's script, deleted at the end */
 	bool has_started;
-	struct keeper_end keeper;
+	struct subreaper_end subreaper;
 	bool has_left_nothing; /* none of its processes has outlived it */
 	pid_t pid;	       /* also of its session and group; 0 if unknown */
 	int output;	       /* our end of the pipe, or -1 */
@@ -41,20 +41,21 @@ struct script {
 
 /* Start the script. Returns false, and Go's error text in *why, on failure. */
 MUST_CHECK bool script_start(struct script *, const struct probe_request *,
-    struct keepers *, struct buf *why);
+    struct subreapers *, struct buf *why);
 /* If the script seems to have failed for lack of privileges or of a user,
  * append the reason to its output. */
 void script_explain(const struct script *, struct buf *output);
 /* Read the available output, as far as there is room. Closes the pipe at its
  * end. */
 void script_read(struct script *);
-/* Read the keeper's messages: the script's process id, then its exit status. */
+/* Read the subreaper's messages: the script's process id, then its exit status.
+ */
 void script_listen(struct script *);
-/* The keeper has ended with this status, and so has the script. */
-void script_keeper_ended(struct script *, int status);
+/* The subreaper has ended with this status, and so has the script. */
+void script_subreaper_ended(struct script *, int status);
 /* Kill the script with all processes that it has started. */
 void script_kill(struct script *);
 /* Processes that the script left behind live on, unless it was killed. */
-void script_free(struct script *, struct keepers *);
+void script_free(struct script *, struct subreapers *);
 
 #endif

@@ -2,7 +2,7 @@
  * Watches healthd's duties (common/metrics/duty.h): reaching the servers,
  * syncing with the catalog, saving, and running checks. It also raises the
  * condition registration-refused, which names services and checks as the log
- * does, so it stays at this agent (common/daemon/relay.h).
+ * does, so it stays at this agent (common/daemon/condition_sync.h).
  *
  * Comparisons are minutes apart. Between them a small read with the agent token
  * shows that the servers still answer. After a failure or a refusal the next

@@ -10,7 +10,7 @@
 #define HTTPD_HTTPD_H
 
 #include "common/daemon/daemon.h"
-#include "common/daemon/lull.h"
+#include "common/daemon/accept_pause.h"
 #include "common/ipc/genpage.h"
 #include "httpd/conn/budget.h"
 #include "httpd/xds/xds.h"
@@ -50,7 +50,7 @@ struct httpd {
 	struct policy policy;
 	struct budget budget;
 	struct xds xds;
-	struct lull lull;
+	struct accept_pause lull;
 	unsigned cpu_count;   /* of this host */
 	struct arena arena;   /* of the request that is being handled */
 	struct buf scratch;   /* for a key or a body, until the next use */

@@ -133,7 +133,7 @@ httpd_drain(struct daemon *d)
 	bool is_done;
 
 	conns_end(h->conns, &h->lull);
-	is_done = lull_step(&h->lull, d);
+	is_done = accept_pause_step(&h->lull, d);
 	accept_pause(h, h->lull.is_paused);
 	return (is_done ? DRAIN_DONE : DRAIN_SERVING);
 }

@@ -90,7 +90,7 @@ disk_open(struct raftd *d, const struct store_options *options, struct buf *why)
 void
 disk_close(struct raftd *d)
 {
-	known_keep(d);
+	saved_commit_keep(d);
 	if (d->disk.is_diverged)
 		store_empty(d->store, raft_debt_if_emptied(&d->raft));
 	store_close(d->store);

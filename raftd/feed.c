@@ -101,7 +101,7 @@ send_state(struct raftd *d)
 		.leader_address = slice_of_text(raft->leader.text),
 		.is_leader = may_lead(d),
 		.is_sole_voter = raft_is_sole_voter(raft),
-		.commit_index = known_commit(d),
+		.commit_index = saved_commit_index(d),
 		.peers = { .items = peers },
 	};
 
@@ -127,7 +127,7 @@ send_entries(struct raftd *d, struct entry *entries, size_t count)
 	size_t sent = 0;
 
 	assert(entries[0].index == feed->sent_index + 1);
-	while (sent < count && entries[sent].index <= known_commit(d) &&
+	while (sent < count && entries[sent].index <= saved_commit_index(d) &&
 	       edge_queue_size(catalogd(d)) < FEED_QUEUE_BYTES_MAX) {
 		struct entry *entry = &entries[sent];
 		struct raft_committed notice = {
@@ -325,7 +325,7 @@ may_catch_up(const struct raftd *d)
 
 	(void)trail_term_of(trail, d->feed.sent_index, &term);
 	return ((d->raft.is_incomplete || trail->last_index == 0) &&
-		known_commit(d) < d->feed.sent_index &&
+		saved_commit_index(d) < d->feed.sent_index &&
 		term <= d->feed.sent_term);
 }
 
@@ -369,7 +369,7 @@ feed_start(struct raftd *d, struct log_end applied)
 	struct feed *feed = &d->feed;
 	uint64_t behind = applied.index;
 
-	if (feed->sent_index > known_commit(d))
+	if (feed->sent_index > saved_commit_index(d))
 		contact_forget(d);
 	feed_stop(d);
 	feed->is_on = true;
@@ -380,10 +380,10 @@ feed_start(struct raftd *d, struct log_end applied)
 	if (applied.term == 0)
 		(void)trail_term_of(&d->raft.trail, behind, &feed->sent_term);
 	if (is_of_our_log(d))
-		known_learn(d, behind);
+		saved_commit_learn(d, behind);
 	/* A catalogd that has outlived raftd still has what it has shown. */
 	if (behind > 0)
-		known_accept(d);
+		saved_commit_accept(d);
 	feed->leads_from = d->raft.commit_index;
 	if (behind < d->newest.index &&
 	    (behind == 0 || behind + 1 < d->raft.trail.first_index))
@@ -442,7 +442,7 @@ push_some(struct raftd *d)
 
 	if (feed->is_restoring)
 		return (push_piece(d));
-	if (feed->sent_index >= known_commit(d))
+	if (feed->sent_index >= saved_commit_index(d))
 		return (false);
 	if (feed->sent_index + 1 < d->raft.trail.first_index) {
 		start_restore(d);
@@ -473,7 +473,7 @@ feed_push(struct raftd *d)
 	if (feed->is_on)
 		contact_notify(d);
 	if (feed->is_on && !feed->is_reading &&
-	    (feed->is_restoring || feed->sent_index < known_commit(d))) {
+	    (feed->is_restoring || feed->sent_index < saved_commit_index(d))) {
 		ev_timer_set(&d->again, FEED_AGAIN_S, 0);
 		ev_timer_start(d->daemon->loop, &d->again);
 	}

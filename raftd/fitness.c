@@ -83,11 +83,11 @@ replay_follow(struct raftd *d)
 
 	if (c->replay == REPLAY_NOT_BEGUN && d->feed.is_on) {
 		c->replay = REPLAY_SENDING;
-		c->replay_end = known_commit(d);
+		c->replay_end = saved_commit_index(d);
 	}
 	if (c->replay == REPLAY_SENDING && !d->feed.is_restoring &&
 	    (d->feed.sent_index >= c->replay_end ||
-		d->feed.sent_index >= known_commit(d))) {
+		d->feed.sent_index >= saved_commit_index(d))) {
 		c->replay = REPLAY_SENT;
 		ping(d);
 	}

@@ -16,7 +16,7 @@
 /* A call on its way through the worker; in the arena of the call. */
 struct keeping {
 	struct job job;
-	struct token_keeper *keeper;
+	struct token_store *store;
 	struct call *call;
 	const struct agent_set_token *set; /* NULL: only list the tokens */
 	bool is_reload;
@@ -26,12 +26,12 @@ struct keeping {
 	int load_error, save_error; /* errno, or 0 */
 };
 
-/* Fill k->tokens from the keeper. Returns false if its text is malformed. */
+/* Fill k->tokens from the store. Returns false if its text is malformed. */
 static bool
 tokens_parse(struct keeping *k)
 {
 	struct arena *arena = &k->call->arena;
-	struct slice text = arena_copy(arena, buf_slice(&k->keeper->json));
+	struct slice text = arena_copy(arena, buf_slice(&k->store->json));
 	struct pair_list list = { 0 };
 	char why[JSON_WHY_MAX];
 	struct json *all;
@@ -107,21 +107,21 @@ static void
 keeping_run(void *arg)
 {
 	struct keeping *k = arg;
-	struct token_keeper *keeper = k->keeper;
+	struct token_store *store = k->store;
 
-	if (k->is_reload || !keeper->is_loaded) {
-		secret_wipe(&keeper->json);
+	if (k->is_reload || !store->is_loaded) {
+		secret_wipe(&store->json);
 		if (k->folder[0] != '\0')
-			k->load_error = file_load(k->path, &keeper->json);
-		keeper->is_loaded = true;
+			k->load_error = file_load(k->path, &store->json);
+		store->is_loaded = true;
 	}
 	if (!tokens_parse(k))
 		k->load_error = EBADMSG;
 	if (k->set != NULL && k->folder[0] != '\0')
 		k->save_error = file_save(k);
 	if (k->set != NULL && k->save_error == 0) {
-		secret_wipe(&keeper->json);
-		tokens_print(k, false, &keeper->json);
+		secret_wipe(&store->json);
+		tokens_print(k, false, &store->json);
 	}
 }
 
@@ -155,7 +155,7 @@ on_kept_tokens(struct daemon *daemon, struct call *call, const void *request)
 
 	*k = (struct keeping){
 		.job = { .run = keeping_run, .done = keeping_done, .arg = k },
-		.keeper = &d->tokens,
+		.store = &d->tokens,
 		.call = call,
 		.folder = acl->enable_token_persistence ? d->folder : "",
 	};

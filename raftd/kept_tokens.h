@@ -13,7 +13,7 @@
 
 #include "common/ipc/ipc.h"
 
-struct token_keeper {
+struct token_store {
 	struct buf json; /* an object: secrets by name */
 	bool is_loaded;
 };

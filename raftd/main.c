@@ -265,7 +265,7 @@ log_open(struct raftd *d)
 		      "Failed to start Raft: %s",
 		    buf_text(&why));
 	buf_deinit(&why);
-	known_load(d);
+	saved_commit_load(d);
 	d->log_bytes = log_size(folder);
 	log_missing_self(&d->raft);
 }

@@ -22,7 +22,7 @@ pending_change_free(struct raftd *d, struct pending_change *one)
 static void
 on_cancel(struct call *call)
 {
-	struct raftd *d = call->keeper;
+	struct raftd *d = call->user_data;
 	struct pending_change *one;
 
 	STAILQ_FOREACH(one, &d->changes, entry)
@@ -60,7 +60,7 @@ begin(struct daemon *daemon, struct call *call, const void *request,
 	one->change.kind = kind;
 	one->change.id = name_of(wanted->id);
 	one->change.address = name_of(wanted->address);
-	call->keeper = d;
+	call->user_data = d;
 	call->on_cancel = on_cancel;
 	STAILQ_INSERT_TAIL(&d->changes, one, entry);
 }

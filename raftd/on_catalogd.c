@@ -68,7 +68,7 @@ on_snapshot_piece(struct daemon *daemon, struct call *call, const void *request)
 static void
 on_verify_cancel(struct call *call)
 {
-	struct raftd *d = call->keeper;
+	struct raftd *d = call->user_data;
 	struct verify **at = &d->verifies, *gone;
 
 	while (*at != NULL && (*at)->call != call)
@@ -93,7 +93,7 @@ on_verify(struct daemon *daemon, struct call *call, const void *request UNUSED)
 	*verify = (struct verify){ .next = d->verifies, .call = call };
 	verify->term = d->raft.term;
 	d->verifies = verify;
-	call->keeper = d;
+	call->user_data = d;
 	call->on_cancel = on_verify_cancel;
 	/* All requests of this turn share one heartbeat round, which starts at
 	 * the end of the turn. */

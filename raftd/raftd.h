@@ -16,7 +16,7 @@
 #include "common/base/folder.h"
 #include "common/daemon/daemon.h"
 #include "kept_tokens.h"
-#include "proof.h"
+#include "write_probe.h"
 #include "raft_metrics.h"
 #include "raftd/core/raft.h"
 #include "raftd/net/exchange.h"
@@ -59,7 +59,7 @@ struct feed {
 };
 
 /* The highest entry known to be committed, according to the disk or catalogd;
- * known.c. */
+ * saved_commit.c. */
 struct known_so_far {
 	uint64_t index;
 	uint64_t stored; /* the index on disk */
@@ -200,14 +200,14 @@ struct raftd {
 	char folder[FOLDER_HELD_MAX]; /* of the log; "": it is in memory */
 	struct snapshots snapshots;
 	struct snapshot newest; /* index 0: there is none */
-	struct token_keeper tokens;
+	struct token_store tokens;
 	struct recent recent;
 	struct inbox inbox;
 	struct feed feed;
 	struct known_so_far known;
 	struct checkup checkup;
 	struct alarms alarms;
-	struct proof proof;
+	struct write_probe proof;
 	struct resignation resignation;
 	struct ending ending;
 	struct disk_watch disk;
@@ -292,23 +292,23 @@ void scrub_pace_start(struct raftd *); /* after the log was loaded */
 void scrub_pace_hurry(struct raftd *);
 void scrub_pace_on_result(struct raftd *, const struct store_result *);
 
-/* --- known.c --- */
+/* --- saved_commit.c --- */
 
 /* Returns the last entry that is certainly committed. It may be higher than the
  * core's commit_index. */
-uint64_t known_commit(const struct raftd *);
-void known_load(struct raftd *);
+uint64_t saved_commit_index(const struct raftd *);
+void saved_commit_load(struct raftd *);
 /* Let the last contact before the start count, without waiting for a leader. */
-void known_accept(struct raftd *);
-/* Returns when known_turn() must run at the latest. */
-struct instant known_deadline(const struct raftd *);
+void saved_commit_accept(struct raftd *);
+/* Returns when saved_commit_turn() must run at the latest. */
+struct instant saved_commit_deadline(const struct raftd *);
 /* Note that the entries up to `index` were committed: catalogd has had them. */
-void known_learn(struct raftd *, uint64_t index);
+void saved_commit_learn(struct raftd *, uint64_t index);
 /* The entries from `from` on have been replaced by others. */
-void known_replaced(struct raftd *, uint64_t from);
+void saved_commit_replaced(struct raftd *, uint64_t from);
 /* Write the index to disk: now, or if the last write is long enough ago. */
-void known_keep(struct raftd *);
-void known_turn(struct raftd *);
+void saved_commit_keep(struct raftd *);
+void saved_commit_turn(struct raftd *);
 
 /* --- fitness.c --- */
 

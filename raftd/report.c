@@ -1,6 +1,6 @@
 /* This server's view of the cluster; see report.h. */
 #include "common/base/release.h"
-#include "common/daemon/relay.h"
+#include "common/daemon/condition_sync.h"
 #include "common/model/status_faults.h"
 #include "raftd.h"
 #include "report.h"
@@ -106,7 +106,7 @@ report_put(const struct raftd *d, bool has_causes, struct buf *out)
 	 * as no contact. A leader must say 0, or others elect in its lease. */
 	if (d->checkup.logged != NULL && raft->role != ROLE_LEADER)
 		report.stats.last_contact = SLICE("never");
-	relay_gather(&arena, &raised);
+	condition_sync_gather(&arena, &raised);
 	if (!has_causes)
 		causes_hide(&raised);
 	report.servers.items =
@@ -119,7 +119,8 @@ report_put(const struct raftd *d, bool has_causes, struct buf *out)
 			? self
 			: other_of(d, member);
 	}
-	if (proof_tell(d, report.servers.items, report.servers.count, &proof))
+	if (write_probe_tell(
+		d, report.servers.items, report.servers.count, &proof))
 		report.proof = &proof;
 	type_encode(&raft_report_type, &report, out);
 	arena_deinit(&arena);

@@ -44,7 +44,7 @@ write_log(struct raftd *d)
 		return;
 	batch = recent_take_write(&d->recent, write);
 	if (write->entry_count > 0) {
-		known_replaced(d, write->entries[0].index);
+		saved_commit_replaced(d, write->entries[0].index);
 		snapshot_take_on_write(d, batch->bytes);
 		raft_metrics_storing(&d->metrics, &d->raft, write->number);
 	}
@@ -106,7 +106,7 @@ static void
 step(struct raftd *d, struct event *event, const char *why)
 {
 	/* With peers.json the operator has given up what the leader lacks. */
-	uint64_t known = d->raft.is_recovered ? 0 : known_commit(d);
+	uint64_t known = d->raft.is_recovered ? 0 : saved_commit_index(d);
 
 	event->now = instant_now();
 	raft_step(&d->raft, event, &d->fx);
@@ -299,13 +299,13 @@ use_proof(struct raftd *d)
 {
 	const struct proposal barrier = { .is_barrier = true };
 
-	proof_follow(d);
-	if (proof_take_barrier(d)) {
+	write_probe_follow(d);
+	if (write_probe_take_barrier(d)) {
 		raftd_step(d, &(struct event){ .kind = RAFT_PROPOSE,
 				  .as.propose = { &barrier, 1 } });
-		proof_follow(d);
+		write_probe_follow(d);
 	}
-	proof_calls_answer(d);
+	write_probe_calls_answer(d);
 }
 
 static void
@@ -314,8 +314,8 @@ set_timer(struct raftd *d)
 	struct instant due = raft_deadline(&d->raft);
 	struct duration wait;
 
-	if (instant_before(known_deadline(d), due))
-		due = known_deadline(d);
+	if (instant_before(saved_commit_deadline(d), due))
+		due = saved_commit_deadline(d);
 	ev_timer_stop(d->daemon->loop, &d->tick);
 	if (due.ns == INSTANT_NEVER.ns)
 		return; /* a sole voter that leads has no timer */
@@ -353,7 +353,7 @@ raftd_turn(struct daemon *daemon)
 	if (disk_needs_snapshot(d))
 		(void)snapshot_take_ask(d);
 	use_resignation(d);
-	known_turn(d);
+	saved_commit_turn(d);
 	feed_push(d);
 	use_fitness(d);
 	raft_metrics_turn(&d->metrics, &d->raft, d->feed.sent_index);

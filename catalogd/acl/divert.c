@@ -6,7 +6,7 @@
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
 #include "divert.h"
-#include "place.h"
+#include "dc_role.h"
 
 #define MARK "ToPrimary" /* a key in the requests that we have diverted */
 
@@ -100,9 +100,9 @@ place_of(const struct catalogd *c, enum method method, const void *request,
 {
 	switch (rows[method].place) {
 	case WITH_POLICIES:
-		return (place_has_policies(c) ? HERE : PRIMARY);
+		return (dc_role_has_policies(c) ? HERE : PRIMARY);
 	case WITH_TOKENS:
-		return (place_has_tokens(c) ? HERE : PRIMARY);
+		return (dc_role_has_tokens(c) ? HERE : PRIMARY);
 	case WITH_LOCAL_TOKENS:
 		*why = "Token replication is required for auth methods to "
 		       "function";
@@ -169,7 +169,7 @@ readdress(const struct catalogd *c, struct slice request, struct buf *out)
 			return (false);
 		pack_raw(out, key);
 		if (slice_is(key, "Datacenter"))
-			pack_raw(out, place_primary(c));
+			pack_raw(out, dc_role_primary(c));
 		else if (slice_is(key, "IncludeLocal"))
 			pack_bool(out, false);
 		else
@@ -187,7 +187,7 @@ primary_ask(struct catalogd *c, struct call *call)
 	if (readdress(c, call->body, &body)) {
 		call->body = arena_copy(&call->arena, buf_slice(&body));
 		remote_forward(
-		    c, call, arena_copy(&call->arena, place_primary(c)));
+		    c, call, arena_copy(&call->arena, dc_role_primary(c)));
 	} else
 		call_fail(call,
 		    "%s is not the primary datacenter: its primary_datacenter "
@@ -204,7 +204,7 @@ divert_call(struct catalogd *c, struct call *call, const void *request)
 	const char *why = ACL_DISABLED;
 
 	if (is_primary_connect_call(c, call->method, request) &&
-	    !place_is_primary(c)) {
+	    !dc_role_is_primary(c)) {
 		primary_ask(c, call);
 		return (true);
 	}
@@ -221,7 +221,7 @@ divert_call(struct catalogd *c, struct call *call, const void *request)
 	}
 	if (acl_mode(c) == ACL_MODE_OFF)
 		place = NOWHERE;
-	else if (!place_is_primary(c))
+	else if (!dc_role_is_primary(c))
 		place = place_of(c, call->method, request, &why);
 	if (place == NOWHERE)
 		call_fail(call, "%s", why);

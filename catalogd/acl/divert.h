@@ -1,6 +1,6 @@
 /*
  * Decides which datacenter answers a call about ACLs, intentions or
- * configuration entries, by what each owns (place.h).
+ * configuration entries, by what each owns (dc_role.h).
  *
  * Source  docs/consul/acl.md 7.3, 8
  * Tests   tests/cluster/acl_datacenters_test.py

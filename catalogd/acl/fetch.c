@@ -12,7 +12,7 @@
 #include "common/model/errors.h"
 #include "common/model/status_faults.h"
 #include "fetch.h"
-#include "place.h"
+#include "dc_role.h"
 #include "resolve.h"
 
 #define DEADLINE    SECONDS(10) /* of each call; outlasts an election */
@@ -325,7 +325,7 @@ token_got(struct fetch *f)
 	    (token->local && !slice_is(f->token.source_datacenter,
 				 c->daemon->config->datacenter)))
 		missing(f);
-	else if (place_has_policies(c) && f->leader.size == 0)
+	else if (dc_role_has_policies(c) && f->leader.size == 0)
 		compile(f, token, resolve_links(c));
 	else if (token->roles.count > 0)
 		roles_ask(f);
@@ -360,7 +360,7 @@ fetch_start(struct catalogd *c, struct slice secret, fetch_fn *done, void *arg)
 		f->leader = arena_copy(&f->arena, c->raft.state.leader_address);
 	f->datacenter =
 	    arena_copy(&f->arena, config->is_server && f->leader.size == 0
-				      ? place_primary(c)
+				      ? dc_role_primary(c)
 				      : slice_of_text(config->datacenter));
 	f->options.token = arena_copy(&f->arena, secret);
 	f->options.allow_stale = true;
@@ -385,7 +385,7 @@ static void
 legacy_ask(struct fetch *f)
 {
 	const struct acl_get_policy_request request = {
-		.datacenter = place_primary(f->owner),
+		.datacenter = dc_role_primary(f->owner),
 		.acl = f->options.token,
 	};
 

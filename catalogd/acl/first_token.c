@@ -17,7 +17,7 @@
 #include "common/daemon/reset_file.h"
 #include "common/log/log.h"
 #include "objects.h"
-#include "place.h"
+#include "dc_role.h"
 
 #define LOG_NAME  "agent.server.acl"
 #define LOOKS_MAX 20 /* in a second */
@@ -86,7 +86,7 @@ on_acl_bootstrap(struct daemon *d, struct call *call, const void *request)
 	    ((const struct acl_bootstrap_request *)request)->secret;
 	struct acl_bootstrap_entry entry = { 0 };
 
-	if (place_awaits_initial(c)) {
+	if (dc_role_awaits_initial(c)) {
 		call_fail(call, ACL_BOOTSTRAP_IS_OVER);
 		return;
 	}
@@ -125,7 +125,7 @@ on_acl_legacy_bootstrap(
 	};
 
 	if (index_of(c->state, INDEX_ACL_BOOTSTRAP) != 0 ||
-	    place_awaits_initial(c))
+	    dc_role_awaits_initial(c))
 		call_fail(call, ACL_BOOTSTRAP_IS_OVER);
 	else
 		propose_call(

@@ -3,7 +3,7 @@
 #include "common/acl/legacy_policy.h"
 #include "common/log/log.h"
 #include "legacy.h"
-#include "place.h"
+#include "dc_role.h"
 #include "resolve.h"
 
 static void
@@ -28,7 +28,7 @@ legacy_on_member(struct catalogd *c, const struct serf_member *server)
 void
 legacy_on_applied(struct catalogd *c)
 {
-	if (acl_mode(c) == ACL_MODE_LEGACY && place_has_policies(c))
+	if (acl_mode(c) == ACL_MODE_LEGACY && dc_role_has_policies(c))
 		legacy_leave(c);
 }
 
@@ -41,9 +41,9 @@ is_primary_ready(const struct catalogd *c)
 
 	TAILQ_FOREACH(s, &c->router.servers, entry)
 		if (s->acl_mode == ACL_MODE_ON &&
-		    slice_equal(s->datacenter, place_primary(c)))
+		    slice_equal(s->datacenter, dc_role_primary(c)))
 			return (true);
-	return (place_is_primary(c));
+	return (dc_role_is_primary(c));
 }
 
 static bool
@@ -77,7 +77,7 @@ legacy_on_leading(
 		log_warn("agent.server",
 		    "Cannot upgrade to new ACLs, servers in acl datacenter are "
 		    "not yet upgraded",
-		    "ACLDatacenter=%.*s", SLICE_ARGS(place_primary(c)));
+		    "ACLDatacenter=%.*s", SLICE_ARGS(dc_role_primary(c)));
 }
 
 /* --- Serving agents in legacy mode. --- */

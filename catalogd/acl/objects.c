@@ -13,7 +13,7 @@
 #include "common/config/today.h"
 #include "common/model/fsm_kinds.h"
 #include "objects.h"
-#include "place.h"
+#include "dc_role.h"
 
 #define NAME_CHARACTERS_MAX 128
 #define ROLE_CHARACTERS_MAX 256
@@ -261,7 +261,7 @@ locality_is_valid(struct draft *d, struct slice locality)
 		return (ACL_REFUSE(d->call,
 		    "Invalid Auth Method: TokenLocality should be one "
 		    "of 'local' or 'global'"));
-	if (!place_is_primary(d->c))
+	if (!dc_role_is_primary(d->c))
 		return (ACL_REFUSE(d->call,
 		    "Invalid Auth Method: TokenLocality 'global' can "
 		    "only be used in the primary datacenter"));
@@ -317,7 +317,7 @@ acl_read_only_create(struct catalogd *c)
 	const struct acl_batch batch = { .objects = { &policy, 1 } };
 	struct arena arena = { 0 };
 
-	if (!place_is_primary(c) ||
+	if (!dc_role_is_primary(c) ||
 	    acl_find(c->state, ACL_POLICIES, policy.id) != NULL)
 		return;
 	acl_hash(ACL_POLICIES, &policy, &arena);

@@ -3,7 +3,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "common/codec/secret.h"
-#include "place.h"
+#include "dc_role.h"
 
 #define BATCH_COUNT 128		 /* objects in a call or an entry */
 #define BATCH_BYTES (256U << 10) /* after which an entry gets no more */
@@ -91,7 +91,7 @@ static void
 list_ask(struct replica *replica, const struct query_options *options)
 {
 	const struct acl_query q = { .datacenter =
-					 place_primary(replica->owner),
+					 dc_role_primary(replica->owner),
 		.include_global = true,
 		.options = *options };
 
@@ -139,7 +139,7 @@ static void
 objects_ask(struct round *r)
 {
 	const struct catalogd *c = r->replica->owner;
-	const struct acl_query q = { .datacenter = place_primary(c),
+	const struct acl_query q = { .datacenter = dc_role_primary(c),
 		.ids = ids_take(&r->changed),
 		.options.token = agent_token(c, AGENT_TOKEN_REPLICATION) };
 
@@ -233,7 +233,7 @@ changed_find(struct round *r, const struct state *s, struct acl_objects list)
 		else
 			r->changed.items[r->changed.count++] = id;
 	}
-	/* This one comes last, as place_has_tokens() goes by it. */
+	/* This one comes last, as dc_role_has_tokens() goes by it. */
 	if (needs_anonymous)
 		r->changed.items[r->changed.count++] = SLICE(ACL_ANONYMOUS_ID);
 	return (kept);
@@ -288,7 +288,7 @@ static bool
 is_enabled(const struct catalogd *c)
 {
 	return (c->leader.is_leading && acl_mode(c) == ACL_MODE_ON &&
-		!place_is_primary(c));
+		!dc_role_is_primary(c));
 }
 
 void
@@ -331,7 +331,7 @@ on_acl_replication_status(
 
 	if (is_enabled(c)) {
 		status.enabled = status.running = true;
-		status.source_datacenter = place_primary(c);
+		status.source_datacenter = dc_role_primary(c);
 		status.replication_type =
 		    d->config->keys.acl.enable_token_replication
 			? SLICE("tokens")

@@ -8,7 +8,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
 #include "common/hash/hash.h"
-#include "place.h"
+#include "dc_role.h"
 #include "resolve.h"
 
 #define CACHED_MAX 8192
@@ -122,7 +122,7 @@ is_awaited(const struct catalogd *c, struct slice secret)
 	const struct acl_tokens_keys *keys =
 	    &c->daemon->config->keys.acl.tokens;
 
-	if (!c->daemon->config->is_server || !place_awaits_initial(c))
+	if (!c->daemon->config->is_server || !dc_role_awaits_initial(c))
 		return (false);
 	for (size_t i = 0; i < keys->initial.count; i++)
 		if (secret_equal(secret, keys->initial.items[i].secret_id))
@@ -153,7 +153,8 @@ resolve(struct resolving *r)
 		LIST_INSERT_HEAD(&r->owner->resolver.initial, r, entry);
 		return;
 	}
-	if (!place_has_tokens(r->owner) || r->owner->raft.lag == LAG_OUTDATED) {
+	if (!dc_role_has_tokens(r->owner) ||
+	    r->owner->raft.lag == LAG_OUTDATED) {
 		token_cache_resolve(r);
 		return;
 	}
@@ -179,7 +180,7 @@ resolve_turn(struct catalogd *c)
 		resolve(r);
 	}
 	while ((r = LIST_FIRST(&c->resolver.initial)) != NULL &&
-	       !place_awaits_initial(c)) {
+	       !dc_role_awaits_initial(c)) {
 		LIST_REMOVE(r, entry);
 		resolve(r);
 	}

@@ -11,7 +11,7 @@
 #include "common/metrics/duty.h"
 #include "common/model/fsm_kinds.h"
 #include "objects.h"
-#include "place.h"
+#include "dc_role.h"
 #include "upkeep.h"
 
 #define LOG_NAME   "agent.server"
@@ -278,9 +278,9 @@ round_run(struct catalogd *c)
 		duty_succeed(DUTY_KEEP_ACLS);
 	u->has_failed = false;
 	expired_delete(c, true);
-	if (!place_is_primary(c))
+	if (!dc_role_is_primary(c))
 		return;
-	if (place_awaits_initial(c)) {
+	if (dc_role_awaits_initial(c)) {
 		management_write(c, &arena);
 		initial_write(c, &arena);
 	} else if (!u->has_builtins) {

@@ -168,7 +168,7 @@ on_wake(void *arg, bool is_over UNUSED)
 static void
 on_cancel(struct call *call)
 {
-	struct reading *r = call->keeper;
+	struct reading *r = call->user_data;
 
 	watch_free(r->watch);
 }
@@ -257,7 +257,7 @@ answer_or_wait(struct reading *r, struct batch *b)
 static void
 on_judged(struct daemon *d, struct call *call, const void *request)
 {
-	struct reading *r = call->keeper;
+	struct reading *r = call->user_data;
 	struct catalogd *c = r->owner;
 	struct batch b = { .call = call,
 		.needs_list_right =
@@ -291,7 +291,7 @@ on_changes_read(struct daemon *d, struct call *call, const void *request)
 	if (!q->initial)
 		r->cursor.index =
 		    q->has_index ? q->index : changelog_end(r->owner->state);
-	call->keeper = r;
+	call->user_data = r;
 	if (q->cursor.size > 0 && !cursor_decode(q->cursor, &r->cursor))
 		call_fail(call, CHANGES_INVALID "malformed cursor");
 	else

@@ -5,7 +5,7 @@
  * a time. It runs when leadership begins, after each change, and each hour.
  */
 #include "ca_task.h"
-#include "catalogd/acl/place.h"
+#include "catalogd/acl/dc_role.h"
 #include "catalogd/compare.h"
 #include "catalogd/core/index.h"
 #include "catalogd/forward/peer.h"
@@ -134,7 +134,7 @@ unused_provider_find(
     struct ca_task *t, const struct ca_signer *s, struct ca_request *r)
 {
 	struct slice other = ca_provider_id(
-	    &s->settings, !place_is_primary(t->owner), &t->arena);
+	    &s->settings, !dc_role_is_primary(t->owner), &t->arena);
 	struct row *row;
 
 	CA_EACH(t->owner->state, FSM_CA_PROVIDER, row) {
@@ -199,7 +199,7 @@ path_check(struct ca_task *t, const struct ca_root *active)
 
 	if (x509_read(active->root_cert, &t->arena, &root, &t->why) == ERR_OK &&
 	    root.role == X509_INTERMEDIATE &&
-	    (!place_is_primary(t->owner) ||
+	    (!dc_role_is_primary(t->owner) ||
 		router_others(t->owner, &t->arena).count > 0))
 		log_warn(CA_LOG, CA_ONLY_LEAVES, "");
 }
@@ -233,10 +233,10 @@ upkeep_without_signer(struct ca_task *t)
 {
 	struct catalogd *c = t->owner;
 
-	if (place_is_primary(c) && ca_active_root(c->state) != NULL) {
+	if (dc_role_is_primary(c) && ca_active_root(c->state) != NULL) {
 		condition_raise(FAULT_CA_FAILS, "%s", buf_text(&t->why));
 		ca_task_end(t);
-	} else if (place_is_primary(c) || c->ca->primary.root != NULL)
+	} else if (dc_role_is_primary(c) || c->ca->primary.root != NULL)
 		ca_change_start(t);
 	else
 		idle(t, UPKEEP_S);
@@ -278,7 +278,7 @@ duty_report(struct ca_task *t)
 {
 	const struct catalogd *c = t->owner;
 
-	if (t->why.size > 0 && c->leader.is_leading && place_is_primary(c) &&
+	if (t->why.size > 0 && c->leader.is_leading && dc_role_is_primary(c) &&
 	    !condition_is_raised(FAULT_CA_FAILS))
 		duty_fail(DUTY_KEEP_CA, "%s", buf_text(&t->why));
 	else
@@ -301,7 +301,7 @@ on_changed(struct ca_task *t)
 	} else {
 		log_error(CA_LOG, "failed to update the CA, will retry",
 		    "error=\"%s\"", buf_text(&t->why));
-		if (c->leader.is_leading && !place_is_primary(c))
+		if (c->leader.is_leading && !dc_role_is_primary(c))
 			failures_follow(PART_SIGNER, ca->upkeep_pace.failures,
 			    buf_slice(&t->why));
 		timer_set(c, &ca->upkeep,
@@ -433,7 +433,7 @@ ca_reset(struct catalogd *c)
 		remote_cancel(&p->watch);
 	longpoll_stop(&p->poll);
 	p->root = NULL;
-	if (c->leader.is_leading && !place_is_primary(c))
+	if (c->leader.is_leading && !dc_role_is_primary(c))
 		longpoll_start(
 		    &p->poll, &kind, c->daemon->edges[DAEMON_raftd], c);
 	upkeep_wake(c);

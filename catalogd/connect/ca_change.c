@@ -10,7 +10,7 @@
 
 #include "ca_task.h"
 #include "catalogd/enroll/signer.h"
-#include "catalogd/acl/place.h"
+#include "catalogd/acl/dc_role.h"
 #include "catalogd/core/index.h"
 #include "common/base/entropy.h"
 #include "common/codec/msgpack.h"
@@ -98,7 +98,7 @@ activate(struct ca_task *t)
 	struct ca_request r = { CA_SET_ROOTS,
 		.index = index_of(state, INDEX_CA_ROOTS) };
 
-	if (t->call != NULL || !place_is_primary(t->owner)) {
+	if (t->call != NULL || !dc_role_is_primary(t->owner)) {
 		r.op = CA_SET_ROOTS_CONFIG;
 		r.config = &ch->config;
 	}
@@ -496,7 +496,7 @@ config_complete(struct ca_change *ch, const struct ca_configuration *stored)
 		buf_put_text(&t->why, CA_STATE_IS_READ_ONLY);
 	else if (ca_config_read(config, &ch->settings, &t->why) == ERR_OK)
 		ch->provider.id = ca_provider_id(
-		    &ch->settings, place_is_primary(t->owner), &t->arena);
+		    &ch->settings, dc_role_is_primary(t->owner), &t->arena);
 	config->state = test_state_of(&config->config, &t->arena);
 	config->cluster_id = arena_copy(&t->arena, stored->cluster_id);
 	config->indexes = stored->indexes;
@@ -519,7 +519,7 @@ ca_change_start(struct ca_task *t)
 		ca_task_end(t);
 	else if (keeps_key)
 		config_write(t);
-	else if (place_is_primary(t->owner))
+	else if (dc_role_is_primary(t->owner))
 		ca_task_work(t, WORKER_LONG, root_key_make, root_key_made);
 	else
 		secondary_start(t);

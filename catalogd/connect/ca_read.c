@@ -1,6 +1,6 @@
 /* Reads the certificate authority from the state; see ca.h. */
 #include "ca_task.h"
-#include "catalogd/acl/place.h"
+#include "catalogd/acl/dc_role.h"
 #include "catalogd/core/index.h"
 #include "catalogd/handlers.h"
 
@@ -67,7 +67,7 @@ static bool
 provider_fits(struct ca_task *t, const struct ca_provider_state *p,
     const struct ca_root *root)
 {
-	bool is_primary = place_is_primary(t->owner), is_read;
+	bool is_primary = dc_role_is_primary(t->owner), is_read;
 	struct x509 cert;
 
 	is_read = x509_read(is_primary ? p->root_cert : p->intermediate_cert,
@@ -93,7 +93,7 @@ provider_find(struct ca_task *t, struct slice id, const struct ca_root *root)
 	CA_EACH(t->owner->state, FSM_CA_PROVIDER, row)
 		if (provider_fits(t, &CA_OF(row)->object.provider, root))
 			return (&CA_OF(row)->object.provider);
-	return (place_is_primary(t->owner) ? NULL : own);
+	return (dc_role_is_primary(t->owner) ? NULL : own);
 }
 
 enum err
@@ -101,7 +101,7 @@ ca_signer_load(struct ca_task *t, struct ca_signer *s)
 {
 	const struct state *state = t->owner->state;
 	const struct ca_root *root = ca_active_root(state);
-	bool is_primary = place_is_primary(t->owner);
+	bool is_primary = dc_role_is_primary(t->owner);
 	const struct ca_provider_state *provider;
 	struct ca_configuration config;
 	struct arena *arena = &t->arena;
@@ -177,7 +177,7 @@ on_ca_roots(struct daemon *d, struct call *call, const void *request)
 
 	if (!ca_is_on(c, call))
 		return;
-	if (c->ca->is_changing && place_is_primary(c) &&
+	if (c->ca->is_changing && dc_role_is_primary(c) &&
 	    ca_active_root(c->state) == NULL)
 		forward_again(call, SLICE(CA_NOT_READY));
 	else

@@ -9,7 +9,7 @@
 
 #include "ca_task.h"
 #include "catalogd/acl/judge.h"
-#include "catalogd/acl/place.h"
+#include "catalogd/acl/dc_role.h"
 #include "catalogd/core/index.h"
 #include "common/base/entropy.h"
 
@@ -277,7 +277,7 @@ intermediate_check(struct signing *s, const struct x509 *csr)
 {
 	struct slice domain = s->signer.trust_domain;
 
-	if (!place_is_primary(s->task.owner))
+	if (!dc_role_is_primary(s->task.owner))
 		buf_put_text(&s->task.why, "not the primary datacenter");
 	else if (s->signer.cert.role == X509_INTERMEDIATE)
 		buf_put_text(&s->task.why, CA_ONLY_LEAVES);

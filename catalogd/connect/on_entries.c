@@ -6,7 +6,7 @@
  * Tests   tests/compat/config_entries.py, acl_rights.py
  */
 #include "catalogd/acl/hide.h"
-#include "catalogd/acl/place.h"
+#include "catalogd/acl/dc_role.h"
 #include "catalogd/acl/rule.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/entries.h"
@@ -317,7 +317,7 @@ leader_bootstrap_entries(struct catalogd *c)
 	struct arena arena;
 	size_t count;
 
-	if (!c->leader.is_leading || !place_is_primary(c))
+	if (!c->leader.is_leading || !dc_role_is_primary(c))
 		return;
 	arena_init(&arena);
 	missing = missing_find(c, &arena, &count);

@@ -6,7 +6,7 @@
  */
 #include <stdlib.h>
 
-#include "catalogd/acl/place.h"
+#include "catalogd/acl/dc_role.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/entries.h"
 #include "catalogd/core/entries_plan.h"
@@ -45,7 +45,8 @@ list_ask(
     struct replica *r, enum method method, const struct query_options *options)
 {
 	struct slice kinds[ENTRY_KIND_COUNT];
-	struct dc_specific_request q = { .datacenter = place_primary(r->owner),
+	struct dc_specific_request q = { .datacenter =
+					     dc_role_primary(r->owner),
 		.kinds.items = kinds,
 		.options = *options };
 
@@ -451,7 +452,7 @@ connect_replication_reset(struct catalogd *c)
 	replica_free(all->entries);
 	all->intentions = all->entries = NULL;
 	condition_clear(FAULT_REPLICATION_OMITS);
-	if (!c->leader.is_leading || place_is_primary(c) ||
+	if (!c->leader.is_leading || dc_role_is_primary(c) ||
 	    !c->daemon->config->keys.connect.enabled)
 		return;
 	all->intentions = replica_new(c, &intentions, NULL);

@@ -1,7 +1,7 @@
 /* Asks which services the replication token may not read; see sight.h. */
 #include <sys/param.h>
 
-#include "catalogd/acl/place.h"
+#include "catalogd/acl/dc_role.h"
 #include "catalogd/catalogd.h"
 #include "common/metrics/condition.h"
 #include "common/model/errors.h"
@@ -63,7 +63,7 @@ sight_settle(struct replica *r)
 {
 	const struct sight *s = r->round;
 	struct acl_authorize_request q = {
-		.datacenter = place_primary(r->owner),
+		.datacenter = dc_role_primary(r->owner),
 		.options.token = buf_slice(&r->token),
 		.requests.count = MIN(s->names.count, BATCH_COUNT),
 	};

@@ -7,7 +7,7 @@
  */
 #include <assert.h>
 
-#include "catalogd/acl/place.h"
+#include "catalogd/acl/dc_role.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "catalogd/core/enrollment.h"
@@ -106,7 +106,7 @@ enroll_is_on(const struct catalogd *c, struct call *call)
 		    ENROLL_REFUSED "enrollment is off, because the server %s "
 				   "has no enroll.ca_key",
 		    c->daemon->config->node_name);
-	else if (!place_has_tokens(c))
+	else if (!dc_role_has_tokens(c))
 		call_fail(call,
 		    ENROLL_REFUSED "a secondary datacenter needs "
 				   "acl.enable_token_replication for it");

@@ -420,7 +420,7 @@ place(struct subscription *s)
 static void
 on_cancel(struct call *call)
 {
-	leave(call->keeper);
+	leave(call->user_data);
 }
 
 static void
@@ -454,7 +454,7 @@ enter(struct subscription *s)
 static void
 on_authorized(struct daemon *d, struct call *call, const void *request UNUSED)
 {
-	struct subscription *s = call->keeper;
+	struct subscription *s = call->user_data;
 
 	if (judge_has_changed(call)) {
 		s->options.waits = false;
@@ -576,7 +576,7 @@ feed_call(struct catalogd *c, struct call *call, const void *request,
 			     : INSTANT_NEVER };
 	ev_timer_init(&s->timer, on_timer, 0, 0);
 	s->timer.data = s;
-	call->keeper = s;
+	call->user_data = s;
 	enter(s);
 }
 

@@ -108,7 +108,7 @@ on_heartbeat(void *arg, bool is_over UNUSED)
 static void
 on_cancel(struct call *call)
 {
-	struct heartbeat *p = call->keeper;
+	struct heartbeat *p = call->user_data;
 
 	watch_free(p->watch);
 }
@@ -137,6 +137,6 @@ on_views_check(struct daemon *d, struct call *call, const void *request)
 	until = instant_add(instant_now(), wait.ns < most.ns ? wait : most);
 	until.ns -= until.ns % HEARTBEAT_GRID.ns;
 	p->watch = watch_new(c, &leader, 1, until, on_heartbeat, p);
-	call->keeper = p;
+	call->user_data = p;
 	call->on_cancel = on_cancel;
 }

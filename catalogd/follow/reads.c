@@ -34,8 +34,8 @@ release(struct waiting_read *r)
 static void
 on_cancel(struct call *call)
 {
-	read_leave(call->keeper);
-	(void)release(call->keeper);
+	read_leave(call->user_data);
+	(void)release(call->user_data);
 }
 
 /* Fail a call of dnsd if no server can be reached, since a resolver gives up
@@ -270,7 +270,7 @@ wait_begin(struct catalogd *c, struct call *call, const void *request)
 
 	if (e == NULL)
 		return (false);
-	call->keeper = w = arena_alloc(&call->arena, sizeof(*w));
+	call->user_data = w = arena_alloc(&call->arena, sizeof(*w));
 	call->on_cancel = on_cancel;
 	*w = (struct waiting_call){ read, c->follower, call, request,
 		.is_blocking = read.wait_index > 0 };

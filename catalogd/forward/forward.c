@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/acl/arrival.h"
+#include "catalogd/acl/replica_wait.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/follow/client.h"
 #include "common/base/entropy.h"
@@ -186,13 +186,13 @@ list_leave(struct forward *f)
 	ev_timer_stop(f->owner->daemon->loop, &f->timer);
 	ev_timer_stop(f->owner->daemon->loop, &f->silence);
 	f->call->on_cancel = NULL;
-	f->call->keeper = NULL;
+	f->call->user_data = NULL;
 }
 
 static void
 on_cancel(struct call *call)
 {
-	struct forward *f = call->keeper;
+	struct forward *f = call->user_data;
 	struct daemon *d = f->owner->daemon;
 	uint64_t ask = f->ask;
 
@@ -207,7 +207,7 @@ list_enter(struct forward *f, struct forwards *list)
 	TAILQ_INSERT_TAIL(list, f, entry);
 	f->is_listed = true;
 	f->call->on_cancel = on_cancel;
-	f->call->keeper = f;
+	f->call->user_data = f;
 }
 
 static void
@@ -392,7 +392,8 @@ on_reply(void *arg, const struct answer *answer)
 	if (answer->err == ERR_OK && (f->wants_vector || is_our_check(f)))
 		vector_answer(f, answer);
 	else if (answer->err == ERR_OK)
-		arrival_answer(f->owner, f->call, datacenter_of(f), answer);
+		replica_wait_answer(
+		    f->owner, f->call, datacenter_of(f), answer);
 	else if (f->is_shortcut) {
 		servers_checked(&f->owner->servers, SLICE(""));
 		try(f);

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/acl/place.h"
+#include "catalogd/acl/dc_role.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "catalogd/core/intention_entries.h"
@@ -565,7 +565,7 @@ is_management_renamed(const struct state *s)
 void
 laggards_review(struct catalogd *c)
 {
-	const char *version = c->leader.is_leading && place_is_primary(c)
+	const char *version = c->leader.is_leading && dc_role_is_primary(c)
 				  ? newer_server_find(&c->laggards)
 				  : NULL;
 	struct buf what = { 0 };

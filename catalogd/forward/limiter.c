@@ -87,7 +87,7 @@ on_refusal_due(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 static void
 on_refusal_cancel(struct call *call)
 {
-	struct refusal *r = call->keeper;
+	struct refusal *r = call->user_data;
 
 	ev_timer_stop(r->loop, &r->pause);
 }
@@ -99,7 +99,7 @@ refuse_late(struct catalogd *c, struct call *call, struct slice text)
 	struct refusal *r = arena_alloc(&call->arena, sizeof(*r));
 
 	call->is_throttled = true;
-	call->keeper = r;
+	call->user_data = r;
 	call->on_cancel = on_refusal_cancel;
 	*r = (struct refusal){ c->daemon->loop, call, .text = text };
 	ev_timer_init(&r->pause, on_refusal_due, REFUSAL_PAUSE_S, 0);
@@ -146,7 +146,7 @@ total_refuse(struct catalogd *c, struct call *call, const void *request)
 	excess_log(l, call, is_enforced);
 	if (!is_enforced)
 		return (false);
-	refusing_note(&l->refusing, c->daemon->loop,
+	limit_warning_note(&l->refusing, c->daemon->loop,
 	    is_write ? "limits.request_limits.write_rate"
 		     : "limits.request_limits.read_rate");
 	call->is_throttled = true;
@@ -197,7 +197,7 @@ void
 limiters_refuse_sending(struct catalogd *c, struct call *call)
 {
 	metrics_add(METRIC_client_exceeded, 1);
-	refusing_note(
+	limit_warning_note(
 	    &c->limiters.sent.refusing, c->daemon->loop, "limits.rpc_rate");
 	call_fail_text(call, PEER_RATE_EXCEEDED);
 }
@@ -312,7 +312,7 @@ static void
 refusal_count(struct stored_limit *l, struct call *call)
 {
 	metrics_add_for(METRIC_limit_refusals, l->row.kind);
-	l->warns_until = instant_add(instant_now(), REFUSING_LASTS);
+	l->warns_until = instant_add(instant_now(), LIMIT_WARNING_LASTS);
 	call->is_throttled = true;
 }
 

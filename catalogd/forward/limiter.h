@@ -12,7 +12,7 @@
 #define CATALOGD_LIMITER_H
 
 #include "common/config/config.h"
-#include "common/daemon/refusing.h"
+#include "common/daemon/limit_warning.h"
 #include "common/ipc/ipc.h"
 
 struct catalogd;
@@ -27,7 +27,7 @@ struct limiter {
 	struct allowance allowance;
 	uint64_t exceeded;	     /* calls since the last log line */
 	struct instant silent_until; /* no log line before that */
-	struct refusing refusing;
+	struct limit_warning refusing;
 };
 
 struct limiters {

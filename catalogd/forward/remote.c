@@ -1,7 +1,7 @@
 /* Calls to other datacenters; see remote.h. */
 #include <assert.h>
 
-#include "catalogd/acl/arrival.h"
+#include "catalogd/acl/replica_wait.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "common/codec/box.h"
@@ -219,18 +219,18 @@ remote_detach(struct wan_server *server)
 static void
 on_cancel(struct call *call)
 {
-	remote_cancel(call->keeper);
+	remote_cancel(call->user_data);
 }
 
 static void
 on_forwarded(void *arg, const struct answer *answer)
 {
 	struct call *call = arg;
-	const struct remote *r = call->keeper;
+	const struct remote *r = call->user_data;
 
 	call->on_cancel = NULL;
 	if (answer->err == ERR_OK)
-		arrival_answer(r->owner, call, r->datacenter, answer);
+		replica_wait_answer(r->owner, call, r->datacenter, answer);
 	else
 		call_fail_text(call, answer->text);
 }
@@ -248,7 +248,7 @@ remote_forward(struct catalogd *c, struct call *call, struct slice datacenter)
 		.done = on_forwarded,
 		.arg = call };
 	call->on_cancel = on_cancel;
-	call->keeper = r;
+	call->user_data = r;
 	if (has_mark(call->body)) {
 		refuse(r, ROUTER_NO_PATH);
 		return;

@@ -40,7 +40,7 @@ reply_judge(struct daemon *d, struct call *call, const void *request)
 	const struct type *type = method_rows[call->method].reply;
 	void *reply = arena_alloc(&call->arena, type->size);
 	const struct agent_needs *needs = reply;
-	struct route *route = call->keeper;
+	struct route *route = call->user_data;
 
 	if (type_decode_all(type, route->reply, &call->arena, reply) != ERR_OK)
 		call_fail(call, "malformed answer of a daemon");
@@ -95,7 +95,7 @@ on_answer(void *arg, const struct answer *answer)
 static void
 on_cancel(struct call *call)
 {
-	struct route *route = call->keeper;
+	struct route *route = call->user_data;
 
 	edge_cancel(route->edge, route->ask);
 }
@@ -110,7 +110,7 @@ ask(struct route *route)
 	route->ask = edge_ask_bytes(
 	    route->edge, call->method, route->body, left, on_answer, route);
 	call->on_cancel = on_cancel;
-	call->keeper = route;
+	call->user_data = route;
 }
 
 void

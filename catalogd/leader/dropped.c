@@ -195,7 +195,7 @@ on_exchange_due(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	if (!c->leader.is_leading)
 		return;
 	SERVERS_EACH(&c->leader.members, m)
-		if (dropped_is_keeper(c, &m->serf))
+		if (dropped_is_kept_by(c, &m->serf))
 			peer_ask(c, member_address(&m->serf, &arena),
 			    METHOD_Status_Dropped, &ours, ASK_DEADLINE,
 			    on_theirs, c);
@@ -225,7 +225,7 @@ dropped_init(struct catalogd *c)
 }
 
 bool
-dropped_is_keeper(const struct catalogd *c, const struct serf_member *m)
+dropped_is_kept_by(const struct catalogd *c, const struct serf_member *m)
 {
 	const struct config *config = c->daemon->config;
 

@@ -34,7 +34,7 @@ void dropped_init(struct catalogd *);
 void dropped_add(struct catalogd *, const struct server_health *);
 /* Is the member another live server that may keep such a list? Consul is not
  * asked, since it would log an error. */
-bool dropped_is_keeper(const struct catalogd *, const struct serf_member *);
+bool dropped_is_kept_by(const struct catalogd *, const struct serf_member *);
 /* Our role has changed, or a server among the members. */
 void dropped_review(struct catalogd *);
 /* An operator removes the server with this name, ID or address. Returns whether

@@ -68,7 +68,7 @@ on_force_leave(struct daemon *d, struct call *call, const void *request)
 		.request = q };
 	f->was_dropped = dropped_forget(c, q->node);
 	SERVERS_EACH(&c->leader.members, m)
-		if (dropped_is_keeper(c, &m->serf) &&
+		if (dropped_is_kept_by(c, &m->serf) &&
 		    !slice_equal_fold(m->serf.name, q->node))
 			fanout_ask(&f->fanout,
 			    member_address(&m->serf, &call->arena), &forget, f);

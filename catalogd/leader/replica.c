@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/acl/place.h"
+#include "catalogd/acl/dc_role.h"
 #include "catalogd/catalogd.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
@@ -207,7 +207,7 @@ replica_ask(
 		.arena = &r->call_arena,
 		.deadline = instant_add(instant_now(), DEADLINE),
 		.datacenter =
-		    arena_copy(&r->call_arena, place_primary(r->owner)),
+		    arena_copy(&r->call_arena, dc_role_primary(r->owner)),
 		.method = method,
 		.done = done,
 		.arg = r };

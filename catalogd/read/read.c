@@ -35,7 +35,7 @@ static void
 on_judged(
     struct daemon *d UNUSED, struct call *call, const void *request UNUSED)
 {
-	struct query *q = call->keeper;
+	struct query *q = call->user_data;
 
 	if (judge_has_changed(call))
 		q->viewing.min_index = 0;
@@ -132,7 +132,7 @@ deadline_check(struct query *q)
 static void
 on_cancel(struct call *call)
 {
-	watches_free(call->keeper);
+	watches_free(call->user_data);
 }
 
 /* --- The steps of the scan. --- */
@@ -227,7 +227,7 @@ on_read(struct daemon *d, struct call *call, const void *request)
 		feed_call(c, call, request, &options);
 		return;
 	}
-	call->keeper = q = arena_alloc(&call->arena, sizeof(*q));
+	call->user_data = q = arena_alloc(&call->arena, sizeof(*q));
 	q->wants_vector = has_options;
 	r = &q->viewing;
 	viewing_init(r, c, call, request, &steps);

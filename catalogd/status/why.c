@@ -43,7 +43,7 @@ on_looked(struct files_look *look, bool has_changed)
 static void
 on_look_cancel(struct call *call)
 {
-	auto_reload_cancel(call->keeper);
+	auto_reload_cancel(call->user_data);
 }
 
 /* The texts are copied, since a reload may come before the answer. */
@@ -82,7 +82,7 @@ on_why_agent(struct daemon *d, struct call *call, const void *request UNUSED)
 		on_looked(&l->look, false);
 		return;
 	}
-	call->keeper = &l->look;
+	call->user_data = &l->look;
 	call->on_cancel = on_look_cancel;
 	auto_reload_look(&catalogd_of(d)->auto_reload, &l->look);
 }
@@ -174,7 +174,7 @@ on_fetched(void *arg, const struct fetched *fetched)
 static void
 on_rights_cancel(struct call *call)
 {
-	struct finding *f = call->keeper;
+	struct finding *f = call->user_data;
 
 	f->call = NULL;
 }
@@ -211,7 +211,7 @@ on_why_rights(struct daemon *d, struct call *call, const void *request)
 	f->call = call;
 	f->asked = &q->names;
 	f->setting = setting_of(c);
-	call->keeper = f;
+	call->user_data = f;
 	call->on_cancel = on_rights_cancel;
 	/* Servers judge the reads of a client's DNS, so a changed policy counts
 	 * there before it does in the client's cache. */

@@ -9,7 +9,7 @@
 
 #include "catalogd/acl/audit.h"
 #include "catalogd/acl/judge.h"
-#include "catalogd/acl/place.h"
+#include "catalogd/acl/dc_role.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "catalogd/core/safeguard.h"
@@ -40,7 +40,7 @@ token_find(struct catalogd *c, const struct call *call, struct slice *name)
 	}
 	if (slice_is(*name, ACL_ANONYMOUS_ID))
 		return (NULL);
-	if (!place_has_tokens(c))
+	if (!dc_role_has_tokens(c))
 		return (NO_TOKEN "this datacenter keeps no tokens, and its "
 				 "leader has seen no call with that accessor");
 	return (NO_TOKEN "give the AccessorID of a token, or at least 8 of its "

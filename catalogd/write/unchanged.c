@@ -99,7 +99,7 @@ has_effect(struct waiting_write *w)
 static void
 on_cancel(struct call *call)
 {
-	struct waiting_write *w = call->keeper;
+	struct waiting_write *w = call->user_data;
 
 	if (w->ask != 0)
 		edge_cancel(w->owner->daemon->edges[DAEMON_raftd], w->ask);
@@ -110,14 +110,14 @@ on_cancel(struct call *call)
 static void
 call_keep(struct waiting_write *w)
 {
-	w->call->keeper = w;
+	w->call->user_data = w;
 	w->call->on_cancel = on_cancel;
 }
 
 static void
 call_release(struct waiting_write *w)
 {
-	w->call->keeper = NULL;
+	w->call->user_data = NULL;
 	w->call->on_cancel = NULL;
 }
 

@@ -6,7 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "awaited.h"
+#include "pending_keys.h"
 #include "common/config/config_blame.h"
 #include "common/config/config_changes.h"
 #include "common/config/config_check.h"
@@ -179,7 +179,7 @@ configuration_renew(
 	state_note(state);
 	log_configure(config);
 	tokens_check(d);
-	awaited_show(d, state->awaited);
+	pending_keys_show(d, state->awaited);
 	if (d->spec->reload != NULL)
 		d->spec->reload(d, old);
 	config_free(old);
@@ -368,7 +368,7 @@ configure_start(struct daemon *d)
 void
 configure_show(struct daemon *d)
 {
-	awaited_show(d, buf_slice(&in_use.awaited));
+	pending_keys_show(d, buf_slice(&in_use.awaited));
 	buf_deinit(&in_use.awaited);
 	if (!in_use.is_accepted)
 		return; /* the refusal is for configure_fatal() */

@@ -29,7 +29,7 @@
 #include "notify.h"
 #include "places.h"
 #include "privsep.h"
-#include "relay.h"
+#include "condition_sync.h"
 #include "signals.h"
 #include "starting.h"
 
@@ -199,7 +199,7 @@ on_turn(struct ev_loop *loop UNUSED, ev_prepare *w, int events UNUSED)
 	if (d->spec->turn != NULL)
 		d->spec->turn(d);
 	ignored_log();
-	relay_turn(d);
+	condition_sync_turn(d);
 	if (daemon_is_draining(d))
 		drain_turn(d);
 	for (size_t i = 0; i < DAEMON_COUNT; i++)
@@ -294,7 +294,7 @@ on_stuck(struct daemon *d, struct edge *edge)
 static void
 on_peer(struct daemon *d, struct edge *edge, bool is_up)
 {
-	relay_forget(edge_peer(edge));
+	condition_sync_forget(edge_peer(edge));
 	if (d->spec->on_peer != NULL)
 		d->spec->on_peer(d, edge, is_up);
 }

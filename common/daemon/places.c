@@ -16,7 +16,7 @@
 #include "common/config/config_flags.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics_read.h"
-#include "own.h"
+#include "safe_chown.h"
 #include "places.h"
 #include "powers_record.h"
 #include "privsep.h"
@@ -296,12 +296,12 @@ static void
 file_hand_over(int folder, const char *path, const char *name, struct owner own)
 {
 	struct stat st;
-	int fd = own_open(folder, name, &st);
+	int fd = safe_chown_open(folder, name, &st);
 
 	if (fd < 0)
 		return;
 	if (S_ISREG(st.st_mode) && st.st_nlink == 1 && st.st_uid == geteuid() &&
-	    own_give(fd, &st, own.uid, own.gid) != ERR_OK)
+	    safe_chown(fd, &st, own.uid, own.gid) != ERR_OK)
 		fatal("cannot hand over %s/%s: %s; start the agent as the "
 		      "owner of its folder",
 		    path, name, strerror(errno));

@@ -99,9 +99,9 @@ struct call {
 	 * that a closing edge need not wait for the answer. It starts as the
 	 * result of method_may_repeat(). */
 	bool may_repeat;
-	void *keeper;  /* for the use of the code that set on_cancel */
-	void *forward; /* for the use of edge_config.intercept */
-	void *trial;   /* likewise */
+	void *user_data; /* for the use of the code that set on_cancel */
+	void *forward;	 /* for the use of edge_config.intercept */
+	void *trial;	 /* likewise */
 	void (*on_free)(struct call *); /* runs however the call ends */
 	size_t answer_size;		/* for on_free; 0 without an answer */
 	/* Only catalogd sets these three. */

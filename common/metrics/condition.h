@@ -1,7 +1,7 @@
 /*
  * Conditions that a daemon raises: lasting faults of condition_table.h, which
  * then show in the log, the metrics, `proconsul status` and the web page. Those
- * of a server also show at every other agent (common/daemon/relay.h).
+ * of a server also show at every other agent (common/daemon/condition_sync.h).
  *
  * Raising a condition again only replaces its cause, so callers may raise and
  * clear in every turn. A condition ends with the process.

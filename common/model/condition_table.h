@@ -14,7 +14,7 @@
  * status_faults.c and catalogd/status/ find some conditions when they are
  * asked. Daemons raise the others (common/metrics/condition.h). Each row needs
  * a system test that provokes it and names its kind. A kind that names
- * services stays at its agent (common/daemon/relay.h).
+ * services stays at its agent (common/daemon/condition_sync.h).
  */
 #ifndef COMMON_CONDITION_TABLE_H
 #define COMMON_CONDITION_TABLE_H

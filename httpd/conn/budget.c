@@ -72,7 +72,7 @@ account_put_refusal(const struct account *a, struct buf *out)
 {
 	bool is_own = client_room(a) <= total_room(a);
 
-	refusing_note(&a->budget->refusing, a->budget->loop, BUDGET_KEY);
+	limit_warning_note(&a->budget->refusing, a->budget->loop, BUDGET_KEY);
 	buf_printf(out,
 	    "Open requests of %s may hold %zu bytes, and this one does not "
 	    "fit: see " BUDGET_KEY,

@@ -14,7 +14,7 @@
 #define HTTPD_BUDGET_H
 
 #include "common/base/bytes.h"
-#include "common/daemon/refusing.h"
+#include "common/daemon/limit_warning.h"
 
 #define BUDGET_KEY "limits.http_request_memory"
 /* At this much of a limit, room that was granted before counts no more. */
@@ -27,7 +27,7 @@ struct budget {
 	size_t decoded_max;   /* of one request, while its handler runs */
 	size_t request_max;   /* of one request, while it waits */
 	struct ev_loop *loop; /* lent */
-	struct refusing refusing;
+	struct limit_warning refusing;
 };
 
 struct account {

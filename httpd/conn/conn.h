@@ -31,7 +31,7 @@ struct counted_endpoint;
 struct head;
 struct httpd;
 struct intake;
-struct lull;
+struct accept_pause;
 struct served;
 struct waiter;
 
@@ -67,7 +67,7 @@ bool conns_make_room(struct conns *);
 void conns_turn(struct conns *);
 /* Each turn of a drain: close what may be closed, and note the rest as work.
  * Blocking reads and endless answers go on until the lull pauses. */
-void conns_end(struct conns *, struct lull *);
+void conns_end(struct conns *, struct accept_pause *);
 
 /* Begin a request. Its answer gets the request's version, and a Connection
  * header if needed. */

@@ -7,7 +7,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 
-#include "common/daemon/lull.h"
+#include "common/daemon/accept_pause.h"
 #include "conn_state.h"
 #include "http2.h"
 #include "httpd/xds/grpc.h"
@@ -50,8 +50,8 @@ idle_end(struct conn *c)
 {
 	uint8_t byte;
 
-	if (!has_passed(
-		c->active, c->has_served ? GRACE : LULL_FIRST_REQUEST) ||
+	if (!has_passed(c->active,
+		c->has_served ? GRACE : ACCEPT_PAUSE_FIRST_REQUEST) ||
 	    recv(c->channel.io.fd, &byte, 1, MSG_PEEK) > 0)
 		return;
 	channel_finish(&c->channel);
@@ -99,7 +99,7 @@ conn_end(struct conn *c)
 }
 
 void
-conns_end(struct conns *all, struct lull *lull)
+conns_end(struct conns *all, struct accept_pause *lull)
 {
 	struct conn *c, *next;
 
@@ -113,5 +113,5 @@ conns_end(struct conns *all, struct lull *lull)
 		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): was unlinked */
 		if (c->is_lingering ? !is_delivered(c)
 				    : c->is_hurried || !is_parked(c))
-			lull_note(lull, c->opened);
+			accept_pause_note(lull, c->opened);
 }

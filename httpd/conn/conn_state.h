@@ -17,7 +17,7 @@
 
 #include "channel.h"
 #include "conn.h"
-#include "common/daemon/refusing.h"
+#include "common/daemon/limit_warning.h"
 #include "httpd/access.h"
 #include "httpd/httpd.h"
 #include "httpd/serve.h"
@@ -102,7 +102,7 @@ struct conns {
 	size_t crowd_count;
 	size_t finished_count; /* calls of conn_finish() in this turn */
 	size_t surplus_count;
-	struct refusing refusing;
+	struct limit_warning refusing;
 	size_t grpc_count;
 	size_t grpc_count_max;
 	struct instant refusal_logged;

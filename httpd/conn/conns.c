@@ -198,7 +198,7 @@ refusal_note(struct conns *all, int fd)
 {
 	struct buf peer = { 0 };
 
-	refusing_note(&all->refusing, all->httpd->daemon->loop,
+	limit_warning_note(&all->refusing, all->httpd->daemon->loop,
 	    "limits.http_max_conns_per_client");
 	if (!log_is_due(&all->refusal_logged))
 		return;

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "common/metrics/metrics_read.h"
-#include "common/daemon/own.h"
+#include "common/daemon/safe_chown.h"
 #include "place.h"
 #include "place_parts.h"
 #include "common/daemon/places.h"
@@ -87,7 +87,7 @@ file_give(int folder, const char *folder_path, const char *name,
 	char path[PLACE_PATH_MAX];
 	enum err err = ERR_OK;
 	struct stat st;
-	int fd = own_open(folder, name, &st);
+	int fd = safe_chown_open(folder, name, &st);
 
 	place_path(path, folder_path, name);
 	if (fd < 0)
@@ -95,7 +95,7 @@ file_give(int folder, const char *folder_path, const char *name,
 		    errno == ENOENT ? ERR_OK : place_error(why, "open", path));
 	if (st.st_uid != privsep_uid(id)) {
 		if (!S_ISREG(st.st_mode) ||
-		    own_give(fd, &st, privsep_uid(id), st.st_gid) != ERR_OK)
+		    safe_chown(fd, &st, privsep_uid(id), st.st_gid) != ERR_OK)
 			err = unlinkat(folder, name, 0) == 0
 				  ? ERR_OK
 				  : place_error(why, "unlink", path);

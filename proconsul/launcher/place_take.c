@@ -8,7 +8,7 @@
 
 #include "common/base/advice.h"
 #include "common/base/called.h"
-#include "common/daemon/own.h"
+#include "common/daemon/safe_chown.h"
 #include "place_parts.h"
 #include "place_take.h"
 #include "common/daemon/places.h"
@@ -48,8 +48,8 @@ file_own(int fd, const struct stat *st, const struct heir *heir)
 		return (ERR_OK);
 	taking_count(heir->taking, st);
 	return (heir->taking->is_trial
-		    ? own_may_give(st)
-		    : own_give(fd, st, heir->uid, heir->gid));
+		    ? safe_chown_is_allowed(st)
+		    : safe_chown(fd, st, heir->uid, heir->gid));
 }
 
 static enum err tree_own(
@@ -84,7 +84,7 @@ static enum err
 tree_own(int parent, const char *name, const struct heir *heir, int depth)
 {
 	struct stat st;
-	int fd = own_open(parent, name, &st);
+	int fd = safe_chown_open(parent, name, &st);
 	enum err err;
 
 	if (fd < 0)
@@ -163,7 +163,7 @@ is_owner_kept(int fd, const struct heir *heir, const struct stat *before)
 
 	if (before->st_uid == heir->uid && before->st_gid == heir->gid)
 		return (false);
-	if (own_give(fd, before, heir->uid, heir->gid) != ERR_OK)
+	if (safe_chown(fd, before, heir->uid, heir->gid) != ERR_OK)
 		return (errno == EPERM || errno == EACCES || errno == EINVAL ||
 			errno == EOPNOTSUPP || errno == ENOSYS);
 	if (fstat(fd, &st) == 0 &&
@@ -317,7 +317,7 @@ place_give_back(const struct former_owners *former, int top, const char *name,
 	struct taking unused = { 0 };
 	const struct heir heir = { &unused, former->uid, former->gid, &giver };
 	struct stat st;
-	int fd = own_open(top, name, &st);
+	int fd = safe_chown_open(top, name, &st);
 	enum err err;
 
 	if (fd < 0)

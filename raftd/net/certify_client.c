@@ -17,7 +17,7 @@ struct errand {
 static void
 fail(struct link *link, struct slice why)
 {
-	const struct errand *e = link->keeper;
+	const struct errand *e = link->user_data;
 
 	call_fail(e->call, "rpcinsecure error %s: %.*s",
 	    link->is_connected ? "making call" : "establishing connection",
@@ -34,7 +34,7 @@ on_end(struct link *link, const char *why)
 static void
 on_bytes(struct link *link)
 {
-	struct errand *e = link->keeper;
+	struct errand *e = link->user_data;
 	struct slice in = buf_slice(&link->in);
 	enum msgpack_end_state state = call_frame_walk(&e->frame, in);
 	struct call_head head;
@@ -55,7 +55,7 @@ on_bytes(struct link *link)
 static void
 on_cancel(struct call *call)
 {
-	link_close(call->keeper);
+	link_close(call->user_data);
 }
 
 void
@@ -74,6 +74,6 @@ on_certify(struct daemon *daemon, struct call *call, const void *request)
 	call_frame_init(&e->frame);
 	call_put_request(
 	    link_out(link), ++d->net.last_seq, wanted->method, wanted->body);
-	call->keeper = link;
+	call->user_data = link;
 	call->on_cancel = on_cancel;
 }

@@ -44,7 +44,7 @@ catalogd(const struct applicant *a)
 static void
 hang_up(struct link *link)
 {
-	struct applicant *a = link->keeper;
+	struct applicant *a = link->user_data;
 
 	if (a->ask != 0)
 		edge_cancel(catalogd(a), a->ask);
@@ -237,7 +237,7 @@ on_bytes(struct link *link)
 		.on_timer = hang_up,
 		.on_end = on_end,
 	};
-	struct applicant *a = link->keeper;
+	struct applicant *a = link->user_data;
 	struct slice in = buf_slice(&link->in);
 	enum msgpack_end_state state = in.size > REQUEST_BYTES_MAX
 					   ? MSGPACK_BAD
@@ -266,7 +266,7 @@ certify_server_begin(struct link *link)
 	};
 	struct applicant *a = xcalloc(1, sizeof(*a));
 
-	a->net = link->keeper;
+	a->net = link->user_data;
 	a->link = link;
 	call_frame_init(&a->frame);
 	link_give(link, &reading, a);

@@ -65,7 +65,7 @@ check_server_answer(struct net *net, struct slice request, struct buf *reply)
 	    type_decode_all(&view_check_type, request, &arena, &q) == ERR_OK &&
 	    !q.options.allow_stale && !q.options.require_consistent &&
 	    ledger_page_vector(net->ledger, net->genpage, d->raft.term,
-		known_commit(d), &q, &arena, &t);
+		saved_commit_index(d), &q, &arena, &t);
 	if (is_ours) {
 		t.leader = slice_of_text(d->raft.leader.text);
 		t.meta.known_leader = true;

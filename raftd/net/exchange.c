@@ -39,7 +39,7 @@ static void
 on_end(struct link *link, const char *why)
 {
 	link_close(link);
-	call_fail(link->keeper, "%s", why);
+	call_fail(link->user_data, "%s", why);
 }
 
 static void
@@ -51,8 +51,8 @@ on_timer(struct link *link)
 static void
 on_finished(struct link *link)
 {
-	call_answer(
-	    link->keeper, &text_type, &(struct text){ buf_slice(&link->in) });
+	call_answer(link->user_data, &text_type,
+	    &(struct text){ buf_slice(&link->in) });
 	link_close(link);
 }
 

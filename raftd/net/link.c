@@ -510,13 +510,13 @@ on_refused(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 
 static struct link *
 link_new(struct links *links, int fd, const char *remote,
-    const struct link_use *use, void *keeper)
+    const struct link_use *use, void *user_data)
 {
 	struct link *link = xcalloc(1, sizeof(*link));
 
 	link->links = links;
 	link->use = use;
-	link->keeper = keeper;
+	link->user_data = user_data;
 	link->fd = fd;
 	snprintf(link->remote, sizeof(link->remote), "%s", remote);
 	ev_io_init(&link->readable, on_readable, fd, EV_READ);
@@ -544,9 +544,9 @@ set_options(int fd)
 
 struct link *
 link_accepted(struct links *links, int fd, const char *remote,
-    const struct link_use *use, void *keeper)
+    const struct link_use *use, void *user_data)
 {
-	struct link *link = link_new(links, fd, remote, use, keeper);
+	struct link *link = link_new(links, fd, remote, use, user_data);
 
 	set_options(fd);
 	link->is_incoming = true;
@@ -618,9 +618,9 @@ begin_dial(struct link *link)
 
 struct link *
 link_dial(struct links *links, const char *address, const struct link_use *use,
-    void *keeper)
+    void *user_data)
 {
-	struct link *link = link_new(links, -1, address, use, keeper);
+	struct link *link = link_new(links, -1, address, use, user_data);
 	int number = begin_dial(link);
 
 	if (number != 0) {
@@ -659,10 +659,10 @@ link_dial_tls(struct link *link, const struct tls *tls, const char *name)
 }
 
 void
-link_give(struct link *link, const struct link_use *use, void *keeper)
+link_give(struct link *link, const struct link_use *use, void *user_data)
 {
 	link->use = use;
-	link->keeper = keeper;
+	link->user_data = user_data;
 	link->is_newcomer = false;
 	link_set_timer(link, SECONDS(0));
 }

@@ -57,7 +57,7 @@ struct link {
 	SLIST_ENTRY(link) dead;
 	struct links *links; /* lent */
 	const struct link_use *use;
-	void *keeper; /* the user's own data */
+	void *user_data; /* the user's own data */
 	int fd;
 	struct link_host *host; /* lent; of an open incoming link */
 	bool is_incoming;
@@ -114,11 +114,11 @@ bool link_is_from(const struct link *, const char *address);
 
 /* Make a link of an accepted, non-blocking socket. */
 struct link *link_accepted(struct links *, int fd, const char *remote,
-    const struct link_use *, void *keeper);
+    const struct link_use *, void *user_data);
 /* Dial `address` ("ip:port"). Never returns NULL: a failure is reported to
  * on_end in a later turn. */
-struct link *link_dial(
-    struct links *, const char *address, const struct link_use *, void *keeper);
+struct link *link_dial(struct links *, const char *address,
+    const struct link_use *, void *user_data);
 /* Go on as a server of TLS; the bytes in `in` begin the handshake. */
 void link_accept_tls(struct link *, const struct tls *, enum tls_port,
     const char *const *protocols);
@@ -129,7 +129,7 @@ void link_close(struct link *);
 /* Returns the buffer for bytes to send; valid for this turn. */
 struct buf *link_out(struct link *);
 /* Give the link to another user, with the bytes in `in`. */
-void link_give(struct link *, const struct link_use *, void *keeper);
+void link_give(struct link *, const struct link_use *, void *user_data);
 void link_pause(struct link *, bool is_paused);
 void link_set_timer(struct link *, struct duration); /* once; 0 is off */
 /* Half-close the connection once everything in `out` has been sent. */

@@ -46,7 +46,7 @@ server_name_put(
 
 struct link *
 net_dial(struct net *net, const char *address, struct slice datacenter,
-    enum first_byte first, const struct link_use *use, void *keeper)
+    enum first_byte first, const struct link_use *use, void *user_data)
 {
 	const struct config *config = net->daemon->config;
 	const struct tls *tls = net->daemon->tls;
@@ -55,7 +55,7 @@ net_dial(struct net *net, const char *address, struct slice datacenter,
 	bool is_insecure = first == FIRST_TLS_INSECURE;
 	/* In the last turn before a restart for libssl, dialling must fail. */
 	struct link *link = link_dial(
-	    &net->links, is_tls && tls == NULL ? "" : address, use, keeper);
+	    &net->links, is_tls && tls == NULL ? "" : address, use, user_data);
 
 	if (is_tls && tls != NULL) {
 		struct buf name = { 0 };
@@ -156,7 +156,7 @@ grpc_refuse(struct net *net, struct link *link)
 static void
 begin(struct link *link, uint8_t first)
 {
-	struct net *net = link->keeper;
+	struct net *net = link->user_data;
 
 	switch (first) {
 	case FIRST_CALLS:
@@ -259,7 +259,7 @@ static const struct link_use without_tls = {
 static void
 on_first_byte(struct link *link)
 {
-	const struct net *net = link->keeper;
+	const struct net *net = link->user_data;
 	const struct tls *tls = net->daemon->tls;
 	bool is_plain = link->tls == NULL;
 	uint8_t first = link->in.data[0];
@@ -350,7 +350,7 @@ accept_one(struct net *net)
 		    "rejecting RPC conn from because "
 		    "rpc_max_conns_per_client exceeded",
 		    "conn=from=%s", remote);
-		refusing_note(&net->refusing, net->daemon->loop,
+		limit_warning_note(&net->refusing, net->daemon->loop,
 		    "limits.rpc_max_conns_per_client");
 		link_close(link);
 		return (true);

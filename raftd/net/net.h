@@ -22,7 +22,7 @@
 #include <ev.h>
 
 #include "common/daemon/daemon.h"
-#include "common/daemon/refusing.h"
+#include "common/daemon/limit_warning.h"
 #include "link.h"
 #include "raftd/core/raft.h"
 #include "raftd/store/snapshot.h"
@@ -80,8 +80,8 @@ struct net {
 	int fd; /* -1: not a server */
 	ev_io acceptable;
 	size_t conns_per_address;
-	struct refusing refusing; /* because of conns_per_address */
-	size_t body_max;	  /* bytes in a call of another agent */
+	struct limit_warning refusing; /* because of conns_per_address */
+	size_t body_max;	       /* bytes in a call of another agent */
 	struct duration handshake_timeout;
 	bool has_warned_of_grpc;
 	uint64_t last_seq; /* of our own calls */
@@ -137,7 +137,7 @@ bool net_is_quiet(const struct net *);
  * asks for it, and send the first byte. */
 struct link *net_dial(struct net *, const char *address,
     struct slice datacenter, enum first_byte, const struct link_use *,
-    void *keeper);
+    void *user_data);
 
 /* Send a message of the core, now or once its write is on disk. */
 void net_send(struct net *, const struct message *);
@@ -219,7 +219,7 @@ void snapshot_server_tidy(struct net *);
 
 /* --- certify_server.c, certify_client.c --- */
 
-/* Take a link whose keeper is the struct net. */
+/* Take a link whose user data is the struct net. */
 void certify_server_begin(struct link *);
 void on_certify(struct daemon *, struct call *, const void *request);
 

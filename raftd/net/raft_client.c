@@ -141,7 +141,7 @@ lane_failed(struct lane *lane, struct slice why)
 static void
 on_end(struct link *link, const char *why)
 {
-	struct lane *lane = link->keeper;
+	struct lane *lane = link->user_data;
 
 	if (lane->count > 0)
 		lane_failed(lane, slice_of_text(why));
@@ -197,7 +197,7 @@ use_reply(struct lane *lane, struct slice error, struct slice body)
 static void
 on_bytes(struct link *link)
 {
-	struct lane *lane = link->keeper;
+	struct lane *lane = link->user_data;
 	size_t used = 0;
 
 	for (;;) {
@@ -230,7 +230,7 @@ on_bytes(struct link *link)
 static void
 on_room(struct link *link)
 {
-	struct lane *lane = link->keeper;
+	struct lane *lane = link->user_data;
 
 	if (lane == &lane->follower->snapshot)
 		fill(lane->follower);

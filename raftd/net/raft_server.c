@@ -154,7 +154,7 @@ gone(struct net *net)
 static void
 on_probe_end(struct link *link, const char *why UNUSED)
 {
-	struct net *net = link->keeper;
+	struct net *net = link->user_data;
 	struct instant limit =
 	    instant_add(net->probed_at, net->raftd->raft.options.lease_timeout);
 
@@ -170,7 +170,7 @@ on_probe_end(struct link *link, const char *why UNUSED)
 static void
 on_probe_time(struct link *link)
 {
-	struct net *net = link->keeper;
+	struct net *net = link->user_data;
 
 	link_close(link);
 	net->probe = NULL;
@@ -197,7 +197,7 @@ says_it_does_not_lead(struct slice body)
 static void
 on_probe_bytes(struct link *link)
 {
-	struct net *net = link->keeper;
+	struct net *net = link->user_data;
 	struct slice in = buf_slice(&link->in);
 	struct call_frame frame;
 	struct call_head head;
@@ -287,7 +287,7 @@ conn_free(struct leader_conn *conn)
 static void
 on_end(struct link *link, const char *why UNUSED)
 {
-	conn_free(link->keeper);
+	conn_free(link->user_data);
 }
 
 static void
@@ -467,7 +467,7 @@ use_bytes(struct leader_conn *conn, struct slice in)
 static void
 on_bytes(struct link *link)
 {
-	struct leader_conn *conn = link->keeper;
+	struct leader_conn *conn = link->user_data;
 	size_t used = 0;
 
 	while (used < link->in.size && conn->open_count < OPEN_MAX) {

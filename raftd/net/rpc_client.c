@@ -56,7 +56,7 @@ static void
 client_call_free(struct client_call *one)
 {
 	if (one->stream != NULL)
-		one->stream->keeper = NULL;
+		one->stream->user_data = NULL;
 	else
 		TAILQ_REMOVE(&one->conn->waiting, one, entry);
 	one->conn->open--;
@@ -124,8 +124,8 @@ conn_free(struct rpc_client_conn *conn, const char *prefix, const char *why)
 		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): was unlinked */
 		fail(one, prefix, slice_of_text(why));
 	while ((stream = idmap_any(&conn->mux.mux.streams)) != NULL) {
-		if (stream->keeper != NULL)
-			fail(stream->keeper, prefix, slice_of_text(why));
+		if (stream->user_data != NULL)
+			fail(stream->user_data, prefix, slice_of_text(why));
 		mux_forget(&conn->mux.mux, stream);
 	}
 	mux_link_deinit(&conn->mux);
@@ -182,7 +182,7 @@ give_up(struct client_call *one, const char *why)
 static void
 on_data(struct rpc_client_conn *conn, struct mux_stream *stream)
 {
-	struct client_call *one = stream->keeper;
+	struct client_call *one = stream->user_data;
 	struct call_head head;
 	enum msgpack_end_state state;
 	size_t size = stream->in.size;
@@ -220,8 +220,8 @@ on_stream_over(struct rpc_client_conn *conn, const struct mux_event *event)
 	struct mux_stream *stream = event->stream;
 
 	stream_unkeep(conn, stream);
-	if (stream->keeper != NULL)
-		fail(stream->keeper, MAKING, SLICE("EOF"));
+	if (stream->user_data != NULL)
+		fail(stream->user_data, MAKING, SLICE("EOF"));
 	if (event->news == MUX_RESET)
 		mux_forget(&conn->mux.mux, stream);
 	else
@@ -259,7 +259,7 @@ use_event(struct rpc_client_conn *conn, const struct mux_event *event)
 static void
 on_bytes(struct link *link)
 {
-	struct rpc_client_conn *conn = link->keeper;
+	struct rpc_client_conn *conn = link->user_data;
 	struct reader in = reader(buf_slice(&link->in));
 	struct mux_event event;
 
@@ -280,7 +280,7 @@ on_bytes(struct link *link)
 static void
 on_timer(struct link *link)
 {
-	struct rpc_client_conn *conn = link->keeper;
+	struct rpc_client_conn *conn = link->user_data;
 	struct instant until = instant_add(conn->used_at, IDLE_CLOSE);
 
 	if (conn->open == 0 &&
@@ -293,7 +293,7 @@ on_timer(struct link *link)
 static void
 on_end(struct link *link, const char *why)
 {
-	struct rpc_client_conn *conn = link->keeper;
+	struct rpc_client_conn *conn = link->user_data;
 
 	/* Whatever has ended the connection, Consul's error is "EOF". We name
 	 * an alert: TLS 1.3 refuses our certificate only after the handshake.
@@ -367,7 +367,7 @@ start(struct client_call *one, struct mux_stream *stream)
 
 	TAILQ_REMOVE(&one->conn->waiting, one, entry);
 	one->stream = stream;
-	stream->keeper = one;
+	stream->user_data = one;
 	call_put_request(
 	    &out, one->seq, one->wanted->method, one->wanted->body);
 	mux_write(&one->conn->mux.mux, stream, buf_slice(&out));
@@ -410,7 +410,7 @@ start_waiting(struct rpc_client_conn *conn)
 static void
 on_cancel(struct call *call)
 {
-	struct client_call *one = call->keeper;
+	struct client_call *one = call->user_data;
 	struct rpc_client_conn *conn = one->conn;
 	struct mux_stream *stream = one->stream;
 
@@ -438,7 +438,7 @@ rpc_client_forward(
 	one->wanted = wanted;
 	one->seq = ++net->last_seq;
 	call_frame_init(&one->frame);
-	call->keeper = one;
+	call->user_data = one;
 	call->on_cancel = on_cancel;
 	conn->open++;
 	TAILQ_INSERT_TAIL(&conn->waiting, one, entry);

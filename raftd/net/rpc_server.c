@@ -109,8 +109,8 @@ caller_free(struct caller *caller)
 		server_call_free(caller->plain);
 	while (caller->is_mux &&
 	       (stream = idmap_any(&caller->mux.mux.streams)) != NULL) {
-		if (stream->keeper != NULL)
-			server_call_free(stream->keeper);
+		if (stream->user_data != NULL)
+			server_call_free(stream->user_data);
 		mux_forget(&caller->mux.mux, stream);
 	}
 	if (caller->is_mux)
@@ -199,7 +199,7 @@ end_stream(struct server_call *one)
 	struct mux_stream *stream = one->stream;
 
 	assert(stream != NULL);
-	stream->keeper = NULL;
+	stream->user_data = NULL;
 	server_call_free(one);
 	mux_finish(&caller->mux.mux, stream);
 	if (mux_is_over(stream))
@@ -443,18 +443,18 @@ on_data(struct caller *caller, struct mux_stream *stream)
 		mux_take(&caller->mux.mux, stream, stream->in.size);
 		return;
 	}
-	if (stream->keeper == NULL)
-		stream->keeper = server_call_new(caller, stream);
-	feed(stream->keeper);
+	if (stream->user_data == NULL)
+		stream->user_data = server_call_new(caller, stream);
+	feed(stream->user_data);
 }
 static void
 on_stream_over(struct caller *caller, const struct mux_event *event)
 {
 	struct mux_stream *stream = event->stream;
 
-	if (stream->keeper != NULL)
-		server_call_free(stream->keeper);
-	stream->keeper = NULL;
+	if (stream->user_data != NULL)
+		server_call_free(stream->user_data);
+	stream->user_data = NULL;
 	if (event->news != MUX_RESET)
 		mux_finish(&caller->mux.mux, stream);
 	if (event->news == MUX_RESET || mux_is_over(stream))
@@ -494,7 +494,7 @@ use_event(struct caller *caller, const struct mux_event *event)
 static void
 on_mux_bytes(struct link *link)
 {
-	struct caller *caller = link->keeper;
+	struct caller *caller = link->user_data;
 	struct reader in = reader(buf_slice(&link->in));
 	struct mux_event event;
 
@@ -525,7 +525,7 @@ on_mux_room(struct link *link)
 static void
 on_mux_timer(struct link *link)
 {
-	struct caller *caller = link->keeper;
+	struct caller *caller = link->user_data;
 
 	if (mux_link_tick(&caller->mux))
 		return;
@@ -536,7 +536,7 @@ on_mux_timer(struct link *link)
 static void
 on_end(struct link *link, const char *why UNUSED)
 {
-	caller_free(link->keeper);
+	caller_free(link->user_data);
 }
 
 /* --- Connections without streams. --- */
@@ -544,7 +544,7 @@ on_end(struct link *link, const char *why UNUSED)
 static void
 on_plain_bytes(struct link *link)
 {
-	struct caller *caller = link->keeper;
+	struct caller *caller = link->user_data;
 	struct server_call *one = caller->plain;
 
 	if (!read_calls(one))
@@ -558,7 +558,7 @@ on_plain_bytes(struct link *link)
 static void
 on_plain_timer(struct link *link)
 {
-	caller_end(link->keeper);
+	caller_end(link->user_data);
 }
 
 static const struct link_use mux_use = {
@@ -596,7 +596,7 @@ static void
 stream_turn_away(void *stream, void *is_hopeless)
 {
 	call_turn_away(
-	    ((struct mux_stream *)stream)->keeper, *(bool *)is_hopeless);
+	    ((struct mux_stream *)stream)->user_data, *(bool *)is_hopeless);
 }
 
 void

@@ -22,7 +22,7 @@
 static struct transfer *
 of(struct link *link)
 {
-	return (link->keeper);
+	return (link->user_data);
 }
 
 /* Close the connection. The transfer stays while a read needs it. */

@@ -67,7 +67,7 @@ conn_free(struct snapshot_conn *conn)
 static void
 on_end(struct link *link, const char *why UNUSED)
 {
-	conn_free(link->keeper);
+	conn_free(link->user_data);
 }
 
 static void
@@ -80,7 +80,7 @@ conn_end(struct snapshot_conn *conn)
 static void
 on_timer(struct link *link)
 {
-	conn_end(link->keeper);
+	conn_end(link->user_data);
 }
 
 /* Ignore further bytes, until the other agent ends the connection. */
@@ -272,7 +272,7 @@ take_request(struct snapshot_conn *conn)
 static void
 on_bytes(struct link *link)
 {
-	struct snapshot_conn *conn = link->keeper;
+	struct snapshot_conn *conn = link->user_data;
 	enum msgpack_end_state state;
 
 	if (conn->is_asked) {
@@ -295,13 +295,13 @@ on_bytes(struct link *link)
 static void
 on_room(struct link *link)
 {
-	go_on(link->keeper);
+	go_on(link->user_data);
 }
 
 static void
 on_finished(struct link *link)
 {
-	struct snapshot_conn *conn = link->keeper;
+	struct snapshot_conn *conn = link->user_data;
 
 	if (!conn->is_asked)
 		conn_end(conn);

@@ -173,7 +173,7 @@ transfer_find(struct raftd *d, uint64_t handle)
 static void
 on_open_cancel(struct call *call)
 {
-	transfer_close(call->keeper);
+	transfer_close(call->user_data);
 }
 
 void
@@ -202,7 +202,7 @@ on_open_snapshot(struct daemon *daemon, struct call *call, const void *request)
 	}
 	if (wanted->address.size > 0) {
 		t = transfer_new(d, TRANSFER_REMOTE, call);
-		call->keeper = t;
+		call->user_data = t;
 		call->on_cancel = on_open_cancel;
 		snapshot_client_begin(t, wanted);
 		return;
@@ -212,7 +212,7 @@ on_open_snapshot(struct daemon *daemon, struct call *call, const void *request)
 		return;
 	}
 	t = transfer_new(d, is_save ? TRANSFER_SAVE : TRANSFER_RESTORE, call);
-	call->keeper = t;
+	call->user_data = t;
 	call->on_cancel = on_open_cancel;
 	if (is_save)
 		snapshot_save_begin(t);
@@ -280,7 +280,7 @@ find_for(struct raftd *d, struct call *call, uint64_t handle)
 static void
 on_cancel(struct call *call)
 {
-	transfer_close(call->keeper);
+	transfer_close(call->user_data);
 }
 
 static void
@@ -307,7 +307,7 @@ on_snapshot_read(struct daemon *daemon, struct call *call, const void *request)
 
 	if (t == NULL)
 		return;
-	call->keeper = t;
+	call->user_data = t;
 	call->on_cancel = on_cancel;
 	transfer_read(t, on_done, call);
 }
@@ -320,7 +320,7 @@ on_snapshot_write(struct daemon *daemon, struct call *call, const void *request)
 
 	if (t == NULL)
 		return;
-	call->keeper = t;
+	call->user_data = t;
 	call->on_cancel = on_cancel;
 	transfer_write(t, wanted->data, wanted->is_last, on_done, call);
 }

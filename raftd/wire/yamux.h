@@ -7,7 +7,7 @@
  *            mux_take() removes it and lets the peer send more. For a long
  *            reply on a stream of ours the window grows, so that it does not
  *            take a round trip for each 128 KiB
- * Ownership  the mux owns its streams; `keeper` is the user's
+ * Ownership  the mux owns its streams; `user_data` is the user's
  * Bounds     a stream holds at most a window of data that was not taken. The
  *            user bounds mux_bytes(): data that waits to be sent, and the
  *            streams themselves
@@ -39,7 +39,7 @@ struct mux_stream {
 	bool is_accepted;   /* by the side that has not opened it */
 	bool is_in_closed;  /* FIN came */
 	bool is_out_closed;
-	void *keeper;
+	void *user_data;
 };
 
 struct mux {

@@ -45,7 +45,7 @@
 #define HEARTBEAT_LATE	  SECONDS(2)
 #define REDIAL_MS	  1000
 
-/* The view of one service; its stream's keeper. */
+/* The view of one service; its stream's user data. */
 struct view {
 	struct mux_stream *stream; /* lent */
 	size_t service;
@@ -151,7 +151,7 @@ on_heartbeat(struct agent *a)
 	for (struct view *v = a->views; v < a->views + VIEWS; v++) {
 		if ((v->stream = mux_open(&a->mux)) == NULL)
 			errx(1, "the server takes no more streams");
-		v->stream->keeper = v;
+		v->stream->user_data = v;
 		view_ask(a, v);
 	}
 }
@@ -232,7 +232,7 @@ on_data(struct agent *a, struct mux_stream *stream)
 	if (stream == a->heartbeat)
 		on_heartbeat(a);
 	else
-		on_view(a, stream->keeper, call_frame_body(&frame, in));
+		on_view(a, stream->user_data, call_frame_body(&frame, in));
 	mux_take(&a->mux, stream, in.size);
 }
 
@@ -248,7 +248,7 @@ push(struct agent *a)
 static void
 on_bytes(struct link *link)
 {
-	struct agent *a = link->keeper;
+	struct agent *a = link->user_data;
 	struct reader in = reader(buf_slice(&link->in));
 	struct mux_event event;
 
@@ -283,7 +283,7 @@ hang_up(struct agent *a)
 static void
 on_end(struct link *link, const char *why)
 {
-	struct agent *a = link->keeper;
+	struct agent *a = link->user_data;
 
 	if (a->crowd->lost++ == 0)
 		warnx("a connection was lost: %s", why);

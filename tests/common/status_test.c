@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "common/base/release.h"
-#include "common/daemon/relay.h"
+#include "common/daemon/condition_sync.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_page.h"
@@ -290,7 +290,7 @@ test_a_set_replaces_the_last_and_stays_at_its_agent(void)
 
 	condition_set(FAULT_PROXY_REJECTS, causes, 2);
 	CHECK_EQ(raised().faults.count, 2);
-	relay_gather(&arena, &relayed);
+	condition_sync_gather(&arena, &relayed);
 	CHECK_EQ(relayed.faults.count, 0);
 	condition_set(FAULT_PROXY_REJECTS, causes + 1, 1);
 	s = raised();

@@ -1,6 +1,6 @@
-/* The choice among recursors, and the seats of open questions. */
+/* The choice among recursors, and the slots of open questions. */
 #include "dnsd/roster.h"
-#include "dnsd/seats.h"
+#include "dnsd/recursor_slots.h"
 #include "tests/lib/tap.h"
 
 #define TIMEOUT SECONDS(2)
@@ -107,21 +107,21 @@ test_samples(void)
 }
 
 static void
-test_the_oldest_spare_seat_gives_way(void)
+test_the_oldest_spare_slot_gives_way(void)
 {
-	struct seat seat[7] = { 0 };
-	struct seats all;
+	struct recursor_slot slot[7] = { 0 };
+	struct recursor_slots all;
 
-	seats_init(&all, 4);
+	recursor_slots_init(&all, 4);
 	for (size_t i = 0; i < 4; i++)
-		CHECK(seats_take(&all, &seat[i]) == NULL);
-	CHECK(seats_take(&all, &seat[4]) == &seat[2]);
-	seats_leave(&all, &seat[2]);
-	CHECK(seats_take(&all, &seat[5]) == &seat[3]);
-	CHECK(seat[0].is_taken && seats_are_crowded(&all));
-	seats_leave(&all, &seat[0]);
-	CHECK(seats_take(&all, &seat[6]) == NULL);
-	CHECK_EQ(seat[6].kind, SEAT_FIRM);
+		CHECK(recursor_slots_take(&all, &slot[i]) == NULL);
+	CHECK(recursor_slots_take(&all, &slot[4]) == &slot[2]);
+	recursor_slots_leave(&all, &slot[2]);
+	CHECK(recursor_slots_take(&all, &slot[5]) == &slot[3]);
+	CHECK(slot[0].is_taken && recursor_slots_are_crowded(&all));
+	recursor_slots_leave(&all, &slot[0]);
+	CHECK(recursor_slots_take(&all, &slot[6]) == NULL);
+	CHECK_EQ(slot[6].kind, SLOT_FIRM);
 }
 
 int
@@ -132,6 +132,6 @@ main(void)
 	RUN(test_a_silent_one_is_last_until_it_replies);
 	RUN(test_a_pause_of_our_own_is_one_step);
 	RUN(test_samples);
-	RUN(test_the_oldest_spare_seat_gives_way);
+	RUN(test_the_oldest_spare_slot_gives_way);
 	return (tap_done());
 }

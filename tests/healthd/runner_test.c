@@ -1,4 +1,5 @@
-/* The runner keeps to its limits, whatever it is sent, and reuses keepers. */
+/* The runner keeps to its limits, whatever it is sent, and reuses subreapers.
+ */
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -139,7 +140,7 @@ test_processes_are_limited_of_an_own_user_only(void)
 		CHECK(shared.rows[i].resource != RLIMIT_NPROC);
 }
 
-/* --- Keepers. --- */
+/* --- Subreapers. --- */
 
 /* Run a check in the shell. Returns the number that it prints. */
 static int
@@ -172,7 +173,7 @@ shell_run(const char *command, struct duration timeout, enum run_end expected)
 }
 
 static pid_t
-keeper_next(void)
+subreaper_next(void)
 {
 	pid_t pid = shell_run("echo $PPID", PATIENCE, RUN_DONE);
 
@@ -188,13 +189,13 @@ end_await(pid_t pid)
 }
 
 static void
-test_a_keeper_is_reused_and_ends_when_idle(void)
+test_a_subreaper_is_reused_and_ends_when_idle(void)
 {
-	pid_t last = keeper_next();
+	pid_t last = subreaper_next();
 	int new_count = 0;
 
 	for (int i = 0; i < 20; i++) {
-		pid_t next = keeper_next();
+		pid_t next = subreaper_next();
 
 		new_count += next != last;
 		last = next;
@@ -208,14 +209,14 @@ test_a_stopped_or_dead_spare_does_no_harm(void)
 {
 	pid_t pid;
 
-	kill(keeper_next(), SIGSTOP);
-	pid = keeper_next();
+	kill(subreaper_next(), SIGSTOP);
+	pid = subreaper_next();
 	kill(pid, SIGKILL);
 	end_await(pid);
-	CHECK(keeper_next() != pid);
+	CHECK(subreaper_next() != pid);
 }
 
-/* The next script's timeout kills all that its keeper has. */
+/* The next script's timeout kills all that its subreaper has. */
 static void
 test_a_daemon_outlives_the_next_script(void)
 {
@@ -247,7 +248,7 @@ main(void)
 	RUN(test_more_runs_than_there_is_room_for);
 	RUN(test_more_input_than_a_script_may_be_given);
 	RUN(test_processes_are_limited_of_an_own_user_only);
-	RUN(test_a_keeper_is_reused_and_ends_when_idle);
+	RUN(test_a_subreaper_is_reused_and_ends_when_idle);
 	RUN(test_a_stopped_or_dead_spare_does_no_harm);
 	RUN(test_a_daemon_outlives_the_next_script);
 	RUN(test_a_script_gets_no_socket_or_further_pipe);

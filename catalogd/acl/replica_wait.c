@@ -1,8 +1,8 @@
-/* Waits for this server's copy of a written ACL object; see arrival.h. */
-#include "arrival.h"
+/* Waits for this server's copy of a written ACL object; see replica_wait.h. */
+#include "replica_wait.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
-#include "place.h"
+#include "dc_role.h"
 
 #define WAIT_MAX SECONDS(2)
 
@@ -80,7 +80,7 @@ is_awaited(const struct arrival *a)
 {
 	const struct catalogd *c = a->owner;
 
-	if (place_is_primary(c) || is_local(a))
+	if (dc_role_is_primary(c) || is_local(a))
 		return (c->applied <
 			acl_indexes_of(a->kind, &a->object)->modify_index);
 	return (agent_token(c, AGENT_TOKEN_REPLICATION).size > 0 &&
@@ -90,7 +90,7 @@ is_awaited(const struct arrival *a)
 static void
 on_cancel(struct call *call)
 {
-	struct arrival *a = call->keeper;
+	struct arrival *a = call->user_data;
 
 	watch_free(a->watch);
 }
@@ -110,7 +110,7 @@ on_wake(void *arg, bool is_over)
 		return;
 	}
 	a->watch = watch_new(a->owner, objects, 2, a->until, on_wake, a);
-	a->call->keeper = a;
+	a->call->user_data = a;
 	a->call->on_cancel = on_cancel;
 }
 
@@ -138,8 +138,8 @@ arrival_new(struct catalogd *c, struct call *call, struct slice datacenter,
 }
 
 void
-arrival_answer(struct catalogd *c, struct call *call, struct slice datacenter,
-    const struct answer *answer)
+replica_wait_answer(struct catalogd *c, struct call *call,
+    struct slice datacenter, const struct answer *answer)
 {
 	struct arrival *a = arrival_new(c, call, datacenter, answer->body);
 	struct buf reply;

@@ -6,8 +6,8 @@
  * Time   at most two seconds; the write has succeeded in any case
  * Tests  tests/cluster/mesh_state_test.py
  */
-#ifndef CATALOGD_ACL_ARRIVAL_H
-#define CATALOGD_ACL_ARRIVAL_H
+#ifndef CATALOGD_ACL_REPLICA_WAIT_H
+#define CATALOGD_ACL_REPLICA_WAIT_H
 
 #include "common/ipc/ipc.h"
 
@@ -15,7 +15,7 @@ struct catalogd;
 
 /* Answer a call of any method with another server's successful reply.
  * `datacenter` is that server's; an empty name stands for ours. */
-void arrival_answer(struct catalogd *, struct call *, struct slice datacenter,
-    const struct answer *);
+void replica_wait_answer(struct catalogd *, struct call *,
+    struct slice datacenter, const struct answer *);
 
 #endif

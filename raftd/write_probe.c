@@ -1,4 +1,4 @@
-/* The leader's evidence that writes work; see proof.h. */
+/* The leader's evidence that writes work; see write_probe.h. */
 #include "common/metrics/condition.h"
 #include "raftd.h"
 
@@ -46,7 +46,7 @@ seconds_behind(const struct pursuit *p)
 }
 
 static const struct pursuit *
-voter_find(const struct proof *p, struct slice id)
+voter_find(const struct write_probe *p, struct slice id)
 {
 	for (size_t i = 0; i < p->voter_count; i++)
 		if (slice_is(id, p->voters[i].id.text))
@@ -57,7 +57,8 @@ voter_find(const struct proof *p, struct slice id)
 /* Returns the pursuit of the voter that now comes at this place of the list.
  * The places change only with the configuration, and then begin anew. */
 static struct pursuit *
-voter_at(struct proof *p, size_t at, const struct raft_name *id, uint64_t last)
+voter_at(
+    struct write_probe *p, size_t at, const struct raft_name *id, uint64_t last)
 {
 	if (at >= p->voter_count || !raft_name_is(&p->voters[at].id, id))
 		p->voters[at] =
@@ -66,7 +67,7 @@ voter_at(struct proof *p, size_t at, const struct raft_name *id, uint64_t last)
 }
 
 static void
-log_follow(struct proof *p, const struct raft *raft)
+log_follow(struct write_probe *p, const struct raft *raft)
 {
 	uint64_t last = raft->trail.last_index;
 	size_t count = 0;
@@ -90,7 +91,7 @@ log_follow(struct proof *p, const struct raft *raft)
 }
 
 static void
-term_follow(struct proof *p, const struct raft *raft)
+term_follow(struct write_probe *p, const struct raft *raft)
 {
 	uint64_t term = raft->role == ROLE_LEADER ? raft->term : 0;
 
@@ -121,7 +122,7 @@ commit_judge(struct raftd *d)
 }
 
 void
-proof_follow(struct raftd *d)
+write_probe_follow(struct raftd *d)
 {
 	term_follow(&d->proof, &d->raft);
 	commit_judge(d);
@@ -133,7 +134,7 @@ proof_follow(struct raftd *d)
 static bool
 needs_barrier(const struct raftd *d)
 {
-	const struct proof *p = &d->proof;
+	const struct write_probe *p = &d->proof;
 	const struct raft *raft = &d->raft;
 
 	return (raft_is_ready(raft) && !raft_is_restoring(raft) &&
@@ -144,9 +145,9 @@ needs_barrier(const struct raftd *d)
 }
 
 bool
-proof_take_barrier(struct raftd *d)
+write_probe_take_barrier(struct raftd *d)
 {
-	struct proof *p = &d->proof;
+	struct write_probe *p = &d->proof;
 	bool retries = d->write_failure.size > 0 &&
 		       !is_within(p->commit.owed_since, RETRY_AFTER);
 
@@ -160,14 +161,14 @@ static bool
 is_awaited(const struct pursuit *p)
 {
 	return (p->owed != 0 && !p->is_failing &&
-		is_within(p->owed_since, PROOF_WAIT) &&
+		is_within(p->owed_since, WRITE_PROBE_WAIT) &&
 		!is_within(p->reached_at, RENEW_AFTER));
 }
 
 bool
-proof_is_on_its_way(const struct raftd *d)
+write_probe_is_on_its_way(const struct raftd *d)
 {
-	const struct proof *p = &d->proof;
+	const struct write_probe *p = &d->proof;
 
 	if (d->write_failure.size > 0)
 		return (d->raft.write > d->raft.persisted_write);
@@ -180,10 +181,10 @@ proof_is_on_its_way(const struct raftd *d)
 /* --- Telling. --- */
 
 bool
-proof_tell(const struct raftd *d, struct status_server *servers, size_t count,
-    struct status_proof *proof)
+write_probe_tell(const struct raftd *d, struct status_server *servers,
+    size_t count, struct status_proof *proof)
 {
-	const struct proof *p = &d->proof;
+	const struct write_probe *p = &d->proof;
 
 	if (d->raft.role != ROLE_LEADER)
 		return (false);
@@ -198,8 +199,8 @@ proof_tell(const struct raftd *d, struct status_server *servers, size_t count,
 	*proof = (struct status_proof){
 		.has_committed = is_within(p->commit.reached_at, RECENT) &&
 				 d->write_failure.size == 0,
-		.is_due =
-		    p->term == 0 || needs_barrier(d) || proof_is_on_its_way(d),
+		.is_due = p->term == 0 || needs_barrier(d) ||
+			  write_probe_is_on_its_way(d),
 	};
 	return (true);
 }

@@ -1,5 +1,5 @@
-/* Shows the keys that wait for a restart; see awaited.h. */
-#include "awaited.h"
+/* Shows the keys that wait for a restart; see pending_keys.h. */
+#include "pending_keys.h"
 #include "common/config/config_changes.h"
 #include "common/metrics/condition.h"
 
@@ -23,7 +23,7 @@ part_show(const char *part, const char *what, struct buf *names)
 }
 
 void
-awaited_show(const struct daemon *d, struct slice of_launcher)
+pending_keys_show(const struct daemon *d, struct slice of_launcher)
 {
 	const struct reload_changes *changes = &d->config->changes;
 	struct buf own = { 0 }, whole = { 0 };

@@ -1,19 +1,19 @@
-/* When a draining daemon stops taking clients; see lull.h. */
-#include "lull.h"
+/* When a draining daemon stops taking clients; see accept_pause.h. */
+#include "accept_pause.h"
 #include "daemon.h"
 
 #define PAUSE_FIRST MILLISECONDS(100)
 #define PAUSE_LAST  MILLISECONDS(150)
 
 void
-lull_note(struct lull *l, struct instant begun)
+accept_pause_note(struct accept_pause *l, struct instant begun)
 {
 	if (l->oldest.ns == 0 || instant_before(begun, l->oldest))
 		l->oldest = begun;
 }
 
 bool
-lull_step(struct lull *l, struct daemon *d)
+accept_pause_step(struct accept_pause *l, struct daemon *d)
 {
 	struct instant now = instant_now(), oldest = l->oldest;
 	bool is_late = daemon_drained_for(d).ns >= DRAIN_MAX.ns - PAUSE_LAST.ns;

@@ -1,4 +1,4 @@
-/* Lets the callers of Raft.Prove wait for new evidence; see proof.h. */
+/* Lets the callers of Raft.Prove wait for new evidence; see write_probe.h. */
 #include "raftd.h"
 #include "report.h"
 
@@ -16,7 +16,7 @@ answer(struct raftd *d, struct call *call)
 static void
 on_cancel(struct call *call)
 {
-	struct proof *p = call->keeper;
+	struct write_probe *p = call->user_data;
 
 	for (size_t i = 0; i < p->waiting_count; i++)
 		if (p->waiting[i] == call)
@@ -33,28 +33,29 @@ void
 on_prove(struct daemon *daemon, struct call *call, const void *request UNUSED)
 {
 	struct raftd *d = daemon->state;
-	struct proof *p = &d->proof;
+	struct write_probe *p = &d->proof;
 
-	if (p->term == 0 || p->waiting_count == PROOF_WAITING_MAX) {
+	if (p->term == 0 || p->waiting_count == WRITE_PROBE_WAITING_MAX) {
 		answer(d, call);
 		return;
 	}
-	call->keeper = p;
+	call->user_data = p;
 	call->on_cancel = on_cancel;
 	p->waiting[p->waiting_count++] = call;
 	if (ev_is_active(&p->timer))
 		return;
-	ev_timer_init(&p->timer, on_timer, duration_seconds(PROOF_WAIT), 0);
+	ev_timer_init(
+	    &p->timer, on_timer, duration_seconds(WRITE_PROBE_WAIT), 0);
 	p->timer.data = daemon;
 	ev_timer_start(daemon->loop, &p->timer);
 }
 
 void
-proof_calls_answer(struct raftd *d)
+write_probe_calls_answer(struct raftd *d)
 {
-	struct proof *p = &d->proof;
+	struct write_probe *p = &d->proof;
 
-	if (ev_is_active(&p->timer) && proof_is_on_its_way(d))
+	if (ev_is_active(&p->timer) && write_probe_is_on_its_way(d))
 		return;
 	ev_timer_stop(d->daemon->loop, &p->timer);
 	while (p->waiting_count > 0)

@@ -1,4 +1,4 @@
-/* Killing a script with all its processes; see keeper.h. */
+/* Killing a script with all its processes; see subreaper.h. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "common/base/clock.h"
-#include "keeper.h"
+#include "subreaper.h"
 #include "launch.h"
 
 #define LINE		3 /* the socket to the runner */
@@ -31,7 +31,7 @@ struct process {
 	bool is_ours;
 };
 
-struct keeper {
+struct subreaper {
 	int children;			    /* signalfd for SIGCHLD */
 	const struct script_limits *limits; /* lent */
 	pid_t script;
@@ -71,7 +71,7 @@ process_read(const char *name, struct process *out)
 }
 
 static void
-processes_read(struct keeper *k)
+processes_read(struct subreaper *k)
 {
 	DIR *folder = opendir("/proc");
 	const struct dirent *entry;
@@ -87,7 +87,7 @@ processes_read(struct keeper *k)
 }
 
 static bool
-is_parent_ours(const struct keeper *k, pid_t parent)
+is_parent_ours(const struct subreaper *k, pid_t parent)
 {
 	if (parent == getpid())
 		return (true);
@@ -97,9 +97,9 @@ is_parent_ours(const struct keeper *k, pid_t parent)
 	return (false);
 }
 
-/* Mark all descendants of the keeper. */
+/* Mark all descendants of the subreaper. */
 static void
-ours_mark(struct keeper *k)
+ours_mark(struct subreaper *k)
 {
 	bool has_more = true;
 
@@ -118,7 +118,7 @@ ours_mark(struct keeper *k)
 /* Returns whether any process was signalled. Zombies don't count, nor do
  * stopped processes for SIGSTOP. */
 static bool
-ours_signal(const struct keeper *k, int number)
+ours_signal(const struct subreaper *k, int number)
 {
 	bool has_any = false;
 
@@ -138,7 +138,7 @@ ours_signal(const struct keeper *k, int number)
 
 /* Returns true once no child is left. */
 static bool
-are_all_reaped(struct keeper *k)
+are_all_reaped(struct subreaper *k)
 {
 	int status;
 	pid_t pid;
@@ -153,7 +153,7 @@ are_all_reaped(struct keeper *k)
 }
 
 static void
-children_wait(const struct keeper *k, int limit_ms)
+children_wait(const struct subreaper *k, int limit_ms)
 {
 	struct signalfd_siginfo info;
 	struct pollfd event = { k->children, POLLIN, 0 };
@@ -165,7 +165,7 @@ children_wait(const struct keeper *k, int limit_ms)
 
 /* Kill the script's process group first, which is usually all there is; then
  * search /proc for the rest. */
-static void __attribute__((noreturn)) all_kill(struct keeper *k)
+static void __attribute__((noreturn)) all_kill(struct subreaper *k)
 {
 	struct instant end = instant_add(instant_now(), KILLED_WITHIN);
 
@@ -191,10 +191,10 @@ static void __attribute__((noreturn)) all_kill(struct keeper *k)
 }
 
 static void
-children_ended(struct keeper *k)
+children_ended(struct subreaper *k)
 {
 	bool was_running = k->is_running;
-	struct keeper_word word = { .pid = k->script };
+	struct subreaper_word word = { .pid = k->script };
 
 	children_wait(k, 0);
 	word.is_alone = are_all_reaped(k);
@@ -205,7 +205,7 @@ children_ended(struct keeper *k)
 
 /* A command has one byte, and a script has more. */
 static void
-runner_obey(struct keeper *k)
+runner_obey(struct subreaper *k)
 {
 	char word = 0;
 	ssize_t size =
@@ -219,12 +219,12 @@ runner_obey(struct keeper *k)
 		return;
 	}
 	/* An unread message would make the runner's next read fail. */
-	if (recv(LINE, &word, 1, MSG_DONTWAIT) == 1 && word == KEEPER_LEAVE)
+	if (recv(LINE, &word, 1, MSG_DONTWAIT) == 1 && word == SUBREAPER_LEAVE)
 		_exit(0);
 	all_kill(k);
 }
 
-static void __attribute__((noreturn)) keep(struct keeper *k)
+static void __attribute__((noreturn)) keep(struct subreaper *k)
 {
 	struct pollfd polls[] = { { LINE, POLLIN, 0 },
 		{ k->children, POLLIN, 0 } };
@@ -255,9 +255,9 @@ children_watch(void)
 }
 
 void
-keeper_main(int line, const struct script_limits *limits)
+subreaper_main(int line, const struct script_limits *limits)
 {
-	struct keeper k = { .limits = limits };
+	struct subreaper k = { .limits = limits };
 
 	prctl(PR_SET_NAME, "healthd-keeper");
 	if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 || dup2(line, LINE) < 0 ||

@@ -23,7 +23,7 @@
 #define KEEP_EVERY_SLOW SECONDS(30)
 
 uint64_t
-known_commit(const struct raftd *d)
+saved_commit_index(const struct raftd *d)
 {
 	const struct raft *raft = &d->raft;
 	uint64_t known = d->known.index;
@@ -34,7 +34,7 @@ known_commit(const struct raftd *d)
 }
 
 void
-known_learn(struct raftd *d, uint64_t index)
+saved_commit_learn(struct raftd *d, uint64_t index)
 {
 	/* An index beyond our log belongs to another log. */
 	if (index <= d->raft.trail.last_index && index > d->known.index)
@@ -42,14 +42,14 @@ known_learn(struct raftd *d, uint64_t index)
 }
 
 void
-known_load(struct raftd *d)
+saved_commit_load(struct raftd *d)
 {
 	struct commit_mark known = store_known(d->store);
 	int64_t age = wall_now().seconds - known.at_seconds;
 
 	if (known.index == 0 || d->raft.is_incomplete)
 		return;
-	known_learn(d, known.index);
+	saved_commit_learn(d, known.index);
 	d->known.stored = known.index;
 	d->raft.has_contact = true;
 	d->raft.contact.ns = instant_now().ns - SECONDS(age > 0 ? age : 0).ns;
@@ -58,11 +58,11 @@ known_load(struct raftd *d)
 	d->known.awaits_until = instant_add(instant_now(),
 	    NANOSECONDS(2 * d->raft.options.heartbeat_timeout.ns));
 	if (known.index >= d->raft.trail.last_index)
-		known_accept(d);
+		saved_commit_accept(d);
 }
 
 void
-known_accept(struct raftd *d)
+saved_commit_accept(struct raftd *d)
 {
 	struct freshness *fresh = &d->raft.freshness;
 
@@ -74,7 +74,7 @@ known_accept(struct raftd *d)
 }
 
 struct instant
-known_deadline(const struct raftd *d)
+saved_commit_deadline(const struct raftd *d)
 {
 	if (d->known.awaits_until.ns == 0 || d->raft.leader.text[0] != '\0')
 		return (INSTANT_NEVER);
@@ -82,17 +82,17 @@ known_deadline(const struct raftd *d)
 }
 
 void
-known_replaced(struct raftd *d, uint64_t from)
+saved_commit_replaced(struct raftd *d, uint64_t from)
 {
 	if (d->known.index >= from)
 		d->known.index = from - 1;
 }
 
 void
-known_keep(struct raftd *d)
+saved_commit_keep(struct raftd *d)
 {
 	const struct freshness *fresh = &d->raft.freshness;
-	struct commit_mark known = { .index = known_commit(d) };
+	struct commit_mark known = { .index = saved_commit_index(d) };
 
 	/* A sole voter leads as soon as it starts, so it knows the index. An
 	 * incomplete log may give an older state than this server has shown. */
@@ -110,15 +110,15 @@ known_keep(struct raftd *d)
 }
 
 void
-known_turn(struct raftd *d)
+saved_commit_turn(struct raftd *d)
 {
 	struct duration every =
 	    d->alarms.slow_writes > 0 ? KEEP_EVERY_SLOW : KEEP_EVERY;
 
 	if (d->raft.freshness.is_known)
 		d->known.awaits_until.ns = 0;
-	if (!instant_before(instant_now(), known_deadline(d)))
-		known_accept(d);
+	if (!instant_before(instant_now(), saved_commit_deadline(d)))
+		saved_commit_accept(d);
 	if (instant_since(instant_now(), d->known.stored_at).ns >= every.ns)
-		known_keep(d);
+		saved_commit_keep(d);
 }

@@ -9,20 +9,20 @@
  * Source  docs/consul/acl.md 7.3, 8
  * Tests   tests/cluster/acl_datacenters_test.py
  */
-#ifndef CATALOGD_ACL_PLACE_H
-#define CATALOGD_ACL_PLACE_H
+#ifndef CATALOGD_ACL_DC_ROLE_H
+#define CATALOGD_ACL_DC_ROLE_H
 
 #include "common/ipc/ipc.h"
 
 struct catalogd;
 
-struct slice place_primary(const struct catalogd *);
-bool place_is_primary(const struct catalogd *);
+struct slice dc_role_primary(const struct catalogd *);
+bool dc_role_is_primary(const struct catalogd *);
 /* Does our state have the policies and roles? */
-bool place_has_policies(const struct catalogd *);
+bool dc_role_has_policies(const struct catalogd *);
 /* Does our state decide which tokens exist? */
-bool place_has_tokens(const struct catalogd *);
+bool dc_role_has_tokens(const struct catalogd *);
 /* Has the leader yet to create the tokens of acl.tokens.initial? */
-bool place_awaits_initial(const struct catalogd *);
+bool dc_role_awaits_initial(const struct catalogd *);
 
 #endif

@@ -9,14 +9,14 @@
  *
  * Tests  tests/cluster/awaited_test.py
  */
-#ifndef COMMON_DAEMON_AWAITED_H
-#define COMMON_DAEMON_AWAITED_H
+#ifndef COMMON_DAEMON_PENDING_KEYS_H
+#define COMMON_DAEMON_PENDING_KEYS_H
 
 #include "daemon.h"
 
 /* Raises or clears the condition according to d->config->changes. `of_launcher`
  * lists the launcher's keys, and comes from `awaited` in struct
  * configuration_state. */
-void awaited_show(const struct daemon *, struct slice of_launcher);
+void pending_keys_show(const struct daemon *, struct slice of_launcher);
 
 #endif

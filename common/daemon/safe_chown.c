@@ -1,12 +1,12 @@
-/* Changes the owners of files; see own.h. */
+/* Changes the owners of files; see safe_chown.h. */
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "own.h"
+#include "safe_chown.h"
 
 int
-own_open(int folder, const char *name, struct stat *st)
+safe_chown_open(int folder, const char *name, struct stat *st)
 {
 	int fd = openat(folder, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 
@@ -18,7 +18,7 @@ own_open(int folder, const char *name, struct stat *st)
 }
 
 enum err
-own_may_give(const struct stat *st)
+safe_chown_is_allowed(const struct stat *st)
 {
 	if (!S_ISREG(st->st_mode) || st->st_nlink <= 1)
 		return (ERR_OK);
@@ -27,9 +27,9 @@ own_may_give(const struct stat *st)
 }
 
 enum err
-own_give(int fd, const struct stat *st, uid_t uid, gid_t gid)
+safe_chown(int fd, const struct stat *st, uid_t uid, gid_t gid)
 {
-	enum err err = own_may_give(st);
+	enum err err = safe_chown_is_allowed(st);
 
 	if (err == ERR_OK && fchownat(fd, "", uid, gid, AT_EMPTY_PATH) != 0)
 		err = ERR_IO;

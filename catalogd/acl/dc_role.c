@@ -1,45 +1,45 @@
-/* Tells what this datacenter owns; see place.h. */
+/* Tells what this datacenter owns; see dc_role.h. */
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/acl.h"
-#include "place.h"
+#include "dc_role.h"
 
 struct slice
-place_primary(const struct catalogd *c)
+dc_role_primary(const struct catalogd *c)
 {
 	return (slice_of_text(c->daemon->config->primary_datacenter));
 }
 
 bool
-place_is_primary(const struct catalogd *c)
+dc_role_is_primary(const struct catalogd *c)
 {
-	return (slice_is(place_primary(c), c->daemon->config->datacenter));
+	return (slice_is(dc_role_primary(c), c->daemon->config->datacenter));
 }
 
 bool
-place_has_policies(const struct catalogd *c)
+dc_role_has_policies(const struct catalogd *c)
 {
 	return (state_count(c->state, TABLE_ACL_POLICIES) > 0);
 }
 
 /* The anonymous token shows that copies have arrived. */
 bool
-place_has_tokens(const struct catalogd *c)
+dc_role_has_tokens(const struct catalogd *c)
 {
 	const struct config *config = c->daemon->config;
 
-	if (place_is_primary(c))
+	if (dc_role_is_primary(c))
 		return (config->is_server);
 	return (
 	    config->keys.acl.enable_token_replication &&
-	    place_has_policies(c) &&
+	    dc_role_has_policies(c) &&
 	    acl_find(c->state, ACL_TOKENS, SLICE(ACL_ANONYMOUS_ID)) != NULL);
 }
 
 bool
-place_awaits_initial(const struct catalogd *c)
+dc_role_awaits_initial(const struct catalogd *c)
 {
 	return (c->daemon->config->keys.acl.tokens.initial.count > 0 &&
-		place_is_primary(c) &&
+		dc_role_is_primary(c) &&
 		index_of(c->state, INDEX_ACL_BOOTSTRAP) == 0);
 }

@@ -1,5 +1,5 @@
 /*
- * New and spare keepers; see keepers.h.
+ * New and spare subreapers; see subreapers.h.
  *
  * Tests  tests/healthd/runner_test.c
  */
@@ -10,13 +10,13 @@
 #include <unistd.h>
 
 #include "helper.h"
-#include "keeper.h"
-#include "keepers.h"
+#include "subreaper.h"
+#include "subreapers.h"
 
 #define SPARE_TIME SECONDS(3)
 
 static int
-keeper_fork(const struct keepers *all, struct keeper_end *end)
+subreaper_fork(const struct subreapers *all, struct subreaper_end *end)
 {
 	int line[2], size = 2 * HELPER_MESSAGE_MAX, error;
 	pid_t pid;
@@ -26,19 +26,19 @@ keeper_fork(const struct keepers *all, struct keeper_end *end)
 	(void)setsockopt(line[0], SOL_SOCKET, SO_SNDBUF, &size, sizeof(size));
 	pid = fork();
 	if (pid == 0)
-		keeper_main(line[1], &all->limits);
+		subreaper_main(line[1], &all->limits);
 	error = pid < 0 ? errno : 0;
 	close(line[1]);
 	if (error != 0)
 		close(line[0]);
 	else
-		*end = (struct keeper_end){ pid, line[0] };
+		*end = (struct subreaper_end){ pid, line[0] };
 	return (error);
 }
 
-/* The keeper ends when its socket does. */
+/* The subreaper ends when its socket does. */
 static void
-spare_drop(struct keepers *all, size_t i)
+spare_drop(struct subreapers *all, size_t i)
 {
 	close(all->spares[i].end.line);
 	all->spare_count--;
@@ -48,10 +48,10 @@ spare_drop(struct keepers *all, size_t i)
 
 /* Scripts can send signals to a spare, so it may be stopped or dead. */
 int
-keepers_launch(
-    struct keepers *all, const struct launch *launch, struct keeper_end *out)
+subreapers_launch(struct subreapers *all, const struct launch *launch,
+    struct subreaper_end *out)
 {
-	struct keeper_end end = { .line = -1 };
+	struct subreaper_end end = { .line = -1 };
 	int error;
 
 	while (all->spare_count > 0) {
@@ -65,7 +65,7 @@ keepers_launch(
 		}
 		spare_drop(all, all->spare_count - 1);
 	}
-	if ((error = keeper_fork(all, &end)) != 0)
+	if ((error = subreaper_fork(all, &end)) != 0)
 		return (error);
 	if ((error = launch_send(end.line, launch)) != 0)
 		close(end.line);
@@ -75,7 +75,7 @@ keepers_launch(
 }
 
 bool
-keepers_spare(struct keepers *all, struct keeper_end end)
+subreapers_spare(struct subreapers *all, struct subreaper_end end)
 {
 	if (all->spare_count == SPARES_MAX)
 		return (false);
@@ -85,7 +85,7 @@ keepers_spare(struct keepers *all, struct keeper_end end)
 }
 
 void
-keepers_ended(struct keepers *all, pid_t pid)
+subreapers_ended(struct subreapers *all, pid_t pid)
 {
 	for (size_t i = all->spare_count; i > 0; i--)
 		if (all->spares[i - 1].end.pid == pid)
@@ -93,15 +93,15 @@ keepers_ended(struct keepers *all, pid_t pid)
 }
 
 struct instant
-keepers_due(const struct keepers *all)
+subreapers_due(const struct subreapers *all)
 {
 	return (all->spare_count > 0 ? all->spares[0].until : INSTANT_NEVER);
 }
 
 void
-keepers_expire(struct keepers *all, struct instant now)
+subreapers_expire(struct subreapers *all, struct instant now)
 {
-	while (!instant_before(now, keepers_due(all))) {
+	while (!instant_before(now, subreapers_due(all))) {
 		(void)kill(all->spares[0].end.pid, SIGCONT);
 		spare_drop(all, 0);
 	}

@@ -11,8 +11,8 @@
  *         uncommitted. A call waits for at most 3 s
  * Tests   tests/cluster/proof_test.py
  */
-#ifndef RAFTD_PROOF_H
-#define RAFTD_PROOF_H
+#ifndef RAFTD_WRITE_PROBE_H
+#define RAFTD_WRITE_PROBE_H
 
 #include <ev.h>
 
@@ -20,8 +20,8 @@
 #include "common/model/status_types.h"
 #include "raftd/core/raft.h"
 
-#define PROOF_WAITING_MAX 64
-#define PROOF_WAIT	  SECONDS(3)
+#define WRITE_PROBE_WAITING_MAX 64
+#define WRITE_PROBE_WAIT	SECONDS(3)
 
 struct raftd;
 
@@ -35,33 +35,33 @@ struct pursuit {
 	bool is_failing; /* the last request to the voter has failed */
 };
 
-struct proof {
+struct write_probe {
 	uint64_t term; /* in which we lead; 0: we do not */
 	struct pursuit commit;
 	struct pursuit voters[RAFT_SERVERS_MAX];
 	size_t voter_count;
 	struct instant barrier_at;
-	struct call *waiting[PROOF_WAITING_MAX]; /* lent until answered */
+	struct call *waiting[WRITE_PROBE_WAITING_MAX]; /* lent until answered */
 	size_t waiting_count;
 	ev_timer timer; /* runs while they may still wait */
 };
 
 /* Note how far the log is committed and stored, and judge writes-fail. */
-void proof_follow(struct raftd *);
+void write_probe_follow(struct raftd *);
 /* Returns true, once, if a barrier must be appended now. */
-bool proof_take_barrier(struct raftd *);
+bool write_probe_take_barrier(struct raftd *);
 /* Is evidence on its way that a caller should wait for? */
-bool proof_is_on_its_way(const struct raftd *);
+bool write_probe_is_on_its_way(const struct raftd *);
 /* Set the evidence, and that of each voter among these servers. Returns false
  * if this server does not lead. */
-bool proof_tell(const struct raftd *, struct status_server *, size_t count,
-    struct status_proof *);
+bool write_probe_tell(const struct raftd *, struct status_server *,
+    size_t count, struct status_proof *);
 
-/* --- proof_calls.c --- */
+/* --- write_probe_calls.c --- */
 
 /* Raft.Prove. Answers with the report of report.h, without causes. */
 void on_prove(struct daemon *, struct call *, const void *);
 /* Answer the calls that need not wait any longer. */
-void proof_calls_answer(struct raftd *);
+void write_probe_calls_answer(struct raftd *);
 
 #endif

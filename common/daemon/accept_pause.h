@@ -11,17 +11,17 @@
  *
  * Tests  tests/cluster/front_restart_test.py
  */
-#ifndef COMMON_DAEMON_LULL_H
-#define COMMON_DAEMON_LULL_H
+#ifndef COMMON_DAEMON_ACCEPT_PAUSE_H
+#define COMMON_DAEMON_ACCEPT_PAUSE_H
 
 #include "common/base/clock.h"
 
 /* How long a new connection may take to send its first request. */
-#define LULL_FIRST_REQUEST SECONDS(3)
+#define ACCEPT_PAUSE_FIRST_REQUEST SECONDS(3)
 
 struct daemon;
 
-struct lull {
+struct accept_pause {
 	bool is_paused;		  /* the daemon takes no new clients */
 	struct instant since;	  /* the last change of is_paused */
 	struct duration patience; /* how long a pause may last */
@@ -30,9 +30,9 @@ struct lull {
 
 /* Reports a piece of unfinished work by the time at which it began. Call this
  * for all such work in each turn. */
-void lull_note(struct lull *, struct instant begun);
+void accept_pause_note(struct accept_pause *, struct instant begun);
 /* Updates is_paused from the work that was reported in this turn. Returns true
  * if the daemon has paused and no work is left, so that it may end. */
-bool lull_step(struct lull *, struct daemon *);
+bool accept_pause_step(struct accept_pause *, struct daemon *);
 
 #endif

@@ -1,12 +1,12 @@
-/* Makes structs of members and metrics for replies; see view.h. */
+/* Makes structs of members and metrics for replies; see pool_report.h. */
 #include <inttypes.h>
 
 #include "address.h"
 #include "tags.h"
-#include "view.h"
+#include "pool_report.h"
 
 void
-view_member(
+pool_report_member(
     const struct gossip_member *m, struct arena *arena, struct serf_member *out)
 {
 	char ip[IP_TEXT_MAX];
@@ -28,7 +28,7 @@ view_member(
 }
 
 void
-view_members(
+pool_report_members(
     const struct pool *pool, struct arena *arena, struct serf_members *out)
 {
 	struct gossip_member *members;
@@ -37,7 +37,7 @@ view_members(
 	out->members.items =
 	    arena_array(arena, out->members.count, sizeof(*out->members.items));
 	for (size_t i = 0; i < out->members.count; i++)
-		view_member(&members[i], arena, &out->members.items[i]);
+		pool_report_member(&members[i], arena, &out->members.items[i]);
 }
 
 struct statistic {
@@ -59,7 +59,7 @@ statistics_print(
 }
 
 void
-view_traffic(
+pool_report_traffic(
     const struct pool *pool, struct arena *arena, struct stats_section *out)
 {
 	const struct net_counters *n = net_counters(pool->net);
@@ -85,7 +85,7 @@ view_traffic(
 }
 
 void
-view_stats(
+pool_report_stats(
     const struct pool *pool, struct arena *arena, struct stats_section *out)
 {
 	struct gossip_stats s;
@@ -115,7 +115,7 @@ view_stats(
 }
 
 void
-view_coordinate(
+pool_report_coordinate(
     const struct coord *c, struct arena *arena, struct vivaldi_coord *out)
 {
 	out->vec.count = COORD_DIMENSIONS;
@@ -129,7 +129,7 @@ view_coordinate(
 }
 
 void
-view_coordinates(
+pool_report_coordinates(
     const struct pool *pool, struct arena *arena, struct coordinates *out)
 {
 	struct gossip_member *members;
@@ -153,7 +153,7 @@ view_coordinates(
 			continue;
 		row->node = members[i].name;
 		row->coord = arena_alloc(arena, sizeof(*row->coord));
-		view_coordinate(&coord, arena, row->coord);
+		pool_report_coordinate(&coord, arena, row->coord);
 		out->value.count++;
 	}
 }

@@ -14,8 +14,8 @@
  *
  * Tests  tests/cluster/conditions_test.py
  */
-#ifndef COMMON_DAEMON_RELAY_H
-#define COMMON_DAEMON_RELAY_H
+#ifndef COMMON_DAEMON_CONDITION_SYNC_H
+#define COMMON_DAEMON_CONDITION_SYNC_H
 
 #include "common/ipc/ipc.h"
 
@@ -24,14 +24,14 @@ struct status_raised;
 
 call_fn on_conditions; /* Edge.Conditions */
 /* Returns false for a condition that stays at its agent. */
-bool relay_carries(const struct status_fault *);
+bool condition_sync_carries(const struct status_fault *);
 /* Forgets this peer's list, and marks our own to be sent again. Call this when
  * the peer of an edge has come or gone. */
-void relay_forget(enum daemon_id peer);
+void condition_sync_forget(enum daemon_id peer);
 /* Sends the list on if it has changed. Call this at the end of each turn. */
-void relay_turn(struct daemon *);
+void condition_sync_turn(struct daemon *);
 /* Collects this daemon's conditions and those that its peers have sent, as far
- * as relay_carries() them. The result is allocated in the arena. */
-void relay_gather(struct arena *, struct status_raised *out);
+ * as condition_sync_carries() them. The result is allocated in the arena. */
+void condition_sync_gather(struct arena *, struct status_raised *out);
 
 #endif

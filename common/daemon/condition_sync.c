@@ -1,5 +1,5 @@
-/* Passes conditions on towards raftd; see relay.h. */
-#include "relay.h"
+/* Passes conditions on towards raftd; see condition_sync.h. */
+#include "condition_sync.h"
 
 #include "common/metrics/condition.h"
 #include "common/model/status_types.h"
@@ -18,19 +18,19 @@ on_conditions(struct daemon *d UNUSED, struct call *call, const void *request)
 {
 	enum daemon_id peer = edge_peer(call->edge);
 
-	relay_forget(peer);
+	condition_sync_forget(peer);
 	type_encode(&status_raised_type, request, &state.heard[peer]);
 }
 
 void
-relay_forget(enum daemon_id peer)
+condition_sync_forget(enum daemon_id peer)
 {
 	buf_deinit(&state.heard[peer]);
 	state.is_due = true;
 }
 
 bool
-relay_carries(const struct status_fault *fault)
+condition_sync_carries(const struct status_fault *fault)
 {
 	return (!slice_starts_with(fault->kind, SLICE("proxy-")) &&
 		!slice_is(fault->kind, "registration-refused"));
@@ -47,13 +47,13 @@ list_add(struct slice encoded, struct arena *arena, struct status_raised *out)
 		return;
 	for (size_t i = 0;
 	     i < one.faults.count && out->faults.count < STATUS_RAISED_MAX; i++)
-		if (relay_carries(&one.faults.items[i]))
+		if (condition_sync_carries(&one.faults.items[i]))
 			out->faults.items[out->faults.count++] =
 			    one.faults.items[i];
 }
 
 void
-relay_gather(struct arena *arena, struct status_raised *out)
+condition_sync_gather(struct arena *arena, struct status_raised *out)
 {
 	out->faults.count = 0;
 	out->faults.items =
@@ -64,7 +64,7 @@ relay_gather(struct arena *arena, struct status_raised *out)
 }
 
 void
-relay_turn(struct daemon *d)
+condition_sync_turn(struct daemon *d)
 {
 	struct edge *next =
 	    d->edges[d->id == DAEMON_catalogd ? DAEMON_raftd : DAEMON_catalogd];
@@ -74,7 +74,7 @@ relay_turn(struct daemon *d)
 	if ((!state.is_due && state.version_sent == conditions_version()) ||
 	    !d->config->is_server || d->id == DAEMON_raftd || !edge_is_up(next))
 		return;
-	relay_gather(&arena, &all);
+	condition_sync_gather(&arena, &all);
 	state.version_sent = conditions_version();
 	state.has_sent |= all.faults.count > 0;
 	state.is_due =

@@ -4,24 +4,25 @@
  *
  * Tests  tests/cluster/limit_spared_test.py
  */
-#ifndef COMMON_REFUSING_H
-#define COMMON_REFUSING_H
+#ifndef COMMON_LIMIT_WARNING_H
+#define COMMON_LIMIT_WARNING_H
 
 #include <ev.h>
 
 #include "common/base/clock.h"
 
-#define REFUSING_LASTS SECONDS(10) /* after the last refusal */
+#define LIMIT_WARNING_LASTS SECONDS(10) /* after the last refusal */
 
 /* The state for one setting. It starts zeroed, and must outlive the event
  * loop. */
-struct refusing {
+struct limit_warning {
 	const char *setting; /* a constant */
 	ev_timer end;
 };
 
 /* Reports that the limit named `setting` has just refused something. The
- * condition stays raised for REFUSING_LASTS from now. */
-void refusing_note(struct refusing *, struct ev_loop *, const char *setting);
+ * condition stays raised for LIMIT_WARNING_LASTS from now. */
+void limit_warning_note(
+    struct limit_warning *, struct ev_loop *, const char *setting);
 
 #endif
