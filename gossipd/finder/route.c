@@ -8,6 +8,7 @@
 #include "route.h"
 
 #define SOCKS_PORT "1080"
+#define BLANKS	   " \t"
 
 struct origin {
 	const char *host; /* an address of IPv6 has its brackets */
@@ -67,6 +68,21 @@ origin_parse(struct lookup *l, const char *text, struct origin *origin)
 	return (origin->host != NULL);
 }
 
+/* Blanks separate entries too, as in libcurl. In Go an entry with a blank
+ * covers no host, so a list that was written for Consul loses nothing. */
+static bool
+is_excepted(const char *exceptions, struct slice host, struct slice port)
+{
+	do {
+		size_t size = strcspn(exceptions, BLANKS);
+
+		if (no_proxy_covers(slice(exceptions, size), host, port))
+			return (true);
+		exceptions += size + strspn(exceptions + size, BLANKS);
+	} while (*exceptions != '\0');
+	return (false);
+}
+
 /* Returns "" for none. */
 static const char *
 proxy_of(const struct route_settings *settings, const struct web_request *q,
@@ -78,9 +94,8 @@ proxy_of(const struct route_settings *settings, const struct web_request *q,
 		return (q->proxy);
 	if (server->host[0] == '[')
 		host = slice(host.data + 1, host.size - 2);
-	if (q->is_metadata ||
-	    no_proxy_covers(slice_of_text(settings->exceptions), host,
-		slice_of_text(server->port)))
+	if (q->is_metadata || is_excepted(settings->exceptions, host,
+				  slice_of_text(server->port)))
 		return ("");
 	return (q->url[4] == ':' ? settings->http : settings->https);
 }

@@ -21,6 +21,8 @@ test_exceptions(void)
 		/* NO_PROXY, a URL that it covers, and one that it does not */
 		{ "*.cloud.test",       "https://a.cloud.test",     "https://cloud.test" },
 		{ "x.test, Cloud.test", "https://cloud.test",       "https://acloud.test" },
+		{ "x.test cloud.test",  "https://cloud.test",       "https://acloud.test" },
+		{ " a,x.test\t b , ",   "https://x.test",           "https://y.test" },
 		{ "10.96.0.1:9000",     "https://10.96.0.1:9000",   "https://10.96.0.1" },
 		{ "a.test:443",         "https://a.test/b",         "https://a.test:444" },
 		{ "10.96.0.0/12",       "https://10.111.0.1",       "https://10.112.0.1" },
