@@ -67,9 +67,12 @@ kinds_put(struct trouble *t, struct instant now, struct buf *out)
 	arena_deinit(&arena);
 }
 
+/* Counts the members that have the tag. Minor faults are only warnings at the
+ * servers, so they must not silence an agent whose faults are graver. */
 static size_t
-carriers_count(const struct pool *lan)
+carriers_count(const struct pool *lan, struct slice own_kinds)
 {
+	bool counts_minor = status_kinds_are_minor(own_kinds);
 	struct gossip_member *members;
 	struct arena arena = { 0 };
 	size_t count, carriers = 0;
@@ -79,7 +82,8 @@ carriers_count(const struct pool *lan)
 	for (size_t i = 0; i < count; i++)
 		carriers +=
 		    members[i].status == MEMBER_ALIVE &&
-		    gossip_meta_tag(members[i].meta, TROUBLE_TAG, &kinds);
+		    gossip_meta_tag(members[i].meta, TROUBLE_TAG, &kinds) &&
+		    (counts_minor || !status_kinds_are_minor(kinds));
 	arena_deinit(&arena);
 	return (carriers);
 }
@@ -98,7 +102,7 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	kinds_put(t, facts.now, &kinds);
 	facts.wanted = slice_of_text(buf_text(&kinds));
 	if (tag_pace_counts(&t->tag_pace, &facts))
-		facts.carriers = carriers_count(lan);
+		facts.carriers = carriers_count(lan, facts.wanted);
 	if (tag_pace_step(&t->tag_pace, &facts)) {
 		snprintf(lan->told.faults, sizeof(lan->told.faults), "%s",
 		    t->tag_pace.tag);

@@ -110,8 +110,42 @@ has_fault_about(const struct agent_status *s, struct slice node)
 	return (false);
 }
 
-/* Add the other nodes that report faults by gossip, unless they are known to be
- * broken. Others stay silent when many do, so the number is a lower bound. */
+/* Returns whether another node reports faults by gossip, and is not known to be
+ * broken anyway. */
+static bool
+is_troubled(const struct agent_status *s, const struct member *m)
+{
+	return (member_tag(&m->serf, TROUBLE_TAG).size > 0 &&
+		!slice_equal(m->serf.name, s->node) &&
+		!has_fault_about(s, m->serf.name));
+}
+
+/* Add a warning for each node whose faults are minor. Nodes that are not shown
+ * do not count as unknown, since that would change the exit status too. */
+static void
+troubled_warn(struct catalogd *c, const struct call *call,
+    struct agent_status *s, struct arena *arena)
+{
+	size_t named = 0;
+	struct member *m;
+
+	TAILQ_FOREACH(m, &c->leader.members.notable, notable_entry) {
+		struct slice kinds = member_tag(&m->serf, TROUBLE_TAG);
+		struct status_fault warning;
+
+		if (!is_troubled(s, m) || !status_kinds_are_minor(kinds) ||
+		    !may_read(call, RESOURCE_NODE, m->serf.name))
+			continue;
+		warning = status_fault_of(FAULT_TROUBLED, m->serf.name, kinds);
+		warning.severity = SLICE("warning");
+		status_add(s, arena, warning);
+		if (++named == NODES_MAX)
+			break;
+	}
+}
+
+/* Add the nodes whose faults can make the catalog wrong. Others stay silent
+ * when many report such faults, so the number is a lower bound. */
 static void
 troubled_judge(struct catalogd *c, const struct call *call,
     struct agent_status *s, struct arena *arena)
@@ -122,8 +156,7 @@ troubled_judge(struct catalogd *c, const struct call *call,
 	TAILQ_FOREACH(m, &c->leader.members.notable, notable_entry) {
 		struct slice kinds = member_tag(&m->serf, TROUBLE_TAG);
 
-		if (kinds.size == 0 || slice_equal(m->serf.name, s->node) ||
-		    has_fault_about(s, m->serf.name))
+		if (!is_troubled(s, m) || status_kinds_are_minor(kinds))
 			continue;
 		count++;
 		if (named < NODES_MAX &&
@@ -251,8 +284,10 @@ status_of(struct catalogd *c, const struct call *call,
 			  "operator:read"));
 	}
 	/* One client's fault must not make `status` fail at every agent. */
-	if (s.is_server)
+	if (s.is_server) {
 		troubled_judge(c, call, &s, arena);
+		troubled_warn(c, call, &s, arena);
+	}
 	return (s);
 }
 

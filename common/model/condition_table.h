@@ -104,7 +104,7 @@
 	    "Another agent says that one of its daemons is missing.", \
 	    "Run proconsul status on that machine.") \
 	X(TROUBLED, "node-in-trouble", DEGRADED, "NodeInTrouble", " reports faults", \
-	    "Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. Only servers report the condition.", \
+	    "Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. Only servers report the condition. It is only a warning if all these faults leave the catalog right: reload-refused, releases-differ, proxy-frozen and proxy-rejects.", \
 	    "Run proconsul status on that machine.") \
 	X(REGISTRATION_REFUSED, "registration-refused", DEGRADED, "RegistrationRefused", " has a service or check that the servers refuse", \
 	    "The servers refuse a service or check of this agent, so the catalog lacks it or has an outdated status. Only this agent names it.", \

@@ -46,6 +46,21 @@ status_fault_kind(const struct status_fault *fault)
 	return (kind);
 }
 
+bool
+status_kinds_are_minor(struct slice kinds)
+{
+	while (kinds.size > 0) {
+		struct status_fault named = { .kind = slice_take_field(
+						  &kinds, ',') };
+		enum status_fault_kind kind = status_fault_kind(&named);
+
+		if (kind != FAULT_REFUSED && kind != FAULT_RELEASES &&
+		    kind != FAULT_PROXY_FROZEN && kind != FAULT_PROXY_REJECTS)
+			return (false);
+	}
+	return (true);
+}
+
 /* Returns a copy of a list with room for one more. */
 static void *
 grown(struct arena *arena, const void *items, size_t count, size_t size)

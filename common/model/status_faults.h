@@ -45,6 +45,9 @@ struct status_fault status_fault_of(
     enum status_fault_kind, struct slice subject, struct slice cause);
 /* Returns the row of a fault; FAULT_COUNT if it is of a later release. */
 enum status_fault_kind status_fault_kind(const struct status_fault *);
+/* Returns whether all these kinds (trouble_tag.h) are minor for the cluster,
+ * which means that they cannot make the catalog wrong. An unknown kind can. */
+bool status_kinds_are_minor(struct slice kinds);
 /* Give a fault its text, and insert it among the faults or the warnings, after
  * those that are as grave. A fault that is there already is left out. */
 void status_add(struct agent_status *, struct arena *, struct status_fault);

@@ -250,7 +250,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. Only servers report the condition."
+          summary: "{{ $labels.instance }} reports: Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. Only servers report the condition. It is only a warning if all these faults leave the catalog right: reload-refused, releases-differ, proxy-frozen and proxy-rejects."
           description: "proconsul status there names the cause. Run proconsul status on that machine."
 
       - alert: ProconsulNodeTooNew

@@ -131,6 +131,30 @@ def service_of_a_file_is_refused(f):
     same(command(other).returncode, 0)
 
 
+def typo_at_a_client(f):
+    """a client's refused reload is only a warning at the server, until a graver fault follows"""
+    server, client, _, _ = pair(f)
+    Path(client.file).write_text(json.dumps({**client.settings, "log_levle": "info"}))
+    same(client.cli("reload", "-token=" + MASTER).returncode, 1)
+    until(server, "node-in-trouble", "c1 reports faults: reload-refused")
+    same(command(client).returncode, 1)
+    is_content(server)
+    contains(command(server).stdout, "* c1 reports faults")
+    rules = 'agent_prefix "" { policy = "read" } operator = "read"'
+    blind = acls.token(server, acls.policy(server, "blind", rules))["SecretID"]
+    acls.soon(lambda: command(server, token=blind).returncode, 0)
+    same(found(server, "node-in-trouble", blind), [])
+
+    policy = acls.policy(server, "web", 'service "web" { policy = "write" }')
+    secret = acls.token(server, policy)["SecretID"]
+    service = {"Name": "web", "Check": {**BEAT, "CheckID": "late", "Status": "critical"}}
+    acls.expect("ok", client, secret, "agent/service/register", "PUT", service)
+    manage(server, "PUT", "acl/policy/" + policy["ID"], {"Name": "web", "Rules": ""})
+    manage(client, "PUT", "agent/check/pass/late")
+    until(server, "node-in-trouble", "c1 reports faults: registration-refused,reload-refused")
+    same(command(server).returncode, 1)
+
+
 def servers_hang(f):
     """an idle client notices that its calls get no answer"""
     server, client, _, _ = pair(f)
@@ -212,6 +236,7 @@ if __name__ == "__main__":
         server_lacks_its_token,
         service_is_refused,
         service_of_a_file_is_refused,
+        typo_at_a_client,
         servers_hang,
         disk_refuses,
         prober_dies,

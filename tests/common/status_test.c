@@ -385,6 +385,16 @@ test_a_clone_is_named_once(void)
 	CHECK(status_count(&s, FAULT_CERT_ENDED) == 2);
 }
 
+static void
+test_minor_kinds(void)
+{
+	CHECK(status_kinds_are_minor(SLICE("reload-refused,releases-differ")));
+	CHECK(status_kinds_are_minor(SLICE("proxy-frozen,proxy-rejects")));
+	CHECK(!status_kinds_are_minor(SLICE("duty-fails,reload-refused")));
+	CHECK(!status_kinds_are_minor(SLICE("reload-refused,of-the-future")));
+	CHECK(!status_kinds_are_minor(SLICE(",")));
+}
+
 int
 main(void)
 {
@@ -396,6 +406,7 @@ main(void)
 	snprintf(path, sizeof(path), "%s/dnsd", folder);
 	if (mkdir(folder, 0700) != 0)
 		return (1);
+	RUN(test_minor_kinds);
 	RUN(test_a_life);
 	RUN(test_pages_of_other_builds);
 	RUN(test_malformed_reports);
