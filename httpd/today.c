@@ -50,8 +50,18 @@ today_show_blanks(const struct config *config)
 		if (today(config, TODAY_blank_members))
 			json_show_blank(
 			    blanks[i].type, blanks[i].name, blanks[i].json);
-	if (today(config, TODAY_intention_meta))
-		json_omit_empty(&intention_type, "Meta");
+}
+
+/* Move the reason for an unknown token from the header into the body. */
+static void
+bootstrap_tell(struct response *out)
+{
+	if (!slice_is(out->acl_reason, ACL_NOT_BOOTSTRAPPED) ||
+	    !slice_ends_with(buf_slice(&out->body), SLICE(ACL_NOT_FOUND)))
+		return;
+	out->body.size -= strlen(ACL_NOT_FOUND);
+	buf_put_text(&out->body, ACL_NOT_BOOTSTRAPPED ": " ACL_NOT_FOUND);
+	out->acl_reason = SLICE("");
 }
 
 void
@@ -83,4 +93,6 @@ today_reword(const struct config *config, struct response *out)
 	}
 	if (slice_ends_with(buf_slice(&out->body), SLICE(ACL_DENIED)))
 		mark_put_lack(&out->body, out->acl_reason);
+	if (today(config, TODAY_before_bootstrap))
+		bootstrap_tell(out);
 }

@@ -9,8 +9,7 @@
 #include "common/config/today.h"
 #include "respond.h"
 
-/* Print and omit empty members as today's Consul does; call it before workers
- * start. */
+/* Print the empty members of today's Consul; call it before workers start. */
 void today_show_blanks(const struct config *);
 /* Reword the text of an error, and complete that of a refusal. */
 void today_reword(const struct config *, struct response *);

@@ -37,9 +37,15 @@ dc_role_has_tokens(const struct catalogd *c)
 }
 
 bool
+dc_role_awaits_bootstrap(const struct catalogd *c)
+{
+	return (dc_role_is_primary(c) &&
+		index_of(c->state, INDEX_ACL_BOOTSTRAP) == 0);
+}
+
+bool
 dc_role_awaits_initial(const struct catalogd *c)
 {
 	return (c->daemon->config->keys.acl.tokens.initial.count > 0 &&
-		dc_role_is_primary(c) &&
-		index_of(c->state, INDEX_ACL_BOOTSTRAP) == 0);
+		dc_role_awaits_bootstrap(c));
 }

@@ -24,5 +24,8 @@ bool dc_role_has_policies(const struct catalogd *);
 bool dc_role_has_tokens(const struct catalogd *);
 /* Has the leader yet to create the tokens of acl.tokens.initial? */
 bool dc_role_awaits_initial(const struct catalogd *);
+/* Returns whether this is the primary datacenter, and its ACLs are not
+ * bootstrapped yet. Only a server knows that. */
+bool dc_role_awaits_bootstrap(const struct catalogd *);
 
 #endif

@@ -7,6 +7,7 @@
 #include "catalogd/catalogd.h"
 #include "common/config/today.h"
 #include "common/ipc/mark.h"
+#include "dc_role.h"
 #include "judge.h"
 #include "trial.h"
 
@@ -143,6 +144,21 @@ judge_deny_part(struct call *call, struct buf *why)
 	buf_deinit(&reason);
 }
 
+/* Returns whether to tell an HTTP client that no token can be known yet. The
+ * words travel as the reason, and httpd puts them first, because agents of
+ * earlier releases recognize this error only by its beginning. */
+static bool
+is_before_bootstrap(const struct call *call)
+{
+	const struct trial *t = call->trial;
+	const struct catalogd *c = t->resolving.owner;
+
+	return (slice_is(t->words, ACL_NOT_FOUND) &&
+		today(c->daemon->config, TODAY_before_bootstrap) &&
+		c->daemon->config->is_server && dc_role_awaits_bootstrap(c) &&
+		mark_get(call->body, MARK_CLIENT).size > 0);
+}
+
 void
 judge_deny(struct call *call)
 {
@@ -156,6 +172,8 @@ judge_deny(struct call *call)
 		mark_get(call->body, MARK_WHY).size > 0)) {
 		buf_put_text(&text, MARK_REASON);
 		audit_put_reason(&text, call, &t->missing);
+	} else if (is_before_bootstrap(call)) {
+		buf_put_text(&text, MARK_REASON ACL_NOT_BOOTSTRAPPED);
 	}
 	call_fail_text(call, buf_slice(&text));
 	buf_deinit(&text);

@@ -50,32 +50,25 @@ failures_follow(const char *part, unsigned failure_count, struct slice why)
 
 /* --- The upkeep. --- */
 
-/* Returns the default in which today's Consul differs from 1.8.7. The value is
- * in msgpack. */
-static struct pair
-root_default(const struct config *config)
-{
-	if (today(config, TODAY_ca_defaults))
-		return ((struct pair){ SLICE("RootCertTTL"), SLICE("\xa6"
-								   "87600h") });
-	return ((struct pair){ SLICE("RotationPeriod"), SLICE("\xa5"
-							      "2160h") });
-}
-
 /* The first configuration is ca_config with Consul's defaults. */
 static void
 config_create(struct ca_task *t)
 {
-	const struct pair_list *given =
-	    &t->owner->daemon->config->keys.connect.ca_config;
+	const struct config *agent = t->owner->daemon->config;
+	const struct pair_list *given = &agent->keys.connect.ca_config;
 	const struct pair defaults[] = {
 		{ SLICE("IntermediateCertTTL"), SLICE("\xa5"
 						      "8760h") },
 		{ SLICE("LeafCertTTL"), SLICE("\xa3"
 					      "72h") },
-		root_default(t->owner->daemon->config),
+		{ SLICE("RotationPeriod"), SLICE("\xa5"
+						 "2160h") },
+		{ SLICE("RootCertTTL"), SLICE("\xa6"
+					      "87600h") },
 	}; /* in msgpack */
-	const size_t count = COUNT_OF(defaults);
+	/* Consul 1.8.7 lacks the last default. */
+	const size_t count =
+	    COUNT_OF(defaults) - (today(agent, TODAY_ca_defaults) ? 0 : 1);
 	struct ca_configuration config = { uuid_new(&t->arena),
 		SLICE(CA_PROVIDER) };
 	const struct ca_request r = { CA_SET_CONFIG, .config = &config };

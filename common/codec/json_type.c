@@ -262,10 +262,9 @@ static inline bool
 is_printed(const struct slot *slot, const void *value)
 {
 	const struct field *f = slot->field;
-	bool may_omit = (f->flags & JSON_OMITEMPTY) != 0 || slot->omits_empty;
 
-	return (
-	    slot->is_in_json && !(may_omit && kind_is_empty(f->kind, value)));
+	return (slot->is_in_json && ((f->flags & JSON_OMITEMPTY) == 0 ||
+					!kind_is_empty(f->kind, value)));
 }
 
 static void
@@ -315,16 +314,6 @@ json_show_blank(const struct type *type, const char *name, const char *json)
 			return;
 		}
 	buf_printf(&(*type->shape)->blanks, ",\"%s\":%s", name, json);
-}
-
-void
-json_omit_empty(const struct type *type, const char *name)
-{
-	const struct shape *shape = type_shape(type);
-
-	for (size_t i = 0; i < shape->count; i++)
-		if (slice_is(field_name(shape->wire[i].field), name))
-			shape->wire[i].omits_empty = true;
 }
 
 void

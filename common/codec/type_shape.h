@@ -12,8 +12,7 @@ struct slot {
 	const struct field *field;
 	const struct type *type; /* the inner struct type, or NULL */
 	size_t offset;		 /* from the start of the outermost struct */
-	bool is_in_json;  /* neither its row nor its group has JSON_SKIP */
-	bool omits_empty; /* as with JSON_OMITEMPTY, which the row lacks */
+	bool is_in_json; /* neither its row nor its group has JSON_SKIP */
 	const char
 	    *blank; /* or NULL; its JSON if JSON_OMITEMPTY would omit it */
 };
@@ -53,8 +52,6 @@ size_t kind_element_size(enum kind, const struct type *);
 /* From now on, let json_from_type() print this member as `json` where it would
  * be absent. The type needs no row for it. Not while other threads print. */
 void json_show_blank(const struct type *, const char *name, const char *json);
-/* The opposite: from now on omit this member if it is empty. */
-void json_omit_empty(const struct type *, const char *name);
 
 /* Size of a field's value in C. */
 size_t slot_size(const struct slot *);

@@ -2,6 +2,9 @@
  * Where today's Consul contradicts 1.8.7, a row each. The default is the side
  * of 1.8.7; consul_version = "1.22" chooses the other. proconsul-today(7) is
  * made from the rows, and code names its row when it asks.
+ *
+ * Programs rely on both sides as they were released (docs/stability.md). So a
+ * new row may add to an answer, but must not remove, rename or refuse anything.
  */
 #ifndef COMMON_CONFIG_TODAY_H
 #define COMMON_CONFIG_TODAY_H
@@ -32,6 +35,7 @@
 	X(listed_secrets,   "acl token list", "prints no secrets", "prints them if " TODAY_VARIABLE " is set to that version") \
 	X(refusal_text,     "a refusal of an operation in a transaction, by the server's choice", "Permission denied", "goes on with the token and the missing right") \
 	X(error_texts,      "the body of an error", "as it was", "has no \"Bad request: \"; a refusal names the token and the missing right, and is 403 for the keyring too") \
+	X(before_bootstrap, "an unknown token before ACLs are bootstrapped, if the server has this setting too", "ACL not found", "begins with \"ACL system must be bootstrapped\"") \
 	X(blank_members,    "PeerName, Proxy.Mode, ServiceSocketPath and the like, and the list of an unknown gateway", "absent, or null", "present and empty") \
 	X(zero_durations,   "the unset Interval and Timeout of an agent's check", "empty", "0s") \
 	X(odd_session,      "reading, destroying and renewing a session by an ID that is no UUID", "500", "as for an unknown session") \
@@ -43,9 +47,8 @@
 	X(txn_size,         "the default of limits.txn_max_ops", "64", "128") \
 	X(token_life,       "the longest life of a token", "24 hours", "no limit") \
 	X(intention_ns,     "writing an intention of another namespace, by the server's choice", "stored with a warning; it does not affect traffic", "400") \
-	X(intention_meta,   "the Meta of an intention that has none", "empty", "absent") \
 	X(default_reason,   "the Reason of agent/connect/authorize without ACLs and intentions", "ACLs disabled, access is allowed by default", "Default behavior configured by ACLs") \
-	X(ca_defaults,      "the CA configuration of a new cluster, by the leader's choice", "has RotationPeriod", "has RootCertTTL") \
+	X(ca_defaults,      "the CA configuration of a new cluster, by the leader's choice", "has RotationPeriod", "also has RootCertTTL") \
 	X(chain_names,      "the names in a discovery chain", "web.default.dc1", "web.default.default.dc1, and the chain has Partition and Default") \
 	X(log_name,         "the current log_file", "has a time in its name", "has the given name") \
 	X(columns,          "members, operator raft list-peers and version", "as they were", "have more columns and lines") \
@@ -56,7 +59,7 @@
 	X(addr_types,       "a DNS question under addr for another type than the address has", "has the address as its answer, except in the other family", "has it as an additional record") \
 	X(unknown_address,  "a reverse DNS question for an unknown address, without recursors", "SERVFAIL", "NXDOMAIN") \
 	X(http_metrics,     "the metrics http.METHOD.path", "present", "absent; api.http has labels") \
-	X(gauge_host,       "the names of gauges without a sink, Prometheus or disable_hostname", "lack the host's name", "have it") \
+	X(gauge_host,       "the names of gauges without a sink, Prometheus or disable_hostname", "lack the host's name", "are listed both with and without it") \
 	X(zero_counters,    "client.rpc.exceeded and client.rpc.failed in Prometheus' format", "absent until they count", "begin at 0") \
 	X(key_validation,   "writing a key with \"..\" as a part, or blanks at an end", "taken", "refused, unless disable_kv_key_validation is set")
 /* clang-format on */

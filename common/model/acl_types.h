@@ -25,6 +25,9 @@
 #define ACL_NOT_FOUND	      "ACL not found"
 #define ACL_BOOTSTRAP_IS_OVER "ACL bootstrap no longer allowed"
 #define ACL_DISABLED	      "ACL support disabled"
+#define ACL_NOT_BOOTSTRAPPED                                               \
+	"ACL system must be bootstrapped before making any requests that " \
+	"require authorization"
 
 /* clang-format off */
 

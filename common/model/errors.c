@@ -50,6 +50,7 @@ static const struct error_row {
 	{ ERROR_BOOTSTRAP_OVER,   ACL_DENIED ": " FORWARDED },
 	{ ERROR_DENIED,           ACL_DENIED },
 	{ ERROR_NO_TOKEN,         ACL_NOT_FOUND },
+	{ ERROR_NO_TOKEN,         ACL_NOT_BOOTSTRAPPED ": " ACL_NOT_FOUND },
 	{ ERROR_ACLS_DISABLED,    ACL_DISABLED },
 	{ ERROR_ACLS_LEGACY,      "The ACL system is currently in legacy mode" },
 	{ ERROR_NO_SERVICE,       "Unknown service " },

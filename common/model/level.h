@@ -1,8 +1,7 @@
 /*
  * Levels number what an agent can store and answer. A release that adds
  * something which earlier servers cannot keep, or would apply in another way,
- * has the next level. The level is independent of the version, whose major
- * number rises only for a break.
+ * has the next level. The level is independent of the version.
  *
  * Every agent announces its level in a gossip tag, which Consul and our
  * releases up to 18.0.0 ignore. Those releases take the major number of a

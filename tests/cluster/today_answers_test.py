@@ -4,9 +4,9 @@
 import re
 import socket
 
-from acls import soon
+from acls import DENIED, NOT_FOUND, expect, outcome, soon
 from agents import wait_for
-from federation import same
+from federation import contains, same
 from fixture import run_cases
 
 TODAY = {"consul_version": "1.22"}
@@ -49,30 +49,46 @@ def answers(agent):
         made = agent.call("POST", "connect/intentions", body)["ID"]
         metas.append(agent.call("GET", "connect/intentions/" + made).get("Meta", "absent"))
 
-    def gauge():
+    def gauges():
         names = [one["Name"] for one in agent.call("GET", "agent/metrics")["Gauges"]]
-        return next((name for name in names if name.endswith("runtime.alloc_bytes")), None)
+        return sorted((name for name in names if name.endswith("runtime.alloc_bytes")), key=len)
 
     lifetimes = {key: ca[key] for key in ("RootCertTTL", "RotationPeriod") if key in ca}
-    return lifetimes, reason, metas, wait_for("a gauge", gauge)
+    return lifetimes, reason, metas, wait_for("a gauge", gauges)
 
 
 def today(f):
-    """with consul_version, the CA, authorize, intentions and gauges answer as today"""
-    lifetimes, reason, metas, gauge = answers(started(f, "s1", "dc1", **TODAY))
-    same(lifetimes, {"RootCertTTL": "87600h"})
+    """with consul_version, the CA, intentions and gauges have what any release had"""
+    lifetimes, reason, metas, gauges = answers(started(f, "s1", "dc1", **TODAY))
+    same(lifetimes, {"RootCertTTL": "87600h", "RotationPeriod": "2160h"})
     same(reason, "Default behavior configured by ACLs")
-    same(metas, ["absent", {"k": "v"}])
-    same(gauge, f"consul.{socket.gethostname()}.runtime.alloc_bytes")
+    same(metas, [{}, {"k": "v"}])
+    same(gauges, [f"consul.{host}runtime.alloc_bytes" for host in ("", socket.gethostname() + ".")])
 
 
 def as_before(f):
     """without consul_version, they answer as 1.8.7"""
-    lifetimes, reason, metas, gauge = answers(started(f, "s1", "dc1", **CONNECT))
+    lifetimes, reason, metas, gauges = answers(started(f, "s1", "dc1", **CONNECT))
     same(lifetimes, {"RotationPeriod": "2160h"})
     same(reason, "ACLs disabled, access is allowed by default")
     same(metas, [{}, {"k": "v"}])
-    same(gauge, "consul.runtime.alloc_bytes")
+    same(gauges, ["consul.runtime.alloc_bytes"])
+
+
+def before_bootstrap(f):
+    """with consul_version, an unknown token is told that ACLs are not bootstrapped yet"""
+    words = "ACL system must be bootstrapped before making any requests that require authorization"
+    acl = {"enabled": True, "default_policy": "deny"}
+    server = f.server("ours", "s1", "dc1", acl=acl, **TODAY)
+    client = f.client("ours", "c1", "dc1", acl=acl, **TODAY)
+    plain = f.client("ours", "c2", "dc1", acl=acl)
+    for agent, before in (server, words + ": "), (client, words + ": "), (plain, ""):
+        expect(before + NOT_FOUND, agent, "unknown", "acl/tokens")
+        same(agent.ask("GET", "/v1/acl/tokens?token=unknown").status, 403)
+    contains(outcome(server, "", "acl/tokens"), DENIED)
+    expect("ok", server, "", "acl/bootstrap", "PUT")
+    for agent in server, client:
+        same(outcome(agent, "unknown", "acl/tokens"), NOT_FOUND)
 
 
 def server_gauges(f):
@@ -115,4 +131,4 @@ def client_counters(f):
     assert metric(client, "client_rpc_exceeded") >= 1
 
 
-run_cases(check_type, today, as_before, server_gauges, client_counters)
+run_cases(check_type, today, as_before, before_bootstrap, server_gauges, client_counters)

@@ -14,6 +14,7 @@ static const struct {
 	{ "Permission denied\nACL: token 1 lacks key:read on \"No cluster leader\"", ERROR_DENIED },
 	{ "Permission denied: " FORWARDED "ACL bootstrap no longer allowed (reset index: 7)", ERROR_BOOTSTRAP_OVER },
 	{ "ACL not found", ERROR_NO_TOKEN },
+	{ "ACL system must be bootstrapped before making any requests that require authorization: ACL not found", ERROR_NO_TOKEN },
 	{ "No cluster leader", ERROR_NO_LEADER },
 	{ "server s1 takes no calls, as its catalogd is not running: No cluster leader", ERROR_TURNED_AWAY },
 	{ "rpc error getting client: failed to get conn: EOF", ERROR_NOT_SENT },
