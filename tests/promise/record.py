@@ -1,0 +1,84 @@
+#!/usr/bin/env python3
+"""Writes what a release offers beyond the earlier ones into releases/VERSION.txt.
+
+PROCONSUL_BUILD=$(tests/lib/tool commit:COMMIT) tests/promise/record.py COMMIT
+"""
+
+import re
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
+
+import declared
+import network
+import recording
+from agents import OURS, ROOT
+from federation import Federation
+from player import SCRIPTS, Player, steps
+from recording import SIDES, Offer
+
+# Nothing tells a recorder when an answer is complete. So before a script's first read, it waits
+# for two intervals of the metrics, which are the slowest work in the background.
+SETTLE_SECONDS = 21
+
+
+def script_record(script: str, side: str) -> set[Offer]:
+    offers, is_settled = set(), False
+    with Federation(network.Loopback()) as f:
+        player = Player(f, script, side)
+        for step in steps(script):
+            if step.subject.startswith("GET ") and not is_settled:
+                time.sleep(SETTLE_SECONDS)
+                is_settled = True
+            result = player.play(step)
+            if result.is_as_meant:
+                offers |= result.offers
+            else:
+                print(f"not recorded with {side}: {step.subject}: {result.text[:200]!r}")
+    return offers
+
+
+def side_record(scripts: list[str], side: str) -> set[Offer]:
+    """Plays each script twice, and leaves out what only one of the runs has offered."""
+    with ThreadPoolExecutor(2 * len(scripts)) as pool:
+        runs = list(pool.map(lambda script: script_record(script, side), 2 * scripts))
+    first, second = set().union(*runs[: len(scripts)]), set().union(*runs[len(scripts) :])
+    print(recording.offers_format(first ^ second, "differs between runs: "), end="")
+    return first & second
+
+
+def unplayed_tell(offers: set[Offer]) -> None:
+    played = [re.split(r"\?| #", step.subject)[0] for script in SCRIPTS for step in steps(script)]
+    for route in sorted(f"{one.name} {one.place}" for one in offers if one.kind == "methods"):
+        if not any(fnmatchcase(request, route) for request in played):
+            print(f"no step asks {route}")
+
+
+def main(commit: str) -> None:
+    def read(path: str) -> str:
+        return subprocess.check_output(["git", "show", f"{commit}:{path}"], cwd=ROOT).decode()
+
+    version = re.search(r"\d+\.\d+\.\d+", read("conf/debian/changelog"))[0]
+    if version not in subprocess.check_output([OURS, "version"], text=True):
+        sys.exit(f"{OURS} is not release {version}; set PROCONSUL_BUILD")
+    offers = declared.offers(read)
+    unplayed_tell(offers)
+    can_enroll = any(one.place == "enroll create" for one in offers)
+    scripts = [script for script in SCRIPTS if can_enroll or script != "enrolled"]
+    earlier, added = recording.read(before=version), {}
+    for side in SIDES:
+        offered = offers | side_record(scripts, side)
+        gone = recording.lost(earlier[side], offered)
+        print(recording.offers_format(gone, f"gone with {side}: "), end="")
+        added[side] = offered - earlier[side]
+    head = f"# What {version} ({commit}) offers beyond earlier recordings; see ../README.md.\n"
+    (recording.FOLDER / f"{version}.txt").write_text(head + recording.to_text(added))
+
+
+if __name__ == "__main__":
+    main(sys.argv[1] if len(sys.argv) == 2 else sys.exit(__doc__))
