@@ -8,7 +8,7 @@
 #include "common/base/idmap.h"
 #include "common/codec/newer.h"
 #include "common/hash/hash.h"
-#include "kv_past.h"
+#include "kv.h"
 #include "proconsul/lib/doc.h"
 
 #define TROUBLE	   2  /* the exit status, as that of diff(1) */
@@ -319,8 +319,7 @@ object_compare(struct comparison *c, struct object *o)
 		how = run_printf(
 		    c->run, ": differs in%s", run_keep(c->run, &fields) + 1);
 	}
-	printf(
-	    "%s %s%s\n", c->kind->name, past_printable(c->run, o->name), how);
+	printf("%s %s%s\n", c->kind->name, kv_printable(c->run, o->name), how);
 	return (true);
 }
 

@@ -1,7 +1,8 @@
-/* Keys, base64 and writes for the kv commands; see kv.h. */
+/* Keys, base64, reads and writes for the kv commands; see kv.h. */
 #include <string.h>
 
 #include "common/base/base64.h"
+#include "common/base/utf8.h"
 #include "common/codec/json.h"
 #include "kv.h"
 
@@ -43,4 +44,96 @@ kv_base64_decode(struct slice text, struct buf *out, struct buf *why)
 		buf_printf(
 		    why, "illegal base64 data at input byte %zu", bad_at);
 	return (err);
+}
+
+const char *
+kv_printable(struct run *run, struct slice text)
+{
+	char *copy = arena_text(&run->arena, text);
+
+	utf8_hide_unsafe(copy, text.size, '?');
+	return (copy);
+}
+
+struct slice
+kv_prefix_folder(struct run *run, const char *prefix)
+{
+	struct slice name = slice_trim(slice_of_text(prefix), "/");
+
+	if (name.size == 0)
+		return (SLICE(""));
+	return (arena_printf(&run->arena, "%.*s/", SLICE_ARGS(name)));
+}
+
+/* --- Lists of keys. --- */
+
+bool
+kv_tree_read(struct run *run, struct slice prefix, const char *mode,
+    struct kv_tree *tree)
+{
+	struct request request;
+	struct response response = { 0 };
+	enum err err;
+
+	request_init_key(&request, &run->arena, "GET", prefix);
+	request_param(&request, "recurse", "");
+	if (mode != NULL)
+		request_param(&request, mode, "");
+	err = client_ask(run->client, &request, &response, &run->why);
+	*tree = (struct kv_tree){ .is_filtered = response.is_filtered };
+	if (err == ERR_OK && response.status == 200) {
+		err = run_parse_type(
+		    run, response.body, &api_kv_pairs_type, &tree->pairs);
+	} else if (err == ERR_OK && response.status != 404) {
+		response_why_short(&response, &run->why);
+		err = ERR_REFUSED;
+	}
+	if (err != ERR_OK)
+		run_fail(run, "Error querying Consul agent");
+	return (err == ERR_OK);
+}
+
+void
+kv_pairs_add(
+    struct run *run, struct api_kv_pairs *pairs, struct api_kv_pair pair)
+{
+	size_t count = pairs->list.count;
+
+	/* The room doubles whenever the count reaches a power of two. */
+	if ((count & (count - 1)) == 0) {
+		struct api_kv_pair *items =
+		    arena_array(&run->arena, 2 * count + 1, sizeof(pair));
+
+		if (count > 0)
+			memcpy(items, pairs->list.items, count * sizeof(pair));
+		pairs->list.items = items;
+	}
+	pairs->list.items[pairs->list.count++] = pair;
+}
+
+void
+kv_pairs_sort(struct api_kv_pairs *pairs)
+{
+	if (pairs->list.count > 1)
+		qsort(pairs->list.items, pairs->list.count,
+		    sizeof(*pairs->list.items), slice_order);
+}
+
+const struct api_kv_pair *
+kv_pairs_first(const struct api_kv_pairs *pairs, struct slice prefix)
+{
+	size_t low = 0, high = pairs->list.count;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (slice_compare(pairs->list.items[middle].key, prefix) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	if (low == pairs->list.count ||
+	    !slice_starts_with(pairs->list.items[low].key, prefix))
+		return (NULL);
+	return (&pairs->list.items[low]);
 }

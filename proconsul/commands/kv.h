@@ -1,10 +1,11 @@
-/* Functions that the kv commands share: keys, base64 and writes. */
+/* Functions that the kv commands share: keys, base64, reads and writes. */
 #ifndef PROCONSUL_KV_H
 #define PROCONSUL_KV_H
 
 #include "common/base/bytes.h"
 #include "common/base/err.h"
-#include "proconsul/lib/client.h"
+#include "common/model/api_types.h"
+#include "proconsul/lib/command.h"
 
 /* Drop a leading slash, which no key has, from a key that is to be read. */
 const char *kv_key_strip(const char *key);
@@ -17,5 +18,26 @@ MUST_CHECK enum err kv_write(
     struct client *, const struct request *, bool *is_written, struct buf *why);
 /* Keys to be written may not start with a slash. */
 MUST_CHECK enum err kv_key_check(const char *key, struct buf *why);
+/* Returns the text with a question mark for each byte that could command a
+ * terminal. */
+const char *kv_printable(struct run *, struct slice);
+/* Returns a prefix as a folder: with one slash at its end, or empty. */
+struct slice kv_prefix_folder(struct run *, const char *prefix);
+
+/* The keys that have a prefix. */
+struct kv_tree {
+	struct api_kv_pairs pairs;
+	bool is_filtered; /* the agent says that ACLs have hidden others */
+};
+
+/* `mode` is "stale", "consistent" or NULL. Returns false after printing why. */
+MUST_CHECK bool kv_tree_read(
+    struct run *, struct slice prefix, const char *mode, struct kv_tree *);
+/* Append to a list that only this function has filled. */
+void kv_pairs_add(struct run *, struct api_kv_pairs *, struct api_kv_pair);
+void kv_pairs_sort(struct api_kv_pairs *);
+/* Returns the first pair of a sorted list that has this prefix, or NULL. */
+const struct api_kv_pair *kv_pairs_first(
+    const struct api_kv_pairs *, struct slice prefix);
 
 #endif

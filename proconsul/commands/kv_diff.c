@@ -1,46 +1,5 @@
 /* `kv diff`: how keys differ between two indexes. */
-#include "common/base/utf8.h"
 #include "kv_past.h"
-#include "proconsul/lib/diff.h"
-
-static bool
-is_text(struct slice value)
-{
-	for (size_t at = 0; (at = utf8_find_unsafe(value, at)) != SIZE_MAX;
-	     at++)
-		if (slice_find(SLICE("\t\n\r"), value.data[at], 0) == SIZE_MAX)
-			return (false);
-	return (true);
-}
-
-/* Print the heading of one side, and return its value. */
-static struct slice
-print_side(const char *mark, const char *key, const struct api_kv_pair *pair)
-{
-	if (pair == NULL) {
-		printf("%s %s\tabsent\n", mark, key);
-		return (SLICE(""));
-	}
-	printf("%s %s\tindex %" PRIu64, mark, key, pair->modify_index);
-	if (pair->flags != 0)
-		printf(", flags %" PRIu64, pair->flags);
-	putchar('\n');
-	return (pair->value);
-}
-
-static void
-print_difference(struct run *run, const struct difference *d)
-{
-	const char *key = past_printable(run, d->key);
-	struct slice from = print_side("---", key, d->from);
-	struct slice to = print_side("+++", key, d->to);
-
-	if (is_text(from) && is_text(to))
-		diff_print(from, to, stdout);
-	else if (!slice_equal(from, to))
-		printf("Binary values of %zu and %zu bytes differ\n", from.size,
-		    to.size);
-}
 
 static int
 kv_diff_work(struct run *run, const void *options)
@@ -64,8 +23,7 @@ kv_diff_work(struct run *run, const void *options)
 		to = past.now;
 	if (!past_compare(&past, from, to, &all))
 		return (1);
-	for (size_t i = 0; i < all.count; i++)
-		print_difference(run, &all.items[i]);
+	differences_print(run, all);
 	return (0);
 }
 

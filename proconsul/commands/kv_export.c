@@ -1,14 +1,20 @@
-/* `kv export`: keys and values below a prefix, as JSON for `kv import`. */
+/* `kv export`: keys and values below a prefix, as JSON or as files. */
 #include "common/archive/records.h"
 #include "common/base/base64.h"
 #include "common/model/api_types.h"
 #include "kv.h"
+#include "kv_folder.h"
 #include "kv_past.h"
 #include "proconsul/lib/command.h"
 #include "snapshot_file.h"
 
 /* clang-format off */
 #define KV_EXPORT_OPTIONS(F)                                                   \
+	F(BOOL, deletes, "delete", "", false,                                  \
+	    "With -dir, delete the files that have no key.")                   \
+	F(TEXT, dir, "dir", "directory", NULL,                                 \
+	    "Write each key below the prefix to a file in this folder.")       \
+	KV_FOLDER_OPTIONS(F)                                                   \
 	F(TEXT, index, "index", "uint", NULL,                                  \
 	    "Print the keys as they were at this index.")                      \
 	F(TEXT, snapshot, "snapshot", "file", NULL,                            \
@@ -51,6 +57,8 @@ print_pairs(const struct api_kv_pairs *pairs)
 /* --- From a snapshot, one record at a time. --- */
 
 struct pass {
+	struct run *run;	   /* lent */
+	struct api_kv_pairs *kept; /* lent; gets the pairs, unless it is NULL */
 	struct slice prefix;
 	bool prints;
 	size_t count; /* of printed pairs */
@@ -71,6 +79,13 @@ record_take(struct pass *p, struct slice body, struct buf *why)
 		return (true);
 	if (space.size > 0 && !slice_is(space, "default"))
 		return (FAIL(why, false, "a key is in a namespace"));
+	if (p->kept != NULL)
+		kv_pairs_add(p->run, p->kept,
+		    (struct api_kv_pair){
+			.key = arena_copy(&p->run->arena, entry.key),
+			.modify_index = entry.indexes.modify_index,
+			.flags = entry.flags,
+			.value = arena_copy(&p->run->arena, entry.value) });
 	if (p->prints)
 		print_pair(&(struct api_kv_pair){ .key = entry.key,
 			       .flags = entry.flags,
@@ -116,11 +131,13 @@ pass_run(struct run *run, FILE *file, const char *path, struct pass p)
 	return (is_good);
 }
 
-/* The sums come last in an archive, so a first pass only verifies. */
+/* Print the keys, or put them into `kept` unless that is NULL. The sums come
+ * last in an archive, so the first pass prints nothing. */
 static int
-snapshot_export(struct run *run, const char *path, const char *prefix)
+snapshot_export(struct run *run, const char *path, struct slice prefix,
+    struct api_kv_pairs *kept)
 {
-	struct pass p = { .prefix = slice_of_text(prefix) };
+	struct pass p = { .run = run, .kept = kept, .prefix = prefix };
 	FILE *file = snapshot_open(run, path);
 	bool is_good;
 
@@ -128,60 +145,73 @@ snapshot_export(struct run *run, const char *path, const char *prefix)
 		return (1);
 	is_good = pass_run(run, file, path, p);
 	p.prints = true;
-	is_good = is_good && pass_run(run, file, path, p);
+	if (is_good && kept == NULL)
+		is_good = pass_run(run, file, path, p);
 	fclose(file);
 	return (is_good ? 0 : run_fail(run, "Error verifying snapshot"));
 }
 
 /* --- The command. --- */
 
+/* Returns false after printing why. */
+static bool
+tree_get(struct run *run, const struct kv_export_options *o,
+    struct slice prefix, struct kv_tree *tree)
+{
+	if (o->snapshot != NULL)
+		return (snapshot_export(
+			    run, o->snapshot, prefix, &tree->pairs) == 0);
+	if (!run_connect(run, &o->client))
+		return (false);
+	if (o->index != NULL)
+		return (past_tree(run, &o->client,
+		    arena_text(&run->arena, prefix), o->index, tree));
+	return (kv_tree_read(
+	    run, prefix, o->client.is_stale ? "stale" : NULL, tree));
+}
+
+static int
+folder_export(
+    struct run *run, const struct kv_export_options *o, const char *prefix)
+{
+	struct kv_folder folder = KV_FOLDER_OF(run, o, prefix);
+	struct kv_tree tree = { 0 };
+
+	if (!tree_get(run, o, folder.prefix, &tree))
+		return (1);
+	return (kv_folder_export(&folder, &tree));
+}
+
 static int
 kv_export_work(struct run *run, const void *options)
 {
 	const struct kv_export_options *o = options;
-	struct api_kv_pairs pairs = { 0 };
-	struct request request;
-	struct response response;
+	struct kv_tree tree = { 0 };
 	const char *prefix;
-	enum err err;
 
 	if (run_check_count(run, 1) != 0)
 		return (1);
 	prefix = run->argc == 1 ? kv_key_strip(run->argv[0]) : "";
 	if (o->snapshot != NULL && o->index != NULL)
 		return (say_error("Give either -index or -snapshot"));
+	if (o->dir != NULL)
+		return (folder_export(run, o, prefix));
+	if (KV_FOLDER_IS_MEANT(o))
+		return (say_error(KV_FOLDER_MISSING));
 	if (o->snapshot != NULL)
-		return (snapshot_export(run, o->snapshot, prefix));
-	if (!run_connect(run, &o->client))
+		return (snapshot_export(
+		    run, o->snapshot, slice_of_text(prefix), NULL));
+	if (!tree_get(run, o, slice_of_text(prefix), &tree))
 		return (1);
-	if (o->index != NULL) {
-		if (!past_tree(run, &o->client, prefix, o->index, &pairs))
-			return (1);
-		print_pairs(&pairs);
-		return (0);
-	}
-	request_init_key(&request, &run->arena, "GET", slice_of_text(prefix));
-	request_param(&request, "recurse", "");
-	if (o->client.is_stale)
-		request_param(&request, "stale", "");
-	err = client_ask(run->client, &request, &response, &run->why);
-	if (err == ERR_OK && response.status == 200) {
-		err = run_parse_type(
-		    run, response.body, &api_kv_pairs_type, &pairs);
-	} else if (err == ERR_OK && response.status != 404) {
-		response_why_short(&response, &run->why);
-		err = ERR_REFUSED;
-	}
-	if (err != ERR_OK)
-		return (run_fail(run, "Error querying Consul agent"));
-	print_pairs(&pairs);
+	print_pairs(&tree.pairs);
 	return (0);
 }
 
 const struct command_spec kv_export_spec = {
 	.usage = "kv export [KEY_OR_PREFIX]",
 	.about = "Prints all keys with a prefix, their flags and values "
-		 "(in base64) as JSON.",
+		 "(in base64) as JSON. With -dir, writes the values to files "
+		 "instead.",
 	.options = kv_export_options,
 	.work = kv_export_work,
 };

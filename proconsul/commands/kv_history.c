@@ -1,5 +1,6 @@
 /* `kv history`: the versions of a key, or of the keys with a prefix. */
 #include "common/base/utf8.h"
+#include "kv.h"
 #include "kv_past.h"
 #include "proconsul/lib/table.h"
 
@@ -42,7 +43,7 @@ preview(struct run *run, const struct key_version *v)
 static void
 cell_add(struct run *run, struct table *table, struct slice text)
 {
-	table_add_text(table, text.size > 0 ? past_printable(run, text) : "-");
+	table_add_text(table, text.size > 0 ? kv_printable(run, text) : "-");
 }
 
 static void

@@ -1,14 +1,20 @@
-/* `kv import`: writes what `kv export` has printed. */
+/* `kv import`: writes what `kv export` has printed, or a folder of files. */
 #include "common/base/utf8.h"
 #include "common/codec/json_syntax.h"
 #include "common/model/api_types.h"
 #include "kv.h"
+#include "kv_folder.h"
 #include "kv_past.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"
 
 /* clang-format off */
 #define KV_IMPORT_OPTIONS(F)                                                   \
+	F(BOOL, deletes, "delete", "", false,                                  \
+	    "With -dir, delete the keys below -prefix that have no file.")     \
+	F(TEXT, dir, "dir", "directory", NULL,                                 \
+	    "In place of DATA, write each file of this folder to a key.")      \
+	KV_FOLDER_OPTIONS(F)                                                   \
 	F(TEXT, index, "index", "uint", NULL,                                  \
 	    "Take DATA as a prefix, and write its keys as they were at this "  \
 	    "index.")                                                          \
@@ -123,18 +129,35 @@ static int
 past_write(struct run *run, const struct kv_import_options *o)
 {
 	const char *prefix = kv_key_strip(run->argv[0]);
-	struct api_kv_pairs pairs;
+	struct kv_tree tree;
 
 	if (!run_connect(run, &o->client) ||
-	    !past_tree(run, &o->client, prefix, o->index, &pairs))
+	    !past_tree(run, &o->client, prefix, o->index, &tree))
 		return (1);
-	if (pairs.list.count == 0)
+	if (tree.pairs.list.count == 0)
 		return (say_error("Error! No key had the prefix %s at index %s",
 		    run->argv[0], o->index));
-	for (size_t i = 0; i < pairs.list.count; i++)
-		if (pair_write(run, o->prefix, &pairs.list.items[i]) != 0)
+	for (size_t i = 0; i < tree.pairs.list.count; i++)
+		if (pair_write(run, o->prefix, &tree.pairs.list.items[i]) != 0)
 			return (1);
 	return (0);
+}
+
+static int
+folder_write(struct run *run, const struct kv_import_options *o)
+{
+	struct kv_folder folder = KV_FOLDER_OF(run, o, o->prefix);
+
+	if (run->argc > 0 || o->index != NULL)
+		return (say_error("Error! -dir takes neither DATA nor -index. "
+				  "To name the keys' folder, use -prefix"));
+	/* An unset variable in a script must not mean all keys. */
+	if (o->deletes && *o->prefix == '\0')
+		return (say_error("Error! -delete needs -prefix. To delete "
+				  "among all keys, give -prefix=/"));
+	if (!run_connect(run, &o->client))
+		return (1);
+	return (kv_folder_import(&folder));
 }
 
 static int
@@ -144,6 +167,10 @@ kv_import_work(struct run *run, const void *options)
 	struct buf text = { 0 };
 	int status = 1;
 
+	if (o->dir != NULL)
+		return (folder_write(run, o));
+	if (KV_FOLDER_IS_MEANT(o))
+		return (say_error(KV_FOLDER_MISSING));
 	if (run->argc == 0)
 		return (say_error("Error! Missing DATA argument"));
 	if (run->argc > 1)
@@ -166,7 +193,8 @@ const struct command_spec kv_import_spec = {
 	.usage = "kv import [DATA]",
 	.about = "Writes the keys of a JSON text such as `kv export` "
 		 "prints. @FILE stands for the contents of the file, - for "
-		 "standard input.",
+		 "standard input. With -dir, writes the files of a folder that "
+		 "differ from their keys.",
 	.options = kv_import_options,
 	.work = kv_import_work,
 };

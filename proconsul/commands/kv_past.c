@@ -21,15 +21,6 @@ past_parse_index(const char *text, uint64_t *index)
 	return (true);
 }
 
-const char *
-past_printable(struct run *run, struct slice text)
-{
-	char *copy = arena_text(&run->arena, text);
-
-	utf8_hide_unsafe(copy, text.size, '?');
-	return (copy);
-}
-
 static bool
 fail(const struct past *p)
 {
@@ -88,18 +79,19 @@ history_get(struct past *p, uint64_t limit)
 }
 
 static bool
-pairs_get(const struct past *p, uint64_t index, struct api_kv_pairs *pairs)
+pairs_get(const struct past *p, uint64_t index, struct kv_tree *tree)
 {
 	struct request request;
 	struct response response;
 
-	*pairs = (struct api_kv_pairs){ 0 };
 	request_begin(p, &request);
 	request_param_uint(&request, "at", index);
 	if (!ask(p, &request, &response))
 		return (false);
-	if (response.status == 200 && run_parse_type(p->run, response.body,
-					  &api_kv_pairs_type, pairs) != ERR_OK)
+	*tree = (struct kv_tree){ .is_filtered = response.is_filtered };
+	if (response.status == 200 &&
+	    run_parse_type(p->run, response.body, &api_kv_pairs_type,
+		&tree->pairs) != ERR_OK)
 		return (fail(p));
 	return (true);
 }
@@ -138,7 +130,7 @@ past_fail_empty(const struct past *p)
 
 bool
 past_tree(struct run *run, const struct client_options *client,
-    const char *prefix, const char *index, struct api_kv_pairs *pairs)
+    const char *prefix, const char *index, struct kv_tree *tree)
 {
 	struct past p = {
 		.run = run,
@@ -148,49 +140,17 @@ past_tree(struct run *run, const struct client_options *client,
 	uint64_t at;
 
 	return (past_parse_index(index, &at) && history_get(&p, 1) &&
-		pairs_get(&p, at, pairs));
-}
-
-/* Remove and return the first pair if it has this key. */
-static const struct api_kv_pair *
-pair_take(struct api_kv_pairs *pairs, struct slice key)
-{
-	if (pairs->list.count == 0 || !slice_equal(pairs->list.items->key, key))
-		return (NULL);
-	pairs->list.count--;
-	return (pairs->list.items++);
-}
-
-static struct slice
-key_first(const struct api_kv_pairs *a, const struct api_kv_pairs *b)
-{
-	if (a->list.count == 0 ||
-	    (b->list.count > 0 &&
-		slice_compare(b->list.items->key, a->list.items->key) < 0))
-		return (b->list.items->key);
-	return (a->list.items->key);
+		pairs_get(&p, at, tree));
 }
 
 bool
 past_compare(
     const struct past *p, uint64_t from, uint64_t to, struct differences *out)
 {
-	struct api_kv_pairs a, b;
+	struct kv_tree a, b;
 
 	if (!pairs_get(p, from, &a) || !pairs_get(p, to, &b))
 		return (false);
-	out->count = 0;
-	out->items = arena_array(&p->run->arena,
-	    a.list.count + b.list.count + 1, sizeof(*out->items));
-	while (a.list.count > 0 || b.list.count > 0) {
-		struct difference d = { .key = key_first(&a, &b) };
-
-		d.from = pair_take(&a, d.key);
-		d.to = pair_take(&b, d.key);
-		if (d.from == NULL || d.to == NULL ||
-		    d.from->flags != d.to->flags ||
-		    !slice_equal(d.from->value, d.to->value))
-			out->items[out->count++] = d;
-	}
+	*out = differences_find(p->run, a.pairs, b.pairs);
 	return (true);
 }

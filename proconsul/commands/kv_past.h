@@ -7,9 +7,9 @@
 #ifndef PROCONSUL_KV_PAST_H
 #define PROCONSUL_KV_PAST_H
 
-#include "common/model/api_types.h"
 #include "common/model/history_types.h"
-#include "proconsul/lib/command.h"
+#include "kv.h"
+#include "kv_differences.h"
 
 struct past {
 	struct run *run; /* lent */
@@ -17,17 +17,6 @@ struct past {
 	bool is_stale;
 	struct key_history history;
 	uint64_t now; /* the index at which the history was read */
-};
-
-/* A key whose value or flags differ between two moments. */
-struct difference {
-	struct slice key;
-	const struct api_kv_pair *from, *to; /* NULL if it does not exist */
-};
-
-struct differences {
-	struct difference *items;
-	size_t count;
 };
 
 MUST_CHECK bool past_parse_index(const char *, uint64_t *);
@@ -42,9 +31,6 @@ MUST_CHECK bool past_compare(
     const struct past *, uint64_t from, uint64_t to, struct differences *);
 /* Read the keys with a prefix as they were. The run must be connected. */
 MUST_CHECK bool past_tree(struct run *, const struct client_options *,
-    const char *prefix, const char *index, struct api_kv_pairs *);
-/* Returns the text with a question mark for each byte that could command a
- * terminal. */
-const char *past_printable(struct run *, struct slice);
+    const char *prefix, const char *index, struct kv_tree *);
 
 #endif

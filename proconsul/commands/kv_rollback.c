@@ -1,4 +1,5 @@
 /* `kv rollback`: puts keys back as they were at an index. */
+#include "kv.h"
 #include "kv_past.h"
 
 /* clang-format off */
@@ -21,7 +22,7 @@ print_conflicts(struct run *run, struct slice body)
 	if (run_parse_type(run, body, &txn_response_type, &reply) == ERR_OK)
 		for (size_t i = 0; i < reply.errors.count; i++)
 			buf_printf(&run->why, "%s%s", i > 0 ? "; " : "",
-			    past_printable(run, reply.errors.items[i].what));
+			    kv_printable(run, reply.errors.items[i].what));
 	return (run_fail(run, "Error! Did not roll back %s", run->argv[0]));
 }
 
@@ -59,7 +60,7 @@ print_keys(struct run *run, const struct differences *all, const char *restored,
 	for (size_t i = 0; i < all->count; i++)
 		printf("%s: %s\n",
 		    all->items[i].to != NULL ? restored : deleted,
-		    past_printable(run, all->items[i].key));
+		    kv_printable(run, all->items[i].key));
 }
 
 static int

@@ -1,0 +1,291 @@
+/* Reads and writes the files of keys, and follows no link; see kv_folder.h. */
+#include <assert.h>
+#include <dirent.h>
+#include <errno.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/base/file.h"
+#include "kv_folder.h"
+#include "proconsul/lib/files.h"
+
+#define OPEN_FOLDER (O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+
+/* Set run->why to the cause in errno. Returns false. */
+static bool
+fail(const struct kv_folder *f, const char *verb, struct slice key)
+{
+	int error = errno;
+
+	buf_printf(&f->run->why, "%s %s: ", verb, kv_folder_path(f, key));
+	if (error == ENOTDIR && key.size > f->prefix.size)
+		buf_put_text(&f->run->why,
+		    "a file or a symbolic link is in the place of a folder");
+	else
+		errno_put(&f->run->why, error);
+	return (false);
+}
+
+static bool
+refuse(const struct kv_folder *f, struct slice key, const char *reason)
+{
+	return (run_explain(f->run,
+	    "%s: %s. Remove it, or leave it out with -exclude",
+	    kv_folder_path(f, key), reason));
+}
+
+static void
+close_keeping_errno(int fd)
+{
+	int error = errno;
+
+	close(fd);
+	errno = error;
+}
+
+/* Open the folder that holds a key's file, and set *name to the file's name in
+ * it. Returns -1, and errno, on failure. */
+static int
+parent_open(const struct kv_folder *f, struct slice key, bool creates,
+    const char **name)
+{
+	struct slice rest = slice_tail(key, f->prefix.size);
+	int fd;
+
+	assert(kv_folder_name_flaw(f, key) == NULL);
+	fd = open(f->path, OPEN_FOLDER);
+	while (fd >= 0) {
+		int below = -1;
+
+		*name =
+		    arena_text(&f->run->arena, slice_take_field(&rest, '/'));
+		if (rest.size == 0)
+			break;
+		if (!creates || mkdirat(fd, *name, 0777) == 0 ||
+		    errno == EEXIST)
+			below = openat(fd, *name, OPEN_FOLDER | O_NOFOLLOW);
+		close_keeping_errno(fd);
+		fd = below;
+	}
+	return (fd);
+}
+
+/* --- Reading. --- */
+
+/* Something that has been found in a folder. */
+struct entry {
+	int parent;	  /* lent */
+	const char *name; /* lent */
+	struct slice key;
+	struct stat st;
+};
+
+static bool
+entry_read(const struct kv_folder *f, const struct entry *e,
+    struct api_kv_pairs *files)
+{
+	struct api_kv_pair file = { .key = e->key };
+	struct buf content = { 0 };
+	bool is_read;
+	int fd;
+
+	if (S_ISLNK(e->st.st_mode))
+		return (refuse(f, e->key, "it is a symbolic link"));
+	if (!S_ISREG(e->st.st_mode))
+		return (refuse(f, e->key, "it is not a regular file"));
+	fd = openat(
+	    e->parent, e->name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return (fail(f, "open", e->key));
+	is_read = file_read_open(fd, ARGUMENT_FILE_BYTES_MAX, &content) ||
+		  fail(f, "read", e->key);
+	close(fd);
+	file.value = arena_take(&f->run->arena, &content);
+	if (is_read)
+		kv_pairs_add(f->run, files, file);
+	return (is_read);
+}
+
+bool
+kv_folder_read(
+    const struct kv_folder *f, struct slice key, struct api_kv_pairs *files)
+{
+	struct entry e = { .key = key };
+	bool is_read;
+
+	if ((e.parent = parent_open(f, key, false, &e.name)) < 0)
+		return (errno == ENOENT || fail(f, "open", key));
+	if (fstatat(e.parent, e.name, &e.st, AT_SYMLINK_NOFOLLOW) == 0)
+		is_read = entry_read(f, &e, files);
+	else
+		is_read = errno == ENOENT || fail(f, "open", key);
+	close(e.parent);
+	return (is_read);
+}
+
+struct walk {
+	const struct kv_folder *folder; /* lent */
+	struct api_kv_pairs *files;	/* lent */
+	bool tells;
+};
+
+static bool walk_folder(const struct walk *, int fd, struct slice prefix);
+
+static bool
+walk_entry(const struct walk *w, struct entry *e)
+{
+	const struct kv_folder *f = w->folder;
+	struct slice below;
+	const char *flaw;
+
+	if (kv_folder_skips(
+		f, e->key, w->tells ? kv_folder_path(f, e->key) : NULL))
+		return (true);
+	if ((flaw = kv_folder_name_flaw(f, e->key)) != NULL)
+		return (refuse(f, e->key, flaw));
+	if (fstatat(e->parent, e->name, &e->st, AT_SYMLINK_NOFOLLOW) != 0)
+		return (fail(f, "open", e->key));
+	if (!S_ISDIR(e->st.st_mode))
+		return (entry_read(f, e, w->files));
+	below = arena_printf(&f->run->arena, "%.*s/", SLICE_ARGS(e->key));
+	return (walk_folder(
+	    w, openat(e->parent, e->name, OPEN_FOLDER | O_NOFOLLOW), below));
+}
+
+/* Takes over `fd`, which may be the -1 of a failed open(). Every error ends the
+ * walk, because -delete would take an unread file for a deleted one. */
+static bool
+walk_folder(const struct walk *w, int fd, struct slice prefix)
+{
+	struct dirent **found;
+	bool is_read;
+	int count;
+
+	if (fd < 0)
+		return (fail(w->folder, "open", prefix));
+	if ((count = scandirat(fd, ".", &found, NULL, alphasort)) < 0) {
+		close_keeping_errno(fd);
+		return (fail(w->folder, "read", prefix));
+	}
+	is_read = true;
+	for (int i = 0; i < count; i++) {
+		struct entry e = { .parent = fd, .name = found[i]->d_name };
+
+		e.key = arena_printf(&w->folder->run->arena, "%.*s%s",
+		    SLICE_ARGS(prefix), e.name);
+		if (is_read && strcmp(e.name, ".") != 0 &&
+		    strcmp(e.name, "..") != 0)
+			is_read = walk_entry(w, &e);
+		free(found[i]);
+	}
+	free(found);
+	close(fd);
+	return (is_read);
+}
+
+bool
+kv_folder_read_all(
+    const struct kv_folder *f, bool tells, struct api_kv_pairs *files)
+{
+	struct walk w = { f, files, tells };
+
+	if (!walk_folder(&w, open(f->path, OPEN_FOLDER), f->prefix))
+		return (false);
+	kv_pairs_sort(files);
+	return (true);
+}
+
+/* --- Writing. --- */
+
+/* Write a draft that has the mode and the owner of `old`, unless that is NULL.
+ * Returns false, and errno, on failure. */
+static bool
+draft_fill(
+    int parent, const char *draft, const struct stat *old, struct slice value)
+{
+	bool is_written = true;
+	int fd;
+
+	(void)unlinkat(parent, draft, 0);
+	fd = openat(parent, draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+	    old != NULL ? 0600 : 0666);
+	if (fd < 0)
+		return (false);
+	/* Only root may give a file away. */
+	if (old != NULL)
+		is_written = (fchown(fd, old->st_uid, old->st_gid) == 0 ||
+				 errno == EPERM || errno == EINVAL) &&
+			     fchmod(fd, old->st_mode & 0777) == 0;
+	if (is_written && file_write_open(fd, value))
+		return (close(fd) == 0);
+	close_keeping_errno(fd);
+	return (false);
+}
+
+/* The drafts of file.h do not fit here: their names could be those of keys, and
+ * an import would take one that a killed export has left. */
+static bool
+entry_write(const struct kv_folder *f, int parent, const char *name,
+    const struct difference *d)
+{
+	const char *draft =
+	    run_printf(f->run, KV_FOLDER_DRAFT "%d", (int)getpid());
+	struct stat old;
+	bool exists = fstatat(parent, name, &old, AT_SYMLINK_NOFOLLOW) == 0;
+
+	/* A file system that ignores case has one file for two keys. */
+	if (exists && d->from == NULL)
+		return (refuse(
+		    f, d->key, "a folder or another file has this name"));
+	if (draft_fill(parent, draft, exists ? &old : NULL, d->to->value) &&
+	    renameat(parent, draft, parent, name) == 0)
+		return (true);
+	fail(f, "write", d->key);
+	(void)unlinkat(parent, draft, 0);
+	return (false);
+}
+
+bool
+kv_folder_write(const struct kv_folder *f, const struct difference *d)
+{
+	const char *name = "";
+	int parent = parent_open(f, d->key, true, &name);
+	bool is_written;
+
+	if (parent < 0)
+		return (fail(f, "write", d->key));
+	is_written = entry_write(f, parent, name, d);
+	close(parent);
+	return (is_written);
+}
+
+/* Returns false, and errno, on failure. */
+static bool
+entry_unlink(const struct kv_folder *f, struct slice key, int flags)
+{
+	const char *name = "";
+	int parent = parent_open(f, key, false, &name);
+	bool is_gone;
+
+	if (parent < 0)
+		return (false);
+	is_gone = unlinkat(parent, name, flags) == 0;
+	close_keeping_errno(parent);
+	return (is_gone);
+}
+
+bool
+kv_folder_delete(const struct kv_folder *f, struct slice key)
+{
+	size_t slash;
+
+	if (!entry_unlink(f, key, 0))
+		return (fail(f, "delete", key));
+	while ((slash = slice_find_last(key, '/')) != SIZE_MAX &&
+	       slash > f->prefix.size) {
+		key = slice_head(key, slash);
+		if (!entry_unlink(f, key, AT_REMOVEDIR))
+			break;
+	}
+	return (true);
+}

@@ -1,0 +1,143 @@
+/* Decides which keys and files stand for each other; see kv_folder.h. */
+#include <fnmatch.h>
+#include <limits.h>
+
+#include "common/base/utf8.h"
+#include "kv_folder.h"
+
+#define DEPTH_MAX 64
+/* The agent's JSON has this character for each byte that is not UTF-8. */
+#define REPLACEMENT "\xef\xbf\xbd"
+
+/* Returns the name below the folder, or "" if the key lacks the prefix. */
+static struct slice
+name_of(const struct kv_folder *f, struct slice key)
+{
+	if (!slice_starts_with(key, f->prefix))
+		return (SLICE(""));
+	return (slice_tail(key, f->prefix.size));
+}
+
+const char *
+kv_folder_path(const struct kv_folder *f, struct slice key)
+{
+	struct slice name = name_of(f, key);
+	bool has_slash = slice_ends_with(slice_of_text(f->path), SLICE("/"));
+
+	return (run_printf(f->run, "%s%s%s", f->path,
+	    has_slash || name.size == 0 ? "" : "/",
+	    kv_printable(f->run, name)));
+}
+
+/* A pattern matches a file or a folder at any depth, or only from the top if it
+ * begins with "/" or "./". */
+static bool
+pattern_matches(struct arena *arena, const char *given, const char *name)
+{
+	const char *start = strncmp(given, "./", 2) == 0 ? given + 1 : given;
+	const char *pattern =
+	    arena_text(arena, slice_trim(slice_of_text(start), "/"));
+
+	while (fnmatch(pattern, name, FNM_LEADING_DIR) != 0) {
+		if (*start == '/' || (name = strchr(name, '/')) == NULL)
+			return (false);
+		name++;
+	}
+	return (true);
+}
+
+static bool
+is_excluded(const struct kv_folder *f, struct slice name)
+{
+	struct arena *arena = &f->run->arena;
+
+	for (size_t i = 0; i < f->excluded.count; i++)
+		if (pattern_matches(
+			arena, f->excluded.items[i], arena_text(arena, name)))
+			return (true);
+	return (false);
+}
+
+/* git runs commands that are named in .git, and keeps passwords there. Some
+ * file systems ignore case, and dots at the end of a name. */
+static bool
+is_reserved(struct slice part)
+{
+	return (slice_starts_with(part, SLICE(KV_FOLDER_DRAFT)) ||
+		(slice_starts_with(part, SLICE(".")) &&
+		    slice_equal_fold(slice_trim(part, ". "), SLICE("git"))));
+}
+
+static bool
+is_dots(struct slice part)
+{
+	return (slice_is(part, ".") || slice_is(part, ".."));
+}
+
+bool
+kv_folder_skips(const struct kv_folder *f, struct slice key, const char *shown)
+{
+	struct slice rest = name_of(f, key);
+
+	if (is_excluded(f, rest))
+		return (true);
+	while (rest.size > 0) {
+		struct slice part = slice_take_field(&rest, '/');
+
+		if (is_reserved(part))
+			return (true);
+		if (f->takes_hidden || is_dots(part) ||
+		    !slice_starts_with(part, SLICE(".")))
+			continue;
+		if (shown != NULL && !slice_starts_with(part, SLICE(".git")))
+			say_error("Skipped %s: a name that begins with a dot "
+				  "needs -hidden",
+			    shown);
+		return (true);
+	}
+	return (false);
+}
+
+const char *
+kv_folder_name_flaw(const struct kv_folder *f, struct slice key)
+{
+	struct slice rest = name_of(f, key);
+
+	if (utf8_find_unsafe(key, 0) != SIZE_MAX ||
+	    (key.size > 0 && memmem(key.data, key.size, REPLACEMENT,
+				 strlen(REPLACEMENT)) != NULL))
+		return ("its name has a control character, or is not UTF-8");
+	if (rest.size == 0 || slice_ends_with(rest, SLICE("/")))
+		return ("its name is that of a folder");
+	for (size_t depth = 1; rest.size > 0; depth++) {
+		struct slice part = slice_take_field(&rest, '/');
+
+		if (part.size == 0 || is_dots(part))
+			return ("a part of its name is empty, \".\" or \"..\"");
+		if (part.size > NAME_MAX)
+			return ("a part of its name is too long for a file");
+		if (depth > DEPTH_MAX)
+			return ("its name has too many parts");
+	}
+	return (NULL);
+}
+
+const char *
+kv_folder_key_flaw(const struct kv_folder *f, const struct api_kv_pairs *keys,
+    struct slice key)
+{
+	const char *flaw = kv_folder_name_flaw(f, key);
+	struct slice below =
+	    arena_printf(&f->run->arena, "%.*s/", SLICE_ARGS(key));
+
+	if (flaw == NULL && kv_pairs_first(keys, below) != NULL)
+		return ("it is also a folder of other keys");
+	return (flaw);
+}
+
+bool
+kv_folder_is_marker(const struct api_kv_pair *pair)
+{
+	return (
+	    pair->value.size == 0 && slice_ends_with(pair->key, SLICE("/")));
+}
