@@ -194,7 +194,7 @@ $(BUILD)/man/%: man/%
 	@mkdir -p $(@D)
 	@cp $< $@
 
-# The command line carries the pages and units (proconsul/lib/bundle.h). A build
+# The command line carries the manual and units (proconsul/lib/bundle.h). A build
 # for another processor cannot run its tool for pages, so it is given a BUNDLE.
 BUNDLE	 := $(BUILD)/bundle.gz
 $(BUILD)/bundle.gz: $(PAGES) man systemd $(wildcard systemd/* systemd/*/* \

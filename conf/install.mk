@@ -28,9 +28,15 @@ UNITS	    := $(sort $(wildcard $(addprefix systemd/*.,service socket target time
 SYSUSERS    := $(wildcard systemd/sysusers.d/*.conf)
 TMPFILES    := $(wildcard systemd/tmpfiles.d/*.conf)
 GUIDES	    := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md \
-	       $(sort $(wildcard docs/*.md docs/*/*.md))
-# Makes plain text of links into the source tree.
-relink	    := sed -E 's,\[([^][]*)\]\((\.\./)*(conf|man|tests)/[^)]*\),\1,g'
+	       $(sort $(wildcard docs/*.md docs/*/*.md conf/*/*.md))
+# The other files that guides link to. Both lists keep the paths of the source.
+LINKED	    := LICENSE NOTICE $(sort $(wildcard docs/pictures/*.png)) \
+	       conf/kubernetes/helm/proconsul/values.yaml \
+	       $(addprefix tests/compat/,added.txt differences.txt newer/differences.txt)
+EXAMPLES    := $(sort $(wildcard conf/prometheus/* conf/resolvers/*.conf \
+	       conf/supervisord/*.conf))
+# Makes plain text of links to manual pages, and to the files for developers.
+relink	    := sed -E 's,\[([^][]*)\]\((\.\./)*(man/|conf/packages|tests/README)[^)]*\),\1,g'
 # Puts this PREFIX into files that name paths of the package.
 fill	    := sed -e 's|/usr/libexec/proconsul|$(PREFIX)/libexec/proconsul|g' \
 	       -e 's|/usr/bin/proconsul|$(PREFIX)/bin/proconsul|g' \
@@ -65,11 +71,13 @@ install:
 # What the program carries for `consul install` (conf/bundle). The second group
 # is left out where another program has the name consul.
 bundle-main: install-single install-pages install-units install-conf \
-    install-completions install-consul-user
+    install-docs install-consul-user
 bundle-name: install-name
 # The third group is not installed. It has the texts that `help` prints.
 bundle-help:
 	conf/help-texts $(DESTDIR) $(PAGES)
+
+$(BUILD)/bundle.gz: $(GUIDES) $(LINKED) $(EXAMPLES) docs
 
 install-scripts:
 	install -d -m 755 $(bindir) $(libexecdir)
@@ -123,17 +131,16 @@ install-conf:
 	$(call put_new,644,conf/proconsul.default,$(defaultdir)/proconsul)
 
 install-docs: install-completions
-	install -d -m 755 $(docdir)/examples/supervisord \
-	    $(addprefix $(docdir)/,$(sort $(dir $(GUIDES))) docs/pictures) \
-	    $(docdir)/examples/prometheus $(docdir)/examples/resolvers
-	install -m 644 LICENSE NOTICE $(docdir)
-	install -m 644 docs/pictures/*.png $(docdir)/docs/pictures
-	install -m 644 conf/prometheus/* $(docdir)/examples/prometheus
+	install -d -m 755 $(addprefix $(docdir)/,$(sort $(dir $(GUIDES) $(LINKED) \
+	    $(EXAMPLES:conf/%=examples/%))))
+	for file in $(LINKED); do \
+		install -m 644 $$file $(docdir)/$$file || exit 1; \
+	done
 	for page in $(GUIDES); do \
 		$(relink) $$page >$(docdir)/$$page || exit 1; \
 	done
 	cd $(docdir) && chmod 644 $(GUIDES)
-	for file in conf/resolvers/*.conf conf/supervisord/*.conf; do \
+	for file in $(EXAMPLES); do \
 		$(call put,644,$$file,$(docdir)/examples/$${file#conf/}) || exit 1; \
 	done
 

@@ -1,6 +1,7 @@
 /*
- * `help`: prints a page of the manual. mandoc has rendered the pages during the
- * build (conf/help-texts), so the machine needs no tools for it.
+ * `help`: prints a manual page or a guide. mandoc has rendered the pages during
+ * the build (conf/help-texts), so the machine needs no tools for it. Guides are
+ * printed as the Markdown that they are.
  *
  * Tests  tests/cluster/help_test.py
  */
@@ -22,21 +23,17 @@
 
 /* clang-format off */
 #define HELP_OPTIONS(F)                                                        \
-	F(BOOL, lists, "list", "", false, "List the pages.")
+	F(BOOL, lists, "list", "", false, "List the pages and the guides.")
 OPTIONS(help_options, HELP_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
 /* --- Finding a page. --- */
 
-/* Returns the topic that the arguments name, in the form of the bundle: "limit"
- * for "proconsul-limit(1)", and "acl-setup" for "acl setup". */
+/* Returns the arguments in small letters, joined by dashes. */
 static struct slice
-topic_of(struct run *run)
+words_join(struct run *run)
 {
-	static const char *const prefixes[] = { "proconsul-", "proconsul.",
-		"consul-", "consul." };
 	struct buf words = { 0 };
-	struct slice topic;
 
 	for (int i = 0; i < run->argc; i++) {
 		if (i > 0)
@@ -45,8 +42,18 @@ topic_of(struct run *run)
 			buf_put_u8(&words,
 			    *c == ' ' ? '-' : tolower((unsigned char)*c));
 	}
-	topic = slice_of_text(run_keep(run, &words));
-	topic = slice_take_field(&topic, '(');
+	return (slice_of_text(run_keep(run, &words)));
+}
+
+/* Returns a page's name in the form of the bundle: "limit" for
+ * "proconsul-limit(1)". */
+static struct slice
+topic_of(struct slice words)
+{
+	static const char *const prefixes[] = { "proconsul-", "proconsul.",
+		"consul-", "consul." };
+	struct slice topic = slice_take_field(&words, '(');
+
 	for (size_t i = 0; i < COUNT_OF(prefixes); i++)
 		if (slice_starts_with(topic, slice_of_text(prefixes[i])))
 			return (slice_tail(topic, strlen(prefixes[i])));
@@ -65,6 +72,86 @@ page_find(struct run *run, const struct bundle *texts, struct slice topic)
 	return (e);
 }
 
+/* --- Finding a guide. --- */
+
+/* Returns the path of a guide as the source has it, without ".md". Returns ""
+ * for any other entry. */
+static struct slice
+guide_path(const struct bundle_entry *e)
+{
+	struct slice path = slice_of_text(e->path);
+
+	if (!slice_starts_with(path, SLICE(BUNDLE_GUIDES)) ||
+	    !slice_ends_with(path, SLICE(".md")))
+		return (SLICE(""));
+	path.size -= strlen(".md");
+	return (slice_tail(path, strlen(BUNDLE_GUIDES)));
+}
+
+/* Returns "tutorial" for docs/tutorial.md, and "" unless the entry is a guide
+ * directly in docs/. */
+static struct slice
+guide_topic(const struct bundle_entry *e)
+{
+	struct slice rest = guide_path(e);
+
+	if (!slice_is(slice_take_field(&rest, '/'), "docs") ||
+	    slice_find(rest, '/', 0) != SIZE_MAX)
+		return (SLICE(""));
+	return (rest);
+}
+
+/* The name may be typed as a page or a link has it, such as "docs/kv.md" or
+ * "../SECURITY.md#tokens". */
+static const struct bundle_entry *
+guide_find(struct run *run, const struct bundle *files, struct slice name)
+{
+	static const char *const folders[] = { "docs/", "", "docs/reference/" };
+
+	name = slice_take_field(&name, '#');
+	if (slice_ends_with(name, SLICE(".md")))
+		name.size -= strlen(".md");
+	name = slice_trim(name, "./");
+	for (size_t i = 0; i < COUNT_OF(folders) && name.size > 0; i++) {
+		struct slice path = arena_printf(
+		    &run->arena, "%s%.*s", folders[i], SLICE_ARGS(name));
+
+		for (size_t j = 0; j < files->count; j++)
+			if (slice_equal_fold(
+				guide_path(&files->entries[j]), path))
+				return (&files->entries[j]);
+	}
+	return (NULL);
+}
+
+/* --- Listing the topics. --- */
+
+static void
+list_print(struct run *run, const struct bundle *texts)
+{
+	const struct bundle_entry *pages = bundle_find(texts, LIST_PATH);
+	struct bundle files = bundle_unpack(&run->arena);
+
+	assert(pages != NULL);
+	printf("The pages of the manual:\n%.*s\nThe guides:\n",
+	    SLICE_ARGS(pages->content));
+	for (size_t i = 0; i < files.count; i++) {
+		struct slice topic = guide_topic(&files.entries[i]);
+		struct slice text = files.entries[i].content, title;
+
+		if (topic.size == 0)
+			continue;
+		title = slice_trim(slice_take_field(&text, '\n'), "# ");
+		printf("  %-26s %.*s\n",
+		    run_printf(run, "%.*s.md", SLICE_ARGS(topic)),
+		    SLICE_ARGS(title));
+	}
+	printf("\nA guide needs its .md only if a page or a command has the "
+	       "same name.\n"
+	       "Each command is a topic too, as in `%s help acl setup`.\n",
+	    called_name());
+}
+
 static void
 list_advise(void)
 {
@@ -73,7 +160,8 @@ list_advise(void)
 }
 
 static int
-unknown_tell(struct run *run, const struct bundle *texts, struct slice topic)
+unknown_tell(struct run *run, const struct bundle *texts,
+    const struct bundle *files, struct slice topic)
 {
 	struct slice_list all = { 0 }, near;
 
@@ -81,6 +169,12 @@ unknown_tell(struct run *run, const struct bundle *texts, struct slice topic)
 		if (strcmp(texts->entries[i].path, LIST_PATH) != 0)
 			names_add(&all, &run->arena,
 			    slice_of_text(texts->entries[i].path + 1));
+	for (size_t i = 0; i < files->count; i++) {
+		struct slice guide = guide_topic(&files->entries[i]);
+
+		if (guide.size > 0)
+			names_add(&all, &run->arena, guide);
+	}
 	near = names_near(&all, topic, &run->arena);
 	say_error("Unknown topic: %s", advice_word(&run->arena, topic));
 	if (near.count > 0)
@@ -163,8 +257,8 @@ help_work(struct run *run, const void *options)
 {
 	const struct help_options *o = options;
 	const struct bundle_entry *page;
-	struct bundle texts;
-	struct slice topic;
+	struct bundle texts, files;
+	struct slice words;
 
 	/* Consul has no such command, and scripts know what it does then. */
 	if (!o->lists && run->argc == 0) {
@@ -174,17 +268,16 @@ help_work(struct run *run, const void *options)
 	}
 	texts = bundle_unpack_help(&run->arena);
 	if (o->lists) {
-		page = bundle_find(&texts, LIST_PATH);
-		assert(page != NULL);
-		printf(
-		    "The pages of the manual:\n%.*s\nEach command is a topic "
-		    "too, as in `%s help acl setup`.\n",
-		    SLICE_ARGS(page->content), called_name());
+		list_print(run, &texts);
 		return (0);
 	}
-	topic = topic_of(run);
-	if ((page = page_find(run, &texts, topic)) == NULL)
-		return (unknown_tell(run, &texts, topic));
+	words = words_join(run);
+	if ((page = page_find(run, &texts, topic_of(words))) == NULL) {
+		files = bundle_unpack(&run->arena);
+		if ((page = guide_find(run, &files, words)) == NULL)
+			return (
+			    unknown_tell(run, &texts, &files, topic_of(words)));
+	}
 	page_show(run, page->content);
 	return (0);
 }
@@ -192,9 +285,10 @@ help_work(struct run *run, const void *options)
 const struct command_spec help_spec = {
 	.usage = "help [options] [TOPIC]",
 	.about = "Prints a page of the manual, which the program carries. The "
-		 "topic is the name of a page, such as raftd or limit, or a "
-		 "command, such as acl setup. On a terminal, the page is shown "
-		 "by $PAGER, or else by less if the machine has it.",
+		 "topic is the name of a page, such as raftd or limit, a "
+		 "command, such as acl setup, or a guide, such as tutorial or "
+		 "docs/kv.md. On a terminal, the page is shown by $PAGER, or "
+		 "else by less if the machine has it.",
 	.options = help_options,
 	.work = help_work,
 };

@@ -63,9 +63,9 @@ install_work(struct run *run, const void *options)
 const struct command_spec install_spec = {
 	.usage = "install [options]",
 	.about = "Installs the single file of the zip below /usr/local, with "
-		 "the users, folders, systemd units and manual pages that the "
-		 "packages have. It starts nothing. Run it again to repair or "
-		 "to upgrade.",
+		 "the users, folders, systemd units, manual pages, guides and "
+		 "examples that the packages have. It starts nothing. Run it "
+		 "again to repair or to upgrade.",
 	.options = install_options,
 	.work = install_work,
 };

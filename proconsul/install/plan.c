@@ -87,7 +87,8 @@ is_in_the_way(const struct item *item)
 	if (item_is_folder(item) || strcmp(item->path, BUNDLE_PROGRAM) == 0)
 		return (true);
 	return (item->found == FOUND_FOREIGN && !item->wanted->is_consul_name &&
-		!item_is_below(item, "/etc/"));
+		!item_is_below(item, "/etc/") &&
+		!item_is_below(item, BUNDLE_GUIDES));
 }
 
 static bool

@@ -135,7 +135,8 @@ item_tell(const struct install *in, const struct item *i)
 {
 	if (i->is_due || item_is_below(i, "/etc"))
 		return;
-	if (i->found == FOUND_EDITED && i->wanted != NULL)
+	if ((i->found == FOUND_EDITED && i->wanted != NULL) ||
+	    (i->found == FOUND_FOREIGN && item_is_below(i, BUNDLE_GUIDES)))
 		say_error(
 		    "Warning: %s%s was edited, and stays as it is. To get "
 		    "the file of this release, remove it and install "
@@ -216,8 +217,8 @@ report(struct install *in, const char *earlier)
 	if (earlier != NULL && strcmp(earlier, in->release) != 0)
 		printf("Replaced release %s by %s in", earlier, in->release);
 	else if (earlier == NULL)
-		printf("Installed release %s, with its users, units and manual "
-		       "pages, in",
+		printf("Installed release %s, with its users, units and "
+		       "manual, in",
 		    in->release);
 	else if (count > 0)
 		printf("Wrote %zu file%s of release %s again in", count,

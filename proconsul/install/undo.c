@@ -161,9 +161,9 @@ report(const struct install *in, bool purges)
 		puts("This command has installed nothing here.");
 	else if (in->is_live)
 		puts("Stopped all units, and removed the program, its units "
-		     "and its manual pages.");
+		     "and its manual.");
 	else
-		puts("Removed the program, its units and its manual pages.");
+		puts("Removed the program, its units and its manual.");
 	if (in->first == NULL && !purges)
 		return;
 	puts(purges ? "Deleted the configuration and the data. These stay:"

@@ -1,6 +1,6 @@
 /*
- * The files that the program carries: units, manual pages and what else
- * `make install` puts below /usr/local and /etc, except programs and guides.
+ * The files that the program carries: units, the manual and what else
+ * `make install` puts below /usr/local and /etc, except programs.
  * Both builds have them. conf/install.mk is their only list.
  *
  * Memory  they are compressed, and no page of them is read before
@@ -20,6 +20,8 @@
 /* Pages are in man1/ to man8/ below this folder, in mdoc. The page of a command
  * that shares another's is the one line ".so man1/OTHER.1". */
 #define BUNDLE_PAGES BUNDLE_PREFIX "/share/man/"
+/* Guides have the same paths below this folder as in the source. */
+#define BUNDLE_GUIDES BUNDLE_PREFIX "/share/doc/proconsul/"
 
 /* The letters are those of find(1). */
 enum bundle_kind { BUNDLE_FILE = 'f', BUNDLE_LINK = 'l', BUNDLE_FOLDER = 'd' };

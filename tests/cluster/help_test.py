@@ -50,7 +50,7 @@ def on_terminal(**variables):
 def every_page(_):
     """each page is listed, and is printed whole and as plain text"""
     pages = sorted(f"{p.stem}({p.suffix[1:]})" for p in Path(ROOT, "man").glob("*.[0-9]"))
-    topics = re.findall(r"(?m)^  (\S+) +\w", run("-list").stdout)
+    topics = re.findall(r"(?m)^  (\S+) +\w", run("-list").stdout.split("The guides:")[0])
     same(sorted(title(topic) for topic in topics), pages)
     for page in pages:
         text = run(page).stdout
@@ -59,6 +59,26 @@ def every_page(_):
         same(text.splitlines()[-1].split()[0], "proconsul")
     contains(run("raftd").stdout, "peers.json")
     contains(run("conf").stdout, "retry_join_wan")
+
+
+def every_guide(_):
+    """each guide is listed, and is found by its name, its path or a link to it"""
+    guides = {p.name: p.read_text() for p in Path(ROOT, "docs").glob("*.md")}
+    listed = dict(re.findall(r"(?m)^  (\S+\.md) +(.*)", run("-list").stdout))
+    same(listed, {name: text.splitlines()[0][2:] for name, text in guides.items()})
+    for words, path in (
+        ("tutorial", "docs/tutorial.md"),
+        ("first service", "docs/first-service.md"),
+        ("consul-template", "docs/consul-template.md"),
+        ("kv.md#transactions", "docs/kv.md"),
+        ("docs/consul/rpc.md", "docs/consul/rpc.md"),
+        ("conditions", "docs/reference/conditions.md"),
+        ("../SECURITY.md", "SECURITY.md"),
+    ):
+        shown = run(*words.split()).stdout.splitlines()
+        source = Path(ROOT, path).read_text().splitlines()
+        same((shown[0], len(shown)), (source[0], len(source)))
+    same(title("kv"), "proconsul-kv(1)")
 
 
 def every_command(_):
@@ -86,6 +106,8 @@ def mistakes(_):
         ((), usage),
         (("rafdt",), "Unknown topic: rafdt\nDid you mean raftd?\n"),
         (("acl", "setpu"), "Unknown topic: acl-setpu\nDid you mean acl-setup?\n"),
+        (("tutorail",), "Unknown topic: tutorail\nDid you mean tutorial?\n"),
+        ((".md",), "Unknown topic: .md\n"),
         (("../x",), "Unknown topic: ../x\n"),
         (("",), "Unknown topic: ''\n"),
     ):
@@ -121,4 +143,4 @@ def short_reader(_):
     same(done.stderr, b"")
 
 
-run_cases(every_page, every_command, spellings, mistakes, terminals, short_reader)
+run_cases(every_page, every_guide, every_command, spellings, mistakes, terminals, short_reader)

@@ -56,14 +56,14 @@ killed() {
 		BUILD="$(realpath --relative-to="$TREE" "$BUILD")" install install-consul-user \
 		CONSUL_NAME=yes DESTDIR="$made"
 
-	# The single file is all programs, and carries no guides.
+	# The single file is all programs.
 	cmp "$FILE" usr/local/bin/proconsul
 	for name in gossipd raftd catalogd healthd httpd dnsd gossipd-finder; do
 		[ "usr/local/libexec/proconsul/$name" -ef usr/local/bin/proconsul ]
 		ln -sf ../../bin/proconsul "$made/usr/local/libexec/proconsul/$name"
 	done
 	cp "$FILE" "$made/usr/local/bin/proconsul"
-	rm -r "$made"/usr/local/{share/doc,libexec/proconsul/{healthd-prober,proconsul-relay}}
+	rm "$made"/usr/local/libexec/proconsul/{healthd-prober,proconsul-relay}
 	diff -u <(cd "$made" && files usr/local etc/{default,proconsul.d}) \
 		<(files usr/local etc/{default,proconsul.d} | grep -v usr/local/lib/proconsul)
 
@@ -75,6 +75,30 @@ killed() {
 		xargs)" = "0:$group:750 0:$group:640 0:0:755" ]
 	[ ! -e etc/systemd ]
 	sed '/^\(release\|folder\|link=\)/d; s| /|  |' "$RECORD" | sha256sum --quiet -c
+}
+
+@test "every file and page that the manual or a message names is installed" {
+	local names=$BATS_TEST_DIRNAME/manual_names.py gone
+	put
+	"$names" "$ROOT"
+
+	gone=(doc/proconsul/{docs/repair.md,examples/resolvers} man/man8/raftd.8)
+	rm -r "${gone[@]/#/usr/local/share/}"
+	run "$names" "$ROOT"
+	[ "$status" -eq 1 ]
+	[[ $output == *"README.md: repair.md"* && $output == *"dns.md: "*examples/resolvers* ]]
+	[[ $output == *"bin/proconsul: raftd(8)"* && $output == *"catalogd.8: raftd(8)"* ]]
+}
+
+@test "a guide that a user has copied into place stays, and is not in the way" {
+	local guide=usr/local/share/doc/proconsul/docs/kv.md
+	install -D /dev/null "$guide"
+	run put
+	[ "$status" -eq 0 ]
+	[[ $output == *"$guide was edited, and stays"* ]]
+	[ -s "${guide%/*}/tutorial.md" ]
+	put -undo
+	[ "$(find usr ! -type d)" = "$guide" ]
 }
 
 @test "a second run writes only what is missing, and names the next step" {
@@ -125,7 +149,8 @@ killed() {
 		install -D /bin/true "$place/consul"
 		run put
 		[[ $output == *"stays with $ROOT/$place/consul"*" proconsul enroll"* ]]
-		[ "$(find usr -name consul -o -name 'consul.*' -o -name _consul)" = "$place/consul" ]
+		[ "$(find usr -name consul -o -name 'consul.*' -o -name _consul |
+			grep -v /share/doc/)" = "$place/consul" ]
 		put -undo
 		cmp /bin/true "$place/consul"
 		rm "$place/consul"
