@@ -35,8 +35,12 @@ LINKED	    := LICENSE NOTICE $(sort $(wildcard docs/pictures/*.png)) \
 	       $(addprefix tests/compat/,added.txt differences.txt newer/differences.txt)
 EXAMPLES    := $(sort $(wildcard conf/prometheus/* conf/resolvers/*.conf \
 	       conf/supervisord/*.conf))
-# Makes plain text of links to manual pages, and to the files for developers.
-relink	    := sed -E 's,\[([^][]*)\]\((\.\./)*(man/|conf/packages|tests/README)[^)]*\),\1,g'
+# Makes plain text of links into the source tree. A link to an installed file
+# first gets a ./ at its start, and so stays.
+keep_link   = -e 's,\]\(((\.\./)*$(1)),](./\1,g'
+relink	    := sed -E $(foreach f,$(filter conf/% tests/%,$(GUIDES) $(LINKED)), \
+	       $(call keep_link,$(f))) \
+	       -e 's,\[([^][]*)\]\((\.\./)*(conf|man|tests)/[^)]*\),\1,g'
 # Puts this PREFIX into files that name paths of the package.
 fill	    := sed -e 's|/usr/libexec/proconsul|$(PREFIX)/libexec/proconsul|g' \
 	       -e 's|/usr/bin/proconsul|$(PREFIX)/bin/proconsul|g' \
