@@ -18,8 +18,6 @@ PR_SET_CHILD_SUBREAPER, CLONE_NEWNET, SIOCSIFFLAGS, IFF_UP = 36, 0x40000000, 0x8
 TIMED_OUT = 124
 # Output that fails a file even if all its cases pass.
 CRASH = re.compile(r"^# crash: |Sanitizer: |: runtime error: ", re.M)
-# A failed case of a file that measures time says so if only a bound on time was missed.
-TOO_SLOW = "too slow: "
 # `python3` in this folder is Debian's, which has Debian's libraries. It also starts ten times
 # as fast as the wrapper of a version manager.
 PATH = f"{Path(__file__).resolve().parent.parent / 'bin'}:{os.environ['PATH']}"
@@ -48,9 +46,6 @@ class Result:
     failures: list[str]  # for each, its line and the comments after it
     skips: list[str]  # the reasons
     output: str
-
-    def is_only_slow(self):
-        return bool(self.failures) and all(TOO_SLOW in failure for failure in self.failures)
 
 
 def result_of(output, status):

@@ -21,7 +21,7 @@ class Report:
         self.parts = defaultdict(Counter)
         self.comparisons = defaultdict(Counter)
         self.skips = Counter()
-        self.failed, self.tried_again = [], []
+        self.failed = []
 
     def add(self, run):
         """Prints a finished run; returns how many of its cases count as failed."""
@@ -41,9 +41,6 @@ class Report:
             self.comparisons[part, area].update(tally)
         notes = re.findall(r"^# figure: (.*)", result.output, re.M)
         notes += [f"this skip is not in tests/plan.txt: {reason}" for reason in unlisted]
-        if run.first_try:
-            self.tried_again.append(name)
-            notes += ["the first try was too slow:", *run.first_try.failures]
         if sums["failed"]:
             self.failed.append(f"{name} ({run.log})")
             notes += [line for line in result.output.splitlines() if not line.startswith("ok ")]
@@ -59,8 +56,6 @@ class Report:
             print(f"{part} comparisons of {area}: {alike}, {meant} differ on purpose")
         for (part, reason), count in sorted(self.skips.items()):
             print(f"skipped in {part}: {count} x {reason}")
-        for name in self.tried_again:
-            print(f"second try: {name}")
         for name in self.failed:
             print(f"FAILED: {name}")
         print()

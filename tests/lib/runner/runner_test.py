@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The runner counts every skip, forgives nothing but slowness, and leaves no process."""
+"""The runner counts every skip, forgives nothing, and leaves no process."""
 
 import contextlib
 import io
@@ -40,11 +40,9 @@ CASES = [
     ("a bad status fails", GOOD + "; exit 1", "", (1, 1, 0)),
     ("a sanitizer's report fails", GOOD + "; echo '# ThreadSanitizer: race'", "", (1, 1, 0)),
     ("there is no second try", once(SLOW), "", (0, 1, 0)),
-    ("a quiet file has one if it was slow", once(SLOW), "quiet", (1, 0, 0)),
-    ("but no third", SLOW, "quiet", (0, 1, 0)),
-    ("nor one after a wrong result", once("echo 1..1; echo not ok 1"), "quiet", (0, 1, 0)),
-    ("nor after a crash", once(SLOW + "; echo '# crash: httpd'"), "quiet", (0, 2, 0)),
-    ("nor after a signal", once(SLOW + "; kill -ABRT $$"), "quiet", (0, 2, 0)),
+    ("nor for a quiet file that was slow", once(SLOW), "quiet", (0, 1, 0)),
+    ("a crash is one more failure", SLOW + "; echo '# crash: httpd'", "", (0, 2, 0)),
+    ("so is a signal", SLOW + "; kill -ABRT $$", "", (0, 2, 0)),
 ]
 
 
@@ -62,7 +60,6 @@ def counts(script, needs, expected):
     is_well, printed = printed_by(script, needs)
     assert printed.endswith("\n{} passed, {} failed, {} skipped\n".format(*expected)), printed
     assert is_well == (expected[1] == 0)
-    assert ("second try: " in printed) == ("quiet" in needs and expected[1] == 0 or script == SLOW)
 
 
 def hung_file():

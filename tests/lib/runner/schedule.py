@@ -5,14 +5,18 @@ import re
 import signal
 import time
 import traceback
+from collections.abc import Generator
 from dataclasses import dataclass
 from pathlib import Path
 
+from . import permits
 from .job import Job, Result, result_of, supervise
 
 # System tests mostly wait, so several share a processor. One that needs a `core` does not.
 SLOTS_A_CORE = 3
 SLOTS = int(os.environ.get("JOBS") or SLOTS_A_CORE * len(os.sched_getaffinity(0)))
+# Jobs, and the cases that they run side by side, share five permits for each processor.
+PERMITS = SLOTS * 5 // SLOTS_A_CORE
 SECONDS_MAX = int(os.environ.get("TEST_TIMEOUT") or 600)
 # The jobs of each tier, and the spare ones, get so many times as long.
 PATIENCE = {"check": 1, "ci": 3, "release": 24}
@@ -24,7 +28,6 @@ class Run:
     job: Job
     log: Path
     begun: float
-    first_try: Result | None = None
     result: Result | None = None
     seconds: float = 0
     cpu_seconds: float = 0
@@ -43,18 +46,19 @@ def seconds_of(job: Job) -> int:
     return SECONDS_MAX * max(PATIENCE[job.tier], SPARE_PATIENCE * ("spare" in job.needs))
 
 
-def start(job, logs, first_try=None):
+def start(job: Job, logs: Path, permit_folder: str) -> tuple[int, Run]:
     """Returns the pid of the job's supervisor, and its run."""
     log = logs / f"{re.sub('[/ ]', '-', job.name)}.log"
     log.write_text("")
     pid = os.fork()
     if pid == 0:
         try:
-            os._exit(supervise(job, log, seconds_of(job)))
+            with permits.for_job(permit_folder, slots_of(job)):
+                os._exit(supervise(job, log, seconds_of(job)))
         except BaseException:
             log.write_text(traceback.format_exc())
             os._exit(126)
-    return pid, Run(job, log, time.monotonic(), first_try)
+    return pid, Run(job, log, time.monotonic())
 
 
 def next_of(waiting: list[Job], running: list[Job]) -> Job | None:
@@ -70,32 +74,26 @@ def rank(job: Job) -> int:
     return 0 if "spare" in job.needs else 1 if "quiet" in job.needs else 2
 
 
-def run_all(jobs, logs):
-    """Yields each finished run. Only a quiet job that was merely slow gets a second try, at the
-    end, when not even a spare job runs."""
-    waiting, running, slow = sorted(jobs, key=rank), {}, []
-    try:
-        while waiting or running or slow:
-            while job := next_of(waiting, [run.job for run in running.values()]):
-                waiting.remove(job)
-                running.update([start(job, logs)])
-            if not running:
-                first = slow.pop()
-                running.update([start(first.job, logs, first.result)])
-            pid, status, usage = os.wait4(-1, 0)
-            run = running.pop(pid, None)
-            if run is None:
-                continue
-            run.seconds = time.monotonic() - run.begun
-            run.cpu_seconds = usage.ru_utime + usage.ru_stime
-            output = run.log.read_text(errors="replace")
-            run.result = result_of(output, os.waitstatus_to_exitcode(status))
-            if "quiet" in run.job.needs and not run.first_try and run.result.is_only_slow():
-                slow.append(run)
-            else:
+def run_all(jobs: list[Job], logs: Path) -> Generator[Run, None, None]:
+    """Runs each job once, and yields its run when it has ended."""
+    waiting, running = sorted(jobs, key=rank), {}
+    with permits.folder_with(PERMITS) as permit_folder:
+        try:
+            while waiting or running:
+                while job := next_of(waiting, [run.job for run in running.values()]):
+                    waiting.remove(job)
+                    running.update([start(job, logs, permit_folder)])
+                pid, status, usage = os.wait4(-1, 0)
+                run = running.pop(pid, None)
+                if run is None:
+                    continue
+                run.seconds = time.monotonic() - run.begun
+                run.cpu_seconds = usage.ru_utime + usage.ru_stime
+                output = run.log.read_text(errors="replace")
+                run.result = result_of(output, os.waitstatus_to_exitcode(status))
                 yield run
-    finally:
-        for pid in running:
-            os.kill(pid, signal.SIGTERM)
-        for pid in running:
-            os.waitpid(pid, 0)
+        finally:
+            for pid in running:
+                os.kill(pid, signal.SIGTERM)
+            for pid in running:
+                os.waitpid(pid, 0)
