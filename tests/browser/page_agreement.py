@@ -62,7 +62,7 @@ def conditions(page):
     with own_agents(page) as cluster:
         settings = {"expect": 3, "ui": True, **WATCHFUL, **METRICS}
         servers = [cluster.server("ours", f"ag{n}", "ag", **settings) for n in range(3)]
-        servers[0].wait_for_path("ag")
+        servers[0].settle()
         wait_for("three voters", lambda: len(servers[0].call("GET", "status/peers")) == 3)
         address = servers[0].call("GET", "status/leader")
         leader, follower, _ = sorted(servers, key=lambda s: s.host + ":8300" != address)
@@ -93,7 +93,7 @@ def missing_evidence(page):
 def other_name(page):
     with own_agents(page) as cluster:
         page.agent = agent = cluster.server("ours", "ag", "ag-named", ui=True, prepare=call_consul)
-        agent.wait_for_path("ag-named")
+        agent.settle()
         Path(agent.file).write_text("{")
         agent.cli("reload")
         page.open("?faults=all")

@@ -107,7 +107,7 @@ def own_agents(page):
 def outage(page):
     with own_agents(page) as cluster:
         servers = [cluster.server("ours", f"ov{n}", "ov", expect=3, ui=True, **WATCHFUL) for n in range(3)]
-        servers[0].wait_for_path("ov")
+        servers[0].settle()
         page.until("all are healthy", lambda: servers[0].call("GET", "internal/ui/servers")["FailureTolerance"])
         leader = servers[0].call("GET", "status/leader")
         page.agent, first, second = sorted(servers, key=lambda s: s.address + ":8300" != leader)

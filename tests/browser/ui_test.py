@@ -18,6 +18,7 @@ import network
 from driver import Browser
 from federation import Federation
 from page import Page, axe_source
+from settling import settle
 from tap import Tap
 
 
@@ -40,6 +41,7 @@ def run_all(tap, only="*", words="", table="CASES"):
         with Browser() as browser:
             for server in cluster.agents:
                 acls.expect("ok", server, acls.MASTER, "acl/token/self")
+            settle(*cluster.agents, token=acls.MASTER)
             page = Page(browser, cluster)
             for file in files:
                 for name, case in getattr(modules[file], table, {}).items():

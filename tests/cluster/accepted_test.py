@@ -26,7 +26,7 @@ SLASHED = {"SourceName": "eng/web", **DB}
 
 def start(f, **settings):
     server = f.server("ours", "a", "dc1", connect={"enabled": True}, **settings)
-    server.wait_for_path("dc1")
+    server.settle()
     return server
 
 

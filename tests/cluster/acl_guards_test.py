@@ -13,6 +13,7 @@ import network
 from acls import MASTER, expect, manage, policy, settings, soon, token, with_token
 from agents import OURS, wait_for
 from federation import Federation, contains, same
+from settling import settle
 from tap import Tap
 
 GOSSIP_KEY = "MDEyMzQ1Njc4OWFiY2RlZg=="
@@ -37,6 +38,7 @@ class World:
         self.servers = [f.server("ours", f"s{n}", "dc1", 3, **self.secure("s", MASTER))
                         for n in (1, 2, 3)]
         expect("ok", self.servers[0], MASTER, "acl/policies")
+        settle(*self.servers, token=MASTER)
         self.own = self.secret("node:c1:write service_prefix::read")
         self.client = f.client("ours", "c1", "dc1", **self.secure("c", self.own))
         self.client.wait_for_log("Synced node info")

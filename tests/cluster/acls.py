@@ -4,9 +4,14 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 import network
-from agents import Unanswered, need_real, wait_for
+from agents import ROOT, Unanswered, need_real, wait_for
 from federation import Federation
 from tap import Tap
+from waiting import NotYet
+
+sys.path.append(ROOT + "/tests/lib")
+
+from runner import permits
 
 REAL = "real"
 MASTER = "6d617374-6572-4000-8000-000000000000"
@@ -42,12 +47,15 @@ def outcome(agent, secret, path, method="GET", body=None):
     return answer.body.decode().replace("rpc error making call: ", "") or str(answer.status)
 
 
-def soon(get, wanted, limit=60):
+def soon(get, wanted, limit=None):
     """Wait until get() returns what is wanted."""
-    try:
-        wait_for("", lambda: get() == wanted, limit)
-    except AssertionError:
-        raise AssertionError(f"got {get()!r}, wanted {wanted!r}") from None
+    def is_so():
+        got = get()
+        if got != wanted:
+            raise NotYet(repr(got))
+        return True
+
+    wait_for(f"the result {wanted!r}", is_so, limit)
 
 
 def expect(wanted, agent, *request):
@@ -76,6 +84,7 @@ def tags(agent, pool=""):
 def tell(stories):
     """Run stories at the same time, each with agents of its own; arguments select by name.
 
+    Under tests/run each story waits for a permit.
     A story that gets REAL as an argument is skipped without the real Consul.
     """
     network.private()
@@ -84,7 +93,7 @@ def tell(stories):
     def run(number, story, *arguments):
         if REAL in arguments:
             need_real()
-        with Federation(loopback, 1 + 10 * number) as f:
+        with permits.for_case(), Federation(loopback, 1 + 10 * number) as f:
             try:
                 story(f, *arguments)
                 f.check_no_crash()

@@ -17,10 +17,11 @@ import signal
 import struct
 import subprocess
 import tempfile
-import time
 
 from network import FAMILY, host, machine_with
+from settling import settle
 from tap import Skip
+from waiting import FailedRead, Unanswered, wait_for
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 OURS = os.path.join(os.environ.get("PROCONSUL_BUILD", os.path.join(ROOT, "build")), "proconsul")
@@ -55,14 +56,6 @@ def kinds(tap, name):
         yield "real"
     else:
         tap.skip(name, NO_REAL)
-
-
-class Unanswered(Exception):
-    """A request that got no answer; sent says whether it may have arrived."""
-
-    def __init__(self, why, sent):
-        super().__init__(why)
-        self.sent = sent
 
 
 class Answer:
@@ -294,12 +287,16 @@ class Agent:
             connection.close()
 
     def get(self, path, timeout=10.0):
-        """The decoded JSON of a GET, or None if it failed."""
+        """The decoded JSON of a GET, None for a 404, and a FailedRead for any other outcome."""
         try:
             answer = self.ask("GET", path, timeout=timeout)
-            return answer.json() if answer.status == 200 else None
-        except (Unanswered, ValueError):
+            if answer.status == 200:
+                return answer.json()
+        except (Unanswered, ValueError) as error:
+            return FailedRead(f"{self.name}: {path}: {error}")
+        if answer.status == 404:
             return None
+        return FailedRead(f"{self.name}: {path}: {answer.status} {answer.body!r}")
 
     def get_own(self, path):
         """Like get() for a stale read, but None if this server has left it to the leader."""
@@ -374,22 +371,6 @@ class Clock:
         self.set(self.offset)
 
 
-def wait_for(what, test, limit=30.0, every=None):
-    """Poll until test() returns something true, and return that.
-
-    The pauses grow with the time waited, so that a long wait costs little. A test that
-    measures a time gives a fixed pause as `every`."""
-    begun = time.monotonic()
-    while True:
-        got = test()
-        if got:
-            return got
-        waited = time.monotonic() - begun
-        if waited > limit:
-            raise AssertionError(f"not within {limit:g} s: {what}")
-        time.sleep(every or min(max(0.05, waited / 10), 0.3))
-
-
 class Cluster:
     """Servers s1, s2, ... and clients c1, c2, ...; client_kind may differ from kind.
 
@@ -440,15 +421,20 @@ class Cluster:
                 return next((s for s in self.servers if s.host == named), None)
         return None
 
-    def wait_for_leader(self, limit=60.0):
+    def wait_for_leader(self, limit=None):
         return wait_for("a leader", self.leader, limit)
 
-    def wait_for_write(self, limit=60.0):
+    def wait_for_write(self, limit=None):
         """Wait until writes through every running agent succeed."""
         for agent in self.agents:
             if agent.running():
                 wait_for(f"a write through {agent.name}",
                          lambda a=agent: a.put("/v1/kv/cluster/ready", b"1"), limit)
+
+    def settle(self):
+        """Wait until the running agents take writes and have settled. Returns the leader."""
+        self.wait_for_write()
+        return settle(*filter(Agent.running, self.agents))
 
     def stop(self):
         for agent in self.agents:

@@ -28,7 +28,7 @@ def restart(agent, *daemons):
 def wait_for_awaited(agent, *causes):
     def shown():
         status = agent.get("/v1/agent/status")
-        if status is None:
+        if not status:
             return None
         rows = status["Warnings"] or []
         return sorted(row["Cause"] for row in rows if row["Kind"] == "restart-awaited")
@@ -40,7 +40,7 @@ def reload_applies_grace(f):
     """a reload applies restart_grace, so the next SIGTERM keeps services and locks"""
     server = f.server("ours", "s1", "dc1")
     client = f.client("ours", "c1", "dc1")
-    client.wait_for_path("dc1")
+    client.settle()
     assert "key=restart_grace status=applied" in reload(client, restart_grace="10m")
     holder = Holder(client, server)
     assert client.stop(limit=60)
@@ -59,7 +59,7 @@ def reload_applies_grace(f):
 def status_lists_awaited_keys(f):
     """status lists each key until the restart that applies it"""
     agent = f.server("ours", "s1", "dc1")
-    agent.wait_for_path("dc1")
+    agent.settle()
     said = reload(agent, session_ttl_min="5s", ports={"dns": 8601}, log_rotate_bytes=9)
     assert f"key=log_rotate_bytes {WHOLE}" in said, said
     launcher = "restart the whole agent for log_rotate_bytes"
@@ -77,7 +77,7 @@ def status_lists_awaited_keys(f):
     wait_for_awaited(agent, "restart the whole agent for domain")
     assert agent.stop(limit=60)
     agent.start()
-    agent.wait_for_path("dc1")
+    agent.settle()
     reload(agent)
     wait_for_awaited(agent)
 

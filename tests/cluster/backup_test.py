@@ -98,7 +98,7 @@ class Test:
         )
 
     def keeps_some(self):
-        self.cluster.wait_for_write()
+        self.cluster.settle()
         same(self.metric(), [])
         self.status_says("No backup is recorded(?s:.*)All is well")
         cli("snapshot", "save", self.top / "without.snap")
@@ -118,7 +118,7 @@ class Test:
         cli("snapshot", "save", self.top / "with.snap")  # the restart loads this one
         self.server.kill()
         self.server.start()
-        self.cluster.wait_for_write()
+        self.cluster.settle()
         same(self.status()["Backup"]["TimeSeconds"], when)
         assert self.metric()
         cli("snapshot", "restore", self.top / "without.snap")

@@ -29,7 +29,7 @@ def run(name, agent, *words):
 def advice_of_an_agent(f):
     """each command line shows an agent's advice under its own name, and JSON does not change"""
     agent = f.server("ours", "s1", "dc1", prepare=call_consul)
-    agent.wait_for_path("dc1")
+    agent.settle()
     Path(agent.file).write_text("{")
     agent.cli("reload")
     wait_for("a refused reload", lambda: "reload-refused" in kinds(agent))
@@ -42,7 +42,7 @@ def advice_of_an_agent(f):
 def texts_of_users(f):
     """a key, a value, a service's ID and a reason stay as they are"""
     agent = f.server("ours", "s1", "dc1")
-    agent.wait_for_path("dc1")
+    agent.settle()
     run("consul", agent, "kv", "put", WORDS, WORDS)
     same(run("consul", agent, "kv", "get", "-recurse", "run"), f"{WORDS}:{WORDS}\n")
     agent.call("PUT", "agent/service/register", {"Name": "web", "ID": WORDS})
@@ -56,7 +56,7 @@ def texts_of_daemons(f):
     """the daemons of an agent that is called consul say so in their errors"""
     limits = {"state_max_bytes": 1 << 20}
     agent = f.server("ours", "s1", "dc1", prepare=call_consul, limits=limits)
-    agent.wait_for_path("dc1")
+    agent.settle()
     answers = [agent.ask("PUT", f"/v1/kv/big{n}", b"x" * 400_000) for n in range(4)]
     contains(answers[-1].body.decode(), "; consul top shows what holds")
 

@@ -291,7 +291,7 @@ class Chaos:
         cluster = self.cluster
         cluster.start()
         cluster.wait_for_leader()
-        cluster.wait_for_write()
+        cluster.settle()
         wait_for("a node for the locks", lambda: cluster.servers[0].put(
             "/v1/catalog/register", b'{"Node":"locks","Address":"192.0.2.1"}'))
         # A write through an agent ends its cached answers. So further client agents are only

@@ -12,7 +12,7 @@ from pathlib import Path
 from acls import REAL, soon
 from agents import need_real, wait_for
 from conditions import found, until
-from federation import ALIVE, FAILED, Member, same
+from federation import ALIVE, FAILED, QUICK_ELECTIONS, Member, same
 from fixture import run_cases
 
 KIND = "node-cloned"
@@ -104,6 +104,7 @@ def raft_of(server):
 
 def three_servers(f, **settings):
     """Return the leader and its two followers."""
+    settings.setdefault("performance", QUICK_ELECTIONS)
     servers = [f.server("ours", f"s{n}", "dc1", expect=3, **settings) for n in (1, 2, 3)]
     soon(lambda: seats(servers[0]), [(s.name, s.host + ":8300", True) for s in servers])
     return sorted(servers, key=lambda s: s.call("GET", "status/leader") != s.host + ":8300")

@@ -94,7 +94,7 @@ def own_dns():
 
     try:
         cluster.start()
-        cluster.wait_for_write()
+        cluster.settle()
         lists("few", [register("few", 1, "10.0.0.1"), register("few", 2, "fd00::2")])
         lists("many", [register("many", n, f"10.0.1.{n}") for n in range(40)])
         fails(find(dns, "service=none domain=service.consul"), "_none._tcp.", "NXDOMAIN")

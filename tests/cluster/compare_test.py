@@ -81,7 +81,9 @@ def roles(f):
 def named(at, kind):
     """Returns the causes of a condition by server, or None without an answer."""
     status = at.get("/v1/agent/status")
-    return status and {x["Subject"]: x["Cause"] for x in status["Faults"] if x["Kind"] == kind}
+    if not status:
+        return None
+    return {x["Subject"]: x["Cause"] for x in status["Faults"] if x["Kind"] == kind}
 
 
 def wait_until_named(at, kind, *servers):

@@ -52,6 +52,11 @@ def until(agent, kind, *patterns, token=None):
         raise AssertionError(f"wanted {patterns}, got {found(agent, kind, token)}") from None
 
 
+def wait_until_cleared(agent, kind, token=None):
+    """Wait until the agent has no condition of a kind."""
+    until(agent, kind, token=token)
+
+
 def openssl(*words):
     subprocess.run(["openssl", *map(str, words)], check=True, capture_output=True)
 

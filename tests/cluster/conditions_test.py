@@ -218,7 +218,7 @@ def replication(f):
 def daemons(f):
     """A lease on its keyring holds gossipd in its start."""
     server = f.server("ours", "s1", "dc1", encrypt="a" * 21 + "Q==", **METRICS)
-    server.wait_for_path("dc1")
+    server.settle()
     with Path(server.data, "serf/local.keyring").open("r+") as keyring:
         fcntl.fcntl(keyring, fcntl.F_SETLEASE, fcntl.F_WRLCK)
         server.send_signal(signal.SIGKILL, [server.daemon("gossipd")])
@@ -236,7 +236,7 @@ def daemons(f):
 def central_settings(f):
     """Only what would change a proxy counts."""
     server = f.server("ours", "s1", "dc1", connect={"enabled": True})
-    server.wait_for_path("dc1")
+    server.settle()
 
     def write(kind, name, **fields):
         entry = {"Kind": kind, "Name": name, **fields}
@@ -273,7 +273,7 @@ def laggard(f):
     """A new server gets no entries while the leader's catalogd cannot add it."""
     leader = f.server("ours", "s1", "dc1", autopilot={"max_trailing_logs": 1})
     client = f.client("ours", "c1", "dc1", autopilot={"max_trailing_logs": 1})
-    client.wait_for_path("dc1")
+    client.settle()
     held = [leader.process.pid, leader.daemon("catalogd")]
     leader.send_signal(signal.SIGSTOP, held)
     f.client("ours", "s2", "dc1", server=True)

@@ -122,7 +122,7 @@ class Trial:
 
     def start(self):
         self.cluster.start()
-        self.cluster.wait_for_write()
+        self.cluster.settle()
         for server in self.servers:
             wait_for("three voters", lambda s=server: len(s.get("/v1/status/peers") or []) == 3)
             self.wait_until_whole(server)
@@ -149,7 +149,7 @@ class Trial:
     def has_all(self, server, mode):
         """Any answer must have only what was written, and a consistent one all of it."""
         rows = server.get(f"/v1/kv/k/?recurse&{mode}")
-        if rows is None:
+        if not rows:
             return False
         seen = {row["Key"]: base64.b64decode(row["Value"]) for row in rows}
         assert set(seen.items()) <= self.written, f"{server.name} has values that nobody wrote"

@@ -23,7 +23,7 @@ SETTINGS = damage.SETTINGS | {
 def kinds(server):
     """Returns the kinds of the conditions that this server has about itself."""
     status = server.get("/v1/agent/status")
-    if status is None:
+    if not status:
         return None
     found = (status.get("Faults") or []) + (status.get("Warnings") or [])
     return {one["Kind"] for one in found if one["Subject"] == server.name}
@@ -216,7 +216,7 @@ def main():
         run(tap, trial.cluster, trial, cases)
         lone = Cluster("ours", net, servers=1, settings=SETTINGS)
         cases = {
-            "a lone server starts": lambda _: (lone.start(), lone.wait_for_write()),
+            "a lone server starts": lambda _: (lone.start(), lone.settle()),
             "after damage it refuses to start, and its advice works": lone_salvage,
             "its snapshot can be restored if nothing else is left": lone_packs_its_snapshot,
             "a full disk and a failed snapshot are reported while they last": disk_fills,

@@ -102,7 +102,7 @@ if __name__ == "__main__":
     with Tap() as tap:
         try:
             ours.start()
-            ours.wait_for_write()
+            ours.settle()
             tap.test(
                 "a held check writes nothing, and why tells", held_check_writes_nothing, server
             )

@@ -60,7 +60,7 @@ def deepest(f):
 def deeper(f):
     """a deeper one is refused, and the error names the field and the limit"""
     server = f.server("ours", "s1", "dc1")
-    server.wait_for_path("dc1")
+    server.settle()
     for path, body in (
         ("catalog/register", registration(DEEPEST + 1)),
         ("agent/service/register", {"Name": "p", **proxy(DEEPEST + 1)}),

@@ -7,6 +7,7 @@ from pathlib import Path
 from agents import OURS, wait_for
 from conditions import found, until
 from fixture import run_cases
+from settling import settle
 
 KIND = "server-dropped"
 FAST = {"autopilot": {"server_stabilization_time": "1s"}}
@@ -30,7 +31,7 @@ def cluster(f):
     servers = [f.server("ours", name, "dc1", expect=3, **FAST) for name in "abc"]
     for server in servers:
         server.settings["retry_join"] = [other.address for other in servers]
-    has_voters(servers[0], 3)
+    settle(*servers)
     return leader_first(servers)
 
 

@@ -6,12 +6,14 @@ from pathlib import Path
 
 from acls import soon, tell
 from agents import need_real, wait_for
-from federation import contains, same
+from federation import QUICK_ELECTIONS, contains, same
 from log_id_test import empty, peers_write, restart
+from settling import settle
 
 
 def cluster(f, kinds=("ours",) * 3, **settings):
     """Start servers, and return them with the leader first, once each has the key `old`."""
+    settings.setdefault("performance", QUICK_ELECTIONS)
     settings["autopilot"] = {"cleanup_dead_servers": False}
     servers = [
         f.server(kind, name, "dc1", expect=len(kinds), **settings)
@@ -22,8 +24,8 @@ def cluster(f, kinds=("ours",) * 3, **settings):
     write(servers[0], "old")
     for server in servers:
         soon(lambda s=server: keys(s), ["old"])
-    leader = wait_for("a leader", lambda: servers[0].get("/v1/status/leader"))
-    return sorted(servers, key=lambda s: s.host + ":8300" != leader)
+    leader = settle(*servers)
+    return sorted(servers, key=lambda server: server is not leader)
 
 
 def write(server, key):

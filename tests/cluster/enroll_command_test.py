@@ -65,7 +65,8 @@ class Machine(Agent):
         settings = f"""
             addresses {{ http = "{self.address}", dns = "{self.address}"
                 grpc = "{self.address}" }}
-            retry_interval = "1s", performance {{ raft_multiplier = 2 }}"""
+            retry_interval = "1s"
+            """
         return [PROGRAM, "agent", f"-config-dir={self.etc}", "-hcl=" + settings, *self.flags]
 
     def words(self, verb, *flags):

@@ -12,6 +12,8 @@ import subprocess
 
 import wire
 from agents import OURS, wait_for
+from settling import settle
+from waiting import NotYet
 
 MASTER = "0e9a7c54-31b8-4f6d-8a20-5c7d1e93b4f6"
 GOSSIP_KEY = "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s="
@@ -41,7 +43,8 @@ def manage(agent, method, path, body=None):
 
 def managed(agent, method, path, body=None):
     answer = manage(agent, method, path, body)
-    assert answer.status == 200, f"{path}: {answer.status} {answer.body!r}"
+    if answer.status != 200:
+        raise NotYet(f"{path}: {answer.status} {answer.body!r}")
     return answer.json()
 
 
@@ -55,6 +58,7 @@ class Site:
         self.key = read(os.path.join(f.folder, "consul-agent-ca-key.pem"))
         self.servers = [self.server(f"s{i + 1}", prepare=prepare) for i in range(count)]
         self.wait_for_write(self.servers[0])
+        settle(*self.servers, token=MASTER)
 
     def common(self, **tokens):
         return {

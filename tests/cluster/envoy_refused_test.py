@@ -90,7 +90,7 @@ TAKEN = (
 
 def refused(f):
     server = f.server("ours", "a", "dc1", connect={"enabled": True})
-    server.wait_for_path("dc1")
+    server.settle()
     for path, body in TAKEN:
         server.call("PUT", path, body)
     for words, (path, body) in REFUSED.items():

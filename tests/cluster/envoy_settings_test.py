@@ -124,7 +124,7 @@ def among_earlier(f):
     primary = f.server("ours", "p", "dc0", config_entries=BOOTSTRAP, **mesh)
     server = f.server("ours", "a", "dc1", **mesh, **QUIET)
     expect("ok", primary, "", "config/service-defaults/first")
-    server.wait_for_path("dc1")
+    server.settle()
     saved = primary.call("GET", "snapshot")
     primary.call("PUT", "config", {"Kind": "mesh"})
     server.call("PUT", REGISTER, sidecar(AccessLogs=LOGS))
@@ -159,7 +159,7 @@ def among_earlier(f):
 
 def restored(f):
     server = f.server("ours", "a", "dc1", config_entries=BOOTSTRAP, **QUIET)
-    server.wait_for_path("dc1")
+    server.settle()
     limits = {"MaxConnections": 0, "MaxPendingRequests": None, "MaxConcurrentRequests": 5}
     overrides = [{"Name": "db", "Peer": "east"}, {"Name": "db", "Peer": "", "Limits": limits}]
     blank = {"AccessLogs": {"Enabled": False, "Path": ""}}

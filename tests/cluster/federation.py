@@ -6,11 +6,15 @@ import subprocess
 import tempfile
 
 from agents import Agent, Unanswered, crashes_tell, binary, wait_for
+from settling import settle
+from waiting import NotYet
 
 ALIVE, LEFT, FAILED = 1, 3, 4
 NO_PATH = "No path to datacenter"
 UNREACHABLE = "Remote DC has no server currently reachable"
 MAKING = "rpc error making call: "
+# The stanza `performance` for tests that wait for elections, or show that none is won.
+QUICK_ELECTIONS = {"raft_multiplier": 2, "leave_drain_time": "1s"}
 
 
 def without(rows, name):
@@ -32,6 +36,7 @@ class Member(Agent):
     def __init__(self, kind, name, address, folder, prefix, settings):
         self.file = os.path.join(folder, name + ".json")
         self.settings = settings
+        self.federated = [self]  # all agents of its Federation
         flags = ["-config-file=" + self.file]
         if "bind_addr" in settings:
             flags.append("-bind=" + settings["bind_addr"])
@@ -53,23 +58,28 @@ class Member(Agent):
                 return self.ask(method, path, body, timeout=40)
             except Unanswered as error:
                 if error.sent or not self.running():
-                    raise
-                return None
-        return wait_for(f"{self.name} accepts connections", attempt)
+                    return error  # the wait must not send the request again
+                raise
+        outcome = wait_for(f"{self.name} accepts connections", attempt)
+        if isinstance(outcome, Unanswered):
+            raise outcome
+        return outcome
 
     def call(self, method, path, body=None):
         """The decoded answer of a request that must succeed."""
         if isinstance(body, (dict, list)):
             body = json.dumps(body)
         answer = self.ask_once_up(method, "/v1/" + path, body)
-        assert answer.status == 200, f"{self.name}: {path}: {answer.status} {answer.body!r}"
+        if answer.status != 200:
+            raise NotYet(f"{self.name}: {path}: {answer.status} {answer.body!r}")
         is_json = answer.headers["Content-Type"] == "application/json"
         return answer.json() if is_json else answer.body
 
     def error(self, method, path, body=None):
         """The text of a request that must fail with status 500."""
         answer = self.ask_once_up(method, "/v1/" + path, body)
-        assert answer.status == 500, f"{self.name}: {path}: {answer.status} {answer.body!r}"
+        if answer.status != 500:
+            raise NotYet(f"{self.name}: {path}: {answer.status} {answer.body!r}")
         return answer.body.decode()
 
     def cli(self, *words):
@@ -92,7 +102,12 @@ class Member(Agent):
 
     def wait_for_path(self, dc):
         wait_for(f"a write from {self.name} to {dc}",
-                 lambda: self.put("/v1/kv/ready?dc=" + dc, b"1"), 60)
+                 lambda: self.put("/v1/kv/ready?dc=" + dc, b"1"))
+
+    def settle(self):
+        """Wait until this agent takes writes, and the running agents of its datacenter have settled."""
+        self.wait_for_path(self.dc)
+        return settle(*(a for a in self.federated if a.dc == self.dc and a.running()))
 
 
 class Federation:
@@ -119,13 +134,17 @@ class Federation:
 
         prepare(agent) is called before the start."""
         number = self.first + len(self.agents)
+        # Consul waits a whole timeout before its first election, which is up to 10 s by default.
+        founder = next((a.kind for a in self.agents if a.dc == dc), kind)
+        timing = QUICK_ELECTIONS if founder in ("real", "newer") else {}
         agent = Member(
             kind, name, self.network.address(number), self.folder, self.network.prefix(number),
             {"datacenter": dc, "disable_update_check": True,
              "retry_interval": "1s", "retry_interval_wan": "1s",
              "retry_join": [a.address for a in self.agents if a.dc == dc],
-             "performance": {"raft_multiplier": 2, "leave_drain_time": "1s"}, **settings})
+             "performance": {**timing, "leave_drain_time": "1s"}, **settings})
         self.agents.append(agent)
+        agent.federated = self.agents
         if prepare:
             prepare(agent)
         agent.start()

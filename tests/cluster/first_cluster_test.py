@@ -109,7 +109,7 @@ class FirstCluster:
             if agent is not old:
                 assert agent.get("/v1/kv/before"), agent.name
         old.start()
-        self.cluster.wait_for_write()
+        self.cluster.settle()
         wait_for("the dead one has caught up", lambda: old.get_own("/v1/kv/after?stale"))
 
     def client_leaves(self):

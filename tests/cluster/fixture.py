@@ -2,11 +2,12 @@
 
 A case is a function that its docstring names. It gets an empty Federation (federation.py), in
 which it starts agents by server() and client(), or a whole cluster by secured(). All waiting
-is done by wait_for() of agents.py.
+is done by wait_for() of waiting.py, and settle() waits until agents are ready after a start.
 """
 
 import acls
 import views
+from settling import settle
 
 
 def run_cases(*cases):
@@ -20,7 +21,9 @@ def run_cases(*cases):
 def secured(f):
     """Start three servers and a client with a gossip key, TLS, and ACLs that deny.
 
-    Returns the servers as a views.Stage, and the client, once writes through it succeed.
+    Returns the servers as a views.Stage, and the client, once all have settled.
     acls.manage() calls an agent with the management token."""
-    servers = views.Stage(f, multiplier=2)
-    return servers, servers.client("c1")
+    servers = views.Stage(f)
+    client = servers.client("c1")
+    settle(*servers.servers, client, token=acls.MASTER)
+    return servers, client

@@ -215,7 +215,7 @@ def secured_cluster():
     for words in ("ca create", "cert create -server"):
         subprocess.run([OURS, "tls", *words.split()], cwd=folder, check=True, capture_output=True)
     return Cluster("ours", network.Loopback(), clients=1, folder=folder, settings={
-        **acls.settings(), "performance": {"raft_multiplier": 2}, "autopilot": {"cleanup_dead_servers": False},
+        **acls.settings(), "autopilot": {"cleanup_dead_servers": False},
         "encrypt": base64.b64encode(bytes(range(32))).decode(), "ca_file": folder + "/consul-agent-ca.pem",
         "cert_file": folder + "/dc1-server-consul-0.pem", "key_file": folder + "/dc1-server-consul-0-key.pem",
         "verify_incoming_rpc": True, "verify_outgoing": True, "verify_server_hostname": True,

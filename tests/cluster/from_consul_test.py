@@ -63,7 +63,7 @@ class Move:
         for kind in ("real", "ours"):
             self.others.server(kind, kind, "dc-" + kind, wan=self.cluster.servers[0],
                                encrypt=SETTINGS["encrypt"])
-        self.cluster.wait_for_write()
+        self.cluster.settle()
         assert self.client.put("/v1/agent/service/register",
                                b'{"Name": "web", "Check": {"TTL": "1h"}}')
         assert self.client.put("/v1/agent/check/pass/service:web")

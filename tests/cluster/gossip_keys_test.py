@@ -50,7 +50,7 @@ def first_wan_keyring(f):
     server.kill()
     del server.settings["ports"]
     server.start()
-    server.wait_for_path("dc1")
+    server.settle()
     same(keys(server, "remote"), [NEW])
 
 
@@ -83,7 +83,7 @@ def folder_is_synced(f):
     if os.geteuid() != 0:
         raise Skip("needs root")  # to see the names of a daemon's files
     server = f.server("ours", "s", "dc1", encrypt=OLD, ports={"serf_wan": -1}, **PATIENT)
-    server.wait_for_path("dc1")
+    server.settle()
     server.kill()
     trace = Path(f.folder, "trace")
     server.prefix = ["strace", "-fy", "-e", "trace=fsync", "-o", str(trace)]

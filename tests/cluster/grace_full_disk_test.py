@@ -38,7 +38,7 @@ def restart(holder):
 def restarts(f, data):
     server = f.server("ours", "s", "dc1")
     client = f.client("ours", "c", "dc1", restart_grace="10m", node_meta={"run": "I"})
-    client.wait_for_path("dc1")
+    client.settle()
     holder = Holder(client, server)
     make_room = disks.fill(data)
     restart(holder)

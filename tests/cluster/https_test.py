@@ -363,7 +363,7 @@ def connection_limit(server):
 
 def commands(server, httpd):
     assert server.daemon("httpd") == httpd, "httpd has been restarted"
-    assert server.get("/v1/status/leader") is None, "the plain port is open"
+    assert "ConnectionRefused" in repr(server.get("/v1/status/leader")), "the plain port is open"
     for command in ("reload", "leave"):
         subprocess.run([OURS, command, f"-http-addr=https://{HOST}:{PORT}",
                         "-ca-file=" + server.pem("ca"), "-client-cert=" + server.pem("client"),

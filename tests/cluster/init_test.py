@@ -302,8 +302,7 @@ class Machine(Agent):
             ca_file = "{self.etc}/certs/agent-ca.pem", cert_file = "{self.etc}/certs/agent.pem"
             key_file = "{self.etc}/certs/agent-key.pem", retry_interval = "1s"
             addresses {{ http = "{self.address}", dns = "{self.address}"
-                grpc = "{self.address}" }}
-            performance {{ raft_multiplier = 2 }}"""
+                grpc = "{self.address}" }}"""
         flags = f"-config-dir={self.etc}", "-data-dir=" + self.data, "-hcl=" + settings
         return [PROGRAM, "agent", *flags]
 

@@ -212,7 +212,7 @@ def commands(server):
 
 def alone(f):
     server = f.server("ours", "a1", "dc1", default_intention_policy="deny", **QUICK)
-    server.wait_for_path("dc1")
+    server.settle()
     same(is_allowed(server, "web"), False)
     same(server.call("POST", AUTHORIZE, WEB_TO_DB)["Reason"], "Default intention policy")
     for part in (two_views, mistakes, namespaces, protocols, other_kinds, commands):
@@ -274,7 +274,7 @@ def replicated(f):
 def beside_consul(f, kind):
     server = f.server("ours", "a1", "dc1", **CONNECT, **QUICK)
     client = f.client(kind, "c1", "dc1", **CONNECT)
-    client.wait_for_path("dc1")
+    client.settle()
     manage(server, "PUT", "config", entry({"Name": "web", "Permissions": PERMISSIONS}))
     same(client.call("POST", AUTHORIZE, WEB_TO_DB)["Authorized"], False)
     f.server(kind, "b1", "dc2", wan=server, **CONNECT, **QUICK)
@@ -288,8 +288,8 @@ def beside_consul(f, kind):
 def late_datacenter(f, kind):
     primary = f.server("ours", "a1", "dc1", **CONNECT, **QUICK)
     leader = f.server("ours", "b1", "dc2", **CONNECT, **QUICK)
-    primary.wait_for_path("dc1")
-    leader.wait_for_path("dc2")
+    primary.settle()
+    leader.settle()
     for body in ({"Kind": "mesh"}, {"Kind": "service-defaults", "Name": "db"}):
         manage(primary, "PUT", "config", body)
     old = f.server(kind, "b2", "dc2", expect=0, **CONNECT, **QUICK)

@@ -142,7 +142,7 @@ def authorizing(f, server_kind, kind):
 def without_servers(f):
     server = f.server("ours", "a1", "dc1", **QUICK)
     client = f.client("ours", "c1", "dc1")
-    client.wait_for_path("dc1")
+    client.settle()
     intend(client, "web", "deny")
     before = client.call("POST", AUTHORIZE, WEB_TO_DB)
     server.kill()

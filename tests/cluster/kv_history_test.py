@@ -239,7 +239,7 @@ def consul_is_named():
                       settings={"performance": {"raft_multiplier": 1}})
     try:
         cluster.start()
-        cluster.wait_for_write()
+        cluster.settle()
         for AGENT in cluster.agents:
             for words in ("history none", "export -index=1", "rollback cluster/ready 1"):
                 assert "Consul or an older proconsul" in kv(*words.split(), status=1), words

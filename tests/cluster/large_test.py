@@ -155,7 +155,7 @@ def main(tap, cluster):
     server, client = cluster.agents
     archive = os.path.join(cluster.folder, "saved")
     cluster.start()
-    cluster.wait_for_write()
+    cluster.settle()
     large.fill(server, INSTANCES, KEYS)
     for agent in cluster.agents:
         tap.test(f"large answers are whole at {agent.name}", answers_are_whole, agent)

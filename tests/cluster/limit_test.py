@@ -10,6 +10,7 @@ import wire
 from agents import Clock, wait_for
 from federation import Federation, contains, same
 from network import FAMILY, Loopback
+from settling import settle
 from tap import Tap
 
 RULES = """
@@ -36,6 +37,7 @@ class Scene:
         for agent in self.agents:
             acls.expect("ok", agent, acls.MASTER, "kv/data/a", "PUT", 1)
             acls.expect("ok", agent, acls.MASTER, "acl/policies")
+        settle(*self.agents, token=acls.MASTER)
         self.policy = acls.policy(self.client, "users", RULES)
 
     def token(self):

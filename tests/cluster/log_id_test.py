@@ -133,7 +133,7 @@ def lasts(f):
     servers = [f.server("ours", name, "dc1", expect=3, **QUICK) for name in "abc"]
     first = servers[0]
     log_id = own_id(first)
-    first.wait_for_path("dc1")
+    first.settle()
     first.call("PUT", "snapshot", alone(f, "other").call("GET", "snapshot"))
     for server in servers:
         soon(lambda s=server: (own_id(s), hello(s)), (log_id, ["other"]))
@@ -164,7 +164,7 @@ def after_takeover(f):
     servers = [f.server(kind, name, "dc1", expect=3, **QUICK)
                for kind, name in zip(("real", "ours", "ours"), "abc")]
     for server in servers:
-        server.wait_for_path("dc1")
+        server.settle()
     same(log_ids(servers[1]), dict.fromkeys("abc"))
     servers[0].kind = "ours"
     restart(servers[0])

@@ -23,7 +23,7 @@ def running(kind, servers):
             agent.flags.append('-hcl=missing_daemon_grace="3s"')
     try:
         cluster.start()
-        cluster.wait_for_write()
+        cluster.settle()
         yield cluster
     except AssertionError as error:
         raise AssertionError("\n".join([str(error), *cluster.tails()])) from None

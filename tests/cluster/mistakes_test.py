@@ -33,7 +33,7 @@ def begin(f):
 
 def serve(agent):
     agent.start()
-    agent.wait_for_path("dc1")
+    agent.settle()
 
 
 def refusal(agent, *words):

@@ -17,6 +17,7 @@ import acls
 import network
 from agents import DAEMONS, ROOT, Http, Unanswered
 from federation import Federation, contains, same
+from settling import settle
 from tap import Tap
 
 CONF = Path(ROOT, "conf/prometheus")
@@ -67,6 +68,7 @@ class Story:
             self.servers.append(self.cluster.server("ours", name, "dc1", expect=3, **settings))
         first = self.servers[0]
         acls.expect("ok", first, acls.MASTER, "kv/ready", "PUT")
+        settle(*self.servers, token=acls.MASTER)
         self.token = acls.token(first, acls.policy(first, "prometheus", RULES))["SecretID"]
         for server in self.servers:
             acls.expect("ok", server, self.token, "agent/metrics")

@@ -34,7 +34,7 @@ def is_whole(servers):
         soon(lambda s=server: members(s), places)
         soon(lambda s=server: seats(s), seats_of(servers))
         soon(lambda s=server: nodes(s), places)
-        soon(lambda s=server: s.get("/v1/kv/kept") is not None, True)
+        soon(lambda s=server: bool(s.get("/v1/kv/kept")), True)
 
 
 def cluster(f):

@@ -32,7 +32,7 @@ class Mixed:
     def joins(self):
         self.cluster.start()
         self.cluster.wait_for_leader()
-        self.cluster.wait_for_write()
+        self.cluster.settle()
         for agent in self.cluster.agents:
             wait_for(f"{agent.name} sees all alive", lambda a=agent: [
                 member["Status"] for member in a.get("/v1/agent/members") or []] == [1] * 4)
@@ -146,7 +146,7 @@ class Mixed:
         wait_for("a write", lambda: self.client.put("/v1/kv/over", b"1", 10), 60)
         wait_for("the service", lambda: self.client.get("/v1/health/service/web?passing"))
         leader.start()
-        self.cluster.wait_for_write()
+        self.cluster.settle()
         for agent in self.cluster.agents:
             wait_for(f"{agent.name} sees all alive", lambda a=agent: [
                 member["Status"] for member in a.get("/v1/agent/members") or []] == [1] * 4)

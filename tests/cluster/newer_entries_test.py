@@ -244,7 +244,7 @@ def chain_names(f):
 
 def restored(f):
     server = f.server("ours", "a", "dc1", **QUIET)
-    server.wait_for_path("dc1")
+    server.settle()
     targets = [{"Peer": "east", "Service": "x"}, {"Peer": "", "Datacenter": "dc2"}]
     transparent = {"Mode": "transparent", "TransparentProxy": {"DialedDirectly": True}}
     kept = [BUILT["TLS"], ingress({"TLSMaxVersion": "TLSv1_2"}, "a.test", CipherSuites=[ECDSA])]

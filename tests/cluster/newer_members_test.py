@@ -89,7 +89,7 @@ def kept_clients(f):
 
     server = f.server("ours", "a", "dc1", prepare=prepare, **QUIET)
     client = f.client("ours", "c", "dc1", **QUIET)
-    client.wait_for_path("dc1")
+    client.settle()
     for agent in server, client:
         announce(f, agent, 5, "Win1", "node", "1.14.3:ab")
         announce(f, agent, 6, "mac", "node", "1.14.3:ab")
@@ -169,7 +169,7 @@ def asks_for_grpc(f):
 
 def lone_proxy(f):
     server = f.server("ours", "a", "dc1", consul_version="1.22")
-    server.wait_for_path("dc1")
+    server.settle()
     config = {"protocol": "http"}
     server.call("PUT", "config", {"Kind": "proxy-defaults", "Name": "global", "Config": config})
     proxy = {"DestinationServiceName": "web"}

@@ -104,7 +104,7 @@ def listed(server, **request):
 
 def its_secondary(f):
     server = f.server("ours", "a1", "dc1", **CONNECT)
-    server.wait_for_path("dc1")
+    server.settle()
     kinds = ["service-defaults", "service-intentions"]
 
     def sources():

@@ -82,7 +82,7 @@ def check_state(agent):
 def restores(f):
     servers = [f.server("ours", n, "dc1", expect=2, connect={"enabled": True}) for n in "ab"]
     for server in servers:
-        server.wait_for_path("dc1")
+        server.settle()
     leads = wait_for("a leader", lambda: servers[0].get("/v1/status/leader"))
     leader, follower = sorted(servers, key=lambda s: leads != s.host + ":8300")
     done = follower.cli("snapshot", "restore", save(f, newer.records()))
@@ -101,14 +101,14 @@ def restores(f):
     assert newer.SECRET.encode() not in stored
     assert newer.SECRET not in leader.logged()
     alone = f.server("ours", "c", "dc2", connect={"enabled": True})
-    alone.wait_for_path("dc2")
+    alone.settle()
     same(alone.call("PUT", "snapshot", saved), b"")
     check_state(alone)
 
 
 def refuses(f):
     server = f.server("ours", "a", "dc1")
-    server.wait_for_path("dc1")
+    server.settle()
     for cause, one in REFUSED.items():
         contains(server.error("PUT", "snapshot", archive([one, NOTE])), cause)
     same(server.call("GET", "kv/ready?raw"), b"1")
@@ -118,7 +118,7 @@ def refuses(f):
 
 def names_the_file(f):
     server = f.server("ours", "a", "dc1")
-    server.wait_for_path("dc1")
+    server.settle()
     path = f.folder + "/b.snap"
     server.cli("snapshot", "save", "-append-filename=version,dc,node,status", path)
     same([p.name for p in Path(f.folder).glob("b*")], ["b-1.8.7-dc1-a-leader.snap"])
@@ -184,7 +184,7 @@ def announce(f, server, number, name, role, build, level=None):
 
 def among_others(f):
     server = f.server("ours", "a", "dc1", gossip_lan={"probe_interval": "1h"})
-    server.wait_for_path("dc1")
+    server.settle()
     for number, build in enumerate(("1.9.17:ab", "1.10.0:ab", "1.19.2:ab"), 1):
         announce(f, server, number, "v" + build.split(".")[1], "node", build)
     rows = server.call("GET", "agent/status")["Faults"]
@@ -207,7 +207,7 @@ def among_others(f):
 
 def levels(f):
     server = f.server("ours", "a", "dc1", gossip_lan={"probe_interval": "1h"})
-    server.wait_for_path("dc1")
+    server.settle()
     same(server.get("/v1/agent/self")["Member"]["Tags"]["level"], "19")
     limit = "operator/limits/node/untagged?read=1"
     announce(f, server, 1, "untagged", "consul", "1.8.7:1.8.7+18.0.0")

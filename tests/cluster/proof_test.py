@@ -10,6 +10,7 @@ from agents import need_real, wait_for
 from conditions import command, until
 from disks import Sync, fill
 from fixture import run_cases
+from settling import settle
 from tap import Skip
 
 QUIET = {"disable_coordinates": True, "autopilot": {"cleanup_dead_servers": False}}
@@ -26,8 +27,8 @@ def cluster(f, names):
     servers = [f.server("ours", n, "dc1", len(names), prepare=prepare, **QUIET) for n in names]
     wait_for("a write", lambda: servers[0].put("/v1/kv/first"), 60)
     content(servers[0])
-    leader = wait_for("a leader", lambda: servers[0].get("/v1/status/leader"))
-    return sorted(servers, key=lambda s: s.host + ":8300" != leader)
+    leader = settle(*servers)
+    return sorted(servers, key=lambda server: server is not leader)
 
 
 def content(agent):

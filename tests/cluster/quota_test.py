@@ -173,7 +173,7 @@ if __name__ == "__main__":
     with Tap() as tap:
         try:
             cluster.start()
-            cluster.wait_for_write()
+            cluster.settle()
             tap.test("a caller's words choose no status", callers_choose_no_status, cluster)
             if HAS_MEMORY_LIMIT:
                 tap.test("the default follows the memory", default_follows_memory, cluster)

@@ -61,7 +61,7 @@ def two_recursors(f, first_answers, kind="ours", **settings):
     second = Recursor(f.network.address(f.first + 2), "192.0.2.2", b"")
     with contextlib.closing(first), contextlib.closing(second):
         agent = f.server(kind, "s1", "dc1", recursors=[first.text, second.text], **settings)
-        agent.wait_for_path("dc1")
+        agent.settle()
         soon(lambda: status(agent, "s1.node.consul"), "NOERROR")
         yield agent, first
 
@@ -138,7 +138,7 @@ def unknown_address(f):
     """an unknown address is SERVFAIL, and with "1.22" NXDOMAIN if the catalog was searched"""
     server = f.server("ours", "s1", "dc1")
     client = f.client("ours", "c1", "dc1", consul_version="1.22")
-    client.wait_for_path("dc1")
+    client.settle()
     soon(lambda: status(client, "-x", "10.9.9.9"), "NXDOMAIN")
     soon(lambda: status(server, "-x", "10.9.9.9"), "SERVFAIL")
     same(status(client, "9.10.in-addr.arpa", "PTR"), "SERVFAIL")

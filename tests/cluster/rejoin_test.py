@@ -140,7 +140,7 @@ def really_alone(f):
     """an empty server begins a cluster if it finds no server, or only empty ones"""
     server = f.server("ours", "s", "dc1", retry_join=[f.network.address(f.first + 9)])
     client = f.client("ours", "c", "dc1", **QUICK)
-    client.wait_for_path("dc1")
+    client.settle()
     wait_for("the snapshot", lambda: "alive: c" in snapshot_of(server).read_text())
     empty(server)
     server.start()

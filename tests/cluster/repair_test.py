@@ -228,7 +228,7 @@ def all_killed(f):
     early = first.ask("GET", "/v1/kv/k/?keys&stale")
     if early.status < 500 and time.monotonic() < gives_up_at:
         same(len(early.json()) if early.status == 200 else 0, len(shown))
-    wait_for("its old state", lambda: first.get("/v1/catalog/nodes?stale") is not None, 90)
+    wait_for("its old state", lambda: isinstance(first.get("/v1/catalog/nodes?stale"), list), 90)
     start_all(others)
     have(servers, *shown)
 

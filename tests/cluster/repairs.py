@@ -20,7 +20,6 @@ def three(f, performance=QUICK, **settings):
     """Start three servers. Returns them with the leader first, once each would vote."""
     servers = cluster(f, performance=performance, **settings)
     for server in servers:
-        wait_for("three voters", lambda s=server: len(s.get("/v1/status/peers") or []) == 3)
         wait_until_whole(server)
     leader = leader_of(servers)
     return sorted(servers, key=lambda server: server is not leader)

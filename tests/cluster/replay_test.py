@@ -64,7 +64,7 @@ with Tap() as TAP:
     ADDRESSES = [agent.address for agent in CLUSTER.agents]
     try:
         CLUSTER.start()
-        CLUSTER.wait_for_write()
+        CLUSTER.settle()
         READERS = replay.start(ADDRESSES[-1:]) + replay.start(ADDRESSES, patience=30)
         TAP.test("every selection replays to the real state", across, lambda: None, 400)
         for daemon in DAEMONS:

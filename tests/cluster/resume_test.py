@@ -194,7 +194,7 @@ if __name__ == "__main__":
     with Tap() as tap:
         try:
             cluster.start()
-            cluster.wait_for_write()
+            cluster.settle()
             tap.test("healthd: checks keep status and output", checks_go_on, *pair)
             tap.test("healthd: a TTL runs out across restarts", ttl_runs_out, *pair)
             tap.test(

@@ -12,7 +12,7 @@ import network
 from agents import OURS, Agent, Cluster, need_real, wait_for
 from tap import Tap
 
-SETTINGS = {"performance": {"raft_multiplier": 2}, "raft_trailing_logs": 1}
+SETTINGS = {"raft_trailing_logs": 1}
 
 
 def history(server):
@@ -75,7 +75,7 @@ def it_outlives_all_servers(cluster):
 
 def consul_skips_records_and_stamps(cluster):
     need_real()
-    cluster.wait_for_write()
+    cluster.settle()
     leader = cluster.wait_for_leader()
     save(leader)
     real = Agent("real", "s4", cluster.network.address(4), cluster.folder, leader.flags)

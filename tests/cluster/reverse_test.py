@@ -31,7 +31,7 @@ def names_follow_the_catalog(kind):
     server, client = cluster.agents
     try:
         cluster.start()
-        cluster.wait_for_write()
+        cluster.settle()
         register(server, "b", "10.0.0.1", "10.1.0.1")
         register(server, "six", "FD00:0::1")
         expect(client, {"10.0.0.1": "b.node", "fd00::1": "six.node", "10.1.0.1": "web.service"})

@@ -17,7 +17,7 @@ FOUND, NOT_FOUND = (views.NOERROR, ["192.0.2.1"]), (views.NXDOMAIN, [])
 
 def lone_server(f, **settings):
     agent = f.server("ours", "s1", "dc1", **settings)
-    agent.wait_for_path("dc1")
+    agent.settle()
     return agent
 
 

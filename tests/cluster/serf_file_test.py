@@ -9,7 +9,7 @@ from agents import wait_for
 
 def long_file_is_rewritten(f):
     server = f.server("ours", "s", "dc1")
-    server.wait_for_path("dc1")
+    server.settle()
     server.kill()
     file = Path(server.data, "serf/local.snapshot")
     with file.open("a") as lines:

@@ -49,7 +49,7 @@ def forwarding(f):
     """a client whose server takes no calls fails at forwarding, until the server does again"""
     server = f.server("ours", "s1", "dc1")
     client = f.client("ours", "c1", "dc1")
-    client.wait_for_path("dc1")
+    client.settle()
     stopped = [server.process.pid, server.daemon("catalogd")]
     server.send_signal(signal.SIGSTOP, stopped)
     repeat_until(client, lambda: attempt(client, "PUT", "kv/a"), "forwarding calls to a server")
@@ -128,7 +128,7 @@ def auto_encrypt(f):
 def backup(f):
     """a backup that has held its folder for hours is reported by the next run"""
     server = f.server("ours", "s1", "dc1")
-    server.wait_for_path("dc1")
+    server.settle()
     path = Path(f.folder, ".proconsul-lock")
     with path.open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)

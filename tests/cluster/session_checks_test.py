@@ -21,7 +21,7 @@ REGISTRATION = {
 
 def start(f):
     server = f.server("ours", "a", "dc1", gossip_lan={"probe_interval": "1h"})
-    server.wait_for_path("dc1")
+    server.settle()
     return server
 
 

@@ -9,7 +9,7 @@ from fixture import run_cases
 def sidecars(f):
     """a sidecar is no service, and its checks count as those of its instance"""
     server = f.server("ours", "s1", "dc1")
-    server.wait_for_path("dc1")
+    server.settle()
 
     def register(node, name, status="passing", proxy_of=None):
         service = {"Service": name, "Port": 80}

@@ -70,7 +70,7 @@ def no_leader(f):
     servers = [f.server("ours", f"s{n}", "dc1", 3, **settings) for n in range(3)]
     acls.expect("ok", servers[0], acls.MASTER, "acl/tokens")
     client = f.client("ours", "c", "dc1", watches=handler.watches(), **settings)
-    client.wait_for_path("dc1")
+    client.settle()
     with command(f, client) as (_, lines, log):
         plain, told = (Stream(client, "prefix=q/" + more).ready() for more in ("", "&progress"))
         stale = Stream(servers[0], "prefix=q/&stale").ready()
@@ -98,7 +98,7 @@ def no_leader(f):
 def silent_server(f):
     """Gossip notices nothing, so only the missing answers show the outage."""
     server, client = alone(f), f.client("ours", "c", "dc1", gossip_lan={"probe_interval": "60s"})
-    client.wait_for_path("dc1")
+    client.settle()
     stream = Stream(client, "prefix=q/&progress").ready()
     server.pause()
     assert any(b'"stalled"' in stream.answer.readline() for _ in range(4)), "the stream looks healthy"
@@ -130,7 +130,7 @@ def rebuilt(f):
     write(server, ["q/1"])
     backup = server.call("GET", "snapshot")
     client = f.client("ours", "c", "dc1", watches=handler.watches())
-    client.wait_for_path("dc1")
+    client.settle()
     with command(f, server) as (process, lines, _):
         plain, events = Stream(client, "prefix=q/").ready(), Stream(server, "prefix=q/&progress", EVENTS).ready()
         for reader in lines, handler:

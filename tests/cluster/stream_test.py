@@ -56,7 +56,7 @@ class Stream:
 def alone(f, **settings):
     server = f.server("ours", "s", "dc1", limits={"http_max_conns_per_client": 0},
                       telemetry={"prometheus_retention_time": "1h", "disable_hostname": True}, **settings)
-    server.wait_for_path("dc1")
+    server.settle()
     return server
 
 
@@ -277,7 +277,7 @@ def faults(f):
     servers = [f.server("ours", f"s{n}", "dc1", 3) for n in range(3)]
     client = f.client("ours", "c", "dc1")
     for agent in f.agents:
-        agent.wait_for_path("dc1")
+        agent.settle()
     streams = [(agent, Stream(agent, query).ready()) for agent in f.agents
                for query in ("prefix=k", "prefix=k&stale")]
 
@@ -317,7 +317,7 @@ def under_consul(f):
         raise Skip("needs the real Consul")
     f.server("real", "s", "dc1")
     client = f.client("ours", "c", "dc1")
-    client.wait_for_path("dc1")
+    client.settle()
     refused(Stream(client), 501, "/v1/changes is not offered by the servers")
     assert client.put("/v1/kv/after")
 

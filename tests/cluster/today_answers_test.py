@@ -17,7 +17,7 @@ DAY = 86400
 
 def started(f, name, dc, **settings):
     agent = f.server("ours", name, dc, **settings)
-    agent.wait_for_path(dc)
+    agent.settle()
     return agent
 
 

@@ -32,7 +32,7 @@ def running(kind, clients=0, **more):
     cluster = Cluster(kind, NETWORK, 1, clients, client_kind="ours", **more)
     try:
         cluster.start()
-        cluster.wait_for_write()
+        cluster.settle()
         yield cluster
     except AssertionError as error:
         raise AssertionError("\n".join([str(error), *cluster.tails()])) from None

@@ -221,7 +221,7 @@ def two_datacenters():
     other = Cluster("ours", Loopback(), servers=1, flags=flags)
     try:
         other.start()
-        other.wait_for_write()
+        other.settle()
         wait_for("dc2", lambda: ask("PUT", "kv/far?datacenter=dc2", "1").status == 200, 60)
         assert ok("GET", "kv/far", at=other.servers[0]) and ask("GET", "kv/far").status == 404
         far = {"Node": "n9", "Address": "10.0.0.9", "Service": {"Service": "far"}}
@@ -241,7 +241,7 @@ def old_servers():
     mixed = Cluster("real", Loopback(), servers=1, clients=1, client_kind="ours")
     try:
         mixed.start()
-        mixed.wait_for_write()
+        mixed.settle()
         for words in (
             ("GET", "catalog/services" + where("Node == s1")),
             ("GET", "operator/usage"),

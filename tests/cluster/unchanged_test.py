@@ -9,6 +9,7 @@ import signal
 import acls
 from agents import wait_for
 from federation import same
+from settling import settle
 
 UNKNOWN = "00000000-1111-4222-8333-444444444444"
 REPEATS = 10
@@ -107,9 +108,8 @@ def cluster(f, multiplier):
     speed = {"performance": {"raft_multiplier": multiplier}}
     servers = [f.server("ours", f"s{f.first + n}", "dc1", 3, **speed) for n in range(3)]
     wait_for("a write", lambda: servers[0].put("/v1/kv/a", b"1"), 60)
-    wait_for("the voters", lambda: len(servers[0].get("/v1/status/peers") or []) == 3, 60)
-    address = servers[0].call("GET", "status/leader")
-    return sorted(servers, key=lambda server: address != server.host + ":8300")
+    leader = settle(*servers)
+    return sorted(servers, key=lambda server: server is not leader)
 
 
 def send(server, method, path, body=None):
@@ -143,8 +143,8 @@ def deposed_leader_asks(f):
     leader, other, _ = cluster(f, 2)
     leader.pause()
     # A write that went to the paused leader would be repeated after the deletion.
-    former = None, "", leader.host + ":8300"
-    wait_for("a new leader", lambda: other.get("/v1/status/leader") not in former, 60)
+    former = "", leader.host + ":8300"
+    wait_for("a new leader", lambda: other.call("GET", "status/leader") not in former, 60)
     other.call("PUT", "kv/new", "1")
     deletion = send(leader, "DELETE", "kv/new")
     for name in "httpd", "catalogd":

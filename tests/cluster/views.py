@@ -17,6 +17,7 @@ import acls
 from acls import MASTER, manage, with_token
 from agents import OURS, Answer, Unanswered, wait_for
 from federation import same
+from settling import settle
 
 NOERROR, SERVFAIL, NXDOMAIN = 0, 2, 3
 ANONYMOUS = "00000000-0000-0000-0000-000000000002"
@@ -121,6 +122,7 @@ class Stage:
             f.server("ours", f"s{n + 1}", "dc1", size, **self.settings("s")) for n in range(size)
         ]
         self.open_catalog()
+        settle(*self.servers, token=MASTER)
 
     def settings(self, role, **acl):
         stem = os.path.join(self.certificates, "dc1", role, "certs", "agent")

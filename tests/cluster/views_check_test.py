@@ -95,7 +95,7 @@ def alone(f):
     """default reads at a client do not wake the server's catalogd, and stay fresh"""
     server = f.server("ours", "s", "dc1", **MEASURED)
     client = f.client("ours", "c", "dc1")
-    client.wait_for_path("dc1")
+    client.settle()
 
     def writes_show():
         for text in "abc":

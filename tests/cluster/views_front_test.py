@@ -274,7 +274,7 @@ def start():
             json.dump({**settings, "telemetry": telemetry}, file)
         agent.flags.append("-config-file=" + path)
     CLUSTER.start()
-    CLUSTER.wait_for_write()
+    CLUSTER.settle()
     wait_for(
         "all nodes",
         lambda: (

@@ -36,7 +36,7 @@ def call(server, method, **fields):
 def malformed(f):
     """malformed view options are ignored or refused, and so are malformed checks"""
     server = f.server("ours", "s", "dc1", **MEASURED)
-    server.wait_for_path("dc1")
+    server.settle()
 
     def read(options, stale=TRUE):
         return call(server, "KVS.Get", Key=wire.pack("ready"), AllowStale=stale, View=options)
@@ -85,7 +85,7 @@ def under_consul(f):
     need_real()
     server = f.server("real", "s", "dc1")
     client = f.client("ours", "c", "dc1", **MEASURED)
-    client.wait_for_path("dc1")
+    client.settle()
     reads_work(client, server)
     same(metric(client, "views_kept"), 0)
 
@@ -94,7 +94,7 @@ def behind_consul(f):
     """our follower of a Consul leader feeds views, and default reads stay fresh"""
     need_real()
     leader = f.server("real", "s1", "dc1")
-    leader.wait_for_path("dc1")
+    leader.settle()
     follower = f.server("ours", "s2", "dc1", 0, **MEASURED)
     client = f.client("ours", "c", "dc1", **MEASURED)
 

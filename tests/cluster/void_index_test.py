@@ -52,7 +52,7 @@ def outcome(read, index):
 
 def late(f):
     """it gets the restored data soon, while a read with a valid index still blocks"""
-    stage = MeshStage(f, multiplier=2)
+    stage = MeshStage(f)
     client = stage.client("c1")
     reads = [(agent, path) for agent in (*stage.servers, client) for path in PATHS]
     write(client, "saved")

@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 import network
 from agents import kinds, wait_for
 from federation import ALIVE, LEFT, MAKING, NO_PATH, UNREACHABLE, Federation, contains, same
+from settling import settle
 from tap import Tap
 
 SOON = 15  # seconds; 5 on an idle machine
@@ -39,6 +40,7 @@ class World:
         for dc in ("dc1", "dc2", "dc3", "dc4"):
             self.client.wait_for_path(dc)
         self.twin.wait_for_path("doomed")
+        settle(*self.far)
         self.doomed.kill()
 
     def sent_to(self, server):

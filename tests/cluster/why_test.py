@@ -18,6 +18,7 @@ from acls import MASTER, manage
 from agents import OURS, need_real, wait_for
 from federation import Federation, contains, same
 from network import Loopback
+from settling import settle
 from tap import Tap
 
 DNS = "d0500000-0000-4000-8000-000000000000"
@@ -119,6 +120,7 @@ class Story:
         servers = [f.server("ours", f"s{n}", "dc1", 3, **self.secure("dc1", "s")) for n in "123"]
         self.servers, self.server = servers, servers[0]
         acls.expect("ok", self.server, MASTER, "acl/policies")
+        settle(*servers, token=MASTER)
         self.policy = acls.policy(self.server, "dns", DNS_RULES)
         self.dns = acls.token(self.server, self.policy, SecretID=DNS)
         self.client = f.client("ours", "c1", "dc1", **self.secure("dc1", "c", alt_domain="corp"))

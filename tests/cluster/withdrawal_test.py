@@ -31,7 +31,7 @@ def read(agent, path, secret=MASTER):
 def counts(agent, query="?passing"):
     """Returns how many instances of web there are, and how many in the mesh."""
     lists = [read(agent, f"health/{kind}/web{query}") for kind in ("service", "connect")]
-    return [None if rows is None else len(rows) for rows in lists]
+    return [len(rows) if isinstance(rows, list) else rows for rows in lists]
 
 
 def is_out(agent):

@@ -33,7 +33,7 @@ class Story:
         self.server = self.cluster.server("ours", "s1", "dc1", domain="corp")
         recursors = [self.server.host + ":8600"]
         self.client = self.cluster.client("ours", "c1", "dc1", recursors=recursors)
-        self.client.wait_for_path("dc1")
+        self.client.settle()
         self.variables = {
             **os.environ,
             "CONSUL_HTTP_ADDR": self.client.host + ":8500",

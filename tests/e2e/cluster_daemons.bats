@@ -12,7 +12,7 @@ setup_file() {
 		member_launch $number -server -bootstrap-expect=3
 	done
 	member_launch 4
-	wait_until 20 leader
+	settle 1 2 3 4
 }
 
 teardown_file() {

@@ -12,9 +12,7 @@ setup_file() {
 		agent_run "$i" -server -bootstrap-expect=3
 	done
 	agent_run 4
-	for i in 1 2 3 4; do
-		wait_until 30 knows_leader "$i"
-	done
+	settle 1 2 3 4
 }
 
 teardown_file() {
@@ -110,7 +108,8 @@ seen() { # seen NUMBER KEY VALUE: a stale read of that agent gives VALUE
 	ask 4 PUT /v1/kv/stale -d v
 	wait_until 10 seen "$number" stale v
 	contact=$(header "$number" X-Consul-Lastcontact '/v1/kv/stale?stale')
-	[ "$contact" -ge 0 ] && [ "$contact" -lt 10000 ]
+	[ "$contact" -ge 0 ]
+	[ "$contact" -lt 10000 ]
 	[ "$(header "$number" X-Consul-Knownleader '/v1/kv/stale?stale')" = true ]
 	[ "$(header "$number" X-Consul-Lastcontact '/v1/kv/stale')" = 0 ]
 	[ "$(header "$(leader 4)" X-Consul-Lastcontact '/v1/kv/stale?stale')" = 0 ]

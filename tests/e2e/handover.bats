@@ -10,6 +10,7 @@ setup_file() {
 		member agent_launch $number -server -bootstrap-expect=3
 	done
 	member agent_launch 4
+	settle 1 2 3 4
 	wait_until 60 at 4 kv put begun yes
 	[ -n "$CONSUL_REAL" ] || return 0
 	member real_launch 5

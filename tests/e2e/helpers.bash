@@ -50,7 +50,7 @@ need_namespaces() {
 }
 
 # agent_start NAME [flags]: starts it in the background, waits until all of its
-# daemons are ready and there is a leader.
+# daemons are ready and there is a leader. A leader without ACLs has also settled.
 # Afterwards: $NAME.pid, $NAME.log, $NAME/ (data) in $BATS_FILE_TMPDIR.
 agent_start() {
 	local name=$1 data=$BATS_FILE_TMPDIR/$1 before
@@ -62,7 +62,23 @@ agent_start() {
 		tail -n 20 "$data.log" >&2
 		return 1
 	}
-	wait_for_leader
+	wait_for_leader || return
+	! leads_openly || settle 1
+}
+
+leads_openly() {
+	http GET /v1/agent/self 2>/dev/null |
+		jq -e '.Stats.consul | .leader == "true" and .acl == "disabled"' >/dev/null
+}
+
+# settle NUMBER...: waits until the agents at these addresses are ready, as
+# cluster/settling.py defines it. With ACLs it needs CONSUL_HTTP_TOKEN.
+settle() {
+	local number addresses=()
+	for number; do
+		addresses+=("$(address "$number")")
+	done
+	/usr/bin/python3 -ES "$BATS_TEST_DIRNAME/../cluster/settling.py" "${addresses[@]}"
 }
 
 start_count() { # NAME
@@ -170,13 +186,17 @@ none_runs() {
 	! pgrep -f -- "$1" >/dev/null
 }
 
-# wait_until SECONDS command...: poll until it succeeds, or else show the end of
-# its last output. SECONDS is for a busy machine; bounds that the product must keep
-# are in timing.bats.
+# wait_until [SECONDS] command...: poll until it succeeds, or else show the end of
+# its last output. Give SECONDS only if a later success would be a fault. The
+# default, and the report of a long wait, are as in cluster/waiting.py.
 # A try starts programs, which cost more than the agent that it waits for. So the
 # pauses grow from 30 ms to WAIT_MS_MAX, and bats does not trace the command.
+WAIT_LIMIT=90
+WAIT_REMARKABLE=30
 WAIT_MS_MAX=400
 wait_until() {
+	[[ $1 == [0-9]* ]] || set -- "$WAIT_LIMIT" "$@"
+	local wait_begun=$SECONDS
 	local - end=$((SECONDS + $1)) wait_ms=30 wait_pause
 	local wait_output=$BATS_RUN_TMPDIR/wait.$BASHPID.${#FUNCNAME[@]}
 	shift
@@ -191,6 +211,8 @@ wait_until() {
 		sleep "$wait_pause"
 		wait_ms=$((wait_ms * 5 / 4 < WAIT_MS_MAX ? wait_ms * 5 / 4 : WAIT_MS_MAX))
 	done
+	[ $((SECONDS - wait_begun)) -le "$WAIT_REMARKABLE" ] ||
+		echo "# figure: waited $((SECONDS - wait_begun)) s for $1" 2>/dev/null >&3 || true
 }
 
 # http METHOD PATH [curl arguments]: the body; the request fails on >= 400.

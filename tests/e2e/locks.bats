@@ -18,6 +18,7 @@ setup_file() {
 	for n in 1 2 3; do
 		server_start "$n"
 	done
+	settle 1 2 3
 	wait_until 30 at 1 PUT /v1/catalog/register \
 		-d '{"Node":"m1","Address":"10.0.0.1"}'
 }

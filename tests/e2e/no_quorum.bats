@@ -15,6 +15,7 @@ setup_file() {
 		server "$n"
 	done
 	agent 4
+	settle 1 2 3 4
 	wait_until 30 puts 4 a 1
 	at 3 PUT /v1/agent/service/register \
 		-d '{"Name": "web", "Address": "10.0.0.1"}'

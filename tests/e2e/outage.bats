@@ -21,8 +21,7 @@ setup_file() {
 	done
 	mkdir "$BATS_FILE_TMPDIR/services"
 	node_launch 4 -config-dir="$BATS_FILE_TMPDIR/services"
-	wait_until 30 in_catalog_of 4 n4
-	wait_until 30 agree
+	settle 1 2 3 4
 }
 
 teardown_file() {

@@ -7,7 +7,7 @@ load helpers
 setup_file() {
 	export CONFIG=$BATS_FILE_TMPDIR/fast.json i
 	cat >"$CONFIG" <<-EOF
-		{"performance": {"raft_multiplier": 2}, "ports": {"serf_wan": -1},
+		{"ports": {"serf_wan": -1},
 		"gossip_lan": {"probe_interval": "200ms", "probe_timeout": "100ms",
 			"suspicion_mult": 15},
 		"autopilot": {"cleanup_dead_servers": false,
@@ -19,7 +19,7 @@ setup_file() {
 			-client="$(address "$i")" -config-file="$CONFIG" \
 			-retry-join="$(address 1)" -retry-interval=1s
 	done
-	wait_until 40 agree 1 2 3
+	settle 1 2 3
 }
 
 teardown_file() {

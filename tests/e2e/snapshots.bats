@@ -379,6 +379,7 @@ only_kept_at() { # N
 			-retry-interval=1s -retry-join="$(address 11)" \
 			-retry-join="$(address 12)" "${role[@]}"
 	done
+	settle 11 12 13 14
 	wait_until 40 curl -sSf -m 5 -X PUT -d 1 \
 		"http://$(address 14):8500/v1/kv/kept"
 	saves_and_restores "$PROCONSUL" 11 12 13 14

@@ -21,7 +21,7 @@ start() { # start NUMBER
 		-bind="$(address "$1")" -client="$(address "$1")" -config-file="$TMP/tls.hcl" \
 		-retry-join="$(address 1)" -retry-join="$(address 2)" -retry-interval=200ms \
 		-hcl='limits{rpc_handshake_timeout="2s"}' \
-		-hcl='disable_update_check=true leave_on_terminate=false performance{raft_multiplier=2}'
+		-hcl='disable_update_check=true leave_on_terminate=false'
 }
 
 at() { # at NUMBER METHOD PATH [curl arguments]
@@ -64,6 +64,7 @@ setup_file() {
 	for n in 1 2 3 4; do
 		start "$n"
 	done
+	settle 1 2 3 4
 	wait_until 60 all_write
 }
 

@@ -65,7 +65,7 @@ def grant(stage, mesh, rules):
 
 def kill_httpd(stage):
     os.kill(stage.agent.daemon("httpd"), signal.SIGKILL)
-    soon(lambda: stage.agent.get("/v1/status/leader") is not None, True)
+    soon(lambda: isinstance(stage.agent.get("/v1/status/leader"), str), True)
 
 
 def lost_right(stage, mesh):
