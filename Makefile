@@ -12,6 +12,7 @@
 #   make tarball    the source of the current commit, into build/
 #   make release    tarball, zips, packages and checksums, into build/release/
 #   make reference  rewrite docs/reference/ after a change of keys, routes or flags
+#   make compile_commands.json  for editors that index the whole source
 #   make clean      remove build/ and the builds for tests
 #   make help       the rest
 #
@@ -217,6 +218,11 @@ $(BUILD)/tests/gossipd/finder_%_test: $(BUILD)/obj/tests/gossipd/finder_%_test.o
     $(call cores,gossipd/finder) $(COMMON)
 	@mkdir -p $(@D)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_finder) $(LIBS_common)
+
+# compile_flags.txt is enough to edit a file. An index needs the list of files.
+.PHONY: compile_commands.json
+compile_commands.json:
+	$(call say,LIST)conf/compile-commands >$@.new && mv $@.new $@
 
 .PHONY: clean
 clean:
