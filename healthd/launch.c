@@ -82,9 +82,7 @@ launch_send(int line, const struct launch *l)
 	return (error);
 }
 
-/* --- In the child, which uses the subreaper's memory and must not change it.
- * ---
- */
+/* --- In the child, which must not change the subreaper's memory. --- */
 
 struct child {
 	int line;

@@ -259,6 +259,7 @@ subreaper_main(int line, const struct script_limits *limits)
 {
 	struct subreaper k = { .limits = limits };
 
+	/* Operators know the process by this name. */
 	prctl(PR_SET_NAME, "healthd-keeper");
 	if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 || dup2(line, LINE) < 0 ||
 	    fcntl(LINE, F_SETFD, FD_CLOEXEC) != 0)
