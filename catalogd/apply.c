@@ -71,9 +71,6 @@ on_node(struct catalogd *c, const struct row *old, const struct row *new)
 	notify_node(c, new);
 }
 
-/* If an instance changes its service name, the index of the old name stays (as
- * in Consul), but the list of its instances has changed, so both names are
- * notified. */
 static void
 notify_service(struct catalogd *c, const struct row *row)
 {

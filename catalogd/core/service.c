@@ -257,11 +257,21 @@ destination_of(const struct node_service *service)
 	return (service->connect.native ? service->service : SLICE(""));
 }
 
+/* Raise the index of a service that has lost this instance. All names without
+ * instances share one index. */
+static void
+departure_index(struct state *s, const struct service_row *gone)
+{
+	index_raise_service(s, gone->name, gone->kind);
+	if (!service_name_is_there(s, &s->arena, gone->name)) {
+		index_drop_service(s, gone->name);
+		index_raise(s, INDEX_EXTINCTION);
+	}
+}
+
 /* An instance that turns to another destination may have been the last of its
- * name at the old one, whose readers need a higher index to notice. One that is
- * renamed may have been the last of its name, whose index Consul keeps for
- * ever.
- */
+ * name at the old one, whose readers need a higher index to notice. So do the
+ * readers of its former name or kind, which Consul 1.8.7 leaves waiting. */
 static void
 replace(struct state *s, const struct row *old, struct row *new)
 {
@@ -270,9 +280,8 @@ replace(struct state *s, const struct row *old, struct row *new)
 	if (before.size > 0 && !slice_equal(before, service_mesh_key(new)))
 		s->retargeted = s->index;
 	state_put(s, new);
-	if (old != NULL &&
-	    !service_name_is_there(s, &s->arena, SERVICE_OF(old)->name))
-		index_drop_service(s, SERVICE_OF(old)->name);
+	if (old != NULL)
+		departure_index(s, SERVICE_OF(old));
 }
 
 /* Consul's ensureServiceTxn. */
@@ -346,11 +355,7 @@ service_delete(struct state *s, struct row *row)
 	index_raise(s, INDEX_CHECKS);
 	state_remove(s, row);
 	index_raise(s, INDEX_SERVICES);
-	index_raise_service(s, service->name, service->kind);
-	if (!service_name_is_there(s, &s->arena, service->name)) {
-		index_drop_service(s, service->name);
-		index_raise(s, INDEX_EXTINCTION);
-	}
+	departure_index(s, service);
 }
 
 bool

@@ -309,6 +309,24 @@ test_absent_names_share_an_index(void)
 }
 
 static void
+test_renamed_instance_moves_its_former_service(void)
+{
+	struct world w;
+	uint64_t renamed;
+
+	world_init(&w);
+	service_put(&w, "n1", "gone", "gone", 79);
+	deregister(&w, "n1", "gone", "");
+	service_put(&w, "n1", "web1", "web", 80);
+	service_put(&w, "n1", "web2", "web", 81);
+	renamed = service_put(&w, "n1", "web1", "old", 80);
+	CHECK_EQ(HEALTH_INDEX(&w, "web"), renamed);
+	renamed = service_put(&w, "n1", "web2", "old", 81);
+	CHECK_EQ(HEALTH_INDEX(&w, "web"), renamed);
+	world_deinit(&w);
+}
+
+static void
 test_one_of_two_instances_goes(void)
 {
 	struct world w;
@@ -399,6 +417,7 @@ main(void)
 	RUN(test_node_check_moves_all_services_of_the_node);
 	RUN(test_node_row_moves_its_services);
 	RUN(test_absent_names_share_an_index);
+	RUN(test_renamed_instance_moves_its_former_service);
 	RUN(test_one_of_two_instances_goes);
 	RUN(test_same_registration_moves_nothing);
 	RUN(test_same_check_moves_only_its_table);

@@ -126,6 +126,13 @@ class Side(Agent):
         return (status, value, index and self.write_of(int(index)))
 
 
+def names(side):
+    """Returns the service name of each instance, by node and ID."""
+    nodes = json.loads(side.ask("GET", "/v1/internal/ui/nodes")[1])
+    return {(node["Node"].lower(), one["ID"].lower()): one["Service"].lower()
+            for node in nodes for one in node["Services"] or []}
+
+
 def compare(tally, seed, pair):
     verdicts = []
 
@@ -138,18 +145,24 @@ def compare(tally, seed, pair):
             answers, "a mixture of %d writes, seed %d" % (WRITES, seed)))
         return answers[0][0], json.dumps(answers[0][1])
 
-    # Until a first service is gone, the real one shows the last index of a renamed service
-    # under its former name. Ours keeps none, and shows that of the catalog (catalogd(8)).
-    ask("PUT", "/v1/catalog/register",
-        {"Node": "gone", "Address": "10.0.0.9", "Service": {"Service": "gone"}})
-    ask("PUT", "/v1/catalog/deregister", {"Node": "gone"})
+    def come_and_go(name):
+        ask("PUT", "/v1/catalog/register",
+            {"Node": "gone", "Address": "10.0.0.9", "Service": {"Service": name}})
+        ask("PUT", "/v1/catalog/deregister", {"Node": "gone"})
+
     rng = random.Random(seed)
     mixture = Mixture(seed, ask, ["n1x", "n2", "N1x", "n3", "db", "Web-4"],
                       "n1", FAR, CHECKS)
     for number in range(WRITES):
         for side in pair:
             side.mark(number)
+        before = names(pair.ours)
         mixture.step()
+        # Ours raises the index of a renamed instance's former service (catalogd(8)). The real
+        # one needs a deregistration for that.
+        for instance, name in names(pair.ours).items():
+            if before.get(instance, name) != name:
+                come_and_go(before[instance])
         for side in pair:
             side.mark(number)
         questions = rng.sample(QUESTIONS, READS)
