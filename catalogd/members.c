@@ -225,7 +225,7 @@ members_settled(const struct members *all)
 }
 
 bool
-members_have_servers(const struct members *all)
+members_have_answered(const struct members *all)
 {
 	return (is_complete_for(all, MEETING));
 }

@@ -84,9 +84,10 @@ void members_drop(struct members *, struct member *);
  * has just started finds the members one by one, so we wait 30 s. (Consul does
  * not wait, and deregisters nodes until it has found them.) */
 bool members_settled(const struct members *);
-/* Does the list have all servers that run? A server joins the others as soon as
- * it starts, so we wait only 5 s, about as long as gossip takes to fail one. */
-bool members_have_servers(const struct members *);
+/* Does the list have all members that answer? An agent joins the members of its
+ * last run as soon as it starts, so we wait only 5 s, about as long as gossip
+ * takes to fail one. */
+bool members_have_answered(const struct members *);
 /* Has gossipd been up for less than three minutes? Clients that have given up
  * on the servers try them only every 30 s, and may need several rounds. */
 bool members_may_return(const struct members *);

@@ -4,7 +4,6 @@
 #include "catalogd/core/check.h"
 #include "catalogd/core/holder.h"
 #include "catalogd/core/node.h"
-#include "catalogd/core/service.h"
 #include "common/base/called.h"
 #include "common/model/restart.h"
 
@@ -39,21 +38,6 @@ is_healthy(const struct catalogd *c, struct slice name)
 	return (check != NULL && slice_equal(CHECK_OF(check)->status, PASSING));
 }
 
-/* Would gossipd have reported the node by now if it ran? A server is awaited
- * only briefly, because Raft cannot reach it under a new name until then, and
- * may have no quorum without it. */
-static bool
-is_overdue(const struct catalogd *c, struct slice name)
-{
-	struct arena arena = { 0 };
-	bool is_server =
-	    service_find(c->state, &arena, name, SERVICE_CONSUL) != NULL;
-
-	arena_deinit(&arena);
-	return (is_server ? members_have_servers(&c->leader.members)
-			  : members_settled(&c->leader.members));
-}
-
 /* A newcomer that is no member has the status NONE, and no port. */
 static bool
 keeps_id(struct catalogd *c, const struct node *node,
@@ -68,7 +52,7 @@ keeps_id(struct catalogd *c, const struct node *node,
 		.is_healthy = is_healthy(c, node->node),
 		/* gossipd never reports another member with our own ID. */
 		.may_be_unreported =
-		    !is_overdue(c, node->node) &&
+		    !members_have_answered(&c->leader.members) &&
 		    !slice_is(newcomer->name, c->daemon->config->node_name),
 	};
 

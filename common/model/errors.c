@@ -53,6 +53,7 @@ static const struct error_row {
 	{ ERROR_NO_TOKEN,         ACL_NOT_BOOTSTRAPPED ": " ACL_NOT_FOUND },
 	{ ERROR_ACLS_DISABLED,    ACL_DISABLED },
 	{ ERROR_ACLS_LEGACY,      "The ACL system is currently in legacy mode" },
+	{ ERROR_NODE_ID_TAKEN,    "Node ID ", " belongs to another node", "" },
 	{ ERROR_NO_SERVICE,       "Unknown service " },
 	{ ERROR_NO_CHECK,         "Unknown check " },
 	{ ERROR_NO_QUERY,         QUERY_NOT_FOUND },

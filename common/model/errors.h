@@ -49,6 +49,7 @@ enum error_kind {
 	ERROR_ACLS_LEGACY,
 	ERROR_BOOTSTRAP_OVER,
 	/* Errors of single methods. */
+	ERROR_NODE_ID_TAKEN,
 	ERROR_NO_SERVICE,
 	ERROR_NO_CHECK,
 	ERROR_NO_QUERY,

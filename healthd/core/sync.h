@@ -61,8 +61,8 @@ struct sync {
 	bool has_compared; /* at least once; nothing is pushed before */
 	bool is_node_in_sync;
 	bool has_node_failed;
-	/* ACLs have refused a push of the node since the start. */
-	bool was_node_blocked;
+	/* Quick repetitions of a refused push of the node since the start. */
+	unsigned rename_tries;
 	bool is_node_pushing;
 	/* No leader takes pushes, so API calls return without waiting for the
 	 * catalog. */

@@ -13,7 +13,8 @@
 #include "sync_parts.h"
 
 #define LOG_NAME     "agent"
-#define RENAME_WAIT  SECONDS(3)
+#define RENAME_WAIT  MILLISECONDS(1500)
+#define RENAME_TRIES 8
 #define DEFERRAL_MIN SECONDS(1)
 
 bool
@@ -512,9 +513,12 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 		sync_retry(s, l, text, now);
 	if (is_synced)
 		s->is_cut_off = false;
-	/* A renamed agent is refused until the leader has renamed its node. */
-	if (is_blocked && p->kind == PUSH_NODE && !s->was_node_blocked) {
-		s->was_node_blocked = true;
+	/* A renamed agent is refused until the leader has renamed its node,
+	 * which takes some seconds if the former name might still answer. */
+	if (p->kind == PUSH_NODE &&
+	    (is_blocked || kind == ERROR_NODE_ID_TAKEN) &&
+	    s->rename_tries < RENAME_TRIES) {
+		s->rename_tries++;
 		sync_hasten(s, l, instant_add(now, RENAME_WAIT));
 	}
 	failures_set(l, p, is_ok ? SLICE("") : text, is_synced, now);

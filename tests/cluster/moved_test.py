@@ -62,7 +62,7 @@ def renamed(f):
         server.kill()
         server.name += "-new"
     move(servers, unused(f))
-    # The former names must not be awaited for 30 s, as those of clients are.
+    # The former names must not be awaited for 30 s.
     soon(lambda: seats(servers[0]), seats_of(servers), 28)
     is_whole(servers)
 

@@ -311,22 +311,28 @@ test_checks_go_on_without_what_the_quota_refuses(void)
 }
 
 static void
-test_a_refused_node_is_soon_compared_again_once(void)
+node_refuse_often(const char *refusal)
 {
 	const struct node_service_list nothing = { 0 };
 	const struct indexed_health_checks checks = { 0 };
 
 	begin();
-	for (int round = 0; round < 2; round++) {
+	for (int round = 0; round < 9; round++) {
 		CHECK(sync_begin(&sync_state));
 		sync_compare(&sync_state, &local, &nothing, &checks, now);
-		pushed(
-		    sync_next(&sync_state, &local), false, "Permission denied");
+		pushed(sync_next(&sync_state, &local), false, refusal);
 		CHECK_EQ(instant_before(sync_state.timer.due,
 			     instant_add(now, SYNC_RETRY_INTERVAL)),
-		    round == 0);
+		    round < 8);
 	}
 	end();
+}
+
+static void
+test_a_refused_node_is_soon_compared_again_eight_times(void)
+{
+	node_refuse_often("Permission denied");
+	node_refuse_often("Node ID 1 belongs to another node, which is alive");
 }
 
 static void
@@ -656,7 +662,7 @@ main(void)
 	RUN(test_failed_pushes_wait);
 	RUN(test_refused_by_acls_counts_as_done);
 	RUN(test_checks_go_on_without_what_the_quota_refuses);
-	RUN(test_a_refused_node_is_soon_compared_again_once);
+	RUN(test_a_refused_node_is_soon_compared_again_eight_times);
 	RUN(test_without_a_catalog_no_call_waits);
 	RUN(test_cut_off);
 	RUN(test_cut_off_ends_without_a_push);
