@@ -100,6 +100,8 @@ on_raft_state(struct daemon *d, struct call *call UNUSED, const void *request)
 	}
 	catch_up(c);
 	catalogd_ready(c);
+	if (is_new_log && new->log_id.size == 0)
+		bootstrap_reopen(c);
 	/* The members may have arrived before the Raft state. */
 	bootstrap_check(c);
 }

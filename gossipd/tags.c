@@ -3,6 +3,7 @@
 
 #include "common/base/release.h"
 #include "common/codec/msgpack.h"
+#include "common/config/founder.h"
 #include "common/model/clone.h"
 #include "common/model/level.h"
 #include "common/model/move_key.h"
@@ -57,6 +58,8 @@ server_tags_add(
 {
 	if (c->has_bootstrap)
 		tag_add_text(tags, "bootstrap", "1");
+	if (founder_is_joining_dev(c))
+		tag_add_text(tags, FOUNDER_DEV_TAG, "1");
 	if (c->bootstrap_expect != 0)
 		tag_add_number(tags, "expect", c->bootstrap_expect, arena);
 	tag_add_text(tags, "ft_fs", "1");

@@ -15,6 +15,7 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/peer.h"
+#include "common/config/founder.h"
 #include "common/log/log.h"
 
 #define LOG_NAME      "agent.server"
@@ -63,12 +64,12 @@ attempt(struct catalogd *c)
 	for (size_t i = 0; i < b->count; i++) {
 		const struct candidate *one = &b->candidates[i];
 
-		if (config->has_bootstrap &&
+		if (founder_searches(config) &&
 		    !slice_is(one->id, config->node_id))
 			continue;
 		servers[notice.servers.count++] = (struct raft_server_entry){
 			.suffrage =
-			    one->is_voter || config->has_bootstrap ? 0 : 1,
+			    one->is_voter || founder_searches(config) ? 0 : 1,
 			.id = one->id,
 			.address = one->address,
 		};
@@ -120,7 +121,7 @@ is_candidate(const struct catalogd *c, const struct serf_member *m)
 	const struct config *config = c->daemon->config;
 	size_t size = member_tag(m, "id").size;
 
-	if (config->has_bootstrap && member_is_newer(m))
+	if (founder_searches(config) && member_is_newer(m))
 		return (false);
 	return (member_is_server(m, config->datacenter) &&
 		m->status == MEMBER_ALIVE && size > 0 &&
@@ -278,14 +279,15 @@ may_expect(struct catalogd *c, const struct serf_member *m)
 	return (true);
 }
 
-/* Of several servers with `bootstrap`, the one with the lowest name begins the
+/* Of several founders, the one with the lowest name begins the
  * cluster and adds the others. */
 static bool
 goes_first(const struct catalogd *c, const struct serf_member *m)
 {
 	struct slice self = slice_of_text(c->daemon->config->node_name);
 
-	return (slice_is(member_tag(m, "bootstrap"), "1") &&
+	return ((slice_is(member_tag(m, "bootstrap"), "1") ||
+		    member_tag(m, FOUNDER_DEV_TAG).size > 0) &&
 		slice_compare(m->name, self) < 0);
 }
 
@@ -321,8 +323,9 @@ gather(struct catalogd *c, struct bootstrap *b)
 	SERVERS_EACH(&c->leader.members, m) {
 		if (!is_candidate(c, &m->serf))
 			continue;
-		if (c->daemon->config->has_bootstrap ? goes_first(c, &m->serf)
-						     : !may_expect(c, &m->serf))
+		if (founder_searches(c->daemon->config)
+			? goes_first(c, &m->serf)
+			: !may_expect(c, &m->serf))
 			return (SIZE_MAX);
 		if (b->count == RAFT_SERVERS_MAX)
 			continue;
@@ -358,7 +361,7 @@ is_wanted(struct catalogd *c)
 
 	if (c->bootstrap.is_over || c->bootstrap.left > 0 || !c->raft.is_known)
 		return (false);
-	if (config->has_bootstrap)
+	if (founder_searches(config))
 		return (c->bootstrap.has_searched);
 	return (config->is_server && config->bootstrap_expect > 1 &&
 		!config->keys.non_voting_server);
@@ -370,7 +373,7 @@ is_enough(const struct catalogd *c, size_t voters)
 	const struct config *config = c->daemon->config;
 	const struct bootstrap *b = &c->bootstrap;
 
-	if (!config->has_bootstrap)
+	if (!founder_searches(config))
 		return (voters >= (size_t)config->bootstrap_expect);
 	for (size_t i = 0; i < b->count; i++)
 		if (slice_is(b->candidates[i].id, config->node_id))
@@ -388,7 +391,7 @@ bootstrap_check(struct catalogd *c)
 	if (!is_wanted(c))
 		return;
 	if (has_data(c)) {
-		if (!c->daemon->config->has_bootstrap)
+		if (!founder_searches(c->daemon->config))
 			log_info(LOG_NAME,
 			    "Raft data found, disabling bootstrap mode", "");
 		over(c);
@@ -400,4 +403,13 @@ bootstrap_check(struct catalogd *c)
 		return;
 	}
 	ask_all(c);
+}
+
+void
+bootstrap_reopen(struct catalogd *c)
+{
+	if (!c->bootstrap.is_over || !founder_is_joining_dev(c->daemon->config))
+		return;
+	c->bootstrap.is_over = false;
+	c->bootstrap.left = 0;
 }

@@ -12,7 +12,7 @@ struct catalogd;
 struct candidate;
 
 struct bootstrap {
-	bool is_over;	   /* done, or not needed; never reset */
+	bool is_over;	   /* done, or not needed */
 	bool has_searched; /* gossipd has looked for a cluster */
 	struct arena arena;
 	struct candidate *candidates; /* in the arena */
@@ -23,5 +23,8 @@ struct bootstrap {
 /* Start the cluster if it is time. Called after each change of a member or of
  * the Raft state. */
 void bootstrap_check(struct catalogd *);
+/* raftd has reported an empty log, which with -dev it has after each restart.
+ */
+void bootstrap_reopen(struct catalogd *);
 
 #endif

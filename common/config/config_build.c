@@ -569,6 +569,8 @@ is_alone(const struct config *c)
 
 	if (c->keys.retry_join.count > 0 || c->keys.start_join.count > 0)
 		return (false);
+	if (c->is_dev)
+		return (true);
 	buf_printf(
 	    &path, "%.*s/serf/local.snapshot", SLICE_ARGS(c->keys.data_dir));
 	is_new = file_read(buf_text(&path), 0, &text) || errno == ENOENT;
@@ -592,7 +594,7 @@ roles_build(struct build *b)
 		    "BootstrapExpect is set to 1; this is the same as "
 		    "Bootstrap mode.");
 	}
-	c->is_bootstrap = c->is_dev || (c->has_bootstrap && is_alone(c));
+	c->is_bootstrap = (c->is_dev || c->has_bootstrap) && is_alone(c);
 	c->has_ui = c->keys.ui;
 	c->log_json = c->keys.log_json;
 	c->leave_on_terminate = bool_or(b, "leave_on_terminate", !c->is_server);

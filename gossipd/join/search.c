@@ -1,5 +1,6 @@
 /* Tells catalogd when the search for a cluster is over; see search.h. */
 #include "search.h"
+#include "common/config/founder.h"
 #include "common/log/log.h"
 
 #define PACE_S	     0.02
@@ -68,7 +69,7 @@ search_start(struct search *s, const struct retry *lan, const struct pool *wan)
 {
 	const struct daemon *d = lan->pool->daemon;
 
-	if (!d->config->has_bootstrap)
+	if (!founder_searches(d->config))
 		return;
 	s->retry = lan;
 	s->begun = instant_now();

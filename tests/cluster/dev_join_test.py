@@ -1,0 +1,64 @@
+#!/usr/bin/env python3
+"""Agents with -dev form one cluster if they are told whom to join."""
+
+import os
+import signal
+
+from acls import REAL, soon
+from agents import need_real, wait_for
+from federation import same
+from fixture import run_cases
+from moved_test import seats, seats_of
+
+
+def dev(f, name, kind="ours", **settings):
+    settings = {"retry_join": [], **settings}
+    return f.client(kind, name, "dc1", lambda agent: agent.flags.append("-dev"), **settings)
+
+
+def write(agent, key):
+    wait_for("a write", lambda: agent.put("/v1/kv/" + key, b"1"))
+
+
+def are_one_cluster(agents):
+    soon(lambda: seats(agents[0]), seats_of(agents))
+    write(agents[-1], "shared")
+    for agent in agents:
+        wait_for("the key", lambda one=agent: one.get("/v1/kv/shared?stale"))
+
+
+def join_first(f, kind):
+    first = dev(f, "d3", kind)
+    write(first, "early")
+    others = [dev(f, name, start_join=[first.address]) for name in ("d1", "d2")]
+    are_one_cluster([first, *others])
+    same(others[0].call("GET", "kv/early?raw"), b"1")
+
+
+def joined(f):
+    """two agents join a first one, as on the page of Consul's image"""
+    join_first(f, "ours")
+
+
+def joined_to_consul(f):
+    """two agents join a first one of Consul"""
+    need_real()
+    join_first(f, REAL)
+
+
+def together(f):
+    """three agents start at once with the same list of addresses"""
+    addresses = [f.network.address(f.first + n) for n in range(3)]
+    are_one_cluster([dev(f, f"d{n}", retry_join=addresses) for n in range(3)])
+
+
+def nobody(f):
+    """an agent that finds nobody leads alone, also after its raftd was killed"""
+    agent = dev(f, "d1", retry_join=[f.network.address(f.first + 1)])
+    write(agent, "before")
+    os.kill(agent.daemon("raftd"), signal.SIGKILL)
+    write(agent, "after")
+
+
+if __name__ == "__main__":
+    run_cases(joined, joined_to_consul, together, nobody)
