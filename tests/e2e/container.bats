@@ -214,6 +214,41 @@ field() {
 	[[ "$output" == *"Could not find IP for interface 'eth7', exiting"* ]]
 }
 
+# configured NAME DATA_DIR [options of tests/container/run]: starts `consul agent`
+# with this data_dir in a file, and waits until it leads.
+configured() {
+	container "$1" --env "CONSUL_LOCAL_CONFIG={\"data_dir\":\"$2\"}" "${@:3}" \
+		-- consul "${SERVER[@]}" -node=n1
+	wait_until 60 leads "$1"
+}
+
+@test "entrypoint: 'consul agent' keeps its data in the configured directory" {
+	configured first /consul/own
+	ask first /v1/kv/kept -X PUT -d 1
+	not inside first test -e /consul/data/node-id
+	container_stop first KILL || true
+	configured second /consul/own
+	[ "$(ask second /v1/kv/kept?raw)" = 1 ]
+	not says second "Warning: data_dir"
+}
+
+@test "entrypoint: data in /consul/data stays in use, with a warning if data_dir is another" {
+	container first -- consul "${SERVER[@]}" -node=n1
+	wait_until 60 ask first /v1/kv/kept -X PUT -d 1
+	container_stop first KILL || true
+	configured same /consul/data/
+	not says same "Warning: data_dir"
+	container_stop same KILL || true
+	configured other /consul/own
+	[ "$(ask other /v1/kv/kept?raw)" = 1 ]
+	says other "data_dir is /consul/own, but the agent goes on using /consul/data"
+}
+
+@test "entrypoint: a data_dir that cannot be written does not stop the agent" {
+	configured one /proc/none
+	says one "cannot be written, so the agent uses /consul/data"
+}
+
 @test "as root with Docker's capabilities: one user for each daemon, orphans are reaped, SIGTERM ends it" {
 	container one --env CONSUL_ALLOW_PRIVILEGED_PORTS= -- agent -dev \
 		-client 0.0.0.0 -dns-port=53 -enable-script-checks
