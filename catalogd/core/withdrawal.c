@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "check.h"
+#include "common/model/withdrawal_echo.h"
 #include "index.h"
 #include "node.h"
 #include "service.h"
@@ -96,13 +97,45 @@ withdrawal_holds(const struct state *s, struct arena *arena, struct slice node,
 		withdrawal_covering(s, arena, SERVICE_OF(row)) != NULL);
 }
 
+struct slice
+withdrawal_echo_id(
+    const struct state *s, struct arena *arena, const struct check_row *check)
+{
+	struct slice id;
+
+	if (!withdrawal_holds(s, arena, check->node, check->id))
+		return (SLICE(""));
+	id = arena_printf(arena, SERVICE_MAINTENANCE_PREFIX "%.*s",
+	    SLICE_ARGS(check->service_id));
+	if (id.size > NAME_BYTES_MAX ||
+	    check_find(s, arena, check->node, id) != NULL)
+		return (SLICE(""));
+	return (id);
+}
+
+struct row *
+withdrawal_echoed(const struct state *s, struct arena *arena, struct slice node,
+    struct slice id)
+{
+	struct slice service_id;
+
+	if (!maintenance_id_parse(id, &service_id) || service_id.size == 0)
+		return (NULL);
+	return (check_find(s, arena, node,
+	    arena_printf(
+		arena, WITHDRAWAL_CHECK "%.*s", SLICE_ARGS(service_id))));
+}
+
 bool
 withdrawal_ignores(const struct state *s, struct arena *arena,
     const struct deregister_request *q)
 {
-	return (q->service_id.size == 0 && withdrawal_is_check(q->check_id) &&
-		(check_find(s, arena, q->node, q->check_id) == NULL ||
-		    withdrawal_holds(s, arena, q->node, q->check_id)));
+	if (q->service_id.size > 0)
+		return (false);
+	if (check_find(s, arena, q->node, q->check_id) != NULL)
+		return (withdrawal_holds(s, arena, q->node, q->check_id));
+	return (withdrawal_is_check(q->check_id) ||
+		withdrawal_echoed(s, arena, q->node, q->check_id) != NULL);
 }
 
 enum err
@@ -124,7 +157,7 @@ instance_settle(struct state *s, const struct service_row *service)
 	struct health_check check = { .node = service->node,
 		.check_id = arena_printf(&s->arena, WITHDRAWAL_CHECK "%.*s",
 		    SLICE_ARGS(service->id)),
-		.name = SLICE("Out of Traffic"),
+		.name = SLICE(WITHDRAWAL_CHECK_NAME),
 		.status = CRITICAL,
 		.service_id = service->id,
 		.type = SLICE("maintenance") };

@@ -40,11 +40,18 @@ struct slice withdrawal_subject(
  */
 bool withdrawal_holds(
     const struct state *, struct arena *, struct slice node, struct slice id);
-/* Returns whether a deregistration changes nothing, because it names the check
- * of a withdrawal, which is either protected or absent. Agents of Consul and of
- * earlier releases send such a request at each full sync. It is answered
- * without a check of rights and without a log entry, so that nobody logs a
- * refusal. */
+/* Returns the ID under which replies repeat this check, or an empty text if
+ * they do not (common/model/withdrawal_echo.h). */
+struct slice withdrawal_echo_id(
+    const struct state *, struct arena *, const struct check_row *);
+/* Returns the check whose echo would have this ID, or NULL. */
+struct row *withdrawal_echoed(
+    const struct state *, struct arena *, struct slice node, struct slice id);
+/* Returns whether a deregistration changes nothing, because it names an echo or
+ * the check of a withdrawal, which is either protected or absent. Agents of
+ * Consul and of earlier releases send such a request at each full sync. It is
+ * answered without a check of rights and without a log entry, so that nobody
+ * logs a refusal. */
 bool withdrawal_ignores(
     const struct state *, struct arena *, const struct deregister_request *);
 /* Refuse a write to a check that a withdrawal holds. */

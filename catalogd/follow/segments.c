@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/core/withdrawal.h"
 #include "catalogd/methods.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/delta.h"
@@ -170,6 +171,12 @@ row_invalidate(const struct tree *by_prefix, const struct list_row *list,
 		STATE_EACH(s, list->of_node, prefix, other)
 			key_invalidate(
 			    by_prefix, state_key_of(list->order, other));
+	/* A check of maintenance mode hides the echo of a withdrawal's check.
+	 */
+	if (row->table == TABLE_CHECKS)
+		row_invalidate(by_prefix, list, s, arena,
+		    withdrawal_echoed(
+			s, arena, CHECK_OF(row)->node, CHECK_OF(row)->id));
 }
 
 /* Mark the segments that may have had keys with this prefix, in all lists. */

@@ -13,16 +13,30 @@
 
 #define STATE_ANY SLICE("any")
 
+/* Append a check to a list, and then its echo if it has one. */
+static void
+check_append(struct view *v, const struct row *row, struct health_check **items,
+    size_t *count, size_t *room)
+{
+	struct slice echo =
+	    withdrawal_echo_id(v->state, v->arena, CHECK_OF(row));
+
+	*items = view_grow(v, *items, *count, room, sizeof(**items));
+	check_to_health_check(CHECK_OF(row), v->arena, &(*items)[(*count)++]);
+	if (echo.size == 0)
+		return;
+	*items = view_grow(v, *items, *count, room, sizeof(**items));
+	(*items)[*count] = (*items)[*count - 1];
+	(*items)[(*count)++].check_id = echo;
+}
+
 static void
 check_add(struct view *v, struct row *row, size_t *room)
 {
 	struct indexed_health_checks *reply = v->reply;
 
-	reply->health_checks.items =
-	    view_grow(v, reply->health_checks.items, reply->health_checks.count,
-		room, sizeof(*reply->health_checks.items));
-	check_to_health_check(CHECK_OF(row), v->arena,
-	    &reply->health_checks.items[reply->health_checks.count++]);
+	check_append(v, row, &reply->health_checks.items,
+	    &reply->health_checks.count, room);
 }
 
 static void
@@ -219,13 +233,9 @@ checks_of_instance(struct view *v, const struct service_row *service,
 
 	to->checks.items = TYPE_EMPTY;
 	for (size_t i = 0; i < 2; i++)
-		STATE_EACH(
-		    v->state, ORDER_CHECKS_BY_SERVICE, prefixes[i], row) {
-			to->checks.items = view_grow(v, to->checks.items,
-			    to->checks.count, &room, sizeof(*to->checks.items));
-			check_to_health_check(CHECK_OF(row), v->arena,
-			    &to->checks.items[to->checks.count++]);
-		}
+		STATE_EACH(v->state, ORDER_CHECKS_BY_SERVICE, prefixes[i], row)
+			check_append(v, row, &to->checks.items,
+			    &to->checks.count, &room);
 }
 
 static void

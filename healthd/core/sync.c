@@ -4,6 +4,7 @@
 
 #include "common/log/log.h"
 #include "common/model/errors.h"
+#include "common/model/withdrawal_echo.h"
 #include "common/model/withdrawal_types.h"
 #include "sync_parts.h"
 
@@ -252,7 +253,8 @@ check_compare(
 	    (struct local_check *)table_find(&l->checks, theirs->check_id);
 
 	if (c == NULL && (slice_is(theirs->check_id, LEADER_CHECK_ID) ||
-			     withdrawal_is_check(theirs->check_id))) {
+			     withdrawal_is_check(theirs->check_id) ||
+			     withdrawal_is_echo(theirs))) {
 		log_debug(LOG_NAME,
 		    "Skipping remote check since it is managed automatically",
 		    "check=%.*s", SLICE_ARGS(theirs->check_id));

@@ -26,9 +26,14 @@ export function nodeKey({ Node }) {
 	return Node.toLowerCase();
 }
 
+/* Removes the copies under Consul's ID of the checks that keep instances out of traffic. */
+export function withoutEchoes(checks) {
+	return checks.filter(({ CheckID, Name }) => Name !== "Out of Traffic" || !CheckID.startsWith("_service_maintenance:"));
+}
+
 async function failingRead(signal) {
 	return (await Promise.all(["critical", "warning"]
-		.map((state) => get("health/state/" + state, signal)))).flat();
+		.map((state) => get("health/state/" + state, signal)))).flatMap(withoutEchoes);
 }
 
 /* The catalog finds a name in any case, but the list has a line for each spelling. */

@@ -1,7 +1,7 @@
 /* A service with its instances, or one of them: NAME/instances/NODE/ID. */
 import { checkAges } from "./ages.js";
 import { ask, get, remote } from "./api.js";
-import { catalogFollow, grouped, nodeKey } from "./catalog.js";
+import { catalogFollow, grouped, nodeKey, withoutEchoes } from "./catalog.js";
 import { h, patch } from "./dom.js";
 import { floorFollow } from "./floor.js";
 import { NO_MATCH, allChecks, checksCard, endpoint, filtered, instanceList, pairs, sidecarStates, stateFilter,
@@ -22,6 +22,8 @@ async function instancesRead(name, signal) {
 	const [instances, proxies] = await Promise.all(["service", "connect"]
 		.map(async (kind) => await get(`health/${kind}/${encodeURIComponent(name)}`, signal) ?? []));
 
+	for (const row of [...instances, ...proxies])
+		row.Checks = withoutEchoes(row.Checks);
 	return [withSidecars(instances, proxies), proxies];
 }
 

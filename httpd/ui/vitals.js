@@ -4,6 +4,7 @@
  */
 import { checkAges } from "./ages.js";
 import { ask, cluster, get, remote } from "./api.js";
+import { withoutEchoes } from "./catalog.js";
 import { rate } from "./instances.js";
 import { poll } from "./live.js";
 import { datacenters } from "./place.js";
@@ -55,7 +56,7 @@ async function ratesRead(signal, earlier = []) {
  * is read only if a check fails, and kept in `known` until a service changes.
  */
 async function healthRead(signal, known) {
-	const checks = await get("health/state/any?filter=" + encodeURIComponent(FAILING), signal);
+	const checks = withoutEchoes(await get("health/state/any?filter=" + encodeURIComponent(FAILING), signal));
 	const nodes = new Map(known.services.map(({ Name, Nodes }) => [Name, Nodes]));
 	const isListed = ({ ServiceName, Node }) => !ServiceName || nodes.get(ServiceName)?.includes(Node);
 

@@ -78,7 +78,7 @@ def secured(f):
     same(read(owner, "query/q/execute")["Nodes"], [])
     soon(lambda: owner.dig("+short", "web.service.consul", kind, "web.connect.consul", kind), "")
     soon(lambda: polled(owner), "503 maintenance")
-    (check,) = read(owner, "health/checks/web", reader["SecretID"])
+    check, _ = read(owner, "health/checks/web", reader["SecretID"])
     same([check["CheckID"], check["Type"]], ["_service_drain:web-1", "maintenance"])
     same(check["Notes"], "leaks")
     contains(check["Output"], f"by token {writer['AccessorID']} from {NEAR}")
@@ -205,7 +205,7 @@ def owned_by(f, kind):
     wait_for("a sync", lambda: "check=_service_drain:web-1\n" in owner.logged()[known:], 90)
     is_out(server)
     for line in (owner.logged() + server.logged()).splitlines():
-        assert "_service_drain" not in line or "[INFO]" in line, line
+        assert "=_service_" not in line or "[INFO]" in line, line
         assert "Catalog.Deregister" not in line, line
 
 

@@ -8,6 +8,7 @@
 #include "common/base/called.h"
 #include "common/model/dns_instance.h"
 #include "common/model/maintenance_id.h"
+#include "common/model/withdrawal_echo.h"
 #include "common/model/withdrawal_types.h"
 #include "judge.h"
 
@@ -140,7 +141,7 @@ checks_judge(struct judge *j, const struct check_service_node *row,
 		    instance_is_failed_by(c->status, wanted->only_passing);
 		struct finding *finding;
 
-		if (slice_is(c->status, "passing") ||
+		if (slice_is(c->status, "passing") || withdrawal_is_echo(c) ||
 		    slices_have(&wanted->ignore_check_ids, c->check_id))
 			continue;
 		finding = fails ? state_add(j, row, c) : NULL;
