@@ -20,7 +20,7 @@ enum message_kind {
 	MESSAGE_ROOT, /* one for each */
 	MESSAGE_CERTIFICATE,
 	MESSAGE_KEY,
-	MESSAGE_REVIEWER, /* the first: a second channel, for the last three */
+	MESSAGE_REVIEWER, /* the first: a second channel, for the last four */
 	MESSAGE_PUBLIC,	  /* accept TLS on this socket; text: the service */
 	MESSAGE_UPSTREAM, /* accept plain TCP on this socket */
 	MESSAGE_CLOSE,	  /* close the listener; its tunnels go on */
@@ -31,10 +31,11 @@ enum message_kind {
 	 * listener, the text is the client's URI. */
 	MESSAGE_ASK,
 	/* From the relay: is a caller still allowed? The text is the service, a
-	 * NUL, and the client's URI. One of the next two answers it. */
+	 * NUL, and the client's URI. One of the last two answers it. */
 	MESSAGE_REVIEW,
+	MESSAGE_CONFIRM, /* the same question, after a denial */
 	MESSAGE_KEEP,
-	MESSAGE_DENY, /* close the caller's tunnels */
+	MESSAGE_DENY, /* once confirmed, it closes the caller's tunnels */
 };
 
 struct message {

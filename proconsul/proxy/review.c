@@ -71,7 +71,8 @@ verdict_ask(struct review *r, struct slice service, struct slice uri)
 
 /* Without a verdict the connections stay, so that they outlast an outage. */
 static bool
-is_denied(struct review *r, struct slice service, struct slice uri)
+is_denied(
+    struct review *r, struct slice service, struct slice uri, bool is_final)
 {
 	const struct json *verdict = verdict_ask(r, service, uri);
 
@@ -85,9 +86,11 @@ is_denied(struct review *r, struct slice service, struct slice uri)
 	r->has_failed = verdict == NULL;
 	if (!doc_is(verdict, "Authorized", "false"))
 		return (false);
-	log_warn("proxy.connect", "closing the connections of a denied client",
-	    "service=%.*s reason=%s client=%.*s", SLICE_ARGS(service),
-	    doc_text(&r->run, verdict, "Reason"), SLICE_ARGS(uri));
+	if (is_final)
+		log_warn("proxy.connect",
+		    "closing the connections of a denied client",
+		    "service=%.*s reason=%s client=%.*s", SLICE_ARGS(service),
+		    doc_text(&r->run, verdict, "Reason"), SLICE_ARGS(uri));
 	return (true);
 }
 
@@ -101,6 +104,7 @@ question_answer(struct review *r)
 	struct message message;
 	struct slice text;
 	enum err err;
+	bool is_final;
 	size_t end;
 
 	(void)poll(&from, 1, -1);
@@ -108,12 +112,13 @@ question_answer(struct review *r)
 	if (err != ERR_OK)
 		return (err == ERR_NOT_FOUND);
 	end = slice_find(text, '\0', 0);
-	if (message.kind != MESSAGE_REVIEW || end == SIZE_MAX)
+	is_final = message.kind == MESSAGE_CONFIRM;
+	if ((message.kind != MESSAGE_REVIEW && !is_final) || end == SIZE_MAX)
 		return (false);
-	message.kind =
-	    is_denied(r, slice_head(text, end), slice_tail(text, end + 1))
-		? MESSAGE_DENY
-		: MESSAGE_KEEP;
+	message.kind = is_denied(r, slice_head(text, end),
+			   slice_tail(text, end + 1), is_final)
+			   ? MESSAGE_DENY
+			   : MESSAGE_KEEP;
 	return (message_send(r->channel, message, SLICE(""), -1));
 }
 

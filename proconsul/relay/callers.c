@@ -12,6 +12,9 @@
 #include "relay.h"
 
 #define REVIEW_EVERY_S 2.0 /* of the 5 in which a denial must act */
+/* Tools replace an intention by deleting and creating it. So a denial closes
+ * tunnels only if it still holds after this time. */
+#define CONFIRM_AFTER_S 1.0
 
 struct caller {
 	struct idmap_node node;
@@ -20,6 +23,7 @@ struct caller {
 	LIST_HEAD(, visit) visits;
 	ev_timer review;
 	bool is_asked;
+	bool was_denied; /* by the last verdict */
 };
 
 /* If the channel is full, the next turn of the timer tries again. */
@@ -28,7 +32,9 @@ on_review_due(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 {
 	struct relay *r = ev_userdata(loop);
 	struct caller *c = timer->data;
-	struct message ask = { .kind = MESSAGE_REVIEW, .caller = c->node.id };
+	struct message ask = { .kind = c->was_denied ? MESSAGE_CONFIRM
+						     : MESSAGE_REVIEW,
+		.caller = c->node.id };
 
 	if (!c->is_asked)
 		c->is_asked =
@@ -92,10 +98,14 @@ verdict_obey(struct relay *r, const struct message *verdict)
 	struct caller *c;
 
 	while ((c = idmap_get(&r->callers_by_id, verdict->caller)) != NULL &&
-	       verdict->kind == MESSAGE_DENY)
+	       verdict->kind == MESSAGE_DENY && c->was_denied)
 		tunnel_close(LIST_FIRST(&c->visits)->tunnel);
-	if (c != NULL)
-		c->is_asked = false;
+	if (c == NULL)
+		return;
+	c->is_asked = false;
+	c->was_denied = verdict->kind == MESSAGE_DENY;
+	c->review.repeat = c->was_denied ? CONFIRM_AFTER_S : REVIEW_EVERY_S;
+	ev_timer_again(r->loop, &c->review);
 }
 
 static void

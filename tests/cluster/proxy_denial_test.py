@@ -5,7 +5,9 @@ import contextlib
 import functools
 import itertools
 import json
+import select
 import socket
+import socketserver
 import ssl
 import subprocess
 import threading
@@ -137,6 +139,51 @@ def faulty(db):
     assert db.proxy.stop() and process.returncode == 0
 
 
+class Forwarder(socketserver.BaseRequestHandler):
+    """Leads to the agent, and calls the server's on_answer() before it passes bytes back."""
+
+    def handle(self):
+        agent = socket.create_connection((self.server.server_address[0], 8500))
+        with contextlib.suppress(OSError), agent:
+            while True:
+                source = select.select([agent, self.request], [], [])[0][0]
+                if not (data := source.recv(1 << 16)):
+                    return
+                if source is agent:
+                    self.server.on_answer(data)
+                (self.request if source is agent else agent).sendall(data)
+
+
+@case()
+def replaced(db):
+    """open connections outlast an intention that is deleted and at once created again"""
+    uri = manage(db.agent, "GET", "agent/connect/ca/leaf/web")["ServiceURI"]
+    question, port, verdicts = {"Target": "db", "ClientCertURI": uri}, next(PORTS), []
+
+    def is_allowed():
+        path = acls.with_token("agent/connect/authorize", db.token["SecretID"])
+        return db.agent.call("POST", path, question)["Authorized"]
+
+    def on_answer(data):
+        if db.is_deleted and b'"Authorized":false' in data:
+            db.intend("web", "allow")
+            wait_for("the new intention", is_allowed)
+            verdicts.append(False)
+        elif verdicts and b'"Authorized":true' in data:
+            verdicts.append(True)
+
+    between = db.enter_context(network.server_at(Service, db.address, port, Forwarder))
+    between.on_answer, db.is_deleted = on_answer, False
+    threading.Thread(target=between.serve_forever, args=(0.05,), daemon=True).start()
+    db.callback(between.shutdown)
+    db.start(f"-http-addr={db.agent.host}:{port}")
+    link = db.open("web")
+    db.is_deleted = True
+    manage(db.server, "DELETE", "connect/intentions/exact?source=web&destination=db")
+    wait_for("a denial, and two later reviews", lambda: len(verdicts) > 2, 60)
+    assert echoes(link) and not db.proxy.said("closing the connections")
+
+
 @case()
 def no_name_server(db):
     """it does so while the proxy waits for a name server"""
@@ -225,4 +272,6 @@ def by_https(db):
 
 
 if __name__ == "__main__":
-    fixture.run_cases(faulty, no_name_server, slow_agent, limited, outage, no_server, by_https)
+    fixture.run_cases(
+        faulty, replaced, no_name_server, slow_agent, limited, outage, no_server, by_https
+    )
