@@ -170,6 +170,9 @@
 	X(PROXY_OMITS, "proxy-omits", WARNING, "ProxyOmits", " omits a part of an Envoy's configuration", \
 	    "The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because proconsul lacks the feature, or because a lookup keeps failing. Only this agent reports the condition.", \
 	    "Correct the configuration entry, service registration or lookup that is named.") \
+	X(PROXY_DRAINS, "proxy-drains", WARNING, "ProxyDrains", " has an Envoy that may still hold old connections", \
+	    "The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections from before. Intentions do not apply to the requests on them. Only this agent reports the condition.", \
+	    "Wait for Envoy's drain time to pass, which is 10 minutes by default. To close those connections now, restart the Envoys that are named.") \
 	X(REPLICATION_OMITS, "replication-omits", WARNING, "ReplicationOmits", " cannot replicate everything", \
 	    "A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not have. It is left out in that datacenter, and such an intention denies connections there.", \
 	    "Change that configuration entry or intention, or run the same release in all datacenters.") \

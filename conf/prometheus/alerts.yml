@@ -381,6 +381,14 @@ groups:
           summary: "{{ $labels.instance }} reports: The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because proconsul lacks the feature, or because a lookup keeps failing. Only this agent reports the condition."
           description: "proconsul status there names the cause. Correct the configuration entry, service registration or lookup that is named."
 
+      - alert: ProconsulProxyDrains
+        expr: consul_proconsul_condition{kind="proxy-drains"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections from before. Intentions do not apply to the requests on them. Only this agent reports the condition."
+          description: "proconsul status there names the cause. Wait for Envoy's drain time to pass, which is 10 minutes by default. To close those connections now, restart the Envoys that are named."
+
       - alert: ProconsulReplicationOmits
         expr: consul_proconsul_condition{kind="replication-omits"} > 0
         for: 5m

@@ -55,6 +55,7 @@ const CHINESE = {
 	"disk-slow": "的磁盘缓慢",
 	"certificate-expires": "的证书即将过期",
 	"proxy-omits": "为 Envoy 略去了部分配置",
+	"proxy-drains": "上的 Envoy 可能仍保留旧连接",
 	"replication-omits": "无法复制全部内容",
 	"client-unfiltered": "可能返回检查失败的实例",
 	"backup-fails": "上的备份失败",

@@ -32,7 +32,8 @@ struct builder {
 	struct httpd *httpd; /* lent */
 	built_fn *built;     /* NULL: free the builder after this build */
 	void *arg;
-	struct arena arena; /* of the input's texts */
+	struct delta *delta; /* lent by the stream, or NULL */
+	struct arena arena;  /* of the input's texts */
 	LIST_HEAD(, dependency) dependencies;
 	ev_timer next; /* begins a build */
 	struct instant rests_until;
@@ -45,7 +46,7 @@ struct builder {
 	uint64_t warnings_hash;	 /* of those that were logged last */
 	bool is_building;	 /* a worker uses the members below */
 	struct job job;
-	struct arena facts; /* of the input's facts */
+	struct arena facts; /* of the input's facts and clusters */
 	struct build_input input;
 	struct build_result result;
 	struct duration took;
@@ -229,6 +230,10 @@ on_next(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 	    fallback_allows(verdict_fallback(b->httpd->daemon->config));
 	b->input.rejected_types = b->rejected_types;
 	b->input.rules_salt = b->rules_salt;
+	if (b->delta != NULL) {
+		b->input.is_early = !delta_knows_clusters(b->delta);
+		b->input.clusters = delta_clusters(b->delta, &b->facts);
+	}
 	b->is_stale = false;
 	b->is_building = true;
 	b->job = (struct job){ .run = build, .done = on_built, .arg = b };
@@ -239,8 +244,8 @@ on_next(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 
 /* The texts are copied, because a reload frees the configuration. */
 struct builder *
-builder_new(struct httpd *h, const struct build_input *given, built_fn *built,
-    void *arg)
+builder_new(struct httpd *h, const struct build_input *given,
+    struct delta *delta, built_fn *built, void *arg)
 {
 	const struct config *config = h->daemon->config;
 	struct builder *b = xcalloc(1, sizeof(*b));
@@ -249,6 +254,7 @@ builder_new(struct httpd *h, const struct build_input *given, built_fn *built,
 	b->httpd = h;
 	b->built = built;
 	b->arg = arg;
+	b->delta = delta;
 	b->input = (struct build_input){
 		.proxy_id = arena_copy(arena, given->proxy_id),
 		.token = arena_copy(arena, given->token),
@@ -274,7 +280,9 @@ builder_new(struct httpd *h, const struct build_input *given, built_fn *built,
 void
 builder_adapt(struct builder *b, unsigned rejected_types, uint32_t rules_salt)
 {
-	if (rejected_types != b->rejected_types || rules_salt != b->rules_salt)
+	if (rejected_types != b->rejected_types ||
+	    rules_salt != b->rules_salt ||
+	    (b->input.is_early && delta_knows_clusters(b->delta)))
 		on_changed(b);
 	b->rejected_types = rejected_types;
 	b->rules_salt = rules_salt;

@@ -12,7 +12,7 @@
 #define HTTPD_XDS_BUILDER_H
 
 #include "httpd/httpd.h"
-#include "httpd/xds/core/build.h"
+#include "httpd/xds/core/delta.h"
 
 struct builder;
 
@@ -21,10 +21,12 @@ struct builder;
 typedef void built_fn(void *arg, struct build_result *);
 
 /* Of the input, only proxy_id, token, api, scope and has_safe_regex are read.
- */
-struct builder *builder_new(
-    struct httpd *, const struct build_input *, built_fn *, void *arg);
-/* Build again if these fields of the input have changed. */
+ * The delta is lent, and tells each build which clusters Envoy has. It is NULL
+ * if the builds do not need that. */
+struct builder *builder_new(struct httpd *, const struct build_input *,
+    struct delta *, built_fn *, void *arg);
+/* Build again if these fields of the input have changed, or if the last build
+ * began before Envoy told its clusters. */
 void builder_adapt(
     struct builder *, unsigned rejected_types, uint32_t rules_salt);
 void builder_free(struct builder *); /* NULL is fine */

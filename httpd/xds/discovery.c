@@ -24,6 +24,7 @@
 #define STRANGERS_MAX	  8 /* refused streams that are reported on their word */
 #define ANSWER_WAIT	  SECONDS(10) /* for Envoy's answer to new rules */
 #define RETRY		  SECONDS(40)
+#define DRAIN_TEXT	  "requests on connections that began as tcp escape intentions"
 
 /* One type of resource, in version 2. */
 struct subscription {
@@ -53,6 +54,7 @@ struct stream {
 	uint64_t unanswered;	   /* see delta_unanswered_rules() */
 	ev_timer silence;	   /* runs while that is not 0 */
 	bool has_resources;	   /* Envoy says that it was served before */
+	bool drains_tcp;	   /* see delta_drains_tcp() */
 	bool has_failed;	   /* it ends for that reason */
 };
 
@@ -266,11 +268,12 @@ stream_begin(struct stream *s, const struct discovery_request *q)
 	}
 	s->proxy_id = arena_copy(&s->arena, q->proxy_id);
 	s->has_resources = q->has_resources;
-	s->builders[SCOPE_TRAFFIC] = builder_new(s->httpd, &input, on_built, s);
+	s->builders[SCOPE_TRAFFIC] = builder_new(
+	    s->httpd, &input, s->api == XDS_V3 ? &s->delta : NULL, on_built, s);
 	input.scope = SCOPE_SECURITY;
 	if (s->api == XDS_V3)
 		s->builders[SCOPE_SECURITY] =
-		    builder_new(s->httpd, &input, on_built, s);
+		    builder_new(s->httpd, &input, NULL, on_built, s);
 }
 
 /* Ends the stream if the request is of no use; the first begins the builds.
@@ -390,6 +393,19 @@ answers_follow(struct stream *s)
 }
 
 static void
+drain_follow(struct stream *s)
+{
+	if (s->drains_tcp == delta_drains_tcp(&s->delta))
+		return;
+	s->drains_tcp = !s->drains_tcp;
+	if (s->drains_tcp)
+		log_warn(XDS_LOG_NAME, DRAIN_TEXT, "proxy=%.*s",
+		    SLICE_ARGS(s->proxy_id));
+	troubles_set(s->troubles, TROUBLE_DRAINS,
+	    s->drains_tcp ? SLICE(DRAIN_TEXT "\0") : SLICE(""));
+}
+
+static void
 responses_send(struct stream *s)
 {
 	deltas_send(s);
@@ -415,8 +431,10 @@ stream_run(void *state)
 		return;
 	if (!grpc_is_congested(s->call))
 		responses_send(s);
-	if (!s->has_failed)
-		answers_follow(s);
+	if (s->has_failed)
+		return;
+	answers_follow(s);
+	drain_follow(s);
 }
 
 static void *

@@ -3,6 +3,7 @@
 
 #include "common/base/xmalloc.h"
 #include "common/metrics/condition.h"
+#include "common/model/status_types.h"
 #include "troubles.h"
 
 #define CAUSES_MAX 8 /* conditions of one kind */
@@ -16,6 +17,7 @@ static const enum status_fault_kind kinds[TROUBLE_COUNT] = {
 	[TROUBLE_SECURITY_FAILS] = FAULT_PROXY_FROZEN,
 	[TROUBLE_TRAFFIC_OMITS] = FAULT_PROXY_OMITS,
 	[TROUBLE_SECURITY_OMITS] = FAULT_PROXY_OMITS,
+	[TROUBLE_DRAINS] = FAULT_PROXY_DRAINS,
 };
 
 struct troubles {
@@ -34,14 +36,28 @@ struct causes {
 	struct slice with_proxies[CAUSES_MAX];
 	const struct troubles *last_named[CAUSES_MAX];
 	size_t count;
+	/* The kind has one cause, so a long list of proxies can go on in the
+	 * next condition without taking the place of another cause. */
+	bool may_continue;
 };
+
+static bool
+cause_takes(
+    const struct causes *all, size_t i, struct slice text, struct slice proxy)
+{
+	return (slice_equal(all->texts[i], text) &&
+		(!all->may_continue ||
+		    all->with_proxies[i].size + proxy.size <= STATUS_TEXT_MAX));
+}
 
 static void
 cause_add(struct causes *all, const struct troubles *t, struct slice text)
 {
+	struct slice proxy = arena_printf(&all->arena, "; for %.*s of %.*s",
+	    SLICE_ARGS(t->proxy_id), SLICE_ARGS(t->service));
 	size_t i = 0;
 
-	while (i < all->count && !slice_equal(all->texts[i], text))
+	while (i < all->count && !cause_takes(all, i, text, proxy))
 		i++;
 	if (i == CAUSES_MAX)
 		return;
@@ -49,9 +65,8 @@ cause_add(struct causes *all, const struct troubles *t, struct slice text)
 		all->texts[all->count++] = all->with_proxies[i] = text;
 	if (all->last_named[i] != t &&
 	    all->with_proxies[i].size < NAME_BYTES_MAX)
-		all->with_proxies[i] = arena_printf(&all->arena,
-		    "%.*s; for %.*s of %.*s", SLICE_ARGS(all->with_proxies[i]),
-		    SLICE_ARGS(t->proxy_id), SLICE_ARGS(t->service));
+		all->with_proxies[i] = arena_printf(&all->arena, "%.*s%.*s",
+		    SLICE_ARGS(all->with_proxies[i]), SLICE_ARGS(proxy));
 	all->last_named[i] = t;
 }
 
@@ -69,7 +84,7 @@ causes_add(struct causes *all, const struct troubles *t, struct slice texts)
 static void
 publish(struct httpd *h, enum status_fault_kind kind)
 {
-	struct causes all = { 0 };
+	struct causes all = { .may_continue = kind == FAULT_PROXY_DRAINS };
 	const struct troubles *t;
 
 	LIST_FOREACH(t, &h->xds.troubles, link)

@@ -1,7 +1,7 @@
 /*
  * Turns what is wrong with the configuration of each Envoy into the conditions
- * proxy-frozen, proxy-rejects and proxy-omits. Proxies that have the same
- * trouble share one condition.
+ * proxy-frozen, proxy-rejects, proxy-omits and proxy-drains. Proxies that have
+ * the same trouble share one condition.
  *
  * Tests  tests/envoy/rejects_test.py, tests/envoy/isolation_test.py
  */
@@ -18,6 +18,7 @@ enum trouble {
 	TROUBLE_SECURITY_FAILS, /* likewise */
 	TROUBLE_TRAFFIC_OMITS,	/* something in that scope is left out */
 	TROUBLE_SECURITY_OMITS, /* likewise */
+	TROUBLE_DRAINS,		/* connections from before HTTP */
 	TROUBLE_COUNT,
 };
 

@@ -152,20 +152,12 @@ id_choose(struct run *run, const struct envoy_options *o, struct gateway *g)
 }
 
 static bool
-kind_judges_callers(const char *kind)
-{
-	return (strcmp(kind, "mesh-gateway") != 0 &&
-		strcmp(kind, "ingress-gateway") != 0);
-}
-
-static bool
 proxy_choose(struct run *run, const struct envoy_options *o, struct gateway *g,
     struct bootstrap *b)
 {
 	b->proxy_id = kind_choose(run, o, g) ? id_choose(run, o, g) : NULL;
 	if (b->proxy_id == NULL)
 		return (false);
-	b->judges_callers = kind_judges_callers(g->kind);
 	if (*o->sidecar_for != '\0')
 		b->cluster = o->sidecar_for;
 	else
@@ -203,7 +195,6 @@ registration_read(struct run *run, struct bootstrap *b)
 	if (proxy == NULL || proxy->kind != JSON_OBJECT)
 		return (run_explain(
 		    run, "service is not a Connect proxy or gateway"));
-	b->judges_callers = kind_judges_callers(doc_text(run, service, "Kind"));
 	destination = doc_text(run, proxy, "DestinationServiceName");
 	if (*destination != '\0')
 		b->cluster = destination;

@@ -77,7 +77,6 @@ struct settings {
 struct bootstrap {
 	const char *proxy_id, *cluster, *name_space, *envoy_version, *token;
 	const struct formats *formats;
-	bool judges_callers; /* by intentions: no mesh or ingress gateway */
 	const char *node_name, *datacenter; /* set only for a template */
 	const char *access_log;
 	struct host_port admin, agent;

@@ -19,8 +19,7 @@
 
 #define PIPE_TIMEOUT_S	  10
 #define EXIT_NOT_READ	  99
-#define OWN_ARGUMENTS_MAX 8
-#define DRAIN_S		  3 /* leaves 2 of the 5 in which a denial must act */
+#define OWN_ARGUMENTS_MAX 6
 
 static const char *pipe_path; /* for on_give_up() */
 
@@ -150,30 +149,6 @@ has_option(const struct run *run, const char *name)
 	return (false);
 }
 
-/*
- * After a change of a listener, Envoy keeps the old connections for its drain
- * time, 10 minutes by default. Those from before a change from tcp to http
- * escape all Permissions so long. Only an argument sets that time, and it holds
- * for all listeners. So an Envoy that judges no requests keeps the default.
- *
- * With the strategy, HTTP connections close after their next answer, and are
- * less often cut in the middle of one.
- */
-static char **
-drain_put(struct run *run, const struct bootstrap *b, char **next)
-{
-	if (!is_v3(b) || !b->judges_callers ||
-	    has_option(run, "--drain-time-s"))
-		return (next);
-	*next++ = run_printf(run, "--drain-time-s");
-	*next++ = run_printf(run, "%d", DRAIN_S);
-	if (!has_option(run, "--drain-strategy")) {
-		*next++ = run_printf(run, "--drain-strategy");
-		*next++ = run_printf(run, "immediate");
-	}
-	return (next);
-}
-
 static char **
 arguments_make(struct run *run, const char *program, const struct bootstrap *b,
     const char *path)
@@ -196,7 +171,6 @@ arguments_make(struct run *run, const char *program, const struct bootstrap *b,
 		*next++ = run_printf(run, "--max-obj-name-len");
 		*next++ = run_printf(run, "256");
 	}
-	next = drain_put(run, b, next);
 	memcpy(next, run->argv, (size_t)run->argc * sizeof(*argv));
 	return (argv);
 }

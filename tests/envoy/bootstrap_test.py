@@ -123,23 +123,18 @@ def flawed(*_):
         assert connect_envoy(*ALONE, "-envoy-version=" + version).stderr == "", version
 
 
-def draining(stage, world):
-    """an Envoy that judges requests gets a short drain time, unless the user gives one"""
-    short = "--disable-hot-restart --drain-time-s 3 --drain-strategy immediate"
+def draining(_, world):
+    """Envoy keeps its own drain time, unless the user gives one"""
+    short = "--drain-time-s 3 --drain-strategy immediate --disable-hot-restart"
     echo = world.folder / "echo"
     echo.write_text('#!/bin/sh\ncat "$2" >/dev/null; shift 2; echo "$@"\n')
     echo.chmod(0o755)
-    manage(stage.agent, "PUT", "agent/service/register", {"Name": "p", "Kind": "ingress-gateway"})
-    asks = f"-no-central-config=false -http-addr={stage.agent.address}:8500 -token={MASTER}"
     for flags, wanted in (
-        ("", short),
-        ("-gateway=terminating", short),
-        ("-gateway=mesh", "--disable-hot-restart"),
-        (asks, "--disable-hot-restart"),
+        ("", "--disable-hot-restart"),
+        ("-gateway=terminating", "--disable-hot-restart"),
         ("-envoy-version=1.14.5", "--disable-hot-restart --max-obj-name-len 256"),
         ("-- --drain-time-s 60", "--drain-time-s 60"),
-        ("-- --drain-strategy gradual", short.replace("immediate", "gradual")),
-        ("-- --restart-epoch 1", short.split(" ", 1)[1] + " --restart-epoch 1"),
+        ("-- " + short, short),
     ):
         words = [*ALONE[1:], f"-envoy-binary={echo}", "-envoy-version=1.36.2", *flags.split()]
         done = connect_envoy(*words, path=os.environ["PATH"])

@@ -34,7 +34,7 @@ USUAL = {
 
 
 class Envoy(stage.Envoy):
-    """Has the drain time that docs/envoy-intentions.md demands with a bootstrap file."""
+    """Has the flags of docs/envoy-intentions.md that cut old connections within seconds."""
 
     OPTIONS = (*stage.Envoy.OPTIONS, "--drain-time-s", "3", "--drain-strategy", "immediate")
 

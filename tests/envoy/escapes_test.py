@@ -1,14 +1,16 @@
 #!/usr/bin/env python3
-"""Upgrades, and connections from before a change of the protocol, do not escape Permissions."""
+"""Upgrades do not escape Permissions, and `status` warns of old connections that do."""
 
 import http.client
 import json
-import time
+import re
+import signal
 from types import SimpleNamespace
 
-import bootstrap_test
+import denial_mesh
 import web_socket
-from rbac_test import ask, client_of, own_listener, rule, source
+from rbac_test import TYPE, ask, client_of, own_listener, rule, source
+from rejects_test import restart, run
 from stage import NEWEST, OLDEST, PORTS, Backend, Envoy, Instance, answers, fetch, main
 
 # isort: split
@@ -22,7 +24,7 @@ HANDSHAKE = "Connection: Upgrade", "Sec-WebSocket-Key: " + web_socket.KEY
 
 def prepare(stage):
     wait_for("a CA", lambda: manage(stage.agent, "GET", "connect/ca/roots")["Roots"])
-    return SimpleNamespace(web=client_of(stage, "web"), **vars(bootstrap_test.prepare(stage)))
+    return SimpleNamespace(web=client_of(stage, "web"))
 
 
 def permit(stage, name, *rules):
@@ -60,6 +62,7 @@ def methods(stage, world):
         )
 
     doors = (sidecar.public, None), (port, None), gateway_of(stage, "legacy")
+    world.gateway = doors[2]
     for door in doors:
         soon(lambda door=door: status(door, "/open", "GET"), 101)
     same([status(door, "/", "GET") for door in doors], [403] * 3)
@@ -89,25 +92,66 @@ def is_closed(link):
         return True
 
 
+def draining(stage):
+    """Returns the proxies that `status` warns of, or None while httpd is away."""
+    seen = views.get(stage.agent, "agent/status")
+    if seen.status != 200:
+        return None
+    causes = (one["Cause"] for one in seen.json()["Warnings"] if one["Kind"] == "proxy-drains")
+    return sorted(re.findall(r"; for (\S+?)(?:-sidecar-proxy)? of", " ".join(causes)))
+
+
+def link_to(world, port):
+    soon(lambda: world.web.status(port, "/admin"), 200)
+    link = world.web.connect(port)
+    same(ask(link, "/admin"), 200)
+    return link
+
+
 def from_tcp(stage, world):
-    """a connection from before the change from tcp to http ends within seconds"""
+    """after a change from tcp to http, `status` names each Envoy until it drains or restarts"""
     stage.allow("web", "api")
-    links = []
-    for which in OLDEST, NEWEST:
-        api = Instance(stage, "api", agent=world.strict, ID=which)
-        bootstrap_test.Executed(stage, world, api, which, *bootstrap_test.strict_flags(world))
-        soon(lambda api=api: world.web.status(api.public, "/admin"), 200)
-        links.append(world.web.connect(api.public))
-    same([ask(link, "/admin") for link in links], [200] * 2)
+    # These two names do not fit into one condition.
+    slow = [Instance(stage, "api", ID=one + "x" * 205).start(one) for one in (NEWEST, OLDEST)]
+    quick = Instance(stage, "api", ID="quick")
+    denial_mesh.Envoy(stage, stage.agent, "quick", NEWEST, quick.secret, "-sidecar-for=quick")
+    *kept, cut = (link_to(world, api.public) for api in (*slow, quick))
+    same(draining(stage), [])
     stage.entry("service-defaults", "api", Protocol="http")
     permit(stage, "api", rule("deny", PathPrefix="/admin"), rule("allow", PathPrefix="/"))
-    begun = time.monotonic()
-    for link in links:
-        wait_for("the end of the old connection", lambda link=link: is_closed(link), 30, 0.05)
-        link.close()
-    print(f"# closed after {time.monotonic() - begun:.1f} s")
-    same([world.web.status(api.public, path) for path in ("/", "/admin")], [200, 403])
+    stage.agent.wait_for_log("escape intentions: proxy=quick-sidecar-proxy")
+    wait_for("the flags of the manual end the old connection", lambda: is_closed(cut), 30, 0.05)
+    soon(lambda: draining(stage), [api.id for api in slow])
+    soon(lambda: run(stage, "status")[1], 0)
+    soon(lambda: [world.web.status(api.public, "/admin") for api in slow], [403] * 2)
+    same([ask(link, "/admin") for link in kept], [200] * 2)
+    views.restart(stage.agent, "httpd", signal.SIGKILL)
+    soon(lambda: draining(stage), [api.id for api in slow])
+    while slow:
+        api = slow.pop()
+        restart(api, NEWEST)
+        soon(lambda api=api: world.web.status(api.public, "/admin"), 403)
+        soon(lambda: draining(stage), [other.id for other in slow])
+
+
+def harmless(stage, world):
+    """no warning for a listener with both protocols or a change to tcp, but for the way back"""
+    listener = own_listener(own := next(PORTS))
+    tcp = {"@type": TYPE + "network.tcp_proxy.v3.TcpProxy", "statPrefix": "raw"}
+    filters = [{"name": "tcp", "typedConfig": {**tcp, "cluster": "local_app"}}]
+    listener["filterChains"] = [{"filterChainMatch": {"destinationPort": 1}, "filters": filters}]
+    config = {"envoy_public_listener_json": json.dumps(listener)}
+    stage.allow("web", "mixed")
+    Instance(stage, "mixed", proxy={"Config": config}).start(NEWEST)
+    soon(lambda: world.web.status(own), 200)
+    port, sni = world.gateway
+    stage.allow("web", "legacy", "deny")
+    stage.entry("service-defaults", "legacy", Protocol="tcp")
+    soon(lambda: world.web.status(port, sni=sni), 0)
+    same(draining(stage), [])
+    stage.entry("service-defaults", "legacy", Protocol="http")
+    soon(lambda: draining(stage), ["exit"])
 
 
 if __name__ == "__main__":
-    main((methods, offer_of_tls, from_tcp), prepare)
+    main((methods, offer_of_tls, from_tcp, harmless), prepare)

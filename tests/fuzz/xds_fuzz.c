@@ -116,6 +116,7 @@ builds_try(const struct json *list, enum xds_api api, enum build_scope scope,
 	d.types[XDS_CLUSTERS].is_requested = true;
 	do {
 		before = in.fact_count;
+		in.clusters = delta_clusters(&d, arena);
 		build_run(&in, &result);
 		assert((result.outcome > BUILD_BLOCKED) ==
 		       (result.error.size > 0));

@@ -612,6 +612,28 @@ test_a_partial_build_takes_nothing_from_a_resumed_envoy(void)
 }
 
 static void
+test_a_resumed_envoy_waits_for_a_build_that_knows_its_clusters(void)
+{
+	struct build_result early = { .is_early = true };
+	struct arena arena = { 0 };
+	struct slice_list names;
+
+	begin();
+	envoy_connect();
+	CHECK(!delta_knows_clusters(&delta));
+	delta_update(&delta, &early);
+	CHECK(sends(""));
+	CHECK(delta_knows_clusters(&delta));
+	names = delta_clusters(&delta, &arena);
+	CHECK_EQ(names.count, 2);
+	CHECK(slice_is(names.items[0], "a") && slice_is(names.items[1], "b"));
+	change("11  ", "11  ", "ab  ");
+	CHECK(sends("C L "));
+	build_result_deinit(&early);
+	arena_deinit(&arena);
+}
+
+static void
 test_requests_that_are_of_no_use(void)
 {
 	struct discovery_request q;
@@ -705,6 +727,7 @@ main(void)
 	RUN(test_a_new_stream_brings_only_changes);
 	RUN(test_a_new_stream_ends_the_warming_of_a_cluster);
 	RUN(test_a_partial_build_takes_nothing_from_a_resumed_envoy);
+	RUN(test_a_resumed_envoy_waits_for_a_build_that_knows_its_clusters);
 	RUN(test_requests_that_are_of_no_use);
 	RUN(test_any_order_keeps_routes_whole_and_converges);
 	return (tap_done());

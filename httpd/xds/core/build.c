@@ -50,6 +50,7 @@ scope_build(struct build *b, const struct proxy_kind *kind)
 		b->settings = settings_read(b, &b->service->proxy->config);
 		settings_warn(b);
 		kind->build(b);
+		guards_finish(b);
 	} else if (kind->secure != NULL) {
 		roots_emit(b);
 		kind->secure(b);
@@ -92,7 +93,8 @@ build_run(const struct build_input *input, struct build_result *result)
 	struct slice_list *missing = &result->missing;
 
 	assert(input->api == XDS_V3 || input->scope == SCOPE_TRAFFIC);
-	*result = (struct build_result){ .scope = input->scope };
+	*result = (struct build_result){ .scope = input->scope,
+		.is_early = input->is_early };
 	keys_sort(input->facts, input->fact_count, sizeof(*input->facts));
 	for (size_t i = 0; i < input->fact_count; i++)
 		input->facts[i].decoded = NULL;
@@ -111,6 +113,8 @@ build_run(const struct build_input *input, struct build_result *result)
 	buf_deinit(&b.missing);
 	buf_deinit(&b.scratch);
 	buf_deinit(&b.forms);
+	buf_deinit(&b.aliases);
+	buf_deinit(&b.http_services);
 	idmap_deinit(&b.claims);
 	arena_deinit(&b.trees);
 	arena_deinit(&b.arena);
@@ -126,5 +130,6 @@ build_result_deinit(struct build_result *result)
 	buf_deinit(&result->omissions);
 	buf_deinit(&result->failures);
 	buf_deinit(&result->kept_listeners);
+	buf_deinit(&result->retired_rules);
 	arena_deinit(&result->arena);
 }

@@ -134,6 +134,9 @@ struct build_input {
 	/* A bit for each type of which Envoy has rejected a resource. The build
 	 * adds fallbacks to these types. */
 	unsigned rejected_types;
+	/* The sorted names of the clusters that Envoy has; see aliases.c. */
+	struct slice_list clusters;
+	bool is_early; /* Envoy has not told those names yet */
 };
 
 /* The outcomes of a build, from the best to the worst. */
@@ -157,6 +160,10 @@ struct build_result {
 	/* The names of the listeners that Envoy is to keep, each with a NUL. An
 	 * empty name stands for all. */
 	struct buf kept_listeners;
+	/* The names of the rules for tcp of those services that the listeners
+	 * guard only as HTTP, each with a NUL. */
+	struct buf retired_rules;
+	bool is_early;		   /* as in the input */
 	bool keeps_clusters;	   /* none is to be removed */
 	struct slice service;	   /* of the sidecar, or the gateway's name */
 	struct slice_list missing; /* keys */

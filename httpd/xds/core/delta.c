@@ -125,6 +125,7 @@ delta_deinit(struct delta *d)
 	}
 	assert(d->bytes == 0);
 	buf_deinit(&d->kept_listeners);
+	buf_deinit(&d->retired_rules);
 }
 
 /* --- Requests. --- */
@@ -342,7 +343,57 @@ delta_unanswered_rules(const struct delta *d)
 	return (0);
 }
 
+bool
+delta_drains_tcp(const struct delta *d)
+{
+	struct slice rest = buf_slice(&d->retired_rules);
+
+	while (rest.size > 0)
+		if (held_find(d, XDS_FILTERS, slice_take_field(&rest, '\0')) !=
+		    NULL)
+			return (true);
+	return (false);
+}
+
 /* --- Builds. --- */
+
+/* While a cluster is warming, Envoy asks only for endpoints, which have the
+ * names of their clusters. */
+static enum xds_resource
+type_with_clusters(const struct delta *d)
+{
+	return (
+	    d->types[XDS_CLUSTERS].is_requested ? XDS_CLUSTERS : XDS_ENDPOINTS);
+}
+
+bool
+delta_knows_clusters(const struct delta *d)
+{
+	return (d->types[type_with_clusters(d)].is_requested);
+}
+
+static void
+held_list(void *node, void *arg)
+{
+	const struct held *h = node;
+	struct slice_list *names = arg;
+
+	names->items[names->count++] = slice(h->name, h->name_size);
+}
+
+struct slice_list
+delta_clusters(struct delta *d, struct arena *arena)
+{
+	struct idmap *held = &d->types[type_with_clusters(d)].held;
+	struct slice_list names = { arena_array(
+	    arena, held->count, sizeof(*names.items)) };
+
+	idmap_each(held, held_list, &names);
+	for (size_t i = 0; i < names.count; i++)
+		names.items[i] = arena_copy(arena, names.items[i]);
+	slices_sort(names.items, names.count);
+	return (names);
+}
 
 void
 delta_retry(struct delta *d)
@@ -376,7 +427,11 @@ delta_update(struct delta *d, struct build_result *result)
 	if (result->scope == SCOPE_TRAFFIC) {
 		keeps_take(d, result);
 		d->was_built = true;
-		d->was_whole |= result->outcome == BUILD_WHOLE;
+		d->was_whole |=
+		    result->outcome == BUILD_WHOLE && !result->is_early;
+		buf_reset(&d->retired_rules);
+		buf_put_slice(
+		    &d->retired_rules, buf_slice(&result->retired_rules));
 	}
 	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++) {
 		struct buf old = d->types[r].resources;

@@ -9,7 +9,8 @@
  *         nor removed.
  * Resume  An Envoy that has clusters from an earlier stream gets only secrets
  *         and filters until a build is whole, so that a partial build does not
- *         replace a working configuration.
+ *         replace a working configuration. That build must also have known the
+ *         names of those clusters.
  * Faults  If Envoy rejects a response, its resources are sent again one at a
  *         time, to find the faulty one. For that one, its fallbacks (build.h)
  *         are tried in their order. It is sent again after each change, since
@@ -64,14 +65,15 @@ struct delta {
 	size_t bytes;	 /* of all that is held */
 	bool is_resumed; /* Envoy has clusters from an earlier stream */
 	bool was_built;	 /* SCOPE_TRAFFIC has had a build */
-	/* Some build of SCOPE_TRAFFIC has been whole. */
+	/* Some build of SCOPE_TRAFFIC has been whole, and not early. */
 	bool was_whole;
 	/* Envoy has said that it has filters from an earlier stream. It says so
 	 * even of a filter that it has rejected. So the rules are sent with a
 	 * salt (build.h), which makes Envoy judge them anew. */
 	bool has_old_rules;
-	bool keeps_clusters; /* these two are from the last build */
+	bool keeps_clusters; /* these three are from the last build */
 	struct buf kept_listeners;
+	struct buf retired_rules;
 };
 
 void delta_init(struct delta *, uint64_t seed);
@@ -94,6 +96,14 @@ unsigned delta_rejections(struct delta *, struct buf *out);
 /* Returns 0 if Envoy has answered the newest rules. Otherwise returns a number
  * that changes with each of its answers. */
 uint64_t delta_unanswered_rules(const struct delta *);
+/* Returns whether Envoy has told which clusters it has. */
+bool delta_knows_clusters(const struct delta *);
+/* Returns their names, sorted and copied into the arena. */
+struct slice_list delta_clusters(struct delta *, struct arena *);
+/* Returns whether Envoy still has a filter chain for tcp that the last build
+ * has replaced by one for HTTP. Envoy asks for the rules of such a chain until
+ * it has drained the chain's connections, and does so on a new stream too. */
+bool delta_drains_tcp(const struct delta *);
 /* Append the next DeltaDiscoveryResponse. Returns false if none is due. */
 bool delta_next(struct delta *, struct buf *out);
 

@@ -171,9 +171,20 @@ requests_guard(struct build *b, struct tree *manager, struct slice service)
 			rules_refer(b, tree_prepend(u, "filters"),
 			    EXTENSION_RBAC_HTTP, service);
 	}
+	buf_put_slice(&b->http_services, service);
+	buf_put_u8(&b->http_services, '\0');
 	normalization_put(manager, mesh);
 	if (mesh != NULL && !mesh->hides_client_cert)
 		caller_put(manager);
+}
+
+/* The claim tells guards_finish() that these rules are in use. */
+static void
+connections_guard(struct build *b, struct tree *chain, struct slice service)
+{
+	rules_refer(
+	    b, tree_prepend(chain, "filters"), EXTENSION_RBAC_TCP, service);
+	build_claim(b, rules_name(b, EXTENSION_RBAC_TCP, service));
 }
 
 /* Returns the configuration of the chain's last filter, if that is for HTTP. */
@@ -254,12 +265,27 @@ guard_put(struct build *b, struct tree *chain, const struct issued_cert *leaf)
 	else if (manager != NULL)
 		requests_guard(b, manager, leaf->service);
 	else
-		rules_refer(b, tree_prepend(chain, "filters"),
-		    EXTENSION_RBAC_TCP, leaf->service);
+		connections_guard(b, chain, leaf->service);
 	/* A leaf that has not come names no service to ask the servers about.
 	 */
 	if ((!is_v3(b) || manager == NULL) && leaf->service.size > 0)
 		permissions_warn(b, leaf->service);
 	tls_put_server(b, chain, leaf);
 	alpn_put(b, chain);
+}
+
+/* A user's own listener may guard one service in both ways. */
+void
+guards_finish(struct build *b)
+{
+	struct slice rest = buf_slice(&b->http_services);
+
+	while (rest.size > 0) {
+		struct slice name = rules_name(
+		    b, EXTENSION_RBAC_TCP, slice_take_field(&rest, '\0'));
+
+		if (build_claim(b, name))
+			buf_printf(&b->result->retired_rules, "%.*s%c",
+			    SLICE_ARGS(name), 0);
+	}
 }

@@ -39,17 +39,36 @@ part_drop(struct build *b, const struct part *p, struct arena *own)
 	b->is_unfit = false;
 }
 
+/* Go back to the enclosing arena, and return that of the part. */
+static struct arena
+part_leave(struct build *b, const struct part *p)
+{
+	struct arena own = b->arena;
+
+	assert(b->other_bytes >= p->arena.size);
+	b->arena = p->arena;
+	b->other_bytes -= p->arena.size;
+	return (own);
+}
+
+void
+part_discard(struct build *b, const struct part *p)
+{
+	struct arena own = part_leave(b, p);
+
+	part_drop(b, p, &own);
+	b->result->outcome = p->outcome;
+	b->result->error = p->error;
+}
+
 bool
 part_end(struct build *b, const struct part *p, struct slice subject)
 {
 	struct build_result *result = b->result;
 	enum build_outcome outcome = result->outcome;
-	struct arena own = b->arena;
+	struct arena own = part_leave(b, p);
 
 	assert(outcome >= p->outcome); /* a part can only worsen it */
-	assert(b->other_bytes >= p->arena.size);
-	b->arena = p->arena;
-	b->other_bytes -= p->arena.size;
 	if (!is_v3(b) || outcome <= BUILD_PARTIAL || outcome == p->outcome) {
 		b->other_bytes += own.size;
 		buf_put(&b->arenas, &own, sizeof(own));

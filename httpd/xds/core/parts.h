@@ -24,10 +24,12 @@ struct build {
 	struct buf scratch;
 	/* The encoded resource that is being made, and then its fallbacks. */
 	struct buf forms;
-	bool is_unfit;	     /* that resource is left out */
-	bool is_stand_in;    /* that resource goes as XDS_STAND_IN */
-	struct buf missing;  /* struct slice */
-	struct idmap claims; /* its nodes are in the arena of the result */
+	bool is_unfit;		  /* that resource is left out */
+	bool is_stand_in;	  /* that resource goes as XDS_STAND_IN */
+	struct buf missing;	  /* struct slice */
+	struct buf aliases;	  /* struct alias of aliases.c */
+	struct buf http_services; /* guarded as HTTP; each has a NUL */
+	struct idmap claims;	  /* its nodes are in the arena of the result */
 	struct buf emitted[XDS_RESOURCE_COUNT]; /* struct pair: name, bytes */
 	const struct agent_service *service;	/* the proxy or gateway */
 	const struct json *settings;		/* its Proxy.Config */
@@ -130,6 +132,8 @@ struct part {
  * part in errors, and must be allocated before part_begin(). */
 struct part part_begin(struct build *);
 bool part_end(struct build *, const struct part *, struct slice subject);
+/* End a part that has only looked ahead, and forget its outcome. */
+void part_discard(struct build *, const struct part *);
 /* Let Envoy keep the listener of a part that has failed. An empty name keeps
  * all, for a part that does not know the names. */
 void part_keep_listener(struct build *, struct slice name);
@@ -342,6 +346,8 @@ void alpn_put(struct build *, struct tree *chain);
  * by the intentions of the leaf's service. The chain must have its filters: if
  * it ends in HTTP, each request is judged. */
 void guard_put(struct build *, struct tree *chain, const struct issued_cert *);
+/* Fill in `retired_rules` of the result, after all listeners. */
+void guards_finish(struct build *);
 
 /* --- chain.c --- */
 
@@ -351,8 +357,17 @@ const struct chain_node *chain_node(const struct chain *, struct slice id);
 const struct chain_target *chain_target(const struct chain *, struct slice id);
 /* Returns whether no entry routes, splits or resolves the service. */
 bool chain_is_default(const struct chain *);
+/* Returns Consul's name for the cluster of a resolver. */
 struct slice chain_cluster(
     struct build *, const struct chain *, const struct chain_resolver *);
+
+/* --- aliases.c --- */
+
+/* Decide which clusters of a sidecar keep the name that they have in Envoy. */
+void aliases_choose(struct build *);
+/* Returns the name that Envoy gets for a result of chain_cluster(). */
+struct slice aliases_apply(
+    const struct build *, const struct chain *, struct slice usual);
 
 /* --- routes.c --- */
 
@@ -384,6 +399,9 @@ struct destination {
 void destination_emit(struct build *, const struct destination *);
 void destination_put_forward(
     struct build *, struct tree *chain, const struct destination *);
+/* Returns NULL for a prepared query, and if chain_need() does. */
+const struct chain *upstream_chain(
+    struct build *, const struct upstream *, const struct json *settings);
 void upstream_emit(struct build *, const struct upstream *);
 
 /* --- ingress_service.c --- */

@@ -241,7 +241,8 @@ action_put(struct build *b, struct tree *t, const struct chain *c,
 	struct duration timeout = d->request_timeout;
 
 	if (next->resolver != NULL)
-		tree_text(t, "cluster", chain_cluster(b, c, next->resolver));
+		tree_text(t, "cluster",
+		    aliases_apply(b, c, chain_cluster(b, c, next->resolver)));
 	else
 		splits_put(b, tree_at(t, "weighted_clusters"), c, next);
 	tree_text(t, "prefix_rewrite", d->prefix_rewrite);

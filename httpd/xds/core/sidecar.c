@@ -246,6 +246,7 @@ sidecar_build(struct build *b)
 	build_need_leaf(
 	    b, p->destination_service_name, (struct slice_list){ 0 });
 	inbound_emit(b, protocol);
+	aliases_choose(b);
 	EACH(it, p->upstreams)
 		upstream_emit(b, it);
 	EACH(it, p->expose.paths)

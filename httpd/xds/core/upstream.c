@@ -69,9 +69,11 @@ custom_of(
 }
 
 static struct tree *
-cluster_make(struct build *b, const struct destination *d, struct slice name,
+cluster_make(struct build *b, const struct destination *d, struct slice usual,
     struct duration timeout)
 {
+	struct slice name =
+	    d->chain != NULL ? aliases_apply(b, d->chain, usual) : usual;
 	struct tree *t = cluster_new(b, name, timeout);
 	struct slice protocol = d->protocol;
 
@@ -79,7 +81,7 @@ cluster_make(struct build *b, const struct destination *d, struct slice name,
 	cluster_put_limits(b, t, d->settings);
 	if (d->chain != NULL) {
 		protocol = slice_or(protocol, d->chain->protocol);
-		tree_text(t, "alt_stat_name", name);
+		tree_text(t, "alt_stat_name", usual);
 		/* 0 %: unhealthy instances never get traffic. */
 		tree_at(t, "common_lb_config.healthy_panic_threshold");
 	}
@@ -88,8 +90,8 @@ cluster_make(struct build *b, const struct destination *d, struct slice name,
 	return (t);
 }
 
-/* Returns the cluster's name, which a user may have replaced. Frees the
- * identities. */
+/* Returns the cluster's name, which an alias or a user may have replaced. Frees
+ * the identities. */
 static struct slice
 cluster_emit(struct build *b, const struct destination *d, struct slice name,
     struct slice sni, struct buf *identities, struct duration timeout,
@@ -103,7 +105,8 @@ cluster_emit(struct build *b, const struct destination *d, struct slice name,
 	if (t == NULL) {
 		t = cluster_make(b, d, name, timeout);
 		balancer_put(b, t, balancer);
-	} else if ((named = tree_find(t, SLICE("name"))) != NULL)
+	}
+	if ((named = tree_find(t, SLICE("name"))) != NULL)
 		name = named->text;
 	slices_sort_unique(uris.items, &uris.count);
 	tls_put_client(b, t, sni, uris);
@@ -294,7 +297,8 @@ destination_put_forward(
 
 		f.balancer = start->balancer;
 		if (start->resolver != NULL)
-			f.cluster = chain_cluster(b, c, start->resolver);
+			f.cluster = aliases_apply(
+			    b, c, chain_cluster(b, c, start->resolver));
 		else
 			(is_v3(b) ? build_warn : build_refuse)(
 			    b, FORMAT(b,
@@ -359,22 +363,33 @@ query_emit(struct build *b, const struct upstream *u, struct destination *d)
 		endpoints_emit_stand_in(b, name);
 }
 
-static void
-service_emit(struct build *b, const struct upstream *u, struct destination *d)
+const struct chain *
+upstream_chain(
+    struct build *b, const struct upstream *u, const struct json *settings)
 {
 	struct chain_request request = {
 		.name = u->destination_name,
 		.evaluate_in = u->datacenter,
 		.namespace = u->destination_namespace,
-		.overrides.protocol = d->protocol,
+		.overrides.protocol =
+		    setting_word(b, setting(settings, "protocol")),
 	};
-	struct tree *t;
 
+	if (slice_is(u->destination_type, "prepared_query"))
+		return (NULL);
 	request.overrides.mesh_gateway.mode = slice_or(
 	    u->mesh_gateway.mode, b->service->proxy->mesh_gateway.mode);
 	request.overrides.connect_timeout =
-	    setting_ms(b, setting(d->settings, "connect_timeout_ms"), 0);
-	if ((d->chain = chain_need(b, &request)) == NULL)
+	    setting_ms(b, setting(settings, "connect_timeout_ms"), 0);
+	return (chain_need(b, &request));
+}
+
+static void
+service_emit(struct build *b, const struct upstream *u, struct destination *d)
+{
+	struct tree *t;
+
+	if ((d->chain = upstream_chain(b, u, d->settings)) == NULL)
 		return;
 	destination_emit(b, d);
 	if (!has_routes(b, d->chain))
