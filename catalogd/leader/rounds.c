@@ -110,8 +110,9 @@ client_count(struct catalogd *c, struct slice name)
 	c->leader.rounds.unknown_count += !is_member(c, name);
 }
 
-/* If a young list of members lacks half of the healthy clients or more, it is
- * likelier that the servers have not met them yet than that all died. */
+/* If a young list of members lacks most of the healthy clients, it is likelier
+ * that the servers have not met them yet than that all died. It lacks only half
+ * if each was replaced, as when a stack of containers is recreated. */
 static void
 clients_step(struct catalogd *c, size_t *left)
 {
@@ -119,7 +120,7 @@ clients_step(struct catalogd *c, size_t *left)
 
 	if (!nodes_visit(c, &r->from, left, client_count))
 		return;
-	r->spares_clients = 2 * r->unknown_count >= r->client_count;
+	r->spares_clients = 2 * r->unknown_count > r->client_count;
 	r->phase = ROUND_NODES;
 }
 

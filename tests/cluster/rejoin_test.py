@@ -57,7 +57,7 @@ def pinged(f):
 
 
 def spared(f):
-    """a leader that has met none of its clients yet does not deregister them"""
+    """a leader that has met none of its clients yet keeps them, unless they were replaced"""
     server = alone(f, "s")
     client = f.client("ours", "c", "dc1")
     soon(lambda: nodes(server), ["c", "s"])
@@ -71,15 +71,20 @@ def spared(f):
     server.call("PUT", "catalog/register", {"Node": "dead", "Address": "192.0.2.1", "Check": check})
     backup = server.call("GET", "snapshot")
 
-    def reaps():
+    def reaps(name):
         """A restore makes the leader compare the catalog with the members."""
         server.call("PUT", "snapshot", backup)
         server.wait_for_path("dc1")
-        return "dead" not in nodes(server)
+        return name not in nodes(server)
 
-    wait_for("the failed node goes", reaps, 90, 2)
+    wait_for("the failed node goes", lambda: reaps("dead"), 90, 2)
     same(nodes(server), ["c", "s"])
     same([one["ID"] for one in server.call("GET", "session/list")], [session])
+    client.kill()
+    f.client("ours", "d", "dc1")
+    wait_for("the new node", lambda: "d" in nodes(server), 60)
+    backup = server.call("GET", "snapshot")
+    wait_for("the replaced node goes", lambda: reaps("c"), 60, 2)
 
 
 def grown(f):
