@@ -7,6 +7,7 @@
  * Tests  tests/cluster/floor_test.py, tests/release/floor_removal_test.py
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
@@ -27,13 +28,14 @@ struct census {
 	struct state state;	/* the copy that the job reads */
 	struct job job;
 	struct slice_list holding; /* names of services */
+	struct slice_list down;	   /* those without a healthy instance */
 	struct arena arena;	   /* of those */
 	struct buf cause;
 	struct buf advice; /* names the first service */
 };
 
-/* Returns whether the floor holds for all instances, or all in the mesh. */
-static bool
+/* Judges the floor for all instances, or for all in the mesh. */
+static struct floor
 service_count(struct census *n, struct slice name, bool is_in_mesh)
 {
 	const struct service_specific_request request = { .service_name = name,
@@ -59,7 +61,7 @@ service_count(struct census *n, struct slice name, bool is_in_mesh)
 		    n->holding.count > 0 ? "; " : "", SLICE_ARGS(name),
 		    is_in_mesh ? " in the mesh" : "", floor.healthy,
 		    floor.counted, (uintmax_t)floor.percent);
-	return (floor.percent > 0);
+	return (floor);
 }
 
 static void
@@ -67,17 +69,23 @@ census_run(void *arg)
 {
 	struct census *n = arg;
 	struct slice prefix = KEY(&n->state.arena, SAFEGUARD_SERVICE);
+	size_t most = state_count(&n->state, TABLE_SAFEGUARDS) + 1;
 	struct row *row;
 
-	n->holding.items = arena_array(&n->arena,
-	    state_count(&n->state, TABLE_SAFEGUARDS) + 1, sizeof(struct slice));
+	n->holding.items = arena_array(&n->arena, most, sizeof(struct slice));
+	n->down.items = arena_array(&n->arena, most, sizeof(struct slice));
 	STATE_EACH(&n->state, ORDER_SAFEGUARDS, prefix, row) {
 		struct slice name = SAFEGUARD_OF(row)->name;
+		struct floor floor = service_count(n, name, false);
 
-		if (service_count(n, name, false) ||
-		    service_count(n, name, true))
-			n->holding.items[n->holding.count++] =
-			    arena_copy(&n->arena, name);
+		if (floor.percent == 0)
+			floor = service_count(n, name, true);
+		if (floor.percent == 0)
+			continue;
+		name = arena_copy(&n->arena, name);
+		n->holding.items[n->holding.count++] = name;
+		if (floor.healthy == 0)
+			n->down.items[n->down.count++] = name;
 	}
 	if (n->holding.count > NAMES_MAX)
 		buf_printf(
@@ -111,6 +119,7 @@ census_done(void *arg)
 	arena_deinit(&f->arena);
 	f->arena = n->arena;
 	f->holding = n->holding;
+	f->down = n->down;
 	f->has_counted = f->index != 0; /* else it was reset meanwhile */
 	trash_add_rows(&c->trash, &n->state);
 	state_deinit(&n->state);
@@ -184,7 +193,52 @@ protected_name(const struct state *s, const struct deregister_request *q,
 		    : whole.service);
 }
 
-/* The agents of all failing instances ask, so the last count has to do. */
+/* Returns whether a check has found nobody there. An instance that answers with
+ * an error, or too late, may still serve. The texts are those of Consul. */
+static bool
+finds_nobody(const struct check_row *check)
+{
+	static const char causes[][24] = { ": connection refused",
+		": no route to host", ": no such host" };
+	struct slice output = check->output;
+
+	if (slice_is(check->type, "ttl"))
+		return (slice_starts_with(output, SLICE("TTL expired")));
+	/* The body of an answer may name the instance's own dependency. */
+	if (!slice_is_among(check->type, "http tcp grpc h2ping") ||
+	    slice_starts_with(output, SLICE("HTTP ")))
+		return (false);
+	for (size_t i = 0; output.size > 0 && i < COUNT_OF(causes); i++)
+		if (memmem(output.data, output.size, causes[i],
+			strlen(causes[i])) != NULL)
+			return (true);
+	return (false);
+}
+
+/* Returns whether a check of an instance finds nobody, and none passes. A
+ * sidecar's alias says nothing about the sidecar itself. */
+static bool
+is_gone(const struct state *s, const struct deregister_request *q,
+    struct arena *arena)
+{
+	struct slice prefix = KEY(arena, q->node, q->service_id);
+	bool has_sign = false;
+	struct row *row;
+
+	STATE_EACH(s, ORDER_CHECKS_BY_SERVICE, prefix, row) {
+		const struct check_row *check = CHECK_OF(row);
+
+		if (slice_is(check->status, "critical"))
+			has_sign |= finds_nobody(check);
+		else if (!slice_is(check->type, "alias"))
+			return (false);
+	}
+	return (has_sign);
+}
+
+/* The agents of all failing instances ask, so the last count has to do. An
+ * instance that is gone stays only while no other is healthy. Otherwise those
+ * that deployments have killed would keep the floor in effect for ever. */
 void
 on_floor_holds(struct daemon *d, struct call *call, const void *request)
 {
@@ -198,7 +252,8 @@ on_floor_holds(struct daemon *d, struct call *call, const void *request)
 		call_fail(call, "the new leader has not judged the floors yet");
 		return;
 	}
-	for (size_t i = 0; has_floor && i < f->holding.count; i++)
-		holds.value |= slice_equal_fold(f->holding.items[i], name);
+	if (has_floor && slices_have_fold(&f->holding, name))
+		holds.value = slices_have_fold(&f->down, name) ||
+			      !is_gone(c->state, request, &call->arena);
 	call_answer(call, &boolean_type, &holds);
 }

@@ -53,6 +53,7 @@ struct floor_watch {
 	bool is_counting;
 	bool has_counted;	   /* since this server leads */
 	struct slice_list holding; /* names of services, at the last count */
+	struct slice_list down;	   /* those without a healthy instance */
 	struct arena arena;	   /* of those */
 };
 

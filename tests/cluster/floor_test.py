@@ -169,6 +169,41 @@ def removals(server, *_):
     soon(lambda: holds("due-1"), False)
 
 
+def gone(server, client, _):
+    """instances that are gone do not keep a floor in effect beside a healthy one"""
+
+    def register(name, *checks):
+        checks = [{"Status": "passing", **one} for one in checks]
+        body = {"Name": "left", "ID": name, "Checks": checks}
+        client.call("PUT", "agent/service/register", body)
+
+    def held():
+        rows = server.call("GET", "health/checks/left")
+        failing = {row["ServiceID"] for row in rows if row["Status"] == "critical"}
+        return {
+            name: wire.call(server, "Catalog.FloorHolds", Node="c1", ServiceID=name)
+            for name in failing
+        }
+
+    closed = f"{client.host}:1"
+    probes = {"TCP": closed, "GRPC": closed, "HTTP": f"http://{closed}/"}
+    client.call("PUT", "agent/maintenance?enable=false")
+    protect(server, "left", 100)
+    for kind, target in probes.items():
+        register(kind, {kind: target, "Interval": "1s"})
+    register("silent", {"TTL": "1s"})
+    register("partly", {"TTL": "1h"}, {"TCP": closed, "Interval": "1s"})
+    register("answers", {"HTTP": f"http://{client.host}:8500/v1/kv/none", "Interval": "1s"})
+    for name in "fails", "last":
+        register(name, {"TTL": "1h", "CheckID": name})
+        wait_for(name, lambda n=name: n in str(server.call("GET", "health/checks/left")))
+    client.call("PUT", "agent/check/fail/fails?note=db:+connection+refused")
+    living, dead = ["partly", "answers", "fails"], ["silent", *probes]
+    soon(held, {name: name in living for name in living + dead})
+    client.call("PUT", "agent/check/fail/last")
+    soon(held, dict.fromkeys([*living, *dead, "last"], True))
+
+
 def keeps_none(server, client, _):
     """`why` explains a floor that keeps nothing"""
 
@@ -218,7 +253,7 @@ def main():
         far = f.server("ours", "s2", "dc2", wan=server)
         wait_for("a write", lambda: client.put("/v1/kv/ready"), 90)
         wait_for("a path", lambda: far.get("/v1/catalog/nodes?dc=dc1"), 90)
-        cases = all_readers, selection, sidecars, lasting, removals, keeps_none
+        cases = all_readers, selection, sidecars, lasting, removals, keeps_none, gone
         views.run(tap, f, cases, server, client, far)
         tap.test("no daemon has crashed", f.check_no_crash)
 
