@@ -28,6 +28,14 @@
  * pushes a second, and a burst of those of so many seconds. */
 #define PUSH_RATE_MIN 1
 #define PUSH_BURST_S  5
+/* Each service and check has that least rate for itself. Rows share an
+ * allowance if their hashes are equal modulo this prime. */
+#define ROW_ALLOWANCES 4093
+/* So many new rows are taken for a deployment, and more for a flood. */
+#define NEW_ROWS_BURST 500
+/* A program also cleans up a session or a lock that it has lost. */
+#define CLEANUP_RATE  10
+#define CLEANUP_BURST 100
 #define WARNINGS_MAX  8
 #define REVIEW_S      0.5
 
@@ -35,7 +43,8 @@
 struct stored_limit {
 	struct safeguard row;
 	char key[INET6_ADDRSTRLEN]; /* the accessor, or the node's address */
-	struct allowance reads, writes, pushes;
+	struct allowance reads, writes, pushes, new_rows, cleanups;
+	struct allowance *rows; /* in the arena; NULL before the first push */
 	struct instant warns_until;
 };
 
@@ -316,16 +325,38 @@ refusal_count(struct stored_limit *l, struct call *call)
 	call->is_throttled = true;
 }
 
-/* Pushes have an allowance of their own, which the flood of an application
- * cannot use up. The refusal has no pause, since healthd pauses itself. */
+/* Counts a push against its row, and returns whether that row changes seldom.
+ * Failures and removals never wait. If recoveries and replacements did, a limit
+ * would empty a healthy service. */
+static bool
+row_allowance_take(
+    struct catalogd *c, struct stored_limit *l, struct pushed_row row)
+{
+	if (l->rows == NULL)
+		l->rows = arena_array(
+		    &c->limiters.arena, ROW_ALLOWANCES, sizeof(*l->rows));
+	if (!allowance_take(&l->rows[row.hash % ROW_ALLOWANCES], PUSH_RATE_MIN,
+		PUSH_RATE_MIN * PUSH_BURST_S))
+		return (false);
+	return (!row.is_new ||
+		allowance_take(&l->new_rows, PUSH_RATE_MIN, NEW_ROWS_BURST));
+}
+
+/* Pushes have allowances of their own, which the flood of an application cannot
+ * use up. Each push counts against both, so that their rates do not add up. The
+ * refusal has no pause, since healthd pauses itself. */
 static bool
 push_refuse(struct catalogd *c, struct stored_limit *l, struct call *call,
     const void *request)
 {
 	double rate = fmax(l->row.write_rate, PUSH_RATE_MIN);
+	bool is_seldom;
 
-	if (l->row.write_rate < 0 || !sparing_may_wait(c, call, request) ||
-	    allowance_take(&l->pushes, rate, rate * PUSH_BURST_S))
+	if (l->row.write_rate < 0 || !sparing_may_wait(c, call, request))
+		return (false);
+	is_seldom =
+	    row_allowance_take(c, l, sparing_pushed_row(c, call, request));
+	if (allowance_take(&l->pushes, rate, rate * PUSH_BURST_S) || is_seldom)
 		return (false);
 	refusal_count(l, call);
 	call_fail_text(call, refusal_text(call, &l->row, l->row.write_rate, 1));
@@ -346,6 +377,9 @@ limiters_refuse_stored(struct catalogd *c, struct call *call,
 		return (false);
 	if (is_spared(c, call, request))
 		return (push_refuse(c, l, call, request));
+	if (sparing_is_cleanup(c, call, request) &&
+	    allowance_take(&l->cleanups, CLEANUP_RATE, CLEANUP_BURST))
+		return (false);
 	a = is_write ? &l->writes : &l->reads;
 	rate = is_write ? l->row.write_rate : l->row.read_rate;
 	if (allowance_take(a, rate, rate > 0 ? fmax(rate, 1) : 0))

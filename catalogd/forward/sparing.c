@@ -185,6 +185,15 @@ sparing_of(struct catalogd *c, struct call *call, const void *request)
 	    test == NULL || test(c, call, request) ? SPARING_YES : SPARING_NO);
 }
 
+bool
+sparing_is_cleanup(struct catalogd *c, struct call *call, const void *request)
+{
+	enum spared_if when = spared_method(call->method);
+
+	return ((when == SPARED_IF_RELEASE || when == SPARED_IF_END) &&
+		has_form(c, call, when, request));
+}
+
 /* --- Pushes. --- */
 
 static bool
@@ -234,10 +243,35 @@ sparing_may_wait(struct catalogd *c, struct call *call, const void *request)
 	    mark_get(call->body, MARK_MAY_WAIT).size == 0)
 		return (false);
 	if (call->method != METHOD_Catalog_Register)
-		return (true);
+		return (call->method == METHOD_Catalog_Deregister);
 	for (size_t i = 0; i < r->checks.count; i++)
 		if (turns_critical(
 			c->state, &call->arena, r->node, &r->checks.items[i]))
 			return (false);
 	return (!turns_critical(c->state, &call->arena, r->node, r->check));
+}
+
+struct pushed_row
+sparing_pushed_row(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct deregister_request *gone = request;
+	const struct register_request *r = request;
+	struct arena *arena = &call->arena;
+	struct slice node, id;
+	bool is_new = false;
+
+	if (call->method == METHOD_Catalog_Deregister) {
+		node = gone->node;
+		id = gone->check_id;
+	} else if (r->check != NULL) {
+		node = r->node;
+		id = r->check->check_id;
+		is_new = check_find(c->state, arena, node, id) == NULL;
+	} else {
+		node = r->node;
+		id = r->service != NULL ? r->service->id : SLICE("");
+		is_new = service_find(c->state, arena, node, id) == NULL;
+	}
+	return (
+	    (struct pushed_row){ slice_hash(KEY(arena, node, id)), is_new });
 }

@@ -19,9 +19,21 @@ enum sparing {
 	SPARING_UNKNOWN, /* only on a client, which lacks the state */
 };
 
+/* The check, or else the service, that an agent's push changes. */
+struct pushed_row {
+	uint64_t hash; /* of its node and its ID */
+	bool is_new;   /* the push adds it to the catalog */
+};
+
 enum sparing sparing_of(struct catalogd *, struct call *, const void *request);
+/* Returns whether a call destroys a session or releases a lock, even if that
+ * has ended already. */
+bool sparing_is_cleanup(struct catalogd *, struct call *, const void *request);
 /* Returns whether a spared call is a push that its agent can repeat, and that
  * takes no instance out of service. */
 bool sparing_may_wait(struct catalogd *, struct call *, const void *request);
+/* The call must be a push that may wait. */
+struct pushed_row sparing_pushed_row(
+    struct catalogd *, struct call *, const void *request);
 
 #endif

@@ -4,6 +4,7 @@
 import http.client
 import json
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 import acls
 from agents import wait_for
@@ -136,14 +137,26 @@ def all_is_spared(f, limit, has_acls):
         scene.reload(scene.server, {"request_limits": {"mode": "enforcing", "write_rate": 0}})
         wait_for("a refusal", lambda: scene.ask("PUT", "kv/ready").status == 429)
         services_are_synced(scene)
-    scene.refused("PUT", f"kv/lock?release={uuid.uuid4()}")
-    scene.refused("PUT", f"kv/ready?release={session}")
-    scene.refused("PUT", f"session/destroy/{uuid.uuid4()}")
+    clean_up = scene.passes if limit in (limit_token, limit_node) else scene.refused
+    clean_up("PUT", f"kv/lock?release={uuid.uuid4()}")
+    clean_up("PUT", f"kv/ready?release={session}")
+    clean_up("PUT", f"session/destroy/{uuid.uuid4()}")
     scene.refused("PUT", "catalog/register", {"Node": scene.client.name, "SkipNodeUpdate": True})
     scene.passes("PUT", f"session/renew/{session}")
     same(scene.passes("GET", "kv/lock?consistent")[0]["Session"], session)
     assert scene.passes("PUT", f"kv/lock?release={session}")
     scene.passes("PUT", f"session/destroy/{session}")
+
+
+def endless_cleanups_count(f):
+    scene = Scene(f, has_acls=False)
+    begin(scene, limit_node)
+
+    def destroy(_):
+        return scene.ask("PUT", f"session/destroy/{uuid.uuid4()}").status
+
+    with ThreadPoolExecutor(20) as pool:
+        wait_for("a refusal", lambda: 429 in list(pool.map(destroy, range(60))), 60)
 
 
 def invented_targets_count(f):
@@ -194,6 +207,7 @@ acls.tell(
     {
         "the limit of a token": (all_is_spared, limit_token, True),
         "the limit of a node, without ACLs": (all_is_spared, limit_node, False),
+        "a flood that destroys unknown sessions is limited": (endless_cleanups_count,),
         "limits.request_limits": (all_is_spared, limit_total, True),
         "limits.rpc_rate": (all_is_spared, limit_client, False),
         "limits.http_max_conns_per_client": (surplus_connections,),

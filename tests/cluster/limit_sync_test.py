@@ -6,6 +6,7 @@ import time
 import acls
 
 FLOOD = 200
+NEW_ROWS_BURST = 500
 RULES = 'service_prefix "" { policy = "write" }'
 
 
@@ -45,8 +46,9 @@ class Scene:
         before, begun = self.entries(), time.monotonic()
         for number in range(1, FLOOD + 1):
             step(number)
-        # A recovery a second, a failure after each, the burst, and the leader's own entries.
-        written, allowed = self.entries() - before, 20 + 2 * (time.monotonic() - begun)
+        # A recovery a second from each of two allowances, a failure after each, the burst, and
+        # the leader's own entries.
+        written, allowed = self.entries() - before, 20 + 4 * (time.monotonic() - begun)
         assert written <= allowed, (written, allowed)
 
 
@@ -60,13 +62,33 @@ def floods_are_merged(f, kind):
     acls.soon(lambda: scene.stored("web"), (str(FLOOD), ["passing"]))
 
 
+def ordinary_changes_do_not_wait(f):
+    scene = Scene(f, "token")
+    for name in (f"app{n}" for n in range(20)):
+        scene.register(name, 1)
+        scene.put(f"check/fail/service:{name}")
+        scene.put(f"check/pass/service:{name}")
+        scene.register(name, 2)
+        acls.soon(lambda n=name: scene.stored(n), ("2", ["passing"]))
+        assert "limit-refuses" not in scene.server.logged(), name
+
+
 def urgent_changes_overtake(f):
     scene = Scene(f, "token")
 
     def backlog():
-        return FLOOD + 2 - len(acls.manage(scene.server, "GET", "catalog/services"))
+        stored = acls.manage(scene.server, "GET", "catalog/services")
+        return sum(f"a{n}" not in stored for n in range(1, FLOOD + 1))
 
+    # The allowance of new rows fills again while it is used up, so go on until one waits.
+    for number in range(2 * NEW_ROWS_BURST):
+        scene.put("service/register", {"Name": f"b{number}", "Meta": {"n": "0"}})
+        if number >= NEW_ROWS_BURST and not scene.stored(f"b{number}"):
+            break
     scene.flood(lambda n: scene.register(f"a{n}", n))
+    for state, action in ("critical", "fail"), ("passing", "pass"):
+        scene.put(f"check/{action}/service:web")
+        acls.soon(lambda: scene.stored("web"), ("0", [state]), 20)
     for action, states in ("maintenance/web?enable=1", 2), ("maintenance/web?enable=0", 1):
         scene.put("service/" + action)
         acls.soon(lambda: len(scene.stored("web")[1]), states, 20)
@@ -78,7 +100,7 @@ def urgent_changes_overtake(f):
     for number in range(20):
         scene.register("other", number, acls.MASTER)
         acls.soon(lambda: scene.stored("other"), (str(number), ["passing"]), 20)
-    assert backlog() > FLOOD / 2, backlog()
+    assert backlog() > FLOOD / 10, backlog()
     stored = acls.manage(scene.server, "GET", "catalog/services")
     name = next(f"a{n}" for n in range(FLOOD, 0, -1) if f"a{n}" not in stored)
     why = scene.client.cli("why", "-token=" + acls.MASTER, name)
@@ -92,6 +114,7 @@ acls.tell(
     {
         "the floods of a token are merged": (floods_are_merged, "token"),
         "the floods of a node are merged": (floods_are_merged, "node"),
-        "failures, removals and other tokens overtake a backlog": (urgent_changes_overtake,),
+        "a deployment and its recoveries do not wait": (ordinary_changes_do_not_wait,),
+        "results, removals and other tokens overtake a backlog": (urgent_changes_overtake,),
     }
 )
