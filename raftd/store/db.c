@@ -8,12 +8,10 @@
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "common/base/folder.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
 #include "raftd/wire/codec.h"
@@ -66,28 +64,14 @@ static const char *const texts[DB_STATEMENT_COUNT] = {
 };
 /* clang-format on */
 
-const char *
-db_why(const struct db *db)
-{
-	return (db->why);
-}
-
 static enum err
 fail(struct db *db)
 {
-	int code = sqlite3_errcode(db->handle);
-	char name[FOLDER_NAME_MAX];
+	enum err err = db_fail_sqlite(db, DB_IN_USE);
 
-	snprintf(db->why, sizeof(db->why), "%s (%s)",
-	    sqlite3_errmsg(db->handle), folder_name(db->path, name));
-	/* An index can be taken only if the table is out of order, and a read
-	 * is short only if the write-ahead log was cut. */
-	if (!db_vfs_has_failed(db) && code != SQLITE_CORRUPT &&
-	    code != SQLITE_NOTADB && code != SQLITE_CONSTRAINT &&
-	    sqlite3_extended_errcode(db->handle) != SQLITE_IOERR_SHORT_READ)
-		return (ERR_IO);
-	db_receipt_damaged(db);
-	return (ERR_CORRUPT);
+	if (err == ERR_CORRUPT)
+		db_receipt_damaged(db);
+	return (err);
 }
 
 static enum err
@@ -192,8 +176,7 @@ db_commit(struct db *db)
 {
 	enum err err = run_plain(db, DB_COMMIT);
 
-	db->is_unsure =
-	    err != ERR_OK && sqlite3_errcode(db->handle) != SQLITE_FULL;
+	db->is_unsure = err != ERR_OK && db->fault != DB_FAULT_FULL;
 	if (err != ERR_OK)
 		return (err);
 	if (db->drops_recovered)

@@ -58,6 +58,16 @@ enum db_statement {
 	DB_STATEMENT_COUNT
 };
 
+/* What an error of SQLite means. */
+enum db_fault {
+	DB_FAULT_OTHER,
+	DB_FAULT_DAMAGE,
+	DB_FAULT_FULL,	 /* the disk, or a quota */
+	DB_FAULT_SYSTEM, /* a system call has failed for another reason */
+};
+
+enum db_phase { DB_OPENING, DB_IN_USE };
+
 struct db {
 	sqlite3 *handle;			      /* owned */
 	sqlite3_stmt *statements[DB_STATEMENT_COUNT]; /* owned */
@@ -65,6 +75,7 @@ struct db {
 	char path[DB_PATH_BYTES + 16]; /* ":memory:" without a file */
 	char wal_path[DB_PATH_BYTES + 32];
 	char why[STORE_WHY_BYTES];
+	enum db_fault fault; /* of SQLite's last error */
 	/* What the file holds, to avoid writes that change nothing. */
 	uint64_t last_index;
 	uint64_t term;
@@ -172,6 +183,9 @@ MUST_CHECK enum err db_checkpoint(struct db *);
 /* Set the reason to "PATH: text", and return the error. */
 enum err db_fail(struct db *, enum err, const char *format, ...)
     PRINTF_LIKE(3, 4);
+/* Set the reason and db->fault right after a call of SQLite has failed. Returns
+ * ERR_CORRUPT for damage, and else ERR_IO. */
+enum err db_fail_sqlite(struct db *, enum db_phase);
 MUST_CHECK enum err db_run(struct db *, const char *sql);
 /* Run a query whose result is one number. NULL counts as 0. */
 MUST_CHECK enum err db_ask(struct db *, const char *sql, long long *out);
@@ -183,6 +197,8 @@ void db_note_peers(struct db *, const struct membership *);
 MUST_CHECK bool db_vfs_register(void);
 /* Returns true, once, and sets the reason, if a read has failed for good. */
 bool db_vfs_has_failed(struct db *);
+/* Returns true if the last write that failed was refused by a disk quota. */
+bool db_vfs_was_over_quota(void);
 
 /* Give the connection the SQL function checksum(). */
 MUST_CHECK bool db_sums_register(struct db *);

@@ -11,7 +11,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -59,43 +58,10 @@ static const char settings[] =
 /* clang-format on */
 
 enum err
-db_fail(struct db *db, enum err err, const char *format, ...)
-{
-	char text[160], name[FOLDER_NAME_MAX];
-	va_list args;
-
-	va_start(args, format);
-	vsnprintf(text, sizeof(text), format, args);
-	va_end(args);
-	/* SQLite's texts may have several lines, or quote damaged bytes. */
-	for (char *c = text; *c != '\0'; c++)
-		if (*c < ' ' || *c > '~')
-			*c = ' ';
-	snprintf(db->why, sizeof(db->why), "%s: %.160s",
-	    folder_name(db->path, name), text);
-	return (err);
-}
-
-static enum err
-fail_sqlite(struct db *db)
-{
-	int code = sqlite3_errcode(db->handle);
-	/* Our statements cause SQLITE_ERROR only if the schema is damaged. */
-	enum err err = code == SQLITE_CORRUPT || code == SQLITE_NOTADB ||
-			       code == SQLITE_ERROR || code == SQLITE_CONSTRAINT
-			   ? ERR_CORRUPT
-			   : ERR_IO;
-
-	if (db_vfs_has_failed(db))
-		return (ERR_CORRUPT);
-	return (db_fail(db, err, "%s", sqlite3_errmsg(db->handle)));
-}
-
-enum err
 db_run(struct db *db, const char *text)
 {
 	if (sqlite3_exec(db->handle, text, NULL, NULL, NULL) != SQLITE_OK)
-		return (fail_sqlite(db));
+		return (db_fail_sqlite(db, DB_OPENING));
 	return (ERR_OK);
 }
 
@@ -106,11 +72,11 @@ db_ask(struct db *db, const char *sql, long long *out)
 	enum err err = ERR_OK;
 
 	if (sqlite3_prepare_v2(db->handle, sql, -1, &stmt, NULL) != SQLITE_OK)
-		return (fail_sqlite(db));
+		return (db_fail_sqlite(db, DB_OPENING));
 	if (sqlite3_step(stmt) == SQLITE_ROW)
 		*out = sqlite3_column_int64(stmt, 0);
 	else
-		err = fail_sqlite(db);
+		err = db_fail_sqlite(db, DB_OPENING);
 	sqlite3_finalize(stmt);
 	return (err);
 }
@@ -151,7 +117,7 @@ open_file(struct db *db, const char *path, int flags)
 		flags | SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX,
 		DB_VFS_NAME) != SQLITE_OK ||
 	    !db_sums_register(db))
-		return (fail_sqlite(db));
+		return (db_fail_sqlite(db, DB_OPENING));
 	sqlite3_busy_timeout(db->handle, BUSY_TIMEOUT_MS);
 	return (ERR_OK);
 }
@@ -251,9 +217,9 @@ check_whole(struct db *db)
 
 	if (sqlite3_prepare_v2(db->handle, "PRAGMA quick_check(1)", -1, &stmt,
 		NULL) != SQLITE_OK)
-		return (fail_sqlite(db));
+		return (db_fail_sqlite(db, DB_OPENING));
 	if (sqlite3_step(stmt) != SQLITE_ROW) {
-		err = fail_sqlite(db);
+		err = db_fail_sqlite(db, DB_OPENING);
 	} else {
 		verdict = (const char *)sqlite3_column_text(stmt, 0);
 		if (db_vfs_has_failed(db))
@@ -458,11 +424,11 @@ db_read_state(struct db *db)
 	if (sqlite3_prepare_v2(db->handle,
 		"SELECT k, v, sum = " DB_SUM_META " FROM meta", -1, &stmt,
 		NULL) != SQLITE_OK)
-		return (fail_sqlite(db));
+		return (db_fail_sqlite(db, DB_OPENING));
 	while (err == ERR_OK && (code = sqlite3_step(stmt)) == SQLITE_ROW)
 		err = take_meta(db, stmt);
 	if (err == ERR_OK && code != SQLITE_DONE)
-		err = fail_sqlite(db);
+		err = db_fail_sqlite(db, DB_OPENING);
 	sqlite3_finalize(stmt);
 	memcpy(db->next.vote, db->vote.text, sizeof(db->next.vote));
 	if (db->owed.term == 0)
@@ -508,13 +474,13 @@ db_read_snapshot(struct db *db, unsigned nth, struct snapshot *out)
 		"sum = " DB_SUM_SNAPSHOT " FROM snap "
 		"ORDER BY idx DESC LIMIT 1 OFFSET ?",
 		-1, &stmt, NULL) != SQLITE_OK)
-		return (fail_sqlite(db));
+		return (db_fail_sqlite(db, DB_OPENING));
 	sqlite3_bind_int64(stmt, 1, nth);
 	code = sqlite3_step(stmt);
 	if (code == SQLITE_ROW)
 		err = take_snapshot(db, stmt, out);
 	else if (code != SQLITE_DONE)
-		err = fail_sqlite(db);
+		err = db_fail_sqlite(db, DB_OPENING);
 	sqlite3_finalize(stmt);
 	return (err);
 }
@@ -582,7 +548,7 @@ load_log(struct db *db, struct raft *raft)
 		"SELECT idx, term, type, CASE WHEN type = 5 THEN data END, "
 		"sum = " DB_SUM_ENTRY " FROM log ORDER BY idx",
 		-1, &stmt, NULL) != SQLITE_OK)
-		return (fail_sqlite(db));
+		return (db_fail_sqlite(db, DB_OPENING));
 	while (err == ERR_OK && (code = sqlite3_step(stmt)) == SQLITE_ROW) {
 		struct entry entry = {
 			.index = (uint64_t)sqlite3_column_int64(stmt, 0),
@@ -604,7 +570,7 @@ load_log(struct db *db, struct raft *raft)
 	if (err != ERR_OK)
 		return (err);
 	if (code != SQLITE_DONE)
-		return (fail_sqlite(db));
+		return (db_fail_sqlite(db, DB_OPENING));
 	if (raft->trail.last_index < snapshot_index)
 		return (db_fail(db, ERR_CORRUPT,
 		    "the log ends with entry "
@@ -644,14 +610,14 @@ load_recovered(struct db *db, struct raft *raft)
 	if (sqlite3_prepare_v2(db->handle,
 		"SELECT v FROM meta WHERE k = '" DB_RECOVERED "'", -1, &stmt,
 		NULL) != SQLITE_OK)
-		return (fail_sqlite(db));
+		return (db_fail_sqlite(db, DB_OPENING));
 	code = sqlite3_step(stmt);
 	if (code == SQLITE_ROW)
 		err = take_recovered(db, raft,
 		    slice(sqlite3_column_blob(stmt, 0),
 			(size_t)sqlite3_column_bytes(stmt, 0)));
 	else if (code != SQLITE_DONE)
-		err = fail_sqlite(db);
+		err = db_fail_sqlite(db, DB_OPENING);
 	sqlite3_finalize(stmt);
 	return (err);
 }

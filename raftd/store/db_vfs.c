@@ -1,6 +1,6 @@
 /*
- * Adapts SQLite's access to files: paths stay as they are, and a read that
- * fails is tried again.
+ * Adapts SQLite's access to files: paths stay as they are, a read that fails is
+ * tried again, and a full quota counts as a full disk.
  *
  * SQLite reports a failed read as a malformed file. With the retries, that
  * happens only if the error lasts, and then it is damage.
@@ -11,12 +11,14 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/file.h"
 #include "db.h"
 
 static int lasting_error; /* errno of a read, until it is reported */
 static bool is_salvaging;
+static bool was_over_quota;
 
 /* Use paths as they are. SQLite's own function replaces symbolic links by their
  * targets, which may be in folders that we have no right to enter (folder.h).
@@ -44,12 +46,34 @@ page_read(int fd, void *to, size_t size, off_t at)
 	return ((ssize_t)size);
 }
 
+/* SQLite takes only ENOSPC for a full disk. After any other error the leader
+ * would step down, and reads would fail too. */
+static ssize_t
+page_write(int fd, const void *from, size_t size, off_t at)
+{
+	ssize_t written = pwrite(fd, from, size, at);
+
+	if (written >= 0)
+		return (written);
+	was_over_quota = errno == EDQUOT;
+	if (was_over_quota)
+		errno = ENOSPC;
+	return (written);
+}
+
+bool
+db_vfs_was_over_quota(void)
+{
+	return (was_over_quota);
+}
+
 bool
 db_vfs_register(void)
 {
 	static sqlite3_vfs vfs; /* SQLite keeps a pointer to it */
 	/* Which of these SQLite calls depends on how it was built. */
 	static const char *const reads[] = { "pread", "pread64" };
+	static const char *const writes[] = { "pwrite", "pwrite64" };
 
 	lasting_error = 0;
 	if (sqlite3_vfs_find(DB_VFS_NAME) != NULL)
@@ -61,6 +85,9 @@ db_vfs_register(void)
 	for (size_t i = 0; i < COUNT_OF(reads); i++)
 		(void)vfs.xSetSystemCall(
 		    &vfs, reads[i], (sqlite3_syscall_ptr)page_read);
+	for (size_t i = 0; i < COUNT_OF(writes); i++)
+		(void)vfs.xSetSystemCall(
+		    &vfs, writes[i], (sqlite3_syscall_ptr)page_write);
 	return (sqlite3_vfs_register(&vfs, 0) == SQLITE_OK);
 }
 

@@ -3,6 +3,7 @@
  * of the process. A file that is not ours or not whole is refused, and left as
  * it is.
  */
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -12,6 +13,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -35,6 +37,24 @@ static atomic_long countdown;  /* 1: the next call fails; 0: none does */
 static atomic_bool is_lasting; /* all later calls fail, too: a full disk */
 static atomic_long failures, syncs;
 static atomic_bool is_sync_failing; /* the data is written all the same */
+
+static atomic_int write_error; /* errno of each write; 0: none fails */
+
+/* This function and the next replace those of the C library. */
+ssize_t
+pwrite(int fd, const void *from, size_t size, off_t at)
+{
+	if (atomic_load(&write_error) == 0)
+		return (syscall(SYS_pwrite64, fd, from, size, at));
+	errno = atomic_load(&write_error);
+	return (-1);
+}
+
+ssize_t
+pwrite64(int fd, const void *from, size_t size, off64_t at)
+{
+	return (pwrite(fd, from, size, at));
+}
 
 static bool
 fails(void)
@@ -604,6 +624,40 @@ test_failed_sync_is_unsure(void)
 	server_close();
 }
 
+/* A leader stays only if it is sure that the write has failed. */
+static void
+test_quota_is_a_full_disk(void)
+{
+	static const struct {
+		int error;
+		bool is_unsure;
+		const char *why;
+	} cases[] = {
+		{ EDQUOT, false, "disk is full: Disk quota exceeded (" },
+		{ ENOSPC, false, "disk is full (" },
+		{ EROFS, true, "disk I/O error: Read-only file system (" },
+	};
+
+	for (size_t i = 0; i < COUNT_OF(cases); i++) {
+		struct store_result result;
+
+		fresh();
+		CHECK_EQ(server_open(), ERR_OK);
+		CHECK(write_now(1, 5, 2, 100) != 0);
+		atomic_store(&write_error, cases[i].error);
+		queue_write(6, 3, 2, 100);
+		result = next_result();
+		atomic_store(&write_error, 0);
+		CHECK_EQ(result.kind, STORE_FAILED);
+		CHECK_EQ(result.is_unsure, cases[i].is_unsure);
+		CHECK(strstr(result.why, cases[i].why) != NULL);
+		crash();
+		CHECK_EQ(server.raft.trail.last_index, 5);
+		CHECK(has_all(5, 2));
+		server_close();
+	}
+}
+
 /* --- Kill. --- */
 
 static void
@@ -858,6 +912,7 @@ main(void)
 	RUN(test_nth_call_fails);
 	RUN(test_full_disk_says_so_and_recovers);
 	RUN(test_failed_sync_is_unsure);
+	RUN(test_quota_is_a_full_disk);
 	RUN(test_kill_while_writing);
 	RUN(test_cut_file_is_refused);
 	RUN(test_damaged_file_is_refused);
