@@ -3,6 +3,9 @@
 
 #include "library.h"
 
+/* The libraries must be those whose headers were compiled in. */
+#define SUFFIX ".so." OPENSSL_MSTR(OPENSSL_SHLIB_VERSION)
+
 struct openssl_library openssl; /* global, like linked functions */
 
 bool
@@ -16,7 +19,7 @@ openssl_load_crypto(struct buf *why)
 
 	if (openssl.has_crypto)
 		return (true);
-	if (library_load("libcrypto.so.3", rows, COUNT_OF(rows), &openssl,
+	if (library_load("libcrypto" SUFFIX, rows, COUNT_OF(rows), &openssl,
 		why) != ERR_OK)
 		return (false);
 	openssl.has_crypto = true;
@@ -34,8 +37,8 @@ openssl_load_ssl(struct buf *why)
 
 	if (openssl.has_ssl)
 		return (true);
-	if (library_load("libssl.so.3", rows, COUNT_OF(rows), &openssl, why) !=
-		ERR_OK ||
+	if (library_load("libssl" SUFFIX, rows, COUNT_OF(rows), &openssl,
+		why) != ERR_OK ||
 	    !openssl_load_crypto(why))
 		return (false);
 	/* The agent's configuration decides alone, not openssl.cnf. */

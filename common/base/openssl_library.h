@@ -22,6 +22,10 @@
 #define LIBCRYPTO_FUNCTIONS(X) \
 	X(ASN1_INTEGER_to_BN) \
 	X(ASN1_OCTET_STRING_free) \
+	X(ASN1_OCTET_STRING_new) \
+	X(ASN1_OCTET_STRING_set) \
+	X(ASN1_STRING_get0_data) \
+	X(ASN1_STRING_length) \
 	X(ASN1_TIME_to_tm) \
 	X(BIO_clear_flags) \
 	X(BIO_ctrl_pending) \
@@ -100,6 +104,8 @@
 	X(X509_NAME_add_entry_by_NID) \
 	X(X509_NAME_cmp) \
 	X(X509_NAME_dup) \
+	X(X509_NAME_free) \
+	X(X509_NAME_new) \
 	X(X509_NAME_oneline) \
 	X(X509_STORE_CTX_free) \
 	X(X509_STORE_CTX_get0_cert) \
@@ -132,7 +138,6 @@
 	X(X509_check_private_key) \
 	X(X509_check_purpose) \
 	X(X509_cmp) \
-	X(X509_cmp_current_time) \
 	X(X509_free) \
 	X(X509_get0_notAfter) \
 	X(X509_get0_notBefore) \
@@ -149,6 +154,7 @@
 	X(X509_new) \
 	X(X509_set_issuer_name) \
 	X(X509_set_pubkey) \
+	X(X509_set_subject_name) \
 	X(X509_set_version) \
 	X(X509_sign) \
 	X(X509_time_adj_ex) \

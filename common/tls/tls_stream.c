@@ -151,8 +151,7 @@ has_connect_uri(const X509 *certificate)
 		const GENERAL_NAME *name = openssl.OPENSSL_sk_value(all, i);
 
 		is_found = name->type == GEN_URI &&
-			   is_connect_uri(slice(
-			       name->d.ia5->data, (size_t)name->d.ia5->length));
+			   is_connect_uri(tls_bytes(name->d.ia5));
 	}
 	openssl.GENERAL_NAMES_free(names);
 	return (is_found);
@@ -478,8 +477,7 @@ tls_peer_uri(const struct tls_stream *s, struct buf *out)
 		const GENERAL_NAME *name = openssl.OPENSSL_sk_value(names, i);
 
 		if (name->type == GEN_URI) {
-			buf_put(out, name->d.ia5->data,
-			    (size_t)name->d.ia5->length);
+			buf_put_slice(out, tls_bytes(name->d.ia5));
 			break;
 		}
 	}

@@ -17,20 +17,28 @@ tls_wall(const ASN1_TIME *time)
 	return ((struct wall){ .seconds = timegm(&parts) });
 }
 
-static void
-name_put(int type, const ASN1_STRING *name, struct buf *out)
+struct slice
+tls_bytes(const ASN1_STRING *string)
 {
+	return (slice(openssl.ASN1_STRING_get0_data(string),
+	    (size_t)openssl.ASN1_STRING_length(string)));
+}
+
+static void
+name_put(int type, const ASN1_STRING *string, struct buf *out)
+{
+	struct slice name = tls_bytes(string);
 	char text[INET6_ADDRSTRLEN] = "?";
 
 	if (type == GEN_IPADD) {
-		if (name->length == 4 || name->length == 16)
-			inet_ntop(name->length == 4 ? AF_INET : AF_INET6,
-			    name->data, text, sizeof(text));
+		if (name.size == 4 || name.size == 16)
+			inet_ntop(name.size == 4 ? AF_INET : AF_INET6,
+			    name.data, text, sizeof(text));
 		buf_put_text(out, text);
 		return;
 	}
-	for (int i = 0; i < name->length; i++) {
-		uint8_t c = name->data[i];
+	for (size_t i = 0; i < name.size; i++) {
+		uint8_t c = name.data[i];
 
 		buf_put_u8(out, c > '"' && c <= '~' ? c : '?');
 	}

@@ -12,6 +12,8 @@
 #include "common/base/clock.h"
 
 struct wall tls_wall(const ASN1_TIME *);
+/* Returns the bytes of a string, which stay the string's. */
+struct slice tls_bytes(const ASN1_STRING *);
 /* Append a certificate's names of one type, GEN_DNS or GEN_IPADD, to a list
  * with commas. */
 void tls_text_names(const X509 *, int type, struct buf *list);

@@ -60,9 +60,7 @@ name_check(X509 *certificate, const char *name)
 		const GENERAL_NAME *one = openssl.OPENSSL_sk_value(names, i);
 
 		if (one->type == GEN_DNS &&
-		    name_matches(
-			slice(one->d.ia5->data, (size_t)one->d.ia5->length),
-			slice_of_text(name)))
+		    name_matches(tls_bytes(one->d.ia5), slice_of_text(name)))
 			code = X509_V_OK;
 	}
 	openssl.GENERAL_NAMES_free(names);
@@ -290,11 +288,12 @@ is_trusted_alone(struct search *s)
 static int
 own_check(X509 *own, const struct tls_demand *demand)
 {
+	int64_t now = wall_now().seconds;
 	int code;
 
-	if (openssl.X509_cmp_current_time(openssl.X509_get0_notBefore(own)) > 0)
+	if (now < tls_wall(openssl.X509_get0_notBefore(own)).seconds)
 		return (X509_V_ERR_CERT_NOT_YET_VALID);
-	if (openssl.X509_cmp_current_time(openssl.X509_get0_notAfter(own)) < 0)
+	if (now >= tls_wall(openssl.X509_get0_notAfter(own)).seconds)
 		return (X509_V_ERR_CERT_HAS_EXPIRED);
 	code = demand->name == NULL ? X509_V_OK : name_check(own, demand->name);
 	if (code != X509_V_OK && demand->allows_common_name &&

@@ -166,9 +166,13 @@ pair_begin(struct validity validity)
 static void
 subject_set(X509 *made, struct slice name)
 {
-	must(openssl.X509_NAME_add_entry_by_NID(
-	    openssl.X509_get_subject_name(made), NID_commonName,
-	    V_ASN1_UTF8STRING, name.data, (int)name.size, -1, 0));
+	X509_NAME *subject = openssl.X509_NAME_new();
+
+	must(subject != NULL &&
+	     openssl.X509_NAME_add_entry_by_NID(subject, NID_commonName,
+		 V_ASN1_UTF8STRING, name.data, (int)name.size, -1, 0));
+	must(openssl.X509_set_subject_name(made, subject));
+	openssl.X509_NAME_free(subject);
 }
 
 /* `value` has the syntax of x509v3_config(5), so it must not be a user's. */
@@ -187,9 +191,7 @@ static void
 issuer_set(const struct key_pair *pair, const X509 *issuer)
 {
 	uint8_t public[128], *end = public, hash[SHA256_DIGEST_LENGTH];
-	ASN1_OCTET_STRING id = { .length = sizeof(hash),
-		.type = V_ASN1_OCTET_STRING,
-		.data = hash };
+	ASN1_OCTET_STRING *id = openssl.ASN1_OCTET_STRING_new();
 	AUTHORITY_KEYID above = { 0 };
 	X509 *made = pair->certificate;
 
@@ -198,8 +200,11 @@ issuer_set(const struct key_pair *pair, const X509 *issuer)
 	must(openssl.i2d_PUBKEY(pair->key, NULL) <= (int)sizeof(public));
 	must(openssl.i2d_PUBKEY(pair->key, &end) > 0);
 	must(openssl.SHA256(public, (size_t)(end - public), hash));
+	must(id != NULL &&
+	     openssl.ASN1_OCTET_STRING_set(id, hash, sizeof(hash)));
 	must(openssl.X509_add1_ext_i2d(
-		 made, NID_subject_key_identifier, &id, 0, 0) == 1);
+		 made, NID_subject_key_identifier, id, 0, 0) == 1);
+	openssl.ASN1_OCTET_STRING_free(id);
 	above.keyid = openssl.X509_get_ext_d2i(
 	    issuer, NID_subject_key_identifier, NULL, NULL);
 	if (above.keyid != NULL)
