@@ -251,6 +251,7 @@ struct gossip {
 	bool has_joined;	   /* at least one of the open joins worked */
 	struct instant settle_at;  /* extra push/pull, see pull_settle() */
 	struct instant settled_at; /* no extra push/pulls from then on */
+	unsigned settle_repeats;   /* that are left */
 	struct instant gossip_at, probe_at, push_pull_at, suspicion_at;
 	struct coord_self coord;
 	struct clones clones;
@@ -376,8 +377,8 @@ void pull_on_request(struct step *, uint64_t stream, const struct endpoint *,
 void pull_on_answer(struct step *, uint64_t stream, const struct push_pull *);
 void pull_on_failed(struct step *, uint64_t stream, struct slice why);
 struct duration pull_interval(const struct gossip *);
-/* Call this when a member appears. If we joined a short time ago, it schedules
- * an extra push/pull, because we may have missed other members. */
+/* Call this when a member appears. Shortly after a join by us or to us, it
+ * schedules an extra push/pull, because we may have missed other members. */
 void pull_settle(struct step *);
 
 /* --- rule.c --- */

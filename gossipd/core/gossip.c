@@ -54,6 +54,7 @@ const struct gossip_timing gossip_timing_wan = {
 	.gossip_interval = { 500000000 },
 	.gossip_to_the_dead_time = { 60000000000 },
 	.push_pull_interval = { 60000000000 },
+	.settle_repeats = 5,
 	.tcp_timeout = { 30000000000 },
 	SERF_TIMING,
 };

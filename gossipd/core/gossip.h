@@ -51,6 +51,7 @@ struct gossip_timing {
 	struct duration gossip_to_the_dead_time;
 	unsigned retransmit_mult;
 	struct duration push_pull_interval; /* 0: none */
+	unsigned settle_repeats; /* of the extra push/pull after a join */
 	struct duration tcp_timeout;
 	unsigned awareness_max_multiplier;
 	struct duration dead_node_reclaim_time;

@@ -217,23 +217,46 @@ pull_invite(struct step *s, const struct endpoint *to)
 	(void)begin(s, PULL_ROUTINE, 0, to);
 }
 
+/* The delay grows with the number of members, which spreads the load. */
+static void
+settle_schedule(struct step *s)
+{
+	struct gossip *g = s->g;
+	uint64_t most_ns = SETTLE_MEMBER_NS * g->node_count;
+
+	g->settle_at = instant_add(s->now,
+	    NANOSECONDS(
+		SETTLE_NS + (int64_t)random_below(&g->random, most_ns)));
+}
+
 /*
- * When many members join at once, the first ones learn of the last ones by
+ * When several members join at once, the first ones learn of the last ones by
  * gossip alone, which may miss some. memberlist repairs that only with the next
- * routine push/pull, after half a minute or more. Here a member that joined a
- * short time ago does an extra one soon after it hears of a new member. The
- * delay grows with the number of members, which spreads the load.
+ * routine push/pull, after half a minute or more. Here both sides of a recent
+ * join do an extra one soon after they hear of a new member.
+ *
+ * In the WAN pool a missed server can hide a whole datacenter, so the extra one
+ * is repeated there: the peer may have missed the same member, and Consul's
+ * servers learn early only if we choose them.
  */
 void
 pull_settle(struct step *s)
 {
 	struct gossip *g = s->g;
-	uint64_t most_ns = SETTLE_MEMBER_NS * g->node_count;
 
-	if (g->settle_at.ns == INT64_MAX && !is_due(s, g->settled_at))
-		g->settle_at = instant_add(s->now,
-		    NANOSECONDS(SETTLE_NS +
-				(int64_t)random_below(&g->random, most_ns)));
+	if (is_due(s, g->settled_at))
+		return;
+	g->settle_repeats = g->options.timing.settle_repeats;
+	if (g->settle_at.ns == INSTANT_NEVER.ns)
+		settle_schedule(s);
+}
+
+static void
+settle_begin(struct step *s)
+{
+	s->g->settled_at = instant_add(s->now,
+	    NANOSECONDS(2 * s->g->options.timing.push_pull_interval.ns));
+	pull_settle(s);
 }
 
 void
@@ -245,6 +268,10 @@ pull_tick(struct step *s)
 	if (!is_due(s, g->push_pull_at) && !is_due(s, g->settle_at))
 		return;
 	g->settle_at = INSTANT_NEVER;
+	if (g->settle_repeats > 0) {
+		g->settle_repeats--;
+		settle_schedule(s);
+	}
 	g->push_pull_at = instant_add(s->now, pull_interval(g));
 	if (g->leaving.phase == LEAVE_NONE &&
 	    swim_choose(s, 1, &chosen, swim_fits_alive) == 1)
@@ -395,6 +422,7 @@ pull_on_request(struct step *s, uint64_t id, const struct endpoint *from,
     const struct push_pull *state)
 {
 	const struct push_node *holder = clone_find_holder(s->g, state);
+	size_t known_count = s->g->node_count;
 	struct gossip_stream *stream;
 	struct slice why;
 
@@ -412,6 +440,8 @@ pull_on_request(struct step *s, uint64_t id, const struct endpoint *from,
 		    rule_own_id_refusal(s->g, holder->name, &s->fx->arena));
 	else if (!merge(s, state, false, &why))
 		note_refused(s, from, why);
+	else if (state->is_join && s->g->node_count > known_count)
+		settle_begin(s);
 }
 
 /* End a join. After the last open one, announce ourselves if any has worked. */
@@ -489,12 +519,8 @@ pull_on_answer(struct step *s, uint64_t stream, const struct push_pull *state)
 	assert(pull.stream == stream);
 	open->kind = PULL_NONE;
 	is_ok = merge(s, state, pull.kind == PULL_JOIN, &why);
-	if (is_ok && pull.kind == PULL_JOIN) {
-		s->g->settled_at = instant_add(s->now,
-		    NANOSECONDS(
-			2 * s->g->options.timing.push_pull_interval.ns));
-		pull_settle(s);
-	}
+	if (is_ok && pull.kind == PULL_JOIN)
+		settle_begin(s);
 	if (!is_ok)
 		note_refused(s, &pull.to, why);
 	if (pull.kind == PULL_JOIN)

@@ -155,10 +155,8 @@ class World:
         self.b1.wait_for_log(f"(WAN) joining: wan_addresses=[{self.s1.address}]")
         self.b1.wait_for_log("(WAN) joined: number_of_nodes=1")
         everyone = {f"{s.name}.{s.dc}": ALIVE for s in self.servers}
-        # Gossip can miss one of these simultaneous joins. A push/pull repairs that, but it comes
-        # once a minute and may pick a server that has missed the same join.
         for server in self.servers:
-            wait_for(f"{server.name} knows all", lambda s=server: s.wan() == everyone, 260)
+            wait_for(f"{server.name} knows all", lambda s=server: s.wan() == everyone, 90)
         for asker, far in self.pairs:
             asker.wait_for_path(far.dc)
         for server in (self.a1, self.b1, self.r1, self.s1):

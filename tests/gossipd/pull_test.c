@@ -328,6 +328,48 @@ test_routine(void)
 	member_end(&t);
 }
 
+/* Returns how many push/pulls a server of the WAN pool begins within 25 s after
+ * another has pushed its state. */
+static unsigned
+count_early_pulls(bool is_join, bool was_known)
+{
+	struct gossip_options options = member_options();
+	struct push_node nodes[] = { node_of("a", 2, SWIM_ALIVE),
+		node_of("b", 3, SWIM_ALIVE) };
+	struct push_pull state = {
+		.is_join = is_join, .nodes = nodes, .node_count = 2
+	};
+	struct member_test t;
+	struct instant end;
+	unsigned count = 0;
+
+	options.timing = gossip_timing_wan;
+	options.timing.probe_interval = SECONDS(3600);
+	member_begin_with(&t, &options);
+	if (was_known) {
+		member_hears(&t, 2, make_alive("a", 2, 1));
+		member_hears(&t, 3, make_alive("b", 3, 1));
+	}
+	is_pushed(&t, &state);
+	end = instant_add(t.now, SECONDS(25));
+	while (instant_before(gossip_deadline(t.g), end)) {
+		t.now = gossip_deadline(t.g);
+		member_step(&t, (struct gossip_event){ .kind = GOSSIP_TICK });
+		for (size_t i = 0; i < t.fx.streams.count; i++)
+			count += t.fx.streams.items[i].kind == STREAM_PUSH_PULL;
+	}
+	member_end(&t);
+	return (count);
+}
+
+static void
+test_joined_member_pulls_early(void)
+{
+	CHECK_EQ(count_early_pulls(true, false), 6);
+	CHECK_EQ(count_early_pulls(true, true), 0);
+	CHECK_EQ(count_early_pulls(false, false), 0);
+}
+
 /* A hostile member may send any number of push/pulls. */
 static void
 test_requests_leave_nothing_behind(void)
@@ -357,6 +399,7 @@ main(void)
 	RUN(test_events);
 	RUN(test_versions);
 	RUN(test_routine);
+	RUN(test_joined_member_pulls_early);
 	RUN(test_requests_leave_nothing_behind);
 	return (tap_done());
 }

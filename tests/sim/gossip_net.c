@@ -629,8 +629,13 @@ way_in(struct pool *p, size_t at)
 void
 node_join(struct pool *p, size_t at)
 {
+	node_join_through(p, at, way_in(p, at));
+}
+
+void
+node_join_through(struct pool *p, size_t at, size_t to)
+{
 	struct gossip_event event = { .kind = GOSSIP_JOIN };
-	size_t to = way_in(p, at);
 
 	p->nodes[at].join_id = (uint64_t)at + 1;
 	event.as.join.id = p->nodes[at].join_id;

@@ -28,6 +28,8 @@
 #define WAN_CUT_S   3600 /* for all servers to know of a cut */
 #define FORGET_S    90	 /* until nobody gossips to a failed server */
 #define SHORT_S	    60	 /* how long some nodes lack CPU */
+#define FEDERATIONS 100	 /* for each seed */
+#define FEDERATED_S 30	 /* half the time between routine push/pulls */
 #define FAULT_MS    800
 #define WORK_MS	    400
 
@@ -590,6 +592,51 @@ run_datacenters(uint64_t seed, size_t servers)
 	pool_clear(p);
 }
 
+/* Five servers form a WAN pool within moments. Two of them join nobody. Returns
+ * how long after the last join all know each other. */
+static int64_t
+run_federation(uint64_t seed)
+{
+	static const struct {
+		size_t from, to;
+	} joins[] = { { 1, 0 }, { 2, 0 }, { 3, 2 }, { 2, 4 } };
+	struct pool *p = pool_new(seed, COUNT_OF(joins) + 1);
+	size_t first = (size_t)roll(p, COUNT_OF(joins));
+	int64_t took;
+
+	p->is_wan = true;
+	for (size_t i = 0; i < p->node_count; i++) {
+		node_start(p, i);
+		p->nodes[i].has_joined = true;
+	}
+	for (size_t i = 0; i < COUNT_OF(joins); i++) {
+		size_t nth = (first + i) % COUNT_OF(joins);
+
+		run_for(p, (int64_t)roll(p, SECOND));
+		node_join_through(p, joins[nth].from, joins[nth].to);
+	}
+	took = run_until_converged(p, FEDERATED_S * SECOND, 100 * MS);
+	expect_converged(p, took, "after the joins of a WAN pool");
+	pool_clear(p);
+	return (took);
+}
+
+static void
+run_federations(uint64_t seed, uint64_t count)
+{
+	int64_t longest = 0;
+
+	for (uint64_t i = 0; i < count; i++) {
+		int64_t took = run_federation(seed + i);
+
+		longest = took > longest ? took : longest;
+	}
+	printf("ok - %" PRIu64
+	       " WAN pools with simultaneous joins are together in %.1f s\n",
+	    count, seconds(longest));
+	fflush(stdout);
+}
+
 /* --- Clients that join one server. --- */
 
 static void
@@ -651,12 +698,13 @@ main(int argc, char **argv)
 	if (members == 0 || members > NODES_MAX)
 		return (64);
 	signal(SIGABRT, on_abort);
-	printf("1..%" PRIu64 "\n", seeds + 7);
+	printf("1..%" PRIu64 "\n", seeds + 8);
 	fflush(stdout);
 	for (uint64_t i = 0; i < seeds; i++)
 		run_faults(seed + i);
 	run_datacenters(seed, 15);
 	run_datacenters(seed, members);
+	run_federations(seed, FEDERATIONS * seeds);
 	run_lifeguard(seed, 3, 64, 180);
 	run_lifeguard(seed, 1, members, SHORT_S);
 	run_clients(seed, 100);

@@ -140,6 +140,7 @@ void node_step(struct pool *, size_t node, struct gossip_event *);
 void node_start(struct pool *, size_t node);
 void node_stop(struct pool *, size_t node);
 void node_join(struct pool *, size_t node); /* through another node */
+void node_join_through(struct pool *, size_t node, size_t to);
 void node_weaken(struct pool *, size_t node, enum condition, int64_t for_ns);
 void node_awake(struct pool *, size_t node);
 /* Run the next happening; returns false if there is none before `end`. */
