@@ -51,8 +51,8 @@ call_await(struct migration *m, struct client *at, const struct call *call)
 	}
 }
 
-struct slice
-migrate_ask(struct migration *m, struct client *at, const char *method,
+bool
+migrate_try(struct migration *m, struct client *at, const char *method,
     const char *path, struct slice body)
 {
 	struct run *run = m->run;
@@ -65,15 +65,30 @@ migrate_ask(struct migration *m, struct client *at, const char *method,
 	call = client_start(at, &q, NULL, NULL);
 	call_await(m, at, call);
 	if (call_finish(call, &run->arena, &m->last, &run->why) != ERR_OK)
-		migrate_stop(m, "Error in the move");
+		return (false);
 	if (m->last.status == 200 || m->last.status == 404 ||
 	    strstr(path, "agent/join/") == path ||
 	    error_kind(m->last.body) == ERROR_ACLS_DISABLED ||
 	    slice_ends_with(m->last.body, SLICE("to use this endpoint")))
-		return (m->last.body);
+		return (true);
 	response_why(&m->last, &run->why);
-	migrate_stop(m, run_printf(run, "Error with %s at the %s", path,
+	return (false);
+}
+
+void
+migrate_blame(struct migration *m, const struct client *at, const char *path)
+{
+	migrate_stop(m, run_printf(m->run, "Error with %s at the %s", path,
 			    at == m->target ? "target" : "source"));
+}
+
+struct slice
+migrate_ask(struct migration *m, struct client *at, const char *method,
+    const char *path, struct slice body)
+{
+	if (!migrate_try(m, at, method, path, body))
+		migrate_blame(m, at, path);
+	return (m->last.body);
 }
 
 const struct json *

@@ -1,4 +1,6 @@
 /* Copies the state, and explains a pause that ends too early; see migrate.h. */
+#include "common/archive/archive.h"
+#include "common/hash/digest.h"
 #include "migrate.h"
 
 #define ROUND_S 10 /* advice is a multiple of this */
@@ -49,20 +51,53 @@ migrate_check_pause(struct migration *m)
 		migrate_stop_unpaused(m);
 }
 
+/* Returns true, and replaces *why, if the archive is known to be unusable. */
+static bool
+is_damaged(struct slice snapshot, struct buf *why)
+{
+	struct buf fault = { 0 };
+	bool is_bad = false;
+
+	if (digest_load(&fault) == ERR_OK) {
+		struct archive_reader *reader = archive_reader_new(NULL, NULL);
+		struct archive_meta meta;
+
+		is_bad =
+		    archive_reader_put(reader, snapshot, &fault) != ERR_OK ||
+		    archive_reader_end(reader, &meta, &fault) != ERR_OK;
+		archive_reader_free(reader);
+	}
+	if (is_bad) {
+		buf_reset(why);
+		buf_printf(why,
+		    "it has sent a cut or damaged snapshot (%s). Run this "
+		    "again.",
+		    buf_text(&fault));
+	}
+	buf_deinit(&fault);
+	return (is_bad);
+}
+
+/* Consul ends its answer as usual even if it has lost a part of the snapshot.
+ * The target verifies each snapshot, so we do that only after a failure, and
+ * keep the pause short. */
 void
 migrate_copy(struct migration *m)
 {
-	struct slice snapshot, left_out;
+	struct slice snapshot;
 
 	m->copy.begun = instant_now();
 	m->copy.step = "saving";
 	snapshot = migrate_ask(m, m->source, "GET", "snapshot", SLICE(""));
 	m->index = m->last.index;
 	m->copy.step = "restoring";
-	left_out = migrate_ask(m, m->target, "PUT", "snapshot", snapshot);
+	if (!migrate_try(m, m->target, "PUT", "snapshot", snapshot))
+		migrate_blame(m,
+		    is_damaged(snapshot, &m->run->why) ? m->source : m->target,
+		    "snapshot");
 	m->copy.step = NULL;
 	m->copy.time = instant_since(instant_now(), m->copy.begun);
 	printf("Copied up to index %" PRIu64 " in %.2f s\n%.*s", m->index,
-	    duration_seconds(m->copy.time), SLICE_ARGS(left_out));
+	    duration_seconds(m->copy.time), SLICE_ARGS(m->last.body));
 	fflush(stdout);
 }

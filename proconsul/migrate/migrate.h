@@ -59,6 +59,13 @@ _Noreturn void migrate_stop(struct migration *, const char *what);
  * or the answer that ACLs or Connect are off. So does the end of the pause. */
 struct slice migrate_ask(struct migration *, struct client *,
     const char *method, const char *path, struct slice body);
+/* The same, but a failure only returns false, with its reason in m->run. */
+MUST_CHECK bool migrate_try(struct migration *, struct client *,
+    const char *method, const char *path, struct slice body);
+/* End the command after a failed request, and name the side that is at fault.
+ */
+_Noreturn void migrate_blame(
+    struct migration *, const struct client *, const char *path);
 /* Parse m->last, which must not be filtered. Returns NULL after a 404. */
 const struct json *migrate_parse(struct migration *);
 const struct json *migrate_get(

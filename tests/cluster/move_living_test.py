@@ -7,6 +7,7 @@ A relay lets each thing happen between the snapshot and its restore.
 
 import subprocess
 import threading
+from pathlib import Path
 
 import acls
 import views
@@ -264,6 +265,30 @@ def slow(f):
     contains(said, "Its session ended before -max-pause")
 
 
+def cut(f):
+    """a cut snapshot is blamed on the source, and the refusal of a whole one on the target"""
+    s = Site(f)
+    saved = Path(f.folder, "whole.snap")
+    same(s.old.cli("snapshot", "save", "-token=" + MASTER, str(saved)).returncode, 0)
+    whole = saved.read_bytes()
+
+    def failure(sign, status, body, size):
+        answer = b"HTTP/1.0 %d X\r\nContent-Length: %d\r\n\r\n%s" % (status, size, body)
+        with relay(s.old, sign, lambda: answer) as old, relay(s.new, sign, lambda: answer) as new:
+            words = [OURS, "migrate", "-token=" + MASTER, "-http-addr=" + old, "-max-pause=200s"]
+            done = subprocess.run([*words, new], capture_output=True, text=True)
+        same(done.returncode, 1)
+        contains(done.stderr, "Nothing was moved")
+        return done.stderr
+
+    for sent, promised in (500, 500), (0, 0), (500, len(whole)):
+        said = failure(b"GET /v1/snapshot", 200, whole[:sent], promised)
+        for text in "Error with snapshot at the source", "EOF":
+            contains(said, text)
+    contains(failure(RESTORE, 500, b"no", 2), "Error with snapshot at the target")
+    contains(s.migrate(0), MOVED)
+
+
 def kept(f):
     """clients that keep Consul pass a rehearsal, and must be away during the move"""
     s = Site(f, consul_clients=["win*"])
@@ -309,4 +334,4 @@ def tokenless(f):
 
 
 if __name__ == "__main__":
-    run_cases(expiring, tokenless, by_itself, direct, ahead, unchecked, slow, kept)
+    run_cases(expiring, tokenless, by_itself, direct, ahead, unchecked, slow, cut, kept)

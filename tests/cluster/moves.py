@@ -17,12 +17,16 @@ from federation import same
 def relay(agent, sign, action):
     """Yields an address that leads to the agent, and calls `action` before a request with `sign`.
 
-    The request is dropped if the action returns true.
+    The request is dropped if the action returns true. If it returns bytes, they are the answer.
     """
 
     def pump(source, sink, is_request):
         with contextlib.suppress(OSError):
-            while (data := source.recv(65536)) and not (is_request and sign in data and action()):
+            while data := source.recv(65536):
+                if is_request and sign in data and (answer := action()):
+                    if isinstance(answer, bytes):
+                        source.sendall(answer)
+                    break
                 sink.sendall(data)
             sink.shutdown(socket.SHUT_WR)
 

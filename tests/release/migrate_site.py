@@ -22,7 +22,7 @@ from restarts_stage import run
 
 OLD_KEY = "cg8StVXbQJ0gPvMd9o7yrg=="
 UPSTREAM = 19001
-LOST_SNAPSHOT = "Error with snapshot at the source: .*connection reset by peer"
+LOST_SNAPSHOT = "Error with snapshot at the source: .*(connection reset by peer|EOF)"
 COMMON = """
 node_name = "%s"
 data_dir = "/opt/consul"
