@@ -230,7 +230,7 @@ def odd_certificates():
 
     assert enters(signed("URI:" + web_uri(), 1))
     assert enters(signed(f"URI:{web_uri()} -addext extendedKeyUsage=anyExtendedKeyUsage", 1))
-    assert not enters(signed("URI:" + web_uri(), -1))
+    assert not enters(signed("URI:" + web_uri(), 0))
     db.expect("expired")
     assert not enters(signed("DNS:web", 1)) and not enters(signed("URI:urn:web", 1))
     db.expect("invalid leaf certificate URI", 2)

@@ -287,6 +287,7 @@ parent_signal(size_t program)
  * `expected` has a letter per program, in the order of PROGRAMS:
  *	x	the call kills the program, and the log names it
  *	X	the same without a log line, because signals are blocked
+ *	k	either of these
  *	+	works
  *	-	fails
  *	n	fails with ENOSYS
@@ -312,8 +313,9 @@ static const struct attempt {
 	{ "find an interface", interface_find, "ioctl", "+xxxxx+" },
 	{ "type on the terminal", terminal_type, "ioctl", "nxxxxxn" },
 	{ "ask the kernel's routes", netlink_socket, "socket", "+xxxxx+" },
-	/* malloc is locked during fork, so the log line takes a second. */
-	{ "fork", fork_off, "clone", "n    xn" },
+	/* malloc is locked during fork, so the log line takes a second. From
+	 * glibc 2.41 on, fork blocks all signals. */
+	{ "fork", fork_off, "clone", "n    kn" },
 	{ "run a program", run_program, "execve", "xxxxxxx" },
 	{ "start a thread", thread_start, "clone", "++XXXX+" },
 	{ "map code", code_map, "mmap", "nxxxxxn" },
@@ -434,6 +436,9 @@ is_as_expected(char expected, int status, const char *out, const char *call)
 		return (status == DIED && is_named(out, call));
 	case 'X':
 		return (status == 1000 + SIGSYS);
+	case 'k':
+		return (status == 1000 + SIGSYS ||
+			(status == DIED && is_named(out, call)));
 	case 'n':
 		return (status == ENOSYS);
 	case '+':
