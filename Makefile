@@ -138,7 +138,8 @@ $(BUILD)/obj/common/base/release.o: conf/debian/changelog
     $(call accepted,-Wunterminated-string-initialization))
 $(BUILD)/obj/%.o: %.c
 	@mkdir -p $(@D)
-	$(call say,CC)$(CC) $(ALL_CFLAGS) -c -o $@ $<
+	$(call say,CC)$(CC) $(ALL_CFLAGS) -c -o $@ $< || \
+	    { conf/packages -missing $(CC) $(CFLAGS); exit 1; }
 
 # The files of the web page are compiled in.
 UI_FILES := $(sort $(wildcard $(addprefix httpd/ui/*.,html js css svg)))

@@ -63,3 +63,17 @@ tarball() {
 		<(sed -n '/^Build-Depends:/,/[^,]$/p' "$TREE/conf/debian/control" |
 			tr -s ', ' '\n' | tail -n +2 | sort)
 }
+
+@test "make names all libraries that are missing, and no others" {
+	local fake=$BATS_TEST_TMPDIR/fake
+	mkdir -p "$fake/bin"
+	echo '#error' | tee "$fake/sqlite3.h" >"$fake/yaml.h"
+	run env -i PATH="$PATH" make -C "$TREE" BUILD="$fake" CFLAGS="-I$fake" \
+		"$fake/obj/raftd/store/sqlite_library.o"
+	[[ $status -eq 2 && $output == *$'headers:\n  SQLite (sqlite3.h)\n  LibYAML (yaml.h)\nmake'* ]]
+	# This distribution has neither apt nor dnf.
+	ln -s /usr/bin/gcc "$(command -v uname)" "$fake/bin"
+	run env -i PATH="$fake/bin" CFLAGS="-I$fake" "$TREE/conf/packages" build
+	[[ $status -eq 0 && $output == *"LibYAML (yaml.h)" && $output != *dnf* ]]
+	[ -z "$("$TREE/conf/packages" -missing gcc 2>&1)" ]
+}
