@@ -1,17 +1,16 @@
 """Remembers how each job of the release check ended, and on which tree of source files.
 
 The check takes hours. With this record it can be stopped, and later run only what is missing.
+For a job, two trees are the same if they differ in no file that it reads (inputs.py).
 """
 
-import hashlib
 import json
-import stat
 from collections import defaultdict
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from .job import Job
-from .sources import IS_CHECKOUT, TOP, git, present
+from .sources import IS_CHECKOUT, git
 
 PASSED = "passed on this tree"
 EARLIER = "passed only on another tree"
@@ -23,24 +22,13 @@ ORDER = [FAILED, UNABLE, NEVER, EARLIER]
 NAMED_MAX = 20
 
 
-def tree_now() -> str:
-    """Returns a hash of the source files as they are, whether they are committed or not."""
-    digest = hashlib.sha256()
-    for name in sorted(present()):
-        file = TOP / name
-        content = bytes(file.readlink()) if file.is_symlink() else file.read_bytes()
-        is_program = bool(file.lstat().st_mode & stat.S_IXUSR)
-        digest.update(repr((name, is_program, len(content))).encode() + content)
-    return digest.hexdigest()
-
-
 def commit_now() -> str:
     return git("describe", "--always", "--dirty") if IS_CHECKOUT else "a tarball"
 
 
 @dataclass
 class Entry:
-    tree: str
+    tree: str  # the hash of the files that the job reads
     commit: str  # for people; it ends in "-dirty" if the tree had changes
     passed: int
     failed: int
@@ -50,8 +38,9 @@ class Entry:
 class Ledger:
     """A file with a line of JSON for each finished job. The last line of a job and tree counts."""
 
-    def __init__(self, path: Path, tree: str, commit: str) -> None:
-        self.path, self.tree, self.commit = path, tree, commit
+    def __init__(self, path: Path, trees: dict[str, str], commit: str) -> None:
+        """`trees` has the present hash for the name of each job."""
+        self.path, self.trees, self.commit = path, trees, commit
         self.entries: dict[str, list[Entry]] = defaultdict(list)
         for line in path.read_text().splitlines() if path.exists() else ():
             try:
@@ -61,7 +50,7 @@ class Ledger:
                 continue  # A crash has cut this line, so its job runs again.
 
     def add(self, job: Job, passed: int, failed: int, skips: list[str]) -> None:
-        entry = Entry(self.tree, self.commit, passed, failed, sorted(set(skips)))
+        entry = Entry(self.trees[job.name], self.commit, passed, failed, sorted(set(skips)))
         self.entries[job.name].append(entry)
         self.path.parent.mkdir(parents=True, exist_ok=True)
         with self.path.open("a") as file:
@@ -70,7 +59,7 @@ class Ledger:
     def last(self, job: Job) -> Entry | None:
         """Returns the job's last run on this tree, or else on any."""
         entries = self.entries[job.name]
-        here = [entry for entry in entries if entry.tree == self.tree]
+        here = [entry for entry in entries if entry.tree == self.trees[job.name]]
         return (here or entries or [None])[-1]
 
     def state_of(self, job: Job) -> str:
@@ -81,7 +70,7 @@ class Ledger:
             return FAILED
         if not entry.passed:
             return UNABLE
-        return PASSED if entry.tree == self.tree else EARLIER
+        return PASSED if entry.tree == self.trees[job.name] else EARLIER
 
     def missing(self, jobs: list[Job]) -> list[Job]:
         """Returns the jobs that have not passed on this tree, the most doubtful first."""
@@ -97,7 +86,7 @@ class Ledger:
 
     def summary(self, jobs: list[Job], named_max: int | None = NAMED_MAX) -> list[str]:
         """Returns lines that count the jobs in each state, and name those with a gap."""
-        lines = [f"The release check has {len(jobs)} jobs. This is tree {self.tree[:12]}."]
+        lines = [f"The release check has {len(jobs)} jobs. This is {self.commit}."]
         for state in (PASSED, *reversed(ORDER)):
             found = [job for job in jobs if self.state_of(job) == state]
             named = [job for job in found if state != PASSED or self.last(job).skips]

@@ -187,6 +187,26 @@ def release_resumes():
         assert project.run(GOOD, GOOD, GOOD)[:2] == ("abc", 0)
 
 
+def edits_void_readers():
+    with tempfile.TemporaryDirectory() as folder:
+        project = Project(folder)
+
+        def runs_after(name, line="# An edit."):
+            with (project.root / name).open("a") as file:
+                print(line, file=file)
+            return project.run(GOOD, GOOD, GOOD)[0]
+
+        (project.root / "docs").mkdir()
+        assert runs_after("tests/pages.py", 'import b_test; open("docs/dns.md")') == "abc"
+        assert runs_after("tests/a_test.py", '"""See docs/ui.md."""; import pages') == "a"
+        assert runs_after("docs/dns.md") == "a"
+        assert runs_after("docs/ui.md") == ""
+        assert runs_after("tests/b_test.py") == "ab"
+        assert runs_after("tests/c_test.py", 'open(f"docs/{name}.md")') == "c"
+        assert runs_after("docs/ui.md") == "c"
+        assert runs_after("tests/pages.py") == "abc"
+
+
 # Stands for make under .ci/run. It runs the script in the variable that is named after its target.
 MAKE = """#!/bin/sh
 case $1 in
@@ -232,5 +252,6 @@ with Tap() as tap:
     tap.test("a file runs with sanitizers in the next tier", second_runs)
     tap.test("only spare jobs run beside a quiet one", quiet_job_is_alone)
     tap.test("the release check resumes, and says what is missing", release_resumes)
+    tap.test("an edit of a guide or a test voids only the jobs that read it", edits_void_readers)
     for name, *case in CI_CASES:
         tap.test(name, ci_counts, *case)
