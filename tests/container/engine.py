@@ -49,24 +49,27 @@ def packages_of_dockerfile():
     return sorted({*build.split(), *final.split()} - {"\\"})
 
 
-def archive_unpack(packages, folder):
-    """Makes an archive for apt with a minimal Debian 12 and these packages."""
+def archive_unpack(release, packages, folder):
+    """Makes an archive for apt with a minimal Debian and these packages."""
     flags = ["-oDir::State::status=/dev/null", f"-oDir::Cache::archives={folder}"]
     flags += ["--download-only", "--yes", "--no-install-recommends"]
-    minimal = ["?priority(required)", "?essential", "apt", "usr-is-merged"]
-    run(*TOOL["apt"]("bookworm"), *flags, "install", *minimal, *packages)
+    minimal = ["?priority(required)", "?essential", "apt"]
+    minimal += ["usr-is-merged"] if release == "bookworm" else []
+    run(*TOOL["apt"](release), *flags, "install", *minimal, *packages)
     index = run("dpkg-scanpackages", ".", cwd=folder).encode()
     (folder / "Packages").write_bytes(index)
-    lines = ["Codename: bookworm", f"Date: {email.utils.formatdate(usegmt=True)}", "SHA256:"]
+    lines = [f"Codename: {release}", f"Date: {email.utils.formatdate(usegmt=True)}", "SHA256:"]
     lines.append(f" {hashlib.sha256(index).hexdigest()} {len(index)} Packages\n")
     (folder / "Release").write_text("\n".join(lines))
 
 
-def base_unpack(mmdebstrap, archive, folder):
-    """Makes base.tar: a minimal Debian 12 whose only source for apt is a copy of the archive."""
+def base_unpack(release, mmdebstrap, archive, folder):
+    """Makes base.tar: a minimal Debian whose only source for apt is a copy of the archive."""
     source = "deb [trusted=yes] file:/packages ./"
+    # In later releases, /usr is merged from the start.
+    merging = f"--hook-dir={mmdebstrap}/usr/share/mmdebstrap/hooks/merged-usr"
     flags = [
-        f"--hook-dir={mmdebstrap}/usr/share/mmdebstrap/hooks/merged-usr",
+        *([merging] if release == "bookworm" else []),
         f'--customize-hook=cp -r {archive} "$1/packages"',
         f'--customize-hook=echo "{source}" >"$1/etc/apt/sources.list"',
         "--dpkgopt=force-unsafe-io",
@@ -74,7 +77,7 @@ def base_unpack(mmdebstrap, archive, folder):
         "--include=apt",
     ]
     command = ["unshare", "--net", "--mount", f"{mmdebstrap}/usr/bin/mmdebstrap", *flags]
-    run(*command, "bookworm", folder / "base.tar", f"deb [trusted=yes] copy:{archive} ./")
+    run(*command, release, folder / "base.tar", f"deb [trusted=yes] copy:{archive} ./")
 
 
 # --- The machine. ---
@@ -208,8 +211,8 @@ def machine_enter(*names):
         return tools
     need_namespaces()
     tools = {name: str(tool(name)) for name in ("docker", "busybox", *names)}
-    archive = TOOL["cached"]("docker-archive", archive_unpack, packages_of_dockerfile())
-    pins = str(tool("mmdebstrap")), str(archive)
+    archive = TOOL["cached"]("docker-archive", archive_unpack, "bookworm", packages_of_dockerfile())
+    pins = "bookworm", str(tool("mmdebstrap")), str(archive)
     tools["base"] = str(TOOL["cached"]("docker-base", base_unpack, *pins))
     sys.exit(machine_run(tools))
 

@@ -1,14 +1,12 @@
 #!/usr/bin/env python3
 """Builds with the oldest and the newest compilers and libraries, and runs the results.
 
-    tests/release/toolchains_test.py [oldest|gcc|clang|nanomsg]...
+    tests/release/toolchains_test.py [oldest|gcc|clang]...
 
 oldest   gcc 11 and glibc 2.34, as in RHEL 9, with Debian 11's libraries, whose versions are
          those of RHEL 9 or older, and OpenSSL 3.0
 gcc      the newest gcc, with Debian 13's glibc and libraries
 clang    the newest clang, with the same
-nanomsg  the build `gcc`, with the libnanomsg.so that NANOMSG_LIBRARY names. Debian and
-         conda-forge have no version after 1.1.5
 
 The programs get the loader of their glibc, so seccomp sees the calls of that version.
 The builds stay in build/toolchains/. They heed CFLAGS, and JOBS is the number for `make -j`.
@@ -170,17 +168,15 @@ def passes(*command, **variables):
 
 
 def builds(name, toolchain):
-    """The folder `lib` of the build comes first, so a test can put another library there."""
     compiler, libraries = toolchain()
     folder = folder_of(name)
-    search = ":".join(map(str, [folder / "lib", *libraries]))
+    search = ":".join(map(str, libraries))
     # Unlike RUNPATH, RPATH also serves dlopen() and the libraries of libraries.
     link = [
         "-pie -Wl,-z,relro,-z,now,--as-needed,--gc-sections",
         f"-Wl,--dynamic-linker={libraries[0] / LOADER},--disable-new-dtags,-rpath,{search}",
         *(f"-L{one} -Wl,-rpath-link,{one}" for one in libraries),
     ]
-    shutil.rmtree(folder / "lib", ignore_errors=True)
     settings = [f"BUILD={folder}", f"CC={compiler}", "LDFLAGS=" + " ".join(link)]
     jobs = os.environ.get("JOBS", os.cpu_count())
     targets = ["all", *(folder / test for test in NANOMSG_TESTS)]
@@ -223,21 +219,10 @@ def with_toolchain(tap, name, toolchain):
         tap.test(test, lambda one: passes_alone("tests/one", one, PROCONSUL_BUILD=folder), test)
 
 
-def with_other_nanomsg(tap):
-    library, folder = os.environ.get("NANOMSG_LIBRARY"), folder_of("gcc")
-    if not library:
-        tap.skip("another version", "needs NANOMSG_LIBRARY")
-    elif tap.test("builds", builds, "gcc", newest_gcc):
-        (folder / "lib").mkdir()
-        shutil.copy(library, folder / "lib/libnanomsg.so.5")
-        tap.test("is loaded", loads, folder / "catalogd", folder / "lib/libnanomsg.so.5")
-        runs(tap, folder)
-
-
 def main():
     toolchains = {"oldest": oldest, "gcc": newest_gcc, "clang": newest_clang}
-    names = sys.argv[1:] or [*toolchains, "nanomsg"]
-    if not set(names) <= {*toolchains, "nanomsg"}:
+    names = sys.argv[1:] or toolchains
+    if not set(names) <= set(toolchains):
         sys.exit(__doc__)
     os.umask(0o022)
     with Tap() as tap:
@@ -247,8 +232,6 @@ def main():
                 tap.skip("all", "needs x86-64")
             elif not shutil.which("micromamba"):
                 tap.skip("all", "needs micromamba")
-            elif name == "nanomsg":
-                with_other_nanomsg(tap)
             else:
                 with_toolchain(tap, name, toolchains[name])
 

@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
-"""Runs the README's two commands from the tarball, in a minimal Debian 12 without git.
-
-    tests/release/bare_test.py [run|install|check]...
+"""Runs the README's two commands from the tarball, in a minimal Debian without git.
 
 That root has no network. Its apt takes the packages from a copy of Debian's, which has only
 those that the README and conf/packages name. The build heeds CFLAGS.
@@ -14,6 +11,7 @@ import shutil
 import sys
 import tempfile
 from pathlib import Path
+from typing import NamedTuple
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "container"))
 
@@ -34,8 +32,19 @@ ip link set lo up
 hostname bare
 pivot_root . mnt
 umount --lazy /mnt
-exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root ${CFLAGS:+"CFLAGS=$CFLAGS"} \
-    bash -ec "cd /usr/src/proconsul-*/; $0; exit"
+exec env -i ${CFLAGS:+"CFLAGS=$CFLAGS"} "$@" bash -ec "cd /usr/src/proconsul-*/; $0; exit"
+"""
+# The arguments of env for each user. Debian gives /usr/sbin only to root.
+LOGINS = {
+    "root": "HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin",
+    "guest": "HOME=/home/guest PATH=/usr/local/bin:/usr/bin"
+    " setpriv --reuid=guest --regid=guest --init-groups --pdeathsig=keep",
+}
+GUEST_ADD = """
+apt-get install -y sudo
+useradd --create-home guest
+echo 'guest ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/guest
+chown -R guest: .
 """
 RUN = """
 make run >/tmp/run.log 2>&1 &
@@ -52,25 +61,44 @@ exit 1
 """
 
 
+class Root(NamedTuple):
+    folder: Path
+    release: str
+    user: str  # a key of LOGINS
+
+    @property
+    def sudo(self):
+        return "" if self.user == "root" else "sudo"
+
+
 def inside(root, script):
     """Runs a script in the unpacked tarball. All that it has started ends with it."""
     unshare = "unshare --mount --net --uts --ipc --pid --fork --kill-child"
-    return passes(root, f"{unshare} sh -ec {shlex.quote(ENTER)} {shlex.quote(script)}")
+    scripts = shlex.join([ENTER, script.strip()])
+    return passes(root.folder, f"{unshare} sh -ec {scripts} {LOGINS[root.user]}")
+
+
+def base_of(release):
+    """Returns the tar file of the minimal system."""
+    needed = passes(TOP, "conf/packages -list build check").split()
+    packages = sorted({*FIRST_PACKAGES, *needed, "sudo"})
+    archive = engine.TOOL["cached"]("bare-archive", engine.archive_unpack, release, packages)
+    pins = release, str(tool("mmdebstrap")), str(archive)
+    return engine.TOOL["cached"]("bare-base", engine.base_unpack, *pins) / "base.tar"
 
 
 def root_make(root):
     """the root has the tarball and the README's packages, but no compiler and no git"""
-    packages = sorted({*FIRST_PACKAGES, *passes(TOP, "conf/packages -list build check").split()})
-    archive = engine.TOOL["cached"]("bare-archive", engine.archive_unpack, packages)
-    pins = str(tool("mmdebstrap")), str(archive)
-    base = engine.TOOL["cached"]("bare-base", engine.base_unpack, *pins)
-    checkout_make(root.parent / "checkout")
-    passes(root.parent / "checkout", "make tarball")
-    root.mkdir()
-    passes(root, f"tar -xf {base}/base.tar; tar -xf ../checkout/build/*.tar.gz -C usr/src")
-    (root / "etc/hosts").write_text("127.0.0.1 localhost bare\n::1 localhost\n")
+    checkout = root.folder.parent / "checkout"
+    checkout_make(checkout)
+    passes(checkout, "make tarball")
+    root.folder.mkdir()
+    passes(root.folder, f"tar -xf {base_of(root.release)}")
+    passes(root.folder, "tar -xf ../checkout/build/*.tar.gz -C usr/src")
+    (root.folder / "etc/hosts").write_text("127.0.0.1 localhost bare\n::1 localhost\n")
+    inside(root._replace(user="root"), "apt-get update" + (GUEST_ADD if root.sudo else ""))
     install = "DEBIAN_FRONTEND=noninteractive apt-get install -y " + " ".join(FIRST_PACKAGES)
-    inside(root, f"apt-get update; {install}; if command -v git gcc; then exit 1; fi")
+    inside(root, f"{root.sudo} {install}; if command -v git gcc; then exit 1; fi")
 
 
 def run(root):
@@ -81,7 +109,8 @@ def run(root):
 def install(root):
     """make install installs a program with the version of the checkout"""
     version = re.search(r"\((.*)\)", (TOP / "conf/debian/changelog").read_text())[1]
-    said = inside(root, "conf/packages build; make install; proconsul version; make uninstall")
+    script = f"{root.sudo} make install; proconsul version; {root.sudo} make uninstall"
+    said = inside(root, f"conf/packages build; make; {script}")
     assert f"\nproconsul {version}\n" in said, said
 
 
@@ -93,19 +122,16 @@ def check(root):
     print("# " + said.splitlines()[-1], flush=True)
 
 
-def main():
+def main(usage, release, user):
     steps = {step.__name__: step for step in (run, install, check)}
     names = sys.argv[1:] or steps
     if not set(names) <= set(steps):
-        sys.exit(__doc__)
+        sys.exit(usage)
     if not shutil.which("git"):
         skip_all("needs git")
     need_namespaces()
     os.umask(0o022)
     with Tap() as tap, tempfile.TemporaryDirectory(prefix="bare-") as folder:
         for step in (root_make, *map(steps.get, names)):
-            if not tap.test(step.__doc__, step, Path(folder, "root")):
+            if not tap.test(step.__doc__, step, Root(Path(folder, "root"), release, user)):
                 break
-
-
-main()
