@@ -36,17 +36,35 @@ answers() { # answers STATUS METHOD HEADER...
 	[ "$(http_status "$2" $path -d "$body" "${headers[@]/#/-H}")" = "$1" ]
 }
 
-@test "every file is served as it is, and all are within 150 kB" {
-	local file name size=0
+needed() { # needed FILE...: prints these and all that they link or import
+	local found all
+	found=$({
+		printf '%s\n' "$@"
+		(cd "$FILES" && grep -ohP '(="/ui/|from "\./)\K[\w.]+' "$@")
+	} | sort -u)
+	mapfile -t all <<<"$found"
+	if [ "${#all[@]}" = $# ]; then echo "$@"; else needed "${all[@]}"; fi
+}
+
+@test "every file is served as it is" {
+	local file name
 	for file in "$FILES"/*; do
 		name=${file##*/}
-		size=$((size + $(fetch "$name" -H 'Accept-Encoding: gzip' | wc -c)))
 		[ "$name" != index.html ] || continue
 		fetch "$name" | cmp - "$file"
 		fetch "$name" -H 'Accept-Encoding: gzip' | gunzip | cmp - "$file"
 	done
-	echo "# figure: the page has $size bytes compressed" >&3
-	[ "$size" -le 150000 ]
+}
+
+@test "the first page loads at most 100 kB" {
+	local name names size=0
+	names=$(needed index.html overview.js)
+	[[ $names == *faults.js*style.css* ]]
+	for name in $names; do
+		size=$((size + $(fetch "$name" -H 'Accept-Encoding: gzip' | wc -c)))
+	done
+	echo "# figure: the first page has $size bytes compressed" >&3
+	[ "$size" -le 100000 ]
 }
 
 @test "any other path is the page, with links below the content path" {
