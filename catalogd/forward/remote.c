@@ -14,7 +14,6 @@
 #include "remote.h"
 
 #define LOG_NAME  "agent.server.rpc"
-#define MARK	  "CrossedWAN" /* the first key of a request that we sent */
 #define TRIES_MAX 8
 
 /* --- The mark against loops. --- */
@@ -26,19 +25,11 @@ mark_add(struct slice request, struct arena *arena)
 	struct buf out = { 0 };
 
 	pack_map(&out, unpack_map(&in) + 1);
-	pack_text(&out, MARK);
+	pack_text(&out, MARK_WAN);
 	pack_bool(&out, true);
 	buf_put_slice(&out, in.rest);
 	box_close(request, &out, 0);
 	return (arena_take(arena, &out));
-}
-
-static bool
-has_mark(struct slice request)
-{
-	struct reader in = box_open(request);
-
-	return (unpack_map(&in) > 0 && slice_is(unpack_raw(&in), MARK));
 }
 
 /* --- Sending, and sending again. --- */
@@ -249,7 +240,7 @@ remote_forward(struct catalogd *c, struct call *call, struct slice datacenter)
 		.arg = call };
 	call->on_cancel = on_cancel;
 	call->user_data = r;
-	if (has_mark(call->body)) {
+	if (mark_has_crossed_wan(call->body)) {
 		refuse(r, ROUTER_NO_PATH);
 		return;
 	}

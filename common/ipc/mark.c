@@ -90,6 +90,14 @@ mark_get(struct slice request, const char *key)
 	return (reader_done(&in) ? text : SLICE(""));
 }
 
+bool
+mark_has_crossed_wan(struct slice request)
+{
+	struct reader in = box_open(request);
+
+	return (unpack_map(&in) > 0 && slice_is(unpack_raw(&in), MARK_WAN));
+}
+
 struct slice
 mark_take_reason(struct slice *error)
 {

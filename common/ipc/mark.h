@@ -3,8 +3,8 @@
  * say where the request comes from. Consul ignores marks, and drops them when
  * it forwards a request.
  *
- * httpd sets MARK_CLIENT while ACLs are on, on a withdrawal, and for methods
- * whose limits must tell users from agents (spared.h).
+ * httpd sets MARK_CLIENT while ACLs are on, on writes that record their author,
+ * and for methods whose limits must tell users from agents (spared.h).
  *
  * If ACLs refuse a request that has MARK_CLIENT or MARK_WHY, the error text
  * goes on with MARK_REASON and the missing right. These marks show that the
@@ -29,6 +29,8 @@
 /* A server that forwards a request sets this to the agent that first sent
  * it. */
 #define MARK_FIRST "FirstAgent"
+/* A server puts this key first in a request for another datacenter. */
+#define MARK_WAN "CrossedWAN"
 /* healthd sets this to learn which right a refused request lacks. */
 #define MARK_WHY "WhyRefused"
 /* This is not a mark. It separates an error text from the missing right. */
@@ -63,6 +65,8 @@ uint64_t mark_ask(struct edge *, enum method, struct slice request,
     answer_fn *done, void *arg);
 /* Returns the text of a mark, or an empty text if the request lacks it. */
 struct slice mark_get(struct slice request, const char *key);
+/* Returns whether the request has MARK_WAN. */
+bool mark_has_crossed_wan(struct slice request);
 /* Removes the reason from the end of an error text, and returns it. The result
  * is empty, or one line that is safe in an HTTP header. */
 struct slice mark_take_reason(struct slice *error);

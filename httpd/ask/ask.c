@@ -558,14 +558,23 @@ deadline_of(const struct question *q)
 				   SECONDS(WATCH_GRACE_S).ns });
 }
 
+/* The history of keys and withdrawals name their author even without ACLs. The
+ * end of a session changes the keys that it has locked. */
+static bool
+records_author(enum method method)
+{
+	return (method == METHOD_KVS_Apply || method == METHOD_KVS_Rollback ||
+		method == METHOD_Txn_Apply || method == METHOD_Session_Apply ||
+		method == METHOD_Catalog_Withdraw);
+}
+
 uint64_t
 ask_for(struct httpd *h, const struct conn *conn, enum method method,
     struct slice request, struct duration deadline, answer_fn *done, void *arg)
 {
-	bool is_marked =
-	    conn != NULL && (h->daemon->config->keys.acl.enabled ||
-				method == METHOD_Catalog_Withdraw ||
-				spared_needs_client(method));
+	bool is_marked = conn != NULL && (h->daemon->config->keys.acl.enabled ||
+					     records_author(method) ||
+					     spared_needs_client(method));
 	struct slice peer = is_marked ? conn_address(conn) : SLICE("");
 	char client[INET6_ADDRSTRLEN] = "@"; /* on a Unix socket */
 

@@ -137,6 +137,7 @@ agent_init(struct agent *a, call_fn *const *handlers)
 	a->config.datacenter = "dc1";
 	a->config.node_name = "self";
 	a->config.node_id = "00000000-2222-3333-4444-555555555555";
+	a->config.advertise_address = "10.0.0.1";
 	a->config.is_server = true;
 	a->d.config = &a->config;
 	a->d.loop = ev_loop_new(EVFLAG_NOENV);

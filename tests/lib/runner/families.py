@@ -25,7 +25,7 @@ LEFT_OUT = [
         "completion enroll_systemd init_systemd install_systemd large monitoring porcupine"
         " resolvers restarts_supervisord restarts_systemd restarts_timed",
     ),
-    ("ipv6 both", "it is about the host's 127.0.0.1", "authorities"),
+    ("ipv6 both", "it is about the host's 127.0.0.1", "authorities kv_writer"),
     ("ipv6 both", "the link that delays packets (delay.py) knows only IPv4", "wan_network"),
     ("ipv6 both", "its resolver, an agent, must have an address of loopback", "cloud_srv"),
     (
