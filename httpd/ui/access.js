@@ -9,7 +9,8 @@ import { ask, get, token } from "./api.js";
 import { h, patch } from "./dom.js";
 import { list } from "./list.js";
 import { loader, poll, watch } from "./live.js";
-import { atHome, become, hasAcls, loginCard } from "./login.js";
+import { atHome, hasAcls, loginCard } from "./login.js";
+import { logOut } from "./login_tabs.js";
 import { datacenters, href, parameter } from "./place.js";
 import { number, PROGRAM, t } from "./text.js";
 import { ago, button, card, copyable, empty, heading, link, notice, search, tabs, tags } from "./widgets.js";
@@ -35,7 +36,7 @@ function find(path, signal) {
 function ownShow({ main, signal }, refusal) {
 	const about = h("div"), panel = rights(), { home } = datacenters;
 
-	main.append(...top(null, token() && button(t("Log out", "退出登录"), () => become(""))),
+	main.append(...top(null, token() && button(t("Log out", "退出登录"), logOut)),
 		h("div.columns", h("div.stack", refusal, about, loginCard()), !refusal && card(token() ?
 			t(`What you may do in ${home}`, `你在 ${home} 的权限`) :
 			t(`What anybody may do in ${home}`, `未登录时在 ${home} 的权限`), panel)));

@@ -2,7 +2,7 @@
 import { datacenters } from "./place.js";
 import { t } from "./text.js";
 
-/* A login lasts as long as its tab. */
+/* Each tab has its own copy of the token; see login_tabs.js. */
 export function token() {
 	return sessionStorage.getItem("token") ?? "";
 }

@@ -9,6 +9,7 @@ import { ask, cluster, token } from "./api.js";
 import { h, patch } from "./dom.js";
 import { loader, poll } from "./live.js";
 import { hasAcls, loginShow, needsLogin } from "./login.js";
+import { loginShare } from "./login_tabs.js";
 import { datacenters, go, href, root } from "./place.js";
 import { language, t } from "./text.js";
 import { button, empty, heading, notice, select } from "./widgets.js";
@@ -202,4 +203,5 @@ async function start() {
 
 document.documentElement.lang = language;
 themeApply();
+loginShare();
 loader(new AbortController().signal, start)();

@@ -1,7 +1,8 @@
 /* The login. A token is judged in the agent's datacenter, whichever is shown. */
-import { ask, cluster, setToken, token } from "./api.js";
+import { ask, cluster, token } from "./api.js";
 import { h, patch } from "./dom.js";
-import { datacenters, go } from "./place.js";
+import { logIn, logOut } from "./login_tabs.js";
+import { datacenters } from "./place.js";
 import { PROGRAM, t } from "./text.js";
 import { button, card, field, heading, notice } from "./widgets.js";
 
@@ -16,12 +17,6 @@ let admitted;
 /** @param {string} path */
 export function atHome(path) {
 	return `${path}?dc=${encodeURIComponent(datacenters.home)}`;
-}
-
-/** @param {string} secret */
-export function become(secret) {
-	setToken(secret);
-	go();
 }
 
 /** Returns whether ACLs are on. Their own endpoints would tell by a 401, which browsers log as an error. */
@@ -59,13 +54,13 @@ export function loginCard() {
 		const secret = input.value.trim();
 
 		event.preventDefault();
-		ask(atHome("internal/acl/rights"), { secret }).then(() => become(secret), (error) =>
+		ask(atHome("internal/acl/rights"), { secret }).then(() => logIn(secret), (error) =>
 			patch(fault, notice("critical", error.message.includes("ACL not found") ? UNKNOWN : error.message)));
 	};
 
 	return card(token() ? t("Use another token", "更换令牌") : t("Log in with a token", "使用令牌登录"),
 		h("form.stack", { onsubmit },
-			field(t("Secret", "密钥"), input, t("It is kept until you close this tab.", "关闭此标签页后即被清除。")),
+			field(t("Secret", "密钥"), input, t("It is kept until you log out or close the last tab.", "退出登录或关闭最后一个标签页后即被清除。")),
 			fault, h("div.row", h("button.primary", t("Log in", "登录")))),
 		!token() && h("p.quiet", t("The first token comes from ", "第一个令牌来自 "), h("code", PROGRAM + " acl setup")));
 }
@@ -78,7 +73,7 @@ export function loginShow(main) {
 	main.append(h("div.stack.login",
 		heading(t(`${datacenters.home} needs a token`, `${datacenters.home} 需要令牌`)),
 		token() && notice("warning", t("Your token is unknown or has expired. ", "你的令牌不存在或已过期。"),
-			button(t("Log out", "退出登录"), () => become(""), "link")),
+			button(t("Log out", "退出登录"), logOut, "link")),
 		loginCard()));
 	main.querySelector("input")?.focus();
 }
