@@ -181,7 +181,8 @@ function summary({ Faults, Warnings = [], Unknown, Servers, OlderServers, Servic
 
 	return [
 		Unknown.map((text) => h("p", { lang: "en" }, text)),
-		h("p.quiet", count(Faults.length, "fault", "个故障"), t(", ", "，"), count(Warnings.length, "warning", "个警告"),
+		h("p.quiet", t("The cluster itself, apart from health checks, has ", "除健康检查外，集群自身有 "),
+			count(Faults.length, "fault", "个故障"), t(", ", "，"), count(Warnings.length, "warning", "个警告"),
 			t(". Covered: ", "。已覆盖："), parts.join(t("; ", "；")), t(".", "。")),
 	];
 }
