@@ -116,9 +116,10 @@ class Editor {
 	}
 
 	report() {
-		const { line, column = 1, message = "" } = this.problem || {};
+		const { line, column = 1, message = "", isWarning = false } = this.problem || {};
 
-		this.input.setAttribute("aria-invalid", Boolean(this.problem));
+		this.input.setAttribute("aria-invalid", Boolean(this.problem) && !isWarning);
+		this.element.classList.toggle("warned", isWarning);
 		this.status.textContent = message;
 		if (line) {
 			this.status.prepend(h("button", { type: "button", onclick: () => this.jump(line, column) },
@@ -131,7 +132,7 @@ class Editor {
 /*
  * Takes { value, language, label, onInput(value), readOnly, rows }. Returns an
  * element on which value, language and problem can be read and set. A problem
- * is null or { line, column, message }; the place may be left out.
+ * is null or { line, column, message, isWarning }; only the message is required.
  */
 export function editor(options) {
 	const state = new Editor(options);

@@ -16,6 +16,7 @@ export class Scanner {
 	constructor(text) {
 		this.text = text;
 		this.at = 0;
+		this.warnings = [];
 	}
 
 	get isDone() {
@@ -39,6 +40,11 @@ export class Scanner {
 
 	fail(message, at = this.at) {
 		throw new Mistake(message, at);
+	}
+
+	/* Notes something that the language allows, but that is hardly ever meant. */
+	warn(message, at) {
+		this.warnings.push({ message, at });
 	}
 
 	/* Like take(), but fails without a match; `wanted` names the pattern. */

@@ -22,9 +22,14 @@ const ENDINGS = [
 	["text", /\.(txt|md|ini|env|sh|pem|c?tm?pl)$/i],
 ];
 
+/* A line of YAML, and one with a slip: a full-width colon, no space after the colon or dash, or no colon. */
+const YAML_LINE = /^\s*(---|-|([\p{L}\w./-]+|"[^"]*"|'[^']*') *:)(\s|$)|^[\p{L}\w.-]+：$/u;
+const YAML_SLIP = /^\s*[\p{L}\w.-]+(：|:(?!\/\/)|$)/u;
+
 /*
  * Returns null, or the first error as { line, column, message }. Both count
- * from 1. An empty value is valid in every language.
+ * from 1. A valid text yields its first warning, if any, with `isWarning`. An
+ * empty value is valid in every language.
  */
 export function check(language, text) {
 	if (!CHECKS[language] || text.trim() === "")
@@ -38,15 +43,37 @@ export function check(language, text) {
 
 	try {
 		CHECKS[language](scanner);
-		return null;
+		const [warning] = scanner.warnings;
+
+		return warning ? { ...problem(warning.at, warning.message), isWarning: true } : null;
 	} catch (error) {
-		if (error instanceof Mistake)
-			return problem(error.at, error.message);
+		if (error instanceof Mistake) {
+			const found = problem(error.at, error.message), last = scanner.warnings.at(-1);
+			const cause = last && problem(last.at, last.message);
+
+			/* A warning in the line of the error or just above it names the cause better. */
+			return cause && [0, 1].includes(found.line - cause.line) ? cause : found;
+		}
 		/* A full stack has a different name in Firefox. */
 		if (["RangeError", "InternalError"].includes(error.name))
 			return problem(scanner.at, t("nested too deeply", "嵌套过深"));
 		throw error;
 	}
+}
+
+/*
+ * Returns whether most lines look like "key:" or "- item", valid or not. Other
+ * indented lines do not count, since they may continue a value.
+ */
+function looksLikeYaml(head) {
+	const lines = head.split(/[\r\n]+/).map((line) => line.trimEnd()).filter(Boolean);
+	const isAlike = (line) => YAML_LINE.test(line) || YAML_SLIP.test(line);
+	const others = lines.filter((line) => !isAlike(line) && !/^[\s\]}]/.test(line));
+
+	/* Sections, tags, braces and assignments begin other formats, which may have YAML inside. */
+	if (lines.length < 2 || !isAlike(lines[0]) && /^[[{<]|\{$|=/.test(lines[0]))
+		return false;
+	return lines.some((line) => YAML_LINE.test(line)) && lines.filter(isAlike).length > others.length;
 }
 
 /*
@@ -57,24 +84,29 @@ export function check(language, text) {
 export function guess(name, text) {
 	const ending = ENDINGS.find(([, pattern]) => pattern.test(name));
 	const head = text.slice(0, 4096).replace(/^\s*(#|\/\/).*/gm, "").trimStart();
+	const isValid = (language) => {
+		const problem = check(language, text);
+
+		return !problem || problem.isWarning;
+	};
 
 	if (ending)
 		return ending[0];
-	if (/^(\{\s*["}]|\[\s*["{])/.test(head) || (head[0] === "[" && !check("json", text)))
+	if (/^(\{\s*["}]|\[\s*["{])/.test(head) || (head[0] === "[" && isValid("json")))
 		return "json";
 	if (/^[\w-]+(( +"[^"\n]*")+ *\{| *\{\s*[\w-]+ *=)/.test(head))
 		return "hcl";
-	if (/^(---|[\w.-]+:([^\S\r\n].*)?)\r?\n\s*(-|[\w.-]+:)\s/.test(head))
+	if (looksLikeYaml(head))
 		return "yaml";
-	if (/^[\w-]+( += +["[{]|( +"[^"\n]*")* *\{)/m.test(head) && !check("hcl", text))
+	if (/^[\w-]+( += +["[{]|( +"[^"\n]*")* *\{)/m.test(head) && isValid("hcl"))
 		return "hcl";
-	if (/^(---|-|[\p{L}\w.-]+:)\s/mu.test(head) && !check("yaml", text))
+	if (/^(---|-|[\p{L}\w.-]+:)\s/mu.test(head) && isValid("yaml"))
 		return "yaml";
-	if (head.startsWith("<?xml") || head[0] === "<" && !check("xml", text))
+	if (head.startsWith("<?xml") || head[0] === "<" && isValid("xml"))
 		return "xml";
-	if (/^\[/m.test(head) && /^[\w.-]+ *= *["']/m.test(head) && !check("toml", text))
+	if (/^\[/m.test(head) && /^[\w.-]+ *= *["']/m.test(head) && isValid("toml"))
 		return "toml";
-	if (/^[\w-]+(\.[\w-]+)+ *=/.test(head) && !check("properties", text))
+	if (/^[\w-]+(\.[\w-]+)+ *=/.test(head) && isValid("properties"))
 		return "properties";
 	return "text";
 }

@@ -16,6 +16,10 @@ const FLOW_REST = /(?:[^:#,[\]{}]+|:(?=[^\s,[\]{}])|(?<!\s)#)*/y;
 const DOUBLE = /"(?:[^"\\]+|\\(?:[0abtnvfreN_LP"/\\ \t\n]|x[\da-fA-F]{2}|u[\da-fA-F]{4}|U[\da-fA-F]{8}))*/y;
 const SINGLE = /'(?:[^']+|'')*/y;
 
+/* These two end with the character that makes text of what looks like structure. */
+const ODD_SPACE = /(?:-|(?<=(?:^|\n)[ -]*)[\p{L}\w.-]+:)?[\u00a0\u2000-\u200b\u202f\u3000]/uy;
+const ODD_COLON = /(?<=(?:^|\n) *)[\p{L}_][\p{L}\w.-]*(?:：|:(?=[^\s/\\]))(?![^\n#]*:(?:\s|$))/uy;
+
 function skip(s) {
 	s.take(/(?:[ \t\n]+|#[^\n]*)*/y);
 }
@@ -87,6 +91,28 @@ function flow(s) {
 	}
 }
 
+/* Input methods and web pages bring spaces that YAML takes for letters. */
+function spaceWarn(s) {
+	const [found] = s.peek(ODD_SPACE) ?? [];
+
+	if (!found)
+		return;
+	const name = { "\u3000": t("a full-width space", "全角空格"), "\u00a0": t("a non-breaking space", "不换行空格") }[found.at(-1)] ??
+		t("a typographic space", "特殊空格");
+
+	s.warn(t(`YAML reads ${name} as text; use ordinary spaces`, `YAML 会把${name}当作文本；请改用半角空格`), s.at + found.length - 1);
+}
+
+/* A line such as "port:8080" is valid as the only one of its block, but is no key. */
+function colonWarn(s) {
+	const [found] = s.peek(ODD_COLON) ?? [];
+
+	if (found) {
+		s.warn(found.endsWith(":") ? t("a key needs a space after its colon", "键的冒号后需要空格") :
+			t("a full-width colon does not end a key; use “: ”", "键不能以全角冒号结束；请改用“: ”"), s.at + found.length - 1);
+	}
+}
+
 /* Reads a scalar, an alias or brackets. Returns whether it was plain text. */
 function atom(s, rest) {
 	const start = s.at;
@@ -102,6 +128,9 @@ function atom(s, rest) {
 			s.fail(t(`there is no anchor &${name}; text that begins with * needs quotes`,
 				`锚点 &${name} 不存在；以 * 开头的文本需要加引号`), start);
 	} else {
+		spaceWarn(s);
+		if (rest === PLAIN_REST)
+			colonWarn(s);
 		s.expect(PLAIN_START, t("a value", "值"));
 		s.take(rest);
 		return true;
@@ -162,6 +191,7 @@ function plainLines(s, parent) {
 			return;
 		const start = s.at;
 
+		spaceWarn(s);
 		s.take(PLAIN_REST);
 		if (s.peek(COLON))
 			s.fail(t("this key is indented too far, or the line above lacks “: ”",

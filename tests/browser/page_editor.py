@@ -6,7 +6,8 @@ from page import CONTROL, END, ENTER, HOME, MARKUP
 VALID = {
     "json": ["", '{"a": [1, -2.5e3, null, {}], "b": "\\u4e2d\\n文"}', "7"],
     "yaml": ["a:\n- b: 1\n  c: [x, {y: z}]\n- - 2\nd: http://x:1/#y # z\n", "a: |\n  b: c: \"\n\n  \td\ne: 'it''s'",
-             "a: &x\n  b: 1\nc:\n  <<: *x\n---\na: !Ref b\n...\n", "a: one\n  two\n? b\n: c\nd:", "# nothing"],
+             "a: &x\n  b: 1\nc:\n  <<: *x\n---\na: !Ref b\n...\n", "a: one\n  two\n? b\n: c\nd:", "# nothing",
+             "a: |\n  \u3000b\n  c:d\ne: f\u00a0g：h\ni: '\u3000'", "a:\n  http://b\nc:d: [\n  e:1]\nf:\n- g:1"],
     "hcl": ['key_prefix "a/" { policy = "read" } // b', 'a = [1, "${f("x")}",]\n/* b */ c { d = { e: true } }',
             "a = <<-EOF\n  {\"\n  EOF\nb = 1", "a = b.c[0] > 1 ? f(d...) : [for e in g : e if !e]", '{"a": 1}'],
     "toml": ["a.b = 1_000 # c\na.'c d' = [\n 1.5e3, -inf, # e\n {f = true},\n]\n[g.h]\n[g]\ni = 2026-01-02 03:04:05Z",
@@ -34,6 +35,14 @@ GUESSES = [("a.YML", "", "yaml"), ("a", '\ufeff{"a": ', "json"), ("a", "[1]", "j
            ("a", '# b\njob "a" {', "hcl"), ("a", "Note: see: here", "text"), ("a.toml", "", "toml"),
            ("a", '[main]\na = "b"', "toml"), ("a", "<a/>", "xml"), ("a", "<p>a<br></p>", "text"),
            ("a.properties", "", "properties"), ("a", "# a\ndb.url=jdbc:x://y\n", "properties")]
+# These are recognised as YAML without a name. The first are errors, and the others get a warning.
+BROKEN_YAML = ["server:\n  port‸:8080\n  address: 0.0.0.0", "server‸：\n  port: 1", "a:\n  b‸：1\n  c: 2",
+               "服务:\n    端口: 1\n  ‸地址: 2", "server\n  ‸port: 1", "a‸:1\nb: 2", "a:\n-‸\u00a0b",
+               "a‸:1\nb: |\n  c d\n  e f\n  g h\n  i j"]
+DOUBTFUL_YAML = ["a:\n‸\u3000b: 1", "a:\n  b:\n  ‸\u00a0\u00a0c: 1", "a:\n  b‸:1", "服务‸：\n  端口：1", "a:\n  b:‸\u00a01"]
+GUESSES += [("a", text, "text") for text in (
+    "db:5432\ncache:6379", "http://a\nhttp://b", "[main]\na: 1\nb: 2", "p {\n  a: b;\n  c: d;\n}", "one\ntwo",
+    "Dear all,\nNote: it is late.\nGo home.", "注意：今晚维护\n时间：十点")]
 COLOURS = {"toml": ('[a] # b\nc = ["#", 1]', ["[a]", "# b", "c", '"#"', "1"]),
            "xml": ('<a b="c">d&amp;<!-- e --></a>', ["<a", '"c"', ">", "&amp;", "<!-- e -->", "</a", ">"]),
            "properties": ("! a\nb.c = ${d} # \\\n e", ["! a", "b.c", "${d}"])}
@@ -69,6 +78,16 @@ def syntax(page):
         got = page.run("return import('/ui/highlight.js').then(m => "
                        "m.highlight(...arguments).filter(part => part.nodeType).map(e => e.textContent))", language, text)
         assert got == tokens, got
+
+
+def yaml_slips(page):
+    page.open("dc1/nowhere")
+    for marked in BROKEN_YAML + DOUBTFUL_YAML:
+        text, before = marked.replace("‸", ""), marked.split("‸")[0].split("\n")
+        assert each(page, "syntax", "guess", [("data", text)]) == ["yaml"], marked
+        [got] = each(page, "syntax", "check", [("yaml", text)])
+        assert got and (got["line"], got["column"]) == (len(before), len(before[-1]) + 1), (marked, got)
+        assert ("isWarning" in got) == (marked in DOUBTFUL_YAML), (marked, got)
 
 
 def typing(page):
@@ -121,6 +140,7 @@ def differences(page):
 
 CASES = {
     "syntax errors are found at their places": syntax,
+    "YAML is recognised by its look, and odd spaces and colons are named": yaml_slips,
     "typing keeps the indentation, line ends and byte order mark": typing,
     "only the visible part of 512 KiB is coloured": large,
     "differences are correct and shortest": differences,
