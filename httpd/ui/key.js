@@ -11,6 +11,7 @@ import { changesOf, commandOf, entriesRead, folderHref, itemTabs, keyHeading, ke
 import { download, itemButtons } from "./kv_actions.js";
 import { entryDifference, historyShow, lastVersionRead } from "./kv_history.js";
 import { bytesOf, flagsOf, hexForm, isSame, sizeOf, textForm } from "./kv_value.js";
+import { writerFacts } from "./kv_writer.js";
 import { follow } from "./live.js";
 import { datacenters, go } from "./place.js";
 import { check, guess } from "./syntax.js";
@@ -26,6 +27,11 @@ const CHECK_MS = 300; // after the last keystroke
 const drafts = new Map();
 
 addEventListener("beforeunload", (event) => drafts.size > 0 && event.preventDefault());
+
+function mistakeNotice({ line, message, isWarning }, format) {
+	return isWarning ? notice("warning", t(`Probably a mistake in line ${line}: `, `第 ${line} 行可能有误：`), message) :
+		notice("critical", t(`Not valid ${format} in line ${line}: `, `第 ${line} 行不是有效的 ${format}：`), message);
+}
 
 class Edit {
 	/* For a new key, `key` is its folder. */
@@ -113,10 +119,10 @@ class Edit {
 		this.timer = setTimeout(() => this.syntaxCheck(), CHECK_MS);
 	}
 
-	/* The format of a new key follows what is typed, until one is chosen. */
+	/* The format of a new key or of plain text follows what is typed, until one is chosen. */
 	syntaxCheck() {
-		if (this.name && !this.choice && !this.form.isHex)
-			this.editor.language = this.format.value = this.shownAs = guess(this.name.value, this.editor.value);
+		if ((this.name || this.shownAs === "text") && !this.choice && !this.form.isHex)
+			this.editor.language = this.format.value = this.shownAs = guess(this.name.value ?? this.key, this.editor.value);
 		this.editor.problem = check(this.editor.language, this.editor.value);
 		return this.editor.problem;
 	}
@@ -179,13 +185,13 @@ class Edit {
 	}
 
 	/* A write has a time if it is this version of the history. */
-	aboutDraw(version) {
+	aboutDraw(version, writer = []) {
 		const { stored } = this;
 		const moment = (index) => index === version?.Index && version.Time ?
 			[ago(version.Time), h("span.quiet", t(" · index ", " · 索引 "), index)] : t("index ", "索引 ") + index;
 
 		patch(this.about, stored && facts([[t("Size", "大小"), sizeOf(stored.Value)],
-			[t("Created", "创建于"), moment(stored.CreateIndex)], [t("Changed", "修改于"), moment(stored.ModifyIndex)]]));
+			[t("Created", "创建于"), moment(stored.CreateIndex)], [t("Changed", "修改于"), moment(stored.ModifyIndex)], ...writer]));
 	}
 
 	conflictDraw() {
@@ -246,8 +252,7 @@ class Edit {
 		action({
 			title: t("Save ", "保存 ") + write.Key, isDangerous: Boolean(mistake),
 			verb: mistake ? t("Save anyway", "仍然保存") : t("Save", "保存"),
-			content: [mistake && notice("critical", t(`Not valid ${format} in line ${mistake.line}: `,
-				`第 ${mistake.line} 行不是有效的 ${format}：`), mistake.message),
+			content: [mistake && mistakeNotice(mistake, format),
 			this.base?.Session && notice("warning", t("A session holds this key, and will keep its lock.", "此键被会话持有，保存后锁保持不变。")),
 			entryDifference(this.base, write)],
 			request: () => requestOf(write),
@@ -291,7 +296,9 @@ function editShow(main, signal, key) {
 		edit.element.hidden = false;
 		edit.onStored(stored);
 		patch(edit.lock, stored?.Session && await lockCard(stored.Session, signal));
-		edit.aboutDraw(stored && await lastVersionRead(key, signal));
+		const version = stored && await lastVersionRead(key, signal);
+
+		edit.aboutDraw(version, version && version.Index === stored.ModifyIndex ? await writerFacts(version, signal) : []);
 	});
 }
 

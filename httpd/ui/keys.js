@@ -1,8 +1,10 @@
-/* The tree of keys. Only open folders are read, and only values on the screen. */
+/* The tree of keys. Except in a search, only open folders are read, and only values on the screen. */
 import { h, patch } from "./dom.js";
 import { changesOf, entriesRead, folderHref, foldersAbove, itemHref, itemTabs, keyHeading, namesRead } from "./kv.js";
-import { exportAsk, importAsk, itemButtons, keyCount, readingButton } from "./kv_actions.js";
+import { exportAsk, itemButtons, keyCount, readingButton } from "./kv_actions.js";
 import { historyShow } from "./kv_history.js";
+import { importAsk } from "./kv_import.js";
+import { hitLine, ValueSearch } from "./kv_search.js";
 import { sizeOf, textOf } from "./kv_value.js";
 import { list } from "./list.js";
 import { loader, stream } from "./live.js";
@@ -25,6 +27,21 @@ function checkbox(label, checked, onchange) {
 	return h("input", { type: "checkbox", "aria-label": label, checked, onchange });
 }
 
+/* A checkbox whose state is a parameter of the address. */
+function viewOption(name, label) {
+	return h("label.key-option", checkbox(null, Boolean(parameter(name)), ({ target }) => {
+		setParameter(name, target.checked && "1");
+		go();
+	}), label);
+}
+
+function emptyText() {
+	if (!parameter("search"))
+		return t("No keys that you may read. Create one, or import a file.", "没有您可以读取的键。请新建或导入。");
+	return parameter("in-values") ? t("No key that you may read contains these words.", "您可以读取的键中没有包含这些词的。") :
+		t("No name contains these words.", "没有包含这些词的名称。");
+}
+
 function previewOf(entry) {
 	return entry && { isLocked: Boolean(entry.Session),
 		text: textOf(entry.Value)?.slice(0, PREVIEW_LENGTH) ?? t("binary, ", "二进制，") + sizeOf(entry.Value) };
@@ -39,18 +56,18 @@ class Tree {
 		this.selected = new Set();
 		this.listings = new Map(); // folder -> promise of its names; null -> of all keys
 		this.previews = new Map();
+		this.values = parameter("in-values") ? new ValueSearch(prefix, signal) : null;
 		this.reload = loader(signal, () => this.load());
 		this.previewsLoad = loader(signal, () => this.previewsRead());
 		this.bar = h("div.row.key-bar");
 		this.all = checkbox(t("Select all", "全选"), false, () => this.select(this.all.checked));
-		this.list = list({ label: t("Keys", "键值"), signal, key: idOf,
-			empty: () => parameter("search") ? t("No name contains these words.", "没有包含这些词的名称。") :
-				t("No keys that you may read. Create one, or import a file.", "没有您可以读取的键。请新建或导入。"),
+		this.list = list({ label: t("Keys", "键值"), signal, key: idOf, empty: emptyText,
 			columns: [
 				{ title: this.all, width: "40px", cell: (row) => checkbox(t("Select ", "选择 ") + row.key,
 					this.selected.has(idOf(row)), ({ target }) => this.select(target.checked, row)) },
 				{ title: t("Name", "名称"), cell: (row) => this.nameCell(row) },
-				parameter("values") && { title: t("Value", "值"), cell: (row) => !row.isFolder && this.valueCell(row) },
+				(parameter("values") || this.values) &&
+					{ title: t("Value", "值"), cell: (row) => !row.isFolder && this.valueCell(row) },
 			].filter(Boolean) });
 	}
 
@@ -78,12 +95,17 @@ class Tree {
 		return rows;
 	}
 
-	async load() {
-		const words = parameter("search").toLowerCase().match(/\S+/g), from = this.prefix.length;
+	async namesFind(words) {
+		return (await this.names(null))
+			.filter((key) => words.every((word) => key.slice(this.prefix.length).toLowerCase().includes(word.toLowerCase())))
+			.map((key) => ({ key }));
+	}
 
-		this.rows = !words ? await this.branchRead(this.prefix, 0, []) : (await this.names(null))
-			.filter((key) => words.every((word) => key.slice(from).toLowerCase().includes(word)))
-			.map((key) => ({ key, depth: 0, from }));
+	async load() {
+		const words = parameter("search").match(/\S+/g), from = this.prefix.length;
+
+		this.rows = !words ? await this.branchRead(this.prefix, 0, []) :
+			(await (this.values?.find(words) ?? this.namesFind(words))).map((found) => ({ ...found, depth: 0, from }));
 		if (this.selected.size > 0)
 			this.selectionMend();
 		this.draw();
@@ -105,8 +127,9 @@ class Tree {
 
 	/* A new value changes no listing, and so costs no request. */
 	onChanges(changes) {
-		const showsValues = parameter("values");
+		const showsValues = parameter("values") || this.values;
 
+		this.values?.onChanges(changes);
 		for (const { Key, Old, New } of changes) {
 			if (showsValues)
 				this.previews.set(Key, previewOf(New));
@@ -120,6 +143,7 @@ class Tree {
 
 	onGap() {
 		this.listings.clear();
+		this.values?.forget();
 		this.previews = new Map();
 		this.reload();
 	}
@@ -186,7 +210,9 @@ class Tree {
 		return cell;
 	}
 
-	valueCell({ key }) {
+	valueCell({ key, hit }) {
+		if (hit)
+			return hitLine(hit);
 		const preview = this.previews.get(key), isUnread = !this.previews.has(key);
 
 		if (isUnread)
@@ -218,17 +244,13 @@ export default async function show({ main, signal, path, query }) {
 		return;
 	}
 	const tree = new Tree(folder.key, signal);
-	const valuesSwitch = ({ target }) => {
-		setParameter("values", target.checked && "1");
-		go();
-	};
 
 	main.append(keyHeading(folder.key, [button(t("Import…", "导入…"), importAsk),
 		readingButton(t("Export all…", "全部导出…"), () => exportAsk([folder])),
 		button(t("New key", "新建键"), () => go(folderHref(folder.key, "create")), "primary")]),
 	itemTabs(folder, false),
-	h("div.row", search(t("Search names", "搜索名称"), tree.reload),
-		h("label.key-option", checkbox(null, query.has("values"), valuesSwitch), t("Show values", "显示值"))),
+	h("div.row", search(tree.values ? t("Search names and values", "搜索名称和值") : t("Search names", "搜索名称"), tree.reload),
+		viewOption("in-values", t("Also search values", "同时搜索值")), !tree.values && viewOption("values", t("Show values", "显示值"))),
 	tree.list, tree.bar);
 	await tree.reload();
 	stream(signal, changesOf(folder), (changes) => tree.onChanges(changes), () => tree.onGap());

@@ -100,6 +100,23 @@ export async function entriesRead(item, signal) {
 	return (Results ?? []).map(({ KV }) => KV).filter(({ Key }) => item.isFolder || Key === item.key);
 }
 
+/* Returns the stored entries of these keys by name. The verb "get" would fail at a key that is missing. */
+export async function namedRead(keys) {
+	const wanted = new Set(keys), found = new Map(), reads = [];
+
+	for (const Key of [...keys].sort())
+		if (reads.length === 0 || !Key.startsWith(reads.at(-1).Key))
+			reads.push({ Verb: "get-tree", Key });
+	while (reads.length > 0) {
+		const { Results } = await ask("txn", { ...transaction(reads.splice(0, TXN_WRITES)), parse });
+
+		for (const { KV } of Results ?? [])
+			if (wanted.has(KV.Key))
+				found.set(KV.Key, KV);
+	}
+	return found;
+}
+
 /* Returns the keys with a prefix; with a separator, cut off behind the next one. */
 export async function namesRead(prefix, separator = "", signal) {
 	if (isNameable(prefix))

@@ -1,11 +1,10 @@
-/* What is done to many keys at once: copy, move, delete, export and import. */
+/* What is done to many keys at once: copy, move, delete and export. */
 import { action, cli, dialog } from "./action.js";
 import { h } from "./dom.js";
-import { commandOf, entriesRead, foldersAbove, isTidy, namesRead, operand, parentOf, parse, perform,
+import { commandOf, entriesRead, foldersAbove, isTidy, namesRead, operand, parentOf, perform,
 	readPath, requestsOf, stringify } from "./kv.js";
-import { flagsOf } from "./kv_value.js";
 import { datacenters } from "./place.js";
-import { count, number, PROGRAM, t } from "./text.js";
+import { count, number, t } from "./text.js";
 import { button, field, notice } from "./widgets.js";
 
 const NAMES_SHOWN = 8;
@@ -79,26 +78,31 @@ async function itemsRead(items) {
 	return entries;
 }
 
-function refuse(keys, why) {
+export function refuse(keys, why) {
 	if (keys.length > 0)
 		throw new Error(why + "\n" + excerpt(keys));
 }
 
-/* Find what would stop the writes halfway, or garble a name. */
-async function writesCheck(writes) {
+/* JSON has U+FFFD for every byte that is not UTF-8. */
+function garbledRefuse(writes) {
+	refuse(writes.map(({ Key }) => Key).filter((key) => key.includes("\ufffd")),
+		t("Nothing was written, because these names are not UTF-8:", "未写入任何内容，因为以下名称不是 UTF-8："));
+}
+
+async function takenRefuse(writes) {
 	const fresh = writes.filter(({ Verb }) => Verb === "cas").map(({ Key }) => Key);
 	const taken = new Set(fresh.length > 1 ? await namesRead(commonFolder(fresh)) :
 		fresh.length > 0 && (await entriesRead({ key: fresh[0] })).length > 0 ? fresh : []);
 
-	/* JSON has this sign for every byte that is not UTF-8. */
-	refuse(writes.map(({ Key }) => Key).filter((key) => key.includes("\ufffd")),
-		t("Nothing was written, because these names are not UTF-8:", "未写入任何内容，因为以下名称不是 UTF-8："));
 	refuse(fresh.filter((key) => taken.has(key)),
 		t("Nothing was written, because these exist:", "未写入任何内容，因为以下键已存在："));
 }
 
-/* An action that makes the writes step(thing, values) for each of things(). */
-function bulkAction({ content, things, step, ...rest }) {
+/*
+ * An action that makes the writes step(thing, values) for each of things().
+ * check(writes) first throws what would stop them halfway. Returns the dialog.
+ */
+export function bulkAction({ content, things, step, check = takenRefuse, ...rest }) {
 	const progress = h("progress", { hidden: true, "aria-label": t("Progress", "进度") });
 	const remark = h("p.quiet");
 	const shown = (values) => things().slice(0, STEPS_SHOWN)
@@ -118,7 +122,8 @@ function bulkAction({ content, things, step, ...rest }) {
 	async function run(_, values) {
 		const all = things().map((thing) => step(thing, values));
 
-		await writesCheck(all.flat());
+		garbledRefuse(all.flat());
+		await check(all.flat());
 		for (const [i, next] of requestsOf(all).entries()) {
 			Object.assign(progress, { hidden: i === 0, max: all.length, value: next.done });
 			await perform(next).catch(({ message }) => {
@@ -129,12 +134,8 @@ function bulkAction({ content, things, step, ...rest }) {
 		}
 	}
 
-	action({ content: [content, remark, progress], request, run,
+	return action({ content: [content, remark, progress], request, run,
 		command: (values) => commandOf(shown(values).flat()), ...rest });
-}
-
-function replaceOption() {
-	return option("replace", t("Replace keys that exist", "覆盖已存在的键"));
 }
 
 function creation(Key, { Value, Flags }, values) {
@@ -165,7 +166,8 @@ async function transfer(items, isMove, then) {
 	bulkAction({
 		title: verb + " " + keyCount(entries), verb,
 		content: [summary(entries), field(isOne ? t("New name", "新名称") : t("Into the folder", "目标文件夹"),
-			h("input.mono", { name: "to", value: from, required: !isFolder, spellcheck: "false" })), replaceOption()],
+			h("input.mono", { name: "to", value: from, required: !isFolder, spellcheck: "false" })),
+		option("replace", t("Replace keys that exist", "覆盖已存在的键"))],
 		things: () => entries,
 		step,
 		done: (isMove ? t("Moved ", "已移动 ") : t("Copied ", "已复制 ")) + keyCount(entries),
@@ -206,52 +208,5 @@ export async function exportAsk(items) {
 		command: () => items.length === 1 && isFolder && isTidy(key) && cli("kv export", operand(key)),
 		run: () => download(file, stringify(entries.map(({ Key, Flags, Value }) =>
 			({ key: Key, flags: Flags, value: Value ?? "" })), "\t") + "\n"),
-	});
-}
-
-/* Returns the entries of an export, or of an answer of /v1/kv/. Of equal names the last counts. */
-function exportParse(text) {
-	const rows = parse(text), entries = new Map();
-
-	if (!Array.isArray(rows) || rows.length === 0)
-		throw new Error(t("Expected a list of keys.", "应为键的列表。"));
-	rows.forEach((row, i) => {
-		const Key = row?.key ?? row?.Key, Value = row?.value ?? row?.Value ?? "";
-
-		if (typeof Key !== "string" || !Key)
-			throw new Error(t(`Entry ${i + 1} has no key.`, `第 ${i + 1} 项没有键名。`));
-		if (typeof Value !== "string" || Value.length % 4 || !/^[A-Za-z\d+/]*={0,2}$/.test(Value))
-			throw new Error(t(`The value of ${Key} is not base64.`, `${Key} 的值不是 base64。`));
-		entries.set(Key, { Key, Value, Flags: flagsOf(row.flags ?? row.Flags ?? "0") });
-	});
-	return [...entries.values()];
-}
-
-export function importAsk() {
-	const found = h("div.stack", { role: "status" });
-	let entries = [];
-
-	async function onchange({ target }) {
-		try {
-			entries = exportParse(await target.files[0]?.text() ?? "[]");
-			target.setCustomValidity("");
-			found.replaceChildren(keyCount(entries), h("pre", excerpt(entries.map(({ Key }) => Key))));
-		} catch (error) {
-			entries = [];
-			target.setCustomValidity(error.message);
-			found.replaceChildren(notice("critical", error.message));
-		}
-		target.form.oninput();
-	}
-
-	bulkAction({
-		title: t("Import keys", "导入键"), verb: t("Import", "导入"),
-		content: [field(t("File", "文件"), h("input", { type: "file", required: true, onchange }),
-			t(`From this page or from “${PROGRAM} kv export”.`, `来自本页面或“${PROGRAM} kv export”。`)), found,
-		field(t("Prefix", "前缀"), h("input.mono", { name: "prefix", spellcheck: "false" }),
-			t("Optional; it is put before each name.", "可选，将加在每个名称之前。")), replaceOption()],
-		things: () => entries,
-		step: (entry, values) => [creation(values.prefix + entry.Key, entry, values)],
-		done: t("Imported", "已导入"),
 	});
 }

@@ -6,6 +6,7 @@ import { h, patch } from "./dom.js";
 import { changesOf, isTidy, itemTabs, keyHeading, keyHref, operand, parse, pathOf, perform, readPath } from "./kv.js";
 import { excerpt, keyCount, option, readingButton } from "./kv_actions.js";
 import { comparable, isSame, sizeOf } from "./kv_value.js";
+import { writerFacts } from "./kv_writer.js";
 import { list } from "./list.js";
 import { follow, loader } from "./live.js";
 import { parameter, setParameter } from "./place.js";
@@ -75,7 +76,7 @@ async function versionCard(item, version, signal) {
 	return card(t("Index ", "索引 ") + Index,
 		facts([[t("Key", "键"), item.isFolder && h("a", { href: keyHref(Key) }, Key)],
 			[t("Time", "时间"), Time ? new Date(Time).toLocaleString(language) : t("before the history begins", "早于历史记录")],
-			[t("Token", "令牌"), version.Accessor], [t("Address", "地址"), version.Address],
+			...await writerFacts(version, signal),
 			[t("Locked by", "锁持有者"), version.Session]]),
 		!before && notice("warning", t("What the key was before is not kept: it is excluded, was forgotten, or took too much room.",
 			"此键之前的内容未保留：已被排除、已被清除或占用空间过多。")),

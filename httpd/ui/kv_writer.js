@@ -1,0 +1,42 @@
+/* Says who wrote a version of a key. The history has only a token's accessor, so its description is looked up. */
+import { ask, token } from "./api.js";
+import { h } from "./dom.js";
+import { t } from "./text.js";
+import { hostPort, link } from "./widgets.js";
+
+const UUID_LENGTH = 36;
+
+/**
+ * Returns what the reader may know of a token. Without `acl = "read"`, only the reader's own has a description.
+ * The right is asked for first, because the servers log each refusal.
+ * @param {string} accessor
+ * @param {AbortSignal} signal
+ */
+async function tokenDescribe(accessor, signal) {
+	const [{ Allow }] = await ask("internal/acl/authorize",
+		{ method: "POST", body: [{ Resource: "acl", Access: "read" }], signal });
+
+	if (!Allow) {
+		const own = token() && await ask("acl/token/self", { signal });
+
+		return own.AccessorID === accessor && (own.Description || t("your token", "您的令牌"));
+	}
+	return ask("acl/token/" + encodeURIComponent(accessor), { signal }).then(
+		({ Description }) => link(Description || t("no description", "无描述"), "acls", "tokens", accessor),
+		(error) => error.message.includes("ACL not found") ?
+			h("span.quiet", t("deleted or expired", "已删除或已过期")) : Promise.reject(error));
+}
+
+/**
+ * Returns the writer as rows for facts(). If the lookup fails, its error stands in place of the description.
+ * @param {{ Accessor?: string, Address?: string }} version
+ * @param {AbortSignal} signal
+ */
+export async function writerFacts({ Accessor, Address }, signal) {
+	/* Tokens of the configuration have a word as their accessor, and no description. */
+	const about = Accessor?.length === UUID_LENGTH &&
+		await tokenDescribe(Accessor, signal).catch((error) => h("span.quiet", error.message));
+
+	return [[t("By token", "写入令牌"), Accessor && [about && h("div", about), h("code", Accessor)]],
+		[t("From", "来源"), Address && hostPort(Address)]];
+}

@@ -1,0 +1,196 @@
+"""Keys as a team's settings: mistakes in YAML, the search in values, writers, imports and tabs."""
+
+import base64
+import contextlib
+import json
+from pathlib import Path
+
+import acls
+from federation import same
+from page import ESCAPE, MARKUP
+from page_keys import ask, confirm, entries, put, refused, stored
+
+
+def yaml_mistakes(page):
+    put(page, {"yaml/data": b"server:\n  port:8080\n  address: 0.0.0.0\n", "yaml/empty": b""})
+    page.open("dc1/kv/yaml/data/edit")
+    page.see("Line 2, column 7", "a space after its colon", within=".editor-problem")
+    page.fill("Value", "server:\n\u00a0\u00a0port: 8080\n")
+    ask(page, "Save…")
+    page.see("Probably a mistake in line 2", "non-breaking space", within="dialog")
+    confirm(page, "Save anyway")
+    page.gone("Discard")
+    page.language("zh-CN")
+    page.open("dc1/kv/yaml/empty/edit")
+    page.fill("值", "服务:\n\u3000端口: 8080\n")
+    page.see("第 2 行", "全角空格", within=".editor-problem")
+    page.accessible()
+    page.click("放弃修改")
+
+
+def lists(page, *names):
+    page.until(f"the keys {names}", lambda: page.texts(".key-name a") == list(names))
+
+
+def search(page):
+    shop = f"name: 商店\nurl: DB.old:5432 {MARKUP}\n".encode()
+    put(page, {"find/shop/data": shop, "find/mail": b"db.old", "find/other": b"db-old"})
+    put(page, {"find/secret": b"db.old", "find/binary": b"\0db.old", "finder": b"db.old"})
+    rules = 'key_prefix "find" { policy = "read" }\nkey "find/secret" { policy = "deny" }'
+    page.login(page.token(rules))
+    page.open("dc1/kv/find/?search=db.old")
+    page.see("No name contains")
+    page.click("Also search values")
+    lists(page, "mail", "shop/data")
+    page.see("line 2", MARKUP)
+    same(page.texts(".key-hit mark"), ["db.old", "DB.old"])
+    put(page, {"find/mail": b"db.new", "find/came": b"db.old", "find/secret": b"db.old!"})
+    lists(page, "came", "shop/data")
+    page.accessible()
+    page.api("DELETE", "kv/find/came")
+    lists(page, "shop/data")
+    page.fill("Search", "[(\\")
+    page.see("No key that you may read contains")
+    page.language("zh-CN")
+    page.width(390)
+    page.open(page.address())
+    page.fill("搜索名称和值", "shop 商店")
+    page.see("第 1 行")
+    lists(page, "shop/data")
+    page.accessible()
+
+
+def writers(page):
+    rules = acls.policy(page.agent, "writers", 'key "who" { policy = "write" }')
+    made = page.api("PUT", "acl/token", {"Description": MARKUP, "Policies": acls.links(rules)})
+    acls.expect("ok", page.agent, made["SecretID"], "kv/who", "PUT", 1)
+    [version] = page.api("GET", "kv/who?history")["Versions"]
+    page.open("dc1/kv/who/edit")
+    page.see(MARKUP, made["AccessorID"], version["Address"], within=".facts")
+    page.accessible()
+    page.click(MARKUP)
+    page.see("What it allows")
+    stranger = page.token('key "who" { policy = "read" }')
+    for secret in (made["SecretID"], stranger):
+        page.login(secret)
+        page.open("dc1/kv/who/edit?history")
+        page.see(made["AccessorID"], within=".key-version")
+        same(MARKUP in page.text(), secret != stranger)
+        assert "denied" not in page.text()
+    page.api("DELETE", "acl/token/" + made["AccessorID"])
+    page.login(acls.MASTER)
+    page.language("zh-CN")
+    page.open("dc1/kv/who/edit?history")
+    page.see("已删除或已过期", made["AccessorID"], within=".key-version")
+    page.accessible()
+
+
+def compare(page, values, words=("Import…", "File", "Compare…")):
+    file = Path(page.cluster.folder, "import.json")
+    rows = [{"key": k, "value": base64.b64encode(v).decode()} for k, v in values.items()]
+    file.write_text(json.dumps(rows))
+    ask(page, words[0])
+    page.fill(words[1], str(file))
+    page.click(words[2])
+
+
+def imports(page):
+    put(page, {"imp/a": b"port: 80\n", "imp/a/same": b"1", "imp/a/kept": b"1", "imp/empty": b""})
+    put(page, {"imp/flags": b"1"}, Flags=7)
+    values = {"imp/a": b"port: 443\n", "imp/a/same": b"1", "imp/empty": b"", "imp/flags": b"1"}
+    values |= {f"imp/new/{i:02}": MARKUP.encode() for i in range(70)}
+    page.login(page.token('key_prefix "imp/" { policy = "write" }'))
+    page.open("dc1/kv/imp/")
+    compare(page, values)
+    page.see("2 changed, 70 new, 2 unchanged", "port: 80", "7 → 0", MARKUP, within="dialog")
+    assert "imp/a/same" not in page.text("dialog")
+    page.accessible()
+    page.click("Show more")
+    page.see("imp/new/69", within=".key-changes")
+    put(page, {"imp/a": b"theirs", "imp/new/69": b"theirs"})
+    before = entries(page, "imp/")
+    refused(page, "Import", "meanwhile:\nimp/a\nimp/new/69")
+    same(entries(page, "imp/"), before)
+    page.click("Compare again")
+    page.see("3 changed, 69 new", "theirs", within="dialog")
+    confirm(page, "Import")
+    same(stored(page, "imp/"), {"a/kept": b"1", **{k[4:]: v for k, v in values.items()}})
+    compare(page, values)
+    page.see("Nothing to import", "74 unchanged", within="dialog")
+    page.press(ESCAPE)
+
+
+# Holds back the page's next compare-and-set until release() is called.
+HOLD = """
+const send = fetch;
+window.fetch = async (request) => {
+    if (request.url.includes("cas="))
+        await new Promise((done) => { window.release = done; });
+    return send(request);
+};
+"""
+
+
+def late_write(page):
+    put(page, {"late/k": "端口: 80".encode()})
+    page.language("zh-CN")
+    page.open("dc1/kv/late/")
+    compare(page, {"late/k": "端口: 443".encode()}, ("导入…", "文件", "比较…"))
+    page.see("1 个修改，0 个新增", within="dialog")
+    page.run(HOLD)
+    page.click("导入", selector="dialog .primary")
+    page.until("the write is held", lambda: page.run("return 'release' in window"))
+    put(page, {"late/k": b"theirs"})
+    page.run("release()")
+    page.see("该键已被他人修改", within="dialog")
+    page.accessible()
+    same(stored(page, "late/"), {"k": b"theirs"})
+
+
+@contextlib.contextmanager
+def new_tab(page, path):
+    """Like the tab of a link, this one begins with an empty sessionStorage."""
+    call = page.browser.call
+    first = call("GET", "/window")
+    call("POST", "/window", {"handle": call("POST", "/window/new", {"type": "tab"})["handle"]})
+    try:
+        page.open(path)
+        yield
+    finally:
+        call("DELETE", "/window")
+        call("POST", "/window", {"handle": first})
+
+
+def log_in(page, secret):
+    page.fill("Secret", secret)
+    page.click("Log in", selector="button")
+
+
+def tabs(page):
+    first, second = (page.token(f'key "tab-{n}" {{ policy = "read" }}') for n in (1, 2))
+    page.login("")
+    page.open("dc1/acls")
+    log_in(page, first)
+    page.see("tab-1")
+    with new_tab(page, "dc1/kv/tab-1/edit"):
+        page.see("does not exist")
+        assert first not in page.run("return JSON.stringify(localStorage) + document.cookie")
+        page.click("Logged in")
+        log_in(page, second)
+        page.see("tab-2")
+        with new_tab(page, "dc1/acls"):
+            page.see("tab-2")
+            page.click("Log out")
+            page.see("What anybody may do")
+        page.see("What anybody may do")
+    same(page.run("return sessionStorage.token"), first)
+
+
+CASES = {
+    "YAML is checked despite a mistake in its first lines": yaml_mistakes,
+    "the search in values is live, and finds only what the token may read": search,
+    "a writer's token is described to those who may read it": writers,
+    "an import shows its differences, and writes only these": imports,
+    "an import overwrites no key that changes after its last check": late_write,
+    "a new tab gets the login that was used last, and logging out ends it in all": tabs,
+}
