@@ -7,8 +7,7 @@
 #include "common/metrics/condition.h"
 #include "persist_damage.h"
 
-#define GUARD_PREFIX "_damaged_check:"
-#define CAUSES_MAX   4 /* the last one also counts the further files */
+#define CAUSES_MAX 4 /* the last one also counts the further files */
 
 const char *const saved_folders[SAVED_KIND_COUNT] = {
 	[SAVED_KIND_SERVICE] = "services",
@@ -111,13 +110,6 @@ damage_set_owner(struct damages *all, const struct local *l, struct damage *d,
 	d->has_owner = all->has_changed = true;
 }
 
-/* Returns whether the file may have been a check of any service. */
-static bool
-concerns_all(const struct damage *d)
-{
-	return (d->kind == SAVED_KIND_CHECK && d->owner.size == 0);
-}
-
 /* --- Files that no longer matter. --- */
 
 /* A check is not missed if it is there after all, or if its service is gone.
@@ -165,7 +157,8 @@ list_prune(struct damages *all, struct local *l)
 
 /* --- Stand-ins. --- */
 
-struct casting {
+/* One pass that brings the stand-ins up to date. */
+struct stand_in_update {
 	const struct damages *all; /* lent */
 	struct local *local;	   /* lent */
 	struct instant now;
@@ -174,18 +167,16 @@ struct casting {
 };
 
 static struct slice
-output_of(struct casting *cast, const struct damage *d)
+output_of(struct stand_in_update *update, const struct damage *d)
 {
 	struct buf path = { 0 };
 	struct slice output;
 
-	damage_put_path(cast->all, d, &path);
-	output = arena_printf(&cast->arena,
-	    ADVICE("The saved check in %s cannot be read%s. Register that "
+	damage_put_path(update->all, d, &path);
+	output = arena_printf(&update->arena,
+	    ADVICE("The saved check in %s cannot be read. Register that "
 		   "check again, or delete the file and run proconsul reload."),
-	    buf_text(&path),
-	    concerns_all(d) ? ", and it may apply to any service of this agent"
-			    : "");
+	    buf_text(&path));
 	buf_deinit(&path);
 	return (output);
 }
@@ -193,11 +184,11 @@ output_of(struct casting *cast, const struct damage *d)
 /* A stand-in has the source and the token of its service, so that both are
  * pushed in one request. `s` is NULL for the node. */
 static void
-stand_in_put(struct casting *cast, struct slice id,
+stand_in_put(struct stand_in_update *update, struct slice id,
     const struct local_service *s, struct slice output)
 {
-	const struct local_check *c = local_check_find(cast->local, id);
-	struct row *row = arena_alloc(&cast->arena, sizeof(*row));
+	const struct local_check *c = local_check_find(update->local, id);
+	struct row *row = arena_alloc(&update->arena, sizeof(*row));
 	struct check_registration r = {
 		.check = { .check_id = id,
 		    .name = SLICE("Damaged Saved Check"),
@@ -213,67 +204,45 @@ stand_in_put(struct casting *cast, struct slice id,
 		r.source = s->source;
 	}
 	*row = (struct row){ .id = id };
-	table_insert(&cast->needed, row);
+	table_insert(&update->needed, row);
 	if (c == NULL || !c->is_stand_in || c->source != r.source ||
 	    !slice_equal(c->token, r.token) ||
 	    !slice_equal(c->check.service_id, r.check.service_id) ||
 	    !slice_equal(c->check.output, output))
-		local_put_check(cast->local, &r, cast->now);
+		local_put_check(update->local, &r, update->now);
 }
 
 static void
-guards_put(struct casting *cast, const struct damage *d)
+stand_ins_put(struct stand_in_update *update)
 {
-	const struct table *services = &cast->local->services;
-	struct slice output = output_of(cast, d);
-
-	for (size_t i = 0; i < services->count; i++) {
-		const struct local_service *s = (void *)services->rows[i];
-
-		if (!s->mark.is_deleted)
-			stand_in_put(cast,
-			    arena_printf(&cast->arena, GUARD_PREFIX "%.*s",
-				SLICE_ARGS(s->row.id)),
-			    s, output);
-	}
-}
-
-static void
-stand_ins_put(struct casting *cast)
-{
-	const struct table *files = &cast->all->files[SAVED_KIND_CHECK];
-	bool has_guards = false;
+	const struct table *files = &update->all->files[SAVED_KIND_CHECK];
 
 	for (size_t i = 0; i < files->count; i++) {
 		const struct damage *d = (void *)files->rows[i];
 		const struct local_service *s =
-		    local_service_find(cast->local, buf_slice(&d->owner));
+		    local_service_find(update->local, buf_slice(&d->owner));
 
 		if (d->has_owner && (s != NULL || d->owner.size == 0))
 			stand_in_put(
-			    cast, buf_slice(&d->id), s, output_of(cast, d));
-		if (concerns_all(d) && !has_guards) {
-			guards_put(cast, d);
-			has_guards = true;
-		}
+			    update, buf_slice(&d->id), s, output_of(update, d));
 	}
 }
 
 static void
 stand_ins_set(const struct damages *all, struct local *l, struct instant now)
 {
-	struct casting cast = { .all = all, .local = l, .now = now };
+	struct stand_in_update update = { .all = all, .local = l, .now = now };
 
-	stand_ins_put(&cast);
+	stand_ins_put(&update);
 	for (size_t i = 0; i < l->checks.count; i++) {
 		const struct local_check *c = (void *)l->checks.rows[i];
 
 		if (c->is_stand_in && !c->mark.is_deleted &&
-		    table_find(&cast.needed, c->row.id) == NULL)
+		    table_find(&update.needed, c->row.id) == NULL)
 			local_deregister_check(l, c->row.id);
 	}
-	table_deinit(&cast.needed);
-	arena_deinit(&cast.arena);
+	table_deinit(&update.needed);
+	arena_deinit(&update.arena);
 }
 
 /* --- The condition. --- */
@@ -298,10 +267,6 @@ condition_follow(const struct damages *all)
 				continue;
 			}
 			damage_put_path(all, d, &texts[count]);
-			if (concerns_all(d))
-				buf_put_text(&texts[count],
-				    ", so all services of this agent are "
-				    "critical");
 			count++;
 		}
 	if (further > 0)

@@ -1,11 +1,11 @@
 /*
- * Keeps the list of saved files that cannot be read, and sees to it that no
- * service looks healthier for that. Consul only logs such a file.
+ * Keeps the list of saved files that cannot be read. Consul only logs such a
+ * file, and leaves it in place, so it may be years old.
  *
- * A critical stand-in takes the place of a damaged check. If the check's ID or
- * its service is not known, or if it is a check of the node, every service gets
- * a stand-in. These are pushed with their services and tokens, whereas a check
- * of the node would come later, or be refused by ACLs.
+ * A critical stand-in takes the place of a damaged check, so that its service
+ * looks no healthier than it is. A file without a known owner is only reported.
+ * A check of the node affects every service, so it gets a stand-in only if the
+ * catalog still has it.
  *
  * Nothing new is saved. The damaged file stays until it is replaced or deleted,
  * so the next start comes to the same result.

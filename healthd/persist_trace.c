@@ -3,7 +3,8 @@
  *
  * An ID is believed only if the file's name is its hash. The service of a check
  * is then taken from the catalog, from the rest of the file, or from the form
- * of the ID, in that order of trust.
+ * of the ID, in that order of trust. Only the catalog is believed about a check
+ * of the node.
  */
 #include <string.h>
 
@@ -66,7 +67,8 @@ check_salvage(
 	    string_salvage(text, "\"CheckID\":", &arena, &id) &&
 	    damage_of(all, SAVED_KIND_CHECK, id) == d) {
 		damage_set_id(d, id);
-		if (string_salvage(text, "\"ServiceID\":", &arena, &owner))
+		if (string_salvage(text, "\"ServiceID\":", &arena, &owner) &&
+		    owner.size > 0)
 			damage_set_owner(all, l, d, owner);
 	}
 	arena_deinit(&arena);
@@ -149,7 +151,6 @@ damages_trace(struct damages *all, const struct local *l, int checks)
 		if (!d->has_owner)
 			check_salvage(all, l, checks, d);
 	}
-	id_try(all, l, SLICE(NODE_MAINTENANCE_ID), SLICE(""));
 	for (size_t i = 0; files->count > 0 && i < l->services.count; i++)
 		defaults_try(all, l, (void *)l->services.rows[i]);
 }

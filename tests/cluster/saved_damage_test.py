@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Damaged files of saved services, checks and states never put a dead service into DNS."""
+"""Damaged files of saved services, checks and states affect their own service, and no other."""
 
 import hashlib
 import re
@@ -85,20 +85,27 @@ def known_by_catalog(f):
 
 
 def unknown_owner(f):
-    """a check that nobody knows makes all services critical, until its file is deleted"""
+    """old files of checks that the catalog does not have are reported, and affect no service"""
     agent = lone_server(f, services=[{"name": "db", "address": "192.0.2.1"}])
     register(agent, "web")
-    path = file_of(agent, "checks", "unheard-of")
-    path.touch()
-    damage(agent, path)
-    until(agent, KIND, ".*all services of this agent are critical")
+    agent.kill()
+    left = {
+        file_of(agent, "checks", "service:gone"): "",
+        file_of(agent, "services", "gone"): "",
+        file_of(agent, "checks", "_node_maintenance"): "",
+        file_of(agent, "checks", "disk"): '{"Check":{"CheckID":"disk","ServiceID":"",',
+    }
+    for path, text in left.items():
+        path.write_text(text)
+    agent.start()
+    until(agent, KIND, *(f".*{re.escape(str(path))}.*" for path in sorted(left)))
     register(agent, "later")
     agent.call("PUT", "agent/reload")
-    for name in "web", "db", "later":
-        soon(lambda n=name: in_catalog(agent, n), {"_damaged_check:" + name: "critical"})
-    path.unlink()
-    agent.call("PUT", "agent/reload")
+    same(agent.call("GET", "agent/checks"), {})
     in_dns(agent, web=FOUND, db=FOUND, later=FOUND)
+    for path in left:
+        path.unlink()
+    agent.call("PUT", "agent/reload")
     until(agent, KIND)
 
 
@@ -107,8 +114,10 @@ def maintenance(f):
     agent = lone_server(f)
     register(agent, "web")
     agent.call("PUT", "agent/maintenance?enable=true")
+    soon(lambda: b"_node_maintenance" in views.get(agent, "health/node/s1").body, True)
     damage(agent, file_of(agent, "checks", "_node_maintenance"))
-    soon(lambda: in_catalog(agent, "web"), {"_damaged_check:web": "critical"})
+    soon(lambda: b"Damaged Saved Check" in views.get(agent, "health/node/s1").body, True)
+    in_dns(agent, web=NOT_FOUND)
     agent.call("PUT", "agent/maintenance?enable=false")
     in_dns(agent, web=FOUND)
     until(agent, KIND)
