@@ -190,7 +190,7 @@ push_ask(struct pushing *p)
 	const struct push *push = p->push;
 	bool is_gone =
 	    push->kind == PUSH_SERVICE_GONE || push->kind == PUSH_CHECK_GONE;
-	bool is_as_agent = is_gone && push->is_as_agent;
+	bool is_as_agent = push->is_as_agent;
 	struct buf request = { 0 };
 
 	if (is_gone)

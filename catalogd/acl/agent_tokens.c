@@ -89,7 +89,8 @@ is_agent_work(
 	case METHOD_Catalog_Register:
 		return (slice_is(registration->node, config->node_name) &&
 			registration->service == NULL &&
-			registration->check == NULL &&
+			(registration->check == NULL ||
+			    mark_get(call->body, MARK_AS_AGENT).size > 0) &&
 			registration->checks.count == 0);
 	case METHOD_Catalog_Deregister:
 		return (slice_is(removal->node, config->node_name) &&

@@ -11,6 +11,7 @@
 #include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
 #include "catalogd/core/withdrawal.h"
+#include "common/ipc/mark.h"
 #include "common/model/maintenance_id.h"
 #include "rule.h"
 
@@ -152,6 +153,22 @@ may_register_check(struct catalogd *c, struct call *call,
 		may_use_check_id(c, call, q->node, check));
 }
 
+/* An agent reports the status of a check whose own token is refused. The right
+ * to the node suffices, since it also allows removing the check or its service.
+ * But no check is added or moved in this way, whatever the token may do. */
+static bool
+may_report_status(struct catalogd *c, struct call *call, struct slice node,
+    const struct health_check *check)
+{
+	const struct row *old =
+	    check_find(c->state, &call->arena, node, check->check_id);
+
+	return (needs_node(c, call, node, ACCESS_WRITE) && old != NULL &&
+		slice_equal(check->node, node) &&
+		slice_equal(check->check_id, CHECK_OF(old)->id) &&
+		slice_equal(check->service_id, CHECK_OF(old)->service_id));
+}
+
 bool
 rule_register(struct catalogd *c, struct call *call, const void *request)
 {
@@ -167,6 +184,8 @@ rule_register(struct catalogd *c, struct call *call, const void *request)
 	for (size_t i = 0; i < q.checks.count; i++)
 		if (!may_register_check(c, call, &q, &q.checks.items[i]))
 			return (false);
+	if (q.check != NULL && mark_get(call->body, MARK_AS_AGENT).size > 0)
+		return (may_report_status(c, call, q.node, q.check));
 	return (q.check == NULL || may_register_check(c, call, &q, q.check));
 }
 

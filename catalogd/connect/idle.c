@@ -3,6 +3,7 @@
 #include "common/log/log.h"
 #include "common/model/access_logs.h"
 #include "common/model/entry.h"
+#include "common/model/entry_protocol.h"
 #include "common/model/entry_traffic.h"
 #include "common/model/entry_words.h"
 
@@ -48,7 +49,12 @@ void
 idle_warn_entry(const struct config_entry *e, struct arena *arena)
 {
 	const char *flaw = access_logs_flaw(e->access_logs, arena);
+	struct slice protocol = entry_protocol_unknown(e);
 
+	if (protocol.size > 0)
+		log_warn(LOG_NAME, "Protocol " ENTRY_PROTOCOL_UNKNOWN,
+		    "name=%s protocol=%s", entry_quote(arena, e->name),
+		    entry_quote(arena, protocol));
 	if (flaw != NULL)
 		log_warn(LOG_NAME, "Access logs will have the default format",
 		    "error=%s", entry_quote(arena, slice_of_text(flaw)));

@@ -306,6 +306,8 @@ missing_find(struct catalogd *c, struct arena *arena, size_t *count)
 			all[(*count)++] = e;
 		buf_deinit(&why);
 	}
+	for (size_t i = 0; i < *count; i++)
+		idle_warn_entry(&all[i], arena);
 	return (all);
 }
 

@@ -13,8 +13,8 @@
  *
  * Trust  A peer can claim any client, so MARK_CLIENT grants no right. raftd
  *        overrides any MARK_AGENT. MARK_FIRST counts only from a server, and
- *        MARK_AS_AGENT and MARK_OF_FILE only from healthd. MARK_VIEW and
- *        MARK_BASE only change the form of a reply.
+ *        MARK_AS_AGENT and MARK_OF_FILE choose a token only for healthd.
+ *        MARK_VIEW and MARK_BASE only change the form of a reply.
  * Tests  tests/fuzz/mark_fuzz.c
  */
 #ifndef COMMON_MARK_H
@@ -35,7 +35,8 @@
 #define MARK_WHY "WhyRefused"
 /* This is not a mark. It separates an error text from the missing right. */
 #define MARK_REASON "\nACL: "
-/* Asks for the agent token in place of the default token, for a removal. */
+/* Asks for the agent token in place of the default token, for a removal or for
+ * the status of a check. Servers then take only a check that they have. */
 #define MARK_AS_AGENT "AsAgent"
 /* Asks for the token of definitions in files in place of the default token. */
 #define MARK_OF_FILE "OfFile"

@@ -183,6 +183,8 @@ local_check_free(struct local_check *c)
 	buf_deinit(&c->last_note);
 	buf_deinit(&c->hold.output);
 	buf_deinit(&c->mark.failure.text);
+	buf_deinit(&c->denial);
+	arena_deinit(&c->service_arena);
 	arena_deinit(&c->arena);
 	free(c);
 }

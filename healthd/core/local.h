@@ -53,8 +53,8 @@ struct mark {
 	bool has_failed;  /* the push failed; wait for the next comparison */
 	uint64_t change;  /* number of the last change, never 0 */
 	uint64_t pushing; /* change that is being pushed, or 0 */
-	/* The change whose deregistration ACLs have refused, or 0. It is
-	 * repeated with the agent token. */
+	/* The change that ACLs have refused and that is to be repeated with the
+	 * agent token, or 0. */
 	uint64_t refused;
 	/* The change whose deregistration a rate limit has delayed, or 0. It is
 	 * not delayed a second time. */
@@ -111,6 +111,8 @@ struct local_check {
 	struct row row;	       /* must be first */
 	struct row in_service; /* the same ID, in the group of its service */
 	struct arena arena;
+	/* Holds the name and tags of its service, once these have changed. */
+	struct arena service_arena;
 	struct health_check check; /* status and output are current */
 	struct check_type type;	   /* zero for maintenance */
 	enum check_kind kind;
@@ -136,6 +138,14 @@ struct local_check {
 	/* A result since healthd started has had output. The first output is
 	 * pushed at once, and later ones after a delay. */
 	bool has_had_output;
+	/* Says how the system denied its script access in the last run, or is
+	 * empty. */
+	struct buf denial;
+	/* Its own token is refused, and the agent token has pushed its status.
+	 */
+	bool needs_agent_token;
+	/* The change that the last comparison found in the catalog, or 0. */
+	uint64_t found_change;
 	struct mark mark;
 };
 
@@ -285,6 +295,9 @@ MUST_CHECK enum err local_register_check(struct local *,
 /* Register a check without validating it. */
 void local_put_check(
     struct local *, const struct check_registration *, struct instant now);
+/* Give the checks of a service its present name and tags. Consul leaves them
+ * outdated, and so misleads programs that route by the tags of checks. */
+void local_checks_follow(struct local *, const struct local_service *);
 void local_deregister_check(struct local *, struct slice id);
 /* Set the status of a TTL check, as the API's pass, warn, fail and update
  * do. */

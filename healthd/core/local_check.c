@@ -86,6 +86,43 @@ tags_copy(
 		to->items[i] = arena_copy(arena, from->items[i]);
 }
 
+static void
+service_take(struct local_check *c, const struct node_service *service,
+    struct arena *arena)
+{
+	c->check.service_name = arena_copy(arena, service->service);
+	tags_copy(&service->tags, arena, &c->check.service_tags);
+}
+
+static bool
+has_name_and_tags(
+    const struct health_check *c, const struct node_service *service)
+{
+	if (c->service_tags.count != service->tags.count)
+		return (false);
+	for (size_t i = 0; i < service->tags.count; i++)
+		if (!slice_equal(
+			c->service_tags.items[i], service->tags.items[i]))
+			return (false);
+	return (slice_equal(c->service_name, service->service));
+}
+
+void
+local_checks_follow(struct local *l, const struct local_service *s)
+{
+	struct local_check *c;
+
+	for (size_t i = 0; (c = local_check_of(l, s->row.id, i)) != NULL; i++) {
+		if (c->mark.is_deleted ||
+		    has_name_and_tags(&c->check, &s->service))
+			continue;
+		arena_deinit(&c->service_arena);
+		arena_init(&c->service_arena);
+		service_take(c, &s->service, &c->service_arena);
+		local_check_changed(l, c);
+	}
+}
+
 /* Set the text of a duration. That of 0 is empty, unless it came as "0s". */
 static void
 duration_show(const struct local *l, struct local_check *c, struct duration d,
@@ -110,11 +147,8 @@ check_fill(const struct local *l, struct local_check *c,
 	duration_show(l, c, c->type.interval, &c->check.interval);
 	duration_show(l, c, c->type.timeout, &c->check.timeout);
 	c->check.exposed_port = 0;
-	if (s != NULL) {
-		c->check.service_name =
-		    arena_copy(&c->arena, s->service.service);
-		tags_copy(&s->service.tags, &c->arena, &c->check.service_tags);
-	}
+	if (s != NULL)
+		service_take(c, &s->service, &c->arena);
 	c->token = arena_copy(
 	    &c->arena, token.size == 0 && s != NULL ? s->token : token);
 }
@@ -268,6 +302,8 @@ local_check_insert(struct local *l, struct local_check *c, bool keeps_schedule,
 
 	assert(c->mark.change == 0); /* it is in no table yet */
 	c->has_had_output = is_same && old->has_had_output;
+	if (is_same && old->denial.size > 0)
+		buf_put_slice(&c->denial, buf_slice(&old->denial));
 	if (keeps)
 		schedule_move(l, old, c);
 	if (old != NULL && !old->mark.is_deleted && old->kind == c->kind)

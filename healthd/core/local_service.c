@@ -199,6 +199,8 @@ local_arrive(struct local *l, struct arrivals *a, struct instant now)
 	}
 	if (a->replaces_checks)
 		checks_remove(l, a->service->row.id, before);
+	if (a->service != NULL)
+		local_checks_follow(l, a->service);
 	free(a->checks); /* the rows are in the tables now */
 	*a = (struct arrivals){ 0 };
 }

@@ -264,7 +264,11 @@ check_compare(
 		local_check_shadow(l, theirs->check_id, theirs->service_id);
 	else if (!c->mark.is_deleted) {
 		status_take(l, c, theirs, now);
-		mark_compared(&c->mark, check_is_same(c, *theirs));
+		if (check_is_same(c, *theirs))
+			c->found_change = c->mark.change;
+		/* A refusal stands until the check's own token works again. */
+		mark_compared(
+		    &c->mark, c->found_change != 0 && !c->needs_agent_token);
 	}
 }
 
@@ -284,6 +288,7 @@ marks_clear(struct local *l)
 
 		c->mark.is_in_sync = false;
 		c->mark.has_failed = false;
+		c->found_change = 0;
 	}
 }
 

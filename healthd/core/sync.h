@@ -12,8 +12,11 @@
  *         checks.
  * Errors  A push that fails is logged, and is repeated after the next
  *         comparison. A push that ACLs refuse counts as done until then, but a
- *         deregistration is first repeated with the agent token. If the quota
- *         refuses the node or a service, their checks are pushed without them.
+ *         deregistration is first repeated with the agent token. So is the
+ *         status of a check, whether worse or better: an instance that has lost
+ *         its token must not stay out of traffic after one failure. If the
+ *         quota refuses the node or a service, their checks are pushed without
+ *         them.
  * Limits  A push that a rate limit refuses is delayed (deferral.h), and no
  *         caller waits for it. The checks of a delayed service wait too,
  *         because the push of one check would register the service without the

@@ -99,13 +99,13 @@ push_new(struct sync *s, enum push_kind kind, struct slice id,
 		.node_meta = node->meta,
 		.skip_node_update = kind != PUSH_NODE,
 	};
-	p->registration.write.token = arena_copy(&p->arena, token);
+	if (!p->is_as_agent)
+		p->registration.write.token = arena_copy(&p->arena, token);
 	p->deregistration = (struct deregister_request){
 		.datacenter = p->registration.datacenter,
 		.node = p->registration.node,
 	};
-	if (!p->is_as_agent)
-		p->deregistration.write.token = p->registration.write.token;
+	p->deregistration.write.token = p->registration.write.token;
 	return (p);
 }
 
@@ -202,7 +202,7 @@ check_push(struct sync *s, struct local *l, struct local_check *c)
 	    &health_check_type, &c->check, &p->arena, p->registration.check);
 	agenda_clear(&l->agenda, &c->output_timer);
 	if (service != NULL && !service->mark.is_deleted &&
-	    !service->is_over_quota)
+	    !service->is_over_quota && !p->is_as_agent)
 		p->registration.service = service_copy(p, service);
 	return (p);
 }
@@ -413,30 +413,39 @@ blocked_log(const struct push *p, struct slice error)
 	buf_deinit(&quoted);
 }
 
-/* Returns the mark of a removal, or NULL if the agent token must not be used
- * for it. Any token can register and remove an ID here that the catalog, which
- * ignores case, takes for the leader's or for that of another row. */
-static struct mark *
-removal_mark(const struct local *l, const struct push *p)
+/* --- Repeating a push with the agent token. --- */
+
+/* Returns whether the agent token must not be used for an ID. Any token can
+ * register an ID here that the catalog, which ignores case, takes for the
+ * leader's or for that of another row. */
+static bool
+is_borrowed(const struct local *l, bool is_service, struct slice id)
 {
-	bool is_service = p->kind == PUSH_SERVICE_GONE;
 	const struct table *table = is_service ? &l->services : &l->checks;
-	struct mark *found = NULL;
 
-	if (slice_equal_fold(p->id,
-		is_service ? SLICE(LEADER_SERVICE_ID) : SLICE(LEADER_CHECK_ID)))
-		return (NULL);
 	for (size_t i = 0; i < table->count; i++) {
-		struct mark *m = is_service ? &service_at(table, i)->mark
-					    : &check_at(table, i)->mark;
+		const struct mark *m = is_service ? &service_at(table, i)->mark
+						  : &check_at(table, i)->mark;
 
-		if (m->change == p->change)
-			found = m;
-		else if (!m->is_deleted &&
-			 slice_equal_fold(table->rows[i]->id, p->id))
-			return (NULL);
+		if (slice_equal_fold(table->rows[i]->id, id) &&
+		    !slice_equal(table->rows[i]->id, id) && !m->is_deleted)
+			return (true);
 	}
-	return (found);
+	return (slice_equal_fold(id,
+	    is_service ? SLICE(LEADER_SERVICE_ID) : SLICE(LEADER_CHECK_ID)));
+}
+
+/* Returns the mark of the row with this ID, deleted or not, or NULL. */
+static struct mark *
+mark_find(const struct local *l, bool is_service, struct slice id)
+{
+	struct row *row =
+	    table_find(is_service ? &l->services : &l->checks, id);
+
+	if (row == NULL)
+		return (NULL);
+	return (is_service ? &((struct local_service *)row)->mark
+			   : &((struct local_check *)row)->mark);
 }
 
 /* The token of a service may be gone before the service. Returns true if the
@@ -444,19 +453,74 @@ removal_mark(const struct local *l, const struct push *p)
 static bool
 removal_repeat(struct local *l, const struct push *p)
 {
+	bool is_service = p->kind == PUSH_SERVICE_GONE;
 	struct mark *m;
 
-	if (p->is_as_agent ||
-	    (p->kind != PUSH_SERVICE_GONE && p->kind != PUSH_CHECK_GONE))
+	if (p->is_as_agent || (!is_service && p->kind != PUSH_CHECK_GONE))
 		return (false);
-	m = removal_mark(l, p);
-	if (m == NULL)
+	m = mark_find(l, is_service, p->id);
+	if (m == NULL || m->change != p->change ||
+	    is_borrowed(l, is_service, p->id))
 		return (false);
-	assert(m->is_deleted); /* the agent token never registers */
+	assert(m->is_deleted); /* the agent token registers no service */
 	m->refused = p->change;
 	m->pushing = 0;
 	return (true);
 }
+
+/* Note that ACLs have accepted or refused a check's own token. After a refusal
+ * the check is pushed with the agent token, unless the catalog is up to date.
+ */
+static void
+check_judged(struct local *l, struct slice id, uint64_t change, bool is_ok)
+{
+	struct local_check *c = local_check_find(l, id);
+
+	if (c == NULL || c->mark.change != change)
+		return;
+	if (is_ok) {
+		c->needs_agent_token = false;
+		c->mark.refused = 0;
+	} else if (c->found_change != change && !is_borrowed(l, false, id) &&
+		   !is_borrowed(l, true, c->check.service_id)) {
+		c->mark.refused = change;
+		c->mark.is_in_sync = false;
+		table_insert(&l->pending_checks, &c->row);
+	}
+}
+
+static void
+checks_judged(struct local *l, const struct push *p, bool is_ok)
+{
+	if (p->kind == PUSH_CHECK)
+		check_judged(l, p->id, p->change, is_ok);
+	for (size_t i = 0; i < p->check_count; i++)
+		check_judged(l, p->check_ids[i], p->check_changes[i], is_ok);
+}
+
+/* End the push of a status with the agent token. The check keeps the refusal of
+ * its own token, for which comparisons are repeated, so a failure needs no
+ * retry here. It is the usual result if the catalog never had the check. */
+static void
+status_pushed(
+    struct local *l, const struct push *p, bool is_ok, struct slice text)
+{
+	struct local_check *c = local_check_find(l, p->id);
+
+	if (is_ok)
+		push_log(p, "Synced check with the agent token");
+	else
+		log_debug(LOG_NAME, "Check not synced with the agent token",
+		    "check=%.*s error=\"%.*s\"", SLICE_ARGS(p->id),
+		    SLICE_ARGS(text));
+	if (c != NULL && c->mark.refused == p->change) {
+		c->mark.refused = 0;
+		c->needs_agent_token |= is_ok;
+	}
+	check_end(l, p->id, p->change, true);
+}
+
+/* --- The answer. --- */
 
 /* The wait is random, so that no row always comes first when the limit allows
  * the next push. */
@@ -464,9 +528,7 @@ static void
 push_defer(struct local *l, const struct push *p, struct instant now)
 {
 	bool is_service = p->kind == PUSH_SERVICE;
-	struct row *row =
-	    table_find(is_service ? &l->services : &l->checks, p->id);
-	struct mark *m;
+	struct mark *m = mark_find(l, is_service, p->id);
 
 	assert(p->kind != PUSH_NODE);
 	assert(p->kind != PUSH_SERVICE_GONE);
@@ -478,18 +540,16 @@ push_defer(struct local *l, const struct push *p, struct instant now)
 		instant_add(now, DEFERRAL_MIN), local_random(l, DEFERRAL_MIN)));
 	for (size_t i = 0; i < p->check_count; i++)
 		check_reopen(l, p->check_ids[i], p->check_changes[i]);
-	if (row == NULL)
+	if (m == NULL)
 		return;
-	m = is_service ? &((struct local_service *)row)->mark
-		       : &((struct local_check *)row)->mark;
 	if (m->pushing == p->change)
 		m->pushing = 0;
 	if (p->kind == PUSH_CHECK_GONE)
 		m->deferred = p->change;
 }
 
-enum push_result
-sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
+static enum push_result
+answer_take(struct sync *s, struct local *l, const struct push *p, bool is_ok,
     struct slice text, struct instant now)
 {
 	enum error_kind kind = is_ok ? ERROR_OTHER : error_kind(text);
@@ -501,8 +561,6 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 	bool is_repeated = is_blocked && removal_repeat(l, p);
 	bool is_deferred = p->may_wait && kind == ERROR_RATE_EXCEEDED;
 
-	assert(s->pushes > 0);
-	s->pushes--;
 	if (is_repeated)
 		push_log(p, "Deregistering with the agent token");
 	else if (is_blocked)
@@ -528,11 +586,28 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 		push_defer(l, p, now);
 	else if (!is_repeated)
 		push_end(s, l, p, is_synced);
-	arena_deinit(&p->arena);
-	free(p);
+	if (is_ok || is_blocked)
+		checks_judged(l, p, is_ok);
 	if (!is_synced && !is_deferred)
 		return (PUSH_HAS_FAILED);
 	return (is_blocked && !is_repeated ? PUSH_IS_BLOCKED : PUSH_IS_FINE);
+}
+
+enum push_result
+sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
+    struct slice text, struct instant now)
+{
+	enum push_result result = PUSH_IS_FINE;
+
+	assert(s->pushes > 0);
+	s->pushes--;
+	if (p->kind == PUSH_CHECK && p->is_as_agent)
+		status_pushed(l, p, is_ok, text);
+	else
+		result = answer_take(s, l, p, is_ok, text, now);
+	arena_deinit(&p->arena);
+	free(p);
+	return (result);
 }
 
 bool

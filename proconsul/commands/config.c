@@ -1,6 +1,8 @@
 /* `config`: writes, reads and deletes configuration entries. */
 #include "common/config/hcl.h"
 #include "common/model/entry.h"
+#include "common/model/entry_protocol.h"
+#include "common/model/entry_words.h"
 #include "mesh.h"
 
 #define NO_AGENT    "Error connect to Consul agent"
@@ -83,6 +85,16 @@ entry_parse(struct run *run, const char *text, struct config_entry *entry)
 	return (err == ERR_OK ? tree : NULL);
 }
 
+static void
+protocol_warn(struct run *run, const struct config_entry *entry)
+{
+	struct slice protocol = entry_protocol_unknown(entry);
+
+	if (protocol.size > 0)
+		say_error("Warning: the protocol %s " ENTRY_PROTOCOL_UNKNOWN,
+		    entry_quote(&run->arena, protocol));
+}
+
 static int
 write_work(struct run *run, const void *options)
 {
@@ -110,6 +122,7 @@ write_work(struct run *run, const void *options)
 		return (run_fail(run, "Error writing config entry %s", name));
 	if (!is_written->boolean)
 		return (say_error("Config entry not updated: %s", name));
+	protocol_warn(run, &entry);
 	printf("Config entry written: %s\n", name);
 	return (0);
 }

@@ -178,6 +178,12 @@ token_load(struct client_target *t, const char *path, struct buf *why)
 			err = ERR_INVALID;
 		} else if (token.size > 0)
 			t->token = arena_text(&t->arena, token);
+		else
+			say_error("Warning: the token file %s is empty, so %s",
+			    path,
+			    *t->token == '\0'
+				? "no token is sent"
+				: "-token or CONSUL_HTTP_TOKEN applies");
 	}
 	buf_deinit(&content);
 	buf_deinit(&reason);

@@ -285,6 +285,55 @@ test_refused_by_acls_counts_as_done(void)
 	end();
 }
 
+/* Earlier servers refuse the agent token too. */
+static void
+test_a_refused_status_is_repeated_once_as_the_agent(void)
+{
+	struct push *p;
+
+	begin();
+	add_service("a", (struct check_type){ .ttl = SECONDS(10) });
+	for (int is_ok = 0; is_ok < 2; is_ok++) {
+		compare();
+		p = sync_next(&sync_state, &local);
+		CHECK(!p->is_as_agent);
+		pushed(p, false, "ACL not found");
+		p = sync_next(&sync_state, &local);
+		CHECK(p->is_as_agent && p->registration.service == NULL);
+		pushed(p, is_ok, is_ok ? "" : "Permission denied");
+		CHECK_EQ(push_all(), 0);
+		CHECK(sync_is_settled(&sync_state, &local, local.changes));
+	}
+	catalog_checks[catalog_check_count++] =
+	    local_check_find(&local, SLICE("service:a"))->check;
+	compare();
+	pushed(sync_next(&sync_state, &local), false, "ACL not found");
+	CHECK_EQ(push_all(), 0);
+	end();
+}
+
+static void
+test_a_borrowed_id_gets_no_agent_token(void)
+{
+	static const char *const ids[][2] = { { "A", "own" },
+		{ "b", "SERVICE:A" }, { "c", "serfhealth" },
+		{ "consul", "other" } };
+
+	begin();
+	add_service("a", (struct check_type){ .ttl = SECONDS(10) });
+	compare();
+	push_all();
+	for (size_t i = 0; i < COUNT_OF(ids); i++) {
+		add_service(
+		    ids[i][0], (struct check_type){ .ttl = SECONDS(10),
+				   .check_id = slice_of_text(ids[i][1]) });
+		pushed(
+		    sync_next(&sync_state, &local), false, "Permission denied");
+		CHECK_EQ(push_all(), 0);
+	}
+	end();
+}
+
 static void
 test_checks_go_on_without_what_the_quota_refuses(void)
 {
@@ -661,6 +710,8 @@ main(void)
 	RUN(test_tags_that_may_be_overridden);
 	RUN(test_failed_pushes_wait);
 	RUN(test_refused_by_acls_counts_as_done);
+	RUN(test_a_refused_status_is_repeated_once_as_the_agent);
+	RUN(test_a_borrowed_id_gets_no_agent_token);
 	RUN(test_checks_go_on_without_what_the_quota_refuses);
 	RUN(test_a_refused_node_is_soon_compared_again_eight_times);
 	RUN(test_without_a_catalog_no_call_waits);

@@ -1,0 +1,133 @@
+#!/usr/bin/env python3
+"""Slips after which Consul is silently wrong: a deleted token, new tags, a blank, an empty file."""
+
+import subprocess
+from pathlib import Path
+
+import acls
+import views
+from acls import MASTER, manage, soon
+from agents import OURS, wait_for
+from conditions import until
+from federation import contains, same
+from fixture import run_cases
+
+BEAT = {"CheckID": "beat", "TTL": "1h", "Status": "passing"}
+WEB = {"Name": "web", "Address": "192.0.2.1"}
+READER = 'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }'
+REFUSED = "registration-refused"
+
+
+def token_with(server, name, rules):
+    return acls.token(server, acls.policy(server, name, rules))
+
+
+def checks_of(agent, service, field):
+    return {c["CheckID"]: c[field] for c in manage(agent, "GET", "health/checks/" + service)}
+
+
+def orphan(f, agent_rules):
+    """Returns a server, and a client with a passing service whose token is deleted."""
+    server = f.server("ours", "s1", "dc1", **acls.settings())
+    acls.expect("ok", server, MASTER, "kv/ready", "PUT", 1)
+    tokens = {
+        "agent": token_with(server, "c1", agent_rules)["SecretID"],
+        "default": token_with(server, "dns", READER)["SecretID"],
+    }
+    client = f.client("ours", "c1", "dc1", **acls.settings(tokens))
+    own = token_with(server, "web", 'service "web" { policy = "write" }')
+    service = {**WEB, "Check": BEAT}
+    acls.expect("ok", client, own["SecretID"], "agent/service/register", "PUT", service)
+    soon(lambda: checks_of(server, "web", "Status"), {"beat": "passing"})
+    manage(server, "DELETE", "acl/token/" + own["AccessorID"])
+    return server, client
+
+
+def fails_and_recovers(client):
+    for verb, addresses in ("fail", []), ("pass", [WEB["Address"]]):
+        acls.expect("ok", client, MASTER, f"agent/check/{verb}/beat", "PUT")
+        soon(lambda: views.lookup(client, "web")[1], addresses)
+
+
+def deleted_token(f):
+    """without its token, an instance leaves DNS and returns, if the agent has only node:write"""
+    _, client = orphan(f, 'node "c1" { policy = "write" }')
+    fails_and_recovers(client)
+    client.kill()
+    client.start()
+    fails_and_recovers(client)
+    until(client, REFUSED, ".*ACL not found")
+
+
+def strong_agent_token(f):
+    """the agent token registers nothing new, and the refusal is reported until it is mended"""
+    server, client = orphan(f, READER.replace("read", "write"))
+    fails_and_recovers(client)
+    blocked = "Check registration blocked by ACLs: check=beat"
+    before = client.logged().count(blocked)
+    wait_for("two comparisons", lambda: client.logged().count(blocked) >= before + 2, 120)
+    until(client, REFUSED, '.*check "beat": ACL not found')
+
+    client.kill()
+    client.settings["check"] = {"name": "new", "service_id": "web", "ttl": "1h"}
+    client.settings["log_level"] = "debug"
+    client.start()
+    client.wait_for_log("Check not synced with the agent token: check=new")
+    same(list(checks_of(server, "web", "Status")), ["beat"])
+    manage(client, "PUT", "agent/service/register?replace-existing-checks", {**WEB, "Check": BEAT})
+    until(client, REFUSED)
+
+
+def new_tags(f):
+    """a check gets the tags and the name with which its service is registered again"""
+    agent = f.server("ours", "s1", "dc1")
+    agent.wait_for_path("dc1")
+    agent.call("PUT", "agent/service/register", {**WEB, "Tags": ["old"], "Check": BEAT})
+    for name, tags in ("web", ["new"]), ("web", ["new", "more"]), ("web", []), ("shop", []):
+        agent.call("PUT", "agent/service/register", {"ID": "web", "Name": name, "Tags": tags})
+        own = agent.call("GET", "agent/checks")["beat"]
+        same((own["ServiceName"], own["ServiceTags"], own["Status"]), (name, tags, "passing"))
+        soon(lambda n=name: checks_of(agent, n, "ServiceTags"), {"beat": tags})
+    agent.call("PUT", "agent/service/register?replace-existing-checks", {**WEB, "Tags": ["last"]})
+    same(agent.call("GET", "agent/checks"), {})
+
+
+def warning_of(agent, command, *words, text=""):
+    """Returns the standard error of a command, which must succeed."""
+    line = [OURS, *command.split(), f"-http-addr={agent.host}:8500", *words]
+    return subprocess.run(line, input=text, capture_output=True, text=True, check=True).stderr
+
+
+def misspelt_protocol(f):
+    """an unknown protocol is stored, with a warning from the command and in the leader's log"""
+    first = {"kind": "service-defaults", "name": "first", "protocol": "htp"}
+    agent = f.server("ours", "s1", "dc1", config_entries={"bootstrap": [first]})
+    agent.wait_for_path("dc1")
+    for entry in (
+        'Kind = "service-defaults" Name = "web" Protocol = "%s"',
+        'Kind = "proxy-defaults" Name = "global" Config { protocol = "%s" }',
+    ):
+        for known in "", "HTTP", "grpc":
+            same(warning_of(agent, "config write", "-", text=entry % known), "")
+        contains(warning_of(agent, "config write", "-", text=entry % "http "), '"http " is not tcp')
+    same(agent.call("GET", "config/service-defaults/web")["Protocol"], "http ")
+    for name in "first", "web", "global":
+        agent.wait_for_log(f'treat it as tcp: name="{name}"')
+
+
+def empty_token_file(f):
+    """an empty token file gets a warning, and the command goes on"""
+    agent = f.server("ours", "s1", "dc1")
+    agent.wait_for_path("dc1")
+    path = Path(f.folder, "token")
+    flag = f"-token-file={path}"
+    for text in "", " \r\n":
+        path.write_text(text)
+        contains(warning_of(agent, "members", flag), f"{path} is empty, so no token is sent")
+    contains(warning_of(agent, "members", flag, "-token=other"), "is empty, so -token or")
+    path.write_text(MASTER)
+    same(warning_of(agent, "members", flag), "")
+
+
+if __name__ == "__main__":
+    run_cases(deleted_token, strong_agent_token, new_tags, misspelt_protocol, empty_token_file)
