@@ -65,6 +65,7 @@ struct healthd {
 	struct central central;
 	struct withdrawn withdrawn;
 	struct runner_ends ends;
+	struct buf script_user;		     /* its name, for messages */
 	struct helper *scripts;		     /* owned; the runner */
 	struct helper *probes[PROBER_COUNT]; /* owned; the probers */
 	uint64_t suspect_sent;	/* the last run that PROBER_SUSPECTS got */

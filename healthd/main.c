@@ -24,6 +24,7 @@
 #include "common/log/log.h"
 #include "healthd.h"
 #include "persist_name.h"
+#include "script_user.h"
 #include "watch.h"
 #include "watch_token.h"
 
@@ -235,7 +236,11 @@ healthd_open(struct daemon *d)
 	struct local_config config;
 	struct sync_node node;
 	uint64_t seed = entropy_word();
+	struct buf why = { 0 };
 
+	if (!script_user_exists(&d->config->keys, &why))
+		configure_fatal(d, &why);
+	script_user_put(&d->config->keys, &h->script_user);
 	h->daemon = d;
 	h->born = (uint64_t)now.ns | 1;
 	runner_user_check(d->config);
@@ -353,7 +358,8 @@ static void __attribute__((noreturn)) check_main(int argc, char **argv)
 		local_init(&local, &settings, 1);
 		saved_services_assume(config);
 		all = definitions_from(config);
-		if (definitions_check(&local, &all, config, &verdict))
+		if (script_user_exists(&config->keys, &verdict) &&
+		    definitions_check(&local, &all, config, &verdict))
 			buf_put_text(&verdict, CONFIGURATION_CHECK_PASSED);
 	}
 	_exit(file_write_open(STDOUT_FILENO, buf_slice(&verdict)) ? 0 : 1);

@@ -7,6 +7,7 @@
 #include "errand.h"
 #include "healthd.h"
 #include "healthd/core/expose.h"
+#include "script_faults.h"
 
 static void
 run_ended(struct healthd *h, const struct probe_result *r)
@@ -14,6 +15,7 @@ run_ended(struct healthd *h, const struct probe_result *r)
 	if (r->end > RUN_AGAIN || r->end == RUN_OUTPUT ||
 	    r->status > CHECK_CRITICAL)
 		return; /* malformed; helpers are not trusted */
+	script_faults_note(h, r);
 	local_run_ended(&h->local, r->check_id, r->run, (enum run_end)r->end,
 	    (enum check_status)r->status, r->output, instant_now());
 }

@@ -16,6 +16,7 @@
 #include "common/base/trim.h"
 #include "common/base/xmalloc.h"
 #include "common/daemon/privsep.h"
+#include "common/daemon/script_account.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
 #include "errand.h"
@@ -69,6 +70,7 @@ script_report(struct runner *r, const struct script *s, enum run_end end,
 		.end = end,
 		.status = status,
 		.exit_code = exit_code(s),
+		.last_line = tail_last_line(&s->tail),
 		.output = output,
 	};
 
@@ -341,6 +343,9 @@ prober_start(struct runner *r, struct prober_slot *prober)
 	    fcntl(PROBER_SOCKET, F_SETFD, 0) != 0)
 		_exit(126);
 	closefrom(PROBER_SOCKET + 1);
+	/* Even if scripts run as root, the prober does not. */
+	if (privsep_may_change_users())
+		privsep_drop_runner();
 	execl(r->prober_path, PROBER_NAME, (char *)NULL);
 	log_output_prepare();
 	log_error("agent", "Could not start the prober", "path=%s error=\"%s\"",
@@ -583,12 +588,24 @@ static void
 runner_narrow(const struct config_keys *keys, struct script_limits *limits)
 {
 	bool becomes_another = privsep_may_change_users();
+	struct arena arena = { 0 };
+	const struct script_account *account =
+	    becomes_another ? script_account_find(keys->script_user, &arena)
+			    : NULL;
 
-	script_limits_from(&keys->limits, becomes_another, limits);
+	script_limits_from(
+	    &keys->limits, becomes_another && account == NULL, limits);
 	score_reset();
-	privsep_drop_runner();
-	script_environment_clean(
-	    keys, becomes_another ? helper_rows[HELPER_runner].user : NULL);
+	if (account != NULL) {
+		privsep_drop_runner_to(account);
+		script_environment_clean(keys, account->name, account->home);
+	} else {
+		privsep_drop_runner();
+		script_environment_clean(keys,
+		    becomes_another ? helper_rows[HELPER_runner].user : NULL,
+		    "/");
+	}
+	arena_deinit(&arena);
 }
 
 static void __attribute__((noreturn))

@@ -40,7 +40,8 @@ is_kept(struct slice name, const struct slice_list *more)
 }
 
 void
-script_environment_clean(const struct config_keys *keys, const char *user)
+script_environment_clean(
+    const struct config_keys *keys, const char *user, const char *home)
 {
 	size_t count = 0, kept = 0;
 	char **made;
@@ -59,10 +60,10 @@ script_environment_clean(const struct config_keys *keys, const char *user)
 			explicit_bzero(environ[i], line.size);
 	}
 	environ = made;
-	/* The runner's user has no home, and must not use the agent's. */
+	/* Another user must not use the agent's home. */
 	if (user != NULL &&
 	    (setenv("USER", user, 1) != 0 || setenv("LOGNAME", user, 1) != 0 ||
-		setenv("HOME", "/", 1) != 0))
+		setenv("HOME", home, 1) != 0))
 		fatal("no memory for the environment of scripts");
 }
 

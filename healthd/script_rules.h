@@ -13,7 +13,8 @@
 /* Remove the variables that scripts may not have from the runner's environment,
  * which they inherit, and wipe them, as the runner has the user of scripts.
  * `user` is the name of that user if it has changed, else NULL. */
-void script_environment_clean(const struct config_keys *, const char *user);
+void script_environment_clean(
+    const struct config_keys *, const char *user, const char *home);
 
 #define SCRIPT_LIMITS_MAX 4
 

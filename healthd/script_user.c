@@ -1,10 +1,11 @@
-/* Advice about the user of scripts; see script_user.h. */
+/* The user of scripts; see script_user.h. */
 #include <pwd.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/daemon/privsep.h"
+#include "common/daemon/script_account.h"
 #include "common/log/log.h"
 #include "script_user.h"
 
@@ -40,11 +41,72 @@ is_listed(uid_t uid)
 	return (user != NULL);
 }
 
+bool
+script_user_exists(const struct config_keys *keys, struct buf *why)
+{
+	struct arena arena = { 0 };
+	bool exists = script_account_is_default(keys->script_user) ||
+		      script_account_find(keys->script_user, &arena) != NULL;
+
+	arena_deinit(&arena);
+	if (exists)
+		return (true);
+	buf_put_text(why, "script_user ");
+	buf_put_quoted(why, keys->script_user);
+	return (FAIL(why, false, " is not in /etc/passwd, and is not UID:GID"));
+}
+
+void
+script_user_put(const struct config_keys *keys, struct buf *out)
+{
+	struct arena arena = { 0 };
+	struct slice user =
+	    privsep_may_change_users()
+		? slice_or(keys->script_user,
+		      slice_of_text(helper_rows[HELPER_runner].user))
+		: arena_printf(&arena, "%u", (unsigned)geteuid());
+	const struct script_account *account =
+	    script_account_find(user, &arena);
+
+	buf_put_slice(
+	    out, account != NULL ? slice_of_text(account->name) : user);
+	arena_deinit(&arena);
+}
+
+static void
+account_check(const struct config_keys *keys)
+{
+	struct arena arena = { 0 };
+	const struct script_account *account =
+	    script_account_find(keys->script_user, &arena);
+
+	if (account != NULL && account->uid != geteuid() &&
+	    !privsep_may_change_users())
+		log_warn("agent",
+		    "script_user has no effect, because the agent may not "
+		    "change users",
+		    "script_user=%s user=%u", account->name,
+		    (unsigned)geteuid());
+	else if (account != NULL && account->uid == 0 &&
+		 (keys->enable_script_checks || !keys->disable_remote_exec))
+		log_warn("agent",
+		    "With this script_user, callers of the API can run "
+		    "programs as root",
+		    "allowed_by=%s",
+		    keys->enable_script_checks ? "enable_script_checks"
+					       : "disable_remote_exec");
+	arena_deinit(&arena);
+}
+
 void
 script_user_check(const struct config_keys *keys)
 {
 	uid_t uid;
 
+	if (!script_account_is_default(keys->script_user)) {
+		account_check(keys);
+		return;
+	}
 	if (!keys->enable_script_checks && !keys->enable_local_script_checks)
 		return;
 	uid = runner_uid();

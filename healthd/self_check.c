@@ -5,6 +5,8 @@
 #include "common/model/errors.h"
 #include "common/model/status_faults.h"
 #include "healthd.h"
+#include "script_faults.h"
+#include "watch.h"
 
 #define REVIEW_INTERVAL	 SECONDS(1)
 #define READ_INTERVAL	 SECONDS(9)  /* the pulse rounds it up to 10 s */
@@ -344,6 +346,15 @@ runs_review(const struct local *l, struct instant now)
 		duty_succeed(DUTY_RUN_CHECKS);
 }
 
+static void
+scripts_review(const struct healthd *h)
+{
+	struct arena arena = { 0 };
+
+	script_faults_review(h, watches_failures(h, &arena));
+	arena_deinit(&arena);
+}
+
 void
 self_check_turn(struct healthd *h, struct instant now)
 {
@@ -355,6 +366,7 @@ self_check_turn(struct healthd *h, struct instant now)
 	sync_review(h);
 	repair_review(h, refusals_review(h) || v->sync_failure.size > 0, now);
 	runs_review(&h->local, now);
+	scripts_review(h);
 	persist_test(&h->persist, now);
 	if (!v->is_reading && !instant_before(now, v->read.due))
 		read_start(h);

@@ -9,6 +9,7 @@
 #include "common/model/change_input.h"
 #include "errand.h"
 #include "healthd.h"
+#include "script_faults.h"
 #include "watch.h"
 #include "watch_token.h"
 
@@ -29,11 +30,13 @@ struct watch {
 	struct handling *handling; /* lent; NULL: no handler runs */
 	struct watch_changes changes;
 	struct buf definition; /* to know it again after a reload */
+	struct buf failure;    /* of its script's last run, or empty */
 };
 
 /* A running handler. It may outlive its watch, which a reload ends. */
 struct handling {
 	struct watch *watch; /* lent; NULL if a reload has ended it */
+	struct slice user;   /* lent; of scripts */
 	bool is_http;
 	struct buf label; /* its name in the log */
 };
@@ -67,8 +70,9 @@ label_put(const struct watch_plan *plan, struct buf *out)
 static void
 script_failed(const struct handling *run, const struct probe_result *result)
 {
+	struct slice label = buf_slice(&run->label);
+	struct buf why = { 0 }, fields = { 0 };
 	const char *signal;
-	struct buf why = { 0 };
 
 	if (result->end == RUN_NOT_STARTED)
 		buf_put_slice(&why, result->output);
@@ -80,9 +84,21 @@ script_failed(const struct handling *run, const struct probe_result *result)
 		buf_printf(&why, "signal: %c%s",
 		    tolower((unsigned char)signal[0]), signal + 1);
 	}
+	buf_put_text(&fields, "error=");
+	buf_put_quoted(&fields, buf_slice(&why));
+	buf_printf(&fields, " user=%.*s", SLICE_ARGS(run->user));
+	if (result->end != RUN_NOT_STARTED)
+		script_faults_put_lines(result, &fields);
 	log_error(LOG_NAME, "Failed to run watch handler",
-	    "watch_handler=\"%.*s\" error=\"%s\"",
-	    SLICE_ARGS(buf_slice(&run->label)), buf_text(&why));
+	    "watch_handler=\"%.*s\" %s", SLICE_ARGS(label), buf_text(&fields));
+	if (run->watch != NULL) {
+		struct buf *failure = &run->watch->failure;
+
+		buf_put_text(failure, "watch_handler=");
+		buf_put_quoted(failure, slice_at_most(label, SCRIPT_NAME_MAX));
+		buf_printf(failure, " %s", buf_text(&fields));
+	}
+	buf_deinit(&fields);
 	buf_deinit(&why);
 }
 
@@ -91,6 +107,8 @@ script_log(const struct handling *run, const struct probe_result *result)
 {
 	bool has_run = result->end != RUN_NOT_STARTED;
 
+	if (run->watch != NULL)
+		buf_reset(&run->watch->failure);
 	if (!has_run || result->exit_code != 0)
 		script_failed(run, result);
 	log_debug(LOG_NAME, "watch handler output",
@@ -219,6 +237,7 @@ handle(struct watch *w, const struct change_input *input, struct arena *arena)
 	enum err err;
 
 	run->watch = w;
+	run->user = buf_slice(&w->h->script_user);
 	run->is_http = w->plan->is_http;
 	label_put(w->plan, &run->label);
 	request_fill(w->plan, input, arena, &request);
@@ -395,6 +414,7 @@ watch_free(struct watch *w)
 	if (w->handling != NULL)
 		w->handling->watch = NULL;
 	buf_deinit(&w->last);
+	buf_deinit(&w->failure);
 	buf_deinit(&w->definition);
 	watch_changes_deinit(&w->changes);
 	free(w);
@@ -449,6 +469,23 @@ watches_start(struct healthd *h)
 		watch_free(w);
 	}
 	buf_deinit(&why);
+}
+
+struct slice_list
+watches_failures(const struct healthd *h, struct arena *arena)
+{
+	struct slice_list all = { 0 };
+	size_t count = 0;
+
+	for (const struct watch *w = h->watches; w != NULL; w = w->next)
+		count += w->failure.size > 0;
+	if (count == 0)
+		return (all);
+	all.items = arena_array(arena, count, sizeof(*all.items));
+	for (const struct watch *w = h->watches; w != NULL; w = w->next)
+		if (w->failure.size > 0)
+			all.items[all.count++] = buf_slice(&w->failure);
+	return (all);
 }
 
 void

@@ -26,6 +26,8 @@ struct watch_changes;
 
 /* Replace the watches by those of the current configuration. */
 void watches_start(struct healthd *);
+/* Returns a text for each watch whose script has failed in its last run. */
+struct slice_list watches_failures(const struct healthd *, struct arena *);
 /* Agent.EventHeard: gossipd has a new user event. */
 void on_event_heard(struct daemon *, struct call *, const void *request);
 

@@ -272,6 +272,8 @@
 	    "Fixed.") \
 	KEY(STRS, _, script_environment, "script_environment", NO_DEFAULT, NO_RANGE, RESTART, IN(healthd), \
 	    "Names of variables of the agent's environment that scripts get beside those of healthd(8). Consul gives them all of it.") \
+	KEY(STR, _, script_user, "script_user", NO_DEFAULT, NO_RANGE, RESTART, IN(healthd), \
+	    "User that runs the scripts of checks, watches and remote execution in place of _runner: a name or number of /etc/passwd, which may be root, or UID:GID. It has no effect if the agent may not change users. Consul does not have it.") \
 	KEY(STR, _, segment, "segment", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Enterprise only: refused.") \
 	KEY(INT, _, segment_limit, "segment_limit", NO_DEFAULT, NO_RANGE, NOTHING, 0, \

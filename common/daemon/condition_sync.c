@@ -33,6 +33,7 @@ bool
 condition_sync_carries(const struct status_fault *fault)
 {
 	return (!slice_starts_with(fault->kind, SLICE("proxy-")) &&
+		!slice_is(fault->kind, "script-fails") &&
 		!slice_is(fault->kind, "registration-refused"));
 }
 

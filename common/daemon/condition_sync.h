@@ -8,7 +8,7 @@
  * sender goes away, and the sender repeats its list for a new peer. A daemon
  * that has never raised a condition sends nothing.
  *
- * The conditions of proxies and of refused registrations are not passed on.
+ * Conditions of proxies, scripts and refused registrations are not passed on.
  * They concern single services, and one service must not make `status` fail at
  * every agent.
  *

@@ -16,6 +16,7 @@
 #include "powers_record.h"
 #include "privsep.h"
 #include "privsep_parts.h"
+#include "script_account.h"
 
 /* The number of the runner's user, for PRIVSEP_UID_BASE. The numbers before it
  * belong to the daemons and to the group of the pages. */
@@ -126,10 +127,28 @@ reaches_out(const struct daemon_row *row, const struct config *config)
 
 /* --- The record. --- */
 
-static void
-head_put(const struct daemon_row *row, struct buf *out)
+/* Like ids_of(), but with script_user. */
+static struct privsep_ids
+configured_ids_of(const struct daemon_row *row, const struct config *config)
 {
 	struct privsep_ids ids = ids_of(row);
+	const struct script_account *account;
+	struct arena arena = { 0 };
+
+	if (row->daemon != DAEMON_healthd || !privsep_may_change_users())
+		return (ids);
+	account = script_account_find(config->keys.script_user, &arena);
+	if (script_account_applies(account, row))
+		ids = (struct privsep_ids){ account->uid, account->gid };
+	arena_deinit(&arena);
+	return (ids);
+}
+
+static void
+head_put(
+    const struct daemon_row *row, const struct config *config, struct buf *out)
+{
+	struct privsep_ids ids = configured_ids_of(row, config);
 
 	/* The finder gets its user even where gossipd was started as its own.
 	 */
@@ -144,12 +163,12 @@ head_put(const struct daemon_row *row, struct buf *out)
 }
 
 static void
-helper_write(size_t helper, const char *run_dir)
+helper_write(size_t helper, const struct config *config, const char *run_dir)
 {
 	const struct daemon_row *row = &helper_rows[helper];
 	struct buf record = { 0 };
 
-	head_put(row, &record);
+	head_put(row, config, &record);
 	if (helper == HELPER_runner) {
 		buf_put_text(&record,
 		    "landlock missing what scripts may do is their user's "
@@ -175,7 +194,7 @@ helpers_write(
 		return;
 	for (size_t i = 0; i < HELPER_COUNT; i++)
 		if (helper_rows[i].daemon == id)
-			helper_write(i, run_dir);
+			helper_write(i, config, run_dir);
 }
 
 /* --- Dropping, then locking. --- */
@@ -203,7 +222,7 @@ privsep_drop(
 	int ruleset;
 
 	tzset(); /* load /etc/localtime while it is still readable */
-	head_put(scope.row, &record);
+	head_put(scope.row, config, &record);
 	ruleset = privsep_landlock_prepare(&scope, true, &record);
 	privsep_seccomp_put(scope.id, reaches_out(scope.row, config), &record);
 	privsep_limits_put(scope.id, &record);
@@ -228,13 +247,33 @@ privsep_lock(enum daemon_id id, const struct config *config)
 	privsep_seccomp(id, reaches_out(row, config));
 }
 
+static void
+runner_flags_set(void)
+{
+	flag_set(PR_SET_NO_NEW_PRIVS, 1, "give up new privileges");
+	flag_set(PR_SET_DUMPABLE, 0, "become undumpable");
+}
+
 void
 privsep_drop_runner(void)
 {
 	privsep_become(
 	    ids_of(&helper_rows[HELPER_runner]), false, own_file_needs());
-	flag_set(PR_SET_NO_NEW_PRIVS, 1, "give up new privileges");
-	flag_set(PR_SET_DUMPABLE, 0, "become undumpable");
+	runner_flags_set();
+}
+
+void
+privsep_drop_runner_to(const struct script_account *a)
+{
+	struct privsep_ids ids = { a->uid, a->gid };
+
+	assert(privsep_may_change_users());
+	if (a->uid == 0)
+		privsep_ids_set(ids, a->groups, a->group_count);
+	else
+		privsep_become_member(
+		    ids, a->groups, a->group_count, own_file_needs());
+	runner_flags_set();
 }
 
 static void
@@ -316,9 +355,9 @@ static const int launcher_capabilities[] = { CAP_CHOWN, CAP_DAC_OVERRIDE,
 	CAP_SETGID, CAP_SETPCAP, CAP_SETUID, CAP_SYS_PTRACE };
 
 void
-privsep_bound_launcher(void)
+privsep_bound_launcher(bool has_root_scripts)
 {
-	uint64_t kept = 0;
+	uint64_t kept = has_root_scripts ? UINT64_MAX : 0;
 
 	for (size_t i = 0; i < sizeof(launcher_capabilities) / sizeof(int); i++)
 		kept |= UINT64_C(1) << launcher_capabilities[i];

@@ -47,8 +47,9 @@ void privsep_lock(enum daemon_id, const struct config *);
 /* Restricts the launcher, and then starts the thread of the log. A launcher
  * that was started as root stays root, so that it can restart each daemon. It
  * keeps only the capabilities that daemons need at their start. Its children
- * cannot have others, except those that setcap(8) has given to its own file. */
-void privsep_bound_launcher(void);
+ * cannot have others, except those that setcap(8) has given to its own file.
+ * If scripts are to run as root, it keeps all capabilities for them. */
+void privsep_bound_launcher(bool has_root_scripts);
 /* Makes the kernel kill this process when its parent dies, and exits if the
  * parent is dead already. A change of users undoes this. Use it only in
  * processes that the launcher or a helper has started. The kernel sends the
@@ -62,6 +63,10 @@ void privsep_tie_to_parent(pid_t parent);
  * once. */
 void privsep_drop_runner(void);
 void privsep_confine_prober(void);
+/* For the runner, in place of privsep_drop_runner(): become the user that
+ * script_user names. Root keeps its capabilities. */
+struct script_account;
+void privsep_drop_runner_to(const struct script_account *);
 /* For gossipd's finder, once it has read its variables and files. */
 void privsep_confine_finder(void);
 /* For catalogd's helpers. The parser inherits the user, the limits and the

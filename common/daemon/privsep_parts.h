@@ -44,6 +44,11 @@ bool privsep_users_are_mapped(void);
  * capabilities. Only those of `bounding` stay in the bounding set. Here and
  * below, a set has a bit for each capability. */
 void privsep_become(struct privsep_ids, bool has_page_group, uint64_t bounding);
+/* Like privsep_become(), with these supplementary groups. */
+void privsep_become_member(
+    struct privsep_ids, const gid_t *groups, size_t count, uint64_t bounding);
+/* Changes the user and the groups, if we may change users. */
+void privsep_ids_set(struct privsep_ids, const gid_t *groups, size_t count);
 /* Drops all capabilities but `kept` from the bounding set, if we have
  * CAP_SETPCAP. */
 void privsep_bounding_keep(uint64_t kept);

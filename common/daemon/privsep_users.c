@@ -221,17 +221,30 @@ privsep_page_gid(void)
 }
 
 void
-privsep_become(struct privsep_ids ids, bool has_page_group, uint64_t bounding)
+privsep_ids_set(struct privsep_ids ids, const gid_t *groups, size_t count)
 {
-	gid_t page = privsep_page_gid();
-
-	privsep_bounding_keep(bounding);
 	if (privsep_may_change_users() &&
-	    (setgroups(has_page_group ? 1 : 0, &page) != 0 ||
+	    (setgroups(count, groups) != 0 ||
 		setresgid(ids.gid, ids.gid, ids.gid) != 0 ||
 		setresuid(ids.uid, ids.uid, ids.uid) != 0))
 		fatal("cannot become user %u: %s", (unsigned)ids.uid,
 		    strerror(errno));
+}
+
+void
+privsep_become(struct privsep_ids ids, bool has_page_group, uint64_t bounding)
+{
+	gid_t page = privsep_page_gid();
+
+	privsep_become_member(ids, &page, has_page_group ? 1 : 0, bounding);
+}
+
+void
+privsep_become_member(struct privsep_ids ids, const gid_t *groups, size_t count,
+    uint64_t bounding)
+{
+	privsep_bounding_keep(bounding);
+	privsep_ids_set(ids, groups, count);
 	privsep_capabilities_keep(0);
 	if (ids.uid != 0 && setresuid(0, 0, 0) == 0)
 		fatal("could become root again");

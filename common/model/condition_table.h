@@ -107,13 +107,13 @@
 	    "Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. Only servers report the condition. It is only a warning if all these faults leave the catalog right: reload-refused, releases-differ, proxy-frozen and proxy-rejects.", \
 	    "Run proconsul status on that machine.") \
 	X(REGISTRATION_REFUSED, "registration-refused", DEGRADED, "RegistrationRefused", " has a service or check that the servers refuse", \
-	    "The servers refuse a service or check of this agent, so the catalog lacks it or has an outdated status. Only this agent names it.", \
+	    "The servers refuse a service or check of this agent, so the catalog lacks it or may be outdated. Only this agent names it.", \
 	    "Register it with a token that has the missing right: service:write, or node:write for a check of the node. In a definition file, set the token field and reload.") \
 	X(TOO_NEW, "node-too-new", DEGRADED, "NodeTooNew", " runs a newer version of Consul", \
 	    "An agent runs a version of Consul that needs features which these servers do not have. Clients that the servers name in consul_clients do not count.", \
 	    "If it is a client, replace it with proconsul. If it must keep Consul, give it use_streaming_backend = false, add its name to consul_clients on each server, and reload the servers. If it is a server, it cannot be in one cluster with proconsul servers: stop whichever kind of server joined last, and migrate the data with a snapshot.") \
 	X(SAVED_DAMAGED, "saved-file-damaged", DEGRADED, "SavedFileDamaged", " cannot read a saved service or check", \
-	    "The file of a service, a check or the state of a TTL check in the agent's data directory is damaged. Such a service is not registered, and such a check counts as critical. If the agent cannot tell which service the check belongs to, all its services are critical.", \
+	    "The file of a service, a check or the state of a TTL check in the agent's data directory is damaged. Such a service is not registered, and such a check counts as critical. A file whose owner the agent cannot tell affects no service.", \
 	    "Register the service or check again, or update the TTL check. Or repair the file, or delete it if it is not needed, and then run: proconsul reload") \
 	X(BACKUP, "backup-overdue", DEGRADED, "BackupOverdue", "The backup is overdue", \
 	    "The last good backup is older than the -overdue option of proconsul snapshot backup allows.", \
@@ -194,6 +194,9 @@
 	X(RECURSOR_SILENT, "recursor-silent", WARNING, "RecursorSilent", " has a recursor that does not answer", \
 	    "One of the agent's recursors has answered none of its last DNS questions. The other recursors are asked first until it answers again.", \
 	    "Check that DNS server and the network path to it, or remove it from recursors and reload the agent.") \
+	X(SCRIPT_FAILS, "script-fails", WARNING, "ScriptFails", " has a script that fails", \
+	    "The last run of a watch's script has failed, or the script of a check has failed and printed that the system denied it access. Only this agent reports the condition.", \
+	    "Try the script as the user that is named. If it lacks rights, grant them, or set script_user and restart the agent. In a container, CONSUL_UID also sets the user. See Scripts in healthd(8).") \
 	X(RESTART_AWAITED, "restart-awaited", WARNING, "RestartAwaited", " has settings that are not in use yet", \
 	    "A reload has found changed keys that take effect only after a restart.", \
 	    "To restart one daemon, run proconsul restart DAEMON on that machine. To restart the whole agent, use its service manager, or stop and start it.") \

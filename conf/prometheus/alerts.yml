@@ -266,7 +266,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The file of a service, a check or the state of a TTL check in the agent's data directory is damaged. Such a service is not registered, and such a check counts as critical. If the agent cannot tell which service the check belongs to, all its services are critical."
+          summary: "{{ $labels.instance }} reports: The file of a service, a check or the state of a TTL check in the agent's data directory is damaged. Such a service is not registered, and such a check counts as critical. A file whose owner the agent cannot tell affects no service."
           description: "proconsul status there names the cause. Register the service or check again, or update the TTL check. Or repair the file, or delete it if it is not needed, and then run: proconsul reload"
 
       - alert: ProconsulBackupOverdue
@@ -444,6 +444,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: One of the agent's recursors has answered none of its last DNS questions. The other recursors are asked first until it answers again."
           description: "proconsul status there names the cause. Check that DNS server and the network path to it, or remove it from recursors and reload the agent."
+
+      - alert: ProconsulScriptFails
+        expr: consul_proconsul_condition{kind="script-fails"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The last run of a watch's script has failed, or the script of a check has failed and printed that the system denied it access. Only this agent reports the condition."
+          description: "proconsul status there names the cause. Try the script as the user that is named. If it lacks rights, grant them, or set script_user and restart the agent. In a container, CONSUL_UID also sets the user. See Scripts in healthd(8)."
 
       - alert: ProconsulRestartAwaited
         expr: consul_proconsul_condition{kind="restart-awaited"} > 0

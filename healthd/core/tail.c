@@ -52,3 +52,13 @@ tail_text(const struct tail *t, struct buf *out)
 		    (unsigned long long)t->total);
 	buf_put_slice(out, kept);
 }
+
+struct slice
+tail_last_line(const struct tail *t)
+{
+	struct slice text = slice_trim_space(tail_get(t));
+	size_t end = slice_find_last(text, '\n');
+
+	return (slice_at_most(
+	    end == SIZE_MAX ? text : slice_tail(text, end + 1), TAIL_LINE_MAX));
+}

@@ -63,6 +63,7 @@ const CHINESE = {
 	"move-unfinished": "正在迁移",
 	"address-unbound": "通告了未监听的地址",
 	"recursor-silent": "的上游 DNS 服务器无响应",
+	"script-fails": "上的脚本运行失败",
 	"restart-awaited": "有尚未生效的设置",
 	"join-failed": "加入集群失败",
 	"lookup-failed": "无法查询要加入的代理",

@@ -197,6 +197,26 @@ volume_users_report(const struct audit_suite *suite, struct audit_report *r)
 	return (count);
 }
 
+static void
+script_user_report(const struct audit_suite *suite, struct audit_report *r)
+{
+	const struct audit_declared *d =
+	    &suite->declared[DAEMON_COUNT + HELPER_runner];
+
+	if (d->script_user != NULL)
+		audit_add(r, AUDIT_NOTE, "user of scripts", d->row->user,
+		    d->script_user,
+		    "set by script_user: an intruder in healthd can act as "
+		    "that user");
+	else if (d->is_shared && suite->config != NULL &&
+		 suite->config->keys.script_user.size > 0)
+		audit_add(r, AUDIT_NOTE, "user of scripts",
+		    arena_text(r->arena, suite->config->keys.script_user),
+		    audit_text(r->arena, "%u", d->uid),
+		    "script_user has no effect without the right to change "
+		    "users");
+}
+
 /* If whoever started the suite could not change users, all daemons are that
  * user. This may be intended, so it is a note. */
 static void
@@ -211,6 +231,7 @@ users_report(const struct audit_suite *suite, struct audit_report *r)
 	else if (volume_users_report(suite, r) == 0)
 		audit_add(
 		    r, AUDIT_SAME, "users", "one a daemon", "one a daemon", "");
+	script_user_report(suite, r);
 	if (suite->config == NULL)
 		audit_add(r, AUDIT_UNSEEN, "configuration", "can be read",
 		    suite->config_why, "");

@@ -221,6 +221,8 @@ struct audit_declared {
 	uint32_t uid, gid;
 	uint32_t page_gid;
 	bool has_page_group;
+	/* Of the runner and the prober, if script_user applies; else NULL. */
+	const char *script_user, *script_groups;
 	bool has_volume_user; /* common/daemon/volume_user.h */
 	bool is_shared; /* one user for all: its starter could not change */
 	bool is_confined;

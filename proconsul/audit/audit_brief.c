@@ -27,7 +27,7 @@ user_text(const struct audit_suite *suite, const struct audit_process *p)
 	const struct passwd *entry;
 
 	if (!d->is_shared && !d->has_volume_user && uid == d->uid)
-		return (d->row->user);
+		return (d->script_user != NULL ? d->script_user : d->row->user);
 	entry = getpwuid(uid);
 	return (entry != NULL ? audit_text(suite->arena, "%s", entry->pw_name)
 			      : audit_text(suite->arena, "%u", uid));

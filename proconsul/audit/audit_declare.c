@@ -16,6 +16,7 @@
 #include "common/daemon/names.h"
 #include "common/daemon/privsep.h"
 #include "common/daemon/reset_file.h"
+#include "common/daemon/script_account.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics_read.h"
 #include "common/tls/tls_files.h"
@@ -382,6 +383,43 @@ volume_user_declare(const struct audit_suite *suite, struct audit_declared *d)
 	}
 }
 
+/* Returns the value of script_user. Without the configuration it comes from the
+ * record that healthd has written for its runner. */
+static struct slice
+script_user_of(const struct audit_suite *suite)
+{
+	if (suite->config != NULL)
+		return (suite->config->keys.script_user);
+	for (size_t i = 0; i < suite->count; i++) {
+		const struct audit_process *p = &suite->processes[i];
+
+		if (p->subject == DAEMON_COUNT + HELPER_runner &&
+		    p->record_err == ERR_OK &&
+		    p->record.uid != privsep_declared(p->subject).uid &&
+		    p->record.uid != privsep_declared(DAEMON_healthd).uid)
+			return (arena_printf(suite->arena, "%u:%u",
+			    p->record.uid, p->record.gid));
+	}
+	return (SLICE(""));
+}
+
+static void
+script_user_declare(const struct audit_suite *suite, struct audit_declared *d)
+{
+	const struct script_account *a =
+	    script_account_find(script_user_of(suite), suite->arena);
+
+	if (d->is_shared || !script_account_applies(a, d->row))
+		return;
+	d->script_user = a->name;
+	d->uid = a->uid;
+	d->gid = a->gid;
+	d->script_groups = a->group_count == 0 ? "none" : "";
+	for (size_t i = 0; i < a->group_count; i++)
+		d->script_groups = audit_text(suite->arena, "%s%s%u",
+		    d->script_groups, i > 0 ? " " : "", a->groups[i]);
+}
+
 static void
 ids_declare(const struct audit_suite *suite, struct audit_declared *d)
 {
@@ -442,6 +480,7 @@ subject_declare(struct audit_suite *suite, size_t subject)
 		      (d->lacks_config || config_has_cloud(suite->config));
 	ids_declare(suite, d);
 	volume_user_declare(suite, d);
+	script_user_declare(suite, d);
 	listeners_declare(suite, d);
 	if (suite->config != NULL) {
 		d->keeps_in_memory =

@@ -529,7 +529,9 @@ config_path_look(
 	}
 	for (size_t i = 0; i < AUDIT_SUBJECTS && !declared(suite, i)->is_shared;
 	     i++)
-		is_theirs = is_theirs || st.st_uid == declared(suite, i)->uid;
+		/* No owner could keep it from scripts that run as root. */
+		if (st.st_uid != 0 || declared(suite, i)->script_user == NULL)
+			is_theirs |= st.st_uid == declared(suite, i)->uid;
 	is_theirs = is_theirs || (st.st_mode & S_IWOTH) != 0;
 	found = audit_text(r->arena, "%04o %u:%u %s", st.st_mode & 07777U,
 	    st.st_uid, st.st_gid, path);

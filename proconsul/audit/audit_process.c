@@ -243,6 +243,41 @@ users_compare(struct audit_report *r, const struct audit_process *p,
 		fact_compare(r, p, "groups", groups_text, "none", hint);
 }
 
+static void
+script_user_compare(struct audit_report *r, const struct audit_process *p,
+    const struct audit_declared *d)
+{
+	const char *hint = "script_user needs a restart of healthd, with the "
+			   "right to change users";
+
+	id_compare(r, p, "user", user_text, d->uid, d->script_user, hint);
+	id_compare(r, p, "group", group_text, d->gid, "", hint);
+	if (d->lacks_config)
+		audit_add(r, AUDIT_UNSEEN, "groups", "those of script_user",
+		    threads_text(r->arena, p, groups_text), "");
+	else
+		fact_compare(
+		    r, p, "groups", groups_text, d->script_groups, hint);
+}
+
+static void
+capabilities_compare(struct audit_report *r, const struct audit_process *p,
+    const struct audit_declared *d)
+{
+	if (d->script_user != NULL && d->uid == 0) {
+		audit_add(r, AUDIT_NOTE, "permitted set",
+		    "healthd's at its start",
+		    threads_text(r->arena, p, permitted_text),
+		    "script_user is root");
+		return;
+	}
+	fact_compare(r, p, "inheritable set", inheritable_text, "none", "");
+	fact_compare(r, p, "permitted set", permitted_text, "none", "");
+	fact_compare(r, p, "effective set", effective_text, "none", "");
+	bounding_compare(r, p);
+	fact_compare(r, p, "ambient set", ambient_text, "none", "");
+}
+
 /* --- Facts of the process. --- */
 
 static void
@@ -452,12 +487,11 @@ void
 audit_compare_process(struct audit_report *r, const struct audit_process *p,
     const struct audit_declared *d)
 {
-	users_compare(r, p, d);
-	fact_compare(r, p, "inheritable set", inheritable_text, "none", "");
-	fact_compare(r, p, "permitted set", permitted_text, "none", "");
-	fact_compare(r, p, "effective set", effective_text, "none", "");
-	bounding_compare(r, p);
-	fact_compare(r, p, "ambient set", ambient_text, "none", "");
+	if (d->script_user != NULL)
+		script_user_compare(r, p, d);
+	else
+		users_compare(r, p, d);
+	capabilities_compare(r, p, d);
 	fact_compare(r, p, "no new privileges", privileges_text, "yes", "");
 	seccomp_compare(r, p, d);
 	if (p->threads_why != NULL)

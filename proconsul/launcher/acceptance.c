@@ -71,7 +71,8 @@ definitions_check(const struct accepted *a,
 	bool is_usable;
 
 	if (config->service_count == 0 && config->check_count == 0 &&
-	    config->keys.watches.count == 0)
+	    config->keys.watches.count == 0 &&
+	    config->keys.script_user.size == 0)
 		return (ERR_OK);
 	configuration_state_put(next, &state);
 	healthd_ask(a, buf_slice(&state), &verdict);

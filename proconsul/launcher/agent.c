@@ -33,6 +33,7 @@
 #include "common/daemon/daemon.h"
 #include "common/daemon/notify.h"
 #include "common/daemon/privsep.h"
+#include "common/daemon/script_account.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
 #include "common/metrics/metrics_read.h"
@@ -626,6 +627,9 @@ is_placed(struct agent *a, struct config *config)
 static int
 agent_start(struct agent *a, struct config *config)
 {
+	bool has_root_scripts =
+	    script_account_is_root(config->keys.script_user);
+
 	if (is_start_refused(a, config) || !is_placed(a, config)) {
 		config_free(config);
 		return (1);
@@ -640,7 +644,7 @@ agent_start(struct agent *a, struct config *config)
 	move_init(&a->move, &a->place, &a->configuration, &a->children);
 	config_free(config);
 	malloc_trim(0);
-	privsep_bound_launcher();
+	privsep_bound_launcher(has_root_scripts);
 	agent_log_start();
 	return (0);
 }

@@ -304,7 +304,7 @@ keeper_work(struct run *run, const void *options)
 		return (1);
 	if (sockets_open(&k, &run->why) != ERR_OK)
 		return (run_fail(run, "Cannot keep the daemons"));
-	privsep_bound_launcher();
+	privsep_bound_launcher(false);
 	k.ended = finders_watch();
 	/* A daemon may have given up waiting during a long setup. */
 	if (running_adopt(&k))

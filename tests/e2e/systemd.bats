@@ -490,6 +490,32 @@ mesh_answers() {
 	ctl restart proconsul-healthd
 }
 
+@test "with script_user and the manual's drop-in, scripts work as root" {
+	configure script <<-'EOF'
+		enable_local_script_checks = true
+		script_user = "root"
+		check {
+		  id = "script" name = "script" interval = "1s"
+		  args = ["/bin/sh", "-ec", "touch /opt/by-script; chown 4321 /opt/by-script; echo >>/opt/by-script"]
+		}
+	EOF
+	drop_in proconsul-healthd.service root <<-'EOF'
+		[Service]
+		CapabilityBoundingSet=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_KILL
+		AmbientCapabilities=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_KILL
+		SystemCallFilter=@chown
+		ReadWritePaths=/opt
+	EOF
+	ctl reload proconsul-raftd
+	ctl restart proconsul-healthd
+	wait_until 30 in_machine test -s /opt/by-script
+	in_machine proconsul audit -quiet
+	in_machine rm /etc/proconsul.d/script.hcl /run/systemd/system/proconsul-healthd.service.d/root.conf
+	ctl daemon-reload
+	ctl reload proconsul-raftd
+	ctl restart proconsul-healthd
+}
+
 script_passes() {
 	[ "$(api GET /v1/agent/checks | jq -r .script.Status)" = passing ]
 }
