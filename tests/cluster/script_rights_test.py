@@ -31,7 +31,7 @@ def start(f, *checks, **settings):
     probe = {"name": "probe", "interval": "1s", "tcp": "127.0.0.1:1"}
     settings.update(enable_local_script_checks=True, checks=[probe, *checks])
     agent = f.server("ours", "s1", "dc1", **settings)
-    agent.wait_for_path("dc1")
+    agent.settle()
     wait_for("all checks have run", lambda: all(outputs(agent).values()), 60)
     return agent
 
@@ -90,7 +90,7 @@ def denied(f):
     soon(lambda: command(agent).returncode, 0)
     contains(command(agent).stdout, "script_user")
     other = f.client("ours", "c1", "dc1")
-    other.wait_for_path("dc1")
+    other.settle()
     same(found(other, KIND), [])
 
     path.chmod(0o644)

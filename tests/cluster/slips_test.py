@@ -81,7 +81,7 @@ def strong_agent_token(f):
 def new_tags(f):
     """a check gets the tags and the name with which its service is registered again"""
     agent = f.server("ours", "s1", "dc1")
-    agent.wait_for_path("dc1")
+    agent.settle()
     agent.call("PUT", "agent/service/register", {**WEB, "Tags": ["old"], "Check": BEAT})
     for name, tags in ("web", ["new"]), ("web", ["new", "more"]), ("web", []), ("shop", []):
         agent.call("PUT", "agent/service/register", {"ID": "web", "Name": name, "Tags": tags})
@@ -102,7 +102,7 @@ def misspelt_protocol(f):
     """an unknown protocol is stored, with a warning from the command and in the leader's log"""
     first = {"kind": "service-defaults", "name": "first", "protocol": "htp"}
     agent = f.server("ours", "s1", "dc1", config_entries={"bootstrap": [first]})
-    agent.wait_for_path("dc1")
+    agent.settle()
     for entry in (
         'Kind = "service-defaults" Name = "web" Protocol = "%s"',
         'Kind = "proxy-defaults" Name = "global" Config { protocol = "%s" }',
@@ -118,7 +118,7 @@ def misspelt_protocol(f):
 def empty_token_file(f):
     """an empty token file gets a warning, and the command goes on"""
     agent = f.server("ours", "s1", "dc1")
-    agent.wait_for_path("dc1")
+    agent.settle()
     path = Path(f.folder, "token")
     flag = f"-token-file={path}"
     for text in "", " \r\n":
