@@ -67,7 +67,7 @@ def conditions(page):
         address = servers[0].call("GET", "status/leader")
         leader, follower, _ = sorted(servers, key=lambda s: s.host + ":8300" != address)
         page.agent = leader
-        wait_for("health", lambda: "All is well" in command(leader).stdout, 60, 0.5)
+        wait_for("health", lambda: "All is well" in command(leader).stdout, every=0.5)
         all_tell(page)
         leader.cli("snapshot", "backup", cluster.folder + "/no/such")
         Path(leader.file).write_text("{")
@@ -80,7 +80,7 @@ def missing_evidence(page):
     """If its file of metrics cannot be opened, a daemon's state is unknown."""
     with own_agents(page) as cluster:
         page.agent = agent = cluster.server("ours", "ag", "ag-alone", ui=True)
-        wait_for("health", lambda: "All is well" in command(agent).stdout, 60, 0.5)
+        wait_for("health", lambda: "All is well" in command(agent).stdout, every=0.5)
         path = Path(agent.find_run_dir(), "metrics/dnsd")
         path.unlink()
         path.symlink_to(path)

@@ -128,10 +128,10 @@ def seen_of(server, client):
         rows = server.get("/v1/agent/members" + query)
         return sorted((row["Name"], row["Addr"], row["Port"], row["Status"]) for row in rows)
 
-    wait_for("passing checks", lambda: statuses() == {"passing"}, 60)
-    wait_for("a request through the proxy", lambda: passes_the_mesh(server.address), 60, 0.5)
+    wait_for("passing checks", lambda: statuses() == {"passing"})
+    wait_for("a request through the proxy", lambda: passes_the_mesh(server.address), every=0.5)
     seen = {address: seen_at(address) for address in network.addresses_of(1)}
-    value = wait_for("a read through the client", lambda: client.get("/v1/kv/a"), 60)[0]["Value"]
+    value = wait_for("a read through the client", lambda: client.get("/v1/kv/a"))[0]["Value"]
     assert base64.b64decode(value) == b"1"
     nodes = server.get("/v1/catalog/nodes")
     return seen | {
@@ -156,12 +156,11 @@ def observe(kind, bind):
         try:
             server.start()
             client.start()
-            wait_for("the service", lambda: server.get("/v1/catalog/service/web"), 60)
+            wait_for("the service", lambda: server.get("/v1/catalog/service/web"))
             proxy.start()
             wait_for(
                 "the client's own registration",
                 lambda: ((server.get("/v1/catalog/node/c") or {}).get("Node") or {}).get("Meta"),
-                60,
             )
             return seen_of(server, client)
         except AssertionError as error:

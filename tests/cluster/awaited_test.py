@@ -33,7 +33,7 @@ def wait_for_awaited(agent, *causes):
         rows = status["Warnings"] or []
         return sorted(row["Cause"] for row in rows if row["Kind"] == "restart-awaited")
 
-    wait_for(f"status shows {causes}", lambda: shown() == sorted(causes), 60)
+    wait_for(f"status shows {causes}", lambda: shown() == sorted(causes))
 
 
 def reload_applies_grace(f):
@@ -45,7 +45,7 @@ def reload_applies_grace(f):
     holder = Holder(client, server)
     assert client.stop(limit=60)
     assert "Ending for a restart" in client.logged()
-    wait_for("the grace", lambda: "is awaited until" in (holder.output() or ""), 60)
+    wait_for("the grace", lambda: "is awaited until" in (holder.output() or ""))
     assert "restart=10m" in server.cli("members", "-detailed").stdout
     client.start()
     holder.wait_for_return()

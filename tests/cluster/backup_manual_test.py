@@ -185,7 +185,7 @@ class Story:
         self.era_set("before")
         wait_for("the CA", lambda: self.must(self.client, "connect/ca/roots")["Roots"])
         self.root = self.must(self.client, "connect/ca/roots")
-        wait_for("a leaf", lambda: self.leaf_is_ours(self.web, "web"), 90, 0.2)
+        wait_for("a leaf", lambda: self.leaf_is_ours(self.web, "web"), every=0.2)
 
     def backs_up(self):
         self.shell(COPY + CHOOSE + "proconsul kv delete shop/color\n" + KEY_BACK)
@@ -235,7 +235,7 @@ class Story:
         same(self.must(self.client, "kv/shop/color")[0]["Value"], "Ymx1ZQ==")
         self.era_set("after")
         for token, service in ((self.web, "web"), (self.manager, "new")):
-            wait_for(service, lambda t=token, s=service: self.leaf_is_ours(t, s), 90, 0.2)
+            wait_for(service, lambda t=token, s=service: self.leaf_is_ours(t, s), every=0.2)
         active = self.root["ActiveRootID"]
         roots = "agent/connect/ca/roots"
         wait_for("the old CA", lambda: self.must(self.client, roots)["ActiveRootID"] == active)

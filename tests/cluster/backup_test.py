@@ -231,7 +231,7 @@ class Test:
 
     def export_of(self, agent, program):
         for path, value in (("a/1?flags=7", b"\0\xff"), ("a/%22%C3%A9", b""), ("b", b"x" * 99999)):
-            wait_for("a write", lambda p=path, v=value: agent.put("/v1/kv/" + p, v), 60)
+            wait_for("a write", lambda p=path, v=value: agent.put("/v1/kv/" + p, v))
         address, file = f"-http-addr={agent.host}:8500", self.top / "keys.snap"
         subprocess.run(
             [program, "snapshot", "save", address, file], check=True, stdout=subprocess.DEVNULL

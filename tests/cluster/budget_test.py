@@ -99,7 +99,7 @@ def stopped(agent, name):
 
 
 def wait_for_write():
-    wait_for("a write", lambda: CLIENT.put(acls.with_token("/v1/kv/ready", acls.MASTER)), 60)
+    wait_for("a write", lambda: CLIENT.put(acls.with_token("/v1/kv/ready", acls.MASTER)))
 
 
 def many(before, item, count, after):

@@ -75,7 +75,7 @@ def restore_at_start(f):
         server.kill()
         shutil.rmtree(server.data)
         server.start()
-        wait_for("the restore", lambda: restores(server, snapshot), 60, 0.001)
+        wait_for("the restore", lambda: restores(server, snapshot), every=0.001)
         verify(server, root)
 
 

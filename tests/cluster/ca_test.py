@@ -72,7 +72,7 @@ def start(f, kind, name, dc="dc1", ca=None, **more):
 def active(server):
     def find():
         return [r for r in (server.get("/v1/" + ROOTS) or {}).get("Roots", []) if r["Active"]]
-    return wait_for(f"a root at {server.name}", find, 60)[0]
+    return wait_for(f"a root at {server.name}", find)[0]
 
 
 def body(**config):

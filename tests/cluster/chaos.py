@@ -187,7 +187,7 @@ class Chaos:
             if done.returncode != 0:
                 self.say(done.stderr.strip())
             return done.returncode == 0
-        wait_for(f"a transfer through {agent.name}", is_transferred, 60, every=1)
+        wait_for(f"a transfer through {agent.name}", is_transferred, every=1)
 
     def stop(self, agent):
         agent.pause()
@@ -315,7 +315,7 @@ class Chaos:
         if self.names:
             self.names.client.start()
             self.names.write()
-            wait_for("a first name", lambda: self.names.resolve() == self.names.count, 90)
+            wait_for("a first name", lambda: self.names.resolve() == self.names.count)
             threads.append(self.names)
         self.begun = time.monotonic()
         for thread in threads:

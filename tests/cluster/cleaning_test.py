@@ -28,7 +28,7 @@ def all_are_cleaned(f):
     for folder in [agent.find_run_dir() for agent in agents]:
         shutil.rmtree(folder, ignore_errors=True)
     for agent, pid in old.items():
-        wait_for("a new dnsd", lambda a=agent, p=pid: a.daemon("dnsd") not in (None, p), 60)
+        wait_for("a new dnsd", lambda a=agent, p=pid: a.daemon("dnsd") not in (None, p))
 
     acls.expect("ok", client, MASTER, "kv/after", "PUT", 2)
     same(views.value(client, "before", "consistent"), "1")

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from acls import REAL, soon
 from agents import need_real, wait_for
-from conditions import found, until
+from conditions import found, until, wait_until_cleared
 from federation import ALIVE, FAILED, QUICK_ELECTIONS, Member, same
 from fixture import run_cases
 
@@ -134,7 +134,7 @@ def other_name(f):
     soon(lambda: instances(server), [("c1", client.address)])
 
     clone.kill()
-    until(server, KIND)
+    wait_until_cleared(server, KIND)
 
 
 def same_name(f):
@@ -149,7 +149,7 @@ def same_name(f):
     is_untouched(server, client, session)
     same(server.call("GET", "catalog/node/c1")["Node"]["ModifyIndex"], index)
     clone.kill()
-    until(server, KIND)
+    wait_until_cleared(server, KIND)
 
 
 def of_server(f):
@@ -163,7 +163,7 @@ def of_server(f):
         same(seats(leader), wanted)
         same(changes(leader), before)
         clone.kill()
-        until(leader, KIND)
+        wait_until_cleared(leader, KIND)
 
     original.kill()
     original.name, original.address = "s5", f.network.address(f.first + 9)
@@ -230,7 +230,7 @@ def name_back(f):
     moved.start()
     soon(lambda: [m["Addr"] for m in alive(leader, name)], [moved.address])
     os.kill(raftd, signal.SIGKILL)
-    wait_for("a write", lambda: leader.put("/v1/kv/again", b"1"), 60)
+    wait_for("a write", lambda: leader.put("/v1/kv/again", b"1"))
 
 
 def server_away(f):
@@ -243,7 +243,7 @@ def server_away(f):
     before = changes(leader)
     assert before > 0
     original.resume()
-    wait_for("a condition", lambda: is_named(leader, original, clone), 60)
+    wait_for("a condition", lambda: is_named(leader, original, clone))
     same(changes(leader), before)
     clone.kill()
     soon(lambda: (original.name, original.host + ":8300", True) in seats(leader), True)
@@ -280,7 +280,7 @@ def name_lost(f):
     client.call("PUT", "agent/service/register", {"Name": "late"})
     client.wait_for_log("another live node has the name or the ID")
     same(server.call("GET", "catalog/service/late"), [])
-    wait_for("a condition", lambda: is_named(server, client, clone), 60)
+    wait_for("a condition", lambda: is_named(server, client, clone))
 
 
 def while_away(f):
@@ -300,7 +300,7 @@ def while_away(f):
 
     clone.kill()
     soon(lambda: "c1" in nodes(server), True)
-    until(server, KIND)
+    wait_until_cleared(server, KIND)
 
 
 def through_consul(f):
@@ -314,10 +314,10 @@ def through_consul(f):
     for name, kind in ("c2", "ours"), ("c3", REAL):
         clone = copy(f, client, name, door, kind)
         soon(lambda name=name: members(server).get(name), ALIVE)
-        wait_for("a condition", lambda one=clone: is_named(server, one, client), 60)
+        wait_for("a condition", lambda one=clone: is_named(server, one, client))
         is_untouched(server, client, session)
         clone.kill()
-        until(server, KIND)
+        wait_until_cleared(server, KIND)
         is_untouched(server, client, session)
 
 

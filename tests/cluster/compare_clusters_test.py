@@ -68,7 +68,7 @@ def wait_ready(agent):
         except (AssertionError, Unanswered):
             return False
 
-    wait_for(f"{agent.name} leads", is_ready, 90)
+    wait_for(f"{agent.name} leads", is_ready)
 
 
 def fill(agent):

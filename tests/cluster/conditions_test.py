@@ -13,7 +13,7 @@ from types import SimpleNamespace
 import acls
 import network
 from agents import Clock, wait_for
-from conditions import METRICS, certificate, command, found, until
+from conditions import METRICS, certificate, command, found, until, wait_until_cleared
 from federation import contains, same
 
 
@@ -55,7 +55,7 @@ def certificates(f):
         until(client, "certificate-expires", of_https)
     certificate(https, 40)
     certificate(own, -1)
-    until(client, "certificate-expires")
+    wait_until_cleared(client, "certificate-expires")
     until(client, "certificate-expired", "s1 has an expired certificate: own certificate: .*")
     same(command(client).returncode, 1)
     server.send_signal(signal.SIGSTOP, [server.process.pid])
@@ -102,7 +102,7 @@ def early_certificates(f):
     # A CA that begins later may stand beside one that is valid.
     ca.write_text(ca.read_text() + Path(early(own, -1)).read_text())
     early(https, -1)
-    until(server, kind)
+    wait_until_cleared(server, kind)
 
 
 def root_of_connect(f):
@@ -134,7 +134,7 @@ def joins_and_addresses(f):
     Path(second.data, "serf/local.keyring").unlink()
     second.settings["encrypt"] = first.settings["encrypt"]
     second.start()
-    until(first, "join-failed")
+    wait_until_cleared(first, "join-failed")
     until(second, "address-unbound", *unbound)
 
 
@@ -208,8 +208,8 @@ def replication(f):
     same(command(second).returncode, 1)
     until(second, "join-failed", "s2 has failed to join: WAN: .*")
     primary = f.server("ours", "s1", "dc1", **settings)
-    until(second, "replication-fails")
-    until(second, "join-failed")
+    wait_until_cleared(second, "replication-fails")
+    wait_until_cleared(second, "join-failed")
     second.wait_for_log('started ACL replication: type="ACL policies"')
     primary.kill()
     wait_for("ACLs", lambda: "ACL policies: " in str(found(second, "replication-fails")), 120, 1)
@@ -224,7 +224,7 @@ def daemons(f):
         server.send_signal(signal.SIGKILL, [server.daemon("gossipd")])
         until(server, "daemon-starts", "gossipd is still starting", token="any")
         same(gauge(server, "daemon-starts"), 1)
-    until(server, "daemon-starts", token="any")
+    wait_until_cleared(server, "daemon-starts", token="any")
     release = json.loads(server.cli("version", "-format=json").stdout)["Release"].encode()
     with Path(server.find_run_dir(), "metrics/dnsd").open("r+b") as page:
         page.seek(page.read().rindex(release + b"\0"))
@@ -279,7 +279,7 @@ def laggard(f):
     f.client("ours", "s2", "dc1", server=True)
     until(client, "server-lags", r"s2 lags: \d+ log entries behind the leader")
     leader.send_signal(signal.SIGCONT, held)
-    until(client, "server-lags")
+    wait_until_cleared(client, "server-lags")
 
 
 signal.signal(signal.SIGIO, signal.SIG_IGN)  # tells the holder of a lease that somebody waits

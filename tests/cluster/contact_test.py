@@ -72,7 +72,7 @@ def full_disk(stage, server):
         return "failed to store logs" in server.logged()[known:]
 
     known = len(server.logged())
-    wait_for("a write fails", is_refused, 90, 0.2)
+    wait_for("a write fails", is_refused, every=0.2)
     return mend
 
 
@@ -144,7 +144,7 @@ def cannot_write(stage, client, fault):
 def recover(stage, server):
     mark, path = time.monotonic_ns(), "/v1/" + with_token("kv/mended?raw&stale", MASTER)
     put(stage.leader(), "mended", str(mark))
-    wait_for(f"{server.name} catches up", lambda: server.get_own(path) == mark, 90, 0.2)
+    wait_for(f"{server.name} catches up", lambda: server.get_own(path) == mark, every=0.2)
 
 
 def failing(stage, client):

@@ -96,9 +96,9 @@ def wait_until_whole(cluster, server):
     """Wait until the server has what the others have now, and would vote again."""
     other = next(one for one in cluster.servers if one is not server)
     path, mark = "/v1/kv/cluster/whole", random.getrandbits(60)
-    wait_for(f"a write through {other.name}", lambda: other.put(path, b"%d" % mark), 90)
-    wait_for(f"{server.name} has it", lambda: server.get_own(path + "?raw&stale") == mark, 90)
-    wait_for(f"the log of {server.name} is whole", lambda: not is_incomplete(server), 90)
+    wait_for(f"a write through {other.name}", lambda: other.put(path, b"%d" % mark))
+    wait_for(f"{server.name} has it", lambda: server.get_own(path + "?raw&stale") == mark)
+    wait_for(f"the log of {server.name} is whole", lambda: not is_incomplete(server))
 
 
 def forget(server):
@@ -142,7 +142,7 @@ class Trial:
             key, start = f"k/{self.count % KEYS}", b"value-%08d" % self.count
             value = start.ljust(size, b".")
             self.written.add((key, value))
-            wait_for("a write", lambda k=key, v=value: server.put("/v1/kv/" + k, v), 90)
+            wait_for("a write", lambda k=key, v=value: server.put("/v1/kv/" + k, v))
             self.values[key] = value
         return start
 
@@ -158,14 +158,14 @@ class Trial:
 
     def check_one(self, server):
         """Wait until the server no longer forwards stale reads, then check its own state."""
-        wait_for(f"{server.name} answers", lambda: server.get_own("/v1/kv/k/?keys&stale"), 90)
-        wait_for(f"{server.name} has all keys", lambda: self.has_all(server, "stale"), 90)
+        wait_for(f"{server.name} answers", lambda: server.get_own("/v1/kv/k/?keys&stale"))
+        wait_for(f"{server.name} has all keys", lambda: self.has_all(server, "stale"))
 
     def check(self, victim):
         self.check_one(victim)
         self.wait_until_whole(victim)
         for server in self.servers:
-            wait_for("a consistent read", lambda s=server: self.has_all(s, "consistent"), 90)
+            wait_for("a consistent read", lambda s=server: self.has_all(s, "consistent"))
 
     def with_one_copy_left(self, spoil):
         """Commit writes at two servers, spoil one, and let it meet the third one first."""
@@ -185,7 +185,6 @@ class Trial:
                 or self.has_all(third, "stale")
                 or third.get("/v1/status/leader")
             ),
-            90,
         )
         leader.start()
         self.check(victim)

@@ -34,7 +34,7 @@ def wait_for_kind(server, kind, is_raised=True):
         found = kinds(server)
         return found is not None and (kind in found) == is_raised
 
-    wait_for(f"{kind} is {'raised' if is_raised else 'cleared'} at {server.name}", is_so, 90)
+    wait_for(f"{kind} is {'raised' if is_raised else 'cleared'} at {server.name}", is_so)
 
 
 def saves(server):
@@ -45,7 +45,7 @@ def saves(server):
 
 
 def snapshot(server):
-    wait_for("a snapshot", lambda: saves(server), 90)
+    wait_for("a snapshot", lambda: saves(server))
     return damage.newest_snapshot(server)
 
 
@@ -83,7 +83,7 @@ def wrong_entry_while_running(trial):
     trial.check(victim)
     damage.flip(Path(victim.data, "raft/raft.db-wal"), value)
     kill_daemon(victim, "catalogd")
-    wait_for("the damage is found", lambda: logged(victim, "has a wrong checksum"), 90)
+    wait_for("the damage is found", lambda: logged(victim, "has a wrong checksum"))
     trial.check(victim)
     reported_until_deleted(victim)
     trial.write(leader, damage.KEYS)
@@ -144,7 +144,7 @@ def lone_salvage(server):
     assert "has lost writes" in said and wal.read_bytes() == before, said
     subprocess.run(said.split("`")[1], shell=True, check=True)
     server.start()
-    wait_for("the intact key", lambda: server.get("/v1/kv/early"), 90)
+    wait_for("the intact key", lambda: server.get("/v1/kv/early"))
     assert server.ask("GET", "/v1/kv/late").status == 404
     assert Path(server.data, "raft/damaged-1.db-wal").read_bytes() == before
     assert not Path(server.data, "raft/salvage").exists()
@@ -164,8 +164,8 @@ def lone_packs_its_snapshot(server):
     subprocess.run(pack, shell=True, check=True, cwd=old / "snapshots" / kept)
     server.start()
     archive = (old / "snapshots/last.snap").read_bytes()
-    wait_for("a restore", lambda: server.put("/v1/snapshot", archive), 90)
-    wait_for("the key", lambda: server.get("/v1/kv/early"), 90)
+    wait_for("a restore", lambda: server.put("/v1/snapshot", archive))
+    wait_for("the key", lambda: server.get("/v1/kv/early"))
 
 
 def disk_fills(server):
@@ -175,7 +175,7 @@ def disk_fills(server):
     network.run("mount", "-t", "tmpfs", "-o", "size=16m,mode=755", "none", server.data)
     try:
         server.start()
-        wait_for("a write", lambda: server.put("/v1/kv/large", bytes(200_000)), 90)
+        wait_for("a write", lambda: server.put("/v1/kv/large", bytes(200_000)))
         wait_for_kind(server, "disk-full", False)
         room = os.statvfs(server.data)
         filler = Path(server.data, "filler")

@@ -197,9 +197,9 @@ class World:
         """An operation fails if gossip misses a member, or a member's disk takes 3 s."""
         body = json.dumps({"Key": NEW_KEY}).encode()
         wait_for("all have the key",
-                 lambda: self.b1.ask("POST", "/v1/operator/keyring", body, 60).status == 200, 90)
+                 lambda: self.b1.ask("POST", "/v1/operator/keyring", body, 60).status == 200)
         for server in (self.a1, self.r1):
-            pools = wait_for("all answer", lambda s=server: s.get("/v1/operator/keyring?dc=dc9"), 90)
+            pools = wait_for("all answer", lambda s=server: s.get("/v1/operator/keyring?dc=dc9"))
             same([(p["WAN"], p["Datacenter"]) for p in pools[:2]],
                  [(True, server.dc), (False, server.dc)])
             same(sorted((p["WAN"], p["Datacenter"], p["Keys"][NEW_KEY]) for p in pools),
@@ -234,7 +234,7 @@ class World:
 
     def primary(self):
         wait_for("dc3 has dc4's state", lambda: "dc4" in [
-            s["Datacenter"] for s in self.r1.get("/v1/internal/federation-states") or []], 90)
+            s["Datacenter"] for s in self.r1.get("/v1/internal/federation-states") or []])
 
     def split_keys(self):
         first = self.f.server("ours", "k1", "keys", encrypt=KEY)

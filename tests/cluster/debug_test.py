@@ -182,7 +182,7 @@ class Story:
     def starts(self):
         self.agent.start()
         value = plant("KV value").encode()
-        wait_for("a write", lambda: self.ask("PUT", "kv/a", value) == 200, 90, 0.3)
+        wait_for("a write", lambda: self.ask("PUT", "kv/a", value) == 200, every=0.3)
         check = {"Name": "by-api", "TTL": "1h", "Notes": plant("notes")}
         assert self.ask("PUT", "agent/check/register", json.dumps(check).encode()) == 200
         assert self.ask("PUT", "agent/check/fail/by-api?note=" + plant("check output")) == 200
@@ -201,7 +201,7 @@ class Story:
         mended.unlink()
         output = base64.b64encode(value).decode()
         for text in output, plant("mended since"), plant("watch path"), "kv/leak/":
-            wait_for(f"{text} in the log", lambda t=text: self.has_logged(t), 60, 0.2)
+            wait_for(f"{text} in the log", lambda t=text: self.has_logged(t), every=0.2)
 
     def is_up(self):
         files = self.debug()
@@ -245,7 +245,7 @@ class Story:
                         return int(re.search(r"wchar: (\d+)|$", io)[1] or 0) > 4000
                     return False
 
-                wait_for("lines from the monitor", has_lines, 60)
+                wait_for("lines from the monitor", has_lines)
                 assert not self.output.exists()
                 os.killpg(child.pid, signal.SIGINT)
                 said = child.stdout.read()

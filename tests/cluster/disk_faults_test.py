@@ -77,7 +77,7 @@ def all_disks_full(f):
             reads_go_on(servers, "old")
             return time.monotonic() >= until
 
-        wait_for("the time of an election", has_lasted, 90)
+        wait_for("the time of an election", has_lasted)
         still_leads(leader, before)
         for free in frees:
             free()  # from here on, followers that have room first may take over
@@ -131,7 +131,7 @@ def folder_deleted(f):
             done = s.cli("status")
             return done.returncode != 0 and "deleted" in done.stdout
 
-        wait_for("status names the fault", is_named, 60)
+        wait_for("status names the fault", is_named)
     reads_go_on(servers, "old")
     for server in servers:
         contains(refusal(server) or "", "deleted")

@@ -5,7 +5,7 @@ import subprocess
 from pathlib import Path
 
 from agents import OURS, wait_for
-from conditions import found, until
+from conditions import found, until, wait_until_cleared
 from fixture import run_cases
 from settling import settle
 
@@ -19,12 +19,12 @@ def run(agent, *words, flags=(), arguments=()):
 
 
 def leader_first(servers):
-    leader = wait_for("a leader", lambda: servers[0].get("/v1/status/leader"), 60)
+    leader = wait_for("a leader", lambda: servers[0].get("/v1/status/leader"))
     return sorted(servers, key=lambda s: s.host + ":8300" != leader)
 
 
 def has_voters(agent, count):
-    wait_for("the voters", lambda: len(agent.get("/v1/status/peers") or []) == count, 90)
+    wait_for("the voters", lambda: len(agent.get("/v1/status/peers") or []) == count)
 
 
 def cluster(f):
@@ -55,7 +55,7 @@ def named_until_removed(f):
     until(client, KIND, b.name + before[1:])
     run(client, "force-leave", arguments=[dead.name])
     for agent in a, b, client:
-        until(agent, KIND)
+        wait_until_cleared(agent, KIND)
 
 
 def named_until_back(f):
@@ -63,7 +63,7 @@ def named_until_back(f):
     a, _, dead = cluster(f)
     drop(dead, a)
     dead.start()
-    until(a, KIND)
+    wait_until_cleared(a, KIND)
 
 
 def named_until_remove_peer(f):
@@ -72,24 +72,24 @@ def named_until_remove_peer(f):
     drop(dead, a)
     node_id = Path(dead.data, "node-id").read_text().strip()
     run(b, "operator", "raft", "remove-peer", flags=["-id=" + node_id])
-    until(a, KIND)
+    wait_until_cleared(a, KIND)
 
 
 def pruned(f):
     """a pruned server is in no list, and is not missed"""
     a, b, dead = cluster(f)
     client = f.client("ours", "client", "dc1")
-    wait_for("all in top", lambda: len(load_names(client)) == 3, 60)
+    wait_for("all in top", lambda: len(load_names(client)) == 3)
     dead.kill()
 
     def is_failed():
         return {m["Name"]: m["Status"] for m in a.get("/v1/agent/members")}[dead.name] != 1
 
-    wait_for("the failure", is_failed, 60)
+    wait_for("the failure", is_failed)
     run(a, "force-leave", flags=["-prune"], arguments=[dead.name])
     for agent in a, b, client:
         wait_for("top without it", lambda x=agent: load_names(x) == {a.name, b.name}, 30)
-        until(agent, KIND)
+        wait_until_cleared(agent, KIND)
     assert client.get("/v1/agent/self")["Stats"]["consul"]["known_servers"] == "2"
 
 

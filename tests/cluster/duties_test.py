@@ -48,7 +48,7 @@ def ca_signs_too_rarely(f):
         finally:
             limit(50)
         assert renewed.result()["SerialNumber"] != old["SerialNumber"]
-    wait_for("content", lambda: is_content(client), 60, 0.5)
+    wait_for("content", lambda: is_content(client), every=0.5)
 
 
 if __name__ == "__main__":

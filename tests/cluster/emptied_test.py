@@ -29,7 +29,7 @@ def cluster(f, kinds=("ours",) * 3, **settings):
 
 
 def write(server, key):
-    wait_for(f"a write of {key}", lambda: server.put("/v1/kv/k/" + key), 60, 0.1)
+    wait_for(f"a write of {key}", lambda: server.put("/v1/kv/k/" + key), every=0.1)
 
 
 def keys(server, mode="stale"):
@@ -67,7 +67,7 @@ def elections(server):
 def loses_elections(candidate):
     """Wait until the candidate has stood twice more. It must not have won."""
     before, wins = elections(candidate), candidate.logged().count("election won")
-    wait_for("two elections", lambda: elections(candidate) >= before + 2, 60)
+    wait_for("two elections", lambda: elections(candidate) >= before + 2)
     same(candidate.logged().count("election won"), wins)
 
 
@@ -79,11 +79,11 @@ def one_emptied(f):
     empty(b)
     b.start()
     c.start()
-    contains(wait_for("the fault", lambda: fault(b, "log-incomplete"), 60)["Advice"], "peers.json")
+    contains(wait_for("the fault", lambda: fault(b, "log-incomplete"))["Advice"], "peers.json")
     loses_elections(c)
     c.kill()
     restart(b)
-    wait_for("the fault after kill -9", lambda: fault(b, "log-incomplete"), 60)
+    wait_for("the fault after kill -9", lambda: fault(b, "log-incomplete"))
     c.start()
     loses_elections(c)
     a.start()
@@ -108,21 +108,21 @@ def way_out(f):
     a.stop()
     b.start()
     c.start()
-    wait_for("the fault", lambda: fault(b, "log-incomplete"), 60)
-    wait_for("a later term", lambda: term(c) > last_term + 2, 60)
+    wait_for("the fault", lambda: fault(b, "log-incomplete"))
+    wait_for("a later term", lambda: term(c) > last_term + 2)
     peers_write(c, a, b, c)
     c.start()
     write(c, "later")
     soon(lambda: (own_keys(b), fault(b, "log-incomplete")), (["later", "old", "shared"], None))
 
     a.start()
-    cause = wait_for("the fault", lambda: fault(a, "committed-erased"), 60)["Cause"]
+    cause = wait_for("the fault", lambda: fault(a, "committed-erased"))["Cause"]
     soon(lambda: own_keys(a), ["later", "old", "shared"])
     same([fault(s, "committed-erased") for s in (b, c)], [None, None])
     (copy,) = Path(a.data, "raft").glob("erased-*")
     contains(cause, str(copy))
     restart(a)
-    wait_for("the fault after kill -9", lambda: fault(a, "committed-erased"), 60)
+    wait_for("the fault after kill -9", lambda: fault(a, "committed-erased"))
 
     # The copy is opened as raftd(8) says.
     reader = f.server("ours", "reader", "dc1", retry_join=[])

@@ -88,7 +88,7 @@ class Machine(Agent):
 
     def start_and_join(self):
         self.start()
-        wait_for(f"{self.name} to join", lambda: self.get("/v1/status/leader"), 90, 0.2)
+        wait_for(f"{self.name} to join", lambda: self.get("/v1/status/leader"), every=0.2)
 
 
 class Operator:
@@ -108,7 +108,7 @@ class Operator:
         return run("sh", "-c", script, self.folder, PROGRAM, *words, **options)
 
     def sees(self, pattern, *words):
-        wait_for(pattern, lambda: re.search(pattern, self.does(*words, status=None)), 90, 0.3)
+        wait_for(pattern, lambda: re.search(pattern, self.does(*words, status=None)), every=0.3)
 
     def line(self, *flags):
         (line,) = lines_in(self.does("enroll", "token", "create", *flags))
@@ -415,7 +415,7 @@ class Story(Operator):
                 m.enroll("join", *self.serverless, server)
             run("ip", "address", "del", "10.88.0.5/32", "dev", "lan0")
             m.start()
-            wait_for("its banner", lambda: "Addr: 10.88.0.6" in Path(m.log).read_text(), 60)
+            wait_for("its banner", lambda: "Addr: 10.88.0.6" in Path(m.log).read_text())
         finally:
             m.kill()
             run("ip", "link", "del", "lan0")
@@ -488,7 +488,7 @@ def enables(o):
     shutil.copytree(o.folder / "c1", c1.etc, dirs_exist_ok=True)
     c1.flags = ["-data-dir=" + c1.data]
     c1.start()
-    wait_for("its certificate", lambda: "got a certificate" in Path(c1.log).read_text(), 90)
+    wait_for("its certificate", lambda: "got a certificate" in Path(c1.log).read_text())
     c1.stop()
     o.sees(r"c1 .* left ", "members")
     run(*init, "-remove=c1")

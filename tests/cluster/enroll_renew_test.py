@@ -45,7 +45,7 @@ def life_left(site, agent):
 
 
 def until_it_lasts(site, agent, seconds):
-    wait_for(f"a later certificate of {agent.name}", lambda: life_left(site, agent) > seconds, 60)
+    wait_for(f"a later certificate of {agent.name}", lambda: life_left(site, agent) > seconds)
 
 
 @contextlib.contextmanager
@@ -60,8 +60,8 @@ def loaded(site, agents):
     for agent in agents:
         site.wait_for_write(agent)
         same(manage(agent, "PUT", "agent/service/register", web).status, 200)
-    wait_for("the service", lambda: all(map(is_ready, agents)), 60)
-    wait_for("three voters", lambda: voters(site) == 3, 60)
+    wait_for("the service", lambda: all(map(is_ready, agents)))
+    wait_for("three voters", lambda: voters(site) == 3)
     context = ssl.create_default_context(cafile=site.ca)
     context.check_hostname = False
     load = Load(agents, MASTER, context, Connection(site.servers[2].address, MASTER))
@@ -176,7 +176,7 @@ def switched_off(f):
     # One server of three has no leader, and cannot know whether the client was removed.
     until_it_lasts(site, client, 100 * DAY)
     assert life_left(site, client) <= 100 * DAY + HOUR
-    wait_for("a stale read", reads_stale, 60)
+    wait_for("a stale read", reads_stale)
     for agent in site.servers[1:]:
         agent.start()
     site.wait_for_write(client)
@@ -214,8 +214,8 @@ def clock_before_ca(f):
     assert site.served(server), "it has dropped its certificate"
     contains(conditions.command(server).stdout, "renews its certificate by itself")
     server.clock.set(0)
-    conditions.until(server, "duty-fails")
-    conditions.until(client, "duty-fails", token=MASTER)
+    conditions.wait_until_cleared(server, "duty-fails")
+    conditions.wait_until_cleared(client, "duty-fails", token=MASTER)
 
 
 def failing_renewal(f):
@@ -235,7 +235,7 @@ def failing_renewal(f):
     record = {"Role": "client", "AccessorID": accessor, "Secret": secret}
     managed(server, "PUT", "operator/enroll/machines/c1", record)
     until_it_lasts(site, client, 53 * DAY)
-    conditions.until(client, "duty-fails")
+    conditions.wait_until_cleared(client, "duty-fails")
 
 
 def without_leader(f):

@@ -46,7 +46,7 @@ class Enrolled(Walk):
 
     def has_key(self):
         ask = ENV + "ssh root@app1 consul kv get -token=$CONSUL_HTTP_TOKEN kept"
-        wait_for("the key", lambda: self.shell(ask, False).stdout == "yes\n", 90, 0.5)
+        wait_for("the key", lambda: self.shell(ask, False).stdout == "yes\n", every=0.5)
 
     def lose(self, *machines):
         for machine in machines:

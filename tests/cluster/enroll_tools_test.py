@@ -78,7 +78,7 @@ def kept_out(f):
     wait_for("its own status", lambda: "s2 was removed" in cli(second, "status").stdout)
     contains(conditions(second, "no-leader")[0]["Cause"], "s1 keeps a server out of Raft")
     second.stop()
-    wait_for("its end", lambda: not conditions(first, "server-kept-out"), 90)
+    wait_for("its end", lambda: not conditions(first, "server-kept-out"))
 
     saved = Path(f.folder, "saved")
     saved.write_bytes(manage(first, "GET", "snapshot").body)

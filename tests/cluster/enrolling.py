@@ -98,7 +98,6 @@ class Site:
         wait_for(
             f"a write through {agent.name}",
             lambda: manage(agent, "PUT", "kv/ready", "1").status == 200,
-            60,
         )
 
     def alive(self):

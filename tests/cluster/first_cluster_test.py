@@ -101,7 +101,7 @@ class FirstCluster:
         self.clients[0].put("/v1/kv/before", b"kept")
         old = self.cluster.wait_for_leader()
         old.kill()
-        wait_for("a write after it", lambda: self.clients[0].put("/v1/kv/after", b"new", 3), 60)
+        wait_for("a write after it", lambda: self.clients[0].put("/v1/kv/after", b"new", 3))
         new = self.cluster.wait_for_leader()
         assert new is not old
         self.found()
@@ -126,7 +126,7 @@ class FirstCluster:
         self.clients[0].kill()
         wait_for("c1 is critical", lambda: any(
             check["CheckID"] == "serfHealth" and check["Status"] == "critical"
-            for check in self.servers[0].get("/v1/health/node/c1") or []), 60)
+            for check in self.servers[0].get("/v1/health/node/c1") or []))
         assert leaver.get("/v1/health/service/web?passing") == []
 
     def new_addresses(self):
@@ -145,7 +145,7 @@ class FirstCluster:
         self.cluster.wait_for_write()
         assert moved[0].get("/v1/kv/before"), "what was written is gone"
         wait_for("the new peers", lambda: sorted(moved[0].get("/v1/status/peers") or []) == sorted(
-            agent.host + ":8300" for agent in moved), 60)
+            agent.host + ":8300" for agent in moved))
 
 
 def main():

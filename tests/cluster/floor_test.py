@@ -240,7 +240,7 @@ def lasting(server, _, __):
     same(ports(server, path), ([1], "50"))
     server.kill()
     server.start()
-    wait_for("a leader", lambda: server.get("/v1/" + path), 60)
+    wait_for("a leader", lambda: server.get("/v1/" + path))
     same(ports(server, path), ([1], "50"))
     wait_for("the condition", lambda: "old has 0 of 1 healthy" in status(server))
 

@@ -72,7 +72,7 @@ def reload(**history):
 
 
 def wait_for_write():
-    wait_for("a write", lambda: CLIENT.put(path_of("kv/up")), 60)
+    wait_for("a write", lambda: CLIENT.put(path_of("kv/up")))
 
 
 def token_for(name, rules):
@@ -195,7 +195,7 @@ def servers_that_do_not_confirm_are_named():
     leader = CLUSTER.wait_for_leader()
     real.start()
     try:
-        wait_for("Consul", lambda: real.get(path_of("kv/up?stale")), 60)
+        wait_for("Consul", lambda: real.get(path_of("kv/up?stale")))
         assert b"s5 runs Consul" in ask("PUT", "forget/k", status=502, at=leader).body
         put("after", "1")
         wait_for("the next entry", lambda: real.get(path_of("kv/after?stale")))
@@ -228,7 +228,7 @@ with Tap() as tap:
     CLIENT = CLUSTER.clients[0]
     try:
         CLUSTER.start()
-        wait_for("ACLs", lambda: CLIENT.get(path_of("acl/policies")), 60)
+        wait_for("ACLs", lambda: CLIENT.get(path_of("acl/policies")))
         for test in (vault_has_no_past, names_of_keys_choose_no_status,
                      forgetting_needs_the_right_to_write, past_rows_have_no_credentials,
                      archives_have_no_history, forgetting_lasts_on_all_servers,

@@ -494,7 +494,7 @@ def register():
     }
     sidecar = {"Port": SIDECAR, "Proxy": proxy, "Check": {"TTL": "1h", "Status": "passing"}}
     web = {"Name": "web", "Port": SERVICE, "Connect": {"SidecarService": sidecar}}
-    wait_for("a write", lambda: server.put(f"/v1/kv/ready?token={TOKEN}"), 60)
+    wait_for("a write", lambda: server.put(f"/v1/kv/ready?token={TOKEN}"))
     ask("/v1/agent/service/register", "PUT", json.dumps(web).encode())
     ask("/v1/event/fire/first", "PUT")
     wait_for("the catalog", lambda: ask("/v1/health/connect/web?passing"))

@@ -29,7 +29,7 @@ class Holder:
         self.call(agent, "PUT", "agent/service/register", {"Name": "kept"})
         self.call(agent, "PUT", "agent/service/deregister/kept")  # with the checks of earlier cases
         self.call(agent, "PUT", "agent/service/register", {"Name": "kept", "Checks": checks})
-        wait_for("the instance passes", self.is_passing, 60, 0.2)
+        wait_for("the instance passes", self.is_passing, every=0.2)
         session = {"Node": agent.name, "Checks": ["serfHealth", "ttl", "tcp"], "LockDelay": "1ms"}
         self.session = self.call(server, "PUT", "session/create", session)["ID"]
         assert self.call(server, "PUT", f"kv/{self.session}?acquire={self.session}")
@@ -50,7 +50,7 @@ class Holder:
             except (Failed, OSError):
                 return None
 
-        return wait_for("an answer to " + path, attempt, 60, 0.2)[0]
+        return wait_for("an answer to " + path, attempt, every=0.2)[0]
 
     def is_passing(self):
         rows = self.read("health/service/kept?passing")
@@ -73,13 +73,15 @@ class Holder:
     def wait_for_return(self):
         """Wait until the agent is back, and a registration has passed through its healthd."""
         self.read("catalog/nodes", self.agent)
-        wait_for("the node is back", lambda: self.output() == "Agent alive and reachable", 60, 0.2)
+        wait_for(
+            "the node is back", lambda: self.output() == "Agent alive and reachable", every=0.2
+        )
         self.call(self.agent, "PUT", "agent/service/register", {"Name": "mark"})
         path = "catalog/node/" + self.agent.name
-        wait_for("the mark", lambda: "mark" in self.read(path)["Services"], 60, 0.2)
+        wait_for("the mark", lambda: "mark" in self.read(path)["Services"], every=0.2)
         self.call(self.agent, "PUT", "agent/service/deregister/mark")
-        wait_for("no mark", lambda: "mark" not in self.read(path)["Services"], 60, 0.2)
+        wait_for("no mark", lambda: "mark" not in self.read(path)["Services"], every=0.2)
 
     def wait_for_removal(self):
-        wait_for("the node goes", lambda: self.output() is None, 60, 0.2)
+        wait_for("the node goes", lambda: self.output() is None, every=0.2)
         assert not self.has_lock()

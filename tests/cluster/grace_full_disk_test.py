@@ -29,8 +29,8 @@ def restart(holder):
         node = holder.read("catalog/node/" + client.name)["Node"]
         return node["Meta"]["run"] == client.settings["node_meta"]["run"]
 
-    wait_for("the new run in the catalog", has_synced, 60)
-    wait_for("the same statuses", lambda: is_in_step(holder), 60)
+    wait_for("the new run in the catalog", has_synced)
+    wait_for("the same statuses", lambda: is_in_step(holder))
     assert holder.has_lock()
     assert holder.is_passing()
 

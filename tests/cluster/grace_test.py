@@ -28,7 +28,7 @@ def end(holder, how=signal.SIGTERM):
 
 
 def wait_for_failure(holder):
-    wait_for("the member fails", lambda: holder.status() == "failed", 60, 0.2)
+    wait_for("the member fails", lambda: holder.status() == "failed", every=0.2)
 
 
 def grace_holds_across_leaders(cluster):
@@ -38,7 +38,7 @@ def grace_holds_across_leaders(cluster):
     output = wait_for("the grace", lambda: AWAITED in holder.output() and holder.output())
     old = cluster.wait_for_leader()
     old.kill()
-    wait_for("another leader", lambda: cluster.leader() not in (None, old), 60, 0.2)
+    wait_for("another leader", lambda: cluster.leader() not in (None, old), every=0.2)
     cluster.wait_for_write()
     assert holder.output() == output
     assert holder.is_passing()
@@ -48,7 +48,7 @@ def grace_holds_across_leaders(cluster):
 
     # The agent that has returned gets no grace for a crash.
     holder.agent.kill()
-    wait_for("the lock is freed", lambda: not holder.has_lock(), 60, 0.2)
+    wait_for("the lock is freed", lambda: not holder.has_lock(), every=0.2)
 
 
 def force_leave_acts_at_once(cluster):

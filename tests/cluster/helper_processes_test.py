@@ -45,7 +45,7 @@ def zombies_of(*parents):
 
 
 def all_reaped(ec2, parent):
-    wait_for("some look-ups", lambda: len(ec2.requests) > 5, 60)
+    wait_for("some look-ups", lambda: len(ec2.requests) > 5)
     wait_for("no zombies", lambda: not zombies_of(os.getpid(), parent))
 
 

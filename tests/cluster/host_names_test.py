@@ -177,7 +177,7 @@ def running(kind, **settings):
         agent = Agent(kind, "n1", "127.0.0.1", folder, flags, environment=proxies)
         agent.start()
         try:
-            wait_for("a leader", lambda: agent.get("/v1/status/leader"), 60)
+            wait_for("a leader", lambda: agent.get("/v1/status/leader"))
             yield agent
             assert "not allowed" not in log(agent), log(agent)[-2000:]
         finally:

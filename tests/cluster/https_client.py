@@ -50,7 +50,7 @@ class Server(Agent):
                 assert self.running(), f"{self.kind} has ended:\n{log.read()[-1000:]}"
             return self.curl("/v1/kv/ready", "-XPUT").stdout == b"true"
 
-        wait_for(f"a write to {self.kind}", is_writable, 60, 0.1)
+        wait_for(f"a write to {self.kind}", is_writable, every=0.1)
 
     def context(self, certificate="client", protocols=(), version=None):
         context = ssl.create_default_context(cafile=self.pem("ca"))

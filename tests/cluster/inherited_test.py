@@ -129,7 +129,7 @@ def keeper_works(address, prepare):
         keeper = agent.spawn([program, "daemon", "keeper", *flags])
         daemons = {n: agent.spawn([*kept, Path(program).with_name(n), *flags]) for n in DAEMONS}
         try:
-            wait_for("a write", lambda: agent.put("/v1/kv/first"), 60)
+            wait_for("a write", lambda: agent.put("/v1/kv/first"))
             # The keeper knows httpd by now, since httpd has served the write.
             daemons["httpd"].terminate()
             end = "Daemon has ended: daemon=httpd"
@@ -149,7 +149,7 @@ def works(kind, address, prepare):
         agent.prepare = prepare
         agent.start()
         try:
-            wait_for("a write", lambda: agent.put("/v1/kv/first"), 60)
+            wait_for("a write", lambda: agent.put("/v1/kv/first"))
             checks_pass(agent)
             commands_work(agent)
             assert "Daemon died" not in Path(agent.log).read_text()

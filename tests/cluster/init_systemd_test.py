@@ -92,11 +92,11 @@ class Walk:
         cluster, services, result = blocks()
         self.shell(cluster + services)
         wanted = "hello from files\n10.0.0.4\n"
-        wait_for(repr(wanted), lambda: self.shell(result).stdout == wanted, 60, 1)
+        wait_for(repr(wanted), lambda: self.shell(result).stdout == wanted, every=1)
 
     def is_sound(self):
         status = ". cluster/admin/env; proconsul operator raft list-peers"
-        wait_for("3 voters", lambda: self.shell(status, False).stdout.count(" true ") == 3, 60, 1)
+        wait_for("3 voters", lambda: self.shell(status, False).stdout.count(" true ") == 3, every=1)
         self.shell(". cluster/admin/env; proconsul tls check")
         for machine in self.machines:
             journal = run(*machine.inside(), "journalctl", "-o", "cat").stdout
@@ -117,7 +117,7 @@ class Walk:
         file.write_text('node_meta { rack = "7" }')
         self.shell("ssh root@app1 proconsul reload")
         racked = ". cluster/admin/env; proconsul catalog nodes -node-meta=rack=7"
-        wait_for("the new node_meta", lambda: "app1" in self.shell(racked).stdout, 60, 0.5)
+        wait_for("the new node_meta", lambda: "app1" in self.shell(racked).stdout, every=0.5)
         file.write_text("node_meta {")
         done = self.shell("ssh root@app1 proconsul reload", False)
         assert done.returncode == 1 and "rack.hcl" in done.stderr, done

@@ -349,7 +349,7 @@ class Story:
             return last[0] == 200
 
         try:
-            wait_for("", succeeds, 60, 0.2)
+            wait_for("", succeeds, every=0.2)
         except AssertionError:
             raise AssertionError(f"{request[:2]}: {last}") from None
         return last[1]
@@ -366,7 +366,9 @@ class Story:
 
     def init_until_done(self, *flags):
         words = [PROGRAM, "init", f"-dir={self.folder.path}", *flags]
-        wait_for("init", lambda: subprocess.run(words, capture_output=True).returncode == 0, 60, 1)
+        wait_for(
+            "init", lambda: subprocess.run(words, capture_output=True).returncode == 0, every=1
+        )
 
     def adds_before_the_start(self):
         self.folder.init("-server=" + self.named("s1", "s2", "s3"))
@@ -380,9 +382,9 @@ class Story:
     def starts(self):
         for name in "c1", "s1", "s2", "s3":
             self.start(name)
-        wait_for("the client's node", lambda: self.has_synced("c1"), 90, 0.3)
-        wait_for("a root of Connect", lambda: self.get("connect/ca/roots")["Roots"], 60, 0.3)
-        wait_for("four members", lambda: len(self.get("agent/members")) == 4, 60, 0.3)
+        wait_for("the client's node", lambda: self.has_synced("c1"), every=0.3)
+        wait_for("a root of Connect", lambda: self.get("connect/ca/roots")["Roots"], every=0.3)
+        wait_for("four members", lambda: len(self.get("agent/members")) == 4, every=0.3)
         script = '. "$0/admin/env" && "$1" members && "$1" info'
         said = run("sh", "-ec", script, self.folder.path, PROGRAM)
         assert re.search(r"(?m)^c1 .* client ", said) and "encrypted = false" not in said, said
@@ -411,7 +413,7 @@ class Story:
         client = self.machines["c1"]
         dig = ["dig", "+short", "-p8600", "@" + client.address, "c1.node.consul"]
         dig.append(network.record_type(client.address))
-        wait_for("DNS", lambda: client.address in subprocess.getoutput(" ".join(dig)), 60, 0.3)
+        wait_for("DNS", lambda: client.address in subprocess.getoutput(" ".join(dig)), every=0.3)
         self.must("GET", "snapshot", token="backup")
         self.must("GET", "agent/metrics?format=prometheus", token="prometheus", at="c1")
         wait_for("a refusal", lambda: client.ask("PUT", "/v1/kv/x", b"1").status == 403)
@@ -436,7 +438,7 @@ class Story:
             self.ask("POST", "operator/raft/transfer-leader")
             return self.get("status/leader") not in ("", leader)
 
-        wait_for("another leader", has_moved, 60, 1)
+        wait_for("another leader", has_moved, every=1)
         self.must("PUT", "kv/later", b"1")
         assert not self.gone & self.accessors()
 
@@ -454,10 +456,10 @@ class Story:
         assert not self.gone & self.accessors()
         for name in "c2", "s4":
             self.start(name)
-        wait_for("the client's node", lambda: self.has_synced("c2"), 90, 0.3)
+        wait_for("the client's node", lambda: self.has_synced("c2"), every=0.3)
         self.must("GET", "acl/token/self", token="s4", at="s4")
         raft = "operator/raft/configuration"
-        wait_for("s4 in Raft", lambda: len(self.get(raft)["Servers"]) == 4, 60, 0.3)
+        wait_for("s4 in Raft", lambda: len(self.get(raft)["Servers"]) == 4, every=0.3)
 
     def keyring(self, method, key):
         self.must(method, "operator/keyring", json.dumps({"Key": key}))
@@ -472,7 +474,7 @@ class Story:
             self.init_until_done("-client=" + self.named("c3"))
             return self.folder.gossip_keys() == {key} or self.init_until_done("-remove=c3")
 
-        wait_for("the cluster's key", follows, 60)
+        wait_for("the cluster's key", follows)
 
     def changes_key(self):
         """The first run fails amid the folders. Then the cluster is taken as far as a run can get
@@ -500,7 +502,7 @@ class Story:
         assert f"The server {self.machines['s2'].host}:8501 answers instead." in said, said
         obstacle = folder.path / "admin/record.new"
         obstacle.mkdir()
-        wait_for("a run", lambda: "Error writing" in folder.init("-remove=s1", status=1), 90, 4)
+        wait_for("a run", lambda: "Error writing" in folder.init("-remove=s1", status=1), every=4)
         obstacle.rmdir()
         self.init_until_done("-remove=s1")
         folder.init()
@@ -518,7 +520,7 @@ class Story:
                 rb"agent-(s1|c3)-", self.must("GET", path + "?consistent", at="s2")
             )
         for path in "agent/members", "catalog/nodes", "operator/raft/configuration":
-            wait_for(path, lambda p=path: b'"s1"' not in self.must("GET", p, at="s2"), 90, 0.3)
+            wait_for(path, lambda p=path: b'"s1"' not in self.must("GET", p, at="s2"), every=0.3)
 
     def end(self, tap):
         for machine in self.machines.values():
@@ -542,7 +544,7 @@ def many_tokens(parent):
     agent = Agent("ours", "one", address, parent, ["-dev", f"-config-file={path}"])
     agent.start()
     try:
-        found = wait_for("tokens", lambda: agent.get("/v1/acl/tokens?token=" + ids[0][1]), 60)
+        found = wait_for("tokens", lambda: agent.get("/v1/acl/tokens?token=" + ids[0][1]))
         assert {a for a, _ in ids} - {token["AccessorID"] for token in found} == {ids[1][0]}
         wait_for("the error", lambda: "left out: policy=p1 " in Path(agent.log).read_text())
     finally:

@@ -385,7 +385,7 @@ with Tap() as TAP:
     try:
         CLOCK = Clock(SERVER, CLUSTER.folder)
         CLUSTER.start()
-        wait_for("ACLs", lambda: CLIENT.get("/v1/acl/policies?token=" + MASTER), 60)
+        wait_for("ACLs", lambda: CLIENT.get("/v1/acl/policies?token=" + MASTER))
         fill()
         for title, test in (
                 ("the first token of a request counts", tokens_travel),

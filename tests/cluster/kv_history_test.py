@@ -199,7 +199,7 @@ def survives_restart():
     before = versions("v/?history&recurse")
     CLUSTER.servers[0].kill()
     CLUSTER.servers[0].start()
-    wait_for("the server", lambda: AGENT.put("/v1/kv/up?token=" + acls.MASTER), 60)
+    wait_for("the server", lambda: AGENT.put("/v1/kv/up?token=" + acls.MASTER))
     same(versions("v/?history&recurse"), before)
 
 
@@ -255,7 +255,7 @@ with Tap() as TAP:
     AGENT = CLUSTER.clients[0]
     try:
         CLUSTER.start()
-        wait_for("ACLs", lambda: AGENT.get("/v1/acl/policies?token=" + acls.MASTER), 60)
+        wait_for("ACLs", lambda: AGENT.get("/v1/acl/policies?token=" + acls.MASTER))
         for title, test in (
                 ("versions have their index, time, value and writer", versions_are_listed),
                 ("every moment of random writes can be read and restored", past_equals_what_was_read),

@@ -148,7 +148,7 @@ def restored_after_restart(agent):
     assert len(ask(agent, ALL_KEYS).json()) == KEYS
     agent.kill()
     agent.start()
-    assert len(wait_for("the keys", lambda: agent.get(ALL_KEYS), 60)) == KEYS
+    assert len(wait_for("the keys", lambda: agent.get(ALL_KEYS))) == KEYS
 
 
 def main(tap, cluster):

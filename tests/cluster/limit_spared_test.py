@@ -92,7 +92,7 @@ def begin(scene, limit):
         status = scene.ask("GET", f"kv/{uuid.uuid4()}").status
         return status == 429 and cause in scene.warnings(agent)
 
-    wait_for(f"a warning of {cause}", is_named, 60)
+    wait_for(f"a warning of {cause}", is_named)
 
 
 def denials_arrive(scene):

@@ -52,7 +52,7 @@ class Scene:
         url = f"operator/limits/{path}?{query}"
         row = acls.manage(self.client, "PUT", url)
         for server in self.servers:
-            wait_for("the limit", lambda s=server: row in self.limits(s), 60)
+            wait_for("the limit", lambda s=server: row in self.limits(s))
         return row
 
     def limits(self, server):
@@ -113,7 +113,7 @@ def writes_are_refused(scene):
         refused(scene.client, secret, "PUT", "kv/data/a", 2)
         return f"token {row['Name']}" in warnings(scene.client)
 
-    wait_for("the warning", is_named, 90)
+    wait_for("the warning", is_named)
     scene.remove(path)
     passes(scene.client, secret, "PUT", "kv/other", 2)
     for server in scene.servers:
@@ -249,7 +249,7 @@ def limit_lasts_until_its_end(scene):
     clock = Clock(server, scene.folder)
     server.start()
     limits = "/v1/" + acls.with_token("operator/limits?stale", acls.MASTER)
-    wait_for("the limit in its own state", lambda: server.get_own(limits) == [row], 60)
+    wait_for("the limit in its own state", lambda: server.get_own(limits) == [row])
     for other in others:
         other.kill()
     acls.soon(lambda: server.get("/v1/status/leader"), "")

@@ -32,7 +32,7 @@ def hello(agent):
 def alone(f, name, kind="ours"):
     """Start a cluster of one server, with a key that names it."""
     server = f.server(kind, name, "dc1", retry_join=[], **QUICK)
-    wait_for("a write", lambda: server.put("/v1/kv/hello/" + name), 60)
+    wait_for("a write", lambda: server.put("/v1/kv/hello/" + name))
     return server
 
 
@@ -115,7 +115,7 @@ def rebuilt(f):
         server.settings["retry_join"].append(client.address)
         server.start()
     assert own_id(servers[0]) != old
-    soon(lambda: log_ids(client), dict.fromkeys("abc", own_id(servers[0])), 90)
+    soon(lambda: log_ids(client), dict.fromkeys("abc", own_id(servers[0])))
     client.wait_for_path("dc1")
 
 

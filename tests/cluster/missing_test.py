@@ -51,7 +51,7 @@ def wait_for_health(asked, node, status, words=""):
             for row in rows
         )
 
-    wait_for(f"{node.name} is {status}: {words}", is_so, 60, 0.2)
+    wait_for(f"{node.name} is {status}: {words}", is_so, every=0.2)
 
 
 def member(asked, node):
@@ -80,7 +80,7 @@ def client_lacks_healthd(cluster):
         assert server.get(healthy) == []
         assert not has_lock(server, client)
         assert member(server, client)["Status"] == ALIVE
-    wait_for("the instance", lambda: server.get(healthy), 60)
+    wait_for("the instance", lambda: server.get(healthy))
     assert "missing" not in member(server, client)["Tags"]
 
 

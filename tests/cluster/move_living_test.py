@@ -111,7 +111,7 @@ def expiring(f):
         return views.index_of(s.old.ask("GET", "/v1/" + acls.with_token("acl/tokens", MASTER)))
 
     def expire():
-        wait_for("the token is deleted", lambda: index() > token["CreateIndex"], 90, 1)
+        wait_for("the token is deleted", lambda: index() > token["CreateIndex"], every=1)
 
     contains(s.migrate(0, meanwhile=expire), MOVED)
     contains(s.migrate(0), MOVED)

@@ -37,7 +37,7 @@ def write_across_a_pause(old, client, sync, key):
         pause = pool.submit(old.call, "PUT", f"{KEY}?acquire={session}", stage)
         time.sleep(SYNC_MS / 3000)
         write = pool.submit(client.put, "/v1/kv/" + key, b"1", 60)
-        wait_for("the confirmation", lambda: tag_of(client)[1] == session, 60, 0.02)
+        wait_for("the confirmation", lambda: tag_of(client)[1] == session, every=0.02)
         had_it = has_write()
         sync.delay(0)
         assert pause.result()

@@ -54,7 +54,7 @@ class Story:
             said = self.client.cli("status", "-format=json", "-token=" + MASTER).stdout
             return all(text in said for text in texts)
 
-        wait_for(f"status says {texts}", says, 60, 0.2)
+        wait_for(f"status says {texts}", says, every=0.2)
 
     def writes_go_to(self, home, other):
         name = os.urandom(4).hex()

@@ -39,7 +39,7 @@ def is_whole(servers):
 
 def cluster(f):
     servers = [f.server("ours", f"s{n}", "dc1", expect=3, **QUICK) for n in range(3)]
-    wait_for("a write", lambda: servers[0].put("/v1/kv/kept", b"1"), 60)
+    wait_for("a write", lambda: servers[0].put("/v1/kv/kept", b"1"))
     is_whole(servers)
     return servers
 

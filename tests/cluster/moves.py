@@ -69,7 +69,7 @@ class Loop:
     def check(self):
         """Wait for a whole step, and fail if any has failed."""
         count = self.count
-        wait_for(f"{self.name} goes on", lambda: self.count > count + 1, 90)
+        wait_for(f"{self.name} goes on", lambda: self.count > count + 1)
         assert not self.failures, "\n".join(self.failures[:5])
 
     def end(self):

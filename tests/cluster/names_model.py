@@ -35,7 +35,7 @@ class Names(threading.Thread):
             return server.put("/v1/txn", json.dumps(steps), timeout=2)
 
         self.count += 1
-        wait_for("the next address", lambda: any(map(attempt, self.servers)), 90)
+        wait_for("the next address", lambda: any(map(attempt, self.servers)))
 
     def resolve(self):
         """Returns the number of the client's address, or None."""

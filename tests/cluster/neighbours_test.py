@@ -143,7 +143,7 @@ class Mixed:
         """The leader is killed, and the client's requests reach the next one."""
         leader = self.cluster.wait_for_leader()
         leader.kill()
-        wait_for("a write", lambda: self.client.put("/v1/kv/over", b"1", 10), 60)
+        wait_for("a write", lambda: self.client.put("/v1/kv/over", b"1", 10))
         wait_for("the service", lambda: self.client.get("/v1/health/service/web?passing"))
         leader.start()
         self.cluster.settle()

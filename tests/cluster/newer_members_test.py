@@ -180,7 +180,7 @@ def lone_proxy(f):
 
 def for_proxies(f):
     server = f.server("ours", "a", "dc1", connect={"enabled": True})
-    wait_for("a CA", lambda: server.get("/v1/discovery-chain/db"), 60)
+    wait_for("a CA", lambda: server.get("/v1/discovery-chain/db"))
 
     def write(kind, name, **fields):
         assert server.call("PUT", "config", json.dumps({"Kind": kind, "Name": name, **fields}))

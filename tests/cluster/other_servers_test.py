@@ -124,7 +124,7 @@ def repeats_nothing(f):
             first = fakes.server(status)
             put = partial(fakes.run, [first.host, other], "kv", "put", "k", "v")
             # A busy machine may not shake hands in time.
-            done = wait_for("the write", lambda put=put, first=first: sent(put(), first), 60)
+            done = wait_for("the write", lambda put=put, first=first: sent(put(), first))
             same((done.returncode, len(first.seen)), (1, 1))
             assert other not in done.stderr, done
 

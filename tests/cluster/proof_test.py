@@ -25,14 +25,14 @@ def cluster(f, names):
         agent.environment = agent.sync.environment
 
     servers = [f.server("ours", n, "dc1", len(names), prepare=prepare, **QUIET) for n in names]
-    wait_for("a write", lambda: servers[0].put("/v1/kv/first"), 60)
+    wait_for("a write", lambda: servers[0].put("/v1/kv/first"))
     content(servers[0])
     leader = settle(*servers)
     return sorted(servers, key=lambda server: server is not leader)
 
 
 def content(agent):
-    wait_for("All is well", lambda: "All is well" in command(agent).stdout, 90, 0.5)
+    wait_for("All is well", lambda: "All is well" in command(agent).stdout, every=0.5)
 
 
 def last_index(server):
@@ -74,7 +74,7 @@ def lone_full(f):
     try:
         (a,) = cluster(f, "a")
         make_room = fill(data)
-        wait_for("a refusal", lambda: a.ask("PUT", "/v1/kv/refused").status == 500, 60)
+        wait_for("a refusal", lambda: a.ask("PUT", "/v1/kv/refused").status == 500)
         until(a, "writes-fail", "a leads, but cannot commit writes: .*full.*")
         make_room()
         a.wait_for_log("Condition cleared: kind=writes-fail")
@@ -127,7 +127,7 @@ def few_entries(f):
         calls.append(a.get("/v1/agent/status"))
         return last_index(a) >= first + 2
 
-    wait_for("two entries", has_grown, 60, 0.2)
+    wait_for("two entries", has_grown, every=0.2)
     assert len(calls) > 8, len(calls)
     assert last_index(a) == first + 2
 
@@ -141,10 +141,10 @@ def with_consul(f):
     def leader():
         return (a.get("/v1/status/leader") or "").removesuffix(":8300")
 
-    wait_for("a write", lambda: a.put("/v1/kv/first"), 60)
+    wait_for("a write", lambda: a.put("/v1/kv/first"))
     if leader() == real.host:
         real.kill()
-        wait_for("our leader", lambda: leader() in (a.host, b.host), 60)
+        wait_for("our leader", lambda: leader() in (a.host, b.host))
         real.start()
     content(a)
     first = last_index(a)
@@ -154,7 +154,7 @@ def with_consul(f):
         "/v1/operator/raft/transfer-leader?id=" + real.get("/v1/agent/self")["Config"]["NodeID"]
     )
     wait_for(
-        "Consul's lead", lambda: leader() == real.host or a.ask("POST", hand_over).status == 200, 60
+        "Consul's lead", lambda: leader() == real.host or a.ask("POST", hand_over).status == 200
     )
     content(a)
     assert "1 too old to report" in command(a).stdout

@@ -50,12 +50,12 @@ def limit(agent, size):
 
 def settle(cluster, size):
     """Wait until the leader keeps to this quota."""
-    wait_for("the quota", lambda: gauge(cluster.wait_for_leader(), "quota_bytes") == size, 60)
+    wait_for("the quota", lambda: gauge(cluster.wait_for_leader(), "quota_bytes") == size)
 
 
 def default_follows_memory(cluster):
     for server in cluster.servers:
-        wait_for("the gauge", lambda server=server: gauge(server, "quota_bytes"), 60)
+        wait_for("the gauge", lambda server=server: gauge(server, "quota_bytes"))
         assert gauge(server, "quota_bytes") <= (1024 - 64 - 2 * 16) * MIB // 4
 
 
@@ -70,7 +70,7 @@ def least_counts(cluster):
     assert ask(small, "PUT", f"kv/lock?acquire={cluster.session}", b"x").json()
     for n in range(35):
         ask(small, "PUT", f"kv/app/{n}", VALUE)
-    wait_for("the warning", lambda: "quota-near" in kinds(leader), 60)
+    wait_for("the warning", lambda: "quota-near" in kinds(leader))
     assert "quota-reached" not in kinds(leader)
 
 
@@ -82,7 +82,7 @@ def writers_stop_at_the_quota(cluster):
         small.put(f"/v1/kv/app/last{n}", VALUE, 60)
     body = ask(small, "PUT", "kv/app/more", b"1", 507).body
     assert KEY in body and b"allows 2.0 MiB on " + small.name.encode() in body, body
-    wait_for("the fault", lambda: "quota-reached" in kinds(small), 60)
+    wait_for("the fault", lambda: "quota-reached" in kinds(small))
     assert QUOTA <= gauge(small, "size_bytes") <= QUOTA + 2 * len(VALUE)
 
 
@@ -112,10 +112,10 @@ def the_rest_goes_on(cluster):
     # The agent's service has outgrown the reserve, which must not hold its check back.
     ask(small, "PUT", "agent/service/register", {**SERVICE, "Tags": ["t" * 450_000]})
     ask(small, "PUT", "agent/check/fail/beat?note=" + "n" * 2000)
-    wait_for("the check", lambda: checks()["beat"] == ("critical", "n" * 2000), 60)
+    wait_for("the check", lambda: checks()["beat"] == ("critical", "n" * 2000))
     assert not ask(small, "GET", "catalog/service/web").json()[0]["ServiceTags"]
     ask(small, "PUT", "agent/service/maintenance/web?enable=true")
-    wait_for("maintenance", lambda: "_service_maintenance:web" in checks(), 60)
+    wait_for("maintenance", lambda: "_service_maintenance:web" in checks())
     cluster.backup = ask(small, "GET", "snapshot").body
 
 
@@ -125,8 +125,8 @@ def a_larger_state_opens_whole(cluster):
     limit(small, 100_000)
     old = small.daemon("catalogd")
     os.kill(old, signal.SIGKILL)
-    wait_for("a new catalogd", lambda: small.daemon("catalogd") not in (None, old), 60)
-    wait_for("all keys", lambda: small.get_own("/v1/kv/?keys&stale") == keys, 60)
+    wait_for("a new catalogd", lambda: small.daemon("catalogd") not in (None, old))
+    wait_for("all keys", lambda: small.get_own("/v1/kv/?keys&stale") == keys)
     settle(cluster, 100_000)
     ask(small, "PUT", "agent/check/warn/beat?note=" + "n" * 3000)
 
@@ -134,7 +134,7 @@ def a_larger_state_opens_whole(cluster):
         rows = ask(small, "GET", "health/state/warning").json()
         return any(KEY.decode() in row["Output"] for row in rows)
 
-    wait_for("the check, with less output", is_cut, 60)
+    wait_for("the check, with less output", is_cut)
 
 
 def a_restore_must_fit(cluster):
@@ -144,14 +144,14 @@ def a_restore_must_fit(cluster):
     limit(small, QUOTA)
     settle(cluster, QUOTA)
     ask(small, "PUT", "snapshot", cluster.backup)
-    wait_for("the fault", lambda: "quota-reached" in kinds(small), 60)
+    wait_for("the fault", lambda: "quota-reached" in kinds(small))
 
 
 def a_deletion_frees_it(cluster):
     small = cluster.small
-    wait_for("a deletion", lambda: small.ask("DELETE", "/v1/kv/app?recurse").status == 200, 60)
+    wait_for("a deletion", lambda: small.ask("DELETE", "/v1/kv/app?recurse").status == 200)
     ask(small, "PUT", "kv/app/more", VALUE)
-    wait_for("no condition", lambda: not {"quota-near", "quota-reached"} & kinds(small), 60)
+    wait_for("no condition", lambda: not {"quota-near", "quota-reached"} & kinds(small))
     limit(small, -1)
     wait_for("no quota", lambda: gauge(small, "size_bytes") and not gauge(small, "quota_bytes"))
 

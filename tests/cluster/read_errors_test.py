@@ -46,7 +46,7 @@ def write_until_failed(servers):
         servers[0].put("/v1/kv/ballast", bytes(300_000))
         return all(server.reads.failures() for server in servers)
 
-    wait_for("a failed read at each server", have_failed, 90)
+    wait_for("a failed read at each server", have_failed)
 
 
 def undamaged(servers, *wanted):

@@ -13,7 +13,7 @@ from collections import Counter
 
 import network
 from acls import soon
-from conditions import found, until
+from conditions import found, until, wait_until_cleared
 from federation import same
 from fixture import run_cases
 
@@ -107,7 +107,7 @@ def silent_first(f):
         assert median < 1, f"the median is {median} s, so questions wait for the silent one"
         until(agent, KIND, f".*: {re.escape(first.text)} over UDP")
         first.only = b""
-        until(agent, KIND)
+        wait_until_cleared(agent, KIND)
         same(answer(agent, "back.example"), "192.0.2.1")
 
 
@@ -130,7 +130,7 @@ def reload_ends_it(f):
         with open(agent.file, "w") as file:
             json.dump(agent.settings, file)
         agent.call("PUT", "agent/reload")
-        until(agent, KIND)
+        wait_until_cleared(agent, KIND)
         same(answer(agent, "www.example"), "192.0.2.2")
 
 

@@ -298,9 +298,9 @@ class Stage:
 
     def start(self):
         self.agent.start()
-        wait_for("a leader", lambda: self.agent.get("/v1/status/leader"), 60)
-        wait_for("the CA", lambda: (self.agent.get("/v1/connect/ca/roots") or {}).get("Roots"), 60)
-        wait_for("the node", lambda: b"serfHealth" in self.ask("GET", "/v1/health/node/n1")[1], 60)
+        wait_for("a leader", lambda: self.agent.get("/v1/status/leader"))
+        wait_for("the CA", lambda: (self.agent.get("/v1/connect/ca/roots") or {}).get("Roots"))
+        wait_for("the node", lambda: b"serfHealth" in self.ask("GET", "/v1/health/node/n1")[1])
         self.fill_services()
         self.fill_data()
         self.fill_acl()
@@ -308,7 +308,7 @@ class Stage:
         coordinate = {"Vec": [0] * 8, "Error": 1, "Height": 1}
         self.call("PUT", "coordinate/update", {"Node": "n1", "Coord": coordinate})
         for path in "coordinate/nodes", "event/list":
-            wait_for(path, lambda path=path: self.call("GET", path), 60)
+            wait_for(path, lambda path=path: self.call("GET", path))
 
     def token(self, rights):
         """Returns the secret of a token with these rights on all names."""

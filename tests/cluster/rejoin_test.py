@@ -107,8 +107,8 @@ def is_refilled(first, other):
         assert answer.status != 404, "an answer from an empty state"
         return answer.status == 200
 
-    wait_for("the key", answers, 60)
-    soon(lambda: (hello(first), voters(first)), (["a"], 3), 60)
+    wait_for("the key", answers)
+    soon(lambda: (hello(first), voters(first)), (["a"], 3))
     soon(lambda: log_ids(other), dict.fromkeys("abc", own_id(other)))
 
 

@@ -93,7 +93,7 @@ def scrub(f):
     wait_for_log(server, RENEWED)
     contains(wait_for("the fault", lambda: fault(server, "disk-damaged"))["Cause"], "checksum")
     damage.flip(damage.newest_snapshot(server), b"the-kept-value")
-    wait_for("a new snapshot", lambda: list(raft(server).glob("snapshots/*.damaged")), 60)
+    wait_for("a new snapshot", lambda: list(raft(server).glob("snapshots/*.damaged")))
     never_logged(server, *RESTARTS)
     server.kill()
     server.start()
@@ -148,7 +148,7 @@ class Watcher:
 
     def wait_for_more(self, counter, count):
         goal = getattr(self, counter) + count
-        wait_for(counter, lambda: self.future.done() or getattr(self, counter) >= goal, 90)
+        wait_for(counter, lambda: self.future.done() or getattr(self, counter) >= goal)
 
 
 def watched_follower(f, has_snapshot):
@@ -210,7 +210,7 @@ def catalogd_restarts_too(f):
     victim, others, watcher = watched_follower(f, has_snapshot=True)
     with watcher.running():
         kill_daemon(victim, "raftd")
-        wait_for("the salvage", lambda: SET_ASIDE in victim.logged(), 90, 0.005)
+        wait_for("the salvage", lambda: SET_ASIDE in victim.logged(), every=0.005)
         kill_daemon(victim, "catalogd")
         filled(victim, others, watcher)
 
@@ -228,7 +228,7 @@ def all_killed(f):
     early = first.ask("GET", "/v1/kv/k/?keys&stale")
     if early.status < 500 and time.monotonic() < gives_up_at:
         same(len(early.json()) if early.status == 200 else 0, len(shown))
-    wait_for("its old state", lambda: isinstance(first.get("/v1/catalog/nodes?stale"), list), 90)
+    wait_for("its old state", lambda: isinstance(first.get("/v1/catalog/nodes?stale"), list))
     start_all(others)
     have(servers, *shown)
 
@@ -289,7 +289,7 @@ def two_know_their_ends(f):
         flip_entry(victim, b"the-middle-value")
         victim.start()
     for victim in victims:
-        found = wait_for("the fault", lambda v=victim: fault(v, "log-incomplete"), 90)
+        found = wait_for("the fault", lambda v=victim: fault(v, "log-incomplete"))
         contains(found["Cause"], "votes only for a server whose log reaches")
     whole.start()
     have(servers, "old", "last")
@@ -311,7 +311,7 @@ def restore_alone(servers, archive):
         follower.pause()
     with ThreadPoolExecutor(1) as pool:
         asked = pool.submit(leader.put, "/v1/snapshot", archive, 60)
-        wait_for("its end", lambda: asked.done() or "restored user snapshot" in leader.logged(), 90)
+        wait_for("its end", lambda: asked.done() or "restored user snapshot" in leader.logged())
         if "restored user snapshot" in leader.logged():
             kill_all(servers)
             return leader

@@ -34,7 +34,7 @@ def leader_of(servers):
     def leading():
         return [s for s in servers if s.get("/v1/status/leader") == s.host + ":8300"]
 
-    return wait_for("a leader", leading, 90)[0]
+    return wait_for("a leader", leading)[0]
 
 
 def raft(server, name=""):
@@ -47,7 +47,7 @@ def stat(server, name):
 
 
 def put(server, key, value):
-    wait_for(f"a write of {key}", lambda: server.put("/v1/kv/" + key, value), 90)
+    wait_for(f"a write of {key}", lambda: server.put("/v1/kv/" + key, value))
 
 
 def bury(server):
@@ -69,18 +69,18 @@ def share(writer, servers, key):
     write(writer, key)
     index = stat(writer, "applied_index")
     for server in servers:
-        wait_for(f"{server.name} has {key}", lambda s=server: stat(s, "applied_index") >= index, 90)
-        wait_for(f"{server.name} shows {key}", lambda s=server: key in keys(s), 90)
+        wait_for(f"{server.name} has {key}", lambda s=server: stat(s, "applied_index") >= index)
+        wait_for(f"{server.name} shows {key}", lambda s=server: key in keys(s))
 
 
 def have(servers, *wanted):
     """Wait until each server has exactly these keys, by its own state and by the leader's."""
     for server in servers:
-        soon(lambda s=server: (own_keys(s), keys(s, "consistent")), (sorted(wanted),) * 2, 90)
+        soon(lambda s=server: (own_keys(s), keys(s, "consistent")), (sorted(wanted),) * 2)
 
 
 def wait_until_whole(server):
-    wait_for(f"the log of {server.name} is whole", lambda: not damage.is_incomplete(server), 90)
+    wait_for(f"the log of {server.name} is whole", lambda: not damage.is_incomplete(server))
 
 
 def kill_all(servers):
@@ -96,7 +96,7 @@ def start_all(servers):
 
 
 def wait_for_log(server, text):
-    wait_for(f"{server.name} logs {text}", lambda: text in server.logged(), 90)
+    wait_for(f"{server.name} logs {text}", lambda: text in server.logged())
 
 
 def never_logged(server, *texts):

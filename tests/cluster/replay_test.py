@@ -20,7 +20,7 @@ def across(fault, writes=60, resets=0):
         wait_for("writes", lambda: writer.done > writes)
         fault()
         writer.done = 0
-        wait_for("more writes", lambda: writer.done > writes, 60)
+        wait_for("more writes", lambda: writer.done > writes)
     finally:
         writer.going = False
         writer.join()

@@ -191,7 +191,7 @@ class Systemd(Supervisord):
         self.environment = {"MACHINE_BUILD": os.path.relpath(BUILD, ROOT), **variables}
         self.launch()
         self.first = wait_for("the machine's process 1", self.find_first, 120, 0.2)
-        wait_for("the machine's boot", self.has_booted, 60, 0.2)
+        wait_for("the machine's boot", self.has_booted, every=0.2)
 
     def prepare(self):
         self.boot()

@@ -24,7 +24,7 @@ def restart_keeps_and_stop_leaves(stage, unit):
     systemctl(stage, "stop", unit)
     holder.wait_for_removal()
     wait_for("the server hears of the leave", lambda: holder.status() == "left")
-    wait_for("the end of all units", lambda: not systemctl(stage, "list-jobs", "--no-legend"), 60)
+    wait_for("the end of all units", lambda: not systemctl(stage, "list-jobs", "--no-legend"))
 
 
 def consul_service(stage):

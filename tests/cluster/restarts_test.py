@@ -128,7 +128,7 @@ class Trial:
         old = wait_for(f"{daemon} runs", lambda: agent.daemon(daemon))
         self.mark(event)
         end(old)
-        wait_for(f"{daemon} is back", lambda: agent.daemon(daemon) not in (None, old), 60)
+        wait_for(f"{daemon} is back", lambda: agent.daemon(daemon) not in (None, old))
         self.load.wait(self.load.users)
 
     def terminate(self, case):

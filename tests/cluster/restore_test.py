@@ -44,14 +44,14 @@ def active_root(agent):
         roots = (agent.get("/v1/connect/ca/roots") or {}).get("Roots") or []
         return [root["RootCert"] for root in roots if root["Active"]]
 
-    return wait_for(f"a root at {agent.name}", find, 60)[0]
+    return wait_for(f"a root at {agent.name}", find)[0]
 
 
 def check_leaf(f, agent, service, *roots):
     """A new leaf must be valid under each root alone. Recorded certificates may have expired."""
     path = "/v1/agent/connect/ca/leaf/" + service
     chain, trusted = Path(f.folder, "chain"), Path(f.folder, "trusted")
-    chain.write_text(wait_for(f"a leaf from {agent.name}", lambda: agent.get(path), 60)["CertPEM"])
+    chain.write_text(wait_for(f"a leaf from {agent.name}", lambda: agent.get(path))["CertPEM"])
     for root in roots:
         trusted.write_text(root)
         words = ["-no_check_time", "-CAfile", trusted, "-untrusted", chain, chain]

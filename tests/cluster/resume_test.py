@@ -32,7 +32,7 @@ def ask(agent, method, path, body=None):
 def restart(agent, daemon, how=signal.SIGTERM):
     old = agent.daemon(daemon)
     os.kill(old, how)
-    wait_for(f"a new {daemon}", lambda: agent.daemon(daemon) not in (None, old), 60)
+    wait_for(f"a new {daemon}", lambda: agent.daemon(daemon) not in (None, old))
     ask(agent, "GET", "agent/" + ASKED[daemon])
 
 
@@ -101,7 +101,7 @@ def ttl_runs_out(_, client):
             "TTL expired (last output before timeout follows): last",
         )
 
-    wait_for("the end of the TTL", has_expired, 60, 0.2)
+    wait_for("the end of the TTL", has_expired, every=0.2)
 
 
 def ttl_survives_crashes(_, client):
@@ -118,7 +118,7 @@ def ttl_survives_crashes(_, client):
     ask(client, "PUT", "agent/check/register", {"Name": "long", "TTL": "1h", "Status": "passing"})
     ask(client, "PUT", "agent/check/register", {"Name": "short", "TTL": "2s", "Status": "passing"})
     sessions = new_session(client, ["long"])
-    wait_for("the end of the TTL", has_expired, 60, 0.2)
+    wait_for("the end of the TTL", has_expired, every=0.2)
     end = expires("long")
     assert has_expired() and ask(client, "GET", "session/list") == sessions
     assert abs(expires("long") - end) <= 2
@@ -140,7 +140,7 @@ def watches_go_on(server, client):
     def change_reaches(agent, value):
         ask(server, "PUT", "kv/up", value)
         seen = base64.b64encode(json.dumps(value).encode()).decode()
-        wait_for("the handler", lambda: seen in Path(agent.log).read_text(), 90)
+        wait_for("the handler", lambda: seen in Path(agent.log).read_text())
 
     for agent in server, client:
         change_reaches(agent, "before " + agent.name)

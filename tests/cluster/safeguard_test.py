@@ -77,7 +77,7 @@ def floors(server, user):
 
 def secured(f):
     server = f.server("ours", "s1", "dc1", log_level="debug", **acls.settings(audit_log=True))
-    wait_for("ACLs", lambda: server.get("/v1/" + with_token("acl/policies", MASTER)), 60)
+    wait_for("ACLs", lambda: server.get("/v1/" + with_token("acl/policies", MASTER)))
     user = token(server, "web", 'service "web" { policy = "write" }')
     limits(server, user)
     floors(server, user)
@@ -99,7 +99,7 @@ def secured(f):
 
 def all_places_taken(f):
     server = f.server("ours", "s1", "dc1", **acls.settings())
-    wait_for("ACLs", lambda: server.get("/v1/" + with_token("acl/policies", MASTER)), 60)
+    wait_for("ACLs", lambda: server.get("/v1/" + with_token("acl/policies", MASTER)))
     secret = token(server, "app", 'service_prefix "app" { policy = "write" }')["SecretID"]
 
     def protect(name, secret=secret):

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import views
 from acls import manage, soon
-from conditions import until
+from conditions import until, wait_until_cleared
 from federation import contains, same
 from fixture import run_cases, secured
 
@@ -62,7 +62,7 @@ def cut_check(f):
         in_dns(agent, web=NOT_FOUND, db=FOUND)
     register(agent, "web", TTL="1h", Status="passing")
     in_dns(agent, web=FOUND)
-    until(agent, KIND)
+    wait_until_cleared(agent, KIND)
 
 
 def known_by_catalog(f):
@@ -76,7 +76,7 @@ def known_by_catalog(f):
     in_dns(client, web=NOT_FOUND, db=FOUND)
     path.write_bytes(sound)
     manage(client, "PUT", "agent/reload")
-    until(client, KIND)
+    wait_until_cleared(client, KIND)
     manage(client, "PUT", "agent/check/pass/beat")
     in_dns(client, web=FOUND)
 
@@ -120,7 +120,7 @@ def maintenance(f):
     in_dns(agent, web=NOT_FOUND)
     agent.call("PUT", "agent/maintenance?enable=false")
     in_dns(agent, web=FOUND)
-    until(agent, KIND)
+    wait_until_cleared(agent, KIND)
 
 
 def cut_service(f):
@@ -139,7 +139,7 @@ def cut_service(f):
         else:
             register(agent, "web")
         soon(lambda: in_catalog(agent, "web"), {"saved": "critical", "filed": "critical"})
-        until(agent, KIND)
+        wait_until_cleared(agent, KIND)
 
 
 def cut_state(f):
@@ -155,7 +155,7 @@ def cut_state(f):
     in_dns(agent, web=NOT_FOUND)
     agent.call("PUT", "agent/check/pass/service:web")
     in_dns(agent, web=FOUND)
-    until(agent, KIND)
+    wait_until_cleared(agent, KIND)
 
 
 if __name__ == "__main__":

@@ -238,7 +238,7 @@ with Tap() as TAP:
     SERVER, = CLUSTER.agents
     try:
         CLUSTER.start()
-        wait_for("ACLs", lambda: SERVER.get("/v1/acl/policies?token=" + MASTER), 60)
+        wait_for("ACLs", lambda: SERVER.get("/v1/acl/policies?token=" + MASTER))
         for test in (selectors_add_up, things_look_as_at_their_endpoints, node_checks_count_for_services,
                      filters_keep_a_view, mistakes_are_named, events_have_an_index, snapshots_keep_events_and_health,
                      only_the_readable_is_told, intentions_are_told_to_their_ends,

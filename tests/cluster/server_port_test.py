@@ -84,7 +84,7 @@ def rest(f):
         hashed.update(one["Index"] for one in digests or [])
         return len(hashed) >= 4
 
-    wait_for("four digests", ask, 60, 0.02)
+    wait_for("four digests", ask, every=0.02)
     assert time.monotonic() - begun >= 3 * 0.5, hashed
 
 

@@ -12,7 +12,16 @@ from pathlib import Path
 
 import acls
 from agents import Unanswered, wait_for
-from conditions import METRICS, certificate, command, found, gauges, kinds, until
+from conditions import (
+    METRICS,
+    certificate,
+    command,
+    found,
+    gauges,
+    kinds,
+    until,
+    wait_until_cleared,
+)
 from federation import contains, same
 from fixture import run_cases
 
@@ -55,7 +64,7 @@ def forwarding(f):
     repeat_until(client, lambda: attempt(client, "PUT", "kv/a"), "forwarding calls to a server")
     server.send_signal(signal.SIGCONT, stopped[::-1])
     client.wait_for_path("dc1")
-    until(client, "duty-fails")
+    wait_until_cleared(client, "duty-fails")
 
 
 def no_pile(f):
@@ -89,7 +98,7 @@ def dns(f):
     same(command(server).returncode, 1)
     acls.manage(server, "PUT", "agent/token/default", {"Token": acls.MASTER})
     contains(resolve(server, "consul.service.consul"), "NOERROR")
-    until(server, "duty-fails")
+    wait_until_cleared(server, "duty-fails")
 
 
 def secondary(f):
@@ -122,7 +131,7 @@ def auto_encrypt(f):
     refused = "c1 fails at a duty: getting a certificate by auto_encrypt: Permission denied"
     wait_for("the fault", lambda: refused in str(found(client, "duty-fails")), 120, 1)
     client.call("PUT", "agent/token/agent?token=here", {"Token": acls.MASTER})
-    until(client, "duty-fails")
+    wait_until_cleared(client, "duty-fails")
 
 
 def backup(f):
@@ -138,7 +147,7 @@ def backup(f):
         same(server.cli("snapshot", "backup", f.folder).returncode, 1)
         until(server, "backup-fails", ".*: an earlier run has held .* for 12. min, and hangs")
     same(server.cli("snapshot", "backup", f.folder).returncode, 0)
-    until(server, "backup-fails")
+    wait_until_cleared(server, "backup-fails")
     assert time.time() - path.stat().st_mtime < 3600, "a run notes its start"
 
 

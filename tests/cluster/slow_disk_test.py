@@ -40,7 +40,7 @@ def slow_leader(f):
     node_id = Path(slow.data, "node-id").read_text().strip()
     wait_for("the handover", hands_over, 180)
     sync.delay(1100)
-    wait_for("another leader", lambda: other.get("/v1/status/leader") and not leads(), 60)
+    wait_for("another leader", lambda: other.get("/v1/status/leader") and not leads())
     slow.wait_for_log("a write to the log was slow")
     wait_for("the warning", lambda: "disk-slow" in (warnings() or []), 120, 0.2)
     sync.delay(0)

@@ -59,7 +59,7 @@ def until(look, agent, *faults):
         return is_whole and all(map(re.fullmatch, faults, texts))
 
     try:
-        wait_for("", matches, 60, 0.2)
+        wait_for("", matches, every=0.2)
     except AssertionError:
         raise AssertionError(f"wanted {faults}, got {seen}") from None
     same(seen["Exit"], 1 if faults else 0)

@@ -79,7 +79,7 @@ def no_leader(f):
         errors = client.logged().count("Watch errored")
         for server in servers[1:]:
             server.kill()
-        wait_for("a warning", lambda: "Stalled: " in log.read_text(), 60)
+        wait_for("a warning", lambda: "Stalled: " in log.read_text())
         same(after(told, "progress")["Kind"], "stalled")
         while has_bytes(plain):
             same(plain.answer.readline(), b"\n")

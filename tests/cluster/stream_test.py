@@ -292,7 +292,7 @@ def faults(f):
             lambda: client.call("PUT", "agent/reload"), lambda: kill(client, "catalogd"),
             lambda: kill(client, "raftd"), lambda: kill(leader(), "catalogd"), lambda: leader().kill())):
         fault()
-        wait_for("a write", lambda: client.put(f"/v1/kv/k{number}", b"1"), 60)
+        wait_for("a write", lambda: client.put(f"/v1/kv/k{number}", b"1"))
         for agent, stream in streams:
             if agent.running():
                 change = stream.next()

@@ -41,7 +41,7 @@ class World:
 
     def begin(self):
         self.server = self.start("s", self.settings, "-server", "-bootstrap")
-        wait_for("a leader", lambda: self.server.get("/v1/status/leader"), 60)
+        wait_for("a leader", lambda: self.server.get("/v1/status/leader"))
 
     def run(self, *words):
         done = subprocess.run(
@@ -65,7 +65,7 @@ class World:
         agent = Agent("ours", name, self.net.address(len(self.agents) + 1), self.folder, flags)
         self.agents.append(agent)
         agent.start()
-        wait_for("the start of " + name, lambda: agent.get("/v1/agent/self"), 60)
+        wait_for("the start of " + name, lambda: agent.get("/v1/agent/self"))
         return agent
 
     def reload(self):
@@ -125,11 +125,11 @@ class World:
         for port in STANZAS:
             for key, path in self.files(port, "next").items():
                 shutil.copyfile(path, self.files(port)[key])
-        wait_for("the new certificates", lambda: all(map(self.shows_own, STANZAS)), 60, 0.3)
+        wait_for("the new certificates", lambda: all(map(self.shows_own, STANZAS)), every=0.3)
         old = self.server.daemon("httpd")
         os.kill(old, signal.SIGKILL)
-        wait_for("a new httpd", lambda: self.server.daemon("httpd") not in (old, None), 60)
-        wait_for("its certificates", lambda: all(map(self.shows_own, STANZAS)), 60, 0.3)
+        wait_for("a new httpd", lambda: self.server.daemon("httpd") not in (old, None))
+        wait_for("its certificates", lambda: all(map(self.shows_own, STANZAS)), every=0.3)
 
     def envoy(self):
         authority = self.files(GRPC_TLS)["ca_file"]
@@ -153,12 +153,12 @@ class World:
         tls = {"defaults": {"ca_file": self.files(RPC)["ca_file"]}}
         settings = {"tls": tls, "auto_encrypt": {"tls": True}}
         client = self.start("c", settings, "-retry-join=" + self.server.address)
-        wait_for("a call to the server", lambda: client.get("/v1/catalog/nodes"), 60)
+        wait_for("a call to the server", lambda: client.get("/v1/catalog/nodes"))
         assert not self.call(GRPC_TLS, agent=client)
         tls["grpc"] = {"use_auto_cert": True}
         (self.folder / "c.json").write_text(json.dumps(settings))
         assert client.put("/v1/agent/reload", timeout=60)
-        wait_for("the issued certificate", lambda: self.call(GRPC_TLS, agent=client), 60)
+        wait_for("the issued certificate", lambda: self.call(GRPC_TLS, agent=client))
 
 
 def main():

@@ -113,7 +113,7 @@ def server_gauges(f):
 
     signer = "mesh_active_signing_ca_expiry"
     assert wait_for("the root's end", lambda: metric(server, signer)) > 3600 * DAY
-    assert 360 * DAY < wait_for("the intermediate's", lambda: metric(far, signer), 90) < 366 * DAY
+    assert 360 * DAY < wait_for("the intermediate's", lambda: metric(far, signer)) < 366 * DAY
     same(metric(server, "raft_fsm_lastRestoreDuration"), None)
     server.call("PUT", "snapshot", server.call("GET", "snapshot"))
     assert wait_for("the restore", lambda: metric(server, "raft_fsm_lastRestoreDuration")) > 0
@@ -127,7 +127,7 @@ def client_counters(f):
     client = f.client("ours", "c1", "dc1", limits={"rpc_rate": 1, "rpc_max_burst": 1}, **SCRAPED)
     options = client.call("GET", "agent/self")["DebugConfig"]["Telemetry"]["PrometheusOpts"]
     same(options, {"Expiration": "1h0m0s", "Name": "consul"})
-    wait_for("a refusal", lambda: client.ask("PUT", "/v1/kv/a").status == 429, 60)
+    wait_for("a refusal", lambda: client.ask("PUT", "/v1/kv/a").status == 429)
     assert metric(client, "client_rpc_exceeded") >= 1
 
 

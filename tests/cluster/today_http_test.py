@@ -69,8 +69,8 @@ def fill():
     for key in ("open/a", "open/b/c", "shut/a"):
         ok("PUT", "kv/" + key, "1")
     ok("PUT", "agent/service/register", {"Name": "own", "Check": {"TTL": "1h"}}, at=CLIENT)
-    wait_for("all nodes", lambda: len(ok("GET", "catalog/nodes")) == 4, 60)
-    wait_for("all services", lambda: len(ok("GET", "catalog/services")) == 5, 60)
+    wait_for("all nodes", lambda: len(ok("GET", "catalog/nodes")) == 4)
+    wait_for("all services", lambda: len(ok("GET", "catalog/services")) == 5)
 
 
 def parameters():
@@ -202,7 +202,7 @@ def contradictions():
     assert "Build Date" in run("version", PROCONSUL_CONSUL_VERSION="1.22")
     assert "consul-version" not in ok("GET", "agent/self")["Meta"]
     path = "catalog/nodes?node-meta=consul-version:1.22.0"
-    wait_for("the version of the client", lambda: ok("GET", path), 60)
+    wait_for("the version of the client", lambda: ok("GET", path))
     for key in ("a%20", "%20a", "a/%252e%252e/b"):
         assert ok("PUT", "kv/" + key, "1")
         refused(400, "disable_kv_key_validation", "PUT", "kv/" + key, "1", at=CLIENT)
@@ -222,7 +222,7 @@ def two_datacenters():
     try:
         other.start()
         other.settle()
-        wait_for("dc2", lambda: ask("PUT", "kv/far?datacenter=dc2", "1").status == 200, 60)
+        wait_for("dc2", lambda: ask("PUT", "kv/far?datacenter=dc2", "1").status == 200)
         assert ok("GET", "kv/far", at=other.servers[0]) and ask("GET", "kv/far").status == 404
         far = {"Node": "n9", "Address": "10.0.0.9", "Service": {"Service": "far"}}
         ok("PUT", "catalog/register", far, at=other.servers[0])
@@ -275,7 +275,7 @@ with Tap() as TAP:
     CLIENT.flags.append('-hcl=consul_version="1.22"')
     try:
         CLUSTER.start()
-        wait_for("ACLs", lambda: CLIENT.get("/v1/acl/policies?token=" + MASTER), 60)
+        wait_for("ACLs", lambda: CLIENT.get("/v1/acl/policies?token=" + MASTER))
         fill()
         TAP.test("newer parameters are taken or refused by name", parameters)
         TAP.test("newer routes answer or are refused by name", routes)

@@ -103,7 +103,7 @@ def more_write(agent, text):
 
 
 def secured_cluster(server, client):
-    wait_for("a write through the client", lambda: client.put("/v1/kv/a", b"1"), 90, 0.2)
+    wait_for("a write through the client", lambda: client.put("/v1/kv/a", b"1"), every=0.2)
     assert client.ask("GET", "/ui/").status == 200
     assert client.ask("GET", "/v1/kv/a?token=anonymous").status == 403
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

@@ -39,7 +39,7 @@ class Story:
         acls.expect("ok", self.client, MASTER, "acl/policies")
         rules = 'key_prefix "" { policy = "write" }\nservice_prefix "" { policy = "read" }'
         self.rights = acls.policy(self.client, "all-keys", rules)
-        wait_for("all servers", lambda: self.errors(self.client) == ["", "", ""], 60)
+        wait_for("all servers", lambda: self.errors(self.client) == ["", "", ""])
 
     def errors(self, agent):
         return [server["Error"] for server in top(agent)["Servers"]]
@@ -53,7 +53,7 @@ class Story:
 
     def roles(self):
         """Return the leader and the two followers."""
-        leader = wait_for("a leader", lambda: self.client.call("GET", "status/leader"), 60)
+        leader = wait_for("a leader", lambda: self.client.call("GET", "status/leader"))
         return sorted(self.servers, key=lambda server: not leader.startswith(server.host + ":"))
 
     def heavy_token(self):
@@ -175,7 +175,7 @@ class Story:
         leader, other, last = self.roles()
         leader.kill()
         other.kill()
-        wait_for("no leader", lambda: last.call("GET", "status/leader") == "", 60)
+        wait_for("no leader", lambda: last.call("GET", "status/leader") == "")
         for agent in last, self.client:
             done = agent.cli("top", "-token=" + reader)
             same((done.returncode, len(done.stderr.splitlines())), (0, 2))
@@ -195,7 +195,7 @@ class Story:
 def without_acls(cluster):
     server = cluster.server("ours", "plain", "dc2")
     client = cluster.client("ours", "plain-client", "dc2")
-    wait_for("a write", lambda: client.put("/v1/kv/a/b", b"x" * 50_000), 60)
+    wait_for("a write", lambda: client.put("/v1/kv/a/b", b"x" * 50_000))
     seen = client.call("GET", "operator/top")
     same(seen["Servers"], [{"Name": server.name, "Error": ""}])
     same([one["Name"] for one in seen["Tokens"]], [""])

@@ -23,7 +23,7 @@ BEAT = {"CheckID": "beat", "TTL": "1h", "Status": "passing"}
 
 def is_content(*agents):
     for agent in agents:
-        wait_for(f"{agent.name} is content", lambda a=agent: command(a).returncode == 0, 90, 0.5)
+        wait_for(f"{agent.name} is content", lambda a=agent: command(a).returncode == 0, every=0.5)
 
 
 def pair(f):
@@ -93,7 +93,7 @@ def server_lacks_its_token(f):
     blocked = "Node info update blocked by ACLs"
     before = new.logged().count(blocked)
     new.start()
-    wait_for("the refusal", lambda: new.logged().count(blocked) > before, 60)
+    wait_for("the refusal", lambda: new.logged().count(blocked) > before)
     began = time.monotonic()
     until(new, "duty-fails", "n1 .*the agent cannot register its node: .*node:write.*")
     assert time.monotonic() - began < 10, "too slow: the fault has waited for the duty's patience"
@@ -209,7 +209,7 @@ def prober_dies(f):
             server.send_signal(signal.SIGKILL, pids)
             return found(server, "duty-fails")
 
-        contains(wait_for("the fault", kill_and_look, 90, 0.5)[0], "healthd-prober keeps dying")
+        contains(wait_for("the fault", kill_and_look, every=0.5)[0], "healthd-prober keeps dying")
     is_content(server)
 
 

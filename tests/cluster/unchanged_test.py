@@ -47,7 +47,7 @@ def entries(server):
 
 def filled(f, kind, name):
     server = f.server(kind, name, name)
-    wait_for("a write", lambda: server.put("/v1/kv/a", b"1"), 60)
+    wait_for("a write", lambda: server.put("/v1/kv/a", b"1"))
     server.call("PUT", "catalog/register", CHECKED)
     return server
 
@@ -98,7 +98,7 @@ def is_synced(server):
 def as_consul(f, kind):
     ours, real = filled(f, "ours", "ours"), filled(f, kind, "real")
     for server in ours, real:
-        wait_for("its node", lambda s=server: is_synced(s), 60)
+        wait_for("its node", lambda s=server: is_synced(s))
     for write in *WRITES, ("PUT", "catalog/register", CHECKED):
         same(outcome(ours, *write), outcome(real, *write))
 
@@ -107,7 +107,7 @@ def cluster(f, multiplier):
     """Returns the leader and the followers of three new servers."""
     speed = {"performance": {"raft_multiplier": multiplier}}
     servers = [f.server("ours", f"s{f.first + n}", "dc1", 3, **speed) for n in range(3)]
-    wait_for("a write", lambda: servers[0].put("/v1/kv/a", b"1"), 60)
+    wait_for("a write", lambda: servers[0].put("/v1/kv/a", b"1"))
     leader = settle(*servers)
     return sorted(servers, key=lambda server: server is not leader)
 
@@ -144,7 +144,7 @@ def deposed_leader_asks(f):
     leader.pause()
     # A write that went to the paused leader would be repeated after the deletion.
     former = "", leader.host + ":8300"
-    wait_for("a new leader", lambda: other.call("GET", "status/leader") not in former, 60)
+    wait_for("a new leader", lambda: other.call("GET", "status/leader") not in former)
     other.call("PUT", "kv/new", "1")
     deletion = send(leader, "DELETE", "kv/new")
     for name in "httpd", "catalogd":

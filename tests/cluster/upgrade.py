@@ -81,7 +81,7 @@ def replace(agent, kind, acknowledged):
     """Restart an agent as another release, and wait until it has caught up."""
     def more_writes():
         wanted = len(acknowledged) + 500
-        wait_for("writes", lambda: len(acknowledged) > wanted, 60)
+        wait_for("writes", lambda: len(acknowledged) > wanted)
 
     agent.kill()
     more_writes()

@@ -154,14 +154,13 @@ class Stage:
                 get(agent, "health/node/" + name).json()
                 and get(agent, "catalog/node/" + name).json()["Node"]["TaggedAddresses"]
             ),
-            90,
         )
         return agent
 
     def wait_for_writes(self, *agents):
         for agent in agents:
             path = "/v1/" + with_token("kv/ready", MASTER)
-            wait_for(f"a write through {agent.name}", lambda a=agent, p=path: a.put(p, b"1"), 90)
+            wait_for(f"a write through {agent.name}", lambda a=agent, p=path: a.put(p, b"1"))
 
     def leader(self):
         def leading():
@@ -172,7 +171,7 @@ class Stage:
                         return server
             return None
 
-        return wait_for("a leader", leading, 90)
+        return wait_for("a leader", leading)
 
     def follower(self):
         leader = self.leader()

@@ -101,8 +101,8 @@ def alone(f):
         for text in "abc":
             put(server, "key", text)
             same([value(client, "key", "") for _ in range(3)], [text] * 3)
-        wait_for("the same vectors", lambda: has_same_vectors(server), 60)
-        wait_for("catalogd sleeps", lambda: spares_catalogd(server, client), 60)
+        wait_for("the same vectors", lambda: has_same_vectors(server))
+        wait_for("catalogd sleeps", lambda: spares_catalogd(server, client))
 
     writes_show()
     wait_for("the checks are counted", lambda: metric(server, "views_checks") >= READS / 2)
@@ -125,7 +125,7 @@ def leader_of(servers):
                 return server
         return None
 
-    leader = wait_for("a leader", leading, 90)
+    leader = wait_for("a leader", leading)
     return leader, [server for server in servers if server is not leader]
 
 
@@ -147,8 +147,8 @@ def under_lease(servers):
     """a leader of three answers under its lease, but not a consistent check"""
     leader, followers = leader_of(servers)
     put(leader, "key", "old")
-    wait_for("catalogd sleeps", lambda: spares_catalogd(leader_of(servers)[0], followers[0]), 60)
-    wait_for("the same vectors", lambda: has_same_vectors(leader_of(servers)[0]), 60)
+    wait_for("catalogd sleeps", lambda: spares_catalogd(leader_of(servers)[0], followers[0]))
+    wait_for("the same vectors", lambda: has_same_vectors(leader_of(servers)[0]))
     raftd_leaves_it(leader_of(servers)[0], RequireConsistent=True)
 
 
@@ -162,7 +162,7 @@ def behind(servers):
         with stopped("raftd", *followers):
             before = last_index(leader)
             writing = pool.submit(leader.put, "/v1/kv/key", b"new", 60)
-            wait_for("the entry", lambda: last_index(leader) > before or writing.done(), 90, 0.01)
+            wait_for("the entry", lambda: last_index(leader) > before or writing.done(), every=0.01)
             stopping.enter_context(stopped("catalogd", leader))
         # On a starved machine the entry may be another, or the lead may be lost with it.
         with contextlib.suppress(AssertionError):

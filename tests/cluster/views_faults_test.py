@@ -137,7 +137,7 @@ def outage(stage, client, begin, end):
         for server in stage.servers:
             getattr(server, end)()
     path = "/v1/" + acls.with_token("kv/key", acls.MASTER)
-    wait_for("a write", lambda: client.put(path, b"back"), 90)
+    wait_for("a write", lambda: client.put(path, b"back"))
     same(value(client, "key"), "back")
     same(waiting.result().body, b"back")
     soon(lambda: (has_leader(got := get(client, KEY)), age_of(got)), (True, 0))
@@ -234,7 +234,7 @@ def expiry(f):
     secret = acls.token(server, policy, ExpirationTTL="1m")["SecretID"]
     same([value(client, "key", secret=one) for one in (secret, acls.MASTER)], ["1", "1"])
     server.kill()
-    wait_for("the end of the view", lambda: value(client, "key", secret=secret) != "1", 90, 0.5)
+    wait_for("the end of the view", lambda: value(client, "key", secret=secret) != "1", every=0.5)
     assert time.monotonic() > end - 1
     same(value(client, "key"), "1")
 

@@ -262,7 +262,7 @@ def marks_end_with_the_outage():
         return "10.1.0.1" in text and "EDE" not in text
 
     SERVER.start()
-    wait_for("a plain answer", is_plain, 60, every=0.2)
+    wait_for("a plain answer", is_plain, every=0.2)
     wait_for("no age", lambda: CLIENT.ask("GET", WEB + "?cached").headers["Age"] == "0")
 
 
@@ -281,7 +281,6 @@ def start():
             len(SERVER.get("/v1/health/state/passing") or ()) == len(CLUSTER.agents)
             and all(node["TaggedAddresses"] for node in SERVER.get("/v1/catalog/nodes"))
         ),
-        60,
     )
     register(SERVER, "web", "10.1.0.1")
 

@@ -32,7 +32,7 @@ def feed_by_follower(stage, client):
     # A follower that lagged in the last case may still call an election, and during that outage
     # a stale answer may lack the agent's own write.
     stage.settle()
-    return wait_for("a follower feeds", attempt, 90)
+    return wait_for("a follower feeds", attempt)
 
 
 @contextlib.contextmanager
@@ -179,7 +179,7 @@ def failover(stage, client):
             same(index_of(get(client, "kv/back?stale")), index)
             return metric(behind, "views_fed") > 0
 
-        wait_for("the client turns to the server that lags", has_turned, 60)
+        wait_for("the client turns to the server that lags", has_turned)
         same(value(client, "back"), "2")
         assert not waiting.done()
     put(leader, "back", "3")

@@ -256,7 +256,7 @@ class Model:
         """Only stale reads are made, since any other would refresh a view that is stuck."""
         wait_for("a last write", lambda: self.server.put("/v1/kv/m/last"))
         last = (("Kind", "kv"), ("Key", "m/last"))
-        wait_for("the chronicle has it", lambda: last in self.chronicle.state, 60)
+        wait_for("the chronicle has it", lambda: last in self.chronicle.state)
         link, end = Http(self.client.address), time.monotonic() + 45
         for path in MODELS:
             while True:

@@ -105,7 +105,7 @@ def behind_consul(f):
         return metric(client, "views_kept") > 0
 
     soon(lambda: value(follower, "ready"), "1")
-    wait_for("our server feeds", is_fed, 60)
+    wait_for("our server feeds", is_fed)
     reads_work(client, leader)
     reads_work(follower, leader)
 

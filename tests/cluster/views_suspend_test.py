@@ -49,7 +49,7 @@ def suspension(stage, client, tokens):
         same(get(client, path, token["SecretID"]).status, 200)
     soon(lambda: metric(server, "views_fed"), 1 + len(LISTS) * len(tokens))
     kept = metric(client, "views_kept")
-    wait_for("suspended lists", lambda: fed_after_change(server, client) == 1, 60)
+    wait_for("suspended lists", lambda: fed_after_change(server, client) == 1)
     same(metric(client, "views_kept"), kept)
 
 

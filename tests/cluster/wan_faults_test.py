@@ -175,7 +175,7 @@ class World:
         same(self.a1.error("GET", "kv/a?dc=dc5"), NO_PATH)
 
     def reaped(self):
-        wait_for("reaped", lambda: "event=member-reap server=d1.doomed" in self.twin.logged(), 90)
+        wait_for("reaped", lambda: "event=member-reap server=d1.doomed" in self.twin.logged())
         wait_for(NO_PATH, lambda: self.twin.error("GET", "kv/a?dc=doomed") == NO_PATH)
 
     def namesake(self):

@@ -46,7 +46,7 @@ class World:
             return ((found["Datacenter"], found["Failovers"]) == ("montreal", 2) and
                     self.home.call("GET", "catalog/datacenters") == ["home", *FAR])
 
-        wait_for("the order of distance", is_sorted, 90, 0.3)
+        wait_for("the order of distance", is_sorted, every=0.3)
 
     def cut(self):
         self.f.network.isolate(2, (1, 3, 4))
@@ -57,7 +57,7 @@ class World:
         self.far[0].call("PUT", "kv/alone", b"1")
         self.home.call("GET", "kv/ready?dc=montreal")
         self.f.network.heal()
-        wait_for("zurich is back", lambda: self.home.get("/v1/kv/alone?dc=zurich"), 60, 0.2)
+        wait_for("zurich is back", lambda: self.home.get("/v1/kv/alone?dc=zurich"), every=0.2)
 
     def public_address(self):
         """Other datacenters reach this server only at its advertise_addr_wan."""
@@ -75,7 +75,7 @@ class World:
 
     def force_leave(self):
         self.far[2].kill()
-        wait_for("failed", lambda: self.home.wan()["a1.auckland"] == FAILED, 60)
+        wait_for("failed", lambda: self.home.wan()["a1.auckland"] == FAILED)
         contains(self.home.call("GET", "catalog/datacenters"), "auckland")
         self.home.call("PUT", "agent/force-leave/a1.auckland?prune")
         wait_for("pruned", lambda: "a1.auckland" not in self.far[1].wan())

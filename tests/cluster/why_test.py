@@ -57,7 +57,7 @@ def records(agent, name, kind):
 def until(look, wanted):
     seen = []
     try:
-        wait_for("", lambda: seen.append(look()) or seen[-1][0] == wanted, 60, 0.25)
+        wait_for("", lambda: seen.append(look()) or seen[-1][0] == wanted, every=0.25)
     except AssertionError:
         raise AssertionError(f"wanted {wanted}, got {seen[-1]}") from None
     return seen[-1][1]

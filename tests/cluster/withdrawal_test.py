@@ -62,7 +62,7 @@ def token(server, name, access):
 def secured(f):
     settings = {**acls.settings({"default": MASTER}), "connect": {"enabled": True}}
     server = f.server("ours", "s1", "dc1", **settings)
-    wait_for("ACLs", lambda: read(server, "acl/policies"), 60)
+    wait_for("ACLs", lambda: read(server, "acl/policies"))
     owner = f.client("ours", "c1", "dc1", services=[WEB], log_level="debug", **settings)
     soon(lambda: counts(owner), [1, 1])
     manage(server, "POST", "query", {"Name": "q", "Service": {"Service": "web"}})
@@ -101,7 +101,7 @@ def secured(f):
     saved = manage(server, "GET", "snapshot")
     server.kill()
     server.start()
-    wait_for("an expiry", lambda: "Expires" in str(read(server, "catalog/maintenance")), 90)
+    wait_for("an expiry", lambda: "Expires" in str(read(server, "catalog/maintenance")))
     contains(maint(server, "-disable", *words[1:3], secret=writer["SecretID"]), "back in traffic")
     same(maint(server), "")
     manage(server, "PUT", "snapshot", saved)
@@ -195,14 +195,14 @@ def whole_node(f):
 def owned_by(f, kind):
     settings = {**acls.settings(), "connect": {"enabled": True}}
     server = f.server("ours", "s1", "dc1", **settings)
-    wait_for("ACLs", lambda: read(server, "acl/policies"), 60)
+    wait_for("ACLs", lambda: read(server, "acl/policies"))
     owner = f.client(kind, "c1", "dc1", services=[WEB], **settings)
     soon(lambda: counts(server), [1, 1])
     manage(server, "PUT", OUT)
     owner.kill()
     known = len(owner.logged())
     owner.start()
-    wait_for("a sync", lambda: "check=_service_drain:web-1\n" in owner.logged()[known:], 90)
+    wait_for("a sync", lambda: "check=_service_drain:web-1\n" in owner.logged()[known:])
     is_out(server)
     for line in (owner.logged() + server.logged()).splitlines():
         assert "=_service_" not in line or "[INFO]" in line, line

@@ -111,7 +111,7 @@ class World:
     def play(self):
         for agent in self.agents:
             agent.start()
-        wait_for("dc2", lambda: self.agent.get("/v1/catalog/nodes?dc=dc2") and self.agent.get("/v1/catalog/node/a"), 60)
+        wait_for("dc2", lambda: self.agent.get("/v1/catalog/nodes?dc=dc2") and self.agent.get("/v1/catalog/node/a"))
         texts = dict(self.checks())
         for number, phase in enumerate(PHASES, 1):
             texts.update(self.phase(number, *phase))

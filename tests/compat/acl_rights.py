@@ -233,7 +233,7 @@ def ask_all(number, kinds, has_list_policy, public_key):
     server, client = (Asker(agent, public_key) for agent in cluster.agents)
     try:
         cluster.start()
-        wait_for("ACLs", lambda: client.agent.get("/v1/acl/token/self?token=" + MASTER), 60)
+        wait_for("ACLs", lambda: client.agent.get("/v1/acl/token/self?token=" + MASTER))
         wait_for("the new ACL mode", lambda: all(
             member["Tags"]["acls"] == "1" for member in client.world.do("GET", "agent/members")))
         server.world.fill()

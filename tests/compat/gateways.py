@@ -199,7 +199,7 @@ def main():
             cluster.start()
         wait_for("the clusters", lambda: all(
             "lan_ipv4" in str(agent.get("/v1/health/service/consul"))
-            for one in clusters for agent in one.agents), 60)
+            for one in clusters for agent in one.agents))
         for step, writes in STEPS.items():
             for write in writes:
                 answers = [put(cluster.servers[0], *write) for cluster in clusters]

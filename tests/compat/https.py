@@ -55,7 +55,7 @@ def pair(folder, keys, flags=(), waits=True):
             open(agent.log, "w").close()
             agent.start()
         for agent in agents if waits else ():
-            wait_for(f"{agent.kind} with {keys}", lambda: agent.get("/v1/agent/self"), 60)
+            wait_for(f"{agent.kind} with {keys}", lambda: agent.get("/v1/agent/self"))
         yield agents
     finally:
         for agent in agents:

@@ -63,13 +63,13 @@ crash() { # DAEMON...: kills one after the other, and waits until all work again
 		if is_launched; then
 			pid=$(daemon_pid s1 "$name")
 			kill -KILL "$pid"
-			wait_until 20 is_replaced "$name" "$pid"
+			wait_until is_replaced "$name" "$pid"
 		else
 			agent_stop "$name" KILL
 			alone_start "$name"
 		fi
 	done
-	wait_until 30 works
+	wait_until works
 }
 
 has_services() { # NAMES
@@ -88,13 +88,13 @@ shown_by() { # COUNT TEXT: so many daemons have it in their metrics pages
 refusal_stays() { # RELOAD...
 	echo 'acl { tokens { agent = bare-secret } }' >conf/typo.hcl
 	"$@" || :
-	wait_until 20 shown_by 6 'failed to parse .*typo.hcl: At 1:24'
+	wait_until shown_by 6 'failed to parse .*typo.hcl: At 1:24'
 	rm conf/typo.hcl
 	crash dnsd
-	wait_until 20 shown_by 6 'failed to parse'
+	wait_until shown_by 6 'failed to parse'
 	shown_by 0 bare-secret
 	"$@"
-	wait_until 20 shown_by 0 'failed to parse'
+	wait_until shown_by 0 'failed to parse'
 }
 
 @test "a refusal is logged once, and shown without secrets until a reload succeeds" {
@@ -163,13 +163,13 @@ refusal_stays() { # RELOAD...
 	mv tls/dc1/s1 old
 	"$PROCONSUL" tls init -config-dir="$PWD/conf" -server="s1@$(address)"
 	cp tls/dc1/s1/certs/* conf/certs
-	wait_until 30 serves tls/dc1/s1/certs/agent.pem
+	wait_until serves tls/dc1/s1/certs/agent.pem
 	head -c 200 tls/dc1/s1/certs/agent.pem >conf/certs/agent.pem
 	crash raftd httpd
 	serves tls/dc1/s1/certs/agent.pem
 	run -1 cli reload
 	cp old/certs/* conf/certs
-	wait_until 30 serves old/certs/agent.pem
+	wait_until serves old/certs/agent.pem
 }
 
 @test "a restart brings a reloaded key of one daemon, but no key that several share" {
@@ -193,9 +193,9 @@ refusal_stays() { # RELOAD...
 	python3 "$BATS_TEST_DIRNAME/readers.py" "$PWD/run/configuration" \
 		"$PROCONSUL" daemon reader "${flags[@]}" >>readers.log 2>&1 3>&- 4>&- &
 	echo $! >readers.pid
-	wait_until 10 test -S run/configuration
+	wait_until test -S run/configuration
 	for name in "${DAEMONS[@]}"; do alone_start "$name"; done
-	wait_until 30 works
+	wait_until works
 	[ "$(stat -c %a run/accepted run/accepted/*)" = $'700\n600' ]
 	echo 'service { name = "db" }' >conf/db.hcl
 	"$PROCONSUL" daemon reload -run-dir="$PWD/run"
@@ -221,7 +221,7 @@ refusal_stays() { # RELOAD...
 	for name in "${DAEMONS[@]}"; do agent_stop "$name" KILL; done
 	echo 'service { name = "fresh" }' >conf/leave.hcl
 	for name in healthd catalogd httpd; do alone_start "$name"; done
-	wait_until 30 has_services fresh
+	wait_until has_services fresh
 	for name in healthd catalogd httpd; do agent_stop "$name" KILL; done
 	"$PROCONSUL" setup -run-dir "$PWD/run" "${flags[@]}"
 	[ -z "$(ls run/accepted)" ]

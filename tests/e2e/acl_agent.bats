@@ -26,7 +26,7 @@ configure() {
 
 start() {
 	agent_start n1 -server -bootstrap -log-level=trace -config-file="$CONFIG"
-	wait_until 20 gets 200 "$MASTER" GET /v1/acl/tokens
+	wait_until gets 200 "$MASTER" GET /v1/acl/tokens
 }
 
 # as TOKEN METHOD PATH [BODY]: prints the answer, also an error.
@@ -68,7 +68,7 @@ crash() {
 	pid=$(daemon_pid n1 "$1")
 	kill -9 "$pid"
 	wait_until 10 process_gone "$pid"
-	wait_until 20 gets 200 "$MASTER" PUT /v1/kv/alive
+	wait_until gets 200 "$MASTER" PUT /v1/kv/alive
 }
 
 setup_file() {
@@ -95,9 +95,9 @@ teardown_file() {
 	gets 200 "$MASTER" PUT /v1/catalog/register '{"Node": "db.hidden", "Address": "10.0.0.1"}'
 	dns_says NXDOMAIN hidden
 	token_set default "$READER"
-	wait_until 10 dns_says NOERROR hidden
+	wait_until dns_says NOERROR hidden
 	token_set default ""
-	wait_until 10 dns_says NXDOMAIN hidden
+	wait_until dns_says NXDOMAIN hidden
 	gets 200 "$MASTER" PUT /v1/catalog/deregister '{"Node": "db.hidden"}'
 }
 
@@ -109,7 +109,7 @@ teardown_file() {
 	gets 200 "$WEB" PUT /v1/agent/service/register \
 		'{"Name": "web", "ID": "w", "Token": "ignored", "Check": {"CheckID": "beat", "TTL": "1h"}}'
 	gets 200 "$WEB" PUT /v1/agent/check/pass/beat
-	wait_until 10 shows '/v1/health/service/web?passing' 'length == 1'
+	wait_until shows '/v1/health/service/web?passing' 'length == 1'
 	jq -e ".Token == \"$WEB\"" "$DATA"/services/*
 }
 
@@ -151,7 +151,7 @@ teardown_file() {
 	gets 200 "$MASTER" PUT /v1/catalog/register \
 		'{"Node": "far", "Address": "127.0.0.9", "Check": {"Name": "c", "Status": "warning"}}'
 	gets 200 "$MASTER" PUT /v1/agent/check/register '{"Name": "alias", "AliasNode": "far"}'
-	wait_until 10 shows /v1/agent/checks '.alias.Status == "warning"'
+	wait_until shows /v1/agent/checks '.alias.Status == "warning"'
 }
 
 @test "agent_master opens this agent, and nothing of the servers" {
@@ -183,7 +183,7 @@ teardown_file() {
 	kill -9 "$(daemon_pid n1 catalogd)"
 	gets 200 "${S}7" GET /v1/agent/metrics 3>&- &
 	# Once this is answered, the call above waits in the new catalogd.
-	wait_until 10 http GET /v1/status/peers
+	wait_until http GET /v1/status/peers
 	kill -CONT "$(daemon_pid n1 raftd)"
 	wait $!
 }
@@ -196,9 +196,9 @@ monitor_hears() {
 @test "a monitor needs a token, and goes on with a new catalogd" {
 	gets 403 "$WEB" GET /v1/agent/monitor
 	curl -sN -m 40 -o "$BATS_TEST_TMPDIR/heard" "http://$(address):8500/v1/agent/monitor?token=$MASTER" 3>&- &
-	wait_until 10 monitor_hears replication
+	wait_until monitor_hears replication
 	crash catalogd
-	wait_until 10 monitor_hears default
+	wait_until monitor_hears default
 	kill $!
 }
 
@@ -213,8 +213,8 @@ monitor_hears() {
 	grep 'key=acl.tokens.default status=applied' "$LOG"
 	not grep 'key=acl.tokens.master' "$LOG"
 	dns_says NOERROR
-	wait_until 10 shows /v1/catalog/service/db 'length == 1'
-	wait_until 10 grep watched "$seen"
+	wait_until shows /v1/catalog/service/db 'length == 1'
+	wait_until grep watched "$seen"
 }
 
 @test "a service that ACLs block is named with token and right, by reload and in the log" {
@@ -223,11 +223,11 @@ monitor_hears() {
 	configure '' "service { name = \"web\", id = \"late\", token = \"$READER\" }"
 	reload 2>&1 | tee "$BATS_TEST_TMPDIR/said"
 	grep -F "not taken the service \"late\": token $accessor lacks service:write on \"web\"" "$BATS_TEST_TMPDIR/said"
-	wait_until 10 grep -F "registration blocked by ACLs: service=late reason=\"token $accessor lacks service:write" "$LOG"
+	wait_until grep -F "registration blocked by ACLs: service=late reason=\"token $accessor lacks service:write" "$LOG"
 	configure '' "service { name = \"web\", id = \"late\", token = \"$WEB\" }"
 	reload 2>&1 | tee "$BATS_TEST_TMPDIR/said"
 	not grep Warning "$BATS_TEST_TMPDIR/said"
-	wait_until 10 shows /v1/catalog/service/web 'any(.ServiceID == "late")'
+	wait_until shows /v1/catalog/service/web 'any(.ServiceID == "late")'
 }
 
 @test "a reload applies default_policy, unless it is misspelt" {
@@ -265,7 +265,7 @@ monitor_hears() {
 	rmdir "$DATA/raft/acl-tokens.json.tmp"
 	echo "{\"agent\": $NODE" >"$DATA/raft/acl-tokens.json"
 	reload
-	wait_until 10 grep 'unable to load persisted tokens' "$LOG"
+	wait_until grep 'unable to load persisted tokens' "$LOG"
 	token_set agent "$NODE"
 	jq -e .agent "$DATA/acl-tokens.json"
 }
@@ -275,7 +275,7 @@ monitor_hears() {
 	url=http://$(address 2):8500/v1/agent
 	agent_launch n2 -data-dir="$BATS_FILE_TMPDIR/n2" -node=n2 -config-file="$CONFIG" \
 		-bind="$(address 2)" -client="$(address 2)"
-	wait_until 20 curl -f "$url/self?token=$RESCUE"
+	wait_until curl -f "$url/self?token=$RESCUE"
 	curl -f -X PUT -d "{\"Token\": \"$NODE\"}" "$url/token/agent?token=$RESCUE"
 	grep "$NODE" "$BATS_FILE_TMPDIR/n2/raft/acl-tokens.json"
 }

@@ -70,7 +70,7 @@ has_node() { # has_node PATH NODE
 
 @test "a cached entry follows changes on the servers" {
 	register two web
-	wait_until 10 has_node 'health/service/web?cached' two
+	wait_until has_node 'health/service/web?cached' two
 	[ "$(header X-Cache 'health/service/web?cached')" = HIT ]
 }
 
@@ -116,7 +116,7 @@ is_limited() {
 		-bind="$(address 3)" -client="$(address 3)" \
 		-config-file="$BATS_FILE_TMPDIR/rate.json" \
 		-retry-join="$(address 1)" -retry-interval=1s
-	wait_until 30 is_limited
+	wait_until is_limited
 	[ "$(limited -w '%{size_download}%{content_type}')" = 0 ]
 	agent_stop c2
 }
@@ -127,7 +127,7 @@ is_old() {
 
 @test "without servers, cached entries are served with their age" {
 	agent_stop s1 KILL
-	wait_until 30 is_old
+	wait_until is_old
 	[ "$(header X-Cache 'health/service/web?cached')" = HIT ]
 	has_node 'health/service/web?cached' three
 	[ "$(client catalog/datacenters?cached)" = '["dc1"]' ]

@@ -37,7 +37,7 @@ two() {
 	agent_launch two -data-dir="$BATS_FILE_TMPDIR/two" -node=two \
 		-bind="$(address 2)" -client="$(address 2)" \
 		-config-file="$BATS_FILE_TMPDIR/two.json" "$@"
-	wait_until 20 curl -sSf "http://$(address 2):8500/v1/agent/self" -o /dev/null
+	wait_until curl -sSf "http://$(address 2):8500/v1/agent/self" -o /dev/null
 }
 
 two_is() {
@@ -95,15 +95,15 @@ END
 
 @test "rejoin_after_leave: an agent that left rejoins only with -rejoin" {
 	two -retry-join="$(address)"
-	wait_until 20 two_is alive
+	wait_until two_is alive
 	agent_stop two
-	wait_until 20 two_is left
+	wait_until two_is left
 	two
 	run -0 env CONSUL_HTTP_ADDR="$(address 2):8500" "$PROCONSUL" members
 	[[ $output != *one* ]]
 	two_is left
 	agent_kill two
 	two -rejoin
-	wait_until 20 two_is alive
+	wait_until two_is alive
 	agent_stop two
 }

@@ -19,7 +19,7 @@ setup_file() {
 	python3 "$BATS_TEST_DIRNAME/notify_log.py" "$BATS_FILE_TMPDIR/notify" \
 		"$BATS_FILE_TMPDIR/notified" 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/notify.pid"
-	wait_until 10 test -S "$BATS_FILE_TMPDIR/notify"
+	wait_until test -S "$BATS_FILE_TMPDIR/notify"
 }
 
 setup() {
@@ -112,10 +112,10 @@ in_order() {
 	prepare
 	for name; do
 		daemon_start "$name"
-		wait_until 10 is_ready "$name"
+		wait_until is_ready "$name"
 		sleep "$pause"
 	done
-	wait_until 20 works
+	wait_until works
 }
 
 @test "daemons with users of their own take over a Consul server's data" {
@@ -136,7 +136,7 @@ in_order() {
 	mv "$pem/renewed.pem" "$pem/server.pem"
 	mv "$pem/renewed-key.pem" "$pem/server-key.pem"
 	chmod -R go=rX "$pem"
-	wait_until 20 eval "cli info | grep 'cert_days_left = 730'"
+	wait_until eval "cli info | grep 'cert_days_left = 730'"
 	[ "$(grep -l "$pem" "$run_dir"/powers/*)" = "$run_dir/powers/raftd" ] ||
 		grep -q 'landlock missing all' "$run_dir/powers/raftd"
 }
@@ -157,7 +157,7 @@ in_order() {
 @test "a request that comes before catalogd runs is answered once it does" {
 	prepare
 	daemon_start httpd
-	wait_until 10 is_ready httpd
+	wait_until is_ready httpd
 	curl -sS -m 25 -o "$BATS_FILE_TMPDIR/early" -X PUT -d x "http://$(address):8500/v1/kv/early" 3>&- &
 	asker=$!
 	for name in dnsd healthd raftd catalogd gossipd; do
@@ -192,7 +192,7 @@ refused_and_mended() {
 	command=${output##*": run \`"}
 	bash -c "${command%\`}"
 	daemon_start "$1"
-	wait_until 10 is_ready "$1"
+	wait_until is_ready "$1"
 	daemon_stop "$1"
 }
 
@@ -201,7 +201,7 @@ first_run() {
 	prepare
 	for name; do
 		daemon_start "$name"
-		wait_until 10 is_ready "$name"
+		wait_until is_ready "$name"
 	done
 	for name; do
 		daemon_stop "$name"
@@ -239,7 +239,7 @@ first_run() {
 	as=root
 	chmod 700 "$BATS_FILE_TMPDIR/up"
 	daemon_start gossipd
-	wait_until 10 is_ready gossipd
+	wait_until is_ready gossipd
 }
 
 @test "refused: a read-only file system" {
@@ -291,7 +291,7 @@ first_run() {
 	first_run raftd
 	chown -R 12345:12345 "$data/raft"
 	agent_launch n1 "${flags[@]}"
-	wait_until 20 works
+	wait_until works
 	agent_stop n1
 	grep -q "agent: Took over $data/raft for raftd: [0-9]* files and folders of user 12345" \
 		"$BATS_FILE_TMPDIR/n1.log"
@@ -314,11 +314,11 @@ bootstrap_says() { # bootstrap_says PATTERN: prints the match
 	for name in "${DAEMONS[@]}"; do
 		daemon_start "$name"
 	done
-	wait_until 30 bootstrap_says SecretID
+	wait_until bootstrap_says SecretID
 	bootstrap_says '[0-9]*)' >"$data/acl-bootstrap-reset"
 	chmod 644 "$data/acl-bootstrap-reset"
 	daemon_stop catalogd
 	daemon_start catalogd
-	wait_until 30 bootstrap_says SecretID
+	wait_until bootstrap_says SecretID
 	bootstrap_says 'Invalid bootstrap reset index'
 }

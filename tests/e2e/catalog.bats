@@ -51,7 +51,7 @@ register() {
 	run came a
 	[ "$status" -ne 0 ]
 	http PUT /v1/kv/watched/a -d 2
-	wait_until 15 came a
+	wait_until came a
 	[ "$(jq -r '.[0].Value' "$BATS_TEST_TMPDIR/a.body")" = Mg== ]
 }
 
@@ -62,18 +62,18 @@ register() {
 	block all '/v1/kv/tree/?keys'
 	http PUT /v1/kv/tree/y/1 -d 1
 	http PUT /v1/kv/treetop -d 1
-	wait_until 15 came all
+	wait_until came all
 	run came x
 	[ "$status" -ne 0 ]
 	http DELETE /v1/kv/tree/x/2
-	wait_until 15 came x
+	wait_until came x
 	[ "$(jq length "$BATS_TEST_TMPDIR/x.body")" = 1 ]
 }
 
 @test "a blocking read of a missing key returns when it is created" {
 	block new /v1/kv/appears/later
 	http PUT /v1/kv/appears/later -d 1
-	wait_until 15 came new
+	wait_until came new
 	[ "$(jq length "$BATS_TEST_TMPDIR/new.body")" = 1 ]
 }
 
@@ -96,7 +96,7 @@ register() {
 	run came none
 	[ "$status" -ne 0 ]
 	register '{"Node":"m1","Address":"10.0.0.1","Service":{"Service":"ghost"}}'
-	wait_until 15 came none
+	wait_until came none
 	[ "$(jq -r '.[0].Service.ID' "$BATS_TEST_TMPDIR/none.body")" = ghost ]
 }
 
@@ -106,12 +106,12 @@ register() {
 	block s1 /v1/health/service/s1
 	block s2 /v1/health/service/s2
 	register '{"Node":"m2","Address":"10.0.0.2","Check":{"Name":"disk","Status":"warning"}}'
-	wait_until 15 came s1
+	wait_until came s1
 	[ "$(jq -r '.[0].Checks[0].Status' "$BATS_TEST_TMPDIR/s1.body")" = warning ]
 	run came s2
 	[ "$status" -ne 0 ]
 	register '{"Node":"m3","Address":"10.0.0.9"}'
-	wait_until 15 came s2
+	wait_until came s2
 }
 
 @test "every read sees the writes that were answered before it" {
@@ -130,7 +130,7 @@ register() {
 		jq -r .ID)
 	[ "$(http PUT "/v1/kv/ttl/lock?acquire=$id" -d x)" = true ]
 	block gone /v1/kv/ttl/lock
-	wait_until 20 came gone
+	wait_until came gone
 	[ "$(http GET "/v1/session/info/$id" | jq length)" = 0 ]
 	[ "$(http_status GET /v1/kv/ttl/lock)" = 404 ]
 	[ "$(http_status PUT "/v1/session/renew/$id")" = 404 ]
@@ -154,7 +154,7 @@ acquires() { # KEY SESSION
 	run curl -sS -X PUT "http://$(address):8500/v1/txn" \
 		-d "[{\"KV\":{\"Verb\":\"lock\",\"Key\":\"delayed\",\"Session\":\"$other\"}}]"
 	[[ $output == *'failed to lock key \"delayed\" due to lock delay'* ]]
-	wait_until 20 acquires delayed "$other"
+	wait_until acquires delayed "$other"
 }
 
 # refused PATH BODY TEXT: PUT fails with this text.
@@ -204,7 +204,7 @@ refused() {
 	run came cut
 	[ "$status" -ne 0 ]
 	[ "$(http PUT /v1/kv/kept -d again)" = true ]
-	wait_until 15 came cut
+	wait_until came cut
 	[ "$(jq -r '.[0].Value' "$BATS_TEST_TMPDIR/cut.body")" = YWdhaW4= ]
 }
 
@@ -213,6 +213,6 @@ refused() {
 	kill -9 "$(daemon_pid one raftd)"
 	[ "$(http GET '/v1/kv/kept?raw')" = 1 ]
 	# A write on its way may fail, with unknown outcome.
-	wait_until 15 http PUT /v1/kv/kept -d 2
+	wait_until http PUT /v1/kv/kept -d 2
 	[ "$(http GET '/v1/kv/kept?raw')" = 2 ]
 }

@@ -14,7 +14,7 @@ setup_file() {
 	: >"$CONFIG"
 	agent_start one -server -bootstrap-expect=1 -config-file="$CONFIG" \
 		-hcl='acl { enabled = true, tokens { master = "root" } }'
-	wait_until 20 cli acl token list
+	wait_until cli acl token list
 }
 
 teardown_file() {
@@ -44,7 +44,7 @@ start() {
 
 # says NAME TEXT: waits for the text in NAME.out.
 says() {
-	wait_until 30 grep -q -- "$2" "$1.out"
+	wait_until grep -q -- "$2" "$1.out"
 }
 
 # ends STATUS: waits for the command that was started last.
@@ -121,7 +121,7 @@ Error running the command (resume with -index=$((index - 1))): exit status 3" ]
 	says all d/1
 	kill -STOP "${STARTED[-1]}"
 	kill -KILL "$(daemon_pid one httpd)"
-	wait_until 20 cli kv put d/2 missed
+	wait_until cli kv put d/2 missed
 	kill -CONT "${STARTED[-1]}"
 	put d/3
 	says all d/3
@@ -185,7 +185,7 @@ END
 	cli reload
 	kill -KILL "$(daemon_pid one catalogd)"
 	rm w/1.hold
-	wait_until 20 cli kv put w/4 last
+	wait_until cli kv put w/4 last
 	says each w/4
 	says hook w/4
 	[ "$(names each)" = "ready w/1 w/2 x/3 w/4" ]

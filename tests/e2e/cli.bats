@@ -231,7 +231,7 @@ Imported: s/b" kv import @exported
 	expect 0 "Registered service: web
 Registered service: web" services register web.json
 	expect 0 "Registered service: db" services register -name=db -port=5 -meta=k=v
-	wait_until 10 has_service db
+	wait_until has_service db
 	expect 0 "consul
 db
 web" catalog services
@@ -285,12 +285,12 @@ has_service() {
 	"$PROCONSUL" kv put w/c 1
 	in_background out watch -type=key -key=w/c \
 		'jq -r .Value; echo "index $CONSUL_INDEX"'
-	wait_until 10 lines_are out 2
+	wait_until lines_are out 2
 	"$PROCONSUL" kv put w/other x
 	"$PROCONSUL" kv put w/c 2
-	wait_until 10 lines_are out 4
+	wait_until lines_are out 4
 	"$PROCONSUL" kv delete w/c
-	wait_until 10 lines_are out 6
+	wait_until lines_are out 6
 	kill -TERM "$pid"
 	wait "$pid"
 	grep -v index out | diff - <(printf 'MQ==\nMg==\nnull\n')
@@ -300,14 +300,14 @@ has_service() {
 
 @test "watch shows each event once" {
 	"$PROCONSUL" event -name=seen 0
-	wait_until 10 event_is_known 0
+	wait_until event_is_known 0
 	in_background out watch -type=event -name=seen \
 		'jq -r ".[] | .Payload | @base64d"'
-	wait_until 10 lines_are out 1
+	wait_until lines_are out 1
 	for payload in 1 2 3 4 5 6; do
 		"$PROCONSUL" event -name=seen "$payload"
 		"$PROCONSUL" event -name=unseen "$payload"
-		wait_until 10 lines_are out $((payload + 1))
+		wait_until lines_are out $((payload + 1))
 	done
 	kill -TERM "$pid"
 	wait "$pid"
@@ -333,7 +333,7 @@ event_is_known() {
 @test "monitor prints the log until it is interrupted" {
 	tries=0
 	in_background out monitor -log-level=debug
-	wait_until 10 monitor_has_line out
+	wait_until monitor_has_line out
 	kill -INT "$pid"
 	wait "$pid"
 	grep -qE '^[0-9T:.-]+Z \[[A-Z]+\] ' out
@@ -431,7 +431,7 @@ Cleanup succeeded" lock -verbose lk/w 'echo $CONSUL_LOCK_HELD'
 			# shellcheck disable=SC2086
 			in_background out $words \
 				'sleep 300 & echo $! >started; wait; true'
-			wait_until 10 test -s started
+			wait_until test -s started
 			kill -"$signal" "$pid"
 			wait "$pid"
 			wait_until 15 process_gone "$(cat started)"
@@ -444,7 +444,7 @@ Cleanup succeeded" lock -verbose lk/w 'echo $CONSUL_LOCK_HELD'
 
 @test "watch: a program that ignores SIGTERM is killed" {
 	in_background out watch -type=nodes 'trap "" TERM; sleep 300 & echo $!; wait'
-	wait_until 10 test -s out
+	wait_until test -s out
 	kill "$pid"
 	wait "$pid"
 	wait_until 15 process_gone "$(cat out)"
@@ -455,7 +455,7 @@ Cleanup succeeded" lock -verbose lk/w 'echo $CONSUL_LOCK_HELD'
 		'echo held; until [ -e sent ]; do sleep 0.1; done; sleep 1; echo done' \
 		>out 2>&1 3>&- 4>&- &
 	pid=$!
-	wait_until 10 file_has out held
+	wait_until file_has out held
 	kill -HUP "$pid"
 	touch sent
 	wait "$pid"
@@ -569,7 +569,7 @@ commands_below() {
 @test "over a Unix socket" {
 	python3 "$BATS_TEST_DIRNAME/cli_server.py" unix "$PWD/s" log 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/unix.pid"
-	wait_until 10 test -S s
+	wait_until test -S s
 	expect 0 "Node  Address  Status  Type    Build  Protocol  DC  Segment
 m     [::1]:1  failed  client  1.2.3  2         d   <default>" \
 		members -http-addr="unix://$PWD/s" -token=secret
@@ -586,7 +586,7 @@ m     [::1]:1  failed  client  1.2.3  2         d   <default>" \
 	python3 "$BATS_TEST_DIRNAME/cli_server.py" tls "$(address 2)" 8501 cert key log \
 		3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/tls.pid"
-	wait_until 10 curl -sk "https://$(address 2):8501/"
+	wait_until curl -sk "https://$(address 2):8501/"
 	CONSUL_HTTP_ADDR=https://$(address 2):8501
 	export CONSUL_HTTP_ADDR
 	# The certificate is for another address, so its name must be given.
@@ -613,7 +613,7 @@ m     [::1]:1  failed  client  1.2.3  2         d   <default>" \
 	echo $! >"$BATS_FILE_TMPDIR/tls.pid"
 	CONSUL_HTTP_ADDR=https://$(address 2):8502
 	export CONSUL_HTTP_SSL_VERIFY=false
-	wait_until 10 cli_here members -client-cert=other -client-key=other.key
+	wait_until cli_here members -client-cert=other -client-key=other.key
 	run cli_here members
 	[ "$status" -eq 1 ]
 	agent_stop tls

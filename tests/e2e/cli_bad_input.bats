@@ -35,7 +35,7 @@ setup_file() {
 	python3 "$BATS_TEST_DIRNAME/cli_answers.py" "$(address)" 8600 \
 		>"$BATS_FILE_TMPDIR/ways" 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/answers.pid"
-	wait_until 10 test -s "$BATS_FILE_TMPDIR/ways"
+	wait_until test -s "$BATS_FILE_TMPDIR/ways"
 }
 
 teardown_file() {

@@ -47,7 +47,7 @@ teardown_file() {
 @test "a client that replaces a dead one of its name stays" {
 	agent_stop first KILL
 	client_start third 4 -node=c
-	wait_until 40 logs third 'the other node with this name does not answer, staying'
+	wait_until logs third 'the other node with this name does not answer, staying'
 	cli join -http-addr="$(address 4):8500" "$(address)"
 	agent_stop third KILL
 }
@@ -55,9 +55,9 @@ teardown_file() {
 @test "a server that joins itself does not warn of clients with the same ID" {
 	local id=11111111-2222-3333-4444-555555555555
 	client_start one 5 -node=one -node-id=$id
-	wait_until 20 is_alive_at one 5
+	wait_until is_alive_at one 5
 	client_start two 6 -node=two -node-id=$id
-	wait_until 20 logs two 'conflicting node ID'
+	wait_until logs two 'conflicting node ID'
 	sleep 0.5 # five times retry_interval
 	not logs server 'Join cluster failed'
 	cli join "$(address)"

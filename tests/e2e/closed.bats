@@ -51,7 +51,7 @@ works() {
 	has_port 2
 	configure 3
 	kill -HUP "$(agent_pid one)"
-	wait_until 10 has_port 3
+	wait_until has_port 3
 	sed -i 's/"web"/"web", "nonsense": 1/' "$FOLDER/config.json"
 	not cli reload 2>"$BATS_TEST_TMPDIR/said"
 	grep -q 'invalid config key service.nonsense' "$BATS_TEST_TMPDIR/said"
@@ -76,8 +76,8 @@ works() {
 	for name in gossipd raftd catalogd healthd httpd dnsd; do
 		pid=$(daemon_pid one "$name")
 		kill -KILL "$pid"
-		wait_until 10 eval "[ \"\$(daemon_pid one $name)\" != $pid ]"
-		wait_until 20 works "$name"
+		wait_until eval "[ \"\$(daemon_pid one $name)\" != $pid ]"
+		wait_until works "$name"
 	done
 	http GET /v1/agent/services | jq -e .kept
 }
@@ -92,6 +92,6 @@ works() {
 @test "the whole agent starts again on its data" {
 	agent_stop one
 	agent_launch one -config-file="$FOLDER/config.json"
-	wait_until 20 works again
+	wait_until works again
 	http GET /v1/agent/services | jq -e .kept
 }

@@ -63,12 +63,12 @@ kill_each() {
 	for name in gossipd raftd catalogd healthd httpd dnsd; do
 		old=$(daemon_pid "m$number" $name)
 		kill -9 "$old"
-		wait_until 15 is_back "$number" $name "$old"
-		wait_until 20 put "$by" "killed/$number/$name" "$name"
-		wait_until 20 put "$number" "back/$number/$name" "$name"
+		wait_until is_back "$number" $name "$old"
+		wait_until put "$by" "killed/$number/$name" "$name"
+		wait_until put "$number" "back/$number/$name" "$name"
 	done
-	wait_until 20 are_alive "$by"
-	wait_until 20 are_alive "$number"
+	wait_until are_alive "$by"
+	wait_until are_alive "$number"
 }
 
 @test "daemons of a follower are killed" {
@@ -87,7 +87,7 @@ kill_each() {
 @test "each server has every acknowledged write" {
 	local number
 	for number in 1 2 3; do
-		wait_until 20 has_keys $number
+		wait_until has_keys $number
 	done
 	not grep -hE 'EventMember(Leave|Failed)' "$BATS_FILE_TMPDIR"/m?.log
 }

@@ -81,8 +81,8 @@ answer() {
 	config_write 'dns_config { node_ttl = "7s" } recursors = ["127.0.0.1"]'
 	reload_says "key=dns_config.node_ttl status=applied" \
 		"key=recursors status=applied"
-	wait_until 10 has_ttl 7
-	wait_until 10 has_recursion
+	wait_until has_ttl 7
+	wait_until has_recursion
 }
 
 has_recursion() {
@@ -101,7 +101,7 @@ has_ttl() {
 		"key=recursors status=applied" \
 		"key=checks status=applied added=1 removed=0 changed=0" \
 		"key=services status=applied added=1 removed=0 changed=0"
-	wait_until 10 catalog_has_meta
+	wait_until catalog_has_meta
 	http GET /v1/agent/service/new >/dev/null
 	config_write
 	cli reload
@@ -116,7 +116,7 @@ catalog_has_meta() {
 	not log_has DEBUG
 	config_write 'log_level = "debug"'
 	reload_says "key=log_level status=applied"
-	wait_until 10 debug_line_comes
+	wait_until debug_line_comes
 	config_write
 	cli reload
 }
@@ -141,11 +141,11 @@ debug_line_comes() {
 	config_write 'limits { http_max_conns_per_client = 1 }'
 	reload_says "key=limits.http_max_conns_per_client status=applied"
 	exec 5<>"/dev/tcp/$(address)/8500"
-	wait_until 10 is_refused
+	wait_until is_refused
 	exec 5>&-
-	wait_until 10 http GET /v1/catalog/nodes
+	wait_until http GET /v1/catalog/nodes
 	config_write
-	wait_until 10 cli reload
+	wait_until cli reload
 }
 
 is_refused() {
@@ -156,7 +156,7 @@ is_refused() {
 	grep -q '"Name":"consul\.' <<<"$(http GET /v1/agent/metrics)"
 	config_write 'telemetry { prefix_filter = ["-consul."] }'
 	reload_says "key=telemetry.prefix_filter status=applied"
-	wait_until 10 has_no_metrics
+	wait_until has_no_metrics
 	config_write
 	cli reload
 }

@@ -75,8 +75,8 @@ container() {
 		"$@" >>"$BATS_TEST_TMPDIR/$name.log" 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_TEST_TMPDIR/$name.run"
 	# Until that process is `unshare`, its children are those of the script.
-	wait_until 10 grep -qx unshare "/proc/$!/comm"
-	wait_until 10 pgrep -P $!
+	wait_until grep -qx unshare "/proc/$!/comm"
+	wait_until pgrep -P $!
 	pgrep -P $! >"$BATS_TEST_TMPDIR/$name.pid"
 }
 
@@ -191,12 +191,12 @@ field() {
 		--env 'CONSUL_LOCAL_CONFIG={"datacenter":"east","node_meta":{"path":"a\\nb"},"encrypt":"8A9zUcMG0zV3fVZUVWIAxmjVVQnu5+mcq0uBdUqB1rg="}' \
 		--env CONSUL_DATA_DIR=/tmp/data --tmpfs /tmp \
 		-- consul agent -server -bootstrap-expect=1 -node=vars
-	wait_until 20 says vars "agent running"
+	wait_until says vars "agent running"
 	says vars "==> Found address '10.55.0.9' for interface 'eth0', setting bind option..."
 	says vars "==> Found address '10.56.0.9' for interface 'eth1', setting client option..."
 	says vars "Cluster Addr: 10.55.0.9"
 	says vars "Datacenter: 'east'"
-	wait_until 20 nsenter --net=/run/netns/"$SWITCH-vars" curl -sSf -m 5 \
+	wait_until nsenter --net=/run/netns/"$SWITCH-vars" curl -sSf -m 5 \
 		http://10.56.0.9:8500/v1/catalog/datacenters
 	[ "$(nsenter --net=/run/netns/"$SWITCH-vars" curl -sSf -m 5 \
 		http://10.56.0.9:8500/v1/agent/self | jq -r .Meta.path)" = 'a\nb' ]
@@ -252,8 +252,8 @@ configured() {
 @test "as root with Docker's capabilities: one user for each daemon, orphans are reaped, SIGTERM ends it" {
 	container one --env CONSUL_ALLOW_PRIVILEGED_PORTS= -- agent -dev \
 		-client 0.0.0.0 -dns-port=53 -enable-script-checks
-	wait_until 20 leads one
-	wait_until 10 says one "Started DNS server: address=0.0.0.0:53 network=udp"
+	wait_until leads one
+	wait_until says one "Started DNS server: address=0.0.0.0:53 network=udp"
 	not says one net.ipv4.ip_unprivileged_port_start
 	[ "$(daemons_of one | wc -l)" -eq 6 ]
 	for pid in $(daemons_of one); do
@@ -267,14 +267,14 @@ configured() {
 	# The script leaves a child behind, which then dies.
 	ask one /v1/agent/check/register -X PUT -d '{"Name": "leaves", "Interval": "1s",
 		"Args": ["sh", "-c", "setsid sleep 0.3 >/dev/null 2>&1 & echo left"]}'
-	wait_until 20 passes one leaves
+	wait_until passes one leaves
 	sleep 1
-	wait_until 20 not inside one sh -c 'grep -q "^State:.*Z" /proc/[0-9]*/status'
+	wait_until not inside one sh -c 'grep -q "^State:.*Z" /proc/[0-9]*/status'
 	# A service file is copied in, and `docker exec` reloads.
 	echo '{"service": {"name": "hello", "port": 5000}}' |
 		inside one sh -c 'cat >/consul/config/hello.json'
 	inside one consul reload
-	wait_until 10 ask one '/v1/agent/service/hello'
+	wait_until ask one '/v1/agent/service/hello'
 	local status=0
 	container_stop one || status=$?
 	[ "$status" -eq 1 ] # as a server of Consul does
@@ -295,7 +295,7 @@ passes() {
 		--env CONSUL_ALLOW_PRIVILEGED_PORTS=)
 	container strict "${powers[@]}" -- agent -server -bootstrap-expect=1 \
 		-bind=127.0.0.1
-	wait_until 20 leads strict
+	wait_until leads strict
 	says strict "Datacenter: 'west'"
 	says strict "sysctl net.ipv4.ip_unprivileged_port_start=0"
 	[ "$(grep -c 'Landlock is not there' "$BATS_TEST_TMPDIR/strict.log")" = 1 ]
@@ -306,7 +306,7 @@ passes() {
 	container_stop strict || true
 	container strict "${powers[@]}" -- agent -server -bootstrap-expect=1 \
 		-bind=127.0.0.1
-	wait_until 20 leads strict
+	wait_until leads strict
 	[ "$(ask strict '/v1/kv/kept?raw')" = yes ]
 }
 
@@ -318,7 +318,7 @@ daemon_in() {
 	container uid --env CONSUL_UID=1234 --env CONSUL_GID=1000 \
 		--env 'CONSUL_LOCAL_CONFIG={"datacenter":"north"}' \
 		-- agent -server -bootstrap-expect=1 -bind=127.0.0.1
-	wait_until 20 leads uid
+	wait_until leads uid
 	says uid "Datacenter: 'north'"
 	for pid in "$(pid_of uid)" $(daemons_of uid); do
 		[ "$(stat -c %u:%g "/proc/$pid")" = 1234:1000 ]
@@ -329,7 +329,7 @@ daemon_in() {
 
 @test "as root without any capability: all daemons run as root, in the same sandbox" {
 	container bare --caps none -- "${SERVER[@]}"
-	wait_until 20 leads bare
+	wait_until leads bare
 	for pid in $(daemons_of bare); do
 		[ "$(field "$pid" CapBnd)" = 0000000000000000 ]
 		[ "$(field "$pid" NoNewPrivs)" = 1 ]
@@ -339,7 +339,7 @@ daemon_in() {
 
 @test "audit: root takes the image's data directory, and commands may only add to it" {
 	container server -- "${SERVER[@]}"
-	wait_until 20 leads server
+	wait_until leads server
 	audited server
 	local as_consul=(inside server setpriv --reuid=consul --regid=consul --clear-groups)
 	"${as_consul[@]}" consul snapshot save /consul/data/saved
@@ -355,19 +355,19 @@ daemon_in() {
 	cp -a "$BATS_FILE_TMPDIR/image/root/consul/data" "$volume"
 	container user --user 100:1000 --read-only --mount "$volume:/consul/data" \
 		-- "${SERVER[@]}"
-	wait_until 20 leads user
+	wait_until leads user
 	audited user users
 }
 
 @test "audit: an arbitrary user writes the image's data directory by its group, which is noted" {
 	container any --user 1000620000:0 -- "${SERVER[@]}"
-	wait_until 20 leads any
+	wait_until leads any
 	audited any users folder
 }
 
 @test "audit: a missing Landlock is one note, and the daemons' files stay their own" {
 	container old --seccomp -- "${SERVER[@]}"
-	wait_until 20 leads old
+	wait_until leads old
 	audited old landlock
 	# An audit to which the kernel denies Landlock too:
 	run inside old /usr/bin/python3 - proconsul audit <"$CONTAINER/seccomp.py"
@@ -383,7 +383,7 @@ daemon_in() {
 	container enough --no-new-privs \
 		--caps chown,dac_override,fowner,fsetid,kill,setgid,setuid \
 		-- agent -server -bootstrap-expect=1 -bind=127.0.0.1
-	wait_until 20 leads enough
+	wait_until leads enough
 	audited enough
 	container_stop enough || [ $? -eq 1 ]
 	run container_run --user 1000:1000 --read-only --mount /usr:/dev/shm:ro -- agent -dev

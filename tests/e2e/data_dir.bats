@@ -50,13 +50,13 @@ consul_start() {
 		"${FLAGS[@]}" -hcl 'disable_update_check = true' "$@" \
 		>>"$BATS_TEST_TMPDIR/real.log" 2>&1 3>&- 4>&- &
 	PIDS+=($!)
-	wait_until 20 http GET /v1/agent/self
+	wait_until http GET /v1/agent/self
 }
 
 ours_start() {
 	"$PROCONSUL" agent "${FLAGS[@]}" "$@" >>"$BATS_TEST_TMPDIR/ours.log" 2>&1 3>&- 4>&- &
 	PIDS+=($!)
-	wait_until 20 http GET /v1/agent/self
+	wait_until http GET /v1/agent/self
 }
 
 last_stop() {
@@ -98,7 +98,7 @@ value_is() {
 	echo "[{\"id\": \"$(cat "$DATA/node-id")\", \"address\": \"$(address):8300\"}]" >"$DATA/raft/peers.json"
 	[ "$(id -u)" -ne 0 ] || chown -R 12345 "$DATA"
 	ours_start "${OLD[@]}"
-	wait_until 20 value_is new 3
+	wait_until value_is new 3
 	[ ! -e "$DATA/raft/peers.json" ]
 	[ "$(grep -c "took over Consul's Raft data.* term=3 vote=127.0.0.1:8300" "$BATS_TEST_TMPDIR/ours.log")" = 1 ]
 }
@@ -114,19 +114,19 @@ value_is() {
 	refused "$db: is damaged: its end is missing" "${FLAGS[@]}" "${OLD[@]}"
 	consul_data config "$DATA"
 	ours_start "${OLD[@]}"
-	wait_until 20 value_is started config
+	wait_until value_is started config
 }
 
 @test "if Consul has run again after a takeover, the operator chooses the log" {
 	consul_data young "$DATA"
 	ours_start "${OLD[@]}"
-	wait_until 20 value_is started young
+	wait_until value_is started young
 	last_stop
 	consul_data restored "$DATA"
 	refused "$DATA/raft/raft.db: has changed since it was taken over" "${FLAGS[@]}" "${OLD[@]}"
 	rm -r "$DATA/raft/proconsul"
 	ours_start "${OLD[@]}"
-	wait_until 20 value_is started restored
+	wait_until value_is started restored
 }
 
 @test "a real server is taken over when it has stopped, and a snapshot leads back" {
@@ -135,13 +135,13 @@ value_is() {
 	local before server=("${SERVER[@]}" -hcl 'performance { raft_multiplier = 1 }')
 	install -d -o 12345 -g 12345 "$DATA"
 	consul_start "${server[@]}"
-	wait_until 20 http PUT /v1/kv/kept -d yes
+	wait_until http PUT /v1/kv/kept -d yes
 	before=$(http GET /v1/kv/kept)
 	run "$PROCONSUL" setup -run-dir="$BATS_TEST_TMPDIR/run" "${FLAGS[@]}" "${server[@]}"
 	[[ "$output" == *"is locked by a running Consul"* ]]
 	last_stop
 	ours_start "${server[@]}"
-	wait_until 20 http PUT /v1/kv/new -d too
+	wait_until http PUT /v1/kv/new -d too
 	[ "$(http GET /v1/kv/kept)" = "$before" ]
 	grep -q 'follow "Back to Consul"' "$BATS_TEST_TMPDIR/ours.log"
 	cli snapshot save "$BATS_TEST_TMPDIR/back.snap"
@@ -163,7 +163,7 @@ value_is() {
 	http PUT /v1/agent/service/register -d '{"Name": "web"}'
 	last_stop
 	ours_start
-	wait_until 10 eval 'http GET /v1/agent/services | grep -q web'
+	wait_until eval 'http GET /v1/agent/services | grep -q web'
 	last_stop
 	cat "$BATS_TEST_TMPDIR/ours.log"
 	grep -q "Took over $DATA from another agent; .*\`chown -R 12345:12345 $DATA\`" \
@@ -249,7 +249,7 @@ value_is() {
 	old=$(cat "$DATA/node-id")
 	echo $id >"$DATA/node-id"
 	ours_start "${SERVER[@]}"
-	wait_until 15 grep -q "The ID of this node is not among the Raft peers: .*id=$id peers=.*ID:$old Address:$(address):8300" \
+	wait_until grep -q "The ID of this node is not among the Raft peers: .*id=$id peers=.*ID:$old Address:$(address):8300" \
 		"$BATS_TEST_TMPDIR/ours.log"
 	run curl -sS -m 20 "http://$(address):8500/v1/kv/x"
 	[ "$output" = "No cluster leader" ]

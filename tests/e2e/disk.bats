@@ -35,7 +35,7 @@ put() {
 	[ "$(http GET '/v1/kv/before?raw')" = kept ]
 	[ "$(http_status GET /v1/kv/refused)" = 404 ]
 	rm "$BATS_FILE_TMPDIR/full/filler"
-	wait_until 15 put after space
+	wait_until put after space
 	[ "$(http GET '/v1/kv/after?raw')" = space ]
 	[ "$(http GET '/v1/kv/before?raw')" = kept ]
 	[ "$(http_status GET /v1/kv/refused)" = 404 ]

@@ -192,11 +192,11 @@ check() {
 
 @test "a service in maintenance is left out until it ends" {
 	http PUT /v1/agent/service/register -d '{"Name": "own", "Port": 7}'
-	wait_until 15 eval '[ "$(ask own.service.consul A)" = "$(address)" ]'
+	wait_until eval '[ "$(ask own.service.consul A)" = "$(address)" ]'
 	http PUT '/v1/agent/service/maintenance/own?enable=true'
-	wait_until 15 eval '[ "$(status own.service.consul A)" = NXDOMAIN ]'
+	wait_until eval '[ "$(status own.service.consul A)" = NXDOMAIN ]'
 	http PUT '/v1/agent/service/maintenance/own?enable=false'
-	wait_until 15 eval '[ "$(ask own.service.consul A)" = "$(address)" ]'
+	wait_until eval '[ "$(ask own.service.consul A)" = "$(address)" ]'
 	http PUT /v1/agent/service/deregister/own
 }
 
@@ -299,7 +299,7 @@ check() {
 		        tcp.sendall(random.randbytes(300))
 	END
 	# The socket drops datagrams while it is full.
-	wait_until 15 eval '[ "$(ask web.service.consul A | wc -l)" -eq 2 ]'
+	wait_until eval '[ "$(ask web.service.consul A | wc -l)" -eq 2 ]'
 	[ "$(daemon_pid dns dnsd)" = "$before" ]
 }
 
@@ -366,7 +366,7 @@ recursor_start() {
 		"$(address "$number"):5353" "$@" \
 		>"$BATS_FILE_TMPDIR/recursor$number.log" 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/recursor$number.pid"
-	wait_until 10 grep -q ready "$BATS_FILE_TMPDIR/recursor$number.log"
+	wait_until grep -q ready "$BATS_FILE_TMPDIR/recursor$number.log"
 }
 
 # recursors LIST-IN-JSON: and reload.
@@ -419,7 +419,7 @@ recursors() {
 
 @test "what recursors may do: nothing hostile gets through" {
 	recursors "\"$(address 53):5353\""
-	wait_until 10 eval '[ "$(ask www.example.com A)" = 192.0.2.53 ]'
+	wait_until eval '[ "$(ask www.example.com A)" = 192.0.2.53 ]'
 	local before word
 	before=$(daemon_pid dns dnsd)
 	for word in garbage noise short none cut loop badaddress header query \
@@ -464,7 +464,7 @@ recursors() {
 		           b"\3web\7service\6consul\0\0\1\0\1")
 		assert len(local.recv(65535)) > 40
 	END
-	wait_until 10 eval '[ "$(ask www.example.com A)" = 192.0.2.53 ]'
+	wait_until eval '[ "$(ask www.example.com A)" = 192.0.2.53 ]'
 	[ "$(daemon_pid dns dnsd)" = "$before" ]
 }
 
@@ -473,7 +473,7 @@ recursors() {
 		-http-port=18517 -dns-port=18617 -grpc-port=-1 -server-port=18317 \
 		-serf-lan-port=18318 -serf-wan-port=18319
 	# dig takes no reply from another address.
-	wait_until 10 eval '[ "$(dig @"$(address 3)" -p 18617 +tries=1 +time=1 \
+	wait_until eval '[ "$(dig @"$(address 3)" -p 18617 +tries=1 +time=1 \
 		+short all.node.consul)" = "$(address 2)" ]'
 	agent_stop all
 }

@@ -64,11 +64,11 @@ leads_another() { # leads_another NUMBER ADDRESS
 			-advertise="$(address $i)" -node=machine$i -rejoin
 	done
 	for i in 2 3; do
-		wait_until 20 on $i join "$(address 1)"
+		wait_until on $i join "$(address 1)"
 	done
 	for i in 1 2 3; do
-		wait_until 20 sees $i 3
-		wait_until 20 leader $i
+		wait_until sees $i 3
+		wait_until leader $i
 	done
 	on 2 info | grep -q 'num_peers = 2'
 	on 3 operator raft list-peers | grep -c 'true *3' | grep -qx 3
@@ -76,8 +76,8 @@ leads_another() { # leads_another NUMBER ADDRESS
 	agent_stop consul2
 	machine 2 -server -bootstrap-expect 3 -ui -client "$(address 2)" \
 		-advertise="$(address 2)" -node=machine2 -rejoin
-	wait_until 20 sees 2 3
-	wait_until 20 on 2 kv put from/2 x
+	wait_until sees 2 3
+	wait_until on 2 kv put from/2 x
 	for i in 1 2 3; do agent_stop consul$i; done
 	rm -rf "$BATS_FILE_TMPDIR"/consul?
 }
@@ -85,7 +85,7 @@ leads_another() { # leads_another NUMBER ADDRESS
 @test "three servers and two clients with Docker's flags elect a leader" {
 	machine 1 -node=consul1 --server=true --bootstrap-expect=3 \
 		--client="$(address 1)" -ui
-	wait_until 20 get 1 /v1/agent/self
+	wait_until get 1 /v1/agent/self
 	for i in 2 3; do
 		machine $i -node=consul$i --server=true --client="$(address $i)" \
 			--join "$(address 1)"
@@ -96,8 +96,8 @@ leads_another() { # leads_another NUMBER ADDRESS
 	machine 5 -node=consul5 --server=false --client="$(address 5)" \
 		--join "$(address 1)"
 	for i in 1 2 3 4 5; do
-		wait_until 20 sees $i 5
-		wait_until 20 leader $i
+		wait_until sees $i 5
+		wait_until leader $i
 	done
 	run on 4 members
 	[[ ${lines[0]} == "Node "*"Address "*"Status  Type    Build  Protocol  DC   Segment" ]]
@@ -119,16 +119,16 @@ leads_another() { # leads_another NUMBER ADDRESS
 	run on 4 reload
 	[ "${lines[0]}" = "Configuration reload triggered" ]
 	# Nothing listens for its check yet.
-	wait_until 20 is_hello critical
+	wait_until is_hello critical
 	on 5 catalog services | grep -qx hello
 	run look_up 5 hello.service.consul
 	[ "$status" -ne 0 ]
 	python3 "$BATS_TEST_DIRNAME/web.py" "$(address 4)" $web_port \
 		>/dev/null 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/web"
-	wait_until 20 is_hello passing
+	wait_until is_hello passing
 	# DNS is answered by any server, from its own state.
-	for i in 1 2 3; do wait_until 20 look_up $i hello.service.consul; done
+	for i in 1 2 3; do wait_until look_up $i hello.service.consul; done
 	[ "$(look_up 5 hello.service.consul)" = "$(address 4)" ]
 	[ "$(look_up 5 primary.hello.service.consul)" = "$(address 4)" ]
 	dig +short -p 8600 @"$(address 5)" hello.service.consul SRV |
@@ -153,17 +153,17 @@ is_hello() { # is_hello STATUS: the check's status, seen from the other client
 	[ "$(look_up 5 hello.service.consul)" = "$(address 4)" ]
 	get 5 /v1/health/service/hello?passing\&stale | grep -q hello1
 	get 5 /v1/health/service/hello?passing | grep -q hello1
-	wait_until 20 leads_another 5 "$old"
-	wait_until 20 on 4 kv put after y
+	wait_until leads_another 5 "$old"
+	wait_until on 4 kv put after y
 	[ "$(on 5 kv get before)" = x ]
 	[ "$(on 5 kv get after)" = y ]
 	[ "$(look_up 5 hello.service.consul)" = "$(address 4)" ]
-	wait_until 30 sees 4 4
+	wait_until sees 4 4
 	# The old leader rejoins with its data.
 	machine $number -node=consul$number --server=true \
 		--client="$(address $number)" --join "$(address 4)"
-	wait_until 20 sees $number 5
-	wait_until 20 has_key $number after
+	wait_until sees $number 5
+	wait_until has_key $number after
 }
 
 has_key() { # has_key NUMBER KEY: read from that server's own state

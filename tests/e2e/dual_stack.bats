@@ -43,11 +43,11 @@ setup_file() {
 		ip address add fd99::2/128 dev lo nodad && touch "$1/ready"
 		exec sleep 600' sh "$BATS_FILE_TMPDIR" 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/holder"
-	wait_until 10 test -e "$BATS_FILE_TMPDIR/ready"
+	wait_until test -e "$BATS_FILE_TMPDIR/ready"
 	start one -server -bootstrap-expect=1 -bind=:: -client=:: \
 		-advertise=10.99.0.1 -hcl \
 		'http_config { allow_write_http_from = ["127.0.0.0/8"] }'
-	wait_until 20 leads
+	wait_until leads
 }
 
 setup() {
@@ -86,14 +86,14 @@ teardown_file() {
 @test "an agent with an IPv4 address joins, and reads through the server" {
 	start two -bind=10.99.0.2 -retry-join=10.99.0.1:8301 -hcl \
 		'ports { http = 7500 dns = 7600 serf_lan = 7301 }'
-	wait_until 20 has_members 2
+	wait_until has_members 2
 	[[ "$(inside curl -s http://127.0.0.1:7500/v1/status/leader)" == *:8300* ]]
 }
 
 @test "beside IPv4 addresses, :: takes IPv6 only" {
 	start three -bind=10.99.0.1 -client=':: 127.0.0.1' -hcl \
 		'ports { http = 9500 dns = 9600 serf_lan = 9301 server = 9300 }'
-	wait_until 20 inside curl -sf http://127.0.0.1:9500/v1/agent/self
+	wait_until inside curl -sf http://127.0.0.1:9500/v1/agent/self
 	inside curl -sf 'http://[::1]:9500/v1/agent/self'
 	not inside curl -sf http://10.99.0.1:9500/v1/agent/self
 }
@@ -103,13 +103,13 @@ teardown_file() {
 	start four -server -bootstrap-expect=1 -bind=0.0.0.0 -client=0.0.0.0 \
 		-advertise=fd99::1 -log-level=debug -hcl \
 		'ports { http = 6500 dns = 6600 serf_lan = 6301 serf_wan = 6302 server = 6300 }'
-	wait_until 30 inside curl -sf -X PUT -d 1 'http://[fd99::2]:6500/v1/kv/a'
+	wait_until inside curl -sf -X PUT -d 1 'http://[fd99::2]:6500/v1/kv/a'
 	inside curl -sf http://127.0.0.1:6500/v1/kv/a
-	wait_until 10 grep -q 'url=/v1/kv/a from=127.0.0.1:' "$BATS_FILE_TMPDIR/four.log"
+	wait_until grep -q 'url=/v1/kv/a from=127.0.0.1:' "$BATS_FILE_TMPDIR/four.log"
 	# An agent with an IPv6 address joins, and reads through the server.
 	start five -bind=fd99::2 -retry-join='[fd99::1]:6301' -hcl \
 		'ports { http = 5500 dns = 5600 serf_lan = 5301 }'
-	wait_until 30 eval '[ "$(inside dig +short @127.0.0.1 -p 5600 five.node.consul AAAA)" = fd99::2 ]'
+	wait_until eval '[ "$(inside dig +short @127.0.0.1 -p 5600 five.node.consul AAAA)" = fd99::2 ]'
 	for server in 127.0.0.1 10.99.0.2 ::1 fd99::2; do
 		[ "$(inside dig +short @$server -p 6600 four.node.consul AAAA)" = fd99::1 ]
 		[ "$(inside dig +tcp +short @$server -p 6600 four.node.consul AAAA)" = fd99::1 ]

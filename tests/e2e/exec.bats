@@ -18,7 +18,7 @@ setup_file() {
 	agent_launch off -data-dir="$folder/off" -bind="$(address 2)" \
 		-client="$(address 2)" -node=off -retry-join="$(address)" \
 		-config-file="$folder/off.json"
-	wait_until 20 is_member off
+	wait_until is_member off
 }
 
 teardown_file() {
@@ -61,7 +61,7 @@ alike() {
 @test "an agent with disabled remote execution does not run it" {
 	run -0 cli exec -wait=2s 'echo hello'
 	grep -q "1 / 1 node(s)" <<<"$output"
-	wait_until 10 grep -q "ignoring remote exec event, disabled" \
+	wait_until grep -q "ignoring remote exec event, disabled" \
 		"$BATS_FILE_TMPDIR/off.log"
 }
 
@@ -70,7 +70,7 @@ alike() {
 	real_launch real -data-dir="$BATS_FILE_TMPDIR/real" -node=real \
 		-bind="$(address 3)" -client="$(address 3)" \
 		-retry-join="$(address)" -config-file="$BATS_FILE_TMPDIR/on.json"
-	wait_until 20 curl -sSf "http://$(address 3):8500/v1/catalog/nodes"
+	wait_until curl -sSf "http://$(address 3):8500/v1/catalog/nodes"
 	alike 2 -node=ours -wait=2s 'echo out; echo err >&2; exit 3'
 	alike 0 -node=nobody -wait=200ms true
 	alike 1 -tag=x true
@@ -109,14 +109,14 @@ alike() {
 		"sleep 3; yes | head -c 300000; echo done >/dev/shm/rexec.$$" \
 		>"$folder/out" 3>&- &
 	pid=$!
-	wait_until 10 grep -q acknowledged "$folder/out"
+	wait_until grep -q acknowledged "$folder/out"
 	kill -INT "$pid"
 	wait "$pid" || status=$?
 	[ "$status" -eq 1 ]
 	[ "$(cli kv get -keys _rexec/)" = "" ]
-	wait_until 10 test -s "/dev/shm/rexec.$$"
+	wait_until test -s "/dev/shm/rexec.$$"
 	rm -f "/dev/shm/rexec.$$"
-	wait_until 10 grep -q "failed to write output for remote exec job" \
+	wait_until grep -q "failed to write output for remote exec job" \
 		"$BATS_FILE_TMPDIR/ours.log"
 }
 
@@ -131,17 +131,17 @@ alike() {
 	# Malformed events and jobs.
 	http PUT /v1/event/fire/_rexec -d 'nonsense'
 	http PUT /v1/event/fire/_rexec -d '{"Prefix":"_rexec","Session":"x"}'
-	wait_until 10 grep -q "failed to decode remote exec event" \
+	wait_until grep -q "failed to decode remote exec event" \
 		"$BATS_FILE_TMPDIR/ours.log"
-	wait_until 10 grep -q "remote exec aborted, job spec missing" \
+	wait_until grep -q "remote exec aborted, job spec missing" \
 		"$BATS_FILE_TMPDIR/ours.log"
 	http PUT /v1/kv/_rexec/bad/job -d '{"Args": 5}'
 	http PUT /v1/event/fire/_rexec -d '{"Prefix":"_rexec","Session":"bad"}'
-	wait_until 10 grep -q "failed to decode remote exec spec" \
+	wait_until grep -q "failed to decode remote exec spec" \
 		"$BATS_FILE_TMPDIR/ours.log"
 	# A job without the session's lock is not acknowledged.
 	http PUT /v1/kv/_rexec/free/job -d '{"Command": "true"}'
 	http PUT /v1/event/fire/_rexec -d '{"Prefix":"_rexec","Session":"free"}'
-	wait_until 10 grep -q "failed to ack remote exec job" \
+	wait_until grep -q "failed to ack remote exec job" \
 		"$BATS_FILE_TMPDIR/ours.log"
 }

@@ -106,7 +106,7 @@ seen() { # seen NUMBER KEY VALUE: a stale read of that agent gives VALUE
 	local number contact
 	number=$(follower)
 	ask 4 PUT /v1/kv/stale -d v
-	wait_until 10 seen "$number" stale v
+	wait_until seen "$number" stale v
 	contact=$(header "$number" X-Consul-Lastcontact '/v1/kv/stale?stale')
 	[ "$contact" -ge 0 ]
 	[ "$contact" -lt 10000 ]
@@ -116,7 +116,7 @@ seen() { # seen NUMBER KEY VALUE: a stale read of that agent gives VALUE
 	[ "$(header "$number" X-Consul-Effective-Consistency '/v1/catalog/nodes?stale')" = stale ]
 	# A newer value replaces a cached answer.
 	ask 4 PUT /v1/kv/stale -d w
-	wait_until 10 seen "$number" stale w
+	wait_until seen "$number" stale w
 }
 
 @test "a blocking read through a follower or a client returns when the key changes" {
@@ -159,14 +159,14 @@ has_index() { # has_index NUMBER INDEX
 	ask 4 PUT /v1/agent/service/register -d '{"Name":"web","Port":80}'
 	for i in 1 2 3 4; do
 		[[ "$(ask "$i" GET /v1/health/service/web)" == *'"Node":"a4"'* ]]
-		wait_until 10 finds "$i" web.service.consul
+		wait_until finds "$i" web.service.consul
 	done
 	ask 4 PUT /v1/agent/service/deregister/web
 	for i in 1 2 3 4; do
 		[ "$(ask "$i" GET /v1/health/service/web)" = "[]" ]
 		# DNS answers are stale by default, so the change may take a
 		# moment.
-		wait_until 10 misses "$i" web.service.consul
+		wait_until misses "$i" web.service.consul
 	done
 }
 

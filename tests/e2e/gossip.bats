@@ -123,17 +123,17 @@ log_has() { # NAME TEXT
 @test "a real client joins, with and without encryption" {
 	need_real
 	for pool in $POOLS; do
-		wait_until 20 sees_alive "$pool" 1 real
-		wait_until 10 sees_alive "$pool" 2 ours
+		wait_until sees_alive "$pool" 1 real
+		wait_until sees_alive "$pool" 2 ours
 	done
 }
 
 @test "serf joins, with and without encryption" {
 	need_check_all
 	for pool in $POOLS; do
-		wait_until 20 sees_alive "$pool" 1 serf
-		wait_until 10 serf_sees "$pool" ours alive
-		wait_until 10 serf_sees "$pool" serf alive
+		wait_until sees_alive "$pool" 1 serf
+		wait_until serf_sees "$pool" ours alive
+		wait_until serf_sees "$pool" serf alive
 	done
 	date +%s >"$BATS_FILE_TMPDIR/together"
 }
@@ -157,7 +157,7 @@ log_has() { # NAME TEXT
 		agent_launch stranger -server -bootstrap-expect=1 -node=stranger \
 			-data-dir="$BATS_FILE_TMPDIR/stranger" -bind="$(at clear 9)" \
 			-client="$(at clear 9)" $flags
-		wait_until 20 get clear 9 /v1/agent/self
+		wait_until get clear 9 /v1/agent/self
 		run "$PROCONSUL" join -http-addr="$(at clear 9):8500" "$(at sealed 1)"
 		echo "$output" >"$out"
 		agent_stop stranger
@@ -180,8 +180,8 @@ log_has() { # NAME TEXT
 	for pool in $POOLS; do
 		"$CONSUL_REAL" event -http-addr="$(at "$pool" 2):8500" \
 			-name=from-real payload
-		wait_until 10 event_is_here "$pool" 1 from-real
-		wait_until 10 log_has "$pool.serf" "consul:event:from-real"
+		wait_until event_is_here "$pool" 1 from-real
+		wait_until log_has "$pool.serf" "consul:event:from-real"
 	done
 }
 
@@ -195,12 +195,12 @@ event_is_here() { # POOL NUMBER NAME
 	need_check_all
 	for pool in $POOLS; do
 		put "$pool" 1 "/v1/event/fire/from-ours?node=rea" --data-binary hello
-		wait_until 10 event_is_here "$pool" 2 from-ours
+		wait_until event_is_here "$pool" 2 from-ours
 		[ "$(get "$pool" 2 "/v1/event/list?name=from-ours" |
 			jq -r '.[0].Payload')" = aGVsbG8= ]
 		# The event is for other nodes, so ours does not list it.
 		[ "$(get "$pool" 1 "/v1/event/list?name=from-ours")" = "[]" ]
-		wait_until 10 log_has "$pool.serf" "consul:event:from-ours"
+		wait_until log_has "$pool.serf" "consul:event:from-ours"
 	done
 }
 
@@ -232,7 +232,7 @@ event_is_here() { # POOL NUMBER NAME
 @test "an event for a service reaches the agent that has it" {
 	put clear 1 /v1/agent/service/register -d '{"Name":"web","Tags":["v1"]}'
 	put clear 1 "/v1/event/fire/for-web?service=w.b&tag=v"
-	wait_until 10 event_is_here clear 1 for-web
+	wait_until event_is_here clear 1 for-web
 	put clear 1 "/v1/event/fire/for-db?service=db"
 	sleep 0.3
 	[ "$(get clear 1 "/v1/event/list?name=for-db")" = "[]" ]
@@ -269,7 +269,7 @@ event_is_here() { # POOL NUMBER NAME
 	[[ "$output" != *"$KEY"* ]]
 	run serf_cli clear keys -list
 	[[ "$output" == *"Keyring is empty (encryption not enabled)"* ]]
-	wait_until 10 serf_sees sealed ours alive
+	wait_until serf_sees sealed ours alive
 }
 
 @test "our keyring command installs, uses and removes keys on the real one and serf" {
@@ -289,7 +289,7 @@ event_is_here() { # POOL NUMBER NAME
 	run keyring -list
 	echo "$output"
 	[[ "$output" == *"$KEY [3/3]"* ]]
-	wait_until 10 serf_sees sealed ours alive
+	wait_until serf_sees sealed ours alive
 }
 
 keyring() {
@@ -316,21 +316,21 @@ keyring() {
 @test "after kill -9 an agent joins again by itself, as the same member" {
 	need_real
 	agent_stop sealed.ours KILL
-	wait_until 30 has_status sealed 2 ours 4
+	wait_until has_status sealed 2 ours 4
 	ours_start sealed
-	wait_until 20 sees_alive sealed 2 ours
+	wait_until sees_alive sealed 2 ours
 	log_has sealed.ours "serf: Re-joined to previously known node"
-	wait_until 10 sees_alive sealed 1 real
+	wait_until sees_alive sealed 1 real
 }
 
 @test "a killed member counts as failed, and can be forced to leave" {
 	need_check_all
 	agent_stop clear.serf KILL
-	wait_until 30 has_status clear 1 serf 4
+	wait_until has_status clear 1 serf 4
 	"$PROCONSUL" force-leave -http-addr="$(at clear 1):8500" serf
-	wait_until 10 has_status clear 1 serf 3
+	wait_until has_status clear 1 serf 3
 	"$PROCONSUL" force-leave -prune -http-addr="$(at clear 1):8500" serf
-	wait_until 10 has_status clear 1 serf ""
+	wait_until has_status clear 1 serf ""
 	run "$PROCONSUL" force-leave -http-addr="$(at clear 1):8500" nobody
 	[[ "$output" == *"agent: No node found with name 'nobody'"* ]]
 }
@@ -338,17 +338,17 @@ keyring() {
 @test "a real client leaves, and ours shows it as left" {
 	need_real
 	"$CONSUL_REAL" leave -http-addr="$(at clear 2):8500"
-	wait_until 20 has_status clear 1 real 3
+	wait_until has_status clear 1 real 3
 }
 
 @test "ours leaves, and the real one and serf show it as left" {
 	need_real
 	need_check_all
 	"$PROCONSUL" leave -http-addr="$(at sealed 1):8500"
-	wait_until 10 has_status sealed 2 ours 3
+	wait_until has_status sealed 2 ours 3
 	wait_until 20 process_gone "$(agent_pid sealed.ours)"
 	log_has sealed.ours "Exit code: code=0"
-	wait_until 10 serf_sees sealed ours left
+	wait_until serf_sees sealed ours left
 }
 
 @test "a failed join is reported, and ends a start with -join" {
@@ -375,7 +375,7 @@ keyring() {
 		-data-dir="$BATS_FILE_TMPDIR/named" -bind="$(at clear 7)" \
 		-client="$(at clear 7)" -retry-join=localhost:1 \
 		-retry-join="$(at clear 1):8301" -retry-interval=1s
-	wait_until 20 sees_alive clear 1 named
+	wait_until sees_alive clear 1 named
 	log_has named "Join cluster completed. Synced with initial agents: cluster=LAN num_agents=1"
 	agent_stop named
 }

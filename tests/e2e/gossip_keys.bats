@@ -21,7 +21,7 @@ client_is() { # client_is STATUS: the client's status on the server
 setup_file() {
 	agent_start server -server -bootstrap-expect=1 -encrypt=$OLD
 	client_start $OLD
-	wait_until 20 client_is 1
+	wait_until client_is 1
 }
 
 teardown_file() {
@@ -34,7 +34,7 @@ file_is() { # file_is KEY...: the client's key file, primary key first
 
 @test "a member that was down while the key changed gets in with the new one" {
 	agent_stop client KILL
-	wait_until 30 client_is 4
+	wait_until client_is 4
 	cli keyring -install=$NEW
 	cli keyring -use=$NEW
 	cli keyring -remove=$OLD 2>"$BATS_TEST_TMPDIR/said"
@@ -43,22 +43,22 @@ file_is() { # file_is KEY...: the client's key file, primary key first
 	agent_stop server
 	agent_start server -server -bootstrap-expect=1 -encrypt=$NEW
 	client_start $NEW
-	wait_until 20 client_is 1
+	wait_until client_is 1
 	grep "agent: keyring doesn't include key provided with -encrypt, using keyring: keyring=LAN file=$BATS_FILE_TMPDIR/client/serf/local.keyring" \
 		"$BATS_FILE_TMPDIR/client.log"
-	wait_until 15 file_is $NEW
+	wait_until file_is $NEW
 }
 
 @test "an old key in the configuration does not keep a member out" {
 	agent_stop client KILL
 	client_start $OLD
-	wait_until 20 client_is 1
+	wait_until client_is 1
 	sleep 2
 	client_is 1
 	file_is $NEW
 	agent_stop server
 	agent_start server -server -bootstrap-expect=1 -encrypt=$OLD
-	wait_until 20 client_is 1
+	wait_until client_is 1
 	[ "$(grep -c "using keyring: keyring=WAN" "$BATS_FILE_TMPDIR/server.log")" -eq 1 ]
 }
 
@@ -68,10 +68,10 @@ file_is() { # file_is KEY...: the client's key file, primary key first
 	agent_stop server
 	agent_start server -server -bootstrap-expect=1 -encrypt=$NEW \
 		-hcl='gossip_lan { probe_interval = "1h" }'
-	wait_until 20 client_is 1
+	wait_until client_is 1
 	agent_stop client KILL
 	cli force-leave client
-	wait_until 20 client_is 2
+	wait_until client_is 2
 	run cli keyring -install=$OLD
 	[ "$status" -eq 1 ]
 	[[ "$output" == *"1/2 nodes reported success"* ]]

@@ -11,10 +11,10 @@ setup_file() {
 	done
 	member agent_launch 4
 	settle 1 2 3 4
-	wait_until 60 at 4 kv put begun yes
+	wait_until at 4 kv put begun yes
 	[ -n "$CONSUL_REAL" ] || return 0
 	member real_launch 5
-	wait_until 60 at 5 kv get begun
+	wait_until at 5 kv get begun
 }
 
 teardown() {
@@ -48,11 +48,11 @@ id_of() {
 # hang NUMBER: stops the catalogd of a server, and waits until raftd has noticed.
 hang() {
 	local before
-	wait_until 15 at "$1" kv get -stale begun
+	wait_until at "$1" kv get -stale begun
 	before=$(unfit_count "$1")
 	stopped=$(daemon_pid "m$1" catalogd)
 	kill -STOP "$stopped"
-	wait_until 15 is_unfit_again "$1" "$before"
+	wait_until is_unfit_again "$1" "$before"
 }
 
 unfit_count() {
@@ -88,7 +88,7 @@ is_unfit_again() { [ "$(unfit_count "$1")" -gt "$2" ]; }
 	# The upload lasts a second beyond the signal.
 	{
 		head -c 100 "$archive"
-		wait_until 15 is_restoring "$number"
+		wait_until is_restoring "$number"
 		kill "$old"
 		sleep 1
 		tail -c +101 "$archive"
@@ -105,7 +105,7 @@ is_restoring() {
 	local number
 	for number in 1 2 3; do
 		hang $number
-		wait_until 15 is_led_by_other_than $number
+		wait_until is_led_by_other_than $number
 		at 4 snapshot save "$BATS_TEST_TMPDIR/archive$number"
 		at 4 kv put passed $number
 		run at 4 operator raft transfer-leader -id="$(id_of $number)"

@@ -101,40 +101,40 @@ weighs() {
 }
 
 @test "without a service there is no backend" {
-	wait_until 20 serves none
+	wait_until serves none
 }
 
 @test "registered services become backends" {
 	register 11 1
-	wait_until 20 serves "$(address 11)"
+	wait_until serves "$(address 11)"
 	register 12 1
-	wait_until 20 serves "$(address 11) $(address 12)"
+	wait_until serves "$(address 11) $(address 12)"
 	register 13 1
-	wait_until 20 serves "$(address 11) $(address 12) $(address 13)"
+	wait_until serves "$(address 11) $(address 12) $(address 13)"
 }
 
 # haproxy's weights are 256 times smaller than those of SRV, and at least 1.
 @test "backends have the weights of the services" {
-	wait_until 20 weighs 1 1 1
+	wait_until weighs 1 1 1
 	register 11 10240
-	wait_until 20 weighs 1 1 40
+	wait_until weighs 1 1 40
 	http PUT /v1/agent/check/warn/c11
-	wait_until 20 weighs 1 1 1
+	wait_until weighs 1 1 1
 	http PUT /v1/agent/check/pass/c11
-	wait_until 20 weighs 1 1 40
+	wait_until weighs 1 1 40
 	register 11 1
 }
 
 @test "critical services, those in maintenance and removed ones are no backends" {
 	http PUT /v1/agent/check/fail/c12
-	wait_until 20 serves "$(address 11) $(address 13)"
+	wait_until serves "$(address 11) $(address 13)"
 	http PUT '/v1/agent/service/maintenance/web13?enable=true'
-	wait_until 20 serves "$(address 11)"
+	wait_until serves "$(address 11)"
 	http PUT '/v1/agent/service/maintenance/web13?enable=false'
 	http PUT /v1/agent/check/pass/c12
-	wait_until 20 serves "$(address 11) $(address 12) $(address 13)"
+	wait_until serves "$(address 11) $(address 12) $(address 13)"
 	http PUT /v1/agent/service/deregister/web11
-	wait_until 20 serves "$(address 12) $(address 13)"
+	wait_until serves "$(address 12) $(address 13)"
 }
 
 @test "backends stay while dnsd is restarted" {
@@ -143,5 +143,5 @@ weighs() {
 		serves "$(address 12) $(address 13)"
 	done
 	register 11 1
-	wait_until 20 serves "$(address 11) $(address 12) $(address 13)"
+	wait_until serves "$(address 11) $(address 12) $(address 13)"
 }

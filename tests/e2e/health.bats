@@ -26,7 +26,7 @@ teardown() {
 server_start() {
 	python3 "$BATS_TEST_DIRNAME/health_server.py" "$(address 9)" "$1" 3>&- 4>&- 2>/dev/null &
 	echo $! >"$BATS_TEST_TMPDIR/server.pid"
-	wait_until 20 curl -sf "http://$(address 9):$1/code/200"
+	wait_until curl -sf "http://$(address 9):$1/code/200"
 }
 
 server_stop() {
@@ -75,14 +75,14 @@ reload() {
 @test "an HTTP check shows the state of its server, also in the catalog" {
 	server_start 8080
 	service_register '{"Name": "web", "Check": {"HTTP": "http://'"$(address 9)"':8080/code/200", "Interval": "1s"}}'
-	wait_until 15 catalog_is service:web passing
+	wait_until catalog_is service:web passing
 	[ "$(check_field service:web Output)" = "HTTP GET http://$(address 9):8080/code/200: 200 OK Output: body of /code/200" ]
 	server_stop
-	wait_until 15 catalog_is service:web critical
+	wait_until catalog_is service:web critical
 	# A run that was under way has ended with another error.
-	wait_until 15 output_is service:web "Get \"http://$(address 9):8080/code/200\": dial tcp $(address 9):8080: connect: connection refused"
+	wait_until output_is service:web "Get \"http://$(address 9):8080/code/200\": dial tcp $(address 9):8080: connect: connection refused"
 	server_start 8080
-	wait_until 15 catalog_is service:web passing
+	wait_until catalog_is service:web passing
 	http PUT /v1/agent/service/deregister/web
 	catalog_lacks service:web
 }
@@ -90,17 +90,17 @@ reload() {
 @test "a URL may have a space" {
 	server_start 8092
 	check_register '{"Name": "spaced", "Interval": "1s", "HTTP": "http://'"$(address 9)"':8092/my app"}'
-	wait_until 10 check_is spaced passing
+	wait_until check_is spaced passing
 	http PUT /v1/agent/check/deregister/spaced
 }
 
 @test "a TCP check shows the state of its server" {
 	server_start 8082
 	check_register '{"Name": "tcp", "TCP": "'"$(address 9)"':8082", "Interval": "1s"}'
-	wait_until 15 catalog_is tcp passing
+	wait_until catalog_is tcp passing
 	[ "$(check_field tcp Output)" = "TCP connect $(address 9):8082: Success" ]
 	server_stop
-	wait_until 15 catalog_is tcp critical
+	wait_until catalog_is tcp critical
 	http PUT /v1/agent/check/deregister/tcp
 }
 
@@ -108,11 +108,11 @@ reload() {
 	server_start 8084
 	check_register '{"Name": "thr", "TCP": "'"$(address 9)"':8084", "Interval": "1s", "FailuresBeforeCritical": 3}'
 	check_register '{"Name": "high", "TCP": "'"$(address 9)"':8084", "Interval": "1s", "FailuresBeforeCritical": 100}'
-	wait_until 15 check_is thr passing
-	wait_until 15 check_is high passing
+	wait_until check_is thr passing
+	wait_until check_is high passing
 	server_stop
-	wait_until 15 log_count "Check failed but has not reached failure threshold: check=thr status=critical failure_count=2 failure_threshold=3"
-	wait_until 15 check_is thr critical
+	wait_until log_count "Check failed but has not reached failure threshold: check=thr status=critical failure_count=2 failure_threshold=3"
+	wait_until check_is thr critical
 	check_is high passing
 	http PUT /v1/agent/check/deregister/high
 	http PUT /v1/agent/check/deregister/thr
@@ -120,14 +120,14 @@ reload() {
 
 @test "a script runs with the agent's environment and not as root" {
 	check_register '{"Name": "script", "Args": ["sh", "-c", "id -u; test -n \"$PATH\""], "Interval": "1s"}'
-	wait_until 15 check_is script passing
+	wait_until check_is script passing
 	[ "$(id -u)" -ne 0 ] || [ "$(check_field script Output)" -ne 0 ]
 	http PUT /v1/agent/check/deregister/script
 }
 
 @test "a script that takes too long is killed with its children" {
 	check_register '{"Name": "long", "Args": ["sh", "-c", "echo begun; sleep 4321; true"], "Interval": "1s", "Timeout": "500ms"}'
-	wait_until 15 log_count "Timed out running check: check=long timeout=500ms"
+	wait_until log_count "Timed out running check: check=long timeout=500ms"
 	[ "$(check_field long Output)" = "Timed out (500ms) running check"$'\n\n'"begun" ]
 	http PUT /v1/agent/check/deregister/long
 	wait_until 15 not_running "sleep 4321"
@@ -139,11 +139,11 @@ not_running() {
 
 @test "scripts end when healthd is killed, and healthd is restarted" {
 	check_register '{"Name": "held", "Args": ["sh", "-c", "sleep 5432; true"], "Interval": "1s"}'
-	wait_until 15 pgrep -f '^sleep 5432$'
+	wait_until pgrep -f '^sleep 5432$'
 	script=$(pgrep -f '^sleep 5432$')
 	kill -9 "$(daemon_pid n1 healthd)"
 	wait_until 15 process_gone "$script"
-	wait_until 15 http GET /v1/agent/checks
+	wait_until http GET /v1/agent/checks
 	check_is held critical
 	http PUT /v1/agent/check/deregister/held
 }
@@ -157,7 +157,7 @@ not_running() {
 	catalog_is ttl warning
 	check_register '{"Name": "ttl", "TTL": "1s"}'
 	http PUT '/v1/agent/check/pass/ttl?note=alive'
-	wait_until 15 catalog_is ttl critical
+	wait_until catalog_is ttl critical
 	[ "$(check_field ttl Output)" = "TTL expired (last output before timeout follows): alive" ]
 	http PUT /v1/agent/check/deregister/ttl
 	[ "$(log_count 'Check missed TTL, is now critical: check=ttl')" -ge 1 ]
@@ -181,13 +181,13 @@ not_running() {
 	http PUT /v1/catalog/register -d '{"Node": "far", "Address": "10.0.0.1", "Service": {"Service": "db"},
 		"Check": {"CheckID": "c", "Name": "c", "ServiceID": "db", "Status": "passing"}}'
 	check_register '{"Name": "far", "AliasNode": "far", "AliasService": "db"}'
-	wait_until 15 check_is far passing
+	wait_until check_is far passing
 	http PUT /v1/catalog/register -d '{"Node": "far", "Address": "10.0.0.1",
 		"Check": {"CheckID": "c", "Name": "c", "ServiceID": "db", "Status": "warning", "Output": "hm"}}'
-	wait_until 15 check_is far warning
+	wait_until check_is far warning
 	[ "$(check_field far Output)" = 'Aliased check "c" failing: hm' ]
 	http PUT /v1/catalog/deregister -d '{"Node": "far"}'
-	wait_until 15 check_is far critical
+	wait_until check_is far critical
 	[ "$(check_field far Output)" = "Service db could not be found on node far" ]
 	http PUT /v1/agent/check/deregister/far
 }
@@ -199,7 +199,7 @@ not_running() {
 	catalog_is _service_maintenance:kept critical
 	catalog_is _node_maintenance critical
 	kill -9 "$(daemon_pid n1 healthd)"
-	wait_until 15 check_is _node_maintenance critical
+	wait_until check_is _node_maintenance critical
 	[ "$(check_field _service_maintenance:kept Notes)" = paint ]
 	http PUT '/v1/agent/service/maintenance/kept?enable=false'
 	http PUT '/v1/agent/maintenance?enable=false'
@@ -211,9 +211,9 @@ not_running() {
 	service_register '{"Name": "api", "Port": 9, "Checks": [{"TTL": "1h"}, {"TCP": "'"$(address 9)"':1", "Interval": "1h", "Status": "passing"}]}'
 	http PUT '/v1/agent/check/warn/service:api:1?note=hot'
 	kill -9 "$(daemon_pid n1 healthd)"
-	wait_until 15 check_is service:api:1 warning
+	wait_until check_is service:api:1 warning
 	[ "$(check_field service:api:1 Output)" = hot ]
-	wait_until 15 check_is service:api:2 passing # the status in the catalog
+	wait_until check_is service:api:2 passing # the status in the catalog
 	[ "$(http GET /v1/agent/services | jq .api.Port)" -eq 9 ]
 	data=$BATS_FILE_TMPDIR/n1
 	file=$data/services/$(printf api | md5sum | cut -d' ' -f1)
@@ -252,7 +252,7 @@ catalog_has_port() { # SERVICE PORT
 	END
 	service_register '{"Name": "byapi"}'
 	reload
-	wait_until 15 catalog_is service:same passing
+	wait_until catalog_is service:same passing
 	http PUT '/v1/agent/check/pass/service:moved?note=fine'
 	before=$(log_count 'Synced service: service=same')
 	cat >"$CONFIG/services.json" <<-END
@@ -263,8 +263,8 @@ catalog_has_port() { # SERVICE PORT
 	http PUT /v1/agent/reload
 	check_is service:moved passing
 	[ "$(check_field service:moved Output)" = fine ]
-	wait_until 15 catalog_has_port moved 2
-	wait_until 15 catalog_lacks service:gone
+	wait_until catalog_has_port moved 2
+	wait_until catalog_lacks service:gone
 	check_is service:same passing
 	[ "$(log_count 'Synced service: service=same')" -eq "$before" ]
 	[ "$(http GET /v1/agent/services | jq -c keys)" = '["byapi","moved","same"]' ]
@@ -303,11 +303,11 @@ catalog_has_port() { # SERVICE PORT
 	runner=$(pgrep -P "$(daemon_pid n1 healthd)")
 	[ -z "$(pgrep -P "$runner")" ]
 	check_register '{"Name": "p", "TCP": "'"$(address)"':8500", "Interval": "1s"}'
-	wait_until 15 check_is p passing
+	wait_until check_is p passing
 	kill -9 "$(pgrep -P "$runner")"
-	wait_until 15 log_count "The prober has died"
+	wait_until log_count "The prober has died"
 	sleep 1.2
-	wait_until 15 check_is p passing
+	wait_until check_is p passing
 	http PUT /v1/agent/check/deregister/p
 }
 
@@ -318,10 +318,10 @@ catalog_has_port() { # SERVICE PORT
 		kill -9 "$(daemon_pid n1 healthd)"
 		http PUT /v1/agent/service/register -d "{\"Name\": \"again$i\"}"
 		http GET /v1/agent/services | jq -e ".again$i.ID == \"again$i\""
-		wait_until 10 daemon_pid n1 healthd
+		wait_until daemon_pid n1 healthd
 		kill -9 "$(daemon_pid n1 gossipd)"
 		http GET /v1/agent/members | jq -e '.[0].Name == "n1"'
-		wait_until 10 daemon_pid n1 gossipd
+		wait_until daemon_pid n1 gossipd
 	done
 }
 

@@ -58,7 +58,7 @@ agent_start() {
 	before=$(start_count "$name")
 	agent_launch "$name" -data-dir="$data" -bind="$(address)" \
 		-client="$(address)" -node="$name" "$@"
-	wait_until 30 has_started "$name" "$before" || {
+	wait_until has_started "$name" "$before" || {
 		tail -n 20 "$data.log" >&2
 		return 1
 	}
@@ -235,7 +235,7 @@ has_leader() {
 }
 
 wait_for_leader() {
-	wait_until 20 has_leader
+	wait_until has_leader
 }
 
 # wait_for_real_leader ADDRESS: waits until a real Consul may be given a snapshot.

@@ -17,8 +17,8 @@ setup_file() {
 		-data-dir="$BATS_FILE_TMPDIR/sealed" -bind="$(address 2)" \
 		-client="$(address 2)" -encrypt="$KEY" \
 		-serf-wan-port=-1
-	wait_until 30 curl -sSf "http://$(address 1):8500/v1/agent/self"
-	wait_until 30 curl -sSf "http://$(address 2):8500/v1/agent/self"
+	wait_until curl -sSf "http://$(address 1):8500/v1/agent/self"
+	wait_until curl -sSf "http://$(address 2):8500/v1/agent/self"
 	for name in clear sealed; do
 		daemon_pid "$name" gossipd >"$BATS_FILE_TMPDIR/$name.gossipd"
 	done
@@ -113,7 +113,7 @@ members_of() {
 @test "gossipd frees the memory that the attacks took" {
 	local pid
 	pid=$(daemon_pid clear gossipd)
-	wait_until 15 holds_at_most "$pid" RssAnon 65536
+	wait_until holds_at_most "$pid" RssAnon 65536
 	"$PROCONSUL" info -http-addr="$(address 1):8500" | grep -A9 gossip_lan: |
 		grep -q "malformed = [1-9]"
 }

@@ -25,7 +25,7 @@ goes_on() {
 }
 
 log_has() {
-	wait_until 15 grep -q "$1" "$BATS_FILE_TMPDIR/one.log"
+	wait_until grep -q "$1" "$BATS_FILE_TMPDIR/one.log"
 }
 
 @test "unknown first bytes and TLS" {
@@ -71,6 +71,6 @@ log_has() {
 	echo "peak of raftd: $peak KiB"
 	# AddressSanitizer keeps freed memory.
 	[[ "$BUILD" == *asan* ]] || [ "$peak" -lt 700000 ]
-	[[ "$BUILD" == *asan* ]] || wait_until 15 awk '/^VmRSS/ { exit $2 >= 60000 }' \
+	[[ "$BUILD" == *asan* ]] || wait_until awk '/^VmRSS/ { exit $2 >= 60000 }' \
 		"/proc/$(cat "$BATS_FILE_TMPDIR/raftd")/status"
 }

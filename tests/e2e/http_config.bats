@@ -21,7 +21,7 @@ setup_file() {
 	agent_launch plain -server -bootstrap-expect=1 \
 		-data-dir="$BATS_FILE_TMPDIR/plain" -bind="$(address 2)" \
 		-client="$(address 2)" -node=plain
-	wait_until 20 plain_has_leader
+	wait_until plain_has_leader
 }
 
 plain_has_leader() {
@@ -106,7 +106,7 @@ connections_left() {
 		"$BATS_FILE_TMPDIR/http.json" >"$BATS_TEST_TMPDIR/http.json"
 	cat "$BATS_TEST_TMPDIR/http.json" >"$BATS_FILE_TMPDIR/http.json"
 	cli reload
-	wait_until 15 ten_are_left
+	wait_until ten_are_left
 }
 
 ten_are_left() {
@@ -119,7 +119,7 @@ ten_are_left() {
 		all+=" $(address "$number")"
 	done
 	agent_launch forty -dev -grpc-port=-1 -bind="$(address 100)" -client="$all"
-	wait_until 20 curl -fsS "http://$(address 139):8500/v1/catalog/nodes"
+	wait_until curl -fsS "http://$(address 139):8500/v1/catalog/nodes"
 	curl -fsS -X PUT "http://$(address 139):8500/v1/agent/reload"
 	curl -fsS "http://$(address 139):8500/v1/agent/self" |
 		jq -e ".DebugConfig.ClientAddrs[39] == \"$(address 139)\""
@@ -134,8 +134,8 @@ ten_are_left() {
 	done
 	agent_launch twenty -dev -grpc-port=-1 -bind="$(address 140)" \
 		-hcl="addresses { http = \"$http\", dns = \"$dns\" }"
-	wait_until 20 curl -fsS "http://$(address 159):8500/v1/catalog/nodes"
-	wait_until 20 dig -p 8600 "@$(address 179)" consul SOA
+	wait_until curl -fsS "http://$(address 159):8500/v1/catalog/nodes"
+	wait_until dig -p 8600 "@$(address 179)" consul SOA
 	dig +tcp -p 8600 "@$(address 179)" consul SOA | grep -q hostmaster
 }
 
@@ -163,22 +163,22 @@ is_monitored() { # FILE
 # monitor_start QUERY FILE: returns when debug lines arrive in the file.
 monitor_start() {
 	curl -sN -m 60 "http://$(address 2):8500/v1/agent/monitor?$1" >"$2" 3>&- &
-	wait_until 20 is_monitored "$2"
+	wait_until is_monitored "$2"
 }
 
 @test "monitor shows new log lines of all daemons" {
 	monitor_start 'loglevel=debug' "$BATS_TEST_TMPDIR/lines"
 	curl -sS -X PUT "http://$(address 2):8500/v1/agent/service/register" -d '{"Name":"seen"}'
-	wait_until 15 grep -q 'agent: Synced service: service=seen' "$BATS_TEST_TMPDIR/lines"
+	wait_until grep -q 'agent: Synced service: service=seen' "$BATS_TEST_TMPDIR/lines"
 	kill $! || true
 }
 
 @test "monitor shows lines as JSON and from its own level on" {
 	monitor_start 'loglevel=trace&logjson' "$BATS_TEST_TMPDIR/json"
 	curl -sS -X PUT "http://$(address 2):8500/v1/agent/service/register" -d '{"Name":"seen2"}'
-	wait_until 15 grep -q '^{"@level":"info","@message":"Synced service","@module":"agent","@timestamp":"[^"]*Z","service":"seen2"}$' \
+	wait_until grep -q '^{"@level":"info","@message":"Synced service","@module":"agent","@timestamp":"[^"]*Z","service":"seen2"}$' \
 		"$BATS_TEST_TMPDIR/json"
-	wait_until 15 grep -q '"@level":"debug"' "$BATS_TEST_TMPDIR/json"
+	wait_until grep -q '"@level":"debug"' "$BATS_TEST_TMPDIR/json"
 	kill $! || true
 	not grep -q '\[DEBUG\]' "$BATS_FILE_TMPDIR/plain.log"
 }
@@ -193,7 +193,7 @@ monitor_start() {
 		curl -sS "http://$(address 2):8500/v1/$path"
 	done
 	curl -sS -H 'X-Consul-Token: secret' "http://$(address 2):8500/v1/kv/b"
-	wait_until 15 grep -q 'Request finished: method=GET url=/v1/kv/b from=127' \
+	wait_until grep -q 'Request finished: method=GET url=/v1/kv/b from=127' \
 		"$BATS_TEST_TMPDIR/lines"
 	grep -q 'Request error: method=GET url=/v1/kv/a?dc=none&token=<hidden> from=.* error="No path to datacenter"' "$log"
 	run grep -c 'se.*cret' "$log" "$BATS_TEST_TMPDIR/lines"

@@ -78,7 +78,7 @@ teardown() {
 		agent_launch few -dev -bind="$client" -client="$client" \
 			-hcl 'limits { http_max_conns_per_client = 0 }'
 	)
-	wait_until 20 curl -sf "http://$client:8500/v1/agent/self"
+	wait_until curl -sf "http://$client:8500/v1/agent/self"
 	python3 "$BATS_TEST_DIRNAME/http_raw.py" "$client" descriptors
 	grep -q "Out of file descriptors" "$BATS_FILE_TMPDIR/few.log"
 }

@@ -24,7 +24,7 @@ launch() {
 
 launch_dev() {
 	launch -dev -node=n1 "$@"
-	wait_until 10 grep -q 'Consul agent running!' "$LOG"
+	wait_until grep -q 'Consul agent running!' "$LOG"
 }
 
 # ended_with STATUS: the agent ends with this status.
@@ -117,7 +117,7 @@ nothing_is_left() {
 		local old
 		old=$(daemon $name)
 		kill -9 "$old"
-		wait_until 15 replaced $name "$old"
+		wait_until replaced $name "$old"
 		grep -q "agent: Daemon died, restarting: daemon=$name status=\"signal 9\"" "$LOG"
 	done
 	wait_for_leader
@@ -128,10 +128,10 @@ nothing_is_left() {
 @test "with -dev, writes go on when raftd was killed" {
 	local pid
 	agent_launch dev -dev -bind="$(address 5)" -client="$(address 5)"
-	wait_until 10 dev_put a
+	wait_until dev_put a
 	pid=$(daemon_pid dev raftd)
 	kill -KILL "$pid"
-	wait_until 10 dev_put b
+	wait_until dev_put b
 	agent_stop dev
 }
 
@@ -166,7 +166,7 @@ dev_put() { # KEY
 	local signal
 	for signal in TERM INT; do
 		launch -data-dir="$BATS_TEST_TMPDIR/data"
-		wait_until 10 grep -q 'Consul agent running!' "$LOG"
+		wait_until grep -q 'Consul agent running!' "$LOG"
 		grep -q 'Server: false (Bootstrap: false)' "$LOG"
 		kill -$signal "$PID"
 		ended_with 0
@@ -185,8 +185,8 @@ launch_group() {
 		-client="$(address 2)" -data-dir="$BATS_TEST_TMPDIR/data" \
 		-retry-join="$(address)" >"$LOG" 2>&1 3>&- 4>&- &
 	PID=$!
-	wait_until 20 grep -q 'Consul agent running!' "$LOG"
-	wait_until 20 member_is alive
+	wait_until grep -q 'Consul agent running!' "$LOG"
+	wait_until member_is alive
 }
 
 # member_is STATUS: so the server lists the client.
@@ -198,7 +198,7 @@ member_is() {
 	launch_group
 	kill -TERM -- "-$PID"
 	ended_with 0
-	wait_until 15 member_is left
+	wait_until member_is left
 	not grep -q 'Daemon died' "$LOG"
 }
 
@@ -219,7 +219,7 @@ member_is() {
 	launch_group
 	"$PROCONSUL" daemon leave -run-dir="$(run_dir)"
 	ended_with 0
-	wait_until 15 member_is left
+	wait_until member_is left
 }
 
 # run_dir: that of the agent with the process PID.
@@ -232,7 +232,7 @@ run_dir() {
 	launch_dev
 	old=$(daemon httpd)
 	kill -TERM "$old"
-	wait_until 15 replaced httpd "$old"
+	wait_until replaced httpd "$old"
 	wait_for_leader
 	not grep -q 'Daemon died' "$LOG"
 }
@@ -252,7 +252,7 @@ listeners() {
 	for name in httpd dnsd; do
 		old=$(daemon $name)
 		kill -9 "$old"
-		wait_until 15 replaced $name "$old"
+		wait_until replaced $name "$old"
 	done
 	http GET /v1/status/leader
 	curl -sS --fail --unix-socket "$unix" http://x/v1/status/leader
@@ -269,7 +269,7 @@ listeners() {
 	launch_dev -config-file="$BATS_TEST_TMPDIR/c.hcl"
 	echo 'ports { dns = 8653 }' >"$BATS_TEST_TMPDIR/c.hcl"
 	kill -HUP "$PID"
-	wait_until 15 grep -q 'agent: Reloading configuration' "$LOG"
+	wait_until grep -q 'agent: Reloading configuration' "$LOG"
 	"$PROCONSUL" restart -run-dir="$(run_dir)" dnsd
 	dig +short +time=20 +tries=1 @"$(address)" -p 8653 n1.node.consul | grep -q .
 	not grep -q :8600 <(listeners)
@@ -282,7 +282,7 @@ listeners() {
 		-hcl="addresses { http = \"unix://$unix\" }"
 	echo 'unix_sockets { mode = "600" }' >"$BATS_TEST_TMPDIR/c.hcl"
 	kill -HUP "$PID"
-	wait_until 15 grep -q 'agent: Reloading configuration' "$LOG"
+	wait_until grep -q 'agent: Reloading configuration' "$LOG"
 	"$PROCONSUL" restart -run-dir="$(run_dir)" httpd
 	[ "$(stat -c %a "$unix")" = 600 ]
 }
@@ -290,7 +290,7 @@ listeners() {
 @test "restart renews the daemons in turn, without an error or a delay" {
 	local before
 	launch -server -bootstrap-expect=1 -data-dir="$BATS_TEST_TMPDIR/data"
-	wait_until 10 grep -q 'Consul agent running!' "$LOG"
+	wait_until grep -q 'Consul agent running!' "$LOG"
 	wait_for_leader
 	http PUT /v1/kv/a -d kept
 	before=$(pgrep -P "$PID")
@@ -328,8 +328,8 @@ listeners() {
 	raftd=$(daemon raftd)
 	kill -STOP "$raftd"
 	kill -TERM "$PID"
-	wait_until 15 not daemon httpd
-	wait_until 15 not daemon dnsd
+	wait_until not daemon httpd
+	wait_until not daemon dnsd
 	[ -z "$(listeners)" ]
 	daemon catalogd
 	kill -CONT "$raftd"
@@ -363,7 +363,7 @@ listeners() {
 
 @test "a signal during the start ends the agent, too" {
 	launch -data-dir="$BATS_TEST_TMPDIR/data"
-	wait_until 10 grep -q 'Log data will now stream' "$LOG"
+	wait_until grep -q 'Log data will now stream' "$LOG"
 	kill -TERM "$PID"
 	ended_with 0
 	nothing_is_left
@@ -383,10 +383,10 @@ listeners() {
 	echo '{"log_level":"INFO"}' >"$BATS_TEST_TMPDIR/c.json"
 	launch_dev -config-file="$BATS_TEST_TMPDIR/c.json"
 	kill -HUP "$PID"
-	wait_until 15 grep -q 'agent: Reloading configuration' "$LOG"
+	wait_until grep -q 'agent: Reloading configuration' "$LOG"
 	echo '{"log_level":' >"$BATS_TEST_TMPDIR/c.json"
 	kill -HUP "$PID"
-	wait_until 15 grep -q 'agent: Failed to reload configs: error="failed to parse .*c.json: unexpected end of JSON input.*c.json:1: Close each' "$LOG"
+	wait_until grep -q 'agent: Failed to reload configs: error="failed to parse .*c.json: unexpected end of JSON input.*c.json:1: Close each' "$LOG"
 	wait_for_leader
 	not grep -q 'Daemon died' "$LOG"
 }
@@ -425,9 +425,9 @@ listeners() {
 		s.settimeout(10)
 		print(s.recv(100).decode())
 	END
-	wait_until 15 test -S "$BATS_TEST_TMPDIR/ready"
+	wait_until test -S "$BATS_TEST_TMPDIR/ready"
 	NOTIFY_SOCKET=$BATS_TEST_TMPDIR/ready launch_dev
-	wait_until 15 grep -q READY=1 "$BATS_TEST_TMPDIR/heard"
+	wait_until grep -q READY=1 "$BATS_TEST_TMPDIR/heard"
 }
 
 @test "NOTIFY_SOCKET gets WATCHDOG=1 if WATCHDOG_USEC is set" {
@@ -440,9 +440,9 @@ listeners() {
 		    print(s.recv(100).decode(), flush=True)
 	END
 	local ears=$!
-	wait_until 15 test -S "$BATS_TEST_TMPDIR/ears"
+	wait_until test -S "$BATS_TEST_TMPDIR/ears"
 	WATCHDOG_USEC=1000000 NOTIFY_SOCKET=$BATS_TEST_TMPDIR/ears launch_dev
-	wait_until 10 has_lines "$BATS_TEST_TMPDIR/heard" 3 WATCHDOG=1
+	wait_until has_lines "$BATS_TEST_TMPDIR/heard" 3 WATCHDOG=1
 	kill "$ears"
 }
 
@@ -460,7 +460,7 @@ has_lines() { # has_lines FILE COUNT LINE
 @test "the node ID is kept, and the parts of the data directory are private" {
 	local data=$BATS_TEST_TMPDIR/data id
 	launch -server -bootstrap-expect=1 -data-dir="$data"
-	wait_until 10 grep -q 'Consul agent running!' "$LOG"
+	wait_until grep -q 'Consul agent running!' "$LOG"
 	id=$(cat "$data/node-id")
 	grep -q "Node ID: '$id'" "$LOG"
 	[ "$(stat -c %a "$data/node-id")" = 644 ]
@@ -468,7 +468,7 @@ has_lines() { # has_lines FILE COUNT LINE
 	kill -TERM "$PID"
 	ended_with 1
 	launch -server -bootstrap-expect=1 -data-dir="$data"
-	wait_until 10 grep -q 'Consul agent running!' "$LOG"
+	wait_until grep -q 'Consul agent running!' "$LOG"
 	grep -q "Node ID: '$id'" "$LOG"
 }
 

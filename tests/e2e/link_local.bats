@@ -29,7 +29,7 @@ namespace_make() {
 		touch "$2/ready"
 		exec sleep 600' sh $LINK_LOCAL "$BATS_FILE_TMPDIR" 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/holder"
-	wait_until 10 test -e "$BATS_FILE_TMPDIR/ready"
+	wait_until test -e "$BATS_FILE_TMPDIR/ready"
 }
 
 check() { # check NAME FIELDS
@@ -63,7 +63,7 @@ server_start() {
 		python3 "$BATS_TEST_DIRNAME/health_server.py" "$1" 8080 \
 		3>&- 4>&- 2>/dev/null &
 	echo $! >>"$BATS_FILE_TMPDIR/servers"
-	wait_until 10 curl -sf "http://$1:8080/code/200"
+	wait_until curl -sf "http://$1:8080/code/200"
 }
 
 setup_file() {
@@ -107,8 +107,8 @@ said() {
 }
 
 @test "checks follow redirects, unless disable_redirects is set" {
-	wait_until 10 said followed passing ": 200 OK Output: body of /code/200"
-	wait_until 10 said "not followed" critical ": 302 Found Output: body of 302"
+	wait_until said followed passing ": 200 OK Output: body of /code/200"
+	wait_until said "not followed" critical ": 302 Found Output: body of 302"
 }
 
 @test "the API takes disable_redirects, which survives a restart of healthd" {
@@ -116,46 +116,46 @@ said() {
 	for name in DisableRedirects disable_redirects; do
 		http PUT /v1/agent/check/register -d '{"Name": "api", "Interval": "1s", "'$name'": true,
 			"HTTP": "http://'"$(address)"':8080/to/301?/code/200"}'
-		wait_until 10 said api critical ": 301 Moved Permanently Output: body of 301"
+		wait_until said api critical ": 301 Moved Permanently Output: body of 301"
 	done
 	file=$BATS_FILE_TMPDIR/n1/checks/$(printf api | md5sum | cut -d' ' -f1)
 	[ "$(jq .ChkType.DisableRedirects "$file")" = true ]
 	kill -9 "$(daemon_pid n1 healthd)"
-	wait_until 10 said followed passing "body of /code/200"
-	wait_until 10 said api critical ": 301 Moved Permanently Output: body of 301"
+	wait_until said followed passing "body of /code/200"
+	wait_until said api critical ": 301 Moved Permanently Output: body of 301"
 	http PUT /v1/agent/check/register -d '{"Name": "api", "Interval": "1s",
 		"HTTP": "http://'"$(address)"':8080/to/301?/code/200"}'
-	wait_until 10 said api passing ": 200 OK Output: body of /code/200"
+	wait_until said api passing ": 200 OK Output: body of /code/200"
 	not grep -q Redirects "$file"
 }
 
 @test "checks reach link-local addresses by default" {
 	local id
 	for id in literal name mapped number redirected; do
-		wait_until 10 said $id passing "200 OK Output: body of /code/200"
+		wait_until said $id passing "200 OK Output: body of /code/200"
 	done
-	wait_until 10 said tcp passing ": Success"
+	wait_until said tcp passing ": Success"
 }
 
 @test "disable_link_local_checks refuses them, however the address is written" {
 	local refused="dial tcp $LINK_LOCAL:8080: link-local addresses are refused by disable_link_local_checks" id
 	configure true
 	kill -HUP "$(agent_pid n1)"
-	wait_until 10 grep -q 'Reloaded: key=disable_link_local_checks status=applied' \
+	wait_until grep -q 'Reloaded: key=disable_link_local_checks status=applied' \
 		"$BATS_FILE_TMPDIR/n1.log"
 	for id in literal name number tcp; do
-		wait_until 10 said $id critical "$refused"
+		wait_until said $id critical "$refused"
 	done
-	wait_until 10 said redirected critical \
+	wait_until said redirected critical \
 		"Get \"http://metadata.test:8080/code/200\": $refused"
-	wait_until 10 said mapped critical "dial tcp [::ffff:$LINK_LOCAL]:8080: ${refused#*: }"
-	wait_until 10 said grpc critical "$refused\""
-	wait_until 10 said other passing ": Success"
+	wait_until said mapped critical "dial tcp [::ffff:$LINK_LOCAL]:8080: ${refused#*: }"
+	wait_until said grpc critical "$refused\""
+	wait_until said other passing ": Success"
 }
 
 @test "a reload allows them again" {
 	configure false
 	kill -HUP "$(agent_pid n1)"
-	wait_until 10 said redirected passing "body of /code/200"
-	wait_until 10 said tcp passing ": Success"
+	wait_until said redirected passing "body of /code/200"
+	wait_until said tcp passing ": Success"
 }

@@ -96,14 +96,14 @@ has_snapshot() { # N: it has one since ENDED; the name ends with the time
 	other=$((old % 3 + 1))
 	lock_lose "$old" killed
 	agent_kill "n$old"
-	wait_until 20 leads_another "$other" "$old"
+	wait_until leads_another "$other" "$old"
 	server_start "$old"
 	is_delayed "$other" killed
 }
 
 @test "the delay holds when the leader's catalogd is killed" {
 	local leader pid
-	wait_until 20 leads_another 1 0
+	wait_until leads_another 1 0
 	leader=$(leader_of 1)
 	lock_lose "$leader" catalogd
 	pid=$(daemon_pid "n$leader" catalogd)
@@ -123,8 +123,8 @@ has_snapshot() { # N: it has one since ENDED; the name ends with the time
 	for n in 1 2 3; do
 		server_start "$n"
 	done
-	wait_until 20 leads_another 1 0
-	wait_until 20 at 1 GET /v1/kv/all
+	wait_until leads_another 1 0
+	wait_until at 1 GET /v1/kv/all
 	is_delayed 1 all
 }
 
@@ -133,7 +133,7 @@ has_snapshot() { # N: it has one since ENDED; the name ends with the time
 	lock_lose 1 snapshot
 	at 1 PUT '/v1/kv/many/[1-150]' --parallel -d x >/dev/null 2>&1
 	for n in 1 2 3; do
-		wait_until 15 has_snapshot "$n"
+		wait_until has_snapshot "$n"
 	done
 	for n in 1 2 3; do
 		agent_kill "n$n"
@@ -141,7 +141,7 @@ has_snapshot() { # N: it has one since ENDED; the name ends with the time
 	for n in 1 2 3; do
 		server_start "$n"
 	done
-	wait_until 20 leads_another 1 0
-	wait_until 20 at 1 GET /v1/kv/snapshot
+	wait_until leads_another 1 0
+	wait_until at 1 GET /v1/kv/snapshot
 	is_delayed 1 snapshot
 }

@@ -23,7 +23,7 @@ logged() {
 		-bind="$(address)" -client="$(address)" "$@" \
 		>"$BATS_TEST_TMPDIR/out" 2>&1 3>&- 4>&-) &
 	pid=$!
-	wait_until 20 grep -q "cluster leadership acquired" "$BATS_TEST_TMPDIR/out"
+	wait_until grep -q "cluster leadership acquired" "$BATS_TEST_TMPDIR/out"
 	kill "$pid"
 	wait "$pid" || true
 }
@@ -93,9 +93,9 @@ disk_is_full() {
 		>"$BATS_FILE_TMPDIR/full.log" 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/full.pid"
 	wait_for_leader
-	wait_until 20 disk_is_full
+	wait_until disk_is_full
 	for _ in 1 2 3 4 5; do http GET /v1/kv/after?keys || true; done
-	wait_until 20 grep -q "GET url=/v1/kv/after" "$BATS_FILE_TMPDIR/full.log"
+	wait_until grep -q "GET url=/v1/kv/after" "$BATS_FILE_TMPDIR/full.log"
 	[ "$(grep -c "Could not write the log file" "$BATS_FILE_TMPDIR/full.log")" -eq 1 ]
 }
 

@@ -27,7 +27,7 @@ in_catalog() {
 
 @test "a service of a file gets its sidecar" {
 	[ "$(port_of web-sidecar-proxy)" = 21000 ]
-	wait_until 15 in_catalog web-sidecar-proxy
+	wait_until in_catalog web-sidecar-proxy
 	http GET /v1/catalog/service/web-sidecar-proxy | jq -e '.[0] |
 		.ServiceKind == "connect-proxy" and
 		.ServiceProxy.DestinationServiceID == "web"'
@@ -42,9 +42,9 @@ in_catalog() {
 	"$PROCONSUL" services register -http-addr="$(address):8500" \
 		"$BATS_TEST_TMPDIR/api.hcl"
 	[ "$(port_of api-sidecar-proxy)" = 21001 ]
-	wait_until 15 in_catalog api-sidecar-proxy
+	wait_until in_catalog api-sidecar-proxy
 	"$PROCONSUL" services deregister -http-addr="$(address):8500" -id=api
-	wait_until 15 in_catalog api-sidecar-proxy 0
+	wait_until in_catalog api-sidecar-proxy 0
 }
 
 @test "a reload keeps the ports of sidecars" {

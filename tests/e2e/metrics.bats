@@ -9,7 +9,7 @@ sink_start() {
 	python3 "$BATS_TEST_DIRNAME/metrics_sink.py" "$(address)" \
 		"$BATS_FILE_TMPDIR" >"$BATS_FILE_TMPDIR/sink.out" 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/sink"
-	wait_until 20 grep -q ready "$BATS_FILE_TMPDIR/sink.out"
+	wait_until grep -q ready "$BATS_FILE_TMPDIR/sink.out"
 }
 
 sink_stop() {
@@ -70,17 +70,17 @@ prometheus_text() {
 	put_key a
 	api ":8500/v1/catalog/nodes" >/dev/null
 	for sink in statsd statsite; do
-		wait_until 20 got $sink '^consul\.kvs\.apply:[0-9]+\.[0-9]{6}\|ms$'
-		wait_until 20 got $sink '^consul\.fsm\.kvs\.set:[0-9.]+\|ms$'
-		wait_until 20 got $sink '^consul\.http\.PUT\.v1\.kv\._:[0-9.]+\|ms$'
-		wait_until 20 got $sink '^consul\.client\.api\.catalog_nodes\.one:1\.000000\|c$'
-		wait_until 20 got $sink "^consul\\.$(hostname)\\.raft\\.last_index:[0-9]+\\.000000\\|g\$"
-		wait_until 20 got $sink "^consul\\.$(hostname)\\.runtime\\.alloc_bytes:[0-9.]+\\|g\$"
+		wait_until got $sink '^consul\.kvs\.apply:[0-9]+\.[0-9]{6}\|ms$'
+		wait_until got $sink '^consul\.fsm\.kvs\.set:[0-9.]+\|ms$'
+		wait_until got $sink '^consul\.http\.PUT\.v1\.kv\._:[0-9.]+\|ms$'
+		wait_until got $sink '^consul\.client\.api\.catalog_nodes\.one:1\.000000\|c$'
+		wait_until got $sink "^consul\\.$(hostname)\\.raft\\.last_index:[0-9]+\\.000000\\|g\$"
+		wait_until got $sink "^consul\\.$(hostname)\\.runtime\\.alloc_bytes:[0-9.]+\\|g\$"
 	done
-	wait_until 20 got dogstatsd '^consul\.kvs\.apply:[0-9.]+\|ms\|#team:a,b$'
-	wait_until 20 got dogstatsd '^consul\.fsm\.kvs:[0-9.]+\|ms\|#team:a,b,op:set$'
-	wait_until 20 got dogstatsd '^consul\.raft\.last_index:[0-9.]+\|g\|#team:a,b$'
-	wait_until 20 got dogstatsd '^consul\.client\.api\.catalog_nodes:1\|c\|#team:a,b,node:one$'
+	wait_until got dogstatsd '^consul\.kvs\.apply:[0-9.]+\|ms\|#team:a,b$'
+	wait_until got dogstatsd '^consul\.fsm\.kvs:[0-9.]+\|ms\|#team:a,b,op:set$'
+	wait_until got dogstatsd '^consul\.raft\.last_index:[0-9.]+\|g\|#team:a,b$'
+	wait_until got dogstatsd '^consul\.client\.api\.catalog_nodes:1\|c\|#team:a,b,node:one$'
 }
 
 # Each write gives one line, whichever daemon measured it.
@@ -93,7 +93,7 @@ prometheus_text() {
 	twenty() {
 		[ "$(grep -c '^consul\.kvs\.apply:' "$BATS_FILE_TMPDIR/statsite")" = $((before + 20)) ]
 	}
-	wait_until 20 twenty
+	wait_until twenty
 }
 
 last_interval() { # last_interval JQ: true for the metrics of the plain agent
@@ -104,14 +104,14 @@ last_interval() { # last_interval JQ: true for the metrics of the plain agent
 	plain_leads() {
 		[ "$(plain /v1/status/leader)" = "\"$(address 2):8300\"" ]
 	}
-	wait_until 30 plain_leads
+	wait_until plain_leads
 	asked() {
 		plain /v1/health/service/consul >/dev/null
 		plain /v1/health/service/none >/dev/null
 		last_interval '.Samples[] | select(.Name == "consul.http.GET.v1.health.service._" and .Count > 0 and .Sum >= .Max and .Labels == {})' &&
 			last_interval '.Counters[] | select(.Name == "consul.health.service.not-found" and .Labels == {"service": "none"} and .Rate == .Sum / 10)'
 	}
-	wait_until 60 asked
+	wait_until asked
 	plain /v1/agent/metrics >"$BATS_TEST_TMPDIR/shown"
 	jq -e '.Timestamp | test("^2[0-9]{3}-[0-9]{2}-[0-9]{2} [0-9:]{7}0 [+]0000 UTC$")' "$BATS_TEST_TMPDIR/shown"
 	jq -e '.Points == [] and (keys == ["Counters", "Gauges", "Points", "Samples", "Timestamp"])' "$BATS_TEST_TMPDIR/shown"
@@ -229,7 +229,7 @@ last_interval() { # last_interval JQ: true for the metrics of the plain agent
 			grep -q '^consul_http_GET_v1_agent_metrics_count' "$BATS_TEST_TMPDIR/text" &&
 			not got statsd '^consul\.http\.PUT'
 	}
-	wait_until 30 filtered
+	wait_until filtered
 }
 
 @test "metrics of a restarted daemon are sent and shown" {
@@ -239,7 +239,7 @@ last_interval() { # last_interval JQ: true for the metrics of the plain agent
 		put_key d &&
 			wait_until 5 got statsite '^consul\.kvs\.apply:'
 	}
-	wait_until 60 again
+	wait_until again
 	prometheus_text | grep -qE '^consul_kvs_apply_count [1-9]'
 }
 
@@ -254,7 +254,7 @@ last_interval() { # last_interval JQ: true for the metrics of the plain agent
 		put_key f
 		got statsite '^consul\.kvs\.apply:' && got statsd '^consul\.kvs\.apply:'
 	}
-	wait_until 40 heard
+	wait_until heard
 }
 
 @test "Circonus is refused by name" {

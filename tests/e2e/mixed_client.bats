@@ -11,7 +11,7 @@ setup_file() {
 		-client="$(address 2)" -retry-interval=1s \
 		-retry-join="$(address 1)" -data-dir="$BATS_FILE_TMPDIR/ours" \
 		-hcl='limits { http_max_conns_per_client = 2000 }'
-	wait_until 60 can_write
+	wait_until can_write
 }
 
 setup() {

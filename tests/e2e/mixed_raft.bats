@@ -99,17 +99,17 @@ log_has() {
 
 @test "ours joins a real leader: snapshot, entries, a vote" {
 	server "$CONSUL_REAL" 1 -bootstrap-expect=1
-	wait_until 30 leader_is 1 1
+	wait_until leader_is 1 1
 	put_many 1 early
-	wait_until 20 log_has 1 'snapshot complete'
+	wait_until log_has 1 'snapshot complete'
 	server "$PROCONSUL" 2 -retry-join="$(address 1)"
 	# Its timers are longer than ours, lest it leads when the first one
 	# dies.
 	server "$CONSUL_REAL" 3 -retry-join="$(address 1)" \
 		-hcl='performance { raft_multiplier = 10 }'
-	wait_until 30 value_is 2 early60 'value 60' stale
-	wait_until 10 log_has 2 'Installed remote snapshot'
-	wait_until 60 voters_are 1 3
+	wait_until value_is 2 early60 'value 60' stale
+	wait_until log_has 2 'Installed remote snapshot'
+	wait_until voters_are 1 3
 }
 
 @test "writes to one server are visible on all" {
@@ -124,21 +124,21 @@ log_has() {
 	done
 	put_large 2 large-1
 	for n in 1 2 3; do
-		wait_until 10 is_large "$n" large-1
+		wait_until is_large "$n" large-1
 	done
 }
 
 @test "the real leader dies: ours leads real followers" {
 	agent_stop s1 KILL
-	wait_until 60 leader_is 2 2
-	wait_until 30 leader_is 3 2
-	wait_until 30 put 3 late-3 three
-	wait_until 30 put 2 late-2 two
-	wait_until 10 value_is 3 late-2 two
-	wait_until 10 value_is 2 late-3 three
+	wait_until leader_is 2 2
+	wait_until leader_is 3 2
+	wait_until put 3 late-3 three
+	wait_until put 2 late-2 two
+	wait_until value_is 3 late-2 two
+	wait_until value_is 2 late-3 three
 	put_large 3 large-2
-	wait_until 10 is_large 2 large-2
-	wait_until 10 is_large 3 large-2
+	wait_until is_large 2 large-2
+	wait_until is_large 3 large-2
 }
 
 @test "a real follower without a log gets a snapshot of ours" {
@@ -148,22 +148,22 @@ log_has() {
 		put_large 2 "bulk$i"
 	done
 	put_many 2 late
-	wait_until 20 log_has 2 'snapshot complete'
+	wait_until log_has 2 'snapshot complete'
 	rm -rf "$BATS_FILE_TMPDIR/s1/raft"
 	: >"$BATS_FILE_TMPDIR/s1.log"
 	server "$CONSUL_REAL" 1 -retry-join="$(address 2)"
-	wait_until 60 value_is 1 late60 'value 60' stale
-	wait_until 10 is_large 1 bulk9
-	wait_until 10 log_has 1 'Installed remote snapshot' || {
+	wait_until value_is 1 late60 'value 60' stale
+	wait_until is_large 1 bulk9
+	wait_until log_has 1 'Installed remote snapshot' || {
 		cat "$BATS_FILE_TMPDIR/s1.log"
 		return 1
 	}
 }
 
 @test "all three servers have the same state" {
-	wait_until 20 same_everywhere '/v1/kv/?recurse&stale'
-	wait_until 20 same_everywhere '/v1/catalog/services?stale'
-	wait_until 20 same_everywhere '/v1/health/state/any?stale'
+	wait_until same_everywhere '/v1/kv/?recurse&stale'
+	wait_until same_everywhere '/v1/catalog/services?stale'
+	wait_until same_everywhere '/v1/health/state/any?stale'
 }
 
 # Consul gives up its candidacy if a heartbeat arrives while it stores its new
@@ -174,9 +174,9 @@ hands_over() {
 
 @test "ours hands the lead to a real follower" {
 	agent_stop s1 KILL
-	wait_until 60 leader_is 2 2
-	wait_until 30 put 2 before handover
-	wait_until 60 hands_over
+	wait_until leader_is 2 2
+	wait_until put 2 before handover
+	wait_until hands_over
 	leader_is 2 3
-	wait_until 30 put 2 after handover
+	wait_until put 2 after handover
 }

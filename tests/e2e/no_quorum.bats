@@ -16,11 +16,11 @@ setup_file() {
 	done
 	agent 4
 	settle 1 2 3 4
-	wait_until 30 puts 4 a 1
+	wait_until puts 4 a 1
 	at 3 PUT /v1/agent/service/register \
 		-d '{"Name": "web", "Address": "10.0.0.1"}'
 	for n in 1 2 3 4; do
-		wait_until 10 serves_all "$n"
+		wait_until serves_all "$n"
 	done
 }
 
@@ -118,12 +118,12 @@ is_replaced() { # N DAEMON PID
 
 @test "a leader without followers serves old data" {
 	local n leader
-	wait_until 30 agree
+	wait_until agree
 	echo "$leader" >"$BATS_FILE_TMPDIR/alone"
 	for n in 1 2 3; do
 		[ "$n" = "$leader" ] || agent_kill "n$n"
 	done
-	wait_until 10 has_no_leader "$leader"
+	wait_until has_no_leader "$leader"
 	serve_old "$leader" 4
 }
 
@@ -133,8 +133,8 @@ is_replaced() { # N DAEMON PID
 	for daemon in gossipd raftd catalogd healthd httpd dnsd; do
 		pid=$(daemon_pid "n$alone" "$daemon")
 		kill -KILL "$pid"
-		wait_until 10 is_replaced "$alone" "$daemon" "$pid"
-		wait_until 15 serves_all "$alone"
+		wait_until is_replaced "$alone" "$daemon" "$pid"
+		wait_until serves_all "$alone"
 	done
 	serve_old "$alone" 4
 }
@@ -145,7 +145,7 @@ is_replaced() { # N DAEMON PID
 	alone=$(cat "$BATS_FILE_TMPDIR/alone")
 	agent_kill "n$alone"
 	server "$alone"
-	wait_until 10 serves_all "$alone"
+	wait_until serves_all "$alone"
 	[ "$(contact_of "$alone")" -gt 1000 ]
 	serve_old "$alone" 4
 }
@@ -171,29 +171,29 @@ is_replaced() { # N DAEMON PID
 
 @test "a follower without other servers serves old data" {
 	local leader alone n
-	wait_until 30 agree
+	wait_until agree
 	alone=$((leader % 3 + 1))
 	for n in 1 2 3; do
 		[ "$n" = "$alone" ] || agent_signal "$n" STOP
 	done
-	wait_until 10 has_no_leader "$alone"
+	wait_until has_no_leader "$alone"
 	serve_old "$alone"
 	for n in 1 2 3; do
 		[ "$n" = "$alone" ] || agent_signal "$n" CONT
 	done
-	wait_until 20 puts "$alone" a 1
+	wait_until puts "$alone" a 1
 }
 
 # This is how an operator ends such an outage: one server goes on with its own
 # data. It was a follower, so no other server has had its next term.
 @test "writes that the recovered cluster never had are removed from old servers" {
 	local ahead behind other leader
-	wait_until 30 agree
+	wait_until agree
 	ahead=$leader
 	behind=$((ahead % 3 + 1))
 	other=$((behind % 3 + 1))
 	agent_kill "n$behind"
-	wait_until 20 puts "$ahead" lost x
+	wait_until puts "$ahead" lost x
 	sleep 1.5 # until the commit is noted on disk
 	agent_kill "n$other"
 	agent_kill "n$ahead"
@@ -202,13 +202,13 @@ is_replaced() { # N DAEMON PID
 		"$(address "$behind")" \
 		>"$BATS_FILE_TMPDIR/n$behind/raft/peers.json"
 	server "$behind"
-	wait_until 20 puts "$behind" found y
+	wait_until puts "$behind" found y
 	server "$ahead"
 	# A server forwards stale reads while it builds its state, so only an
 	# answer without a leader is known to be its own.
-	wait_until 30 has_log_of "$ahead" "$behind"
+	wait_until has_log_of "$ahead" "$behind"
 	agent_kill "n$behind"
-	wait_until 20 has_keys "$ahead" '["a","found"]'
+	wait_until has_keys "$ahead" '["a","found"]'
 }
 
 raft_state() { # N

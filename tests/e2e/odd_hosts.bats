@@ -57,7 +57,7 @@ passes() { # CHECK
 		"$PROCONSUL" agent -dev -bind="$(address)" -client="$(address)" \
 		>"$log" 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/lxc.pid"
-	wait_until 30 grep -q memory_of= "$log"
+	wait_until grep -q memory_of= "$log"
 	grep "bytes=$((104 << 20)) memory=$((512 << 20)) memory_of=MemTotal" "$log"
 }
 

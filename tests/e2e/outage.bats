@@ -109,11 +109,11 @@ tell_all() {
 # Checks that the catalog has all of these writes.
 check_all() {
 	local n=$1
-	wait_until 30 catalog_is "$n" "_service_maintenance:one-$n critical
+	wait_until catalog_is "$n" "_service_maintenance:one-$n critical
 one passing
 three critical
 two warning"
-	wait_until 15 service_has "before-$n" 0
+	wait_until service_has "before-$n" 0
 }
 
 forget_all() {
@@ -121,7 +121,7 @@ forget_all() {
 	at "$n" PUT "/v1/agent/service/deregister/one-$n"
 	at "$n" PUT "/v1/agent/service/deregister/two-$n"
 	at "$n" PUT /v1/agent/check/deregister/three
-	wait_until 30 catalog_is "$n" ""
+	wait_until catalog_is "$n" ""
 }
 
 @test "with a leader, writes to the agent are in the catalog" {
@@ -135,9 +135,9 @@ forget_all() {
 @test "so is a write to a client that has only just found the servers" {
 	agent_launch n5 -node=n5 -data-dir="$BATS_FILE_TMPDIR/n5" -bind="$(address 5)" \
 		-client="$(address 5)" -config-dir="$CONFIG"
-	wait_until 20 grep -q 'failed to sync remote state' "$BATS_FILE_TMPDIR/n5.log"
-	wait_until 20 at 5 PUT "/v1/agent/join/$(address 1)"
-	wait_until 20 in_catalog_of 5 n4
+	wait_until grep -q 'failed to sync remote state' "$BATS_FILE_TMPDIR/n5.log"
+	wait_until at 5 PUT "/v1/agent/join/$(address 1)"
+	wait_until in_catalog_of 5 n4
 	at 5 PUT /v1/agent/service/register -d '{"Name": "early"}'
 	service_has early 1
 	agent_stop n5 KILL

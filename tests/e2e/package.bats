@@ -276,7 +276,7 @@ system_make() {
 		sleep 600 & wait' "$at" >"$at.log" 2>&1 3>&- 4>&- &
 	holder=$!
 	echo "$holder" >"$BATS_FILE_TMPDIR/holder.pid"
-	wait_until 30 test -e "$at.ready" || {
+	wait_until test -e "$at.ready" || {
 		sed 's/^/# /' "$at.log" >&3
 		skip "needs namespaces"
 	}
@@ -307,7 +307,7 @@ owner() {
 inside_agent() {
 	inside setsid sh -c '"$@" >/tmp/agent.log 2>&1 </dev/null & echo $! >/tmp/agent.pid' \
 		- "$@" -config-dir=/etc/proconsul.d
-	wait_until 20 inside sh -c \
+	wait_until inside sh -c \
 		'curl -fsS http://127.0.0.1:8500/v1/status/leader | grep -q :' || {
 		inside cat /tmp/agent.log
 		return 1
@@ -316,7 +316,7 @@ inside_agent() {
 
 inside_agent_stop() {
 	inside sh -c 'kill "$(cat /tmp/agent.pid)"'
-	wait_until 20 inside sh -c '! kill -0 "$(cat /tmp/agent.pid)"'
+	wait_until inside sh -c '! kill -0 "$(cat /tmp/agent.pid)"'
 }
 
 @test "installed: a user for each daemon, private configuration, no unit enabled or started" {
@@ -411,7 +411,7 @@ next_make() {
 	# daemon that it restarts is the new one.
 	[ "$(inside proconsul kv get kept)" = "by the data directory" ]
 	inside pkill -x -KILL httpd
-	wait_until 10 inside proconsul kv get kept
+	wait_until inside proconsul kv get kept
 	inside proconsul members | grep -q '^mine '
 	inside_agent_stop
 }

@@ -17,9 +17,9 @@ setup_file() {
 	agent_start store -server -bootstrap-expect=1
 	install -d -o "$OWNER" "$BATS_FILE_TMPDIR/pg"
 	node_start a 2
-	wait_until 60 leads a
+	wait_until leads a
 	node_start b 3
-	wait_until 60 streams b
+	wait_until streams b
 }
 
 teardown_file() {
@@ -94,7 +94,7 @@ sql() { # sql NAME TEXT
 	[ "$(http GET "/v1/kv/service/shop/leader?raw")" = a ]
 	http GET "/v1/kv/service/shop/?keys" | jq -e 'index("service/shop/members/b")'
 	sql a "CREATE TABLE t AS SELECT 42 AS x"
-	wait_until 20 sql b "SELECT x FROM t"
+	wait_until sql b "SELECT x FROM t"
 	[ "$(sql b "SELECT x FROM t")" = 42 ]
 }
 
@@ -102,7 +102,7 @@ sql() { # sql NAME TEXT
 	registered() {
 		http GET /v1/catalog/service/shop | jq -e 'length == 2'
 	}
-	wait_until 30 registered
+	wait_until registered
 	http GET "/v1/catalog/service/shop?tag=master" |
 		jq -e '.[0].ServiceID == "shop/a"' ||
 		http GET "/v1/catalog/service/shop?tag=primary" |
@@ -112,14 +112,14 @@ sql() { # sql NAME TEXT
 @test "a switchover moves the leader's lock" {
 	curl -sSf -m 60 -d '{"leader": "a", "candidate": "b"}' \
 		"http://$(node_host a):8008/switchover"
-	wait_until 60 leads b
+	wait_until leads b
 	[ "$(http GET "/v1/kv/service/shop/leader?raw")" = b ]
-	wait_until 60 streams a
+	wait_until streams a
 }
 
 @test "when the leader is killed, its session ends and the other node leads" {
 	node_end b KILL
-	wait_until 90 leads a
+	wait_until leads a
 	[ "$(http GET "/v1/kv/service/shop/leader?raw")" = a ]
 	[ "$(sql a "SELECT x FROM t")" = 42 ]
 }

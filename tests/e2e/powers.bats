@@ -83,7 +83,7 @@ manager_start() {
 			>"$place/$name.log" 2>&1 3>&- 4>&- &
 		echo $! >"$place/$name.pid"
 	done
-	wait_until 30 leads "$address"
+	wait_until leads "$address"
 }
 
 leads() {
@@ -240,12 +240,12 @@ is_back() { # is_back PID: a new process has replaced it
 	LD_PRELOAD=$PLACE/breach.so BREACH=healthd agent_launch breached -server \
 		-bootstrap-expect=1 -data-dir="$BATS_FILE_TMPDIR/breached" \
 		-bind="$address" -client="$address" -node=breached
-	wait_until 20 daemon_pid breached healthd
+	wait_until daemon_pid breached healthd
 	before=$(daemon_pid breached healthd)
-	wait_until 20 breach_is_told
+	wait_until breach_is_told
 	# It ends the whole process, and no other daemon.
-	wait_until 20 is_back "$before"
-	wait_until 20 grep -q 'Daemon died, restarting: daemon=healthd status="exit status 159"' \
+	wait_until is_back "$before"
+	wait_until grep -q 'Daemon died, restarting: daemon=healthd status="exit status 159"' \
 		"$BATS_FILE_TMPDIR/breached.log"
 	run ! grep 'Daemon died' <(grep -v daemon=healthd "$BATS_FILE_TMPDIR/breached.log")
 }
@@ -266,7 +266,7 @@ gossipd_is_new() { # gossipd_is_new PID
 		>"$BATS_FILE_TMPDIR/named.log" 2>&1 3>&- 4>&- &
 	pid=$!
 	echo $pid >"$BATS_FILE_TMPDIR/named.pid"
-	wait_until 30 leads "$address"
+	wait_until leads "$address"
 	before=$(daemon_pid named gossipd)
 	# An unknown name is no reason to restart.
 	run ! curl -sS --fail -m 20 -X PUT "$join"
@@ -297,8 +297,8 @@ gossipd_is_new() { # gossipd_is_new PID
 		-bind="$address" -client="$address" -node=low \
 		>"$BATS_FILE_TMPDIR/low.log" 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/low.pid"
-	wait_until 30 leads "$address"
-	wait_until 30 grep -q 'agent running' "$BATS_FILE_TMPDIR/low.log"
+	wait_until leads "$address"
+	wait_until grep -q 'agent running' "$BATS_FILE_TMPDIR/low.log"
 	dig +time=5 -p 953 "@$address" low.node.consul
 	for name in $DAEMONS; do
 		is_equal "$(status_of "$(daemon_pid low "$name")")" \

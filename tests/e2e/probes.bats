@@ -48,7 +48,7 @@ setup_file() {
 	python3 "$BATS_TEST_DIRNAME/probe_services.py" "$(address 9)" "$socket" \
 		>"$BATS_FILE_TMPDIR/services.log" 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/services.pid"
-	wait_until 10 grep -q ready "$BATS_FILE_TMPDIR/services.log"
+	wait_until grep -q ready "$BATS_FILE_TMPDIR/services.log"
 	export DOCKER_HOST=unix://$socket
 	agent_launch ours -dev -bind="$(address)" -client="$(address)" -node=n1 \
 		-config-file="$BATS_FILE_TMPDIR/checks.json"
@@ -80,16 +80,16 @@ of() {
 	need_real
 	real_launch real -dev -bind="$(address 2)" -client="$(address 2)" -node=n1 \
 		-log-level=err -config-file="$BATS_FILE_TMPDIR/checks.json"
-	wait_until 20 all_have_run "$(address)"
+	wait_until all_have_run "$(address)"
 	checks "$(address)" >"$BATS_TEST_TMPDIR/ours"
-	wait_until 20 all_have_run "$(address 2)"
+	wait_until all_have_run "$(address 2)"
 	checks "$(address 2)" | diff - "$BATS_TEST_TMPDIR/ours"
 }
 
 @test "gRPC: serving, not serving, unknown service, no server" {
 	local at
 	at=$(address 9)
-	wait_until 20 all_have_run "$(address)"
+	wait_until all_have_run "$(address)"
 	[ "$(of grpc)" = "passing: gRPC check $at:7001: success" ]
 	[ "$(of grpc/good)" = "passing: gRPC check $at:7001/good: success" ]
 	[ "$(of grpc/down)" = "critical: gRPC application didn't report service healthy" ]
@@ -99,7 +99,7 @@ of() {
 }
 
 @test "Docker: statuses, and output that is too long" {
-	wait_until 20 all_have_run "$(address)"
+	wait_until all_have_run "$(address)"
 	[[ "$(of docker-ok)" == 'passing: ran {'*'"Cmd": ["echo", "a<b"]}'* ]]
 	[[ "$(of docker-warns)" == "warning: ran "* ]]
 	[[ "$(of docker-fails)" == "critical: ran "* ]]
@@ -111,7 +111,7 @@ of() {
 	has_run() { [ "$(of cut)" != "critical: " ]; }
 	http PUT /v1/agent/check/register -d '{"Name": "cut", "Interval": "1s",
 		"DockerContainerID": "cut", "Args": ["true"]}'
-	wait_until 20 has_run
+	wait_until has_run
 	[[ "$(of cut)" == "critical: start exec failed for container cut: "* ]]
 }
 
@@ -124,11 +124,11 @@ of() {
 	has_passed() { [[ "$(of docker-ok)" == passing:* ]]; }
 	mode=$(stat -c %a "$socket")
 	chmod 0 "$socket"
-	wait_until 20 is_denied
+	wait_until is_denied
 	run of docker-ok
 	chmod "$mode" "$socket"
 	[[ "$output" == *"connect: permission denied"$'\n'"Docker checks run as the user $user, "* ]]
-	wait_until 20 has_passed
+	wait_until has_passed
 }
 
 @test "both need an interval, and docker checks need enabled scripts" {

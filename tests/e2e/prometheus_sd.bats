@@ -52,7 +52,7 @@ has() {
 }
 
 @test "services are targets, with their tags and metadata" {
-	wait_until 30 has all 'map(.__address__) | index("127.0.0.7:8081")'
+	wait_until has all 'map(.__address__) | index("127.0.0.7:8081")'
 	has all 'map(select(.__meta_consul_service == "shop"))[0] |
 	    .__meta_consul_tags == ",v1,blue," and .__meta_consul_node == "store" and
 	    .__meta_consul_service_metadata_team == "red" and
@@ -61,16 +61,16 @@ has() {
 }
 
 @test "targets are filtered by tag and by name" {
-	wait_until 30 has blue 'length == 1'
+	wait_until has blue 'length == 1'
 	has blue '.[0].__meta_consul_service_id == "shop1"'
 }
 
 @test "new services become targets, removed ones are dropped" {
 	http PUT /v1/agent/service/register -d '{"Name": "shop", "ID": "shop2",
 	    "Address": "127.0.0.8", "Port": 8082, "Tags": ["blue"]}'
-	wait_until 30 has blue 'length == 2'
+	wait_until has blue 'length == 2'
 	http PUT /v1/agent/service/deregister/shop1
-	wait_until 30 has blue 'length == 1 and
+	wait_until has blue 'length == 1 and
 	    .[0].__address__ == "127.0.0.8:8082"'
-	wait_until 30 has all 'map(.__address__) | index("127.0.0.7:8081") == null'
+	wait_until has all 'map(.__address__) | index("127.0.0.7:8081") == null'
 }

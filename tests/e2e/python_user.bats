@@ -64,7 +64,7 @@ web_start() {
 	/usr/bin/python3 "$BATS_TEST_DIRNAME/web.py" "$(address)" $web_port \
 		>/dev/null 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/web.pid"
-	wait_until 10 curl -s "http://$(address):$web_port/"
+	wait_until curl -s "http://$(address):$web_port/"
 }
 
 web_stop() {
@@ -73,7 +73,7 @@ web_stop() {
 }
 
 @test "supervisord reports RUNNING, and the log file has Consul's lines" {
-	wait_until 20 sh -c "supervisorctl -c $BATS_FILE_TMPDIR/supervisord.conf status consul | grep -q RUNNING"
+	wait_until sh -c "supervisorctl -c $BATS_FILE_TMPDIR/supervisord.conf status consul | grep -q RUNNING"
 	grep -q '==> Consul agent running!' "$BATS_FILE_TMPDIR/logs/consul.log"
 	grep -q 'agent.server: cluster leadership acquired' "$BATS_FILE_TMPDIR/logs/consul.log"
 }
@@ -97,7 +97,7 @@ web_stop() {
 	run consul reload
 	[ "${lines[0]}" = "Configuration reload triggered" ]
 	[ "${lines[1]}" = "Reloaded: key=services status=applied added=1 removed=0 changed=0" ]
-	wait_until 10 hello_is critical
+	wait_until hello_is critical
 }
 
 hello_is() {
@@ -106,10 +106,10 @@ hello_is() {
 
 @test "the check passes while the service runs, and is critical after it" {
 	web_start
-	wait_until 10 hello_is passing
+	wait_until hello_is passing
 	dig +short @"$(address)" -p 8600 hello.service.consul | grep -q "$(address)"
 	web_stop
-	wait_until 10 hello_is critical
+	wait_until hello_is critical
 	[ -z "$(dig +short @"$(address)" -p 8600 hello.service.consul)" ]
 }
 
@@ -136,7 +136,7 @@ hello_is() {
 	supervisor restart consul
 	wait_for_leader
 	[ "$(http GET /v1/kv/app/config?raw)" = "$before" ]
-	wait_until 10 hello_is critical
+	wait_until hello_is critical
 }
 
 @test "no process is left when supervisord has stopped the program" {

@@ -94,8 +94,8 @@ explained() {
 	for n in 1 2 3; do
 		finds "$n" all "a b"
 		finds "$n" geo-web-b b
-		wait_until 10 finds "$n" all "a b" stale
-		wait_until 10 explained "$n" geo-api-x api
+		wait_until finds "$n" all "a b" stale
+		wait_until explained "$n" geo-api-x api
 	done
 }
 
@@ -103,7 +103,7 @@ explained() {
 	agent_launch c -node=c -data-dir="$BATS_FILE_TMPDIR/c" \
 		-bind="$(address 4)" -client="$(address 4)" \
 		-config-file="$CONFIG" -retry-join="$(address 1)"
-	wait_until 20 finds 4 geo-web-a a
+	wait_until finds 4 geo-web-a a
 	finds 4 all "a b" limit=9
 	run curl -sS -o /dev/null -w '%{http_code}' \
 		"http://$(address 4):8500/v1/query/nope/execute"
@@ -133,13 +133,13 @@ ordered() {
 		-d '{"Node":"eye","Address":"10.0.0.9"}'
 	place eye 0
 	for n in "$(follower)" 4; do
-		wait_until 20 ordered "$n" "/v1/health/service/web?near=eye" "b a"
-		wait_until 20 ordered "$n" "/v1/catalog/service/web?near=eye" "b a"
+		wait_until ordered "$n" "/v1/health/service/web?near=eye" "b a"
+		wait_until ordered "$n" "/v1/catalog/service/web?near=eye" "b a"
 	done
 	place a 0.05
 	for n in "$(leader 1)" 4; do
-		wait_until 20 ordered "$n" "/v1/health/service/web?near=eye" "a b"
-		wait_until 20 ordered "$n" "/v1/catalog/service/web?near=eye" "a b"
+		wait_until ordered "$n" "/v1/health/service/web?near=eye" "a b"
+		wait_until ordered "$n" "/v1/catalog/service/web?near=eye" "a b"
 	done
 }
 
@@ -150,9 +150,9 @@ ordered() {
 		-client="$(address 5)" -data-dir="$BATS_FILE_TMPDIR/real" \
 		-config-file="$CONFIG" -retry-join="$(address 1)" \
 		-retry-interval=1s
-	wait_until 40 finds 5 all "a b"
+	wait_until finds 5 all "a b"
 	# This server answers from its own copy of our leader's log.
-	wait_until 40 explained 5 geo-db-x db
+	wait_until explained 5 geo-db-x db
 	finds 5 geo-web-b b stale
 	ours=$(at "$(leader 1)" GET /v1/query | jq -c 'sort_by(.ID)')
 	theirs=$(at 5 GET '/v1/query?stale' | jq -c 'sort_by(.ID)')
@@ -160,10 +160,10 @@ ordered() {
 	# A query that is created there is in ours, too.
 	at 5 POST /v1/query -d '{"Name":"theirs","Service":{"Service":"web",
 		"Tags":["!a"]}}'
-	wait_until 10 finds "$(follower)" theirs b stale
+	wait_until finds "$(follower)" theirs b stale
 	at 5 PUT /v1/agent/leave
 	rm "$BATS_FILE_TMPDIR/real.pid"
-	wait_until 20 agree 1 2 3
+	wait_until agree 1 2 3
 }
 
 @test "queries are kept when the leader is killed" {
@@ -171,27 +171,27 @@ ordered() {
 	old=$(leader 1)
 	next=$((old % 3 + 1))
 	agent_kill "n$old"
-	wait_until 30 finds "$next" all "a b"
+	wait_until finds "$next" all "a b"
 	at "$next" POST /v1/query -d '{"Name":"later","Service":{"Service":"web"}}'
 	finds "$((next % 3 + 1))" later "a b"
 	agent_launch "n$old" -server -bootstrap-expect=3 -node="n$old" \
 		-data-dir="$BATS_FILE_TMPDIR/n$old" -bind="$(address "$old")" \
 		-client="$(address "$old")" -config-file="$CONFIG" \
 		-retry-join="$(address "$next")" -retry-interval=1s
-	wait_until 40 finds "$old" later "a b" stale
-	wait_until 10 explained "$old" geo-api-x api
+	wait_until finds "$old" later "a b" stale
+	wait_until explained "$old" geo-api-x api
 }
 
 @test "a restored snapshot brings queries back" {
 	local dir=$BATS_TEST_TMPDIR id
-	wait_until 20 agree 1 2 3
+	wait_until agree 1 2 3
 	at 1 GET /v1/snapshot >"$dir/state.snap"
 	id=$(at 1 GET /v1/query | jq -r '.[] | select(.Name == "later") | .ID')
 	at 2 DELETE "/v1/query/$id"
 	run at 3 GET "/v1/query/$id"
 	[ "$status" -ne 0 ]
 	at 3 PUT /v1/snapshot --data-binary "@$dir/state.snap"
-	wait_until 20 finds 1 later "a b"
-	wait_until 20 finds 2 later "a b" stale
-	wait_until 20 explained 3 geo-api-x api
+	wait_until finds 1 later "a b"
+	wait_until finds 2 later "a b" stale
+	wait_until explained 3 geo-api-x api
 }

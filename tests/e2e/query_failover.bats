@@ -54,15 +54,15 @@ joined() { # N, over the WAN
 }
 
 @test "a service that is missing here is found in another datacenter" {
-	wait_until 30 offered 2 far
-	wait_until 10 joined 2
+	wait_until offered 2 far
+	wait_until joined 2
 	asked 1 '{"Name":"near","Service":{"Service":"far","Failover":{"NearestN":3}}}'
 	asked 1 '{"Name":"named","Service":{"Service":"far",
 		"Failover":{"Datacenters":["dc9","dc2"]}}}'
 	asked 1 '{"Name":"nowhere","Service":{"Service":"nope",
 		"Failover":{"Datacenters":["dc2","dc2"]}}}'
 	asked 1 '{"Name":"here","Service":{"Service":"far"}}'
-	wait_until 30 finds 1 named "dc2 1 x2"
+	wait_until finds 1 named "dc2 1 x2"
 	[[ "$(found 1 near)" =~ ^dc2\ [12]\ x2$ ]]
 	finds 1 nowhere "dc2 2"
 	finds 1 here "dc1 0"
@@ -87,14 +87,14 @@ joined() { # N, over the WAN
 }
 
 @test "a datacenter that does not answer is skipped" {
-	wait_until 30 offered 3 farther
-	wait_until 10 joined 3
+	wait_until offered 3 farther
+	wait_until joined 3
 	asked 1 '{"Name":"third","Service":{"Service":"farther",
 		"Failover":{"Datacenters":["dc2","dc3"]}}}'
-	wait_until 30 finds 1 third "dc3 2 x3"
+	wait_until finds 1 third "dc3 2 x3"
 	agent_kill two
 	# It stays in the WAN pool, as failed.
-	wait_until 30 finds 1 third "dc3 2 x3"
-	wait_until 10 grep -q "Failed querying for service in datacenter" \
+	wait_until finds 1 third "dc3 2 x3"
+	wait_until grep -q "Failed querying for service in datacenter" \
 		"$BATS_FILE_TMPDIR/one.log"
 }

@@ -27,7 +27,7 @@ teardown() {
 start() {
 	"$@" "${FLAGS[@]}" >"$LOG" 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/one.pid"
-	wait_until 30 has_started_or_ended
+	wait_until has_started_or_ended
 	grep -q 'Consul agent running' "$LOG"
 }
 
@@ -54,7 +54,7 @@ comes_back() {
 	local old
 	old=$(daemon_pid one httpd)
 	kill -KILL "$old"
-	wait_until 20 has_restarted httpd "$old"
+	wait_until has_restarted httpd "$old"
 	wait_for_leader
 }
 
@@ -67,8 +67,8 @@ clean() {
 	"$@" || result=$?
 	kill -CONT "$(agent_pid one)"
 	[ "$result" -eq 0 ]
-	wait_until 60 has_restarted dnsd "$old"
-	wait_until 30 is_whole || is_whole
+	wait_until has_restarted dnsd "$old"
+	wait_until is_whole || is_whole
 }
 
 # only_data: sets ONLY_DATA to a command that runs its arguments where nothing
@@ -88,8 +88,8 @@ only_data() {
 	local run session writer
 	start "${NOBODY[@]}" "$PROCONSUL" agent "${SERVER[@]}" -hcl='acl {
 		enabled = true, default_policy = "deny", tokens { master = "root" } }'
-	wait_until 20 http PUT '/v1/agent/token/default?token=root' -d '{"Token": "root"}'
-	wait_until 20 http PUT /v1/agent/check/register -d '{"Name": "c", "TTL": "1h"}'
+	wait_until http PUT '/v1/agent/token/default?token=root' -d '{"Token": "root"}'
+	wait_until http PUT /v1/agent/check/register -d '{"Name": "c", "TTL": "1h"}'
 	http PUT /v1/agent/check/pass/c
 	session=$(http PUT /v1/session/create -d '{"Checks": ["serfHealth", "c"]}' | jq -r .ID)
 	[ "$(http PUT "/v1/kv/lock?acquire=$session")" = true ]
@@ -133,7 +133,7 @@ only_data() {
 	start "$PROCONSUL" agent -dev
 	http PUT /v1/kv/kept -d yes
 	rm -rf "$(run_dir)"
-	wait_until 20 grep 'Files of the run directory were removed' "$LOG"
+	wait_until grep 'Files of the run directory were removed' "$LOG"
 	[ "$(http GET /v1/kv/kept?raw)" = yes ]
 	run cli status
 	[[ $output == *"run directory $(run_dir) was removed"* ]]
@@ -146,7 +146,7 @@ only_data() {
 	only_data
 	start "${ONLY_DATA[@]}" "${NOBODY[@]}" "$PROCONSUL" agent "${SERVER[@]}"
 	[[ $(run_dir) == "$DATA"/proconsul-* ]]
-	wait_until 30 is_whole || is_whole
+	wait_until is_whole || is_whole
 	comes_back
 	agent_stop one
 	[ -z "$(find "$DATA" -name 'proconsul-*')" ]
@@ -154,7 +154,7 @@ only_data() {
 	[[ $output == *"$DATA belongs to user 65534, so root's sockets are not safe there"* ]]
 	chown -R root "$DATA"
 	start "${ONLY_DATA[@]}" "$PROCONSUL" agent "${SERVER[@]}"
-	wait_until 30 is_whole || is_whole
+	wait_until is_whole || is_whole
 }
 
 @test "without any place, the error names the folders and the variable" {

@@ -47,14 +47,14 @@ says() {
 
 @test "the start and the scripts that miss their user name the command that adds it" {
 	grep -F "$USERADD" "$BATS_FILE_TMPDIR/agent.log" | grep -F '[WARN]'
-	wait_until 20 says name "*/etc/passwd lacks*$USERADD"
-	wait_until 20 says database "*no attempt*$USERADD"
-	wait_until 20 says other down
+	wait_until says name "*/etc/passwd lacks*$USERADD"
+	wait_until says database "*no attempt*$USERADD"
+	wait_until says other down
 }
 
 @test "that command mends the scripts without a restart" {
 	PATH=$PATH:/usr/sbin $USERADD --prefix "$BATS_FILE_TMPDIR/root"
 	cat "$BATS_FILE_TMPDIR/root/etc/passwd" >"$BATS_FILE_TMPDIR/passwd"
-	wait_until 20 says name _runner
-	wait_until 20 says database "127.0.0.1:5432 - no attempt"
+	wait_until says name _runner
+	wait_until says database "127.0.0.1:5432 - no attempt"
 }

@@ -148,7 +148,7 @@ said() {
 }
 
 @test "a script has a clean environment" {
-	wait_until 10 said environment passing PATH=
+	wait_until said environment passing PATH=
 	run output environment
 	[[ $output == *$'\n'FOR_SCRIPTS=kept$'\n'* || $output == FOR_SCRIPTS=kept$'\n'* ]]
 	[[ $output == *TZ=UTC* && $output == *LC_TIME=C* && $output == *HOME=* ]]
@@ -160,7 +160,7 @@ said() {
 }
 
 @test "a script has a session of its own, limits, no open files and no way to privileges" {
-	wait_until 10 said itself passing "nothing to read"
+	wait_until said itself passing "nothing to read"
 	run output itself
 	echo "$output"
 	[ "${lines[0]}" = "a session of its own" ]
@@ -176,21 +176,21 @@ said() {
 }
 
 @test "a script that fails for lack of privileges says why" {
-	wait_until 10 said unprivileged critical "ping: socket: Operation not permitted"$'\n'"$WHY"
-	wait_until 10 said refuses critical "no such thing"
+	wait_until said unprivileged critical "ping: socket: Operation not permitted"$'\n'"$WHY"
+	wait_until said refuses critical "no such thing"
 	[ "$(output refuses)" = "no such thing" ]
 }
 
 @test "so does a program with a set-user-ID bit or with capabilities" {
 	need_root
-	wait_until 10 said setuid warning "$WHY"
-	wait_until 10 said capable critical \
+	wait_until said setuid warning "$WHY"
+	wait_until said capable critical \
 		"fork/exec $BATS_FILE_TMPDIR/capable: operation not permitted. $WHY"
 }
 
 @test "a script cannot write a file beyond its limit" {
-	wait_until 10 test -s "$BATS_FILE_TMPDIR/out/written"
-	wait_until 10 written
+	wait_until test -s "$BATS_FILE_TMPDIR/out/written"
+	wait_until written
 	said writer critical ""
 }
 
@@ -199,13 +199,13 @@ written() {
 }
 
 @test "a script that ignores signals is killed" {
-	wait_until 10 said deaf critical "Timed out (1s) running check"
+	wait_until said deaf critical "Timed out (1s) running check"
 	http PUT /v1/agent/check/deregister/deaf
 	wait_until 10 none_runs '^sleep 4712'
 }
 
 @test "a process that left the script's session is killed at the timeout, too" {
-	wait_until 10 said runaway critical "Timed out (1s) running check"
+	wait_until said runaway critical "Timed out (1s) running check"
 	http PUT /v1/agent/check/deregister/runaway
 	wait_until 10 none_runs '^sleep 4713'
 }
@@ -218,22 +218,22 @@ written() {
 
 @test "output is bounded, and a script that writes without end is killed" {
 	local size
-	wait_until 20 said flood passing "Captured 4096 of 20000008 bytes"
+	wait_until said flood passing "Captured 4096 of 20000008 bytes"
 	size=$(output flood | wc -c)
 	[ "$size" -le 4200 ]
 	said flood passing "the end"
-	wait_until 10 said endless critical "Timed out (1s) running check"
+	wait_until said endless critical "Timed out (1s) running check"
 	http PUT /v1/agent/check/deregister/endless
 	wait_until 10 none_runs '^yes 4715'
 }
 
 @test "a script may close its output" {
-	wait_until 10 said silent warning ""
+	wait_until said silent warning ""
 	[ -z "$(output silent)" ]
 }
 
 @test "a background process that holds the output keeps the check running until the timeout" {
-	wait_until 10 said holder critical "said this"
+	wait_until said holder critical "said this"
 	said holder critical "Timed out (1s) running check"
 	http PUT /v1/agent/check/deregister/holder
 	wait_until 10 none_runs '^sleep 4716'

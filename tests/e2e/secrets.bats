@@ -67,9 +67,9 @@ is_clean() {
 @test "outputs of failed checks and watches show no secret" {
 	http PUT /v1/kv/a -d 1
 	failed() { [ "$(grep -c 'watch handler:' "$BATS_FILE_TMPDIR/one.log")" -ge 2 ]; }
-	wait_until 20 failed
+	wait_until failed
 	refused() { http GET /v1/agent/checks | jq -e '.http.Output | test("refused")'; }
-	wait_until 20 refused
+	wait_until refused
 	http GET /v1/agent/checks >"$BATS_TEST_TMPDIR/checks"
 	is_clean "$BATS_TEST_TMPDIR/checks"
 	is_clean "$BATS_FILE_TMPDIR/one.log"

@@ -124,17 +124,17 @@ other_than() {
 		server_start "$n" "$n" $(join_flags 1 2 3)
 	done
 	for n in 1 2 3; do
-		wait_until 30 puts "$n" "first/$n"
+		wait_until puts "$n" "first/$n"
 	done
 	raft_count 1 3
-	wait_until 10 has_status 2 n1 passing
-	wait_until 10 has_status 2 n3 passing
-	wait_until 10 has_status 2 n2 passing
+	wait_until has_status 2 n1 passing
+	wait_until has_status 2 n3 passing
+	wait_until has_status 2 n2 passing
 	[ "$(at 3 GET /v1/catalog/service/consul | jq length)" = 3 ]
 }
 
 @test "autopilot reports them healthy, and can be configured" {
-	wait_until 20 is_well 2 1
+	wait_until is_well 2 1
 	[ "$(cleanup_set 1 true)" = true ]
 	[ "$(at 2 PUT '/v1/operator/autopilot/configuration?cas=1' \
 		-d '{"MaxTrailingLogs": 7}')" = false ]
@@ -145,18 +145,18 @@ other_than() {
 
 @test "a server that joins later gets its vote after a while" {
 	server_start 4 4 -retry-join="$(address 1)"
-	wait_until 30 raft_has 1 n4 true
-	wait_until 10 has_status 1 n4 passing
+	wait_until raft_has 1 n4 true
+	wait_until has_status 1 n4 passing
 	puts 4 late
-	wait_until 10 grep -q 'Promoting server to voter: .*name=n4' \
+	wait_until grep -q 'Promoting server to voter: .*name=n4' \
 		"$BATS_FILE_TMPDIR/n$(leader_of 1).log"
 }
 
 @test "a follower that leaves is removed from Raft and from the catalog" {
 	local asked=1
 	leave 4
-	wait_until 10 raft_count "$asked" 3
-	wait_until 10 is_no_node "$asked" n4
+	wait_until raft_count "$asked" 3
+	wait_until is_no_node "$asked" n4
 	not grep -q 'failed to leave raft' "$BATS_FILE_TMPDIR/n4.log"
 }
 
@@ -165,12 +165,12 @@ other_than() {
 	leader=$(leader_of 1)
 	other=$(other_than "$leader")
 	leave "$leader"
-	wait_until 10 puts "$other" after-leave
-	wait_until 10 raft_count "$other" 2
-	wait_until 10 is_no_node "$other" "n$leader"
+	wait_until puts "$other" after-leave
+	wait_until raft_count "$other" 2
+	wait_until is_no_node "$other" "n$leader"
 	server_start "$leader" "$leader" -retry-join="$(address "$other")"
-	wait_until 30 raft_has "$other" "n$leader" true
-	wait_until 10 has_status "$other" "n$leader" passing
+	wait_until raft_has "$other" "n$leader" true
+	wait_until has_status "$other" "n$leader" passing
 }
 
 @test "a killed server turns critical, and passing when it is back" {
@@ -178,10 +178,10 @@ other_than() {
 	leader=$(leader_of 1)
 	victim=$(other_than "$leader")
 	agent_kill "n$victim"
-	wait_until 30 has_status "$leader" "n$victim" critical
+	wait_until has_status "$leader" "n$victim" critical
 	raft_has "$leader" "n$victim" true
 	server_start "$victim"
-	wait_until 30 has_status "$leader" "n$victim" passing
+	wait_until has_status "$leader" "n$victim" passing
 	puts "$victim" back
 }
 
@@ -190,12 +190,12 @@ other_than() {
 	leader=$(leader_of 1)
 	victim=$(other_than "$leader")
 	agent_kill "n$victim"
-	wait_until 30 has_status "$leader" "n$victim" critical
+	wait_until has_status "$leader" "n$victim" critical
 	at "$leader" PUT "/v1/agent/force-leave/n$victim"
-	wait_until 10 raft_count "$leader" 2
-	wait_until 10 is_no_node "$leader" "n$victim"
+	wait_until raft_count "$leader" 2
+	wait_until is_no_node "$leader" "n$victim"
 	server_start "$victim" "$victim" -retry-join="$(address "$leader")"
-	wait_until 30 raft_has "$leader" "n$victim" true
+	wait_until raft_has "$leader" "n$victim" true
 }
 
 @test "a peer can be removed by hand, by id or address" {
@@ -205,12 +205,12 @@ other_than() {
 	run at "$leader" DELETE '/v1/operator/raft/peer?id=none'
 	[ "$status" -ne 0 ]
 	agent_kill "n$victim"
-	wait_until 30 has_status "$leader" "n$victim" critical
+	wait_until has_status "$leader" "n$victim" critical
 	at "$(other_than "$leader" "$victim")" DELETE \
 		"/v1/operator/raft/peer?address=$(address "$victim"):8300"
 	raft_count "$leader" 2
 	server_start "$victim"
-	wait_until 30 raft_has "$leader" "n$victim" true
+	wait_until raft_has "$leader" "n$victim" true
 }
 
 @test "autopilot removes a dead server if CleanupDeadServers is set" {
@@ -219,12 +219,12 @@ other_than() {
 	victim=$(other_than "$leader")
 	[ "$(cleanup_set "$leader" true)" = true ]
 	agent_kill "n$victim"
-	wait_until 40 raft_count "$leader" 2
-	wait_until 10 is_no_node "$leader" "n$victim"
+	wait_until raft_count "$leader" 2
+	wait_until is_no_node "$leader" "n$victim"
 	grep -q "Attempting removal of failed server node: name=n$victim" \
 		"$BATS_FILE_TMPDIR/n$leader.log"
 	server_start "$victim" "$victim" -retry-join="$(address "$leader")"
-	wait_until 30 raft_has "$leader" "n$victim" true
+	wait_until raft_has "$leader" "n$victim" true
 	[ "$(cleanup_set "$leader" false)" = true ]
 }
 
@@ -240,8 +240,8 @@ node_index() { # N NODE
 	before=$(node_index "$leader" "n$other")
 	pid=$(daemon_pid "n$leader" gossipd)
 	kill -KILL "$pid"
-	wait_until 10 is_replaced "n$leader" gossipd "$pid"
-	wait_until 20 sees_alive "$leader" 3
+	wait_until is_replaced "n$leader" gossipd "$pid"
+	wait_until sees_alive "$leader" 3
 	puts "$leader" after-gossipd
 	[ "$(node_index "$leader" "n$other")" = "$before" ]
 	has_status "$leader" "n$other" passing
@@ -267,11 +267,11 @@ sees_alive() { # N COUNT
 		-d "{\"TTL\": \"3s\", \"Node\": \"n$other\"}" | jq -r .ID)
 	[ "$(at "$leader" PUT "/v1/kv/held?acquire=$id" -d x)" = true ]
 	agent_kill "n$leader"
-	wait_until 30 puts "$other" new-leader
-	wait_until 20 has_no_session "$other" "$id"
+	wait_until puts "$other" new-leader
+	wait_until has_no_session "$other" "$id"
 	at "$other" GET /v1/kv/held | jq -e '.[0] | has("Session") | not'
 	server_start "$leader"
-	wait_until 30 has_status "$other" "n$leader" passing
+	wait_until has_status "$other" "n$leader" passing
 }
 
 has_no_session() { # N ID
@@ -285,9 +285,9 @@ has_no_session() { # N ID
 	leave "$victim"
 	# shellcheck disable=SC2046 # flags
 	server_start "$victim" "$victim" $(join_flags 1 2 3) -node=renamed
-	wait_until 30 has_status "$leader" renamed passing
-	wait_until 10 is_no_node "$leader" "n$victim"
-	wait_until 20 raft_has "$leader" renamed true
+	wait_until has_status "$leader" renamed passing
+	wait_until is_no_node "$leader" "n$victim"
+	wait_until raft_has "$leader" renamed true
 }
 
 # The renamed server also gets its first name back, so the others wait a few
@@ -302,8 +302,8 @@ has_no_session() { # N ID
 		# shellcheck disable=SC2046 # flags
 		server_start "$n" "1$n" $(join_flags 11 12 13)
 	done
-	wait_until 40 puts 11 again
-	wait_until 20 all_moved 12
+	wait_until puts 11 again
+	wait_until all_moved 12
 	[ "$(at 12 GET '/v1/kv/moved?raw')" = 'of moved' ]
 	raft_count 12 3
 }

@@ -55,7 +55,7 @@ said() {
 		http GET /v1/catalog/node/one | jq -e --arg own "$(address)" \
 			'.Node.TaggedAddresses | .rack == "10.9.9.9" and .lan == $own'
 	}
-	wait_until 10 tagged
+	wait_until tagged
 }
 
 @test "the node's ID and the primary datacenter are those of the configuration" {
@@ -92,11 +92,11 @@ said() {
 		[ "$(curl -sS -o /dev/null -w '%{http_code}' \
 			"http://$(address 2):8500/v1/session/list")" = "$1" ]
 	}
-	wait_until 30 limited 429
+	wait_until limited 429
 	sed -i 's/rpc_rate = 0.01/rpc_rate = 1000/' "$BATS_FILE_TMPDIR/two.hcl"
 	"$PROCONSUL" reload -http-addr="$(address 2):8500" |
 		grep -x 'Reloaded: key=limits.rpc_rate status=applied'
-	wait_until 10 limited 200
+	wait_until limited 200
 }
 
 @test "a reload of a broken file changes nothing, and reports the reason" {
@@ -115,10 +115,10 @@ said() {
 	agent_launch lonely -data-dir="$BATS_FILE_TMPDIR/lonely" -node=lonely \
 		-bind="$(address 21)" -client="$(address 21)" \
 		-retry-join="$(address 22)" -retry-interval=1s
-	wait_until 20 "$PROCONSUL" reload -http-addr="$(address 21):8500"
+	wait_until "$PROCONSUL" reload -http-addr="$(address 21):8500"
 	"$PROCONSUL" reload -http-addr="$(address 21):8500"
 	agent_launch late -dev -node=late -bind="$(address 22)" -client="$(address 22)"
-	wait_until 20 grep -q 'EventMemberJoin: late' "$log"
+	wait_until grep -q 'EventMemberJoin: late' "$log"
 	not grep 'Daemon died' "$log"
 	agent_stop late
 	agent_stop lonely

@@ -108,7 +108,7 @@ anonymous() {
 		"$BATS_TEST_DIRNAME/cloud_stand_in.py" "$config" \
 		"$FILE" agent -dev -config-file="$config" >"$log" 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/cloud.pid"
-	wait_until 30 grep 'Discovered servers.*127.0.0.8' "$log" || {
+	wait_until grep 'Discovered servers.*127.0.0.8' "$log" || {
 		cat "$log"
 		return 1
 	}
@@ -141,11 +141,11 @@ anonymous() {
 	# The modules of another C library must not be loaded.
 	echo "hosts: myhostname files" >"$ROOT/etc/nsswitch.conf"
 	echo "$(address) first" >"$ROOT/etc/hosts"
-	wait_until 30 grep -q 'agent running' "$ROOT/data/consul/logs/consul.log"
+	wait_until grep -q 'agent running' "$ROOT/data/consul/logs/consul.log"
 	for n in 2 3; do
 		PROCONSUL=consul agent_launch "s$n" -server -bootstrap-expect 3 -node="s$n" \
 			-data-dir "/data/s$n" -bind="$(address $n)" -client "$(address $n)"
-		wait_until 30 has_started "s$n" 0
+		wait_until has_started "s$n" 0
 		consul join -http-addr="$(address $n):8500" first
 	done
 	wait_for_leader
@@ -153,20 +153,20 @@ anonymous() {
 	[ "$(consul members | grep -c 'alive.*server')" -eq 3 ]
 	consul info | grep 'server = true'
 	consul agent -h | grep -e -bootstrap-expect
-	wait_until 30 consul status
+	wait_until consul status
 }
 
 @test "a daemon maps only its own code, and little more memory than from a package" {
 	need_root
 	PROCONSUL=$BUILD/proconsul agent_start one -server -bootstrap-expect=1 \
 		-hcl='connect { enabled = true }'
-	wait_until 20 http GET /v1/agent/connect/ca/leaf/web
+	wait_until http GET /v1/agent/connect/ca/leaf/web
 	local usual code
 	usual=$(anonymous "$(agent_pid one)")
 	agent_stop one
 	rm -r "$BATS_FILE_TMPDIR/one"
 	copy_start
-	wait_until 20 http GET /v1/agent/connect/ca/leaf/web
+	wait_until http GET /v1/agent/connect/ca/leaf/web
 	echo "# figure: $(anonymous "$(agent_pid one)") KiB of private memory, $usual from a package" >&3
 	[ "$(anonymous "$(agent_pid one)")" -le $((usual * 11 / 10)) ]
 	code=$(awk '$1 == "Size:" { size = $2 } /^VmFlags:.* ex / { sum += size } END { print sum }' \
@@ -208,7 +208,7 @@ anonymous() {
 	[ "$status" -eq 1 ]
 	[[ $output == *"dnsd: is back, but runs the old program"* ]]
 	not runs_from dnsd "$PROCONSUL"
-	wait_until 10 grep "$PROCONSUL belongs to user 12345" "$BATS_FILE_TMPDIR/one.log"
+	wait_until grep "$PROCONSUL belongs to user 12345" "$BATS_FILE_TMPDIR/one.log"
 	chown root "$PROCONSUL"
 	restart dnsd
 	runs_from dnsd "$PROCONSUL"

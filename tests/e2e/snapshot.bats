@@ -46,11 +46,11 @@ has_snapshot() {
 		echo next
 	done | sed '$d' >"$BATS_TEST_TMPDIR/puts"
 	curl -sSf -K "$BATS_TEST_TMPDIR/puts"
-	wait_until 10 has_snapshot
+	wait_until has_snapshot
 	local daemon
 	daemon=$(daemon_pid snap catalogd)
 	kill -9 "$daemon"
-	wait_until 10 has_all_keys
+	wait_until has_all_keys
 	[ "$(http GET '/v1/kv/k/1?raw')" = value-1 ]
 	[ "$(http GET "/v1/kv/k/$KEYS?raw")" = "value-$KEYS" ]
 	agent_stop snap

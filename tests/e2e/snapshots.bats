@@ -330,17 +330,17 @@ print(json.dumps([{"KV":{"Verb":"set","Key":"many/%d" % n,"Value":"YWJj"}} for n
 	cli snapshot save "$dir/many.snap"
 	for daemon in raftd catalogd httpd; do
 		for n in 1 2 3; do
-			wait_until 20 cli snapshot restore "$BATS_FILE_TMPDIR/base.snap"
+			wait_until cli snapshot restore "$BATS_FILE_TMPDIR/base.snap"
 			cli snapshot restore "$dir/many.snap" >/dev/null 2>&1 3>&- &
 			sleep "0.0$((n * 2))"
 			kill -9 "$(daemon_pid one $daemon)"
 			wait $! || true
-			wait_until 20 http GET '/v1/kv/?keys'
+			wait_until http GET '/v1/kv/?keys'
 			keys=$(http GET '/v1/kv/?keys' |
 				jq 'map(select(startswith("many"))) | length')
 			echo "$daemon $n: $keys"
 			[ "$keys" -eq 0 ] || [ "$keys" -eq 64 ]
-			wait_until 20 http PUT /v1/kv/goes/on -d x
+			wait_until http PUT /v1/kv/goes/on -d x
 		done
 	done
 }
@@ -350,7 +350,7 @@ saves_and_restores() {
 	local dir=$BATS_TEST_TMPDIR i api client=$1
 	for i in "${@:2}"; do
 		api=$(address "$i"):8500
-		wait_until 40 curl -sSf -m 5 "http://$api/v1/kv/kept"
+		wait_until curl -sSf -m 5 "http://$api/v1/kv/kept"
 		"$PROCONSUL" snapshot save -http-addr="$api" "$dir/$i.snap"
 		"$client" snapshot inspect "$dir/$i.snap"
 		curl -sSf -X PUT -d x "http://$api/v1/kv/gone"
@@ -380,13 +380,13 @@ only_kept_at() { # N
 			-retry-join="$(address 12)" "${role[@]}"
 	done
 	settle 11 12 13 14
-	wait_until 40 curl -sSf -m 5 -X PUT -d 1 \
+	wait_until curl -sSf -m 5 -X PUT -d 1 \
 		"http://$(address 14):8500/v1/kv/kept"
 	saves_and_restores "$PROCONSUL" 11 12 13 14
 	# Every server has the state itself.
 	for i in 11 12 13; do
 		api=$(address "$i"):8500
-		wait_until 20 only_kept_at "$i"
+		wait_until only_kept_at "$i"
 		"$PROCONSUL" snapshot save -stale -http-addr="$api" "$dir/stale"
 	done
 	curl -sSf -X PUT -d x "http://$(address 14):8500/v1/kv/goes/on"

@@ -60,7 +60,7 @@ write_daemons() { # write_daemons FOLDER [MORE PROGRAM-FILES]
 supervisor_start() {
 	echo "$1" >"$BATS_FILE_TMPDIR/folder"
 	"${@:2}" supervisord -n -c "$1/supervisord.conf" >"$1/supervisord.out" 2>&1 3>&- 4>&- &
-	wait_until 20 test -S "$1/supervisor.sock"
+	wait_until test -S "$1/supervisor.sock"
 }
 
 # Uses the users in FOLDER/passwd and FOLDER/group, and runs FOLDER/before
@@ -112,8 +112,8 @@ has_service() { http GET /v1/agent/services | jq -e --arg id "$1" 'has($id)'; }
 # The steps of an operator, the same for all users.
 operate() { # operate FOLDER
 	local pid
-	wait_until 30 all_run
-	wait_until 20 works
+	wait_until all_run
+	wait_until works
 	pid=$(pid_of httpd)
 	http PUT /v1/kv/before -d kept
 	control restart proconsul:catalogd
@@ -121,11 +121,11 @@ operate() { # operate FOLDER
 	[ "$(http GET '/v1/kv/before?raw')" = kept ]
 	http GET /v1/agent/connect/ca/leaf/web | grep -q CertPEM
 	kill -9 "$(pid_of gossipd)"
-	wait_until 20 all_run
+	wait_until all_run
 	[ "$(pid_of httpd)" = "$pid" ]
 	echo '{"service": {"name": "added"}}' >"$1/conf/service.json"
 	control signal HUP 'proconsul:*'
-	wait_until 20 has_service added
+	wait_until has_service added
 }
 
 # listener: the inode of the socket of HTTP.
@@ -145,21 +145,21 @@ keeper_works() { # keeper_works FOLDER
 	"$PROCONSUL" restart -run-dir="$1/run" >"$1/restart.out"
 	sed 's/^/# figure: /' "$1/restart.out" >&3
 	kill -9 "$(pid_of httpd)"
-	wait_until 20 works
+	wait_until works
 	pid=$(pid_of dnsd)
 	# Neither the next keeper nor the daemons that it renews read this.
 	echo '{' >"$1/conf/typo.hcl"
 	kill -9 "$(control pid proconsul-keeper)"
-	wait_until 60 keeper_said "$1" 'dnsd: restarted'
+	wait_until keeper_said "$1" 'dnsd: restarted'
 	rm "$1/conf/typo.hcl"
 	is_new dnsd "$pid"
 	[ "$(listener)" = "$socket" ]
 	http PUT /v1/agent/reload
 	pid=$(pid_of dnsd)
 	kill -STOP "$pid"
-	wait_until 40 is_new dnsd "$pid"
+	wait_until is_new dnsd "$pid"
 	keeper_said "$1" 'Daemon hangs, killing it: daemon=dnsd'
-	wait_until 20 works
+	wait_until works
 }
 
 @test "one program a daemon, each as its own user" {
@@ -205,7 +205,7 @@ keeper_works() { # keeper_works FOLDER
 	[[ "$(identity raftd)" =~ ^61461:61461:[\ 0-9]*61470:0+$ ]]
 	[[ "$(identity healthd)" == "61463:61463: 61470:0000000000000000" ]]
 	# The sidecar has waited for the agent, and is root no longer.
-	wait_until 30 sidecar_listens
+	wait_until sidecar_listens
 	[ "$(grep -cE '^(Uid:(	[1-9][0-9]*){4}|Groups:\s*|CapPrm:	0+)$' \
 		"/proc/$(control pid sidecar-web)/status")" -eq 3 ]
 	# After `leave` all daemons end with status 64 and are not restarted.
@@ -213,7 +213,7 @@ keeper_works() { # keeper_works FOLDER
 	wait_until 30 all_stopped
 	control status proconsul:gossipd | grep -q 'EXITED\|STOPPED'
 	grep -q 'exited: gossipd (exit status 64; expected)' "$folder/supervisord.log"
-	wait_until 20 not listener
+	wait_until not listener
 }
 
 @test "one program a daemon, all as one user" {
@@ -228,11 +228,11 @@ keeper_works() { # keeper_works FOLDER
 	else
 		supervisor_start "$folder"
 	fi
-	wait_until 20 works
-	wait_until 20 all_run
+	wait_until works
+	wait_until all_run
 	[[ "$(identity catalogd)" == "$(stat -c %u:%g "$folder"):"*":0000000000000000" ]]
 	"$PROCONSUL" restart -run-dir="$folder/run" httpd catalogd
-	wait_until 20 works
+	wait_until works
 	not is_root || "$PROCONSUL" audit -quiet -run-dir="$folder/run"
 }
 
@@ -249,9 +249,9 @@ keeper_works() { # keeper_works FOLDER
 	sed -i "/^command=.*catalogd /s|\$| -config-file=$folder/own/tokens.json|" "$folder/daemons.conf"
 	chmod -R go+rX "$folder"
 	supervisor_start "$folder"
-	wait_until 30 works
+	wait_until works
 	"$PROCONSUL" restart -run-dir="$folder/run" dnsd
-	wait_until 20 works
+	wait_until works
 	not is_root || "$PROCONSUL" audit -quiet -run-dir="$folder/run"
 }
 
@@ -263,7 +263,7 @@ keeper_works() { # keeper_works FOLDER
 	sed -i '/^user=/d' "$folder/daemons.conf"
 	supervisor_start "$folder" unshare -n sh -c 'ip link set lo up && exec "$@"' - \
 		"$BATS_TEST_DIRNAME/cloud_stand_in.py" "$folder/conf/cloud.json"
-	wait_until 30 grep -r 'Discovered servers.*127.0.0.8' "$folder" --include='gossipd-*' || {
+	wait_until grep -r 'Discovered servers.*127.0.0.8' "$folder" --include='gossipd-*' || {
 		cat "$folder"/gossipd-*
 		return 1
 	}
@@ -297,14 +297,14 @@ uids() { ps -o uid= --pid "$1" --ppid "$1" | sort | uniq -c | awk '{ print $1 ":
 		mkdir "$folder/data" "$folder/logs"
 		supervisor_start "$folder"
 	fi
-	wait_until 20 works
+	wait_until works
 	[ "$(uids "$(control pid consul)")" = "7:$(stat -c %u "$folder/data")" ]
 	not is_root || [ "$(stat -c %u:%a "$folder/data")" = 61450:750 ]
 	http PUT /v1/kv/before -d kept
 	control restart consul
-	wait_until 20 works
+	wait_until works
 	[ "$(http GET '/v1/kv/before?raw')" = kept ]
 	kill -9 "$(control pid consul)"
-	wait_until 20 works
+	wait_until works
 	grep -q 'Consul agent running!' "$folder/logs/consul.log"
 }

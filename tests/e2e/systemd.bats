@@ -94,7 +94,7 @@ has_no_jobs() {
 # The target stops first and proconsul-setup last, which makes its folders again.
 stop_all() {
 	ctl stop proconsul.target
-	wait_until 40 has_no_jobs
+	wait_until has_no_jobs
 	all_are inactive
 }
 
@@ -173,7 +173,7 @@ now_ms() {
 		begun=$(now_ms)
 		ctl restart "proconsul-$daemon"
 		echo "# figure: restart of $daemon: $(($(now_ms) - begun)) ms" >&3
-		wait_until 30 answers
+		wait_until answers
 	done
 	sleep 0.5
 	exec 7>&-
@@ -198,9 +198,9 @@ listeners() {
 	[ "${PIPESTATUS[0]}" -eq 0 ]
 	pid=$(pid_of httpd)
 	in_machine kill -9 "$pid"
-	wait_until 30 is_new httpd "$pid"
+	wait_until is_new httpd "$pid"
 	[ "$(listeners)" = "$before" ]
-	wait_until 30 answers
+	wait_until answers
 	in_machine proconsul audit -summary >"$BATS_TEST_TMPDIR/audit"
 	grep -q '^Ports are held by systemd .* waits for no input' "$BATS_TEST_TMPDIR/audit"
 	# The audit goes by the accepted configuration.
@@ -216,13 +216,13 @@ listeners() {
 	# Clients do not wait for a daemon that cannot start.
 	drop_in proconsul-dnsd.service broken <<<$'[Service]\nExecStart=\nExecStart=/bin/false'
 	not in_machine proconsul restart -timeout=1s dnsd
-	wait_until 30 eval '[ "$(listeners | wc -l)" -eq 1 ]'
+	wait_until eval '[ "$(listeners | wc -l)" -eq 1 ]'
 	in_machine rm /run/systemd/system/proconsul-dnsd.service.d/broken.conf
 	ctl daemon-reload
 	ctl stop proconsul-httpd
-	wait_until 30 eval '[ -z "$(at_machine ss -Hlnt sport 8500)" ]'
+	wait_until eval '[ -z "$(at_machine ss -Hlnt sport 8500)" ]'
 	ctl start proconsul-httpd
-	wait_until 30 all_are active
+	wait_until all_are active
 }
 
 @test "a reload of the target reaches all daemons, and a refused one is reported" {
@@ -246,7 +246,7 @@ listeners() {
 	configure extra <<<'log_level = "info"'
 	ctl reload 'proconsul-*.service'
 	api PUT /v1/agent/reload
-	wait_until 30 all_are active
+	wait_until all_are active
 	api GET /v1/agent/services | jq -e '.reloaded == null'
 	not grep -q Status: <(ctl status proconsul-httpd)
 }
@@ -257,26 +257,26 @@ listeners() {
 	tar -C "$BATS_TEST_TMPDIR" --mode=go= -c pem | in_machine tar -C /etc/proconsul.d -x
 	configure tls <<<"cert_file=\"$pem/server.pem\" key_file=\"$pem/server-key.pem\""
 	ctl reload proconsul-raftd
-	wait_until 20 eval "api GET /v1/agent/self | grep 'cert_days_left\":\"365'"
+	wait_until eval "api GET /v1/agent/self | grep 'cert_days_left\":\"365'"
 	in_machine sh -c "cd $pem && mv renewed.pem server.pem && mv renewed-key.pem server-key.pem"
-	wait_until 20 eval "api GET /v1/agent/self | grep 'cert_days_left\":\"730'"
+	wait_until eval "api GET /v1/agent/self | grep 'cert_days_left\":\"730'"
 	in_machine rm -r "$pem" /etc/proconsul.d/tls.hcl
 	ctl reload proconsul-raftd
 	ctl restart proconsul-raftd
-	wait_until 20 answers
+	wait_until answers
 }
 
 @test "catalogd gets the tokens of ACLs, and raftd saves them" {
 	configure acl <<<'acl { enabled = true, enable_token_persistence = true, tokens { master = "m" } }'
 	ctl restart proconsul.target
-	wait_until 30 api GET '/v1/acl/tokens?token=m'
+	wait_until api GET '/v1/acl/tokens?token=m'
 	not api GET /v1/acl/tokens
 	api PUT /v1/agent/token/default -d '{"Token": "m"}'
 	ctl restart proconsul.target
-	wait_until 30 api GET /v1/acl/tokens
+	wait_until api GET /v1/acl/tokens
 	in_machine rm /etc/proconsul.d/acl.hcl /var/lib/proconsul/raft/acl-tokens.json
 	ctl restart proconsul.target
-	wait_until 30 answers
+	wait_until answers
 }
 
 # The upstream of `web` leads through both sidecars to the agent's own API.
@@ -288,10 +288,10 @@ mesh_answers() {
 	local name pid secret=5ec2e700-0000-4000-8000-000000000001
 	configure acl <<<'acl { enabled = true, default_policy = "deny", tokens { master = "m", agent = "m" } }'
 	ctl start proconsul-sidecar@web-1 proconsul-sidecar@api
-	wait_until 30 says proconsul-sidecar@web-1 "no service with the ID web-1 has a sidecar"
+	wait_until says proconsul-sidecar@web-1 "no service with the ID web-1 has a sidecar"
 	pid=$(pid_of sidecar@web-1)
 	ctl restart proconsul.target
-	wait_until 30 api GET '/v1/acl/tokens?token=m'
+	wait_until api GET '/v1/acl/tokens?token=m'
 	api PUT '/v1/acl/token?token=m' -d '{"SecretID": "'$secret'", "ServiceIdentities": [{"ServiceName": "web"}]}'
 	api POST '/v1/connect/intentions?token=m' -d '{"SourceName": "web", "DestinationName": "api", "Action": "allow"}'
 	configure mesh <<-EOF
@@ -305,7 +305,7 @@ mesh_answers() {
 		}
 	EOF
 	ctl reload 'proconsul-*.service'
-	wait_until 60 mesh_answers
+	wait_until mesh_answers
 	# The proxy and its relay are all that is left of the unit.
 	[ "$(in_machine pgrep -cu _sidecar)" -eq 4 ]
 	for name in $(in_machine pgrep -u _sidecar); do
@@ -318,13 +318,13 @@ mesh_answers() {
 	configure typo <<<'service {'
 	ctl restart proconsul-sidecar@api
 	in_machine proconsul restart httpd
-	wait_until 60 mesh_answers
+	wait_until mesh_answers
 	[ "$(pid_of sidecar@web-1)" = "$pid" ]
 	in_machine proconsul audit -quiet
 	ctl stop 'proconsul-sidecar@*'
 	in_machine rm /etc/proconsul.d/{acl,mesh,typo}.hcl
 	ctl restart proconsul.target
-	wait_until 30 answers
+	wait_until answers
 }
 
 @test "the timer backs up where the token's file is, which only root may read" {
@@ -359,25 +359,25 @@ mesh_answers() {
 		pids[$daemon]=$(pid_of "$daemon")
 		begun=$(now_ms)
 		in_machine kill -9 "${pids[$daemon]}"
-		wait_until 30 is_new "$daemon" "${pids[$daemon]}"
+		wait_until is_new "$daemon" "${pids[$daemon]}"
 		echo "# figure: killed, $daemon is back after $(($(now_ms) - begun)) ms" >&3
 	done
-	wait_until 30 answers
+	wait_until answers
 	for daemon in $DAEMONS; do
 		drop_in "proconsul-$daemon.service" watchdog <<<$'[Service]\nWatchdogSec=2s'
 	done
 	ctl restart proconsul.target
-	wait_until 40 all_are active
+	wait_until all_are active
 	sleep 1
 	for daemon in $DAEMONS; do
 		pids[$daemon]=$(pid_of "$daemon")
 		in_machine kill -STOP "${pids[$daemon]}"
 	done
 	for daemon in $DAEMONS; do
-		wait_until 30 is_new "$daemon" "${pids[$daemon]}"
+		wait_until is_new "$daemon" "${pids[$daemon]}"
 		says "proconsul-$daemon" "Watchdog timeout"
 	done
-	wait_until 30 answers
+	wait_until answers
 	[ "$(api GET /v1/kv/first?raw)" = 1 ]
 }
 
@@ -427,7 +427,7 @@ mesh_answers() {
 	configure extra <<<'ports { dns = 8600 }'
 	ctl reload proconsul-raftd
 	ctl restart proconsul-dnsd
-	wait_until 30 answers
+	wait_until answers
 }
 
 @test "a wrong configuration fails the start, which is retried" {
@@ -436,8 +436,8 @@ mesh_answers() {
 	not ctl start proconsul.target
 	says proconsul-setup "Config validation failed: failed to parse /etc/proconsul.d/extra.hcl"
 	configure extra <<<'log_level = "info"'
-	wait_until 30 all_are active
-	wait_until 30 answers
+	wait_until all_are active
+	wait_until answers
 	ctl start proconsul.target
 }
 
@@ -468,7 +468,7 @@ mesh_answers() {
 	EOF
 	ctl reload proconsul-raftd
 	ctl restart proconsul-healthd
-	wait_until 30 script_passes
+	wait_until script_passes
 	api GET /v1/agent/checks | jq -r .script.Output | tee "$BATS_TEST_TMPDIR/out"
 	grep -qx _runner "$BATS_TEST_TMPDIR/out"
 	grep -q here "$BATS_TEST_TMPDIR/out"
@@ -534,14 +534,14 @@ script_passes() {
 		aws_access_key_id = AKIDFILE
 		aws_secret_access_key = hidden
 	EOF
-	wait_until 30 test -s "$config"
+	wait_until test -s "$config"
 	# The second line has no key.
 	jq -r '.retry_join[0] | "retry_join = \([., sub(" access_key_id=.*"; "")])"' "$config" |
 		configure cloud
 	ctl reload proconsul-raftd
 	ctl restart proconsul-gossipd
-	wait_until 30 has_discovered 127.0.0.8
-	wait_until 30 has_discovered 127.0.0.9
+	wait_until has_discovered 127.0.0.8
+	wait_until has_discovered 127.0.0.9
 	[ "$(in_machine stat -c '%U %a' /run/proconsul/finder)" = "root 600" ]
 	in_machine proconsul audit -quiet
 	in_machine rm -r /etc/proconsul.d/cloud.hcl /etc/default/proconsul-cloud /root/.aws
@@ -562,9 +562,9 @@ has_discovered() { # has_discovered ADDRESS
 	echo "# figure: stop of all: $(($(now_ms) - begun)) ms" >&3
 	[ "$(ctl is-system-running)" = running ]
 	[ -z "$(in_machine pgrep -f /usr/libexec/proconsul)" ]
-	wait_until 30 not in_machine test -e /run/proconsul/accepted
+	wait_until not in_machine test -e /run/proconsul/accepted
 	ctl start proconsul.target
-	wait_until 30 answers
+	wait_until answers
 	[ "$(api GET /v1/kv/first?raw)" = 1 ]
 }
 
@@ -575,13 +575,13 @@ has_discovered() { # has_discovered ADDRESS
 		tar -C $data --strip-components=1 -xz server && chown -R 12345 $data/*" \
 		<"$BATS_TEST_DIRNAME/../vectors/consul-1.8.7-data.tar.gz"
 	ctl start proconsul.target
-	wait_until 20 answers
+	wait_until answers
 	[ "$(api GET /v1/kv/late/40?raw)" = 40 ]
 	in_machine proconsul audit -quiet
 	stop_all
 	in_machine sh -c "rm -r $data && mv $data.kept $data"
 	ctl start proconsul.target
-	wait_until 20 answers
+	wait_until answers
 }
 
 @test "a daemon whose unit names other files than the reader's reads them itself" {
@@ -593,14 +593,14 @@ has_discovered() { # has_discovered ADDRESS
 	EOF
 	ctl restart proconsul-dnsd
 	at_machine dig +short +time=5 @127.0.0.1 -p 8653 consul.service.consul | grep -qx 127.0.0.1
-	wait_until 10 says proconsul-dnsd "the flags of the reader name other files"
+	wait_until says proconsul-dnsd "the flags of the reader name other files"
 	in_machine rm /run/systemd/system/proconsul-dnsd.service.d/files.conf
 	ctl daemon-reload
 }
 
 @test "the data may be below a folder that only root can enter" {
 	ctl stop proconsul.target 'proconsul-*'
-	wait_until 10 not in_machine pgrep -f 'daemon reader'
+	wait_until not in_machine pgrep -f 'daemon reader'
 	in_machine sh -c 'mkdir -m 700 /srv/private && cp -a /var/lib/proconsul /srv/private/consul'
 	configure zone <<<'data_dir = "/srv/private/consul"'
 	drop_in proconsul-.service data <<-'EOF'
@@ -609,7 +609,7 @@ has_discovered() { # has_discovered ADDRESS
 		BindPaths=/srv/private/consul
 	EOF
 	ctl start proconsul.target
-	wait_until 30 answers
+	wait_until answers
 	[ "$(api GET /v1/kv/first?raw)" = 1 ]
 	api PUT /v1/kv/closed -d behind-a-closed-folder
 	in_machine grep -rq behind-a-closed-folder /srv/private/consul/raft
@@ -618,19 +618,19 @@ has_discovered() { # has_discovered ADDRESS
 	in_machine rm /run/systemd/system/proconsul-.service.d/data.conf /etc/proconsul.d/zone.hcl
 	ctl daemon-reload
 	ctl restart proconsul.target
-	wait_until 30 answers
+	wait_until answers
 }
 
 @test "consul leave stops all units for good" {
 	api PUT /v1/agent/leave
-	wait_until 40 all_are inactive
-	wait_until 30 unit_is proconsul.target inactive
-	wait_until 30 has_no_jobs
+	wait_until all_are inactive
+	wait_until unit_is proconsul.target inactive
+	wait_until has_no_jobs
 	sleep 1
 	all_are inactive
 	[ "$(ctl is-system-running)" = running ]
 	ctl start proconsul.target
-	wait_until 30 answers
+	wait_until answers
 }
 
 unit_is() { # unit_is NAME STATE
@@ -642,15 +642,15 @@ unit_is() { # unit_is NAME STATE
 		retry_join = ["127.0.0.9"] retry_max = 1 retry_interval = "1s"
 	EOF
 	ctl restart proconsul.target
-	wait_until 40 unit_is proconsul-gossipd failed
-	wait_until 30 unit_is proconsul.target inactive
-	wait_until 30 unit_is proconsul-httpd inactive
+	wait_until unit_is proconsul-gossipd failed
+	wait_until unit_is proconsul.target inactive
+	wait_until unit_is proconsul-httpd inactive
 	sleep 0.5
 	unit_is proconsul-gossipd failed
 	unit_is proconsul-raftd inactive
 	configure extra <<<'log_level = "info"'
 	ctl start proconsul.target
-	wait_until 30 answers
+	wait_until answers
 }
 
 @test "a client leaves when the target is stopped, not when it or a daemon restarts" {
@@ -669,13 +669,13 @@ unit_is() { # unit_is NAME STATE
 		retry_join = ["127.0.0.2"]
 	EOF
 	ctl start proconsul.target
-	wait_until 40 member_is alive
+	wait_until member_is alive
 	ctl restart proconsul-gossipd
-	wait_until 40 member_is alive
+	wait_until member_is alive
 	not grep -q 'EventMemberLeave: client' "$BATS_TEST_TMPDIR/log"
 	ctl restart proconsul.target
 	all_are active
-	wait_until 40 member_is alive
+	wait_until member_is alive
 	not grep -q 'EventMemberLeave: client' "$BATS_TEST_TMPDIR/log"
 	stop_all
 	member_is left
@@ -718,7 +718,7 @@ packages_make() {
 	in_machine sh -c "$install /tmp/proconsul_1*.deb"
 	all_are inactive
 	ctl start proconsul.target
-	wait_until 30 answers
+	wait_until answers
 	ctl stop proconsul-dnsd
 	ctl start proconsul-sidecar@web
 	local -A before
@@ -732,7 +732,7 @@ packages_make() {
 	exec 7>"$load.in"
 	echo upgrade >&7
 	in_machine sh -c "$install /tmp/proconsul_99.deb"
-	wait_until 20 answers
+	wait_until answers
 	exec 7>&-
 	wait "$pid"
 	sed 's/^/# figure: load while it is upgraded: /' "$load" >&3
@@ -745,7 +745,7 @@ packages_make() {
 	pid=$(pid_of raftd)
 	in_machine /var/lib/dpkg/info/proconsul.postinst configure 1.8.7+6
 	is_new raftd "$pid"
-	wait_until 20 answers
+	wait_until answers
 	[ "$(ctl is-active proconsul-dnsd)" = inactive ]
 	# If the configuration is wrong, an upgrade leaves the old daemons
 	# running.
@@ -787,7 +787,7 @@ packages_make() {
 		ExecStart=/usr/bin/consul agent -server -bootstrap -bind=127.0.0.1 -data-dir=/opt/consul
 	EOF
 	ctl enable --now consul
-	wait_until 30 answers
+	wait_until answers
 	[ "$(in_machine pgrep -cxu consul raftd)" -eq 1 ]
 	ctl reload consul
 	not ctl start proconsul.target

@@ -22,7 +22,7 @@ setup_file() {
 		-log-file="$BATS_FILE_TMPDIR/log-of-"
 	http PUT /v1/kv/kept -d 'as it was' >/dev/null
 	http PUT /v1/agent/service/register -d '{"Name": "web", "Port": 80}'
-	wait_until 10 dns_answers
+	wait_until dns_answers
 	state >"$BATS_FILE_TMPDIR/state"
 	echo 0 >"$BATS_FILE_TMPDIR/replaced"
 }
@@ -70,8 +70,8 @@ replace() {
 	echo $(($(cat "$BATS_FILE_TMPDIR/replaced") + 1)) \
 		>"$BATS_FILE_TMPDIR/replaced.new"
 	mv "$BATS_FILE_TMPDIR/replaced.new" "$BATS_FILE_TMPDIR/replaced"
-	wait_until 20 kill_daemon "$1"
-	wait_until 20 is_replaced "$1" "$old"
+	wait_until kill_daemon "$1"
+	wait_until is_replaced "$1" "$old"
 }
 
 # kill_daemon DAEMON: sets $old to its pid. It fails between two lives of the
@@ -101,7 +101,7 @@ attack() {
 	local data=$BATS_FILE_TMPDIR/n1.$1 count
 	count=$(wc -l <"$data.verdicts")
 	timeout 20 tee "$data.attacks" <<<"$2" >/dev/null # it may have no reader
-	wait_until 20 has_verdicts "$data.verdicts" "$count"
+	wait_until has_verdicts "$data.verdicts" "$count"
 	verdict=$(tail -n 1 "$data.verdicts")
 }
 
@@ -140,7 +140,7 @@ holds() {
 
 # logged TEXT: waits for the text, because log lines come through a pipe.
 logged() {
-	wait_until 10 grep -aq "$1" "$LOG"
+	wait_until grep -aq "$1" "$LOG"
 }
 
 @test "bytes that would crash nanomsg do not reach catalogd, and their sender is logged" {
@@ -196,7 +196,7 @@ http_is_silent() {
 		dns_answers
 	done
 	give_back httpd
-	wait_until 10 http GET /v1/kv/kept?raw
+	wait_until http GET /v1/kv/kept?raw
 	wait_for_leader
 	state_is_as_it_was
 	catalogd_lives
@@ -218,7 +218,7 @@ http_is_silent() {
 	logged 'what="joined frame too large"'
 	give_back httpd
 	wait_for_leader
-	wait_until 10 state_is_as_it_was
+	wait_until state_is_as_it_was
 }
 
 resident_kb() {
@@ -246,8 +246,8 @@ resident_kb() {
 	give_back httpd
 	wait_for_leader
 	# Writes that it sent before its end are applied, as from any client.
-	wait_until 10 http DELETE /v1/kv/big
-	wait_until 10 state_is_as_it_was
+	wait_until http DELETE /v1/kv/big
+	wait_until state_is_as_it_was
 }
 
 # ends DAEMON LINE CALL: the kernel ends the daemon for this system call.
@@ -255,7 +255,7 @@ ends() {
 	local old
 	old=$(daemon_pid n1 "$1")
 	timeout 20 tee "$BATS_FILE_TMPDIR/n1.$1.attacks" <<<"$2" >/dev/null
-	wait_until 10 is_replaced "$1" "$old"
+	wait_until is_replaced "$1" "$old"
 	logged "System call not allowed, ending this daemon: .*syscall=$3"
 	catalogd_lives
 }
@@ -293,7 +293,7 @@ ends() {
 		s.listen(1)
 		time.sleep(60)
 	END
-	wait_until 15 grep -q "taken-over-$(address)" /proc/net/unix
+	wait_until grep -q "taken-over-$(address)" /proc/net/unix
 	holds httpd "abstract taken-over-$(address)"
 	kill $!
 }
@@ -311,7 +311,7 @@ ends() {
 	[ "$(grep -ac 'Daemon died' "$LOG")" -eq "$before" ]
 	give_back httpd
 	wait_for_leader
-	wait_until 10 state_is_as_it_was
+	wait_until state_is_as_it_was
 }
 
 @test "a daemon that floods the launcher is killed, and no other" {
@@ -322,7 +322,7 @@ ends() {
 	attack httpd notify_flood
 	[ "$verdict" = "notify_flood held" ]
 	logged "a daemon floods the notify socket, killing it: daemon=httpd"
-	wait_until 10 is_replaced httpd "$pid"
+	wait_until is_replaced httpd "$pid"
 	# One death is by the test itself, one by the launcher.
 	[ "$(grep -ac 'Daemon died' "$LOG")" -eq $((before + 2)) ]
 	give_back httpd
@@ -362,12 +362,12 @@ ends() {
 		logged "Edge is cut.*peer=$daemon"
 		# Without raftd catalogd has only its memory, which is empty if
 		# it had to restart.
-		[ $daemon = raftd ] || wait_until 10 kept_is_there
+		[ $daemon = raftd ] || wait_until kept_is_there
 		give_back $daemon
 	done
 	wait_for_leader
-	wait_until 10 state_is_as_it_was
-	wait_until 10 dns_answers
+	wait_until state_is_as_it_was
+	wait_until dns_answers
 	catalogd_lives
 }
 
@@ -385,7 +385,7 @@ ends() {
 	EOF
 	agent_start n1 -server -bootstrap-expect=1 -config-file="$config"
 	# Even an agent token with all rights serves only the agent's own work.
-	wait_until 20 http PUT "/v1/agent/token/agent?token=$master" -d "{\"Token\": \"$master\"}"
+	wait_until http PUT "/v1/agent/token/agent?token=$master" -d "{\"Token\": \"$master\"}"
 	not dns_answers
 	for daemon in httpd dnsd gossipd healthd; do
 		take_over $daemon
@@ -394,7 +394,7 @@ ends() {
 		holds $daemon "write_key forged"
 		give_back $daemon
 	done
-	wait_until 20 http PUT "/v1/agent/token/default?token=$master" -d "{\"Token\": \"$master\"}"
-	wait_until 10 kept_is_there
-	wait_until 10 dns_answers
+	wait_until http PUT "/v1/agent/token/default?token=$master" -d "{\"Token\": \"$master\"}"
+	wait_until kept_is_there
+	wait_until dns_answers
 }

@@ -29,7 +29,7 @@ both_start() {
 	agent_start s1 -server -bootstrap-expect=1 -config-dir="$PWD/s1.d"
 	agent_launch c1 -node=c1 -data-dir="$PWD/c1" -config-dir="$PWD/c1.d" \
 		-bind="$(address 2)" -client="$(address 2)" -retry-join="$(address)"
-	wait_until 20 "$PROCONSUL" kv put -http-addr="$(address 2):8500" k v
+	wait_until "$PROCONSUL" kv put -http-addr="$(address 2):8500" k v
 }
 
 run_dir() {
@@ -115,7 +115,7 @@ says() {
 	mv tls/dc1/s1 tls/dc1/s1.old
 	"$PROCONSUL" tls init -server="s1@$(address)" -days=3000
 	cp -r tls/dc1/s1/certs s1.d
-	wait_until 20 check 0 -warn-days=400
+	wait_until check 0 -warn-days=400
 	check 2 -warn-days=2000
 	says "! CA until"
 }

@@ -65,7 +65,7 @@ setup_file() {
 		start "$n"
 	done
 	settle 1 2 3 4
-	wait_until 60 all_write
+	wait_until all_write
 }
 
 setup() {
@@ -84,7 +84,7 @@ teardown_file() { agents_stop; }
 		head -c 500000 /dev/urandom >"$TMP/value"
 		at 4 PUT "/v1/kv/large/$n" --data-binary @"$TMP/value"
 	done
-	wait_until 10 at 1 GET '/v1/kv/large/12?stale'
+	wait_until at 1 GET '/v1/kv/large/12?stale'
 	python3 "$BATS_TEST_DIRNAME/tls_peer.py" "$(address)" late_reader
 }
 
@@ -101,8 +101,8 @@ teardown_file() { agents_stop; }
 	echo "$FILES" >"$TMP/tls.hcl"
 	for n in 1 2 3 4; do
 		kill -HUP "$(agent_pid "n$n")"
-		[ "$n" = 3 ] || wait_until 20 has_days "$n" 365
-		wait_until 30 all_write
+		[ "$n" = 3 ] || wait_until has_days "$n" 365
+		wait_until all_write
 	done
 	[ "$(grep -c 'stays plain.*verify_outgoing' "$TMP/n1.log")" -eq 1 ]
 	[ "$(grep -c 'stays plain.*verify_incoming_rpc' "$TMP/n1.log")" -eq 1 ]
@@ -124,12 +124,12 @@ teardown_file() { agents_stop; }
 	for n in 1 2 3 4; do
 		start "$n"
 	done
-	wait_until 60 all_write
+	wait_until all_write
 	for n in 2 3 4; do
 		at "$n" GET /v1/snapshot -o "$TMP/snapshot"
 		at "$n" DELETE /v1/kv/large/12
 		at "$n" PUT /v1/snapshot --data-binary @"$TMP/snapshot"
-		wait_until 30 all_write
+		wait_until all_write
 		at "$n" GET /v1/kv/large/12?raw | cmp - "$TMP/value"
 	done
 }
@@ -147,12 +147,12 @@ teardown_file() { agents_stop; }
 	agent_launch far -dev -node=far -datacenter=dc2 -bind="$(address 5)" -client="$(address 5)" \
 		-retry-join-wan="$(address)" -config-file="$TMP/tls.hcl" \
 		-hcl="cert_file=\"$PEM/far.pem\" key_file=\"$PEM/far.pem\""
-	wait_until 30 eval "not at 1 PUT /v1/kv/b?dc=dc2 &&
+	wait_until eval "not at 1 PUT /v1/kv/b?dc=dc2 &&
 		grep 'localhost, not server.dc2.consul' '$TMP/n1.log'"
 	cat "$PEM"/server-dc2{,-key}.pem >"$PEM/far.pem"
 	at 5 PUT /v1/agent/reload
 	for n in 1 3 4; do
-		wait_until 30 at "$n" PUT /v1/kv/b?dc=dc2
+		wait_until at "$n" PUT /v1/kv/b?dc=dc2
 	done
 	at 5 PUT /v1/kv/b?dc=dc1
 	at 1 GET /v1/snapshot?dc=dc2 | gzip -t

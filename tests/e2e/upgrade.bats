@@ -27,7 +27,7 @@ replace() {
 	cp "$1/$2" "$folder/$2.new"
 	mv "$folder/$2.new" "$folder/$2"
 	kill "$old"
-	wait_until 10 is_replaced "$old" "$2"
+	wait_until is_replaced "$old" "$2"
 }
 
 is_replaced() { # is_replaced PID DAEMON

@@ -41,7 +41,7 @@ start() {
 	: >"$LOG" # or the wait below could see the last start
 	"$@" "$PROCONSUL" agent "${FLAGS[@]}" >"$LOG" 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/one.pid"
-	wait_until 30 has_started_or_ended
+	wait_until has_started_or_ended
 	grep -q 'Consul agent running' "$LOG"
 	wait_for_leader
 }

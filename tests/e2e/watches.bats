@@ -52,12 +52,12 @@ start() {
 		>"$BATS_FILE_TMPDIR/agent.log" 2>&1 3>&- 4>&-) &
 	echo $! >"$BATS_FILE_TMPDIR/agent.pid"
 	wait_for_leader
-	wait_until 10 grep -q n1 "$OUT/nodes"
+	wait_until grep -q n1 "$OUT/nodes"
 }
 
 # says FILE TEXT: the handler's file contains TEXT.
 says() {
-	wait_until 15 grep -q -- "$2" "$OUT/$1"
+	wait_until grep -q -- "$2" "$OUT/$1"
 }
 
 # Prints the last input of each handler, without ids and the like.
@@ -113,7 +113,7 @@ hooks() {
 	python3 "$BATS_TEST_DIRNAME/hook_server.py" "$(address 9)" 7000 \
 		>"$BATS_TEST_TMPDIR/hooks" 3>&- 4>&- &
 	WEB=$!
-	wait_until 10 grep -q ready "$BATS_TEST_TMPDIR/hooks"
+	wait_until grep -q ready "$BATS_TEST_TMPDIR/hooks"
 }
 
 @test "a handler runs once for each event, and not for events with other names" {
@@ -138,12 +138,12 @@ handles_all() {
 	change_all
 	last_words >"$BATS_TEST_TMPDIR/words.$2"
 	# CONSUL_INDEX is the index of the answer.
-	wait_until 10 index_is_right
-	wait_until 10 grep -q 'Failed to run watch handler.*exit status 3' "$log"
-	wait_until 10 grep -q 'fork/exec /nonexistent: no such file' "$log"
-	wait_until 10 grep -q 'watch handler output.*words' "$log"
-	wait_until 10 grep -q hook "$BATS_TEST_TMPDIR/hooks"
-	wait_until 10 grep -q "http watch handler failed with output.*418" "$log"
+	wait_until index_is_right
+	wait_until grep -q 'Failed to run watch handler.*exit status 3' "$log"
+	wait_until grep -q 'fork/exec /nonexistent: no such file' "$log"
+	wait_until grep -q 'watch handler output.*words' "$log"
+	wait_until grep -q hook "$BATS_TEST_TMPDIR/hooks"
+	wait_until grep -q "http watch handler failed with output.*418" "$log"
 	agent_stop agent
 }
 
@@ -185,7 +185,7 @@ handles_all() {
 	# A handler that never ends does not block a reload.
 	echo '{"watches": [{"type": "nodes", "args": ["sleep", "1000"]}]}' >"$file"
 	cli reload
-	wait_until 10 pgrep -f 'sleep 1000'
+	wait_until pgrep -f 'sleep 1000'
 	echo '{"watches": []}' >"$file"
 	cli reload
 	agent_stop agent

@@ -181,7 +181,7 @@ def wait_for_metric(sink, *parts):
             if all(part in line for part in parts):
                 return True
 
-    wait_for(f"a metric with {parts}", has_come, 60, 0.02)
+    wait_for(f"a metric with {parts}", has_come, every=0.02)
 
 
 def start_with_everything(stage, world, name, which, *flags):
@@ -259,7 +259,7 @@ def tracing(stage, world):
     upstream = {"DestinationName": "db", "Config": {"protocol": "http"}}
     instance = Instance(stage, "traced", [upstream], world.strict, {"Config": config})
     Executed(stage, world, instance, NEWEST, *strict_flags(world)).wait_until_ready()
-    wait_for("a span", lambda: fetch(instance.to["db"]) and collector.last, 60, 0.05)
+    wait_for("a span", lambda: fetch(instance.to["db"]) and collector.last, every=0.05)
     assert collector.last[:2] == ("POST", "/spans"), collector.last
 
 

@@ -268,7 +268,7 @@ def quota(mesh):
     configure(mesh, mesh.server, state_max_bytes=2_000_000)
     mesh.mends.callback(manage, mesh.server, "DELETE", "kv/filling?recurse")
     for size in 100_000, 3000, 1:
-        wait_for("the quota is reached", lambda s=size: is_refused(s), 60, 0.001)
+        wait_for("the quota is reached", lambda s=size: is_refused(s), every=0.001)
     mesh.is_broken = lambda: is_refused(1)
 
 

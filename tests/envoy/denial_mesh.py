@@ -47,7 +47,7 @@ class Stage(stage.Stage):
         self.server, self.far, self.backend = self.servers[0], None, Backend("guarded")
         self.bootstrap = {"stats_config": meshes.METRICS}
         self.files = meshes.files_copy(self.certificates, f.folder)
-        wait_for("a CA", lambda: manage(self.server, "GET", "connect/ca/roots")["Roots"], 90)
+        wait_for("a CA", lambda: manage(self.server, "GET", "connect/ca/roots")["Roots"])
         self.domain = manage(self.server, "GET", "connect/ca/roots")["TrustDomain"]
         self.callers = {name: self.caller(name) for name in callers}
         self.empty = manage(self.server, "GET", "snapshot")

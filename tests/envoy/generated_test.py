@@ -62,7 +62,7 @@ class Player:
         settings = {f"{use}_file": self.files[use] for use in ("ca", "cert", "key")}
         settings |= {"connect": {"enabled": True}, "enable_central_service_config": True}
         self.agent = f.server("ours", "s", "dc1", ports={"grpc_tls": 8503}, **settings)
-        wait_for("a CA", lambda: (self.agent.get("/v1/connect/ca/roots") or {}).get("Roots"), 90)
+        wait_for("a CA", lambda: (self.agent.get("/v1/connect/ca/roots") or {}).get("Roots"))
         self.empty = self.agent.call("GET", "snapshot")
 
     def start(self):
@@ -76,7 +76,7 @@ class Player:
         self.agent.call("PUT", "agent/service/register", body)
         for which in new:
             Envoy(self, self.agent, which, which, "", "-proxy-id=" + PROXY)
-        wait_for("idle Envoys", lambda: all(e.has_settled(port) for e in self.envoys), 90)
+        wait_for("idle Envoys", lambda: all(e.has_settled(port) for e in self.envoys))
         self.agent.call("PUT", "agent/service/deregister/" + PROXY)
 
     def stop(self):

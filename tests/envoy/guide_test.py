@@ -69,7 +69,7 @@ class Reader:
             return sum(counts.values()) == 100 and 4 <= counts.get("v2", 0) <= 18
 
         wait_for("an answer of api", is_answered, 120, 0.3)
-        wait_for("a split", is_split, 90, 1)
+        wait_for("a split", is_split, every=1)
 
     def intentions(self, block):
         """its intentions judge paths and methods"""

@@ -74,7 +74,7 @@ def applied(instance, resource, text):
     def is_there():
         return text in fetch(instance.envoy.admin, "/config_dump?resource=" + resource)[1]
 
-    wait_for(f"the Envoy of {instance.name} has {text}", is_there, 60)
+    wait_for(f"the Envoy of {instance.name} has {text}", is_there)
 
 
 def second_request(mesh, name):
@@ -182,7 +182,7 @@ def logged(envoy, file, port, pattern):
         fetch(envoy.admin, "/reopen_logs", "POST")  # flushes them
         return re.search(f"(?m)^.*{pattern}.*(?=\n)", file.read_text())
 
-    return wait_for(f"{envoy.name} logs {pattern}", find, 60, 0.1)[0]
+    return wait_for(f"{envoy.name} logs {pattern}", find, every=0.1)[0]
 
 
 def access_logs(stage, mesh):

@@ -136,7 +136,7 @@ def intend(stage, mesh, *sources, is_checked=True):
         forget(stage, "api")  # a snapshot may not have two intentions with the same ends
         plant(stage.agent, {"Kind": "service-intentions", "Name": "api", **fields})
     for api in mesh.apis:
-        wait_for(mark, lambda a=api: mesh.marker.status(a.public, mark) == 200, 60, 0.01)
+        wait_for(mark, lambda a=api: mesh.marker.status(a.public, mark) == 200, every=0.01)
 
 
 def expect(mesh, status, *requests, apis=None):
@@ -402,7 +402,7 @@ def open_connection(stage, mesh):
     begun = time.monotonic()
     stage.allow("web", "api", "deny")
     for link in links:
-        wait_for("a denial", lambda link=link: ask(link) == 403, 60, 0.002)
+        wait_for("a denial", lambda link=link: ask(link) == 403, every=0.002)
         link.close()
     print(f"# denied after {1000 * (time.monotonic() - begun):.0f} ms")
     same([api.envoy.stats("listener_modified") for api in mesh.apis], before)
@@ -501,7 +501,7 @@ def alone(stage, mesh):
     same(verdicts(), [{"web"}] * 2)
     before = streams()
     views.restart(stage.agent, "httpd", signal.SIGKILL)
-    wait_for("Envoy is back", lambda: streams() > before, 60)
+    wait_for("Envoy is back", lambda: streams() > before)
     same(verdicts(), [{"web"}] * 2)
     stage.agent.kill()
     same(verdicts(), [{"web"}] * 2)

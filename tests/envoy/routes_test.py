@@ -260,8 +260,7 @@ def splits(stage, mesh):
         got = wait_for(
             "a request for the canary",
             lambda port=port: (got := get(port, "/", {"c": "1"})).headers.get("e") and got,
-            60,
-            0.01,
+            every=0.01,
         )
         assert [got.sent.get(name) for name in "abc"] == [["outer"], ["inner"], None], got
         shares = Counter(names(port, 250))  # outside these bounds once in 10^9 times

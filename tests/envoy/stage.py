@@ -119,7 +119,7 @@ class Envoy:
             assert self.process.poll() is None, self.log.read_text()
             return fetch(self.admin, "/ready")[0] == 200
 
-        wait_for(f"the Envoy of {self.name} is ready", is_ready, 60)
+        wait_for(f"the Envoy of {self.name} is ready", is_ready)
 
     def stats(self, pattern):
         text = fetch(self.admin, "/stats?filter=" + pattern)[1]

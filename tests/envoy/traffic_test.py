@@ -75,7 +75,7 @@ def proxy_register(agent, service, port):
     body = {"Kind": "connect-proxy", "Name": service + "-proxy", "Proxy": proxy}
     body = json.dumps({**body, "Address": "127.0.0.1", "Port": port})
     path = "/v1/" + with_token("agent/service/register", MASTER)
-    wait_for("a registration", lambda: agent.put(path, body), 90)
+    wait_for("a registration", lambda: agent.put(path, body))
 
 
 def follow(mesh):
@@ -85,7 +85,7 @@ def follow(mesh):
     for caller in mesh.web:
         admin = caller.envoy.admin
         wait_for(
-            "a new endpoint", lambda a=admin: f":{port}::" in fetch(a, "/clusters")[1], 90, 0.1
+            "a new endpoint", lambda a=admin: f":{port}::" in fetch(a, "/clusters")[1], every=0.1
         )
 
 
@@ -272,7 +272,7 @@ def new_leaves(mesh):
     before = {instance: leaves(instance) for instance in (*mesh.web, *mesh.api, *mesh.rpc)}
     yield before
     for instance, old in before.items():
-        wait_for("a new leaf", lambda i=instance, o=old: leaves(i) and not leaves(i) & o, 90, 0.1)
+        wait_for("a new leaf", lambda i=instance, o=old: leaves(i) and not leaves(i) & o, every=0.1)
 
 
 def rotation(_, mesh):

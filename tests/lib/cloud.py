@@ -195,7 +195,7 @@ def secured_cluster(line, publish, **variables):
                 {one["Node"] for one in raft["Servers"] if one["Voter"]} >= agents - {"c1"}
             ),
         )
-        wait_for("a write", lambda: stage.client.put("/v1/kv/a?token=" + acls.MASTER, b"1"), 60)
+        wait_for("a write", lambda: stage.client.put("/v1/kv/a?token=" + acls.MASTER, b"1"))
 
     try:
         publish([server.address for server in stage.servers])

@@ -123,7 +123,7 @@ def elects_nobody(trial):
         return sum(map(damage.elections, trial.servers))
 
     begun = elections()
-    wait_for("two more elections", lambda: has_leader(trial) or elections() >= begun + 2, 90)
+    wait_for("two more elections", lambda: has_leader(trial) or elections() >= begun + 2)
     assert not has_leader(trial), "a server was elected against the rule"
 
 
@@ -136,14 +136,14 @@ def pair(tap, trial, seed):
         how = rng.choice([damage.garble, damage.garble, damage.shorten])
         tap.note(f"seed {seed}: {victim.name}: {how(victim, rng)}")
     trial.cluster.start()
-    found = wait_for("a leader, as the rule allows", lambda: outcome(trial), 90)
+    found = wait_for("a leader, as the rule allows", lambda: outcome(trial))
     if found != "elects":
         elects_nobody(trial)
         return "elects nobody: " + ", ".join(sorted(log.kind for log in found))
-    wait_for("a consistent read", lambda: trial.has_all(victims[0], "consistent"), 90)
+    wait_for("a consistent read", lambda: trial.has_all(victims[0], "consistent"))
     for victim in victims:
         trial.check_one(victim)
-        wait_for("a whole log", lambda v=victim: not damage.is_incomplete(v), 90)
+        wait_for("a whole log", lambda v=victim: not damage.is_incomplete(v))
     salvages = sum(Path(victim.data, "raft/damaged.txt").exists() for victim in victims)
     return f"elects after {salvages} salvages"
 

@@ -76,7 +76,7 @@ class World:
 
     def play(self, writes, proxies):
         for path in "catalog/nodes?dc=dc2", "agent/connect/ca/leaf/web":
-            wait_for(path, lambda p=path: self.agent.get("/v1/" + p), 90)
+            wait_for(path, lambda p=path: self.agent.get("/v1/" + p))
         for path, body in writes:
             self.write(path, body)
             if body.get("Kind", "").startswith("service-") and body["Name"] != "*":

@@ -68,7 +68,7 @@ class Flapping:
 
     def without_damping(self):
         self.undamped = self.flap(ROUNDS, "without damping")
-        wait_for("all pass", lambda: self.count("passing") == INSTANCES, 60, 1)
+        wait_for("all pass", lambda: self.count("passing") == INSTANCES, every=1)
 
     def with_damping(self):
         client = self.stage.client

@@ -93,7 +93,7 @@ def with_floor(stage, mesh):
         said = stage.agent.cli("status", "-token=" + MASTER).stdout
         return "web has 0 of 2 healthy" in said and statuses(stage) == {"critical"}
 
-    wait_for("status says that the floor holds", is_reported, 60)
+    wait_for("status says that the floor holds", is_reported)
     rounds += [seen(stage, mesh) for _ in range(50)]
     same([one for one in rounds if one != ([FOUND] * 4, 200)], [])
     print(f"# {len(rounds)} rounds of four DNS questions and a request through Envoy; none failed")

@@ -51,7 +51,7 @@ class Machine(Systemd):
     def eventually(self, script):
         """Run a script until it succeeds."""
         try:
-            wait_for("", lambda: self.shell(script, False)[1] == 0, 90, 0.5)
+            wait_for("", lambda: self.shell(script, False)[1] == 0, every=0.5)
         except AssertionError:
             self.shell(script)  # fails with what it printed
 

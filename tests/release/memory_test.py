@@ -48,7 +48,7 @@ def restart_and_delete(cluster):
         server.kill()
     for server in cluster.servers:
         server.start()
-    wait_for("a read", lambda: client.get("/v1/kv/app/0/0?consistent"), 60)
+    wait_for("a read", lambda: client.get("/v1/kv/app/0/0?consistent"))
     assert client.ask("DELETE", "/v1/kv/app?recurse", timeout=60).status == 200
     assert client.put("/v1/kv/app/more", VALUE, 60)
     nobody_has_died(cluster)

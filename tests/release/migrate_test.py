@@ -220,7 +220,7 @@ class Walk:
         at_app2 = [loop for loop in self.load() if re.search("app2|kv/", loop.name)]
         killed = self.app2.daemon("httpd")
         self.app2.shell("systemctl kill -s KILL consul")
-        wait_for("a new agent", lambda: self.app2.daemon("httpd") not in (None, killed), 60)
+        wait_for("a new agent", lambda: self.app2.daemon("httpd") not in (None, killed))
         wait_for_writes(self.app2)
         for loop in at_app2:
             forgive(loop)
@@ -256,7 +256,7 @@ class Walk:
         self.check(self.new)
         known = len(self.new.logged())
         self.old.shell("systemctl start consul")
-        wait_for("n1 refuses o1", lambda: "No installed keys" in self.new.logged()[known:], 90, 1)
+        wait_for("n1 refuses o1", lambda: "No installed keys" in self.new.logged()[known:], every=1)
         members = manage(self.app1, "GET", "agent/members")
         found = {m["Name"]: m["Tags"]["role"] for m in members if m["Status"] == 1}
         staying = self.site.named("n", "app", "keep")

@@ -179,7 +179,6 @@ def traffic(stage):
             envoys.fetch(port, "/open")[0] == 200
             and "x-forwarded-client-cert" not in stage.api.backend.last[2]
         ),
-        60,
     )
     stage.write("service-defaults", "web", Protocol="http", UpstreamConfig=UPSTREAMS)
 
@@ -309,7 +308,7 @@ def transparent(stage):
         return [text for text in conditions(stage.agent, "proxy-omits") if "transparent" in text]
 
     stage.write("service-defaults", "web", Protocol="http", Mode="transparent")
-    (warning,) = wait_for("the warning", warnings, 60)
+    (warning,) = wait_for("the warning", warnings)
     contains(warning, 'web-sidecar-proxy: the central Mode "transparent" is not supported')
     stage.write("service-defaults", "web", Protocol="http")
     soon(warnings, [])

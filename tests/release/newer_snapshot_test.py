@@ -75,7 +75,7 @@ def write(server, *entries):
             return False
 
     for entry in entries:
-        wait_for("the write", lambda entry=entry: is_written(entry), 60, 0.2)
+        wait_for("the write", lambda entry=entry: is_written(entry), every=0.2)
 
 
 def two_datacenters(f):
@@ -167,11 +167,11 @@ def secured(f):
     server["key_file"] = f.folder + "/dc1-server-consul-0-key.pem"
     leaf = "/v1/agent/connect/ca/leaf/web?token=" + MASTER
     theirs = f.server("newer", "a", "dc1", **server)
-    wait_for("a leaf", lambda: theirs.get(leaf), 60)
+    wait_for("a leaf", lambda: theirs.get(leaf))
     root, snapshot = active_root(theirs), manage(theirs, "GET", "snapshot")
     theirs.kill()
     ours = f.server("ours", "b", "dc1", retry_join=[], consul_version="1.22", **server)
-    wait_for("a leaf", lambda: ours.get(leaf), 60)
+    wait_for("a leaf", lambda: ours.get(leaf))
     manage(ours, "PUT", "snapshot", snapshot)
     client = f.client("ours", "c", "dc1", auto_encrypt={"tls": True}, **tls, consul_version="1.22")
     check_leaf(f, client, "db?token=" + MASTER, root)

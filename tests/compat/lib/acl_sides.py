@@ -41,7 +41,7 @@ def compare(parts, environment=None, own=()):
         side = Side(cluster.servers[0])
         try:
             cluster.start()
-            wait_for("ACLs", lambda: side.agent.get("/v1/acl/policies?token=" + MASTER), 60)
+            wait_for("ACLs", lambda: side.agent.get("/v1/acl/policies?token=" + MASTER))
             return {part: list(part(side)) for part in [*parts, *own * (kind == "ours")]}
         except Exception:
             print(*("# " + line for line in cluster.tails()), sep="\n")
