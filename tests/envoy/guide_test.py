@@ -96,7 +96,8 @@ class Reader:
         soon(lambda: {as_user(user) for user in range(24)}, {(200, "v2\n")})
 
     def is_well(self):
-        assert not re.search("(?i)deprecated|rejected|kind=proxy-", self.log.read_text())
+        """The last example changes the protocol of web to http, so its Envoy drains."""
+        assert not re.search("(?i)deprecated|rejected|kind=proxy-(?!drains)", self.log.read_text())
 
     def end(self, tap):
         if self.shell and self.shell.poll() is None:

@@ -5,6 +5,7 @@ verdicts. Only names that reach no peer are dropped. A field that this file does
 """
 
 import functools
+import json
 import re
 import subprocess
 
@@ -189,6 +190,20 @@ def peers_of(cluster):
     return context["validation_context"]["match_subject_alt_names"]
 
 
+def aliases_resolve(found, held):
+    """Our cluster of a tcp upstream keeps its first hash. Its statistics have Consul's name."""
+    usual = {}
+    for (kind, name), one in held.items():
+        both = [text.replace(DOMAIN, "DOMAIN") for text in (name, one.get("alt_stat_name", name))]
+        if kind == CLUSTERS and len({re.sub("^[0-9a-f]{8}~", "", text) for text in both}) == 1:
+            usual[both[0]] = both[1]
+    text = re.sub(
+        '(?<="cluster": ")[^"]+', lambda m: usual.get(m[0], m[0]), json.dumps(found["listeners"])
+    )
+    clusters = {usual.get(name, name): one for name, one in found["clusters"].items()}
+    return {"listeners": json.loads(text), "clusters": clusters}
+
+
 def effect(held):
     """Returns the listeners by their address, and the clusters by their name."""
 
@@ -204,7 +219,7 @@ def effect(held):
         elif kind == CLUSTERS:
             one = find(kind, name)
             clusters[one.pop("name")] = one
-    return {
+    found = {
         "listeners": listeners,
         "clusters": {
             name: aggregate_flatten(one, clusters) if "cluster_type" in one else one
@@ -212,3 +227,4 @@ def effect(held):
             if not name.startswith("failover-target~")
         },
     }
+    return aliases_resolve(found, held)
