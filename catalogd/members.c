@@ -423,6 +423,12 @@ members_are_newer(const struct members *all)
 }
 
 bool
+member_applies_mesh_tls(const struct serf_member *m)
+{
+	return (version_number(member_version(m)) >= 114);
+}
+
+bool
 member_leaves_filtering(const struct serf_member *m)
 {
 	return (version_number(member_version(m)) >= 119);

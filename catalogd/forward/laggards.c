@@ -431,7 +431,8 @@ laggards_refuse_tls(struct catalogd *c, const struct config_entry *e,
 		struct slice node = KEY(arena, m->serf.name);
 
 		if (m->serf.status != MEMBER_ALIVE ||
-		    level_of_member(&m->serf) >= LEVEL_MESH)
+		    level_of_member(&m->serf) >= LEVEL_MESH ||
+		    member_applies_mesh_tls(&m->serf))
 			continue;
 		STATE_EACH(c->state, ORDER_SERVICES, node, row)
 			if (sets_tls_of(e, SERVICE_OF(row))) {

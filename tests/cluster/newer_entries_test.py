@@ -257,6 +257,12 @@ def restored(f):
     stored = server.call("GET", "config/service-defaults/a")
     same((stored.get("Mode"), stored["TransparentProxy"]), (None, {}))
 
+    announce(f, server, 6, "later", "node", "1.14.3:ab")
+    door = {"Kind": "ingress-gateway", "Service": "door", "Port": 1}
+    at = {"Node": "later", "SkipNodeUpdate": True}
+    server.call("PUT", "catalog/register", {**at, "Service": door})
+    server.call("PUT", "config", BUILT["TLS"])
+
     announce(f, server, 5, "old", "node", "1.8.7:1.8.7+14.0.0")
     for body, kind in zip(kept, ("terminating-gateway", "ingress-gateway"), strict=True):
         server.call("PUT", "config", {**body, "Listeners": None} if "Listeners" in body else body)

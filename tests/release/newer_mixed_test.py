@@ -216,10 +216,8 @@ def same_envoys():
             return [line[:300] for line in found if not any(p.search(line) for p in EXPECTED)]
 
         for writes, proxies in PHASES:
-            # Our servers refuse the TLS of the mesh while a proxy is on an agent of Consul.
-            plain = [(p, {**b, "TLS": None} if b.get("Kind") == "mesh" else b) for p, b in writes]
             for world in worlds:
-                world.play(plain, proxies)
+                world.play(writes, proxies)
             soon(unlisted, [], 90)
 
 
