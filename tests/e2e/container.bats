@@ -223,11 +223,13 @@ configured() {
 }
 
 @test "entrypoint: 'consul agent' keeps its data in the configured directory" {
-	configured first /consul/own
+	local volumes=(--tmpfs /consul/data --mount "$BATS_TEST_TMPDIR/own:/consul/own")
+	mkdir "$BATS_TEST_TMPDIR/own" "$BATS_FILE_TMPDIR/image/root/consul/own"
+	configured first /consul/own "${volumes[@]}"
 	ask first /v1/kv/kept -X PUT -d 1
 	not inside first test -e /consul/data/node-id
 	container_stop first KILL || true
-	configured second /consul/own
+	configured second /consul/own "${volumes[@]}"
 	[ "$(ask second /v1/kv/kept?raw)" = 1 ]
 	not says second "Warning: data_dir"
 }
@@ -244,9 +246,14 @@ configured() {
 	says other "data_dir is /consul/own, but the agent goes on using /consul/data"
 }
 
-@test "entrypoint: a data_dir that cannot be written does not stop the agent" {
-	configured one /proc/none
+@test "entrypoint: a data_dir that cannot keep data is passed over, with a warning" {
+	configured one /proc/none --tmpfs /consul/data
 	says one "cannot be written, so the agent uses /consul/data"
+	configured two /consul/own --tmpfs /consul/data
+	says two "lost with the container, so the agent uses /consul/data"
+	containers_stop
+	configured three /consul/own --env CONSUL_UID=100 --env CONSUL_DISABLE_PERM_MGMT=
+	says three "cannot be written, so the agent uses /consul/data"
 }
 
 @test "as root with Docker's capabilities: one user for each daemon, orphans are reaped, SIGTERM ends it" {
