@@ -185,15 +185,18 @@ advice_put_closed(struct buf *why, const char *path)
 void
 advice_put_other_log(struct buf *why, const char *data_dir)
 {
-	const char *folder = *data_dir != '\0' ? data_dir : "DATA_DIR";
-
-	buf_put_text(why,
-	    "servers that began as separate clusters cannot be "
-	    "merged. Stop the one whose data you give up, empty it "
-	    "with `mv ");
-	advice_put_word(why, folder);
+	buf_put_text(
+	    why, "servers that began as separate clusters cannot be merged. ");
+	if (*data_dir == '\0') {
+		buf_put_text(why, "Stop the agent with -dev whose data you "
+				  "give up, and start it with -join=ADDRESS");
+		return;
+	}
+	buf_put_text(
+	    why, "Stop the one whose data you give up, empty it with `mv ");
+	advice_put_word(why, data_dir);
 	buf_put_text(why, "/raft ");
-	advice_put_word(why, folder);
+	advice_put_word(why, data_dir);
 	buf_put_text(why, "/raft.old` (or as its data_dir says), and start it "
 			  "without -dev, -bootstrap or -bootstrap-expect=1");
 }

@@ -18,6 +18,7 @@
 #include "config_template.h"
 #include "config_tree.h"
 #include "today.h"
+#include "founder.h"
 
 #define DEV_GRPC_PORT 8502 /* the default of ports.grpc with -dev */
 
@@ -583,6 +584,7 @@ static void
 roles_build(struct build *b)
 {
 	struct config *c = b->config;
+	bool may_return;
 
 	c->is_server = c->keys.server;
 	c->has_bootstrap = c->keys.bootstrap;
@@ -597,9 +599,12 @@ roles_build(struct build *b)
 	c->is_bootstrap = (c->is_dev || c->has_bootstrap) && is_alone(c);
 	c->has_ui = c->keys.ui;
 	c->log_json = c->keys.log_json;
-	c->leave_on_terminate = bool_or(b, "leave_on_terminate", !c->is_server);
+	/* A voter with -dev has no data to return with. Unlike Consul's, it
+	 * leaves, so that the cluster which it has joined keeps its quorum. */
+	may_return = c->is_server && !founder_is_joining_dev(c);
+	c->leave_on_terminate = bool_or(b, "leave_on_terminate", !may_return);
 	c->skip_leave_on_interrupt =
-	    bool_or(b, "skip_leave_on_interrupt", c->is_server);
+	    bool_or(b, "skip_leave_on_interrupt", may_return);
 	/* config_check_agent() refuses unknown levels. */
 	if (!log_level_parse(c->keys.log_level, &c->log_level))
 		c->log_level = LOG_LEVEL_INFO;

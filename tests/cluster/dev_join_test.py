@@ -52,6 +52,16 @@ def together(f):
     are_one_cluster([dev(f, f"d{n}", retry_join=addresses) for n in range(3)])
 
 
+def stopped(f):
+    """a single server keeps its quorum when an agent that has joined it is stopped"""
+    server = f.server("ours", "s1", "dc1")
+    write(server, "before")
+    guest = dev(f, "d1", retry_join=[server.address])
+    are_one_cluster([server, guest])
+    assert guest.stop(limit=60)
+    write(server, "after")
+
+
 def nobody(f):
     """an agent that finds nobody leads alone, also after its raftd was killed"""
     agent = dev(f, "d1", retry_join=[f.network.address(f.first + 1)])
@@ -61,4 +71,4 @@ def nobody(f):
 
 
 if __name__ == "__main__":
-    run_cases(joined, joined_to_consul, together, nobody)
+    run_cases(joined, joined_to_consul, together, stopped, nobody)
