@@ -8,6 +8,7 @@
 #include "common/base/idmap.h"
 #include "common/codec/newer.h"
 #include "common/hash/hash.h"
+#include "common/model/withdrawal_echo.h"
 #include "kv.h"
 #include "proconsul/lib/doc.h"
 
@@ -170,6 +171,12 @@ is_kind(const struct comparison *c, const char *name)
 static bool
 is_ignored(struct comparison *c, const char *node, const struct json *json)
 {
+	const struct health_check check = { .check_id = slice_of_text(doc_text(
+						c->run, json, "CheckID")),
+		.name = slice_of_text(doc_text(c->run, json, "Name")) };
+
+	if (withdrawal_is_echo(&check))
+		return (true);
 	if (is_kind(c, "node") || doc_is(json, "CheckID", "serfHealth") ||
 	    doc_is(json, "Service", "consul"))
 		return (doc_find(c->servers[0], "Node", node) != NULL ||
