@@ -212,6 +212,24 @@ stand_in_put(struct stand_in_update *update, struct slice id,
 		local_put_check(update->local, &r, update->now);
 }
 
+/* The token of the node's maintenance is lost with its file, so ACLs may refuse
+ * that stand-in. Each service therefore gets one too. */
+static void
+services_hold(struct stand_in_update *update, struct slice output)
+{
+	const struct table *services = &update->local->services;
+
+	for (size_t i = 0; i < services->count; i++) {
+		const struct local_service *s = (void *)services->rows[i];
+
+		if (!s->mark.is_deleted)
+			stand_in_put(update,
+			    arena_printf(&update->arena, "_damaged_check:%.*s",
+				SLICE_ARGS(s->row.id)),
+			    s, output);
+	}
+}
+
 static void
 stand_ins_put(struct stand_in_update *update)
 {
@@ -225,6 +243,9 @@ stand_ins_put(struct stand_in_update *update)
 		if (d->has_owner && (s != NULL || d->owner.size == 0))
 			stand_in_put(
 			    update, buf_slice(&d->id), s, output_of(update, d));
+		if (d->has_owner &&
+		    slice_is(buf_slice(&d->id), NODE_MAINTENANCE_ID))
+			services_hold(update, output_of(update, d));
 	}
 }
 

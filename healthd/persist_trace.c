@@ -4,7 +4,7 @@
  * An ID is believed only if the file's name is its hash. The service of a check
  * is then taken from the catalog, from the rest of the file, or from the form
  * of the ID, in that order of trust. Only the catalog is believed about a check
- * of the node.
+ * of the node, apart from its maintenance.
  */
 #include <string.h>
 
@@ -99,6 +99,25 @@ id_try(struct damages *all, const struct local *l, struct slice id,
 	damage_set_owner(all, l, d, owner);
 }
 
+/* A node that has left is not in the catalog, so the file is the only sign of
+ * its maintenance. An empty file is none, since Consul leaves those behind. */
+static void
+maintenance_try(struct damages *all, const struct local *l, int folder)
+{
+	struct slice id = SLICE(NODE_MAINTENANCE_ID), text;
+	const struct damage *d = damage_of(all, SAVED_KIND_CHECK, id);
+	struct arena arena = { 0 };
+	char why[JSON_WHY_MAX];
+
+	if (d == NULL)
+		return;
+	if (!persist_name_read_bytes(
+		folder, d->name.text, &arena, &text, why) ||
+	    text.size > 0)
+		id_try(all, l, id, SLICE(""));
+	arena_deinit(&arena);
+}
+
 /* Returns whether "service:ID" could also be a numbered check of another
  * service, as "service:web:1" is of web and of web:1. */
 static bool
@@ -151,6 +170,7 @@ damages_trace(struct damages *all, const struct local *l, int checks)
 		if (!d->has_owner)
 			check_salvage(all, l, checks, d);
 	}
+	maintenance_try(all, l, checks);
 	for (size_t i = 0; files->count > 0 && i < l->services.count; i++)
 		defaults_try(all, l, (void *)l->services.rows[i]);
 }

@@ -123,6 +123,20 @@ def maintenance(f):
     wait_until_cleared(agent, KIND)
 
 
+def lost_maintenance(f):
+    """a cut file of the node's maintenance counts even if the catalog lacks that check"""
+    agent = lone_server(f)
+    register(agent, "web")
+    path = file_of(agent, "checks", "_node_maintenance")
+    path.write_text('{"Check":{"Node":"s1"}}')
+    damage(agent, path, keeps=12)
+    soon(lambda: in_catalog(agent, "web"), {"_damaged_check:web": "critical"})
+    in_dns(agent, web=NOT_FOUND)
+    agent.call("PUT", "agent/maintenance?enable=false")
+    in_dns(agent, web=FOUND)
+    until(agent, KIND)
+
+
 def cut_service(f):
     """a service with a cut file leaves DNS, and comes back with all its checks"""
     agent = lone_server(f)
@@ -159,4 +173,12 @@ def cut_state(f):
 
 
 if __name__ == "__main__":
-    run_cases(cut_check, known_by_catalog, unknown_owner, maintenance, cut_service, cut_state)
+    run_cases(
+        cut_check,
+        known_by_catalog,
+        unknown_owner,
+        maintenance,
+        lost_maintenance,
+        cut_service,
+        cut_state,
+    )
