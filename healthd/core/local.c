@@ -113,6 +113,7 @@ local_service_changed(struct local *l, struct local_service *s)
 {
 	l->service_changes++;
 	l->has_stale_exposures = true;
+	s->is_in_catalog = false;
 	l->has_exposed |= s->service.proxy.expose.checks;
 	mark_change(l, &s->mark, &l->pending_services, &s->row);
 }

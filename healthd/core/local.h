@@ -78,6 +78,9 @@ struct local_service {
 	bool is_followed; /* its defaults are being watched */
 	/* The quota has refused it, so its checks are pushed without it. */
 	bool is_over_quota;
+	/* The catalog has it as it is here, by the last accepted push or the
+	 * last comparison that showed it. ACLs may hide it from comparisons. */
+	bool is_in_catalog;
 	/* local_reap() has kept it although it is critical for too long, and
 	 * has logged that. */
 	bool is_reap_held;

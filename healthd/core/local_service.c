@@ -34,14 +34,18 @@ service_new(
 static void
 service_insert(struct local *l, struct local_service *s)
 {
-	struct row *old = table_find(&l->services, s->row.id);
+	struct local_service *old =
+	    (struct local_service *)table_find(&l->services, s->row.id);
 
 	local_service_changed(l, s);
-	defaults_inherit(l, s, (struct local_service *)old);
+	defaults_inherit(l, s, old);
+	s->is_in_catalog =
+	    old != NULL && old->is_in_catalog &&
+	    type_equal(&node_service_type, &old->service, &s->service);
 	if (s->source == SOURCE_FILE)
 		local_effect(l, EFFECT_DROP_SERVICE, s->row.id, 0);
 	if (old != NULL)
-		local_service_forget(l, (struct local_service *)old);
+		local_service_forget(l, old);
 	table_insert(&l->services, &s->row);
 	assert(l->pending_services.count <= l->services.count);
 	l->has_stale_aliases = true;

@@ -229,7 +229,8 @@ service_compare(
 		ours.newer = none;
 	if (s->offered == sync->round && theirs->proxy.access_logs == NULL)
 		ours.proxy.access_logs = NULL;
-	mark_compared(&s->mark, service_is_same(ours, *theirs));
+	s->is_in_catalog = service_is_same(ours, *theirs);
+	mark_compared(&s->mark, s->is_in_catalog);
 }
 
 /* After a restart of healthd alone, take over the catalog's status until the

@@ -468,6 +468,26 @@ removal_repeat(struct local *l, const struct push *p)
 	return (true);
 }
 
+/* Returns whether the agent token may push the status. If the catalog has the
+ * service at another port, say, a good status would send traffic there. */
+static bool
+is_safe_to_report(const struct local *l, const struct local_check *c)
+{
+	const struct local_service *s = service_of(l, c);
+
+	return (s == NULL || s->is_in_catalog ||
+		slice_is(c->check.status, "critical"));
+}
+
+static void
+service_accepted(struct local *l, const struct push *p)
+{
+	struct local_service *s = local_service_find(l, p->id);
+
+	if (s != NULL && s->mark.change == p->change)
+		s->is_in_catalog = true;
+}
+
 /* Note that ACLs have accepted or refused a check's own token. After a refusal
  * the check is pushed with the agent token, unless the catalog is up to date.
  */
@@ -481,7 +501,8 @@ check_judged(struct local *l, struct slice id, uint64_t change, bool is_ok)
 	if (is_ok) {
 		c->needs_agent_token = false;
 		c->mark.refused = 0;
-	} else if (c->found_change != change && !is_borrowed(l, false, id) &&
+	} else if (c->found_change != change && is_safe_to_report(l, c) &&
+		   !is_borrowed(l, false, id) &&
 		   !is_borrowed(l, true, c->check.service_id)) {
 		c->mark.refused = change;
 		c->mark.is_in_sync = false;
@@ -586,6 +607,8 @@ answer_take(struct sync *s, struct local *l, const struct push *p, bool is_ok,
 		push_defer(l, p, now);
 	else if (!is_repeated)
 		push_end(s, l, p, is_synced);
+	if (is_ok && p->kind == PUSH_SERVICE)
+		service_accepted(l, p);
 	if (is_ok || is_blocked)
 		checks_judged(l, p, is_ok);
 	if (!is_synced && !is_deferred)

@@ -53,10 +53,15 @@ def deleted_token(f):
     """without its token, an instance leaves DNS and returns, if the agent has only node:write"""
     _, client = orphan(f, 'node "c1" { policy = "write" }')
     fails_and_recovers(client)
+    until(client, REFUSED, ".*ACL not found")
+
+
+def restart(f):
+    """it also does after a restart, if the agent token may read the service"""
+    _, client = orphan(f, 'node "c1" { policy = "write" } service "web" { policy = "read" }')
     client.kill()
     client.start()
     fails_and_recovers(client)
-    until(client, REFUSED, ".*ACL not found")
 
 
 def strong_agent_token(f):
@@ -130,4 +135,6 @@ def empty_token_file(f):
 
 
 if __name__ == "__main__":
-    run_cases(deleted_token, strong_agent_token, new_tags, misspelt_protocol, empty_token_file)
+    run_cases(
+        deleted_token, restart, strong_agent_token, new_tags, misspelt_protocol, empty_token_file
+    )

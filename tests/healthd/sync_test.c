@@ -312,6 +312,49 @@ test_a_refused_status_is_repeated_once_as_the_agent(void)
 	end();
 }
 
+/* Register a service whose token is refused. Returns whether the agent token
+ * pushes the status of its check. */
+static bool
+is_reported(int port, enum check_status status)
+{
+	struct service_definition d = { .name = SLICE("a"),
+		.port = port,
+		.check = { .ttl = SECONDS(10) } };
+	struct service_registration r = { .definition = &d,
+		.source = SOURCE_API };
+	struct buf why = { 0 };
+
+	CHECK_EQ(local_register_service(&local, &r, now, &why), ERR_OK);
+	CHECK_EQ(local_update_ttl(
+		     &local, SLICE("service:a"), status, SLICE(""), now, &why),
+	    ERR_OK);
+	pushed(sync_next(&sync_state, &local), false, "ACL not found");
+	return (push_all() > 0);
+}
+
+static void
+test_a_moved_service_is_only_reported_critical(void)
+{
+	begin();
+	add_service("a", (struct check_type){ .ttl = SECONDS(10) });
+	compare();
+	push_all();
+	compare(); /* ACLs hide the service */
+	CHECK(is_reported(0, CHECK_PASSING));
+	CHECK(!is_reported(2, CHECK_PASSING));
+	CHECK(!is_reported(2, CHECK_WARNING));
+	CHECK(is_reported(2, CHECK_CRITICAL));
+	catalog_service_count = 1;
+	for (int port = 1; port <= 3; port++) {
+		catalog_services[0] =
+		    local_service_find(&local, SLICE("a"))->service;
+		catalog_services[0].port = port;
+		compare();
+		CHECK_EQ(is_reported(2, CHECK_PASSING), port == 2);
+	}
+	end();
+}
+
 static void
 test_a_borrowed_id_gets_no_agent_token(void)
 {
@@ -711,6 +754,7 @@ main(void)
 	RUN(test_failed_pushes_wait);
 	RUN(test_refused_by_acls_counts_as_done);
 	RUN(test_a_refused_status_is_repeated_once_as_the_agent);
+	RUN(test_a_moved_service_is_only_reported_critical);
 	RUN(test_a_borrowed_id_gets_no_agent_token);
 	RUN(test_checks_go_on_without_what_the_quota_refuses);
 	RUN(test_a_refused_node_is_soon_compared_again_eight_times);
