@@ -1,7 +1,8 @@
 /*
  * Asks the leader before deregister_critical_service_after removes a service,
  * since removals would empty a service whose floor holds. A removal that is
- * held comes up again after CHECK_REAP_INTERVAL.
+ * held comes up again after CHECK_REAP_INTERVAL. If a check shows that the
+ * instance is gone, the request names it.
  *
  * Source  proconsul-protect(1)
  * Tests   tests/release/floor_removal_test.py
@@ -11,6 +12,7 @@
 #include "common/base/xmalloc.h"
 #include "common/model/errors.h"
 #include "healthd.h"
+#include "healthd/core/absence.h"
 
 #define ASK_DEADLINE SECONDS(20)
 
@@ -77,6 +79,7 @@ reaper_do(struct healthd *h, const struct effect *e)
 	    (s = local_service_find(&h->local, request.service_id)) == NULL)
 		return;
 	request.write.token = s->token;
+	request.check_id = absence_find(&h->local, s, h->sync.node.address);
 	r = xcalloc(1, sizeof(*r));
 	r->healthd = h;
 	buf_put_slice(&r->service_id, request.service_id);

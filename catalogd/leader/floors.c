@@ -7,7 +7,6 @@
  * Tests  tests/cluster/floor_test.py, tests/release/floor_removal_test.py
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
@@ -193,58 +192,18 @@ protected_name(const struct state *s, const struct deregister_request *q,
 		    : whole.service);
 }
 
-/* Returns whether a check has found nobody there. An instance that answers with
- * an error, or too late, may still serve. The texts are those of Consul. */
-static bool
-finds_nobody(const struct check_row *check)
-{
-	static const char causes[][24] = { ": connection refused",
-		": no route to host", ": no such host" };
-	struct slice output = check->output;
-
-	if (slice_is(check->type, "ttl"))
-		return (slice_starts_with(output, SLICE("TTL expired")));
-	/* The body of an answer may name the instance's own dependency. */
-	if (!slice_is_among(check->type, "http tcp grpc h2ping") ||
-	    slice_starts_with(output, SLICE("HTTP ")))
-		return (false);
-	for (size_t i = 0; output.size > 0 && i < COUNT_OF(causes); i++)
-		if (memmem(output.data, output.size, causes[i],
-			strlen(causes[i])) != NULL)
-			return (true);
-	return (false);
-}
-
-/* Returns whether a check of an instance finds nobody, and none passes. A
- * sidecar's alias says nothing about the sidecar itself. */
-static bool
-is_gone(const struct state *s, const struct deregister_request *q,
-    struct arena *arena)
-{
-	struct slice prefix = KEY(arena, q->node, q->service_id);
-	bool has_sign = false;
-	struct row *row;
-
-	STATE_EACH(s, ORDER_CHECKS_BY_SERVICE, prefix, row) {
-		const struct check_row *check = CHECK_OF(row);
-
-		if (slice_is(check->status, "critical"))
-			has_sign |= finds_nobody(check);
-		else if (!slice_is(check->type, "alias"))
-			return (false);
-	}
-	return (has_sign);
-}
-
 /* The agents of all failing instances ask, so the last count has to do. An
  * instance that is gone stays only while no other is healthy. Otherwise those
- * that deployments have killed would keep the floor in effect for ever. */
+ * that deployments have killed would keep the floor in effect for ever. Only
+ * the agent can tell that it is gone, and then names the check that shows it.
+ */
 void
 on_floor_holds(struct daemon *d, struct call *call, const void *request)
 {
+	const struct deregister_request *q = request;
 	const struct catalogd *c = catalogd_of(d);
 	const struct floor_watch *f = &c->leader.floors;
-	struct slice name = protected_name(c->state, request, &call->arena);
+	struct slice name = protected_name(c->state, q, &call->arena);
 	bool has_floor = safeguard_floor(c->state, &call->arena, name) > 0;
 	struct boolean holds = { false };
 
@@ -253,7 +212,7 @@ on_floor_holds(struct daemon *d, struct call *call, const void *request)
 		return;
 	}
 	if (has_floor && slices_have_fold(&f->holding, name))
-		holds.value = slices_have_fold(&f->down, name) ||
-			      !is_gone(c->state, request, &call->arena);
+		holds.value =
+		    slices_have_fold(&f->down, name) || q->check_id.size == 0;
 	call_answer(call, &boolean_type, &holds);
 }

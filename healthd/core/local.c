@@ -185,6 +185,7 @@ local_check_free(struct local_check *c)
 	buf_deinit(&c->hold.output);
 	buf_deinit(&c->mark.failure.text);
 	buf_deinit(&c->denial);
+	buf_deinit(&c->vacant_address);
 	arena_deinit(&c->service_arena);
 	arena_deinit(&c->arena);
 	free(c);

@@ -144,6 +144,8 @@ struct local_check {
 	/* Says how the system denied its script access in the last run, or is
 	 * empty. */
 	struct buf denial;
+	/* The address at which the last run found nobody, or empty. */
+	struct buf vacant_address;
 	/* Its own token is refused, and the agent token has pushed its status.
 	 */
 	bool needs_agent_token;

@@ -5,6 +5,7 @@
  */
 #include <assert.h>
 
+#include "absence.h"
 #include "common/log/log.h"
 #include "deferral.h"
 #include "local.h"
@@ -259,6 +260,7 @@ local_run_ended(struct local *l, struct slice check_id, uint64_t run,
 		bool counts = check_counts_add(&c->counts, status);
 
 		c->is_unproven = false;
+		absence_note(c, output);
 		run_log(c, end, output);
 		count_log(c, status, counts);
 		if (counts)

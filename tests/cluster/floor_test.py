@@ -170,38 +170,19 @@ def removals(server, *_):
 
 
 def gone(server, client, _):
-    """instances that are gone do not keep a floor in effect beside a healthy one"""
+    """an instance goes beside a healthy one, but only if its agent says that it is gone"""
 
-    def register(name, *checks):
-        checks = [{"Status": "passing", **one} for one in checks]
-        body = {"Name": "left", "ID": name, "Checks": checks}
-        client.call("PUT", "agent/service/register", body)
+    def holds(check):
+        return wire.call(server, "Catalog.FloorHolds", Node="c1", ServiceID="silent", CheckID=check)
 
-    def held():
-        rows = server.call("GET", "health/checks/left")
-        failing = {row["ServiceID"] for row in rows if row["Status"] == "critical"}
-        return {
-            name: wire.call(server, "Catalog.FloorHolds", Node="c1", ServiceID=name)
-            for name in failing
-        }
-
-    closed = f"{client.host}:1"
-    probes = {"TCP": closed, "GRPC": closed, "HTTP": f"http://{closed}/"}
     client.call("PUT", "agent/maintenance?enable=false")
     protect(server, "left", 100)
-    for kind, target in probes.items():
-        register(kind, {kind: target, "Interval": "1s"})
-    register("silent", {"TTL": "1s"})
-    register("partly", {"TTL": "1h"}, {"TCP": closed, "Interval": "1s"})
-    register("answers", {"HTTP": f"http://{client.host}:8500/v1/kv/none", "Interval": "1s"})
-    for name in "fails", "last":
-        register(name, {"TTL": "1h", "CheckID": name})
-        wait_for(name, lambda n=name: n in str(server.call("GET", "health/checks/left")))
-    client.call("PUT", "agent/check/fail/fails?note=db:+connection+refused")
-    living, dead = ["partly", "answers", "fails"], ["silent", *probes]
-    soon(held, {name: name in living for name in living + dead})
+    for name, ttl in ("last", "1h"), ("silent", "1s"):
+        check = {"TTL": ttl, "CheckID": name, "Status": "passing"}
+        client.call("PUT", "agent/service/register", {"Name": "left", "ID": name, "Check": check})
+    soon(lambda: (holds(""), holds("silent")), (True, False))
     client.call("PUT", "agent/check/fail/last")
-    soon(held, dict.fromkeys([*living, *dead, "last"], True))
+    soon(lambda: holds("silent"), True)
 
 
 def keeps_none(server, client, _):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""deregister_critical_service_after waits while a floor holds. It takes over two minutes."""
+"""deregister_critical_service_after waits while a floor holds. It takes some minutes."""
 
 import sys
 from pathlib import Path
@@ -47,5 +47,22 @@ def held(f):
     wait_for("the other removals", lambda: registered() == ["mesh", "web"], 120, 1)
 
 
+def gone(f):
+    """under a floor, a closed port removes an instance only if it is the instance's own"""
+    agent = f.server("ours", "s1", "dc1")
+    agent.settle()
+    manage(agent, "PUT", "catalog/floors/web?percent=100")
+    manage(agent, "PUT", "agent/service/register", {"Name": "web"})
+    closed = f"{agent.host}:1"
+    probes = {"GRPC": closed, "H2PING": closed, "HTTP": f"http://{closed}", "TCP": closed}
+    for kind, target in probes.items():
+        check = {**REMOVAL, "TTL": "0s", kind: target, "Interval": "1s"}
+        for name, port in (kind, 2), ("dead-" + kind, 1):
+            body = {"Name": "web", "ID": name, "Port": port, "Check": check}
+            manage(agent, "PUT", "agent/service/register", body)
+    wait_for("the verdicts", lambda: agent.logged().count("critical for too long") >= 8, 180, 1)
+    soon(lambda: sorted(manage(agent, "GET", "agent/services")), [*probes, "web"])
+
+
 if __name__ == "__main__":
-    run_cases(held)
+    run_cases(gone, held)
