@@ -282,15 +282,16 @@ test_a_round_waits_for_its_writes(void)
 	agent_deinit(&a);
 }
 
-/* The clients are counted over all steps, before any is deregistered. */
+/* The clients are counted over all steps, before any is deregistered. They
+ * are spared until half of them are members. */
 static void
 test_unmet_clients_are_spared(void)
 {
 	struct agent a;
 
-	begin(&a, 2 * FEW, 4 * FEW);
+	begin(&a, 2 * FEW, 4 * FEW + 2);
 	round_run(&a);
-	CHECK_EQ(state_count(a.c.state, TABLE_NODES), 4 * FEW);
+	CHECK_EQ(state_count(a.c.state, TABLE_NODES), 4 * FEW + 2);
 	report(&a, 2 * FEW, 2 * FEW, MEMBER_ALIVE);
 	round_run(&a);
 	CHECK_EQ(state_count(a.c.state, TABLE_NODES), 2 * FEW + 1);
