@@ -469,14 +469,18 @@ removal_repeat(struct local *l, const struct push *p)
 }
 
 /* Returns whether the agent token may push the status. If the catalog has the
- * service at another port, say, a good status would send traffic there. */
+ * service at another port, say, a good status would send traffic there. So a
+ * critical status may be the last, and that with which a check begins, which
+ * has no output, must not take a healthy instance out. */
 static bool
 is_safe_to_report(const struct local *l, const struct local_check *c)
 {
 	const struct local_service *s = service_of(l, c);
 
-	return (s == NULL || s->is_in_catalog ||
-		slice_is(c->check.status, "critical"));
+	if (s == NULL || s->is_in_catalog)
+		return (true);
+	return (slice_is(c->check.status, "critical") &&
+		(c->check.output.size > 0 || l->config.discards_output));
 }
 
 static void

@@ -287,12 +287,23 @@ test_refused_by_acls_counts_as_done(void)
 
 /* Earlier servers refuse the agent token too. */
 static void
+check_fail(const char *id)
+{
+	struct buf why = { 0 };
+
+	CHECK_EQ(local_update_ttl(&local, slice_of_text(id), CHECK_CRITICAL,
+		     SLICE("down"), now, &why),
+	    ERR_OK);
+}
+
+static void
 test_a_refused_status_is_repeated_once_as_the_agent(void)
 {
 	struct push *p;
 
 	begin();
 	add_service("a", (struct check_type){ .ttl = SECONDS(10) });
+	check_fail("service:a");
 	for (int is_ok = 0; is_ok < 2; is_ok++) {
 		compare();
 		p = sync_next(&sync_state, &local);
@@ -325,8 +336,8 @@ is_reported(int port, enum check_status status)
 	struct buf why = { 0 };
 
 	CHECK_EQ(local_register_service(&local, &r, now, &why), ERR_OK);
-	CHECK_EQ(local_update_ttl(
-		     &local, SLICE("service:a"), status, SLICE(""), now, &why),
+	CHECK_EQ(local_update_ttl(&local, SLICE("service:a"), status,
+		     SLICE("result"), now, &why),
 	    ERR_OK);
 	pushed(sync_next(&sync_state, &local), false, "ACL not found");
 	return (push_all() > 0);
@@ -356,6 +367,18 @@ test_a_moved_service_is_only_reported_critical(void)
 }
 
 static void
+test_a_check_that_has_not_run_is_not_reported(void)
+{
+	begin();
+	compare();
+	push_all();
+	add_service("a", (struct check_type){ .ttl = SECONDS(10) });
+	pushed(sync_next(&sync_state, &local), false, "ACL not found");
+	CHECK_EQ(push_all(), 0);
+	end();
+}
+
+static void
 test_a_borrowed_id_gets_no_agent_token(void)
 {
 	static const char *const ids[][2] = { { "A", "own" },
@@ -370,6 +393,7 @@ test_a_borrowed_id_gets_no_agent_token(void)
 		add_service(
 		    ids[i][0], (struct check_type){ .ttl = SECONDS(10),
 				   .check_id = slice_of_text(ids[i][1]) });
+		check_fail(ids[i][1]);
 		pushed(
 		    sync_next(&sync_state, &local), false, "Permission denied");
 		CHECK_EQ(push_all(), 0);
@@ -755,6 +779,7 @@ main(void)
 	RUN(test_refused_by_acls_counts_as_done);
 	RUN(test_a_refused_status_is_repeated_once_as_the_agent);
 	RUN(test_a_moved_service_is_only_reported_critical);
+	RUN(test_a_check_that_has_not_run_is_not_reported);
 	RUN(test_a_borrowed_id_gets_no_agent_token);
 	RUN(test_checks_go_on_without_what_the_quota_refuses);
 	RUN(test_a_refused_node_is_soon_compared_again_eight_times);
