@@ -285,7 +285,6 @@ test_refused_by_acls_counts_as_done(void)
 	end();
 }
 
-/* Earlier servers refuse the agent token too. */
 static void
 check_fail(const char *id)
 {
@@ -296,6 +295,7 @@ check_fail(const char *id)
 	    ERR_OK);
 }
 
+/* Earlier servers refuse the agent token too. */
 static void
 test_a_refused_status_is_repeated_once_as_the_agent(void)
 {
