@@ -468,19 +468,17 @@ removal_repeat(struct local *l, const struct push *p)
 	return (true);
 }
 
-/* Returns whether the agent token may push the status. If the catalog has the
- * service at another port, say, a good status would send traffic there. So a
- * critical status may be the last, and that with which a check begins, which
- * has no output, must not take a healthy instance out. */
+/* Returns whether the agent token may push the status. If the catalog may have
+ * the service at another port, say, a good status would send traffic there.
+ * Then only a failure is pushed, and not the critical status with which a check
+ * begins, since nothing would take that back. */
 static bool
 is_safe_to_report(const struct local *l, const struct local_check *c)
 {
 	const struct local_service *s = service_of(l, c);
 
-	if (s == NULL || s->is_in_catalog)
-		return (true);
-	return (slice_is(c->check.status, "critical") &&
-		(c->check.output.size > 0 || l->config.discards_output));
+	return (s == NULL || s->is_in_catalog || c->kind == CHECK_MAINTENANCE ||
+		c->critical_since.ns != INSTANT_NEVER.ns);
 }
 
 static void

@@ -336,8 +336,8 @@ is_reported(int port, enum check_status status)
 	struct buf why = { 0 };
 
 	CHECK_EQ(local_register_service(&local, &r, now, &why), ERR_OK);
-	CHECK_EQ(local_update_ttl(&local, SLICE("service:a"), status,
-		     SLICE("result"), now, &why),
+	CHECK_EQ(local_update_ttl(
+		     &local, SLICE("service:a"), status, SLICE(""), now, &why),
 	    ERR_OK);
 	pushed(sync_next(&sync_state, &local), false, "ACL not found");
 	return (push_all() > 0);
