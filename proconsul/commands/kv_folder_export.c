@@ -6,14 +6,12 @@
 #include "proconsul/lib/files.h"
 #include "proconsul/lib/new_files.h"
 
-/* Append the keys that get a file. Returns how many should get one, but cannot.
- */
-static size_t
+/* Append the keys that get a file to `chosen`, and to `flawed` those that
+ * should get one, but cannot. */
+static void
 keys_choose(const struct kv_folder *f, const struct api_kv_pairs *all,
-    struct api_kv_pairs *chosen)
+    struct api_kv_pairs *chosen, struct api_kv_pairs *flawed)
 {
-	size_t flawed_count = 0;
-
 	for (size_t i = 0; i < all->list.count; i++) {
 		const struct api_kv_pair *pair = &all->list.items[i];
 		const char *shown = kv_printable(f->run, pair->key), *flaw;
@@ -23,12 +21,11 @@ keys_choose(const struct kv_folder *f, const struct api_kv_pairs *all,
 			continue;
 		if ((flaw = kv_folder_key_flaw(f, all, pair->key)) != NULL) {
 			say_error("Skipped %s: %s", shown, flaw);
-			flawed_count++;
+			kv_pairs_add(f->run, flawed, *pair);
 		} else {
 			kv_pairs_add(f->run, chosen, *pair);
 		}
 	}
-	return (flawed_count);
 }
 
 static void
@@ -54,6 +51,23 @@ files_read(const struct kv_folder *f, const struct api_kv_pairs *keys,
 	for (size_t i = 0; i < keys->list.count; i++)
 		if (!kv_folder_read(f, keys->list.items[i].key, files))
 			return (false);
+	return (true);
+}
+
+/* Refuse to delete the file of a key that exists, but can no longer be a file.
+ */
+static bool
+deletions_check(const struct kv_folder *f, struct differences all,
+    const struct api_kv_pairs *flawed)
+{
+	for (size_t i = 0; i < all.count; i++)
+		for (size_t k = 0;
+		     all.items[i].to == NULL && k < flawed->list.count; k++)
+			if (slice_equal(
+				all.items[i].key, flawed->list.items[k].key))
+				return (run_explain(f->run,
+				    "-delete would delete %s, whose key exists",
+				    kv_folder_path(f, all.items[i].key)));
 	return (true);
 }
 
@@ -93,9 +107,8 @@ files_change(const struct kv_folder *f, struct differences all)
 int
 kv_folder_export(const struct kv_folder *f, struct kv_tree *tree)
 {
-	struct api_kv_pairs keys = { 0 }, files = { 0 };
+	struct api_kv_pairs keys = { 0 }, flawed = { 0 }, files = { 0 };
 	struct differences all;
-	size_t flawed_count;
 
 	if (tree->is_filtered && f->deletes)
 		return (
@@ -105,7 +118,7 @@ kv_folder_export(const struct kv_folder *f, struct kv_tree *tree)
 		say_error(
 		    "Warning: ACLs hide some of the keys from this token");
 	kv_pairs_sort(&tree->pairs);
-	flawed_count = keys_choose(f, &tree->pairs, &keys);
+	keys_choose(f, &tree->pairs, &keys, &flawed);
 	if (keys.list.count == 0)
 		return (say_error("Error! There is no key to export below "
 				  "\"%s\", or the token may read none",
@@ -115,15 +128,17 @@ kv_folder_export(const struct kv_folder *f, struct kv_tree *tree)
 		return (run_fail(f->run, "Error! Nothing was exported"));
 	differences_ignore_flags(&files, &keys);
 	all = differences_find(f->run, files, keys);
+	if (!deletions_check(f, all, &flawed))
+		return (run_fail(f->run, "Error! Nothing was exported"));
 	if (f->is_dry_run)
 		differences_print(f->run, all);
 	else if (!folder_make(f) || !files_change(f, all))
 		return (run_fail(f->run, "Error! The export is incomplete"));
-	if (flawed_count > 0)
+	if (flawed.list.count > 0)
 		return (say_error(
 		    "Error! %zu of the keys cannot be files. Rename them, "
 		    "leave them out with -exclude, or export JSON",
-		    flawed_count));
+		    flawed.list.count));
 	differences_print_counts(all, keys.list.count, f->is_dry_run);
 	return (0);
 }

@@ -211,9 +211,10 @@ draft_fill(
 	    old != NULL ? 0600 : 0666);
 	if (fd < 0)
 		return (false);
-	/* Only root may give a file away. */
+	/* Only root may give a file away, but members may keep its group. */
 	if (old != NULL)
 		is_written = (fchown(fd, old->st_uid, old->st_gid) == 0 ||
+				 fchown(fd, (uid_t)-1, old->st_gid) == 0 ||
 				 errno == EPERM || errno == EINVAL) &&
 			     fchmod(fd, old->st_mode & 0777) == 0;
 	if (is_written && file_write_open(fd, value))

@@ -46,15 +46,24 @@ pattern_matches(struct arena *arena, const char *given, const char *name)
 	return (true);
 }
 
+/* A pattern may also begin with the prefix, as the keys in messages do. */
 static bool
 is_excluded(const struct kv_folder *f, struct slice name)
 {
 	struct arena *arena = &f->run->arena;
 
-	for (size_t i = 0; i < f->excluded.count; i++)
-		if (pattern_matches(
-			arena, f->excluded.items[i], arena_text(arena, name)))
+	for (size_t i = 0; i < f->excluded.count; i++) {
+		const char *given = f->excluded.items[i],
+			   *text = arena_text(arena, name);
+		struct slice below = name_of(f, slice_of_text(given));
+
+		if (pattern_matches(arena, given, text) ||
+		    (below.size > 0 &&
+			pattern_matches(arena,
+			    run_printf(f->run, "/%.*s", SLICE_ARGS(below)),
+			    text)))
 			return (true);
+	}
 	return (false);
 }
 

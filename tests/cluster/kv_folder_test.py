@@ -190,6 +190,11 @@ def left_out(p):
     same(p.values(), {**keys, "a/own": b"file", ".env": b"file"})
     p.pull("-hidden", *flags)
     same(p.files(), {**files, ".lock": b"key"})
+    p.push(*flags[:2], f"-exclude={p.prefix}/own")
+    same(p.values(), {**keys, "a/own": b"file", ".env": b"file"})
+    p.put("a/own/below", b"1")
+    contains(p.pull(*flags, status=1), "a/own, whose key exists")
+    same(p.files()["a/own"], b"file")
 
 
 def odd_names(p):
