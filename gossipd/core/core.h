@@ -190,8 +190,9 @@ struct names_seen {
 struct own_query {
 	bool is_open;
 	uint64_t command;
-	uint64_t ltime;
-	uint32_t id;
+	struct query query;	  /* without its filters */
+	struct buf name, payload; /* of that */
+	struct instant repeat_at; /* or INSTANT_NEVER */
 	struct instant deadline;
 	struct names_seen acks, responses;
 };

@@ -17,6 +17,7 @@
 #define PMAX_RELAY	   5
 #define QUERY_TIMEOUT_MULT 16
 #define RELAYS_MAX	   16
+#define REPEATS_MAX	   32 /* members that get a query again */
 #define INTERNAL_PING	   "_serf_ping"
 
 /* --- Answering. --- */
@@ -247,6 +248,32 @@ make_query(struct step *s, const struct gossip_event *event)
 	});
 }
 
+/* Keep a query, to repeat it after half its time. With filters, the silence of
+ * a member means nothing. */
+static void
+query_keep(struct step *s, struct own_query *own, const struct query *query)
+{
+	buf_put_slice(&own->name, query->name);
+	buf_put_slice(&own->payload, query->payload);
+	own->query = *query;
+	own->query.name = buf_slice(&own->name);
+	own->query.payload = buf_slice(&own->payload);
+	own->query.filters = NULL;
+	own->query.filter_count = 0;
+	own->repeat_at =
+	    query->filter_count > 0
+		? INSTANT_NEVER
+		: instant_add(s->now, NANOSECONDS(query->timeout.ns / 2));
+}
+
+static void
+query_close(struct own_query *own)
+{
+	own->is_open = false;
+	buf_deinit(&own->name);
+	buf_deinit(&own->payload);
+}
+
 void
 serf_query_fire(struct step *s, const struct gossip_event *event)
 {
@@ -272,8 +299,7 @@ serf_query_fire(struct step *s, const struct gossip_event *event)
 	}
 	own->is_open = true;
 	own->command = command;
-	own->ltime = query->ltime;
-	own->id = query->id;
+	query_keep(s, own, query);
 	own->deadline = instant_add(s->now, query->timeout);
 	free(own->acks.hashes);
 	free(own->responses.hashes);
@@ -308,10 +334,17 @@ seen_grow(struct names_seen *seen)
 	free(old.hashes);
 }
 
+/* The result is never 0, which marks a free slot. */
+static uint64_t
+seen_hash(const struct gossip *g, struct slice name)
+{
+	return (hash_keyed(g->members.key, name) | 1);
+}
+
 static bool
 is_first_from(struct gossip *g, struct names_seen *seen, struct slice name)
 {
-	uint64_t hash = hash_keyed(g->members.key, name) | 1, *slot;
+	uint64_t hash = seen_hash(g, name), *slot;
 
 	if (seen->count >= GOSSIP_NODES_MAX)
 		return (false);
@@ -333,8 +366,8 @@ serf_on_response(struct step *s, const struct query_response *response)
 	struct own_query *own = g->own_queries;
 
 	while (own < g->own_queries + QUERIES_MAX &&
-	       (!own->is_open || own->ltime != response->ltime ||
-		   own->id != response->id))
+	       (!own->is_open || own->query.ltime != response->ltime ||
+		   own->query.id != response->id))
 		own++;
 	if (own == g->own_queries + QUERIES_MAX ||
 	    !is_first_from(
@@ -360,16 +393,52 @@ serf_on_relay(struct step *s, const struct relay *relay)
 		send_alone(s, &relay->to, false, &message, 1);
 }
 
+/* Send a query straight to the members that have not responded. Gossip misses a
+ * member now and then, and in Serf a change of keys then fails. A member that
+ * has seen the query ignores it. */
+static void
+query_repeat(struct step *s, struct own_query *own)
+{
+	struct gossip *g = s->g;
+	struct message message = { .kind = MESSAGE_QUERY,
+		.as.query = own->query };
+	size_t count = 0;
+
+	own->repeat_at = INSTANT_NEVER;
+	/* At a member that has just joined, it could undo a later query. */
+	if (g->query_clock > own->query.ltime + 1)
+		return;
+	message.as.query.name = arena_copy(&s->fx->arena, own->query.name);
+	message.as.query.payload =
+	    arena_copy(&s->fx->arena, own->query.payload);
+	for (size_t i = 0; i < g->node_count && count < REPEATS_MAX; i++) {
+		const struct member *m = g->nodes[i];
+
+		if (m == g->self || swim_is_gone(m) ||
+		    (own->responses.count > 0 &&
+			*seen_slot(&own->responses,
+			    seen_hash(g, member_name(m))) != 0))
+			continue;
+		send_alone(s, &m->address, false, &message, 1);
+		count++;
+	}
+}
+
 void
 serf_query_tick(struct step *s)
 {
 	for (size_t i = 0; i < QUERIES_MAX; i++) {
 		struct own_query *own = &s->g->own_queries[i];
 
-		if (!own->is_open || !is_due(s, own->deadline))
+		if (!own->is_open)
 			continue;
-		own->is_open = false;
-		effects_done(s->fx, own->command, true, (struct slice){ 0 });
+		if (is_due(s, own->deadline)) {
+			query_close(own);
+			effects_done(
+			    s->fx, own->command, true, (struct slice){ 0 });
+		} else if (is_due(s, own->repeat_at)) {
+			query_repeat(s, own);
+		}
 	}
 }
 
@@ -380,7 +449,9 @@ serf_query_deadline(const struct gossip *g)
 
 	for (size_t i = 0; i < QUERIES_MAX; i++)
 		if (g->own_queries[i].is_open)
-			due = instant_min(due, g->own_queries[i].deadline);
+			due = instant_min(
+			    due, instant_min(g->own_queries[i].repeat_at,
+				     g->own_queries[i].deadline));
 	return (due);
 }
 
@@ -388,6 +459,7 @@ void
 serf_queries_free(struct gossip *g)
 {
 	for (size_t i = 0; i < QUERIES_MAX; i++) {
+		query_close(&g->own_queries[i]);
 		free(g->own_queries[i].acks.hashes);
 		free(g->own_queries[i].responses.hashes);
 	}

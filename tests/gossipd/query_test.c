@@ -304,6 +304,40 @@ test_own_query(void)
 	member_end(&t);
 }
 
+/* Returns how many packets repeat a query to which only one member responds. */
+static size_t
+repeats_count(bool is_overtaken)
+{
+	struct gossip_event ask = { .kind = GOSSIP_QUERY };
+	struct member_test t;
+	struct query query;
+	struct instant half;
+	size_t count = 0;
+
+	begin(&t);
+	ask.as.query.name = SLICE("uptime");
+	member_step(&t, ask);
+	half = instant_add(t.now, MILLISECONDS(1600));
+	query = member_runs(&t, SECONDS(1), MESSAGE_QUERY, NULL)->as.query;
+	member_hears(&t, 2, response_of(&query, "a", 0));
+	if (is_overtaken)
+		member_hears(&t, 2, query_of(query.ltime + 1, 7, 0));
+	while (member_runs(&t, SECONDS(2), MESSAGE_QUERY, NULL) != NULL)
+		for (size_t i = 0; i < t.fx.messages.count; i++)
+			count += !instant_before(t.now, half) &&
+				 t.fx.messages.items[i].kind == MESSAGE_QUERY &&
+				 t.fx.messages.items[i].as.query.id == query.id;
+	member_end(&t);
+	return (count);
+}
+
+static void
+test_silent_members_are_asked_again(void)
+{
+	CHECK_EQ(repeats_count(false), 2);
+	CHECK_EQ(repeats_count(true), 0);
+}
+
 static void
 test_own_queries_are_bounded(void)
 {
@@ -339,6 +373,7 @@ main(void)
 	RUN(test_all_filters_must_match);
 	RUN(test_internal_ping);
 	RUN(test_own_query);
+	RUN(test_silent_members_are_asked_again);
 	RUN(test_own_queries_are_bounded);
 	return (tap_done());
 }
