@@ -321,6 +321,7 @@ static void
 rests_mark(struct slice line, uint8_t *mask)
 {
 	static const char *const starts[] = { " output=", "\"output\":\"",
+		" last_line=", "\"last_line\":\"", " denial=", "\"denial\":\"",
 		" script=", "\"script\":\"", " -encrypt", " --encrypt", " -hcl",
 		" --hcl", "PRIVATE KEY-----" };
 	size_t end = line.size - (slice_ends_with(line, SLICE("\"}")) ? 2 : 0);
