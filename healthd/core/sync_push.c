@@ -12,10 +12,13 @@
 #include "deferral.h"
 #include "sync_parts.h"
 
-#define LOG_NAME     "agent"
-#define RENAME_WAIT  MILLISECONDS(1500)
-#define RENAME_TRIES 8
-#define DEFERRAL_MIN SECONDS(1)
+#define LOG_NAME    "agent"
+#define RENAME_WAIT MILLISECONDS(1500)
+/* Gossip may take 30 s to fail the former name. A refusal by ACLs has usually
+ * another cause, and gets fewer tries. */
+#define RENAME_TRIES	     20
+#define RENAME_TRIES_BLOCKED 8
+#define DEFERRAL_MIN	     SECONDS(1)
 
 bool
 mark_is_open(const struct mark *m)
@@ -598,7 +601,8 @@ answer_take(struct sync *s, struct local *l, const struct push *p, bool is_ok,
 	 * which takes some seconds if the former name might still answer. */
 	if (p->kind == PUSH_NODE &&
 	    (is_blocked || kind == ERROR_NODE_ID_TAKEN) &&
-	    s->rename_tries < RENAME_TRIES) {
+	    s->rename_tries <
+		(is_blocked ? RENAME_TRIES_BLOCKED : RENAME_TRIES)) {
 		s->rename_tries++;
 		sync_hasten(s, l, instant_add(now, RENAME_WAIT));
 	}

@@ -427,28 +427,29 @@ test_checks_go_on_without_what_the_quota_refuses(void)
 }
 
 static void
-node_refuse_often(const char *refusal)
+node_refuse_often(const char *refusal, int tries)
 {
 	const struct node_service_list nothing = { 0 };
 	const struct indexed_health_checks checks = { 0 };
 
 	begin();
-	for (int round = 0; round < 9; round++) {
+	for (int round = 0; round <= tries; round++) {
 		CHECK(sync_begin(&sync_state));
 		sync_compare(&sync_state, &local, &nothing, &checks, now);
 		pushed(sync_next(&sync_state, &local), false, refusal);
 		CHECK_EQ(instant_before(sync_state.timer.due,
 			     instant_add(now, SYNC_RETRY_INTERVAL)),
-		    round < 8);
+		    round < tries);
 	}
 	end();
 }
 
 static void
-test_a_refused_node_is_soon_compared_again_eight_times(void)
+test_a_refused_node_is_soon_compared_again_at_first(void)
 {
-	node_refuse_often("Permission denied");
-	node_refuse_often("Node ID 1 belongs to another node, which is alive");
+	node_refuse_often("Permission denied", 8);
+	node_refuse_often(
+	    "Node ID 1 belongs to another node, which is alive", 20);
 }
 
 static void
@@ -782,7 +783,7 @@ main(void)
 	RUN(test_a_check_that_has_not_run_is_not_reported);
 	RUN(test_a_borrowed_id_gets_no_agent_token);
 	RUN(test_checks_go_on_without_what_the_quota_refuses);
-	RUN(test_a_refused_node_is_soon_compared_again_eight_times);
+	RUN(test_a_refused_node_is_soon_compared_again_at_first);
 	RUN(test_without_a_catalog_no_call_waits);
 	RUN(test_cut_off);
 	RUN(test_cut_off_ends_without_a_push);
