@@ -421,8 +421,8 @@ class Cluster:
                 return next((s for s in self.servers if s.host == named), None)
         return None
 
-    def wait_for_leader(self, limit=None):
-        return wait_for("a leader", self.leader, limit)
+    def wait_for_leader(self):
+        return wait_for("a leader", self.leader)
 
     def wait_for_write(self, limit=None):
         """Wait until writes through every running agent succeed."""

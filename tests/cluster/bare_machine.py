@@ -27,6 +27,6 @@ class BareMachine(Machine):
 
     def await_reboot(self):
         old = self.first
-        wait_for("the end of its process 1", lambda: not Path(f"/proc/{old}").exists(), 120, 0.2)
-        self.first = wait_for("the machine's new process 1", self.find_first, 120, 0.2)
-        wait_for("the machine's boot", self.has_booted, 120, 0.2)
+        wait_for("the end of its process 1", lambda: not Path(f"/proc/{old}").exists(), every=0.2)
+        self.first = wait_for("the machine's new process 1", self.find_first, every=0.2)
+        wait_for("the machine's boot", self.has_booted, every=0.2)

@@ -69,7 +69,7 @@ def refused(connections, words=b"this address"):
     def is_refusal(connection):
         text = connection.recv(1000, socket.MSG_PEEK)
         return text.startswith(b"HTTP/1.1 429") and KEY in text and words in text
-    wait_for("a 429 that names the limit", lambda: any(map(is_refusal, readable(connections))), 20)
+    wait_for("a 429 that names the limit", lambda: any(map(is_refusal, readable(connections))))
 
 
 def others_are_served(size=500_000):

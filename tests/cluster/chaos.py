@@ -336,14 +336,14 @@ class Chaos:
     def last_reads(self):
         """Read every key once more, so that the histories show lost writes."""
         agent = self.cluster.servers[0]
-        rows = wait_for("all keys", lambda: agent.get("/v1/kv/alone/?keys&consistent"), 20)
+        rows = wait_for("all keys", lambda: agent.get("/v1/kv/alone/?keys&consistent"))
         known = set(rows)
         lost = [key for worker in self.workers for key, fine in worker.alone.items()
                 if fine and key not in known]
         assert not lost, f"{len(lost)} acknowledged writes are lost: {lost[:10]}"
         link, ops = self.workers[0].links[0], []
         for key in sorted({op.key for op in self.ops}):
-            op = wait_for("a last read of " + key, lambda k=key: read(link, k, "consistent"), 20)
+            op = wait_for("a last read of " + key, lambda k=key: read(link, k, "consistent"))
             op.note = "at the end"
             ops.append(op)
         return ops

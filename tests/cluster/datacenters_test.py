@@ -156,7 +156,7 @@ class World:
         self.b1.wait_for_log("(WAN) joined: number_of_nodes=1")
         everyone = {f"{s.name}.{s.dc}": ALIVE for s in self.servers}
         for server in self.servers:
-            wait_for(f"{server.name} knows all", lambda s=server: s.wan() == everyone, 90)
+            wait_for(f"{server.name} knows all", lambda s=server: s.wan() == everyone)
         for asker, far in self.pairs:
             asker.wait_for_path(far.dc)
         for server in (self.a1, self.b1, self.r1, self.s1):

@@ -112,7 +112,7 @@ def forgotten(f):
     assert server.get(own), "forgotten while no client was alive"
 
     back.start()
-    wait_for("the return", lambda: status_of(site, "back") == ALIVE and not is_absent("back"), 60)
+    wait_for("the return", lambda: status_of(site, "back") == ALIVE and not is_absent("back"))
     wait_for("the record's end", lambda: "gone" not in site.machines())
     same(server.ask("GET", own).status, 403)
     contains(server.logged(), "removed a machine: node=gone role=client absent=true")

@@ -232,8 +232,8 @@ def main():
         server = f.server("ours", "s1", "dc1", connect={"enabled": True}, **views.MEASURED)
         client = f.client("ours", "c1", "dc1")
         far = f.server("ours", "s2", "dc2", wan=server)
-        wait_for("a write", lambda: client.put("/v1/kv/ready"), 90)
-        wait_for("a path", lambda: far.get("/v1/catalog/nodes?dc=dc1"), 90)
+        wait_for("a write", lambda: client.put("/v1/kv/ready"))
+        wait_for("a path", lambda: far.get("/v1/catalog/nodes?dc=dc1"))
         cases = all_readers, selection, sidecars, lasting, removals, keeps_none, gone
         views.run(tap, f, cases, server, client, far)
         tap.test("no daemon has crashed", f.check_no_crash)

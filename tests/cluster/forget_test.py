@@ -183,7 +183,7 @@ def greedy_keys_lose_only_their_own_past():
 def without_history_streams_have_no_past():
     put("off", "1")
     reload(max_bytes=0)
-    acls.soon(lambda: past("key=off"), [], 10)
+    acls.soon(lambda: past("key=off"), [])
 
 
 def servers_that_do_not_confirm_are_named():

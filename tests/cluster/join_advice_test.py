@@ -98,7 +98,7 @@ def silent_port(f):
     with socket.create_server((address, 8500), family=network.family_of(address)):
         joins = [network.host(address) + ":8500"]
         server = f.server("ours", "s1", "dc1", retry_join=joins, retry_interval="30s")
-        wait_for("the failure", lambda: "retry_interval=250ms" in server.logged(), 60)
+        wait_for("the failure", lambda: "retry_interval=250ms" in server.logged())
     contains(server.logged(), "(port 8500 is usually for HTTP")
 
 

@@ -156,7 +156,7 @@ def endless_cleanups_count(f):
         return scene.ask("PUT", f"session/destroy/{uuid.uuid4()}").status
 
     with ThreadPoolExecutor(20) as pool:
-        wait_for("a refusal", lambda: 429 in list(pool.map(destroy, range(60))), 60)
+        wait_for("a refusal", lambda: 429 in list(pool.map(destroy, range(60))))
 
 
 def invented_targets_count(f):

@@ -132,7 +132,7 @@ def identities(f):
     with connect(server.host + ":8502") as channel:
         envoy = Envoy(channel, "p").wait()
         soon(lambda: [take_identities(one) for one in envoy.resources(CLUSTERS) if "tls_context" in one],
-             [[uri("DB"), uri("db"), uri("spare")], [uri("far", "dc2")]], 20)
+             [[uri("DB"), uri("db"), uri("spare")], [uri("far", "dc2")]])
         Envoy(channel, "exit").wait()
         server.wait_for_log("saas has a CAFile but no SNI")
 

@@ -205,7 +205,7 @@ class Story:
         alert, last = self.alerts()["ProconsulNoLeader"], self.servers[2]
         # An agent registers nothing before its first comparison with the catalog.
         acls.manage(last, "PUT", "agent/service/register", {"Name": "early"})
-        acls.soon(lambda: len(acls.manage(last, "GET", "catalog/service/early")), 1, PATIENCE)
+        acls.soon(lambda: len(acls.manage(last, "GET", "catalog/service/early")), 1)
         for server in self.servers[:2]:
             server.kill()
         self.expect("consul_proconsul_has_leader", {last.name: 0, "c1": 0})

@@ -39,7 +39,7 @@ def restart_without_successors(f):
     """a catalogd that restarts while the successors are down does not write to the old servers"""
     old, client, new = moved(f)
     new.kill()
-    wait_for("the failure", lambda: member(client, "new")["Status"] == FAILED, 120)
+    wait_for("the failure", lambda: member(client, "new")["Status"] == FAILED)
     before = client.daemon("catalogd")
     os.kill(before, signal.SIGKILL)
     wait_for("the next catalogd", lambda: client.daemon("catalogd") not in (None, before))

@@ -180,7 +180,7 @@ def replaced(db):
     link = db.open("web")
     db.is_deleted = True
     manage(db.server, "DELETE", "connect/intentions/exact?source=web&destination=db")
-    wait_for("a denial, and two later reviews", lambda: len(verdicts) > 2, 60)
+    wait_for("a denial, and two later reviews", lambda: len(verdicts) > 2)
     assert echoes(link) and not db.proxy.said("closing the connections")
 
 

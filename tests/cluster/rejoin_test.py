@@ -52,7 +52,7 @@ def pinged(f):
         server.kill()
         snapshot_of(server).unlink()
         server.start()
-        wait_for("an answer", lambda: alive(server), 60)
+        wait_for("an answer", lambda: alive(server))
         wait_for("the client", lambda: alive(server) == ["c", "s"], 20)
 
 
@@ -77,14 +77,14 @@ def spared(f):
         server.wait_for_path("dc1")
         return name not in nodes(server)
 
-    wait_for("the failed node goes", lambda: reaps("dead"), 90, 2)
+    wait_for("the failed node goes", lambda: reaps("dead"), every=2)
     same(nodes(server), ["c", "s"])
     same([one["ID"] for one in server.call("GET", "session/list")], [session])
     client.kill()
     f.client("ours", "d", "dc1")
-    wait_for("the new node", lambda: "d" in nodes(server), 60)
+    wait_for("the new node", lambda: "d" in nodes(server))
     backup = server.call("GET", "snapshot")
-    wait_for("the replaced node goes", lambda: reaps("c"), 60, 2)
+    wait_for("the replaced node goes", lambda: reaps("c"), every=2)
 
 
 def grown(f):

@@ -190,7 +190,7 @@ class Systemd(Supervisord):
         self.groups = self.add_cgroups()
         self.environment = {"MACHINE_BUILD": os.path.relpath(BUILD, ROOT), **variables}
         self.launch()
-        self.first = wait_for("the machine's process 1", self.find_first, 120, 0.2)
+        self.first = wait_for("the machine's process 1", self.find_first, every=0.2)
         wait_for("the machine's boot", self.has_booted, every=0.2)
 
     def prepare(self):
@@ -334,7 +334,7 @@ class Stage:
                 last = error
 
         try:
-            wait_for(f"{what}, at {agent.name}", is_answered, 45, 0.1)
+            wait_for(f"{what}, at {agent.name}", is_answered, every=0.1)
         except AssertionError as error:
             raise AssertionError(f"{error}; last answer: {str(last)[:2000]}") from None
         finally:

@@ -32,7 +32,7 @@ def start(f, *checks, **settings):
     settings.update(enable_local_script_checks=True, checks=[probe, *checks])
     agent = f.server("ours", "s1", "dc1", **settings)
     agent.settle()
-    wait_for("all checks have run", lambda: all(outputs(agent).values()), 60)
+    wait_for("all checks have run", lambda: all(outputs(agent).values()))
     return agent
 
 

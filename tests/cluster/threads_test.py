@@ -147,7 +147,7 @@ def certificates(server, client):
     config = {"Provider": "consul", "Config": {"PrivateKey": key, "LeafCertTTL": "72h"}}
     rotation = ("connect/ca/configuration", "PUT", config)
     together(lambda n: leaf(n) if n != 10 else ask(server, *rotation), range(8, 16))
-    wait_for("a new leaf", lambda: leaf(0) != old[0], PATIENCE)
+    wait_for("a new leaf", lambda: leaf(0) != old[0])
 
 
 def xds(server, client):
@@ -158,12 +158,12 @@ def xds(server, client):
             ask(client, "agent/service/register", "PUT", {"Name": name, **proxy})
             streams.append(Envoy(channel, name, MASTER))
         for stream in streams:
-            wait_for("endpoints", lambda s=stream: ENDPOINTS in s.last, PATIENCE)
+            wait_for("endpoints", lambda s=stream: ENDPOINTS in s.last)
         for name, stream in zip(proxies, streams, strict=True):
             before = len(stream.log)
             changed = sidecar(upstream("wide"), upstream("svc-2"))
             ask(client, "agent/service/register", "PUT", {"Name": name, **changed})
-            wait_for("an update", lambda s=stream, n=before: len(s.log) > n, PATIENCE)
+            wait_for("an update", lambda s=stream, n=before: len(s.log) > n)
             ask(client, "agent/service/deregister/" + name, "PUT")
 
 
@@ -215,8 +215,8 @@ def restarts(server, client):
     for name in ("catalogd", "raftd"):
         pid = server.daemon(name)
         os.kill(pid, signal.SIGKILL)
-        wait_for(name, lambda n=name, p=pid: server.daemon(n) not in (None, p), PATIENCE)
-        wait_for("a write", lambda: client.put("/v1/kv/again", b"1"), PATIENCE)
+        wait_for(name, lambda n=name, p=pid: server.daemon(n) not in (None, p))
+        wait_for("a write", lambda: client.put("/v1/kv/again", b"1"))
         assert len(ask(client, ALL_KEYS).json()) == KEYS
 
 
@@ -230,8 +230,8 @@ def replication(cluster):
     for name in ("a", "b", "c"):
         ask(primary, "config", "PUT", {"Kind": "service-defaults", "Name": name})
         path = "/v1/config/service-defaults/" + name
-        wait_for(path, lambda p=path: secondary.put("/v1/kv/a") and secondary.get(p), PATIENCE)
-    wait_for("a leaf", lambda: secondary.get("/v1/agent/connect/ca/leaf/far"), PATIENCE)
+        wait_for(path, lambda p=path: secondary.put("/v1/kv/a") and secondary.get(p))
+    wait_for("a leaf", lambda: secondary.get("/v1/agent/connect/ca/leaf/far"))
 
 
 def beside_writes(run, server, client):
@@ -253,9 +253,9 @@ def nothing_is_reported(cluster):
 def main(tap, cluster):
     server, client = cluster.agents
     cluster.start()
-    cluster.wait_for_write(PATIENCE)
+    cluster.wait_for_write()
     for path in ("acl/policies?token=" + MASTER, "agent/connect/ca/leaf/first"):
-        wait_for(path, lambda p=path: client.get("/v1/" + p), PATIENCE)
+        wait_for(path, lambda p=path: client.get("/v1/" + p))
     fill(server)
     for title, run in (
         ("catalogd scans", scans),

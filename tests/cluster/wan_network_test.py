@@ -33,7 +33,7 @@ class World:
                 self.home.call("GET", "kv/ready?dc=" + dc)
                 return round_trip <= time.monotonic() - begun < 1.5 * round_trip
 
-            wait_for(f"a read of {dc} in one round trip", is_quick, 10)
+            wait_for(f"a read of {dc} in one round trip", is_quick)
 
     def distance(self):
         self.home.call("POST", "query", {

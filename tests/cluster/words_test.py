@@ -60,7 +60,7 @@ class Story:
             return seen[-1] == (verdict, *causes) and report
 
         with contextlib.suppress(AssertionError):
-            return wait_for("", look, 30, 0.25)
+            return wait_for("", look, every=0.25)
         raise AssertionError(f"{words}: wanted {verdict} {causes}, got {seen[-1]}")
 
     # --- Text. ---

@@ -39,7 +39,7 @@ def logged(words, agent=None):
     def read():
         with open((agent or CLIENT).log) as log:
             return words in log.read()
-    wait_for(words, read, 10)
+    wait_for(words, read)
 
 
 def names(envoy, kind=CLUSTERS):

@@ -213,7 +213,7 @@ refusal_stays() { # RELOAD...
 	"$PROCONSUL" daemon reload -run-dir="$PWD/run"
 	echo '{' >conf/leave.hcl
 	"$PROCONSUL" daemon leave -run-dir="$PWD/run" "${flags[@]}"
-	wait_until 10 process_gone "$(agent_pid gossipd)"
+	wait_until process_gone "$(agent_pid gossipd)"
 }
 
 @test "a start of all daemons reads the files anew, and setup wipes the copy" {

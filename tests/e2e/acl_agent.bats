@@ -67,7 +67,7 @@ crash() {
 	local pid
 	pid=$(daemon_pid n1 "$1")
 	kill -9 "$pid"
-	wait_until 10 process_gone "$pid"
+	wait_until process_gone "$pid"
 	wait_until gets 200 "$MASTER" PUT /v1/kv/alive
 }
 
@@ -85,7 +85,7 @@ teardown_file() {
 }
 
 @test "the node is synced as soon as the agent has a token" {
-	wait_until 30 grep -q 'Node info update blocked by ACLs' "$LOG"
+	wait_until grep -q 'Node info update blocked by ACLs' "$LOG"
 	token_set acl_agent_token "$NODE"
 	wait_until 10 shows /v1/catalog/node/n1 '.Node.TaggedAddresses.lan'
 	dns_says NXDOMAIN

@@ -10,7 +10,7 @@ setup_file() {
 	agent_launch c1 -node=c1 -data-dir="$BATS_FILE_TMPDIR/c1" \
 		-bind="$(address 2)" -client="$(address 2)" \
 		-retry-join="$(address 1)" -retry-interval=1s
-	wait_until 30 knows_service consul
+	wait_until knows_service consul
 }
 
 teardown_file() {

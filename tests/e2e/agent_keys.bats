@@ -45,7 +45,7 @@ two_is() {
 }
 
 @test "check_output_max_size, then discard_check_output by a reload" {
-	wait_until 10 output_is "Captured 20 of 292 bytes
+	wait_until output_is "Captured 20 of 292 bytes
 ...
 ,95,96,97,98,99,100"
 	sed -i 's/"session_ttl_min"/"discard_check_output": true, &/' \

@@ -84,7 +84,7 @@ daemon_stop() { # daemon_stop DAEMON
 	pid=$(pid_of "$1")
 	rm "$file"
 	kill "$pid" 2>/dev/null || return 0
-	wait_until 10 process_gone "$pid"
+	wait_until process_gone "$pid"
 }
 
 # The daemon's own pid; the pid in the file may be that of a shell around it.

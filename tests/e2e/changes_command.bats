@@ -50,7 +50,7 @@ says() {
 # ends STATUS: waits for the command that was started last.
 ends() {
 	local status=0
-	wait_until 20 process_gone "${STARTED[-1]}"
+	wait_until process_gone "${STARTED[-1]}"
 	wait "${STARTED[-1]}" || status=$?
 	[ "$status" -eq "$1" ]
 }

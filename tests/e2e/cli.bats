@@ -325,7 +325,7 @@ event_is_known() {
 	expect 1 "Error starting handler: fork/exec /nonexistent: no such file or directory" \
 		watch -type=nodes -shell=false /nonexistent
 	in_background out watch -type=nodes 'cat >/dev/null; echo ran; sleep 30'
-	wait_until 10 file_has out ran
+	wait_until file_has out ran
 	kill -INT "$pid"
 	wait "$pid"
 }
@@ -389,7 +389,7 @@ Cleanup succeeded" lock -verbose lk/w 'echo $CONSUL_LOCK_HELD'
 	[ "$("$PROCONSUL" lock -pass-stdin lk/w cat <in)" = input ]
 	[ -z "$("$PROCONSUL" lock lk/w cat <in)" ]
 	in_background out lock -verbose lk/w 'sleep 20'
-	wait_until 10 file_has out "Starting handler"
+	wait_until file_has out "Starting handler"
 	expect 1 "Shutdown triggered or timeout during lock acquisition" \
 		lock -timeout=300ms lk/w true
 	expect 1 "Lock acquisition failed: Existing key does not match semaphore use" \
@@ -403,7 +403,7 @@ Cleanup succeeded" lock -verbose lk/w 'echo $CONSUL_LOCK_HELD'
 
 @test "lock: a lost lock ends the program" {
 	in_background out lock -verbose lk/lost 'trap "" TERM; sleep 20'
-	wait_until 10 file_has out "Starting handler"
+	wait_until file_has out "Starting handler"
 	"$PROCONSUL" kv delete lk/lost/.lock
 	wait "$pid"
 	sed 's/pid [0-9]*/pid N/' out | diff - <(cat <<-'END'
@@ -434,7 +434,7 @@ Cleanup succeeded" lock -verbose lk/w 'echo $CONSUL_LOCK_HELD'
 			wait_until test -s started
 			kill -"$signal" "$pid"
 			wait "$pid"
-			wait_until 15 process_gone "$(cat started)"
+			wait_until process_gone "$(cat started)"
 		done
 		expect 1 "Error! No key exists at: lk/ended/.lock" \
 			kv get lk/ended/.lock
@@ -447,7 +447,7 @@ Cleanup succeeded" lock -verbose lk/w 'echo $CONSUL_LOCK_HELD'
 	wait_until test -s out
 	kill "$pid"
 	wait "$pid"
-	wait_until 15 process_gone "$(cat out)"
+	wait_until process_gone "$(cat out)"
 }
 
 @test "lock: with nohup it ignores SIGHUP" {
@@ -633,7 +633,7 @@ cli_here() {
 @test "leave ends the agent" {
 	agent=$(agent_pid one)
 	expect 0 "Graceful leave complete" leave
-	wait_until 20 process_gone "$agent"
+	wait_until process_gone "$agent"
 	run cli members
 	[ "$status" -eq 1 ]
 	[[ $output == *"connect: connection refused" ]]

@@ -44,7 +44,7 @@ setup() {
 	PY
 	python3 recorder.py "$(address 2)" 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/recorder.pid"
-	wait_until 10 curl -sSf -X PUT "http://$(address 2):8599/ready"
+	wait_until curl -sSf -X PUT "http://$(address 2):8599/ready"
 	rm -f sent
 	cat >all.json <<-'JSON'
 	{"services": [{"id": "w", "name": "web", "port": 8, "address": "1.1.1.1",
@@ -90,8 +90,8 @@ setup() {
 				'echo a >>order; sleep 1; echo a >>order' 3>&- 4>&- &
 			[ -z "$flags" ] || "$first" lock $flags lk/x \
 				'touch held; until [ "$(grep -sc a order)" = 2 ]; do sleep 0.1; done' 3>&- 4>&- &
-			wait_until 10 test -s order
-			[ -z "$flags" ] || wait_until 10 test -e held
+			wait_until test -s order
+			[ -z "$flags" ] || wait_until test -e held
 			# shellcheck disable=SC2086
 			"$second" lock $flags lk/x 'echo b >>order'
 			wait

@@ -30,11 +30,11 @@ teardown_file() {
 
 @test "the second client with a name quits the gossip, and the first one stays" {
 	client_start first 2 -node=c
-	wait_until 20 is_alive_at c 2
+	wait_until is_alive_at c 2
 	client_start second 3 -node=c
-	wait_until 40 logs second 'minority in name conflict resolution, quitting [0 / 1]'
+	wait_until logs second 'minority in name conflict resolution, quitting [0 / 1]'
 	logs second '(Resolution enabled: true)'
-	wait_until 20 logs first 'majority in name conflict resolution [1 / 1]'
+	wait_until logs first 'majority in name conflict resolution [1 / 1]'
 	run cli join -http-addr="$(address 3):8500" "$(address)"
 	[[ "$output" == *"another node has the name of this agent"* ]]
 	cli kv put -http-addr="$(address 3):8500" still served

@@ -218,8 +218,8 @@ has_no_metrics() {
 @test "SIGHUP reloads, too" {
 	config_write 'dns_config { node_ttl = "11s" }'
 	kill -HUP "$(agent_pid one)"
-	wait_until 20 has_ttl 11
-	wait_until 10 log_has 'Reloaded: key=dns_config.node_ttl status=applied'
+	wait_until has_ttl 11
+	wait_until log_has 'Reloaded: key=dns_config.node_ttl status=applied'
 }
 
 @test "validate only warns if this host has no private address" {

@@ -219,7 +219,7 @@ field() {
 configured() {
 	container "$1" --env "CONSUL_LOCAL_CONFIG={\"data_dir\":\"$2\"}" "${@:3}" \
 		-- consul "${SERVER[@]}" -node=n1
-	wait_until 60 leads "$1"
+	wait_until leads "$1"
 }
 
 @test "entrypoint: 'consul agent' keeps its data in the configured directory" {
@@ -236,7 +236,7 @@ configured() {
 
 @test "entrypoint: data in /consul/data stays in use, with a warning if data_dir is another" {
 	container first -- consul "${SERVER[@]}" -node=n1
-	wait_until 60 ask first /v1/kv/kept -X PUT -d 1
+	wait_until ask first /v1/kv/kept -X PUT -d 1
 	container_stop first KILL || true
 	configured same /consul/data/
 	not says same "Warning: data_dir"
@@ -508,14 +508,14 @@ is_ready() {
 	host 2 10.55.0.22
 	names_write 10.55.0.20 10.55.0.21 10.55.0.22
 	pod 0 10.55.0.20
-	wait_until 20 is_ready 10.55.0.20 liveness
+	wait_until is_ready 10.55.0.20 liveness
 	run is_ready 10.55.0.20
 	[ "$status" -ne 0 ] # alone it has no leader
 	pod 1 10.55.0.21
 	pod 2 10.55.0.22
-	wait_until 40 is_ready 10.55.0.20
-	wait_until 20 is_ready 10.55.0.21
-	wait_until 20 is_ready 10.55.0.22
+	wait_until is_ready 10.55.0.20
+	wait_until is_ready 10.55.0.21
+	wait_until is_ready 10.55.0.22
 	ask consul-0 /v1/kv/kept -X PUT -d yes
 	audited consul-0 users
 	local before
@@ -526,12 +526,12 @@ is_ready() {
 	ip -n "$SWITCH-1" addr add 10.55.0.31/24 dev eth0
 	names_write 10.55.0.20 10.55.0.31 10.55.0.22
 	pod 1 10.55.0.31
-	wait_until 40 is_ready 10.55.0.31
+	wait_until is_ready 10.55.0.31
 	[ "$(ask consul-1 /v1/agent/self | jq -r .Config.NodeID)" = "$before" ]
 	[ "$(ask consul-1 '/v1/kv/kept?raw')" = yes ]
-	wait_until 40 all_vote
+	wait_until all_vote
 	# The members have the names of the pods.
-	wait_until 20 inside consul-2 sh -c \
+	wait_until inside consul-2 sh -c \
 		'[ "$(consul members | grep -c "^consul-[012] .*alive *server")" = 3 ]'
 	# A changed ConfigMap: the kubelet replaces one symbolic link.
 	local config=$BATS_FILE_TMPDIR/pod-0/config
@@ -541,15 +541,15 @@ is_ready() {
 	ln -sfn ..2026_01_02 "$config/..data"
 	ln -s ..data/hello.json "$config/hello.json"
 	inside consul-0 consul reload
-	wait_until 10 ask consul-0 /v1/agent/service/hello
+	wait_until ask consul-0 /v1/agent/service/hello
 	# A client of the DaemonSet has its node's name, and leaves on SIGTERM.
 	host 9 10.55.0.29
 	pod 9 10.55.0.29 DaemonSet/consul-client
-	wait_until 20 is_ready 10.55.0.29 readiness DaemonSet/consul-client
+	wait_until is_ready 10.55.0.29 readiness DaemonSet/consul-client
 	[ "$(ask consul-9 '/v1/kv/kept?raw')" = yes ]
 	audited consul-9 users
 	container_stop consul-9
-	wait_until 20 inside consul-2 sh -c \
+	wait_until inside consul-2 sh -c \
 		'consul members | grep -q "^node-9 .*left *client"'
 	# A server ends on SIGTERM in time, and stays a member.
 	container_stop consul-2 || [ $? -eq 1 ]
@@ -563,7 +563,7 @@ is_ready() {
 		ip -n "$SWITCH-$i" addr add "10.55.0.4$i/24" dev eth0
 		pod "$i" "10.55.0.4$i"
 	done
-	wait_until 40 is_ready 10.55.0.42
+	wait_until is_ready 10.55.0.42
 	[ "$(ask consul-2 '/v1/kv/kept?raw')" = yes ]
 }
 

@@ -17,7 +17,7 @@ teardown() {
 	local pid
 	for pid in "${PIDS[@]}"; do
 		kill "$pid" 2>/dev/null || continue
-		wait_until 20 process_gone "$pid"
+		wait_until process_gone "$pid"
 	done
 }
 
@@ -61,7 +61,7 @@ ours_start() {
 
 last_stop() {
 	kill "${PIDS[-1]}"
-	wait_until 20 process_gone "${PIDS[-1]}"
+	wait_until process_gone "${PIDS[-1]}"
 	unset 'PIDS[-1]'
 }
 

@@ -113,7 +113,7 @@ damaged_start() { # damaged_start NAME: it fails, names the file and keeps it
 	[ "$status" -eq 1 ]
 	[[ "$output" == *raft.db* ]]
 	[ "$(sha256sum "$db")" = "$sum" ]
-	wait_until 15 none_runs "data-dir=$BATS_FILE_TMPDIR/$1"
+	wait_until none_runs "data-dir=$BATS_FILE_TMPDIR/$1"
 }
 
 filled_agent() { # filled_agent NAME: runs an agent with some data, and stops it

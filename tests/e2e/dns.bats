@@ -225,7 +225,7 @@ check() {
 			"udp_answer_limit": 2, "enable_truncate": true}}
 	END
 	cli reload
-	wait_until 15 eval 'dig @"$(address)" -p 8600 web.service.consul A |
+	wait_until eval 'dig @"$(address)" -p 8600 web.service.consul A |
 		grep -Eq "^web\S+\s+11\s+IN\s+A"'
 	dig @"$(address)" -p 8600 n1.node.consul A | grep -Eq '^n1\S+\s+6\s+IN'
 	dig @"$(address)" -p 8600 +noedns +ignore full.service.consul A |
@@ -384,7 +384,7 @@ recursors() {
 	before=$(daemon_pid dns dnsd)
 	[ "$(status www.example.com A)" = REFUSED ]
 	recursors "\"$(address 53):5353\""
-	wait_until 10 eval '[ "$(ask www.example.com A)" = 192.0.2.53 ]'
+	wait_until eval '[ "$(ask www.example.com A)" = 192.0.2.53 ]'
 	# Reaching out needs powers that were given up: it was started anew.
 	not kill -0 "$before"
 	before=$(daemon_pid dns dnsd)
@@ -409,11 +409,11 @@ recursors() {
 	dig @"$(address)" -p 8600 only6.service.consul SRV | grep '^v6.example.com.*AAAA.fd00::1'
 	# One that differs in its address only is taken at once.
 	recursors "\"$(address 53):5353\", \"$(address 54):5353\""
-	wait_until 10 eval '[ "$(ask silent.example.com A)" = "" ] &&
+	wait_until eval '[ "$(ask silent.example.com A)" = "" ] &&
 		grep -q "silent.example.com" "$BATS_FILE_TMPDIR/recursor54.log"'
 	[ "$(daemon_pid dns dnsd)" = "$before" ]
 	recursors ""
-	wait_until 10 eval '[ "$(status www.example.com A)" = REFUSED ]'
+	wait_until eval '[ "$(status www.example.com A)" = REFUSED ]'
 	not kill -0 "$before"
 }
 

@@ -126,8 +126,8 @@ teardown_file() {
 	echo 'addresses { http = "0.0.0.0 ::1" dns = "0.0.0.0 ::1" }' >"$file"
 	start six -bind=10.99.0.1 -config-file="$file" -hcl \
 		'ports { http = 4500 dns = 4600 serf_lan = 4301 }'
-	wait_until 30 inside curl -sf 'http://[::1]:4500/v1/agent/self'
-	wait_until 30 eval '[ "$(sockets | wc -l)" = 3 ]'
+	wait_until inside curl -sf 'http://[::1]:4500/v1/agent/self'
+	wait_until eval '[ "$(sockets | wc -l)" = 3 ]'
 	before=$(sockets)
 	echo 'addresses { http = "0.0.0.0" dns = "0.0.0.0" }' >"$file"
 	inside "$PROCONSUL" reload -http-addr=127.0.0.1:4500

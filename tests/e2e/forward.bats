@@ -126,7 +126,7 @@ seen() { # seen NUMBER KEY VALUE: a stale read of that agent gives VALUE
 		for i in '' '&stale'; do
 			# A stale read may not have seen the last write yet.
 			index=$(header "$(leader 4)" X-Consul-Index /v1/kv/wake)
-			wait_until 10 has_index "$number" "$index"
+			wait_until has_index "$number" "$index"
 			ask "$number" GET "/v1/kv/wake?raw&wait=20s&index=$index$i" \
 				>"$BATS_TEST_TMPDIR/woken" &
 			sleep 0.3
@@ -181,7 +181,7 @@ misses() {
 @test "a client without a server refuses requests at once" {
 	agent_launch alone -node=alone -bind="$(address 5)" \
 		-client="$(address 5)" -data-dir="$BATS_FILE_TMPDIR/alone"
-	wait_until 20 ask 5 GET /v1/agent/self
+	wait_until ask 5 GET /v1/agent/self
 	[ "$(ask 5 GET /v1/kv/a)" = "No known Consul servers" ]
 	[ "$(ask 5 PUT /v1/kv/a -d v)" = "No known Consul servers" ]
 	CONSUL_HTTP_ADDR="$(address 5):8500" run "$PROCONSUL" info
@@ -216,11 +216,11 @@ misses() {
 
 @test "without a leader calls fail after seven seconds, stale reads go on" {
 	local began number name
-	wait_until 20 knows_leader 4
+	wait_until knows_leader 4
 	agent_kill "a$(leader 4)"
 	number=$(cd "$BATS_FILE_TMPDIR" && echo a[123].pid | tr -dc 123)
 	[ "${#number}" -eq 1 ]
-	wait_until 30 knows_no_leader "$number"
+	wait_until knows_no_leader "$number"
 	began=$(date +%s%N)
 	ask "$number" GET /v1/kv/from1 >"$BATS_TEST_TMPDIR/get" &
 	ask "$number" GET '/v1/kv/from1?consistent' >"$BATS_TEST_TMPDIR/consistent" &

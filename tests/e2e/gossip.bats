@@ -207,7 +207,7 @@ event_is_here() { # POOL NUMBER NAME
 @test "a blocking list of events returns at the next event" {
 	local index
 	put clear 1 /v1/event/fire/first
-	wait_until 10 event_is_here clear 1 first
+	wait_until event_is_here clear 1 first
 	index=$(curl -sS -D - -o /dev/null "http://$(at clear 1):8500/v1/event/list" |
 		tr -d '\r' | sed -n 's/^X-Consul-Index: //p')
 	get clear 1 "/v1/event/list?index=$index&wait=20s" >"$BATS_TEST_TMPDIR/list" &
@@ -346,7 +346,7 @@ keyring() {
 	need_check_all
 	"$PROCONSUL" leave -http-addr="$(at sealed 1):8500"
 	wait_until has_status sealed 2 ours 3
-	wait_until 20 process_gone "$(agent_pid sealed.ours)"
+	wait_until process_gone "$(agent_pid sealed.ours)"
 	log_has sealed.ours "Exit code: code=0"
 	wait_until serf_sees sealed ours left
 }

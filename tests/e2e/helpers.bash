@@ -133,7 +133,7 @@ agent_kill() {
 	mapfile -t daemons < <(pgrep -P "$pid")
 	rm "$BATS_FILE_TMPDIR/$1.pid"
 	kill -KILL "$pid" "${daemons[@]}" 2>/dev/null
-	wait_until 20 process_gone "$pid" "${daemons[@]}"
+	wait_until process_gone "$pid" "${daemons[@]}"
 }
 
 # crashes_tell: prints the crashes in all logs, for which tests/run fails the
@@ -243,7 +243,7 @@ wait_for_leader() {
 # restores then fail for a minute with "leadership has not been established". It
 # answers consistent reads only after those entries.
 wait_for_real_leader() {
-	wait_until 30 curl -sS --fail -m 20 "http://$1:8500/v1/catalog/nodes?consistent"
+	wait_until curl -sS --fail -m 20 "http://$1:8500/v1/catalog/nodes?consistent"
 }
 
 # cli ARGS: our command line, talking to this file's agent.

@@ -20,7 +20,7 @@ teardown_file() { agents_stop; }
 	http PUT /v1/kv/last -d 'written last' >/dev/null
 	before=$(http GET '/v1/kv/?recurse' | jq -S 'map({Key, Value, ModifyIndex})')
 	agent_kill n1
-	wait_until 10 none_runs "-data-dir=$BATS_FILE_TMPDIR/n1"
+	wait_until none_runs "-data-dir=$BATS_FILE_TMPDIR/n1"
 	agent_start n1 -server -bootstrap-expect=1
 	diff <(echo "$before") <(http GET '/v1/kv/?recurse' |
 		jq -S 'map({Key, Value, ModifyIndex})')

@@ -208,7 +208,7 @@ member_is() {
 	before=$(pgrep -g "$PID" | sort)
 	sleep 10 # until the first interval is complete
 	kill -USR1 -- "-$PID"
-	wait_until 15 grep -q "'consul.runtime.alloc_bytes'" "$LOG"
+	wait_until grep -q "'consul.runtime.alloc_bytes'" "$LOG"
 	sleep 4 # longer than a leave takes
 	member_is alive
 	[ "$(pgrep -g "$PID" | sort)" = "$before" ]
@@ -352,9 +352,9 @@ listeners() {
 	agent_start other -server -bootstrap-expect=1
 	launch -data-dir="$BATS_TEST_TMPDIR/data" -bind="$(address 2)" \
 		-client="$(address 2)" -join="$(address)"
-	wait_until 10 grep -q 'adding server' "$LOG"
+	wait_until grep -q 'adding server' "$LOG"
 	kill -TERM "$PID"
-	wait_until 15 grep -q 'client starting leave' "$LOG"
+	wait_until grep -q 'client starting leave' "$LOG"
 	kill -INT "$PID"
 	ended_with 1
 	grep -q 'agent: Caught second signal, Exiting: signal=interrupt' "$LOG"
@@ -475,11 +475,11 @@ has_lines() { # has_lines FILE COUNT LINE
 @test "a configuration file that an editor replaced is read by a reload" {
 	echo '{"services":[{"name":"first"}]}' >"$BATS_FILE_TMPDIR/edited.json"
 	agent_start edited -server -bootstrap-expect=1 -config-file="$BATS_FILE_TMPDIR/edited.json"
-	wait_until 15 service_is_there first
+	wait_until service_is_there first
 	echo '{"services":[{"name":"second"}]}' >"$BATS_FILE_TMPDIR/new.json"
 	mv "$BATS_FILE_TMPDIR/new.json" "$BATS_FILE_TMPDIR/edited.json"
 	http PUT /v1/agent/reload
-	wait_until 15 service_is_there second
+	wait_until service_is_there second
 	not service_is_there first
 	agent_stop edited
 }

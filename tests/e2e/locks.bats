@@ -19,7 +19,7 @@ setup_file() {
 		server_start "$n"
 	done
 	settle 1 2 3
-	wait_until 30 at 1 PUT /v1/catalog/register \
+	wait_until at 1 PUT /v1/catalog/register \
 		-d '{"Node":"m1","Address":"10.0.0.1"}'
 }
 
@@ -109,7 +109,7 @@ has_snapshot() { # N: it has one since ENDED; the name ends with the time
 	pid=$(daemon_pid "n$leader" catalogd)
 	kill -KILL "$pid"
 	# A write that still reaches the dying process fails, so wait for the new one.
-	wait_until 10 process_gone "$pid"
+	wait_until process_gone "$pid"
 	at "$leader" GET '/v1/kv/catalogd?consistent'
 	is_delayed "$leader" catalogd
 }

@@ -176,10 +176,10 @@ last_interval() { # last_interval JQ: true for the metrics of the plain agent
 	}
 	local status=0
 	api ':8500/v1/health/service/caf%E9?tag=%FF'
-	wait_until 40 scraped up || status=1
+	wait_until scraped up || status=1
 	http PUT /v1/kv/scraped -d 1 || status=1
-	wait_until 20 scraped consul_raft_apply || status=1
-	wait_until 20 scraped 'consul_kvs_apply_count' || status=1
+	wait_until scraped consul_raft_apply || status=1
+	wait_until scraped 'consul_kvs_apply_count' || status=1
 	kill $pid
 	[ $status = 0 ]
 }
@@ -192,7 +192,7 @@ last_interval() { # last_interval JQ: true for the metrics of the plain agent
 			grep -qE "\\]\\[G\\] 'consul\\.raft\\.last_index': [0-9]+\\.000\$" "$BATS_FILE_TMPDIR/plain.log" &&
 			grep -qE "\\]\\[C\\] 'consul\\.client\\.rpc': Count: [0-9]+ Sum: [0-9.]+ LastUpdated: " "$BATS_FILE_TMPDIR/plain.log"
 	}
-	wait_until 40 shown
+	wait_until shown
 }
 
 @test "callers neither spoil nor crowd out the agent's own metrics" {
@@ -245,7 +245,7 @@ last_interval() { # last_interval JQ: true for the metrics of the plain agent
 
 @test "a restarted sink gets metrics again" {
 	sink_stop
-	wait_until 10 process_gone "$(cat "$BATS_FILE_TMPDIR/sink")"
+	wait_until process_gone "$(cat "$BATS_FILE_TMPDIR/sink")"
 	put_key e
 	sleep 0.5
 	: >"$BATS_FILE_TMPDIR/statsite"

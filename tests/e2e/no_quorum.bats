@@ -163,10 +163,10 @@ is_replaced() { # N DAEMON PID
 	for other in 1 2 3; do
 		[ "$other" = "$alone" ] || server "$other"
 	done
-	wait_until 30 puts "$alone" a 2
+	wait_until puts "$alone" a 2
 	wait "$reader"
 	[ "$(cat "$BATS_FILE_TMPDIR/blocked")" = 2 ]
-	wait_until 10 puts "$alone" a 1
+	wait_until puts "$alone" a 1
 }
 
 @test "a follower without other servers serves old data" {

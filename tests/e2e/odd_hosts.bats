@@ -36,8 +36,8 @@ passes() { # CHECK
 		'"Name": "command", "Args": ["'"$bin"'/proconsul", "version"]'; do
 		http PUT /v1/agent/check/register -d "{$check, \"Interval\": \"1s\"}"
 	done
-	wait_until 20 passes http
-	wait_until 20 passes command
+	wait_until passes http
+	wait_until passes command
 
 	local runner prober
 	runner=$(pgrep -P "$(daemon_pid capable healthd)" -x healthd-runner)

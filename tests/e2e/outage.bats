@@ -145,12 +145,12 @@ forget_all() {
 
 @test "two of three servers hang: the agent answers, and the catalog follows later" {
 	local first second third
-	wait_until 30 agree
+	wait_until agree
 	second=$((first % 3 + 1)) third=$((second % 3 + 1))
 	at "$third" PUT /v1/agent/service/register -d "{\"Name\": \"before-$third\"}"
 	signal_all "$first" STOP
 	signal_all "$second" STOP
-	wait_until 20 has_no_leader "$third"
+	wait_until has_no_leader "$third"
 	tell_all 4
 	tell_all "$third"
 	signal_all "$first" CONT
@@ -163,14 +163,14 @@ forget_all() {
 
 @test "two of three servers are dead: the same, and a reload takes no time" {
 	local first second third
-	wait_until 30 agree
+	wait_until agree
 	second=$((first % 3 + 1)) third=$((second % 3 + 1))
 	for n in 4 "$third"; do
 		at "$n" PUT /v1/agent/service/register -d "{\"Name\": \"before-$n\"}"
 	done
 	signal_all "$first" KILL
 	signal_all "$second" KILL
-	wait_until 20 has_no_leader "$third"
+	wait_until has_no_leader "$third"
 	tell_all "$third"
 	tell_all 4
 	echo '{"service": {"name": "of-file"}}' >"$BATS_FILE_TMPDIR/services/s.json"

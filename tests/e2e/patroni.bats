@@ -77,7 +77,7 @@ node_end() {
 	if [ "$2" = KILL ]; then
 		kill -QUIT "$(head -n 1 "$postmaster")" || true
 	fi
-	wait_until 30 process_gone "$pid"
+	wait_until process_gone "$pid"
 }
 
 asks() { # asks NAME PATH: succeeds if the status is below 300

@@ -34,7 +34,7 @@ teardown_file() {
 	done
 	for file in "$PLACE"/*/*.pid; do
 		[ -e "$file" ] || continue
-		wait_until 20 process_gone "$(cat "$file")"
+		wait_until process_gone "$(cat "$file")"
 	done
 	rm -rf "$PLACE"
 }

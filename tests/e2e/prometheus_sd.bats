@@ -32,7 +32,7 @@ setup_file() {
 teardown_file() {
 	if [ -e "$BATS_FILE_TMPDIR/prometheus.started" ]; then
 		kill "$(cat "$BATS_FILE_TMPDIR/prometheus.started")"
-		wait_until 20 process_gone \
+		wait_until process_gone \
 			"$(cat "$BATS_FILE_TMPDIR/prometheus.started")"
 	fi
 	agents_stop

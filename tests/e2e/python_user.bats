@@ -44,7 +44,7 @@ setup_file() {
 teardown_file() {
 	web_stop
 	kill "$(cat "$BATS_FILE_TMPDIR/supervisor.pid")"
-	wait_until 20 process_gone "$(cat "$BATS_FILE_TMPDIR/supervisor.pid")"
+	wait_until process_gone "$(cat "$BATS_FILE_TMPDIR/supervisor.pid")"
 }
 
 consul() {
@@ -143,7 +143,7 @@ hello_is() {
 	local pid
 	pid=$(supervisor pid consul)
 	supervisor stop consul
-	wait_until 10 process_gone "$pid"
+	wait_until process_gone "$pid"
 	none_runs "-data-dir=$BATS_FILE_TMPDIR/data"
 	not curl -s -m 2 "http://$(address):8500/v1/status/leader"
 }

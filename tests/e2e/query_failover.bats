@@ -75,15 +75,15 @@ joined() { # N, over the WAN
 	real_launch four -server -bootstrap-expect=1 -node=four -datacenter=dc4 \
 		-data-dir="$BATS_FILE_TMPDIR/four" -bind="$(address 4)" \
 		-client="$(address 4)"
-	wait_until 30 offered 4 theirs
-	wait_until 10 joined 4
+	wait_until offered 4 theirs
+	wait_until joined 4
 	asked 1 '{"Name":"fourth","Service":{"Service":"theirs",
 		"Failover":{"Datacenters":["dc2","dc4"]}}}'
-	wait_until 30 finds 1 fourth "dc4 2 x4"
-	wait_until 20 sees 4 3
+	wait_until finds 1 fourth "dc4 2 x4"
+	wait_until sees 4 3
 	asked 4 '{"Name":"second","Service":{"Service":"far",
 		"Failover":{"Datacenters":["dc1","dc2"]}}}'
-	wait_until 20 finds 4 second "dc2 2 x2"
+	wait_until finds 4 second "dc2 2 x2"
 }
 
 @test "a datacenter that does not answer is skipped" {

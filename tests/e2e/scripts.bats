@@ -211,8 +211,8 @@ written() {
 }
 
 @test "a background process survives if its script ended in time" {
-	wait_until 10 said daemon passing ""
-	wait_until 10 test -s "$BATS_FILE_TMPDIR/out/pid"
+	wait_until said daemon passing ""
+	wait_until test -s "$BATS_FILE_TMPDIR/out/pid"
 	kill -0 "$(cat "$BATS_FILE_TMPDIR/out/pid")"
 }
 
@@ -240,8 +240,8 @@ written() {
 }
 
 @test "a script that kills or stops its parent is killed in time all the same" {
-	wait_until 10 said killer critical ""
-	wait_until 10 said stopper critical "Timed out (1s) running check"
+	wait_until said killer critical ""
+	wait_until said stopper critical "Timed out (1s) running check"
 	http PUT /v1/agent/check/deregister/killer
 	http PUT /v1/agent/check/deregister/stopper
 	wait_until 10 none_runs '^sleep 471[78]'
@@ -285,7 +285,7 @@ sleepers() {
 		setsid sh -c 'setsid sleep 4719 & sleep 4719' &
 		sleep 4719
 	END
-	wait_until 10 sleepers 3
+	wait_until sleepers 3
 	pids=$(pgrep -f '^sleep 4719')
 	kill -9 "$(daemon_pid n1 healthd)"
 	for pid in $pids; do
@@ -311,11 +311,11 @@ sleepers() {
 	echo "at most $most processes"
 	[ "$most" -gt 20 ]
 	[ "$most" -le $PROCESSES ]
-	wait_until 20 said bomb critical "Timed out (2s) running check"
+	wait_until said bomb critical "Timed out (2s) running check"
 	only calm <<-'END'
 		#!/bin/sh
 		echo calm
 	END
-	wait_until 20 none_runs "$BATS_FILE_TMPDIR/bomb"
-	wait_until 10 said calm passing calm
+	wait_until none_runs "$BATS_FILE_TMPDIR/bomb"
+	wait_until said calm passing calm
 }

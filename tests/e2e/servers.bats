@@ -37,7 +37,7 @@ leave() { # N: leaves the cluster as with `consul leave`
 	pid=$(agent_pid "n$1")
 	at "$1" PUT /v1/agent/leave
 	rm "$BATS_FILE_TMPDIR/n$1.pid"
-	wait_until 20 process_gone "$pid"
+	wait_until process_gone "$pid"
 }
 
 join_flags() {

@@ -21,7 +21,7 @@ teardown() {
 		local pid
 		pid=$(cat "$BATS_TEST_TMPDIR/supervisord")
 		kill "$pid"
-		wait_until 30 process_gone "$pid"
+		wait_until process_gone "$pid"
 	}
 	agents_stop
 }

@@ -78,7 +78,7 @@ supervisor_stop() {
 	folder=$(cat "$BATS_FILE_TMPDIR/folder" 2>/dev/null) || return 0
 	pid=$(cat "$folder/supervisord.pid" 2>/dev/null) || return 0
 	kill "$pid" || return 0
-	wait_until 30 process_gone "$pid"
+	wait_until process_gone "$pid"
 }
 
 control() {
@@ -210,7 +210,7 @@ keeper_works() { # keeper_works FOLDER
 		"/proc/$(control pid sidecar-web)/status")" -eq 3 ]
 	# After `leave` all daemons end with status 64 and are not restarted.
 	cli leave
-	wait_until 30 all_stopped
+	wait_until all_stopped
 	control status proconsul:gossipd | grep -q 'EXITED\|STOPPED'
 	grep -q 'exited: gossipd (exit status 64; expected)' "$folder/supervisord.log"
 	wait_until not listener

@@ -334,11 +334,11 @@ mesh_answers() {
 	in_machine sh -c 'umask 077 && cat >/etc/proconsul.d/backup.token' <<<"$secret"
 	ctl restart proconsul.target
 	ctl is-active proconsul-backup.timer
-	wait_until 30 api GET "/v1/acl/tokens?token=$secret"
+	wait_until api GET "/v1/acl/tokens?token=$secret"
 	drop_in proconsul-backup.timer soon <<<$'[Timer]\nOnActiveSec=0\nRandomizedDelaySec=0\nAccuracySec=1ms'
 	ctl restart proconsul-backup.timer
-	wait_until 30 says proconsul-backup "Saved and verified"
-	wait_until 30 has_no_jobs
+	wait_until says proconsul-backup "Saved and verified"
+	wait_until has_no_jobs
 	in_machine sh -c 'echo PROCONSUL_BACKUP_FLAGS=-retain=1 >>/etc/default/proconsul'
 	ctl start proconsul-backup
 	[ "$(in_machine find "$folder" \( -type d -o -name '*.snap' \) -printf '%m ')" = "700 600 " ]
@@ -349,7 +349,7 @@ mesh_answers() {
 	in_machine sed -i /^PROCONSUL_BACKUP_FLAGS/d /etc/default/proconsul
 	ctl restart proconsul.target
 	not ctl is-active proconsul-backup.timer
-	wait_until 30 answers
+	wait_until answers
 }
 
 @test "daemons that are killed or hang are restarted" {
@@ -448,14 +448,14 @@ mesh_answers() {
 		>"$BATS_TEST_TMPDIR/up" 3>&- &
 	local holder=$!
 	local begun=$SECONDS
-	wait_until 30 grep -q up "$BATS_TEST_TMPDIR/up"
+	wait_until grep -q up "$BATS_TEST_TMPDIR/up"
 	not ctl start proconsul-dnsd
-	wait_until 30 says proconsul-dnsd "bind: address already in use"
+	wait_until says proconsul-dnsd "bind: address already in use"
 	# It is tried every two seconds, and each try logs the error once.
 	[ "$(journal -u proconsul-dnsd | grep -c 'address already in use')" -le \
 		$(((SECONDS - begun) / 2 + 2)) ]
 	kill "$holder"
-	wait_until 30 all_are active
+	wait_until all_are active
 }
 
 @test "scripts of checks run as _runner, inside healthd's unit" {
@@ -508,7 +508,7 @@ mesh_answers() {
 	EOF
 	ctl reload proconsul-raftd
 	ctl restart proconsul-healthd
-	wait_until 30 in_machine test -s /opt/by-script
+	wait_until in_machine test -s /opt/by-script
 	in_machine proconsul audit -quiet
 	in_machine rm /etc/proconsul.d/script.hcl /run/systemd/system/proconsul-healthd.service.d/root.conf
 	ctl daemon-reload

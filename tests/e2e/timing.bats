@@ -43,12 +43,12 @@ has_ended() { # SESSION
 
 renew_and_wait() { # SESSION
 	http PUT "/v1/session/renew/$1"
-	wait_until 20 has_ended "$1"
+	wait_until has_ended "$1"
 }
 
 @test "a session ends twice its TTL after the last renewal" {
 	local id
-	wait_until 20 http PUT /v1/session/create
+	wait_until http PUT /v1/session/create
 	id=$(http PUT /v1/session/create -d '{"TTL": "2s"}' | jq -r .ID)
 	sleep 1.5
 	takes 4000 6000 renew_and_wait "$id"
@@ -66,7 +66,7 @@ renew_and_wait() { # SESSION
 	agent_launch alone -server -node=alone -data-dir="$BATS_FILE_TMPDIR/alone" \
 		-bind="$(address 3)" -client="$(address 3)" \
 		-hcl='performance { rpc_hold_timeout = "300ms" }'
-	wait_until 20 has_started alone 0
+	wait_until has_started alone 0
 	takes 300 3000 curl -sS "http://$(address 3):8500/v1/kv/a"
 	agent_stop alone
 }
@@ -86,7 +86,7 @@ restarts_within() { # MILLISECONDS SIGNAL DAEMON
 	launcher=$(agent_pid one)
 	old=$(daemon_pid one "$3")
 	kill -"$2" "$old"
-	takes 0 "$1" wait_until 20 is_replaced "$launcher" "$3" "$old"
+	takes 0 "$1" wait_until is_replaced "$launcher" "$3" "$old"
 }
 
 @test "a daemon that is killed is back within a second" {
@@ -102,9 +102,9 @@ dns_answers() {
 
 @test "a killed dnsd answers again within two seconds" {
 	for _ in 1 2 3; do
-		wait_until 20 dns_answers
+		wait_until dns_answers
 		kill -KILL "$(daemon_pid one dnsd)"
-		takes 0 2000 wait_until 20 dns_answers
+		takes 0 2000 wait_until dns_answers
 	done
 }
 
@@ -122,7 +122,7 @@ hangs() { # hangs DAEMON: stops it until the launcher kills it
 	pid=$(daemon_pid n2 "$1")
 	kill -STOP "$pid"
 	wait_until 20 process_gone "$pid"
-	wait_until 10 grep -q "Daemon hangs, killing it: daemon=$1 " "$BATS_FILE_TMPDIR/n2.log"
+	wait_until grep -q "Daemon hangs, killing it: daemon=$1 " "$BATS_FILE_TMPDIR/n2.log"
 }
 
 second() { # second METHOD PATH [curl arguments]
@@ -132,17 +132,17 @@ second() { # second METHOD PATH [curl arguments]
 @test "the launcher kills and restarts a daemon that hangs, and requests wait" {
 	PROCONSUL_WATCHDOG=2 agent_launch n2 -node=n2 -server -bootstrap-expect=1 \
 		-bind="$(address 2)" -client="$(address 2)" -data-dir="$BATS_FILE_TMPDIR/n2"
-	wait_until 20 second PUT /v1/kv/a -d 1
+	wait_until second PUT /v1/kv/a -d 1
 	# A daemon is watched once it has sent its first sign of life.
 	sleep 1.5
 	hangs catalogd &
-	wait_until 10 is_stopped catalogd
+	wait_until is_stopped catalogd
 	[ "$(second GET '/v1/kv/a?consistent&raw')" = 1 ]
 	wait $!
 	hangs raftd
-	wait_until 10 second PUT /v1/kv/a -d 2
+	wait_until second PUT /v1/kv/a -d 2
 	hangs httpd
-	wait_until 10 second GET /v1/kv/a
+	wait_until second GET /v1/kv/a
 	# No other daemon was killed.
 	[ "$(grep -c 'Daemon hangs' "$BATS_FILE_TMPDIR/n2.log")" -eq 3 ]
 }

@@ -71,7 +71,7 @@ says() {
 		"$PROCONSUL" reload -http-addr="$(address "${name%:*}"):8500"
 		"$PROCONSUL" restart -timeout=60s -run-dir="$(run_dir "${name#*:}")" httpd
 	done
-	wait_until 30 "$PROCONSUL" kv put -http-addr="https://$(address 2):8501" k v
+	wait_until "$PROCONSUL" kv put -http-addr="https://$(address 2):8501" k v
 	not grep -q EventMemberLeave s1.log
 	check 2
 	says "! plain is served too"
@@ -90,7 +90,7 @@ says() {
 	# The client has to dial again.
 	agent_stop s1
 	agent_start s1 -server -bootstrap-expect=1 -config-dir="$PWD/s1.d"
-	wait_until 30 "$PROCONSUL" kv put -http-addr="https://$(address 2):8501" k v
+	wait_until "$PROCONSUL" kv put -http-addr="https://$(address 2):8501" k v
 }
 
 @test "the wrong CA, name or certificate" {

@@ -161,11 +161,11 @@ teardown_file() { agents_stop; }
 @test "changed files are used without a signal, broken ones never, and no write fails" {
 	load_start
 	echo broken >"$PEM/own-key.pem"
-	wait_until 20 grep 'keeping the loaded ones.*any PEM data in key input' "$TMP/n1.log"
+	wait_until grep 'keeping the loaded ones.*any PEM data in key input' "$TMP/n1.log"
 	has_days 1 365
 	use soon
-	wait_until 20 has_days 1 10
-	wait_until 20 has_days 4 10
+	wait_until has_days 1 10
+	wait_until has_days 4 10
 	load_stop
 	openssl s_client -connect "$(address):8300" </dev/null | openssl x509 | cmp - "$PEM/soon.pem"
 }
@@ -173,7 +173,7 @@ teardown_file() { agents_stop; }
 @test "the days left are in the log, the metrics and info" {
 	[ "$(grep -c 'TLS certificate expires soon.*days_left=10' "$TMP/n1.log")" -eq 1 ]
 	cli info | grep -x '.ca_days_left = 1000'
-	wait_until 20 eval "http GET /v1/agent/metrics |
+	wait_until eval "http GET /v1/agent/metrics |
 		jq -e '.Gauges[] | select(.Name | endswith(\"tls.cert.days_left\")).Value == 10'"
 }
 

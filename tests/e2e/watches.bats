@@ -77,7 +77,7 @@ change_all() {
 	says service '^\[\]$'
 	says event '^\[\]$'
 	says own '"Port":7,'
-	wait_until 10 grep -qx 0 "$OUT/own.index"
+	wait_until grep -qx 0 "$OUT/own.index"
 	http PUT /v1/kv/a -d one >/dev/null
 	http PUT /v1/kv/b/x -d 1 >/dev/null
 	http PUT /v1/kv/b/y?flags=7 >/dev/null
@@ -189,5 +189,5 @@ handles_all() {
 	echo '{"watches": []}' >"$file"
 	cli reload
 	agent_stop agent
-	wait_until 10 none_runs 'sleep 1000'
+	wait_until none_runs 'sleep 1000'
 }

@@ -54,7 +54,7 @@ class Machine(Agent):
                 answer = self.ask(method, url, body and json.dumps(body))
                 return answer.status == 200 and [answer.body]
 
-        return json.loads(wait_for(path, ask, 120, 0.3)[0] or "null")
+        return json.loads(wait_for(path, ask, every=0.3)[0] or "null")
 
     def entry(self, kind, name, **fields):
         self.api("PUT", "config", {"Kind": kind, "Name": name, **fields})

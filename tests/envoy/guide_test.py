@@ -68,7 +68,7 @@ class Reader:
             counts = {name: int(n) for n, name in map(str.split, self.run(last).splitlines())}
             return sum(counts.values()) == 100 and 4 <= counts.get("v2", 0) <= 18
 
-        wait_for("an answer of api", is_answered, 120, 0.3)
+        wait_for("an answer of api", is_answered, every=0.3)
         wait_for("a split", is_split, every=1)
 
     def intentions(self, block):

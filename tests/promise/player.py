@@ -54,8 +54,8 @@ def agent_start(f: Federation, script: str, side: str) -> Member:
         settings["telemetry"] = {"prometheus_retention_time": "1h"}
     tokens = {"master": MASTER, "agent": MASTER, "dns": MASTER}
     agent = f.server("ours", "s1", "dc1", **settings, **acls.settings(tokens))
-    wait_for("a CA", lambda: (agent.get("/v1/connect/ca/roots") or {}).get("Roots"), 120)
-    wait_for("the node", lambda: agent.get("/v1/health/node/s1?token=" + MASTER), 120)
+    wait_for("a CA", lambda: (agent.get("/v1/connect/ca/roots") or {}).get("Roots"))
+    wait_for("the node", lambda: agent.get("/v1/health/node/s1?token=" + MASTER))
     return agent
 
 

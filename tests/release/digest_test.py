@@ -117,8 +117,8 @@ def one_digest(f, leader, servers):
 
 def replayed_and_loaded(f):
     leader = f.server("real", "consul", "dc1", **SETTINGS)
-    wait_for("a leaf", lambda: leader.get("/v1/agent/connect/ca/leaf/web"), 120)
-    wait_for("ACLs", lambda: leader.get("/v1/acl/policies"), 120)
+    wait_for("a leaf", lambda: leader.get("/v1/agent/connect/ca/leaf/web"))
+    wait_for("ACLs", lambda: leader.get("/v1/acl/policies"))
     catalog_fill(leader)
     acl_fill(leader)
     replayed = f.server("ours", "replayed", "dc1", 0, **SETTINGS)

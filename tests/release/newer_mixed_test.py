@@ -153,12 +153,12 @@ def theirs_joins(stage):
     ours = [stage.server("ours", name, 2) for name in ("s1", "s2")]
     client = stage.client("ours", "c1")
     theirs = stage.server("newer", "s3", 0)
-    wait_for("the fault", lambda: ("node-too-new", "s3") in faults(client), 60)
+    wait_for("the fault", lambda: ("node-too-new", "s3") in faults(client))
     views.put(client, "before", "1")
     theirs.kill()
     theirs.settings["bootstrap_expect"] = 1
     theirs.start()
-    wait_for("a refusal", lambda: any(REFUSAL in server.logged() for server in ours), 90)
+    wait_for("a refusal", lambda: any(REFUSAL in server.logged() for server in ours))
     basics(stage, client)
     same((peers(client), known_servers(client)), ({"s1": True, "s2": True}, 2))
     for server in ours:
@@ -172,7 +172,7 @@ def begin_together(stage):
     ours = [stage.server("ours", name, 3) for name in ("s1", "s2")]
     theirs = stage.server("newer", "s3", 3)
     for server in ours:
-        wait_for("a refusal", lambda s=server: REFUSAL in s.logged(), 90)
+        wait_for("a refusal", lambda s=server: REFUSAL in s.logged())
         contains(server.logged(), "Member runs a later Consul. Expect disabled")
     assert "entering leader state" not in theirs.logged()
     theirs.kill()
@@ -218,7 +218,7 @@ def same_envoys():
         for writes, proxies in PHASES:
             for world in worlds:
                 world.play(writes, proxies)
-            soon(unlisted, [], 90)
+            soon(unlisted, [])
 
 
 def main(tap):

@@ -48,7 +48,7 @@ def until(what, condition):
         except OSError:
             return None
 
-    return agents.wait_for(what, attempt, PATIENCE)
+    return agents.wait_for(what, attempt)
 
 
 class Agent(agents.Agent):
