@@ -1,7 +1,7 @@
 /*
- * The client's side of views (docs/views.md), as the rest of catalogd uses it.
- * core/follow.h makes the decisions; follower.h lists the files that carry them
- * out. Servers use only the part for forwarded calls.
+ * The client's side of views (docs/client-cache.md), as the rest of catalogd
+ * uses it. core/follow.h makes the decisions; follower.h lists the files that
+ * carry them out. Servers use only the part for forwarded calls.
  *
  * Tests  tests/cluster/views_test.py, views_faults_test.py, views_lag_test.py
  */

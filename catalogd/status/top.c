@@ -16,7 +16,7 @@
 
 #define ASK_DEADLINE SECONDS(5) /* these are the servers that are busy */
 #define ASKED_MAX    (2 * RAFT_SERVERS_MAX)
-#define TOO_OLD	     SLICE("too old: it needs proconsul 17.0.0")
+#define TOO_OLD	     SLICE("too old: it needs proconsul 18.0.0")
 
 struct asked {
 	struct summing *summing; /* lent */

@@ -19,18 +19,18 @@
 
 #define LEVEL_TAG "level"
 
-/* A row has the name, the number, and the words with which a refusal says what
- * to install. The rows ascend, and the last one is the level of this build. */
+/* A row has the name, the number, and the first release with that level, which
+ * a refusal names. The rows ascend, and the last is the level of this build. */
 /* clang-format off */
 #define LEVELS(X) \
 	X(ANY,          0, "proconsul 1.8.7 or later")    /* also Consul */ \
-	X(NEWER,        9, "proconsul 1.8.7+9 or later")  /* what Consul has added since 1.8.7 */ \
-	X(WITHDRAWALS, 10, "proconsul 1.8.7+10 or later") \
+	X(NEWER,        9, "proconsul 1.8.7+11 or later") /* what Consul has added since 1.8.7 */ \
+	X(WITHDRAWALS, 10, "proconsul 1.8.7+11 or later") \
 	X(ENVOY,       11, "proconsul 1.8.7+11 or later") /* fields with WIRE_ENVOY */ \
-	X(COMPARE,     13, "proconsul 13.0.0 or later")   /* Status.Compare */ \
-	X(MESH,        15, "proconsul 15.0.0 or later")   /* fields with WIRE_MESH */ \
-	X(SESSION,     16, "proconsul 16.0.0 or later")   /* fields with WIRE_SESSION */ \
-	X(SAFEGUARDS,  17, "proconsul 17.0.0 or later") \
+	X(COMPARE,     13, "proconsul 18.0.0 or later")   /* Status.Compare */ \
+	X(MESH,        15, "proconsul 18.0.0 or later")   /* fields with WIRE_MESH */ \
+	X(SESSION,     16, "proconsul 18.0.0 or later")   /* fields with WIRE_SESSION */ \
+	X(SAFEGUARDS,  17, "proconsul 18.0.0 or later") \
 	X(UNTAGGED,    18, "proconsul 18.0.0 or later")   /* the last without the tag */ \
 	X(ENROLL,      19, "proconsul 19.0.0 or later")
 

@@ -25,7 +25,7 @@
 	"older proconsul"
 #define NO_ENROLLMENT \
 	"Enrollment needs proconsul 19.0.0 or later on the servers"
-#define NO_SAFEGUARDS "Limits and floors need proconsul 17.0.0 on the servers"
+#define NO_SAFEGUARDS "Limits and floors need proconsul 18.0.0 on the servers"
 
 /* The answers to errors; all others get 500 and their text. The body is `body`,
  * followed by the text unless `hides_text` is set. */

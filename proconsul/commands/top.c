@@ -175,7 +175,7 @@ top_once(struct run *run, const struct top_options *o)
 	    ERR_OK)
 		return (run_fail(run, "Error reading the load%s",
 		    response.status == 404
-			? ", for which the agent needs proconsul 17.0.0"
+			? ", for which the agent needs proconsul 18.0.0"
 			: ""));
 	for (size_t i = 0; i < r.servers.count; i++)
 		if (r.servers.items[i].error.size == 0)

@@ -94,9 +94,8 @@ gets(enum method method, const void *request, const char *expected)
 	return (is_right);
 }
 
-#define NEEDS(release, names)              \
-	" needs proconsul 1.8.7+" #release \
-	" or later on all servers; upgrade " names
+#define NEEDS(names) \
+	" needs proconsul 1.8.7+11 or later on all servers; upgrade " names
 
 static void
 only_replicated_writes_wait_for_other_datacenters(void)
@@ -112,11 +111,11 @@ only_replicated_writes_wait_for_other_datacenters(void)
 
 	report("new", "consul", "dc1", "1.8.7:1.8.7+13.0.0", MEMBER_ALIVE);
 	report("c.dc2", "consul", "dc2", "1.8.7:1.8.7+8", MEMBER_ALIVE);
-	CHECK(gets(METHOD_ConfigEntry_Apply, &mesh, "mesh" NEEDS(9, "c.dc2")));
+	CHECK(gets(METHOD_ConfigEntry_Apply, &mesh, "mesh" NEEDS("c.dc2")));
 	CHECK(gets(METHOD_Intention_Apply, &exact,
-	    "writing to intentions/exact" NEEDS(9, "c.dc2")));
+	    "writing to intentions/exact" NEEDS("c.dc2")));
 	CHECK(gets(
-	    METHOD_ACL_PolicySet, &policy, "The rule mesh" NEEDS(9, "c.dc2")));
+	    METHOD_ACL_PolicySet, &policy, "The rule mesh" NEEDS("c.dc2")));
 	CHECK(gets(METHOD_ACL_PolicySet, &old, ""));
 	CHECK(gets(METHOD_ConfigEntry_Get, &read, ""));
 	CHECK(gets(METHOD_Catalog_Withdraw, &out, ""));
@@ -138,13 +137,12 @@ a_request_needs_the_level_of_its_row(void)
 	report("a", "consul", "dc1", "1.8.7:1.8.7+9", MEMBER_ALIVE);
 	CHECK(gets(METHOD_Txn_Read, &txn, ""));
 	CHECK(gets(METHOD_Catalog_Withdraw, &withdraw,
-	    "taking an instance out of traffic" NEEDS(10, "a")));
+	    "taking an instance out of traffic" NEEDS("a")));
 	withdraw.is_enabled = false;
 	CHECK(gets(METHOD_Catalog_Withdraw, &withdraw, ""));
 	report("a", "consul", "dc1", "1.8.7:f2b7", MEMBER_ALIVE);
-	CHECK(gets(METHOD_Txn_Read, &txn, "get-or-empty" NEEDS(9, "a")));
-	CHECK(
-	    gets(METHOD_Catalog_Register, &socket, "SocketPath" NEEDS(9, "a")));
+	CHECK(gets(METHOD_Txn_Read, &txn, "get-or-empty" NEEDS("a")));
+	CHECK(gets(METHOD_Catalog_Register, &socket, "SocketPath" NEEDS("a")));
 	CHECK(!laggards_refuse_request(
 	    &all, METHOD_Catalog_Register, &socket, false, T("dc1"), &why));
 }
@@ -235,7 +233,7 @@ session_name_is_refused_from_any_caller(void)
 	report("new", "consul", "dc1", "1.8.7:1.8.7+16.0.0", MEMBER_ALIVE);
 	CHECK(laggards_refuse_request(
 	    &all, METHOD_Catalog_Register, &r, false, T("dc1"), &why));
-	CHECK(slice_is(buf_slice(&why), "SessionName needs proconsul 16.0.0 or "
+	CHECK(slice_is(buf_slice(&why), "SessionName needs proconsul 18.0.0 or "
 					"later on all servers; upgrade a"));
 	report("a", "consul", "dc1", "1.8.7:1.8.7+16.0.0", MEMBER_ALIVE);
 	CHECK(gets(METHOD_Catalog_Register, &r, ""));

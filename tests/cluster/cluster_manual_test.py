@@ -128,7 +128,7 @@ class Reader(Walk):
                 self.type(script)
 
     def set_up(self):
-        """Make a new cluster as docs/init.md says, with a key that must survive."""
+        """Make a new cluster as docs/offline-ca.md says, with a key that must survive."""
         shutil.rmtree(self.folder / "cluster", ignore_errors=True)
         (self.folder / "variables").write_text("")
         self.power_off(*NAMES)
@@ -162,7 +162,7 @@ class Reader(Walk):
 
     def no_leader(self):
         self.type(STOP.format("s1") + STOP.format("s2"))
-        self.read("incidents.md", "There is no leader")
+        self.read("troubleshooting.md", "There is no leader")
         self.is_whole("s1", "s2", "s3")
 
     def full_disk(self):
@@ -174,7 +174,7 @@ class Reader(Walk):
         self.until("proconsul status -format=json", '..."disk-full"...')
         write = "head -c 400000 /dev/urandom | proconsul kv put large -"
         self.until(write + "; ssh root@s2 journalctl -n 20", "...database or disk is full...")
-        self.read("incidents.md", "A disk is full")
+        self.read("troubleshooting.md", "A disk is full")
         same([path.name for path in (self.folder / "backups").iterdir()], ["old.snap"])
         self.until("proconsul kv put after room", "Success! ...")
         self.until("proconsul kv get -stale -http-addr=https://10.0.0.2:8501 after", "room")
@@ -184,15 +184,15 @@ class Reader(Walk):
         self.type(STOP.format("app1"))
         self.until("proconsul members -status='failed|left'", "...app1 ...")
         self.type("proconsul init -new-gossip-key; ssh root@app1 systemctl start proconsul.target")
-        self.read("incidents.md", "An agent does not join")
+        self.read("troubleshooting.md", "An agent does not join")
         self.is_whole("s1", "s2", "s3")
 
     def dead_server(self):
         self.power_off("s1")
-        self.read("incidents.md", "Before you begin")
+        self.read("troubleshooting.md", "Before you begin")
         asked = "The server 10.0.0.1:8501 cannot be reached: ...answers instead.\n2"
         self.until("proconsul operator raft list-peers | grep -c :8300", asked)
-        self.read("incidents.md", "A server is dead")
+        self.read("recovery.md", "A server is dead")
         self.is_whole("s2", "s3", "s4")
 
     def more_incidents(self):
@@ -202,16 +202,17 @@ class Reader(Walk):
         )
         self.type("proconsul services register -http-addr=https://10.0.0.4:8501 -name=web")
         self.until("proconsul catalog services", "...web")
-        for script, _ in BLOCK.findall(Path(ROOT, "docs/more-incidents.md").read_text()):
+        page = Path(ROOT, "docs/troubleshooting.md").read_text()
+        for script, _ in BLOCK.findall(page.split("## Everything is slow")[1]):
             self.type(script.replace("=ID ", f"={made['AccessorID']} "))
         self.is_whole("s1", "s2", "s3")
 
     def lost_majority(self):
         self.set_up()
         self.power_off("s1", "s2")
-        self.read("incidents.md", "Before you begin")
+        self.read("troubleshooting.md", "Before you begin")
         self.until("proconsul kv put lost yes", "...No cluster leader...")
-        self.read("incidents.md", "The majority is lost")
+        self.read("recovery.md", "The majority is lost")
         self.is_whole("s3", "s4", "s5")
         contains(self.type("ssh root@s3 ls /var/lib/proconsul.saved/raft"), "raft.db")
 
@@ -231,7 +232,7 @@ def main():
                 ("a cluster without a leader gets one", reader.no_leader),
                 ("a server with a full disk writes again", reader.full_disk),
                 ("an agent with an old gossip key joins", reader.no_join),
-                ("the commands of docs/more-incidents.md succeed", reader.more_incidents),
+                ("the commands of docs/troubleshooting.md succeed", reader.more_incidents),
                 ("autopilot removes a dead server, which is then replaced", reader.dead_server),
                 ("one server of three recovers, and keeps the data", reader.lost_majority),
             ):

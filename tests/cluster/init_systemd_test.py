@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs docs/init.md and the mesh of docs/cluster.md against four machines with systemd.
+"""Runs docs/offline-ca.md and the mesh of docs/cluster.md against four machines with systemd.
 
 The machines are those of e2e/machine.sh, each with a network of its own and the suite freshly
 installed. `ssh` and `scp` are scripts that enter them."""
@@ -41,7 +41,7 @@ def section(page, heading):
 
 def blocks():
     """The commands for the cluster, for the services, and to see the result."""
-    return section("init.md", "Set it up") + section("cluster.md", "Two services")
+    return section("offline-ca.md", "Set it up") + section("cluster.md", "Two services")
 
 
 def is_short():
@@ -179,7 +179,7 @@ def main():
     with Tap() as tap, tempfile.TemporaryDirectory(prefix="init-") as folder:
         tap.test("the page takes at most 20 commands", is_short)
         if not network.is_private():
-            tap.skip("docs/init.md", network.can_unshare())
+            tap.skip("docs/offline-ca.md", network.can_unshare())
             return
         walk = Walk(folder)
         try:

@@ -13,7 +13,7 @@ from newer_snapshot_test import announce
 ECDSA, RSA = (f"TLS_ECDHE_{key}_WITH_AES_128_GCM_SHA256" for key in ("ECDSA", "RSA"))
 DEFAULT = {"Partition": "default"}
 QUIET = {"gossip_lan": {"probe_interval": "1h"}}
-NEEDS = " needs proconsul 15.0.0 or later"
+NEEDS = " needs proconsul 18.0.0 or later"
 HIDES = '; service-defaults "bare" has no Protocol, which means "tcp" and hides'
 HCL = """
 kind = "ingress-gateway"

@@ -198,8 +198,8 @@ def among_others(f):
     server.call("PUT", "config", {"Kind": "mesh"})
     saved = server.call("GET", "snapshot")
     announce(f, server, 4, "lagging", "consul", "1.8.7:ab")
-    server.wait_for_log("the state holds mesh, which needs proconsul 1.8.7+9")
-    needs = " needs proconsul 1.8.7+9 or later on all servers; upgrade lagging"
+    server.wait_for_log("the state holds mesh, which needs proconsul 1.8.7+11")
+    needs = " needs proconsul 1.8.7+11 or later on all servers; upgrade lagging"
     contains(server.error("PUT", "snapshot", saved), "mesh" + needs)
     contains(server.error("PUT", "snapshot", archive([NOTE])), "a later Consul" + needs)
     server.call("PUT", "snapshot", plain)
@@ -215,7 +215,7 @@ def levels(f):
     announce(f, server, 3, "future", "consul", "1.8.7:1.8.7+18.2.0", level="20")
     same(server.call("PUT", limit)["ReadRate"], 1)
     announce(f, server, 4, "low", "consul", "1.8.7:1.8.7+18.1.0", level="16")
-    server.wait_for_log("a limit or floor, which needs proconsul 17.0.0 or later; upgrade low")
+    server.wait_for_log("a limit or floor, which needs proconsul 18.0.0 or later; upgrade low")
     same(server.error("PUT", limit).partition("on all servers; ")[2].strip(), "upgrade low")
 
 

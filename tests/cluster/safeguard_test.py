@@ -12,7 +12,7 @@ from federation import contains, same
 from newer_snapshot_test import announce
 
 LIMITS, FLOORS = "operator/limits", "catalog/floors"
-NEEDS = " needs proconsul 17.0.0 or later"
+NEEDS = " needs proconsul 18.0.0 or later"
 WEB = {"Node": "far", "Address": "127.0.9.1", "Service": {"Service": "web"}}
 
 

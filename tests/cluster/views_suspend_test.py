@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Lists that nobody reads at a client agent (docs/views.md)."""
+"""Lists that nobody reads at a client agent (docs/client-cache.md)."""
 
 import itertools
 

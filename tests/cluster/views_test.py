@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Views at the client agents of three secured servers, while all are well (docs/views.md)."""
+"""Views at the clients of three secured servers, while all are well (docs/client-cache.md)."""
 
 import itertools
 import json

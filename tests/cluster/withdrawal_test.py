@@ -21,7 +21,7 @@ WEB = {
 }
 NEAR = "" if FAMILY in ("ipv6", "both") else "127."  # how the addresses of callers begin
 EXTERNAL = {"Node": "far/1", "Address": "127.0.9.1", "Service": {"Service": "db", "ID": "a/b"}}
-NEEDS = " needs proconsul 1.8.7+10 or later"
+NEEDS = " needs proconsul 1.8.7+11 or later"
 
 
 def read(agent, path, secret=MASTER):

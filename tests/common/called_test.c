@@ -30,7 +30,7 @@ test_commands(void)
 	CHECK(becomes("The agent's log, the servers' log, proconsul status",
 	    "The agent's log, the servers' log, consul status"));
 	CHECK(stays(""));
-	CHECK(stays("replace it with proconsul. It needs proconsul 17.0.0"));
+	CHECK(stays("replace it with proconsul. It needs proconsul 18.0.0"));
 	CHECK(stays("with proconsul servers: an agent of proconsul for it"));
 	CHECK(
 	    stays("-u proconsul-backup, /var/lib/proconsul is, _proconsul a"));

@@ -1,4 +1,5 @@
-/* The promises of docs/views.md, checked in the simulation; see views_sim.h. */
+/* The promises of docs/client-cache.md, checked in the simulation; see
+ * views_sim.h. */
 #include <inttypes.h>
 
 #include "views_sim.h"

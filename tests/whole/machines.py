@@ -276,7 +276,7 @@ class Site:
         return self.former[-1]
 
     def replace(self, old):
-        """Follow "A server is dead" in docs/incidents.md."""
+        """Follow "A server is dead" in docs/recovery.md."""
         number = self.next_number()
         new = Machine(self, f"s{number - len(self.clients)}", number, old.source)
         self.init("-remove=" + old.name)
