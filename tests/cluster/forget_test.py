@@ -12,6 +12,7 @@ from urllib.request import urlopen
 import acls
 import network
 from agents import OURS, Agent, Cluster, have, wait_for
+from settling import settle
 from tap import Skip, Tap
 
 
@@ -149,6 +150,7 @@ def forgetting_lasts_on_all_servers():
         for server in CLUSTER.servers:
             step(server)
     wait_for_write()
+    settle(*CLUSTER.agents, token=acls.MASTER)
     acls.soon(lambda: [values("f/", server) for server in CLUSTER.servers], [wanted] * 3)
     for server in CLUSTER.servers:
         ask("GET", f"kv/f/k?stale&at={index}", status=410, at=server)
@@ -229,6 +231,7 @@ with Tap() as tap:
     try:
         CLUSTER.start()
         wait_for("ACLs", lambda: CLIENT.get(path_of("acl/policies")))
+        settle(*CLUSTER.agents, token=acls.MASTER)
         for test in (vault_has_no_past, names_of_keys_choose_no_status,
                      forgetting_needs_the_right_to_write, past_rows_have_no_credentials,
                      archives_have_no_history, forgetting_lasts_on_all_servers,

@@ -8,6 +8,7 @@ from pathlib import Path
 from acls import REAL, tell
 from agents import wait_for
 from federation import contains, same
+from settling import settle
 from tap import Skip
 
 OLD = "cg8StVXbQJ0gPvMd9o7yrg=="
@@ -58,7 +59,7 @@ def replaced_keys(f):
     own = f.server("ours", "own", "dc1", encrypt=OLD)
     client = f.client("ours", "c", "dc1", encrypt=OLD)
     other = f.server("ours", "other", "dc1", encrypt=NEW, retry_join=[])
-    client.wait_for_path("dc1")
+    settle(own, client)
     client.kill()
     own.kill()
     client.settings["encrypt"] = NEW

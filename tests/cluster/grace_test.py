@@ -13,11 +13,11 @@ AWAITED = "Agent restarts, and is awaited until "
 
 def begin(cluster, grace):
     """Start the client, and take a lock by a server that does not lead."""
-    client, leader = cluster.clients[0], cluster.wait_for_leader()
+    client = cluster.clients[0]
     client.kill()
     client.flags.append(f'-hcl=restart_grace="{grace}"')
     client.start()
-    cluster.wait_for_write()
+    leader = cluster.settle()
     return Holder(client, next(s for s in cluster.servers if s is not leader and s.running()))
 
 

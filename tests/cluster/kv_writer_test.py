@@ -6,7 +6,7 @@ import http.client
 import json
 
 import network
-from agents import need_real, wait_for
+from agents import need_real
 from federation import Federation, same
 from tap import Tap
 
@@ -16,6 +16,7 @@ LOCAL = "127.0.0.1"
 
 def start(how, kind, name, dc="dc1", **settings):
     agent = how(kind, name, dc, **settings)
+    agent.settle()
     agent.wait_for_path("dc1")
     return agent
 
@@ -40,7 +41,6 @@ def each_kind_of_write_names_its_client():
     same(writer(CLIENT, FAR, "txn", [{"KV": {"Verb": "set", "Key": "k"}}]), FAR)
     same(writer(CLIENT, FAR, method="DELETE"), FAR)
     same(writer(CLIENT, FAR, f"rollback/k?to={first['Index']}"), FAR)
-    wait_for("the node", lambda: LEADER.get("/v1/health/node/s1"))
     session = LEADER.call("PUT", "session/create", {"Behavior": "delete"})["ID"]
     writer(CLIENT, LOCAL, "kv/k?acquire=" + session)
     same(writer(CLIENT, FAR, "session/destroy/" + session), FAR)

@@ -40,7 +40,7 @@ def secured(f):
     """the same if the client's token may not write its former node"""
     settings = acls.settings({"default": MASTER})
     server = f.server("ours", "s1", "dc1", **settings)
-    server.wait_for_path("dc1")
+    server.settle()
     token = acls.token(server, NodeIdentities=[{"NodeName": "new", "Datacenter": "dc1"}])
     client = f.client("ours", "old", "dc1", services=[{"name": "web"}], **settings)
     client.settings |= acls.settings({"default": MASTER, "agent": token["SecretID"]})

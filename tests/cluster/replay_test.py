@@ -24,7 +24,7 @@ def across(fault, writes=60, resets=0):
     finally:
         writer.going = False
         writer.join()
-    CLUSTER.wait_for_write()
+    CLUSTER.settle()
     TAP.note(replay.check(READERS, CLUSTER.servers[0]))
     seen = [reader.resets - count for reader, count in zip(READERS, before)]
     assert set(seen) == {resets}, f"resets: {seen}"

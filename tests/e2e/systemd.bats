@@ -645,6 +645,7 @@ unit_is() { # unit_is NAME STATE
 	wait_until unit_is proconsul-gossipd failed
 	wait_until unit_is proconsul.target inactive
 	wait_until unit_is proconsul-httpd inactive
+	wait_until unit_is proconsul-raftd inactive
 	sleep 0.5
 	unit_is proconsul-gossipd failed
 	unit_is proconsul-raftd inactive
