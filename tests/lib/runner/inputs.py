@@ -2,6 +2,7 @@
 
 Every job depends on the product and on all that tests share. A guide or a test file counts only
 for the jobs that read it: their file names or imports it, directly or through other scripts.
+Man pages count as guides, and a job that runs `help` or `install` reads all guides.
 Comments do not count. In doubt a file counts as read, which costs only time.
 """
 
@@ -19,7 +20,11 @@ from pathlib import PurePath
 from .job import Job
 from .sources import TOP, present
 
-GUIDE = re.compile(r"docs/.*|[^/]*\.md|tests/README\.md")
+GUIDE = re.compile(r"docs/.*|.*\.md|man/.*\.(\d|in)")
+# The program carries the guides, but only these commands unpack them (proconsul/lib/bundle.h).
+UNPACKING = ("help", "install")
+# These scripts install only the programs of others, and earlier releases.
+FETCHERS = ("tests/lib/tool", "tests/lib/consul-package")
 SCRIPT_SUFFIXES = (".py", ".bats", ".bash", ".sh", ".c", "")
 # This script copies all files, without naming them.
 PACKER = "tests/release/tarball.py"
@@ -84,8 +89,9 @@ class Tree:
         for path in paths_in(script):
             parts = path.split("/")
             found.update(*(self.by_end.get("/".join(parts[-n:]), ()) for n in (1, 2)))
+            unpacks = path in UNPACKING and script not in FETCHERS
             # A folder or a suffix alone is a part of a name that the script computes.
-            if parts[-1] in ("docs", ".md"):
+            if unpacks or "man" in parts or parts[-1] in ("docs", ".md"):
                 found |= self.guides
             elif parts[-1] in (".py", ".bats"):
                 found.update(matching(self.scripts, f"{PurePath(script).parent}/*{parts[-1]}"))

@@ -206,6 +206,12 @@ def edits_void_readers():
         assert runs_after("docs/ui.md") == "c"
         assert runs_after("tests/pages.py") == "abc"
 
+        (project.root / "man").mkdir()
+        assert runs_after("man/raftd.8") == "c"
+        assert runs_after("tests/a_test.py", 'run(OURS, "install")') == "a"
+        assert runs_after("man/raftd.8") == runs_after("docs/ui.md") == "ac"
+        assert runs_after("man/pages.c") == "abc"
+
 
 # Stands for make under .ci/run. It runs the script in the variable that is named after its target.
 MAKE = """#!/bin/sh
