@@ -671,11 +671,14 @@ take_result(struct step *s, struct progress *from, const struct message *reply)
 		succeeded(s, from, reply);
 	else if (reply->ticket.generation == from->generation)
 		refused(s, from, reply);
-	if (from->stop_at != 0 && from->match_index >= from->stop_at) {
+	send_pending(s, from);
+	/* A removed server stands for election until it knows that its removal
+	 * is committed. */
+	if (from->stop_at != 0 && from->match_index >= from->stop_at &&
+	    from->sent_commit >= from->stop_at) {
 		forget(s->raft, from);
 		return;
 	}
-	send_pending(s, from);
 	if (is_success(reply))
 		replication_commit(s);
 }
