@@ -65,6 +65,7 @@ options_of(const struct config *config)
 		.append_entries_max = 64,
 		.trailing_logs = (uint64_t)or_default(
 		    config->keys.raft_trailing_logs, TRAILING_LOGS_DEFAULT),
+		.uses_pre_vote = !config->keys.raft_prevote_disabled,
 		.fresh_log_id = hash_seed() | 1,
 		.run_id = hash_seed() | 1,
 		.seed = hash_seed(),

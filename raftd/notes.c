@@ -82,6 +82,10 @@ log_election(const struct note *note)
 		log_warn(LOG_RAFT,
 		    "Election timeout reached, restarting election", "");
 		break;
+	case NOTE_PRE_VOTE_WON:
+		log_info(LOG_RAFT, "pre-vote successful, starting election",
+		    "tally=%" PRIu64, note->number);
+		break;
 	case NOTE_VOTE_GRANTED:
 		log_debug(LOG_RAFT, "vote granted", "from=%s tally=%" PRIu64,
 		    note->name.text, note->number);
@@ -226,6 +230,7 @@ notes_log(const struct raft *raft, const struct note *notes, size_t count)
 		case NOTE_NO_KNOWN_PEERS:
 		case NOTE_NOT_IN_CONFIGURATION:
 		case NOTE_ELECTION_TIMEOUT:
+		case NOTE_PRE_VOTE_WON:
 		case NOTE_VOTE_GRANTED:
 		case NOTE_ELECTION_WON:
 		case NOTE_NEWER_TERM:

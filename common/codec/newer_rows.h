@@ -19,7 +19,7 @@ ROW_BUT(KEY, "", "partition", "1.11", REFUSED, "admin partitions, an Enterprise 
 ROW(KEY, "", "peering", "1.13", INERT, "making a peering is refused")
 ROW(KEY, "", "raft_boltdb", "1.11", INERT, "the Raft log is kept in SQLite")
 ROW(KEY, "", "raft_logstore", "1.15", INERT, "the Raft log is kept in SQLite")
-ROW(KEY, "", "raft_prevote_disabled", "1.19", INERT, "it tunes HashiCorp's library of Raft")
+ROW(KEY, "", "raft_prevote_disabled", "1.19", BUILT, "")
 ROW(KEY, "", "read_replica", "1.9.1", INERT, "only Enterprise has servers without a vote")
 ROW(KEY, "", "reporting", "1.16", INERT, "nothing is reported to anybody")
 ROW(KEY, "", "rpc", "1.9", INERT, "clients follow servers through views")

@@ -236,6 +236,8 @@
 	    "How often they are tried.") \
 	KEY(INT, _, protocol, "protocol", DEFAULT(2), NO_RANGE, RESTART, IN(gossipd), \
 	    "Version of Consul's protocol, 2 or 3.") \
+	KEY(BOOL, _, raft_prevote_disabled, "raft_prevote_disabled", NO_DEFAULT, NO_RANGE, RESTART, IN(raftd), \
+	    "This server starts elections without first asking whether it could win. It may then depose a healthy leader.") \
 	KEY(INT, _, raft_protocol, "raft_protocol", DEFAULT(3), NO_RANGE, RESTART, IN(raftd), \
 	    "Version of Raft's protocol: 3.") \
 	KEY(DURATION, _, raft_snapshot_interval, "raft_snapshot_interval", DEFAULT("30s"), NO_RANGE, RESTART, IN(raftd), \

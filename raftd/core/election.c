@@ -1,7 +1,12 @@
 /*
  * Elections: when a server asks for votes, and when it gives one.
  *
- * Source  dissertation 3.4 and 3.6; hashicorp/raft's own rules as
+ * A candidate first holds a pre-vote: it keeps its term, and asks whether it
+ * would win the next. Voters answer by the rules of a real vote, so they refuse
+ * while they hear a leader. A server that was cut off therefore returns in its
+ * old term, and deposes nobody. Safety rests on the real vote alone.
+ *
+ * Source  dissertation 3.4, 3.6 and 9.6; hashicorp/raft's own rules as
  *         docs/consul/raft.md section 2 lists them, in its order
  * Tests   tests/raftd/script_test.c, tests/sim/raft_sim.c
  */
@@ -16,6 +21,10 @@
 #define LEADER_GONE_NEXT MILLISECONDS(60)
 #define BEGUN_FIRST	 MILLISECONDS(50)
 #define BEGUN_NEXT	 MILLISECONDS(200)
+
+#define RECOVERY_TERMS 1000 /* skipped after peers.json; see next_term() */
+
+static void take_vote(struct step *, const struct member *);
 
 static struct duration
 shorter(struct duration a, struct duration b)
@@ -145,7 +154,8 @@ ask_for_votes(struct step *s)
 	uint64_t after = step_after_state(s);
 
 	assert(raft->role == ROLE_CANDIDATE);
-	assert(raft_name_is(&raft->vote, &raft->options.address));
+	assert(raft->pre_vote != 0 ||
+	       raft_name_is(&raft->vote, &raft->options.address));
 	for (size_t i = 0; i < raft->latest.count; i++) {
 		const struct member *member = &raft->latest.members[i];
 		struct message *ask;
@@ -157,10 +167,57 @@ ask_for_votes(struct step *s)
 		    s->fx, MESSAGE_VOTE, &member->address, raft->term);
 		/* Our vote for ourselves must be on disk first. */
 		ask->after = after;
+		ask->is_pre_vote = raft->pre_vote != 0;
+		ask->ticket.pre_vote = raft->pre_vote;
 		ask->as.vote.last_index = raft->trail.last_index;
 		ask->as.vote.last_term = trail_last_term(&raft->trail);
 		ask->as.vote.is_transfer = raft->is_transfer;
 	}
+}
+
+/* Returns the term of our next election. The servers that peers.json has left
+ * out may have led in terms that we never saw. If we used one of those again,
+ * their entries would pass for ours when they return. */
+static uint64_t
+next_term(const struct raft *raft)
+{
+	uint64_t unused = trail_last_term(&raft->trail) + RECOVERY_TERMS;
+
+	return (raft->is_recovered && raft->term < unused ? unused
+							  : raft->term + 1);
+}
+
+/* Figure 3.1, Candidates: on conversion to candidate, start election: increment
+ * currentTerm, vote for self, reset election timer, send RequestVote RPCs to
+ * all other servers. */
+static void
+begin_vote(struct step *s)
+{
+	struct raft *raft = s->raft;
+
+	raft->term = next_term(raft);
+	raft->vote = raft->options.address;
+	raft->pre_vote = 0;
+	raft->votes = 0;
+	s->fx->has_changed = true;
+	step_write_state(s);
+	election_arm(s);
+	ask_for_votes(s);
+}
+
+static void
+begin_pre_vote(struct step *s)
+{
+	struct raft *raft = s->raft;
+	const struct member *self =
+	    membership_find(&raft->latest, &raft->options.id);
+
+	raft->pre_vote = ++raft->pre_vote_count;
+	raft->votes = 0;
+	election_arm(s);
+	ask_for_votes(s);
+	if (self != NULL)
+		take_vote(s, self);
 }
 
 void
@@ -171,21 +228,18 @@ election_start(struct step *s, bool is_transfer)
 	assert(raft->role != ROLE_LEADER);
 	assert(!raft->installing.is_running);
 	assert(!raft->is_incomplete);
-	/* Figure 3.1, Candidates: on conversion to candidate, start election:
-	 * increment currentTerm, vote for self, reset election timer, send
-	 * RequestVote RPCs to all other servers. */
 	raft->defeats = raft->role == ROLE_CANDIDATE ? raft->defeats + 1 : 0;
 	raft->role = ROLE_CANDIDATE;
-	raft->term++;
-	raft->vote = raft->options.address;
-	raft->votes = 0;
 	raft->is_transfer = is_transfer;
 	step_set_leader(s, &(struct raft_name){ "" });
 	s->fx->has_changed = true;
-	effects_note(s->fx, NOTE_ENTERING_CANDIDATE, raft->term, NULL);
-	step_write_state(s);
-	election_arm(s);
-	ask_for_votes(s);
+	effects_note(s->fx, NOTE_ENTERING_CANDIDATE, next_term(raft), NULL);
+	/* An heir is meant to depose its leader. */
+	if (raft->options.uses_pre_vote && !is_transfer &&
+	    !raft_is_sole_voter(raft))
+		begin_pre_vote(s);
+	else
+		begin_vote(s);
 }
 
 /* Does the configuration give our address to another ID? We would then ask
@@ -361,12 +415,18 @@ take_vote(struct step *s, const struct member *from)
 	if (from->suffrage != SUFFRAGE_VOTER || (raft->votes & bit) != 0)
 		return;
 	raft->votes |= bit;
-	effects_note(
-	    s->fx, NOTE_VOTE_GRANTED, count_votes(raft), &from->address);
+	if (raft->pre_vote == 0)
+		effects_note(s->fx, NOTE_VOTE_GRANTED, count_votes(raft),
+		    &from->address);
 	/* Figure 3.1, Candidates: if votes received from majority of servers:
 	 * become leader. */
 	if (count_votes(raft) < membership_quorum(&raft->latest))
 		return;
+	if (raft->pre_vote != 0) {
+		effects_note(s->fx, NOTE_PRE_VOTE_WON, count_votes(raft), NULL);
+		begin_vote(s);
+		return;
+	}
 	effects_note(s->fx, NOTE_ELECTION_WON, count_votes(raft), NULL);
 	replication_start(s);
 }
@@ -396,10 +456,17 @@ election_persisted(struct step *s)
 	    membership_find(&raft->latest, &raft->options.id);
 
 	assert(raft->role == ROLE_CANDIDATE);
-	if (self == NULL || raft->is_state_unsaved ||
+	if (self == NULL || raft->pre_vote != 0 || raft->is_state_unsaved ||
 	    raft->state_write > raft->persisted_write)
 		return;
 	take_vote(s, self);
+}
+
+/* Returns the term in which the sender wants our vote. */
+static uint64_t
+wanted_term(const struct message *ask)
+{
+	return (ask->is_pre_vote ? ask->term + 1 : ask->term);
 }
 
 /* Returns whether this candidate gets our vote. The order of the checks is
@@ -412,7 +479,7 @@ may_grant(struct step *s, const struct message *ask)
 	struct log_end other = { ask->as.vote.last_term,
 		ask->as.vote.last_index };
 
-	assert(ask->term == raft->term);
+	assert(wanted_term(ask) >= raft->term);
 	assert(!raft->installing.is_running);
 	if (refill_is_blind(raft) && !ask->refill.is_waived) {
 		effects_note(s->fx, NOTE_VOTE_WITHHELD, 0, &ask->peer);
@@ -420,7 +487,7 @@ may_grant(struct step *s, const struct message *ask)
 	}
 	/* "already voted in this term: granted only for the same candidate";
 	 * Figure 3.1, RequestVote 2: if votedFor is null or candidateId ... */
-	if (raft_name_is_set(&raft->vote))
+	if (wanted_term(ask) == raft->term && raft_name_is_set(&raft->vote))
 		return (raft_name_is(&raft->vote, &ask->peer));
 	/* We cannot stand, so a newer log of ours would only block all. */
 	if (raft->is_incomplete && ask->refill.is_waived)
@@ -442,11 +509,13 @@ answer(struct step *s, const struct message *ask, bool is_granted)
 	uint64_t after = step_after_state(s);
 	struct message *reply = effects_message(
 	    s->fx, MESSAGE_VOTE_REPLY, &ask->peer, s->raft->term);
+	bool is_promise = is_granted && !ask->is_pre_vote;
 
-	assert(!is_granted || raft_name_is(&s->raft->vote, &ask->peer));
-	assert(!is_granted || ask->term == s->raft->term);
+	assert(!is_promise || raft_name_is(&s->raft->vote, &ask->peer));
+	assert(!is_promise || ask->term == s->raft->term);
 	reply->after = after;
 	reply->ticket = ask->ticket;
+	reply->is_pre_vote = ask->is_pre_vote;
 	reply->as.vote_reply.is_granted = is_granted;
 }
 
@@ -481,7 +550,7 @@ election_on_vote(struct step *s, const struct message *ask)
 		return;
 	}
 	/* Figure 3.1, RequestVote 1: reply false if term < currentTerm. */
-	if (ask->term < raft->term) {
+	if (wanted_term(ask) < raft->term) {
 		answer(s, ask, false);
 		return;
 	}
@@ -495,6 +564,10 @@ election_on_vote(struct step *s, const struct message *ask)
 		answer(s, ask, false);
 		return;
 	}
+	if (ask->is_pre_vote) {
+		answer(s, ask, true);
+		return;
+	}
 	if (!raft_name_is_set(&raft->vote)) {
 		raft->vote = ask->peer;
 		step_write_state(s);
@@ -503,26 +576,45 @@ election_on_vote(struct step *s, const struct message *ask)
 	 * leader. */
 	if (raft->role == ROLE_FOLLOWER)
 		election_arm(s);
+	else if (raft->pre_vote != 0)
+		step_become_follower(s, raft->term);
 	answer(s, ask, true);
+}
+
+/*
+ * Returns whether this reply counts for the vote or pre-vote that we hold.
+ *
+ * Consul and earlier releases take a pre-vote for an outdated request, and only
+ * tell their term. That counts as consent, or a cluster whose newest log is
+ * ours might never get a leader.
+ */
+static bool
+is_consent(const struct raft *raft, const struct message *reply)
+{
+	bool is_granted = reply->as.vote_reply.is_granted;
+
+	if (raft->role != ROLE_CANDIDATE ||
+	    reply->ticket.pre_vote != raft->pre_vote)
+		return (false);
+	if (raft->pre_vote == 0)
+		return (is_granted && reply->term == raft->term);
+	return ((is_granted || !reply->is_pre_vote) &&
+		reply->term <= next_term(raft));
 }
 
 void
 election_on_vote_reply(struct step *s, const struct message *reply)
 {
 	struct raft *raft = s->raft;
-	const struct member *from;
+	const struct member *from =
+	    membership_find_address(&raft->latest, &reply->peer);
 
-	if (reply->term > raft->term) {
+	if (from != NULL && is_consent(raft, reply)) {
+		take_vote(s, from);
+	} else if (reply->term > raft->term) {
 		effects_note(s->fx, NOTE_NEWER_TERM, reply->term, &reply->peer);
 		step_become_follower(s, reply->term);
-		return;
 	}
-	if (raft->role != ROLE_CANDIDATE || reply->term < raft->term ||
-	    !reply->as.vote_reply.is_granted)
-		return;
-	from = membership_find_address(&raft->latest, &reply->peer);
-	if (from != NULL)
-		take_vote(s, from);
 }
 
 /* Dissertation 3.10: TimeoutNow starts an election as if the timer had run

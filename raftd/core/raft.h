@@ -80,6 +80,7 @@ struct ticket {
 	uint64_t prev_index;
 	uint64_t match_index; /* end of the follower's log after a success */
 	uint64_t round;	      /* the newest leadership check when sent */
+	uint64_t pre_vote;    /* raft.pre_vote when sent */
 	uint32_t generation;  /* progress.generation when sent */
 	bool is_heartbeat;
 };
@@ -122,6 +123,9 @@ struct message {
 	bool knows_log_ids; /* false: from Consul or an earlier release */
 	bool is_newer;	    /* a request with the header of a newer Consul */
 	uint64_t log_id;    /* the sender's, or an offered one; 0: none */
+	/* A request for a vote only asks whether the sender would get it in the
+	 * term after `term`, and a reply promises nothing (election.c). */
+	bool is_pre_vote;
 	struct refill refill;
 	struct timing timing;
 	struct ticket ticket;
@@ -283,6 +287,7 @@ enum refusal {
 	X(NOT_IN_CONFIGURATION)  \
 	X(ENTERING_CANDIDATE)    \
 	X(ELECTION_TIMEOUT)      \
+	X(PRE_VOTE_WON)          \
 	X(VOTE_GRANTED)          \
 	X(ELECTION_WON)          \
 	X(ENTERING_LEADER)       \
@@ -403,6 +408,9 @@ struct raft_options {
 	struct duration slow_write;
 	uint64_t append_entries_max; /* in one message */
 	uint64_t trailing_logs;
+	/* Ask for pre-votes before an election. Those of other servers are
+	 * answered in any case. */
+	bool uses_pre_vote;
 	/* A random ID for a log that has none yet (log_id.c). If it is 0, this
 	 * server ignores log IDs, as Consul's servers do. */
 	uint64_t fresh_log_id;
@@ -440,8 +448,8 @@ struct progress {
 	uint64_t match_index;
 	uint64_t sent_commit;
 	uint64_t round; /* newest leadership check it has confirmed */
-	/* The server was removed: send it entries up to this index only. 0: it
-	 * is a member. */
+	/* The server was removed: send it entries until it has this one, and
+	 * was told of its commit. 0: it is a member. */
 	uint64_t stop_at;
 	struct instant contact; /* when the newest answered request was sent */
 	struct instant trusted; /* like contact; 0 after a disconnect */
@@ -531,6 +539,10 @@ struct raft {
 	uint64_t leader_commit;
 	/* An incomplete log is whole once this entry is on disk; 0: unknown. */
 	uint64_t fill_index;
+	/* The number of the pre-vote that a candidate is holding, or 0 once it
+	 * asks for real votes. */
+	uint64_t pre_vote;
+	uint64_t pre_vote_count;
 	uint64_t votes; /* bit i: latest.members[i] has voted for us */
 	bool is_transfer;
 	bool is_overdue;      /* we would have stood, but are unfit */

@@ -20,6 +20,7 @@
 #define CLOCK_KEY      "Clock"
 #define COMMITTED_KEY  "Committed"
 #define OFFER_TERM_KEY "OfferTerm"
+#define PRE_VOTE_KEY   "PreVote"
 
 static struct slice
 slice_of(const struct raft_name *name)
@@ -73,6 +74,8 @@ put_map(struct buf *out, const struct message *message, const struct type *type,
 	count += put_pair(out,
 	    message->kind == MESSAGE_TIMEOUT_NOW && message->knows_log_ids,
 	    OFFER_TERM_KEY, message->term);
+	count +=
+	    put_pair(out, message->is_pre_vote, PRE_VOTE_KEY, message->term);
 	own_size = out->size - start;
 	type_encode(type, map, out);
 	/* Move the map's head before the pairs, so that entries need not move.
@@ -131,7 +134,7 @@ wire_put_vote(struct buf *out, const struct message *message,
 		.last_log_index = message->as.vote.last_index,
 		.last_log_term = message->as.vote.last_term,
 		.leadership_transfer = message->as.vote.is_transfer,
-		.term = message->term,
+		.term = message->is_pre_vote ? 0 : message->term,
 		.header.protocol_version = WIRE_VERSION,
 	};
 
@@ -196,7 +199,10 @@ put_vote_reply(struct buf *out, const struct message *message)
 		.header.protocol_version = WIRE_VERSION,
 	};
 
-	type_encode(&request_vote_response_type, &wire, out);
+	if (message->is_pre_vote)
+		put_map(out, message, &request_vote_response_type, &wire);
+	else
+		type_encode(&request_vote_response_type, &wire, out);
 }
 
 static void
@@ -271,7 +277,10 @@ get_own_pairs(struct slice map, struct message *message)
 			message->timing.commit_index = value;
 		else if (slice_is(key, OFFER_TERM_KEY))
 			message->term = value;
-		else
+		else if (slice_is(key, PRE_VOTE_KEY)) {
+			message->is_pre_vote = true;
+			message->term = value;
+		} else
 			return;
 	}
 }
@@ -360,7 +369,8 @@ get_vote(struct slice map, struct arena *arena, struct message *message)
 	if (err != ERR_OK)
 		return (err);
 	message->kind = MESSAGE_VOTE;
-	message->term = wire.term;
+	if (!message->is_pre_vote)
+		message->term = wire.term;
 	message->as.vote.last_index = wire.last_log_index;
 	message->as.vote.last_term = wire.last_log_term;
 	message->as.vote.is_transfer = wire.leadership_transfer;
@@ -418,6 +428,8 @@ wire_get_request(uint8_t type, struct slice map, struct arena *arena,
 	memset(message, 0, sizeof(*message));
 	get_own_pairs(map, message);
 	*size = 0;
+	if (message->is_pre_vote && type != WIRE_VOTE)
+		return (ERR_INVALID);
 	switch (type) {
 	case WIRE_APPEND:
 		return (get_append(map, arena, message));

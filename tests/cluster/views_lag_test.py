@@ -29,9 +29,6 @@ def feed_by_follower(stage, client):
         server = feeder(stage.servers)
         return server is not stage.leader() and server
 
-    # A follower that lagged in the last case may still call an election, and during that outage
-    # a stale answer may lack the agent's own write.
-    stage.settle()
     return wait_for("a follower feeds", attempt)
 
 

@@ -46,7 +46,6 @@ static const struct {
 	{ NEWER_KEY, "", "peering" },
 	{ NEWER_KEY, "", "raft_boltdb" },
 	{ NEWER_KEY, "", "raft_logstore" },
-	{ NEWER_KEY, "", "raft_prevote_disabled" },
 	{ NEWER_KEY, "", "read_replica" },
 	{ NEWER_KEY, "", "reporting" },
 	{ NEWER_KEY, "", "rpc" },

@@ -185,7 +185,7 @@ is_replaced() { # N DAEMON PID
 }
 
 # This is how an operator ends such an outage: one server goes on with its own
-# data. It was a follower, so no other server has had its next term.
+# data.
 @test "writes that the recovered cluster never had are removed from old servers" {
 	local ahead behind other leader
 	wait_until agree

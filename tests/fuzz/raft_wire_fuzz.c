@@ -70,6 +70,8 @@ request(uint8_t type, struct slice map)
 	assert(wire_get_request(type, slice_tail(buf_slice(&out), 1), &arena,
 		   &twice, &size) == ERR_OK);
 	assert(twice.term == once.term || once.kind == MESSAGE_TIMEOUT_NOW);
+	assert(twice.is_pre_vote == once.is_pre_vote);
+	assert(!once.is_pre_vote || once.kind == MESSAGE_VOTE);
 	assert(twice.log_id == once.log_id);
 	assert(twice.refill.run_id == once.refill.run_id);
 	assert(twice.timing.clock.ns == once.timing.clock.ns);

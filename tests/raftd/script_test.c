@@ -8,6 +8,7 @@
  * its effects. Writes end and messages arrive only by command.
  *
  *	servers N          start N servers, bootstrapped as voters
+ *	prevote            let servers that start from now on hold pre-votes
  *	outsider           start one more, which is not a member
  *	campaign X         end the election timer of server X
  *	tick X             end the next timer of X, whatever it is for
@@ -36,7 +37,7 @@
  *	damage X I         restart X without its entries from I on
  *	spoil X I          restart X with only its entry I damaged
  *	erase X            restart X as after a snapshot that is not shared
- *	consul X           let X say nothing of incomplete logs, as Consul
+ *	consul X           let X know no incomplete logs and no pre-votes
  *	recover X          restart X with a peers.json of its members
  *	transfer X, restart X, show
  */
@@ -84,6 +85,7 @@ struct world {
 	size_t flying_count;
 	struct buf *out;
 	bool is_quiet;
+	bool uses_pre_vote;
 	uint64_t last_id, last_run;
 	uint64_t batch;
 };
@@ -208,6 +210,8 @@ tell_message(struct world *w, size_t at, const struct message *m)
 {
 	struct buf text = { 0 };
 
+	if (m->is_pre_vote)
+		buf_put_text(&text, "pre-vote: ");
 	print_message(m, &text);
 	tell(w, "%zu -> %s in term %" PRIu64 ": %s%s", at + 1,
 	    name_of(w, &m->peer), m->term, buf_text(&text),
@@ -452,6 +456,12 @@ receive(struct world *w, struct flying *one)
 		message->as.install.membership = &one->membership;
 		message->as.install.membership_index = one->membership_index;
 	}
+	/* Consul sees only the term 0 (raft_wire.h). */
+	if (message->is_pre_vote &&
+	    w->servers[one->to].raft.options.run_id == 0) {
+		message->is_pre_vote = false;
+		message->term = 0;
+	}
 	step(w, one->to,
 	    &(struct event){ .kind = RAFT_RECEIVE, .as.receive = message });
 }
@@ -521,6 +531,7 @@ start(struct world *w, size_t at, bool is_first)
 		.disk_timeout = SECONDS(10),
 		.append_entries_max = w->batch,
 		.trailing_logs = 0,
+		.uses_pre_vote = w->uses_pre_vote,
 		.run_id = ++w->last_run,
 		.seed = at,
 	};
@@ -720,6 +731,7 @@ run_loss(struct world *w, const char *verb, size_t at, uint64_t index)
 
 	if (strcmp(verb, "consul") == 0) {
 		server->raft.options.run_id = 0;
+		server->raft.options.uses_pre_vote = false;
 		return (true);
 	}
 	if (strcmp(verb, "empty") == 0)
@@ -805,6 +817,8 @@ run_command(struct world *w, const char *line)
 	w->is_quiet = false;
 	if (strcmp(verb, "servers") == 0 && a <= SERVERS_MAX)
 		command_servers(w, a);
+	else if (strcmp(verb, "prevote") == 0)
+		w->uses_pre_vote = true;
 	else if (strcmp(verb, "outsider") == 0)
 		command_outsider(w);
 	else if (strcmp(verb, "settle") == 0)

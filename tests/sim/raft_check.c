@@ -529,6 +529,8 @@ check_promise(struct cluster *c, size_t at, const struct message *message)
 		broken(c,
 		    "node %zu speaks in term %" PRIu64 " before it is on disk",
 		    at, message->term);
+	if (message->is_pre_vote)
+		return;
 	if (message->kind == MESSAGE_VOTE)
 		check_vote_promise(c, at, message->term, &node->address);
 	if (message->kind == MESSAGE_VOTE_REPLY &&

@@ -286,6 +286,35 @@ fault_fitness(struct cluster *c)
 }
 
 void
+fault_at(struct cluster *c, size_t at)
+{
+	switch (roll(c, 5)) {
+	case 0:
+		stop(c, at);
+		node_start(c, at);
+		break;
+	case 1:
+		c->nodes[at].paused_until =
+		    instant_add(c->now, MILLISECONDS(roll(c, 600)));
+		break;
+	case 2:
+		for (size_t i = 0; i < c->node_count; i++)
+			c->is_cut[at][i] = c->is_cut[i][at] = i != at;
+		break;
+	case 3:
+		fault_heal(c);
+		c->is_cut[leading_node(c)][at] = true;
+		break;
+	default:
+		for (size_t i = 0; i < c->node_count; i++) {
+			c->is_cut[at][i] = chance(c, 300);
+			c->is_cut[i][at] = chance(c, 500);
+		}
+		break;
+	}
+}
+
+void
 fault(struct cluster *c)
 {
 	static void (*const faults[])(struct cluster *) = { fault_crash,

@@ -496,6 +496,18 @@ is_upgraded(const struct cluster *c, const struct node *node)
 	    c->seed % 5 == 0 || node->life > 0 || (node - c->nodes) % 3 != 0);
 }
 
+/* Decide whether a starting node answers pre-votes, and return whether it also
+ * asks for them. */
+static bool
+choose_pre_vote(struct cluster *c, struct node *node)
+{
+	bool is_mixed = !c->all_use_pre_vote && c->seed % 5 != 0;
+
+	node->knows_pre_vote =
+	    is_upgraded(c, node) && !(is_mixed && chance(c, 300));
+	return (node->knows_pre_vote && !(is_mixed && chance(c, 200)));
+}
+
 static struct raft_options
 options_of(struct cluster *c, const struct node *node)
 {
@@ -545,6 +557,7 @@ node_start(struct cluster *c, size_t at)
 	struct membership first = { .count = c->first_count };
 
 	assert(!node->is_alive);
+	options.uses_pre_vote = choose_pre_vote(c, node);
 	node->is_alive = true;
 	node->life++;
 	raft_init(&node->raft, &options);
@@ -650,6 +663,12 @@ deliver(struct cluster *c, struct happening *one)
 	    c->is_cut[one->from][one->node])
 		return;
 	node->is_doubling = one->is_double;
+	/* An earlier release sees only the term 0 (raft_wire.h). */
+	if (one->message.kind == MESSAGE_VOTE && one->message.is_pre_vote &&
+	    !node->knows_pre_vote) {
+		one->message.is_pre_vote = false;
+		one->message.term = 0;
+	}
 	if (one->message.kind == MESSAGE_APPEND)
 		deliver_append(c, one);
 	else {

@@ -2,7 +2,7 @@
  * The simulation of raftd's core: runs each seed with leaders that do not last,
  * then with all kinds of faults, then with damaged files, then with disks that
  *lose data too, and checks each time that the cluster works again. At last the
- *disks become slow and full.
+ *disks become slow and full, and a minority of the followers has faults.
  *
  *	raft_sim [-s SEED] [-n SEEDS]
  */
@@ -14,18 +14,19 @@
 
 #include "raft_sim.h"
 
-#define SHORT_MS       2500  /* simulated time with short terms */
-#define WILD_MS	       6000  /* simulated time with faults */
-#define DAMAGE_MS      2000  /* simulated time in which files are damaged */
-#define LOSS_MS	       3000  /* simulated time in which disks lose data */
-#define STEADY_MS      300   /* simulated time with writes and no faults */
-#define SLOW_MS	       600   /* simulated time in which all disks are slow */
-#define SLOW_VOTE_MS   400   /* of a write during a slow election */
-#define SLOW_VOTES_MAX 100   /* such writes until there must be a leader */
-#define CALM_MS	       500   /* a step of the time without faults */
-#define CALMS_MAX      20    /* steps in which a write must succeed */
-#define QUIET_MS       20000 /* without clients; all must agree by then */
-#define CLIENT_MS      3
+#define SHORT_MS	2500  /* simulated time with short terms */
+#define WILD_MS		6000  /* simulated time with faults */
+#define DAMAGE_MS	2000  /* simulated time in which files are damaged */
+#define LOSS_MS		3000  /* simulated time in which disks lose data */
+#define STEADY_MS	300   /* simulated time with writes and no faults */
+#define SLOW_MS		600   /* simulated time in which all disks are slow */
+#define SLOW_VOTE_MS	400   /* of a write during a slow election */
+#define SLOW_VOTES_MAX	100   /* such writes until there must be a leader */
+#define CALM_MS		500   /* a step of the time without faults */
+#define CALMS_MAX	20    /* steps in which a write must succeed */
+#define QUIET_MS	20000 /* without clients; all must agree by then */
+#define MINORITY_ROUNDS 6     /* of faults at a minority of the followers */
+#define CLIENT_MS	3
 
 static uint64_t running_seed;
 
@@ -406,6 +407,57 @@ disks_set(struct cluster *c, int64_t disk_ns)
 		c->nodes[i].disk_ns = disk_ns;
 }
 
+/* Restart the nodes that ask for no pre-votes, and wait for a stable leader. */
+static void
+pre_vote_everywhere(struct cluster *c)
+{
+	c->all_use_pre_vote = true;
+	calm_down(c);
+	for (size_t i = 0; i < c->node_count; i++)
+		if (c->nodes[i].is_alive &&
+		    !c->nodes[i].raft.options.uses_pre_vote) {
+			stop(c, i);
+			node_start(c, i);
+		}
+	if (!recover(c))
+		broken(c, "the cluster has stopped without damage");
+	run_for(c, 2 * CALM_MS);
+}
+
+/* Cause a fault at as many followers as the leader can do without. */
+static void
+minority_disturb(struct cluster *c, size_t leader)
+{
+	size_t spare = membership_voter_count(&c->members) -
+		       membership_quorum(&c->members);
+
+	for (size_t i = 0; i < c->node_count && spare > 0; i++)
+		if (i != leader &&
+		    membership_is_voter(&c->members, &c->nodes[i].id)) {
+			fault_at(c, i);
+			spare--;
+		}
+}
+
+/* Faults at a minority of the followers change no term. Without writes, their
+ * logs stay good enough to win. */
+static void
+minority_faults(struct cluster *c)
+{
+	size_t at = newest_leader(c);
+	const struct raft *leader = &c->nodes[at].raft;
+	uint64_t term = leader->term;
+
+	for (int i = 0; i < MINORITY_ROUNDS; i++) {
+		if (i == MINORITY_ROUNDS - 1)
+			clients_start(c);
+		minority_disturb(c, at);
+		run_for(c, CALM_MS);
+	}
+	if (!recover(c) || !raft_is_ready(leader) || leader->term != term)
+		broken(c, "a minority of followers has deposed the leader");
+}
+
 /* Sound servers have a recent last contact, at rest and under steady writes. */
 static void
 steady_writes(struct cluster *c)
@@ -508,6 +560,8 @@ run_phases(struct cluster *c)
 	slow_disks(c);
 	full_disks(c);
 	slow_election(c);
+	pre_vote_everywhere(c);
+	minority_faults(c);
 	return (true);
 }
 

@@ -12,6 +12,9 @@
  * After every step the safety properties of Raft are checked. When the faults
  * end, the cluster must elect a leader and repair all members, unless the files
  * that are left do not prove that this is safe.
+ *
+ * With most seeds, some nodes know no pre-vote or have it turned off. Once all
+ * use it, faults at a minority of the followers must change no term.
  */
 #ifndef TESTS_SIM_RAFT_SIM_H
 #define TESTS_SIM_RAFT_SIM_H
@@ -91,6 +94,7 @@ struct node {
 	unsigned blocked_reads;
 	int64_t disk_ns; /* how long a write takes */
 	int64_t took_ns; /* of the write that runs or has just ended */
+	bool knows_pre_vote;
 	bool is_disk_full;
 	bool was_emptied; /* so it finds its cluster, and founds none */
 	bool is_retired;  /* no member, and switched off for good */
@@ -126,7 +130,8 @@ struct cluster {
 	struct happening *happenings;
 	size_t happening_count, happening_capacity;
 	uint64_t last_id;
-	bool has_short_terms; /* each leader is soon cut off */
+	bool has_short_terms;  /* each leader is soon cut off */
+	bool all_use_pre_vote; /* from their next start on */
 	bool damages_disks;
 	bool loses_disks;      /* and the members stay the same */
 	bool is_calm;	       /* no more faults */
@@ -178,6 +183,8 @@ void crash(struct cluster *, size_t node);
 void fitness_set(struct cluster *, size_t node, enum fitness);
 /* Mend network and disks, so that a log is filled and the next can be lost. */
 void fault_calm(struct cluster *);
+/* Cause a fault that touches only this node and its links. */
+void fault_at(struct cluster *, size_t node);
 /* Cause a fault, and plan the next one. */
 void fault(struct cluster *);
 
