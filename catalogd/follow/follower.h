@@ -66,6 +66,7 @@ struct follower {
 	struct buf address;	   /* of the upstream server */
 	uint64_t heartbeat;	   /* the id of its open call, or 0 */
 	ev_timer timer;		   /* for UPSTREAM_TIMER */
+	ev_timer doubt;		   /* runs while confirmations are open */
 	ev_timer retry;		   /* for UPSTREAM_RETRY */
 	bool shows_leader, shows_unreachable; /* as last published */
 	uint64_t news, writes; /* of `servers` and `seen`, at the last turn */

@@ -150,6 +150,7 @@ on_confirmed(void *arg, const struct answer *answer)
 	struct version_vector vector;
 
 	round->call = 0;
+	ev_timer_stop(w->owner->daemon->loop, &w->doubt);
 	if (answer->err != ERR_OK) {
 		struct slice why = peer_failure(answer);
 
@@ -187,6 +188,8 @@ reads_call_confirmation(struct follower *w, struct confirmation *round)
 	type_encode(&view_check_type, &request, &body);
 	round->call = upstream_ask(w, METHOD_Views_Check, buf_slice(&body),
 	    NANOSECONDS(hold.ns + CONFIRMATION_LATE.ns), on_confirmed, round);
+	if (!ev_is_active(&w->doubt))
+		ev_timer_again(w->owner->daemon->loop, &w->doubt);
 	buf_deinit(&body);
 	buf_deinit(&buckets.list);
 }

@@ -1,6 +1,7 @@
 /* Input and output for core/upstream.c; see follower.h. */
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/peer.h"
+#include "catalogd/forward/ways.h"
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
@@ -103,6 +104,19 @@ static void
 on_retry(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	upstream_tell(timer->data, UPSTREAM_RETRY);
+}
+
+/* Heartbeats do not show whether the server can call the leader. */
+static void
+on_doubt(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
+{
+	struct follower *w = timer->data;
+
+	if (LIST_EMPTY(&w->core.confirmations))
+		ev_timer_stop(loop, timer);
+	else
+		ways_doubt(w->owner->forwarding.ways, SLICE(""),
+		    buf_slice(&w->address));
 }
 
 void
@@ -248,5 +262,6 @@ follower_open(struct catalogd *c)
 	cache_init(w);
 	ev_timer_init(&w->timer, on_timer, 0, 0);
 	ev_timer_init(&w->retry, on_retry, 0, 0);
-	w->timer.data = w->retry.data = w;
+	ev_timer_init(&w->doubt, on_doubt, 0, WAYS_DOUBT_S);
+	w->timer.data = w->retry.data = w->doubt.data = w;
 }

@@ -17,12 +17,16 @@
 #include "remote.h"
 #include "servers.h"
 #include "sides.h"
+#include "target.h"
+#include "ways.h"
 
 #define PAUSE_SHARE	  16 /* Consul's jitterFraction */
 #define PAUSE_FIRST_MS	  8
 #define INTERREGNUM	  SECONDS(1)
 #define SHORTCUT_DEADLINE MILLISECONDS(500)
-#define SILENCE_S	  5 /* without an answer; counts as a failure of the duty */
+#define SILENCE		  SECONDS(5) /* counts as a failure of the duty */
+#define STRANDED_S	  11	     /* outlasts an attempt to connect */
+#define HEARD_AFTER	  MILLISECONDS(500) /* longer than a packet travels */
 #define NOT_READY	  SLICE("Not ready to serve consistent reads")
 
 /* A call that another server answers, or that waits; in the arena of the
@@ -32,53 +36,27 @@ struct forward {
 	struct catalogd *owner;	    /* lent */
 	struct call *call;
 	const void *request;  /* lives as the call does */
+	struct target target; /* of `request` */
 	struct instant until; /* when to give up; set at the first failure */
 	struct slice why;     /* the last failure */
 	struct slice address; /* the server to which it was sent */
 	struct instant put_at;
-	uint64_t ask; /* the open request to raftd, or 0 */
+	struct instant undialled_at; /* since when dialling `address` fails */
+	uint64_t ask;		     /* the open request to raftd, or 0 */
 	unsigned servers_tried;
 	uint32_t pause_ms; /* the bound of the last pause */
 	bool is_listed;
 	bool wants_vector;	    /* its body asks for a version vector */
 	struct forwarded_read read; /* if it does */
 	bool was_abandoned;
+	bool is_stranded;  /* open at a server that has lost a contest */
 	bool is_over_rate; /* it has MARK_OVER_RATE */
 	bool is_shortcut;  /* sent to the leader, past our own server */
-	ev_timer timer;
-	ev_timer silence; /* runs while an answer is due at once */
+	ev_timer timer;	   /* ends a pause, or a stranded write */
+	ev_timer silence;  /* runs while an answer is due at once */
 };
 
 /* --- Methods. --- */
-
-enum where {
-	BY_KIND,
-	ANYWHERE,  /* every server answers */
-	AT_LEADER, /* the leader answers, although it is a read */
-};
-
-static enum where
-where_of(enum method method)
-{
-	static const struct {
-		enum method method;
-		enum where where;
-	} rows[] = {
-		{ METHOD_Catalog_ListDatacenters, ANYWHERE },
-		{ METHOD_Status_Leader, ANYWHERE },
-		{ METHOD_Status_Peers, ANYWHERE },
-		{ METHOD_Status_Ping, ANYWHERE },
-		/* Only changes a timer of the leader. */
-		{ METHOD_Session_Renew, AT_LEADER },
-		/* Only the leader replicates. */
-		{ METHOD_ACL_ReplicationStatus, AT_LEADER },
-	};
-
-	for (size_t i = 0; i < COUNT_OF(rows); i++)
-		if (rows[i].method == method)
-			return (rows[i].where);
-	return (BY_KIND);
-}
 
 bool
 forward_is_for_servers(enum method method)
@@ -89,30 +67,6 @@ forward_is_for_servers(enum method method)
 		(row->kind == METHOD_READ || row->kind == METHOD_WRITE));
 }
 
-static struct slice
-datacenter_of(const struct forward *f)
-{
-	const struct forward_method *method =
-	    &f->owner->forwarding.methods[f->call->method];
-
-	if (method->datacenter == SIZE_MAX)
-		return (SLICE(""));
-	return (*(const struct slice *)(const void *)((const char *)f->request +
-						      method->datacenter));
-}
-
-/* Returns the query options of the request, or NULL if it has none. */
-static const struct query_options *
-options_of(const struct forward *f)
-{
-	const struct forward_method *method =
-	    &f->owner->forwarding.methods[f->call->method];
-
-	if (method->options == SIZE_MAX)
-		return (NULL);
-	return ((const void *)((const char *)f->request + method->options));
-}
-
 static bool
 is_read(const struct forward *f)
 {
@@ -121,27 +75,14 @@ is_read(const struct forward *f)
 
 /* --- The duty, which only the way to our own servers can fail. --- */
 
-static bool
-is_for_our_datacenter(const struct forward *f)
-{
-	struct slice name = datacenter_of(f);
-
-	return (name.size == 0 ||
-		slice_is(name, f->owner->daemon->config->datacenter));
-}
-
 /* Returns false if the caller can make a healthy server take long. A prepared
  * query may wait for other datacenters. */
 static bool
 is_prompt(const struct forward *f)
 {
-	const struct query_options *o = options_of(f);
-
-	if (!is_for_our_datacenter(f) ||
-	    f->call->method == METHOD_PreparedQuery_Execute)
-		return (false);
-	return (!is_read(f) || (o != NULL && o->min_query_index == 0 &&
-				   o->max_query_time.ns == 0));
+	return (f->target.remote.size == 0 &&
+		f->call->method != METHOD_PreparedQuery_Execute &&
+		(!is_read(f) || f->target.options != NULL));
 }
 
 static void
@@ -149,7 +90,13 @@ on_silence(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	const struct forward *f = w->data;
 
-	duty_fail(DUTY_FORWARD, "%.*s does not answer", SLICE_ARGS(f->address));
+	if (!f->owner->daemon->config->is_server && !f->is_stranded)
+		ways_doubt(
+		    f->owner->forwarding.ways, f->target.remote, f->address);
+	if (is_prompt(f) &&
+	    instant_since(instant_now(), f->put_at).ns >= SILENCE.ns)
+		duty_fail(DUTY_FORWARD, "%.*s does not answer",
+		    SLICE_ARGS(f->address));
 }
 
 /* A server's refusal shows that the way works. The caller chooses the deadline,
@@ -164,7 +111,7 @@ duty_report(const struct forward *f, const struct answer *answer)
 		return;
 	if (!peer_is_unreached(why))
 		duty_succeed(DUTY_FORWARD);
-	else if (is_for_our_datacenter(f) && !peer_is_late(why))
+	else if (f->target.remote.size == 0 && !peer_is_late(why))
 		duty_fail(DUTY_FORWARD, "%.*s: %.*s", SLICE_ARGS(f->address),
 		    SLICE_ARGS(status_error_brief(why)));
 }
@@ -197,6 +144,7 @@ on_cancel(struct call *call)
 	uint64_t ask = f->ask;
 
 	list_leave(f);
+	f->ask = 0;
 	if (ask != 0)
 		edge_cancel(d->edges[DAEMON_raftd], ask);
 }
@@ -214,9 +162,17 @@ static void
 on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct forward *f = w->data;
+	bool is_open = f->ask != 0;
 
-	list_leave(f);
-	try(f);
+	on_cancel(f->call);
+	if (!is_open) {
+		try(f);
+		return;
+	}
+	forwarded_note_write(f->owner, f->call->method);
+	call_fail(f->call,
+	    "the server does not answer: %.*s may have done this, or not",
+	    SLICE_ARGS(f->address));
 }
 
 /* Wait for `pause`, or until the Raft state changes. */
@@ -279,14 +235,6 @@ was_not_taken(struct slice why)
 	return (error_is_leaderless(why) || peer_was_not_sent(why));
 }
 
-/* Consul's canRetry. A call that was not sent can always be sent again. */
-static bool
-may_try_again(const struct forward *f, struct slice why)
-{
-	return (was_not_taken(why) ||
-		(method_may_repeat(f->call->method) && peer_is_broken(why)));
-}
-
 /* Has only this one server failed, and at once? */
 static bool
 is_for_another(struct slice why)
@@ -298,13 +246,15 @@ is_for_another(struct slice why)
 /* Set when to give up. If the other server reports that there is no leader, it
  * has waited for one itself, so that time counts. Any other failure after a
  * long time is a new problem (a blocking read has lost its leader, say), for
- * which the time starts again. */
+ * which the time starts again. So it does if a better server has been found. */
 static void
 until_set(struct forward *f, struct slice why)
 {
 	struct instant held = instant_add(f->put_at, hold_timeout(f));
 
-	if (was_not_taken(why) && !is_for_another(why))
+	if (f->is_stranded)
+		f->until.ns = 0;
+	else if (was_not_taken(why) && !is_for_another(why))
 		f->until = f->until.ns == 0 ? held : f->until;
 	else if (instant_before(held, instant_now())) {
 		f->until.ns = 0;
@@ -320,9 +270,35 @@ is_deferral(const struct forward *f, struct slice why)
 		mark_get(f->call->body, MARK_MAY_WAIT).size > 0);
 }
 
-static void
-put_failed(struct forward *f, struct slice why)
+/* If we hear a leader that we cannot dial, no election will help. Returns true
+ * after telling the calling agent to try another server. */
+static bool
+turn_away(struct forward *f, struct slice why)
 {
+	const struct raft_view *raft = &f->owner->raft;
+	struct buf cause = { 0 };
+
+	if (!slice_starts_with(why, PEER_NOT_SENT)) {
+		f->undialled_at = INSTANT_NEVER;
+		return (false);
+	}
+	f->undialled_at = instant_min(f->undialled_at, f->put_at);
+	if (edge_peer(f->call->edge) != DAEMON_raftd ||
+	    !slice_equal(f->address, raft->state.leader_address) ||
+	    raft->contact.heard < f->undialled_at.ns + HEARD_AFTER.ns)
+		return (false);
+	buf_printf(&cause, "it cannot call the leader (%.*s)",
+	    SLICE_ARGS(status_error_brief(why)));
+	call_fail(f->call, TURNED_AWAY_FORMAT,
+	    f->owner->daemon->config->node_name, buf_text(&cause));
+	buf_deinit(&cause);
+	return (true);
+}
+
+static void
+put_failed(struct forward *f, const struct answer *answer)
+{
+	struct slice why = peer_failure(answer);
 	struct catalogd *c = f->owner;
 	bool is_client = !c->daemon->config->is_server;
 
@@ -335,9 +311,13 @@ put_failed(struct forward *f, struct slice why)
 		metrics_add_for(METRIC_client_failed, f->address);
 		enroll_call_failed(c, why);
 	}
-	if (is_client && may_try_again(f, why))
-		servers_failed(&c->servers, f->address);
-	if (!may_try_again(f, why)) {
+	if (is_client)
+		ways_failed(
+		    c->forwarding.ways, f->target.remote, f->address, answer);
+	else if (turn_away(f, why))
+		return;
+	if (!failure_allows_retry(peer_failure_kind(answer),
+		method_may_repeat(f->call->method))) {
 		call_fail_text(f->call, why);
 		return;
 	}
@@ -389,11 +369,14 @@ on_reply(void *arg, const struct answer *answer)
 	duty_report(f, answer);
 	forwarded_note_write(f->owner, f->call->method);
 	f->owner->servers.news += answer->err == ERR_OK;
+	if (answer->err == ERR_OK && target_is_beyond_followers(&f->target))
+		ways_arrived(
+		    f->owner->forwarding.ways, f->target.remote, f->address);
 	if (answer->err == ERR_OK && (f->wants_vector || is_our_check(f)))
 		vector_answer(f, answer);
 	else if (answer->err == ERR_OK)
 		replica_wait_answer(
-		    f->owner, f->call, datacenter_of(f), answer);
+		    f->owner, f->call, f->target.datacenter, answer);
 	else if (f->is_shortcut) {
 		servers_checked(&f->owner->servers, SLICE(""));
 		try(f);
@@ -404,7 +387,7 @@ on_reply(void *arg, const struct answer *answer)
 		 error_kind(peer_failure(answer)) == ERROR_RATE_EXCEEDED)
 		limiters_refuse_sending(f->owner, f->call);
 	else
-		put_failed(f, peer_failure(answer));
+		put_failed(f, answer);
 }
 
 static void
@@ -413,6 +396,9 @@ put(struct forward *f, struct slice address)
 	struct duration left = instant_since(f->call->deadline, instant_now());
 	struct buf marked = { 0 };
 
+	if (!slice_equal(f->address, address))
+		f->undialled_at = INSTANT_NEVER;
+	f->is_stranded = false;
 	f->address = arena_copy(&f->call->arena, address);
 	f->put_at = instant_now();
 	if (!f->wants_vector)
@@ -423,7 +409,7 @@ put(struct forward *f, struct slice address)
 	    f->is_shortcut ? SHORTCUT_DEADLINE : left, on_reply, f);
 	buf_deinit(&marked);
 	f->call->cost.is_forwarded = true;
-	if (is_prompt(f))
+	if (!target_may_block(&f->target))
 		ev_timer_again(f->owner->daemon->loop, &f->silence);
 	list_enter(f, &f->owner->forwarding.sent);
 }
@@ -455,8 +441,8 @@ static enum verdict
 verdict_of(const struct forward *f)
 {
 	struct catalogd *c = f->owner;
-	const struct query_options *options = options_of(f);
-	enum where where = where_of(f->call->method);
+	const struct query_options *options = f->target.options;
+	enum where where = f->target.where;
 	bool may_be_old = options != NULL && options->allow_stale;
 	bool is_sole = c->raft.state.is_sole_voter;
 
@@ -489,7 +475,7 @@ handle_here(struct forward *f)
 static void
 consistent_measure(const struct forward *f)
 {
-	const struct query_options *options = options_of(f);
+	const struct query_options *options = f->target.options;
 
 	if (options != NULL && options->require_consistent)
 		metrics_add_since(METRIC_rpc_consistent, f->call->begun);
@@ -500,7 +486,7 @@ consistent_measure(const struct forward *f)
 static void
 sole_measure(const struct forward *f)
 {
-	const struct query_options *options = options_of(f);
+	const struct query_options *options = f->target.options;
 
 	if (options == NULL || !options->require_consistent || !is_read(f))
 		return;
@@ -537,7 +523,7 @@ verify(struct forward *f)
 static void
 wait_for_leader(struct forward *f)
 {
-	const struct query_options *options = options_of(f);
+	const struct query_options *options = f->target.options;
 	bool is_leading = slice_is(f->owner->raft.state.role, "Leader");
 	bool is_consistent = options != NULL && options->require_consistent;
 	struct slice why =
@@ -569,12 +555,18 @@ put_within_rate(struct forward *f, struct slice address)
 static void
 try_as_client(struct forward *f)
 {
-	struct slice address = servers_first(&f->owner->servers);
+	struct slice address =
+	    ways_server(f->owner->forwarding.ways, f->target.remote);
 	struct slice shortcut = servers_shortcut(&f->owner->servers);
 	struct slice obstacle = issued_obstacle(f->owner);
 
 	if (obstacle.size == 0)
 		obstacle = sides_obstacle(f->owner->move, f->call, &f->until);
+	/* A second try at the same server would be refused for good. */
+	if (obstacle.size == 0 && f->target.remote.size > 0 &&
+	    slice_equal(address, f->address) &&
+	    ways_is_contested(f->owner->forwarding.ways, f->target.remote))
+		obstacle = f->why;
 	f->is_shortcut = is_our_check(f) && shortcut.size > 0;
 	/* Without gossipd's word, we may know no server although there are
 	 * some. */
@@ -634,7 +626,7 @@ try_remote(struct forward *f)
 	struct catalogd *c = f->owner;
 
 	if (c->leader.members.is_complete || c->router.count > 0)
-		remote_forward(c, f->call, datacenter_of(f));
+		remote_forward(c, f->call, f->target.datacenter);
 	else if (!has_ended(f, ROUTER_NO_PATH))
 		wait_for(f, pause_random(f));
 }
@@ -644,7 +636,7 @@ try(struct forward *f)
 {
 	if (!f->owner->daemon->config->is_server)
 		try_as_client(f);
-	else if (router_is_remote(f->owner, datacenter_of(f)))
+	else if (f->target.remote.size > 0)
 		try_remote(f);
 	else
 		try_as_server(f);
@@ -659,8 +651,9 @@ forward_of(struct catalogd *c, struct call *call, const void *request)
 		return (f);
 	f = arena_alloc(&call->arena, sizeof(*f));
 	*f = (struct forward){ .owner = c, .call = call, .request = request };
+	f->target = target_of(c, call->method, request);
 	ev_timer_init(&f->timer, on_timer, 0, 0);
-	ev_timer_init(&f->silence, on_silence, 0, SILENCE_S);
+	ev_timer_init(&f->silence, on_silence, 0, WAYS_DOUBT_S);
 	f->timer.data = f->silence.data = f;
 	call->forward = f;
 	return (f);
@@ -723,6 +716,7 @@ forward_resume(struct catalogd *c, struct call *call, const void *request,
 	buf_deinit(&body);
 	f->wants_vector = false;
 	f->request = copy;
+	f->target.options = options;
 	f->why = SLICE("");
 	f->until.ns = 0;
 	try(f);
@@ -739,7 +733,18 @@ forward_has_writes(const struct catalogd *c)
 	return (false);
 }
 
-/* Blocking reads wait at the new servers for the rest of their time. */
+/* Send a blocking read again, for the rest of its time. */
+static void
+blocking_move(struct forward *f)
+{
+	struct instant end =
+	    instant_add(f->put_at, f->target.options->max_query_time);
+
+	on_cancel(f->call);
+	forward_resume(
+	    f->owner, f->call, f->request, instant_since(end, instant_now()));
+}
+
 void
 forward_moved(struct catalogd *c)
 {
@@ -747,15 +752,11 @@ forward_moved(struct catalogd *c)
 	struct instant now = instant_now();
 
 	for (; f != NULL && instant_before(f->put_at, now); f = next) {
-		const struct query_options *o = options_of(f);
+		const struct query_options *o = f->target.options;
 
 		next = TAILQ_NEXT(f, entry);
-		if (o == NULL || o->min_query_index == 0)
-			continue;
-		on_cancel(f->call);
-		f->ask = 0;
-		forward_resume(c, f->call, f->request,
-		    NANOSECONDS(f->put_at.ns + o->max_query_time.ns - now.ns));
+		if (o != NULL && o->min_query_index != 0)
+			blocking_move(f);
 	}
 }
 
@@ -775,16 +776,13 @@ void
 forward_release(struct catalogd *c)
 {
 	struct forwards ready = TAILQ_HEAD_INITIALIZER(ready);
-	struct edge *raftd = c->daemon->edges[DAEMON_raftd];
 	struct forward *f, *next;
 
 	for (f = TAILQ_FIRST(&c->forwarding.sent); f != NULL; f = next) {
 		next = TAILQ_NEXT(f, entry);
 		if (!is_at_former_leader(f))
 			continue;
-		edge_cancel(raftd, f->ask);
-		list_leave(f);
-		f->ask = 0;
+		on_cancel(f->call);
 		list_enter(f, &c->forwarding.waiting);
 	}
 	/* Calls that must wait longer are added to the emptied list. */
@@ -797,6 +795,16 @@ forward_release(struct catalogd *c)
 	}
 }
 
+/* Is the call open at this server, which would not get it now? */
+static bool
+is_left_at(const struct forward *f, struct slice address)
+{
+	return (slice_equal(f->address, address) &&
+		servers_count(&f->owner->servers) > 0 &&
+		!slice_equal(address,
+		    ways_server(f->owner->forwarding.ways, f->target.remote)));
+}
+
 /* A read may itself be what keeps a server busy, so it moves only once. */
 void
 forward_abandon(struct catalogd *c, struct slice address)
@@ -804,17 +812,40 @@ forward_abandon(struct catalogd *c, struct slice address)
 	struct forward *f, *next;
 
 	for (f = TAILQ_FIRST(&c->forwarding.sent); f != NULL; f = next) {
+		const struct query_options *o = f->target.options;
+
 		next = TAILQ_NEXT(f, entry);
-		if (!is_read(f) || !method_may_repeat(f->call->method) ||
-		    f->was_abandoned || !slice_equal(f->address, address) ||
-		    servers_count(&c->servers) < 2)
+		if (!method_may_repeat(f->call->method) || f->was_abandoned ||
+		    !is_left_at(f, address))
 			continue;
-		edge_cancel(c->daemon->edges[DAEMON_raftd], f->ask);
-		list_leave(f);
-		f->ask = 0;
 		f->was_abandoned = true;
+		if (o != NULL && o->min_query_index != 0 &&
+		    o->max_query_time.ns > 0) {
+			blocking_move(f);
+			continue;
+		}
+		on_cancel(f->call);
 		f->until = instant_add(instant_now(), hold_timeout(f));
 		wait_for(f, SECONDS(0));
+	}
+}
+
+/* A write cannot follow the client to its next server. It still succeeds if the
+ * fault is short, and is sent again if it turns out not to have been taken. */
+static void
+on_left(struct catalogd *c, struct slice address)
+{
+	struct forward *f;
+
+	forward_abandon(c, address);
+	TAILQ_FOREACH(f, &c->forwarding.sent, entry) {
+		if (f->is_stranded || !is_left_at(f, address))
+			continue;
+		f->is_stranded = true;
+		if (method_may_repeat(f->call->method))
+			continue;
+		ev_timer_set(&f->timer, STRANDED_S, 0);
+		ev_timer_start(c->daemon->loop, &f->timer);
 	}
 }
 
@@ -826,19 +857,6 @@ forward_init(struct catalogd *c, call_fn *here)
 	all->here = here;
 	TAILQ_INIT(&all->waiting);
 	TAILQ_INIT(&all->sent);
-	for (unsigned i = 0; i < METHOD_COUNT; i++) {
-		const struct type *type = method_rows[i].request;
-		size_t stale = type_offset(type, KIND_BOOL, "AllowStale");
-		const char *target = i == METHOD_FederationState_Get
-					 ? "TargetDatacenter"
-					 : "Datacenter";
-
-		all->methods[i] = (struct forward_method){
-			.datacenter = type_offset(type, KIND_STR, target),
-			.options = stale == SIZE_MAX
-				       ? SIZE_MAX
-				       : stale - offsetof(struct query_options,
-						     allow_stale),
-		};
-	}
+	all->ways = ways_new(c, on_left);
+	targets_init(c);
 }

@@ -22,6 +22,9 @@
  *	     last error is the answer
  * Twice     a write is repeated only if it certainly had no effect: it
  *	     never left this agent, or was refused before anything was done
+ * Leaving   core/failure.h says when a client leaves its server. A follower
+ *	     that hears the leader but cannot dial it turns calls away, so that
+ *	     clients of Consul and of earlier releases leave it too
  * Loops     a call from another agent may be forwarded once more, as in
  *	     Consul. Two servers can only take each other for the leader until
  *	     the next heartbeat; the deadline and IPC_ASKS_MAX limit the rest
@@ -47,7 +50,8 @@ struct forward_method {
 };
 
 struct forwarding {
-	call_fn *here; /* the next step in dispatch.c */
+	call_fn *here;	   /* the next step in dispatch.c */
+	struct ways *ways; /* owned; see ways.h */
 	struct forwards waiting;
 	struct forwards sent;
 	struct forward_method methods[METHOD_COUNT];

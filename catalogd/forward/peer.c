@@ -3,6 +3,11 @@
 #include "common/model/errors.h"
 #include "peer.h"
 
+#define PROBE_DEADLINE SECONDS(10)
+#define NO_SESSION     SLICE("00000000-0000-0000-0000-000000000000")
+/* Each agent on the way back puts this before an error. */
+#define ONE_HOP "rpc error making call: "
+
 static uint64_t
 ask(struct catalogd *c, struct peer_forward *wanted, enum method method,
     struct duration deadline, answer_fn *done, void *arg)
@@ -46,7 +51,56 @@ peer_ask_remote(const struct wan_server *s, enum method method,
 	return (ask(s->owner, &wanted, method, deadline, done, arg));
 }
 
+uint64_t
+peer_probe(struct catalogd *c, struct slice address, struct slice datacenter,
+    answer_fn *done, void *arg)
+{
+	const struct dc_specific_request remote = { .datacenter = datacenter,
+		.options.allow_stale = true };
+	const struct session_specific_request local = {
+		.datacenter = slice_of_text(c->daemon->config->datacenter),
+		.session_id = NO_SESSION,
+	};
+
+	if (datacenter.size > 0)
+		return (peer_ask(c, address, METHOD_Status_Leader, &remote,
+		    PROBE_DEADLINE, done, arg));
+	return (peer_ask(c, address, METHOD_Session_Renew, &local,
+	    PROBE_DEADLINE, done, arg));
+}
+
 /* --- Errors. --- */
+
+/* Tokens are checked by the server that answers. */
+bool
+peer_has_arrived(const struct answer *answer)
+{
+	return (answer->err == ERR_OK ||
+		(answer->err == ERR_REFUSED && error_is_denial(answer->text)));
+}
+
+enum failure
+peer_failure_kind(const struct answer *answer)
+{
+	struct slice why = peer_failure(answer), cause = error_cause(why);
+	/* An agent that cannot connect puts no prefix before its own error. */
+	size_t own =
+	    slice_starts_with(cause, PEER_NOT_SENT) ? 0 : SLICE(ONE_HOP).size;
+	bool is_beyond = why.size - cause.size > own;
+
+	if (answer->err == ERR_PEER_GONE)
+		return (FAILURE_RESTART);
+	if (peer_was_not_sent(why) || peer_has_turned_away(why))
+		return (is_beyond ? FAILURE_NOT_PASSED_ON : FAILURE_NOT_TAKEN);
+	if (peer_is_broken(why))
+		return (is_beyond ? FAILURE_BROKEN_BEYOND : FAILURE_BROKEN);
+	if (error_kind(why) == ERROR_NO_LEADER)
+		return (FAILURE_NO_LEADER);
+	if (error_kind(why) == ERROR_NO_DATACENTER ||
+	    slice_starts_with(cause, ROUTER_UNREACHABLE))
+		return (FAILURE_NO_DATACENTER);
+	return (peer_is_late(why) ? FAILURE_LATE : FAILURE_VERDICT);
+}
 
 struct slice
 peer_failure(const struct answer *answer)
@@ -55,7 +109,7 @@ peer_failure(const struct answer *answer)
 	case ERR_REFUSED:
 		return (answer->text);
 	case ERR_PEER_GONE:
-		return (SLICE("rpc error making call: EOF"));
+		return (SLICE(ONE_HOP "EOF"));
 	case ERR_FULL:
 		return (PEER_RATE_EXCEEDED);
 	default:

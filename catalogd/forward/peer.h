@@ -2,6 +2,7 @@
 #ifndef CATALOGD_PEER_H
 #define CATALOGD_PEER_H
 
+#include "catalogd/forward/core/failure.h"
 #include "common/ipc/ipc.h"
 
 #define PEER_NOT_SENT	   SLICE("rpc error getting client: ") /* a prefix */
@@ -21,7 +22,16 @@ uint64_t peer_ask_bytes(struct catalogd *, struct slice address, enum method,
 /* The same for a server of another datacenter. */
 uint64_t peer_ask_remote(const struct wan_server *, enum method,
     struct slice body, struct duration deadline, answer_fn *done, void *arg);
+/* Send a small call that changes nothing, needs no right and is spared by all
+ * limits. The server at `address` must pass it on to the leader or, if
+ * `datacenter` is not empty, to any server of that other datacenter. */
+uint64_t peer_probe(struct catalogd *, struct slice address,
+    struct slice datacenter, answer_fn *done, void *arg);
+/* Has the call reached the server that had to answer it? */
+bool peer_has_arrived(const struct answer *);
 
+/* Returns the kind of a failed request to raftd. */
+enum failure peer_failure_kind(const struct answer *);
 /* Returns the error text for a failed request to raftd. */
 struct slice peer_failure(const struct answer *);
 /* Does this error say that the server does not know the method? */

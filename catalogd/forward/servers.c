@@ -17,7 +17,6 @@
 #define SHORTCUT_CHECKS	 64
 #define SHORTCUT_PAUSE	 SECONDS(1)
 #define SHORTCUT_SHUNNED SECONDS(60) /* after a failure */
-#define PING_DEADLINE	 SECONDS(10)
 
 /* --- The list. --- */
 
@@ -160,9 +159,35 @@ servers_failed(struct servers *s, struct slice address)
 	s->items[s->count - 1] = first;
 }
 
-/* --- Rebalancing. --- */
+size_t
+servers_place(const struct servers *s, struct slice address)
+{
+	size_t place = 0;
 
-static void ping(struct catalogd *);
+	while (place < s->count && !slice_equal(servers_at(s, place), address))
+		place++;
+	return (place);
+}
+
+static void
+place_first(struct servers *s, size_t place)
+{
+	struct server chosen = s->items[place];
+
+	memmove(s->items + 1, s->items, place * sizeof(*s->items));
+	s->items[0] = chosen;
+}
+
+void
+servers_prefer(struct servers *s, struct slice address)
+{
+	size_t place = servers_place(s, address);
+
+	if (place < s->count)
+		place_first(s, place);
+}
+
+/* --- Rebalancing. --- */
 
 static void
 rebalance_again(struct catalogd *c)
@@ -177,6 +202,7 @@ rebalance_again(struct catalogd *c)
 	ev_timer_start(c->daemon->loop, &s->rebalance);
 }
 
+/* A candidate that fails leaves the list skewed, so there is another round. */
 static void
 on_ping(void *arg, const struct answer *answer)
 {
@@ -184,24 +210,27 @@ on_ping(void *arg, const struct answer *answer)
 	struct servers *s = &c->servers;
 
 	s->ping = 0;
-	if (answer->err == ERR_OK || ++s->pinged >= s->count) {
-		if (answer->err != ERR_OK)
-			log_debug(LOG_NAME,
-			    "No healthy servers during "
-			    "rebalance, aborting",
-			    "");
-		rebalance_again(c);
-		return;
+	for (size_t i = 0; i < s->count; i++) {
+		if (!s->items[i].is_candidate)
+			continue;
+		s->items[i].is_candidate = false;
+		if (peer_has_arrived(answer))
+			place_first(s, i);
+		else
+			s->items[i].has_failed = true;
 	}
-	servers_failed(s, servers_first(s));
-	ping(c);
+	rebalance_again(c);
 }
 
+/* Keep the server at `current` until the first of the list has answered. */
 static void
-ping(struct catalogd *c)
+candidate_ping(struct catalogd *c, struct slice current)
 {
-	c->servers.ping = peer_ask(c, servers_first(&c->servers),
-	    METHOD_Status_Ping, &(struct empty){}, PING_DEADLINE, on_ping, c);
+	struct servers *s = &c->servers;
+
+	s->items[0].is_candidate = true;
+	s->ping = peer_probe(c, servers_first(s), SLICE(""), on_ping, c);
+	servers_prefer(s, current);
 }
 
 /* Returns whether a failure has changed the random order of the list. */
@@ -232,6 +261,7 @@ on_rebalance(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 	struct servers *s = &c->servers;
+	struct slice current = servers_first(s);
 
 	if (s->count == 0 || s->ping != 0)
 		return;
@@ -240,8 +270,7 @@ on_rebalance(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 		return;
 	}
 	shuffle(s);
-	s->pinged = 0;
-	ping(c);
+	candidate_ping(c, current);
 }
 
 void

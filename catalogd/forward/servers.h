@@ -4,8 +4,8 @@
  * Calls go to the first server of the list. New servers are inserted at a
  * random place, which spreads the clients evenly. A server that fails is moved
  * to the end. So that it gets its share of the clients back, the list is
- * shuffled within three minutes, and the first server that answers a ping is
- * moved to the front.
+ * shuffled within three minutes, but the client turns to the new first server
+ * only if that one reaches the leader.
  *
  * Consul also shuffles when nothing has failed. We do not, because a client's
  * new server must compute all its views again.
@@ -25,10 +25,11 @@
 struct catalogd;
 
 struct server {
-	struct buf name;	    /* of the member */
-	struct buf address;	    /* "ip:port" of its RPC */
-	bool has_failed;	    /* since the last shuffle */
-	bool feeds;		    /* it may know views */
+	struct buf name;    /* of the member */
+	struct buf address; /* "ip:port" of its RPC */
+	bool has_failed;    /* since the last shuffle */
+	bool is_candidate;  /* it becomes the first if the ping succeeds */
+	bool feeds;	    /* it may know views */
 	struct instant unfed_until; /* but has shown that it does not */
 };
 
@@ -37,7 +38,6 @@ struct servers {
 	size_t count;
 	bool are_newer; /* members_are_newer(); the other kind is left out */
 	ev_timer rebalance; /* runs on client agents only */
-	size_t pinged;	    /* servers that failed in this rebalancing */
 	uint64_t ping;	    /* the id of the open ping, or 0 */
 	struct buf leader;  /* its address, as the last check has named it */
 	unsigned checks;    /* in a row, without a long pause */
@@ -69,6 +69,11 @@ void servers_checked(struct servers *, struct slice leader);
 struct slice servers_shortcut(const struct servers *);
 /* The server at this address did not answer. */
 void servers_failed(struct servers *, struct slice address);
+/* Make the server at this address the first, if it is in the list. */
+void servers_prefer(struct servers *, struct slice address);
+/* Returns the place of the server at this address, or the number of servers if
+ * there is none. */
+size_t servers_place(const struct servers *, struct slice address);
 
 static inline size_t
 servers_count(const struct servers *s)

@@ -497,7 +497,13 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 static void
 on_dialing(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	end_dial(w->data, 0);
+	struct link *link = w->data;
+
+	/* After link_reach_within(), the timer runs once more for TLS. */
+	if (link->is_reached && w->repeat > 0)
+		w->repeat = 0;
+	else
+		end_dial(link, 0);
 }
 
 static void
@@ -637,6 +643,18 @@ link_dial(struct links *links, const char *address, const struct link_use *use,
 	ev_io_start(links->loop, &link->writable);
 	ev_timer_start(links->loop, &link->dialing);
 	return (link);
+}
+
+void
+link_reach_within(struct link *link, struct duration time)
+{
+	assert(time.ns < LINK_DIAL_TIMEOUT.ns);
+	if (link->dial_errno != 0)
+		return;
+	ev_timer_stop(link->links->loop, &link->dialing);
+	ev_timer_set(&link->dialing, duration_seconds(time),
+	    duration_seconds(LINK_DIAL_TIMEOUT) - duration_seconds(time));
+	ev_timer_start(link->links->loop, &link->dialing);
 }
 
 void

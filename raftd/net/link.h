@@ -119,6 +119,9 @@ struct link *link_accepted(struct links *, int fd, const char *remote,
  * on_end in a later turn. */
 struct link *link_dial(struct links *, const char *address,
     const struct link_use *, void *user_data);
+/* Shorten the time in which TCP must connect a link that was just dialled. The
+ * handshake of TLS keeps the rest of LINK_DIAL_TIMEOUT. */
+void link_reach_within(struct link *, struct duration);
 /* Go on as a server of TLS; the bytes in `in` begin the handshake. */
 void link_accept_tls(struct link *, const struct tls *, enum tls_port,
     const char *const *protocols);

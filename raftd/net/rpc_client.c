@@ -19,6 +19,9 @@
 
 #define IDLE_STREAMS_MAX 32
 #define IDLE_CLOSE	 SECONDS(127)
+/* Calls of clients wait while a server dials another of its datacenter. This is
+ * enough for three attempts of TCP. */
+#define NEIGHBOUR_REACH MILLISECONDS(3500)
 
 struct client_call;
 
@@ -324,6 +327,8 @@ conn_new(struct net *net, const char *address, const char *datacenter)
 	snprintf(conn->datacenter, sizeof(conn->datacenter), "%s", datacenter);
 	conn->link = net_dial(
 	    net, address, slice_of_text(datacenter), FIRST_MUX, &use, conn);
+	if (net->daemon->config->is_server && datacenter[0] == '\0')
+		link_reach_within(conn->link, NEIGHBOUR_REACH);
 	mux_link_init(&conn->mux, conn->link, true);
 	TAILQ_INSERT_TAIL(&net->pool, conn, entry);
 	return (conn);

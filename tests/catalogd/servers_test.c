@@ -7,6 +7,21 @@
 #define ROUNDS 300
 
 static call_fn *const no_handlers[METHOD_COUNT];
+static bool is_leader_reached;
+
+static void
+on_forward(
+    struct daemon *d UNUSED, struct call *call, const void *request UNUSED)
+{
+	if (is_leader_reached)
+		call_answer(call, &empty_type, &(struct empty){});
+	else
+		call_fail(call, "rpc error making call: No cluster leader");
+}
+
+static call_fn *const handlers[METHOD_COUNT] = {
+	[METHOD_Peer_Forward] = on_forward,
+};
 
 static void
 add(struct agent *a, const char *name, const char *address)
@@ -25,7 +40,8 @@ drop(struct agent *a, const char *name)
 static void
 begin(struct agent *a)
 {
-	agent_init(a, no_handlers);
+	is_leader_reached = true;
+	agent_init(a, handlers);
 	a->config.is_server = false;
 	a->d.edges[DAEMON_healthd] =
 	    agent_edge(a, DAEMON_healthd, true, no_handlers);
@@ -63,9 +79,8 @@ rebalance(struct agent *a)
 	CHECK(ev_is_active(&s->rebalance));
 	ev_invoke(a->d.loop, &s->rebalance, EV_TIMER);
 	ping = s->ping;
-	if (ping != 0)
-		edge_cancel(a->d.edges[DAEMON_raftd], ping);
-	s->ping = 0;
+	while (s->ping != 0)
+		agent_run(a, 1);
 	return (ping != 0);
 }
 
@@ -105,6 +120,23 @@ test_a_server_that_has_failed_gets_clients_back(void)
 }
 
 static void
+test_a_server_that_still_fails_gets_no_client_back(void)
+{
+	struct agent a;
+	int server;
+
+	begin(&a);
+	servers_failed(&a.c.servers, servers_first(&a.c.servers));
+	server = first(&a);
+	is_leader_reached = false;
+	for (int i = 0; i < ROUNDS / 10; i++) {
+		CHECK(rebalance(&a));
+		CHECK_EQ(first(&a), server);
+	}
+	end(&a);
+}
+
+static void
 test_a_server_that_joins_gets_its_share_at_once(void)
 {
 	struct agent a;
@@ -126,6 +158,7 @@ main(void)
 	log_set_level(LOG_LEVEL_NONE);
 	RUN(test_a_client_keeps_a_server_that_works);
 	RUN(test_a_server_that_has_failed_gets_clients_back);
+	RUN(test_a_server_that_still_fails_gets_no_client_back);
 	RUN(test_a_server_that_joins_gets_its_share_at_once);
 	return (tap_done());
 }

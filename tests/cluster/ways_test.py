@@ -1,0 +1,142 @@
+#!/usr/bin/env python3
+"""A client whose server answers, but cannot pass its calls on, turns to another server."""
+
+import contextlib
+import time
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+
+import network
+from federation import NO_PATH, UNREACHABLE, Federation, contains, same
+from tap import Tap
+from waiting import wait_for
+
+MOVED = "calls do not get through a server"
+# It takes 3 s on an idle machine. A call that is stuck would fail after 30 s.
+LIMIT = 25
+
+
+def timed(what, test):
+    begun = time.monotonic()
+    wait_for(what, test, LIMIT, 0.1)
+    print(f"# {what} after {time.monotonic() - begun:.1f} s", flush=True)
+
+
+@contextlib.contextmanager
+def rules(inside, match, targets, action):
+    """Apply an action of `ip rule` to packets for port 8300 of the targets."""
+
+    def change(verb):
+        for target in targets:
+            rule = (*match, "to", target.address, "ipproto", "tcp", "dport", "8300", action)
+            network.run(*inside, *network.ip(target.address), "rule", verb, *rule)
+
+    change("add")
+    try:
+        yield
+    finally:
+        change("del")
+
+
+def dropped(source, *targets):
+    """Packets are lost on the way, on old and new connections."""
+    return rules((), ("iif", f"v{network.NUMBERS[source.address]}"), targets, "blackhole")
+
+
+def rejected(source, *targets):
+    """New connections fail at once."""
+    return rules(source.prefix, (), targets, "prohibit")
+
+
+def attach(servers, client):
+    """Restart the client so that it uses a follower. Returns that, and the leader."""
+    leader = client.settle()
+    follower = next(s for s in servers if s is not leader)
+    follower.wait_for_path("dc1")
+    client.kill()
+    with rejected(client, *(s for s in servers if s is not follower)):
+        client.start()
+        client.settle()
+        client.wait_for_path("dc1")
+    return follower, leader
+
+
+def writes(client):
+    return client.put("/v1/kv/a", b"1", timeout=1.5)
+
+
+def leader_is_lost(servers, client):
+    follower, leader = attach(servers, client)
+    session = client.call("PUT", "session/create", {"TTL": "30s", "Checks": []})["ID"]
+    with dropped(follower, leader), ThreadPoolExecutor() as pool:
+        renewed = pool.submit(client.put, "/v1/session/renew/" + session, timeout=LIMIT)
+        stuck = pool.submit(client.ask, "PUT", "/v1/session/create", '{"Name":"x"}', 40)
+        timed("a write", lambda: writes(client))
+        assert renewed.result(), "the renewal has not followed the client"
+        stuck.result()
+    follower.wait_for_path("dc1")
+    assert sum(s["Name"] == "x" for s in leader.call("GET", "session/list")) <= 1
+
+
+def leader_cannot_be_dialled(servers, client):
+    follower, _ = attach(servers, client)
+    others = [s for s in servers if s is not follower]
+
+    def is_turned_away():
+        answer = client.ask("PUT", "/v1/kv/a", timeout=40)
+        return b"takes no calls, as it cannot call the leader" in answer.body
+
+    # Whichever of the others leads, the follower cannot dial it.
+    with rejected(follower, *others):
+        follower.kill()
+        client.kill()
+        with rejected(client, *others):
+            follower.start()
+            client.start()
+            wait_for("the follower names the cause", is_turned_away)
+        timed("a write", lambda: writes(client))
+
+
+def datacenter_is_lost(servers, client, far):
+    follower, _ = attach(servers, client)
+    client.wait_for_path("dc2")
+    question = ("+short", "far.node.dc2.consul", network.record_type(far.address))
+    with dropped(follower, far):
+        timed("a read", lambda: client.get("/v1/kv/ready?dc=dc2"))
+        timed("DNS", lambda: client.dig(*question) == far.address)
+
+
+def harmless_failures(servers, client, far):
+    far.kill()
+    attach(servers, client)
+    before = client.logged().count(MOVED)
+    wait_for("dc2 is dead", lambda: UNREACHABLE in client.error("GET", "kv/a?dc=dc2"))
+    for _ in range(25):
+        client.error("GET", "kv/a?dc=dc2")
+        contains(client.error("GET", f"kv/a?dc={uuid.uuid4().hex}"), NO_PATH)
+        client.error("PUT", "kv/a?acquire=none")
+        client.call("GET", "session/list?index=999999&wait=50ms")
+    same(client.logged().count(MOVED), before)
+
+
+def main():
+    network.private()
+    with Tap() as tap:
+        if not network.is_private():
+            tap.skip("faults of one link", network.can_unshare())
+            return
+        with Federation(network.Routed(5)) as f:
+            servers = [f.server("ours", f"s{n}", "dc1", 3) for n in (1, 2, 3)]
+            home = servers, f.client("ours", "c1", "dc1")
+            far = f.server("ours", "far", "dc2", wan=servers[0])
+            for server in servers:
+                server.wait_for_path("dc2")
+            tap.test("a server loses its link to a datacenter", datacenter_is_lost, *home, far)
+            tap.test("a dead datacenter and bad calls move nobody", harmless_failures, *home, far)
+            tap.test("a follower loses its link to the leader", leader_is_lost, *home)
+            tap.test("a follower cannot dial the leader", leader_cannot_be_dialled, *home)
+            tap.test("no daemon has crashed", f.check_no_crash)
+
+
+if __name__ == "__main__":
+    main()
