@@ -1,7 +1,6 @@
 """Tokens and policies for the tests of clusters with ACLs (agents are those of federation.py)."""
 import json
 import sys
-from concurrent.futures import ThreadPoolExecutor
 
 import network
 from agents import ROOT, Unanswered, need_real, wait_for
@@ -11,7 +10,7 @@ from waiting import NotYet
 
 sys.path.append(ROOT + "/tests/lib")
 
-from runner import permits
+from runner.permits import CasePool
 
 REAL = "real"
 MASTER = "6d617374-6572-4000-8000-000000000000"
@@ -93,7 +92,7 @@ def tell(stories):
     def run(number, story, *arguments):
         if REAL in arguments:
             need_real()
-        with permits.for_case(), Federation(loopback, 1 + 10 * number) as f:
+        with Federation(loopback, 1 + 10 * number) as f:
             try:
                 story(f, *arguments)
                 f.check_no_crash()
@@ -102,7 +101,7 @@ def tell(stories):
                          for line in a.logged().splitlines()[-5:]]
                 raise RuntimeError("\n".join(tails)) from error
 
-    with Tap() as tap, ThreadPoolExecutor(4) as pool:
+    with Tap() as tap, CasePool(4) as pool:
         runs = {name: pool.submit(run, number, *story)
                 for number, (name, story) in enumerate(stories.items())
                 if " ".join(sys.argv[1:]) in name}

@@ -26,6 +26,7 @@ from agents import NO_REAL, ROOT, Agent, have, need_real, wait_for
 from envoy import CHECK, DOMAIN, ROUTES, SCHEMA, TYPES, Envoy, call, connect, peers, put, take_identities, uri
 from network import Loopback, host
 from tap import Tap
+from waiting import LIMIT
 from xds_mesh import PHASES
 
 DIGESTS = os.path.join(ROOT, "tests/vectors/xds.json")
@@ -93,7 +94,7 @@ class World:
         for name, proxy in proxies.items():
             self.write("agent/service/register", {"Name": name, **proxy})
         names = {*self.envoys, *proxies, *(["routed 1.11.1", "routed 1.12.7"] * ("routed" in proxies))}
-        texts, end = {}, time.monotonic() + (8 if RECORDS else 30)
+        texts, end = {}, time.monotonic() + (8 if RECORDS else LIMIT)
         while names and time.monotonic() < end:
             texts.update({f"{number} {name}": self.text(number, name) for name in names})
             names = [name for name in names if digest(texts[f"{number} {name}"]) != EXPECTED.get(f"{number} {name}")]

@@ -7,7 +7,6 @@ server and to a client. The answers must be what the table says, and what the re
 answers. A real client of our server covers the methods of 5.2 on the wire.
 """
 
-import concurrent.futures
 import contextlib
 import http.client
 import json
@@ -25,6 +24,7 @@ from alike import HAS_REAL, PROGRAMS, Alike         # noqa: E402
 from network import Loopback                        # noqa: E402
 from pair import SPAN, UUID                         # noqa: E402
 from record import hide                             # noqa: E402
+from runner.permits import CasePool                 # noqa: E402
 
 ONLY_SERVERS = re.compile("wan=1|keyring")
 # Answers that describe the agent or the moment: only their status is compared.
@@ -274,7 +274,7 @@ def main():
     sides = [(kind, kind) for kind in PROGRAMS] + [("ours", "real")] * HAS_REAL
     runs = [(kinds, has_list_policy) for kinds in sides for has_list_policy in (False, True)]
     answers = {kinds: {} for kinds in sides}
-    with concurrent.futures.ThreadPoolExecutor(len(runs)) as pool:
+    with CasePool(len(runs)) as pool:
         for run, got in zip(runs, pool.map(
                 lambda run: ask_all(runs.index(run), *run, public_key), runs)):
             answers[run[0]].update(got)

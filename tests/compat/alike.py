@@ -44,9 +44,11 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
 sys.path.append(os.path.join(HERE, "../cluster"))
+sys.path.append(os.path.join(HERE, "../lib"))
 from added import Added  # noqa: E402
 from record import HOME, IS_NEWER, Record, as_trees, portable  # noqa: E402
 from tap import Tap  # noqa: E402
+from waiting import LIMIT  # noqa: E402
 
 LIST = os.path.join(HOME, "differences.txt")
 AREAS = ("http", "dns", "cli", "config")
@@ -59,7 +61,7 @@ NO_REAL = "needs the real Consul"
 PROGRAM = os.path.splitext(os.path.basename(sys.argv[0]))[0]
 LIVE, RECORD, REPLAY = "live", "record", "replay"
 SHOWN = 600  # characters shown of a difference
-PATIENCE = 60  # seconds, the longest wait for an answer or a condition
+PATIENCE = LIMIT  # seconds, the longest wait for an answer or a condition
 
 os.environ["TZ"] = "UTC"  # agents print local times
 

@@ -15,7 +15,6 @@ their first line and their flags are compared. Prints TAP.
 """
 
 import argparse
-import concurrent.futures
 import contextlib
 import functools
 import json
@@ -32,6 +31,7 @@ import urllib.request
 from alike import BUILD, HAS_REAL, OURS, PATIENCE, PROGRAMS, REAL, Alike
 from pair import SPAN, Agent
 from record import IS_NEWER
+from runner.permits import CasePool
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)),
                                 "cli"))
@@ -438,8 +438,7 @@ def main():
     parser.add_argument("--only", help="what has this in its name")
     args = parser.parse_args()
     alike = Alike("cli", is_usual=args.only is None)
-    with tempfile.TemporaryDirectory(prefix="compat-cli.") as folder, \
-            concurrent.futures.ThreadPoolExecutor(6) as pool:
+    with tempfile.TemporaryDirectory(prefix="compat-cli.") as folder, CasePool(6) as pool:
         os.chmod(folder, 0o755)
         runs = {name: pool.submit(results_of, name, folder, args.only)
                 for name in (WORLDS if HAS_REAL else PURE)}

@@ -7,7 +7,6 @@ is the measure, and ours with an agent of either kind. Prints TAP.
 
 import base64
 import collections
-import concurrent.futures
 import json
 import os
 import re
@@ -20,6 +19,7 @@ import time
 from alike import HAS_REAL, HERE, PROGRAMS, Alike
 from cli import PURE, normal, run, usage_head, world_of
 from record import hide
+from runner.permits import CasePool
 
 MIXED = "ours at the real one"
 CONFIGURATION = """primary_datacenter = "dc1"
@@ -129,8 +129,7 @@ def flags_of(program, command):
 
 def compare(script):
     alike = Alike("cli")
-    with tempfile.TemporaryDirectory(prefix="compat-cli.") as folder, \
-            concurrent.futures.ThreadPoolExecutor() as pool:
+    with tempfile.TemporaryDirectory(prefix="compat-cli.") as folder, CasePool() as pool:
         os.chmod(folder, 0o755)
         os.chdir(folder)
         files = script.files_make()

@@ -4,7 +4,6 @@
 Bootstraps of version 2 are compared byte for byte. A script stands in for Envoy. Prints TAP.
 """
 
-import concurrent.futures
 import json
 import os
 import pathlib
@@ -17,6 +16,7 @@ from alike import PROGRAMS, Alike
 from cli import PURE, run, world_of
 from cli_acl import compare_worlds, flags_of, openssl
 from record import hide
+from runner.permits import CasePool
 
 ALONE = "-proxy-id=p -no-central-config "
 ENVOY = """#!/bin/sh
@@ -202,8 +202,7 @@ def results_of(alike, where, certificate):
 
 def main():
     alike = Alike("cli")
-    with tempfile.TemporaryDirectory(prefix="compat-cli.") as folder, \
-            concurrent.futures.ThreadPoolExecutor() as pool:
+    with tempfile.TemporaryDirectory(prefix="compat-cli.") as folder, CasePool() as pool:
         os.chmod(folder, 0o755)
         os.chdir(folder)
         certificate = openssl("req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 """The scenarios of cli.py, judged as a script would: by exit status and standard output."""
 
-import concurrent.futures
 import sys
 import tempfile
 from pathlib import Path
 
 from alike import Alike
 from cli import PURE, compare_worlds, results_of
+from runner.permits import CasePool
 
 
 def without_errors(result):
@@ -18,7 +18,7 @@ def without_errors(result):
 alike = Alike("cli")
 with tempfile.TemporaryDirectory(prefix="compat-cli.") as folder:
     Path(folder).chmod(0o755)
-    with concurrent.futures.ThreadPoolExecutor() as pool:
+    with CasePool() as pool:
         sides = list(pool.map(lambda name: results_of(name, folder, None), PURE))
 sides = [[(name, without_errors(result)) for name, result in side] for side in sides]
 compare_worlds(alike, PURE[-1], *sides)

@@ -11,7 +11,8 @@ import os
 import tempfile
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import BinaryIO
 
@@ -66,3 +67,10 @@ def for_case() -> Iterator[None]:
                 held.enter_context(permit)
                 break
         yield
+
+
+class CasePool(ThreadPoolExecutor):
+    """Runs each task as a case, with a permit. So no task may wait for another."""
+
+    def submit(self, task: Callable, /, *arguments: object, **named: object) -> Future:
+        return super().submit(for_case()(task), *arguments, **named)
