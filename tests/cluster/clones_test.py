@@ -13,7 +13,7 @@ from acls import REAL, soon
 from agents import need_real, wait_for
 from conditions import found, until, wait_until_cleared
 from federation import ALIVE, FAILED, QUICK_ELECTIONS, Member, same
-from fixture import run_cases
+from fixture import run_cases, settle
 
 KIND = "node-cloned"
 # Members fail twice as fast as by default.
@@ -107,7 +107,8 @@ def three_servers(f, **settings):
     settings.setdefault("performance", QUICK_ELECTIONS)
     servers = [f.server("ours", f"s{n}", "dc1", expect=3, **settings) for n in (1, 2, 3)]
     soon(lambda: seats(servers[0]), [(s.name, s.host + ":8300", True) for s in servers])
-    return sorted(servers, key=lambda s: s.call("GET", "status/leader") != s.host + ":8300")
+    leader = settle(*servers)
+    return sorted(servers, key=lambda server: server is not leader)
 
 
 def wait_for_aside(clone, times=1):

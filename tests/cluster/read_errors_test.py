@@ -12,6 +12,7 @@ from repairs import (
     RENEWED,
     RESTARTS,
     SET_ASIDE,
+    STEADY,
     have,
     kill_all,
     lone,
@@ -93,7 +94,7 @@ def pass_at_lone(f):
 
 def pass_in_sent_snapshot(f):
     """a read that fails once while a snapshot is sent is no damage"""
-    leader, other, lagging = servers = three(f, **with_reads(f))
+    leader, other, lagging = servers = three(f, STEADY, **with_reads(f))
     lagging.kill()
     for key in ("first", "second", "third"):
         share(leader, [other], key)
@@ -186,7 +187,7 @@ def bad_block_in_receipt(f):
 
 def bad_snapshot_for_catalogd(f):
     """a bad block of the snapshot is mended if a new catalogd is the first to read it"""
-    leader, victim, _ = servers = three(f, **with_reads(f))
+    leader, victim, _ = servers = three(f, STEADY, **with_reads(f))
     share(leader, servers, "in-snapshot")
     victim.reads.fail(snapshot(victim))
     kill_daemon(victim, "catalogd")
