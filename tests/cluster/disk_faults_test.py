@@ -105,7 +105,7 @@ def leaders_disk_full(f):
 
 def contents_deleted(f):
     """three running servers whose raft/ is emptied write their data again"""
-    servers = three(f)
+    servers = three(f, STEADY)
     for server in servers:
         damage.empty(server, None)
     for server in servers:
