@@ -11,6 +11,7 @@ import subprocess
 from pathlib import Path
 
 from agents import OURS, ROOT
+from go_cache import GO_CACHE
 
 SOURCE = Path(ROOT, "tests/cluster/porcupine_model")
 BUILD = Path(OURS).resolve().parent / "porcupine"
@@ -22,7 +23,7 @@ def go(name, *words):
     toolchain, modules = tools.splitlines()
     environment = {
         "PATH": os.environ["PATH"],
-        "GOCACHE": BUILD / "cache",
+        "GOCACHE": GO_CACHE,
         "GOFLAGS": "-buildvcs=false",
         "GOMODCACHE": modules,
         "GOPROXY": "off",

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import network
 from agents import ROOT
+from go_cache import GO_CACHE
 from manual import PROGRAM, follow, report
 from tap import Tap
 
@@ -20,7 +21,7 @@ def tool(name):
 
 def compile_template(modules):
     """Uses the cache and the flags of tests/today/go_test.py, so that both share their work."""
-    variables = {"GOCACHE": BUILD / "cache", "GOMODCACHE": modules, "GOPROXY": "off"}
+    variables = {"GOCACHE": GO_CACHE, "GOMODCACHE": modules, "GOPROXY": "off"}
     flags = ["-buildvcs=false", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s"]
     subprocess.run(
         ["go", "build", *flags, "-o", BUILD / "consul-template", "tool"],

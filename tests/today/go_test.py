@@ -7,6 +7,9 @@ import subprocess
 
 from setups import HERE, OPEN, OURS, PATIENCE, ROOT_TOKEN, SECURED, SECURED_TODAY, judge, tool
 
+# isort: split
+from go_cache import GO_CACHE
+
 BUILD = OURS.parent / "today"
 
 
@@ -19,7 +22,7 @@ def run(*command, **options):
 @functools.cache
 def program():
     """Compiles without a network, and without optimising, which would take longer than the run."""
-    variables = {"GOCACHE": BUILD / "cache", "GOMODCACHE": MODULES, "GOPROXY": "off"}
+    variables = {"GOCACHE": GO_CACHE, "GOMODCACHE": MODULES, "GOPROXY": "off"}
     flags = ["-buildvcs=false", "-vet=off", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s"]
     environment = os.environ | variables | {"CGO_ENABLED": "0"}
     run("go", "test", "-c", *flags, "-o", BUILD / "api", env=environment)
