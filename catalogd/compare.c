@@ -22,8 +22,8 @@
 #define REST_FACTOR   20 /* times its cost, until a digest is tried again */
 #define ASKED_FACTOR  4	 /* the same, if another server asks for it */
 #define ASKED_REST    MILLISECONDS(500) /* at least */
-#define LEAD_S	      2.0 /* how far ahead the index of a digest lies */
-#define UNDECIDED_MAX 3	  /* rounds that wait for a missing digest */
+#define LEAD_S	      2.0	  /* how far ahead the index of a digest lies */
+#define UNDECIDED_MAX SECONDS(90) /* the wait for a missing digest */
 
 struct asked {
 	struct compare *all; /* lent */
@@ -37,7 +37,8 @@ struct round {
 	struct arena arena;
 	struct asked asked[RAFT_SERVERS_MAX];
 	size_t asked_count;
-	size_t left; /* answers that are missing */
+	size_t voter_count; /* of the others that take part, alive or not */
+	size_t left;	    /* answers that are missing */
 	struct clock_sample clocks[RAFT_SERVERS_MAX];
 	struct server_digests digests[RAFT_SERVERS_MAX];
 	size_t answer_count;
@@ -72,8 +73,9 @@ struct compare {
 	size_t digest_count;
 	struct instant digested_at;
 	struct duration digest_took;
-	bool is_shared; /* all have answered with the index of our newest */
-	unsigned undecided_count;
+	bool is_shared;	   /* all have answered with the index of our newest */
+	bool is_undecided; /* the last round lacked the deciding digest */
+	struct instant undecided_since;
 };
 
 /* --- Our digests. --- */
@@ -187,6 +189,30 @@ digest_propose(struct compare *all)
 	return (applied + lead);
 }
 
+/* Returns true once rounds have been undecided for too long. It counts time,
+ * since rounds follow each other within seconds after a start. */
+static bool
+undecided_note(struct compare *all, enum state_verdict verdict)
+{
+	bool was_undecided = all->is_undecided;
+	struct instant now = instant_now();
+
+	all->is_undecided = verdict == STATE_UNDECIDED;
+	if (!all->is_undecided)
+		return (false);
+	if (!was_undecided) {
+		all->undecided_since = now;
+		log_warn("agent.server",
+		    "the states of servers differ; waiting for the other "
+		    "voters "
+		    "to show which is right",
+		    "seconds=%.0f", duration_seconds(UNDECIDED_MAX));
+	}
+	return (instant_since(now, all->undecided_since).ns > UNDECIDED_MAX.ns);
+}
+
+/* A voter that has not answered counts as one without digests. Otherwise a
+ * healthy server would blame itself whenever only the odd one has answered. */
 static void
 state_judge(struct compare *all)
 {
@@ -195,17 +221,16 @@ state_judge(struct compare *all)
 	const struct round *r = &all->round;
 	struct buf cause = { 0 };
 	enum state_verdict verdict =
-	    state_digests_judge(&own, r->digests, r->answer_count, &cause);
+	    state_digests_judge(&own, r->digests, r->voter_count, &cause);
+	bool is_overdue = undecided_note(all, verdict);
 
-	all->is_shared =
-	    own.count > 0 && state_digests_count(own.items, r->digests,
-				 r->answer_count) == r->answer_count;
-	all->undecided_count =
-	    verdict == STATE_UNDECIDED ? all->undecided_count + 1 : 0;
+	all->is_shared = own.count > 0 && !all->is_undecided &&
+			 state_digests_count(own.items, r->digests,
+			     r->answer_count) == r->answer_count;
 	if (verdict == STATE_IN_MAJORITY)
 		condition_clear(FAULT_STATE_DIFFERS);
 	else if (verdict == STATE_IN_MINORITY || verdict == STATE_DISPUTED ||
-		 all->undecided_count > UNDECIDED_MAX)
+		 is_overdue)
 		condition_raise(FAULT_STATE_DIFFERS, "%s", buf_text(&cause));
 	buf_deinit(&cause);
 }
@@ -399,6 +424,10 @@ round_begin(struct compare *all, uint64_t index)
 			 r->asked_count < RAFT_SERVERS_MAX)
 			ask(all, m->serf.name, address, index);
 	}
+	r->voter_count = r->asked_count;
+	if (c->raft.state.peers.count > aloof_count + r->asked_count &&
+	    c->raft.state.peers.count <= RAFT_SERVERS_MAX)
+		r->voter_count = c->raft.state.peers.count - aloof_count;
 	if (r->left > 0) {
 		digest_want(c, index);
 		return;

@@ -16,6 +16,7 @@ from unittest import mock
 import network
 from agents import OURS, Clock, wait_for
 from federation import Federation, contains, same
+from settling import settle
 from tap import Tap
 
 MASTER = "5ec2e700-0000-4000-8000-00000000c10c"
@@ -230,6 +231,28 @@ def mended(f):
     wait_until_named(f.odd, "state-differs")
 
 
+def undecided(f):
+    """while the third voter is silent, a healthy server does not blame itself"""
+    settle(*f.servers)
+    leader, odd, silent = roles(f)
+    autopilot = leader.call("GET", "operator/autopilot/configuration")
+    leader.call(
+        "PUT", "operator/autopilot/configuration", autopilot | {"CleanupDeadServers": False}
+    )
+    silent.kill()
+    logged = len(leader.logged())
+    alter(odd)
+
+    def has_compared():
+        is_waiting = "waiting for the other voters" in leader.logged()[logged:]
+        return is_waiting or leader.name in (named(leader, "state-differs") or {})
+
+    wait_for("a comparison", has_compared, every=0.2)
+    wait_until_named(leader, "state-differs")
+    silent.start()
+    contains(wait_until_named(leader, "state-differs", odd)[odd.name], silent.name)
+
+
 def disputed():
     with Federation(network.Loopback(), first=20) as f:
         servers = [start(f, name, 2) for name in ("a", "b")]
@@ -245,7 +268,7 @@ def main():
     with Tap() as tap:
         with Federation(network.Loopback()) as f:
             prepare(f)
-            for test in (leader_ahead, start_ahead, all_ahead, differs, mended):
+            for test in (leader_ahead, start_ahead, all_ahead, differs, mended, undecided):
                 tap.test(test.__doc__, test, f)
             tap.test("no daemon has crashed", f.check_no_crash)
         tap.test("a lone server doubts a jump, and a start long after its last write", alone)
