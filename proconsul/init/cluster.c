@@ -1,4 +1,6 @@
 /* Adds machines to the running cluster, and removes them; see init.h. */
+#include <string.h>
+
 #include "common/base/called.h"
 #include "common/model/member_status.h"
 #include "init.h"
@@ -197,6 +199,32 @@ cluster_drop_member(
 	return (!is_member);
 }
 
+/* A leader that has started since a server died knows only its address, so
+ * force-leave neither takes it out of Raft nor ends the warning about it. */
+static bool
+peer_drop(struct run *run, const struct machine *m, const struct json *members)
+{
+	const char *alive = run_printf(run, "%d", MEMBER_ALIVE);
+	struct request request;
+	struct response response;
+
+	if (!machine_is_server(m))
+		return (true);
+	DOC_FOREACH(member, members)
+		if (doc_is(member, "Addr", m->address) &&
+		    doc_is(member, "Status", alive))
+			return (true);
+	request_init(&request, &run->arena, "DELETE", "/v1/operator/raft/peer");
+	request_param(&request, "address",
+	    run_printf(run, "%s:8300", machine_host(run, m)));
+	if (client_ask_ok(run->client, &request, &response, &run->why) !=
+		ERR_OK &&
+	    strstr(buf_text(&run->why), "not found in the Raft") == NULL)
+		return (false);
+	buf_reset(&run->why);
+	return (true);
+}
+
 /* If `enroll enable` has recorded the machine, that record would keep its name
  * from being used again. */
 static bool
@@ -244,7 +272,8 @@ cluster_remove(struct init *init, const char *name)
 		    m->name));
 	if (folders_plan(init) != 0)
 		return (1);
-	if (!cluster_drop_member(
+	if (!peer_drop(run, m, members) ||
+	    !cluster_drop_member(
 		run, m->name, machine_is_server(m), member != NULL) ||
 	    !object_drop(
 		run, &token_kind, c.tokens, "AccessorID", m->token.accessor) ||

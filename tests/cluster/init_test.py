@@ -522,6 +522,16 @@ class Story:
         for path in "agent/members", "catalog/nodes", "operator/raft/configuration":
             wait_for(path, lambda p=path: b'"s1"' not in self.must("GET", p, at="s2"), every=0.3)
 
+    def removes_unmet(self):
+        """Agents that start after the death of s4 know it only by its address in Raft."""
+        address = (self.machines["s4"].host + ":8300").encode()
+        for machine in self.machines.values():
+            machine.kill()
+        for name in "s2", "s3":
+            self.machines[name].start()
+        self.init_until_done("-remove=s4")
+        assert address not in self.must("GET", "operator/raft/configuration", at="s2")
+
     def end(self, tap):
         for machine in self.machines.values():
             machine.kill()
@@ -590,6 +600,7 @@ def main():
                     "-remove refuses a live machine, and leaves no trace of a dead one",
                     story.removes,
                 ),
+                ("-remove takes out a server that gossip does not know", story.removes_unmet),
             ):
                 if not tap.test(name, step):
                     break

@@ -1,7 +1,6 @@
 """The table of what an operator does, by the manual, whatever faults there are at the time."""
 
 import math
-import re
 import time
 from pathlib import Path
 
@@ -144,10 +143,4 @@ def do_chore(world, text):
     site = world.site
     if "damaged" in text and any([damage.forget(server) for server in site.servers]):
         return "deletes the damaged files"
-    former = {name for server in site.former for name in (server.name, server.host + ":8300")}
-    named = former.intersection(re.findall(r"proconsul force-leave (\S+)", text))
-    if name := min(named - world.forced, default=None):
-        world.forced.add(name)
-        site.cli("force-leave", name)
-        return f"runs force-leave for {name}, although it was removed"
     return None

@@ -29,7 +29,6 @@ class World:
     def __init__(self, folder, seed, out):
         self.seed, self.out, self.begun = seed, out, time.monotonic()
         self.site, self.ledger = Site(folder, LIVES_S[seed % 2]), Ledger(self.say)
-        self.forced = set()  # former machines for which the operator has run force-leave
 
     def say(self, text):
         self.out(f"{time.strftime('%T')} {time.monotonic() - self.begun:5.1f} s {text}")
