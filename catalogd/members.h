@@ -34,6 +34,7 @@ struct member {
 	TAILQ_ENTRY(member) server_entry;  /* if has_server_role */
 	TAILQ_ENTRY(member) notable_entry; /* if is_notable */
 	TAILQ_ENTRY(member) review_entry;  /* if is_reviewed */
+	TAILQ_ENTRY(member) accused_entry; /* if is_accused */
 	struct arena arena;		   /* of `serf` */
 	struct serf_member serf;
 	uint64_t first_report; /* the number of gossipd's first report of it */
@@ -42,6 +43,7 @@ struct member {
 	bool is_live_client;
 	bool is_notable;
 	bool is_reviewed; /* by leader/clones.c, which keeps that list */
+	bool is_accused;  /* likewise, by leader/inquiry.c */
 	bool is_doubted;  /* a server that may belong to another cluster */
 	bool is_kept_out; /* another node has its ID (leader/clones.h) */
 	struct instant kept_out_since;

@@ -85,6 +85,23 @@ on_coordinates(struct daemon *d, struct call *call, const void *request)
 	call_answer(call, &coordinates_type, &coordinates);
 }
 
+static void
+on_witness(struct daemon *d, struct call *call, const void *request)
+{
+	const struct serf_names *q = request;
+	const struct gossip *core = pool_of(d, false)->core;
+	struct slice alive[SERF_NAMES_MAX];
+	struct serf_testimony reply = { gossip_is_heard(core, instant_now()),
+		{ alive, 0 } };
+	struct gossip_member m;
+
+	for (size_t i = 0; i < q->names.count && i < COUNT_OF(alive); i++)
+		if (gossip_member_find(core, q->names.items[i], &m) &&
+		    m.swim == SWIM_ALIVE)
+			alive[reply.alive.count++] = q->names.items[i];
+	call_answer(call, &serf_testimony_type, &reply);
+}
+
 /* --- Commands. --- */
 
 static void
@@ -347,4 +364,5 @@ call_fn *const catalogd_handlers[METHOD_COUNT] = {
 	[METHOD_Serf_Resolve] = on_resolve,
 	[METHOD_Serf_Keyring] = on_keyring,
 	[METHOD_Serf_PrimaryKey] = on_primary_key,
+	[METHOD_Status_Witness] = on_witness,
 };

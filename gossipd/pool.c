@@ -13,6 +13,7 @@
 #include "common/model/move_key.h"
 #include "gossipd.h"
 #include "gossipd/join/conflict.h"
+#include "gossipd/join/past_names.h"
 #include "gossipd/join/flood.h"
 #include "gossipd/join/leave.h"
 #include "gossipd/keys/keys.h"
@@ -186,6 +187,18 @@ commands_end(struct pool *pool, const struct gossip_effects *fx)
 }
 
 static void
+new_client_note(struct pool *pool, const struct member_change *c)
+{
+	struct slice role;
+
+	if (!pool->has_new_client && c->kind == CHANGE_JOIN &&
+	    gossip_meta_tag(c->member.meta, "role", &role) &&
+	    slice_is(role, "node"))
+		pool->has_new_client =
+		    !past_names_have(&pool->past_names, c->member.name);
+}
+
+static void
 changes_report(struct pool *pool, const struct gossip_effects *fx)
 {
 	for (size_t i = 0; i < fx->notes.count; i++) {
@@ -196,6 +209,7 @@ changes_report(struct pool *pool, const struct gossip_effects *fx)
 		pool_log_change(pool, &fx->changes.items[i]);
 		snapshot_change(pool->snapshot, &fx->changes.items[i]);
 		pool_notify_change(pool, &fx->changes.items[i]);
+		new_client_note(pool, &fx->changes.items[i]);
 		flood_change(pool, &fx->changes.items[i].member);
 	}
 	for (size_t i = 0; i < fx->events.count; i++)

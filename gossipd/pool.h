@@ -59,6 +59,7 @@ struct pool {
 	struct endpoint stranger;
 	struct snapshot_past past;
 	struct buf past_names; /* see join/past_names.h */
+	bool has_new_client;   /* a client that is not among them has joined */
 	struct arena past_arena;
 	struct pool_commands commands;
 	uint64_t last_command;

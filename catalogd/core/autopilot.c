@@ -3,6 +3,8 @@
 
 #include "autopilot.h"
 
+#define FOLLOWING SECONDS(5) /* since a server has heard its leader */
+
 /* docs/consul/raft.md 5. */
 struct autopilot_config
 autopilot_default(void)
@@ -34,6 +36,13 @@ is_healthy(const struct server_health *h, const struct autopilot_config *config,
 	    h->last_index >= target->last_index - config->max_trailing_logs);
 }
 
+static bool
+follows(const struct server_health *h, const struct autopilot_target *target)
+{
+	return (h->last_contact.ns >= 0 && h->last_contact.ns <= FOLLOWING.ns &&
+		h->last_term == target->last_term);
+}
+
 static const struct autopilot_server *
 same_server(const struct autopilot_servers *all, struct slice id)
 {
@@ -55,6 +64,9 @@ autopilot_judge(struct autopilot_servers *all,
 		    same_server(before, one->health.id);
 
 		one->health.healthy = is_healthy(&one->health, config, target);
+		one->is_following =
+		    follows(&one->health, target) ||
+		    (last != NULL && follows(&last->health, target));
 		one->stable_since = now;
 		if (last != NULL &&
 		    last->health.healthy == one->health.healthy) {
@@ -155,6 +167,9 @@ autopilot_remove_dead(const struct autopilot_servers *all,
 
 		if (!may_go && !(config->cleanup_dead_servers && is_idle &&
 				   ends[i] == AUTOPILOT_FORCE_LEAVE))
+			ends[i] = AUTOPILOT_STAYS;
+		if (ends[i] == AUTOPILOT_FORCE_LEAVE && is_voter(one) &&
+		    one->is_following)
 			ends[i] = AUTOPILOT_STAYS;
 	}
 }

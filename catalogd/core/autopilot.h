@@ -18,6 +18,8 @@ struct autopilot_server {
 	struct server_health health; /* measured values; the rest is zero */
 	bool is_in_raft;
 	bool is_kept_nonvoter; /* configured as a non-voter */
+	bool is_following; /* it has answered in Raft in this round or the last
+			    */
 	struct instant stable_since;
 };
 
@@ -36,8 +38,8 @@ struct autopilot_target {
  * applied. */
 struct autopilot_config autopilot_default(void);
 
-/* Set health.healthy and stable_since of each server. `before` is the result of
- * the last call. */
+/* Set health.healthy, is_following and stable_since of each server. `before` is
+ * the result of the last call. */
 void autopilot_judge(struct autopilot_servers *,
     const struct autopilot_servers *before, const struct autopilot_config *,
     const struct autopilot_target *, struct instant now);
@@ -59,7 +61,8 @@ enum autopilot_end {
 };
 
 /* Decide for each server whether it is removed. If too many are dead at once,
- * only non-voters are. */
+ * only non-voters are. Unlike in Consul, a voter that has failed only in gossip
+ * stays. */
 void autopilot_remove_dead(const struct autopilot_servers *,
     const struct autopilot_config *, enum autopilot_end *ends);
 

@@ -106,12 +106,17 @@ promote(struct catalogd *c, const struct autopilot_config *config)
 
 /* Returns whether `status` is to name a server that autopilot drops. It must be
  * in Raft, and either have failed or be unknown to gossip. Any other server has
- * left by itself, or an operator has removed it. */
+ * left by itself, or an operator has removed it, perhaps during this round. */
 static bool
-is_missed(const struct autopilot_server *one)
+is_missed(struct catalogd *c, const struct autopilot_server *one)
 {
-	return (one->is_in_raft && (one->health.serf_status == MEMBER_FAILED ||
-				       one->health.name.size == 0));
+	const struct server_health *h = &one->health;
+	const struct member *m = members_find(&c->leader.members, h->name);
+
+	if (!one->is_in_raft ||
+	    (h->voter && !slices_have(&c->raft.state.peers, h->address)))
+		return (false);
+	return (m == NULL || m->serf.status == MEMBER_FAILED);
 }
 
 static void
@@ -126,7 +131,7 @@ remove_dead(struct catalogd *c, const struct autopilot_config *config)
 	for (size_t i = 0; i < all->count; i++) {
 		const struct autopilot_server *one = &all->items[i];
 
-		if (ends[i] != AUTOPILOT_STAYS && is_missed(one))
+		if (ends[i] != AUTOPILOT_STAYS && is_missed(c, one))
 			dropped_add(c, &one->health);
 		if (ends[i] == AUTOPILOT_FORCE_LEAVE)
 			force_leave(c, one);
@@ -148,6 +153,7 @@ autopilot_act(struct catalogd *c)
 
 	if (!c->leader.is_leading)
 		return;
+	inquiry_begin(c);
 	/* Consul promotes and removes servers every ten seconds. We promote
 	 * after each round, so that a stable server need not wait so long. */
 	promote(c, &config);

@@ -263,6 +263,7 @@ leader_init(struct catalogd *c)
 	missing_init(c);
 	clones_init(c);
 	dropped_init(c);
+	inquiry_init(c);
 	peers_init(c);
 	reconcile_init(c);
 	tree_init(&l->session_timers);

@@ -4,6 +4,7 @@
  *	leader.c      gains and loses leadership
  *	reconcile.c   registers the members of the gossip pool in the catalog
  *	rounds.c      compares all members with all nodes, in short steps
+ *	inquiry.c     checks that a failure is not that of our own gossip
  *	clones.c      keeps out members that have the ID of another
  *	floors.c      reports the services whose floor holds
  *	peers.c       adds and removes servers in Raft, as quorum.h decides
@@ -27,6 +28,7 @@
 #include "common/model/local_types.h"
 #include "common/model/rpc_types.h"
 #include "dropped.h"
+#include "inquiry.h"
 #include "missing.h"
 #include "rounds.h"
 
@@ -70,6 +72,7 @@ struct leader {
 	    has_failed; /* one of them, since the last round over all members */
 	bool is_moving_in; /* a snapshot of a newer Consul is being restored */
 	struct rounds rounds;
+	struct inquiries inquiries;
 	struct tree restarting; /* names of nodes; owns its links */
 	ev_timer restarts;	/* runs while there are such nodes */
 	struct peers peers;
@@ -105,6 +108,9 @@ struct slice leader_member_name(struct catalogd *, struct slice id);
 
 /* --- reconcile.c --- */
 void reconcile_member(struct catalogd *, const struct serf_member *);
+/* Make serfHealth critical for a member whose failure is confirmed. */
+void reconcile_failure(struct catalogd *, const struct serf_member *);
+call_fn on_absent; /* Serf.Absent */
 /* Look at a node of the catalog, and follow its restart if it has one. If
  * `may_reap`, deregister it, unless it restarts or a user has registered it. */
 void reconcile_node(struct catalogd *, struct slice name, bool may_reap);

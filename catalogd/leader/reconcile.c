@@ -354,18 +354,72 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 
 /* --- Failed members: serfHealth becomes critical. --- */
 
-static void
-member_failed(struct catalogd *c, const struct serf_member *m)
+static bool
+is_failure_news(struct catalogd *c, const struct serf_member *m)
 {
 	struct row *row = node_find(c->state, &c->scratch, m->name);
 
-	if (row == NULL || (slice_equal(NODE_OF(row)->address, m->addr) &&
-			       has_check(c, serf_check(&c->scratch, m, CRITICAL,
-						OUTPUT_FAILED))))
+	return (row != NULL &&
+		(!slice_equal(NODE_OF(row)->address, m->addr) ||
+		    !has_check(c,
+			serf_check(&c->scratch, m, CRITICAL, OUTPUT_FAILED))));
+}
+
+void
+reconcile_failure(struct catalogd *c, const struct serf_member *m)
+{
+	arena_reset(&c->scratch);
+	if (!is_failure_news(c, m))
 		return;
 	log_info(LOG_NAME, "member failed, marking health critical",
 	    "member=%.*s", SLICE_ARGS(m->name));
 	check_propose(c, m, CRITICAL, OUTPUT_FAILED, on_write);
+}
+
+/* A single voter has nobody to ask. */
+static void
+member_failed(struct catalogd *c, const struct serf_member *m)
+{
+	if (c->raft.state.peers.count < 2)
+		reconcile_failure(c, m);
+	else if (is_failure_news(c, m))
+		inquiry_accuse(c, m->name);
+}
+
+/* Fail a healthy client that is no member, unless it restarts as planned. */
+static void
+node_absent(struct catalogd *c, const struct node *node)
+{
+	struct pair id = { SLICE("id"), node->id };
+	const struct serf_member m = {
+		.name = node->node, .addr = node->address, .tags = { &id, 1 }
+	};
+
+	if (members_find(&c->leader.members, m.name) == NULL &&
+	    service_find(c->state, &c->scratch, m.name, SERVICE_CONSUL) ==
+		NULL &&
+	    has_check(c, serf_check(&c->scratch, &m, PASSING, OUTPUT_ALIVE)))
+		reconcile_failure(c, &m);
+}
+
+/* gossipd repeats this notice (gossipd/join/roll_call.h). */
+void
+on_absent(struct daemon *d, struct call *call UNUSED, const void *request)
+{
+	const struct serf_names *q = request;
+	struct catalogd *c = catalogd_of(d);
+
+	if (!c->leader.is_leading || c->leader.open_count >= ROUND_STEP_MAX ||
+	    reconcile_grace_left(c) > 0)
+		return;
+	for (size_t i = 0; i < q->names.count; i++) {
+		struct row *row;
+
+		arena_reset(&c->scratch);
+		row = node_find(c->state, &c->scratch, q->names.items[i]);
+		if (row != NULL)
+			node_absent(c, NODE_OF(row));
+	}
 }
 
 /* --- Members that have left: the node is deregistered. --- */

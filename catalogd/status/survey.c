@@ -110,6 +110,29 @@ has_fault_about(const struct agent_status *s, struct slice node)
 	return (false);
 }
 
+/* Warn of servers that have failed only in gossip, which autopilot keeps. */
+static void
+gossip_warn(struct catalogd *c, const struct status_cluster *all,
+    struct agent_status *s, struct arena *arena)
+{
+	if (!s->is_server || all->leader == NULL)
+		return;
+	for (size_t i = 0; i < all->count; i++) {
+		struct slice name = all->servers[i].name;
+		const struct member *m = members_find(&c->leader.members, name);
+		struct status_fault warning;
+
+		if (m == NULL || m->serf.status != MEMBER_FAILED ||
+		    has_fault_about(s, name))
+			continue;
+		warning = status_fault_of(FAULT_IMPAIRED, name,
+		    SLICE("it answers calls, but not the gossip of this "
+			  "server; check the port serf_lan on both"));
+		warning.severity = SLICE("warning");
+		status_add(s, arena, warning);
+	}
+}
+
 /* Returns whether another node reports faults by gossip, and is not known to be
  * broken anyway. */
 static bool
@@ -274,6 +297,7 @@ status_of(struct catalogd *c, const struct call *call,
 	} else if (may_read(call, RESOURCE_OPERATOR, SLICE(""))) {
 		status_judge_leader(&s, arena, all);
 		status_judge_servers(&s, arena, all);
+		gossip_warn(c, all, &s, arena);
 		status_judge_proof(&s, arena, all);
 		status_judge_backup(&s, arena, all);
 	} else {

@@ -108,6 +108,7 @@
 	X(Status,  Compare,          catalogd, compare_request,          compare_reply,               LOCAL,  ANYONE,        PEER) \
 	X(Status,  Prove,            catalogd, empty,                    raft_report,                 LOCAL,  ANYONE,        PEER) \
 	X(Status,  Dropped,          catalogd, dropped_servers,          dropped_servers,             LOCAL,  ANYONE,        PEER) \
+	X(Status,  Witness,          gossipd,  serf_names,               serf_testimony,              LOCAL,  ANYONE,        PEER) \
 	X(Status,  ForgetServer,     catalogd, serf_force_leave_request, boolean,                     LOCAL,  OPERATOR_WRITE, PEER) \
 	X(Status,  RaftStats,        raftd,    empty,                    raft_report,                 LOCAL,  ANYONE,        PEER)   \
 	X(Internal, NodeInfo,        catalogd, node_specific_request,    indexed_node_dump,           READ,   FILTERED,      FROM(httpd) | PEER) \
@@ -263,6 +264,7 @@
 	X(Serf,    WANChanged,       catalogd, serf_member,              empty,                       NOTICE, ANYONE,        FROM(gossipd)) \
 	X(Serf,    EventHeard,       catalogd, user_event_entry,         empty,                       NOTICE, ANYONE,        FROM(gossipd)) \
 	X(Serf,    Searched,         catalogd, empty,                    empty,                       NOTICE, ANYONE,        FROM(gossipd)) \
+	X(Serf,    Absent,           catalogd, serf_names,               empty,                       NOTICE, ANYONE,        FROM(gossipd)) \
 	X(Serf,    ACLsReady,        gossipd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Serf,    LogID,            gossipd,  text,                     empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Serf,    Missing,          gossipd,  text,                     empty,                       NOTICE, ANYONE,        FROM(catalogd)) \

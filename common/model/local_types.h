@@ -194,6 +194,14 @@
 #define SERF_JOINED(F) \
 	F(U64, _, count, "Count", 0, 0) /* of addresses that worked */
 
+#define SERF_NAMES_MAX 256
+#define SERF_NAMES(F) F(STRS, _, names, "Names", SERF_NAMES_MAX, 0)
+
+/* An agent's view of the members that Status.Witness names. */
+#define SERF_TESTIMONY(F) \
+	F(BOOL, _, is_heard, "Heard", 0, 0) /* its pings are answered */ \
+	F(STRS, _, alive, "Alive", SERF_NAMES_MAX, 0) /* and not suspected */
+
 #define SERF_FORCE_LEAVE_REQUEST(F) \
 	F(STR, _, node, "Node", NAME_BYTES_MAX, 0) /* "node.dc" in the WAN pool */ \
 	F(BOOL, _, is_prune, "Prune", 0, 0) \
@@ -484,6 +492,8 @@
 	X(serf_members_request, SERF_MEMBERS_REQUEST, "MembersRequest") \
 	X(serf_join_request, SERF_JOIN_REQUEST, "JoinRequest") \
 	X(serf_joined, SERF_JOINED, "Joined") \
+	X(serf_testimony, SERF_TESTIMONY, "Testimony") \
+	X(serf_names, SERF_NAMES, "MemberNames") \
 	X(serf_force_leave_request, SERF_FORCE_LEAVE_REQUEST, "ForceLeaveRequest") \
 	X(serf_fire_request, SERF_FIRE_REQUEST, "FireRequest") \
 	X(user_event_entry, USER_EVENT_ENTRY, "UserEvent") \

@@ -241,7 +241,8 @@ struct gossip {
 	size_t probe_place;
 	uint32_t incarnation;
 	uint32_t sequence;
-	unsigned health; /* Lifeguard's health score; 0: healthy */
+	unsigned health;	    /* Lifeguard's health score; 0: healthy */
+	struct instant heard_until; /* see gossip_is_heard() */
 	struct broadcast_queue swim_queue;
 	struct probe probe;
 	struct errand errands[ERRANDS_MAX]; /* a ring, in order of time */

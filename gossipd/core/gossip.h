@@ -369,6 +369,11 @@ void gossip_set_encrypted(struct gossip *, bool);
  * accepted. */
 bool gossip_allows(const struct gossip *, const struct endpoint *);
 
+/* Returns whether an ack or a nack has arrived in the last four probe
+ * intervals, so that packets pass both ways. That is less than a member takes
+ * to fail. */
+bool gossip_is_heard(const struct gossip *, struct instant now);
+
 /* gossip_members() lists all members, sorted by name. Their slices are valid
  * until the next step. */
 size_t gossip_member_count(const struct gossip *);

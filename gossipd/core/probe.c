@@ -14,6 +14,7 @@
 #define PMAX_TCP_PING 3 /* first version that answers pings over TCP */
 #define PMAX_NACK     4 /* first version that sends nacks */
 #define CHOSEN_MAX    16
+#define HEARD_PROBES  4
 
 static struct ping
 make_ping(struct step *s, const struct member *target, uint32_t sequence)
@@ -322,11 +323,27 @@ probe_on_stream(struct step *s, uint64_t stream, bool is_acked)
 	return (true);
 }
 
+static void
+answer_note(struct step *s)
+{
+	struct duration interval = s->g->options.timing.probe_interval;
+
+	s->g->heard_until =
+	    instant_add(s->now, NANOSECONDS(HEARD_PROBES * interval.ns));
+}
+
+bool
+gossip_is_heard(const struct gossip *g, struct instant now)
+{
+	return (instant_before(now, g->heard_until));
+}
+
 void
 probe_on_nack(struct step *s, const struct nack *nack)
 {
 	struct probe *probe = &s->g->probe;
 
+	answer_note(s);
 	if (probe->phase != PROBE_NONE && nack->sequence == probe->sequence)
 		probe->nacks++;
 }
@@ -434,6 +451,7 @@ probe_on_ack(struct step *s, const struct ack *ack)
 {
 	struct gossip *g = s->g;
 
+	answer_note(s);
 	if (g->probe.phase == PROBE_NONE ||
 	    ack->sequence != g->probe.sequence) {
 		errand_done(s, ack->sequence);

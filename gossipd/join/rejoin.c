@@ -5,6 +5,7 @@
 #include "gossipd/address.h"
 #include "past_names.h"
 #include "rejoin.h"
+#include "roll_call.h"
 
 #define PACE_S	     0.25
 #define ATTEMPTS_MAX 32 /* at one time */
@@ -151,6 +152,7 @@ rejoin_start(struct rejoin *r, struct pool *pool)
 	r->pace.data = r;
 	if (needs_all(pool)) {
 		past_names_keep(&pool->past_names, &pool->past);
+		roll_call_start(pool);
 		r->pings_until = instant_add(instant_now(), PINGS_HEEDED);
 		ev_timer_start(pool->daemon->loop, &r->pace);
 	}

@@ -225,6 +225,23 @@ test_failed_server_outside_raft(void)
 	CHECK_EQ(count_removed(&c), 0);
 }
 
+static void
+test_a_voter_that_follows_stays(void)
+{
+	struct cluster c = cluster(3), last = c;
+	struct autopilot_servers all = { c.items, 3 },
+				 before = { last.items, 3 };
+
+	c.items[0].health.serf_status = MEMBER_FAILED;
+	for (size_t unanswered = 0; unanswered <= 2; unanswered++) {
+		autopilot_judge(
+		    &all, &before, &c.config, &target, (struct instant){ 1 });
+		CHECK_EQ(count_removed(&c), unanswered == 2);
+		last = c;
+		c.items[0].health.last_contact = NANOSECONDS(-1);
+	}
+}
+
 int
 main(void)
 {
@@ -238,5 +255,6 @@ main(void)
 	RUN(test_dead_nonvoter_is_removed);
 	RUN(test_leaving_servers_are_not_dead);
 	RUN(test_failed_server_outside_raft);
+	RUN(test_a_voter_that_follows_stays);
 	return (tap_done());
 }

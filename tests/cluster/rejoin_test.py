@@ -87,6 +87,31 @@ def spared(f):
     wait_for("the replaced node goes", lambda: reaps("c"), every=2)
 
 
+def replaced(f):
+    """clients that were replaced while the server was down fail, and one that stayed does not"""
+    server = alone(f, "s")
+    clients = [f.client("ours", name, "dc1") for name in "ab"]
+    soon(lambda: nodes(server), ["a", "b", "s"])
+    path = snapshot_of(server)
+    wait_for("the snapshot", lambda: all(f"alive: {n}" in path.read_text() for n in "ab"))
+    for agent in server, *clients:
+        agent.kill()
+    server.start()
+    server.wait_for_log("Failed to re-join any previously known node")
+    # This client returns, but looks for no server.
+    snapshot_of(clients[1]).unlink()
+    clients[1].settings["retry_join"] = []
+    clients[1].start()
+    soon(lambda: alive(clients[1]), ["b"])
+    f.client("ours", "new", "dc1", retry_join=[server.address])
+
+    def passing():
+        return [check["Node"] for check in server.call("GET", "health/state/passing")]
+
+    soon(passing, ["b", "new", "s"])
+    server.wait_for_log("marking health critical: member=a")
+
+
 def grown(f):
     """Returns three servers, of which the first has bootstrap_expect = 1 and joins nobody."""
     servers = [alone(f, "a"), *(f.server("ours", name, "dc1", expect=0, **QUICK) for name in "bc")]
@@ -184,6 +209,7 @@ def dead_peer_is_no_namesake(f):
 if __name__ == "__main__":
     run_cases(
         spared,
+        replaced,
         whole_snapshot,
         pinged,
         emptied,

@@ -58,6 +58,7 @@ def callers(f):
         "Status.Compare": "Digests",
         "Status.Quota": "Bytes",
         "Status.Dropped": "Servers",
+        "Status.Witness": "Heard",
     }
     for method, field in for_servers.items():
         contains(told("s", method), field)

@@ -1,0 +1,66 @@
+#!/usr/bin/env python3
+"""A leader that loses only its gossip hands over, and harms no other node."""
+
+import network
+from agents import wait_for
+from conditions import until
+from federation import ALIVE, Federation, same
+from settling import settle
+from tap import Tap
+
+
+def failed(agent):
+    return {m["Name"] for m in agent.call("GET", "agent/members") if m["Status"] != ALIVE}
+
+
+def leader_of(servers):
+    address = servers[0].call("GET", "status/leader")
+    return next((s for s in servers if s.host + ":8300" == address), None)
+
+
+def gossip_cut(f, agent):
+    number = f.agents.index(agent) + 1
+    for address in f.network.addresses(number):
+        for way in ("iif", f"v{number}"), ("to", address):
+            network.run(*network.ip(address), "rule", "add", *way, "dport", "8301", "blackhole")
+
+
+def health_of(client):
+    return wait_for("the checks", lambda: client.call("GET", "health/node/" + client.name))
+
+
+def hands_over(f):
+    servers = [f.server("ours", name, "dc1", expect=3) for name in "abc"]
+    client = f.client("ours", "client", "dc1")
+    settle(*f.agents)
+    old = wait_for("a leader", lambda: leader_of(servers))
+    before = health_of(client)
+    gossip_cut(f, old)
+    wait_for("all fail at the former leader", lambda: len(failed(old)) == 3)
+    same(health_of(client), before)
+    wait_for("another leader", lambda: leader_of(servers) not in (old, None))
+
+    # Now the server begins to lead with members that have failed already.
+    path = "operator/raft/transfer-leader?id=" + old.call("GET", "agent/self")["Config"]["NodeID"]
+    wait_for("the lead goes back", lambda: client.call("POST", path))
+    wait_for("another leader", lambda: leader_of([old, *servers]) not in (old, None))
+    same(health_of(client), before)
+    same(len(wait_for("the voters", lambda: client.call("GET", "status/peers"))), 3)
+    other = next(s for s in servers if s is not old)
+    until(other, "server-impaired", old.name + " is impaired: .* not the gossip .*")
+    f.check_no_crash()
+
+
+def main():
+    network.private()
+    with Tap() as tap:
+        name = "a leader without gossip hands over, fails no client, and stays a voter"
+        if not network.is_private():
+            tap.skip(name, network.can_unshare())
+            return
+        with Federation(network.Routed(4)) as f:
+            tap.test(name, hands_over, f)
+
+
+if __name__ == "__main__":
+    main()
