@@ -82,12 +82,13 @@ killed() {
 	put
 	"$names" "$ROOT"
 
-	gone=(doc/proconsul/{docs/repair.md,examples/resolvers} man/man8/raftd.8)
+	gone=(doc/proconsul/{docs/repair.md,examples/resolvers} man/man{8/raftd.8,1/proconsul-tls.1})
 	rm -r "${gone[@]/#/usr/local/share/}"
 	run "$names" "$ROOT"
 	[ "$status" -eq 1 ]
 	[[ $output == *"README.md: repair.md"* && $output == *"dns.md: "*examples/resolvers* ]]
 	[[ $output == *"bin/proconsul: raftd(8)"* && $output == *"catalogd.8: raftd(8)"* ]]
+	[[ $output == *"tls.md: man proconsul-tls"* ]]
 }
 
 @test "a guide that a user has copied into place stays, and is not in the way" {

@@ -30,11 +30,13 @@ def names(path, text):
     for page, section in re.findall(rf"\b({OUR_PAGE})\((\d)\)", text):
         file = LOCAL / f"share/man/man{section}/{page}.{section}"
         yield f"{page}({section})", file.exists()
+    for page in re.findall(rf"\bman (?:\d )?({OUR_PAGE})\b", text):
+        yield f"man {page}", any(LOCAL.glob(f"share/man/man?/{page}.?"))
     for topic in re.findall(r"`(?:pro)?consul help ([a-z][a-z ./-]*)`", text):
         yield f"help {topic}", help_has(topic)
     for guide in re.findall(r"(?<![\w/])docs/[\w/-]+\.md", text):
         yield guide, (GUIDES / guide).exists() and help_has(guide)
-    for file in re.findall(r"(?m)^\.Pa ((?:conf|tests)/\S+|\w+\.md)", text):
+    for file in re.findall(r"(?m)^\.Pa ((?:common|conf|tests)/\S+|\w+\.md)", text):
         yield file, (GUIDES / file).exists()
     for file in re.findall(r"share/doc/proconsul/[\w/.-]*\w", text):
         yield file, (LOCAL / file).exists()
