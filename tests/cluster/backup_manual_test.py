@@ -16,14 +16,19 @@ from pathlib import Path
 import network
 from agents import OURS, ROOT, Agent, Cluster, Unanswered, wait_for
 from federation import ALIVE, contains, same
+from manual import section
 from tap import Tap
 
 PROGRAM = os.path.abspath(OURS)
 FAILED = 4
 SERVERS = ("s1", "s2", "s3")
-PAGE = Path(ROOT, "docs/backup.md").read_text()
-BLOCKS = re.findall(r"(?s)```sh\n(.*?)```", PAGE)
-TOKEN, COPY, CHOOSE, KEY_BACK, _, FROM_INIT, BY_HAND, JOIN, AGENT_TOKENS, CHECK = BLOCKS
+(COPY,) = section("backup.md", "Hourly backups")
+CHOOSE, KEY_BACK = section("backup.md", "Getting a key back")
+(TOKEN,) = section("backup.md", "Turn on backups")
+BY_HAND, AGENT_TOKENS = section("backup.md", "Restore on new servers")
+(FROM_INIT,) = section("offline-ca.md", "Restore on new servers")
+(JOIN,) = section("recovery.md", "The clients")
+(CHECK,) = section("recovery.md", "Checking the result")
 UNIT = Path(ROOT, "systemd/proconsul-backup.service").read_text()
 BACKUP = re.search("ExecStart=/usr/bin/(.*)", UNIT)[1]
 BACKUP = BACKUP.replace("${CREDENTIALS_DIRECTORY}/token", "/etc/proconsul.d/backup.token")

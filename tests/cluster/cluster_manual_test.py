@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/first-service.md and the pages on incidents, on clusters from `init`.
+"""Runs the commands of first-service.md, troubleshooting.md and recovery.md on an enrolled cluster.
 
 A machine has its own network, processes and folders, but no systemd: SYSTEMCTL starts the daemons
 as the units do. A block of `sh` must succeed, unless a block of `text` follows. It is then repeated
 until it prints that text, in which "..." stands for anything.
+
+enroll_systemd_test.py has the loss of all servers.
 """
 
-import json
 import re
-import shutil
 import tempfile
 from pathlib import Path
 
@@ -16,12 +16,12 @@ import disks
 import network
 from agents import DAEMONS, ROOT, Agent, wait_for
 from federation import contains, same
-from init_systemd_test import Network, Walk, blocks
-from manual import matches
+from init_systemd_test import Network, Walk
+from manual import matches, section
 from restarts_stage import BUILD
 from tap import Tap
 
-NAMES = "s1", "s2", "s3", "app1", "app2", "s4", "s5"  # at 10.0.0.1 and up
+NAMES = "s1", "s2", "s3", "app1", "app2", "s4"  # at 10.0.0.1 and up
 BLOCK = re.compile(r"(?s)```sh\n(.*?)```(?:\s+```text\n(.*?)```)?")
 BOOT = """
 mount --bind "$1/sbin" /usr/sbin
@@ -33,6 +33,10 @@ mkdir /etc/proconsul.d
 cp "$2" /etc/proconsul.d
 echo 'retry_interval = "1s"' >/etc/proconsul.d/test.hcl
 ln -s "$3" /run/journal
+hostname "$4"
+# By these, `enroll` knows that it can start the agent.
+mkdir -p /run/systemd/system /etc/systemd/system
+touch /etc/systemd/system/proconsul.target
 sleep infinity & wait
 """
 SYSTEMCTL = f"""#!/bin/sh -e
@@ -49,9 +53,10 @@ start() {{
     done
 }}
 case $* in
-"start proconsul.target" | "enable --now proconsul.target") start ;;
+"--quiet enable proconsul.target") ;;
+"start proconsul.target") [ -e /run/pids ] || start ;;
 "stop proconsul.target proconsul-*") stop ;;
-"restart proconsul.target") stop; start ;;
+"restart proconsul.target") [ ! -e /run/pids ] || stop; start ;;
 *) echo "the test has no: systemctl $*"; exit 1 ;;
 esac
 """
@@ -68,8 +73,8 @@ STOP = "ssh root@{} \"systemctl stop proconsul.target 'proconsul-*'\"\n"
 class Machine(Agent):
     def command(self):
         files = Path(self.log).parent, Path(ROOT, "conf/proconsul.hcl"), self.log
-        alone = "unshare --mount --pid --fork --mount-proc --kill-child".split()
-        return [*self.prefix, *alone, "sh", "-ec", BOOT, "sh", *files]
+        alone = "unshare --mount --uts --pid --fork --mount-proc --kill-child".split()
+        return [*self.prefix, *alone, "sh", "-ec", BOOT, "sh", *files, self.name]
 
     def boot(self):
         """Returns the pid of a process inside."""
@@ -128,15 +133,21 @@ class Reader(Walk):
                 self.type(script)
 
     def set_up(self):
-        """Make a new cluster as docs/offline-ca.md says, with a key that must survive."""
-        shutil.rmtree(self.folder / "cluster", ignore_errors=True)
+        """Enroll a cluster as docs/cluster.md says, with a key that must survive."""
         (self.folder / "variables").write_text("")
-        self.power_off(*NAMES)
-        for machine in self.machines:
-            (self.folder / f"{machine.name}.pid").write_text(str(machine.boot()))
-        self.type(blocks()[0])
+        self.power_on(*NAMES)
+        said = self.type('ssh root@s1 "cd $PWD; proconsul enroll create -consul-version=1.22"')
+        server, client = re.findall(r"(?m)^ +(\S+ enroll join .*)", said)
+        self.type(f"ssh root@s2 {server}; ssh root@s3 {server}; ssh root@app1 {client}")
+        # The machines see our folder, so cluster/ need not be fetched.
+        self.type(section("cluster.md", "Your own machine")[0].split("\n", 1)[1])
         self.until("proconsul kv put kept yes", "Success! ...")
         self.is_whole("s1", "s2", "s3")
+
+    def power_on(self, *names):
+        """Boot machines with empty disks."""
+        for name in names:
+            (self.folder / f"{name}.pid").write_text(str(self.machines[NAMES.index(name)].boot()))
 
     def power_off(self, *names):
         for name in names:
@@ -183,7 +194,8 @@ class Reader(Walk):
     def no_join(self):
         self.type(STOP.format("app1"))
         self.until("proconsul members -status='failed|left'", "...app1 ...")
-        self.type("proconsul init -new-gossip-key; ssh root@app1 systemctl start proconsul.target")
+        self.read("enrollment.md", "Change the gossip key")
+        self.type("ssh root@app1 systemctl start proconsul.target")
         self.read("troubleshooting.md", "An agent does not join")
         self.is_whole("s1", "s2", "s3")
 
@@ -195,25 +207,22 @@ class Reader(Walk):
         self.read("recovery.md", "A server is dead")
         self.is_whole("s2", "s3", "s4")
 
-    def more_incidents(self):
-        """The page's faults are those of other tests, so this only runs its commands."""
-        made = json.loads(
-            self.type("proconsul acl token create -service-identity=web -format=json")
-        )
+    def safeguards(self):
+        """Other tests provoke the faults of these sections, so this only runs their commands."""
         self.type("proconsul services register -http-addr=https://10.0.0.4:8501 -name=web")
         self.until("proconsul catalog services", "...web")
         page = Path(ROOT, "docs/troubleshooting.md").read_text()
         for script, _ in BLOCK.findall(page.split("## Everything is slow")[1]):
-            self.type(script.replace("=ID ", f"={made['AccessorID']} "))
+            self.type(script)
         self.is_whole("s1", "s2", "s3")
 
     def lost_majority(self):
-        self.set_up()
         self.power_off("s1", "s2")
+        self.power_on("s1", "s2")
         self.read("troubleshooting.md", "Before you begin")
         self.until("proconsul kv put lost yes", "...No cluster leader...")
         self.read("recovery.md", "The majority is lost")
-        self.is_whole("s3", "s4", "s5")
+        self.is_whole("s1", "s2", "s3")
         contains(self.type("ssh root@s3 ls /var/lib/proconsul.saved/raft"), "raft.db")
 
 
@@ -232,9 +241,9 @@ def main():
                 ("a cluster without a leader gets one", reader.no_leader),
                 ("a server with a full disk writes again", reader.full_disk),
                 ("an agent with an old gossip key joins", reader.no_join),
-                ("the commands of docs/troubleshooting.md succeed", reader.more_incidents),
-                ("autopilot removes a dead server, which is then replaced", reader.dead_server),
+                ("the commands for limits, floors and restarts succeed", reader.safeguards),
                 ("one server of three recovers, and keeps the data", reader.lost_majority),
+                ("autopilot removes a dead server, which is then replaced", reader.dead_server),
             ):
                 if not tap.test(name, step):
                     break

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the beginning of docs/cluster.md as printed, from the zip, on five bare machines.
 
-Then it follows docs/enrollment.md, and the recovery of docs/backup.md."""
+Then it follows docs/enrollment.md, and docs/recovery.md for one server and for all."""
 
 import re
 import tempfile
@@ -9,7 +9,8 @@ import tempfile
 import network
 from agents import wait_for
 from bare_machine import BareMachine
-from init_systemd_test import Network, Walk, section
+from init_systemd_test import Network, Walk
+from manual import section
 from tap import Tap
 
 NAMES = ("s1", "s2", "s3", "app1", "app2")
@@ -109,7 +110,7 @@ class Enrolled(Walk):
         """the gossip key changes, a server is replaced, and a client is removed"""
         self.shell(ENV + section("enrollment.md", "Change the gossip key")[0])
         self.lose(self.machines[2])
-        self.shell(ENV + section("enrollment.md", "Replace a server")[0])
+        self.shell(ENV + re.sub(r"\bs[14]\b", "s3", section("recovery.md", "A server is dead")[1]))
         self.shell(ENV + section("enrollment.md", "Remove a client")[0])
         self.machines.pop().kill()
         self.is_well()
@@ -119,10 +120,12 @@ class Enrolled(Walk):
         """after the loss of all servers, a backup brings back the data and the client"""
         self.shell(ENV + "proconsul snapshot save saved.snap")
         self.lose(*self.machines[:3])
-        self.shell("backup=saved.snap\n" + section("backup.md", "In an enrolled cluster")[0])
-        self.shell(ENV + section("backup.md", "The clients")[0])
+        self.shell("backup=saved.snap\n" + section("recovery.md", "The servers")[0])
+        self.shell(ENV + section("recovery.md", "The clients")[0])
         self.has_key()
         self.is_well()
+        check = ENV + section("recovery.md", "Checking the result")[0]
+        self.shell(check.replace("proconsul status", "until proconsul status; do sleep 1; done"))
         self.machines[-1].shell("systemctl restart proconsul.target")  # for a new certificate
         self.has_key()
 

@@ -12,7 +12,8 @@ import tempfile
 from pathlib import Path
 
 import network
-from agents import ROOT, crashes_tell, wait_for
+from agents import crashes_tell, wait_for
+from manual import section
 from restarts_stage import BUILD, Systemd, run
 from tap import Tap
 
@@ -31,12 +32,6 @@ exec cp "${@:1:$#-1}" "/proc/$(cat "$MACHINES/$host.pid")/root$path"
 class Network(network.Routed):
     def address(self, number):
         return f"10.0.0.{number}"
-
-
-def section(page, heading):
-    """Returns the commands below a heading."""
-    part = Path(ROOT, "docs", page).read_text().split(f"# {heading}\n")[1].split("\n##")[0]
-    return re.findall(r"(?s)```sh\n(.*?)```", part)
 
 
 def blocks():

@@ -67,6 +67,12 @@ class Shell:
             self.process.kill()
 
 
+def section(page, heading):
+    """Returns the commands below a heading."""
+    part = Path(ROOT, "docs", page).read_text().split(f"# {heading}\n")[1].split("\n##")[0]
+    return re.findall(r"(?s)```sh\n(.*?)```", part)
+
+
 def is_complete(command):
     parsed = subprocess.run(["bash", "-n", "-c", command], capture_output=True)
     return not command.endswith("\\") and parsed.returncode == 0

@@ -13,7 +13,7 @@ from observer import Observer
 from steps import PLACES
 from writes import Writes
 
-RECOVERY_S = 120  # docs/backup.md gives the agents two minutes to bring the catalog up to date
+RECOVERY_S = 120  # docs/recovery.md gives agents two minutes to bring the catalog up to date
 CONTENT_S = 60
 LOG_LINES = 40
 # The life of enrolled agents' certificates, for even and odd seeds. The long one is the default,
