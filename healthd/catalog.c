@@ -42,7 +42,8 @@ request_for(const struct healthd *h)
 	return ((struct node_specific_request){
 	    .datacenter = slice_of_text(config->datacenter),
 	    .node = slice_of_text(config->node_name),
-	    .options = { .allow_stale = true, .max_stale_duration = MAX_STALE },
+	    .options = { .allow_stale = !h->sync.doubt.needs_leader,
+		.max_stale_duration = MAX_STALE },
 	});
 }
 
@@ -129,12 +130,13 @@ on_cluster(void *arg, const struct answer *answer)
 void
 catalog_compare(struct healthd *h)
 {
-	struct node_specific_request request = request_for(h);
+	struct node_specific_request request;
 	const struct empty nothing = {};
 	struct comparison *c;
 
 	if (!sync_begin(&h->sync))
 		return;
+	request = request_for(h);
 	c = xcalloc(1, sizeof(*c));
 	c->healthd = h;
 	arena_init(&c->arena);

@@ -108,6 +108,18 @@ mark_change(
 	table_insert(pending, row);
 }
 
+struct mark *
+local_mark_find(const struct local *l, bool is_service, struct slice id)
+{
+	struct row *row =
+	    table_find(is_service ? &l->services : &l->checks, id);
+
+	if (row == NULL)
+		return (NULL);
+	return (is_service ? &((struct local_service *)row)->mark
+			   : &((struct local_check *)row)->mark);
+}
+
 void
 local_service_changed(struct local *l, struct local_service *s)
 {

@@ -231,6 +231,9 @@ struct duration local_random(struct local *, struct duration span);
 /* Return NULL for unknown and deleted IDs. */
 struct local_service *local_service_find(const struct local *, struct slice);
 struct local_check *local_check_find(const struct local *, struct slice);
+/* Returns the mark of the row with this ID, deleted or not, or NULL. */
+struct mark *local_mark_find(
+    const struct local *, bool is_service, struct slice id);
 /* Returns the check at this index among those of a service, deleted or not, or
  * NULL after the last. The empty ID gives the checks of the node. */
 struct local_check *local_check_of(

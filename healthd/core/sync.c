@@ -17,9 +17,11 @@ sync_init(struct sync *s, const struct sync_node *node)
 	*s = (struct sync){
 		.node = *node,
 		.timer = { .kind = AGENDA_SYNC },
+		.members = 1,
 		.scale = 1,
 		.round = 1,
 	};
+	doubt_init(&s->doubt);
 }
 
 /* Returns 0 if the text is no number. */
@@ -60,6 +62,7 @@ sync_cluster_set(struct sync *s, const struct stats *stats)
 
 	if (members == 0)
 		return;
+	s->members = members < UINT32_MAX ? (int64_t)members : UINT32_MAX;
 	for (s->scale = 1; limit < members && limit < UINT32_MAX; limit *= 2)
 		s->scale++;
 }
@@ -88,12 +91,22 @@ sync_hasten(struct sync *s, struct local *l, struct instant now)
 		agenda_set(&l->agenda, &s->timer, now);
 }
 
+void
+sync_follow_doubt(struct sync *s, struct local *l, struct instant now)
+{
+	struct instant due = doubt_due(s, l, now);
+
+	if (instant_before(due, s->timer.due))
+		sync_hasten(s, l, due);
+}
+
 bool
 sync_begin(struct sync *s)
 {
 	if (s->is_comparing)
 		return (false);
 	s->is_comparing = true;
+	doubt_begin(&s->doubt);
 	return (true);
 }
 
@@ -172,6 +185,7 @@ sync_node_set(struct sync *s, const struct sync_node *node)
 	};
 
 	if (!node_is_same(node, &as_was)) {
+		s->node_changes++;
 		s->is_node_in_sync = false;
 		s->has_node_failed = false;
 	}
@@ -303,6 +317,7 @@ pending_list(const struct sync *sync, struct local *l)
 	for (size_t i = 0; i < l->services.count; i++) {
 		struct local_service *s = (void *)l->services.rows[i];
 
+		s->mark.is_in_sync &= s->mark.change <= sync->doubt.comparable;
 		if (s->mark.is_in_sync)
 			log_debug(LOG_NAME, "Service in sync", "service=%.*s",
 			    SLICE_ARGS(s->row.id));
@@ -312,6 +327,7 @@ pending_list(const struct sync *sync, struct local *l)
 	for (size_t i = 0; i < l->checks.count; i++) {
 		struct local_check *c = (void *)l->checks.rows[i];
 
+		c->mark.is_in_sync &= c->mark.change <= sync->doubt.comparable;
 		if (c->mark.is_in_sync)
 			log_debug(LOG_NAME, "Check in sync", "check=%.*s",
 			    SLICE_ARGS(c->row.id));
@@ -342,6 +358,8 @@ sync_compare(struct sync *s, struct local *l,
 	    l->pending_services.count + l->pending_checks.count == 0)
 		s->is_cut_off = false;
 	timer_set(s, l, now, SYNC_INTERVAL, SYNC_STAGGER);
+	s->doubt.needs_leader = false;
+	sync_follow_doubt(s, l, now);
 }
 
 static void

@@ -17,6 +17,11 @@
  *         its token must not stay out of traffic after one failure. If the
  *         quota refuses the node or a service, their checks are pushed without
  *         them.
+ * Doubt   A push does not wait for an older one, which may hang at a server
+ *         that is cut off, and the catalog applies pushes as they arrive. If an
+ *         older push may have come last, a comparison follows early. A lost
+ *         push, which has ended without the leader's answer, can arrive minutes
+ *         later, so comparisons are then repeated.
  * Limits  A push that a rate limit refuses is delayed (deferral.h), and no
  *         caller waits for it. The checks of a delayed service wait too,
  *         because the push of one check would register the service without the
@@ -56,9 +61,39 @@ struct sync_node {
 	struct pair_list meta;
 };
 
+/* The numbers of the agent's last changes at some moment. */
+struct sync_version {
+	uint64_t node;
+	uint64_t rows;
+};
+
+enum doubt_reason {
+	DOUBT_OVERTAKEN, /* a push has ended after a newer one of its row */
+	DOUBT_OVERLAP,	 /* both were under way, but have ended in order */
+	DOUBT_LOST,
+	DOUBT_REASON_COUNT,
+};
+
+struct doubt {
+	/* When to compare for each reason, or INSTANT_NEVER. */
+	struct instant due[DOUBT_REASON_COUNT];
+	struct instant lost_at;	  /* of the last lost push, or INSTANT_NEVER */
+	struct sync_version lost; /* of the oldest one */
+	/* The present comparison may have missed a push that was made at this
+	 * change. Rows that have changed since are pushed even if equal. */
+	uint64_t comparable;
+	bool has_overlap; /* until no push is under way */
+	/* The comparison must read from the leader, because a follower may not
+	 * have applied the overtaken push yet. */
+	bool needs_leader;
+};
+
 struct sync {
 	struct sync_node node; /* lent by the caller */
 	struct agenda_entry timer;
+	struct doubt doubt;
+	uint64_t node_changes;
+	int64_t members;   /* of the cluster */
 	int64_t scale;	   /* factor of random waits; 1 up to 128 nodes */
 	bool is_comparing; /* the catalog was asked and has not answered yet */
 	bool has_compared; /* at least once; nothing is pushed before */
@@ -91,6 +126,7 @@ struct push {
 	enum push_kind kind;
 	struct slice id;
 	uint64_t change;
+	struct sync_version made;
 	struct slice *check_ids; /* pushed together with a service */
 	uint64_t *check_changes;
 	size_t check_count;

@@ -71,8 +71,8 @@ check_is_deferred(const struct local *l, const struct local_check *c)
 /* --- Making a push. --- */
 
 static struct push *
-push_new(struct sync *s, enum push_kind kind, struct slice id,
-    struct mark *mark, struct slice token)
+push_new(struct sync *s, const struct local *l, enum push_kind kind,
+    struct slice id, struct mark *mark, struct slice token)
 {
 	struct push *p = xcalloc(1, sizeof(*p));
 	struct sync_node *node = &s->node;
@@ -85,6 +85,7 @@ push_new(struct sync *s, enum push_kind kind, struct slice id,
 	assert(kind == PUSH_NODE || mark_is_open(mark));
 	arena_init(&p->arena);
 	p->kind = kind;
+	p->made = (struct sync_version){ s->node_changes, l->changes };
 	p->id = arena_copy(&p->arena, id);
 	if (mark != NULL) {
 		p->change = mark->pushing = mark->change;
@@ -175,8 +176,8 @@ service_push(struct sync *s, struct local *l, struct local_service *service)
 {
 	enum push_kind kind =
 	    service->mark.is_deleted ? PUSH_SERVICE_GONE : PUSH_SERVICE;
-	struct push *p =
-	    push_new(s, kind, service->row.id, &service->mark, service->token);
+	struct push *p = push_new(
+	    s, l, kind, service->row.id, &service->mark, service->token);
 
 	p->is_of_file = service->source == SOURCE_FILE;
 	if (kind == PUSH_SERVICE_GONE) {
@@ -192,7 +193,7 @@ static struct push *
 check_push(struct sync *s, struct local *l, struct local_check *c)
 {
 	enum push_kind kind = c->mark.is_deleted ? PUSH_CHECK_GONE : PUSH_CHECK;
-	struct push *p = push_new(s, kind, c->row.id, &c->mark, c->token);
+	struct push *p = push_new(s, l, kind, c->row.id, &c->mark, c->token);
 	const struct local_service *service = service_of(l, c);
 
 	p->is_of_file = c->source == SOURCE_FILE;
@@ -211,12 +212,12 @@ check_push(struct sync *s, struct local *l, struct local_check *c)
 }
 
 static struct push *
-node_push(struct sync *s)
+node_push(struct sync *s, const struct local *l)
 {
 	if (s->is_node_pushing || s->has_node_failed)
 		return (NULL);
 	s->is_node_pushing = true;
-	return (push_new(s, PUSH_NODE, s->node.name, NULL, SLICE("")));
+	return (push_new(s, l, PUSH_NODE, s->node.name, NULL, SLICE("")));
 }
 
 struct push *
@@ -228,7 +229,7 @@ sync_next(struct sync *s, struct local *l)
 	if (!s->has_compared || s->is_comparing || s->pushes >= SYNC_PUSHES_MAX)
 		return (NULL);
 	if (!s->is_node_in_sync)
-		return (node_push(s));
+		return (node_push(s, l));
 	for (size_t i = 0; i < services->count; i++)
 		if (mark_is_open(&service_at(services, i)->mark) &&
 		    !service_is_deferred(l, services->rows[i]->id))
@@ -438,19 +439,6 @@ is_borrowed(const struct local *l, bool is_service, struct slice id)
 	    is_service ? SLICE(LEADER_SERVICE_ID) : SLICE(LEADER_CHECK_ID)));
 }
 
-/* Returns the mark of the row with this ID, deleted or not, or NULL. */
-static struct mark *
-mark_find(const struct local *l, bool is_service, struct slice id)
-{
-	struct row *row =
-	    table_find(is_service ? &l->services : &l->checks, id);
-
-	if (row == NULL)
-		return (NULL);
-	return (is_service ? &((struct local_service *)row)->mark
-			   : &((struct local_check *)row)->mark);
-}
-
 /* The token of a service may be gone before the service. Returns true if the
  * refused push is a removal that will be repeated with the agent token. */
 static bool
@@ -461,7 +449,7 @@ removal_repeat(struct local *l, const struct push *p)
 
 	if (p->is_as_agent || (!is_service && p->kind != PUSH_CHECK_GONE))
 		return (false);
-	m = mark_find(l, is_service, p->id);
+	m = local_mark_find(l, is_service, p->id);
 	if (m == NULL || m->change != p->change ||
 	    is_borrowed(l, is_service, p->id))
 		return (false);
@@ -554,7 +542,7 @@ static void
 push_defer(struct local *l, const struct push *p, struct instant now)
 {
 	bool is_service = p->kind == PUSH_SERVICE;
-	struct mark *m = mark_find(l, is_service, p->id);
+	struct mark *m = local_mark_find(l, is_service, p->id);
 
 	assert(p->kind != PUSH_NODE);
 	assert(p->kind != PUSH_SERVICE_GONE);
@@ -630,10 +618,12 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 
 	assert(s->pushes > 0);
 	s->pushes--;
+	doubt_pushed(s, l, p, is_ok, text, now);
 	if (p->kind == PUSH_CHECK && p->is_as_agent)
 		status_pushed(l, p, is_ok, text);
 	else
 		result = answer_take(s, l, p, is_ok, text, now);
+	sync_follow_doubt(s, l, now);
 	arena_deinit(&p->arena);
 	free(p);
 	return (result);
