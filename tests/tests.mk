@@ -57,6 +57,7 @@ quick test check check-all check-release sanitized thread-sanitized asan coverag
 #   make bench      against Consul 1.8.7 and 1.14.3, as a table of ratios
 #   make chaos      a cluster under faults: SECONDS=600 SEED=n KIND=real
 #   make chaos-whole  the same, secured and with everything on: SECONDS=300 SEED=n
+#   make behaviour  faults and operations beside Consul 1.14.3: ONLY='leader-*'
 #   make upgrade    upgrade a cluster of an earlier commit: FROM=2ba2a121
 
 .PHONY: help
@@ -292,6 +293,10 @@ chaos-whole: all
 	PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/whole/run.py \
 	    --seconds $(or $(SECONDS),300) $(if $(SEED),--seed $(SEED)) \
 	    $(CHAOS_ARGS)
+
+.PHONY: behaviour
+behaviour: all
+	PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/behaviour/compare.py '$(or $(ONLY),*)'
 
 FROM ?= $(LAST_RELEASE)
 .PHONY: upgrade

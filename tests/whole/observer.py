@@ -18,13 +18,12 @@ The truth changes whenever all probes have seen it, so what is stuck soon disagr
 """
 
 import os
-import threading
 import time
-import traceback
 from functools import partial
 
 from agents import Unanswered
 from ledger import SILENCE_S, Probe, Status
+from repeater import Repeater
 from views import NOERROR, NXDOMAIN, resolve
 
 FRESH_S = 10
@@ -61,10 +60,10 @@ class Order:
         self.is_restarted = False
 
 
-class Observer:
+class Observer(Repeater):
     def __init__(self, site, apps, ledger):
+        super().__init__(lambda trace: ledger.violate(0, "the observer has failed: " + trace))
         self.site, self.apps, self.ledger = site, apps, ledger
-        self.stopping, self.threads = threading.Event(), []
         self.written = 0  # the time in the last value that was acknowledged
         self.orders, self.broken_disks = {}, set()
         self.followed = {}  # by what changes: the time of its last change that all have seen
@@ -219,17 +218,6 @@ class Observer:
         failing = self.ledger.describe(self.ledger.failing)
         return f"no new change of {', '.join(stuck)} was followed; {failing}" if stuck else ""
 
-    def repeat(self, pause, run, *arguments):
-        def loop():
-            try:
-                while not self.stopping.wait(pause):
-                    run(*arguments)
-            except Exception:
-                self.ledger.violate(0, "the observer has failed: " + traceback.format_exc())
-
-        self.threads.append(threading.Thread(target=loop, daemon=True))
-        self.threads[-1].start()
-
     def start(self):
         self.site.api("PUT", "kv/beat", "0")
         for slot, machine in enumerate(self.site.machines):
@@ -240,8 +228,3 @@ class Observer:
         self.repeat(0.5, self.change_health)
         self.repeat(1, self.watch_status)
         self.repeat(15, self.apps.expiring.renew)
-
-    def stop(self):
-        self.stopping.set()
-        for thread in self.threads:
-            thread.join(30)

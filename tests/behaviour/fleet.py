@@ -1,0 +1,183 @@
+"""Three servers and three clients with default settings, and the steps that scenarios take.
+
+Chance would decide which server leads, and which one a client uses. So each client is first
+moved to a server of its own, and steps name roles, which are fixed after the first election:
+
+leader, follower, second   the servers
+client                     the follower's client; the others are leaders_client and seconds_client
+remote                     the only server of dc2, if the scenario names it
+followers, servers, clients, all
+"""
+
+import json
+import math
+import shutil
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import firewall
+import network
+from agents import Agent, settle, wait_for
+
+SERVERS = "leader", "follower", "second"
+CLIENTS = "leaders_client", "client", "seconds_client"
+GROUPS = {"followers": SERVERS[1:], "servers": SERVERS, "clients": CLIENTS}
+GROUPS["all"] = SERVERS + CLIENTS
+
+
+class Machine(Agent):
+    """A client has two instances of web. The second is down while a scenario's steps last."""
+
+    def __init__(self, fleet, is_server):
+        number = len(fleet.machines) + 1
+        network.machine_make(number, network.addresses_of(number))
+        name, net = f"{'s' if is_server else 'c'}{number}", fleet.net
+        self.config = fleet.folder / f"{name}.json"
+        flags = [f"-config-file={self.config}"]
+        super().__init__(
+            fleet.kind, name, net.address(number), fleet.folder, flags, net.prefix(number)
+        )
+        self.data, self.is_server = str(fleet.folder / "disks" / name), is_server
+        self.instances = [] if is_server else [f"10.78.{number}.1", f"10.78.{number}.2"]
+        self.is_present, self.changed = False, -math.inf
+        self.is_second_up = None  # as the running agent was last told
+        self.environment = {"GOMAXPROCS": "1"}  # or the idle threads of many Consuls spin
+        fleet.machines.append(self)
+
+    def start_with(self, settings):
+        check = {"ttl": "1h", "status": "passing"}
+        web = [{"name": "web", "id": one, "address": one, "check": check} for one in self.instances]
+        own = {"server": True, "bootstrap_expect": 3} if self.is_server else {"services": web}
+        self.config.write_text(json.dumps({"disable_update_check": True, **own, **settings}))
+        self.is_second_up = None
+        self.start()
+
+    def await_start(self):
+        wait_for(f"{self.name} answers", lambda: self.get("/v1/agent/members"), every=0.3)
+        self.set_present(True)
+
+    def set_present(self, is_present):
+        """A machine that is absent is not probed, and its instances should get no traffic."""
+        if is_present != self.is_present:
+            self.changed, self.is_present = time.monotonic(), is_present
+
+
+class Fleet:
+    """`machines` has all that ever ran, and `roles` the present holder of each role."""
+
+    def __init__(self, kind, folder, settings):
+        self.kind, self.folder, self.settings = kind, Path(folder), settings
+        self.net, self.machines = network.Routed(0), []
+        # Clusters that run side by side would otherwise wait for each other's syncs.
+        (self.folder / "disks").mkdir()
+        network.run("mount", "-t", "tmpfs", "-o", "mode=755", "none", f"{folder}/disks")
+        self.roles = {role: Machine(self, role in SERVERS) for role in GROUPS["all"]}
+
+    def holders(self, role):
+        return [self.roles[one] for one in GROUPS.get(role, [role])]
+
+    def set_up(self, has_remote):
+        servers, clients = self.holders("servers"), self.holders("clients")
+        self.start("servers")
+        if has_remote:
+            self.roles["remote"] = Machine(self, True)
+            wan = {"datacenter": "dc2", "retry_join_wan": [one.address for one in servers]}
+            self.roles["remote"].start_with({"bootstrap_expect": 1, **wan})
+        wait_for("a leader", lambda: servers[0].put("/v1/kv/ready"), every=0.5)
+        self.start("clients")
+        path = "/v1/catalog/service/web"
+        wait_for("all instances", lambda: len(servers[0].get(path)) == 2 * len(clients), every=0.5)
+        leader = settle(*servers, *clients)
+        servers.sort(key=lambda server: server is not leader)
+        self.roles |= zip(SERVERS, servers, strict=True)
+        for server in servers * has_remote:
+            wait_for("dc2", lambda one=server: one.get("/v1/catalog/nodes?dc=dc2"), every=0.5)
+        self.pin(clients, servers)
+
+    def pin(self, clients, servers):
+        """Refuse each client at all servers but one, until it has moved there."""
+        firewall.install(
+            f"{firewall.between([client], {*servers} - {own})} tcp dport 8300 reject with tcp reset"
+            for client, own in zip(clients, servers, strict=True)
+        )
+        for client in clients:
+            wait_for(f"{client.name} moves", lambda one=client: one.put("/v1/kv/ready"))
+        self.heal()
+
+    def elections(self):
+        """Returns how often a server has become the leader."""
+        logs = (Path(one.log).read_bytes() for one in self.machines if one.is_server)
+        return sum(log.count(b"entering leader state") for log in logs)
+
+    def withdraw(self, role):
+        for machine in self.holders(role):
+            machine.set_present(False)
+        return self.holders(role)
+
+    # --- The steps. ---
+
+    def wait(self, seconds):
+        time.sleep(seconds)
+
+    def lose(self, loss):
+        sides = self.holders(loss.source), self.holders(loss.target)
+        firewall.install(firewall.rules_of(loss, *sides))
+
+    def heal(self):
+        firewall.install([])
+
+    def start(self, role):
+        """Clients start after servers, since a join that comes too early is repeated after 30 s."""
+        joins = {"retry_join": [server.address for server in self.holders("servers")]}
+        for is_server in True, False:
+            machines = [one for one in self.holders(role) if one.is_server == is_server]
+            for machine in machines:
+                machine.start_with(joins | self.settings)
+            for machine in machines:
+                machine.await_start()
+
+    def stop(self, role):
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(Machine.stop, self.withdraw(role)))
+
+    def kill(self, role):
+        self.pause(role)  # so that none of them sees another die
+        for machine in self.holders(role):
+            machine.kill()
+
+    def vanish(self, role):
+        """The machine is gone for good, and not even its kernel answers."""
+        for machine in self.withdraw(role):
+            network.run("ip", "route", "replace", "blackhole", machine.address)
+            network.run(*machine.prefix, "ip", "link", "set", "eth0", "down")
+            machine.kill()
+
+    def pause(self, role):
+        for machine in self.withdraw(role):
+            machine.pause()
+
+    def resume(self, role):
+        for machine in self.holders(role):
+            machine.resume()
+            machine.set_present(True)
+
+    def rename(self, role):
+        for machine in self.holders(role):
+            machine.name += "-new"
+
+    def wipe(self, role):
+        for machine in self.holders(role):
+            shutil.rmtree(machine.data)
+
+    def replace(self, role):
+        """Give the role to a machine with a new name, a new address and an empty disk."""
+        for one in GROUPS.get(role, [role]):
+            self.roles[one] = Machine(self, one in SERVERS)
+
+    def move(self, role):
+        """Give the role, with its name and its disk, to a machine at a new address."""
+        former = self.holders(role)
+        self.replace(role)
+        for old, new in zip(former, self.holders(role), strict=True):
+            new.name, new.data = old.name, old.data

@@ -1,0 +1,115 @@
+"""The table of scenarios. A step is a method of Fleet (fleet.py) with its arguments."""
+
+import random
+from typing import NamedTuple
+
+from firewall import Loss
+
+SEED, GENERATED = 1, 64
+LEAVING, STAYING = (("leave_on_terminate", True),), (("leave_on_terminate", False),)
+
+
+class Scenario(NamedTuple):
+    steps: list
+    settings: tuple = ()
+    has_remote: bool = False
+
+
+def fault(seconds, *fields):
+    loss = Loss(*fields)
+    return Scenario([("lose", loss), ("wait", seconds), ("heal",)], (), loss.target == "remote")
+
+
+def restart(role, end="stop", *changes, seconds=2):
+    return [(end, role), ("wait", seconds), *((verb, role) for verb in (*changes, "start"))]
+
+
+def rolling(roles, seconds, *how):
+    return [step for role in roles.split() for step in [("wait", seconds), *restart(role, *how)]][
+        1:
+    ]
+
+
+def pause(role, seconds):
+    return Scenario([("pause", role), ("wait", seconds), ("resume", role)])
+
+
+SERVERS, CLIENTS = "follower second leader", "client seconds_client leaders_client"
+
+# fmt: off
+FAULTS = {
+    "server-cannot-call-leader":   fault(45, "follower", "leader", "8300", "to"),
+    "server-cannot-reach-dc2":     fault(60, "follower", "remote", "8300", "to"),
+    "follower-cut-off-4s":         fault(4, "follower", "all"),
+    "follower-cut-off-5s":         fault(5, "follower", "all"),
+    "follower-cut-off-6s":         fault(6, "follower", "all"),
+    "follower-leaves-and-returns": Scenario(restart("follower"), LEAVING),
+    "leader-loses-gossip":         fault(45, "leader", "all", "8301"),
+    "leader-cut-off":              fault(20, "leader", "all"),
+    "dc2-cut-off":                 fault(20, "all", "remote"),
+}
+
+OPERATIONS = {
+    "rolling-servers":             Scenario(rolling(SERVERS, 15)),
+    "rolling-servers-leaving":     Scenario(rolling(SERVERS, 25), LEAVING),
+    "rolling-servers-killed":      Scenario(rolling(SERVERS, 15, "kill")),
+    "rolling-servers-moved":       Scenario(rolling(SERVERS, 25, "stop", "move")),
+    "rolling-clients":             Scenario(rolling(CLIENTS, 3), STAYING),
+    "rolling-clients-leaving":     Scenario(rolling(CLIENTS, 3)),
+    "leader-leaves-and-returns":   Scenario(restart("leader"), LEAVING),
+    "leader-killed":               Scenario(restart("leader", "kill", seconds=20)),
+    "followers-killed":            Scenario(restart("followers", "kill", seconds=10)),
+    "servers-restarted":           Scenario(restart("servers")),
+    "stack-killed":                Scenario(restart("all", "kill")),
+    "stack-renamed":               Scenario(restart("all", "stop", "rename")),
+    "stack-renamed-and-moved":     Scenario(restart("all", "stop", "move", "rename")),
+    "clients-renamed":             Scenario(restart("clients", "kill", "rename")),
+    "clients-renamed-and-wiped":   Scenario(restart("clients", "kill", "rename", "wipe")),
+    "client-moved":                Scenario(restart("client", "vanish", "move")),
+    "follower-wiped":              Scenario(restart("follower", "kill", "wipe")),
+    "follower-replaced":           Scenario(restart("follower", "vanish", "replace")),
+    "follower-replaced-leaving":   Scenario(restart("follower", "stop", "replace"), LEAVING),
+    "leader-replaced":             Scenario(restart("leader", "vanish", "replace")),
+    "clients-replaced":            Scenario(restart("clients", "vanish", "replace")),
+}
+# fmt: on
+for role in "leader", "follower", "client":
+    OPERATIONS[f"{role}-vanishes"] = Scenario([("vanish", role), ("wait", 15)])
+    OPERATIONS |= {f"{role}-paused-{seconds}s": pause(role, seconds) for seconds in (4, 20)}
+
+TARGETS = {
+    "leader": "follower followers clients all",
+    "follower": "leader second servers clients all",
+    "client": "follower servers all",
+    "all": "leader follower client all",
+}
+
+
+def generated(seed, count):
+    """Returns network faults by name. Python promises the same numbers only of random()."""
+    rng, found = random.Random(seed), {}
+
+    def pick(*choices):
+        return choices[int(rng.random() * len(choices))]
+
+    while len(found) < count:
+        source = pick(*TARGETS)
+        target = pick(*TARGETS[source].split())
+        port = pick("any", "any", "any", "8300", "8300", "8300", "8301", "8301/udp")
+        direction = pick("to", "from", "both")
+        above, percent = pick(
+            (0, 100), (0, 100), (0, 100), (0, 20), (0, 50), (pick(200, 1400), 100)
+        )
+        loss, seconds = (
+            Loss(source, target, port, direction, above, percent),
+            pick(3, 8, 15, 30, 30),
+        )
+        # Clients do not listen on 8300, and the gossip of six agents has few large packets.
+        is_idle = port == "8300" and target.startswith("client") and direction != "both"
+        if not is_idle and not (port.startswith("8301") and above > 200):
+            found[f"{loss}-{seconds}s"] = fault(seconds, *loss)
+    return found
+
+
+def scenarios(seed=SEED):
+    return FAULTS | OPERATIONS | generated(seed, GENERATED)

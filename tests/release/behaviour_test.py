@@ -1,0 +1,10 @@
+#!/usr/bin/env python3
+"""Compares all scenarios of tests/behaviour/compare.py with the recordings."""
+
+import os
+import sys
+from pathlib import Path
+
+COMPARE = Path(__file__).resolve().parents[1] / "behaviour/compare.py"
+
+os.execv(sys.executable, [sys.executable, COMPARE])
