@@ -3,6 +3,7 @@
  * Checks which server answers a call, and which calls are forwarded or sent
  * again. No consistent read may miss an acknowledged write.
  */
+#include <glob.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +15,7 @@
 #include "common/daemon/privsep.h"
 #include "common/ipc/ipc.h"
 #include "common/log/log.h"
+#include "tests/lib/await.h"
 #include "tests/lib/start.h"
 #include "tests/lib/tap.h"
 
@@ -270,8 +272,8 @@ begin(const char *role)
 	as_raftd = edge_as(DAEMON_raftd, paths[0]);
 	as_httpd = edge_as(DAEMON_httpd, paths[1]);
 	as_gossipd = edge_as(DAEMON_gossipd, paths[2]);
-	CHECK(turn_until(&follows, 1, 5000));
-	CHECK(turn_until(&ups, 3, 5000));
+	CHECK(turn_until(&follows, 1, PATIENCE_MS));
+	CHECK(turn_until(&ups, 3, PATIENCE_MS));
 }
 
 static void
@@ -300,11 +302,38 @@ tell(enum method method, const struct type *type, const void *notice)
 	CHECK_EQ(edge_notify(edge, method, type, notice), ERR_OK);
 }
 
+/* Returns true if no thread of catalogd runs or waits for a processor. */
+static bool
+is_asleep(void)
+{
+	char pattern[48], state = 'S';
+	glob_t threads;
+
+	snprintf(pattern, sizeof(pattern), "/proc/%d/task/*/stat", catalogd);
+	if (glob(pattern, 0, NULL, &threads) != 0)
+		return (false);
+	for (size_t i = 0; i < threads.gl_pathc && state == 'S'; i++) {
+		FILE *file = fopen(threads.gl_pathv[i], "r");
+
+		if (file == NULL ||
+		    fscanf(file, "%*d (%*[^)]) %c", &state) != 1)
+			state = '?';
+		if (file != NULL)
+			fclose(file);
+	}
+	globfree(&threads);
+	return (state == 'S');
+}
+
 /* Wait until catalogd has read all notices: edges are read independently. */
 static void
 settle(void)
 {
-	CHECK(!turn_until(&answers, answers + 1, 100));
+	for (unsigned i = 0; i < 2; i++) {
+		CHECK(!turn_until(&answers, answers + 1, 50));
+		AWAIT(
+		    is_asleep(), CHECK(!turn_until(&answers, answers + 1, 10)));
+	}
 }
 
 static void
