@@ -75,6 +75,49 @@ on_write(struct catalogd *c, struct slice name, const struct buf *why)
 	round_hurry(c);
 }
 
+static bool
+shares_id(struct catalogd *c, const struct member *m)
+{
+	struct slice id = member_tag(&m->serf, "id");
+	const struct member *one = NULL;
+
+	while ((one = members_with_id(&c->leader.members, id, one)) != NULL)
+		if (one != m)
+			return (true);
+	return (false);
+}
+
+/* Reconcile a member again if it has returned or gone while its write was under
+ * way. That change was compared with the catalog before the write, and so it
+ * seemed to need none. A possible clone is left to a round, which judges it. */
+static void
+write_end(struct catalogd *c, struct slice name, const struct buf *why,
+    bool was_alive)
+{
+	struct member *m = members_find(&c->leader.members, name);
+
+	on_write(c, name, why);
+	if (why != NULL || !c->leader.is_leading || m == NULL ||
+	    (m->serf.status == MEMBER_ALIVE) == was_alive)
+		return;
+	if (shares_id(c, m))
+		round_hurry(c);
+	else
+		reconcile_member(c, &m->serf);
+}
+
+static void
+on_alive_write(struct catalogd *c, struct slice name, const struct buf *why)
+{
+	write_end(c, name, why, true);
+}
+
+static void
+on_gone_write(struct catalogd *c, struct slice name, const struct buf *why)
+{
+	write_end(c, name, why, false);
+}
+
 /* `done` is on_write(), or calls it. */
 static void
 register_propose(
@@ -349,7 +392,7 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 	r.skip_node_update =
 	    node == NULL || (slice_equal(node->address, m->addr) &&
 				slice_equal_fold(node->id, r.id));
-	register_propose(c, &r, on_write);
+	register_propose(c, &r, on_alive_write);
 }
 
 /* --- Failed members: serfHealth becomes critical. --- */
@@ -373,7 +416,7 @@ reconcile_failure(struct catalogd *c, const struct serf_member *m)
 		return;
 	log_info(LOG_NAME, "member failed, marking health critical",
 	    "member=%.*s", SLICE_ARGS(m->name));
-	check_propose(c, m, CRITICAL, OUTPUT_FAILED, on_write);
+	check_propose(c, m, CRITICAL, OUTPUT_FAILED, on_gone_write);
 }
 
 /* A single voter has nobody to ask. */
@@ -439,8 +482,8 @@ node_deregister(struct catalogd *c, struct slice name, const char *reason)
 	log_info(LOG_NAME, "deregistering member", "member=%.*s reason=%s",
 	    SLICE_ARGS(name), reason);
 	c->leader.open_count++;
-	propose(
-	    c, FSM_DEREGISTER, &deregister_request_type, &r, on_write, name);
+	propose(c, FSM_DEREGISTER, &deregister_request_type, &r, on_gone_write,
+	    name);
 }
 
 /* Nodes without it were registered by users, and stay. */

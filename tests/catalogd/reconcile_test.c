@@ -151,6 +151,37 @@ test_a_registration_under_way_is_kept(void)
 	agent_deinit(&a);
 }
 
+/* The second change finds the catalog as it should be, since the write for the
+ * first is not applied yet. */
+static bool
+is_passing_after(enum member_status lasting, enum member_status brief)
+{
+	const enum member_status before[] = { MEMBER_ALIVE, lasting };
+	struct agent a;
+	bool result;
+
+	agent_init(&a, handlers);
+	a.c.leader.is_leading = true;
+	for (size_t i = 0; i < COUNT_OF(before); i++)
+		reconcile(&a,
+		    agent_member(&a, "n1", OLD_ID, "10.0.0.1", "3", before[i]));
+	reconcile_member(
+	    &a.c, agent_member(&a, "n1", OLD_ID, "10.0.0.1", "3", brief));
+	reconcile(&a, agent_member(&a, "n1", OLD_ID, "10.0.0.1", "3", lasting));
+	result = is_passing(&a);
+	agent_deinit(&a);
+	return (result);
+}
+
+static void
+test_a_change_during_a_write_is_not_missed(void)
+{
+	CHECK(is_passing_after(MEMBER_ALIVE, MEMBER_FAILED));
+	CHECK(is_passing_after(MEMBER_ALIVE, MEMBER_LEFT));
+	CHECK(!is_passing_after(MEMBER_FAILED, MEMBER_ALIVE));
+	CHECK(!is_passing_after(MEMBER_LEFT, MEMBER_ALIVE));
+}
+
 static struct serf_member
 missing_of(struct agent *a, const char *name, const char *daemons)
 {
@@ -191,7 +222,7 @@ test_the_check_names_missing_daemons(void)
 	CHECK_EQ(a.c.applied, before);
 	m = missing_of(&a, "n1", "raftd,healthd");
 	CHECK(says(&a, m, CRITICAL, "Agent runs without raftd and healthd,"));
-	m.status = MEMBER_FAILED;
+	m = *agent_member(&a, "n1", OLD_ID, "10.0.0.1", "3", MEMBER_FAILED);
 	CHECK(says(&a, m, CRITICAL, "Agent not live"));
 	CHECK(says(&a, missing_of(&a, "n1", ""), PASSING, "Agent alive"));
 	agent_deinit(&a);
@@ -274,6 +305,7 @@ main(void)
 	RUN(test_a_node_with_a_live_member_stays);
 	RUN(test_a_registered_member_writes_nothing);
 	RUN(test_a_registration_under_way_is_kept);
+	RUN(test_a_change_during_a_write_is_not_missed);
 	RUN(test_the_check_names_missing_daemons);
 	RUN(test_a_leader_knows_that_it_has_raftd_and_catalogd);
 	RUN(test_a_reaped_member_is_deregistered);
