@@ -27,6 +27,7 @@
 #define SNAPSHOT_THRESHOLD_DEFAULT 16384
 #define SNAPSHOT_INTERVAL_DEFAULT  SECONDS(30)
 #define TRAILING_LOGS_DEFAULT	   10240
+#define LEADERLESS_WAIT		   SECONDS(1) /* of a raftd that stops */
 
 #define LOG_FOLDER_BYTES (FOLDER_HELD_MAX + sizeof(RAFT_FILE_BESIDE))
 
@@ -339,6 +340,19 @@ is_settled(const struct raftd *d)
 		    raft->commit_index == raft->trail.last_index)));
 }
 
+/* Returns true if a server that stops has known no leader for longer than an
+ * election takes. Its callers' writes would then only wait to fail, as they do
+ * when all servers are stopped at once. */
+static bool
+has_waited_for_leader(struct raftd *d)
+{
+	struct instant now = instant_now();
+
+	if (d->ending.led_at.ns == 0 || raft_name_is_set(&d->raft.leader))
+		d->ending.led_at = now;
+	return (instant_since(now, d->ending.led_at).ns >= LEADERLESS_WAIT.ns);
+}
+
 /* Hand the lead over, send callers to other servers, and finish their writes.
  * These may need Peer.Forward, so our edge closes last. */
 static enum drain_state
@@ -360,7 +374,7 @@ raftd_drain(struct daemon *daemon)
 		daemon_turn_again(daemon);
 		return (DRAIN_SERVING);
 	}
-	if (!net_is_quiet(&d->net))
+	if (!net_is_quiet(&d->net) && !has_waited_for_leader(d))
 		return (DRAIN_SERVING);
 	return (is_settled(d) ? DRAIN_DONE : DRAIN_FINISHING);
 }

@@ -180,6 +180,7 @@ struct alarms {
 struct ending {
 	bool has_resigned;
 	bool is_turning_away;
+	struct instant led_at; /* since when the wait for a leader counts */
 };
 
 /* The last report on a certificate. */
