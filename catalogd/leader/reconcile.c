@@ -408,11 +408,15 @@ is_failure_news(struct catalogd *c, const struct serf_member *m)
 			serf_check(&c->scratch, m, CRITICAL, OUTPUT_FAILED))));
 }
 
+static bool member_restarts(struct catalogd *, const struct serf_member *);
+
+/* An inquiry may date from an earlier leadership. The member may have returned
+ * since, and have ended for a restart. */
 void
 reconcile_failure(struct catalogd *c, const struct serf_member *m)
 {
 	arena_reset(&c->scratch);
-	if (!is_failure_news(c, m))
+	if (member_restarts(c, m) || !is_failure_news(c, m))
 		return;
 	log_info(LOG_NAME, "member failed, marking health critical",
 	    "member=%.*s", SLICE_ARGS(m->name));

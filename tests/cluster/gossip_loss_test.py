@@ -18,20 +18,52 @@ def leader_of(servers):
     return next((s for s in servers if s.host + ":8300" == address), None)
 
 
-def gossip_cut(f, agent):
+def gossip_cut(f, agent, verb="add"):
     number = f.agents.index(agent) + 1
     for address in f.network.addresses(number):
         for way in ("iif", f"v{number}"), ("to", address):
-            network.run(*network.ip(address), "rule", "add", *way, "dport", "8301", "blackhole")
+            network.run(*network.ip(address), "rule", verb, *way, "dport", "8301", "blackhole")
 
 
 def health_of(client):
     return wait_for("the checks", lambda: client.call("GET", "health/node/" + client.name))
 
 
+def lead_give(heir, asked):
+    path = "operator/raft/transfer-leader?id=" + heir.call("GET", "agent/self")["Config"]["NodeID"]
+    wait_for("the lead goes back", lambda: asked.call("POST", path))
+
+
+def await_autopilot(server):
+    """Wait until autopilot has finished a round, and then another."""
+
+    def index():
+        rows = server.call("GET", "operator/autopilot/health")["Servers"]
+        return max(row["LastIndex"] for row in rows)
+
+    first = wait_for("a round of autopilot", index)
+    server.wait_for_path("dc1")
+    wait_for("the next round", lambda: index() > first)
+
+
+def check_grace_is_kept(f, old, client):
+    """The failure that the former leader once saw must not end a later grace."""
+    gossip_cut(f, old, "del")
+    for agent in f.agents:
+        old.put("/v1/agent/join/" + agent.address)
+    leader = settle(*f.agents)
+    assert client.stop(limit=60)
+    wait_for("only the client has failed", lambda: failed(old) == {client.name})
+    if leader is not old:
+        lead_give(old, leader)
+    await_autopilot(old)
+    (check,) = wait_for("the checks", lambda: old.call("GET", "health/node/" + client.name))
+    same(check["Status"], "passing")
+
+
 def hands_over(f):
     servers = [f.server("ours", name, "dc1", expect=3) for name in "abc"]
-    client = f.client("ours", "client", "dc1")
+    client = f.client("ours", "client", "dc1", restart_grace="10m")
     settle(*f.agents)
     old = wait_for("a leader", lambda: leader_of(servers))
     before = health_of(client)
@@ -41,13 +73,13 @@ def hands_over(f):
     wait_for("another leader", lambda: leader_of(servers) not in (old, None))
 
     # Now the server begins to lead with members that have failed already.
-    path = "operator/raft/transfer-leader?id=" + old.call("GET", "agent/self")["Config"]["NodeID"]
-    wait_for("the lead goes back", lambda: client.call("POST", path))
+    lead_give(old, client)
     wait_for("another leader", lambda: leader_of([old, *servers]) not in (old, None))
     same(health_of(client), before)
     same(len(wait_for("the voters", lambda: client.call("GET", "status/peers"))), 3)
     other = next(s for s in servers if s is not old)
     until(other, "server-impaired", old.name + " is impaired: .* not the gossip .*")
+    check_grace_is_kept(f, old, client)
     f.check_no_crash()
 
 
