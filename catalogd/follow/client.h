@@ -29,7 +29,7 @@ bool follower_give_up(struct catalogd *, struct call *);
 
 /* --- For calls that are forwarded. --- */
 
-/* Call this before a forwarded call is answered. If the method is a write, this
+/* Call this before a forwarded call succeeds. If the method is a write, this
  * invalidates the cached answers that it may have changed, so that later reads
  * show it. */
 void forwarded_note_write(struct catalogd *, enum method);
@@ -38,6 +38,9 @@ void forwarded_note_write(struct catalogd *, enum method);
  * to it. */
 bool forwarded_mark(struct catalogd *, struct call *, const void *request,
     struct forwarded_read *);
+/* Call this if a marked read has no reply at its `waive_at`. Then mark the read
+ * anew, and send it again. */
+void forwarded_note_late(struct catalogd *, struct forwarded_read *);
 /* Take the reply to a marked call or to a Views.Check. The call has ended if
  * the result is FORWARDED_PASS, and is untouched otherwise. */
 enum forwarded_verdict forwarded_answer(struct catalogd *, struct call *,

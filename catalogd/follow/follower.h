@@ -143,6 +143,9 @@ void reads_answer(struct waiting_read *, const struct view_answer *);
 void reads_pass_on(struct waiting_read *, bool is_hopeless);
 void reads_fail(struct waiting_read *, struct slice why);
 void reads_call_confirmation(struct follower *, struct confirmation *);
+/* Append a reply with other values for KnownLeader and LastContact. */
+void reads_put_aged(
+    struct buf *out, struct slice reply, bool has_leader, struct duration age);
 
 /* --- forwarded.c --- */
 

@@ -127,6 +127,13 @@ forwarded_mark(struct catalogd *c, struct call *call, const void *request,
 	return (true);
 }
 
+void
+forwarded_note_late(struct catalogd *c, struct forwarded_read *r)
+{
+	forwarded_waive(&c->follower->core, r, instant_now());
+	effects_run(c->follower);
+}
+
 static void
 check_answer(struct catalogd *c, struct call *call,
     const struct view_check *request, struct slice reply)
@@ -154,7 +161,7 @@ forwarded_answer(struct catalogd *c, struct call *call, const void *request,
 	struct follow *f = &c->follower->core;
 	struct slice content = answer->body;
 	struct version_vector t;
-	struct buf reply;
+	struct buf reply = { 0 };
 
 	if (call->method == METHOD_Views_Check) {
 		check_answer(c, call, request, answer->body);
@@ -172,6 +179,12 @@ forwarded_answer(struct catalogd *c, struct call *call, const void *request,
 		if (e != NULL && forwarded_keep(f, &e->view, &t)) {
 			effects_run(c->follower);
 			cache_keep_forwarded(e, content);
+		}
+		if (forwarded_may_lack_write(f, r, &t)) {
+			reads_put_aged(
+			    &reply, content, false, t.meta.last_contact);
+			call_answer_buf(call, &reply, 0);
+			return (FORWARDED_PASS);
 		}
 		if (r->mode != READ_STALE && t.is_lasting &&
 		    edge_peer(call->edge) == DAEMON_httpd && is_latest(c, &t))

@@ -71,9 +71,8 @@ reads_fail(struct waiting_read *r, struct slice why)
 	call_fail_text(release(r)->call, why);
 }
 
-/* Append a reply with other values for KnownLeader and LastContact. */
-static void
-put_aged(
+void
+reads_put_aged(
     struct buf *out, struct slice reply, bool has_leader, struct duration age)
 {
 	struct reader in = reader(reply);
@@ -123,7 +122,7 @@ reads_answer(struct waiting_read *r, const struct view_answer *how)
 		mirror_answer(&e->copy, call);
 		return;
 	}
-	put_aged(&reply,
+	reads_put_aged(&reply,
 	    buf_slice(how->is_forwarded_reply ? &e->forwarded : &e->copy.reply),
 	    how->has_leader, age);
 	call_answer_buf(call, &reply, 0);
@@ -154,7 +153,10 @@ on_confirmed(void *arg, const struct answer *answer)
 	if (answer->err != ERR_OK) {
 		struct slice why = peer_failure(answer);
 
-		if (!upstream_blame(w, answer))
+		/* If the leader is known to be out of reach, only heartbeats
+		 * and views judge the server. */
+		if (seen_has_waived_writes(f, instant_now()) ||
+		    !upstream_blame(w, answer))
 			confirmation_fail(
 			    f, round, failure_of(why), why, instant_now());
 	} else if (vector_decode(answer->body, &arena, &vector))

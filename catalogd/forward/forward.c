@@ -54,6 +54,7 @@ struct forward {
 	bool is_shortcut;  /* sent to the leader, past our own server */
 	ev_timer timer;	   /* ends a pause, or a stranded write */
 	ev_timer silence;  /* runs while an answer is due at once */
+	ev_timer waiver;   /* expires at read.waive_at */
 };
 
 /* --- Methods. --- */
@@ -132,6 +133,7 @@ list_leave(struct forward *f)
 	f->is_listed = false;
 	ev_timer_stop(f->owner->daemon->loop, &f->timer);
 	ev_timer_stop(f->owner->daemon->loop, &f->silence);
+	ev_timer_stop(f->owner->daemon->loop, &f->waiver);
 	f->call->on_cancel = NULL;
 	f->call->user_data = NULL;
 }
@@ -156,6 +158,27 @@ list_enter(struct forward *f, struct forwards *list)
 	f->is_listed = true;
 	f->call->on_cancel = on_cancel;
 	f->call->user_data = f;
+	if (f->read.waive_at.ns == 0)
+		return;
+	ev_timer_set(&f->waiver,
+	    duration_seconds(instant_since(f->read.waive_at, instant_now())),
+	    0);
+	ev_timer_start(f->owner->daemon->loop, &f->waiver);
+}
+
+/* Send a stale read again, so that a follower may answer it. */
+static void
+on_waiver(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
+{
+	struct forward *f = w->data;
+	struct duration wait = f->target.options->max_query_time;
+
+	if (wait.ns <= 0)
+		wait = watch_wait_of(f->target.options);
+	forwarded_note_late(f->owner, &f->read);
+	on_cancel(f->call);
+	forward_resume(f->owner, f->call, f->request,
+	    NANOSECONDS(wait.ns - SECONDS(FOLLOW_WAIVE_S).ns));
 }
 
 static void
@@ -169,7 +192,6 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 		try(f);
 		return;
 	}
-	forwarded_note_write(f->owner, f->call->method);
 	call_fail(f->call,
 	    "the server does not answer: %.*s may have done this, or not",
 	    SLICE_ARGS(f->address));
@@ -367,7 +389,8 @@ on_reply(void *arg, const struct answer *answer)
 	list_leave(f);
 	f->ask = 0;
 	duty_report(f, answer);
-	forwarded_note_write(f->owner, f->call->method);
+	if (answer->err == ERR_OK)
+		forwarded_note_write(f->owner, f->call->method);
 	f->owner->servers.news += answer->err == ERR_OK;
 	if (answer->err == ERR_OK && target_is_beyond_followers(&f->target))
 		ways_arrived(
@@ -654,7 +677,8 @@ forward_of(struct catalogd *c, struct call *call, const void *request)
 	f->target = target_of(c, call->method, request);
 	ev_timer_init(&f->timer, on_timer, 0, 0);
 	ev_timer_init(&f->silence, on_silence, 0, WAYS_DOUBT_S);
-	f->timer.data = f->silence.data = f;
+	ev_timer_init(&f->waiver, on_waiver, 0, 0);
+	f->timer.data = f->waiver.data = f->silence.data = f;
 	call->forward = f;
 	return (f);
 }

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import network
 from federation import NO_PATH, UNREACHABLE, Federation, contains, same
 from tap import Tap
+from views import has_leader, key_set
 from waiting import wait_for
 
 MOVED = "calls do not get through a server"
@@ -78,6 +79,31 @@ def leader_is_lost(servers, client):
     assert sum(s["Name"] == "x" for s in leader.call("GET", "session/list")) <= 1
 
 
+def nobody_calls_leader(servers, client):
+    _, leader = attach(servers, client)
+    question = ("+short", "s1.node.consul", network.record_type(servers[0].address))
+    viewed, forwarded = "/v1/kv/b?stale&raw", "/v1/catalog/nodes?stale&near=s1"
+
+    def read(path):
+        # A confirmation that is stuck would fail after 12 s.
+        answer = client.ask("GET", path, timeout=10)
+        same(answer.status, 200)
+        return answer
+
+    wait_for("a view", lambda: client.dig(*question) == servers[0].address)
+    for number, paths in enumerate([(viewed, forwarded), (forwarded, viewed)]):
+        # A transaction counts as a write both to keys and to the catalog.
+        write = [key_set("b", b"%d" % number)]
+        wait_for("a write", lambda write=write: client.call("PUT", "txn", write))
+        with contextlib.ExitStack() as faults:
+            for agent in {client, *servers} - {leader}:
+                faults.enter_context(dropped(agent, leader))
+            answers = {path: read(path) for path in paths}
+            assert answers[viewed].body == b"%d" % number or not has_leader(answers[viewed])
+            same(client.dig(*question), servers[0].address)
+        wait_for("the leader is known again", lambda: has_leader(read(viewed)))
+
+
 def leader_cannot_be_dialled(servers, client):
     follower, _ = attach(servers, client)
     others = [s for s in servers if s is not follower]
@@ -134,6 +160,7 @@ def main():
             tap.test("a server loses its link to a datacenter", datacenter_is_lost, *home, far)
             tap.test("a dead datacenter and bad calls move nobody", harmless_failures, *home, far)
             tap.test("a follower loses its link to the leader", leader_is_lost, *home)
+            tap.test("stale reads need no call to the leader", nobody_calls_leader, *home)
             tap.test("a follower cannot dial the leader", leader_cannot_be_dialled, *home)
             tap.test("no daemon has crashed", f.check_no_crash)
 

@@ -13,6 +13,7 @@
 #define SETTLED		(12 * SECOND) /* after the last fault */
 #define UNREAD_LASTS	(10 * SECOND)
 #define RIGHTS_SLACK	(4 * SECOND) /* a heartbeat, and a call */
+#define STALE_LASTS	(3 * SECOND) /* while only followers answer */
 #define READ_LASTS	(45 * SECOND)
 /* A crowded server has 6 s for its first heartbeat. An outage begins after one
  * more second. */
@@ -193,6 +194,10 @@ check_waiting(const struct read *r)
 
 	if (world.now - r->wait_until > READ_LASTS)
 		broken("a read never ends");
+	if (world.uncallable_since != 0 && r->waiting.mode == READ_STALE &&
+	    r->begun_at >= world.uncallable_since &&
+	    world.now - r->wait_until > STALE_LASTS)
+		broken("a stale read waits for the leader");
 	if (r->phase == READ_AT_VIEW && r->waiting.wait_index > 0 &&
 	    r->begun_at < world.reset_at)
 		broken("a blocking read outlasts a reset");

@@ -252,6 +252,7 @@ read_send(struct read *r)
 	    call_new(CALL_READ, client->order[0], r, READ_DEADLINE);
 
 	r->phase = READ_FORWARDED;
+	r->call = c->id;
 	c->key = r->key;
 	c->mode = r->waiting.mode;
 	c->min_index = r->min_index;
@@ -524,6 +525,9 @@ on_confirmation(struct call *c)
 	else if (c->error == CALL_LEADERLESS)
 		confirmation_fail(core, round, CONFIRMATION_LEADERLESS,
 		    SLICE("no leader"), now());
+	else if (seen_has_waived_writes(core, now()))
+		confirmation_fail(core, round, CONFIRMATION_BROKEN,
+		    SLICE("a failure"), now());
 	else
 		upstream_tell(UPSTREAM_FAILED, NULL);
 	effects_run();
@@ -583,7 +587,9 @@ on_read(struct call *c)
 		v->forwarded = c->version;
 	effects_run();
 	read_end(r,
-	    (struct outcome){ c->version, t->meta.known_leader,
+	    (struct outcome){ c->version,
+		t->meta.known_leader &&
+		    !forwarded_may_lack_write(core, &r->forwarded, t),
 		t->meta.last_contact.ns + world.now - c->answered_at, false,
 		t->rules },
 	    r->waiting.mode != READ_STALE && r->key != EXPIRING_KEY &&
@@ -593,11 +599,13 @@ on_read(struct call *c)
 static void
 on_write(struct call *c)
 {
+	if (c->error != CALL_OK)
+		return;
 	core->seen.writes[REALM_KEYS]++;
 	client->buckets[ACL_BUCKET]++;
 	client->has_written = true;
 	/* A deposed leader with a broken lease may misplace the write. */
-	if (c->error == CALL_OK && c->version > world.written[c->key] &&
+	if (c->version > world.written[c->key] &&
 	    world.now > world.lease_broken_until)
 		world.written[c->key] = c->version;
 }
@@ -669,6 +677,15 @@ calls_sweep(void)
 }
 
 static void
+read_waive(struct read *r)
+{
+	forwarded_waive(core, &r->forwarded, now());
+	effects_run();
+	call_cancel(r->call);
+	read_forward(r);
+}
+
+static void
 timers_run(void)
 {
 	if (world.now >= client->retry_at) {
@@ -683,6 +700,10 @@ timers_run(void)
 	for (struct read *r = client->reads; r < client->reads + READS_MAX; r++)
 		if (r->phase == READ_PAUSED && world.now >= r->resume_at)
 			read_send(r);
+		else if (r->phase == READ_FORWARDED &&
+			 r->forwarded.waive_at.ns != 0 &&
+			 world.now >= r->forwarded.waive_at.ns)
+			read_waive(r);
 		else if (r->phase == READ_AT_VIEW &&
 			 r->waiting.wait_index > 0 &&
 			 world.now >= r->wait_until) {
@@ -730,7 +751,7 @@ client_tick(void)
 						  : UPSTREAM_SIGN_OF_LIFE,
 		    NULL);
 	client->has_news = client->has_written = false;
-	confirmations_send(core);
+	confirmations_send(core, now());
 	effects_run();
 }
 

@@ -321,6 +321,8 @@ server_answer(struct call *c)
 			leader = c->server;
 	} else if (c->mode == READ_STALE)
 		leader = NOBODY;
+	if (world.uncallable_since != 0 && leader != c->server)
+		return (false);
 	if (leader == NOBODY) {
 		c->error = CALL_LEADERLESS;
 		return (world.now - c->held_at > HOLD);

@@ -291,6 +291,32 @@ catch_up(void)
 	run_for(13 * SECOND, load);
 }
 
+/* Right after a write, the followers can no longer call the leader, although
+ * they still get its entries. A small max_stale has a read forwarded. */
+static void
+leader_uncallable(void)
+{
+	const int key = 1;
+	uint32_t written;
+
+	for (int i = 0; i < SERVERS; i++)
+		world.servers[i].apply_delay = 0;
+	run_for(SECOND, quiet);
+	written = world.written[key];
+	client_write(key);
+	for (int i = 0; i < 100 && world.written[key] == written; i++)
+		run_for(TICK, quiet);
+	world.calm_since = INT64_MAX;
+	world.uncallable_since = world.now;
+	for (int i = 0; i < 3 * KEYS; i++) {
+		client_read(i % KEYS, READ_STALE, false, draw(2) * MS);
+		run_for(draw(2 * SECOND), quiet);
+	}
+	world.uncallable_since = 0;
+	heal();
+	run_for(14 * SECOND, quiet);
+}
+
 static void
 run_seed(uint64_t seed)
 {
@@ -315,6 +341,7 @@ run_seed(uint64_t seed)
 	token_return();
 	fall_behind();
 	catch_up();
+	leader_uncallable();
 	client_stop();
 	printf("ok - views seed %" PRIu64 ": %" PRIu64
 	       " local answers, %" PRIu64 " with an age, %" PRIu64

@@ -132,6 +132,7 @@ struct read {
 	int key;
 	int64_t begun_at, wait_until, resume_at;
 	uint64_t min_index;
+	uint64_t call; /* the id of its last call */
 	struct round *round;
 	/* Versions, when the read began. */
 	uint32_t acknowledged, written, shown;
@@ -203,6 +204,8 @@ struct world {
 	int64_t heard_transit;	    /* of the message that has set `heard` */
 	int64_t reset_at;	    /* of all views */
 	bool has_lone_fault;	    /* of one server, after a long calm */
+	/* Since when no call of the client gets to the leader, or 0. */
+	int64_t uncallable_since;
 	uint64_t local, forwarded, aged, kept, rejected, resets, moves;
 	uint64_t suspended; /* answers from a view that was suspended */
 };

@@ -19,7 +19,7 @@
  *
  * Time   comes with each event; an effect says when the next timer is due
  * Order  each function that takes `now` and may change the struct follow is an
- *	  event, unless its comment says otherwise. So is confirmations_send()
+ *	  event, unless its comment says otherwise
  * Tests  tests/sim/views_sim.c
  */
 #ifndef CATALOGD_FOLLOW_H
@@ -33,6 +33,8 @@
 #include "realm.h"
 
 #define FOLLOW_BUCKETS 8192U
+/* How long a stale read waits for the leader after a write; see struct seen. */
+#define FOLLOW_WAIVE_S 1
 
 struct follow;
 
@@ -84,7 +86,7 @@ enum upstream_event {
 	UPSTREAM_SIGN_OF_LIFE,	   /* some server has joined or answered */
 	UPSTREAM_WRITE_DONE,	   /* the same, and a write was forwarded */
 	UPSTREAM_RETRY,		   /* the pause of a backoff is over */
-	UPSTREAM_TIMER,		   /* an outage may begin, or begin again */
+	UPSTREAM_TIMER,		   /* an outage or a waiver may be due */
 };
 
 struct upstream_input {
@@ -132,6 +134,8 @@ struct upstream_server {
 };
 
 void upstream_step(struct follow *, struct upstream_input, struct instant now);
+/* For the core: append FOLLOW_SERVER_PUBLISH, which also sets the timer. */
+void upstream_report_put(struct follow *);
 /* Returns true in an outage, when reads must not wait for a current server. */
 bool upstream_is_out(const struct follow *);
 /* Returns the value of KnownLeader in stale answers. */
@@ -270,6 +274,7 @@ struct waiting_read {
 	bool is_confirmed;	/* the leader has answered, or need not */
 	unsigned confirmations; /* how often it has needed one */
 	uint64_t version;	/* of the view, when the leader was asked */
+	uint64_t writes;	/* those of `seen`, when the read began */
 };
 
 /* One Views.Check, which asks the leader whether views are still current, and
@@ -282,6 +287,8 @@ struct confirmation {
 	uint64_t writes[REALM_COUNT]; /* those of `seen`, when it was sent */
 	/* A leader that lacks this entry has a new log (struct log_check). */
 	uint64_t expected_index;
+	/* When stale reads stop waiting for it, or never. */
+	struct instant waive_at;
 	/* The host stores the id of the call here, and 0 when it ends. */
 	uint64_t call;
 };
@@ -313,7 +320,9 @@ void reads_forward(struct follow *, struct cached_view *);
 
 /* Call this at the end of a turn. It asks the leader once for all reads that
  * need a confirmation. */
-void confirmations_send(struct follow *);
+void confirmations_send(struct follow *, struct instant now);
+/* For the core: let stale reads go on without the leader; see struct seen. */
+void confirmations_waive(struct follow *, struct instant now);
 /* Report how a confirmation has ended. Both functions free it. */
 void confirmation_succeed(struct follow *, struct confirmation *,
     const struct version_vector *, struct instant now);
@@ -331,6 +340,12 @@ struct forwarded_read {
 	unsigned servers_tried; /* that had no leader */
 	unsigned rejections;	/* of other replies that were too old */
 	struct instant first_rejection;
+	enum realm realm;
+	uint64_t writes; /* those of `seen` if some were unplaced, or 0 */
+	/* If a stale read is sent on to the leader, this is the time for
+	 * forwarded_waive(). Otherwise it is zero. */
+	struct instant waive_at;
+	bool is_waived; /* it was not sent on, despite unplaced writes */
 };
 
 enum forwarded_verdict {
@@ -341,13 +356,22 @@ enum forwarded_verdict {
 };
 
 /* Returns the minimum index to send with the read. This is no event, so the
- * host may call it while it carries out FOLLOW_READ_FORWARD. */
+ * host may call it while it carries out FOLLOW_READ_FORWARD. The struct of a
+ * new read must be zeroed. */
 uint64_t forwarded_begin(struct follow *, struct forwarded_read *,
     enum read_mode, enum realm, struct instant now);
 /* Note the version vector of the read's reply, and decide whether that reply is
  * recent enough to be passed on. */
 enum forwarded_verdict forwarded_judge(struct follow *, struct forwarded_read *,
     const struct version_vector *, size_t server_count, struct instant now);
+/* This event says that the read has no reply at its `waive_at`. The host must
+ * then cancel its call, and pass the same struct to forwarded_begin() again. */
+void forwarded_waive(
+    struct follow *, struct forwarded_read *, struct instant now);
+/* Returns true if the reply may lack a write of this agent. The answer must
+ * then say that no leader is known. */
+bool forwarded_may_lack_write(const struct follow *,
+    const struct forwarded_read *, const struct version_vector *);
 /* This event says that a reply is passed on whose request has this view.
  * Returns true if the reply is later than the view's. The host must then keep
  * it beside the view, to answer from it in an outage. */
@@ -360,11 +384,14 @@ struct seen {
 	uint64_t history, rules; /* as in a version vector */
 	uint64_t applied;	 /* the last entry that any server has shown */
 	uint64_t confirmed;	 /* the last one that the leader has shown */
-	/* The host counts the writes that have passed through this agent. */
+	/* The host counts the writes that this agent has acknowledged. */
 	uint64_t writes[REALM_COUNT];
 	/* The reply to a write does not name its entry. A later confirmation
 	 * places it: the first `placed` writes lie at or before `placed_at`. */
 	uint64_t placed[REALM_COUNT], placed_at[REALM_COUNT];
+	/* The leader was slow to place the first `waived` writes. Stale reads
+	 * do not wait for that any more, and say that no leader is known. */
+	uint64_t waived[REALM_COUNT];
 	/* For each bucket, the entry that is known to have changed it last. */
 	uint64_t changed[FOLLOW_BUCKETS];
 };
@@ -389,6 +416,8 @@ uint64_t seen_data_changed(
  * known yet, and if the leader can be asked for it. */
 bool seen_has_unplaced_writes(
     const struct follow *, enum realm, struct instant now);
+/* Returns true if a write was waived and has not been placed since. */
+bool seen_has_waived_writes(const struct follow *, struct instant now);
 
 /* --- The whole core. --- */
 
@@ -414,6 +443,9 @@ struct follow {
 	/* The reads for the confirmation at the end of this turn. */
 	struct waiting_reads unconfirmed;
 	bool wants_confirmation; /* send one even if there are no such reads */
+	/* The earliest `waive_at` of the confirmations that are open, or have
+	 * been lost since the last success. */
+	struct instant waive_at;
 	struct log_check log_check;
 	LIST_HEAD(, confirmation) confirmations; /* that were sent */
 	/* Until then the leader is assumed not to know views. */

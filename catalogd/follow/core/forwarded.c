@@ -29,15 +29,43 @@ forwarded_begin(struct follow *f, struct forwarded_read *r, enum read_mode mode,
     enum realm realm, struct instant now)
 {
 	assert(realm < REALM_COUNT);
-	*r = (struct forwarded_read){ .mode = mode,
-		.min_index = f->seen.applied };
+	if (r->is_waived)
+		return (f->seen.applied);
+	*r = (struct forwarded_read){
+		.mode = mode, .realm = realm, .min_index = f->seen.applied
+	};
 	if (mode != READ_STALE)
 		return (0);
 	if (f->upstream.state == UPSTREAM_IDLE ||
 	    !seen_has_unplaced_writes(f, realm, now))
 		return (r->min_index);
+	r->writes = f->seen.writes[realm];
+	r->is_waived = r->writes <= f->seen.waived[realm];
+	if (r->is_waived)
+		return (r->min_index);
 	f->wants_confirmation = true;
+	r->waive_at = instant_add(now, SECONDS(FOLLOW_WAIVE_S));
 	return (UINT64_MAX);
+}
+
+/* If the writes have been placed meanwhile, the leader can be called, so other
+ * reads still wait for it. */
+void
+forwarded_waive(struct follow *f, struct forwarded_read *r, struct instant now)
+{
+	r->waive_at = (struct instant){ 0 };
+	r->is_waived = true;
+	if (r->writes > f->seen.placed[r->realm] &&
+	    r->writes > f->seen.waived[r->realm])
+		confirmations_waive(f, now);
+}
+
+bool
+forwarded_may_lack_write(const struct follow *f, const struct forwarded_read *r,
+    const struct version_vector *t)
+{
+	return (r->is_waived && (f->seen.placed[r->realm] < r->writes ||
+				    t->applied < f->seen.placed_at[r->realm]));
 }
 
 static bool

@@ -17,6 +17,10 @@
  * what this agent has shown for its request. It still waits for one attempt to
  * refresh a suspended view. All reads of a turn share one confirmation.
  *
+ * A server may be current and yet unable to call the leader. So a stale read
+ * skips step 3 after FOLLOW_WAIVE_S, and later ones skip it at once until the
+ * next write. Their answers say that no leader is known.
+ *
  * Tests  tests/sim/views_sim.c
  */
 #include <assert.h>
@@ -84,6 +88,15 @@ is_unserved(const struct follow *f, const struct waiting_read *r)
 	return (outage == OUTAGE_UNREACHABLE && upstream_heard(f).ns == 0);
 }
 
+/* Returns true if a stale read goes on without the confirmation that it needs.
+ */
+static bool
+is_waived(const struct follow *f, const struct waiting_read *r)
+{
+	return (r->mode == READ_STALE && !r->is_confirmed &&
+		r->writes <= f->seen.waived[r->realm]);
+}
+
 static enum next_step
 next_of_stale(
     const struct follow *f, const struct waiting_read *r, struct instant now)
@@ -97,7 +110,7 @@ next_of_stale(
 			return (NEXT_FORWARD);
 	} else if (r->queue != NULL)
 		return (NEXT_WAIT);
-	else if (!r->is_confirmed)
+	else if (!r->is_confirmed && !is_waived(f, r))
 		return (NEXT_CONFIRM);
 	else if (cached_view_was_suspended(v) || v->vector.applied < r->needed)
 		return (NEXT_REFRESH);
@@ -160,7 +173,8 @@ may_be_cached(
 		return (t->applied >= seen_changed(f, t));
 	if (upstream_is_out(f))
 		return (!cached_view_was_suspended(r->view));
-	return (!seen_has_unplaced_writes(f, r->realm, now) &&
+	return (!is_waived(f, r) &&
+		!seen_has_unplaced_writes(f, r->realm, now) &&
 		t->applied >= entry_needed(f, r));
 }
 
@@ -224,7 +238,7 @@ answer(struct follow *f, struct waiting_read *r, struct instant now)
 	const struct view_answer how = {
 		.changes = v->vector.changes.items,
 		.change_count = v->vector.changes.count,
-		.has_leader = upstream_has_leader(f),
+		.has_leader = upstream_has_leader(f) && !is_waived(f, r),
 		.is_forwarded_reply = upstream_is_out(f) &&
 				      v->forwarded_index > v->vector.applied,
 		.may_be_cached = may_be_cached(f, r, now),
@@ -258,6 +272,11 @@ step(struct follow *f, struct waiting_read *r, struct instant now)
 		r->needed = later(r->needed, entry_needed(f, r));
 		r->is_dated = true;
 	}
+	if (is_waived(f, r)) {
+		queue_set(r, NULL);
+		r->is_confirmed = r->writes <= f->seen.placed[r->realm];
+		r->needed = later(r->needed, f->seen.placed_at[r->realm]);
+	}
 	switch (next_of(f, r, now)) {
 	case NEXT_WAIT:
 		break;
@@ -286,6 +305,7 @@ read_begin(struct follow *f, struct waiting_read *r, struct cached_view *v,
 	assert(v->state != VIEW_BYPASSED);
 	assert(r->view == NULL);
 	r->view = v;
+	r->writes = f->seen.writes[r->realm];
 	r->is_confirmed = r->mode == READ_STALE &&
 			  !seen_has_unplaced_writes(f, r->realm, now);
 	TAILQ_INSERT_TAIL(&v->reads, r, entry);
@@ -337,8 +357,34 @@ reads_forward(struct follow *f, struct cached_view *v)
 
 /* --- Confirmations. --- */
 
+/* Limit the time for which stale reads wait for this confirmation. */
+static void
+waiver_schedule(struct follow *f, struct confirmation *c, struct instant now)
+{
+	c->waive_at = instant_add(now, SECONDS(FOLLOW_WAIVE_S));
+	if (!instant_before(c->waive_at, f->waive_at))
+		return;
+	f->waive_at = c->waive_at;
+	upstream_report_put(f);
+}
+
 void
-confirmations_send(struct follow *f)
+confirmations_waive(struct follow *f, struct instant now)
+{
+	struct confirmation *c;
+	struct cached_view *v;
+
+	memcpy(f->seen.waived, f->seen.writes, sizeof(f->seen.waived));
+	f->waive_at = INSTANT_NEVER;
+	LIST_FOREACH(c, &f->confirmations, entry)
+		c->waive_at = INSTANT_NEVER;
+	upstream_report_put(f);
+	LIST_FOREACH(v, &f->views, entry)
+		reads_step(f, v, now);
+}
+
+void
+confirmations_send(struct follow *f, struct instant now)
 {
 	bool is_wanted = !TAILQ_EMPTY(&f->unconfirmed) || f->log_check.is_due ||
 			 (f->wants_confirmation && !upstream_is_out(f));
@@ -350,6 +396,7 @@ confirmations_send(struct follow *f)
 		return;
 	c = xcalloc(1, sizeof(*c));
 	c->owner = f;
+	c->waive_at = INSTANT_NEVER;
 	c->expected_index = f->log_check.is_due ? f->log_check.min_index : 0;
 	c->is_consistent = f->log_check.is_due;
 	f->log_check.is_due = false;
@@ -359,6 +406,8 @@ confirmations_send(struct follow *f)
 		queue_set(r, &c->reads);
 		r->version = r->view->version;
 		c->is_consistent |= r->mode == READ_CONSISTENT;
+		if (r->mode == READ_STALE)
+			waiver_schedule(f, c, now);
 	}
 	LIST_INSERT_HEAD(&f->confirmations, c, entry);
 	effects_put(f, (struct follow_effect){
@@ -410,6 +459,9 @@ confirmation_succeed(struct follow *f, struct confirmation *c,
 		step(f, r, now);
 	}
 	confirmation_free(c);
+	f->waive_at = INSTANT_NEVER;
+	LIST_FOREACH(c, &f->confirmations, entry)
+		f->waive_at = instant_min(f->waive_at, c->waive_at);
 }
 
 /* The server has waited for a leader already, so a forwarded read would only

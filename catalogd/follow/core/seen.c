@@ -152,3 +152,13 @@ seen_has_unplaced_writes(
 	return (f->seen.placed[realm] != f->seen.writes[realm] &&
 		!instant_before(now, f->unconfirmable_until));
 }
+
+bool
+seen_has_waived_writes(const struct follow *f, struct instant now)
+{
+	for (enum realm i = 0; i < REALM_COUNT; i++)
+		if (seen_has_unplaced_writes(f, i, now) &&
+		    f->seen.waived[i] > f->seen.placed[i])
+			return (true);
+	return (false);
+}

@@ -326,6 +326,7 @@ on_heartbeat(
 	else {
 		u->state = UPSTREAM_OPEN;
 		heartbeat_ask(f, HEARTBEAT_WAIT);
+		f->wants_confirmation |= seen_has_waived_writes(f, now);
 	}
 }
 
@@ -440,12 +441,12 @@ invariants_check(const struct follow *f)
 	assert(f->outdated_count <= f->view_count);
 }
 
-static void
-publish(struct follow *f)
+void
+upstream_report_put(struct follow *f)
 {
 	const struct upstream_server *u = &f->upstream;
 	const struct upstream_report report = {
-		.timer = timer_of(u),
+		.timer = instant_min(timer_of(u), f->waive_at),
 		.heard = upstream_heard(f),
 		.overdue = u->overdue,
 		.view_count = f->view_count,
@@ -470,7 +471,7 @@ settle(struct follow *f, enum upstream_state before, struct instant now)
 	if (!instant_before(now, u->write_grace_until))
 		u->write_grace_until = NO_TIME;
 	invariants_check(f);
-	publish(f);
+	upstream_report_put(f);
 	if (before == UPSTREAM_PROBING && u->state == UPSTREAM_OPEN)
 		cached_views_step(f, VIEW_ON_OPENED, now);
 	if (u->outage != OUTAGE_NONE &&
@@ -534,6 +535,8 @@ upstream_step(struct follow *f, struct upstream_input in, struct instant now)
 		break;
 	}
 	settle(f, before, now);
+	if (in.event == UPSTREAM_TIMER && !instant_before(now, f->waive_at))
+		confirmations_waive(f, now);
 }
 
 void
@@ -541,6 +544,7 @@ follow_init(struct follow *f, struct follow_options options)
 {
 	assert(options.acl_bucket < FOLLOW_BUCKETS);
 	f->options = options;
+	f->waive_at = INSTANT_NEVER;
 	TAILQ_INIT(&f->unconfirmed);
 	/* The last catalogd may have acknowledged some. */
 	for (enum realm i = 0; i < REALM_COUNT; i++)
