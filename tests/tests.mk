@@ -223,7 +223,7 @@ check:
 .PHONY: check-all
 check-all:
 	@conf/packages build check check-all dist
-	@+$(BUILD_ALL) tools own-dist fuzzers sanitized thread-sanitized
+	@+$(BUILD_ALL) tools bytecode own-dist fuzzers sanitized thread-sanitized
 	$(RUN_TESTS) $(or $(TIERS),check ci)
 
 # What is too slow for CI. The files of tests/release/ fetch their own tools.
@@ -251,6 +251,11 @@ thread-sanitized:
 .PHONY: tools
 tools:
 	@tests/lib/tool $(TOOLS) >/dev/null
+
+# Under PYTHONDONTWRITEBYTECODE, each job would compile the fixtures again.
+.PHONY: bytecode
+bytecode:
+	@tests/lib/bin/python3 -m compileall -q tests
 
 # The programs, and the unit tests that need `tsan` in tests/plan.txt.
 .PHONY: threads-built
