@@ -184,6 +184,8 @@ self_check_pushed(
 	struct slice error = answer->text;
 	enum error_kind kind = error_kind(error);
 
+	if (kind == ERROR_SILENT)
+		return; /* it is sent again, so we still await its answer */
 	v->has_progress = true;
 	if (answer->err == ERR_OK)
 		return;

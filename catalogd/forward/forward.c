@@ -854,6 +854,16 @@ forward_abandon(struct catalogd *c, struct slice address)
 	}
 }
 
+/* healthd sends such a write again as soon as we give it up, and repairs what a
+ * late copy does (healthd/core/sync.h). */
+static bool
+is_push(const struct forward *f)
+{
+	return (edge_peer(f->call->edge) == DAEMON_healthd &&
+		(f->call->method == METHOD_Catalog_Register ||
+		    f->call->method == METHOD_Catalog_Deregister));
+}
+
 /* A write cannot follow the client to its next server. It still succeeds if the
  * fault is short, and is sent again if it turns out not to have been taken. */
 static void
@@ -868,7 +878,7 @@ on_left(struct catalogd *c, struct slice address)
 		f->is_stranded = true;
 		if (method_may_repeat(f->call->method))
 			continue;
-		ev_timer_set(&f->timer, STRANDED_S, 0);
+		ev_timer_set(&f->timer, is_push(f) ? 0 : STRANDED_S, 0);
 		ev_timer_start(c->daemon->loop, &f->timer);
 	}
 }

@@ -21,7 +21,8 @@
  *         that is cut off, and the catalog applies pushes as they arrive. If an
  *         older push may have come last, a comparison follows early. A lost
  *         push, which has ended without the leader's answer, can arrive minutes
- *         later, so comparisons are then repeated.
+ *         later, so comparisons are then repeated. If it is lost because the
+ *         client has left its server (ERROR_SILENT), it is sent again at once.
  * Limits  A push that a rate limit refuses is delayed (deferral.h), and no
  *         caller waits for it. The checks of a delayed service wait too,
  *         because the push of one check would register the service without the
@@ -143,7 +144,7 @@ struct push {
 };
 
 enum push_result {
-	PUSH_IS_FINE,	 /* done, deferred, or repeated with the agent token */
+	PUSH_IS_FINE,	 /* done, deferred, or repeated at once */
 	PUSH_IS_BLOCKED, /* by ACLs */
 	PUSH_HAS_FAILED,
 };

@@ -345,6 +345,22 @@ check_reopen(struct local *l, struct slice id, uint64_t change)
 		c->mark.pushing = 0;
 }
 
+/* Push again what has not changed since this push was made. */
+static void
+push_reopen(struct sync *s, struct local *l, const struct push *p)
+{
+	bool is_service =
+	    p->kind == PUSH_SERVICE || p->kind == PUSH_SERVICE_GONE;
+	struct mark *m = local_mark_find(l, is_service, p->id);
+
+	if (p->kind == PUSH_NODE)
+		s->is_node_pushing = false;
+	else if (m != NULL && m->pushing == p->change)
+		m->pushing = 0;
+	for (size_t i = 0; i < p->check_count; i++)
+		check_reopen(l, p->check_ids[i], p->check_changes[i]);
+}
+
 /* The quota refuses a node or a service that has grown, but takes the results
  * of the checks that the catalog has. So these go on alone. */
 static void
@@ -539,7 +555,8 @@ status_pushed(
 /* The wait is random, so that no row always comes first when the limit allows
  * the next push. */
 static void
-push_defer(struct local *l, const struct push *p, struct instant now)
+push_defer(
+    struct sync *s, struct local *l, const struct push *p, struct instant now)
 {
 	bool is_service = p->kind == PUSH_SERVICE;
 	struct mark *m = local_mark_find(l, is_service, p->id);
@@ -552,13 +569,8 @@ push_defer(struct local *l, const struct push *p, struct instant now)
 	    is_service ? &l->deferred_services : &l->deferred_checks, p->id,
 	    instant_add(
 		instant_add(now, DEFERRAL_MIN), local_random(l, DEFERRAL_MIN)));
-	for (size_t i = 0; i < p->check_count; i++)
-		check_reopen(l, p->check_ids[i], p->check_changes[i]);
-	if (m == NULL)
-		return;
-	if (m->pushing == p->change)
-		m->pushing = 0;
-	if (p->kind == PUSH_CHECK_GONE)
+	push_reopen(s, l, p);
+	if (m != NULL && p->kind == PUSH_CHECK_GONE)
 		m->deferred = p->change;
 }
 
@@ -598,7 +610,7 @@ answer_take(struct sync *s, struct local *l, const struct push *p, bool is_ok,
 	if (kind == ERROR_QUOTA_EXCEEDED)
 		push_end_over_quota(s, l, p);
 	else if (is_deferred)
-		push_defer(l, p, now);
+		push_defer(s, l, p, now);
 	else if (!is_repeated)
 		push_end(s, l, p, is_synced);
 	if (is_ok && p->kind == PUSH_SERVICE)
@@ -619,7 +631,10 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 	assert(s->pushes > 0);
 	s->pushes--;
 	doubt_pushed(s, l, p, is_ok, text, now);
-	if (p->kind == PUSH_CHECK && p->is_as_agent)
+	if (!is_ok && error_kind(text) == ERROR_SILENT) {
+		push_log(p, "Syncing through another server");
+		push_reopen(s, l, p);
+	} else if (p->kind == PUSH_CHECK && p->is_as_agent)
 		status_pushed(l, p, is_ok, text);
 	else
 		result = answer_take(s, l, p, is_ok, text, now);

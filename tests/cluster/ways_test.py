@@ -13,6 +13,7 @@ from views import has_leader, key_set
 from waiting import wait_for
 
 MOVED = "calls do not get through a server"
+GIVEN_UP = "the server does not answer"
 # It takes 3 s on an idle machine. A call that is stuck would fail after 30 s.
 LIMIT = 25
 
@@ -69,12 +70,25 @@ def writes(client):
 def leader_is_lost(servers, client):
     follower, leader = attach(servers, client)
     session = client.call("PUT", "session/create", {"TTL": "30s", "Checks": []})["ID"]
+
+    def check_is(status):
+        return any(c["CheckID"] == "t" for c in leader.call("GET", "health/state/" + status))
+
+    client.call("PUT", "agent/check/register", {"Name": "t", "TTL": "1h", "Status": "passing"})
+    wait_for("the check is in the catalog", lambda: check_is("passing"))
+    before = len(client.logged())
     with dropped(follower, leader), ThreadPoolExecutor() as pool:
+        pool.submit(client.put, "/v1/agent/check/fail/t", timeout=LIMIT)
         renewed = pool.submit(client.put, "/v1/session/renew/" + session, timeout=LIMIT)
         stuck = pool.submit(client.ask, "PUT", "/v1/session/create", '{"Name":"x"}', 40)
         timed("a write", lambda: writes(client))
         assert renewed.result(), "the renewal has not followed the client"
+        timed("the check's result", lambda: check_is("critical"))
         stuck.result()
+    # The result has not waited until the client gave up its other writes.
+    wait_for("the log has the result", lambda: "Synced check" in client.logged()[before:])
+    contains(client.logged()[before:].partition(GIVEN_UP)[0], "Synced check")
+    client.call("PUT", "agent/check/deregister/t")
     follower.wait_for_path("dc1")
     assert sum(s["Name"] == "x" for s in leader.call("GET", "session/list")) <= 1
 

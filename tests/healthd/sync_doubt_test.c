@@ -6,6 +6,7 @@
 #define SERVICE SLICE("a")
 #define TTL	SLICE("service:a")
 #define LATE	"deadline passed"
+#define LEFT	"the server does not answer: ::3 may have done this, or not"
 
 /* The catalog has at most one service, with one check. */
 struct catalog {
@@ -262,8 +263,46 @@ test_a_lost_push_is_undone_whenever_it_arrives(void)
 	lost_push_deliver(0, "rpc error making call: EOF", 5);
 	lost_push_deliver(0, "rpc error making call: " LATE, 5);
 	lost_push_deliver(0, "rpc error making call: i/o deadline reached", 5);
-	lost_push_deliver(0, "the server does not answer: ::3", 5);
 	lost_push_deliver(0, err_text(ERR_PEER_GONE), 5);
+}
+
+static void
+test_a_push_follows_the_client_to_its_next_server(void)
+{
+	for (size_t i = 0; i < COUNT_OF(races); i++) {
+		struct packet old;
+
+		begin(i);
+		old = packet_after(races[i].older);
+		answer(old, LEFT);
+		push_all();
+		CHECK(is_catalog_right());
+		CHECK_EQ(run_for(40), 0);
+		races[i].newer();
+		push_all();
+		apply(old);
+		CHECK(!is_catalog_right());
+		run_for(7);
+		end();
+		lost_push_deliver(i, LEFT, 5);
+	}
+}
+
+static void
+test_an_outdated_push_does_not_follow(void)
+{
+	struct packet old, newer;
+
+	begin(1);
+	old = packet_after(check_flip);
+	newer = packet_after(check_flip);
+	answer(old, LEFT);
+	CHECK(packet_next().push == NULL);
+	apply(newer);
+	answer(newer, "");
+	apply(old);
+	run_for(2);
+	end();
 }
 
 static void
@@ -373,6 +412,8 @@ main(void)
 	log_set_level(LOG_LEVEL_NONE);
 	RUN(test_an_overtaken_push_is_undone_by_one_comparison);
 	RUN(test_a_lost_push_is_undone_whenever_it_arrives);
+	RUN(test_a_push_follows_the_client_to_its_next_server);
+	RUN(test_an_outdated_push_does_not_follow);
 	RUN(test_answers_in_order_are_no_proof);
 	RUN(test_a_comparison_that_has_missed_a_push);
 	RUN(test_harmless_pushes_cost_no_comparison);
