@@ -334,6 +334,9 @@ void swim_on_suspect(struct step *, const struct accusation *);
 void swim_on_dead(struct step *, const struct accusation *);
 void swim_leave(struct step *); /* gossip that we have left */
 void swim_suspicions_tick(struct step *);
+/* Tell the oldest suspect of our suspicion, if too few members have confirmed
+ * it in time. Gossip may have lost the suspicion or its refutation. */
+void swim_remind_suspect(struct step *);
 /* Unlist the members that have been gone for long, and shuffle the others. */
 void swim_reshuffle(struct step *);
 bool swim_is_gone(const struct member *); /* dead or left */

@@ -267,6 +267,7 @@ probe_tick(struct step *s)
 	g->probe_at =
 	    next_tick(g->probe_at, g->options.timing.probe_interval, s->now);
 	assert(instant_before(s->now, g->probe_at));
+	swim_remind_suspect(s);
 	if (g->probe.phase != PROBE_NONE)
 		return;
 	target = next_target(s);

@@ -603,14 +603,49 @@ note_refuted(struct step *s, const struct accusation *a)
 	note->from = arena_copy(&s->fx->arena, a->from);
 }
 
+/* Send our refutation straight to an accuser that has missed it. memberlist
+ * ignores an outdated accusation, so the accuser declares us failed although we
+ * answer its pings. */
+static void
+refute_again(struct step *s, const struct accusation *a)
+{
+	struct gossip *g = s->g;
+	const struct member *accuser = members_find(&g->members, a->from);
+	struct message message = {
+		.kind = MESSAGE_ALIVE,
+		.as.alive = alive_of(g->self),
+	};
+
+	if (accuser == NULL || accuser == g->self ||
+	    accuser->place == UNLISTED || swim_is_gone(g->self) ||
+	    send_is_too_big(g, &message))
+		return;
+	send_alone(s, &accuser->address, false, &message, 1);
+}
+
+/* Returns the accused member, or NULL if the member is unknown or the
+ * accusation is outdated. */
+static struct member *
+accusation_receive(struct step *s, const struct accusation *a)
+{
+	struct member *member = members_find(&s->g->members, a->node);
+
+	if (member == NULL || member->place == UNLISTED)
+		return (NULL);
+	if (a->incarnation >= member->incarnation)
+		return (member);
+	if (member == s->g->self)
+		refute_again(s, a);
+	return (NULL);
+}
+
 void
 swim_on_suspect(struct step *s, const struct accusation *a)
 {
 	struct gossip *g = s->g;
-	struct member *member = members_find(&g->members, a->node);
+	struct member *member = accusation_receive(s, a);
 
-	if (member == NULL || member->place == UNLISTED ||
-	    a->incarnation < member->incarnation)
+	if (member == NULL)
 		return;
 	if (member->suspicion != NULL) {
 		confirm(s, member, a);
@@ -628,6 +663,26 @@ swim_on_suspect(struct step *s, const struct accusation *a)
 	member->state = SWIM_SUSPECT;
 	member->changed_at = s->now;
 	start_suspicion(s, member, a->from);
+}
+
+void
+swim_remind_suspect(struct step *s)
+{
+	struct gossip *g = s->g;
+	struct member *member, *oldest = NULL;
+	struct message message = { .kind = MESSAGE_SUSPECT };
+
+	LIST_FOREACH(member, &g->suspects, suspect_entry)
+		oldest = member;
+	if (oldest == NULL || !is_due(s, instant_add(oldest->suspicion->start,
+					     oldest->suspicion->min)))
+		return;
+	message.as.accusation = (struct accusation){
+		.incarnation = oldest->incarnation,
+		.node = member_name(oldest),
+		.from = member_name(g->self),
+	};
+	send_alone(s, &oldest->address, false, &message, 1);
 }
 
 /* --- dead --- */
@@ -650,10 +705,9 @@ void
 swim_on_dead(struct step *s, const struct accusation *a)
 {
 	struct gossip *g = s->g;
-	struct member *member = members_find(&g->members, a->node);
+	struct member *member = accusation_receive(s, a);
 
-	if (member == NULL || member->place == UNLISTED ||
-	    a->incarnation < member->incarnation || swim_is_gone(member))
+	if (member == NULL || swim_is_gone(member))
 		return;
 	if (member == g->self) {
 		refute(s, a->incarnation);
@@ -678,6 +732,20 @@ swim_leave(struct step *s)
 		believe_dead(s, self, &own, &s->g->leaving.is_dead_sent);
 }
 
+/* Returns whether a suspicion may stem from a fault of our own network. A small
+ * pool has no confirmations, so there our own health decides. */
+static bool
+is_doubtful(const struct gossip *g, const struct suspicion *suspicion)
+{
+	if (suspicion->wanted == 0)
+		return (g->health > 0);
+	return (suspicion->confirmations < suspicion->wanted);
+}
+
+/* Declare a suspect failed. All members believe a dead message at once, so one
+ * from a member that was cut off would make a healthy one fail everywhere. In
+ * doubt we therefore gossip only the suspicion, unlike memberlist. If the
+ * suspect is dead, the others' own timers end at about the same time. */
 static void
 suspicion_over(struct step *s, struct member *member)
 {
@@ -688,11 +756,14 @@ suspicion_over(struct step *s, struct member *member)
 	};
 	struct gossip_note *note = effects_note(
 	    s->fx, GOSSIP_NOTE_FAILED, dead.node, (struct slice){ 0 });
+	bool has_doubt = is_doubtful(s->g, member->suspicion);
 
 	assert(member != s->g->self);
 	assert(member->state == SWIM_SUSPECT);
 	note->number = member->suspicion->confirmations;
 	believe_dead(s, member, &dead, NULL);
+	if (has_doubt)
+		gossip_accusation(s, member, MESSAGE_SUSPECT, &dead, NULL);
 }
 
 void

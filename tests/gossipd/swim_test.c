@@ -131,12 +131,60 @@ static void
 test_suspicion_runs_out(void)
 {
 	struct member_test t;
-	const struct message *said;
 
 	begin_with(&t, 1);
 	member_hears(&t, 3, make_accusation(MESSAGE_SUSPECT, "a", 1, "x"));
 	/* With two members none can confirm, so the shortest timeout is used: 4
 	 * s. */
+	(void)member_runs(&t, MILLISECONDS(3990), MESSAGE_COUNT, NULL);
+	CHECK_EQ(member_sees(&t, "a").status, MEMBER_ALIVE);
+	(void)member_runs(&t, MILLISECONDS(20), MESSAGE_COUNT, NULL);
+	CHECK_EQ(member_sees(&t, "a").status, MEMBER_FAILED);
+	member_end(&t);
+}
+
+static void
+test_unconfirmed_death_is_not_gossiped(void)
+{
+	struct member_test t;
+
+	begin_with(&t, 5);
+	member_hears(&t, 3, make_accusation(MESSAGE_SUSPECT, "a", 1, "b"));
+	CHECK(member_runs(&t, SECONDS(30), MESSAGE_DEAD, NULL) == NULL);
+	CHECK_EQ(member_sees(&t, "a").status, MEMBER_FAILED);
+	member_end(&t);
+}
+
+static void
+test_missed_refutation_is_repeated(void)
+{
+	struct member_test t;
+	struct endpoint accuser = address_of(3);
+	const struct gossip_packet *packet = NULL;
+	const struct message *said;
+
+	begin_with(&t, 2);
+	member_hears(&t, 2, make_accusation(MESSAGE_SUSPECT, "me", 1, "a"));
+	member_hears(&t, 3, make_accusation(MESSAGE_SUSPECT, "me", 1, "b"));
+	said = member_said(&t, MESSAGE_ALIVE, &packet);
+	CHECK(said != NULL && said->as.alive.incarnation == 2);
+	CHECK(packet != NULL && endpoint_equal(&packet->to, &accuser));
+	/* A stranger gets no answer. */
+	member_hears(&t, 9, make_accusation(MESSAGE_SUSPECT, "me", 1, "x"));
+	CHECK_EQ(t.fx.packets.count, 0);
+	member_end(&t);
+}
+
+static void
+test_confirmed_death_is_gossiped(void)
+{
+	struct member_test t;
+	const struct message *said;
+
+	begin_with(&t, 5);
+	member_hears(&t, 3, make_accusation(MESSAGE_SUSPECT, "a", 1, "b"));
+	member_hears(&t, 4, make_accusation(MESSAGE_SUSPECT, "a", 1, "c"));
+	member_hears(&t, 5, make_accusation(MESSAGE_SUSPECT, "a", 1, "d"));
 	said = member_runs(&t, MILLISECONDS(3990), MESSAGE_DEAD, NULL);
 	CHECK(said == NULL);
 	said = member_runs(&t, SECONDS(1), MESSAGE_DEAD, NULL);
@@ -561,6 +609,9 @@ main(void)
 	RUN(test_bad_versions);
 	RUN(test_suspect_and_refutation);
 	RUN(test_suspicion_runs_out);
+	RUN(test_unconfirmed_death_is_not_gossiped);
+	RUN(test_missed_refutation_is_repeated);
+	RUN(test_confirmed_death_is_gossiped);
 	RUN(test_self_defence);
 	RUN(test_dead_and_left);
 	RUN(test_address_reclaim);

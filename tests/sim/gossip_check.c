@@ -97,6 +97,8 @@ check_change(struct pool *p, size_t at, const struct member_change *change)
 			p->counts.false_failures++;
 		if (!is_slow(subject) && !is_slow(&p->nodes[at]))
 			p->counts.false_at_well++;
+		if (!subject->is_abroad && !p->nodes[at].is_abroad)
+			p->counts.false_at_home++;
 	}
 }
 

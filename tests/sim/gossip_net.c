@@ -207,9 +207,15 @@ node_at(const struct pool *p, const struct endpoint *address)
 }
 
 static bool
-is_cut_off(const struct pool *p, size_t a, size_t b)
+is_cut_off(const struct pool *p, const struct parcel *parcel)
 {
-	return (p->is_cut && p->nodes[a].is_abroad != p->nodes[b].is_abroad);
+	bool is_from_abroad = p->nodes[parcel->from].is_abroad;
+	bool is_answer = parcel->kind == PARCEL_PULL_ANSWER ||
+			 parcel->kind == PARCEL_PING_ANSWER;
+
+	if (p->is_cut_one_way && (!is_from_abroad || is_answer))
+		return (false);
+	return (p->is_cut && is_from_abroad != p->nodes[parcel->to].is_abroad);
 }
 
 static int64_t
@@ -251,7 +257,7 @@ leave_node(struct pool *p, struct parcel *parcel)
 		ns += round_trip_ms[parcel->from % DATACENTERS]
 				   [parcel->to % DATACENTERS] *
 		      MS / 2;
-	if (is_cut_off(p, parcel->from, parcel->to) ||
+	if (is_cut_off(p, parcel) ||
 	    (!is_stream(parcel) && chance(p, p->loss))) {
 		parcel_free(parcel);
 		return;

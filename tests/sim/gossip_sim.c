@@ -30,6 +30,7 @@
 #define SHORT_S	    60	 /* how long some nodes lack CPU */
 #define FEDERATIONS 100	 /* for each seed */
 #define FEDERATED_S 30	 /* half the time between routine push/pulls */
+#define RETURNS	    20	 /* for each seed */
 #define FAULT_MS    800
 #define WORK_MS	    400
 
@@ -538,6 +539,55 @@ run_large_faults(uint64_t seed, size_t members)
 	pool_clear(p);
 }
 
+/* --- One member is cut off, and returns. --- */
+
+/* Returns whether any of the other members took another of them for failed.
+ * Then one crashes, and the time until all know that is added to *known_ns. */
+static bool
+run_return(uint64_t seed, size_t members, int64_t *known_ns)
+{
+	struct pool *p = pool_new(seed, members);
+	bool has_harmed;
+	int64_t took;
+
+	boot(p);
+	expect_converged(p, run_until_converged(p, BOOT_S * SECOND, 100 * MS),
+	    "after the start");
+	run_for(p, (int64_t)roll(p, CUT_S * SECOND));
+	p->nodes[some_node(p)].is_abroad = true;
+	p->is_cut_one_way = chance(p, 500);
+	p->is_cut = true;
+	run_for(p, (int64_t)roll(p, 2 * SECOND * CUT_S));
+	p->is_cut = false;
+	run_for(p, 2 * SECOND * CUT_S);
+	expect_converged(p, run_until_converged(p, CALM_S * SECOND, SECOND),
+	    "after the cut");
+	has_harmed = p->counts.false_at_home > 0;
+	node_stop(p, some_node(p));
+	took = run_until_converged(p, CALM_S * SECOND, 100 * MS);
+	expect_converged(p, took, "after a crash");
+	*known_ns += took;
+	pool_clear(p);
+	return (has_harmed);
+}
+
+/* Gossip is random, so a rare false failure is allowed. */
+static void
+run_returns(uint64_t seed, uint64_t count, size_t members)
+{
+	uint64_t harmful = 0;
+	int64_t known_ns = 0;
+
+	for (uint64_t i = 0; i < count; i++)
+		harmful += run_return(seed + i, members, &known_ns);
+	printf("%s - one of %zu members is cut off and returns: others fail in "
+	       "%" PRIu64 " of %" PRIu64
+	       " runs; a crash is known to all in %.2f s\n",
+	    harmful <= 1 + count / 50 ? "ok" : "not ok", members, harmful,
+	    count, seconds(known_ns) / (double)count);
+	fflush(stdout);
+}
+
 /* --- Three datacenters. --- */
 
 /* Does each node see exactly the nodes on its own side of the cut as alive? */
@@ -698,13 +748,16 @@ main(int argc, char **argv)
 	if (members == 0 || members > NODES_MAX)
 		return (64);
 	signal(SIGABRT, on_abort);
-	printf("1..%" PRIu64 "\n", seeds + 8);
+	printf("1..%" PRIu64 "\n", seeds + 11);
 	fflush(stdout);
 	for (uint64_t i = 0; i < seeds; i++)
 		run_faults(seed + i);
 	run_datacenters(seed, 15);
 	run_datacenters(seed, members);
 	run_federations(seed, FEDERATIONS * seeds);
+	run_returns(seed, RETURNS * seeds, 3);
+	run_returns(seed, RETURNS * seeds, 6);
+	run_returns(seed, seeds, 30);
 	run_lifeguard(seed, 3, 64, 180);
 	run_lifeguard(seed, 1, members, SHORT_S);
 	run_clients(seed, 100);

@@ -97,6 +97,7 @@ struct counts {
 	/* How often a healthy node was declared failed, by any node and by a
 	 * healthy one; and how often a frozen, stalled or starved node. */
 	uint64_t false_failures, false_at_well, slow_failures;
+	uint64_t false_at_home; /* neither of the two nodes is abroad */
 };
 
 struct pool {
@@ -108,7 +109,8 @@ struct pool {
 	size_t node_count;
 	struct node nodes[NODES_MAX];
 	bool is_cut;
-	unsigned loss; /* in a thousand */
+	bool is_cut_one_way; /* nodes abroad still hear, and answer streams */
+	unsigned loss;	     /* in a thousand */
 	unsigned doubling;
 	int64_t delay_ns;	  /* the largest random delay */
 	struct happening *agenda; /* a heap */
