@@ -33,7 +33,7 @@ enum error_kind {
 	ERROR_NOT_SENT, /* the last agent could not connect to the next */
 	ERROR_TURNED_AWAY,
 	ERROR_BROKEN, /* a connection ended while the call was open */
-	ERROR_SILENT, /* the server of a client's views does not answer */
+	ERROR_SILENT, /* a client's server does not answer */
 	ERROR_NO_LEADER,
 	ERROR_NO_DATACENTER,
 	ERROR_NO_METHOD,
