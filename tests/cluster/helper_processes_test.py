@@ -31,22 +31,26 @@ def runner_environment(f):
     wait_for("the runner wipes it", lambda: b"planted-secret" not in memory(runner))
 
 
-def zombies_of(*parents):
-    """Returns the finders that have ended, and wait for one of these processes to reap them."""
+def zombies_in(session):
+    """Returns the finders of this session that have ended, and that nobody has reaped.
+
+    An orphan keeps its session. Its parent would not tell whose it is: this process also gets
+    the finders that another case leaves behind when it kills its launcher or keeper."""
     found = []
     for path in Path("/proc").glob("[0-9]*/stat"):
         try:
-            pid, name, state, parent = path.read_text().split()[:4]
+            pid, name, state, _, _, its_session = path.read_text().split()[:6]
         except OSError:
             continue
-        if name == "(gossipd-finder)" and state == "Z" and int(parent) in parents:
+        if name == "(gossipd-finder)" and state == "Z" and its_session == str(session):
             found.append(pid)
     return found
 
 
-def all_reaped(ec2, parent):
+def all_reaped(ec2, leader):
+    assert os.getsid(leader) == leader
     wait_for("some look-ups", lambda: len(ec2.requests) > 5)
-    wait_for("no zombies", lambda: not zombies_of(os.getpid(), parent))
+    wait_for("no zombies", lambda: not zombies_in(leader))
 
 
 def under_the_launcher(f):
@@ -61,7 +65,8 @@ def under_the_keeper(f):
         run_dir = Path(f.folder, "run")
         flags = ["-run-dir", run_dir, f"-data-dir={f.folder}/data", "-retry-interval=100ms"]
         flags += ["-bind=" + f.network.address(f.first), "-retry-join=" + line(ec2)]
-        started = [subprocess.Popen([OURS, "daemon", "keeper", *flags], stdout=DEVNULL)]
+        keeper = [OURS, "daemon", "keeper", *flags]
+        started = [subprocess.Popen(keeper, stdout=DEVNULL, start_new_session=True)]
         try:
             wait_for("the keeper", (run_dir / "keeper").exists)
             environment = {**os.environ, "NOTIFY_SOCKET": str(run_dir / "keeper")}
