@@ -29,6 +29,9 @@ metadata:
   labels: {app: consul, component: ui}
 spec:
   type: NodePort
+  # Only the server that registered an instance takes its heartbeats. Set this to
+  # None if config.yaml has `"shared_services": true`, as README.md describes.
+  sessionAffinity: ClientIP
   selector: {app: consul, component: server}
   ports:
     - {name: http, port: 8500, targetPort: http}

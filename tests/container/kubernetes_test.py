@@ -19,6 +19,7 @@ CHART = PLAIN / "helm/proconsul"
 SERVERS, CLIENTS = "statefulsets/consul", "daemonsets/consul-client"
 TLS, ACLS = "global.tls.enabled=true", "global.acls.manageSystemACLs=true"
 AUTO_ENCRYPT = "global.tls.enableAutoEncrypt=true"
+SHARED = "server.sharedServices=true"
 SECURED = f"""{TLS} {ACLS} client.enabled=true client.hostPort=null
     global.metrics.enabled=true global.metrics.enableAgentMetrics=true
     global.metrics.disableAgentHostName=true global.imagePullSecrets[0].name=registry
@@ -95,10 +96,46 @@ def other_values(k):
     assert '"http": 8500' in text and "verify_" not in text
 
 
+def objects_of(k, values):
+    rendered(k, values)
+    return manifests.Manifests([k.folder / "rendered.yaml"])
+
+
+def session_affinity(k):
+    balancer = "ui.service.type=LoadBalancer"
+    for values, wanted in {
+        "": "ClientIP",
+        f"{TLS} ui.service.type=ClusterIP": "ClientIP",
+        "server.sharedServices=null": "ClientIP",
+        "ui.service.sessionAffinity=None": "None",
+        SHARED: "None",
+        f"{SHARED} ui.service.sessionAffinity=ClientIP": "ClientIP",
+        balancer: "None",
+        f"{balancer} ui.service.sessionAffinity=ClientIP": "ClientIP",
+    }.items():
+        services = objects_of(k, values).of("Service")
+        got = {o["metadata"]["name"]: o["spec"].get("sessionAffinity", "None") for o in services}
+        same((values, got), (values, {"consul": "None", "consul-ui": wanted, "consul-dns": "None"}))
+    refused(k, "ui.service.sessionAffinity=true", "/ui/service/sessionAffinity")
+
+
+def shared_services(k):
+    """Earlier images refuse the key, so it must be absent while the value is off."""
+    for values in ("", "server.sharedServices=false", "server.sharedServices=null"):
+        assert "shared_services" not in rendered(k, values)
+    off, on = (objects_of(k, f"client.enabled=true {values}") for values in ("", SHARED))
+    config = on.find("ConfigMap", "consul-server-config")["data"]["server.json"]
+    same(json.loads(config)["shared_services"], True)
+    for kind, name in (("ConfigMap", "consul-client-config"), ("DaemonSet", "consul-client")):
+        same(on.find(kind, name), off.find(kind, name))
+    refused(k, "server.sharedServices=yes", "/server/sharedServices")
+
+
 def earlier_values(k):
     """`helm upgrade --reuse-values` takes the earlier chart's defaults, which lack these."""
     lacking = """global.tls global.acls global.metrics server.extraVolumes server.serverCert
-        client.extraVolumes ui.service.httpsPort ui.service.httpsNodePort server.minNodes""".split()
+        client.extraVolumes ui.service.httpsPort ui.service.httpsNodePort server.minNodes
+        server.sharedServices ui.service.sessionAffinity""".split()
     rendered(k, " ".join(f"{name}=null" for name in lacking) + " client.enabled=true")
     refused(k, f"{TLS} global.tls.verify=null", "/global/tls", "verify")
 
@@ -178,6 +215,42 @@ def open_release(k):
     values = sets("global.gossipEncryption.secretKey=key")
     done = k.attempt("helm", "upgrade", "consul", CHART, "-n", space.name, *values)
     assert "the secret consul-gossip-key is there, but has no key key" in done.stderr, done.stderr
+
+
+def sharing_switched(k):
+    space, hint = Namespace(k, "sharing"), f"set {SHARED}"
+
+    def state():
+        template = space.find(SERVERS)["spec"]["template"]
+        return space.find("services/consul-ui")["spec"]["sessionAffinity"], template
+
+    assert hint in helm(space, "install", "ui.service.sessionAffinity=None")
+    affinity, off = state()
+    same(affinity, "None")
+    assert hint in helm(space, "upgrade", "", "--reset-values")
+    same(state(), ("ClientIP", off))
+    notes = helm(space, "upgrade", SHARED, "--reuse-values")
+    assert hint not in notes and "shared_services" not in notes, notes
+    affinity, on = state()
+    same(affinity, "None")
+    assert on != off, "the servers would not restart"
+    for flag in ("--reuse-values", "--reset-then-reuse-values"):
+        helm(space, "upgrade", "", flag)
+        same(state(), ("None", on))
+    helm(space, "upgrade", "server.sharedServices=false", "--reuse-values")
+    same(state(), ("ClientIP", off))
+
+
+def earlier_image(k):
+    space = Namespace(k, "earlier")
+    for values, warns in {
+        f"{SHARED} global.image=registry:5000/proconsul:18.0.0": True,
+        f"{SHARED} global.image=proconsul:latest": False,
+        f"{SHARED} global.image=mine:1.0.0": False,
+        "global.image=proconsul:18.0.0": False,
+    }.items():
+        notes = helm(space, "install", values, "--dry-run=server").split("\nNOTES:\n")[1]
+        same((values, "does not know shared_services" in notes), (values, warns))
 
 
 def own_ca(k):
@@ -367,6 +440,8 @@ def cases(tap, k):
     tap.test("helm lint --strict; the schema and the values have the same names", lint, k)
     tap.test("with defaults the chart equals the plain manifests", equal_to_plain, k)
     tap.test("other values fit together", other_values, k)
+    tap.test("only the service of the API has session affinity", session_affinity, k)
+    tap.test("only servers get shared_services, and only if it is on", shared_services, k)
     tap.test("the values of the earlier chart serve, but never for half of TLS", earlier_values, k)
     tap.test("with the user's own secrets each rendering is the same", own_secrets, k)
     tap.test("values that cannot be honoured are named; false is accepted", refusals, k)
@@ -374,6 +449,8 @@ def cases(tap, k):
         return
     tap.test("kubectl applies manifests, whose servers are restricted", plain_manifests, k)
     tap.test("an open release warns, and keeps its gossip key", open_release, k)
+    tap.test("sharing replaces session affinity, and upgrades keep it", sharing_switched, k)
+    tap.test("sharing with an earlier image is warned of", earlier_image, k)
     tap.test("the user's CA signs the servers' certificate", own_ca, k)
     s = Secured(k)
     if (

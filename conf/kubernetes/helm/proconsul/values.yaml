@@ -75,6 +75,10 @@ server:
   replicas: 3
   # How many must meet before the first leader is elected; replicas if null.
   bootstrapExpect: null
+  # Not in Consul's chart. Sets shared_services: an instance that an application
+  # registers at any server belongs to the cluster, and outlives that server.
+  # Changing it restarts the servers. Images of 19.0.0 and before refuse the key.
+  sharedServices: false
   storage: 10Gi
   # Of the volumes; the cluster's default if null.
   storageClass: null
@@ -163,6 +167,10 @@ ui:
     # The same for HTTPS.
     httpsPort: 8501
     httpsNodePort: null
+    # Not in Consul's chart. ClientIP sends each caller to the same server every
+    # time, and None does not. If null, it is ClientIP unless server.sharedServices
+    # is on, or the type is LoadBalancer: some clouds' balancers refuse ClientIP.
+    sessionAffinity: null
     annotations: {}
 
 # A service to which the cluster's own DNS can forward `.consul`.

@@ -64,6 +64,26 @@ an earlier release, which `helm upgrade --reuse-values` takes as defaults. */}}
 {{- if and (.Values.global.metrics).enabled (.Values.global.metrics).enableAgentMetrics }}true{{ end -}}
 {{- end -}}
 
+{{/* The session affinity of the service NAME-ui, or nothing. Without shared
+services, only the server that registered an instance takes its heartbeats.
+A LoadBalancer gets none by default, because AWS's ELB refuses such a service. */}}
+{{- define "proconsul.sessionAffinity" -}}
+{{- if .Values.ui.service.sessionAffinity -}}
+{{- .Values.ui.service.sessionAffinity -}}
+{{- else if not (or .Values.server.sharedServices (eq .Values.ui.service.type "LoadBalancer")) -}}
+ClientIP
+{{- end -}}
+{{- end -}}
+
+{{/* "true" if the image's tag names a release before the chart's that lacks
+shared_services. `helm upgrade --reuse-values` keeps such an image. */}}
+{{- define "proconsul.hasImageWithoutSharing" -}}
+{{- $tag := regexFind `proconsul:[1-9][0-9]?\.[0-9]\.[0-9]$` .Values.global.image | trimPrefix "proconsul:" -}}
+{{- if $tag -}}
+{{- if semverCompare (printf "<=19.0.0, <%s" .Chart.AppVersion) $tag }}true{{ end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The name of the port that probes and scrapes ask. */}}
 {{- define "proconsul.scheme" -}}
 {{- if include "proconsul.hasTLS" . }}https{{ else }}http{{ end -}}

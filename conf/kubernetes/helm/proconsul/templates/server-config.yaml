@@ -17,6 +17,9 @@ data:
       "bind_addr": "0.0.0.0",
       "client_addr": "0.0.0.0",
       "leave_on_terminate": false,
+      {{- if .Values.server.sharedServices }}
+      "shared_services": true,
+      {{- end }}
       "ui": {{ .Values.ui.enabled }}
     }
   {{- include "proconsul.files" (list . "server") | trim | nindent 2 }}

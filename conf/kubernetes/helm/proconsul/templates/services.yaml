@@ -50,6 +50,9 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.ui.service.type }}
+  {{- with include "proconsul.sessionAffinity" . }}
+  sessionAffinity: {{ . }}
+  {{- end }}
   selector:
     {{- include "proconsul.serverSelector" . | nindent 4 }}
   ports:
