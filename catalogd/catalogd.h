@@ -27,6 +27,7 @@
  *	leader     duties of the leader: members, sessions, tombstones
  *	compare    compares the state and the clock with other servers'
  *	enroll/    lets machines join, and renews their certificates
+ *	sharing/   services that belong to the cluster instead of one agent
  *	status/    asks the servers how they are, and says what is wrong
  *	meter      counts the load of each token, agent and subject
  */
@@ -143,6 +144,7 @@ struct catalogd {
 	struct agent_tokens tokens;
 	struct auto_encrypt *auto_encrypt; /* owned; NULL if it is off */
 	struct enroll enroll;
+	struct shared_services *shared; /* owned */
 	struct issued issued;
 	struct pending_coordinates coordinates;
 	struct snapshot *snapshot; /* owned; being sent to raftd */

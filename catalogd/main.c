@@ -16,6 +16,7 @@
 #include "catalogd/connect/ca_parser.h"
 #include "catalogd/follow/client.h"
 #include "catalogd/forward/move.h"
+#include "catalogd/sharing/sharing.h"
 #include "catalogd/status/meter.h"
 #include "catalogd/status/survey.h"
 #include "catalogd/write/quota.h"
@@ -55,6 +56,7 @@ catalogd_open(struct daemon *d)
 	move_open(c);
 	auto_encrypt_open(c);
 	enroll_open(c);
+	sharing_open(c);
 	router_init(c);
 	token_cache_init(&c->token_cache);
 	dispatch_init(c);
@@ -143,6 +145,7 @@ catalogd_turn(struct daemon *d)
 	follower_turn(c);
 	auto_encrypt_turn(c);
 	enroll_turn(c);
+	sharing_turn(c);
 	issued_turn(c);
 	compare_turn(c);
 	retention_turn(c);
@@ -165,6 +168,7 @@ healthd_up(struct catalogd *c, struct edge *edge)
 		(void)edge_notify(
 		    edge, METHOD_Edge_Resume, &empty_type, &(struct empty){});
 	c->has_met_healthd = true;
+	sharing_healthd_up(c);
 }
 
 static void

@@ -5,6 +5,7 @@
 #include "catalogd/connect/ca.h"
 #include "catalogd/enroll/enroll.h"
 #include "catalogd/login/login.h"
+#include "catalogd/sharing/sharing.h"
 #include "catalogd/status/survey.h"
 #include "handlers.h"
 #include "catalogd/leader/leader.h"
@@ -52,6 +53,15 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Session_List] = on_read,
 	[METHOD_Session_NodeSessions] = on_read,
 	[METHOD_Session_Renew] = on_session_renew,
+	[METHOD_Shared_Apply] = on_shared_apply,
+	[METHOD_Shared_Update] = on_shared_update,
+	[METHOD_Shared_List] = on_read,
+	[METHOD_Shared_Report] = on_shared_report,
+	[METHOD_Shared_Reap] = on_shared_reap,
+	[METHOD_Shared_Confirm] = on_shared_confirm,
+	[METHOD_Shared_Probe] = on_shared_probe,
+	[METHOD_Shared_NextReturn] = on_shared_next_return,
+	[METHOD_Shared_Release] = on_shared_release,
 	[METHOD_Coordinate_ListNodes] = on_read,
 	[METHOD_Coordinate_Node] = on_read,
 	[METHOD_PreparedQuery_Apply] = on_query_apply,
@@ -276,6 +286,7 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(Session, Get,             view_session,             session_specific_request, indexed_sessions)            \
 	X(Session, List,            view_sessions,            session_specific_request, indexed_sessions)            \
 	X(Session, NodeSessions,    view_node_sessions,       node_specific_request,    indexed_sessions)            \
+	X(Shared,  List,            view_shared,              shared_query,             shared_list)                 \
 	X(Intention, Get,           view_intention,           intention_query,          indexed_intentions)          \
 	X(Intention, List,          view_intentions,          dc_specific_request,      indexed_intentions)          \
 	X(Intention, Match,         view_intention_matches,   intention_query,          intention_matches)           \

@@ -99,11 +99,13 @@ gossipd_turn(struct daemon *d)
 }
 
 static void
-gossipd_reload(struct daemon *d, const struct config *old UNUSED)
+gossipd_reload(struct daemon *d, const struct config *old)
 {
 	struct gossipd *g = d->state;
 
 	sinks_reload(g->sinks);
+	if (old->keys.shared_services != d->config->keys.shared_services)
+		pool_announce(g->lan);
 }
 
 static void

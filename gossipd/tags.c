@@ -8,6 +8,7 @@
 #include "common/model/level.h"
 #include "common/model/move_key.h"
 #include "common/model/restart.h"
+#include "common/model/shared_types.h"
 #include "common/tls/tls_files.h"
 #include "gossipd/core/message.h"
 #include "gossipd/core/meta.h"
@@ -67,6 +68,8 @@ server_tags_add(
 		tag_add_text(tags, "nonvoter", "1");
 	tag_add_number(tags, "port", c->server_port, arena);
 	tag_add_text(tags, "raft_vsn", "3");
+	if (!is_wan && c->keys.shared_services)
+		tag_add_text(tags, SHARED_TAG, "1");
 	if (tls_has_authorities(&c->tls[TLS_RPC]))
 		tag_add_text(tags, "use_tls", "1");
 	if (!is_wan && c->serf_wan_port > 0)

@@ -55,7 +55,8 @@ errand_start(struct healthd *h, const struct probe_request *request,
     errand_fn *done, void *arg, uint64_t *run)
 {
 	struct probe_request numbered = *request;
-	bool is_probe = request->check.http.size > 0;
+	bool is_probe =
+	    request->kind == PROBE_CHECK || request->check.http.size > 0;
 	struct errand *e;
 	enum err err;
 

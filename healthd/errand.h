@@ -1,7 +1,8 @@
 /*
- * Errands are runs other than checks: jobs of remote execution and handlers of
- * watches. The helpers run them as they run checks. This module passes the
- * results of each run to its callback.
+ * Errands are runs other than those of the agent's checks: jobs of remote
+ * execution, handlers of watches, and checks that are repeated for the leader.
+ * The helpers run them as they run checks. This module passes the results of
+ * each run to its callback.
  */
 #ifndef HEALTHD_ERRAND_H
 #define HEALTHD_ERRAND_H
@@ -21,8 +22,8 @@ struct errand;
  * final result. The result is lent for the call. */
 typedef void errand_fn(void *arg, const struct probe_result *);
 
-/* Start the request, in the prober if its check has a URL, else in the runner.
- * Sets *run to the number of the run; request->run is ignored. */
+/* Start the request, in the prober if it is a check or has a URL, else in the
+ * runner. Sets *run to the number of the run; request->run is ignored. */
 MUST_CHECK enum err errand_start(struct healthd *h,
     const struct probe_request *request, errand_fn *done, void *arg,
     uint64_t *run);

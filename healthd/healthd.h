@@ -10,6 +10,7 @@
 
 #include "common/daemon/daemon.h"
 #include "common/ipc/longpoll.h"
+#include "errand.h"
 #include "helper.h"
 #include "healthd/core/local.h"
 #include "persist.h"
@@ -17,6 +18,7 @@
 #include "runner.h"
 #include "healthd/core/sync.h"
 #include "self_check.h"
+#include "shared.h"
 
 /* A call that waits until the set of local services changes. */
 struct service_waiter {
@@ -44,7 +46,6 @@ struct withdrawn {
 	bool is_awaited; /* callers wait for the answer to this query */
 };
 
-struct errand;
 struct waiter;
 struct watch;
 
@@ -64,11 +65,14 @@ struct healthd {
 	struct resume resume;
 	struct central central;
 	struct withdrawn withdrawn;
+	struct shared shared;
 	struct runner_ends ends;
 	struct buf script_user;		     /* its name, for messages */
 	struct helper *scripts;		     /* owned; the runner */
 	struct helper *probes[PROBER_COUNT]; /* owned; the probers */
-	uint64_t suspect_sent;	/* the last run that PROBER_SUSPECTS got */
+	/* The last runs that PROBER_SUSPECTS got: of own checks, and of shared
+	 * ones. */
+	uint64_t suspects_sent[2];
 	struct waiter *waiters; /* owned; calls that wait for the catalog */
 	ev_timer leader_timer;	/* runs while there are waiters */
 	struct service_waiter *service_waiters; /* owned */
@@ -102,6 +106,9 @@ void orphans_follow(
 /* --- probe.c: running checks in the helpers. --- */
 void probe_open(struct healthd *);
 void probe_do(struct healthd *, const struct effect *);
+/* Run a check that uses the network once, as an errand. */
+MUST_CHECK enum err probe_once(struct healthd *, struct slice check_id,
+    const struct check_type *, errand_fn *done, void *arg);
 
 /* --- reaper.c: removing services that are critical for too long. --- */
 void reaper_do(struct healthd *, const struct effect *);

@@ -111,7 +111,8 @@ static void
 timer_set(struct healthd *h, struct instant now)
 {
 	struct ev_loop *loop = h->daemon->loop;
-	struct instant first = agenda_first(&h->local.agenda);
+	struct instant first = instant_min(agenda_first(&h->local.agenda),
+	    agenda_first(&h->shared.checks.local.agenda));
 	struct duration wait = NANOSECONDS(0);
 
 	ev_timer_stop(loop, &h->timer);
@@ -170,6 +171,8 @@ turn(struct daemon *d)
 	if (h->resume.gate.is_open)
 		persist_ttls(&h->persist, &h->local, now);
 	/* 3. Only now push to the catalog and answer callers. */
+	shared_runs_turn(h, now);
+	shared_move_turn(h);
 	alias_remote_watch(h);
 	central_follow(h);
 	if (h->central.new_count == 0) /* else a proxy lacks its defaults */
@@ -226,6 +229,18 @@ runner_user_check(const struct config *config)
 		    "user=%u", (unsigned)geteuid());
 }
 
+static void
+shared_open(struct healthd *h, const struct local_config *config)
+{
+	const struct config *c = h->daemon->config;
+
+	if (c->is_server && c->keys.shared_services)
+		h->shared.mode = SHARING_ON;
+	shared_checks_init(&h->shared.checks, config, entropy_word());
+	TAILQ_INIT(&h->shared.heartbeats);
+	shared_move_init(h);
+}
+
 /* All definitions are loaded before the first comparison, or the catalog would
  * drop them. */
 static void
@@ -254,6 +269,7 @@ healthd_open(struct daemon *d)
 	sync_node_from(d->config, &node);
 	local_init(&h->local, &config, seed);
 	sync_init(&h->sync, &node);
+	shared_open(h, &config);
 	self_check_init(&h->self_check, now);
 	definitions_load(h, now);
 	resume_open(h);
@@ -392,6 +408,7 @@ healthd_reload(struct daemon *d, const struct config *old UNUSED)
 
 	local_config_from(d->config, &config);
 	h->local.config = config;
+	shared_checks_configure(&h->shared.checks, &config);
 	sync_node_from(d->config, &node);
 	sync_node_set(&h->sync, &node);
 	orphans_drop(h, &all, false, &arena);
@@ -414,6 +431,7 @@ healthd_on_peer(struct daemon *d, struct edge *edge UNUSED, bool is_up)
 {
 	struct healthd *h = healthd_of(d);
 
+	shared_runs_stop(h);
 	if (!is_up)
 		return;
 	resume_ask(h);

@@ -23,6 +23,7 @@
 #include "healthd/core/definition.h"
 #include "healthd/core/expose.h"
 #include "healthd/core/sidecar.h"
+#include "registration.h"
 #include "remote_exec.h"
 #include "watch.h"
 
@@ -55,15 +56,24 @@ is_asked_for(
 		(q->name.size == 0 || slice_equal(q->name, name)));
 }
 
+/* The agent's own service hides a shared one with the same ID. */
+static bool
+is_shared_shown(const struct local *l, const struct agent_services_request *q,
+    struct slice id, struct slice name)
+{
+	return (is_asked_for(q, id, name) && local_service_find(l, id) == NULL);
+}
+
 /* Returns the checks of the node, and of the services that are asked for. Only
  * the health of services has those of withdrawals too. */
 static struct health_check *
 checks_list(const struct healthd *h, const struct agent_services_request *q,
-    struct arena *arena, size_t *count)
+    const struct shared_list *shared, struct arena *arena, size_t *count)
 {
 	const struct local *l = &h->local;
-	struct health_check *checks = arena_array(
-	    arena, l->checks.count + h->withdrawn.count, sizeof(*checks));
+	struct health_check *checks = arena_array(arena,
+	    l->checks.count + h->withdrawn.count + shared->checks.count,
+	    sizeof(*checks));
 
 	*count = 0;
 	for (size_t i = 0; i < l->checks.count; i++) {
@@ -83,61 +93,90 @@ checks_list(const struct healthd *h, const struct agent_services_request *q,
 		if (is_asked_for(q, c->service_id, c->service_name))
 			checks[(*count)++] = *c;
 	}
+	for (size_t i = 0; i < shared->checks.count; i++) {
+		struct health_check c = shared->checks.items[i];
+
+		c.indexes = (struct raft_index){ 0 };
+		if (is_shared_shown(l, q, c.service_id, c.service_name) &&
+		    (q->has_checks ||
+			(!withdrawal_is_check(c.check_id) &&
+			    local_check_find(l, c.check_id) == NULL)))
+			checks[(*count)++] = c;
+	}
 	return (checks);
 }
 
 static void
-services_answer(struct healthd *h, struct call *call,
-    const struct agent_services_request *q)
+service_append(const struct local *l, struct node_service *n, bool is_for_proxy,
+    struct arena *arena, struct agent_services *reply)
 {
-	struct agent_services reply = { .generation = services_generation(h) };
-	size_t count = h->local.services.count;
+	struct agent_service *out =
+	    &reply->services.items[reply->services.count++];
 
-	reply.services.items =
-	    arena_array(&call->arena, count, sizeof(*reply.services.items));
-	for (size_t i = 0; i < count; i++) {
-		struct local_service *s =
-		    (struct local_service *)h->local.services.rows[i];
-		struct node_service *n = &s->service;
-		struct agent_service *out =
-		    &reply.services.items[reply.services.count];
-
-		if (s->mark.is_deleted || !is_asked_for(q, n->id, n->service))
-			continue;
-		reply.services.count++;
-		*out = (struct agent_service){
-			.kind = n->kind,
-			.id = n->id,
-			.service = n->service,
-			.tags = n->tags,
-			.meta = n->meta,
-			.port = n->port,
-			.newer = n->newer,
-			.address = n->address,
-			.weights = *n->weights,
-			.enable_tag_override = n->enable_tag_override,
-			.datacenter = h->local.config.datacenter,
-		};
-		out->tagged_addresses.items = n->tagged_addresses.items;
-		out->tagged_addresses.count = n->tagged_addresses.count;
-		if (config_kind_has_proxy(n->kind))
-			out->proxy = q->is_for_proxy
-					 ? expose_paths(&h->local, &n->proxy,
-					       &call->arena)
-					 : &n->proxy;
-		if (n->connect.native)
-			out->connect = &n->connect;
-	}
-	if (q->has_checks)
-		reply.checks.items =
-		    checks_list(h, q, &call->arena, &reply.checks.count);
-	call_answer(call, &agent_services_type, &reply);
+	*out = (struct agent_service){
+		.kind = n->kind,
+		.id = n->id,
+		.service = n->service,
+		.tags = n->tags,
+		.meta = n->meta,
+		.port = n->port,
+		.newer = n->newer,
+		.address = n->address,
+		.weights = *n->weights,
+		.enable_tag_override = n->enable_tag_override,
+		.datacenter = l->config.datacenter,
+	};
+	out->tagged_addresses.items = n->tagged_addresses.items;
+	out->tagged_addresses.count = n->tagged_addresses.count;
+	if (config_kind_has_proxy(n->kind))
+		out->proxy = is_for_proxy ? expose_paths(l, &n->proxy, arena)
+					  : &n->proxy;
+	if (n->connect.native)
+		out->connect = &n->connect;
 }
 
 static void
+services_answer(struct healthd *h, struct call *call,
+    const struct agent_services_request *q, const struct shared_list *shared)
+{
+	struct agent_services reply = { .generation = services_generation(h),
+		.is_filtered = shared->meta.is_filtered };
+	const struct local *l = &h->local;
+
+	reply.services.items = arena_array(&call->arena,
+	    l->services.count + shared->services.count,
+	    sizeof(*reply.services.items));
+	for (size_t i = 0; i < l->services.count; i++) {
+		struct local_service *s = (void *)l->services.rows[i];
+
+		if (!s->mark.is_deleted &&
+		    is_asked_for(q, s->service.id, s->service.service))
+			service_append(l, &s->service, q->is_for_proxy,
+			    &call->arena, &reply);
+	}
+	for (size_t i = 0; i < shared->services.count; i++) {
+		struct node_service *n = &shared->services.items[i];
+
+		if (n->weights == NULL ||
+		    !is_shared_shown(l, q, n->id, n->service))
+			continue;
+		service_append(l, n, false, &call->arena, &reply);
+		reply.shared_count++;
+	}
+	if (q->id.size > 0 && reply.shared_count > 0)
+		reply.generation = shared_generation(shared);
+	if (q->has_checks)
+		reply.checks.items = checks_list(
+		    h, q, shared, &call->arena, &reply.checks.count);
+	call_answer(call, &agent_services_type, &reply);
+}
+
+/* gossipd matches user events against these, so only the agent's own count. */
+static void
 on_services(struct daemon *d, struct call *call, const void *request UNUSED)
 {
-	services_answer(healthd_of(d), call, &everything);
+	services_answer(
+	    healthd_of(d), call, &everything, &(struct shared_list){ 0 });
 }
 
 static void
@@ -174,7 +213,7 @@ on_services_after(struct daemon *d, struct call *call, const void *request)
 	if (q->has_checks)
 		withdrawn_use(h);
 	if (!must_wait(h, q)) {
-		services_answer(h, call, q);
+		shared_read(h, call, q, services_answer);
 		return;
 	}
 	p = xcalloc(1, sizeof(*p));
@@ -198,19 +237,31 @@ service_waiters_answer(struct healthd *h)
 			continue;
 		call->on_cancel = NULL;
 		service_waiter_free(p);
-		services_answer(h, call, q);
+		shared_read(h, call, q, services_answer);
 	}
 }
 
 static void
-on_checks(struct daemon *d, struct call *call, const void *request UNUSED)
+checks_answer(struct healthd *h, struct call *call,
+    const struct agent_services_request *q UNUSED,
+    const struct shared_list *shared)
 {
-	struct healthd *h = healthd_of(d);
-	struct agent_checks reply = { 0 };
+	struct agent_checks reply = { .is_filtered = shared->meta.is_filtered };
 
-	reply.checks.items =
-	    checks_list(h, &everything, &call->arena, &reply.checks.count);
+	reply.checks.items = checks_list(
+	    h, &everything, shared, &call->arena, &reply.checks.count);
 	call_answer(call, &agent_checks_type, &reply);
+}
+
+static void
+on_checks(struct daemon *d, struct call *call, const void *request)
+{
+	struct agent_services_request *q =
+	    arena_alloc(&call->arena, sizeof(*q));
+
+	q->token = ((const struct agent_caller *)request)->token;
+	q->has_checks = true;
+	shared_read(healthd_of(d), call, q, checks_answer);
 }
 
 /* --- Writing: to the disk, to the tables, to the catalog. --- */
@@ -271,14 +322,6 @@ services_take(struct healthd *h, struct call *call,
 		arrivals_deinit(&arrivals[saved]);
 }
 
-static bool
-service_is_valid(const struct service_definition *s, struct buf *why)
-{
-	return (definition_service_validate(s, why) &&
-		definition_statuses_validate(s, why) &&
-		config_proxy_check_definition(s, why) == ERR_OK);
-}
-
 static void
 on_register_service(struct daemon *d, struct call *call, const void *request)
 {
@@ -290,7 +333,7 @@ on_register_service(struct daemon *d, struct call *call, const void *request)
 	struct buf why = { 0 }, fault = { 0 };
 
 	service.token = q->token; /* that of the body is ignored */
-	if (!service_is_valid(&service, &why)) {
+	if (!registration_service_is_valid(&service, &why)) {
 		call_fail_status(call, STATUS_BAD_REQUEST, buf_slice(&why));
 	} else if (sidecars_expand(
 		       &h->local, &one, &call->arena, &all, &fault) != ERR_OK) {
@@ -349,24 +392,10 @@ on_register_check(struct daemon *d, struct call *call, const void *request)
 	const struct check_definition *def = &q->check;
 	struct healthd *h = healthd_of(d);
 	struct check_type type;
-	struct check_registration r = {
-		.type = &type,
-		.token = q->token,
-		.source = SOURCE_API,
-		.check = {
-			.check_id = def->id.size > 0 ? def->id : def->name,
-			.name = def->name,
-			.notes = def->notes,
-			.status = def->status,
-			.service_id = def->service_id,
-			.interval = SLICE("0s"),
-			.timeout = SLICE("0s"),
-		},
-	};
+	struct check_registration r = registration_of_check(q, &type);
 	struct arrivals arrivals;
 	struct buf why = { 0 };
 
-	definition_to_check_type(def, &type);
 	if (!definition_check_validate(def, &why))
 		call_fail_status(call, STATUS_BAD_REQUEST, buf_slice(&why));
 	else if (!grant_has_new_check(GRANT(call, &h->local, q), &r.check))
@@ -501,6 +530,25 @@ on_node_maintenance(struct daemon *d, struct call *call, const void *request)
 	maintenance_set(healthd_of(d), call, request, NULL);
 }
 
+static call_fn *const own_changes[METHOD_COUNT] = {
+	[METHOD_Agent_RegisterService] = on_register_service,
+	[METHOD_Agent_DeregisterService] = on_deregister_service,
+	[METHOD_Agent_ServiceMaintenance] = on_service_maintenance,
+	[METHOD_Agent_RegisterCheck] = on_register_check,
+	[METHOD_Agent_DeregisterCheck] = on_deregister_check,
+	[METHOD_Agent_UpdateCheck] = on_update_check,
+};
+
+/* At a server, these changes may concern an instance of the cluster. */
+static void
+on_change(struct daemon *d, struct call *call, const void *request)
+{
+	struct healthd *h = healthd_of(d);
+
+	if (!shared_move_parks(h, call, request, on_change))
+		shared_change(h, call, request, own_changes[call->method]);
+}
+
 /* --- The agent as a whole. --- */
 
 static void
@@ -601,18 +649,22 @@ call_fn *const healthd_handlers[METHOD_COUNT] = {
 	[METHOD_Agent_Services] = on_services,
 	[METHOD_Agent_ServicesAfter] = on_services_after,
 	[METHOD_Agent_Checks] = on_checks,
-	[METHOD_Agent_RegisterService] = on_register_service,
-	[METHOD_Agent_DeregisterService] = on_deregister_service,
-	[METHOD_Agent_ServiceMaintenance] = on_service_maintenance,
+	[METHOD_Agent_RegisterService] = on_change,
+	[METHOD_Agent_DeregisterService] = on_change,
+	[METHOD_Agent_ServiceMaintenance] = on_change,
 	[METHOD_Agent_NodeMaintenance] = on_node_maintenance,
-	[METHOD_Agent_RegisterCheck] = on_register_check,
-	[METHOD_Agent_DeregisterCheck] = on_deregister_check,
-	[METHOD_Agent_UpdateCheck] = on_update_check,
+	[METHOD_Agent_RegisterCheck] = on_change,
+	[METHOD_Agent_DeregisterCheck] = on_change,
+	[METHOD_Agent_UpdateCheck] = on_change,
+	[METHOD_Agent_SharedRun] = on_shared_run,
+	[METHOD_Agent_SharedUpdate] = on_shared_update,
+	[METHOD_Agent_SharedProbe] = on_shared_probe,
 	[METHOD_Agent_WhySync] = on_why_sync,
 	[METHOD_Agent_Reload] = on_reload,
 	[METHOD_Agent_RemoteExec] = on_remote_exec,
 	[METHOD_Agent_EventHeard] = on_event_heard,
 	[METHOD_Edge_ServerJoined] = on_server_joined,
+	[METHOD_Edge_Sharing] = on_sharing,
 	[METHOD_Edge_TokensChanged] = on_tokens_changed,
 	[METHOD_Edge_Resume] = on_resume,
 };

@@ -4,10 +4,22 @@
  */
 #include "common/daemon/configuration.h"
 #include "common/log/log.h"
-#include "errand.h"
 #include "healthd.h"
 #include "healthd/core/expose.h"
 #include "script_faults.h"
+
+static bool
+is_shared(uint64_t run)
+{
+	return ((run & SHARED_RUN_BIT) != 0);
+}
+
+/* Returns the checks to which a run belongs. */
+static struct local *
+local_of(struct healthd *h, uint64_t run)
+{
+	return (is_shared(run) ? &h->shared.checks.local : &h->local);
+}
 
 static void
 run_ended(struct healthd *h, const struct probe_result *r)
@@ -15,31 +27,41 @@ run_ended(struct healthd *h, const struct probe_result *r)
 	if (r->end > RUN_AGAIN || r->end == RUN_OUTPUT ||
 	    r->status > CHECK_CRITICAL)
 		return; /* malformed; helpers are not trusted */
+	if (is_shared(r->run)) {
+		shared_confirm_result(h, r);
+		return;
+	}
 	script_faults_note(h, r);
 	local_run_ended(&h->local, r->check_id, r->run, (enum run_end)r->end,
 	    (enum check_status)r->status, r->output, instant_now());
 }
 
 static enum prober_id
-prober_of(const struct healthd *h, const struct local_check *c)
+prober_of(const struct local *l, const struct local_check *c)
 {
-	return (c->run == h->local.suspect_run ? PROBER_SUSPECTS : PROBER_MAIN);
+	return (c->run == l->suspect_run ? PROBER_SUSPECTS : PROBER_MAIN);
+}
+
+static void
+runs_lose(struct local *l, int64_t prober)
+{
+	struct slice text = SLICE("The prober died while it ran this check");
+
+	for (size_t i = 0; i < l->checks.count; i++) {
+		struct local_check *c = (struct local_check *)l->checks.rows[i];
+
+		if (c->run != 0 && c->kind != CHECK_SCRIPT &&
+		    prober_of(l, c) == prober)
+			local_run_lost(l, c, text, instant_now());
+	}
 }
 
 /* A prober has died, and its runs are lost. */
 static void
 probes_fail(struct healthd *h, int64_t prober)
 {
-	struct slice text = SLICE("The prober died while it ran this check");
-
-	for (size_t i = 0; i < h->local.checks.count; i++) {
-		struct local_check *c =
-		    (struct local_check *)h->local.checks.rows[i];
-
-		if (c->run != 0 && c->kind != CHECK_SCRIPT &&
-		    prober_of(h, c) == prober)
-			local_run_lost(&h->local, c, text, instant_now());
-	}
+	runs_lose(&h->local, prober);
+	runs_lose(&h->shared.checks.local, prober);
 	if (prober == PROBER_MAIN)
 		errands_fail_probes(h);
 }
@@ -84,57 +106,72 @@ probe_open(struct healthd *h)
 		    helper_new(loop, h->ends.probes[i], on_result, on_gone, h);
 }
 
-/* Send a request, with the agent's TLS if the check is to use it. The prober
- * ends when it is idle, so each request brings the files along. */
-static enum err
-run_send(const struct healthd *h, struct helper *helper,
-    struct probe_request request)
+/* Returns the request for a check, with the agent's TLS if the check is to use
+ * it. The prober ends when it is idle, so each request brings the files along.
+ * The request points into *paths. */
+static struct probe_request
+request_of(const struct healthd *h, struct slice check_id,
+    const struct check_type *check, struct buf *paths)
 {
 	const struct config *config = h->daemon->config;
 	const struct config_keys *keys = &config->keys;
-	struct buf paths = { 0 };
-	enum err err;
+	struct probe_request request = {
+		.output_max =
+		    check_output_max(check, h->local.config.output_max),
+		.timeout = check_timeout(check),
+		.avoids_link_local = keys->disable_link_local_checks,
+		.check_id = check_id,
+		.check = *check,
+	};
 
-	if (keys->enable_agent_tls_for_checks && helper != h->scripts &&
-	    check_may_use_tls(&request.check)) {
-		configuration_paths_put(&config->tls[TLS_RPC], &paths);
+	if (keys->enable_agent_tls_for_checks &&
+	    check_kind_of(check) != CHECK_SCRIPT && check_may_use_tls(check)) {
+		configuration_paths_put(&config->tls[TLS_RPC], paths);
 		request.input = buf_slice(&h->daemon->certificates.merged);
-		request.tls_paths = buf_slice(&paths);
+		request.tls_paths = buf_slice(paths);
 		request.tls_ciphers = config->tls[TLS_RPC].tls_cipher_suites;
 		request.tls_name = keys->server_name.size > 0
 				       ? keys->server_name
 				       : slice_of_text(config->node_name);
 	}
-	err = helper_send(helper, &request);
-	buf_deinit(&paths);
-	return (err);
+	return (request);
 }
 
 static void
-run_start(struct healthd *h, struct local_check *c)
+run_start(struct healthd *h, struct local *l, struct local_check *c)
 {
 	struct helper *helper =
-	    c->kind == CHECK_SCRIPT ? h->scripts : h->probes[prober_of(h, c)];
-	struct buf target = { 0 };
-	struct probe_request request = {
-		.run = c->run,
-		.output_max =
-		    check_output_max(&c->type, h->local.config.output_max),
-		.timeout = check_timeout(&c->type),
-		.avoids_link_local =
-		    h->daemon->config->keys.disable_link_local_checks,
-		.check_id = c->row.id,
-		.check = expose_route(&h->local, c, &target),
-	};
-	enum err err = run_send(h, helper, request);
-	struct slice text = slice_of_text(err_text(err));
+	    c->kind == CHECK_SCRIPT ? h->scripts : h->probes[prober_of(l, c)];
+	struct buf target = { 0 }, paths = { 0 };
+	struct check_type check = expose_route(l, c, &target);
+	struct probe_request request = request_of(h, c->row.id, &check, &paths);
+	enum err err;
 
+	request.run = c->run;
+	err = helper_send(helper, &request);
 	buf_deinit(&target);
+	buf_deinit(&paths);
 	if (helper == h->probes[PROBER_SUSPECTS])
-		h->suspect_sent = c->run;
+		h->suspects_sent[is_shared(c->run)] = c->run;
 	if (err != ERR_OK)
-		local_run_ended(&h->local, c->row.id, c->run, RUN_NOT_STARTED,
-		    CHECK_CRITICAL, text, instant_now());
+		run_ended(h, &(struct probe_result){ .run = c->run,
+				 .check_id = c->row.id,
+				 .end = RUN_NOT_STARTED,
+				 .status = CHECK_CRITICAL,
+				 .output = slice_of_text(err_text(err)) });
+}
+
+enum err
+probe_once(struct healthd *h, struct slice check_id,
+    const struct check_type *check, errand_fn *done, void *arg)
+{
+	struct buf paths = { 0 };
+	struct probe_request request = request_of(h, check_id, check, &paths);
+	uint64_t run;
+	enum err err = errand_start(h, &request, done, arg, &run);
+
+	buf_deinit(&paths);
+	return (err);
 }
 
 /* A helper hangs. healthd may not be allowed to kill it, as it may run as
@@ -153,8 +190,9 @@ static void
 run_cancel(struct healthd *h, uint64_t run)
 {
 	struct probe_request request = { .run = run, .is_cancel = true };
-	enum prober_id prober =
-	    run == h->suspect_sent ? PROBER_SUSPECTS : PROBER_MAIN;
+	enum prober_id prober = run == h->suspects_sent[is_shared(run)]
+				    ? PROBER_SUSPECTS
+				    : PROBER_MAIN;
 
 	if (helper_send(h->scripts, &request) != ERR_OK ||
 	    helper_send(h->probes[prober], &request) != ERR_OK)
@@ -164,7 +202,8 @@ run_cancel(struct healthd *h, uint64_t run)
 void
 probe_do(struct healthd *h, const struct effect *e)
 {
-	struct local_check *c = local_check_find(&h->local, buf_slice(&e->id));
+	struct local *l = local_of(h, e->run);
+	struct local_check *c = local_check_find(l, buf_slice(&e->id));
 
 	if (e->kind == EFFECT_CANCEL)
 		run_cancel(h, e->run);
@@ -172,5 +211,5 @@ probe_do(struct healthd *h, const struct effect *e)
 		on_hang(h, e);
 	else if (e->kind == EFFECT_RUN && c != NULL && c->run == e->run &&
 		 !daemon_is_draining(h->daemon))
-		run_start(h, c);
+		run_start(h, l, c);
 }

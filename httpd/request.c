@@ -7,6 +7,7 @@
 
 #include "common/base/ip.h"
 #include "common/base/limits.h"
+#include "common/config/own_host.h"
 #include "common/log/log.h"
 #include "httpd.h"
 #include "httpd/conn/conn.h"
@@ -205,6 +206,15 @@ request_source(const struct request *r, struct query_source *source)
 	source->ip = forwarded_address(r);
 	if (source->ip.size == 0 && peer.size > 0)
 		source->ip = ip_text(ip_unmap(ip_of_bytes(peer)), r->arena);
+}
+
+bool
+request_is_remote(const struct request *r)
+{
+	struct query_source source = { 0 };
+
+	request_source(r, &source);
+	return (!own_host_is(r->httpd->daemon->config, source.ip));
 }
 
 bool

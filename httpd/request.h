@@ -65,6 +65,8 @@ void request_near(const struct request *, struct query_source *);
 /* The same, and the client's address: the first of X-Forwarded-For, or the
  * peer's. */
 void request_source(const struct request *, struct query_source *);
+/* Returns whether that address is one of another machine. */
+bool request_is_remote(const struct request *);
 /* Read index, wait, consistency, token and filter, and refuse namespaces.
  * Returns false if it has answered 400. */
 MUST_CHECK bool request_options(struct request *, struct query_options *);

@@ -130,6 +130,15 @@ withdrawals(const struct call *call, struct indexed_withdrawals *r)
 		r->withdrawals.items[i].withdrawal.description = SLICE("");
 }
 
+/* As at an agent, no right to the node is needed. */
+static void
+shared_instances(const struct call *call, struct shared_list *r)
+{
+	HIDE(r->meta, r->services, sees(call, RESOURCE_SERVICE, it->service));
+	HIDE(
+	    r->meta, r->checks, sees(call, RESOURCE_SERVICE, it->service_name));
+}
+
 static void
 safeguards(const struct call *call, struct indexed_safeguards *r)
 {
@@ -193,7 +202,10 @@ entries(const struct call *call, struct indexed_dir_entries *r)
 static void
 sessions(const struct call *call, struct indexed_sessions *r)
 {
-	HIDE(r->meta, r->sessions, sees(call, RESOURCE_SESSION, it->node));
+	HIDE(r->meta, r->sessions,
+	    sees(call, RESOURCE_SESSION, it->node) ||
+		(slice_equal(it->node, SHARED_NODE) &&
+		    judge_sees_shared_sessions(call)));
 }
 
 static bool
@@ -314,6 +326,7 @@ executed(const struct call *call, struct prepared_query_execute_response *r)
 	X(indexed_node_dump,               node_dump) \
 	X(indexed_withdrawals,             withdrawals) \
 	X(indexed_safeguards,              safeguards) \
+	X(shared_list,                     shared_instances) \
 	X(indexed_service_list,            service_list) \
 	X(indexed_gateway_services,        links) \
 	X(indexed_service_dump,            linked_instances) \

@@ -103,6 +103,23 @@ judge_needs_stored(struct call *call, enum resource resource, struct slice name,
 	return (is_allowed);
 }
 
+void
+judge_note_shared_sessions(struct call *call, bool are_seen)
+{
+	struct trial *t = call->trial;
+
+	if (t != NULL)
+		t->sees_shared_sessions = are_seen;
+}
+
+bool
+judge_sees_shared_sessions(const struct call *call)
+{
+	const struct trial *t = call->trial;
+
+	return (t == NULL || t->sees_shared_sessions);
+}
+
 /* --- Refusals. --- */
 
 void

@@ -48,6 +48,10 @@ bool judge_needs(struct call *, enum resource, struct slice name, enum access);
  * only if the caller may read it. */
 bool judge_needs_stored(
     struct call *, enum resource, struct slice name, enum access);
+/* Note whether the caller may read the sessions of shared services, which a
+ * filter cannot work out without the state. */
+void judge_note_shared_sessions(struct call *, bool are_seen);
+bool judge_sees_shared_sessions(const struct call *);
 /* Set the text of a refusal, if it is not "Permission denied". */
 void judge_words(struct call *, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Log the refusal of one operation of a transaction, and append its text. */

@@ -3,6 +3,7 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/connect/envoy_json.h"
+#include "catalogd/sharing/sharing.h"
 #include "common/model/errors.h"
 #include "common/model/why_types.h"
 #include "hide.h"
@@ -30,9 +31,20 @@ is_token_stored(enum method method, bool is_granted)
 	return (method == METHOD_Agent_NodeMaintenance);
 }
 
+/* The healthd of a server passes the token on if the call is about a shared
+ * instance. */
+static bool
+is_token_passed_on(const struct catalogd *c, enum method method)
+{
+	return ((method_rows[method].reply == &agent_needs_type ||
+		    method == METHOD_Agent_ServicesAfter ||
+		    method == METHOD_Agent_Checks) &&
+		sharing_is_possible(c));
+}
+
 struct slice
-routed_request(
-    struct call *call, const void *request, struct slice_list granted)
+routed_request(const struct catalogd *c, struct call *call, const void *request,
+    struct slice_list granted)
 {
 	const struct type *type = method_rows[call->method].request;
 	size_t token = type_offset(type, KIND_STR, "Token");
@@ -41,7 +53,7 @@ routed_request(
 	struct buf body = { 0 };
 
 	memcpy(copy, request, type->size);
-	if (token != SIZE_MAX &&
+	if (token != SIZE_MAX && !is_token_passed_on(c, call->method) &&
 	    !is_token_stored(call->method, granted.count > 0))
 		memset(copy + token, 0, sizeof(struct slice));
 	if (grant != SIZE_MAX) {

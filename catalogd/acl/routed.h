@@ -1,6 +1,7 @@
 /*
  * Access control for the calls that catalogd passes to other daemons (route.c).
- * These daemons decide nothing, and see a token only if they must store it.
+ * These daemons decide nothing, and see a token only if they must store it or
+ * pass it on.
  *
  * Source  docs/consul/acl.md 5.1
  * Tests   tests/e2e/acl_agent.bats, tests/compat/acl_rights.py
@@ -10,10 +11,12 @@
 
 #include "common/ipc/ipc.h"
 
+struct catalogd;
+
 /* Returns the encoded request for the other daemon, in the arena of the call.
  * `granted` replaces whatever the caller claims (healthd/grant.h). */
-struct slice routed_request(
-    struct call *, const void *request, struct slice_list granted);
+struct slice routed_request(const struct catalogd *, struct call *,
+    const void *request, struct slice_list granted);
 /* Judge the decoded reply: remove the rows that the caller may not see, or
  * check the names that healthd needs. Returns false to refuse the call. */
 MUST_CHECK bool routed_judge(

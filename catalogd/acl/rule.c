@@ -218,16 +218,45 @@ rule_key_forget(
 
 /* --- Sessions. --- */
 
+/* Returns the node by whose rules the sessions on a node are judged. Those of
+ * shared services were asked for at any of the servers, so the rule of any
+ * server counts for them. */
+static struct slice
+session_subject(const struct catalogd *c, const struct call *call,
+    struct slice node, enum access access)
+{
+	const struct member *m;
+
+	if (slice_equal(node, SHARED_NODE))
+		SERVERS_EACH(&c->leader.members, m)
+			if (!member_is_gone(&m->serf) &&
+			    judge_allows(
+				call, RESOURCE_SESSION, m->serf.name, access))
+				return (m->serf.name);
+	return (node);
+}
+
+bool
+rule_session_read(struct catalogd *c, struct call *call, const void *request)
+{
+	judge_note_shared_sessions(
+	    call, judge_allows(call, RESOURCE_SESSION,
+		      session_subject(c, call, SHARED_NODE, ACCESS_READ),
+		      ACCESS_READ));
+	return (rule_filtered(c, call, request));
+}
+
 /* A session that does not exist needs no right. */
 static bool
 may_write_session(struct catalogd *c, struct call *call, struct slice id)
 {
 	struct row *row;
 
-	return (session_find(c->state, id, &row, NULL) != ERR_OK ||
-		row == NULL ||
-		judge_needs_stored(call, RESOURCE_SESSION,
-		    SESSION_OF(row)->node, ACCESS_WRITE));
+	return (
+	    session_find(c->state, id, &row, NULL) != ERR_OK || row == NULL ||
+	    judge_needs_stored(call, RESOURCE_SESSION,
+		session_subject(c, call, SESSION_OF(row)->node, ACCESS_WRITE),
+		ACCESS_WRITE));
 }
 
 bool

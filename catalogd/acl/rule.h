@@ -40,6 +40,7 @@ typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
 	X(CHANGES,          rule_changes) \
 	X(ENTRY_READ,       rule_entry_read) \
 	X(ENTRY_WRITE,      rule_entry_write) \
+	X(SESSION_READ,     rule_session_read) \
 	X(SESSION_WRITE,    rule_session_write) \
 	X(SESSION_RENEW,    rule_session_renew) \
 	X(INTENTION_READ,   rule_intention_read) \
@@ -53,6 +54,9 @@ typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
 	X(REGISTER,         rule_register) \
 	X(DEREGISTER,       rule_deregister) \
 	X(WITHDRAW,         rule_withdraw) \
+	X(SHARED_WRITE,     rule_shared_write) \
+	X(SHARED_UPDATE,    rule_shared_update) \
+	X(SHARED_READ,      rule_shared_read) \
 	X(FLOOR_WRITE,      rule_floor_write) \
 	X(GATEWAY_READ,     rule_gateway_read) \
 	X(COORD_READ,       rule_coordinate_read) \

@@ -10,6 +10,7 @@
 #include "catalogd/core/node.h"
 #include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
+#include "catalogd/core/sharing.h"
 #include "catalogd/core/withdrawal.h"
 #include "common/ipc/mark.h"
 #include "common/model/maintenance_id.h"
@@ -243,6 +244,76 @@ rule_floor_write(struct catalogd *c, struct call *call, const void *request)
 			return (false);
 	return (old == NULL || slice_equal(old->name, name) ||
 		needs_stored_service(call, old->name));
+}
+
+/* --- Shared instances. A call needs what it needs at an agent. --- */
+
+static bool
+needs_shared_service(struct call *call, const struct row *row)
+{
+	return (
+	    row == NULL || needs_stored_service(call, SERVICE_OF(row)->name));
+}
+
+static bool
+needs_shared_check(struct catalogd *c, struct call *call, struct slice id)
+{
+	const struct row *row = sharing_check_find(c->state, &call->arena, id);
+
+	return (row == NULL ||
+		needs_stored_service(call, CHECK_OF(row)->service_name));
+}
+
+/* If the subject does not exist yet, an entry that is under way could create
+ * it. The handler therefore answers such a call without an entry. */
+bool
+rule_shared_write(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct shared_entry *e =
+	    &((const struct shared_request *)request)->entry;
+	struct slice id =
+	    e->service != NULL ? id_of_service(e->service) : e->id;
+
+	if (slice_is(e->op, "remove-check"))
+		return (needs_shared_check(c, call, e->id));
+	if (e->service != NULL &&
+	    !may_set_service(c, call, SHARED_NODE, e->service)) {
+		if (!judge_allows(call, RESOURCE_SERVICE, e->service->service,
+			ACCESS_WRITE))
+			judge_words(call,
+			    "Permission denied: Missing service:write on %.*s",
+			    SLICE_ARGS(e->service->service));
+		return (false);
+	}
+	for (size_t i = 0; i < e->checks.count; i++) {
+		struct health_check check = e->checks.items[i].check;
+
+		check.service_id = id;
+		if (!may_use_check_id(c, call, SHARED_NODE, &check))
+			return (false);
+	}
+	return (needs_shared_service(
+	    call, sharing_service_find(c->state, &call->arena, e->id)));
+}
+
+bool
+rule_shared_update(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct shared_update *q = request;
+
+	return (needs_shared_check(c, call, q->check_id));
+}
+
+/* An instance that is asked for by its ID is refused, not left out. */
+bool
+rule_shared_read(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct shared_query *q = request;
+	const struct row *row =
+	    sharing_service_find(c->state, &call->arena, q->id);
+
+	return (row == NULL || judge_needs_stored(call, RESOURCE_SERVICE,
+				   SERVICE_OF(row)->name, ACCESS_READ));
 }
 
 /* --- Transactions. Reads need nothing here, as their rows are filtered. --- */

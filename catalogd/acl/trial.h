@@ -23,6 +23,7 @@ struct trial {
 	struct right missing;
 	struct slice words; /* of the refusal */
 	bool is_denied;
+	bool sees_shared_sessions;
 	struct buf granted; /* struct right, not yet in the audit log */
 };
 

@@ -25,6 +25,7 @@
 #include "safeguard.h"
 #include "service.h"
 #include "session.h"
+#include "sharing.h"
 #include "txn.h"
 #include "withdrawal.h"
 
@@ -408,6 +409,16 @@ apply_machine(struct apply *a, const void *request)
 	return (machine_apply(a->state, request));
 }
 
+static enum err
+apply_shared(struct apply *a, const void *request)
+{
+	bool is_done = false;
+	enum err err = sharing_apply(a->state, request, &is_done);
+
+	reply_boolean(a, is_done);
+	return (err);
+}
+
 /* --- All types. --- */
 
 /* Those of access control are in acl_fsm.c. */
@@ -432,6 +443,7 @@ static apply_fn *const appliers[] = {
 	[FSM_SAFEGUARD] = apply_safeguard,
 	[FSM_JOIN_TOKEN] = apply_join_token,
 	[FSM_MACHINE] = apply_machine,
+	[FSM_SHARED] = apply_shared,
 };
 
 void
@@ -466,6 +478,8 @@ entry_apply(struct apply *a, uint8_t first, struct slice body)
 		err = acl_fsm_apply(s, type, request, a->result);
 	else
 		err = appliers[type](a, request);
+	if (err == ERR_OK)
+		err = sharing_follow(s);
 	if (err == ERR_OK) {
 		withdrawals_follow(s);
 		sessions_update_checks(s);

@@ -147,7 +147,8 @@ may_multiply(
 		return (
 		    config->entry.sources.count > 0 || size > SMALL_BYTES_MAX);
 	default: /* an empty text in a list takes 16 times its encoding */
-		return (type == FSM_WITHDRAWAL || size > SMALL_BYTES_MAX);
+		return (type == FSM_WITHDRAWAL || type == FSM_SHARED ||
+			size > SMALL_BYTES_MAX);
 	}
 }
 

@@ -143,16 +143,17 @@ is_bound_to(
  * their ids. If the node has one with too many checks for links (derived.h),
  * these are all of its sessions. */
 static struct row_list
-candidates_find(struct state *s, struct slice node, struct slice check_id)
+candidates_find(const struct state *s, struct arena *arena, struct slice node,
+    struct slice check_id)
 {
-	struct slice prefix = KEY(&s->arena, node);
+	struct slice prefix = KEY(arena, node);
 	struct row_list all = { 0 };
 	struct row *row;
 
 	if (!derived_has_links(s, ORDER_SESSIONS_OF_CHECK, prefix))
-		return (state_linked(s, &s->arena, ORDER_SESSIONS_OF_CHECK,
-		    KEY(&s->arena, node, check_id), ORDER_SESSIONS_BY_NODE));
-	all.items = arena_array(&s->arena,
+		return (state_linked(s, arena, ORDER_SESSIONS_OF_CHECK,
+		    KEY(arena, node, check_id), ORDER_SESSIONS_BY_NODE));
+	all.items = arena_array(arena,
 	    btree_sum(&s->orders[ORDER_SESSIONS_BY_NODE], prefix).count + 1,
 	    sizeof(struct row *));
 	STATE_EACH(s, ORDER_SESSIONS_BY_NODE, prefix, row)
@@ -164,11 +165,23 @@ void
 sessions_destroy_of_check(
     struct state *s, struct slice node, struct slice check_id)
 {
-	struct row_list found = candidates_find(s, node, check_id);
+	struct row_list found = candidates_find(s, &s->arena, node, check_id);
 
 	for (size_t i = 0; i < found.count; i++)
 		if (is_bound_to(SESSION_OF(found.items[i]), node, check_id))
 			session_destroy(s, found.items[i]);
+}
+
+bool
+sessions_depend_on(const struct state *s, struct arena *arena,
+    struct slice node, struct slice check_id)
+{
+	struct row_list found = candidates_find(s, arena, node, check_id);
+
+	for (size_t i = 0; i < found.count; i++)
+		if (is_bound_to(SESSION_OF(found.items[i]), node, check_id))
+			return (true);
+	return (false);
 }
 
 /* --- Checks that follow sessions. --- */

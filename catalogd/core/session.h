@@ -23,6 +23,9 @@ void session_destroy(struct state *, struct row *);
 /* Destroy the sessions that are bound to a check. */
 void sessions_destroy_of_check(
     struct state *, struct slice node, struct slice check_id);
+/* Returns whether a session is bound to a check. */
+bool sessions_depend_on(const struct state *, struct arena *, struct slice node,
+    struct slice check_id);
 /* At the end of an entry, make the checks that follow a session passing if the
  * entry has created it, and critical if the entry has ended it. */
 void sessions_update_checks(struct state *);

@@ -3,6 +3,7 @@
 
 #include "common/model/enroll_types.h"
 #include "common/model/safeguard_types.h"
+#include "common/model/shared_types.h"
 #include "common/model/withdrawal_types.h"
 #include "packer.h"
 #include "tables.h"
@@ -70,6 +71,21 @@ machine_claim(const void *object)
 
 	return (slice_equal(machine->role, ENROLL_SERVER) ? CLAIM_OPERATOR
 							  : CLAIM_WORK);
+}
+
+static void
+shared_keys(struct packer *p, const void *object, struct slice *keys)
+{
+	const struct shared_record *record = object;
+
+	PACK_KEY(p, &keys[0], record->kind, record->id);
+}
+
+/* A definition counts like the registration of an agent. */
+static enum claim
+shared_claim(const void *object UNUSED)
+{
+	return (CLAIM_WORK);
 }
 
 /* --- All tables. --- */
@@ -256,6 +272,18 @@ const struct table_description state_tables[TABLE_COUNT] = {
 		.keys = machine_keys,
 		.claim = machine_claim,
 		.index = "proconsul-machines",
+	},
+	[TABLE_SHARED] = {
+		.name = "shared services",
+		.type = &shared_record_type,
+		.record = FSM_SHARED,
+		.order = ORDER_SHARED,
+		.order_count = 1,
+		.digest = DIGEST_OTHERS,
+		.since = LEVEL_SHARED,
+		.one_row = "shared services",
+		.keys = shared_keys,
+		.claim = shared_claim,
 	},
 	[TABLE_KEPT] = {
 		.order = ORDER_KEPT,

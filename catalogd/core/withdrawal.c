@@ -207,6 +207,22 @@ lift(struct state *s, struct row *row)
 	node_settle(s, WITHDRAWAL_OF(row)->node);
 }
 
+void
+withdrawal_move(
+    struct state *s, const struct service_row *service, struct slice node)
+{
+	struct row *row = own_find(s, &s->arena, service);
+	struct withdrawal moved;
+
+	if (row == NULL)
+		return;
+	moved = *WITHDRAWAL_OF(row);
+	moved.node = node;
+	put(s, &moved, (struct wire_time){ 0 });
+	node_settle(s, node);
+	lift(s, row);
+}
+
 static bool
 is_due(const struct state *s, struct arena *arena, const struct withdrawal *w,
     struct wire_time now)

@@ -68,6 +68,9 @@ MUST_CHECK enum err withdrawal_guard(
  */
 MUST_CHECK enum err withdrawal_apply(
     struct state *, const struct withdrawal_entry *);
+/* Let an instance's withdrawal, if it has one, follow it to another node. */
+void withdrawal_move(
+    struct state *, const struct service_row *, struct slice node);
 /* Returns whether a sweep at this time would change something. */
 bool withdrawals_need_sweep(
     const struct state *, struct arena *, struct wire_time now);

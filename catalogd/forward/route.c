@@ -52,7 +52,8 @@ reply_judge(struct daemon *d, struct call *call, const void *request)
 		call_fail(call,
 		    "other requests keep replacing this service or check");
 	else {
-		route->body = routed_request(call, request, needs->names);
+		route->body =
+		    routed_request(catalogd_of(d), call, request, needs->names);
 		ask(route);
 	}
 }
@@ -127,7 +128,7 @@ on_routed(struct daemon *d, struct call *call, const void *request)
 		.body = call->body,
 	};
 	if (judge_caller(call) != NULL)
-		route->body =
-		    routed_request(call, request, (struct slice_list){ 0 });
+		route->body = routed_request(
+		    catalogd_of(d), call, request, (struct slice_list){ 0 });
 	ask(route);
 }

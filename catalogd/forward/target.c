@@ -13,8 +13,9 @@ where_of(enum method method)
 		{ METHOD_Status_Leader, ANYWHERE },
 		{ METHOD_Status_Peers, ANYWHERE },
 		{ METHOD_Status_Ping, ANYWHERE },
-		/* Only changes a timer of the leader. */
+		/* These only change a timer of the leader. */
 		{ METHOD_Session_Renew, AT_LEADER },
+		{ METHOD_Shared_Update, AT_LEADER },
 		/* Only the leader replicates. */
 		{ METHOD_ACL_ReplicationStatus, AT_LEADER },
 	};

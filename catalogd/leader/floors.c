@@ -197,22 +197,33 @@ protected_name(const struct state *s, const struct deregister_request *q,
  * that deployments have killed would keep the floor in effect for ever. Only
  * the agent can tell that it is gone, and then names the check that shows it.
  */
+enum floor_verdict
+floors_judge_removal(const struct catalogd *c,
+    const struct deregister_request *q, struct arena *arena)
+{
+	const struct floor_watch *f = &c->leader.floors;
+	struct slice name = protected_name(c->state, q, arena);
+
+	if (safeguard_floor(c->state, arena, name) == 0)
+		return (REMOVAL_ALLOWED);
+	if (!f->has_counted)
+		return (REMOVAL_UNJUDGED);
+	return (
+	    slices_have_fold(&f->holding, name) &&
+		    (slices_have_fold(&f->down, name) || q->check_id.size == 0)
+		? REMOVAL_HELD
+		: REMOVAL_ALLOWED);
+}
+
 void
 on_floor_holds(struct daemon *d, struct call *call, const void *request)
 {
-	const struct deregister_request *q = request;
-	const struct catalogd *c = catalogd_of(d);
-	const struct floor_watch *f = &c->leader.floors;
-	struct slice name = protected_name(c->state, q, &call->arena);
-	bool has_floor = safeguard_floor(c->state, &call->arena, name) > 0;
-	struct boolean holds = { false };
+	enum floor_verdict verdict =
+	    floors_judge_removal(catalogd_of(d), request, &call->arena);
 
-	if (has_floor && !f->has_counted) {
+	if (verdict == REMOVAL_UNJUDGED)
 		call_fail(call, "the new leader has not judged the floors yet");
-		return;
-	}
-	if (has_floor && slices_have_fold(&f->holding, name))
-		holds.value =
-		    slices_have_fold(&f->down, name) || q->check_id.size == 0;
-	call_answer(call, &boolean_type, &holds);
+	else
+		call_answer(call, &boolean_type,
+		    &(struct boolean){ verdict == REMOVAL_HELD });
 }

@@ -12,6 +12,7 @@
 #include "catalogd/core/safeguard.h"
 #include "catalogd/core/session.h"
 #include "catalogd/core/withdrawal.h"
+#include "catalogd/sharing/sharing.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/duty.h"
@@ -97,6 +98,7 @@ reconcile(struct catalogd *c)
 	rounds_begin(c);
 	withdrawals_sweep(c);
 	laggards_review(c);
+	sharing_review(c);
 }
 
 static void
@@ -137,6 +139,7 @@ leader_member(struct catalogd *c, const struct serf_member *serf)
 		peers_check(c);
 		autopilot_wake(c);
 		dropped_review(c);
+		sharing_on_server(c, &m->serf);
 	}
 	if (c->leader.is_leading)
 		clones_reconcile(c, m);
@@ -219,6 +222,7 @@ leader_gained(struct catalogd *c)
 	ev_timer_start(c->daemon->loop, &c->leader.limits);
 	enroll_upkeep_wake(c);
 	floors_reset(c);
+	sharing_runs_reset(c);
 	ev_timer_again(c->daemon->loop, &c->leader.reconcile);
 	reconcile(c);
 	rounds_grace_reset(c);
@@ -240,6 +244,7 @@ leader_lost(struct catalogd *c)
 	sessions_stop(c);
 	tombstones_stop(c);
 	floors_reset(c);
+	sharing_runs_reset(c);
 	rounds_grace_reset(c);
 }
 
@@ -302,6 +307,7 @@ leader_changes(struct catalogd *c)
 			enroll_machine_changed(c, old, new);
 	}
 	floors_follow(c);
+	sharing_runs_follow(c);
 }
 
 void
@@ -316,6 +322,7 @@ leader_restored(struct catalogd *c)
 	ev_timer_start(c->daemon->loop, &c->leader.limits);
 	enroll_upkeep_wake(c);
 	floors_reset(c);
+	sharing_runs_reset(c);
 	leader_acls_reset(c);
 	rounds_grace_reset(c);
 }

@@ -125,6 +125,10 @@ void reconcile_init(struct catalogd *);
 void floors_follow(struct catalogd *);
 /* The same after our role or the whole state has changed. */
 void floors_reset(struct catalogd *);
+enum floor_verdict { REMOVAL_ALLOWED, REMOVAL_HELD, REMOVAL_UNJUDGED };
+/* Returns whether a floor lets an instance go that is critical for too long. */
+enum floor_verdict floors_judge_removal(
+    const struct catalogd *, const struct deregister_request *, struct arena *);
 call_fn on_floor_holds; /* Catalog.FloorHolds */
 
 /* --- peers.c --- */

@@ -179,6 +179,9 @@ view_fn view_mesh_gateways;
 view_fn view_chain;
 view_fn view_defaults;
 
+/* --- sharing/view_shared.c --- */
+view_fn view_shared;
+
 /* --- view_query.c --- */
 view_fn view_query;
 view_fn view_queries;

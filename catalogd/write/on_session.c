@@ -4,7 +4,10 @@
  * Source  docs/consul/http.md 4; Consul's session_endpoint.go
  */
 #include "catalogd/catalogd.h"
+#include "catalogd/core/check.h"
+#include "catalogd/core/node.h"
 #include "catalogd/core/session.h"
+#include "catalogd/core/sharing.h"
 #include "catalogd/handlers.h"
 #include "on_writes.h"
 
@@ -67,6 +70,61 @@ is_valid(struct catalogd *c, struct call *call, struct session_request *r)
 	return (ttl_is_valid(c, call, s->ttl));
 }
 
+/* --- Sessions that belong to the cluster. --- */
+
+/* Returns whether a check that a session names is found on the shared node. The
+ * server's own checks come first. */
+static bool
+is_shared(const struct state *s, struct arena *arena, struct slice node,
+    struct slice id)
+{
+	return (slice_equal(id, SERF_CHECK_ID) ||
+		(check_find(s, arena, node, id) == NULL &&
+		    sharing_check_find(s, arena, id) != NULL));
+}
+
+/* Returns false unless all these checks are shared. Otherwise *to has them,
+ * with the shared node's check in place of serfHealth. */
+static bool
+checks_share(const struct state *s, struct arena *arena, struct slice node,
+    struct slice_list from, struct slice_list *to)
+{
+	if (from.count > 0)
+		to->items = arena_array(arena, from.count, sizeof(*to->items));
+	for (size_t i = 0; i < from.count; i++) {
+		if (!is_shared(s, arena, node, from.items[i]))
+			return (false);
+		to->items[i] = slice_equal(from.items[i], SERF_CHECK_ID)
+				   ? SHARED_NODE_CHECK
+				   : from.items[i];
+	}
+	return (true);
+}
+
+/* Move a session from the server that took the request to the shared node, so
+ * that it outlives that server. httpd has set may_share if the caller does not
+ * expect the session on that server. */
+static void
+session_share(const struct state *s, struct arena *arena, struct session *own)
+{
+	struct session shared = *own;
+
+	if (sharing_mode(s, arena) == SHARING_OFF ||
+	    node_find(s, arena, own->node) == NULL ||
+	    !checks_share(s, arena, own->node, own->checks, &shared.checks) ||
+	    !checks_share(
+		s, arena, own->node, own->node_checks, &shared.node_checks))
+		return;
+	for (size_t i = 0; i < own->service_checks.count; i++)
+		if (!is_shared(
+			s, arena, own->node, own->service_checks.items[i].id))
+			return;
+	shared.node = SHARED_NODE;
+	*own = shared;
+}
+
+/* --- Calls. --- */
+
 void
 on_session_apply(struct daemon *d, struct call *call, const void *request)
 {
@@ -79,6 +137,9 @@ on_session_apply(struct daemon *d, struct call *call, const void *request)
 	/* The id is random, so it must be in the log entry. */
 	if (slice_is(r.op, "create"))
 		r.session.id = uuid_new(&call->arena);
+	if (r.may_share)
+		session_share(c->state, &call->arena, &r.session);
+	r.may_share = false;
 	propose_change(c, call, FSM_SESSION, &session_request_type, &r);
 }
 

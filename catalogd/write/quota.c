@@ -287,13 +287,16 @@ is_operator(const struct call *call)
 			call, RESOURCE_OPERATOR, SLICE(""), ACCESS_WRITE)));
 }
 
-/* The catalog may not have the node yet, so the gossip pool decides. */
+/* The catalog may not have the node yet, so the gossip pool decides. Shared
+ * instances count as those of the servers. */
 static bool
 is_for_member(struct catalogd *c, struct slice entry, const void *request)
 {
 	const struct register_request *r = request;
 	const struct member *m;
 
+	if (entry.data[0] == (FSM_SHARED | FSM_IGNORE_UNKNOWN))
+		return (true);
 	if (entry.data[0] != FSM_REGISTER)
 		return (false);
 	m = members_find(&c->leader.members, r->node);

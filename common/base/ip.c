@@ -60,6 +60,21 @@ ip_is_any(struct ip ip)
 	return (ip.size > 0 && memcmp(ip.bytes, zero, ip.size) == 0);
 }
 
+bool
+ip_is_loopback_host(struct slice host)
+{
+	static const uint8_t one[IP_V6_BYTES] = { [IP_V6_BYTES - 1] = 1 };
+	struct ip ip = ip_unmap(ip_parse(host));
+
+	if (ip.size == 0)
+		return (host.size == 0 ||
+			slice_equal_fold(
+			    slice_take_field(&host, '.'), SLICE("localhost")));
+	return (ip_is_any(ip) ||
+		(ip.size == IP_V4_BYTES ? ip.bytes[0] == 127
+					: memcmp(ip.bytes, one, ip.size) == 0));
+}
+
 struct slice
 ip_text(struct ip ip, struct arena *arena)
 {

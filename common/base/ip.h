@@ -32,6 +32,9 @@ bool ip_is_valid(struct slice);
 struct ip ip_unmap(struct ip);
 /* Returns whether an address is 0.0.0.0 or ::. */
 bool ip_is_any(struct ip);
+/* Returns whether a connection to this host stays on the machine that makes it:
+ * the host is empty, localhost, or a loopback or unspecified address. */
+bool ip_is_loopback_host(struct slice host);
 /* Returns the usual spelling of an address, or an empty text for none. */
 struct slice ip_text(struct ip, struct arena *);
 /* Fill in the socket address of an IP address and a port. Returns its size,

@@ -35,6 +35,7 @@
 #include "common/model/local_types.h"
 #include "common/model/rpc_types.h"
 #include "common/model/safeguard_types.h"
+#include "common/model/shared_types.h"
 #include "common/model/view_types.h"
 #include "common/model/withdrawal_types.h"
 
@@ -76,9 +77,9 @@
 	X(KVS,     Forget,           catalogd, forget_request,           empty,                       WRITE,  KEY_FORGET,    FROM(httpd) | PEER) \
 	X(KVS,     Forgotten,        catalogd, empty,                    applied_index,               LOCAL,  ANYONE,        PEER) \
 	X(Session, Apply,            catalogd, session_request,          text,                        WRITE,  SESSION_WRITE, FROM(httpd) | PEER) \
-	X(Session, Get,              catalogd, session_specific_request, indexed_sessions,            READ,   FILTERED,      FROM(httpd) | PEER) \
-	X(Session, List,             catalogd, session_specific_request, indexed_sessions,            READ,   FILTERED,      FROM(httpd) | PEER) \
-	X(Session, NodeSessions,     catalogd, node_specific_request,    indexed_sessions,            READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(Session, Get,              catalogd, session_specific_request, indexed_sessions,            READ,   SESSION_READ,  FROM(httpd) | PEER) \
+	X(Session, List,             catalogd, session_specific_request, indexed_sessions,            READ,   SESSION_READ,  FROM(httpd) | PEER) \
+	X(Session, NodeSessions,     catalogd, node_specific_request,    indexed_sessions,            READ,   SESSION_READ,  FROM(httpd) | PEER) \
 	X(Session, Renew,            catalogd, session_specific_request, indexed_sessions,            READ,   SESSION_RENEW, FROM(httpd) | PEER) \
 	X(Txn,     Apply,            catalogd, txn_request,              txn_response,                WRITE,  TOKEN,         FROM(httpd) | PEER) \
 	X(Txn,     Read,             catalogd, txn_read_request,         txn_read_response,           READ,   TOKEN,         FROM(httpd) | PEER) \
@@ -142,6 +143,15 @@
 	X(Enroll,    MachineAdd,       catalogd, machine_request,        empty,                       WRITE,  ACL_WRITE,      FROM(httpd) | PEER) \
 	X(Enroll,    MachineRemove,    catalogd, enroll_removal,         empty,                       WRITE,  ACL_WRITE,      FROM(httpd) | PEER) \
 	X(Enroll,    MachineList,      catalogd, dc_specific_request,    indexed_machines,            READ,   ACL_READ,       FROM(httpd) | PEER) \
+	X(Shared,  Apply,            catalogd, shared_request,           boolean,                     WRITE,  SHARED_WRITE,  FROM(healthd) | PEER) \
+	X(Shared,  Update,           catalogd, shared_update,            boolean,                     READ,   SHARED_UPDATE, FROM(healthd) | PEER) \
+	X(Shared,  List,             catalogd, shared_query,             shared_list,                 READ,   SHARED_READ,   FROM(healthd) | PEER) \
+	X(Shared,  Report,           catalogd, shared_report,            boolean,                     WRITE,  ANYONE,        FROM(healthd)) \
+	X(Shared,  Reap,             catalogd, shared_report,            boolean,                     WRITE,  ANYONE,        FROM(healthd)) \
+	X(Shared,  Confirm,          catalogd, shared_question,          shared_opinion,              AGAIN,  ANYONE,        FROM(healthd)) \
+	X(Shared,  Probe,            catalogd, shared_question,          shared_opinion,              LOCAL,  ANYONE,        PEER) \
+	X(Shared,  NextReturn,       catalogd, text,                     shared_return,               AGAIN,  ANYONE,        FROM(healthd)) \
+	X(Shared,  Release,          catalogd, shared_request,           boolean,                     WRITE,  ANYONE,        FROM(healthd) | PEER) \
 	X(Coordinate, Update,         catalogd, coordinate_update_request,  empty,                       WRITE,  COORD_WRITE,   FROM(httpd) | FROM(gossipd) | PEER) \
 	X(Coordinate, ListDatacenters, catalogd, datacenters_request,        datacenter_maps,             READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(Coordinate, ListNodes,      catalogd, dc_specific_request,        indexed_coordinates,         READ,   FILTERED,      FROM(httpd) | PEER) \
@@ -214,6 +224,9 @@
 	X(Agent,   RegisterCheck,    healthd,  agent_register_check,     agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   DeregisterCheck,  healthd,  agent_id,                 agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   UpdateCheck,      healthd,  agent_check_update,       agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \
+	X(Agent,   SharedRun,        healthd,  shared_batch,             empty,                       AGAIN,  ANYONE,        ROUTED) \
+	X(Agent,   SharedUpdate,     healthd,  shared_update,            boolean,                     AGAIN,  ANYONE,        ROUTED) \
+	X(Agent,   SharedProbe,      healthd,  shared_check,             shared_opinion,              AGAIN,  ANYONE,        ROUTED) \
 	X(Agent,   RemoteExec,       healthd,  user_event_entry,         empty,                       LOCAL,  ANYONE,        FROM(gossipd)) \
 	X(Agent,   EventHeard,       healthd,  empty,                    empty,                       AGAIN,  ANYONE,        FROM(gossipd)) \
 	X(Agent,   Reload,           healthd,  agent_caller,             reload_report,               AGAIN,  AGENT_WRITE,   FROM(httpd)) \
@@ -284,6 +297,7 @@
 	X(Edge,    Reload,           healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Edge,    ServerJoined,     healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Edge,    Resume,           healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
+	X(Edge,    Sharing,          healthd,  shared_mode,              empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Edge,    TokensChanged,    healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Edge,    Issued,           raftd,    edge_issued,              empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Edge,    Conditions,       raftd,    status_raised,            empty,                       NOTICE, ANYONE,        FROM(gossipd) | FROM(healthd) | FROM(httpd) | FROM(dnsd) | FROM(catalogd)) \

@@ -56,6 +56,7 @@ static const struct spared_row rows[] = {
 	    { { "/v1/agent/service/", NULL }, { "/v1/agent/check/", NULL } } },
 	{ "Coordinate.Update",                SPARED_ALWAYS, {} },
 	{ "Health.NodeChecks",                SPARED_IF_SYNC, {} },
+	{ "Shared.",                          SPARED_ALWAYS, {} },
 	{ "Views.",                           SPARED_ALWAYS, {} },
 	/* Operators. */
 	{ "Operator.",                        SPARED_ALWAYS,

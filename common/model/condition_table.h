@@ -194,6 +194,15 @@
 	X(RECURSOR_SILENT, "recursor-silent", WARNING, "RecursorSilent", " has a recursor that does not answer", \
 	    "One of the agent's recursors has answered none of its last DNS questions. The other recursors are asked first until it answers again.", \
 	    "Check that DNS server and the network path to it, or remove it from recursors and reload the agent.") \
+	X(SHARING_PARTIAL, "sharing-partial", WARNING, "SharingPartial", " shares services only in part", \
+	    "Some servers have shared_services and others do not, or some instances have not yet moved after that key was changed.", \
+	    "Give shared_services the same value at all servers, and restart them one at a time. The log of the server that is named says why an instance has not moved.") \
+	X(SHARED_ID_REUSED, "shared-id-reused", WARNING, "SharedIDReused", " has seen two instances with one ID", \
+	    "In the last 10 minutes, a healthy shared instance was replaced by one that has the same service ID and another address.", \
+	    "Give each instance a service ID of its own, for example with its address in it. The leader's log names the ID and both addresses.") \
+	X(INSTANCE_COPIES, "instance-copies", WARNING, "InstanceCopies", " has copies of one instance at several servers", \
+	    "The same service, address and port are registered at more than one server, as happens when applications register through a load balancer.", \
+	    "Set shared_services = true at all servers, or let the load balancer send each application to the same server every time.") \
 	X(SCRIPT_FAILS, "script-fails", WARNING, "ScriptFails", " has a script that fails", \
 	    "The last run of a watch's script has failed, or the script of a check has failed and printed that the system denied it access. Only this agent reports the condition.", \
 	    "Try the script as the user that is named. If it lacks rights, grant them, or set script_user and restart the agent. In a container, CONSUL_UID also sets the user. See Scripts in healthd(8).") \

@@ -7,6 +7,7 @@
 #include "history_types.h"
 #include "local_types.h"
 #include "safeguard_types.h"
+#include "shared_types.h"
 #include "status_types.h"
 #include "withdrawal_types.h"
 
@@ -87,6 +88,13 @@ static const struct fsm_kind own_kinds[] = {
 		.record = &enrolled_machine_type,
 		.record_name = "EnrolledMachine",
 		.label = "Name",
+	},
+	[FSM_SHARED - FSM_OWN] = {
+		.name = "shared service",
+		.entry = &shared_entry_type,
+		.record = &shared_record_type,
+		.record_name = "SharedService",
+		.label = "ID",
 	},
 };
 /* clang-format on */

@@ -55,6 +55,7 @@ enum fsm_type {
 	FSM_SAFEGUARD = 104,
 	FSM_JOIN_TOKEN = 105,
 	FSM_MACHINE = 106,
+	FSM_SHARED = 107,
 };
 
 /* A server skips an entry of an unknown type if its first byte has this bit.

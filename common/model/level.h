@@ -32,7 +32,8 @@
 	X(SESSION,     16, "proconsul 18.0.0 or later")   /* fields with WIRE_SESSION */ \
 	X(SAFEGUARDS,  17, "proconsul 18.0.0 or later") \
 	X(UNTAGGED,    18, "proconsul 18.0.0 or later")   /* the last without the tag */ \
-	X(ENROLL,      19, "proconsul 19.0.0 or later")
+	X(ENROLL,      19, "proconsul 19.0.0 or later") \
+	X(SHARED,      20, "proconsul 19.1.0 or later")
 
 enum level {
 #define X(name, number, words) LEVEL_##name = number,

@@ -88,9 +88,12 @@
 	F(PTR, service_connect, connect, "Connect", 0, JSON_OMITEMPTY) \
 	F(STR, _, datacenter, "Datacenter", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY)
 
-/* Generation: a number that changes whenever the services do; never 0. */
+/* Generation: a number that changes whenever the services do; never 0. The last
+ * SharedCount services belong to the cluster, so the node's checks do not count
+ * for them. */
 #define AGENT_SERVICES(F) \
 	F(LIST, agent_service, services, "Services", 0, 0) \
+	F(U64, _, shared_count, "SharedCount", 0, WIRE_OMITEMPTY) \
 	F(LIST, health_check, checks, "Checks", 0, 0) \
 	F(U64, _, generation, "Generation", 0, 0) \
 	FILTERED_BY_ACLS(F)
@@ -124,6 +127,7 @@
 #define AGENT_REGISTER_SERVICE(F) \
 	F(STRUCT, service_definition, service, "Service", 0, 0) \
 	F(BOOL, _, replace_existing_checks, "ReplaceExistingChecks", 0, 0) \
+	F(BOOL, _, is_caller_remote, "RemoteCaller", 0, WIRE_OMITEMPTY) /* on another machine */ \
 	AGENT_GRANT(F)
 
 #define AGENT_REGISTER_CHECK(F) \

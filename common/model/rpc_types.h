@@ -829,6 +829,7 @@
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \
 	F(STRUCT, session, session, "Session", 0, 0) \
+	F(BOOL, _, may_share, "MayShare", 0, WIRE_OMITEMPTY) /* ours; see write/on_session.c */ \
 	F(INC, write_request, write, "", 0, 0)
 
 #define SESSION_SPECIFIC_REQUEST(F) \

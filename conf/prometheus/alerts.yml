@@ -445,6 +445,30 @@ groups:
           summary: "{{ $labels.instance }} reports: One of the agent's recursors has answered none of its last DNS questions. The other recursors are asked first until it answers again."
           description: "proconsul status there names the cause. Check that DNS server and the network path to it, or remove it from recursors and reload the agent."
 
+      - alert: ProconsulSharingPartial
+        expr: consul_proconsul_condition{kind="sharing-partial"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: Some servers have shared_services and others do not, or some instances have not yet moved after that key was changed."
+          description: "proconsul status there names the cause. Give shared_services the same value at all servers, and restart them one at a time. The log of the server that is named says why an instance has not moved."
+
+      - alert: ProconsulSharedIDReused
+        expr: consul_proconsul_condition{kind="shared-id-reused"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: In the last 10 minutes, a healthy shared instance was replaced by one that has the same service ID and another address."
+          description: "proconsul status there names the cause. Give each instance a service ID of its own, for example with its address in it. The leader's log names the ID and both addresses."
+
+      - alert: ProconsulInstanceCopies
+        expr: consul_proconsul_condition{kind="instance-copies"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The same service, address and port are registered at more than one server, as happens when applications register through a load balancer."
+          description: "proconsul status there names the cause. Set shared_services = true at all servers, or let the load balancer send each application to the same server every time."
+
       - alert: ProconsulScriptFails
         expr: consul_proconsul_condition{kind="script-fails"} > 0
         for: 5m

@@ -2,8 +2,8 @@
 #include <stdio.h>
 
 #include "absence.h"
-#include "common/base/host_port.h"
 #include "probe_text.h"
+#include "target.h"
 
 #define GRPC_DIAL_FAULT                                                  \
 	"rpc error: code = Unavailable desc = connection error: desc = " \
@@ -35,33 +35,12 @@ absence_note(struct local_check *c, struct slice output)
 	buf_deinit(&start);
 }
 
-/* Returns empty parts if the text has no port. */
-static struct host_and_port
-parts_of(struct slice address)
-{
-	struct host_and_port parts;
-
-	return (host_port_split(address, &parts) ? parts
-						 : (struct host_and_port){ 0 });
-}
-
 /* Returns empty parts if the check makes no TCP connection to a target. */
 static struct host_and_port
 target_of(const struct local_check *c)
 {
-	struct slice grpc = c->type.grpc;
-
-	if (c->kind == CHECK_HTTP)
-		return ((struct host_and_port){
-		    .host = probe_url_host(c->type.http),
-		    .port = probe_url_port(c->type.http) });
-	if (c->kind == CHECK_TCP)
-		return (parts_of(c->type.tcp));
-	if (c->kind == CHECK_GRPC)
-		return (parts_of(slice_take_field(&grpc, '/')));
-	if (c->kind == CHECK_H2PING)
-		return (parts_of(c->type.h2ping));
-	return ((struct host_and_port){ 0 });
+	return (c->kind == CHECK_UDP ? (struct host_and_port){ 0 }
+				     : target_of_check(&c->type));
 }
 
 /* Loopback stands for the instance only if that has the node's address. */
@@ -87,7 +66,8 @@ static bool
 finds_nobody(const struct local_check *c, const struct node_service *s,
     struct slice node_address)
 {
-	struct host_and_port vacant = parts_of(buf_slice(&c->vacant_address));
+	struct host_and_port vacant =
+	    target_of_address(buf_slice(&c->vacant_address));
 
 	return (c->kind == CHECK_GRPC
 		    ? is_own(vacant, s, node_address)

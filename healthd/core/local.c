@@ -137,6 +137,20 @@ local_check_changed(struct local *l, struct local_check *c)
 }
 
 void
+local_service_assume_synced(struct local *l, struct local_service *s)
+{
+	s->mark.is_in_sync = s->is_in_catalog = true;
+	table_remove(&l->pending_services, &s->row);
+}
+
+void
+local_check_assume_synced(struct local *l, struct local_check *c)
+{
+	c->mark.is_in_sync = true;
+	table_remove(&l->pending_checks, &c->row);
+}
+
+void
 local_effect(
     struct local *l, enum effect_kind kind, struct slice id, uint64_t run)
 {

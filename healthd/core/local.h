@@ -22,6 +22,7 @@
 #include "common/base/err.h"
 #include "common/model/local_types.h"
 #include "common/model/maintenance_id.h"
+#include "common/model/shared_types.h"
 #include "damping.h"
 #include "table.h"
 
@@ -138,6 +139,9 @@ struct local_check {
 	 * catalog's status is the latest. */
 	bool is_unproven;
 	unsigned losses; /* runs in a row during which the prober died */
+	/* Since when a shared check fails without another server's opinion, or
+	 * INSTANT_NEVER; see shared_checks.h. */
+	struct instant doubted_since;
 	/* A result since healthd started has had output. The first output is
 	 * pushed at once, and later ones after a delay. */
 	bool has_had_output;
@@ -270,6 +274,10 @@ MUST_CHECK enum err local_prepare_service(const struct local *,
 struct check_registration;
 MUST_CHECK enum err local_prepare_check(const struct local *,
     const struct check_registration *, struct arrivals *, struct buf *why);
+/* The same for an instance that the cluster gives back, with the statuses of
+ * its checks. It was validated when it was registered. */
+void local_prepare_copy(
+    const struct local *, const struct shared_instance *, struct arrivals *);
 /* The second half: put what was prepared into the tables. */
 void local_arrive(struct local *, struct arrivals *, struct instant now);
 void arrivals_deinit(struct arrivals *); /* instead of local_arrive() */
@@ -334,6 +342,9 @@ void local_restore_status(struct local *, struct local_check *,
 /* The ID of the check that shows maintenance mode, of the node if the service
  * is NULL. */
 struct slice local_maintenance_id(const struct local_service *, struct arena *);
+/* Returns that check, without a token. The empty ID stands for the node. */
+struct check_registration local_maintenance_check(
+    struct slice service_id, struct slice reason, struct arena *);
 /* Begin or end maintenance mode. It replaces another check with its ID. */
 void local_maintenance(struct local *, const struct local_service *,
     bool is_enabled, struct slice reason, struct slice token,
@@ -410,6 +421,9 @@ void local_run_cancel(struct local *, struct local_check *);
 bool mark_is_open(const struct mark *);
 void local_check_changed(struct local *, struct local_check *);
 void local_service_changed(struct local *, struct local_service *);
+/* Note that the catalog has a row as it is here, without a push. */
+void local_check_assume_synced(struct local *, struct local_check *);
+void local_service_assume_synced(struct local *, struct local_service *);
 void local_effect(
     struct local *, enum effect_kind, struct slice id, uint64_t run);
 /* Remove a row for good, once the catalog doesn't have it either. */

@@ -196,7 +196,7 @@ local_check_new(const struct local *l, const struct check_registration *r,
 	c->row.id = c->check.check_id;
 	c->source = r->source;
 	c->is_stand_in = r->is_stand_in;
-	c->critical_since = INSTANT_NEVER;
+	c->critical_since = c->doubted_since = INSTANT_NEVER;
 	c->timer = (struct agenda_entry){ .kind = AGENDA_RUN, .owner = c };
 	c->output_timer =
 	    (struct agenda_entry){ .kind = AGENDA_OUTPUT, .owner = c };
@@ -577,13 +577,40 @@ local_hold_ttl(struct local *l, struct slice id, enum check_status status,
 	return (true);
 }
 
+static struct slice
+maintenance_id_of(struct slice service_id, struct arena *arena)
+{
+	if (service_id.size == 0)
+		return (SLICE(NODE_MAINTENANCE_ID));
+	return (arena_printf(
+	    arena, SERVICE_MAINTENANCE_PREFIX "%.*s", SLICE_ARGS(service_id)));
+}
+
 struct slice
 local_maintenance_id(const struct local_service *s, struct arena *arena)
 {
-	if (s == NULL)
-		return (SLICE(NODE_MAINTENANCE_ID));
-	return (arena_printf(
-	    arena, SERVICE_MAINTENANCE_PREFIX "%.*s", SLICE_ARGS(s->row.id)));
+	return (maintenance_id_of(s != NULL ? s->row.id : SLICE(""), arena));
+}
+
+struct check_registration
+local_maintenance_check(
+    struct slice service_id, struct slice reason, struct arena *arena)
+{
+	struct check_registration r = { .source = SOURCE_AGENT };
+	bool is_of_node = service_id.size == 0;
+
+	r.check.check_id = maintenance_id_of(service_id, arena);
+	r.check.name = is_of_node ? SLICE("Node Maintenance Mode")
+				  : SLICE("Service Maintenance Mode");
+	r.check.notes = reason.size > 0
+			    ? reason
+			    : arena_printf(arena,
+				  "Maintenance mode is enabled for this %s, "
+				  "but no reason was "
+				  "provided. This is a default message.",
+				  is_of_node ? "node" : "service");
+	r.check.service_id = service_id;
+	return (r);
 }
 
 void
@@ -591,23 +618,11 @@ local_maintenance(struct local *l, const struct local_service *s,
     bool is_enabled, struct slice reason, struct slice token,
     struct instant now)
 {
-	struct check_registration r = { .source = SOURCE_AGENT };
-	const char *of = s != NULL ? "service" : "node";
+	struct arena arena = { 0 };
+	struct check_registration r = local_maintenance_check(
+	    s != NULL ? s->row.id : SLICE(""), reason, &arena);
 	const struct local_check *old;
-	struct arena arena;
 
-	arena_init(&arena);
-	r.check.check_id = local_maintenance_id(s, &arena);
-	r.check.name = s != NULL ? SLICE("Service Maintenance Mode")
-				 : SLICE("Node Maintenance Mode");
-	r.check.notes = reason.size > 0
-			    ? reason
-			    : arena_printf(&arena,
-				  "Maintenance mode is enabled for this %s, "
-				  "but no reason was "
-				  "provided. This is a default message.",
-				  of);
-	r.check.service_id = s != NULL ? s->row.id : SLICE("");
 	r.token = token;
 	old = local_check_find(l, r.check.check_id);
 	if (is_enabled ? !is_maintenance(old) : old != NULL) {

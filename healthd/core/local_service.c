@@ -187,6 +187,30 @@ local_prepare_check(const struct local *l, const struct check_registration *r,
 }
 
 void
+local_prepare_copy(const struct local *l, const struct shared_instance *from,
+    struct arrivals *out)
+{
+	*out = (struct arrivals){
+		.service = service_new(from->service, SLICE(""), SOURCE_API),
+		.checks = xcalloc(
+		    from->checks.count + 1, sizeof(struct local_check *)),
+	};
+	out->service->service.indexes = (struct raft_index){ 0 };
+	for (size_t i = 0; i < from->checks.count; i++) {
+		const struct shared_check *c = &from->checks.items[i];
+		struct check_registration r = { .check = c->check,
+			.type = c->type,
+			.source = c->type != NULL ? SOURCE_API : SOURCE_AGENT };
+
+		r.check.service_id = out->service->row.id;
+		r.check.indexes = (struct raft_index){ 0 };
+		if (c->type != NULL || slice_is(c->check.type, "maintenance"))
+			out->checks[out->check_count++] =
+			    local_check_new(l, &r, out->service);
+	}
+}
+
+void
 local_arrive(struct local *l, struct arrivals *a, struct instant now)
 {
 	uint64_t before = l->changes;

@@ -26,13 +26,17 @@ enum {
 	HEALTH_MAINTENANCE,
 };
 
-/* Returns whether the check belongs to the node or to the service with this
- * id. */
+/* Returns whether the check belongs to a service of the reply, or to its node.
+ * The checks of this node do not count for a shared instance. */
 static bool
-concerns(const struct health_check *check, struct slice id)
+concerns(const struct health_check *check, const struct agent_services *reply,
+    const struct agent_service *service)
 {
-	return (
-	    check->service_id.size == 0 || slice_equal(check->service_id, id));
+	size_t at = (size_t)(service - reply->services.items);
+
+	if (check->service_id.size > 0)
+		return (slice_equal(check->service_id, service->id));
+	return (at + reply->shared_count < reply->services.count);
 }
 
 static int
@@ -50,14 +54,15 @@ health_of(const struct health_check *check)
 }
 
 static int
-health_of_service(const struct agent_services *reply, struct slice id)
+health_of_service(
+    const struct agent_services *reply, const struct agent_service *service)
 {
 	int worst = HEALTH_PASSING;
 
 	for (size_t i = 0; i < reply->checks.count; i++) {
 		const struct health_check *check = &reply->checks.items[i];
 
-		if (concerns(check, id) && health_of(check) > worst)
+		if (concerns(check, reply, service) && health_of(check) > worst)
 			worst = health_of(check);
 	}
 	return (worst);
@@ -92,7 +97,7 @@ put_service(struct buf *out, struct agent_service *service,
 	json_from_type(&agent_service_type, service, out);
 	buf_put_text(out, ",\"Checks\":[");
 	for (size_t i = 0; i < reply->checks.count; i++) {
-		if (!concerns(&reply->checks.items[i], service->id))
+		if (!concerns(&reply->checks.items[i], reply, service))
 			continue;
 		if (has_check)
 			buf_put_u8(out, ',');
@@ -128,7 +133,7 @@ render_id(const struct view *view, const void *const *replies,
 
 		if (!slice_equal(service->id, view->note))
 			continue;
-		health = health_of_service(services, service->id);
+		health = health_of_service(services, service);
 		put_service(&out->body, service, services, health);
 		health_put(view, health, out);
 		return;
@@ -160,7 +165,7 @@ render_name(const struct view *view, const void *const *replies,
 
 		if (!slice_equal(service->service, view->note))
 			continue;
-		health = health_of_service(services, service->id);
+		health = health_of_service(services, service);
 		if (worst >= 0)
 			buf_put_u8(&out->body, ',');
 		put_service(&out->body, service, services, health);

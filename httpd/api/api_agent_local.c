@@ -115,7 +115,8 @@ api_agent_checks(struct request *r)
 void
 api_agent_service_register(struct request *r)
 {
-	struct agent_register_service q = { .token = r->token };
+	struct agent_register_service q = { .token = r->token,
+		.is_caller_remote = request_is_remote(r) };
 	struct slice replace = query_get(&r->query, "replace-existing-checks");
 
 	if (!request_check_namespace(r) ||

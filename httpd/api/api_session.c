@@ -8,15 +8,24 @@
 
 #define LOCK_DELAY_DEFAULT SECONDS(15)
 
-/* LockDelay as a number: below 1000 it is seconds, else nanoseconds. */
-static void
-lock_delay_fix(const struct json *tree, struct duration *delay)
+/* Returns the member of an object that Go would take for this name, or NULL. */
+static const struct json *
+member_of(const struct json *tree, struct slice name)
 {
 	const struct json *given = NULL;
 
 	for (const struct json *at = tree->first; at != NULL; at = at->next)
-		if (slice_equal_fold(at->key, SLICE("LockDelay")))
+		if (slice_equal_fold(at->key, name))
 			given = at;
+	return (given);
+}
+
+/* LockDelay as a number: below 1000 it is seconds, else nanoseconds. */
+static void
+lock_delay_fix(const struct json *tree, struct duration *delay)
+{
+	const struct json *given = member_of(tree, SLICE("LockDelay"));
+
 	if (given != NULL && given->kind == JSON_NUMBER && delay->ns < 1000)
 		*delay = SECONDS(delay->ns);
 }
@@ -38,11 +47,51 @@ checks_fix(struct session *s)
 		s->checks = (struct slice_list){ 0 };
 }
 
+/* Returns how many of these checks the body names. *has_other is set if one of
+ * them is not serfHealth. */
+static size_t
+named_count(const struct json *tree, struct slice name,
+    const struct slice_list *checks, bool *has_other)
+{
+	const struct json *given = member_of(tree, name);
+
+	if (given == NULL || given->kind != JSON_ARRAY)
+		return (0);
+	for (size_t i = 0; i < checks->count; i++)
+		*has_other |= !slice_is(checks->items[i], "serfHealth");
+	return (checks->count);
+}
+
+/* Returns whether a server may give a session to the cluster, if its services
+ * are shared. That is so if the session names checks that may be shared, or if
+ * only its TTL ties it to a caller on another machine. */
+static bool
+may_share(
+    const struct request *r, const struct json *tree, const struct session *s)
+{
+	const struct json *node = member_of(tree, SLICE("Node"));
+	bool has_other = s->service_checks.count > 0;
+	size_t count =
+	    named_count(tree, SLICE("Checks"), &s->checks, &has_other) +
+	    named_count(tree, SLICE("NodeChecks"), &s->node_checks, &has_other);
+	struct duration ttl;
+	char why[128];
+
+	if (!r->httpd->daemon->config->is_server ||
+	    (node != NULL && node->kind != JSON_NULL))
+		return (false);
+	return (has_other ||
+		(count == 0 && request_is_remote(r) &&
+		    duration_parse(s->ttl, &ttl, why, sizeof(why)) == ERR_OK &&
+		    ttl.ns > 0));
+}
+
 /* Returns false if it has refused the request. Unknown fields and an ID are
  * ignored. */
 static bool
-body_decode(struct request *r, struct session *s)
+body_decode(struct request *r, struct session_request *q)
 {
+	struct session *s = &q->session;
 	char why[JSON_WHY_MAX];
 	struct json *tree;
 
@@ -51,6 +100,7 @@ body_decode(struct request *r, struct session *s)
 	    json_to_type(tree, JSON_API_LAX, &session_type, r->arena, s, why) ==
 		ERR_OK) {
 		lock_delay_fix(tree, &s->lock_delay);
+		q->may_share = may_share(r, tree, s);
 		s->id = (struct slice){ 0 };
 		s->indexes = (struct raft_index){ 0 };
 		return (true);
@@ -77,7 +127,7 @@ api_session_create(struct request *r)
 	s->lock_delay = LOCK_DELAY_DEFAULT;
 	s->behavior = SLICE("release");
 	/* As Consul: a body without Content-Length is ignored. */
-	if (r->head->content_length > 0 && !body_decode(r, s))
+	if (r->head->content_length > 0 && !body_decode(r, &q))
 		return;
 	checks_fix(s);
 	ask(r, METHOD_Session_Apply, &q, &view);

@@ -11,6 +11,7 @@
 
 #include "common/archive/convert.h"
 #include "common/base/called.h"
+#include "common/model/shared_types.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"
 #include "proconsul/lib/table.h"
@@ -167,6 +168,12 @@ removal_note(struct buf *out, struct run *run, const struct record *r)
 		buf_printf(out,
 		    ADVICE(" proconsul maint -disable -node=%s -service=%s\n"),
 		    word_of(run, r, "Node"), word_of(run, r, "ServiceID"));
+	if (r->type == FSM_SHARED &&
+	    slice_equal(record_text(r->body, "Kind"), SHARED_OF_NODE))
+		buf_put_text(out,
+		    ADVICE(
+			" proconsul reload  # at each server, after removing "
+			"shared_services\n"));
 	if (r->type == FSM_SAFEGUARD) {
 		struct slice kind = record_text(r->body, "Kind");
 

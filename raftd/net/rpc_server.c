@@ -59,7 +59,7 @@ struct server_call {
 static const char *const services[] = { "ACL", "Catalog", "Changes",
 	"ConfigEntry", "ConnectCA", "Coordinate", "DiscoveryChain", "Enroll",
 	"FederationState", "Health", "Intention", "Internal", "KVS", "Operator",
-	"PreparedQuery", "Session", "Status", "Txn", "Views" };
+	"PreparedQuery", "Session", "Shared", "Status", "Txn", "Views" };
 
 static void feed(struct server_call *);
 

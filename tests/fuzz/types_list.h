@@ -11,6 +11,7 @@
 #include "common/model/local_types.h"
 #include "common/model/enroll_types.h"
 #include "common/model/safeguard_types.h"
+#include "common/model/shared_types.h"
 #include "common/model/status_types.h"
 #include "common/model/why_types.h"
 #include "common/model/withdrawal_types.h"
@@ -20,7 +21,7 @@ static const struct type *const types_list[] = {
 	RPC_MAP_TYPES(X) CA_TYPES(X) RPC_BARE_TYPES(X) LOCAL_TYPES(X)
 	    CHANGE_TYPES(X) ACL_TYPES(X) CHAIN_TYPES(X) STATUS_TYPES(X)
 		VIEW_TYPES(X) WHY_TYPES(X) WITHDRAWAL_TYPES(X) COMPARE_TYPES(X)
-		    SAFEGUARD_TYPES(X) ENROLL_TYPES(X)
+		    SAFEGUARD_TYPES(X) ENROLL_TYPES(X) SHARED_TYPES(X)
 #undef X
 };
 

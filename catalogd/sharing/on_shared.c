@@ -1,0 +1,287 @@
+/*
+ * The calls about shared instances that the healthd of a server makes: those
+ * for its users, the results of the leader's checks, and the return of
+ * instances when sharing ends.
+ */
+#include "catalogd/catalogd.h"
+#include "catalogd/core/node.h"
+#include "catalogd/write/on_writes.h"
+#include "catalogd/write/quota.h"
+#include "common/log/log.h"
+#include "common/metrics/condition.h"
+#include "sharing.h"
+
+#define REUSE_WARNING_S 600.0
+
+static void
+answer_whether(struct call *call, bool value)
+{
+	call_answer(call, &boolean_type, &(struct boolean){ value });
+}
+
+/* --- Registrations. --- */
+
+static bool
+is_healthy(const struct shared_instance *instance)
+{
+	for (size_t i = 0; i < instance->checks.count; i++)
+		if (slice_equal(
+			instance->checks.items[i].check.status, CRITICAL))
+			return (false);
+	return (true);
+}
+
+static void
+on_reuse_over(struct ev_loop *loop, ev_timer *w, int events UNUSED)
+{
+	ev_timer_stop(loop, w);
+	condition_clear(FAULT_SHARED_ID_REUSED);
+}
+
+/* Two machines that use one ID replace each other. Only the log names them,
+ * since a condition can be read without a token. */
+static void
+reuse_warn(
+    struct catalogd *c, const struct node_service *new, struct arena *arena)
+{
+	struct shared_instance old =
+	    sharing_instance_of(c->state, arena, new->id);
+	ev_timer *timer = &c->shared->reuse;
+
+	if (old.service == NULL || !is_healthy(&old) ||
+	    slice_equal(old.service->address, new->address))
+		return;
+	log_warn("agent.server",
+	    "a healthy shared instance is replaced by one at another address",
+	    "service=%.*s old=%.*s new=%.*s", SLICE_ARGS(new->id),
+	    SLICE_ARGS(old.service->address), SLICE_ARGS(new->address));
+	condition_raise(FAULT_SHARED_ID_REUSED, "its log names them");
+	ev_timer_stop(c->daemon->loop, timer);
+	ev_timer_init(timer, on_reuse_over, REUSE_WARNING_S, 0);
+	ev_timer_start(c->daemon->loop, timer);
+}
+
+/* Another agent may have made the call, so check it as healthd does. */
+static enum err
+entry_prepare(struct catalogd *c, struct shared_entry *e, struct arena *arena,
+    struct buf *why)
+{
+	struct node_service *service = arena_alloc(arena, sizeof(*service));
+
+	if (!slice_is_among(e->op, "register deregister add-check remove-check "
+				   "maintain resume adopt"))
+		return (FAIL(why, ERR_INVALID,
+		    "Invalid shared operation '%.*s'", SLICE_ARGS(e->op)));
+	for (size_t i = 0; i < e->checks.count; i++)
+		if (e->checks.items[i].type != NULL &&
+		    !shared_can_run(e->checks.items[i].type))
+			return (FAIL(why, ERR_INVALID,
+			    "this kind of check is never shared"));
+	if (e->service == NULL)
+		return (ERR_OK);
+	if (e->service->kind.size > 0)
+		return (FAIL(
+		    why, ERR_INVALID, "proxies and gateways are never shared"));
+	*service = *e->service;
+	e->service = service;
+	return (service_prepare(c, service, why));
+}
+
+/* Returns whether the state has what a call is about, and so its rule has
+ * judged that. While sharing is off no entry is written at all, since servers
+ * of earlier releases may be there. */
+static bool
+has_subject(
+    const struct state *s, const struct shared_entry *e, struct arena *arena)
+{
+	if (slice_is_among(e->op, "register adopt"))
+		return (sharing_mode(s, arena) != SHARING_OFF);
+	if (slice_is(e->op, "remove-check"))
+		return (sharing_check_find(s, arena, e->id) != NULL);
+	return (sharing_service_find(s, arena, e->id) != NULL);
+}
+
+/* The entry leaves out the caller's token. */
+void
+on_shared_apply(struct daemon *d, struct call *call, const void *request)
+{
+	struct shared_entry e = ((const struct shared_request *)request)->entry;
+	struct catalogd *c = catalogd_of(d);
+	struct buf why = { 0 };
+
+	if (!has_subject(c->state, &e, &call->arena)) {
+		answer_whether(call, false);
+	} else if (entry_prepare(c, &e, &call->arena, &why) != ERR_OK) {
+		call_fail_text(call, buf_slice(&why));
+	} else {
+		if (slice_is(e.op, "register") && e.service != NULL) {
+			reuse_warn(c, e.service, &call->arena);
+			sharing_runs_renew(c, e.service->id);
+		}
+		propose_change(
+		    c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);
+	}
+	buf_deinit(&why);
+}
+
+/* --- Heartbeats. --- */
+
+/* healthd replies with false while it does not have the check yet, as after an
+ * election or its own restart. */
+static void
+on_updated(void *arg, const struct answer *answer)
+{
+	struct call *call = arg;
+	struct boolean is_known = { false };
+
+	if (answer->err == ERR_REFUSED)
+		call_fail_text(call, answer->text);
+	else if (answer->err == ERR_OK &&
+		 type_decode_all(&boolean_type, answer->body, &call->arena,
+		     &is_known) == ERR_OK &&
+		 is_known.value)
+		answer_whether(call, true);
+	else if (call_is_orphan(call))
+		answer_whether(call, false);
+	else
+		forward_again(call,
+		    SLICE("the leader's healthd does not run this check"));
+}
+
+/* Only healthd has the timer, and it reports if the result has changed. */
+void
+on_shared_update(struct daemon *d, struct call *call, const void *request)
+{
+	struct shared_update q = *(const struct shared_update *)request;
+	const struct catalogd *c = catalogd_of(d);
+	const struct shared_record *record =
+	    sharing_find(c->state, &call->arena, SHARED_OF_CHECK, q.check_id);
+
+	if (record == NULL || !slice_equal(record->id, q.check_id)) {
+		answer_whether(call, false);
+		return;
+	}
+	q.write.token = SLICE("");
+	edge_ask(d->edges[DAEMON_healthd], METHOD_Agent_SharedUpdate,
+	    &shared_update_type, &q,
+	    instant_since(call->deadline, instant_now()), on_updated, call);
+}
+
+/* --- Results. --- */
+
+/* Results of an earlier round may be older than those of another leader. */
+static bool
+round_refuse(const struct catalogd *c, struct call *call, uint64_t round)
+{
+	if (round != 0 && round == c->shared->runs.round)
+		return (false);
+	call_fail(call, "this server has ceased to run these checks");
+	return (true);
+}
+
+void
+on_shared_report(struct daemon *d, struct call *call, const void *request)
+{
+	const struct shared_report *q = request;
+	struct catalogd *c = catalogd_of(d);
+	struct register_request results = { .node = SHARED_NODE,
+		.checks = { q->checks.items, q->checks.count } };
+	struct shared_entry e = { .op = SLICE("report") };
+
+	if (round_refuse(c, call, q->round))
+		return;
+	quota_cut_outputs(c, &results, &call->arena);
+	e.checks.count = q->checks.count;
+	e.checks.items = arena_array(
+	    &call->arena, q->checks.count + 1, sizeof(*e.checks.items));
+	for (size_t i = 0; i < q->checks.count; i++)
+		e.checks.items[i].check = results.checks.items[i];
+	propose_change(c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);
+}
+
+void
+on_shared_reap(struct daemon *d, struct call *call, const void *request)
+{
+	const struct shared_report *q = request;
+	const struct shared_entry e = { .op = SLICE("reap"),
+		.id = q->service_id };
+	const struct deregister_request removal = { .node = SHARED_NODE,
+		.service_id = q->service_id,
+		.check_id = q->absence };
+	struct catalogd *c = catalogd_of(d);
+
+	if (round_refuse(c, call, q->round))
+		return;
+	if (floors_judge_removal(c, &removal, &call->arena) != REMOVAL_ALLOWED)
+		call_fail(call, "the floor of the service holds");
+	else
+		propose_change(
+		    c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);
+}
+
+/* --- The return of instances. --- */
+
+/* An application that calls one server expects its instance there. The leader
+ * takes the instances of servers that are gone. */
+static bool
+is_ours_to_take(struct catalogd *c, struct slice server)
+{
+	const struct config *config = c->daemon->config;
+	const struct member *m = members_find(&c->leader.members, server);
+
+	if (m != NULL && m->serf.status == MEMBER_ALIVE &&
+	    member_is_server(&m->serf, config->datacenter))
+		return (
+		    slice_equal_fold(server, slice_of_text(config->node_name)));
+	return (c->leader.is_leading && c->leader.members.is_complete);
+}
+
+/* Returns the first instance after this ID that this server can take now. */
+static struct slice
+return_find(struct catalogd *c, struct slice after, struct arena *arena)
+{
+	struct slice prefix = KEY(arena, SHARED_OF_SERVICE);
+	struct btree_cursor cursor;
+	struct row *row = btree_first(&c->state->orders[ORDER_SHARED], prefix,
+	    KEY(arena, SHARED_OF_SERVICE, after), &cursor);
+
+	for (; row != NULL; row = btree_next(&cursor))
+		if (!slice_equal_fold(SHARED_OF(row)->id, after) &&
+		    is_ours_to_take(c, SHARED_OF(row)->server) &&
+		    !sharing_has_sessions(
+			c->state, arena, SHARED_NODE, SHARED_OF(row)->id))
+			return (arena_copy(arena, SHARED_OF(row)->id));
+	return (SLICE(""));
+}
+
+void
+on_shared_next_return(struct daemon *d, struct call *call, const void *request)
+{
+	const struct text *after = request;
+	struct catalogd *c = catalogd_of(d);
+	struct shared_return reply = { 0 };
+	struct arena *arena = &call->arena;
+
+	if (sharing_mode(c->state, arena) == SHARING_ENDING) {
+		reply.instance = sharing_instance_of(
+		    c->state, arena, return_find(c, after->value, arena));
+		reply.secret = sharing_secret(c, arena);
+	}
+	call_answer(call, &shared_return_type, &reply);
+}
+
+/* The token of the instance was never stored, so the secret stands in. */
+void
+on_shared_release(struct daemon *d, struct call *call, const void *request)
+{
+	const struct shared_entry *q =
+	    &((const struct shared_request *)request)->entry;
+	const struct shared_entry e = { .op = SLICE("release"),
+		.service = q->service,
+		.server = q->server };
+	struct catalogd *c = catalogd_of(d);
+
+	if (sharing_secret_admits(c, call, q->secret))
+		propose_change(
+		    c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);
+}

@@ -1,0 +1,155 @@
+/*
+ * Shared services: instances that belong to the cluster instead of one agent,
+ * which Consul does not have. type.h explains the rows.
+ *
+ * Source  docs/shared-services.md, docs/architecture.md 3
+ */
+#ifndef COMMON_SHARED_TYPES_H
+#define COMMON_SHARED_TYPES_H
+
+#include "rpc_types.h"
+
+/* The node of the catalog that has all shared instances, and its only check. */
+#define SHARED_NODE	  SLICE("shared-services")
+#define SHARED_NODE_CHECK SLICE("clusterHealth")
+/* A server has this gossip tag if shared_services is set there. */
+#define SHARED_TAG "shared"
+
+enum sharing {
+	SHARING_OFF,
+	SHARING_ON,
+	SHARING_ENDING, /* the instances return to single servers */
+};
+
+/* The kinds of records. */
+#define SHARED_OF_NODE	  SLICE("node")
+#define SHARED_OF_SERVICE SLICE("service")
+#define SHARED_OF_CHECK	  SLICE("check")
+
+/* clang-format off */
+
+/* What the servers store in addition to the catalog's rows of SHARED_NODE.
+ *
+ * node     exists unless sharing is off. Servers show its Secret to each other,
+ *          in calls that no token authorizes
+ * service  marks an instance as shared. Server took its last registration
+ * check    has the definition of a check, which may hold passwords */
+#define SHARED_RECORD(F) \
+	F(STR, _, kind, "Kind", NAME_BYTES_MAX, 0) \
+	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
+	F(BOOL, _, is_ending, "Ending", 0, WIRE_OMITEMPTY) \
+	F(STR, _, secret, "Secret", NAME_BYTES_MAX, WIRE_OMITEMPTY | JSON_SKIP) \
+	F(STR, _, server, "Server", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
+	F(PTR, check_type, type, "Definition", 0, WIRE_OMITEMPTY | JSON_SKIP)
+
+/* A check with its definition. Maintenance mode and results have none. */
+#define SHARED_CHECK(F) \
+	F(STRUCT, health_check, check, "Check", 0, 0) \
+	F(PTR, check_type, type, "Definition", 0, 0)
+
+/* The log entry; catalogd/core/sharing.h has the operations. */
+#define SHARED_ENTRY(F) \
+	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \
+	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
+	F(PTR, node_service, service, "Service", 0, 0) \
+	F(LIST, shared_check, checks, "Checks", 0, 0) \
+	F(BOOL, _, replaces_checks, "ReplaceChecks", 0, 0) \
+	F(STR, _, server, "Server", NAME_BYTES_MAX, 0) \
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
+	F(STR, _, secret, "Secret", NAME_BYTES_MAX, 0)
+
+/* Shared.Apply and Shared.Release. Like Shared.Update, they reply with false if
+ * the subject does not belong to the cluster. */
+#define SHARED_REQUEST(F) \
+	F(INC, shared_entry, entry, "", 0, 0) \
+	F(INC, write_request, write, "", 0, 0)
+
+/* A heartbeat of a TTL check. */
+#define SHARED_UPDATE(F) \
+	F(STR, _, check_id, "CheckID", 0, 0) \
+	F(STR, _, status, "Status", 0, 0) \
+	F(STR, _, output, "Output", 0, 0) \
+	F(INC, write_request, write, "", 0, 0)
+
+/* Ask for the instance with this ID, those with this name, or all. */
+#define SHARED_QUERY(F) \
+	F(STR, _, id, "ID", 0, 0) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(BOOL, _, has_checks, "WithChecks", 0, 0) \
+	F(INC, query_options, options, "", 0, 0)
+
+#define SHARED_LIST(F) \
+	F(LIST, node_service, services, "Services", 0, 0) \
+	F(LIST, health_check, checks, "Checks", 0, 0) \
+	F(INC, query_meta, meta, "", 0, 0)
+
+/* An instance as the catalog has it. Without Service it is gone. Renewed says
+ * that it has been registered again, which restarts its TTLs. */
+#define SHARED_INSTANCE(F) \
+	F(STR, _, id, "ID", 0, 0) \
+	F(PTR, node_service, service, "Service", 0, 0) \
+	F(LIST, shared_check, checks, "Checks", 0, 0) \
+	F(BOOL, _, is_renewed, "Renewed", 0, 0)
+
+/* The leader's catalogd tells its healthd which checks to run. healthd forgets
+ * all instances when Round changes, and round 0 has none. LostServer says that
+ * a server has just failed or left, and heartbeats may be lost with it. */
+#define SHARED_BATCH(F) \
+	F(U64, _, round, "Round", 0, 0) \
+	F(BOOL, _, has_lost_server, "LostServer", 0, 0) \
+	F(LIST, shared_instance, instances, "Instances", 0, 0)
+
+/* healthd's new results, or an instance that is critical for too long. Absence
+ * names the check that shows it to be gone, if there is one. */
+#define SHARED_REPORT(F) \
+	F(U64, _, round, "Round", 0, 0) \
+	F(LIST, health_check, checks, "Checks", 0, 0) \
+	F(STR, _, service_id, "ServiceID", NAME_BYTES_MAX, 0) \
+	F(STR, _, absence, "Absence", NAME_BYTES_MAX, 0)
+
+/* Ask another server to run a check once. */
+#define SHARED_QUESTION(F) \
+	F(STR, _, check_id, "CheckID", NAME_BYTES_MAX, 0) \
+	F(DURATION, _, timeout, "Timeout", 0, 0) \
+	F(STR, _, secret, "Secret", NAME_BYTES_MAX, 0)
+
+/* The result of that run. Status is empty if no server has given one, and Alone
+ * says that there is no other server. */
+#define SHARED_OPINION(F) \
+	F(STR, _, status, "Status", NAME_BYTES_MAX, 0) \
+	F(STR, _, output, "Output", 0, 0) \
+	F(BOOL, _, is_alone, "Alone", 0, 0)
+
+/* The next instance that this server is to take back, if there is one. */
+#define SHARED_RETURN(F) \
+	F(STRUCT, shared_instance, instance, "Instance", 0, 0) \
+	F(STR, _, secret, "Secret", NAME_BYTES_MAX, 0)
+
+#define SHARED_MODE(F) \
+	F(U64, _, sharing, "Sharing", 0, 0) /* enum sharing */
+
+#define SHARED_TYPES(X) \
+	X(shared_record, SHARED_RECORD, "SharedRecord") \
+	X(shared_check, SHARED_CHECK, "SharedCheck") \
+	X(shared_entry, SHARED_ENTRY, "SharedEntry") \
+	X(shared_request, SHARED_REQUEST, "SharedRequest") \
+	X(shared_update, SHARED_UPDATE, "SharedUpdate") \
+	X(shared_query, SHARED_QUERY, "SharedQuery") \
+	X(shared_list, SHARED_LIST, "SharedList") \
+	X(shared_instance, SHARED_INSTANCE, "SharedInstance") \
+	X(shared_batch, SHARED_BATCH, "SharedBatch") \
+	X(shared_report, SHARED_REPORT, "SharedReport") \
+	X(shared_question, SHARED_QUESTION, "SharedQuestion") \
+	X(shared_opinion, SHARED_OPINION, "SharedOpinion") \
+	X(shared_return, SHARED_RETURN, "SharedReturn") \
+	X(shared_mode, SHARED_MODE, "SharedMode")
+
+/* clang-format on */
+
+SHARED_TYPES(TYPE_DECLARE)
+
+/* Returns whether the cluster can run a check of this kind. It runs TTLs and
+ * those that connect to an address, but never commands or aliases. */
+bool shared_can_run(const struct check_type *);
+
+#endif

@@ -1,0 +1,85 @@
+/*
+ * A server's part in shared services, whose instances belong to the cluster.
+ *
+ *	shared_calls.c    passes the API's calls about them on to the leader
+ *	shared_move.c     moves instances between this server and the cluster
+ *	shared_runs.c     runs their checks while this server leads
+ *	shared_confirm.c  asks other servers before a failure counts
+ *
+ * Source  docs/shared-services.md, docs/architecture.md 3
+ * Tests   tests/cluster/shared_*_test.py
+ */
+#ifndef HEALTHD_SHARED_H
+#define HEALTHD_SHARED_H
+
+#include <ev.h>
+
+#include "common/ipc/ipc.h"
+#include "health_types.h"
+#include "healthd/core/shared_checks.h"
+#include "parked.h"
+
+struct healthd;
+
+/* Instances move one at a time, in passes over all of them. */
+struct shared_move {
+	bool is_in_pass;
+	bool is_open;	  /* a call about `id` is under way */
+	bool has_arrived; /* this pass has added `id` to the agent */
+	struct buf id;	  /* of the last instance */
+	size_t at;	  /* the next of the agent's own services */
+	size_t stuck;	  /* instances that could not move in this pass */
+	uint64_t changes; /* of the services, when the pass began */
+	bool is_due;	  /* another pass is to begin */
+	ev_timer again;	  /* makes it due */
+	struct parked_calls parked; /* calls about `id` */
+};
+
+struct shared {
+	enum sharing mode; /* by the key, until catalogd tells it */
+	bool is_told;
+	struct shared_move move;
+	struct shared_checks checks;
+	struct shared_report report; /* the one under way; in its arena */
+	struct arena report_arena;
+	uint64_t report_ask;
+	struct parked_calls heartbeats; /* wait for their report */
+};
+
+/* --- shared_calls.c --- */
+/* Send a change of a service or check to the cluster if it belongs there, and
+ * otherwise pass it to `own`. */
+void shared_change(
+    struct healthd *, struct call *, const void *request, call_fn *own);
+/* Gets the shared instances for a call, and answers it. */
+typedef void shared_list_fn(struct healthd *, struct call *,
+    const struct agent_services_request *, const struct shared_list *);
+/* Read the shared instances that a request asks for. The list is empty if it
+ * cannot concern any. If they cannot be read, the call fails. */
+void shared_read(struct healthd *, struct call *,
+    const struct agent_services_request *, shared_list_fn *);
+/* Returns the generation of an answer about one shared instance. */
+uint64_t shared_generation(const struct shared_list *);
+
+/* --- shared_move.c --- */
+void shared_move_init(struct healthd *);
+void shared_move_turn(struct healthd *);
+/* Returns true if a change concerns the instance that is moving. The handler
+ * then gets the call again after the move. */
+bool shared_move_parks(
+    struct healthd *, struct call *, const void *request, call_fn *);
+call_fn on_sharing; /* Edge.Sharing */
+
+/* --- shared_runs.c --- */
+void shared_runs_turn(struct healthd *, struct instant now);
+/* Run no checks until catalogd begins a new round. */
+void shared_runs_stop(struct healthd *);
+call_fn on_shared_run;
+call_fn on_shared_update;
+call_fn on_shared_probe;
+
+/* --- shared_confirm.c --- */
+/* Take the result of a run that has SHARED_RUN_BIT. */
+void shared_confirm_result(struct healthd *, const struct probe_result *);
+
+#endif
