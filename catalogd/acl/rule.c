@@ -2,6 +2,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/queries.h"
 #include "catalogd/core/session.h"
+#include "catalogd/write/on_writes.h"
 #include "common/model/user_event.h"
 #include "hide.h"
 #include "rule.h"
@@ -263,11 +264,14 @@ bool
 rule_session_write(struct catalogd *c, struct call *call, const void *request)
 {
 	const struct session_request *q = request;
+	struct session new = q->session;
 
 	if (slice_is(q->op, "destroy"))
 		return (may_write_session(c, call, q->session.id));
-	return (
-	    judge_needs(call, RESOURCE_SESSION, q->session.node, ACCESS_WRITE));
+	if (q->may_share)
+		session_share(c->state, &call->arena, &new);
+	return (judge_needs(call, RESOURCE_SESSION,
+	    session_subject(c, call, new.node, ACCESS_WRITE), ACCESS_WRITE));
 }
 
 bool

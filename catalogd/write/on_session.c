@@ -101,10 +101,7 @@ checks_share(const struct state *s, struct arena *arena, struct slice node,
 	return (true);
 }
 
-/* Move a session from the server that took the request to the shared node, so
- * that it outlives that server. httpd has set may_share if the caller does not
- * expect the session on that server. */
-static void
+void
 session_share(const struct state *s, struct arena *arena, struct session *own)
 {
 	struct session shared = *own;

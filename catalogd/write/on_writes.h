@@ -12,6 +12,7 @@
 #include "common/model/rpc_types.h"
 
 struct catalogd;
+struct state;
 
 /* ERR_REFUSED: the key has a lock-delay. */
 MUST_CHECK enum err kvs_check(struct catalogd *, struct slice op,
@@ -28,5 +29,9 @@ MUST_CHECK enum err service_has_name(
     const struct node_service *, struct buf *why);
 /* The same as service_prepare(), for a check. */
 void check_prepare(const struct catalogd *, struct health_check *);
+/* Move a session from the server that took the request to the shared node, if
+ * its checks allow that, so that it outlives that server. httpd has set
+ * may_share if the caller does not expect the session on that server. */
+void session_share(const struct state *, struct arena *, struct session *);
 
 #endif
