@@ -87,6 +87,15 @@ entry_prepare(struct catalogd *c, struct shared_entry *e, struct arena *arena,
 	return (service_prepare(c, service, why));
 }
 
+/* The catalog ignores the case of IDs, but an agent does not. */
+static bool
+has_check(const struct state *s, struct arena *arena, struct slice id)
+{
+	const struct row *row = sharing_check_find(s, arena, id);
+
+	return (row != NULL && slice_equal(CHECK_OF(row)->id, id));
+}
+
 /* Returns whether the state has what a call is about, and so its rule has
  * judged that. While sharing is off no entry is written at all, since servers
  * of earlier releases may be there. */
@@ -97,8 +106,8 @@ has_subject(
 	if (slice_is_among(e->op, "register adopt"))
 		return (sharing_mode(s, arena) != SHARING_OFF);
 	if (slice_is(e->op, "remove-check"))
-		return (sharing_check_find(s, arena, e->id) != NULL);
-	return (sharing_service_find(s, arena, e->id) != NULL);
+		return (has_check(s, arena, e->id));
+	return (sharing_instance_of(s, arena, e->id).service != NULL);
 }
 
 /* The entry leaves out the caller's token. */
@@ -154,11 +163,15 @@ on_shared_update(struct daemon *d, struct call *call, const void *request)
 {
 	struct shared_update q = *(const struct shared_update *)request;
 	const struct catalogd *c = catalogd_of(d);
-	const struct shared_record *record =
-	    sharing_find(c->state, &call->arena, SHARED_OF_CHECK, q.check_id);
 
-	if (record == NULL || !slice_equal(record->id, q.check_id)) {
+	if (!has_check(c->state, &call->arena, q.check_id)) {
 		answer_whether(call, false);
+		return;
+	}
+	if (sharing_find(c->state, &call->arena, SHARED_OF_CHECK, q.check_id) ==
+	    NULL) {
+		call_fail(call, "CheckID \"%.*s\" does not have associated TTL",
+		    SLICE_ARGS(q.check_id));
 		return;
 	}
 	q.write.token = SLICE("");
