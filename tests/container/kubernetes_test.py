@@ -20,7 +20,7 @@ SERVERS, CLIENTS = "statefulsets/consul", "daemonsets/consul-client"
 TLS, ACLS = "global.tls.enabled=true", "global.acls.manageSystemACLs=true"
 AUTO_ENCRYPT = "global.tls.enableAutoEncrypt=true"
 SHARED = "server.sharedServices=true"
-SECURED = f"""{TLS} {ACLS} client.enabled=true client.hostPort=null
+SECURED = f"""{TLS} {ACLS} {SHARED} client.enabled=true client.hostPort=null
     global.metrics.enabled=true global.metrics.enableAgentMetrics=true
     global.metrics.disableAgentHostName=true global.imagePullSecrets[0].name=registry
     global.metrics.prefixFilter.blockList={{consul.runtime}}
