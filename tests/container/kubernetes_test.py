@@ -335,6 +335,7 @@ class Secured:
         def sources():
             status, text = self.ask(1, "catalog/nodes", self.token("bootstrap"))
             nodes = json.loads(text) if status == 200 else []
+            nodes = [node for node in nodes if node["Node"] != "shared-services"]
             return {node["Node"]: (node["Meta"] or {}).get("from") for node in nodes}
 
         wanted = {f"consul-{n}": "more" for n in range(3)} | {"node-4": "web", "node-5": "web"}
@@ -375,8 +376,9 @@ class Secured:
         for token in ("", client, self.token("dns"), self.token("metrics")):
             same(self.ask(4, "kv/a", token, "b")[0], 403)
             same(self.ask(4, "acl/tokens", token)[0], 403)
-        server = {"Node": "consul-0", "Address": "10.77.0.9"}
-        same(self.ask(4, "catalog/register", client, server)[0], 403)
+        for name in ("consul-0", "shared-services"):
+            node = {"Node": name, "Address": "10.77.0.9"}
+            same(self.ask(4, "catalog/register", client, node)[0], 403)
         same(self.ask(4, "kv/a", self.token("bootstrap"), "b")[0], 200)
         for number in (1, 4):
             dig = f"dig +short -p 8600 @{self.k.net.address(number)} node-5.node.consul".split()

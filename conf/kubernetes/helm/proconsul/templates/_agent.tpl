@@ -68,6 +68,9 @@ so they name as many servers as there can be. Takes the top. */}}
 {{- $server = append $server (printf `node "%s-%d" { policy = "write" }` $name .) }}
 {{- $client = append $client (printf `node "%s-%d" { policy = "read" }` $name .) }}
 {{- end }}
+{{- if .Values.server.sharedServices }}
+{{- $client = append $client `node "shared-services" { policy = "read" }` }}
+{{- end }}
 {{- $dns := list $services `node_prefix "" { policy = "read" }` `query_prefix "" { policy = "read" }` }}
 {{- $rules := dict "server" $server "client" $client "dns" $dns "metrics" (list `agent_prefix "" { policy = "read" }`) }}
 {{- range list "bootstrap" "server" "client" "dns" "metrics" }}
