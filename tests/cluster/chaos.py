@@ -15,6 +15,7 @@ comes and goes, chosen by the seed. Then all faults end, and these must hold:
   each stream of changes, replayed, gives that state (replay.py);
   the first client's views have shown only that history, in its order (views_model.py);
   a further client, which is only asked for a name, has never gone back (names_model.py);
+  no shared instance is lost, back or doubled, and their statuses follow (shared_model.py);
   a checker that is not ours passes the histories, too (porcupine.py).
 
 The faults away_daemon and restart_daemon hit each of the targets in turn: by default all
@@ -25,6 +26,8 @@ and last until it has mended them.
 
 The fault cannot_write makes the syncs of each server in turn fail or hang. Meanwhile that
 further client must resolve a new address within seconds.
+
+Shared instances need namespaces and our own servers. `--without shared` leaves them out.
 
 A test cannot set the clock of the whole machine, and time namespaces shift only the
 monotonic clock. So the fault `clock` uses a library that is preloaded into our agents
@@ -48,6 +51,7 @@ import disks
 import network
 import porcupine
 import replay
+import shared_model
 import views_model
 from agents import DAEMONS, OURS, Clock, Cluster, wait_for
 from history import check
@@ -80,6 +84,10 @@ class Chaos:
             settings={"performance": {"raft_multiplier": options.multiplier}})
         # That client is no target of faults, and gets no other request.
         self.names = has_names and Names(self.cluster.clients.pop(), self.cluster.servers)
+        self.is_sharing = (options.kind == "ours" and network.is_private()
+                           and "shared" not in options.without.split(","))
+        for server in self.cluster.servers if self.is_sharing else ():
+            server.flags.append("-hcl=shared_services = true")
         self.begun = time.monotonic()
         self.done = collections.Counter()
         self.ops = []
@@ -312,6 +320,9 @@ class Chaos:
         if self.options.kind == "ours" and cluster.clients:
             self.model = views_model.Model(cluster, self.options.seed)
             threads += self.model.threads
+        if self.is_sharing:
+            self.shared = shared_model.Model(cluster.servers, self.options.seed)
+            threads += self.shared.threads
         if self.names:
             self.names.client.start()
             self.names.write()
@@ -385,6 +396,10 @@ class Chaos:
         if self.names:
             self.say(self.names.check())
 
+    def check_shared(self):
+        if self.is_sharing:
+            self.say(self.shared.check())
+
     def check_porcupine(self):
         self.say(porcupine.check(self.ops, self.cluster.folder))
 
@@ -436,11 +451,11 @@ def main():
     options = arguments()
     print(f"seed {options.seed}", flush=True)
     if not network.is_private():
-        print(f"no partitions, full disks or clocks: {network.can_unshare()}")
+        print(f"no partitions, full disks, clocks or shared instances: {network.can_unshare()}")
     chaos = Chaos(options, lambda text: print(text, flush=True))
     try:
         checks = (chaos.check_history, chaos.check_leaders, chaos.check_equal, chaos.check_streams,
-                  chaos.check_views, chaos.check_names)
+                  chaos.check_views, chaos.check_names, chaos.check_shared)
         is_well = passes(chaos.run) and all([passes(one) for one in checks])
         if not is_well:
             print("\n".join(chaos.cluster.tails()))

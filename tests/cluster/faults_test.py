@@ -3,6 +3,7 @@
 
 FAULT_SECONDS (40) is its length, FAULT_SEED its seed; `make chaos` runs longer, and
 also spoils files and breaks disks, which damage_test.py and contact_test.py do here.
+Only `make chaos` has shared instances.
 """
 import os
 import random
@@ -12,13 +13,15 @@ import chaos
 import network
 from tap import Tap
 
+WITHOUT = [*chaos.DISK_FAULTS, "cannot_write", "shared"]
+
 
 def main():
     os.environ.setdefault("FAULT_SEED", str(random.randrange(1 << 31)))
     network.private()
     options = chaos.arguments(["--seed", os.environ["FAULT_SEED"],
                                "--seconds", os.environ.get("FAULT_SECONDS", "40"),
-                               "--without", ",".join([*chaos.DISK_FAULTS, "cannot_write"])])
+                               "--without", ",".join(WITHOUT)])
     with Tap() as tap:
         tap.note(f"seed {options.seed}")
         if not network.is_private():

@@ -18,6 +18,7 @@ RUN = [
     "--seconds=22",
     "--faults=away_daemon,restart_daemon,transfer_leader",
     "--targets=leader:catalogd,leader:raftd,follower:catalogd",
+    "--without=shared",
 ]
 
 
