@@ -3,6 +3,7 @@
 
     tests/bench/bench.py [--rounds 5] [--starts 2] [--seconds 2] [--clients 100] [--agents 5000]
                          [--machines 10000] [--site-seconds 600] [--changes 100] [--list-pause 0]
+                         [--instances 10000] [--shared-seconds 30]
                          [--shapes PATTERN] [--systems real,newer,ours] [--tables FILE] [ROW...]
 
 Each system has a loopback address of its own and a data directory on disk;
@@ -21,6 +22,7 @@ https-get https-handshake https-idle, and of clusters
 change (change.py). With --machines: large-site (large_site.py) and shapes (shapes.py), which take
 Consul 1.8.7 only if --systems names it. --shapes selects by title. --list-pause is the least
 number of seconds between two reads of a list by the Traefik-like watcher.
+With --instances, as root: shared (shared.py).
 Consul 1.8.7 is CONSUL_REAL, and 1.14.3 CONSUL_NEWER, which streams as by its default.
 Ours is that of PROCONSUL_BUILD, or of build/. `--systems earlier,ours` compares it with
 the program PROCONSUL_EARLIER.
@@ -48,6 +50,7 @@ import leaf
 import proxy
 import results
 import shapes
+import shared
 import site_stage
 import ui
 import via
@@ -71,7 +74,7 @@ HTTP_READS = [
 ]
 ALONE = ["start", "memory", "put", *(row[0] for row in HTTP_READS), "dns"]
 ROWS = [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *crowd.ROWS,
-        *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS]
+        *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS, *shared.ROWS]
 
 
 class System:
@@ -225,6 +228,8 @@ def main():
     parser.add_argument("--site-seconds", type=float, default=600)
     parser.add_argument("--changes", type=float, default=100)
     parser.add_argument("--list-pause", type=float, default=0)
+    parser.add_argument("--instances", type=int, default=10000)
+    parser.add_argument("--shared-seconds", type=float, default=30)
     parser.add_argument("--shapes", type=re.compile, default="")
     parser.add_argument("--systems", type=lambda text: text.split(","))
     parser.add_argument("rows", nargs="*")
@@ -264,6 +269,7 @@ def main():
     site_kinds = [kind for kind in kinds if kind != "real" or options.systems]
     fine &= all([report(*line) for line in shapes.lines(rows, site_kinds, options)])
     fine &= all([report(*line) for line in large_site.lines(rows, site_kinds, options)])
+    fine &= all([report(*line) for line in shared.lines(rows, options)])
     return 0 if fine else 1
 
 
