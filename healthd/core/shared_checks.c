@@ -69,7 +69,6 @@ status_take(struct local *l, struct local_check *c,
 	local_restore_status(l, c, status, stored->output, now);
 	if (!agenda_has(&c->timer))
 		ttl_restart(l, c, now);
-	local_check_changed(l, c);
 }
 
 /* The catalog's status counts as the last result, so a single run of a new
@@ -114,10 +113,12 @@ check_take(struct local *l, const struct shared_check *from, bool is_renewed,
 	} else if (is_renewed) {
 		ttl_restart(l, c, now);
 	}
-	if (has_news)
-		return;
-	status_take(l, c, &from->check, now);
-	if (slice_equal(c->check.status, from->check.status))
+	if (!has_news)
+		status_take(l, c, &from->check, now);
+	/* Another status may be newer than the report that is under way. */
+	if (!slice_equal(c->check.status, from->check.status))
+		local_check_changed(l, c);
+	else if (!has_news)
 		local_check_assume_synced(l, c);
 }
 
