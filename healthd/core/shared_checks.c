@@ -56,17 +56,22 @@ ttl_restart(struct local *l, struct local_check *c, struct instant now)
 }
 
 /* Take a status that the catalog has got in another way than by our reports. A
- * check that is held stays critical, and is reported again. */
+ * check that is held stays critical, and is reported again. Such a change is no
+ * flapping: the batch may just be older than our last report. */
 static void
 status_take(struct local *l, struct local_check *c,
     const struct health_check *stored, struct instant now)
 {
+	struct damping damping = c->hold.damping;
 	enum check_status status;
 
-	if (slice_equal(c->check.status, stored->status) ||
+	if (agenda_has(&c->hold.timer) ||
+	    slice_equal(c->check.status, stored->status) ||
 	    !check_status_parse(stored->status, &status))
 		return;
+	c->hold.damping = (struct damping){ 0 };
 	local_restore_status(l, c, status, stored->output, now);
+	c->hold.damping = damping;
 	if (!agenda_has(&c->timer))
 		ttl_restart(l, c, now);
 }
