@@ -118,6 +118,8 @@ check_take(struct local *l, const struct shared_check *from, bool is_renewed,
 	} else if (is_renewed) {
 		ttl_restart(l, c, now);
 	}
+	/* Like a heartbeat, a full TTL allows one more; see ttls_extend(). */
+	c->ttl.has_heartbeat |= is_new || is_renewed;
 	if (!has_news)
 		status_take(l, c, &from->check, now);
 	/* Another status may be newer than the report that is under way. */
