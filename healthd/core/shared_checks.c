@@ -197,8 +197,13 @@ shared_checks_take(struct shared_checks *sc, const struct shared_batch *batch,
 		round_begin(sc, batch->round);
 	if (batch->has_lost_server)
 		ttls_extend(&sc->local, now);
-	for (size_t i = 0; i < batch->instances.count; i++)
-		instance_take(&sc->local, &batch->instances.items[i], now);
+	for (size_t i = 0; sc->round != 0 && i < batch->instances.count; i++) {
+		const struct shared_instance *one = &batch->instances.items[i];
+
+		if (one->service == NULL ||
+		    slice_equal(one->service->id, one->id))
+			instance_take(&sc->local, one, now);
+	}
 }
 
 /* --- Results. --- */
