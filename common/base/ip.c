@@ -60,6 +60,19 @@ ip_is_any(struct ip ip)
 	return (ip.size > 0 && memcmp(ip.bytes, zero, ip.size) == 0);
 }
 
+/* Names below localhost are loopback too (RFC 6761 6.3), and so is one such as
+ * localhost.localdomain. */
+static bool
+is_localhost(struct slice name)
+{
+	struct slice first = slice_take_field(&name, '.'), last = first;
+
+	while (name.size > 0)
+		last = slice_take_field(&name, '.');
+	return (slice_equal_fold(first, SLICE("localhost")) ||
+		slice_equal_fold(last, SLICE("localhost")));
+}
+
 bool
 ip_is_loopback_host(struct slice host)
 {
@@ -67,9 +80,7 @@ ip_is_loopback_host(struct slice host)
 	struct ip ip = ip_unmap(ip_parse(host));
 
 	if (ip.size == 0)
-		return (host.size == 0 ||
-			slice_equal_fold(
-			    slice_take_field(&host, '.'), SLICE("localhost")));
+		return (host.size == 0 || is_localhost(host));
 	return (ip_is_any(ip) ||
 		(ip.size == IP_V4_BYTES ? ip.bytes[0] == 127
 					: memcmp(ip.bytes, one, ip.size) == 0));
