@@ -589,6 +589,34 @@ removal_follow(struct state *s, const struct row *old)
 		record_remove(s, SHARED_OF_CHECK, CHECK_OF(old)->id);
 }
 
+static bool
+is_recorded_as(struct state *s, struct slice kind, struct slice id)
+{
+	const struct shared_record *record =
+	    sharing_find(s, &s->arena, kind, id);
+
+	return (record != NULL && slice_equal(record->id, id));
+}
+
+/* Returns whether a row that has a record still fits it. The catalog finds IDs
+ * in any case, but healthd runs a check only under one spelling. */
+static bool
+fits_record(struct state *s, const struct row *row)
+{
+	if (row->table == TABLE_SERVICES &&
+	    sharing_service_find(s, &s->arena, SERVICE_OF(row)->id) == row)
+		return (
+		    is_recorded_as(s, SHARED_OF_SERVICE, SERVICE_OF(row)->id));
+	if (row->table != TABLE_CHECKS ||
+	    record_row(s, &s->arena, SHARED_OF_CHECK, CHECK_OF(row)->id) ==
+		NULL ||
+	    check_find(s, &s->arena, SHARED_NODE, CHECK_OF(row)->id) != row)
+		return (true);
+	return (
+	    is_recorded_as(s, SHARED_OF_CHECK, CHECK_OF(row)->id) &&
+	    is_recorded_as(s, SHARED_OF_SERVICE, CHECK_OF(row)->service_id));
+}
+
 enum err
 sharing_follow(struct state *s)
 {
@@ -603,6 +631,11 @@ sharing_follow(struct state *s)
 		has_changed_node |= is_of_node(c.old) || is_of_node(c.new);
 		if (c.new == NULL)
 			removal_follow(s, c.old);
+		else if (!is_of_node(c.new) && !fits_record(s, c.new))
+			return (state_refuse(
+			    s, "a shared service or check keeps the spelling "
+			       "of its ID, and a shared check needs a shared "
+			       "service"));
 	}
 	if (!has_changed_node || node_is_ours(s, &s->arena))
 		return (ERR_OK);
