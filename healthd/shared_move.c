@@ -291,21 +291,17 @@ own_copy_add(
 }
 
 static void
-take_back(struct healthd *h, const struct shared_return *r)
+take_back(struct healthd *h, const struct shared_instance *from)
 {
-	const struct shared_request request = {
-		.entry = { .service = r->instance.service,
-		    .server = h->local.config.node,
-		    .secret = r->secret }
-	};
+	const struct shared_request request = { .entry.service = from->service,
+		.entry.server = h->local.config.node };
 	struct shared_move *m = &h->shared.move;
 	struct buf why = { 0 };
 
-	move_begin(h, r->instance.id);
-	m->has_arrived = local_service_find(&h->local, r->instance.id) == NULL;
-	if (conflicts_check(&h->local, &r->instance, &why) == ERR_OK &&
-	    (!m->has_arrived ||
-		own_copy_add(h, &r->instance, &why) == ERR_OK)) {
+	move_begin(h, from->id);
+	m->has_arrived = local_service_find(&h->local, from->id) == NULL;
+	if (conflicts_check(&h->local, from, &why) == ERR_OK &&
+	    (!m->has_arrived || own_copy_add(h, from, &why) == ERR_OK)) {
 		ask(h, METHOD_Shared_Release, &request, on_released);
 	} else {
 		move_fail(h, buf_slice(&why));
@@ -319,13 +315,13 @@ on_next_return(void *arg, const struct answer *answer)
 {
 	struct healthd *h = arg;
 	struct arena arena = { 0 };
-	struct shared_return reply;
+	struct shared_instance reply;
 
 	move_end(h);
 	if (answer->err == ERR_OK &&
-	    type_decode_all(
-		&shared_return_type, answer->body, &arena, &reply) == ERR_OK &&
-	    reply.instance.service != NULL)
+	    type_decode_all(&shared_instance_type, answer->body, &arena,
+		&reply) == ERR_OK &&
+	    reply.service != NULL)
 		take_back(h, &reply);
 	else
 		pass_end(h);

@@ -198,19 +198,17 @@ begin(struct state *s, const struct shared_entry *e)
 		    SLICE_ARGS(SHARED_NODE)));
 	if (node_set(s, &node) != ERR_OK || check_set(s, &check) != ERR_OK)
 		return (ERR_REFUSED);
-	record_put(s, &(struct shared_record){
-			  .kind = SHARED_OF_NODE, .secret = e->secret });
+	record_put(s, &(struct shared_record){ .kind = SHARED_OF_NODE });
 	return (ERR_OK);
 }
 
 static enum err
-wind_down(struct state *s, const struct shared_entry *e)
+wind_down(struct state *s, const struct shared_entry *e UNUSED)
 {
 	if (sharing_mode(s, &s->arena) != SHARING_ON)
 		return (ERR_NOT_FOUND);
-	record_put(s, &(struct shared_record){ .kind = SHARED_OF_NODE,
-			  .is_ending = true,
-			  .secret = e->secret });
+	record_put(s, &(struct shared_record){
+			  .kind = SHARED_OF_NODE, .is_ending = true });
 	return (ERR_OK);
 }
 

@@ -4,7 +4,7 @@
  * traffic. One good result is enough.
  *
  * The question names only the check. Each server takes the definition from its
- * own state, so nobody can make it connect to another address.
+ * own state, so no password of a check travels with it.
  */
 #include <stdlib.h>
 
@@ -12,31 +12,10 @@
 #include "catalogd/core/node.h"
 #include "catalogd/forward/fanout.h"
 #include "common/base/xmalloc.h"
-#include "common/codec/secret.h"
 #include "sharing.h"
 
 #define TRAVEL	     SECONDS(2) /* is allowed beyond the check's timeout */
 #define STRAGGLERS_S 1.0	/* are awaited after the first failure */
-
-struct slice
-sharing_secret(const struct catalogd *c, struct arena *arena)
-{
-	const struct shared_record *node =
-	    sharing_find(c->state, arena, SHARED_OF_NODE, SLICE(""));
-
-	return (node != NULL ? node->secret : SLICE(""));
-}
-
-bool
-sharing_secret_admits(
-    const struct catalogd *c, struct call *call, struct slice secret)
-{
-	if (secret.size > 0 &&
-	    secret_equal(secret, sharing_secret(c, &call->arena)))
-		return (true);
-	call_fail(call, "only servers that share services may make this call");
-	return (false);
-}
 
 /* --- At the leader. --- */
 
@@ -105,9 +84,9 @@ on_progress(void *arg)
 void
 on_shared_confirm(struct daemon *d, struct call *call, const void *request)
 {
-	struct shared_question q = *(const struct shared_question *)request;
-	const struct fanout_call probe = { METHOD_Shared_Probe, &q,
-		&shared_opinion_type, NANOSECONDS(q.timeout.ns + TRAVEL.ns),
+	const struct shared_question *q = request;
+	const struct fanout_call probe = { METHOD_Shared_Probe, q,
+		&shared_opinion_type, NANOSECONDS(q->timeout.ns + TRAVEL.ns),
 		on_opinion };
 	struct confirmation *n = xcalloc(1, sizeof(*n));
 	struct catalogd *c = catalogd_of(d);
@@ -119,7 +98,6 @@ on_shared_confirm(struct daemon *d, struct call *call, const void *request)
 	ev_timer_init(&n->stragglers, on_stragglers, STRAGGLERS_S, 0);
 	n->stragglers.data = call->user_data = n;
 	call->on_cancel = on_cancel;
-	q.secret = sharing_secret(c, &call->arena);
 	SERVERS_EACH(&c->leader.members, m)
 		if (c->leader.is_leading && m->serf.status == MEMBER_ALIVE &&
 		    member_is_server(&m->serf, d->config->datacenter) &&
@@ -149,8 +127,6 @@ on_shared_probe(struct daemon *d, struct call *call, const void *request)
 	    sharing_find(c->state, &call->arena, SHARED_OF_CHECK, q->check_id);
 	struct shared_check check = { .check.check_id = q->check_id };
 
-	if (!sharing_secret_admits(c, call, q->secret))
-		return;
 	if (record == NULL) {
 		call_answer(
 		    call, &shared_opinion_type, &(struct shared_opinion){ 0 });

@@ -4,7 +4,6 @@
  * servers behave alike while an operator changes them one at a time.
  */
 #include "catalogd/catalogd.h"
-#include "common/base/uuid.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
@@ -53,12 +52,10 @@ on_proposed(struct catalogd *c, struct slice event, const struct buf *why)
 }
 
 static void
-mode_propose(
-    struct catalogd *c, struct arena *arena, const char *op, const char *event)
+mode_propose(struct catalogd *c, const char *op, const char *event)
 {
 	const struct shared_entry entry = { .op = slice_of_text(op),
-		.datacenter = slice_of_text(c->daemon->config->datacenter),
-		.secret = uuid_new(arena) };
+		.datacenter = slice_of_text(c->daemon->config->datacenter) };
 
 	c->shared->is_proposing = true;
 	propose(c, SHARED_ENTRY_TYPE, &shared_entry_type, &entry, on_proposed,
@@ -88,13 +85,13 @@ mode_decide(
 	if (keys->with + keys->without < c->raft.state.peers.count)
 		return;
 	if (keys->with > 0 && keys->without == 0 && mode != SHARING_ON)
-		mode_propose(c, arena, "begin", "shared services are on");
+		mode_propose(c, "begin", "shared services are on");
 	else if (keys->with == 0 && keys->without > 0 && mode == SHARING_ON)
-		mode_propose(c, arena, "wind-down",
-		    "shared services return to single servers");
+		mode_propose(
+		    c, "wind-down", "shared services return to single servers");
 	else if (mode == SHARING_ENDING &&
 		 state_count(c->state, TABLE_SHARED) == 1)
-		mode_propose(c, arena, "end", "shared services are off");
+		mode_propose(c, "end", "shared services are off");
 	else if (sharing_node_is_idle(c->state, arena))
 		node_remove(c);
 	else

@@ -272,18 +272,16 @@ on_shared_next_return(struct daemon *d, struct call *call, const void *request)
 {
 	const struct text *after = request;
 	struct catalogd *c = catalogd_of(d);
-	struct shared_return reply = { 0 };
+	struct shared_instance reply = { 0 };
 	struct arena *arena = &call->arena;
 
-	if (sharing_mode(c->state, arena) == SHARING_ENDING) {
-		reply.instance = sharing_instance_of(
+	if (sharing_mode(c->state, arena) == SHARING_ENDING)
+		reply = sharing_instance_of(
 		    c->state, arena, return_find(c, after->value, arena));
-		reply.secret = sharing_secret(c, arena);
-	}
-	call_answer(call, &shared_return_type, &reply);
+	call_answer(call, &shared_instance_type, &reply);
 }
 
-/* The token of the instance was never stored, so the secret stands in. */
+/* The token of the instance was never stored, so a server needs none. */
 void
 on_shared_release(struct daemon *d, struct call *call, const void *request)
 {
@@ -294,7 +292,9 @@ on_shared_release(struct daemon *d, struct call *call, const void *request)
 		.server = q->server };
 	struct catalogd *c = catalogd_of(d);
 
-	if (sharing_secret_admits(c, call, q->secret))
+	if (sharing_mode(c->state, &call->arena) == SHARING_OFF)
+		answer_whether(call, false);
+	else
 		propose_change(
 		    c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);
 }

@@ -9,7 +9,8 @@
  *	confirm.c      lets other servers repeat a check that has failed
  *
  * Source  docs/shared-services.md, docs/architecture.md 3
- * Tests   tests/cluster/shared_*_test.py
+ * Tests   tests/cluster/shared_api_test.py, shared_switch_test.py,
+ *         shared_faults_test.py
  */
 #ifndef CATALOGD_SHARING_H
 #define CATALOGD_SHARING_H
@@ -78,10 +79,5 @@ call_fn on_shared_release;
 /* --- confirm.c --- */
 call_fn on_shared_confirm;
 call_fn on_shared_probe;
-/* Returns the secret that only servers have; empty while sharing is off. */
-struct slice sharing_secret(const struct catalogd *, struct arena *);
-/* Returns false, after failing the call, unless this is that secret. */
-MUST_CHECK bool sharing_secret_admits(
-    const struct catalogd *, struct call *, struct slice secret);
 
 #endif

@@ -150,7 +150,7 @@
 	X(Shared,  Reap,             catalogd, shared_report,            boolean,                     WRITE,  ANYONE,        FROM(healthd)) \
 	X(Shared,  Confirm,          catalogd, shared_question,          shared_opinion,              AGAIN,  ANYONE,        FROM(healthd)) \
 	X(Shared,  Probe,            catalogd, shared_question,          shared_opinion,              LOCAL,  ANYONE,        PEER) \
-	X(Shared,  NextReturn,       catalogd, text,                     shared_return,               AGAIN,  ANYONE,        FROM(healthd)) \
+	X(Shared,  NextReturn,       catalogd, text,                     shared_instance,             AGAIN,  ANYONE,        FROM(healthd)) \
 	X(Shared,  Release,          catalogd, shared_request,           boolean,                     WRITE,  ANYONE,        FROM(healthd) | PEER) \
 	X(Coordinate, Update,         catalogd, coordinate_update_request,  empty,                       WRITE,  COORD_WRITE,   FROM(httpd) | FROM(gossipd) | PEER) \
 	X(Coordinate, ListDatacenters, catalogd, datacenters_request,        datacenter_maps,             READ,   ANYONE,        FROM(httpd) | PEER) \

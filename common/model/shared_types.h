@@ -1,6 +1,7 @@
 /*
  * Shared services: instances that belong to the cluster instead of one agent,
- * which Consul does not have. type.h explains the rows.
+ * which Consul does not have. type.h explains the rows. Only servers may call
+ * the methods `Shared.*` of each other.
  *
  * Source  docs/shared-services.md, docs/architecture.md 3
  */
@@ -30,15 +31,13 @@ enum sharing {
 
 /* What the servers store in addition to the catalog's rows of SHARED_NODE.
  *
- * node     exists unless sharing is off. Servers show its Secret to each other,
- *          in calls that no token authorizes
+ * node     exists unless sharing is off
  * service  marks an instance as shared. Server took its last registration
  * check    has the definition of a check, which may hold passwords */
 #define SHARED_RECORD(F) \
 	F(STR, _, kind, "Kind", NAME_BYTES_MAX, 0) \
 	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
 	F(BOOL, _, is_ending, "Ending", 0, WIRE_OMITEMPTY) \
-	F(STR, _, secret, "Secret", NAME_BYTES_MAX, WIRE_OMITEMPTY | JSON_SKIP) \
 	F(STR, _, server, "Server", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
 	F(PTR, check_type, type, "Definition", 0, WIRE_OMITEMPTY | JSON_SKIP)
 
@@ -55,8 +54,7 @@ enum sharing {
 	F(LIST, shared_check, checks, "Checks", 0, 0) \
 	F(BOOL, _, replaces_checks, "ReplaceChecks", 0, 0) \
 	F(STR, _, server, "Server", NAME_BYTES_MAX, 0) \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
-	F(STR, _, secret, "Secret", NAME_BYTES_MAX, 0)
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0)
 
 /* Shared.Apply and Shared.Release. Like Shared.Update, they reply with false if
  * the subject does not belong to the cluster. */
@@ -110,8 +108,7 @@ enum sharing {
 /* Ask another server to run a check once. */
 #define SHARED_QUESTION(F) \
 	F(STR, _, check_id, "CheckID", NAME_BYTES_MAX, 0) \
-	F(DURATION, _, timeout, "Timeout", 0, 0) \
-	F(STR, _, secret, "Secret", NAME_BYTES_MAX, 0)
+	F(DURATION, _, timeout, "Timeout", 0, 0)
 
 /* The result of that run. Status is empty if no server has given one, and Alone
  * says that there is no other server. */
@@ -119,11 +116,6 @@ enum sharing {
 	F(STR, _, status, "Status", NAME_BYTES_MAX, 0) \
 	F(STR, _, output, "Output", 0, 0) \
 	F(BOOL, _, is_alone, "Alone", 0, 0)
-
-/* The next instance that this server is to take back, if there is one. */
-#define SHARED_RETURN(F) \
-	F(STRUCT, shared_instance, instance, "Instance", 0, 0) \
-	F(STR, _, secret, "Secret", NAME_BYTES_MAX, 0)
 
 #define SHARED_MODE(F) \
 	F(U64, _, sharing, "Sharing", 0, 0) /* enum sharing */
@@ -141,7 +133,6 @@ enum sharing {
 	X(shared_report, SHARED_REPORT, "SharedReport") \
 	X(shared_question, SHARED_QUESTION, "SharedQuestion") \
 	X(shared_opinion, SHARED_OPINION, "SharedOpinion") \
-	X(shared_return, SHARED_RETURN, "SharedReturn") \
 	X(shared_mode, SHARED_MODE, "SharedMode")
 
 /* clang-format on */

@@ -1,4 +1,8 @@
-/* The targets of checks; see target.h. */
+/*
+ * The targets of checks; see target.h.
+ *
+ * Tests  tests/healthd/shareable_test.c
+ */
 #include "check.h"
 #include "probe_text.h"
 #include "target.h"

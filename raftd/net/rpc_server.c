@@ -297,9 +297,12 @@ answer_check(struct server_call *one, struct slice request)
 static bool
 is_for_servers(enum method method)
 {
-	return (
-	    method == METHOD_Status_Compare || method == METHOD_Status_Quota ||
-	    method == METHOD_Status_Witness || method == METHOD_Status_Dropped);
+	return (method == METHOD_Status_Compare ||
+		method == METHOD_Status_Quota ||
+		method == METHOD_Status_Witness ||
+		method == METHOD_Status_Dropped ||
+		slice_starts_with(
+		    slice_of_text(method_rows[method].name), SLICE("Shared.")));
 }
 
 static void

@@ -144,6 +144,7 @@ def no_method_is_unchecked():
         "ACL.ReplicationStatus", "Catalog.ListDatacenters", "ConnectCA.Roots", "Coordinate.ListDatacenters",
         "KVS.Forgotten", "Status.Leader", "Status.Peers", "Status.Ping", "Status.RaftStats",
         "Status.Backup", "Status.Quota", "Status.Compare", "Status.Prove", "Status.Dropped",
+        "Shared.Probe", "Shared.Release",  # raftd takes these only from servers
         "Status.ConsulClients", "Status.Witness", "Views.Check"}, str(unchecked)
 
 

@@ -59,6 +59,8 @@ def callers(f):
         "Status.Quota": "Bytes",
         "Status.Dropped": "Servers",
         "Status.Witness": "Heard",
+        "Shared.Probe": "Alone",
+        "Shared.List": "Services",
     }
     for method, field in for_servers.items():
         contains(told("s", method), field)
