@@ -7,6 +7,7 @@
 #include "common/hash/blake2b.h"
 #include "common/hash/hash.h"
 #include "object.h"
+#include "sharing.h"
 #include "state_digest.h"
 
 #define PART_BYTES (STATE_DIGEST_BYTES / STATE_DIGEST_PARTS)
@@ -32,7 +33,7 @@ static const char *const part_names[] = {
 	[DIGEST_ENTRIES] = "configuration entries",
 	[DIGEST_WITHDRAWALS] = "instances out of traffic",
 	[DIGEST_OTHERS] =
-	    "autopilot's configuration, limits, floors or enrollment",
+	    "autopilot's configuration, limits, floors, enrollment or sharing",
 };
 
 /* --- Hashes of values. That of anything empty is 0. --- */
@@ -180,6 +181,17 @@ hash_struct(const struct type *type, const void *object)
 	return (hash);
 }
 
+/* No server drops these fields, although is_covered() would assume so. */
+static uint64_t
+hash_shared(const struct shared_record *record)
+{
+	uint64_t hash = hash_next(record->is_ending, hash_text(record->secret));
+
+	hash = hash_next(hash, hash_text(record->server));
+	return (hash_next(
+	    hash, hash_one(KIND_PTR, &check_type_type, &record->type)));
+}
+
 /* The key has the name of the node in lower case. Its spelling in a check or a
  * service may be that of the moment at which the row was loaded. */
 static uint64_t
@@ -192,6 +204,8 @@ hash_row(const struct row *row, struct arena *arena)
 		struct health_check check;
 	} own;
 
+	if (row->table == TABLE_SHARED)
+		return (hash_bytes(hash_shared(SHARED_OF(row)), row->keys[0]));
 	if (row->table == TABLE_NODES) {
 		own.node = *(const struct node *)o.data;
 		own.node.indexes = (struct raft_index){ 0 };
