@@ -7,6 +7,8 @@
  * includes the notification of its watchers.
  */
 #include "catalogd/core/acl.h"
+#include "catalogd/core/sharing.h"
+#include "catalogd/core/withdrawal.h"
 #include "catalogd/read/query_run.h"
 #include "common/model/fsm_kinds.h"
 #include "watching.h"
@@ -398,6 +400,56 @@ ca_configure(void)
 			       .cluster_id = uuid_of(0, 0) } });
 }
 
+/* All shared instances are on one node. */
+static void
+shared_submit(const char *op, size_t n, const char *status)
+{
+	struct slice id = named("shared", n);
+	const struct row *old = sharing_check_find(agent.c.state, &arena, id);
+	struct shared_check check = {
+		.check = { .check_id = id, .status = T(status) },
+		.type = &(struct check_type){ .ttl = SECONDS(10) },
+	};
+
+	if (old != NULL)
+		check.check.indexes = CHECK_OF(old)->indexes;
+	submit(FSM_SHARED | FSM_IGNORE_UNKNOWN,
+	    &(struct shared_entry){ .op = T(op),
+		.id = id,
+		.service = &(struct node_service){ .id = id,
+		    .service = T("shared"),
+		    .port = (int64_t)agent.c.applied },
+		.checks = { &check, 1 } });
+}
+
+static void
+shared_register(size_t n)
+{
+	shared_submit("register", n, "passing");
+}
+
+static void
+shared_warn(size_t n)
+{
+	shared_submit("report", n, "warning");
+}
+
+static void
+shared_deregister(size_t n)
+{
+	shared_submit("deregister", n, "");
+}
+
+static void
+shared_withdraw(size_t n)
+{
+	submit(FSM_WITHDRAWAL | FSM_IGNORE_UNKNOWN,
+	    &(struct withdrawal_entry){ .op = T("set"),
+		{ .node = SHARED_NODE,
+		    .service_id = named("shared", n),
+		    .service_name = T("shared") } });
+}
+
 /* --- Reads. --- */
 
 /* Read a view, and check that its reply has this text. */
@@ -595,6 +647,9 @@ static const struct operation {
 	OPERATION(intention_create,      NEW),
 	OPERATION(coordinate_update,     OWN),
 	OPERATION(query_create,          NEW),
+	OPERATION(shared_register,       NEW),
+	OPERATION(shared_register,       OWN),
+	OPERATION(shared_warn,           OWN),
 
 	OPERATION(node_read,             OWN),
 	OPERATION(service_read,          OWN),
@@ -621,6 +676,7 @@ static const struct operation {
 	OPERATION(check_deregister,      BUSY),
 	OPERATION(common_deregister,     BUSY),
 	OPERATION(node_deregister,       OWN),
+	OPERATION(shared_deregister,     OWN),
 };
 /* clang-format on */
 
@@ -629,15 +685,17 @@ static void (*const filling[])(size_t) = { node_register, common_register,
 	service_register, proxy_register, checks_register, session_create_own,
 	session_create_busy, key_set, key_delete, key_lock, token_create,
 	entry_write, resolver_write, intention_create, coordinate_update,
-	query_create };
+	query_create, shared_register };
 
 static void
 visits_count(size_t machines, size_t *counts)
 {
 	watching_begin(1);
+	shared_submit("begin", 0, "");
 	for (size_t n = 0; n < machines; n++)
 		for (size_t i = 0; i < COUNT_OF(filling); i++)
 			filling[i](n);
+	shared_withdraw(BUSY); /* it must not burden the other instances */
 	gateway_write();
 	ca_configure();
 	node_read(OWN); /* some work is done only while there is a watch */
