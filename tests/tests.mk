@@ -15,6 +15,8 @@ VIEWS_SIM  := $(call core_objects,catalogd/follow) \
 	      $(call simulation,views_sim views_servers views_client views_check)
 MOVE_SIM   := $(call core_objects,catalogd/forward) \
 	      $(call simulation,move_sim move_servers move_client move_tool)
+SHARED_SIM := $(call core_objects,catalogd) $(call core_objects,healthd) \
+	      $(call simulation,shared_sim shared_catalog shared_runner)
 
 SEEDS	  ?= 40
 CORES	  := $(shell nproc)
@@ -113,11 +115,16 @@ $(BUILD)/tests/sim/move_sim: $(MOVE_SIM) $(COMMON)
 	@mkdir -p $(@D)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_common)
 
+$(BUILD)/tests/sim/shared_sim: $(SHARED_SIM) $(COMMON)
+	@mkdir -p $(@D)
+	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_healthd) $(LIBS_common)
+
 .PHONY: sim
 sim: $(SIMS)
 	$(BUILD)/tests/sim/gossip_sim $(if $(SEED),-s $(SEED) -n 1,-n $(SEEDS))
 	$(BUILD)/tests/sim/move_sim $(if $(SEED),-s $(SEED) -n 1,-n $(SEEDS))
 	$(BUILD)/tests/sim/raft_sim $(if $(SEED),-s $(SEED) -n 1,-n $(SEEDS))
+	$(BUILD)/tests/sim/shared_sim $(if $(SEED),-s $(SEED) -n 1,-n $(SEEDS))
 	$(BUILD)/tests/sim/views_sim $(if $(SEED),-s $(SEED) -n 1,-n $(SEEDS))
 
 .PHONY: purity

@@ -1,0 +1,208 @@
+/* The real core of the leader's healthd, with models of its edges, its prober
+ * and the other servers; see shared_sim.h. */
+#include "healthd/core/shared_checks.h"
+#include "shared_sim.h"
+
+#define MESSAGES_MAX 256
+
+enum message_kind { RESULT, OPINION, REMOVAL, REPORT, SUCCESS, FAILURE };
+
+/* Results and opinions arrive even if their run has been canceled. */
+struct message {
+	enum message_kind kind;
+	int due;
+	struct instance *instance; /* lent; NULL for reports and answers */
+	uint64_t number;	   /* of a run, or else of a round */
+};
+
+static struct runner {
+	struct shared_checks checks;
+	struct shared_report report;
+	struct arena report_arena;
+	struct message messages[MESSAGES_MAX];
+	size_t count;
+} runner;
+
+static struct instant
+now(void)
+{
+	return ((struct instant){ duration_of(world.now).ns });
+}
+
+static void
+post(enum message_kind kind, struct instance *i, uint64_t number)
+{
+	if (runner.count == MESSAGES_MAX)
+		broken("too many messages are under way");
+	runner.messages[runner.count++] =
+	    (struct message){ kind, arrival_draw(), i, number };
+}
+
+/* --- Runs. --- */
+
+static struct shared_result
+failure_of(const struct message *m)
+{
+	return (
+	    (struct shared_result){ .check_id = slice_of_text(m->instance->id),
+		.run = m->number,
+		.status = CHECK_CRITICAL,
+		.output = SLICE("failed") });
+}
+
+static void
+result_deliver(const struct message *m)
+{
+	struct shared_result r = failure_of(m);
+	const struct instance *i = m->instance;
+
+	if (world.blind == NOBODY || world.blind != world.leader)
+		r.has_answer = !i->is_dead || i->has_answer;
+	if (r.has_answer && !i->is_dead) {
+		r.status = CHECK_PASSING;
+		r.output = SLICE("fine");
+	}
+	if (shared_checks_ran(&runner.checks, &r, now()))
+		post(OPINION, m->instance, m->number);
+}
+
+/* One of the two other servers can always reach the instance. Their opinions
+ * are missing for less than SHARED_DOUBT_MAX at a time. */
+static void
+opinion_deliver(const struct message *m)
+{
+	const struct shared_result own = failure_of(m);
+	struct shared_opinion opinion = { .output = SLICE("fine") };
+	struct instance *i = m->instance;
+
+	if (world.now >= i->opinions_until && is_unlucky())
+		i->opinions_until = world.now + 60 * SECOND;
+	if (world.now >= i->opinions_until - 50 * SECOND)
+		opinion.status =
+		    i->is_dead ? SLICE("critical") : SLICE("passing");
+	shared_checks_confirm(&runner.checks, &own, &opinion, now());
+}
+
+/* --- Reports. --- */
+
+/* A report may fail before it is written, or after that. */
+static void
+report_deliver(const struct message *m)
+{
+	bool is_ok =
+	    !is_unlucky() && catalog_report(&runner.report) && !is_unlucky();
+
+	post(is_ok ? SUCCESS : FAILURE, NULL, m->number);
+}
+
+static void
+deliver(const struct message *m)
+{
+	if (m->kind == RESULT)
+		result_deliver(m);
+	else if (m->kind == OPINION)
+		opinion_deliver(m);
+	else if (m->number != runner.checks.round)
+		return;
+	else if (m->kind == REMOVAL)
+		(void)catalog_reap(m->instance, m->number);
+	else if (m->kind == REPORT)
+		report_deliver(m);
+	else
+		shared_checks_reported(
+		    &runner.checks, &runner.report, m->kind == SUCCESS, now());
+}
+
+/* --- The turn. --- */
+
+static void
+effects_do(struct local *l)
+{
+	for (size_t n = 0; n < l->effect_count; n++) {
+		const struct effect *e = &l->effects[n];
+		struct instance *i = instance_of(buf_slice(&e->id));
+
+		if (e->kind == EFFECT_RUN)
+			post(RESULT, i, e->run);
+		else if (e->kind == EFFECT_REAP)
+			post(REMOVAL, i, runner.checks.round);
+		else if (e->kind != EFFECT_CANCEL)
+			broken("a run hangs, or a file is touched");
+	}
+	local_effects_clear(l);
+}
+
+void
+runner_tick(void)
+{
+	for (size_t n = 0; n < runner.count;) {
+		struct message m = runner.messages[n];
+
+		if (m.due > world.now) {
+			n++;
+			continue;
+		}
+		runner.messages[n] = runner.messages[--runner.count];
+		deliver(&m);
+	}
+	(void)local_due(&runner.checks.local, now());
+	effects_do(&runner.checks.local);
+	if (runner.checks.is_reporting)
+		return;
+	arena_reset(&runner.report_arena);
+	if (shared_checks_report(
+		&runner.checks, &runner.report_arena, &runner.report))
+		post(REPORT, NULL, runner.report.round);
+}
+
+void
+runner_take(const struct shared_batch *batch)
+{
+	shared_checks_take(&runner.checks, batch, now());
+}
+
+/* It is lost if the runner does not have the check yet. */
+void
+runner_heartbeat(const struct instance *i)
+{
+	struct buf why = { 0 };
+
+	if (runner_health(i) != GONE &&
+	    local_update_ttl(&runner.checks.local, slice_of_text(i->id),
+		CHECK_PASSING, SLICE("fine"), now(), &why) != ERR_OK)
+		broken("a heartbeat is refused");
+}
+
+bool
+runner_is_idle(void)
+{
+	return (!runner.checks.is_reporting &&
+		runner.checks.local.pending_checks.count == 0);
+}
+
+enum health
+runner_health(const struct instance *i)
+{
+	const struct local_check *c =
+	    local_check_find(&runner.checks.local, slice_of_text(i->id));
+
+	return (c != NULL ? health_of(c->check.status) : GONE);
+}
+
+void
+runner_init(void)
+{
+	const struct local_config config = { .output_max = 4096,
+		.update_interval = SECONDS(20),
+		.hold_max = duration_of(HOLD_MAX) };
+
+	runner = (struct runner){ 0 };
+	shared_checks_init(&runner.checks, &config, (uint64_t)draw(1 << 30));
+}
+
+void
+runner_deinit(void)
+{
+	shared_checks_deinit(&runner.checks);
+	arena_deinit(&runner.report_arena);
+}
