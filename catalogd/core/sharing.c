@@ -630,10 +630,10 @@ sharing_follow(struct state *s)
 		if (c.new == NULL)
 			removal_follow(s, c.old);
 		else if (!is_of_node(c.new) && !fits_record(s, c.new))
-			return (state_refuse(
-			    s, "a shared service or check keeps the spelling "
-			       "of its ID, and a shared check needs a shared "
-			       "service"));
+			return (state_refuse(s,
+			    "a shared service or check keeps the spelling "
+			    "of its ID, and a shared check needs a shared "
+			    "service"));
 	}
 	if (!has_changed_node || node_is_ours(s, &s->arena))
 		return (ERR_OK);

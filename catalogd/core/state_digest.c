@@ -185,9 +185,8 @@ hash_struct(const struct type *type, const void *object)
 static uint64_t
 hash_shared(const struct shared_record *record)
 {
-	uint64_t hash = hash_next(record->is_ending, hash_text(record->secret));
+	uint64_t hash = hash_next(record->is_ending, hash_text(record->server));
 
-	hash = hash_next(hash, hash_text(record->server));
 	return (hash_next(
 	    hash, hash_one(KIND_PTR, &check_type_type, &record->type)));
 }

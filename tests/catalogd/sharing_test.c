@@ -151,7 +151,7 @@ begin(void)
 	world_init(&w);
 	ttl = (struct check_type){ .ttl = SECONDS(10) };
 	node_put(&w, "s1", "10.0.0.1");
-	CHECK(submit("begin", (struct shared_entry){ .secret = T("secret") }));
+	CHECK(on("begin", ""));
 	CHECK(submit("register", instance("a", "c", "passing")));
 	CHECK_EQ(records(), 3);
 }
@@ -550,12 +550,9 @@ a_snapshot_has_the_definitions(void)
 	struct state twin;
 
 	begin();
-	CHECK(submit("wind-down", (struct shared_entry){ .secret = T("new") }));
+	CHECK(on("wind-down", ""));
 	twin_restore(&w.s, &w.s);
 	CHECK_EQ(mode(), SHARING_ENDING);
-	CHECK(slice_is(
-	    sharing_find(&w.s, &w.arena, SHARED_OF_NODE, T(""))->secret,
-	    "new"));
 	CHECK(type_equal(
 	    &check_type_type, read_of("a").checks.items[0].type, &ttl));
 	twin_restore(&twin, &w.s);
