@@ -5,7 +5,8 @@
  * A critical stand-in takes the place of a damaged check, so that its service
  * looks no healthier than it is. A file without a known owner is only reported.
  * A check of the node affects every service, so it gets a stand-in only if the
- * catalog still has it, or if it is the node's maintenance and not empty.
+ * catalog still has it, or if it is the node's maintenance and not empty. An
+ * empty file of a service's maintenance counts only if the catalog has it.
  *
  * Nothing new is saved. The damaged file stays until it is replaced or deleted,
  * so the next start comes to the same result.

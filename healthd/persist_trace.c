@@ -100,11 +100,13 @@ id_try(struct damages *all, const struct local *l, struct slice id,
 }
 
 /* A node that has left is not in the catalog, so the file is the only sign of
- * its maintenance. An empty file is none, since Consul leaves those behind. */
+ * its maintenance, or of a service's. An empty file is none, since Consul
+ * leaves those behind. */
 static void
-maintenance_try(struct damages *all, const struct local *l, int folder)
+maintenance_try(struct damages *all, const struct local *l, int folder,
+    struct slice id, struct slice owner)
 {
-	struct slice id = SLICE(NODE_MAINTENANCE_ID), text;
+	struct slice text;
 	const struct damage *d = damage_of(all, SAVED_KIND_CHECK, id);
 	struct arena arena = { 0 };
 	char why[JSON_WHY_MAX];
@@ -114,7 +116,7 @@ maintenance_try(struct damages *all, const struct local *l, int folder)
 	if (!persist_name_read_bytes(
 		folder, d->name.text, &arena, &text, why) ||
 	    text.size > 0)
-		id_try(all, l, id, SLICE(""));
+		id_try(all, l, id, owner);
 	arena_deinit(&arena);
 }
 
@@ -133,13 +135,13 @@ is_ambiguous(const struct local *l, struct slice id)
 
 /* Try the IDs that the agent gives to checks which have none. */
 static void
-defaults_try(
-    struct damages *all, const struct local *l, const struct local_service *s)
+defaults_try(struct damages *all, const struct local *l, int folder,
+    const struct local_service *s)
 {
 	struct slice id = s->row.id;
 	struct arena arena = { 0 };
 
-	id_try(all, l, local_maintenance_id(s, &arena), id);
+	maintenance_try(all, l, folder, local_maintenance_id(s, &arena), id);
 	if (!is_ambiguous(l, id))
 		id_try(all, l,
 		    arena_printf(&arena, "service:%.*s", SLICE_ARGS(id)), id);
@@ -170,7 +172,7 @@ damages_trace(struct damages *all, const struct local *l, int checks)
 		if (!d->has_owner)
 			check_salvage(all, l, checks, d);
 	}
-	maintenance_try(all, l, checks);
+	maintenance_try(all, l, checks, SLICE(NODE_MAINTENANCE_ID), SLICE(""));
 	for (size_t i = 0; files->count > 0 && i < l->services.count; i++)
-		defaults_try(all, l, (void *)l->services.rows[i]);
+		defaults_try(all, l, checks, (void *)l->services.rows[i]);
 }

@@ -109,6 +109,19 @@ def unknown_owner(f):
     until(agent, KIND)
 
 
+def old_maintenance(f):
+    """an empty file of a service's former maintenance does not take the service out"""
+    agent = lone_server(f)
+    register(agent, "web")
+    agent.kill()
+    path = file_of(agent, "checks", "_service_maintenance:web")
+    path.write_text("")
+    agent.start()
+    until(agent, KIND, f".*{re.escape(str(path))}.*")
+    same(agent.call("GET", "agent/checks"), {})
+    in_dns(agent, web=FOUND)
+
+
 def maintenance(f):
     """a node stays in maintenance if that file is damaged, until maintenance is ended"""
     agent = lone_server(f)
@@ -177,6 +190,7 @@ if __name__ == "__main__":
         cut_check,
         known_by_catalog,
         unknown_owner,
+        old_maintenance,
         maintenance,
         lost_maintenance,
         cut_service,
