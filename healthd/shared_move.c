@@ -243,6 +243,9 @@ conflicts_check(
 {
 	const struct local_service *own = local_service_find(l, from->id);
 
+	if (from->service == NULL)
+		return (
+		    FAIL(why, ERR_REFUSED, "a session depends on its checks"));
 	if (own != NULL &&
 	    (!slice_equal(own->service.service, from->service->service) ||
 		!slice_equal(own->service.address, from->service->address) ||
@@ -321,7 +324,7 @@ on_next_return(void *arg, const struct answer *answer)
 	if (answer->err == ERR_OK &&
 	    type_decode_all(&shared_instance_type, answer->body, &arena,
 		&reply) == ERR_OK &&
-	    reply.service != NULL)
+	    reply.id.size > 0)
 		take_back(h, &reply);
 	else
 		pass_end(h);

@@ -249,7 +249,7 @@ is_ours_to_take(struct catalogd *c, struct slice server)
 	return (c->leader.is_leading && c->leader.members.is_complete);
 }
 
-/* Returns the first instance after this ID that this server can take now. */
+/* Returns the first instance after this ID that this server is to take. */
 static struct slice
 return_find(struct catalogd *c, struct slice after, struct arena *arena)
 {
@@ -260,13 +260,13 @@ return_find(struct catalogd *c, struct slice after, struct arena *arena)
 
 	for (; row != NULL; row = btree_next(&cursor))
 		if (!slice_equal_fold(SHARED_OF(row)->id, after) &&
-		    is_ours_to_take(c, SHARED_OF(row)->server) &&
-		    !sharing_has_sessions(
-			c->state, arena, SHARED_NODE, SHARED_OF(row)->id))
+		    is_ours_to_take(c, SHARED_OF(row)->server))
 			return (arena_copy(arena, SHARED_OF(row)->id));
 	return (SLICE(""));
 }
 
+/* The reply has only the ID of an instance on which a session depends, so that
+ * healthd leaves it here and logs the reason. */
 void
 on_shared_next_return(struct daemon *d, struct call *call, const void *request)
 {
@@ -278,6 +278,9 @@ on_shared_next_return(struct daemon *d, struct call *call, const void *request)
 	if (sharing_mode(c->state, arena) == SHARING_ENDING)
 		reply = sharing_instance_of(
 		    c->state, arena, return_find(c, after->value, arena));
+	if (reply.service != NULL &&
+	    sharing_has_sessions(c->state, arena, SHARED_NODE, reply.id))
+		reply = (struct shared_instance){ .id = reply.id };
 	call_answer(call, &shared_instance_type, &reply);
 }
 
