@@ -77,7 +77,9 @@ row_follow(struct catalogd *c, const struct row *row)
 
 	if (row == NULL)
 		return;
-	if (row->table == TABLE_SHARED)
+	if (row->table == TABLE_SHARED ||
+	    (row->table == TABLE_SESSIONS && r->round == 0 &&
+		slice_equal_fold(SESSION_OF(row)->node, SHARED_NODE)))
 		c->shared->is_review_due = true;
 	if (r->round == 0)
 		return;
