@@ -7,8 +7,7 @@
  *	shared_confirm.c  asks other servers before a failure counts
  *
  * Source  docs/shared-services.md, docs/architecture.md 3
- * Tests   tests/cluster/shared_api_test.py, shared_switch_test.py,
- *         shared_faults_test.py
+ * Tests   tests/cluster/shared_api_test.py, shared_faults_test.py
  */
 #ifndef HEALTHD_SHARED_H
 #define HEALTHD_SHARED_H

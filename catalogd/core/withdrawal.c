@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "check.h"
+#include "common/model/shared_types.h"
 #include "common/model/withdrawal_echo.h"
 #include "index.h"
 #include "node.h"
@@ -175,10 +176,16 @@ instance_settle(struct state *s, const struct service_row *service)
 	assert(err == ERR_OK);
 }
 
+/* Settle an instance, and the others on its node, which may be its sidecars.
+ * The node of shared services has no sidecars, and too many instances to walk.
+ */
 static void
-node_settle(struct state *s, struct slice node)
+node_settle(struct state *s, struct slice node, struct slice id)
 {
-	struct slice prefix = KEY(&s->arena, node);
+	bool is_shared = state_count(s, TABLE_SHARED) > 0 &&
+			 slice_equal_fold(node, SHARED_NODE);
+	struct slice prefix =
+	    is_shared ? KEY(&s->arena, node, id) : KEY(&s->arena, node);
 	struct row *row;
 
 	STATE_EACH(s, ORDER_SERVICES, prefix, row)
@@ -204,7 +211,8 @@ lift(struct state *s, struct row *row)
 {
 	state_remove(s, row);
 	index_raise(s, INDEX_CHECKS);
-	node_settle(s, WITHDRAWAL_OF(row)->node);
+	node_settle(
+	    s, WITHDRAWAL_OF(row)->node, WITHDRAWAL_OF(row)->service_id);
 }
 
 void
@@ -219,7 +227,7 @@ withdrawal_move(
 	moved = *WITHDRAWAL_OF(row);
 	moved.node = node;
 	put(s, &moved, (struct wire_time){ 0 });
-	node_settle(s, node);
+	node_settle(s, node, service->id);
 	lift(s, row);
 }
 
@@ -273,14 +281,14 @@ withdrawal_apply(struct state *s, const struct withdrawal_entry *e)
 			    WITHDRAWAL_UNKNOWN " \"%.*s\" on node \"%.*s\"",
 			    SLICE_ARGS(w->service_id), SLICE_ARGS(w->node)));
 		put(s, w, (struct wire_time){ 0 });
-		node_settle(s, w->node);
+		node_settle(s, w->node, w->service_id);
 	} else if (slice_is(e->op, "lift")) {
 		row = state_find(s, ORDER_WITHDRAWALS,
 		    KEY(&s->arena, w->node, w->service_id, w->service_name));
 		if (row != NULL)
 			lift(s, row);
 		else /* an earlier release may have left a check behind */
-			node_settle(s, w->node);
+			node_settle(s, w->node, w->service_id);
 	} else if (slice_is(e->op, "sweep")) {
 		sweep(s, w->time, w->expires);
 	} else {
@@ -309,7 +317,8 @@ instance_follow(struct state *s, const struct row *written)
 	}
 	if (WITHDRAWAL_OF(own)->expires.is_set)
 		put(s, WITHDRAWAL_OF(own), (struct wire_time){ 0 });
-	node_settle(s, service->node); /* its port may attract other proxies */
+	/* Its port may attract other proxies. */
+	node_settle(s, service->node, service->id);
 }
 
 void

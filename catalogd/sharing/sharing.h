@@ -9,8 +9,7 @@
  *	confirm.c      lets other servers repeat a check that has failed
  *
  * Source  docs/shared-services.md, docs/architecture.md 3
- * Tests   tests/cluster/shared_api_test.py, shared_switch_test.py,
- *         shared_faults_test.py
+ * Tests   tests/cluster/shared_api_test.py, shared_faults_test.py
  */
 #ifndef CATALOGD_SHARING_H
 #define CATALOGD_SHARING_H

@@ -650,6 +650,8 @@ static const struct operation {
 	OPERATION(shared_register,       NEW),
 	OPERATION(shared_register,       OWN),
 	OPERATION(shared_warn,           OWN),
+	OPERATION(shared_withdraw,       NEW),
+	OPERATION(shared_register,       BUSY),
 
 	OPERATION(node_read,             OWN),
 	OPERATION(service_read,          OWN),
