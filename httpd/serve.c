@@ -5,11 +5,13 @@
 #include "httpd.h"
 #include "common/base/limits.h"
 #include "common/config/today.h"
+#include "common/model/shared_types.h"
 #include "common/tls/tls_stream.h"
 #include "request.h"
 #include "request_newer.h"
 #include "serve.h"
 #include "ui.h"
+#include "httpd/api/api.h"
 #include "httpd/core/uri.h"
 
 /* --- Routing. --- */
@@ -300,6 +302,32 @@ policy_check(struct request *r)
 	return (true);
 }
 
+/* Refuse a write that ?if-node means for another agent, as happens behind a
+ * load balancer. The answer does not name this node, since no token has been
+ * checked. Returns false if the request has been answered. */
+static bool
+node_check(struct request *r)
+{
+	const struct config *config = r->httpd->daemon->config;
+	struct slice node;
+
+	if (r->head->method != HTTP_PUT || !query_has(&r->query, "if-node") ||
+	    !slice_starts_with(r->path, SLICE("/v1/agent/")))
+		return (true);
+	node = query_get(&r->query, "if-node");
+	if (slice_equal_fold(node, slice_of_text(config->node_name)))
+		return (true);
+	if (slice_equal(node, SHARED_NODE) && config->is_server &&
+	    config->keys.shared_services &&
+	    (r->route->handler == api_agent_service_maintenance ||
+		r->route->handler == api_agent_service_deregister))
+		return (true);
+	request_text(r, 409,
+	    "Wrong agent: the request is for the node that if-node names, so "
+	    "nothing was changed");
+	return (false);
+}
+
 /* Returns false if the request has been answered. */
 static bool
 query_take(struct request *r)
@@ -331,7 +359,8 @@ admit(struct request *r, const struct intake *intake)
 	if (!intake->is_in_body)
 		request_metrics_begin(r);
 	if (!query_take(r) || !policy_check(r) || !request_newer_take(r) ||
-	    !size_check(r, r->head->content_length) || !argument_check(r))
+	    !size_check(r, r->head->content_length) || !argument_check(r) ||
+	    !node_check(r))
 		return (false);
 	token_take(r);
 	return (request_hold_head(r));
