@@ -3,8 +3,9 @@ import { plainError } from "./api.js";
 import { h, patch } from "./dom.js";
 import { list, ranked } from "./list.js";
 import { parameter } from "./place.js";
+import { notRun } from "./runners.js";
 import { number, t } from "./text.js";
-import { STATES, ago, card, empty, filter, folding, link, select, status, table, tags } from "./widgets.js";
+import { STATES, ago, card, empty, filter, folding, link, notice, select, status, table, tags } from "./widgets.js";
 
 /* Maintenance comes first, because it explains the failures that go with it. */
 const PRECEDENCE = ["maintenance", "critical", "warning", "passing"];
@@ -60,15 +61,31 @@ export function cause(checks, ages) {
 	return [h("span.quiet", lead && [lead, " · "], text !== check.Name && [check.Name || check.CheckID, t(": ", "：")]), folding(text)];
 }
 
-export function checksCard(title, checks, ages) {
+const NOT_RUN = t("not run", "无人执行");
+
+/** Shows the checks of a row of /v1/health/service that nobody runs. */
+function notRunCause({ Node, Checks }) {
+	const names = notRun(Checks, Node).map((check) => check.Name || check.CheckID);
+
+	return names.length > 0 && h("span.quiet", t("No agent runs the check: ", "没有代理执行此检查："), names.join(", "));
+}
+
+/** `idle` lists the checks that nobody runs. */
+export function checksCard(title, checks, ages, idle = []) {
 	const row = (check) => [
-		status(checkState(check)),
+		[status(checkState(check)), idle.includes(check) && [h("br"), h("span.tag", { "data-state": "warning" }, NOT_RUN)]],
 		[check.Name || check.CheckID, h("br"), h("small", check.CheckID)],
 		ages.since(check) ? ago(ages.since(check)) : h("span.quiet", t("not on record", "无记录")),
 		[check.Output && h("pre", { tabindex: 0 }, plainError(check.Output)), check.Notes && h("p", check.Notes)],
 	];
 
-	return card(title, checks.length === 0 ?
+	return card(title, idle.length > 0 && notice("warning", t(
+		"No agent runs the checks that are marked “not run”, so they keep their status until they are registered again. " +
+		"To have the servers run them, set shared_services = true at all servers, and register the instance with " +
+		"/v1/agent/service/register instead of in the catalog. Or run consul-esm.",
+		"标有“无人执行”的检查没有代理执行，重新注册之前状态不会改变。如需由服务器执行，请在所有服务器上设置 shared_services = true，" +
+		"并改用 /v1/agent/service/register 注册实例，而不是直接写入目录；也可以运行 consul-esm。")),
+	checks.length === 0 ?
 		empty(t("No checks, which counts as passing.", "没有健康检查，视为正常。")) :
 		h("div.checks", table([t("State", "状态"), t("Check", "检查"),
 			t("Changed", "变更时间"), t("Output", "输出")], ranked(checks, (check) => urgency([checkState(check)])).map(row))));
@@ -100,7 +117,7 @@ export function instanceList({ second, action, ages, ...rest }) {
 		stateColumn((row) => stateOf(allChecks(row))),
 		{ title: t("Sidecar", "边车"), width: "var(--state-width)", look: "sidecars", cell: sidecarStates },
 		{ title: t("Traffic", "流量"), width: "6.5rem", look: "action", cell: (row) => action(row, true) },
-		{ title: t("Cause", "原因"), look: "below", cell: (row) => cause(allChecks(row), ages) },
+		{ title: t("Cause", "原因"), look: "below", cell: (row) => cause(allChecks(row), ages) ?? notRunCause(row) },
 	];
 
 	return list({ ...rest, columns, label: t("Instances", "实例"), wraps: true, isSteady: true,

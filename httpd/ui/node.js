@@ -7,9 +7,10 @@ import { checkState, checksCard, instanceList, pairs, tally } from "./health.js"
 import { folded } from "./instances.js";
 import { follow, poll } from "./live.js";
 import { membersRead } from "./nodes.js";
+import { gossipCheck, isShared, notRun } from "./runners.js";
 import { locksFollow, sessionsCard } from "./sessions.js";
 import { t } from "./text.js";
-import { gossipCheck, nodeButtons, trafficButton } from "./upkeep.js";
+import { nodeButtons, trafficButton } from "./upkeep.js";
 import { card, empty, facts, heading, hostPort, link, tags } from "./widgets.js";
 
 const GOSSIP_MS = 30000; // no stream tells of coordinates and versions
@@ -39,6 +40,14 @@ function tripsCard(name, coordinates) {
 		[t("Farthest", "最远"), trip(trips.at(-1))],
 	]) : h("p.quiet", t("None. They appear once an agent has gossiped with others for a while.",
 		"暂无。代理与其他节点通信一段时间后才会显示。")));
+}
+
+/** The node of shared instances has no machine, so it has no address, agent or round trips. */
+function sharedCard(node) {
+	return card(null, h("p", t("This node is not a machine. Its instances belong to the cluster, because the servers have " +
+		"shared_services. Any server takes their registrations and heartbeats, and the leader runs their checks.",
+	"此节点不是一台机器。服务器启用了 shared_services，因此这些实例属于整个集群：任一服务器都能接收其注册和心跳，健康检查由领导者执行。")),
+	facts([[t("All checks", "全部检查"), h("div.total", tally(node.Checks.map(checkState)))]]));
 }
 
 function factsCard(node, member) {
@@ -75,8 +84,9 @@ export default function ({ main, signal, path: [name] }) {
 		patch(top, heading(name, { above: [link(t("Nodes", "节点"), "nodes")], actions: node && nodeButtons(node) }),
 			node === null && empty(t("This node is not in the catalog, or the token may not read it.",
 				"此节点不在目录中，或令牌无权读取。")),
-			node && [h("div.columns", factsCard(node, members.get(node.Node)), tripsCard(node.Node, coordinates)),
-				checksCard(t("Checks of the node", "节点的健康检查"), own, ages)]);
+			node && [isShared(own) ? sharedCard(node) :
+				h("div.columns", factsCard(node, members.get(node.Node)), tripsCard(node.Node, coordinates)),
+				checksCard(t("Checks of the node", "节点的健康检查"), own, ages, notRun(own, node))]);
 		instances.hidden = !node;
 		instances.classList.toggle("meshed", rows.some((row) => row.Sidecars?.length > 0));
 		instances.show(rows);

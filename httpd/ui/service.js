@@ -12,6 +12,7 @@ import { follow, loader } from "./live.js";
 import { callersRead, meshRead, peerOf } from "./neighbours.js";
 import { TERMINATING, targetsRead } from "./reach.js";
 import { routingCard } from "./routing.js";
+import { notRun } from "./runners.js";
 import { count, t } from "./text.js";
 import { topologyCard } from "./topology.js";
 import { instanceButtons, trafficButton } from "./upkeep.js";
@@ -73,7 +74,8 @@ function instanceView(main, signal, name, node, id) {
 
 		patch(main, heading(id, { actions: found && instanceButtons(found),
 			above: [link(t("Services", "服务"), "services"), link(name, "services", name)] }),
-		found ? [instanceFacts(found), checksCard(t("Checks", "健康检查"), found.Checks, ages),
+		found ? [instanceFacts(found), checksCard(t("Checks", "健康检查"), found.Checks, ages,
+			notRun(found.Checks, found.Node)),
 			found.Sidecars?.map(({ Service, Checks }) => checksCard(t(`Checks of ${Service.ID}`, `${Service.ID} 的健康检查`),
 				Checks.filter((check) => check.ServiceID), ages))] : instances && empty(t(
 			"This instance is not registered, or the token may not read it.",

@@ -2,13 +2,20 @@
  * Maintenance and removal of instances and nodes. The agent of a node has the
  * last word on both, and the page reaches only the agent that serves it. But
  * the servers can take any instance out of traffic.
+ *
+ * Behind a load balancer each request may reach another agent, so a write names
+ * its node, and is repeated if another agent refuses it.
  */
 import { action, cli, dialog, equivalents, quote } from "./action.js";
-import { ask, remote } from "./api.js";
+import { ask, get, remote, send } from "./api.js";
 import { h } from "./dom.js";
+import { endpoint } from "./health.js";
 import { datacenters, go, href } from "./place.js";
+import { SHARED_NODE, gossipCheck, isShared } from "./runners.js";
 import { PROGRAM, t } from "./text.js";
 import { ago, button, copyable, facts, field, notice } from "./widgets.js";
+
+const TRIES = 8; // to reach one agent through a load balancer
 
 /* A button whose dialog needs an answer of the agent first. */
 export function askingButton(text, open, look) {
@@ -20,22 +27,51 @@ function tell(title, ...content) {
 		h("div.row.end", button(t("Close", "关闭"), () => box.close()))));
 }
 
-/* Returns the check that the leader keeps for each node that has an agent. */
-export function gossipCheck(checks) {
-	return checks.find((check) => check.CheckID === "serfHealth");
-}
-
-/* Returns whether the page's agent is that of the node, or null if the token cannot tell. */
-async function isOwn(node) {
-	if (remote())
-		return false;
-	const name = await ask("agent/self").then((self) => self.Config.NodeName, async (error) => {
+/** Returns the node of the agent that answers, or undefined if the token cannot tell. */
+function agentName() {
+	return ask("agent/self").then((self) => self.Config.NodeName, async (error) => {
 		if (error.status !== 403)
 			throw error;
-		return Object.values(await ask("agent/checks"))[0]?.Node;
+		return Object.values(await ask("agent/checks")).find((check) => check.Node !== SHARED_NODE)?.Node;
 	});
+}
 
+/** Returns whether the page reaches the agent of the node, or null if the token cannot tell. */
+async function isOwn(node) {
+	let name;
+
+	if (remote())
+		return false;
+	for (let i = 0; i < TRIES && name !== node.Node; i++)
+		name = await agentName() ?? name;
 	return name ? name === node.Node : null;
+}
+
+/** Returns a write below /v1/agent/ that only the agent of this node carries out. */
+function agentWrite(node, path, parameters) {
+	return { method: "PUT", path: `agent/${path}?` + new URLSearchParams({ ...parameters, "if-node": node.Node }) };
+}
+
+/** Send a request of agentWrite() until it reaches its agent. */
+async function insist(request, node) {
+	for (let i = 0; i < TRIES; i++)
+		if ((await send(request.path, { ...request, accept: [409] })).ok)
+			return;
+	throw new Error(node.Node === SHARED_NODE ?
+		t("Nothing was changed, because the request has reached no server with shared_services. Run the command on one.",
+			"请求未到达启用 shared_services 的服务器，因此未做任何更改。请在这样的服务器上运行命令。") :
+		t(`Nothing was changed, because the request has reached other agents than that of ${node.Node}. Run the command there.`,
+			`请求未到达 ${node.Node} 的代理，因此未做任何更改。请在该节点运行命令。`));
+}
+
+/** Throws if a server has an instance of its own with the ID of a shared one, since it would act on that. */
+async function requireUnique(id) {
+	const filter = new URLSearchParams({ filter: "ID == " + JSON.stringify(id) });
+
+	for (const { Node } of await get("catalog/service/consul") ?? [])
+		if (Object.hasOwn((await get(`catalog/node/${encodeURIComponent(Node)}?${filter}`))?.Services ?? {}, id))
+			throw new Error(t(`The server ${Node} has an instance of its own with this ID. Take the instance out of traffic instead.`,
+				`服务器 ${Node} 自己也有一个同 ID 的实例。请改用摘除流量。`));
 }
 
 /* Returns a request as it is sent on another machine, to the agent there. */
@@ -59,14 +95,18 @@ function catalogRemoval(node, ServiceID) {
 
 /* --- Maintenance of an instance or, without `id`, of a node. --- */
 
-async function maintain(verb, enable, node, id) {
-	const title = verb + t(": ", "：") + (id ?? node.Node), own = await isOwn(node);
-	const request = ({ reason }) => ({ method: "PUT",
-		path: (id ? "agent/service/maintenance/" + encodeURIComponent(id) : "agent/maintenance") +
-			"?" + new URLSearchParams({ enable, ...reason && { reason } }) });
+async function maintain(verb, enable, node, id, shared) {
+	const title = verb + t(": ", "：") + (id ?? node.Node), own = shared ? !remote() : await isOwn(node);
+	const request = ({ reason }) => agentWrite(node, id ? "service/maintenance/" + encodeURIComponent(id) : "maintenance",
+		{ enable, ...reason && { reason } });
 	const command = ({ reason }) => [PROGRAM + " maint", enable ? "-enable" : "-disable",
 		id && "-service=" + quote(id), reason && "-reason=" + quote(reason)].filter(Boolean).join(" ");
 
+	if (shared && !own) {
+		tell(title, h("p", t(`Only a server in ${remote()} can do this. Run one of these there.`,
+			`只有 ${remote()} 中的服务器能执行此操作。请在那里运行以下任一命令。`)), equivalents(overThere(request({})), command({})));
+		return;
+	}
 	if (!own) {
 		tell(title, own === null && notice("info", t(
 			"Without agent:read, the page cannot tell which agent serves it.",
@@ -76,7 +116,9 @@ async function maintain(verb, enable, node, id) {
 		pageLink(node)), equivalents(overThere(request({})), command({})));
 		return;
 	}
-	action({ title, verb, request, command,
+	if (shared)
+		await requireUnique(id);
+	action({ title, verb, request, command, run: (write) => insist(write, node),
 		done: enable ? t("Maintenance has begun.", "维护已开始。") : t("Maintenance has ended.", "维护已结束。"),
 		content: enable ? [
 			h("p", id ? t("DNS and queries leave this instance out until maintenance ends.",
@@ -94,8 +136,8 @@ function maintenanceButton(checks, node, id) {
 		CheckID === (id ? "_service_maintenance:" + id : "_node_maintenance"));
 	const verb = enable ? t("Start maintenance", "开始维护") : t("End maintenance", "结束维护");
 
-	return gossipCheck(checks)?.Status === "passing" &&
-		askingButton(verb, () => maintain(verb, enable, node, id));
+	return (isShared(checks) || gossipCheck(checks)?.Status === "passing") &&
+		askingButton(verb, () => maintain(verb, enable, node, id, isShared(checks)));
 }
 
 /* --- Out of traffic, and back. --- */
@@ -114,13 +156,36 @@ function trafficAction(verb, node, id, enable, content, done) {
 			"-service=" + id, Boolean(reason) && "-reason=" + reason) });
 }
 
-function takeOut(verb, { Node, Service }) {
+/** Returns the instances of other nodes that have the same service, address and port, and get traffic. */
+async function copiesRead({ Node, Service }) {
+	const host = Service.Address || Node.Address, text = JSON.stringify(host);
+	const filter = new URLSearchParams({ filter: `Service.Address == ${text} or Node.Address == ${text}` });
+
+	/* On another node, a loopback address is another machine. */
+	if (/^(localhost|127(\.\d+){3}|0\.0\.0\.0|::1?)$/i.test(host))
+		return [];
+	return (await get(`health/service/${encodeURIComponent(Service.Service)}?${filter}`) ?? []).filter((row) =>
+		row.Node.Node !== Node.Node && endpoint(row.Service, row.Node) === endpoint(Service, Node) &&
+		row.Checks.every((check) => check.Status !== "critical"));
+}
+
+/** The instance can be taken out even if its copies cannot be read. */
+async function takeOut(verb, instance) {
+	const { Node, Service } = instance, copies = await copiesRead(instance).catch(() => []);
+	const address = endpoint(Service, Node), nodes = copies.map((row) => row.Node.Node).join(", ");
+
 	trafficAction(verb, Node.Node, Service.ID, true, [
+		copies.length > 0 && notice("warning",
+			h("p", t(`${address} still gets traffic through these copies. Take them out too.`,
+				`${address} 仍会通过以下副本接收流量，请将它们一并摘除。`)),
+			copies.map((row) => h("p", h("code", row.Service.ID), t(" on ", " 位于 "), row.Node.Node))),
 		h("p", t("DNS, queries and the mesh leave this instance out until somebody puts it back, " +
 			"also after a restart. It keeps running, and keeps its locks.",
 		"在恢复流量之前，DNS、查询和服务网格都不会使用此实例，重启后依然如此。实例继续运行，并保留其持有的锁。")),
 		field(t("Reason", "原因"), h("input", { name: "reason", autocomplete: "off" })),
-	], t("The instance is out of traffic.", "实例已摘除流量。"));
+	], copies.length === 0 ? t("The instance is out of traffic.", "实例已摘除流量。") :
+		t(`The instance is out, but ${address} still gets traffic through ${nodes}.`,
+			`实例已摘除，但 ${address} 仍会通过 ${nodes} 接收流量。`));
 }
 
 /* A sidecar has the check of its service's mark, unless it has a mark of its own. */
@@ -141,8 +206,7 @@ export function trafficButton(instance, isInRow) {
 	const check = instance.Checks.find(({ CheckID }) => CheckID === "_service_drain:" + instance.Service.ID);
 	const verb = check ? t("Put back into traffic", "恢复流量") : t("Take out of traffic", "摘除流量");
 	const text = !isInRow ? verb : check ? t("Put back", "恢复") : t("Take out", "摘除"), look = isInRow && "small";
-	const control = check ? askingButton(text, () => putBack(verb, instance, check), look) :
-		button(text, () => takeOut(verb, instance), look);
+	const control = askingButton(text, () => check ? putBack(verb, instance, check) : takeOut(verb, instance), look);
 
 	control.title = trafficTitle(verb, instance.Node.Node, instance.Service.ID);
 	return instance.Service.ID !== "consul" && control;
@@ -161,8 +225,8 @@ async function deregister({ Node, Service, Checks }) {
 		then: () => go(href("services", Service.Service)) };
 
 	if (gossip && await isOwn(Node)) {
-		action({ ...common, command: () => command,
-			request: () => ({ method: "PUT", path: "agent/service/deregister/" + encodeURIComponent(Service.ID) }),
+		action({ ...common, command: () => command, run: (write) => insist(write, Node),
+			request: () => agentWrite(Node, "service/deregister/" + encodeURIComponent(Service.ID)),
 			content: h("p", t("The agent forgets the instance and its checks. If a configuration file " +
 				"defines it, it comes back at the next reload or restart.",
 			"代理将删除此实例及其健康检查。如果它由配置文件定义，下次重新加载或重启时会恢复。")) });
@@ -174,7 +238,9 @@ async function deregister({ Node, Service, Checks }) {
 				"restores its instances there every few minutes while it runs.",
 			`它会自动恢复。此操作只修改目录，而 ${Node.Node} 的代理运行时每隔几分钟就会重新同步自己的实例。`)),
 			copyable(t(`To remove it for good, run on ${Node.Node}`, `如需彻底注销，请在 ${Node.Node} 上运行`), command),
-		] : h("p", NO_AGENT) });
+		] : h("p", !isShared(Checks) ? NO_AGENT :
+			t("The cluster forgets the instance and its checks. It comes back only if a program registers it again.",
+				"集群将删除此实例及其健康检查。除非有程序重新注册，否则不会恢复。")) });
 }
 
 function remove(node) {
@@ -207,6 +273,9 @@ export function instanceButtons(instance) {
 	];
 }
 
+/* The servers keep the node of shared instances, and it has no maintenance mode. */
 export function nodeButtons(node) {
+	if (isShared(node.Checks))
+		return null;
 	return maintenanceButton(node.Checks, node) || button(t("Remove", "移除"), () => remove(node), "danger");
 }
