@@ -13,6 +13,7 @@
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
 #include "common/model/trouble_tag.h"
+#include "copies.h"
 #include "gauges.h"
 #include "round.h"
 #include "services.h"
@@ -43,6 +44,7 @@ struct survey {
 	size_t counts[3];    /* see state_measure() */
 	int64_t measured_at; /* seconds of the wall clock */
 	struct gauges gauges;
+	struct copies copies;
 	bool is_measured;
 	bool has_leader;
 	bool is_leader;
@@ -651,6 +653,7 @@ second_turn(struct catalogd *c)
 	c->survey->measured_at = now;
 	root_measure(c, now);
 	gauges_measure(&c->survey->gauges, c, now);
+	copies_watch(&c->survey->copies, c, now);
 	if (condition_is_raised(FAULT_BACKUP_FAILS))
 		backup_follow(c->survey, backup_last(c->state));
 }

@@ -1,0 +1,32 @@
+/*
+ * Warns if this server has instances that other servers have too, with the same
+ * service, address and port. Applications leave such copies when they register
+ * through a load balancer while shared_services is off.
+ *
+ * Each server judges its own instances, because only it knows which of them
+ * come from its configuration files. Those are copied on purpose. The condition
+ * names no service, since tokens that may not read the service see it too.
+ *
+ * Time   only the instances of servers are read: after a change, in a worker,
+ *        and with a pause of some seconds between two searches
+ * Tests  tests/cluster/copies_test.py
+ */
+#ifndef CATALOGD_STATUS_COPIES_H
+#define CATALOGD_STATUS_COPIES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct catalogd;
+
+struct copies {
+	bool is_searching;
+	bool is_due;		 /* even if no instance has changed */
+	int64_t searched_at;	 /* seconds of the wall clock */
+	uint64_t services_index; /* at that time */
+};
+
+/* Call this at most once a second. The struct begins as zeros. */
+void copies_watch(struct copies *, struct catalogd *, int64_t now);
+
+#endif
