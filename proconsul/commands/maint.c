@@ -3,6 +3,7 @@
 #include "common/base/url.h"
 #include "common/model/api_types.h"
 #include "proconsul/lib/client_servers.h"
+#include "proconsul/lib/copies.h"
 #include "proconsul/lib/doc.h"
 
 #define NODE_CHECK_ID	     "_node_maintenance"
@@ -257,9 +258,14 @@ node_put_back(struct run *run, const struct maint_options *o)
 static int
 node_set(struct run *run, const struct maint_options *o)
 {
-	if (o->service != NULL)
-		return (withdrawal_set(run, o, o->service, o->reason));
-	return (o->enables ? node_withdraw(run, o) : node_put_back(run, o));
+	int status = o->service != NULL
+			 ? withdrawal_set(run, o, o->service, o->reason)
+		     : o->enables ? node_withdraw(run, o)
+				  : node_put_back(run, o);
+
+	if (status == 0 && o->enables)
+		copies_warn(run, o->node, o->service);
+	return (status);
 }
 
 static bool
@@ -294,6 +300,8 @@ maint_set(struct run *run, const struct maint_options *o)
 		    o->service);
 	else
 		printf("Node maintenance is now %sed\n", verb);
+	if (o->enables)
+		copies_warn_local(run, names_service(o) ? o->service : NULL);
 	return (0);
 }
 

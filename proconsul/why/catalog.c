@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "common/model/dns_instance.h"
+#include "common/model/shared_types.h"
 #include "proconsul/commands/status.h"
 #include "proconsul/lib/doc.h"
 #include "why.h"
@@ -264,7 +265,8 @@ why_get_floor(struct run *run, struct facts *f)
 	buf_reset(&run->why);
 }
 
-/* --- Other names. They are only suggestions, so failures are not told. --- */
+/* --- Servers and other names. They serve only remarks and suggestions, so
+ * failures are not told. --- */
 
 /* Returns the texts at `key` in a list of objects; without a key, the texts of
  * a list or the keys of an object. */
@@ -281,6 +283,54 @@ names_get(struct run *run, const struct request *request, const char *key)
 		    : all->kind == JSON_OBJECT ? each->key
 					       : each->text);
 	return (names);
+}
+
+static bool
+is_sharing(struct run *run, const struct facts *f)
+{
+	struct request request;
+	struct slice_list checks;
+
+	why_request(run, f, &request, "/v1/health/node/", SHARED_NODE);
+	request_param(&request, "filter", "ServiceID == \"\"");
+	checks = names_get(run, &request, "CheckID");
+	return (slices_have_fold(&checks, SHARED_NODE_CHECK));
+}
+
+/* Only the servers know which copies come from their configuration files, and
+ * they warn of the others. Returns whether all can be heard, and none warns. */
+static bool
+are_copies_harmless(struct run *run, const struct facts *f)
+{
+	const struct json *status;
+
+	if (!slice_equal(f->question.datacenter, f->agent.datacenter))
+		return (false);
+	status = doc_get(run, "/v1/agent/status");
+	buf_reset(&run->why);
+	return (doc_first(json_get(status, "Servers")) != NULL &&
+		json_get(status, "OlderServers") == NULL &&
+		doc_find(json_get(status, "Warnings"), "Kind",
+		    "instance-copies") == NULL);
+}
+
+void
+why_get_servers(struct run *run, struct facts *f)
+{
+	struct slice_list servers;
+	struct request request;
+	size_t row_count = 0;
+
+	if (f->failover.size > 0 || !facts_have_copies(f, &run->arena))
+		return;
+	why_request(run, f, &request, "/v1/catalog/service/", SLICE("consul"));
+	servers = names_get(run, &request, "Node");
+	for (size_t i = 0; i < f->row_count; i++)
+		row_count += slices_have_fold(&servers, f->rows[i].node->node);
+	if (row_count < 2 || is_sharing(run, f) || are_copies_harmless(run, f))
+		return;
+	slices_sort(servers.items, servers.count);
+	f->unshared_servers = servers;
 }
 
 static bool

@@ -41,6 +41,8 @@ void why_advise_token(struct run *, struct report *);
 void why_get_rows(struct run *, struct facts *);
 /* Get the floor of the service, after its rows. */
 void why_get_floor(struct run *, struct facts *);
+/* Get the servers, if the rows have copies and sharing is off. */
+void why_get_servers(struct run *, struct facts *);
 /* Get the names that may have been meant. */
 void why_get_others(struct run *, struct facts *);
 

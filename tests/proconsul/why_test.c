@@ -214,6 +214,58 @@ test_near_names(void)
 	CHECK_EQ(names_near(&list, SLICE("mq"), &arena).count, 0);
 }
 
+static void
+test_checks_that_nobody_runs(void)
+{
+	struct health_check checks[2] = {
+		{ .check_id = SLICE("ping"), .status = SLICE("passing") },
+		{ .check_id = SLICE("serfHealth"), .status = SLICE("passing") },
+	};
+	struct pair external = { SLICE("external-node"), SLICE("true") };
+
+	begin("web", 0);
+	row.checks.items = checks;
+	row.checks.count = 1;
+	checks[0].type = SLICE("session");
+	checks[0].definition.session_name = SLICE("leader");
+	CHECK(tells(VERDICT_FOUND, NULL));
+	checks[0].type = SLICE("");
+	checks[0].definition.tcp = SLICE("db:1");
+	CHECK(tells(VERDICT_FOUND, "check-not-run"));
+	row.checks.count = 2;
+	CHECK(tells(VERDICT_FOUND, NULL));
+	checks[1].check_id = SLICE("clusterHealth");
+	CHECK(tells(VERDICT_FOUND, "check-not-run"));
+	node.node = SLICE("shared-services");
+	CHECK(tells(VERDICT_FOUND, NULL));
+	row.checks.count = 1;
+	node.meta = (struct pair_list){ &external, 1 };
+	CHECK(tells(VERDICT_FOUND, "check-not-run"));
+	checks[0].output = SLICE("TCP connect db:1: Success");
+	CHECK(tells(VERDICT_FOUND, NULL));
+}
+
+static void
+test_copies_count_only_at_servers(void)
+{
+	struct node other = { .node = SLICE("n2"), .address = SLICE("::1") };
+	struct slice servers[] = { SLICE("n1"), SLICE("n2") };
+	struct check_service_node rows[2];
+
+	begin("web", 0);
+	rows[0] = rows[1] = row;
+	rows[1].node = &other;
+	facts.rows = rows;
+	facts.row_count = 2;
+	facts.unshared_servers = (struct slice_list){ servers, 2 };
+	service.address = SLICE("127.0.0.1");
+	CHECK(tells(VERDICT_FOUND, NULL));
+	service.address = SLICE("192.0.2.7");
+	CHECK(tells(VERDICT_FOUND, "instance-copies"));
+	facts.unshared_servers.count = 1;
+	CHECK(tells(VERDICT_FOUND, NULL));
+}
+
 int
 main(void)
 {
@@ -228,6 +280,8 @@ main(void)
 	RUN(test_aliases_outside_are_up_to_the_recursors);
 	RUN(test_conditions_of_proxies_that_name_the_service);
 	RUN(test_near_names);
+	RUN(test_checks_that_nobody_runs);
+	RUN(test_copies_count_only_at_servers);
 	arena_deinit(&arena);
 	return (tap_done());
 }

@@ -81,6 +81,9 @@ struct facts {
 	struct why_rights rights; /* its lists are sorted */
 	struct why_sync sync;
 	struct pair_list troubled; /* nodes, and the kinds of their faults */
+	/* The sorted names of the servers, if rows have copies that
+	 * shared_services might prevent. */
+	struct slice_list unshared_servers;
 
 	enum dns_word dns;
 	struct why_answer answer;
@@ -108,6 +111,9 @@ struct dns_name facts_route(
     const struct facts *, struct slice name, uint16_t type, struct question *);
 /* Returns whether the name asks for proxies or gateways of the service mesh. */
 bool facts_are_of_mesh(const struct facts *);
+/* Returns whether rows of several nodes have one service, address and port, and
+ * are of a kind that servers can share (copies.c). */
+bool facts_have_copies(const struct facts *, struct arena *);
 /* Returns whether a part of a question has a byte that dnsd spells with a
  * backslash, so that it matches nothing in the catalog. */
 bool name_is_escaped(struct slice);

@@ -80,6 +80,8 @@ report_of(const struct facts *f, struct arena *arena)
 	if (f->lookup == LOOKUP_DONE && f->agent.has_acls && !has_own_token(f))
 		judge_token(&j);
 	judge_rows(&j);
+	judge_not_run(&j);
+	judge_copies(&j);
 	judge_sync(&j);
 	judge_troubled(&j);
 	judge_name(&j);

@@ -53,6 +53,9 @@
 	X(OUT_OF_TRAFFIC,      "out-of-traffic",      true)                    \
 	X(CHECK_CRITICAL,      "check-critical",      true)                    \
 	X(CHECK_WARNING,       "check-warning",       true)                    \
+	X(CHECK_NOT_RUN,       "check-not-run",       false)                   \
+	X(COPY_IN_TRAFFIC,     "copy-in-traffic",     false)                   \
+	X(INSTANCE_COPIES,     "instance-copies",     false)                   \
 	X(TAG,                 "tag",                 true)                    \
 	X(QUERY_EXCLUDES,      "query-excludes",      true)                    \
 	X(QUERY_FAILOVER,      "query-failover",      false)                   \

@@ -8,6 +8,7 @@
 #include "common/base/called.h"
 #include "common/model/dns_instance.h"
 #include "common/model/maintenance_id.h"
+#include "common/model/shared_types.h"
 #include "common/model/withdrawal_echo.h"
 #include "common/model/withdrawal_types.h"
 #include "judge.h"
@@ -86,7 +87,10 @@ state_add(struct judge *j, const struct check_service_node *row,
 		    SAY(j,
 			ADVICE("To end maintenance, run on %.*s: proconsul "
 			       "maint -disable -service=%s"),
-			SLICE_ARGS(node), advice_word(j->arena, id))));
+			SLICE_ARGS(slice_equal(node, SHARED_NODE)
+				       ? SLICE("any server")
+				       : node),
+			advice_word(j->arena, id))));
 	if (withdrawal_is_check(c->check_id))
 		return (finding_add_row(j, CAUSE_OUT_OF_TRAFFIC, row,
 		    SLICE("it is taken out of traffic"),
