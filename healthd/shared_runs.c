@@ -174,7 +174,8 @@ shared_runs_turn(struct healthd *h, struct instant now)
 	struct local *l = &h->shared.checks.local;
 
 	l->wall_lead = h->local.wall_lead;
-	(void)local_due(l, now); /* the pause of reports needs no action */
+	shared_checks_notice_stall(&h->shared.checks, now);
+	(void)local_due(l, now); /* the pause and the pulse need no action */
 	for (size_t i = 0; i < l->effect_count; i++) {
 		struct effect e = l->effects[i];
 

@@ -16,7 +16,8 @@ void
 shared_checks_init(
     struct shared_checks *sc, const struct local_config *config, uint64_t seed)
 {
-	*sc = (struct shared_checks){ .pause = { .kind = AGENDA_SYNC } };
+	*sc = (struct shared_checks){ .pause = { .kind = AGENDA_SYNC },
+		.pulse = { .kind = AGENDA_SYNC } };
 	local_init(&sc->local, config, seed);
 	shared_checks_configure(sc, config);
 	sc->local.runs = SHARED_RUN_BIT;
@@ -43,6 +44,7 @@ round_begin(struct shared_checks *sc, uint64_t round)
 		local_service_forget(
 		    l, (void *)l->services.rows[l->services.count - 1]);
 	agenda_clear(&l->agenda, &sc->pause);
+	agenda_clear(&l->agenda, &sc->pulse);
 	sc->is_reporting = false;
 	sc->round = round;
 }
@@ -187,6 +189,17 @@ ttls_extend(struct local *l, struct instant now)
 			ttl_restart(l, c, now);
 		c->ttl.has_heartbeat = false;
 	}
+}
+
+void
+shared_checks_notice_stall(struct shared_checks *sc, struct instant now)
+{
+	if (agenda_has(&sc->pulse) &&
+	    instant_before(instant_add(sc->pulse.due, SHARED_PULSE), now))
+		ttls_extend(&sc->local, now);
+	if (sc->round != 0)
+		agenda_set(&sc->local.agenda, &sc->pulse,
+		    instant_add(now, SHARED_PULSE));
 }
 
 void

@@ -30,6 +30,8 @@
 #define SHARED_REPORT_MAX	256
 #define SHARED_REPORT_BYTES_MAX ((size_t)128 * 1024) /* of outputs */
 #define SHARED_REPORT_PAUSE	MILLISECONDS(250)    /* after a failure */
+/* A pulse that is late by this time again shows a stall. */
+#define SHARED_PULSE SECONDS(1)
 
 struct shared_checks {
 	struct local local;
@@ -37,6 +39,7 @@ struct shared_checks {
 	    round; /* see SHARED_BATCH; 0 while this server does not lead */
 	bool is_reporting;
 	struct agenda_entry pause; /* is set after a report has failed */
+	struct agenda_entry pulse; /* is set while this server leads */
 };
 
 /* How a run has ended at the leader. */
@@ -60,6 +63,10 @@ void shared_checks_configure(
  * report that is under way. */
 void shared_checks_take(
     struct shared_checks *, const struct shared_batch *, struct instant now);
+
+/* Call this before local_due(). If the process has stood still, it could take
+ * no heartbeats, so the running TTLs start again. */
+void shared_checks_notice_stall(struct shared_checks *, struct instant now);
 
 /* Take the result of a run. Returns true if it does not count yet: the caller
  * must ask the other servers, and pass on their opinion, or an empty one. */

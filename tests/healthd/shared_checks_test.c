@@ -229,6 +229,29 @@ a_lost_server_extends_a_ttl_before_its_first_heartbeat(void)
 }
 
 static void
+turn_after(int seconds)
+{
+	now = instant_add(now, SECONDS(seconds));
+	shared_checks_notice_stall(&sc, now);
+	local_due(&sc.local, now);
+}
+
+static void
+a_stall_extends_a_ttl_once(void)
+{
+	begin(TTL, "passing");
+	for (int i = 0; i < 10; i++)
+		turn_after(1);
+	CHECK(shows("critical"));
+	heartbeat(CHECK_PASSING);
+	turn_after(30);
+	CHECK(shows("passing"));
+	turn_after(30);
+	CHECK(shows("critical"));
+	end();
+}
+
+static void
 checks_go_with_the_catalog(void)
 {
 	struct shared_result r;
@@ -532,6 +555,7 @@ main(void)
 	RUN(a_registration_restarts_the_ttl);
 	RUN(a_lost_server_extends_a_ttl_once);
 	RUN(a_lost_server_extends_a_ttl_before_its_first_heartbeat);
+	RUN(a_stall_extends_a_ttl_once);
 	RUN(checks_go_with_the_catalog);
 	RUN(a_definition_is_judged_again);
 	RUN(an_instance_with_two_ids_is_ignored);
