@@ -12,7 +12,7 @@
 
 /* Set in the numbers of errands, to tell them from runs of checks. */
 #define ERRAND_BIT	 (UINT64_C(1) << 63)
-#define ERRANDS_MAX	 1024
+#define ERRANDS_MAX	 1024 /* of checks, and as many others */
 #define ERRAND_INPUT_MAX (64 * 1024 * 1024)
 
 struct healthd;

@@ -76,10 +76,10 @@ struct healthd {
 	struct waiter *waiters; /* owned; calls that wait for the catalog */
 	ev_timer leader_timer;	/* runs while there are waiters */
 	struct service_waiter *service_waiters; /* owned */
-	uint64_t born;		/* start time; differs between processes */
-	struct table aliases;	/* owned; of services on other nodes */
-	struct errand *errands; /* owned; runs other than checks */
-	unsigned errand_count;
+	uint64_t born;		   /* start time; differs between processes */
+	struct table aliases;	   /* owned; of services on other nodes */
+	struct errand *errands;	   /* owned; runs other than checks */
+	unsigned errand_counts[2]; /* of jobs and handlers, and of checks */
 	uint64_t last_errand;
 	unsigned job_count;	  /* running jobs of remote execution */
 	struct watch *watches;	  /* owned */
