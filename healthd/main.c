@@ -111,8 +111,8 @@ static void
 timer_set(struct healthd *h, struct instant now)
 {
 	struct ev_loop *loop = h->daemon->loop;
-	struct instant first = instant_min(agenda_first(&h->local.agenda),
-	    agenda_first(&h->shared.checks.local.agenda));
+	struct instant first =
+	    instant_min(agenda_first(&h->local.agenda), shared_runs_due(h));
 	struct duration wait = NANOSECONDS(0);
 
 	ev_timer_stop(loop, &h->timer);

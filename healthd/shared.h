@@ -72,6 +72,8 @@ call_fn on_sharing; /* Edge.Sharing */
 
 /* --- shared_runs.c --- */
 void shared_runs_turn(struct healthd *, struct instant now);
+/* Returns when shared_runs_turn() has work next, or INSTANT_NEVER. */
+struct instant shared_runs_due(const struct healthd *);
 /* Run no checks until catalogd begins a new round. */
 void shared_runs_stop(struct healthd *);
 call_fn on_shared_run;

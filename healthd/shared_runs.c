@@ -13,6 +13,7 @@
 
 #define REPORT_DEADLINE	   SECONDS(20)
 #define STATUS_BAD_REQUEST 400
+#define TICK		   MILLISECONDS(25)
 
 static struct edge *
 edge_of(const struct healthd *h)
@@ -167,6 +168,24 @@ reap_ask(struct healthd *h, struct slice id)
 	    REPORT_DEADLINE, on_reaped, r);
 }
 
+/* Timers fire at the next tick, so that thousands of checks start in groups.
+ * Waking healthd and the prober for each would cost more than the check. */
+static struct instant
+tick_before(struct instant at)
+{
+	return ((struct instant){ at.ns - at.ns % TICK.ns });
+}
+
+struct instant
+shared_runs_due(const struct healthd *h)
+{
+	struct instant first = agenda_first(&h->shared.checks.local.agenda);
+
+	if (first.ns > INSTANT_NEVER.ns - TICK.ns)
+		return (INSTANT_NEVER);
+	return (instant_add(tick_before(first), TICK));
+}
+
 /* An effect that fails at once appends further effects. */
 void
 shared_runs_turn(struct healthd *h, struct instant now)
@@ -175,7 +194,8 @@ shared_runs_turn(struct healthd *h, struct instant now)
 
 	l->wall_lead = h->local.wall_lead;
 	shared_checks_notice_stall(&h->shared.checks, now);
-	(void)local_due(l, now); /* the pause and the pulse need no action */
+	/* The pause and the pulse need no action. */
+	(void)local_due(l, tick_before(now));
 	for (size_t i = 0; i < l->effect_count; i++) {
 		struct effect e = l->effects[i];
 
