@@ -13,9 +13,11 @@ and nothing but the killed leader causes an election.
 
 import argparse
 import asyncio
+import collections
 import contextlib
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -261,6 +263,14 @@ def verdict(figures: Figures, count: int) -> str:
     return ", ".join(faults)
 
 
+def complaints_tell(server: Agent) -> None:
+    """Prints the most frequent warnings and errors of a server."""
+    found = re.findall(r"\[(?:WARN|ERROR)\] .{,160}", Path(server.log).read_text(errors="replace"))
+    counts = collections.Counter(re.sub(r"\d+", "N", line) for line in found)
+    for line, count in counts.most_common(5):
+        print(f"# shared: {server.name} logged {count:,} times: {line}")
+
+
 def measure(count: int, seconds: float) -> Figures:
     """Returns the figures by their title. A text stands for those that could not be measured."""
     network.family_set()
@@ -276,10 +286,12 @@ def measure(count: int, seconds: float) -> Figures:
         asyncio.run(run.measure(seconds))
         return run.figures | {"meets the target": verdict(run.figures, count) or (count,)}
     except (AssertionError, OSError) as error:
-        print("\n".join(stage.tails(5)), file=sys.stderr)
         return dict.fromkeys(UNITS, str(error) or repr(error)) | run.figures
     finally:
         run.target.kill()
+        stage.stop()
+        for server in stage.servers:
+            complaints_tell(server)
         stage.end()
 
 
