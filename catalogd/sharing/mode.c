@@ -131,6 +131,7 @@ review(struct catalogd *c)
 }
 
 /* A state that has not caught up with the leader would tell of a former mode.
+ * A restarted follower may know its leader for seconds before it gets the log.
  */
 static void
 healthd_tell(struct catalogd *c)
@@ -139,7 +140,8 @@ healthd_tell(struct catalogd *c)
 	struct arena arena = { 0 };
 	enum sharing mode;
 
-	if (!c->daemon->config->is_server || !c->raft.has_caught_up)
+	if (!c->daemon->config->is_server || !c->raft.has_caught_up ||
+	    !(role_can_read(c) || role_can_read_stale(c)))
 		return;
 	mode = sharing_mode(c->state, &arena);
 	arena_deinit(&arena);
