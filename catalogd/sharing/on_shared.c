@@ -5,6 +5,7 @@
  */
 #include "catalogd/catalogd.h"
 #include "catalogd/core/node.h"
+#include "catalogd/forward/peer.h"
 #include "catalogd/write/on_writes.h"
 #include "catalogd/write/quota.h"
 #include "common/log/log.h"
@@ -17,6 +18,39 @@ static void
 answer_whether(struct call *call, bool value)
 {
 	call_answer(call, &boolean_type, &(struct boolean){ value });
+}
+
+/* A call whose subject the state lacks; in the arena of the call. */
+struct unknown {
+	struct catalogd *owner; /* lent */
+	struct call *call;
+	uint64_t term;
+};
+
+static void
+on_verified(void *arg, const struct answer *answer)
+{
+	const struct unknown *u = arg;
+
+	if (call_is_orphan(u->call) ||
+	    (answer->err == ERR_OK && role_can_write(u->owner) &&
+		u->owner->raft.state.term == u->term))
+		answer_whether(u->call, false);
+	else
+		forward_again(u->call, PEER_NO_LEADER);
+}
+
+/* A leader that was deposed without knowing it lacks the newer instances. It
+ * would refuse their heartbeats, and acknowledge their removal without effect.
+ */
+static void
+answer_unknown(struct catalogd *c, struct call *call)
+{
+	struct unknown *u = arena_alloc(&call->arena, sizeof(*u));
+
+	*u = (struct unknown){ c, call, c->raft.state.term };
+	edge_ask(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Verify,
+	    &empty_type, &(struct empty){}, SECONDS(10), on_verified, u);
 }
 
 /* --- Registrations. --- */
@@ -119,7 +153,7 @@ on_shared_apply(struct daemon *d, struct call *call, const void *request)
 	struct buf why = { 0 };
 
 	if (!has_subject(c->state, &e, &call->arena)) {
-		answer_whether(call, false);
+		answer_unknown(c, call);
 	} else if (entry_prepare(c, &e, &call->arena, &why) != ERR_OK) {
 		call_fail_text(call, buf_slice(&why));
 	} else {
@@ -162,10 +196,10 @@ void
 on_shared_update(struct daemon *d, struct call *call, const void *request)
 {
 	struct shared_update q = *(const struct shared_update *)request;
-	const struct catalogd *c = catalogd_of(d);
+	struct catalogd *c = catalogd_of(d);
 
 	if (!has_check(c->state, &call->arena, q.check_id)) {
-		answer_whether(call, false);
+		answer_unknown(c, call);
 		return;
 	}
 	if (sharing_find(c->state, &call->arena, SHARED_OF_CHECK, q.check_id) ==
