@@ -11,6 +11,7 @@ import itertools
 import json
 import threading
 
+import acls
 import network
 from acls import MASTER, soon
 from agents import Answer
@@ -98,6 +99,13 @@ def start(f, count=3, shared=True, **settings):
     if shared:
         wait_until_shared(*servers)
     return servers
+
+
+def token_with(servers, name, rules, **fields):
+    """Returns a new token with a policy of these rules, once all servers know it."""
+    token = acls.token(servers[0], acls.policy(servers[0], name, rules), **fields)
+    settle(*servers, token=MASTER)
+    return token
 
 
 def switch(server, shared, restart=False):
