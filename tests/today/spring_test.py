@@ -19,10 +19,10 @@ service "shop" { policy = "write" }
 
 
 @functools.cache
-def classpath():
-    flags = [*(f"-J{flag}" for flag in QUICK), "-proc:none", "-cp", f"{JARS}/*", "-d", CLASSES]
+def classpath(jars, classes):
+    flags = [*(f"-J{flag}" for flag in QUICK), "-proc:none", "-cp", f"{jars}/*", "-d", classes]
     subprocess.run(["javac", *flags, HERE / "spring/Shop.java"], check=True)
-    return f"{CLASSES}:{JARS}/*"
+    return f"{classes}:{jars}/*"
 
 
 def stores(setup):
@@ -79,7 +79,7 @@ def starts(setup):
     setup.call("PUT", "kv/config/shop/greeting", "welcome")
     # Spring takes no notice of a prefix that has lost its last key.
     setup.call("PUT", "kv/config/shop/owner", "me")
-    flags = [*QUICK, f"-Djava.io.tmpdir={setup.folder}", "-cp", classpath()]
+    flags = [*QUICK, f"-Djava.io.tmpdir={setup.folder}", "-cp", classpath(JARS, CLASSES)]
     shop = setup.launch("shop", ["java", *flags, "shop.Shop"])
     wait_for("its first heartbeat", lambda: shop.poll() is not None or passing(setup))
     same(shop.poll(), None)
