@@ -224,6 +224,19 @@ end(struct state *s, const struct shared_entry *e UNUSED)
 
 /* --- Registrations. --- */
 
+/* The leader keeps a service and a check on the node of each server. A shared
+ * one with such an ID would replace them when it returns to a server. */
+static enum err
+reserved_refuse(struct state *s, struct slice id, struct slice reserved)
+{
+	if (!slice_equal_fold(id, reserved))
+		return (ERR_OK);
+	return (state_refuse(s,
+	    "the ID \"%.*s\" is reserved for the servers, so it cannot be "
+	    "shared",
+	    SLICE_ARGS(id)));
+}
+
 /* Store a check of an instance on a node, with the status that it is given. */
 static enum err
 check_store(struct state *s, struct slice node, struct slice service_id,
@@ -232,7 +245,8 @@ check_store(struct state *s, struct slice node, struct slice service_id,
 	check.node = node;
 	check.service_id = service_id;
 	check.indexes = (struct raft_index){ 0 };
-	if (withdrawal_guard(s, node, check.check_id) != ERR_OK)
+	if (reserved_refuse(s, check.check_id, SERF_CHECK_ID) != ERR_OK ||
+	    withdrawal_guard(s, node, check.check_id) != ERR_OK)
 		return (ERR_REFUSED);
 	if (check_set(s, &check) != ERR_OK)
 		return (state_refuse_in(s, "failed inserting check: "));
@@ -286,6 +300,8 @@ check_copy(struct state *s, const struct row *row, struct slice node,
 static enum err
 service_store(struct state *s, const struct shared_entry *e)
 {
+	if (reserved_refuse(s, e->service->id, SERVICE_CONSUL) != ERR_OK)
+		return (ERR_REFUSED);
 	if (service_set(s, SHARED_NODE, e->service) != ERR_OK)
 		return (state_refuse_in(s, "failed inserting service: "));
 	record_put(s, &(struct shared_record){ .kind = SHARED_OF_SERVICE,

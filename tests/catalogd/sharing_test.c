@@ -477,6 +477,20 @@ a_taken_id_is_not_adopted(void)
 }
 
 static void
+the_ids_of_the_servers_are_reserved(void)
+{
+	begin();
+	CHECK(!submit("register", instance("Consul", "d", "passing")));
+	CHECK(refused(&w, "the ID \"Consul\" is reserved for the servers, so "
+			  "it cannot be shared"));
+	CHECK(!submit("register", instance("b", "serfHealth", "critical")));
+	CHECK(!submit("adopt", instance("b", "serfhealth", "critical")));
+	CHECK(!submit("add-check", instance("a", "serfHealth", "critical")));
+	CHECK_EQ(records(), 3);
+	world_deinit(&w);
+}
+
+static void
 an_unchanged_instance_is_released(void)
 {
 	struct shared_entry e;
@@ -647,6 +661,7 @@ main(void)
 	RUN(the_node_cannot_be_damaged);
 	RUN(copies_become_one_and_a_good_status_wins);
 	RUN(a_taken_id_is_not_adopted);
+	RUN(the_ids_of_the_servers_are_reserved);
 	RUN(an_unchanged_instance_is_released);
 	RUN(a_session_holds_its_instance_in_place);
 	RUN(a_withdrawal_moves_with_its_instance);
