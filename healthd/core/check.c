@@ -182,9 +182,14 @@ check_interval(const struct check_type *t)
 						       : t->interval);
 }
 
+/* Callers add graces to the timeout, and those sums must not overflow. */
 struct duration
 check_timeout(const struct check_type *t)
 {
+	const struct duration century = SECONDS(INT64_C(100) * 365 * 24 * 3600);
+
+	if (t->timeout.ns > century.ns)
+		return (century);
 	if (t->timeout.ns > 0)
 		return (t->timeout);
 	return (is_script(t) ? CHECK_SCRIPT_TIMEOUT : CHECK_TIMEOUT);

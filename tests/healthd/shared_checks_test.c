@@ -412,6 +412,22 @@ one_good_opinion_is_enough(void)
 }
 
 static void
+the_longest_timeout_is_no_hang(void)
+{
+	struct check_type patient = TCP;
+	struct shared_result r;
+
+	patient.timeout = NANOSECONDS(INT64_MAX);
+	begin(patient, "passing");
+	r = run(CHECK_CRITICAL);
+	CHECK(shared_checks_ran(&sc, &r, now));
+	time_pass(60);
+	for (size_t i = 0; i < sc.local.effect_count; i++)
+		CHECK(sc.local.effects[i].kind != EFFECT_HANGS);
+	end();
+}
+
+static void
 a_failure_without_opinions_counts_late(void)
 {
 	begin(TCP, "passing");
@@ -566,6 +582,7 @@ main(void)
 	RUN(a_new_leader_obeys_the_thresholds);
 	RUN(a_critical_instance_is_offered_for_removal);
 	RUN(one_good_opinion_is_enough);
+	RUN(the_longest_timeout_is_no_hang);
 	RUN(a_failure_without_opinions_counts_late);
 	RUN(a_sole_server_needs_no_opinion);
 	RUN(a_run_lasts_until_its_opinion);
