@@ -11,9 +11,10 @@
 #include "common/base/xmalloc.h"
 #include "sharing.h"
 
-#define BATCH_MAX      64
-#define BATCH_DEADLINE SECONDS(30)
-#define RETRY_S	       1.0
+#define BATCH_MAX	64
+#define BATCH_BYTES_MAX (1024 * 1024) /* the last instance may exceed it */
+#define BATCH_DEADLINE	SECONDS(30)
+#define RETRY_S		1.0
 
 struct changed {
 	struct link link; /* must be first; points to `id` */
@@ -126,6 +127,7 @@ on_told(void *arg, const struct answer *answer)
 	ev_timer_again(c->daemon->loop, &r->retry);
 }
 
+/* The definition of a check may take megabytes, so the size counts too. */
 static void
 batch_fill(struct catalogd *c, struct shared_batch *batch, struct arena *arena)
 {
@@ -133,14 +135,19 @@ batch_fill(struct catalogd *c, struct shared_batch *batch, struct arena *arena)
 	struct shared_instance *items =
 	    arena_array(arena, BATCH_MAX, sizeof(*items));
 	struct changed *one;
+	struct buf encoded = { 0 };
 	size_t count = 0;
 
-	for (; count < BATCH_MAX && (one = changed_first(r)) != NULL; count++) {
+	for (; count < BATCH_MAX && encoded.size < BATCH_BYTES_MAX &&
+	       (one = changed_first(r)) != NULL;
+	     count++) {
 		items[count] = sharing_instance_of(
 		    c->state, arena, arena_copy(arena, one->link.key));
 		items[count].is_renewed = one->is_renewed;
 		changed_free(r, one);
+		type_encode(&shared_instance_type, &items[count], &encoded);
 	}
+	buf_deinit(&encoded);
 	batch->instances.items = items;
 	batch->instances.count = count;
 }
