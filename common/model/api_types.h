@@ -132,13 +132,15 @@
 	F(BOOL, _, is_initial, "Initial", 0, 0) \
 	F(BOOL, _, has_more, "More", 0, 0)
 
+/* The types of checks are not named like those of requests. Otherwise the rows
+ * of newer_rows.h would refuse the fields that they omit, such as Interval. */
 #define API_TYPES(X) \
 	X(api_change, API_CHANGE, "Change") \
 	X(api_kv_pair, API_KV_PAIR, "KVPair") \
 	X(api_node, API_NODE, "Node") \
 	X(api_service, API_SERVICE, "AgentService") \
-	X(api_check_definition, API_CHECK_DEFINITION, "HealthCheckDefinition") \
-	X(api_check, API_CHECK, "HealthCheck") \
+	X(api_check_definition, API_CHECK_DEFINITION, "api.HealthCheckDefinition") \
+	X(api_check, API_CHECK, "api.HealthCheck") \
 	X(api_service_entry, API_SERVICE_ENTRY, "ServiceEntry") \
 	X(api_catalog_service, API_CATALOG_SERVICE, "CatalogService") \
 	X(api_member, API_MEMBER, "AgentMember") \

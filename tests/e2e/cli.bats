@@ -281,6 +281,15 @@ has_service() {
 	expect 1 "Unsupported watch type: zz" watch -type=zz
 }
 
+@test "watch prints a check that has an interval and a timeout" {
+	http PUT /v1/agent/service/register -d '{"Name": "probed", "Check":
+		{"TCP": "127.0.0.1:1", "Interval": "1h", "Timeout": "1s"}}'
+	wait_until eval 'http GET /v1/health/checks/probed | grep -q 1h'
+	timeout 60 "$PROCONSUL" watch -type=checks -service=probed |
+		jq -e '.[0].CheckID == "service:probed"'
+	http PUT /v1/agent/service/deregister/probed
+}
+
 @test "watch runs its program at each change, and only then" {
 	"$PROCONSUL" kv put w/c 1
 	in_background out watch -type=key -key=w/c \
