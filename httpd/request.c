@@ -196,25 +196,29 @@ forwarded_address(const struct request *r)
 	return (ip_text(ip_unmap(ip_parse(first)), r->arena));
 }
 
+static struct slice
+caller_address(const struct request *r)
+{
+	struct slice forwarded = forwarded_address(r);
+	struct slice peer = conn_address(r->conn);
+
+	if (forwarded.size > 0 || peer.size == 0)
+		return (forwarded);
+	return (ip_text(ip_unmap(ip_of_bytes(peer)), r->arena));
+}
+
 void
 request_source(const struct request *r, struct query_source *source)
 {
-	struct slice peer = conn_address(r->conn);
-
 	request_near(r, source);
 	source->datacenter = request_datacenter(r);
-	source->ip = forwarded_address(r);
-	if (source->ip.size == 0 && peer.size > 0)
-		source->ip = ip_text(ip_unmap(ip_of_bytes(peer)), r->arena);
+	source->ip = caller_address(r);
 }
 
 bool
 request_is_remote(const struct request *r)
 {
-	struct query_source source = { 0 };
-
-	request_source(r, &source);
-	return (!own_host_is(r->httpd->daemon->config, source.ip));
+	return (!own_host_is(r->httpd->daemon->config, caller_address(r)));
 }
 
 bool
