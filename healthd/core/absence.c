@@ -39,8 +39,9 @@ absence_note(struct local_check *c, struct slice output)
 static struct host_and_port
 target_of(const struct local_check *c)
 {
-	return (c->kind == CHECK_UDP ? (struct host_and_port){ 0 }
-				     : target_of_check(&c->type));
+	if (c->kind == CHECK_UDP)
+		return ((struct host_and_port){ 0 });
+	return (target_of_check(&c->type));
 }
 
 /* Loopback stands for the instance only if that has the node's address. */
