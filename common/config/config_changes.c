@@ -20,7 +20,7 @@
 #define LAUNCHER CONFIG_LAUNCHER
 
 #define KEY(kind, type, member, path, initial, range, reload, daemons, text) \
-	{ path, CONFIG_##reload, daemons },
+	{ path, CONFIG_##reload, (daemons) & ~SECRET_KIND_BITS },
 static const struct config_doc docs[] = { CONFIG_EVERY_KEY(KEY) };
 
 #define DOC_COUNT COUNT_OF(docs)

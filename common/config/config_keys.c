@@ -22,10 +22,17 @@ TYPE_DEFINE_BARE(any_map_keys, ANY_MAP_KEYS, "any_map_keys")
 /* A key has the name of its member, without a trailing underscore. */
 #define NAME_SIZE(text) (sizeof(text) - (text[sizeof(text) - 2] == '_' ? 2 : 1))
 
-#define KEY_FIELD(kind_, type, member, ...)                                    \
+/* Of the column `daemons`, a field keeps only the mark of a secret. */
+#define IN(id)   0
+#define ALL      0
+#define LAUNCHER 0
+
+#define FIELD_OF(kind_, member, mark)                                          \
 	{ .offset = offsetof(type_self, member), .kind = KIND_##kind_,         \
-	  .name_size = NAME_SIZE(#member), .name = #member },
-#define STANZA_FIELD(type, member, rows) KEY_FIELD(STRUCT, type, member)
+	  .flags = (mark), .name_size = NAME_SIZE(#member), .name = #member },
+#define KEY_FIELD(kind, type, member, path, initial, range, reload, daemons, text) \
+	FIELD_OF(kind, member, daemons)
+#define STANZA_FIELD(type, member, rows) FIELD_OF(STRUCT, member, 0)
 #define KEY_INNER(kind, type, ...)       TYPE_INNER_##kind(type)
 #define STANZA_INNER(type, member, rows) TYPE_INNER_STRUCT(type)
 

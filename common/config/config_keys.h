@@ -5,7 +5,7 @@
  * The tables in this file have the rows of type.h. They describe the elements
  * of lists and maps, which have no defaults and are reloaded as a whole. Rows
  * of services and checks fill the structs of the API, under the names that
- * files use.
+ * files use. The flags of a secret are its SECRET_KIND().
  *
  * Source  docs/consul/config.md 3 to 5
  */
@@ -55,7 +55,7 @@
 #define CONFIG_CHECK(F) \
 	F(STR, _, id, "id", 0, 0) \
 	F(STR, _, service_id, "service_id", 0, 0) \
-	F(STR, _, token, "token", 0, 0) \
+	F(STR, _, token, "token", 0, SECRET_KIND(service_token)) \
 	CHECK_FIELDS(CHECK_FILE_ROW, F, )
 
 /* Fills a struct check_type. A check inside of a service has no key for its
@@ -89,7 +89,7 @@
 	F(STR, _, mode, "mode", 0, 0)
 
 #define CONFIG_UPSTREAM(F) \
-	F(MAP_ANY, _, config, "config", 0, 0) \
+	F(MAP_ANY, _, config, "config", 0, SECRET_KIND(service_map)) \
 	F(STR, _, datacenter, "datacenter", 0, 0) \
 	F(STR, _, destination_name, "destination_name", 0, 0) \
 	F(STR, _, destination_namespace, "destination_namespace", 0, 0) \
@@ -118,7 +118,7 @@
 
 #define CONFIG_PROXY(F) \
 	F(PTR, config_access_logs, access_logs, "access_logs", 0, 0) \
-	F(MAP_ANY, _, config, "config", 0, 0) \
+	F(MAP_ANY, _, config, "config", 0, SECRET_KIND(service_map)) \
 	F(STR, _, destination_service_id, "destination_service_id", 0, 0) \
 	F(STR, _, destination_service_name, "destination_service_name", 0, 0) \
 	F(STRUCT, config_expose, expose, "expose", 0, 0) \
@@ -136,15 +136,15 @@
 	F(STR, _, id, "id", 0, 0) \
 	F(STR, _, kind, "kind", 0, 0) \
 	F(PTR, config_locality, newer.locality, "locality", 0, 0) \
-	F(MAP_STR, _, meta, "meta", 0, 0) \
+	F(MAP_STR, _, meta, "meta", 0, SECRET_KIND(service_map)) \
 	F(STR, _, name, "name", 0, 0) \
 	F(INT, _, port, "port", 0, 0) \
 	F(LIST, config_service_port, newer.ports, "ports", PAIRS_MAX, 0) \
 	F(PTR, config_proxy, proxy, "proxy", 0, 0) \
 	F(STR, _, newer.socket_path, "socket_path", NAME_BYTES_MAX, 0) \
-	F(MAP, config_service_address, tagged_addresses, "tagged_addresses", 0, 0) \
+	F(MAP, config_service_address, tagged_addresses, "tagged_addresses", 0, SECRET_KIND(service_map)) \
 	F(STRS, _, tags, "tags", 0, 0) \
-	F(STR, _, token, "token", 0, 0) \
+	F(STR, _, token, "token", 0, SECRET_KIND(service_token)) \
 	F(PTR, config_weights, weights, "weights", 0, 0)
 
 /* tables that fill a struct of the API */

@@ -23,7 +23,9 @@
  * reload   APPLIED: the daemons follow a change at once. RESTART: they keep the
  *          old value until they are restarted. NOTHING: the key is accepted
  *          and has no effect
- * daemons  those that use the key: IN(daemon), ALL and LAUNCHER, joined by |
+ * daemons  those that use the key: IN(daemon), ALL and LAUNCHER, joined by |.
+ *          A secret adds SECRET_KIND(kind), which names the one daemon that is
+ *          given its value; see common/model/secret_kinds.h
  * text     for proconsul.conf(5); it says so if Consul lacks the key. Only the
  *          tool that makes the manual contains these texts
  *
@@ -41,14 +43,15 @@
 #ifndef COMMON_CONFIG_ROWS_H
 #define COMMON_CONFIG_ROWS_H
 
+#include "common/model/secret_kinds.h"
 #include "config_rows_stanzas.h"
 
 /* clang-format off */
 #define CONFIG_KEYS(KEY, STANZA) \
 	STANZA(acl_keys, acl, ACL_KEYS(KEY, STANZA)) \
-	KEY(STR, _, acl_agent_master_token, "acl_agent_master_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(STR, _, acl_agent_master_token, "acl_agent_master_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Old name of acl.tokens.agent_master.") \
-	KEY(STR, _, acl_agent_token, "acl_agent_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(STR, _, acl_agent_token, "acl_agent_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Old name of acl.tokens.agent.") \
 	KEY(STR, _, acl_datacenter, "acl_datacenter", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
 	    "Old name of primary_datacenter; also means acl.enabled.") \
@@ -62,11 +65,11 @@
 	    "Old name of acl.enable_key_list_policy.") \
 	KEY(ANY, _, acl_enforce_version_8, "acl_enforce_version_8", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Warns, and does nothing.") \
-	KEY(STR, _, acl_master_token, "acl_master_token", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
+	KEY(STR, _, acl_master_token, "acl_master_token", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Old name of acl.tokens.master.") \
-	KEY(STR, _, acl_replication_token, "acl_replication_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(STR, _, acl_replication_token, "acl_replication_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Old name of acl.tokens.replication.") \
-	KEY(STR, _, acl_token, "acl_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(STR, _, acl_token, "acl_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Old name of acl.tokens.default.") \
 	KEY(DURATION, _, acl_ttl, "acl_ttl", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
 	    "Old name of acl.token_ttl.") \
@@ -184,7 +187,7 @@
 	    "Allow checks that run commands, wherever they come from. Dangerous without access control.") \
 	KEY(BOOL, _, enable_syslog, "enable_syslog", NO_DEFAULT, NO_RANGE, RESTART, LAUNCHER, \
 	    "Write the log to syslog, too.") \
-	KEY(STR, _, encrypt, "encrypt", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd), \
+	KEY(STR, _, encrypt, "encrypt", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd) | SECRET_KIND(gossip_key), \
 	    "Key that gossip is encrypted with: 16, 24 or 32 bytes in base64. Only for the first start; then the keyring's file counts.") \
 	KEY(BOOL, _, encrypt_verify_incoming, "encrypt_verify_incoming", DEFAULT(true), NO_RANGE, RESTART, IN(gossipd), \
 	    "Refuse gossip that is not encrypted.") \
@@ -262,9 +265,9 @@
 	    "Time between tries of retry_join.") \
 	KEY(DURATION, _, retry_interval_wan, "retry_interval_wan", DEFAULT("30s"), NO_RANGE, RESTART, IN(gossipd), \
 	    "Time between tries of retry_join_wan.") \
-	KEY(STRS, _, retry_join, "retry_join", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd), \
+	KEY(STRS, _, retry_join, "retry_join", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd) | SECRET_KIND(cloud), \
 	    "Agents to join at start, tried until one answers. May be templates. An element may also name a provider (provider=aws, gce, k8s or srv): see proconsul-cloud(7).") \
-	KEY(STRS, _, retry_join_wan, "retry_join_wan", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd), \
+	KEY(STRS, _, retry_join_wan, "retry_join_wan", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd) | SECRET_KIND(cloud), \
 	    "Servers of other datacenters to join, tried until one answers. May name providers, as retry_join does.") \
 	KEY(INT, _, retry_max, "retry_max", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd), \
 	    "Tries of retry_join before the agent gives up; 0 is no end.") \
@@ -306,11 +309,11 @@
 	    "Once all servers have this key, an instance of another machine that is registered at a server belongs to the cluster, so applications can register through a load balancer. Client agents ignore it. Consul does not have it.") \
 	KEY(BOOL, _, skip_leave_on_interrupt, "skip_leave_on_interrupt", NO_DEFAULT, NO_RANGE, RESTART, LAUNCHER, \
 	    "Do not leave the cluster on SIGINT; true for servers, false for clients.") \
-	KEY(MAP_ANY, _, snapshot_agent, "snapshot_agent", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
+	KEY(MAP_ANY, _, snapshot_agent, "snapshot_agent", NO_DEFAULT, NO_RANGE, NOTHING, SECRET_KIND(unused), \
 	    "Enterprise only.") \
-	KEY(STRS, _, start_join, "start_join", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd), \
+	KEY(STRS, _, start_join, "start_join", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd) | SECRET_KIND(cloud), \
 	    "Agents to join at start; if none answers the agent ends. May be templates.") \
-	KEY(STRS, _, start_join_wan, "start_join_wan", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd), \
+	KEY(STRS, _, start_join_wan, "start_join_wan", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd) | SECRET_KIND(cloud), \
 	    "Servers of other datacenters to join at the start; the agent ends if none answers.") \
 	KEY(BOOL, _, successor, "successor", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | IN(gossipd), \
 	    "This server shares the gossip pool of other servers, but not their Raft log, and serves no client agent until proconsul migrate moves them. See proconsul-migrate(1). Consul does not have it.") \
@@ -355,7 +358,7 @@
 	KEY(STR, _, version_prerelease, "version_prerelease", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Fixed.") \
 	STANZA(views_keys, views, VIEWS_KEYS(KEY, STANZA)) \
-	KEY(LIST, any_map_keys, watches, "watches", NO_DEFAULT, NO_RANGE, APPLIED, IN(healthd), \
+	KEY(LIST, any_map_keys, watches, "watches", NO_DEFAULT, NO_RANGE, APPLIED, IN(healthd) | SECRET_KIND(watch), \
 	    "Queries whose changes run a command or are sent to a URL; see proconsul-watch(1).")
 /* clang-format on */
 

@@ -7,27 +7,27 @@
 
 /* clang-format off */
 #define ACL_TOKENS_KEYS(KEY, STANZA) \
-	KEY(STR, _, agent, "acl.tokens.agent", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(STR, _, agent, "acl.tokens.agent", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Token for the agent's own requests: its node in the catalog, its coordinate, and remote execution. If it is not set, the default token is used.") \
-	KEY(STR, _, agent_master, "acl.tokens.agent_master", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(STR, _, agent_master, "acl.tokens.agent_master", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Token that this agent accepts for its own API while no server can be reached.") \
-	KEY(STR, _, agent_recovery, "acl.tokens.agent_recovery", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(STR, _, agent_recovery, "acl.tokens.agent_recovery", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Newer name of acl.tokens.agent_master, which it overrides.") \
-	KEY(STR, _, config_file_service_registration, "acl.tokens.config_file_service_registration", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(STR, _, config_file_service_registration, "acl.tokens.config_file_service_registration", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Token for registering the services and checks of configuration files that have none. If it is not set, the default token is used.") \
-	KEY(STR, _, default_, "acl.tokens.default", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(STR, _, default_, "acl.tokens.default", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Token for DNS questions, and for requests, services, checks and watches that have none.") \
-	KEY(STR, _, dns, "acl.tokens.dns", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(STR, _, dns, "acl.tokens.dns", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Token for DNS questions only. If it is not set, the default token is used.") \
-	KEY(LIST, acl_initial_keys, initial, "acl.tokens.initial", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(LIST, acl_initial_keys, initial, "acl.tokens.initial", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Tokens that the leader creates once, when it bootstraps the ACLs of a new cluster; a token that is deleted later stays deleted. Each has accessor_id, secret_id, and the name (policy) and rules of a policy of its own. The first has the policy global-management and no rules. Give all servers the same list, as proconsul init does. Consul lacks this key.") \
-	KEY(STR, _, initial_management, "acl.tokens.initial_management", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
+	KEY(STR, _, initial_management, "acl.tokens.initial_management", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Newer name of acl.tokens.master, which it overrides.") \
-	KEY(LIST, acl_provider_keys, managed_service_provider, "acl.tokens.managed_service_provider", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
+	KEY(LIST, acl_provider_keys, managed_service_provider, "acl.tokens.managed_service_provider", NO_DEFAULT, NO_RANGE, NOTHING, SECRET_KIND(unused), \
 	    "Enterprise only.") \
-	KEY(STR, _, master, "acl.tokens.master", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
+	KEY(STR, _, master, "acl.tokens.master", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Token with all rights, which the first leader creates.") \
-	KEY(STR, _, replication, "acl.tokens.replication", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(STR, _, replication, "acl.tokens.replication", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Token for copying tokens from the primary datacenter.")
 
 #define ACL_KEYS(KEY, STANZA) \
@@ -118,7 +118,7 @@
 	    "More DNS names of the agent's certificate.") \
 	KEY(BOOL, _, enabled, "auto_config.enabled", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
 	    "Ask a server for the configuration. Not built yet: true is refused.") \
-	KEY(STR, _, intro_token, "auto_config.intro_token", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
+	KEY(STR, _, intro_token, "auto_config.intro_token", NO_DEFAULT, NO_RANGE, NOTHING, SECRET_KIND(unused), \
 	    "Token that introduces this agent.") \
 	KEY(STR, _, intro_token_file, "auto_config.intro_token_file", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "File with that token.") \
@@ -170,7 +170,7 @@
 	    "Configuration entries that the leader of the primary datacenter writes in this order, unless they exist; see proconsul-entries(5).")
 
 #define CONNECT_KEYS(KEY, STANZA) \
-	KEY(MAP_ANY, _, ca_config, "connect.ca_config", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
+	KEY(MAP_ANY, _, ca_config, "connect.ca_config", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | SECRET_KIND(ca_config), \
 	    "First settings of the certificate authority: cluster_id, leaf_cert_ttl, intermediate_cert_ttl, root_cert_ttl, rotation_period, private_key, root_cert, private_key_type, private_key_bits, csr_max_per_second, csr_max_concurrent. Once the authority exists, only connect ca set-config changes them.") \
 	KEY(STR, _, ca_provider, "connect.ca_provider", NO_DEFAULT, \
 	    ONE_OF("consul vault aws-pca", "{value} is not a valid CA provider"), \
@@ -288,20 +288,20 @@
 	    "As gossip_lan.suspicion_mult, between datacenters.")
 
 #define ENROLL_KEYS(KEY, STANZA) \
-	KEY(STR, _, backup_token, "enroll.backup_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(STR, _, backup_token, "enroll.backup_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "The ACL token that this server gives to a server that enrolls, for its backups. Consul lacks this key.") \
 	KEY(STR, _, ca_cert, "enroll.ca_cert", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
 	    "The certificate of the agents' CA, as PEM. Consul lacks this key.") \
-	KEY(STR, _, ca_key, "enroll.ca_key", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
+	KEY(STR, _, ca_key, "enroll.ca_key", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | SECRET_KIND(ca_key), \
 	    "The private key of the agents' CA, as PEM. With it, this server lets machines enroll and signs their certificates; see proconsul-enrollment(7). Consul lacks this key.") \
 	KEY(DURATION, _, cert_ttl, "enroll.cert_ttl", DEFAULT("720h"), \
 	    BETWEEN(SECONDS(5).ns, SECONDS(INT64_C(87600) * 3600).ns, "{key} must be from 5s to 87600h"), APPLIED, IN(catalogd), \
 	    "How long the certificates last that this server signs for enrolled agents. They are renewed after a third to a half of that time. The clocks of the machines must differ by less than a quarter of it. Consul lacks this key.") \
-	KEY(STR, _, dns_token, "enroll.dns_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(STR, _, dns_token, "enroll.dns_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "The ACL token that this server gives to every machine that enrolls, for DNS. Consul lacks this key.") \
 	KEY(STRS, _, hosts, "enroll.hosts", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
 	    "More DNS names and IP addresses for the certificate of this enrolled server. Consul lacks this key.") \
-	KEY(STR, _, secret, "enroll.secret", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
+	KEY(STR, _, secret, "enroll.secret", NO_DEFAULT, NO_RANGE, RESTART, ALL | SECRET_KIND(agent_token), \
 	    "The secret of this enrolled machine, which proconsul enroll writes. With it, the agent gets and renews its own certificate, and uses that in place of cert_file. Consul lacks this key.")
 
 #define HISTORY_KEYS(KEY, STANZA) \
@@ -429,7 +429,7 @@
 #define TELEMETRY_KEYS(KEY, STANZA) \
 	KEY(STR, _, circonus_api_app, "telemetry.circonus_api_app", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Circonus, like all keys of that prefix, is not built.") \
-	KEY(STR, _, circonus_api_token, "telemetry.circonus_api_token", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
+	KEY(STR, _, circonus_api_token, "telemetry.circonus_api_token", NO_DEFAULT, NO_RANGE, NOTHING, SECRET_KIND(unused), \
 	    "Refused.") \
 	KEY(STR, _, circonus_api_url, "telemetry.circonus_api_url", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Accepted.") \
@@ -451,7 +451,7 @@
 	    "Accepted.") \
 	KEY(STR, _, circonus_submission_interval, "telemetry.circonus_submission_interval", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Accepted.") \
-	KEY(STR, _, circonus_submission_url, "telemetry.circonus_submission_url", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
+	KEY(STR, _, circonus_submission_url, "telemetry.circonus_submission_url", NO_DEFAULT, NO_RANGE, NOTHING, SECRET_KIND(unused), \
 	    "Refused.") \
 	KEY(BOOL, _, disable_hostname, "telemetry.disable_hostname", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
 	    "Do not put the host's name before names of gauges.") \

@@ -1,11 +1,39 @@
 /* Withholds tokens from daemons; see config_secrets.h. */
 #include <stdio.h>
+#include <string.h>
 
 #include "cloud_line.h"
 #include "common/hash/hash.h"
+#include "common/model/secret_kinds.h"
 #include "config_secrets.h"
 
 #define DEPTH_MAX (4 * JSON_DEPTH_MAX) /* blocks of HCL add levels */
+
+#define DAEMON_nobody DAEMON_COUNT
+
+static const struct {
+	enum daemon_id holder;
+	const char *name;
+} kinds[SECRET_KIND_COUNT] = {
+#define X(id, holder, relays, name, form, members) \
+	[SECRET_##id] = { DAEMON_##holder, name },
+	SECRET_KINDS(X)
+#undef X
+};
+
+void
+config_secrets_names_put(enum daemon_id id, struct buf *out)
+{
+	const char *last = "";
+
+	for (size_t i = SECRET_none + 1; i < SECRET_KIND_COUNT; i++) {
+		if (kinds[i].holder != id || strcmp(kinds[i].name, last) == 0)
+			continue;
+		buf_printf(
+		    out, "%s%s", *last != '\0' ? ", " : "", kinds[i].name);
+		last = kinds[i].name;
+	}
+}
 
 /* Returns whether the texts in this member are secrets of another daemon. `top`
  * is the key of the file under which the member stands. */

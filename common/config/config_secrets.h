@@ -24,4 +24,8 @@ void config_secrets_pack(const struct json *, enum daemon_id, struct buf *);
 /* Read it back. The reader fails if the bytes are damaged. */
 struct json *config_secrets_unpack(struct reader *, struct arena *);
 
+/* Appends the short names of the secrets of the configuration that this daemon
+ * is given, separated by ", ". */
+void config_secrets_names_put(enum daemon_id, struct buf *);
+
 #endif

@@ -15,6 +15,7 @@
 #define COMMON_CHECK_FIELDS_H
 
 #include "common/codec/type.h"
+#include "secret_kinds.h"
 
 /* clang-format off */
 /*
@@ -38,8 +39,8 @@
 
 /*
  * A row for each field: its kind, member, name in the API, key in files, limit,
- * flags (common/codec/type.h) and text in the manual. A field of the kind ANY is
- * a boolean that is true unless it is given.
+ * flags (common/codec/type.h, and the SECRET_KIND() of a secret) and text in the
+ * manual. A field of the kind ANY is a boolean that is true unless it is given.
  *
  * X is one of the macros at the end, which turns the row into a row for F.
  * Further arguments are the caller's own rows, which Consul has at that place.
@@ -51,15 +52,15 @@
 	    "Status to begin with: passing, warning, or critical, which is the default.") \
 	X(F, STR, notes, "Notes", "notes", 0, 0, \
 	    "For people.") \
-	X(F, STRS, script_args, "ScriptArgs", "args", 0, 0, \
+	X(F, STRS, script_args, "ScriptArgs", "args", 0, SECRET_KIND(check_command), \
 	    "Command and arguments to run. Exit status 0 is passing, 1 warning, others critical. Needs enable_local_script_checks or enable_script_checks.") \
-	X(F, STR, http, "HTTP", "http", 0, 0, \
+	X(F, STR, http, "HTTP", "http", 0, SECRET_KIND(check_url), \
 	    "URL to ask: 2xx is passing, 429 warning, others critical.") \
-	X(F, MAP_STRS, header, "Header", "header", 0, 0, \
+	X(F, MAP_STRS, header, "Header", "header", 0, SECRET_KIND(check_header), \
 	    "Headers of the HTTP request: lists of texts.") \
 	X(F, STR, method, "Method", "method", NAME_BYTES_MAX, 0, \
 	    "Method of the HTTP request; GET by default.") \
-	X(F, STR, body, "Body", "body", 0, 0, \
+	X(F, STR, body, "Body", "body", 0, SECRET_KIND(check_body), \
 	    "Body of the HTTP request.") \
 	X(F, BOOL, disable_redirects, "DisableRedirects", "disable_redirects", 0, JSON_OMITEMPTY, \
 	    "Do not follow redirects: they are critical. Consul has it since 1.9.17.") \
@@ -115,11 +116,11 @@
 /* Files and check/register do not limit the fields that Consul 1.8.7 has. */
 #define CHECK_LIMIT(limit, flags) (((flags) & WIRE_NEWER) != 0 ? (limit) : 0)
 #define CHECK_TYPE_ROW(F, kind, member, name, key, limit, flags, text) \
-	F(kind, _, member, name, limit, flags)
+	F(kind, _, member, name, limit, (flags) & ~SECRET_KIND_BITS)
 #define CHECK_BODY_ROW(F, kind, member, name, key, limit, flags, text) \
-	F(kind, _, member, name, CHECK_LIMIT(limit, flags), flags)
+	F(kind, _, member, name, CHECK_LIMIT(limit, flags), (flags) & ~SECRET_KIND_BITS)
 #define CHECK_FILE_ROW(F, kind, member, name, key, limit, flags, text) \
-	F(kind, _, member, key, CHECK_LIMIT(limit, flags), 0)
+	F(kind, _, member, key, CHECK_LIMIT(limit, flags), (flags) & SECRET_KIND_BITS)
 /* clang-format on */
 
 #endif

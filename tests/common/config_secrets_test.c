@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/config/config.h"
+#include "common/config/config_secrets.h"
 #include "tests/lib/tap.h"
 
 #define AGENT                                                          \
@@ -192,6 +193,22 @@ test_new_spellings_win(void)
 	config_free(c);
 }
 
+static void
+test_names_of_secrets(void)
+{
+	static const char *const names[DAEMON_COUNT] = {
+		[DAEMON_gossipd] = "gossip key",
+		[DAEMON_catalogd] = "agent tokens, CA keys",
+		[DAEMON_healthd] = "service tokens, check passwords, watches",
+	};
+
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		buf_reset(&copy);
+		config_secrets_names_put(id, &copy);
+		CHECK(slice_is(buf_slice(&copy), names[id] ? names[id] : ""));
+	}
+}
+
 int
 main(void)
 {
@@ -203,5 +220,6 @@ main(void)
 	RUN(test_a_tree_says_what_its_file_does);
 	RUN(test_old_spellings);
 	RUN(test_new_spellings_win);
+	RUN(test_names_of_secrets);
 	return (tap_done());
 }
