@@ -4,21 +4,23 @@
  * supervisord. So only the reader has to be able to open these files. A daemon
  * connects at its start, and keeps the connection for reloads.
  *
- * Every request begins with the daemon's configuration_id(). The answer is a
- * status byte and the descriptor of a file, which holds either the result (the
- * "copy") or the reason why there is none. A request with nothing after the id
- * gets a config_copy() of the files. In all others a byte of enum
- * configuration_request follows the id, and selects one of these:
+ * reader_requests.h lists the requests, and who may send each. Every request
+ * begins with the daemon's configuration_id(), and goes on with its code. The
+ * answer is a status byte and the descriptor of a file, which holds either the
+ * result (the "copy") or the reason why there is none. A daemon does not wait
+ * for the answer to a *_WATCH, so that has the status CONFIGURATION_WATCH_*.
  *
- * State  The copy is a configuration_state. Readers of earlier releases refuse
- *        this request.
- * TLS    The request goes on with one or more sets of paths, and the copy has a
- *        tls_files_copy() for each. Earlier releases accept only one set.
- * Files  The copy is a byte of enum configuration_files, and a digest of the
- *        files as a be64.
- * Reset  The request goes on with an index as a be64, and the copy is the
- *        number from reset_file_take(). Only catalogd may ask.
- * Find   finding.h describes this request. Only gossipd may ask.
+ * FILES        Nothing follows the id, and the copy is a config_copy().
+ * ACCEPTED     The copy is a configuration_state, as it is for RELOAD. Readers
+ *              of earlier releases refuse these requests.
+ * TLS          The request goes on with one or more sets of paths, and the copy
+ *              has a tls_files_copy() for each. Earlier releases accept only
+ *              one set. TLS_WATCH is alike, and TLS_CHECK has an empty copy.
+ * FILES_WATCH  The copy is a byte of enum configuration_files, and a digest of
+ *              the files as a be64.
+ * RESET        The request goes on with an index as a be64, and the copy is the
+ *              number from reset_file_take().
+ * FIND         finding.h describes this request.
  */
 #ifndef COMMON_CONFIGURATION_H
 #define COMMON_CONFIGURATION_H
@@ -26,6 +28,7 @@
 #include "common/base/bytes.h"
 #include "common/base/err.h"
 #include "common/config/config.h"
+#include "reader_requests.h"
 
 #define CONFIGURATION_SOCKET		"configuration" /* in the run directory */
 #define CONFIGURATION_COPY		'c'
@@ -40,18 +43,6 @@
  * would refuse it or CONFIGURATION_CHECK_PASSED, and exits. */
 #define CONFIGURATION_CHECK_FLAG   "-check"
 #define CONFIGURATION_CHECK_PASSED "passed"
-
-/* The kind of a request to the reader. */
-enum reader_request {
-	CONFIGURATION_TLS,
-	CONFIGURATION_TLS_CHECK, /* an empty copy if the files are usable */
-	CONFIGURATION_TLS_WATCH, /* answered with CONFIGURATION_WATCH_* */
-	CONFIGURATION_RESET,
-	CONFIGURATION_ACCEPTED, /* the state as last accepted */
-	CONFIGURATION_RELOAD,	/* the state after the files were read anew */
-	CONFIGURATION_FILES_WATCH, /* answered like CONFIGURATION_TLS_WATCH */
-	CONFIGURATION_FIND,
-};
 
 enum configuration_files {
 	FILES_ACCEPTED, /* the files that the last reload accepted */

@@ -19,6 +19,7 @@
 #include "common/daemon/privsep.h"
 #include "common/daemon/reset_file.h"
 #include "common/hash/hash.h"
+#include "common/log/log.h"
 #include "configuration_server.h"
 #include "finder_start.h"
 #include "place_parts.h"
@@ -26,6 +27,18 @@
 
 #define QUEUE_MAX 16
 #define TURN_MAX  8 /* events; the rest is for the next turn of the loop */
+
+/* A request while it is served. */
+struct question {
+	enum daemon_id daemon; /* DAEMON_COUNT: any other process */
+	enum reader_request kind;
+	struct slice message; /* what follows the configuration's id */
+	struct slice rest;    /* what follows the code */
+	int pipe;	      /* owned; came with the request; or -1 */
+	const char *run_dir;  /* lent; may be NULL */
+	struct accepted accepted;
+	struct buf copy, why;
+};
 
 static uint64_t logged; /* hash of the refusal that the launcher has logged */
 
@@ -91,26 +104,24 @@ answer(int fd, char status, struct slice text)
 	return (is_sent);
 }
 
+/* --- The answers. Each fills q->copy or q->why. --- */
+
 /* The folder is that of our own configuration, so a daemon chooses no path. */
 static enum err
-reset_answer(const struct accepted *a, enum daemon_id daemon,
-    struct slice request, struct buf *copy, struct buf *why)
+reset_answer(struct question *q)
 {
-	struct reader from = reader(slice_tail(request, 1));
+	struct config *config =
+	    accepted_keys(&q->accepted, q->accepted.base, &q->why);
+	struct reader from = reader(q->rest);
 	struct buf folder = { 0 };
-	struct config *config;
 	enum err err = ERR_OK;
 
-	if (daemon != DAEMON_catalogd) {
-		buf_put_text(why, "only catalogd may ask for " RESET_FILE);
-		return (ERR_REFUSED);
-	}
-	if ((config = accepted_keys(a, a->base, why)) == NULL)
+	if (config == NULL)
 		return (ERR_REFUSED);
 	buf_put_slice(&folder, config->keys.data_dir);
 	if (folder.size > 0)
 		err = reset_file_take(
-		    buf_text(&folder), read_be64(&from), copy, why);
+		    buf_text(&folder), read_be64(&from), &q->copy, &q->why);
 	buf_deinit(&folder);
 	config_free(config);
 	return (err);
@@ -134,9 +145,10 @@ files_take(struct accepted *a)
 /* The first request of an agent's life is like a reload whose refusal the
  * daemons find out for themselves. */
 static enum err
-state_answer(struct accepted *a, enum daemon_id daemon, bool is_reload,
-    struct buf *out, struct buf *why)
+state_answer(struct question *q)
 {
+	bool is_reload = q->kind == CONFIGURATION_RELOAD;
+	struct accepted *a = &q->accepted;
 	struct configuration_state state = { 0 };
 	struct buf files = { 0 }, base = { 0 };
 	enum err err = ERR_OK;
@@ -145,17 +157,17 @@ state_answer(struct accepted *a, enum daemon_id daemon, bool is_reload,
 		config_free(files_take(a));
 	if (a->has_files)
 		err = config_copy_narrow(
-		    daemon, a->argc, a->argv, a->files, &files, why);
+		    q->daemon, a->argc, a->argv, a->files, &files, &q->why);
 	if (a->has_files && err == ERR_OK)
 		err = config_copy_narrow(
-		    daemon, a->argc, a->argv, a->base, &base, why);
+		    q->daemon, a->argc, a->argv, a->base, &base, &q->why);
 	state.has_files = a->has_files;
 	state.is_logged = !is_reload || slice_hash(a->refusal) == logged;
 	state.files = buf_slice(&files);
 	state.base = buf_slice(&base);
 	state.refusal = a->refusal;
 	state.awaited = buf_slice(&own_keys.changed);
-	configuration_state_put(&state, out);
+	configuration_state_put(&state, &q->copy);
 	secret_wipe(&files);
 	secret_wipe(&base);
 	return (err);
@@ -192,15 +204,16 @@ is_guarded(const struct accepted *a, struct slice files)
 /* The digest has a secret seed, because the files hold the tokens of other
  * daemons. Files that cannot be read have the digest of the reason. */
 static enum err
-files_answer(const struct accepted *a, struct buf *out, struct buf *why)
+changes_answer(struct question *q)
 {
 	static uint64_t seed;
+	const struct accepted *a = &q->accepted;
 	struct buf files = { 0 }, reason = { 0 };
 	enum configuration_files verdict = FILES_CHANGED;
 	bool is_read;
 
 	if (!a->has_files)
-		return (FAIL(why, ERR_REFUSED,
+		return (FAIL(&q->why, ERR_REFUSED,
 		    ADVICE("the reader keeps no accepted configuration: see "
 			   "proconsul-setup(8)")));
 	is_read = config_copy(DAEMON_COUNT, a->argc, a->argv, &files,
@@ -211,37 +224,106 @@ files_answer(const struct accepted *a, struct buf *out, struct buf *why)
 		verdict = a->refusal.size == 0 ? FILES_ACCEPTED : FILES_CHANGED;
 	else if (is_read && is_guarded(a, buf_slice(&files)))
 		verdict = FILES_GUARDED;
-	buf_put_u8(out, (uint8_t)verdict);
+	buf_put_u8(&q->copy, (uint8_t)verdict);
 	buf_put_be64(
-	    out, hash_bytes(seed, buf_slice(is_read ? &files : &reason)));
+	    &q->copy, hash_bytes(seed, buf_slice(is_read ? &files : &reason)));
 	secret_wipe(&files);
 	buf_deinit(&reason);
 	return (ERR_OK);
 }
 
 static enum err
-wish_answer(const char *run_dir, enum daemon_id daemon, struct slice request,
-    int argc, char **argv, struct buf *copy, struct buf *why)
+copy_answer(struct question *q)
 {
-	uint8_t wish = request.data[0];
-	struct accepted a;
-	enum err err;
+	return (config_copy(
+	    q->daemon, q->accepted.argc, q->accepted.argv, &q->copy, &q->why));
+}
 
-	/* If no daemon runs, the one that asks begins a start of the agent. */
-	if (wish == CONFIGURATION_ACCEPTED)
-		accepted_forget(run_dir);
-	accepted_open(&a, run_dir, argc, argv);
-	if (wish == CONFIGURATION_ACCEPTED || wish == CONFIGURATION_RELOAD)
-		err = state_answer(
-		    &a, daemon, wish == CONFIGURATION_RELOAD, copy, why);
-	else if (wish == CONFIGURATION_FILES_WATCH)
-		err = files_answer(&a, copy, why);
-	else if (wish == CONFIGURATION_RESET)
-		err = reset_answer(&a, daemon, request, copy, why);
-	else
-		err = tls_reader_answer(&a, daemon, request, copy, why);
-	accepted_close(&a);
-	return (err);
+static enum err
+tls_answer(struct question *q)
+{
+	return (tls_reader_answer(
+	    &q->accepted, q->daemon, q->message, &q->copy, &q->why));
+}
+
+/* The finder answers through the pipe. */
+static enum err
+find_answer(struct question *q)
+{
+	if (q->pipe < 0)
+		return (FAIL(&q->why, ERR_INVALID, "the request has no pipe"));
+	finder_start(&q->accepted, q->run_dir, q->rest, q->pipe);
+	return (ERR_OK);
+}
+
+/* --- Who may ask what. --- */
+
+static const struct {
+	const char *name;
+	unsigned from;
+} requests[READER_REQUEST_COUNT] = {
+#define X(id, code, name, from, gives) [code] = { name, from },
+	READER_REQUESTS(X)
+#undef X
+};
+
+/* Logs only the first refusal of each kind, so that a daemon cannot fill the
+ * log with them. */
+static bool
+is_allowed(struct question *q)
+{
+	static unsigned refused[READER_REQUEST_COUNT];
+	const char *asker =
+	    q->daemon < DAEMON_COUNT ? daemon_name(q->daemon) : "this user";
+
+	if (requests[q->kind].from & FROM_BIT(q->daemon))
+		return (true);
+	buf_printf(&q->why, "%s may not send the request %s to the reader",
+	    asker, requests[q->kind].name);
+	if (!(refused[q->kind] & FROM_BIT(q->daemon)))
+		log_warn("agent", "Refused a forbidden request", "error=\"%s\"",
+		    buf_text(&q->why));
+	refused[q->kind] |= FROM_BIT(q->daemon);
+	return (false);
+}
+
+static enum err
+dispatch(struct question *q)
+{
+	switch (q->kind) {
+	case CONFIGURATION_TLS:
+	case CONFIGURATION_TLS_CHECK:
+	case CONFIGURATION_TLS_WATCH:
+		return (tls_answer(q));
+	case CONFIGURATION_RESET:
+		return (reset_answer(q));
+	case CONFIGURATION_ACCEPTED:
+	case CONFIGURATION_RELOAD:
+		return (state_answer(q));
+	case CONFIGURATION_FILES_WATCH:
+		return (changes_answer(q));
+	case CONFIGURATION_FIND:
+		return (find_answer(q));
+	default:
+		return (copy_answer(q));
+	}
+}
+
+/* Sets q->kind and q->rest. Returns false for a code that we do not know, such
+ * as one of a later release. */
+static bool
+kind_read(struct question *q)
+{
+	q->kind = CONFIGURATION_FILES;
+	if (q->message.size == 0)
+		return (true);
+	if (q->message.data[0] >= READER_REQUEST_COUNT)
+		return (FAIL(&q->why, false,
+		    "the reader does not know the request %u",
+		    q->message.data[0]));
+	q->kind = q->message.data[0];
+	q->rest = slice_tail(q->message, 1);
+	return (true);
 }
 
 /* Returns the folder of the socket at which this connection was made, lent by
@@ -260,79 +342,63 @@ run_dir_of(int fd, struct sockaddr_un *at)
 	return (at->sun_path);
 }
 
-/* Fill *copy or *why. Returns the status of the answer. */
+/* Fill q->copy or q->why. Returns the status of the answer. */
 static char
-prepare(int fd, enum daemon_id daemon, struct slice request, int argc,
-    char **argv, struct buf *copy, struct buf *why)
+prepare(struct question *q, struct slice request, int argc, char **argv)
 {
 	uint64_t id = configuration_id(argc, argv);
-	struct sockaddr_un at;
-	enum err err;
+	enum err err = ERR_REFUSED;
 
 	if (!slice_starts_with(request, slice(&id, sizeof(id)))) {
-		buf_put_text(why, "the flags of the reader name other files");
+		buf_put_text(
+		    &q->why, "the flags of the reader name other files");
 		return (CONFIGURATION_OTHER);
 	}
-	request = slice_tail(request, sizeof(id));
-	if (request.size == 0)
-		err = config_copy(daemon, argc, argv, copy, why);
-	else
-		err = wish_answer(run_dir_of(fd, &at), daemon, request, argc,
-		    argv, copy, why);
+	q->message = slice_tail(request, sizeof(id));
+	if (kind_read(q) && is_allowed(q)) {
+		/* If no daemon runs, the one that asks begins a start of the
+		 * agent. */
+		if (q->kind == CONFIGURATION_ACCEPTED)
+			accepted_forget(q->run_dir);
+		accepted_open(&q->accepted, q->run_dir, argc, argv);
+		err = dispatch(q);
+		accepted_close(&q->accepted);
+	}
 	if (err != ERR_OK)
-		secret_wipe(copy);
-	if (request.size > 0 &&
-	    (request.data[0] == CONFIGURATION_TLS_WATCH ||
-		request.data[0] == CONFIGURATION_FILES_WATCH))
+		secret_wipe(&q->copy);
+	if (q->kind == CONFIGURATION_TLS_WATCH ||
+	    q->kind == CONFIGURATION_FILES_WATCH)
 		return (err == ERR_OK ? CONFIGURATION_WATCH_COPY
 				      : CONFIGURATION_WATCH_REFUSED);
 	return (err == ERR_OK ? CONFIGURATION_COPY : CONFIGURATION_REFUSED);
 }
 
-/* Serve a request that has brought a descriptor. */
-static void
-find_serve(int fd, struct slice request, int pipe, int argc, char **argv)
-{
-	struct buf wish = { 0 };
-	struct sockaddr_un at;
-	const char *run_dir = run_dir_of(fd, &at);
-	struct accepted a;
-
-	configuration_request_put(
-	    configuration_id(argc, argv), CONFIGURATION_FIND, SLICE(""), &wish);
-	if (slice_starts_with(request, buf_slice(&wish))) {
-		accepted_open(&a, run_dir, argc, argv);
-		finder_start(&a, run_dir, slice_tail(request, wish.size), pipe);
-		accepted_close(&a);
-	}
-	buf_deinit(&wish);
-}
-
+/* A request that brings a descriptor gets no answer on the connection. */
 bool
 configuration_answer(int fd, enum daemon_id daemon, int argc, char **argv)
 {
-	struct buf request = { 0 }, copy = { 0 }, why = { 0 };
-	int pipe;
+	struct sockaddr_un at;
+	struct question q = { .daemon = daemon,
+		.run_dir = run_dir_of(fd, &at) };
+	struct buf request = { 0 };
 	ssize_t size = fd_message_receive(fd,
 	    buf_extend(&request, CONFIGURATION_REQUEST_BYTES_MAX),
-	    CONFIGURATION_REQUEST_BYTES_MAX, MSG_DONTWAIT, &pipe);
+	    CONFIGURATION_REQUEST_BYTES_MAX, MSG_DONTWAIT, &q.pipe);
 	bool is_open = size >= (ssize_t)sizeof(uint64_t);
 
-	if (pipe >= 0) {
-		if (is_open && daemon == DAEMON_gossipd)
-			find_serve(fd, slice(request.data, (size_t)size), pipe,
-			    argc, argv);
-		close(pipe);
-	} else if (is_open) {
-		char status = prepare(fd, daemon,
-		    slice(request.data, (size_t)size), argc, argv, &copy, &why);
+	if (is_open) {
+		char status =
+		    prepare(&q, slice(request.data, (size_t)size), argc, argv);
 
-		is_open =
-		    answer(fd, status, buf_slice(copy.size > 0 ? &copy : &why));
+		is_open = q.pipe >= 0 ||
+			  answer(fd, status,
+			      buf_slice(q.copy.size > 0 ? &q.copy : &q.why));
 	}
-	secret_wipe(&copy);
+	if (q.pipe >= 0)
+		close(q.pipe);
+	secret_wipe(&q.copy);
+	buf_deinit(&q.why);
 	buf_deinit(&request);
-	buf_deinit(&why);
 	return (is_open);
 }
 

@@ -3,8 +3,9 @@
  * for this process; see common/daemon/configuration.h.
  *
  * The files are those that the agent's own flags name. A daemon cannot ask for
- * others. The kernel tells which daemon asks: each gets only its own tokens
- * (config_secrets.h), and only those that use TLS get its key (tls_reader.h).
+ * others. The kernel tells which daemon asks: each may send only some requests
+ * (reader_requests.h), gets only its own secrets (config_secrets.h), and gets
+ * the key of TLS only if it uses that (tls_reader.h).
  *
  * The first request fixes the configuration, and only a reload replaces it. It
  * is kept beside the socket if `proconsul setup` has made the run directory, so
