@@ -73,6 +73,51 @@
 #define FINDER_NAME "gossipd-finder"
 
 /*
+ * One row per parent: the process that reads the configuration and the files of
+ * TLS for the daemons, and answers their requests (reader_requests.h). An agent
+ * has a launcher, a reader for each daemon under systemd, or a keeper under
+ * supervisord. Each has the user that starts it, which is normally root. None
+ * reads from the network, and each leaves certificates to a confined child, the
+ * checker (privsep_parents.h).
+ * filter  true: seccomp refuses the calls of PRIVSEP_PARENT_REFUSALS. The
+ *         launcher can have no filter, because scripts would inherit it, and
+ *         they may make any call
+ * No parent has Landlock, because a reload may name files anywhere. The unit of
+ * the reader enforces its columns `network` and `writes`.
+ */
+#define PARENTS(X)                                                             \
+	/* id, command, user, filter, network, writes, starts */               \
+	X(launcher, "agent", "root", false, "holds ports",                     \
+	    "run directory, data directory, log_file, pid_file",               \
+	    "daemons, finder")                                                 \
+	X(reader, "daemon reader", "root", true, "none",                       \
+	    "accepted/ in the run directory", "nothing")                       \
+	X(keeper, "daemon keeper", "root", true, "holds ports",                \
+	    "run directory, data directory", "finder")
+
+/*
+ * One row per capability that a parent keeps, if it was started with it. The
+ * second column has a mark for the launcher, the reader and the keeper:
+ * +  keeps it
+ * s  keeps it until it has started each daemon once
+ * w  keeps it only without DAC_OVERRIDE, which allows the same reading but not
+ *    open_by_handle_at(2)
+ * The bounding set is the same, because root regains all of that set when it
+ * starts a program. If script_user is root, the launcher keeps everything.
+ */
+#define PARENT_CAPABILITIES(X)                                                 \
+	X(CHOWN,            "+--", "gives folders and sockets to the daemons") \
+	X(DAC_OVERRIDE,     "+-+", "opens and removes other users' files") \
+	X(DAC_READ_SEARCH,  "w+w", "reads the configuration of any owner")     \
+	X(FOWNER,           "+--", "sets the modes of the daemons' folders")   \
+	X(KILL,             "+-+", "signals the daemons")                      \
+	X(NET_BIND_SERVICE, "+--", "lets daemons open ports below 1024")       \
+	X(SETGID,           "+-+", "lets children take their groups")          \
+	X(SETPCAP,          "+-+", "lets children empty their bounding sets")  \
+	X(SETUID,           "+-+", "lets children take their users")           \
+	X(SYS_PTRACE,       "s-+", "sees daemons and ports' holders in /proc")
+
+/*
  * Resource limits of each script: one row per rlimit, with its value and the
  * scripts that it applies to. A key of `limits` that is 0 sets no limit; CORE
  * is always 0: no core dumps. Memory is not limited, because Java and Go map
@@ -185,6 +230,13 @@ enum helper_id {
 	HELPERS(X)
 #undef X
 	    HELPER_COUNT
+};
+
+enum parent_id {
+#define X(id, command, user, filter, network, writes, starts) PARENT_##id,
+	PARENTS(X)
+#undef X
+	    PARENT_COUNT
 };
 
 /* Sets of daemons, as in the column `from` of rpc_methods.h. */

@@ -1,7 +1,6 @@
 /* The steps of dropping privileges, in their order; see privsep.h. */
 #include <assert.h>
 #include <errno.h>
-#include <linux/capability.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,18 +11,10 @@
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
-#include "file_capabilities.h"
 #include "powers_record.h"
 #include "privsep.h"
 #include "privsep_parts.h"
 #include "script_account.h"
-
-/* The number of the runner's user, for PRIVSEP_UID_BASE. The numbers before it
- * belong to the daemons and to the group of the pages. */
-#define HELPER_NUMBER  (DAEMON_COUNT + 1)
-#define RELAY_NUMBER   (DAEMON_COUNT + 2)
-#define SIDECAR_NUMBER (DAEMON_COUNT + 3)
-#define FINDER_NUMBER  (DAEMON_COUNT + 4)
 
 /* linux/prctl.h of Debian 12 lacks PR_SET_MDWE. */
 #ifndef PR_SET_MDWE
@@ -33,8 +24,8 @@
 
 bool privsep_is_confined;
 
-static void
-flag_set(int option, unsigned long value, const char *what)
+void
+privsep_flag_set(int option, unsigned long value, const char *what)
 {
 	if (prctl(option, value, 0, 0, 0) != 0)
 		fatal("cannot %s: %s", what, strerror(errno));
@@ -72,8 +63,8 @@ static void
 process_narrow(void)
 {
 	privsep_is_confined = true;
-	flag_set(PR_SET_NO_NEW_PRIVS, 1, "give up new privileges");
-	flag_set(PR_SET_DUMPABLE, 0, "become undumpable");
+	privsep_flag_set(PR_SET_NO_NEW_PRIVS, 1, "give up new privileges");
+	privsep_flag_set(PR_SET_DUMPABLE, 0, "become undumpable");
 	/* Forbids memory that is writable and executable; since Linux 6.3. */
 	(void)prctl(PR_SET_MDWE, PR_MDWE_REFUSE_EXEC_GAIN, 0, 0, 0);
 }
@@ -199,15 +190,6 @@ helpers_write(
 
 /* --- Dropping, then locking. --- */
 
-/* Returns what must stay in the bounding set of a process that starts the
- * single file again, if setcap(8) was used on that. With no_new_privs, no
- * program gets these capabilities. */
-static uint64_t
-own_file_needs(void)
-{
-	return (file_capabilities_needed("/proc/self/exe"));
-}
-
 void
 privsep_drop(
     enum daemon_id id, const struct config *config, const char *run_dir)
@@ -250,15 +232,15 @@ privsep_lock(enum daemon_id id, const struct config *config)
 static void
 runner_flags_set(void)
 {
-	flag_set(PR_SET_NO_NEW_PRIVS, 1, "give up new privileges");
-	flag_set(PR_SET_DUMPABLE, 0, "become undumpable");
+	privsep_flag_set(PR_SET_NO_NEW_PRIVS, 1, "give up new privileges");
+	privsep_flag_set(PR_SET_DUMPABLE, 0, "become undumpable");
 }
 
 void
 privsep_drop_runner(void)
 {
-	privsep_become(
-	    ids_of(&helper_rows[HELPER_runner]), false, own_file_needs());
+	privsep_become(ids_of(&helper_rows[HELPER_runner]), false,
+	    privsep_own_file_needs());
 	runner_flags_set();
 }
 
@@ -272,7 +254,7 @@ privsep_drop_runner_to(const struct script_account *a)
 		privsep_ids_set(ids, a->groups, a->group_count);
 	else
 		privsep_become_member(
-		    ids, a->groups, a->group_count, own_file_needs());
+		    ids, a->groups, a->group_count, privsep_own_file_needs());
 	runner_flags_set();
 }
 
@@ -341,36 +323,15 @@ void
 privsep_drop_sidecar(void)
 {
 	privsep_become(privsep_ids_of("_sidecar", SIDECAR_NUMBER), false,
-	    own_file_needs());
+	    privsep_own_file_needs());
 	process_narrow();
-}
-
-/*
- * Capabilities that the launcher needs, and daemons until they drop privileges:
- * for files of any owner, changes of users, ports below 1024, signals to
- * daemons, and finding the process that holds a port.
- */
-static const int launcher_capabilities[] = { CAP_CHOWN, CAP_DAC_OVERRIDE,
-	CAP_DAC_READ_SEARCH, CAP_FOWNER, CAP_KILL, CAP_NET_BIND_SERVICE,
-	CAP_SETGID, CAP_SETPCAP, CAP_SETUID, CAP_SYS_PTRACE };
-
-void
-privsep_bound_launcher(bool has_root_scripts)
-{
-	uint64_t kept = has_root_scripts ? UINT64_MAX : 0;
-
-	for (size_t i = 0; i < sizeof(launcher_capabilities) / sizeof(int); i++)
-		kept |= UINT64_C(1) << launcher_capabilities[i];
-	privsep_bounding_keep(kept | own_file_needs());
-	privsep_capabilities_keep(kept);
-	flag_set(PR_SET_DUMPABLE, 0, "become undumpable");
-	log_output_start();
 }
 
 void
 privsep_tie_to_parent(pid_t parent)
 {
-	flag_set(PR_SET_PDEATHSIG, SIGKILL, "tie our life to the parent's");
+	privsep_flag_set(
+	    PR_SET_PDEATHSIG, SIGKILL, "tie our life to the parent's");
 	if (getppid() != parent)
 		_exit(1);
 }

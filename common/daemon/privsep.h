@@ -17,6 +17,8 @@
  * systemd takes its short-lived users. A daemon that may not change users, for
  * example because systemd has started it as the right one, keeps its user. All
  * other restrictions still apply to it, and it keeps no capability.
+ *
+ * For the launcher, the reader and the keeper, see privsep_parents.h.
  */
 #ifndef COMMON_PRIVSEP_H
 #define COMMON_PRIVSEP_H
@@ -44,12 +46,6 @@ gid_t privsep_page_gid(void);
 void privsep_drop(enum daemon_id, const struct config *, const char *run_dir);
 void privsep_lock(enum daemon_id, const struct config *);
 
-/* Restricts the launcher, and then starts the thread of the log. A launcher
- * that was started as root stays root, so that it can restart each daemon. It
- * keeps only the capabilities that daemons need at their start. Its children
- * cannot have others, except those that setcap(8) has given to its own file.
- * If scripts are to run as root, it keeps all capabilities for them. */
-void privsep_bound_launcher(bool has_root_scripts);
 /* Makes the kernel kill this process when its parent dies, and exits if the
  * parent is dead already. A change of users undoes this. Use it only in
  * processes that the launcher or a helper has started. The kernel sends the

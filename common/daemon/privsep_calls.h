@@ -165,6 +165,25 @@
 	X(userfaultfd) X(init_module) X(finit_module) X(kexec_load)            \
 	X(open_by_handle_at)
 
+/* Calls that fail in the reader and the keeper, and so in their children. With
+ * them root could enter other processes, leave its mounts and namespaces, or
+ * reach parts of the kernel that no parent needs. */
+#define PRIVSEP_PARENT_REFUSALS(X)                                             \
+	X(ptrace) X(process_vm_readv) X(process_vm_writev) X(pidfd_getfd)      \
+	X(open_by_handle_at) X(unshare) X(setns) X(chroot) X(pivot_root)       \
+	X(mount) X(umount2) X(fsopen) X(fspick) X(open_tree) X(move_mount)     \
+	X(mount_setattr) X(mknod) X(mknodat) X(bpf) X(perf_event_open)         \
+	X(userfaultfd) X(io_uring_setup) X(add_key) X(request_key) X(keyctl)   \
+	X(init_module) X(finit_module) X(kexec_load) X(kexec_file_load)
+
+/* The calls of the child that checks certificates and keys for a parent. None
+ * takes a path or an address, or reaches another process. Others fail. */
+#define PRIVSEP_CHECKER_CALLS(X)                                               \
+	X(write) X(exit_group) X(brk) X(mmap) X(mremap) X(munmap) X(madvise)   \
+	X(mprotect) X(futex) X(getpid) X(gettid) X(getrandom) X(sysinfo)       \
+	X(clock_gettime) X(gettimeofday) X(time) X(sched_yield)                \
+	X(sigaltstack) X(rt_sigreturn)
+
 /* Calls that the sanitizers need as well. ThreadSanitizer has a thread of its
  * own in each process, which it starts again after fork(). */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)

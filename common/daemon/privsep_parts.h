@@ -28,8 +28,19 @@ struct privsep_scope {
 #define PRIVSEP_PARSER	      (DAEMON_COUNT + 3)
 #define PRIVSEP_PROGRAM_COUNT (DAEMON_COUNT + 4)
 
+/* The number of the runner's user, for PRIVSEP_UID_BASE. The numbers before it
+ * belong to the daemons and to the group of the pages. */
+#define HELPER_NUMBER  (DAEMON_COUNT + 1)
+#define RELAY_NUMBER   (DAEMON_COUNT + 2)
+#define SIDECAR_NUMBER (DAEMON_COUNT + 3)
+#define FINDER_NUMBER  (DAEMON_COUNT + 4)
+#define CHECKER_NUMBER (DAEMON_COUNT + 5)
+
 /* Set when this process enters its sandbox, where it cannot be traced. */
 extern bool privsep_is_confined;
+
+/* Calls prctl(), and fatal() with "cannot WHAT" if that fails. */
+void privsep_flag_set(int option, unsigned long value, const char *what);
 
 /* Returns the ids of the user with this name, or PRIVSEP_UID_BASE + number if
  * the system has no such user. If we may not change users, privsep_ids_of()
@@ -53,8 +64,15 @@ void privsep_ids_set(struct privsep_ids, const gid_t *groups, size_t count);
  * CAP_SETPCAP. */
 void privsep_bounding_keep(uint64_t kept);
 /* Drops all capabilities but `kept` from the permitted, effective and
- * inheritable sets. For root, none stays inheritable. */
-void privsep_capabilities_keep(uint64_t kept);
+ * inheritable sets. For root, none stays inheritable. Returns false, with
+ * errno, if a service manager forbids that. */
+bool privsep_capabilities_keep(uint64_t kept);
+/* Returns whether this process has the capability in its effective set. */
+bool privsep_has_capability(int);
+/* Returns what must stay in the bounding set of a process that starts the
+ * single file again, if setcap(8) was used on that. With no_new_privs, no
+ * program gets these capabilities. */
+uint64_t privsep_own_file_needs(void);
 
 /* Make a Landlock ruleset for privsep_landlock_restrict(), and append its lines
  * to the record. If `is_ours` is false, only the record is written. Returns -1
@@ -71,6 +89,13 @@ void privsep_seccomp(size_t program, bool reaches_out);
 scmp_filter_ctx privsep_seccomp_filter(
     uint32_t architecture, size_t program, bool reaches_out);
 void privsep_seccomp_put(size_t program, bool reaches_out, struct buf *record);
+
+/* Installs a filter on the calling thread that takes the action `listed` for
+ * these calls and `otherwise` for the rest. It works where a unit of systemd
+ * forbids seccomp(2). Returns 0, also if the kernel lacks seccomp, or an
+ * errno. */
+int privsep_seccomp_list(const char *const *names, size_t count,
+    uint32_t listed, uint32_t otherwise);
 
 /* Sets the program's resource limits. `is_late` selects those that must wait
  * until all threads are started. */

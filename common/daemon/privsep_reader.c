@@ -3,7 +3,6 @@
 #include <grp.h>
 #include <seccomp.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "common/log/log.h"
@@ -34,26 +33,12 @@ user_change(enum daemon_id id)
 void
 privsep_confine_reader(enum daemon_id id)
 {
-	scmp_filter_ctx filter;
-	int error = 0;
+	int error;
 
 	privsep_is_confined = true;
 	user_change(id);
-	if (prctl(PR_GET_SECCOMP, 0, 0, 0, 0) < 0)
-		return; /* the kernel lacks it, as each daemon will log */
-	filter = seccomp_init(SCMP_ACT_ERRNO(EPERM));
-	if (filter == NULL)
-		fatal("seccomp gives no filter");
-	for (size_t i = 0; i < COUNT_OF(calls); i++) {
-		int number = seccomp_syscall_resolve_name(calls[i]);
-
-		if (error == 0 && number >= 0)
-			error =
-			    seccomp_rule_add(filter, SCMP_ACT_ALLOW, number, 0);
-	}
-	if (error == 0)
-		error = seccomp_load(filter);
+	error = privsep_seccomp_list(
+	    calls, COUNT_OF(calls), SCMP_ACT_ALLOW, SCMP_ACT_ERRNO(EPERM));
 	if (error != 0)
-		fatal("seccomp does not load: %s", strerror(-error));
-	seccomp_release(filter);
+		fatal("seccomp does not load: %s", strerror(error));
 }

@@ -414,3 +414,26 @@ privsep_seccomp(size_t program, bool reaches_out)
 		fatal("seccomp does not load: %s", strerror(-error));
 	seccomp_release(filter);
 }
+
+int
+privsep_seccomp_list(
+    const char *const *names, size_t count, uint32_t listed, uint32_t otherwise)
+{
+	scmp_filter_ctx filter;
+	int error = 0;
+
+	if (prctl(PR_GET_SECCOMP, 0, 0, 0, 0) < 0)
+		return (0); /* each daemon logs that */
+	if ((filter = seccomp_init(otherwise)) == NULL)
+		return (ENOMEM);
+	for (size_t i = 0; i < count && error == 0; i++) {
+		int number = seccomp_syscall_resolve_name(names[i]);
+
+		if (number >= 0)
+			error = seccomp_rule_add(filter, listed, number, 0);
+	}
+	if (error == 0)
+		error = seccomp_load(filter);
+	seccomp_release(filter);
+	return (-error);
+}

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "common/log/log.h"
+#include "file_capabilities.h"
 #include "privsep.h"
 #include "privsep_parts.h"
 #include "volume_user.h"
@@ -41,21 +42,22 @@ capabilities_get(void)
 	return (all);
 }
 
-static void
+static bool
 capabilities_set(const struct capabilities *all)
 {
 	struct __user_cap_header_struct header = {
 		.version = _LINUX_CAPABILITY_VERSION_3,
 	};
 
-	if (syscall(SYS_capset, &header, all->sets) != 0)
-		fatal("cannot give up capabilities: %s", strerror(errno));
+	return (syscall(SYS_capset, &header, all->sets) == 0);
 }
 
-static bool
-is_effective(const struct capabilities *all, int capability)
+bool
+privsep_has_capability(int capability)
 {
-	return ((all->sets[CAP_TO_INDEX(capability)].effective &
+	struct capabilities all = capabilities_get();
+
+	return ((all.sets[CAP_TO_INDEX(capability)].effective &
 		    CAP_TO_MASK(capability)) != 0);
 }
 
@@ -77,10 +79,9 @@ privsep_users_are_mapped(void)
 bool
 privsep_may_change_users(void)
 {
-	struct capabilities all = capabilities_get();
-
-	return (is_effective(&all, CAP_SETUID) &&
-		is_effective(&all, CAP_SETGID) && privsep_users_are_mapped());
+	return (privsep_has_capability(CAP_SETUID) &&
+		privsep_has_capability(CAP_SETGID) &&
+		privsep_users_are_mapped());
 }
 
 /* PR_CAPBSET_READ fails after the last capability of this kernel. */
@@ -93,7 +94,7 @@ privsep_bounding_keep(uint64_t kept)
 	}
 }
 
-void
+bool
 privsep_capabilities_keep(uint64_t set)
 {
 	const uint32_t kept[_LINUX_CAPABILITY_U32S_3] = { (uint32_t)set,
@@ -109,8 +110,14 @@ privsep_capabilities_keep(uint64_t set)
 	}
 	/* Skip the call if nothing changes: systemd may forbid it
 	 * (@privileged). */
-	if (memcmp(&all, &before, sizeof(all)) != 0)
-		capabilities_set(&all);
+	return (
+	    memcmp(&all, &before, sizeof(all)) == 0 || capabilities_set(&all));
+}
+
+uint64_t
+privsep_own_file_needs(void)
+{
+	return (file_capabilities_needed("/proc/self/exe"));
 }
 
 /* --- Users and groups. --- */
@@ -245,7 +252,8 @@ privsep_become_member(struct privsep_ids ids, const gid_t *groups, size_t count,
 {
 	privsep_bounding_keep(bounding);
 	privsep_ids_set(ids, groups, count);
-	privsep_capabilities_keep(0);
+	if (!privsep_capabilities_keep(0))
+		fatal("cannot give up capabilities: %s", strerror(errno));
 	if (ids.uid != 0 && setresuid(0, 0, 0) == 0)
 		fatal("could become root again");
 }

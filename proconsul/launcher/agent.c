@@ -2,8 +2,9 @@
  * proconsul agent: reads the configuration, makes the directories that the
  * daemons need, starts all six, and restarts any that dies. It prints what
  * Consul prints and ends with Consul's exit status. It takes no part in what
- * the daemons tell each other: it learns only that one has ended, and by a
- * datagram that one is up or alive, or has sockets to hold.
+ * the daemons tell each other. It learns that one has ended, and by a datagram
+ * that one is up or alive, or has sockets to hold. It also answers their
+ * requests for the configuration (configuration_server.h).
  *
  * Source  docs/architecture.md 6; docs/consul/cli.md 2
  */
@@ -32,7 +33,7 @@
 #include "common/config/config_flags.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/notify.h"
-#include "common/daemon/privsep.h"
+#include "common/daemon/privsep_parents.h"
 #include "common/daemon/script_account.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
@@ -620,6 +621,18 @@ is_placed(struct agent *a, struct config *config)
 	return (err == ERR_OK);
 }
 
+/* Each thread has capabilities of its own, so the threads start last. */
+static void
+daemons_start(struct children *c, bool has_root_scripts)
+{
+	privsep_narrow_launcher(has_root_scripts);
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+		child_start(c, &c->items[id], instant_now());
+	privsep_confine_parent(PARENT_launcher, has_root_scripts);
+	log_output_start();
+	agent_log_start();
+}
+
 /*
  * Start the agent, and free the configuration, which the running launcher does
  * not need.
@@ -644,8 +657,7 @@ agent_start(struct agent *a, struct config *config)
 	move_init(&a->move, &a->place, &a->configuration, &a->children);
 	config_free(config);
 	malloc_trim(0);
-	privsep_bound_launcher(has_root_scripts);
-	agent_log_start();
+	daemons_start(&a->children, has_root_scripts);
 	return (0);
 }
 
@@ -722,7 +734,6 @@ agent_main(int argc, char **argv)
 	char home[PLACE_PATH_MAX];
 	struct buf why = { 0 };
 	struct config *config;
-	enum daemon_id id;
 
 	if (argc == 1 && strcmp(argv[0], "-h") == 0) {
 		printf("Usage: %s agent [options]\n\n"
@@ -756,8 +767,6 @@ agent_main(int argc, char **argv)
 	a.children.argv = argv;
 	if (agent_start(&a, config) != 0)
 		return (1);
-	for (id = 0; id < DAEMON_COUNT; id++)
-		child_start(&a.children, &a.children.items[id], instant_now());
 	a.trim_at = instant_add(instant_now(), SECONDS(TRIM_AFTER_S));
 	loop(&a);
 	agent_log_read(&a.log);

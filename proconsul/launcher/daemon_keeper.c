@@ -16,7 +16,9 @@
 #include "common/daemon/configuration.h"
 #include "common/daemon/keeper.h"
 #include "common/daemon/privsep.h"
+#include "common/daemon/privsep_parents.h"
 #include "common/log/log.h"
+#include "common/log/log_output.h"
 #include "configuration_server.h"
 #include "daemon_process.h"
 #include "finder_start.h"
@@ -304,7 +306,8 @@ keeper_work(struct run *run, const void *options)
 		return (1);
 	if (sockets_open(&k, &run->why) != ERR_OK)
 		return (run_fail(run, "Cannot keep the daemons"));
-	privsep_bound_launcher(false);
+	privsep_confine_parent(PARENT_keeper, false);
+	log_output_start();
 	k.ended = finders_watch();
 	/* A daemon may have given up waiting during a long setup. */
 	if (running_adopt(&k))

@@ -6,6 +6,8 @@
 
 #include "accepted.h"
 #include "common/base/called.h"
+#include "common/daemon/privsep.h"
+#include "common/daemon/privsep_parents.h"
 #include "configuration_server.h"
 #include "finder_start.h"
 #include "proconsul/lib/command.h"
@@ -37,6 +39,10 @@ reader_work(struct run *run, const void *options UNUSED)
 		return (
 		    say_error(ADVICE("Standard input must be the connection of "
 				     "a daemon: see proconsul-daemon(8)")));
+	/* Its unit lets no reader change users. One that may do so has another
+	 * service manager, and starts the finders itself, as a keeper does. */
+	privsep_confine_parent(
+	    privsep_may_change_users() ? PARENT_keeper : PARENT_reader, false);
 	/* Without their folder the readers share nothing, and must keep
 	 * nothing. */
 	while (request_await(ended) && configuration_answer(STDIN_FILENO, id,

@@ -4,8 +4,10 @@
 #include <unistd.h>
 
 #include "accepted.h"
+#include "common/base/openssl_library.h"
 #include "common/codec/secret.h"
 #include "common/config/config.h"
+#include "common/daemon/privsep_parents.h"
 #include "common/hash/hash.h"
 #include "common/log/log.h"
 #include "common/tls/agents_ca.h"
@@ -13,6 +15,7 @@
 #include "tls_reader.h"
 
 #define PARSE_S	     5
+#define VERDICT_FD   0 /* the only descriptor of the child */
 #define USABLE	     '+'
 #define VERDICTS_MAX (2 * TLS_USE_COUNT) /* before and after a reload */
 
@@ -20,15 +23,21 @@
  * daemon goes on watching its files until it has taken a reload. */
 static struct buf granted[DAEMON_COUNT];
 
-/* Runs in a child that ends afterwards, and so frees nothing. Returns false,
- * after appending why, if the keys are unusable. */
+/* Runs in a child that ends afterwards, and so frees nothing. It loads and uses
+ * OpenSSL once, which may open files, and confines itself before it looks at
+ * the input. Returns false, after appending why, if the keys are unusable. */
 typedef bool parse_fn(const void *keys, struct slice copy, struct buf *why);
 
 static bool
 files_parse(const void *keys, struct slice copy, struct buf *why)
 {
-	const struct tls_files files = tls_files_of(copy);
+	struct tls_files files;
 
+	if (!openssl_load_ssl(why))
+		return (false);
+	openssl.SSL_CTX_free(openssl.SSL_CTX_new(openssl.TLS_method()));
+	privsep_confine_checker();
+	files = tls_files_of(copy);
 	return (tls_new(keys, &files, why) != NULL);
 }
 
@@ -38,6 +47,10 @@ agents_ca_parse(const void *keys, struct slice copy UNUSED, struct buf *why)
 	struct arena arena = { 0 };
 	struct x509 cert;
 
+	if (pki_load(why) != ERR_OK)
+		return (false);
+	pki_key_free(pki_key_new(SLICE("ec"), 256));
+	privsep_confine_checker();
 	return (agents_ca_read(keys, &arena, &cert, why) != NULL);
 }
 
@@ -47,9 +60,12 @@ child_run(parse_fn *parse, const void *keys, struct slice copy, int out)
 	struct buf why = { 0 };
 
 	alarm(PARSE_S);
+	if (dup2(out, VERDICT_FD) != VERDICT_FD)
+		_exit(1);
+	closefrom(VERDICT_FD + 1);
 	if (parse(keys, copy, &why))
 		buf_put_u8(&why, USABLE);
-	_exit(write(out, why.data, why.size) < 0 ? 1 : 0);
+	_exit(write(VERDICT_FD, why.data, why.size) < 0 ? 1 : 0);
 }
 
 /* Returns false if the child gave no verdict. */

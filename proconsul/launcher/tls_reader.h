@@ -2,8 +2,8 @@
  * Reads and checks the files of TLS for the daemons; see
  * common/daemon/certificates.h.
  *
- * A child process parses the files, so that this one never loads libssl. That
- * happens only when they have changed.
+ * A confined child, the checker (privsep_parents.h), parses the files, so that
+ * this process never loads libssl. That happens only when they have changed.
  */
 #ifndef PROCONSUL_TLS_READER_H
 #define PROCONSUL_TLS_READER_H
