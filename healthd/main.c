@@ -241,6 +241,12 @@ shared_open(struct healthd *h, const struct local_config *config)
 	shared_move_init(h);
 }
 
+static void
+healthd_prepare(struct daemon *d)
+{
+	healthd_of(d)->ends = runner_start(d->argc, d->argv);
+}
+
 /* All definitions are loaded before the first comparison, or the catalog would
  * drop them. */
 static void
@@ -259,7 +265,7 @@ healthd_open(struct daemon *d)
 	h->daemon = d;
 	h->born = (uint64_t)now.ns | 1;
 	runner_user_check(d->config);
-	h->ends = runner_start(&d->config->keys);
+	runner_configure(&h->ends, d->config, d->is_launched);
 	watch_token_open(h);
 	persist_open(&h->persist, d->config->data_dir);
 	h->central.is_enabled = d->config->keys.enable_central_service_config;
@@ -447,6 +453,7 @@ main(int argc, char **argv)
 	const struct daemon_spec spec = {
 		.id = DAEMON_healthd,
 		.state_size = sizeof(struct healthd),
+		.prepare = healthd_prepare,
 		.open = healthd_open,
 		.start = healthd_start,
 		.turn = turn,

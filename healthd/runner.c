@@ -608,10 +608,30 @@ runner_narrow(const struct config_keys *keys, struct script_limits *limits)
 	arena_deinit(&arena);
 }
 
+/* Wait for the message of runner_configure(). None comes if healthd cannot
+ * start. */
+static void
+settings_receive(
+    struct runner *r, struct arena *arena, struct config_keys *keys)
+{
+	ssize_t size = recv(r->healthd, r->in, HELPER_MESSAGE_MAX, 0);
+	struct reader in = reader(slice(r->in, size > 0 ? (size_t)size : 0));
+
+	log_set_level((enum log_level)read_u8(&in));
+	log_set_json(read_u8(&in));
+	if (!read_u8(&in))
+		log_set_journal();
+	if (in.has_failed ||
+	    type_decode_all(&config_keys_type, in.rest, arena, keys) != ERR_OK)
+		_exit(1);
+}
+
 static void __attribute__((noreturn))
-runner_main(const struct config_keys *keys, const struct runner_ends *ends)
+runner_main(const struct runner_ends *ends)
 {
 	struct runner r = { .healthd = ends->scripts };
+	struct config_keys keys = { 0 };
+	struct arena arena = { 0 };
 
 	for (size_t i = 0; i < PROBER_COUNT; i++)
 		r.probers[i].socket = ends->probes[i];
@@ -621,7 +641,9 @@ runner_main(const struct config_keys *keys, const struct runner_ends *ends)
 	r.children = children_watch();
 	r.in = xmalloc(HELPER_MESSAGE_MAX);
 	log_output_prepare();
-	runner_narrow(keys, &r.subreapers.limits);
+	settings_receive(&r, &arena, &keys);
+	runner_narrow(&keys, &r.subreapers.limits);
+	arena_deinit(&arena);
 	log_output_start();
 	trim_memory();
 	for (;;)
@@ -643,22 +665,45 @@ pair_open(int *near, int *far)
 }
 
 struct runner_ends
-runner_start(const struct config_keys *keys)
+runner_start(int argc, char **argv)
 {
 	struct runner_ends near, far;
 	pid_t pid;
 
-	script_user_check(keys);
 	pair_open(&near.scripts, &far.scripts);
 	for (size_t i = 0; i < PROBER_COUNT; i++)
 		pair_open(&near.probes[i], &far.probes[i]);
 	pid = fork();
 	if (pid < 0)
 		fatal("cannot fork the runner: %s", strerror(errno));
-	if (pid == 0)
-		runner_main(keys, &far);
+	if (pid == 0) {
+		for (int i = 0; i < argc; i++)
+			explicit_bzero(argv[i], strlen(argv[i]));
+		runner_main(&far);
+	}
 	close(far.scripts);
 	for (size_t i = 0; i < PROBER_COUNT; i++)
 		close(far.probes[i]);
 	return (near);
+}
+
+void
+runner_configure(const struct runner_ends *ends, const struct config *config,
+    bool is_launched)
+{
+	const struct config_keys keys = {
+		.limits = config->keys.limits,
+		.script_environment = config->keys.script_environment,
+		.script_user = config->keys.script_user,
+	};
+	struct buf message = { 0 };
+
+	script_user_check(&config->keys);
+	buf_put_u8(&message, (uint8_t)config->log_level);
+	buf_put_u8(&message, config->log_json);
+	buf_put_u8(&message, is_launched);
+	type_encode(&config_keys_type, &keys, &message);
+	if (send(ends->scripts, message.data, message.size, MSG_NOSIGNAL) < 0)
+		fatal("cannot configure the runner: %s", strerror(errno));
+	buf_deinit(&message);
 }

@@ -1,9 +1,10 @@
 /*
  * The runner: a child of healthd that runs scripts.
  *
- * healthd forks it in open(), before nanomsg starts threads and before
- * privileges are dropped, and it changes to a user of its own. So healthd
- * itself needs no fork, exec or network afterwards.
+ * healthd forks it before it reads the configuration, so that the runner
+ * inherits no secret, and then sends it the few keys that it needs. The runner
+ * changes to a user of its own. healthd itself needs no fork, exec or network
+ * afterwards.
  *
  * The runner also starts the prober (prober/main.c, the program that loads
  * libcurl and its thirty libraries), but only when a request for it waits in
@@ -21,7 +22,7 @@
 #ifndef HEALTHD_RUNNER_H
 #define HEALTHD_RUNNER_H
 
-#include "common/config/config_keys.h"
+#include "common/config/config.h"
 
 enum prober_id {
 	PROBER_MAIN,
@@ -38,7 +39,10 @@ struct runner_ends {
 #define PROBER_SOCKET 3
 #define PROBER_NAME   "healthd-prober"
 
-/* Fork the runner; fatal() on failure. */
-struct runner_ends runner_start(const struct config_keys *);
+/* Fork the runner; fatal() on failure. It wipes its copy of these flags, and
+ * waits for runner_configure(). */
+struct runner_ends runner_start(int argc, char **argv);
+void runner_configure(
+    const struct runner_ends *, const struct config *, bool is_launched);
 
 #endif

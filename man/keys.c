@@ -7,6 +7,7 @@
 #include "common/config/config_defaults.h"
 #include "common/config/config_docs.h"
 #include "common/config/config_rows.h"
+#include "common/config/config_secrets.h"
 #include "common/config/config_tree.h"
 #include "pages.h"
 
@@ -36,8 +37,8 @@ doc_find(const struct doc *docs, const char *path)
 	    "config_rows.h and config_docs.h have no row with this path", path);
 }
 
-static const char *
-kind_name(enum kind kind)
+const char *
+key_kind_name(enum kind kind)
 {
 	switch (kind) {
 	case KIND_BOOL:
@@ -119,7 +120,8 @@ type_walk(const struct walk *w, const struct type *type, const char *above)
 			type_walk(w, slot->type, path);
 			continue;
 		}
-		key.kind = kind_name(slot->field->kind);
+		key.kind = key_kind_name(slot->field->kind);
+		key.secret = SECRET_KIND_OF(slot->field->flags);
 		key.text = doc_find(w->docs, path);
 		key.initial = default_find(w->defaults, path);
 		key.dev_initial = default_find(w->dev_defaults, path);

@@ -70,6 +70,19 @@ is_inert(const struct key *key)
 	return (key->doc != NULL && key->doc->fate == CONFIG_NOTHING);
 }
 
+/* Prints who gets a secret key, behind `gap`. */
+static void
+secret_print(const struct key *key, const char *gap)
+{
+	struct buf text = { 0 };
+
+	key_secret_put(key->secret, &text);
+	if (text.size > 0)
+		fputs(gap, stdout);
+	plain_print(buf_text(&text));
+	buf_deinit(&text);
+}
+
 static void
 key_print(const struct key *key, const char *prefix)
 {
@@ -77,6 +90,7 @@ key_print(const struct key *key, const char *prefix)
 		return;
 	printf("### %s%s\n\n", prefix, key->path);
 	plain_print(key->text);
+	secret_print(key, "\n\n");
 	printf("\n\nType: %s.", key->kind);
 	if (key->doc == NULL) {
 		puts("\n");
@@ -100,6 +114,7 @@ inert_print(const struct key *key, const char *prefix)
 		return;
 	printf("| `%s%s` | %s | ", prefix, key->path, key->kind);
 	plain_print(key->text);
+	secret_print(key, " ");
 	puts(" |");
 }
 

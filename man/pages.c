@@ -11,7 +11,8 @@
  *
  *	pages list
  *
- * prints every key and its kind, for tests/compat/config.py.
+ * prints every key and its kind, for tests/compat/config.py. `pages secrets`
+ * prints the secret ones, for tests/cluster/secrets_test.py.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,11 +50,17 @@ text_print(const char *text)
 static void
 item_print(const struct key *key, const char *prefix)
 {
+	struct buf secret = { 0 };
+
 	printf(".It Ic %s%s Pq %s", prefix, key->path, key->kind);
 	if (key->initial.size > 0)
 		printf(" , default Ql %.*s", SLICE_ARGS(key->initial));
 	putchar('\n');
 	text_print(key->text);
+	key_secret_put(key->secret, &secret);
+	if (secret.size > 0)
+		text_print(buf_text(&secret));
+	buf_deinit(&secret);
 	if (key->doc != NULL && key->doc->fate != CONFIG_NOTHING)
 		key_fate_print(key->doc);
 }
@@ -191,12 +198,14 @@ main(int argc, char **argv)
 		return (alerts_main());
 	if (argc == 2 && strcmp(argv[1], "list") == 0)
 		return (list_main());
+	if (argc == 2 && strcmp(argv[1], "secrets") == 0)
+		return (secrets_main());
 	if (argc == 2 && strcmp(argv[1], "newer") == 0)
 		return (newer_main(NEWER_KEY, "."));
 	if (argc == 2 && strcmp(argv[1], "flags") == 0)
 		return (newer_main(NEWER_COMMAND, "\t"));
 	fputs("usage: pages keys | commands | markdown | alerts <page >page\n"
-	      "       pages list | newer | flags\n",
+	      "       pages list | secrets | newer | flags\n",
 	    stderr);
 	return (1);
 }

@@ -16,6 +16,7 @@ struct key {
 	struct slice initial,
 	    dev_initial;	      /* defaults; empty if there is none */
 	const struct config_doc *doc; /* NULL for services and checks */
+	enum secret_kind secret;
 };
 
 typedef void key_fn(const struct key *, const char *prefix);
@@ -24,6 +25,13 @@ typedef void key_fn(const struct key *, const char *prefix);
 void keys_each(enum key_set set, key_fn *print, const char *prefix);
 /* Print a line that says whether a reload applies a key that has an effect. */
 void key_fate_print(const struct config_doc *);
+/* Returns the type of a key in words, such as "list of texts". */
+const char *key_kind_name(enum kind);
+/* Appends the sentences that say who gets a secret, unless the key is none. */
+void key_secret_put(enum secret_kind, struct buf *);
+/* Prints a line for each secret key: its path, type, kind, holder, relays and
+ * members, between tabs. Returns the exit status. */
+int secrets_main(void);
 /* Returns the usage and the flags of a command such as "kv get". */
 const struct command_spec *spec_of(const char *name);
 /* Report a fault of a page or a table, and exit with status 1. */

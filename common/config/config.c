@@ -14,10 +14,13 @@
 #include "config_flags.h"
 #include "config_refuse.h"
 #include "config_sample.h"
+#include "config_secrets.h"
 #include "config_sources.h"
 #include "config_today.h"
 #include "config_tree.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/secret.h"
+#include "common/hash/hash.h"
 
 /* Copies the merged tree into config->keys, with texts in config's arena. */
 static enum err
@@ -198,9 +201,11 @@ config_copy_keys(int argc, char **argv, struct slice copy, struct buf *why)
 	return (load(argc, argv, &copy, false, why));
 }
 
+/* Copies the files, or those in `whole`. With `spots`, it copies their trees.
+ */
 static enum err
-copy_make(enum daemon_id id, int argc, char **argv, const struct slice *whole,
-    struct buf *copy, struct buf *why)
+copy_make(int argc, char **argv, const struct slice *whole, struct buf *copy,
+    struct buf *spots, struct buf *why)
 {
 	struct config_sources sources;
 	struct config_flags flags;
@@ -208,7 +213,7 @@ copy_make(enum daemon_id id, int argc, char **argv, const struct slice *whole,
 
 	config_sources_init(&sources);
 	sources.copy = whole;
-	sources.copy_for = id;
+	sources.spots = spots;
 	err = config_flags_read(argc, argv, &sources.arena, &flags, why);
 	if (err == ERR_OK)
 		err = config_sources_copy(&sources, &flags, copy, why);
@@ -218,18 +223,81 @@ copy_make(enum daemon_id id, int argc, char **argv, const struct slice *whole,
 	return (err);
 }
 
+/* The packed trees of all files; see config_secrets_pack(). */
+struct trees {
+	uint64_t digest; /* of the flags and files that they were made from */
+	struct buf packed, spots;
+};
+
+static void
+trees_wipe(struct trees *t)
+{
+	secret_wipe(&t->packed);
+	buf_deinit(&t->spots);
+	t->digest = 0;
+}
+
 enum err
 config_copy(
     enum daemon_id id, int argc, char **argv, struct buf *copy, struct buf *why)
 {
-	return (copy_make(id, argc, argv, NULL, copy, why));
+	struct trees t = { 0 };
+	enum err err;
+
+	if (id == DAEMON_COUNT)
+		return (copy_make(argc, argv, NULL, copy, NULL, why));
+	err = copy_make(argc, argv, NULL, &t.packed, &t.spots, why);
+	if (err == ERR_OK)
+		config_secrets_narrow(
+		    buf_slice(&t.packed), buf_slice(&t.spots), id, copy);
+	trees_wipe(&t);
+	return (err);
 }
 
+static uint64_t
+digest_of(int argc, char **argv, struct slice whole)
+{
+	static uint64_t seed;
+	uint64_t digest;
+
+	if (seed == 0)
+		seed = hash_seed();
+	digest = hash_bytes(seed, whole);
+	for (int i = 0; i < argc; i++)
+		digest = hash_bytes(digest, slice_of_text(argv[i]));
+	return (digest | 1);
+}
+
+/* Each of six daemons asks for the files and the base of a configuration_state.
+ * The trees of the last two copies are kept, so that each is parsed once. */
 enum err
 config_copy_narrow(enum daemon_id id, int argc, char **argv, struct slice whole,
     struct buf *copy, struct buf *why)
 {
-	return (copy_make(id, argc, argv, &whole, copy, why));
+	static struct trees kept[2];
+	static size_t last;
+	uint64_t digest;
+	struct trees *t;
+	enum err err;
+
+	if (id == DAEMON_COUNT) {
+		buf_put_slice(copy, whole);
+		return (ERR_OK);
+	}
+	digest = digest_of(argc, argv, whole);
+	if (kept[last].digest != digest)
+		last = 1 - last;
+	t = &kept[last];
+	if (t->digest != digest) {
+		trees_wipe(t);
+		err = copy_make(argc, argv, &whole, &t->packed, &t->spots, why);
+		if (err != ERR_OK)
+			return (err);
+		t->digest = digest;
+	}
+	config_secrets_narrow(
+	    buf_slice(&t->packed), buf_slice(&t->spots), id, copy);
+	return (ERR_OK);
 }
 
 struct config *

@@ -107,8 +107,8 @@ struct config {
  * cannot be empty") if anything is wrong. `argv` starts with the first flag. */
 MUST_CHECK struct config *config_load(int argc, char **argv, struct buf *why);
 /* Appends a copy of all files that the flags name, for a process that may not
- * read them. A daemon gets only its own tokens (config_secrets.h); DAEMON_COUNT
- * gets all. */
+ * read them. A daemon gets only its own secrets (config_secrets.h);
+ * DAEMON_COUNT gets all. */
 MUST_CHECK enum err config_copy(
     enum daemon_id, int argc, char **argv, struct buf *copy, struct buf *why);
 /* As config_load(), with the files of a copy. The result has no `paths`. */

@@ -1,13 +1,18 @@
 /*
  * Checks that Consul makes only when the parts of its agent start, after the
  * banner; see config_check.h.
+ *
+ * Stand-ins for secrets pass, because a daemon may advise running `proconsul
+ * setup` with its own flags, which have them.
  */
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/base/base64.h"
 #include "common/codec/json.h"
 #include "config_check.h"
+#include "config_secrets.h"
 #include "watch_plan.h"
 
 #define GOSSIP_PROTOCOL_MIN 2
@@ -31,7 +36,8 @@ check_key(const struct config *config, struct buf *why)
 	struct buf key = { 0 };
 	size_t size;
 
-	if (config->keys.encrypt.size == 0 || config_has_keyring(config))
+	if (config->keys.encrypt.size == 0 || config_has_keyring(config) ||
+	    slice_starts_with(config->keys.encrypt, SLICE(CONFIG_WITHHELD_KEY)))
 		return (ERR_OK);
 	/* config_check() has refused invalid base64. */
 	if (base64_decode(config->keys.encrypt, &key) != ERR_OK)
@@ -124,6 +130,22 @@ check_acl(const struct config *config, struct buf *why)
 	return (ERR_INVALID);
 }
 
+static bool
+has_withheld_watch(const struct config *config)
+{
+	struct buf bytes = { 0 };
+	bool is_found;
+
+	for (size_t i = 0; i < config->keys.watches.count; i++)
+		type_encode(
+		    &any_map_keys_type, &config->keys.watches.items[i], &bytes);
+	is_found =
+	    bytes.size > 0 && memmem(bytes.data, bytes.size, CONFIG_WITHHELD,
+				  strlen(CONFIG_WITHHELD)) != NULL;
+	buf_deinit(&bytes);
+	return (is_found);
+}
+
 static enum err
 check_watches(const struct config *config, struct buf *why)
 {
@@ -131,6 +153,8 @@ check_watches(const struct config *config, struct buf *why)
 	struct arena arena;
 	enum err err;
 
+	if (has_withheld_watch(config))
+		return (ERR_OK);
 	arena_init(&arena);
 	err = watch_plans_read(config, &arena, &plans, why);
 	arena_deinit(&arena);

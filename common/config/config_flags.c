@@ -165,6 +165,12 @@ static const char *const keys[] = {
 #undef X
 };
 
+const char *
+config_flag_key(const struct flag *flag)
+{
+	return (keys[flag - config_flag_table]);
+}
+
 static struct json *
 value_node(const struct flag *flag, const char *text, struct arena *arena,
     struct buf *why)
@@ -244,7 +250,7 @@ static enum err
 flag_take(const struct flag *flag, const char *text, struct arena *arena,
     struct config_flags *out, struct buf *why)
 {
-	const char *key = keys[flag - config_flag_table];
+	const char *key = config_flag_key(flag);
 	struct json *node = value_node(flag, text, arena, why);
 
 	if (node == NULL)

@@ -20,6 +20,8 @@ struct config_flags {
 };
 
 extern const struct flag config_flag_table[];
+/* Returns the path of the key that a row of this table sets, or NULL. */
+const char *config_flag_key(const struct flag *);
 
 /* `argv` starts with the first flag. Arguments that are no flags are refused.
  */

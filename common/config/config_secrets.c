@@ -1,25 +1,44 @@
-/* Withholds tokens from daemons; see config_secrets.h. */
-#include <stdio.h>
+/* Withholds secrets from daemons; see config_secrets.h. */
+#include <ctype.h>
 #include <string.h>
 
 #include "cloud_line.h"
+#include "common/base/base64.h"
+#include "common/codec/secret.h"
+#include "common/codec/type_shape.h"
 #include "common/hash/hash.h"
-#include "common/model/secret_kinds.h"
+#include "config_keys.h"
 #include "config_secrets.h"
+#include "config_tree.h"
 
 #define DEPTH_MAX (4 * JSON_DEPTH_MAX) /* blocks of HCL add levels */
 
 #define DAEMON_nobody DAEMON_COUNT
 
+enum secret_form {
+	AS_WHOLE,
+	AS_KEY,
+	AS_MEMBERS,
+	AS_URL,
+	AS_HEADERS,
+	AS_COMMAND,
+	AS_CLOUD,
+};
+
 static const struct {
 	enum daemon_id holder;
-	const char *name;
+	enum secret_form form;
+	char name[24], members[32];
 } kinds[SECRET_KIND_COUNT] = {
 #define X(id, holder, relays, name, form, members) \
-	[SECRET_##id] = { DAEMON_##holder, name },
+	[SECRET_##id] = { DAEMON_##holder, AS_##form, name, members },
 	SECRET_KINDS(X)
 #undef X
 };
+
+_Static_assert(
+    ((SECRET_KIND_COUNT - 1) << SECRET_KIND_SHIFT) <= SECRET_KIND_BITS,
+    "each kind fits into the flags of a field");
 
 void
 config_secrets_names_put(enum daemon_id id, struct buf *out)
@@ -35,84 +54,242 @@ config_secrets_names_put(enum daemon_id id, struct buf *out)
 	}
 }
 
-/* Returns whether the texts in this member are secrets of another daemon. `top`
- * is the key of the file under which the member stands. */
-static bool
-is_withheld(struct slice top, struct slice key, enum daemon_id id)
-{
-	if (slice_starts_with(top, SLICE("acl")))
-		return (id != DAEMON_catalogd &&
-			(slice_is(key, "tokens") ||
-			    slice_ends_with(key, SLICE("_token"))));
-	if (slice_is(top, "enroll"))
-		return (id != DAEMON_catalogd &&
-			(slice_is(key, "secret") || slice_is(key, "ca_key") ||
-			    slice_ends_with(key, SLICE("_token"))));
-	if (slice_is(top, "connect"))
-		return (id != DAEMON_catalogd &&
-			(slice_equal_fold(key, SLICE("private_key")) ||
-			    slice_equal_fold(key, SLICE("PrivateKey")) ||
-			    slice_equal_fold(key, SLICE("token"))));
-	if (slice_is(top, "services") || slice_is(top, "checks") ||
-	    slice_is(top, "watches"))
-		return (id != DAEMON_healthd &&
-			(slice_is(key, "token") ||
-			    slice_equal_fold(key, SLICE("X-Consul-Token"))));
-	return (slice_is(top, "snapshot_agent") ||
-		(slice_is(top, "auto_config") && slice_is(key, "intro_token")));
-}
+/* --- Finding secrets. --- */
+
+/* What the rows say about a node of a tree. */
+struct place {
+	const struct type *type; /* of the node, or of its elements; or NULL */
+	bool has_elements;
+	enum secret_kind kind; /* of the row that the node belongs to */
+	bool is_secret;
+	bool is_shown;
+};
 
 static bool
-is_join(struct slice top)
+is_member(struct slice key, const char *members)
 {
-	return (slice_starts_with(top, SLICE("retry_join")) ||
-		slice_starts_with(top, SLICE("start_join")));
+	while (*members != '\0') {
+		size_t size = strcspn(members, " ");
+
+		if (slice_equal_fold(key, slice(members, size)))
+			return (true);
+		members += size + (members[size] == ' ');
+	}
+	return (false);
+}
+
+static struct place
+place_of_row(const struct slot *slot)
+{
+	enum secret_kind kind = SECRET_KIND_OF(slot->field->flags);
+
+	return ((struct place){
+	    .type = slot->type,
+	    .has_elements = kind_rows[slot->field->kind].form != FORM_ONE,
+	    .kind = kind,
+	    .is_secret = kind != SECRET_none && kinds[kind].form != AS_MEMBERS,
+	});
+}
+
+static struct place
+place_inside(struct place at, const struct json *node, const struct json *child)
+{
+	enum secret_form form = kinds[at.kind].form;
+	const struct slot *slot;
+
+	if (at.kind == SECRET_none) {
+		if (at.has_elements || at.type == NULL)
+			return ((struct place){ .type = at.type });
+		slot = config_tree_slot(at.type, child->key);
+		return (
+		    slot != NULL ? place_of_row(slot) : (struct place){ 0 });
+	}
+	if (form == AS_MEMBERS)
+		at.is_secret |= is_member(child->key, kinds[at.kind].members);
+	else if (form == AS_HEADERS && node->kind == JSON_OBJECT)
+		at.is_shown = !secret_is_named(child->key);
+	else if (form == AS_COMMAND)
+		at.is_shown = child == node->first;
+	return (at);
+}
+
+static struct config_secret
+secret_at(struct place at)
+{
+	return ((struct config_secret){
+	    at.is_secret ? at.kind : SECRET_none, at.is_shown });
 }
 
 static void
-text_pack(struct slice text, bool is_secret, struct buf *out)
+node_visit(
+    const struct json *node, struct place at, config_text_fn *visit, void *arg)
+{
+	if (node->kind == JSON_STRING)
+		visit(arg, node->text, secret_at(at));
+	for (const struct json *in = node->first; in != NULL; in = in->next)
+		node_visit(in, place_inside(at, node, in), visit, arg);
+}
+
+void
+config_secrets_each(const struct json *tree, config_text_fn *visit, void *arg)
+{
+	node_visit(tree, (struct place){ &config_keys_type }, visit, arg);
+}
+
+/* --- Stand-ins. --- */
+
+void
+config_secrets_mask_key(char *text, size_t size)
+{
+	for (size_t i = 0; i < size; i++)
+		if (isalnum((unsigned char)text[i]) || text[i] == '+' ||
+		    text[i] == '/')
+			text[i] = 'x';
+}
+
+static bool
+is_base64(struct slice text)
+{
+	struct buf bytes = { 0 };
+	bool is_valid = base64_decode(text, &bytes) == ERR_OK;
+
+	secret_wipe(&bytes);
+	return (is_valid);
+}
+
+/* The letter names the holder, for config_secrets_are_missing(). */
+static void
+prefix_put(enum secret_kind kind, struct buf *out)
+{
+	buf_put_text(out,
+	    kinds[kind].form == AS_KEY ? CONFIG_WITHHELD_KEY : CONFIG_WITHHELD);
+	buf_put_u8(out, (uint8_t)('A' + kinds[kind].holder));
+}
+
+/* The stand-in of a gossip key decodes to 12 bytes, which no gossipd accepts as
+ * a key. */
+static void
+stand_in_put(struct slice text, enum secret_kind kind, struct buf *out)
 {
 	static uint64_t seed;
-	char stand_in[sizeof(CONFIG_WITHHELD) + 6];
 
-	if (is_secret && text.size > 0) {
-		if (seed == 0)
-			seed = hash_seed();
-		snprintf(stand_in, sizeof(stand_in), CONFIG_WITHHELD "%06x",
-		    (unsigned)hash_bytes(seed, text) & 0xffffff);
-		text = slice_of_text(stand_in);
+	if (seed == 0)
+		seed = hash_seed();
+	prefix_put(kind, out);
+	buf_printf(out, "%07x", (unsigned)hash_bytes(seed, text) & 0xfffffff);
+}
+
+bool
+config_secrets_replace(struct slice text, struct config_secret secret,
+    enum daemon_id id, struct buf *out)
+{
+	enum secret_form form = kinds[secret.kind].form;
+	size_t start = out->size;
+
+	if (secret.kind == SECRET_none || text.size == 0 ||
+	    kinds[secret.kind].holder == id ||
+	    (secret.is_shown && id == DAEMON_httpd))
+		return (false);
+	if (form == AS_CLOUD) {
+		buf_put_slice(out, text);
+		(void)buf_text(out);
+		cloud_line_mask((char *)out->data + start);
+	} else if (form == AS_URL && id == DAEMON_httpd) {
+		secret_put_url(out, text);
+	} else if (form == AS_KEY && !is_base64(text)) {
+		buf_put_slice(out, text);
+		config_secrets_mask_key((char *)out->data + start, text.size);
+	} else {
+		stand_in_put(text, secret.kind, out);
 	}
+	if (!slice_equal(slice_tail(buf_slice(out), start), text))
+		return (true);
+	out->size = start;
+	return (false);
+}
+
+bool
+config_secrets_are_missing(struct slice copy, enum daemon_id id)
+{
+	enum secret_kind kind = SECRET_none + 1;
+	struct buf prefix = { 0 };
+	bool is_found;
+
+	while (kind < SECRET_KIND_COUNT && kinds[kind].holder != id)
+		kind++;
+	if (kind == SECRET_KIND_COUNT || copy.size == 0)
+		return (false);
+	prefix_put(kind, &prefix);
+	is_found =
+	    memmem(copy.data, copy.size, prefix.data, prefix.size) != NULL;
+	buf_deinit(&prefix);
+	return (is_found);
+}
+
+/* --- Packed trees. Daemons of earlier releases read this format too. --- */
+
+static void
+text_pack(struct slice text, struct buf *out)
+{
 	buf_put_be32(out, (uint32_t)text.size);
 	buf_put_slice(out, text);
 }
 
 static void
-node_pack(const struct json *node, struct slice top, enum daemon_id id,
-    bool is_secret, struct buf *out)
+node_pack(const struct json *node, struct place at, struct buf *out,
+    struct buf *spots)
 {
-	is_secret |= is_withheld(top, node->key, id);
-	buf_put_u8(out, (uint8_t)node->kind);
-	buf_put_u8(out, node->boolean);
-	buf_put_u8(out, node->is_blocks);
-	buf_put_u8(out, node->is_integer);
-	text_pack(node->key, false, out);
-	text_pack(node->text, is_secret && node->kind == JSON_STRING, out);
-	if (is_join(top) && node->text.size > 0) {
-		(void)buf_text(out);
-		cloud_line_mask(
-		    (char *)out->data + out->size - node->text.size);
+	const uint8_t head[] = { node->kind, node->boolean, node->is_blocks,
+		node->is_integer };
+
+	buf_put(out, head, sizeof(head));
+	text_pack(node->key, out);
+	if (at.is_secret && node->kind == JSON_STRING) {
+		buf_put_be32(spots, (uint32_t)out->size);
+		buf_put_u8(spots, (uint8_t)at.kind);
+		buf_put_u8(spots, at.is_shown);
 	}
+	text_pack(node->text, out);
 	for (const struct json *in = node->first; in != NULL; in = in->next) {
 		buf_put_u8(out, true); /* a child follows */
-		node_pack(in, top.size > 0 ? top : in->key, id, is_secret, out);
+		node_pack(in, place_inside(at, node, in), out, spots);
 	}
 	buf_put_u8(out, false);
 }
 
 void
-config_secrets_pack(const struct json *tree, enum daemon_id id, struct buf *out)
+config_secrets_pack(
+    const struct json *tree, struct buf *packed, struct buf *spots)
 {
-	node_pack(tree, SLICE(""), id, false, out);
+	node_pack(tree, (struct place){ &config_keys_type }, packed, spots);
+}
+
+void
+config_secrets_narrow(
+    struct slice packed, struct slice spots, enum daemon_id id, struct buf *out)
+{
+	struct reader list = reader(spots);
+	struct buf other = { 0 };
+	size_t done = 0;
+
+	buf_reserve(out, packed.size);
+	while (!reader_done(&list)) {
+		size_t at = read_be32(&list);
+		struct reader in = reader(slice_tail(packed, at));
+		struct slice text = read_bytes(&in, read_be32(&in));
+		struct config_secret secret;
+
+		secret.kind = read_u8(&list);
+		secret.is_shown = read_u8(&list);
+		buf_reset(&other);
+		if (!config_secrets_replace(text, secret, id, &other))
+			continue;
+		buf_put(out, packed.data + done, at - done);
+		text_pack(buf_slice(&other), out);
+		done = packed.size - in.rest.size;
+	}
+	buf_put_slice(out, slice_tail(packed, done));
+	buf_deinit(&other);
 }
 
 static struct json *

@@ -19,6 +19,7 @@
 #include "config_definitions.h"
 #include "config_keys.h"
 #include "config_lines.h"
+#include "config_note.h"
 #include "config_sample.h"
 #include "config_secrets.h"
 #include "config_sources.h"
@@ -255,6 +256,16 @@ misreading_warn(struct config_sources *s, const char *path, enum format format,
 	}
 }
 
+static void
+file_tree_add(struct config_sources *s, const char *path, struct json *tree)
+{
+	tree_add(s, tree);
+	if (config_sample_is(path, tree)) {
+		s->sample = tree;
+		s->sample_path = arena_text(&s->arena, slice_of_text(path));
+	}
+}
+
 /* Merges the text of one file. */
 static enum err
 text_merge(struct config_sources *s, const char *path, const char *format,
@@ -282,14 +293,9 @@ text_merge(struct config_sources *s, const char *path, const char *format,
 	misreading_warn(s, path, is_in, text);
 	err = source_read(
 	    s, path, is_in, arena_copy(&s->arena, text), &tree, why);
-	if (err != ERR_OK || tree == NULL)
-		return (err);
-	tree_add(s, tree);
-	if (config_sample_is(path, tree)) {
-		s->sample = tree;
-		s->sample_path = arena_text(&s->arena, slice_of_text(path));
-	}
-	return (ERR_OK);
+	if (err == ERR_OK && tree != NULL)
+		file_tree_add(s, path, tree);
+	return (err);
 }
 
 static void
@@ -299,40 +305,41 @@ copy_put(struct buf *copy, struct slice part)
 	buf_put_slice(copy, part);
 }
 
-/* The last two words are in keys without effect, which a tree lacks. */
-static bool
-may_hold_secrets(const char *text)
-{
-	static const char words[][16] = { "token", "ca_config", "enroll",
-		"access_key", "add_headers", "client_secret" };
-
-	for (size_t i = 0; i < COUNT_OF(words); i++)
-		if (strcasestr(text, words[i]) != NULL)
-			return (true);
-	return (false);
-}
-
-/* Appends a file to the copy: its path and text or, if it may hold secrets, an
- * empty path and its tree. */
+/* Appends a file to the copy: its path and text or, for a daemon, an empty path
+ * and its tree. */
 static enum err
 copy_add(struct config_sources *s, const char *path, const char *format,
     struct slice text, struct buf *why)
 {
+	const struct config_note_start start = config_note_start(s);
+	struct buf note = { 0 };
 	struct json *tree;
 	enum err err;
 
-	if (s->copy_for == DAEMON_COUNT ||
-	    !may_hold_secrets(arena_text(&s->arena, text))) {
+	if (s->spots == NULL || text.size == 0) {
 		copy_put(s->copy_to, slice_of_text(path));
 		copy_put(s->copy_to, text);
 		return (ERR_OK);
 	}
+	misreading_warn(s, path, format_of(path, format), text);
 	err = source_read(s, path, format_of(path, format), text, &tree, why);
-	if (err == ERR_OK && tree != NULL) {
-		copy_put(s->copy_to, SLICE(""));
-		config_secrets_pack(tree, s->copy_for, s->copy_to);
-	}
-	return (err);
+	if (err != ERR_OK || tree == NULL)
+		return (err);
+	config_note_put(s, start, path, tree, &note);
+	tree->text = buf_slice(&note);
+	copy_put(s->copy_to, SLICE(""));
+	config_secrets_pack(tree, s->copy_to, s->spots);
+	buf_deinit(&note);
+	return (ERR_OK);
+}
+
+static void
+copy_tree_add(struct config_sources *s, struct reader *rd)
+{
+	struct json *tree = config_secrets_unpack(rd, &s->arena);
+
+	if (!rd->has_failed)
+		file_tree_add(s, config_note_take(s, tree), tree);
 }
 
 static enum err
@@ -354,7 +361,7 @@ copy_read(struct config_sources *s, const char *format, struct buf *why)
 		struct slice text = { 0 };
 
 		if (path.size == 0)
-			tree_add(s, config_secrets_unpack(&rd, &s->arena));
+			copy_tree_add(s, &rd);
 		else
 			text = read_bytes(&rd, read_be32(&rd));
 		if (rd.has_failed)
@@ -452,6 +459,13 @@ path_read(struct config_sources *s, const char *path, const char *format,
 	return (err);
 }
 
+enum err
+config_sources_parse(struct config_sources *s, const char *name,
+    struct slice text, struct json **out, struct buf *why)
+{
+	return (source_read(s, name, FORMAT_HCL, text, out, why));
+}
+
 /* Reads the texts of -hcl. */
 static enum err
 texts_read(
@@ -464,8 +478,8 @@ texts_read(
 
 	for (i = 0; err == ERR_OK && i < texts->count; i++) {
 		snprintf(name, sizeof(name), "flags-%zu.hcl", i);
-		err = source_read(s, name, FORMAT_HCL,
-		    slice_of_text(texts->items[i]), &tree, why);
+		err = config_sources_parse(
+		    s, name, slice_of_text(texts->items[i]), &tree, why);
 		if (err == ERR_OK && tree != NULL)
 			tree_add(s, tree);
 	}

@@ -26,7 +26,7 @@ struct config_sources {
 	struct slice hidden_keys; /* a warning of unread keys, or empty */
 	const struct slice *copy; /* lent; copy of the files; NULL: read them */
 	struct buf *copy_to;	  /* lent; NULL unless files are copied */
-	enum daemon_id copy_for;  /* see config_copy() */
+	struct buf *spots; /* lent; NULL unless they are copied as trees */
 };
 
 void config_sources_init(struct config_sources *);
@@ -38,6 +38,9 @@ MUST_CHECK enum err config_sources_read(
 /* Appends a copy of all files that the flags name, with their paths. */
 MUST_CHECK enum err config_sources_copy(struct config_sources *,
     const struct config_flags *, struct buf *copy, struct buf *why);
+/* Reads one text of -hcl as a tree. *out is NULL if the text is empty. */
+MUST_CHECK enum err config_sources_parse(struct config_sources *,
+    const char *name, struct slice text, struct json **out, struct buf *why);
 void config_sources_warn(struct config_sources *, const char *format, ...)
     PRINTF_LIKE(2, 3);
 

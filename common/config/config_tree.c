@@ -206,8 +206,8 @@ value_merge(const struct json *base, const struct json *over,
 	return (node_copy(over, arena));
 }
 
-static const struct slot *
-slot_find(const struct type *type, struct slice key)
+const struct slot *
+config_tree_slot(const struct type *type, struct slice key)
 {
 	const struct shape *shape = type_shape(type);
 	size_t i;
@@ -233,7 +233,7 @@ config_tree_merge(const struct json *base, const struct json *over,
 			if (slice_equal((*at)->key, child->key))
 				break;
 		}
-		slot = type != NULL ? slot_find(type, child->key) : NULL;
+		slot = type != NULL ? config_tree_slot(type, child->key) : NULL;
 		if (*at != NULL && slot != NULL)
 			value = value_merge(*at, child, slot, arena);
 		else

@@ -24,6 +24,10 @@ MUST_CHECK enum err config_tree_read(const struct json *, const struct type *,
     struct arena *, struct slice_list *inert, struct config_hints *,
     struct json **, struct buf *why);
 
+struct slot;
+
+/* Returns the row that a key has in a stanza of this type, or NULL. */
+const struct slot *config_tree_slot(const struct type *, struct slice key);
 /* Merges `over` into a copy of `base`: scalars are replaced, lists appended,
  * maps and stanzas merged key by key. Both were read by config_tree_read. */
 struct json *config_tree_merge(const struct json *base, const struct json *over,

@@ -93,6 +93,20 @@ state_ask(const struct daemon *d, enum reader_request kind, struct buf *answer,
 	return (err);
 }
 
+/* The reader tells daemons by their users, and so withholds the secrets of one
+ * that runs as another's. tokens_check() deals with catalogd. */
+static bool
+is_mistaken(const struct daemon *d, const struct configuration_state *state,
+    struct buf *why)
+{
+	if (d->id == DAEMON_catalogd ||
+	    !config_secrets_are_missing(state->files, d->id))
+		return (false);
+	buf_printf(why, "the reader withholds its secrets: run %s as %s",
+	    daemon_name(d->id), daemon_user(d->id));
+	return (true);
+}
+
 /* Without a launcher there may be no reader, or one for other files, as when
  * only our own unit's flags were changed. */
 void
@@ -109,7 +123,8 @@ configure_connect(struct daemon *d)
 	if (d->configuration < 0 || d->is_launched)
 		return;
 	if (state_ask(d, CONFIGURATION_ACCEPTED, &answer, &state, &why) !=
-	    ERR_OK) {
+		ERR_OK ||
+	    is_mistaken(d, &state, &why)) {
 		log_warn(LOG_NAME,
 		    "Reading the configuration as this daemon's own user",
 		    "reason=\"%s\"", buf_text(&why));
@@ -326,8 +341,8 @@ configure_follow(struct daemon *d)
 
 /* --- The start. --- */
 
-/* Our copy of a file with tokens has no lines, so the reader's hints count if
- * it has refused the files for the same reason. */
+/* The reader of an earlier release sends some files without their lines, so its
+ * hints count if it has refused the files for the same reason. */
 void
 configure_fatal(const struct daemon *d, struct buf *why)
 {

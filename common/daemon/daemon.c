@@ -10,12 +10,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "arguments.h"
 #include "common/base/called.h"
 #include "common/base/library.h"
 #include "common/base/trim.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/newer.h"
-#include "common/config/cloud_line.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
 #include "common/metrics/duty.h"
@@ -399,9 +399,7 @@ arguments_take(struct daemon *d, int argc, char **argv)
 		    daemon_name(d->id));
 	d->run_dir = argv[2];
 	d->argc = argc - 3;
-	d->argv = argv + 3;
-	for (int i = 0; i < d->argc; i++)
-		cloud_line_mask(d->argv[i]);
+	d->argv = arguments_hide(d->id, d->argc, argv + 3);
 }
 
 /* Open the metrics page. The launcher makes its folder, but a daemon that was
@@ -454,20 +452,14 @@ places_give(const struct daemon *d)
 	places_hand_over(&places, d->config);
 }
 
-/* The runner of scripts, which healthd forks in open(), must not inherit the
- * private key. */
 static void
 daemon_open(struct daemon *d)
 {
-	bool has_runner = d->id == helper_rows[HELPER_runner].daemon;
 	struct buf why = { 0 };
 
-	if (has_runner)
-		d->spec->open(d);
 	if (!certificates_load(d, d->config, &why))
 		fatal("%s", buf_text(&why));
-	if (!has_runner)
-		d->spec->open(d);
+	d->spec->open(d);
 	listen_given_check();
 	/* The ports for other agents are not held: those should try elsewhere.
 	 */
@@ -524,11 +516,13 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	signal(SIGPIPE, SIG_IGN);
 	if (watchers.has_keeper)
 		keeper_join(d.id);
+	d.state = xcalloc(1, spec->state_size);
+	if (spec->prepare != NULL)
+		spec->prepare(&d);
 	configure_connect(&d);
 	places_look(&d);
 	configure_start(&d);
 	log_owner_check(&d);
-	d.state = xcalloc(1, spec->state_size);
 	d.loop = ev_default_loop(EVFLAG_NOENV);
 	if (d.loop == NULL)
 		fatal("libev has no loop for us");

@@ -5,6 +5,8 @@
  *
  * and passes a struct daemon_spec to daemon_main(), which takes these steps:
  *
+ *     arguments_hide   removes the secrets of other daemons from the flags
+ *     spec->prepare    forks the helpers that must not see the configuration
  *     configure_start  reads flags and files, as `consul agent` does
  *     certificates     loads libssl and the TLS files, if they are used
  *     spec->open       opens all that needs privileges: ports, keys, files
@@ -13,9 +15,6 @@
  *     privsep_lock     installs seccomp on every thread
  *     spec->start      starts timers and sends the first requests
  *     event loop       calls spec->turn after each turn, then flushes edges
- *
- * healthd runs spec->open before it loads the certificates, so that its runner
- * of scripts does not inherit the private key.
  *
  * A daemon handles these signals:
  *
@@ -75,7 +74,7 @@ struct daemon {
 	struct drain drain;
 	ev_idle busy; /* see daemon_turn_again() */
 	int argc;
-	char **argv; /* without -run-dir */
+	char **argv; /* without -run-dir; see arguments_hide() */
 	int exit_status;
 	int configuration; /* owned; see configuration.h; -1: no reader */
 	bool is_launched;  /* started by `proconsul agent` */
@@ -113,6 +112,9 @@ struct daemon_spec {
 	/* Guards the edges that this daemon binds (ipc_guard.h); NULL if it
 	 * binds none. */
 	const struct guard_calls *guard;
+	/* Called before the configuration is read, to fork a helper that must
+	 * not inherit it. May be NULL. */
+	void (*prepare)(struct daemon *);
 };
 
 int daemon_main(const struct daemon_spec *, int argc, char **argv);

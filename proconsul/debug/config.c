@@ -15,6 +15,7 @@
 #include "debug.h"
 #include "common/model/check_fields.h"
 #include "proconsul/audit/audit.h"
+#include "proconsul/launcher/daemon_arguments.h"
 #include "proconsul/lib/doc.h"
 
 #define UNITS_CONFIG_DIR "/etc/proconsul.d"
@@ -436,7 +437,7 @@ process_add(
 	    **before == '\0' ? "flags"
 			     : run_printf(run, "flags of %s",
 				   daemon_name((enum daemon_id)p->subject)),
-	    argc, argv);
+	    argc, daemon_arguments_unmask(&run->arena, p->pid, argc, argv));
 	*before = line;
 }
 

@@ -14,6 +14,7 @@
 #include "common/codec/secret.h"
 #include "common/config/config_copy.h"
 #include "common/daemon/configuration.h"
+#include "daemon_arguments.h"
 #include "daemon_process.h"
 #include "place_parts.h"
 
@@ -140,6 +141,8 @@ accepted_load(const char *run_dir, int argc, char **argv, struct buf *why)
 	struct accepted a;
 
 	accepted_open(&a, run_dir, argc, argv);
+	if (run_dir != NULL)
+		argv = daemon_arguments_unmask(&a.arena, 0, argc, argv);
 	config = a.has_files ? config_load_copy(argc, argv, a.base, why)
 			     : config_load(argc, argv, why);
 	accepted_close(&a);

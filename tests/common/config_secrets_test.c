@@ -1,10 +1,12 @@
-/* The keys of ACLs, and which daemon gets which token with them. */
+/* The keys of ACLs, and which daemon gets which secret of files and flags. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include "common/config/config.h"
+#include "common/config/config_arguments.h"
+#include "common/config/config_check.h"
 #include "common/config/config_secrets.h"
 #include "tests/lib/tap.h"
 
@@ -15,9 +17,11 @@
 	"service { name = \"s\", port = 1, tags = [], token = \"HEALTH\"\n" \
 	"  connect { sidecar_service { token = \"HEALTH\" } } }\n"          \
 	"check { name = \"c\", ttl = \"1s\", token = \"HEALTH\" }\n"        \
-	"watches = [{ type = \"nodes\", stale = true, token = \"HEALTH\" }]\n"
+	"watches = [{ type = \"nodes\", stale = true, args = [\"true\"],\n" \
+	"  token = \"HEALTH\" }]\n"
 
 #define DIGITS "0123456789abcdef0123456789abcdef"
+#define KEY    "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s="
 #define SECURED                                            \
 	"acl { enabled = true }\nverify_incoming = true\n" \
 	"verify_outgoing = true\nverify_server_hostname = true\n"
@@ -194,6 +198,116 @@ test_new_spellings_win(void)
 }
 
 static void
+test_httpd_gets_only_what_it_shows_of_a_check(void)
+{
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		config_free(load_as(id,
+		    "check { name = \"c\", body = \"HIDDEN\"\n"
+		    "http = \"http://u:HIDDEN@URL/?api_key=HIDDEN\"\n"
+		    "args = [\"PROGRAM\", \"HIDDEN\"]\n"
+		    "header { Cookie = [\"HIDDEN\"], Host = [\"HOST\"] } }"));
+		CHECK(copy_has("HIDDEN") == (id == DAEMON_healthd));
+		CHECK(copy_has("@URL/") + copy_has("PROGRAM") +
+			  copy_has("HOST") ==
+		      (id == DAEMON_healthd || id == DAEMON_httpd ? 3 : 0));
+	}
+}
+
+static void
+test_the_stand_in_of_the_gossip_key_follows_the_key(void)
+{
+	struct config *a = load_as(DAEMON_dnsd, "encrypt = \"" KEY "\"");
+	struct config *same = load_as(DAEMON_dnsd, "encrypt = \"" KEY "\"");
+	struct config *b = load_as(DAEMON_dnsd, "encrypt = \"" DIGITS "\"");
+
+	CHECK(a->keys.encrypt.size > 0 && !slice_is(a->keys.encrypt, KEY));
+	CHECK(slice_equal(a->keys.encrypt, same->keys.encrypt));
+	CHECK(!slice_equal(a->keys.encrypt, b->keys.encrypt));
+	CHECK(config_secrets_are_missing(buf_slice(&copy), DAEMON_gossipd));
+	CHECK(!config_secrets_are_missing(buf_slice(&copy), DAEMON_healthd));
+	config_free(a);
+	config_free(same);
+	config_free(b);
+	CHECK(load_as(DAEMON_dnsd, "\nencrypt = \"abcde!\"") == NULL);
+	CHECK(strstr(buf_text(&refusal), "at input byte 5\n") != NULL);
+	CHECK(strstr(buf_text(&refusal), ":2: encrypt is set here") != NULL);
+	CHECK(!copy_has("abcde"));
+}
+
+static void
+test_keys_without_effect_leave_only_their_warning(void)
+{
+	static const char text[] = "cloud { client_secret = \"HIDDEN\" }";
+	struct config *file = load_as(DAEMON_COUNT, text);
+	struct config *tree = load_as(DAEMON_healthd, text);
+
+	CHECK(!copy_has("HIDDEN"));
+	CHECK(file->warning_count > 0);
+	CHECK_EQ(tree->warning_count, file->warning_count);
+	for (size_t i = 0; i < tree->warning_count; i++)
+		CHECK(strcmp(tree->warnings[i], file->warnings[i]) == 0);
+	config_free(file);
+	config_free(tree);
+}
+
+/* Loads the flags in `copy`. */
+static struct config *
+flags_load(int argc)
+{
+	char *argv[8], *word = (char *)copy.data;
+
+	for (int i = 0; i < argc; i++, word += strlen(word) + 1)
+		argv[i] = word;
+	return (config_load(argc, argv, &refusal));
+}
+
+static void
+test_each_daemon_keeps_its_own_flags(void)
+{
+	char dev[] = "-dev", key[] = "--encrypt=" KEY, flag[] = "-hcl";
+	char hcl[] = AGENT HEALTH
+	    "partition = \"default\" cloud { client_secret = \"FORMER\" }\n"
+	    "acl_token = <<EOT\nAGENT\nEOT\nnode_name = \"kept\"";
+	char *argv[] = { dev, key, flag, hcl };
+	struct config *c;
+
+	for (enum daemon_id id = 0; id <= DAEMON_COUNT; id++) {
+		buf_reset(&copy);
+		if (id < DAEMON_COUNT)
+			config_arguments_narrow(id, 4, argv, &copy);
+		else
+			config_arguments_mask(4, argv, &copy);
+		CHECK(copy_has(KEY) == (id == DAEMON_gossipd));
+		CHECK(copy_has("AGENT") == (id == DAEMON_catalogd));
+		CHECK(copy_has("HEALTH") == (id == DAEMON_healthd));
+		CHECK(!copy_has("FORMER"));
+		c = flags_load(4);
+		CHECK(c != NULL && strcmp(c->node_name, "kept") == 0 &&
+		      c->keys.encrypt.size > 0);
+		CHECK(id == DAEMON_COUNT ||
+		      config_check_start(c, &refusal) == ERR_OK);
+		config_free(c);
+	}
+	CHECK_EQ(
+	    copy.size, sizeof(dev) + sizeof(key) + sizeof(flag) + sizeof(hcl));
+}
+
+static void
+test_a_mistake_in_flags_keeps_its_line(void)
+{
+	char dev[] = "-dev", *argv[] = { dev, NULL };
+	char hcl[] = "-hcl=acl_token = <<EOT\nAGENT\nEOT\n/* \n */ ports { dns "
+		     "= 99999 }";
+
+	argv[1] = hcl;
+	buf_reset(&copy);
+	buf_reset(&refusal);
+	config_arguments_narrow(DAEMON_dnsd, 2, argv, &copy);
+	CHECK(flags_load(2) == NULL);
+	CHECK(strstr(buf_text(&refusal), "flags-0.hcl:5: ") != NULL);
+}
+
+static void
 test_names_of_secrets(void)
 {
 	static const char *const names[DAEMON_COUNT] = {
@@ -220,6 +334,11 @@ main(void)
 	RUN(test_a_tree_says_what_its_file_does);
 	RUN(test_old_spellings);
 	RUN(test_new_spellings_win);
+	RUN(test_httpd_gets_only_what_it_shows_of_a_check);
+	RUN(test_the_stand_in_of_the_gossip_key_follows_the_key);
+	RUN(test_keys_without_effect_leave_only_their_warning);
+	RUN(test_each_daemon_keeps_its_own_flags);
+	RUN(test_a_mistake_in_flags_keeps_its_line);
 	RUN(test_names_of_secrets);
 	return (tap_done());
 }

@@ -242,9 +242,10 @@ test_a_script_gets_no_socket_or_further_pipe(void)
 int
 main(void)
 {
-	struct config_keys keys = { 0 };
+	static const struct config config = { .log_level = LOG_LEVEL_INFO };
 
-	ends = runner_start(&keys);
+	ends = runner_start(0, NULL);
+	runner_configure(&ends, &config, true);
 	RUN(test_more_runs_than_there_is_room_for);
 	RUN(test_more_input_than_a_script_may_be_given);
 	RUN(test_processes_are_limited_of_an_own_user_only);

@@ -1,0 +1,274 @@
+#!/usr/bin/env python3
+"""Puts a marker into every secret key, and looks for it in every process of an agent.
+
+The keys come from the rows of the configuration, by `build/pages secrets`. A new secret needs an
+entry in value_of() only if the agent refuses a UUID as its value.
+"""
+
+import base64
+import collections
+import contextlib
+import json
+import os
+import re
+import shlex
+import shutil
+import sys
+import tempfile
+import uuid
+from pathlib import Path
+
+import network
+from agents import DAEMONS, table, tree, wait_for
+from ca_key_test import FORKER, PARSER, memory
+from restarts_stage import BUILD, Launcher, Supervisord, Systemd, run
+from tap import Tap
+
+Row = collections.namedtuple("Row", "path type kind holder relays members")
+ROWS = [Row(*line.split("\t")) for line in run(BUILD / "pages", "secrets").stdout.splitlines()]
+RUNNER, PROBER, FINDER = "healthd-runner", "healthd-prober", "gossipd-finder"
+PROCESSES = {*DAEMONS, RUNNER, PROBER, FORKER, PARSER}
+# Their newer names are set too, and replace them before any daemon keeps them.
+REPLACED = ("acl.tokens.agent_master", "acl.tokens.master")
+# healthd sends the token with the queries of watches that have none. The finder reads a cloud's
+# variables before it clears its environment.
+VARIABLES = {
+    "CONSUL_HTTP_TOKEN": {"healthd", "catalogd", "raftd", FINDER},
+    "CONSUL_LOCAL_CONFIG": {FINDER},
+    "AWS_SECRET_ACCESS_KEY": {FINDER},
+}
+
+
+class Marks:
+    """A configuration with a new marker in every secret key, and who may have each marker."""
+
+    def __init__(self, agent):
+        self.address, self.folder = agent.address, Path(tempfile.mkdtemp(dir=agent.home))
+        self.settings, self.marks = {}, []
+        for row in ROWS:
+            mark, value = self.value_of(row)
+            self.marks.append((row, mark))
+            self.put(row.path, value)
+
+    def new_ca(self):
+        folder = Path(tempfile.mkdtemp(dir=self.folder))
+        run(BUILD / "proconsul", "tls", "ca", "create", cwd=folder)
+        return [(folder / f"consul-agent-ca{end}.pem").read_text() for end in ("", "-key")]
+
+    def value_of(self, row):
+        """Returns a marker, and a valid value that holds it."""
+        mark, nowhere = str(uuid.uuid4()), f"{self.address}:1"
+        if row.kind == "gossip_key":
+            return (base64.b64encode(os.urandom(32)).decode(),) * 2
+        if row.path == "enroll.secret":
+            return (os.urandom(32).hex(),) * 2
+        if row.path == "enroll.ca_key":
+            self.ca, key = self.new_ca()
+            self.put("enroll.ca_cert", self.ca)
+            return key.splitlines()[1], key
+        if row.kind == "ca_config":
+            key = self.new_ca()[1]
+            return key.splitlines()[1], {"private_key": key}
+        if row.path == "acl.tokens.initial[]":
+            ids = {"accessor_id": str(uuid.uuid4()), "secret_id": mark}
+            return mark, {"policy": "global-management", **ids}
+        if row.path.endswith(".tagged_addresses"):
+            return mark, {"token": {"address": mark, "port": 1}}
+        handler = {"path": f"http://{nowhere}/", "header": {"X-Mark": [mark, "and more"]}}
+        cloud = f"provider=aws region=r endpoint=http://{nowhere} tag_key=k tag_value=v "
+        by_kind = {
+            "check_url": f"http://user:{mark}@{nowhere}/",
+            "check_header": {"Authorization": [mark]},
+            "check_command": ["/bin/true", mark],
+            "watch": {"type": "nodes", "handler_type": "http", "http_handler_config": handler},
+            "cloud": [cloud + "access_key_id=id secret_access_key=" + mark],
+        }
+        by_type = {"text": mark, "list of texts": [mark], "list of stanzas": {"secret_id": mark}}
+        member = (row.members.split() or ["any"])[0]
+        return mark, by_kind.get(row.kind, by_type.get(row.type, {member: mark}))
+
+    def put(self, path, value):
+        """Set a key. Each list has one element, and each service and check is made valid."""
+        *stanzas, last = path.split(".")
+        at = self.settings
+        for i, name in enumerate(stanzas):
+            first = self.stanza(name.removesuffix("[]"), "-".join(stanzas[: i + 1]))
+            if name.endswith("[]"):
+                at = at.setdefault(name[:-2], [first])[0]
+            else:
+                at = at.setdefault(name, first)
+        at[last.removesuffix("[]")] = [value] if last.endswith("[]") else value
+
+    @staticmethod
+    def stanza(name, path):
+        label = re.sub(r"\W|_", "", path.replace("[]", "list"))
+        if name in ("check", "checks"):
+            return {"id": label, "name": label, "interval": "1s"}
+        if name in ("service", "services"):
+            return {"name": label, "port": 1}
+        return {"destination_name": "other", "local_bind_port": 2} if name == "upstreams" else {}
+
+    def parts(self):
+        """Returns the settings without the gossip key, and what must override them.
+
+        The agent refuses some keys that it does not use, so these are set and then emptied."""
+        settings = json.loads(json.dumps(self.settings))
+        key = settings.pop("encrypt")
+        emptied = {}
+        for row in ROWS:
+            if row.kind == "unused" and row.type == "text":
+                stanza, name = row.path.split(".")
+                emptied.setdefault(stanza, {})[name] = ""
+        return key, settings, emptied
+
+
+def memories_of(agent):
+    """The name and bytes of each daemon and helper. Supervisors and readers have all secrets."""
+    processes = table()
+    for pid in tree(agent.process.pid, processes):
+        name = processes[pid][1]
+        if name.startswith(DAEMONS):
+            with contextlib.suppress(OSError):  # a helper has ended
+                shown = b"".join(
+                    Path(f"/proc/{pid}/{f}").read_bytes() for f in ("cmdline", "environ")
+                )
+                yield name, shown, memory(pid)
+
+
+def faults_of(agent, current, *earlier):
+    faults, seen = [], list(memories_of(agent))
+    assert {name for name, _, _ in seen} >= PROCESSES, [name for name, _, _ in seen]
+
+    def search(what, forms, allowed):
+        having = {name for name, _, data in seen if any(form in data for form in forms)}
+        showing = {name for name, shown, _ in seen if forms[0] in shown} - {FINDER}
+        faults.extend(f"{what} is in the memory of {name}" for name in sorted(having - allowed))
+        faults.extend(f"{what} is shown by /proc for {name}" for name in sorted(showing))
+        return having
+
+    for marks in (current, *earlier):
+        for row, mark in marks.marks:
+            forms = [mark.encode()]
+            if row.kind == "gossip_key":
+                forms.append(base64.b64decode(mark))
+            having = search(row.path, forms, {row.holder, *row.relays.split()})
+            is_held = marks is current and row.holder != "nobody" and row.path not in REPLACED
+            if is_held and row.holder not in having:
+                faults.append(f"{row.path} is not in the memory of {row.holder}")
+    for name, allowed in VARIABLES.items():
+        search(name, [agent.variables[name].encode()], allowed)
+    return faults
+
+
+def check(agent, *marks):
+    faults = faults_of(agent, *marks)
+    assert not faults, "\n".join(faults)
+
+
+def write(agent, marks, as_flags):
+    """Write the configuration. Returns the flags that have the secrets, if the files do not."""
+    key, settings, emptied = marks.parts()
+    files = {"emptied.json": emptied, "a.json": {"encrypt": key, **settings}, "ca.pem": marks.ca}
+    if as_flags:
+        files["a.json"] = {}
+    for name, content in files.items():
+        (marks.folder / name).write_text(content if name == "ca.pem" else json.dumps(content))
+    common = {
+        "server": True,
+        "bootstrap_expect": 1,
+        "node_name": agent.name,
+        "bind_addr": agent.address,
+        "client_addr": agent.address,
+        "consul_version": "1.22",  # which goes on if start_join finds nobody
+        "performance": {"raft_multiplier": 1},
+        "enable_local_script_checks": True,
+        "acl": {"enabled": True},
+        "connect": {"enabled": True},
+        "ca_file": f"{agent.config}/ca.pem",
+        **dict.fromkeys(("verify_incoming_rpc", "verify_outgoing", "verify_server_hostname"), True),
+    }
+    marks.folder.chmod(0o755)
+    agent.configure(marks.folder, common)
+    return ["-encrypt", key, *("-hcl=" + json.dumps(part) for part in (settings, emptied))]
+
+
+def start(agent, flags):
+    """Give all daemons these flags and the variables, as a user of this supervisor would."""
+    if isinstance(agent, Systemd):
+        words = " ".join(re.sub(r"""([\\"' ])""", r"\\\1", flag) for flag in flags)
+        lines = (
+            f"{k}={json.dumps(v)}\n"
+            for k, v in {**agent.variables, "PROCONSUL_FLAGS": words}.items()
+        )
+        (agent.root / "etc/default/proconsul").write_text("".join(lines))
+    elif isinstance(agent, Supervisord):
+        last = f"-config-dir={agent.config}"
+        agent.conf.write_text(agent.conf.read_text().replace(last, shlex.join([last, *flags])))
+    else:
+        agent.command = lambda: Launcher.command(agent) + flags
+    agent.environment |= agent.variables
+    agent.start()
+    wait_for("a leader", lambda: agent.get("/v1/status/leader"))
+    wait_for("all processes", lambda: all(map(agent.daemon, PROCESSES)), every=0.2)
+
+
+def stop(agent):
+    if isinstance(agent, Systemd):
+        run(*agent.inside(), "systemctl", "stop", "proconsul.target", "proconsul*")
+    else:
+        agent.kill()
+    data = agent.root / Path(agent.data).relative_to("/")
+    for entry in data.iterdir():
+        shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
+
+
+def reload(agent):
+    run(*agent.operator(), "daemon", "reload", f"-run-dir={agent.find_run_dir()}")
+
+
+def from_files(agent):
+    first, second = Marks(agent), Marks(agent)
+    write(agent, first, as_flags=False)
+    start(agent, [])
+    check(agent, first)
+    write(agent, second, as_flags=False)
+    reload(agent)
+    check(agent, second, first)
+
+
+def from_flags(agent):
+    stop(agent)
+    marks = Marks(agent)
+    start(agent, write(agent, marks, as_flags=True))
+    check(agent, marks)
+    reload(agent)
+    check(agent, marks)
+
+
+def story(agent):
+    agent.prepare()
+    from_files(agent)
+    from_flags(agent)
+
+
+def main():
+    network.private()
+    os.umask(0o022)
+    with Tap() as tap, tempfile.TemporaryDirectory(prefix="proconsul-secrets-") as folder:
+        Path(folder).chmod(0o755)
+        loopback = network.Loopback()
+        # The test moves into the network of systemd's machine, so that comes last.
+        for n, supervisor in enumerate((Launcher, Supervisord, Systemd), 1):
+            name = supervisor.__name__.lower()
+            if not name.startswith("".join(sys.argv[1:])):
+                continue
+            agent = supervisor(f"s{n}", loopback.address(n), folder)
+            agent.variables = {variable: str(uuid.uuid4()) for variable in VARIABLES}
+            try:
+                tap.test(f"{name}: only its holder has a secret of files or flags", story, agent)
+            finally:
+                agent.kill()
+
+
+if __name__ == "__main__":
+    main()
