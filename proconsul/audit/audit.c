@@ -29,15 +29,16 @@
 	    "Only the suite with this run directory. Without it every suite "  \
 	    "that runs here.")                                                 \
 	F(BOOL, is_summary, "summary", "", false,                              \
-	    "One screen: a row for each daemon, then the differences. The "    \
-	    "default on a terminal.")                                          \
+	    "Only the first screen: a row for each process, then the "         \
+	    "differences. The default on a terminal.")                         \
 	F(BOOL, is_long, "long", "", false,                                    \
-	    "Every fact. The default if the output is no terminal.")           \
+	    "That screen, then every fact. The default if the output is no "   \
+	    "terminal.")                                                       \
 	F(BOOL, is_quiet, "quiet", "", false,                                  \
 	    "Only what is not as declared.")                                   \
 	F(BOOL, is_declared, "declared", "", false,                            \
-	    "Only print what is declared: daemons, edges and what they may "   \
-	    "carry, system calls.")
+	    "Only print what is declared: processes, secrets, edges and what " \
+	    "they may carry, system calls. No agent has to run.")
 OPTIONS(audit_options, AUDIT_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -86,9 +87,8 @@ static void
 finder_excuse(struct audit_report *r, const struct audit_process *p)
 {
 	struct audit_block *block = &r->blocks[r->count - 1];
-	const struct audit_report own = { .blocks = block, .count = 1 };
 
-	if (audit_count(&own, AUDIT_DIFFERENT) == 0 ||
+	if (audit_block_count(block, AUDIT_DIFFERENT) == 0 ||
 	    (!p->is_young && audit_is_running(p->pid)))
 		return;
 	r->is_changing = true;
@@ -152,7 +152,8 @@ missing_report(
 		audit_add(
 		    r, AUDIT_SAME, "processes", "one, with a CA", "none", "");
 	else {
-		block->brief = (struct audit_brief){ "-", "-", "-", "-" };
+		block->brief =
+		    (struct audit_brief){ "-", "-", "-", "-", "-", NULL };
 		r->is_changing = true;
 		audit_add(r, AUDIT_DIFFERENT, "processes", "one", "missing",
 		    "it does not run");
@@ -254,6 +255,27 @@ users_report(const struct audit_suite *suite, struct audit_report *r)
 }
 
 static void
+parents_compare(const struct audit_suite *suite, struct audit_report *r)
+{
+	for (size_t i = 0; i < suite->parent_count; i++) {
+		const struct audit_parent *parent = &suite->parents[i];
+		struct audit_block *block = audit_block_add(
+		    r, "parent", parent->declared.name, parent->process.pid);
+		const char *network = audit_compare_parent(r, suite, parent);
+
+		block->brief = audit_brief_of_parent(r->arena, parent, network);
+	}
+	/* Only their sockets tie readers and keeper to the suite. */
+	if (suite->parent_count > 0 || !suite->has_reader ||
+	    !r->lacks_privilege)
+		return;
+	audit_block_add(r, "parent", suite->has_keeper ? "keeper" : "reader", 0)
+	    ->brief = (struct audit_brief){ "?", "?", "?", "?", "all", NULL };
+	audit_add(
+	    r, AUDIT_UNSEEN, "processes", "as the tables say", "hidden", "");
+}
+
+static void
 missed_report(struct audit_report *r, const struct audit_suite *suite)
 {
 	audit_block_add(r, "suite", "other processes", 0);
@@ -269,6 +291,7 @@ suite_compare(const struct audit_suite *suite, struct audit_report *r)
 {
 	users_report(suite, r);
 	landlock_report(suite, r);
+	parents_compare(suite, r);
 	for (size_t subject = 0; subject < AUDIT_SUBJECTS; subject++) {
 		if (process_count(suite, subject) == 0)
 			missing_report(r, suite, subject);
@@ -277,6 +300,7 @@ suite_compare(const struct audit_suite *suite, struct audit_report *r)
 				process_compare(r, suite, &suite->processes[i]);
 	}
 	audit_compare_holders(r, suite);
+	audit_secrets_add(r, suite);
 	if (has_ca(suite))
 		audit_compare_ca(r, suite);
 	audit_enroll_add(r, suite);
@@ -318,6 +342,7 @@ suite_report(struct audit_suite *suite, struct audit_report *r)
 		return;
 	}
 	audit_suite_declare(suite);
+	audit_parents_find(suite);
 	r->data_dir = suite->data_dir;
 	suite_compare(suite, r);
 	audit_suite_deinit(suite);
@@ -461,6 +486,8 @@ audit_show(const struct audit_result *result, const struct audit_options *o,
 		else
 			say_error("No suite runs here that %s may see",
 			    geteuid() == 0 ? "root" : "this user");
+		say_error(ADVICE("The declared privileges are printed by "
+				 "proconsul audit -declared"));
 		return (EXIT_UNKNOWN);
 	}
 	if (is_json) {
@@ -499,7 +526,7 @@ audit_work(struct run *run, const void *options)
 		return (EXIT_UNKNOWN);
 	}
 	if (o->is_declared) {
-		audit_print_tables();
+		audit_print_tables(&run->arena);
 		return (0);
 	}
 	look_until_sure(o, &result);

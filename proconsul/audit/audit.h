@@ -7,6 +7,7 @@
  *	audit_sockets.c  finds the sockets that processes hold, and who
  *	                 holds the other ends
  *	audit_holders.c  finds other processes that hold sockets of daemons
+ *	audit_parents_find.c  finds the launcher, the readers or the keeper
  *	audit_parse.c    parses files of /proc                         (core)
  *	audit_places.c   looks at the folders and files of the suite
  *	audit_config.c   gets the configuration that the daemons run on
@@ -16,10 +17,13 @@
  *	audit_record.c   compares the privileges that it recorded      (core)
  *	audit_edges.c    compares folders, and the ends of edges       (core)
  *	audit_held.c     checks that holders take no input             (core)
+ *	audit_parents.c  compares a parent with its row                (core)
  *	audit_ca.c       checks what guards the key of Connect's CA    (core)
  *	audit_report.c   collects the lines of the report              (core)
- *	audit_brief.c    sums up a process for its row of the summary
- *	audit_print.c    prints the report: whole, as a summary and as JSON
+ *	audit_secrets.c  lists the secrets that each process gets
+ *	audit_brief.c    sums up a process for its row of the screen
+ *	audit_screen.c   prints the screen with which a report begins
+ *	audit_print.c    prints the details, and the report as JSON
  *	audit_tables.c   prints the declaration alone
  *
  * Memory  all of it lives in the arena of the run
@@ -33,6 +37,7 @@
 #include "common/base/arena.h"
 #include "common/config/config.h"
 #include "common/daemon/powers_record.h"
+#include "common/daemon/privsep_parents.h"
 #include "common/base/wiring.h"
 
 #define AUDIT_SUBJECTS	    (DAEMON_COUNT + HELPER_COUNT)
@@ -67,17 +72,21 @@ struct audit_line {
 	unsigned count;	  /* how often the very same was found */
 };
 
-/* The cells of a process's row in the summary. */
+/* The cells of a process's row in the screen. Lists have commas. */
 struct audit_brief {
 	const char *user; /* NULL: the block has no row */
-	const char *ports, *files, *keys;
+	const char *capabilities, *network, *writes, *secrets;
+	/* Printed below the table; NULL if the cell says it all. */
+	const char *capability_names;
 };
 
 struct audit_block {
-	const char *kind; /* "daemon", "helper", "holder", "edge", "folder" */
+	const char *kind; /* "daemon", "parent", "holder", "edge" and others */
 	const char *name;
 	pid_t pid; /* 0: no process */
 	struct audit_brief brief;
+	bool
+	    is_outdated; /* a parent of another release, with more privileges */
 	struct audit_line *lines;
 	size_t count, capacity;
 };
@@ -98,6 +107,7 @@ struct audit_block *audit_block_add(struct audit_report *, const char *kind,
 /* Add a line to the last block. If an equal one is there, its count grows. */
 void audit_add(struct audit_report *, enum audit_verdict, const char *what,
     const char *declared, const char *found, const char *hint);
+size_t audit_block_count(const struct audit_block *, enum audit_verdict);
 size_t audit_count(const struct audit_report *, enum audit_verdict);
 char *audit_text(struct arena *, const char *format, ...) PRINTF_LIKE(2, 3);
 
@@ -152,8 +162,9 @@ struct audit_socket {
 struct audit_handle {
 	int number; /* -1: a mapping */
 	bool reads, writes;
-	bool is_awaited;		   /* a holder waits for input on it */
-	const char *target;		   /* as /proc shows it */
+	bool is_inherited;  /* lacks O_CLOEXEC, which our programs always set */
+	bool is_awaited;    /* a holder waits for input on it */
+	const char *target; /* as /proc shows it */
 	const struct audit_socket *socket; /* NULL: none */
 	/* For a socket that is in no table, like "TCPv6"; NULL: unknown. */
 	const char *protocol;
@@ -194,6 +205,16 @@ struct audit_process {
 	enum err record_err;
 	const char *record_why;
 	struct powers_record record;
+};
+
+/* The launcher, a reader or the keeper. */
+struct audit_parent {
+	enum parent_id id;
+	struct privsep_parent declared;
+	struct audit_process process; /* as of a holder, and with its program */
+	const char *serves;	      /* a reader's daemon; else NULL */
+	bool is_other_program;	      /* than the one that audits */
+	bool has_read_only_root;
 };
 
 /* --- What is declared. --- */
@@ -279,6 +300,8 @@ struct audit_suite {
 	/* Other processes that have sockets of the daemons, too. */
 	struct audit_process *holders;
 	size_t holder_count;
+	struct audit_parent *parents;
+	size_t parent_count;
 	size_t missed;	       /* processes left out: too many, or unreadable */
 	struct config *config; /* owned; NULL: could not be read */
 	const char *config_why;
@@ -290,6 +313,7 @@ struct audit_suite {
 	/* catalogd, if there is no reader and it has a file of its own. */
 	const struct audit_process *token_reader;
 	bool has_reader; /* which opens the configuration for the daemons */
+	bool has_keeper; /* its socket is there */
 	bool has_enroll_flag; /* -hcl has that stanza, for all daemons to see */
 	struct audit_socket *sockets; /* all in RUN, whoever holds them */
 	size_t socket_count;
@@ -359,7 +383,17 @@ MUST_CHECK bool audit_file_read(const char *path, struct buf *out);
  * sockets are searched for in other processes. */
 bool audit_is_guarded(
     const struct audit_process *, const struct audit_handle *);
+/* Returns the daemon that has this socket too, or NULL. */
+const struct audit_process *audit_owner_find(
+    const struct audit_suite *, const struct audit_handle *);
 void audit_holders_find(struct audit_suite *);
+/* Returns whether a process's arguments begin with the command of this kind of
+ * parent. Its file may have any name. */
+bool audit_runs_command(struct arena *, pid_t, enum parent_id);
+/* Call this after audit_suite_declare(). */
+void audit_parents_find(struct audit_suite *);
+/* Returns the protocol of a descriptor, like "TCPv6"; NULL if it is unknown. */
+const char *audit_protocol_read(struct arena *, pid_t, int number);
 /* Find the sockets behind the handles, and all that are in the run
  * directory. */
 void audit_sockets_look(struct audit_suite *);
@@ -368,7 +402,7 @@ MUST_CHECK bool audit_parse_status(
     struct slice text, struct arena *, struct audit_thread *);
 void audit_parse_limits(
     struct slice text, struct arena *, struct audit_process *);
-/* Set `reads` and `writes` from the flags in fdinfo. */
+/* Set `reads`, `writes` and `is_inherited` from the flags in fdinfo. */
 void audit_parse_flags(struct slice text, struct audit_handle *);
 /* Returns whether the fdinfo of an epoll instance watches this file for input.
  */
@@ -381,6 +415,11 @@ MUST_CHECK bool audit_parse_unix(
 /* Returns AUDIT_TCP or AUDIT_UDP for the `protocol` of a handle, if it is. */
 enum audit_family audit_protocol_family(const char *);
 
+/* Returns the capabilities that any thread has in this set. */
+uint64_t audit_set_of(const struct audit_process *, enum audit_set);
+/* Returns their names with commas, or "none", "all" or "all but ...". */
+const char *audit_set_text(struct arena *, uint64_t set);
+
 void audit_compare_process(struct audit_report *, const struct audit_process *,
     const struct audit_declared *);
 void audit_compare_handles(struct audit_report *, const struct audit_process *,
@@ -392,25 +431,49 @@ void audit_compare_place(struct audit_report *, const struct audit_place *);
  * the ends of its connections. */
 void audit_compare_ends(
     struct audit_report *, const struct audit_suite *, enum daemon_id peer);
+/* Returns what the screen says of the parent's network. */
+const char *audit_compare_parent(struct audit_report *,
+    const struct audit_suite *, const struct audit_parent *);
 /* Add a block for each holder. */
 void audit_compare_holders(struct audit_report *, const struct audit_suite *);
 /* Add the block of the CA's key, for a server with Connect. */
 void audit_compare_ca(struct audit_report *, const struct audit_suite *);
 /* Add the block of the secrets of enrollment, if the agent has any. */
 void audit_enroll_add(struct audit_report *, const struct audit_suite *);
-/* Returns whether a daemon may hold such secrets. */
+/* Returns whether a daemon may hold such secrets; without a suite, under any
+ * configuration. */
 bool audit_enroll_is_holder(const struct audit_suite *, enum daemon_id);
+/* Add the block of the configuration's secrets. */
+void audit_secrets_add(struct audit_report *, const struct audit_suite *);
+/* Returns the secrets of a subject, with commas. Without a suite, returns those
+ * that it gets under any configuration. */
+const char *audit_secrets_text(
+    struct arena *, const struct audit_suite *, size_t subject);
 /* Add the blocks of the edges, the run directory and the data directory. */
 void audit_places_look(struct audit_report *, const struct audit_suite *);
 
+/* Returns a list with commas, and this word at its end. */
+const char *audit_word_add(struct arena *, const char *list, const char *word);
 struct audit_brief audit_brief_of(
     const struct audit_suite *, const struct audit_process *);
-/* `is_quiet`: print only what differs from the declaration. */
+struct audit_brief audit_brief_of_parent(
+    struct arena *, const struct audit_parent *, const char *network);
+/* Add a block with only a brief for each row of wiring.h. */
+void audit_briefs_declare(struct audit_report *);
+
+const char *audit_heading_text(const struct audit_report *);
+void audit_print_counts(const struct audit_report *);
+/* Print the screen and the details, or with `is_quiet` only those details that
+ * differ from the declaration. */
 void audit_print(const struct audit_report *, bool is_quiet);
-/* Print at most 21 lines of 80 columns. */
+/* Print the table and the first differences. Returns how many are left out. */
+size_t audit_print_screen(const struct audit_report *);
+/* Print the same between heading and counts, in about 23 lines. */
 void audit_print_summary(const struct audit_report *);
+/* Print the table from wiring.h alone, with "# " before each line. */
+void audit_print_declared_screen(struct arena *);
 void audit_print_json(
     const struct audit_report *reports, size_t count, struct buf *out);
-void audit_print_tables(void);
+void audit_print_tables(struct arena *);
 
 #endif

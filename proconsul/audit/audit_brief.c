@@ -1,22 +1,30 @@
 /*
- * Sums up a process for its row of the summary; see audit.h. User, ports and
- * folders are those that were found. Keys are those that the configuration
- * makes it use, because no memory is searched.
+ * Sums up a process for its row of the screen; see audit.h. For a process that
+ * runs, user, capabilities, ports and folders are those that were found.
  */
 #include <pwd.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "audit.h"
-#include "common/tls/tls_files.h"
+#include "common/daemon/privsep.h"
 
-#define PORTS 65536
+#define PORTS	    65536
+#define NO_LANDLOCK "as its user"
 
-static const char *
-word_add(struct arena *arena, const char *list, const char *word)
+const char *
+audit_word_add(struct arena *arena, const char *list, const char *word)
 {
 	return (
 	    audit_text(arena, "%s%s%s", list, *list != '\0' ? "," : "", word));
+}
+
+static const char *
+user_name(struct arena *arena, uint32_t uid)
+{
+	const struct passwd *entry = getpwuid(uid);
+
+	return (entry != NULL ? audit_text(arena, "%s", entry->pw_name)
+			      : audit_text(arena, "%u", uid));
 }
 
 static const char *
@@ -24,13 +32,26 @@ user_text(const struct audit_suite *suite, const struct audit_process *p)
 {
 	const struct audit_declared *d = &suite->declared[p->subject];
 	uint32_t uid = p->threads[0].uids[1];
-	const struct passwd *entry;
 
 	if (!d->is_shared && !d->has_volume_user && uid == d->uid)
 		return (d->script_user != NULL ? d->script_user : d->row->user);
-	entry = getpwuid(uid);
-	return (entry != NULL ? audit_text(suite->arena, "%s", entry->pw_name)
-			      : audit_text(suite->arena, "%u", uid));
+	return (user_name(suite->arena, uid));
+}
+
+static void
+capabilities_set(struct arena *arena, uint64_t set, struct audit_brief *brief)
+{
+	const char *names = audit_set_text(arena, set);
+
+	if (set == 0)
+		brief->capabilities = "-";
+	else if (strcmp(names, "all") == 0)
+		brief->capabilities = names;
+	else {
+		brief->capabilities =
+		    audit_text(arena, "%d", __builtin_popcountll(set));
+		brief->capability_names = names;
+	}
 }
 
 /* UDP has no listening state. Its ports are those of TCP, or picked by the
@@ -55,12 +76,12 @@ ports_text(const struct audit_suite *suite, const struct audit_process *p)
 	}
 	for (int port = 0; port < PORTS; port++)
 		if (listens[port])
-			text = word_add(suite->arena, text,
+			text = audit_word_add(suite->arena, text,
 			    audit_text(suite->arena, "%d", port));
 	if (has_path)
-		text = word_add(suite->arena, text, "unix");
+		text = audit_word_add(suite->arena, text, "unix");
 	if (d->row->network == NET_CONNECT || d->recursor_count > 0)
-		text = word_add(suite->arena, text, "out");
+		text = audit_word_add(suite->arena, text, "out");
 	return (*text != '\0' ? text : "-");
 }
 
@@ -72,73 +93,122 @@ files_text(const struct audit_suite *suite, const struct audit_process *p)
 	if (p->record_err != ERR_OK)
 		return ("?");
 	if (p->record.landlock_abi == 0)
-		return ("as its user");
+		return (NO_LANDLOCK);
 	for (size_t i = 0; i < p->record.path_count; i++) {
 		const struct powers_path *path = &p->record.paths[i];
 		const char *slash = strrchr(path->path, '/');
 
 		if ((path->access & POWERS_WRITE) != 0)
-			text = word_add(suite->arena, text,
+			text = audit_word_add(suite->arena, text,
 			    slash != NULL && slash[1] != '\0' ? slash + 1
 							      : path->path);
 	}
 	return (*text != '\0' ? text : "-");
 }
 
-static bool
-has_gossip_key(const struct audit_suite *suite)
-{
-	return (suite->config->keys.encrypt.size > 0 ||
-		access(audit_text(suite->arena, "%s/serf/local.keyring",
-			   suite->data_dir),
-		    F_OK) == 0);
-}
-
-static bool
-has_tls_key(const struct config *c, enum daemon_id id)
-{
-	unsigned uses = tls_uses_of(c, id);
-
-	for (enum tls_use use = 0; use < TLS_USE_COUNT; use++)
-		if ((uses & TLS_BIT(use)) && tls_has_pair(&c->tls[use]))
-			return (true);
-	return (config_is_issued(c) && (uses != 0 || id == DAEMON_catalogd));
-}
-
-static const char *
-keys_text(const struct audit_suite *suite, size_t subject)
-{
-	const struct config *c = suite->config;
-	enum daemon_id user = subject == DAEMON_COUNT + HELPER_prober
-				  ? DAEMON_healthd
-				  : (enum daemon_id)subject;
-	const char *text = "";
-
-	if (c == NULL)
-		return ("?");
-	if (subject == DAEMON_gossipd && has_gossip_key(suite))
-		text = "gossip";
-	if (subject == AUDIT_FINDER)
-		text = "cloud";
-	if (user < DAEMON_COUNT && has_tls_key(c, user))
-		text = word_add(suite->arena, text, "tls");
-#define X(daemon, how)                                      \
-	if (subject == DAEMON_##daemon && config_has_ca(c)) \
-		text = word_add(suite->arena, text, "ca");
-	CA_KEY_HOLDERS(X)
-#undef X
-	if (subject < DAEMON_COUNT && audit_enroll_is_holder(suite, user))
-		text = word_add(suite->arena, text, "enroll");
-	return (*text != '\0' ? text : "-");
-}
-
 struct audit_brief
 audit_brief_of(const struct audit_suite *suite, const struct audit_process *p)
 {
-	return ((struct audit_brief){
-	    .user = user_text(suite, p),
-	    .ports = ports_text(suite, p),
-	    .files = files_text(suite, p),
-	    .keys = keys_text(suite, p->subject),
-	});
+	struct audit_brief brief = {
+		.user = user_text(suite, p),
+		.network = ports_text(suite, p),
+		.writes = files_text(suite, p),
+		.secrets = audit_secrets_text(suite->arena, suite, p->subject),
+	};
+
+	capabilities_set(
+	    suite->arena, audit_set_of(p, AUDIT_PERMITTED), &brief);
+	return (brief);
+}
+
+/* Only the reader is kept from writing, by a unit that mounts all but one
+ * folder read-only. That folder is the first word in its row. */
+static const char *
+parent_writes(struct arena *arena, const struct audit_parent *parent)
+{
+	const char *writes = parent->declared.writes;
+
+	if (parent->id != PARENT_reader || !parent->has_read_only_root)
+		return (NO_LANDLOCK);
+	return (arena_text(arena, slice(writes, strcspn(writes, "/ "))));
+}
+
+struct audit_brief
+audit_brief_of_parent(
+    struct arena *arena, const struct audit_parent *parent, const char *network)
+{
+	const struct audit_process *p = &parent->process;
+	struct audit_brief brief = {
+		.user = user_name(arena, p->threads[0].uids[1]),
+		.network = network,
+		.writes = parent_writes(arena, parent),
+		.secrets = "all",
+	};
+
+	capabilities_set(arena, audit_set_of(p, AUDIT_PERMITTED), &brief);
+	return (brief);
+}
+
+/* --- From the tables alone. --- */
+
+static struct audit_brief
+parent_declare(struct arena *arena, const struct audit_parent *parent)
+{
+	const struct privsep_parent *d = &parent->declared;
+	struct audit_brief brief = {
+		.user = d->user,
+		.network = strcmp(d->network, "none") == 0 ? "-" : d->network,
+		.writes = parent_writes(arena, parent),
+		.secrets = "all",
+	};
+
+	capabilities_set(arena, d->capabilities, &brief);
+	return (brief);
+}
+
+static struct audit_brief
+subject_declare(struct arena *arena, size_t subject)
+{
+	static const char *const networks[] = {
+		[NET_NONE] = "-",
+		[NET_SERVE] = "in",
+		[NET_CONNECT] = "in,out",
+		[NET_RECURSE] = "in,recursors",
+	};
+	const struct daemon_row *row = audit_row(subject);
+	char *writes = audit_text(arena, "%s", row->writes);
+	struct audit_brief brief = {
+		.user = row->user,
+		.capabilities = "-",
+		.network = networks[row->network],
+		.writes = *writes != '\0' ? writes : "-",
+		.secrets = audit_secrets_text(arena, NULL, subject),
+	};
+
+	while ((writes = strchr(writes, ' ')) != NULL)
+		*writes = ',';
+	if (!privsep_declared(subject).is_confined)
+		brief.writes = NO_LANDLOCK;
+	if (subject >= DAEMON_COUNT && row->network == NET_CONNECT)
+		brief.network = "out"; /* no helper listens */
+	return (brief);
+}
+
+void
+audit_briefs_declare(struct audit_report *r)
+{
+	for (enum parent_id id = 0; id < PARENT_COUNT; id++) {
+		const struct audit_parent parent = {
+			.id = id,
+			.declared = privsep_parent_declared(id, true, false),
+			.has_read_only_root = true,
+		};
+
+		audit_block_add(r, "parent", parent.declared.name, 0)->brief =
+		    parent_declare(r->arena, &parent);
+	}
+	for (size_t i = 0; i < AUDIT_SUBJECTS; i++)
+		audit_block_add(r, i < DAEMON_COUNT ? "daemon" : "helper",
+		    audit_row(i)->name, 0)
+		    ->brief = subject_declare(r->arena, i);
 }

@@ -42,9 +42,10 @@ bool
 audit_enroll_is_holder(const struct audit_suite *suite, enum daemon_id id)
 {
 	for (size_t i = 0; i < COUNT_OF(holders); i++)
-		if (holders[i].daemon == id && is_here(suite, holders[i].where))
+		if (holders[i].daemon == id &&
+		    (suite == NULL || is_here(suite, holders[i].where)))
 			return (true);
-	return (exposure_of(suite) != NULL);
+	return (suite != NULL && exposure_of(suite) != NULL);
 }
 
 void

@@ -36,9 +36,8 @@ is_accepted(const struct audit_socket *s, const struct audit_socket *listener)
 		strcmp(listener->address, "::") == 0);
 }
 
-/* Returns the daemon that has the same socket, or NULL. */
-static const struct audit_process *
-owner_find(const struct audit_suite *suite, const struct audit_handle *h)
+const struct audit_process *
+audit_owner_find(const struct audit_suite *suite, const struct audit_handle *h)
 {
 	for (size_t i = 0; i < suite->count; i++) {
 		const struct audit_process *p = &suite->processes[i];
@@ -133,7 +132,7 @@ holder_compare(struct audit_report *r, const struct audit_suite *suite,
 	role_compare(r, suite, holder);
 	for (size_t i = 0; i < holder->handle_count; i++) {
 		const struct audit_handle *h = &holder->handles[i];
-		const struct audit_process *owner = owner_find(suite, h);
+		const struct audit_process *owner = audit_owner_find(suite, h);
 		const char *text;
 
 		if (owner == NULL)

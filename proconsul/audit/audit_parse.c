@@ -211,6 +211,7 @@ audit_parse_flags(struct slice text, struct audit_handle *handle)
 	    (flags & O_PATH) == 0 && (flags & O_ACCMODE) != O_WRONLY;
 	handle->writes =
 	    (flags & O_PATH) == 0 && (flags & O_ACCMODE) != O_RDONLY;
+	handle->is_inherited = (flags & O_CLOEXEC) == 0;
 }
 
 /* Lines are like "tfd: 5 events: 19 data: 5  pos:0 ino:61af sdev:8". */

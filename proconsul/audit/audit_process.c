@@ -42,8 +42,8 @@ names_text(struct arena *arena, uint64_t set)
 	return (text);
 }
 
-static const char *
-set_text(struct arena *arena, uint64_t set)
+const char *
+audit_set_text(struct arena *arena, uint64_t set)
 {
 	uint64_t all = (1ULL << CAPABILITY_NAMES) - 1;
 
@@ -55,6 +55,16 @@ set_text(struct arena *arena, uint64_t set)
 		return (audit_text(
 		    arena, "all but %s", names_text(arena, all & ~set)));
 	return (names_text(arena, set));
+}
+
+uint64_t
+audit_set_of(const struct audit_process *p, enum audit_set set)
+{
+	uint64_t any = 0;
+
+	for (size_t i = 0; i < p->thread_count; i++)
+		any |= p->threads[i].capabilities[set];
+	return (any);
 }
 
 /* Returns the four ids as text, or one number if all are the same, as they
@@ -75,11 +85,11 @@ static const char *const seccomp_texts[] = { "none", "strict", "filter" };
 
 typedef const char *fact_fn(struct arena *, const struct audit_thread *);
 
-#define SET_FACT(name, set)                                          \
-	static const char *name(                                     \
-	    struct arena *arena, const struct audit_thread *thread)  \
-	{                                                            \
-		return (set_text(arena, thread->capabilities[set])); \
+#define SET_FACT(name, set)                                                \
+	static const char *name(                                           \
+	    struct arena *arena, const struct audit_thread *thread)        \
+	{                                                                  \
+		return (audit_set_text(arena, thread->capabilities[set])); \
 	}
 
 SET_FACT(inheritable_text, AUDIT_INHERITABLE)

@@ -79,12 +79,21 @@ audit_add(struct audit_report *r, enum audit_verdict verdict, const char *what,
 }
 
 size_t
+audit_block_count(const struct audit_block *block, enum audit_verdict verdict)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < block->count; i++)
+		count += block->lines[i].verdict == verdict;
+	return (count);
+}
+
+size_t
 audit_count(const struct audit_report *r, enum audit_verdict verdict)
 {
 	size_t count = 0;
 
 	for (size_t i = 0; i < r->count; i++)
-		for (size_t k = 0; k < r->blocks[i].count; k++)
-			count += r->blocks[i].lines[k].verdict == verdict;
+		count += audit_block_count(&r->blocks[i], verdict);
 	return (count);
 }

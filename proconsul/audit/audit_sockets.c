@@ -582,8 +582,8 @@ internet_read_all(struct sockets *s)
 
 /* --- Sockets that are in no table. --- */
 
-static const char *
-protocol_read(struct arena *arena, pid_t pid, int number)
+const char *
+audit_protocol_read(struct arena *arena, pid_t pid, int number)
 {
 	char path[64], name[32] = "";
 
@@ -604,8 +604,8 @@ protocols_read(struct sockets *s)
 
 		if (w->handle->socket != NULL)
 			continue;
-		w->handle->protocol =
-		    protocol_read(s->suite->arena, w->pid, w->handle->number);
+		w->handle->protocol = audit_protocol_read(
+		    s->suite->arena, w->pid, w->handle->number);
 		is_any = is_any || audit_protocol_family(w->handle->protocol) !=
 				       AUDIT_UNKNOWN;
 	}

@@ -385,25 +385,6 @@ audit_suites_find(struct arena *arena, const char *only,
 
 /* --- Looking. --- */
 
-/* The launcher is known by its command, because its file may have any name. */
-static bool
-is_launcher(struct arena *arena, pid_t pid)
-{
-	struct buf text = { 0 };
-	size_t at;
-	bool is_it;
-
-	/* If the command line is too long, its beginning is enough. */
-	is_it = audit_file_read(
-		    audit_text(arena, "/proc/%d/cmdline", (int)pid), &text) ||
-		errno == EFBIG;
-	at = strlen(buf_text(&text)) + 1;
-	is_it = is_it && at < text.size &&
-		strcmp(buf_text(&text) + at, "agent") == 0;
-	buf_deinit(&text);
-	return (is_it);
-}
-
 static bool
 is_effective(const struct audit_thread *status, int capability)
 {
@@ -419,7 +400,8 @@ parent_look(struct audit_suite *suite, struct audit_process *p, bool is_first)
 
 	if (!status_read(suite->arena, p->parent, &status))
 		return;
-	p->has_launcher = is_launcher(suite->arena, p->parent);
+	p->has_launcher =
+	    audit_runs_command(suite->arena, p->parent, PARENT_launcher);
 	p->could_bound = p->has_launcher && is_effective(&status, CAP_SETPCAP);
 	if (!is_first)
 		return;

@@ -1,6 +1,7 @@
 /*
- * Prints the tables of wiring.h and rpc_methods.h: the daemons, what each may
- * access, every message that an edge may carry, and the system calls.
+ * Prints the tables of wiring.h, rpc_methods.h and reader_requests.h: the
+ * processes, what each may access, every message that they may send, and the
+ * system calls.
  * tests/e2e/audit/expected.txt has the output, so that a new privilege shows up
  * in a diff.
  */
@@ -9,7 +10,9 @@
 
 #include "audit.h"
 #include "common/daemon/privsep.h"
+#include "common/daemon/reader_requests.h"
 #include "common/ipc/rpc_methods.h"
+#include "common/model/secret_kinds.h"
 
 static const char *const networks[] = {
 	[NET_NONE] = "none",
@@ -64,6 +67,26 @@ rows_print(const char *what, const struct daemon_row *rows, size_t count)
 }
 
 static void
+parents_print(void)
+{
+	puts("# parent user seccomp; network; writes; starts");
+	for (enum parent_id id = 0; id < PARENT_COUNT; id++) {
+		struct privsep_parent p =
+		    privsep_parent_declared(id, true, false);
+
+		printf("parent %s %s %s; %s; %s; %s\n", p.name, p.user,
+		    p.has_filter ? "filter" : "none", p.network, p.writes,
+		    p.starts);
+	}
+	puts("# capability marks reason; for launcher, reader and keeper: "
+	     "+ kept, - not, s at the start, w without DAC_OVERRIDE");
+#define X(name, parents, reason) \
+	puts("capability " #name " " parents " " reason);
+	PARENT_CAPABILITIES(X)
+#undef X
+}
+
+static void
 scripts_print(void)
 {
 	static const char *const scripts[] = {
@@ -86,6 +109,12 @@ scripts_print(void)
 static void
 key_holders_print(void)
 {
+	puts("# secrets of the configuration: kind holder; passed through");
+#define X(id, holder, relays, name, form, members) \
+	printf("secret " #id " " #holder ";%s\n",  \
+	    *(relays) != '\0' ? " " relays : "");
+	SECRET_KINDS(X)
+#undef X
 	puts("# holders of the private key of Connect's CA");
 #define X(daemon, how) puts("ca-key " #daemon " " how);
 	CA_KEY_HOLDERS(X)
@@ -111,6 +140,25 @@ methods_print(void)
 				printf(" %s", daemon_name(id));
 		putchar('\n');
 	}
+}
+
+static void
+request_print(const char *name, unsigned from, const char *gives)
+{
+	printf("request %s gives %s;", name, gives);
+	for (size_t id = 0; id < DAEMON_COUNT; id++)
+		if (from & FROM_BIT(id))
+			printf(" %s", daemon_name(id));
+	puts(from & READER_FROM_OTHERS ? " others" : "");
+}
+
+static void
+requests_print(void)
+{
+	puts("# request to the launcher, a reader or the keeper; from");
+#define X(id, code, name, from, gives) request_print(name, from, gives);
+	READER_REQUESTS(X)
+#undef X
 }
 
 /* Notices that daemon.c serves, whoever their owner is. */
@@ -179,14 +227,18 @@ calls_print(size_t subject)
 }
 
 void
-audit_print_tables(void)
+audit_print_tables(struct arena *arena)
 {
+	audit_print_declared_screen(arena);
+	puts("#");
+	parents_print();
 	rows_print("daemon", daemon_rows, DAEMON_COUNT);
 	rows_print("helper", helper_rows, HELPER_COUNT);
 	scripts_print();
 	key_holders_print();
 	edges_print();
 	methods_print();
+	requests_print();
 	puts("# system calls and limits");
 	for (size_t i = 0; i < AUDIT_SUBJECTS; i++)
 		calls_print(i);

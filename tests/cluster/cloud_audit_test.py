@@ -35,7 +35,7 @@ def facts_of(agent, name):
 
 def check_waiting(agent):
     rows = [line.split() for line in audit(agent, "-summary").splitlines()]
-    assert rows.count(["finder", "_finder", "out", "-", "cloud", "ok"]) == 2, rows
+    assert ["finder*2", "_finder", "-", "out", "-", "cloud", "ok"] in rows, rows
     (gossipd,), finders = facts_of(agent, "gossipd"), facts_of(agent, "finder")
     assert len(finders) == 2, finders
     for finder in finders:

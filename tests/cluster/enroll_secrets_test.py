@@ -46,8 +46,13 @@ def key_lines(agent, name):
 
 
 def keys_in_summary(agent):
-    rows = [line.split() for line in audit(agent, "-summary").splitlines()]
-    return {row[0]: row[4] for row in rows if len(row) == 6 and row[5] == "ok"}
+    """Returns the secrets of each process. A long list goes on in the next line."""
+    _, head, *rows = audit(agent, "-summary").splitlines()
+    column, keys, name = slice(head.index("SECRETS"), head.index("STATE")), {}, None
+    for row in rows:
+        name = row.split(" ")[0] or name
+        keys.setdefault(name, set()).update(row[column].strip(", ").split(","))
+    return keys
 
 
 def with_connect(agent):
@@ -82,14 +87,16 @@ def held(f):
     assert "CA key" not in lines
     contains(key_lines(client, "tls"), "made by catalogd")
     keys = keys_in_summary(server)
-    same((keys["catalogd"], keys["raftd"], keys["dnsd"]), ("tls,ca,enroll", "tls,ca,enroll", "-"))
+    for name in ("catalogd", "raftd"):
+        same(keys[name], {"tokens", "watches", "tls", "ca", "enroll"})
+    same(keys["dnsd"], {"-"})
 
     client.stop()
     client.flags.append(f'-hcl=enroll {{ secret = "{own}" }}')
     client.start()
     site.wait_for_write(client)
     contains(key_lines(client, "enroll"), "configured for catalogd all daemons")
-    same(keys_in_summary(client)["dnsd"], "enroll")
+    same(keys_in_summary(client)["dnsd"], {"enroll"})
 
 
 def hidden(f):

@@ -1,0 +1,197 @@
+/*
+ * Compares the launcher, a reader or the keeper with its row of PARENTS; see
+ * audit.h. A row is an upper bound, because containers, units and ordinary
+ * users leave these processes less. Pure: reads no file or process.
+ */
+#include <linux/capability.h>
+#include <linux/seccomp.h>
+#include <string.h>
+
+#include "audit.h"
+
+#define OUTDATED                                                              \
+	"it runs another program than this one, such as an earlier release: " \
+	"stop and start the agent"
+
+/* Report a privilege that the row does not give. The row is that of this
+ * program, and the launcher of an earlier release outlives an upgrade. */
+static void
+excess_add(struct audit_report *r, const struct audit_suite *suite,
+    const struct audit_parent *parent, struct audit_line line)
+{
+	if (parent->is_other_program) {
+		r->blocks[r->count - 1].is_outdated = true;
+		line.verdict = AUDIT_NOTE;
+		line.hint = OUTDATED;
+	} else if (!parent->process.is_open || suite->config == NULL) {
+		line.verdict = AUDIT_UNSEEN;
+		line.hint = "right for an earlier release, or if script_user "
+			    "is root";
+	} else
+		line.verdict = AUDIT_DIFFERENT;
+	audit_add(
+	    r, line.verdict, line.what, line.declared, line.found, line.hint);
+}
+
+/* It keeps the user that starts it. That must not be a daemon's own, because
+ * this daemon could then send it signals and use its files. */
+static void
+user_compare(struct audit_report *r, const struct audit_suite *suite,
+    const struct audit_parent *parent)
+{
+	uint32_t uid = parent->process.threads[0].uids[1];
+	const char *declared =
+	    audit_text(r->arena, "%s, or its starter's", parent->declared.user);
+	const char *found = audit_text(r->arena, "%u", uid);
+
+	for (size_t i = 0; uid != 0 && i < DAEMON_COUNT; i++) {
+		const struct audit_declared *d = &suite->declared[i];
+
+		if (d->is_shared || d->uid != uid)
+			continue;
+		audit_add(r, AUDIT_DIFFERENT, "user", declared, found,
+		    audit_text(r->arena,
+			"that is the user of %s: start it as %s", d->row->name,
+			parent->declared.user));
+		return;
+	}
+	audit_add(r, AUDIT_SAME, "user", declared, found, "");
+}
+
+static void
+set_compare(struct audit_report *r, const struct audit_suite *suite,
+    const struct audit_parent *parent, const char *what, enum audit_set set)
+{
+	const struct audit_process *p = &parent->process;
+	uint64_t most = set == AUDIT_BOUNDING ? parent->declared.bounding
+					      : parent->declared.capabilities;
+	uint64_t has = audit_set_of(p, set);
+	struct audit_line line = {
+		.what = what,
+		.declared = audit_text(r->arena, "at most %d capabilities",
+		    __builtin_popcountll(most)),
+		.found = audit_set_text(r->arena, has),
+		.hint = audit_text(r->arena,
+		    "beyond its row: %s; stop and start the agent",
+		    audit_set_text(r->arena, has & ~most)),
+	};
+
+	if (most == UINT64_MAX)
+		audit_add(r, AUDIT_NOTE, what, "those of its start", line.found,
+		    "script_user is root");
+	else if ((has & ~most) == 0)
+		audit_add(r, AUDIT_SAME, what, line.declared, line.found, "");
+	else if (set == AUDIT_BOUNDING &&
+		 (audit_set_of(p, AUDIT_PERMITTED) >> CAP_SETPCAP & 1) == 0)
+		audit_add(r, AUDIT_NOTE, what, line.declared, line.found,
+		    "whoever started it left it, and it could not drop it");
+	else
+		excess_add(r, suite, parent, line);
+}
+
+static void
+restrictions_compare(struct audit_report *r, const struct audit_suite *suite,
+    const struct audit_parent *parent)
+{
+	const struct audit_process *p = &parent->process;
+	const struct privsep_parent *d = &parent->declared;
+	bool is_fixed = true, is_filtered = true;
+
+	for (size_t i = 0; i < p->thread_count; i++) {
+		is_fixed &= p->threads[i].no_new_privs == 1;
+		is_filtered &= p->threads[i].seccomp == SECCOMP_MODE_FILTER;
+	}
+	if (is_fixed || !d->has_no_new_privs)
+		audit_add(r, AUDIT_SAME, "no new privileges",
+		    d->has_no_new_privs ? "yes" : "not needed",
+		    is_fixed ? "yes" : "no", "");
+	else
+		excess_add(r, suite, parent,
+		    (struct audit_line){ .what = "no new privileges",
+			.declared = "yes",
+			.found = "no",
+			.hint = "" });
+	if (is_filtered || !d->has_filter)
+		audit_add(r, AUDIT_SAME, "seccomp",
+		    d->has_filter ? "filter" : "none needed",
+		    is_filtered ? "filter" : "none", "");
+	else if (suite->declared[0].record.seccomp_missing != NULL)
+		audit_add(r, AUDIT_NOTE, "seccomp", "filter", "none",
+		    "the kernel has none; the rest holds");
+	else
+		excess_add(r, suite, parent,
+		    (struct audit_line){ .what = "seccomp",
+			.declared = "filter",
+			.found = "none",
+			.hint = "" });
+}
+
+/* Netlink tells the addresses of interfaces, which a configuration may name. */
+static bool
+is_network(const struct audit_handle *h)
+{
+	return (h->number >= AUDIT_STREAMS && h->protocol != NULL &&
+		strncmp(h->protocol, "UNIX", strlen("UNIX")) != 0 &&
+		strcmp(h->protocol, "NETLINK") != 0);
+}
+
+/* Returns how many sockets of the network it holds for daemons, and sets
+ * *has_own if it has others. */
+static size_t
+sockets_compare(struct audit_report *r, const struct audit_suite *suite,
+    const struct audit_process *p, bool *has_own)
+{
+	const char *what = "network sockets", *declared = "only the daemons'";
+	size_t held = 0;
+
+	*has_own = false;
+	for (size_t i = 0; i < p->handle_count; i++) {
+		const struct audit_handle *h = &p->handles[i];
+
+		if (!is_network(h))
+			continue;
+		if (audit_owner_find(suite, h) != NULL) {
+			held++;
+			continue;
+		}
+		*has_own = true;
+		audit_add(r, h->is_inherited ? AUDIT_NOTE : AUDIT_DIFFERENT,
+		    what, declared,
+		    audit_text(
+			r->arena, "%s, descriptor %d", h->protocol, h->number),
+		    h->is_inherited ? "left open by whoever started it" : "");
+	}
+	if (p->handles_why != NULL)
+		audit_add(r, AUDIT_UNSEEN, what, declared, "hidden", "");
+	else if (!*has_own)
+		audit_add(r, AUDIT_SAME, what, declared,
+		    held > 0 ? audit_text(r->arena, "%zu of daemons", held)
+			     : "none",
+		    "");
+	return (held);
+}
+
+const char *
+audit_compare_parent(struct audit_report *r, const struct audit_suite *suite,
+    const struct audit_parent *parent)
+{
+	bool has_own;
+	size_t held;
+
+	if (parent->serves != NULL)
+		audit_add(
+		    r, AUDIT_SAME, "serves", "one daemon", parent->serves, "");
+	user_compare(r, suite, parent);
+	set_compare(r, suite, parent, "inheritable set", AUDIT_INHERITABLE);
+	set_compare(r, suite, parent, "permitted set", AUDIT_PERMITTED);
+	set_compare(r, suite, parent, "effective set", AUDIT_EFFECTIVE);
+	set_compare(r, suite, parent, "bounding set", AUDIT_BOUNDING);
+	set_compare(r, suite, parent, "ambient set", AUDIT_AMBIENT);
+	restrictions_compare(r, suite, parent);
+	held = sockets_compare(r, suite, &parent->process, &has_own);
+	if (parent->process.handles_why != NULL)
+		return ("?");
+	if (has_own)
+		return ("own");
+	return (held > 0 ? "holds ports" : "-");
+}
