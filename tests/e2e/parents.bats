@@ -3,7 +3,6 @@
 # child that parses certificates for them has nothing.
 # tests/common/privsep_parents_test.c tries what their filters refuse.
 
-bats_require_minimum_version 1.5.0
 load helpers
 
 WIRING=$BATS_TEST_DIRNAME/../../common/base/wiring.h
@@ -115,24 +114,23 @@ checker_has_ended_work() { grep -q 'write(0,' trace; }
 # checker_is_confined COMMAND...: strace holds the first child of the command
 # at its end. That child is confined, and none of its calls was refused.
 checker_is_confined() {
-	local checker
+	local checker is_declared=true
 	rm -f trace
 	start traced strace -f -o trace -e inject=exit_group:delay_enter=60s "$@"
 	wait_until checker_has_ended_work
 	checker=$(awk '/write\(0,/ { print $1; exit }' trace)
 	cp "/proc/$checker/status" status
-	run has "$checker" $NONE 1 1
+	has "$checker" $NONE 1 1 || is_declared=false
 	ls "/proc/$checker/fd" >descriptors
 	pgrep -P "$(agent_pid traced)" | xargs kill -KILL "$checker"
 	agent_stop traced KILL
-	echo "$output"
-	[ "$status" -eq 0 ]
+	$is_declared
 	grep -qP "^Uid:(\t$CHECKER){4}$" status
 	grep -qP "^Gid:(\t$CHECKER){4}$" status
 	grep -qP '^Groups:\s*$' status
 	[ "$(cat descriptors)" = 0 ]
 	grep -qE "^$checker +write\(0, \"\+\", 1" trace
-	run ! grep "^$checker .* EPERM " trace
+	not grep "^$checker .* EPERM " trace
 }
 
 @test "the child that parses certificates has a user of its own, a filter and only its pipe" {

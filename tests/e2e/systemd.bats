@@ -152,6 +152,9 @@ now_ms() {
 		grep -qx 'Seccomp:	2' <<<"$status"
 	done
 	[ "$(in_machine stat -c %U "/proc/$(in_machine pgrep -x healthd-runner)")" = _runner ]
+	status=$(in_machine cat "/proc/$(in_machine pgrep -of 'daemon reader')/status")
+	grep -qx 'CapPrm:	0000000000000004' <<<"$status" # CAP_DAC_READ_SEARCH
+	not says 'proconsul.reader@*' WARN
 	[ "$(ctl is-system-running)" = running ]
 	api GET /v1/agent/connect/ca/leaf/web >/dev/null
 	in_machine proconsul audit -quiet
