@@ -314,7 +314,7 @@ struct audit_suite {
 	const struct audit_process *token_reader;
 	bool has_reader; /* which opens the configuration for the daemons */
 	bool has_keeper; /* its socket is there */
-	bool has_enroll_flag; /* -hcl has that stanza, for all daemons to see */
+	bool has_enroll_flag; /* -hcl has that stanza, for ps(1) to show */
 	struct audit_socket *sockets; /* all in RUN, whoever holds them */
 	size_t socket_count;
 	bool knows_peers;   /* false if we may not use sock_diag */

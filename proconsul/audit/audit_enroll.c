@@ -25,19 +25,6 @@ is_here(const struct audit_suite *suite, enum where where)
 				   : config_is_enrolled(suite->config));
 }
 
-/* Returns why no secret is withheld from any daemon, or NULL if they are. */
-static const char *
-exposure_of(const struct audit_suite *suite)
-{
-	if (!is_here(suite, ON_SERVER) && !is_here(suite, ON_MACHINE))
-		return (NULL);
-	if (suite->has_enroll_flag)
-		return ("-hcl has the stanza enroll; move it into a file");
-	if (!suite->has_reader)
-		return ("without a reader, each reads the files itself");
-	return (NULL);
-}
-
 bool
 audit_enroll_is_holder(const struct audit_suite *suite, enum daemon_id id)
 {
@@ -45,7 +32,7 @@ audit_enroll_is_holder(const struct audit_suite *suite, enum daemon_id id)
 		if (holders[i].daemon == id &&
 		    (suite == NULL || is_here(suite, holders[i].where)))
 			return (true);
-	return (suite != NULL && exposure_of(suite) != NULL);
+	return (false);
 }
 
 void
@@ -58,7 +45,12 @@ audit_enroll_add(struct audit_report *r, const struct audit_suite *suite)
 		if (is_here(suite, holders[i].where))
 			audit_add(r, AUDIT_NOTE, "held by",
 			    daemon_name(holders[i].daemon), holders[i].how, "");
-	if (exposure_of(suite) != NULL)
+	if (!suite->has_reader)
 		audit_add(r, AUDIT_NOTE, "configured for", "catalogd",
-		    "all daemons", exposure_of(suite));
+		    "all daemons",
+		    "without a reader, each reads the files itself");
+	else if (suite->has_enroll_flag)
+		audit_add(r, AUDIT_NOTE, "configured for", "catalogd",
+		    "the process list",
+		    "-hcl has the stanza enroll; move it into a file");
 }

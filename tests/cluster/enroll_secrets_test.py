@@ -95,8 +95,8 @@ def held(f):
     client.flags.append(f'-hcl=enroll {{ secret = "{own}" }}')
     client.start()
     site.wait_for_write(client)
-    contains(key_lines(client, "enroll"), "configured for catalogd all daemons")
-    same(keys_in_summary(client)["dnsd"], {"enroll"})
+    contains(key_lines(client, "enroll"), "configured for catalogd the process list")
+    same(keys_in_summary(client)["dnsd"], {"-"})
 
 
 def hidden(f):
