@@ -18,6 +18,7 @@
 #include "config_sources.h"
 #include "config_today.h"
 #include "config_tree.h"
+#include "common/base/trim.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
 #include "common/hash/hash.h"
@@ -294,6 +295,7 @@ config_copy_narrow(enum daemon_id id, int argc, char **argv, struct slice whole,
 		if (err != ERR_OK)
 			return (err);
 		t->digest = digest;
+		trim_memory(); /* the parser's, which lies below the trees */
 	}
 	config_secrets_narrow(
 	    buf_slice(&t->packed), buf_slice(&t->spots), id, copy);

@@ -13,6 +13,8 @@ import os
 import re
 import shlex
 import shutil
+import socket
+import subprocess
 import sys
 import tempfile
 import uuid
@@ -22,12 +24,13 @@ import network
 from agents import DAEMONS, table, tree, wait_for
 from ca_key_test import FORKER, PARSER, memory
 from restarts_stage import BUILD, Launcher, Supervisord, Systemd, run
-from tap import Tap
+from tap import Skip, Tap
 
 Row = collections.namedtuple("Row", "path type kind holder relays members")
 ROWS = [Row(*line.split("\t")) for line in run(BUILD / "pages", "secrets").stdout.splitlines()]
 RUNNER, PROBER, FINDER = "healthd-runner", "healthd-prober", "gossipd-finder"
 PROCESSES = {*DAEMONS, RUNNER, PROBER, FORKER, PARSER}
+PREFIX = "5ec2e700"  # of the markers that are UUIDs, so that one pass finds them all
 # Their newer names are set too, and replace them before any daemon keeps them.
 REPLACED = ("acl.tokens.agent_master", "acl.tokens.master")
 # healthd sends the token with the queries of watches that have none. The finder reads a cloud's
@@ -57,7 +60,7 @@ class Marks:
 
     def value_of(self, row):
         """Returns a marker, and a valid value that holds it."""
-        mark, nowhere = str(uuid.uuid4()), f"{self.address}:1"
+        mark, nowhere = PREFIX + str(uuid.uuid4())[len(PREFIX) :], f"{self.address}:1"
         if row.kind == "gossip_key":
             return (base64.b64encode(os.urandom(32)).decode(),) * 2
         if row.path == "enroll.secret":
@@ -138,9 +141,13 @@ def memories_of(agent):
 def faults_of(agent, current, *earlier):
     faults, seen = [], list(memories_of(agent))
     assert {name for name, _, _ in seen} >= PROCESSES, [name for name, _, _ in seen]
+    whole = [(name, data) for name, _, data in seen]
+    pattern = re.compile(PREFIX.encode() + b"[-0-9a-f]{28}")
+    uuids = [(name, set(pattern.findall(data))) for name, data in whole]
 
     def search(what, forms, allowed):
-        having = {name for name, _, data in seen if any(form in data for form in forms)}
+        places = uuids if pattern.match(forms[0]) else whole
+        having = {name for name, data in places if any(form in data for form in forms)}
         showing = {name for name, shown, _ in seen if forms[0] in shown} - {FINDER}
         faults.extend(f"{what} is in the memory of {name}" for name in sorted(having - allowed))
         faults.extend(f"{what} is shown by /proc for {name}" for name in sorted(showing))
@@ -245,6 +252,34 @@ def from_flags(agent):
     check(agent, marks)
 
 
+def said_as(agent, user):
+    """Returns what a gossipd with a reader says as this user. It ends, as it has no folders."""
+    flags, path = [f"-config-dir={agent.config}"], agent.home / user / "configuration"
+    path.parent.mkdir()
+    with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as listener:
+        listener.bind(str(path))
+        path.chmod(0o666)
+        listener.listen()
+        listener.settimeout(60)
+        words = [agent.programs / "gossipd", "-run-dir", path.parent, *flags]
+        with subprocess.Popen(
+            words, user=user, stdout=subprocess.PIPE, text=True, stderr=subprocess.STDOUT
+        ) as daemon:
+            with listener.accept()[0] as connection:
+                run(*agent.operator(), "daemon", "reader", *flags, stdin=connection)
+            return daemon.stdout.read()
+
+
+def mistaken(agent):
+    if not network.is_private():
+        raise Skip(network.can_unshare())
+    agent.prepare()
+    write(agent, Marks(agent), as_flags=False)
+    warning = "the reader withholds its secrets: run gossipd as _gossipd"
+    assert warning in said_as(agent, "_dnsd")
+    assert warning not in said_as(agent, "_gossipd")
+
+
 def story(agent):
     agent.prepare()
     from_files(agent)
@@ -257,6 +292,9 @@ def main():
     with Tap() as tap, tempfile.TemporaryDirectory(prefix="proconsul-secrets-") as folder:
         Path(folder).chmod(0o755)
         loopback = network.Loopback()
+        if not sys.argv[1:]:
+            agent = Supervisord("s4", loopback.address(4), folder)
+            tap.test("a gossipd that is taken for dnsd reads the files itself", mistaken, agent)
         # The test moves into the network of systemd's machine, so that comes last.
         for n, supervisor in enumerate((Launcher, Supervisord, Systemd), 1):
             name = supervisor.__name__.lower()
