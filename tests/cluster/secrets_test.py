@@ -7,12 +7,12 @@ entry in value_of() only if the agent refuses a UUID as its value.
 
 import base64
 import collections
-import contextlib
 import json
 import os
 import re
 import shlex
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -125,17 +125,34 @@ class Marks:
         return key, settings, emptied
 
 
+def still_memory(pid):
+    """Stops the process meanwhile, because reading fails where it unmaps memory."""
+
+    def is_stopped():
+        stats = (path.read_text() for path in Path(f"/proc/{pid}/task").glob("*/stat"))
+        return all(stat.rpartition(")")[2].split()[0] in "TZ" for stat in stats)
+
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        wait_for("the stop", is_stopped, every=0.01)
+        return memory(pid)
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
 def memories_of(agent):
     """The name and bytes of each daemon and helper. Supervisors and readers have all secrets."""
     processes = table()
     for pid in tree(agent.process.pid, processes):
         name = processes[pid][1]
-        if name.startswith(DAEMONS):
-            with contextlib.suppress(OSError):  # a helper has ended
-                shown = b"".join(
-                    Path(f"/proc/{pid}/{f}").read_bytes() for f in ("cmdline", "environ")
-                )
-                yield name, shown, memory(pid)
+        if not name.startswith(DAEMONS):
+            continue
+        try:
+            shown = (Path(f"/proc/{pid}/{file}").read_bytes() for file in ("cmdline", "environ"))
+            yield name, b"".join(shown), still_memory(pid)
+        except OSError:
+            if name in DAEMONS:  # a helper may have ended
+                raise
 
 
 def faults_of(agent, current, *earlier):
@@ -281,6 +298,8 @@ def mistaken(agent):
 
 
 def story(agent):
+    if os.getuid() != 0:
+        raise Skip("needs root")
     agent.prepare()
     from_files(agent)
     from_flags(agent)
