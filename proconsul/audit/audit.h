@@ -431,6 +431,8 @@ void audit_compare_place(struct audit_report *, const struct audit_place *);
  * the ends of its connections. */
 void audit_compare_ends(
     struct audit_report *, const struct audit_suite *, enum daemon_id peer);
+/* Set `declared` from the row that applies to the parent's process. */
+void audit_parent_declare(struct audit_parent *, bool has_root_scripts);
 /* Returns what the screen says of the parent's network. */
 const char *audit_compare_parent(struct audit_report *,
     const struct audit_suite *, const struct audit_parent *);

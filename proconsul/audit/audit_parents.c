@@ -13,6 +13,25 @@
 	"it runs another program than this one, such as an earlier release: " \
 	"stop and start the agent"
 
+/* A reader that may change users runs outside its unit. It then starts finders
+ * itself, and keeps the capabilities that the keeper needs for that. */
+void
+audit_parent_declare(struct audit_parent *parent, bool has_root_scripts)
+{
+	const struct audit_process *p = &parent->process;
+	bool is_root = p->threads[0].uids[1] == 0;
+	struct privsep_parent keeper =
+	    privsep_parent_declared(PARENT_keeper, is_root, false);
+
+	parent->declared =
+	    privsep_parent_declared(parent->id, is_root, has_root_scripts);
+	if (parent->id == PARENT_reader &&
+	    (audit_set_of(p, AUDIT_PERMITTED) >> CAP_SETUID & 1) != 0) {
+		parent->declared.capabilities = keeper.capabilities;
+		parent->declared.bounding = keeper.bounding;
+	}
+}
+
 /* Report a privilege that the row does not give. The row is that of this
  * program, and the launcher of an earlier release outlives an upgrade. */
 static void

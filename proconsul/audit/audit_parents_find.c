@@ -91,8 +91,7 @@ parent_add(struct audit_suite *suite, enum parent_id id, pid_t pid)
 	*parent = (struct audit_parent){ .id = id };
 	if (!audit_look_at_holder(suite->arena, pid, p))
 		return (NULL);
-	parent->declared = privsep_parent_declared(
-	    id, p->threads[0].uids[1] == 0, has_root_scripts);
+	audit_parent_declare(parent, has_root_scripts);
 	program_look(suite->arena, parent);
 	protocols_look(suite->arena, p);
 	if (!audit_is_running(pid))

@@ -142,6 +142,18 @@ test_user_of_a_daemon(void)
 }
 
 static void
+test_reader_outside_its_unit(void)
+{
+	begin(PARENT_reader);
+	f.threads[0].capabilities[AUDIT_PERMITTED] |= CAP(KILL);
+	audit_parent_declare(&f.parent, false);
+	CHECK(says(AUDIT_DIFFERENT, "permitted set"));
+	f.threads[0].capabilities[AUDIT_PERMITTED] |= CAP(SETUID);
+	audit_parent_declare(&f.parent, false);
+	CHECK(says(AUDIT_SAME, NULL));
+}
+
+static void
 test_sockets(void)
 {
 	begin(PARENT_launcher);
@@ -161,6 +173,7 @@ main(void)
 	RUN(test_bounding_set);
 	RUN(test_restrictions);
 	RUN(test_user_of_a_daemon);
+	RUN(test_reader_outside_its_unit);
 	RUN(test_sockets);
 	return (tap_done());
 }
