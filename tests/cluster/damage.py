@@ -12,7 +12,6 @@ PAGE = 4096
 KEYS = 24
 # Snapshots are taken often, so that servers are filled from snapshots as well as from logs.
 SETTINGS = {
-    "performance": {"raft_multiplier": 1},
     "autopilot": {"cleanup_dead_servers": False},
     "history": {"max_bytes": 1 << 20},
     "raft_snapshot_threshold": 40,

@@ -60,7 +60,7 @@ def restore():
 
 with Tap() as TAP:
     TAP.note(f"seed {SEED}")
-    CLUSTER = Cluster("ours", Loopback(), 3, 1, settings={"performance": {"raft_multiplier": 2}})
+    CLUSTER = Cluster("ours", Loopback(), 3, 1)
     ADDRESSES = [agent.address for agent in CLUSTER.agents]
     try:
         CLUSTER.start()
