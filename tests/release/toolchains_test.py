@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 """Builds with the oldest and the newest compilers and libraries, and runs the results.
 
-    tests/release/toolchains_test.py [oldest|gcc|clang]...
+    tests/release/toolchains_test.py [oldest|gcc|clang|openssl]...
 
 oldest   gcc 11 and glibc 2.34, as in RHEL 9, with Debian 11's libraries, whose versions are
          those of RHEL 9 or older, and OpenSSL 3.0
 gcc      the newest gcc, with Debian 13's glibc and libraries
 clang    the newest clang, with the same
+openssl  this machine's compiler with the headers of OpenSSL 4. The sources are only compiled,
+         because libcurl would bring a second OpenSSL into the prober
 
 The programs get the loader of their glibc, so seccomp sees the calls of that version.
 The builds stay in build/toolchains/. They heed CFLAGS, and JOBS is the number for `make -j`.
@@ -37,6 +39,7 @@ SourceFileLoader("tool", tool.__file__).exec_module(tool)
 GCC_OLDEST = "gcc_impl_linux-64==11.4.0 sysroot_linux-64==2.34"
 GCC_NEWEST = "gcc_impl_linux-64==16.2.0"
 CLANG_NEWEST = "clang==23.1.3"
+OPENSSL_NEWEST = "openssl==4.0.1"
 LIBRARIES = (
     "libev-dev libnanomsg-dev libyajl-dev libsqlite3-dev libseccomp-dev libbsd-dev"
     " libnghttp2-dev libidn2-dev zlib1g-dev libexpat1-dev libyaml-dev"
@@ -219,10 +222,32 @@ def with_toolchain(tap, name, toolchain):
         tap.test(test, lambda one: passes_alone("tests/one", one, PROCONSUL_BUILD=folder), test)
 
 
+def openssl_sources():
+    """Returns the product's sources that include a header of OpenSSL, also by way of others."""
+    folders = [one for one in TOP.iterdir() if one.name not in ("build", "tests")]
+    texts = {path: path.read_text() for one in folders for path in one.glob("**/*.[ch]")}
+    found, pattern = set(), "<openssl/"
+    while more := {path for path in texts.keys() - found if re.search(pattern, texts[path])}:
+        found |= more
+        pattern = "|".join(f'["/]{path.name}"' for path in more)
+    return [path.relative_to(TOP) for path in found if path.suffix == ".c"]
+
+
+def compiles_with_newest_openssl():
+    headers = tool.cached("openssl", conda_unpack, OPENSSL_NEWEST) / "include"
+    folder = folder_of("openssl")
+    jobs = os.environ.get("JOBS", os.cpu_count())
+    settings = [f"BUILD={folder}", f"CC=cc -isystem {headers}", "WERROR=1", "SANITIZE="]
+    objects = [folder / "obj" / path.with_suffix(".o") for path in openssl_sources()]
+    passes("make", "-sk", f"-j{jobs}", *settings, *objects, MAKEFLAGS="")
+    loader = folder / "obj/common/base/openssl_library.o"
+    assert b"libssl.so.4" in loader.read_bytes(), "the programs would load another OpenSSL"
+
+
 def main():
     toolchains = {"oldest": oldest, "gcc": newest_gcc, "clang": newest_clang}
-    names = sys.argv[1:] or toolchains
-    if not set(names) <= set(toolchains):
+    names = sys.argv[1:] or [*toolchains, "openssl"]
+    if not set(names) <= {*toolchains, "openssl"}:
         sys.exit(__doc__)
     os.umask(0o022)
     with Tap() as tap:
@@ -232,6 +257,8 @@ def main():
                 tap.skip("all", "needs x86-64")
             elif not shutil.which("micromamba"):
                 tap.skip("all", "needs micromamba")
+            elif name == "openssl":
+                tap.test("compiles without a warning", compiles_with_newest_openssl)
             else:
                 with_toolchain(tap, name, toolchains[name])
 
