@@ -79,14 +79,13 @@ def report(folder, name, found):
 
 
 def ask(folder, name, *flags):
-    """Plays a daemon that the launcher has started, and stays until it is stopped."""
+    """Plays a daemon that the launcher has started, and stays until the launcher ends."""
     if "-check" in flags:
         os.execv(BUILD / name, [name, *flags])
     notify = Path(os.environ["NOTIFY_SOCKET"])
     report(folder, name, answers(notify.with_name("configuration")))
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as supervisor:
         supervisor.sendto(b"READY=1", str(notify))
-    signal.pthread_sigmask(signal.SIG_SETMASK, [])
     signal.pause()
 
 
@@ -110,7 +109,7 @@ def running(folder, *command):
     try:
         yield
     finally:
-        process.terminate()
+        process.kill()
         process.wait()
 
 
