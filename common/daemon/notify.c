@@ -50,6 +50,12 @@ notify_open(void)
 	return (fd);
 }
 
+const char *
+notify_path(void)
+{
+	return (to.sun_path[0] == '/' ? to.sun_path : NULL);
+}
+
 /* Parse a decimal number; 0 if the text is anything else. */
 static unsigned long long
 number_of(const char *text)

@@ -35,6 +35,9 @@ struct notify_message {
 /* Returns a socket that is connected to $NOTIFY_SOCKET, or -1 if nobody waits
  * for notifications. Call this before privileges are dropped. */
 int notify_open(void);
+/* Returns the path that notify_open() has used, or NULL if it has used none or
+ * an abstract name. */
+const char *notify_path(void);
 /* Returns how often to send "WATCHDOG=1", in seconds: half of the time after
  * which the service manager assumes that we hang. Returns 0 if it does not
  * watch us (WATCHDOG_USEC is missing or meant for another process). */

@@ -1,5 +1,5 @@
 /*
- * Landlock: limits a daemon to its files and TCP ports.
+ * Landlock: limits a daemon to its files, its ports and its Unix sockets.
  *
  * The installed kernel header may be older than the running kernel, so this
  * file defines the newer parts of the ABI itself. Parts that the running kernel
@@ -22,6 +22,7 @@
 #include "common/metrics/metrics_read.h"
 #include "common/tls/tls_files.h"
 #include "names.h"
+#include "notify.h"
 #include "powers_record.h"
 #include "privsep_calls.h"
 #include "privsep_parts.h"
@@ -36,7 +37,7 @@
 	(LANDLOCK_ACCESS_FS_MAKE_SOCK | LANDLOCK_ACCESS_FS_REMOVE_FILE)
 #define FILE_ACCESS                                                     \
 	(LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_WRITE_FILE | \
-	    ACCESS_TRUNCATE)
+	    ACCESS_TRUNCATE | ACCESS_UNIX)
 
 /* The rights of the first ABI, and those that later ones added. */
 #define ACCESS_ABI_1	0x1fffULL
@@ -47,6 +48,9 @@
 #define NET_CONNECT_TCP (1ULL << 1)
 #define SCOPE_ABSTRACT	(1ULL << 0) /* ABI 6 */
 #define SCOPE_SIGNAL	(1ULL << 1)
+#define ACCESS_UNIX	(1ULL << 16) /* ABI 9; reaching a socket by its path */
+#define NET_BIND_UDP	(1ULL << 2)  /* ABI 10 */
+#define NET_SEND_UDP	(1ULL << 3)
 
 struct ruleset_attr {
 	uint64_t handled_access_fs;
@@ -86,8 +90,23 @@ abi_version(void)
 	    LANDLOCK_CREATE_RULESET_VERSION));
 }
 
+/* The host's name service modules use UDP and Unix sockets that no table can
+ * foresee. So do the metrics of gossipd and the Docker checks of the prober. */
+static bool
+resolves_names(const struct daemon_row *row)
+{
+	return ((row->reads & (READ_NAMES | READ_SYSTEM)) != 0);
+}
+
+/* dnsd sends its answers to whatever port has asked. */
+static bool
+sends_udp(const struct daemon_row *row)
+{
+	return (resolves_names(row) || row->network == NET_RECURSE);
+}
+
 static struct ruleset_attr
-attr_for(long abi, enum daemon_network network)
+attr_for(long abi, const struct daemon_row *row)
 {
 	struct ruleset_attr attr = { .handled_access_fs = ACCESS_ABI_1 };
 
@@ -96,13 +115,18 @@ attr_for(long abi, enum daemon_network network)
 	if (abi >= 3)
 		attr.handled_access_fs |= ACCESS_TRUNCATE;
 	if (abi >= 4)
-		attr.handled_access_net = network == NET_CONNECT
+		attr.handled_access_net = row->network == NET_CONNECT
 					      ? NET_BIND_TCP
 					      : NET_BIND_TCP | NET_CONNECT_TCP;
 	if (abi >= 5)
 		attr.handled_access_fs |= ACCESS_IOCTL;
 	if (abi >= 6)
 		attr.scoped = SCOPE_ABSTRACT | SCOPE_SIGNAL;
+	if (abi >= 9 && !resolves_names(row))
+		attr.handled_access_fs |= ACCESS_UNIX;
+	if (abi >= 10)
+		attr.handled_access_net |=
+		    sends_udp(row) ? NET_BIND_UDP : NET_BIND_UDP | NET_SEND_UDP;
 	return (attr);
 }
 
@@ -117,10 +141,10 @@ attr_size(long abi)
 
 static void
 path_allow(
-    const struct ruleset *ruleset, int fd, const char *path, unsigned access)
+    const struct ruleset *ruleset, int fd, const char *path, uint64_t access)
 {
 	struct landlock_path_beneath_attr rule = {
-		.allowed_access = access_bits(access) & ruleset->handled,
+		.allowed_access = access & ruleset->handled,
 		.parent_fd = fd,
 	};
 	struct stat st;
@@ -144,7 +168,7 @@ allow(const struct ruleset *ruleset, const char *path, unsigned access)
 		return;
 	record_path(ruleset->record, path, access);
 	if (ruleset->fd >= 0)
-		path_allow(ruleset, fd, path, access);
+		path_allow(ruleset, fd, path, access_bits(access));
 	close(fd);
 }
 
@@ -302,15 +326,22 @@ struct net_port_attr {
 };
 
 static void
-allow_port(const struct ruleset *ruleset, uint64_t access, uint16_t port)
+port_allow(const struct ruleset *ruleset, uint64_t access, uint16_t port)
 {
 	struct net_port_attr rule = { access, port };
 
-	buf_printf(ruleset->record, "landlock net %s %u\n",
-	    access == NET_BIND_TCP ? "bind" : "connect", (unsigned)port);
 	if (ruleset->fd >= 0 && syscall(SYS_landlock_add_rule, ruleset->fd,
 				    RULE_NET_PORT, &rule, 0) != 0)
 		fatal("Landlock refuses a rule for ports: %s", strerror(errno));
+}
+
+/* Allow a TCP port, and record it. */
+static void
+allow_port(const struct ruleset *ruleset, uint64_t access, uint16_t port)
+{
+	buf_printf(ruleset->record, "landlock net %s %u\n",
+	    access == NET_BIND_TCP ? "bind" : "connect", (unsigned)port);
+	port_allow(ruleset, access, port);
 }
 
 static void
@@ -339,6 +370,34 @@ allow_ports(
 		allow_port(ruleset, NET_BIND_TCP, 0);
 	else if (scope->row->network == NET_RECURSE)
 		allow_recursors(ruleset, scope->config);
+	if (abi >= 10 && sends_udp(scope->row))
+		port_allow(ruleset, NET_BIND_UDP, 0);
+}
+
+static void
+allow_unix(const struct ruleset *ruleset, const char *path)
+{
+	int fd = open(path, O_PATH | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	path_allow(ruleset, fd, path, ACCESS_UNIX);
+	close(fd);
+}
+
+/* A daemon connects to catalogd again after each restart of that, and sends to
+ * the new socket of a restarted keeper. Both are in the run directory. The
+ * socket of another service manager may be anywhere. */
+static void
+allow_unix_sockets(
+    const struct ruleset *ruleset, const struct privsep_scope *scope)
+{
+	if (ruleset->fd < 0 || !(ruleset->handled & ACCESS_UNIX) ||
+	    scope->id >= DAEMON_COUNT)
+		return;
+	allow_unix(ruleset, scope->run_dir);
+	if (notify_path() != NULL)
+		allow_unix(ruleset, notify_path());
 }
 
 /* catalogd binds the edges, each in its folder. */
@@ -370,7 +429,7 @@ privsep_landlock_prepare(
     const struct privsep_scope *scope, bool is_ours, struct buf *record)
 {
 	long abi = abi_version();
-	struct ruleset_attr attr = attr_for(abi, scope->row->network);
+	struct ruleset_attr attr = attr_for(abi, scope->row);
 	struct ruleset ruleset = { -1, attr.handled_access_fs, record };
 
 	record_abi(abi, record);
@@ -393,6 +452,7 @@ privsep_landlock_prepare(
 	allow_reads(&ruleset, scope);
 	allow_writes(&ruleset, scope);
 	allow_edges(&ruleset, scope);
+	allow_unix_sockets(&ruleset, scope);
 	if (PRIVSEP_IS_SANITIZED)
 		allow_symbols(&ruleset);
 	allow_ports(&ruleset, abi, scope);

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""The files of `make dist` take the walk in emulated machines: on arm64, and without Landlock.
+"""The files of `make dist` take the walk in emulated machines.
 
-Only a whole machine has the seccomp and Landlock of its kernel. Arguments select machines by name.
+One is arm64, one has no Landlock, and one has Landlock's rights for UDP and Unix sockets. Only a
+whole machine has the seccomp and Landlock of its kernel. Arguments select machines by name.
 """
 
 import os
@@ -19,7 +20,9 @@ sys.path.insert(0, str(HERE.parent / "cluster"))
 
 from tap import Tap  # noqa: E402
 
-DIST = Path(os.environ.get("PROCONSUL_BUILD") or HERE.parent.parent / "build", "dist")
+BUILD = Path(os.environ.get("PROCONSUL_BUILD") or HERE.parent.parent / "build")
+DIST = BUILD / "dist"
+NEWEST = "debian14-amd64"  # also runs the test of Landlock's rights
 # The name in tests/lib/tool, the emulator, its console, and what the kernel must say of itself.
 MACHINES = {
     "debian12-arm64": (
@@ -32,6 +35,7 @@ MACHINES = {
         "ttyS0",
         r"Linux 5\.10\.\S+ x86_64 without Landlock",
     ),
+    NEWEST: ("qemu-system-x86_64 -cpu qemu64", "ttyS0", r"Linux \S+ x86_64 with Landlock"),
 }
 QEMU_FLAGS = "-accel tcg -m 1024 -nic none -display none -monitor none -serial stdio -no-reboot"
 # The machine's clock counts its instructions and skips idle time. On a busy host its
@@ -53,18 +57,31 @@ ip link set lo up
 date -s @{now} >/dev/null
 grep -qw landlock /sys/kernel/security/lsm && has=with || has=without
 echo "kernel: $(uname -srm) $has Landlock"
+[ ! -d /rights ] || LD_LIBRARY_PATH=/rights /rights/privsep_landlock_test
 WALK_PATIENCE=90 /walk consul
 echo "the walk has ended with $?"
 reboot -f
 """
 
 
-def initramfs(machine, archive, folder):
+def rights_test_copy(folder):
+    """Copies the test of Landlock's rights, with those of its libraries that are not glibc's."""
+    program = BUILD / "tests/common/privsep_landlock_test"
+    folder.mkdir()
+    shutil.copy(program, folder)
+    for library in re.findall(r"=> (\S+)", subprocess.check_output(["ldd", program], text=True)):
+        if not re.search(r"/lib[cm]\.so", library):
+            shutil.copy(library, folder)
+
+
+def initramfs(name, machine, archive, folder):
     """Returns the path of the machine's root as a cpio archive, with the program and the walk."""
     root = Path(shutil.copytree(machine / "root", folder / "root", symlinks=True))
     with zipfile.ZipFile(archive) as files:
         os.chmod(files.extract("consul", root / "usr/local/bin"), 0o755)
     shutil.copy(HERE / "walk", root)
+    if name == NEWEST:
+        rights_test_copy(root / "rights")
     (root / "init").write_text(INIT.format(now=int(time.time())))
     (root / "init").chmod(0o755)
     pack = "find . | cpio --quiet --create --format=newc --owner=0:0 >../root.cpio"
@@ -82,7 +99,7 @@ def console_lines(name):
     with tempfile.TemporaryDirectory() as folder:
         command = f"{emulator} {QEMU_FLAGS} {CLOCK_FLAGS}".split()
         command += ["-kernel", machine / "vmlinuz"]
-        command += ["-initrd", initramfs(machine, archives[-1], Path(folder))]
+        command += ["-initrd", initramfs(name, machine, archives[-1], Path(folder))]
         command += ["-append", f"console={console} quiet panic=-1"]
         streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE}
         with subprocess.Popen(command, errors="replace", **streams) as qemu:
@@ -102,6 +119,7 @@ def walks(tap, name):
             tap.note(line.removeprefix("# "))
             others += line + "\n"
     assert re.search(f"kernel: {MACHINES[name][2]}\n", others), "this is another kernel"
+    assert name != NEWEST or re.search(r"ABI is \d\d", others), "Landlock is older than ABI 10"
     assert "the walk has ended with 0\n" in others, "the walk has failed, or has not ended"
 
 
