@@ -77,6 +77,10 @@ def rights_test_copy(folder):
 def initramfs(name, machine, archive, folder):
     """Returns the path of the machine's root as a cpio archive, with the program and the walk."""
     root = Path(shutil.copytree(machine / "root", folder / "root", symlinks=True))
+    # The packages of later releases have files only below /usr.
+    for link in (root / part for part in ("bin", "lib", "lib64")):
+        if not link.exists():
+            link.symlink_to(f"usr/{link.name}")
     with zipfile.ZipFile(archive) as files:
         os.chmod(files.extract("consul", root / "usr/local/bin"), 0o755)
     shutil.copy(HERE / "walk", root)
