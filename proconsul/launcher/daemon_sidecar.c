@@ -3,18 +3,21 @@
  * with the token that these give to it.
  *
  * The files hold other secrets too. So a child reads them and passes on only
- * the proxy's flags, while this process gives up its privileges at once. The
- * flags stay in memory: the token is on no command line and in no environment.
+ * the proxy's flags, while this process gives up its privileges and the agent's
+ * flags at once. The proxy's flags stay in memory: the token is on no command
+ * line and in no environment.
  *
- * Tests  tests/e2e/systemd.bats
+ * Tests  tests/e2e/systemd.bats, tests/cluster/secrets_test.py
  */
 #include <errno.h>
 #include <poll.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "accepted.h"
 #include "common/base/file.h"
+#include "common/codec/secret.h"
 #include "common/daemon/privsep.h"
 #include "common/log/log.h"
 #include "proconsul/lib/command.h"
@@ -136,6 +139,32 @@ child_run(const struct run *run, const struct sidecar_options *o, int fd)
 
 /* --- The parent. --- */
 
+/* The proxy reads the variables of every command, which begin with CONSUL_. */
+static bool
+is_agents_variable(struct slice name)
+{
+	return (slice_is(name, "PROCONSUL_FLAGS") ||
+		slice_is(name, "CONSUL_LOCAL_CONFIG") ||
+		(secret_is_named(name) &&
+		    !slice_starts_with(name, SLICE("CONSUL_"))));
+}
+
+/* Overwrites the agent's flags and variables. They may hold the gossip key,
+ * tokens or a cloud's credentials, and the proxy faces the network. */
+static void
+agent_secrets_forget(const struct run *run)
+{
+	for (int i = 0; i < run->agent_argc; i++)
+		explicit_bzero(run->agent_argv[i], strlen(run->agent_argv[i]));
+	for (char **entry = environ; *entry != NULL; entry++) {
+		char *value = strchrnul(*entry, '=');
+
+		if (*value != '\0' &&
+		    is_agents_variable(slice(*entry, (size_t)(value - *entry))))
+			explicit_bzero(value + 1, strlen(value + 1));
+	}
+}
+
 static int
 proxy_run(struct buf *words)
 {
@@ -150,7 +179,7 @@ proxy_run(struct buf *words)
 }
 
 static int
-sidecar_work(struct run *run UNUSED, const void *options)
+sidecar_work(struct run *run, const void *options)
 {
 	const struct sidecar_options *o = options;
 	struct buf words = { 0 };
@@ -168,6 +197,7 @@ sidecar_work(struct run *run UNUSED, const void *options)
 		child_run(run, o, ends[1]);
 	}
 	close(ends[1]);
+	agent_secrets_forget(run);
 	privsep_drop_sidecar();
 	has_words = file_read_open(ends[0], FLAGS_BYTES_MAX, &words);
 	close(ends[0]);

@@ -25,7 +25,9 @@ from waiting import wait_for
 TOP = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("PROCONSUL_BUILD") or TOP / "build").resolve()
 DAEMONS = re.findall(r'X\((\w+d), +"_', (TOP / "common/base/wiring.h").read_text())[:6]
-ROWS = re.findall(r'X\(\w+, +(\d+), "(\S+)",', (TOP / "common/daemon/reader_requests.h").read_text())
+ROWS = re.findall(
+    r'X\(\w+, +(\d+), "(\S+)",', (TOP / "common/daemon/reader_requests.h").read_text()
+)
 CODES = {name: int(code) for code, name in ROWS}
 TLS = {"tls", "tls-watch"}
 REFUSED = {
@@ -158,7 +160,9 @@ def reader(folder):
     path = folder / "run/configuration"
     command = BUILD / "proconsul", "daemon", "reader", *flags_of(folder)
     with running(folder, sys.executable, TOP / "tests/e2e/readers.py", path, *command):
-        wait_for("the reader's socket", lambda: path.exists() and S_IMODE(path.stat().st_mode) == 0o660)
+        wait_for(
+            "the reader's socket", lambda: path.exists() and S_IMODE(path.stat().st_mode) == 0o660
+        )
         path.chmod(0o666)
         for name in DAEMONS:
             in_child(folder, name, lambda name=name: os.setuid(user_of(name)))

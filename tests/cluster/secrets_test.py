@@ -297,6 +297,30 @@ def mistaken(agent):
     assert warning not in said_as(agent, "_gossipd")
 
 
+def sidecar(address):
+    if os.getuid() != 0:
+        raise Skip("needs root")
+    key, token, own, variable = (
+        base64.b64encode(os.urandom(32)).decode(),
+        *(str(uuid.uuid4()) for _ in range(3)),
+    )
+    service = {"name": "web", "port": 1, "token": own, "connect": {"sidecar_service": {}}}
+    settings = {"acl": {"tokens": {"agent": token}}, "service": service}
+    flags = ["-dev", f"-client={address}", "-encrypt", key, "-hcl=" + json.dumps(settings)]
+    variables = dict.fromkeys(
+        ("PROCONSUL_FLAGS", *VARIABLES.keys() - {"CONSUL_HTTP_TOKEN"}), variable
+    )
+    command = [BUILD / "proconsul", "daemon", "sidecar", "-for=web", *flags]
+    streams = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+    with subprocess.Popen(command, env=os.environ | variables, **streams) as proxy:
+        try:
+            assert b"proxy starting" in proxy.stdout.readline()
+            data = still_memory(proxy.pid)
+        finally:
+            proxy.kill()
+    assert [text for text in (key, token, own, variable) if text.encode() in data] == [own]
+
+
 def story(agent):
     if os.getuid() != 0:
         raise Skip("needs root")
@@ -314,6 +338,7 @@ def main():
         if not sys.argv[1:]:
             agent = Supervisord("s4", loopback.address(4), folder)
             tap.test("a gossipd that is taken for dnsd reads the files itself", mistaken, agent)
+            tap.test("a sidecar keeps only its own token", sidecar, loopback.address(5))
         # The test moves into the network of systemd's machine, so that comes last.
         for n, supervisor in enumerate((Launcher, Supervisord, Systemd), 1):
             name = supervisor.__name__.lower()
