@@ -78,7 +78,8 @@
  * has a launcher, a reader for each daemon under systemd, or a keeper under
  * supervisord. Each has the user that starts it, which is normally root. None
  * reads from the network, and each leaves certificates to a confined child, the
- * checker (privsep_parents.h).
+ * checker (privsep_parents.h). `healthd -check` judges new files for them, with
+ * their privileges, and then ends.
  * filter  true: seccomp refuses the calls of PRIVSEP_PARENT_REFUSALS. The
  *         launcher can have no filter, because scripts would inherit it, and
  *         they may make any call
@@ -89,11 +90,11 @@
 	/* id, command, user, filter, network, writes, starts */               \
 	X(launcher, "agent", "root", false, "holds ports",                     \
 	    "run directory, data directory, log_file, pid_file",               \
-	    "daemons, finder")                                                 \
+	    "daemons, finder, checker, healthd -check")                        \
 	X(reader, "daemon reader", "root", true, "none",                       \
-	    "accepted/ in the run directory", "nothing")                       \
+	    "accepted/ in the run directory", "checker, healthd -check")       \
 	X(keeper, "daemon keeper", "root", true, "holds ports",                \
-	    "run directory, data directory", "finder")
+	    "run directory, data directory", "finder, checker, healthd -check")
 
 /*
  * One row per capability that a parent keeps, if it was started with it. The

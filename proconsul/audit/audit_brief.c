@@ -124,12 +124,13 @@ audit_brief_of(const struct audit_suite *suite, const struct audit_process *p)
 /* Only the reader is kept from writing, by a unit that mounts all but one
  * folder read-only. That folder is the first word in its row. */
 static const char *
-parent_writes(struct arena *arena, const struct audit_parent *parent)
+parent_writes(
+    struct arena *arena, const struct audit_parent *parent, bool is_root)
 {
 	const char *writes = parent->declared.writes;
 
 	if (parent->id != PARENT_reader || !parent->has_read_only_root)
-		return (NO_LANDLOCK);
+		return (is_root ? "everything" : NO_LANDLOCK);
 	return (arena_text(arena, slice(writes, strcspn(writes, "/ "))));
 }
 
@@ -141,7 +142,8 @@ audit_brief_of_parent(
 	struct audit_brief brief = {
 		.user = user_name(arena, p->threads[0].uids[1]),
 		.network = network,
-		.writes = parent_writes(arena, parent),
+		.writes =
+		    parent_writes(arena, parent, p->threads[0].uids[1] == 0),
 		.secrets = "all",
 	};
 
@@ -158,7 +160,7 @@ parent_declare(struct arena *arena, const struct audit_parent *parent)
 	struct audit_brief brief = {
 		.user = d->user,
 		.network = strcmp(d->network, "none") == 0 ? "-" : d->network,
-		.writes = parent_writes(arena, parent),
+		.writes = parent_writes(arena, parent, true),
 		.secrets = "all",
 	};
 

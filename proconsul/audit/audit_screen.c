@@ -223,6 +223,7 @@ table_print(struct screen *s, bool has_verdicts)
 	widths_choose(s);
 	for (size_t i = 0; i < s->row_count; i++)
 		row_print(s, s->rows[i]);
+	line_print(s, "SECRETS: what each process keeps or passes on");
 	capabilities_print(s);
 }
 

@@ -201,7 +201,7 @@ keeper_works() { # keeper_works FOLDER
 		-run-dir="$folder/run" | tee "$folder/audit"
 	[ "${PIPESTATUS[0]}" -eq 0 ]
 	grep -q '^Ports are held by keeper .* waits for no input' "$folder/audit"
-	grep -Eq '^keeper +root +[0-9]+ +holds ports +as its user +all +ok$' "$folder/audit"
+	grep -Eq '^keeper +root +[0-9]+ +holds ports +everything +all +ok$' "$folder/audit"
 	# Each has only its own groups, and none has a capability.
 	[[ "$(identity raftd)" =~ ^61461:61461:[\ 0-9]*61470:0+$ ]]
 	[[ "$(identity healthd)" == "61463:61463: 61470:0000000000000000" ]]
