@@ -223,7 +223,9 @@ table_print(struct screen *s, bool has_verdicts)
 	widths_choose(s);
 	for (size_t i = 0; i < s->row_count; i++)
 		row_print(s, s->rows[i]);
-	line_print(s, "SECRETS: what each process keeps or passes on");
+	/* Differences need the room more than the legend does. */
+	if (audit_count(r, AUDIT_DIFFERENT) + audit_count(r, AUDIT_UNSEEN) == 0)
+		line_print(s, "SECRETS: what each process keeps or passes on");
 	capabilities_print(s);
 }
 
