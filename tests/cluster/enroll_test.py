@@ -3,6 +3,7 @@
 
 import gzip
 import subprocess
+import time
 
 from agents import OURS, wait_for
 from enrolling import GOSSIP_KEY, POINT, REFUSED, Site, manage, managed, new_secret, read
@@ -148,12 +149,14 @@ def flood(f):
     site.join(token, "good", secret)
     wait_for("the follower", lambda: "IssuedCert" in site.certify("good", secret, server=follower))
     where = {"server": follower, "source": elsewhere(f, follower)}
+    begun = time.monotonic()
     wait_for("the limit", lambda: "too many" in site.join(wrong, "x", **where), every=0)
     wait_for("that of secrets", lambda: "too many" in site.certify("good", "x", **where), every=0)
     assert site.join(token, "next", **where)["AgentToken"]
     names_in(site.certify("good", secret, **where))
     count = sum(s.logged().count("refused a machine") for s in site.servers)
-    assert 20 <= count < 60, count
+    # Beyond the first ones, the limit admits one call a second.
+    assert 20 <= count < 60 + time.monotonic() - begun, count
 
 
 def removal(f):

@@ -28,6 +28,7 @@ def waits(_):
     contains(failure(soon, tries(NotYet("no leader"), 1), 1, -1), "the last try gave <no leader>")
     contains(failure(soon, tries(2, 1), 1, -1), "the result 1; the last try gave <2>")
     same(failure(wait_for, "", tries(AssertionError("a lost write"), True)), "a lost write")
+    wait_for("many tries without a pause", tries(*[0] * 1000, 1), 20, every=0)
 
 
 def reads(f):

@@ -65,4 +65,4 @@ def wait_for(what, test, limit=None, every=None):
             return got
         if waited > seconds:
             raise AssertionError(f"not within {seconds:g} s: {what}; the last try gave {got!r}")
-        time.sleep(every or min(max(0.05, waited / 10), 0.3))
+        time.sleep(min(max(0.05, waited / 10), 0.3) if every is None else every)
