@@ -33,8 +33,11 @@ def others_keep_their_answers(stage, client):
         read_often(agent, token["SecretID"], ("",))
         before = queries(stage)
         change()
+        # A leader uses its cache only for 100 ms after a read has confirmed its lease. The change
+        # may take longer, so one read of a new key confirms it again.
+        same(value(leader, str(uuid.uuid4()), "", token["SecretID"]), 404)
         same(read_often(agent, token["SecretID"], ("",)), {"1"})
-        return queries(stage) == before
+        return queries(stage) == before + 1
 
     def login():
         return acls.token(leader, policy)
