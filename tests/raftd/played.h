@@ -271,13 +271,16 @@ on_try(struct daemon *daemon, struct call *call, const void *request)
 	call_answer(call, &empty_type, &(struct empty){});
 }
 
+/* The reply is an array of short strings. Their header is also their content.
+ * An element for each byte would keep raftd busy for seconds. */
 static void
 answer_many_bytes(struct call *call, uint32_t count)
 {
+	const uint8_t string_of_31 = 0xbf;
 	struct buf value = { 0 };
 
-	pack_array(&value, count);
-	memset(buf_extend(&value, count), 1, count);
+	pack_array(&value, count / 32);
+	memset(buf_extend(&value, count), string_of_31, count);
 	call_answer_bytes(call, buf_slice(&value));
 	buf_deinit(&value);
 }

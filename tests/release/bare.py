@@ -116,8 +116,8 @@ def install(root):
 
 def check(root):
     """make check passes, and has installed no git"""
-    # A failure shows only the end of the output, which the passed jobs would fill.
-    command = "set -o pipefail; make check | grep -v ' passed  0 failed '"
+    # A failure shows only the end of the output, which passed jobs and agents' logs would fill.
+    command = r"set -o pipefail; make check | grep -Ev ' passed  0 failed |Z \[[A-Z]+\] '"
     said = inside(root, f"{command}; if command -v git; then exit 1; fi")
     print("# " + said.splitlines()[-1], flush=True)
 
