@@ -11,6 +11,8 @@ CONFIG_STANZA_TYPES(X)
 #undef X
 
 #define X(name, struct_, rows) TYPE_DEFINE_FACE(name, rows, struct_)
+/* The rows of checks mask their flags, which are mostly zero. */
+/* NOLINTNEXTLINE(misc-redundant-expression) */
 CONFIG_DEFINITION_TYPES(X)
 #undef X
 
