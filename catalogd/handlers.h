@@ -164,5 +164,6 @@ void on_agent_load(struct daemon *, struct call *, const void *);
 /* --- status/why.c --- */
 void on_why_agent(struct daemon *, struct call *, const void *);
 void on_why_rights(struct daemon *, struct call *, const void *);
+void on_why_hidden(struct daemon *, struct call *, const void *);
 
 #endif

@@ -177,8 +177,15 @@ members_put(struct members *all, const struct serf_member *serf)
 {
 	struct member *m = members_find(all, serf->name);
 
-	if (m == NULL)
+	if (m == NULL) {
 		m = member_add(all);
+		if (all->is_complete)
+			m->joined_at = instant_now();
+	} else if (m->serf.status == MEMBER_ALIVE &&
+		   serf->status == MEMBER_FAILED) {
+		m->failed_before = m->failed_at;
+		m->failed_at = instant_now();
+	}
 	arena_reset(&m->arena);
 	type_copy(&serf_member_type, serf, &m->arena, &m->serf);
 	m->report = ++all->report_count;

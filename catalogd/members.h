@@ -3,8 +3,8 @@
  * followers and clients all keep the list. Also reads the tags of a member.
  *
  * Time    finding, inserting and updating a member take constant time. Only the
- *         leader's rounds (leader/rounds.h) and a few commands of operators may
- *         walk `list`; all else walks one of the short lists
+ *         leader's rounds (leader/rounds.h), `status` and a few commands of
+ *         operators may walk `list`; all else walks one of the short lists
  * Source  docs/consul/gossip.md 13.1 (tags); Consul's metadata/server.go
  * Tests   tests/catalogd/members_test.c
  */
@@ -47,6 +47,9 @@ struct member {
 	bool is_doubted;  /* a server that may belong to another cluster */
 	bool is_kept_out; /* another node has its ID (leader/clones.h) */
 	struct instant kept_out_since;
+	/* The changes that this process has seen; 0 for any other. */
+	struct instant joined_at;
+	struct instant failed_at, failed_before;
 };
 
 struct members {

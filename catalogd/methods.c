@@ -195,6 +195,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Agent_UpdateCheck] = on_routed,
 	[METHOD_Agent_WhyAgent] = on_why_agent,
 	[METHOD_Agent_WhyRights] = on_why_rights,
+	[METHOD_Agent_WhyHidden] = on_why_hidden,
 	[METHOD_Agent_WhyAnswer] = on_routed,
 	[METHOD_Agent_WhySync] = on_routed,
 	[METHOD_Agent_Reload] = on_routed,

@@ -20,6 +20,9 @@ struct lag {
 	struct duration age;
 	bool is_leaderless;  /* no server answers, or it knows no leader */
 	bool is_unreachable; /* a fact is missing for that reason */
+	/* Why a fact is missing, unless the question may be at fault. It is
+	 * lent by the lookup. */
+	struct slice outage;
 };
 
 struct cache *cache_new(size_t bytes_max, uint64_t secret);

@@ -4,6 +4,7 @@
  *	udp.c, tcp.c	   receive and send messages
  *	serve.c		   answers a message, from the cache or with new facts
  *	lookup.c	   requests facts from catalogd
+ *	outcome.c	   counts the answers that have failed
  *	forward.c	   forwards questions outside our zone to recursors
  *	recurse, recursors sending questions to recursors, and their list
  *	silence.c	   probes and reports recursors that do not answer
@@ -36,6 +37,14 @@ TAILQ_HEAD(tcp_conn_list, tcp_conn);
 
 #define PENDING_BUCKETS 256U
 
+/* Whether the token of DNS hides the whole catalog; see outcome.c. */
+struct hiding {
+	struct instant ask_at; /* 0 while the last answer had records */
+	bool is_asking;
+	bool is_fault;
+	struct buf cause; /* empty if it does not */
+};
+
 struct dnsd {
 	struct daemon *daemon; /* lent */
 	struct dns_settings settings;
@@ -45,6 +54,7 @@ struct dnsd {
 	struct genpage *page; /* NULL until catalogd has made it */
 	struct writer writer;
 	struct dns_metrics metrics;
+	struct hiding hiding;
 	struct dns_answer *overload; /* owned: SERVFAIL if we are overloaded */
 	struct dns_answer *unresolved; /* owned: SERVFAIL, recursors failed */
 	struct recursors recursors;
@@ -139,6 +149,13 @@ void lookups_retry(struct dnsd *);
  * at its address. Consul and earlier releases send all in any case, and then
  * one list for all questions is cheaper than one for each address. */
 bool lookups_list_all_nodes(const struct dnsd *);
+
+/* --- outcome.c --- */
+
+/* Report an answer of our zone as the outcome of a duty. `waited` is the time
+ * since the question came. */
+void outcome_count(struct dnsd *, const struct dns_answer *, const struct lag *,
+    struct duration waited);
 
 /* --- forward.c --- */
 

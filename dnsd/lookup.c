@@ -13,7 +13,6 @@
 
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
-#include "common/metrics/duty.h"
 #include "common/model/dns_instance.h"
 #include "common/model/errors.h"
 #include "common/model/status_faults.h"
@@ -46,6 +45,7 @@ struct lookup {
 	bool is_unreachable; /* it has failed for lack of a server */
 	bool is_lost;	     /* catalogd died before it answered */
 	bool must_be_fresh;  /* no stale answer this time */
+	struct slice outage; /* see struct lag; in the arena */
 	struct instant patience;
 	ev_timer timer;
 	uint64_t epoch;
@@ -182,24 +182,18 @@ lookup_end(struct lookup *l)
 
 static void lookup_ask(struct lookup *);
 
-/* --- The duty, which no question can fail by what it asks. --- */
-
-static bool
-is_of_our_datacenter(const struct lookup *l)
-{
-	struct slice name = l->fact.key.datacenter;
-
-	return (name.size == 0 ||
-		slice_is(name, l->dnsd->daemon->config->datacenter));
-}
-
 /* Returns whether the question itself, or a flood, may have caused an error. */
 static bool
 may_be_askers_fault(const struct lookup *l, struct slice why)
 {
 	const struct fact_key *key = &l->fact.key;
 
-	if (!is_of_our_datacenter(l) || key->kind == FACT_QUERY)
+	if (error_is_outage(why))
+		return (false);
+	if (key->kind == FACT_QUERY ||
+	    (key->datacenter.size > 0 &&
+		!slice_is(
+		    key->datacenter, l->dnsd->daemon->config->datacenter)))
 		return (true);
 	switch (error_kind(why)) {
 	case ERROR_RATE_EXCEEDED:
@@ -326,8 +320,8 @@ reply_fail(struct lookup *l, const struct answer *answer)
 		return;
 	l->fact.state = FACT_HAS_FAILED;
 	if (answer->err != ERR_FULL && !may_be_askers_fault(l, answer->text))
-		duty_fail(DUTY_ANSWER_DNS, "%.*s",
-		    SLICE_ARGS(status_error_brief(answer->text)));
+		l->outage =
+		    arena_copy(&l->arena, status_error_brief(answer->text));
 	l->is_unreachable = is_no_server(answer);
 	if (l->is_unreachable) {
 		struct instant now = instant_now();
@@ -354,6 +348,8 @@ lookup_add_lag(const struct lookup *l, struct lag *lag)
 	const struct query_meta *meta;
 
 	lag->is_unreachable |= l->is_unreachable;
+	if (l->outage.size > 0)
+		lag->outage = l->outage;
 	/* A prepared query that does not exist has no reply. */
 	if (l->fact.state != FACT_IS_KNOWN || !l->is_decoded)
 		return;
@@ -390,13 +386,10 @@ reply_use(void *arg)
 
 	if (!l->is_decoded) {
 		l->fact.state = FACT_HAS_FAILED;
-		log_error("agent.dns", "rpc error", "error=\"%s\"",
-		    "malformed reply");
+		l->outage = SLICE("malformed reply");
+		log_error("agent.dns", "rpc error", "error=\"%.*s\"",
+		    SLICE_ARGS(l->outage));
 	}
-	if (is_of_our_datacenter(l) && !l->is_decoded)
-		duty_fail(DUTY_ANSWER_DNS, "malformed reply");
-	else if (is_of_our_datacenter(l) && !is_too_stale(l))
-		duty_succeed(DUTY_ANSWER_DNS);
 	if (l->is_decoded && is_for_nodes_at(&l->fact.key))
 		address_learn(l->dnsd, &l->fact);
 	if (is_too_stale(l)) {
@@ -436,7 +429,7 @@ on_patience(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct lookup *l = w->data;
 
-	duty_fail(DUTY_ANSWER_DNS, "dnsd has no connection to catalogd");
+	l->outage = SLICE("dnsd has no connection to catalogd");
 	l->fact.state = FACT_HAS_FAILED;
 	lookup_end(l);
 }
@@ -615,8 +608,6 @@ lookups_retry(struct dnsd *d)
 {
 	struct lookup *l;
 
-	duty_succeed(
-	    DUTY_ANSWER_DNS); /* another catalogd answers from now on */
 	TAILQ_FOREACH(l, &d->lookups, link)
 		if (l->is_lost)
 			lookup_ask(l);

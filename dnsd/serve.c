@@ -217,6 +217,7 @@ waiter_reply(struct dnsd *d, struct waiter *w, struct dns_answer *answer,
 			tcp_release(d, w->asker.conn);
 		return;
 	}
+	outcome_count(d, answer, lag, instant_since(d->now, w->begun));
 	size = answer_write_with(d, answer, lag, &w->query, is_tcp, d->message);
 	asker_reply(d, &w->asker, slice(d->message, size));
 }
@@ -384,6 +385,7 @@ answer_give(struct dnsd *d, struct dns_answer *answer, const struct lag *lag,
 		forward(d, q, q->message, asker);
 		return (0);
 	}
+	outcome_count(d, answer, lag, NANOSECONDS(0));
 	return (
 	    answer_write_with(d, answer, lag, q, asker->conn != NULL, data));
 }

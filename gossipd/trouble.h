@@ -2,7 +2,9 @@
  * Tells the cluster which kinds of faults this agent has, in a tag
  * (common/model/trouble_tag.h). Gossip works when calls to the servers do not.
  * The faults are those that `status` reads from the pages of the daemons, so a
- * daemon that hangs is among them. core/tag_pace.h decides when to speak.
+ * daemon that hangs is among them. A client without any also tells the warning
+ * duty-falters, since its callers may suffer. core/tag_pace.h decides when to
+ * speak.
  *
  * A server leaves out what it tells by RPC (common/daemon/condition_sync.h).
  *

@@ -1,4 +1,6 @@
 /* Watches the duties of healthd; see self_check.h. */
+#include <string.h>
+
 #include "common/ipc/mark.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/duty.h"
@@ -8,8 +10,11 @@
 #include "script_faults.h"
 #include "watch.h"
 
-#define REVIEW_INTERVAL	 SECONDS(1)
-#define READ_INTERVAL	 SECONDS(9)  /* the pulse rounds it up to 10 s */
+#define REVIEW_INTERVAL SECONDS(1)
+#define READ_INTERVAL	SECONDS(9) /* the pulse rounds it up to 10 s */
+#define READ_IF_FAILED	SECONDS(3) /* while gossip has lately called us failed \
+				    */
+#define FAILED_LATELY	 SECONDS(60)
 #define READ_DEADLINE	 SECONDS(10) /* catalogd tries for 7 s */
 #define READ_PAUSE_MAX	 SECONDS(12)
 #define REPAIR_PAUSE_MAX SECONDS(32)
@@ -102,19 +107,51 @@ read_failed(struct healthd *h, struct slice error)
 	backoff_extend(h, &h->self_check.read, READ_PAUSE_MAX);
 }
 
+/* Without a leader, nobody would tell the catalog that we are back. */
+static void
+verdict_take(struct healthd *h, const struct indexed_health_checks *reply)
+{
+	const struct config *config = h->daemon->config;
+	const struct health_check *check = reply->health_checks.items;
+	struct self_check *v = &h->self_check;
+	struct instant now = instant_now();
+	bool is_v6 = strchr(config->advertise_address, ':') != NULL;
+
+	if (!reply->meta.known_leader || reply->health_checks.count == 0 ||
+	    !slice_is(check->output, MEMBER_UNREACHABLE)) {
+		duty_succeed(DUTY_BE_REACHED);
+	} else {
+		v->watchful_until = instant_add(now, FAILED_LATELY);
+		duty_fail(DUTY_BE_REACHED,
+		    "they cannot reach %s%s%s:%d, and have declared this node "
+		    "failed",
+		    is_v6 ? "[" : "", config->advertise_address,
+		    is_v6 ? "]" : "", config->serf_lan_port);
+	}
+	if (instant_before(now, v->watchful_until))
+		v->read.due = instant_add(now, READ_IF_FAILED);
+}
+
 static void
 on_read(void *arg, const struct answer *answer)
 {
 	struct healthd *h = arg;
+	struct indexed_health_checks reply;
+	struct arena arena = { 0 };
 
 	h->self_check.is_reading = false;
 	if (answer->err == ERR_OK || is_servers_own(answer->text))
 		read_succeeded(h);
 	else
 		read_failed(h, answer->text);
+	if (answer->err == ERR_OK &&
+	    type_decode_all(&indexed_health_checks_type, answer->body, &arena,
+		&reply) == ERR_OK)
+		verdict_take(h, &reply);
+	arena_deinit(&arena);
 }
 
-/* Any server answers this from memory. The filter leaves the services out. */
+/* Read the leader's check of this node. Any server answers that from memory. */
 static void
 read_start(struct healthd *h)
 {
@@ -122,14 +159,13 @@ read_start(struct healthd *h)
 		.datacenter = h->sync.node.datacenter,
 		.node = h->sync.node.name,
 		.options = { .allow_stale = true,
-		    .filter = SLICE("ID == \"\"") },
+		    .filter = SLICE("CheckID == " LEADER_CHECK_ID) },
 	};
 
 	h->self_check.is_reading = true;
 	duty_await(DUTY_REACH_SERVERS, "an answer");
-	edge_ask(h->daemon->edges[DAEMON_catalogd],
-	    METHOD_Catalog_NodeServiceList, &node_specific_request_type,
-	    &request, READ_DEADLINE, on_read, h);
+	edge_ask(h->daemon->edges[DAEMON_catalogd], METHOD_Health_NodeChecks,
+	    &node_specific_request_type, &request, READ_DEADLINE, on_read, h);
 }
 
 /* --- The results of the sync. --- */

@@ -1,12 +1,14 @@
 /*
- * Watches healthd's duties (common/metrics/duty.h): reaching the servers,
- * syncing with the catalog, saving, and running checks. It also raises the
- * condition registration-refused, which names services and checks as the log
- * does, so it stays at this agent (common/daemon/condition_sync.h).
+ * Watches healthd's duties (common/metrics/duty.h): reaching the servers, being
+ * reached by other agents, syncing with the catalog, saving, and running
+ * checks. It also raises the condition registration-refused, which names
+ * services and checks as the log does, so it stays at this agent
+ * (common/daemon/condition_sync.h).
  *
  * Comparisons are minutes apart. Between them a small read with the agent token
- * shows that the servers still answer. After a failure or a refusal the next
- * comparison comes early, so that a fault ends soon after its cause.
+ * shows that the servers still answer, and whether they hold this node for
+ * failed. After a failure or a refusal the next comparison comes early, so that
+ * a fault ends soon after its cause.
  *
  * A missing leader, a full quota and a rate limit are no failures here: they
  * are conditions of the servers.
@@ -29,6 +31,7 @@ struct backoff {
 struct self_check {
 	struct instant review_at;
 	struct backoff read, repair; /* the small read; the early comparison */
+	struct instant watchful_until; /* reads are more frequent */
 	bool is_reading;
 	bool has_read_failed;
 	bool has_progress;     /* the sync has had an answer since the review */

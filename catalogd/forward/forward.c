@@ -9,7 +9,6 @@
 #include "common/base/entropy.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
-#include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
 #include "common/model/errors.h"
 #include "common/model/status_faults.h"
@@ -24,10 +23,9 @@
 #define PAUSE_FIRST_MS	  8
 #define INTERREGNUM	  SECONDS(1)
 #define SHORTCUT_DEADLINE MILLISECONDS(500)
-#define SILENCE		  SECONDS(5) /* counts as a failure of the duty */
-#define STRANDED_S	  11	     /* outlasts an attempt to connect */
+#define STRANDED_S	  11		    /* outlasts an attempt to connect */
 #define HEARD_AFTER	  MILLISECONDS(500) /* longer than a packet travels */
-#define NOT_READY	  SLICE("Not ready to serve consistent reads")
+#define NOT_READY	  SLICE(LEADER_NOT_READY)
 
 /* A call that another server answers, or that waits; in the arena of the
  * call. */
@@ -74,17 +72,7 @@ is_read(const struct forward *f)
 	return (method_rows[f->call->method].kind == METHOD_READ);
 }
 
-/* --- The duty, which only the way to our own servers can fail. --- */
-
-/* Returns false if the caller can make a healthy server take long. A prepared
- * query may wait for other datacenters. */
-static bool
-is_prompt(const struct forward *f)
-{
-	return (f->target.remote.size == 0 &&
-		f->call->method != METHOD_PreparedQuery_Execute &&
-		(!is_read(f) || f->target.options != NULL));
-}
+/* --- Waiting. --- */
 
 static void
 on_silence(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
@@ -94,30 +82,7 @@ on_silence(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	if (!f->owner->daemon->config->is_server && !f->is_stranded)
 		ways_doubt(
 		    f->owner->forwarding.ways, f->target.remote, f->address);
-	if (is_prompt(f) &&
-	    instant_since(instant_now(), f->put_at).ns >= SILENCE.ns)
-		duty_fail(DUTY_FORWARD, "%.*s does not answer",
-		    SLICE_ARGS(f->address));
 }
-
-/* A server's refusal shows that the way works. The caller chooses the deadline,
- * so on_silence() judges a late answer. */
-static void
-duty_report(const struct forward *f, const struct answer *answer)
-{
-	struct slice why =
-	    answer->err == ERR_REFUSED ? answer->text : SLICE("");
-
-	if (answer->err != ERR_OK && answer->err != ERR_REFUSED)
-		return;
-	if (!peer_is_unreached(why))
-		duty_succeed(DUTY_FORWARD);
-	else if (f->target.remote.size == 0 && !peer_is_late(why))
-		duty_fail(DUTY_FORWARD, "%.*s: %.*s", SLICE_ARGS(f->address),
-		    SLICE_ARGS(status_error_brief(why)));
-}
-
-/* --- Waiting. --- */
 
 static void try(struct forward *);
 
@@ -388,7 +353,6 @@ on_reply(void *arg, const struct answer *answer)
 
 	list_leave(f);
 	f->ask = 0;
-	duty_report(f, answer);
 	if (answer->err == ERR_OK)
 		forwarded_note_write(f->owner, f->call->method);
 	f->owner->servers.news += answer->err == ERR_OK;

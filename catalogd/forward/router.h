@@ -19,9 +19,10 @@
 
 #include "catalogd/acl/mode.h"
 #include "common/ipc/ipc.h"
+#include "common/model/errors.h"
 
 #define ROUTER_NO_PATH	   SLICE("No path to datacenter")
-#define ROUTER_UNREACHABLE SLICE("Remote DC has no server currently reachable")
+#define ROUTER_UNREACHABLE SLICE(DATACENTER_UNREACHABLE)
 
 struct catalogd;
 

@@ -206,7 +206,6 @@ static void
 leader_gained(struct catalogd *c)
 {
 	c->leader.is_leading = true;
-	duty_succeed(DUTY_FORWARD); /* a leader forwards nothing */
 	metrics_add(METRIC_raft_barrier, 1);
 	metrics_add_since(METRIC_leader_barrier, c->raft.leads_since);
 	log_info(LOG_NAME, "cluster leadership acquired", "");

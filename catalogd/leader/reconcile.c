@@ -21,12 +21,13 @@
 #include "common/log/log.h"
 #include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
+#include "common/model/errors.h"
 #include "common/model/restart.h"
 
 #define LOG_NAME	"agent.server"
 #define SERF_CHECK_NAME SLICE("Serf Health Status")
 #define OUTPUT_ALIVE	SLICE("Agent alive and reachable")
-#define OUTPUT_FAILED	SLICE("Agent not live or unreachable")
+#define OUTPUT_FAILED	SLICE(MEMBER_UNREACHABLE)
 #define OUTPUT_RESTARTS "Agent restarts, and is awaited until "
 #define GRACE_S		UINT64_C(900) /* after a restore, for nodes to join */
 #define RETRY_S		10.0 /* from a failed write to the next round */

@@ -14,6 +14,7 @@
 #include "common/metrics/metrics.h"
 #include "common/model/trouble_tag.h"
 #include "copies.h"
+#include "failures.h"
 #include "gauges.h"
 #include "round.h"
 #include "services.h"
@@ -292,6 +293,7 @@ status_of(struct catalogd *c, const struct call *call,
 	struct status_cluster hidden;
 
 	nodes_judge(c, call, &s, arena);
+	failures_judge(&c->leader.members, call, instant_now(), &s, arena);
 	versions_judge(c, call, all, &s, arena);
 	if (all == NULL) {
 		status_add_unknown(&s, arena,
@@ -352,7 +354,7 @@ faults_measure(const struct agent_status *s)
 	static const enum status_fault_kind kinds[] = { FAULT_UNREACHABLE,
 		FAULT_IMPAIRED, FAULT_LAGS, FAULT_TOLERANCE, FAULT_ELSEWHERE,
 		FAULT_TROUBLED, FAULT_TOO_NEW, FAULT_BACKUP,
-		FAULT_CLIENT_UNFILTERED };
+		FAULT_CLIENT_UNFILTERED, FAULT_NODES_FAILED, FAULT_NODE_FLAPS };
 
 	for (size_t i = 0; i < COUNT_OF(kinds); i++)
 		condition_measure(kinds[i], status_count(s, kinds[i]));

@@ -5,6 +5,7 @@
  * Tests  tests/cluster/why_test.py
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "catalogd/acl/fetch.h"
 #include "catalogd/acl/judge.h"
@@ -94,6 +95,8 @@ struct finding {
 	struct resolving resolving; /* must be first */
 	struct call *call;	    /* NULL once it is cancelled */
 	const struct why_names *asked;
+	/* Answers the call. The identity is NULL if the token is unknown. */
+	void (*answer)(const struct finding *, const struct identity *);
 	const char *setting;
 	struct arena arena; /* of the secret */
 };
@@ -118,7 +121,6 @@ names_sort_out(struct call *call, const struct identity *dns,
 	}
 }
 
-/* `dns` is NULL if the token is unknown. */
 static void
 rights_answer(const struct finding *f, const struct identity *dns)
 {
@@ -145,6 +147,46 @@ rights_answer(const struct finding *f, const struct identity *dns)
 	call_answer(call, &why_rights_type, &reply);
 }
 
+static bool
+reads_any(const struct rights *rights, enum resource resource)
+{
+	const struct rights_rule *one;
+
+	for (size_t i = 0; (one = rights_rule_at(rights, i)) != NULL; i++)
+		if (one->rule.resource == resource &&
+		    (one->rule.access == ACCESS_READ ||
+			one->rule.access == ACCESS_WRITE))
+			return (true);
+	return (rights_allow(rights, resource, SLICE(""), ACCESS_READ));
+}
+
+/* The anonymous and the default token have other uses, so an operator may keep
+ * DNS from them on purpose. But nobody sets a token that has no rules at all.
+ */
+static void
+hidden_answer(const struct finding *f, const struct identity *dns)
+{
+	bool is_set = *f->setting != '\0';
+	struct why_hidden reply = { 0 };
+	const char *lacked = NULL;
+
+	if (dns != NULL && !reads_any(dns->rights, RESOURCE_NODE)) {
+		lacked = "node";
+		reply.is_fault =
+		    strcmp(f->setting, agent_token_name(AGENT_TOKEN_DNS)) ==
+			0 ||
+		    (is_set && rights_rule_at(dns->rights, 0) == NULL);
+	} else if (dns != NULL && !reads_any(dns->rights, RESOURCE_SERVICE)) {
+		lacked = "service";
+	}
+	if (lacked != NULL)
+		reply.cause = arena_printf(&f->call->arena,
+		    "answers are empty, because the %s%s may read no %s",
+		    is_set ? "token acl.tokens." : "anonymous token",
+		    f->setting, lacked);
+	call_answer(f->call, &why_hidden_type, &reply);
+}
+
 /* The error is not passed on, as it may name the token's policies. */
 static void
 on_resolved(struct resolving *r, struct identity *dns, struct slice error)
@@ -155,9 +197,9 @@ on_resolved(struct resolving *r, struct identity *dns, struct slice error)
 		f->call->on_cancel = NULL;
 		if (dns != NULL &&
 		    acl_token_is_expired(&dns->token, wall_now()))
-			rights_answer(f, NULL);
+			f->answer(f, NULL);
 		else if (dns != NULL || error_kind(error) == ERROR_NO_TOKEN)
-			rights_answer(f, dns);
+			f->answer(f, dns);
 		else
 			call_fail(f->call, "the DNS token cannot be resolved");
 	}
@@ -191,17 +233,16 @@ setting_of(const struct catalogd *c)
 	return (agent_token_name(AGENT_TOKEN_DNS));
 }
 
-void
-on_why_rights(struct daemon *d, struct call *call, const void *request)
+/* Returns NULL if it has answered the call. */
+static struct finding *
+finding_new(struct catalogd *c, struct call *call)
 {
-	const struct why_rights_request *q = request;
-	struct catalogd *c = catalogd_of(d);
 	struct slice secret = agent_token(c, AGENT_TOKEN_DNS);
 	struct finding *f;
 
-	if (!d->config->keys.acl.enabled) {
+	if (!c->daemon->config->keys.acl.enabled) {
 		call_fail(call, ACL_DISABLED);
-		return;
+		return (NULL);
 	}
 	f = xcalloc(1, sizeof(*f));
 	f->resolving.owner = c;
@@ -209,14 +250,43 @@ on_why_rights(struct daemon *d, struct call *call, const void *request)
 	    &f->arena, secret.size > 0 ? secret : SLICE(ACL_ANONYMOUS_SECRET));
 	f->resolving.done = on_resolved;
 	f->call = call;
-	f->asked = &q->names;
 	f->setting = setting_of(c);
 	call->user_data = f;
 	call->on_cancel = on_rights_cancel;
-	/* Servers judge the reads of a client's DNS, so a changed policy counts
-	 * there before it does in the client's cache. */
-	if (d->config->is_server)
+	return (f);
+}
+
+/* Servers judge the reads of a client's DNS, so a changed policy counts there
+ * before it does in the client's cache. */
+static void
+finding_start(struct catalogd *c, struct finding *f)
+{
+	if (c->daemon->config->is_server)
 		resolve(&f->resolving);
 	else
 		fetch_start(c, f->resolving.secret, on_fetched, f);
+}
+
+void
+on_why_rights(struct daemon *d, struct call *call, const void *request)
+{
+	const struct why_rights_request *q = request;
+	struct finding *f = finding_new(catalogd_of(d), call);
+
+	if (f == NULL)
+		return;
+	f->asked = &q->names;
+	f->answer = rights_answer;
+	finding_start(catalogd_of(d), f);
+}
+
+void
+on_why_hidden(struct daemon *d, struct call *call, const void *request UNUSED)
+{
+	struct finding *f = finding_new(catalogd_of(d), call);
+
+	if (f == NULL)
+		return;
+	f->answer = hidden_answer;
+	finding_start(catalogd_of(d), f);
 }

@@ -13,6 +13,7 @@
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
+#include "common/model/errors.h"
 #include "quota.h"
 
 struct proposal {
@@ -25,9 +26,6 @@ struct proposal {
 	size_t growth;		  /* its part of proposals.growth */
 };
 
-/* hashicorp/raft api.go, ErrLeadershipLost and ErrEnqueueTimeout. */
-#define LOST_TEXT "leadership lost while committing log"
-#define FULL_TEXT "timed out enqueuing operation"
 /* The text with which raftd refuses an entry that is not in its log. */
 #define NO_LEADER_TEXT "No cluster leader"
 #define OUTDATED_TEXT  "the token is being changed by other requests"
@@ -211,7 +209,7 @@ submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
 		return;
 	proposal_take(c, p->node.id);
 	if (err == ERR_FULL)
-		proposal_fail(c, p, SLICE(FULL_TEXT));
+		proposal_fail(c, p, SLICE(LEADER_BUSY));
 	else
 		proposal_return(c, p);
 }
@@ -306,6 +304,6 @@ propose_lost(struct catalogd *c)
 
 	while ((p = idmap_any(&c->proposals.open)) != NULL) {
 		proposal_take(c, p->node.id);
-		proposal_fail(c, p, SLICE(LOST_TEXT));
+		proposal_fail(c, p, SLICE(LEADERSHIP_LOST));
 	}
 }

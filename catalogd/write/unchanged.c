@@ -3,6 +3,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/peer.h"
 #include "catalogd/methods.h"
+#include "common/model/errors.h"
 #include "unchanged.h"
 
 /* --- Requests. --- */
@@ -126,7 +127,7 @@ static void
 give_up(struct waiting_write *w)
 {
 	if (node_of(w).size > 0)
-		call_fail(w->call, "leadership lost while committing log");
+		call_fail(w->call, LEADERSHIP_LOST);
 	else
 		forward_again(w->call, PEER_NO_LEADER);
 }

@@ -224,10 +224,12 @@ on_trim(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 }
 
 static void
-on_pulse(struct ev_loop *loop UNUSED, ev_timer *w UNUSED, int events UNUSED)
+on_pulse(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
+	const struct watchers *watchers = w->data;
+
 	metrics_pulse();
-	duties_review(instant_now());
+	duties_review(daemon_name(watchers->daemon->id), instant_now());
 }
 
 /* If the event loop hangs, the watchdog is not notified. */
@@ -278,6 +280,7 @@ watchers_start(struct daemon *d, struct watchers *w)
 	ev_prepare_start(d->loop, &w->turn);
 	ev_timer_start(d->loop, &w->trim);
 	ev_timer_init(&w->pulse, on_pulse, 0, METRICS_PULSE_S);
+	w->pulse.data = w;
 	ev_timer_start(d->loop, &w->pulse);
 }
 

@@ -4,35 +4,52 @@
  * Like the conditions, the state is global, so that any code can report.
  */
 #include <assert.h>
+#include <ctype.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 
 #include "common/model/status_types.h"
 #include "condition.h"
 #include "duty.h"
+#include "metrics.h"
+#include "outcomes.h"
 
 #define NOT_YET ((struct instant){ 0 })
 
 static const struct duty_row {
+	const char *id;
 	const char *words;
-	int patience_s;
+	unsigned patience_s;
 	bool retries;
+	enum duty_weight weight;
 	const char *advice;
 } rows[DUTY_COUNT] = {
-#define X(id, ...) { __VA_ARGS__ },
+#define X(id, words, patience, retries, weight, advice) \
+	{ #id, words, patience, retries, DUTY_IS_##weight, advice },
 	DUTIES(X)
 #undef X
 };
 
-/* What has happened since the last success. A time is NOT_YET if it has not. */
+enum verdict { VERDICT_WELL, VERDICT_FALTERS, VERDICT_FAILS };
+
 static struct record {
+	/* Since the last success. A time is NOT_YET if that has not happened.
+	 */
 	struct instant awaited_at; /* the oldest work without a result */
 	struct instant first_failure, last_failure;
-	bool is_hopeless; /* see duty_lose_patience() */
-	bool is_raised;
-	bool has_news; /* the condition has another cause than this one */
-	char cause[STATUS_TEXT_MAX + 1]; /* or what is awaited */
+	bool is_hopeless;    /* see duty_lose_patience() */
+	const char *awaited; /* or NULL */
+	/* Of the last minute. In the second, work that faltered has failed. */
+	struct outcomes done, done_well;
+	char cause[STATUS_TEXT_MAX + 1]; /* of the last failure */
+	char flaw[STATUS_TEXT_MAX + 1];	 /* of the last work that faltered */
+	bool is_used;
+	struct metric *ratio; /* lent; NULL until the first review after use */
+	enum verdict raised;
 } records[DUTY_COUNT];
+
+static struct instant slot_end; /* of the current slot of all outcomes */
 
 void
 duty_await(enum duty duty, const char *what)
@@ -42,22 +59,40 @@ duty_await(enum duty duty, const char *what)
 	assert(duty < DUTY_COUNT);
 	if (r->awaited_at.ns != 0)
 		return;
+	r->is_used = true;
 	r->awaited_at = instant_now();
-	if (r->first_failure.ns != 0)
-		return;
-	r->cause[0] = '\0';
-	if (what != NULL)
-		snprintf(r->cause, sizeof(r->cause), "%s", what);
+	r->awaited = what;
+}
+
+static void
+success_note(struct record *r)
+{
+	r->is_used = true;
+	r->awaited_at = r->first_failure = r->last_failure = NOT_YET;
+	r->is_hopeless = false;
+	outcomes_succeed(&r->done);
 }
 
 void
 duty_succeed(enum duty duty)
 {
+	assert(duty < DUTY_COUNT);
+	success_note(&records[duty]);
+	outcomes_succeed(&records[duty].done_well);
+}
+
+void
+duty_falter(enum duty duty, const char *cause, ...)
+{
 	struct record *r = &records[duty];
+	va_list args;
 
 	assert(duty < DUTY_COUNT);
-	r->awaited_at = r->first_failure = r->last_failure = NOT_YET;
-	r->is_hopeless = false;
+	success_note(r);
+	outcomes_fail(&r->done_well);
+	va_start(args, cause);
+	vsnprintf(r->flaw, sizeof(r->flaw), cause, args);
+	va_end(args);
 }
 
 /* Work that hangs and then fails has been failing since it began. */
@@ -73,7 +108,10 @@ duty_fail(enum duty duty, const char *cause, ...)
 		r->first_failure =
 		    r->awaited_at.ns != 0 ? r->awaited_at : r->last_failure;
 	r->awaited_at = NOT_YET;
-	r->has_news = true;
+	r->is_used = true;
+	r->flaw[0] = '\0';
+	outcomes_fail(&r->done);
+	outcomes_fail(&r->done_well);
 	va_start(args, cause);
 	vsnprintf(r->cause, sizeof(r->cause), cause, args);
 	va_end(args);
@@ -95,7 +133,7 @@ has_lasted(struct instant from, struct instant to, struct duration time)
 }
 
 static bool
-is_at_fault(
+is_broken(
     const struct duty_row *row, const struct record *r, struct instant now)
 {
 	struct duration patience = SECONDS(row->patience_s);
@@ -105,49 +143,124 @@ is_at_fault(
 		    row->retries ? now : r->last_failure, patience));
 }
 
-static void
-fault_raise(const struct duty_row *row, struct record *r)
+/* Returns the verdict, and appends its cause. */
+static enum verdict
+judge(const struct duty_row *row, const struct record *r, struct instant now,
+    struct buf *cause)
 {
-	if (r->first_failure.ns != 0)
-		condition_raise_part(
-		    FAULT_DUTY_FAILS, row->words, "%s", r->cause);
-	else
-		condition_raise_part(FAULT_DUTY_FAILS, row->words,
-		    "no progress for more than %d s%s%s", row->patience_s,
-		    r->cause[0] != '\0' ? ", waiting for " : "", r->cause);
-	condition_advise(FAULT_DUTY_FAILS, row->words, row->advice);
-	r->has_news = false;
+	struct outcomes_sum sum = outcomes_sum(&r->done);
+	bool is_fault;
+
+	if (is_broken(row, r, now)) {
+		if (r->first_failure.ns != 0)
+			buf_put_text(cause, r->cause);
+		else
+			buf_printf(cause, "no progress for more than %u s%s%s",
+			    row->patience_s,
+			    r->awaited != NULL ? ", waiting for " : "",
+			    r->awaited != NULL ? r->awaited : "");
+		return (row->weight == DUTY_IS_MINOR ? VERDICT_FALTERS
+						     : VERDICT_FAILS);
+	}
+	is_fault = row->weight == DUTY_IS_SERVED &&
+		   outcomes_are_bad(&sum, row->patience_s);
+	if (!is_fault)
+		sum = outcomes_sum(&r->done_well);
+	if (!outcomes_are_bad(&sum, row->patience_s))
+		return (VERDICT_WELL);
+	buf_printf(cause, "%s (%" PRIu64 " of %" PRIu64 " in the last minute)",
+	    is_fault || r->flaw[0] == '\0' ? r->cause : r->flaw, sum.failures,
+	    sum.tries);
+	return (is_fault ? VERDICT_FAILS : VERDICT_FALTERS);
+}
+
+static enum status_fault_kind
+kind_of(enum verdict verdict)
+{
+	return (
+	    verdict == VERDICT_FAILS ? FAULT_DUTY_FAILS : FAULT_DUTY_FALTERS);
 }
 
 static void
-review(const struct duty_row *row, struct record *r, struct instant now)
+conditions_follow(
+    const struct duty_row *row, struct record *r, struct instant now)
 {
-	bool is_fault;
+	struct buf cause = { 0 };
+	enum verdict verdict;
 
-	if (!row->retries && has_lasted(r->last_failure, now, DUTY_LAPSE)) {
+	if (!row->retries && has_lasted(r->last_failure, now, DUTY_LAPSE))
 		r->first_failure = r->last_failure = NOT_YET;
-		r->cause[0] = '\0';
+	verdict = judge(row, r, now, &cause);
+	if (r->raised != VERDICT_WELL && r->raised != verdict)
+		condition_clear_part(kind_of(r->raised), row->words);
+	if (verdict != VERDICT_WELL) {
+		condition_raise_part(
+		    kind_of(verdict), row->words, "%s", buf_text(&cause));
+		condition_advise(kind_of(verdict), row->words, row->advice);
 	}
-	is_fault = is_at_fault(row, r, now);
-	if (is_fault && (!r->is_raised || r->has_news))
-		fault_raise(row, r);
-	else if (!is_fault && r->is_raised)
-		condition_clear_part(FAULT_DUTY_FAILS, row->words);
-	r->is_raised = is_fault;
+	r->raised = verdict;
+	buf_deinit(&cause);
+}
+
+static void
+ratio_measure(const char *daemon, const struct duty_row *row, struct record *r)
+{
+	struct outcomes_sum sum = outcomes_sum(&r->done);
+	char id[32] = "";
+
+	if (r->ratio == NULL) {
+		for (size_t i = 0; row->id[i] != '\0' && i + 1 < sizeof(id);
+		     i++)
+			id[i] = (char)tolower(row->id[i]);
+		r->ratio = metrics_fixed(
+		    METRIC_duty_failed, (struct slice[]){ slice_of_text(daemon),
+					    slice_of_text(id) });
+	}
+	metric_add(r->ratio,
+	    sum.tries > 0 ? (double)sum.failures / (double)sum.tries : 0);
+}
+
+/* Returns how many slots have ended since the last call. A pulse that comes a
+ * little early still ends its slot. */
+static unsigned
+slots_take(struct instant now)
+{
+	const struct duration slot = SECONDS(OUTCOMES_SLOT_S);
+	int64_t count;
+
+	if (slot_end.ns == 0)
+		slot_end = now;
+	count = (instant_since(now, slot_end).ns + slot.ns * 3 / 2) / slot.ns;
+	if (count <= 0)
+		return (0);
+	slot_end.ns += count * slot.ns;
+	return (count < OUTCOMES_SLOTS ? (unsigned)count : OUTCOMES_SLOTS);
 }
 
 void
-duties_review(struct instant now)
+duties_review(const char *daemon, struct instant now)
 {
-	for (enum duty duty = 0; duty < DUTY_COUNT; duty++)
-		review(&rows[duty], &records[duty], now);
+	unsigned ended = slots_take(now);
+
+	for (enum duty duty = 0; duty < DUTY_COUNT; duty++) {
+		struct record *r = &records[duty];
+
+		if (!r->is_used)
+			continue;
+		for (unsigned i = 0; i < ended; i++) {
+			outcomes_advance(&r->done);
+			outcomes_advance(&r->done_well);
+		}
+		conditions_follow(&rows[duty], r, now);
+		ratio_measure(daemon, &rows[duty], r);
+	}
 }
 
 bool
 duty_needs_leader(struct slice cause)
 {
-	static const enum duty needy[] = { DUTY_FORWARD, DUTY_RESOLVE,
-		DUTY_ANSWER_DNS };
+	static const enum duty needy[] = { DUTY_HTTP_READ, DUTY_HTTP_WRITE,
+		DUTY_DNS, DUTY_RPC, DUTY_RESOLVE };
 
 	for (size_t i = 0; i < COUNT_OF(needy); i++)
 		if (slice_starts_with(

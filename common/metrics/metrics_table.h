@@ -51,6 +51,8 @@ enum metric_kind {
 	    "1 unless the daemon is missing; the label is its release.") \
 	X(condition,          LEVEL,   "proconsul.condition", "kind", \
 	    "How many conditions of this kind the agent has found; proconsul status names them.") \
+	X(duty_failed,        LEVEL,   "proconsul.duty.failed_ratio", "daemon duty", \
+	    "Share of a duty's work that has failed in the last minute by no fault of the caller, from 0 to 1.") \
 	X(reload_refused,     LEVEL,   "proconsul.daemon.reload_refused", "daemon", \
 	    "1 if the daemon has refused the last reload of the configuration.") \
 	/* each daemon; only for Prometheus, and without the prefix */         \
@@ -85,6 +87,10 @@ enum metric_kind {
 	    "Names of services in this server's catalog, with those of sidecars.") \
 	X(state_instances,    LEVEL,   "state.service_instances", "datacenter", \
 	    "Instances of services in this server's catalog.") \
+	X(services_down,      LEVEL,   "proconsul.services.down", "", \
+	    "Services that have no healthy instance; counted by the leader.") \
+	X(service_down,       LEVEL,   "proconsul.service.down", "service", \
+	    "1 while this service has no healthy instance; reported by the leader.") \
 	X(state_keys,         LEVEL,   "state.kv_entries", "datacenter", \
 	    "Keys in this server's store.") \
 	X(state_size,         LEVEL,   "proconsul.state.size_bytes", "", \

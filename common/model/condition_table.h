@@ -63,8 +63,11 @@
 	    "Correct primary_datacenter if it has changed. Otherwise give the CA a new key with ForceWithoutCrossSigning: see proconsul-ca(7).") \
 	\
 	X(DUTY_FAILS, "duty-fails", DEGRADED, "DutyFails", " fails at a duty", \
-	    "A recurring duty of a daemon, such as storing the log or syncing with the catalog, has kept failing or has hung. This holds whatever the cause is.", \
+	    "A recurring duty of a daemon, such as storing the log or syncing with the catalog, has kept failing or has hung. Or more than 5 percent of the last minute's HTTP requests, DNS questions, calls of other agents or new connections have failed by no fault of the caller. Or other agents keep declaring this running agent failed.", \
 	    "Read the cause, and the agent's log.") \
+	X(RESTARTS, "daemon-restarts", DEGRADED, "DaemonFails", " keeps restarting", \
+	    "A daemon has crashed or was killed several times within a short time. Requests in progress fail each time.", \
+	    "Read its log, and look for the OOM killer in the kernel's log.") \
 	X(LOG_INCOMPLETE, "log-incomplete", DEGRADED, "LogIncomplete", " waits for its log", \
 	    "A server has lost entries of its Raft log. It does not stand for election until a leader has sent it the missing entries, and votes only if it knows where its log ended.", \
 	    "Start the other servers. If no majority of the servers still has its Raft log, recover with peers.json as described in raftd(8).") \
@@ -104,7 +107,7 @@
 	    "Another agent says that one of its daemons is missing.", \
 	    "Run proconsul status on that machine.") \
 	X(TROUBLED, "node-in-trouble", DEGRADED, "NodeInTrouble", " reports faults", \
-	    "Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. Only servers report the condition. It is only a warning if all these faults leave the catalog right: reload-refused, releases-differ, proxy-frozen and proxy-rejects.", \
+	    "Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. Only servers report the condition. It is only a warning if all these faults leave the catalog right: reload-refused, releases-differ, proxy-frozen, proxy-rejects and duty-falters.", \
 	    "Run proconsul status on that machine.") \
 	X(REGISTRATION_REFUSED, "registration-refused", DEGRADED, "RegistrationRefused", " has a service or check that the servers refuse", \
 	    "The servers refuse a service or check of this agent, so the catalog lacks it or may be outdated. Only this agent names it.", \
@@ -134,6 +137,18 @@
 	    "An Envoy proxy of this agent has rejected a resource, or the agent cannot build a part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition.", \
 	    "Correct the configuration entry, intention, token or service registration that causes this. Until then, Envoy uses an older or a reduced version of that part: see httpd(8).") \
 	\
+	X(DUTY_FALTERS, "duty-falters", WARNING, "DutyFalters", " falters at a duty", \
+	    "More than 5 percent of the last minute's answers were late, or a duty whose failures do not reach callers at once has failed that often. Or a watch keeps failing.", \
+	    "Read the cause, and the agent's log.") \
+	X(NODES_FAILED, "nodes-failed", WARNING, "NodesFailed", "Many nodes have failed", \
+	    "At least two nodes, and at least a tenth of all, have failed within the last 30 minutes, and have neither returned nor been replaced by new ones.", \
+	    "proconsul members -status=failed lists them. If their machines run, check that all agents reach each other's port serf_lan over TCP and UDP. If they are gone for good, remove them with proconsul force-leave.") \
+	X(NODE_FLAPS, "node-flaps", WARNING, "NodeFlaps", " keeps failing and returning", \
+	    "Gossip has declared a node failed twice within two minutes, most recently in the last minute. Its services come and go in DNS.", \
+	    "Run proconsul status on that machine. Check that the other agents reach that address and port over TCP and UDP, and that the machine is not overloaded.") \
+	X(RESTORE_ERASED, "restore-erased", WARNING, "RestoreErased", " has undone a restore that did not finish", \
+	    "A leader has lost its quorum while it restored a snapshot. The restore was answered with an error, and the server has returned to the cluster's data.", \
+	    "Restore the snapshot again if it is still wanted.") \
 	X(DROPPED, "server-dropped", WARNING, "ServerDropped", " misses a server", \
 	    "Autopilot has dropped a dead server from Raft, and that server has neither returned nor been removed by an operator.", \
 	    "Start that server again. If it is permanently lost, add another one, and remove the lost one: proconsul force-leave NAME") \

@@ -3,6 +3,7 @@
 
 #include "acl_types.h"
 #include "change_types.h"
+#include "common/base/err.h"
 #include "errors.h"
 #include "enroll_types.h"
 #include "history_types.h"
@@ -126,6 +127,33 @@ error_is_leaderless(struct slice text)
 	enum error_kind kind = error_kind(text);
 
 	return (kind == ERROR_NO_LEADER || kind == ERROR_TURNED_AWAY);
+}
+
+bool
+error_is_outage(struct slice text)
+{
+	static const char *const others[] = { DATACENTER_UNREACHABLE,
+		LEADERSHIP_LOST, LEADER_BUSY, LEADER_NOT_READY,
+		"node is not the leader", "catalogd does not answer" };
+	struct slice cause = error_cause(text);
+
+	switch (error_kind(cause)) {
+	case ERROR_NO_SERVERS:
+	case ERROR_NOT_SENT:
+	case ERROR_TURNED_AWAY:
+	case ERROR_BROKEN:
+	case ERROR_SILENT:
+	case ERROR_NO_LEADER:
+	case ERROR_OTHER_BUILD:
+		return (true);
+	default:
+		break;
+	}
+	for (size_t i = 0; i < COUNT_OF(others); i++)
+		if (slice_starts_with(cause, slice_of_text(others[i])))
+			return (true);
+	return (slice_is(cause, err_text(ERR_TIMEOUT)) ||
+		slice_is(cause, err_text(ERR_PEER_GONE)));
 }
 
 struct slice

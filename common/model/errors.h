@@ -17,6 +17,15 @@
 
 #define QUOTA_EXCEEDED "State quota exceeded"
 
+/* Errors of Consul that end a request by no fault of its caller. */
+#define DATACENTER_UNREACHABLE "Remote DC has no server currently reachable"
+#define LEADERSHIP_LOST	       "leadership lost while committing log"
+#define LEADER_BUSY	       "timed out enqueuing operation"
+#define LEADER_NOT_READY       "Not ready to serve consistent reads"
+
+/* The output of the check serfHealth for a member that gossip calls failed. */
+#define MEMBER_UNREACHABLE "Agent not live or unreachable"
+
 /* Stands before the seconds with which the refusal by a stored limit ends. */
 #define RETRY_AFTER "; seconds to wait: "
 
@@ -77,6 +86,9 @@ enum error_kind error_kind(struct slice);
 bool error_is_denial(struct slice);
 /* Returns whether there is no leader, or a server has turned the call away. */
 bool error_is_leaderless(struct slice);
+/* Returns whether a request has failed because of the cluster or its network,
+ * and not for what it asks. A limit that refuses it does not count. */
+bool error_is_outage(struct slice);
 /* Returns the digits for Retry-After if a stored limit has refused the call, or
  * else an empty text. */
 struct slice error_retry_after(struct slice);

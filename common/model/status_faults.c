@@ -55,7 +55,8 @@ status_kinds_are_minor(struct slice kinds)
 		enum status_fault_kind kind = status_fault_kind(&named);
 
 		if (kind != FAULT_REFUSED && kind != FAULT_RELEASES &&
-		    kind != FAULT_PROXY_FROZEN && kind != FAULT_PROXY_REJECTS)
+		    kind != FAULT_PROXY_FROZEN && kind != FAULT_PROXY_REJECTS &&
+		    kind != FAULT_DUTY_FALTERS)
 			return (false);
 	}
 	return (true);

@@ -53,6 +53,13 @@
 	F(STR, _, accessor_id, "AccessorID", 0, 0) \
 	F(STR, _, setting, "Setting", 0, 0)
 
+/* Why the token that DNS uses lets it answer no question about a node or a
+ * service. Cause is empty if the token may read some node. Without Fault, the
+ * operator may have wanted that. */
+#define WHY_HIDDEN(F) \
+	F(STR, _, cause, "Cause", 0, 0) \
+	F(BOOL, _, is_fault, "Fault", 0, 0)
+
 /* A service of the agent, or with CheckID one of its checks, that the catalog
  * lacks or has in an older form. Error is empty if nothing has failed yet.
  * Reason names the token and the right that it lacks, if the servers tell that;
@@ -92,6 +99,7 @@
 	X(why_names, WHY_NAMES, "WhyNames") \
 	X(why_rights_request, WHY_RIGHTS_REQUEST, "WhyRightsRequest") \
 	X(why_rights, WHY_RIGHTS, "WhyRights") \
+	X(why_hidden, WHY_HIDDEN, "WhyHidden") \
 	X(why_question, WHY_QUESTION, "WhyQuestion") \
 	X(why_answer, WHY_ANSWER, "WhyAnswer") \
 	X(why_unsynced, WHY_UNSYNCED, "WhyUnsynced") \

@@ -170,7 +170,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A recurring duty of a daemon, such as storing the log or syncing with the catalog, has kept failing or has hung. This holds whatever the cause is."
+          summary: "{{ $labels.instance }} reports: A recurring duty of a daemon, such as storing the log or syncing with the catalog, has kept failing or has hung. Or more than 5 percent of the last minute's HTTP requests, DNS questions, calls of other agents or new connections have failed by no fault of the caller. Or other agents keep declaring this running agent failed."
           description: "proconsul status there names the cause. Read the cause, and the agent's log."
 
       - alert: ProconsulLogIncomplete
@@ -250,7 +250,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. Only servers report the condition. It is only a warning if all these faults leave the catalog right: reload-refused, releases-differ, proxy-frozen and proxy-rejects."
+          summary: "{{ $labels.instance }} reports: Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. Only servers report the condition. It is only a warning if all these faults leave the catalog right: reload-refused, releases-differ, proxy-frozen, proxy-rejects and duty-falters."
           description: "proconsul status there names the cause. Run proconsul status on that machine."
 
       - alert: ProconsulNodeTooNew
@@ -308,6 +308,38 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected a resource, or the agent cannot build a part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition."
           description: "proconsul status there names the cause. Correct the configuration entry, intention, token or service registration that causes this. Until then, Envoy uses an older or a reduced version of that part: see httpd(8)."
+
+      - alert: ProconsulDutyFalters
+        expr: consul_proconsul_condition{kind="duty-falters"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: More than 5 percent of the last minute's answers were late, or a duty whose failures do not reach callers at once has failed that often. Or a watch keeps failing."
+          description: "proconsul status there names the cause. Read the cause, and the agent's log."
+
+      - alert: ProconsulNodesFailed
+        expr: consul_proconsul_condition{kind="nodes-failed"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: At least two nodes, and at least a tenth of all, have failed within the last 30 minutes, and have neither returned nor been replaced by new ones."
+          description: "proconsul status there names the cause. proconsul members -status=failed lists them. If their machines run, check that all agents reach each other's port serf_lan over TCP and UDP. If they are gone for good, remove them with proconsul force-leave."
+
+      - alert: ProconsulNodeFlaps
+        expr: consul_proconsul_condition{kind="node-flaps"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: Gossip has declared a node failed twice within two minutes, most recently in the last minute. Its services come and go in DNS."
+          description: "proconsul status there names the cause. Run proconsul status on that machine. Check that the other agents reach that address and port over TCP and UDP, and that the machine is not overloaded."
+
+      - alert: ProconsulRestoreErased
+        expr: consul_proconsul_condition{kind="restore-erased"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: A leader has lost its quorum while it restored a snapshot. The restore was answered with an error, and the server has returned to the cluster's data."
+          description: "proconsul status there names the cause. Restore the snapshot again if it is still wanted."
 
       - alert: ProconsulServerDropped
         expr: consul_proconsul_condition{kind="server-dropped"} > 0

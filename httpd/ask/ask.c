@@ -226,6 +226,7 @@ waiter_join(struct waiter *w, struct question *q)
 {
 	assert(w->question == NULL);
 	w->question = q;
+	w->joined_at = instant_now();
 	TAILQ_INSERT_TAIL(&q->waiters, w, link);
 	conn_wait(waiter_conn(w));
 }
@@ -242,6 +243,25 @@ waiter_leave(struct waiter *w)
 	w->question = NULL;
 }
 
+static bool
+is_blocking(const struct question *q)
+{
+	return (q->min_index > 0 || q->patient_until.ns != 0);
+}
+
+/* Report how long the waiter has waited, if the servers should have answered at
+ * once. Local requests such as a join may take long. */
+static void
+wait_report(struct waiter *w, const struct question *q, bool has_given_up)
+{
+	enum method_kind kind = method_rows[q->pieces[0].method].kind;
+
+	if (q->piece_count > 0 && !is_blocking(q) &&
+	    (kind == METHOD_READ || kind == METHOD_WRITE))
+		conn_note_wait(waiter_conn(w),
+		    instant_since(instant_now(), w->joined_at), has_given_up);
+}
+
 void
 asking_forget(struct waiter *w)
 {
@@ -249,15 +269,11 @@ asking_forget(struct waiter *w)
 
 	if (q == NULL)
 		return;
+	if (!q->is_rendering)
+		wait_report(w, q, true);
 	waiter_leave(w);
 	if (TAILQ_EMPTY(&q->waiters))
 		question_free(q);
-}
-
-static bool
-is_blocking(const struct question *q)
-{
-	return (q->min_index > 0 || q->patient_until.ns != 0);
 }
 
 bool
@@ -284,7 +300,7 @@ asking_hurry(struct waiter *w)
 /* --- Answers. --- */
 
 static void
-error_log(const struct question *q, const struct conn *conn)
+error_log(const struct question *q, struct conn *conn)
 {
 	struct slice text = buf_slice(&q->error_text);
 
@@ -378,6 +394,7 @@ answer_send(struct question *q)
 	while ((w = TAILQ_FIRST(&q->waiters)) != NULL) {
 		waiter_leave(w);
 		error_log(q, waiter_conn(w));
+		wait_report(w, q, false);
 		if (q->err == ERR_OK && q->view.stream != NULL) {
 			conn_stream_begin(waiter_conn(w), q->blob);
 			q->view.stream(

@@ -95,8 +95,12 @@ void conn_send_stale(struct conn *, struct blob *, struct duration contact);
 void conn_note_cached(struct conn *, bool is_hit, bool is_called_stale);
 /* Note the request that is being served, for the log. */
 void conn_log_begin(struct conn *, const struct head *);
-/* Log that the request that is being served has failed. */
-void conn_log_error(const struct conn *, struct slice why);
+/* Log that the request that is being served has failed, and count that against
+ * its duty unless the caller is at fault. */
+void conn_log_error(struct conn *, struct slice why);
+/* A request that should be answered at once has waited this long for the
+ * servers. Its answer follows, unless the caller has given up. */
+void conn_note_wait(struct conn *, struct duration, bool has_given_up);
 /* Answer a waiting request from outside its handler, and serve the next ones.
  * The connection may be freed afterwards. */
 void conn_finish(struct conn *, struct blob *);

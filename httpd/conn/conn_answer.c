@@ -3,7 +3,10 @@
 #include <string.h>
 
 #include "conn_state.h"
+#include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
+#include "common/model/errors.h"
+#include "common/model/status_faults.h"
 
 /* Larger bodies are sent without copying them. The copies for a crowd would all
  * exist at the same time. */
@@ -19,6 +22,8 @@ conn_begin(struct conn *c, const struct head *head, bool keeps_alive)
 	c->is_http10 = head->is_http10;
 	c->keeps_alive = keeps_alive && !c->is_surplus;
 	c->has_served = true;
+	c->is_write = (head->method & (HTTP_GET | HTTP_HEAD)) == 0;
+	c->is_counted = false;
 	c->cached.is_set = false;
 	c->is_followed =
 	    !head->is_chunked && c->offered - head->size > head->content_length;
@@ -41,6 +46,27 @@ conn_measure_end(struct conn *c)
 	if (c->timed != NULL)
 		metric_add(c->timed, milliseconds_since(c->begun));
 	c->timed = NULL;
+}
+
+static enum duty
+duty_of(const struct conn *c)
+{
+	return (c->is_write ? DUTY_HTTP_WRITE : DUTY_HTTP_READ);
+}
+
+void
+conn_note_wait(struct conn *c, struct duration waited, bool has_given_up)
+{
+	if (c->is_counted || waited.ns < DUTY_LATE.ns)
+		return;
+	c->is_counted = true;
+	if (has_given_up && waited.ns >= DUTY_ABANDONED.ns)
+		duty_fail(duty_of(c),
+		    "callers give up, as the servers do not answer");
+	else
+		duty_falter(duty_of(c),
+		    "the servers take over %.0f s to answer",
+		    duration_seconds(DUTY_LATE));
 }
 
 /* Turn the head at the end of the output into one of HTTP/1.0. That has no
@@ -155,6 +181,9 @@ blob_put(struct conn *c, struct blob *blob, const struct duration *contact)
 		c->lent_sent = blob->head_size;
 	}
 	c->is_last |= !c->keeps_alive;
+	if (!c->is_counted)
+		duty_succeed(duty_of(c));
+	c->is_counted = true;
 	if (c->endpoint != NULL)
 		c->conns->callbacks->answered(c->endpoint, blob);
 	c->endpoint = NULL;
@@ -182,9 +211,13 @@ conn_log_begin(struct conn *c, const struct head *head)
 }
 
 void
-conn_log_error(const struct conn *c, struct slice why)
+conn_log_error(struct conn *c, struct slice why)
 {
 	access_error(&c->access, c->channel.io.fd, why);
+	if (c->is_counted || !error_is_outage(why))
+		return;
+	c->is_counted = true;
+	duty_fail(duty_of(c), "%.*s", SLICE_ARGS(status_error_brief(why)));
 }
 
 void

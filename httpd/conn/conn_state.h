@@ -65,6 +65,8 @@ struct conn {
 	struct metric *timed;			 /* lent; NULL: not measured */
 	const struct counted_endpoint *endpoint; /* lent, or NULL */
 	bool is_http10;
+	bool is_write;	 /* its method is neither GET nor HEAD */
+	bool is_counted; /* its outcome has been reported as that of a duty */
 	bool keeps_alive;
 	bool is_waiting;
 	size_t offered;	  /* bytes from its start on, inside conn_serve() */

@@ -7,10 +7,13 @@
 
 #include <ev.h>
 
+#include "common/base/clock.h"
+
 struct waiter {
 	TAILQ_ENTRY(waiter) link;
 	struct question *question; /* NULL while it waits for nothing */
 	ev_timer patience;	   /* of a blocking read */
+	struct instant joined_at;  /* its present question */
 };
 
 #endif

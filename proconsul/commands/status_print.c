@@ -192,6 +192,9 @@ summary_print(struct arena *arena, const struct agent_status *s)
 {
 	verdict_print(s);
 	coverage_print(arena, s);
+	if (s->failed_nodes > 0)
+		printf(" %" PRIu64 " node%s failed.", s->failed_nodes,
+		    s->failed_nodes == 1 ? " has" : "s have");
 	if (s->unknown.count > 0 && s->faults.count == 0)
 		printf(" %s", status_advice(&s->unknown));
 	putchar('\n');

@@ -11,7 +11,10 @@
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
+#include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
+#include "common/model/errors.h"
+#include "common/model/status_faults.h"
 #include "raftd/raftd.h"
 #include "raftd/report.h"
 #include "raftd/wire/call_frame.h"
@@ -144,6 +147,7 @@ put_reply(struct server_call *one, struct buf body)
 	bool is_large = one->stream != NULL && body.size > MUX_WINDOW;
 	struct buf out = { 0 };
 
+	duty_succeed(DUTY_RPC);
 	call_put_reply(&out, one->seq, buf_slice(&one->method),
 	    is_large ? SLICE("") : buf_slice(&body));
 	put(one, buf_slice(&out));
@@ -153,12 +157,25 @@ put_reply(struct server_call *one, struct buf body)
 	buf_deinit(&body);
 }
 
+/* A call that is turned away has not failed, as its agent asks another server.
+ * A refusal of the request itself is an answer. */
+static void
+error_count(struct slice text)
+{
+	metrics_add(METRIC_rpc_request_error, 1);
+	if (!error_is_outage(text))
+		duty_succeed(DUTY_RPC);
+	else if (error_kind(text) != ERROR_TURNED_AWAY)
+		duty_fail(
+		    DUTY_RPC, "%.*s", SLICE_ARGS(status_error_brief(text)));
+}
+
 static void
 put_error(struct server_call *one, struct slice text)
 {
 	struct buf out = { 0 };
 
-	metrics_add(METRIC_rpc_request_error, 1);
+	error_count(text);
 	call_put_error(&out, one->seq, buf_slice(&one->method), text);
 	put(one, buf_slice(&out));
 	buf_deinit(&out);

@@ -7,7 +7,7 @@
 static bool
 fails_in(int seconds)
 {
-	duties_review(instant_add(instant_now(), SECONDS(seconds)));
+	duties_review("test", instant_add(instant_now(), SECONDS(seconds)));
 	return (condition_is_raised(FAULT_DUTY_FAILS));
 }
 

@@ -1,0 +1,21 @@
+/*
+ * Judges the members that gossip has declared failed. A single machine that
+ * vanishes is an everyday event, and is only counted. There is a warning if
+ * many fail within a short time, and for a node that keeps failing.
+ *
+ * Time   visits every member once
+ * Tests  tests/catalogd/failures_test.c, tests/cluster/outcomes_test.py
+ */
+#ifndef CATALOGD_STATUS_FAILURES_H
+#define CATALOGD_STATUS_FAILURES_H
+
+#include "catalogd/members.h"
+#include "common/model/status_types.h"
+
+struct call;
+
+/* Only the nodes that the caller may read count. NULL may read all. */
+void failures_judge(const struct members *, const struct call *,
+    struct instant now, struct agent_status *, struct arena *);
+
+#endif
