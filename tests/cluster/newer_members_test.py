@@ -140,6 +140,8 @@ def removed(f):
 
 def cannot_apply(f):
     server, leader = empty_server(f), address_of(f, 1)
+    # A daemon that fails while the agent still starts ends the whole agent.
+    server.wait_for_log("Consul agent running!")
     voters = pack({"Servers": [{"Suffrage": 0, "ID": "other", "Address": leader}]})
 
     def contact_after(index, kind, data):
