@@ -59,7 +59,7 @@ request_answer(struct request *r, struct response *out)
 	out->is_api = r->route != NULL;
 	today_reword(h->daemon->config, out);
 	if (out->body.size > 0 && (out->status >= 500 || out->status == 405))
-		conn_log_error(r->conn, buf_slice(&out->body));
+		conn_log_refusal(r->conn, buf_slice(&out->body));
 	out->is_bodiless |= r->head->method == HTTP_HEAD;
 	blob = blob_new(out, &options);
 	conn_send(r->conn, blob);

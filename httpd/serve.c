@@ -343,7 +343,7 @@ query_take(struct request *r)
 	}
 	if (query_parse(r->head->query, r->arena, &r->query))
 		return (true);
-	conn_log_error(r->conn, SLICE("invalid URL escape in the query"));
+	conn_log_refusal(r->conn, SLICE("invalid URL escape in the query"));
 	request_empty(r, 500);
 	return (false);
 }

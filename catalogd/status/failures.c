@@ -36,7 +36,7 @@ flapping_add(
 	bool is_v6 = memchr(m->addr.data, ':', m->addr.size) != NULL;
 
 	status_add_fault(s, arena, FAULT_NODE_FLAPS, m->name,
-	    arena_printf(arena, "other agents cannot reach %s%.*s%s:%" PRIu64,
+	    arena_printf(arena, "no answer from %s%.*s%s:%" PRIu64,
 		is_v6 ? "[" : "", SLICE_ARGS(m->addr), is_v6 ? "]" : "",
 		(uint64_t)m->port),
 	    SLICE(""));
@@ -49,18 +49,16 @@ is_seen(const struct member *m, const struct call *call)
 		judge_allows(call, RESOURCE_NODE, m->serf.name, ACCESS_READ));
 }
 
-/* Counts the live members that have joined since the first failure, or in the
- * time that gossip may have taken to notice it. */
 static size_t
-replacements_count(const struct members *all, const struct call *call,
-    struct instant first_failure)
+newcomers_count(
+    const struct members *all, const struct call *call, struct instant since)
 {
 	const struct member *m;
 	size_t count = 0;
 
 	TAILQ_FOREACH(m, &all->list, entry)
 		count += m->serf.status == MEMBER_ALIVE &&
-			 is_within(m->joined_at, NOTICED_IN, first_failure) &&
+			 instant_before(since, m->joined_at) &&
 			 is_seen(m, call);
 	return (count);
 }
@@ -70,7 +68,7 @@ failures_judge(const struct members *all, const struct call *call,
     struct instant now, struct agent_status *s, struct arena *arena)
 {
 	size_t alive = 0, recent = 0, flapping = 0, replaced;
-	struct instant first = now;
+	struct instant first = now, youngest = INSTANT_NONE;
 	const struct member *m;
 
 	TAILQ_FOREACH(m, &all->list, entry) {
@@ -85,11 +83,17 @@ failures_judge(const struct members *all, const struct call *call,
 		if (is_within(m->failed_at, RECENT, now)) {
 			recent++;
 			first = instant_min(first, m->failed_at);
+			if (instant_before(youngest, m->joined_at))
+				youngest = m->joined_at;
 		}
 	}
 	if (recent < MANY_MIN)
 		return;
-	replaced = replacements_count(all, call, first);
+	/* A replacement is younger than the failed nodes. It may have joined
+	 * before gossip noticed the first failure. */
+	first.ns -= NOTICED_IN.ns;
+	replaced = newcomers_count(
+	    all, call, instant_before(first, youngest) ? youngest : first);
 	if (recent >= replaced + MANY_MIN &&
 	    (recent - replaced) * MANY_SHARE >= alive + recent)
 		status_add_fault(s, arena, FAULT_NODES_FAILED, SLICE(""),

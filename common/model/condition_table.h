@@ -145,7 +145,7 @@
 	    "proconsul members -status=failed lists them. If their machines run, check that all agents reach each other's port serf_lan over TCP and UDP. If they are gone for good, remove them with proconsul force-leave.") \
 	X(NODE_FLAPS, "node-flaps", WARNING, "NodeFlaps", " keeps failing and returning", \
 	    "Gossip has declared a node failed twice within two minutes, most recently in the last minute. Its services come and go in DNS.", \
-	    "Run proconsul status on that machine. Check that the other agents reach that address and port over TCP and UDP, and that the machine is not overloaded.") \
+	    "Run proconsul status on that machine. Check that the other agents reach that address and port over TCP and UDP, that its replies arrive, and that the machine is not overloaded.") \
 	X(RESTORE_ERASED, "restore-erased", WARNING, "RestoreErased", " has undone a restore that did not finish", \
 	    "A leader has lost its quorum while it restored a snapshot. The restore was answered with an error, and the server has returned to the cluster's data.", \
 	    "Restore the snapshot again if it is still wanted.") \

@@ -331,7 +331,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Gossip has declared a node failed twice within two minutes, most recently in the last minute. Its services come and go in DNS."
-          description: "proconsul status there names the cause. Run proconsul status on that machine. Check that the other agents reach that address and port over TCP and UDP, and that the machine is not overloaded."
+          description: "proconsul status there names the cause. Run proconsul status on that machine. Check that the other agents reach that address and port over TCP and UDP, that its replies arrive, and that the machine is not overloaded."
 
       - alert: ProconsulRestoreErased
         expr: consul_proconsul_condition{kind="restore-erased"} > 0

@@ -211,9 +211,15 @@ conn_log_begin(struct conn *c, const struct head *head)
 }
 
 void
-conn_log_error(struct conn *c, struct slice why)
+conn_log_refusal(const struct conn *c, struct slice why)
 {
 	access_error(&c->access, c->channel.io.fd, why);
+}
+
+void
+conn_log_error(struct conn *c, struct slice why)
+{
+	conn_log_refusal(c, why);
 	if (c->is_counted || !error_is_outage(why))
 		return;
 	c->is_counted = true;

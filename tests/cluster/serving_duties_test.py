@@ -32,9 +32,9 @@ def raised(agent):
     return re.findall("Condition raised: (.*)", agent.logged())
 
 
-def attempt(agent, method, path):
+def attempt(agent, method, path, body=None):
     with contextlib.suppress(Unanswered):
-        agent.ask(method, "/v1/" + path, timeout=6)
+        agent.ask(method, "/v1/" + path, body, timeout=6)
 
 
 def resolve(agent, name):
@@ -55,13 +55,13 @@ def repeat_until(agent, work, *duties):
 
 
 def forwarding(f):
-    """a client whose server takes no calls fails at forwarding, until the server does again"""
+    """a client whose server takes no calls fails at answering, until the server does again"""
     server = f.server("ours", "s1", "dc1")
     client = f.client("ours", "c1", "dc1")
     client.settle()
     stopped = [server.process.pid, server.daemon("catalogd")]
     server.send_signal(signal.SIGSTOP, stopped)
-    repeat_until(client, lambda: attempt(client, "PUT", "kv/a"), "forwarding calls to a server")
+    repeat_until(client, lambda: attempt(client, "PUT", "kv/a"), "answering HTTP writes")
     server.send_signal(signal.SIGCONT, stopped[::-1])
     client.wait_for_path("dc1")
     wait_until_cleared(client, "duty-fails")
@@ -82,9 +82,9 @@ def no_pile(f):
         attempt(client, "PUT", "kv/a")
         attempt(client, "GET", f"agent/self?token={uuid.uuid4()}")
 
-    repeat_until(client, work, "forwarding calls", "answering DNS", "resolving tokens")
+    repeat_until(client, work, "answering HTTP writes", "answering DNS", "resolving tokens")
     until(client, "no-leader", "No leader: .*")
-    for duty in "forwarding calls", "answering DNS", "resolving tokens":
+    for duty in "answering HTTP writes", "answering DNS", "resolving tokens":
         assert duty not in command(client).stdout, duty
     same(gauges(client), kinds(client))
 
@@ -152,20 +152,24 @@ def backup(f):
 
 
 def bad_requests(f):
-    """bad requests, and those for a datacenter that is lost, fail no duty"""
+    """bad requests fail no duty"""
     settings = acls.settings({"default": acls.MASTER})
     server = f.server("ours", "s1", "dc1", **settings)
     client = f.client("ours", "c1", "dc1", **settings)
-    lost = f.server("ours", "far", "dc2", wan=server)
-    client.wait_for_path("dc2")
-    lost.kill()
-    paths = ["kv/a?dc=dc2", "kv/a?dc=none", "kv/a?token=root", "kv/a?token=" + "x" * 3000]
+    acls.expect("ok", client, acls.MASTER, "kv/ready", "PUT", 1)
+    paths = ["kv/a?dc=none", "kv/a?dc=No%20cluster%20leader", "kv/a?index=EOF", "kv/a?token=root"]
+    paths += ["kv/a?token=" + "x" * 3000, "query/EOF/execute", "session/info/EOF"]
     paths += ["catalog/nodes?filter=(", "kv/ready?index=999999&wait=1s"]
     names = ["web.service.dc2", "_._tcp.service", "none.query", r"\000\255.node", "a.node.none"]
+    # The JSON decoder calls an empty or cut body "EOF", like a broken connection.
+    writes = "catalog/register", "txn", "query", "acl/token", "config", "connect/intentions"
+    bodies = [(path, body) for path in writes for body in ("", '{"Name":')]
     end = time.monotonic() + 28  # longer than any of these duties may fail
     while time.monotonic() < end:
         for path in paths:
             attempt(client, "GET", path)
+        for path, body in bodies:
+            attempt(client, "PUT", path, body)
         for name in names:
             resolve(client, name + ".consul")
     for agent in server, client:

@@ -87,11 +87,29 @@ test_only_a_stored_limit_names_a_wait(void)
 	CHECK(waits("", ""));
 }
 
+static void
+test_an_outage_is_not_the_callers_fault(void)
+{
+	static const char *const outages[] = { "No cluster leader",
+		FORWARDED "deadline passed", FORWARDED DATACENTER_UNREACHABLE,
+		FORWARDED FORWARDED LEADERSHIP_LOST, FORWARDED "EOF" };
+	static const char *const others[] = { "No path to datacenter",
+		"Permission denied", "RPC rate limit exceeded",
+		"Unknown service \"deadline passed\"", "deadline passed away",
+		"" };
+
+	for (size_t i = 0; i < COUNT_OF(outages); i++)
+		CHECK(error_is_outage(slice_of_text(outages[i])));
+	for (size_t i = 0; i < COUNT_OF(others); i++)
+		CHECK(!error_is_outage(slice_of_text(others[i])));
+}
+
 int
 main(void)
 {
 	RUN(test_forwarding_keeps_the_kind);
 	RUN(test_a_quoted_error_has_no_kind);
 	RUN(test_only_a_stored_limit_names_a_wait);
+	RUN(test_an_outage_is_not_the_callers_fault);
 	return (tap_done());
 }
