@@ -12,8 +12,7 @@
  * so they may be called for each piece of work.
  *
  * Threads  only that of the event loop
- * Tests    tests/common/duty_test.c, tests/cluster/duties_test.py,
- *	    tests/cluster/outcomes_test.py
+ * Tests    tests/common/duty_test.c, tests/cluster/outcomes_test.py
  */
 #ifndef COMMON_DUTY_H
 #define COMMON_DUTY_H
