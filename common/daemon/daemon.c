@@ -18,6 +18,7 @@
 #include "common/codec/newer.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
+#include "common/metrics/crashes.h"
 #include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_read.h"
@@ -200,8 +201,10 @@ on_turn(struct ev_loop *loop UNUSED, ev_prepare *w, int events UNUSED)
 		d->spec->turn(d);
 	ignored_log();
 	condition_sync_turn(d);
-	if (daemon_is_draining(d))
+	if (daemon_is_draining(d)) {
+		crashes_excuse();
 		drain_turn(d);
+	}
 	for (size_t i = 0; i < DAEMON_COUNT; i++)
 		if (d->edges[i] != NULL)
 			edge_flush(d->edges[i]);
@@ -229,6 +232,7 @@ on_pulse(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	const struct watchers *watchers = w->data;
 
 	metrics_pulse();
+	crashes_review(daemon_name(watchers->daemon->id), instant_now());
 	duties_review(daemon_name(watchers->daemon->id), instant_now());
 }
 
@@ -552,6 +556,8 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	meeting_start(&d, &watchers);
 	xfree_postpone();
 	ev_run(d.loop, 0);
+	if (d.exit_status != EXIT_FAILURE)
+		crashes_excuse();
 	notify_send(d.notify, "STOPPING=1");
 	if (spec->stop != NULL)
 		spec->stop(&d);

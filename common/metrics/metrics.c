@@ -556,20 +556,24 @@ metrics_measure_use(bool measures)
 /* --- The page. --- */
 
 /* Mark the page of our predecessor as obsolete, so that its readers open the
- * new one. Returns how many processes came before us. */
+ * new one. Returns how many processes came before us. The record of crashes
+ * stays untouched if the page has none. */
 static uint64_t
-page_retire(const char *path)
+page_retire(const char *path, struct crash_record *crashes)
 {
 	int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
 	const uint32_t is_over = 1;
-	uint64_t restarts;
+	struct page_facts facts;
+	uint64_t restarts = 0;
 
 	if (fd < 0)
 		return (0);
-	if (pread(fd, &restarts, sizeof(restarts),
-		offsetof(struct metrics_page, facts.restarts)) !=
-	    (ssize_t)sizeof(restarts))
-		restarts = 0;
+	if (pread(fd, &facts, sizeof(facts),
+		offsetof(struct metrics_page, facts)) ==
+	    (ssize_t)sizeof(facts)) {
+		restarts = facts.restarts;
+		*crashes = facts.crashes;
+	}
 	if (pwrite(fd, &is_over, sizeof(is_over),
 		offsetof(struct metrics_page, is_over)) < 0)
 		log_warn("agent", "cannot retire the old metrics page",
@@ -618,6 +622,7 @@ page_keep_from_children(void)
 void
 metrics_open(const char *path, gid_t group)
 {
+	struct crash_record crashes = { 0 };
 	char early[256];
 	uint64_t restarts;
 	int fd;
@@ -625,7 +630,7 @@ metrics_open(const char *path, gid_t group)
 	if (snprintf(early, sizeof(early), "%s.new", path) >=
 	    (int)sizeof(early))
 		fatal("path too long: %s", path);
-	restarts = page_retire(path);
+	restarts = page_retire(path, &crashes);
 	(void)unlink(early);
 	fd = open(
 	    early, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -640,6 +645,7 @@ metrics_open(const char *path, gid_t group)
 	close(fd);
 	page_keep_from_children();
 	facts_begin(&state.page->facts, restarts);
+	crashes_begin(&state.page->facts.crashes, &crashes, instant_now());
 	atomic_store(&state.page->pid, (uint32_t)getpid());
 	atomic_store(&state.page->magic, METRICS_MAGIC);
 	if (rename(early, path) != 0)

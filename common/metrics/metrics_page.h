@@ -16,6 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "crashes.h"
 #include "daemon_facts.h"
 #include "metrics_read.h"
 
@@ -53,7 +54,8 @@ struct page_facts {
 	struct process_use use;
 	_Atomic uint32_t raised_sequence; /* like that of the report */
 	uint32_t raised_size;
-	uint8_t spare[288];
+	struct crash_record crashes;
+	uint8_t spare[256];
 };
 
 struct metrics_page {

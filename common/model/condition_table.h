@@ -66,7 +66,7 @@
 	    "A recurring duty of a daemon, such as storing the log or syncing with the catalog, has kept failing or has hung. Or more than 5 percent of the last minute's HTTP requests, DNS questions, calls of other agents or new connections have failed by no fault of the caller. Or other agents keep declaring this running agent failed.", \
 	    "Read the cause, and the agent's log.") \
 	X(RESTARTS, "daemon-restarts", DEGRADED, "DaemonFails", " keeps restarting", \
-	    "A daemon has crashed or was killed several times within a short time. Requests in progress fail each time.", \
+	    "A daemon has crashed or was killed three times within three minutes, most recently in the last 45 seconds. Requests in progress fail each time. Planned restarts do not count.", \
 	    "Read its log, and look for the OOM killer in the kernel's log.") \
 	X(LOG_INCOMPLETE, "log-incomplete", DEGRADED, "LogIncomplete", " waits for its log", \
 	    "A server has lost entries of its Raft log. It does not stand for election until a leader has sent it the missing entries, and votes only if it knows where its log ended.", \

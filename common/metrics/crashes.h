@@ -1,0 +1,39 @@
+/*
+ * Raises the condition daemon-restarts if this daemon keeps crashing or being
+ * killed. Each process hands its record on to the next in its metrics page, so
+ * this works under any supervisor.
+ *
+ * An end counts if the event loop had begun to run, and nobody had asked for
+ * the end. The condition holds for CRASHES_FAULT_LASTS after a restart that is
+ * the last of CRASHES_COUNT within CRASHES_SPAN.
+ *
+ * Threads  only that of the event loop
+ * Tests    tests/common/crashes_test.c, tests/cluster/descriptors_test.py
+ */
+#ifndef COMMON_CRASHES_H
+#define COMMON_CRASHES_H
+
+#include "common/base/clock.h"
+
+#define CRASHES_COUNT	    3
+#define CRASHES_SPAN	    SECONDS(180)
+#define CRASHES_FAULT_LASTS SECONDS(45)
+
+/* A part of the metrics page. Release 19.0.0 and older ones leave it zero. */
+struct crash_record {
+	uint64_t is_at_work; /* so an end is unplanned */
+	/* When the daemon returned from its last crashes, the latest first.
+	 * The clock is monotonic, and 0 is no crash. */
+	int64_t returned_ns[CRASHES_COUNT];
+};
+
+/* Begin this process's record from that of its predecessor. `own` is lent for
+ * good. The other functions may be called only after this one. */
+void crashes_begin(struct crash_record *own, const struct crash_record *last,
+    struct instant now);
+/* Raise or clear the condition. Each daemon calls this with its pulse. */
+void crashes_review(const char *daemon, struct instant now);
+/* The end of this process is planned, even if it is killed after all. */
+void crashes_excuse(void);
+
+#endif
