@@ -21,6 +21,7 @@
 #include "cache.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/accept_pause.h"
+#include "common/daemon/acceptor.h"
 #include "dns_metrics.h"
 #include "recurse.h"
 #include "write.h"
@@ -75,10 +76,7 @@ struct dnsd {
 	/* Sockets. */
 	struct udp_socket **udp; /* owned; up to two for each address */
 	size_t udp_count;
-	struct tcp_listener {
-		ev_io watcher;
-		struct dnsd *dnsd;
-	} * tcp; /* owned; likewise */
+	struct acceptor *tcp; /* owned; likewise */
 	size_t tcp_count;
 	struct tcp_conn_list conns; /* the longest idle one comes first */
 	size_t conn_count;

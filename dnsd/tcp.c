@@ -19,9 +19,8 @@
 #include "common/base/limits.h"
 #include "common/base/xmalloc.h"
 
-#define ACCEPTS_A_TURN 32
-#define READ_BYTES     4096U
-#define PREFIX_BYTES   2U
+#define READ_BYTES   4096U
+#define PREFIX_BYTES 2U
 
 struct tcp_conn {
 	TAILQ_ENTRY(tcp_conn) link; /* unless it is closed */
@@ -229,9 +228,10 @@ on_idle(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 		conn_close(c);
 }
 
-static void
-conn_new(struct dnsd *d, int fd)
+static const char *
+conn_new(void *arg, int fd, struct sockaddr_storage *from UNUSED)
 {
+	struct dnsd *d = arg;
 	struct tcp_conn *c;
 	int on = 1;
 
@@ -249,21 +249,7 @@ conn_new(struct dnsd *d, int fd)
 	d->conn_count++;
 	ev_io_start(d->daemon->loop, &c->watcher);
 	ev_timer_again(d->daemon->loop, &c->idle);
-}
-
-static void
-on_accept(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
-{
-	struct tcp_listener *l = w->data;
-
-	for (size_t i = 0; i < ACCEPTS_A_TURN; i++) {
-		int fd =
-		    accept4(w->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
-
-		if (fd < 0)
-			break;
-		conn_new(l->dnsd, fd);
-	}
+	return (NULL);
 }
 
 /* --- Late answers. --- */
@@ -330,22 +316,31 @@ tcp_drain(struct dnsd *d)
 
 /* --- Opening. --- */
 
+/* Close the connection that has been idle longest, unless it is in use. */
+static enum room
+room_make(void *arg)
+{
+	struct dnsd *d = arg;
+	struct tcp_conn *c = TAILQ_FIRST(&d->conns);
+
+	if (c == NULL || c->held > 0 || is_awaited(c) || has_input(c))
+		return (ROOM_NONE);
+	conn_close(c);
+	return (ROOM_FROM_IDLE);
+}
+
 void
 tcp_open(struct dnsd *d, int fd)
 {
-	struct tcp_listener *l = &d->tcp[d->tcp_count++];
+	static const struct acceptor_kind kind = { "dnsd", conn_new,
+		room_make };
 
-	l->dnsd = d;
-	ev_io_init(&l->watcher, on_accept, fd, EV_READ);
-	l->watcher.data = l;
+	acceptor_init(&d->tcp[d->tcp_count++], d->daemon->loop, fd, &kind, d);
 }
 
 void
 tcp_listen(struct dnsd *d, bool is_on)
 {
 	for (size_t i = 0; i < d->tcp_count; i++)
-		if (is_on)
-			ev_io_start(d->daemon->loop, &d->tcp[i].watcher);
-		else
-			ev_io_stop(d->daemon->loop, &d->tcp[i].watcher);
+		acceptor_switch(&d->tcp[i], is_on);
 }

@@ -5,6 +5,7 @@
 #include <sys/queue.h>
 #include <sys/socket.h>
 
+#include "common/daemon/acceptor.h"
 #include "net.h"
 
 #define NET_BATCH	 8 /* packets per system call */
@@ -36,7 +37,7 @@ struct net {
 
 	/* Streams. */
 	int tcp;
-	ev_io acceptable;
+	struct acceptor acceptor;
 	bool is_refusing;
 	struct streams theirs, ours;
 	size_t their_count, our_count;

@@ -439,16 +439,19 @@ stream_new(struct net *n, int fd, bool is_ours, struct duration timeout)
 	return (s);
 }
 
-static void
-stream_accept(struct net *n, int fd, const struct sockaddr_storage *from)
+/* An overload is no failure of the duty to accept, because a single caller can
+ * cause it. */
+static const char *
+stream_accept(void *arg, int fd, struct sockaddr_storage *from)
 {
+	struct net *n = arg;
 	struct stream *s;
 
 	if (n->their_count >= NET_STREAMS_MAX ||
 	    n->stream_bytes > NET_STREAM_BYTES) {
 		n->counters.overload++;
 		close(fd);
-		return;
+		return (NULL);
 	}
 	s = stream_new(n, fd, false, n->options.timeout);
 	metrics_add(METRIC_tcp_accept, 1);
@@ -456,22 +459,11 @@ stream_accept(struct net *n, int fd, const struct sockaddr_storage *from)
 	s->id = ++n->last_stream;
 	endpoint_of_socket(from, &s->peer);
 	watch(s, EV_READ);
+	return (NULL);
 }
 
-static void
-on_acceptable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
-{
-	struct net *n = w->data;
-	struct sockaddr_storage from;
-	socklen_t size = sizeof(from);
-	int fd;
-
-	while ((fd = accept4(n->tcp, (struct sockaddr *)&from, &size,
-		    SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0) {
-		stream_accept(n, fd, &from);
-		size = sizeof(from);
-	}
-}
+static const struct acceptor_kind accepting = { .daemon = "gossipd",
+	.take = stream_accept };
 
 /* Start to connect. Returns the socket, or -1 and sets *error. */
 static int
@@ -560,8 +552,7 @@ net_streams_start(struct net *n)
 {
 	LIST_INIT(&n->ours);
 	LIST_INIT(&n->theirs);
-	ev_io_init(&n->acceptable, on_acceptable, n->tcp, EV_READ);
-	n->acceptable.data = n;
+	acceptor_init(&n->acceptor, n->loop, n->tcp, &accepting, n);
 }
 
 void
@@ -573,5 +564,5 @@ net_refuse(struct net *n, bool is_refusing)
 void
 net_accept(struct net *n)
 {
-	ev_io_start(n->loop, &n->acceptable);
+	acceptor_switch(&n->acceptor, true);
 }

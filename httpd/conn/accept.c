@@ -15,6 +15,7 @@
 
 #include "accept.h"
 #include "common/base/xmalloc.h"
+#include "common/daemon/acceptor.h"
 #include "common/daemon/listen.h"
 #include "common/daemon/listen_families.h"
 #include "common/daemon/listen_given.h"
@@ -24,21 +25,19 @@
 #include "httpd/httpd.h"
 
 #define LOG_NAME	   "agent"
-#define ACCEPTS_A_TURN	   64
 #define BACKLOG		   1024
-#define REST_S		   0.2
 #define CERTIFICATE_WAIT_S 10.0
 #define UNIX_PREFIX	   "unix://"
 #define KEEPALIVE_S	   30 /* as Consul: finds clients that have vanished */
 
 struct listener {
 	struct listener *next;
-	ev_io io;
-	ev_timer rest;	     /* runs while it does not accept */
+	struct acceptor acceptor;
+	ev_timer patience;   /* runs while a certificate is awaited */
 	struct conns *conns; /* lent */
 	bool is_tls;
 	bool is_grpc;
-	bool lacks_certificate; /* `rest` runs for this reason */
+	bool lacks_certificate;
 };
 
 /* The port of HTTP, HTTPS or gRPC. */
@@ -53,63 +52,39 @@ struct port {
 };
 
 static void
-on_rested(struct ev_loop *loop, ev_timer *w, int events UNUSED)
+on_wait_over(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
 	struct listener *listener = w->data;
 
+	ev_timer_stop(loop, w);
 	listener->lacks_certificate = false;
-	ev_io_start(loop, &listener->io);
+	acceptor_switch(&listener->acceptor, true);
 }
 
-/* Pause after a failed accept(). New connections stay in the backlog; retrying
- * at once would only spin. */
-static void
-rest(struct ev_loop *loop, struct listener *listener)
+static const char *
+connection_take(void *arg, int fd, struct sockaddr_storage *from)
 {
-	log_warn(LOG_NAME, "cannot accept a connection", "error=\"%s\"",
-	    strerror(errno));
-	ev_io_stop(loop, &listener->io);
-	ev_timer_set(&listener->rest, REST_S, 0);
-	ev_timer_start(loop, &listener->rest);
+	const struct listener *listener = arg;
+
+	listen_unmap(from);
+	if (!listener->is_grpc)
+		conns_add(listener->conns, fd, from, listener->is_tls);
+	else if (!conns_add_grpc(listener->conns, fd, from, listener->is_tls))
+		return ("its limit of gRPC connections, which is half of its "
+			"limit of open files");
+	return (NULL);
 }
 
-/* After a failed accept(): returns whether an idle connection was closed, so
- * that the next accept() may succeed. */
-static bool
-room_make(const struct listener *listener)
+static enum room
+room_make(void *arg)
 {
-	return ((errno == EMFILE || errno == ENFILE || errno == ENOBUFS ||
-		    errno == ENOMEM) &&
-		conns_make_room(listener->conns));
+	const struct listener *listener = arg;
+
+	return (conns_make_room(listener->conns));
 }
 
-static void
-on_connection(struct ev_loop *loop, ev_io *w, int events UNUSED)
-{
-	struct listener *listener = w->data;
-
-	for (unsigned i = 0; i < ACCEPTS_A_TURN; i++) {
-		struct sockaddr_storage from = { 0 };
-		socklen_t size = sizeof(from);
-		void *address = &from;
-		int fd = accept4(
-		    w->fd, address, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
-
-		listen_unmap(&from);
-		if (fd >= 0 && listener->is_grpc)
-			conns_add_grpc(
-			    listener->conns, fd, &from, listener->is_tls);
-		else if (fd >= 0)
-			conns_add(listener->conns, fd, &from, listener->is_tls);
-		else if (errno == EAGAIN)
-			return;
-		else if (errno != ECONNABORTED && errno != EINTR &&
-			 !room_make(listener)) {
-			rest(loop, listener);
-			return;
-		}
-	}
-}
+static const struct acceptor_kind accepting = { "httpd", connection_take,
+	room_make };
 
 static bool
 awaits_certificate(const struct httpd *h, const struct listener *listener)
@@ -133,14 +108,15 @@ listener_start(struct httpd *h, int fd, const struct port *port, bool is_unix)
 	listener->conns = h->conns;
 	listener->is_tls = port->is_tls && (port->is_grpc || !is_unix);
 	listener->is_grpc = port->is_grpc;
-	ev_io_init(&listener->io, on_connection, fd, EV_READ);
-	ev_timer_init(&listener->rest, on_rested, CERTIFICATE_WAIT_S, 0);
-	listener->io.data = listener->rest.data = listener;
+	acceptor_init(
+	    &listener->acceptor, h->daemon->loop, fd, &accepting, listener);
+	ev_timer_init(&listener->patience, on_wait_over, CERTIFICATE_WAIT_S, 0);
+	listener->patience.data = listener;
 	listener->lacks_certificate = awaits_certificate(h, listener);
 	if (listener->lacks_certificate)
-		ev_timer_start(h->daemon->loop, &listener->rest);
+		ev_timer_start(h->daemon->loop, &listener->patience);
 	else
-		ev_io_start(h->daemon->loop, &listener->io);
+		acceptor_switch(&listener->acceptor, true);
 }
 
 static void
@@ -317,10 +293,8 @@ accept_turn(struct httpd *h)
 	struct ev_loop *loop = h->daemon->loop;
 
 	for (struct listener *l = h->listeners; l != NULL; l = l->next)
-		if (l->lacks_certificate && !awaits_certificate(h, l)) {
-			ev_timer_stop(loop, &l->rest);
-			on_rested(loop, &l->rest, 0);
-		}
+		if (l->lacks_certificate && !awaits_certificate(h, l))
+			on_wait_over(loop, &l->patience, 0);
 }
 
 void
@@ -331,12 +305,9 @@ accept_pause(struct httpd *h, bool is_paused)
 	for (struct listener *l = h->listeners; l != NULL; l = l->next)
 		if (l->lacks_certificate) {
 			/* The backlog is left to the replacement. */
-			ev_timer_stop(loop, &l->rest);
-		} else if (is_paused) {
-			ev_io_stop(loop, &l->io);
-			ev_timer_stop(loop, &l->rest);
-		} else if (!ev_is_active(&l->rest))
-			ev_io_start(loop, &l->io);
+			ev_timer_stop(loop, &l->patience);
+		} else
+			acceptor_switch(&l->acceptor, !is_paused);
 }
 
 void

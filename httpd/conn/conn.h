@@ -22,6 +22,7 @@
 
 #include <sys/socket.h>
 
+#include "common/daemon/acceptor.h"
 #include "httpd/respond.h"
 
 struct account;
@@ -57,12 +58,13 @@ struct conns *conns_new(struct httpd *, const struct conn_callbacks *callbacks);
 void conns_add(
     struct conns *, int fd, const struct sockaddr_storage *peer, bool is_tls);
 /* Serve a new connection of gRPC. A peer may have any number, but all peers
- * together get only half of the descriptors. */
-void conns_add_grpc(
+ * together get only half of the descriptors. Returns false if the connection
+ * was closed for that reason. */
+bool conns_add_grpc(
     struct conns *, int fd, const struct sockaddr_storage *peer, bool is_tls);
-/* Close the connection that has waited for its client longest. Returns false if
- * none waits for its client. */
-bool conns_make_room(struct conns *);
+/* Close the connection that has waited for its client longest, if there is one.
+ * Returns whether that has harmed its client. */
+enum room conns_make_room(struct conns *);
 /* End of turn: write to the crowd. This may serve further requests. */
 void conns_turn(struct conns *);
 /* Each turn of a drain: close what may be closed, and note the rest as work.

@@ -119,19 +119,37 @@ log_is_due(struct instant *last)
 	return (true);
 }
 
-bool
+/* Returns whether the client loses a request by no fault of its own if this
+ * connection, which waits for the client, is closed. */
+static bool
+is_in_use(const struct conn *c)
+{
+	uint8_t byte;
+
+	if (c->is_surplus || c->is_lingering ||
+	    instant_since(instant_now(), c->active).ns >
+		ACCEPT_PAUSE_FIRST_REQUEST.ns)
+		return (false);
+	return (!c->has_served || c->is_flowing || c->in.size > 0 ||
+		conn_unsent(c) > 0 ||
+		recv(c->channel.io.fd, &byte, 1, MSG_PEEK) > 0);
+}
+
+enum room
 conns_make_room(struct conns *all)
 {
 	struct conn *stalled = stalled_find(all, wastes_descriptor);
+	enum room room;
 
 	if (stalled == NULL)
-		return (false);
+		return (ROOM_NONE);
+	room = is_in_use(stalled) ? ROOM_FROM_BUSY : ROOM_FROM_IDLE;
 	if (log_is_due(&all->shortage_logged))
 		log_warn(LOG_NAME,
 		    "Out of file descriptors, closing idle connections",
 		    "connections=%zu", all->count);
 	conn_free(stalled);
-	return (true);
+	return (room);
 }
 
 /* Has the client stopped sending its request or reading its answer, while
@@ -265,7 +283,7 @@ grpc_make_room(struct conns *all)
 	return (true);
 }
 
-void
+bool
 conns_add_grpc(
     struct conns *all, int fd, const struct sockaddr_storage *from, bool is_tls)
 {
@@ -273,7 +291,7 @@ conns_add_grpc(
 
 	if (grpc_is_full(all) && !grpc_make_room(all)) {
 		close(fd);
-		return;
+		return (false);
 	}
 	c = conn_new(all, fd, clients_enter(all->clients, from, false));
 	all->grpc_count++;
@@ -283,6 +301,7 @@ conns_add_grpc(
 		conn_want(c, EV_READ);
 	} else
 		conn_carrier_begin(c);
+	return (true);
 }
 
 struct conns *

@@ -4,7 +4,6 @@
  * Source  docs/consul/rpc.md 1; docs/consul/tls.md 2 to 5
  */
 #include <arpa/inet.h>
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -15,7 +14,6 @@
 #include "common/tls/tls.h"
 #include "raftd/raftd.h"
 
-#define ACCEPTS_A_TURN	 64
 #define CERTIFICATE_WAIT SECONDS(2)
 #define CALLERS_WAIT	 MILLISECONDS(500) /* for them to hear of our end */
 
@@ -327,25 +325,20 @@ is_from_server(const struct net *net, const struct link *link)
 	return (false);
 }
 
-/* Returns false if no connection waits. */
-static bool
-accept_one(struct net *net)
+static const char *
+connection_take(void *arg, int fd, struct sockaddr_storage *from)
 {
-	struct sockaddr_storage from = { 0 };
-	socklen_t size = sizeof(from);
+	struct net *net = arg;
 	char remote[RAFT_NAME_BYTES_MAX + 1];
 	struct link *link;
-	int fd = accept4(net->fd, (struct sockaddr *)&from, &size,
-	    SOCK_NONBLOCK | SOCK_CLOEXEC);
+	bool is_surplus;
 
-	if (fd < 0)
-		return (errno == ECONNABORTED || errno == EINTR);
-	listen_unmap(&from);
-	print_address(&from, remote, sizeof(remote));
+	listen_unmap(from);
+	print_address(from, remote, sizeof(remote));
 	metrics_add(METRIC_rpc_accept, 1);
 	link = link_accepted(&net->links, fd, remote, &handshake, net);
-	if (net->links.incoming > PEER_CONNS_MAX ||
-	    link_count_like(link) > net->conns_per_address) {
+	is_surplus = link_count_like(link) > net->conns_per_address;
+	if (is_surplus || net->links.incoming > PEER_CONNS_MAX) {
 		log_error(LOG_RPC,
 		    "rejecting RPC conn from because "
 		    "rpc_max_conns_per_client exceeded",
@@ -353,21 +346,16 @@ accept_one(struct net *net)
 		limit_warning_note(&net->refusing, net->daemon->loop,
 		    "limits.rpc_max_conns_per_client");
 		link_close(link);
-		return (true);
+		return (is_surplus ? NULL
+				   : "its limit of connections of all agents");
 	}
 	link->is_newcomer = !is_from_server(net, link);
 	link_set_timer(link, net->handshake_timeout);
-	return (true);
+	return (NULL);
 }
 
-static void
-on_acceptable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
-{
-	struct net *net = w->data;
-
-	for (unsigned i = 0; i < ACCEPTS_A_TURN && accept_one(net); i++)
-		continue;
-}
+static const struct acceptor_kind accepting = { .daemon = "raftd",
+	.take = connection_take };
 
 /* Raise *limit so that a call can carry a value of this size, with its key and
  * other fields. */
@@ -405,11 +393,11 @@ limits_read(struct net *net)
 static void
 accept_begin(struct net *net)
 {
-	if (net->fd >= 0 && !ev_is_active(&net->acceptable) &&
+	if (net->fd >= 0 && !ev_is_active(&net->acceptor.io) &&
 	    (!certificates_are_awaited(net->daemon, TLS_RPC) ||
 		instant_since(instant_now(), net->started_at).ns >
 		    CERTIFICATE_WAIT.ns))
-		ev_io_start(net->daemon->loop, &net->acceptable);
+		acceptor_switch(&net->acceptor, true);
 }
 
 void
@@ -429,8 +417,8 @@ net_start(struct net *net)
 	snapshot_file_init(&net->received);
 	if (net->fd < 0)
 		return;
-	ev_io_init(&net->acceptable, on_acceptable, net->fd, EV_READ);
-	net->acceptable.data = net;
+	acceptor_init(
+	    &net->acceptor, net->daemon->loop, net->fd, &accepting, net);
 	net->started_at = instant_now();
 	accept_begin(net);
 }
@@ -444,8 +432,7 @@ net_close(struct net *net)
 {
 	net->closed_at = instant_now();
 	if (net->fd >= 0) {
-		on_acceptable(net->daemon->loop, &net->acceptable, EV_READ);
-		ev_io_stop(net->daemon->loop, &net->acceptable);
+		acceptor_finish(&net->acceptor);
 		close(net->fd);
 		net->fd = -1;
 	}

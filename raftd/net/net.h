@@ -22,6 +22,7 @@
 #include <ev.h>
 
 #include "common/daemon/daemon.h"
+#include "common/daemon/acceptor.h"
 #include "common/daemon/limit_warning.h"
 #include "link.h"
 #include "raftd/core/raft.h"
@@ -78,7 +79,7 @@ struct net {
 	struct daemon *daemon; /* lent */
 	struct links links;
 	int fd; /* -1: not a server */
-	ev_io acceptable;
+	struct acceptor acceptor;
 	size_t conns_per_address;
 	struct limit_warning refusing; /* because of conns_per_address */
 	size_t body_max;	       /* bytes in a call of another agent */
