@@ -93,7 +93,7 @@
 	F(STR, _, check_id, "CheckID", 0, 0) \
 	F(U64, _, end, "End", 0, 0) /* enum run_end */ \
 	F(U64, _, status, "Status", 0, 0) /* enum check_status */ \
-	F(INT, _, exit_code, "ExitCode", 0, 0) /* or minus a signal, or an HTTP status */ \
+	F(INT, _, exit_code, "ExitCode", 0, 0) /* or minus a signal, an HTTP status, or see result.h */ \
 	F(STR, _, last_line, "LastLine", 0, 0) /* a script's own, without our advice */ \
 	F(STR, _, output, "Output", 0, 0)
 

@@ -24,7 +24,7 @@ local_of(struct healthd *h, uint64_t run)
 static void
 run_ended(struct healthd *h, const struct probe_result *r)
 {
-	if (r->end > RUN_AGAIN || r->end == RUN_OUTPUT ||
+	if (r->end > RUN_STARVED || r->end == RUN_OUTPUT ||
 	    r->status > CHECK_CRITICAL)
 		return; /* malformed; helpers are not trusted */
 	if (is_shared(r->run)) {
@@ -74,6 +74,8 @@ on_result(void *arg, const struct probe_result *result)
 	/* A supervisor may send its signal to the helpers and scripts, too. */
 	if (daemon_is_draining(h->daemon))
 		return;
+	if (result->end == RUN_STARVED)
+		self_check_starved(h, result->exit_code);
 	if (result->run == 0)
 		probes_fail(h, result->exit_code);
 	else if (result->run & ERRAND_BIT)

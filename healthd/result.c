@@ -1,7 +1,9 @@
 /* Sends results of helpers to healthd; see result.h. */
 #include <errno.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 
+#include "healthd/core/local.h"
 #include "result.h"
 
 void
@@ -15,4 +17,24 @@ result_send(int healthd, const struct probe_result *result)
 		size = send(healthd, bytes.data, bytes.size, MSG_NOSIGNAL);
 	while (size < 0 && errno == EINTR);
 	buf_deinit(&bytes);
+}
+
+bool
+result_is_starved(int error)
+{
+	return (error == EMFILE || error == ENFILE);
+}
+
+void
+result_send_starved(int healthd, const struct probe_request *q, int error)
+{
+	struct probe_result result = { .run = q->run,
+		.check_id = q->check_id,
+		.end = RUN_STARVED,
+		.status = CHECK_CRITICAL };
+	struct rlimit files;
+
+	if (error == EMFILE && getrlimit(RLIMIT_NOFILE, &files) == 0)
+		result.exit_code = (int64_t)files.rlim_cur;
+	result_send(healthd, &result);
 }

@@ -6,5 +6,11 @@
 
 /* Blocks until the result is sent; healthd reads promptly. */
 void result_send(int healthd, const struct probe_result *);
+/* Returns whether this errno means that no descriptor was left. */
+bool result_is_starved(int error);
+/* Send RUN_STARVED for a check after such an error. Its exit code is this
+ * process's limit of open files, or 0 if the limit of the system was reached.
+ */
+void result_send_starved(int healthd, const struct probe_request *, int error);
 
 #endif

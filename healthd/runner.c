@@ -175,8 +175,11 @@ script_begin(struct runner *r, struct script *s, const struct probe_request *q)
 	if (q->timeout.ns > 0 || q->kind == PROBE_CHECK)
 		s->deadline = instant_add(instant_now(), q->timeout);
 	if (!script_start(s, q, &r->subreapers, &why)) {
-		script_report(
-		    r, s, RUN_NOT_STARTED, CHECK_CRITICAL, buf_slice(&why));
+		if (q->kind == PROBE_CHECK && result_is_starved(s->start_error))
+			result_send_starved(r->healthd, q, s->start_error);
+		else
+			script_report(r, s, RUN_NOT_STARTED, CHECK_CRITICAL,
+			    buf_slice(&why));
 		script_drop(r, s);
 	}
 	buf_deinit(&why);

@@ -246,6 +246,7 @@ script_start(struct script *s, const struct probe_request *q,
 	error = child_start(s, path, q, subreapers);
 	buf_deinit(&s->input);
 	if (error != 0) {
+		s->start_error = error;
 		buf_printf(why, "fork/exec %s: ", path);
 		probe_errno_text(error, why);
 		if (error == EPERM)

@@ -23,6 +23,7 @@ struct script {
 	struct buf input; /* collected until the start */
 	char *file;	  /* owned; a job's script, deleted at the end */
 	bool has_started;
+	int start_error; /* the errno if no process could be started, or 0 */
 	struct subreaper_end subreaper;
 	bool has_left_nothing; /* none of its processes has outlived it */
 	pid_t pid;	       /* also of its session and group; 0 if unknown */

@@ -1,7 +1,9 @@
 /* Watches the duties of healthd; see self_check.h. */
+#include <inttypes.h>
 #include <string.h>
 
 #include "common/ipc/mark.h"
+#include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/duty.h"
 #include "common/model/errors.h"
@@ -12,17 +14,19 @@
 
 #define REVIEW_INTERVAL SECONDS(1)
 #define READ_INTERVAL	SECONDS(9) /* the pulse rounds it up to 10 s */
-#define READ_IF_FAILED	SECONDS(3) /* while gossip has lately called us failed \
-				    */
-#define FAILED_LATELY	 SECONDS(60)
-#define READ_DEADLINE	 SECONDS(10) /* catalogd tries for 7 s */
-#define READ_PAUSE_MAX	 SECONDS(12)
-#define REPAIR_PAUSE_MAX SECONDS(32)
-#define PAUSE_FIRST	 SECONDS(2)
-#define ROW_PATIENCE	 SECONDS(12) /* with other errors than those of ACLs */
-#define RUN_LATE	 SECONDS(2)  /* after the check's timeout */
-#define NAMED_MAX	 5
-#define ID_SHOWN_MAX	 128
+#define READ_IF_FAILED                                         \
+	SECONDS(3) /* while gossip has lately called us failed \
+		    */
+#define FAILED_LATELY	  SECONDS(60)
+#define READ_DEADLINE	  SECONDS(10) /* catalogd tries for 7 s */
+#define READ_PAUSE_MAX	  SECONDS(12)
+#define REPAIR_PAUSE_MAX  SECONDS(32)
+#define PAUSE_FIRST	  SECONDS(2)
+#define ROW_PATIENCE	  SECONDS(12) /* with other errors than those of ACLs */
+#define RUN_LATE	  SECONDS(2)  /* after the check's timeout */
+#define STARVED_LOG_EVERY SECONDS(10)
+#define NAMED_MAX	  5
+#define ID_SHOWN_MAX	  128
 
 void
 self_check_init(struct self_check *v, struct instant now)
@@ -314,6 +318,36 @@ refusals_review(const struct healthd *h)
 	return (all.has_more);
 }
 
+/* --- Shared checks and helpers. --- */
+
+void
+self_check_reported(struct healthd *h, const struct answer *failed)
+{
+	struct buf *cause = &h->self_check.report_failure;
+
+	buf_reset(cause);
+	if (failed == NULL || is_servers_own(failed->text))
+		return;
+	buf_put_text(cause, "the results of shared checks are not stored: ");
+	error_put(cause, failed->text);
+}
+
+void
+self_check_starved(struct healthd *h, int64_t limit)
+{
+	struct self_check *v = &h->self_check;
+	struct instant now = instant_now();
+
+	v->open_files_max = limit;
+	if (v->starved_logged.ns != 0 &&
+	    instant_since(now, v->starved_logged).ns < STARVED_LOG_EVERY.ns)
+		return;
+	v->starved_logged = now;
+	log_warn("agent",
+	    "Too many open files to run a check, which keeps its last result",
+	    "limit=%" PRId64, limit);
+}
+
 /* --- The review. --- */
 
 /* A failure stands until a comparison and all its pushes have succeeded. */
@@ -327,8 +361,12 @@ sync_review(struct healthd *h)
 	if (!v->has_round_failed && !h->sync.is_comparing &&
 	    sync_is_settled(&h->sync, &h->local, v->round_change))
 		buf_reset(&v->sync_failure);
+	if (h->shared.checks.local.pending_checks.count == 0)
+		buf_reset(&v->report_failure);
 	if (v->sync_failure.size > 0)
 		duty_fail(DUTY_SYNC, "%s", buf_text(&v->sync_failure));
+	else if (v->report_failure.size > 0)
+		duty_fail(DUTY_SYNC, "%s", buf_text(&v->report_failure));
 	else if (is_busy && !v->has_progress)
 		duty_await(DUTY_SYNC, "an answer of the servers");
 	else
@@ -371,11 +409,40 @@ run_trouble(const struct local_check *c, struct instant now)
 		    : "healthd-prober gives no result in time");
 }
 
-static void
-runs_review(const struct local *l, struct instant now)
+/* Fails the duty, and returns true, if a check has lacked descriptors. */
+static bool
+starved_review(const struct local *l, int64_t limit)
 {
+	for (size_t i = 0; i < l->checks.count; i++) {
+		const struct local_check *c = (void *)l->checks.rows[i];
+		const char *helper = c->kind == CHECK_SCRIPT
+					 ? "the runner of scripts"
+					 : "healthd-prober";
+
+		if (!c->is_starved || c->mark.is_deleted)
+			continue;
+		if (limit > 0)
+			duty_fail(DUTY_RUN_CHECKS,
+			    "%s has too many open files; its limit is %" PRId64,
+			    helper, limit);
+		else
+			duty_fail(DUTY_RUN_CHECKS,
+			    "%s: Too many open files in system", helper);
+		return (true);
+	}
+	return (false);
+}
+
+static void
+runs_review(const struct healthd *h, struct instant now)
+{
+	const struct local *l = &h->local;
+	int64_t limit = h->self_check.open_files_max;
 	const char *trouble = NULL;
 
+	if (starved_review(l, limit) ||
+	    starved_review(&h->shared.checks.local, limit))
+		return;
 	for (size_t i = 0; i < l->checks.count && trouble == NULL; i++)
 		trouble = run_trouble((void *)l->checks.rows[i], now);
 	if (trouble != NULL)
@@ -403,8 +470,9 @@ self_check_turn(struct healthd *h, struct instant now)
 	v->review_at = instant_add(now, REVIEW_INTERVAL);
 	sync_review(h);
 	repair_review(h, refusals_review(h) || v->sync_failure.size > 0, now);
-	runs_review(&h->local, now);
+	runs_review(h, now);
 	scripts_review(h);
+	watches_review(h, now);
 	persist_test(&h->persist, now);
 	if (!v->is_reading && !instant_before(now, v->read.due))
 		read_start(h);

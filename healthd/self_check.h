@@ -1,8 +1,8 @@
 /*
  * Watches healthd's duties (common/metrics/duty.h): reaching the servers, being
  * reached by other agents, syncing with the catalog, saving, and running
- * checks. It also raises the condition registration-refused, which names
- * services and checks as the log does, so it stays at this agent
+ * checks and watches. It also raises the condition registration-refused, which
+ * names services and checks as the log does, so it stays at this agent
  * (common/daemon/condition_sync.h).
  *
  * Comparisons are minutes apart. Between them a small read with the agent token
@@ -37,7 +37,10 @@ struct self_check {
 	bool has_progress;     /* the sync has had an answer since the review */
 	bool has_round_failed; /* anything, since the last comparison */
 	uint64_t round_change; /* the last local change before that one */
-	struct buf sync_failure; /* empty if there is none */
+	struct buf sync_failure;   /* empty if there is none */
+	struct buf report_failure; /* likewise, for shared checks */
+	struct instant starved_logged;
+	int64_t open_files_max; /* of the last helper that had none left */
 };
 
 void self_check_init(struct self_check *, struct instant now);
@@ -46,6 +49,11 @@ void self_check_compared(struct healthd *, const struct answer *failed);
 /* A push has been answered. Call this before sync_pushed(). */
 void self_check_pushed(
     struct healthd *, const struct push *, const struct answer *);
+/* A report of the results of shared checks has ended. `failed` is NULL after a
+ * success. */
+void self_check_reported(struct healthd *, const struct answer *failed);
+/* A run has ended with RUN_STARVED and this limit (result.h). */
+void self_check_starved(struct healthd *, int64_t limit);
 /* Call this in each turn. The daemon's pulse causes enough of them. */
 void self_check_turn(struct healthd *, struct instant now);
 

@@ -97,8 +97,10 @@ heartbeats_answer(struct shared *s)
 static void
 on_reported(void *arg, const struct answer *answer)
 {
-	struct shared *s = arg;
+	struct healthd *h = arg;
+	struct shared *s = &h->shared;
 
+	self_check_reported(h, answer->err == ERR_OK ? NULL : answer);
 	if (answer->err != ERR_OK)
 		log_warn("agent",
 		    "Could not report the results of shared checks",
@@ -118,7 +120,7 @@ report_send(struct healthd *h)
 	if (shared_checks_report(&s->checks, &s->report_arena, &s->report))
 		s->report_ask = edge_ask(edge_of(h), METHOD_Shared_Report,
 		    &shared_report_type, &s->report, REPORT_DEADLINE,
-		    on_reported, s);
+		    on_reported, h);
 }
 
 struct reaping {

@@ -6,7 +6,9 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
 #include "common/log/log.h"
+#include "common/metrics/duty.h"
 #include "common/model/change_input.h"
+#include "common/model/errors.h"
 #include "errand.h"
 #include "healthd.h"
 #include "script_faults.h"
@@ -17,6 +19,8 @@
 #define LOG_NAME_WATCH "agent.watch.watch"
 #define HANDLER_BYTES  4096 /* WatchBufSize */
 #define SHELL_DEFAULT  "/bin/sh"
+/* A query that has been open for so long was not refused. */
+#define REFUSAL_WAIT SECONDS(5)
 
 struct watch {
 	struct watch *next;
@@ -31,6 +35,10 @@ struct watch {
 	struct watch_changes changes;
 	struct buf definition; /* to know it again after a reload */
 	struct buf failure;    /* of its script's last run, or empty */
+	/* Why its last query or handler has failed, or NULL. These texts reach
+	 * other agents, so they are constants and name nothing. */
+	const char *query_trouble, *handler_trouble;
+	struct instant asked_at;
 };
 
 /* A running handler. It may outlive its watch, which a reload ends. */
@@ -139,6 +147,16 @@ http_log(const struct handling *run, const struct probe_result *result)
 		    SLICE_ARGS(result->output));
 }
 
+static const char *
+http_trouble(const struct probe_result *result)
+{
+	if (result->end == RUN_NOT_STARTED)
+		return ("its HTTP handler gives no answer");
+	if (result->exit_code < 200 || result->exit_code > 299)
+		return ("its HTTP handler answers with an error");
+	return (NULL);
+}
+
 static void
 handling_free(struct handling *run)
 {
@@ -159,8 +177,10 @@ on_handled(void *arg, const struct probe_result *result)
 	else
 		script_log(run, result);
 	handling_free(run);
-	if (w != NULL)
-		proceed(w);
+	if (w == NULL)
+		return;
+	w->handler_trouble = w->plan->is_http ? http_trouble(result) : NULL;
+	proceed(w);
 }
 
 static struct slice_list
@@ -247,6 +267,7 @@ handle(struct watch *w, const struct change_input *input, struct arena *arena)
 		log_error(LOG_NAME, "Failed to run watch handler",
 		    "watch_handler=\"%.*s\" error=\"%s\"",
 		    SLICE_ARGS(buf_slice(&run->label)), err_text(err));
+		w->handler_trouble = "its handler cannot be started";
 		handling_free(run);
 	}
 }
@@ -307,6 +328,19 @@ failed(struct watch *w, struct slice why)
 	buf_deinit(&text);
 }
 
+/* Outages and limits have conditions of their own. They end long before the
+ * next query, whose pause has grown meanwhile. */
+static const char *
+refusal_trouble(struct slice error)
+{
+	if (error_is_denial(error))
+		return ("its token is refused");
+	if (error_is_outage(error) || error_is_leaderless(error) ||
+	    error_kind(error) == ERROR_RATE_EXCEEDED)
+		return (NULL);
+	return ("its query is refused");
+}
+
 /* Take a result, and start the handler if it is new. */
 static void
 result_take(struct watch *w, struct buf *json, uint64_t index)
@@ -342,7 +376,9 @@ on_answer(void *arg, const struct answer *answer)
 	uint64_t count = w->poll.pace.index + 1, index;
 	struct buf json = { 0 }, why = { 0 };
 
+	w->query_trouble = NULL;
 	if (answer->err == ERR_REFUSED) {
+		w->query_trouble = refusal_trouble(answer->text);
 		buf_printf(&why, "Unexpected response code: 500 (%.*s)",
 		    SLICE_ARGS(answer->text));
 		failed(w, buf_slice(&why));
@@ -355,6 +391,7 @@ on_answer(void *arg, const struct answer *answer)
 	} else if (watch_read(w->plan, w->poll.reply,
 		       w->has_last ? w->last_index : 0, &json, &index,
 		       &why) != ERR_OK) {
+		w->query_trouble = "its query has no usable result";
 		failed(w, buf_slice(&why));
 	} else {
 		longpoll_next(
@@ -376,6 +413,7 @@ ask(void *arg)
 		!w->is_event_heard))
 		return;
 	w->is_event_heard = false;
+	w->asked_at = instant_now();
 	watch_ask(&w->poll, w->plan, w->h->daemon->config, &w->changes);
 }
 
@@ -486,6 +524,31 @@ watches_failures(const struct healthd *h, struct arena *arena)
 		if (w->failure.size > 0)
 			all.items[all.count++] = buf_slice(&w->failure);
 	return (all);
+}
+
+static const char *
+trouble_of(const struct watch *w, struct instant now)
+{
+	bool is_blocking = w->poll.ask_id != 0 &&
+			   instant_since(now, w->asked_at).ns > REFUSAL_WAIT.ns;
+
+	return (w->query_trouble != NULL && !is_blocking ? w->query_trouble
+							 : w->handler_trouble);
+}
+
+void
+watches_review(const struct healthd *h, struct instant now)
+{
+	for (const struct watch *w = h->watches; w != NULL; w = w->next) {
+		const char *trouble = trouble_of(w, now);
+
+		if (trouble != NULL) {
+			duty_fail(DUTY_RUN_WATCHES, "a watch of type %.*s: %s",
+			    SLICE_ARGS(w->plan->type), trouble);
+			return;
+		}
+	}
+	duty_succeed(DUTY_RUN_WATCHES);
 }
 
 void

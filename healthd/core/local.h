@@ -139,6 +139,7 @@ struct local_check {
 	 * catalog's status is the latest. */
 	bool is_unproven;
 	unsigned losses; /* runs in a row during which the prober died */
+	bool is_starved; /* its last run has ended with RUN_STARVED */
 	/* Since when a shared check fails without another server's opinion, or
 	 * INSTANT_NEVER; see shared_checks.h. */
 	struct instant doubted_since;
@@ -368,6 +369,7 @@ enum run_end {
 	RUN_GONE,	   /* after RUN_TIMED_OUT: the script has exited */
 	RUN_OUTPUT,	   /* not finished: a piece of a job's output */
 	RUN_AGAIN,	   /* not finished: the prober restarts */
+	RUN_STARVED,	   /* no result: the helper has no descriptor left */
 };
 
 #define RUN_GRACE SECONDS(30) /* after the timeout; then the helper hangs */

@@ -13,6 +13,7 @@
 #define LOG_NAME       "agent"
 #define SUSPECT_LOSSES 2
 #define SUSPECT_WAIT   MILLISECONDS(100) /* while another suspect runs */
+#define STARVED_WAIT   SECONDS(2)	 /* at most, before the next try */
 
 static bool
 is_suspect(const struct local_check *c)
@@ -201,6 +202,7 @@ run_log(const struct local_check *c, enum run_end end, struct slice output)
 	case RUN_GONE:
 	case RUN_OUTPUT:
 	case RUN_AGAIN:
+	case RUN_STARVED:
 		break;
 	}
 	buf_deinit(&timeout);
@@ -242,6 +244,16 @@ run_repeat(struct local *l, struct local_check *c, struct instant now)
 	agenda_set(&l->agenda, &c->timer, now);
 }
 
+/* The run says nothing about the service, so the check keeps its result. */
+static void
+run_postpone(struct local *l, struct local_check *c, struct instant now)
+{
+	local_run_forget(l, c);
+	agenda_set(&l->agenda, &c->timer,
+	    instant_min(instant_add(now, check_interval(&c->type)),
+		instant_add(now, STARVED_WAIT)));
+}
+
 void
 local_run_ended(struct local *l, struct slice check_id, uint64_t run,
     enum run_end end, enum check_status status, struct slice output,
@@ -254,6 +266,11 @@ local_run_ended(struct local *l, struct slice check_id, uint64_t run,
 	assert(check_is_probe(c->kind));
 	if (end == RUN_AGAIN) {
 		run_repeat(l, c, now);
+		return;
+	}
+	c->is_starved = end == RUN_STARVED;
+	if (c->is_starved) {
+		run_postpone(l, c, now);
 		return;
 	}
 	if (end != RUN_GONE) {

@@ -240,7 +240,7 @@ shared_checks_ran(
 	if (c == NULL)
 		return (false);
 	if (r->status != CHECK_CRITICAL || r->has_answer ||
-	    r->end == RUN_AGAIN) {
+	    r->end == RUN_AGAIN || r->end == RUN_STARVED) {
 		c->doubted_since = INSTANT_NEVER;
 		local_run_ended(&sc->local, r->check_id, r->run, r->end,
 		    r->status, r->output, now);

@@ -6,6 +6,7 @@
  *         (canonicalAddr)
  * Tests   tests/cluster/host_names_test.py
  */
+#include <errno.h>
 #include <idn2.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -140,14 +141,16 @@ service_read(char *line, const char *name, const char *network)
 /* Reads the file itself, because getservbyname() may wait for a directory
  * server while all other checks wait for us. */
 static long
-service_find(const char *name, const char *network)
+service_find(struct probe *probe, const char *name, const char *network)
 {
 	FILE *file = fopen("/etc/services", "re");
 	char line[1024];
 	long port = -1;
 
-	if (file == NULL)
+	if (file == NULL) {
+		probe_note_error(probe, errno);
 		return (-1);
+	}
 	while (port < 0 && fgets(line, sizeof(line), file) != NULL)
 		port = service_read(line, name, network);
 	fclose(file);
@@ -163,7 +166,7 @@ port_find(struct probe *probe, struct slice text, long *port, struct buf *why)
 	char *end;
 
 	*port = strtol(name, &end, 10);
-	if (*end != '\0' && (*port = service_find(name, network)) < 0)
+	if (*end != '\0' && (*port = service_find(probe, name, network)) < 0)
 		buf_printf(why, "dial %s: address %s/%s: unknown port", network,
 		    network, name);
 	else if (*port < 0 || *port > UINT16_MAX)

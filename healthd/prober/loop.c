@@ -5,6 +5,7 @@
 #include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -20,6 +21,8 @@
 
 #define FILES_EVERY  SECONDS(1) /* between two looks at the resolver's files */
 #define LOOKUP_MAX_S 86400L	/* of a lookup that nobody waits for */
+/* A lookup needs up to so many descriptors at a time. */
+#define LOOKUP_DESCRIPTORS 8
 
 struct prober {
 	struct ev_loop *loop; /* lent */
@@ -107,6 +110,13 @@ probe_free(struct probe *probe)
 }
 
 void
+probe_note_error(struct probe *probe, int error)
+{
+	if (result_is_starved(error))
+		probe->shortage = error;
+}
+
+void
 probe_end(struct probe *probe, enum run_end end, enum check_status status,
     struct slice output)
 {
@@ -119,7 +129,14 @@ probe_end(struct probe *probe, enum run_end end, enum check_status status,
 		.output = output,
 	};
 
-	result_send(probe->prober->healthd, &result);
+	if (probe->shortage != 0 && end == RUN_NOT_STARTED)
+		result.output = SLICE("The prober has too many open files");
+	if (probe->shortage != 0 && probe->request.kind == PROBE_CHECK &&
+	    status == CHECK_CRITICAL)
+		result_send_starved(
+		    probe->prober->healthd, &probe->request, probe->shortage);
+	else
+		result_send(probe->prober->healthd, &result);
 	probe_free(probe);
 }
 
@@ -158,6 +175,7 @@ on_socket_open(
     void *arg, curlsocktype purpose UNUSED, struct curl_sockaddr *address)
 {
 	struct probe *probe = arg;
+	int fd;
 
 	if (probe->is_abandoned)
 		return (CURL_SOCKET_BAD);
@@ -169,9 +187,13 @@ on_socket_open(
 	}
 	/* libcurl resolves the name and connects, as it would for TCP. */
 	if (probe->kind->is_datagram)
-		return (socket(address->family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-	return (socket(address->family, address->socktype | SOCK_CLOEXEC,
-	    address->protocol));
+		fd = socket(address->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	else
+		fd = socket(address->family, address->socktype | SOCK_CLOEXEC,
+		    address->protocol);
+	if (fd < 0)
+		probe_note_error(probe, errno);
+	return (fd);
 }
 
 /* Go dials "::" in both families, so that it reaches a listener of IPv4. */
@@ -392,6 +414,34 @@ probe_cancel(struct prober *p, uint64_t run)
 
 /* --- Ending a transfer. --- */
 
+static bool
+is_lookup_failure(CURLcode code)
+{
+	return (code == CURLE_COULDNT_RESOLVE_HOST ||
+		code == CURLE_COULDNT_RESOLVE_PROXY);
+}
+
+/* The resolver and the library of TLS open files and sockets of their own, and
+ * do not tell if that has failed. So try whether descriptors are short now. */
+static void
+shortage_look(struct probe *probe, CURLcode code)
+{
+	int fds[LOOKUP_DESCRIPTORS];
+	size_t count = 0;
+
+	if (!is_lookup_failure(code) && code != CURLE_OUT_OF_MEMORY &&
+	    code != CURLE_FAILED_INIT && code != CURLE_SSL_CACERT_BADFILE &&
+	    code != CURLE_PEER_FAILED_VERIFICATION)
+		return;
+	while (count < COUNT_OF(fds) &&
+	       (fds[count] = eventfd(0, EFD_CLOEXEC)) >= 0)
+		count++;
+	if (count < COUNT_OF(fds))
+		probe_note_error(probe, errno);
+	while (count > 0)
+		close(fds[--count]);
+}
+
 static void
 transfer_end(struct probe *probe, CURLcode code)
 {
@@ -453,9 +503,12 @@ finished_take(struct prober *p)
 
 		curl_easy_getinfo(
 		    message->easy_handle, CURLINFO_PRIVATE, (char **)&probe);
-		if (!probe->is_abandoned &&
-		    (code == CURLE_COULDNT_RESOLVE_HOST ||
-			code == CURLE_COULDNT_RESOLVE_PROXY))
+		/* Another address of the name may have got a socket. */
+		if (!dial_was_cut(probe))
+			probe->shortage = 0;
+		shortage_look(probe, code);
+		if (!probe->is_abandoned && probe->shortage == 0 &&
+		    is_lookup_failure(code))
 			asker_start(probe);
 		else
 			transfer_end(probe, code);

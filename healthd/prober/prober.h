@@ -75,6 +75,7 @@ struct probe {
 	bool is_transferring; /* libcurl has not finished the request */
 	bool is_resolving;    /* and has opened no socket for it yet */
 	bool is_abandoned;    /* the probe is over, but its lookup is not */
+	int shortage; /* the errno if it has lacked a descriptor, or 0 */
 	/* For the question why a lookup has failed. */
 	pthread_t asker;
 	ev_async asked;		  /* sent at the end of that thread */
@@ -117,7 +118,10 @@ void probe_header_add(struct probe *, const char *line); /* copied */
 void probe_hold(struct probe *);
 /* Call the kind's ready() for that connection, until the probe ends. */
 void probe_listen(struct probe *);
-/* Send the result to healthd, and free the probe. */
+/* Note the errno of a call that was to open a descriptor for the probe. */
+void probe_note_error(struct probe *, int error);
+/* Send the result to healthd, and free the probe. A check that has failed after
+ * it lacked a descriptor gets no result. */
 void probe_end(
     struct probe *, enum run_end, enum check_status, struct slice output);
 
