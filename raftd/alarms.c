@@ -124,8 +124,10 @@ alarms_start(struct raftd *d)
 {
 	if (d->raft.is_incomplete)
 		incomplete_raise(&d->raft);
-	if (!snapshots_are_in_memory(&d->snapshots))
-		erased_look(d);
+	if (snapshots_are_in_memory(&d->snapshots))
+		return;
+	erased_look(d);
+	unconfirmed_start(d);
 }
 
 void
@@ -133,7 +135,8 @@ alarms_step(struct raftd *d, uint64_t known)
 {
 	uint64_t first = first_erased(d, known);
 
-	if (d->fx.is_diverged && !d->disk.is_diverged)
+	unconfirmed_step(d);
+	if (d->fx.is_diverged && !d->disk.is_diverged && !unconfirmed_erase(d))
 		first = d->raft.trail.snapshot_index;
 	if (first != 0)
 		erased_copy(d, first, known);
@@ -169,6 +172,7 @@ alarms_turn(struct raftd *d)
 	if (d->raft.write > d->raft.persisted_write)
 		duty_await(DUTY_STORE_LOG, "the disk");
 	snapshot_follow(d);
+	unconfirmed_turn(d);
 	if ((d->alarms.awaits_copy ||
 		condition_is_raised(FAULT_COMMITTED_ERASED)) &&
 	    instant_since(instant_now(), d->alarms.looked_at).ns >=

@@ -176,6 +176,12 @@ struct alarms {
 	struct instant quiet_until; /* no slow write is logged before */
 };
 
+/* A restore that no quorum has confirmed; snapshots/unconfirmed.c. */
+struct unconfirmed {
+	uint64_t index;		    /* of its snapshot; 0: there is none */
+	struct instant warns_until; /* that one was erased; 0: no warning */
+};
+
 /* The planned end; main.c. */
 struct ending {
 	bool has_resigned;
@@ -208,6 +214,7 @@ struct raftd {
 	struct known_so_far known;
 	struct checkup checkup;
 	struct alarms alarms;
+	struct unconfirmed unconfirmed;
 	struct write_probe proof;
 	struct resignation resignation;
 	struct ending ending;
@@ -329,6 +336,15 @@ void alarms_start(struct raftd *); /* after the log was loaded */
 void alarms_step(struct raftd *, uint64_t known);
 void alarms_written(struct raftd *, struct duration took);
 void alarms_turn(struct raftd *);
+
+/* --- snapshots/unconfirmed.c; alarms.c calls these. --- */
+
+void unconfirmed_start(struct raftd *); /* only with files on a disk */
+void unconfirmed_step(struct raftd *);
+/* The newest snapshot is about to be erased. Returns whether it is such a
+ * restore; the next start then raises restore-erased. */
+bool unconfirmed_erase(struct raftd *);
+void unconfirmed_turn(struct raftd *);
 
 /* --- resign.c --- */
 

@@ -134,6 +134,24 @@ def way_out(f):
     soon(lambda: a.get("/v1/agent/status") and fault(a, "committed-erased"), None)
 
 
+def lost_restore(f):
+    a, b, c = cluster(f)
+    archive = a.call("GET", "snapshot")
+    c.kill()
+    wait_for("a restore", lambda: a.put("/v1/snapshot", archive, 60))
+    for server in a, b:
+        server.kill()
+    empty(b)
+    b.start()
+    peers_write(c, a, b, c)
+    c.start()
+    write(c, "later")
+    a.start()
+    wait_for("the fault", lambda: fault(a, "committed-erased"))
+    soon(lambda: own_keys(a), ["later", "old"])
+    assert "restore-erased" not in a.logged()
+
+
 def pair(f):
     a, b = cluster(f, ("ours",) * 2)
     empty(a)
@@ -164,6 +182,7 @@ if __name__ == "__main__":
                 one_emptied,
             ),
             "peers.json ends the wait, and committed entries are copied before they go": (way_out,),
+            "the loss of a restore that was acknowledged is critical": (lost_restore,),
             "one of two servers is emptied, and the other leads": (pair,),
             "a leader of Consul fills an emptied server": (under_consul,),
         }

@@ -329,11 +329,11 @@ def interrupted_restore(servers, archive):
     start_all(others)
     share(others[0], others, "later")
     old_leader.start()
-    wait_for_kind(old_leader, "committed-erased")
+    wait_for_kind(old_leader, "restore-erased")
     share(others[0], servers, "last")
     wait_until_whole(old_leader)
     same(keys(old_leader), ["last", "later", "new", "old"])
-    same([fault(other, "committed-erased") for other in others], [None, None])
+    same([fault(server, "committed-erased") for server in servers], [None] * 3)
     others[0].kill()
     write(old_leader, "needs-it")
 
