@@ -10,6 +10,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/json.h"
 #include "common/log/log.h"
+#include "common/metrics/duty.h"
 #include "common/model/move_key.h"
 #include "gossipd.h"
 #include "gossipd/join/conflict.h"
@@ -25,6 +26,7 @@
 #include "tags.h"
 #include "timing.h"
 
+#define TCP_ONLY_PROBES	 3   /* in a row, before they count as failures */
 #define SNAPSHOT_FLUSH_S 0.5 /* serf snapshot.go, flushInterval */
 #define HAS_QUIT                                                      \
 	"another node has the name of this agent: restart it with a " \
@@ -232,11 +234,38 @@ clone_tag_set(struct pool *pool)
 	pool_announce(pool);
 }
 
+/* While one member is busy or cut off, the members that ping it for us still
+ * answer. In a pool of two there are none, so the failures must form a row. */
+static void
+udp_fail(struct pool *pool)
+{
+	if (pool->is_wan || gossip_is_heard(pool->core, instant_now()) ||
+	    ++pool->tcp_only_count < TCP_ONLY_PROBES)
+		return;
+	duty_fail(DUTY_GOSSIP_UDP,
+	    "other agents answer pings over TCP, but none over UDP, whose port "
+	    "is %u here",
+	    pool->address.port);
+}
+
+static void
+udp_follow(struct pool *pool, struct instant now)
+{
+	if (pool->is_wan || !gossip_is_heard(pool->core, now) ||
+	    instant_since(now, pool->udp_noted_at).ns < SECONDS(1).ns)
+		return;
+	pool->tcp_only_count = 0;
+	pool->udp_noted_at = now;
+	duty_succeed(DUTY_GOSSIP_UDP);
+}
+
 static void
 note_follow(struct pool *pool, const struct gossip_note *note)
 {
 	const struct gossipd *g = pool->daemon->state;
 
+	if (note->kind == GOSSIP_NOTE_TCP_ONLY)
+		udp_fail(pool);
 	if (note->kind == GOSSIP_NOTE_NAME_TAKEN)
 		conflict_resolve(pool, note);
 	if (note->kind != GOSSIP_NOTE_CLONE)
@@ -303,6 +332,7 @@ on_tick(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	pool_step(pool, &event);
 	if (fx->packets.count > count)
 		gossip_metrics_gossip(begun);
+	udp_follow(pool, begun);
 }
 
 static void

@@ -65,9 +65,11 @@ struct pool {
 	uint64_t last_command;
 	size_t keyring_calls; /* not answered yet (keys.h) */
 	struct instant logged_at[GOSSIP_NOTE_COUNT]; /* pool_log.c */
-	struct instant tick_at;			     /* when `tick` fires */
-	struct buf join_failure; /* why the last join failed; see join.c */
-	ev_timer lonely;	 /* runs while that matters */
+	unsigned tcp_only_count;     /* probes since the last answer over UDP */
+	struct instant udp_noted_at; /* as a success of the duty */
+	struct instant tick_at;	     /* when `tick` fires */
+	struct buf join_failure;     /* why the last join failed; see join.c */
+	ev_timer lonely;	     /* runs while that matters */
 	ev_timer tick;
 	ev_timer flush; /* writes the snapshot */
 };

@@ -78,6 +78,8 @@ enum duty_weight {
 	    "Read the leader's log, and check the CA's configuration: see proconsul-ca(7).") \
 	X(RENEW_LEAF, "renewing the certificates of services", 20, false, NEEDED, \
 	    "The old certificates work until they expire. Check the CA and the leader with proconsul status on a server.") \
+	X(GOSSIP_UDP, "gossiping over UDP", 15, false, MINOR, \
+	    "Meanwhile events get lost, and failed nodes are noticed late. Let all agents reach each other's port serf_lan over UDP as well as TCP.") \
 	X(RUN_WATCHES, "running watches", 10, true, MINOR, \
 	    "The agent's log names the watch. Check its handler, and that its token may read what it watches.")
 
