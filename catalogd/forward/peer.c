@@ -51,16 +51,22 @@ peer_ask_remote(const struct wan_server *s, enum method method,
 	return (ask(s->owner, &wanted, method, deadline, done, arg));
 }
 
+struct session_specific_request
+peer_probe_request(const struct catalogd *c)
+{
+	return ((struct session_specific_request){
+	    .datacenter = slice_of_text(c->daemon->config->datacenter),
+	    .session_id = NO_SESSION,
+	});
+}
+
 uint64_t
 peer_probe(struct catalogd *c, struct slice address, struct slice datacenter,
     answer_fn *done, void *arg)
 {
 	const struct dc_specific_request remote = { .datacenter = datacenter,
 		.options.allow_stale = true };
-	const struct session_specific_request local = {
-		.datacenter = slice_of_text(c->daemon->config->datacenter),
-		.session_id = NO_SESSION,
-	};
+	const struct session_specific_request local = peer_probe_request(c);
 
 	if (datacenter.size > 0)
 		return (peer_ask(c, address, METHOD_Status_Leader, &remote,

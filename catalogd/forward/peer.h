@@ -4,6 +4,7 @@
 
 #include "catalogd/forward/core/failure.h"
 #include "common/ipc/ipc.h"
+#include "common/model/rpc_types.h"
 
 #define PEER_NOT_SENT	   SLICE("rpc error getting client: ") /* a prefix */
 #define PEER_NO_LEADER	   SLICE("No cluster leader")
@@ -27,6 +28,10 @@ uint64_t peer_ask_remote(const struct wan_server *, enum method,
  * `datacenter` is not empty, to any server of that other datacenter. */
 uint64_t peer_probe(struct catalogd *, struct slice address,
     struct slice datacenter, answer_fn *done, void *arg);
+/* Returns the request of Session.Renew by which peer_probe() reaches the
+ * leader.
+ */
+struct session_specific_request peer_probe_request(const struct catalogd *);
 /* Has the call reached the server that had to answer it? */
 bool peer_has_arrived(const struct answer *);
 

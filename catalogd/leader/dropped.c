@@ -10,6 +10,9 @@
 #define EXCHANGE_S   5.0
 #define NEWS_S	     0.2 /* until the exchange after a change */
 #define ASK_DEADLINE SECONDS(3)
+/* A voter that was added so long before another one died may replace that. */
+#define OVERLAP	     SECONDS(60 * 60)
+#define TOLERANT_MIN 3 /* voters */
 
 /* --- The list. --- */
 
@@ -89,6 +92,60 @@ is_back(
 	return (false);
 }
 
+/* --- Replacements. --- */
+
+/* Returns the lowest number of voters that the cluster has had recently. */
+static size_t
+voters_before_growth(const struct dropped *all, size_t now)
+{
+	for (size_t count = 1; count < now && count <= RAFT_SERVERS_MAX;
+	     count++)
+		if (all->had_voters[count].ns != 0 &&
+		    instant_since(instant_now(), all->had_voters[count]).ns <
+			OVERLAP.ns)
+			return (count);
+	return (now);
+}
+
+/* Returns how many voters make up for one that is dropped now. New servers are
+ * often added before the old ones end, so the present number may be too high.
+ * An even number tolerates no more failures than the odd one below it. */
+static uint64_t
+voters_wanted(const struct catalogd *c)
+{
+	const struct dropped *all = &c->leader.dropped;
+	int64_t expected = c->daemon->config->bootstrap_expect;
+	size_t now = c->raft.state.peers.count;
+	uint64_t wanted = voters_before_growth(all, now);
+
+	if (wanted % 2 == 0 && wanted > 0)
+		wanted--;
+	if (wanted < TOLERANT_MIN)
+		wanted = TOLERANT_MIN;
+	if (expected > (int64_t)wanted)
+		wanted = (uint64_t)expected;
+	if (wanted > now)
+		wanted = now;
+	for (size_t i = 0; i < all->count; i++)
+		if (!all->items[i].is_over && all->items[i].voters > wanted)
+			wanted = all->items[i].voters;
+	return (wanted);
+}
+
+static bool
+is_replaced(
+    struct catalogd *c, const struct dropped_server *one, struct arena *arena)
+{
+	const struct member *m;
+	size_t alive = 0;
+
+	SERVERS_EACH(&c->leader.members, m)
+		alive += m->serf.status == MEMBER_ALIVE && !m->is_kept_out &&
+			 slices_have(&c->raft.state.peers,
+			     member_address(&m->serf, arena));
+	return (one->voters > 0 && alive >= one->voters);
+}
+
 /* --- The condition. --- */
 
 static void
@@ -105,8 +162,8 @@ name_one(
 	    arena_text(arena,
 		arena_printf(arena,
 		    "Start the server at %.*s again. If it is permanently "
-		    "lost, "
-		    "add another one, and run: proconsul force-leave %s",
+		    "lost, add another one. To go on with fewer servers, run: "
+		    "proconsul force-leave %s",
 		    SLICE_ARGS(one->address), advice_word(arena, one->name))));
 	buf_deinit(&time);
 }
@@ -124,7 +181,8 @@ judge(struct catalogd *c)
 		struct dropped_server *one = &all->items[i];
 
 		if (c->leader.is_leading && !one->is_over)
-			one->is_over = is_back(c, one, &arena);
+			one->is_over = is_back(c, one, &arena) ||
+				       is_replaced(c, one, &arena);
 		snprintf(parts[i], sizeof(*parts), "#%u", i);
 		if (c->leader.is_leading && !one->is_over)
 			name_one(one, parts[i], &arena);
@@ -224,6 +282,15 @@ dropped_init(struct catalogd *c)
 	c->leader.dropped.exchange.data = c;
 }
 
+void
+dropped_count_voters(struct catalogd *c)
+{
+	size_t count = c->raft.state.peers.count;
+
+	if (c->raft.is_known && count <= RAFT_SERVERS_MAX)
+		c->leader.dropped.had_voters[count] = instant_now();
+}
+
 bool
 dropped_is_kept_by(const struct catalogd *c, const struct serf_member *m)
 {
@@ -251,6 +318,7 @@ dropped_add(struct catalogd *c, const struct server_health *server)
 		.id = server->id,
 		.address = server->address,
 		.time = (uint64_t)wall_now().seconds,
+		.voters = server->voter ? voters_wanted(c) : 0,
 	};
 
 	if (old != NULL && !old->is_over)

@@ -1,7 +1,8 @@
 /*
- * Remembers the servers that autopilot has dropped, until each is back or an
- * operator has removed it. The leader names them in the condition
- * server-dropped. In the gossip pool they look like servers that have left.
+ * Remembers the servers that autopilot has dropped, until each is back, is
+ * replaced, or is removed by an operator. The leader names them in the
+ * condition server-dropped. In the gossip pool they look like servers that have
+ * left.
  *
  * The list is not in the Raft log. Each server has it in memory, and the leader
  * exchanges it with the others (Status.Dropped). So it outlives elections and
@@ -27,9 +28,13 @@ struct dropped {
 	struct arena arenas[STATUS_DROPPED_MAX]; /* of each item */
 	size_t count;
 	ev_timer exchange; /* runs while a server may lack news */
+	/* When the cluster last had so many voters. */
+	struct instant had_voters[RAFT_SERVERS_MAX + 1];
 };
 
 void dropped_init(struct catalogd *);
+/* Note how many voters there are. Each server calls this every few seconds. */
+void dropped_count_voters(struct catalogd *);
 /* Autopilot drops this server from Raft now. */
 void dropped_add(struct catalogd *, const struct server_health *);
 /* Is the member another live server that may keep such a list? Consul is not

@@ -11,6 +11,11 @@
 #include "gauges.h"
 
 #define NAMES_PAUSE_S 5
+/* The pause after a count of the services that are down is so many times as
+ * long as the count, within these bounds. */
+#define DOWN_PAUSE_FACTOR 100
+#define DOWN_PAUSE_MIN	  SECONDS(5)
+#define DOWN_PAUSE_MAX	  SECONDS(30)
 
 struct name_count {
 	struct catalogd *owner; /* lent */
@@ -90,6 +95,64 @@ names_measure(struct gauges *g, struct catalogd *c, int64_t now)
 	worker_add(c->daemon->workers[WORKER_LONG], &n->job);
 }
 
+static void
+named_end(struct down_gauges *g)
+{
+	while (g->named_count > 0)
+		metric_release(g->named[--g->named_count]);
+}
+
+/* Series that go on are never ended in between, or a scrape could miss them. */
+static void
+named_replace(struct down_gauges *g, const struct slice_list *names)
+{
+	struct metric *named[SERVICES_NAMED_MAX];
+
+	for (size_t i = 0; i < names->count; i++) {
+		named[i] = metrics_fixed(METRIC_service_down, &names->items[i]);
+		metric_add(named[i], 1);
+		for (size_t k = 0; k < g->named_count; k++)
+			if (g->named[k] == named[i])
+				g->named[k] = NULL;
+	}
+	named_end(g);
+	for (; g->named_count < names->count; g->named_count++)
+		g->named[g->named_count] = named[g->named_count];
+}
+
+static void
+down_done(void *arg, struct status_services *services)
+{
+	struct down_gauges *g = arg;
+	struct instant now = instant_now();
+	int64_t pause = instant_since(now, g->begun).ns * DOWN_PAUSE_FACTOR;
+
+	g->is_counting = false;
+	if (!g->is_wanted || services == NULL) {
+		g->index = 0;
+		return;
+	}
+	pause = pause > DOWN_PAUSE_MIN.ns ? pause : DOWN_PAUSE_MIN.ns;
+	pause = pause < DOWN_PAUSE_MAX.ns ? pause : DOWN_PAUSE_MAX.ns;
+	g->next_at = instant_add(now, NANOSECONDS(pause));
+	metrics_add(METRIC_services_down, (double)services->down);
+	named_replace(g, &services->names);
+}
+
+static void
+down_measure(struct down_gauges *g, struct catalogd *c)
+{
+	uint64_t index = index_of_catalog(c->state, true);
+
+	if (!c->leader.is_leading || g->is_counting || g->index == index ||
+	    instant_before(instant_now(), g->next_at))
+		return;
+	g->is_counting = g->is_wanted = true;
+	g->index = index;
+	g->begun = instant_now();
+	services_count_all(c, down_done, g);
+}
+
 /* The primary datacenter signs with the root, and any other with its newest
  * intermediate. Returns 0 if there is no such certificate. */
 static int64_t
@@ -135,5 +198,15 @@ gauges_measure(struct gauges *g, struct catalogd *c, int64_t now)
 {
 	members_measure(c);
 	names_measure(g, c, now);
+	down_measure(&g->down, c);
 	signer_measure(g, c, now);
+}
+
+void
+gauges_resign(struct gauges *g)
+{
+	g->down.is_wanted = false;
+	g->down.index = 0;
+	metrics_end(METRIC_services_down);
+	named_end(&g->down);
 }

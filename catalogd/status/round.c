@@ -5,6 +5,7 @@
 #include "backup.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/fanout.h"
+#include "catalogd/forward/peer.h"
 #include "common/base/xmalloc.h"
 #include "round.h"
 
@@ -17,7 +18,8 @@ struct asked {
 	struct raft_report report;
 	struct status_raised *causes; /* NULL, or in place of the report's */
 	bool has_answered;
-	bool is_alive; /* in the gossip pool */
+	bool is_alive;	    /* in the gossip pool */
+	bool has_passed_on; /* a call of ours, to a leader that answered it */
 	unsigned asks;
 	struct slice expects; /* its tag */
 };
@@ -33,6 +35,7 @@ struct round {
 	struct asked *self; /* NULL on a client */
 	struct fanout fanout;
 	bool has_sought_proof;
+	bool has_sought_witness;
 	bool has_sought_more;		  /* what follows the reports */
 	struct status_backup *backup;	  /* in the arena; NULL: not known */
 	struct slice_list consul_clients; /* in the arena; a server's answer */
@@ -106,21 +109,39 @@ claimant_of(struct round *r)
 	return (best);
 }
 
+/* Returns the server that this one takes for the leader, or NULL. */
+static struct asked *
+named_by(struct round *r, const struct asked *one)
+{
+	const struct raft_report *report = &one->report;
+
+	for (size_t i = 0; i < report->servers.count; i++)
+		if (slice_is(report->servers.items[i].role, "leader"))
+			return (find(r, report->servers.items[i].id));
+	return (NULL);
+}
+
+/* Returns the leader that a follower has just reached for us, or NULL. */
+static struct asked *
+vouched_of(struct round *r)
+{
+	for (struct asked *one = r->all; one < r->all + r->count; one++)
+		if (one->has_passed_on && one->row.error.size == 0 &&
+		    named_by(r, one) != NULL)
+			return (named_by(r, one));
+	return (NULL);
+}
+
 /* Returns the leader as this agent knows it: a server goes by its own raftd. */
 static struct asked *
 leader_of(struct round *r)
 {
-	const struct raft_report *own;
-
 	if (r->self == NULL || r->self->report.self == NULL)
-		return (claimant_of(r));
-	own = &r->self->report;
-	if (slice_is(own->self->role, "leader"))
+		return (
+		    claimant_of(r) != NULL ? claimant_of(r) : vouched_of(r));
+	if (slice_is(r->self->report.self->role, "leader"))
 		return (r->self);
-	for (size_t i = 0; i < own->servers.count; i++)
-		if (slice_is(own->servers.items[i].role, "leader"))
-			return (find(r, own->servers.items[i].id));
-	return (NULL);
+	return (named_by(r, r->self));
 }
 
 /* Returns the report whose configuration counts: that of the longest log, and
@@ -241,6 +262,29 @@ raised_gather(struct round *r, struct status_cluster *all)
 	}
 }
 
+/* List the servers that have not answered us, although they are alive in gossip
+ * and the leader has no complaint about them. */
+static void
+missed_gather(struct round *r, struct status_cluster *all)
+{
+	const struct asked *leader = leader_of(r);
+	struct status_server *rows =
+	    arena_array(&r->arena, r->count + 1, sizeof(*rows));
+
+	all->missed = rows;
+	if (leader == NULL)
+		return;
+	for (struct asked *one = r->all; one < r->all + r->count; one++) {
+		const struct status_server *seen =
+		    seat_in(&leader->report, one->row.id);
+
+		if (!one->has_answered && one->is_alive &&
+		    seat_in(authority_of(r), one->row.id) != NULL &&
+		    (seen == NULL || seen->error.size == 0))
+			rows[all->missed_count++] = one->row;
+	}
+}
+
 /* Servers that have no seat and are not alive are left out. */
 static struct status_cluster
 cluster_of(struct round *r)
@@ -254,6 +298,8 @@ cluster_of(struct round *r)
 		.backup = r->backup,
 		.consul_clients = r->consul_clients,
 		.proof = leader != NULL ? leader->report.proof : NULL,
+		.is_leader_vouched = leader != NULL && !leader->has_answered &&
+				     leader == vouched_of(r),
 		.expected = expected_of(r),
 		.trailing_max =
 		    autopilot_config_now(r->owner).max_trailing_logs,
@@ -279,6 +325,7 @@ cluster_of(struct round *r)
 			rows[all.count++] = row;
 	}
 	raised_gather(r, &all);
+	missed_gather(r, &all);
 	qsort(rows, all.count, sizeof(*rows), row_compare);
 	for (size_t i = 0; leader != NULL && i < all.count; i++)
 		if (slice_equal(rows[i].id, leader->row.id))
@@ -354,6 +401,37 @@ laggards_ask(struct round *r, const struct status_cluster *all)
 	for (struct asked *one = r->all; one < r->all + r->count; one++)
 		if (one->asks == 1 && status_server_lags(all, &one->row))
 			ask(r, one);
+}
+
+/* The call may have waited for an election, so the follower is asked again who
+ * leads. */
+static void
+on_passed_on(void *arg, const void *reply UNUSED, const struct answer *answer)
+{
+	struct asked *one = arg;
+
+	one->has_passed_on = peer_has_arrived(answer);
+	if (one->has_passed_on)
+		ask(one->round, one);
+}
+
+/* A client may be unable to reach just the leader. But followers also name a
+ * leader for some seconds after its death, so they must prove it by passing a
+ * call on to it. */
+static void
+witness_seek(struct round *r)
+{
+	const struct session_specific_request request =
+	    peer_probe_request(r->owner);
+	const struct fanout_call probe = { METHOD_Session_Renew, &request,
+		&empty_type, ASK_DEADLINE, on_passed_on };
+
+	if (r->has_sought_witness || r->self != NULL || claimant_of(r) != NULL)
+		return;
+	r->has_sought_witness = true;
+	for (struct asked *one = r->all; one < r->all + r->count; one++)
+		if (named_by(r, one) != NULL && !named_by(r, one)->has_answered)
+			fanout_ask(&r->fanout, one->row.address, &probe, one);
 }
 
 static void
@@ -503,6 +581,8 @@ go_on(void *arg)
 		if (one->asks == 0)
 			ask(r, one);
 	proof_seek(r);
+	if (r->fanout.left == 0)
+		witness_seek(r);
 	if (r->fanout.left > 0)
 		return;
 	if (!r->has_sought_more) {

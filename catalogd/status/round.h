@@ -4,7 +4,8 @@
  * needs no leader, and runs on client agents too.
  *
  * Time  a server gets 2 s to answer; one that seems to lag is asked twice. The
- *       leader takes up to 3 s more for new evidence of writes
+ *       leader takes up to 3 s more for new evidence of writes. If the leader
+ *       does not answer a client, the followers get 2 s to reach it
  */
 #ifndef CATALOGD_STATUS_ROUND_H
 #define CATALOGD_STATUS_ROUND_H

@@ -8,8 +8,9 @@
 #include "common/base/xmalloc.h"
 #include "services.h"
 
-#define DEADLINE      SECONDS(2)
-#define LOOP_ROWS_MAX 512 /* instances and checks; more go to the worker */
+#define DEADLINE	 SECONDS(2)
+#define METRICS_DEADLINE SECONDS(60)
+#define LOOP_ROWS_MAX	 512 /* instances and checks; more go to the worker */
 
 struct counting {
 	struct catalogd *owner;	 /* lent */
@@ -17,8 +18,9 @@ struct counting {
 	services_fn *done;	 /* NULL once it has been called */
 	void *arg;
 	struct status_services result;
-	struct slice names[STATUS_DOWN_MAX]; /* lent by the rows */
-	struct state state;		     /* the copy that the job reads */
+	size_t names_max;
+	struct slice names[SERVICES_NAMED_MAX]; /* lent by the rows */
+	struct state state; /* the copy that the job reads */
 	struct job job;
 	struct instant until;
 	bool is_late; /* the job has not counted */
@@ -108,7 +110,7 @@ service_add(struct counting *n, struct slice name, bool has_one_up)
 	if (has_one_up)
 		return;
 	n->result.down++;
-	if (n->result.names.count < STATUS_DOWN_MAX)
+	if (n->result.names.count < n->names_max)
 		n->names[n->result.names.count++] = name;
 }
 
@@ -123,6 +125,9 @@ count(struct counting *n, const struct state *state)
 	STATE_EACH(state, ORDER_SERVICES_BY_NAME, SLICE(""), row) {
 		const struct service_row *one = SERVICE_OF(row);
 
+		/* One instance that is up decides for its service. */
+		if (has_one_up && slice_equal_fold(first->name, one->name))
+			continue;
 		arena_reset(&arena);
 		if (!sees(n, RESOURCE_SERVICE, one->name) ||
 		    !sees(n, RESOURCE_NODE, one->node) ||
@@ -133,9 +138,8 @@ count(struct counting *n, const struct state *state)
 			if (first != NULL)
 				service_add(n, first->name, has_one_up);
 			first = one;
-			has_one_up = false;
 		}
-		has_one_up = has_one_up || is_up(n, state, row, &arena);
+		has_one_up = is_up(n, state, row, &arena);
 	}
 	if (first != NULL)
 		service_add(n, first->name, has_one_up);
@@ -188,18 +192,12 @@ on_deadline(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	n->done = NULL;
 }
 
-void
-services_count(
-    struct catalogd *c, struct identity *reader, services_fn *done, void *arg)
+static void
+begin(struct counting *n, struct duration deadline)
 {
-	struct counting *n = xcalloc(1, sizeof(*n));
+	struct catalogd *c = n->owner;
 
-	*n = (struct counting){ c, reader, done, arg };
 	n->result.names.items = n->names;
-	n->result.is_judged =
-	    reader != NULL &&
-	    !(rights_allow_all(reader->rights, RESOURCE_SERVICE, ACCESS_READ) &&
-		rights_allow_all(reader->rights, RESOURCE_NODE, ACCESS_READ));
 	if (state_count(c->state, TABLE_SERVICES) +
 		state_count(c->state, TABLE_CHECKS) <=
 	    LOOP_ROWS_MAX) {
@@ -208,12 +206,37 @@ services_count(
 		return;
 	}
 	state_init_copy(&n->state, c->state);
-	n->until = instant_add(instant_now(), DEADLINE);
+	n->until = instant_add(instant_now(), deadline);
 	n->job = (struct job){ .run = job_run, .done = job_done, .arg = n };
-	ev_timer_init(&n->deadline, on_deadline, duration_seconds(DEADLINE), 0);
+	ev_timer_init(&n->deadline, on_deadline, duration_seconds(deadline), 0);
 	n->deadline.data = n;
 	ev_timer_start(c->daemon->loop, &n->deadline);
 	worker_add(c->daemon->workers[WORKER_LONG], &n->job);
+}
+
+void
+services_count(
+    struct catalogd *c, struct identity *reader, services_fn *done, void *arg)
+{
+	struct counting *n = xcalloc(1, sizeof(*n));
+
+	*n = (struct counting){ c, reader, done, arg,
+		.names_max = STATUS_DOWN_MAX };
+	n->result.is_judged =
+	    reader != NULL &&
+	    !(rights_allow_all(reader->rights, RESOURCE_SERVICE, ACCESS_READ) &&
+		rights_allow_all(reader->rights, RESOURCE_NODE, ACCESS_READ));
+	begin(n, DEADLINE);
+}
+
+void
+services_count_all(struct catalogd *c, services_fn *done, void *arg)
+{
+	struct counting *n = xcalloc(1, sizeof(*n));
+
+	*n = (struct counting){ c, NULL, done, arg,
+		.names_max = SERVICES_NAMED_MAX };
+	begin(n, METRICS_DEADLINE);
 }
 
 /* --- On a client. --- */

@@ -14,6 +14,8 @@
 
 #include "common/model/status_types.h"
 
+#define SERVICES_NAMED_MAX 50 /* in the metrics */
+
 struct catalogd;
 struct identity;
 
@@ -24,7 +26,10 @@ typedef void services_fn(void *arg, struct status_services *);
  * called exactly once, perhaps before this returns. */
 void services_count(
     struct catalogd *, struct identity *reader, services_fn *done, void *arg);
-/* The same at the server with this address, for a token. */
+/* The same for the metrics: it sees all, names up to SERVICES_NAMED_MAX, and
+ * may take a minute. */
+void services_count_all(struct catalogd *, services_fn *done, void *arg);
+/* Like services_count(), at the server with this address and for a token. */
 void services_ask(struct catalogd *, struct slice address, struct slice token,
     services_fn *done, void *arg);
 

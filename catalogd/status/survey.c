@@ -16,6 +16,7 @@
 #include "copies.h"
 #include "failures.h"
 #include "gauges.h"
+#include "links.h"
 #include "round.h"
 #include "services.h"
 #include "survey.h"
@@ -25,6 +26,8 @@
 #define NODES_MAX	 10 /* other nodes that get a fault of their own */
 #define LEADERLESS_S	 3  /* between rounds; most elections take less */
 #define LEADING_S	 10 /* between the leader's rounds for the metrics */
+#define FOLLOWING_S	 15 /* between a follower's rounds */
+#define MISSING_S	 4  /* the same while it misses a server */
 #define LEADER_DEADLINE	 SECONDS(1)
 #define LEADER_TRIES_MAX 3
 
@@ -46,6 +49,7 @@ struct survey {
 	int64_t measured_at; /* seconds of the wall clock */
 	struct gauges gauges;
 	struct copies copies;
+	struct missed_servers links;
 	bool is_measured;
 	bool has_leader;
 	bool is_leader;
@@ -452,6 +456,21 @@ on_status_services(
 
 /* --- Rounds. --- */
 
+/* Only servers make rounds that nobody has asked for. */
+static void
+next_round_set(struct catalogd *c)
+{
+	struct survey *v = c->survey;
+	double pause = v->links.count > 0 ? MISSING_S : FOLLOWING_S;
+
+	if (v->is_leader || !v->has_leader)
+		pause = v->is_leader ? LEADING_S : LEADERLESS_S;
+	if (v->next_round.repeat == pause)
+		return;
+	v->next_round.repeat = pause;
+	ev_timer_again(c->daemon->loop, &v->next_round);
+}
+
 static void
 on_round(struct catalogd *c, const struct status_cluster *all)
 {
@@ -466,6 +485,10 @@ on_round(struct catalogd *c, const struct status_cluster *all)
 	if (all != NULL && v->is_leader) {
 		s = status_of(c, NULL, all, &arena);
 		faults_measure(&s);
+	}
+	if (c->daemon->config->is_server) {
+		links_follow(&v->links, v->is_leader ? NULL : all);
+		next_round_set(c);
 	}
 	/* The command has no token, so a client counts what DNS may see. */
 	if (v->is_reporting)
@@ -655,6 +678,7 @@ second_turn(struct catalogd *c)
 	c->survey->measured_at = now;
 	root_measure(c, now);
 	gauges_measure(&c->survey->gauges, c, now);
+	dropped_count_voters(c);
 	copies_watch(&c->survey->copies, c, now);
 	if (condition_is_raised(FAULT_BACKUP_FAILS))
 		backup_follow(c->survey, backup_last(c->state));
@@ -684,12 +708,12 @@ survey_turn(struct catalogd *c)
 	metrics_add(METRIC_has_leader, has_leader);
 	metrics_add(METRIC_server_is_leader, is_leader);
 	buf_reset(&v->logged);
-	if (!is_leader)
+	if (!is_leader) {
 		faults_measure(&(struct agent_status){ 0 });
-	v->next_round.repeat = is_leader    ? LEADING_S
-			       : has_leader ? 0
-					    : LEADERLESS_S;
-	ev_timer_again(c->daemon->loop, &v->next_round);
+		gauges_resign(&v->gauges);
+	}
+	links_follow(&v->links, NULL);
+	next_round_set(c);
 }
 
 void

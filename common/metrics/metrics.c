@@ -323,17 +323,29 @@ metrics_add(enum metric_id id, double value)
 	metric_add(known(id), value);
 }
 
-void
-metrics_end(enum metric_id id)
+static void
+row_hide(struct metric *m)
 {
-	struct metric *m = state.known[id];
-
-	if (m == NULL)
-		return;
 	row_begin(m);
 	m->row.count = 0;
 	memset(m->row.slots, 0, sizeof(m->row.slots));
 	row_end(m);
+}
+
+void
+metrics_end(enum metric_id id)
+{
+	if (state.known[id] != NULL)
+		row_hide(state.known[id]);
+}
+
+void
+metric_release(struct metric *m)
+{
+	if (m == NULL)
+		return;
+	row_hide(m);
+	m->row.rank = RANK_CALLER;
 }
 
 double

@@ -66,6 +66,9 @@ void metrics_add_labelled(
 /* Returns a metric of the table, for frequent use with metric_add(). It is
  * never replaced. */
 struct metric *metrics_fixed(enum metric_id, const struct slice *labels);
+/* Stop showing a LEVEL of metrics_fixed(), and let any other metric replace it.
+ * The pointer is then invalid. NULL is fine. */
+void metric_release(struct metric *);
 
 /* A metric whose name is made at run time, perhaps with a label. It is never
  * replaced, so there must be few of them. Returns NULL if the page is full. */

@@ -146,12 +146,15 @@
 	X(NODE_FLAPS, "node-flaps", WARNING, "NodeFlaps", " keeps failing and returning", \
 	    "Gossip has declared a node failed twice within two minutes, most recently in the last minute. Its services come and go in DNS.", \
 	    "Run proconsul status on that machine. Check that the other agents reach that address and port over TCP and UDP, that its replies arrive, and that the machine is not overloaded.") \
+	X(LINK_FAILS, "server-link-fails", WARNING, "ServerLinkFails", " cannot reach another server", \
+	    "A follower keeps failing to call a server that is running. The cluster still works, but may be unable to elect the next leader.", \
+	    "Let every server connect to the RPC port of every other one, and check their certificates. Until then, do not stop the leader.") \
 	X(RESTORE_ERASED, "restore-erased", WARNING, "RestoreErased", " has undone a restore that did not finish", \
-	    "A leader has lost its quorum while it restored a snapshot. The restore was answered with an error, and the server has returned to the cluster's data.", \
+	    "A leader has lost its quorum while it restored a snapshot. The restore was answered with an error, and the server has returned to the cluster's data. The warning ends after 15 minutes.", \
 	    "Restore the snapshot again if it is still wanted.") \
 	X(DROPPED, "server-dropped", WARNING, "ServerDropped", " misses a server", \
-	    "Autopilot has dropped a dead server from Raft, and that server has neither returned nor been removed by an operator.", \
-	    "Start that server again. If it is permanently lost, add another one, and remove the lost one: proconsul force-leave NAME") \
+	    "Autopilot has dropped a dead server from Raft, and that server has not returned, been replaced by another voter, or been removed by an operator.", \
+	    "Start that server again. If it is permanently lost, add another one. To go on with fewer servers, run: proconsul force-leave NAME") \
 	X(KEPT_OUT, "server-kept-out", WARNING, "ServerKeptOut", " keeps a server out of Raft", \
 	    "The leader does not add a running server, because that server was removed from the enrolled machines, or cannot keep the newer data of this cluster.", \
 	    "Stop a server that was removed, or enroll it again. Upgrade a server that is too old. The leader's log names the server, too.") \

@@ -258,8 +258,16 @@ status_server_lags(
 }
 
 static bool
+is_vouched(const struct status_cluster *all, const struct status_server *s)
+{
+	return (all->is_leader_vouched && s == all->leader);
+}
+
+static bool
 is_well(const struct status_cluster *all, const struct status_server *s)
 {
+	if (is_vouched(all, s))
+		return (true);
 	return (s->error.size == 0 && s->behind < BEHIND_S &&
 		!status_server_lags(all, s));
 }
@@ -372,11 +380,29 @@ status_judge_leader(struct agent_status *s, struct arena *arena,
 	buf_deinit(&cause);
 }
 
+/* Calls of this client still arrive, so the fault is only a warning. */
+static void
+vouched_warn(struct agent_status *s, struct arena *arena,
+    const struct status_server *leader)
+{
+	struct status_fault warning =
+	    status_fault_of(FAULT_UNREACHABLE, leader->name, leader->error);
+
+	warning.severity = SLICE("warning");
+	warning.advice = SLICE(
+	    "It leads, and the other servers pass this agent's calls on to it. "
+	    "Check the path from this machine to its RPC port. To see its own "
+	    "faults, run proconsul status on a server.");
+	status_add(s, arena, warning);
+}
+
 static void
 server_judge(struct agent_status *s, struct arena *arena,
     const struct status_cluster *all, const struct status_server *one)
 {
-	if (one->error.size > 0 && !has_answered(one))
+	if (is_vouched(all, one))
+		vouched_warn(s, arena, one);
+	else if (one->error.size > 0 && !has_answered(one))
 		status_add_fault(s, arena, FAULT_UNREACHABLE, one->name,
 		    one->error,
 		    arena_printf(arena,

@@ -38,6 +38,12 @@ struct status_cluster {
 	    counter; /* address of one that counts services, or empty */
 	const struct status_proof *proof; /* lent; NULL: the leader gave none */
 	struct slice_list consul_clients; /* lent; as told to a client */
+	/* The leader has not answered this client, but has just answered a call
+	 * that a follower passed on. */
+	bool is_leader_vouched;
+	/* Lent; the servers that have not answered, but seem to be running. */
+	const struct status_server *missed;
+	size_t missed_count;
 };
 
 /* Returns a fault with the words and the advice of its row, and no text. */

@@ -74,13 +74,15 @@
 	F(PTR, status_proof, proof, "Proof", 0, WIRE_OMITEMPTY)
 
 /* A server that autopilot has dropped. Time counts from 1970. Over says that it
- * is back, or that an operator has removed it. */
+ * is back or replaced, or that an operator has removed it. It is replaced when
+ * the cluster has so many Voters again; 0 if that number is not known. */
 #define DROPPED_SERVER(F) \
 	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
 	F(STR, _, id, "ID", RAFT_NAME_BYTES_MAX, 0) \
 	F(STR, _, address, "Address", RAFT_NAME_BYTES_MAX, 0) \
 	F(U64, _, time, "TimeSeconds", 0, 0) \
-	F(BOOL, _, is_over, "Over", 0, 0)
+	F(BOOL, _, is_over, "Over", 0, 0) \
+	F(U64, _, voters, "Voters", 0, WIRE_OMITEMPTY)
 
 #define DROPPED_SERVERS(F) \
 	F(LIST, dropped_server, servers, "Servers", STATUS_DROPPED_MAX, 0)

@@ -96,6 +96,47 @@ groups:
           summary: "The CA of {{ $labels.ca }} in {{ $labels.dc }} expires within 90 days"
           description: Replace it as in docs/tls.md, or for Connect as in proconsul-ca(7).
 
+      # The second half stands for the services that the leader has no room to name.
+      - alert: ProconsulServiceDown
+        expr: >-
+          max by (dc, service) (consul_proconsul_service_down)
+          or label_replace(max by (dc) (consul_proconsul_services_down) > 0
+            unless max by (dc) (consul_proconsul_services_down)
+            <= count by (dc) (consul_proconsul_service_down), "service", "(others)", "", "")
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The service {{ $labels.service }} has no healthy instance in {{ $labels.dc }}"
+          description: Run proconsul why with the name of the service. It shows which checks fail.
+
+      # This fires only if more duties fail than ProconsulRequestsFail explains. Without a leader,
+      # the gauge leaves out the duties of answering by itself.
+      - alert: ProconsulDutyFails
+        expr: >-
+          consul_proconsul_condition{kind="duty-fails"} > 0
+          unless on (dc, instance) (
+            max by (dc, instance) (consul_proconsul_condition{kind="duty-fails"})
+            <= count by (dc, instance) (
+              consul_proconsul_duty_failed_ratio{duty=~"http_read|http_write|dns|rpc|accept"} > 0.05
+              unless on (dc, instance) consul_proconsul_has_leader == 0))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps failing at a duty, such as storing the log or syncing with the catalog"
+          description: Run proconsul status there. It names the duty and the cause.
+
+      # This gives way to the alerts that name a cause, so it waits longer than they do.
+      - alert: ProconsulRequestsFail
+        expr: >-
+          max by (dc, instance) (consul_proconsul_duty_failed_ratio{duty=~"http_read|http_write|dns|rpc|accept"} > 0.05)
+          unless on (dc) ALERTS{alertname=~"Proconsul(NoLeader|WritesFail)", alertstate="firing"}
+          unless on (dc, instance) ALERTS{alertname=~"Proconsul(AgentCutOff|DutyFails)", alertstate="firing"}
+        for: 6m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 5 percent of the requests at {{ $labels.instance }} fail"
+          description: Run proconsul status there. It says whether HTTP, DNS, calls of other agents or new connections fail, and why.
+
       # This also fires if there has never been a backup.
       - alert: ProconsulNoBackup
         expr: >-
@@ -164,14 +205,6 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: The leader of the primary datacenter has an active root certificate, but its private key or its CA provider is missing. Sidecars and auto_encrypt get no certificates."
           description: "proconsul status there names the cause. Correct primary_datacenter if it has changed. Otherwise give the CA a new key with ForceWithoutCrossSigning: see proconsul-ca(7)."
-
-      - alert: ProconsulDutyFails
-        expr: consul_proconsul_condition{kind="duty-fails"} > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} reports: A recurring duty of a daemon, such as storing the log or syncing with the catalog, has kept failing or has hung. Or more than 5 percent of the last minute's HTTP requests, DNS questions, calls of other agents or new connections have failed by no fault of the caller. Or other agents keep declaring this running agent failed."
-          description: "proconsul status there names the cause. Read the cause, and the agent's log."
 
       - alert: ProconsulLogIncomplete
         expr: consul_proconsul_condition{kind="log-incomplete"} > 0
@@ -333,12 +366,20 @@ groups:
           summary: "{{ $labels.instance }} reports: Gossip has declared a node failed twice within two minutes, most recently in the last minute. Its services come and go in DNS."
           description: "proconsul status there names the cause. Run proconsul status on that machine. Check that the other agents reach that address and port over TCP and UDP, that its replies arrive, and that the machine is not overloaded."
 
+      - alert: ProconsulServerLinkFails
+        expr: consul_proconsul_condition{kind="server-link-fails"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: A follower keeps failing to call a server that is running. The cluster still works, but may be unable to elect the next leader."
+          description: "proconsul status there names the cause. Let every server connect to the RPC port of every other one, and check their certificates. Until then, do not stop the leader."
+
       - alert: ProconsulRestoreErased
         expr: consul_proconsul_condition{kind="restore-erased"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A leader has lost its quorum while it restored a snapshot. The restore was answered with an error, and the server has returned to the cluster's data."
+          summary: "{{ $labels.instance }} reports: A leader has lost its quorum while it restored a snapshot. The restore was answered with an error, and the server has returned to the cluster's data. The warning ends after 15 minutes."
           description: "proconsul status there names the cause. Restore the snapshot again if it is still wanted."
 
       - alert: ProconsulServerDropped
@@ -346,8 +387,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Autopilot has dropped a dead server from Raft, and that server has neither returned nor been removed by an operator."
-          description: "proconsul status there names the cause. Start that server again. If it is permanently lost, add another one, and remove the lost one: proconsul force-leave NAME"
+          summary: "{{ $labels.instance }} reports: Autopilot has dropped a dead server from Raft, and that server has not returned, been replaced by another voter, or been removed by an operator."
+          description: "proconsul status there names the cause. Start that server again. If it is permanently lost, add another one. To go on with fewer servers, run: proconsul force-leave NAME"
 
       - alert: ProconsulServerKeptOut
         expr: consul_proconsul_condition{kind="server-kept-out"} > 0

@@ -193,3 +193,79 @@ tests:
             exp_annotations:
               summary: b has had no good backup for hours
               description: Read journalctl -u proconsul-backup on a server, or set backups up as in docs/backup.md.
+
+  - name: a service stays down while the lead moves, another recovers, and some have no name
+    interval: 1m
+    input_series:
+      - {series: 'consul_proconsul_service_down{dc="a", instance="s1", service="web"}', values: 1x2 stale}
+      - {series: 'consul_proconsul_service_down{dc="a", instance="s1", service="db"}', values: 1x2 stale}
+      - {series: 'consul_proconsul_services_down{dc="a", instance="s1"}', values: 2x2 stale}
+      - {series: 'consul_proconsul_service_down{dc="a", instance="s2", service="web"}', values: _ _ _ 1x5}
+      - {series: 'consul_proconsul_services_down{dc="a", instance="s2"}', values: _ _ _ 1x5}
+      - {series: 'consul_proconsul_service_down{dc="b", instance="s4", service="web"}', values: 1x8}
+      - {series: 'consul_proconsul_services_down{dc="b", instance="s4"}', values: 2x8}
+      - {series: 'consul_proconsul_services_down{dc="c", instance="s5"}', values: 0x8}
+    alert_rule_test:
+      - {alertname: ProconsulServiceDown, eval_time: 4m}
+      - alertname: ProconsulServiceDown
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, dc: a, service: web}
+            exp_annotations:
+              summary: The service web has no healthy instance in a
+              description: Run proconsul why with the name of the service. It shows which checks fail.
+          - exp_labels: {severity: warning, dc: b, service: web}
+            exp_annotations:
+              summary: The service web has no healthy instance in b
+              description: Run proconsul why with the name of the service. It shows which checks fail.
+          - exp_labels: {severity: warning, dc: b, service: (others)}
+            exp_annotations:
+              summary: The service (others) has no healthy instance in b
+              description: Run proconsul why with the name of the service. It shows which checks fail.
+
+  - name: failing requests are one alert, which gives way to that of another duty
+    interval: 1m
+    input_series:
+      - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="requests", duty="http_read"}', values: 0.5x9}
+      - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="requests", duty="dns"}', values: 1x9}
+      - {series: 'consul_proconsul_condition{dc="a", instance="requests", kind="duty-fails"}', values: 2x9}
+      - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="both", duty="http_write"}', values: 1x9}
+      - {series: 'consul_proconsul_condition{dc="a", instance="both", kind="duty-fails"}', values: 1 2x8}
+      - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="other", duty="sync"}', values: 1x9}
+      - {series: 'consul_proconsul_condition{dc="a", instance="other", kind="duty-fails"}', values: 1x9}
+      - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="rare", duty="dns"}', values: 0.04x9}
+      - {series: 'consul_proconsul_condition{dc="a", instance="rare", kind="duty-fails"}', values: 0x9}
+    alert_rule_test:
+      - {alertname: ProconsulDutyFails, eval_time: 4m}
+      - {alertname: ProconsulRequestsFail, eval_time: 5m}
+      - alertname: ProconsulRequestsFail
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, dc: a, instance: requests}
+            exp_annotations:
+              summary: More than 5 percent of the requests at requests fail
+              description: Run proconsul status there. It says whether HTTP, DNS, calls of other agents or new connections fail, and why.
+      - alertname: ProconsulDutyFails
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, dc: a, instance: both, kind: duty-fails}
+            exp_annotations:
+              summary: both keeps failing at a duty, such as storing the log or syncing with the catalog
+              description: Run proconsul status there. It names the duty and the cause.
+          - exp_labels: {severity: warning, dc: a, instance: other, kind: duty-fails}
+            exp_annotations:
+              summary: other keeps failing at a duty, such as storing the log or syncing with the catalog
+              description: Run proconsul status there. It names the duty and the cause.
+
+  - name: requests that fail for want of a leader set off no second alert
+    interval: 1m
+    input_series:
+      - {series: 'consul_proconsul_has_leader{dc="a", instance="s1"}', values: 1x9}
+      - {series: 'consul_server_isLeader{dc="a", instance="s1"}', values: 1x9}
+      - {series: 'consul_proconsul_has_leader{dc="a", instance="cut"}', values: 0x9}
+      - {series: 'consul_proconsul_has_leader{dc="b", instance="s4"}', values: 0x9}
+      - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="cut", duty="dns"}', values: 1x9}
+      - {series: 'consul_proconsul_duty_failed_ratio{dc="b", instance="s4", duty="rpc"}', values: 1x9}
+    alert_rule_test:
+      - {alertname: ProconsulRequestsFail, eval_time: 9m}
+      - {alertname: ProconsulDutyFails, eval_time: 9m}

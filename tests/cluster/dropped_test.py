@@ -66,6 +66,21 @@ def named_until_back(f):
     wait_until_cleared(a, KIND)
 
 
+def named_until_replaced(f):
+    """a dropped server is named until another votes, and not if that one came first"""
+    a, b, dead = cluster(f)
+    drop(dead, a)
+    new = [f.server("ours", "d", "dc1", expect=3, **FAST)]
+    wait_until_cleared(a, KIND)
+    has_voters(a, 3)
+    new.append(f.server("ours", "e", "dc1", expect=3, **FAST))
+    has_voters(a, 4)
+    b.kill()
+    has_voters(a, 3)
+    for agent in a, *new:
+        wait_until_cleared(agent, KIND)
+
+
 def named_until_remove_peer(f):
     """remove-peer ends the warning about a dropped server"""
     a, b, dead = cluster(f)
@@ -98,4 +113,6 @@ def load_names(agent):
 
 
 if __name__ == "__main__":
-    run_cases(named_until_removed, named_until_back, named_until_remove_peer, pruned)
+    run_cases(
+        named_until_replaced, named_until_removed, named_until_back, named_until_remove_peer, pruned
+    )

@@ -172,7 +172,11 @@ class Story:
             "snapshot", "backup", "-token=" + acls.MASTER, f"{self.folder}/backups"
         )
         assert done.returncode == 0, done.stderr
+        check = {"Name": "db", "ServiceID": "db", "Status": "critical"}
+        down = {"Node": "x", "Address": "127.0.9.1", "Service": {"Service": "db"}, "Check": check}
+        acls.manage(self.servers[0], "PUT", "catalog/register", down)
         self.expect_data(queries, self.traffic)
+        self.expect(self.alerts()["ProconsulServiceDown"], {"db": 1}, "service")
 
     def processes(self):
         for name in DAEMONS:

@@ -1,9 +1,16 @@
 #!/usr/bin/env python3
 """`status` counts services as the web UI does, and an agent without the UI says so."""
 
+import re
+
 from acls import soon
+from agents import wait_for
+from conditions import METRICS
 from federation import contains, same
 from fixture import run_cases
+from settling import settle
+
+NAMED_MAX = 50
 
 
 def sidecars(f):
@@ -35,6 +42,44 @@ def sidecars(f):
     same(counted(), "3 services, 2 down: lone-proxy, web.")
 
 
+def measured(server):
+    """Returns the count of the services that are down, in a list, and their names."""
+    text = server.call("GET", "agent/metrics?format=prometheus").decode()
+    counts = re.findall(r"(?m)^consul_proconsul_services_down (\d+)$", text)
+    names = re.findall(r'(?m)^consul_proconsul_service_down{service="(.*)"} 1$', text)
+    return [int(count) for count in counts], sorted(names)
+
+
+def in_metrics(f):
+    """the leader's metrics name the services that are down, until they recover or it resigns"""
+    servers = [f.server("ours", name, "dc1", expect=2, **METRICS) for name in "ab"]
+    leader = settle(*servers)
+    (follower,) = (server for server in servers if server is not leader)
+
+    def register(node, name, status):
+        check = {"Name": name, "ServiceID": name, "Status": status}
+        body = {"Node": node, "Address": "127.0.9.1", "Service": {"Service": name}, "Check": check}
+        leader.call("PUT", "catalog/register", body)
+
+    soon(lambda: measured(leader), ([0], []))
+    register("x", "db", "critical")
+    register("x", "web", "critical")
+    register("y", "web", "passing")
+    soon(lambda: measured(leader), ([1], ["db"]))
+    register("x", "db", "warning")
+    register("y", "web", "critical")
+    soon(lambda: measured(leader), ([1], ["web"]))
+    same(measured(follower), ([], []))
+
+    many = [f"many{number:03}" for number in range(300)]  # these are counted in a worker
+    for name in many:
+        register("z", name, "critical")
+    soon(lambda: measured(leader), ([301], many[:NAMED_MAX]))
+    wait_for("a handover", lambda: leader.call("POST", "operator/raft/transfer-leader"))
+    soon(lambda: measured(follower), ([301], many[:NAMED_MAX]))
+    soon(lambda: measured(leader), ([], []))
+
+
 def ui_is_off(f):
     """the path of a web UI that is off names the setting"""
     server = f.server("ours", "s1", "dc1")
@@ -45,4 +90,4 @@ def ui_is_off(f):
     same(server.ask("GET", "/uix").body, b"")
 
 
-run_cases(sidecars, ui_is_off)
+run_cases(in_metrics, sidecars, ui_is_off)
