@@ -4,15 +4,16 @@
 
 #include "catalogd/acl/judge.h"
 #include "common/model/status_faults.h"
+#include "common/model/trouble_tag.h"
 #include "failures.h"
 
-#define RECENT	     SECONDS(30 * 60)
-#define MANY_MIN     2
-#define MANY_SHARE   10 /* one node in so many */
-#define NOTICED_IN   SECONDS(30)
-#define FLAP_APART   SECONDS(120)
-#define FLAP_LASTS   SECONDS(60)
-#define FLAPPING_MAX 10 /* nodes that are named */
+#define RECENT	   SECONDS(30 * 60)
+#define MANY_MIN   2
+#define MANY_SHARE 10 /* one node in so many */
+#define NOTICED_IN SECONDS(30)
+#define FLAP_APART SECONDS(120)
+#define FLAP_LASTS SECONDS(60)
+#define NAMED_MAX  10 /* nodes, for each kind of warning */
 
 /* `at` is 0 for something that has not happened. */
 static bool
@@ -42,6 +43,31 @@ flapping_add(
 	    SLICE(""));
 }
 
+/* Returns whether a client may give outdated answers about another node,
+ * because that node has faults. A server says more of those, and servers and
+ * missing daemons have findings of their own (survey.c). */
+static bool
+misleads(const struct serf_member *m, const struct agent_status *s)
+{
+	return (!s->is_server && m->status == MEMBER_ALIVE &&
+		!slice_equal(m->name, s->node) &&
+		!slice_is(member_tag(m, "role"), "consul") &&
+		member_tag(m, "missing").size == 0 &&
+		!status_kinds_are_minor(member_tag(m, TROUBLE_TAG)));
+}
+
+/* One client's fault must not make `status` fail at every agent. */
+static void
+misleading_add(
+    const struct serf_member *m, struct agent_status *s, struct arena *arena)
+{
+	struct status_fault warning = status_fault_of(
+	    FAULT_TROUBLED, m->name, member_tag(m, TROUBLE_TAG));
+
+	warning.severity = SLICE("warning");
+	status_add(s, arena, warning);
+}
+
 static bool
 is_seen(const struct member *m, const struct call *call)
 {
@@ -67,15 +93,17 @@ void
 failures_judge(const struct members *all, const struct call *call,
     struct instant now, struct agent_status *s, struct arena *arena)
 {
-	size_t alive = 0, recent = 0, flapping = 0, replaced;
+	size_t alive = 0, recent = 0, flapping = 0, misleading = 0, replaced;
 	struct instant first = now, youngest = INSTANT_NONE;
 	const struct member *m;
 
 	TAILQ_FOREACH(m, &all->list, entry) {
 		if (!is_seen(m, call))
 			continue;
-		if (is_flapping(m, now) && flapping++ < FLAPPING_MAX)
+		if (is_flapping(m, now) && flapping++ < NAMED_MAX)
 			flapping_add(&m->serf, s, arena);
+		if (misleads(&m->serf, s) && misleading++ < NAMED_MAX)
+			misleading_add(&m->serf, s, arena);
 		alive += m->serf.status == MEMBER_ALIVE;
 		if (m->serf.status != MEMBER_FAILED)
 			continue;

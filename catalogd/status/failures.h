@@ -1,7 +1,8 @@
 /*
  * Judges the members that gossip has declared failed. A single machine that
  * vanishes is an everyday event, and is only counted. There is a warning if
- * many fail within a short time, and for a node that keeps failing.
+ * many fail within a short time, and for a node that keeps failing. A client
+ * also warns of the nodes that say that they have faults.
  *
  * Time   visits every member once
  * Tests  tests/catalogd/failures_test.c, tests/cluster/outcomes_test.py

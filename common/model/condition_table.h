@@ -107,7 +107,7 @@
 	    "Another agent says that one of its daemons is missing.", \
 	    "Run proconsul status on that machine.") \
 	X(TROUBLED, "node-in-trouble", DEGRADED, "NodeInTrouble", " reports faults", \
-	    "Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. Only servers report the condition. It is only a warning if all these faults leave the catalog right: reload-refused, releases-differ, proxy-frozen, proxy-rejects and duty-falters.", \
+	    "Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. At a client it is only a warning. It is a warning at a server, and left out at a client, if all these faults leave the catalog right: reload-refused, releases-differ, proxy-frozen, proxy-rejects and duty-falters.", \
 	    "Run proconsul status on that machine.") \
 	X(REGISTRATION_REFUSED, "registration-refused", DEGRADED, "RegistrationRefused", " has a service or check that the servers refuse", \
 	    "The servers refuse a service or check of this agent, so the catalog lacks it or may be outdated. Only this agent names it.", \

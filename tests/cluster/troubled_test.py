@@ -122,12 +122,13 @@ def service_is_refused(f):
 
 
 def service_of_a_file_is_refused(f):
-    """a client's refused service makes status fail at the server, but not at other clients"""
+    """a client's refused service makes status fail at the server, and other clients only warn"""
     server, other, _, _ = pair(f)
     client = f.client("ours", "c2", "dc1", service={"name": "plain"}, **acls.settings())
     until(client, "registration-refused", 'c2 .*: service "plain": .*service:write.*')
     until(server, "node-in-trouble", "c2 reports faults: registration-refused")
     assert "plain" not in command(server).stdout
+    until(other, "node-in-trouble", "c2 reports faults: registration-refused")
     same(command(other).returncode, 0)
 
 
