@@ -166,7 +166,7 @@ judge(const struct duty_row *row, const struct record *r, struct instant now,
 		   outcomes_are_bad(&sum, row->patience_s);
 	if (!is_fault)
 		sum = outcomes_sum(&r->done_well);
-	if (!outcomes_are_bad(&sum, row->patience_s))
+	if (!outcomes_are_poor(&sum, row->patience_s))
 		return (VERDICT_WELL);
 	buf_printf(cause, "%s (%" PRIu64 " of %" PRIu64 " in the last minute)",
 	    is_fault || r->flaw[0] == '\0' ? r->cause : r->flaw, sum.failures,

@@ -1,8 +1,10 @@
 /* The outcomes of the last minute; see outcomes.h. */
 #include "outcomes.h"
 
-#define SHARE_MAX	  20 /* one try in so many may fail */
-#define FAILING_SLOTS_MIN 4
+#define SHARE_MAX	   20 /* one try in so many may fail */
+#define FAILING_SLOTS_MIN  4
+#define BURST_SHARE_MAX	   10
+#define BURST_FAILURES_MIN 4
 
 /* Returns how many slots have begun since the last failure. */
 static unsigned
@@ -64,4 +66,13 @@ outcomes_are_bad(const struct outcomes_sum *sum, unsigned patience_s)
 	return (sum->failures * SHARE_MAX > sum->tries &&
 		sum->failing_slots >= FAILING_SLOTS_MIN &&
 		sum->span_s >= patience_s && !sum->is_over);
+}
+
+bool
+outcomes_are_poor(const struct outcomes_sum *sum, unsigned patience_s)
+{
+	return (outcomes_are_bad(sum, patience_s) ||
+		(sum->failures * BURST_SHARE_MAX > sum->tries &&
+		    sum->failures >= BURST_FAILURES_MIN &&
+		    sum->span_s >= patience_s && !sum->is_over));
 }

@@ -55,5 +55,8 @@ struct outcomes_sum outcomes_sum(const struct outcomes *);
  * that span at least so many seconds, and the work has not recovered. A single
  * election is shorter than that. */
 bool outcomes_are_bad(const struct outcomes_sum *, unsigned patience_s);
+/* The same for a warning, for which two bursts are enough if more than one try
+ * in ten has failed. Work that a stall has held up ends all at one moment. */
+bool outcomes_are_poor(const struct outcomes_sum *, unsigned patience_s);
 
 #endif

@@ -47,6 +47,28 @@ test_short_and_rare_failures_are_not_bad(void)
 	CHECK(!is_bad(""));
 }
 
+static bool
+is_poor(const char *slots)
+{
+	struct outcomes o = { 0 };
+	struct outcomes_sum sum;
+
+	(void)is_bad_after(&o, slots);
+	sum = outcomes_sum(&o);
+	return (outcomes_are_poor(&sum, PATIENCE_S));
+}
+
+static void
+test_two_large_bursts_are_poor_but_not_bad(void)
+{
+	CHECK(is_poor("F.........F.."));
+	CHECK(!is_bad("F.........F.."));
+	CHECK(is_poor("ffffffffff"));
+	CHECK(!is_poor("F..........F.........."));
+	CHECK(!is_poor("F..F.."));
+	CHECK(!is_poor("f         f"));
+}
+
 static void
 test_an_unbroken_outage_ends_with_the_first_success(void)
 {
@@ -82,6 +104,7 @@ main(void)
 {
 	RUN(test_a_success_does_not_erase_the_failures_around_it);
 	RUN(test_short_and_rare_failures_are_not_bad);
+	RUN(test_two_large_bursts_are_poor_but_not_bad);
 	RUN(test_an_unbroken_outage_ends_with_the_first_success);
 	RUN(test_a_relapse_makes_the_recovery_longer);
 	RUN(test_everything_is_forgotten_after_a_minute);
