@@ -60,6 +60,7 @@ quick test check check-all check-release sanitized thread-sanitized asan coverag
 #   make chaos      a cluster under faults: SECONDS=600 SEED=n KIND=real
 #   make chaos-whole  the same, secured and with everything on: SECONDS=300 SEED=n
 #   make behaviour  faults and operations beside Consul 1.14.3: ONLY='leader-*'
+#   make honesty    what status says under those faults and operations: ONLY='leader-*'
 #   make upgrade    upgrade a cluster of an earlier commit: FROM=2ba2a121
 
 .PHONY: help
@@ -309,6 +310,10 @@ chaos-whole: all
 .PHONY: behaviour
 behaviour: all
 	PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/behaviour/compare.py '$(or $(ONLY),*)'
+
+.PHONY: honesty
+honesty: all
+	PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/behaviour/status.py '$(or $(ONLY),*)'
 
 FROM ?= $(LAST_RELEASE)
 .PHONY: upgrade

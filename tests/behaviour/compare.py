@@ -36,6 +36,7 @@ OTHERS = {
 }
 STALL_S = 0.5  # a run is not recorded if the machine has kept the probes waiting for longer
 START_GAP_S = 2  # between the starts of two clusters, which is when they need the processor
+STARTING = threading.Lock()
 
 
 def arguments(words):
@@ -50,13 +51,18 @@ def arguments(words):
     add("--keep", action="store_true", help="keep the logs of all runs, not only of worse ones")
     add("--play", nargs=2, help=argparse.SUPPRESS)
     options = parser.parse_args(words)
-    table, options.scenarios = scenarios(options.seed), {}
-    for pattern in options.patterns:
+    options.scenarios = select(parser, scenarios(options.seed), options.patterns)
+    return options
+
+
+def select(parser, table, patterns):
+    chosen = {}
+    for pattern in patterns:
         found = {name: one for name, one in table.items() if fnmatchcase(name, pattern)}
         if not found:
             parser.error(f"no scenario matches {pattern}; --list prints the names")
-        options.scenarios |= found
-    return options
+        chosen |= found
+    return chosen
 
 
 def others_fetch():
@@ -68,12 +74,32 @@ def others_fetch():
             os.environ[variable] = f"{folder}/{file}"
 
 
+def play_apart(label, *words):
+    """Run a script in new namespaces, with a new folder as its last argument.
+
+    Returns the JSON that it has printed, and that folder."""
+    with STARTING:
+        time.sleep(START_GAP_S)
+    folder = tempfile.mkdtemp(prefix=f"behaviour-{label}-")
+    os.chmod(folder, 0o755)
+    # Linux shares the processor among sessions, and late probes would count as failures.
+    done = subprocess.run(
+        ["setpriv", "--pdeathsig=KILL", *network.UNSHARE, sys.executable, *words, folder],
+        env={**os.environ, network.MARK: "1"},
+        start_new_session=True,
+        capture_output=True,
+        text=True,
+    )
+    assert done.returncode == 0, f"{done.stdout}{done.stderr}kept: {folder}"
+    return json.loads(done.stdout), folder
+
+
 class Comparison:
     """`figures` names, by scenario, the only figures that count. Without an entry all do."""
 
     def __init__(self, options, figures):
         self.options, self.figures = options, figures
-        self.starting, self.writing = threading.Lock(), threading.Lock()
+        self.writing = threading.Lock()
         self.keys = {name: key_of(one) for name, one in scenarios(options.seed).items()}
         self.excuses = verdict.excuses_parse((HERE / "exceptions.txt").read_text())
         path = options.recorded
@@ -83,22 +109,8 @@ class Comparison:
         return recordings.select(self.runs, name, self.keys[name], subject)
 
     def run_apart(self, name, kind):
-        """Play a scenario in new namespaces. Returns the figures and the folder of the logs."""
-        with self.starting:
-            time.sleep(START_GAP_S)
-        folder = tempfile.mkdtemp(prefix=f"behaviour-{kind}-")
-        os.chmod(folder, 0o755)
-        own = sys.executable, __file__, name, f"--seed={self.options.seed}", "--play", kind, folder
-        # Linux shares the processor among sessions, and late probes would count as failures.
-        done = subprocess.run(
-            ["setpriv", "--pdeathsig=KILL", *network.UNSHARE, *own],
-            env={**os.environ, network.MARK: "1"},
-            start_new_session=True,
-            capture_output=True,
-            text=True,
-        )
-        assert done.returncode == 0, f"{done.stdout}{done.stderr}kept: {folder}"
-        return json.loads(done.stdout), folder
+        """Returns the figures of one run, and the folder of its logs."""
+        return play_apart(kind, __file__, name, f"--seed={self.options.seed}", "--play", kind)
 
     def report(self, subject, figures, folder, is_needed=False):
         """Returns a line about a run, and removes its logs unless they are wanted."""

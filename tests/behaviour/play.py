@@ -55,34 +55,53 @@ def timeline_write(path, events, begun):
             print(f"{clock} {at - begun:5.1f} s {text}", file=file)
 
 
-def play(scenario, kind, folder):
-    """Returns the figures, and leaves the logs and timeline.txt in the folder.
+def is_calm(probes):
+    return probes.have_passed_since(time.monotonic() - CALM_S)
+
+
+def prepare(scenario, kind, folder):
+    """Returns a fleet and its running probes, which all pass.
 
     The agents end with the namespaces of this process."""
     fleet = Fleet(kind, folder, dict(scenario.settings))
     fleet.set_up(scenario.has_remote)
     probes = Probes(fleet)
     probes.start()
-
-    def is_calm():
-        return probes.have_passed_since(time.monotonic() - CALM_S)
-
     time.sleep(GRACE_S + 1)
-    wait_for("all probes pass before the first step", is_calm, every=1)
-    begun, elections = time.monotonic(), fleet.elections()
-    assert elections, "no log tells of the first election"
-    events = [(begun, ", ".join(f"{role} is {one.name}" for role, one in fleet.roles.items()))]
+    wait_for("all probes pass before the first step", lambda: is_calm(probes), every=1)
+    return fleet, probes
+
+
+def steps_take(steps, fleet, probes):
+    """Returns the events for the timeline. The second instances stay down afterwards."""
+    roles = ", ".join(f"{role} is {one.name}" for role, one in fleet.roles.items())
+    events = [(time.monotonic(), roles)]
     threading.Timer(HEALTH_S, setattr, (probes, "is_second_up", False)).start()
-    for verb, *arguments in scenario.steps:
+    for verb, *arguments in steps:
         events.append((time.monotonic(), " ".join([verb, *map(str, arguments)])))
         getattr(fleet, verb)(*arguments)
+    return events
+
+
+def conclude(fleet, probes, events):
+    """Stop the probes, and write timeline.txt."""
+    probes.stop()
+    path, begun = fleet.folder / "timeline.txt", events[0][0]
+    timeline_write(path, [*events, *failures_of(probes.callers)], begun)
+    assert not probes.failures, probes.failures[0]
+    assert not any(crashes_tell(one.log) for one in fleet.machines), "a daemon has crashed"
+
+
+def play(scenario, kind, folder):
+    """Returns the figures, and leaves the logs and timeline.txt in the folder."""
+    fleet, probes = prepare(scenario, kind, folder)
+    begun, elections = time.monotonic(), fleet.elections()
+    assert elections, "no log tells of the first election"
+    events = steps_take(scenario.steps, fleet, probes)
     ended, probes.is_second_up = time.monotonic(), True
     time.sleep(WATCH_S[0])
     with contextlib.suppress(AssertionError):  # the figure `recovery` tells
-        wait_for("all probes pass again", is_calm, WATCH_S[1] - WATCH_S[0], every=1)
-    probes.stop()
-    timeline_write(fleet.folder / "timeline.txt", [*events, *failures_of(probes.callers)], begun)
-    assert not probes.failures, probes.failures[0]
-    assert not any(crashes_tell(one.log) for one in fleet.machines), "a daemon has crashed"
+        wait_for("all probes pass again", lambda: is_calm(probes), WATCH_S[1] - WATCH_S[0], every=1)
+    conclude(fleet, probes, events)
     figures = figures_of(probes.callers, begun, ended)
     return figures | {"elections": fleet.elections() - elections, "stall": probes.stall}

@@ -87,6 +87,11 @@ def block_calls(_world, _rng, machine):
     return drop(f"iif v{machine.number} ipproto tcp dport 8300")
 
 
+def block_gossip(_world, _rng, machine):
+    """A host's firewall lets no gossip in. The node fails, refutes that over TCP, and returns."""
+    return drop(*(f"to {machine.address} ipproto {kind} dport 8301" for kind in ("tcp", "udp")))
+
+
 # --- Disks. ---
 
 
@@ -247,6 +252,8 @@ def fail_pool(world, _rng, *machines):
 SERVER = "write fresh expiry store voters"
 CLIENT = "write fresh expiry lock register dns denial traffic"
 MESH = "denial traffic"
+FAILED = "lock dns traffic"  # what a node loses while it counts as failed
+CAP = "refuses writes that add data"
 
 # fmt: off
 FAULTS = {
@@ -289,7 +296,9 @@ FAULTS = {
     "forbid_upstream":      Row("callee",      forbid_upstream,              "", "api"),
     "forget_token":         Row("client",      forget_token,                 "dns", "plain"),
 
-    "fill_quota":           Row("",            fill_quota,                   "write", "quota"),
+    "fill_quota":           Row("",            fill_quota,                   "write", "quota", CAP),
     "fail_pool":            Row("all clients", fail_pool),
+
+    "block_gossip":         Row("client",      block_gossip,                 FAILED, flaps=True),
 }
 # fmt: on

@@ -1,17 +1,22 @@
 """Keeps what the probes have seen, and judges promises 2 and 4 from it as time goes by.
 
-A probe that fails is a broken promise. A step may excuse that, but only if `status` tells.
+A probe that fails for too large a share of the last minute is a broken promise.
+A step may excuse that, but only if `status` tells.
 """
 
+import re
 import threading
 import time
 from typing import NamedTuple
 
-SILENCE_S = 30  # for so long `status` may be content with a broken promise
+# A probe is broken if it has failed for FAILING_S of the last minute, and began to do so
+# PATIENCE_S ago. An election or two stay below that.
+MINUTE_S, FAILING_S, PATIENCE_S = 60, 25, 30
+# These probes ask about a truth that keeps changing, so their short failures do not count.
+FOLLOWERS, FOLLOW_S = ("dns", "denial", "traffic"), 8
 # What a probe sees may be so old, since checks and autopilot run every two seconds. So a probe
-# contradicts a content status only if it still fails this much later.
+# contradicts a status only if it still fails this much later.
 LAG_S = 4
-LATE_S = 30  # for so long a probe may fail without an excuse, as during an election
 DENIAL_LATE_S = 15  # the 5 that docs/envoy.md promises, a change of servers, and a busy machine
 
 
@@ -26,26 +31,55 @@ class Probe(NamedTuple):
         return self.kind + f" at {self.at}" * bool(self.at) + f" of {self.of}" * bool(self.of)
 
 
+def names(line, word):
+    return bool(re.search(rf"(?<![\w.-]){re.escape(word)}(?![\w-])", line))
+
+
 class Status(NamedTuple):
+    """`signs` are the words that name the present faults. Without any, no name is demanded."""
+
     begun: float
     ended: float
-    server: str
+    agent: str
+    is_server: bool
     text: str
+    signs: frozenset = frozenset()
 
     def is_content(self):
         return "All is well" in self.text
+
+    def tells(self):
+        """A client, and a faulty machine itself, may know no more than their own trouble."""
+        if not self.signs:
+            return not self.is_content()
+        is_own_enough = not self.is_server or self.agent in self.signs
+        words = self.signs | {self.agent} if is_own_enough else self.signs
+        return any(
+            any(names(line, word) for word in words) or (is_own_enough and mark != "*")
+            for mark, line in re.findall(r"(?m)^([!*?]) (.*)", self.text)
+        )
+
+    def covers(self, probe):
+        return self.is_server or is_own(probe, self.agent)
+
+
+def is_own(probe, agent):
+    """Returns true if the probe asks this agent, and about no other."""
+    return probe.at == agent and probe.of in ("", agent)
 
 
 class Ledger:
     """Times are those at which a probe began, so a slow answer counts for no later state."""
 
-    def __init__(self, say):
-        self.say, self.lock = say, threading.RLock()
+    def __init__(self, say, clock=time.monotonic):
+        self.say, self.clock, self.lock = say, clock, threading.RLock()
         self.passed = {}  # by probe: when it last passed
         self.failing = {}  # by probe: since when it has failed, and how it did last
+        self.failed = {}  # by probe: the start and the end of its earlier failures
         self.excuses = {("*", "")}  # kinds of probes ("*": all but order), with a machine ("": all)
         self.strict_since = 0
-        self.contents = []  # each status that was content
+        self.signs = frozenset()  # of the faults, until the first of them ends
+        self.silences = {}  # by probe: each status that has not told of it while it was broken
         self.violations, self.told = [], set()
 
     def violate(self, promise, text, key=None):
@@ -62,7 +96,8 @@ class Ledger:
 
     def end_excuses(self):
         with self.lock:
-            self.excuses, self.strict_since = set(), time.monotonic()
+            self.excuses, self.strict_since = set(), self.clock()
+            self.failed, self.silences = {}, {}
 
     def is_excused(self, probe):
         kinds = ("order",) if probe.kind == "order" else ("*", probe.kind)
@@ -78,33 +113,63 @@ class Ledger:
             if error is None:
                 self.passed[probe] = begun
                 since, last = self.failing.pop(probe, (begun, None))
+                if last and self.counts(probe, since, begun):
+                    self.failed.setdefault(probe, []).append((since, begun))
                 if begun - since > DENIAL_LATE_S:
                     self.say(f"  {probe} has failed for {begun - since:.0f} s: {last}")
                 return
-            since = self.failing.get(probe, (time.monotonic(),))[0]
+            since = self.failing.get(probe, (self.clock(),))[0]
             self.failing[probe] = since, error
-            self.judge(probe, since, begun, error)
+            if self.counts(probe, since, begun):
+                self.judge(probe, since, begun, error)
+
+    def counts(self, probe, start, end):
+        return probe.kind not in FOLLOWERS or end - start > FOLLOW_S
+
+    def failures(self, probe, now, floor=0):
+        """Returns for how long a probe has failed in the last minute, and how long ago first."""
+        floor, spans = max(floor, now - MINUTE_S), list(self.failed.get(probe, []))
+        if probe in self.failing and self.counts(probe, self.failing[probe][0], now):
+            spans.append((self.failing[probe][0], now))
+        spans = [(max(a, floor), min(b, now)) for a, b in spans if b > floor and a < now]
+        return sum(b - a for a, b in spans), now - spans[0][0] if spans else 0
+
+    def is_broken(self, probe, now, floor=0):
+        seconds, age = self.failures(probe, now, floor)
+        return seconds >= FAILING_S and age > PATIENCE_S
+
+    def broken(self):
+        with self.lock:
+            now = self.clock()
+            return [probe for probe in {*self.failed, *self.failing} if self.is_broken(probe, now)]
+
+    def hear(self, status):
+        """Keep a status that is silent on a broken probe, until that probe fails again."""
+        with self.lock:
+            for probe in [] if status.tells() else self.broken():
+                if status.covers(probe) and self.is_broken(probe, status.begun):
+                    self.silences.setdefault(probe, []).append(status)
 
     def judge(self, probe, since, now, error):
-        text = f"{probe} has failed for {now - since:.0f} s ({error})"
-        late = DENIAL_LATE_S if probe.kind == "denial" else LATE_S
-        if now - max(since, self.strict_since) > late and not self.is_excused(probe):
-            promise = 2 if probe.kind in ("dns", "denial", "traffic") else 3
+        text = f"{probe} has failed for {self.failures(probe, now)[0]:.0f} s of a minute ({error})"
+        is_late = probe.kind == "denial" and now - max(since, self.strict_since) > DENIAL_LATE_S
+        is_broken = is_late or self.is_broken(probe, now, self.strict_since)
+        if is_broken and not self.is_excused(probe):
+            promise = 2 if probe.kind in FOLLOWERS else 3
             self.violate(promise, f"{text}, and no fault excuses that", (probe.kind, since // 20))
-        for status in self.contents:
-            if since + SILENCE_S <= status.begun and status.ended + LAG_S <= now:
-                said = f"but status at {status.server} said after {status.begun - since:.0f} s"
+        for status in self.silences.get(probe, []):
+            # The end of a step may cause a new failure, which an earlier status could not know.
+            is_same_fault = since <= status.begun or self.signs
+            if is_same_fault and status.ended + LAG_S <= now:
+                lack = f"named none of {sorted(status.signs)}" if status.signs else "was content"
+                said = f"but {now - status.begun:.0f} s ago status at {status.agent} {lack}"
                 self.violate(4, f"{text}, {said}:\n{status.text}", self.strict_since)
 
     def forget(self, probe):
-        """Drop the failure of a probe whose machine is gone, and so promises nothing."""
+        """Drop the failures of a probe whose machine is gone, and so promises nothing."""
         with self.lock:
-            self.failing.pop(probe, None)
-
-    def longest_failure(self):
-        with self.lock:
-            now = time.monotonic()
-            return max((now - since for since, _ in self.failing.values()), default=0)
+            for table in self.failing, self.failed, self.silences:
+                table.pop(probe, None)
 
     def have_passed(self, probes, moment):
         return all(self.passed.get(probe, 0) > moment for probe in probes)

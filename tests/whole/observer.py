@@ -22,7 +22,7 @@ import time
 from functools import partial
 
 from agents import Unanswered
-from ledger import SILENCE_S, Probe, Status
+from ledger import Probe, Status, is_own
 from repeater import Repeater
 from views import NOERROR, NXDOMAIN, resolve
 
@@ -190,20 +190,29 @@ class Observer(Repeater):
                 self.followed[owner.name] = web.changed
                 web.set_health(not web.is_healthy())
 
-    def status(self, server):
-        begun = time.monotonic()
-        text = server.cli("status")[1]
-        status = Status(begun, time.monotonic(), server.name, text)
-        if status.is_content():
-            self.ledger.contents.append(status)
+    def status(self, machine):
+        """Ask by HTTP, and if that fails as root on the machine, as the command advises."""
+        begun, signs = time.monotonic(), self.ledger.signs
+        text = machine.cli("status")[1]
+        if "Could not get the agent's status" in text and machine.daemon("gossipd"):
+            text = machine.cli("status", "-run-dir=" + machine.find_run_dir())[1]
+        signs &= self.ledger.signs  # a fault may have ended meanwhile
+        status = Status(begun, time.monotonic(), machine.name, machine.is_server, text, signs)
+        self.ledger.hear(status)
         return status
 
     def watch_status(self):
-        """Ask the running servers in turn, whenever a content answer would be wrong."""
-        running = [server for server in self.site.servers if server.process and not server.paused]
-        if running and self.ledger.longest_failure() > SILENCE_S:
+        """Ask the running agents in turn, whenever they should tell of a broken probe."""
+        broken = self.ledger.broken()
+        obliged = [
+            one
+            for one in self.site.machines
+            if one.process and not one.paused
+            if any(one.is_server or is_own(probe, one.name) for probe in broken)
+        ]
+        if obliged:
             self.asked += 1
-            self.status(running[self.asked % len(running)])
+            self.status(obliged[self.asked % len(obliged)])
 
     # --- All together. ---
 

@@ -6,8 +6,8 @@ It checks four promises:
 1. No acknowledged write is lost, and no agent's answers go back, except at a restore.
 2. DNS follows the true health of services, and a denial reaches traffic.
 3. The cluster recovers by itself when the faults end.
-4. `status` is not content while a promise has been broken for 30 s, and is content again
-   within 60 s of the recovery.
+4. `status` names the faulty machine while a promise is broken, and is content again within 70 s
+   of the recovery.
 
 docs/developing.md describes it. The output is TAP, with one case for each seed.
 """

@@ -18,6 +18,7 @@ PLACES = {
     "all clients": (0, 2),
 }
 SHORT_S, LONG_S = (3, 15), (42, 48)
+FLAPPING_S = 30  # a long episode lasts so much longer if a fault comes and goes
 
 
 class Row(NamedTuple):
@@ -25,12 +26,15 @@ class Row(NamedTuple):
 
     `harms` names the kinds of probes (observer.py) that may fail at or about those machines;
     without machines, anywhere. `uses` names what no other step of the episode may use.
+    `status` must name one of those machines, or else have the words of `sign`.
     """
 
     place: str
     begin: Callable
     harms: str = ""
     uses: str = ""
+    sign: str = ""
+    flaps: bool = False
 
 
 class Step(NamedTuple):
@@ -75,4 +79,5 @@ def episodes(seed, faults, actions, long_share):
         steps = [
             Step(name, rows[name], rng.uniform(0, 3), random.Random(rng.random())) for name in names
         ]
-        yield Episode(steps, rng.uniform(*(LONG_S if is_long else SHORT_S)))
+        more = FLAPPING_S * any(step.row.flaps for step in steps)
+        yield Episode(steps, rng.uniform(*LONG_S) + more if is_long else rng.uniform(*SHORT_S))

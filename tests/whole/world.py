@@ -14,7 +14,7 @@ from steps import PLACES
 from writes import Writes
 
 RECOVERY_S = 120  # docs/recovery.md gives agents two minutes to bring the catalog up to date
-CONTENT_S = 60
+CONTENT_S = 70  # status looks back on a minute, and gossip must then spread the news
 LOG_LINES = 40
 # The life of enrolled agents' certificates, for even and odd seeds. The long one is the default,
 # with which a clock may be wrong by a day.
@@ -61,6 +61,9 @@ class World:
         harms = step.row.harms.split()
         for name in [machine.name for machine in machines] or [""]:
             self.ledger.excuse(harms, name)
+        if harms:
+            signs = [word for one in machines for word in (one.name, one.address)]
+            self.ledger.signs |= {*signs, step.row.sign} - {""}
         if "voters" in harms:
             self.ledger.excuse(["voters"])
         # Without a majority only the order of answers is promised.
@@ -73,6 +76,7 @@ class World:
         finish = step.row.begin(self, step.rng, *machines)
         if finish:
             time.sleep(max(0, end + step.delay - time.monotonic()))
+            self.ledger.signs = frozenset()
             finish()
             self.say(f"end of {step.name}")
 
@@ -84,6 +88,7 @@ class World:
         end = time.monotonic() + episode.seconds
         with ThreadPoolExecutor() as pool:
             futures = [pool.submit(self.take, *pair, end) for pair in chosen]
+        self.ledger.signs = frozenset()
         try:
             for future in futures:
                 future.result()
@@ -95,8 +100,8 @@ class World:
 
     def abort(self, promise, text):
         self.ledger.violate(promise, text)
-        for server in self.site.servers:
-            self.say(f"status at {server.name}:\n{self.observer.status(server).text}")
+        for machine in self.site.machines:
+            self.say(f"status at {machine.name}:\n{self.observer.status(machine).text}")
         raise Abort
 
     def settle(self):
@@ -107,18 +112,18 @@ class World:
             time.sleep(0.3)
         recovered = time.monotonic()
         self.ledger.end_excuses()
-        for server in self.site.servers:
-            self.await_content(server, recovered)
+        for machine in self.site.machines:
+            self.await_content(machine, recovered)
         took = f"{recovered - ended:.0f} s, and content {time.monotonic() - recovered:.0f} s later"
         self.say(f"recovered after {took}")
 
-    def await_content(self, server, since):
-        while not (status := self.observer.status(server)).is_content():
+    def await_content(self, machine, since):
+        while not (status := self.observer.status(machine)).is_content():
             if chore := do_chore(self, status.text):
                 self.say("  the operator " + chore)
                 since = time.monotonic()
             elif status.begun - since > CONTENT_S:
-                self.abort(4, f"{server.name} is not content {CONTENT_S} s after the recovery")
+                self.abort(4, f"{machine.name} is not content {CONTENT_S} s after the recovery")
             time.sleep(2)
 
     def run(self, episodes, seconds):

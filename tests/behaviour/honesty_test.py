@@ -1,0 +1,80 @@
+#!/usr/bin/env python3
+"""Tests the verdict of status.py. No agent runs."""
+
+from status import cases
+
+# isort: split
+
+import honesty
+from firewall import Loss
+from honesty import Said
+from probes import Sample
+from scenarios import GENERATED, OPERATIONS, SEED, generated
+from tap import Tap
+
+WELL = "All is well. Covered: this agent; 3 servers; 1 service, none down."
+
+
+def warning(agent, line):
+    return Said(agent, 0, f"* {line}\n  Some advice about c5.\nNo fault found, 1 warning.")
+
+
+def fault(agent, *lines):
+    return Said(agent, 1, "".join(f"! {line}\n  Some advice.\n" for line in lines) + "1 fault.")
+
+
+def the_share_is_that_of_the_last_minute():
+    samples = [Sample(at, at + 0.5, "late" * (at < 30)) for at in range(100)]
+    assert [honesty.failed_share(samples, at) for at in (0, 30, 60, 90)] == [0, 1, 0.5, 0]
+    assert honesty.goes_on(samples, 28) and not honesty.goes_on(samples, 29)
+
+
+def neither_the_agent_nor_the_leader_may_be_content():
+    own, leader = warning("c5", "c5 falters"), warning("s1", "c5 reports faults")
+    assert not honesty.misses_of_failing(own, [leader])
+    assert honesty.misses_of_failing(Said("c5", 0, WELL), [leader])
+    assert honesty.misses_of_failing(own, [Said("s1", 0, WELL)])
+    assert honesty.misses_of_failing(Said("c5", 0, WELL), [])
+
+
+def the_leader_counts_or_names_an_agent_that_is_cut_off():
+    own = fault("c5", "No leader")
+    for leader in Said("s1", 0, WELL + " 1 node has failed."), warning("s1", "s1 misses c5"):
+        assert not honesty.misses_of_cut_off(own, [leader])
+        assert honesty.misses_of_cut_off(Said("c5", 0, WELL), [leader])
+    for leader in Said("s1", 0, WELL), warning("s1", "c55 and c5-new flap"):
+        assert honesty.misses_of_cut_off(own, [leader])
+
+
+def only_a_total_loss_cuts_an_agent_off():
+    for loss in Loss("client", "all"), Loss("all", "client", "any", "to"), Loss("all", "all"):
+        assert honesty.is_cut_off(loss, "client")
+        for change in {"port": "8300"}, {"above": 200}, {"percent": 50}:
+            assert not honesty.is_cut_off(loss._replace(**change), "client")
+    assert not honesty.is_cut_off(Loss("client", "servers"), "client")
+    assert not honesty.is_cut_off(Loss("client", "all"), "leader")
+
+
+def only_a_dead_server_excuses_a_fault_and_only_its_own():
+    said = fault("s1", "s2 cannot be reached", "No further server may fail", "c4 reports faults")
+    assert honesty.faults_left(said, []) == said.findings()
+    assert honesty.faults_left(said, ["s2"]) == ["c4 reports faults"]
+    assert not honesty.faults_left(warning("s1", "c4 reports faults"), [])
+    assert honesty.faults_left(Said("s1", 2, "Cannot tell"), ["s2"])
+
+
+def each_loss_is_one_case():
+    losses = {one.steps[0] for one in generated(SEED, GENERATED).values()}
+    assert len(cases(SEED)) == len(losses) + len(OPERATIONS)
+
+
+with Tap() as tap:
+    for case in (
+        the_share_is_that_of_the_last_minute,
+        neither_the_agent_nor_the_leader_may_be_content,
+        the_leader_counts_or_names_an_agent_that_is_cut_off,
+        only_a_total_loss_cuts_an_agent_off,
+        only_a_dead_server_excuses_a_fault_and_only_its_own,
+        each_loss_is_one_case,
+    ):
+        tap.test(case.__name__.replace("_", " "), case)

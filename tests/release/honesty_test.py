@@ -1,0 +1,10 @@
+#!/usr/bin/env python3
+"""Checks `status` in all scenarios of tests/behaviour/status.py."""
+
+import os
+import sys
+from pathlib import Path
+
+STATUS = Path(__file__).resolve().parents[1] / "behaviour/status.py"
+
+os.execv(sys.executable, [sys.executable, STATUS])
