@@ -93,9 +93,19 @@ class Launcher(Agent):
         faults = json.loads(done.stdout)["Faults"]
         return done.returncode != 0 and any(fault["Subject"] == daemon for fault in faults)
 
+    def is_well(self):
+        """Whether `proconsul status` has no fault but that the cases keep killing a daemon."""
+        done = self.local("status", "-format=json", check=False)
+        if done.returncode != 1:
+            return done.returncode == 0
+        return all(
+            fault["Kind"] == "daemon-restarts" or fault["Text"].endswith(": daemon-restarts")
+            for fault in json.loads(done.stdout)["Faults"]
+        )
+
     def wait_until_well(self):
         try:
-            wait_for("", lambda: self.local("status", check=False).returncode == 0, every=0.25)
+            wait_for("", self.is_well, every=0.25)
         except AssertionError:
             self.local("status")  # fails with what is wrong
 
