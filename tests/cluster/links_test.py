@@ -83,10 +83,10 @@ class Story:
         until(self.client, "server-unreachable", self.leader.name + " cannot be reached: .+")
 
     def dead_leader(self):
-        """The followers still name the leader for some seconds."""
+        """The followers still name a leader for some seconds if it falls silent."""
         self.heal()
         wait_until_cleared(self.client, "server-unreachable")
-        self.leader.kill()
+        self.leader.pause()
         seen = seen_at(self.client)
         assert seen["Leader"] != self.leader.name and seen["Exit"] == 1, seen
         until(self.first, "server-unreachable", self.leader.name + " cannot be reached: .+")
