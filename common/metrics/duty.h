@@ -61,7 +61,7 @@ enum duty_weight {
 	X(SAVE_REGISTRATIONS, "saving services and checks", 4, true, NEEDED, \
 	    "Registrations and updates of TTL checks fail meanwhile. Free up space on the disk of the data directory, or make it writable.") \
 	X(RUN_CHECKS, "running checks", 10, true, NEEDED, \
-	    "The results of checks may be outdated. Read the agent's log, and run: proconsul restart healthd") \
+	    "The results of checks may be outdated. If the cause is a limit on open files, raise it. Read the agent's log, and run: proconsul restart healthd") \
 	X(RESOLVE, "resolving tokens", 20, false, NEEDED, \
 	    "Meanwhile acl.down_policy decides what tokens may do. Check the connection to the servers, and theirs to the primary datacenter.") \
 	X(AUTO_ENCRYPT, "getting a certificate by auto_encrypt", 25, true, NEEDED, \

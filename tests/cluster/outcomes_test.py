@@ -113,9 +113,7 @@ def hidden_on_purpose(f):
     cause = "answers are empty, because the anonymous token may read no node"
     work_until(work, server, "duty-falters", f"s1 falters at a duty: answering DNS: {cause}{SHARE}")
     end = time.monotonic() + 6  # the client would follow the server within a few pulses
-    while time.monotonic() < end:
-        work()
-        time.sleep(0.5)
+    wait_for("more questions", lambda: work() or time.monotonic() > end, every=0.5)
     same(command(server).returncode, 0)
     assert "Condition raised" not in client.logged()
 
