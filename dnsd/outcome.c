@@ -57,13 +57,14 @@ hiding_follow(struct dnsd *d, bool is_empty)
 	}
 }
 
-/* Answers without any record do not tell: the name may lack only that type. */
+/* An answer without records and without NXDOMAIN says nothing about the token,
+ * because the name may lack only that type. */
 void
 outcome_count(struct dnsd *d, const struct dns_answer *answer,
     const struct lag *lag, struct duration waited)
 {
 	const struct hiding *h = &d->hiding;
-	bool is_empty = answer->rcode == DNS_NXDOMAIN;
+	bool is_empty = answer->rcode == DNS_NXDOMAIN, is_hidden;
 
 	if (answer->rcode == DNS_SERVFAIL) {
 		if (lag->outage.size > 0)
@@ -72,12 +73,13 @@ outcome_count(struct dnsd *d, const struct dns_answer *answer,
 	}
 	if (answer->is_refused || answer->is_forwarded)
 		return;
-	if (d->daemon->config->keys.acl.enabled &&
+	if (d->daemon->config->keys.acl.enabled && answer->is_by_token &&
 	    (is_empty || answer->order_count > 0))
 		hiding_follow(d, is_empty);
-	if (h->cause.size > 0 && h->is_fault)
+	is_hidden = is_empty && answer->is_by_token && h->cause.size > 0;
+	if (is_hidden && h->is_fault && answer->is_filtered)
 		duty_fail(DUTY_DNS, "%.*s", SLICE_ARGS(buf_slice(&h->cause)));
-	else if (h->cause.size > 0)
+	else if (is_hidden)
 		duty_falter(DUTY_DNS, "%.*s", SLICE_ARGS(buf_slice(&h->cause)));
 	else if (waited.ns >= DUTY_LATE.ns)
 		duty_falter(DUTY_DNS, "the servers take over %.0f s to answer",

@@ -75,6 +75,18 @@ is_seen(const struct member *m, const struct call *call)
 		judge_allows(call, RESOURCE_NODE, m->serf.name, ACCESS_READ));
 }
 
+/* A client that has just started meets dying nodes and their replacements at
+ * the same moment, and cannot tell them apart. It leaves those to the servers.
+ */
+static bool
+is_recent(const struct members *all, const struct member *m,
+    const struct agent_status *s, struct instant now)
+{
+	return (is_within(m->failed_at, RECENT, now) &&
+		(s->is_server ||
+		    !is_within(all->complete_since, NOTICED_IN, m->failed_at)));
+}
+
 static size_t
 newcomers_count(
     const struct members *all, const struct call *call, struct instant since)
@@ -108,7 +120,7 @@ failures_judge(const struct members *all, const struct call *call,
 		if (m->serf.status != MEMBER_FAILED)
 			continue;
 		s->failed_nodes++;
-		if (is_within(m->failed_at, RECENT, now)) {
+		if (is_recent(all, m, s, now)) {
 			recent++;
 			first = instant_min(first, m->failed_at);
 			if (instant_before(youngest, m->joined_at))

@@ -98,8 +98,12 @@ names_measure(struct gauges *g, struct catalogd *c, int64_t now)
 static void
 named_end(struct down_gauges *g)
 {
-	while (g->named_count > 0)
-		metric_release(g->named[--g->named_count]);
+	while (g->named_count > 0) {
+		struct metric *m = g->named[--g->named_count];
+
+		metric_add(m, 0); /* statsd keeps the last value of a gauge */
+		metric_release(m);
+	}
 }
 
 /* Series that go on are never ended in between, or a scrape could miss them. */

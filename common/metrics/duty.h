@@ -81,7 +81,7 @@ enum duty_weight {
 	X(GOSSIP_UDP, "gossiping over UDP", 15, false, MINOR, \
 	    "Meanwhile events get lost, and failed nodes are noticed late. Let all agents reach each other's port serf_lan over UDP as well as TCP.") \
 	X(RUN_WATCHES, "running watches", 10, true, MINOR, \
-	    "The agent's log names the watch. Check its handler, and that its token may read what it watches.")
+	    "The agent's log names the watch. Check its handler, and that its token may read what it watches. A handler that has missed a change is called again at the next one, or after: proconsul reload")
 
 #define X(id, ...) DUTY_##id,
 enum duty { DUTIES(X) DUTY_COUNT };

@@ -138,7 +138,7 @@
 	    "Correct the configuration entry, intention, token or service registration that causes this. Until then, Envoy uses an older or a reduced version of that part: see httpd(8).") \
 	\
 	X(DUTY_FALTERS, "duty-falters", WARNING, "DutyFalters", " falters at a duty", \
-	    "More than 5 percent of the last minute's answers were late, or a duty whose failures do not reach callers at once has failed that often. Or a watch keeps failing.", \
+	    "More than 5 percent of the last minute's answers were late, or a duty whose failures do not reach callers at once has failed that often. Or a watch is refused, or its HTTP handler has missed the last change.", \
 	    "Read the cause, and the agent's log.") \
 	X(NODES_FAILED, "nodes-failed", WARNING, "NodesFailed", "Many nodes have failed", \
 	    "At least two nodes, and at least a tenth of all, have failed within the last 30 minutes, and have neither returned nor been replaced by new ones.", \

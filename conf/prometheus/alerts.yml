@@ -347,7 +347,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: More than 5 percent of the last minute's answers were late, or a duty whose failures do not reach callers at once has failed that often. Or a watch keeps failing."
+          summary: "{{ $labels.instance }} reports: More than 5 percent of the last minute's answers were late, or a duty whose failures do not reach callers at once has failed that often. Or a watch is refused, or its HTTP handler has missed the last change."
           description: "proconsul status there names the cause. Read the cause, and the agent's log."
 
       - alert: ProconsulNodesFailed

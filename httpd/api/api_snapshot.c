@@ -91,7 +91,8 @@ fail(struct transfer *transfer, struct slice text)
 	struct response out = { 0 };
 
 	out.acl_reason = mark_take_reason(&text);
-	conn_log_error(transfer->conn, text);
+	/* A cut archive has the same error as a broken connection. */
+	conn_log_refusal(transfer->conn, text);
 	response_text_slice(&out, error_is_denial(text) ? 403 : 500, text);
 	finish(transfer, &out);
 }

@@ -97,7 +97,8 @@ void conn_send_stale(struct conn *, struct blob *, struct duration contact);
 void conn_note_cached(struct conn *, bool is_hit, bool is_called_stale);
 /* Note the request that is being served, for the log. */
 void conn_log_begin(struct conn *, const struct head *);
-/* Log that httpd itself refuses the request that is being served. */
+/* Log that the request that is being served has failed, perhaps by its own
+ * fault. */
 void conn_log_refusal(const struct conn *, struct slice why);
 /* Log that another daemon or agent has failed that request, and count this
  * against its duty unless the caller is at fault. */

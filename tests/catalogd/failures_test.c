@@ -82,6 +82,17 @@ test_nodes_that_leave_or_are_replaced_are_no_warning(void)
 }
 
 static void
+test_a_client_that_has_just_started_does_not_warn(void)
+{
+	pool_make(6);
+	all.complete_since = instant_now();
+	members_set(0, 3, MEMBER_FAILED);
+	CHECK_EQ(status_in(0).warnings.count, 0);
+	all.complete_since = (struct instant){ 0 };
+	CHECK_EQ(status_in(0).warnings.count, 1);
+}
+
+static void
 test_a_second_failure_is_flapping_for_a_minute(void)
 {
 	struct agent_status s;
@@ -108,6 +119,7 @@ main(void)
 	RUN(test_many_are_a_tenth_and_at_least_two);
 	RUN(test_old_failures_are_only_counted);
 	RUN(test_nodes_that_leave_or_are_replaced_are_no_warning);
+	RUN(test_a_client_that_has_just_started_does_not_warn);
 	RUN(test_a_second_failure_is_flapping_for_a_minute);
 	pool_clear();
 	arena_deinit(&arena);

@@ -94,11 +94,25 @@ def dns_policy_is_deleted(f):
     manage(server, "DELETE", "acl/policy/" + policy["ID"])
     cause = "answers are empty, because the token acl.tokens.default may read no node"
     pattern = f"c1 fails at a duty: answering DNS: {cause}{SHARE}"
-    work_until(lambda: code_of(client, "consul"), client, "duty-fails", pattern)
+
+    def work():
+        """An answer that needs no token must not hide the fault."""
+        code_of(client, "consul")
+        same(resolve(client.address, "7f000001.addr.dc1.consul")[0], NOERROR)
+
+    work_until(work, client, "duty-fails", pattern)
     same(command(client).returncode, 1)
     until(server, "node-in-trouble", "c1 reports faults: duty-fails")
     manage(client, "PUT", "agent/token/default", {"Token": MASTER})
     work_until_well(lambda: code_of(client, "consul"), client, server)
+
+
+def unknown_names(f):
+    """names that do not exist are no fault, even if the token has no rules"""
+    _, client, _ = with_dns_policy(f, "")
+    pattern = f"c1 falters at a duty: answering DNS: .* may read no node{SHARE}"
+    work_until(lambda: code_of(client, "example.com"), client, "duty-falters", pattern)
+    same(command(client).returncode, 0)
 
 
 def hidden_on_purpose(f):
@@ -203,5 +217,6 @@ if __name__ == "__main__":
         dns_policy_is_deleted,
         late_answers,
         hidden_on_purpose,
+        unknown_names,
         many_nodes_fail,
     )

@@ -164,6 +164,7 @@ def bad_requests(f):
     # The JSON decoder calls an empty or cut body "EOF", like a broken connection.
     writes = "catalog/register", "txn", "query", "acl/token", "config", "connect/intentions"
     bodies = [(path, body) for path in writes for body in ("", '{"Name":')]
+    bodies += [("snapshot", client.ask("GET", "/v1/snapshot").body[:-5])] * 2
     end = time.monotonic() + 28  # longer than any of these duties may fail
     while time.monotonic() < end:
         for path in paths:
