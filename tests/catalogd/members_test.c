@@ -226,6 +226,8 @@ events_run(struct agent *a, unsigned count)
 	CHECK(!members_are_newer(&a->c.leader.members));
 	peers_addresses(&a->c);
 	autopilot_wake(&a->c);
+	/* A worker counts the services, and this catalogd has none. */
+	gauges.down.next_at = INSTANT_NEVER;
 	gauges_measure(&gauges, &a->c, 1);
 	ev_invoke(loop, &a->c.leader.clones.review, EV_TIMER);
 	ev_invoke(loop, &a->c.leader.restarts, EV_TIMER);
