@@ -446,20 +446,6 @@ test_closed_port_fails_a_call(void)
 	close(fd);
 }
 
-/* A busy machine may need seconds to make a huge reply. Our loop answers no
- * ping meanwhile, so raftd takes its catalogd for hung and ends the calls. */
-static bool
-is_answered_soon(const char *address, const struct key_request *key)
-{
-	for (int i = 0; i < 10; i++) {
-		if (forward(0, address, "KVS.Get", &key_request_type, key) &&
-		    reply.err == ERR_OK)
-			return (true);
-		wait_ms(1000);
-	}
-	return (false);
-}
-
 /* A forwarded reply may be as large as one to a server's own clients. */
 static void
 test_huge_reply_reaches_another_agent(void)
@@ -470,7 +456,9 @@ test_huge_reply_reaches_another_agent(void)
 	char address[80];
 
 	print_address(1, address, sizeof(address));
-	CHECK(is_answered_soon(address, &key));
+	prepared_reply = many_bytes(HUGE_COUNT);
+	CHECK(forward(0, address, "KVS.Get", &key_request_type, &key));
+	CHECK_EQ(reply.err, ERR_OK);
 	printf("# %d MB in %.1f s\n", HUGE_COUNT / 1000000,
 	    duration_seconds(instant_since(instant_now(), begun)));
 	CHECK_EQ(reply.body.size, HUGE_COUNT + 5);

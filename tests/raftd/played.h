@@ -273,15 +273,29 @@ on_try(struct daemon *daemon, struct call *call, const void *request)
 
 /* The reply is an array of short strings. Their header is also their content.
  * An element for each byte would keep raftd busy for seconds. */
-static void
-answer_many_bytes(struct call *call, uint32_t count)
+static struct buf
+many_bytes(uint32_t count)
 {
 	const uint8_t string_of_31 = 0xbf;
 	struct buf value = { 0 };
 
 	pack_array(&value, count / 32);
 	memset(buf_extend(&value, count), string_of_31, count);
-	call_answer_bytes(call, buf_slice(&value));
+	return (value);
+}
+
+/* A test may make this before its call. A busy machine can need seconds for it,
+ * and raftd takes a catalogd that answers no ping meanwhile for hung. */
+static struct buf prepared_reply;
+
+static void
+answer_many_bytes(struct call *call)
+{
+	struct buf value =
+	    prepared_reply.size > 0 ? prepared_reply : many_bytes(LARGE_COUNT);
+
+	buf_init(&prepared_reply);
+	call_answer_buf(call, &value, 0);
 	buf_deinit(&value);
 }
 
@@ -297,8 +311,7 @@ on_key(struct daemon *daemon, struct call *call, const void *request)
 	else if (slice_is(q->key, "wait") && held_count < HELD_MAX)
 		held[held_count++] = call;
 	else
-		answer_many_bytes(
-		    call, slice_is(q->key, "huge") ? HUGE_COUNT : LARGE_COUNT);
+		answer_many_bytes(call);
 }
 
 static call_fn *const handlers[METHOD_COUNT] = {
@@ -343,9 +356,12 @@ wait_until(condition *is_met, const void *arg)
 {
 	struct instant end = instant_add(instant_now(), PATIENCE);
 
-	while (!is_met(arg) && instant_before(instant_now(), end))
+	while (!is_met(arg)) {
+		if (!instant_before(instant_now(), end))
+			return (false);
 		run_once();
-	return (is_met(arg));
+	}
+	return (true);
 }
 
 static void
