@@ -50,6 +50,7 @@ const CHINESE = {
 	"nodes-failed": "多个节点同时失效",
 	"node-flaps": "反复失效又恢复",
 	"restore-erased": "撤销了未完成的快照恢复",
+	"server-link-fails": "无法连接另一台服务器",
 	"server-dropped": "缺少一台服务器",
 	"server-kept-out": "拒绝某台服务器加入 Raft",
 	"nodes-awaited": "正在等待快照中的节点",
