@@ -68,7 +68,8 @@ outcome_count(struct dnsd *d, const struct dns_answer *answer,
 
 	if (answer->rcode == DNS_SERVFAIL) {
 		if (lag->outage.size > 0)
-			duty_fail(DUTY_DNS, "%.*s", SLICE_ARGS(lag->outage));
+			duty_fail(
+			    DUTY_DNS_QUERY, "%.*s", SLICE_ARGS(lag->outage));
 		return;
 	}
 	if (answer->is_refused || answer->is_forwarded)
@@ -78,12 +79,15 @@ outcome_count(struct dnsd *d, const struct dns_answer *answer,
 		hiding_follow(d, is_empty);
 	is_hidden = is_empty && answer->is_by_token && h->cause.size > 0;
 	if (is_hidden && h->is_fault && answer->is_filtered)
-		duty_fail(DUTY_DNS, "%.*s", SLICE_ARGS(buf_slice(&h->cause)));
+		duty_fail(
+		    DUTY_DNS_QUERY, "%.*s", SLICE_ARGS(buf_slice(&h->cause)));
 	else if (is_hidden)
-		duty_falter(DUTY_DNS, "%.*s", SLICE_ARGS(buf_slice(&h->cause)));
+		duty_falter(
+		    DUTY_DNS_QUERY, "%.*s", SLICE_ARGS(buf_slice(&h->cause)));
 	else if (waited.ns >= DUTY_LATE.ns)
-		duty_falter(DUTY_DNS, "the servers take over %.0f s to answer",
+		duty_falter(DUTY_DNS_QUERY,
+		    "the servers take over %.0f s to answer",
 		    duration_seconds(DUTY_LATE));
 	else
-		duty_succeed(DUTY_DNS);
+		duty_succeed(DUTY_DNS_QUERY);
 }

@@ -110,7 +110,7 @@ named_end(struct down_gauges *g)
 static void
 named_replace(struct down_gauges *g, const struct slice_list *names)
 {
-	struct metric *named[SERVICES_NAMED_MAX];
+	struct metric *named[SERVICES_NAMED_MAX] = { 0 };
 
 	for (size_t i = 0; i < names->count; i++) {
 		named[i] = metrics_fixed(METRIC_service_down, &names->items[i]);

@@ -34,19 +34,18 @@ static const struct duty_row {
 enum verdict { VERDICT_WELL, VERDICT_FALTERS, VERDICT_FAILS };
 
 static struct record {
-	/* Since the last success. A time is NOT_YET if that has not happened.
-	 */
+	/* These tell of the time since the last success, or are NOT_YET. */
 	struct instant awaited_at; /* the oldest work without a result */
 	struct instant first_failure, last_failure;
-	bool is_hopeless;    /* see duty_lose_patience() */
-	const char *awaited; /* or NULL */
+	const char *awaited;  /* or NULL */
+	struct metric *ratio; /* lent; NULL until the first review after use */
 	/* Of the last minute. In the second, work that faltered has failed. */
 	struct outcomes done, done_well;
+	enum verdict raised;
+	bool is_used;
+	bool is_hopeless;		 /* see duty_lose_patience() */
 	char cause[STATUS_TEXT_MAX + 1]; /* of the last failure */
 	char flaw[STATUS_TEXT_MAX + 1];	 /* of the last work that faltered */
-	bool is_used;
-	struct metric *ratio; /* lent; NULL until the first review after use */
-	enum verdict raised;
 } records[DUTY_COUNT];
 
 static struct instant slot_end; /* of the current slot of all outcomes */
@@ -260,7 +259,7 @@ bool
 duty_needs_leader(struct slice cause)
 {
 	static const enum duty needy[] = { DUTY_HTTP_READ, DUTY_HTTP_WRITE,
-		DUTY_DNS, DUTY_RPC, DUTY_RESOLVE };
+		DUTY_DNS_QUERY, DUTY_RPC, DUTY_RESOLVE };
 
 	for (size_t i = 0; i < COUNT_OF(needy); i++)
 		if (slice_starts_with(

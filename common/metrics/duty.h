@@ -42,7 +42,7 @@ enum duty_weight {
 	    "Run proconsul status on a server. Check the network path to the RPC port of the servers, also of other datacenters if requests go there, and the TLS settings of the agents.") \
 	X(HTTP_WRITE, "answering HTTP writes", 15, false, SERVED, \
 	    "Run proconsul status on a server. Check the network path to the RPC port of the servers, also with large packets, and the TLS settings of the agents.") \
-	X(DNS, "answering DNS", 15, false, SERVED, \
+	X(DNS_QUERY, "answering DNS", 15, false, SERVED, \
 	    "If the cause names a token, correct acl.tokens.dns or acl.tokens.default, or give that token node:read and service:read. Otherwise run proconsul why NAME.") \
 	X(RPC, "answering other agents", 15, false, SERVED, \
 	    "Check the network path from that server to the RPC port of the leader, and of the servers of other datacenters.") \

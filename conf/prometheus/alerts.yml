@@ -117,7 +117,7 @@ groups:
           unless on (dc, instance) (
             max by (dc, instance) (consul_proconsul_condition{kind="duty-fails"})
             <= count by (dc, instance) (
-              consul_proconsul_duty_failed_ratio{duty=~"http_read|http_write|dns|rpc|accept"} > 0.05
+              consul_proconsul_duty_failed_ratio{duty=~"http_read|http_write|dns_query|rpc|accept"} > 0.05
               unless on (dc, instance) consul_proconsul_has_leader == 0))
         for: 5m
         labels: {severity: warning}
@@ -128,7 +128,7 @@ groups:
       # This gives way to the alerts that name a cause, so it waits longer than they do.
       - alert: ProconsulRequestsFail
         expr: >-
-          max by (dc, instance) (consul_proconsul_duty_failed_ratio{duty=~"http_read|http_write|dns|rpc|accept"} > 0.05)
+          max by (dc, instance) (consul_proconsul_duty_failed_ratio{duty=~"http_read|http_write|dns_query|rpc|accept"} > 0.05)
           unless on (dc) ALERTS{alertname=~"Proconsul(NoLeader|WritesFail)", alertstate="firing"}
           unless on (dc, instance) ALERTS{alertname=~"Proconsul(AgentCutOff|DutyFails)", alertstate="firing"}
         for: 6m

@@ -227,13 +227,13 @@ tests:
     interval: 1m
     input_series:
       - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="requests", duty="http_read"}', values: 0.5x9}
-      - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="requests", duty="dns"}', values: 1x9}
+      - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="requests", duty="dns_query"}', values: 1x9}
       - {series: 'consul_proconsul_condition{dc="a", instance="requests", kind="duty-fails"}', values: 2x9}
       - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="both", duty="http_write"}', values: 1x9}
       - {series: 'consul_proconsul_condition{dc="a", instance="both", kind="duty-fails"}', values: 1 2x8}
       - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="other", duty="sync"}', values: 1x9}
       - {series: 'consul_proconsul_condition{dc="a", instance="other", kind="duty-fails"}', values: 1x9}
-      - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="rare", duty="dns"}', values: 0.04x9}
+      - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="rare", duty="dns_query"}', values: 0.04x9}
       - {series: 'consul_proconsul_condition{dc="a", instance="rare", kind="duty-fails"}', values: 0x9}
     alert_rule_test:
       - {alertname: ProconsulDutyFails, eval_time: 4m}
@@ -264,7 +264,7 @@ tests:
       - {series: 'consul_server_isLeader{dc="a", instance="s1"}', values: 1x9}
       - {series: 'consul_proconsul_has_leader{dc="a", instance="cut"}', values: 0x9}
       - {series: 'consul_proconsul_has_leader{dc="b", instance="s4"}', values: 0x9}
-      - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="cut", duty="dns"}', values: 1x9}
+      - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="cut", duty="dns_query"}', values: 1x9}
       - {series: 'consul_proconsul_duty_failed_ratio{dc="b", instance="s4", duty="rpc"}', values: 1x9}
     alert_rule_test:
       - {alertname: ProconsulRequestsFail, eval_time: 9m}
