@@ -9,6 +9,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/landlock.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -385,6 +386,20 @@ allow_unix(const struct ruleset *ruleset, const char *path)
 	close(fd);
 }
 
+/* A cleaner may remove a run directory that lies in a folder such as /tmp. The
+ * launcher then makes it again, and the old daemons must reach the new ones
+ * there. A rule holds for an inode, so it must be one of that folder. */
+static void
+allow_unix_after_cleaning(const struct ruleset *ruleset, const char *run_dir)
+{
+	char parent[PATH_MAX];
+	struct stat st;
+
+	snprintf(parent, sizeof(parent), "%s/..", run_dir);
+	if (stat(parent, &st) == 0 && (st.st_mode & S_ISVTX) != 0)
+		allow_unix(ruleset, parent);
+}
+
 /* A daemon connects to catalogd again after each restart of that, and sends to
  * the new socket of a restarted keeper. Both are in the run directory. The
  * socket of another service manager may be anywhere. */
@@ -396,6 +411,7 @@ allow_unix_sockets(
 	    scope->id >= DAEMON_COUNT)
 		return;
 	allow_unix(ruleset, scope->run_dir);
+	allow_unix_after_cleaning(ruleset, scope->run_dir);
 	if (notify_path() != NULL)
 		allow_unix(ruleset, notify_path());
 }
