@@ -28,6 +28,7 @@
 #include "privsep_calls.h"
 #include "privsep_parts.h"
 #include "reset_file.h"
+#include "run_prefix.h"
 
 #define READ_ACCESS (LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_READ_DIR)
 #define WRITE_ACCESS                                                         \
@@ -386,18 +387,20 @@ allow_unix(const struct ruleset *ruleset, const char *path)
 	close(fd);
 }
 
-/* A cleaner may remove a run directory that lies in a folder such as /tmp. The
- * launcher then makes it again, and the old daemons must reach the new ones
- * there. A rule holds for an inode, so it must be one of that folder. */
+/* If a cleaner removes its run directory, the launcher makes it again, and the
+ * old daemons must reach the new ones there. A rule holds for an inode, so it
+ * must be that of the folder above. */
 static void
 allow_unix_after_cleaning(const struct ruleset *ruleset, const char *run_dir)
 {
+	const char *slash = strrchr(run_dir, '/');
 	char parent[PATH_MAX];
-	struct stat st;
 
+	if (slash == NULL ||
+	    !slice_starts_with(slice_of_text(slash + 1), SLICE(RUN_PREFIX)))
+		return;
 	snprintf(parent, sizeof(parent), "%s/..", run_dir);
-	if (stat(parent, &st) == 0 && (st.st_mode & S_ISVTX) != 0)
-		allow_unix(ruleset, parent);
+	allow_unix(ruleset, parent);
 }
 
 /* A daemon connects to catalogd again after each restart of that, and sends to

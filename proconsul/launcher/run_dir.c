@@ -11,11 +11,11 @@
 #include <unistd.h>
 
 #include "common/daemon/configuration.h"
+#include "common/daemon/run_prefix.h"
 #include "place_parts.h"
 #include "programs.h"
 #include "run_dir.h"
 
-#define RUN_PREFIX	 "proconsul-"
 #define RUN_RANDOM	 "XXXXXX"
 #define PARENT_BYTES_MAX (PLACE_RUN_DIR_MAX - sizeof("/" RUN_PREFIX RUN_RANDOM))
 #define ROOM_BYTES_MIN	 (256 * 1024) /* for the pages of an idle agent */
