@@ -73,7 +73,8 @@ condition_sync_turn(struct daemon *d)
 	struct status_raised all;
 
 	if ((!state.is_due && state.version_sent == conditions_version()) ||
-	    !d->config->is_server || d->id == DAEMON_raftd || !edge_is_up(next))
+	    !d->config->is_server || d->id == DAEMON_raftd || next == NULL ||
+	    !edge_is_up(next))
 		return;
 	condition_sync_gather(&arena, &all);
 	state.version_sent = conditions_version();
