@@ -339,6 +339,9 @@ int audit_candidate_compare(const void *, const void *);
  * `max`. */
 size_t audit_suites_find(struct arena *, const char *only,
     struct audit_suite *suites, size_t max, size_t *missed);
+/* The same for the suites whose run directory begins with `prefix`. */
+size_t audit_suites_find_below(
+    struct arena *, const char *prefix, struct audit_suite *suites, size_t max);
 /* For a suite in a container: the process whose namespaces show all of it. */
 pid_t audit_suite_container(const struct audit_suite *);
 void audit_suite_look(struct audit_suite *);

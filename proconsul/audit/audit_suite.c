@@ -346,8 +346,9 @@ is_same_folder(const char *a, const char *b)
 	return (strlen(a) == size && strncmp(a, b, size) == 0);
 }
 
-size_t
-audit_suites_find(struct arena *arena, const char *only,
+/* The choice comes before the limit, so that other suites crowd none out. */
+static size_t
+suites_find(struct arena *arena, const char *only, const char *prefix,
     struct audit_suite *suites, size_t max, size_t *missed)
 {
 	struct candidates all = { 0 };
@@ -362,6 +363,7 @@ audit_suites_find(struct arena *arena, const char *only,
 		const struct audit_candidate *c = &all.list[i];
 
 		if (*c->run_dir == '\0' ||
+		    strncmp(c->run_dir, prefix, strlen(prefix)) != 0 ||
 		    (only != NULL && !is_same_folder(c->run_dir, only)))
 			continue;
 		suite = suite_for(arena, c, suites, &count, max);
@@ -381,6 +383,22 @@ audit_suites_find(struct arena *arena, const char *only,
 		qsort(suites, count, sizeof(*suites), suite_compare);
 	free(all.list);
 	return (count);
+}
+
+size_t
+audit_suites_find(struct arena *arena, const char *only,
+    struct audit_suite *suites, size_t max, size_t *missed)
+{
+	return (suites_find(arena, only, "", suites, max, missed));
+}
+
+size_t
+audit_suites_find_below(struct arena *arena, const char *prefix,
+    struct audit_suite *suites, size_t max)
+{
+	size_t missed;
+
+	return (suites_find(arena, NULL, prefix, suites, max, &missed));
 }
 
 /* --- Looking. --- */

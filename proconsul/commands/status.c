@@ -49,14 +49,13 @@ status_run_dir_find(struct run *run)
 	const char *parent = getenv("PROCONSUL_RUN_DIR"), *found = NULL;
 	bool has_parent = parent != NULL && *parent == '/';
 	const char *prefix = has_parent ? run_printf(run, "%s/", parent) : "";
-	size_t missed, count = audit_suites_find(&run->arena, NULL, suites,
-			   AUDIT_SUITES_MAX, &missed);
+	size_t count = audit_suites_find_below(
+	    &run->arena, prefix, suites, AUDIT_SUITES_MAX);
 
 	if (has_parent && has_pages(run, parent))
 		return (parent);
 	for (size_t i = 0; i < count; i++) {
-		if (*suites[i].root != '\0' ||
-		    strncmp(suites[i].run_dir, prefix, strlen(prefix)) != 0)
+		if (*suites[i].root != '\0')
 			continue;
 		if (found != NULL)
 			return (NULL);
