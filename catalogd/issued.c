@@ -23,7 +23,9 @@ issued_tell(struct catalogd *c, enum daemon_id id)
 {
 	struct issued *i = &c->issued;
 
-	if (i->current.connect_roots.size + i->current.key.size == 0)
+	if (i->current.connect_roots.size + i->current.key.size +
+		i->current.trusted.size ==
+	    0)
 		return;
 	i->untold |= FROM_BIT(id);
 	issued_turn(c);
@@ -53,6 +55,8 @@ issued_set_pair(struct catalogd *c, const struct edge_issued *pair)
 
 	if (next.connect_roots.size == 0)
 		next.connect_roots = i->current.connect_roots;
+	next.trusted = i->current.trusted;
+	next.retired = i->current.retired;
 	current_set(c, &next);
 	if (i->awaited == NULL)
 		return;
@@ -69,6 +73,16 @@ issued_set_roots(struct catalogd *c, struct slice connect_roots)
 	struct edge_issued next = c->issued.current;
 
 	next.connect_roots = connect_roots;
+	current_set(c, &next);
+}
+
+void
+issued_set_trust(struct catalogd *c, struct slice trusted, struct slice retired)
+{
+	struct edge_issued next = c->issued.current;
+
+	next.trusted = trusted;
+	next.retired = retired;
 	current_set(c, &next);
 }
 

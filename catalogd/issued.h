@@ -26,6 +26,9 @@ struct issued {
  * stay unless there are new ones. */
 void issued_set_pair(struct catalogd *, const struct edge_issued *);
 void issued_set_roots(struct catalogd *, struct slice connect_roots);
+/* Have the daemons trust some CAs, and not others, whatever ca_file has. */
+void issued_set_trust(
+    struct catalogd *, struct slice trusted, struct slice retired);
 /* A daemon has started or reloaded, and may need what was issued. */
 void issued_tell(struct catalogd *, enum daemon_id);
 void issued_turn(struct catalogd *);

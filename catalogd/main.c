@@ -85,6 +85,13 @@ catalogd_start(struct daemon *d)
 }
 
 static void
+catalogd_reload(struct daemon *d, const struct config *old)
+{
+	enroll_reload(d->state, old);
+	agent_tokens_reload(d, old);
+}
+
+static void
 on_resigned(void *arg, const struct answer *answer UNUSED)
 {
 	struct catalogd *c = arg;
@@ -178,6 +185,8 @@ catalogd_on_peer(struct daemon *d, struct edge *edge, bool is_up)
 	enum daemon_id peer = edge_peer(edge);
 
 	missing_on_peer(c, edge, is_up);
+	if (is_up)
+		trust_peer_up(c, peer);
 	if (peer == DAEMON_healthd && is_up)
 		healthd_up(c, edge);
 	if (is_up) {
@@ -207,7 +216,7 @@ main(int argc, char **argv)
 		.has_workers = true,
 		.open = catalogd_open,
 		.start = catalogd_start,
-		.reload = agent_tokens_reload,
+		.reload = catalogd_reload,
 		.turn = catalogd_turn,
 		.drain = catalogd_drain,
 		.on_peer = catalogd_on_peer,

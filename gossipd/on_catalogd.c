@@ -324,6 +324,19 @@ on_move(struct daemon *d, struct call *call, const void *request)
 }
 
 static void
+on_trust(struct daemon *d, struct call *call, const void *request)
+{
+	const struct text *serial = request;
+	struct pool *lan = pool_of(d, false);
+
+	if (slice_is(serial->value, lan->told.trust))
+		return;
+	snprintf(lan->told.trust, sizeof(lan->told.trust), "%s",
+	    arena_text(&call->arena, serial->value));
+	pool_announce(lan);
+}
+
+static void
 on_missing(struct daemon *d, struct call *call UNUSED, const void *request)
 {
 	const struct text *words = request;
@@ -351,6 +364,7 @@ call_fn *const catalogd_handlers[METHOD_COUNT] = {
 	[METHOD_Serf_LogID] = on_log_id,
 	[METHOD_Serf_Missing] = on_missing,
 	[METHOD_Serf_Move] = on_move,
+	[METHOD_Serf_Trust] = on_trust,
 	[METHOD_Serf_Members] = on_members,
 	[METHOD_Serf_Self] = on_self,
 	[METHOD_Serf_Stats] = on_stats,

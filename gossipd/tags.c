@@ -5,6 +5,7 @@
 #include "common/codec/msgpack.h"
 #include "common/config/founder.h"
 #include "common/model/clone.h"
+#include "common/model/enroll_types.h"
 #include "common/model/level.h"
 #include "common/model/move_key.h"
 #include "common/model/restart.h"
@@ -14,7 +15,7 @@
 #include "gossipd/core/meta.h"
 #include "tags.h"
 
-#define OWN_TAGS_MAX  32
+#define OWN_TAGS_MAX  40
 #define META_TAGS_MAX GOSSIP_META_BYTES_MAX /* a tag has at least two bytes */
 #define META_IS_MAP   0xff
 
@@ -149,6 +150,8 @@ tags_of_config(const struct config *c, bool is_wan,
 	    : c->is_server ? "consul"
 			   : "node");
 	tag_add_text(&tags, "segment", "");
+	if (told->trust[0] != '\0')
+		tag_add_text(&tags, TRUST_TAG, told->trust);
 	tag_add_text(&tags, "vsn", "2");
 	tag_add_text(&tags, "vsn_max", "3");
 	tag_add_text(&tags, "vsn_min", "2");

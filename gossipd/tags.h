@@ -18,6 +18,7 @@ struct told_tags {
 	bool is_clone;	     /* common/model/clone.h */
 	char log_id[17];     /* of a server's Raft log; "": none */
 	char move[80];	     /* common/model/move_key.h; "": none */
+	char trust[17];	     /* common/model/enroll_types.h; "": none */
 	bool is_missing[DAEMON_COUNT];		/* missing.h */
 	char faults[TROUBLE_TAG_BYTES_MAX + 1]; /* trouble.h; "": none */
 };

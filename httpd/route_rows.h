@@ -34,6 +34,7 @@
 	X("/v1/operator/enroll/tokens/",    DELETE, api_join_token,                 0, BODY_ANY)  \
 	X("/v1/operator/enroll/machines",   GET, api_machines,        ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/operator/enroll/machines/",  PUT_DELETE, api_machine,                0, BODY_ANY)  \
+	X("/v1/operator/enroll/trust",      GET_PUT, api_trust,                     0, BODY_ANY)  \
 	/* section 5: catalog */                                                                  \
 	X("/v1/catalog/register",           PUT, api_catalog_register,              0, BODY_ANY)  \
 	X("/v1/catalog/deregister",         PUT, api_catalog_deregister,            0, BODY_ANY)  \

@@ -16,6 +16,7 @@
 #include "common/base/folder.h"
 #include "common/daemon/daemon.h"
 #include "kept_tokens.h"
+#include "kept_trust.h"
 #include "write_probe.h"
 #include "raft_metrics.h"
 #include "raftd/core/raft.h"
@@ -200,7 +201,8 @@ struct raftd {
 	struct net net;
 	struct exchanges exchanges;
 	struct expiry certificate, authorities;
-	struct wall signer_end; /* of enroll.ca_cert; 0 until it is read */
+	struct wall signer_end; /* of enroll.ca_cert, or 0 */
+	uint64_t signer_hash;	/* of the text from which that was read */
 	struct raft raft;
 	struct effects fx;
 	struct store *store;	      /* owned; NULL on a client: no log */

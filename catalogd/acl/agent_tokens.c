@@ -57,8 +57,13 @@ agent_token_configured(const struct config *config, enum agent_token which)
 struct slice
 agent_token(const struct catalogd *c, enum agent_token which)
 {
-	struct slice token = agent_token_configured(c->daemon->config, which);
+	const struct config *config = c->daemon->config;
+	struct slice token = agent_token_configured(config, which);
 
+	if (which == AGENT_TOKEN_DNS)
+		token = slice_or(trust_dns_token(c), token);
+	if (which == AGENT_TOKEN_REPLICATION)
+		token = slice_or(token, config->keys.enroll.backup_token);
 	if (c->tokens.of_api[which].is_set)
 		token = buf_slice(&c->tokens.of_api[which].secret);
 	if (token.size == 0 && which >= AGENT_TOKEN_AGENT)

@@ -14,6 +14,7 @@
 #include "common/model/status_types.h"
 #include "coordinate.h"
 #include "enrollment.h"
+#include "trust.h"
 #include "entries.h"
 #include "federation.h"
 #include "fsm.h"
@@ -410,6 +411,13 @@ apply_machine(struct apply *a, const void *request)
 }
 
 static enum err
+apply_trust(struct apply *a, const void *request)
+{
+	reply_set(a, &empty_type, &(struct empty){});
+	return (trust_apply(a->state, request));
+}
+
+static enum err
 apply_shared(struct apply *a, const void *request)
 {
 	bool is_done = false;
@@ -444,6 +452,7 @@ static apply_fn *const appliers[] = {
 	[FSM_JOIN_TOKEN] = apply_join_token,
 	[FSM_MACHINE] = apply_machine,
 	[FSM_SHARED] = apply_shared,
+	[FSM_TRUST] = apply_trust,
 };
 
 void

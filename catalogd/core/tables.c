@@ -49,7 +49,7 @@ join_token_keys(struct packer *p, const void *object, struct slice *keys)
 }
 
 static enum claim
-join_token_claim(const void *object UNUSED)
+operator_claim(const void *object UNUSED)
 {
 	return (CLAIM_OPERATOR);
 }
@@ -71,6 +71,12 @@ machine_claim(const void *object)
 
 	return (slice_equal(machine->role, ENROLL_SERVER) ? CLAIM_OPERATOR
 							  : CLAIM_WORK);
+}
+
+static void
+trust_keys(struct packer *p, const void *object UNUSED, struct slice *keys)
+{
+	PACK_KEY(p, &keys[0], SLICE("trust"));
 }
 
 static void
@@ -257,7 +263,7 @@ const struct table_description state_tables[TABLE_COUNT] = {
 		.since = LEVEL_ENROLL,
 		.one_row = "a join token",
 		.keys = join_token_keys,
-		.claim = join_token_claim,
+		.claim = operator_claim,
 		.index = "proconsul-join-tokens",
 	},
 	[TABLE_MACHINES] = {
@@ -284,6 +290,18 @@ const struct table_description state_tables[TABLE_COUNT] = {
 		.one_row = "shared services",
 		.keys = shared_keys,
 		.claim = shared_claim,
+	},
+	[TABLE_TRUST] = {
+		.name = "record of trust",
+		.type = &enroll_trust_type,
+		.record = FSM_TRUST,
+		.order = ORDER_TRUST,
+		.order_count = 1,
+		.digest = DIGEST_OTHERS,
+		.since = LEVEL_TRUST,
+		.one_row = "a replacement of the CA or the tokens",
+		.keys = trust_keys,
+		.claim = operator_claim,
 	},
 	[TABLE_KEPT] = {
 		.order = ORDER_KEPT,

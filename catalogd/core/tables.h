@@ -43,6 +43,7 @@ enum table {
 	TABLE_JOIN_TOKENS,
 	TABLE_MACHINES, /* that have enrolled */
 	TABLE_SHARED,	/* definitions of shared services */
+	TABLE_TRUST,	/* of enrolled machines; one row at most */
 	TABLE_KEPT,	/* records that we only pass on to our snapshots */
 	TABLE_INDEXES,
 	TABLE_EVENTS, /* user events; only in the journal and the change log */
@@ -97,6 +98,7 @@ enum order {
 	ORDER_JOIN_TOKENS,	  /* id */
 	ORDER_MACHINES,		  /* name */
 	ORDER_SHARED,		  /* kind, id */
+	ORDER_TRUST,		  /* a constant, as there is only one row */
 	ORDER_AUTOPILOT,	  /* a constant, as there is only one row */
 	ORDER_TOKENS,		  /* bytes of the secret */
 	ORDER_TOKENS_BY_ID,	  /* accessor; before it has one: "", digest */

@@ -5,12 +5,15 @@
  *	core/verdict.c   decides who is admitted
  *	core/throttle.c  limits the rate of refusals
  *	signer.c         the CA of the agents
- *	on_machines.c    answers the calls of machines
+ *	on_machines.c    lets machines join
+ *	on_certify.c     signs the certificates of clients
  *	on_operators.c   answers the calls of operators
+ *	on_trust.c       stores the record of trust, and tells who lacks it
  *	upkeep.c         the leader logs changes, and deletes by age
  *	renew.c          keeps this agent's own certificate fresh
+ *	trust.c          follows the record of trust at this agent
  *
- * catalogd/core/enrollment.h has the stored records.
+ * catalogd/core/enrollment.h and catalogd/core/trust.h have the stored records.
  *
  * Source  proconsul-enrollment(7)
  * Tests   tests/cluster/enroll_test.py
@@ -21,6 +24,7 @@
 #include <ev.h>
 
 #include "catalogd/enroll/core/throttle.h"
+#include "catalogd/enroll/core/verdict.h"
 #include "catalogd/read/view.h"
 #include "common/ipc/ipc.h"
 
@@ -32,6 +36,7 @@ struct row;
 struct enroll {
 	struct signer *signer;	 /* owned; NULL unless this server has the CA */
 	struct renewer *renewer; /* owned; NULL unless we are enrolled */
+	struct trust *trust;	 /* owned; NULL without one of these two */
 	struct throttle *throttle; /* owned; NULL until the first refusal */
 	ev_timer upkeep;	   /* runs on the leader */
 	struct instant cut_off_at; /* when it last saw no sign of the clients */
@@ -43,9 +48,30 @@ struct enroll {
 /* Must come before privsep_drop(). fatal() if the CA's keys are unusable. */
 void enroll_open(struct catalogd *);
 void enroll_turn(struct catalogd *);
+void enroll_reload(struct catalogd *, const struct config *old);
 /* A call has failed with this error. If the server has refused our certificate,
  * an enrolled client asks for another. */
 void enroll_call_failed(struct catalogd *, struct slice why);
+
+/* --- trust.c. These do nothing at an agent without enrollment. --- */
+
+void trust_open(struct catalogd *);
+void trust_turn(struct catalogd *);
+void trust_reload(struct catalogd *);
+void trust_peer_up(struct catalogd *, enum daemon_id);
+/* Returns whether the record on disk has been read. */
+bool trust_is_loaded(const struct catalogd *);
+/* Returns the serial number of this agent's record, or 0. */
+uint64_t trust_serial(const struct catalogd *);
+/* Returns the serial number that a member announces, or 0. */
+uint64_t trust_serial_of(const struct serf_member *);
+/* Use and save a record from a server, unless ours is newer. */
+void trust_take(struct catalogd *, const struct kept_trust *);
+/* Returns this server's record for a client that has an older one, or NULL. It
+ * is lent until the handler returns. */
+const struct kept_trust *trust_offer(const struct catalogd *, uint64_t serial);
+/* Returns the token that has replaced acl.tokens.dns, or an empty text. */
+struct slice trust_dns_token(const struct catalogd *);
 
 /* --- on_machines.c --- */
 
@@ -58,8 +84,21 @@ bool enroll_is_on(const struct catalogd *, struct call *);
  * that of gossip. */
 struct slice_list enroll_servers(
     struct catalogd *, bool wants_rpc, struct arena *);
+/* Returns what the state has under a name and a join token. */
+struct enroll_facts enroll_facts_of(struct catalogd *, struct call *,
+    struct slice name, struct slice join_token);
+/* Count a refusal. Returns true, after failing the call, if it is one too many.
+ */
+bool enroll_throttle(struct catalogd *, struct call *);
+void enroll_refuse(
+    struct catalogd *, struct call *, struct slice name, enum enroll_verdict);
 call_fn on_enroll_join;
+
+/* --- on_certify.c and on_trust.c --- */
+
 call_fn on_enroll_certify;
+call_fn on_trust_get;
+call_fn on_trust_set;
 
 /* --- on_operators.c --- */
 

@@ -1,5 +1,6 @@
 /*
- * Enroll.Join and Enroll.Certify; see enroll.h.
+ * Enroll.Join, and the refusals that it shares with Enroll.Certify; see
+ * enroll.h.
  *
  * Trust    none. These calls come without a certificate or an ACL token
  * Secrets  a caller's name is logged only if it is a valid name, because a
@@ -12,26 +13,19 @@
 #include "catalogd/core/acl.h"
 #include "catalogd/core/enrollment.h"
 #include "catalogd/core/node.h"
-#include "catalogd/enroll/core/verdict.h"
-#include "common/base/ip.h"
+#include "catalogd/core/trust.h"
 #include "common/base/uuid.h"
 #include "common/base/xmalloc.h"
-#include "common/codec/x509.h"
-#include "common/daemon/worker.h"
 #include "common/hash/hash.h"
 #include "common/log/log.h"
-#include "signer.h"
 
 #define ASK_DEADLINE SECONDS(5) /* of gossipd */
-#define POINT_BYTES  65		/* of P-256 */
-/* The life of a certificate from a server that may not know of a removal. */
-#define PROVISIONAL_LIFE SECONDS(3600)
 #define TOO_MANY                                                          \
 	"too many refused enrollment calls have come from this address; " \
 	"one a second is answered"
 
-static struct enroll_facts
-facts_of(struct catalogd *c, struct call *call, struct slice name,
+struct enroll_facts
+enroll_facts_of(struct catalogd *c, struct call *call, struct slice name,
     struct slice join_token)
 {
 	const struct member *m = members_find(&c->leader.members, name);
@@ -54,10 +48,8 @@ facts_of(struct catalogd *c, struct call *call, struct slice name,
 
 /* --- Refusals. --- */
 
-/* Count a refusal. Returns true, after failing the call, if it is one too many.
- */
-static bool
-flood_refuse(struct catalogd *c, struct call *call)
+bool
+enroll_throttle(struct catalogd *c, struct call *call)
 {
 	struct enroll *e = &c->enroll;
 
@@ -71,8 +63,8 @@ flood_refuse(struct catalogd *c, struct call *call)
 	return (true);
 }
 
-static void
-refuse(struct catalogd *c, struct call *call, struct slice name,
+void
+enroll_refuse(struct catalogd *c, struct call *call, struct slice name,
     enum enroll_verdict verdict)
 {
 	log_warn(ENROLL_LOG, "refused a machine",
@@ -93,9 +85,9 @@ enroll_refuse_flood(struct catalogd *c, struct call *call, const void *request)
 
 	if (call->method != METHOD_Enroll_Join)
 		return (false);
-	facts = facts_of(c, call, q->name, q->join_token);
+	facts = enroll_facts_of(c, call, q->name, q->join_token);
 	return (*enroll_refusal(enroll_judge_join(q, &facts)) != '\0' &&
-		flood_refuse(c, call));
+		enroll_throttle(c, call));
 }
 
 bool
@@ -155,10 +147,12 @@ reply_of(const struct joining *j, struct slice role, struct slice gossip_key,
 {
 	const struct config *config = j->owner->daemon->config;
 	const struct enroll_keys *keys = &config->keys.enroll;
+	const struct state *state = j->owner->state;
 	struct join_reply reply = {
 		.gossip_key = gossip_key,
 		.agent_token = token->secret_id,
-		.dns_token = keys->dns_token,
+		.dns_token =
+		    slice_or(trust_secret(state, "dns"), keys->dns_token),
 		.servers = enroll_servers(j->owner, false, &j->call->arena),
 		.primary_datacenter = slice_of_text(config->primary_datacenter),
 		.consul_version = config->keys.consul_version,
@@ -167,7 +161,8 @@ reply_of(const struct joining *j, struct slice role, struct slice gossip_key,
 	if (slice_equal(role, ENROLL_SERVER)) {
 		reply.ca_cert = keys->ca_cert;
 		reply.ca_key = keys->ca_key;
-		reply.backup_token = keys->backup_token;
+		reply.backup_token =
+		    slice_or(trust_secret(state, "backup"), keys->backup_token);
 		reply.cert_ttl = keys->cert_ttl;
 	}
 	return (reply);
@@ -246,7 +241,8 @@ on_gossip_key(void *arg, const struct answer *answer)
 	const struct join_request *q = j->request;
 	struct catalogd *c = j->owner;
 	struct call *call = j->call;
-	struct enroll_facts facts = facts_of(c, call, q->name, q->join_token);
+	struct enroll_facts facts =
+	    enroll_facts_of(c, call, q->name, q->join_token);
 	enum enroll_verdict verdict = enroll_judge_join(q, &facts);
 	struct text key;
 
@@ -255,7 +251,7 @@ on_gossip_key(void *arg, const struct answer *answer)
 	if (forward_if_deposed(call))
 		return;
 	if (verdict != ENROLL_NEW && verdict != ENROLL_KNOWN)
-		refuse(c, call, q->name, verdict);
+		enroll_refuse(c, call, q->name, verdict);
 	else if (answer->err != ERR_OK || !c->leader.members.is_complete ||
 		 type_decode_all(
 		     &text_type, answer->body, &call->arena, &key) != ERR_OK)
@@ -276,97 +272,4 @@ on_enroll_join(struct daemon *d, struct call *call, const void *request)
 		edge_ask(d->edges[DAEMON_gossipd], METHOD_Serf_PrimaryKey,
 		    &empty_type, &(struct empty){}, ASK_DEADLINE, on_gossip_key,
 		    j);
-}
-
-/* --- Enroll.Certify, on any server. --- */
-
-/* Lives in the arena of its call, which the worker uses meanwhile. */
-struct certifying {
-	const struct signer *signer; /* lent */
-	struct call *call;
-	struct signer_order order;
-	struct certify_reply reply;
-	bool is_shortened;
-	const char *error;
-	struct job job;
-};
-
-static void
-sign(void *arg)
-{
-	struct certifying *s = arg;
-
-	s->error =
-	    signer_sign(s->signer, &s->order, &s->call->arena, &s->reply);
-}
-
-static void
-on_signed(void *arg)
-{
-	struct certifying *s = arg;
-
-	if (s->error != NULL) {
-		call_fail(s->call, "%s", s->error);
-		return;
-	}
-	log_debug(ENROLL_LOG, "signed the certificate of a client",
-	    "node=%.*s from=%.*s serial=%.*s", SLICE_ARGS(s->order.node),
-	    SLICE_ARGS(s->order.address),
-	    SLICE_ARGS(s->reply.issued.serial_number));
-	s->reply.is_shortened = s->is_shortened;
-	call_answer(s->call, &certify_reply_type, &s->reply);
-}
-
-static bool
-is_current(const struct catalogd *c)
-{
-	return (role_can_write(c) ||
-		(c->raft.has_caught_up && c->raft.lag == LAG_NONE &&
-		    c->raft.state.leader_address.size > 0));
-}
-
-static void
-sign_begin(struct catalogd *c, struct call *call,
-    const struct certify_request *q, const struct enrolled_machine *m)
-{
-	struct certifying *s = arena_alloc(&call->arena, sizeof(*s));
-	struct signer_order *o = &s->order;
-
-	s->signer = c->enroll.signer;
-	s->call = call;
-	o->role = ENROLL_CLIENT;
-	o->node = arena_copy(&call->arena, m->name);
-	o->public_key = x509_public_key(q->point, SLICE(""), &call->arena);
-	o->address = ip_text(ip_parse(sender_agent(c, call)), &call->arena);
-	o->life = c->daemon->config->keys.enroll.cert_ttl;
-	s->is_shortened = !is_current(c) && o->life.ns > PROVISIONAL_LIFE.ns;
-	if (s->is_shortened)
-		o->life = PROVISIONAL_LIFE;
-	if (q->point.size != POINT_BYTES || o->public_key.size == 0) {
-		call_fail(call,
-		    ENROLL_INVALID "the key must be an uncompressed point of "
-				   "P-256");
-		return;
-	}
-	s->job = (struct job){ .run = sign, .done = on_signed, .arg = s };
-	worker_add(c->daemon->workers[WORKER_SHORT], &s->job);
-}
-
-void
-on_enroll_certify(struct daemon *d, struct call *call, const void *request)
-{
-	const struct certify_request *q = request;
-	struct catalogd *c = catalogd_of(d);
-	struct enroll_facts facts = facts_of(c, call, q->name, SLICE(""));
-	enum enroll_verdict verdict = enroll_judge_certify(q->secret, &facts);
-
-	if (!enroll_is_on(c, call))
-		return;
-	if (verdict == ENROLL_KNOWN)
-		sign_begin(c, call, q, facts.machine);
-	else if (!is_current(c))
-		call_fail(call, "the server %s is out of touch with the leader",
-		    d->config->node_name);
-	else if (!flood_refuse(c, call))
-		refuse(c, call, q->name, verdict);
 }

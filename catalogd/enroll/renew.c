@@ -4,7 +4,7 @@
  *
  * Time    the monotonic clock says when to renew. The wall clock can only bring
  *         that forward, as after a suspend (common/tls/renewal.h), and so can a
- *         server that refuses the certificate
+ *         server that refuses the certificate or has a newer record of trust
  * Memory  nothing is written to disk: each start of catalogd renews
  * Tests   tests/cluster/enroll_renew_test.py
  */
@@ -29,8 +29,14 @@
 #define ASK_DOUBLINGS_MAX 3U
 #define REFUSED_LIFE	  SECONDS(5) /* of a certificate that a server refuses */
 #define SPREAD_MS	  2000
-#define POINT_BYTES	  65 /* at the end of the DER of a key of P-256 */
-#define LIFE_S_MAX	  (INT64_C(3650) * 24 * 3600)
+/* A new record of trust reaches all clients at once, so they spread their calls
+ * over this time for each member. If a call does not bring the record, the
+ * pause before the next one doubles. */
+#define SPREAD_EACH_MS 2
+#define CHASE_FIRST    SECONDS(1)
+#define CHASE_MAX      SECONDS(600)
+#define POINT_BYTES    65 /* at the end of the DER of a key of P-256 */
+#define LIFE_S_MAX     (INT64_C(3650) * 24 * 3600)
 
 struct renewer {
 	struct catalogd *owner; /* lent */
@@ -42,6 +48,14 @@ struct renewer {
 	struct longpoll poll;	 /* pauses until the next renewal */
 	struct arena attempt;	 /* of the two texts below */
 	struct slice server, key;
+	/* The newest record of trust that a server announces. */
+	struct {
+		uint64_t serial;
+		uint64_t report_count; /* of the members, when it was found */
+		struct buf server;     /* its address */
+		struct instant next;   /* we do not ask for it before then */
+		struct duration pause;
+	} newest;
 };
 
 static void
@@ -109,6 +123,8 @@ certificate_take(struct renewer *r, const struct certify_reply *reply)
 	r->has_certificate = true;
 	r->taken_at = instant_now();
 	r->end = reply->issued.valid_before;
+	if (reply->trust != NULL)
+		trust_take(r->owner, reply->trust);
 	issued_set_pair(r->owner, &(struct edge_issued){
 				      .certificate = dependable.cert_pem,
 				      .key = r->key,
@@ -172,17 +188,35 @@ on_answer(void *arg, const struct answer *answer)
 	arena_wipe(&r->attempt);
 }
 
+static bool
+lacks_newest(const struct renewer *r)
+{
+	return (r->newest.serial > trust_serial(r->owner));
+}
+
+/* Returns the address of the server to ask, or an empty text. */
+static struct slice
+server_choose(struct renewer *r)
+{
+	if (!trust_is_loaded(r->owner))
+		return (SLICE(""));
+	if (lacks_newest(r) && r->poll.pace.failures == 0)
+		return (buf_slice(&r->newest.server));
+	return (servers_first(&r->owner->servers));
+}
+
 /* Without a server this asks nothing, and the next turn calls it again. */
 static void
 client_ask(void *arg)
 {
 	struct renewer *r = arg;
 	const struct daemon *d = r->owner->daemon;
-	struct slice server = servers_first(&r->owner->servers), public;
+	struct slice server = server_choose(r), public;
 	struct certify_request request = {
 		.datacenter = slice_of_text(d->config->datacenter),
 		.name = slice_of_text(d->config->node_name),
 		.secret = d->config->keys.enroll.secret,
+		.serial = trust_serial(r->owner),
 	};
 	struct peer_forward wanted = { server,
 		slice_of_text(method_rows[METHOD_Enroll_Certify].name) };
@@ -235,6 +269,53 @@ servers_follow(struct renewer *r)
 	r->server_count = count;
 }
 
+static void
+newest_find(struct renewer *r)
+{
+	struct catalogd *c = r->owner;
+	const struct member *m, *best = NULL;
+	uint64_t serial = 0;
+
+	r->newest.report_count = c->leader.members.report_count;
+	SERVERS_EACH(&c->leader.members, m)
+		if (m->serf.status == MEMBER_ALIVE &&
+		    trust_serial_of(&m->serf) > serial &&
+		    member_is_server(&m->serf, c->daemon->config->datacenter)) {
+			serial = trust_serial_of(&m->serf);
+			best = m;
+		}
+	if (serial != r->newest.serial) {
+		r->newest.serial = serial;
+		r->newest.next = instant_now();
+		r->newest.pause = CHASE_FIRST;
+	}
+	buf_reset(&r->newest.server);
+	if (best != NULL)
+		buf_put_slice(&r->newest.server,
+		    member_address(&best->serf, &c->scratch));
+}
+
+/* A newer record of trust comes with the next certificate, so renew early. */
+static void
+newest_follow(struct renewer *r)
+{
+	const struct members *all = &r->owner->leader.members;
+	struct duration delay;
+
+	if (r->newest.report_count != all->report_count)
+		newest_find(r);
+	if (!lacks_newest(r) || !r->has_certificate ||
+	    r->poll.pace.failures > 0 ||
+	    instant_before(instant_now(), r->newest.next))
+		return;
+	delay = MILLISECONDS(
+	    entropy_below((uint32_t)all->count * SPREAD_EACH_MS + 1));
+	longpoll_pause(&r->poll, delay);
+	r->newest.next =
+	    instant_add(instant_add(instant_now(), delay), r->newest.pause);
+	r->newest.pause.ns = MIN(2 * r->newest.pause.ns, CHASE_MAX.ns);
+}
+
 /* --- Turns. --- */
 
 void
@@ -251,15 +332,57 @@ enroll_turn(struct catalogd *c)
 #undef RULES
 	struct renewer *r = c->enroll.renewer;
 
+	trust_turn(c);
 	if (r == NULL || r->poll.ask_id != 0)
 		return;
 	servers_follow(r);
+	if (!c->daemon->config->is_server)
+		newest_follow(r);
 	/* The pulse causes a turn every few seconds. */
 	if (renewal_has_lapsed(&r->validity, wall_now()) ||
 	    !longpoll_is_active(&r->poll))
 		longpoll_start(&r->poll,
 		    c->daemon->config->is_server ? &of_server : &of_client,
 		    c->daemon->edges[DAEMON_raftd], r);
+}
+
+/* The sandbox forbids loading libcrypto, so a first key needs a restart. */
+static void
+signer_replace(struct catalogd *c)
+{
+	const struct config *config = c->daemon->config;
+	struct enroll *e = &c->enroll;
+	struct signer *next = NULL;
+	struct buf why = { 0 };
+
+	if (e->signer == NULL || config->keys.enroll.ca_key.size == 0)
+		buf_put_text(&why, "adding or removing it needs a restart");
+	else
+		next = signer_new(config, e->signer, &why);
+	if (next == NULL) {
+		log_error(ENROLL_LOG,
+		    "cannot apply the change of enroll.ca_key", "error=\"%s\"",
+		    buf_text(&why));
+		buf_deinit(&why);
+		return;
+	}
+	e->signer = next;
+	log_info(ENROLL_LOG, "this server signs with another CA now",
+	    "fingerprint=%.*s",
+	    SLICE_ARGS(signer_fingerprint(next, &c->scratch)));
+	if (e->renewer != NULL)
+		server_sign(e->renewer);
+}
+
+void
+enroll_reload(struct catalogd *c, const struct config *old)
+{
+	const struct enroll_keys *keys = &c->daemon->config->keys.enroll;
+
+	if (!slice_equal(keys->ca_key, old->keys.enroll.ca_key) ||
+	    !slice_equal(keys->ca_cert, old->keys.enroll.ca_cert))
+		signer_replace(c);
+	trust_reload(c);
 }
 
 void
@@ -270,9 +393,10 @@ enroll_open(struct catalogd *c)
 	struct buf why = { 0 };
 
 	if (config->keys.enroll.ca_key.size > 0 &&
-	    (e->signer = signer_new(config, &why)) == NULL)
+	    (e->signer = signer_new(config, NULL, &why)) == NULL)
 		fatal("%s", buf_text(&why));
 	buf_deinit(&why);
+	trust_open(c);
 	if (!config_is_enrolled(config))
 		return;
 	if (pki_load(&why) != ERR_OK)

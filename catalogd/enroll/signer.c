@@ -7,10 +7,14 @@
 #include "common/base/entropy.h"
 #include "common/base/ip.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/pem_set.h"
 #include "common/tls/agents_ca.h"
 #include "signer.h"
 
 #define FIXED_NAMES_MAX 6 /* beside the hosts of an order */
+/* A certificate begins early, so that a signer whose clock is ahead does no
+ * harm. Apple's systems refuse one that spans more than 825 days. */
+#define BACKDATE_S (INT64_C(365) * 24 * 3600)
 
 struct signer {
 	struct arena arena;
@@ -18,10 +22,12 @@ struct signer {
 	struct x509 cert;
 	struct slice chain; /* follows each leaf; empty if `cert` is a root */
 	struct slice zone;  /* "dc1.consul" */
+	struct signer *replaced; /* owned; may be NULL */
 };
 
 struct signer *
-signer_new(const struct config *config, struct buf *why)
+signer_new(
+    const struct config *config, struct signer *replaced, struct buf *why)
 {
 	struct signer *s = xcalloc(1, sizeof(*s));
 
@@ -31,11 +37,18 @@ signer_new(const struct config *config, struct buf *why)
 		free(s);
 		return (NULL);
 	}
+	s->replaced = replaced;
 	if (!slice_equal(s->cert.issuer, s->cert.subject))
 		s->chain = arena_copy(&s->arena, config->keys.enroll.ca_cert);
 	s->zone = arena_printf(&s->arena, "%s.%.*s", config->datacenter,
 	    (int)strlen(config->domain) - 1, config->domain);
 	return (s);
+}
+
+bool
+signer_is_among(const struct signer *s, struct slice pem)
+{
+	return (pem_set_has(pem, s->cert.der));
 }
 
 struct slice
@@ -108,7 +121,8 @@ signer_sign(const struct signer *s, const struct signer_order *o,
 		.public_key = o->public_key,
 		.key_id = pki_digest("SHA256", o->public_key, arena),
 		.serial = entropy_word() >> 2 | UINT64_C(1) << 62,
-		.not_before = s->cert.not_before,
+		.not_before.seconds =
+		    MAX(s->cert.not_before.seconds, now.seconds - BACKDATE_S),
 		.not_after.seconds = MIN(s->cert.not_after.seconds,
 		    now.seconds + o->life.ns / SECONDS(1).ns),
 	};

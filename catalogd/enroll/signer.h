@@ -24,9 +24,13 @@ struct signer_order {
 	struct duration life;
 };
 
-/* Returns NULL and *why if the keys are unusable. The signer lasts as long as
- * the process. Must come before privsep_drop(). */
-struct signer *signer_new(const struct config *, struct buf *why);
+/* Returns NULL and *why if the keys are unusable. The first call must come
+ * before privsep_drop(). A signer lasts as long as the process, because a
+ * worker may be using it, so it keeps the one that it replaces. */
+struct signer *signer_new(
+    const struct config *, struct signer *replaced, struct buf *why);
+/* Returns whether the signer's certificate is among those in PEM. */
+bool signer_is_among(const struct signer *, struct slice pem);
 /* Returns "sha256:" and the digest of the CA's certificate. */
 struct slice signer_fingerprint(const struct signer *, struct arena *);
 /* Returns the DER of the CA's public key. */

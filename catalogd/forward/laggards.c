@@ -236,6 +236,8 @@ static const struct feature {
 	const char *words;  /* for users; the finder's word follows */
 	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
+	{ LEVEL_TRUST, CALL(Enroll_TrustSet, trust_request, trust.step), if_given, "replacing the CA or the tokens" },
+	{ LEVEL_TRUST, CALL(Enroll_TrustGet, dc_specific_request, options), always, "replacing the CA or the tokens" },
 	{ LEVEL_ENROLL, CALL(Enroll_TokenCreate, join_token_request, role), if_given, "a join token" },
 	{ LEVEL_ENROLL, CALL(Enroll_MachineAdd, machine_request, name), if_given, "an enrolled machine" },
 	{ LEVEL_ENROLL, CALL(Enroll_Join, join_request, name), if_given, "an enrolled machine" },

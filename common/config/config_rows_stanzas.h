@@ -289,16 +289,16 @@
 
 #define ENROLL_KEYS(KEY, STANZA) \
 	KEY(STR, _, backup_token, "enroll.backup_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "The ACL token that this server gives to a server that enrolls, for its backups. Consul lacks this key.") \
-	KEY(STR, _, ca_cert, "enroll.ca_cert", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
+	    "The ACL token that this server gives to a server that enrolls, for its backups. In a secondary datacenter, it also stands in for acl.tokens.replication. Consul lacks this key.") \
+	KEY(STR, _, ca_cert, "enroll.ca_cert", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
 	    "The certificate of the agents' CA, as PEM. Consul lacks this key.") \
-	KEY(STR, _, ca_key, "enroll.ca_key", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | SECRET_KIND(ca_key), \
-	    "The private key of the agents' CA, as PEM. With it, this server lets machines enroll and signs their certificates; see proconsul-enrollment(7). Consul lacks this key.") \
+	KEY(STR, _, ca_key, "enroll.ca_key", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(ca_key), \
+	    "The private key of the agents' CA, as PEM. With it, this server lets machines enroll and signs their certificates; see proconsul-enrollment(7). A reload can replace the key, but not add or remove it. Consul lacks this key.") \
 	KEY(DURATION, _, cert_ttl, "enroll.cert_ttl", DEFAULT("720h"), \
 	    BETWEEN(SECONDS(5).ns, SECONDS(INT64_C(87600) * 3600).ns, "{key} must be from 5s to 87600h"), APPLIED, IN(catalogd), \
 	    "How long the certificates last that this server signs for enrolled agents. They are renewed after a third to a half of that time. The clocks of the machines must differ by less than a quarter of it. Consul lacks this key.") \
 	KEY(STR, _, dns_token, "enroll.dns_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "The ACL token that this server gives to every machine that enrolls, for DNS. Consul lacks this key.") \
+	    "The ACL token that this server gives to every machine that enrolls, for DNS, until proconsul enroll replace has made another. Consul lacks this key.") \
 	KEY(STRS, _, hosts, "enroll.hosts", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
 	    "More DNS names and IP addresses for the certificate of this enrolled server. Consul lacks this key.") \
 	KEY(STR, _, secret, "enroll.secret", NO_DEFAULT, NO_RANGE, RESTART, ALL | SECRET_KIND(agent_token), \

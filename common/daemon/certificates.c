@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "common/base/openssl_library.h"
+#include "common/codec/pem_set.h"
 #include "common/codec/secret.h"
 #include "common/hash/hash.h"
 #include "common/metrics/condition.h"
@@ -89,9 +90,13 @@ merge(const struct daemon *d, const struct config *config, enum tls_use use,
 		files.certificate = issued->certificate;
 		files.key = issued->key;
 	}
-	buf_put_slice(&authorities, files.authorities);
-	if (!has_own_authorities(config, use))
+	if (has_own_authorities(config, use)) {
+		buf_put_slice(&authorities, files.authorities);
+	} else {
+		pem_set_add(&authorities, issued->trusted, issued->retired);
+		pem_set_add(&authorities, files.authorities, issued->retired);
 		buf_put_slice(&authorities, issued->authorities);
+	}
 	if (d->id == DAEMON_healthd)
 		buf_put_slice(&authorities, issued->connect_roots);
 	files.authorities = buf_slice(&authorities);
@@ -167,6 +172,10 @@ certificates_issued(struct daemon *d, const struct edge_issued *issued)
 	next.connect_roots = issued->connect_roots.size > 0
 				 ? issued->connect_roots
 				 : c->issued.connect_roots;
+	/* A catalogd that has just started may not know these yet. */
+	next.trusted = slice_or(issued->trusted, c->issued.trusted);
+	next.retired =
+	    issued->trusted.size > 0 ? issued->retired : c->issued.retired;
 	if (!rebuild(d, d->config, &next, buf_slice(&c->copy), &why)) {
 		log_error(LOG_TLS,
 		    config_is_enrolled(d->config)

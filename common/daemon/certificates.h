@@ -27,7 +27,7 @@ struct certificates {
 	bool is_settled; /* that reading was applied or reported */
 	struct edge_issued issued;
 	struct arena arena; /* holds `issued` */
-	struct buf merged;  /* for healthd: `copy` with what was issued */
+	struct buf merged;  /* the last port's copy, with what was issued */
 	/* Owned. Only httpd has it, because its `tls` serves HTTPS. */
 	struct tls *grpc;
 	/* Marks the day of the last warning that a certificate expires. */

@@ -143,6 +143,8 @@
 	X(Enroll,    MachineAdd,       catalogd, machine_request,        empty,                       WRITE,  ACL_WRITE,      FROM(httpd) | PEER) \
 	X(Enroll,    MachineRemove,    catalogd, enroll_removal,         empty,                       WRITE,  ACL_WRITE,      FROM(httpd) | PEER) \
 	X(Enroll,    MachineList,      catalogd, dc_specific_request,    indexed_machines,            READ,   ACL_READ,       FROM(httpd) | PEER) \
+	X(Enroll,    TrustGet,         catalogd, dc_specific_request,    trust_report,                READ,   ACL_READ,       FROM(httpd) | PEER) \
+	X(Enroll,    TrustSet,         catalogd, trust_request,          empty,                       WRITE,  ACL_WRITE,      FROM(httpd) | PEER) \
 	X(Shared,  Apply,            catalogd, shared_request,           boolean,                     WRITE,  SHARED_WRITE,  FROM(healthd) | PEER) \
 	X(Shared,  Update,           catalogd, shared_update,            boolean,                     READ,   SHARED_UPDATE, FROM(healthd) | PEER) \
 	X(Shared,  List,             catalogd, shared_query,             shared_list,                 READ,   SHARED_READ,   FROM(healthd) | PEER) \
@@ -246,6 +248,8 @@
 	X(Raft,    Stats,            raftd,    agent_caller,             stats,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
 	X(Raft,    KeepToken,        raftd,    agent_set_token,          empty,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    KeptTokens,       raftd,    kept_tokens_request,      kept_tokens,                 LOCAL,  ANYONE,        ROUTED) \
+	X(Raft,    KeepTrust,        raftd,    kept_trust,               empty,                       LOCAL,  ANYONE,        ROUTED) \
+	X(Raft,    KeptTrust,        raftd,    empty,                    kept_trust,                  LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    Configuration,    raftd,    empty,                    raft_configuration_response, LOCAL,  OPERATOR_READ, ROUTED) \
 	X(Raft,    Verify,           raftd,    empty,                    empty,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    Prove,            raftd,    empty,                    raft_report,                 LOCAL,  ANYONE,        ROUTED) \
@@ -283,6 +287,7 @@
 	X(Serf,    LogID,            gossipd,  text,                     empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Serf,    Missing,          gossipd,  text,                     empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Serf,    Move,             gossipd,  text,                     empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
+	X(Serf,    Trust,            gossipd,  text,                     empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Follow,           raftd,    raft_follow,              empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Bootstrap,        raftd,    raft_bootstrap,           empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Address,          raftd,    raft_address,             empty,                       NOTICE, ANYONE,        FROM(catalogd)) \

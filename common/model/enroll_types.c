@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "common/base/entropy.h"
+#include "common/hash/blake2b.h"
 #include "enroll_types.h"
 
 /* clang-format off */
@@ -74,4 +75,68 @@ join_token_parse(struct slice text, struct join_token_parts *parts)
 	return (enroll_is_role(parts->role) &&
 		enroll_is_digits(parts->id, JOIN_TOKEN_ID_DIGITS) &&
 		enroll_is_digits(parts->secret, JOIN_TOKEN_SECRET_DIGITS));
+}
+
+/* --- The record of trust. --- */
+
+const char *
+trust_step_name(enum trust_step step)
+{
+	static const char *const names[] = {
+#define X(id, name) name,
+		TRUST_STEPS(X)
+#undef X
+	};
+
+	assert(step < TRUST_STEP_COUNT);
+	return (names[step]);
+}
+
+enum trust_step
+trust_step_of(const struct enroll_trust *trust)
+{
+	enum trust_step step = 0;
+
+	while (step < TRUST_STEP_COUNT &&
+	       !slice_is(trust->step, trust_step_name(step)))
+		step++;
+	return (step);
+}
+
+struct slice
+trust_accessor(const struct enroll_trust *trust, const char *use)
+{
+	for (size_t i = 0; i < trust->tokens.count; i++)
+		if (slice_is(trust->tokens.items[i].key, use))
+			return (trust->tokens.items[i].value);
+	return (SLICE(""));
+}
+
+struct slice
+trust_digest(struct slice secret, struct arena *arena)
+{
+	uint8_t digest[BLAKE2B_BYTES];
+	struct buf text = { 0 };
+
+	blake2b(secret, digest);
+	for (size_t i = 0; i < sizeof(digest); i++)
+		buf_printf(&text, "%02x", digest[i]);
+	return (arena_take(arena, &text));
+}
+
+bool
+trust_retires_token(const struct enroll_trust *trust, struct slice secret)
+{
+	struct arena arena = { 0 };
+	bool is_retired = false;
+	struct slice digest;
+
+	if (trust->retired_tokens.count == 0)
+		return (false);
+	digest = trust_digest(secret, &arena);
+	for (size_t i = 0; i < trust->retired_tokens.count; i++)
+		is_retired |=
+		    slice_equal(trust->retired_tokens.items[i], digest);
+	arena_deinit(&arena);
+	return (is_retired);
 }

@@ -96,6 +96,13 @@ static const struct fsm_kind own_kinds[] = {
 		.record_name = "SharedService",
 		.label = "ID",
 	},
+	[FSM_TRUST - FSM_OWN] = {
+		.name = "record of trust",
+		.entry = &enroll_trust_type,
+		.record = &enroll_trust_type,
+		.record_name = "EnrollTrust",
+		.label = "Step",
+	},
 };
 /* clang-format on */
 

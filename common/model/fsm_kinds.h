@@ -56,6 +56,7 @@ enum fsm_type {
 	FSM_JOIN_TOKEN = 105,
 	FSM_MACHINE = 106,
 	FSM_SHARED = 107,
+	FSM_TRUST = 108,
 };
 
 /* A server skips an entry of an unknown type if its first byte has this bit.

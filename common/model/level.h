@@ -44,6 +44,9 @@ enum level {
 };
 /* clang-format on */
 
+/* What that release has added to enrollment. */
+#define LEVEL_TRUST LEVEL_SHARED
+
 /* Returns the level of an agent from the value of its tag and its release, such
  * as "18.0.0" or "1.8.7+11". Both may be empty. A level above ours counts as
  * LEVEL_OWN. The result may be a number that has no row. */

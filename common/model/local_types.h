@@ -371,12 +371,15 @@
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) /* of that server; "": ours */
 
 /* Edge.Issued: what auto_encrypt adds to the agent's files of TLS, in PEM. A
- * server has only the roots. */
+ * server has only the roots. Enrollment adds the CAs in Trusted to the files,
+ * and takes those in Retired out. */
 #define EDGE_ISSUED(F) \
 	F(STR, _, certificate, "Certificate", 0, 0) \
 	F(STR, _, key, "Key", 0, 0) \
 	F(STR, _, authorities, "Authorities", 0, 0) /* the servers' ca_file */ \
 	F(STR, _, connect_roots, "ConnectRoots", 0, 0) \
+	F(STR, _, trusted, "Trusted", 0, 0) \
+	F(STR, _, retired, "Retired", 0, 0) \
 	F(BOOL, _, verify_server_hostname, "VerifyServerHostname", 0, 0)
 
 /* Peer.Exchange: send a request to the identity provider of an auth method.

@@ -18,6 +18,8 @@
 #define RAFT_FILE_BESIDE "proconsul"
 /* The tokens of enable_token_persistence. */
 #define RAFT_FILE_TOKENS "acl-tokens.json"
+/* The CAs that an enrolled agent trusts; KEPT_TRUST as JSON. */
+#define RAFT_FILE_TRUST "enroll-trust.json"
 
 /* ERR_OK also if the file is missing or this user may not read it: opening it
  * will report that. ERR_CORRUPT with "PATH: the fault". */

@@ -46,6 +46,7 @@ route_fn api_join_tokens;
 route_fn api_join_token;
 route_fn api_machines;
 route_fn api_machine;
+route_fn api_trust;
 route_fn api_limits;
 route_fn api_limit_token;
 route_fn api_limit_node;

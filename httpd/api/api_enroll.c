@@ -1,5 +1,5 @@
-/* /v1/operator/enroll: join tokens and enrolled machines. The leader checks the
- * values. */
+/* /v1/operator/enroll: join tokens, enrolled machines and the record of trust.
+ * The leader checks the values. */
 #include "api.h"
 #include "httpd/ask/ask_read.h"
 #include "render.h"
@@ -107,6 +107,34 @@ api_machine(struct request *r)
 		q.name = r->argument;
 		q.write.token = r->token;
 		ask(r, METHOD_Enroll_MachineAdd, &q,
+		    &(struct view){ .render = render_true });
+	}
+}
+
+static void
+render_trust(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
+{
+	out->content = CONTENT_JSON;
+	json_from_type(&trust_report_type, replies[0], &out->body);
+}
+
+void
+api_trust(struct request *r)
+{
+	struct trust_request q = { 0 };
+
+	if (r->head->method != HTTP_PUT) {
+		ask(r, METHOD_Enroll_TrustGet,
+		    &(struct dc_specific_request){
+			.datacenter = request_datacenter(r),
+			.options.token = r->token },
+		    &(struct view){ .render = render_trust });
+	} else if (request_decode(
+		       r, JSON_API, &trust_request_type, &q, ENROLL_INVALID)) {
+		q.datacenter = request_datacenter(r);
+		q.write.token = r->token;
+		ask(r, METHOD_Enroll_TrustSet, &q,
 		    &(struct view){ .render = render_true });
 	}
 }

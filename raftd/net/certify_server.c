@@ -89,10 +89,11 @@ reply_send(
 	finish(a);
 }
 
+/* Returns the CAs of ca_file, with the changes that enrollment has made. */
 static struct slice
 authorities_of(const struct applicant *a)
 {
-	return (tls_files_of(buf_slice(&a->net->daemon->certificates.copy))
+	return (tls_files_of(buf_slice(&a->net->daemon->certificates.merged))
 		    .authorities);
 }
 
@@ -216,6 +217,10 @@ serve(struct applicant *a, struct slice body)
 		pass_on(a, method, body, on_enrolled);
 	else if (slice_equal(a->head.method, ENROLL_AUTHORITIES))
 		reply_send(a, &text_type, &(struct text){ authorities_of(a) });
+	else if (slice_equal(a->head.method, ENROLL_RETIRED))
+		reply_send(a, &text_type,
+		    &(struct text){
+			a->net->daemon->certificates.issued.retired });
 	else if (!slice_equal(a->head.method, AUTO_ENCRYPT_SIGN))
 		refuse(
 		    a, arena_printf(&a->arena, "rpc: can't find service %.*s",

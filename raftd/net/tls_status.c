@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 #include "common/codec/x509.h"
+#include "common/hash/hash.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
@@ -96,9 +97,10 @@ signer_follow(struct raftd *d, const struct wall *trusted_end)
 	struct buf ignored = { 0 };
 	struct x509 cert;
 
-	if (pem.size > 0 && end->seconds == 0 &&
+	if (pem.size > 0 && d->signer_hash != slice_hash(pem) &&
 	    x509_read(pem, &arena, &cert, &ignored) == ERR_OK)
 		*end = cert.not_after;
+	d->signer_hash = slice_hash(pem);
 	arena_deinit(&arena);
 	buf_deinit(&ignored);
 	if (end->seconds == 0 ||
@@ -114,8 +116,8 @@ enrolled_ca_follow(struct raftd *d, const struct wall *trusted_end)
 	static const char *const parts[] = { "CA", "enroll.ca_cert" };
 	static const char advice[] =
 	    "No certificate of an enrolled agent outlasts the agents' CA, and "
-	    "that does not renew itself. Replace it as "
-	    "proconsul-enrollment(7) describes.";
+	    "that does not renew itself. Run proconsul enroll replace ca; see "
+	    "proconsul-enrollment(7).";
 
 	signer_follow(d, trusted_end);
 	if (!config_is_enrolled(d->daemon->config))

@@ -42,6 +42,8 @@ FAILURES = {
     "DELETE /v1/operator/enroll/tokens/ID": "No such join token",
     "PUT /v1/operator/enroll/machines/NAME": "Secret must have",
     "DELETE /v1/operator/enroll/machines/NAME": "No such enrolled machine",
+    "GET /v1/operator/enroll/trust": "enrollment is off",
+    "PUT /v1/operator/enroll/trust": "enrollment is off",
     "PUT /v1/acl/bootstrap": "bootstrap no longer allowed",
     "POST /v1/acl/login": "Failed to decode",
     "POST /v1/acl/logout": "Permission denied",

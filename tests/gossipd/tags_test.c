@@ -77,6 +77,7 @@ all_tags_fit_at_once(void)
 	memset(datacenter, 'd', sizeof(datacenter) - 1);
 	memset(told.log_id, 'a', sizeof(told.log_id) - 1);
 	memset(told.move, 'm', sizeof(told.move) - 1);
+	memset(told.trust, '9', sizeof(told.trust) - 1);
 	memset(told.faults, 'f', sizeof(told.faults) - 1);
 	told.is_missing[DAEMON_raftd] = told.is_missing[DAEMON_catalogd] =
 	    told.is_missing[DAEMON_healthd] = true;

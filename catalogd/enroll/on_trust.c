@@ -1,0 +1,164 @@
+/*
+ * Stores the record of trust, and tells which machines have not taken it; see
+ * enroll.h. The operator's command decides when the next step is due.
+ *
+ * Tests  tests/cluster/enroll_replace_test.py
+ */
+#include "catalogd/catalogd.h"
+#include "catalogd/core/enrollment.h"
+#include "catalogd/core/trust.h"
+#include "common/codec/pem.h"
+#include "common/codec/pem_set.h"
+#include "common/codec/secret.h"
+#include "common/codec/x509.h"
+#include "signer.h"
+
+#define LISTED_MAX 1000
+#define SERIAL_MAX (UINT64_C(1) << 53) /* what JavaScript and the tag hold */
+
+/* --- Enroll.TrustSet. --- */
+
+/* The record goes to every machine, so it must have no key. */
+static bool
+has_only_certificates(struct slice pem, struct arena *arena)
+{
+	struct pem_block block = { 0 };
+	bool is_good = !pem_ends_broken(pem);
+	struct buf ignored = { 0 };
+	struct x509 cert;
+	size_t count = 0;
+
+	for (struct slice rest = pem; is_good && pem_next(&rest, &block);
+	     count++)
+		is_good = slice_is(block.label, X509_CERTIFICATE) &&
+			  x509_read(x509_pem(X509_CERTIFICATE,
+					buf_slice(&block.der), arena),
+			      arena, &cert, &ignored) == ERR_OK;
+	secret_wipe(&block.der);
+	buf_deinit(&ignored);
+	return (is_good && (count > 0 || pem.size == 0));
+}
+
+/* Returns NULL, or what is wrong with a record. */
+static const char *
+trust_fault(
+    const struct catalogd *c, const struct enroll_trust *t, struct arena *arena)
+{
+	if (t->serial == 0 || t->serial > SERIAL_MAX)
+		return ("Serial must be from 1 to 2^53");
+	if (trust_step_of(t) == TRUST_STEP_COUNT)
+		return ("Step must be announce, install, renew or done");
+	if (t->authority.size == 0 ||
+	    !has_only_certificates(t->authority, arena) ||
+	    !has_only_certificates(t->former, arena) ||
+	    !has_only_certificates(t->retired, arena))
+		return ("Authority, Former and Retired must have certificates "
+			"in PEM, and nothing else");
+	if (pem_set_meets(t->authority, t->retired) ||
+	    pem_set_meets(t->former, t->retired))
+		return ("a CA cannot be both trusted and retired");
+	if (!signer_is_among(c->enroll.signer, t->authority) &&
+	    !signer_is_among(c->enroll.signer, t->former))
+		return ("the CA with which the leader signs must be in "
+			"Authority or Former");
+	return (NULL);
+}
+
+void
+on_trust_set(struct daemon *d, struct call *call, const void *request)
+{
+	const struct trust_request *q = request;
+	struct catalogd *c = catalogd_of(d);
+	const char *fault;
+
+	if (!enroll_is_on(c, call))
+		return;
+	if ((fault = trust_fault(c, &q->trust, &call->arena)) != NULL)
+		call_fail(call, ENROLL_INVALID "%s", fault);
+	else
+		propose_call(c, call, FSM_TRUST | FSM_IGNORE_UNKNOWN,
+		    &enroll_trust_type, &q->trust);
+}
+
+/* --- Enroll.TrustGet. --- */
+
+static void
+waiting_add(struct trust_report *r, struct slice name, const char *why)
+{
+	if (r->waiting_count++ < LISTED_MAX)
+		r->waiting.items[r->waiting.count++] =
+		    (struct pair){ name, slice_of_text(why) };
+}
+
+/* Returns why a member that is alive lacks the record. */
+static const char *
+lack_explain(struct catalogd *c, const struct member *m, enum trust_step step,
+    struct arena *arena)
+{
+	const struct enrolled_machine *machine =
+	    machine_find(c->state, arena, m->serf.name);
+
+	if (machine == NULL || machine->is_removed)
+		return ("it is not enrolled");
+	if (level_of_agent(member_tag(&m->serf, LEVEL_TAG),
+		member_release(&m->serf)) < LEVEL_TRUST)
+		return ("it must be upgraded to 19.1.0 or later");
+	if (m->has_server_role && step == TRUST_INSTALL)
+		return ("it needs `enroll accept`");
+	return ("it has not taken this step");
+}
+
+/* A client that is off can enroll again, but a server must not come back with
+ * the old key. */
+static void
+absent_add(struct catalogd *c, struct trust_report *r)
+{
+	struct row *row;
+
+	STATE_EACH(c->state, ORDER_MACHINES, SLICE(""), row) {
+		const struct enrolled_machine *machine = MACHINE_OF(row);
+		const struct member *m =
+		    members_find(&c->leader.members, machine->name);
+
+		if (machine->is_removed ||
+		    (m != NULL && m->serf.status == MEMBER_ALIVE))
+			continue;
+		if (slice_equal(machine->role, ENROLL_SERVER))
+			waiting_add(r, machine->name,
+			    "this server is not alive; start it, or run "
+			    "`enroll remove`");
+		else if (r->absent_count++ < LISTED_MAX)
+			r->absent.items[r->absent.count++] = machine->name;
+	}
+}
+
+void
+on_trust_get(struct daemon *d, struct call *call, const void *request UNUSED)
+{
+	struct catalogd *c = catalogd_of(d);
+	const struct enroll_trust *stored = trust_of(c->state);
+	struct arena *arena = &call->arena;
+	struct trust_report r = {
+		.waiting.items =
+		    arena_array(arena, LISTED_MAX, sizeof(struct pair)),
+		.absent.items =
+		    arena_array(arena, LISTED_MAX, sizeof(struct slice)),
+	};
+	const struct member *m;
+
+	if (!enroll_is_on(c, call))
+		return;
+	if (!members_have_answered(&c->leader.members)) {
+		call_fail(call, "the leader does not know all members yet");
+		return;
+	}
+	if (stored != NULL)
+		r.trust = *stored;
+	absent_add(c, &r);
+	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+		if (m->serf.status == MEMBER_ALIVE &&
+		    trust_serial_of(&m->serf) != r.trust.serial)
+			waiting_add(&r, m->serf.name,
+			    lack_explain(c, m, trust_step_of(&r.trust), arena));
+	call_answer(call, &trust_report_type, &r);
+}

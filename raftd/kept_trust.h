@@ -1,0 +1,17 @@
+/*
+ * Keeps an enrolled agent's record of trust in RAFT_FILE_TRUST for catalogd,
+ * which has no disk. Without it, the agent would trust only the CAs of ca_file
+ * after its next start.
+ *
+ * Threads  only the short worker uses the file, so calls keep their order
+ * Tests    tests/cluster/enroll_replace_test.py
+ */
+#ifndef RAFTD_KEPT_TRUST_H
+#define RAFTD_KEPT_TRUST_H
+
+#include "common/ipc/ipc.h"
+
+/* Handles Raft.KeepTrust and Raft.KeptTrust. */
+void on_kept_trust(struct daemon *, struct call *, const void *request);
+
+#endif
