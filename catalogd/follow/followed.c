@@ -5,8 +5,6 @@
 #include "catalogd/catalogd.h"
 #include "followed.h"
 
-_Static_assert(METHOD_COUNT <= UINT8_MAX, "a name has the method in one byte");
-
 union followed_request {
 	struct dc_specific_request all;
 	struct service_specific_request service;
@@ -98,6 +96,7 @@ followed_put_name(const struct catalogd *c, enum method method,
 		.filter = followed_options(c, method, request)->filter };
 	union followed_request copy;
 
+	assert(method <= UINT8_MAX); /* the reads come early in METHODS */
 	assert(type->size <= sizeof(copy));
 	memcpy(&copy, request, type->size);
 	memcpy((char *)&copy + c->forwarding.methods[method].options, &options,
