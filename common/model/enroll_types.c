@@ -47,6 +47,12 @@ enroll_is_role(struct slice role)
 }
 
 bool
+enroll_is_token_role(struct slice role)
+{
+	return (enroll_is_role(role) || slice_equal(role, ENROLL_DATACENTER));
+}
+
+bool
 enroll_is_name(struct slice name)
 {
 	for (size_t i = 0; i < name.size; i++) {
@@ -72,7 +78,7 @@ join_token_parse(struct slice text, struct join_token_parts *parts)
 	parts->role = slice_head(text, first);
 	parts->id = slice_tail(slice_head(text, second), first + 1);
 	parts->secret = slice_tail(text, second + 1);
-	return (enroll_is_role(parts->role) &&
+	return (enroll_is_token_role(parts->role) &&
 		enroll_is_digits(parts->id, JOIN_TOKEN_ID_DIGITS) &&
 		enroll_is_digits(parts->secret, JOIN_TOKEN_SECRET_DIGITS));
 }

@@ -18,6 +18,8 @@
 
 #define ENROLL_SERVER SLICE("server")
 #define ENROLL_CLIENT SLICE("client")
+/* The role of a join token that admits the first server of a datacenter. */
+#define ENROLL_DATACENTER SLICE("datacenter")
 
 /* An agent has this gossip tag once it has taken and saved a record of trust.
  * The value is the record's serial number. */
@@ -72,7 +74,8 @@ enum trust_step {
 /* AccessorID is that of its ACL token. JoinToken is an ID, and Address is where
  * the call came from; both are empty if an operator has added the machine. The
  * leader removes it when it has been absent for ForgetAfter, unless that is 0.
- * Only the record of a server stays after its removal. */
+ * The record of a removed server stays. A removed client's stays while its
+ * agent runs and a while after, and has that agent's NodeID if it was known. */
 #define ENROLLED_MACHINE(F) \
 	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
 	F(STR, _, role, "Role", NAME_BYTES_MAX, 0) \
@@ -83,6 +86,7 @@ enum trust_step {
 	F(DURATION, _, forget_after, "ForgetAfter", 0, JSON_DURATION_TEXT) \
 	F(TIME_PTR, _, absent_since, "AbsentSince", 0, JSON_OMITEMPTY) \
 	F(BOOL, _, is_removed, "Removed", 0, JSON_OMITEMPTY) \
+	F(STR, _, node_id, "NodeID", NAME_BYTES_MAX, WIRE_OMITEMPTY | JSON_SKIP) \
 	F(BYTES, _, digest, "Digest", 64, JSON_SKIP)
 
 /* The record of trust. A datacenter has one from the first replacement of its
@@ -113,10 +117,12 @@ enum trust_step {
 	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \
 	F(STRUCT, join_token, token, "JoinToken", 0, 0)
 
+/* Former is the Digest of the machine whose name is taken, if there is one. */
 #define MACHINE_ENTRY(F) \
 	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \
 	F(STRUCT, enrolled_machine, machine, "Machine", 0, 0) \
-	F(STRUCT, acl_token, token, "ACLToken", 0, 0)
+	F(STRUCT, acl_token, token, "ACLToken", 0, 0) \
+	F(BYTES, _, former, "Former", 64, WIRE_OMITEMPTY)
 
 /* --- The calls of machines. --- */
 
@@ -260,7 +266,9 @@ MUST_CHECK bool join_token_parse(struct slice, struct join_token_parts *);
 /* Returns a new ID or secret with this number of digits. */
 struct slice enroll_digits_new(size_t count, struct arena *);
 bool enroll_is_digits(struct slice, size_t count);
+/* These return whether a machine, or a join token, can have this role. */
 bool enroll_is_role(struct slice);
+bool enroll_is_token_role(struct slice);
 /* Returns whether a machine may join under this name. Such a name is valid in a
  * node identity, and is one label of DNS. */
 bool enroll_is_name(struct slice);

@@ -240,12 +240,15 @@
 	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) /* empty: all */ \
 	F(INC, agent_after, after, "", 0, 0)
 
-/* An operation on the keyrings of all members of one pool. */
+/* An operation on the keyrings of all members of one pool. If it is Direct, it
+ * goes straight to each member but the Excluded ones, and none passes it on. */
 #define SERF_KEYRING_REQUEST(F) \
 	F(STR, _, operation, "Operation", 16, 0) /* list install use remove */ \
 	F(STR, _, key, "Key", 64, 0) /* base64; not for list */ \
 	F(U64, _, relay_factor, "RelayFactor", 0, 0) \
-	F(BOOL, _, is_wan, "WAN", 0, 0)
+	F(BOOL, _, is_wan, "WAN", 0, 0) \
+	F(BOOL, _, is_direct, "Direct", 0, WIRE_OMITEMPTY) \
+	F(STRS, _, excluded, "Excluded", 0, WIRE_OMITEMPTY)
 
 /* The members' answers to a keyring operation, with the fields of Consul's
  * KeyringResponse. */
