@@ -277,6 +277,7 @@
 	X(Snapshot, Close,           raftd,    snapshot_handle,          empty,                       LOCAL,  ANYONE,        FROM(httpd)) \
 	X(Raft,    OpenSnapshot,     raftd,    raft_snapshot_open,       snapshot_opened,             LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    TrySnapshot,      catalogd, snapshot_piece,           empty,                       LOCAL,  ANYONE,        FROM(raftd)) \
+	X(Raft,    AmendSnapshot,    catalogd, amendment_request,        amendment,                   LOCAL,  ANYONE,        FROM(raftd)) \
 	\
 	X(Serf,    MemberChanged,    catalogd, serf_member,              empty,                       NOTICE, ANYONE,        FROM(gossipd)) \
 	X(Serf,    WANChanged,       catalogd, serf_member,              empty,                       NOTICE, ANYONE,        FROM(gossipd)) \

@@ -313,7 +313,23 @@
 	/* No data follows: it is the snapshot of the last Raft.TrySnapshot. */ \
 	F(BOOL, _, was_tried, "WasTried", 0, 0) \
 	/* In Raft.TrySnapshot: it was converted from a newer Consul's. */ \
-	F(BOOL, _, is_converted, "IsConverted", 0, WIRE_OMITEMPTY)
+	F(BOOL, _, is_converted, "IsConverted", 0, WIRE_OMITEMPTY) \
+	/* In Raft.TrySnapshot: Raft.AmendSnapshot will follow. */ \
+	F(BOOL, _, is_amended, "IsAmended", 0, WIRE_OMITEMPTY)
+
+/* raftd asks for the records that a restore stores in place of those that it
+ * has set aside (common/archive/amended.h). First is the number of records that
+ * it has got so far, and Accessor is that of Raft.OpenSnapshot. */
+#define AMENDMENT_REQUEST(F) \
+	F(U64, _, first, "First", 0, 0) \
+	F(STR, _, accessor, "Accessor", NAME_BYTES_MAX, 0)
+
+/* Next is the First of the next request, or 0 after the last records. The first
+ * reply has Lines for the user. */
+#define AMENDMENT(F) \
+	F(BYTES, _, data, "Data", 0, 0) \
+	F(U64, _, next, "Next", 0, 0) \
+	F(BYTES, _, lines, "Lines", 0, 0)
 
 /* From raftd: times of CLOCK_MONOTONIC in ns. LastContact: the entries before
  * this notice are all that the leader had committed then. Heard, on a follower:
@@ -371,7 +387,9 @@
 	F(STR, _, address, "Address", RAFT_NAME_BYTES_MAX, 0) /* "ip:port" */ \
 	F(STR, _, method, "Method", PEER_METHOD_BYTES_MAX, 0) /* "KVS.Get" */ \
 	F(BYTES, _, body, "Body", PEER_BODY_BYTES_MAX, 0) /* encoded request */ \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) /* of that server; "": ours */
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) /* of that server; "": ours */ \
+	F(BOOL, _, is_amended, "IsAmended", 0, WIRE_OMITEMPTY) /* a restore keeps the enrolled machines */ \
+	F(STR, _, accessor, "Accessor", NAME_BYTES_MAX, WIRE_OMITEMPTY) /* of the caller of such a restore */
 
 /* Edge.Issued: what auto_encrypt adds to the agent's files of TLS, in PEM. A
  * server has only the roots. Enrollment adds the CAs in Trusted to the files,
@@ -519,6 +537,8 @@
 	X(raft_peer, RAFT_PEER, "configEntry") \
 	X(raft_contact, RAFT_CONTACT, "RaftContact") \
 	X(snapshot_piece, SNAPSHOT_PIECE, "SnapshotPiece") \
+	X(amendment_request, AMENDMENT_REQUEST, "AmendmentRequest") \
+	X(amendment, AMENDMENT, "Amendment") \
 	X(raft_bootstrap, RAFT_BOOTSTRAP, "RaftBootstrap") \
 	X(raft_leave, RAFT_LEAVE, "RaftLeave") \
 	X(raft_change_request, RAFT_CHANGE_REQUEST, "RaftChange") \
