@@ -60,24 +60,40 @@ join_token_apply(struct state *s, const struct join_token_entry *e)
 
 /* --- Machines. `old` is the record with the entry's name, or NULL. --- */
 
+static void
+acl_token_delete(struct state *s, const struct enrolled_machine *m)
+{
+	const struct acl_token *token = acl_find(s, ACL_TOKENS, m->accessor_id);
+
+	if (token != NULL && !acl_is_builtin(ACL_TOKENS, token->accessor_id))
+		acl_remove(s, token);
+}
+
 /* The refusals are not final, because the leader explains the cause when the
  * machine repeats its call. */
 static enum err
 machine_join(struct state *s, const struct enrolled_machine *old,
     const struct machine_entry *e)
 {
+	bool has_former = old != NULL && !old->is_removed;
 	struct acl_token token = e->token;
 
 	if (join_token_find(s, &s->arena, e->machine.join_token) == NULL)
 		return (state_refuse(s, "the join token was just revoked"));
-	if ((old != NULL && !old->is_removed) ||
-	    node_find(s, &s->arena, e->machine.name) != NULL)
+	if ((has_former && (e->former.size == 0 ||
+			       !slice_equal(old->digest, e->former))) ||
+	    (slice_is(e->op, "join") &&
+		node_find(s, &s->arena, e->machine.name) != NULL))
 		return (state_refuse(s, "the name was just taken"));
 	if (!uuid_is_valid(token.accessor_id) ||
 	    !uuid_is_valid(token.secret_id) ||
 	    acl_find(s, ACL_TOKENS, token.accessor_id) != NULL ||
 	    acl_find_secret(s, token.secret_id) != NULL)
 		return (state_refuse(s, "the machine's ACL token is not new"));
+	if (has_former)
+		acl_token_delete(s, old);
+	if (slice_is(e->op, "replace"))
+		node_delete(s, e->machine.name);
 	token.indexes = (struct raft_index){ s->index, s->index };
 	acl_put(s, ACL_TOKENS, &token);
 	return (record_put(s, TABLE_MACHINES, &e->machine));
@@ -86,12 +102,9 @@ machine_join(struct state *s, const struct enrolled_machine *old,
 static enum err
 machine_remove(struct state *s, const struct enrolled_machine *old)
 {
-	const struct acl_token *token =
-	    acl_find(s, ACL_TOKENS, old->accessor_id);
 	struct enrolled_machine removed = *old;
 
-	if (token != NULL && !acl_is_builtin(ACL_TOKENS, token->accessor_id))
-		acl_remove(s, token);
+	acl_token_delete(s, old);
 	if (!slice_equal(old->role, ENROLL_SERVER))
 		return (record_delete(s, TABLE_MACHINES, old->name));
 	removed.is_removed = true;
@@ -117,7 +130,8 @@ machine_apply(struct state *s, const struct machine_entry *e)
 	bool is_same = old != NULL && !old->is_removed &&
 		       slice_equal(old->digest, m->digest);
 
-	if (slice_is(e->op, "join"))
+	if (slice_is(e->op, "join") || slice_is(e->op, "retake") ||
+	    slice_is(e->op, "replace"))
 		return (machine_join(s, old, e));
 	if (slice_is(e->op, "add"))
 		return (record_put(s, TABLE_MACHINES, m));

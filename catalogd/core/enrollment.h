@@ -31,6 +31,9 @@ MUST_CHECK enum err join_token_apply(
  *
  * join    store the machine and its ACL token. The leader has checked the join
  *         token and the name, but earlier entries may have changed both
+ * retake  the same although a node has the name, or the machine with the digest
+ *         Former. That machine's ACL token is deleted. It needs level 20
+ * replace the same as retake, and also delete the node
  * add     store the machine, or replace the one with its name
  * mark    set or clear AbsentSince
  * remove  delete the machine and its ACL token. A server's record stays

@@ -84,7 +84,7 @@ bool enroll_is_on(const struct catalogd *, struct call *);
  * that of gossip. */
 struct slice_list enroll_servers(
     struct catalogd *, bool wants_rpc, struct arena *);
-/* Returns what the state has under a name and a join token. */
+/* Returns the machine and the join token that the state has, and the time. */
 struct enroll_facts enroll_facts_of(struct catalogd *, struct call *,
     struct slice name, struct slice join_token);
 /* Count a refusal. Returns true, after failing the call, if it is one too many.

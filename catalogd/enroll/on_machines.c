@@ -12,28 +12,33 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "catalogd/core/enrollment.h"
+#include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
+#include "catalogd/core/service.h"
 #include "catalogd/core/trust.h"
+#include "common/archive/convert.h"
+#include "common/base/host_port.h"
+#include "common/base/ip.h"
 #include "common/base/uuid.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
 #include "common/log/log.h"
 
 #define ASK_DEADLINE SECONDS(5) /* of gossipd */
+#define NOT_READY    "the leader's gossipd is not ready"
 #define TOO_MANY                                                          \
 	"too many refused enrollment calls have come from this address; " \
 	"one a second is answered"
+
+/* --- Facts. --- */
 
 struct enroll_facts
 enroll_facts_of(struct catalogd *c, struct call *call, struct slice name,
     struct slice join_token)
 {
-	const struct member *m = members_find(&c->leader.members, name);
 	struct arena *arena = &call->arena;
 	struct enroll_facts f = {
 		.machine = machine_find(c->state, arena, name),
-		.has_node = node_find(c->state, arena, name) != NULL ||
-			    (m != NULL && !member_is_gone(&m->serf)),
 		.now = wall_now(),
 	};
 	struct join_token_parts parts;
@@ -43,6 +48,74 @@ enroll_facts_of(struct catalogd *c, struct call *call, struct slice name,
 	f.has_acl_token =
 	    f.machine != NULL &&
 	    acl_find(c->state, ACL_TOKENS, f.machine->accessor_id) != NULL;
+	return (f);
+}
+
+/* Returns the one spelling of an IP address, or an empty text. */
+static struct slice
+address_of(struct slice text, struct arena *arena)
+{
+	return (ip_text(ip_unmap(ip_parse(text)), arena));
+}
+
+static struct slice
+wan_address_of(const struct wan_server *s, struct arena *arena)
+{
+	struct host_and_port rpc;
+
+	return (host_port_split(s->address, &rpc) ? address_of(rpc.host, arena)
+						  : SLICE(""));
+}
+
+static enum enroll_liveness
+liveness_of(const struct members *all, const struct member *m)
+{
+	if (m == NULL || m->serf.status == MEMBER_NONE)
+		return (members_settled(all) ? LIVENESS_UNKNOWN
+					     : LIVENESS_UNSETTLED);
+	if (m->serf.status == MEMBER_FAILED || m->serf.status == MEMBER_LEFT)
+		return (LIVENESS_DEAD);
+	return (LIVENESS_ALIVE);
+}
+
+static void
+bearers_find(struct catalogd *c, struct slice name, struct arena *arena,
+    struct enroll_facts *f)
+{
+	const struct member *m = members_find(&c->leader.members, name);
+	const struct row *row = node_find(c->state, arena, name);
+
+	f->has_node = row != NULL || (m != NULL && !member_is_gone(&m->serf));
+	f->liveness = liveness_of(&c->leader.members, m);
+	if (m != NULL && m->serf.status != MEMBER_NONE)
+		f->member = (struct enroll_bearer){ member_tag(&m->serf, "id"),
+			address_of(m->serf.addr, arena), m->has_server_role };
+	if (row != NULL)
+		f->node = (struct enroll_bearer){ NODE_OF(row)->id,
+			address_of(NODE_OF(row)->address, arena),
+			service_find(c->state, arena, name, SERVICE_CONSUL) !=
+			    NULL };
+}
+
+static struct enroll_facts
+join_facts_of(
+    struct catalogd *c, struct call *call, const struct join_request *q)
+{
+	struct enroll_facts f =
+	    enroll_facts_of(c, call, q->name, q->join_token);
+	struct arena *arena = &call->arena;
+	const struct wan_server *s;
+
+	f.caller = address_of(sender_agent(c, call), arena);
+	bearers_find(c, q->name, arena, &f);
+	f.restored_s = (int64_t)index_of(c->state, INDEX_RESTORE_TIME);
+	f.has_laggards = laggards_are_here(c, LEVEL_TRUST);
+	f.is_primary = slice_equal_fold(q->name, dc_role_primary(c));
+	f.lacks_wan = c->daemon->config->serf_wan_port <= 0;
+	TAILQ_FOREACH(s, &c->router.servers, entry)
+		if (s->is_alive && slice_equal_fold(s->datacenter, q->name) &&
+		    !slice_equal(wan_address_of(s, arena), f.caller))
+			f.has_other_server = true;
 	return (f);
 }
 
@@ -81,13 +154,15 @@ bool
 enroll_refuse_flood(struct catalogd *c, struct call *call, const void *request)
 {
 	const struct join_request *q = request;
+	enum enroll_verdict verdict;
 	struct enroll_facts facts;
 
 	if (call->method != METHOD_Enroll_Join)
 		return (false);
-	facts = enroll_facts_of(c, call, q->name, q->join_token);
-	return (*enroll_refusal(enroll_judge_join(q, &facts)) != '\0' &&
-		enroll_throttle(c, call));
+	facts = join_facts_of(c, call, q);
+	verdict = enroll_judge_join(q, &facts);
+	return (*enroll_refusal(verdict) != '\0' &&
+		verdict != ENROLL_UNDECIDED && enroll_throttle(c, call));
 }
 
 bool
@@ -98,12 +173,16 @@ enroll_is_on(const struct catalogd *c, struct call *call)
 		    ENROLL_REFUSED "enrollment is off, because the server %s "
 				   "has no enroll.ca_key",
 		    c->daemon->config->node_name);
-	else if (!dc_role_has_tokens(c))
+	else if (dc_role_has_tokens(c))
+		return (true);
+	else if (c->daemon->config->keys.acl.enable_token_replication)
+		call_fail(call,
+		    "this datacenter has not copied the ACLs of the "
+		    "primary one yet");
+	else
 		call_fail(call,
 		    ENROLL_REFUSED "a secondary datacenter needs "
 				   "acl.enable_token_replication for it");
-	else
-		return (true);
 	return (false);
 }
 
@@ -116,6 +195,15 @@ struct joining {
 	const struct join_request *request;
 };
 
+static struct slice
+endpoint_text(struct slice ip, unsigned port, struct arena *arena)
+{
+	bool is_v6 = slice_find(ip, ':', 0) != SIZE_MAX;
+
+	return (arena_printf(arena, "%s%.*s%s:%u", is_v6 ? "[" : "",
+	    SLICE_ARGS(ip), is_v6 ? "]" : "", port));
+}
+
 struct slice_list
 enroll_servers(struct catalogd *c, bool wants_rpc, struct arena *arena)
 {
@@ -124,46 +212,63 @@ enroll_servers(struct catalogd *c, bool wants_rpc, struct arena *arena)
 	};
 	const struct member *m;
 
-	SERVERS_EACH(&c->leader.members, m) {
-		struct slice ip = m->serf.addr;
-		bool is_v6 = slice_find(ip, ':', 0) != SIZE_MAX;
-
+	SERVERS_EACH(&c->leader.members, m)
 		if (list.count < RAFT_SERVERS_MAX &&
 		    m->serf.status == MEMBER_ALIVE &&
 		    member_is_server(&m->serf, c->daemon->config->datacenter))
-			list.items[list.count++] =
-			    arena_printf(arena, "%s%.*s%s:%u", is_v6 ? "[" : "",
-				SLICE_ARGS(ip), is_v6 ? "]" : "",
-				wants_rpc ? member_port(&m->serf)
-					  : (unsigned)m->serf.port);
-	}
+			list.items[list.count++] = endpoint_text(m->serf.addr,
+			    wants_rpc ? member_port(&m->serf)
+				      : (unsigned)m->serf.port,
+			    arena);
+	return (list);
+}
+
+/* Returns the WAN gossip addresses of the primary datacenter's live servers. */
+static struct slice_list
+wan_servers(const struct catalogd *c, struct arena *arena)
+{
+	struct slice_list list = {
+		arena_array(arena, RAFT_SERVERS_MAX, sizeof(struct slice)), 0
+	};
+	const struct wan_server *s;
+
+	TAILQ_FOREACH(s, &c->router.servers, entry)
+		if (list.count < RAFT_SERVERS_MAX && s->is_alive &&
+		    slice_equal(s->datacenter, dc_role_primary(c)))
+			list.items[list.count++] = endpoint_text(
+			    wan_address_of(s, arena), s->gossip_port, arena);
+	slices_sort_unique(list.items, &list.count);
 	return (list);
 }
 
 /* `role` must be the one that the state has, for the token or the machine. */
 static struct join_reply
 reply_of(const struct joining *j, struct slice role, struct slice gossip_key,
-    const struct acl_token *token)
+    struct slice agent_token)
 {
 	const struct config *config = j->owner->daemon->config;
 	const struct enroll_keys *keys = &config->keys.enroll;
 	const struct state *state = j->owner->state;
 	struct join_reply reply = {
 		.gossip_key = gossip_key,
-		.agent_token = token->secret_id,
+		.agent_token = agent_token,
 		.dns_token =
 		    slice_or(trust_secret(state, "dns"), keys->dns_token),
 		.servers = enroll_servers(j->owner, false, &j->call->arena),
+		.address = address_of(
+		    sender_agent(j->owner, j->call), &j->call->arena),
 		.primary_datacenter = slice_of_text(config->primary_datacenter),
 		.consul_version = config->keys.consul_version,
 	};
 
-	if (slice_equal(role, ENROLL_SERVER)) {
+	if (slice_equal(role, ENROLL_SERVER) ||
+	    slice_equal(role, ENROLL_DATACENTER)) {
 		reply.ca_cert = keys->ca_cert;
 		reply.ca_key = keys->ca_key;
 		reply.backup_token =
 		    slice_or(trust_secret(state, "backup"), keys->backup_token);
 		reply.cert_ttl = keys->cert_ttl;
+		reply.wan_servers = wan_servers(j->owner, &j->call->arena);
 	}
 	return (reply);
 }
@@ -190,13 +295,14 @@ node_token_new(const struct joining *j, struct wall now)
 }
 
 static void
-machine_propose(const struct joining *j, const struct join_token *used,
-    struct wall now, struct slice gossip_key)
+machine_propose(const struct joining *j, const char *op,
+    const struct enroll_facts *f, struct slice gossip_key)
 {
 	struct call *call = j->call;
-	const struct acl_token token = node_token_new(j, now);
-	const struct machine_entry entry = {
-		.op = SLICE("join"),
+	const struct join_token *used = f->token;
+	const struct acl_token token = node_token_new(j, f->now);
+	struct machine_entry entry = {
+		.op = slice_of_text(op),
 		.machine = {
 			.name = j->request->name,
 			.role = used->role,
@@ -210,8 +316,10 @@ machine_propose(const struct joining *j, const struct join_token *used,
 		.token = token,
 	};
 	const struct join_reply reply =
-	    reply_of(j, used->role, gossip_key, &token);
+	    reply_of(j, used->role, gossip_key, token.secret_id);
 
+	if (f->machine != NULL && !f->machine->is_removed)
+		entry.former = f->machine->digest;
 	propose_call_with(j->owner, call, FSM_MACHINE | FSM_IGNORE_UNKNOWN,
 	    &machine_entry_type, &entry, &reply);
 }
@@ -225,11 +333,49 @@ machine_repeat(const struct joining *j, const struct enrolled_machine *m,
 	struct join_reply reply;
 
 	assert(token != NULL);
-	reply = reply_of(j, m->role, gossip_key, token);
+	reply = reply_of(j, m->role, gossip_key, token->secret_id);
 	log_info(ENROLL_LOG, "an enrolled machine has joined again",
 	    "node=%.*s role=%.*s from=%.*s", SLICE_ARGS(m->name),
 	    SLICE_ARGS(m->role), SLICE_ARGS(sender_agent(j->owner, j->call)));
 	call_answer(j->call, &join_reply_type, &reply);
+}
+
+static void
+datacenter_admit(const struct joining *j, const struct join_token *used,
+    struct slice gossip_key)
+{
+	const struct join_reply reply =
+	    reply_of(j, used->role, gossip_key, SLICE(""));
+
+	if (reply.wan_servers.count == 0) {
+		call_fail(j->call, NOT_READY);
+		return;
+	}
+	log_info(ENROLL_LOG, "admitted a datacenter",
+	    "datacenter=%.*s from=%.*s join_id=%.*s",
+	    SLICE_ARGS(j->request->name), SLICE_ARGS(reply.address),
+	    SLICE_ARGS(used->id));
+	call_answer(j->call, &join_reply_type, &reply);
+}
+
+static void
+admit(const struct joining *j, enum enroll_verdict verdict,
+    const struct enroll_facts *f, struct slice gossip_key)
+{
+	if (verdict == ENROLL_KNOWN) {
+		assert(f->machine != NULL);
+		machine_repeat(j, f->machine, gossip_key);
+		return;
+	}
+	assert(f->token != NULL);
+	if (verdict == ENROLL_FEDERATED)
+		datacenter_admit(j, f->token, gossip_key);
+	else if (verdict == ENROLL_RETAKEN)
+		machine_propose(j, "retake", f, gossip_key);
+	else if (verdict == ENROLL_REPLACING)
+		machine_propose(j, "replace", f, gossip_key);
+	else
+		machine_propose(j, "join", f, gossip_key);
 }
 
 /* The verdict comes last, so that the state cannot change before we act on it.
@@ -241,25 +387,22 @@ on_gossip_key(void *arg, const struct answer *answer)
 	const struct join_request *q = j->request;
 	struct catalogd *c = j->owner;
 	struct call *call = j->call;
-	struct enroll_facts facts =
-	    enroll_facts_of(c, call, q->name, q->join_token);
+	struct enroll_facts facts = join_facts_of(c, call, q);
 	enum enroll_verdict verdict = enroll_judge_join(q, &facts);
 	struct text key;
 
-	assert(verdict != ENROLL_NEW || facts.token != NULL);
-	assert(verdict != ENROLL_KNOWN || facts.machine != NULL);
 	if (forward_if_deposed(call))
 		return;
-	if (verdict != ENROLL_NEW && verdict != ENROLL_KNOWN)
+	if (verdict == ENROLL_UNDECIDED)
+		call_fail(call, "%s", enroll_refusal(verdict));
+	else if (*enroll_refusal(verdict) != '\0')
 		enroll_refuse(c, call, q->name, verdict);
 	else if (answer->err != ERR_OK || !c->leader.members.is_complete ||
 		 type_decode_all(
 		     &text_type, answer->body, &call->arena, &key) != ERR_OK)
-		call_fail(call, "the leader's gossipd is not ready");
-	else if (verdict == ENROLL_NEW)
-		machine_propose(j, facts.token, facts.now, key.value);
+		call_fail(call, NOT_READY);
 	else
-		machine_repeat(j, facts.machine, key.value);
+		admit(j, verdict, &facts, key.value);
 }
 
 void

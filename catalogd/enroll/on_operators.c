@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "catalogd/acl/audit.h"
+#include "catalogd/acl/dc_role.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "catalogd/core/enrollment.h"
@@ -17,11 +18,10 @@
 #include "signer.h"
 
 #define DAYS(count)	   SECONDS(INT64_C(count) * 24 * 3600)
-#define SERVER_TTL_DEFAULT DAYS(1)
+#define SERVER_TTL_DEFAULT DAYS(1) /* also for a datacenter */
 #define CLIENT_TTL_DEFAULT DAYS(30)
 #define FORGET_DEFAULT	   DAYS(90)
 #define DURATION_MAX	   DAYS(3650)
-#define BAD_ROLE	   "Role must be server or client"
 
 /* --- Join tokens. --- */
 
@@ -34,16 +34,23 @@ is_in_range(struct duration d)
 
 /* Returns NULL, or what is wrong with a request. */
 static const char *
-token_fault(const struct join_token_request *q)
+token_fault(const struct catalogd *c, const struct join_token_request *q)
 {
-	if (!enroll_is_role(q->role))
-		return (BAD_ROLE);
+	bool is_client = slice_equal(q->role, ENROLL_CLIENT);
+
+	if (!enroll_is_token_role(q->role))
+		return ("Role must be server or client, or datacenter");
+	if (slice_equal(q->role, ENROLL_DATACENTER) && !dc_role_is_primary(c))
+		return ("only the primary datacenter issues join tokens for "
+			"datacenters");
 	if (!is_in_range(q->ttl))
 		return ("TTL must be from 1s to 87600h");
 	if (!is_in_range(q->forget_after))
 		return ("ForgetAfter must be from 1s to 87600h");
-	if (q->forget_after.ns != 0 && slice_equal(q->role, ENROLL_SERVER))
+	if (q->forget_after.ns != 0 && !is_client)
 		return ("ForgetAfter is only for clients");
+	if (q->replaces_dead && !is_client)
+		return ("ReplaceDead is only for clients");
 	return (NULL);
 }
 
@@ -51,19 +58,20 @@ static struct join_token
 token_of(const struct catalogd *c, const struct join_token_request *q,
     struct slice secret, struct arena *arena)
 {
-	bool is_server = slice_equal(q->role, ENROLL_SERVER);
+	bool is_client = slice_equal(q->role, ENROLL_CLIENT);
 	struct duration ttl = q->ttl;
 	struct join_token token = { .role = q->role,
 		.description = q->description,
 		.forget_after = q->forget_after,
+		.replaces_dead = q->replaces_dead,
 		.digest = enroll_digest(secret, arena) };
 
 	do
 		token.id = enroll_digits_new(JOIN_TOKEN_ID_DIGITS, arena);
 	while (join_token_find(c->state, arena, token.id) != NULL);
 	if (ttl.ns == 0)
-		ttl = is_server ? SERVER_TTL_DEFAULT : CLIENT_TTL_DEFAULT;
-	if (token.forget_after.ns == 0 && !is_server)
+		ttl = is_client ? CLIENT_TTL_DEFAULT : SERVER_TTL_DEFAULT;
+	if (token.forget_after.ns == 0 && is_client)
 		token.forget_after = FORGET_DEFAULT;
 	token.created = token.expires =
 	    wire_time_of((struct wall){ .seconds = wall_now().seconds });
@@ -83,8 +91,8 @@ on_join_token_create(struct daemon *d, struct call *call, const void *request)
 
 	if (!enroll_is_on(c, call))
 		return;
-	if (token_fault(q) != NULL) {
-		call_fail(call, ENROLL_INVALID "%s", token_fault(q));
+	if (token_fault(c, q) != NULL) {
+		call_fail(call, ENROLL_INVALID "%s", token_fault(c, q));
 		return;
 	}
 	secret = enroll_digits_new(JOIN_TOKEN_SECRET_DIGITS, arena);
@@ -132,7 +140,7 @@ static const char *
 machine_fault(const struct catalogd *c, const struct machine_request *q)
 {
 	if (!enroll_is_role(q->role))
-		return (BAD_ROLE);
+		return ("Role must be server or client");
 	if (q->name.size == 0 || !x509_is_printable(q->name) ||
 	    slice_find(q->name, '*', 0) != SIZE_MAX)
 		return ("the name must be printable ASCII without *");

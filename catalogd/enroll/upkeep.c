@@ -10,6 +10,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/compare.h"
 #include "catalogd/core/enrollment.h"
+#include "catalogd/core/node.h"
 #include "catalogd/enroll/core/verdict.h"
 #include "common/log/log.h"
 
@@ -190,6 +191,8 @@ enroll_machine_changed(
 		    SLICE_ARGS(m->name), SLICE_ARGS(m->role),
 		    SLICE_ARGS(m->address), SLICE_ARGS(m->join_token),
 		    SLICE_ARGS(m->accessor_id));
+		if (node_find(c->state, &c->scratch, m->name) == NULL)
+			member_prune(c, m->name); /* of a dead predecessor */
 	}
 }
 

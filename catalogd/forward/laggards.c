@@ -5,6 +5,7 @@
 #include "catalogd/acl/dc_role.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
+#include "catalogd/core/enrollment.h"
 #include "catalogd/core/intention_entries.h"
 #include "catalogd/core/object.h"
 #include "catalogd/core/txn.h"
@@ -215,11 +216,31 @@ newer_verb(const void *member)
 	return (NULL);
 }
 
+static const char *
+if_for_datacenter(const void *role)
+{
+	return (slice_equal(*(const struct slice *)role, ENROLL_DATACENTER)
+		    ? ""
+		    : NULL);
+}
+
+static const char *
+newer_join_token(const void *row)
+{
+	const struct join_token *token = JOIN_TOKEN_OF(row);
+
+	if (token->replaces_dead)
+		return ("with ReplaceDead");
+	return (if_for_datacenter(&token->role) != NULL ? "for a datacenter"
+							: NULL);
+}
+
 /* clang-format off */
 #define CALL(method, type, member) \
 	0, METHOD_##method, ORDER_COUNT, offsetof(struct type, member)
 #define ROW(order, type, member) \
 	0, METHOD_COUNT, ORDER_##order, offsetof(struct type, member)
+#define WHOLE_ROW(order) 0, METHOD_COUNT, ORDER_##order, 0
 #define FIELDS(flag) flag, METHOD_COUNT, ORDER_COUNT, 0, NULL, ""
 
 /* Higher levels come first, so that a refusal names the highest need. Lifting
@@ -238,6 +259,9 @@ static const struct feature {
 } features[] = {
 	{ LEVEL_TRUST, CALL(Enroll_TrustSet, trust_request, trust.step), if_given, "replacing the CA or the tokens" },
 	{ LEVEL_TRUST, CALL(Enroll_TrustGet, dc_specific_request, options), always, "replacing the CA or the tokens" },
+	{ LEVEL_TRUST, CALL(Enroll_TokenCreate, join_token_request, role), if_for_datacenter, "a join token for a datacenter" },
+	{ LEVEL_TRUST, CALL(Enroll_TokenCreate, join_token_request, replaces_dead), if_true, "a join token with ReplaceDead" },
+	{ LEVEL_TRUST, WHOLE_ROW(JOIN_TOKENS), newer_join_token, "a join token " },
 	{ LEVEL_ENROLL, CALL(Enroll_TokenCreate, join_token_request, role), if_given, "a join token" },
 	{ LEVEL_ENROLL, CALL(Enroll_MachineAdd, machine_request, name), if_given, "an enrolled machine" },
 	{ LEVEL_ENROLL, CALL(Enroll_Join, join_request, name), if_given, "an enrolled machine" },

@@ -265,6 +265,7 @@ router_member(struct catalogd *c, const struct serf_member *m)
 		mark_up(s);
 	}
 	s->is_alive = m->status == MEMBER_ALIVE;
+	s->gossip_port = (uint16_t)m->port;
 	s->is_newer = member_is_newer(m);
 	s->acl_mode = acl_mode_of(m);
 	s->is_reported = true;

@@ -33,6 +33,7 @@ struct wan_server {
 	struct slice name;	/* "b1.dc2" */
 	struct slice datacenter;
 	struct slice address; /* "ip:port" of its RPC */
+	uint16_t gossip_port;
 	enum acl_mode acl_mode;
 	bool is_alive;	  /* according to gossip */
 	bool is_newer;	  /* it runs Consul 1.9 or later */

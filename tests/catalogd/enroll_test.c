@@ -110,6 +110,110 @@ only_its_secret_speaks_for_a_machine(void)
 	world_deinit(&w);
 }
 
+static enum enroll_verdict
+ask(const struct enroll_facts *f, const char *role, const char *node_id)
+{
+	return (enroll_judge_join(
+	    &(struct join_request){ .join_token = T("client." ID "." SECRET),
+		.role = T(role),
+		.name = T("web"),
+		.secret = T(OTHER),
+		.node_id = T(node_id) },
+	    f));
+}
+
+static void
+a_name_is_taken_back_only_from_the_callers_agent(void)
+{
+	const struct enroll_bearer own = { T("id"), T("10.0.0.1") };
+	struct join_token token;
+	struct enroll_facts f = { &token, .has_node = true,
+		.caller = own.address, .member = own };
+
+	world_init(&w);
+	token = token_until(100);
+	CHECK_EQ(ask(&f, "client", "id"), ENROLL_RETAKEN);
+	CHECK_EQ(ask(&f, "client", "other"), ENROLL_NAME_OF_NODE);
+	CHECK_EQ(ask(&f, "client", ""), ENROLL_NAME_OF_NODE);
+	f.has_laggards = true;
+	CHECK_EQ(ask(&f, "client", "id"), ENROLL_NEEDS_UPGRADE);
+	f.has_laggards = false;
+	f.node = own;
+	f.member.address = T("10.0.0.2");
+	CHECK_EQ(ask(&f, "client", "id"), ENROLL_NAME_OF_NODE);
+	f.member = (struct enroll_bearer){ 0 };
+	CHECK_EQ(ask(&f, "client", "id"), ENROLL_RETAKEN);
+	f.node.is_server = true;
+	CHECK_EQ(ask(&f, "client", "id"), ENROLL_NAME_OF_NODE);
+	token.role = ENROLL_SERVER;
+	CHECK_EQ(ask(&f, "server", "id"), ENROLL_RETAKEN);
+	world_deinit(&w);
+}
+
+static void
+only_a_restored_record_gives_way_to_a_live_agent(void)
+{
+	struct enrolled_machine m;
+	struct join_token token;
+	struct enroll_facts f = { &token, &m, .has_acl_token = true,
+		.has_node = true, .caller = T("10.0.0.1"),
+		.member = { T("id"), T("10.0.0.1") } };
+
+	world_init(&w);
+	token = token_until(100);
+	m = machine_of("client", OWN);
+	m.created = wire_time_of(at(50));
+	CHECK_EQ(ask(&f, "client", "id"), ENROLL_NAME_ENROLLED);
+	f.restored_s = 40;
+	CHECK_EQ(ask(&f, "client", "id"), ENROLL_NAME_ENROLLED);
+	f.restored_s = 60;
+	CHECK_EQ(ask(&f, "client", "id"), ENROLL_RETAKEN);
+	CHECK_EQ(ask(&f, "client", "other"), ENROLL_NAME_ENROLLED);
+	f.has_acl_token = false;
+	CHECK_EQ(ask(&f, "client", "id"), ENROLL_NAME_ENROLLED);
+	f.has_acl_token = true;
+	m.role = ENROLL_SERVER;
+	CHECK_EQ(ask(&f, "client", "id"), ENROLL_NAME_ENROLLED);
+	m.is_removed = true;
+	CHECK_EQ(ask(&f, "client", "id"), ENROLL_NAME_OF_SERVER);
+	token.role = ENROLL_SERVER;
+	CHECK_EQ(ask(&f, "server", "id"), ENROLL_RETAKEN);
+	world_deinit(&w);
+}
+
+static void
+a_token_replaces_only_its_own_dead_clients(void)
+{
+	struct enrolled_machine m;
+	struct join_token token;
+	struct enroll_facts f = { &token, &m, .has_acl_token = true,
+		.liveness = LIVENESS_DEAD, .now = at(10) };
+
+	world_init(&w);
+	token = token_until(100);
+	m = machine_of("client", OWN);
+	m.created = wire_time_of(at(0));
+	CHECK_EQ(ask(&f, "client", ""), ENROLL_NAME_ENROLLED);
+	token.replaces_dead = true;
+	CHECK_EQ(ask(&f, "client", ""), ENROLL_REPLACING);
+	f.liveness = LIVENESS_ALIVE;
+	CHECK_EQ(ask(&f, "client", ""), ENROLL_NAME_ENROLLED);
+	/* A client that has just enrolled is no member yet. */
+	f.liveness = LIVENESS_UNKNOWN;
+	CHECK_EQ(ask(&f, "client", ""), ENROLL_UNDECIDED);
+	f.now = at(30);
+	CHECK_EQ(ask(&f, "client", ""), ENROLL_REPLACING);
+	f.liveness = LIVENESS_UNSETTLED;
+	CHECK_EQ(ask(&f, "client", ""), ENROLL_UNDECIDED);
+	f.liveness = LIVENESS_DEAD;
+	f.has_acl_token = false;
+	CHECK_EQ(ask(&f, "client", ""), ENROLL_NAME_ENROLLED);
+	f.has_acl_token = true;
+	m.join_token = T("ba9876543210");
+	CHECK_EQ(ask(&f, "client", ""), ENROLL_NAME_ENROLLED);
+	world_deinit(&w);
+}
+
 static void
 texts_have_one_form(void)
 {
@@ -229,6 +333,35 @@ earlier_entries_can_void_a_join(void)
 }
 
 static void
+a_name_is_taken_only_from_the_machine_that_was_judged(void)
+{
+	struct machine_entry e = { T("retake"),
+		.token = {
+		    .accessor_id = T("33333333-3333-4333-8333-333333333333"),
+		    .secret_id = T("44444444-4444-4444-8444-444444444444") } };
+	const enum fsm_type type = FSM_MACHINE | FSM_IGNORE_UNKNOWN;
+
+	for (int is_dead = 0; is_dead < 2; is_dead++) {
+		world_init(&w);
+		token_change("set");
+		change("join", machine_of("client", OWN));
+		node_put(&w, "web", "10.0.0.1");
+		e.op = T(is_dead ? "replace" : "retake");
+		e.machine = machine_of("client", OTHER);
+		e.former = e.machine.digest;
+		apply(&w, type, &machine_entry_type, &e);
+		CHECK(
+		    refused(&w, "the name was just taken") && has_acl_token());
+		e.former = enroll_digest(T(OWN), &w.arena);
+		apply(&w, type, &machine_entry_type, &e);
+		CHECK(slice_equal(stored()->digest, e.machine.digest));
+		CHECK(!has_acl_token());
+		CHECK_EQ(state_count(&w.s, TABLE_NODES), !is_dead);
+		world_deinit(&w);
+	}
+}
+
+static void
 a_removal_spares_a_successor_and_one_that_came_back(void)
 {
 	struct enrolled_machine here, away;
@@ -278,10 +411,14 @@ main(void)
 {
 	RUN(a_token_admits_its_role_until_it_expires);
 	RUN(only_its_secret_speaks_for_a_machine);
+	RUN(a_name_is_taken_back_only_from_the_callers_agent);
+	RUN(only_a_restored_record_gives_way_to_a_live_agent);
+	RUN(a_token_replaces_only_its_own_dead_clients);
 	RUN(texts_have_one_form);
 	RUN(an_absent_client_is_forgotten_by_a_settled_leader);
 	RUN(each_address_has_a_burst_and_then_a_rate);
 	RUN(earlier_entries_can_void_a_join);
+	RUN(a_name_is_taken_only_from_the_machine_that_was_judged);
 	RUN(a_removal_spares_a_successor_and_one_that_came_back);
 	RUN(a_removed_server_stays_in_snapshots);
 	return (tap_done());

@@ -120,11 +120,11 @@ class Site:
     def call(self, method, server=None, source=None, **request):
         """Returns the reply, or the text of the error, of a call without a certificate."""
         context = ssl.create_default_context(cafile=self.ca)
-        address = ((server or self.alive()).address, 8300)
-        with socket.create_connection(address, 30, source and (source, 0)) as plain:
+        server = server or self.alive()
+        with socket.create_connection((server.address, 8300), 30, source and (source, 0)) as plain:
             plain.sendall(b"\7")
-            with context.wrap_socket(plain, server_hostname="server.dc1.consul") as peer:
-                body = {"Datacenter": "dc1", **request}
+            with context.wrap_socket(plain, server_hostname=f"server.{server.dc}.consul") as peer:
+                body = {"Datacenter": server.dc, **request}
                 peer.sendall(wire.pack({"ServiceMethod": method}) + wire.pack(body))
                 with peer.makefile("rb") as stream:
                     return wire.unpack(stream)["Error"] or wire.unpack(stream)

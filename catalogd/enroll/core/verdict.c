@@ -11,6 +11,7 @@
 #include "verdict.h"
 
 #define EXPIRED_KEPT_S (INT64_C(7) * 24 * 3600)
+#define FIRST_START_S  30 /* from a join until the agent is a member */
 #define LED_FOR_MAX    SECONDS(3600) /* before the leader forgets a client */
 
 struct slice
@@ -69,11 +70,95 @@ token_judge(const struct join_request *q, const struct enroll_facts *f)
 	return (ENROLL_NEW);
 }
 
+static enum enroll_verdict
+datacenter_judge(const struct join_request *q, const struct enroll_facts *f)
+{
+	enum enroll_verdict verdict = token_judge(q, f);
+
+	if (verdict != ENROLL_NEW)
+		return (verdict);
+	if (!enroll_is_name(q->name))
+		return (ENROLL_BAD_NAME);
+	if (f->is_primary)
+		return (ENROLL_NAME_OF_PRIMARY);
+	if (f->has_other_server)
+		return (ENROLL_NAME_OF_DATACENTER);
+	return (f->lacks_wan ? ENROLL_NO_WAN : ENROLL_FEDERATED);
+}
+
+/* Returns whether the agent that has the name is the caller's. Node IDs are no
+ * secrets, so the address is the proof, and the ID tells apart the machines
+ * behind one address. The node's address counts only without a member. */
+static bool
+is_own_agent(const struct join_request *q, const struct enroll_facts *f)
+{
+	if (q->node_id.size == 0 || f->caller.size == 0)
+		return (false);
+	if ((f->member.is_server || f->node.is_server) &&
+	    !slice_equal(q->role, ENROLL_SERVER))
+		return (false);
+	return (slice_equal(
+		    f->caller, slice_or(f->member.address, f->node.address)) &&
+		(slice_equal_fold(q->node_id, f->member.id) ||
+		    slice_equal_fold(q->node_id, f->node.id)));
+}
+
+/* A join token yields the gossip key, with which a member can be forged. So a
+ * record gives way only if it has come from a backup, and may be outdated. */
+static bool
+may_be_outdated(const struct join_request *q, const struct enroll_facts *f)
+{
+	return (f->restored_s > 0 &&
+		has_passed(f->machine->created, 1,
+		    (struct wall){ .seconds = f->restored_s }) &&
+		(slice_equal(f->machine->role, ENROLL_CLIENT) ||
+		    slice_equal(q->role, ENROLL_SERVER)));
+}
+
+/* Judge a request for the name of another enrolled machine. One whose ACL token
+ * is deleted was locked out, and must not return with a new secret. */
+static enum enroll_verdict
+successor_judge(const struct join_request *q, const struct enroll_facts *f)
+{
+	if (!f->has_acl_token)
+		return (ENROLL_NAME_ENROLLED);
+	if (may_be_outdated(q, f) && is_own_agent(q, f))
+		return (ENROLL_RETAKEN);
+	if (!f->token->replaces_dead || f->liveness == LIVENESS_ALIVE ||
+	    !slice_equal(f->machine->join_token, f->token->id) ||
+	    f->member.is_server || f->node.is_server)
+		return (ENROLL_NAME_ENROLLED);
+	if (f->liveness == LIVENESS_UNSETTLED ||
+	    (f->liveness == LIVENESS_UNKNOWN &&
+		!has_passed(f->machine->created, FIRST_START_S, f->now)))
+		return (ENROLL_UNDECIDED);
+	return (ENROLL_REPLACING);
+}
+
+static enum enroll_verdict
+name_judge(const struct join_request *q, const struct enroll_facts *f)
+{
+	if (!enroll_is_name(q->name))
+		return (ENROLL_BAD_NAME);
+	if (is_enrolled(f))
+		return (successor_judge(q, f));
+	/* The record of a removed server is what keeps it out of Raft. */
+	if (f->machine != NULL &&
+	    slice_equal(f->machine->role, ENROLL_SERVER) &&
+	    !slice_equal(q->role, ENROLL_SERVER))
+		return (ENROLL_NAME_OF_SERVER);
+	if (!f->has_node)
+		return (ENROLL_NEW);
+	return (is_own_agent(q, f) ? ENROLL_RETAKEN : ENROLL_NAME_OF_NODE);
+}
+
 enum enroll_verdict
 enroll_judge_join(const struct join_request *q, const struct enroll_facts *f)
 {
 	enum enroll_verdict verdict;
 
+	if (slice_equal(q->role, ENROLL_DATACENTER))
+		return (datacenter_judge(q, f));
 	if (!enroll_is_digits(q->secret, MACHINE_SECRET_DIGITS))
 		return (ENROLL_BAD_SECRET);
 	if (is_own_secret(q->secret, f)) {
@@ -83,14 +168,11 @@ enroll_judge_join(const struct join_request *q, const struct enroll_facts *f)
 	}
 	if ((verdict = token_judge(q, f)) != ENROLL_NEW)
 		return (verdict);
-	if (!enroll_is_name(q->name))
-		return (ENROLL_BAD_NAME);
-	if (is_enrolled(f))
-		return (ENROLL_NAME_ENROLLED);
-	/* The record of a removed server is what keeps it out of Raft. */
-	if (f->machine != NULL && !slice_equal(q->role, ENROLL_SERVER))
-		return (ENROLL_NAME_OF_SERVER);
-	return (f->has_node ? ENROLL_NAME_OF_NODE : ENROLL_NEW);
+	verdict = name_judge(q, f);
+	if (f->has_laggards &&
+	    (verdict == ENROLL_RETAKEN || verdict == ENROLL_REPLACING))
+		return (ENROLL_NEEDS_UPGRADE);
+	return (verdict);
 }
 
 enum enroll_verdict

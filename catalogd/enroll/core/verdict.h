@@ -16,6 +16,11 @@
 #define ENROLL_VERDICTS(X) \
 	X(NEW,   "")  /* record the machine */ \
 	X(KNOWN, "")  /* it is recorded, and has shown its secret */ \
+	X(RETAKEN,    "") /* record it under the name that its agent has */ \
+	X(REPLACING,  "") /* record it, and delete the dead client of that name */ \
+	X(FEDERATED,  "") /* admit a datacenter, and record nothing */ \
+	X(UNDECIDED,     "the leader cannot tell yet whether the client with this name is dead") /* not final */ \
+	X(NEEDS_UPGRADE, "taking a name that is in use needs proconsul 19.1.0 or later on all servers") \
 	X(BAD_SECRET,    "the machine's secret must have 64 hexadecimal digits") \
 	X(BAD_TOKEN,     "the join token is malformed; it has the form ROLE.ID.SECRET") \
 	X(WRONG_TOKEN,   "the join token is wrong, was revoked, or belongs to another cluster") \
@@ -25,6 +30,9 @@
 	X(NAME_ENROLLED, "another machine has enrolled under this name") \
 	X(NAME_OF_NODE,  "a node with this name exists") \
 	X(NAME_OF_SERVER, "this name belongs to a server that was removed, and only a server may take it") \
+	X(NAME_OF_PRIMARY, "this is the name of the primary datacenter; give the new one another") \
+	X(NAME_OF_DATACENTER, "a datacenter with this name has a live server; make a server's line there, or give the new datacenter another name") \
+	X(NO_WAN,        "the leader of the primary datacenter has no WAN gossip; set its ports.serf_wan") \
 	X(OTHER_ROLE,    "this machine has enrolled in another role") \
 	X(NOT_ENROLLED,  "this machine is not enrolled: it was removed, or the data was restored from before it enrolled") \
 	X(TOKEN_DELETED, "the ACL token of this machine was deleted") \
@@ -37,13 +45,36 @@ enum enroll_verdict {
 };
 /* clang-format on */
 
-/* What the state has under the name and the join token's ID of a request. */
+/* A member of the gossip pool, or a node of the catalog. */
+struct enroll_bearer {
+	struct slice id, address; /* both empty if there is none */
+	bool is_server;
+};
+
+enum enroll_liveness {
+	LIVENESS_ALIVE,	    /* the member is alive or leaving */
+	LIVENESS_DEAD,	    /* it has failed or left */
+	LIVENESS_UNKNOWN,   /* a settled list of members lacks it */
+	LIVENESS_UNSETTLED, /* a young list does */
+};
+
+/* What a server knows under the name and the join token's ID of a request. */
 struct enroll_facts {
 	const struct join_token *token;		/* or NULL */
 	const struct enrolled_machine *machine; /* or NULL */
 	bool has_acl_token;			/* the machine's exists */
 	bool has_node; /* in the catalog, or a member that has not left */
 	struct wall now;
+	struct slice caller; /* its address */
+	struct enroll_bearer member, node;
+	enum enroll_liveness liveness;
+	int64_t restored_s; /* when new servers got this state; or 0 */
+	bool
+	    has_laggards; /* some server could not apply the taking of a name */
+	/* For the name of a datacenter: */
+	bool is_primary;
+	bool has_other_server; /* alive, and not at the caller's address */
+	bool lacks_wan;	       /* this server does */
 };
 
 /* Returns the digest under which a secret is stored. */
