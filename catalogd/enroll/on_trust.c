@@ -148,10 +148,9 @@ on_trust_get(struct daemon *d, struct call *call, const void *request UNUSED)
 
 	if (!enroll_is_on(c, call))
 		return;
-	if (!members_have_answered(&c->leader.members)) {
-		call_fail(call, "the leader does not know all members yet");
-		return;
-	}
+	if (!members_have_answered(&c->leader.members))
+		waiting_add(&r, SLICE("the leader"),
+		    "it does not know all members yet");
 	if (stored != NULL)
 		r.trust = *stored;
 	absent_add(c, &r);

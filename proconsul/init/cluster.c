@@ -16,15 +16,14 @@ struct cluster {
 	const struct json *policies, *tokens;
 };
 
-/* On failure run->why is set. */
+/* Let run->client lead to HOST:PORT. On failure run->why is set. */
 static bool
-server_reach(struct init *init, const struct machine *m, struct cluster *c)
+client_open(struct init *init, const char *host)
 {
 	struct run *run = init->run;
 	struct pair_paths cli = pair_paths_of(run, init_path(init, INIT_CLI));
 	const struct client_options options = {
-		.http_addr = run_printf(
-		    run, "https://%s:" INIT_HTTPS_PORT, machine_host(run, m)),
+		.http_addr = run_printf(run, "https://%s", host),
 		.token_file = init_path(init, INIT_MANAGEMENT),
 		.ca_file = init_path(init, INIT_CA ".pem"),
 		.client_cert = cli.certificate,
@@ -37,7 +36,17 @@ server_reach(struct init *init, const struct machine *m, struct cluster *c)
 	if ((run->client = client_new(&options, &run->why)) == NULL)
 		return (false);
 	client_set_timeout(run->client, ASK_TIMEOUT);
-	return ((c->policies = doc_get(run, policy_kind.list_path)) != NULL &&
+	return (true);
+}
+
+static bool
+server_reach(struct init *init, const struct machine *m, struct cluster *c)
+{
+	struct run *run = init->run;
+
+	return (client_open(init, run_printf(run, "%s:" INIT_HTTPS_PORT,
+				      machine_host(run, m))) &&
+		(c->policies = doc_get(run, policy_kind.list_path)) != NULL &&
 		(c->tokens = doc_get(run, token_kind.list_path)) != NULL);
 }
 
@@ -64,6 +73,27 @@ const char *
 cluster_connect(struct init *init)
 {
 	return (cluster_reach(init, &(struct cluster){ .run = init->run }));
+}
+
+const char *
+cluster_connect_any(struct init *init)
+{
+	struct run *run = init->run;
+	char *rest = run_printf(run, "%s", env_servers(init));
+	const char *misses = "";
+
+	if (*rest == '\0')
+		return (cluster_connect(init));
+	for (const char *host; (host = strsep(&rest, " ")) != NULL;) {
+		if (*host == '\0')
+			continue;
+		if (client_open(init, host) &&
+		    doc_get(run, "/v1/acl/token/self") != NULL)
+			return (NULL);
+		misses = run_printf(run, "%s    %s: %s\n", misses, host,
+		    run_keep(run, &run->why));
+	}
+	return (misses);
 }
 
 static int

@@ -3,41 +3,56 @@
 #include <sys/param.h>
 
 #include "common/base/called.h"
-#include "common/base/file.h"
+#include "common/base/uuid.h"
 #include "init.h"
-#include "proconsul/lib/client_servers.h"
 #include "proconsul/lib/files.h"
 #include "texts.h"
 
-#define PROMETHEUS INIT_ADMIN "/prometheus/"
-/* Nobody is to look after the CA of a cluster that renews by itself. */
-#define ENROLLING_AUTHORITY_DAYS 7305
-
-static int
-text_add(struct init *init, enum output_kind kind, const char *name,
-    struct buf *text)
+static bool
+derives(const struct init *init)
 {
-	return (output_add(
-	    init, kind, name, slice_of_text(run_keep(init->run, text))));
+	return (init->is_enrolling || init->is_refreshing);
+}
+
+/* Returns the kind of a file that has a copy of a secret or of the CA. */
+static enum output_kind
+copy_kind(const struct init *init)
+{
+	return (derives(init) ? OUTPUT_CHANGING : OUTPUT_FIXED);
 }
 
 static int
 secret_add(struct init *init, const char *name, enum init_use use)
 {
-	return (output_add(init, OUTPUT_FIXED, name,
+	return (output_add(init, copy_kind(init), name,
 	    arena_printf(&init->run->arena, "%s\n", init->tokens[use].secret)));
 }
 
-/* Returns what can be read of a regular file below DIR; "" if there is none. */
-static const char *
-text_on_disk(const struct init *init, const char *name)
+/* An operator may have put another token there. Its accessor ID is not known
+ * until the cluster is asked, and the old one may belong to a token that lives.
+ */
+static int
+management_follow(struct init *init)
 {
-	const char *path = init_path(init, name);
-	struct buf text = { 0 };
+	const char *path = init_path(init, INIT_MANAGEMENT), *text;
+	struct init_token *token = &init->tokens[INIT_USE_MANAGEMENT];
+	struct run *run = init->run;
+	struct slice secret;
 
-	if (!path_is_special(path))
-		(void)file_read(path, ARGUMENT_FILE_BYTES_MAX, &text);
-	return (run_keep(init->run, &text));
+	if (!derives(init) || !path_is_taken(path))
+		return (0);
+	if ((text = run_read_text(run, path)) == NULL)
+		return (run_fail(run, "Error reading the management token"));
+	secret = slice_trim_space(slice_of_text(text));
+	if (slice_is(secret, token->secret))
+		return (0);
+	if (!uuid_is_valid(secret))
+		return (say_error("%s must hold only the SecretID of a "
+				  "management token. Nothing was changed.",
+		    path));
+	token->accessor = init_token_new(run).accessor;
+	token->secret = arena_text(&run->arena, secret);
+	return (0);
 }
 
 /* --- Certificates. A pair's key is written first, and they are named below
@@ -69,6 +84,8 @@ folders_plan_authority(struct init *init)
 	bool may_be_new = init->is_first || init->renews;
 	const char *text;
 
+	if (management_follow(init) != 0)
+		return (1);
 	if (init->is_enrolling)
 		charter.validity.days = ENROLLING_AUTHORITY_DAYS;
 	if (may_be_new && pair_taken(paths) == NULL) {
@@ -155,8 +172,9 @@ days_of(const struct init *init, const struct machine *m)
 static int
 authority_copy(struct init *init, const char *name)
 {
-	return (output_add(init, init->renews ? OUTPUT_CHANGING : OUTPUT_FIXED,
-	    name, init->authority.certificate));
+	return (
+	    output_add(init, init->renews ? OUTPUT_CHANGING : copy_kind(init),
+		name, init->authority.certificate));
 }
 
 /* Make a new pair if it is missing or to be renewed, and else check it. */
@@ -175,10 +193,13 @@ pair_provide(struct init *init, const struct order *order,
 		if (issue_check(init->authority.certificate, pair, &run->why) ==
 		    ERR_OK)
 			return (0);
-		run_fail(run, "Error checking %s with %s", paths.certificate,
-		    ca.certificate);
-		init->stale_count++;
-		return (0);
+		if (!derives(init)) {
+			run_fail(run, "Error checking %s with %s",
+			    paths.certificate, ca.certificate);
+			init->stale_count++;
+			return (0);
+		}
+		buf_reset(&run->why);
 	}
 	if (init->authority.key.size == 0 &&
 	    pair_read_authority(run, ca, &init->authority) != 0)
@@ -215,10 +236,10 @@ identity_plan(struct init *init, const struct machine *m)
 {
 	const char *name = run_printf(init->run, "%s/" FILE_MACHINE, m->name);
 	const char *text = identity_text(init, m, init->gossip_key);
-	enum output_kind kind = OUTPUT_FIXED;
+	enum output_kind kind = copy_kind(init);
 
 	if (init->next_key != NULL) {
-		if (strcmp(text_on_disk(init, name), text) == 0)
+		if (strcmp(init_text_on_disk(init, name), text) == 0)
 			kind = OUTPUT_CHANGING;
 		text = identity_text(init, m, init->next_key);
 	}
@@ -312,57 +333,6 @@ folders_delete(struct init *init, const struct machine *m)
 
 /* --- The operator's folder. --- */
 
-/* Returns the server that admin/env names, or else the first. */
-static const struct machine *
-contact_recall(const struct init *init)
-{
-	const char *env = text_on_disk(init, INIT_ADMIN "/env");
-
-	for (const struct machine *m = init->machines; m != NULL; m = m->next)
-		if (machine_is_server(m) &&
-		    strstr(env, run_printf(init->run, "https://%s:",
-				    machine_host(init->run, m))) != NULL)
-			return (m);
-	return (machines_first_server(init));
-}
-
-static const char *
-servers_text(const struct init *init)
-{
-	struct buf text = { 0 };
-
-	for (const struct machine *m = init->machines; m != NULL; m = m->next)
-		if (machine_is_server(m))
-			buf_printf(&text, "%s%s:" INIT_HTTPS_PORT,
-			    text.size > 0 ? " " : "",
-			    machine_host(init->run, m));
-	return (run_keep(init->run, &text));
-}
-
-/* Unlike a token file, CONSUL_HTTP_TOKEN gives way to -token. */
-static int
-env_plan(struct init *init)
-{
-	const char *root = quotable_path(init->run, init->folder);
-
-	if (root == NULL)
-		return (1);
-	if (init->contact == NULL)
-		init->contact = contact_recall(init);
-	return (output_add(init, OUTPUT_CHANGING, INIT_ADMIN "/env",
-	    arena_printf(&init->run->arena,
-		"%sexport CONSUL_HTTP_ADDR=\"https://%s:" INIT_HTTPS_PORT "\"\n"
-		"export " SERVERS_VARIABLE "=\"%s\"\n"
-		"export CONSUL_CACERT=\"%s/" INIT_CA ".pem\"\n"
-		"export CONSUL_CLIENT_CERT=\"%s/" INIT_CLI ".pem\"\n"
-		"export CONSUL_CLIENT_KEY=\"%s/" INIT_CLI "-key.pem\"\n"
-		"export CONSUL_HTTP_TOKEN=\"$(cat \"%s/" INIT_MANAGEMENT
-		"\")\"\n"
-		"unset CONSUL_HTTP_TOKEN_FILE\n",
-		texts_heading(init), machine_host(init->run, init->contact),
-		servers_text(init), root, root, root, root)));
-}
-
 static int
 cli_plan(struct init *init, const struct order *order)
 {
@@ -384,25 +354,15 @@ cli_plan(struct init *init, const struct order *order)
 static int
 prometheus_plan(struct init *init, const struct order *order)
 {
-	const struct pair_paths names = { PROMETHEUS "cert.pem",
-		PROMETHEUS "key.pem" };
-	struct buf text = { 0 };
+	const struct pair_paths names = { INIT_PROMETHEUS "cert.pem",
+		INIT_PROMETHEUS "key.pem" };
 	struct pem_pair pair;
 
-	if (pair_provide(init, order, names, &pair) ||
-	    secret_add(init, PROMETHEUS "token", INIT_USE_PROMETHEUS) ||
-	    authority_copy(init, PROMETHEUS "ca.pem"))
-		return (1);
-	buf_put_text(&text, "[\n");
-	for (const struct machine *m = init->machines; m != NULL; m = m->next)
-		buf_printf(&text,
-		    "  {\"targets\": [\"%s:" INIT_HTTPS_PORT "\"], \"labels\": "
-		    "{\"instance\": \"%s\", \"dc\": \"%s\"}}%s\n",
-		    machine_host(init->run, m), m->name,
-		    init->common.datacenter, m->next != NULL ? "," : "");
-	buf_put_text(&text, "]\n");
 	return (
-	    text_add(init, OUTPUT_CHANGING, PROMETHEUS "targets.json", &text));
+	    pair_provide(init, order, names, &pair) ||
+	    secret_add(init, INIT_PROMETHEUS "token", INIT_USE_PROMETHEUS) ||
+	    authority_copy(init, INIT_PROMETHEUS "ca.pem") ||
+	    targets_plan(init, NULL));
 }
 
 int

@@ -6,6 +6,8 @@
  *	record.c    DIR/admin/record: settings, machines and tokens
  *	machines.c  checks of the machines
  *	folders.c   the files of each folder
+ *	env.c       the operator's env, and the targets of Prometheus
+ *	retired.c   the CAs and tokens that have been replaced
  *	texts.c     the text of the configuration
  *	output.c    comparing files with the disk, and writing them
  *	cluster.c   adding and removing machines in the running cluster
@@ -22,6 +24,7 @@
 #ifndef PROCONSUL_INIT_H
 #define PROCONSUL_INIT_H
 
+#include "common/model/enroll_types.h"
 #include "proconsul/commands/tls_agents.h"
 #include "proconsul/commands/tls_pair.h"
 
@@ -31,6 +34,8 @@
 #define INIT_MANAGEMENT INIT_ADMIN "/management.token"
 #define INIT_CA		INIT_ADMIN "/ca"
 #define INIT_CLI	INIT_ADMIN "/cli"
+#define INIT_ENV	INIT_ADMIN "/env"
+#define INIT_PROMETHEUS INIT_ADMIN "/prometheus/"
 
 /* Defaults. */
 #define INIT_DATACENTER "dc1"
@@ -40,7 +45,10 @@
 
 #define INIT_HTTPS_PORT	   "8501"
 #define INIT_MACHINES_PATH "/v1/operator/enroll/machines"
+#define INIT_TRUST_PATH	   "/v1/operator/enroll/trust"
 #define INIT_NEEDS_YOU	   2 /* exit status */
+/* Nobody is to look after the CA of a cluster that renews by itself. */
+#define ENROLLING_AUTHORITY_DAYS 7305
 
 struct init_token {
 	const char *accessor, *secret;
@@ -77,6 +85,9 @@ struct init {
 	bool is_folder_new; /* init_lock() has made it */
 	/* `enroll` is at work: machines get no folders and no certificates. */
 	bool is_enrolling;
+	/* `enroll replace` or `refresh` is at work, on either kind of folder.
+	 */
+	bool is_refreshing;
 	/* The record. */
 	bool is_of_enroll;   /* `enroll create` has begun it */
 	struct order common; /* datacenter, domain */
@@ -135,6 +146,10 @@ const char *machine_rules(struct run *, const struct machine *);
 
 /* --- folders.c --- */
 
+/* `init` names a file that disagrees with the record or the CA. `enroll`
+ * instead takes ca.pem, ca-key.pem and management.token as the only source, and
+ * writes the other files anew. The first certificate in ca.pem signs. */
+
 /* Read the CA, or add a new one to the outputs. */
 int folders_plan_authority(struct init *);
 /* Set first_day and last_day from -days and the end of the CA. */
@@ -145,6 +160,37 @@ int folders_plan(struct init *);
 int folders_save(struct init *);
 /* Delete the files of a machine. Those that init did not write stay. */
 int folders_delete(struct init *, const struct machine *);
+
+/* --- env.c --- */
+
+int env_plan(struct init *);
+/* Returns the servers that env lists, as HOST:PORT with blanks between. */
+const char *env_servers(const struct init *);
+/* Add the targets of Prometheus to the outputs: these members of the cluster,
+ * or with NULL the machines of the record. */
+int targets_plan(struct init *, const struct json *members);
+
+/* --- retired.c --- */
+
+/* Add what the folder knows to be retired to the lists of a record. */
+int retired_read(struct init *, struct enroll_trust *);
+/* Add the CAs and the digests of tokens of one record to the lists of another.
+ */
+void retired_add(
+    struct arena *, struct enroll_trust *, const struct enroll_trust *more);
+int retired_save(struct init *, const struct enroll_trust *);
+/* Returns the accessor IDs of the cluster's own tokens, by their use. */
+struct pair_list init_accessors(struct init *);
+/* Get and set the record of trust of a datacenter, which may be "". A new
+ * record gets a serial number above that of the report. On failure run->why is
+ * set. */
+MUST_CHECK bool trust_get(
+    struct run *, const char *datacenter, struct trust_report *);
+MUST_CHECK bool trust_put(struct run *, const char *datacenter,
+    const struct trust_report *, struct enroll_trust);
+/* If the folder has retired anything and the cluster has no record of trust,
+ * give it one, so that a restore brings none of that back. */
+int folder_trust_restore(struct init *);
 
 /* --- output.c --- */
 
@@ -161,6 +207,8 @@ int init_lock(struct init *);
 void init_unlock(const struct init *);
 /* Returns the path of a name below DIR. */
 const char *init_path(const struct init *, const char *name);
+/* Returns what can be read of a regular file below DIR; "" if there is none. */
+const char *init_text_on_disk(const struct init *, const char *name);
 /* Note a file below DIR for outputs_write(), unless it has this content. */
 int output_add(
     struct init *, enum output_kind, const char *name, struct slice content);
@@ -173,6 +221,8 @@ int outputs_write(struct init *);
 /* Let run->client lead to a server, with the management token. Returns NULL
  * once one answers, or else a line for each on why not. */
 const char *cluster_connect(struct init *);
+/* The same, but it also tries the servers that env lists. */
+const char *cluster_connect_any(struct init *);
 /* Create the tokens of new machines and change the gossip key, if either is
  * due, and note that in the record. Returns INIT_NEEDS_YOU if the cluster does
  * not answer for new machines. */

@@ -20,6 +20,17 @@ init_path(const struct init *init, const char *name)
 	return (run_printf(init->run, "%s/%s", init->folder, name));
 }
 
+const char *
+init_text_on_disk(const struct init *init, const char *name)
+{
+	const char *path = init_path(init, name);
+	struct buf text = { 0 };
+
+	if (!path_is_special(path))
+		(void)file_read(path, ARGUMENT_FILE_BYTES_MAX, &text);
+	return (run_keep(init->run, &text));
+}
+
 int
 init_lock(struct init *init)
 {
@@ -34,7 +45,8 @@ init_lock(struct init *init)
 		return (0);
 	close(init->lock);
 	return (say_error("Another %s is at work in %s",
-	    init->is_enrolling ? "enroll" : "init", init->folder));
+	    init->is_enrolling || init->is_refreshing ? "enroll" : "init",
+	    init->folder));
 }
 
 void
@@ -119,7 +131,7 @@ outputs_write(struct init *init)
 			continue;
 		errno_put(&init->run->why, errno);
 		run_fail(init->run, "Error writing %s", o->path);
-		if (init->is_enrolling)
+		if (init->is_enrolling || init->is_refreshing)
 			return (say_error(
 			    "Mend the cause, and run the same command again."));
 		return (say_error("Copy nothing yet. Mend the cause, and run "

@@ -27,6 +27,7 @@ struct client {
 	int started_count;		 /* calls in `multi` */
 	LIST_HEAD(, call) pausing;	 /* before they are sent again */
 	bool has_streamed;		 /* in this client_wait() */
+	bool has_answered;		 /* its target, to any call */
 };
 
 /* Where a call goes. It is the client's target until a redirect. */

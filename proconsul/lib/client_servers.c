@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "client_call.h"
+#include "client_env.h"
 #include "client_servers.h"
 #include "say.h"
 
@@ -77,6 +78,7 @@ client_allow_others(struct client *c, const struct client_options *o)
 	if (list == NULL || c->target.unix_path != NULL ||
 	    (o->http_addr != NULL && *o->http_addr != '\0'))
 		return;
+	list = env_file_extend(arena, list, o);
 	rest = arena_text(arena, slice_of_text(list));
 	hosts = arena_array(arena, strlen(list) / 2 + 1, sizeof(*hosts));
 	for (const char *host; (host = strsep(&rest, " ")) != NULL;) {
@@ -112,6 +114,7 @@ client_settle(struct client *c)
 	if (c->others.has_moved)
 		say_error("The server %s answers instead.", c->target.host);
 	c->others.has_moved = false;
+	c->has_answered = true;
 	c->others.count = 0;
 }
 

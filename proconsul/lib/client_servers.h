@@ -3,7 +3,8 @@
  *
  * The `env` of init lists the servers in SERVERS_VARIABLE, as HOST:PORT with
  * blanks between. The list counts only if CONSUL_HTTP_ADDR names one of them,
- * so the token of another cluster never goes there.
+ * so the token of another cluster never goes there. client_env.h adds the
+ * servers that have come since the shell has read that file.
  *
  * Order  a client moves on only until it has sent its first byte of a request.
  *        So no write is repeated, and all requests of a run go to one agent

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
+#include "client_env.h"
 #include "client_servers.h"
 #include "command.h"
 #include "common/base/advice.h"
@@ -125,6 +126,9 @@ parse_and_work(struct run *run, int argc, char **argv)
 		run->argc = argc;
 		run->argv = argv;
 		status = spec->work(run, options);
+		if (env_file_suits(spec->usage))
+			env_file_follow(
+			    run, env_file_path(&run->arena, options));
 	}
 	run_deinit(run);
 	free(options);

@@ -137,6 +137,8 @@
 	    "Runs the proxy of a service, with the token of its file")         \
 	X("debug",                     debug_spec,                             \
 	    "Records an archive for debugging")                                \
+	X("enroll accept",             enroll_accept_spec,                     \
+	    "Gives this server the new secrets of a replacement")              \
 	X("enroll create",             enroll_create_spec,                     \
 	    "Makes this machine the first server of a secured cluster")        \
 	X("enroll enable",             enroll_enable_spec,                     \
@@ -145,8 +147,12 @@
 	    "Adds this machine to a cluster, with a join token")               \
 	X("enroll list",               enroll_list_spec,                       \
 	    "Lists the enrolled machines")                                     \
+	X("enroll refresh",            enroll_refresh_spec,                    \
+	    "Brings the operator's folder up to date")                         \
 	X("enroll remove",             enroll_remove_spec,                     \
 	    "Removes an enrolled machine")                                     \
+	X("enroll replace",            enroll_replace_spec,                    \
+	    "Replaces the CA, the cluster's tokens or the gossip key")         \
 	X("enroll token create",       enroll_token_create_spec,               \
 	    "Creates a join token, and prints its line")                       \
 	X("enroll token list",         enroll_token_list_spec,                 \

@@ -1,0 +1,171 @@
+/* `enroll replace`: its flags, and the order of the work; see replace.h. */
+#include <unistd.h>
+
+#include "common/base/called.h"
+#include "proconsul/lib/files.h"
+#include "replace.h"
+
+/* clang-format off */
+#define ENROLL_REPLACE_OPTIONS(F)                                              \
+	FOLDER_OPTION(F)                                                       \
+	F(LIST, skipped, "skip", "name", { 0 },                                \
+	    "Do not wait for this machine or datacenter, which is then cut "   \
+	    "off. May be repeated.")                                           \
+	F(DURATION, timeout, "timeout", "duration", { 0 },                     \
+	    "Stop waiting after this time, with the status 2. By default it "  \
+	    "waits for ever.")
+OPTIONS(enroll_replace_options, ENROLL_REPLACE_OPTIONS, NO_CLIENT_FLAGS)
+/* clang-format on */
+
+static int
+arguments_take(const struct run *run, struct replacing *r)
+{
+	for (int i = 0; i < run->argc; i++) {
+		struct slice word = slice_of_text(run->argv[i]);
+
+		if (slice_starts_with(word, SLICE("-")))
+			return (say_error("Put the flags before ca, tokens, "
+					  "gossip-key or all."));
+		if (!slice_is_among(word, "ca tokens gossip-key all"))
+			return (say_error("Only ca, tokens, gossip-key or all "
+					  "can be replaced."));
+		r->wants_ca |= slice_is_among(word, "ca all");
+		r->wants_tokens |= slice_is_among(word, "tokens all");
+		r->wants_key |= slice_is_among(word, "gossip-key all");
+	}
+	return (0);
+}
+
+/* A run that was killed may have left a mixture of old and new files, so they
+ * are written again before they are used. */
+static int
+resume(struct replacing *r)
+{
+	const struct replacement *p = &r->plan;
+
+	if (plan_read(r) != 0)
+		return (1);
+	if ((r->wants_ca && p->key.size == 0) ||
+	    (r->wants_tokens && p->old_tokens.count < INIT_USE_COUNT) ||
+	    (r->wants_key && !p->changes_key))
+		return (say_error(ADVICE(
+		    "The replacement of other secrets is not finished. First "
+		    "run `proconsul enroll replace` without arguments.")));
+	printf("==> Going on with the replacement in %s\n",
+	    init_path(&r->folder, PLAN_FILE));
+	return ((p->is_switched ? plan_switch(r)
+				: folders_plan_authority(&r->folder)) ||
+		folder_connect(&r->folder));
+}
+
+static int
+key_change(struct init *folder)
+{
+	return (folder_derive(folder) || gossip_key_change(folder));
+}
+
+static void
+result_print(const struct replacing *r)
+{
+	const char *admin = init_path(&r->folder, INIT_ADMIN);
+
+	printf("==> Replaced %s%s%s\n", r->plan.key.size > 0 ? "the CA" : "",
+	    r->plan.key.size > 0 && r->plan.old_tokens.count > 0 ? " and " : "",
+	    r->plan.old_tokens.count == 0 ? ""
+	    : r->plan.old_tokens.count < INIT_USE_COUNT
+		? "the deleted tokens"
+		: "the cluster's tokens");
+	if (r->plan.key.size > 0)
+		printf(ADVICE("All join tokens have ended. Make new lines with "
+			      "`proconsul enroll token create`.\n"));
+	if (!r->folder.is_of_enroll)
+		printf(
+		    ADVICE("Run `proconsul enroll enable` before you copy the "
+			   "folder of a machine again.\n"));
+	printf(
+	    "Renew your safe copy of %s/, since a recovery needs it as it is "
+	    "now.\nThen run in each shell: . %s/env\n",
+	    admin, run_word(r->folder.run, admin));
+}
+
+static int
+plan_follow(struct replacing *r)
+{
+	struct init *folder = &r->folder;
+	const char *path = init_path(folder, PLAN_FILE);
+	int status = plan_tokens_create(r);
+
+	if (status == 0)
+		status = steps_run(r);
+	if (status == 0)
+		status = plan_finish(r) ||
+			 (r->plan.changes_key && key_change(folder));
+	fflush(stdout);
+	if (status != 0) {
+		say_error(
+		    ADVICE("The replacement is not finished, and the cluster "
+			   "works meanwhile. To go on, run:\n"
+			   "    proconsul enroll replace -dir=%s"),
+		    run_word(folder->run, folder->folder));
+		return (status);
+	}
+	if (unlink(path) != 0)
+		return (say_error("Error deleting %s: %m", path));
+	result_print(r);
+	return (0);
+}
+
+/* The folder is not derived before the plan, so that a CA can be replaced on
+ * its last day. */
+static int
+replace_locked(struct replacing *r)
+{
+	struct init *folder = &r->folder;
+
+	if (path_is_taken(init_path(folder, PLAN_FILE)))
+		return (resume(r) ? 1 : plan_follow(r));
+	if (!r->wants_ca && !r->wants_tokens && !r->wants_key &&
+	    folder->next_key == NULL)
+		return (say_error("No replacement is under way. Name what to "
+				  "replace: ca, tokens, gossip-key or all."));
+	if (folders_plan_authority(folder) || folder_connect(folder))
+		return (1);
+	if (r->wants_ca || r->wants_tokens)
+		return (plan_make(r) ? 1 : plan_follow(r));
+	if (key_change(folder) != 0)
+		return (1);
+	printf("Renew your safe copy of %s/, since a recovery needs the key.\n",
+	    init_path(folder, INIT_ADMIN));
+	return (0);
+}
+
+static int
+replace_work(struct run *run, const void *options)
+{
+	const struct enroll_replace_options *o = options;
+	struct replacing r = { .skipped = o->skipped, .timeout = o->timeout };
+	int status;
+
+	if (o->given.timeout && o->timeout.ns <= 0)
+		return (say_error("-timeout must be positive"));
+	if (arguments_take(run, &r) || folder_open(&r.folder, run, o->folder))
+		return (1);
+	status = replace_locked(&r);
+	init_unlock(&r.folder);
+	return (status);
+}
+
+const struct command_spec enroll_replace_spec = {
+	.usage = "enroll replace [options] [ca] [tokens] [gossip-key] [all]",
+	.about = "Replaces the agents' CA, the cluster's own tokens or the "
+		 "gossip key "
+		 "in all datacenters and in the operator's folder, while the "
+		 "cluster "
+		 "works. For the first two it prints one command for each "
+		 "server, and "
+		 "names the machines that it waits for. Without an argument, "
+		 "it goes "
+		 "on with a replacement that was interrupted.",
+	.options = enroll_replace_options,
+	.work = replace_work,
+};
