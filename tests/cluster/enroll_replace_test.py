@@ -1,0 +1,276 @@
+#!/usr/bin/env python3
+"""`enroll replace`: all secrets change under load, and the cluster recovers with the new ones."""
+
+import json
+import os
+import re
+import shutil
+import socket
+import ssl
+import subprocess
+import tempfile
+import threading
+from pathlib import Path
+
+import network
+from agents import wait_for
+from enroll_command_test import PROGRAM, Operator, lines_in, run, value_of
+from federation import contains, same
+from tap import Tap
+
+RULES = 'key_prefix "" { policy = "write" }'
+
+
+def resolves(machine, name="consul.service.consul"):
+    words = "dig", "+short", "+tries=1", "+time=20", "-p8600", "@" + machine.address, name
+    return re.match(r"[0-9]", run(*words, status=None))
+
+
+class Load(threading.Thread):
+    """Writes through each agent and asks its DNS, and notes every failure."""
+
+    def __init__(self, machines, token):
+        super().__init__(daemon=True)
+        self.machines, self.token = machines, token
+        self.failures, self.count, self.ended = [], 0, threading.Event()
+        self.start()
+
+    def run(self):
+        while not self.ended.wait(0.05):
+            machine = self.machines[self.count % len(self.machines)]
+            self.count += 1
+            if not machine.put(f"/v1/kv/load?token={self.token}", b"1", 30):
+                self.failures.append(f"a write through {machine.name}")
+            if not resolves(machine):
+                self.failures.append(f"DNS at {machine.name}")
+
+    def end(self):
+        self.ended.set()
+        self.join()
+        assert self.count > len(self.machines) and not self.failures, (self.count, self.failures)
+
+
+class Story(Operator):
+    def machine(self, name):
+        machine = super().machine(name)
+        machine.environment = {"PROCONSUL_RUN_DIR": tempfile.mkdtemp(dir=self.parent)}
+        return machine
+
+    @property
+    def admin(self):
+        return self.folder / "admin"
+
+    def replace(self, *words, **options):
+        return run(PROGRAM, "enroll", "replace", f"-dir={self.folder}", *words, **options)
+
+    def accept(self, machine, text=None, **options):
+        text = (self.admin / "for-servers.json").read_text() if text is None else text
+        words = PROGRAM, "enroll", "accept", f"-config-dir={machine.etc}"
+        return run(*words, input=text, env=os.environ | machine.environment, **options)
+
+    def waits_for(self, text, *words):
+        """Returns what a run says that ends while it waits for this."""
+
+        def once():
+            said = self.replace("-timeout=1s", *words, status=2)
+            return text in said.rsplit("Waiting for:", 1)[1] and said
+
+        return wait_for(text, once)
+
+    def found(self, machine):
+        flags = "create", f"-dir={self.folder}"
+        machine.enroll(*flags, status=2)
+        machine.start()
+        return lines_in(machine.enroll(*flags))
+
+    def admits(self, machine, folder):
+        """Whether HTTPS takes the certificate of a folder, whichever CA has signed its own."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        context.load_cert_chain(folder / "cli.pem", folder / "cli-key.pem")
+        try:
+            with (
+                socket.create_connection((machine.address, 8501), 30) as plain,
+                context.wrap_socket(plain) as peer,
+            ):
+                peer.sendall(b"GET /v1/status/leader HTTP/1.0\r\n\r\n")
+                return peer.recv(5) == b"HTTP/"
+        except (ssl.SSLError, ConnectionResetError, BrokenPipeError):
+            return False
+
+    def works(self, machine):
+        wait_for(f"a write at {machine.name}", lambda: machine.put(f"/v1/kv/a?token={self.app}"))
+        wait_for(f"DNS at {machine.name}", lambda: resolves(machine))
+
+    def set_up(self):
+        """three servers and two clients enroll"""
+        self.s1, self.s2, self.s3, self.c1, self.c2 = map(
+            self.machine, ("s1", "s2", "s3", "c1", "c2")
+        )
+        self.servers = [self.s1, self.s2, self.s3]
+        self.server_line, self.client_line = self.found(self.s1)
+        for machine in self.machines[1:]:
+            machine.enroll("join", *(self.server_line if machine in self.servers else self.client_line))
+            machine.start_and_join()
+        self.sees(r"(?s)( true .*){3}", "operator", "raft", "list-peers")
+        self.does("acl", "policy", "create", "-name=app", "-rules=" + RULES)
+        made = self.does("acl", "token", "create", "-policy-name=app", "-format=json")
+        self.app = json.loads(made)["SecretID"]
+        for machine in self.machines:
+            self.works(machine)
+        self.old = Path(shutil.copytree(self.admin, Path(self.parent, "old/admin")))
+        self.backup = Path(self.parent, "before.snap")
+        self.does("snapshot", "save", self.backup)
+
+    def refuses(self):
+        """wrong arguments and wrong records change nothing"""
+        contains(self.replace(status=1), "No replacement is under way")
+        contains(self.replace("keys", status=1), "Only ca, tokens, gossip-key or all")
+        contains(self.replace("ca", "-timeout=1s", status=1), "Put the flags before")
+        contains(run(PROGRAM, "enroll", "replace", "-dir=/none", "ca", status=1), "is missing")
+        ca, token = ((self.admin / name).read_text() for name in ("ca.pem", "management.token"))
+        run(PROGRAM, "tls", "ca", "create", cwd=self.parent)
+        other = Path(self.parent, "consul-agent-ca.pem").read_text()
+        for change, text in (
+            ({"Serial": 0}, "Serial must be"),
+            ({"Step": "begin"}, "Step must be"),
+            ({"Authority": ca + (self.admin / "ca-key.pem").read_text()}, "nothing else"),
+            ({"Retired": ca}, "both trusted and retired"),
+            ({"Authority": other}, "with which the leader signs"),
+        ):
+            body = json.dumps({"Serial": 1, "Step": "done", "Authority": ca} | change)
+            path = "/v1/operator/enroll/trust?token="
+            answer = self.s1.ask("PUT", path + token.strip(), body)
+            assert answer.status == 400 and text in answer.body.decode(), answer.body
+            same(self.s1.ask("PUT", path + self.app, body).status, 403)
+        same(sorted(os.listdir(self.admin)), sorted(os.listdir(self.old)))
+
+    def waits_for_servers(self):
+        """a replacement waits for a server that is off, and not for a client"""
+        self.c2.stop()
+        self.sees(r"c2 .* left ", "members")
+        victim = next(s for s in self.servers[1:] if s.host + ":8300" != s.get("/v1/status/leader"))
+        victim.kill()
+        said = self.waits_for(f"{victim.name}: this server is not alive", "all")
+        contains(said, "Step 1 of 4")
+        assert "c2" not in said, said
+        same((self.admin / "ca.pem").read_text(), (self.old / "ca.pem").read_text())
+        said = self.machine("s4").enroll("join", *self.server_line, status=1)
+        contains(said, "the join token is wrong, was revoked")
+        victim.start_and_join()
+        self.works(victim)
+
+    def replaces(self):
+        """one command on each server finishes it, after kill -9 too, and no request fails"""
+        load = Load([*self.servers, self.c1], self.app)
+        said = self.waits_for("s3: it needs `enroll accept`")
+        same(len(re.findall(r"ssh root@\S+ proconsul enroll accept <", said)), 3)
+        assert all(self.admits(m, f) for m in (self.s1, self.c1) for f in (self.old, self.admin))
+        contains(self.accept(self.c1, status=1), "Clients need no command")
+        contains(self.accept(self.s1, "PRIVATE", status=1), "This is not the")
+        self.secrets = (self.admin / "for-servers.json").read_text()
+        for server in self.s1, self.s2:
+            contains(self.accept(server), "Reloaded the agent")
+        wait_for("only s3", lambda: "s2:" not in self.waits_for("s3: it needs").split("Step 2")[1])
+        self.does("kv", "put", "half", "way")
+        self.accept(self.s3)
+        words = PROGRAM, "enroll", "replace", f"-dir={self.folder}"
+        with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as command:
+            assert any("Step 3 of 4" in line for line in command.stdout)
+            command.kill()
+        said = self.replace()
+        contains(said, "Replaced the CA and the cluster's tokens")
+        assert re.search(r"needs a new line:\s+c2\n", said), said
+        load.end()
+
+    def old_secrets_are_dead(self):
+        record = (self.old / "record").read_text()
+        for secret in re.findall(r"(?m)^(?:management|dns|backup|prometheus) \S+ (\S+)", record):
+            wait_for("403", lambda s=secret: self.s1.ask("GET", "/v1/kv/a?token=" + s).status == 403)
+            assert b"not found" in self.s1.ask("GET", "/v1/kv/a?token=" + secret).body
+        assert re.search(r"gossip-key (\S+)", record)[1] not in self.does("keyring", "-list")
+        for machine in self.s1, self.c1:
+            assert self.admits(machine, self.admin) and not self.admits(machine, self.old)
+
+    def ends_old_secrets(self):
+        """the old CA, tokens, gossip key and lines are dead, also after a restart"""
+        self.old_secrets_are_dead()
+        same(json.loads(self.does("enroll", "token", "list", "-format=json")), [])
+        same((self.admin / "ca.pem").read_text().count("BEGIN"), 1)
+        assert not {"for-servers.json", "replacement.json"} & set(os.listdir(self.admin))
+        token = (self.s2.etc / "backup.token").read_text().strip()
+        self.does("snapshot", "save", "-token=" + token, Path(self.parent, "after.snap"))
+        for machine in *self.servers, self.c1:
+            machine.kill()
+        for machine in *self.servers, self.c1:
+            machine.start()
+        for machine in *self.servers, self.c1:
+            self.works(machine)
+        self.old_secrets_are_dead()
+
+    def takes_back_a_client(self):
+        """a client that was off comes back with a new line"""
+        line = self.line()
+        assert value_of(line, "-fingerprint") != value_of(self.client_line, "-fingerprint")
+        self.c2.enroll("join", *line)
+        self.c2.start()
+        self.works(self.c2)
+
+    def replaces_tokens(self):
+        """the tokens alone can be replaced, and an earlier file of secrets is refused"""
+        self.waits_for("it needs `enroll accept`", "tokens")
+        contains(self.replace("ca", status=1), "is not finished")
+        contains(self.accept(self.s1, self.secrets, status=1), "does not expect these secrets")
+        for server in self.servers:
+            self.accept(server)
+        contains(self.replace(), "Replaced the cluster's tokens")
+        assert resolves(self.c1) and resolves(self.c2) and resolves(self.s1)
+        same(len(json.loads(self.does("enroll", "token", "list", "-format=json"))), 1)
+
+    def restores(self):
+        """a backup from before brings no old secret back"""
+        self.does("snapshot", "restore", self.backup)
+        for machine in *self.servers, self.c1:
+            self.works(machine)
+        self.old_secrets_are_dead()
+
+    def recovers(self):
+        """after the loss of all servers, the folder and that backup bring the cluster back"""
+        for server in self.servers:
+            server.kill()
+        self.s1 = self.machine("s5")
+        self.found(self.s1)
+        self.does("snapshot", "restore", self.backup)
+        wait_for("a join", lambda: "Success" in self.does("join", self.c1.address, status=None))
+        self.works(self.c1)
+        self.old_secrets_are_dead()
+
+
+def main():
+    network.private()
+    with Tap() as tap, tempfile.TemporaryDirectory() as parent:
+        story = Story(parent)
+        try:
+            for step in (
+                story.set_up,
+                story.refuses,
+                story.waits_for_servers,
+                story.replaces,
+                story.ends_old_secrets,
+                story.takes_back_a_client,
+                story.replaces_tokens,
+                story.restores,
+                story.recovers,
+            ):
+                if not tap.test(step.__doc__, step):
+                    for machine in story.machines:
+                        if os.path.exists(machine.log):
+                            lines = Path(machine.log).read_text().splitlines()[-12:]
+                            print("".join(f"# {machine.name}: {line}\n" for line in lines))
+                    break
+        finally:
+            story.end()
+
+
+if __name__ == "__main__":
+    main()
