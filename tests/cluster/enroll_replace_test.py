@@ -51,11 +51,6 @@ class Load(threading.Thread):
 
 
 class Story(Operator):
-    def machine(self, name):
-        machine = super().machine(name)
-        machine.environment = {"PROCONSUL_RUN_DIR": tempfile.mkdtemp(dir=self.parent)}
-        return machine
-
     @property
     def admin(self):
         return self.folder / "admin"
@@ -66,7 +61,8 @@ class Story(Operator):
     def accept(self, machine, text=None, **options):
         text = (self.admin / "for-servers.json").read_text() if text is None else text
         words = PROGRAM, "enroll", "accept", f"-config-dir={machine.etc}"
-        return run(*words, input=text, env=os.environ | machine.environment, **options)
+        env = os.environ | {"PROCONSUL_RUN_DIR": machine.find_run_dir()}
+        return run(*words, input=text, env=env, **options)
 
     def waits_for(self, text, *words):
         """Returns what a run says that ends while it waits for this."""
