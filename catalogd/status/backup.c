@@ -1,7 +1,13 @@
 /* The last good backup; see backup.h. */
 #include "backup.h"
+#include "catalogd/core/acl.h"
 #include "catalogd/core/index.h"
+#include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
+
+/* `enroll`, `init` and docs/backup.md give the token of backups this policy. */
+#define POLICY_NAME "backup"
+#define FIRST_DUE_H 3
 
 struct status_backup
 backup_last(const struct state *s)
@@ -25,4 +31,39 @@ backup_measure(const struct state *s)
 		metrics_add(METRIC_backup_time, (double)time);
 	else
 		metrics_end(METRIC_backup_time);
+}
+
+/* The age of the token tells since when backups are expected. So the rule needs
+ * no state of its own, and holds for clusters of earlier releases too. */
+static bool
+is_first_overdue(const struct state *s)
+{
+	const struct acl_policy *policy =
+	    acl_find_named(s, ACL_POLICIES, SLICE(POLICY_NAME));
+	int64_t limit =
+	    wire_time_of(wall_now()).seconds - INT64_C(3600) * FIRST_DUE_H;
+	const struct row *row;
+
+	if (policy == NULL || index_of(s, INDEX_BACKUP_TIME) > 0)
+		return (false);
+	ACL_EACH(s, ACL_TOKENS, row) {
+		const struct acl_token *token = &ACL_OF(row)->token;
+
+		if (token->create_time.seconds < limit &&
+		    acl_links_have(
+			acl_grants_of(ACL_TOKENS, token).policies, policy->id))
+			return (true);
+	}
+	return (false);
+}
+
+void
+backup_expect(const struct state *s, bool is_leader)
+{
+	if (is_leader && is_first_overdue(s))
+		condition_raise(FAULT_BACKUP_NONE,
+		    "the cluster has had a token for backups for over %d hours",
+		    FIRST_DUE_H);
+	else
+		condition_clear(FAULT_BACKUP_NONE);
 }

@@ -15,5 +15,8 @@ struct state;
 struct status_backup backup_last(const struct state *);
 /* Update the metric, which is absent until there is a backup. */
 void backup_measure(const struct state *);
+/* Warn at the leader if the cluster was set up for backups and has made none.
+ * Only a good backup sets the limit of -overdue, so that cannot tell. */
+void backup_expect(const struct state *, bool is_leader);
 
 #endif

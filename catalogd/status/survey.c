@@ -482,6 +482,7 @@ on_round(struct catalogd *c, const struct status_cluster *all)
 		cause_log(v, all, &arena);
 	if (all != NULL && all->backup != NULL)
 		backup_follow(v, *all->backup);
+	backup_expect(c->state, v->is_leader);
 	if (all != NULL && v->is_leader) {
 		s = status_of(c, NULL, all, &arena);
 		faults_measure(&s);
@@ -711,6 +712,7 @@ survey_turn(struct catalogd *c)
 	if (!is_leader) {
 		faults_measure(&(struct agent_status){ 0 });
 		gauges_resign(&v->gauges);
+		backup_expect(c->state, false);
 	}
 	links_follow(&v->links, NULL);
 	next_round_set(c);

@@ -200,6 +200,9 @@
 	X(BACKUP_FAILS, "backup-fails", WARNING, "BackupFails", " reports a failed backup", \
 	    "A run of proconsul snapshot backup through this agent has failed, and none has succeeded since.", \
 	    "Read the log of proconsul snapshot backup. With systemd: journalctl -u proconsul-backup") \
+	X(BACKUP_NONE, "backup-missing", WARNING, "BackupMissing", " has no record of any backup", \
+	    "The cluster has had a token with the policy backup for three hours, as enroll and init create one, but no run of proconsul snapshot backup is recorded. The leader reports this.", \
+	    "On a server, run systemctl start proconsul-backup, and read journalctl -u proconsul-backup. If you make backups in another way, run proconsul snapshot backup -overdue=0 once.") \
 	X(CENTRAL_OFF, "proxy-central-off", WARNING, "CentralConfigOff", " ignores central proxy settings", \
 	    "Configuration entries have a setting for a sidecar or gateway of this agent, but enable_central_service_config is off on the agent. Only this agent reports the condition.", \
 	    "Set enable_central_service_config = true and restart the agent, or put the setting into the registration.") \

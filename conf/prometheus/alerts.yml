@@ -486,6 +486,14 @@ groups:
           summary: "{{ $labels.instance }} reports: A run of proconsul snapshot backup through this agent has failed, and none has succeeded since."
           description: "proconsul status there names the cause. Read the log of proconsul snapshot backup. With systemd: journalctl -u proconsul-backup"
 
+      - alert: ProconsulBackupMissing
+        expr: consul_proconsul_condition{kind="backup-missing"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The cluster has had a token with the policy backup for three hours, as enroll and init create one, but no run of proconsul snapshot backup is recorded. The leader reports this."
+          description: "proconsul status there names the cause. On a server, run systemctl start proconsul-backup, and read journalctl -u proconsul-backup. If you make backups in another way, run proconsul snapshot backup -overdue=0 once."
+
       - alert: ProconsulCentralConfigOff
         expr: consul_proconsul_condition{kind="proxy-central-off"} > 0
         for: 5m

@@ -65,6 +65,7 @@ const CHINESE = {
 	"replication-omits": "无法复制全部内容",
 	"client-unfiltered": "可能返回检查失败的实例",
 	"backup-fails": "上的备份失败",
+	"backup-missing": "没有任何备份记录",
 	"proxy-central-off": "未应用集中配置",
 	"move-unfinished": "正在迁移",
 	"address-unbound": "通告了未监听的地址",

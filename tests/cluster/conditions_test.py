@@ -15,6 +15,7 @@ import network
 from agents import Clock, wait_for
 from conditions import METRICS, certificate, command, found, until, wait_until_cleared
 from federation import contains, same
+from settling import settle
 
 
 def gauge(agent, kind):
@@ -136,6 +137,26 @@ def joins_and_addresses(f):
     second.start()
     wait_until_cleared(first, "join-failed")
     until(second, "address-unbound", *unbound)
+
+
+def no_backup(f):
+    server = f.server("ours", "s1", "dc1", **acls.settings({"dns": acls.MASTER}))
+    server.kill()
+    clock = Clock(server, f.folder)
+    server.start()
+    client = f.client("ours", "c1", "dc1", **acls.settings({"dns": acls.MASTER}))
+    settle(server, client, token=acls.MASTER)
+    acls.token(server, acls.policy(server, "other", 'acl = "write"'))
+    clock.set(3600)
+    acls.token(server, acls.policy(server, "backup", 'acl = "write"'))
+    clock.set(3 * 3600 + 600)
+    same(found(server, "backup-missing"), [])
+    clock.set(4 * 3600 + 600)
+    until(client, "backup-missing", "s1 has no record of any backup: .* for over 3 hours")
+    done = command(client)
+    same((done.returncode, "All is well" in done.stdout), (0, False))
+    same(server.cli("snapshot", "backup", "-token=" + acls.MASTER, f.folder + "/b").returncode, 0)
+    wait_until_cleared(client, "backup-missing")
 
 
 def backups_and_services(f):
@@ -287,6 +308,7 @@ acls.tell(
     {
         "a replication that fails": (replication,),
         "a backup that fails, and services that are down": (backups_and_services,),
+        "a cluster that has never made a backup": (no_backup,),
         "certificates that end, told by every agent": (certificates,),
         "certificates and a CA that are not valid yet": (early_certificates,),
         "a join that fails, and an address that is not bound": (joins_and_addresses,),
