@@ -140,23 +140,28 @@ def joins_and_addresses(f):
 
 
 def no_backup(f):
-    server = f.server("ours", "s1", "dc1", **acls.settings({"dns": acls.MASTER}))
-    server.kill()
+    settings = acls.settings({"dns": acls.MASTER})
+    server = f.server("ours", "s1", "dc1", **settings)
     clock = Clock(server, f.folder)
-    server.start()
-    client = f.client("ours", "c1", "dc1", **acls.settings({"dns": acls.MASTER}))
-    settle(server, client, token=acls.MASTER)
+
+    def restart(hours):  # a clock that jumps while the agent runs would be a fault
+        server.kill()
+        clock.set(int(hours * 3600))
+        server.start()
+        settle(server, token=acls.MASTER)
+
     acls.token(server, acls.policy(server, "other", 'acl = "write"'))
-    clock.set(3600)
+    restart(1)
     acls.token(server, acls.policy(server, "backup", 'acl = "write"'))
-    clock.set(3 * 3600 + 600)
-    same(found(server, "backup-missing"), [])
-    clock.set(4 * 3600 + 600)
-    until(client, "backup-missing", "s1 has no record of any backup: .* for over 3 hours")
-    done = command(client)
+    restart(3.5)
+    for _ in range(2):  # the first call makes the leader look
+        same(found(server, "backup-missing"), [])
+    restart(4.5)
+    until(server, "backup-missing", "s1 has no record of any backup: .* for over 3 hours")
+    done = command(server)
     same((done.returncode, "All is well" in done.stdout), (0, False))
     same(server.cli("snapshot", "backup", "-token=" + acls.MASTER, f.folder + "/b").returncode, 0)
-    wait_until_cleared(client, "backup-missing")
+    wait_until_cleared(server, "backup-missing")
 
 
 def backups_and_services(f):
