@@ -14,8 +14,9 @@
 #define PAUSE_MS      250
 #define LONG_PAUSE_MS 2000 /* once a step has lasted for QUICK_TIME */
 #define QUICK_TIME    SECONDS(30)
-#define REPORT_PAUSE  SECONDS(2) /* before the machines are named, and between \
-				  */
+#define REPORT_PAUSE                                             \
+	SECONDS(2) /* before the machines are named, and between \
+		    */
 #define NAMED_MAX 10
 
 /* How far a datacenter is: 0 if it lacks the plan, or its step plus one. */
@@ -141,10 +142,13 @@ servers_print(struct round *d, const struct site *s)
 	struct host_and_port parts;
 	struct request request;
 
-	request_init(&request, &d->run.arena, "GET", "/v1/status/peers");
+	request_init(
+	    &request, &d->run.arena, "GET", "/v1/operator/raft/configuration");
 	request_param(&request, "dc", s->name);
-	DOC_FOREACH(peer, run_get(&d->run, &request))
-		if (host_port_split(peer->text, &parts))
+	DOC_FOREACH(peer, json_get(run_get(&d->run, &request), "Servers"))
+		if (host_port_split(
+			slice_of_text(doc_text(&d->run, peer, "Address")),
+			&parts))
 			printf("    ssh root@%s %s enroll accept <%s\n",
 			    run_word(
 				&d->run, arena_text(&d->run.arena, parts.host)),
