@@ -104,7 +104,7 @@ raftd_open(struct daemon *daemon)
 	umask(0077); /* the log holds tokens */
 	snapshot_file_init(&d->feed.restore);
 	snapshot_file_init(&d->taking.file);
-	if (daemon->config->is_server ||
+	if (daemon->config->is_server || config_is_enrolled(daemon->config) ||
 	    daemon->config->keys.acl.enable_token_persistence)
 		folder_open(d, daemon->config->data_dir);
 	if (!daemon->config->is_server)
