@@ -19,7 +19,9 @@
 #define ENROLL_ACCEPT_OPTIONS(F)                                               \
 	F(TEXT, config_dir, "config-dir", "path", INIT_CONFIG_DIR,             \
 	    "Folder of the agent's configuration.",                            \
-	    .initial = "\"" INIT_CONFIG_DIR "\"")
+	    .initial = "\"" INIT_CONFIG_DIR "\"")                              \
+	F(TEXT, data_dir, "data-dir", "path", NULL,                            \
+	    "Folder of the agent's data; by default the configured one.")
 OPTIONS(enroll_accept_options, ENROLL_ACCEPT_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -67,6 +69,11 @@ secrets_check(
 	if (!trust_file_read(path, &run->arena, kept))
 		return (say_error("Error reading %s: %s", path,
 		    errno == EBADMSG ? "it is damaged" : strerror(errno)));
+	if (kept->trust.serial == 0)
+		return (say_error("%s is missing, so this server knows of no "
+				  "replacement. If its data is elsewhere, give "
+				  "-data-dir.",
+		    path));
 	if (pem_set_meets(s->ca_cert, kept->trust.authority) &&
 	    !trust_retires_token(&kept->trust, s->backup_token))
 		return (0);
@@ -133,6 +140,7 @@ accept_work(struct run *run, const void *options)
 				 .folder = o->config_dir,
 				 .config_dir = o->config_dir,
 				 .is_enrolling = true },
+		.data_dir = o->data_dir,
 		.timeout = SECONDS(1) };
 	struct server_secrets secrets = { 0 };
 	struct kept_trust kept;

@@ -141,7 +141,11 @@ servers_print(struct round *d, const struct site *s)
 	const struct init *folder = &d->owner->folder;
 	struct host_and_port parts;
 	struct request request;
+	const char *flag = "";
 
+	if (strcmp(folder->config_dir, INIT_CONFIG_DIR) != 0)
+		flag = run_printf(&d->run, " -config-dir=%s",
+		    run_word(&d->run, folder->config_dir));
 	request_init(
 	    &request, &d->run.arena, "GET", "/v1/operator/raft/configuration");
 	request_param(&request, "dc", s->name);
@@ -149,10 +153,10 @@ servers_print(struct round *d, const struct site *s)
 		if (host_port_split(
 			slice_of_text(doc_text(&d->run, peer, "Address")),
 			&parts))
-			printf("    ssh root@%s %s enroll accept <%s\n",
+			printf("    ssh root@%s %s enroll accept%s <%s\n",
 			    run_word(
 				&d->run, arena_text(&d->run.arena, parts.host)),
-			    called_name(),
+			    called_name(), flag,
 			    run_word(&d->run, init_path(folder, SECRETS_FILE)));
 	buf_reset(&d->run.why);
 }

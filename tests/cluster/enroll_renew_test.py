@@ -218,6 +218,15 @@ def clock_before_ca(f):
     conditions.wait_until_cleared(client, "duty-fails", token=MASTER)
 
 
+def old_ca(f):
+    "a certificate spans less than Apple's 825 days, however old the CA is"
+    site = Site(f, prepare=clocked(f, 900 * DAY))
+    pem = ssl.get_server_certificate((site.alive().address, 8501))
+    shown = subprocess.check_output(["openssl", "x509", "-noout", "-dates"], input=pem, text=True)
+    begin, end = (ssl.cert_time_to_seconds(line.split("=")[1]) for line in shown.splitlines())
+    same(round((end - begin) / DAY), 365 + 30)
+
+
 def failing_renewal(f):
     "status warns while a client's renewal fails, with the cause"
     site = Site(f, 1, clocked(f), {"acl": OPEN})
@@ -275,6 +284,7 @@ if __name__ == "__main__":
         ten_renewals,
         restarts,
         clock_before_ca,
+        old_ca,
         failing_renewal,
         early_callers,
         switched_off,

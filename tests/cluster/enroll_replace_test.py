@@ -60,7 +60,7 @@ class Story(Operator):
 
     def accept(self, machine, text=None, **options):
         text = (self.admin / "for-servers.json").read_text() if text is None else text
-        words = PROGRAM, "enroll", "accept", f"-config-dir={machine.etc}"
+        words = PROGRAM, "enroll", "accept", f"-config-dir={machine.etc}", *machine.flags
         env = os.environ | {"PROCONSUL_RUN_DIR": machine.find_run_dir()}
         return run(*words, input=text, env=env, **options)
 
@@ -160,7 +160,7 @@ class Story(Operator):
         """one command on each server finishes it, after kill -9 too, and no request fails"""
         load = Load([*self.servers, self.c1], self.app)
         said = self.waits_for("s3: it needs `enroll accept`")
-        same(len(re.findall(r"ssh root@\S+ proconsul enroll accept <", said)), 3)
+        same(len(re.findall(r"ssh root@\S+ proconsul enroll accept .*<", said)), 3)
         assert all(self.admits(m, f) for m in (self.s1, self.c1) for f in (self.old, self.admin))
         contains(self.accept(self.c1, status=1), "Clients need no command")
         contains(self.accept(self.s1, "PRIVATE", status=1), "This is not the")
@@ -241,11 +241,37 @@ class Story(Operator):
         self.works(self.c1)
         self.old_secrets_are_dead()
 
+    def from_init(self):
+        """a cluster from init replaces its secrets too, and can skip an agent"""
+        s1, c1 = self.s1, self.c1 = self.machine("s1"), self.machine("c1")
+        init = PROGRAM, "init", f"-dir={self.folder}"
+        run(*init, f"-server=s1@{s1.address}", f"-client=c1@{c1.address}", f"-config-dir={s1.etc}")
+        self.old = Path(shutil.copytree(self.admin, Path(self.parent, "init/admin")))
+        for machine in s1, c1:
+            shutil.copytree(self.folder / machine.name, machine.etc, dirs_exist_ok=True)
+            machine.flags = ["-data-dir=" + machine.data]
+        s1.start_and_join()
+        self.sees("s1", "catalog", "nodes")
+        contains(self.replace("ca", status=1), "enrollment is off")
+        run(PROGRAM, "enroll", "enable", f"-dir={self.folder}")
+        shutil.copy(self.folder / "s1/proconsul.enroll.hcl", s1.etc)
+        s1.stop()
+        for machine in s1, c1:
+            machine.start_and_join()
+        self.sees("c1", "catalog", "nodes")
+        self.waits_for("c1: it has not taken this step", "all")
+        self.waits_for("s1: it needs", "-skip=C1")
+        self.accept(s1)
+        contains(self.replace("-skip=c1"), "enroll enable")
+        assert self.admits(s1, self.admin) and not self.admits(s1, self.old)
+        wait_for("DNS", lambda: resolves(s1))
+        assert "==>" not in run(*init)
+
 
 def main():
     network.private()
     with Tap() as tap, tempfile.TemporaryDirectory() as parent:
-        story = Story(parent)
+        story, other = Story(parent), Story(parent)
         try:
             for step in (
                 story.set_up,
@@ -264,8 +290,11 @@ def main():
                             lines = Path(machine.log).read_text().splitlines()[-12:]
                             print("".join(f"# {machine.name}: {line}\n" for line in lines))
                     break
+            story.end()
+            tap.test(other.from_init.__doc__, other.from_init)
         finally:
             story.end()
+            other.end()
 
 
 if __name__ == "__main__":

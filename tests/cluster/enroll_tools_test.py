@@ -43,7 +43,7 @@ def ends(f):
     done = cli(server, "tls", "check", "-ca-file=" + site.ca, "-warn-days=9999")
     contains(done.stdout, "! CA until")
 
-    # The steps of docs/replace-ca.md, here towards a CA that ends soon.
+    # The CA is replaced by hand, here with one that ends soon.
     brief = Path(f.folder, "brief")
     brief.mkdir()
     subprocess.check_output([OURS, "tls", "ca", "create", "-days=10"], cwd=brief)
