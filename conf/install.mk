@@ -10,6 +10,9 @@
 
 SYSCONFDIR  ?= /etc
 CONSUL_NAME ?= no
+# Has the units and their preset. If PREFIX is a mount of its own, this must be
+# /etc/systemd, since systemd reads them before it mounts anything.
+SYSTEMD_DIR ?= $(PREFIX)/lib/systemd
 
 bindir	    := $(DESTDIR)$(PREFIX)/bin
 libexecdir  := $(DESTDIR)$(PREFIX)/libexec/proconsul
@@ -21,10 +24,13 @@ fishdir	    := $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d
 ZSH_FOLDER  := $(if $(filter /usr,$(PREFIX)),vendor-completions,site-functions)
 zshdir	    := $(DESTDIR)$(PREFIX)/share/zsh/$(ZSH_FOLDER)
 libdir	    := $(DESTDIR)$(PREFIX)/lib
+unitdir	    := $(DESTDIR)$(SYSTEMD_DIR)/system
+presetdir   := $(DESTDIR)$(SYSTEMD_DIR)/system-preset
 confdir	    := $(DESTDIR)$(SYSCONFDIR)/proconsul.d
 defaultdir  := $(DESTDIR)$(SYSCONFDIR)/default
 
 UNITS	    := $(sort $(wildcard $(addprefix systemd/*.,service socket target timer)))
+PRESET	    := systemd/system-preset/80-proconsul.preset
 SYSUSERS    := $(wildcard systemd/sysusers.d/*.conf)
 TMPFILES    := $(wildcard systemd/tmpfiles.d/*.conf)
 GUIDES	    := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md \
@@ -119,10 +125,11 @@ install-pages: $(PAGES)
 	done
 
 install-units:
-	install -d -m 755 $(libdir)/systemd/system $(libdir)/sysusers.d \
+	install -d -m 755 $(unitdir) $(presetdir) $(libdir)/sysusers.d \
 	    $(libdir)/tmpfiles.d
+	install -m 644 $(PRESET) $(presetdir)
 	for unit in $(UNITS); do \
-		$(call put,644,$$unit,$(libdir)/systemd/system/$${unit##*/}) || exit 1; \
+		$(call put,644,$$unit,$(unitdir)/$${unit##*/}) || exit 1; \
 	done
 	for file in $(SYSUSERS) $(TMPFILES); do \
 		$(call put,644,$$file,$(libdir)/$${file#systemd/}) || exit 1; \
@@ -161,8 +168,9 @@ install-name:
 # consul.service is only for packages: below /usr/local it would hide the unit of
 # an installed Consul.
 install-service:
-	install -D -m 644 -t $(libdir)/systemd/system systemd/consul/consul.service
-	install -D -m 644 -t $(libdir)/systemd/system/proconsul-.service.d \
+	install -D -m 644 -t $(unitdir) systemd/consul/consul.service
+	install -D -m 644 -t $(presetdir) systemd/consul/80-proconsul-consul.preset
+	install -D -m 644 -t $(unitdir)/proconsul-.service.d \
 	    systemd/consul/alone.conf
 	install -D -m 644 systemd/consul/users.conf \
 	    $(libdir)/sysusers.d/proconsul-consul.conf
@@ -180,7 +188,7 @@ uninstall:
 	rm -f $(mandir)/man1/proconsul.1 $(mandir)/man1/proconsul-*.1
 	rm -f $(addprefix $(mandir)/man,$(foreach p,$(notdir $(filter-out \
 	    %.1,$(PAGES))),$(lastword $(subst ., ,$(p)))/$(p)))
-	rm -f $(addprefix $(libdir)/systemd/system/,$(notdir $(UNITS)))
+	rm -f $(addprefix $(unitdir)/,$(notdir $(UNITS))) $(presetdir)/$(notdir $(PRESET))
 	rm -f $(libdir)/sysusers.d/proconsul.conf $(libdir)/tmpfiles.d/proconsul.conf
 	rm -rf $(libexecdir) $(docdir)
 	if [ "`readlink $(bindir)/consul`" = proconsul ]; then \

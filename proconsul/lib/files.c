@@ -50,6 +50,9 @@ user_file_read(const char *path, struct buf *out, struct buf *why)
 	int fd;
 
 	if ((fd = open(path, O_RDONLY | O_CLOEXEC)) == -1) {
+		/* Root may have opened a file that we cannot open again. */
+		if (errno == EACCES && strcmp(path, "/dev/stdin") == 0)
+			return (descriptor_read(STDIN_FILENO, path, out, why));
 		buf_printf(why, "open %s: ", path);
 		errno_put(why, errno);
 		return (ERR_IO);
