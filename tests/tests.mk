@@ -213,7 +213,7 @@ quick: $(TESTS) $(SIMS) all
 ifdef T
 T_FILE := $(firstword $(subst :, ,$(T)))
 test: all $(if $(filter %.bats %.py,$(T_FILE)),$(NEXT) $(HOSTILE) $(BENCH),$(BUILD)/tests/$(T_FILE)_test)
-	$(if $(filter single.bats install.bats %/install_systemd_test.py %/enroll_systemd_test.py,$(T_FILE)),@+$(MAKE) dist ARCHES=$(OWN_ARCH))
+	$(if $(filter single.bats install.bats %/boots_systemd_test.py %/install_systemd_test.py %/enroll_systemd_test.py,$(T_FILE)),@+$(MAKE) dist ARCHES=$(OWN_ARCH))
 	$(if $(LIVE),CONSUL_REAL=$(CONSUL_REAL)) \
 	    PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/one "$(T)"
 else

@@ -1,6 +1,7 @@
 /* Starts the agent of this machine, and waits; see enroll.h. */
 #include <poll.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "common/base/called.h"
 #include "common/base/entropy.h"
@@ -11,6 +12,7 @@
 #define TARGET	       "proconsul.target"
 #define PAUSE_FIRST    MILLISECONDS(200)
 #define REPORT_FIRST   SECONDS(2)
+#define START_REPORT   SECONDS(5)
 #define REPORT_SPACING SECONDS(15)
 
 /* --- Waiting. --- */
@@ -67,7 +69,7 @@ has_units(void)
 	return (path_is_taken(INSTALL_UNITS TARGET) ||
 		path_is_taken("/usr/lib/systemd/system/" TARGET) ||
 		path_is_taken("/lib/systemd/system/" TARGET) ||
-		path_is_taken("/etc/systemd/system/" TARGET));
+		path_is_taken(INSTALL_LOCAL_UNITS TARGET));
 }
 
 static bool
@@ -94,6 +96,9 @@ agent_explain_start(const struct home *h)
 	else
 		printf(ADVICE("    proconsul agent -config-dir=%s\n"),
 		    run_word(h->files.run, h->files.folder));
+	if (!(has_default_folder(h) && has_units()) && geteuid() == 0)
+		printf("Only root can read these files, so start it as root, "
+		       "also under supervisord.\n");
 	if (has_default_folder(h) && !has_units() && has_systemd())
 		printf(ADVICE("Or get the units for systemd with `proconsul "
 			      "install`, and run this again.\n"));
@@ -112,27 +117,57 @@ anonymous_connect(struct run *run, const char *address)
 		client_set_token(run->client, "", &run->why) == ERR_OK);
 }
 
+static int
+start_advise(void)
+{
+	return (say_error("See `journalctl -u 'proconsul*'`, and then run the "
+			  "same line again."));
+}
+
+/* systemctl would wait without a limit, and would not name a failing daemon. */
+static int
+daemons_await(const struct home *h, struct install *tools, struct wall since)
+{
+	struct patience p = patience_begin(
+	    h->files.run, "the daemons to start", h->timeout, PAUSE_FIRST);
+	enum progress progress;
+	const char *cause;
+
+	p.next_report = instant_add(instant_now(), START_REPORT);
+	while ((progress = progress_look(tools, since, &cause)) ==
+	       PROGRESS_WAITING)
+		if (!patience_lasts(&p, cause))
+			return (start_advise());
+	if (progress == PROGRESS_READY)
+		return (0);
+	say_error("Error starting the agent: %s", cause);
+	return (start_advise());
+}
+
 /* An earlier run may have been killed between its files and the restart. */
 int
 agent_start(struct home *h)
 {
 	struct run *run = h->files.run;
-	struct install tools = { .run = run, .outer_root = -1 };
+	struct install tools = { .run = run, .root = "", .outer_root = -1 };
+	struct wall since = wall_now();
 	bool is_stale = false;
 
+	if (!data_dir_allow(&tools, h->data_dir, &h->has_changed))
+		return (run_fail(run, "Error preparing the data directory"));
 	if (h->has_changed || !units_compare_files(run, &is_stale))
 		is_stale = h->has_changed;
 	printf(
 	    "==> Starting " TARGET "%s\n", is_stale ? "" : ", unless it runs");
 	h->has_changed = false;
+	/* `enable` also makes systemd read the drop-ins. */
 	if (machine_run(
 		&tools, WORDS("systemctl", "--quiet", "enable", TARGET)) &&
-	    machine_run(&tools,
-		WORDS("systemctl", is_stale ? "restart" : "start", TARGET)))
-		return (0);
+	    machine_run(&tools, WORDS("systemctl", "--no-block",
+				    is_stale ? "restart" : "start", TARGET)))
+		return (daemons_await(h, &tools, since));
 	run_fail(run, "Error starting the agent");
-	return (say_error("See `journalctl -u 'proconsul*'`, and then run the "
-			  "same line again."));
+	return (start_advise());
 }
 
 /* Returns the address of the agent's plain HTTP, or NULL if it has none. */

@@ -12,18 +12,27 @@
  * Errors  false, and run->why
  * Memory  all lives in the arena of the run
  * Tests   tests/e2e/install.bats, tests/cluster/install_systemd_test.py
+ *         tests/cluster/boots_systemd_test.py, tests/release/boots_test.py
  */
 #ifndef PROCONSUL_INSTALL_H
 #define PROCONSUL_INSTALL_H
 
+#include "common/base/clock.h"
 #include "proconsul/lib/bundle.h"
 #include "proconsul/lib/command.h"
 
 #define INSTALL_BIN	      BUNDLE_PREFIX "/bin"
-#define INSTALL_UNITS	      BUNDLE_PREFIX "/lib/systemd/system/"
 #define INSTALL_RECORD_FOLDER BUNDLE_PREFIX "/lib/proconsul"
 #define INSTALL_RECORD	      INSTALL_RECORD_FOLDER "/installed"
 #define INSTALL_CONFIGURATION "/etc/proconsul.d"
+
+/* systemd reads its units before it mounts /usr/local, so they are in /etc. */
+#define INSTALL_SYSTEMD "/etc/systemd"
+#define INSTALL_UNITS	INSTALL_SYSTEMD "/system/"
+/* Release 19.0.0 has put them here, and `make install` does. */
+#define INSTALL_LOCAL_UNITS BUNDLE_PREFIX "/lib/systemd/system/"
+/* Matches the links of `systemctl enable`, with GLOB_BRACE. */
+#define INSTALL_LINKS INSTALL_UNITS "*.{wants,requires}/*"
 
 /* The sum of a folder. That of a file is its SHA-256 in hexadecimal, and that
  * of a link is "link=TARGET". */
@@ -49,6 +58,9 @@ struct item {
 	struct sum *recorded; /* NULL if the record lacks the path */
 	const struct bundle_entry *wanted; /* NULL if it is not installed now */
 	const char *wanted_sum;
+	/* The operator's edit of this unit at its earlier place, which is
+	 * written instead of `wanted`; or NULL. */
+	const struct bundle_entry *carried;
 	enum found found;
 	bool is_due; /* this run writes it */
 	struct item *previous, *next;
@@ -73,6 +85,8 @@ struct install {
 /* Returns the item of a path, which is added if there is none. */
 struct item *item_of(struct install *, const char *path);
 bool item_is_below(const struct item *, const char *prefix);
+/* Returns whether the operator is meant to edit it, so that -undo keeps it. */
+bool item_is_configuration(const struct item *);
 bool item_is_folder(const struct item *);
 void item_record(struct install *, struct item *, const char *sum);
 /* Set item->found. */
@@ -116,7 +130,32 @@ long machine_systemd_version(void);
 /* Run a program from outside -root, with its output discarded but its errors
  * shown. `words` ends with NULL. */
 MUST_CHECK bool machine_run(struct install *, const char *const *words);
+/* The same, but its output is appended to a buffer, and its errors are not
+ * shown. */
+MUST_CHECK bool machine_read(
+    struct install *, const char *const *words, struct buf *);
 #define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
+
+/* --- data_dir.c and progress.c, for `enroll`. They need only in->run. --- */
+
+/* Create a data directory, and write the drop-ins that let the units use it.
+ * For the default directory, remove them. Sets *have_changed if systemd must
+ * read its units again. */
+MUST_CHECK bool data_dir_allow(
+    struct install *, const char *path, bool *have_changed);
+/* Remove those drop-ins. */
+MUST_CHECK bool data_dir_forget(struct install *, bool *have_changed);
+
+enum progress {
+	PROGRESS_READY,	  /* the target is active, and its daemons are ready */
+	PROGRESS_WAITING, /* systemd is still trying */
+	PROGRESS_FAILED,
+};
+
+/* Tell how far the start of the target has come. Unless it is ready, *cause
+ * names the units, with the errors that they have logged from `since` on. */
+enum progress progress_look(
+    struct install *, struct wall since, const char **cause);
 
 /* --- plan.c, put.c and undo.c --- */
 

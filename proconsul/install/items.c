@@ -16,6 +16,11 @@ install_fail(struct install *in, const char *verb, const char *path)
 
 	buf_printf(&in->run->why, "cannot %s %s%s: ", verb, in->root, path);
 	errno_put(&in->run->why, error);
+	if (error == EROFS && strncmp(path, "/usr/", strlen("/usr/")) == 0)
+		buf_put_text(&in->run->why, ".\nThe program also runs without "
+					    "an installation: keep the file "
+					    "elsewhere, and start its command "
+					    "`agent` from a unit of your own");
 	return (false);
 }
 
@@ -132,6 +137,13 @@ bool
 item_is_below(const struct item *item, const char *prefix)
 {
 	return (strncmp(item->path, prefix, strlen(prefix)) == 0);
+}
+
+bool
+item_is_configuration(const struct item *item)
+{
+	return (item_is_below(item, "/etc") &&
+		!item_is_below(item, INSTALL_SYSTEMD));
 }
 
 static bool

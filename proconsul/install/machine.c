@@ -15,6 +15,7 @@
 #include "proconsul/lib/new_files.h"
 
 #define PROGRAM_BYTES_MAX (256 * 1024 * 1024)
+#define OUTPUT_BYTES_MAX  (1024 * 1024)
 #define USUAL_PATH                     \
 	"/usr/local/sbin:" INSTALL_BIN \
 	":/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin"
@@ -126,8 +127,9 @@ machine_systemd_version(void)
 	return (version);
 }
 
+/* `out` takes the output, unless it is -1. */
 static _Noreturn void
-child_run(struct install *in, const char *const *words)
+child_run(struct install *in, const char *const *words, int out)
 {
 	size_t count = 0;
 	char **argv;
@@ -141,25 +143,53 @@ child_run(struct install *in, const char *const *words)
 	if ((in->outer_root < 0 ||
 		(fchdir(in->outer_root) == 0 && chroot(".") == 0)) &&
 	    (null = open("/dev/null", O_WRONLY | O_CLOEXEC)) >= 0 &&
-	    dup2(null, STDOUT_FILENO) >= 0)
+	    dup2(out >= 0 ? out : null, STDOUT_FILENO) >= 0 &&
+	    (out < 0 || dup2(null, STDERR_FILENO) >= 0))
 		execvp(argv[0], argv);
 	say_error("%s: %m", argv[0]);
 	_exit(127);
+}
+
+static bool
+child_await(struct install *in, const char *name, pid_t pid)
+{
+	int status;
+
+	if (pid < 0 || waitpid(pid, &status, 0) != pid)
+		return (run_explain(
+		    in->run, "cannot run %s: %s", name, strerror(errno)));
+	if (status != 0)
+		return (run_explain(in->run, "%s has failed", name));
+	return (true);
 }
 
 bool
 machine_run(struct install *in, const char *const *words)
 {
 	pid_t pid;
-	int status;
 
 	fflush(stdout);
 	if ((pid = fork()) == 0)
-		child_run(in, words);
-	if (pid < 0 || waitpid(pid, &status, 0) != pid)
-		return (run_explain(
-		    in->run, "cannot run %s: %s", words[0], strerror(errno)));
-	if (status != 0)
-		return (run_explain(in->run, "%s has failed", words[0]));
-	return (true);
+		child_run(in, words, -1);
+	return (child_await(in, words[0], pid));
+}
+
+bool
+machine_read(struct install *in, const char *const *words, struct buf *text)
+{
+	int ends[2];
+	bool is_read;
+	pid_t pid;
+
+	if (pipe2(ends, O_CLOEXEC) != 0)
+		return (child_await(in, words[0], -1));
+	fflush(stdout);
+	if ((pid = fork()) == 0)
+		child_run(in, words, ends[1]);
+	close(ends[1]);
+	is_read = file_read_open(ends[0], OUTPUT_BYTES_MAX, text);
+	close(ends[0]);
+	return (child_await(in, words[0], pid) &&
+		(is_read || run_explain(in->run, "cannot read the output of %s",
+				words[0])));
 }

@@ -2,10 +2,12 @@
 #include <glob.h>
 #include <sys/stat.h>
 
+#include "common/base/file.h"
 #include "install.h"
 
-#define CONSUL_LINK INSTALL_BIN "/consul"
-#define NAMED_MAX   5
+#define CONSUL_LINK    INSTALL_BIN "/consul"
+#define NAMED_MAX      5
+#define UNIT_BYTES_MAX (1024 * 1024)
 
 /* Before this version, systemd refuses a unit of Type=oneshot that has
  * Restart=. The rpm writes the same drop-in. */
@@ -68,7 +70,7 @@ is_due(const struct item *item)
 	case FOUND_CURRENT:
 		/* The program may have been moved here by its user. */
 		return (item->wanted->kind == BUNDLE_FILE &&
-			!item_is_below(item, "/etc/") &&
+			!item_is_configuration(item) &&
 			path_is_open_to_others(item->path));
 	case FOUND_EARLIER:
 		return (true);
@@ -78,7 +80,8 @@ is_due(const struct item *item)
 	}
 }
 
-/* Returns whether the installation cannot work with what is at the path. */
+/* Returns whether the installation cannot work with what is at the path. A unit
+ * in /etc is the operator's replacement of ours, or masks it. */
 static bool
 is_in_the_way(const struct item *item)
 {
@@ -115,6 +118,33 @@ way_check(struct install *in)
 	return (count == 0);
 }
 
+/* The new unit in /etc would hide one that the operator has edited at the
+ * earlier place, so the edited file moves there. */
+static bool
+edit_carry(struct install *in, struct item *old)
+{
+	const char *path = run_printf(in->run, INSTALL_UNITS "%s",
+	    old->path + strlen(INSTALL_LOCAL_UNITS));
+	struct item *new = in->first;
+	struct bundle_entry *e;
+	struct buf text = { 0 };
+	bool is_read;
+
+	while (new != NULL && strcmp(new->path, path) != 0)
+		new = new->next;
+	if (new == NULL || !new->is_due || new->found != FOUND_NOTHING ||
+	    item_is_folder(new))
+		return (true);
+	is_read = file_read(old->path, UNIT_BYTES_MAX, &text) ||
+		  install_fail(in, "read", old->path);
+	e = arena_alloc(&in->run->arena, sizeof(*e));
+	*e = *new->wanted;
+	e->content = arena_take(&in->run->arena, &text);
+	new->carried = e;
+	old->found = FOUND_EARLIER;
+	return (is_read);
+}
+
 bool
 install_plan(struct install *in, struct bundle *bundle)
 {
@@ -138,5 +168,9 @@ install_plan(struct install *in, struct bundle *bundle)
 			return (false);
 		i->is_due = i->wanted != NULL && is_due(i);
 	}
+	for (struct item *i = in->first; i != NULL; i = i->next)
+		if (i->found == FOUND_EDITED &&
+		    item_is_below(i, INSTALL_LOCAL_UNITS) && !edit_carry(in, i))
+			return (false);
 	return (way_check(in));
 }

@@ -10,6 +10,7 @@
 #include "proconsul/lib/new_files.h"
 
 #define BACKUPS		 "/var/lib/proconsul-backup"
+#define ADMIN_HAS	 "the CA's key and the management token"
 #define OPEN_FOLDERS_MAX 16
 
 /* What stays unless -purge is given. */
@@ -29,10 +30,12 @@ static const struct {
 static const char *
 unit_name(const struct item *item)
 {
-	if (!item_is_below(item, INSTALL_UNITS) || item_is_folder(item) ||
-	    strchr(item->path + strlen(INSTALL_UNITS), '/') != NULL)
-		return (NULL);
-	return (item->path + strlen(INSTALL_UNITS));
+	const char *name = strrchr(item->path, '/') + 1;
+	struct slice folder = slice(item->path, (size_t)(name - item->path));
+	bool is_unit = slice_is(folder, INSTALL_UNITS) ||
+		       slice_is(folder, INSTALL_LOCAL_UNITS);
+
+	return (is_unit && !item_is_folder(item) ? name : NULL);
 }
 
 /* Stop the plain units, or the instances of the templates. */
@@ -84,8 +87,7 @@ units_disable(struct install *in)
 	bool is_done = true;
 	glob_t found;
 
-	if (glob("/etc/systemd/system/*.{wants,requires}/*", GLOB_BRACE, NULL,
-		&found) == 0)
+	if (glob(INSTALL_LINKS, GLOB_BRACE, NULL, &found) == 0)
 		for (char **p = found.gl_pathv; *p != NULL && is_done; p++)
 			if (link_leads_to_unit(in, *p) && unlink(*p) != 0)
 				is_done = install_fail(in, "remove", *p);
@@ -108,6 +110,8 @@ entry_delete(const char *path, const struct stat *st UNUSED, int kind UNUSED,
 static bool
 lasting_purge(struct install *in)
 {
+	bool have_changed;
+
 	for (size_t i = 0; i < COUNT_OF(lasting); i++) {
 		struct stat st;
 
@@ -117,7 +121,7 @@ lasting_purge(struct install *in)
 			FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0)
 			return (install_fail(in, "delete", lasting[i].path));
 	}
-	return (true);
+	return (data_dir_forget(in, &have_changed));
 }
 
 /* Going backwards empties each folder before its turn, and leaves the program
@@ -126,7 +130,7 @@ static bool
 files_remove(struct install *in)
 {
 	for (const struct item *i = in->last; i != NULL; i = i->previous) {
-		if (item_is_below(i, "/etc"))
+		if (item_is_configuration(i))
 			draft_discard(in, i->path);
 		else if (!item_remove(in, i))
 			return (false);
@@ -154,6 +158,22 @@ kept_tell(const struct install *in, const char *path, const char *what)
 		printf("    %s%s: %s\n", in->root, path, what);
 }
 
+/* Nothing records where the folder is, so look where it is by default. */
+static void
+admin_tell(const struct install *in)
+{
+	glob_t found;
+
+	if (glob("{,/root,/home/*}/cluster/admin/", GLOB_BRACE, NULL, &found) ==
+	    0)
+		for (char **p = found.gl_pathv; *p != NULL; p++)
+			kept_tell(in, *p, ADMIN_HAS);
+	else
+		puts("    any folder admin/ from `enroll create` or "
+		     "`init`: " ADMIN_HAS);
+	globfree(&found);
+}
+
 static void
 report(const struct install *in, bool purges)
 {
@@ -169,13 +189,14 @@ report(const struct install *in, bool purges)
 	puts(purges ? "Deleted the configuration and the data. These stay:"
 		    : "These stay:");
 	for (const struct item *i = in->first; i != NULL; i = i->next)
-		if (i->found == FOUND_EDITED && !item_is_below(i, "/etc"))
+		if (i->found == FOUND_EDITED && !item_is_configuration(i))
 			kept_tell(in, i->path, "it was edited");
 	for (size_t i = 0; i < COUNT_OF(lasting); i++)
 		kept_tell(in, lasting[i].path,
 		    purges ? "it is a link, or has a mount point"
 			   : lasting[i].what);
 	kept_tell(in, BACKUPS, "the backups");
+	admin_tell(in);
 	puts("    the daemons' users, so that nobody else gets their IDs");
 	if (!purges)
 		puts("To delete the configuration and the data too, run the "
@@ -187,8 +208,10 @@ static bool
 purge_accept(struct install *in)
 {
 	const char *unit = machine_packaged_unit(in, "proconsul.target");
-	const char *local = INSTALL_UNITS "proconsul.target";
+	const char *local = INSTALL_LOCAL_UNITS "proconsul.target";
 
+	if (!path_is_taken(local))
+		local = INSTALL_UNITS "proconsul.target";
 	if (unit == NULL && in->first == NULL && path_is_taken(local))
 		unit = run_printf(in->run, "%s%s", in->root, local);
 	return (unit == NULL ||

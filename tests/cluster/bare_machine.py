@@ -25,8 +25,12 @@ class BareMachine(Machine):
     def begin_reboot(self):
         self.shell("kill -INT 1")  # which is Ctrl-Alt-Del
 
-    def await_reboot(self):
+    def await_reboot(self, until=None):
+        """`until` is a script that tells the end of the boot, in place of an empty queue."""
         old = self.first
         wait_for("the end of its process 1", lambda: not Path(f"/proc/{old}").exists(), every=0.2)
         self.first = wait_for("the machine's new process 1", self.find_first, every=0.2)
-        wait_for("the machine's boot", self.has_booted, every=0.2)
+        if until:
+            self.eventually(until)
+        else:
+            wait_for("the machine's boot", self.has_booted, every=0.2)

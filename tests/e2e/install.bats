@@ -5,7 +5,8 @@
 load helpers
 
 TREE=$BATS_TEST_DIRNAME/../..
-UNITS=usr/local/lib/systemd/system
+UNITS=etc/systemd/system
+OLD_UNITS=usr/local/lib/systemd/system
 RECORD=usr/local/lib/proconsul/installed
 
 setup_file() {
@@ -54,7 +55,7 @@ killed() {
 	(umask 077 && put)
 	env -u MAKEFLAGS -u MAKELEVEL -u MFLAGS make -s -C "$TREE" \
 		BUILD="$(realpath --relative-to="$TREE" "$BUILD")" install install-consul-user \
-		CONSUL_NAME=yes DESTDIR="$made"
+		CONSUL_NAME=yes SYSTEMD_DIR=/etc/systemd DESTDIR="$made"
 
 	# The single file is all programs.
 	cmp "$FILE" usr/local/bin/proconsul
@@ -64,8 +65,8 @@ killed() {
 	done
 	cp "$FILE" "$made/usr/local/bin/proconsul"
 	rm "$made"/usr/local/libexec/proconsul/{healthd-prober,proconsul-relay}
-	diff -u <(cd "$made" && files usr/local etc/{default,proconsul.d}) \
-		<(files usr/local etc/{default,proconsul.d} | grep -v usr/local/lib/proconsul)
+	diff -u <(cd "$made" && files usr/local etc/{default,proconsul.d,systemd}) \
+		<(files usr/local etc/{default,proconsul.d,systemd} | grep -v usr/local/lib/proconsul)
 
 	for name in $(awk '$1 == "u" { print $2 }' "$TREE/systemd/sysusers.d/proconsul.conf"); do
 		grep -q "^$name:" etc/passwd
@@ -73,7 +74,7 @@ killed() {
 	group=$(awk -F: '$1 == "_proconsul" { print $3 }' etc/group)
 	[ "$(stat -c %u:%g:%a etc/proconsul.d etc/proconsul.d/proconsul.hcl var/lib/proconsul |
 		xargs)" = "0:$group:750 0:$group:640 0:0:755" ]
-	[ ! -e etc/systemd ]
+	[ -z "$(find etc/systemd -type l)" ]
 	sed '/^\(release\|folder\|link=\)/d; s| /|  |' "$RECORD" | sha256sum --quiet -c
 }
 
@@ -138,6 +139,41 @@ killed() {
 		etc/proconsul.d/proconsul.hcl usr/local/bin/proconsul.new 2>&1)" ]
 }
 
+@test "units move from the place of 19.0.0 with their links and edits, also after a kill" {
+	local name
+	put
+	mkdir -p "${OLD_UNITS%/*}"
+	mv "$UNITS" "$OLD_UNITS"
+	rm -r etc/systemd
+	sed -i "s| /$UNITS/| /$OLD_UNITS/|; \\| /etc/systemd|d" "$RECORD"
+	systemctl -q --root="$ROOT" enable proconsul.target proconsul-sidecar@web.service
+	systemctl -q --root="$ROOT" mask proconsul-dnsd.service
+	echo '# mine' | tee -a "$OLD_UNITS/proconsul-raftd.service" >"$UNITS/proconsul-httpd.service"
+	cp -a . "$BATS_TEST_TMPDIR/before"
+
+	for name in whole killed; do
+		[ "$name" = whole ] || killed /^rename 5 "$FILE" install -root="$ROOT"
+		run put
+		[ "$status" -eq 0 ]
+		[[ $output == *"$UNITS/proconsul-httpd.service was edited"*"$UNITS/proconsul-raftd.service was"* ]]
+		[ -z "$(ls -A "$OLD_UNITS")" ]
+		[ "$(readlink "$UNITS"/{multi-user.target.wants/*,proconsul-dnsd.service} | sort | xargs)" = \
+			"/dev/null /$UNITS/proconsul-sidecar@.service /$UNITS/proconsul.target" ]
+		put -undo
+		[ "$(grep -lx '# mine' "$UNITS"/*.service | wc -l)" -eq 2 ]
+		[ "$(find etc/systemd ! -type d | wc -l)" -eq 3 ]
+		rm -r ./*
+		cp -a "$BATS_TEST_TMPDIR"/before/* .
+	done
+}
+
+@test "with a read-only /usr it names the way out" {
+	need_namespaces -m
+	run unshare -m sh -c 'mount -o bind,ro usr usr && "$FILE" install -root=.'
+	[ "$status" -eq 1 ]
+	[[ $output == *"read-only file system"*"also runs without an installation"* ]]
+}
+
 @test "the sample does not come back beside other configuration" {
 	put
 	mv etc/proconsul.d/{proconsul,consul}.hcl
@@ -176,10 +212,11 @@ killed() {
 	refused "of another installation" -undo -purge
 	rm -r lib usr/lib
 
-	install -D /dev/null "$UNITS/proconsul.target"
-	refused "in the way:"$'\n'"    $ROOT/$UNITS/proconsul.target"
+	install -D /dev/null "$OLD_UNITS/proconsul.target"
+	install -D /dev/null usr/local/bin/proconsul
+	refused "in the way:"$'\n'"    $ROOT/usr/local/bin/proconsul"
 	refused "of another installation" -undo -purge
-	rm "$UNITS/proconsul.target"
+	rm "$OLD_UNITS/proconsul.target" usr/local/bin/proconsul
 
 	refused "-purge needs -undo" -purge
 	refused "takes only flags" undo
@@ -227,8 +264,12 @@ killed() {
 	[ "$(find usr etc/systemd ! -type d)" = "$UNITS/proconsul-dnsd.service" ]
 	[ "$(echo usr/local/*)" = "usr/local/bin usr/local/lib" ]
 	ls etc/proconsul.d/{proconsul,mine}.hcl etc/default/proconsul var/lib/proconsul/node-id
+	[[ $output == *"any folder admin/ from"* ]]
 
-	put -undo -purge
+	rm "$UNITS/proconsul-dnsd.service"
+	mkdir -p root/cluster/admin
+	run put -undo -purge
+	[[ $output == *"$ROOT/root/cluster/admin/: the CA's key"* ]]
 	[ "$(find etc var -path '*proconsul*' ! -type d)" = var/lib/proconsul-backup/one.snap ]
 	[ ! -e var/lib/proconsul ]
 	grep -q ^_raftd: etc/passwd
@@ -238,16 +279,17 @@ killed() {
 	local whole
 	mkdir etc/default # which -undo leaves, and so only a first run records
 	put
-	whole=$(files usr etc/proconsul.d)
+	whole=$(files usr etc/{proconsul.d,systemd})
 	for point in "fsync 1" "fsync 30" "/^rename 20" "wait4 4"; do
 		put -undo -purge
 		killed "${point% *}" "${point#* }" "$NEWER" install -root="$ROOT"
 		put
-		diff -u <(echo "$whole") <(files usr etc/proconsul.d)
+		diff -u <(echo "$whole") <(files usr etc/{proconsul.d,systemd})
 	done
 	killed /^unlink 50 "$FILE" install -root="$ROOT" -undo
 	put -undo
 	[ -z "$(find usr ! -type d)" ]
+	[ ! -e etc/systemd ]
 }
 
 @test "a full disk leaves the earlier release whole" {

@@ -23,7 +23,7 @@ LEFT_OUT = [
         "ipv4 ipv6 both",
         "it is about a service manager or another's program, or it measures time",
         "completion enroll_systemd init_systemd install_systemd large monitoring porcupine"
-        " resolvers restarts_supervisord restarts_systemd restarts_timed",
+        " boots_systemd resolvers restarts_supervisord restarts_systemd restarts_timed",
     ),
     ("ipv6 both", "it is about the host's 127.0.0.1", "authorities kv_writer"),
     ("ipv6 both", "the link that delays packets (delay.py) knows only IPv4", "wan_network"),

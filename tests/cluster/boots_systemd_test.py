@@ -1,0 +1,144 @@
+#!/usr/bin/env python3
+"""Boots a machine that is unlike a developer's, with the file of the zip.
+
+Its /usr/local is a mount, it comes from an image, its ports are taken, its address is late, and
+its systemd lacks LoadCredential=. release/boots_test.py has the packages, and upgrades."""
+
+import re
+import tempfile
+
+import network
+from bare_machine import BareMachine
+from federation import contains
+from tap import Tap
+
+UNITS = "/etc/systemd/system/"
+MOUNT = "[Mount]\nWhat=/srv/local\nWhere=/usr/local\nType=none\nOptions=bind\n"
+# Debian has no preset that disables all. This machine shares /usr with one that has other units.
+PRESET = "enable proconsul*\nenable consul.service\nenable sign.target\ndisable *\n"
+HOLDER = "[Socket]\nListenStream=127.0.0.1:8600\nListenStream=127.0.0.1:8301\n"
+ADDRESS = """ip link add late type veth peer name other; ip address add 10.0.0.1/24 dev late
+ip link set late up; ip link set other up"""
+CREATE = "consul enroll create -bind=127.0.0.1 -data-dir=/srv/data"
+HAS_LEADER = "curl -fsS -m 5 http://127.0.0.1:8500/v1/status/leader | grep -q :8300"
+ENABLED = "find /etc/systemd/system -type l -name '*consul*'"
+
+
+def reboot(machine):
+    machine.begin_reboot()
+    machine.await_reboot(until="systemctl is-active multi-user.target")
+
+
+def want(machine, unit, text, by):
+    machine.write(UNITS + unit, text)
+    machine.shell(f"systemctl add-wants {by} {unit}; systemctl start {unit}")
+
+
+def local_mount(machine):
+    machine.shell("mkdir /srv/local")
+    want(machine, "usr-local.mount", MOUNT, "local-fs.target")
+
+
+def first_boot(machine):
+    """the first boot of an image enables and starts nothing"""
+    machine.write("/etc/systemd/system-preset/89-debian.preset", PRESET)
+    machine.write(UNITS + "sign.target", "[Install]\nWantedBy=multi-user.target\n")
+    machine.shell("systemctl mask systemd-firstboot; echo uninitialized >/etc/machine-id")
+    reboot(machine)
+    machine.shell("systemctl is-active sign.target")  # so it was a first boot
+    assert machine.shell(ENABLED) == "", machine.shell(ENABLED)
+    assert machine.shell("ls /var/lib/proconsul") == ""
+
+
+def boots(machine):
+    """a machine boots, and installs into a /usr/local that is a mount"""
+    machine.prepare()
+    local_mount(machine)
+    machine.shell("/root/consul install")
+
+
+def names_port(machine):
+    """enroll keeps its -timeout if daemons cannot start, and names their ports"""
+    machine.write(UNITS + "holder.service", "[Service]\nExecStart=sleep infinity\n")
+    want(machine, "holder.socket", HOLDER, "sockets.target")
+    # A busy machine may need more than one run until both daemons have tried.
+    said = machine.shell(f"""cd /root; for try in $(seq 10); do
+        said=$(umask 077; timeout 40 {CREATE} -timeout=3s 2>&1) || test $? = 1
+        case $said in *:8301*:8600*) break ;; esac; done; echo "$said" """)
+    for port in 8301, 8600:
+        assert re.search(rf"(?s)Gave up.*-timeout=3s.*:{port}: bind: address already", said), said
+
+
+def boot_goes_on(machine):
+    """with daemons that cannot start, the boot ends and the target is active"""
+    reboot(machine)
+    machine.shell("for one in proconsul.target proconsul-leave; do systemctl is-active $one; done")
+    assert machine.shell("systemctl is-active proconsul-dnsd", False)[1]
+    machine.shell("systemctl stop holder.socket holder.service; rm " + UNITS + "*.wants/holder.*")
+    machine.eventually(HAS_LEADER)
+
+
+def data_elsewhere(machine):
+    """the same line then ends, with the data where -data-dir says"""
+    contains(machine.shell("cd /root; " + CREATE), "enroll join")
+    machine.shell("test -s /srv/data/raft/raft.db; test ! -e /var/lib/proconsul/raft")
+    machine.shell("consul audit")
+    before = machine.daemon_pids()
+    machine.shell("cd /root; " + CREATE)
+    assert machine.daemon_pids() == before
+
+
+def backs_up(machine):
+    """backups need no LoadCredential=, and each reads the token's file anew"""
+    unit = machine.shell("systemctl show --value -p FragmentPath proconsul-backup")
+    machine.shell(f"cp {unit} /root/unit; sed -i /^LoadCredential=/d {unit}")
+    machine.shell("""cd /etc/proconsul.d; mv backup.token /root; systemctl daemon-reload
+        (umask 077; echo 00000000-0000-4000-8000-000000000000 >backup.token)""")
+    assert machine.shell("systemctl start proconsul-backup", False)[1]
+    machine.eventually("journalctl -o cat -u proconsul-backup | grep 'ACL not found'")
+    machine.shell("mv /root/backup.token /etc/proconsul.d; systemctl start proconsul-backup")
+    machine.eventually("consul status | grep 'The last good backup is'")
+    machine.shell(f"cp /root/unit {unit}")
+
+
+def late_address(machine):
+    """if the address comes late, the target becomes active and can be reloaded"""
+    machine.shell("consul install -undo -purge; /root/consul install")
+    machine.write("/etc/proconsul.d/z.hcl", 'bind_addr = "{{ GetInterfaceIP \\"late\\" }}"')
+    machine.shell("systemctl enable proconsul.target")
+    reboot(machine)
+    machine.eventually("journalctl -b -o cat -u proconsul-setup | grep 'Failed to start'")
+    machine.shell(ADDRESS)
+    machine.eventually("systemctl is-active proconsul.target")
+    machine.shell("systemctl reload proconsul.target")
+    machine.eventually(HAS_LEADER)
+
+
+def stays_stopped(machine):
+    """a target that was stopped after a failed start is not started by one daemon"""
+    machine.shell("systemctl stop proconsul.target 'proconsul-*'; ip link delete late")
+    assert machine.shell("systemctl start proconsul.target", False)[1]
+    machine.shell("systemctl stop proconsul.target")
+    machine.eventually('test -z "$(systemctl list-jobs --no-legend)"')
+    machine.shell(ADDRESS + "; systemctl start proconsul-catalogd")
+    assert machine.shell("systemctl list-jobs --no-legend") == ""
+    assert machine.shell("systemctl is-active proconsul.target", False)[1]
+
+
+def main():
+    network.private()
+    with Tap() as tap, tempfile.TemporaryDirectory(prefix="machine-") as folder:
+        machine = BareMachine("machine", "127.0.0.1", folder)
+        enrolled = names_port, boot_goes_on, data_elsewhere, backs_up
+        try:
+            for step in boots, first_boot, *enrolled, late_address, stays_stopped:
+                if not tap.test(step.__doc__, step, machine) or not machine.first:
+                    if machine.first:
+                        tap.note(machine.shell("systemctl list-jobs; journalctl -n 40", False)[0])
+                    break
+        finally:
+            machine.kill()
+
+
+if __name__ == "__main__":
+    main()
