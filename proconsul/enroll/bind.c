@@ -5,6 +5,9 @@
 #include "common/config/config_template.h"
 #include "enroll.h"
 
+/* These lead only to the containers and guests of this machine. */
+#define OWN_BRIDGES "docker0 podman0 cni0 virbr0 lxcbr0 lxdbr0"
+
 bool
 bind_is_local(struct ip ip)
 {
@@ -21,15 +24,61 @@ bind_is_local(struct ip ip)
 	return (is_bound);
 }
 
-const char *
-bind_check(struct run *run, const char *given)
+/* Returns the usual spelling of an address of this machine, or NULL. */
+static const char *
+local_spell(struct run *run, struct slice text)
 {
-	struct ip ip = ip_unmap(ip_parse(slice_of_text(given)));
+	struct ip ip = ip_unmap(ip_parse(text));
 
-	if (bind_is_local(ip))
-		return (arena_text(&run->arena, ip_text(ip, &run->arena)));
-	say_error("-bind must be one IP address of this machine");
-	return (NULL);
+	if (!bind_is_local(ip))
+		return (NULL);
+	return (arena_text(&run->arena, ip_text(ip, &run->arena)));
+}
+
+/* Returns the address of this machine that bind_addr yields now, or NULL. */
+static const char *
+expansion_of(struct run *run, struct slice bind)
+{
+	struct buf result = { 0 };
+	enum err err = config_template_expand(bind, &result, &run->why);
+	struct slice text = slice_of_text(run_keep(run, &result));
+
+	buf_reset(&run->why);
+	return (
+	    err == ERR_OK ? local_spell(run, slice_trim_space(text)) : NULL);
+}
+
+static int
+advertise_choose(struct home *h)
+{
+	struct arena *arena = &h->files.run->arena;
+	struct slice text = h->advertise != NULL
+				? slice_of_text(h->advertise)
+				: home_keys(h, FILE_MACHINE)->advertise_addr;
+	struct ip ip = ip_unmap(ip_parse(text));
+
+	if (h->advertise != NULL && text.size > 0 &&
+	    (ip.size == 0 || ip_is_any(ip)))
+		return (say_error("-advertise must be one IP address"));
+	h->advertise = text.size == 0 ? NULL
+				      : arena_text(arena,
+					    slice_or(ip_text(ip, arena), text));
+	return (0);
+}
+
+int
+bind_choose(struct home *h, const char *given)
+{
+	struct run *run = h->files.run;
+
+	if (given != NULL &&
+	    (h->address = local_spell(run, slice_of_text(given))) == NULL)
+		return (say_error("-bind must be one IP address of this "
+				  "machine. For the outer address of a NAT, "
+				  "use -advertise."));
+	if (given == NULL && h->is_enrolled)
+		h->address = expansion_of(run, h->found->keys.bind_addr);
+	return (advertise_choose(h));
 }
 
 static const struct interface_list *
@@ -57,7 +106,8 @@ bind_detect(struct run *run)
 			continue;
 		choices = run_printf(run, "%s\n    -bind=%s (%s)", choices,
 		    one->ip.text, one->name);
-		if (interface_is_private(one)) {
+		if (interface_is_private(one) &&
+		    !slice_is_among(slice_of_text(one->name), OWN_BRIDGES)) {
 			only = one->ip.text;
 			count++;
 		}
@@ -71,32 +121,83 @@ bind_detect(struct run *run)
 	return (NULL);
 }
 
-/* A cloud or DHCP may give an interface another IPv4 address at the next boot.
- * The template takes the first one, so it ignores any that are added later. */
-const char *
-bind_lasting(struct run *run, const char *address)
-{
-	const struct interface_list *all = interfaces_of(run);
+/* --- The template. --- */
 
+/* Returns a regular expression for a name or an IPv4 address. */
+static const char *
+pattern_of(struct run *run, const char *text)
+{
+	struct buf pattern = { 0 };
+
+	for (; *text != '\0'; text++)
+		buf_printf(&pattern, *text == '.' ? "[%c]" : "%c", *text);
+	return (run_keep(run, &pattern));
+}
+
+/* Returns the stages that leave only the addresses which may succeed `own`. The
+ * machine's other addresses do not, or the agent would take one of them
+ * whenever its own comes late. */
+static const char *
+newcomers_of(struct run *run, const struct interface_list *all,
+    const struct interface *own)
+{
+	struct buf text = { 0 };
+
+	buf_put_text(&text, "include \"type\" \"ipv4\" | exclude \"flags\" "
+			    "\"link-local unicast\"");
 	for (size_t i = 0; i < all->count; i++) {
 		const struct interface *one = &all->items[i];
-		struct buf result = { 0 };
-		const char *template;
-		enum err err;
 
-		if (strcmp(one->ip.text, address) != 0 ||
-		    (one->flags & IFF_LOOPBACK) || !is_host_name(one->name))
-			continue;
-		template = run_printf(run,
-		    "{{ GetAllInterfaces | include \"name\" \"^%s$\" | include "
-		    "\"type\" \"ipv4\" | attr \"address\" }}",
-		    one->name);
-		err = config_template_expand(
-		    slice_of_text(template), &result, &run->why);
-		buf_reset(&run->why);
-		if (strcmp(run_keep(run, &result), address) == 0 &&
-		    err == ERR_OK)
-			return (template);
+		if (one->ip.family == AF_INET && !(one->flags & IFF_LOOPBACK) &&
+		    strcmp(one->ip.text, own->ip.text) != 0)
+			buf_printf(&text, " | exclude \"address\" \"^%s(/|$)\"",
+			    pattern_of(run, one->ip.text));
 	}
-	return (address);
+	return (run_keep(run, &text));
+}
+
+/*
+ * The template yields the first of these that exists, and else nothing, so that
+ * the agent waits for a late address:
+ *
+ *	the address itself, on any interface
+ *	a new address in its network, which must have the same size
+ *	a new address on its interface
+ */
+static const char *
+template_of(struct run *run, const struct interface_list *all,
+    const struct interface *own, const char *itself)
+{
+	return (run_printf(run,
+	    "{{ $new := GetAllInterfaces | %s }}{{ or (GetAllInterfaces | %s) "
+	    "($new | include \"network\" \"%s/%u\" | include \"size\" \"%u\") "
+	    "($new | include \"name\" \"^%s$\") | attr \"address\" }}",
+	    newcomers_of(run, all, own), itself, own->ip.text, own->prefix,
+	    own->prefix, pattern_of(run, own->name)));
+}
+
+/* An interface makes up IPv6 addresses by itself, so a new one is no successor.
+ */
+const char *
+bind_lasting(const struct home *h)
+{
+	struct run *run = h->files.run;
+	const struct interface_list *all = interfaces_of(run);
+	const char *old =
+	    arena_text(&run->arena, home_keys(h, FILE_MACHINE)->bind_addr);
+	const char *itself = run_printf(run, "include \"address\" \"^%s(/|$)\"",
+	    pattern_of(run, h->address));
+
+	/* Addresses that come and go must not restart the agent at each run. */
+	if (strstr(old, itself) != NULL)
+		return (old);
+	for (size_t i = 0; i < all->count; i++) {
+		const struct interface *one = &all->items[i];
+
+		if (strcmp(one->ip.text, h->address) == 0 &&
+		    one->ip.family == AF_INET && !(one->flags & IFF_LOOPBACK) &&
+		    is_host_name(one->name))
+			return (template_of(run, all, one, itself));
+	}
+	return (h->address);
 }

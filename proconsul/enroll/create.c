@@ -1,12 +1,13 @@
 /*
  * `enroll create`: the first server of a cluster; see enroll.h.
  *
- * Order  DIR/admin is written first, and all else follows from it. The server
- *        has bootstrap_expect = 1 only until it has led: with that setting and
- *        a new disk, it would found a second cluster
+ * Order  DIR/admin is written first, and the server's files follow from it
+ * until the cluster is founded. From then on they keep their own secrets
  */
 #include "common/base/called.h"
+#include "common/codec/pem_set.h"
 #include "enroll.h"
+#include "proconsul/acl/object.h"
 
 #define CERT_TTL_MIN SECONDS(5)
 #define CERT_TTL_MAX SECONDS(INT64_C(87600) * 3600)
@@ -14,8 +15,8 @@
 /* clang-format off */
 #define ENROLL_CREATE_OPTIONS(F)                                               \
 	F(TEXT, bind, "bind", "address", NULL,                                 \
-	    "IP address at which the other machines reach this one; by "       \
-	    "default its only private address.")                               \
+	    "IP address of this machine for its agent; by default its only "   \
+	    "private address.")                                                \
 	F(DURATION, cert_ttl, "cert-ttl", "duration", { 0 },                   \
 	    "How long the agents' certificates last; 720h by default.")        \
 	F(TEXT, consul_version, "consul-version", "string", NULL,              \
@@ -26,6 +27,10 @@
 	    "Folder for the operator's files.", .initial = "\"cluster\"")      \
 	F(TEXT, domain, "domain", "string", NULL,                              \
 	    "Domain of the cluster; consul by default.")                       \
+	F(LIST, servers, "server", "addresses", { 0 },                         \
+	    "A host name of the servers, or a line that names a provider. It " \
+	    "goes into retry_join, and into the printed lines in place of "    \
+	    "this server's address. May be repeated.")                         \
 	F(DURATION, timeout, "timeout", "duration", SECONDS(120),              \
 	    "How long to wait for the agent.", .initial = "2m0s")              \
 	HOME_OPTIONS(F)
@@ -37,6 +42,7 @@ struct founding {
 	struct init admin;			     /* writes into -dir */
 	struct home home;
 	struct machine *server;
+	const struct place *places; /* of -server */
 };
 
 /* --- The record. --- */
@@ -60,8 +66,8 @@ address_choose(const struct founding *f)
 {
 	const struct machine *known = machines_find(&f->admin, f->home.name);
 
-	if (f->options->bind != NULL)
-		return (bind_check(f->admin.run, f->options->bind));
+	if (f->home.address != NULL)
+		return (f->home.address);
 	if (known != NULL &&
 	    bind_is_local(ip_parse(slice_of_text(known->address))))
 		return (known->address);
@@ -75,12 +81,14 @@ server_take(struct founding *f)
 {
 	struct init *admin = &f->admin;
 	struct machine *old = machines_find(admin, f->home.name), *m;
-	const char *address = address_choose(f);
+	struct home *h = &f->home;
 
-	if (address == NULL)
+	if ((h->address = address_choose(f)) == NULL)
 		return (1);
-	if ((m = server_new(f, address)) == NULL)
-		return (run_fail(admin->run, "Invalid -name or -bind"));
+	m = server_new(f, h->advertise != NULL ? h->advertise : h->address);
+	if (m == NULL)
+		return (
+		    run_fail(admin->run, "Invalid -name, -bind or -advertise"));
 	if (old != NULL && machine_is_server(old) &&
 	    strcmp(old->address, m->address) == 0 &&
 	    machines_count_servers(admin) == 1) {
@@ -100,30 +108,53 @@ server_take(struct founding *f)
 	return (0);
 }
 
+/* Returns whether the folder has the CA and the token that the server has. */
+static bool
+is_current(const struct founding *f)
+{
+	const struct init *admin = &f->admin;
+	const struct home *h = &f->home;
+
+	return (!h->is_doubtful &&
+		pem_set_meets(h->found->keys.enroll.ca_cert,
+		    admin->authority.certificate) &&
+		!kept_retires(h,
+		    fingerprint_first(admin->run, admin->authority.certificate),
+		    admin->tokens[INIT_USE_MANAGEMENT].secret));
+}
+
 /* A machine that has its files may only finish or repeat its own founding. */
 static int
 repeat_check(const struct founding *f)
 {
-	const struct config_keys *keys = &f->home.found->keys;
+	const struct home *h = &f->home;
+	const struct machine *m = machines_find(&f->admin, h->name);
 
-	if (!f->home.is_enrolled)
+	if (!h->is_enrolled)
 		return (0);
-	if (!slice_is(keys->acl.tokens.agent, f->server->token.secret))
-		return (say_error(
-		    ADVICE("This machine has joined the cluster of %s. For new "
-			   "lines, run `proconsul enroll token create`."),
-		    f->admin.folder));
-	if (keys->bootstrap_expect == 0 && !home_has_raft(&f->home))
-		return (say_error(
-		    ADVICE(
-			"This server has founded its cluster, and has no data "
-			"in %s now.\nIf other servers run, give it the line "
-			"of `proconsul enroll token create -role=server`.\nIf "
-			"all are lost, delete %s,\nempty that folder, run this "
-			"again, and restore "
-			"a backup."),
-		    f->home.data_dir, init_path(&f->home.files, FILE_MACHINE)));
-	return (0);
+	if (m != NULL &&
+	    slice_is(h->found->keys.acl.tokens.agent, m->token.secret))
+		return (
+		    is_current(f)
+			? 0
+			: say_error(
+			      ADVICE(
+				  "The CA or the tokens were replaced, and %s/ "
+				  "and this server do not have the same.\n"
+				  "Nothing was changed. Copy the folder here "
+				  "in which `proconsul enroll replace` has "
+				  "run.\n"
+				  "If this server has missed the replacement, "
+				  "give it the line of\n"
+				  "`proconsul enroll token create "
+				  "-role=server`."),
+			      init_path(&f->admin, INIT_ADMIN)));
+	if (h->is_doubtful)
+		return (home_refuse(h));
+	return (say_error(
+	    ADVICE("This machine has joined the cluster of %s. For new "
+		   "lines, run `proconsul enroll token create`."),
+	    f->admin.folder));
 }
 
 static int
@@ -151,89 +182,71 @@ admin_plan(struct founding *f)
 		    &admin->authority)) ||
 	    home_claim(&f->home,
 		fingerprint_first(run, admin->authority.certificate), true) ||
-	    server_take(f) || repeat_check(f));
+	    bind_choose(&f->home, o->bind) || repeat_check(f) ||
+	    server_take(f));
 }
 
 /* --- The server. --- */
 
-/* The cluster may have changed its gossip key since the record was written. */
+/* Returns the servers that the operator's env lists. */
+static const struct place *
+others_recall(const struct init *admin)
+{
+	struct slice rest = slice_of_text(env_servers(admin));
+	struct slice_list all = { arena_array(
+	    &admin->run->arena, rest.size, sizeof(*all.items)) };
+
+	while (rest.size > 0)
+		all.items[all.count++] = slice_take_field(&rest, ' ');
+	return (places_recall(admin->run, all));
+}
+
+/* Give a server that has yet to found its cluster what the servers would. */
 static int
-server_write(struct founding *f)
+outfit_derive(const struct founding *f, struct founder *to)
 {
 	const struct init *admin = &f->admin;
-	struct arena *arena = &admin->run->arena;
-	struct home *h = &f->home;
 	const char *initial = texts_initial(admin);
-	struct identity identity = {
-		.name = h->name,
-		.data_dir = h->data_dir,
-		.bind = f->server->address,
-		.gossip_key = admin->gossip_key,
-		.agent_token = f->server->token.secret,
-		.dns_token = admin->tokens[INIT_USE_DNS].secret,
-		.is_server = true,
+	struct home *h = to->home;
+	struct run *run = admin->run;
+
+	to->outfit = (struct outfit){
+		.authorities = arena_text(&run->arena, admin->authority.certificate),
+		.reply = {
+			.gossip_key = slice_of_text(admin->gossip_key),
+			.agent_token = slice_of_text(f->server->token.secret),
+			.dns_token = slice_of_text(admin->tokens[INIT_USE_DNS].secret),
+			.ca_cert = admin->authority.certificate,
+			.ca_key = admin->authority.key,
+			.backup_token = slice_of_text(admin->tokens[INIT_USE_BACKUP].secret),
+			.cert_ttl = h->found->keys.enroll.cert_ttl,
+		},
+		.places = f->places,
+		.is_founding = true,
 	};
-	struct stanza stanza = { h->secret, admin->authority,
-		identity.dns_token, admin->tokens[INIT_USE_BACKUP].secret,
-		f->options->cert_ttl, h->hosts };
-
-	if (initial == NULL ||
-	    (h->secret == NULL &&
-		home_begin(h, arena_text(arena, admin->authority.certificate))))
-		return (1);
-	stanza.secret = h->secret;
-	if (stanza.cert_ttl.ns == 0)
-		stanza.cert_ttl = h->found->keys.enroll.cert_ttl;
-	if (h->is_enrolled)
-		identity.gossip_key = arena_text(arena, h->found->keys.encrypt);
-	else if (home_put(h, FILE_PEERS, texts_peers(&h->files, 1, "")) != 0)
-		return (1);
-	return (home_put(h, FILE_TOKENS, initial) ||
-		home_finish(h, &stanza, &identity));
+	if (f->places == NULL && h->is_enrolled)
+		to->outfit.places =
+		    places_recall(run, home_keys(h, FILE_PEERS)->retry_join);
+	return (initial == NULL ||
+		(h->secret == NULL && home_begin(h, to->outfit.authorities)) ||
+		home_put(h, FILE_TOKENS, initial));
 }
 
-static int
-leader_await(struct founding *f)
-{
-	struct patience p = patience_begin(
-	    f->admin.run, "the server to lead", f->home.timeout, SECONDS(1));
-	const char *misses;
-
-	while ((misses = cluster_connect(&f->admin)) != NULL)
-		if (!patience_lasts(&p, misses))
-			return (say_error(ADVICE(
-			    "See `proconsul status` and the agent's log, "
-			    "and then run the same command again.")));
-	return (0);
-}
-
-/* Nobody uses the server yet, so this is the time for the restart. */
-static int
-bootstrap_end(struct founding *f)
-{
-	struct home *h = &f->home;
-
-	if (h->is_enrolled && h->found->keys.bootstrap_expect == 0)
-		return (0);
-	if (home_put(h, FILE_PEERS, texts_peers(&h->files, 0, "")) != 0)
-		return (1);
-	printf("==> The cluster is founded, so this server will never found "
-	       "another\n");
-	if (agent_is_startable(h))
-		return (agent_start(h) || leader_await(f));
-	printf("Restart the agent when it suits you, since its "
-	       "bootstrap_expect has changed.\n");
-	return (0);
-}
-
-/* A restored backup may lack the token of a server with a new name. */
+/* A backup that 19.0.0 has restored may lack the token of a server with a new
+ * name. The cluster may have changed its gossip key. */
 static int
 server_record(struct founding *f)
 {
-	struct run *run = f->admin.run;
+	struct init *admin = &f->admin;
+	struct run *run = admin->run;
+	const struct json *token = doc_ask(
+	    run, "GET", token_kind.path, f->server->token.accessor, NULL);
 
-	f->server->is_new = true;
-	if (cluster_update(&f->admin) != 0)
+	buf_reset(&run->why);
+	admin->contact = f->server;
+	f->server->is_new = *doc_text(run, token, "AccessorID") == '\0';
+	if (f->server->is_new ? cluster_update(admin)
+			      : gossip_key_follow(admin) || folders_save(admin))
 		return (1);
 	if (!machine_record(run, f->server, f->home.secret))
 		return (run_fail(run, "Error recording %s", f->home.name));
@@ -248,15 +261,10 @@ lines_print(const struct founding *f)
 	struct run *run = f->admin.run;
 	const char *admin = run_word(run, init_path(&f->admin, INIT_ADMIN));
 
-	printf("\n");
-	if (line_create(run, doc_of_pair(run, "Role", "server"), NULL) != 0)
-		return (1);
-	printf("\n");
-	if (line_create(run, doc_of_pair(run, "Role", "client"), NULL) != 0)
+	if (founder_print_lines(run, f->places) != 0)
 		return (1);
 	printf(
-	    ADVICE("\nBoth lines are secrets. Run three or five servers.\n"
-		   "Keep a copy of %s/ in a safe place off this machine. It "
+	    ADVICE("Keep a copy of %s/ in a safe place off this machine. It "
 		   "has the CA and the\nmanagement token, and a recovery from "
 		   "a backup needs it.\n"
 		   "\nThe command line:\n"
@@ -268,30 +276,37 @@ lines_print(const struct founding *f)
 static int
 create_locked(struct founding *f)
 {
-	struct home *h = &f->home;
+	struct founder first = { .home = &f->home };
+	struct join_reply *reply = &first.outfit.reply;
+	struct init *admin = &f->admin;
+	const char *token;
+	bool has_founded;
+	int status;
 
-	if (admin_plan(f) || folders_save(&f->admin))
+	if (admin_plan(f) != 0)
 		return (1);
-	printf(f->admin.is_first
+	has_founded = founder_has_founded(&f->home);
+	if ((has_founded &&
+		founder_recall(&first, f->places, others_recall(admin))) ||
+	    folders_save(admin))
+		return (1);
+	printf(admin->is_first
 		   ? "==> Saved a new CA, gossip key and tokens in %s/\n"
 		   : "==> Took the CA, gossip key and tokens from %s/\n",
-	    init_path(&f->admin, INIT_ADMIN));
-	if (server_write(f) != 0)
+	    init_path(admin, INIT_ADMIN));
+	if (!has_founded && outfit_derive(f, &first) != 0)
 		return (1);
-	if (h->has_changed)
-		printf("==> Saved the files of the server %s at %s in %s\n",
-		    h->name, f->server->address, h->files.folder);
-	if (agent_is_startable(h)) {
-		if (agent_start(h) != 0)
-			return (1);
-	} else if (h->has_changed) {
-		agent_explain_start(h);
-		printf("Then run this command again. It prints the lines for "
-		       "the other machines.\n");
-		return (INIT_NEEDS_YOU);
-	}
-	return (leader_await(f) || bootstrap_end(f) || server_record(f) ||
-		lines_print(f));
+	if (f->options->given.cert_ttl)
+		reply->cert_ttl = f->options->cert_ttl;
+	if (f->options->given.consul_version)
+		reply->consul_version = slice_of_text(admin->consul_version);
+	if ((status = founder_start(&first)) != 0)
+		return (status);
+	token = admin->tokens[INIT_USE_MANAGEMENT].secret;
+	return (founder_await(&first, token, policy_kind.list_path) ||
+		folder_trust_restore(admin) ||
+		founder_end(&first, token, policy_kind.list_path) ||
+		server_record(f) || lines_print(f));
 }
 
 static int
@@ -313,7 +328,7 @@ create_work(struct run *run, const void *options)
 	if (o->given.cert_ttl && (o->cert_ttl.ns < CERT_TTL_MIN.ns ||
 				     o->cert_ttl.ns > CERT_TTL_MAX.ns))
 		return (say_error("-cert-ttl must be from 5s to 87600h"));
-	if (home_open(&f.home) != 0)
+	if (places_parse(run, o->servers, &f.places) || home_open(&f.home))
 		return (1);
 	if (init_lock(&f.admin) == 0) {
 		status = create_locked(&f);

@@ -2,22 +2,27 @@
  * `enroll` sets up a secured cluster with one line on each machine. Consul has
  * no such command. proconsul-enrollment(7) has the protocol.
  *
- *	create.c    the first server, with the record and texts of `init`
- *	join.c      any further machine: flags, and the order of the work
- *	exchange.c  its calls to the servers, repeated until one is final
- *	targets.c   the servers that -server names
- *	call.c      one call on port 8300
- *	bind.c      the address of this machine
- *	home.c      the configuration and data of this machine
- *	agent.c     starting its agent, and waiting for it
- *	enable.c    enrollment for a cluster from `init`
- *	tokens.c    join tokens, and the line that has one
- *	machines.c  listing and removing machines
+ *	create.c      the first server, with the record and texts of `init`
+ *	join.c        any further machine: flags, and the order of the work
+ *	datacenter.c  the first server of a further datacenter
+ *	founder.c     the steps that both kinds of first server share
+ *	exchange.c    the calls to the servers, repeated until one is final
+ *	targets.c     the servers that -server names
+ *	call.c        one call on port 8300
+ *	bind.c        the address of this machine
+ *	home.c        the configuration and data of this machine
+ *	outfit.c      its files, from a reply of the servers
+ *	kept.c        the CAs that it trusts
+ *	agent.c       starting its agent, and waiting for it
+ *	enable.c      enrollment for a cluster from `init`
+ *	tokens.c      join tokens, and the line that has one
+ *	machines.c    listing and removing machines
  *
  * Memory  everything lives in the run's arena
  * Errors  functions that return int print the error and return an exit status;
  *         those that return bool set run->why
- * Tests   tests/cluster/enroll_command_test.py
+ * Tests   tests/cluster/enroll_command_test.py,
+ *         tests/cluster/enroll_moves_test.py
  */
 #ifndef PROCONSUL_ENROLL_H
 #define PROCONSUL_ENROLL_H
@@ -30,10 +35,15 @@
 
 #define RPC_PORT_DEFAULT   8300
 #define FINGERPRINT_PREFIX "sha256:"
+#define TOKENS_PATH	   "/v1/operator/enroll/tokens"
 
 /* clang-format off */
 /* The flags that `create` and `join` share. */
 #define HOME_OPTIONS(F)                                                        \
+	F(TEXT, advertise, "advertise", "address", NULL,                       \
+	    "IP address at which the other machines reach this one, if NAT "   \
+	    "makes it differ from -bind. Later runs keep it; an empty value "  \
+	    "removes it.")                                                     \
 	F(TEXT, config_dir, "config-dir", "path", INIT_CONFIG_DIR,             \
 	    "Folder for the agent's configuration.",                           \
 	    .initial = "\"" INIT_CONFIG_DIR "\"")                              \
@@ -52,6 +62,7 @@
 	{ .files = { .run = (run_), .folder = (o)->config_dir,                 \
 	      .config_dir = (o)->config_dir, .is_enrolling = true },           \
 	  .name = (o)->name, .data_dir = (o)->data_dir, .hosts = (o)->hosts,   \
+	  .advertise = (o)->advertise,                                         \
 	  .skips_start = (o)->skips_start, .timeout = (o)->timeout }
 
 #define FORMAT_OPTION(F)                                                       \
@@ -70,7 +81,12 @@ struct home {
 	struct config *found; /* owned; the keys from before this run */
 	bool is_enrolled;     /* an earlier run has written all files */
 	bool has_changed;     /* files, since the agent was last started */
-	const char *secret;   /* of this machine; NULL until it has one */
+	/* It is enrolled, but does not know the CA that home_claim() got. */
+	bool is_doubtful;
+	const char *secret;	/* of this machine; NULL until it has one */
+	const char *address;	/* to bind to; NULL until it is known */
+	const char *advertise;	/* NULL if others reach it at `address` */
+	const char *advertised; /* by its agent; set by home_finish() */
 };
 
 /* The stanza `enroll`. A client has only the secret. */
@@ -87,11 +103,19 @@ struct stanza {
 int home_open(struct home *);
 void home_close(struct home *);
 /* Refuse a machine that has the configuration or data of another cluster, or of
- * another node. Otherwise set is_enrolled and secret. */
+ * another node. Otherwise set is_enrolled, is_doubtful and secret. */
 int home_claim(struct home *, const char *fingerprint, bool is_server);
+/* Print that the machine belongs to another cluster. Returns 1. */
+int home_refuse(const struct home *);
+/* Returns the keys of one of its files, which are empty if it is missing. */
+const struct config_keys *home_keys(const struct home *, const char *name);
+/* Returns the ID of its node, or an empty text if its agent has never run. */
+struct slice home_node_id(const struct home *);
 bool home_has_raft(const struct home *);
 /* Write one file, unless it has this content. */
 int home_put(struct home *, const char *name, const char *text);
+/* Delete one file, if it exists. */
+int home_drop(struct home *, const char *name);
 /* Save a new secret and the CA, which says what cluster the secret is for. */
 int home_begin(struct home *, const char *authorities);
 /* Undo home_begin(). */
@@ -104,15 +128,31 @@ const char *stanza_text(struct run *, const struct stanza *);
 /* Read the secret, the lifetime and the hosts from a file, if it exists. */
 int stanza_read(struct run *, const char *path, struct stanza *);
 
-/* --- bind.c. These return NULL after printing an error. --- */
+/* --- kept.c --- */
 
-/* Returns the usual spelling of -bind, which must be of this machine. */
-const char *bind_check(struct run *, const char *given);
+/* Returns the text of FILE_CA, or "". */
+const char *kept_authorities(const struct home *);
+/* Returns whether the agent trusts this CA, or has retired it. */
+bool kept_knows(const struct home *, const char *fingerprint);
+/* Returns whether the agent trusts any of the CAs in PEM. */
+bool kept_trusts_any(const struct home *, struct slice pem);
+/* Returns whether the agent has retired this CA or this token. */
+bool kept_retires(
+    const struct home *, const char *fingerprint, const char *token);
+/* Delete the agent's record of trust if it retires this CA. */
+int kept_revive(struct home *, const char *fingerprint);
+
+/* --- bind.c --- */
+
+/* Set the home's address to -bind, or else to the one that an enrolled agent
+ * would use now, if there is one. Check -advertise, or recall it. */
+int bind_choose(struct home *, const char *given);
+/* Returns the only private address, or NULL after printing an error. */
 const char *bind_detect(struct run *);
 bool bind_is_local(struct ip);
-/* Returns a template for an address that follows its interface, or else the
- * address itself. */
-const char *bind_lasting(struct run *, const char *address);
+/* Returns bind_addr for the home's address: a template that survives a new
+ * address or a renamed interface, or else the address itself. */
+const char *bind_lasting(const struct home *);
 
 /* --- agent.c --- */
 
@@ -154,13 +194,19 @@ struct targets {
 
 /* An element of -server. */
 struct place {
-	struct place *next;
+	const struct place *next;
 	const char *text; /* as it was given */
 	const char *host; /* NULL for a line that names a provider */
 	uint16_t port;
 };
 
-int places_parse(struct run *, struct flag_list, struct place **);
+int places_parse(struct run *, struct flag_list, const struct place **);
+/* Returns the places of retry_join or retry_join_wan, with the usual port for
+ * calls. Templates are left out. */
+const struct place *places_recall(struct run *, struct slice_list);
+/* Returns a copy of the first list that continues with the second. */
+const struct place *places_chain(
+    struct run *, const struct place *, const struct place *);
 /* Look all places up. What has failed is appended to *misses, line by line. */
 struct targets targets_find(struct run *, const struct place *,
     struct instant deadline, struct buf *misses);
@@ -200,24 +246,73 @@ const char *fingerprint_find(
 struct exchange {
 	struct home *home; /* lent */
 	const struct place *places;
+	const char *datacenter; /* of those servers */
 	const char *fingerprint;
 	struct slice join_token, role;
-	struct ip source; /* of size 0 for any */
 	/* Results. */
 	const char *authorities; /* from a verified server */
-	struct ip local;
 	struct join_reply reply;
 };
 
-/* Enroll this machine at any of the servers. */
+/* Enroll this machine at any of the servers, and set the home's address. */
 int exchange_run(struct exchange *);
+/* Let an enrolled machine ask each server once. Prints nothing. */
+MUST_CHECK bool exchange_try(struct exchange *);
+
+/* --- outfit.c --- */
+
+/* The contents of a machine's files. */
+struct outfit {
+	const char *authorities;
+	struct join_reply reply;
+	/* Their host names and providers go into retry_join and retry_join_wan,
+	 * beside the addresses of the reply. */
+	const struct place *places, *wan_places;
+	bool is_founding; /* the server may begin a cluster alone */
+};
+
+int outfit_write(struct home *, const struct outfit *);
+/* Warn if the servers see the machine at an address that it does not advertise.
+ */
+void outfit_compare_address(const struct home *, struct slice seen);
+
+/* --- founder.c --- */
+
+struct founder {
+	struct home *home; /* lent */
+	struct outfit outfit;
+	bool is_reached; /* a server of its datacenter has answered this run */
+};
+
+/* Returns whether an earlier run has ended the founding. */
+bool founder_has_founded(const struct home *);
+/* Take the outfit from the machine's own files. If it has founded, also ask the
+ * servers where they are: at `given`, in retry_join, and at `others`. Refuse a
+ * server without data that finds none. */
+int founder_recall(
+    struct founder *, const struct place *given, const struct place *others);
+/* Write the files and start the agent, or return INIT_NEEDS_YOU. */
+int founder_start(struct founder *);
+/* Let run->client lead to this server with a token, and wait until a GET of
+ * `path` succeeds. */
+int founder_await(const struct founder *, const char *token, const char *path);
+/* Take away the right to found, restart the agent, and wait as above. */
+int founder_end(struct founder *, const char *token, const char *path);
+/* Print a line for servers and one for clients. */
+int founder_print_lines(struct run *, const struct place *servers);
+
+/* --- datacenter.c --- */
+
+/* Found the home's datacenter with a line of the primary one. */
+int datacenter_found(struct exchange *);
+/* Prepare the primary datacenter, to which run->client leads, for a new one. */
+int datacenter_prepare(struct run *, const char *name);
 
 /* --- tokens.c and machines.c; run->client leads to an agent --- */
 
-/* Create a join token from the body of a request, and print its line. Unless
- * `servers` is NULL, it replaces the servers' addresses there. */
-int line_create(
-    struct run *, const struct json *body, const struct place *servers);
+/* Create a join token for a role, and print its line. Unless `servers` is NULL,
+ * it replaces the servers' addresses there. */
+int line_create(struct run *, const char *role, const struct place *servers);
 /* Check the arguments and -format of a command without arguments, and connect.
  */
 int format_connect(

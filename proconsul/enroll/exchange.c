@@ -15,15 +15,19 @@
 /* A round that begins just before -timeout still gets this long. Otherwise its
  * error would be a timeout, which hides why the earlier rounds have failed. */
 #define ROUND_TIME_MIN SECONDS(2)
+#define TRY_TIME_MAX   SECONDS(30) /* of exchange_try() */
 #define PAUSE_MAX      SECONDS(10)
 /* Give up after this many rounds in which only strangers have answered. */
 #define STRANGE_ROUNDS_MAX 5
 /* Part of the refusal while the datacenter has a server of an old release. */
 #define NEEDS_UPGRADE " on all servers; upgrade "
+/* Part of the error for a certificate whose dates do not fit our clock. */
+#define WRONG_TIME "has expired or is not yet valid"
 
 enum outcome {
 	OUTCOME_SILENT,	  /* no answer came */
 	OUTCOME_STRANGER, /* it is not a server that the line describes */
+	OUTCOME_CLOCK,	  /* it cannot be verified at this time of our clock */
 	OUTCOME_LATER,	  /* a verified server cannot serve us now */
 	OUTCOME_ENDED,	  /* for good; the error has been printed */
 	OUTCOME_ENROLLED,
@@ -37,8 +41,17 @@ struct attempts {
 	struct instant deadline;       /* of this round */
 	struct tls *anybody, *cluster; /* owned; NULL until they are needed */
 	bool has_new_secret;	       /* no server can have recorded it */
+	bool is_quiet;		       /* a refusal is just another failure */
 	const char *doubt;	       /* advice on the last stranger */
 };
+
+static const char *
+applicant_of(const struct exchange *x)
+{
+	return (slice_equal(x->role, ENROLL_DATACENTER)
+		    ? x->home->files.common.datacenter
+		    : x->home->name);
+}
 
 /* --- Refusals. --- */
 
@@ -55,11 +68,16 @@ refusal_advise(const struct exchange *x, const char *error)
 	struct run *run = x->home->files.run;
 	const char *name = run_word(run, x->home->name);
 
-	if (says(error, NEEDS_UPGRADE))
+	if (says(error, " on all servers"))
 		say_error("Upgrade those servers, and run this line again.");
 	else if (says(error, "enrollment is off"))
 		say_error(ADVICE("Give every server its file from `proconsul "
 				 "enroll enable`, and restart it."));
+	else if (slice_equal(x->role, ENROLL_DATACENTER) &&
+		 says(error, "join token"))
+		say_error(ADVICE("Get a new line with `proconsul enroll token "
+				 "create -role=datacenter -new-dc=%s`."),
+		    applicant_of(x));
 	else if (says(error, "join token"))
 		say_error(ADVICE("Get a new line with `proconsul enroll token "
 				 "create -role=%s`."),
@@ -68,17 +86,24 @@ refusal_advise(const struct exchange *x, const char *error)
 		say_error(
 		    ADVICE("Give another -name. If this machine replaces "
 			   "that one, first run with the\nmanagement token: "
-			   "proconsul enroll remove %s"),
-		    name);
+			   "proconsul enroll remove %s%s"),
+		    name,
+		    slice_equal(x->role, ENROLL_SERVER)
+			? ""
+			: "\nFor machines that come and go, make the line with "
+			  "-replace-dead.");
 	else if (says(error, "a node with this name"))
 		say_error(
-		    ADVICE("Give another -name, unless the node is this "
-			   "machine's own or is gone for good.\nThen stop its "
-			   "agent (systemctl stop proconsul.target), and run "
-			   "this line again\nafter this, with the management "
-			   "token: proconsul force-leave -prune %s"),
+		    ADVICE("Give another -name. A machine gets its own back "
+			   "only with its old address and data.\n"
+			   "If the node is this machine's or is gone for good, "
+			   "stop its agent, and run this\n"
+			   "line again after this, with the management token: "
+			   "proconsul force-leave -prune %s"),
 		    name);
-	else if (says(error, "another role") || says(error, "was deleted"))
+	else if (says(error, "only a server may"))
+		say_error("Give another -name.");
+	else if (says(error, "in another role") || says(error, "was deleted"))
 		say_error(
 		    ADVICE("Stop the agent, and run this line again after "
 			   "this, with the management token:\nproconsul "
@@ -90,6 +115,12 @@ refusal_advise(const struct exchange *x, const char *error)
 	else
 		say_error(ADVICE("Mend that, and run this line again; see "
 				 "proconsul-enroll(1)."));
+	if (strcmp(x->datacenter, INIT_DATACENTER) != 0 &&
+	    !slice_equal(x->role, ENROLL_DATACENTER))
+		say_error(
+		    "From another datacenter, give the commands of enroll "
+		    "-datacenter=%s.",
+		    x->datacenter);
 }
 
 static enum outcome
@@ -98,6 +129,8 @@ error_judge(const struct attempts *a, const struct target *target)
 	struct slice why = buf_slice(&a->run->why);
 	const char *error;
 
+	if (a->is_quiet)
+		return (OUTCOME_LATER);
 	if (!slice_starts_with(why, SLICE(ENROLL_REFUSED)) &&
 	    !slice_starts_with(why, SLICE(ENROLL_INVALID)) &&
 	    !says(buf_text(&a->run->why), NEEDS_UPGRADE))
@@ -105,7 +138,7 @@ error_judge(const struct attempts *a, const struct target *target)
 	error = run_keep(a->run, &a->run->why);
 	fflush(stdout);
 	say_error("The server %s has refused %s:\n    %s", target->text,
-	    a->x->home->name, error);
+	    applicant_of(a->x), error);
 	refusal_advise(a->x, error);
 	/* The servers do not know this secret, so the machine is as it was. */
 	if (a->has_new_secret)
@@ -148,7 +181,8 @@ authority_find(struct attempts *a, struct server_call call)
 	    NULL) {
 		run_explain(a->run, "its CA does not have this fingerprint");
 		return (stranger(a, "Check that the line is complete, and that "
-				    "-server names servers of its cluster."));
+				    "-server names servers of its cluster.\nIf "
+				    "the CA was replaced, get a new line."));
 	}
 	files.authorities = slice_of_text(found);
 	if ((a->cluster = client_tls_new(&files, &a->run->why)) == NULL)
@@ -159,12 +193,45 @@ authority_find(struct attempts *a, struct server_call call)
 static enum outcome
 end_judge(struct attempts *a, enum call_end end, const struct target *target)
 {
+	if (end == CALL_DISTRUSTED && says(buf_text(&a->run->why), WRONG_TIME))
+		return (OUTCOME_CLOCK);
 	if (end == CALL_DISTRUSTED)
 		return (stranger(a,
-		    "Check that -server names servers of the cluster, that -dc "
-		    "and -domain are\nas in the printed line, and that this "
-		    "machine's clock is right."));
+		    "Check that -server names servers of the cluster, and that "
+		    "-dc and -domain are\nas in the printed line."));
 	return (end == CALL_FAILED ? error_judge(a, target) : OUTCOME_SILENT);
+}
+
+/* A machine that does not know the line's CA may have been off while that CA
+ * replaced its own. Returns OUTCOME_LATER once the server has said so. */
+static enum outcome
+kinship_ask(struct attempts *a, struct server_call *call)
+{
+	struct text retired = { 0 };
+	enum call_end end = server_call(a->run, call, ENROLL_RETIRED,
+	    &empty_type, &(struct empty){}, &text_type, &retired);
+
+	if (end != CALL_ANSWERED && end != CALL_FAILED)
+		return (end_judge(a, end, call->target));
+	buf_reset(&a->run->why); /* 19.0.0 lacks the call */
+	if (kept_trusts_any(a->x->home, retired.value)) {
+		a->x->home->is_doubtful = false;
+		return (OUTCOME_LATER);
+	}
+	run_explain(a->run, "its CA has not replaced one of this machine");
+	return (
+	    stranger(a, "Check that the line is for this machine's cluster."));
+}
+
+/* A reply for a new datacenter has no agent token, and a client's has no key.
+ */
+static bool
+is_complete(const struct exchange *x)
+{
+	return (
+	    (x->reply.agent_token.size > 0 ||
+		slice_equal(x->role, ENROLL_DATACENTER)) &&
+	    slice_equal(x->role, ENROLL_CLIENT) == (x->reply.ca_key.size == 0));
 }
 
 /* Steps 3 to 6. */
@@ -174,10 +241,11 @@ join_ask(struct attempts *a, struct server_call *call)
 	struct exchange *x = a->x;
 	struct home *home = x->home;
 	struct join_request request = {
-		.datacenter = slice_of_text(home->files.common.datacenter),
+		.datacenter = slice_of_text(x->datacenter),
 		.join_token = x->join_token,
 		.role = x->role,
-		.name = slice_of_text(home->name),
+		.name = slice_of_text(applicant_of(x)),
+		.node_id = home_node_id(home),
 	};
 	enum outcome outcome;
 	enum call_end end;
@@ -190,9 +258,15 @@ join_ask(struct attempts *a, struct server_call *call)
 	request.secret = slice_of_text(home->secret);
 	end = server_call(a->run, call, SLICE("Enroll.Join"),
 	    &join_request_type, &request, &join_reply_type, &x->reply);
-	x->local = call->local;
-	if (end == CALL_ANSWERED)
+	if (end == CALL_ANSWERED && !is_complete(x)) {
+		run_explain(a->run, "its reply is incomplete");
+		end = CALL_BROKEN;
+	}
+	if (end == CALL_ANSWERED) {
+		home->address = arena_text(
+		    &a->run->arena, ip_text(call->local, &a->run->arena));
 		return (OUTCOME_ENROLLED);
+	}
 	outcome = end_judge(a, end, call->target);
 	a->has_new_secret = false; /* the call may have enrolled it */
 	return (outcome);
@@ -202,8 +276,9 @@ join_ask(struct attempts *a, struct server_call *call)
 static enum outcome
 server_try(struct attempts *a, const struct target *target)
 {
-	const struct order *common = &a->x->home->files.common;
-	struct server_call call = { target, a->x->source,
+	const struct home *h = a->x->home;
+	struct server_call call = { target,
+		ip_parse(slice_of_text(h->address != NULL ? h->address : "")),
 		.deadline = instant_min(
 		    a->deadline, instant_add(instant_now(), CALL_TIME_MAX)) };
 	enum outcome outcome;
@@ -215,7 +290,7 @@ server_try(struct attempts *a, const struct target *target)
 		return (outcome);
 	call.tls = a->cluster;
 	call.name = run_printf(
-	    a->run, "server.%s.%s", common->datacenter, common->domain);
+	    a->run, "server.%s.%s", a->x->datacenter, h->files.common.domain);
 	if ((end = authorities_ask(a, &call, &pem)) != CALL_ANSWERED)
 		return (end_judge(a, end, target));
 	a->x->authorities = arena_text(&a->run->arena, pem.value);
@@ -224,6 +299,9 @@ server_try(struct attempts *a, const struct target *target)
 		run_explain(a->run, "it no longer trusts the CA of this line");
 		return (stranger(a, "Get a new line."));
 	}
+	if (h->is_doubtful &&
+	    (outcome = kinship_ask(a, &call)) != OUTCOME_LATER)
+		return (outcome);
 	return (join_ask(a, &call));
 }
 
@@ -266,7 +344,8 @@ rounds_run(struct attempts *a)
 		misses = round_run(a, counts);
 		if (counts[OUTCOME_ENROLLED] + counts[OUTCOME_ENDED] > 0)
 			return (counts[OUTCOME_ENROLLED] == 0);
-		if (counts[OUTCOME_STRANGER] == 0 || counts[OUTCOME_LATER] > 0)
+		if (counts[OUTCOME_STRANGER] == 0 ||
+		    counts[OUTCOME_LATER] + counts[OUTCOME_CLOCK] > 0)
 			strange_rounds = 0;
 		else if (counts[OUTCOME_SILENT] == 0 ||
 			 ++strange_rounds == STRANGE_ROUNDS_MAX)
@@ -275,10 +354,13 @@ rounds_run(struct attempts *a)
 			    "cluster, so they got no secret:\n%s%s",
 			    misses, a->doubt));
 		if (!patience_lasts(&a->patience, misses))
-			return (
-			    say_error("Check that this machine reaches the "
-				      "servers' port 8300, and run the same "
-				      "line again."));
+			return (say_error(
+			    "Check that %s, and run the same line again.",
+			    counts[OUTCOME_CLOCK] > 0
+				? "the clocks of this machine and of the "
+				  "servers are right"
+				: "this machine reaches the servers' port "
+				  "8300"));
 	}
 }
 
@@ -297,5 +379,24 @@ exchange_run(struct exchange *x)
 	status = rounds_run(&a);
 	tls_free(a.anybody);
 	tls_free(a.cluster);
-	return (status);
+	return (x->home->is_doubtful ? home_refuse(x->home) : status);
+}
+
+bool
+exchange_try(struct exchange *x)
+{
+	struct run *run = x->home->files.run;
+	struct attempts a = { x, run, .is_quiet = true,
+		.deadline = instant_add(instant_now(),
+		    x->home->timeout.ns < TRY_TIME_MAX.ns ? x->home->timeout
+							  : TRY_TIME_MAX) };
+	size_t counts[OUTCOME_COUNT] = { 0 };
+
+	a.anybody = client_tls_new(&(struct tls_files){ 0 }, &run->why);
+	if (a.anybody != NULL)
+		(void)round_run(&a, counts);
+	buf_reset(&run->why);
+	tls_free(a.anybody);
+	tls_free(a.cluster);
+	return (counts[OUTCOME_ENROLLED] > 0);
 }

@@ -7,6 +7,7 @@
 
 #include "common/base/called.h"
 #include "common/base/file.h"
+#include "common/base/uuid.h"
 #include "common/hash/digest.h"
 #include "enroll.h"
 #include "proconsul/lib/files.h"
@@ -156,17 +157,38 @@ home_has_raft(const struct home *h)
 	return (has_data(h, "raft/raft.db"));
 }
 
-static bool
-trusts(const struct home *h, const char *fingerprint)
+/* home_open() has read the same files without an error. */
+const struct config_keys *
+home_keys(const struct home *h, const char *name)
 {
-	struct buf text = { 0 };
-	bool is_found = file_read(init_path(&h->files, FILE_CA),
-			    ARGUMENT_FILE_BYTES_MAX, &text) &&
-			fingerprint_find(h->files.run, buf_slice(&text),
-			    fingerprint) != NULL;
+	struct run *run = h->files.run;
+	const char *path = init_path(&h->files, name);
+	char *flag = run_printf(run, "-config-file=%s", path);
+	struct config_keys *keys = arena_alloc(&run->arena, sizeof(*keys));
+	struct config *config =
+	    path_is_taken(path) ? config_load_keys(1, &flag, &run->why) : NULL;
 
+	if (config != NULL)
+		type_copy(&config_keys_type, &config->keys, &run->arena, keys);
+	config_free(config);
+	buf_reset(&run->why);
+	return (keys);
+}
+
+struct slice
+home_node_id(const struct home *h)
+{
+	struct run *run = h->files.run;
+	const char *path = run_printf(run, "%s/node-id", h->data_dir);
+	struct slice id = h->found->keys.node_id;
+	struct buf text = { 0 };
+
+	if (id.size == 0 && !path_is_special(path) &&
+	    file_read(path, NAME_BYTES_MAX, &text))
+		id =
+		    slice_trim_space(arena_copy(&run->arena, buf_slice(&text)));
 	buf_deinit(&text);
-	return (is_found);
+	return (uuid_is_valid(id) ? id : SLICE(""));
 }
 
 /* Returns a key that ties the configuration to a cluster, or NULL. */
@@ -184,22 +206,37 @@ tie_find(const struct config_keys *keys)
 	return (keys->start_join.count > 0 ? "start_join" : NULL);
 }
 
+int
+home_refuse(const struct home *h)
+{
+	const char *tie = tie_find(&h->found->keys);
+	struct run *run = h->files.run;
+
+	say_error(ADVICE("This machine has the configuration of another "
+			 "cluster: a file in %s sets %s.\nNothing was changed. "
+			 "To give up that cluster, stop the agent, and move "
+			 "its files\nthere and its data in %s away."),
+	    h->files.folder, tie != NULL ? tie : "enroll.secret",
+	    run_word(run, h->data_dir));
+	if (h->is_doubtful)
+		return (say_error(
+		    "If it is this cluster, and the servers no longer know the "
+		    "CA that this machine trusts,\ncopy admin/ca.pem to %s, "
+		    "and run this again.",
+		    init_path(&h->files, FILE_CA)));
+	return (say_error(ADVICE("If it is this cluster, and its files are "
+				 "from `proconsul init`, use\n`proconsul "
+				 "enroll enable`.")));
+}
+
 static int
 strangers_refuse(const struct home *h, bool is_ours)
 {
-	const char *tie = is_ours ? NULL : tie_find(&h->found->keys);
 	struct run *run = h->files.run;
 	const char *data = run_word(run, h->data_dir);
 
-	if (tie != NULL)
-		return (say_error(
-		    ADVICE("This machine has the configuration of another "
-			   "cluster: a file in %s sets %s.\nNothing was "
-			   "changed. To give up that cluster, stop the agent, "
-			   "and move its files\nthere and its data in %s away. "
-			   "If it is this cluster, and its files are from\n"
-			   "`proconsul init`, use `proconsul enroll enable`."),
-		    h->files.folder, tie, data));
+	if (!is_ours && tie_find(&h->found->keys) != NULL)
+		return (home_refuse(h));
 	if (home_has_raft(h) || has_data(h, "serf/local.snapshot") ||
 	    has_data(h, "serf/local.keyring"))
 		return (say_error(
@@ -222,6 +259,8 @@ node_keep(const struct home *h, bool is_server)
 	    slice_is(keys->datacenter, h->files.common.datacenter) &&
 	    slice_is(keys->data_dir, h->data_dir))
 		return (0);
+	if (h->is_doubtful)
+		return (home_refuse(h));
 	return (say_error(
 	    ADVICE("This machine has enrolled as the %s %.*s in %.*s, with its "
 		   "data in %.*s.\nNothing was changed. To enroll it anew, "
@@ -242,11 +281,12 @@ home_claim(struct home *h, const char *fingerprint, bool is_server)
 		return (say_error("-host is only for servers"));
 	if (stanza_read(h->files.run, init_path(&h->files, FILE_ENROLL), &old))
 		return (1);
-	is_ours = old.secret != NULL && trusts(h, fingerprint);
-	h->secret = is_ours ? old.secret : NULL;
-	h->is_enrolled =
-	    is_ours && path_is_taken(init_path(&h->files, FILE_MACHINE));
-	if (is_ours && h->hosts.count == 0)
+	is_ours = old.secret != NULL && kept_knows(h, fingerprint);
+	h->is_enrolled = old.secret != NULL &&
+			 path_is_taken(init_path(&h->files, FILE_MACHINE));
+	h->is_doubtful = h->is_enrolled && !is_ours;
+	h->secret = is_ours || h->is_enrolled ? old.secret : NULL;
+	if (h->secret != NULL && h->hosts.count == 0)
 		h->hosts = old.hosts;
 	if (h->is_enrolled)
 		return (node_keep(h, is_server));
@@ -268,6 +308,19 @@ home_put(struct home *h, const char *name, const char *text)
 		return (1);
 	h->has_changed |= h->files.outputs != NULL;
 	return (outputs_write(&h->files));
+}
+
+int
+home_drop(struct home *h, const char *name)
+{
+	const char *path = init_path(&h->files, name);
+
+	if (!path_is_taken(path))
+		return (0);
+	h->has_changed = true;
+	if (unlink(path) == 0 && folder_sync_above(path))
+		return (0);
+	return (say_error("Error deleting %s: %m", path));
 }
 
 /* An agent refuses to start with this stanza and the package's sample, so a
@@ -309,11 +362,14 @@ overridden_find(
 		return ("server");
 	if (strcasecmp(c->datacenter, h->files.common.datacenter) != 0)
 		return ("datacenter");
+	if (id->advertise != NULL &&
+	    !slice_is(c->keys.advertise_addr, id->advertise))
+		return ("advertise_addr");
 	return (strcmp(c->data_dir, id->data_dir) != 0 ? "data_dir" : NULL);
 }
 
 static int
-result_check(const struct home *h, const struct identity *id)
+result_check(struct home *h, const struct identity *id)
 {
 	struct run *run = h->files.run;
 	char *flag = run_printf(run, "-config-dir=%s", h->files.folder);
@@ -326,6 +382,7 @@ result_check(const struct home *h, const struct identity *id)
 		    "line again",
 		    h->files.folder));
 	key = overridden_find(h, config, id);
+	h->advertised = run_printf(run, "%s", config->advertise_address);
 	config_free(config);
 	if (key == NULL)
 		return (0);
@@ -343,8 +400,8 @@ home_finish(struct home *h, const struct stanza *s, const struct identity *id)
 		(id->is_server && *s->backup_token != '\0' &&
 		    home_put(h, FILE_BACKUP,
 			run_printf(run, "%s\n", s->backup_token))) ||
-		(h->files.consul_version != NULL &&
-		    home_put(h, FILE_DEFAULTS, texts_defaults(&h->files))) ||
+		home_put(
+		    h, FILE_DEFAULTS, texts_enrolled_defaults(&h->files, id)) ||
 		home_put(h, FILE_MACHINE, texts_identity(&h->files, id)) ||
 		result_check(h, id));
 }

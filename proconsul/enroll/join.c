@@ -1,7 +1,6 @@
-/* `enroll join`: its flags, and the files that it writes; see enroll.h. */
+/* `enroll join`: its flags, and the order of its work; see enroll.h. */
 #include <ctype.h>
 
-#include "common/base/host_port.h"
 #include "common/hash/digest.h"
 #include "enroll.h"
 
@@ -10,8 +9,8 @@
 /* clang-format off */
 #define ENROLL_JOIN_OPTIONS(F)                                                 \
 	F(TEXT, bind, "bind", "address", NULL,                                 \
-	    "IP address at which the other machines reach this one; by "       \
-	    "default the one from which it reaches the server.")               \
+	    "IP address of this machine for its agent; by default the one "    \
+	    "from which it reaches the server.")                               \
 	F(TEXT, datacenter, "dc", "string", INIT_DATACENTER,                   \
 	    "Name of the datacenter.", .initial = "\"" INIT_DATACENTER "\"")   \
 	F(TEXT, domain, "domain", "string", INIT_DOMAIN,                       \
@@ -23,6 +22,8 @@
 	    TOKEN_VARIABLE ".")                                                \
 	F(TEXT, token_file, "join-token-file", "path", NULL,                   \
 	    "File that holds the join token; - is standard input.")            \
+	F(TEXT, new_datacenter, "new-dc", "string", NULL,                      \
+	    "Name of the datacenter that a datacenter's join token founds.")   \
 	F(LIST, servers, "server", "addresses", { 0 },                         \
 	    "IP addresses or host names of servers, separated by commas, "     \
 	    "each with a port unless that is 8300; or a line that names a "    \
@@ -94,7 +95,6 @@ flags_take(
     struct run *run, const struct enroll_join_options *o, struct exchange *x)
 {
 	const char *fault = record_settings_fault(&x->home->files);
-	struct place *places = NULL;
 
 	if (run->argc > 0)
 		return (say_error("This command takes only flags. Put a line "
@@ -103,114 +103,41 @@ flags_take(
 		return (
 		    say_error("Please name a server, as in -server=10.0.0.1"));
 	if (token_take(run, o, x) || fingerprint_take(run, o->fingerprint, x) ||
-	    places_parse(run, o->servers, &places))
+	    places_parse(run, o->servers, &x->places))
 		return (1);
-	x->places = places;
+	if (slice_equal(x->role, ENROLL_DATACENTER) !=
+	    (o->new_datacenter != NULL))
+		return (say_error("-new-dc and the join token of a datacenter "
+				  "need each other"));
+	if (fault == NULL && o->new_datacenter != NULL) {
+		x->home->files.common.datacenter = o->new_datacenter;
+		fault = strcmp(o->new_datacenter, o->datacenter) == 0
+			    ? "-new-dc must differ from -dc"
+			    : record_settings_fault(&x->home->files);
+	}
 	return (fault != NULL ? say_error("Invalid setting: %s", fault) : 0);
-}
-
-/* Set *bind to the flag, or to what an earlier run has written. It stays NULL
- * for a new machine, and for one that has lost that address. */
-static int
-bind_take(struct exchange *x, const char *given, const char **bind)
-{
-	const struct home *h = x->home;
-	struct slice old = h->found->keys.bind_addr;
-
-	if (given != NULL && (*bind = bind_check(h->files.run, given)) == NULL)
-		return (1);
-	if (given == NULL && h->is_enrolled &&
-	    (!ip_is_valid(old) || bind_is_local(ip_parse(old))))
-		*bind = arena_text(&h->files.run->arena, old);
-	if (*bind != NULL)
-		x->source = ip_parse(slice_of_text(*bind));
-	return (0);
-}
-
-/* --- The files. --- */
-
-/* Addresses change, so names and providers stay too. A server that joins itself
- * would stop trying the others. */
-static const char *
-peers_text(struct run *run, struct exchange *x)
-{
-	struct slice_list *servers = &x->reply.servers;
-	struct slice own = ip_text(x->local, &run->arena);
-	struct host_and_port last = { .port = SLICE("8301") };
-	struct buf lines = { 0 };
-
-	slices_sort(servers->items, servers->count);
-	for (size_t i = 0; i < servers->count; i++)
-		if (host_port_split(servers->items[i], &last) &&
-		    !slice_equal(last.host, own))
-			buf_printf(&lines, "  %s,\n",
-			    texts_quote(run,
-				arena_text(&run->arena, servers->items[i])));
-	for (const struct place *p = x->places; p != NULL; p = p->next)
-		if (p->host == NULL)
-			buf_printf(
-			    &lines, "  %s,\n", texts_quote(run, p->text));
-		else if (!ip_is_valid(slice_of_text(p->host)))
-			buf_printf(&lines, "  %s,\n",
-			    texts_quote(run, run_printf(run, "%s:%.*s", p->host,
-						 SLICE_ARGS(last.port))));
-	return (texts_peers(&x->home->files, 0, run_keep(run, &lines)));
-}
-
-static int
-files_write(struct run *run, struct exchange *x, const char *bind)
-{
-	const struct join_reply *r = &x->reply;
-	struct arena *arena = &run->arena;
-	struct home *h = x->home;
-	struct identity identity = {
-		.name = h->name,
-		.data_dir = h->data_dir,
-		.bind = bind,
-		.gossip_key = arena_text(arena, r->gossip_key),
-		.agent_token = arena_text(arena, r->agent_token),
-		.dns_token = arena_text(arena, r->dns_token),
-		.is_server = slice_equal(x->role, ENROLL_SERVER),
-	};
-	const struct stanza stanza = { h->secret, { r->ca_cert, r->ca_key },
-		identity.dns_token, arena_text(arena, r->backup_token),
-		r->cert_ttl, h->hosts };
-
-	if (r->agent_token.size == 0 ||
-	    identity.is_server != (r->ca_key.size > 0))
-		return (say_error("The server's reply is incomplete."));
-	if (bind == NULL)
-		identity.bind = bind_lasting(
-		    run, arena_text(arena, ip_text(x->local, arena)));
-	if (r->primary_datacenter.size > 0 &&
-	    !slice_is(r->primary_datacenter, h->files.common.datacenter))
-		identity.primary_datacenter =
-		    arena_text(arena, r->primary_datacenter);
-	if (r->consul_version.size > 0)
-		h->files.consul_version = arena_text(arena, r->consul_version);
-	return (home_put(h, FILE_CA, x->authorities) ||
-		home_put(h, FILE_PEERS, peers_text(run, x)) ||
-		home_finish(h, &stanza, &identity));
 }
 
 /* --- The command. --- */
 
 static int
-join_locked(struct run *run, struct exchange *x, const char *given_bind)
+join_locked(struct run *run, struct exchange *x)
 {
 	struct home *h = x->home;
-	const char *bind = NULL;
+	struct outfit outfit = { .places = x->places };
 
-	if (home_claim(
-		h, x->fingerprint, slice_equal(x->role, ENROLL_SERVER)) ||
-	    bind_take(x, given_bind, &bind))
-		return (1);
 	printf("==> Enrolling as the %.*s %s\n", SLICE_ARGS(x->role), h->name);
-	if (exchange_run(x) || files_write(run, x, bind))
+	if (exchange_run(x) != 0)
 		return (1);
-	printf("==> Enrolled from %.*s; the files in %s %s\n",
-	    SLICE_ARGS(ip_text(x->local, &run->arena)), h->files.folder,
-	    h->has_changed ? "are saved" : "were up to date");
+	outfit.authorities = x->authorities;
+	outfit.reply = x->reply;
+	outfit.wan_places =
+	    places_recall(run, home_keys(h, FILE_PEERS)->retry_join_wan);
+	if (outfit_write(h, &outfit) || kept_revive(h, x->fingerprint))
+		return (1);
+	printf("==> Enrolled from %s; the files in %s %s\n", h->address,
+	    h->files.folder, h->has_changed ? "are saved" : "were up to date");
+	outfit_compare_address(h, x->reply.address);
 	if (agent_is_startable(h))
 		return (agent_start(h) || agent_await(h));
 	agent_explain_start(h);
@@ -222,14 +149,18 @@ join_work(struct run *run, const void *options)
 {
 	const struct enroll_join_options *o = options;
 	struct home home = HOME_OF(run, o);
-	struct exchange x = { .home = &home };
-	int status;
+	struct exchange x = { .home = &home, .datacenter = o->datacenter };
+	int status = 1;
 
 	home.files.common.datacenter = o->datacenter;
 	home.files.common.domain = o->domain;
 	if (flags_take(run, o, &x) || home_open(&home))
 		return (1);
-	status = join_locked(run, &x, o->bind);
+	if (home_claim(&home, x.fingerprint,
+		!slice_equal(x.role, ENROLL_CLIENT)) == 0 &&
+	    bind_choose(&home, o->bind) == 0)
+		status = o->new_datacenter != NULL ? datacenter_found(&x)
+						   : join_locked(run, &x);
 	home_close(&home);
 	return (status);
 }

@@ -50,7 +50,7 @@ address_parse_place(struct run *run, struct slice text, struct place *place)
 }
 
 int
-places_parse(struct run *run, struct flag_list given, struct place **at)
+places_parse(struct run *run, struct flag_list given, const struct place **at)
 {
 	struct cloud_line line;
 
@@ -61,17 +61,52 @@ places_parse(struct run *run, struct flag_list given, struct place **at)
 		do {
 			struct slice text =
 			    slice_take_field(&rest, is_cloud ? '\0' : ',');
+			struct place *p = arena_alloc(&run->arena, sizeof(*p));
 
-			*at = arena_alloc(&run->arena, sizeof(**at));
-			(*at)->text = arena_text(&run->arena, text);
+			p->text = arena_text(&run->arena, text);
 			if (is_cloud ? cloud_line_parse(text, &run->arena,
 					   &line, &run->why) != ERR_OK
-				     : !address_parse_place(run, text, *at))
+				     : !address_parse_place(run, text, p))
 				return (run_fail(run, "Invalid -server"));
-			at = &(*at)->next;
+			*at = p;
+			at = &p->next;
 		} while (rest.size > 0);
 	}
 	return (0);
+}
+
+const struct place *
+places_recall(struct run *run, struct slice_list joins)
+{
+	const struct place *first = NULL, **at = &first;
+
+	for (size_t i = 0; i < joins.count; i++) {
+		struct place *p = arena_alloc(&run->arena, sizeof(*p));
+
+		p->text = arena_text(&run->arena, joins.items[i]);
+		if (!cloud_line_is(joins.items[i]) &&
+		    !address_parse_place(run, joins.items[i], p))
+			continue;
+		p->port = RPC_PORT_DEFAULT;
+		*at = p;
+		at = &p->next;
+	}
+	buf_reset(&run->why);
+	return (first);
+}
+
+const struct place *
+places_chain(
+    struct run *run, const struct place *first, const struct place *second)
+{
+	struct place *copy;
+
+	if (first == NULL)
+		return (second);
+	copy = arena_alloc(&run->arena, sizeof(*copy));
+	*copy = *first;
+	copy->next = places_chain(run, first->next, second);
+	return (copy);
 }
 
 /* --- Looking up. --- */

@@ -1,10 +1,11 @@
 /* `enroll token create`, `list` and `revoke`; see enroll.h. */
+#include <unistd.h>
+
 #include "common/base/called.h"
 #include "common/base/host_port.h"
 #include "enroll.h"
+#include "proconsul/install/install.h"
 #include "proconsul/lib/table.h"
-
-#define TOKENS_PATH "/v1/operator/enroll/tokens"
 
 /* --- The line. --- */
 
@@ -32,9 +33,16 @@ addresses_text(struct run *run, const struct json *servers)
 	return (run_keep(run, &text));
 }
 
+/* What a line has beside the facts from the servers. */
+struct wishes {
+	const struct place *servers; /* NULL for their addresses */
+	const char *new_datacenter;  /* NULL unless the line founds one */
+};
+
 static const char *
-line_text(struct run *run, const struct json *made, const struct place *servers)
+line_text(struct run *run, const struct json *made, struct wishes wishes)
 {
+	const struct place *servers = wishes.servers;
 	struct buf line = { 0 };
 
 	buf_printf(&line, "%s enroll join", called_name());
@@ -47,34 +55,75 @@ line_text(struct run *run, const struct json *made, const struct place *servers)
 		flag_put(run, &line, "dc", doc_text(run, made, "Datacenter"));
 	if (!doc_is(made, "Domain", INIT_DOMAIN))
 		flag_put(run, &line, "domain", doc_text(run, made, "Domain"));
+	if (wishes.new_datacenter != NULL)
+		flag_put(run, &line, "new-dc", wishes.new_datacenter);
 	flag_put(run, &line, "fingerprint", doc_text(run, made, "Fingerprint"));
 	flag_put(run, &line, "join-token", doc_text(run, made, "JoinToken"));
 	return (run_keep(run, &line));
 }
 
+/* An agent of 19.0.0 ignores ReplaceDead. */
 static const struct json *
 token_ask(struct run *run, const struct json *body)
 {
 	const struct json *made = doc_ask(run, "PUT", TOKENS_PATH, "", body);
 
-	if (made == NULL)
+	if (made == NULL) {
 		run_fail(run, "Error creating a join token");
+	} else if (doc_is(body, "ReplaceDead", "true") &&
+		   !doc_is(made, "ReplaceDead", "true")) {
+		if (doc_ask(run, "DELETE", TOKENS_PATH "/",
+			doc_text(run, made, "ID"), NULL) == NULL)
+			run_fail(run, "Error revoking the join token");
+		say_error("For -replace-dead, upgrade this agent and the "
+			  "servers to 19.1.0 or later.");
+		return (NULL);
+	}
 	return (made);
 }
 
-int
-line_create(
-    struct run *run, const struct json *body, const struct place *servers)
+/* If PATH lacks the program here, as under the sudo of RHEL, it will on the
+ * other machines too. Scripts look for the bare name, so only a terminal gets
+ * the whole path. */
+static const char *
+folder_choose(struct run *run)
+{
+	const char *path = run_printf(run, INSTALL_BIN "/%s", called_name());
+
+	if (machine_finds_program() || !path_is_taken(path))
+		return ("");
+	if (isatty(STDOUT_FILENO))
+		return (INSTALL_BIN "/");
+	fflush(stdout);
+	say_error(
+	    "Where PATH lacks " INSTALL_BIN ", begin this line with %s.", path);
+	return ("");
+}
+
+static int
+line_print(struct run *run, const struct json *body, struct wishes wishes)
 {
 	const struct json *made = token_ask(run, body);
+	const char *where = "each client";
 
 	if (made == NULL)
 		return (1);
-	printf("Run this on each %s, until %s:\n    %s\n",
-	    doc_is(made, "Role", "server") ? "further server" : "client",
-	    doc_text(run, made, "ExpirationTime"),
-	    line_text(run, made, servers));
+	if (wishes.new_datacenter != NULL)
+		where = run_printf(
+		    run, "the first server of %s", wishes.new_datacenter);
+	else if (doc_is(made, "Role", "server"))
+		where = "each further server";
+	printf("Run this on %s, until %s:\n    %s%s\n", where,
+	    doc_text(run, made, "ExpirationTime"), folder_choose(run),
+	    line_text(run, made, wishes));
 	return (0);
+}
+
+int
+line_create(struct run *run, const char *role, const struct place *servers)
+{
+	return (line_print(
+	    run, doc_of_pair(run, "Role", role), (struct wishes){ servers }));
 }
 
 /* --- create --- */
@@ -86,8 +135,14 @@ line_create(
 	F(DURATION, forget_after, "forget-after", "duration", { 0 },           \
 	    "Remove a client of this token when it has not been alive for "    \
 	    "this time; 2160h (90 days) by default.")                          \
+	F(TEXT, new_datacenter, "new-dc", "string", NULL,                      \
+	    "Name of the datacenter that -role=datacenter founds.")            \
+	F(BOOL, replaces_dead, "replace-dead", "", false,                      \
+	    "Let a new client take the name of a client of this token that "   \
+	    "has failed or left.")                                             \
 	F(TEXT, role, "role", "string", "client",                              \
-	    "The machines' role: client or server.",                           \
+	    "The machines' role: client, server, or datacenter for the first " \
+	    "server of a further datacenter.",                                 \
 	    .initial = "\"client\"")                                           \
 	F(LIST, servers, "server", "addresses", { 0 },                         \
 	    "Put this into the line in place of the servers' addresses, such " \
@@ -95,9 +150,9 @@ line_create(
 	    "repeated.")                                                       \
 	F(DURATION, ttl, "ttl", "duration", { 0 },                             \
 	    "Time until the token expires; by default 720h for clients, and "  \
-	    "24h for servers.")                                                \
+	    "24h for the other roles.")                                        \
 	FORMAT_OPTION(F)
-OPTIONS(token_create_options, TOKEN_CREATE_OPTIONS, CLIENT_FLAGS)
+OPTIONS(token_create_options, TOKEN_CREATE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
 int
@@ -110,30 +165,53 @@ format_connect(
 }
 
 static int
+token_flags_check(const struct token_create_options *o)
+{
+	struct slice role = slice_of_text(o->role);
+
+	if (!enroll_is_token_role(role))
+		return (
+		    say_error("-role must be client, server or datacenter"));
+	if (slice_equal(role, ENROLL_DATACENTER) != (o->new_datacenter != NULL))
+		return (
+		    say_error("-role=datacenter and -new-dc need each other"));
+	if (o->replaces_dead && !slice_equal(role, ENROLL_CLIENT))
+		return (say_error("-replace-dead is only for clients"));
+	if ((o->given.ttl && o->ttl.ns <= 0) ||
+	    (o->given.forget_after && o->forget_after.ns <= 0))
+		return (say_error("-ttl and -forget-after must be positive"));
+	return (0);
+}
+
+static int
 token_create_work(struct run *run, const void *options)
 {
 	const struct token_create_options *o = options;
 	struct json *body = doc_of_pair(run, "Role", o->role), *shown;
-	struct place *servers = NULL;
+	struct wishes wishes = { .new_datacenter = o->new_datacenter };
 	const struct json *made;
 
-	if (!enroll_is_role(slice_of_text(o->role)))
-		return (say_error("-role must be client or server"));
-	if ((o->given.ttl && o->ttl.ns <= 0) ||
-	    (o->given.forget_after && o->forget_after.ns <= 0))
-		return (say_error("-ttl and -forget-after must be positive"));
-	if (places_parse(run, o->servers, &servers) ||
-	    format_connect(run, &o->client, o->format))
+	if (token_flags_check(o) ||
+	    places_parse(run, o->servers, &wishes.servers) ||
+	    format_connect(run, &o->client, o->format) ||
+	    (o->new_datacenter != NULL &&
+		datacenter_prepare(run, o->new_datacenter)))
 		return (1);
+	if (o->new_datacenter != NULL)
+		doc_set_text(run, body, "Description",
+		    run_printf(run, "Founds %s", o->new_datacenter));
+	if (o->replaces_dead)
+		doc_set(
+		    run, body, "ReplaceDead", run_parse(run, SLICE("true")));
 	doc_set_text(run, body, "Description", o->description);
 	doc_set_duration(run, body, "TTL", o->ttl);
 	doc_set_duration(run, body, "ForgetAfter", o->forget_after);
 	if (strcmp(o->format, "json") != 0)
-		return (line_create(run, body, servers));
+		return (line_print(run, body, wishes));
 	if ((made = token_ask(run, body)) == NULL)
 		return (1);
 	shown = doc_copy(run, made, JSON_OBJECT);
-	doc_set_text(run, shown, "Line", line_text(run, made, servers));
+	doc_set_text(run, shown, "Line", line_text(run, made, wishes));
 	doc_print_tabbed(run, shown);
 	return (0);
 }
@@ -149,7 +227,7 @@ const struct command_spec enroll_token_create_spec = {
 
 /* --- list --- */
 
-OPTIONS(token_list_options, FORMAT_OPTION, CLIENT_FLAGS)
+OPTIONS(token_list_options, FORMAT_OPTION, CLIENT_FLAGS, SERVER_FLAGS)
 
 static bool
 has_expired(struct run *run, const struct json *item)
@@ -230,6 +308,6 @@ const struct command_spec enroll_token_revoke_spec = {
 	.usage = "enroll token revoke [options] ID",
 	.about = "Revokes a join token, so that no further machine can enroll "
 		 "with it. Given a whole token, it sends only the ID.",
-	.options = client_flags,
+	.options = server_flags,
 	.work = token_revoke_work,
 };

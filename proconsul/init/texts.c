@@ -31,17 +31,33 @@ texts_quote(struct run *run, const char *text)
 	return (run_keep(run, &out));
 }
 
+static const char *
+addresses_text(struct run *run, const struct identity *id)
+{
+	return (
+	    run_printf(run, "addresses { http = \"127.0.0.1\", https = %s }\n",
+		texts_quote(run, id->bind)));
+}
+
+static const char *
+extras_text(struct run *run, const struct identity *id)
+{
+	return (run_printf(run,
+	    "telemetry { prometheus_retention_time = \"24h\", "
+	    "disable_hostname = true }\n%s",
+	    id->is_server ? "ui = true\n" : ""));
+}
+
 static void
-tls_put(struct buf *text, const struct init *init, const char *bind)
+tls_put(struct buf *text, const struct init *init, const struct identity *id)
 {
 	const char *home = init->config_dir;
 
 	buf_printf(text,
 	    "# Other machines get HTTPS only, and need a certificate.\n"
-	    "addresses { http = \"127.0.0.1\", https = %s }\n"
-	    "ports { https = " INIT_HTTPS_PORT " }\n"
+	    "%sports { https = " INIT_HTTPS_PORT " }\n"
 	    "ca_file   = \"%s/" FILE_CA "\"\n",
-	    bind, home);
+	    init->is_enrolling ? "" : addresses_text(init->run, id), home);
 	if (!init->is_enrolling)
 		buf_printf(text,
 		    "cert_file = \"%s/certs/agent.pem\"\n"
@@ -56,7 +72,6 @@ const char *
 texts_identity(const struct init *init, const struct identity *id)
 {
 	struct run *run = init->run;
-	const char *bind = texts_quote(run, id->bind);
 	struct buf text = { 0 };
 
 	buf_printf(&text,
@@ -68,17 +83,21 @@ texts_identity(const struct init *init, const struct identity *id)
 	    "bind_addr  = %s\nencrypt    = %s\n\n",
 	    writer_of(init), writer_of(init), texts_quote(run, id->name),
 	    id->is_server ? "true" : "false", init->common.datacenter,
-	    init->common.domain, texts_quote(run, id->data_dir), bind,
-	    texts_quote(run, id->gossip_key));
-	tls_put(&text, init, bind);
+	    init->common.domain, texts_quote(run, id->data_dir),
+	    texts_quote(run, id->bind), texts_quote(run, id->gossip_key));
+	if (id->advertise != NULL)
+		buf_printf(&text, "advertise_addr = %s\n\n",
+		    texts_quote(run, id->advertise));
+	tls_put(&text, init, id);
 	buf_printf(&text,
-	    "acl {\n  enabled        = true\n  default_policy = \"deny\"\n"
+	    "acl {\n  enabled        = true\n  default_policy = \"deny\"\n%s"
 	    "  tokens {\n    agent = %s\n    dns   = %s\n  }\n}\n\n"
-	    "connect { enabled = true }\n"
-	    "telemetry { prometheus_retention_time = \"24h\", "
-	    "disable_hostname = true }\n%s",
+	    "connect { enabled = true }\n%s",
+	    id->is_server && id->primary_datacenter != NULL
+		? "  enable_token_replication = true\n"
+		: "",
 	    texts_quote(run, id->agent_token), texts_quote(run, id->dns_token),
-	    id->is_server ? "ui = true\n" : "");
+	    init->is_enrolling ? "" : extras_text(run, id));
 	if (id->primary_datacenter != NULL)
 		buf_printf(&text, "primary_datacenter = %s\n",
 		    texts_quote(run, id->primary_datacenter));
@@ -97,6 +116,17 @@ texts_defaults(const struct init *init)
 	    "enable_central_service_config = true\n"
 	    "ports { grpc = 8502 } # for Envoy, on 127.0.0.1\n",
 	    texts_heading(init), texts_quote(init->run, init->consul_version)));
+}
+
+const char *
+texts_enrolled_defaults(const struct init *init, const struct identity *id)
+{
+	struct run *run = init->run;
+
+	return (run_printf(run, "%s%s%s",
+	    init->consul_version != NULL ? texts_defaults(init)
+					 : texts_heading(init),
+	    addresses_text(run, id), extras_text(run, id)));
 }
 
 const char *

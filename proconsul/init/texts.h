@@ -21,7 +21,8 @@
 
 struct identity {
 	const char *name, *data_dir;
-	const char *bind; /* an IP address or a template */
+	const char *bind;      /* an IP address or a template */
+	const char *advertise; /* NULL if others reach it at `bind` */
 	const char *gossip_key, *agent_token, *dns_token;
 	const char *primary_datacenter; /* NULL if it is the machine's own */
 	bool is_server;
@@ -34,6 +35,10 @@ const char *texts_quote(struct run *, const char *);
 
 const char *texts_identity(const struct init *, const struct identity *);
 const char *texts_defaults(const struct init *);
+/* Returns FILE_DEFAULTS of an enrolled machine. It also has the settings that
+ * `init` puts into the identity, but that an operator may want to change. */
+const char *texts_enrolled_defaults(
+    const struct init *, const struct identity *);
 /* `lines` are the elements of retry_join. */
 const char *texts_peers(
     const struct init *, size_t expected, const char *lines);

@@ -247,7 +247,9 @@ class Story(Operator):
         self.does("keyring", "-install=" + key)
         self.does("keyring", "-use=" + key)
         assert "restart it" in run(*again) and key in self.c1.files()["proconsul.machine.hcl"]
+        assert len(lines_in(self.create(self.s1))) == 2
         before = self.s1.files()
+        assert key in before["proconsul.machine.hcl"]
         assert len(lines_in(self.create(self.s1))) == 2 and self.s1.files() == before
         assert key in (self.folder / "admin/record").read_text()
         for flags in ((), ("-renew",), ("-new-gossip-key",)):
@@ -318,6 +320,10 @@ class Story(Operator):
         m.refuses("has expired", "join", *expired)
         m.refuses("another role", "join", *line, "-join-token=server" + token[6:])
         m.refuses("enroll remove c1", "join", *line, "-name=c1")
+        manager = (self.folder / "admin/management.token").read_text().strip()
+        node = json.dumps({"Node": "taken", "Address": "192.0.2.1"})
+        assert self.s1.put("/v1/catalog/register?token=" + manager, node)
+        m.refuses("force-leave -prune taken", "join", *line, "-name=taken")
         old = "rpc error making call: an enrolled machine needs 19 on all servers; upgrade s9"
         with self.joins_by(lambda _: old) as (server, _):
             m.refuses("Upgrade those servers", "join", *self.serverless, server)
@@ -414,8 +420,9 @@ class Story(Operator):
             with mock("10.88.0.5", self.pair("server"), self.forward) as (server, _):
                 m.enroll("join", *self.serverless, server)
             run("ip", "address", "del", "10.88.0.5/32", "dev", "lan0")
+            run("ip", "address", "add", "10.88.0.7/32", "dev", "lan0")
             m.start()
-            wait_for("its banner", lambda: "Addr: 10.88.0.6" in Path(m.log).read_text())
+            wait_for("its banner", lambda: "Addr: 10.88.0.7" in Path(m.log).read_text())
         finally:
             m.kill()
             run("ip", "link", "del", "lan0")
@@ -423,7 +430,6 @@ class Story(Operator):
     def removes(self):
         assert "stays a member" in self.does("enroll", "remove", "c2")
         assert "No machine" in self.does("enroll", "remove", "c2", status=1)
-        self.c2.refuses("force-leave -prune c2", "join", *self.client_line)
         self.c2.stop()
         self.sees(r"c2 .* left ", "members")
         self.does("force-leave", "-prune", "c2")

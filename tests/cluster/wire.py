@@ -9,6 +9,8 @@ def pack(value):
         return bytes([0x80 + len(value)]) + b"".join(pack(k) + pack(v) for k, v in value.items())
     if isinstance(value, list):
         return bytes([0x90 + len(value)]) + b"".join(map(pack, value))
+    if value is None:
+        return b"\xc0"
     if isinstance(value, bool):
         return bytes([0xc2 + value])
     if isinstance(value, int):

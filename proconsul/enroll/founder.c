@@ -1,0 +1,214 @@
+/*
+ * The steps of the first server of any datacenter; see enroll.h.
+ *
+ * Order  the server has bootstrap_expect = 1 only until it has led: with that
+ *        setting and a new disk, it would found a second cluster
+ */
+#include <errno.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "common/base/called.h"
+#include "common/base/file.h"
+#include "enroll.h"
+#include "proconsul/lib/files.h"
+
+/* An agent holds a request for 7 s while there is no leader. */
+#define ASK_TIMEOUT SECONDS(10)
+
+bool
+founder_has_founded(const struct home *h)
+{
+	return (h->is_enrolled && h->found->keys.bootstrap_expect == 0);
+}
+
+/* --- A repeated run. --- */
+
+static struct join_reply
+reply_recall(const struct home *h)
+{
+	const struct config_keys *own = home_keys(h, FILE_MACHINE);
+	const struct enroll_keys *stanza = &home_keys(h, FILE_ENROLL)->enroll;
+
+	return ((struct join_reply){
+	    .gossip_key = own->encrypt,
+	    .agent_token = own->acl.tokens.agent,
+	    .dns_token = stanza->dns_token,
+	    .primary_datacenter = own->primary_datacenter,
+	    .consul_version = home_keys(h, FILE_DEFAULTS)->consul_version,
+	    .ca_cert = stanza->ca_cert,
+	    .ca_key = stanza->ca_key,
+	    .backup_token = stanza->backup_token,
+	    .cert_ttl = stanza->cert_ttl,
+	});
+}
+
+/* The CA and the tokens stay, since this server may be ahead of the leader
+ * while they are being replaced. */
+static void
+servers_ask(struct founder *f, const struct place *others)
+{
+	struct join_reply *r = &f->outfit.reply;
+	struct home *h = f->home;
+	struct run *run = h->files.run;
+	const struct place own = { others, h->address, h->address,
+		RPC_PORT_DEFAULT };
+	struct exchange x = { .home = h,
+		.places = places_chain(run, f->outfit.places, &own),
+		.datacenter = h->files.common.datacenter,
+		.fingerprint = fingerprint_first(run, r->ca_cert),
+		.role = ENROLL_SERVER };
+
+	if (!(f->is_reached = exchange_try(&x)))
+		return;
+	r->gossip_key = x.reply.gossip_key;
+	r->servers = x.reply.servers;
+	r->wan_servers = x.reply.wan_servers;
+}
+
+int
+founder_recall(
+    struct founder *f, const struct place *given, const struct place *others)
+{
+	const struct home *h = f->home;
+	const struct config_keys *peers = home_keys(h, FILE_PEERS);
+	struct run *run = h->files.run;
+	const struct place *old = places_recall(run, peers->retry_join);
+
+	f->outfit = (struct outfit){ kept_authorities(h), reply_recall(h),
+		given != NULL ? given : old,
+		places_recall(run, peers->retry_join_wan),
+		.is_founding = !founder_has_founded(h) };
+	if (f->outfit.is_founding)
+		return (0);
+	servers_ask(f, places_chain(run, old, others));
+	if (f->is_reached || home_has_raft(h))
+		return (0);
+	return (say_error(
+	    ADVICE("This server has founded its cluster, has no data in %s "
+		   "now, and finds no other server.\nIf others run, give it "
+		   "the line of `proconsul enroll token create -role=server`."
+		   "\nIf all are lost, delete %s,\nempty that folder, run this "
+		   "again, and restore a backup."),
+	    h->data_dir, init_path(&h->files, FILE_MACHINE)));
+}
+
+/* --- The agent. --- */
+
+int
+founder_start(struct founder *f)
+{
+	struct home *h = f->home;
+
+	if (outfit_write(h, &f->outfit) != 0)
+		return (1);
+	if (h->has_changed)
+		printf("==> Saved the files of the server %s at %s in %s\n",
+		    h->name, h->advertised, h->files.folder);
+	if (agent_is_startable(h))
+		return (agent_start(h));
+	if (!h->has_changed && (f->outfit.is_founding || home_has_raft(h)))
+		return (0);
+	agent_explain_start(h);
+	if (f->is_reached && home_has_raft(h))
+		return (0);
+	printf("Then run this command again. It prints the lines for the other "
+	       "machines.\n");
+	return (INIT_NEEDS_YOU);
+}
+
+/* Returns a path with this content, which lasts until the process ends. */
+static const char *
+path_of_memory(struct run *run, struct slice content)
+{
+	int fd = memfd_create("enroll", MFD_CLOEXEC);
+
+	if (fd >= 0 && file_write_open(fd, content))
+		return (run_printf(run, "/proc/self/fd/%d", fd));
+	errno_put(&run->why, errno);
+	return (NULL);
+}
+
+/* A machine may not reach the outer address of its own NAT, and any of its
+ * users may listen on the port of plain HTTP while the agent does not. */
+static bool
+own_connect(const struct founder *f)
+{
+	const struct join_reply *r = &f->outfit.reply;
+	const struct home *h = f->home;
+	struct run *run = h->files.run;
+	const struct order order = { HOLDER_CLI, h->files.common.datacenter,
+		h->files.common.domain, .validity = { 1, ISSUE_BACKDATE } };
+	struct client_options options = {
+		.http_addr = run_printf(run,
+		    strchr(h->address, ':') != NULL
+			? "https://[%s]:" INIT_HTTPS_PORT
+			: "https://%s:" INIT_HTTPS_PORT,
+		    h->address),
+		.ca_file = init_path(&h->files, FILE_CA),
+		.tls_server_name = run_printf(
+		    run, "server.%s.%s", order.datacenter, order.domain),
+	};
+	struct pem_pair pair;
+
+	if (issue_certificate(&(struct pem_pair){ r->ca_cert, r->ca_key },
+		&order, &run->arena, &pair, &run->why) != ERR_OK ||
+	    (options.client_cert = path_of_memory(run, pair.certificate)) ==
+		NULL ||
+	    (options.client_key = path_of_memory(run, pair.key)) == NULL)
+		return (false);
+	client_free(run->client);
+	return ((run->client = client_new(&options, &run->why)) != NULL);
+}
+
+int
+founder_await(const struct founder *f, const char *token, const char *path)
+{
+	struct run *run = f->home->files.run;
+	struct patience p = patience_begin(
+	    run, "the server to lead", f->home->timeout, SECONDS(1));
+
+	if (!own_connect(f) ||
+	    client_set_token(run->client, token, &run->why) != ERR_OK)
+		return (run_fail(run, "Error connecting to the agent"));
+	client_set_timeout(run->client, ASK_TIMEOUT);
+	while (doc_get(run, path) == NULL)
+		if (!patience_lasts(&p, run_keep(run, &run->why)))
+			return (say_error(ADVICE(
+			    "See `proconsul status` and the agent's log, "
+			    "and then run the same command again.")));
+	return (0);
+}
+
+/* Nobody uses the server yet, so this is the time for the restart. */
+int
+founder_end(struct founder *f, const char *token, const char *path)
+{
+	struct home *h = f->home;
+
+	if (!f->outfit.is_founding)
+		return (0);
+	f->outfit.is_founding = false;
+	if (outfit_write(h, &f->outfit) != 0)
+		return (1);
+	printf("==> The cluster is founded, so this server will never found "
+	       "another\n");
+	if (agent_is_startable(h))
+		return (agent_start(h) || founder_await(f, token, path));
+	printf("Restart the agent when it suits you, since its "
+	       "bootstrap_expect has changed.\n");
+	return (0);
+}
+
+int
+founder_print_lines(struct run *run, const struct place *servers)
+{
+	printf("\n");
+	if (line_create(run, "server", servers) != 0)
+		return (1);
+	printf("\n");
+	if (line_create(run, "client", servers) != 0)
+		return (1);
+	printf("\nBoth lines are secrets. Run three or five servers.\n");
+	return (0);
+}
