@@ -110,11 +110,12 @@ void on_raft_committed(struct daemon *, struct call *, const void *);
 void on_raft_refused(struct daemon *, struct call *, const void *);
 void on_raft_restore_piece(struct daemon *, struct call *, const void *);
 void on_raft_snapshot_wanted(struct daemon *, struct call *, const void *);
+void on_raft_try_snapshot(struct daemon *, struct call *, const void *);
+void on_raft_amend_snapshot(struct daemon *, struct call *, const void *);
 
 /* --- on_session.c --- */
 void on_session_apply(struct daemon *, struct call *, const void *);
 void on_session_renew(struct daemon *, struct call *, const void *);
-void on_raft_try_snapshot(struct daemon *, struct call *, const void *);
 
 /* --- on_snapshot.c --- */
 /* Pass the call to the server that must answer it. If that is this one, call

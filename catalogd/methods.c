@@ -226,6 +226,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Raft_SnapshotWanted] = on_raft_snapshot_wanted,
 	[METHOD_Raft_RestorePiece] = on_raft_restore_piece,
 	[METHOD_Raft_TrySnapshot] = on_raft_try_snapshot,
+	[METHOD_Raft_AmendSnapshot] = on_raft_amend_snapshot,
 	[METHOD_Snapshot_Open] = on_snapshot_open,
 	[METHOD_Snapshot_Read] = on_routed,
 	[METHOD_Snapshot_Write] = on_routed,

@@ -10,8 +10,10 @@
  */
 #include <stdlib.h>
 
+#include "catalogd/acl/dc_role.h"
 #include "catalogd/acl/legacy.h"
 #include "catalogd.h"
+#include "catalogd/core/belonging.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/write/quota.h"
 #include "common/base/called.h"
@@ -417,6 +419,25 @@ on_raft_restore_piece(
 		load_done(c, &c->load, piece);
 }
 
+/* --- A user's snapshot. --- */
+
+/* Returns true, after appending why, if a whole snapshot must not be restored.
+ * One that is amended is judged after that. */
+static bool
+trial_refuse(
+    struct catalogd *c, const struct snapshot_piece *last, struct buf *why)
+{
+	if (last->is_amended)
+		return (false);
+	if (belonging_applies(c->state))
+		return (FAIL(why, true,
+		    "the enrolled machines would be lost, because enrollment "
+		    "has just begun or raftd runs an earlier release; restore "
+		    "it again"));
+	return (laggards_refuse_restore(
+	    c, c->trial.state, last->is_converted, why));
+}
+
 /* Check a piece of a user's snapshot by loading it beside the state in use, so
  * that a bad one is refused before anything changes. An empty first piece only
  * discards what was loaded. */
@@ -437,9 +458,7 @@ on_raft_try_snapshot(struct daemon *d, struct call *call, const void *request)
 		    &c->trial, piece->data, piece->is_last, &why);
 	if (err == ERR_OK && quota_refuse_restore(c, c->trial.state, &why))
 		err = ERR_REFUSED;
-	if (err == ERR_OK && piece->is_last &&
-	    laggards_refuse_restore(
-		c, c->trial.state, piece->is_converted, &why))
+	if (err == ERR_OK && piece->is_last && trial_refuse(c, piece, &why))
 		err = ERR_REFUSED;
 	if (err == ERR_OK) {
 		c->leader.is_moving_in = piece->is_converted;
@@ -448,5 +467,54 @@ on_raft_try_snapshot(struct daemon *d, struct call *call, const void *request)
 		load_end(c, &c->trial);
 		call_fail_text(call, buf_slice(&why));
 	}
+	buf_deinit(&why);
+}
+
+/* Returns false, after appending why, if some server could not keep the result.
+ */
+static bool
+trial_amend(struct catalogd *c, struct slice accessor, struct buf *lines,
+    struct buf *why)
+{
+	const struct enroll_keys *keys = &c->daemon->config->keys.enroll;
+	const struct belonging belonging = {
+		.present = c->state,
+		.restored = c->trial.state,
+		.is_primary = dc_role_is_primary(c),
+		.accessor = accessor,
+		.secrets = { keys->dns_token, keys->backup_token },
+	};
+
+	if (belonging_applies(c->state))
+		belonging_keep(&belonging, lines);
+	return (!laggards_refuse_restore(
+	    c, c->trial.state, c->leader.is_moving_in, why));
+}
+
+/* raftd asks when we have all entries of its log, and appends no further one
+ * until the snapshot has replaced the log. */
+void
+on_raft_amend_snapshot(struct daemon *d, struct call *call, const void *request)
+{
+	struct catalogd *c = catalogd_of(d);
+	const struct amendment_request *q = request;
+	struct buf data = { 0 }, lines = { 0 }, why = { 0 };
+	struct amendment reply = { 0 };
+
+	if (c->trial.state == NULL || c->trial.state->is_loading) {
+		call_fail(call, "catalogd has restarted");
+	} else if (q->first == 0 &&
+		   !trial_amend(c, q->accessor, &lines, &why)) {
+		load_end(c, &c->trial);
+		call_fail_text(call, buf_slice(&why));
+	} else {
+		reply.next = belonging_write(
+		    c->trial.state, q->first, SNAPSHOT_PIECE_SIZE, &data);
+		reply.data = buf_slice(&data);
+		reply.lines = buf_slice(&lines);
+		call_answer(call, &amendment_type, &reply);
+	}
+	buf_deinit(&data);
+	buf_deinit(&lines);
 	buf_deinit(&why);
 }

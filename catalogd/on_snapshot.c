@@ -6,7 +6,10 @@
  *
  * Source  docs/consul/rpc.md 10; Consul's snapshot_endpoint.go, dispatch
  */
+#include "catalogd/acl/identity.h"
+#include "catalogd/acl/judge.h"
 #include "catalogd.h"
+#include "catalogd/core/belonging.h"
 #include "catalogd/forward/peer.h"
 #include "catalogd/forward/remote.h"
 #include "common/log/log.h"
@@ -89,13 +92,18 @@ on_opened(void *arg, const struct answer *answer)
 static void
 open_at(struct opening *o, struct slice address)
 {
-	const struct raft_snapshot_open wanted = {
+	struct raft_snapshot_open wanted = {
 		.op = (uint64_t)o->request->op,
 		.address = address,
 		.request = o->call->body,
 		.datacenter = o->probe.datacenter,
+		.is_amended = address.size == 0 &&
+			      o->request->op == SNAPSHOT_RESTORE &&
+			      belonging_applies(o->owner->state),
 	};
 
+	if (wanted.is_amended && judge_caller(o->call) != NULL)
+		wanted.accessor = judge_caller(o->call)->accessor;
 	o->call->on_cancel = on_cancel;
 	o->ask = edge_ask(raftd_of(o), METHOD_Raft_OpenSnapshot,
 	    &raft_snapshot_open_type, &wanted, OPEN_DEADLINE, on_opened, o);

@@ -237,7 +237,8 @@ raftd_propose(struct raftd *d)
 	struct instant begun;
 
 	/* Proposals wait while a restored snapshot replaces the log. */
-	if (inbox->count > 0 && !raft_is_restoring(&d->raft)) {
+	if (inbox->count > 0 && !raft_is_restoring(&d->raft) &&
+	    !snapshot_restore_holds(d)) {
 		begun = instant_now();
 		raftd_step(d, &(struct event){
 				  .kind = RAFT_PROPOSE,

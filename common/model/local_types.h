@@ -387,9 +387,7 @@
 	F(STR, _, address, "Address", RAFT_NAME_BYTES_MAX, 0) /* "ip:port" */ \
 	F(STR, _, method, "Method", PEER_METHOD_BYTES_MAX, 0) /* "KVS.Get" */ \
 	F(BYTES, _, body, "Body", PEER_BODY_BYTES_MAX, 0) /* encoded request */ \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) /* of that server; "": ours */ \
-	F(BOOL, _, is_amended, "IsAmended", 0, WIRE_OMITEMPTY) /* a restore keeps the enrolled machines */ \
-	F(STR, _, accessor, "Accessor", NAME_BYTES_MAX, WIRE_OMITEMPTY) /* of the caller of such a restore */
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) /* of that server; "": ours */
 
 /* Edge.Issued: what auto_encrypt adds to the agent's files of TLS, in PEM. A
  * server has only the roots. Enrollment adds the CAs in Trusted to the files,
@@ -441,7 +439,9 @@
 	F(U64, _, op, "Op", 0, 0) /* SNAPSHOT_SAVE, SNAPSHOT_RESTORE */ \
 	F(STR, _, address, "Address", RAFT_NAME_BYTES_MAX, 0) /* of the server to use; "": this one */ \
 	F(BYTES, _, request, "Request", 0, 0) /* for that server: an encoded snapshot_request */ \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) /* of that server; "": ours */
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) /* of that server; "": ours */ \
+	F(BOOL, _, is_amended, "IsAmended", 0, WIRE_OMITEMPTY) /* a restore keeps the enrolled machines */ \
+	F(STR, _, accessor, "Accessor", NAME_BYTES_MAX, WIRE_OMITEMPTY) /* of the caller of such a restore */
 
 /* The handle of an open archive. It expires after a minute without a read or
  * write. */

@@ -1,4 +1,5 @@
 /* `snapshot restore`: replaces the servers' state by that of a file. */
+#include "common/archive/amended.h"
 #include "common/base/called.h"
 #include "common/model/acl_types.h"
 #include "proconsul/lib/command.h"
@@ -14,6 +15,23 @@ restore_fail(struct run *run)
 			   "servers, first make it their management token: "
 			   "proconsul acl bootstrap TOKEN_FILE"));
 	return (run_fail(run, "Error restoring snapshot"));
+}
+
+/* Print what was left out. The lines about enrollment come with each restore,
+ * so they stay away from the scripts that read standard output. */
+static void
+lines_print(struct slice rest)
+{
+	while (rest.size > 0) {
+		size_t end = slice_find(rest, '\n', 0);
+		struct slice line =
+		    end == SIZE_MAX ? rest : slice_head(rest, end + 1);
+		bool is_note = slice_starts_with(line, SLICE(AMENDED_PREFIX));
+
+		fflush(stdout);
+		fprintf(is_note ? stderr : stdout, "%.*s", SLICE_ARGS(line));
+		rest = slice_tail(rest, line.size);
+	}
 }
 
 static int
@@ -34,8 +52,7 @@ restore(struct run *run, const struct client_options *o, FILE *file,
 	    ERR_OK)
 		return (restore_fail(run));
 	puts("Restored snapshot");
-	if (response.body.size > 0) /* what was left out */
-		printf("%.*s", SLICE_ARGS(response.body));
+	lines_print(response.body);
 	return (0);
 }
 
@@ -63,7 +80,8 @@ const struct command_spec snapshot_restore_spec = {
 		 "save` has saved. Meant for disasters, and best done on "
 		 "servers that have just been set up. If the leader fails "
 		 "meanwhile, do it again. Of a snapshot of a later Consul it "
-		 "lists what it leaves out.",
+		 "lists what it leaves out. The enrolled machines and the join "
+		 "tokens stay as they are.",
 	.options = server_flags,
 	.work = snapshot_restore_work,
 };

@@ -7,6 +7,9 @@
  * index. One transaction on disk makes it the newest snapshot and deletes the
  * log, so a crash leaves either the old state or the new one.
  *
+ * In a cluster with enrollment, catalogd amends the snapshot before that
+ * (amended.h). Proposals wait meanwhile, so it sees every acknowledged write.
+ *
  * Source  docs/consul/raft.md 7; Consul's snapshot.Restore, hashicorp/raft's
  *         Restore
  */
@@ -14,6 +17,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/archive/amended.h"
 #include "common/hash/digest.h"
 #include "common/log/log.h"
 #include "raftd/raftd.h"
@@ -29,6 +33,9 @@
  */
 #define STATE_BYTES  (128 * 1024)
 #define PACKED_BYTES 512
+
+/* The most that is set aside: the records of about two million ACL tokens. */
+#define ASIDE_BYTES_MAX ((size_t)1024 * 1024 * 1024)
 
 /* The only version of snapshots so far. */
 #define STATE_VERSION_MAX 1
@@ -49,6 +56,7 @@ static bool
 on_state(void *arg, struct slice bytes, struct buf *why)
 {
 	struct restoring *r = &((struct transfer *)arg)->as.restoring;
+	struct amending *a = &r->amending;
 	struct buf converted = { 0 };
 	struct record record;
 	enum err err = ERR_OK;
@@ -57,9 +65,18 @@ on_state(void *arg, struct slice bytes, struct buf *why)
 	if (r->convert.refusal.size > 0)
 		return (true);
 	records_put(&r->records, bytes);
-	while (records_next(&r->records, &record))
-		convert_record(&r->convert, &record, &converted);
-	if (converted.size > 0)
+	while (records_next(&r->records, &record)) {
+		bool is_aside = a->stage == AMENDING_READS &&
+				!record.is_header &&
+				record_is_amended(record.type);
+
+		convert_record(
+		    &r->convert, &record, is_aside ? &a->aside : &converted);
+	}
+	if (a->aside.size > ASIDE_BYTES_MAX)
+		err = FAIL(why, ERR_REFUSED,
+		    "its ACL tokens and machines take more than 1 GiB");
+	else if (converted.size > 0)
 		err = snapshot_put(&r->file, buf_slice(&converted), why);
 	buf_deinit(&converted);
 	return (err == ERR_OK);
@@ -80,7 +97,8 @@ make_file(struct raftd *d, struct restoring *restoring, struct buf *why)
 }
 
 void
-snapshot_restore_begin(struct transfer *t)
+snapshot_restore_begin(
+    struct transfer *t, const struct raft_snapshot_open *wanted)
 {
 	struct raftd *d = t->d;
 	struct restoring *restoring = &t->as.restoring;
@@ -97,6 +115,9 @@ snapshot_restore_begin(struct transfer *t)
 	if (digest_load(&why) == ERR_OK &&
 	    make_file(d, restoring, &why) == ERR_OK) {
 		restoring->reader = archive_reader_new(on_state, t);
+		if (wanted->is_amended)
+			restoring->amending.stage = AMENDING_READS;
+		buf_put_slice(&restoring->amending.accessor, wanted->accessor);
 		d->transfers.restore = t;
 		transfer_opened(t, &meta);
 	} else
@@ -129,6 +150,11 @@ snapshot_restore_deinit(struct transfer *t)
 		edge_cancel(d->daemon->edges[DAEMON_catalogd], restoring->ask);
 	if (restoring->tried > 0 && restoring->noop_index == 0)
 		trial_discard(d);
+	if (snapshot_restore_holds(d))
+		daemon_turn_again(d->daemon);
+	buf_deinit(&restoring->amending.aside);
+	buf_deinit(&restoring->amending.accessor);
+	buf_deinit(&restoring->amending.lines);
 	buf_deinit(&restoring->packed);
 	records_deinit(&restoring->records);
 	convert_deinit(&restoring->convert);
@@ -186,6 +212,122 @@ put_in_place(struct transfer *t)
 			 });
 }
 
+/* --- Amending. --- */
+
+bool
+snapshot_restore_holds(const struct raftd *d)
+{
+	const struct transfer *t = d->transfers.restore;
+
+	return (
+	    t != NULL && (t->as.restoring.amending.stage == AMENDING_DRAINS ||
+			     t->as.restoring.amending.stage == AMENDING_ASKS));
+}
+
+static void
+amend_begin(struct transfer *t)
+{
+	struct amending *a = &t->as.restoring.amending;
+	struct raftd *d = t->d;
+
+	buf_deinit(&a->aside);
+	raftd_propose(d);
+	a->stage = AMENDING_DRAINS;
+	a->last_index = d->raft.trail.last_index;
+	a->term = d->raft.term;
+	daemon_turn_again(d->daemon);
+}
+
+/* Returns false, after failing the transfer, unless the state that catalogd
+ * amends from is still the cluster's. */
+static bool
+amend_may_continue(struct transfer *t)
+{
+	const struct raftd *d = t->d;
+	const char *why = "node is not the leader";
+
+	if (!d->feed.has_tried)
+		why = "catalogd has restarted";
+	else if (d->raft.term == t->as.restoring.amending.term &&
+		 raft_may_restore(&d->raft, &why))
+		return (true);
+	fail(t, RAFT_ERROR, why);
+	return (false);
+}
+
+/* A proposal that has waited could be acknowledged and then lost if it came
+ * before the snapshot. It is in no log, so catalogd handles its call again. */
+static void
+amend_end(struct transfer *t)
+{
+	struct inbox *inbox = &t->d->inbox;
+
+	if (!amend_may_continue(t))
+		return;
+	for (size_t i = 0; i < inbox->count; i++)
+		feed_refuse(t->d, inbox->proposals[i].id, "No cluster leader");
+	inbox->count = 0;
+	t->as.restoring.amending.stage = AMENDING_DONE;
+	put_in_place(t);
+}
+
+static void amend_ask(struct transfer *, uint64_t first);
+
+static void
+on_amended(void *arg, const struct answer *answer)
+{
+	struct transfer *t = arg;
+	struct restoring *r = &t->as.restoring;
+	struct amendment reply = { 0 };
+	struct arena arena = { 0 };
+	struct buf why = { 0 };
+	enum err err = answer->err;
+
+	r->ask = 0;
+	if (err != ERR_OK)
+		buf_put_slice(&why, answer->text);
+	else if ((err = type_decode_all(
+		      &amendment_type, answer->body, &arena, &reply)) != ERR_OK)
+		buf_put_text(&why, "malformed answer of a daemon");
+	else if (reply.data.size > 0)
+		err = snapshot_put(&r->file, reply.data, &why);
+	buf_put_slice(&r->amending.lines, reply.lines);
+	if (err != ERR_OK)
+		fail(t, RAFT_ERROR, buf_text(&why));
+	else if (reply.next != 0)
+		amend_ask(t, reply.next);
+	else
+		amend_end(t);
+	arena_deinit(&arena);
+	buf_deinit(&why);
+}
+
+static void
+amend_ask(struct transfer *t, uint64_t first)
+{
+	struct restoring *r = &t->as.restoring;
+	const struct amendment_request request = { first,
+		buf_slice(&r->amending.accessor) };
+
+	r->amending.stage = AMENDING_ASKS;
+	r->ask = edge_ask(t->d->daemon->edges[DAEMON_catalogd],
+	    METHOD_Raft_AmendSnapshot, &amendment_request_type, &request,
+	    TRY_DEADLINE, on_amended, t);
+}
+
+/* catalogd reads the request after the entries that it was sent before. */
+static void
+amend_turn(struct transfer *t)
+{
+	const struct amending *a = &t->as.restoring.amending;
+
+	if (amend_may_continue(t) && a->stage == AMENDING_DRAINS &&
+	    t->d->feed.sent_index >= a->last_index)
+		amend_ask(t, 0);
+}
+
+/* --- The trial. --- */
+
 static void try_piece(struct transfer *);
 
 static void
@@ -204,6 +346,20 @@ on_tried(void *arg, const struct answer *answer)
 	buf_deinit(&text);
 }
 
+/* Append the next bytes to try. What was set aside follows the file. */
+static enum err
+piece_read(const struct restoring *r, struct buf *out, struct buf *why)
+{
+	struct slice rest = buf_slice(&r->amending.aside);
+
+	if (r->tried < r->file.size)
+		return (
+		    snapshot_look(&r->file, r->tried, STATE_BYTES, out, why));
+	rest = slice_tail(rest, (size_t)(r->tried - r->file.size));
+	buf_put_slice(out, slice_at_most(rest, STATE_BYTES));
+	return (ERR_OK);
+}
+
 /* Let catalogd check the next piece; after the last one, restore. */
 static void
 try_piece(struct transfer *t)
@@ -211,21 +367,22 @@ try_piece(struct transfer *t)
 	struct raftd *d = t->d;
 	struct restoring *restoring = &t->as.restoring;
 	struct snapshot_piece piece = { .offset = restoring->tried,
-		.is_converted = restoring->convert.is_newer };
+		.is_converted = restoring->convert.is_newer,
+		.is_amended = restoring->amending.stage != AMENDING_OFF };
+	uint64_t size = restoring->file.size + restoring->amending.aside.size;
 	struct buf bytes = { 0 }, why = { 0 };
 
-	if (restoring->tried > 0 && restoring->tried == restoring->file.size) {
+	if (restoring->tried > 0 && restoring->tried == size) {
 		d->feed.has_tried = true;
-		put_in_place(t);
+		(piece.is_amended ? amend_begin : put_in_place)(t);
 		return;
 	}
-	if (snapshot_look(&restoring->file, restoring->tried, STATE_BYTES,
-		&bytes, &why) != ERR_OK)
+	if (piece_read(restoring, &bytes, &why) != ERR_OK)
 		fail(t, RAFT_ERROR, buf_text(&why));
 	else {
 		piece.data = buf_slice(&bytes);
 		restoring->tried += bytes.size;
-		piece.is_last = restoring->tried == restoring->file.size;
+		piece.is_last = restoring->tried == size;
 		restoring->ask = edge_ask(d->daemon->edges[DAEMON_catalogd],
 		    METHOD_Raft_TrySnapshot, &snapshot_piece_type, &piece,
 		    TRY_DEADLINE, on_tried, t);
@@ -324,16 +481,25 @@ unpack_some(struct transfer *t)
 /* --- Writing to disk. --- */
 
 static void
-omissions_log(const struct omissions *all)
+changes_log(const struct restoring *r)
 {
 	struct buf lines = { 0 };
-	size_t end;
+	size_t omitted, end;
 
-	omissions_print(all, "left out ", &lines);
+	omissions_print(&r->convert.omissions, "left out ", &lines);
+	omitted = lines.size;
+	buf_put_slice(&lines, buf_slice(&r->amending.lines));
 	for (size_t at = 0; at < lines.size; at = end + 1) {
 		end = slice_find(buf_slice(&lines), '\n', at);
+		if (end == SIZE_MAX)
+			break;
 		lines.data[end] = '\0';
-		log_warn(LOG_SNAPSHOT, (const char *)lines.data + at, "");
+		if (at < omitted)
+			log_warn(
+			    LOG_SNAPSHOT, (const char *)lines.data + at, "");
+		else
+			log_info(
+			    LOG_SNAPSHOT, (const char *)lines.data + at, "");
 	}
 	buf_deinit(&lines);
 }
@@ -352,7 +518,7 @@ snapshot_restore_keep(struct raftd *d, const struct install *wanted)
 		.crc = file->crc,
 	};
 
-	omissions_log(&d->transfers.restore->as.restoring.convert.omissions);
+	changes_log(&d->transfers.restore->as.restoring);
 	snapshot_take_stop(d, "a snapshot is restored");
 	snprintf(snapshot.name, sizeof(snapshot.name),
 	    "%" PRIu64 "-%" PRIu64 "-%" PRId64, wanted->term, wanted->index,
@@ -405,6 +571,7 @@ on_applied(void *arg, const struct answer *answer)
 	omissions_print(&c->omissions, "Left out ", &lines);
 	if (c->is_newer)
 		convert_warn(c, &has_connect, &lines);
+	buf_put_slice(&lines, buf_slice(&t->as.restoring.amending.lines));
 	if (answer->err == ERR_OK)
 		transfer_piece(t, buf_slice(&lines), true);
 	else
@@ -430,6 +597,8 @@ snapshot_restore_turn(struct raftd *d)
 
 	if (t != NULL && t->as.restoring.is_unpacking)
 		unpack_some(t);
+	else if (snapshot_restore_holds(d))
+		amend_turn(t);
 	if (index == 0 || t->as.restoring.ask != 0)
 		return;
 	if (d->raft.role != ROLE_LEADER || d->raft.noop_index != index)

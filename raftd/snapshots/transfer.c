@@ -217,7 +217,7 @@ on_open_snapshot(struct daemon *daemon, struct call *call, const void *request)
 	if (is_save)
 		snapshot_save_begin(t);
 	else
-		snapshot_restore_begin(t);
+		snapshot_restore_begin(t, wanted);
 }
 
 /* --- Reads and writes. --- */

@@ -72,10 +72,27 @@ struct saving {
 	struct buf piece;
 };
 
+/* The part of a restore that keeps the enrolled machines (amended.h). */
+struct amending {
+	enum {
+		AMENDING_OFF,
+		AMENDING_READS,	 /* records are set aside, and then tried */
+		AMENDING_DRAINS, /* until catalogd has the whole log */
+		AMENDING_ASKS,	 /* for the records to store */
+		AMENDING_DONE,
+	} stage;
+	struct buf aside;
+	struct buf accessor; /* of the user's token */
+	uint64_t last_index; /* of the log when proposals began to wait */
+	uint64_t term;	     /* at that time */
+	struct buf lines;    /* for the user */
+};
+
 struct restoring {
 	struct archive_reader *reader; /* owned */
 	struct records records;
 	struct convert convert;
+	struct amending amending;
 	struct snapshot_file file; /* of the converted state */
 	struct buf packed;	   /* of the write that is being unpacked */
 	size_t packed_at;
@@ -152,10 +169,14 @@ void snapshot_save_taken(struct raftd *, const char *why);
 
 /* --- snapshot_restore.c --- */
 
-void snapshot_restore_begin(struct transfer *);
+void snapshot_restore_begin(
+    struct transfer *, const struct raft_snapshot_open *);
 void snapshot_restore_write(struct transfer *, struct slice data, bool is_last);
 void snapshot_restore_deinit(struct transfer *);
 void snapshot_restore_turn(struct raftd *);
+/* Returns whether proposals must wait, as a restore takes records from the
+ * present state. */
+bool snapshot_restore_holds(const struct raftd *);
 /* Write the snapshot to disk, with the index that the core has given it. */
 void snapshot_restore_keep(struct raftd *, const struct install *);
 void snapshot_restore_stored(struct raftd *, const struct store_result *);

@@ -1,0 +1,28 @@
+/*
+ * The records of a snapshot that catalogd amends when it is restored into a
+ * cluster with enrollment (catalogd/core/belonging.h).
+ *
+ * A file of records cannot say that an earlier one is void. So raftd sets these
+ * records aside, lets catalogd load them after all others, and stores in their
+ * place what Raft.AmendSnapshot returns. Servers of any release can load that.
+ *
+ * Tests  tests/cluster/enroll_restore_test.py
+ */
+#ifndef COMMON_AMENDED_H
+#define COMMON_AMENDED_H
+
+#include "common/model/fsm_kinds.h"
+
+/* Each line that tells the user of the amendment begins with this. */
+#define AMENDED_PREFIX "Enrollment: "
+
+static inline bool
+record_is_amended(uint8_t type)
+{
+	return (type == FSM_ACL_LEGACY || type == FSM_TOKEN ||
+		type == FSM_POLICY || type == FSM_ROLE ||
+		type == FSM_JOIN_TOKEN || type == FSM_MACHINE ||
+		type == FSM_TRUST);
+}
+
+#endif
