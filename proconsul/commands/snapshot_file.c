@@ -18,6 +18,7 @@
 #include "common/hash/digest.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"
+#include "snapshot_consul.h"
 
 #define READ_BYTES (64 * 1024)
 
@@ -115,12 +116,25 @@ on_data(void *arg, struct slice bytes)
 		save_fail(saving, "write");
 }
 
+/* Returns 1 after printing an error, unless all is on the disk. */
+static int
+save_sync(struct run *run, struct saving *saving)
+{
+	if (saving->why.size == 0 &&
+	    (fflush(saving->file) != 0 || fsync(fileno(saving->file)) != 0))
+		save_fail(saving, "write");
+	if (saving->why.size == 0)
+		return (0);
+	buf_put_slice(&run->why, buf_slice(&saving->why));
+	return (run_fail(run, "Error writing unverified snapshot file"));
+}
+
 /* Write the answer into the file. Prints an error and returns 1 if that
  * fails. */
 static int
-download(struct run *run, bool is_stale, struct saving *saving,
-    struct response *response)
+download(struct run *run, bool is_stale, struct saving *saving, uint64_t *index)
 {
+	struct response response;
 	struct request request;
 	struct call *call;
 
@@ -130,19 +144,60 @@ download(struct run *run, bool is_stale, struct saving *saving,
 	call = client_start(run->client, &request, on_data, saving);
 	while (!call_is_done(call))
 		client_wait(run->client, -1, 1000);
-	if (call_finish(call, &run->arena, response, &run->why) != ERR_OK)
+	if (call_finish(call, &run->arena, &response, &run->why) != ERR_OK)
 		return (run_fail(run, "Error saving snapshot"));
-	if (response->status != 200) {
-		response_why(response, &run->why);
+	if (response.status != 200) {
+		response_why(&response, &run->why);
 		return (run_fail(run, "Error saving snapshot"));
 	}
-	if (saving->why.size == 0 &&
-	    (fflush(saving->file) != 0 || fsync(fileno(saving->file)) != 0))
-		save_fail(saving, "write");
-	if (saving->why.size == 0)
-		return (0);
-	buf_put_slice(&run->why, buf_slice(&saving->why));
-	return (run_fail(run, "Error writing unverified snapshot file"));
+	*index = response.index;
+	return (save_sync(run, saving));
+}
+
+static int
+convert(struct run *run, FILE *from, const char *name, struct saving *saving,
+    uint64_t *index)
+{
+	struct for_consul c = { .file = from, .name = name };
+	enum err err = for_consul_survey(&c, &run->why);
+	int status;
+
+	if (err == ERR_OK)
+		err = for_consul_write(&c, on_data, saving, &run->why);
+	if (err != ERR_OK)
+		status = run_fail(run, "Error converting snapshot");
+	else if ((status = save_sync(run, saving)) == 0)
+		for_consul_print(&c, stderr);
+	*index = c.meta.index;
+	for_consul_deinit(&c);
+	return (status);
+}
+
+/* Fill the file from the source. `path` says where another may be made. */
+static int
+fetch(struct run *run, const struct snapshot_source *source, const char *path,
+    struct saving *saving, uint64_t *index)
+{
+	struct saving whole = { 0 };
+	int status;
+
+	if (!source->is_for_consul)
+		return (download(run, source->is_stale, saving, index));
+	if (source->path != NULL) {
+		buf_put_text(&whole.name, source->path);
+		whole.file = snapshot_open(run, source->path);
+		status = whole.file == NULL;
+	} else {
+		save_begin(&whole, path);
+		if (whole.file != NULL)
+			(void)unlink(buf_text(&whole.name));
+		status = download(run, source->is_stale, &whole, index);
+	}
+	if (status == 0)
+		status = convert(
+		    run, whole.file, buf_text(&whole.name), saving, index);
+	save_end(&whole);
+	return (status);
 }
 
 static int
@@ -177,18 +232,27 @@ put_in_place(struct run *run, struct saving *saving, const char *path)
 int
 snapshot_save(struct run *run, bool is_stale, const char *path, uint64_t *index)
 {
+	const struct snapshot_source source = { .is_stale = is_stale };
+
+	return (snapshot_save_from(run, &source, path, index));
+}
+
+int
+snapshot_save_from(struct run *run, const struct snapshot_source *source,
+    const char *path, uint64_t *index)
+{
 	struct saving saving = { 0 };
-	struct response response;
+	uint64_t fetched = 0;
 	int status;
 
 	save_begin(&saving, path);
-	status = download(run, is_stale, &saving, &response);
+	status = fetch(run, source, path, &saving, &fetched);
 	if (status == 0)
 		status = verify(run, &saving);
 	if (status == 0)
 		status = put_in_place(run, &saving, path);
 	if (status == 0)
-		*index = response.index;
+		*index = fetched;
 	else if (saving.file != NULL)
 		(void)unlink(buf_text(&saving.name));
 	save_end(&saving);
@@ -213,25 +277,23 @@ copy_out(struct run *run, FILE *from, int fd, const char *name)
 }
 
 int
-snapshot_save_into(
-    struct run *run, bool is_stale, int fd, const char *name, uint64_t *index)
+snapshot_save_into(struct run *run, const struct snapshot_source *source,
+    int fd, const char *name, uint64_t *index)
 {
 	const char *folder = getenv("TMPDIR");
-	struct response response = { 0 };
+	const char *path = run_printf(run, "%s/snapshot",
+	    folder != NULL && *folder != '\0' ? folder : P_tmpdir);
 	struct saving saving = { 0 };
 	int status;
 
-	save_begin(&saving,
-	    run_printf(run, "%s/snapshot",
-		folder != NULL && *folder != '\0' ? folder : P_tmpdir));
+	save_begin(&saving, path);
 	if (saving.file != NULL)
 		(void)unlink(buf_text(&saving.name));
-	status = download(run, is_stale, &saving, &response);
+	status = fetch(run, source, path, &saving, index);
 	if (status == 0)
 		status = verify(run, &saving);
 	if (status == 0)
 		status = copy_out(run, saving.file, fd, name);
-	*index = response.index;
 	save_end(&saving);
 	return (status);
 }

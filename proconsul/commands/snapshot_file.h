@@ -8,6 +8,13 @@
 
 struct run;
 
+/* What a command saves. */
+struct snapshot_source {
+	bool is_stale;
+	bool is_for_consul; /* see snapshot_consul.h */
+	const char *path;   /* convert this file, in place of asking an agent */
+};
+
 /* Read a whole archive and check its sums. The reader lends the texts of *meta;
  * the caller frees it, after an error too. *why has Consul's words and the
  * file's `name`. The function, which may be NULL, gets the state. */
@@ -22,9 +29,12 @@ FILE *snapshot_open(struct run *, const char *path);
  * after printing why. */
 int snapshot_save(
     struct run *, bool is_stale, const char *path, uint64_t *index);
+/* The same from any source. What a conversion has left out goes to stderr. */
+int snapshot_save_from(struct run *, const struct snapshot_source *,
+    const char *path, uint64_t *index);
 /* The same, but write the verified snapshot to an open pipe or device. Until
  * then it is in a file without a name, in $TMPDIR. */
-int snapshot_save_into(
-    struct run *, bool is_stale, int fd, const char *name, uint64_t *index);
+int snapshot_save_into(struct run *, const struct snapshot_source *, int fd,
+    const char *name, uint64_t *index);
 
 #endif

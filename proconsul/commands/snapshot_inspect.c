@@ -57,6 +57,7 @@ struct inspection {
 	struct shares types, keys;
 	struct buf removals; /* commands for what a newer Consul cannot take */
 	bool has_enrollment; /* which no command removes altogether */
+	bool is_bare;	     /* the file is a state.bin */
 	uint64_t size;	     /* of the state so far */
 };
 
@@ -200,7 +201,9 @@ on_state(void *arg, struct slice bytes, struct buf *why UNUSED)
 			record_count(in, &record);
 		removal_note(&in->removals, in->run, &record);
 		in->has_enrollment |=
-		    record.type == FSM_JOIN_TOKEN || record.type == FSM_MACHINE;
+		    !record.is_header &&
+		    (record.type == FSM_JOIN_TOKEN ||
+			record.type == FSM_MACHINE || record.type == FSM_TRUST);
 	}
 	buf_deinit(&converted);
 	return (true);
@@ -328,10 +331,15 @@ verdict_print(struct inspection *in, FILE *to)
 		fputs(buf_text(&text), to);
 	}
 	if (in->has_enrollment)
-		fputs("\nThis snapshot has records of enrollment, so Consul "
-		      "and the releases up to 18.0.0 cannot restore it.\n",
-		    to);
-	else if (in->removals.size > 0)
+		fprintf(to,
+		    ADVICE("\nThis snapshot has records of enrollment, so "
+			   "Consul and the releases up to 18.0.0 cannot "
+			   "restore it.\nMake a copy for them with:\n"
+			   " proconsul snapshot save -for-consul -from=%s "
+			   "NEW_FILE\n"),
+		    in->is_bare ? "ARCHIVE"
+				: run_word(in->run, in->run->argv[0]));
+	if (in->removals.size > 0)
 		fprintf(to,
 		    "\nFor Consul 1.9 or later, run this and save again:\n%s",
 		    buf_text(&in->removals));
@@ -379,14 +387,15 @@ is_bare(FILE *file, const char *path)
 static int
 inspect(struct run *run, const struct snapshot_inspect_options *o, FILE *file)
 {
-	struct inspection in = { .run = run, .o = o };
-	struct archive_reader *reader = NULL;
 	const char *path = run->argv[0];
+	struct inspection in = {
+		.run = run, .o = o, .is_bare = is_bare(file, path)
+	};
+	struct archive_reader *reader = NULL;
 	bool is_json = strcasecmp(o->format, "json") == 0;
-	enum err err = is_bare(file, path)
-			   ? bare_read(&in, file, path)
-			   : snapshot_verify(file, path, on_state, &in, &reader,
-				 &in.meta, &run->why);
+	enum err err = in.is_bare ? bare_read(&in, file, path)
+				  : snapshot_verify(file, path, on_state, &in,
+					&reader, &in.meta, &run->why);
 
 	if (err == ERR_OK) {
 		(is_json ? json_print : pretty_print)(&in);

@@ -13,7 +13,12 @@
 	F(TEXT, facts, "append-filename", "string", NULL,                      \
 	    "Facts about the agent to put before the extension of the file, "  \
 	    "with commas between them: version, dc, node, and status "         \
-	    "(leader or follower).")
+	    "(leader or follower).")                                           \
+	F(BOOL, is_for_consul, "for-consul", "", false,                        \
+	    "Leave out the records that only proconsul has, such as enrolled " \
+	    "machines, so that Consul can restore the snapshot.")              \
+	F(TEXT, from, "from", "path", NULL,                                    \
+	    "With -for-consul, convert this snapshot file, and ask no agent.")
 OPTIONS(snapshot_save_options, SNAPSHOT_SAVE_OPTIONS, CLIENT_FLAGS,
     SERVER_FLAGS)
 /* clang-format on */
@@ -116,8 +121,8 @@ special_open(struct run *run, const char *path, struct stat *st)
 
 /* If standard output carries the snapshot, *report becomes standard error. */
 static int
-special_save(struct run *run, bool is_stale, const char *path, uint64_t *index,
-    FILE **report)
+special_save(struct run *run, const struct snapshot_source *source,
+    const char *path, uint64_t *index, FILE **report)
 {
 	struct stat st;
 	int fd = special_open(run, path, &st), status;
@@ -127,7 +132,7 @@ special_save(struct run *run, bool is_stale, const char *path, uint64_t *index,
 		    run_fail(run, "Error writing the snapshot to %s", path));
 	if (is_stdout(&st) && !S_ISCHR(st.st_mode))
 		*report = stderr;
-	status = snapshot_save_into(run, is_stale, fd, path, index);
+	status = snapshot_save_into(run, source, fd, path, index);
 	close(fd);
 	return (status);
 }
@@ -138,6 +143,8 @@ static int
 snapshot_save_work(struct run *run, const void *options)
 {
 	const struct snapshot_save_options *o = options;
+	const struct snapshot_source source = { o->client.is_stale,
+		o->is_for_consul, o->from };
 	FILE *report = stdout;
 	const char *path;
 	uint64_t index = 0;
@@ -147,17 +154,19 @@ snapshot_save_work(struct run *run, const void *options)
 		return (say_error("Missing FILE argument"));
 	if ((status = run_check_count(run, 1)) != 0)
 		return (status);
-	if (!run_connect(run, &o->client))
+	if (o->from != NULL && (!o->is_for_consul || o->facts != NULL))
+		return (say_error(
+		    "-from needs -for-consul, and excludes -append-filename"));
+	if (o->from == NULL && !run_connect(run, &o->client))
 		return (1);
 	path = run->argv[0];
 	if (o->facts != NULL && o->facts[0] != '\0' &&
 	    (path = path_with_facts(run, path, o->facts)) == NULL)
 		return (run_fail(run, "Error with -append-filename"));
 	if (path_is_special(path))
-		status = special_save(
-		    run, o->client.is_stale, path, &index, &report);
+		status = special_save(run, &source, path, &index, &report);
 	else
-		status = snapshot_save(run, o->client.is_stale, path, &index);
+		status = snapshot_save_from(run, &source, path, &index);
 	if (status == 0)
 		fprintf(report,
 		    "Saved and verified snapshot to index %" PRIu64 "\n",

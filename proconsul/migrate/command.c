@@ -57,7 +57,8 @@ survey(struct migration *m)
 		migrate_stop(m, ADVICE("A federation cannot be paused: see "
 				       "proconsul-migrate(1)"));
 	/* Only our tag `build` has a plus. */
-	if (!strchr(doc_text(run, to, "build"), '+'))
+	m->is_to_consul = strchr(doc_text(run, to, "build"), '+') == NULL;
+	if (m->is_to_consul)
 		migrate_check_permissions(m);
 }
 

@@ -2,6 +2,7 @@
 #include "common/archive/archive.h"
 #include "common/hash/digest.h"
 #include "migrate.h"
+#include "proconsul/commands/snapshot_consul.h"
 
 #define ROUND_S 10 /* advice is a multiple of this */
 
@@ -78,6 +79,39 @@ is_damaged(struct slice snapshot, struct buf *why)
 	return (is_bad);
 }
 
+static void
+on_converted(void *arg, struct slice bytes)
+{
+	buf_put_slice(arg, bytes);
+}
+
+/* Returns the snapshot without our own records, at which Consul would crash. */
+static struct slice
+consul_version_of(struct migration *m, struct slice snapshot)
+{
+	struct run *run = m->run;
+	struct for_consul c = { .name = "the answer" };
+	struct buf converted = { 0 };
+	enum err err = ERR_IO;
+
+	c.file = fmemopen((void *)(uintptr_t)snapshot.data, snapshot.size, "r");
+	if (c.file != NULL)
+		err = for_consul_survey(&c, &run->why);
+	if (err == ERR_OK && c.left_out.count > 0) {
+		err = for_consul_write(&c, on_converted, &converted, &run->why);
+		snapshot = arena_take(&run->arena, &converted);
+		for_consul_print(&c, stdout);
+	}
+	if (c.file != NULL)
+		fclose(c.file);
+	for_consul_deinit(&c);
+	if (err != ERR_OK) {
+		(void)is_damaged(snapshot, &run->why);
+		migrate_blame(m, m->source, "snapshot");
+	}
+	return (snapshot);
+}
+
 /* Consul ends its answer as usual even if it has lost a part of the snapshot.
  * The target verifies each snapshot, so we do that only after a failure, and
  * keep the pause short. */
@@ -90,6 +124,8 @@ migrate_copy(struct migration *m)
 	m->copy.step = "saving";
 	snapshot = migrate_ask(m, m->source, "GET", "snapshot", SLICE(""));
 	m->index = m->last.index;
+	if (m->is_to_consul)
+		snapshot = consul_version_of(m, snapshot);
 	m->copy.step = "restoring";
 	if (!migrate_try(m, m->target, "PUT", "snapshot", snapshot))
 		migrate_blame(m,

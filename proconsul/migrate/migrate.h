@@ -34,6 +34,7 @@ struct migration {
 	struct duration max_pause;
 	bool is_rehearsal;
 	bool is_back;			  /* the source has the successors */
+	bool is_to_consul;		  /* the target runs Consul */
 	struct slice id;		  /* of the successors' log */
 	struct slice_list consul_clients; /* as the successor has them */
 	char client[256]; /* the name of a live client of ours, or "" */

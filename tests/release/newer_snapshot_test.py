@@ -15,6 +15,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
 import network
 from acls import MASTER, manage, settings, soon
 from agents import ROOT, binary, have, need_real, wait_for
+from enroll_restore_test import way_back
 from federation import Federation, contains, same
 from restore_test import (
     PERMISSIONS,
@@ -228,6 +229,7 @@ STORIES = {
     "two datacenters move, rotate the root, and go back": datacenters,
     "auto_encrypt works under the restored CA": secured,
     "the restored key also serves Consul 1.8.7": to_the_oldest,
+    "it restores what -for-consul saves of an enrolled cluster": lambda f: way_back(f, "newer"),
     "its data directory is refused with advice that works": data_directory,
 }
 

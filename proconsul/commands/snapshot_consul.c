@@ -1,0 +1,201 @@
+/* Converts a snapshot for Consul; see snapshot_consul.h. */
+#include "snapshot_consul.h"
+
+#include <errno.h>
+
+#include "common/archive/records.h"
+#include "common/base/called.h"
+#include "common/base/clock.h"
+#include "common/model/shared_types.h"
+#include "proconsul/lib/files.h"
+#include "snapshot_file.h"
+
+#define CHANGED "the snapshot has changed while it was read"
+
+/* clang-format off */
+static const struct {
+	uint8_t type;
+	const char *words;
+} own_types[] = {
+	{ FSM_WITHDRAWAL, "marks that keep instances out of traffic" },
+	{ FSM_SAFEGUARD,  "limits and floors" },
+	{ FSM_JOIN_TOKEN, "join tokens" },
+	{ FSM_MACHINE,    "records of enrolled machines" },
+	{ FSM_SHARED,     "definitions of shared services and their checks" },
+	{ FSM_TRUST,      "records of trusted CAs" },
+};
+/* clang-format on */
+
+/* One reading of the archive. */
+struct pass {
+	struct records records;
+	int64_t size;		   /* of the records that stay, so far */
+	struct for_consul *survey; /* lent; only in the first pass */
+
+	int64_t surveyed_size;
+	struct archive_writer *writer; /* owned; only in the second pass */
+	struct buf out;
+	for_consul_fn *put;
+	void *arg;
+};
+
+void
+for_consul_deinit(struct for_consul *c)
+{
+	archive_reader_free(c->reader);
+	omissions_deinit(&c->left_out);
+}
+
+/* Returns the words for a record that is left out, or NULL. */
+static const char *
+own_words(const struct record *r)
+{
+	for (size_t i = 0; i < COUNT_OF(own_types) && !r->is_header; i++)
+		if (own_types[i].type == r->type)
+			return (own_types[i].words);
+	return (NULL);
+}
+
+static enum err
+pass_run(struct pass *p, const struct for_consul *c, archive_state_fn *on_state,
+    struct archive_reader **reader, struct archive_meta *meta, struct buf *why)
+{
+	enum err err = ERR_IO;
+
+	if (fseek(c->file, 0, SEEK_SET) == 0) {
+		err = snapshot_verify(
+		    c->file, c->name, on_state, p, reader, meta, why);
+	} else {
+		buf_printf(
+		    why, "%s must be a file, as it is read twice: ", c->name);
+		errno_put(why, errno);
+	}
+	if (err == ERR_OK && !records_are_whole(&p->records))
+		err = FAIL(why, ERR_CORRUPT, "the snapshot is corrupt");
+	records_deinit(&p->records);
+	return (err);
+}
+
+/* --- The survey. --- */
+
+static void
+record_note(struct for_consul *c, const struct record *r)
+{
+	if (r->type == FSM_INTENTION &&
+	    record_field(r->body, "Permissions").size > 0)
+		c->has_permissions = true;
+	if (r->type == FSM_SHARED &&
+	    slice_equal(record_text(r->body, "Kind"), SHARED_OF_SERVICE))
+		c->has_shared = true;
+}
+
+/* A type of a later release may deny something, so it is not just dropped. */
+static bool
+on_surveyed(void *arg, struct slice bytes, struct buf *why)
+{
+	struct pass *p = arg;
+	struct record r;
+
+	records_put(&p->records, bytes);
+	while (records_next(&p->records, &r)) {
+		const char *words = own_words(&r);
+
+		if (words != NULL)
+			omissions_add(&p->survey->left_out,
+			    slice_of_text(words), SLICE(""));
+		else if (r.is_header || r.type < FSM_OWN)
+			p->size += (int64_t)r.bytes.size;
+		else
+			return (FAIL(why, false,
+			    "records of the type %u are unknown; convert it "
+			    "with the release that has saved it",
+			    r.type));
+		if (!r.is_header)
+			record_note(p->survey, &r);
+	}
+	return (true);
+}
+
+enum err
+for_consul_survey(struct for_consul *c, struct buf *why)
+{
+	struct pass p = { .survey = c };
+	enum err err = pass_run(&p, c, on_surveyed, &c->reader, &c->meta, why);
+
+	c->meta.size = p.size;
+	return (err);
+}
+
+void
+for_consul_print(const struct for_consul *c, FILE *to)
+{
+	struct buf lines = { 0 };
+
+	omissions_print(&c->left_out, "Left out ", &lines);
+	if (c->has_shared)
+		buf_put_text(&lines,
+		    "Warning: Consul runs no checks of shared services, so "
+		    "their health stays as it is. Turn sharing off first\n");
+	if (c->has_permissions)
+		buf_put_text(&lines,
+		    ADVICE("Warning: Consul cannot restore the Permissions of "
+			   "intentions. `proconsul snapshot inspect` says how "
+			   "to replace them\n"));
+	fputs(buf_text(&lines), to);
+	buf_deinit(&lines);
+}
+
+/* --- Writing. --- */
+
+static void
+out_flush(struct pass *p)
+{
+	if (p->out.size > 0)
+		p->put(p->arg, buf_slice(&p->out));
+	buf_reset(&p->out);
+}
+
+static bool
+on_copied(void *arg, struct slice bytes, struct buf *why)
+{
+	struct pass *p = arg;
+	struct record r;
+
+	records_put(&p->records, bytes);
+	while (records_next(&p->records, &r)) {
+		if (own_words(&r) != NULL)
+			continue;
+		p->size += (int64_t)r.bytes.size;
+		if (p->size > p->surveyed_size)
+			return (FAIL(why, false, CHANGED));
+		archive_writer_put(p->writer, r.bytes, &p->out);
+	}
+	out_flush(p);
+	return (true);
+}
+
+enum err
+for_consul_write(
+    const struct for_consul *c, for_consul_fn *put, void *arg, struct buf *why)
+{
+	struct pass p = {
+		.surveyed_size = c->meta.size,
+		.writer = archive_writer_new(&c->meta, wall_now().seconds),
+		.put = put,
+		.arg = arg,
+	};
+	struct archive_reader *reader = NULL;
+	struct archive_meta meta;
+	enum err err = pass_run(&p, c, on_copied, &reader, &meta, why);
+
+	if (err == ERR_OK && p.size != p.surveyed_size)
+		err = FAIL(why, ERR_INVALID, CHANGED);
+	if (err == ERR_OK) {
+		archive_writer_end(p.writer, &p.out);
+		out_flush(&p);
+	}
+	archive_reader_free(reader);
+	archive_writer_free(p.writer);
+	buf_deinit(&p.out);
+	return (err);
+}

@@ -1,0 +1,41 @@
+/*
+ * Converts a snapshot for Consul, which crashes on a record of one of our own
+ * types. All other records stay byte for byte.
+ *
+ * The archive is read twice, because the new one begins with the size of its
+ * state.
+ *
+ * Memory  one record
+ * Tests   tests/cluster/enroll_restore_test.py
+ */
+#ifndef PROCONSUL_SNAPSHOT_CONSUL_H
+#define PROCONSUL_SNAPSHOT_CONSUL_H
+
+#include <stdio.h>
+
+#include "common/archive/archive.h"
+#include "common/archive/omissions.h"
+
+/* The caller sets the first two members, and zeroes the others. */
+struct for_consul {
+	FILE *file;		       /* lent; must be seekable */
+	const char *name;	       /* lent; for errors */
+	struct archive_reader *reader; /* owned; lends the texts of `meta` */
+	struct archive_meta meta;      /* of the new archive */
+	struct omissions left_out;
+	bool has_shared, has_permissions;
+};
+
+/* Called with the next bytes of the new archive. */
+typedef void for_consul_fn(void *arg, struct slice);
+
+void for_consul_deinit(struct for_consul *);
+/* Verify the archive, and find out what must be left out. */
+MUST_CHECK enum err for_consul_survey(struct for_consul *, struct buf *why);
+/* Write the new archive, after the survey. */
+MUST_CHECK enum err for_consul_write(
+    const struct for_consul *, for_consul_fn *, void *arg, struct buf *why);
+/* Print what is left out, and what will not work at Consul. */
+void for_consul_print(const struct for_consul *, FILE *);
+
+#endif
