@@ -66,7 +66,7 @@ def ends(f):
 
 
 def kept_out(f):
-    "status names a removed server, and inspect says that there is no way back"
+    "status names a removed server, and inspect names the way back"
     site = Site(f)
     first, secret = site.alive(), new_secret()
     site.join(site.token("server"), "s2", secret, "server")
