@@ -109,7 +109,13 @@ def main():
     with Tap() as tap, tempfile.TemporaryDirectory() as parent:
         story = Story(parent)
         try:
-            for step in story.set_up, story.moves, story.learns, story.follows_sources, story.outlives:
+            for step in (
+                story.set_up,
+                story.moves,
+                story.learns,
+                story.follows_sources,
+                story.outlives,
+            ):
                 if not tap.test(step.__doc__, step):
                     break
         finally:

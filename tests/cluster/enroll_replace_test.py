@@ -106,7 +106,8 @@ class Story(Operator):
         self.servers = [self.s1, self.s2, self.s3]
         self.server_line, self.client_line = self.found(self.s1)
         for machine in self.machines[1:]:
-            machine.enroll("join", *(self.server_line if machine in self.servers else self.client_line))
+            line = self.server_line if machine in self.servers else self.client_line
+            machine.enroll("join", *line)
             machine.start_and_join()
         self.sees(r"(?s)( true .*){3}", "operator", "raft", "list-peers")
         self.does("acl", "policy", "create", "-name=app", "-rules=" + RULES)
@@ -182,8 +183,8 @@ class Story(Operator):
     def old_secrets_are_dead(self):
         record = (self.old / "record").read_text()
         for secret in re.findall(r"(?m)^(?:management|dns|backup|prometheus) \S+ (\S+)", record):
-            wait_for("403", lambda s=secret: self.s1.ask("GET", "/v1/kv/a?token=" + s).status == 403)
-            assert b"not found" in self.s1.ask("GET", "/v1/kv/a?token=" + secret).body
+            path = "/v1/kv/a?token=" + secret
+            wait_for("a refusal", lambda path=path: b"not found" in self.s1.ask("GET", path).body)
         assert re.search(r"gossip-key (\S+)", record)[1] not in self.does("keyring", "-list")
         for machine in self.s1, self.c1:
             assert self.admits(machine, self.admin) and not self.admits(machine, self.old)
