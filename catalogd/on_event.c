@@ -39,13 +39,16 @@ on_event_fire(struct daemon *d, struct call *call, const void *request)
 }
 
 /* Gossip delivers events without Raft. The leader logs those that it hears only
- * to give them a place in the streams of changes, and nobody waits for that. */
+ * to give them a place in the streams of changes, and nobody waits for that.
+ * A client gets only the event of its removal (model/removal_event.h). */
 void
 on_event_heard(struct daemon *d, struct call *call UNUSED, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
 
-	if (role_can_write(c))
+	if (!d->config->is_server)
+		enroll_removal_heard(c);
+	else if (role_can_write(c))
 		propose(c, FSM_EVENT | FSM_IGNORE_UNKNOWN,
 		    &user_event_entry_type, request, NULL, SLICE(""));
 }

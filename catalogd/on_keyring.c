@@ -122,13 +122,15 @@ on_wan(void *arg, const struct answer *answer)
 static void
 pool_ask(struct keyring_work *work, bool is_wan)
 {
-	const struct serf_keyring_request request = {
+	struct serf_keyring_request request = {
 		.operation = work->request->operation,
 		.key = work->request->key,
 		.relay_factor = work->request->relay_factor,
 		.is_wan = is_wan,
 	};
 
+	request.is_direct = enroll_exclude(
+	    work->owner, is_wan, &work->call->arena, &request.excluded);
 	edge_ask(work->owner->daemon->edges[DAEMON_gossipd],
 	    METHOD_Serf_Keyring, &serf_keyring_request_type, &request,
 	    ASK_DEADLINE, is_wan ? on_wan : on_lan, work);

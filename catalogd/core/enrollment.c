@@ -26,6 +26,12 @@ machine_find(const struct state *s, struct arena *arena, struct slice name)
 	return (row != NULL ? MACHINE_OF(row) : NULL);
 }
 
+bool
+machine_is_expelled(const struct enrolled_machine *m)
+{
+	return (m->is_removed && !slice_equal(m->role, ENROLL_SERVER));
+}
+
 static enum err
 record_put(struct state *s, enum table table, const void *record)
 {
@@ -112,6 +118,20 @@ machine_remove(struct state *s, const struct enrolled_machine *old)
 }
 
 static enum err
+machine_expel(
+    struct state *s, const struct enrolled_machine *old, struct slice node_id)
+{
+	struct enrolled_machine removed = *old;
+
+	acl_token_delete(s, old);
+	node_delete(s, old->name);
+	removed.is_removed = true;
+	removed.node_id = node_id;
+	removed.absent_since = (struct wire_time){ 0 };
+	return (record_put(s, TABLE_MACHINES, &removed));
+}
+
+static enum err
 machine_mark(struct state *s, const struct enrolled_machine *old,
     struct wire_time absent_since)
 {
@@ -127,8 +147,9 @@ machine_apply(struct state *s, const struct machine_entry *e)
 	const struct enrolled_machine *m = &e->machine;
 	const struct enrolled_machine *old =
 	    machine_find(s, &s->arena, m->name);
-	bool is_same = old != NULL && !old->is_removed &&
-		       slice_equal(old->digest, m->digest);
+	bool is_same =
+	    old != NULL && slice_equal(old->digest, m->digest) &&
+	    (!old->is_removed || (m->is_removed && machine_is_expelled(old)));
 
 	if (slice_is(e->op, "join") || slice_is(e->op, "retake") ||
 	    slice_is(e->op, "replace"))
@@ -138,6 +159,8 @@ machine_apply(struct state *s, const struct machine_entry *e)
 	if (slice_is(e->op, "mark"))
 		return (
 		    is_same ? machine_mark(s, old, m->absent_since) : ERR_OK);
+	if (slice_is(e->op, "expel"))
+		return (is_same ? machine_expel(s, old, m->node_id) : ERR_OK);
 	if (slice_is(e->op, "forget"))
 		is_same = is_same && old->absent_since.is_set &&
 			  old->absent_since.seconds == m->absent_since.seconds;

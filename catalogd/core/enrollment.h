@@ -22,6 +22,9 @@ const struct join_token *join_token_find(
 const struct enrolled_machine *machine_find(
     const struct state *, struct arena *, struct slice name);
 
+/* Returns whether a record is that of a removed client. Lists omit it. */
+bool machine_is_expelled(const struct enrolled_machine *);
+
 /* Apply an entry. Op is "set" or "delete". */
 MUST_CHECK enum err join_token_apply(
     struct state *, const struct join_token_entry *);
@@ -36,10 +39,13 @@ MUST_CHECK enum err join_token_apply(
  * replace the same as retake, and also delete the node
  * add     store the machine, or replace the one with its name
  * mark    set or clear AbsentSince
+ * expel   delete a client's ACL token and node, and keep its record as Removed,
+ *         with the entry's NodeID. It needs level 20
  * remove  delete the machine and its ACL token. A server's record stays
  * forget  the same if it has this AbsentSince, and so has not come back
  *
- * The last three change only a machine that has the entry's Digest.
+ * The last four change only a machine that has the entry's Digest. Of removed
+ * machines they change only a client, and only if the entry has Removed too.
  */
 MUST_CHECK enum err machine_apply(struct state *, const struct machine_entry *);
 

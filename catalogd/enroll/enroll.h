@@ -10,6 +10,7 @@
  *	on_operators.c   answers the calls of operators
  *	on_trust.c       stores the record of trust, and tells who lacks it
  *	upkeep.c         the leader logs changes, and deletes by age
+ *	removed.c        keeps removed machines out
  *	renew.c          keeps this agent's own certificate fresh
  *	trust.c          follows the record of trust at this agent
  *
@@ -116,8 +117,28 @@ void enroll_upkeep_wake(struct catalogd *);
 /* An entry has changed a machine, and we lead. Either row may be NULL. */
 void enroll_machine_changed(
     struct catalogd *, const struct row *old, const struct row *new);
-/* Returns true, after appending why, if this server was removed. */
+
+/* --- removed.c --- */
+
+/* Returns whether a member is the agent of a machine that was removed. */
+bool enroll_is_removed(struct catalogd *, const struct serf_member *);
+/* These return true, after appending why, if a server or a node was removed. */
 bool enroll_refuse_server(
     struct catalogd *, const struct serf_member *, struct buf *why);
+bool enroll_refuse_node(
+    struct catalogd *, const struct register_request *, struct buf *why);
+/* List the members of a pool that must get no gossip key. Returns whether there
+ * are any. */
+bool enroll_exclude(
+    struct catalogd *, bool is_wan, struct arena *, struct slice_list *names);
+/* The leader calls the next three. Take a member that has failed or left out of
+ * the gossip pool. */
+void enroll_prune(struct catalogd *, struct slice name);
+/* Take a machine's node out of the catalog. */
+void enroll_deregister(struct catalogd *, const struct enrolled_machine *);
+/* Tell a removed member so if it is alive, and else prune it. */
+void enroll_dismiss(struct catalogd *, const struct serf_member *);
+/* Gossip says that this client was removed. */
+void enroll_removal_heard(struct catalogd *);
 
 #endif

@@ -13,7 +13,9 @@
 #include "catalogd/core/acl.h"
 #include "catalogd/core/enrollment.h"
 #include "catalogd/core/index.h"
+#include "catalogd/core/node.h"
 #include "catalogd/enroll/core/verdict.h"
+#include "common/base/uuid.h"
 #include "common/codec/x509.h"
 #include "signer.h"
 
@@ -177,6 +179,50 @@ on_machine_add(struct daemon *d, struct call *call, const void *request)
 	    &machine_entry_type, &entry);
 }
 
+/* Returns the node ID of a machine's agent, or an empty text. */
+static struct slice
+node_id_of(const struct catalogd *c, struct slice name,
+    const struct member *member, struct arena *arena)
+{
+	const struct row *node = node_find(c->state, arena, name);
+
+	if (member != NULL)
+		return (member_tag(&member->serf, "id"));
+	return (node != NULL ? NODE_OF(node)->id : SLICE(""));
+}
+
+/* Returns whether to keep the record of a client. Servers of 19.0.0 cannot, so
+ * among them its node stays while its agent runs. A dead machine that had no
+ * join token is one of `init`, which may add it again without enrolling it. */
+static bool
+may_expel(const struct catalogd *c, const struct enrolled_machine *m,
+    const struct member *member)
+{
+	bool is_alive = member != NULL && member->serf.status == MEMBER_ALIVE;
+
+	return (slice_equal(m->role, ENROLL_CLIENT) &&
+		!laggards_are_here(c, LEVEL_TRUST) &&
+		(is_alive ? !member->has_server_role : m->join_token.size > 0));
+}
+
+static void
+removal_propose(struct catalogd *c, struct call *call,
+    const struct enrolled_machine *m, const struct member *member)
+{
+	struct machine_entry entry = { SLICE("remove"), *m };
+	struct slice id = node_id_of(c, m->name, member, &call->arena);
+
+	if (may_expel(c, m, member)) {
+		entry.op = SLICE("expel");
+		entry.machine.node_id = uuid_is_valid(id) ? id : SLICE("");
+	} else if (member == NULL || member->serf.status != MEMBER_ALIVE) {
+		enroll_deregister(c, m);
+	}
+	audit_object(c, call, m->name);
+	propose_call(c, call, FSM_MACHINE | FSM_IGNORE_UNKNOWN,
+	    &machine_entry_type, &entry);
+}
+
 /* A server that runs would stay in Raft, and go on signing for itself. */
 void
 on_machine_remove(struct daemon *d, struct call *call, const void *request)
@@ -198,10 +244,7 @@ on_machine_remove(struct daemon *d, struct call *call, const void *request)
 				   "or stop it and wait until it has failed",
 		    SLICE_ARGS(m->name));
 	} else {
-		audit_object(c, call, m->name);
-		propose_call(c, call, FSM_MACHINE | FSM_IGNORE_UNKNOWN,
-		    &machine_entry_type,
-		    &(struct machine_entry){ SLICE("remove"), *m });
+		removal_propose(c, call, m, member);
 	}
 }
 
@@ -238,6 +281,8 @@ view_machines(struct view *v, const void *request UNUSED)
 	struct row *row;
 
 	STATE_EACH(v->state, ORDER_MACHINES, SLICE(""), row) {
+		if (machine_is_expelled(MACHINE_OF(row)))
+			continue;
 		r->machines.items = view_grow(v, r->machines.items,
 		    r->machines.count, &room, sizeof(*r->machines.items));
 		r->machines.items[r->machines.count] = *MACHINE_OF(row);

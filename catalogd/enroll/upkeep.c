@@ -1,6 +1,7 @@
 /*
  * The leader's part of enrollment; see enroll.h. It logs who has come and gone,
- * forgets clients that stay away, and deletes obsolete join tokens.
+ * forgets clients that stay away, finishes removals, and deletes obsolete join
+ * tokens.
  *
  * Time  each second it visits STEP_MAX rows of each table, and goes on there
  *       the next time
@@ -14,10 +15,9 @@
 #include "catalogd/enroll/core/verdict.h"
 #include "common/log/log.h"
 
-#define STEP_MAX     256
-#define STEP_S	     1.0
-#define CUT_OFF_MIN  2 /* failed clients; a single one tells nothing */
-#define ASK_DEADLINE SECONDS(10)
+#define STEP_MAX    256
+#define STEP_S	    1.0
+#define CUT_OFF_MIN 2 /* failed clients; a single one tells nothing */
 
 typedef void visit_fn(struct catalogd *, const struct row *, struct wall now);
 
@@ -67,10 +67,16 @@ machine_visit(struct catalogd *c, const struct row *row, struct wall now)
 	struct machine_entry entry = { SLICE("mark"), *MACHINE_OF(row) };
 	struct enrolled_machine *m = &entry.machine;
 	const struct member *member = members_find(&c->leader.members, m->name);
+	bool is_alive = member != NULL && member->serf.status == MEMBER_ALIVE;
 
-	switch (enroll_judge_absence(m,
-	    member != NULL && member->serf.status == MEMBER_ALIVE, now,
-	    reachable_for(c))) {
+	if (m->is_removed) {
+		/* A write that was under way may have brought the node back. */
+		enroll_deregister(c, m);
+		is_alive = is_alive && enroll_is_removed(c, &member->serf);
+	}
+	if (!members_settled(&c->leader.members))
+		return;
+	switch (enroll_judge_absence(m, is_alive, now, reachable_for(c))) {
 	case UPKEEP_NOTHING:
 		return;
 	case UPKEEP_MARK_ABSENT:
@@ -126,8 +132,7 @@ on_upkeep(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 	if (!compare_trusts_clock(c, &now))
 		return;
 	step(c, ORDER_JOIN_TOKENS, &e->next_token, token_visit, now);
-	if (members_settled(&c->leader.members))
-		step(c, ORDER_MACHINES, &e->next_machine, machine_visit, now);
+	step(c, ORDER_MACHINES, &e->next_machine, machine_visit, now);
 }
 
 void
@@ -144,30 +149,6 @@ enroll_upkeep_wake(struct catalogd *c)
 
 /* --- Machines that come and go. --- */
 
-static void
-on_pruned(void *arg UNUSED, const struct answer *answer)
-{
-	if (answer->err != ERR_OK)
-		log_warn(ENROLL_LOG,
-		    "cannot take a removed machine out of the members; use "
-		    "force-leave",
-		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
-}
-
-/* A failed member would keep its node, and so its name, for three days. */
-static void
-member_prune(struct catalogd *c, struct slice name)
-{
-	const struct member *m = members_find(&c->leader.members, name);
-
-	if (m != NULL && m->serf.status == MEMBER_FAILED)
-		edge_ask(c->daemon->edges[DAEMON_gossipd],
-		    METHOD_Serf_ForceLeave, &serf_force_leave_request_type,
-		    &(struct serf_force_leave_request){
-			.node = m->serf.name, .is_prune = true },
-		    ASK_DEADLINE, on_pruned, NULL);
-}
-
 void
 enroll_machine_changed(
     struct catalogd *c, const struct row *old, const struct row *new)
@@ -175,15 +156,22 @@ enroll_machine_changed(
 	const struct enrolled_machine *was =
 	    old != NULL ? MACHINE_OF(old) : NULL;
 	const struct enrolled_machine *m = new != NULL ? MACHINE_OF(new) : was;
+	const struct member *member;
 
 	assert(m != NULL);
 	enroll_upkeep_wake(c);
+	if (was != NULL && was->is_removed && m->is_removed)
+		return; /* the record of a removed client ages */
+	member = members_find(&c->leader.members, m->name);
 	if (new == NULL || m->is_removed) {
 		log_info(ENROLL_LOG, "removed a machine",
 		    "node=%.*s role=%.*s absent=%s", SLICE_ARGS(m->name),
 		    SLICE_ARGS(m->role),
 		    m->absent_since.is_set ? "true" : "false");
-		member_prune(c, m->name);
+		if (slice_equal(m->role, ENROLL_SERVER))
+			(void)dropped_forget(c, m->name);
+		if (member != NULL)
+			enroll_dismiss(c, &member->serf);
 	} else if (was == NULL || was->is_removed ||
 		   !slice_equal(was->digest, m->digest)) {
 		log_info(ENROLL_LOG, "enrolled a machine",
@@ -192,23 +180,6 @@ enroll_machine_changed(
 		    SLICE_ARGS(m->address), SLICE_ARGS(m->join_token),
 		    SLICE_ARGS(m->accessor_id));
 		if (node_find(c->state, &c->scratch, m->name) == NULL)
-			member_prune(c, m->name); /* of a dead predecessor */
+			enroll_prune(c, m->name); /* of a dead predecessor */
 	}
-}
-
-bool
-enroll_refuse_server(
-    struct catalogd *c, const struct serf_member *server, struct buf *why)
-{
-	struct arena arena = { 0 };
-	const struct enrolled_machine *m =
-	    machine_find(c->state, &arena, server->name);
-
-	arena_deinit(&arena);
-	if (m == NULL || !m->is_removed)
-		return (false);
-	return (FAIL(why, true,
-	    "the server %.*s was removed from the cluster; stop it, or enroll "
-	    "it again",
-	    SLICE_ARGS(m->name)));
 }

@@ -235,6 +235,12 @@ newer_join_token(const void *row)
 							: NULL);
 }
 
+static const char *
+if_expelled(const void *row)
+{
+	return (machine_is_expelled(MACHINE_OF(row)) ? "" : NULL);
+}
+
 /* clang-format off */
 #define CALL(method, type, member) \
 	0, METHOD_##method, ORDER_COUNT, offsetof(struct type, member)
@@ -262,6 +268,7 @@ static const struct feature {
 	{ LEVEL_TRUST, CALL(Enroll_TokenCreate, join_token_request, role), if_for_datacenter, "a join token for a datacenter" },
 	{ LEVEL_TRUST, CALL(Enroll_TokenCreate, join_token_request, replaces_dead), if_true, "a join token with ReplaceDead" },
 	{ LEVEL_TRUST, WHOLE_ROW(JOIN_TOKENS), newer_join_token, "a join token " },
+	{ LEVEL_TRUST, WHOLE_ROW(MACHINES), if_expelled, "the record of a removed client" },
 	{ LEVEL_ENROLL, CALL(Enroll_TokenCreate, join_token_request, role), if_given, "a join token" },
 	{ LEVEL_ENROLL, CALL(Enroll_MachineAdd, machine_request, name), if_given, "an enrolled machine" },
 	{ LEVEL_ENROLL, CALL(Enroll_Join, join_request, name), if_given, "an enrolled machine" },

@@ -575,6 +575,12 @@ reconcile_member(struct catalogd *c, const struct serf_member *m)
 	struct instant begun = instant_now();
 
 	arena_reset(&c->scratch);
+	if (m->status != MEMBER_NONE && enroll_is_removed(c, m)) {
+		if (has_serf_check(c, m->name))
+			node_deregister(c, m->name, "removed");
+		enroll_dismiss(c, m);
+		return;
+	}
 	if (member_restarts(c, m))
 		return;
 	if (m->status == MEMBER_ALIVE)

@@ -190,7 +190,8 @@ on_catalog_register(struct daemon *d, struct call *call, const void *request)
 	call_measure(call, METRIC_catalog_register);
 	r.datacenter = slice_of_text(d->config->datacenter);
 	if (register_prepare(c, &call->arena, &r, &why) != ERR_OK ||
-	    node_id_refuse_node(c, &r, &why)) {
+	    node_id_refuse_node(c, &r, &why) ||
+	    enroll_refuse_node(c, &r, &why)) {
 		call_fail_text(call, buf_slice(&why));
 	} else {
 		quota_cut_outputs(c, &r, &call->arena);

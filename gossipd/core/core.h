@@ -195,6 +195,10 @@ struct own_query {
 	struct instant repeat_at; /* or INSTANT_NEVER */
 	struct instant deadline;
 	struct names_seen acks, responses;
+	/* For a direct query: */
+	struct names_seen excluded;
+	size_t next_place; /* in gossip.nodes */
+	bool has_asked_all;
 };
 
 /* A query that we received and may answer. */

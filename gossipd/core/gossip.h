@@ -182,7 +182,9 @@ struct gossip_event {
 		} user_event;
 		/* QUERY: `done` follows when the timeout has passed, or at once
 		 * if the query cannot be sent. Answers are `replies` effects
-		 * with this id. */
+		 * with this id. A direct query is not gossiped. It goes
+		 * straight to each member but the excluded ones, and its
+		 * responses are not relayed. */
 		struct {
 			uint64_t id;
 			struct slice name;
@@ -190,6 +192,9 @@ struct gossip_event {
 			const struct slice *filters; /* as on the wire */
 			size_t filter_count;
 			bool wants_ack;
+			bool is_direct;
+			const struct slice *excluded;
+			size_t excluded_count;
 			uint8_t relay_factor;
 			struct duration timeout; /* 0: the default */
 		} query;

@@ -18,7 +18,11 @@
 #define QUERY_TIMEOUT_MULT 16
 #define RELAYS_MAX	   16
 #define REPEATS_MAX	   32 /* members that get a query again */
-#define INTERNAL_PING	   "_serf_ping"
+/* A direct query goes out in batches, so that the responses find room. */
+#define BATCH_MAX     64
+#define BATCH_PAUSE   MILLISECONDS(20)
+#define PASSES	      8 /* over all members that have not responded, at most */
+#define INTERNAL_PING "_serf_ping"
 
 /* --- Answering. --- */
 
@@ -232,6 +236,7 @@ make_query(struct step *s, const struct gossip_event *event)
 {
 	struct gossip *g = s->g;
 	struct duration timeout = event->as.query.timeout;
+	bool is_direct = event->as.query.is_direct;
 
 	return ((struct query){
 	    .ltime = g->query_clock,
@@ -240,8 +245,9 @@ make_query(struct step *s, const struct gossip_event *event)
 	    .source_node = member_name(g->self),
 	    .filters = event->as.query.filters,
 	    .filter_count = event->as.query.filter_count,
-	    .flags = event->as.query.wants_ack ? QUERY_WANTS_ACK : 0,
-	    .relay_factor = event->as.query.relay_factor,
+	    .flags = (event->as.query.wants_ack ? QUERY_WANTS_ACK : 0) |
+		     (is_direct ? QUERY_NO_REBROADCAST : 0),
+	    .relay_factor = is_direct ? 0 : event->as.query.relay_factor,
 	    .timeout = timeout.ns > 0 ? timeout : default_timeout(g),
 	    .name = event->as.query.name,
 	    .payload = event->as.query.payload,
@@ -272,6 +278,22 @@ query_close(struct own_query *own)
 	own->is_open = false;
 	buf_deinit(&own->name);
 	buf_deinit(&own->payload);
+	free(own->excluded.hashes);
+	own->excluded = (struct names_seen){ 0 };
+}
+
+static bool is_first_from(struct gossip *, struct names_seen *, struct slice);
+
+static void
+direct_begin(
+    struct step *s, struct own_query *own, const struct gossip_event *event)
+{
+	for (size_t i = 0; i < event->as.query.excluded_count; i++)
+		(void)is_first_from(
+		    s->g, &own->excluded, event->as.query.excluded[i]);
+	own->next_place = 0;
+	own->has_asked_all = false;
+	own->repeat_at = s->now;
 }
 
 void
@@ -305,7 +327,10 @@ serf_query_fire(struct step *s, const struct gossip_event *event)
 	free(own->responses.hashes);
 	own->acks = own->responses = (struct names_seen){ 0 };
 	(void)serf_on_query(s, query);
-	broadcast_put(&g->query_queue, &message, NULL, NULL);
+	if (event->as.query.is_direct)
+		direct_begin(s, own, event);
+	else
+		broadcast_put(&g->query_queue, &message, NULL, NULL);
 }
 
 /* --- Responses to our queries. --- */
@@ -393,35 +418,74 @@ serf_on_relay(struct step *s, const struct relay *relay)
 		send_alone(s, &relay->to, false, &message, 1);
 }
 
-/* Send a query straight to the members that have not responded. Gossip misses a
- * member now and then, and in Serf a change of keys then fails. A member that
- * has seen the query ignores it. */
-static void
-query_repeat(struct step *s, struct own_query *own)
+static bool
+is_seen(const struct gossip *g, const struct names_seen *seen,
+    const struct member *m)
+{
+	return (seen->count > 0 &&
+		*seen_slot(seen, seen_hash(g, member_name(m))) != 0);
+}
+
+/* Send a query straight to at most `limit` members that have not responded,
+ * from a place on. Returns the next place. A member that has seen the query
+ * ignores it. */
+static size_t
+query_send(
+    struct step *s, const struct own_query *own, size_t place, size_t limit)
 {
 	struct gossip *g = s->g;
 	struct message message = { .kind = MESSAGE_QUERY,
 		.as.query = own->query };
-	size_t count = 0;
+	bool is_direct = (own->query.flags & QUERY_NO_REBROADCAST) != 0;
 
-	own->repeat_at = INSTANT_NEVER;
-	/* At a member that has just joined, it could undo a later query. */
-	if (g->query_clock > own->query.ltime + 1)
-		return;
 	message.as.query.name = arena_copy(&s->fx->arena, own->query.name);
 	message.as.query.payload =
 	    arena_copy(&s->fx->arena, own->query.payload);
-	for (size_t i = 0; i < g->node_count && count < REPEATS_MAX; i++) {
-		const struct member *m = g->nodes[i];
+	for (; place < g->node_count && limit > 0; place++) {
+		const struct member *m = g->nodes[place];
 
 		if (m == g->self || swim_is_gone(m) ||
-		    (own->responses.count > 0 &&
-			*seen_slot(&own->responses,
-			    seen_hash(g, member_name(m))) != 0))
+		    (is_direct && m->status == MEMBER_NONE) ||
+		    is_seen(g, &own->responses, m) ||
+		    is_seen(g, &own->excluded, m))
 			continue;
 		send_alone(s, &m->address, false, &message, 1);
-		count++;
+		limit--;
 	}
+	return (place);
+}
+
+/* At a member that has just joined, a repeat could undo a later query. */
+static bool
+is_overtaken(const struct gossip *g, const struct own_query *own)
+{
+	return (g->query_clock > own->query.ltime + 1);
+}
+
+/* Gossip misses a member now and then, and in Serf a change of keys then fails.
+ */
+static void
+query_repeat(struct step *s, struct own_query *own)
+{
+	own->repeat_at = INSTANT_NEVER;
+	if (!is_overtaken(s->g, own))
+		(void)query_send(s, own, 0, REPEATS_MAX);
+}
+
+static void
+direct_continue(struct step *s, struct own_query *own)
+{
+	own->repeat_at = INSTANT_NEVER;
+	if (own->has_asked_all && is_overtaken(s->g, own))
+		return;
+	own->next_place = query_send(s, own, own->next_place, BATCH_MAX);
+	own->repeat_at = instant_add(s->now, BATCH_PAUSE);
+	if (own->next_place < s->g->node_count)
+		return;
+	own->next_place = 0;
+	own->has_asked_all = true;
+	own->repeat_at =
+	    instant_add(s->now, NANOSECONDS(own->query.timeout.ns / PASSES));
 }
 
 void
@@ -437,7 +501,10 @@ serf_query_tick(struct step *s)
 			effects_done(
 			    s->fx, own->command, true, (struct slice){ 0 });
 		} else if (is_due(s, own->repeat_at)) {
-			query_repeat(s, own);
+			if (own->query.flags & QUERY_NO_REBROADCAST)
+				direct_continue(s, own);
+			else
+				query_repeat(s, own);
 		}
 	}
 }

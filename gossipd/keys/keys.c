@@ -265,9 +265,24 @@ on_done(void *arg, bool is_ok, struct slice why)
 	free(a);
 }
 
+/* Returns how many of these members would otherwise answer. */
+static size_t
+live_count(const struct pool *pool, const struct slice_list *names)
+{
+	struct gossip_member m;
+	size_t count = 0;
+
+	for (size_t i = 0; i < names->count; i++)
+		count +=
+		    gossip_member_find(pool->core, names->items[i], &m) &&
+		    !m.is_self &&
+		    (m.status == MEMBER_ALIVE || m.status == MEMBER_LEAVING);
+	return (count);
+}
+
 static void
 query_start(struct pool *pool, struct call *call, const struct operation *o,
-    struct slice key, uint8_t relay_factor)
+    struct slice key, const struct serf_keyring_request *q)
 {
 	struct gossip_event event = { .kind = GOSSIP_QUERY };
 	struct asking *a = xcalloc(1, sizeof(*a));
@@ -279,11 +294,16 @@ query_start(struct pool *pool, struct call *call, const struct operation *o,
 	a->pool = pool;
 	a->call = call;
 	/* A member that is leaving still answers, so it counts, as in Serf. */
-	a->node_count = stats.members - stats.failed - stats.left;
+	a->node_count = stats.members - stats.failed - stats.left -
+			live_count(pool, &q->excluded);
 	key_request_put(key, &payload);
 	event.as.query.name = slice_of_text(o->query);
 	event.as.query.payload = buf_slice(&payload);
-	event.as.query.relay_factor = relay_factor;
+	event.as.query.relay_factor =
+	    (uint8_t)(q->relay_factor > 5 ? 5 : q->relay_factor);
+	event.as.query.is_direct = q->is_direct;
+	event.as.query.excluded = q->excluded.items;
+	event.as.query.excluded_count = q->excluded.count;
 	pool_command(pool, &event,
 	    &(struct pool_command){
 		.done = on_done, .reply = on_reply, .arg = a });
@@ -307,8 +327,7 @@ keys_ask(
 		call_fail(
 		    call, "illegal base64 data at input byte %zu", offset);
 	else
-		query_start(pool, call, o, buf_slice(&key),
-		    (uint8_t)(q->relay_factor > 5 ? 5 : q->relay_factor));
+		query_start(pool, call, o, buf_slice(&key), q);
 	if (key.data != NULL)
 		explicit_bzero(key.data, key.capacity);
 	buf_deinit(&key);

@@ -1,6 +1,5 @@
 /* `enroll list` and `enroll remove`; see enroll.h. */
 #include "common/base/called.h"
-#include "common/model/member_status.h"
 #include "enroll.h"
 #include "proconsul/lib/table.h"
 
@@ -26,7 +25,7 @@ list_get(struct run *run, const char *path)
 
 /* --- list --- */
 
-OPTIONS(machine_list_options, FORMAT_OPTION, CLIENT_FLAGS)
+OPTIONS(machine_list_options, FORMAT_OPTION, CLIENT_FLAGS, SERVER_FLAGS)
 
 /* Returns a time without the fraction of its second, or "". */
 static const char *
@@ -96,77 +95,116 @@ const struct command_spec enroll_list_spec = {
 /* --- remove --- */
 
 static void
-removal_report(const char *name, bool is_server, bool is_alive)
+removal_report(const char *name, bool is_server)
 {
 	printf("Removed the %s %s. Its ACL token is deleted.\n",
 	    is_server ? "server" : "client", name);
 	if (is_server)
-		printf(ADVICE(
-		    "It still has the key of the CA, the gossip key and a copy "
-		    "of all data. Erase its\ndisk. If it was compromised, "
-		    "replace the CA, the gossip key and all tokens; see\n"
-		    "proconsul-enrollment(7).\n"));
+		printf(
+		    ADVICE("If it was compromised, block this machine in your "
+			   "firewall, "
+			   "and then run\n`proconsul enroll replace all`; see "
+			   "proconsul-enrollment(7). It still has the\n"
+			   "key of the CA, the gossip key and a copy of all "
+			   "data. Erase "
+			   "its disk.\n"));
 	else
 		printf(
-		    "It gets no further certificate. It still has its last "
-		    "one, the token for DNS and\nthe gossip key. If it was "
-		    "compromised, change the gossip key. It can enroll\nagain "
-		    "with any join token that is valid.\n");
-	if (is_alive)
-		printf("Its agent is alive, and stays a member until it is "
-		       "stopped.\n");
+		    "If it was compromised, block this machine in your "
+		    "firewall. "
+		    "It still has its last\ncertificate, the token for DNS and "
+		    "the gossip key. Until it is blocked, it can\njoin under "
+		    "another name and learn each new key. Once it is blocked, "
+		    "change the\ngossip key, and revoke the join tokens that "
+		    "it "
+		    "has seen.\nIt gets no further certificate. It can enroll "
+		    "again with any valid join token.\n");
 }
 
-/* A server that was removed before may still be a member, so a second run
- * finishes the first. */
+/* Returns whether the catalog has this node as a live member. */
+static bool
+is_alive(struct run *run, const char *name)
+{
+	struct request request;
+	struct response response;
+
+	request_init_name(&request, &run->arena, "GET", "/v1/health/node/",
+	    slice_of_text(name));
+	request_param(&request, "consistent", "");
+	return (client_ask_ok(run->client, &request, &response, &run->why) ==
+		    ERR_OK &&
+		doc_is(doc_find(run_parse(run, response.body), "CheckID",
+			   "serfHealth"),
+		    "Status", "passing"));
+}
+
+/* A leader of 19.0.0 prunes only a server that has failed, and leaves the rest
+ * to this command. The node of a lost server would keep its name. Only the
+ * agent's own datacenter has its members, so the pruning is left out if another
+ * may be meant. A second run finishes the first. */
+static bool
+server_prune(struct run *run, const struct client_options *o, const char *name)
+{
+	const struct json *members;
+
+	if (doc_ask(run, "PUT", "/v1/catalog/deregister", "",
+		doc_of_pair(run, "Node", name)) == NULL)
+		return (false);
+	if (o->datacenter != NULL && *o->datacenter != '\0')
+		return (true);
+	if ((members = doc_get(run, "/v1/agent/members")) == NULL)
+		return (false);
+	return (cluster_drop_member(
+		    run, name, true, doc_find(members, "Name", name) != NULL) ||
+		strstr(buf_text(&run->why), "No node found") != NULL);
+}
+
 static int
 remove_work(struct run *run, const void *options)
 {
 	const char *name = run->argc == 1 ? run->argv[0] : "";
-	const struct json *machines, *members, *machine, *member;
-	bool is_server;
+	const struct json *machines, *machine;
+	bool is_server, was_alive;
 
 	if (*name == '\0')
 		return (say_error("Please give the name of one machine"));
 	if (!run_connect(run, options))
 		return (1);
-	if ((machines = doc_get(run, INIT_MACHINES_PATH)) == NULL ||
-	    (members = doc_get(run, "/v1/agent/members")) == NULL)
+	if ((machines = doc_get(run, INIT_MACHINES_PATH)) == NULL)
 		return (run_fail(run, "Error listing the machines"));
 	if ((machine = doc_find(machines, "Name", name)) == NULL)
 		return (
 		    say_error(ADVICE("No machine has enrolled under this "
 				     "name; see `proconsul enroll list`.")));
 	is_server = doc_is(machine, "Role", "server");
-	member = doc_find(members, "Name", name);
-	/* After a restore, the node of a lost server is in the catalog but no
-	 * member. It would keep its name from the server that replaces it. */
-	if (is_server && member == NULL &&
-	    !doc_is(machine, "Removed", "true") &&
-	    doc_ask(run, "PUT", "/v1/catalog/deregister", "",
-		doc_of_pair(run, "Node", name)) == NULL)
-		return (run_fail(run, "Error removing the node %s", name));
+	was_alive = !is_server && is_alive(run, name);
+	buf_reset(&run->why);
 	if (!doc_is(machine, "Removed", "true") &&
 	    doc_ask(run, "DELETE", INIT_MACHINES_PATH "/", name, NULL) == NULL)
 		return (run_fail(run, "Error removing %s", name));
-	/* The leader prunes a failed member by itself, and may be faster. */
-	if (is_server &&
-	    !cluster_drop_member(run, name, true, member != NULL) &&
-	    strstr(buf_text(&run->why), "No node found") == NULL)
+	if (is_server && !server_prune(run, options, name))
 		return (run_fail(run,
 		    "%s is removed, but is still a member; run this again",
 		    name));
-	removal_report(name, is_server,
-	    doc_is(member, "Status", run_printf(run, "%d", MEMBER_ALIVE)));
+	removal_report(name, is_server);
+	if (was_alive)
+		printf("Its agent is alive, and stays a member until it is "
+		       "stopped.\n%s\n",
+		    is_alive(run, name)
+			? "It also stays in the catalog and is sent new gossip "
+			  "keys, because a server is\nolder than 19.1.0."
+			: "It is out of the catalog, and is sent no new gossip "
+			  "key.");
 	return (0);
 }
 
 const struct command_spec enroll_remove_spec = {
 	.usage = "enroll remove [options] NAME",
 	.about =
-	    "Removes an enrolled machine and deletes its ACL token, so that "
-	    "it gets no further certificate. A server must not be alive, "
-	    "and is also taken out of the members and of Raft.",
-	.options = client_flags,
+	    "Removes an enrolled machine from the catalog and deletes its ACL "
+	    "token. It gets no further certificate, and is sent no new gossip "
+	    "key. A server must not be alive, and is also taken out of the "
+	    "members and of Raft.",
+	.options = server_flags,
 	.work = remove_work,
 };

@@ -385,6 +385,43 @@ a_removal_spares_a_successor_and_one_that_came_back(void)
 }
 
 static void
+the_record_of_a_removed_client_ends(void)
+{
+	struct enrolled_machine m;
+	const struct duration hour = SECONDS(3600);
+	const int64_t week = 7 * 86400;
+
+	world_init(&w);
+	m = machine_of("client", OWN);
+	token_change("set");
+	change("join", m);
+	node_put(&w, "web", "10.0.0.1");
+	change("expel", m);
+	CHECK(machine_is_expelled(stored()) && !has_acl_token());
+	CHECK_EQ(state_count(&w.s, TABLE_NODES), 0);
+	CHECK_EQ(enroll_judge_certify(
+		     T(OWN), &(struct enroll_facts){ .machine = stored() }),
+	    ENROLL_REMOVED);
+	change("remove", m);
+	CHECK(stored() != NULL);
+	m.is_removed = true;
+	m.forget_after = SECONDS(2 * week);
+	CHECK_EQ(enroll_judge_absence(&m, true, at(0), hour), UPKEEP_NOTHING);
+	m.absent_since = wire_time_of(at(50));
+	CHECK_EQ(enroll_judge_absence(&m, false, at(50 + week), hour),
+	    UPKEEP_NOTHING);
+	CHECK_EQ(enroll_judge_absence(&m, false, at(51 + week), hour),
+	    UPKEEP_FORGET);
+	change("mark", m);
+	change("forget", m);
+	CHECK(stored() == NULL);
+	m.role = ENROLL_SERVER;
+	CHECK_EQ(enroll_judge_absence(&m, false, at(51 + week), hour),
+	    UPKEEP_NOTHING);
+	world_deinit(&w);
+}
+
+static void
 a_removed_server_stays_in_snapshots(void)
 {
 	struct state twin;
@@ -420,6 +457,7 @@ main(void)
 	RUN(earlier_entries_can_void_a_join);
 	RUN(a_name_is_taken_only_from_the_machine_that_was_judged);
 	RUN(a_removal_spares_a_successor_and_one_that_came_back);
+	RUN(the_record_of_a_removed_client_ends);
 	RUN(a_removed_server_stays_in_snapshots);
 	return (tap_done());
 }

@@ -430,10 +430,9 @@ class Story(Operator):
     def removes(self):
         assert "stays a member" in self.does("enroll", "remove", "c2")
         assert "No machine" in self.does("enroll", "remove", "c2", status=1)
-        self.c2.stop()
-        self.sees(r"c2 .* left ", "members")
-        self.does("force-leave", "-prune", "c2")
         self.sees(r"(?s)^(?!.*\nc2 )Node", "catalog", "nodes")
+        self.c2.stop()
+        self.sees(r"(?s)^(?!.*\nc2 )Node", "members")
         self.c2.enroll("join", *self.client_line)
         self.c2.start_and_join()
         assert "is alive" in self.does("enroll", "remove", "s3", status=1)

@@ -231,7 +231,9 @@ def failing_renewal(f):
     "status warns while a client's renewal fails, with the cause"
     site = Site(f, 1, clocked(f), {"acl": OPEN})
     server, client = site.alive(), site.client("c1", prepare=clocked(f))
-    managed(server, "DELETE", "operator/enroll/machines/c1")
+    accessor = managed(server, "PUT", "acl/token", {})["AccessorID"]
+    record = {"Role": "client", "AccessorID": accessor, "Secret": "0" * 64}
+    managed(server, "PUT", "operator/enroll/machines/c1", record)
     for agent in server, client:
         agent.clock.sleep(24 * DAY)
     cause = f"c1{DUTY}.*this machine is not enrolled.*"
@@ -239,9 +241,7 @@ def failing_renewal(f):
     conditions.until(client, "duty-fails", cause, token=MASTER)
     site.wait_for_write(client)
 
-    accessor = managed(server, "PUT", "acl/token", {})["AccessorID"]
-    secret = client.settings["enroll"]["secret"]
-    record = {"Role": "client", "AccessorID": accessor, "Secret": secret}
+    record["Secret"] = client.settings["enroll"]["secret"]
     managed(server, "PUT", "operator/enroll/machines/c1", record)
     until_it_lasts(site, client, 53 * DAY)
     conditions.wait_until_cleared(client, "duty-fails")

@@ -339,6 +339,42 @@ test_silent_members_are_asked_again(void)
 }
 
 static void
+test_direct_query_passes_the_excluded_over(void)
+{
+	struct gossip_event ask = { .kind = GOSSIP_QUERY };
+	const struct slice excluded = SLICE("b");
+	size_t counts[5] = { 0 };
+	struct member_test t;
+	struct query query = { 0 };
+
+	begin(&t);
+	ask.as.query.name = SLICE("uptime");
+	ask.as.query.relay_factor = 2;
+	ask.as.query.is_direct = true;
+	ask.as.query.excluded = &excluded;
+	ask.as.query.excluded_count = 1;
+	member_step(&t, ask);
+	while (member_runs(&t, SECONDS(2), MESSAGE_QUERY, NULL) != NULL) {
+		for (size_t i = 0; i < t.fx.packets.count; i++) {
+			const struct gossip_packet *p = &t.fx.packets.items[i];
+
+			for (size_t k = p->first; k < p->first + p->count; k++)
+				if (t.fx.messages.items[k].kind ==
+				    MESSAGE_QUERY) {
+					query = t.fx.messages.items[k].as.query;
+					counts[p->to.ip[3]]++;
+				}
+		}
+		member_hears(&t, 2, response_of(&query, "a", 0));
+	}
+	CHECK_EQ(counts[2], 1);
+	CHECK_EQ(counts[3], 0);
+	CHECK(counts[4] > 1);
+	CHECK(query.flags == QUERY_NO_REBROADCAST && query.relay_factor == 0);
+	member_end(&t);
+}
+
+static void
 test_own_queries_are_bounded(void)
 {
 	struct member_test t;
@@ -374,6 +410,7 @@ main(void)
 	RUN(test_internal_ping);
 	RUN(test_own_query);
 	RUN(test_silent_members_are_asked_again);
+	RUN(test_direct_query_passes_the_excluded_over);
 	RUN(test_own_queries_are_bounded);
 	return (tap_done());
 }

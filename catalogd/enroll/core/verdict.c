@@ -11,6 +11,7 @@
 #include "verdict.h"
 
 #define EXPIRED_KEPT_S (INT64_C(7) * 24 * 3600)
+#define REMOVED_KEPT   SECONDS(INT64_C(7) * 24 * 3600)
 #define FIRST_START_S  30 /* from a join until the agent is a member */
 #define LED_FOR_MAX    SECONDS(3600) /* before the leader forgets a client */
 
@@ -178,8 +179,10 @@ enroll_judge_join(const struct join_request *q, const struct enroll_facts *f)
 enum enroll_verdict
 enroll_judge_certify(struct slice secret, const struct enroll_facts *f)
 {
-	if (!is_own_secret(secret, f))
+	if (f->machine == NULL || !has_digest(secret, f->machine->digest))
 		return (ENROLL_NOT_ENROLLED);
+	if (f->machine->is_removed)
+		return (ENROLL_REMOVED);
 	if (!slice_equal(f->machine->role, ENROLL_CLIENT))
 		return (ENROLL_IS_SERVER);
 	return (f->has_acl_token ? ENROLL_KNOWN : ENROLL_TOKEN_DELETED);
@@ -200,20 +203,34 @@ enroll_refusal(enum enroll_verdict verdict)
 
 /* --- What the leader deletes by age. --- */
 
+/* Returns for how long a machine may be absent, or 0 for ever. */
+static struct duration
+patience_of(const struct enrolled_machine *m)
+{
+	if (!m->is_removed)
+		return (m->forget_after);
+	if (slice_equal(m->role, ENROLL_SERVER))
+		return (SECONDS(0));
+	if (m->forget_after.ns > 0 && m->forget_after.ns < REMOVED_KEPT.ns)
+		return (m->forget_after);
+	return (REMOVED_KEPT);
+}
+
 enum enroll_upkeep
 enroll_judge_absence(const struct enrolled_machine *m, bool is_alive,
     struct wall now, struct duration led_for)
 {
-	if (m->forget_after.ns <= 0 || m->is_removed)
+	struct duration patience = patience_of(m);
+
+	if (patience.ns <= 0)
 		return (UPKEEP_NOTHING);
 	if (is_alive)
 		return (m->absent_since.is_set ? UPKEEP_MARK_PRESENT
 					       : UPKEEP_NOTHING);
 	if (!m->absent_since.is_set)
 		return (UPKEEP_MARK_ABSENT);
-	if (led_for.ns >= MIN(m->forget_after.ns, LED_FOR_MAX.ns) &&
-	    has_passed(
-		m->absent_since, m->forget_after.ns / SECONDS(1).ns + 1, now))
+	if (led_for.ns >= MIN(patience.ns, LED_FOR_MAX.ns) &&
+	    has_passed(m->absent_since, patience.ns / SECONDS(1).ns + 1, now))
 		return (UPKEEP_FORGET);
 	return (UPKEEP_NOTHING);
 }

@@ -35,6 +35,7 @@
 	X(NO_WAN,        "the leader of the primary datacenter has no WAN gossip; set its ports.serf_wan") \
 	X(OTHER_ROLE,    "this machine has enrolled in another role") \
 	X(NOT_ENROLLED,  "this machine is not enrolled: it was removed, or the data was restored from before it enrolled") \
+	X(REMOVED,       "this machine is not enrolled: an operator has removed it from the cluster") \
 	X(TOKEN_DELETED, "the ACL token of this machine was deleted") \
 	X(IS_SERVER,     "a server signs its own certificate")
 
@@ -98,6 +99,7 @@ enum enroll_upkeep {
 	UPKEEP_FORGET,
 };
 
+/* The record of a removed client is forgotten too, within a week. */
 enum enroll_upkeep enroll_judge_absence(const struct enrolled_machine *,
     bool is_alive, struct wall now, struct duration led_for);
 /* An expired token stays for a week, so that its users learn why it fails. */
