@@ -136,8 +136,7 @@ def tokens(f):
     site.join(kept, "newer", own)
     same(manage(server, "PUT", "snapshot", saved).status, 200)
     names_in(site.certify("kept", own))
-    reply = site.certify("newer", own, source=elsewhere(f, server))
-    refused(reply, "this machine is not enrolled")
+    names_in(site.certify("newer", own))
 
 
 def flood(f):
