@@ -83,8 +83,8 @@ drop_in_text(struct install *in, size_t unit, const char *path)
 	const char *const *folders = units[unit].folders;
 	struct buf keys = { 0 }, text = { 0 };
 
-	if (unit == UNIT_ALL)
-		way_put(in, path, &keys);
+	/* A unit's own drop-in hides the one for all units of that name. */
+	way_put(in, path, &keys);
 	for (size_t i = 0;
 	     i < COUNT_OF(units[unit].folders) && folders[i] != NULL; i++)
 		buf_printf(

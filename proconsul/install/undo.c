@@ -26,16 +26,24 @@ static const struct {
 
 /* --- Units. --- */
 
+/* Returns the name of a file in either folder of units, or NULL. */
+static const char *
+name_in_folder(const char *path)
+{
+	const char *name = strrchr(path, '/');
+	struct slice folder =
+	    slice(path, name != NULL ? (size_t)(name + 1 - path) : 0);
+	bool is_unit = slice_is(folder, INSTALL_UNITS) ||
+		       slice_is(folder, INSTALL_LOCAL_UNITS);
+
+	return (is_unit ? name + 1 : NULL);
+}
+
 /* Returns the name of the unit that an item is, or NULL. */
 static const char *
 unit_name(const struct item *item)
 {
-	const char *name = strrchr(item->path, '/') + 1;
-	struct slice folder = slice(item->path, (size_t)(name - item->path));
-	bool is_unit = slice_is(folder, INSTALL_UNITS) ||
-		       slice_is(folder, INSTALL_LOCAL_UNITS);
-
-	return (is_unit && !item_is_folder(item) ? name : NULL);
+	return (item_is_folder(item) ? NULL : name_in_folder(item->path));
 }
 
 /* Stop the plain units, or the instances of the templates. */
@@ -66,16 +74,22 @@ units_stop(struct install *in, bool are_instances)
 	return (count == 2 || machine_run(in, words));
 }
 
+/* After a return to 19.0.0, links name the folder that the units have left. */
 static bool
 link_leads_to_unit(const struct install *in, const char *path)
 {
 	char target[PATH_MAX] = "";
+	const char *name;
 
-	if (readlink(path, target, sizeof(target) - 1) < 0)
+	if (readlink(path, target, sizeof(target) - 1) < 0 ||
+	    (name = name_in_folder(target)) == NULL)
 		return (false);
-	for (const struct item *i = in->first; i != NULL; i = i->next)
-		if (unit_name(i) != NULL && strcmp(i->path, target) == 0)
+	for (const struct item *i = in->first; i != NULL; i = i->next) {
+		const char *unit = unit_name(i);
+
+		if (unit != NULL && strcmp(unit, name) == 0)
 			return (true);
+	}
 	return (false);
 }
 
