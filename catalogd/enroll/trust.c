@@ -132,19 +132,23 @@ trust_take(struct catalogd *c, const struct kept_trust *offered)
 
 /* --- A server. --- */
 
-/* Returns whether this server has the CA and the tokens of its record. */
+/* Returns whether this server has what the step of its record needs. The tokens
+ * take a moment to reach a secondary datacenter. */
 static bool
-has_installed(const struct catalogd *c)
+is_ready(const struct catalogd *c)
 {
 	const struct kept_trust *kept = &c->enroll.trust->kept;
 
-	return (
-	    signer_is_among(c->enroll.signer, kept->trust.authority) &&
-	    (trust_accessor(&kept->trust, "dns").size == 0 ||
-		slice_equal(kept->dns_token, trust_secret(c->state, "dns"))) &&
-	    (trust_accessor(&kept->trust, "backup").size == 0 ||
-		secret_equal(c->daemon->config->keys.enroll.backup_token,
-		    trust_secret(c->state, "backup"))));
+	if (trust_accessor(&kept->trust, "dns").size > 0 &&
+	    (kept->dns_token.size == 0 ||
+		!slice_equal(kept->dns_token, trust_secret(c->state, "dns"))))
+		return (false);
+	if (trust_step_of(&kept->trust) == TRUST_ANNOUNCE)
+		return (true);
+	return (signer_is_among(c->enroll.signer, kept->trust.authority) &&
+		(trust_accessor(&kept->trust, "backup").size == 0 ||
+		    secret_equal(c->daemon->config->keys.enroll.backup_token,
+			trust_secret(c->state, "backup"))));
 }
 
 /* A client that has a later step counts as renewed, so it must get that step
@@ -230,10 +234,7 @@ record_announce(struct catalogd *c)
 	struct trust *t = c->enroll.trust;
 	char serial[sizeof("18446744073709551615")];
 
-	if (!edge_is_up(gossipd) ||
-	    (c->enroll.signer != NULL &&
-		trust_step_of(&t->kept.trust) != TRUST_ANNOUNCE &&
-		!has_installed(c)))
+	if (!edge_is_up(gossipd) || (c->enroll.signer != NULL && !is_ready(c)))
 		return;
 	snprintf(serial, sizeof(serial), "%" PRIu64, t->kept.trust.serial);
 	if (edge_notify(gossipd, METHOD_Serf_Trust, &text_type,

@@ -75,7 +75,7 @@ secrets_check(
 				  "-data-dir.",
 		    path));
 	if (pem_set_meets(s->ca_cert, kept->trust.authority) &&
-	    !trust_retires_token(&kept->trust, s->backup_token))
+	    slice_equal(s->dns_token, kept->dns_token))
 		return (0);
 	return (say_error(ADVICE(
 	    "This server does not expect these secrets, so nothing was "
