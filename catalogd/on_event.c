@@ -47,7 +47,7 @@ on_event_heard(struct daemon *d, struct call *call UNUSED, const void *request)
 	struct catalogd *c = catalogd_of(d);
 
 	if (!d->config->is_server)
-		enroll_removal_heard(c);
+		enroll_renew_early(c);
 	else if (role_can_write(c))
 		propose(c, FSM_EVENT | FSM_IGNORE_UNKNOWN,
 		    &user_event_entry_type, request, NULL, SLICE(""));

@@ -50,6 +50,10 @@ struct enroll {
 void enroll_open(struct catalogd *);
 void enroll_turn(struct catalogd *);
 void enroll_reload(struct catalogd *, const struct config *old);
+/* Let an enrolled client renew its certificate soon, because gossip says that
+ * it was removed. Any member can say so, and only a server's answer is the
+ * truth. */
+void enroll_renew_early(struct catalogd *);
 /* A call has failed with this error. If the server has refused our certificate,
  * an enrolled client asks for another. */
 void enroll_call_failed(struct catalogd *, struct slice why);
@@ -138,7 +142,5 @@ void enroll_prune(struct catalogd *, struct slice name);
 void enroll_deregister(struct catalogd *, const struct enrolled_machine *);
 /* Tell a removed member so if it is alive, and else prune it. */
 void enroll_dismiss(struct catalogd *, const struct serf_member *);
-/* Gossip says that this client was removed. */
-void enroll_removal_heard(struct catalogd *);
 
 #endif

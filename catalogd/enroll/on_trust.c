@@ -156,7 +156,8 @@ on_trust_get(struct daemon *d, struct call *call, const void *request UNUSED)
 	absent_add(c, &r);
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
 		if (m->serf.status == MEMBER_ALIVE &&
-		    trust_serial_of(&m->serf) != r.trust.serial)
+		    trust_serial_of(&m->serf) != r.trust.serial &&
+		    !enroll_is_removed(c, &m->serf))
 			waiting_add(&r, m->serf.name,
 			    lack_explain(c, m, trust_step_of(&r.trust), arena));
 	call_answer(call, &trust_report_type, &r);

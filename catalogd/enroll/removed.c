@@ -188,13 +188,3 @@ enroll_dismiss(struct catalogd *c, const struct serf_member *member)
 			.name = SLICE(REMOVAL_EVENT), .payload = member->name },
 		    ASK_DEADLINE, on_told, NULL);
 }
-
-/* --- On the removed client. --- */
-
-/* Any member can send the event, so it only makes us doubt our certificate, as
- * if a server had refused it. The answer to the renewal is the truth. */
-void
-enroll_removal_heard(struct catalogd *c)
-{
-	enroll_call_failed(c, SLICE("tls: bad certificate"));
-}

@@ -239,21 +239,27 @@ client_ask(void *arg)
 	buf_deinit(&body);
 }
 
-/* Our clocks have stood still if the machine was paused by its hypervisor, so
- * only the servers know that the certificate has expired. */
 void
-enroll_call_failed(struct catalogd *c, struct slice why)
+enroll_renew_early(struct catalogd *c)
 {
 	struct renewer *r = c->enroll.renewer;
 	struct duration left;
 
 	if (r == NULL || !r->has_certificate || r->poll.ask_id != 0 ||
-	    r->poll.pace.failures > 0 ||
-	    !slice_ends_with(why, SLICE("tls: bad certificate")))
+	    r->poll.pace.failures > 0)
 		return;
 	left = instant_since(
 	    instant_add(r->taken_at, REFUSED_LIFE), instant_now());
 	longpoll_pause(&r->poll, left.ns > 0 ? left : SECONDS(0));
+}
+
+/* Our clocks have stood still if the machine was paused by its hypervisor, so
+ * only the servers know that the certificate has expired. */
+void
+enroll_call_failed(struct catalogd *c, struct slice why)
+{
+	if (slice_ends_with(why, SLICE("tls: bad certificate")))
+		enroll_renew_early(c);
 }
 
 /* A server that has come back ends the long pause that an outage has caused.
