@@ -1,8 +1,8 @@
 /*
  * `enroll create`: the first server of a cluster; see enroll.h.
  *
- * Order  DIR/admin is written first, and the server's files follow from it
- * until the cluster is founded. From then on they keep their own secrets
+ * Order  DIR/admin is written first. The server's files follow from it until
+ *        the cluster is founded, and from then on keep their own secrets
  */
 #include "common/base/called.h"
 #include "common/codec/pem_set.h"
@@ -108,19 +108,28 @@ server_take(struct founding *f)
 	return (0);
 }
 
-/* Returns whether the folder has the CA and the token that the server has. */
-static bool
-is_current(const struct founding *f)
+/* Refuse a folder that lacks the CA or the tokens which the server has. */
+static int
+folder_check(const struct founding *f)
 {
 	const struct init *admin = &f->admin;
 	const struct home *h = &f->home;
+	struct slice ca = admin->authority.certificate;
 
-	return (!h->is_doubtful &&
-		pem_set_meets(h->found->keys.enroll.ca_cert,
-		    admin->authority.certificate) &&
-		!kept_retires(h,
-		    fingerprint_first(admin->run, admin->authority.certificate),
-		    admin->tokens[INIT_USE_MANAGEMENT].secret));
+	if (!h->is_doubtful &&
+	    pem_set_meets(h->found->keys.enroll.ca_cert, ca) &&
+	    !kept_retires(h, fingerprint_first(admin->run, ca),
+		admin->tokens[INIT_USE_MANAGEMENT].secret))
+		return (0);
+	return (
+	    say_error(ADVICE("The CA or the tokens were replaced, and those in "
+			     "%s/ are not this server's.\n"
+			     "Nothing was changed. Copy here the folder in "
+			     "which `proconsul enroll replace` has run.\n"
+			     "If this server has missed the replacement, give "
+			     "it the line of\n"
+			     "`proconsul enroll token create -role=server`."),
+		init_path(admin, INIT_ADMIN)));
 }
 
 /* A machine that has its files may only finish or repeat its own founding. */
@@ -134,21 +143,7 @@ repeat_check(const struct founding *f)
 		return (0);
 	if (m != NULL &&
 	    slice_is(h->found->keys.acl.tokens.agent, m->token.secret))
-		return (
-		    is_current(f)
-			? 0
-			: say_error(
-			      ADVICE(
-				  "The CA or the tokens were replaced, and %s/ "
-				  "and this server do not have the same.\n"
-				  "Nothing was changed. Copy the folder here "
-				  "in which `proconsul enroll replace` has "
-				  "run.\n"
-				  "If this server has missed the replacement, "
-				  "give it the line of\n"
-				  "`proconsul enroll token create "
-				  "-role=server`."),
-			      init_path(&f->admin, INIT_ADMIN)));
+		return (folder_check(f));
 	if (h->is_doubtful)
 		return (home_refuse(h));
 	return (say_error(
@@ -209,21 +204,19 @@ outfit_derive(const struct founding *f, struct founder *to)
 	const char *initial = texts_initial(admin);
 	struct home *h = to->home;
 	struct run *run = admin->run;
-
-	to->outfit = (struct outfit){
-		.authorities = arena_text(&run->arena, admin->authority.certificate),
-		.reply = {
-			.gossip_key = slice_of_text(admin->gossip_key),
-			.agent_token = slice_of_text(f->server->token.secret),
-			.dns_token = slice_of_text(admin->tokens[INIT_USE_DNS].secret),
-			.ca_cert = admin->authority.certificate,
-			.ca_key = admin->authority.key,
-			.backup_token = slice_of_text(admin->tokens[INIT_USE_BACKUP].secret),
-			.cert_ttl = h->found->keys.enroll.cert_ttl,
-		},
-		.places = f->places,
-		.is_founding = true,
+	const struct init_token *tokens = admin->tokens;
+	const struct join_reply reply = {
+		.gossip_key = slice_of_text(admin->gossip_key),
+		.agent_token = slice_of_text(f->server->token.secret),
+		.dns_token = slice_of_text(tokens[INIT_USE_DNS].secret),
+		.ca_cert = admin->authority.certificate,
+		.ca_key = admin->authority.key,
+		.backup_token = slice_of_text(tokens[INIT_USE_BACKUP].secret),
+		.cert_ttl = h->found->keys.enroll.cert_ttl,
 	};
+
+	to->outfit = (struct outfit){ arena_text(&run->arena, reply.ca_cert),
+		reply, f->places, .is_founding = true };
 	if (f->places == NULL && h->is_enrolled)
 		to->outfit.places =
 		    places_recall(run, home_keys(h, FILE_PEERS)->retry_join);

@@ -15,7 +15,6 @@
 #include "enroll.h"
 #include "proconsul/acl/setup.h"
 
-#define TRUST_PATH    "/v1/operator/enroll/trust"
 #define BACKUP_POLICY "backup"
 
 /* --- In the primary. --- */
@@ -133,10 +132,10 @@ trust_copy(const struct founder *f)
 	struct run *run = f->home->files.run;
 	const struct json *theirs, *ours;
 
-	if ((theirs = primary_ask(f, "GET", TRUST_PATH)) != NULL &&
-	    (ours = doc_get(run, TRUST_PATH)) != NULL &&
+	if ((theirs = primary_ask(f, "GET", INIT_TRUST_PATH)) != NULL &&
+	    (ours = doc_get(run, INIT_TRUST_PATH)) != NULL &&
 	    (serial_of(run, theirs) <= serial_of(run, ours) ||
-		doc_ask(run, "PUT", TRUST_PATH, "",
+		doc_ask(run, "PUT", INIT_TRUST_PATH, "",
 		    doc_pick(run, theirs, keys)) != NULL))
 		return (0);
 	return (run_fail(run, "Error copying the record of trust; run the same "
@@ -229,8 +228,8 @@ outfit_make(struct founder *f, struct exchange *x)
 	return (0);
 }
 
-/* TRUST_PATH answers once there is a leader, and the tokens have been copied.
- */
+/* The record of trust can be read once there is a leader, and the tokens have
+ * been copied. */
 int
 datacenter_found(struct exchange *x)
 {
@@ -247,7 +246,7 @@ datacenter_found(struct exchange *x)
 	if (status != 0)
 		return (status);
 	token = arena_text(&run->arena, f.outfit.reply.backup_token);
-	if (founder_await(&f, token, TRUST_PATH) != 0)
+	if (founder_await(&f, token, INIT_TRUST_PATH) != 0)
 		return (say_error("This server and those of the primary "
 				  "datacenter must reach each other's ports "
 				  "8300 and 8302."));
@@ -255,6 +254,6 @@ datacenter_found(struct exchange *x)
 		return (1);
 	if (f.outfit.is_founding)
 		line_revoke(&f, x->join_token);
-	return (founder_end(&f, token, TRUST_PATH) ||
+	return (founder_end(&f, token, INIT_TRUST_PATH) ||
 		founder_print_lines(run, NULL));
 }

@@ -62,23 +62,27 @@ line_text(struct run *run, const struct json *made, struct wishes wishes)
 	return (run_keep(run, &line));
 }
 
-/* An agent of 19.0.0 ignores ReplaceDead. */
+/* Returns whether an error is that of 19.0.0 for a kind of token that it lacks.
+ */
+static bool
+needs_upgrade(struct run *run)
+{
+	return (
+	    strstr(buf_text(&run->why), "unknown field") != NULL ||
+	    strstr(buf_text(&run->why), "must be server or client)") != NULL);
+}
+
 static const struct json *
 token_ask(struct run *run, const struct json *body)
 {
 	const struct json *made = doc_ask(run, "PUT", TOKENS_PATH, "", body);
 
-	if (made == NULL) {
-		run_fail(run, "Error creating a join token");
-	} else if (doc_is(body, "ReplaceDead", "true") &&
-		   !doc_is(made, "ReplaceDead", "true")) {
-		if (doc_ask(run, "DELETE", TOKENS_PATH "/",
-			doc_text(run, made, "ID"), NULL) == NULL)
-			run_fail(run, "Error revoking the join token");
-		say_error("For -replace-dead, upgrade this agent and the "
-			  "servers to 19.1.0 or later.");
-		return (NULL);
-	}
+	if (made == NULL)
+		run_fail(run, "%s",
+		    needs_upgrade(run)
+			? "Upgrade this agent and all servers to 19.1.0 or "
+			  "later for such a join token"
+			: "Error creating a join token");
 	return (made);
 }
 
