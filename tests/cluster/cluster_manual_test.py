@@ -52,8 +52,9 @@ start() {{
         echo $! >>/run/pids
     done
 }}
+[ "$1" != --no-block ] || shift
 case $* in
-"--quiet enable proconsul.target") ;;
+"--quiet enable proconsul.target" | "show "*) ;;
 "start proconsul.target") [ -e /run/pids ] || start ;;
 "stop proconsul.target proconsul-*") stop ;;
 "restart proconsul.target") [ ! -e /run/pids ] || stop; start ;;
