@@ -20,6 +20,11 @@ IDENTITY, PEERS = "proconsul.machine.hcl", "proconsul.peers.hcl"
 OLD_TEMPLATE = json.dumps(
     '{{ GetAllInterfaces | include "name" "^gone0$" | include "type" "ipv4" | attr "address" }}'
 )
+ENV = '. "$0/admin/env" && exec "$@"'
+NAT = """table ip nat {{
+    chain in {{ type nat hook prerouting priority -100; ip daddr {outer} dnat to {inner}; }}
+    chain out {{ type nat hook postrouting priority 100; ip saddr {inner} snat to {outer}; }}
+}}"""
 
 
 def ip(*commands):
@@ -120,6 +125,34 @@ def advertises(o):
     for flags, count in (["-advertise=198.51.100.9"], 1), ([], 1), (["-advertise="], 0):
         c1.enroll("join", *line, *flags)
         same(c1.files()[IDENTITY].count("advertise_addr"), count)
+
+
+class Remote(Machine):
+    """Has a network namespace of its own."""
+
+    def command(self):
+        return [*self.prefix, *super().command()]
+
+    def words(self, verb, *flags):
+        return [*self.prefix, *super().words(verb, *flags)]
+
+
+def translates(o):
+    """behind NAT a client is warned, and with -advertise the server reaches it"""
+    if not network.is_private() or network.FAMILY:
+        raise Skip("needs root and IPv4")
+    net, outer = network.Routed(2), "10.66.0.2"
+    s1, c1 = (Remote(name, net.address(n), o.parent) for n, name in ((1, "s1"), (2, "c1")))
+    o.machines += [s1, c1]
+    s1.prefix, c1.prefix = net.prefix(1), net.prefix(2)
+    run("nft", "-f", "-", input=NAT.format(inner=c1.address, outer=outer))
+    _, line = o.found(s1)
+    contains(c1.enroll("join", *line), "-advertise=" + outer)
+    assert "Warning" not in c1.enroll("join", *line, "-advertise=" + outer)
+    c1.start()
+    o.is_registered(c1)
+    asked = "members", f"-http-addr=https://{outer}:8501"
+    contains(run(*s1.prefix, "sh", "-c", ENV, o.folder, PROGRAM, *asked), outer + ":8301")
 
 
 class Story(Site):
@@ -274,7 +307,7 @@ class Story(Site):
 def main():
     network.private()
     with Tap() as tap, tempfile.TemporaryDirectory() as parent:
-        for case in follows, advertises:
+        for case in follows, advertises, translates:
             site = Site(parent)
             try:
                 tap.test(case.__doc__, case, site)
