@@ -1,4 +1,8 @@
-/* Finds and checks the address of this machine; see enroll.h. */
+/*
+ * Finds and checks the address of this machine; see enroll.h.
+ *
+ * Tests  tests/cluster/enroll_moves_test.py
+ */
 #include <unistd.h>
 
 #include "common/config/config_interfaces.h"
