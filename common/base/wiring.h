@@ -173,6 +173,7 @@
 	X(SERVER,  raftd,    "relays the join tokens, secrets, ACL tokens and gossip key of other machines") \
 	X(MACHINE, catalogd, "keeps the machine's secret")                     \
 	X(MACHINE, raftd,    "on a client, relays the machine's secret to the servers") \
+	X(MACHINE, raftd,    "saves the trusted CAs and the token for DNS after a replacement") \
 	X(MACHINE, httpd,    "relays the join tokens that are created here")
 
 /*

@@ -201,6 +201,8 @@ class Reader(Walk):
         self.is_whole("s1", "s2", "s3")
 
     def dead_server(self):
+        # Since the loss of the majority, env has named the survivor first.
+        self.type("sed -i '/_ADDR=/s/10.0.0.3/10.0.0.1/' cluster/admin/env")
         self.power_off("s1")
         self.read("troubleshooting.md", "Before you begin")
         asked = "The server 10.0.0.1:8501 cannot be reached: ...answers instead.\n2"

@@ -2,6 +2,7 @@
 """A second datacenter from one line of the first, with shared tokens and a shared mesh."""
 
 import json
+import os
 import shlex
 import tempfile
 from pathlib import Path
@@ -117,6 +118,20 @@ class Story(Operator):
         for server in self.b1, self.b2:
             assert "replication token lacks" not in Path(server.log).read_text()
 
+    def replaces(self):
+        """one replacement gives both datacenters new secrets"""
+        words = PROGRAM, "enroll", "replace", f"-dir={self.folder}"
+        begin = *words, "-timeout=1s", "all"
+        wait_for("the servers", lambda: "b2 in dc2: it needs" in run(*begin, status=2))
+        for server in self.b1, self.a1, self.b2:
+            env = os.environ | {"PROCONSUL_RUN_DIR": server.find_run_dir()}
+            accept = PROGRAM, "enroll", "accept", f"-config-dir={server.etc}"
+            run(*accept, self.folder / "admin/for-servers.json", env=env)
+        contains(run(*words), "Replaced the CA and the cluster's tokens")
+        self.manager = (self.folder / "admin/management.token").read_text().strip()
+        same(self.get(self.b1, TRUST)["Authority"], (self.folder / "admin/ca.pem").read_text())
+        self.shares("cache")
+
     def restarts(self):
         """all of that works after a restart of every machine"""
         self.end()
@@ -131,7 +146,14 @@ def main():
     with Tap() as tap, tempfile.TemporaryDirectory() as parent:
         story = Story(parent)
         try:
-            for step in story.prepares, story.founds, story.grows, story.shares, story.restarts:
+            for step in (
+                story.prepares,
+                story.founds,
+                story.grows,
+                story.shares,
+                story.replaces,
+                story.restarts,
+            ):
                 if not tap.test(step.__doc__, step):
                     break
         finally:
