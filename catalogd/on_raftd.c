@@ -482,7 +482,8 @@ trial_amend(struct catalogd *c, struct slice accessor, struct buf *lines,
 		.restored = c->trial.state,
 		.is_primary = dc_role_is_primary(c),
 		.accessor = accessor,
-		.secrets = { keys->dns_token, keys->backup_token },
+		.dns_token = keys->dns_token,
+		.backup_token = keys->backup_token,
 	};
 
 	if (belonging_applies(c->state))

@@ -104,10 +104,14 @@ machines_drop(struct amending *a)
 			names_add(&a->added, m);
 			continue;
 		}
-		if (!has_machine(a, a->present, m)) {
+		if (!has_machine(a, a->present, m))
 			names_add(&a->dropped, m);
+		/* A machine that has enrolled again has a new token. */
+		if (!has_machine(a, a->present, m) ||
+		    !slice_equal(m->accessor_id,
+			machine_find(a->present, &a->to->arena, m->name)
+			    ->accessor_id))
 			token_drop(a, m->accessor_id);
-		}
 		state_remove(a->to, row);
 	}
 }
@@ -199,6 +203,39 @@ token_keep(struct amending *a, const struct acl_token *ours, bool is_named)
 	object_put(a, ACL_TOKENS, &copy);
 }
 
+/* Other datacenters replicate with the token for backups, and the backup may be
+ * from before its policy allowed that. So that token keeps its present rights.
+ */
+static void
+rights_keep(struct amending *a, const struct acl_token *ours)
+{
+	struct acl_grants grants;
+	union acl_object copy;
+
+	if (ours == NULL || acl_is_builtin(ACL_TOKENS, ours->accessor_id))
+		return;
+	grants = acl_grants_of(ACL_TOKENS, ours);
+	for (size_t i = 0; i < grants.policies.count; i++) {
+		struct slice id = grants.policies.items[i].id;
+		const struct acl_policy *policy =
+		    acl_find(a->present, ACL_POLICIES, id);
+		const struct acl_policy *theirs =
+		    acl_find(a->to, ACL_POLICIES, id);
+
+		if (policy == NULL || theirs == NULL ||
+		    slice_equal(policy->rules, theirs->rules))
+			continue;
+		copy.policy = *policy;
+		copy.policy.name = arena_copy(&a->to->arena, theirs->name);
+		acl_hash(ACL_POLICIES, &copy, &a->to->arena);
+		object_put(a, ACL_POLICIES, &copy);
+	}
+	links_keep(a, ACL_POLICIES, grants.policies);
+	links_keep(a, ACL_ROLES, grants.roles);
+	copy.token = *ours;
+	object_put(a, ACL_TOKENS, &copy);
+}
+
 static void
 rows_keep(struct amending *a, enum table table)
 {
@@ -216,12 +253,14 @@ tokens_keep(struct amending *a, const struct belonging *b)
 	struct row *row;
 
 	token_keep(a, acl_find(present, ACL_TOKENS, b->accessor), false);
-	for (size_t i = 0; i < COUNT_OF(b->secrets); i++)
-		token_keep(a, acl_find_secret(present, b->secrets[i]), false);
+	token_keep(a, acl_find_secret(present, b->dns_token), false);
 	for (size_t i = 0; trust != NULL && i < trust->tokens.count; i++)
 		token_keep(a,
 		    acl_find(present, ACL_TOKENS, trust->tokens.items[i].value),
 		    true);
+	rights_keep(a, acl_find_secret(present, b->backup_token));
+	rights_keep(
+	    a, acl_find_secret(present, trust_secret(present, "backup")));
 	STATE_EACH(present, ORDER_MACHINES, SLICE(""), row) {
 		const struct enrolled_machine *m = MACHINE_OF(row);
 

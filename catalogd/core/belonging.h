@@ -24,7 +24,7 @@ struct belonging {
 	bool is_primary;	     /* this datacenter */
 	/* Further tokens to keep; each may be empty or unknown. */
 	struct slice accessor;
-	struct slice secrets[2];
+	struct slice dns_token, backup_token; /* secrets */
 };
 
 /* Returns whether a state has records of enrollment, which a restore keeps. */

@@ -108,6 +108,17 @@ lack_explain(struct catalogd *c, const struct member *m, enum trust_step step,
 	return ("it has not taken this step");
 }
 
+static void
+member_add(struct catalogd *c, struct trust_report *r, const struct member *m,
+    struct arena *arena)
+{
+	if (m->serf.status == MEMBER_ALIVE &&
+	    trust_serial_of(&m->serf) != r->trust.serial &&
+	    !enroll_is_removed(c, &m->serf))
+		waiting_add(r, m->serf.name,
+		    lack_explain(c, m, trust_step_of(&r->trust), arena));
+}
+
 /* A client that is off can enroll again, but a server must not come back with
  * the old key. */
 static void
@@ -154,11 +165,13 @@ on_trust_get(struct daemon *d, struct call *call, const void *request UNUSED)
 	if (stored != NULL)
 		r.trust = *stored;
 	absent_add(c, &r);
-	TAILQ_FOREACH(m, &c->leader.members.list, entry)
-		if (m->serf.status == MEMBER_ALIVE &&
-		    trust_serial_of(&m->serf) != r.trust.serial &&
-		    !enroll_is_removed(c, &m->serf))
-			waiting_add(&r, m->serf.name,
-			    lack_explain(c, m, trust_step_of(&r.trust), arena));
+	SERVERS_EACH(&c->leader.members, m)
+		member_add(c, &r, m, arena);
+	/* Clients learn of the second step only from a server that has taken
+	 * it. */
+	if (r.waiting_count == 0 || trust_step_of(&r.trust) != TRUST_INSTALL)
+		TAILQ_FOREACH(m, &c->leader.members.list, entry)
+			if (!m->has_server_role)
+				member_add(c, &r, m, arena);
 	call_answer(call, &trust_report_type, &r);
 }

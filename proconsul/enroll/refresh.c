@@ -20,7 +20,7 @@ folder_open(struct init *folder, struct run *run, const char *path)
 			init_path(folder, INIT_RECORD)));
 	if (init_lock(folder) != 0)
 		return (1);
-	if (record_read(folder) != 0) {
+	if (record_read(folder) || plan_drop_finished(folder)) {
 		init_unlock(folder);
 		return (1);
 	}
@@ -56,6 +56,7 @@ folder_connect(struct init *folder)
 	if (*doc_text(run, self, "AccessorID") != '\0')
 		token->accessor = doc_text(run, self, "AccessorID");
 	env_file_follow(run, init_path(folder, INIT_ENV));
+	env_datacenters_add(run, init_path(folder, INIT_ENV), NULL);
 	client_set_timeout(run->client, SECONDS(10));
 	return (record_plan(folder) || outputs_write(folder));
 }
@@ -83,8 +84,12 @@ refresh_locked(struct init *folder)
 	if (path_is_taken(init_path(folder, PLAN_FILE)))
 		return (say_error(ADVICE("A replacement is not finished. First "
 					 "run `proconsul enroll replace`.")));
-	if (folder_derive(folder) || folder_connect(folder) ||
-	    retired_follow(folder) || gossip_key_follow(folder))
+	/* The record keeps its token until the cluster has accepted a new one.
+	 */
+	if (folders_plan_authority(folder) || folders_plan_dates(folder) ||
+	    folders_plan(folder) || outputs_write(folder) ||
+	    folder_connect(folder) || retired_follow(folder) ||
+	    gossip_key_follow(folder))
 		return (1);
 	if ((members = doc_get(run, "/v1/agent/members")) == NULL)
 		return (run_fail(run, "Error listing the members"));

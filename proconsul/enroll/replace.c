@@ -1,6 +1,4 @@
 /* `enroll replace`: its flags, and the order of the work; see replace.h. */
-#include <unistd.h>
-
 #include "common/base/called.h"
 #include "proconsul/lib/files.h"
 #include "replace.h"
@@ -59,9 +57,20 @@ resume(struct replacing *r)
 }
 
 static int
-key_change(struct init *folder)
+key_change(struct replacing *r)
 {
-	return (folder_derive(folder) || gossip_key_change(folder));
+	struct run *run = r->folder.run;
+	const struct json *present = doc_get(run, "/v1/catalog/datacenters");
+	struct slice missing = datacenters_missing(r, run, present);
+
+	if (present == NULL)
+		return (run_fail(run, "Error listing the datacenters"));
+	if (missing.size > 0)
+		return (say_error(
+		    "The gossip key was not changed, since the WAN "
+		    "pool lacks %.*s. Bring that back, or give -skip.",
+		    SLICE_ARGS(missing)));
+	return (folder_derive(&r->folder) || gossip_key_change(&r->folder));
 }
 
 static void
@@ -92,14 +101,13 @@ static int
 plan_follow(struct replacing *r)
 {
 	struct init *folder = &r->folder;
-	const char *path = init_path(folder, PLAN_FILE);
 	int status = plan_tokens_create(r);
 
 	if (status == 0)
 		status = steps_run(r);
 	if (status == 0)
-		status = plan_finish(r) ||
-			 (r->plan.changes_key && key_change(folder));
+		status =
+		    plan_finish(r) || (r->plan.changes_key && key_change(r));
 	fflush(stdout);
 	if (status != 0) {
 		say_error(
@@ -109,8 +117,8 @@ plan_follow(struct replacing *r)
 		    run_word(folder->run, folder->folder));
 		return (status);
 	}
-	if (unlink(path) != 0)
-		return (say_error("Error deleting %s: %m", path));
+	if (plan_close(r) != 0)
+		return (1);
 	result_print(r);
 	return (0);
 }
@@ -132,7 +140,7 @@ replace_locked(struct replacing *r)
 		return (1);
 	if (r->wants_ca || r->wants_tokens)
 		return (plan_make(r) ? 1 : plan_follow(r));
-	if (key_change(folder) != 0)
+	if (key_change(r) != 0)
 		return (1);
 	printf("Renew your safe copy of %s/, since a recovery needs the key.\n",
 	    init_path(folder, INIT_ADMIN));

@@ -68,6 +68,9 @@ int folder_connect(struct init *);
 
 /* Read the plan of an earlier run. */
 int plan_read(struct replacing *);
+/* Delete a plan that has been finished, as a copy of the folder may have one.
+ */
+int plan_drop_finished(struct init *);
 /* Make new secrets, and save them as the plan. */
 int plan_make(struct replacing *);
 /* Create the plan's tokens that the cluster lacks. */
@@ -79,9 +82,15 @@ struct enroll_trust plan_record(
 int plan_switch(struct replacing *);
 /* Delete the old tokens, and take the old CA out of the folder. */
 int plan_finish(struct replacing *);
+/* Note the old secrets as retired, which ends the plan. */
+int plan_close(struct replacing *);
 
 /* --- replace_steps.c --- */
 
+/* Returns the datacenters that the folder knows, but that are neither in a list
+ * nor skipped. Blanks separate them. */
+struct slice datacenters_missing(
+    const struct replacing *, struct run *, const struct json *present);
 /* Returns INIT_NEEDS_YOU if the time is up. */
 int steps_run(struct replacing *);
 

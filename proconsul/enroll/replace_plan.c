@@ -304,15 +304,53 @@ tokens_delete(struct replacing *r)
 int
 plan_finish(struct replacing *r)
 {
-	struct init *folder = &r->folder;
-	const char *secrets = init_path(folder, SECRETS_FILE);
-	const struct enroll_trust last =
-	    plan_record(&r->plan, TRUST_DONE, &folder->run->arena);
+	return (tokens_delete(r) || sources_write(r, r->plan.trust.authority));
+}
 
-	if (tokens_delete(r) || retired_save(folder, &last) ||
-	    sources_write(r, last.authority))
-		return (1);
-	if (unlink(secrets) != 0 && errno != ENOENT)
-		return (say_error("Error deleting %s: %m", secrets));
+static int
+files_delete(const struct init *folder)
+{
+	static const char *const names[] = { SECRETS_FILE, PLAN_FILE };
+
+	for (size_t i = 0; i < COUNT_OF(names); i++)
+		if (unlink(init_path(folder, names[i])) != 0 && errno != ENOENT)
+			return (say_error("Error deleting %s: %m",
+			    init_path(folder, names[i])));
 	return (0);
+}
+
+int
+plan_close(struct replacing *r)
+{
+	const struct enroll_trust last =
+	    plan_record(&r->plan, TRUST_DONE, &r->folder.run->arena);
+
+	return (retired_save(&r->folder, &last) || files_delete(&r->folder));
+}
+
+/* Copying a folder over an older copy leaves that copy's plan in it. To follow
+ * that plan would replace the present secrets with retired ones. */
+int
+plan_drop_finished(struct init *folder)
+{
+	struct replacing r = { .folder = *folder };
+	const struct pair_list *old = &r.plan.old_tokens;
+	struct enroll_trust known = { 0 };
+	bool is_finished;
+
+	if (!path_is_taken(init_path(folder, PLAN_FILE)))
+		return (0);
+	if (plan_read(&r) || retired_read(folder, &known))
+		return (1);
+	is_finished = r.plan.key.size == 0 ||
+		      pem_set_meets(r.plan.trust.former, known.retired);
+	for (size_t i = 0; i < old->count; i++)
+		is_finished = is_finished && slices_have(&known.retired_tokens,
+						 old->items[i].value);
+	if (!is_finished &&
+	    !pem_set_meets(r.plan.trust.authority, known.retired))
+		return (0);
+	printf("==> Deleting %s, which is of an earlier replacement\n",
+	    init_path(folder, PLAN_FILE));
+	return (files_delete(folder));
 }

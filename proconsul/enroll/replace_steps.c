@@ -9,6 +9,7 @@
 #include "common/base/called.h"
 #include "common/base/host_port.h"
 #include "common/codec/pem_set.h"
+#include "proconsul/lib/client_env.h"
 #include "replace.h"
 
 #define PAUSE_MS      250
@@ -51,6 +52,27 @@ is_skipped(const struct replacing *r, struct slice name)
 	return (false);
 }
 
+struct slice
+datacenters_missing(
+    const struct replacing *r, struct run *run, const struct json *present)
+{
+	struct slice rest = env_datacenters(
+	    &run->arena, run_printf(run, "%s/" INIT_ENV, r->folder.folder));
+	struct buf missing = { 0 };
+
+	while (rest.size > 0) {
+		struct slice name = slice_take_field(&rest, ' ');
+		bool is_there = is_skipped(r, name);
+
+		DOC_FOREACH(one, present)
+			is_there |= slice_equal(one->text, name);
+		if (!is_there)
+			buf_printf(&missing, "%s%.*s",
+			    missing.size > 0 ? " " : "", SLICE_ARGS(name));
+	}
+	return (arena_take(&run->arena, &missing));
+}
+
 static void
 waiting_add(struct round *d, struct slice name, struct slice why)
 {
@@ -86,6 +108,21 @@ progress_of(const struct replacement *plan, const struct enroll_trust *t)
 	return (PROGRESS_OF(trust_step_of(t)));
 }
 
+static void
+missing_add(struct round *d, const struct json *names)
+{
+	struct slice rest = datacenters_missing(d->owner, &d->run, names);
+
+	while (rest.size > 0) {
+		struct slice name = slice_take_field(&rest, ' ');
+
+		waiting_add(d,
+		    arena_printf(
+			&d->run.arena, "datacenter %.*s", SLICE_ARGS(name)),
+		    SLICE("none of its servers is in the WAN pool"));
+	}
+}
+
 /* Returns false if no server answers. */
 static bool
 sites_read(struct round *d)
@@ -96,6 +133,7 @@ sites_read(struct round *d)
 		failure_add(d, "the servers");
 		return (false);
 	}
+	missing_add(d, names);
 	d->sites = arena_array(&d->run.arena, names->count, sizeof(*d->sites));
 	d->least = PROGRESS_OF(TRUST_DONE);
 	DOC_FOREACH(name, names) {

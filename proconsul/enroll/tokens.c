@@ -5,6 +5,7 @@
 #include "common/base/host_port.h"
 #include "enroll.h"
 #include "proconsul/install/install.h"
+#include "proconsul/lib/client_env.h"
 #include "proconsul/lib/table.h"
 
 /* --- The line. --- */
@@ -201,9 +202,12 @@ token_create_work(struct run *run, const void *options)
 	    (o->new_datacenter != NULL &&
 		datacenter_prepare(run, o->new_datacenter)))
 		return (1);
-	if (o->new_datacenter != NULL)
+	if (o->new_datacenter != NULL) {
 		doc_set_text(run, body, "Description",
 		    run_printf(run, "Founds %s", o->new_datacenter));
+		env_datacenters_add(run, env_file_path(&run->arena, &o->client),
+		    o->new_datacenter);
+	}
 	if (o->replaces_dead)
 		doc_set(
 		    run, body, "ReplaceDead", run_parse(run, SLICE("true")));

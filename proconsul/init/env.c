@@ -89,7 +89,7 @@ servers_text(struct init *init)
 	"\t\t\t[ ! -f \"${file%%/env}/management.token\" ] || self=$file\n" \
 	"\t\tdone\n" \
 	"\tfi\n" \
-	"\tfolder=$(dirname -- \"${self:-/}\")\n" \
+	"\tfolder=$(dirname -- \"$(readlink -f -- \"${self:-/}\" || echo \"$self\")\")\n" \
 	"\t[ -f \"$folder/management.token\" ] || folder=\"%s/" INIT_ADMIN "\"\n" \
 	"\tCDPATH='' cd -- \"$folder\" >/dev/null && pwd\n" \
 	")\n"
@@ -97,7 +97,7 @@ servers_text(struct init *init)
 	"export CONSUL_CACERT=\"$proconsul_admin/ca.pem\"\n" \
 	"export CONSUL_CLIENT_CERT=\"$proconsul_admin/cli.pem\"\n" \
 	"export CONSUL_CLIENT_KEY=\"$proconsul_admin/cli-key.pem\"\n" \
-	"export CONSUL_HTTP_TOKEN=\"$(cat \"$proconsul_admin/management.token\")\"\n" \
+	"export CONSUL_HTTP_TOKEN=\"$(LC_ALL=C tr -cd '!-~' <\"$proconsul_admin/management.token\")\"\n" \
 	"unset CONSUL_HTTP_TOKEN_FILE proconsul_admin\n"
 /* clang-format on */
 

@@ -16,15 +16,6 @@
 #define RETIRED	     INIT_ADMIN "/retired"
 #define TOKEN_PREFIX "token "
 
-static bool
-has_digest(struct slice_list list, struct slice digest)
-{
-	for (size_t i = 0; i < list.count; i++)
-		if (slice_equal(list.items[i], digest))
-			return (true);
-	return (false);
-}
-
 void
 retired_add(struct arena *arena, struct enroll_trust *t,
     const struct enroll_trust *more)
@@ -37,7 +28,7 @@ retired_add(struct arena *arena, struct enroll_trust *t,
 
 	for (size_t k = 0; k < COUNT_OF(lists); k++)
 		for (size_t i = 0; i < lists[k].count; i++)
-			if (!has_digest(all, lists[k].items[i]))
+			if (!slices_have(&all, lists[k].items[i]))
 				all.items[all.count++] =
 				    arena_copy(arena, lists[k].items[i]);
 	t->retired_tokens = all;

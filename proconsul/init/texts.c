@@ -2,6 +2,12 @@
 #include "proconsul/acl/setup.h"
 #include "texts.h"
 
+#define BACKUP_RULES "acl = \"write\"\n"
+/* Other datacenters replicate with the same token, also after the primary was
+ * founded anew. The first rule could grant these anyway. */
+#define REPLICATION_RULES \
+	"operator = \"write\"\nservice_prefix \"\" { policy = \"read\" }\n"
+
 static const char *
 writer_of(const struct init *init)
 {
@@ -170,8 +176,8 @@ texts_initial(const struct init *init)
 	initial_put(
 	    &text, "global-management", tokens[INIT_USE_MANAGEMENT], "");
 	initial_put(&text, "dns", tokens[INIT_USE_DNS], rules);
-	initial_put(
-	    &text, "backup", tokens[INIT_USE_BACKUP], "acl = \"write\"\n");
+	initial_put(&text, "backup", tokens[INIT_USE_BACKUP],
+	    init->is_enrolling ? BACKUP_RULES REPLICATION_RULES : BACKUP_RULES);
 	initial_put(&text, "prometheus", tokens[INIT_USE_PROMETHEUS],
 	    "agent_prefix \"\" { policy = \"read\" }\n");
 	for (const struct machine *m = init->machines; m != NULL; m = m->next) {

@@ -1,6 +1,7 @@
 /* Keeps the servers in the operator's env current; see client_env.h. */
 #include "client_env.h"
 
+#include <ctype.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -32,6 +33,15 @@ is_listed(struct slice host, struct slice list)
 {
 	while (list.size > 0)
 		if (slice_equal(slice_take_field(&list, ' '), host))
+			return (true);
+	return (false);
+}
+
+static bool
+have_in_common(struct slice one, struct slice other)
+{
+	while (one.size > 0)
+		if (is_listed(slice_take_field(&one, ' '), other))
 			return (true);
 	return (false);
 }
@@ -143,9 +153,10 @@ value_replace(struct run *run, const char *text, const char *beginning,
 	    SLICE_ARGS(value), at + old.size));
 }
 
-/* The list stays as it is if the server that answers is not among the peers:
- * the operator then reaches the servers by other names or addresses than
- * theirs. */
+/* The list stays as it is if the server that answers is not among the peers,
+ * because the operator then reaches the servers by other names than theirs. It
+ * also stays if it has none of the peers, which are then another datacenter's.
+ */
 void
 env_file_follow(struct run *run, const char *path)
 {
@@ -159,8 +170,10 @@ env_file_follow(struct run *run, const char *path)
 		return;
 	answering = slice_of_text(run->client->target.host);
 	servers = servers_ask(run, answering);
-	if (!is_listed(answering, servers))
+	if (!is_listed(answering, servers) ||
+	    !have_in_common(servers, env_value(text, ENV_SERVERS)))
 		return;
+	env_datacenters_add(run, path, NULL);
 	if (is_listed(env_value(text, ENV_ADDRESS), servers))
 		answering = env_value(text, ENV_ADDRESS);
 	next = value_replace(run, text, ENV_ADDRESS, answering);
@@ -171,4 +184,57 @@ env_file_follow(struct run *run, const char *path)
 	    user_file_replace(path, slice_of_text(next), st.st_mode & 0777,
 		&run->why) != ERR_OK)
 		buf_reset(&run->why);
+}
+
+/* --- The datacenters. --- */
+
+static const char *
+datacenters_path(struct arena *arena, const char *env_path)
+{
+	return (arena_text(
+	    arena, arena_printf(arena, "%.*s" ENV_DATACENTERS,
+		       (int)(strlen(env_path) - strlen("env")), env_path)));
+}
+
+struct slice
+env_datacenters(struct arena *arena, const char *env_path)
+{
+	const char *path = datacenters_path(arena, env_path);
+	struct buf text = { 0 };
+
+	if (path_is_special(path) || !file_read(path, FILE_BYTES_MAX, &text))
+		buf_reset(&text);
+	for (size_t i = 0; i < text.size; i++)
+		if (isspace(text.data[i]))
+			text.data[i] = ' ';
+	return (slice_of_text(
+	    env_servers_join(arena, arena_take(arena, &text), SLICE(""))));
+}
+
+void
+env_datacenters_add(struct run *run, const char *env_path, const char *further)
+{
+	struct arena *arena = &run->arena;
+	struct slice old;
+	struct stat st;
+	char *all;
+
+	if (env_path == NULL || stat(env_path, &st) != 0 ||
+	    st.st_uid != geteuid())
+		return;
+	old = env_datacenters(arena, env_path);
+	all = run_printf(run, "%s", further != NULL ? further : "");
+	DOC_FOREACH(one, doc_get(run, "/v1/catalog/datacenters"))
+		all = run_printf(run, "%.*s %s", SLICE_ARGS(one->text), all);
+	all = run_printf(
+	    run, "%s", env_servers_join(arena, old, slice_of_text(all)));
+	if (strchr(all, ' ') != NULL && !slice_is(old, all)) {
+		for (char *blank; (blank = strchr(all, ' ')) != NULL;)
+			*blank = '\n';
+		if (user_file_replace(datacenters_path(arena, env_path),
+			arena_printf(arena, "%s\n", all), 0600,
+			&run->why) == ERR_OK)
+			return;
+	}
+	buf_reset(&run->why);
 }

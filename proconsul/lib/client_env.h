@@ -33,4 +33,16 @@ bool env_file_suits(const char *usage);
  */
 void env_file_follow(struct run *, const char *path);
 
+/* The WAN pool forgets a datacenter that is down, but a replacement of secrets
+ * must not. So this file beside env lists all that were ever seen, if there are
+ * several. */
+#define ENV_DATACENTERS "datacenters"
+
+/* Returns their names, with blanks between. */
+struct slice env_datacenters(struct arena *, const char *env_path);
+/* Add those that run->client knows, and a further one. That and the path may be
+ * NULL. */
+void env_datacenters_add(
+    struct run *, const char *env_path, const char *further);
+
 #endif

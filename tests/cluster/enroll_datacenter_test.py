@@ -132,6 +132,17 @@ class Story(Operator):
         same(self.get(self.b1, TRUST)["Authority"], (self.folder / "admin/ca.pem").read_text())
         self.shares("cache")
 
+    def remembers(self):
+        """env keeps its datacenter, and a replacement waits for one that is not there"""
+        env = (self.folder / "admin/env").read_text()
+        script = '. "$0/admin/env" && CONSUL_HTTP_ADDR=https://$1:8501 "$2" members'
+        contains(run("sh", "-c", script, self.folder, self.b1.host, PROGRAM), "c1")
+        same((self.folder / "admin/env").read_text(), env)
+        self.line("-role=datacenter", "-new-dc=dc3")
+        words = PROGRAM, "enroll", "replace", f"-dir={self.folder}"
+        contains(run(*words, "gossip-key", status=1), "the WAN pool lacks dc3")
+        contains(run(*words, "-timeout=1s", "ca", status=2), "datacenter dc3: none of its servers")
+
     def restarts(self):
         """all of that works after a restart of every machine"""
         self.end()
@@ -153,6 +164,7 @@ def main():
                 story.shares,
                 story.replaces,
                 story.restarts,
+                story.remembers,
             ):
                 if not tap.test(step.__doc__, step):
                     break

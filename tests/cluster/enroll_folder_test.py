@@ -48,8 +48,10 @@ class Story(Operator):
         for shell in SHELLS:
             same(run(shell, "-euc", f". {lone}; {SHOW}"), f"{wanted(self.folder)} {token}")
         self.folder = Path(shutil.move(self.folder, Path(self.parent, "my cluster")))
+        os.symlink(self.folder / "admin/env", Path(self.parent, "link"))
         for shell in SHELLS:
             for script in (
+                f". {self.parent}/link; {SHOW}",
                 f'. "{self.folder}/admin/env"; {SHOW}',
                 f'cd "{self.folder}"; (. admin/env; cd /; {SHOW})',
             ):
@@ -72,7 +74,12 @@ class Story(Operator):
         token = json.loads(made)
         (admin / "management.token").write_text("no token\n")
         contains(self.refresh(status=1), "must hold only the SecretID")
+        record = (admin / "record").read_text()
+        (admin / "management.token").write_text(token["AccessorID"])
+        contains(self.refresh(status=1), "ACL not found")
+        same((admin / "record").read_text(), record)
         (admin / "management.token").write_text(token["SecretID"] + "\r\n")
+        self.does("acl", "token", "list")
         shutil.copy(admin / "ca.pem", admin / "cli.pem")
         (admin / "prometheus/token").write_text("damaged")
         key = run(PROGRAM, "keygen").strip()

@@ -166,6 +166,8 @@ class Story(Operator):
         contains(self.accept(self.c1, status=1), "Clients need no command")
         contains(self.accept(self.s1, "PRIVATE", status=1), "This is not the")
         self.secrets = (self.admin / "for-servers.json").read_text()
+        self.plan = (self.admin / "replacement.json").read_text()
+        assert "c1" not in said.rsplit("Waiting for:", 1)[1], said
         for server in self.s1, self.s2:
             contains(self.accept(server), "Reloaded the agent")
         wait_for("only s3", lambda: "s2:" not in self.waits_for("s3: it needs").split("Step 2")[1])
@@ -221,6 +223,10 @@ class Story(Operator):
         for server in self.servers:
             self.accept(server)
         contains(self.replace(), "Replaced the cluster's tokens")
+        record = (self.admin / "record").read_text()
+        (self.admin / "replacement.json").write_text(self.plan)  # as an older copy has it
+        contains(self.replace(status=1), "of an earlier replacement")
+        same((self.admin / "record").read_text(), record)
         assert resolves(self.c1) and resolves(self.c2) and resolves(self.s1)
         same(len(json.loads(self.does("enroll", "token", "list", "-format=json"))), 1)
 
@@ -241,6 +247,8 @@ class Story(Operator):
         wait_for("a join", lambda: "Success" in self.does("join", self.c1.address, status=None))
         self.works(self.c1)
         self.old_secrets_are_dead()
+        backups = "-token=" + (self.s1.etc / "backup.token").read_text().strip()
+        self.does("operator", "autopilot", "set-config", backups)  # as a datacenter needs
 
     def from_init(self):
         """a cluster from init replaces its secrets too, and can skip an agent"""

@@ -207,6 +207,24 @@ def trusted(f):
     same([is_known(server, s) for s in (retired, "for-dns", "for-backups")], [False, True, True])
 
 
+def changed_since(f):
+    """a machine's former token stays deleted, and the token for backups keeps its new rights"""
+    backups = "7c1d2e3f-4a5b-4c6d-8e7f-0a1b2c3d4e5f"
+    site = Site(f, backup_token=backups)
+    server, line = site.alive(), site.token()
+    policy = policy_new(server, "backup", 'acl = "write"')
+    token_new(server, SecretID=backups, Policies=[policy])
+    secret, former = enroll(site, line, "again")
+    backup = save(f, server)
+    managed(server, "DELETE", MACHINES + "/again")
+    present = site.join(line, "again", secret)["AgentToken"]
+    wider = {"Name": "backup", "Rules": 'acl = "write"\noperator = "write"'}
+    managed(server, "PUT", "acl/policy/" + policy["ID"], wider)
+    restore(server, backup)
+    same([is_known(server, token) for token in (former, present)], [False, True])
+    same(outcome(server, backups, "operator/raft/configuration"), "ok")
+
+
 def found_again(site, server):
     server.kill()
     os.rename(server.data, f"{server.data}.{new_secret()}")
@@ -339,7 +357,7 @@ def restored(agent, path):
 
 
 if __name__ == "__main__":
-    CASES = running, racing, replaced, trusted, total_loss, secondary
+    CASES = running, racing, replaced, trusted, changed_since, total_loss, secondary
     tell(
         {
             **{case.__doc__: (case,) for case in CASES},
