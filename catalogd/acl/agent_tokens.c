@@ -61,7 +61,7 @@ agent_token(const struct catalogd *c, enum agent_token which)
 	struct slice token = agent_token_configured(config, which);
 
 	if (which == AGENT_TOKEN_DNS)
-		token = slice_or(trust_dns_token(c), token);
+		token = slice_or(c->tokens.dns_successor, token);
 	if (which == AGENT_TOKEN_REPLICATION)
 		token = slice_or(token, config->keys.enroll.backup_token);
 	if (c->tokens.of_api[which].is_set)

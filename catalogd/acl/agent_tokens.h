@@ -33,6 +33,9 @@ struct agent_tokens {
 		bool is_set;
 		struct buf secret;
 	} of_api[AGENT_TOKEN_COUNT];
+	/* The token that has replaced acl.tokens.dns in an enrolled cluster, or
+	 * an empty text; lent by enroll/trust.c. */
+	struct slice dns_successor;
 	struct identity *master; /* owned; of agent_master, once it is used */
 	bool is_loaded;		 /* raftd has sent its copy, or needs not */
 };

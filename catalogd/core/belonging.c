@@ -10,7 +10,7 @@
 #include "acl.h"
 #include "acl_fsm.h"
 #include "ancestry.h"
-#include "common/archive/amended.h"
+#include "common/model/amended_line.h"
 #include "enrollment.h"
 #include "index.h"
 #include "object.h"

@@ -75,8 +75,6 @@ void trust_take(struct catalogd *, const struct kept_trust *);
 /* Returns this server's record for a client that has an older one, or NULL. It
  * is lent until the handler returns. */
 const struct kept_trust *trust_offer(const struct catalogd *, uint64_t serial);
-/* Returns the token that has replaced acl.tokens.dns, or an empty text. */
-struct slice trust_dns_token(const struct catalogd *);
 
 /* --- on_machines.c --- */
 

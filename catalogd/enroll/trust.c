@@ -31,7 +31,6 @@ struct trust {
 	struct instant save_at;
 	bool is_loaded;
 	bool is_unsaved;
-	bool replaces_dns; /* acl.tokens.dns is a retired token */
 };
 
 void
@@ -67,22 +66,15 @@ trust_serial_of(const struct serf_member *m)
 
 /* --- Using a record. --- */
 
-struct slice
-trust_dns_token(const struct catalogd *c)
-{
-	const struct trust *t = c->enroll.trust;
-
-	return (t != NULL && t->replaces_dns ? t->kept.dns_token : SLICE(""));
-}
-
 void
 trust_reload(struct catalogd *c)
 {
-	struct trust *t = c->enroll.trust;
+	const struct trust *t = c->enroll.trust;
 
-	if (t != NULL)
-		t->replaces_dns = trust_retires_token(
-		    &t->kept.trust, c->daemon->config->keys.acl.tokens.dns);
+	c->tokens.dns_successor = SLICE("");
+	if (t != NULL && trust_retires_token(&t->kept.trust,
+			     c->daemon->config->keys.acl.tokens.dns))
+		c->tokens.dns_successor = t->kept.dns_token;
 }
 
 /* A CA that was retired stays so, even if a cluster that has lost its data no
@@ -94,7 +86,7 @@ record_use(struct catalogd *c, struct kept_trust next)
 	struct buf trusted = { 0 }, retired = { 0 }, dns_token = { 0 };
 	struct arena former = t->arena;
 
-	buf_put_slice(&dns_token, trust_dns_token(c));
+	buf_put_slice(&dns_token, c->tokens.dns_successor);
 	pem_set_add(&trusted, next.trust.authority, SLICE(""));
 	pem_set_add(&trusted, next.trust.former, SLICE(""));
 	pem_set_add(&retired, t->kept.trust.retired, buf_slice(&trusted));
@@ -105,7 +97,7 @@ record_use(struct catalogd *c, struct kept_trust next)
 	arena_wipe(&former);
 	issued_set_trust(c, buf_slice(&trusted), buf_slice(&retired));
 	trust_reload(c);
-	if (!slice_equal(buf_slice(&dns_token), trust_dns_token(c)))
+	if (!slice_equal(buf_slice(&dns_token), c->tokens.dns_successor))
 		resolve_forget(c);
 	secret_wipe(&dns_token);
 	buf_deinit(&trusted);

@@ -13,9 +13,6 @@
 
 #include "common/model/fsm_kinds.h"
 
-/* Each line that tells the user of the amendment begins with this. */
-#define AMENDED_PREFIX "Enrollment: "
-
 static inline bool
 record_is_amended(uint8_t type)
 {

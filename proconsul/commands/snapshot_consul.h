@@ -34,7 +34,7 @@ void for_consul_deinit(struct for_consul *);
 MUST_CHECK enum err for_consul_survey(struct for_consul *, struct buf *why);
 /* Write the new archive, after the survey. */
 MUST_CHECK enum err for_consul_write(
-    const struct for_consul *, for_consul_fn *, void *arg, struct buf *why);
+    const struct for_consul *c, for_consul_fn *put, void *arg, struct buf *why);
 /* Print what is left out, and what will not work at Consul. */
 void for_consul_print(const struct for_consul *, FILE *);
 

@@ -1,5 +1,5 @@
 /* `snapshot restore`: replaces the servers' state by that of a file. */
-#include "common/archive/amended.h"
+#include "common/model/amended_line.h"
 #include "common/base/called.h"
 #include "common/model/acl_types.h"
 #include "proconsul/lib/command.h"

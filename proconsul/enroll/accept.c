@@ -143,7 +143,7 @@ accept_work(struct run *run, const void *options)
 		.data_dir = o->data_dir,
 		.timeout = SECONDS(1) };
 	struct server_secrets secrets = { 0 };
-	struct kept_trust kept;
+	struct kept_trust kept = { 0 };
 	int status;
 
 	if (run_check_count(run, 1) || secrets_read(run, &secrets) ||

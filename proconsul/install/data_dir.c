@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/called.h"
 #include "common/base/file.h"
 #include "install.h"
 #include "proconsul/lib/files.h"
@@ -145,10 +146,11 @@ drop_ins_write(struct install *in, const char *path, bool *have_changed)
 		return (install_fail(in, "create", path));
 	/* The settings differ in how they escape these characters. */
 	if (strpbrk(path, "\"\\:%\r\n") != NULL) {
-		say_error("Warning: the units may write to %s only with "
-			  "drop-ins of your own, "
-			  "because of a character in its name. See \"Data "
-			  "elsewhere\" in proconsul.target(8).",
+		say_error(
+		    ADVICE(
+			"Warning: the units may write to %s only with drop-ins "
+			"of your own, because of a character in its name. See "
+			"\"Data elsewhere\" in proconsul.target(8)."),
 		    path);
 		return (data_dir_forget(in, have_changed));
 	}
