@@ -94,11 +94,11 @@ test_rows(void)
 	 * /v1/catalog/maintenance is ours too, with and without a slash.
 	 * So are /v1/operator/top, /v1/operator/backup and /v1/agent/backup.
 	 * Limits and floors have five of ours, with eight methods.
-	 * Enrollment has four, with six methods.
+	 * Enrollment has five, with eight methods.
 	 * Later versions of Consul have added ten, with twelve methods.
 	 */
-	CHECK_EQ(i, 115 + 14 + 1 + 2 + 3 + 10 + 5 + 4);
-	CHECK_EQ(pairs, 143 - 2 + 16 + 1 + 2 + 3 + 12 + 8 + 6);
+	CHECK_EQ(i, 115 + 14 + 1 + 2 + 3 + 10 + 5 + 5);
+	CHECK_EQ(pairs, 143 - 2 + 16 + 1 + 2 + 3 + 12 + 8 + 8);
 }
 
 int
