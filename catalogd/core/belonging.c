@@ -177,6 +177,30 @@ links_keep(struct amending *a, enum acl_kind kind, struct acl_links links)
 	}
 }
 
+/* Returns the backup's token that `enroll replace` has replaced by ours, or
+ * NULL. That command copies the description. */
+static const struct acl_token *
+forerunner_find(const struct amending *a, const struct acl_token *ours)
+{
+	const struct enroll_trust *trust = trust_of(a->present);
+	bool is_heir = false;
+	struct row *row;
+
+	for (size_t i = 0; trust != NULL && i < trust->tokens.count; i++)
+		is_heir |= slice_equal(
+		    trust->tokens.items[i].value, ours->accessor_id);
+	if (!is_heir)
+		return (NULL);
+	ACL_EACH(&a->backup, ACL_TOKENS, row) {
+		const struct acl_token *old = &ACL_OF(row)->token;
+
+		if (slice_equal(old->description, ours->description) &&
+		    trust_retires_token(trust, old->secret_id))
+			return (old);
+	}
+	return (NULL);
+}
+
 /* A cluster that was founded again has made some of the backup's tokens anew,
  * from their secrets. The backup knows better which rights they had. Records
  * that name such a token need its present accessor. */
@@ -193,6 +217,12 @@ token_keep(struct amending *a, const struct acl_token *ours, bool is_named)
 		copy.token = *theirs;
 		if (is_named)
 			copy.token.accessor_id = ours->accessor_id;
+	} else if (a->known == 0 &&
+		   (theirs = forerunner_find(a, ours)) != NULL) {
+		copy.token = *theirs;
+		copy.token.accessor_id = ours->accessor_id;
+		copy.token.secret_id = ours->secret_id;
+		acl_hash(ACL_TOKENS, &copy, &a->to->arena);
 	} else {
 		struct acl_grants grants = acl_grants_of(ACL_TOKENS, ours);
 

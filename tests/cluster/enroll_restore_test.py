@@ -264,6 +264,29 @@ def total_loss(f):
     same([is_known(server, m[1]) for m in (first, second, third)], [False, False, True])
 
 
+def heirs(f):
+    """on new servers, a token that was replaced since the backup has the rights from there"""
+    site = Site(f)
+    server = site.alive()
+    site.token()
+
+    def create(rules):
+        return token_new(server, Description="dns", Policies=[policy_new(server, "dns", rules)])
+
+    old = create('operator = "read"')
+    backup = save(f, server)
+    found_again(site, server)
+    heir = create('node_prefix "" { policy = "read" }')
+    digest = blake2b(old["SecretID"].encode(), digest_size=32).hexdigest()
+    trust = {"Serial": 1, "Step": "done", "Authority": read(site.ca), "RetiredTokens": [digest]}
+    managed(server, "PUT", "operator/enroll/trust", trust | {"Tokens": {"dns": heir["AccessorID"]}})
+    restore(server, backup)
+    kept = managed(server, "GET", "acl/token/" + heir["AccessorID"])
+    same((kept["SecretID"], kept["Policies"]), (heir["SecretID"], old["Policies"]))
+    assert not any(p["Name"].startswith("dns-") for p in managed(server, "GET", "acl/policies"))
+    assert not is_known(server, old["SecretID"])
+
+
 def secondary(f):
     """a secondary datacenter tells a new founding from a removal too"""
     shared = {"primary_datacenter": "dc1"}
@@ -357,7 +380,7 @@ def restored(agent, path):
 
 
 if __name__ == "__main__":
-    CASES = running, racing, replaced, trusted, changed_since, total_loss, secondary
+    CASES = running, racing, replaced, trusted, changed_since, total_loss, heirs, secondary
     tell(
         {
             **{case.__doc__: (case,) for case in CASES},
