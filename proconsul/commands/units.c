@@ -9,6 +9,7 @@
 #include "proconsul/launcher/daemon_process.h"
 #include "proconsul/lib/client_target.h"
 #include "proconsul/lib/command.h"
+#include "proconsul/lib/kept_trust.h"
 #include "status.h"
 #include "units.h"
 
@@ -80,6 +81,19 @@ units_config(struct run *run)
 	return (NULL);
 }
 
+/* A client's configuration keeps the token that `enroll replace` has retired.
+ */
+static struct slice
+dns_token_of(const struct config *config, struct arena *arena)
+{
+	struct kept_trust kept = kept_trust_read(config->data_dir, arena);
+	struct slice configured = config->keys.acl.tokens.dns;
+
+	return (trust_retires_token(&kept.trust, configured)
+		    ? slice_or(kept.dns_token, configured)
+		    : configured);
+}
+
 bool
 units_lend_token(struct run *run)
 {
@@ -87,7 +101,7 @@ units_lend_token(struct run *run)
 	bool has_token =
 	    config != NULL && config->keys.acl.tokens.dns.size > 0 &&
 	    client_set_token(run->client,
-		arena_text(&run->arena, config->keys.acl.tokens.dns),
+		arena_text(&run->arena, dns_token_of(config, &run->arena)),
 		&run->why) == ERR_OK;
 
 	config_free(config);

@@ -1,49 +1,21 @@
 /*
  * Tells which CAs the agent of this machine trusts; see enroll.h. They are in
  * FILE_CA, and in the record of trust that raftd keeps.
- *
- * Trust  raftd owns its folder, and we run as root. So no link is followed
- *        there, and nothing of the record is printed
  */
 #include <errno.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/file.h"
 #include "common/codec/pem_set.h"
 #include "common/model/raft_file.h"
-#include "common/model/trust_file.h"
 #include "enroll.h"
 #include "proconsul/lib/files.h"
+#include "proconsul/lib/kept_trust.h"
 
-static int
-raft_open(const struct home *h)
-{
-	return (open(run_printf(h->files.run, "%s/raft", h->data_dir),
-	    O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-}
-
-/* Returns an empty record if it cannot be read, as the agent does. */
 static struct enroll_trust
 record_of(const struct home *h)
 {
-	struct run *run = h->files.run;
-	struct kept_trust kept = { 0 };
-	int folder = raft_open(h), file;
-	struct stat st;
-
-	if (folder < 0)
-		return (kept.trust);
-	file = openat(folder, RAFT_FILE_TRUST, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-	close(folder);
-	if (file < 0)
-		return (kept.trust);
-	if (fstat(file, &st) != 0 || !S_ISREG(st.st_mode) ||
-	    !trust_file_read(
-		run_printf(run, "/proc/self/fd/%d", file), &run->arena, &kept))
-		kept.trust = (struct enroll_trust){ 0 };
-	close(file);
-	return (kept.trust);
+	return (kept_trust_read(h->data_dir, &h->files.run->arena).trust);
 }
 
 const char *
@@ -101,7 +73,8 @@ kept_revive(struct home *h, const char *fingerprint)
 	    NULL)
 		return (0);
 	h->has_changed = true;
-	if ((folder = raft_open(h)) < 0 ||
+	if ((folder = kept_trust_open_folder(
+		 h->data_dir, &h->files.run->arena)) < 0 ||
 	    unlinkat(folder, RAFT_FILE_TRUST, 0) != 0 || fsync(folder) != 0)
 		error = errno;
 	if (folder >= 0)
