@@ -130,23 +130,28 @@ class Enrolled(Walk):
         self.has_key()
 
 
-network.private()
-with Tap() as tap, tempfile.TemporaryDirectory(prefix="enroll-") as folder:
-    walk = Enrolled(folder)
-    try:
-        if not network.is_private():
-            tap.skip("docs/cluster.md", network.can_unshare())
-        for step in (
-            walk.boot,
-            walk.enrolls,
-            walk.is_secured,
-            walk.backs_up,
-            walk.serves_operator,
-            walk.reboots,
-            walk.changes,
-            walk.recovers,
-        ):
-            if not network.is_private() or not tap.test(step.__doc__, step):
-                break
-    finally:
-        walk.end(tap)
+def main():
+    network.private()
+    with Tap() as tap, tempfile.TemporaryDirectory(prefix="enroll-") as folder:
+        walk = Enrolled(folder)
+        try:
+            if not network.is_private():
+                tap.skip("docs/cluster.md", network.can_unshare())
+            for step in (
+                walk.boot,
+                walk.enrolls,
+                walk.is_secured,
+                walk.backs_up,
+                walk.serves_operator,
+                walk.reboots,
+                walk.changes,
+                walk.recovers,
+            ):
+                if not network.is_private() or not tap.test(step.__doc__, step):
+                    break
+        finally:
+            walk.end(tap)
+
+
+if __name__ == "__main__":
+    main()

@@ -2,7 +2,6 @@
 """Upgrades machines that release 19.0.0 has installed, from its zip and its packages, and boots
 them. Then it enrolls with data directories that the units cannot see by themselves."""
 
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -14,36 +13,26 @@ import network
 from agents import ROOT
 from bare_machine import BareMachine
 from boots_systemd_test import ENABLED, HAS_LEADER, first_boot, local_mount, reboot
+from earlier import EARLIER, earlier_make
 from federation import contains, same
 from machines import ARCH, dist, make
 from restarts_stage import BUILD
 from rpm_test import empty_package
 from tap import Tap
 
-COMMIT = "da7e0f0f"
-EARLIER = BUILD / COMMIT
 PACKAGES = BUILD / "boots"
 OLD_UNITS = "/usr/local/lib/systemd/system"
 DPKG = "dpkg --force-depends --force-confold -i"
 
 
 def files_make():
-    """Make the zip and the packages of both releases. The earlier gets today's libraries."""
+    """Make the zip and the packages of both releases."""
     subprocess.run([f"{ROOT}/conf/packages", "rpm"], check=True)
     single = dist()
     make("deb", f"DEB_DIR={PACKAGES}", "DEB_VERSION=99")
     make("rpm", f"RPM_DIST={single}", f"RPM_DIR={PACKAGES}", "RPM_VERSION=99.0.0")
-    if list(EARLIER.glob("build/*.rpm")):
-        return
-    libraries = EARLIER / "build/dist" / ARCH / "root"
-    shutil.rmtree(EARLIER, ignore_errors=True)
-    shutil.copytree(single / "root", libraries, symlinks=True)
-    source = subprocess.run(["git", "archive", COMMIT], cwd=ROOT, capture_output=True, check=True)
-    subprocess.run(["tar", "-xC", EARLIER], input=source.stdout, check=True)
-    (libraries / "LICENSES.txt").touch()
-    for goal in "deb", "rpm":
-        words = ["env", "-u", "MAKEFLAGS", "make", "-sj2", "BUILD=build", "CFLAGS=-O0", goal]
-        subprocess.run(words, cwd=EARLIER, stdout=sys.stderr, check=True)
+    earlier_make("deb", "*.deb")
+    earlier_make("rpm", "*.rpm")
 
 
 def copy(machine, folder, pattern, place):
