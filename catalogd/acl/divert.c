@@ -5,6 +5,7 @@
 #include "catalogd/forward/remote.h"
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
+#include "common/codec/secret.h"
 #include "divert.h"
 #include "dc_role.h"
 
@@ -197,6 +198,25 @@ primary_ask(struct catalogd *c, struct call *call)
 	buf_deinit(&body);
 }
 
+/* Returns whether a call reads the master or the anonymous token, which the
+ * first leader with ACLs is about to write. The anonymous one comes last. An
+ * agent that was told "not found" would remember that, and refuse its callers.
+ */
+static bool
+is_early(const struct catalogd *c, enum method method, const void *request)
+{
+	const struct acl_query *q = request;
+
+	return (
+	    method == METHOD_ACL_TokenRead && acl_mode(c) == ACL_MODE_ON &&
+	    dc_role_is_primary(c) &&
+	    acl_find_secret(c->state, SLICE(ACL_ANONYMOUS_SECRET)) == NULL &&
+	    q->id.size > 0 && acl_find_secret(c->state, q->id) == NULL &&
+	    (slice_is(q->id, ACL_ANONYMOUS_SECRET) ||
+		secret_equal(
+		    q->id, c->daemon->config->keys.acl.tokens.master)));
+}
+
 bool
 divert_call(struct catalogd *c, struct call *call, const void *request)
 {
@@ -217,6 +237,10 @@ divert_call(struct catalogd *c, struct call *call, const void *request)
 			forward_again(call, ACL_IS_LEGACY);
 		else
 			call_fail_text(call, ACL_IS_LEGACY);
+		return (true);
+	}
+	if (is_early(c, call->method, request)) {
+		forward_again(call, ACL_IS_LEGACY);
 		return (true);
 	}
 	if (acl_mode(c) == ACL_MODE_OFF)
