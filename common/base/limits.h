@@ -84,11 +84,9 @@
 #define XDS_BUILD_BYTES_MAX (512 * 1024 * 1024)
 #define UI_FILE_BYTES_MAX   (16 * 1024 * 1024) /* of ui_dir; Consul: any */
 /* A full cache refuses no request. Consul has only the agent cache, which it
- * limits by age. The caches of views and answers have at least their base size
- * by default, and grow with the memory (common/config/cache_room.h). */
-#define CACHES_DEFAULT_BYTES_MAX ((size_t)2048 * 1024 * 1024)
-#define FEED_BASE_BYTES		 ((size_t)512 * 1024 * 1024)
-#define VIEWS_BASE_BYTES	 ((size_t)64 * 1024 * 1024)
+ * limits by age. All caches share one budget (common/config/cache_room.h).
+ * Above its base size, a cache of answers keeps only those that are in use. */
+#define CACHES_DEFAULT_BYTES_MAX ((uint64_t)4096 * 1024 * 1024)
 #define ANSWER_CACHE_BASE_BYTES	 ((size_t)8 * 1024 * 1024)
 #define DNS_CACHE_BASE_BYTES	 ((size_t)4 * 1024 * 1024)
 #define AGENT_CACHE_BYTES_MAX	 (16 * 1024 * 1024)

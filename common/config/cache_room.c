@@ -1,48 +1,30 @@
-/* The memory of an agent's caches; see cache_room.h. */
+/* Divides the memory budget of an agent; see cache_room.h. */
+#include <sys/param.h>
+
 #include "cache_room.h"
 #include "common/base/limits.h"
 
-#define MEMORY_SHARE 8
+#define MEMORY_SHARE 4
 
-static struct cache_room
-divide(uint64_t total)
+static uint64_t
+budget_of(const struct config *config, uint64_t memory)
 {
-	size_t eighth = (size_t)(total < SIZE_MAX ? total : SIZE_MAX) / 8;
-
-	return ((struct cache_room){
-	    .views = 4 * eighth, .answers = 3 * eighth, .dns = eighth });
+	if (config->keys.limits.cache_max_bytes > 0)
+		return ((uint64_t)config->keys.limits.cache_max_bytes);
+	return (MIN(memory / MEMORY_SHARE, CACHES_DEFAULT_BYTES_MAX));
 }
 
-static size_t
-larger(size_t a, size_t b)
-{
-	return (a > b ? a : b);
-}
-
-static struct cache_room
-room_by_default(uint64_t memory)
-{
-	uint64_t share = memory / MEMORY_SHARE;
-	struct cache_room room =
-	    divide(share < CACHES_DEFAULT_BYTES_MAX ? share
-						    : CACHES_DEFAULT_BYTES_MAX);
-
-	room.views = larger(room.views, VIEWS_BASE_BYTES);
-	room.answers = larger(room.answers, ANSWER_CACHE_BASE_BYTES);
-	room.dns = larger(room.dns, DNS_CACHE_BASE_BYTES);
-	return (room);
-}
-
+/* An agent has either views or a feed, so both have the same share. */
 struct cache_room
 cache_room(const struct config *config, uint64_t memory)
 {
-	int64_t total = config->keys.limits.cache_max_bytes;
-	struct cache_room room =
-	    total > 0 ? divide((uint64_t)total) : room_by_default(memory);
+	size_t part = (size_t)MIN(budget_of(config, memory), SIZE_MAX) / 32;
+	struct cache_room room = { .views = 16 * part,
+		.feed = 16 * part,
+		.answers = 12 * part,
+		.dns = 2 * part,
+		.transit = part };
 
-	/* A server has twice the room of a client with the same memory, so
-	 * that one client cannot fill it. */
-	room.feed = larger(2 * room.views, FEED_BASE_BYTES);
 	if (config->keys.views.max_bytes > 0)
 		room.views = (size_t)config->keys.views.max_bytes;
 	return (room);

@@ -1,6 +1,7 @@
 /*
- * How much memory an agent's caches may take. The three daemons that have one
- * divide limits.cache_max_bytes by the same rule, each on its own.
+ * The memory budget of an agent, limits.cache_max_bytes. It holds all caches
+ * and all large replies in progress. Each daemon divides it by the same rule,
+ * on its own, and no share has a minimum.
  *
  * Growth  a cache takes memory only for what was asked for. Above its base size
  *	   a cache of answers also drops those that nobody asks for again: each
@@ -18,8 +19,9 @@
 struct cache_room {
 	size_t views;	/* in a client's catalogd */
 	size_t feed;	/* the replies of all views that a server feeds */
-	size_t answers; /* in httpd */
+	size_t answers; /* in httpd: its caches, and its answers in progress */
 	size_t dns;
+	size_t transit; /* large replies in catalogd, and as many in raftd */
 };
 
 /* `memory` is what this process may use (common/base/memory_limit.h). */

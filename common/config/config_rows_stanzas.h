@@ -345,8 +345,8 @@
 	    "Writes a second that this server takes as the leader; negative is no limit. A burst may use those of ten seconds.")
 
 #define LIMITS_KEYS(KEY, STANZA) \
-	KEY(INT, _, cache_max_bytes, "limits.cache_max_bytes", NO_DEFAULT, NOT_NEGATIVE, RESTART, IN(catalogd) | IN(httpd) | IN(dnsd), \
-	    "How large the caches of an agent may grow: a half is for a client's views, three eighths for answers of HTTP, and an eighth for those of DNS. 0, the default, is an eighth of the memory and at most 2 GiB, but gives them at least 64, 8 and 4 MiB. A server may use the whole amount, and at least 512 MiB, for the views that it feeds. Consul does not have it.") \
+	KEY(INT, _, cache_max_bytes, "limits.cache_max_bytes", NO_DEFAULT, NOT_NEGATIVE, RESTART, IN(raftd) | IN(catalogd) | IN(httpd) | IN(dnsd), \
+	    "How much memory an agent uses for all its caches and for large replies in progress. 0, the default, is a quarter of the memory, and at most 4 GiB. Beyond it, caches shrink and large reads wait their turn. Consul lacks this key.") \
 	KEY(INT, _, http_max_conns_per_client, "limits.http_max_conns_per_client", DEFAULT(200), NO_RANGE, APPLIED, IN(httpd), \
 	    "Connections to HTTP from one address at most; 0 is no limit. Further ones get 429, except for the requests that proconsul-limit(1) lists.") \
 	KEY(U64, _, http_request_memory, "limits.http_request_memory", DEFAULT(67108864), \

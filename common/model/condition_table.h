@@ -174,6 +174,10 @@
 	    "Within the last 10 seconds, a caller has exceeded a limit set with proconsul limit, or the limit of the configuration that is named.", \
 	    "Slow that caller down. Otherwise raise the setting that is named, or change the limit as proconsul-limit(1) describes.") \
 	\
+	X(CACHE_FULL, "cache-full", WARNING, "CacheFull", " has a cache that stays full", \
+	    "For a minute, a cache has had no room for data that callers keep asking for. They still get their answers, but these are slower and cost the servers more.", \
+	    "Give the agent more memory, or raise limits.cache_max_bytes and restart it.") \
+	\
 	X(DISK_FULL, "disk-full", WARNING, "DiskFull", " has a disk that is nearly full", \
 	    "The disk that holds a server's data directory has little free space left.", \
 	    "Free up space on that disk.") \

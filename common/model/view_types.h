@@ -14,8 +14,10 @@
  *
  * httpd may name the digest of the reply that it has, as the mark MARK_BASE; a
  * text of another size says that it has none. If the reply is a large one from
- * a view, the client's catalogd then sends an array: the digest of the reply,
- * and either that base and a delta, or an empty text and the whole reply.
+ * a view, catalogd then sends an array: the digest of the reply, and either
+ * that base and a delta, or an empty text and the whole reply. The reply of a
+ * view always claims to be a leader's. So a server sends an array of four, with
+ * the true query_meta after the base.
  */
 #ifndef COMMON_VIEW_TYPES_H
 #define COMMON_VIEW_TYPES_H
@@ -43,13 +45,16 @@
  * digest     of the reply that the agent has; empty if it has none
  * min_index  the reply must show the state after this entry, or a later one
  * room       the size of the largest reply that the agent takes
+ * patches    the agent passes the content on to its httpd, so the content may
+ *            be the array that answers the read's MARK_BASE
  */
 #define VIEW_OPTIONS(F) \
 	F(BOOL, _, follows, "Follows", 0, 0) \
 	F(BOOL, _, waits, "Waits", 0, 0) \
 	F(BYTES, _, digest, "Digest", VIEW_DIGEST_BYTES, 0) \
 	F(U64, _, min_index, "Floor", 0, 0) \
-	F(U64, _, room, "Room", 0, WIRE_OMITEMPTY)
+	F(U64, _, room, "Room", 0, WIRE_OMITEMPTY) \
+	F(BOOL, _, patches, "Patches", 0, WIRE_OMITEMPTY)
 
 /*
  * Views.Check asks when these buckets of the generation page have last changed,

@@ -59,6 +59,7 @@ const CHINESE = {
 	"limit-refuses": "因限流而拒绝调用",
 	"disk-full": "的磁盘即将写满",
 	"disk-slow": "的磁盘缓慢",
+	"cache-full": "的缓存持续已满",
 	"certificate-expires": "的证书即将过期",
 	"proxy-omits": "为 Envoy 略去了部分配置",
 	"proxy-drains": "上的 Envoy 可能仍保留旧连接",

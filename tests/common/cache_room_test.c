@@ -19,39 +19,43 @@ is_room(uint64_t memory, uint64_t views, uint64_t answers, uint64_t dns)
 static void
 test_default(void)
 {
-	CHECK(is_room(128, 64, 8, 4));
-	CHECK(is_room(512, 64, 24, 8));
-	CHECK(is_room(2048, 128, 96, 32));
-	CHECK(is_room(4096, 256, 192, 64));
-	CHECK(is_room(UINT64_MAX / MIB, 1024, 768, 256));
+	CHECK(is_room(128, 16, 12, 2));
+	CHECK(is_room(512, 64, 48, 8));
+	CHECK(is_room(4096, 512, 384, 64));
+	CHECK(is_room(UINT64_MAX / MIB, 2048, 1536, 256));
 }
 
 static void
-test_feed(void)
+test_all_shares_fit_a_quarter(void)
 {
-	CHECK(cache_room(&config, 128 * MIB).feed == 512 * MIB);
-	CHECK(cache_room(&config, 8192 * MIB).feed == 1024 * MIB);
-	CHECK(cache_room(&config, UINT64_MAX).feed == 2048 * MIB);
+	for (uint64_t memory = MIB; memory < 100000 * MIB; memory *= 3) {
+		struct cache_room room = cache_room(&config, memory);
+		uint64_t others = room.answers + room.dns + 2 * room.transit;
+
+		CHECK(room.views + others <= memory / 4);
+		CHECK(room.feed + others <= memory / 4);
+	}
 }
 
 static void
 test_keys(void)
 {
-	config.keys.limits.cache_max_bytes = 8 * MIB;
-	CHECK(is_room(4096, 4, 3, 1));
+	config.keys.limits.cache_max_bytes = 16 * MIB;
+	CHECK(is_room(4096, 8, 6, 1));
+	CHECK(cache_room(&config, 4096 * MIB).feed == 8 * MIB);
 	config.keys.limits.cache_max_bytes = 2048 * MIB;
-	CHECK(is_room(128, 1024, 768, 256));
+	CHECK(is_room(128, 1024, 768, 128));
 	config.keys.views.max_bytes = 5 * MIB;
-	CHECK(is_room(128, 5, 768, 256));
+	CHECK(is_room(128, 5, 768, 128));
 	config.keys.limits.cache_max_bytes = 0;
-	CHECK(is_room(4096, 5, 192, 64));
+	CHECK(is_room(4096, 5, 384, 64));
 }
 
 int
 main(void)
 {
 	RUN(test_default);
-	RUN(test_feed);
+	RUN(test_all_shares_fit_a_quarter);
 	RUN(test_keys);
 	return (tap_done());
 }
