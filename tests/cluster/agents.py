@@ -72,7 +72,7 @@ class Http:
     def __init__(self, address, timeout=10.0):
         self.address, self.timeout, self.connection = address, timeout, None
 
-    def ask(self, method, path, body=None):
+    def ask(self, method, path, body=None, headers=None):
         sent = False
         try:
             if self.connection is None:
@@ -80,7 +80,7 @@ class Http:
                                                              timeout=self.timeout)
                 self.connection.connect()
             sent = True
-            self.connection.request(method, path, body)
+            self.connection.request(method, path, body, headers or {})
             answer = self.connection.getresponse()
             return Answer(answer.status, answer.headers, answer.read())
         except (OSError, http.client.HTTPException) as error:
