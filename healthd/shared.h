@@ -24,14 +24,15 @@ struct healthd;
 /* Instances move one at a time, in passes over all of them. */
 struct shared_move {
 	bool is_in_pass;
-	bool is_open;	  /* a call about `id` is under way */
-	bool has_arrived; /* this pass has added `id` to the agent */
-	struct buf id;	  /* of the last instance */
-	size_t at;	  /* the next of the agent's own services */
-	size_t stuck;	  /* instances that could not move in this pass */
-	uint64_t changes; /* of the services, when the pass began */
-	bool is_due;	  /* another pass is to begin */
-	ev_timer again;	  /* makes it due */
+	bool holds_pushes; /* from the start until a pass finds nothing to do */
+	bool is_open;	   /* a call about `id` is under way */
+	bool has_arrived;  /* this pass has added `id` to the agent */
+	struct buf id;	   /* of the last instance */
+	size_t at;	   /* the next of the agent's own services */
+	size_t stuck;	   /* instances that could not move in this pass */
+	uint64_t changes;  /* of the services, when the pass began */
+	bool is_due;	   /* another pass is to begin */
+	ev_timer again;	   /* makes it due */
 	struct parked_calls parked; /* calls about `id` */
 };
 

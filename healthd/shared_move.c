@@ -5,9 +5,10 @@
  *
  * One log entry moves an instance's rows from one node to the other, so the
  * catalog always has it exactly once. Its files are saved before that entry, or
- * deleted after it. A crash can therefore leave a copy, which the next pass
- * resolves, but it loses nothing. During the move the instance's pushes and the
- * API's changes to it wait.
+ * deleted after it. A crash can therefore leave a copy in the files, but it
+ * loses nothing. The first passes after a start resolve such copies, and no
+ * instance that could move is pushed before. During the move the instance's
+ * pushes and the API's changes to it wait.
  */
 #include "common/config/own_host.h"
 #include "common/log/log.h"
@@ -157,12 +158,42 @@ on_again(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	m->is_due = true;
 }
 
+static bool
+could_move(const struct healthd *h, const struct local_service *s)
+{
+	return (shareable_service(&h->local, s) &&
+		!own_host_is(h->daemon->config, s->service.address));
+}
+
+/* Hold back the pushes of all instances that could move, or release them. */
+static void
+pushes_hold(struct healthd *h, bool is_held)
+{
+	struct instant until = instant_add(instant_now(), MOVE_DEADLINE);
+	struct local *l = &h->local;
+
+	h->shared.move.holds_pushes = is_held;
+	for (size_t i = 0; i < l->services.count; i++) {
+		const struct local_service *s = (void *)l->services.rows[i];
+		struct row *held = table_find(&l->deferred_services, s->row.id);
+
+		if (is_held && could_move(h, s))
+			deferral_begin(
+			    l, &l->deferred_services, s->row.id, until);
+		else if (!is_held && held != NULL)
+			deferral_end(l, (struct deferral *)held);
+	}
+}
+
 static void
 pass_end(struct healthd *h)
 {
 	struct shared_move *m = &h->shared.move;
 
 	m->is_in_pass = false;
+	/* A pass that has changed the table may have skipped rows. */
+	if (m->holds_pushes && m->changes == h->local.service_changes)
+		pushes_hold(h, false);
 	if (m->stuck > 0)
 		condition_raise(FAULT_SHARING_PARTIAL,
 		    "%zu of its instances could not move", m->stuck);
@@ -207,8 +238,7 @@ hand_over_next(struct healthd *h)
 			    .op = SLICE("adopt"), .server = l->config.node } };
 		struct arena arena = { 0 };
 
-		if (!shareable_service(l, s) ||
-		    own_host_is(h->daemon->config, s->service.address))
+		if (!could_move(h, s))
 			continue;
 		shareable_of_service(l, s, &arena, &request.entry);
 		move_begin(h, s->row.id);
@@ -367,6 +397,8 @@ on_sharing(struct daemon *d, struct call *call UNUSED, const void *request)
 
 	h->shared.mode = q->sharing <= SHARING_ENDING ? (enum sharing)q->sharing
 						      : SHARING_ON;
+	if (!h->shared.is_told && h->shared.mode != SHARING_OFF)
+		pushes_hold(h, true);
 	h->shared.is_told = true;
 	h->shared.move.is_in_pass = false;
 	h->shared.move.is_due = true;

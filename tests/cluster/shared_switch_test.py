@@ -227,5 +227,29 @@ def crash(f):
             soon(lambda: sorted(get(server, "agent/services")), sorted(names))
 
 
+def left_files(f):
+    """files that a crash has left of moved instances put no copy into the catalog"""
+    (server,) = servers = sharing.start(f, 1, shared=False)
+    names = [f"w{number}" for number in range(20)]
+    for name in names:
+        register(server, beating(name))
+    wait_until_moved(servers, [(name, "s1") for name in names])
+    folders = [*Path(server.data).rglob("services"), *Path(server.data).rglob("checks")]
+    files = [file for folder in folders for file in folder.iterdir() if file.is_file()]
+    kept = {file: Path(f.folder, f"kept{number}") for number, file in enumerate(files)}
+    for file, copy in kept.items():
+        copy.hardlink_to(file)
+    switch(server, True)
+    wait_until_moved(servers, [(name, NODE) for name in names])
+    soon(lambda: own_files(server), [])
+    for file, copy in kept.items():
+        file.hardlink_to(copy)
+        copy.unlink()
+    with Watcher(servers, []):
+        views.restart(server, "healthd", signal.SIGKILL)
+        soon(lambda: own_files(server), [])
+    same(sorted(places(server)), sorted((name, NODE) for name in names))
+
+
 if __name__ == "__main__":
-    run_cases(by_restart, obstacles, by_reload, crash, lost_token)
+    run_cases(by_restart, obstacles, by_reload, crash, left_files, lost_token)
