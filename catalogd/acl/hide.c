@@ -361,6 +361,13 @@ hide_rows(const struct call *call, void *reply)
 #undef X
 }
 
+static bool
+is_of_keys(enum method method)
+{
+	return (method == METHOD_KVS_Get || method == METHOD_KVS_List ||
+		method == METHOD_KVS_ListKeys);
+}
+
 bool
 hide_sees_scope(const struct call *call, const void *request)
 {
@@ -369,28 +376,52 @@ hide_sees_scope(const struct call *call, const void *request)
 
 	if (caller == NULL || !scope_of(call->method, request, &scope))
 		return (false);
-	if (call->method == METHOD_KVS_Get)
+	if (is_of_keys(call->method))
 		return (rights_allow_prefix(
 		    caller->rights, RESOURCE_KEY, scope, ACCESS_READ));
-	return (sees(call, RESOURCE_SERVICE, scope) &&
-		rights_allow_all(caller->rights, RESOURCE_NODE, ACCESS_READ));
+	if (!rights_allow_all(caller->rights, RESOURCE_NODE, ACCESS_READ))
+		return (false);
+	if (scope.size > 0)
+		return (sees(call, RESOURCE_SERVICE, scope));
+	return (
+	    call->method == METHOD_Catalog_ListNodes ||
+	    rights_allow_all(caller->rights, RESOURCE_SERVICE, ACCESS_READ));
 }
 
+/* Returns whether all rows of a reply about one service spell its name so. */
+static bool
+has_one_spelling(enum method method, const void *reply, struct slice name)
+{
+	const struct indexed_check_service_nodes *health = reply;
+	const struct indexed_service_nodes *catalog = reply;
+	const struct indexed_health_checks *of = reply;
+	bool is_same = true;
+
+	if (method == METHOD_Health_ServiceNodes)
+		for (size_t i = 0; i < health->nodes.count; i++)
+			is_same &= slice_equal(
+			    health->nodes.items[i].service->service, name);
+	else if (method == METHOD_Catalog_ServiceNodes)
+		for (size_t i = 0; i < catalog->service_nodes.count; i++)
+			is_same &= slice_equal(
+			    catalog->service_nodes.items[i].service_name, name);
+	else
+		for (size_t i = 0; i < of->health_checks.count; i++)
+			is_same &= slice_equal(
+			    of->health_checks.items[i].service_name, name);
+	return (is_same);
+}
+
+/* To the rules, a name in another case is another service. */
 bool
 hide_is_needless(
     const struct call *call, const void *request, const void *reply)
 {
-	const struct service_specific_request *q = request;
-	const struct indexed_check_service_nodes *r = reply;
+	struct slice scope;
 
-	if (!hide_sees_scope(call, request))
+	if (!hide_sees_scope(call, request) ||
+	    !scope_of(call->method, request, &scope))
 		return (false);
-	if (call->method == METHOD_KVS_Get)
-		return (true);
-	/* To the rules, a name in another case is another service. */
-	for (size_t i = 0; i < r->nodes.count; i++)
-		if (!slice_equal(
-			r->nodes.items[i].service->service, q->service_name))
-			return (false);
-	return (true);
+	return (is_of_keys(call->method) || scope.size == 0 ||
+		has_one_spelling(call->method, reply, scope));
 }

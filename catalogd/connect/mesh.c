@@ -1,8 +1,10 @@
 /* The instances of a service in the mesh; see mesh.h. */
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/core/derived.h"
 #include "catalogd/core/entries.h"
 #include "catalogd/core/index.h"
+#include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
 #include "common/model/entry.h"
 #include "gateway.h"
@@ -11,22 +13,56 @@
 /* --- Reading. --- */
 
 static void
-instances_add(struct view *v, enum order order, struct slice name,
-    struct mesh_instances *to)
+instance_add(struct view *v, const struct row *row, struct mesh_instances *to)
 {
-	struct slice prefix = KEY(v->arena, name), last = SLICE("");
+	to->items = view_grow(
+	    v, to->items, to->count, &to->room, sizeof(struct service_row *));
+	to->items[to->count++] = SERVICE_OF(row);
+}
+
+/* Add the proxies and the native instances. The index does not come from their
+ * rows, so that all ranges of the list have the same. */
+static void
+proxies_add(struct view *v, const struct service_specific_request *q,
+    bool with_floor, struct mesh_instances *to)
+{
+	struct slice name = q->service_name;
+	struct walk walk = { LIST_MESH, ORDER_SERVICES_IN_MESH,
+		KEY(v->arena, name) };
+	bool is_there = false;
 	struct row *row;
 
-	STATE_EACH(v->state, order, prefix, row) {
-		const struct service_row *service = SERVICE_OF(row);
+	view_expect_near(v, &q->source);
+	WALK_EACH(&walk, v, row)
+		instance_add(v, row, to);
+	STATE_EACH(v->state, ORDER_MESH_NAMES, walk.prefix, row) {
+		is_there = true;
+		view_raise(v,
+		    index_of_service(v->state, derived_name(row), true, true));
+	}
+	/* Whether a floor keeps a sidecar depends on the instance behind it. */
+	if (is_there && with_floor &&
+	    safeguard_floor(v->state, v->arena, name) > 0)
+		view_raise(v,
+		    index_of_service(v->state, name,
+			service_name_is_there(v->state, v->arena, name), true));
+}
 
-		to->items = view_grow(v, to->items, to->count, &to->room,
-		    sizeof(struct service_row *));
-		to->items[to->count++] = service;
-		if (!slice_equal(service->name, last))
-			view_raise(v, index_of_service(
-					  v->state, service->name, true, true));
-		last = service->name;
+/* The instances of gateways end the list, so only its last range has them. */
+static void
+gateway_add(struct view *v, struct slice name, struct mesh_instances *to)
+{
+	struct slice prefix = KEY(v->arena, name);
+	struct row *row;
+
+	if (state_first(v->state, ORDER_SERVICES_BY_NAME, prefix) != NULL)
+		view_raise(v, index_of_service(v->state, name, true, true));
+	if (v->range.kind != LIST_NONE &&
+	    (v->range.until.size > 0 || v->range.rest.size > 0))
+		return;
+	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, prefix, row) {
+		instance_add(v, row, to);
+		v->range.count++;
 	}
 }
 
@@ -42,13 +78,13 @@ gateways_add(struct view *v, enum entry_kind kind, struct slice service,
 	for (size_t i = 0; i < prefixes.count; i++)
 		STATE_EACH(v->state, ORDER_ENTRIES, prefixes.items[i], row)
 			if (gateway_leads_to(v, ENTRY_OF(row), service))
-				instances_add(v, ORDER_SERVICES_BY_NAME,
-				    ENTRY_OF(row)->name, to);
+				gateway_add(v, ENTRY_OF(row)->name, to);
 	view_raise(v, index_of(v->state, INDEX_GATEWAYS));
 }
 
 struct mesh_instances
-mesh_find(struct view *v, const struct service_specific_request *q)
+mesh_find(
+    struct view *v, const struct service_specific_request *q, bool with_floor)
 {
 	struct slice name = q->service_name;
 	unsigned kind = q->connect ? WATCH_MESH : WATCH_INGRESS;
@@ -66,7 +102,7 @@ mesh_find(struct view *v, const struct service_specific_request *q)
 	    !judge_allows(v->call, RESOURCE_SERVICE, name, ACCESS_READ))
 		return (found);
 	if (q->connect)
-		instances_add(v, ORDER_SERVICES_IN_MESH, name, &found);
+		proxies_add(v, q, with_floor, &found);
 	gateways_add(
 	    v, q->connect ? ENTRY_TERMINATING : ENTRY_INGRESS, name, &found);
 	view_raise(v, index_of(v->state, INDEX_EXTINCTION));

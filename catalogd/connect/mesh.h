@@ -20,9 +20,9 @@ struct mesh_instances {
 
 /* Returns the instances for a request with Connect or Ingress, and sets the
  * index of the view and what it depends on. A caller that may not read the
- * service gets none. */
+ * service gets none. `with_floor` says that the reply will show floors. */
 struct mesh_instances mesh_find(
-    struct view *, const struct service_specific_request *);
+    struct view *, const struct service_specific_request *, bool with_floor);
 /* Wake the requests that the entry just applied concerns. */
 void mesh_notify(struct catalogd *);
 

@@ -5,6 +5,7 @@
 #include "common/model/entry.h"
 #include "derived.h"
 #include "node.h"
+#include "service.h"
 
 /* --- Checks by status. --- */
 
@@ -171,6 +172,21 @@ service_change(struct state *s, const struct row *old, struct row *new)
 		instance_count(s, SERVICE_OF(new), 1);
 	if (old != NULL)
 		instance_count(s, SERVICE_OF(old), -1);
+}
+
+/* Count an instance under the service to which it leads in the mesh, if any. */
+static void
+mesh_count(struct state *s, const struct row *row, int step)
+{
+	struct slice destination = service_mesh_key(row);
+	struct buf key = { 0 };
+
+	if (destination.size == 0)
+		return;
+	buf_put_slice(&key, destination);
+	buf_put_slice(&key, SERVICE_OF(row)->name);
+	key_count(&s->orders[ORDER_MESH_NAMES], buf_slice(&key), step);
+	buf_deinit(&key);
 }
 
 /* --- Links. --- */
@@ -351,6 +367,8 @@ derived_change(struct state *s, const struct row *old, struct row *new)
 		break;
 	case TABLE_SERVICES:
 		service_change(s, old, new);
+		mesh_count(s, new, 1);
+		mesh_count(s, old, -1);
 		links_change(&s->orders[ORDER_SERVICES_AT], old, new);
 		break;
 	case TABLE_CHECKS:

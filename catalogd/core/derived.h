@@ -41,7 +41,8 @@ void derived_change(struct state *, const struct row *old, struct row *new);
  * nearly all, it is ORDER_CHECKS itself. */
 enum order derived_order_of_status(struct slice status);
 
-/* Returns the name in a row of ORDER_SERVICE_NAMES, as it was registered. */
+/* Returns the name in a row of ORDER_SERVICE_NAMES or ORDER_MESH_NAMES, as it
+ * was registered. */
 struct slice derived_name(const struct row *name);
 
 typedef void derived_text_fn(void *arg, struct slice text);

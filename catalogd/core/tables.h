@@ -124,6 +124,7 @@ enum order {
 	ORDER_SESSIONS_OF_CHECK, /* links, by KEY(node, id) of each check */
 	ORDER_TOKENS_OF_METHOD,	 /* links, by KEY(auth method) */
 	ORDER_ENTRY_LINKS,	 /* linked service, kind, name; counters */
+	ORDER_MESH_NAMES,	 /* destination, bytes of the name; counters */
 
 	ORDER_LATEST,  /* bytes of a key; its newest change */
 	ORDER_CHANGES, /* index, sequence; one for each track */

@@ -84,6 +84,27 @@ lru_count(struct cache_entry *e, enum lru_class class)
 	lru_measure(e->owner);
 }
 
+/* Count the view to which the memory of a shared mirror has passed. */
+static void
+heir_count(struct mirror_user *heir)
+{
+	struct cache_entry *e;
+
+	if (heir == NULL)
+		return;
+	e = (void *)((char *)heir - offsetof(struct cache_entry, copy));
+	lru_count(e, e->class);
+}
+
+/* Names that do not exist are expected to overflow their share. */
+static void
+lack_note(struct follower *w, enum lru_class class)
+{
+	if (class != LRU_EMPTY)
+		cache_warning_note(
+		    &w->full, w->owner->daemon->loop, "views", w->bytes_max);
+}
+
 /* Returns a class in which a view must end, or LRU_COUNT. */
 static enum lru_class
 lru_overfull(const struct follower *w, enum lru_class grown)
@@ -141,13 +162,16 @@ room_make(struct cache_entry *e)
 	enum lru_class class;
 
 	lru_count(e, e->class);
-	if (e->bytes > w->bytes_max)
+	if (e->bytes > w->bytes_max) {
+		lack_note(w, e->class);
 		return (false);
+	}
 	while ((class = lru_overfull(w, e->class)) != LRU_COUNT) {
 		struct lru *lru = &w->lru[class];
 		struct cache_entry *old =
 		    is_all_in_use[class] ? NULL : lru_victim(lru, e);
 
+		lack_note(w, class);
 		if (old == NULL && !has_precedence(e, class))
 			return (false);
 		is_all_in_use[class] = old == NULL;
@@ -250,8 +274,11 @@ cache_invalidate(struct cache_entry *e)
 void
 cache_clear(struct cache_entry *e, bool is_bypassed)
 {
+	struct mirror_user *heir = mirror_heir(&e->copy);
+
 	arena_deinit(&e->view.arena);
-	mirror_deinit(&e->copy);
+	mirror_leave(&e->copy, &e->owner->mirrors);
+	heir_count(heir);
 	buf_deinit(&e->forwarded);
 	lru_count(e, is_bypassed ? LRU_EMPTY : LRU_LOADING);
 	cache_invalidate(e);
@@ -313,10 +340,10 @@ has_rows(struct slice reply)
 static enum lru_class
 class_of(const struct cache_entry *e)
 {
-	if (!has_rows(buf_slice(&e->copy.reply)))
+	if (!has_rows(mirror_reply(&e->copy)))
 		return (LRU_EMPTY);
 	if (followed_is_list(method_of(e)) &&
-	    e->copy.reply.size > VIEW_LARGE_BYTES)
+	    mirror_reply(&e->copy).size > VIEW_LARGE_BYTES)
 		return (LRU_LISTS);
 	return ((enum lru_class)followed_realm(method_of(e)));
 }
@@ -343,15 +370,20 @@ static bool
 content_apply(
     struct cache_entry *e, const struct version_vector *t, struct slice content)
 {
+	struct mirror_user *heir = mirror_heir(&e->copy);
 	struct reader in = reader(content);
+	bool is_applied;
 
 	if (unpack_peek(&in) == TOKEN_NIL)
-		return (e->copy.reply.size > 0 &&
+		return (mirror_reply(&e->copy).size > 0 &&
 			slice_equal(t->digest, e->view.vector.digest));
 	/* Views share buckets, and a first reply has no cached answers. */
-	if (e->copy.reply.size > 0)
+	if (mirror_reply(&e->copy).size > 0)
 		cache_invalidate(e);
-	return (mirror_update(&e->copy, content, t->digest));
+	is_applied =
+	    mirror_update(&e->copy, &e->owner->mirrors, content, t->digest);
+	heir_count(heir);
+	return (is_applied);
 }
 
 /* Returns the event that tells the core whether the reply was applied. */
@@ -368,7 +400,7 @@ reply_apply(struct cache_entry *e, const struct accepted_reply *reply)
 	if (reply->vector->applied >= e->view.forwarded_index)
 		buf_deinit(&e->forwarded);
 	lru_count(e, class_of(e));
-	in.size = e->copy.reply.size;
+	in.size = mirror_reply(&e->copy).size;
 	in.is_fleeting = e->view.state == VIEW_LOADING &&
 			 e->class == LRU_EMPTY && e->read_count == 1 &&
 			 !missed_note(e->owner, buf_slice(&e->name));
@@ -469,6 +501,7 @@ cache_init(struct follower *w)
 	w->bytes_max =
 	    cache_room(w->owner->daemon->config, memory_limit().bytes).views;
 	tree_init(&w->entries);
+	TAILQ_INIT(&w->postponed);
 	for (enum lru_class i = 0; i < LRU_COUNT; i++)
 		TAILQ_INIT(&w->lru[i].list);
 }

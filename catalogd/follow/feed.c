@@ -1,6 +1,7 @@
 /* Holds and answers the subscriptions of client agents; see feed.h. */
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "catalogd/acl/hide.h"
 #include "catalogd/catalogd.h"
@@ -23,9 +24,13 @@
 #define SWEEP_PAUSE_S 0.005
 /* So many scans begin at once in a turn. Further ones wait in `due`. */
 #define SCANS_AT_ONCE 16
-/* Large replies wait while raftd has this much to fetch. */
-#define LARGE_BYTES ((size_t)64 * 1024)
-#define UNSENT_MAX  ((size_t)16 * 1024 * 1024)
+/* Large answers wait while their edge has this much to fetch, or less if the
+ * memory is small. */
+#define UNSENT_MAX ((size_t)16 * 1024 * 1024)
+/* A view that has been idle for less may only be between two calls. */
+#define IDLE_FROM SECONDS(1)
+/* New views leave one in so many bytes for the growth of the others. */
+#define GROWTH_SHARE 16
 
 /* The subscriptions of one token. */
 struct bearers {
@@ -45,8 +50,9 @@ struct subscription {
 	const void *request;
 	struct shared_view *view; /* lent */
 	struct view_options options;
-	uint64_t needed; /* an answer must show this entry */
-	bool is_late;	 /* MIN_INDEX_WAIT is over */
+	struct borrowing borrowing; /* zeroed for the call of a client */
+	uint64_t needed;	    /* an answer must show this entry */
+	bool is_late;		    /* MIN_INDEX_WAIT is over */
 	struct instant until;
 	ev_timer timer;
 };
@@ -56,6 +62,12 @@ static void place(struct subscription *);
 
 /* --- Shared views. --- */
 
+static size_t
+feed_size(const struct feed *feed)
+{
+	return (feed->bytes + feed->lists.pool.bytes);
+}
+
 static void
 view_count(struct shared_view *v, size_t size)
 {
@@ -63,7 +75,7 @@ view_count(struct shared_view *v, size_t size)
 
 	feed->bytes += size - v->size;
 	v->size = size;
-	metrics_add(METRIC_views_fed_bytes, (double)feed->bytes);
+	metrics_add(METRIC_views_fed_bytes, (double)feed_size(feed));
 }
 
 static void
@@ -99,11 +111,88 @@ view_schedule(struct shared_view *v)
 }
 
 static void
+view_linger(struct shared_view *v)
+{
+	double kept =
+	    duration_seconds(instant_since(v->kept_until, instant_now()));
+
+	view_set_timer(v, MAX(kept, 0) + LINGER_S);
+}
+
+static void
+idle_leave(struct shared_view *v)
+{
+	if (v->idle_since.ns != 0)
+		TAILQ_REMOVE(&v->owner->feed.idle, v, among_idle);
+	v->idle_since.ns = 0;
+}
+
+static void
 view_release(struct shared_view *v)
 {
 	assert(v->users > 0);
-	if (--v->users == 0 && !v->is_scheduled)
-		view_set_timer(v, LINGER_S);
+	if (--v->users > 0)
+		return;
+	v->idle_since = instant_now();
+	TAILQ_INSERT_TAIL(&v->owner->feed.idle, v, among_idle);
+	if (!v->is_scheduled)
+		view_linger(v);
+}
+
+static void
+view_free(struct shared_view *v)
+{
+	assert(!v->is_scheduled);
+	ev_timer_stop(v->owner->daemon->loop, &v->timer);
+	idle_leave(v);
+	tree_remove(&v->owner->feed.views, &v->link);
+	shared_deinit(v);
+	view_count(v, 0);
+	free(v);
+}
+
+/* End idle views until the feed can grow by so many bytes. Returns false if it
+ * cannot. */
+static bool
+room_make(struct catalogd *c, size_t growth, bool is_for_new)
+{
+	struct feed *feed = &c->feed;
+	size_t most =
+	    feed->bytes_max - (is_for_new ? feed->bytes_max / GROWTH_SHARE : 0);
+	struct shared_view *v;
+
+	while (growth <= most && feed_size(feed) + growth > most &&
+	       (v = TAILQ_FIRST(&feed->idle)) != NULL && !v->is_scheduled &&
+	       instant_since(instant_now(), v->idle_since).ns > IDLE_FROM.ns)
+		view_free(v);
+	if (feed_size(feed) + growth <= most)
+		return (true);
+	cache_warning_note(
+	    &feed->full, c->daemon->loop, "fed views", feed->bytes_max);
+	return (false);
+}
+
+static bool
+may_grow(struct shared_view *v, size_t growth)
+{
+	return (
+	    growth == 0 || room_make(v->owner, growth, v->reply.now.size == 0));
+}
+
+static bool
+is_borrower(const struct subscription *s)
+{
+	return (s->borrowing.on_lent != NULL);
+}
+
+/* End a call that has left the feed. A borrower scans the list itself. */
+static void
+refuse(struct subscription *s, struct slice why)
+{
+	if (is_borrower(s))
+		s->borrowing.on_lent(s->borrowing.arg, NULL);
+	else
+		call_fail_text(s->call, why);
 }
 
 static void
@@ -247,7 +336,7 @@ on_scanned(struct shared_view *v, struct slice refusal)
 	if (refusal.size == 0)
 		list_each(&v->pending, v->is_split ? reenter : place);
 	if (refusal.size > 0)
-		call_fail_text(s->call, refusal);
+		refuse(s, refusal);
 	else
 		enter(s);
 	view_schedule(v);
@@ -258,7 +347,8 @@ on_scanned(struct shared_view *v, struct slice refusal)
 static void
 view_tend(struct shared_view *v)
 {
-	static const struct shared_use use = { on_change, on_scanned };
+	static const struct shared_use use = { on_change, may_grow,
+		on_scanned };
 	struct subscription *s = view_next_scanner(v);
 	bool was_scheduled = v->is_scheduled;
 
@@ -269,13 +359,9 @@ view_tend(struct shared_view *v)
 		v->begun = instant_now();
 		shared_scan(v, &use, s->call, s->request);
 	} else if (v->users == 0 && was_scheduled)
-		view_set_timer(v, LINGER_S);
-	else if (v->users == 0) {
-		tree_remove(&v->owner->feed.views, &v->link);
-		view_count(v, 0);
-		shared_deinit(v);
-		free(v);
-	}
+		view_linger(v);
+	else if (v->users == 0)
+		view_free(v);
 }
 
 /* A client that moves to this server can bring thousands of new views. Their
@@ -314,30 +400,38 @@ due_turn(struct catalogd *c)
 	daemon_turn_again(c->daemon);
 }
 
-/* Returns the view for these rights, or NULL if there is no room for it. With
- * `is_open` the view is for all tokens that may read its whole scope. */
+/* Returns the view for the rights of a call, or NULL, and leaves its name in
+ * the feed. With `is_open` the view is for all tokens that may read its whole
+ * scope. */
 static struct shared_view *
-view_get(struct subscription *s, bool is_open)
+view_find(struct catalogd *c, const struct call *call, const void *request,
+    bool is_open)
 {
-	struct catalogd *c = s->owner;
-	struct identity *holder = is_open ? NULL : judge_hold_caller(s->call);
-	uintptr_t rights = holder != NULL ? (uintptr_t)holder->rights : is_open;
+	const struct identity *caller = is_open ? NULL : judge_caller(call);
+	uintptr_t rights = caller != NULL ? (uintptr_t)caller->rights : is_open;
 	struct buf *name = &c->feed.name;
-	struct shared_view *v;
 
 	buf_reset(name);
 	buf_put(name, &rights, sizeof(rights));
 	/* Another token may have the rights of the anonymous one. */
-	buf_put_u8(name, !is_open && hide_is_told(s->call));
-	followed_put_name(c, s->call->method, s->request, SLICE(""), name);
-	v = (void *)tree_find(&c->feed.views, buf_slice(name));
-	if (v != NULL || c->feed.bytes > c->feed.bytes_max) {
-		identity_release(holder);
+	buf_put_u8(name, !is_open && hide_is_told(call));
+	followed_put_name(c, call->method, request, SLICE(""), name);
+	return ((void *)tree_find(&c->feed.views, buf_slice(name)));
+}
+
+/* The same, but makes the view if there is room for it. */
+static struct shared_view *
+view_get(struct subscription *s, bool is_open)
+{
+	struct catalogd *c = s->owner;
+	struct shared_view *v = view_find(c, s->call, s->request, is_open);
+	const struct buf *name = &c->feed.name;
+
+	if (v != NULL || !room_make(c, sizeof(*v), true))
 		return (v);
-	}
 	v = xcalloc(1, sizeof(*v));
 	v->owner = c;
-	v->holder = holder;
+	v->holder = is_open ? NULL : judge_hold_caller(s->call);
 	v->is_open = is_open;
 	buf_put_slice(&v->name, buf_slice(name));
 	v->link.key = buf_slice(&v->name);
@@ -408,13 +502,18 @@ place(struct subscription *s)
 		 v->vector.applied < s->options.min_index ||
 		 (!is_known && v->vector.applied < s->needed))
 		list_enter(s, &v->pending);
-	else if (v->reply.now.size > LARGE_BYTES &&
-		 shared_is_whole(v, s->options.digest))
+	else if (shared_content_size(v, s->options.digest) <= FEED_LARGE_BYTES)
+		list_enter(s, &feed->ready);
+	else if (edge_peer(s->call->edge) == DAEMON_raftd)
 		list_enter(s, &feed->large);
 	else
-		list_enter(s, &feed->ready);
+		list_enter(s, &feed->large_local);
 	assert(s->list == &v->pending || v->reply.now.size > 0);
 	view_schedule(v);
+	/* A borrower would not have waited for a scan of its own. */
+	if (is_borrower(s) && s->list == &v->pending && v->is_scheduled &&
+	    ev_is_active(&v->timer))
+		view_set_timer(v, 0);
 }
 
 static void
@@ -433,12 +532,11 @@ enter(struct subscription *s)
 	s->view = view_get(s, is_open);
 	if (s->view != NULL && s->view->is_split)
 		s->view = view_get(s, false);
-	if (s->view == NULL) {
-		call_fail(s->call,
-		    VIEW_REFUSED "all views of this server exceed %zu MiB",
-		    feed->bytes_max >> 20);
+	if (s->view == NULL || (is_borrower(s) && s->view->has_no_room)) {
+		refuse(s, SLICE(SHARED_NO_ROOM));
 		return;
 	}
+	idle_leave(s->view);
 	s->view->users++;
 	bearers_enter(s);
 	TAILQ_INSERT_TAIL(&feed->all, s, among_all);
@@ -548,6 +646,41 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 	reauthorize(s);
 }
 
+static struct subscription *
+subscription_new(struct catalogd *c, struct call *call, const void *request)
+{
+	struct subscription *s = arena_alloc(&call->arena, sizeof(*s));
+
+	*s = (struct subscription){ .owner = c,
+		.call = call,
+		.request = request,
+		.needed = c->applied,
+		.until = INSTANT_NEVER };
+	ev_timer_init(&s->timer, on_timer, 0, 0);
+	s->timer.data = s;
+	call->user_data = s;
+	return (s);
+}
+
+bool
+feed_has(struct catalogd *c, struct call *call, const void *request)
+{
+	return (!RB_EMPTY(&c->feed.views) &&
+		view_find(c, call, request, hide_sees_scope(call, request)) !=
+		    NULL);
+}
+
+void
+feed_borrow(struct catalogd *c, struct call *call, const void *request,
+    struct borrowing borrowing)
+{
+	struct subscription *s = subscription_new(c, call, request);
+
+	s->borrowing = borrowing;
+	s->options.digest = borrowing.digest;
+	enter(s);
+}
+
 void
 feed_call(struct catalogd *c, struct call *call, const void *request,
     const struct view_options *options)
@@ -565,18 +698,10 @@ feed_call(struct catalogd *c, struct call *call, const void *request,
 		    FEED_CALLS_MAX);
 		return;
 	}
-	s = arena_alloc(&call->arena, sizeof(*s));
-	*s = (struct subscription){ .owner = c,
-		.call = call,
-		.request = request,
-		.options = *options,
-		.needed = c->applied,
-		.until = options->waits
-			     ? instant_add(call->begun, watch_wait_of(query))
-			     : INSTANT_NEVER };
-	ev_timer_init(&s->timer, on_timer, 0, 0);
-	s->timer.data = s;
-	call->user_data = s;
+	s = subscription_new(c, call, request);
+	s->options = *options;
+	if (options->waits)
+		s->until = instant_add(call->begun, watch_wait_of(query));
 	enter(s);
 }
 
@@ -600,6 +725,19 @@ vector_complete(const struct subscription *s, struct version_vector *t)
 }
 
 static void
+lend(struct subscription *s)
+{
+	struct shared_view *v = s->view;
+	struct instant until = instant_add(instant_now(), s->borrowing.keep);
+
+	if (instant_before(v->kept_until, until))
+		v->kept_until = until;
+	leave(s);
+	shared_renew(v);
+	s->borrowing.on_lent(s->borrowing.arg, v);
+}
+
+static void
 answer(struct subscription *s)
 {
 	const struct shared_view *v = s->view;
@@ -610,6 +748,10 @@ answer(struct subscription *s)
 	assert(v->scanner != s);
 	if (!still_has_rights(s))
 		return;
+	if (is_borrower(s)) {
+		lend(s);
+		return;
+	}
 	if (is_behind(s)) {
 		vector = (struct version_vector){ .is_behind = true };
 		role_meta(s->owner, &vector.meta);
@@ -633,19 +775,32 @@ answer(struct subscription *s)
 	call_answer_buf(s->call, &reply, 0);
 }
 
+bool
+feed_has_room(
+    const struct catalogd *c, const struct edge *edge, size_t promised)
+{
+	return (edge_offered_bytes(edge) + edge_queue_size(edge) + promised <=
+		c->feed.unsent_max);
+}
+
+static struct subscription *
+large_next(const struct subscriptions *list)
+{
+	struct subscription *s = TAILQ_FIRST(list);
+
+	return (
+	    s != NULL && feed_has_room(s->owner, s->call->edge, 0) ? s : NULL);
+}
+
 /* Returns the next call to answer, or NULL. */
 static struct subscription *
 ready_next(const struct feed *feed)
 {
-	struct subscription *s = TAILQ_FIRST(&feed->large);
+	struct subscription *s = TAILQ_FIRST(&feed->ready);
 
-	if (!TAILQ_EMPTY(&feed->ready))
-		return (TAILQ_FIRST(&feed->ready));
-	if (s == NULL ||
-	    edge_offered_bytes(s->call->edge) + edge_queue_size(s->call->edge) >
-		UNSENT_MAX)
-		return (NULL);
-	return (s);
+	if (s == NULL)
+		s = large_next(&feed->large);
+	return (s != NULL ? s : large_next(&feed->large_local));
 }
 
 static void
@@ -689,10 +844,13 @@ feed_turn(struct catalogd *c)
 void
 feed_init(struct catalogd *c)
 {
+	struct cache_room room =
+	    cache_room(c->daemon->config, memory_limit().bytes);
 	struct feed *feed = &c->feed;
 
-	feed->bytes_max =
-	    cache_room(c->daemon->config, memory_limit().bytes).feed;
+	feed->bytes_max = room.feed;
+	feed->unsent_max = MIN(room.transit, UNSENT_MAX);
+	TAILQ_INIT(&feed->idle);
 	tree_init(&feed->views);
 	TAILQ_INIT(&feed->all);
 	idmap_init(&feed->by_token);
@@ -700,6 +858,7 @@ feed_init(struct catalogd *c)
 	TAILQ_INIT(&feed->ahead);
 	TAILQ_INIT(&feed->ready);
 	TAILQ_INIT(&feed->large);
+	TAILQ_INIT(&feed->large_local);
 	ev_timer_init(&feed->sweep, on_sweep, 0, SWEEP_PAUSE_S);
 	feed->sweep.data = feed;
 }

@@ -17,6 +17,7 @@
 #include "catalogd/core/tree.h"
 #include "catalogd/follow/core/effects.h"
 #include "client.h"
+#include "common/daemon/cache_warning.h"
 #include "mirror.h"
 
 /* Each class of views has its own LRU list. If memory is short, a view with an
@@ -43,7 +44,7 @@ struct cache_entry {
 	size_t bytes; /* as counted in its class */
 	uint64_t read_count;
 	uint32_t bucket; /* raised when a reply changes or ends */
-	struct mirror copy;
+	struct mirror_user copy;
 	struct buf forwarded; /* the reply of forwarded_keep() */
 	ev_timer timer;
 };
@@ -59,6 +60,12 @@ struct follower {
 	struct tree entries;
 	struct lru lru[LRU_COUNT];
 	size_t bytes_max;
+	struct cache_warning full;
+	struct idmap mirrors; /* by their digests */
+	/* Calls whose large answers wait until httpd has fetched others, and
+	 * the bytes that are set aside for those whose turn has come. */
+	TAILQ_HEAD(, waiting_call) postponed;
+	size_t reserved;
 	/* Owned; hashes of names whose first reply was empty, or NULL. */
 	uint32_t *missed;
 	struct cache_entry *grown; /* lent; may need room after this event */
@@ -143,9 +150,8 @@ void reads_answer(struct waiting_read *, const struct view_answer *);
 void reads_pass_on(struct waiting_read *, bool is_hopeless);
 void reads_fail(struct waiting_read *, struct slice why);
 void reads_call_confirmation(struct follower *, struct confirmation *);
-/* Append a reply with other values for KnownLeader and LastContact. */
-void reads_put_aged(
-    struct buf *out, struct slice reply, bool has_leader, struct duration age);
+/* End of turn: take up the postponed reads for which there is room now. */
+void reads_turn(struct follower *);
 
 /* --- forwarded.c --- */
 

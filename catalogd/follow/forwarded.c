@@ -122,6 +122,8 @@ forwarded_mark(struct catalogd *c, struct call *call, const void *request,
 	options.min_index = forwarded_begin(&c->follower->core, r,
 	    read_mode_of(followed_options(c, call->method, request)),
 	    followed_realm(call->method), instant_now());
+	/* A client may keep the reply beside a view, so it needs all of it. */
+	options.patches = c->daemon->config->is_server && r->mode != READ_STALE;
 	view_options_put(&options, call->body, &body);
 	call->body = arena_take(&call->arena, &body);
 	return (true);
@@ -181,7 +183,7 @@ forwarded_answer(struct catalogd *c, struct call *call, const void *request,
 			cache_keep_forwarded(e, content);
 		}
 		if (forwarded_may_lack_write(f, r, &t)) {
-			reads_put_aged(
+			vector_put_aged(
 			    &reply, content, false, t.meta.last_contact);
 			call_answer_buf(call, &reply, 0);
 			return (FORWARDED_PASS);

@@ -17,6 +17,10 @@ struct waiting_call {
 	struct instant until;
 	ev_timer timer;
 	bool is_timer_early; /* it expires before `until`; see timer_start() */
+	TAILQ_ENTRY(waiting_call) among_postponed;
+	size_t size; /* of the answer that was postponed */
+	bool
+	    has_turn; /* that size is reserved, and it is not postponed again */
 };
 
 /* --- The ends of a read. --- */
@@ -27,6 +31,8 @@ release(struct waiting_read *r)
 	struct waiting_call *w = (struct waiting_call *)r;
 
 	ev_timer_stop(w->owner->owner->daemon->loop, &w->timer);
+	if (w->has_turn)
+		w->owner->reserved -= w->size;
 	w->call->on_cancel = NULL;
 	return (w);
 }
@@ -71,30 +77,36 @@ reads_fail(struct waiting_read *r, struct slice why)
 	call_fail_text(release(r)->call, why);
 }
 
-void
-reads_put_aged(
-    struct buf *out, struct slice reply, bool has_leader, struct duration age)
+static void
+on_postponed_cancel(struct call *call)
 {
-	struct reader in = reader(reply);
-	size_t count = unpack_map(&in), found = 0;
+	struct waiting_call *w = call->user_data;
 
-	buf_reserve(out, reply.size + sizeof(age));
-	pack_map(out, count);
-	for (; count > 0 && found < 2 && !in.has_failed; count--) {
-		struct slice name = unpack_raw(&in), value = unpack_object(&in);
+	TAILQ_REMOVE(&w->owner->postponed, w, among_postponed);
+}
 
-		pack_raw(out, name);
-		found++;
-		if (slice_is(name, "KnownLeader"))
-			pack_bool(out, has_leader);
-		else if (slice_is(name, "LastContact"))
-			pack_int(out, age.ns);
-		else {
-			buf_put_slice(out, value);
-			found--;
-		}
-	}
-	buf_put_slice(out, in.rest);
+static bool
+has_room(const struct follower *f, const struct call *call)
+{
+	return (feed_has_room(f->owner, call->edge, f->reserved));
+}
+
+/* Let a large answer wait while httpd has others to fetch, since each is a copy
+ * of its view. The read begins anew then, so it holds no reply meanwhile.
+ * Returns false if the answer is to be sent now. */
+static bool
+postpone(struct waiting_call *w, size_t size)
+{
+	struct follower *f = w->owner;
+
+	if (size <= FEED_LARGE_BYTES || w->has_turn ||
+	    edge_peer(w->call->edge) != DAEMON_httpd ||
+	    (TAILQ_EMPTY(&f->postponed) && has_room(f, w->call)))
+		return (false);
+	w->size = size;
+	w->call->on_cancel = on_postponed_cancel;
+	TAILQ_INSERT_TAIL(&f->postponed, w, among_postponed);
+	return (true);
 }
 
 /* Answer a read from its view. The answer to a read that is not stale may be
@@ -105,26 +117,32 @@ reads_answer(struct waiting_read *r, const struct view_answer *how)
 {
 	struct cache_entry *e = cache_entry_of(r->view);
 	struct catalogd *c = e->owner->owner;
-	struct call *call = release(r)->call;
+	struct waiting_call *w = release(r);
+	struct call *call = w->call;
 	struct duration age = genpage_age(c->page, instant_now());
 	bool is_cached =
 	    how->may_be_cached &&
 	    (r->mode == READ_STALE || edge_peer(call->edge) == DAEMON_httpd);
+	struct slice bytes = how->is_forwarded_reply ? buf_slice(&e->forwarded)
+						     : mirror_reply(&e->copy);
 	struct buf reply = { 0 };
+	bool is_aged;
 
 	if (how->least_age.ns > age.ns)
 		age = how->least_age;
+	is_aged = r->mode == READ_STALE && (age.ns > 0 || !how->has_leader);
+	if (postpone(
+		w, is_aged ? bytes.size : mirror_answer_size(&e->copy, call)))
+		return;
 	if (is_cached)
 		forwarded_stamp(c, call, how->changes, how->change_count);
 	call_stamp(call, e->bucket,
 	    genpage_generation(c->page, e->bucket) - !is_cached);
-	if (r->mode != READ_STALE || (age.ns <= 0 && how->has_leader)) {
+	if (!is_aged) {
 		mirror_answer(&e->copy, call);
 		return;
 	}
-	reads_put_aged(&reply,
-	    buf_slice(how->is_forwarded_reply ? &e->forwarded : &e->copy.reply),
-	    how->has_leader, age);
+	vector_put_aged(&reply, bytes, how->has_leader, age);
 	call_answer_buf(call, &reply, 0);
 }
 
@@ -260,9 +278,11 @@ entry_for(struct catalogd *c, struct call *call, const void *request,
 	return (cache_add(c->follower, call->method, request));
 }
 
-/* Returns false if no view takes the call. */
+/* Returns false if no view takes the call. `postponed` is the size of an answer
+ * whose turn has come, or 0; such a read has ended its wait already. */
 static bool
-wait_begin(struct catalogd *c, struct call *call, const void *request)
+wait_begin(struct catalogd *c, struct call *call, const void *request,
+    size_t postponed)
 {
 	const struct query_options *options =
 	    followed_options(c, call->method, request);
@@ -281,7 +301,12 @@ wait_begin(struct catalogd *c, struct call *call, const void *request)
 		.is_blocking = read.wait_index > 0 };
 	ev_timer_init(&w->timer, on_wait_over, 0, 0);
 	w->timer.data = w;
-	if (w->is_blocking) {
+	if (postponed > 0) {
+		w->read.wait_index = 0;
+		w->has_turn = true;
+		w->size = postponed;
+		c->follower->reserved += postponed;
+	} else if (w->is_blocking) {
 		struct duration wait =
 		    watch_limit(c, read.wait_index, watch_wait_of(options));
 
@@ -294,6 +319,21 @@ wait_begin(struct catalogd *c, struct call *call, const void *request)
 	return (true);
 }
 
+void
+reads_turn(struct follower *f)
+{
+	struct waiting_call *w;
+
+	while (
+	    (w = TAILQ_FIRST(&f->postponed)) != NULL && has_room(f, w->call)) {
+		TAILQ_REMOVE(&f->postponed, w, among_postponed);
+		w->call->on_cancel = NULL;
+		w->read.wait_index = 0;
+		if (!wait_begin(f->owner, w->call, w->request, w->size))
+			reads_pass_on(&w->read, false);
+	}
+}
+
 bool
 follower_take(struct catalogd *c, struct call *call, const void *request)
 {
@@ -303,7 +343,7 @@ follower_take(struct catalogd *c, struct call *call, const void *request)
 	    !c->daemon->config->keys.views.enabled)
 		return (false);
 	return (
-	    (may_follow(c, call, request) && wait_begin(c, call, request)) ||
+	    (may_follow(c, call, request) && wait_begin(c, call, request, 0)) ||
 	    dns_fail(f, call, upstream_is_hopeless(f)));
 }
 

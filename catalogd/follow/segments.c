@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/core/service.h"
 #include "catalogd/core/withdrawal.h"
 #include "catalogd/methods.h"
 #include "common/base/xmalloc.h"
@@ -28,20 +29,20 @@ struct totals {
 /* The rows from the key `from` up to that of the next segment. */
 struct segment {
 	struct buf from; /* empty in the first one */
-	struct buf rows;
+	struct content rows;
 	struct totals totals;
 	bool is_dirty; /* changed since segments_prepare(); not for workers */
 	bool is_stale; /* changed before it */
 	/* While it is in `fresh`: */
 	size_t origin;	   /* the place in `all` of the one that it replaces */
 	size_t read_count; /* rows or groups; also those that the reply lacks */
-	void *reply;	   /* lent by the arena of the read */
 };
 
 /* The lists of one kind and prefix, which differ in filters or rights. */
 struct audience {
 	struct link link;  /* by `prefix` */
 	struct tree *tree; /* lent */
+	enum list_kind kind;
 	LIST_HEAD(, segments) lists;
 	uint8_t prefix[];
 };
@@ -60,7 +61,7 @@ static void
 segment_deinit(struct segment *s)
 {
 	buf_deinit(&s->from);
-	buf_deinit(&s->rows);
+	content_deinit(&s->rows);
 }
 
 static void
@@ -75,13 +76,13 @@ list_deinit(struct segment_list *list)
 static struct slice
 head_of(const struct version *v)
 {
-	return (slice_head(buf_slice(&v->frame), v->head_size));
+	return (slice_head(content_bytes(&v->frame), v->head_size));
 }
 
 static struct slice
 tail_of(const struct version *v)
 {
-	return (slice_tail(buf_slice(&v->frame), v->head_size));
+	return (slice_tail(content_bytes(&v->frame), v->head_size));
 }
 
 /* Returns the fresh segment at *next if it replaces the one at `origin`, and
@@ -138,7 +139,7 @@ key_invalidate(const struct tree *by_prefix, struct slice key)
 }
 
 /* Returns the prefix, in the order `of_node`, of the rows of a list that show
- * this node or check. It is empty if there are none. */
+ * this node, instance or check. It is empty if there are none. */
 static struct slice
 shown_by(
     const struct list_row *list, const struct row *row, struct arena *arena)
@@ -147,12 +148,24 @@ shown_by(
 
 	if (row->table == TABLE_NODES && list->shows_nodes)
 		return (KEY(arena, NODE_OF(row)->node));
+	if (row->table == TABLE_SERVICES && list->shows_neighbors)
+		return (KEY(arena, SERVICE_OF(row)->node));
 	if (row->table != TABLE_CHECKS || !list->shows_checks)
 		return (SLICE(""));
 	check = CHECK_OF(row);
-	return (check->service_id.size == 0
+	return (check->service_id.size == 0 || list->shows_neighbors
 		    ? KEY(arena, check->node)
 		    : KEY(arena, check->node, check->service_id));
+}
+
+/* Most instances are not in the mesh, and have no key in its order. */
+static void
+own_invalidate(const struct tree *by_prefix, const struct list_row *list,
+    const struct row *row)
+{
+	if (list->order != ORDER_SERVICES_IN_MESH ||
+	    service_mesh_key(row).size > 0)
+		key_invalidate(by_prefix, state_key_of(list->order, row));
 }
 
 /* Rows that no longer exist need no search, since the journal has them. */
@@ -166,11 +179,10 @@ row_invalidate(const struct tree *by_prefix, const struct list_row *list,
 	if (row == NULL)
 		return;
 	if (row->table == list->table)
-		key_invalidate(by_prefix, state_key_of(list->order, row));
-	else if ((prefix = shown_by(list, row, arena)).size > 0)
+		own_invalidate(by_prefix, list, row);
+	if ((prefix = shown_by(list, row, arena)).size > 0)
 		STATE_EACH(s, list->of_node, prefix, other)
-			key_invalidate(
-			    by_prefix, state_key_of(list->order, other));
+			own_invalidate(by_prefix, list, other);
 	/* A check of maintenance mode hides the echo of a withdrawal's check.
 	 */
 	if (row->table == TABLE_CHECKS)
@@ -247,6 +259,7 @@ segments_subscribe(
 			    a->prefix, range->prefix.data, range->prefix.size);
 		a->link.key = slice(a->prefix, range->prefix.size);
 		a->tree = tree;
+		a->kind = range->kind;
 		tree_put(tree, &a->link);
 	}
 	LIST_INSERT_HEAD(&a->lists, g, entry);
@@ -278,6 +291,8 @@ segments_prepare(struct segments *g)
 		g->all =
 		    (struct segment_list){ xcalloc(1, sizeof(*g->all.items)),
 			    1 };
+	if (g->audience != NULL && list_rows[g->audience->kind].has_tail)
+		g->all.items[g->all.count - 1].is_dirty = true;
 	for (size_t i = 0; i < g->all.count; i++) {
 		struct segment *s = &g->all.items[i];
 
@@ -287,40 +302,6 @@ segments_prepare(struct segments *g)
 	}
 	/* The head comes from a read, so there must be one. */
 	g->all.items[0].is_stale |= !has_stale;
-}
-
-/* Read the range of a stale segment into one or more fresh ones. Returns false
- * if there is no reply. */
-static bool
-range_read(struct segments *g, size_t origin, struct viewing *r,
-    struct state *state, struct arena *arena)
-{
-	const struct segment *old = &g->all.items[origin];
-	struct walk_range range = { .is_set = true,
-		.from = buf_slice(&old->from) };
-
-	if (origin + 1 < g->all.count)
-		range.until = buf_slice(&old[1].from);
-	do {
-		bool earned_pass = r->earns_pass;
-		size_t count = g->fresh.count;
-		struct segment s = { .origin = origin,
-			.reply = viewing_read_range(
-			    r, state, arena, &range, count > 0) };
-
-		if (s.reply == NULL)
-			return (false);
-		r->earns_pass &= count == 0 || earned_pass;
-		s.read_count = r->view.range.count;
-		buf_set_capacity(&s.from, range.from.size);
-		buf_put_slice(&s.from, range.from);
-		if ((count & (count - 1)) == 0) /* the array is full */
-			g->fresh.items = xreallocarray(g->fresh.items,
-			    count > 0 ? 2 * count : 1, sizeof(s));
-		g->fresh.items[g->fresh.count++] = s;
-		range.from = r->view.range.rest;
-	} while (range.from.size > 0);
-	return (true);
 }
 
 static struct query_meta *
@@ -345,27 +326,93 @@ rows_field(const struct type *reply)
 
 /* Move the rows of a fresh segment from its reply into its bytes. */
 static void
-rows_encode(
-    struct segment *s, const struct slot *field, const struct viewing *r)
+rows_encode(struct segment *s, void *reply, const struct viewing *r)
 {
-	struct any_list *list = (void *)((char *)s->reply + field->offset);
+	const struct slot *field =
+	    rows_field(method_rows[r->scan.call->method].reply);
+	struct any_list *list = (void *)((char *)reply + field->offset);
 	size_t size = kind_element_size(field->field->kind, field->type);
+	struct buf *rows = &s->rows.own;
 
 	for (size_t i = 0; i < list->count; i++) {
-		size_t at = s->rows.size;
+		size_t at = rows->size;
 		uint64_t hash[SUM_WORDS];
 
-		slot_encode_item(
-		    field, (char *)list->items + i * size, &s->rows);
-		blake2b(slice_tail(buf_slice(&s->rows), at), (uint8_t *)hash);
+		slot_encode_item(field, (char *)list->items + i * size, rows);
+		blake2b(slice_tail(buf_slice(rows), at), (uint8_t *)hash);
 		for (size_t word = 0; word < SUM_WORDS; word++)
 			s->totals.sum[word] += le64toh(hash[word]);
 	}
-	buf_set_capacity(&s->rows, s->rows.size);
+	buf_set_capacity(rows, rows->size);
 	s->totals.count = list->count;
-	s->totals.size = s->rows.size;
-	s->totals.is_filtered = meta_of(r, s->reply)->is_filtered;
+	s->totals.size = rows->size;
+	s->totals.is_filtered = meta_of(r, reply)->is_filtered;
 	list->count = 0;
+}
+
+/* The state of one segments_read(). */
+struct reading {
+	struct viewing *viewing;
+	struct state *state;
+	/* The first range is read into the caller's arena, since it gives the
+	 * frame, the filter and what the reply depends on. Each later one is
+	 * read into `scratch`, so that the rows of a long list are never all
+	 * expanded at once. */
+	struct arena *arena, scratch;
+	struct view first;
+};
+
+/* Read the range of a stale segment into one or more fresh ones. Returns false
+ * if there is no reply. */
+static bool
+range_read(struct segments *g, size_t origin, struct reading *in)
+{
+	const struct segment *old = &g->all.items[origin];
+	struct walk_range range = { .is_set = true,
+		.from = buf_slice(&old->from) };
+	struct viewing *r = in->viewing;
+
+	if (origin + 1 < g->all.count)
+		range.until = buf_slice(&old[1].from);
+	do {
+		bool earned_pass = r->earns_pass;
+		size_t count = g->fresh.count;
+		struct segment s = { .origin = origin };
+		void *reply;
+
+		arena_reset(&in->scratch);
+		reply = viewing_read_range(r, in->state,
+		    count > 0 ? &in->scratch : in->arena, &range, count > 0);
+		if (count == 0)
+			in->first = r->view;
+		if (reply == NULL)
+			return (false);
+		r->earns_pass &= count == 0 || earned_pass;
+		s.read_count = r->view.range.count;
+		if (r->view.range.kind != LIST_NONE)
+			rows_encode(&s, reply, r);
+		buf_set_capacity(&s.from, range.from.size);
+		buf_put_slice(&s.from, range.from);
+		if ((count & (count - 1)) == 0) /* the array is full */
+			g->fresh.items = xreallocarray(g->fresh.items,
+			    count > 0 ? 2 * count : 1, sizeof(s));
+		g->fresh.items[g->fresh.count++] = s;
+		range.from = r->view.range.rest;
+	} while (range.from.size > 0);
+	return (true);
+}
+
+/* Read all stale segments, and leave the view of the first in the viewing. */
+static bool
+stale_read(struct segments *g, struct reading *in)
+{
+	bool has_reply = true;
+
+	for (size_t i = 0; has_reply && i < g->all.count; i++)
+		has_reply = !g->all.items[i].is_stale || range_read(g, i, in);
+	arena_deinit(&in->scratch);
+	in->viewing->view = in->first;
+	return (has_reply);
 }
 
 /* Make head and tail from an encoded reply without rows. If there are none at
@@ -381,33 +428,31 @@ frame_make(struct version *v, struct slice reply, const struct field *rows,
 	while (
 	    !in.has_failed && !slice_equal(unpack_raw(&in), field_name(rows)))
 		(void)unpack_object(&in);
-	buf_put(&v->frame, reply.data, reply.size - in.rest.size);
+	buf_put(&v->frame.own, reply.data, reply.size - in.rest.size);
 	none = unpack_object(&in);
 	assert(!in.has_failed);
 	if (row_count == 0)
-		buf_put_slice(&v->frame, none);
+		buf_put_slice(&v->frame.own, none);
 	else if (kind_rows[rows->kind].form == FORM_MAP)
-		pack_map(&v->frame, row_count);
+		pack_map(&v->frame.own, row_count);
 	else
-		pack_array(&v->frame, row_count);
-	v->head_size = v->frame.size;
-	buf_put_slice(&v->frame, in.rest);
+		pack_array(&v->frame.own, row_count);
+	v->head_size = v->frame.own.size;
+	buf_put_slice(&v->frame.own, in.rest);
 }
 
-/* Encode the fresh segments and the frame. Returns the totals of all rows. */
+/* Encode the frame. Returns the totals of all rows. */
 static struct totals
 list_encode(struct segments *g, const struct viewing *r)
 {
 	const struct type *type = method_rows[r->scan.call->method].reply;
 	const struct slot *field = rows_field(type);
-	void *reply = g->fresh.items[0].reply;
+	void *reply = r->view.reply;
 	struct totals totals = { 0 };
 	struct buf scratch = { 0 };
 
-	for (size_t i = 0; i < g->fresh.count; i++) {
-		rows_encode(&g->fresh.items[i], field, r);
+	for (size_t i = 0; i < g->fresh.count; i++)
 		totals_add(&totals, &g->fresh.items[i].totals);
-	}
 	for (size_t i = 0; i < g->all.count; i++)
 		if (!g->all.items[i].is_stale)
 			totals_add(&totals, &g->all.items[i].totals);
@@ -432,9 +477,9 @@ hashed_put(const struct segments *g, const struct totals *all, struct buf *out)
 		for (size_t i = 0, next = 0; i < g->all.count; i++) {
 			if (!g->all.items[i].is_stale)
 				buf_put_slice(
-				    out, buf_slice(&g->all.items[i].rows));
+				    out, content_bytes(&g->all.items[i].rows));
 			while ((s = fresh_next(g, i, &next)) != NULL)
-				buf_put_slice(out, buf_slice(&s->rows));
+				buf_put_slice(out, content_bytes(&s->rows));
 		}
 	buf_put_slice(out, tail_of(&g->next));
 }
@@ -442,7 +487,7 @@ hashed_put(const struct segments *g, const struct totals *all, struct buf *out)
 static void
 digest_make(struct segments *g, const struct totals *all)
 {
-	struct slice frame = buf_slice(&g->next.frame);
+	struct slice frame = content_bytes(&g->next.frame);
 	uint8_t digest[BLAKE2B_BYTES];
 	struct buf hashed = { 0 };
 
@@ -450,38 +495,37 @@ digest_make(struct segments *g, const struct totals *all)
 		hashed_put(g, all, &hashed);
 		blake2b(buf_slice(&hashed), digest);
 		buf_deinit(&hashed);
-	} else if (slice_equal(frame, buf_slice(&g->now.frame)))
+	} else if (slice_equal(frame, content_bytes(&g->now.frame)))
 		memcpy(digest, g->now.digest, VIEW_DIGEST_BYTES);
 	else
 		blake2b(frame, digest);
 	memcpy(g->next.digest, digest, VIEW_DIGEST_BYTES);
 }
 
-/* All is read before anything is encoded, since the budget may run out. */
 bool
 segments_read(struct segments *g, struct viewing *r, struct state *state,
     struct arena *arena)
 {
+	struct reading in = { .viewing = r, .state = state, .arena = arena };
 	struct version *next = &g->next;
+	struct buf *frame = &next->frame.own;
 	struct totals totals = { 0 };
 
 	segments_discard(g);
-	for (size_t i = 0; i < g->all.count; i++)
-		if (g->all.items[i].is_stale &&
-		    !range_read(g, i, r, state, arena))
-			return (false);
+	if (!stale_read(g, &in))
+		return (false);
 	assert(g->fresh.count > 0);
 	if (r->view.range.kind != LIST_NONE)
 		totals = list_encode(g, r);
 	else {
 		assert(g->all.count == 1);
 		type_encode(method_rows[r->scan.call->method].reply,
-		    g->fresh.items[0].reply, &next->frame);
-		next->head_size = next->frame.size;
+		    r->view.reply, frame);
+		next->head_size = frame->size;
 	}
-	buf_set_capacity(&next->frame, next->frame.size);
-	next->size = next->frame.size + totals.size;
-	next->index = meta_of(r, g->fresh.items[0].reply)->index;
+	buf_set_capacity(frame, frame->size);
+	next->size = frame->size + totals.size;
+	next->index = meta_of(r, r->view.reply)->index;
 	digest_make(g, &totals);
 	return (true);
 }
@@ -510,11 +554,11 @@ segments_put_delta(const struct segments *g, struct buf *out)
 			delta_keep(at - kept, kept, out);
 			kept = 0;
 		} else
-			kept += old->rows.size;
+			kept += old->totals.size;
 		while ((s = fresh_next(g, i, &next)) != NULL)
-			delta_make_part(buf_slice(&old->rows), at,
-			    buf_slice(&s->rows), out);
-		at += old->rows.size;
+			delta_make_part(content_bytes(&old->rows), at,
+			    content_bytes(&s->rows), out);
+		at += old->totals.size;
 	}
 	assert(at + tail_of(&g->now).size == g->now.size);
 	delta_keep(at - kept, kept, out);
@@ -530,13 +574,36 @@ segment_move(struct segment *s, struct segment_list *to)
 		to->items[to->count++] = *s;
 		return;
 	}
-	assert(s->rows.size == 0);
+	assert(s->totals.size == 0);
 	to->items[to->count - 1].is_dirty |= s->is_dirty;
 	segment_deinit(s);
 }
 
+static uint64_t
+frame_hash(const struct version *v)
+{
+	struct reader in = reader(slice(v->digest, sizeof(v->digest)));
+
+	return (read_be64(&in));
+}
+
 size_t
-segments_commit(struct segments *g)
+segments_growth(const struct segments *g, const struct pool *pool)
+{
+	size_t added = content_cost(&g->next.frame, pool, frame_hash(&g->next));
+	size_t replaced = content_bytes(&g->now.frame).size;
+
+	for (size_t i = 0; i < g->fresh.count; i++)
+		added += content_cost(&g->fresh.items[i].rows, pool,
+		    g->fresh.items[i].totals.sum[0]);
+	for (size_t i = 0; i < g->all.count; i++)
+		if (g->all.items[i].is_stale)
+			replaced += g->all.items[i].totals.size;
+	return (added > replaced ? added - replaced : 0);
+}
+
+size_t
+segments_commit(struct segments *g, struct pool *pool)
 {
 	struct segment_list all = { xreallocarray(
 	    NULL, g->all.count + g->fresh.count, sizeof(*all.items)) };
@@ -550,6 +617,7 @@ segments_commit(struct segments *g)
 		while ((s = fresh_next(g, i, &next)) != NULL) {
 			s->is_dirty = old->is_dirty;
 			read_count += s->read_count;
+			content_share(&s->rows, pool, s->totals.sum[0]);
 			segment_move(s, &all);
 		}
 		if (old->is_stale)
@@ -560,9 +628,10 @@ segments_commit(struct segments *g)
 	assert(next == g->fresh.count);
 	free(g->all.items);
 	g->all = all;
-	buf_deinit(&g->now.frame);
+	content_share(&g->next.frame, pool, frame_hash(&g->next));
+	content_deinit(&g->now.frame);
 	g->now = g->next;
-	g->next.frame = (struct buf){ 0 };
+	g->next.frame = (struct content){ 0 };
 	g->fresh.count = 0;
 	segments_discard(g);
 	return (read_count);
@@ -572,7 +641,7 @@ void
 segments_discard(struct segments *g)
 {
 	list_deinit(&g->fresh);
-	buf_deinit(&g->next.frame);
+	content_deinit(&g->next.frame);
 	g->next = (struct version){ 0 };
 }
 
@@ -584,7 +653,7 @@ segments_put(const struct segments *g, struct buf *out)
 	buf_reserve(out, g->now.size);
 	buf_put_slice(out, head_of(&g->now));
 	for (size_t i = 0; i < g->all.count; i++)
-		buf_put_slice(out, buf_slice(&g->all.items[i].rows));
+		buf_put_slice(out, content_bytes(&g->all.items[i].rows));
 	buf_put_slice(out, tail_of(&g->now));
 	assert(out->size == end);
 }
@@ -592,7 +661,7 @@ segments_put(const struct segments *g, struct buf *out)
 size_t
 segments_memory(const struct segments *g)
 {
-	size_t size = g->now.size;
+	size_t size = 0;
 
 	if (g->audience != NULL)
 		size += sizeof(*g->audience) + g->audience->link.key.size;
@@ -607,5 +676,5 @@ segments_deinit(struct segments *g)
 	unsubscribe(g);
 	segments_discard(g);
 	list_deinit(&g->all);
-	buf_deinit(&g->now.frame);
+	content_deinit(&g->now.frame);
 }

@@ -11,6 +11,8 @@
  * A scan calls prepare and read, perhaps several times, and then commit or
  * discard.
  *
+ * Memory   the rows of a segment and the frame are in a pool, so replies that
+ *	    differ in a few rows, or in none, share the others
  * Digest   depends only on the bytes of the reply, so all servers agree on it.
  *	    That of a large list is the hash of head, tail and the sum of the
  *	    hashes of its rows
@@ -23,6 +25,7 @@
 
 #include "catalogd/core/tree.h"
 #include "catalogd/read/viewing.h"
+#include "pool.h"
 
 struct audience;
 struct segment;
@@ -33,7 +36,7 @@ struct segment_list {
 };
 
 struct version {
-	struct buf frame; /* the head, then the tail */
+	struct content frame; /* the head, then the tail */
 	size_t head_size;
 	size_t size; /* of the whole reply; 0 if there is none */
 	uint8_t digest[VIEW_DIGEST_BYTES];
@@ -43,6 +46,7 @@ struct version {
 /* All replies that are kept in segments. A zeroed struct has none. */
 struct segmented {
 	struct tree by_prefix[LIST_KIND_COUNT]; /* of audiences */
+	struct pool pool; /* the bytes of all their present versions */
 };
 
 /* A zeroed struct has no reply yet. */
@@ -72,12 +76,15 @@ void segments_subscribe(
 bool segments_differ(const struct segments *);
 /* Append the delta from `now` to `next`. */
 void segments_put_delta(const struct segments *, struct buf *);
+/* Returns about how many bytes the pool would gain by the commit. */
+size_t segments_growth(const struct segments *, const struct pool *);
 /* Let `next` become `now`. Returns how many rows were read for it. */
-size_t segments_commit(struct segments *);
+size_t segments_commit(struct segments *, struct pool *);
 void segments_discard(struct segments *);
 
 /* Append the reply of `now`. */
 void segments_put(const struct segments *, struct buf *);
+/* Returns the memory that is not in the pool. */
 size_t segments_memory(const struct segments *);
 void segments_deinit(struct segments *);
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
+#include "common/codec/delta.h"
 #include "common/codec/msgpack.h"
 #include "common/metrics/metrics.h"
 #include "shared.h"
@@ -42,6 +43,18 @@ wants_delta(size_t before, size_t after)
 	return (after >= DELTA_FROM && before > 0 && before / 4 < after);
 }
 
+/* Returns whether the next version could never be kept. */
+static bool
+is_too_large(const struct shared_view *v)
+{
+	size_t size = v->reply.next.size;
+
+	return (
+	    size > v->owner->feed.bytes_max ||
+	    size > (v->viewing.view.range.kind != LIST_NONE ? VIEW_BYTES_MAX
+							    : VIEW_ROOM_USUAL));
+}
+
 /* The reply claims to be a leader's, so that its bytes are the same on all
  * servers. The version vector has the true metadata. */
 static const void *
@@ -54,12 +67,8 @@ step_read(struct scan *scan, struct state *state, struct arena *arena)
 	scan->meta = (struct query_meta){ .known_leader = true };
 	if (!segments_read(reply, &v->viewing, state, arena))
 		return (NULL);
-	if (reply->next.size > (v->viewing.view.range.kind != LIST_NONE
-				       ? VIEW_BYTES_MAX
-				       : VIEW_ROOM_USUAL))
-		scan->refusal = SLICE(VIEW_REFUSED "it is too large");
-	else if (segments_differ(reply) &&
-		 wants_delta(reply->now.size, reply->next.size))
+	if (!is_too_large(v) && segments_differ(reply) &&
+	    wants_delta(reply->now.size, reply->next.size))
 		segments_put_delta(reply, &v->next_delta);
 	return (NULL);
 }
@@ -139,8 +148,9 @@ next_commit(struct shared_view *v)
 			past_add(v);
 		v->quiet_count = v->has_woken ? 0 : v->quiet_count + 1;
 	}
-	read_count = segments_commit(&v->reply);
-	if (v->viewing.view.range.kind == LIST_INSTANCES)
+	read_count = segments_commit(&v->reply, &v->owner->feed.lists.pool);
+	if (v->viewing.view.range.kind == LIST_INSTANCES ||
+	    v->viewing.view.range.kind == LIST_MESH)
 		metrics_add(METRIC_views_read, (double)read_count);
 	v->has_woken = false;
 	v->vector = v->next_vector;
@@ -149,17 +159,18 @@ next_commit(struct shared_view *v)
 	arena_deinit(&v->next_arena);
 }
 
-/* Returns whether the server has room for the next version. Other views are
- * only refused before they begin, but a few of the largest would fill the feed.
- */
-static bool
-next_fits(const struct shared_view *v)
+/* Refuse the next version unless the server has room for it. */
+static void
+room_check(struct shared_view *v, struct slice *refusal)
 {
-	size_t size = v->reply.next.size;
+	const struct pool *pool = &v->owner->feed.lists.pool;
+	bool may_grow = v->use->may_grow(v, segments_growth(&v->reply, pool));
 
-	return (
-	    size <= VIEW_ROOM_USUAL ||
-	    v->owner->feed.bytes - v->size + size <= v->owner->feed.bytes_max);
+	if (is_too_large(v))
+		*refusal = SLICE(VIEW_REFUSED "it is too large");
+	else if (!may_grow)
+		*refusal = SLICE(SHARED_NO_ROOM);
+	v->has_no_room = refusal->size > 0;
 }
 
 static void
@@ -167,9 +178,8 @@ step_end(struct scan *scan)
 {
 	struct shared_view *v = view_of(scan);
 
-	if (scan->refusal.size == 0 && !next_fits(v))
-		scan->refusal =
-		    SLICE(VIEW_REFUSED "this server has no room for it");
+	if (scan->refusal.size == 0)
+		room_check(v, &scan->refusal);
 	if (scan->refusal.size == 0 && v->is_open && !v->viewing.earns_pass)
 		v->is_split = true;
 	else if (scan->refusal.size == 0)
@@ -235,8 +245,10 @@ shared_age_of(const struct shared_view *v, struct slice digest)
 	return (SIZE_MAX);
 }
 
-bool
-shared_is_whole(const struct shared_view *v, struct slice digest)
+/* Returns whether the content for an agent with this digest is the whole
+ * reply. */
+static bool
+is_whole(const struct shared_view *v, struct slice digest)
 {
 	size_t age = shared_age_of(v, digest);
 
@@ -248,6 +260,18 @@ shared_is_whole(const struct shared_view *v, struct slice digest)
 	return (age > 0);
 }
 
+size_t
+shared_content_size(const struct shared_view *v, struct slice digest)
+{
+	size_t size = 0;
+
+	if (is_whole(v, digest))
+		return (v->reply.now.size);
+	for (size_t age = shared_age_of(v, digest); age > 0; age--)
+		size += v->past[age - 1].delta.size;
+	return (size);
+}
+
 void
 shared_put_content(
     const struct shared_view *v, struct slice digest, struct buf *out)
@@ -255,13 +279,41 @@ shared_put_content(
 	size_t age = shared_age_of(v, digest);
 
 	assert(v->reply.now.size > 0);
-	if (shared_is_whole(v, digest))
+	if (is_whole(v, digest))
 		segments_put(&v->reply, out);
 	else if (age == 0)
 		pack_nil(out);
 	else
 		for (pack_array(out, age); age > 0; age--)
 			pack_raw(out, buf_slice(&v->past[age - 1].delta));
+}
+
+bool
+shared_put_delta(
+    const struct shared_view *v, struct slice digest, struct buf *out)
+{
+	size_t age = shared_age_of(v, digest), size = v->reply.now.size;
+	struct buf delta = { 0 };
+	enum err err = ERR_OK;
+
+	if (is_whole(v, digest))
+		return (false);
+	if (age == 0)
+		delta_keep(0, size, &delta);
+	else
+		buf_put_slice(&delta, buf_slice(&v->past[--age].delta));
+	while (age > 0 && err == ERR_OK) {
+		struct buf joined = { 0 };
+
+		err = delta_join(buf_slice(&delta),
+		    buf_slice(&v->past[--age].delta), size, &joined);
+		buf_deinit(&delta);
+		delta = joined;
+	}
+	if (err == ERR_OK)
+		buf_put_slice(out, buf_slice(&delta));
+	buf_deinit(&delta);
+	return (err == ERR_OK);
 }
 
 size_t

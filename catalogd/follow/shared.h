@@ -23,6 +23,9 @@
 #include "segments.h"
 
 #define SHARED_PAST_MAX 16
+/* This refusal lacks VIEW_REFUSED, so that the agent asks again soon. */
+#define SHARED_NO_ROOM \
+	"This server has no room for the view: see limits.cache_max_bytes"
 
 struct identity;
 struct subscription;
@@ -79,6 +82,10 @@ struct shared_view {
 	struct instant not_before; /* the next one */
 	bool is_scheduled;	   /* by the timer, or in feed.due */
 	TAILQ_ENTRY(shared_view) among_due;
+	TAILQ_ENTRY(shared_view) among_idle;
+	struct instant idle_since; /* zero unless it is in feed.idle */
+	struct instant kept_until; /* for the next read that borrows it */
+	bool has_no_room;	   /* its last version was too large to keep */
 	ev_timer timer; /* until a scan may begin, or the view ends */
 };
 
@@ -86,6 +93,8 @@ struct shared_view {
 struct shared_use {
 	/* The state has changed, or was replaced. */
 	watch_fn *on_change;
+	/* Returns whether the view may grow by so many bytes. */
+	bool (*may_grow)(struct shared_view *, size_t);
 	/* The scan has ended: with a refusal, or with a version. */
 	void (*on_scanned)(struct shared_view *, struct slice refusal);
 };
@@ -100,12 +109,16 @@ bool shared_has_changed(const struct shared_view *);
 void shared_renew(struct shared_view *);
 /* Returns how many versions ago the view had this digest, or SIZE_MAX. */
 size_t shared_age_of(const struct shared_view *, struct slice digest);
-/* Returns whether the content for an agent with this digest is the whole
- * reply. */
-bool shared_is_whole(const struct shared_view *, struct slice digest);
+/* Returns about the size of the content for an agent with this digest. */
+size_t shared_content_size(const struct shared_view *, struct slice digest);
 /* Append the content for such an agent (common/model/view_types.h). */
 void shared_put_content(
     const struct shared_view *, struct slice digest, struct buf *);
+/* Append one delta from the version with this digest. Returns false, and
+ * appends nothing, if the whole reply must be sent. */
+bool shared_put_delta(
+    const struct shared_view *, struct slice digest, struct buf *);
+/* Returns the memory of the view that is not in the pool. */
 size_t shared_size(const struct shared_view *);
 void shared_deinit(struct shared_view *);
 

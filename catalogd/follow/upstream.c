@@ -139,6 +139,7 @@ follower_turn(struct catalogd *c)
 						     : UPSTREAM_SIGN_OF_LIFE);
 	w->news = c->servers.news;
 	w->writes = writes;
+	reads_turn(w);
 	confirmations_send(&w->core, instant_now());
 	effects_run(w);
 }

@@ -74,3 +74,31 @@ view_options_take(struct call *call, struct view_options *options)
 	return (encoded.size > 0 && type_decode_all(&view_options_type, encoded,
 					&call->arena, options) == ERR_OK);
 }
+
+/* --- The age of a reply. --- */
+
+void
+vector_put_aged(
+    struct buf *out, struct slice reply, bool has_leader, struct duration age)
+{
+	struct reader in = reader(reply);
+	size_t count = unpack_map(&in), found = 0;
+
+	buf_reserve(out, reply.size + sizeof(age));
+	pack_map(out, count);
+	for (; count > 0 && found < 2 && !in.has_failed; count--) {
+		struct slice name = unpack_raw(&in), value = unpack_object(&in);
+
+		pack_raw(out, name);
+		found++;
+		if (slice_is(name, "KnownLeader"))
+			pack_bool(out, has_leader);
+		else if (slice_is(name, "LastContact"))
+			pack_int(out, age.ns);
+		else {
+			buf_put_slice(out, value);
+			found--;
+		}
+	}
+	buf_put_slice(out, in.rest);
+}

@@ -24,6 +24,10 @@ bool vector_take(struct slice reply, struct arena *, struct version_vector *,
 /* The same for the reply to Views.Check, which is a version vector alone. */
 bool vector_decode(struct slice reply, struct arena *, struct version_vector *);
 
+/* Append a reply with other values for KnownLeader and LastContact. */
+void vector_put_aged(
+    struct buf *out, struct slice reply, bool has_leader, struct duration age);
+
 /* Append the request with these options. */
 void view_options_put(
     const struct view_options *, struct slice request, struct buf *);

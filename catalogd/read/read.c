@@ -9,8 +9,10 @@
 
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/follow/borrowed.h"
 #include "catalogd/handlers.h"
 #include "catalogd/measure.h"
+#include "common/ipc/mark.h"
 #include "common/metrics/metrics.h"
 #include "viewing.h"
 
@@ -20,6 +22,7 @@ struct query {
 	struct stamp stamps[VIEW_BUCKETS_MAX];
 	size_t stamp_count;
 	bool wants_vector;
+	struct slice base; /* see borrowed_put() */
 	/* Blocking: */
 	struct instant until;
 	struct watch *watch;  /* owned; NULL once it has fired */
@@ -139,6 +142,19 @@ on_cancel(struct call *call)
 
 /* The call of another agent gets a version vector in place of stamps. */
 static void
+front_put(const struct query *q, struct version_vector vector, struct buf *out)
+{
+	const struct scan *scan = &q->viewing.scan;
+
+	vector.is_lasting = q->viewing.view.bucket_count > 0 &&
+			    judge_lasts(scan->call) &&
+			    !limiters_bar_cache(scan->owner, scan->call);
+	vector.meta = (struct query_meta){ 0 };
+	role_vector_meta(scan->owner, &vector.meta);
+	vector_put(&vector, out);
+}
+
+static void
 vector_prepare(struct query *q)
 {
 	struct scan *scan = &q->viewing.scan;
@@ -148,10 +164,85 @@ vector_prepare(struct query *q)
 
 	ledger_vector(scan->owner, v->buckets, v->bucket_count,
 	    &scan->owner->scratch, &vector);
-	vector.is_lasting = v->bucket_count > 0 && judge_lasts(scan->call) &&
-			    !limiters_bar_cache(scan->owner, scan->call);
-	vector_put(&vector, &front);
+	front_put(q, vector, &front);
 	scan->front = arena_take(&scan->call->arena, &front);
+}
+
+static void
+stamp_note(struct query *q, uint32_t bucket)
+{
+	q->stamps[q->stamp_count++] = (struct stamp){ bucket,
+		genpage_generation(q->viewing.scan.owner->page, bucket) };
+}
+
+static void
+stamps_put(struct query *q, bool earns_pass)
+{
+	struct call *call = q->viewing.scan.call;
+
+	if (q->stamp_count == 0 ||
+	    limiters_bar_cache(q->viewing.scan.owner, call) ||
+	    !judge_stamp(call, earns_pass))
+		return;
+	for (size_t i = 0; i < q->stamp_count; i++)
+		call_stamp(call, q->stamps[i].bucket, q->stamps[i].generation);
+}
+
+/* Answer from a borrowed view, or scan the list if there is none. The answer
+ * may be cached only if the view shows the present state. */
+static void
+on_lent(void *arg, struct shared_view *v)
+{
+	struct query *q = arg;
+	struct scan *scan = &q->viewing.scan;
+	struct query_meta meta = { 0 };
+	struct buf reply = { 0 };
+
+	scan->call->user_data = q;
+	if (v == NULL) {
+		q->viewing.skips_long = false;
+		q->viewing.min_index = 0;
+		q->is_scanning = true;
+		scan_start(scan);
+		return;
+	}
+	q->stamp_count = 0;
+	if (v->vector.applied == scan->owner->applied)
+		for (size_t i = 2; i < v->vector.changes.count; i += 2)
+			stamp_note(q, (uint32_t)v->vector.changes.items[i]);
+	stamps_put(q, v->is_open);
+	if (q->wants_vector)
+		front_put(q, v->vector, &reply);
+	role_meta(scan->owner, &meta);
+	borrowed_put(v, q->base, &meta, &reply);
+	measure_read(scan->call->method, q->viewing.request, true);
+	call_answer_buf(scan->call, &reply, 0);
+}
+
+/* Returns whether the scan has skipped a long list that is to be answered. */
+static bool
+is_to_borrow(const struct query *q)
+{
+	const struct viewing *r = &q->viewing;
+
+	return (r->view.range.has_skipped && !scan_has_answer(&r->scan) &&
+		MAX(r->view.index, 1) > r->min_index);
+}
+
+/* A watcher comes back for the next change, so its view is kept for as long as
+ * it may wait. */
+static void
+borrow(struct query *q)
+{
+	const struct viewing *r = &q->viewing;
+	struct borrowing how = {
+		.digest = q->base, .on_lent = on_lent, .arg = q
+	};
+
+	if (r->options->min_query_index > 0)
+		how.keep = watch_wait_of(r->options);
+	watches_free(q);
+	feed_borrow(r->scan.owner, r->scan.call, r->request, how);
 }
 
 /* Stamps and the watch date from the moment that the reply shows, so a change
@@ -162,15 +253,15 @@ query_mark(struct scan *scan)
 	struct query *q = (struct query *)scan;
 	const struct view *v = &q->viewing.view;
 
+	q->stamp_count = 0;
 	for (size_t i = 0; i < v->bucket_count; i++)
-		q->stamps[i] = (struct stamp){ v->buckets[i],
-			genpage_generation(scan->owner->page, v->buckets[i]) };
-	q->stamp_count = v->bucket_count;
+		stamp_note(q, v->buckets[i]);
 	if (q->wants_vector && (scan->is_deferred || scan_has_answer(scan)))
 		vector_prepare(q);
 	watch_free(q->watch);
 	q->watch = NULL;
-	if (q->viewing.min_index > 0 && !q->is_over && !scan_has_answer(scan)) {
+	if (q->viewing.min_index > 0 && !q->is_over && !scan_has_answer(scan) &&
+	    !is_to_borrow(q)) {
 		size_t count;
 		const struct thing *things = view_things(v, &count);
 
@@ -188,17 +279,13 @@ query_end(struct scan *scan)
 	q->is_scanning = false;
 	if (scan_has_answer(scan)) {
 		watch_free(q->watch);
-		if (q->stamp_count > 0 &&
-		    (limiters_bar_cache(scan->owner, call) ||
-			!judge_stamp(call, q->viewing.earns_pass)))
-			q->stamp_count = 0;
-		for (size_t i = 0; i < q->stamp_count; i++)
-			call_stamp(
-			    call, q->stamps[i].bucket, q->stamps[i].generation);
+		stamps_put(q, q->viewing.earns_pass);
 		if (scan->refusal.size == 0)
 			measure_read(call->method, q->viewing.request,
 			    q->viewing.has_instances);
 		scan_answer(scan);
+	} else if (is_to_borrow(q)) {
+		borrow(q);
 	} else if (q->watch == NULL) {
 		read_again(q);
 	} else {
@@ -209,6 +296,22 @@ query_end(struct scan *scan)
 }
 
 /* --- Requests. --- */
+
+/* Returns whether a long list should come from a view, which costs only its
+ * changes. That pays for a watcher, and for any read if the view is there. */
+static bool
+prefers_view(struct catalogd *c, const struct viewing *r)
+{
+	struct call *call = r->scan.call;
+	enum daemon_id peer = edge_peer(call->edge);
+
+	if (!c->daemon->config->keys.views.enabled ||
+	    followed_realm(call->method) == REALM_COUNT ||
+	    call->method == METHOD_KVS_Get ||
+	    (peer != DAEMON_httpd && peer != DAEMON_raftd))
+		return (false);
+	return (r->min_index > 0 || feed_has(c, call, r->request));
+}
 
 void
 on_read(struct daemon *d, struct call *call, const void *request)
@@ -232,6 +335,11 @@ on_read(struct daemon *d, struct call *call, const void *request)
 	r = &q->viewing;
 	viewing_init(r, c, call, request, &steps);
 	r->min_index = r->options->min_query_index;
+	r->skips_long = prefers_view(c, r);
+	if (r->skips_long &&
+	    (has_options ? options.patches
+			 : edge_peer(call->edge) == DAEMON_httpd))
+		q->base = mark_get(call->body, MARK_BASE);
 	if (r->min_index > 0)
 		q->until = instant_add(instant_now(),
 		    watch_limit(c, r->min_index, watch_wait_of(r->options)));

@@ -168,7 +168,7 @@ view_instances(struct view *v, const struct service_specific_request *q,
 		if (tags_match(&SERVICE_OF(row)->tags, tags))
 			add(v, row, &q->node_meta_filters, &room);
 	}
-	if (!is_there && v->range.is_set)
+	if (!is_there && (v->range.is_set || v->range.has_skipped))
 		is_there =
 		    state_first(v->state, walk.order, walk.prefix) != NULL;
 	view_service_index(v, q->service_name, is_there, with_checks);
@@ -178,7 +178,7 @@ void
 view_expect_near(struct view *v, const struct query_source *source)
 {
 	if (source->node.size > 0)
-		v->range.is_set = false;
+		v->range.is_set = v->range.skips_long = false;
 }
 
 void

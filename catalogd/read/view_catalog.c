@@ -361,7 +361,7 @@ node_of_service(const void *item)
 static void
 service_nodes_in_mesh(struct view *v, const struct service_specific_request *q)
 {
-	struct mesh_instances found = mesh_find(v, q);
+	struct mesh_instances found = mesh_find(v, q, false);
 	size_t room = 0;
 
 	for (size_t i = 0; i < found.count; i++)

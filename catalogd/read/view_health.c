@@ -183,9 +183,6 @@ destination_has_passed(
 	struct slice prefix = KEY(v->arena, name, node);
 	struct row *row;
 
-	view_raise(
-	    v, index_of_service(v->state, name,
-		   service_name_is_there(v->state, v->arena, name), true));
 	if (proxy->destination_service_id.size > 0)
 		return (has_passed(v, node, proxy->destination_service_id));
 	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, prefix, row)
@@ -268,7 +265,7 @@ node_of_instance(const void *item)
 static void
 instances_in_mesh(struct view *v, const struct service_specific_request *q)
 {
-	struct mesh_instances found = mesh_find(v, q);
+	struct mesh_instances found = mesh_find(v, q, true);
 	size_t room = 0;
 
 	for (size_t i = 0; i < found.count; i++)

@@ -47,6 +47,7 @@ viewing_read_range(struct viewing *r, struct state *state, struct arena *arena,
 		.index_rises = r->index_rises,
 		.reply = arena_alloc(arena, r->row->reply_size),
 	};
+	v->range.skips_long = r->skips_long && !is_continued;
 	/* Every reply says whether there is a leader. */
 	view_shows(v, GEN_LEADER, SLICE(""));
 	/* The filter is parsed for each scan, so that a waiting request does
@@ -69,7 +70,7 @@ viewing_read_range(struct viewing *r, struct state *state, struct arena *arena,
 	 * blockingQuery in Consul. */
 	meta->index = v->index > 0 ? v->index : 1;
 	if (scan->refusal.size > 0 || state_is_over_budget(state) ||
-	    meta->index <= r->min_index)
+	    meta->index <= r->min_index || v->range.has_skipped)
 		return (NULL);
 	r->earns_pass = hide_is_needless(scan->call, r->request, v->reply);
 	if (!r->earns_pass)

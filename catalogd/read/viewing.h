@@ -14,6 +14,9 @@ struct viewing {
 	struct slice datacenter; /* ours; a copy, which outlasts a reload */
 	uint64_t min_index;	 /* only a higher index is an answer */
 	bool index_rises;	 /* see struct view */
+	/* Read no row of a long list, and give no reply for it. Its index and
+	 * what it depends on are still found. */
+	bool skips_long;
 	/* Of the last read: */
 	struct view view;
 	bool earns_pass;

@@ -6,6 +6,7 @@
 /* clang-format off */
 const struct list_row list_rows[LIST_KIND_COUNT] = {
 	[LIST_INSTANCES]         = { TABLE_SERVICES, ORDER_SERVICES_BY_NAME, ORDER_SERVICES, .shows_nodes = true, .shows_checks = true },
+	[LIST_MESH]              = { TABLE_SERVICES, ORDER_SERVICES_IN_MESH, ORDER_SERVICES, .shows_nodes = true, .shows_checks = true, .shows_neighbors = true, .has_tail = true },
 	[LIST_NAMES]             = { TABLE_SERVICES, ORDER_SERVICES_BY_NAME },
 	[LIST_NAMES_OF_MATCHES]  = { TABLE_SERVICES, ORDER_SERVICES_BY_NAME, ORDER_SERVICES, .shows_nodes = true, .reads_groups = true },
 	[LIST_NODES]             = { TABLE_NODES,    ORDER_NODES },
@@ -86,6 +87,15 @@ range_measure(struct walk w, struct walk_range *r)
 	} while (group_leave(&w) != NULL);
 }
 
+static bool
+is_long(const struct walk *w)
+{
+	struct btree_sum sum =
+	    btree_sum(&w->state->orders[w->order], w->prefix);
+
+	return (sum.count >= WALK_LONG_COUNT || sum.size >= WALK_LONG_BYTES);
+}
+
 struct row *
 walk_first(struct walk *w, const struct state *state, struct walk_range *r)
 {
@@ -93,6 +103,9 @@ walk_first(struct walk *w, const struct state *state, struct walk_range *r)
 
 	w->state = state;
 	w->until = r->until;
+	r->has_skipped = r->skips_long && is_long(w);
+	if (r->has_skipped)
+		return (NULL);
 	row =
 	    within(w, btree_first(&state->orders[w->order], w->prefix,
 			  r->from.size > 0 ? r->from : w->prefix, &w->cursor));

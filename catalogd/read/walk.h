@@ -18,11 +18,15 @@
 #include "catalogd/core/state.h"
 
 #define WALK_RANGE_MAX 32 /* rows or groups */
+/* A list is long if it has so many rows or bytes in the state. */
+#define WALK_LONG_COUNT 128
+#define WALK_LONG_BYTES ((size_t)128 * 1024)
 
 /* The kinds of lists that can be read in ranges. */
 enum list_kind {
 	LIST_NONE,
 	LIST_INSTANCES,	       /* of one service */
+	LIST_MESH,	       /* the proxies and gateways of one service */
 	LIST_NAMES,	       /* of all services, with their tags */
 	LIST_NAMES_OF_MATCHES, /* of the instances that match a filter */
 	LIST_NODES,
@@ -40,6 +44,8 @@ struct list_row {
 	bool shows_nodes;   /* a row shows its node, or is selected by it */
 	bool shows_checks;  /* a row shows its checks, and those of its node */
 	bool reads_groups;  /* all rows of a group are read, so all count */
+	bool shows_neighbors; /* a row depends on the instances of its node */
+	bool has_tail; /* other rows follow, which any write may change */
 };
 
 extern const struct list_row list_rows[LIST_KIND_COUNT];
@@ -47,7 +53,9 @@ extern const struct list_row list_rows[LIST_KIND_COUNT];
 struct walk_range {
 	bool is_set;
 	struct slice from, until; /* lent; empty: no bound */
+	bool skips_long;	  /* visit no row of a long list */
 	/* Set by the walk: */
+	bool has_skipped;
 	enum list_kind kind; /* LIST_NONE if the view has ignored the range */
 	struct slice prefix; /* lent */
 	struct slice rest;   /* where the next range begins, or empty */

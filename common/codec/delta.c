@@ -159,6 +159,20 @@ delta_make(struct slice old, struct slice new, struct buf *out)
 	delta_make_part(old, 0, new, out);
 }
 
+struct delta_step
+delta_step_read(struct reader *in, size_t old_size)
+{
+	size_t added_size = read_be32(in);
+	struct delta_step step;
+
+	step.old_at = read_be32(in);
+	step.size = read_be32(in);
+	step.added = read_bytes(in, added_size);
+	if (step.old_at > old_size || step.size > old_size - step.old_at)
+		reader_fail(in);
+	return (step);
+}
+
 struct step {
 	struct slice added;
 	struct match kept;
@@ -183,11 +197,11 @@ steps_read(struct steps *all, size_t old_size, struct slice delta, size_t max)
 
 	*all = (struct steps){ 0 };
 	while (in.rest.size > 0) {
-		size_t added_size = read_be32(&in);
-		size_t at = read_be32(&in), size = read_be32(&in);
-		struct slice added = read_bytes(&in, added_size);
+		struct delta_step next = delta_step_read(&in, old_size);
+		size_t at = next.old_at, size = next.size;
+		struct slice added = next.added;
 
-		if (in.has_failed || at > old_size || size > old_size - at)
+		if (in.has_failed)
 			return (ERR_INVALID);
 		if (added.size + size > max - all->size)
 			return (ERR_TOO_BIG);

@@ -14,6 +14,17 @@
 #include "common/base/bytes.h"
 #include "common/base/err.h"
 
+/* Instead of a digest, MARK_BASE may have one of these. The first asks for the
+ * whole reply. The second also takes a delta from a version that the caller has
+ * got for another token. */
+#define VIEW_BASE_NONE "none"
+#define VIEW_BASE_ANY  "any"
+
+struct delta_step {
+	struct slice added;
+	size_t old_at, size; /* of the old bytes that follow */
+};
+
 /* Append the delta from `old` to `new`. Both must be smaller than 4 GiB. */
 void delta_make(struct slice old, struct slice new, struct buf *out);
 /* The same for one part of each version; that of the old one begins at the
@@ -23,6 +34,9 @@ void delta_make_part(
     struct slice old, size_t old_at, struct slice new, struct buf *out);
 /* Append the step for a part that has not changed. */
 void delta_keep(size_t old_at, size_t size, struct buf *out);
+/* Read the next step of a delta. The reader fails if the step does not fit an
+ * old version of this size. */
+struct delta_step delta_step_read(struct reader *, size_t old_size);
 /* Append the new version. ERR_INVALID if the delta does not fit `old`,
  * ERR_TOO_BIG if the new version would exceed `size_max`. */
 MUST_CHECK enum err delta_apply(

@@ -1,9 +1,12 @@
 /*
- * Finds the scope of a read, which is the part of the state for which catalogd
- * can let tokens share a cached answer (httpd/ask/pass.h). The scope of a key
- * is its folder, and that of a service's health is the service. Reads of a
- * service's proxies and gateways have no scope, because they show services with
- * other names.
+ * Finds the scope of a read. All tokens that may read the whole scope get the
+ * same reply, so a server lets them share a view (catalogd/follow/feed.c) and a
+ * cached answer (httpd/ask/pass.h).
+ *
+ * The scope of a key is its folder, and that of a list of keys is their prefix.
+ * That of a service's instances or checks is the service. Other lists, and the
+ * proxies and gateways of a service, show services with any name. Their scope
+ * is the whole catalog, which has the empty name.
  */
 #ifndef COMMON_SCOPE_H
 #define COMMON_SCOPE_H

@@ -2,8 +2,10 @@
  * changes. SEED=n replays one history. */
 #include "agent.h"
 #include "catalogd/acl/trial.h"
+#include "catalogd/core/safeguard.h"
 #include "common/codec/delta.h"
 #include "common/hash/blake2b.h"
+#include "common/model/entry.h"
 #include "fixture.h"
 
 #define NODES	      60
@@ -64,6 +66,17 @@ instance_put(const char *node, const char *id, const char *name)
 		.skip_node_update = below(2),
 		.service = below(8) > 0 ? &service : NULL };
 
+	/* Sidecars have many names, and may lead to an instance on their node.
+	 */
+	if (strcmp(name, "web") != 0 && below(3) > 0) {
+		service.kind = T("connect-proxy");
+		service.proxy = (struct connect_proxy_config){
+			.destination_service_name =
+			    T(ANY_OF("web", "web", "Web", "db")),
+			.destination_service_id = T(ANY_OF("", "i0", "i1")),
+			.local_service_port = 80
+		};
+	}
 	apply(&world, FSM_REGISTER, &register_request_type, &r);
 }
 
@@ -139,6 +152,43 @@ keys_cut(void)
 	invalidate();
 }
 
+/* Instances of s1 are a terminating gateway for web, or cease to be. */
+static void
+gateway_change(void)
+{
+	struct config_entry_request r = { .op = T(ANY_OF(
+					      "upsert", "upsert", "delete")) };
+	char problem[JSON_WHY_MAX];
+	struct buf why = { 0 };
+	struct json *tree;
+
+	if (json_parse_all(
+		T("{\"Kind\": \"terminating-gateway\", \"Name\": \"s1\", "
+		  "\"Services\": [{\"Name\": \"web\"}]}"),
+		&world.arena, &tree, problem) != ERR_OK ||
+	    entry_from_json(tree, &world.arena, &r.entry, &why) != ERR_OK)
+		abort();
+	entry_normalize(&r.entry, &world.arena);
+	apply(&world, FSM_CONFIG_ENTRY, &config_entry_request_type, &r);
+	invalidate();
+	instance_put(ANY_OF("n03", "n40"), "gateway", "s1");
+	invalidate();
+}
+
+/* As in apply.c, a floor concerns all lists. */
+static void
+floor_change(void)
+{
+	const struct safeguard_entry entry = {
+		T(ANY_OF("set", "set", "delete")),
+		{ .kind = SAFEGUARD_SERVICE, .name = T("web"), .percent = 50 }
+	};
+
+	apply(&world, FSM_SAFEGUARD | FSM_IGNORE_UNKNOWN, &safeguard_entry_type,
+	    &entry);
+	segments_invalidate_all(&lists);
+}
+
 /* Mostly one change. Sometimes many neighbours come or go, which splits or
  * empties segments. */
 static void
@@ -160,6 +210,8 @@ change(void)
 			key_change((first + i / 3) % NODES, 0);
 	else if (kind == 9)
 		keys_cut();
+	else if (kind == 10)
+		(below(3) > 0 ? gateway_change : floor_change)();
 	else {
 		change_at(first, below(16));
 		key_change(first, below(16));
@@ -236,6 +288,7 @@ follow_instances(struct follower *f)
 	q->options.filter = T(is_health ? ANY_OF("", "", "Service.Port != 80",
 					      "Checks.Status == critical")
 					: ANY_OF("", "ServicePort == 81"));
+	q->connect = below(2) == 0;
 	q->tag_filter = below(4) == 0;
 	q->service_tags = (struct slice_list){ &tag, 1 };
 	q->node_meta_filters = node_meta();
@@ -416,7 +469,7 @@ commit(struct follower *f, size_t *instances)
 	    ERR_OK);
 	CHECK_EQ(segments_differ(&f->segments),
 	    !slice_equal(buf_slice(&f->copy), buf_slice(&next)));
-	*instances = segments_commit(&f->segments);
+	*instances = segments_commit(&f->segments, &lists.pool);
 	buf_deinit(&f->copy);
 	f->copy = next;
 	size = delta.size;
@@ -474,6 +527,7 @@ history_run(unsigned first_seed)
 		follower_deinit(&followers[i]);
 	for (enum list_kind kind = 0; kind < LIST_KIND_COUNT; kind++)
 		CHECK(RB_EMPTY(&lists.by_prefix[kind]));
+	CHECK_EQ(lists.pool.bytes, 0);
 	world_deinit(&world);
 }
 

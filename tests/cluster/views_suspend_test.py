@@ -96,7 +96,11 @@ def main():
     with Tap() as tap, Federation(network.Loopback()) as f:
         stage = views.Stage(f, multiplier=1, size=1)
         names = ("reading", "forgotten", "narrowed", "deleted")
-        tokens = {name: stage.token(name, RULES) for name in names}
+        # Each token is denied another key, since equal replies would be kept only once.
+        deny = 'key "app/not-%s" { policy = "deny" }'
+        tokens = {name: stage.token(name, RULES + deny % name) for name in names}
+        for name in names:
+            put(stage.leader(), "app/not-" + name, "")
         views.run(tap, f, (suspension, refresh, rights, outage), stage, stage.client("c1"), tokens)
 
 
