@@ -1,18 +1,19 @@
-/*
- * gzip of answers. One zlib stream is reused, since setting one up costs more
- * than deflating a small answer.
- */
+/* gzip of answers; see gzip.h. */
 #include <assert.h>
 #include <stdlib.h>
 #include <zlib.h>
 
-#include "respond.h"
 #include "common/base/xmalloc.h"
+#include "gzip.h"
 
-#define GZIP_LEVEL	 1 /* answers are short-lived: speed, not size */
-#define GZIP_WINDOW_BITS (15 + 16) /* 16: a gzip head, not zlib's */
+#define GZIP_LEVEL	 1     /* answers are short-lived: speed, not size */
+#define GZIP_WINDOW_BITS (-15) /* negative: no head, as parts have none */
 #define GZIP_MEMORY	 5
 #define GZIP_FILE_MEMORY 8 /* zlib's default; this stream is freed at once */
+/* A body up to this size is stored as it is. Compressing it would save a few
+ * bytes of one packet, and take longer than the rest of the answer. */
+#define STORED_BYTES_MAX 256
+#define FLUSH_BYTES	 16 /* that a flush may add to deflateBound() */
 
 struct gzip {
 	z_stream stream;
@@ -46,24 +47,84 @@ gzip_free(struct gzip *gzip)
 	free(gzip);
 }
 
+static struct gzip_sum
+sum_of(struct slice text)
+{
+	return ((struct gzip_sum){
+	    (uint32_t)crc32(0, text.data, (uInt)text.size), text.size });
+}
+
 void
-gzip_deflate(struct gzip *gzip, struct slice in, struct buf *out)
+gzip_sum_add(struct gzip_sum *sum, struct gzip_sum part)
+{
+	sum->crc = sum->size == 0 ? part.crc
+				  : (uint32_t)crc32_combine(
+					sum->crc, part.crc, (z_off_t)part.size);
+	sum->size += part.size;
+}
+
+/* The head names deflate and Unix, and has neither flags nor a time. */
+void
+gzip_begin(struct buf *out)
+{
+	static const uint8_t head[] = { 0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 3 };
+
+	buf_put(out, head, sizeof(head));
+}
+
+struct gzip_sum
+gzip_deflate_part(struct gzip *gzip, struct slice in, struct buf *out)
 {
 	z_stream *z = &gzip->stream;
 	size_t room;
 	int error;
 
-	/* Reset first: after use, deflateBound() leaves out the gzip head. */
 	deflateReset(z);
-	room = deflateBound(z, in.size);
+	room = deflateBound(z, in.size) + FLUSH_BYTES;
 	z->next_in = (Bytef *)(uintptr_t)in.data;
 	z->avail_in = (uInt)in.size;
 	z->next_out = buf_extend(out, room);
 	z->avail_out = (uInt)room;
-	error = deflate(z, Z_FINISH);
-	assert(error == Z_STREAM_END); /* deflateBound() made room for all */
+	error = deflate(z, Z_SYNC_FLUSH);
+	assert(error == Z_OK);
+	assert(z->avail_out > 0); /* so all was written */
 	(void)error;
 	out->size -= z->avail_out;
+	return (sum_of(in));
+}
+
+static void
+little_endian_put(struct buf *out, size_t number, unsigned size)
+{
+	for (unsigned i = 0; i < size; i++)
+		buf_put_u8(out, (uint8_t)(number >> 8 * i));
+}
+
+/* The last block is a stored one. */
+void
+gzip_end(struct gzip_sum sum, struct slice last, struct buf *out)
+{
+	assert(last.size <= STORED_BYTES_MAX);
+	if (last.size > 0)
+		gzip_sum_add(&sum, sum_of(last));
+	buf_put_u8(out, 1);
+	little_endian_put(out, last.size, 2);
+	little_endian_put(out, ~last.size, 2);
+	buf_put_slice(out, last);
+	little_endian_put(out, sum.crc, 4);
+	little_endian_put(out, sum.size, 4);
+}
+
+void
+gzip_deflate(struct gzip *gzip, struct slice in, struct buf *out)
+{
+	static const struct gzip_sum none;
+
+	gzip_begin(out);
+	if (in.size <= STORED_BYTES_MAX)
+		gzip_end(none, in, out);
+	else
+		gzip_end(gzip_deflate_part(gzip, in, out), SLICE(""), out);
 }
 
 void

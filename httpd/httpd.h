@@ -38,6 +38,7 @@ struct httpd {
 	struct answers *answers;
 	ev_timer aging; /* of `answers` */
 	struct asking *asking;
+	bool lacks_room; /* large replies wait until answers are sent */
 	struct agent_cache *agent_cache;
 	struct leaves *leaves; /* NULL when Connect and xDS are off */
 	struct listener *listeners;

@@ -18,6 +18,8 @@ void
 response_deinit(struct response *r)
 {
 	buf_deinit(&r->body);
+	rope_release(r->rope);
+	r->rope = NULL;
 }
 
 void
@@ -217,6 +219,12 @@ put_sorted(struct buf *out, const struct response *r, bool is_gzip,
 	buf_put_slice(out, options->extra_headers);
 }
 
+static size_t
+body_size_of(const struct response *r)
+{
+	return (r->rope != NULL ? r->rope->size : r->body.size);
+}
+
 static void
 put_head(struct buf *out, const struct response *r, bool is_gzip,
     const struct render_options *options, struct places *places)
@@ -234,7 +242,7 @@ put_head(struct buf *out, const struct response *r, bool is_gzip,
 	if (r->is_stream)
 		buf_put_text(out, CHUNKED_HEADER);
 	else if (r->status != 304 && (!r->is_bodiless || r->body.size > 0))
-		put_number(out, "Content-Length", r->body.size);
+		put_number(out, "Content-Length", body_size_of(r));
 	if (r->content == CONTENT_TEXT && r->content_type.size == 0 &&
 	    r->body.size > 0)
 		buf_put_text(
@@ -285,7 +293,7 @@ body_take(struct buf *body, size_t before)
 struct blob *
 blob_new(struct response *r, const struct render_options *options)
 {
-	bool is_gzip = options->wants_gzip && r->is_api && r->body.size > 0;
+	bool is_gzip = options->wants_gzip && r->is_api && body_size_of(r) > 0;
 	struct buf head = { 0 };
 	struct blob *blob;
 	struct places places = { 0 };
@@ -294,13 +302,13 @@ blob_new(struct response *r, const struct render_options *options)
 	if (options->is_pretty && r->content == CONTENT_JSON &&
 	    r->body.size > 0)
 		make_pretty(r);
-	if (is_gzip)
+	if (is_gzip && r->rope == NULL)
 		make_gzip(r, options->gzip);
 	buf_reserve(&head, 512);
 	put_head(&head, r, is_gzip, options, &places);
 	if (r->is_bodiless)
 		buf_reset(&r->body);
-	body_size = r->body.size;
+	body_size = body_size_of(r);
 	blob = body_take(&r->body, sizeof(*blob) + head.size);
 	*blob = (struct blob){ .references = 1,
 		.date_at = places.date_at,
@@ -309,9 +317,11 @@ blob_new(struct response *r, const struct render_options *options)
 		.contact = r->last_contact,
 		.cache_at = places.cache_at,
 		.head_size = head.size,
-		.size = head.size + body_size };
+		.size = head.size + body_size,
+		.rope = r->rope };
+	r->rope = NULL;
 	memcpy(blob->data, head.data, head.size);
-	blob_bytes += blob->size;
+	blob_bytes += blob_own_size(blob);
 	buf_deinit(&head);
 	response_deinit(r);
 	return (blob);
@@ -340,16 +350,37 @@ blob_of_piece(struct slice piece, bool is_chunk)
 	return (blob);
 }
 
+size_t
+blob_own_size(const struct blob *blob)
+{
+	return (blob->rope != NULL ? blob->head_size : blob->size);
+}
+
+size_t
+blob_parts(
+    const struct blob *blob, size_t from, struct slice *parts, size_t count_max)
+{
+	if (blob->rope != NULL)
+		return (rope_parts(
+		    blob->rope, from - blob->head_size, parts, count_max));
+	parts[0] = slice(blob->data + from, blob->size - from);
+	return (1);
+}
+
 void
 blob_release(struct blob *blob)
 {
+	size_t size;
+
 	if (blob == NULL)
 		return;
 	assert(blob->references > 0);
 	if (--blob->references > 0)
 		return;
-	blob_bytes -= blob->size;
-	xfree(blob, blob->size);
+	size = blob_own_size(blob);
+	blob_bytes -= size;
+	rope_release(blob->rope);
+	xfree(blob, size);
 }
 
 void
@@ -357,7 +388,7 @@ blob_cache(struct blob *blob)
 {
 	blob->references++;
 	if (blob->cached_count++ == 0)
-		blob_bytes -= blob->size;
+		blob_bytes -= blob_own_size(blob);
 }
 
 void
@@ -365,7 +396,7 @@ blob_uncache(struct blob *blob)
 {
 	assert(blob->cached_count > 0);
 	if (--blob->cached_count == 0)
-		blob_bytes += blob->size;
+		blob_bytes += blob_own_size(blob);
 	blob_release(blob);
 }
 

@@ -11,9 +11,10 @@
 #define HTTPD_RESPOND_H
 
 #include "common/base/bytes.h"
+#include "common/base/idmap.h"
 #include "common/model/rpc_types.h"
-
-struct gzip; /* a compressor, kept for reuse */
+#include "gzip.h"
+#include "rope.h"
 
 enum content {
 	CONTENT_NONE,
@@ -52,6 +53,9 @@ struct response {
 	struct slice last_modified;
 	struct slice extra_headers; /* "Name: value\r\n" */
 	struct buf body;	    /* owned */
+	/* A reference to a body that is ready to be sent, compressed if that is
+	 * wanted; `body` is then empty. Or NULL. */
+	struct rope *rope;
 };
 
 void response_deinit(struct response *);
@@ -64,6 +68,7 @@ void response_meta(struct response *, const struct query_meta *);
 
 /* A finished answer: the head, with room for Date, and the body. */
 struct blob {
+	struct idmap_node node; /* for the cache of answers */
 	unsigned references;
 	unsigned cached_count; /* of them, from the cache of answers */
 	size_t date_at;	       /* where its DATE_BYTES go */
@@ -72,7 +77,8 @@ struct blob {
 	struct duration contact; /* what these digits say */
 	size_t cache_at;  /* where X-Cache would go; 0: the status is not 200 */
 	size_t head_size; /* with the empty line */
-	size_t size;
+	size_t size;	  /* of head and body */
+	struct rope *rope; /* a reference to the body; NULL if `data` has it */
 	uint8_t data[];
 };
 
@@ -95,21 +101,21 @@ struct blob *blob_new(struct response *, const struct render_options *);
 /* Returns a piece of a streamed body, which has no head, for conn_push(). */
 struct blob *blob_of_piece(struct slice, bool is_chunk);
 void blob_release(struct blob *); /* NULL is fine */
+/* Returns the size of `data`. */
+size_t blob_own_size(const struct blob *);
+/* Fill in the parts of a blob from an offset on; as rope_parts(). If the body
+ * is a rope, the offset must lie in it. */
+size_t blob_parts(
+    const struct blob *, size_t from, struct slice *parts, size_t count_max);
 /* Take or give up a reference for the cache of answers. */
 void blob_cache(struct blob *);
 void blob_uncache(struct blob *);
-/* Returns the bytes of all blobs that are not cached. The cache has a limit of
- * its own, and does not shrink when clients read their answers. */
+/* Returns the own bytes of all blobs that are not cached. The cache does not
+ * shrink when clients read their answers. */
 size_t blobs_backlog(void);
 
 /* "Sun, 22 Nov 2026 18:37:53 GMT". */
 void http_date(int64_t seconds, char out[DATE_BYTES + 1]);
 const char *http_status_text(int status);
-
-struct gzip *gzip_new(void);
-void gzip_free(struct gzip *);
-void gzip_deflate(struct gzip *, struct slice, struct buf *out);
-/* Takes longer and compresses better, for files that browsers cache. */
-void gzip_deflate_file(struct slice, struct buf *out);
 
 #endif

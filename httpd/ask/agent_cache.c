@@ -156,8 +156,9 @@ room_make(struct agent_cache *cache)
 {
 	struct entry *e = TAILQ_LAST(&cache->queue, entry_queue), *before;
 
-	for (; e != NULL && (cache->bytes > AGENT_CACHE_BYTES_MAX ||
-				cache->count > AGENT_CACHE_ENTRIES_MAX);
+	for (; e != NULL &&
+	       (cache->bytes > cache->httpd->asking->room.agent_cache ||
+		   cache->count > AGENT_CACHE_ENTRIES_MAX);
 	     e = before) {
 		before = TAILQ_PREV(e, entry_queue, link);
 		if (e->is_busy || !TAILQ_EMPTY(&e->waiters))

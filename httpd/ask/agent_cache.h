@@ -13,7 +13,7 @@
  * Index    a blocking client waits here until the entry has a higher index
  * Errors   while servers cannot be reached, an entry keeps its reply and
  *	    answers show its age; the request is repeated after growing pauses
- * Bounds   AGENT_CACHE_BYTES_MAX and AGENT_CACHE_ENTRIES_MAX: least recently
+ * Bounds   its part of room.h, and AGENT_CACHE_ENTRIES_MAX: least recently
  *	    used entries are dropped first, and any after 3 days without use;
  *	    cache.entry_fetch_rate and entry_fetch_max_burst limit the requests
  *	    of an entry

@@ -13,6 +13,10 @@
 #define STAMPS_MAX 64 /* answers with more are not cached */
 /* An answer may take 1/SHARE_MAX of all room. */
 #define SHARE_MAX 4
+/* An answer of this size is compared with an earlier one that looks the same in
+ * its size and in so many bytes at its ends. */
+#define TWIN_BYTES_MIN 1024
+#define TWIN_SAMPLE    384
 
 struct cached {
 	struct idmap_node node;	  /* by the hash of the key */
@@ -22,16 +26,18 @@ struct cached {
 	uint64_t epoch;
 	size_t key_size;
 	size_t stamp_count;
-	bool was_used;	       /* since oldest_judge() last passed it */
+	bool was_used;	       /* since answers_evict() last passed it */
 	struct stamp stamps[]; /* followed by the key */
 };
 
 struct answers {
 	size_t bytes_max;
 	size_t bytes;
+	size_t rope_bytes; /* among them */
 	uint64_t seed;
 	TAILQ_HEAD(cached_queue, cached) queue;
 	struct idmap by_hash;
+	struct idmap blobs; /* by their look */
 };
 
 struct answers *
@@ -51,28 +57,73 @@ cached_key(struct cached *cached)
 	return ((uint8_t *)&cached->stamps[cached->stamp_count]);
 }
 
+/* Returns the size without the blob. */
 static size_t
-cached_size_of(size_t key_size, const struct blob *blob, size_t stamp_count)
+cached_size(size_t key_size, size_t stamp_count)
 {
 	return (sizeof(struct cached) + stamp_count * sizeof(struct stamp) +
-		key_size + sizeof(*blob) + blob->size);
+		key_size);
 }
 
-static size_t
-cached_size(const struct cached *cached)
+/* Returns a cached blob with the same bytes, or else this one. */
+static struct blob *
+twin_of(struct answers *a, struct blob *blob)
 {
-	return (cached_size_of(
-	    cached->key_size, cached->blob, cached->stamp_count));
+	struct slice bytes = slice(blob->data, blob_own_size(blob));
+	struct blob *twin;
+
+	if (blob->cached_count > 0 || bytes.size < TWIN_BYTES_MIN ||
+	    blob->rope != NULL)
+		return (blob);
+	blob->node.id = hash_bytes(
+	    hash_bytes(a->seed + bytes.size, slice_head(bytes, TWIN_SAMPLE)),
+	    slice_tail(bytes, bytes.size - TWIN_SAMPLE));
+	if ((twin = idmap_get(&a->blobs, blob->node.id)) == NULL) {
+		idmap_put(&a->blobs, &blob->node);
+		return (blob);
+	}
+	return (
+	    slice_equal(slice(twin->data, twin->size), bytes) ? twin : blob);
+}
+
+static void
+blob_enter(struct answers *a, struct blob *blob)
+{
+	blob_cache(blob);
+	if (blob->cached_count > 1)
+		return;
+	a->bytes += sizeof(*blob) + blob_own_size(blob);
+	if (blob->rope != NULL && blob->rope->cached_count++ == 0) {
+		a->bytes += blob->rope->size;
+		a->rope_bytes += blob->rope->size;
+	}
+}
+
+static void
+blob_leave(struct answers *a, struct blob *blob)
+{
+	if (blob->cached_count == 1) {
+		if (idmap_get(&a->blobs, blob->node.id) == blob)
+			(void)idmap_take(&a->blobs, blob->node.id);
+		a->bytes -= sizeof(*blob) + blob_own_size(blob);
+		if (blob->rope != NULL && --blob->rope->cached_count == 0) {
+			a->bytes -= blob->rope->size;
+			a->rope_bytes -= blob->rope->size;
+		}
+	}
+	blob_uncache(blob);
 }
 
 static void
 cached_drop(struct answers *a, struct cached *cached)
 {
+	size_t size = cached_size(cached->key_size, cached->stamp_count);
+
 	(void)idmap_take(&a->by_hash, cached->node.id);
 	TAILQ_REMOVE(&a->queue, cached, link);
-	assert(a->bytes >= cached_size(cached));
-	a->bytes -= cached_size(cached);
-	blob_uncache(cached->blob);
+	assert(a->bytes >= size);
+	a->bytes -= size;
+	blob_leave(a, cached->blob);
 	free(cached);
 }
 
@@ -86,6 +137,7 @@ answers_free(struct answers *a)
 	while ((cached = TAILQ_FIRST(&a->queue)) != NULL)
 		cached_drop(a, cached);
 	idmap_deinit(&a->by_hash);
+	idmap_deinit(&a->blobs);
 	free(a);
 }
 
@@ -182,6 +234,18 @@ answers_drop(struct answers *a, struct slice key)
 		cached_drop(a, cached);
 }
 
+void
+answers_drop_watched(struct answers *a, struct slice key, uint64_t index)
+{
+	struct cached *cached;
+
+	if (!answers_have_grown(a))
+		return;
+	cached = cached_find(a, key, hash_bytes(a->seed, key));
+	if (cached != NULL && !cached->was_used && cached->index <= index)
+		cached_drop(a, cached);
+}
+
 struct blob *
 answers_find(struct answers *a, struct slice key, const struct genpage *page,
     struct instant now, uint64_t *index)
@@ -210,8 +274,8 @@ answers_find_stale(struct answers *a, struct slice key,
 
 /* Evict from the end of the queue. An answer that was used since the last time
  * gets a second chance and moves to the front. */
-static void
-oldest_judge(struct answers *a)
+void
+answers_evict(struct answers *a)
 {
 	struct cached *oldest = TAILQ_LAST(&a->queue, cached_queue);
 
@@ -237,7 +301,7 @@ answers_age(struct answers *a)
 	size_t left = a->by_hash.count / CACHE_AGING_STEPS + 1;
 
 	for (; left > 0 && answers_have_grown(a); left--)
-		oldest_judge(a);
+		answers_evict(a);
 }
 
 static bool
@@ -249,8 +313,9 @@ may_be_cached(const struct answers *a, struct slice key,
 	for (size_t i = 0; i < stamp_count; i++)
 		if (stamps[i].bucket >= GENPAGE_BUCKETS)
 			return (false);
-	return (cached_size_of(key.size, blob, stamp_count) <
-		a->bytes_max / SHARE_MAX);
+	return (
+	    cached_size(key.size, stamp_count) + sizeof(*blob) + blob->size <
+	    a->bytes_max / SHARE_MAX);
 }
 
 void
@@ -266,7 +331,7 @@ answers_add(struct answers *a, struct slice key, struct blob *blob,
 		return;
 	cached =
 	    xmalloc(sizeof(*cached) + stamp_count * sizeof(*stamps) + key.size);
-	*cached = (struct cached){ .blob = blob,
+	*cached = (struct cached){ .blob = twin_of(a, blob),
 		.node.id = hash,
 		.index = index,
 		.epoch = epoch,
@@ -274,10 +339,10 @@ answers_add(struct answers *a, struct slice key, struct blob *blob,
 		.stamp_count = stamp_count };
 	memcpy(cached->stamps, stamps, stamp_count * sizeof(*stamps));
 	memcpy(cached_key(cached), key.data, key.size);
-	blob_cache(blob);
-	while (a->bytes + cached_size(cached) > a->bytes_max)
-		oldest_judge(a);
-	a->bytes += cached_size(cached);
+	blob_enter(a, cached->blob);
+	a->bytes += cached_size(key.size, stamp_count);
+	while (a->bytes > a->bytes_max)
+		answers_evict(a);
 	idmap_put(&a->by_hash, &cached->node);
 	TAILQ_INSERT_HEAD(&a->queue, cached, link);
 }
@@ -286,4 +351,10 @@ size_t
 answers_size(const struct answers *a)
 {
 	return (a->bytes);
+}
+
+size_t
+answers_own_size(const struct answers *a)
+{
+	return (a->bytes - a->rope_bytes);
 }

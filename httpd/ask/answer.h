@@ -8,8 +8,9 @@
  *	   sent, and has the generations of all stamps (at least one). For
  *	   requests that allow stale answers the page need not be trusted, but
  *	   its writer must have heard from a leader
- * Bounds  bytes of keys and answers; least recently used ones are evicted first
- * Source  docs/architecture.md 4
+ * Bounds  bytes of keys and answers; least recently used ones are evicted
+ *first. Equal answers under different keys are kept and counted once Source
+ *docs/architecture.md 4
  */
 #ifndef HTTPD_ANSWER_H
 #define HTTPD_ANSWER_H
@@ -47,6 +48,13 @@ const struct stamp *answers_stamps(struct answers *, struct slice key,
 struct blob *answers_find_checked(struct answers *, struct slice key,
     const struct genpage *page, const struct bucket_set *asked);
 void answers_drop(struct answers *, struct slice key);
+/* A watcher has the answer with this index. If the cache is above its base size
+ * and nobody else has asked for that answer, drop it: the watcher never will.
+ */
+void answers_drop_watched(struct answers *, struct slice key, uint64_t index);
+/* Take one step towards dropping the least recently used answer. The cache must
+ * not be empty. */
+void answers_evict(struct answers *);
 
 /* Cache the answer to a request that was sent in `epoch`, with a reference of
  * its own. Answers without stamps, or too large, are not cached. */
@@ -54,6 +62,8 @@ void answers_add(struct answers *, struct slice key, struct blob *,
     uint64_t index, uint64_t epoch, const struct stamp *, size_t stamp_count);
 
 size_t answers_size(const struct answers *); /* bytes in use */
+/* The same without the ropes, whose strands listings have too. */
+size_t answers_own_size(const struct answers *);
 /* Returns whether the cache is above its base size. It must then be aged, as
  * common/config/cache_room.h describes. */
 bool answers_have_grown(const struct answers *);

@@ -4,9 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/base/memory_limit.h"
 #include "common/base/xmalloc.h"
-#include "common/config/cache_room.h"
+#include "common/codec/delta.h"
 #include "common/hash/hash.h"
 #include "common/ipc/mark.h"
 #include "common/ipc/spared.h"
@@ -23,22 +22,8 @@
 /* Added to the deadline of blocking requests. */
 #define WATCH_GRACE_S 60
 /* Replies up to this size are rendered in the event loop: about 2 ms. catalogd
- * sends them plain, so only workers need patch_apply(). */
+ * sends them plain, so no smaller one is a patch. */
 #define RENDER_HERE_BYTES VIEW_LARGE_BYTES
-
-/* At a client, the listings have room for each view and its JSON, which is
- * about as large. */
-static size_t
-listings_room(const struct config *config)
-{
-	size_t views = cache_room(config, memory_limit().bytes).views;
-
-	if (config->is_server)
-		return (LISTINGS_BYTES_MAX);
-	if (views < VIEW_ROOM_USUAL)
-		views = VIEW_ROOM_USUAL;
-	return (2 * (views < VIEW_BYTES_MAX ? views : VIEW_BYTES_MAX));
-}
 
 struct asking *
 asking_new(struct httpd *h)
@@ -47,9 +32,8 @@ asking_new(struct httpd *h)
 
 	a->httpd = h;
 	a->datacenter = xstrdup(h->daemon->config->datacenter);
-	a->has_views = !h->daemon->config->is_server;
-	listings_init(&a->listings, slice_of_text(a->datacenter),
-	    listings_room(h->daemon->config));
+	listings_init(&a->listings);
+	room_init(&a->room, h->daemon->config);
 	a->seed = hash_seed();
 	a->random = hash_seed() | 1;
 	return (a);
@@ -59,10 +43,9 @@ void
 asking_turn(struct asking *a)
 {
 	a->httpd->turn++;
-	if (a->listings.size > 0)
+	if (!TAILQ_EMPTY(&a->listings.all))
 		listings_expire(&a->listings, instant_now());
-	edge_set_backlog(
-	    httpd_catalogd(a->httpd), a->rendering_bytes + blobs_backlog());
+	room_turn(a);
 }
 
 /* --- Questions. --- */
@@ -405,90 +388,154 @@ answer_send(struct question *q)
 	question_free(q);
 }
 
+/* --- Large answers. --- */
+
+static struct slice
+reply_of(const struct question *q)
+{
+	return (buf_slice(&q->pieces[0].reply->bytes));
+}
+
 static bool
 has_listing(const struct question *q)
 {
-	return ((q->view.flags & VIEW_LIST) != 0 && q->key.size > 0);
+	return ((q->view.flags & VIEW_LIST) != 0 && q->may_be_cached);
 }
 
-/* Returns whether catalogd may answer with a delta. Only clients have views. */
-static bool
-is_patchable(const struct question *q)
+bool
+question_is_large(const struct question *q)
 {
-	return (has_listing(q) && q->asking->has_views);
+	return (
+	    q->err == ERR_OK && q->piece_count == 1 &&
+	    (reply_of(q).size > RENDER_HERE_BYTES ||
+		(has_listing(q) && patch_read(reply_of(q)).digest.size > 0)));
 }
 
 static void
 render_run(void *arg)
 {
 	struct question *q = arg;
-	struct reply *reply = q->pieces[0].reply;
+	struct gzip *gzip = q->view.flags & VIEW_GZIP ? gzip_new() : NULL;
 	struct arena arena = { 0 };
-	struct gzip *gzip = gzip_new();
 
-	if (is_patchable(q))
-		patch_apply(
-		    q->base != NULL ? buf_slice(&q->base->bytes) : SLICE(""),
-		    &reply->bytes, &reply->digest);
 	question_render(q, &arena, gzip);
 	gzip_free(gzip);
 	arena_deinit(&arena);
 }
 
+/* Returns false if the question has ended, since nobody waits for it. */
+static bool
+rendering_end(struct question *q)
+{
+	struct reply *reply = q->pieces[0].reply;
+
+	free(q->listing);
+	q->listing = NULL;
+	q->is_rendering = false;
+	q->asking->room.rendering -= reply->bytes.size;
+	if (reply->rendering == q)
+		reply->rendering = NULL;
+	if (!TAILQ_EMPTY(&q->waiters))
+		return (true);
+	question_free(q);
+	return (false);
+}
+
+static void listing_start(struct question *);
+
 static void
 render_done(void *arg)
 {
+	struct listing_jobs waiting = TAILQ_HEAD_INITIALIZER(waiting);
 	struct question *q = arg;
-	struct reply *reply = q->pieces[0].reply;
+	struct listing_job *job;
 
-	q->is_rendering = false;
 	if (q->listing != NULL)
-		listings_put(
-		    &q->asking->listings, q->listing, reply, instant_now());
-	q->listing = NULL;
-	reply_release(q->base);
-	q->base = NULL;
-	q->asking->rendering_bytes -= q->rendered_size;
-	if (reply->rendering == q)
-		reply->rendering = NULL;
-	if (TAILQ_EMPTY(&q->waiters))
-		question_free(q);
-	else
+		listing_end(
+		    &q->asking->listings, q->listing, instant_now(), &waiting);
+	if (rendering_end(q))
 		answer_send(q);
+	while ((job = TAILQ_FIRST(&waiting)) != NULL) {
+		TAILQ_REMOVE(&waiting, job, entry);
+		listing_start(job->user_data);
+	}
 }
 
-bool
-question_is_large(const struct question *q)
+static void
+render_start(struct question *q, size_t size)
 {
-	return (q->err == ERR_OK && q->piece_count == 1 &&
-		(q->base != NULL ||
-		    q->pieces[0].reply->bytes.size > RENDER_HERE_BYTES));
+	enum worker_id id = size > IPC_HUGE_BYTES ? WORKER_LONG : WORKER_SHORT;
+
+	q->job =
+	    (struct job){ .run = render_run, .done = render_done, .arg = q };
+	worker_add(q->asking->httpd->daemon->workers[id], &q->job);
+}
+
+/* Ask for the reply again, since a delta leads from a version that is not here.
+ * The wait of a blocking read is over, whatever the index is. */
+static void
+base_lost(struct question *q)
+{
+	if (!rendering_end(q))
+		return;
+	q->bases_lost++;
+	buf_reset(&q->pieces[0].wire);
+	buf_put_slice(&q->pieces[0].wire, question_request(q));
+	question_ask(q);
+}
+
+static void
+listing_start(struct question *q)
+{
+	struct asking *a = q->asking;
+	struct listing_job *job = q->listing;
+	struct buf family = { 0 };
+	enum listing_start start;
+
+	if (TAILQ_EMPTY(&q->waiters)) {
+		(void)rendering_end(q);
+		return;
+	}
+	question_put_family(q, &family);
+	start = listing_begin(&a->listings, job, buf_slice(&family));
+	buf_deinit(&family);
+	if (start == LISTING_LOST)
+		base_lost(q);
+	else if (start == LISTING_PRINT && listing_is_ready(job)) {
+		question_render(q, &a->httpd->arena, a->httpd->gzip);
+		render_done(q);
+	} else if (start == LISTING_PRINT)
+		render_start(q, listing_reply_size(job));
 }
 
 void
 question_answer(struct question *q)
 {
-	struct httpd *h = q->asking->httpd;
-	struct reply *reply = q->pieces[0].reply;
-	enum worker_id worker;
+	struct asking *a = q->asking;
 
 	if (!question_is_large(q)) {
-		question_render(q, &h->arena, h->gzip);
+		question_render(q, &a->httpd->arena, a->httpd->gzip);
 		answer_send(q);
 		return;
 	}
-	q->rendered_size = (q->base != NULL ? q->base : reply)->bytes.size;
-	worker = q->rendered_size > IPC_HUGE_BYTES ? WORKER_LONG : WORKER_SHORT;
-	if (has_listing(q))
-		q->listing = listings_take(
-		    &q->asking->listings, buf_slice(&q->key), q->rendered_size);
-	reply->rendering = q;
+	q->pieces[0].reply->rendering = q;
 	q->is_rendering = true;
-	q->asking->rendering_bytes += q->rendered_size;
-	q->job =
-	    (struct job){ .run = render_run, .done = render_done, .arg = q };
-	worker_add(h->daemon->workers[worker], &q->job);
+	a->room.rendering += reply_of(q).size;
+	if (!has_listing(q)) {
+		render_start(q, reply_of(q).size);
+		return;
+	}
+	q->listing = xmalloc(sizeof(*q->listing));
+	*q->listing = (struct listing_job){ .user_data = q,
+		.patch = patch_read(reply_of(q)),
+		.reader = listings_reader(&a->listings, buf_slice(&q->key)),
+		.size_max = room_for_listing(&a->room, q->view.flags) };
+	if (q->min_index > 0 && reply_of(q).size > q->listing->size_max)
+		room_note_lack(a);
+	listing_start(q);
 }
+
+/* --- Calls. --- */
 
 /* Make the second call of ask_then(), or fail the question. */
 static void
@@ -604,23 +651,19 @@ ask_for(struct httpd *h, const struct conn *conn, enum method method,
 
 static answer_fn on_piece;
 
-/* Returns the reply from which a delta may lead, or NULL. */
-static struct reply *
+/* Returns the text of MARK_BASE. After a delta was lost, the listing may have
+ * moved on, so one more is tried from there. */
+static struct slice
 base_of(const struct question *q)
 {
-	struct reply *base =
-	    listings_reply(&q->asking->listings, buf_slice(&q->key));
+	const struct listings *all = &q->asking->listings;
+	struct slice digest =
+	    listings_digest(all, listings_reader(all, buf_slice(&q->key)));
 
-	return (base != NULL && base->digest.is_known && !q->has_lost_base
-		    ? base
-		    : NULL);
-}
-
-static struct slice
-digest_of(const struct reply *base)
-{
-	return (base != NULL ? slice(base->digest.bytes, VIEW_DIGEST_BYTES)
-			     : SLICE("none"));
+	if (digest.size > 0 && q->bases_lost <= 1)
+		return (digest);
+	return (
+	    q->bases_lost == 0 ? SLICE(VIEW_BASE_ANY) : SLICE(VIEW_BASE_NONE));
 }
 
 static void
@@ -631,35 +674,14 @@ piece_ask(struct piece *piece)
 	struct slice wire = buf_slice(&piece->wire);
 	struct buf marked = { 0 };
 
-	if (is_patchable(q)) {
-		mark_put(&marked, wire, MARK_BASE, digest_of(base_of(q)));
+	if (has_listing(q)) {
+		mark_put(&marked, wire, MARK_BASE, base_of(q));
 		wire = buf_slice(&marked);
 	}
 	piece->ask_id =
 	    ask_for(q->asking->httpd, w != NULL ? waiter_conn(w) : NULL,
 		piece->method, wire, deadline_of(q), on_piece, piece);
 	buf_deinit(&marked);
-}
-
-/* Take the reply of a piece. Returns false if it must be asked for again, since
- * the listing has moved on or ended while the call was open. */
-static bool
-piece_take(struct piece *piece, const struct answer *answer)
-{
-	struct question *q = piece->question;
-	struct slice from =
-	    is_patchable(q) ? patch_base(answer->body) : SLICE("");
-	struct reply *base = from.size > 0 ? base_of(q) : NULL;
-
-	if (base != NULL && slice_equal(from, digest_of(base))) {
-		base->references++;
-		q->base = base;
-	} else if (from.size > 0 && !q->has_lost_base) {
-		q->has_lost_base = true;
-		return (false);
-	}
-	piece->reply = reply_new(answer);
-	return (true);
 }
 
 static void
@@ -677,10 +699,8 @@ on_piece(void *arg, const struct answer *answer)
 	}
 	if (answer->err != ERR_OK)
 		question_fail(q, answer);
-	else if (!piece_take(piece, answer)) {
-		piece_ask(piece);
-		return;
-	}
+	else
+		piece->reply = reply_new(answer);
 	if (--q->open_count == 0)
 		question_finish(q, answer);
 }

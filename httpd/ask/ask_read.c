@@ -68,24 +68,62 @@ key_for_passes(struct httpd *h, const struct read *read, void *request,
 	return (buf_slice(&h->scratch));
 }
 
+static struct read
+read_of(const struct question *q)
+{
+	return ((struct read){ .method = q->pieces[0].method,
+	    .view = q->view,
+	    .key = buf_slice(&q->key) });
+}
+
+struct slice
+question_request(const struct question *q)
+{
+	const struct read read = read_of(q);
+
+	return (key_request(&read));
+}
+
+/* Returns the request of a read, and sets *options to those inside it. */
+static void *
+key_decode(const struct question *q, struct arena *arena,
+    struct query_options **options)
+{
+	const struct type *type = method_rows[q->pieces[0].method].request;
+	char *request = arena_alloc(arena, type->size);
+	enum err err =
+	    type_decode_all(type, question_request(q), arena, request);
+
+	assert(err == ERR_OK); /* as it was for catalogd */
+	*options = (void *)(request + q->staleness.options_at);
+	return (request);
+}
+
+void
+question_put_family(const struct question *q, struct buf *out)
+{
+	struct read read = read_of(q);
+	struct query_options *options;
+	struct arena arena = { 0 };
+	const void *request = key_decode(q, &arena, &options);
+
+	*options = (struct query_options){ .filter = options->filter };
+	read.view.flags &= ~(unsigned)(VIEW_STALE | VIEW_CONSISTENT);
+	key_make(&read, request, out);
+	arena_deinit(&arena);
+}
+
 void
 question_cache(const struct question *q)
 {
 	struct httpd *h = q->asking->httpd;
-	struct read read = { .method = q->pieces[0].method,
-		.view = q->view,
-		.key = buf_slice(&q->key) };
+	struct read read = read_of(q);
 
 	if (pass_has_come(q)) {
-		const struct type *type = method_rows[read.method].request;
+		struct query_options *options;
 		struct arena arena = { 0 };
-		char *request = arena_alloc(&arena, type->size);
-		struct query_options *options =
-		    (void *)(request + q->staleness.options_at);
-		enum err err =
-		    type_decode_all(type, key_request(&read), &arena, request);
+		void *request = key_decode(q, &arena, &options);
 
-		assert(err == ERR_OK); /* as it was for catalogd */
 		pass_add(q, request, options->token);
 		read.key = key_for_passes(h, &read, request, options);
 		arena_deinit(&arena);
@@ -207,6 +245,8 @@ send_cached(struct request *r, const struct read *read,
 
 	if (read->is_consistent)
 		return (false);
+	if (read->min_index > 0)
+		answers_drop_watched(h->answers, read->key, read->min_index);
 	cached = answers_find(h->answers, read->key, h->page, now, &index);
 	if (cached != NULL &&
 	    (read->min_index == 0 || index > read->min_index)) {

@@ -174,20 +174,45 @@ lost_find(enum method method, struct slice bytes, const void *reply)
 	/* clang-format on */
 }
 
+/* Returns false if the reply must be rendered whole. It is then in *reply, for
+ * as long as the arena is not reset. */
 static bool
-render_pieces(struct question *q, struct arena *arena, struct response *out)
+render_listed(struct question *q, struct arena *arena, struct gzip *gzip,
+    struct response *out, struct slice *reply)
 {
-	const void *replies[ASK_PARTS_MAX];
+	struct print_job how = { .view = &q->view,
+		.method = q->pieces[0].method,
+		.datacenter = slice_of_text(q->asking->datacenter),
+		.arena = arena,
+		.gzip = gzip };
+	struct buf storage = { 0 };
 
-	if (q->listing != NULL &&
-	    listing_render(q->listing, &q->view, q->pieces[0].method,
-		buf_slice(&q->pieces[0].reply->bytes), arena, out))
+	if (listing_print(q->listing, &how, out, &storage, reply))
 		return (true);
 	arena_reset(arena);
+	if (storage.size > 0)
+		*reply = arena_take(arena, &storage);
+	buf_deinit(&storage);
+	return (false);
+}
+
+static bool
+render_pieces(struct question *q, struct arena *arena, struct gzip *gzip,
+    struct response *out)
+{
+	const void *replies[ASK_PARTS_MAX];
+	struct slice whole = SLICE("");
+
+	arena_reset(arena);
+	if (q->listing != NULL && render_listed(q, arena, gzip, out, &whole))
+		return (true);
 	for (size_t i = 0; i < q->piece_count; i++) {
 		struct piece *piece = &q->pieces[i];
 		const struct type *type = method_rows[piece->method].reply;
-		struct slice bytes = buf_slice(&piece->reply->bytes), lost;
+		struct slice bytes = q->listing != NULL
+					 ? whole
+					 : buf_slice(&piece->reply->bytes),
+			     lost;
 		void *reply = arena_alloc(arena, type->size);
 
 		if (type_decode_all(type, bytes, arena, reply) != ERR_OK)
@@ -231,7 +256,7 @@ question_render(struct question *q, struct arena *arena, struct gzip *gzip)
 		.extra_headers = h->policy.api_headers,
 	};
 
-	if (q->err == ERR_OK && !render_pieces(q, arena, &out)) {
+	if (q->err == ERR_OK && !render_pieces(q, arena, gzip, &out)) {
 		response_deinit(&out);
 		out = (struct response){ .is_api = true };
 		q->err = ERR_INVALID;
@@ -239,6 +264,10 @@ question_render(struct question *q, struct arena *arena, struct gzip *gzip)
 	}
 	if (q->err != ERR_OK)
 		render_error(q, &out);
+	else if (q->listing != NULL && q->listing->patch.has_age) {
+		out.knows_leader = q->listing->patch.knows_leader;
+		out.last_contact = q->listing->patch.last_contact;
+	}
 	if (out.is_unchanged &&
 	    instant_before(instant_now(), q->patient_until)) {
 		response_deinit(&out);

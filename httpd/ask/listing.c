@@ -1,352 +1,356 @@
-/* Large lists as they were last rendered; see listing.h. */
+/* The cache of long lists; see listing.h. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/limits.h"
 #include "common/base/xmalloc.h"
-#include "common/codec/msgpack.h"
-#include "common/codec/type_shape.h"
+#include "common/codec/delta.h"
+#include "common/hash/hash.h"
 #include "listing.h"
-#include "translate.h"
 
-/* A row is looked for among so many old ones. If more neighbours have changed
- * or gone, the rest of the list is printed again. */
-#define LOOK_AHEAD_ROWS 64
-/* Real rows are larger. This bounds the memory that a reply can claim. */
-#define ROW_BYTES_MIN 32
-
-struct printed {
-	struct slice wire; /* lent by the reply of the listing */
-	size_t json_size;  /* 0: the renderer leaves the row out */
-	bool needs_others; /* it fails, and a floor may keep it */
-	uint8_t json[];
-};
-
-struct rows {
-	struct printed **items; /* owned; NULL if moved to other rows */
-	size_t count;
+struct family {
+	struct idmap_node node; /* by the hash of the name */
+	struct buf name;
+	LIST_HEAD(, listing) listings; /* the most recently used first */
+	struct listing_job *running;   /* lent, or NULL */
+	struct listing_jobs waiting;
 };
 
 struct listing {
-	TAILQ_ENTRY(listing) link;
-	struct buf key;
-	struct slice datacenter; /* lent */
-	struct reply *reply;	 /* a reference, or NULL */
-	struct rows rows;
-	size_t size; /* of all that it owns */
-	struct instant expires;
+	TAILQ_ENTRY(listing) among_all;
+	LIST_ENTRY(listing) in_family;
+	struct family *family;	   /* lent */
+	struct printout *printout; /* owned */
+	struct buf digest;	   /* empty if the reply had none */
+	LIST_HEAD(, listing_reader) readers;
+	struct instant used;
 };
 
-/* The state of one listing_render(). */
-struct printer {
-	const struct view *view;
-	enum method method;
-	struct slice datacenter;
-	const struct type *type; /* of the reply */
-	const struct slot *list; /* in the reply */
-	struct arena *arena;
-	struct response scratch;
+/* Says which listing has answered a read last. This only chooses a base, so a
+ * collision of numbers does no harm. */
+struct listing_reader {
+	struct idmap_node node;
+	TAILQ_ENTRY(listing_reader) among_all;
+	LIST_ENTRY(listing_reader) of_listing;
+	struct listing *listing; /* lent */
+	struct instant used;
 };
 
-static void
-rows_deinit(struct rows *rows)
+void
+listings_init(struct listings *ls)
 {
-	for (size_t i = 0; i < rows->count; i++)
-		free(rows->items[i]);
-	free(rows->items);
-	*rows = (struct rows){ 0 };
+	*ls = (struct listings){ .seed = hash_seed() };
+	TAILQ_INIT(&ls->all);
+	TAILQ_INIT(&ls->all_readers);
 }
 
-/* --- Keeping listings. --- */
+/* --- Dropping. --- */
 
 static void
-listing_free(struct listing *l)
+reader_free(struct listings *ls, struct listing_reader *r)
 {
-	rows_deinit(&l->rows);
-	reply_release(l->reply);
-	buf_deinit(&l->key);
+	(void)idmap_take(&ls->readers, r->node.id);
+	TAILQ_REMOVE(&ls->all_readers, r, among_all);
+	LIST_REMOVE(r, of_listing);
+	free(r);
+}
+
+static void
+family_end_if_unused(struct listings *ls, struct family *f)
+{
+	if (!LIST_EMPTY(&f->listings) || f->running != NULL)
+		return;
+	assert(TAILQ_EMPTY(&f->waiting));
+	(void)idmap_take(&ls->families, f->node.id);
+	buf_deinit(&f->name);
+	free(f);
+}
+
+static void
+listing_free(struct listings *ls, struct listing *l)
+{
+	struct listing_reader *r, *next;
+
+	for (r = LIST_FIRST(&l->readers); r != NULL; r = next) {
+		next = LIST_NEXT(r, of_listing);
+		reader_free(ls, r);
+	}
+	TAILQ_REMOVE(&ls->all, l, among_all);
+	LIST_REMOVE(l, in_family);
+	family_end_if_unused(ls, l->family);
+	printout_free(l->printout);
+	buf_deinit(&l->digest);
 	free(l);
 }
 
+/* Returns the least recently used listing that no worker reads, or NULL. */
 static struct listing *
-listings_remove(struct listings *ls, struct listing *l)
-{
-	TAILQ_REMOVE(&ls->all, l, link);
-	ls->size -= l->size;
-	return (l);
-}
-
-static struct listing *
-listings_find(const struct listings *ls, struct slice key)
-{
-	struct listing *l = TAILQ_FIRST(&ls->all);
-
-	while (l != NULL && !slice_equal(buf_slice(&l->key), key))
-		l = TAILQ_NEXT(l, link);
-	return (l);
-}
-
-void
-listings_init(struct listings *ls, struct slice datacenter, size_t size_max)
-{
-	*ls =
-	    (struct listings){ .size_max = size_max, .datacenter = datacenter };
-	TAILQ_INIT(&ls->all);
-}
-
-struct listing *
-listings_take(struct listings *ls, struct slice key, size_t reply_size)
+oldest_of(const struct listings *ls)
 {
 	struct listing *l;
 
-	/* The JSON is about as large as the reply. */
-	if (reply_size > ls->size_max / 2)
-		return (NULL);
-	if ((l = listings_find(ls, key)) != NULL)
-		return (listings_remove(ls, l));
-	l = xcalloc(1, sizeof(*l));
-	buf_put_slice(&l->key, key);
-	l->datacenter = ls->datacenter;
+	TAILQ_FOREACH(l, &ls->all, among_all)
+		if (l->family->running == NULL || l->family->running->base != l)
+			break;
 	return (l);
 }
 
-struct reply *
-listings_reply(const struct listings *ls, struct slice key)
+struct instant
+listings_evict(struct listings *ls)
 {
-	const struct listing *l = listings_find(ls, key);
+	struct listing *l = oldest_of(ls);
+	struct instant used;
 
-	return (l != NULL ? l->reply : NULL);
+	if (l == NULL)
+		return (INSTANT_NEVER);
+	used = l->used;
+	listing_free(ls, l);
+	return (used);
 }
 
-void
-listings_put(struct listings *ls, struct listing *l, struct reply *reply,
-    struct instant now)
+static bool
+is_idle(struct instant used, struct instant now)
 {
-	reply->references++;
-	reply_release(l->reply);
-	l->reply = reply;
-	l->size += reply->bytes.capacity;
-	/* The key is there if the same read was rendered twice at a time. */
-	if (l->rows.count == 0 || l->size > ls->size_max ||
-	    listings_find(ls, buf_slice(&l->key)) != NULL) {
-		listing_free(l);
-		return;
-	}
-	l->expires = instant_add(now, SECONDS(LISTING_IDLE_S));
-	TAILQ_INSERT_TAIL(&ls->all, l, link);
-	ls->size += l->size;
-	listings_expire(ls, now);
+	return (instant_since(now, used).ns >= SECONDS(LISTING_IDLE_S).ns);
 }
 
 void
 listings_expire(struct listings *ls, struct instant now)
 {
-	struct listing *l, *next;
+	struct listing_reader *r, *next;
+	struct listing *l;
 
-	for (l = TAILQ_FIRST(&ls->all); l != NULL; l = next) {
-		if (ls->size <= ls->size_max && instant_before(now, l->expires))
-			break;
-		next = TAILQ_NEXT(l, link);
-		listing_free(listings_remove(ls, l));
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): was unlinked */
+	while ((l = oldest_of(ls)) != NULL && is_idle(l->used, now))
+		listing_free(ls, l);
+	for (r = TAILQ_FIRST(&ls->all_readers);
+	     r != NULL && is_idle(r->used, now); r = next) {
+		next = TAILQ_NEXT(r, among_all);
+		reader_free(ls, r);
 	}
 }
 
-/* --- Rendering. --- */
+/* --- Finding. --- */
 
-static const struct slot *
-list_of(const struct type *type)
+uint64_t
+listings_reader(const struct listings *ls, struct slice key)
 {
-	const struct shape *shape = type_shape(type);
-	size_t i = 0;
-
-	while (i < shape->wire_count && shape->wire[i].field->kind != KIND_LIST)
-		i++;
-	assert(i < shape->wire_count);
-	return (&shape->wire[i]);
+	return (hash_bytes(ls->seed, key));
 }
 
-/* Read a reply up to the value of its list, or fail the reader. */
-static void
-list_seek(struct reader *rd, const struct slot *list)
+static struct listing *
+listing_of_reader(const struct listings *ls, uint64_t reader)
 {
-	for (size_t left = unpack_map(rd); left > 0 && !rd->has_failed;
-	     left--) {
-		if (slice_equal(unpack_raw(rd), field_name(list->field)))
-			return;
-		unpack_object(rd);
-	}
-	reader_fail(rd);
+	const struct listing_reader *r = idmap_get(&ls->readers, reader);
+
+	return (r != NULL ? r->listing : NULL);
 }
 
-static struct any_list *
-list_in(const struct printer *p, void *reply)
+struct slice
+listings_digest(const struct listings *ls, uint64_t reader)
 {
-	return ((void *)((char *)reply + p->list->offset));
+	const struct listing *l = listing_of_reader(ls, reader);
+
+	return (l != NULL ? buf_slice(&l->digest) : SLICE(""));
 }
 
-/* Render a reply as if its list had this row alone. */
-static void
-render_one(struct printer *p, void *reply, void *row, struct response *out)
+static struct listing *
+listing_with(const struct family *f, struct slice digest)
 {
-	const void *replies[] = { reply };
+	struct listing *l;
 
-	*list_in(p, reply) = (struct any_list){ row, 1 };
-	if (p->view->flags & VIEW_TRANSLATE)
-		translate_reply(p->view, p->datacenter, p->method, reply);
-	p->view->render(p->view, replies, p->arena, out);
-}
-
-/* Read a row and print it. NULL if it is malformed. */
-static struct printed *
-row_print(struct printer *p, struct reader *rd)
-{
-	struct buf *json = &p->scratch.body;
-	struct slice wire = rd->rest;
-	struct printed *printed;
-	void *row;
-
-	arena_reset(p->arena);
-	row = arena_alloc(p->arena, p->list->type->size);
-	if (type_decode(p->list->type, rd, p->arena, row) != ERR_OK)
+	if (digest.size == 0)
 		return (NULL);
-	wire.size -= rd->rest.size;
-	buf_reset(json);
-	p->scratch.floor = 0;
-	render_one(p, arena_alloc(p->arena, p->type->size), row, &p->scratch);
-	assert(json->size >= 2); /* the brackets, which are dropped */
-	printed = xmalloc(sizeof(*printed) + json->size - 2);
-	*printed =
-	    (struct printed){ wire, json->size - 2, p->scratch.floor > 0 };
-	memcpy(printed->json, json->data + 1, json->size - 2);
-	return (printed);
-}
-
-/* Read a row if it is among the old ones from *next on, and take that. No
- * object of msgpack is the start of another, so equal bytes are the whole row.
- */
-static struct printed *
-row_reuse(struct rows *old, size_t *next, struct reader *rd)
-{
-	for (size_t i = *next; i < old->count && i < *next + LOOK_AHEAD_ROWS;
-	     i++) {
-		struct printed *row = old->items[i];
-
-		if (slice_starts_with(rd->rest, row->wire)) {
-			row->wire = read_bytes(rd, row->wire.size);
-			old->items[i] = NULL;
-			*next = i + 1;
-			return (row);
-		}
-	}
-	return (NULL);
-}
-
-/* Replace the rows by those of the list that comes next. */
-static void
-rows_update(struct listing *l, struct printer *p, struct reader *rd)
-{
-	struct rows old = l->rows;
-	size_t count = unpack_array(rd), next = 0;
-
-	if (count > rd->rest.size / ROW_BYTES_MIN)
-		count = 0;
-	l->rows =
-	    (struct rows){ .items = xcalloc(count, sizeof(struct printed *)) };
-	l->size = sizeof(*l) + l->key.capacity;
-	while (l->rows.count < count && !rd->has_failed) {
-		struct printed *row = row_reuse(&old, &next, rd);
-
-		if (row == NULL && (row = row_print(p, rd)) == NULL)
+	LIST_FOREACH(l, &f->listings, in_family)
+		if (slice_equal(buf_slice(&l->digest), digest))
 			break;
-		l->rows.items[l->rows.count++] = row;
-		l->size +=
-		    sizeof(struct printed *) + sizeof(*row) + row->json_size;
+	return (l);
+}
+
+/* Returns NULL if the name is empty, or if another has its hash. */
+static struct family *
+family_get(struct listings *ls, struct slice name)
+{
+	uint64_t hash = hash_bytes(ls->seed, name);
+	struct family *f = idmap_get(&ls->families, hash);
+
+	if (name.size == 0 ||
+	    (f != NULL && !slice_equal(buf_slice(&f->name), name)))
+		return (NULL);
+	if (f == NULL) {
+		f = xcalloc(1, sizeof(*f));
+		f->node.id = hash;
+		buf_put_slice(&f->name, name);
+		TAILQ_INIT(&f->waiting);
+		idmap_put(&ls->families, &f->node);
 	}
-	rows_deinit(&old);
+	return (f);
 }
 
-/* Whether a floor keeps a row depends on all rows, so they are rendered whole.
- */
-static bool
-rows_are_independent(const struct rows *rows)
+/* --- Jobs. --- */
+
+/* A whole reply is compared with the reader's own listing, or else with the
+ * latest of its family. */
+static struct listing *
+base_find(const struct listings *ls, struct listing_job *job)
 {
-	for (size_t i = 0; i < rows->count; i++)
-		if (rows->items[i]->needs_others)
-			return (false);
-	return (true);
+	const struct family *f = job->family;
+	struct listing *l = listing_with(f, job->patch.digest);
+
+	job->is_same = l != NULL;
+	if (job->is_same)
+		return (l);
+	if (job->patch.base.size > 0)
+		return (listing_with(f, job->patch.base));
+	l = listing_of_reader(ls, job->reader);
+	return (l != NULL && l->family == f ? l : LIST_FIRST(&f->listings));
 }
 
-/* The last row takes the place of one that is left out, as in passing_keep().
- */
-static void
-rows_join(const struct rows *rows, struct buf *out)
+enum listing_start
+listing_begin(struct listings *ls, struct listing_job *job, struct slice family)
 {
-	size_t size = 2, end = rows->count;
+	struct family *f = job->family = family_get(ls, family);
 
-	for (size_t i = 0; i < rows->count; i++)
-		size += rows->items[i]->json_size + 1;
-	buf_reset(out);
-	buf_set_capacity(out, size + BLOB_HEAD_ROOM);
-	buf_put_u8(out, '[');
-	for (size_t i = 0; i < end; i++) {
-		const struct printed *row = rows->items[i];
-
-		while (row->json_size == 0 && --end > i)
-			row = rows->items[end];
-		if (row->json_size == 0)
-			break;
-		if (i > 0)
-			buf_put_u8(out, ',');
-		buf_put(out, row->json, row->json_size);
+	if (f == NULL)
+		return (
+		    job->patch.base.size > 0 ? LISTING_LOST : LISTING_PRINT);
+	if (f->running != NULL) {
+		TAILQ_INSERT_TAIL(&f->waiting, job, entry);
+		return (LISTING_WAIT);
 	}
-	buf_put_u8(out, ']');
+	job->base = base_find(ls, job);
+	if (job->base == NULL && job->patch.base.size > 0) {
+		family_end_if_unused(ls, f);
+		job->family = NULL;
+		return (LISTING_LOST);
+	}
+	f->running = job;
+	return (LISTING_PRINT);
 }
 
-/* Render status and headers from what a reply has before and after its list. */
-static bool
-head_render(struct printer *p, struct slice before, struct slice after,
-    struct response *out)
+size_t
+listing_reply_size(const struct listing_job *job)
 {
-	struct buf wire = { 0 };
-	struct slice head;
-	void *reply;
-
-	arena_reset(p->arena);
-	buf_put_slice(&wire, before);
-	pack_nil(&wire);
-	buf_put_slice(&wire, after);
-	head = arena_take(p->arena, &wire);
-	reply = arena_alloc(p->arena, p->type->size);
-	if (type_decode_all(p->type, head, p->arena, reply) != ERR_OK ||
-	    list_in(p, reply)->items != NULL)
-		return (false);
-	out->status = 200;
-	render_one(p, reply, arena_alloc(p->arena, p->list->type->size), out);
-	return (true);
+	if (job->patch.base.size > 0)
+		return (printout_reply_size(job->base->printout));
+	return (job->patch.content.size);
 }
 
 bool
-listing_render(struct listing *l, const struct view *view, enum method method,
-    struct slice reply, struct arena *arena, struct response *out)
+listing_is_ready(const struct listing_job *job)
 {
-	struct printer p = { .view = view,
-		.method = method,
-		.datacenter = l->datacenter,
-		.type = method_rows[method].reply,
-		.list = list_of(method_rows[method].reply),
-		.arena = arena };
-	struct reader rd = reader(reply);
-	struct slice before;
+	return (job->is_same && printout_is_ready(job->base->printout));
+}
 
-	assert(view->flags & VIEW_LIST);
-	list_seek(&rd, p.list);
-	before = slice_head(reply, reply.size - rd.rest.size);
-	rows_update(l, &p, &rd);
-	response_deinit(&p.scratch);
-	if (rd.has_failed || l->rows.count == 0 ||
-	    !rows_are_independent(&l->rows) ||
-	    !head_render(&p, before, rd.rest, out))
-		return (false);
-	rows_join(&l->rows, &out->body);
-	return (true);
+static bool
+is_kept(const struct listing_job *job)
+{
+	return (job->family != NULL &&
+		(job->patch.base.size > 0 ||
+		    job->patch.content.size <= job->size_max));
+}
+
+/* Returns the whole reply of a job. It is empty if the delta is malformed. */
+static struct slice
+reply_of(const struct listing_job *job, struct buf *storage)
+{
+	struct buf old = { 0 };
+
+	if (job->patch.base.size == 0)
+		return (job->patch.content);
+	printout_put_reply(job->base->printout, job->is_same ? storage : &old);
+	if (!job->is_same && delta_apply(buf_slice(&old), job->patch.content,
+				 VIEW_BYTES_MAX, storage) != ERR_OK)
+		buf_reset(storage);
+	buf_deinit(&old);
+	return (buf_slice(storage));
+}
+
+bool
+listing_print(struct listing_job *job, struct print_job *how,
+    struct response *out, struct buf *storage, struct slice *reply)
+{
+	const struct printout *base =
+	    job->base != NULL ? job->base->printout : NULL;
+	const struct printout *result = base;
+
+	how->keeps_rows = is_kept(job);
+	if (!job->is_same)
+		result = job->made =
+		    job->patch.base.size > 0
+			? printout_of_delta(how, base, job->patch.content)
+			: printout_of_reply(how, base, job->patch.content);
+	if (result != NULL && printout_respond(how, result, out))
+		return (true);
+	*reply = reply_of(job, storage);
+	return (false);
+}
+
+static void
+listing_use(
+    struct listings *ls, struct listing *l, uint64_t reader, struct instant now)
+{
+	struct listing_reader *r = idmap_get(&ls->readers, reader);
+
+	l->used = now;
+	TAILQ_REMOVE(&ls->all, l, among_all);
+	TAILQ_INSERT_TAIL(&ls->all, l, among_all);
+	LIST_REMOVE(l, in_family);
+	LIST_INSERT_HEAD(&l->family->listings, l, in_family);
+	if (r != NULL) {
+		struct listing *former = r->listing;
+
+		reader_free(ls, r);
+		if (former != l && former->family == l->family &&
+		    LIST_EMPTY(&former->readers))
+			listing_free(ls, former);
+	}
+	r = xcalloc(1, sizeof(*r));
+	*r = (struct listing_reader){
+		.node.id = reader, .listing = l, .used = now
+	};
+	idmap_put(&ls->readers, &r->node);
+	TAILQ_INSERT_TAIL(&ls->all_readers, r, among_all);
+	LIST_INSERT_HEAD(&l->readers, r, of_listing);
+}
+
+/* Returns the listing for what a job has made. A delta advances its base for
+ * all readers, since they are about to get the same one. */
+static struct listing *
+listing_make(struct listings *ls, struct listing_job *job)
+{
+	struct listing *l = job->base;
+
+	if (job->patch.base.size == 0) {
+		l = xcalloc(1, sizeof(*l));
+		l->family = job->family;
+		TAILQ_INSERT_TAIL(&ls->all, l, among_all);
+		LIST_INSERT_HEAD(&l->family->listings, l, in_family);
+	}
+	printout_free(l->printout);
+	l->printout = job->made;
+	job->made = NULL;
+	buf_reset(&l->digest);
+	buf_put_slice(&l->digest, job->patch.digest);
+	return (l);
+}
+
+void
+listing_end(struct listings *ls, struct listing_job *job, struct instant now,
+    struct listing_jobs *waiting)
+{
+	struct family *f = job->family;
+
+	if (job->is_same)
+		listing_use(ls, job->base, job->reader, now);
+	else if (job->made != NULL && is_kept(job))
+		listing_use(ls, listing_make(ls, job), job->reader, now);
+	printout_free(job->made);
+	*job = (struct listing_job){ 0 };
+	if (f == NULL)
+		return;
+	f->running = NULL;
+	TAILQ_CONCAT(waiting, &f->waiting, entry);
+	family_end_if_unused(ls, f);
 }

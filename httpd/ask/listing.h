@@ -1,50 +1,86 @@
 /*
- * Large lists as they were last rendered, row by row. When one of thousands of
- * instances changes, only that one is decoded and printed again. At a client
- * agent, the reply of a listing is also the base for catalogd's next delta.
+ * The cache of long lists as they were last printed (printout.h). A listing is
+ * the base for the next version, and for catalogd's next delta.
  *
- * Valid    always: the JSON of a row is reused only for the same bytes and the
- *	    same view, so nothing has to tell a listing of changes
- * Bounds   bytes of all listings; the least recently used ones are dropped
- *	    first, and any that has not been used for LISTING_IDLE_S
- * Threads  `struct listings` belongs to the event loop; a listing that is taken
- *	    from it may be lent to a worker
+ * Reads that differ only in their token and their consistency form a family.
+ * All readers of a family that get the same reply share one listing. Each still
+ * makes its own call, and gets a listing only by the digest or the bytes that
+ * catalogd has sent for its token.
+ *
+ * Order    a family prints one reply at a time, since the replies that wait are
+ *	    usually the same
+ * Bounds   room.h drops the least recently used listings. Any ends when it has
+ *	    not been used for LISTING_IDLE_S
+ * Threads  all belongs to the event loop, except for listing_print()
+ * Tests    tests/httpd/listing_test.c, tests/cluster/views_tokens_test.py
  */
 #ifndef HTTPD_LISTING_H
 #define HTTPD_LISTING_H
 
-#include "reply.h"
+#include "common/base/idmap.h"
+#include "patch.h"
+#include "printout.h"
 
-#define LISTINGS_BYTES_MAX ((size_t)16 * 1024 * 1024)
-#define LISTING_IDLE_S	   600
+#define LISTING_IDLE_S 600
 
+struct family;
 struct listing;
 
 struct listings {
-	TAILQ_HEAD(, listing) all; /* owned; the least recently used first */
-	size_t size;
-	size_t size_max;
-	struct slice datacenter; /* lent; ours, for translate_reply() */
+	struct idmap families, readers;
+	/* Both are owned; the least recently used first. */
+	TAILQ_HEAD(, listing) all;
+	TAILQ_HEAD(, listing_reader) all_readers;
+	uint64_t seed;
 };
 
-void listings_init(struct listings *, struct slice datacenter, size_t size_max);
-/* Remove the listing of a read, or make an empty one. The key is that of its
- * cached answer, which has the method and the view. NULL if a reply of this
- * size would not fit. */
-struct listing *listings_take(
-    struct listings *, struct slice key, size_t reply_size);
-/* Put it back, with a reference to the reply that it has rendered. */
-void listings_put(
-    struct listings *, struct listing *, struct reply *, struct instant now);
-/* Returns the reply that was rendered last for this key, or NULL. */
-struct reply *listings_reply(const struct listings *, struct slice key);
+/* The printing of one reply. The caller sets the first four members. */
+struct listing_job {
+	void *user_data;
+	struct patch patch;
+	uint64_t reader;		/* see listings_reader() */
+	size_t size_max;		/* a larger reply leaves no listing */
+	TAILQ_ENTRY(listing_job) entry; /* while it waits for its family */
+	struct family *family;		/* lent, or NULL */
+	struct listing *base;		/* lent, or NULL */
+	bool is_same;			/* the base has this reply already */
+	struct printout *made;		/* owned, or NULL */
+};
+
+enum listing_start {
+	LISTING_PRINT, /* call listing_print(), and then listing_end() */
+	LISTING_WAIT,  /* listing_end() of another job will hand it back */
+	LISTING_LOST,  /* the base of its delta is not here */
+};
+
+void listings_init(struct listings *);
+/* Returns the number of a reader, from the key of its cached answer. */
+uint64_t listings_reader(const struct listings *, struct slice key);
+/* Returns the digest of the reader's listing, lent until the next call, or an
+ * empty text. */
+struct slice listings_digest(const struct listings *, uint64_t reader);
+/* Drop the least recently used listing. Returns when it was last used, or
+ * INSTANT_NEVER if none can be dropped. */
+struct instant listings_evict(struct listings *);
 void listings_expire(struct listings *, struct instant now);
 
-/* Fill in *out as the view's renderer does from the whole reply, whose view has
- * VIEW_LIST. Returns false, with *out untouched, if the reply is malformed, has
- * no list, or has a failing instance that a floor may keep. Resets the arena.
- */
-bool listing_render(struct listing *, const struct view *, enum method,
-    struct slice reply, struct arena *, struct response *out);
+/* Start a job. With an empty name it has no family, and leaves no listing. */
+enum listing_start listing_begin(
+    struct listings *, struct listing_job *, struct slice family);
+/* Returns the size of the reply, or of its base if it is a delta. */
+size_t listing_reply_size(const struct listing_job *);
+/* Returns whether listing_print() has only the headers left to make. */
+bool listing_is_ready(const struct listing_job *);
+/* Fill in *out as the view's renderer does. Returns false if the reply must be
+ * rendered whole; it is then in *reply, which may point into `storage`. */
+bool listing_print(struct listing_job *, struct print_job *,
+    struct response *out, struct buf *storage, struct slice *reply);
+
+TAILQ_HEAD(listing_jobs, listing_job);
+
+/* Keep what the job has printed. The jobs that have waited for it are appended
+ * to `waiting`, and must begin again. */
+void listing_end(struct listings *, struct listing_job *, struct instant now,
+    struct listing_jobs *waiting);
 
 #endif

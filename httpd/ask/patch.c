@@ -1,47 +1,37 @@
-/* Turns a delta of catalogd into a whole reply; see patch.h. */
-#include <string.h>
-
-#include "common/codec/delta.h"
+/* Decodes an answer that may be a delta; see patch.h. */
 #include "common/codec/msgpack.h"
 #include "patch.h"
 
-/* Read up to the content. Returns false if the answer has another form. */
-static bool
-head_read(struct reader *in, struct slice *digest, struct slice *base)
+static void
+age_read(struct reader *in, struct patch *patch)
 {
-	if (unpack_peek(in) != TOKEN_ARRAY || unpack_array(in) != 3)
-		return (false);
-	*digest = unpack_raw(in);
-	*base = unpack_raw(in);
-	return (!in->has_failed && digest->size == VIEW_DIGEST_BYTES);
+	struct query_meta meta = { 0 };
+	struct arena arena = { 0 };
+
+	if (type_decode(&query_meta_type, in, &arena, &meta) != ERR_OK)
+		reader_fail(in);
+	patch->has_age = true;
+	patch->knows_leader = meta.known_leader;
+	patch->last_contact = meta.last_contact;
+	arena_deinit(&arena);
 }
 
-struct slice
-patch_base(struct slice answer)
+struct patch
+patch_read(struct slice answer)
 {
+	const struct patch plain = { .content = answer };
 	struct reader in = reader(answer);
-	struct slice digest, base;
+	struct patch patch = { 0 };
+	size_t count = unpack_peek(&in) == TOKEN_ARRAY ? unpack_array(&in) : 0;
 
-	return (head_read(&in, &digest, &base) ? base : SLICE(""));
-}
-
-void
-patch_apply(struct slice base, struct buf *answer, struct reply_digest *out)
-{
-	struct reader in = reader(buf_slice(answer));
-	struct slice digest, from;
-	struct buf reply = { 0 };
-
-	if (!head_read(&in, &digest, &from) ||
-	    (from.size > 0 && delta_apply(base, unpack_raw(&in), VIEW_BYTES_MAX,
-				  &reply) != ERR_OK))
-		return;
-	out->is_known = true;
-	memcpy(out->bytes, digest.data, digest.size);
-	if (from.size == 0) {
-		buf_drop_front(answer, answer->size - in.rest.size);
-		return;
-	}
-	buf_deinit(answer);
-	*answer = reply;
+	if (count != 3 && count != 4)
+		return (plain);
+	patch.digest = unpack_raw(&in);
+	patch.base = unpack_raw(&in);
+	if (count == 4)
+		age_read(&in, &patch);
+	patch.content = patch.base.size > 0 ? unpack_raw(&in) : in.rest;
+	if (in.has_failed || patch.digest.size != VIEW_DIGEST_BYTES)
+		return (plain);
+	return (patch);
 }

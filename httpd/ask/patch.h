@@ -1,5 +1,5 @@
 /*
- * Decodes the answer of a client's catalogd to a read that has MARK_BASE
+ * Decodes the answer of catalogd to a read that has MARK_BASE
  * (common/model/view_types.h).
  *
  * Tests  tests/cluster/views_test.py, tests/fuzz/view_fuzz.c
@@ -9,18 +9,18 @@
 
 #include "common/model/view_types.h"
 
-/* Names one version of the reply of a view. */
-struct reply_digest {
-	bool is_known;
-	uint8_t bytes[VIEW_DIGEST_BYTES];
+/* All texts are lent by the answer. */
+struct patch {
+	struct slice digest; /* of the reply; empty if it has none */
+	struct slice base;   /* the digest from which a delta leads, or empty */
+	struct slice content; /* that delta, or else the whole reply */
+	/* If this is set, the next two replace what the reply says. */
+	bool has_age;
+	bool knows_leader;
+	struct duration last_contact;
 };
 
-/* Returns the digest of the reply from which the delta in an answer leads. It
- * is empty if the answer has no delta. */
-struct slice patch_base(struct slice answer);
-/* Replace an answer by the reply that it stands for, and set its digest. `base`
- * is the reply that patch_base() names. A plain reply or a malformed answer is
- * left alone. This copies the reply, so it belongs in a worker. */
-void patch_apply(struct slice base, struct buf *answer, struct reply_digest *);
+/* An answer of another form, or a malformed one, counts as a whole reply. */
+struct patch patch_read(struct slice answer);
 
 #endif

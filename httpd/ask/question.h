@@ -12,6 +12,7 @@
 #include "httpd/core/round.h"
 #include "listing.h"
 #include "reply.h"
+#include "room.h"
 
 #define QUESTION_BUCKETS 1024U /* of open questions; a power of two */
 
@@ -65,23 +66,20 @@ struct question {
 	 * (ask_again()), or if it is too stale. */
 	struct blob *blob;
 	uint64_t index;
-	bool has_lost_base;   /* a delta did not fit: ask for the whole reply */
-	bool is_rendering;    /* a worker uses the question */
-	size_t rendered_size; /* its part of `rendering_bytes` */
-	struct reply *base;   /* a reference if the reply is a delta; or NULL */
+	unsigned bases_lost; /* deltas whose base was not here */
+	bool is_rendering;   /* a worker uses the question, or soon will */
 	struct job job;
-	struct listing *listing; /* owned while a worker renders; or NULL */
+	struct listing_job *listing; /* owned while it is rendered; or NULL */
 };
 
 struct asking {
 	struct httpd *httpd; /* lent */
 	char *datacenter;    /* owned; ours, copied for the workers */
-	bool has_views;	     /* the agent is a client */
 	uint64_t seed;
-	size_t rendering_bytes; /* of the replies that workers have */
-	uint64_t random;	/* state of the jitter */
-	struct rounds rounds;	/* of this turn; see confirm.h */
+	uint64_t random;      /* state of the jitter */
+	struct rounds rounds; /* of this turn; see confirm.h */
 	struct listings listings;
+	struct httpd_room room;
 	struct question *buckets[QUESTION_BUCKETS];
 };
 
@@ -100,6 +98,10 @@ void question_give(struct question *, struct blob *);
 void question_refuse(struct question *, const struct answer *);
 /* Cache the rendered answer of a read that has stamps. */
 void question_cache(const struct question *);
+/* These two are for a read. The first returns its request without index and
+ * wait. The second appends the name of its family of listings. */
+struct slice question_request(const struct question *);
+void question_put_family(const struct question *, struct buf *);
 void question_ask(struct question *);
 void question_share(struct question *); /* let other reads join it */
 /* Free a question without waiters, or leave that to the end of rendering. */

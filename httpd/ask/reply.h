@@ -7,14 +7,12 @@
 #define HTTPD_REPLY_H
 
 #include "ask.h"
-#include "patch.h"
 
 #define REPLY_HITS_MAX 4
 
 struct reply {
 	unsigned references;
 	struct buf bytes;
-	struct reply_digest digest;
 	/* For the agent's cache: the answers to hits, one for each view. */
 	struct reply_hit {
 		render_fn *render;

@@ -184,19 +184,18 @@ socket_result(ssize_t size)
 }
 
 static ssize_t
-socket_write(int fd, struct slice first, struct slice second)
+socket_write(int fd, const struct slice *parts, size_t count)
 {
-	union {
-		const void *lent;
-		void *base;
-	} a = { first.data }, b = { second.data };
-	struct iovec parts[2] = { { a.base, first.size },
-		{ b.base, second.size } };
-	struct msghdr message = { .msg_iov = parts, .msg_iovlen = 2 };
+	struct iovec vector[CHANNEL_PARTS_MAX];
+	struct msghdr message = { .msg_iov = vector, .msg_iovlen = count };
 
-	if (second.size == 0)
+	assert(count <= CHANNEL_PARTS_MAX);
+	if (count == 1)
 		return (socket_result(
-		    send(fd, first.data, first.size, MSG_NOSIGNAL)));
+		    send(fd, parts->data, parts->size, MSG_NOSIGNAL)));
+	for (size_t i = 0; i < count; i++)
+		vector[i] = (struct iovec){ (void *)(uintptr_t)parts[i].data,
+			parts[i].size };
 	return (socket_result(sendmsg(fd, &message, MSG_NOSIGNAL)));
 }
 
@@ -332,20 +331,24 @@ encrypted_read(struct channel *ch, uint8_t *to, size_t room)
 }
 
 static ssize_t
-encrypted_write(struct channel *ch, struct slice first, struct slice second)
+encrypted_write(struct channel *ch, const struct slice *parts, size_t count)
 {
 	struct channel_layer *l = ch->layer;
 	ssize_t size = wire_send(ch);
+	size_t taken = 0;
 
 	if (l->wire.size > 0)
 		return (MIN(size, 0));
-	first.size = MIN(first.size, PIECE_BYTES);
-	second.size = MIN(second.size, PIECE_BYTES - first.size);
-	if ((first.size > 0 && !tls_send(l->tls, first, &l->wire)) ||
-	    (second.size > 0 && !tls_send(l->tls, second, &l->wire)) ||
-	    wire_send(ch) == CHANNEL_BROKEN)
-		return (CHANNEL_BROKEN);
-	return ((ssize_t)(first.size + second.size));
+	for (size_t i = 0; i < count && taken < PIECE_BYTES; i++) {
+		struct slice part =
+		    slice_at_most(parts[i], PIECE_BYTES - taken);
+
+		if (part.size > 0 && !tls_send(l->tls, part, &l->wire))
+			return (CHANNEL_BROKEN);
+		taken += part.size;
+	}
+	return (
+	    wire_send(ch) == CHANNEL_BROKEN ? CHANNEL_BROKEN : (ssize_t)taken);
 }
 
 /* --- All kinds. --- */
@@ -367,17 +370,21 @@ channel_read(struct channel *ch, uint8_t *to, size_t room)
 }
 
 ssize_t
-channel_write(struct channel *ch, struct slice first, struct slice second)
+channel_write(struct channel *ch, const struct slice *parts, size_t count)
 {
-	size_t size;
+	size_t size = 0;
 
 	if (ch->layer == NULL)
-		return (socket_write(ch->io.fd, first, second));
+		return (socket_write(ch->io.fd, parts, count));
 	if (ch->layer->stream == NULL)
-		return (encrypted_write(ch, first, second));
-	size = http2_stream_write(ch->layer->stream, first);
-	if (size == first.size)
-		size += http2_stream_write(ch->layer->stream, second);
+		return (encrypted_write(ch, parts, count));
+	for (size_t i = 0; i < count; i++) {
+		size_t taken = http2_stream_write(ch->layer->stream, parts[i]);
+
+		size += taken;
+		if (taken < parts[i].size)
+			break;
+	}
 	return (size > 0 ? (ssize_t)size : CHANNEL_AGAIN);
 }
 

@@ -22,6 +22,8 @@ struct channel {
 	struct channel_layer *layer; /* owned; NULL: a plain socket */
 };
 
+#define CHANNEL_PARTS_MAX 128 /* of one write */
+
 /* Results of reading and writing, besides a number of bytes. */
 #define CHANNEL_AGAIN  (-1)
 #define CHANNEL_BROKEN (-2)
@@ -63,9 +65,9 @@ void channel_queue(struct channel *, enum channel_queue);
 
 /* Returns 0 if the client sends no more. */
 ssize_t channel_read(struct channel *, uint8_t *to, size_t room);
-/* Write two pieces as one. Returns how many bytes were taken, which may be 0 if
- * only unsent ones have left. */
-ssize_t channel_write(struct channel *, struct slice, struct slice);
+/* Write several parts as one. Returns how many bytes were taken, which may be 0
+ * if only unsent ones have left. */
+ssize_t channel_write(struct channel *, const struct slice *, size_t count);
 /* Returns how many encrypted bytes wait for another channel_write(). Not for
  * plain channels. */
 size_t channel_unsent(const struct channel *);

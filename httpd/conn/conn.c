@@ -56,15 +56,15 @@ sent(struct conn *c, size_t size)
 ssize_t
 conn_write_begin(struct conn *c)
 {
-	struct slice head = { 0 }, body = { 0 };
+	struct slice parts[CHANNEL_PARTS_MAX];
+	size_t count = 0;
 
 	if (c->out.size > 0)
-		head = (struct slice){ c->out.data + c->out_sent,
-			c->out.size - c->out_sent };
+		parts[count++] = slice_tail(buf_slice(&c->out), c->out_sent);
 	if (c->lent != NULL)
-		body = (struct slice){ c->lent->data + c->lent_sent,
-			c->lent->size - c->lent_sent };
-	return (channel_write(&c->channel, head, body));
+		count += blob_parts(c->lent, c->lent_sent, parts + count,
+		    CHANNEL_PARTS_MAX - count);
+	return (channel_write(&c->channel, parts, count));
 }
 
 void

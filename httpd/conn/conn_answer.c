@@ -165,6 +165,7 @@ blob_put(struct conn *c, struct blob *blob, const struct duration *contact)
 {
 	size_t body_size = blob->size - blob->head_size;
 	bool is_copied =
+	    blob->rope == NULL &&
 	    body_size <= (c->is_in_crowd ? CROWD_COPY_MAX : BLOB_COPY_MAX);
 
 	assert(c->lent == NULL);

@@ -9,7 +9,7 @@
 #include "http2.h"
 
 /* An answer counts up to this size, and for what it may repeat of its request,
- * escaped. Beyond that it is the cluster's data, which IPC_BACKLOG_BYTES
+ * escaped. Beyond that it is the cluster's data, which httpd/ask/room.h
  * limits: one long list must not make a client's other requests fail. */
 #define ANSWER_BYTES_MAX (128 * 1024)
 #define ECHO_FACTOR	 6

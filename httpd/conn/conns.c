@@ -161,7 +161,9 @@ holds_up_others(const struct conn *c, struct instant now)
 	    (c->is_flowing && c->in.size > 0) || !conn_waits_for_client(c))
 		return (false);
 	return (account_is_above(c->account, SHORT_PERCENT) ||
-		(c->lent != NULL && blobs_backlog() >= IPC_BACKLOG_HUGE_BYTES));
+		(c->lent != NULL &&
+		    (c->conns->httpd->lacks_room ||
+			blobs_backlog() >= IPC_BACKLOG_HUGE_BYTES)));
 }
 
 void

@@ -71,23 +71,28 @@ join_check(struct slice old, struct slice first, struct slice second)
 	buf_deinit(&made);
 }
 
+/* Two views share a reply, and one of them gets the content. */
 static void
 content_check(struct slice old, struct slice content)
 {
-	struct reply_digest made = { 0 };
-	struct buf answer = { 0 };
-	struct mirror m = { 0 };
+	const struct slice before = SLICE("0123456789abcdef");
+	struct mirror_user one = { 0 }, other = { 0 };
+	struct patch patch = patch_read(content);
+	struct idmap all = { 0 };
 
-	buf_put_slice(&answer, content);
-	assert(patch_base(content).size <= content.size);
-	patch_apply(old, &answer, &made);
-	if (!made.is_known)
-		assert(slice_equal(buf_slice(&answer), content));
-	buf_deinit(&answer);
-	buf_put_slice(&m.reply, old);
-	if (mirror_update(&m, content, slice(made.bytes, sizeof(made.bytes))))
-		assert(m.reply.size > 0);
-	mirror_deinit(&m);
+	assert(patch.base.size + patch.content.size <= content.size);
+	assert(patch.digest.size > 0 || slice_equal(patch.content, content));
+	if (mirror_update(&one, &all, old, before) &&
+	    mirror_update(&other, &all, old, before)) {
+		if (mirror_update(
+			&one, &all, content, SLICE("fedcba9876543210")))
+			assert(mirror_reply(&one).size > 0);
+		assert(slice_equal(mirror_reply(&other), old));
+	}
+	mirror_leave(&one, &all);
+	mirror_leave(&other, &all);
+	assert(all.count == 0);
+	idmap_deinit(&all);
 }
 
 int
@@ -98,6 +103,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	vector_check(all);
 	delta_check(slice_head(all, size / 2), slice_tail(all, size / 2));
 	join_check(all, slice_head(all, size / 2), slice_tail(all, size / 2));
-	content_check(all, all);
+	content_check(slice_head(all, size / 2), slice_tail(all, size / 2));
+	content_check(SLICE("\x81\xa1k\xa5value"), all);
 	return (0);
 }

@@ -182,6 +182,7 @@ test_bounds(void)
 	add("used", "true", 3);
 	for (int i = 0; i < 100; i++) {
 		snprintf(key, sizeof(key), "k%d", i);
+		memcpy(big, key, strlen(key));
 		add(key, big, 3);
 		CHECK(is_valid("used"));
 		CHECK(answers_size(answers) <= ROOM);
@@ -202,6 +203,7 @@ test_aging(void)
 	big[sizeof(big) - 1] = '\0';
 	for (int i = 0; i < 6000; i++) {
 		snprintf(key, sizeof(key), "k%d", i);
+		memcpy(big, key, strlen(key));
 		add(key, big, 3);
 	}
 	CHECK(is_valid("k0"));
@@ -216,6 +218,50 @@ test_aging(void)
 	    answers_size(answers) > ANSWER_CACHE_BASE_BYTES - 2 * sizeof(big));
 	CHECK(is_valid("k0"));
 	CHECK(!is_valid("k1"));
+	answers_free(answers);
+}
+
+static void
+test_equal_answers_are_kept_once(void)
+{
+	char big[4096] = "", key[16];
+
+	answers = answers_new(ANSWER_CACHE_BASE_BYTES);
+	memset(big, 'x', sizeof(big) - 1);
+	for (int i = 0; i < 20; i++) {
+		snprintf(key, sizeof(key), "k%d", i);
+		add(key, big, 3);
+	}
+	CHECK(answers_size(answers) < 2 * sizeof(big));
+	big[2000] =
+	    'y'; /* between the bytes by which answers are compared first */
+	add("other", big, 3);
+	CHECK(answers_size(answers) > 2 * sizeof(big));
+	CHECK(is_valid("k0"));
+	answers_free(answers);
+}
+
+static void
+test_answers_of_watchers(void)
+{
+	char big[4096] = "", key[16];
+
+	answers = answers_new(4 * ANSWER_CACHE_BASE_BYTES);
+	memset(big, 'x', sizeof(big) - 1);
+	for (int i = 0; i < 3000; i++) {
+		snprintf(key, sizeof(key), "k%d", i);
+		memcpy(big, key, strlen(key));
+		add(key, big, 3);
+		if (i == 0) /* a small cache keeps all */
+			answers_drop_watched(answers, SLICE("k0"), 7);
+	}
+	CHECK(is_valid("k0"));
+	answers_drop_watched(answers, SLICE("k0"), 7); /* was read */
+	answers_drop_watched(answers, SLICE("k1"), 6); /* is news */
+	answers_drop_watched(answers, SLICE("k2"), 7);
+	CHECK(is_valid("k0"));
+	CHECK(is_valid("k1"));
+	CHECK(!is_valid("k2"));
 	answers_free(answers);
 }
 
@@ -258,6 +304,8 @@ main(void)
 	RUN(test_replaced);
 	RUN(test_bounds);
 	RUN(test_aging);
+	RUN(test_equal_answers_are_kept_once);
+	RUN(test_answers_of_watchers);
 	RUN(test_backlog);
 	genpage_close(page);
 	unlink(path);

@@ -1,7 +1,9 @@
 /* A list whose rows are reused has the bytes of one that is rendered whole. */
 #include <stdlib.h>
 #include <string.h>
+#include <zlib.h>
 
+#include "common/codec/delta.h"
 #include "common/codec/msgpack.h"
 #include "common/model/passing.h"
 #include "httpd/api/render.h"
@@ -9,8 +11,10 @@
 #include "httpd/httpd.h"
 #include "tests/lib/tap.h"
 
-#define ROWS_MAX 400
+#define ROWS_MAX 600
 #define ROOM	 ((size_t)1024 * 1024)
+/* A change prints at most so many rows around it. */
+#define NEAR_ROWS 100
 
 struct instance {
 	unsigned id, version;
@@ -81,42 +85,128 @@ reply_now(void)
 	return (reply_encode(&indexed_check_service_nodes_type, &all));
 }
 
-/* Render a reply: with the listing of this key, or whole if the key is NULL. */
-static struct blob *
-rendered(struct reply *reply, unsigned flags, const char *key)
+/* A reader, and the last reply that it has got. */
+struct watcher {
+	uint64_t number;
+	struct buf reply;
+	uint64_t digest[VIEW_DIGEST_BYTES / sizeof(uint64_t)];
+};
+
+enum form {
+	PLAIN, /* without a digest */
+	WHOLE, /* with one */
+	DELTA,
+	FORM_COUNT
+};
+
+static struct watcher watchers[3] = { { 1 }, { 2 }, { 3 } };
+
+/* Returns the head up to its length, and the body as it was before gzip. */
+static struct buf
+text_of(struct blob *blob)
+{
+	struct buf text = { 0 }, body = { 0 };
+	const uint8_t *end =
+	    memmem(blob->data, blob->head_size, "Content-Length: ", 16);
+	struct slice parts[3];
+	z_stream z = { 0 };
+
+	for (size_t at = blob->head_size; at < blob->size;) {
+		size_t found = blob_parts(blob, at, parts, COUNT_OF(parts));
+
+		/* A socket may take only some of the last part. */
+		parts[found - 1].size -= parts[found - 1].size / 3;
+		for (size_t i = 0; i < found; at += parts[i++].size)
+			buf_put_slice(&body, parts[i]);
+	}
+	CHECK_EQ(strtoul((const char *)end + 16, NULL, 10), body.size);
+	buf_put(&text, blob->data, (size_t)(end - blob->data));
+	if (memmem(blob->data, blob->head_size, "gzip", 4) == NULL)
+		buf_put_slice(&text, buf_slice(&body));
+	else {
+		z = (z_stream){ .next_in = body.data,
+			.avail_in = (uInt)body.size,
+			.next_out = buf_extend(&text, 4 * ROOM),
+			.avail_out = 4 * ROOM };
+		CHECK_EQ(inflateInit2(&z, 15 + 16), Z_OK);
+		CHECK_EQ(inflate(&z, Z_FINISH), Z_STREAM_END);
+		CHECK_EQ(z.avail_in, 0);
+		text.size -= z.avail_out;
+		inflateEnd(&z);
+	}
+	buf_deinit(&body);
+	blob_release(blob);
+	return (text);
+}
+
+/* Render a reply: with a job that has begun, or whole if that is NULL. */
+static struct buf
+rendered(struct reply *reply, unsigned flags, struct listing_job *job)
 {
 	struct question q = { .asking = &asking,
 		.view = { .render = render_instances,
 		    .flags = flags | VIEW_LIST },
 		.piece_count = 1,
 		.pieces = { { .method = METHOD_Health_ServiceNodes,
-		    .reply = reply } } };
+		    .reply = reply } },
+		.listing = job };
+	struct listing_jobs waiting = TAILQ_HEAD_INITIALIZER(waiting);
 
-	if (key != NULL)
-		q.listing = listings_take(
-		    &asking.listings, slice_of_text(key), reply->bytes.size);
 	printed = 0;
 	question_render(&q, &arena, gzip);
-	if (q.listing != NULL)
-		listings_put(&asking.listings, q.listing, reply, instant_now());
+	if (job != NULL)
+		listing_end(&asking.listings, job, instant_now(), &waiting);
+	CHECK(TAILQ_EMPTY(&waiting));
 	buf_deinit(&q.error_text);
-	return (q.blob);
+	return (text_of(q.blob));
 }
 
-/* Compare both ways, and release the reply. Returns how many rows were printed
- * with the listing; one more is for the headers. */
+/* Give a reader the reply in this form, or whole if its base is gone, and
+ * compare the answer with one that is rendered whole. Returns how many rows
+ * were printed for the reader; one more is for the headers. */
 static size_t
-check_same(struct reply *reply, unsigned flags, const char *key)
+check_for(
+    struct watcher *w, struct reply *reply, unsigned flags, enum form form)
 {
-	struct blob *whole = rendered(reply, flags, NULL);
-	struct blob *reused = rendered(reply, flags, key);
+	struct slice bytes = buf_slice(&reply->bytes);
+	const uint64_t digest[] = { slice_hash(bytes), bytes.size };
+	struct listing_job job = { .reader = w->number,
+		.size_max = ROOM,
+		.patch = { slice(digest, form == PLAIN ? 0 : sizeof(digest)),
+		    .content = bytes } };
+	struct listing_job patched = job, *chosen = &job;
+	struct buf whole = rendered(reply, flags, NULL), delta = { 0 }, made;
 
-	CHECK(slice_equal(slice(whole->data, whole->size),
-	    slice(reused->data, reused->size)));
-	blob_release(whole);
-	blob_release(reused);
-	reply_release(reply);
+	if (form == DELTA) {
+		delta_make(buf_slice(&w->reply), bytes, &delta);
+		patched.patch.base = slice(w->digest, sizeof(w->digest));
+		patched.patch.content = buf_slice(&delta);
+		if (listing_begin(&asking.listings, &patched, SLICE("web")) ==
+		    LISTING_PRINT)
+			chosen = &patched;
+	}
+	if (chosen == &job)
+		CHECK_EQ(listing_begin(&asking.listings, &job, SLICE("web")),
+		    LISTING_PRINT);
+	made = rendered(reply, flags, chosen);
+	CHECK(slice_equal(buf_slice(&whole), buf_slice(&made)));
+	memcpy(w->digest, digest, sizeof(digest));
+	buf_reset(&w->reply);
+	buf_put_slice(&w->reply, bytes);
+	buf_deinit(&whole);
+	buf_deinit(&made);
+	buf_deinit(&delta);
 	return (printed - 1);
+}
+
+/* The same for the first reader. This releases the reply. */
+static size_t
+check_same(struct reply *reply, unsigned flags, enum form form)
+{
+	size_t rows = check_for(&watchers[0], reply, flags, form);
+
+	reply_release(reply);
+	return (rows);
 }
 
 static void
@@ -144,7 +234,9 @@ begin(size_t first_count)
 {
 	listings_expire(&asking.listings,
 	    instant_add(instant_now(), SECONDS(LISTING_IDLE_S)));
-	CHECK_EQ(asking.listings.size, 0);
+	CHECK_EQ(strands_size(), 0);
+	CHECK_EQ(
+	    asking.listings.families.count + asking.listings.readers.count, 0);
 	count = 0;
 	insert(0, first_count);
 }
@@ -180,14 +272,25 @@ static void
 test_random_changes(void)
 {
 	static const unsigned flags[] = { 0, VIEW_PASSING, VIEW_PRETTY,
-		VIEW_GZIP | VIEW_PASSING, VIEW_TRANSLATE | VIEW_REMOTE };
+		VIEW_GZIP, VIEW_GZIP | VIEW_PASSING, VIEW_GZIP | VIEW_PRETTY,
+		VIEW_TRANSLATE | VIEW_REMOTE };
 
-	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
-		for (int step = 0; step < 200; step++) {
-			if (step % 50 == 0)
-				begin(step % 100 == 0 ? 200 : 3);
+	for (size_t i = 0; i < COUNT_OF(flags); i++) {
+		for (int step = 0; step < 60; step++) {
+			struct reply *reply;
+
+			if (step % 20 == 0)
+				begin(step % 40 == 0 ? 300 : 3);
 			change();
-			check_same(reply_now(), flags[i], "web");
+			for (size_t at = 0; step >= 50 && at < count; at++)
+				instances[at].is_failing &= step % 4 == 0;
+			reply = reply_now();
+			do
+				check_for(&watchers[below(COUNT_OF(watchers))],
+				    reply, flags[i],
+				    below(2) > 0 ? DELTA : below(FORM_COUNT));
+			while (below(3) == 0);
+			reply_release(reply);
 		}
 	}
 }
@@ -195,14 +298,28 @@ test_random_changes(void)
 static void
 test_only_changes_are_printed(void)
 {
+	for (enum form form = 0; form < FORM_COUNT; form++) {
+		begin(400);
+		CHECK_EQ(check_same(reply_now(), VIEW_GZIP, form), 400);
+		CHECK_EQ(check_same(reply_now(), VIEW_GZIP, form), 0);
+		instances[7].version++;
+		CHECK(check_same(reply_now(), VIEW_GZIP, form) < NEAR_ROWS);
+		erase(110, 50);
+		CHECK(check_same(reply_now(), VIEW_GZIP, form) < 2 * NEAR_ROWS);
+	}
+}
+
+/* A queue gets rows at its end and loses them at its front. */
+static void
+test_chunks_neither_crumble_nor_grow(void)
+{
 	begin(300);
-	CHECK_EQ(check_same(reply_now(), 0, "web"), 300);
-	CHECK_EQ(check_same(reply_now(), 0, "web"), 0);
-	instances[7].version++;
-	CHECK_EQ(check_same(reply_now(), 0, "web"), 1);
-	erase(10, 50);
-	insert(100, 90);
-	CHECK_EQ(check_same(reply_now(), 0, "web"), 90);
+	check_same(reply_now(), 0, DELTA);
+	for (size_t step = 0; step < 150; step++) {
+		insert(step % 2 == 0 ? count : 150, 2);
+		erase(0, 2);
+		CHECK(check_same(reply_now(), 0, DELTA) < 2 * NEAR_ROWS + 30);
+	}
 }
 
 static void
@@ -211,69 +328,82 @@ test_all_rows_left_out(void)
 	begin(5);
 	for (size_t i = 0; i < count; i++)
 		instances[i].is_failing = true;
-	check_same(reply_now(), VIEW_PASSING, "web");
+	check_same(reply_now(), VIEW_PASSING, PLAIN);
 }
 
 static void
 test_malformed_replies(void)
 {
-	begin(3);
-	for (size_t step = 0; step < 3000; step++) {
-		struct reply *reply = reply_now();
-		size_t at = below(reply->bytes.size);
+	for (size_t step = 0; step < 2000; step++) {
+		struct reply *reply;
+		size_t at;
 
+		if (step == 0 || step == 1950)
+			begin(step == 0 ? 3 : 150);
+		reply = reply_now();
+		at = below(reply->bytes.size);
 		if (step % 4 == 0)
 			reply->bytes.size = at;
 		else if (step % 4 == 1)
 			pack_nil(&reply->bytes);
 		else
 			reply->bytes.data[at] = (uint8_t)below(256);
-		check_same(reply, 0, "web");
+		check_same(reply, 0, below(FORM_COUNT));
 	}
 }
 
 static void
-test_memory_is_bounded(void)
+test_equal_replies_are_kept_once(void)
 {
-	begin(300); /* two of these fit */
-	check_same(reply_now(), 0, "a");
-	check_same(reply_now(), 0, "b");
-	CHECK_EQ(check_same(reply_now(), 0, "a"), 0);
-	check_same(reply_now(), 0, "c");
-	CHECK(asking.listings.size <= ROOM);
-	CHECK_EQ(check_same(reply_now(), 0, "a"), 0);
-	CHECK_EQ(check_same(reply_now(), 0, "b"), 300);
-	CHECK(listings_take(&asking.listings, SLICE("d"), ROOM) == NULL);
+	for (enum form form = 0; form < FORM_COUNT; form++) {
+		struct reply *reply;
+		size_t size;
+
+		begin(300);
+		reply = reply_now();
+		check_for(&watchers[0], reply, 0, form);
+		size = strands_size();
+		CHECK_EQ(check_for(&watchers[1], reply, 0, form), 0);
+		CHECK(strands_size() <= size + 1);
+		reply_release(reply);
+		/* The third reader may not see one row. */
+		erase(200, 1);
+		reply = reply_now();
+		CHECK(check_for(&watchers[2], reply, 0, WHOLE) < NEAR_ROWS);
+		CHECK(strands_size() < size + size / 3);
+		reply_release(reply);
+	}
 }
 
 static void
-test_same_read_twice_at_a_time(void)
+test_a_family_prints_one_reply_at_a_time(void)
 {
-	struct listing *first;
-	struct reply *reply;
-	size_t size;
+	struct listing_jobs waiting = TAILQ_HEAD_INITIALIZER(waiting);
+	struct listing_job first = { .reader = 1 }, second = { .reader = 2 };
+	struct listings *all = &asking.listings;
 
 	begin(100);
-	check_same(reply_now(), 0, "web");
-	size = asking.listings.size;
-	first = listings_take(&asking.listings, SLICE("web"), 1);
-	CHECK_EQ(check_same(reply_now(), 0, "web"), 100);
-	reply = reply_now();
-	listings_put(&asking.listings, first, reply, instant_now());
-	reply_release(reply);
-	CHECK_EQ(asking.listings.size, size);
+	check_same(reply_now(), 0, WHOLE);
+	CHECK_EQ(listing_begin(all, &first, SLICE("web")), LISTING_PRINT);
+	CHECK_EQ(listing_begin(all, &second, SLICE("web")), LISTING_WAIT);
+	CHECK_EQ(listings_evict(all).ns, INSTANT_NEVER.ns);
+	listing_end(all, &first, instant_now(), &waiting);
+	CHECK(TAILQ_FIRST(&waiting) == &second);
+	CHECK(listings_evict(all).ns != INSTANT_NEVER.ns);
+	CHECK_EQ(strands_size(), 0);
 }
 
 int
 main(void)
 {
 	gzip = gzip_new();
-	listings_init(&asking.listings, slice_of_text(datacenter), ROOM);
+	listings_init(&asking.listings);
 	RUN(test_random_changes);
 	RUN(test_only_changes_are_printed);
+	RUN(test_chunks_neither_crumble_nor_grow);
 	RUN(test_all_rows_left_out);
 	RUN(test_malformed_replies);
-	RUN(test_memory_is_bounded);
-	RUN(test_same_read_twice_at_a_time);
+	RUN(test_equal_replies_are_kept_once);
+	RUN(test_a_family_prints_one_reply_at_a_time);
 	return (tap_done());
 }

@@ -1,0 +1,90 @@
+/* httpd's share of the memory budget; see room.h. */
+#include <sys/param.h>
+
+#include "answer.h"
+#include "common/base/memory_limit.h"
+#include "common/config/cache_room.h"
+#include "httpd/httpd.h"
+#include "question.h"
+
+/* The agent's cache gets at most one in so many bytes. Answers give way first
+ * down to the next share, then all listings, then answers down to the last. */
+#define AGENT_CACHE_SHARE   8
+#define ANSWERS_SHARE	    4
+#define ANSWERS_SHARE_LEAST 8
+/* Rendering a reply takes its bytes, a copy of its rows and their JSON. */
+#define RENDERING_TIMES 3
+#define IN_USE_FOR	SECONDS(60)
+
+void
+room_init(struct httpd_room *r, const struct config *config)
+{
+	size_t share = cache_room(config, memory_limit().bytes).answers;
+
+	r->agent_cache = MIN(share / AGENT_CACHE_SHARE, AGENT_CACHE_BYTES_MAX);
+	r->bytes_max = share - r->agent_cache;
+}
+
+/* JSON is about as large as the reply, and mostly much smaller if compressed.
+ */
+size_t
+room_for_listing(const struct httpd_room *r, unsigned view_flags)
+{
+	if ((view_flags & (VIEW_GZIP | VIEW_PRETTY | VIEW_PASSING)) ==
+	    VIEW_GZIP)
+		return (r->bytes_max / 4 * 3);
+	return (r->bytes_max / 2);
+}
+
+void
+room_note_lack(struct asking *a)
+{
+	cache_warning_note(&a->room.full, a->httpd->daemon->loop,
+	    "lists in httpd", a->room.bytes_max);
+}
+
+/* Returns the bytes of the caches, and of the answers that are being sent. */
+static size_t
+held(const struct asking *a)
+{
+	return (answers_own_size(a->httpd->answers) + strands_size() +
+		blobs_backlog());
+}
+
+/* Drop one thing from a cache. Returns false if there is none to drop. */
+static bool
+shrink(struct asking *a)
+{
+	struct answers *answers = a->httpd->answers;
+	size_t most = a->room.bytes_max;
+	struct instant used;
+
+	if (answers_size(answers) <= most / ANSWERS_SHARE &&
+	    (used = listings_evict(&a->listings)).ns != INSTANT_NEVER.ns) {
+		if (instant_since(instant_now(), used).ns < IN_USE_FOR.ns)
+			room_note_lack(a);
+		return (true);
+	}
+	if (answers_size(answers) <= most / ANSWERS_SHARE_LEAST)
+		return (false);
+	answers_evict(answers);
+	return (true);
+}
+
+/* Replies that wait for a worker do not empty the caches, since they soon
+ * become answers. They only keep further ones from being fetched. */
+void
+room_turn(struct asking *a)
+{
+	struct httpd_room *r = &a->room;
+	size_t backlog = r->rendering + blobs_backlog();
+
+	while (held(a) > r->bytes_max && shrink(a))
+		continue;
+	a->httpd->lacks_room = held(a) > r->bytes_max;
+	if (a->httpd->lacks_room ||
+	    (r->rendering > 0 &&
+		held(a) + RENDERING_TIMES * r->rendering > r->bytes_max))
+		backlog = IPC_BACKLOG_BYTES;
+	edge_set_backlog(httpd_catalogd(a->httpd), backlog);
+}
