@@ -20,11 +20,12 @@ RULES = 'key_prefix "team-%d/" { policy = "write" }\n' + "".join(
 SCRIPT = """
 request = function()
     local token = math.random(1, 1000)
-    return wrk.format(nil, %s, %s)
+    %s
+    return wrk.format(nil, %s)
 end
 """
-HEADERS = {"ACLs off": "{}",
-           "ACLs on": '{["X-Consul-Token"] = string.format("%s", token)}' % SECRET}
+HEADERS = {"ACLs off": "",
+           "ACLs on": 'wrk.headers["X-Consul-Token"] = string.format("%s", token)' % SECRET}
 PATHS = {"KV GET, own key": '"/v1/kv/bench/" .. token',
          "KV GET, any key": '"/v1/kv/bench/" .. math.random(1, 1000)',
          "health": '"/v1/health/service/web?passing"'}
@@ -63,7 +64,7 @@ def lines(kinds, options, bench):
             if mode == "ACLs on":
                 tokens_make(system)
             systems[mode, kind] = system
-        loads = {title: (bench.wrk, {mode: SCRIPT % (path, headers) for mode, headers in HEADERS.items()})
+        loads = {title: (bench.wrk, {mode: SCRIPT % (headers, path) for mode, headers in HEADERS.items()})
                  for title, path in PATHS.items()}
         loads["DNS"] = bench.dnsperf, dict.fromkeys(HEADERS, "web.service.consul A\n")
         for title, (load, texts) in loads.items():

@@ -3,7 +3,8 @@
 
     tests/bench/bench.py [--rounds 5] [--starts 2] [--seconds 2] [--clients 100] [--agents 5000]
                          [--machines 10000] [--site-seconds 600] [--changes 100] [--list-pause 0]
-                         [--instances 10000] [--shared-seconds 30]
+                         [--instances 10000] [--shared-seconds 30] [--no-gzip]
+                         [--tokens 100] [--nodes 2000] [--store-mib 1024] [--wait-seconds 60]
                          [--shapes PATTERN] [--systems real,newer,ours] [--tables FILE] [ROW...]
 
 Each system has a loopback address of its own and a data directory on disk;
@@ -23,6 +24,10 @@ change (change.py). With --machines: large-site (large_site.py) and shapes (shap
 Consul 1.8.7 only if --systems names it. --shapes selects by title. --list-pause is the least
 number of seconds between two reads of a list by the Traefik-like watcher.
 With --instances, as root: shared (shared.py).
+`scale` stands for these rows, which take Consul 1.8.7 only if --systems names it: tokens cached-dns
+watchers server-watch connect-watch query-dns backup rewrites deleted (scale.py), and idle (idle.py).
+At their default sizes, they and large-site have targets. A missed target fails the benchmark.
+Callers ask for gzip, as Go's client does, except for wake, quiet and the lone caller of via.
 Consul 1.8.7 is CONSUL_REAL, and 1.14.3 CONSUL_NEWER, which streams as by its default.
 Ours is that of PROCONSUL_BUILD, or of build/. `--systems earlier,ours` compares it with
 the program PROCONSUL_EARLIER.
@@ -44,11 +49,14 @@ import change
 import cluster
 import crowd
 import flood
+import go_client
 import https
+import idle
 import large_site
 import leaf
 import proxy
 import results
+import scale
 import shapes
 import shared
 import site_stage
@@ -74,7 +82,8 @@ HTTP_READS = [
 ]
 ALONE = ["start", "memory", "put", *(row[0] for row in HTTP_READS), "dns"]
 ROWS = [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *crowd.ROWS,
-        *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS, *shared.ROWS]
+        *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS, *shared.ROWS,
+        *scale.ROWS, *idle.ROWS]
 
 
 class System:
@@ -161,7 +170,7 @@ class System:
 
 def wrk(system, seconds, script=None, path="/"):
     """(requests a second, CPU microseconds a request, p99 ms), or an error text."""
-    command = ["wrk", "-t1", f"-c{CONNECTIONS}", f"-d{seconds}s", "--latency"]
+    command = ["wrk", "-t1", f"-c{CONNECTIONS}", f"-d{seconds}s", "--latency", *go_client.flags()]
     if script:
         command += ["-s", script]
     before = system.cpu_seconds()
@@ -230,11 +239,15 @@ def main():
     parser.add_argument("--list-pause", type=float, default=0)
     parser.add_argument("--instances", type=int, default=10000)
     parser.add_argument("--shared-seconds", type=float, default=30)
+    for name, size in scale.SIZES.items():
+        parser.add_argument("--" + name.replace("_", "-"), type=int, default=size)
+    parser.add_argument("--no-gzip", action="store_true")
     parser.add_argument("--shapes", type=re.compile, default="")
     parser.add_argument("--systems", type=lambda text: text.split(","))
     parser.add_argument("rows", nargs="*")
     options = parser.parse_args()
-    rows = options.rows or ROWS
+    rows = [row for name in options.rows or ROWS
+            for row in (scale.ROWS + idle.ROWS if name == "scale" else [name])]
     if unknown := [row for row in rows if row not in ROWS]:
         parser.error("no such row: " + ", ".join(unknown))
     wanted = options.systems or ["real", "newer", "ours"]
@@ -242,8 +255,12 @@ def main():
         parser.error("no such system: " + ", ".join(unknown))
     if options.machines < site_stage.EACH or options.changes <= 0 or options.site_seconds <= 0:
         parser.error(f"a site needs {site_stage.EACH} machines, some changes and some seconds")
+    if options.nodes < 10 * site_stage.EACH or min(getattr(options, n) for n in scale.SIZES) < 1:
+        parser.error(f"--nodes must be at least {10 * site_stage.EACH}, and other sizes at least 1")
+    if options.no_gzip:
+        go_client.HEADERS.clear()
     kinds = [kind for kind in results.NAMES if kind in wanted and binary(kind) and have(kind)]
-    for kind in (kind for kind in wanted if kind not in kinds):
+    for kind in (kind for kind in wanted if kind not in kinds and (kind, rows) != ("earlier", idle.ROWS)):
         print(f"{results.NAMES[kind]} is left out: there is no program at '{binary(kind) or ''}'")
     report = results.Results(options.tables).report
     fine = True
@@ -270,6 +287,8 @@ def main():
     fine &= all([report(*line) for line in shapes.lines(rows, site_kinds, options)])
     fine &= all([report(*line) for line in large_site.lines(rows, site_kinds, options)])
     fine &= all([report(*line) for line in shared.lines(rows, options)])
+    fine &= all([report(*line) for line in scale.lines(rows, site_kinds, options)])
+    fine &= all([report(*line) for line in idle.lines(rows, site_kinds, options)])
     return 0 if fine else 1
 
 

@@ -24,9 +24,9 @@ IDLE_SECONDS = 4  # two heartbeats of each client
 BATCH = 20  # instances; a transaction takes 64 operations
 
 
-def transactions(count):
+def transactions(count, service="web"):
     """Yields the writes that register so many instances."""
-    bodies = [body for _, body in instances("web", count)]
+    bodies = [body for _, body in instances(service, count)]
     for first in range(0, count, BATCH):
         operations = []
         for body in bodies[first : first + BATCH]:

@@ -15,6 +15,7 @@ import time
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, os.path.join(ROOT, "tests", "cluster"))
 
+import go_client  # noqa: E402
 import large  # noqa: E402
 from agents import Cluster, memory_mib, wait_for  # noqa: E402
 from network import Loopback  # noqa: E402
@@ -126,7 +127,8 @@ def wrk(cluster, agent, seconds, script):
     """(requests a second, CPU of all servers a request, p99), or an error text."""
     before = cpu_of(cluster)
     output = subprocess.run(["wrk", "-t1", "-c64", f"-d{seconds}s", "--timeout", "10s",
-                             "--latency", "-s", script, f"http://{agent.address}:8500/"],
+                             "--latency", *go_client.flags(), "-s", script,
+                             f"http://{agent.address}:8500/"],
                             capture_output=True, text=True).stdout
     cpu = cpu_of(cluster) - before
     if "Non-2xx" in output or "Socket errors" in output:

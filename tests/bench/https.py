@@ -15,6 +15,7 @@ import subprocess
 import tempfile
 import time
 
+import go_client
 from agents import wait_for
 from cluster import NAMES
 from https_client import PORT, Http2, Server, ask, certificates, rest
@@ -75,7 +76,7 @@ def h2load(seconds, server, scheme, *words):
     url = f"{scheme}://{server.address}:{PORT if scheme == 'https' else 8500}/v1/kv/bench"
     before = server.cpu_fine()
     try:
-        output = subprocess.run(["h2load", f"-D{seconds}", *words, url],
+        output = subprocess.run(["h2load", f"-D{seconds}", *go_client.flags(), *words, url],
                                 capture_output=True, text=True, timeout=seconds + 30).stdout
     except subprocess.TimeoutExpired:
         return "h2load did not end"

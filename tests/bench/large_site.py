@@ -1,6 +1,6 @@
 """The row `large-site` of bench.py: three servers and a client under the load of a large site.
 
-site_stage.py makes the cluster and site_load.py the load; docs/figures.md describes both. One
+site_stage.py makes the cluster, and site_load.py and site_life.py the load (docs/figures.md). One
 system runs at a time, once. CPU is in per cent of one core, and memory is that at the end.
 
 A system holds the load if it takes 95 % of the changes, fails at most one request in 1,000,
@@ -18,6 +18,7 @@ from typing import Any
 from acl import MASTER
 from agents import Agent
 from site_calls import PATIENCE
+from site_life import AT_SERVER, Life
 from site_load import CHECKS, SERVICE, SERVICES, Load, Tally
 from site_stage import PHASE_SECONDS, Site, on_site, samples_of
 
@@ -32,6 +33,10 @@ TIMED = {
     SERVICE: "seen in its service",
     SERVICES: "seen in services",
     CHECKS: "seen in state/any",
+    AT_SERVER: "seen at a server",
+    "login": "a login",
+    "logout": "a logout",
+    "local check": "a local check",
 }
 UNITS = {
     "holds the load": [("for s", 0)],
@@ -44,6 +49,9 @@ UNITS = {
     "state/any is read": [("per minute", 1)],
     "the generator": [("% own CPU", 1), ("ms late", 0)],
 }
+# These hold for the default sizes, however long the load lasts.
+SIZES = {"machines": 10000, "changes": 100, "tokens": 100}
+TARGETS = {"memory": (None, None, 600), "a change": (None, None, 100)}
 
 Figures = dict[str, Any]
 
@@ -109,13 +117,16 @@ def verdict(figures: Figures, tally: Tally, rate: float) -> str:
     return ", ".join(text for text, is_so in faults.items() if is_so)
 
 
-async def loaded(site: Site, load: Load, seconds: float) -> Figures:
+async def loaded(site: Site, load: Load, life: Life, seconds: float) -> Figures:
+    await life.prepare()
     sessions = await site.phase("making sessions", load.sessions())
     await site.phase("starting watchers", load.subscribe(), lambda: f"{len(load.services):,}")
+    await site.phase("starting tasks, and watchers at the servers", life.subscribe())
     meter = await site.phase("finding the leader", asyncio.to_thread(Meter, site))
     tally = load.tally = Tally()
     with site.resolver() as resolver:
         works = load.changes(), load.probes(), load.routes(), load.questions(resolver)
+        works += life.settings(), life.logins(), life.local_checks()
         sources = list(map(load.spawn, (*works, *map(load.locks, sessions), load.lateness())))
         progress = functools.partial(meter.progress, tally)
         await site.phase("the load", asyncio.sleep(seconds), progress, seconds + PHASE_SECONDS)
@@ -140,7 +151,7 @@ async def measure(site: Site, options: argparse.Namespace) -> Figures:
     load = Load(site, options.changes, options.list_pause)
     gc.disable()  # A collection among 10,000 watchers would count as a slow write.
     try:
-        figures = await loaded(site, load, options.site_seconds)
+        figures = await loaded(site, load, Life(load, options.tokens), options.site_seconds)
     finally:
         await load.end()
         gc.enable()
@@ -157,5 +168,7 @@ def lines(rows: list[str], kinds: list[str], options: argparse.Namespace) -> Ite
         return
     work = functools.partial(measure, options=options)
     of = {kind: on_site("large-site", kind, 3, options.machines, work) for kind in kinds}
+    is_default = all(getattr(options, name) == size for name, size in SIZES.items())
     for title, units in UNITS.items():
-        yield f"large-site: {title}", samples_of(of, title), units
+        targets = TARGETS.get(title, ()) * is_default
+        yield f"large-site: {title}", samples_of(of, title), units, targets

@@ -15,7 +15,7 @@ NAMES = {
 # More is better in these units, and less in all others.
 RATES = {"req/s", "queries/s", "MB/s", "trips/s", "conn/s", "per CPU s", "per minute"}
 # These describe the load or a part of proconsul, so they have no ratio.
-NOT_COMPARED = {"changes/s", "in catalogd", "for s", "% own CPU", "ms late"}
+NOT_COMPARED = {"changes/s", "in catalogd", "for s", "% own CPU", "ms late", "PUTs"}
 
 
 class Unable(str):
@@ -60,11 +60,12 @@ class Results:
         self.columns = columns
         line(cells)
 
-    def report(self, title, samples, units):
-        """Returns whether no system has failed. If one has, there is no ratio.
+    def report(self, title, samples, units, targets=()):
+        """Returns whether all targets are met and no system has failed. A failure has no ratio.
 
         `samples` has for each system an Unable, or a list of tuples as wide as `units`, in which
-        a text stands for a sample that has failed.
+        a text stands for a sample that has failed. `targets` are the most that proconsul may need
+        of the first units, or None.
         """
         title, gaps = title.strip(), {}
         for name, taken in samples.items():
@@ -74,7 +75,7 @@ class Results:
             elif errors := [sample for sample in taken if isinstance(sample, str)]:
                 gaps[name] = "failed"
                 print(f"{title:31} FAILED {name}: {errors[0]}", flush=True)
-        is_fine = "failed" not in gaps.values()
+        is_fine, is_met = "failed" not in gaps.values(), True
         for column, (unit, digits) in enumerate(units if len(gaps) < len(samples) else ()):
             line, medians, cells = f"{title:31} {unit:12}", {}, dict(gaps)
             for name in (name for name in samples if name not in gaps):
@@ -84,7 +85,14 @@ class Results:
                 spread = f"[{min(values):.{digits}f}-{max(values):.{digits}f}]"
                 line += f" {name}: {cells[name] + ' ' + spread:24}"
             ratio = ratio_text(ratio_of(medians, unit) if is_fine else None)
-            print(f"{line} ratio {ratio}" if ratio else line.rstrip(), flush=True)
-            row = [f"{title}, {unit}", *(cells[name] for name in samples), ratio]
+            line, name = f"{line} ratio {ratio}" if ratio else line.rstrip(), f"{title}, {unit}"
+            target = targets[column] if column < len(targets) else None
+            if target is not None and NAMES["ours"] in medians:
+                is_missed = medians[NAMES["ours"]] > target
+                is_met &= not is_missed
+                line += f"  target {target:g}: {'MISSED' if is_missed else 'met'}"
+                name += f" (target: {target:g})"
+            print(line, flush=True)
+            row = [name, *(cells[name] for name in samples), ratio]
             self.table_add([*samples, "ratio"], row)
-        return is_fine
+        return is_fine and is_met

@@ -39,10 +39,10 @@ Figure = tuple[float, ...]
 
 
 class Gauge:
-    """Measures the CPU time of an agent, without what it uses when idle."""
+    """Measures the CPU time of agents, without what they use when idle."""
 
-    def __init__(self, agent: Agent) -> None:
-        self.processes, self.idle = Processes([agent]), 0.0
+    def __init__(self, *agents: Agent) -> None:
+        self.processes, self.idle = Processes(agents), 0.0
 
     async def share(self, seconds: float) -> float:
         before, begun = self.processes.cpu_seconds(), time.monotonic()

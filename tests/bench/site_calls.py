@@ -7,8 +7,11 @@ import json
 import re
 import socket
 import struct
+import zlib
 from collections.abc import AsyncIterator
 from typing import NamedTuple
+
+import go_client
 
 PIECE = 1 << 20
 PATIENCE = 60
@@ -22,7 +25,7 @@ class Failed(AssertionError):
 
 class Answer(NamedTuple):
     index: int
-    size: int
+    size: int  # without gzip
     body: bytes  # Of a longer body, only the first PIECE bytes or a few more are kept.
 
 
@@ -52,18 +55,25 @@ class Connection:
         self.writer.write(request)
         head = (await self.reader.readuntil(b"\r\n\r\n")).lower()
         index, kept, size = re.search(rb"x-consul-index: (\d+)", head), [], 0
+        end = b""
         async for piece in self.pieces(head):
             if size < PIECE:
                 kept.append(piece)
-            size += len(piece)
-        return int(head[9:12]), Answer(int(index[1]) if index else 0, size, b"".join(kept))
+            size, end = size + len(piece), (end + piece[-4:])[-4:]
+        body = b"".join(kept)
+        if size and b"content-encoding: gzip" in head:
+            # Inflating all of a large list would hold up the other requests. gzip ends in the size.
+            body = zlib.decompressobj(wbits=31).decompress(body, PIECE)
+            size = int.from_bytes(end, "little")
+        return int(head[9:12]), Answer(int(index[1]) if index else 0, size, body)
 
     async def ask(
         self, method: str, path: str, body: object = None, patience: float = PATIENCE
     ) -> Answer:
-        """Sends the body as JSON. Raises Failed unless the status is 200."""
-        data = b"" if body is None else json.dumps(body).encode()
+        """Sends the body as JSON, unless it is bytes. Raises Failed unless the status is 200."""
+        data = b"" if body is None else body if type(body) is bytes else json.dumps(body).encode()
         head = f"{method} {path} HTTP/1.1\r\nHost: bench\r\nX-Consul-Token: {self.token}\r\n"
+        head += "".join(line + "\r\n" for line in go_client.lines())
         request = f"{head}Content-Length: {len(data)}\r\n\r\n".encode() + data
         try:
             async with asyncio.timeout(patience):
@@ -71,7 +81,7 @@ class Connection:
         except TimeoutError:
             self.close()
             raise Failed(f"no answer within {patience:g} s") from None
-        except (OSError, EOFError, ValueError) as error:
+        except (OSError, EOFError, ValueError, zlib.error) as error:
             self.close()
             raise Failed(f"{type(error).__name__}: {error}") from None
         except asyncio.CancelledError:

@@ -1,4 +1,4 @@
-"""The load of the row `large-site`, all of it through the client agent (docs/figures.md).
+"""The load of the row `large-site`, as far as it goes through the client agent (docs/figures.md).
 
 Changes and DNS questions are sent on schedule, whether or not the earlier ones have an answer.
 A change carries a mark with a serial number, by which a watcher knows what it has seen.
@@ -131,7 +131,8 @@ class Load:
             pause = 1.0  # after a failure
             with self.timed("watch"):
                 index, answer = watch.index, await watch.ask()
-                marks = (MARK if watch.kind == SERVICE else PROBE).findall(answer.body)
+                mark = MARK if watch.kind == SERVICE else PROBE
+                marks = mark.findall(answer.body) if watch.unseen else ()
                 self.seen(watch, max(map(int, marks), default=0))
                 if watch.kind == SERVICE and answer.index != index:
                     watch.unseen.clear()  # An earlier change has woken it, and now it pauses.

@@ -5,9 +5,13 @@ which has an address and a check. There are as many services as machines.
 """
 
 import asyncio
+import base64
 import collections
 import contextlib
+import json
+import random
 import re
+import sys
 import time
 from collections.abc import Awaitable, Callable, Iterable
 from pathlib import Path
@@ -15,10 +19,14 @@ from typing import Any, TypeVar
 
 import members
 from acl import MASTER, SECRET
-from agents import Agent, table, tree, wait_for
+from agents import ROOT, Agent, memory_mib, table, tree, wait_for
 from results import NAMES, Unable
 from site_calls import PATIENCE, Connection, Resolver
 from stage import Stage
+
+sys.path.append(ROOT + "/tests/compat/lib")
+
+from provider import Key  # noqa: E402
 
 EACH = 20  # instances of a machine, and of a service
 FILLERS = 8
@@ -29,6 +37,11 @@ PROMETHEUS, TRAEFIK, WRITER = (SECRET % (2 * 10**9 + n) for n in range(3))
 WRITER_RULES = "".join(
     f'{what}_prefix "" {{ policy = "write" }}\n' for what in ("node", "service", "session", "key")
 )
+CONFIG, CONFIG_BYTES = "config/", 1020  # the folder that all tasks read, and the size of its values
+TASK_RULES = "".join(
+    f'{what} {{ policy = "read" }}\n'
+    for what in (f'key_prefix "{CONFIG}"', 'node_prefix ""', 'service_prefix ""')
+)
 
 Write = tuple[str, object]
 Result = TypeVar("Result")
@@ -36,6 +49,14 @@ Result = TypeVar("Result")
 
 def address_of(instance: int) -> str:
     return f"10.{64 + instance // 62500}.{instance // 250 % 250}.{instance % 250 + 1}"
+
+
+def task_token(number: int) -> str:
+    return SECRET % (3 * 10**9 + number)
+
+
+def private_mib(agent: Agent) -> float:
+    return memory_mib(agent.pids())[1]
 
 
 def passing(node: str, name: str) -> dict[str, str]:
@@ -48,6 +69,7 @@ class Site:
         self.stage, self.machines, self.title = stage, machines, title
         self.client: Agent = stage.clients[0]
         self.connections: list[Connection] = []
+        self.bearer = ""
         self.cpu: dict[Agent, dict[int, float]] = {agent: {} for agent in stage.agents}
 
     def say(self, text: str) -> None:
@@ -113,13 +135,13 @@ class Site:
         check = passing(node["Node"], f"i{number}") | {"ServiceID": f"i{number}"}
         return node | {"SkipNodeUpdate": True, "Service": service, "Check": check}
 
-    def machine(self, number: int) -> Write:
+    def machine(self, number: int, is_member: bool = True) -> Write:
         """Returns a machine's transaction. It spares the leader the registration of the member."""
         node = members.node(number)
         alive = passing(node["Node"], "serfHealth")
         alive |= {"Name": "Serf Health Status", "Output": "Agent alive and reachable"}
         steps = [{"Node": {"Verb": "set", "Node": node}}]
-        steps += [{"Check": {"Verb": "set", "Check": alive}}]
+        steps += [{"Check": {"Verb": "set", "Check": alive}}] * is_member
         for one in map(self.instance, range(number * EACH, (number + 1) * EACH)):
             steps += [{"Service": {"Verb": "set", "Node": one["Node"], "Service": one["Service"]}}]
             steps += [{"Check": {"Verb": "set", "Check": one["Check"]}}]
@@ -137,6 +159,44 @@ class Site:
                     done += 1
 
         await self.phase(name, together(some() for _ in range(FILLERS)), lambda: f"{done:,} writes")
+
+    async def logins_allow(self) -> None:
+        """Makes the policy of tasks, and an auth method whose logins get it."""
+        if self.bearer:
+            return
+        key, now = Key(self.stage.folder, "P-256"), int(time.time())
+        self.bearer = key.sign("ES256", {"iat": now, "exp": now + 86400})
+        config = {"JWTValidationPubKeys": [key.pem], "JWTSupportedAlgs": ["ES256"]}
+        for kind, body in {
+            "policy": {"Name": "task", "Rules": TASK_RULES},
+            "role": {"Name": "task", "Policies": [{"Name": "task"}]},
+            "auth-method": {"Name": "tasks", "Type": "jwt", "Config": config},
+            "binding-rule": {"AuthMethod": "tasks", "BindType": "role", "BindName": "task"},
+        }.items():
+            await persist(self.connect(MASTER, self.stage.head), "PUT", "/v1/acl/" + kind, body)
+
+    async def login(self, connection: Connection) -> str:
+        """Returns the secret of a new token."""
+        body = {"AuthMethod": "tasks", "BearerToken": self.bearer}
+        return json.loads((await connection.ask("POST", "/v1/acl/login", body)).body)["SecretID"]
+
+    async def tasks_make(self, count: int, keys: int) -> None:
+        """Fills the folder of the tasks. Their tokens share a policy, and each has an identity."""
+
+        def setting(number: int) -> dict[str, Any]:
+            text = random.Random(number).randbytes(CONFIG_BYTES // 2).hex().encode()
+            key = {"Key": f"{CONFIG}{number}", "Value": base64.b64encode(text).decode()}
+            return {"KV": {"Verb": "set", **key}}
+
+        def token(number: int) -> Write:
+            identities = [{"NodeName": f"task{number}", "Datacenter": "dc1"}]
+            links = {"Policies": [{"Name": "task"}], "NodeIdentities": identities}
+            return "/v1/acl/token", {"SecretID": task_token(number), **links}
+
+        await self.logins_allow()
+        steps = list(map(setting, range(keys)))
+        folder = [("/v1/txn", steps[first : first + 64]) for first in range(0, keys, 64)]
+        await self.fill("making tasks", [*folder, *map(token, range(count))])
 
     def alive(self, agent: Agent) -> int:
         known = agent.get(self.stage.path("/v1/agent/members", MASTER), PATIENCE) or []

@@ -19,6 +19,7 @@ import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import go_client
 import wake
 from agents import Http, Unanswered
 from cluster import KEYS, NAMES, follower, guarded, load, turns, wrk
@@ -168,19 +169,21 @@ class Watcher:
         self.stage, self.http, self.index = stage, Http(client.address, PATIENCE), 0
 
     def poll(self, query=""):
+        """Returns when the answer came, and its body."""
         path = self.stage.path(f"/v1/health/service/web?index={self.index}{query}", APPLICATION)
         try:
-            answer = self.http.ask("GET", path)
+            answer = self.http.ask("GET", path, None, go_client.HEADERS)
         except Unanswered as error:
             raise AssertionError(f"a watcher: {error}") from None
-        assert answer.status == 200, answer.body.decode()
+        now, body = time.monotonic(), go_client.body_of(answer)
+        assert answer.status == 200, body.decode()
         self.index = answer.headers["X-Consul-Index"]
-        return answer.body
+        return now, body
 
     def wait_for(self, mark):
         """Returns when the first answer with the mark came, and that answer."""
         while True:
-            body, now = self.poll(), time.monotonic()
+            now, body = self.poll()
             if mark.encode() in body:
                 return now, body
 

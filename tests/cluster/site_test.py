@@ -15,7 +15,9 @@ import shapes  # noqa: E402
 import site_stage  # noqa: E402
 from results import Results, Unable  # noqa: E402
 
-OPTIONS = argparse.Namespace(machines=site_stage.EACH, site_seconds=2, changes=10, list_pause=0)
+OPTIONS = argparse.Namespace(
+    machines=site_stage.EACH, site_seconds=2, changes=10, list_pause=0, tokens=3
+)
 
 
 async def loads(site):
@@ -24,7 +26,7 @@ async def loads(site):
     assert figures["faults"][2:] == (0, 0), f"members are lost, or changes unseen: {figures}"
     for title, units in large_site.UNITS.items():
         assert title == "holds the load" or len(figures[title]) == len(units), title
-    for title in "a change", "a lock", "DNS A", "DNS PTR", "seen in services", "seen in state/any":
+    for title in set(large_site.TIMED.values()) - {"seen in its service"}:
         assert figures[title][0] > 0, f"{title} was not measured"
 
 
@@ -63,8 +65,10 @@ def reports():
     assert isinstance(samples("newer")["Consul 1.14.3"], Unable)
     assert Results().report("# row", samples("newer"), [("s", 0)])
     assert not Results().report("# row", samples("ours"), [("s", 0)])
+    assert Results().report("# row", samples(None), [("s", 0)], (1,))
+    assert not Results().report("# row", samples(None), [("s", 0)], (0.9,))
 
 
 with Tap() as tap:
     tap.test("every part of the load is answered, and a failure becomes a text", runs)
-    tap.test("only a failure of proconsul fails the benchmark", reports)
+    tap.test("only a failure or a missed target of proconsul fails the benchmark", reports)

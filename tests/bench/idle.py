@@ -1,0 +1,65 @@
+"""The row `idle` of bench.py: the CPU time of a server and a client that have nothing to do.
+
+All systems run at the same time, for --wait-seconds. The target is the time of release 18.0.0,
+which is built once, unless PROCONSUL_EARLIER names a program or --systems leaves `earlier` out.
+"""
+
+import argparse
+import contextlib
+import os
+import subprocess
+import time
+from collections.abc import Iterator
+from typing import Any
+
+from agents import ROOT, Cluster, binary
+from network import Loopback, reserve
+from results import NAMES
+from stage import Processes
+
+ROWS = ["idle"]
+RELEASE, COMMIT = "proconsul 18.0.0", "3e8cb924"
+NOISE = 1.05
+
+
+def with_release(kinds: list[str], options: argparse.Namespace) -> list[str]:
+    if options.systems and "earlier" not in options.systems:
+        return kinds
+    if not binary("earlier"):
+        command = [f"{ROOT}/tests/lib/tool", f"optimized:{COMMIT}"]
+        folder = subprocess.check_output(command, text=True).strip()
+        if not os.path.isdir(folder):
+            print(f"{RELEASE} is left out: it {folder}")
+            return kinds
+        os.environ["PROCONSUL_EARLIER"] = folder + "/proconsul"
+    return [kind for kind in NAMES if kind in (*kinds, "earlier")]
+
+
+def name_of(kind: str) -> str:
+    if kind != "earlier":
+        return NAMES[kind]
+    return subprocess.check_output([binary(kind), "version"], text=True).splitlines()[-1]
+
+
+def lines(rows: list[str], kinds: list[str], options: argparse.Namespace) -> Iterator[Any]:
+    """Yields the arguments of report()."""
+    if "idle" not in rows:
+        return
+    with contextlib.ExitStack() as held:
+        clusters = {}
+        for kind in with_release(kinds, options):
+            cluster = clusters[name_of(kind)] = Cluster(kind, Loopback(reserve()), 1, 1)
+            held.callback(cluster.end)
+            cluster.start()
+        for cluster in clusters.values():
+            cluster.wait_for_write()
+        time.sleep(options.wait_seconds / 4)
+        meters = [Processes([agent]) for cluster in clusters.values() for agent in cluster.agents]
+        before, begun = [meter.cpu_seconds() for meter in meters], time.monotonic()
+        time.sleep(options.wait_seconds)
+        scale = 60e3 / (time.monotonic() - begun)
+        used = [(one.cpu_seconds() - was) * scale for one, was in zip(meters, before, strict=True)]
+    samples = {name: [used[2 * n : 2 * n + 2]] for n, name in enumerate(clusters)}
+    is_judged = RELEASE in samples and options.wait_seconds >= 30
+    targets = [round(ms * NOISE) for ms in samples[RELEASE][0]] if is_judged else ()
+    yield "idle: CPU a minute", samples, [("ms server", 0), ("ms client", 0)], targets
