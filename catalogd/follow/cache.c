@@ -239,6 +239,11 @@ cache_add(struct follower *w, enum method method, const void *request)
 	/* Many writes change a list, and it is large. Other views are cheap to
 	 * feed, and DNS needs them to be current when an outage begins. */
 	e->view.may_suspend = followed_is_list(method);
+	e->view.realm = followed_realm(method);
+	e->view.has_subject =
+	    followed_subject(method, request, &e->view.subject);
+	e->view.bearer =
+	    bearers_get(w, followed_options(w->owner, method, request)->token);
 	tree_put(&w->entries, &e->link);
 	lru_enter(e, LRU_LOADING);
 	cached_view_begin(
@@ -468,31 +473,6 @@ cache_call(struct cache_entry *e, const struct subscription_call *call)
 	e->call = upstream_ask(e->owner, method_of(e), buf_slice(&body),
 	    call->waits ? WAIT_DEADLINE : REFRESH_DEADLINE, on_reply, e);
 	buf_deinit(&body);
-}
-
-/* Any token may list the checks of a node, which need not exist. */
-void
-cache_call_rights(struct cache_entry *e, uint64_t min_index)
-{
-	const struct view_options options = { .follows = true,
-		.min_index = min_index };
-	const struct catalogd *c = e->owner->owner;
-	struct arena arena = { 0 };
-	const struct node_specific_request request = {
-		.datacenter = slice_of_text(c->daemon->config->datacenter),
-		.node = SLICE("-"),
-		.options = { .allow_stale = true,
-		    .token = followed_token(c, buf_slice(&e->name), &arena) },
-	};
-	struct buf plain = { 0 }, body = { 0 };
-
-	type_encode(&node_specific_request_type, &request, &plain);
-	view_options_put(&options, buf_slice(&plain), &body);
-	e->call = upstream_ask(e->owner, METHOD_Health_NodeChecks,
-	    buf_slice(&body), REFRESH_DEADLINE, on_reply, e);
-	buf_deinit(&body);
-	buf_deinit(&plain);
-	arena_deinit(&arena);
 }
 
 void

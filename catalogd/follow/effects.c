@@ -2,6 +2,17 @@
 #include "follower.h"
 
 static void
+bearer_effect(struct follow_effect *e)
+{
+	if (e->kind == FOLLOW_BEARER_CALL)
+		bearers_call(e->bearer, e->min_index);
+	else if (e->kind == FOLLOW_BEARER_CANCEL)
+		bearers_cancel(e->bearer);
+	else
+		bearers_free(e->bearer);
+}
+
+static void
 carry_out(struct follower *w, struct follow_effect *e)
 {
 	switch (e->kind) {
@@ -35,9 +46,6 @@ carry_out(struct follower *w, struct follow_effect *e)
 	case FOLLOW_VIEW_CALL:
 		cache_call(cache_entry_of(e->view), &e->subscription);
 		break;
-	case FOLLOW_VIEW_CALL_RIGHTS:
-		cache_call_rights(cache_entry_of(e->view), e->min_index);
-		break;
 	case FOLLOW_VIEW_CANCEL:
 		upstream_cancel(w, &cache_entry_of(e->view)->call);
 		break;
@@ -55,6 +63,9 @@ carry_out(struct follower *w, struct follow_effect *e)
 		break;
 	case FOLLOW_VIEW_FREE:
 		cache_free(cache_entry_of(e->view));
+		break;
+	case FOLLOW_BEARER_CALL ... FOLLOW_BEARER_FREE:
+		bearer_effect(e);
 		break;
 	case FOLLOW_READ_ANSWER:
 		reads_answer(e->read, &e->answer);

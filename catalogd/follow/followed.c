@@ -46,6 +46,44 @@ followed_is_list(enum method method)
 		method == METHOD_KVS_List || method == METHOD_KVS_ListKeys);
 }
 
+/* Returns whether a name may stand for the beginning of a node's ID. An odd
+ * last character does not count; see node_find_id_prefix(). */
+static bool
+may_be_id(struct slice name)
+{
+	for (size_t i = 0; i < name.size - name.size % 2; i++)
+		if (hex_digit(name.data[i]) < 0 && name.data[i] != '-')
+			return (false);
+	return (true);
+}
+
+static uint32_t
+bucket_of_name(enum gen_kind kind, struct slice name)
+{
+	struct arena arena = { 0 };
+	uint32_t bucket = genpage_bucket(kind, arena_lower(&arena, name));
+
+	arena_deinit(&arena);
+	return (bucket);
+}
+
+bool
+followed_subject(enum method method, const void *request, uint32_t *bucket)
+{
+	const struct service_specific_request *service = request;
+	const struct node_specific_request *node = request;
+
+	if (method == METHOD_Health_ServiceNodes && !service->connect &&
+	    !service->ingress)
+		*bucket = bucket_of_name(GEN_SERVICE, service->service_name);
+	else if (method == METHOD_Catalog_NodeServices &&
+		 !may_be_id(node->node))
+		*bucket = bucket_of_name(GEN_NODE, node->node);
+	else
+		return (false);
+	return (true);
+}
+
 static const void *
 member_at(const void *request, size_t offset)
 {
@@ -103,16 +141,4 @@ followed_put_name(const struct catalogd *c, enum method method,
 	    sizeof(options));
 	buf_put_u8(out, (uint8_t)method);
 	type_encode(type, &copy, out);
-}
-
-struct slice
-followed_token(const struct catalogd *c, struct slice name, struct arena *arena)
-{
-	enum method method = name.data[0];
-	union followed_request request;
-	enum err err = type_decode_all(
-	    method_rows[method].request, slice_tail(name, 1), arena, &request);
-
-	assert(err == ERR_OK); /* as it was when the read came in */
-	return (followed_options(c, method, &request)->token);
 }

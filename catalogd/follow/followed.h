@@ -14,6 +14,9 @@ enum realm followed_realm(enum method);
 /* Returns whether a followed method lists a whole table or a folder of keys,
  * rather than one service, node or key. */
 bool followed_is_list(enum method);
+/* Returns true, after setting the bucket, for a read of DNS whose rows change
+ * only with the bucket of its service or node. */
+bool followed_subject(enum method, const void *request, uint32_t *bucket);
 /* Returns the options of a request of a followed method. */
 const struct query_options *followed_options(
     const struct catalogd *, enum method, const void *request);
@@ -27,9 +30,5 @@ bool followed_is_near(enum method, const void *request);
  * those options that decide the reply, and this token. */
 void followed_put_name(const struct catalogd *, enum method,
     const void *request, struct slice token, struct buf *);
-/* Returns the token in the name of a view. It lives as long as the name and the
- * arena. */
-struct slice followed_token(
-    const struct catalogd *, struct slice name, struct arena *);
 
 #endif

@@ -5,6 +5,7 @@
  *
  *	reads.c      calls of httpd, dnsd and healthd; confirmations
  *	cache.c      the bytes, calls and timers of views, and their limits
+ *	bearers.c    the tokens of views, and the calls for their rights
  *	upstream.c   heartbeats, the list of servers, and the generation page
  *	forwarded.c  version vectors of forwarded calls; the stamps of answers
  *	effects.c    passes each effect to its function in one of those files
@@ -57,7 +58,7 @@ struct lru {
 struct follower {
 	struct follow core;
 	struct catalogd *owner; /* lent */
-	struct tree entries;
+	struct tree entries, bearers;
 	struct lru lru[LRU_COUNT];
 	size_t bytes_max;
 	struct cache_warning full;
@@ -113,12 +114,21 @@ void cache_keep_forwarded(struct cache_entry *, struct slice reply);
 
 /* These carry out the effects FOLLOW_VIEW_. */
 void cache_call(struct cache_entry *, const struct subscription_call *);
-void cache_call_rights(struct cache_entry *, uint64_t min_index);
 void cache_apply(struct cache_entry *, const struct accepted_reply *);
 void cache_invalidate(struct cache_entry *);
 void cache_clear(struct cache_entry *, bool is_bypassed);
 void cache_set_timer(struct cache_entry *, struct instant);
 void cache_free(struct cache_entry *);
+
+/* --- bearers.c --- */
+
+/* Returns the bearer of a token. If it is new, a view must begin with it. */
+struct bearer *bearers_get(struct follower *, struct slice token);
+
+/* These carry out the effects FOLLOW_BEARER_. */
+void bearers_call(struct bearer *, uint64_t min_index);
+void bearers_cancel(struct bearer *);
+void bearers_free(struct bearer *);
 
 /* --- upstream.c --- */
 

@@ -167,13 +167,15 @@ on_confirmed(void *arg, const struct answer *answer)
 	struct version_vector vector;
 
 	round->call = 0;
-	ev_timer_stop(w->owner->daemon->loop, &w->doubt);
+	if (!round->is_survey)
+		ev_timer_stop(w->owner->daemon->loop, &w->doubt);
 	if (answer->err != ERR_OK) {
 		struct slice why = peer_failure(answer);
 
-		/* If the leader is known to be out of reach, only heartbeats
-		 * and views judge the server. */
-		if (seen_has_waived_writes(f, instant_now()) ||
+		/* If no read waits, or the leader is known to be out of reach,
+		 * only heartbeats and views judge the server. */
+		if (round->is_survey ||
+		    seen_has_waived_writes(f, instant_now()) ||
 		    !upstream_blame(w, answer))
 			confirmation_fail(
 			    f, round, failure_of(why), why, instant_now());
@@ -186,6 +188,13 @@ on_confirmed(void *arg, const struct answer *answer)
 	arena_deinit(&arena);
 }
 
+static void
+buckets_add(struct bucket_set *buckets, const struct cached_view *v)
+{
+	for (size_t i = 0; i < v->vector.changes.count; i += 2)
+		bucket_set_add(buckets, (uint32_t)v->vector.changes.items[i]);
+}
+
 void
 reads_call_confirmation(struct follower *w, struct confirmation *round)
 {
@@ -195,20 +204,21 @@ reads_call_confirmation(struct follower *w, struct confirmation *round)
 					  round->is_consistent };
 	struct bucket_set buckets = { 0 };
 	const struct waiting_read *r;
+	const struct cached_view *v;
 	struct buf body = { 0 };
 
-	TAILQ_FOREACH(r, &round->reads, confirming) {
-		const struct version_vector *t = &r->view->vector;
-
-		for (size_t i = 0; i < t->changes.count; i += 2)
-			bucket_set_add(&buckets, (uint32_t)t->changes.items[i]);
-	}
+	TAILQ_FOREACH(r, &round->reads, confirming)
+		buckets_add(&buckets, r->view);
+	if (round->is_survey)
+		LIST_FOREACH(v, &w->core.views, entry)
+			if (review_covers(round, v))
+				buckets_add(&buckets, v);
 	request.buckets.items = (void *)buckets.list.data;
 	request.buckets.count = buckets.list.size / sizeof(int64_t);
 	type_encode(&view_check_type, &request, &body);
 	round->call = upstream_ask(w, METHOD_Views_Check, buf_slice(&body),
 	    NANOSECONDS(hold.ns + CONFIRMATION_LATE.ns), on_confirmed, round);
-	if (!ev_is_active(&w->doubt))
+	if (!round->is_survey && !ev_is_active(&w->doubt))
 		ev_timer_again(w->owner->daemon->loop, &w->doubt);
 	buf_deinit(&body);
 	buf_deinit(&buckets.list);
@@ -289,7 +299,8 @@ wait_begin(struct catalogd *c, struct call *call, const void *request,
 	const struct waiting_read read = { .mode = read_mode_of(options),
 		.realm = followed_realm(call->method),
 		.max_stale = options->max_stale_duration,
-		.wait_index = options->min_query_index };
+		.wait_index = options->min_query_index,
+		.is_dns = edge_peer(call->edge) == DAEMON_dnsd };
 	struct cache_entry *e = entry_for(c, call, request, &read);
 	struct waiting_call *w;
 

@@ -132,6 +132,7 @@ follower_turn(struct catalogd *c)
 {
 	struct follower *w = c->follower;
 	uint64_t writes = w->core.seen.writes[REALM_KEYS];
+	struct instant now = instant_now();
 
 	if (w->news != c->servers.news &&
 	    w->core.upstream.state != UPSTREAM_IDLE)
@@ -140,7 +141,9 @@ follower_turn(struct catalogd *c)
 	w->news = c->servers.news;
 	w->writes = writes;
 	reads_turn(w);
-	confirmations_send(&w->core, instant_now());
+	confirmations_send(&w->core, now);
+	effects_run(w);
+	review_turn(&w->core, now);
 	effects_run(w);
 }
 
@@ -261,6 +264,7 @@ follower_open(struct catalogd *c)
 		.denies_when_down =
 		    acl->enabled && slice_is(acl->down_policy, "deny") });
 	cache_init(w);
+	tree_init(&w->bearers);
 	ev_timer_init(&w->timer, on_timer, 0, 0);
 	ev_timer_init(&w->retry, on_retry, 0, 0);
 	ev_timer_init(&w->doubt, on_doubt, 0, WAYS_DOUBT_S);

@@ -14,6 +14,7 @@
 #define UNREAD_LASTS	(10 * SECOND)
 #define RIGHTS_SLACK	(4 * SECOND) /* a heartbeat, and a call */
 #define STALE_LASTS	(3 * SECOND) /* while only followers answer */
+#define READY_WITHIN	(2 * SECOND) /* after a write or a change of ACLs */
 #define READ_LASTS	(45 * SECOND)
 /* A crowded server has 6 s for its first heartbeat. An outage begins after one
  * more second. */
@@ -79,9 +80,23 @@ check_age(const struct read *r, struct outcome o)
 		broken("an answer is older than max_stale");
 }
 
+/* Without a leader, stale reads get what is known. */
+static void
+check_revoked(const struct read *r, struct outcome o)
+{
+	const struct version *then = &world.versions[r->at_acl_change];
+
+	if (o.is_local && o.has_leader && then->is_denied &&
+	    then->died_at == 0 &&
+	    then->history == world.versions[o.version].history &&
+	    r->begun_at > world.lease_broken_until)
+		broken("a token reads although the client knows of its end");
+}
+
 static void
 check_stale(const struct read *r, struct outcome o)
 {
+	check_revoked(r, o);
 	if (o.version < r->written && o.has_leader &&
 	    r->begun_at > world.lease_broken_until)
 		broken("a stale read misses the agent's own write");
@@ -125,6 +140,32 @@ check_outcome(const struct read *r, struct outcome o)
 		world.shown[r->key] = o.version;
 	world.local += o.is_local;
 	world.forwarded += !o.is_local;
+}
+
+/* Each of the three chores of review.c may add a call to a slow server. */
+void
+check_ready(const struct read *r)
+{
+	const struct view *v = world.client.views[r->key];
+	const int64_t *stirred_at = world.client.stirred_at;
+	int64_t since = world.now - READY_WITHIN - 4 * world.delay_max;
+
+	if (!is_settled() || is_moving() || v == NULL ||
+	    v->version != world.log[world.committed].versions[r->key] ||
+	    stirred_at[ACL_BUCKET] > since ||
+	    stirred_at[bucket_of(r->key)] > since)
+		return;
+	world.ready++;
+	if (r->phase != READ_OVER)
+		broken("an unchanged name waits for a server");
+}
+
+void
+check_survey(void)
+{
+	if (world.now - world.client.surveyed_at < SECOND)
+		broken("writes cause more than one survey a second");
+	world.client.surveyed_at = world.now;
 }
 
 /* A read leaves its view, and is forwarded. */

@@ -80,18 +80,36 @@ view_call(struct view *v, struct subscription_call how)
 }
 
 static void
+rights_call(struct token *t, uint64_t min_index)
+{
+	struct call *c =
+	    call_new(CALL_RIGHTS, client->upstream, t, 30 * SECOND);
+
+	if (min_index == t->answered)
+		broken("a token is asked twice about one change of ACLs");
+	c->key = t->number;
+	c->min_index = min_index;
+	t->call = c->id;
+}
+
+static void
 confirmation_call(struct confirmation *round)
 {
 	struct call *c =
 	    call_new(CALL_CONFIRMATION, client->upstream, round, READ_DEADLINE);
 	struct waiting_read *r;
+	struct cached_view *v;
 
 	assert(core->upstream.state == UPSTREAM_OPEN);
 	c->mode = round->is_consistent ? READ_CONSISTENT : READ_DEFAULT;
 	TAILQ_FOREACH(r, &round->reads, confirming)
-		for (size_t i = 0; i < r->view->vector.changes.count; i += 2)
-			c->buckets |= 1U << r->view->vector.changes.items[i];
+		c->buckets |= buckets_of(r->view);
+	LIST_FOREACH(v, &core->views, entry)
+		if (review_covers(round, v))
+			c->buckets |= buckets_of(v);
 	round->call = c->id;
+	if (round->is_survey)
+		check_survey();
 }
 
 /* --- The list of servers. --- */
@@ -141,6 +159,9 @@ history_replace(uint64_t entry)
 	assert(entry == core->seen.applied);
 	world.resets++;
 	world.reset_at = world.now;
+	for (int i = 0; i < TOKENS; i++)
+		if (client->tokens[i] != NULL)
+			client->tokens[i]->answered = 0;
 	for (int key = 0; key < KEYS; key++)
 		if (world.versions[world.shown[key]].history !=
 		    core->seen.history)
@@ -181,7 +202,7 @@ static void
 read_end(struct read *r, struct outcome outcome, bool may_be_cached)
 {
 	check_outcome(r, outcome);
-	if (may_be_cached)
+	if (may_be_cached && !r->waiting.is_dns)
 		*cached_of(r) = (struct cached){ outcome.version,
 			outcome.has_leader, stamp_of(r->key), outcome.rules };
 	r->phase = READ_OVER;
@@ -289,6 +310,23 @@ read_answer(struct read *r, struct view_answer how)
 	    how.may_be_cached);
 }
 
+static struct view *
+view_new(int key)
+{
+	struct token **t = &client->tokens[token_of(key)];
+	struct view *v = xcalloc(1, sizeof(*v));
+
+	if (*t == NULL) {
+		*t = xcalloc(1, sizeof(**t));
+		(*t)->number = token_of(key);
+	}
+	v->key = key;
+	v->core = (struct cached_view){ &(*t)->core, REALM_KEYS,
+		.may_suspend = key >= LIST_KEY, .has_subject = key < LIST_KEY,
+		.subject = bucket_of(key) };
+	return (v);
+}
+
 /* The read reaches catalogd. */
 static void
 read_ask(struct read *r)
@@ -302,9 +340,7 @@ read_ask(struct read *r)
 		return;
 	}
 	if (admission == ADMIT_TO_NEW_VIEW) {
-		*v = xcalloc(1, sizeof(**v));
-		(*v)->key = r->key;
-		(*v)->core.may_suspend = r->key >= LIST_KEY;
+		*v = view_new(r->key);
 		cached_view_begin(core, &(*v)->core, server_list(), now());
 		effects_run();
 	}
@@ -327,21 +363,50 @@ round_join(struct read *r)
 	}
 }
 
-void
-client_read(int key, enum read_mode mode, bool blocks, int64_t max_stale)
+/* Returns NULL if too many reads are open. */
+static struct read *
+read_new(int key, enum read_mode mode, bool blocks, int64_t max_stale)
 {
 	struct read *r = client->reads;
 
 	while (r->phase != READ_OVER)
 		if (++r == client->reads + READS_MAX)
-			return;
+			return (NULL);
 	*r = (struct read){ .waiting = { mode, REALM_KEYS, { max_stale } },
 		.key = key,
 		.begun_at = world.now,
 		.wait_until = world.now + (blocks ? BLOCKS_FOR : 0),
 		.acknowledged = world.acknowledged[key],
 		.written = world.written[key],
-		.shown = world.shown[key] };
+		.shown = world.shown[key],
+		.at_acl_change =
+		    world.log[seen_acl_change(core)].versions[key] };
+	return (r);
+}
+
+void
+client_resolve(int key)
+{
+	const struct view *v = client->views[key];
+	bool is_known =
+	    v != NULL && v->core.is_name && cached_view_has_reply(&v->core);
+	struct read *r = read_new(key, READ_STALE, false, 0);
+
+	if (r == NULL)
+		return;
+	r->waiting.is_dns = true;
+	read_ask(r);
+	if (is_known)
+		check_ready(r);
+}
+
+void
+client_read(int key, enum read_mode mode, bool blocks, int64_t max_stale)
+{
+	struct read *r = read_new(key, mode, blocks, max_stale);
+
+	if (r == NULL)
+		return;
 	if (blocks)
 		r->waiting.wait_index = world.versions[r->shown].index;
 	if (blocks || !is_cached(r))
@@ -368,15 +433,24 @@ client_write(int key)
 /* --- Effects. --- */
 
 static void
+token_effect(struct token *t, const struct follow_effect *e)
+{
+	if (e->kind == FOLLOW_BEARER_CALL)
+		rights_call(t, e->min_index);
+	else if (e->kind == FOLLOW_BEARER_CANCEL)
+		call_cancel(t->call);
+	else {
+		client->tokens[t->number] = NULL;
+		free(t);
+	}
+}
+
+static void
 view_effect(struct view *v, const struct follow_effect *e)
 {
 	switch (e->kind) {
 	case FOLLOW_VIEW_CALL:
 		view_call(v, e->subscription);
-		break;
-	case FOLLOW_VIEW_CALL_RIGHTS:
-		view_call(
-		    v, (struct subscription_call){ .min_index = e->min_index });
 		break;
 	case FOLLOW_VIEW_CANCEL:
 		call_cancel(v->call);
@@ -436,6 +510,9 @@ carry_out(const struct follow_effect *e)
 	case FOLLOW_CONFIRMATION_CANCEL:
 		call_cancel(e->call_id);
 		break;
+	case FOLLOW_BEARER_CALL ... FOLLOW_BEARER_FREE:
+		token_effect((struct token *)e->bearer, e);
+		break;
 	case FOLLOW_READ_ANSWER:
 		read_answer((struct read *)e->read, e->answer);
 		break;
@@ -449,6 +526,7 @@ carry_out(const struct follow_effect *e)
 		break;
 	case FOLLOW_BUCKET_RAISE:
 		client->buckets[e->bucket]++;
+		client->stirred_at[e->bucket] = world.now;
 		break;
 	case FOLLOW_HISTORY_REPLACED:
 		history_replace(e->entry);
@@ -515,6 +593,25 @@ on_view(struct call *c)
 }
 
 static void
+on_rights(struct call *c)
+{
+	struct token *t = c->owner;
+	const struct view_input in = { c->error == CALL_OK ? VIEW_ON_REPLY
+							   : VIEW_ON_REFUSAL,
+		&c->vector };
+
+	t->call = 0;
+	if (c->error == CALL_OK && c->vector.applied >= c->min_index &&
+	    c->vector.history == core->seen.history)
+		t->answered = c->min_index;
+	if (c->error == CALL_BROKEN || c->error == CALL_TIMED_OUT)
+		upstream_tell(UPSTREAM_FAILED, NULL);
+	else
+		bearer_step(core, &t->core, in, now());
+	effects_run();
+}
+
+static void
 on_confirmation(struct call *c)
 {
 	struct confirmation *round = c->owner;
@@ -525,7 +622,7 @@ on_confirmation(struct call *c)
 	else if (c->error == CALL_LEADERLESS)
 		confirmation_fail(core, round, CONFIRMATION_LEADERLESS,
 		    SLICE("no leader"), now());
-	else if (seen_has_waived_writes(core, now()))
+	else if (round->is_survey || seen_has_waived_writes(core, now()))
 		confirmation_fail(core, round, CONFIRMATION_BROKEN,
 		    SLICE("a failure"), now());
 	else
@@ -604,6 +701,7 @@ on_write(struct call *c)
 	core->seen.writes[REALM_KEYS]++;
 	client->buckets[ACL_BUCKET]++;
 	client->has_written = true;
+	client->stirred_at[ACL_BUCKET] = world.now;
 	/* A deposed leader with a broken lease may misplace the write. */
 	if (c->version > world.written[c->key] &&
 	    world.now > world.lease_broken_until)
@@ -616,6 +714,7 @@ deliver(struct call *c)
 	static void (*const handlers[])(struct call *) = {
 		[CALL_HEARTBEAT] = on_heartbeat,
 		[CALL_VIEW] = on_view,
+		[CALL_RIGHTS] = on_rights,
 		[CALL_CONFIRMATION] = on_confirmation,
 		[CALL_ROUND] = on_round,
 		[CALL_READ] = on_read,
@@ -752,6 +851,8 @@ client_tick(void)
 		    NULL);
 	client->has_news = client->has_written = false;
 	confirmations_send(core, now());
+	effects_run();
+	review_turn(core, now());
 	effects_run();
 }
 

@@ -74,7 +74,7 @@ servers_commit(enum change change, int key)
 		version_add(s, key, last.index, true);
 	else if (change == CHANGE_TOKEN || change == CHANGE_KEY) {
 		version_add(s, key, entry, false);
-		s->changed[bucket_of(key)] = entry;
+		s->changed[bucket_of(key)] = s->changed[TABLE_BUCKET] = entry;
 	}
 	return (entry);
 }
@@ -223,13 +223,42 @@ vector_make(struct call *c, int at)
 	}
 }
 
+/* Returns a digest of a token's rights, which is never 0. */
+static uint64_t
+rights_of(int token, uint64_t entry)
+{
+	uint64_t rights = 1U << KEYS;
+
+	for (int key = 0; key < KEYS; key++)
+		if (token_of(key) == token &&
+		    !world.versions[world.log[entry].versions[key]].is_denied)
+			rights |= 1U << key;
+	return (rights);
+}
+
+/* A token without any right counts as deleted. */
+static void
+rights_read(struct call *c)
+{
+	bool has_expired =
+	    c->key == token_of(EXPIRING_KEY) && world.now >= world.expires_at;
+
+	vector_make(c, c->server);
+	c->vector.rights = rights_of(c->key, c->vector.applied);
+	if (c->vector.rights == 1U << KEYS || has_expired)
+		c->error = CALL_DENIED;
+}
+
 static void
 key_read(struct call *c, int at)
 {
 	const struct version *v;
 
 	c->buckets = 1U << bucket_of(c->key);
+	if (c->key < LIST_KEY)
+		c->buckets |= 1U << TABLE_BUCKET;
 	vector_make(c, at);
+	c->vector.rights = rights_of(token_of(c->key), c->vector.applied);
 	c->version = world.log[c->vector.applied].versions[c->key];
 	v = &world.versions[c->version];
 	c->vector.meta.index = v->index;
@@ -277,9 +306,16 @@ view_answer(struct call *c)
 	}
 	if (c->waits && world.now < s->scans_until)
 		return (false);
+	if (c->kind == CALL_RIGHTS) {
+		rights_read(c);
+		return (true);
+	}
 	key_read(c, c->server);
+	if (c->rights == 0)
+		c->rights = c->vector.rights;
 	return (is_behind || !c->waits || c->version != c->base ||
-		c->error != CALL_OK || world.now - c->held_at > VIEW_WAIT);
+		c->rights != c->vector.rights || c->error != CALL_OK ||
+		world.now - c->held_at > VIEW_WAIT);
 }
 
 /* Returns the server that answers a call for the leader, or NOBODY. Only for a
@@ -315,7 +351,7 @@ server_answer(struct call *c)
 	if (c->mode == READ_STALE && s->freshness.is_known) {
 		if (c->kind == CALL_HEARTBEAT)
 			return (heartbeat_answer(c));
-		if (c->kind == CALL_VIEW)
+		if (c->kind == CALL_VIEW || c->kind == CALL_RIGHTS)
 			return (view_answer(c));
 		if (s->applied >= c->min_index || !knows_leader(s))
 			leader = c->server;

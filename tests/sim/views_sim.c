@@ -22,6 +22,7 @@ struct load {
 	bool only_resolves; /* it learns no index but from its views */
 	int64_t writes_every;
 	unsigned forgotten; /* a bit for each key that is hardly ever read */
+	int64_t resolves_every;
 };
 
 int64_t
@@ -69,6 +70,8 @@ load_tick(struct load load)
 	if (once_in(100 * MS))
 		client_read(
 		    key, READ_STALE, false, draw(4) == 0 ? 3 * SECOND : 0);
+	if (once_in(load.resolves_every))
+		client_resolve(other % LIST_KEY);
 	if (once_in(20 * SECOND))
 		client_rebalance();
 	if (load.only_resolves)
@@ -92,6 +95,17 @@ run_for(int64_t time, struct load load)
 		servers_tick();
 		client_tick();
 		load_tick(load);
+		check_tick();
+	}
+}
+
+static void
+idle_for(int64_t time)
+{
+	for (int64_t end = world.now + time; world.now < end;) {
+		world.now += TICK;
+		servers_tick();
+		client_tick();
 		check_tick();
 	}
 }
@@ -202,7 +216,8 @@ episode(void)
 {
 	int64_t writes_every = (100 + draw(900)) * MS;
 	struct load load = { draw(3) == 0, writes_every,
-		draw(2) == 0 ? (unsigned)draw(1 << KEYS) : 0 };
+		draw(2) == 0 ? (unsigned)draw(1 << KEYS) : 0,
+		(100 + draw(5000)) * MS };
 	int at = world.client.upstream;
 
 	run_for(draw(2) == 0 ? 16 * SECOND : draw(3 * SECOND), load);
@@ -227,8 +242,8 @@ episode(void)
 
 /* --- Scenes that random faults seldom bring about. --- */
 
-static const struct load quiet = { true, 1000 * SECOND, 0 };
-static const struct load busy = { false, SECOND, 0 };
+static const struct load quiet = { true, 1000 * SECOND, 0, 1000 * SECOND };
+static const struct load busy = { false, SECOND, 0, SECOND };
 
 /* A deleted token comes back, and the followers apply that first. */
 static void
@@ -245,6 +260,30 @@ token_return(void)
 	client_evict(key);
 	client_read(key, READ_STALE, false, 0);
 	run_for(SECOND, quiet);
+}
+
+/* Nothing reads a name while other things change: by writes through the client,
+ * of which one is to a key in the same bucket, and by changes of ACLs. */
+static void
+name_unread(void)
+{
+	const int key = 1;
+
+	for (int i = 0; i < 6; i++) {
+		int other = LIST_KEY + (int)draw(KEYS - LIST_KEY);
+
+		client_resolve(key);
+		idle_for(SECOND);
+		if (draw(2) == 0)
+			(void)servers_commit(CHANGE_TOKEN, other);
+		else
+			for (int64_t n = draw(20); n >= 0; n--) {
+				client_write(other);
+				idle_for(draw(100 * MS));
+			}
+		idle_for(5 * SECOND);
+	}
+	client_resolve(key);
 }
 
 /* The client's server cannot write any more, and only its heartbeat says so. */
@@ -339,6 +378,7 @@ run_seed(uint64_t seed)
 		episode();
 	run_for(20 * SECOND, busy);
 	token_return();
+	name_unread();
 	fall_behind();
 	catch_up();
 	leader_uncallable();
@@ -347,9 +387,11 @@ run_seed(uint64_t seed)
 	       " local answers, %" PRIu64 " with an age, %" PRIu64
 	       " after a suspension, %" PRIu64
 	       " from a forwarded reply, %" PRIu64 " forwarded, %" PRIu64
-	       " rejected, %" PRIu64 " moves, %" PRIu64 " resets\n",
+	       " rejected, %" PRIu64 " moves, %" PRIu64 " resets, %" PRIu64
+	       " ready names\n",
 	    seed, world.local, world.aged, world.suspended, world.kept,
-	    world.forwarded, world.rejected, world.moves, world.resets);
+	    world.forwarded, world.rejected, world.moves, world.resets,
+	    world.ready);
 	fflush(stdout);
 }
 

@@ -25,8 +25,10 @@
 #define EXPIRING_KEY 0 /* is read with a token that expires */
 #define LIST_KEY \
 	2 /* the views of this key and all later ones may be suspended */
-#define BUCKETS	     5 /* so that keys share them */
+#define BUCKETS	     6 /* so that keys share them */
 #define ACL_BUCKET   0
+#define TABLE_BUCKET 5 /* any key changes it; it is in the vectors of names */
+#define TOKENS	     3
 #define ENTRIES_MAX  8192
 #define VERSIONS_MAX 16384
 #define READS_MAX    64
@@ -35,7 +37,7 @@
 struct version {
 	int key;
 	uint64_t index, history;
-	bool is_denied; /* the token that reads the key is deleted */
+	bool is_denied; /* its token may not read the key */
 	int64_t born_at;
 	int64_t died_at; /* when the next was committed; 0: not yet */
 };
@@ -51,7 +53,7 @@ struct state {
 enum change {
 	CHANGE_NONE,
 	CHANGE_KEY,
-	CHANGE_TOKEN, /* deletes the token of a key, or brings it back */
+	CHANGE_TOKEN, /* takes the right to a key away, or gives it back */
 	CHANGE_RESTORE,
 };
 
@@ -73,6 +75,7 @@ struct server {
 enum call_kind {
 	CALL_HEARTBEAT,
 	CALL_VIEW,
+	CALL_RIGHTS,
 	CALL_CONFIRMATION,
 	CALL_ROUND, /* httpd's confirmation */
 	CALL_READ,
@@ -99,7 +102,7 @@ struct call {
 	uint64_t id;
 	enum call_kind kind;
 	enum call_phase phase;
-	int server, key;
+	int server, key; /* for CALL_RIGHTS, `key` is the token */
 	void *owner;
 	int64_t due, deadline, held_at, answered_at;
 	/* The request. */
@@ -109,6 +112,7 @@ struct call {
 	uint32_t base;	  /* the version that the client has */
 	unsigned buckets; /* a bit for each */
 	int status;	  /* of the server, when the heartbeat arrived */
+	uint64_t rights;  /* of the token when a view's call arrived, or 0 */
 	uint64_t written; /* the entry of a write */
 	/* The reply. */
 	enum call_error error;
@@ -136,6 +140,8 @@ struct read {
 	struct round *round;
 	/* Versions, when the read began. */
 	uint32_t acknowledged, written, shown;
+	uint32_t
+	    at_acl_change; /* after the last one that the client had seen */
 };
 
 /* What a read has got. */
@@ -158,6 +164,14 @@ struct view {
 	int64_t unread_since;
 };
 
+struct token {
+	struct bearer core;
+	int number;
+	uint64_t call; /* the id of the open one, or 0 */
+	uint64_t
+	    answered; /* the minimum index of the last that has succeeded */
+};
+
 /* An answer in httpd's cache. */
 struct cached {
 	uint32_t version; /* 0: none */
@@ -168,6 +182,11 @@ struct cached {
 struct client {
 	struct follow core;
 	struct view *views[KEYS];
+	struct token *tokens[TOKENS];
+	int64_t surveyed_at;
+	/* When it has last learnt of a change of each bucket. Its own writes
+	 * count for that of ACLs. */
+	int64_t stirred_at[BUCKETS];
 	struct read reads[READS_MAX];
 	int order[SERVERS], upstream;
 	uint64_t heartbeat; /* the id of the open call, or 0 */
@@ -208,6 +227,7 @@ struct world {
 	int64_t uncallable_since;
 	uint64_t local, forwarded, aged, kept, rejected, resets, moves;
 	uint64_t suspended; /* answers from a view that was suspended */
+	uint64_t ready;	    /* names that had to be answered at once */
 };
 
 extern struct world world;
@@ -221,7 +241,25 @@ now(void)
 static inline uint32_t
 bucket_of(int key)
 {
-	return (1 + (uint32_t)key % (BUCKETS - 1));
+	return (1 + (uint32_t)key % (TABLE_BUCKET - 1));
+}
+
+/* Returns a bit for each bucket of a view. */
+static inline unsigned
+buckets_of(const struct cached_view *v)
+{
+	unsigned buckets = 0;
+
+	for (size_t i = 0; i < v->vector.changes.count; i += 2)
+		buckets |= 1U << v->vector.changes.items[i];
+	return (buckets);
+}
+
+/* The key that expires has a token of its own, and the others share two. */
+static inline int
+token_of(int key)
+{
+	return (key == EXPIRING_KEY ? 0 : 1 + key / 3);
 }
 
 /* --- views_sim.c --- */
@@ -244,6 +282,8 @@ void client_start(bool denies_when_down);
 void client_stop(void);
 void client_tick(void);
 void client_read(int key, enum read_mode, bool blocks, int64_t max_stale);
+/* Read a key below LIST_KEY as dnsd reads a name that it has not cached. */
+void client_resolve(int key);
 void client_write(int key);
 void client_rebalance(void);
 void client_evict(int key);
@@ -251,6 +291,10 @@ void calls_break(int server);
 
 /* --- views_check.c --- */
 void check_outcome(const struct read *, struct outcome);
+/* A read of DNS has begun at a view that had a reply. */
+void check_ready(const struct read *);
+/* The client sends a survey. */
+void check_survey(void);
 void check_forwarding(const struct read *);
 /* The reply of a view has changed, and the core has taken that in. */
 void check_change(struct view *);

@@ -12,7 +12,7 @@
  *				       changes: SUSPENDED
  *	RECEIVED, WATCHING    WANTED   REFRESHING
  *	SUSPENDED             WANTED   REFRESHING; OUTDATED without a server
- *	SUSPENDED             REPLY    the same; REFRESHING if it names other
+ *	SUSPENDED             RIGHTS   the same; REFRESHING if it names other
  *				       rights
  *	WATCHING, REFRESHING  LEFT     OUTDATED
  *	LOADING, OUTDATED     OPENED   the same, with a call
@@ -25,8 +25,8 @@
  * A change invalidates the answers that httpd and dnsd have cached, so the next
  * read reaches the view. If changes keep coming for UNREAD_LASTS without a
  * read, the view is suspended: it keeps its reply for an outage, and the next
- * read refreshes it. After a change of ACLs, a suspended view asks for the
- * rights of its token, so that it keeps nothing that the token may not read.
+ * read refreshes it. After a change of ACLs, a suspended view has its bearer
+ * ask for the rights, so that it keeps nothing that the token may not read.
  *
  * catalogd does not see the reads that httpd and dnsd answer from their caches.
  * So a view invalidates those answers once in views.idle_time, and ends if no
@@ -69,17 +69,6 @@ call_cancel(struct follow *f, struct cached_view *v)
 	v->has_call = false;
 }
 
-static void
-rights_ask(struct follow *f, struct cached_view *v)
-{
-	v->min_index = f->seen.changed[f->options.acl_bucket];
-	if (v->min_index > v->rights_at) {
-		v->has_call = true;
-		effects_put(f, (struct follow_effect){ FOLLOW_VIEW_CALL_RIGHTS,
-				   .view = v, .min_index = v->min_index });
-	}
-}
-
 /* Ask for the reply. Without a leader, the server may never get as far as
  * others were, so only the view's own entry is asked for. */
 static void
@@ -103,19 +92,6 @@ reply_ask(struct follow *f, struct cached_view *v)
 			   FOLLOW_VIEW_CALL, .view = v, .subscription = call });
 }
 
-/* Make the call that the state needs. */
-static void
-call_make(struct follow *f, struct cached_view *v)
-{
-	if (f->upstream.state != UPSTREAM_OPEN || v->state == VIEW_BYPASSED ||
-	    v->has_call)
-		return;
-	if (v->state == VIEW_SUSPENDED)
-		rights_ask(f, v);
-	else
-		reply_ask(f, v);
-}
-
 /* Ask for the present state, unless that has been done. */
 static void
 refresh(struct follow *f, struct cached_view *v)
@@ -127,6 +103,43 @@ refresh(struct follow *f, struct cached_view *v)
 	state_set(f, v,
 	    f->upstream.state == UPSTREAM_OPEN ? VIEW_REFRESHING
 					       : VIEW_OUTDATED);
+}
+
+/* A suspended view has learnt the rights of its token at this entry. */
+static void
+rights_compare(
+    struct follow *f, struct cached_view *v, uint64_t rights, uint64_t entry)
+{
+	v->rights_at = entry;
+	if (rights != v->vector.rights)
+		refresh(f, v);
+}
+
+static void
+rights_ask(struct follow *f, struct cached_view *v)
+{
+	const struct bearer *b = v->bearer;
+	uint64_t acl_change = seen_acl_change(f);
+
+	if (acl_change <= v->rights_at)
+		return;
+	if (b->rights_at >= acl_change)
+		rights_compare(f, v, b->rights, b->rights_at);
+	else
+		bearer_ask(f, v->bearer, acl_change);
+}
+
+/* Make the call that the state needs. */
+static void
+call_make(struct follow *f, struct cached_view *v)
+{
+	if (f->upstream.state != UPSTREAM_OPEN || v->state == VIEW_BYPASSED ||
+	    v->has_call)
+		return;
+	if (v->state == VIEW_SUSPENDED)
+		rights_ask(f, v);
+	if (v->state != VIEW_SUSPENDED)
+		reply_ask(f, v);
 }
 
 /* The call has brought no reply. In an outage, reads wait for only one attempt
@@ -158,19 +171,6 @@ unread_change_note(struct follow *f, struct cached_view *v, struct instant now)
 		return;
 	v->suspended_at = f->upstream.heard;
 	state_set(f, v, VIEW_SUSPENDED);
-}
-
-/* A leader ignores a minimum index that it lacks, so asking again would be in
- * vain. */
-static void
-on_rights(
-    struct follow *f, struct cached_view *v, const struct version_vector *t)
-{
-	if (t->is_behind)
-		return;
-	v->rights_at = v->min_index;
-	if (t->rights != v->vector.rights)
-		refresh(f, v);
 }
 
 /* --- Losing the reply. --- */
@@ -209,6 +209,7 @@ end(struct follow *f, struct cached_view *v)
 	clear(f, v, VIEW_BYPASSED);
 	LIST_REMOVE(v, entry);
 	f->view_count--;
+	bearer_leave(f, v->bearer, v);
 	effects_put(f, (struct follow_effect){ FOLLOW_VIEW_FREE, .view = v });
 }
 
@@ -295,6 +296,8 @@ on_applied(struct follow *f, struct cached_view *v, struct view_input in,
 	assert(!v->has_call);
 	v->size = in.size;
 	vector_keep(f, v, t, now);
+	if (!v->may_change_token)
+		bearer_hear(f, v->bearer, t);
 	if (is_first)
 		first_reply_date(f, v, t);
 	if (is_first || was_suspended)
@@ -308,6 +311,7 @@ on_applied(struct follow *f, struct cached_view *v, struct view_input in,
 	reads_step(f, v, now);
 	if (v->state == VIEW_RECEIVED)
 		state_set(f, v, VIEW_WATCHING);
+	review_note(f, v);
 	if (is_unread_change)
 		unread_change_note(f, v, now);
 }
@@ -352,9 +356,7 @@ on_reply(struct follow *f, struct cached_view *v, struct view_input in,
 	assert(in.vector != NULL);
 	assert(v->has_call);
 	v->has_call = false;
-	if (v->state == VIEW_SUSPENDED)
-		on_rights(f, v, in.vector);
-	else if (in.vector->is_behind) {
+	if (in.vector->is_behind) {
 		on_min_index_missed(f, v, in, now);
 		return (false);
 	} else if (in.vector->applied < v->min_index) {
@@ -377,8 +379,10 @@ invariants_check(const struct follow *f, const struct cached_view *v)
 	bool is_open = f->upstream.state == UPSTREAM_OPEN;
 
 	assert(is_open || !v->has_call);
-	assert(v->state == VIEW_RECEIVED || v->state == VIEW_SUSPENDED ||
-	       v->has_call == (is_open && v->state != VIEW_BYPASSED));
+	assert(is_open || !v->bearer->has_call);
+	assert(v->state == VIEW_RECEIVED ||
+	       v->has_call == (is_open && v->state != VIEW_BYPASSED &&
+				  v->state != VIEW_SUSPENDED));
 	assert(is_open ||
 	       (v->state != VIEW_WATCHING && v->state != VIEW_REFRESHING));
 	assert(cached_view_has_reply(v) == (v->size > 0));
@@ -414,7 +418,12 @@ cached_view_step(struct follow *f, struct cached_view *v, struct view_input in,
 		break;
 	case VIEW_ON_LEFT:
 		call_cancel(f, v);
+		bearer_cancel(f, v->bearer);
 		outdate(f, v, now);
+		break;
+	case VIEW_ON_RIGHTS:
+		if (in.vector != NULL)
+			rights_compare(f, v, in.vector->rights, in.min_index);
 		break;
 	case VIEW_ON_OPENED:
 	case VIEW_ON_ACL:
@@ -426,6 +435,7 @@ cached_view_step(struct follow *f, struct cached_view *v, struct view_input in,
 	case VIEW_ON_RESET:
 		lives_on = v->state != VIEW_BYPASSED;
 		clear(f, v, VIEW_LOADING);
+		bearer_forget(f, v->bearer);
 		reads_rewind(v);
 		break;
 	case VIEW_ON_TIMER:
@@ -469,6 +479,7 @@ cached_view_begin(struct follow *f, struct cached_view *v,
 	TAILQ_INIT(&v->reads);
 	LIST_INSERT_HEAD(&f->views, v, entry);
 	f->view_count++;
+	bearer_join(v->bearer, v);
 	timer_set(f, v);
 	call_make(f, v);
 	invariants_check(f, v);

@@ -41,10 +41,6 @@ enum follow_effect_kind {
 
 	/* Ask the upstream server for the view's reply (`subscription`). */
 	FOLLOW_VIEW_CALL,
-	/* Make a small read with the view's token, so as to learn the token's
-	 * rights from the version vector (`min_index`). */
-	FOLLOW_VIEW_CALL_RIGHTS,
-	/* Cancel the view's call, of either kind. */
 	FOLLOW_VIEW_CANCEL,
 	/* Update the bytes of the view, and invalidate the answers that were
 	 * cached from them if they change (`reply`). Then report
@@ -57,6 +53,12 @@ enum follow_effect_kind {
 	/* Set the time of its VIEW_ON_TIMER (`at`). */
 	FOLLOW_VIEW_TIMER,
 	FOLLOW_VIEW_FREE,
+
+	/* Make a small read with the token, so as to learn its rights from the
+	 * version vector (`min_index`). */
+	FOLLOW_BEARER_CALL,
+	FOLLOW_BEARER_CANCEL,
+	FOLLOW_BEARER_FREE,
 
 	/* These three end a read, which has left its view. */
 	FOLLOW_READ_ANSWER,  /* `answer` */
@@ -117,6 +119,7 @@ struct follow_effect {
 	enum follow_effect_kind kind;
 	union {
 		struct cached_view *view;  /* lent; for FOLLOW_VIEW_ */
+		struct bearer *bearer;	   /* lent; for FOLLOW_BEARER_ */
 		struct waiting_read *read; /* lent; for FOLLOW_READ_ */
 	};
 	union {

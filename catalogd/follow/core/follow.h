@@ -7,6 +7,8 @@
  *	upstream.c     which server feeds the views, and how old they are
  *	cached_view.c  which call a view has open, and which reply it accepts
  *	reads.c        whether a read is answered, waits, or is forwarded
+ *	bearer.c       whether a token still has the rights of its views
+ *	review.c       what is proved in advance, so that no read waits for it
  *	forwarded.c    whether the reply to a forwarded read may be passed on
  *	seen.c         the highest indexes that servers have named
  *
@@ -149,6 +151,8 @@ bool upstream_is_hopeless(const struct follow *);
 
 /* --- Views. --- */
 
+struct bearer;
+
 enum view_state {
 	VIEW_LOADING,	 /* it has no reply yet */
 	VIEW_RECEIVED,	 /* a reply has just come; only within that event */
@@ -168,6 +172,7 @@ enum view_event {
 	VIEW_ON_OPENED,	 /* a new upstream server has answered */
 	VIEW_ON_OUTAGE,	 /* an outage has begun or changed */
 	VIEW_ON_ACL,	 /* the rights of some token have changed */
+	VIEW_ON_RIGHTS,	 /* the call of a suspended view's bearer has ended */
 	VIEW_ON_RESET,	 /* the servers have another history */
 	VIEW_ON_TIMER,
 	VIEW_ON_END,
@@ -175,7 +180,7 @@ enum view_event {
 
 struct view_input {
 	enum view_event event;
-	/* For REPLY and APPLIED. */
+	/* For REPLY and APPLIED; for RIGHTS unless the server was behind. */
 	const struct version_vector *vector;
 	/* For REPLY. The core only hands the content back to the host. */
 	struct server_list servers;
@@ -186,15 +191,28 @@ struct view_input {
 	bool is_fleeting;
 	/* For REFUSAL: another try would be refused too, for a long time. */
 	bool is_lasting;
+	uint64_t min_index; /* for RIGHTS: that of the call */
 };
 
 TAILQ_HEAD(waiting_reads, waiting_read);
 
 /* The host embeds this struct in its own, which holds the bytes of replies. */
 struct cached_view {
-	LIST_ENTRY(cached_view) entry;
+	/* The host sets the members up to `subject`. */
+	struct bearer *bearer; /* lent; of the token in the request */
+	enum realm realm;
+	bool may_suspend;
+	/* A server may read it with another token, as a prepared query. */
+	bool may_change_token;
+	/* The rows depend only on the bucket `subject`, which is that of a
+	 * service or node. Its other buckets then decide only the index. */
+	bool has_subject;
+	uint32_t subject;
+	LIST_ENTRY(cached_view) entry, of_bearer;
 	enum view_state state;
-	bool may_suspend;	      /* set by the host */
+	bool is_read_stale;	      /* a stale read has come */
+	bool is_name;		      /* one of DNS has */
+	bool is_renewed;	      /* by review.c, since the last of those */
 	bool is_used;		      /* a read has come since the timer ran */
 	bool has_call;		      /* a call to the server is open */
 	uint64_t min_index;	      /* of that call */
@@ -207,7 +225,7 @@ struct cached_view {
 	uint64_t shown;
 	/* The entry of the reply that forwarded_keep() has kept, or 0. */
 	uint64_t forwarded_index;
-	/* At this entry, the token still had the rights that `vector` names. */
+	/* Up to this entry, a suspended view need not ask for its rights. */
 	uint64_t rights_at;
 	/* When the view ends, because its token expires or a refusal is over.
 	 */
@@ -221,8 +239,8 @@ struct cached_view {
 	struct waiting_reads reads;
 };
 
-/* Begin to follow a request. The struct must be zeroed, but for `may_suspend`,
- * and the first server must have views. */
+/* Begin to follow a request. The struct must be zeroed, but for what the host
+ * sets, and the first server must have views. */
 void cached_view_begin(struct follow *, struct cached_view *,
     struct server_list, struct instant now);
 /* Give the view an event. If the view ends, FOLLOW_VIEW_FREE says so. */
@@ -245,6 +263,41 @@ cached_view_was_suspended(const struct cached_view *v)
 	return (v->suspended_at.ns != 0);
 }
 
+/* --- Tokens. --- */
+
+/* A token that has views. The host makes a zeroed one for the first view of the
+ * token, and FOLLOW_BEARER_FREE follows the end of the last. */
+struct bearer {
+	LIST_HEAD(, cached_view) views;
+	struct waiting_reads reads; /* that wait for its call */
+	uint64_t rights, rights_at; /* the token had these at this entry */
+	bool is_read;		    /* a stale read has come since its call */
+	bool has_call;
+	uint64_t min_index; /* of that call */
+	uint64_t asked_at;  /* the minimum index of the last one that ended */
+};
+
+/* Report the end of its call, as VIEW_ON_REPLY or VIEW_ON_REFUSAL. */
+void bearer_step(
+    struct follow *, struct bearer *, struct view_input, struct instant now);
+
+/* The other functions are for the core. */
+void bearer_join(struct bearer *, struct cached_view *);
+void bearer_leave(struct follow *, struct bearer *, struct cached_view *);
+/* Note the rights in a reply to the token. */
+void bearer_hear(
+    const struct follow *, struct bearer *, const struct version_vector *);
+/* Returns true if the view's reply was made with the rights that its token has
+ * had at this entry, or at a later one. */
+bool bearer_vouches(const struct cached_view *, uint64_t acl_change);
+/* Returns true if another call would tell no more about that entry. */
+bool bearer_is_asked(const struct bearer *, uint64_t acl_change);
+/* Ask the open upstream server for the rights, unless a call is open. */
+void bearer_ask(struct follow *, struct bearer *, uint64_t acl_change);
+void bearer_cancel(struct follow *, struct bearer *);
+/* Also forget the rights, since the servers have another history. */
+void bearer_forget(struct follow *, struct bearer *);
+
 /* --- Reads. --- */
 
 enum read_mode {
@@ -260,18 +313,20 @@ enum admission {
 };
 
 /* A read that waits at its view. The host embeds this struct in its own, and
- * sets the first four members. */
+ * sets the first five members. */
 struct waiting_read {
 	enum read_mode mode;
 	enum realm realm;
 	struct duration max_stale; /* 0: any age */
 	uint64_t wait_index;	   /* a blocking query needs a higher index */
+	bool is_dns;		   /* its answer shows no index */
 	TAILQ_ENTRY(waiting_read) entry, confirming;
 	struct cached_view *view;    /* lent */
 	struct waiting_reads *queue; /* the list of `confirming`, or NULL */
-	uint64_t needed;	/* the view must be current at this entry */
-	bool is_dated;		/* `needed` includes all changes seen */
-	bool is_confirmed;	/* the leader has answered, or need not */
+	uint64_t needed;     /* the view must be current at this entry */
+	uint64_t acl_change; /* a stale one needs the rights after this entry */
+	bool is_dated;	     /* `needed` includes all changes seen */
+	bool is_confirmed;   /* the leader has answered, or need not */
 	unsigned confirmations; /* how often it has needed one */
 	uint64_t version;	/* of the view, when the leader was asked */
 	uint64_t writes;	/* those of `seen`, when the read began */
@@ -284,6 +339,9 @@ struct confirmation {
 	struct follow *owner; /* lent */
 	struct waiting_reads reads;
 	bool is_consistent;
+	/* A survey has no reads. It names the buckets of the views in these
+	 * realms; see review_covers(). */
+	bool is_survey, surveys[REALM_COUNT];
 	uint64_t writes[REALM_COUNT]; /* those of `seen`, when it was sent */
 	/* A leader that lacks this entry has a new log (struct log_check). */
 	uint64_t expected_index;
@@ -321,6 +379,8 @@ void reads_forward(struct follow *, struct cached_view *);
 /* Call this at the end of a turn. It asks the leader once for all reads that
  * need a confirmation. */
 void confirmations_send(struct follow *, struct instant now);
+/* For review.c: send a survey of these realms. */
+void confirmations_survey(struct follow *, const bool realms[REALM_COUNT]);
 /* For the core: let stale reads go on without the leader; see struct seen. */
 void confirmations_waive(struct follow *, struct instant now);
 /* Report how a confirmation has ended. Both functions free it. */
@@ -331,6 +391,41 @@ void confirmation_fail(struct follow *, struct confirmation *,
 /* For upstream.c: cancel all confirmations, since their server is left. Their
  * reads are confirmed through the next one. */
 void confirmations_cancel(struct follow *);
+
+/* --- Proofs in advance. --- */
+
+enum chore_kind {
+	CHORE_SURVEY,
+	CHORE_RIGHTS,
+	CHORE_RENEWAL,
+	CHORE_COUNT,
+};
+
+struct review {
+	struct chore {
+		struct instant due; /* or never */
+		struct instant not_before;
+	} chores[CHORE_COUNT];
+	/* The writes of `seen` that the last survey has covered, and the
+	 * leader's entry in its reply. */
+	uint64_t writes[REALM_COUNT], surveyed_at[REALM_COUNT];
+	uint64_t acl_change; /* the last for which the tokens were asked */
+	bool has_survey;     /* one is open */
+	bool needs_renewal;  /* some view may */
+};
+
+/* Call this at the end of a turn. It does the chores that are due. */
+void review_turn(struct follow *, struct instant now);
+/* Returns true if a confirmation must name the buckets of this view although no
+ * read of the view waits for it. */
+bool review_covers(const struct confirmation *, const struct cached_view *);
+/* For the core: returns when the next chore is due, or never. */
+struct instant review_timer(const struct follow *);
+/* For the core: the leader has answered a confirmation at this entry. */
+void review_surveyed(
+    struct follow *, const struct confirmation *, uint64_t applied);
+/* For the core: have the view renewed if it needs that. */
+void review_note(struct follow *, const struct cached_view *);
 
 /* --- Forwarded reads. --- */
 
@@ -394,6 +489,8 @@ struct seen {
 	uint64_t waived[REALM_COUNT];
 	/* For each bucket, the entry that is known to have changed it last. */
 	uint64_t changed[FOLLOW_BUCKETS];
+	/* The leader has shown that it has not changed again up to this one. */
+	uint64_t checked[FOLLOW_BUCKETS];
 };
 
 /* The sender of a version vector. */
@@ -412,6 +509,17 @@ uint64_t seen_changed(const struct follow *, const struct version_vector *);
 /* The same without the bucket of ACLs, whose changes raise no index. */
 uint64_t seen_data_changed(
     const struct follow *, const struct version_vector *);
+/* The same for a view. With `only_rows`, buckets that decide only its index are
+ * left out. */
+uint64_t seen_view_changed(
+    const struct follow *, const struct cached_view *, bool only_rows);
+/* Returns the last entry at which the reply of a view is known to be current,
+ * provided that its token has kept its rights. */
+uint64_t seen_holds_at(
+    const struct follow *, const struct cached_view *, bool only_rows);
+/* Returns the last entry that is known to have changed the rights of a token.
+ */
+uint64_t seen_acl_change(const struct follow *);
 /* Returns true if a write has passed through this agent whose entry is not
  * known yet, and if the leader can be asked for it. */
 bool seen_has_unplaced_writes(
@@ -447,6 +555,7 @@ struct follow {
 	 * been lost since the last success. */
 	struct instant waive_at;
 	struct log_check log_check;
+	struct review review;
 	LIST_HEAD(, confirmation) confirmations; /* that were sent */
 	/* Until then the leader is assumed not to know views. */
 	struct instant unconfirmable_until;

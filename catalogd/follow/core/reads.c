@@ -10,12 +10,17 @@
  *	4 refresh  wait until the view is current at that entry, and at each
  *		   change that was seen when the read began. If the view was
  *		   suspended, also wait for its next reply
- *	5 answer   a stale read if the view is young enough; any other if the
+ *	5 rights   after a change of ACLs, a stale read waits until its token is
+ *		   known to have the same rights (bearer.c), or else for a
+ *		   refresh. For any other read, step 4 includes this
+ *	6 answer   a stale read if the view is young enough; any other if the
  *		   leader has got as far as the view
  *
- * In an outage a stale read skips steps 3 and 4, but gets nothing older than
+ * In an outage a stale read skips steps 3 to 5, but gets nothing older than
  * what this agent has shown for its request. It still waits for one attempt to
  * refresh a suspended view. All reads of a turn share one confirmation.
+ * review.c takes steps 3 to 5 in advance, so most stale reads pass them at
+ *once.
  *
  * A server may be current and yet unable to call the leader. So a stale read
  * skips step 3 after FOLLOW_WAIVE_S, and later ones skip it at once until the
@@ -39,6 +44,7 @@ enum next_step {
 	NEXT_WAIT,
 	NEXT_CONFIRM,
 	NEXT_REFRESH,
+	NEXT_RIGHTS,
 	NEXT_ANSWER,
 	NEXT_FORWARD,
 };
@@ -56,8 +62,20 @@ later(uint64_t a, uint64_t b)
 static uint64_t
 entry_needed(const struct follow *f, const struct waiting_read *r)
 {
-	return (later(later(seen_changed(f, &r->view->vector), r->view->shown),
-	    f->seen.placed_at[r->realm]));
+	const struct cached_view *v = r->view;
+	uint64_t changed = r->mode == READ_STALE
+			       ? seen_view_changed(f, v, r->is_dns)
+			       : seen_changed(f, &v->vector);
+
+	return (later(later(changed, v->shown), f->seen.placed_at[r->realm]));
+}
+
+/* Let a read need this entry, and the rights after all changes seen so far. */
+static void
+need(const struct follow *f, struct waiting_read *r, uint64_t entry)
+{
+	r->needed = later(r->needed, entry);
+	r->acl_change = later(r->acl_change, seen_acl_change(f));
 }
 
 static bool
@@ -97,6 +115,19 @@ is_waived(const struct follow *f, const struct waiting_read *r)
 		r->writes <= f->seen.waived[r->realm]);
 }
 
+/* A view whose own call asks for the present state learns its rights from that.
+ */
+static enum next_step
+next_without_rights(const struct waiting_read *r)
+{
+	const struct cached_view *v = r->view;
+	bool is_fed = v->state == VIEW_WATCHING || v->state == VIEW_RECEIVED;
+
+	return (is_fed && !bearer_is_asked(v->bearer, r->acl_change)
+		    ? NEXT_RIGHTS
+		    : NEXT_REFRESH);
+}
+
 static enum next_step
 next_of_stale(
     const struct follow *f, const struct waiting_read *r, struct instant now)
@@ -112,8 +143,11 @@ next_of_stale(
 		return (NEXT_WAIT);
 	else if (!r->is_confirmed && !is_waived(f, r))
 		return (NEXT_CONFIRM);
-	else if (cached_view_was_suspended(v) || v->vector.applied < r->needed)
+	else if (cached_view_was_suspended(v) ||
+		 seen_holds_at(f, v, r->is_dns) < r->needed)
 		return (NEXT_REFRESH);
+	else if (!bearer_vouches(v, r->acl_change))
+		return (next_without_rights(r));
 	return (is_young_enough(f, r, now) ? NEXT_ANSWER : NEXT_FORWARD);
 }
 
@@ -175,7 +209,8 @@ may_be_cached(
 		return (!cached_view_was_suspended(r->view));
 	return (!is_waived(f, r) &&
 		!seen_has_unplaced_writes(f, r->realm, now) &&
-		t->applied >= entry_needed(f, r));
+		seen_holds_at(f, r->view, r->is_dns) >= entry_needed(f, r) &&
+		bearer_vouches(r->view, seen_acl_change(f)));
 }
 
 enum admission
@@ -249,7 +284,10 @@ answer(struct follow *f, struct waiting_read *r, struct instant now)
 
 	assert(cached_view_has_reply(v));
 	assert(r->mode == READ_STALE || r->is_confirmed);
-	assert(upstream_is_out(f) || v->vector.applied >= r->needed);
+	assert(
+	    upstream_is_out(f) || seen_holds_at(f, v, r->is_dns) >= r->needed);
+	assert(upstream_is_out(f) || r->mode != READ_STALE ||
+	       bearer_vouches(v, r->acl_change));
 	assert(upstream_is_out(f) || !cached_view_was_suspended(v));
 	read_leave(r);
 	effects_put(f, (struct follow_effect){
@@ -268,14 +306,19 @@ refresh(struct follow *f, struct cached_view *v, struct instant now)
 static void
 step(struct follow *f, struct waiting_read *r, struct instant now)
 {
+	struct bearer *b = r->view->bearer;
+
+	if (r->queue == &b->reads)
+		queue_set(r, NULL);
 	if (!r->is_dated && cached_view_has_reply(r->view)) {
-		r->needed = later(r->needed, entry_needed(f, r));
+		need(f, r, entry_needed(f, r));
 		r->is_dated = true;
 	}
 	if (is_waived(f, r)) {
 		queue_set(r, NULL);
 		r->is_confirmed = r->writes <= f->seen.placed[r->realm];
-		r->needed = later(r->needed, f->seen.placed_at[r->realm]);
+		if (r->is_confirmed || r->needed < f->seen.placed_at[r->realm])
+			need(f, r, f->seen.placed_at[r->realm]);
 	}
 	switch (next_of(f, r, now)) {
 	case NEXT_WAIT:
@@ -288,6 +331,10 @@ step(struct follow *f, struct waiting_read *r, struct instant now)
 		break;
 	case NEXT_REFRESH:
 		refresh(f, r->view, now);
+		break;
+	case NEXT_RIGHTS:
+		bearer_ask(f, b, r->acl_change);
+		queue_set(r, &b->reads);
 		break;
 	case NEXT_ANSWER:
 		answer(f, r, now);
@@ -310,6 +357,11 @@ read_begin(struct follow *f, struct waiting_read *r, struct cached_view *v,
 			  !seen_has_unplaced_writes(f, r->realm, now);
 	TAILQ_INSERT_TAIL(&v->reads, r, entry);
 	v->is_used = true;
+	if (r->mode == READ_STALE) {
+		v->is_read_stale = v->bearer->is_read = true;
+		v->is_name |= r->is_dns;
+		v->is_renewed &= !r->is_dns;
+	}
 	v->unread_since = INSTANT_NEVER;
 	/* A caller with a higher index has it from elsewhere. */
 	if (v->state == VIEW_SUSPENDED || r->wait_index > v->vector.meta.index)
@@ -342,7 +394,7 @@ reads_rewind(struct cached_view *v)
 
 	TAILQ_FOREACH(r, &v->reads, entry) {
 		queue_set(r, NULL);
-		r->wait_index = r->needed = 0;
+		r->wait_index = r->needed = r->acl_change = 0;
 		r->is_dated = false;
 		r->is_confirmed &= r->mode == READ_STALE;
 	}
@@ -383,6 +435,31 @@ confirmations_waive(struct follow *f, struct instant now)
 		reads_step(f, v, now);
 }
 
+/* The host makes the call after this event, so reads may still be added. */
+static struct confirmation *
+confirmation_new(struct follow *f)
+{
+	struct confirmation *c = xcalloc(1, sizeof(*c));
+
+	c->owner = f;
+	c->waive_at = INSTANT_NEVER;
+	TAILQ_INIT(&c->reads);
+	memcpy(c->writes, f->seen.writes, sizeof(c->writes));
+	LIST_INSERT_HEAD(&f->confirmations, c, entry);
+	effects_put(f, (struct follow_effect){
+			   FOLLOW_CONFIRMATION_CALL, .confirmation = c });
+	return (c);
+}
+
+void
+confirmations_survey(struct follow *f, const bool realms[REALM_COUNT])
+{
+	struct confirmation *c = confirmation_new(f);
+
+	c->is_survey = true;
+	memcpy(c->surveys, realms, sizeof(c->surveys));
+}
+
 void
 confirmations_send(struct follow *f, struct instant now)
 {
@@ -394,14 +471,10 @@ confirmations_send(struct follow *f, struct instant now)
 	f->wants_confirmation = false;
 	if (!is_wanted || f->upstream.state != UPSTREAM_OPEN)
 		return;
-	c = xcalloc(1, sizeof(*c));
-	c->owner = f;
-	c->waive_at = INSTANT_NEVER;
+	c = confirmation_new(f);
 	c->expected_index = f->log_check.is_due ? f->log_check.min_index : 0;
 	c->is_consistent = f->log_check.is_due;
 	f->log_check.is_due = false;
-	TAILQ_INIT(&c->reads);
-	memcpy(c->writes, f->seen.writes, sizeof(c->writes));
 	while ((r = TAILQ_FIRST(&f->unconfirmed)) != NULL) {
 		queue_set(r, &c->reads);
 		r->version = r->view->version;
@@ -409,15 +482,13 @@ confirmations_send(struct follow *f, struct instant now)
 		if (r->mode == READ_STALE)
 			waiver_schedule(f, c, now);
 	}
-	LIST_INSERT_HEAD(&f->confirmations, c, entry);
-	effects_put(f, (struct follow_effect){
-			   FOLLOW_CONFIRMATION_CALL, .confirmation = c });
 }
 
 static void
 confirmation_free(struct confirmation *c)
 {
 	assert(TAILQ_EMPTY(&c->reads));
+	c->owner->review.has_survey &= !c->is_survey;
 	LIST_REMOVE(c, entry);
 	free(c);
 }
@@ -434,7 +505,7 @@ confirm(struct follow *f, struct waiting_read *r, uint64_t applied)
 	    seen_changed(f, &v->vector) <= v->vector.applied)
 		v->vector.applied = later(v->vector.applied, applied);
 	if (!r->is_confirmed)
-		r->needed = later(r->needed, applied);
+		need(f, r, applied);
 	r->is_confirmed = true;
 }
 
@@ -453,6 +524,7 @@ confirmation_succeed(struct follow *f, struct confirmation *c,
 			f->seen.placed[i] = c->writes[i];
 			f->seen.placed_at[i] = t->applied;
 		}
+	review_surveyed(f, c, t->applied);
 	while ((r = TAILQ_FIRST(&c->reads)) != NULL) {
 		queue_set(r, NULL);
 		confirm(f, r, t->applied);

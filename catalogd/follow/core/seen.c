@@ -20,6 +20,7 @@
 static void
 bucket_raise(struct follow *f, uint32_t bucket)
 {
+	f->review.needs_renewal |= bucket != f->options.acl_bucket;
 	effects_put(
 	    f, (struct follow_effect){ FOLLOW_BUCKET_RAISE, .bucket = bucket });
 }
@@ -31,6 +32,8 @@ forget(struct follow *f)
 	struct confirmation *c;
 
 	memset(seen->changed, 0, sizeof(seen->changed));
+	memset(seen->checked, 0, sizeof(seen->checked));
+	memset(f->review.surveyed_at, 0, sizeof(f->review.surveyed_at));
 	memset(seen->placed_at, 0, sizeof(seen->placed_at));
 	seen->applied = seen->confirmed = seen->history = 0;
 	f->upstream.missed = 0;
@@ -53,6 +56,8 @@ leaders_change_hear(
 		bucket_raise(f, bucket);
 	if (applied >= *known)
 		*known = index;
+	if (applied > f->seen.checked[bucket])
+		f->seen.checked[bucket] = applied;
 }
 
 /* Every version vector of the leader has the bucket of ACLs. Up to there, a
@@ -142,6 +147,57 @@ uint64_t
 seen_data_changed(const struct follow *f, const struct version_vector *t)
 {
 	return (changed_except(&f->seen, t, f->options.acl_bucket));
+}
+
+/* Returns true if the vector of a view has a subject, and no more counts. */
+static bool
+is_only_subject(const struct cached_view *v, bool only_rows)
+{
+	const struct version_vector *t = &v->vector;
+
+	for (size_t i = 0; only_rows && v->has_subject && i < t->changes.count;
+	     i += 2)
+		if (t->changes.items[i] == v->subject)
+			return (true);
+	return (false);
+}
+
+uint64_t
+seen_view_changed(
+    const struct follow *f, const struct cached_view *v, bool only_rows)
+{
+	return (is_only_subject(v, only_rows)
+		    ? f->seen.changed[v->subject]
+		    : seen_data_changed(f, &v->vector));
+}
+
+/* No bucket has changed since the reply, so the reply holds as far as the
+ * leader has checked them all. */
+uint64_t
+seen_holds_at(
+    const struct follow *f, const struct cached_view *v, bool only_rows)
+{
+	const struct version_vector *t = &v->vector;
+	bool has_others = !is_only_subject(v, only_rows);
+	uint64_t checked = f->seen.confirmed;
+
+	if (t->history != f->seen.history ||
+	    seen_view_changed(f, v, only_rows) > t->applied)
+		return (t->applied);
+	for (size_t i = 0; i < t->changes.count; i += 2) {
+		int64_t bucket = t->changes.items[i];
+
+		if ((has_others || bucket == v->subject) &&
+		    f->seen.checked[bucket] < checked)
+			checked = f->seen.checked[bucket];
+	}
+	return (checked > t->applied ? checked : t->applied);
+}
+
+uint64_t
+seen_acl_change(const struct follow *f)
+{
+	return (f->seen.changed[f->options.acl_bucket]);
 }
 
 bool

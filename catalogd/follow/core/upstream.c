@@ -330,12 +330,12 @@ on_heartbeat(
 	}
 }
 
-/* Only heartbeats lead here, so a suspended view makes at most one call for
- * each of them. */
+/* Only heartbeats lead here, so the token of a suspended view makes at most one
+ * call for each of them. */
 static void
 acl_change_tell(struct follow *f, struct instant now)
 {
-	uint64_t change = f->seen.changed[f->options.acl_bucket];
+	uint64_t change = seen_acl_change(f);
 
 	if (f->upstream.acl_change == change)
 		return;
@@ -446,7 +446,8 @@ upstream_report_put(struct follow *f)
 {
 	const struct upstream_server *u = &f->upstream;
 	const struct upstream_report report = {
-		.timer = instant_min(timer_of(u), f->waive_at),
+		.timer = instant_min(
+		    instant_min(timer_of(u), f->waive_at), review_timer(f)),
 		.heard = upstream_heard(f),
 		.overdue = u->overdue,
 		.view_count = f->view_count,
@@ -546,6 +547,8 @@ follow_init(struct follow *f, struct follow_options options)
 	f->options = options;
 	f->waive_at = INSTANT_NEVER;
 	TAILQ_INIT(&f->unconfirmed);
+	for (enum chore_kind i = 0; i < CHORE_COUNT; i++)
+		f->review.chores[i].due = INSTANT_NEVER;
 	/* The last catalogd may have acknowledged some. */
 	for (enum realm i = 0; i < REALM_COUNT; i++)
 		f->seen.writes[i] = 1;
