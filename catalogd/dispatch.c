@@ -351,6 +351,25 @@ dispatch_again(
 	step_resolve(catalogd_of(d), call, request, then);
 }
 
+bool
+dispatch_has_other_token(
+    const struct catalogd *c, const struct call *call, const void *request)
+{
+	const struct trial *t = call->trial;
+
+	return (t != NULL &&
+		!slice_equal(token_of(c, call->method, request), t->secret));
+}
+
+bool
+dispatch_keeps_token(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct trial *t = call->trial;
+
+	return (
+	    t == NULL || slice_equal(secret_of(c, call, request), t->secret));
+}
+
 /* --- 5. Authorize. --- */
 
 /* `caller` is NULL if the token could not be resolved. */
@@ -377,7 +396,7 @@ step_authorize(struct resolving *r, struct identity *caller, struct slice error)
 	    acl_token_is_expired(&caller->token, wall_now())) {
 		t->words = caller == NULL ? error : RESOLVE_NOT_FOUND;
 		judge_deny(call);
-	} else if (!slice_equal(secret_of(c, call, t->request), t->secret)) {
+	} else if (!dispatch_keeps_token(c, call, t->request)) {
 		/* A prepared query was replaced during step 4. */
 		step_resolve(c, call, t->request, t->then);
 	} else if (rule(c, call, t->request)) {

@@ -32,5 +32,13 @@ void dispatch_release(struct catalogd *);
  * is refused, or `then` runs, perhaps after other agents were asked. */
 void dispatch_again(
     struct daemon *, struct call *, const void *request, call_fn *then);
+/* Returns whether a call was authorized with another token than that of its
+ * request, as a prepared query may be. */
+bool dispatch_has_other_token(
+    const struct catalogd *, const struct call *, const void *request);
+/* Returns false if a call would now be authorized with another token, because
+ * its prepared query has changed. */
+bool dispatch_keeps_token(
+    struct catalogd *, struct call *, const void *request);
 
 #endif

@@ -295,6 +295,7 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(Intention, List,          view_intentions,          dc_specific_request,      indexed_intentions)          \
 	X(Intention, Match,         view_intention_matches,   intention_query,          intention_matches)           \
 	X(PreparedQuery, Get,       view_query,               prepared_query_specific_request, indexed_prepared_queries) \
+	X(PreparedQuery, Execute,   view_query_result,        prepared_query_execute_request, prepared_query_execute_response) \
 	X(PreparedQuery, List,      view_queries,             dc_specific_request,      indexed_prepared_queries)    \
 	X(ACL, TokenRead,           view_acl_token,           acl_query,                acl_found)                   \
 	X(ACL, TokenList,           view_acl_list,            acl_query,                acl_found)                   \

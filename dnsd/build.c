@@ -316,8 +316,9 @@ query_ttl(const struct dns_settings *s,
 	return ((uint32_t)(ttl.ns / SECONDS(1).ns));
 }
 
-/* catalogd has already chosen the instances as the query wants them, sorted by
- * distance or shuffled. They may be in another datacenter. */
+/* catalogd has already chosen the instances as the query wants them. A reply
+ * without stamps has them sorted by distance or shuffled, and they may be in
+ * another datacenter. Those of any other reply are shuffled for each answer. */
 static void
 build_query(struct build *b, const struct question *q, struct asking *asking,
     struct draft *d)
@@ -333,9 +334,10 @@ build_query(struct build *b, const struct question *q, struct asking *asking,
 		f = fact_find(b, FACT_QUERY, q->datacenter,
 		    slice(q->name.data + 1, q->name.size - tcp.size - 1),
 		    source);
-	d->is_for_subnet = d->is_ordered = true;
+	d->is_for_subnet = true;
 	if (!fact_is_usable(f, d))
 		return;
+	d->is_ordered = !f->has_stamps;
 	asking->ttl = query_ttl(b->settings, &f->query);
 	asking->datacenter = f->query.datacenter;
 	service_groups(

@@ -49,6 +49,7 @@ enum fact_state {
 struct fact {
 	struct fact_key key;
 	enum fact_state state;
+	bool has_stamps; /* so one reply may serve many questions */
 	/* The reply: only the member for key.kind is set. */
 	struct indexed_check_service_nodes instances;
 	struct indexed_node_services node;

@@ -411,6 +411,7 @@ reply_take(struct lookup *l, const struct answer *answer)
 	l->stamps =
 	    arena_array(&l->arena, answer->stamp_count + 1, sizeof(*l->stamps));
 	l->stamp_count = answer->stamp_count;
+	l->fact.has_stamps = answer->stamp_count > 0;
 	for (size_t i = 0; i < answer->stamp_count; i++)
 		l->stamps[i] = answer->stamps[i];
 	if (l->reply.size <= IPC_FRAME_BYTES_MAX) {

@@ -328,12 +328,12 @@ query_stored(struct catalogd *c, struct slice id)
 
 /* Find the query that a request would run. Returns false if there is none. */
 static bool
-query_meant(struct catalogd *c, struct call *call,
+query_meant(struct catalogd *c, struct arena *arena,
     const struct prepared_query_execute_request *q, struct prepared_query *out)
 {
 	struct buf why = { 0 };
-	enum err err = query_resolve(c->state, q->query_id_or_name,
-	    q->agent.segment, &call->arena, out, &why);
+	enum err err = query_resolve(
+	    c->state, q->query_id_or_name, q->agent.segment, arena, out, &why);
 
 	buf_deinit(&why);
 	return (err == ERR_OK);
@@ -362,7 +362,7 @@ rule_query_explain(struct catalogd *c, struct call *call, const void *request)
 	struct prepared_query query;
 
 	if (judge_allows(call, RESOURCE_ACL, SLICE(""), ACCESS_WRITE) ||
-	    !query_meant(c, call, request, &query))
+	    !query_meant(c, &call->arena, request, &query))
 		return (true);
 	return (hide_covers_query(&query)
 		    ? may_use_query(call, &query, ACCESS_READ)
@@ -387,12 +387,15 @@ struct slice
 rule_query_secret(struct catalogd *c, struct call *call, const void *request)
 {
 	const struct prepared_query_execute_remote_request *remote = request;
+	struct slice secret = SLICE("");
+	struct arena arena = { 0 }; /* a subscription asks many times */
 	struct prepared_query query;
 
 	if (call->method == METHOD_PreparedQuery_ExecuteRemote)
 		return (remote->query.token);
 	if (call->method == METHOD_PreparedQuery_Execute &&
-	    query_meant(c, call, request, &query) && query.token.size > 0)
-		return (arena_copy(&call->arena, query.token));
-	return (SLICE(""));
+	    query_meant(c, &arena, request, &query) && query.token.size > 0)
+		secret = arena_copy(&call->arena, query.token);
+	arena_deinit(&arena);
+	return (secret);
 }

@@ -240,6 +240,7 @@ cache_add(struct follower *w, enum method method, const void *request)
 	 * feed, and DNS needs them to be current when an outage begins. */
 	e->view.may_suspend = followed_is_list(method);
 	e->view.realm = followed_realm(method);
+	e->view.may_change_token = method == METHOD_PreparedQuery_Execute;
 	e->view.has_subject =
 	    followed_subject(method, request, &e->view.subject);
 	e->view.bearer =
@@ -329,13 +330,13 @@ has_rows(struct slice reply)
 	     left--) {
 		struct reader value;
 		struct unpacked head;
+		bool is_ttl = slice_is(unpack_raw(&in), "DNS"); /* of a query */
 
-		(void)unpack_raw(&in);
 		value = reader(unpack_object(&in));
 		head = unpack(&value);
 		if (head.token == TOKEN_ARRAY && head.as.count > 0)
 			return (true);
-		if (head.token == TOKEN_MAP && head.as.count > 0 &&
+		if (head.token == TOKEN_MAP && head.as.count > 0 && !is_ttl &&
 		    !slice_is(unpack_raw(&value), "Node"))
 			return (true);
 	}
@@ -350,7 +351,7 @@ class_of(const struct cache_entry *e)
 	if (followed_is_list(method_of(e)) &&
 	    mirror_reply(&e->copy).size > VIEW_LARGE_BYTES)
 		return (LRU_LISTS);
-	return ((enum lru_class)followed_realm(method_of(e)));
+	return (e->view.realm == REALM_KEYS ? LRU_KEYS : LRU_CATALOG);
 }
 
 /* Note a name whose reply is empty. Returns true if it was noted before, and no
@@ -442,6 +443,8 @@ on_reply(void *arg, const struct answer *answer)
 	if (answer->err != ERR_OK ||
 	    vector_take(answer->body, &arena, &vector, &in.content))
 		cached_view_step(&w->core, &e->view, in, instant_now());
+	else if (method_of(e) == METHOD_PreparedQuery_Execute)
+		tell(e, VIEW_ON_REFUSAL); /* the server may feed all others */
 	else
 		upstream_tell(w, UPSTREAM_UNSUPPORTED);
 	effects_run(w);

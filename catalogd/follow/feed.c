@@ -575,7 +575,8 @@ still_has_rights(struct subscription *s)
 {
 	struct instant due = due_of(s);
 
-	if (instant_before(instant_now(), due) || judge_confirm(s->call))
+	if (dispatch_keeps_token(s->owner, s->call, s->request) &&
+	    (instant_before(instant_now(), due) || judge_confirm(s->call)))
 		return (true);
 	reauthorize(s);
 	return (false);
@@ -718,6 +719,9 @@ vector_complete(const struct subscription *s, struct version_vector *t)
 	role_vector_meta(s->owner, &t->meta);
 	t->digest = slice(s->view->reply.now.digest, VIEW_DIGEST_BYTES);
 	t->rights = caller != NULL ? caller->digest : 0;
+	/* The agent's token must not vouch for that of a prepared query. */
+	if (dispatch_has_other_token(s->owner, s->call, s->request))
+		t->rights = ~t->rights;
 	if (expiry.ns != INSTANT_NEVER.ns)
 		t->expires = instant_since(expiry, instant_now());
 	if (expiry.ns != INSTANT_NEVER.ns && t->expires.ns <= 0)

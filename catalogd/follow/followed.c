@@ -3,7 +3,11 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
+#include "common/base/hex.h"
 #include "followed.h"
+
+/* Servers from this level on feed prepared queries. */
+#define LEVEL_QUERY_VIEWS LEVEL_SHARED
 
 union followed_request {
 	struct dc_specific_request all;
@@ -12,6 +16,7 @@ union followed_request {
 	struct checks_in_state_request state;
 	struct key_request key;
 	struct key_list_request keys;
+	struct prepared_query_execute_request query;
 };
 
 enum realm
@@ -32,6 +37,8 @@ followed_realm(enum method method)
 	case METHOD_KVS_List:
 	case METHOD_KVS_ListKeys:
 		return (REALM_KEYS);
+	case METHOD_PreparedQuery_Execute:
+		return (REALM_QUERIES);
 	default:
 		return (REALM_COUNT);
 	}
@@ -104,11 +111,24 @@ followed_is_ours(
 {
 	const struct slice *datacenter;
 
-	if (followed_realm(method) == REALM_COUNT)
+	if (followed_realm(method) == REALM_COUNT ||
+	    method == METHOD_PreparedQuery_Execute)
 		return (false);
 	datacenter =
 	    member_at(request, c->forwarding.methods[method].datacenter);
 	return (!router_is_remote(c, *datacenter));
+}
+
+bool
+followed_is_query(
+    const struct catalogd *c, const struct call *call, const void *request)
+{
+	const struct prepared_query_execute_request *q = request;
+
+	return (call->method == METHOD_PreparedQuery_Execute &&
+		edge_peer(call->edge) == DAEMON_dnsd &&
+		!router_is_remote(c, q->datacenter) &&
+		!laggards_are_here(c, LEVEL_QUERY_VIEWS));
 }
 
 bool
@@ -139,6 +159,13 @@ followed_put_name(const struct catalogd *c, enum method method,
 	memcpy(&copy, request, type->size);
 	memcpy((char *)&copy + c->forwarding.methods[method].options, &options,
 	    sizeof(options));
+	/* A query that has a view is the same for all agents of a segment. */
+	if (method == METHOD_PreparedQuery_Execute) {
+		copy.query.agent =
+		    (struct query_source){ .segment =
+					       copy.query.agent.segment };
+		copy.query.source = (struct query_source){ 0 };
+	}
 	buf_put_u8(out, (uint8_t)method);
 	type_encode(type, &copy, out);
 }

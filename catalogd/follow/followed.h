@@ -20,9 +20,14 @@ bool followed_subject(enum method, const void *request, uint32_t *bucket);
 /* Returns the options of a request of a followed method. */
 const struct query_options *followed_options(
     const struct catalogd *, enum method, const void *request);
-/* Returns whether this is a followed method, asked of our datacenter. */
+/* Returns whether this is a followed method, asked of our datacenter. Prepared
+ * queries do not count, since their usual replies have no version vector. */
 bool followed_is_ours(
     const struct catalogd *, enum method, const void *request);
+/* Returns whether a client may ask for a view of this prepared query. Only dnsd
+ * shuffles the instances itself. */
+bool followed_is_query(
+    const struct catalogd *, const struct call *, const void *request);
 /* Returns whether the reply is sorted by distance, which changes without waking
  * a blocking query. */
 bool followed_is_near(enum method, const void *request);

@@ -26,8 +26,8 @@
  * do not exist cannot empty the cache. Any other evicts from the largest class.
  */
 enum lru_class {
-	LRU_CATALOG = REALM_CATALOG,
-	LRU_KEYS = REALM_KEYS,
+	LRU_CATALOG, /* also prepared queries */
+	LRU_KEYS,
 	LRU_LISTS, /* large ones, of either realm */
 	LRU_EMPTY, /* also views that are bypassed */
 	LRU_LOADING,

@@ -15,8 +15,13 @@ bucket_of(enum gen_kind kind)
 static uint32_t
 bucket_of_writes(enum realm realm)
 {
-	return (bucket_of(
-	    realm == REALM_KEYS ? GEN_WROTE_KEYS : GEN_WROTE_CATALOG));
+	static const enum gen_kind kinds[REALM_COUNT] = {
+		[REALM_CATALOG] = GEN_WROTE_CATALOG,
+		[REALM_KEYS] = GEN_WROTE_KEYS,
+		[REALM_QUERIES] = GEN_QUERIES_TABLE,
+	};
+
+	return (bucket_of(kinds[realm]));
 }
 
 /* A server's bucket of ACLs is raised as GEN_TOLD_ACL, because GEN_ACL of our
@@ -76,8 +81,9 @@ may_change(enum method method, enum realm realm)
 		return (false);
 	case METHOD_KVS_Apply:
 	case METHOD_KVS_Rollback:
-	case METHOD_Session_Apply:
 		return (realm == REALM_KEYS);
+	case METHOD_Session_Apply:
+		return (realm != REALM_CATALOG);
 	case METHOD_Snapshot_Write:
 		return (true);
 	default:
@@ -85,6 +91,7 @@ may_change(enum method method, enum realm realm)
 	}
 }
 
+/* A server has no views, and its cached queries follow its own state. */
 void
 forwarded_note_write(struct catalogd *c, enum method method)
 {
@@ -92,7 +99,8 @@ forwarded_note_write(struct catalogd *c, enum method method)
 		if (!may_change(method, realm))
 			continue;
 		c->follower->core.seen.writes[realm]++;
-		genpage_raise(c->page, bucket_of_writes(realm));
+		if (realm != REALM_QUERIES || c->follower->core.view_count > 0)
+			genpage_raise(c->page, bucket_of_writes(realm));
 	}
 }
 

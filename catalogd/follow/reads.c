@@ -262,6 +262,8 @@ may_follow(struct catalogd *c, const struct call *call, const void *request)
 {
 	enum daemon_id peer = edge_peer(call->edge);
 
+	if (followed_is_query(c, call, request))
+		return (true);
 	if (!followed_is_ours(c, call->method, request) ||
 	    followed_is_near(call->method, request))
 		return (false);

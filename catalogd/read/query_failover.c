@@ -133,7 +133,7 @@ query_failover(struct catalogd *c, struct call *call,
 	type_copy(&prepared_query_execute_response_type, reply, &call->arena,
 	    &f->reply);
 	targets_convert(o, &call->arena);
-	if (o->nearest_n <= 0 && o->datacenters.count == 0)
+	if (!query_fails_over(query))
 		finish(f);
 	else
 		distance_sort(c, &call->arena, on_sorted, f);

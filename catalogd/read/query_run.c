@@ -6,7 +6,6 @@
 #include "catalogd/core/rtt.h"
 #include "catalogd/core/service.h"
 #include "common/model/floor.h"
-#include "view.h"
 
 /* Consul moves the node that `near` names to the front, but only if it is among
  * the first 10 after sorting by distance. */
@@ -14,11 +13,15 @@
 
 /* --- The instances of the service. --- */
 
+/* Only the rows are judged by the caller's rights. They are not read in ranges,
+ * because the floor depends on all of them. */
 static void
 instances_find(struct view *v, struct slice service, bool must_connect,
     struct prepared_query_execute_response *reply)
 {
 	struct indexed_check_service_nodes found = { 0 };
+	const struct call *call = v->call;
+	void *own_reply = v->reply;
 	const struct service_specific_request request = {
 		.service_name = service,
 		.connect = must_connect,
@@ -26,9 +29,12 @@ instances_find(struct view *v, struct slice service, bool must_connect,
 
 	if (service.size == 0) /* rendered from a template */
 		return;
+	v->range.is_set = false;
+	v->call = NULL;
 	v->reply = &found;
 	view_check_service_nodes(v, &request);
-	v->reply = NULL;
+	v->call = call;
+	v->reply = own_reply;
 	reply->nodes.items = found.nodes.items;
 	reply->nodes.count = found.nodes.count;
 }
@@ -76,14 +82,12 @@ healthy_keep(const struct service_query *wanted,
 }
 
 void
-query_run(const struct state *s, const struct prepared_query *query,
-    bool must_connect, struct slice datacenter, struct arena *arena,
+query_run(struct view *v, const struct prepared_query *query, bool must_connect,
     struct prepared_query_execute_response *reply)
 {
-	struct view v = { .state = s, .arena = arena };
 	size_t kept = 0;
 
-	instances_find(&v, query->service.service,
+	instances_find(v, query->service.service,
 	    query->service.connect || must_connect, reply);
 	for (size_t i = 0; i < reply->nodes.count; i++) {
 		struct check_service_node row = reply->nodes.items[i];
@@ -98,7 +102,7 @@ query_run(const struct state *s, const struct prepared_query *query,
 	healthy_keep(&query->service, reply);
 	reply->service = query->service.service;
 	reply->dns = query->dns;
-	reply->datacenter = datacenter;
+	reply->datacenter = v->datacenter;
 }
 
 /* --- Sorting by distance. --- */
@@ -170,6 +174,15 @@ query_sort(const struct state *s, struct slice near, struct arena *arena,
 }
 
 /* --- Other datacenters. --- */
+
+bool
+query_fails_over(const struct prepared_query *query)
+{
+	const struct query_datacenter_options *o = &query->service.failover;
+
+	return (o->nearest_n > 0 || o->datacenters.count > 0 ||
+		o->targets.count > 0);
+}
 
 struct slice_list
 query_datacenters(const struct prepared_query *query,

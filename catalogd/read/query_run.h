@@ -7,14 +7,15 @@
 #ifndef CATALOGD_QUERY_RUN_H
 #define CATALOGD_QUERY_RUN_H
 
-#include "catalogd/core/state.h"
-#include "common/model/rpc_types.h"
+#include "view.h"
 
-/* Find the instances that match the query, in no particular order. If
- * `must_connect`, only those that Connect can reach. */
-void query_run(const struct state *, const struct prepared_query *,
-    bool must_connect, struct slice datacenter, struct arena *,
+/* Find the instances that match the query, in the order of the catalog. If
+ * `must_connect`, only those that Connect can reach. The view needs its state,
+ * arena and datacenter, and gets what the instances depend on. */
+void query_run(struct view *, const struct prepared_query *, bool must_connect,
     struct prepared_query_execute_response *reply);
+/* Returns whether other datacenters are asked if there are no instances. */
+bool query_fails_over(const struct prepared_query *);
 
 /* The node whose distance decides the order, or an empty text if none does.
  * *is_without_address is set if the query asks for the address of the caller

@@ -185,6 +185,7 @@ view_fn view_shared;
 /* --- view_query.c --- */
 view_fn view_query;
 view_fn view_queries;
+view_fn view_query_result;
 
 /* --- view_session.c --- */
 view_fn view_session;

@@ -1,7 +1,9 @@
-/* Views of prepared queries, with templates as they were written. */
+/* Views of prepared queries, with templates as they were written, and of what a
+ * query finds. */
+#include "catalogd/acl/hide.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/queries.h"
-#include "view.h"
+#include "query_run.h"
 
 static void
 query_add(struct view *v, const struct row *row, size_t *room)
@@ -45,4 +47,43 @@ view_queries(struct view *v, const void *request UNUSED)
 		query_add(v, row, &room);
 	v->index = index_of(v->state, INDEX_QUERIES);
 	view_depends(v, GEN_QUERIES_TABLE, SLICE(""));
+}
+
+/*
+ * The instances of a query, for a client that follows it for DNS. The client's
+ * dnsd shuffles them. A query that does not exist has none. One that needs more
+ * than our state is refused, so the client forwards its questions for a while.
+ *
+ * The index is that of the query. So each edit changes the reply, and the feed
+ * notices if the query has another token now.
+ */
+void
+view_query_result(struct view *v, const void *request)
+{
+	const struct prepared_query_execute_request *q = request;
+	struct prepared_query_execute_response *reply = v->reply;
+	struct prepared_query query;
+	enum err err = query_resolve(v->state, q->query_id_or_name,
+	    q->agent.segment, v->arena, &query, &v->why);
+
+	view_depends(v, GEN_QUERIES_TABLE, SLICE(""));
+	if (err == ERR_NOT_FOUND)
+		return;
+	if (err != ERR_OK) {
+		v->refusal = buf_text(&v->why);
+		return;
+	}
+	if (query.service.near.size > 0) {
+		v->refusal = "a query that sorts by distance has no view";
+		return;
+	}
+	query_run(v, &query, q->connect, reply);
+	v->index = query.indexes.modify_index;
+	hide_rows(v->call, reply);
+	v->has_hidden = reply->meta.is_filtered;
+	if (reply->nodes.count > 0)
+		return;
+	reply->floor = 0; /* the caller may not know of it */
+	if (query_fails_over(&query))
+		v->refusal = "a query that fails over has no view";
 }

@@ -153,7 +153,8 @@ on_query_apply(struct daemon *d, struct call *call, const void *request)
 
 /* --- Finding the query. --- */
 
-/* Returns false after answering the call with an error. */
+/* Returns false after answering the call with an error. For dnsd, a query that
+ * does not exist is one without instances, since an error cannot be cached. */
 static bool
 look_up(struct catalogd *c, struct call *call,
     const struct prepared_query_execute_request *q,
@@ -164,6 +165,10 @@ look_up(struct catalogd *c, struct call *call,
 
 	err = query_resolve(c->state, q->query_id_or_name, q->agent.segment,
 	    &call->arena, query, &why);
+	if (err == ERR_NOT_FOUND && edge_peer(call->edge) == DAEMON_dnsd) {
+		*query = (struct prepared_query){ 0 };
+		err = ERR_OK;
+	}
 	if (err != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
 	buf_deinit(&why);
@@ -218,7 +223,17 @@ struct execution {
 	int64_t limit;
 	bool is_without_address;
 	struct prepared_query_execute_response reply;
+	struct view view; /* of the last read */
+	/* The first is that of the queries, from when the query was found. */
+	struct stamp stamps[1 + VIEW_BUCKETS_MAX];
+	size_t stamp_count;
 };
+
+static struct stamp
+stamp_of(const struct catalogd *c, uint32_t bucket)
+{
+	return ((struct stamp){ bucket, genpage_generation(c->page, bucket) });
+}
 
 /* Returns no reply if other datacenters are to be tried. */
 static const void *
@@ -228,8 +243,11 @@ execution_read(struct scan *scan, struct state *state, struct arena *arena)
 
 	e->reply =
 	    (struct prepared_query_execute_response){ .meta = scan->meta };
-	query_run(
-	    state, &e->query, e->must_connect, e->datacenter, arena, &e->reply);
+	e->view = (struct view){
+		.state = state, .arena = arena, .datacenter = e->datacenter
+	};
+	view_shows(&e->view, GEN_LEADER, SLICE(""));
+	query_run(&e->view, &e->query, e->must_connect, &e->reply);
 	hide_rows(scan->call, &e->reply);
 	if (e->reply.nodes.count == 0) /* the caller may not know of it */
 		e->reply.floor = 0;
@@ -244,8 +262,33 @@ execution_read(struct scan *scan, struct state *state, struct arena *arena)
 	    e->reply.nodes.count > 0 || e->request == NULL ? &e->reply : NULL);
 }
 
-/* The reply has no stamps (genpage.h), so that it is not cached: each one has
- * an order of its own. */
+static void
+execution_mark(struct scan *scan)
+{
+	struct execution *e = (struct execution *)scan;
+
+	e->stamp_count = 1 + e->view.bucket_count;
+	for (size_t i = 1; i < e->stamp_count; i++)
+		e->stamps[i] = stamp_of(scan->owner, e->view.buckets[i - 1]);
+}
+
+/* Each reply has an order of its own. So only dnsd may cache one, which it then
+ * shuffles itself, and only if the query needs nothing but our state. If the
+ * token is not known to last, dnsd keeps our order. */
+static void
+execution_stamp(const struct execution *e)
+{
+	struct call *call = e->scan.call;
+
+	if (edge_peer(call->edge) != DAEMON_dnsd ||
+	    e->query.service.near.size > 0 ||
+	    (!scan_has_answer(&e->scan) && query_fails_over(&e->query)) ||
+	    !judge_stamp(call, false))
+		return;
+	for (size_t i = 0; i < e->stamp_count; i++)
+		call_stamp(call, e->stamps[i].bucket, e->stamps[i].generation);
+}
+
 static void
 execution_end(struct scan *scan)
 {
@@ -257,6 +300,7 @@ execution_end(struct scan *scan)
 		    "be set but none was provided. No distance sorting will "
 		    "be done.",
 		    NULL);
+	execution_stamp(e);
 	if (scan_has_answer(scan))
 		scan_answer(scan);
 	else
@@ -268,11 +312,13 @@ static struct execution *
 execution_new(
     struct catalogd *c, struct call *call, const struct prepared_query *query)
 {
-	static const struct scan_steps steps = { execution_read, NULL,
+	static const struct scan_steps steps = { execution_read, execution_mark,
 		execution_end };
 	struct execution *e = arena_alloc(&call->arena, sizeof(*e));
 
 	e->scan = (struct scan){ .owner = c, .call = call, .steps = &steps };
+	e->stamps[0] =
+	    stamp_of(c, genpage_bucket(GEN_QUERIES_TABLE, SLICE("")));
 	/* State and configuration may change before the scan ends. */
 	type_copy(&prepared_query_type, query, &call->arena, &e->query);
 	e->datacenter = arena_copy(
@@ -286,8 +332,13 @@ on_query_execute(struct daemon *d, struct call *call, const void *request)
 	struct catalogd *c = catalogd_of(d);
 	const struct prepared_query_execute_request *q = request;
 	struct prepared_query query;
+	struct view_options options;
 	struct execution *e;
 
+	if (view_options_take(call, &options) && options.follows) {
+		feed_call(c, call, request, &options);
+		return;
+	}
 	call_measure(call, METRIC_query_execute);
 	if (!look_up(c, call, q, &query))
 		return;

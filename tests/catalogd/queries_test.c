@@ -183,8 +183,9 @@ static size_t
 run(struct world *w, const struct prepared_query *q)
 {
 	struct prepared_query_execute_response reply = { 0 };
+	struct view v = { .state = &w->s, .arena = &w->arena };
 
-	query_run(&w->s, q, false, SLICE("dc1"), &w->arena, &reply);
+	query_run(&v, q, false, &reply);
 	return (reply.nodes.count);
 }
 
@@ -301,7 +302,8 @@ test_near(void)
 	CHECK(slice_is(query_near(&w.s, &q, &asked, dc1, &is_without), "n3"));
 	CHECK(!is_without);
 
-	query_run(&w.s, &q, false, dc1, &w.arena, &reply);
+	query_run(&(struct view){ .state = &w.s, .arena = &w.arena }, &q, false,
+	    &reply);
 	CHECK_EQ(reply.nodes.count, 3);
 	query_sort(&w.s, SLICE("n2"), &w.arena, &reply);
 	CHECK(slice_is(reply.nodes.items[0].node->node, "n2"));

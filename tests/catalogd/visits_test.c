@@ -611,7 +611,8 @@ query_execute(size_t n)
 	bool is_without;
 	struct slice near = query_near(s, &query, &q, T("dc1"), &is_without);
 
-	query_run(s, &query, false, T("dc1"), &arena, &reply);
+	query_run(&(struct view){ .state = s, .arena = &arena }, &query, false,
+	    &reply);
 	query_sort(s, near, &arena, &reply);
 	CHECK(slice_equal(near, named("node", NEW)));
 	CHECK_EQ(reply.nodes.count, 1);

@@ -201,6 +201,7 @@ def known_names_outlive_the_server():
         (["known.service.consul"], r"\sA\s+10.0.0.1"),
         (["web-node.node.consul"], r"\sA\s+10.0.0.1"),
         (["-x", "10.0.0.1"], "-node.node"),
+        (["find.query.consul"], r"\sA\s+10.1.0.1"),
     ):
         shows(dig(CLIENT, *words), "NOERROR", pattern, STALE)
     shows(dig(CLIENT, "gone.service.consul"), "NXDOMAIN", r"EDE: 19\b")
@@ -219,7 +220,7 @@ def unknown_names_fail():
         ["v1.web.service.consul"],
         ["new.node.consul"],
         ["alias.service.consul"],
-        ["find.query.consul"],
+        ["new.query.consul"],
         ["web.service.dc2.consul"],
         ["service.dc2.consul"],
         ["consul", "NS"],

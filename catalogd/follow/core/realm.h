@@ -6,6 +6,8 @@
 enum realm {
 	REALM_CATALOG,
 	REALM_KEYS,
+	REALM_QUERIES, /* the catalog, and sessions, whose end deletes queries
+			*/
 	REALM_COUNT,
 };
 
