@@ -159,8 +159,9 @@ def own_token(s):
     token = acls.token(s.server, policy)
     edit = s.create("secret", {"Service": "secret"})
     s.caches("secret", NOTHING)
-    for secret, wanted in ((token["SecretID"], found(1)), ("", NOTHING)) * 2:
-        edit(Token=secret)
+    for secret, wanted in ((token["SecretID"], found(1)), ("", NOTHING)) * 10:
+        edit(s.client, Token=secret)
+        same(resolve(s.client.address, "secret.query.consul"), wanted)
         s.caches("secret", wanted)
     edit(Token=token["SecretID"])
     s.caches("secret", found(1))
