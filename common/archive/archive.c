@@ -1,4 +1,12 @@
-/* Writes snapshot archives; see archive.h. */
+/*
+ * Writes snapshot archives; see archive.h.
+ *
+ * zlib makes only the compressed blocks. Stored blocks, and so the header and
+ * the trailer of gzip, are written here: changing zlib's level within a stream
+ * is not safe before zlib 1.2.12.
+ *
+ * Source  RFC 1951 3.2.4, RFC 1952 2.3
+ */
 #include "archive.h"
 
 #include <assert.h>
@@ -11,13 +19,19 @@
 #include "common/codec/json.h"
 #include "common/hash/digest.h"
 #include "common/log/log.h"
+#include "dense.h"
 
-#define OUT_STEP_BYTES (32 * 1024)
-/* zlib's largest window, with gzip's header */
-#define GZIP_WINDOW (15 + 16)
+#define OUT_STEP_BYTES	 (32 * 1024)
+#define RAW_WINDOW	 (-15) /* zlib's largest window, without a header */
+#define JUDGED_BYTES_MAX (128 * 1024)
+#define STORED_BYTES_MAX 65535
+/* Deflate, no name or time, the fastest algorithm, Unix. */
+#define GZIP_HEADER SLICE("\x1f\x8b\x08\0\0\0\0\0\x04\x03")
 
 struct archive_writer {
 	z_stream zlib;
+	bool has_begun;	    /* the header is written */
+	uint32_t crc, size; /* of the tar so far, modulo 2^32 */
 	int64_t seconds;
 	uint64_t left; /* bytes of the state that are still to come */
 	size_t padding;
@@ -27,10 +41,29 @@ struct archive_writer {
 };
 
 static void
+put_little_endian(struct buf *out, size_t number, size_t size)
+{
+	for (size_t i = 0; i < size; i++)
+		buf_put_u8(out, (uint8_t)(number >> (8 * i)));
+}
+
+static void
+count(struct archive_writer *w, struct slice bytes)
+{
+	assert(bytes.size < UINT32_MAX);
+	if (bytes.size > 0)
+		w->crc = (uint32_t)crc32(w->crc, bytes.data, (uInt)bytes.size);
+	w->size += (uint32_t)bytes.size;
+}
+
+static void
 squeeze(
     struct archive_writer *w, struct slice bytes, int flush, struct buf *out)
 {
-	assert(bytes.size < UINT32_MAX);
+	if (!w->has_begun)
+		buf_put_slice(out, GZIP_HEADER);
+	w->has_begun = true;
+	count(w, bytes);
 	w->zlib.next_in = bytes.data;
 	w->zlib.avail_in = (uInt)bytes.size;
 	do {
@@ -41,6 +74,33 @@ squeeze(
 			fatal("zlib fails");
 		out->size += OUT_STEP_BYTES - w->zlib.avail_out;
 	} while (w->zlib.avail_out == 0);
+}
+
+/* After a full flush, zlib's output ends with a whole byte, and refers to
+ * nothing earlier. So other blocks may come in between. */
+static void
+store(struct archive_writer *w, struct slice bytes, struct buf *out)
+{
+	squeeze(w, SLICE(""), Z_FULL_FLUSH, out);
+	count(w, bytes);
+	while (bytes.size > 0) {
+		struct slice block = slice_at_most(bytes, STORED_BYTES_MAX);
+
+		buf_put_u8(out, 0); /* stored, and not the last block */
+		put_little_endian(out, block.size, 2);
+		put_little_endian(out, ~block.size, 2);
+		buf_put_slice(out, block);
+		bytes = slice_tail(bytes, block.size);
+	}
+}
+
+/* Write the pending bytes as the end of the archive. */
+static void
+finish(struct archive_writer *w, struct buf *out)
+{
+	squeeze(w, buf_slice(&w->pending), Z_FINISH, out);
+	put_little_endian(out, w->crc, 4);
+	put_little_endian(out, w->size, 4);
 }
 
 static void
@@ -84,7 +144,7 @@ writer_new(void)
 {
 	struct archive_writer *w = xcalloc(1, sizeof(*w));
 
-	if (deflateInit2(&w->zlib, Z_BEST_SPEED, Z_DEFLATED, GZIP_WINDOW, 8,
+	if (deflateInit2(&w->zlib, Z_BEST_SPEED, Z_DEFLATED, RAW_WINDOW, 8,
 		Z_DEFAULT_STRATEGY) != Z_OK)
 		fatal("zlib fails");
 	return (w);
@@ -124,8 +184,16 @@ archive_writer_put(
 	squeeze(w, buf_slice(&w->pending), Z_NO_FLUSH, out);
 	buf_deinit(&w->pending);
 	digest_put(w->state, bytes);
-	squeeze(w, bytes, Z_NO_FLUSH, out);
 	w->left -= bytes.size;
+	while (bytes.size > 0) {
+		struct slice part = slice_at_most(bytes, JUDGED_BYTES_MAX);
+
+		if (dense_is(part))
+			store(w, part, out);
+		else
+			squeeze(w, part, Z_NO_FLUSH, out);
+		bytes = slice_tail(bytes, part.size);
+	}
 }
 
 void
@@ -140,7 +208,7 @@ archive_writer_end(struct archive_writer *w, struct buf *out)
 	/* Exactly two empty blocks: Consul 1.8.7 refuses the padding that tar
 	 * usually adds. */
 	put_zeros(&w->pending, 2 * TAR_BLOCK_BYTES);
-	squeeze(w, buf_slice(&w->pending), Z_FINISH, out);
+	finish(w, out);
 }
 
 void
@@ -162,7 +230,7 @@ archive_pack(const char *folder, struct pair_list files, int64_t seconds,
 		put_zeros(&w->pending, tar_padding(content.size));
 	}
 	put_zeros(&w->pending, 2 * TAR_BLOCK_BYTES);
-	squeeze(w, buf_slice(&w->pending), Z_FINISH, out);
+	finish(w, out);
 	buf_deinit(&path);
 	archive_writer_free(w);
 }

@@ -31,7 +31,7 @@ struct archive_writer *archive_writer_new(
     const struct archive_meta *, int64_t seconds);
 void archive_writer_free(struct archive_writer *); /* NULL is fine */
 /* Add the next bytes of the state, and append the archive's new bytes to
- * *out. */
+ * *out. A piece that would hardly shrink is stored as it is (dense.h). */
 void archive_writer_put(struct archive_writer *, struct slice, struct buf *out);
 /* Finish the archive after the whole state has been put. */
 void archive_writer_end(struct archive_writer *, struct buf *out);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <zlib.h>
 
 #include "common/archive/archive.h"
 #include "common/archive/archive_tar.h"
@@ -109,6 +110,114 @@ test_own_archives_are_read(void)
 			buf_deinit(&state);
 			buf_deinit(&why);
 		}
+}
+
+#define MIB ((size_t)1024 * 1024)
+
+/* Append 1 MiB of records. Each has a key, and a random value of `size` bytes
+ * below `limit` that is repeated in `copies` records. */
+static void
+put_records(struct buf *state, size_t size, unsigned limit, size_t copies)
+{
+	size_t end = state->size + MIB;
+	struct buf value = { 0 };
+
+	for (size_t i = 0; state->size < end; i++) {
+		if (i % copies == 0)
+			buf_reset(&value);
+		while (value.size < size)
+			buf_put_u8(&value, (uint8_t)(random() % limit));
+		buf_printf(state,
+		    "CreateIndex %zu Flags 0 Key some/folder/%zu LockIndex 0 "
+		    "ModifyIndex %zu Session Value",
+		    i, i, i);
+		buf_put_slice(state, buf_slice(&value));
+	}
+	state->size = end;
+	buf_deinit(&value);
+}
+
+/* Returns the size of the state's archive, after reading that back. */
+static size_t
+archived_size(struct slice state)
+{
+	struct raft_server_entry server;
+	struct archive_meta meta = some_meta(&server, (int64_t)state.size);
+	struct archive_writer *w = archive_writer_new(&meta, 1700000000);
+	struct buf out = { 0 }, again = { 0 }, why = { 0 };
+	size_t size;
+
+	archive_writer_put(w, state, &out);
+	archive_writer_end(w, &out);
+	archive_writer_free(w);
+	CHECK_EQ(take(buf_slice(&out), 70000, &again, &why), ERR_OK);
+	CHECK(slice_equal(buf_slice(&again), state));
+	size = out.size;
+	buf_deinit(&out);
+	buf_deinit(&again);
+	buf_deinit(&why);
+	return (size);
+}
+
+static size_t
+deflated_size(struct slice state)
+{
+	uLongf size = compressBound(state.size);
+	uint8_t *out = malloc(size);
+
+	CHECK_EQ(
+	    compress2(out, &size, state.data, state.size, Z_BEST_SPEED), Z_OK);
+	free(out);
+	return (size);
+}
+
+static void
+test_random_values_are_stored(void)
+{
+	struct buf state = { 0 };
+
+	put_records(&state, 4096, 256, 1);
+	CHECK(archived_size(buf_slice(&state)) > state.size);
+	CHECK(archived_size(buf_slice(&state)) < state.size + 1024);
+	buf_deinit(&state);
+}
+
+static void
+test_what_compresses_stays_small(void)
+{
+	static const struct {
+		size_t size;
+		unsigned limit;
+		size_t copies;
+	} kinds[] = {
+		{ 4096, 64, 1 },  /* like base64 */
+		{ 4096, 128, 1 }, /* an eighth can be saved */
+		{ 300, 256, 1 },  /* mostly by the keys */
+		{ 4096, 256, 2 }, /* only by references */
+		{ 20000, 256, 1000 },
+		{ 4096, 1, 1 },
+	};
+
+	for (size_t i = 0; i < COUNT_OF(kinds); i++) {
+		struct buf state = { 0 };
+
+		put_records(
+		    &state, kinds[i].size, kinds[i].limit, kinds[i].copies);
+		CHECK(archived_size(buf_slice(&state)) <
+		      deflated_size(buf_slice(&state)) + 1024);
+		buf_deinit(&state);
+	}
+}
+
+static void
+test_stored_and_compressed_parts_alternate(void)
+{
+	struct buf state = { 0 };
+
+	for (size_t i = 0; i < 5; i++)
+		put_records(&state, 4096, i % 2 == 0 ? 256 : 1, 1);
+	CHECK(archived_size(buf_slice(&state)) < 3 * MIB + MIB / 16);
+	buf_deinit(&state);
 }
 
 static struct buf
@@ -254,6 +363,9 @@ main(void)
 		return (0);
 	}
 	RUN(test_own_archives_are_read);
+	RUN(test_random_values_are_stored);
+	RUN(test_what_compresses_stays_small);
+	RUN(test_stored_and_compressed_parts_alternate);
 	RUN(test_consuls_archive_is_read);
 	RUN(test_truncated_archives_are_refused);
 	RUN(test_altered_state_is_refused);
