@@ -29,8 +29,17 @@
 
 #define POLYNOMIAL 0xc96c5795d7870f42ULL /* of ECMA-182, reflected */
 
-/* crc_tables[n][b] is the CRC of the byte b followed by n zero bytes. */
-static uint64_t crc_tables[8][256];
+/* Each step of a CRC waits for the one before. So four lanes take turns with
+ * the words, and are joined at the end. */
+#define WORD_BYTES  sizeof(uint64_t)
+#define LANES	    4
+#define ROUND_BYTES (LANES * WORD_BYTES)
+
+/* of[n][b] is the CRC of the byte b followed by n zero bytes. In `crc_far`, the
+ * words of the other lanes follow too, as zeros. */
+static struct crc_table {
+	uint64_t of[WORD_BYTES][256];
+} crc_near, crc_far;
 
 static void
 crc_tables_fill(void)
@@ -38,31 +47,57 @@ crc_tables_fill(void)
 	for (unsigned byte = 0; byte < 256; byte++) {
 		uint64_t crc = byte;
 
-		for (unsigned bit = 0; bit < 64; bit++) {
+		for (unsigned bit = 0; bit < 8 * ROUND_BYTES; bit++) {
+			struct crc_table *t = bit < 64 ? &crc_near : &crc_far;
+
 			crc = crc >> 1 ^ ((crc & 1) != 0 ? POLYNOMIAL : 0);
-			crc_tables[bit / 8][byte] = crc;
+			t->of[bit / 8 % WORD_BYTES][byte] = crc;
 		}
 	}
+}
+
+static inline uint64_t
+crc_word(const struct crc_table *t, uint64_t crc, const uint8_t *at)
+{
+	uint64_t w;
+
+	memcpy(&w, at, sizeof(w));
+	w = le64toh(w) ^ crc;
+	return (t->of[7][w & 0xff] ^ t->of[6][w >> 8 & 0xff] ^
+		t->of[5][w >> 16 & 0xff] ^ t->of[4][w >> 24 & 0xff] ^
+		t->of[3][w >> 32 & 0xff] ^ t->of[2][w >> 40 & 0xff] ^
+		t->of[1][w >> 48 & 0xff] ^ t->of[0][w >> 56]);
+}
+
+static uint64_t
+crc_rounds(uint64_t crc, const uint8_t *at, size_t count)
+{
+	uint64_t lanes[LANES] = { crc };
+
+	for (; count > 1; count--, at += ROUND_BYTES) {
+		lanes[0] = crc_word(&crc_far, lanes[0], at);
+		lanes[1] = crc_word(&crc_far, lanes[1], at + WORD_BYTES);
+		lanes[2] = crc_word(&crc_far, lanes[2], at + 2 * WORD_BYTES);
+		lanes[3] = crc_word(&crc_far, lanes[3], at + 3 * WORD_BYTES);
+	}
+	crc = 0;
+	for (size_t i = 0; i < LANES; i++)
+		crc = crc_word(&crc_near, crc ^ lanes[i], at + i * WORD_BYTES);
+	return (crc);
 }
 
 uint64_t
 crc64(uint64_t crc, struct slice bytes)
 {
-	size_t at = 0;
+	size_t rounds = bytes.size / ROUND_BYTES;
 
-	if (crc_tables[0][1] == 0)
+	if (crc_near.of[0][1] == 0)
 		crc_tables_fill();
 	crc = ~crc;
-	for (uint64_t word; at + sizeof(word) <= bytes.size;
-	     at += sizeof(word)) {
-		memcpy(&word, bytes.data + at, sizeof(word));
-		word = le64toh(word) ^ crc;
-		crc = 0;
-		for (unsigned i = 0; i < 8; i++, word >>= 8)
-			crc ^= crc_tables[7 - i][word & 0xff];
-	}
-	for (; at < bytes.size; at++)
-		crc = crc_tables[0][(crc ^ bytes.data[at]) & 0xff] ^ crc >> 8;
+	if (rounds > 0)
+		crc = crc_rounds(crc, bytes.data, rounds);
+	for (size_t at = rounds * ROUND_BYTES; at < bytes.size; at++)
+		crc = crc_near.of[0][(crc ^ bytes.data[at]) & 0xff] ^ crc >> 8;
 	return (~crc);
 }
 

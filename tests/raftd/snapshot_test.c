@@ -20,6 +20,19 @@ test_checksum(void)
 	      0x995dc9bbdf1939faULL);
 }
 
+static void
+test_checksum_of_words_equals_that_of_bytes(void)
+{
+	uint8_t bytes[300];
+	uint64_t crc = 7;
+
+	for (size_t i = 0; i < sizeof(bytes); i++) {
+		bytes[i] = (uint8_t)(crc >> 20);
+		crc = crc64(crc, slice(&bytes[i], 1));
+		CHECK(crc64(7, slice(bytes, i + 1)) == crc);
+	}
+}
+
 static struct snapshot
 write_one(
     struct snapshots *all, const char *name, uint64_t index, const char *text)
@@ -156,6 +169,7 @@ main(void)
 	if (mkdtemp(folder) == NULL)
 		return (1);
 	RUN(test_checksum);
+	RUN(test_checksum_of_words_equals_that_of_bytes);
 	RUN(test_two_are_kept);
 	RUN(test_unfinished_snapshots_are_deleted);
 	RUN(test_damage_is_noticed);
