@@ -21,6 +21,7 @@
 #include "common/metrics/crashes.h"
 #include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
+#include "common/metrics/metrics_heap.h"
 #include "common/metrics/metrics_read.h"
 #include "configure.h"
 #include "daemon.h"
@@ -51,6 +52,7 @@ struct watchers {
 	int starting;	  /* owned; see starting_begin() */
 	bool has_keeper;
 	unsigned turns; /* of the loop when `trim` last ran */
+	struct trim trimming;
 };
 
 void
@@ -190,6 +192,18 @@ ignored_log(void)
 		    row->note);
 }
 
+static void
+trimming_turn(struct watchers *w)
+{
+	trim_step(&w->trimming);
+	if (trim_is_running(&w->trimming)) {
+		daemon_turn_again(w->daemon);
+		return;
+	}
+	metrics_heap_measure();
+	trim_note(&w->trimming, metrics_heap());
+}
+
 /* The end of a turn: let the daemon act, then send the gathered frames. */
 static void
 on_turn(struct ev_loop *loop UNUSED, ev_prepare *w, int events UNUSED)
@@ -212,6 +226,8 @@ on_turn(struct ev_loop *loop UNUSED, ev_prepare *w, int events UNUSED)
 		meeting_turn(watchers);
 	if (xfree_step())
 		daemon_turn_again(d);
+	if (trim_is_running(&watchers->trimming))
+		trimming_turn(watchers);
 }
 
 /* Returns unused memory to the kernel (trim.h), unless the loop was busy. */
@@ -221,17 +237,21 @@ on_trim(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 	struct watchers *watchers = w->data;
 	unsigned turns = ev_iteration(loop);
 
-	if (turns - watchers->turns < TRIM_TURNS_MAX)
-		trim_memory();
+	if (turns - watchers->turns < TRIM_TURNS_MAX) {
+		metrics_heap_measure();
+		trim_begin(&watchers->trimming, metrics_heap());
+	}
 	watchers->turns = turns;
 }
 
 static void
 on_pulse(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	const struct watchers *watchers = w->data;
+	struct watchers *watchers = w->data;
 
 	metrics_pulse();
+	if (trim_is_due(&watchers->trimming, metrics_heap()))
+		trim_begin(&watchers->trimming, metrics_heap());
 	crashes_review(daemon_name(watchers->daemon->id), instant_now());
 	duties_review(daemon_name(watchers->daemon->id), instant_now());
 }
@@ -555,6 +575,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	spec->start(&d);
 	meeting_start(&d, &watchers);
 	xfree_postpone();
+	trim_tune();
 	ev_run(d.loop, 0);
 	if (d.exit_status != EXIT_FAILURE)
 		crashes_excuse();

@@ -16,6 +16,7 @@
 #include "common/base/release.h"
 #include "common/log/log.h"
 #include "metrics.h"
+#include "metrics_heap.h"
 #include "metrics_page.h"
 
 #define INDEX_SLOTS  1024U /* a power of two, over METRICS_ROWS_MAX */
@@ -38,6 +39,7 @@ static struct {
 	uint32_t interval;
 	uint32_t slot;
 	uint32_t now_ms;
+	struct heap_use heap;
 	double now;
 	double interval_end;
 	bool keeps_values;
@@ -475,25 +477,41 @@ process_measure(void)
 	if (!process_stat_read(state.stat_fd, &now))
 		return;
 	state.page->facts.memory = now.resident_bytes;
+	state.heap.resident = (size_t)now.resident_bytes;
 	metrics_add(METRIC_runtime_threads, (double)now.threads);
 	metrics_add(METRIC_runtime_sys, (double)now.resident_bytes);
 	if (state.measures_use)
 		state.page->facts.use = process_use_of(&now);
 }
 
-static void
-interval_begin(double now)
+struct heap_use
+metrics_heap(void)
+{
+	return (state.heap);
+}
+
+void
+metrics_heap_measure(void)
 {
 	struct mallinfo2 info = mallinfo2();
 
+	state.heap = (struct heap_use){
+		.allocated = info.uordblks + info.hblkhd,
+		.unused = info.fordblks,
+	};
+	metrics_add(METRIC_runtime_alloc, (double)state.heap.allocated);
+	process_measure();
+}
+
+static void
+interval_begin(double now)
+{
 	state.interval = (uint32_t)(now / METRICS_INTERVAL_S);
 	state.slot = state.interval % METRICS_INTERVALS;
 	state.interval_end = (state.interval + 1.0) * METRICS_INTERVAL_S;
 	if (atomic_load(&state.page->first) == 0)
 		atomic_store(&state.page->first, state.interval);
-	metrics_add(
-	    METRIC_runtime_alloc, (double)(info.uordblks + info.hblkhd));
-	process_measure();
+	metrics_heap_measure();
 }
 
 void
@@ -516,7 +534,7 @@ metrics_pulse(void)
 		return;
 	/* The start has taken memory since the page was opened. */
 	if (state.page->facts.pulse_ns == 0)
-		process_measure();
+		metrics_heap_measure();
 	state.page->facts.pulse_ns = instant_now().ns;
 }
 
