@@ -73,6 +73,11 @@ kinds_put(struct trouble *t, struct instant now, struct buf *out)
 	struct agent_status s = { 0 };
 	struct arena arena = { 0 };
 
+	if (daemon_watch_is_steady(&t->watch, t->lan->daemon->run_dir) &&
+	    t->was_well) {
+		t->calm_at = now;
+		return;
+	}
 	status_add_daemons(&s, &arena, t->lan->daemon->run_dir);
 	for (size_t i = 0; i < s.faults.count; i++) {
 		const struct status_fault *fault = &s.faults.items[i];
@@ -91,6 +96,8 @@ kinds_put(struct trouble *t, struct instant now, struct buf *out)
 		    slice_of_text(condition_rows[FAULT_DUTY_FALTERS].kind));
 	if (is_calm)
 		t->calm_at = now;
+	t->was_well = is_calm && out->size == 0 &&
+		      status_count(&s, FAULT_DUTY_FALTERS) == 0;
 	arena_deinit(&arena);
 }
 
@@ -144,6 +151,7 @@ trouble_start(struct trouble *t, struct pool *lan)
 	*t = (struct trouble){ .lan = lan,
 		.tag_pace.random = entropy_word(),
 		.calm_at = instant_now() };
+	daemon_watch_init(&t->watch);
 	ev_timer_init(&t->timer, on_timer, LOOK_S, LOOK_S);
 	t->timer.data = t;
 	ev_timer_start(lan->daemon->loop, &t->timer);

@@ -13,6 +13,7 @@
 #ifndef GOSSIPD_TROUBLE_H
 #define GOSSIPD_TROUBLE_H
 
+#include "common/metrics/daemon_watch.h"
 #include "gossipd/core/tag_pace.h"
 #include "pool.h"
 
@@ -21,6 +22,8 @@ struct trouble {
 	struct tag_pace tag_pace;
 	/* The last look that found none of the faults of planned work. */
 	struct instant calm_at;
+	struct daemon_watch watch;
+	bool was_well; /* at the last look, with nothing to tell or await */
 	ev_timer timer;
 };
 

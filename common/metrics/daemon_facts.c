@@ -12,6 +12,7 @@
 #include "common/base/utf8.h"
 #include "common/model/status_types.h"
 #include "daemon_facts.h"
+#include "daemon_watch.h"
 #include "metrics_page.h"
 
 #define READ_TRIES 8 /* attempts to copy a report that keeps changing */
@@ -177,4 +178,76 @@ daemon_raised_read(const char *run_dir, enum daemon_id id, struct arena *arena,
 
 	return (raised.size > 0 && type_decode_all(&status_raised_type, raised,
 				       arena, out) == ERR_OK);
+}
+
+/* --- Watching all pages; see daemon_watch.h. --- */
+
+void
+daemon_watch_init(struct daemon_watch *w)
+{
+	*w = (struct daemon_watch){ 0 };
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+		w->pages[id].fd = -1;
+}
+
+void
+daemon_watch_deinit(struct daemon_watch *w)
+{
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+		if (w->pages[id].fd >= 0)
+			close(w->pages[id].fd);
+	daemon_watch_init(w);
+}
+
+/* Read a page's counters. Returns false unless its daemon runs. */
+static bool
+counters_read(struct watched_page *page, struct instant now)
+{
+	struct page_facts facts;
+	uint32_t reloads[2]; /* done and refused */
+
+	if (!PAGE_READ(page->fd, facts, &facts) ||
+	    !PAGE_READ(page->fd, reloads, &reloads))
+		return (false);
+	page->reloads = reloads[0] + reloads[1];
+	page->raised_sequence = facts.raised_sequence;
+	return (state_of(&facts, now) == DAEMON_IS_RUNNING);
+}
+
+static bool
+is_unchanged(const struct daemon_watch *w, const struct stat *folder)
+{
+	struct instant now = instant_now();
+
+	if (folder->st_ino != w->folder.st_ino ||
+	    folder->st_ctim.tv_sec != w->folder.st_ctim.tv_sec ||
+	    folder->st_ctim.tv_nsec != w->folder.st_ctim.tv_nsec)
+		return (false);
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		struct watched_page page = w->pages[id];
+
+		if (!counters_read(&page, now) ||
+		    page.reloads != w->pages[id].reloads ||
+		    page.raised_sequence != w->pages[id].raised_sequence)
+			return (false);
+	}
+	return (true);
+}
+
+bool
+daemon_watch_is_steady(struct daemon_watch *w, const char *run_dir)
+{
+	struct stat folder = { 0 };
+	char path[256];
+
+	snprintf(path, sizeof(path), "%s/" METRICS_FOLDER, run_dir);
+	if (stat(path, &folder) == 0 && is_unchanged(w, &folder))
+		return (true);
+	daemon_watch_deinit(w);
+	w->folder = folder;
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		w->pages[id].fd = page_open(run_dir, id);
+		(void)counters_read(&w->pages[id], instant_now());
+	}
+	return (false);
 }

@@ -9,9 +9,11 @@
 #include "common/daemon/condition_sync.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
+#include "common/metrics/daemon_watch.h"
 #include "common/metrics/metrics_page.h"
 #include "common/metrics/status_pages.h"
 #include "common/model/status_faults.h"
+#include "tests/lib/await.h"
 #include "tests/lib/tap.h"
 
 static char run_dir[] = "/tmp/status-test-XXXXXX";
@@ -70,6 +72,57 @@ test_a_life(void)
 	CHECK(strcmp(facts().refused, "bad key") == 0);
 	metrics_reloaded(NULL);
 	CHECK_EQ(facts().refused[0], '\0');
+}
+
+/* Make our page that of all daemons, or remove those links. */
+static void
+pages_link(bool is_wanted)
+{
+	char other[sizeof(path) + 16];
+
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		snprintf(other, sizeof(other), "%s/" METRICS_FOLDER "/%s",
+		    run_dir, daemon_name(id));
+		if (id != DAEMON_dnsd)
+			CHECK_EQ(
+			    is_wanted ? link(path, other) : unlink(other), 0);
+	}
+}
+
+static bool
+is_noticed_once(struct daemon_watch *w)
+{
+	bool is_noticed = !daemon_watch_is_steady(w, run_dir);
+
+	metrics_pulse();
+	return (is_noticed && daemon_watch_is_steady(w, run_dir));
+}
+
+static void
+test_a_watch_notices_each_change(void)
+{
+	const int64_t long_ago = instant_now().ns - 2 * DAEMON_HANGS_AFTER.ns;
+	struct daemon_watch w;
+
+	daemon_watch_init(&w);
+	pages_link(true);
+	CHECK(is_noticed_once(&w));
+	metrics_report(SLICE("\xa2hi"));
+	CHECK(daemon_watch_is_steady(&w, run_dir));
+	metrics_conditions(SLICE(""));
+	CHECK(is_noticed_once(&w));
+	metrics_reloaded("bad key");
+	CHECK(is_noticed_once(&w));
+	metrics_reloaded(NULL);
+	CHECK(is_noticed_once(&w));
+	page_write(offsetof(struct metrics_page, facts.pulse_ns), &long_ago, 8);
+	CHECK(!daemon_watch_is_steady(&w, run_dir));
+	CHECK(is_noticed_once(&w));
+	/* The folder's time has coarse steps. */
+	AWAIT(!daemon_watch_is_steady(&w, run_dir),
+	    (pages_link(false), pages_link(true)));
+	pages_link(false);
+	daemon_watch_deinit(&w);
 }
 
 static void
@@ -408,6 +461,7 @@ main(void)
 		return (1);
 	RUN(test_minor_kinds);
 	RUN(test_a_life);
+	RUN(test_a_watch_notices_each_change);
 	RUN(test_pages_of_other_builds);
 	RUN(test_malformed_reports);
 	RUN(test_releases_differ);
