@@ -294,6 +294,9 @@ limits_read(struct raftd *d)
 
 	d->snapshot_threshold = (uint64_t)or_default(
 	    keys->raft_snapshot_threshold, SNAPSHOT_THRESHOLD_DEFAULT);
+	d->is_threshold_given =
+	    keys->raft_snapshot_threshold > 0 &&
+	    config_is_given(d->daemon->config, "raft_snapshot_threshold");
 	d->snapshot_interval = keys->raft_snapshot_interval;
 	if (d->snapshot_interval.ns <= 0)
 		d->snapshot_interval = SNAPSHOT_INTERVAL_DEFAULT;

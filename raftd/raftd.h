@@ -232,6 +232,7 @@ struct raftd {
 	STAILQ_HEAD(pending_changes, pending_change) changes;
 	struct pending_read *readers, **readers_end;
 	uint64_t snapshot_threshold;
+	bool is_threshold_given; /* by the configuration */
 	struct duration snapshot_interval;
 	ev_async store_wake;
 	ev_timer tick;

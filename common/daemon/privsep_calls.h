@@ -102,6 +102,7 @@
 	X(unlink,            "-+--------", ANY)                                \
 	X(unlinkat,          "---+------", ANY)                                \
 	X(ftruncate,         "-+--------", ANY)                                \
+	X(fallocate,         "-+--------", ANY) /* holes in raft.db */         \
 	X(mkdir,             "-+--------", ANY) /* snapshots, archives */      \
 	X(rmdir,             "-+--------", ANY)                                \
 	X(pwrite64,          "-+--------", ANY) /* SQLite */                   \

@@ -15,16 +15,32 @@
 
 #define SNAPSHOT_PATIENCE SECONDS(600)
 #define LOG_BYTES_HEAVY	  (64 * 1024 * 1024)
+/* Replaying any entry takes about as long as loading this much of a snapshot.
+ */
+#define ENTRY_BYTES_MIN 1024
+
+/* Consul counts only entries, and so rewrites a state of 1 GB for every 16,384
+ * writes. Unless the operator has set that number, we also wait until the log
+ * is a quarter of the last snapshot. Up to 64 MiB that is no longer. */
+static bool
+is_log_long(const struct raftd *d)
+{
+	const struct trail *trail = &d->raft.trail;
+	uint64_t entries = trail->last_index - trail->snapshot_index;
+	uint64_t quarter = d->newest.size / 4;
+
+	return (entries >= d->snapshot_threshold &&
+		(d->is_threshold_given || d->log_bytes >= quarter ||
+		    entries >= quarter / ENTRY_BYTES_MIN));
+}
 
 static bool
 is_due(const struct raftd *d)
 {
-	const struct trail *trail = &d->raft.trail;
-
-	return (
-	    d->feed.is_on && !d->feed.is_restoring && !d->taking.is_wanted &&
-	    d->feed.sent_index > trail->snapshot_index &&
-	    trail->last_index - trail->snapshot_index >= d->snapshot_threshold);
+	return (d->feed.is_on && !d->feed.is_restoring &&
+		!d->taking.is_wanted &&
+		d->feed.sent_index > d->raft.trail.snapshot_index &&
+		is_log_long(d));
 }
 
 void

@@ -36,6 +36,8 @@
 
 #define DB_PATH_BYTES 512
 #define DB_VFS_NAME   "proconsul"
+/* Free pages that keep their room on the disk, for the next entries. */
+#define DB_SPARE_BYTES (32LL * 1024 * 1024)
 
 enum db_statement {
 	DB_BEGIN,
@@ -68,6 +70,12 @@ enum db_fault {
 
 enum db_phase { DB_OPENING, DB_IN_USE };
 
+/* How far db_holes_step() has come. */
+struct db_holes {
+	bool is_wanted; /* another step is needed */
+	size_t trunks_done, leaves_done;
+};
+
 struct db {
 	sqlite3 *handle;			      /* owned */
 	sqlite3_stmt *statements[DB_STATEMENT_COUNT]; /* owned */
@@ -99,6 +107,7 @@ struct db {
 	/* raft.db itself. It stays open, since closing it would drop SQLite's
 	 * lock. */
 	int file_fd;
+	struct db_holes holes;
 };
 
 /* Open raft.db in `folder`, or a database in memory if that is "". Creates the
@@ -148,6 +157,11 @@ MUST_CHECK enum err db_read(
     struct db *, uint64_t first_index, size_t bytes, struct batch **out);
 /* Delete some of the entries up to `to`; *is_done if there are none left. */
 MUST_CHECK enum err db_trim_some(struct db *, uint64_t to, bool *is_done);
+/* Set db->holes.is_wanted if deleted entries still take much room on the disk.
+ */
+void db_holes_begin(struct db *);
+/* Give up to 4 MiB of that room back. After any failure the room stays. */
+void db_holes_step(struct db *);
 /* Write the snapshot's row, and delete all but the newest two rows. */
 MUST_CHECK enum err db_put_snapshot(
     struct db *, const struct snapshot *, enum snapshot_origin);

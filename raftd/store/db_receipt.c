@@ -98,7 +98,7 @@ db_receipt_begin(struct db *db)
 	db->receipt_fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (db->receipt_fd < 0)
 		return (fail_errno(db));
-	db->file_fd = open(db->path, O_RDONLY | O_CLOEXEC);
+	db->file_fd = open(db->path, O_RDWR | O_CLOEXEC);
 	if (db->file_fd < 0) {
 		err = db_fail(db, ERR_IO, "%s", strerror(errno));
 		close(db->receipt_fd);

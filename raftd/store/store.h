@@ -75,7 +75,8 @@ void store_empty(struct store *, struct debt);
 void store_scrub(struct store *, bool is_first);
 /* Read entries from first_index on: at least one, and up to `bytes`. */
 void store_read(struct store *, uint64_t first_index, size_t bytes);
-/* Delete the entries up to this index, some at a time, between writes. */
+/* Delete the entries up to this index, some at a time, between writes. Then
+ * their room on the disk is given back, if it is much. */
 void store_trim(struct store *, uint64_t to);
 
 enum snapshot_origin {

@@ -325,6 +325,8 @@ run_snapshot(struct store *store, struct op *op)
 	}
 	if (err != ERR_OK)
 		result.kind = STORE_SNAPSHOT_FAILED;
+	else if (op->origin == SNAPSHOT_INSTALLED)
+		db_holes_begin(&store->db);
 	op->snapshot = NULL;
 	give_result(store, &result, op);
 }
@@ -416,6 +418,8 @@ trim_some(struct store *store, uint64_t to)
 		db_rollback(&store->db);
 	if (err == ERR_OK && !is_done)
 		return;
+	if (err == ERR_OK)
+		db_holes_begin(&store->db);
 	pthread_mutex_lock(&store->lock);
 	if (store->trim_to == to)
 		store->trim_to = 0;
@@ -432,7 +436,7 @@ work(void *arg)
 	for (;;) {
 		pthread_mutex_lock(&store->lock);
 		while (store->queue.first == NULL && store->trim_to == 0 &&
-		       !store->is_stopping)
+		       !store->db.holes.is_wanted && !store->is_stopping)
 			pthread_cond_wait(&store->has_work, &store->lock);
 		ops = store->queue.first;
 		trim_to = store->trim_to;
@@ -445,6 +449,8 @@ work(void *arg)
 		run_ops(store, ops);
 		if (trim_to != 0)
 			trim_some(store, trim_to);
+		else if (store->db.holes.is_wanted)
+			db_holes_step(&store->db);
 		damage_tell(store);
 	}
 }

@@ -502,6 +502,40 @@ test_installed_snapshot_replaces_the_log(void)
 	server_close();
 }
 
+static int64_t
+mib_on_disk(void)
+{
+	struct stat st;
+
+	return (stat(path, &st) == 0 ? st.st_blocks / 2048 : -1);
+}
+
+/* Entries that are written meanwhile and afterwards use the free pages. */
+static void
+test_trimmed_log_gives_its_room_back(void)
+{
+	uint64_t next = 1;
+
+	fresh();
+	CHECK_EQ(server_open(), ERR_OK);
+	for (size_t round = 0; round < 2; round++) {
+		for (size_t i = 0; i < 30; i++, next += 50)
+			CHECK(write_now(next, 50, 1, 60000) != 0);
+		CHECK(mib_on_disk() > 80);
+		keep_snapshot(next - 1, 1, SNAPSHOT_OURS);
+		CHECK_EQ(next_result().kind, STORE_SNAPSHOT_KEPT);
+		store_trim(server.store, next - 20);
+		for (size_t i = 0; i < 100; i++)
+			CHECK(write_now(next++, 1, 1, 9000) != 0);
+		AWAIT(mib_on_disk() < 45, usleep(1000));
+		CHECK(mib_on_disk() >= 32);
+		server_close();
+		CHECK_EQ(server_open(), ERR_OK); /* checks all pages */
+		CHECK(has_all(next - 1, 1));
+	}
+	server_close();
+}
+
 /* The n-th write, truncation or sync fails, for each n between opening and
  * closing. Each time all acknowledged entries must be there again, no others,
  * and writing must work. */
@@ -909,6 +943,7 @@ main(void)
 	RUN(test_queued_writes_share_a_sync);
 	RUN(test_trimming_and_restart_across_terms);
 	RUN(test_installed_snapshot_replaces_the_log);
+	RUN(test_trimmed_log_gives_its_room_back);
 	RUN(test_nth_call_fails);
 	RUN(test_full_disk_says_so_and_recovers);
 	RUN(test_failed_sync_is_unsure);
