@@ -63,6 +63,7 @@
 #include "catalogd/leader/leader.h"
 #include "catalogd/login/login.h"
 #include "catalogd/read/scan.h"
+#include "common/config/transit_room.h"
 #include "catalogd/read/watch.h"
 #include "catalogd/write/pending.h"
 #include "catalogd/write/propose.h"
@@ -105,6 +106,7 @@ struct catalogd {
 	struct quota *quota; /* owned; NULL on a client */
 	struct watches watches;
 	struct scan_queue scans[WORKER_COUNT];
+	struct transit_room transit;
 	struct ledger ledger;
 	struct ledger_page *ledger_page; /* owned; NULL on a client */
 	struct feed feed;

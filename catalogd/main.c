@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "catalogd.h"
+#include "catalogd/read/transit.h"
 #include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/connect/ca.h"
 #include "catalogd/connect/ca_parser.h"
@@ -67,6 +68,7 @@ catalogd_open(struct daemon *d)
 	unchanged_init(c);
 	autopilot_init(c);
 	coordinates_init(c);
+	transit_open(c);
 	scans_init(c);
 	feed_init(c);
 	follower_open(c);
@@ -160,6 +162,7 @@ catalogd_turn(struct daemon *d)
 	missing_turn(c);
 	survey_turn(c);
 	ledger_turn(c);
+	transit_turn(c);
 	if (trash_free_some(&c->trash))
 		daemon_turn_again(d);
 	c->turned_at = instant_now();

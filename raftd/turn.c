@@ -335,8 +335,6 @@ raftd_turn(struct daemon *daemon)
 		daemon_turn_again(daemon);
 	tls_status_turn(d);
 	links_turn(&d->exchanges.links);
-	edge_set_backlog(
-	    daemon->edges[DAEMON_catalogd], d->net.links.kept_bytes);
 	if (d->store == NULL) {
 		use_resignation(d);
 		net_turn(&d->net);

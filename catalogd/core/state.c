@@ -284,6 +284,8 @@ state_is_over_budget(const struct state *s)
 void
 state_spend(const struct state *s, size_t cost)
 {
+	if (s->arena_max > 0 && s->arena.size > s->arena_max)
+		cost = SIZE_MAX;
 	if (s->budget != NULL)
 		*s->budget -= cost < *s->budget ? cost : *s->budget;
 }

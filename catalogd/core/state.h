@@ -67,8 +67,9 @@ struct state {
 	 * row costs 1, and 1 more for each KiB. At 0, STATE_EACH ends after its
 	 * first row, so the reader must discard what it has found. */
 	size_t *budget;
-	uint64_t index;	 /* of the entry applied last, or being applied */
-	bool is_loading; /* a snapshot, whose rows have their own indexes */
+	size_t arena_max; /* a larger arena uses up the budget; 0: no limit */
+	uint64_t index;	  /* of the entry applied last, or being applied */
+	bool is_loading;  /* a snapshot, whose rows have their own indexes */
 	struct change *changes; /* owned; since state_begin() */
 	size_t change_count;
 	size_t change_room;

@@ -6,6 +6,7 @@
 #include "catalogd/acl/replica_wait.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/follow/client.h"
+#include "catalogd/read/transit.h"
 #include "common/base/entropy.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
@@ -377,6 +378,14 @@ on_reply(void *arg, const struct answer *answer)
 		put_failed(f, answer);
 }
 
+static bool
+may_fetch(void *arg, size_t size)
+{
+	const struct forward *f = arg;
+
+	return (transit_has_room(f->owner, f->call, size));
+}
+
 static void
 put(struct forward *f, struct slice address)
 {
@@ -394,6 +403,7 @@ put(struct forward *f, struct slice address)
 	f->ask = peer_ask_bytes(f->owner, address, f->call->method,
 	    sender_mark(f->owner, f->call, &marked),
 	    f->is_shortcut ? SHORTCUT_DEADLINE : left, on_reply, f);
+	edge_gate(f->owner->daemon->edges[DAEMON_raftd], f->ask, may_fetch);
 	buf_deinit(&marked);
 	f->call->cost.is_forwarded = true;
 	if (!target_may_block(&f->target))

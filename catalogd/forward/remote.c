@@ -4,6 +4,7 @@
 #include "catalogd/acl/replica_wait.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
+#include "catalogd/read/transit.h"
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
 #include "common/ipc/mark.h"
@@ -55,6 +56,7 @@ body_set(struct remote *r, struct slice request)
 }
 
 static void try(struct remote *);
+static answer_fn on_forwarded;
 
 static void
 detach(struct remote *r)
@@ -139,6 +141,14 @@ on_answer(void *arg, const struct answer *answer)
 		fail(r);
 }
 
+static bool
+may_fetch(void *arg, size_t size)
+{
+	const struct remote *r = arg;
+
+	return (transit_has_room(r->owner, r->arg, size));
+}
+
 static void
 try(struct remote *r)
 {
@@ -157,6 +167,9 @@ try(struct remote *r)
 	r->address = arena_copy(r->arena, r->server->address);
 	r->ask = peer_ask_remote(r->server, r->method, r->body,
 	    instant_since(r->deadline, instant_now()), on_answer, r);
+	if (r->done == on_forwarded)
+		edge_gate(
+		    r->owner->daemon->edges[DAEMON_raftd], r->ask, may_fetch);
 }
 
 void

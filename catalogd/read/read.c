@@ -14,7 +14,7 @@
 #include "catalogd/measure.h"
 #include "common/ipc/mark.h"
 #include "common/metrics/metrics.h"
-#include "viewing.h"
+#include "ranges.h"
 
 /* A request that is being answered; in the arena of its call. */
 struct query {
@@ -316,7 +316,7 @@ prefers_view(struct catalogd *c, const struct viewing *r)
 void
 on_read(struct daemon *d, struct call *call, const void *request)
 {
-	static const struct scan_steps steps = { viewing_read, query_mark,
+	static const struct scan_steps steps = { ranges_read, query_mark,
 		query_end };
 	struct catalogd *c = catalogd_of(d);
 	struct view_options options;

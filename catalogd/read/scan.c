@@ -1,24 +1,24 @@
 /*
  * Runs reads in the event loop or in a worker; see scan.h.
  *
- * Tests  tests/cluster/large_test.py
+ * Tests  tests/cluster/large_test.py, tests/cluster/transit_test.py
  */
 #include <assert.h>
+#include <string.h>
+#include <sys/param.h>
 
 #include "catalogd/catalogd.h"
 #include "catalogd/status/meter.h"
+#include "reply_rows.h"
+#include "transit.h"
 
 /* Budgets are rows (state.h). Reading and encoding one takes about a
  * microsecond. */
-#define LOOP_BUDGET 1024
-
-static const struct {
-	size_t budget;
-	size_t offered_max; /* bytes that the caller has not fetched yet */
-} limits[WORKER_COUNT] = {
-	[WORKER_SHORT] = { 32768, IPC_BACKLOG_BYTES },
-	[WORKER_LONG] = { SIZE_MAX, IPC_HUGE_BYTES },
-};
+#define LOOP_BUDGET    1024
+#define CROWDED_BUDGET 64 /* in the loop, while answers queue up */
+#define SHORT_BUDGET   32768
+/* The size of a refused reply is counted up to this multiple of the limit. */
+#define COUNTED_TIMES 4
 
 static const struct type *
 reply_type(const struct scan *s)
@@ -46,13 +46,22 @@ read_within(
 	return (*budget > 0);
 }
 
+/* Returns whether the caller has yet to read many answers. Each came in one
+ * frame, and the caller takes those as fast as it can. */
+static bool
+is_crowded(const struct scan *s)
+{
+	return (s->steps->prepare == NULL &&
+		edge_queue_size(s->call->edge) > s->owner->transit.medium);
+}
+
 /* Read the live state, and mark that moment. Returns false if the scan needs a
  * worker. */
 static bool
 read_here(struct scan *s)
 {
 	struct catalogd *c = s->owner;
-	size_t budget = LOOP_BUDGET;
+	size_t budget = is_crowded(s) ? CROWDED_BUDGET : LOOP_BUDGET;
 
 	s->meta = (struct query_meta){ 0 };
 	role_meta(c, &s->meta);
@@ -80,6 +89,7 @@ scan_start(struct scan *s)
 
 	assert(s->call->on_cancel == NULL);
 	meter_resume(s->call);
+	s->lacks_room = false;
 	if (read_here(s))
 		end(s);
 	else
@@ -113,6 +123,74 @@ scan_answer(struct scan *s)
 
 /* --- In a worker. --- */
 
+bool
+scan_is_in_worker(const struct scan *s)
+{
+	return (s->room > 0);
+}
+
+bool
+scan_add_rows(struct scan *s, const struct slot *field, const void *reply)
+{
+	const struct any_list *list =
+	    (const void *)((const char *)reply + field->offset);
+	size_t item_size = kind_element_size(field->field->kind, field->type);
+
+	for (size_t i = 0; i < list->count; i++) {
+		size_t at = s->encoded.size;
+
+		slot_encode_item(field,
+		    (const char *)list->items + i * item_size, &s->encoded);
+		s->size += s->encoded.size - at;
+		if (s->size <= s->room)
+			continue;
+		if (s->size > s->size_max)
+			return (false);
+		if (at > 0)
+			buf_deinit(&s->encoded);
+		buf_reset(&s->encoded);
+	}
+	s->row_count += list->count;
+	return (true);
+}
+
+void
+scan_end_rows(struct scan *s, const struct slot *field, void *reply)
+{
+	struct any_list *list = (void *)((char *)reply + field->offset);
+	struct buf bare = { 0 }, frame = { 0 }, *out = &s->encoded;
+	size_t rows_size = out->size, head_size;
+
+	if (s->size > s->room)
+		return;
+	list->count = 0;
+	type_encode(reply_type(s), reply, &bare);
+	buf_put_slice(&frame, s->front);
+	head_size = s->front.size + frame_make(&frame, buf_slice(&bare),
+					field->field, s->row_count);
+	buf_set_capacity(out, rows_size + frame.size);
+	memmove(out->data + head_size, out->data, rows_size);
+	memcpy(out->data, frame.data, head_size);
+	out->size += head_size;
+	buf_put_slice(out, slice_tail(buf_slice(&frame), head_size));
+	buf_deinit(&bare);
+	buf_deinit(&frame);
+}
+
+/* Encode row by row, so that a reply beyond the room is never made whole. The
+ * reply is in the scan's own memory, and is not used afterwards. */
+static void
+encode_within_room(struct scan *s)
+{
+	const struct slot *field = rows_longest(reply_type(s), s->reply);
+
+	if (field == NULL) {
+		encode(s);
+		s->size = s->encoded.size;
+	} else if (scan_add_rows(s, field, s->reply))
+		scan_end_rows(s, field, (void *)(uintptr_t)s->reply);
+}
+
 static void
 job_run(void *arg)
 {
@@ -122,10 +200,25 @@ job_run(void *arg)
 
 	if (read_within(s, &q->state, &q->state.arena, &q->budget) &&
 	    s->reply != NULL)
-		encode(s);
+		encode_within_room(s);
+	if (q->budget == 0 || s->size > s->room || s->refusal.size > 0)
+		buf_deinit(&s->encoded);
 	s->reply = NULL;
 	arena_deinit(&q->state.arena);
 	q->work = instant_since(instant_now(), begun);
+}
+
+/* The reply has not fitted into the long worker's room. Without budget, its
+ * rows have filled the arena before any was encoded. */
+static void
+refuse(struct scan *s, size_t arena_max, bool has_budget)
+{
+	struct buf why = { 0 };
+
+	transit_room_refuse(&s->owner->transit,
+	    has_budget && s->size <= s->size_max ? "" : "more than ",
+	    has_budget ? s->size : arena_max, s->room, &why);
+	s->refusal = arena_take(&s->call->arena, &why);
 }
 
 static void
@@ -133,49 +226,95 @@ job_done(void *arg)
 {
 	struct scan_queue *q = arg;
 	struct scan *s = q->running;
+	struct catalogd *c = s->owner;
+	bool is_long = q == &c->scans[WORKER_LONG];
+	bool has_fitted = q->budget > 0 && s->size <= s->room;
 
 	q->running = NULL;
 	meter_add(s->call, q->work);
-	trash_add_rows(&s->owner->trash, &q->state);
+	if (is_long && !has_fitted)
+		refuse(s, q->state.arena_max, q->budget > 0);
+	trash_add_rows(&c->trash, &q->state);
 	state_deinit(&q->state);
-	if (q->budget > 0)
+	s->lacks_room = !is_long && !has_fitted && q->budget > 0 &&
+			s->room < c->transit.medium;
+	s->room = 0;
+	if (is_long || has_fitted)
 		end(s);
 	else
 		TAILQ_INSERT_TAIL(
-		    &s->owner->scans[WORKER_LONG].waiting, s, entry);
+		    &c->scans[s->lacks_room ? WORKER_SHORT : WORKER_LONG]
+			 .waiting,
+		    s, entry);
 }
 
-/* Remove and return the first scan whose caller has room for a reply, or
- * NULL. */
+/* The short worker tries each scan at once, since its reply may be small. */
+static bool
+may_run(struct catalogd *c, enum worker_id id, const struct scan *s)
+{
+	if (call_is_orphan(s->call) || s->steps->prepare != NULL)
+		return (true);
+	if (id == WORKER_LONG)
+		return (transit_has_room(c, s->call, SIZE_MAX));
+	return (!is_crowded(s) &&
+		(!s->lacks_room ||
+		    transit_has_room(c, s->call, c->transit.medium)));
+}
+
+/* Remove and return the first scan that may run, or NULL. */
 static struct scan *
 next_take(struct catalogd *c, enum worker_id id)
 {
 	struct scan *s;
 
 	TAILQ_FOREACH(s, &c->scans[id].waiting, entry)
-		if (edge_offered_bytes(s->call->edge) < limits[id].offered_max)
+		if (may_run(c, id, s))
 			break;
 	if (s != NULL)
 		TAILQ_REMOVE(&c->scans[id].waiting, s, entry);
 	return (s);
 }
 
+/* An array that doubles may take twice the arena's limit. */
+static void
+job_start(struct catalogd *c, enum worker_id id, struct scan *s)
+{
+	struct scan_queue *q = &c->scans[id];
+
+	q->running = s;
+	state_init_copy(&q->state, c->state);
+	s->size = s->row_count = 0;
+	if (id == WORKER_SHORT) {
+		q->budget = SHORT_BUDGET;
+		s->room = transit_has_room(c, s->call, c->transit.medium)
+			      ? c->transit.medium
+			      : IPC_FRAME_BYTES_MAX;
+		s->size_max = s->room;
+	} else {
+		uint64_t left =
+		    transit_room_left(&c->transit, state_size(c->state));
+
+		q->budget = SIZE_MAX;
+		s->room = transit_reply_max(c);
+		s->size_max = (size_t)MIN(
+		    (uint64_t)s->room * COUNTED_TIMES, SIZE_MAX / 2);
+		if (s->steps->prepare == NULL)
+			q->state.arena_max = (size_t)MIN(left / 2, SIZE_MAX);
+	}
+	worker_add(c->daemon->workers[id], &q->job);
+}
+
 static void
 queue_turn(struct catalogd *c, enum worker_id id)
 {
-	struct scan_queue *q = &c->scans[id];
 	struct scan *s;
 
-	while (q->running == NULL && (s = next_take(c, id)) != NULL) {
+	while (c->scans[id].running == NULL && (s = next_take(c, id)) != NULL) {
 		meter_resume(s->call);
-		if (call_is_orphan(s->call) || read_here(s)) {
+		if (call_is_orphan(s->call) || read_here(s))
 			end(s);
-			continue;
-		}
-		q->running = s;
-		q->budget = limits[id].budget;
-		state_init_copy(&q->state, c->state);
-		worker_add(c->daemon->workers[id], &q->job);
+		else
+			job_start(c, id, s);
 	}
 	meter_pause(c);
 }

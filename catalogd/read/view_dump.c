@@ -93,10 +93,11 @@ dump_depends(struct view *v)
 void
 view_node_dump(struct view *v, const void *request UNUSED)
 {
+	struct walk walk = { LIST_NODES, ORDER_NODES, SLICE("") };
 	size_t room = 0;
 	struct row *row;
 
-	STATE_EACH(v->state, ORDER_NODES, SLICE(""), row)
+	WALK_EACH(&walk, v, row)
 		node_add(v, NODE_OF(row), &room);
 	dump_depends(v);
 }

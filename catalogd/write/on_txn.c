@@ -8,9 +8,16 @@
 #include "catalogd/acl/hide.h"
 #include "catalogd/acl/rule.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/core/kv.h"
 #include "catalogd/core/txn.h"
 #include "catalogd/handlers.h"
+#include "catalogd/read/transit.h"
 #include "on_writes.h"
+
+/* The least bytes of a result beside its key and value: on the wire, and in a
+ * transaction that writes, which also keeps all results decoded. */
+#define RESULT_BYTES	     90
+#define APPLIED_RESULT_BYTES 140
 
 struct errors {
 	struct txn_error *items;
@@ -153,6 +160,80 @@ delays_check(struct catalogd *c, struct call *call, const struct txn_request *r,
 	lock_delays_deinit(&started);
 }
 
+/* --- The size of the reply. --- */
+
+static bool
+is_get_tree(const struct txn_op *op)
+{
+	return (op->kv != NULL && slice_is(op->kv->verb, "get-tree"));
+}
+
+/* Returns the size of the rows of keys that an operation reads. */
+static size_t
+op_rows_size(const struct state *state, const struct txn_op *op)
+{
+	const struct row *row;
+
+	if (is_get_tree(op))
+		return (btree_sum(&state->orders[ORDER_KV], op->kv->dir_ent.key)
+			    .size);
+	if (op->kv == NULL || !slice_starts_with(op->kv->verb, SLICE("get")))
+		return (0);
+	row = kv_find(state, op->kv->dir_ent.key);
+	return (row != NULL ? row_size(row) : 0);
+}
+
+/* Returns the size of an operation's results. A transaction that writes makes
+ * even those that the caller may not see. */
+static size_t
+op_reply_size(
+    const struct state *state, const struct call *call, const struct txn_op *op)
+{
+	bool is_applied = call->method == METHOD_Txn_Apply;
+	struct row *row;
+	size_t size = 0;
+
+	if (!is_get_tree(op))
+		return (op_rows_size(state, op));
+	STATE_EACH(state, ORDER_KV, op->kv->dir_ent.key, row) {
+		const struct dir_entry *entry = KV_OF(row);
+
+		if (is_applied ||
+		    judge_allows(call, RESOURCE_KEY, entry->key, ACCESS_READ))
+			size +=
+			    entry->key.size + entry->value.size +
+			    (is_applied ? APPLIED_RESULT_BYTES : RESULT_BYTES);
+	}
+	return (size);
+}
+
+/* Returns the error for a reply above `size_max`, or an empty text. A row is
+ * larger than its result, so most transactions need no walk. The operations
+ * after the one that passes the limit are estimated. */
+static struct slice
+size_refusal(const struct catalogd *c, struct call *call,
+    const struct state *state, struct txn_ops ops, size_t size_max)
+{
+	uint64_t all = 0, walked = 0, size = 0;
+	struct buf why = { 0 };
+
+	for (size_t i = 0; i < ops.count; i++)
+		all += op_rows_size(state, &ops.items[i]);
+	for (size_t i = 0; all > size_max && size <= size_max && i < ops.count;
+	     i++) {
+		size += op_reply_size(state, call, &ops.items[i]);
+		walked += op_rows_size(state, &ops.items[i]);
+	}
+	if (size <= size_max)
+		return (SLICE(""));
+	transit_room_refuse(&c->transit, "about ",
+	    (uint64_t)((double)size / (double)walked * (double)all), size_max,
+	    &why);
+	return (arena_take(&call->arena, &why));
+}
+
+/* --- Txn.Apply. --- */
+
 void
 on_txn_apply(struct daemon *d, struct call *call, const void *request)
 {
@@ -161,12 +242,21 @@ on_txn_apply(struct daemon *d, struct call *call, const void *request)
 	struct txn_response reply = { 0 };
 	struct txn_request r;
 	struct errors errors;
+	struct slice refusal;
 
 	call_measure(call, METRIC_txn_apply);
 	type_copy(&txn_request_type, q, &call->arena, &r);
 	errors = precheck(c, call, r.ops.items, r.ops.count);
-	if (errors.count == 0)
+	if (errors.count == 0) {
+		refusal = size_refusal(c, call, c->state,
+		    (struct txn_ops){ r.ops.items, r.ops.count },
+		    transit_reply_max(c));
+		if (refusal.size > 0) {
+			call_fail_text(call, refusal);
+			return;
+		}
 		delays_check(c, call, &r, &errors);
+	}
 	if (errors.count > 0) {
 		reply.errors.items = errors.items;
 		reply.errors.count = errors.count;
@@ -181,6 +271,7 @@ on_txn_apply(struct daemon *d, struct call *call, const void *request)
 struct txn_reading {
 	struct scan scan;
 	struct txn_ops ops;
+	size_t size_max; /* of the reply */
 };
 
 static const void *
@@ -190,6 +281,11 @@ reading_read(struct scan *scan, struct state *state, struct arena *arena)
 	struct txn_read_response *reply;
 	struct txn_response found;
 
+	if (scan_is_in_worker(scan))
+		scan->refusal = size_refusal(
+		    scan->owner, scan->call, state, r->ops, r->size_max);
+	if (scan->refusal.size > 0)
+		return (NULL);
 	state_begin(state, state->index);
 	txn_run(state, r->ops, &found);
 	assert(state->change_count == 0);
@@ -232,6 +328,7 @@ on_txn_read(struct daemon *d, struct call *call, const void *request)
 	type_copy(&txn_read_request_type, q, &call->arena, &copy);
 	r->scan = (struct scan){ .owner = c, .call = call, .steps = &steps };
 	r->ops = (struct txn_ops){ copy.ops.items, copy.ops.count };
+	r->size_max = transit_reply_max(c);
 	errors = precheck(c, call, copy.ops.items, copy.ops.count);
 	if (errors.count == 0)
 		writes_refuse(r->ops, &errors);

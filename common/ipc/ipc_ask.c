@@ -1,4 +1,5 @@
 /* The sending half of an edge: our requests and their deadlines. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,6 +12,7 @@ struct ask {
 	ev_timer deadline;
 	enum err failure; /* the error when the deadline passes */
 	answer_fn *done;
+	edge_gate_fn *gate; /* or NULL */
 	void *arg;
 	struct pull *pull; /* owned; of a large answer, or NULL */
 	bool is_kept;	   /* for the replacement of a closing peer */
@@ -145,6 +147,15 @@ edge_ask_bytes(struct edge *e, enum method method, struct slice request,
 }
 
 void
+edge_gate(struct edge *e, uint64_t id, edge_gate_fn *gate)
+{
+	struct ask *ask = idmap_get(&e->asks, id);
+
+	assert(ask != NULL);
+	ask->gate = gate;
+}
+
+void
 edge_cancel(struct edge *e, uint64_t id)
 {
 	struct ask *ask = ask_take(e, id);
@@ -204,7 +215,7 @@ asks_receive_large(struct edge *e, const struct frame *frame)
 	if (ask == NULL)
 		return; /* cancelled, or timed out */
 	if (frame->head.kind == FRAME_OFFER && ask->pull == NULL) {
-		ask->pull = pull_new(e, frame);
+		ask->pull = pull_new(e, frame, ask->gate, ask->arg);
 		is_valid = ask->pull != NULL;
 	} else if (frame->head.kind == FRAME_PART && ask->pull != NULL)
 		is_valid =

@@ -141,7 +141,7 @@ call_offer(struct call *call, struct buf *reply, size_t from)
 	buf_put(out, &size, sizeof(size));
 	call->answer_size = size;
 	frame_end(out, begun, FRAME_OFFER, 0, call->method, call->node.id);
-	offers_add(call->edge, call->node.id, reply, from);
+	offers_add(call, reply, from);
 	call_end(call);
 }
 
@@ -361,6 +361,8 @@ calls_cancel(struct edge *e, const struct frame *frame)
 {
 	struct call *call = idmap_get(&e->calls, frame->head.id);
 
+	if (frame->head.id == 0)
+		e->is_peer_busy = (frame->head.flags & FRAME_BUSY) != 0;
 	if (call != NULL)
 		call_abandon(e, call);
 	offers_drop(e, frame->head.id);

@@ -9,6 +9,7 @@
 #include "ipc_direct.h"
 #include "ipc_frame.h"
 #include "ipc_guard.h"
+#include "ipc_large.h"
 #include "common/base/limits.h"
 
 /* The record of a peer's violations, which are frames or bytes that its edge
@@ -74,9 +75,15 @@ struct edge {
 	unsigned spare_count;
 	/* Large answers (ipc_large.c): ours, and those of the peer. */
 	struct idmap offers;
+	LIST_HEAD(, offer) offer_list;
 	size_t offered_bytes;
+	size_t reserve;	   /* see edge_set_reserve() */
+	size_t lent_bytes; /* see edge_lent_bytes() */
+	bool is_peer_busy;
+	bool is_busy; /* as we have told the peer */
 	TAILQ_HEAD(, pull) pulls;
-	size_t pulled_bytes; /* full size of those that have begun to arrive */
+	/* The full size of those that have begun to arrive: */
+	size_t pulled_bytes, pulled_huge_bytes;
 	unsigned pulled_parts; /* parts requested and not yet received */
 	size_t backlog;	       /* see edge_set_backlog() */
 	unsigned hellos_in_vain;
@@ -165,12 +172,14 @@ void calls_deinit(struct edge *);
 
 /* ipc_large.c: takes ownership of a reply's bytes, and holds them until the
  * peer has pulled them. */
-void offers_add(struct edge *, uint64_t id, struct buf *, size_t from);
+void offers_add(const struct call *, struct buf *, size_t from);
 void offers_send_part(struct edge *, uint64_t id);
 void offers_drop(struct edge *, uint64_t id); /* if there is one */
 void offers_drop_all(struct edge *);
-/* Begin to receive an offered reply. Returns NULL if the offer is malformed. */
-struct pull *pull_new(struct edge *, const struct frame *offer);
+/* Begin to receive an offered reply. Returns NULL if the offer is malformed.
+ * The gate may be NULL. */
+struct pull *pull_new(
+    struct edge *, const struct frame *offer, edge_gate_fn *, void *arg);
 void pull_free(struct edge *, struct pull *);
 /* Adds a received part. After the last part, *whole points to the complete
  * answer, which the pull lends. Before that it is NULL. */

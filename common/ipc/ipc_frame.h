@@ -25,6 +25,8 @@ enum frame_kind {
 	FRAME_NOTICE,
 	FRAME_ANSWER,  /* payload: stamp count (u32), stamps, reply */
 	FRAME_REFUSAL, /* payload: text */
+	/* With the id 0 it cancels nothing, and tells by FRAME_BUSY whether the
+	 * sender still holds a huge answer. Earlier builds ignore that. */
 	FRAME_CANCEL,
 	/* Large answers (ipc_large.c): */
 	FRAME_OFFER, /* payload: stamp count, stamps, reply size (size_t) */
@@ -40,6 +42,7 @@ enum frame_kind {
 
 #define FRAME_MORE	   0x01 /* the next frame carries the rest */
 #define FRAME_WANTS_ANSWER 0x02
+#define FRAME_BUSY	   0x04
 
 struct batch_head {
 	uint32_t magic;

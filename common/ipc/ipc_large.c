@@ -3,37 +3,62 @@
  *
  * The sender offers the answer with its size. Once the receiver has room for
  * it, it pulls the answer part by part. Only a few parts are on their way at a
- * time, so that other frames never wait long, and answers take turns.
+ * time, so that other frames never wait long. An answer takes its whole memory
+ * when it begins, so few begin at once: a huge one, and others beside it.
  *
  * Tests  tests/common/ipc_test.c
  */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/xmalloc.h"
+#include "common/hash/hash.h"
 #include "ipc_edge.h"
+#include "mark.h"
 
 #define PART_BYTES ((size_t)128 * 1024)
 #define PULLS_MAX  4 /* parts that are on their way over one edge */
+/* No answer begins while those of its kind that have begun are this large. */
+#define PULLED_BYTES_MAX ((size_t)2 * 1024 * 1024)
 
 /* --- Sending. --- */
 
 struct offer {
 	struct idmap_node node; /* node.id is that of the call */
+	LIST_ENTRY(offer) entry;
 	struct buf bytes;
-	size_t at; /* of the next part */
+	size_t at;	 /* of the next part */
+	uint64_t reader; /* see reader_of() */
+	struct instant made_at;
 };
 
+/* Returns a number for the agent that has sent a call through raftd, or 0. */
+static uint64_t
+reader_of(const struct call *call)
+{
+	if (call->edge->config.peer != DAEMON_raftd)
+		return (0);
+	return (hash_bytes(0, mark_get(call->body, MARK_AGENT)));
+}
+
 void
-offers_add(struct edge *e, uint64_t id, struct buf *bytes, size_t from)
+offers_add(const struct call *call, struct buf *bytes, size_t from)
 {
 	struct offer *offer = xcalloc(1, sizeof(*offer));
+	struct edge *e = call->edge;
+	uint64_t id = call->node.id;
 
 	offers_drop(e, id); /* a faulty peer may use an id twice */
-	*offer = (struct offer){ .node.id = id, .bytes = *bytes, .at = from };
+	*offer = (struct offer){ .node.id = id,
+		.bytes = *bytes,
+		.at = from,
+		.reader = reader_of(call),
+		.made_at = instant_now() };
 	buf_init(bytes);
 	idmap_put(&e->offers, &offer->node);
+	LIST_INSERT_HEAD(&e->offer_list, offer, entry);
 	e->offered_bytes += offer->bytes.size;
 }
 
@@ -44,6 +69,7 @@ offers_drop(struct edge *e, uint64_t id)
 
 	if (offer == NULL)
 		return;
+	LIST_REMOVE(offer, entry);
 	e->offered_bytes -= offer->bytes.size;
 	buf_deinit(&offer->bytes);
 	free(offer);
@@ -58,6 +84,7 @@ offers_drop_all(struct edge *e)
 	while ((offer = idmap_any(&e->offers)) != NULL)
 		offers_drop(e, offer->node.id);
 	idmap_deinit(&e->offers);
+	e->is_peer_busy = false;
 }
 
 void
@@ -78,14 +105,58 @@ offers_send_part(struct edge *e, uint64_t id)
 	buf_put_slice(&e->out, part);
 	frame_end(&e->out, begun, FRAME_PART, 0, 0, id);
 	offer->at += part.size;
+	if (offer->bytes.size > IPC_HUGE_BYTES)
+		e->lent_bytes = offer->bytes.size;
 	if (offer->at == offer->bytes.size)
 		offers_drop(e, id);
+}
+
+struct offered
+edge_offers(const struct edge *e, const struct call *call, size_t size_max)
+{
+	struct offered sum = { 0 };
+	const struct offer *offer;
+	struct instant now;
+	uint64_t reader;
+
+	if (e->offers.count == 0)
+		return (sum);
+	reader = call != NULL ? reader_of(call) : 0;
+	now = instant_now();
+	LIST_FOREACH(offer, &e->offer_list, entry) {
+		size_t size = offer->bytes.size;
+
+		if (size > size_max)
+			continue;
+		sum.all += size;
+		sum.largest = MAX(sum.largest, size);
+		if (offer->reader == reader)
+			sum.own += size;
+		if (instant_since(now, offer->made_at).ns <
+		    MILLISECONDS(IPC_SLOW_MS).ns)
+			sum.recent += size;
+	}
+	return (sum);
 }
 
 size_t
 edge_offered_bytes(const struct edge *e)
 {
-	return (e->offered_bytes);
+	if (e->offered_bytes >= e->reserve)
+		return (e->offered_bytes);
+	return (edge_offers(e, NULL, SIZE_MAX).recent);
+}
+
+void
+edge_set_reserve(struct edge *e, size_t bytes)
+{
+	e->reserve = bytes;
+}
+
+size_t
+edge_lent_bytes(const struct edge *e)
+{
+	return (e->is_peer_busy ? e->lent_bytes : 0);
 }
 
 /* --- Receiving. --- */
@@ -96,17 +167,29 @@ struct pull {
 	struct arena arena; /* of the stamps */
 	struct answer answer;
 	struct buf bytes;
-	size_t size;	/* of the whole reply */
-	size_t wanted;	/* bytes that were pulled; 0: waits for room */
-	unsigned parts; /* on their way */
+	size_t size;	    /* of the whole reply */
+	size_t wanted;	    /* bytes that were pulled; 0: waits for room */
+	unsigned parts;	    /* on their way */
+	edge_gate_fn *gate; /* or NULL */
+	void *arg;
 };
 
+static size_t *
+pulled_bytes_like(struct edge *e, const struct pull *p)
+{
+	return (p->size > IPC_HUGE_BYTES ? &e->pulled_huge_bytes
+					 : &e->pulled_bytes);
+}
+
 struct pull *
-pull_new(struct edge *e, const struct frame *offer)
+pull_new(
+    struct edge *e, const struct frame *offer, edge_gate_fn *gate, void *arg)
 {
 	struct pull *p = xcalloc(1, sizeof(*p));
 
 	p->id = offer->head.id;
+	p->gate = gate;
+	p->arg = arg;
 	TAILQ_INSERT_TAIL(&e->pulls, p, entry);
 	if (answer_read(offer->payload, &p->arena, &p->answer) == ERR_OK &&
 	    p->answer.body.size == sizeof(p->size))
@@ -125,7 +208,7 @@ pull_free(struct edge *e, struct pull *p)
 	TAILQ_REMOVE(&e->pulls, p, entry);
 	e->pulled_parts -= p->parts;
 	if (p->wanted > 0)
-		e->pulled_bytes -= p->size;
+		*pulled_bytes_like(e, p) -= p->size;
 	arena_deinit(&p->arena);
 	buf_deinit(&p->bytes);
 	free(p);
@@ -142,7 +225,8 @@ pull_add(struct edge *e, struct pull *p, struct slice part,
 		return (ERR_INVALID);
 	p->parts--;
 	e->pulled_parts--;
-	buf_reserve(&p->bytes, left);
+	if (p->bytes.size == 0)
+		buf_set_capacity(&p->bytes, p->size + 1); /* for buf_text() */
 	buf_put_slice(&p->bytes, part);
 	p->answer.body = buf_slice(&p->bytes);
 	p->answer.storage = &p->bytes;
@@ -158,17 +242,20 @@ edge_set_backlog(struct edge *e, size_t bytes)
 
 /* Huge answers have a lower backlog limit, to leave room for smaller ones. */
 static bool
-may_pull(const struct edge *e, const struct pull *p)
+may_pull(struct edge *e, const struct pull *p)
 {
+	size_t backlog_max = p->size > IPC_HUGE_BYTES ? IPC_BACKLOG_HUGE_BYTES
+						      : IPC_BACKLOG_BYTES;
+
 	if (p->wanted > 0)
 		return (p->wanted < p->size);
-	return (e->backlog + e->pulled_bytes < (p->size > IPC_HUGE_BYTES
-						       ? IPC_BACKLOG_HUGE_BYTES
-						       : IPC_BACKLOG_BYTES));
+	return (e->backlog < backlog_max &&
+		*pulled_bytes_like(e, p) < PULLED_BYTES_MAX &&
+		(p->gate == NULL || p->gate(p->arg, p->size)));
 }
 
-void
-pulls_send(struct edge *e)
+static void
+parts_pull(struct edge *e)
 {
 	struct pull *p;
 
@@ -179,7 +266,7 @@ pulls_send(struct edge *e)
 		if (p == NULL)
 			return;
 		if (p->wanted == 0)
-			e->pulled_bytes += p->size;
+			*pulled_bytes_like(e, p) += p->size;
 		p->wanted += PART_BYTES;
 		p->parts++;
 		e->pulled_parts++;
@@ -188,6 +275,27 @@ pulls_send(struct edge *e)
 		TAILQ_REMOVE(&e->pulls, p, entry);
 		TAILQ_INSERT_TAIL(&e->pulls, p, entry);
 	}
+}
+
+/* We are busy from the first part of a huge answer until the backlog has room
+ * for the next one. */
+static void
+busy_tell(struct edge *e)
+{
+	bool is_busy = e->pulled_huge_bytes > 0 ||
+		       (e->is_busy && e->backlog >= IPC_BACKLOG_HUGE_BYTES);
+
+	if (is_busy != e->is_busy && edge_is_up(e) && e->stage != EDGE_LEAVING)
+		frame_end(&e->out, frame_begin(&e->out), FRAME_CANCEL,
+		    is_busy ? FRAME_BUSY : 0, 0, 0);
+	e->is_busy = is_busy;
+}
+
+void
+pulls_send(struct edge *e)
+{
+	parts_pull(e);
+	busy_tell(e);
 }
 
 struct buf

@@ -46,6 +46,7 @@ links_init(struct links *links, struct ev_loop *loop, const char *source)
 	TAILQ_INIT(&links->lobby);
 	SLIST_INIT(&links->dead);
 	links->seed = hash_seed();
+	links->kept_max = LINKS_KEPT_BYTES_MAX;
 }
 
 /* --- Hosts. --- */
@@ -727,7 +728,7 @@ links_keep(struct links *links, size_t *counted, size_t size)
 
 	links->kept_bytes += size - *counted;
 	*counted = size;
-	return (!is_more || links->kept_bytes <= LINKS_KEPT_BYTES_MAX);
+	return (!is_more || links->kept_bytes <= links->kept_max);
 }
 
 size_t

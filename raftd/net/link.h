@@ -30,7 +30,7 @@
 #define LINKS_GREET_TIME   MILLISECONDS(5)
 #define LINKS_IN_BYTES_MAX (512U * 1024 * 1024)
 /* Incomplete calls and waiting replies of all links together; a link that goes
- * beyond is closed. See links_keep(). */
+ * beyond is closed. See links_keep(). A small machine has a lower limit. */
 #define LINKS_KEPT_BYTES_MAX (PEER_REPLY_BYTES_MAX + 256U * 1024 * 1024)
 #define LINK_OUT_LOW	     (256 * 1024)
 
@@ -97,7 +97,7 @@ struct links {
 	uint64_t seed;	    /* of that hash */
 	SLIST_HEAD(dead_links, link) dead;
 	size_t in_bytes;
-	size_t kept_bytes; /* see links_keep() */
+	size_t kept_bytes, kept_max; /* see links_keep() */
 	size_t incoming;
 };
 

@@ -6,9 +6,11 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/base/memory_limit.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "common/tls/tls.h"
@@ -24,6 +26,7 @@ net_open(struct net *net, struct daemon *daemon, struct raftd *raftd)
 
 	net->raftd = raftd;
 	net->daemon = daemon;
+	net->transit = transit_room(config, memory_limit().bytes);
 	net->fd = -1;
 	if (config->is_server && config->server_port > 0)
 		net->fd = listen_tcp(config->bind_address, config->server_port,
@@ -409,6 +412,11 @@ net_start(struct net *net)
 		source = "";
 	limits_read(net);
 	links_init(&net->links, net->daemon->loop, source);
+	/* The largest reply fits beside the reserve. */
+	net->links.kept_max = (size_t)MIN(net->links.kept_max,
+	    net->transit.memory / 2 + net->transit.reserve);
+	TAILQ_INIT(&net->parcels);
+	TAILQ_INIT(&net->intakes.list);
 	TAILQ_INIT(&net->pool);
 	LIST_INIT(&net->callers);
 	TAILQ_INIT(&net->followers);
@@ -471,6 +479,8 @@ net_turn(struct net *net)
 		raft_client_renew(net);
 	net->is_renewing = false;
 	snapshot_server_turn(net);
+	intakes_turn(net);
 	links_turn(&net->links);
+	rpc_server_turn(net);
 	snapshot_server_tidy(net);
 }

@@ -36,7 +36,7 @@ mux_link_fits(const struct mux_link *ml, size_t size)
 {
 	return (size + link_waiting(ml->link) + mux_bytes(&ml->mux) <
 		    MUX_OUT_BYTES_MAX &&
-		size + ml->link->links->kept_bytes < LINKS_KEPT_BYTES_MAX);
+		size + ml->link->links->kept_bytes < ml->link->links->kept_max);
 }
 
 bool

@@ -5,10 +5,12 @@
  *	rpc_server.c       calls of other agents, which our catalogd answers
  *	raft_server.c      Raft requests of other servers
  *	install.c          a snapshot that a leader sends
+ *	parcel.c           bounds the large replies to calls of other agents
  *	snapshot_server.c  snapshots that other agents save or restore here
  *	certify_server.c   a client that asks for a certificate (auto_encrypt)
  *
  *	rpc_client.c       calls of our catalogd to other agents
+ *	intake.c           bounds the large replies to these
  *	certify_client.c   our own request for a certificate
  *	raft_client.c      Raft requests to other servers
  *
@@ -24,7 +26,10 @@
 #include "common/daemon/daemon.h"
 #include "common/daemon/acceptor.h"
 #include "common/daemon/limit_warning.h"
+#include "common/config/transit_room.h"
+#include "intake.h"
 #include "link.h"
+#include "parcel.h"
 #include "raftd/core/raft.h"
 #include "raftd/store/snapshot.h"
 #include "raftd/store/store.h"
@@ -89,6 +94,9 @@ struct net {
 	TAILQ_HEAD(rpc_client_conns, rpc_client_conn) pool;
 	LIST_HEAD(, caller) callers;
 	size_t calls_due; /* open calls of others that may not be repeated */
+	struct transit_room transit;
+	struct parcels parcels; /* large replies that we send */
+	struct intakes intakes; /* and those that we receive */
 	struct instant started_at;
 	struct instant closed_at; /* by net_close(); 0: not yet */
 
@@ -192,6 +200,8 @@ void install_stored(struct net *, const struct store_result *);
 /* --- rpc_server.c --- */
 
 void rpc_server_begin(struct net *, struct link *, bool is_mux, bool is_server);
+/* End of turn: take large replies from callers that do not read them. */
+void rpc_server_turn(struct net *);
 /* This server has become unfit: turn away the open calls that may be repeated.
  * With `is_hopeless`, also fail the others, whose outcome is unknown. New calls
  * are turned away as they come. */

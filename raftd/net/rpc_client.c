@@ -49,7 +49,8 @@ struct client_call {
 	const struct peer_forward *wanted; /* lent by `call` */
 	struct call_frame frame;
 	struct buf in;
-	size_t in_counted; /* see links_keep() */
+	size_t in_counted;     /* see links_keep() */
+	struct intake *intake; /* owned; of a long reply, or NULL */
 	uint64_t seq;
 };
 
@@ -62,6 +63,7 @@ client_call_free(struct client_call *one)
 		one->stream->user_data = NULL;
 	else
 		TAILQ_REMOVE(&one->conn->waiting, one, entry);
+	intake_free(one->conn->net, one->intake);
 	one->conn->open--;
 	one->conn->used_at = instant_now();
 	(void)links_keep(&one->conn->net->links, &one->in_counted, 0);
@@ -96,10 +98,16 @@ stream_finish(struct rpc_client_conn *conn, struct mux_stream *stream)
 		mux_forget(&conn->mux.mux, stream);
 }
 
+/* A window that has grown cannot shrink, and the next reply may fill it at
+ * once. So only windows that fit into the share together are used again. */
 static void
 stream_keep(struct rpc_client_conn *conn, struct mux_stream *stream)
 {
-	if (stream->is_in_closed || conn->idle_count == IDLE_STREAMS_MAX)
+	size_t window_max = conn->net->transit.share / IDLE_STREAMS_MAX;
+
+	mux_take(&conn->mux.mux, stream, 0);
+	if (stream->is_in_closed || conn->idle_count == IDLE_STREAMS_MAX ||
+	    (stream->in_window > MUX_WINDOW && stream->in_window > window_max))
 		stream_finish(conn, stream);
 	else
 		conn->idle[conn->idle_count++] = stream;
@@ -182,28 +190,50 @@ give_up(struct client_call *one, const char *why)
 	mux_reset(&conn->mux.mux, stream);
 }
 
+/* More of a reply will come, if there is room for it. */
+static void
+await_more(struct client_call *one)
+{
+	struct net *net = one->conn->net;
+	size_t size_max = transit_room_reply_max(&net->transit, 0);
+	struct buf why = { 0 };
+
+	if (one->in.size > size_max) {
+		transit_room_refuse(
+		    &net->transit, "more than ", one->in.size, size_max, &why);
+		give_up(one, buf_text(&why));
+		buf_deinit(&why);
+	} else if (one->in.size < INTAKE_FROM_BYTES) {
+		mux_take(&one->conn->mux.mux, one->stream, 0);
+	} else {
+		if (one->intake == NULL)
+			one->intake =
+			    intake_new(net, &one->conn->mux, one->stream);
+		one->intake->size = one->in.size;
+		one->intake->is_owed = true;
+	}
+}
+
 static void
 on_data(struct rpc_client_conn *conn, struct mux_stream *stream)
 {
 	struct client_call *one = stream->user_data;
 	struct call_head head;
 	enum msgpack_end_state state;
-	size_t size = stream->in.size;
 
-	if (one != NULL)
-		buf_put_slice(&one->in, buf_slice(&stream->in));
-	mux_take(&conn->mux.mux, stream, size);
-	if (one == NULL)
-		return; /* no call is open on this stream */
+	if (one == NULL) { /* no call is open on this stream */
+		mux_take(&conn->mux.mux, stream, stream->in.size);
+		return;
+	}
+	buf_put_slice(&one->in, buf_slice(&stream->in));
+	mux_withhold(stream);
 	if (!links_keep(&conn->net->links, &one->in_counted, one->in.size)) {
 		give_up(one, "too many replies at a time");
 		return;
 	}
 	state = call_frame_walk(&one->frame, buf_slice(&one->in));
 	if (state == MSGPACK_MORE) {
-		if (one->in.size > PEER_REPLY_BYTES_MAX)
-			give_up(one, "the limit of one reply is 1024 MiB: ask "
-				     "for a part of it");
+		await_more(one);
 		return;
 	}
 	if (state != MSGPACK_DONE ||

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
+#include "common/ipc/ipc_large.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
 #include "common/metrics/duty.h"
@@ -40,6 +41,7 @@ struct caller {
 	bool is_server;	  /* it could also open a connection for Raft */
 	bool has_stopped; /* it has answered LAST_PING */
 	struct mux_link mux;
+	struct recipient recipient;
 	struct server_call *plain; /* of a connection without streams */
 };
 
@@ -54,7 +56,8 @@ struct server_call {
 	bool is_due;		  /* the open call may not be repeated */
 	uint64_t seq;
 	struct buf method;
-	bool is_ending; /* end it once the last reply is sent */
+	struct parcel *parcel; /* owned; of a large reply, or NULL */
+	bool is_ending;	       /* end it once the last reply is sent */
 };
 
 /* The services of Consul's RPC server, and our Changes, Enroll and Views. The
@@ -90,12 +93,14 @@ ask_end(struct server_call *one)
 	one->caller->net->calls_due -= one->is_due;
 	one->ask = 0;
 	one->is_due = false;
+	parcel_send(one->parcel);
 }
 
 static void
 server_call_free(struct server_call *one)
 {
 	ask_end(one);
+	parcel_free(one->caller->net, one->parcel);
 	(void)links_keep(&one->caller->net->links, &one->in_counted, 0);
 	buf_deinit(&one->in);
 	buf_deinit(&one->method);
@@ -253,6 +258,54 @@ on_answer(void *arg, const struct answer *answer)
 	push(caller);
 }
 
+static bool
+may_fetch(void *arg, size_t size)
+{
+	struct server_call *one = arg;
+	struct caller *caller = one->caller;
+
+	if (one->parcel == NULL)
+		parcel_open(
+		    caller->net, &one->parcel, &caller->recipient, one->stream);
+	return (parcel_admit(caller->net, one->parcel, size));
+}
+
+/* Reset the streams of a caller's large replies, so that it asks again. If it
+ * stalls once more, or does not even read from its socket, close that. */
+static void
+shed(struct caller *caller)
+{
+	const struct parcel *parcel;
+
+	log_warn(
+	    LOG_RPC, "replies are not read", "from=%s", caller->link->remote);
+	if (!caller->is_mux || caller->recipient.was_shed ||
+	    link_waiting(caller->link) >= LINK_OUT_LOW) {
+		caller_end(caller);
+		return;
+	}
+	caller->recipient.was_shed = true;
+	while (
+	    (parcel = parcel_find(caller->net, &caller->recipient)) != NULL) {
+		struct mux_stream *stream = parcel->stream;
+
+		server_call_free(stream->user_data);
+		mux_reset(&caller->mux.mux, stream);
+	}
+	push(caller);
+}
+
+void
+rpc_server_turn(struct net *net)
+{
+	struct recipient *stalled = parcels_turn(net);
+
+	if (stalled == NULL)
+		return;
+	shed(stalled->link->user_data);
+	daemon_turn_again(net->daemon);
+}
+
 /* --- Forwarding to catalogd. --- */
 
 static bool
@@ -360,6 +413,7 @@ ask(struct server_call *one, struct slice body)
 	one->caller->net->calls_due += one->is_due;
 	one->ask = mark_ask(catalogd(one), method, body, MARK_AGENT,
 	    one->caller->link->remote, CALL_DEADLINE, on_answer, one);
+	edge_gate(catalogd(one), one->ask, may_fetch);
 }
 
 /* --- Reading. --- */
@@ -674,7 +728,7 @@ rpc_server_begin(
 	struct caller *caller = xcalloc(1, sizeof(*caller));
 
 	caller->net = net;
-	caller->link = link;
+	caller->link = caller->recipient.link = link;
 	caller->is_mux = is_mux;
 	caller->is_server = is_server;
 	link_give(link, is_mux ? &mux_use : &plain_use, caller);

@@ -35,8 +35,8 @@ mux_init(struct mux *mux, bool is_client)
 	idmap_init(&mux->streams);
 }
 
-static size_t
-waiting(const struct mux_stream *stream)
+size_t
+mux_unsent(const struct mux_stream *stream)
 {
 	return (stream->out.size - stream->out_at);
 }
@@ -151,7 +151,7 @@ void
 mux_write(struct mux *mux, struct mux_stream *stream, struct slice data)
 {
 	assert(!stream->is_out_closed);
-	if (waiting(stream) == 0)
+	if (mux_unsent(stream) == 0)
 		data = put_data(mux, stream, data);
 	buf_put_slice(&stream->out, data);
 	mux->out_waiting += data.size;
@@ -162,7 +162,7 @@ mux_write_buf(struct mux *mux, struct mux_stream *stream, struct buf *data)
 {
 	struct slice rest;
 
-	if (waiting(stream) > 0 || data->size <= stream->out_credit) {
+	if (mux_unsent(stream) > 0 || data->size <= stream->out_credit) {
 		mux_write(mux, stream, buf_slice(data));
 		buf_deinit(data);
 		return;
@@ -188,7 +188,7 @@ mux_finish(struct mux *mux, struct mux_stream *stream)
 	if (stream->is_out_closed)
 		return;
 	stream->is_out_closed = true;
-	if (waiting(stream) == 0)
+	if (mux_unsent(stream) == 0)
 		send_fin(mux, stream);
 }
 
@@ -210,7 +210,7 @@ bool
 mux_is_over(const struct mux_stream *stream)
 {
 	return (stream->is_in_closed && stream->is_out_closed &&
-		waiting(stream) == 0);
+		mux_unsent(stream) == 0);
 }
 
 void
@@ -242,6 +242,12 @@ mux_take(struct mux *mux, struct mux_stream *stream, size_t size)
 	put_head(mux, TYPE_WINDOW, 0, stream->node.id, stream->in_owed);
 	stream->in_credit += stream->in_owed;
 	stream->in_owed = 0;
+}
+
+void
+mux_withhold(struct mux_stream *stream)
+{
+	buf_deinit(&stream->in);
 }
 
 /* --- Receiving. --- */
@@ -294,17 +300,17 @@ give_credit(struct mux *mux, struct mux_stream *stream, uint32_t credit)
 	struct slice rest;
 
 	stream->out_credit += credit;
-	if (waiting(stream) == 0)
+	if (mux_unsent(stream) == 0)
 		return;
 	rest = put_data(
 	    mux, stream, slice_tail(buf_slice(&stream->out), stream->out_at));
 	stream->out_at = stream->out.size - rest.size;
-	if (waiting(stream) == 0) {
+	if (mux_unsent(stream) == 0) {
 		mux->out_waiting -= stream->out.size;
 		buf_deinit(&stream->out);
 		stream->out_at = 0;
 	}
-	if (waiting(stream) == 0 && stream->is_out_closed)
+	if (mux_unsent(stream) == 0 && stream->is_out_closed)
 		send_fin(mux, stream);
 }
 

@@ -97,6 +97,11 @@ void mux_write(struct mux *, struct mux_stream *, struct slice);
 void mux_write_buf(struct mux *, struct mux_stream *, struct buf *);
 /* Remove the first `size` bytes from stream->in. */
 void mux_take(struct mux *, struct mux_stream *, size_t size);
+/* Remove all of stream->in, but let the peer send more only at the next
+ * mux_take(). */
+void mux_withhold(struct mux_stream *);
+/* Returns the bytes of a stream that wait for credit. */
+size_t mux_unsent(const struct mux_stream *);
 /* End our direction (FIN). The stream stays until the peer ends its own. */
 void mux_finish(struct mux *, struct mux_stream *);
 /* End the stream at once (RST), and free it. */

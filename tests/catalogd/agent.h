@@ -11,6 +11,7 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/methods.h"
+#include "catalogd/read/transit.h"
 #include "common/log/log.h"
 #include "tests/lib/tap.h"
 
@@ -154,6 +155,7 @@ agent_init(struct agent *a, call_fn *const *handlers)
 	reconcile_init(&a->c);
 	lock_delays_init(&a->c.lock_delays);
 	unchanged_init(&a->c);
+	transit_open(&a->c);
 	a->d.edges[DAEMON_raftd] = agent_edge(a, DAEMON_raftd, true, none);
 	a->raftd = agent_edge(a, DAEMON_raftd, false, handlers);
 	while (!edge_is_up(a->d.edges[DAEMON_raftd]))

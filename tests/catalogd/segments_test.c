@@ -3,6 +3,7 @@
 #include "agent.h"
 #include "catalogd/acl/trial.h"
 #include "catalogd/core/safeguard.h"
+#include "catalogd/read/ranges.h"
 #include "common/codec/delta.h"
 #include "common/hash/blake2b.h"
 #include "common/model/entry.h"
@@ -421,6 +422,37 @@ check_keys(const struct follower *f, const struct state *state)
 	    index > 0 && q->prefix.size > 0 ? index : index_of_kv(state));
 }
 
+/* Read as a worker does for a plain call, and compare with the last full read.
+ */
+static void
+check_ranges(const struct follower *f, struct state *state, struct slice whole)
+{
+	const struct type *type = method_rows[f->call.method].reply;
+	struct viewing r = f->viewing;
+	size_t budget = SIZE_MAX;
+	const void *reply;
+
+	r.scan.room = r.scan.size_max = IPC_REPLY_BYTES_MAX;
+	reply = ranges_read(&r.scan, state, &state->arena);
+	if (reply != NULL)
+		type_encode(type, reply, &r.scan.encoded);
+	else /* the arena has only the first range */
+		CHECK(r.view.range.count <= WALK_RANGE_MAX);
+	CHECK(slice_equal(buf_slice(&r.scan.encoded), whole));
+	CHECK_EQ(r.view.index, f->viewing.view.index);
+	CHECK_EQ(r.earns_pass, f->viewing.earns_pass);
+	CHECK_EQ(r.has_instances, f->viewing.has_instances);
+	buf_deinit(&r.scan.encoded);
+	/* A blocking read that must wait on ends after one range. */
+	r.scan.room = 0;
+	r.min_index = r.view.index + 1;
+	state->budget = &budget;
+	CHECK(ranges_read(&r.scan, state, &state->arena) == NULL);
+	state->budget = NULL;
+	if (f->call.method == METHOD_KVS_List)
+		CHECK(SIZE_MAX - budget <= 2 * WALK_RANGE_MAX);
+}
+
 /* Compare with a full read, and with segments that have no history. */
 static void
 check_reply(struct follower *f, struct state *state)
@@ -435,6 +467,7 @@ check_reply(struct follower *f, struct state *state)
 	earns_pass = f->viewing.earns_pass;
 	if (f->call.method == METHOD_KVS_ListKeys)
 		check_keys(f, state);
+	check_ranges(f, state, buf_slice(&whole));
 	segments_put(&f->segments, &joined);
 	CHECK(slice_equal(buf_slice(&joined), buf_slice(&whole)));
 	CHECK(slice_equal(buf_slice(&f->copy), buf_slice(&whole)));

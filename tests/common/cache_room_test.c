@@ -1,5 +1,7 @@
 /* How the memory and the configuration decide the sizes of the caches. */
 #include "common/config/cache_room.h"
+#include "common/base/limits.h"
+#include "common/config/transit_room.h"
 #include "tests/lib/tap.h"
 
 #define MIB ((uint64_t)1 << 20)
@@ -38,6 +40,22 @@ test_all_shares_fit_a_quarter(void)
 }
 
 static void
+test_replies_follow_the_memory(void)
+{
+	struct transit_room small = transit_room(&config, 256 * MIB);
+	struct transit_room large = transit_room(&config, 65536 * MIB);
+
+	CHECK_EQ(small.share, 2 * MIB);
+	CHECK_EQ(small.reserve, 32 * MIB);
+	CHECK_EQ(transit_room_reply_max(&small, 0), 100 * MIB);
+	CHECK_EQ(transit_room_reply_max(&small, 120 * MIB), 50 * MIB);
+	CHECK(transit_room_reply_max(&small, 512 * MIB) > IPC_FRAME_BYTES_MAX);
+	CHECK_EQ(large.share, IPC_BACKLOG_HUGE_BYTES);
+	CHECK_EQ(large.reserve, IPC_BACKLOG_BYTES);
+	CHECK_EQ(transit_room_reply_max(&large, 0), IPC_REPLY_BYTES_MAX);
+}
+
+static void
 test_keys(void)
 {
 	config.keys.limits.cache_max_bytes = 16 * MIB;
@@ -56,6 +74,7 @@ main(void)
 {
 	RUN(test_default);
 	RUN(test_all_shares_fit_a_quarter);
+	RUN(test_replies_follow_the_memory);
 	RUN(test_keys);
 	return (tap_done());
 }
