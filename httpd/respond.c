@@ -12,6 +12,8 @@
 #include "common/codec/json.h"
 #include "respond.h"
 
+#define BODY_COPIED_MAX ((size_t)1024 * 1024)
+
 static atomic_size_t blob_bytes; /* workers make blobs too */
 
 void
@@ -272,14 +274,19 @@ make_gzip(struct response *r, struct gzip *gzip)
 }
 
 /* Returns memory that has the body after `before` free bytes: that of the body
- * itself, if little of it would be wasted. */
+ * itself, if little of it would be wasted. A long body is resized for that, as
+ * a copy would double its memory. */
 static void *
 body_take(struct buf *body, size_t before)
 {
 	size_t spare = body->capacity - body->size;
-	uint8_t *memory = body->data;
+	bool fits = spare >= before && spare <= body->size / 64;
+	uint8_t *memory;
 
-	if (spare >= before && spare <= body->size / 64) {
+	if (fits || body->size > BODY_COPIED_MAX) {
+		if (!fits)
+			buf_set_capacity(body, before + body->size);
+		memory = body->data;
 		memmove(memory + before, memory, body->size);
 		buf_init(body);
 		return (memory);

@@ -151,6 +151,19 @@ view_free(struct shared_view *v)
 	free(v);
 }
 
+static void
+lack_note(struct catalogd *c)
+{
+	cache_warning_note(
+	    &c->feed.full, c->daemon->loop, "fed views", c->feed.bytes_max);
+}
+
+static void
+on_lack(struct shared_view *v)
+{
+	lack_note(v->owner);
+}
+
 /* End idle views until the feed can grow by so many bytes. Returns false if it
  * cannot. */
 static bool
@@ -167,8 +180,7 @@ room_make(struct catalogd *c, size_t growth, bool is_for_new)
 		view_free(v);
 	if (feed_size(feed) + growth <= most)
 		return (true);
-	cache_warning_note(
-	    &feed->full, c->daemon->loop, "fed views", feed->bytes_max);
+	lack_note(c);
 	return (false);
 }
 
@@ -347,7 +359,7 @@ on_scanned(struct shared_view *v, struct slice refusal)
 static void
 view_tend(struct shared_view *v)
 {
-	static const struct shared_use use = { on_change, may_grow,
+	static const struct shared_use use = { on_change, may_grow, on_lack,
 		on_scanned };
 	struct subscription *s = view_next_scanner(v);
 	bool was_scheduled = v->is_scheduled;

@@ -7,10 +7,9 @@
 #include "catalogd/core/service.h"
 #include "catalogd/core/withdrawal.h"
 #include "catalogd/methods.h"
+#include "catalogd/read/reply_rows.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/delta.h"
-#include "common/codec/msgpack.h"
-#include "common/codec/type_shape.h"
 #include "common/hash/blake2b.h"
 #include "segments.h"
 
@@ -310,20 +309,6 @@ meta_of(const struct viewing *r, void *reply)
 	return ((void *)((char *)reply + r->row->meta));
 }
 
-/* Returns the field of a reply that has its rows, as a list or a map. */
-static const struct slot *
-rows_field(const struct type *reply)
-{
-	const struct shape *shape = type_shape(reply);
-	size_t i = 0;
-
-	while (i < shape->wire_count &&
-	       kind_rows[shape->wire[i].field->kind].form == FORM_ONE)
-		i++;
-	assert(i < shape->wire_count);
-	return (&shape->wire[i]);
-}
-
 /* Move the rows of a fresh segment from its reply into its bytes. */
 static void
 rows_encode(struct segment *s, void *reply, const struct viewing *r)
@@ -360,6 +345,7 @@ struct reading {
 	 * expanded at once. */
 	struct arena *arena, scratch;
 	struct view first;
+	size_t size; /* of the fresh rows */
 };
 
 /* Read the range of a stale segment into one or more fresh ones. Returns false
@@ -398,8 +384,10 @@ range_read(struct segments *g, size_t origin, struct reading *in)
 			    count > 0 ? 2 * count : 1, sizeof(s));
 		g->fresh.items[g->fresh.count++] = s;
 		range.from = r->view.range.rest;
-	} while (range.from.size > 0);
-	return (true);
+		in->size += s.totals.size;
+		g->is_cut_off = g->size_max > 0 && in->size > g->size_max;
+	} while (range.from.size > 0 && !g->is_cut_off);
+	return (!g->is_cut_off);
 }
 
 /* Read all stale segments, and leave the view of the first in the viewing. */
@@ -413,32 +401,6 @@ stale_read(struct segments *g, struct reading *in)
 	arena_deinit(&in->scratch);
 	in->viewing->view = in->first;
 	return (has_reply);
-}
-
-/* Make head and tail from an encoded reply without rows. If there are none at
- * all, the view has chosen between nil and an empty list. */
-static void
-frame_make(struct version *v, struct slice reply, const struct field *rows,
-    size_t row_count)
-{
-	struct reader in = reader(reply);
-	struct slice none;
-
-	(void)unpack_map(&in);
-	while (
-	    !in.has_failed && !slice_equal(unpack_raw(&in), field_name(rows)))
-		(void)unpack_object(&in);
-	buf_put(&v->frame.own, reply.data, reply.size - in.rest.size);
-	none = unpack_object(&in);
-	assert(!in.has_failed);
-	if (row_count == 0)
-		buf_put_slice(&v->frame.own, none);
-	else if (kind_rows[rows->kind].form == FORM_MAP)
-		pack_map(&v->frame.own, row_count);
-	else
-		pack_array(&v->frame.own, row_count);
-	v->head_size = v->frame.own.size;
-	buf_put_slice(&v->frame.own, in.rest);
 }
 
 /* Encode the frame. Returns the totals of all rows. */
@@ -458,7 +420,8 @@ list_encode(struct segments *g, const struct viewing *r)
 			totals_add(&totals, &g->all.items[i].totals);
 	meta_of(r, reply)->is_filtered = totals.is_filtered;
 	type_encode(type, reply, &scratch);
-	frame_make(&g->next, buf_slice(&scratch), field->field, totals.count);
+	g->next.head_size = frame_make(&g->next.frame.own, buf_slice(&scratch),
+	    field->field, totals.count);
 	buf_deinit(&scratch);
 	return (totals);
 }
@@ -643,6 +606,7 @@ segments_discard(struct segments *g)
 	list_deinit(&g->fresh);
 	content_deinit(&g->next.frame);
 	g->next = (struct version){ 0 };
+	g->is_cut_off = false;
 }
 
 void

@@ -55,7 +55,9 @@ struct segments {
 	struct audience *audience; /* lent; NULL until segments_subscribe() */
 	struct version now;
 	struct segment_list all;
+	size_t size_max; /* of the rows of one scan; 0: no limit */
 	/* During a scan: */
+	bool is_cut_off; /* by that limit */
 	struct version next;
 	struct segment_list fresh; /* replace the stale ones of `all` */
 };
@@ -63,9 +65,9 @@ struct segments {
 /* Note which segments the next read must cover. Call this in the event loop, at
  * the moment that the read will show. */
 void segments_prepare(struct segments *);
-/* Make `next`. Returns false if the viewing has refused, or has run out of
- * budget. The viewing earns a pass, which lets other tokens share the reply,
- * only if each segment that was read does. */
+/* Make `next`. Returns false if the viewing has refused, has run out of
+ * budget, or is cut off. The viewing earns a pass, which lets other tokens
+ * share the reply, only if each segment that was read does. */
 bool segments_read(
     struct segments *, struct viewing *, struct state *, struct arena *);
 /* After a read in the event loop, even one that was cut short: let

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <stddef.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "catalogd/catalogd.h"
 #include "common/codec/delta.h"
@@ -49,10 +50,9 @@ is_too_large(const struct shared_view *v)
 {
 	size_t size = v->reply.next.size;
 
-	return (
-	    size > v->owner->feed.bytes_max ||
-	    size > (v->viewing.view.range.kind != LIST_NONE ? VIEW_BYTES_MAX
-							    : VIEW_ROOM_USUAL));
+	return (v->reply.is_cut_off || size > v->reply.size_max ||
+		(v->viewing.view.range.kind == LIST_NONE &&
+		    size > VIEW_ROOM_USUAL));
 }
 
 /* The reply claims to be a leader's, so that its bytes are the same on all
@@ -164,11 +164,12 @@ static void
 room_check(struct shared_view *v, struct slice *refusal)
 {
 	const struct pool *pool = &v->owner->feed.lists.pool;
-	bool may_grow = v->use->may_grow(v, segments_growth(&v->reply, pool));
 
-	if (is_too_large(v))
+	if (is_too_large(v)) {
 		*refusal = SLICE(VIEW_REFUSED "it is too large");
-	else if (!may_grow)
+		if (v->reply.size_max < VIEW_BYTES_MAX)
+			v->use->on_lack(v);
+	} else if (!v->use->may_grow(v, segments_growth(&v->reply, pool)))
 		*refusal = SLICE(SHARED_NO_ROOM);
 	v->has_no_room = refusal->size > 0;
 }
@@ -199,6 +200,7 @@ shared_scan(struct shared_view *v, const struct shared_use *use,
 	assert(!v->is_split || v->is_open);
 	assert(v->reply.next.size == 0);
 	v->use = use;
+	v->reply.size_max = MIN(v->owner->feed.bytes_max, VIEW_BYTES_MAX);
 	viewing_init(&v->viewing, v->owner, call, request, &steps);
 	scan_start(&v->viewing.scan);
 }

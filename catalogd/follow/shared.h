@@ -95,6 +95,8 @@ struct shared_use {
 	watch_fn *on_change;
 	/* Returns whether the view may grow by so many bytes. */
 	bool (*may_grow)(struct shared_view *, size_t);
+	/* The view is larger than the whole feed. */
+	void (*on_lack)(struct shared_view *);
 	/* The scan has ended: with a refusal, or with a version. */
 	void (*on_scanned)(struct shared_view *, struct slice refusal);
 };
