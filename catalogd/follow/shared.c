@@ -1,10 +1,12 @@
 /* Makes the versions of a view at a server; see shared.h. */
 #include <assert.h>
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "catalogd/catalogd.h"
+#include "common/base/xmalloc.h"
 #include "common/codec/delta.h"
 #include "common/codec/msgpack.h"
 #include "common/metrics/metrics.h"
@@ -23,6 +25,27 @@ static struct shared_view *
 view_of(struct scan *scan)
 {
 	return ((void *)((char *)scan - offsetof(struct shared_view, viewing)));
+}
+
+/* Move the changes of a vector into an array of SHARED_CHANGES_MAX. An arena
+ * for each view would be ten times as large. */
+static void
+changes_move(struct version_vector *t, int64_t *to)
+{
+	assert(t->changes.count <= SHARED_CHANGES_MAX);
+	t->changes.items =
+	    memcpy(to, t->changes.items, t->changes.count * sizeof(*to));
+}
+
+static void
+vector_make(const struct catalogd *c, const uint32_t *buckets, size_t count,
+    struct version_vector *t, int64_t *changes)
+{
+	struct arena arena = { 0 };
+
+	ledger_vector(c, buckets, count, &arena, t);
+	changes_move(t, changes);
+	arena_deinit(&arena);
 }
 
 /* --- Making a version. --- */
@@ -90,9 +113,8 @@ step_mark(struct scan *scan)
 	struct thing things[WATCH_THINGS_MAX];
 
 	segments_subscribe(&v->reply, &v->viewing, &v->owner->feed.lists);
-	arena_reset(&v->next_arena);
-	ledger_vector(v->owner, read->buckets, read->bucket_count,
-	    &v->next_arena, &v->next_vector);
+	vector_make(v->owner, read->buckets, read->bucket_count,
+	    &v->next_vector, v->next_changes);
 	v->has_woken |= v->fired_at != UINT64_MAX;
 	watch_free(v->watch);
 	assert(read->named_count == 0);
@@ -123,6 +145,7 @@ past_add(struct shared_view *v)
 	size_t size = v->reply.next.size, bytes = 0;
 
 	past_cut(v, SHARED_PAST_MAX - 1);
+	v->past = xreallocarray(v->past, v->past_count + 1, sizeof(*v->past));
 	memmove(v->past + 1, v->past, v->past_count++ * sizeof(*v->past));
 	memcpy(v->past[0].digest, v->reply.now.digest, VIEW_DIGEST_BYTES);
 	v->past[0].delta = v->next_delta;
@@ -139,7 +162,6 @@ past_add(struct shared_view *v)
 static void
 next_commit(struct shared_view *v)
 {
-	struct arena former = v->arena;
 	size_t read_count;
 
 	assert(v->next_vector.changes.count > 0);
@@ -154,9 +176,7 @@ next_commit(struct shared_view *v)
 		metrics_add(METRIC_views_read, (double)read_count);
 	v->has_woken = false;
 	v->vector = v->next_vector;
-	v->arena = v->next_arena;
-	v->next_arena = former;
-	arena_deinit(&v->next_arena);
+	changes_move(&v->vector, v->changes);
 }
 
 /* Refuse the next version unless the server has room for it. */
@@ -230,8 +250,7 @@ shared_renew(struct shared_view *v)
 		if (ledger_changed(&c->ledger, buckets[count++]) > t->applied)
 			return;
 	}
-	arena_reset(&v->arena);
-	ledger_vector(c, buckets, count, &v->arena, t);
+	vector_make(c, buckets, count, t, v->changes);
 }
 
 size_t
@@ -322,11 +341,10 @@ size_t
 shared_size(const struct shared_view *v)
 {
 	size_t size = sizeof(*v) + v->name.capacity +
-		      segments_memory(&v->reply) + v->arena.size +
-		      v->watched.size;
+		      segments_memory(&v->reply) + v->watched.size;
 
 	for (size_t i = 0; i < v->past_count; i++)
-		size += v->past[i].delta.capacity;
+		size += sizeof(*v->past) + v->past[i].delta.capacity;
 	return (size);
 }
 
@@ -339,8 +357,7 @@ shared_deinit(struct shared_view *v)
 	past_cut(v, 0);
 	segments_deinit(&v->reply);
 	buf_deinit(&v->name);
-	arena_deinit(&v->arena);
-	arena_deinit(&v->next_arena);
+	free(v->past);
 	arena_deinit(&v->watched);
 	identity_release(v->holder);
 }

@@ -22,7 +22,9 @@
 
 #include "segments.h"
 
-#define SHARED_PAST_MAX 16
+#define SHARED_PAST_MAX	   16
+#define SHARED_CHANGES_MAX (2 * (VIEW_BUCKETS_MAX + 1)) /* with that of ACLs \
+							 */
 /* This refusal lacks VIEW_REFUSED, so that the agent asks again soon. */
 #define SHARED_NO_ROOM \
 	"This server has no room for the view: see limits.cache_max_bytes"
@@ -52,11 +54,11 @@ struct shared_view {
 	 * than that service or folder. */
 	bool is_split;
 	struct segments reply;
-	struct arena arena; /* of the version vector */
 	/* The version vector of the last entry at which the reply is current.
 	 */
 	struct version_vector vector;
-	struct past past[SHARED_PAST_MAX]; /* the newest first */
+	int64_t changes[SHARED_CHANGES_MAX]; /* of that vector */
+	struct past *past;		     /* owned; the newest first */
 	size_t past_count;
 	size_t quiet_count;   /* quiet versions since the last other one */
 	size_t size;	      /* as counted in feed.bytes */
@@ -68,8 +70,8 @@ struct shared_view {
 	struct viewing viewing;
 	const struct shared_use *use; /* lent */
 	struct buf next_delta;
-	struct arena next_arena;
 	struct version_vector next_vector;
+	int64_t next_changes[SHARED_CHANGES_MAX];
 	bool has_woken; /* the watch has fired since the last version */
 
 	/* For feed.c. */

@@ -430,6 +430,14 @@ groups:
           summary: "{{ $labels.instance }} reports: Within the last 10 seconds, a caller has exceeded a limit set with proconsul limit, or the limit of the configuration that is named."
           description: "proconsul status there names the cause. Slow that caller down. Otherwise raise the setting that is named, or change the limit as proconsul-limit(1) describes."
 
+      - alert: ProconsulCacheFull
+        expr: consul_proconsul_condition{kind="cache-full"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: For a minute, a cache has had no room for data that callers keep asking for. They still get their answers, but these are slower and cost the servers more."
+          description: "proconsul status there names the cause. Give the agent more memory, or raise limits.cache_max_bytes and restart it."
+
       - alert: ProconsulDiskFull
         expr: consul_proconsul_condition{kind="disk-full"} > 0
         for: 5m

@@ -6,8 +6,9 @@
 #include "common/log/log.h"
 #include "move.h"
 
-#define LOG_NAME   "agent"
-#define LOOK_EVERY SECONDS(2)
+#define LOG_NAME      "agent"
+#define LOOK_EVERY    SECONDS(2)
+#define EXAMINE_EVERY SECONDS(20)
 
 /* catalogd comes first, because it binds the sockets that the others need. */
 static const enum daemon_id order[DAEMON_COUNT] = { DAEMON_catalogd,
@@ -132,6 +133,19 @@ advance(struct move *m)
 	}
 }
 
+static bool
+may_have_changed(struct move *m, struct instant now)
+{
+	uint64_t stamp =
+	    place_run_stamp(m->place->run.lock) + daemons_settled(m);
+
+	if (stamp == m->stamp && instant_before(now, m->examine_at))
+		return (false);
+	m->stamp = stamp;
+	m->examine_at = instant_add(now, EXAMINE_EVERY);
+	return (true);
+}
+
 struct instant
 move_tend(struct move *m, struct instant now)
 {
@@ -139,7 +153,8 @@ move_tend(struct move *m, struct instant now)
 
 	if (is_one_down || !instant_before(now, m->look_at)) {
 		m->look_at = instant_add(now, LOOK_EVERY);
-		look(m, is_one_down);
+		if (may_have_changed(m, now) || is_one_down || m->is_lost)
+			look(m, is_one_down);
 	}
 	if (m->old_notify >= 0 && !m->is_lost)
 		advance(m);

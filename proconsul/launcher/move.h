@@ -23,6 +23,10 @@ struct move {
 	struct configuration_server *configuration; /* lent */
 	struct children *children;		    /* lent */
 	struct instant look_at;
+	/* The files are examined when their stamp has changed, and at this
+	 * time, since the stamp misses a folder above that was renamed. */
+	struct instant examine_at;
+	uint64_t stamp;
 	bool is_lost;	 /* and not replaced yet, so no daemon can start */
 	bool has_failed; /* to replace it, which is logged once */
 	bool is_in_turn;

@@ -79,6 +79,10 @@ MUST_CHECK enum err place_notify_make(
 /* Returns whether an open run directory still has those folders, and the files
  * of the `ready` daemons (FROM_BIT). Keeps their times recent. */
 bool place_run_keep(int run_dir, unsigned ready);
+/* Returns a number that changes when one of those folders or files is removed
+ * or renamed, or the directory itself. It costs a quarter of place_run_keep().
+ */
+uint64_t place_run_stamp(int run_dir);
 /* Remove the folders and what daemons have left in them, but not the
  * directory itself. */
 void place_run_empty(const char *run_dir);

@@ -212,16 +212,38 @@ catalogd_keep(int run_dir)
 	return (is_whole);
 }
 
+#define X(peer) #peer,
+static const char *const kept_folders[FOLDER_COUNT] = { EDGES(X) "genpage",
+	METRICS_FOLDER, POWERS_FOLDER };
+#undef X
+
+/* Returns the time of a folder's last change, or 0 if the folder is gone. */
+static uint64_t
+folder_time(int run_dir, const char *name)
+{
+	struct stat st;
+
+	if (fstatat(run_dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+		return (0);
+	return ((uint64_t)st.st_ctim.tv_sec * 1000000000 +
+		(uint64_t)st.st_ctim.tv_nsec);
+}
+
+uint64_t
+place_run_stamp(int run_dir)
+{
+	uint64_t stamp = folder_time(run_dir, ".");
+
+	for (size_t i = 0; i < FOLDER_COUNT; i++)
+		stamp += folder_time(run_dir, kept_folders[i]);
+	return (stamp);
+}
+
 bool
 place_run_keep(int run_dir, unsigned ready)
 {
-#define X(peer) #peer,
-	static const char *const folders[FOLDER_COUNT] = { EDGES(X) "genpage",
-		METRICS_FOLDER, POWERS_FOLDER };
-#undef X
-
 	for (size_t i = 0; i < FOLDER_COUNT; i++)
-		if (!place_file_keep(run_dir, folders[i]))
+		if (!place_file_keep(run_dir, kept_folders[i]))
 			return (false);
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
 		if ((ready & FROM_BIT(id)) != 0 && !daemon_keep(run_dir, id))
