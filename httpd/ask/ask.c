@@ -453,6 +453,8 @@ render_done(void *arg)
 	if (q->listing != NULL)
 		listing_end(
 		    &q->asking->listings, q->listing, instant_now(), &waiting);
+	if (q->blob != NULL && q->blob->size > q->asking->room.largest)
+		q->asking->room.largest = q->blob->size;
 	if (rendering_end(q))
 		answer_send(q);
 	while ((job = TAILQ_FIRST(&waiting)) != NULL) {

@@ -4,6 +4,8 @@
 #include "answer.h"
 #include "common/base/memory_limit.h"
 #include "common/config/cache_room.h"
+#include "common/config/transit_room.h"
+#include "common/ipc/ipc_large.h"
 #include "httpd/httpd.h"
 #include "question.h"
 
@@ -19,10 +21,13 @@
 void
 room_init(struct httpd_room *r, const struct config *config)
 {
-	size_t share = cache_room(config, memory_limit().bytes).answers;
+	uint64_t memory = memory_limit().bytes;
+	size_t share = cache_room(config, memory).answers;
 
 	r->agent_cache = MIN(share / AGENT_CACHE_SHARE, AGENT_CACHE_BYTES_MAX);
 	r->bytes_max = share - r->agent_cache;
+	r->reserve = transit_room(config, memory).reserve;
+	r->full_since = INSTANT_NEVER;
 }
 
 /* JSON is about as large as the reply, and mostly much smaller if compressed.
@@ -71,20 +76,38 @@ shrink(struct asking *a)
 	return (true);
 }
 
-/* Replies that wait for a worker do not empty the caches, since they soon
- * become answers. They only keep further ones from being fetched. */
+/* Returns the backlog that lets the edge fetch only the replies for which there
+ * is room. Replies that wait for a worker do not empty the caches, since they
+ * soon become answers. They only keep further ones from being fetched. */
+static size_t
+backlog_of(const struct httpd_room *r, size_t bytes)
+{
+	if (r->rendering > 0 &&
+	    bytes + RENDERING_TIMES * r->rendering > r->bytes_max)
+		return (IPC_BACKLOG_BYTES);
+	if (bytes <= r->bytes_max)
+		return (r->rendering + blobs_backlog());
+	if (r->full_since.ns == INSTANT_NEVER.ns ||
+	    instant_since(instant_now(), r->full_since).ns <
+		MILLISECONDS(IPC_SLOW_MS).ns ||
+	    bytes > r->bytes_max + r->reserve + r->largest)
+		return (IPC_BACKLOG_BYTES);
+	return (bytes > r->bytes_max + r->reserve ? IPC_BACKLOG_HUGE_BYTES
+						  : blobs_backlog());
+}
+
 void
 room_turn(struct asking *a)
 {
 	struct httpd_room *r = &a->room;
-	size_t backlog = r->rendering + blobs_backlog();
 
 	while (held(a) > r->bytes_max && shrink(a))
 		continue;
 	a->httpd->lacks_room = held(a) > r->bytes_max;
-	if (a->httpd->lacks_room ||
-	    (r->rendering > 0 &&
-		held(a) + RENDERING_TIMES * r->rendering > r->bytes_max))
-		backlog = IPC_BACKLOG_BYTES;
-	edge_set_backlog(httpd_catalogd(a->httpd), backlog);
+	if (!a->httpd->lacks_room) {
+		r->full_since = INSTANT_NEVER;
+		r->largest = 0;
+	} else if (r->rendering == 0)
+		r->full_since = instant_min(r->full_since, instant_now());
+	edge_set_backlog(httpd_catalogd(a->httpd), backlog_of(r, held(a)));
 }

@@ -5,11 +5,16 @@
  * Beyond it the caches shrink. If that is not enough, httpd fetches no further
  * large reply, so these wait at catalogd. Small replies never wait.
  *
+ * Slow   if the share stays full, slow readers hold it. They may then also take
+ *	  the reserve of common/config/transit_room.h, so that others get their
+ *	  turns. The largest answer alone keeps only huge replies waiting
+ *
  * Tests  tests/cluster/views_tokens_test.py, cache_full_test.py
  */
 #ifndef HTTPD_ROOM_H
 #define HTTPD_ROOM_H
 
+#include "common/base/clock.h"
 #include "common/config/config.h"
 #include "common/daemon/cache_warning.h"
 
@@ -19,6 +24,9 @@ struct httpd_room {
 	size_t agent_cache; /* its part, which it keeps to by itself */
 	size_t bytes_max;   /* for all else */
 	size_t rendering; /* bytes of the replies that are yet to be rendered */
+	size_t reserve;
+	size_t largest;		   /* answer since the share last had room */
+	struct instant full_since; /* INSTANT_NEVER if it has room */
 	struct cache_warning full;
 };
 
