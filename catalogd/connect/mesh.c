@@ -132,7 +132,7 @@ notify_gateway(struct catalogd *c, const struct config_entry *entry)
 static void
 notify_instance(struct catalogd *c, const struct row *row)
 {
-	struct slice key = service_mesh_key(row), name = SERVICE_OF(row)->name;
+	struct slice key = derived_mesh_key(row), name = SERVICE_OF(row)->name;
 
 	if (key.size > 0)
 		watch_fire(c, thing_of(WATCH_MESH, key), SLICE(""));

@@ -5,7 +5,6 @@
 #include "common/model/entry.h"
 #include "derived.h"
 #include "node.h"
-#include "service.h"
 
 /* --- Checks by status. --- */
 
@@ -174,14 +173,26 @@ service_change(struct state *s, const struct row *old, struct row *new)
 		instance_count(s, SERVICE_OF(old), -1);
 }
 
+struct slice
+derived_mesh_key(const struct row *row)
+{
+	struct slice key;
+
+	if (row == NULL ||
+	    row->key_count <= ORDER_SERVICES_IN_MESH - ORDER_SERVICES)
+		return (SLICE(""));
+	key = row->keys[ORDER_SERVICES_IN_MESH - ORDER_SERVICES];
+	return (slice_head(key, slice_find(key, '\0', 0) + 1));
+}
+
 /* Count an instance under the service to which it leads in the mesh, if any. */
 static void
 mesh_count(struct state *s, const struct row *row, int step)
 {
-	struct slice destination = service_mesh_key(row);
+	struct slice destination = derived_mesh_key(row);
 	struct buf key = { 0 };
 
-	if (destination.size == 0)
+	if (row == NULL || destination.size == 0)
 		return;
 	buf_put_slice(&key, destination);
 	buf_put_slice(&key, SERVICE_OF(row)->name);

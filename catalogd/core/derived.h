@@ -45,6 +45,10 @@ enum order derived_order_of_status(struct slice status);
  * was registered. */
 struct slice derived_name(const struct row *name);
 
+/* Returns KEY() of the service that the mesh reaches through this instance. The
+ * key is empty if the instance is not in the mesh, or if the row is NULL. */
+struct slice derived_mesh_key(const struct row *);
+
 typedef void derived_text_fn(void *arg, struct slice text);
 /* Call a function with each tag of the instances that have the name in this
  * row. The tags are lent by the state, and may come more than once. */

@@ -9,6 +9,7 @@
 #include "check.h"
 #include "common/model/access_logs.h"
 #include "common/model/meta.h"
+#include "derived.h"
 #include "index.h"
 #include "node.h"
 #include "service.h"
@@ -26,18 +27,6 @@ service_name_is_there(
 {
 	return (
 	    state_first(s, ORDER_SERVICES_BY_NAME, KEY(arena, name)) != NULL);
-}
-
-struct slice
-service_mesh_key(const struct row *row)
-{
-	struct slice key;
-
-	if (row == NULL ||
-	    row->key_count <= ORDER_SERVICES_IN_MESH - ORDER_SERVICES)
-		return (SLICE(""));
-	key = state_key_of(ORDER_SERVICES_IN_MESH, row);
-	return (slice_head(key, slice_find(key, '\0', 0) + 1));
 }
 
 /* --- Conversion from and to Consul's structs. --- */
@@ -275,9 +264,9 @@ departure_index(struct state *s, const struct service_row *gone)
 static void
 replace(struct state *s, const struct row *old, struct row *new)
 {
-	struct slice before = service_mesh_key(old);
+	struct slice before = derived_mesh_key(old);
 
-	if (before.size > 0 && !slice_equal(before, service_mesh_key(new)))
+	if (before.size > 0 && !slice_equal(before, derived_mesh_key(new)))
 		s->retargeted = s->index;
 	state_put(s, new);
 	if (old != NULL)

@@ -15,9 +15,6 @@ struct row *service_find(
     const struct state *, struct arena *, struct slice node, struct slice id);
 bool service_name_is_there(
     const struct state *, struct arena *, struct slice name);
-/* Returns KEY() of the service that the mesh reaches through this instance. The
- * key is empty if the instance is not in the mesh, or if the row is NULL. */
-struct slice service_mesh_key(const struct row *);
 
 MUST_CHECK enum err service_set(
     struct state *, struct slice node, const struct node_service *);

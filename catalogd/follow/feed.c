@@ -172,12 +172,18 @@ room_make(struct catalogd *c, size_t growth, bool is_for_new)
 	struct feed *feed = &c->feed;
 	size_t most =
 	    feed->bytes_max - (is_for_new ? feed->bytes_max / GROWTH_SHARE : 0);
-	struct shared_view *v;
+	struct shared_view *v, *next;
 
-	while (growth <= most && feed_size(feed) + growth > most &&
-	       (v = TAILQ_FIRST(&feed->idle)) != NULL && !v->is_scheduled &&
-	       instant_since(instant_now(), v->idle_since).ns > IDLE_FROM.ns)
+	for (v = TAILQ_FIRST(&feed->idle);
+	     v != NULL && growth <= most && feed_size(feed) + growth > most;
+	     v = next) {
+		if (v->is_scheduled ||
+		    instant_since(instant_now(), v->idle_since).ns <=
+			IDLE_FROM.ns)
+			break;
+		next = TAILQ_NEXT(v, among_idle);
 		view_free(v);
+	}
 	if (feed_size(feed) + growth <= most)
 		return (true);
 	lack_note(c);
@@ -791,21 +797,14 @@ answer(struct subscription *s)
 	call_answer_buf(s->call, &reply, 0);
 }
 
-bool
-feed_has_room(
-    const struct catalogd *c, const struct edge *edge, size_t promised)
-{
-	return (edge_offered_bytes(edge) + edge_queue_size(edge) + promised <=
-		c->feed.unsent_max);
-}
-
 static struct subscription *
 large_next(const struct subscriptions *list)
 {
 	struct subscription *s = TAILQ_FIRST(list);
 
-	return (
-	    s != NULL && feed_has_room(s->owner, s->call->edge, 0) ? s : NULL);
+	return (s != NULL && feed_has_room(&s->owner->feed, s->call->edge, 0)
+		    ? s
+		    : NULL);
 }
 
 /* Returns the next call to answer, or NULL. */

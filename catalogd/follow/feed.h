@@ -85,8 +85,13 @@ void feed_borrow(
 
 /* Returns whether an edge can take another large answer from a view, although
  * so many bytes are promised to others. */
-bool feed_has_room(
-    const struct catalogd *, const struct edge *, size_t promised);
+static inline bool
+feed_has_room(const struct feed *feed, const struct edge *edge, size_t promised)
+{
+	return (edge_offered_bytes(edge) + edge_queue_size(edge) + promised <=
+		feed->unsent_max);
+}
+
 /* A token has changed: authorize its calls again. See judge_token_thing(). */
 void feed_review(struct catalogd *, struct thing token);
 /* End of turn: begin the scans that wait, and answer the calls that are ready.

@@ -88,7 +88,7 @@ on_postponed_cancel(struct call *call)
 static bool
 has_room(const struct follower *f, const struct call *call)
 {
-	return (feed_has_room(f->owner, call->edge, f->reserved));
+	return (feed_has_room(&f->owner->feed, call->edge, f->reserved));
 }
 
 /* Let a large answer wait while httpd has others to fetch, since each is a copy

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/core/service.h"
+#include "catalogd/core/derived.h"
 #include "catalogd/core/withdrawal.h"
 #include "catalogd/methods.h"
 #include "catalogd/read/reply_rows.h"
@@ -163,7 +163,7 @@ own_invalidate(const struct tree *by_prefix, const struct list_row *list,
     const struct row *row)
 {
 	if (list->order != ORDER_SERVICES_IN_MESH ||
-	    service_mesh_key(row).size > 0)
+	    derived_mesh_key(row).size > 0)
 		key_invalidate(by_prefix, state_key_of(list->order, row));
 }
 

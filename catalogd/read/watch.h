@@ -36,7 +36,7 @@ enum watch_kind {
 	WATCH_CHECK_STATE,	   /* by status, and "any" */
 	WATCH_SESSION,		   /* by id */
 	WATCH_NODE_SESSIONS,	   /* by node */
-	WATCH_MESH,		   /* by service_mesh_key() */
+	WATCH_MESH,		   /* by derived_mesh_key() */
 	WATCH_INGRESS,	   /* ingress gateways, by the KEY() of a service */
 	WATCH_WILDCARDS,   /* the services that a gateway's "*" covers */
 	WATCH_RIGHTS,	   /* of all tokens; a second watch of a request */

@@ -84,6 +84,12 @@ listing_free(struct listings *ls, struct listing *l)
 	free(l);
 }
 
+static bool
+is_being_read(const struct listing *l)
+{
+	return (l->family->running != NULL && l->family->running->base == l);
+}
+
 /* Returns the least recently used listing that no worker reads, or NULL. */
 static struct listing *
 oldest_of(const struct listings *ls)
@@ -91,7 +97,7 @@ oldest_of(const struct listings *ls)
 	struct listing *l;
 
 	TAILQ_FOREACH(l, &ls->all, among_all)
-		if (l->family->running == NULL || l->family->running->base != l)
+		if (!is_being_read(l))
 			break;
 	return (l);
 }
@@ -119,11 +125,14 @@ void
 listings_expire(struct listings *ls, struct instant now)
 {
 	struct listing_reader *r, *next;
-	struct listing *l;
+	struct listing *l, *later;
 
-	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): was unlinked */
-	while ((l = oldest_of(ls)) != NULL && is_idle(l->used, now))
-		listing_free(ls, l);
+	for (l = TAILQ_FIRST(&ls->all); l != NULL && is_idle(l->used, now);
+	     l = later) {
+		later = TAILQ_NEXT(l, among_all);
+		if (!is_being_read(l))
+			listing_free(ls, l);
+	}
 	for (r = TAILQ_FIRST(&ls->all_readers);
 	     r != NULL && is_idle(r->used, now); r = next) {
 		next = TAILQ_NEXT(r, among_all);
@@ -259,6 +268,7 @@ reply_of(const struct listing_job *job, struct buf *storage)
 
 	if (job->patch.base.size == 0)
 		return (job->patch.content);
+	assert(job->base != NULL);
 	printout_put_reply(job->base->printout, job->is_same ? storage : &old);
 	if (!job->is_same && delta_apply(buf_slice(&old), job->patch.content,
 				 VIEW_BYTES_MAX, storage) != ERR_OK)

@@ -123,6 +123,7 @@ parcels_turn(struct net *net)
 			parcel_free(net, p);
 	}
 	TAILQ_FOREACH(p, &net->parcels, entry)
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): was unlinked */
 		if (p->is_sending && is_stalled(p->to, is_crowded, now))
 			return (p->to);
 	return (NULL);

@@ -7,6 +7,7 @@ import os
 import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import large
 from agents import Cluster, wait_for
@@ -109,13 +110,14 @@ def many_at_once(agent):
 
 
 def unread_answers(agent):
-    """Six answers of 29 MB are more than httpd holds, so the last one waits for room."""
+    """Six answers of 29 MB are more than httpd's share, so it closes those that nobody reads."""
     connections = [http.client.HTTPConnection(agent.address, 8500, timeout=60) for _ in range(6)]
     answers = []
     for connection in connections:
         connection.request("GET", ALL_KEYS)
         answers.append(connection.getresponse())
     assert len(json.loads(answers[-1].read())) == KEYS
+    wait_for("a closed connection", lambda: "closing stalled" in Path(agent.log).read_text())
     try:
         for answer in answers[:-1]:
             answer.read()
