@@ -36,7 +36,10 @@ static void
 move_begin(struct healthd *h, struct slice id)
 {
 	struct local *l = &h->local;
+	struct row *held = table_find(&l->deferred_services, id);
 
+	if (held != NULL) /* it may end before this move does */
+		deferral_end(l, (struct deferral *)held);
 	buf_reset(&h->shared.move.id);
 	buf_put_slice(&h->shared.move.id, id);
 	deferral_begin(l, &l->deferred_services, id,

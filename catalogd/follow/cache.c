@@ -35,15 +35,21 @@ tell(struct cache_entry *e, enum view_event event)
 
 /* --- Limits. --- */
 
-static void
-lru_measure(const struct follower *w)
+static size_t
+lru_size(const struct follower *w)
 {
 	size_t bytes = 0;
 
 	for (enum lru_class i = 0; i < LRU_COUNT; i++)
 		bytes += w->lru[i].bytes;
+	return (bytes);
+}
+
+static void
+lru_measure(const struct follower *w)
+{
 	metrics_add(METRIC_views_kept, (double)w->core.view_count);
-	metrics_add(METRIC_views_kept_bytes, (double)bytes);
+	metrics_add(METRIC_views_kept_bytes, (double)lru_size(w));
 }
 
 static void
@@ -377,6 +383,7 @@ content_apply(
     struct cache_entry *e, const struct version_vector *t, struct slice content)
 {
 	struct mirror_user *heir = mirror_heir(&e->copy);
+	bool was_shared = mirror_is_shared(&e->copy);
 	struct reader in = reader(content);
 	bool is_applied;
 
@@ -389,6 +396,13 @@ content_apply(
 	is_applied =
 	    mirror_update(&e->copy, &e->owner->mirrors, content, t->digest);
 	heir_count(heir);
+	/* The other users of the old version are about to follow, and the last
+	 * of them frees it. Until then both versions may exceed the limit. */
+	if (is_applied && was_shared &&
+	    lru_size(e->owner) + mirror_size(&e->copy) <=
+		2 * e->owner->bytes_max &&
+	    mirror_size(&e->copy) <= e->owner->bytes_max)
+		e->owner->grown = NULL;
 	return (is_applied);
 }
 

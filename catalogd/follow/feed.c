@@ -353,6 +353,11 @@ on_scanned(struct shared_view *v, struct slice refusal)
 		list_each(&v->waiting, v->is_split ? reenter : place);
 	if (refusal.size == 0)
 		list_each(&v->pending, v->is_split ? reenter : place);
+	/* The other borrowers need no scan of their own to learn this. */
+	if (refusal.size > 0 && v->has_no_room) {
+		v->kept_until = now;
+		list_each(&v->pending, reenter);
+	}
 	if (refusal.size > 0)
 		refuse(s, refusal);
 	else
@@ -797,14 +802,21 @@ answer(struct subscription *s)
 	call_answer_buf(s->call, &reply, 0);
 }
 
+/* Only huge answers are overtaken while they wait. */
 static struct subscription *
 large_next(const struct subscriptions *list)
 {
-	struct subscription *s = TAILQ_FIRST(list);
+	struct subscription *s;
 
-	return (s != NULL && feed_has_room(&s->owner->feed, s->call->edge, 0)
-		    ? s
-		    : NULL);
+	TAILQ_FOREACH(s, list, entry) {
+		size_t size = shared_content_size(s->view, s->options.digest);
+
+		if (feed_has_room(&s->owner->feed, s->call->edge, size, 0))
+			return (s);
+		if (size <= IPC_HUGE_BYTES)
+			break;
+	}
+	return (NULL);
 }
 
 /* Returns the next call to answer, or NULL. */

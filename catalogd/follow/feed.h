@@ -31,7 +31,10 @@
 #ifndef CATALOGD_FEED_H
 #define CATALOGD_FEED_H
 
+#include <sys/param.h>
+
 #include "common/daemon/cache_warning.h"
+#include "common/ipc/ipc_large.h"
 #include "shared.h"
 
 /* A larger answer from a view waits for feed_has_room(). */
@@ -84,12 +87,18 @@ void feed_borrow(
     struct catalogd *, struct call *, const void *request, struct borrowing);
 
 /* Returns whether an edge can take another large answer from a view, although
- * so many bytes are promised to others. */
+ * so many bytes are promised to others. A huge answer may wait long for its
+ * reader, so it holds up only others of its kind. */
 static inline bool
-feed_has_room(const struct feed *feed, const struct edge *edge, size_t promised)
+feed_has_room(const struct feed *feed, const struct edge *edge, size_t size,
+    size_t promised)
 {
-	return (edge_offered_bytes(edge) + edge_queue_size(edge) + promised <=
-		feed->unsent_max);
+	size_t offered = edge_offered_bytes(edge);
+
+	if (offered > feed->unsent_max && size <= IPC_HUGE_BYTES)
+		offered =
+		    MIN(offered, edge_offers(edge, NULL, IPC_HUGE_BYTES).all);
+	return (offered + edge_queue_size(edge) + promised <= feed->unsent_max);
 }
 
 /* A token has changed: authorize its calls again. See judge_token_thing(). */

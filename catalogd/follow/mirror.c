@@ -76,6 +76,13 @@ join(struct mirror_user *u, struct idmap *all, struct mirror *r)
 	u->mirror = r;
 }
 
+bool
+mirror_is_shared(const struct mirror_user *u)
+{
+	return (u->mirror != NULL &&
+		LIST_NEXT(LIST_FIRST(&u->mirror->users), entry) != NULL);
+}
+
 /* Give the user a mirror that no other has or can find, so that it may be
  * changed. It has the user's reply only if `needs_reply` is set. */
 static struct mirror *
@@ -83,8 +90,7 @@ own(struct mirror_user *u, struct idmap *all, bool needs_reply)
 {
 	struct mirror *old = u->mirror, *r;
 
-	if (old != NULL && LIST_FIRST(&old->users) == u &&
-	    LIST_NEXT(u, entry) == NULL) {
+	if (old != NULL && !mirror_is_shared(u)) {
 		unlist(old, all);
 		return (old);
 	}

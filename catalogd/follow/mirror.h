@@ -40,6 +40,8 @@ void mirror_answer(const struct mirror_user *, struct call *);
 
 /* Returns the memory of the mirror for its first user, and 0 for the others. */
 size_t mirror_size(const struct mirror_user *);
+/* Returns whether other views have the same mirror. */
+bool mirror_is_shared(const struct mirror_user *);
 /* Returns the user that becomes the first if this one leaves, or NULL. */
 struct mirror_user *mirror_heir(const struct mirror_user *);
 

@@ -86,9 +86,9 @@ on_postponed_cancel(struct call *call)
 }
 
 static bool
-has_room(const struct follower *f, const struct call *call)
+has_room(const struct follower *f, const struct call *call, size_t size)
 {
-	return (feed_has_room(&f->owner->feed, call->edge, f->reserved));
+	return (feed_has_room(&f->owner->feed, call->edge, size, f->reserved));
 }
 
 /* Let a large answer wait while httpd has others to fetch, since each is a copy
@@ -101,7 +101,7 @@ postpone(struct waiting_call *w, size_t size)
 
 	if (size <= FEED_LARGE_BYTES || w->has_turn ||
 	    edge_peer(w->call->edge) != DAEMON_httpd ||
-	    (TAILQ_EMPTY(&f->postponed) && has_room(f, w->call)))
+	    (TAILQ_EMPTY(&f->postponed) && has_room(f, w->call, size)))
 		return (false);
 	w->size = size;
 	w->call->on_cancel = on_postponed_cancel;
@@ -332,13 +332,27 @@ wait_begin(struct catalogd *c, struct call *call, const void *request,
 	return (true);
 }
 
+/* Only huge answers are overtaken while they wait. */
+static struct waiting_call *
+postponed_next(const struct follower *f)
+{
+	struct waiting_call *w;
+
+	TAILQ_FOREACH(w, &f->postponed, among_postponed) {
+		if (has_room(f, w->call, w->size))
+			return (w);
+		if (w->size <= IPC_HUGE_BYTES)
+			break;
+	}
+	return (NULL);
+}
+
 void
 reads_turn(struct follower *f)
 {
 	struct waiting_call *w;
 
-	while (
-	    (w = TAILQ_FIRST(&f->postponed)) != NULL && has_room(f, w->call)) {
+	while ((w = postponed_next(f)) != NULL) {
 		TAILQ_REMOVE(&f->postponed, w, among_postponed);
 		w->call->on_cancel = NULL;
 		w->read.wait_index = 0;

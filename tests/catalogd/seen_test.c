@@ -188,6 +188,39 @@ buckets_are_those_of_the_wire(void)
 		CHECK_EQ(genpage_bucket(kind, SLICE("web")), expected[kind]);
 }
 
+/* Returns how many bearers the effects of the last event would free. */
+static unsigned
+bearers_freed(void)
+{
+	struct follow_effect effect;
+	unsigned count = 0;
+
+	while (effects_take(&w.core, &effect))
+		count += effect.kind == FOLLOW_BEARER_FREE;
+	return (count);
+}
+
+/* An outage that is noticed as a view begins ends the token's other views. */
+static void
+test_a_new_view_keeps_its_bearer(void)
+{
+	const struct server_list servers = { 1, { .has_views = true } };
+	struct bearer bearer = { 0 };
+	struct cached_view first = { .bearer = &bearer }, second = first;
+	struct instant now = instant_now();
+
+	begin();
+	cached_view_begin(&w.core, &first, servers, now);
+	CHECK_EQ(bearers_freed(), 0);
+	upstream_step(
+	    &w.core, (struct upstream_input){ UPSTREAM_FAILED, servers }, now);
+	CHECK_EQ(bearers_freed(), 0);
+	cached_view_begin(
+	    &w.core, &second, servers, instant_add(now, SECONDS(2)));
+	CHECK_EQ(w.core.view_count, 1);
+	CHECK_EQ(bearers_freed(), 0);
+}
+
 int
 main(void)
 {
@@ -200,5 +233,6 @@ main(void)
 	RUN(only_frequent_checks_take_the_shortcut);
 	RUN(buckets_are_those_of_the_wire);
 	genpage_close(c.page);
+	RUN(test_a_new_view_keeps_its_bearer);
 	return (tap_done());
 }

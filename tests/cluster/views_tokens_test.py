@@ -77,6 +77,21 @@ def one_copy(stage, client):
         same(get(agent, FOLDER + "&stale", whole[1]["SecretID"]).status, 200)
 
 
+def barely_fits(stage, _):
+    """tokens keep their views through changes if their list fits the memory only once"""
+    leader, client = stage.leader(), stage.client("tight", views={"max_bytes": SIZE * 8 // 5})
+    transact(leader, [key_set(f"config/{n:03}", bytes(1000)) for n in range(KEYS)])
+    secrets = [token["SecretID"] for token in tokens_of(stage, "tight", READ)[:4]]
+    for turn in range(3):
+        waiting = [block(stage.pool, client, FOLDER + "&stale", secret) for secret in secrets]
+        before = metric(client, "views_deltas_total")
+        put(leader, "config/007", f"tight{turn}")
+        wanted = get(leader, FOLDER).body
+        assert all(one.result().body == wanted for one in waiting)
+        assert metric(client, "views_deltas_total") >= before + 4, "a view was refused"
+    client.stop()
+
+
 def instance(number, name, **fields):
     service = {"ID": f"{name}{number}", "Service": name, "Port": 1, **fields}
     return {"Service": {"Verb": "set", "Node": f"n{number // 20}", "Service": service}}
@@ -139,7 +154,8 @@ def main():
     network.private()
     with Tap() as tap, Federation(network.Loopback()) as f:
         stage = views.Stage(f)
-        views.run(tap, f, (one_copy, at_servers, in_the_mesh), stage, stage.client("c1"))
+        cases = (one_copy, barely_fits, at_servers, in_the_mesh)
+        views.run(tap, f, cases, stage, stage.client("c1"))
 
 
 if __name__ == "__main__":

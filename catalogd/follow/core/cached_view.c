@@ -471,15 +471,16 @@ cached_view_begin(struct follow *f, struct cached_view *v,
     struct server_list servers, struct instant now)
 {
 	assert(servers.first.has_views);
-	upstream_step(
-	    f, (struct upstream_input){ UPSTREAM_NEEDED, servers }, now);
 	v->state = VIEW_LOADING;
 	v->expires = v->unread_since = INSTANT_NEVER;
 	v->idles = instant_add(now, f->options.idle_time);
 	TAILQ_INIT(&v->reads);
+	/* The next step may end the bearer's other views, and it with them. */
+	bearer_join(v->bearer, v);
+	upstream_step(
+	    f, (struct upstream_input){ UPSTREAM_NEEDED, servers }, now);
 	LIST_INSERT_HEAD(&f->views, v, entry);
 	f->view_count++;
-	bearer_join(v->bearer, v);
 	timer_set(f, v);
 	call_make(f, v);
 	invariants_check(f, v);
