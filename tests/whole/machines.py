@@ -66,8 +66,8 @@ def insist(what, attempt):
 class Connection(http.client.HTTPConnection):
     secret = ""
 
-    def request(self, method, path, body):
-        super().request(method, path, body, {"X-Consul-Token": self.secret})
+    def request(self, method, path, body, headers):
+        super().request(method, path, body, {**headers, "X-Consul-Token": self.secret})
 
 
 class Link(Http):
