@@ -5,6 +5,7 @@
  * keeps its view only if it is asked for a second time.
  */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "catalogd/catalogd.h"
 #include "common/base/memory_limit.h"
@@ -22,6 +23,7 @@
 #define EMPTY_SHARE	 32	      /* empty views get one in so many bytes */
 #define MISSED_SLOTS	 4096U
 #define VICTIM_TRIES	 64U
+#define OVERDRAFT_LASTS	 SECONDS(2)
 
 static void
 tell(struct cache_entry *e, enum view_event event)
@@ -126,6 +128,9 @@ lru_overfull(const struct follower *w, enum lru_class grown)
 		if (w->lru[i].bytes > w->lru[largest].bytes)
 			largest = i;
 	}
+	if (bytes > w->bytes_max &&
+	    instant_before(instant_now(), w->overdraft_until))
+		bytes -= MIN(bytes, w->overdraft);
 	if (bytes <= w->bytes_max && w->core.view_count <= VIEWS_MAX)
 		return (LRU_COUNT);
 	return (grown == LRU_EMPTY ? grown : largest);
@@ -396,13 +401,12 @@ content_apply(
 	is_applied =
 	    mirror_update(&e->copy, &e->owner->mirrors, content, t->digest);
 	heir_count(heir);
-	/* The other users of the old version are about to follow, and the last
-	 * of them frees it. Until then both versions may exceed the limit. */
-	if (is_applied && was_shared &&
-	    lru_size(e->owner) + mirror_size(&e->copy) <=
-		2 * e->owner->bytes_max &&
-	    mirror_size(&e->copy) <= e->owner->bytes_max)
-		e->owner->grown = NULL;
+	if (is_applied && was_shared && !mirror_is_shared(&e->copy)) {
+		e->owner->overdraft =
+		    MIN(mirror_size(&e->copy), e->owner->bytes_max);
+		e->owner->overdraft_until =
+		    instant_add(instant_now(), OVERDRAFT_LASTS);
+	}
 	return (is_applied);
 }
 

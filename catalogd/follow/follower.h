@@ -61,6 +61,11 @@ struct follower {
 	struct tree entries, bearers;
 	struct lru lru[LRU_COUNT];
 	size_t bytes_max;
+	/* A change has copied a shared mirror of this size. Its other users are
+	 * about to follow, so both versions may exceed the limit for a while.
+	 */
+	size_t overdraft;
+	struct instant overdraft_until;
 	struct cache_warning full;
 	struct idmap mirrors; /* by their digests */
 	/* Calls whose large answers wait until httpd has fetched others, and
