@@ -6,8 +6,9 @@
  * One log entry moves an instance's rows from one node to the other, so the
  * catalog always has it exactly once. Its files are saved before that entry, or
  * deleted after it. A crash can therefore leave a copy in the files, but it
- * loses nothing. The first passes after a start resolve such copies, and no
- * instance that could move is pushed before. During the move the instance's
+ * loses nothing. The next passes resolve such copies. So that none is listed
+ * twice meanwhile, pushes wait for up to MOVE_DEADLINE from when catalogd first
+ * says that services are shared. During the move the instance's
  * pushes and the API's changes to it wait.
  */
 #include "common/config/own_host.h"
@@ -326,6 +327,18 @@ own_copy_add(
 	return (ERR_OK);
 }
 
+/* Returns whether this agent must make a copy of an instance that it takes
+ * back. A copy that a crash has left before its move lacks the statuses of the
+ * checks, so it is made again. */
+static bool
+needs_copy(const struct healthd *h, struct slice id)
+{
+	const struct local_service *own = local_service_find(&h->local, id);
+
+	return (own == NULL || (h->shared.move.holds_pushes &&
+				   !own->is_in_catalog && could_move(h, own)));
+}
+
 static void
 take_back(struct healthd *h, const struct shared_instance *from)
 {
@@ -335,7 +348,7 @@ take_back(struct healthd *h, const struct shared_instance *from)
 	struct buf why = { 0 };
 
 	move_begin(h, from->id);
-	m->has_arrived = local_service_find(&h->local, from->id) == NULL;
+	m->has_arrived = needs_copy(h, from->id);
 	if (conflicts_check(&h->local, from, &why) == ERR_OK &&
 	    (!m->has_arrived || own_copy_add(h, from, &why) == ERR_OK)) {
 		ask(h, METHOD_Shared_Release, &request, on_released);
