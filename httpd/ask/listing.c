@@ -177,15 +177,14 @@ listing_with(const struct family *f, struct slice digest)
 	return (l);
 }
 
-/* Returns NULL if the name is empty, or if another has its hash. */
+/* Returns NULL if another family has the hash of this name. */
 static struct family *
 family_get(struct listings *ls, struct slice name)
 {
 	uint64_t hash = hash_bytes(ls->seed, name);
 	struct family *f = idmap_get(&ls->families, hash);
 
-	if (name.size == 0 ||
-	    (f != NULL && !slice_equal(buf_slice(&f->name), name)))
+	if (f != NULL && !slice_equal(buf_slice(&f->name), name))
 		return (NULL);
 	if (f == NULL) {
 		f = xcalloc(1, sizeof(*f));

@@ -64,7 +64,7 @@ struct slice listings_digest(const struct listings *, uint64_t reader);
 struct instant listings_evict(struct listings *);
 void listings_expire(struct listings *, struct instant now);
 
-/* Start a job. With an empty name it has no family, and leaves no listing. */
+/* Start a job in the family with this name. */
 enum listing_start listing_begin(
     struct listings *, struct listing_job *, struct slice family);
 /* Returns the size of the reply, or of its base if it is a delta. */

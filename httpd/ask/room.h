@@ -24,8 +24,9 @@ struct httpd_room {
 	size_t agent_cache; /* its part, which it keeps to by itself */
 	size_t bytes_max;   /* for all else */
 	size_t rendering; /* bytes of the replies that are yet to be rendered */
-	size_t reserve;
-	size_t largest;		   /* answer since the share last had room */
+	size_t reserve;	  /* for slow readers, beyond bytes_max */
+	/* The size of the largest answer since the share last had room. */
+	size_t largest;
 	struct instant full_since; /* INSTANT_NEVER if it has room */
 	struct cache_warning full;
 };
