@@ -1,7 +1,7 @@
 /*
  * `help`: prints a manual page or a guide. mandoc has rendered the pages during
  * the build (conf/help-texts), so the machine needs no tools for it. Guides are
- * printed as the Markdown that they are.
+ * printed as the Markdown that they are, with links that `help` can follow.
  *
  * Tests  tests/cluster/help_test.py
  */
@@ -18,6 +18,7 @@
 #include "proconsul/why/core/facts.h"
 
 #define LIST_PATH      "/Topics"
+#define GUIDES_FOLDER  "docs/"
 #define DEFAULT_PAGER  "command -v less >/dev/null || exit 127; exec less"
 #define EXIT_NOT_FOUND 127 /* of a shell */
 
@@ -45,8 +46,17 @@ words_join(struct run *run)
 	return (slice_of_text(run_keep(run, &words)));
 }
 
+/* Returns "docs/" for "docs/kv.md", and "" for a path without a slash. */
+static struct slice
+folder_of(struct slice path)
+{
+	size_t slash = slice_find_last(path, '/');
+
+	return (slice_head(path, slash == SIZE_MAX ? 0 : slash + 1));
+}
+
 /* Returns a page's name in the form of the bundle: "limit" for
- * "proconsul-limit(1)". */
+ * "proconsul-limit(1)" and for "../man/proconsul-limit.1". */
 static struct slice
 topic_of(struct slice words)
 {
@@ -54,6 +64,11 @@ topic_of(struct slice words)
 		"consul-", "consul." };
 	struct slice topic = slice_take_field(&words, '(');
 
+	if (topic.size > 2 && topic.data[topic.size - 2] == '.' &&
+	    isdigit(topic.data[topic.size - 1])) {
+		topic.size -= strlen(".1");
+		topic = slice_tail(topic, folder_of(topic).size);
+	}
 	for (size_t i = 0; i < COUNT_OF(prefixes); i++)
 		if (slice_starts_with(topic, slice_of_text(prefixes[i])))
 			return (slice_tail(topic, strlen(prefixes[i])));
@@ -74,17 +89,25 @@ page_find(struct run *run, const struct bundle *texts, struct slice topic)
 
 /* --- Finding a guide. --- */
 
-/* Returns the path of a guide as the source has it, without ".md". Returns ""
- * for any other entry. */
+static struct slice
+without_suffix(struct slice path)
+{
+	if (slice_ends_with(path, SLICE(".md")))
+		path.size -= strlen(".md");
+	return (path);
+}
+
+/* Returns the path of a guide, an example or another text beside them, such as
+ * "docs/kv.md". Returns "" for any other entry. */
 static struct slice
 guide_path(const struct bundle_entry *e)
 {
 	struct slice path = slice_of_text(e->path);
 
-	if (!slice_starts_with(path, SLICE(BUNDLE_GUIDES)) ||
-	    !slice_ends_with(path, SLICE(".md")))
+	if (e->kind != BUNDLE_FILE ||
+	    !slice_starts_with(path, SLICE(BUNDLE_GUIDES)) ||
+	    slice_ends_with(path, SLICE(".png")))
 		return (SLICE(""));
-	path.size -= strlen(".md");
 	return (slice_tail(path, strlen(BUNDLE_GUIDES)));
 }
 
@@ -93,12 +116,33 @@ guide_path(const struct bundle_entry *e)
 static struct slice
 guide_topic(const struct bundle_entry *e)
 {
-	struct slice rest = guide_path(e);
+	struct slice path = guide_path(e);
 
-	if (!slice_is(slice_take_field(&rest, '/'), "docs") ||
-	    slice_find(rest, '/', 0) != SIZE_MAX)
+	if (!slice_is(folder_of(path), GUIDES_FOLDER))
 		return (SLICE(""));
-	return (rest);
+	return (without_suffix(slice_tail(path, strlen(GUIDES_FOLDER))));
+}
+
+/* Returns the text to which a link leads from a folder such as "docs/", or
+ * NULL. The link may lack ".md", and may have an anchor. */
+static const struct bundle_entry *
+link_follow(struct run *run, const struct bundle *files, struct slice folder,
+    struct slice link)
+{
+	struct slice path;
+
+	link = without_suffix(slice_take_field(&link, '#'));
+	while (slice_starts_with(link, SLICE("./")) ||
+	       slice_starts_with(link, SLICE("../")))
+		if (slice_is(slice_take_field(&link, '/'), ".."))
+			folder = folder_of(slice_trim(folder, "/"));
+	path = arena_printf(
+	    &run->arena, "%.*s%.*s", SLICE_ARGS(folder), SLICE_ARGS(link));
+	for (size_t i = 0; i < files->count && link.size > 0; i++)
+		if (slice_equal_fold(
+			without_suffix(guide_path(&files->entries[i])), path))
+			return (&files->entries[i]);
+	return (NULL);
 }
 
 /* The name may be typed as a page or a link has it, such as "docs/kv.md" or
@@ -106,22 +150,62 @@ guide_topic(const struct bundle_entry *e)
 static const struct bundle_entry *
 guide_find(struct run *run, const struct bundle *files, struct slice name)
 {
-	static const char *const folders[] = { "docs/", "", "docs/reference/" };
+	static const char *const folders[] = { GUIDES_FOLDER, "",
+		GUIDES_FOLDER "reference/" };
+	const struct bundle_entry *e = NULL;
 
-	name = slice_take_field(&name, '#');
-	if (slice_ends_with(name, SLICE(".md")))
-		name.size -= strlen(".md");
-	name = slice_trim(name, "./");
-	for (size_t i = 0; i < COUNT_OF(folders) && name.size > 0; i++) {
-		struct slice path = arena_printf(
-		    &run->arena, "%s%.*s", folders[i], SLICE_ARGS(name));
+	for (size_t i = 0; i < COUNT_OF(folders) && e == NULL; i++)
+		e = link_follow(run, files, slice_of_text(folders[i]), name);
+	return (e);
+}
 
-		for (size_t j = 0; j < files->count; j++)
-			if (slice_equal_fold(
-				guide_path(&files->entries[j]), path))
-				return (&files->entries[j]);
+/* Write the target of a link as seen from docs/, where guide_find() looks
+ * first. Otherwise "acl.md" in docs/consul/ would lead to docs/acl.md. */
+static void
+link_put(struct buf *out, const struct bundle_entry *target, struct slice link)
+{
+	struct slice path = guide_path(target);
+
+	if (slice_starts_with(path, SLICE(GUIDES_FOLDER)))
+		buf_put_slice(out, slice_tail(path, strlen(GUIDES_FOLDER)));
+	else
+		buf_printf(out, "../%.*s", SLICE_ARGS(path));
+	slice_take_field(&link, '#');
+	if (link.size > 0)
+		buf_printf(out, "#%.*s", SLICE_ARGS(link));
+}
+
+/* Returns the text of a guide, in which each link is a topic. */
+static struct slice
+guide_render(
+    struct run *run, const struct bundle *files, const struct bundle_entry *e)
+{
+	struct slice folder = folder_of(guide_path(e)), rest = e->content;
+	struct buf out = { 0 };
+
+	while (rest.size > 0) {
+		const struct bundle_entry *target;
+		struct slice link;
+
+		if (!slice_starts_with(rest, SLICE("](")) ||
+		    slice_find(rest, ')', 0) == SIZE_MAX) {
+			buf_put_u8(&out, rest.data[0]);
+			rest = slice_tail(rest, 1);
+			continue;
+		}
+		link = slice_tail(slice_take_field(&rest, ')'), strlen("]("));
+		if (slice_ends_with(link, SLICE(".png"))) {
+			buf_printf(&out, "] (the picture is not shown)");
+			continue;
+		}
+		buf_printf(&out, "](");
+		if ((target = link_follow(run, files, folder, link)) != NULL)
+			link_put(&out, target, link);
+		else
+			buf_put_slice(&out, link);
+		buf_put_u8(&out, ')');
 	}
-	return (NULL);
+	return (slice_of_text(run_keep(run, &out)));
 }
 
 /* --- Listing the topics. --- */
@@ -232,24 +316,30 @@ pager_show(const char *command, struct slice text)
 	return (!WIFEXITED(status) || WEXITSTATUS(status) != EXIT_NOT_FOUND);
 }
 
+static void
+text_show(struct slice text)
+{
+	const char *pager = pager_choose();
+
+	if (pager != NULL && pager_show(pager, text))
+		return;
+	/* End without an error if the reader is head(1). */
+	signal(SIGPIPE, SIG_DFL);
+	plain_print(text);
+}
+
 /* A page is not reworded as advice is, since there the word proconsul is as
  * often the product, a user or a folder. */
 static void
 page_show(struct run *run, struct slice text)
 {
-	const char *pager = pager_choose();
-
 	if (strcmp(called_name(), "proconsul") != 0)
 		text = arena_printf(&run->arena,
 		    "Where the manual has the command `proconsul`, type `%s`.\n"
 		    "For a page that it names, such as raftd, run `%s help "
 		    "raftd`.\n\n%.*s",
 		    called_name(), called_name(), SLICE_ARGS(text));
-	if (pager != NULL && pager_show(pager, text))
-		return;
-	/* End without an error if the reader is head(1). */
-	signal(SIGPIPE, SIG_DFL);
-	plain_print(text);
+	text_show(text);
 }
 
 static int
@@ -272,13 +362,18 @@ help_work(struct run *run, const void *options)
 		return (0);
 	}
 	words = words_join(run);
-	if ((page = page_find(run, &texts, topic_of(words))) == NULL) {
-		files = bundle_unpack(&run->arena);
-		if ((page = guide_find(run, &files, words)) == NULL)
-			return (
-			    unknown_tell(run, &texts, &files, topic_of(words)));
+	if ((page = page_find(run, &texts, topic_of(words))) != NULL) {
+		page_show(run, page->content);
+		return (0);
 	}
-	page_show(run, page->content);
+	files = bundle_unpack(&run->arena);
+	if ((page = guide_find(run, &files, words)) == NULL)
+		return (unknown_tell(run, &texts, &files, topic_of(words)));
+	/* An example gets no preface, so that its user can save it. */
+	if (slice_ends_with(guide_path(page), SLICE(".md")))
+		page_show(run, guide_render(run, &files, page));
+	else
+		text_show(page->content);
 	return (0);
 }
 

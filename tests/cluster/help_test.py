@@ -2,6 +2,7 @@
 """`help` prints the manual on a machine that has no tools for manual pages."""
 
 import contextlib
+import functools
 import os
 import pty
 import re
@@ -13,6 +14,7 @@ from federation import contains, same
 from fixture import run_cases
 
 BARE = {"PATH": "/nowhere"}
+LINK = re.compile(r"\[([^][]*)\]\(([^)#:\s]+)(#[^)]*)?\)")
 
 
 def run(*words, name="proconsul"):
@@ -81,6 +83,42 @@ def every_guide(_):
     same(title("kv"), "proconsul-kv(1)")
 
 
+def outline(text):
+    """Returns what tells one guide from another, and does not depend on its links."""
+    return LINK.sub(r"\1", text).splitlines()[0], text.count("\n")
+
+
+def every_link(_):
+    """each link that a printed guide shows is a topic, and leads where it does in the source"""
+
+    @functools.cache
+    def printed(topic):
+        done = run(topic)
+        same((topic, done.stderr), (topic, ""))
+        return done.stdout
+
+    top = Path(ROOT)
+    guides = [*top.glob("docs/**/*.md"), *top.glob("conf/*/*.md")]
+    guides += [top / f"{name}.md" for name in ("README", "CHANGELOG", "CONTRIBUTING", "SECURITY")]
+    for guide in guides:
+        meant = {
+            (words, anchor, outline((guide.parent / link).read_text()))
+            for words, link, anchor in LINK.findall(guide.read_text())
+            if not link.endswith(".png")
+        }
+        shown = LINK.findall(printed(os.path.relpath(guide, top / "docs")))
+        reached = {(words, anchor, outline(printed(link))) for words, link, anchor in shown}
+        same((guide, reached - meant), (guide, set()))
+    contains(printed("consul/README.md"), "](consul/acl.md)")
+    contains(printed("../README.md"), "that is down] (the picture is not shown)\n")
+
+
+def examples(_):
+    """an example is printed as it is, so that it can be saved"""
+    shown = run("examples/prometheus/alerts.yml", name="consul").stdout
+    same(shown, Path(ROOT, "conf/prometheus/alerts.yml").read_text())
+
+
 def every_command(_):
     """each command and each group of commands leads to a page that has it"""
     for name in re.findall(r'X\("([a-z -]+)"', Path(ROOT, "proconsul/lib/commands.h").read_text()):
@@ -94,6 +132,9 @@ def spellings(_):
     """a topic may be typed as advice and pages name it"""
     for topic in "limit", "proconsul-limit", "proconsul-limit(1)", "consul-limit", "LIMIT(1)":
         same(title(topic), "proconsul-limit(1)")
+    for page in Path(ROOT, "man").glob("*.[0-9]"):
+        same(title(f"../man/{page.name}"), f"{page.stem}({page.suffix[1:]})")
+    same(title("raftd.8"), "raftd(8)")
     same(title("ca"), "proconsul-ca(7)")
     same(title("consul"), "proconsul(1)")
     contains(run("ca", name="consul").stdout, "`proconsul`, type `consul`.")
@@ -109,6 +150,8 @@ def mistakes(_):
         (("tutorail",), "Unknown topic: tutorail\nDid you mean tutorial?\n"),
         ((".md",), "Unknown topic: .md\n"),
         (("../x",), "Unknown topic: ../x\n"),
+        (("pictures",), "Unknown topic: pictures\n"),
+        (("pictures/key.png",), "Unknown topic: pictures/key.png\n"),
         (("",), "Unknown topic: ''\n"),
     ):
         done = run(*words)
@@ -143,4 +186,14 @@ def short_reader(_):
     same(done.stderr, b"")
 
 
-run_cases(every_page, every_guide, every_command, spellings, mistakes, terminals, short_reader)
+run_cases(
+    every_page,
+    every_guide,
+    every_link,
+    examples,
+    every_command,
+    spellings,
+    mistakes,
+    terminals,
+    short_reader,
+)

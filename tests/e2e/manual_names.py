@@ -29,9 +29,9 @@ def names(path, text):
     text = re.sub(r"\bXr (\S+) (\d)", r"\1(\2)", text)
     for page, section in re.findall(rf"\b({OUR_PAGE})\((\d)\)", text):
         file = LOCAL / f"share/man/man{section}/{page}.{section}"
-        yield f"{page}({section})", file.exists()
+        yield f"{page}({section})", file.exists() and help_has(f"{page}({section})")
     for page in re.findall(rf"\bman (?:\d )?({OUR_PAGE})\b", text):
-        yield f"man {page}", any(LOCAL.glob(f"share/man/man?/{page}.?"))
+        yield f"man {page}", any(LOCAL.glob(f"share/man/man?/{page}.?")) and help_has(page)
     for topic in re.findall(r"`(?:pro)?consul help ([a-z][a-z ./-]*)`", text):
         yield f"help {topic}", help_has(topic)
     for guide in re.findall(r"(?<![\w/])docs/[\w/-]+\.md", text):
