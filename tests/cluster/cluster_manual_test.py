@@ -5,7 +5,7 @@ A machine has its own network, processes and folders, but no systemd: SYSTEMCTL 
 as the units do. A block of `sh` must succeed, unless a block of `text` follows. It is then repeated
 until it prints that text, in which "..." stands for anything.
 
-enroll_systemd_test.py has the loss of all servers.
+The last case fails if one of the pages has a block of commands that no test runs.
 """
 
 import re
@@ -23,6 +23,13 @@ from tap import Tap
 
 NAMES = "s1", "s2", "s3", "app1", "app2", "s4"  # at 10.0.0.1 and up
 BLOCK = re.compile(r"(?s)```sh\n(.*?)```(?:\s+```text\n(.*?)```)?")
+# The loss of all servers needs systemd, so these tests run its sections of recovery.md.
+ELSEWHERE = {
+    "The servers": "tests/cluster/enroll_systemd_test.py",
+    "The clients": "tests/cluster/enroll_systemd_test.py",
+    "Checking the result": "tests/cluster/enroll_systemd_test.py",
+    "Other datacenters": "tests/release/life_test.py",
+}
 BOOT = """
 mount --bind "$1/sbin" /usr/sbin
 mount -t tmpfs -o mode=755 run /run
@@ -86,6 +93,7 @@ class Machine(Agent):
 class Reader(Walk):
     def __init__(self, folder):
         super().__init__(folder)
+        self.typed = set()
         net = Network(len(NAMES))
         (self.folder / "sbin").mkdir()
         for name, text in (
@@ -103,6 +111,7 @@ class Reader(Walk):
 
     def type(self, script, check=True):
         """Run commands with the variables of the earlier ones, and return what they print."""
+        self.typed.add(script)
         script = f"exec 2>&1; set -a; . ./variables; trap 'export -p >variables' EXIT\n{script}"
         if not check:
             script = "set +e; " + script
@@ -228,6 +237,17 @@ class Reader(Walk):
         self.is_whole("s1", "s2", "s3")
         contains(self.type("ssh root@s3 ls /var/lib/proconsul.saved/raft"), "raft.db")
 
+    def nothing_left_out(self):
+        covered = set(self.typed)
+        for heading, test in ELSEWHERE.items():
+            contains(Path(ROOT, test).read_text(), f'section("recovery.md", "{heading}")[0]')
+            covered.add(section("recovery.md", heading)[0])
+        for page in "first-service.md", "troubleshooting.md", "recovery.md":
+            text = Path(ROOT, "docs", page).read_text()
+            same([script for script, _ in BLOCK.findall(text) if script not in covered], [])
+            # A block of another form would escape all of these tests.
+            same(re.findall(r"(?m)^(?:```|    ).*", BLOCK.sub("", text)), [])
+
 
 def main():
     network.private()
@@ -247,6 +267,7 @@ def main():
                 ("the commands for limits, floors and restarts succeed", reader.safeguards),
                 ("one server of three recovers, and keeps the data", reader.lost_majority),
                 ("autopilot removes a dead server, which is then replaced", reader.dead_server),
+                ("every block of commands on the pages is run by a test", reader.nothing_left_out),
             ):
                 if not tap.test(name, step):
                     break
