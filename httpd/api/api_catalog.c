@@ -1,6 +1,4 @@
 /* /v1/catalog/: docs/consul/http.md 5. */
-#include <stdlib.h>
-
 #include "api.h"
 #include "httpd/ask/agent_cache.h"
 #include "httpd/ask/ask_read.h"
@@ -97,42 +95,12 @@ api_catalog_nodes(struct request *r)
 		ask_read(r, METHOD_Catalog_ListNodes, &q, &q.options, &view);
 }
 
-static int
-entry_compare(const void *a, const void *b)
-{
-	const struct strs_entry *x = a, *y = b;
-
-	return (slice_compare(x->key, y->key));
-}
-
-static void
-render_services(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
-{
-	const struct indexed_services *reply = replies[0];
-	struct strs_entry *sorted = reply->services.items;
-
-	render_meta_consistency(view, &reply->meta, out);
-	qsort(sorted, reply->services.count, sizeof(*sorted), entry_compare);
-	buf_put_u8(&out->body, '{');
-	for (size_t i = 0; i < reply->services.count; i++) {
-		struct texts tags = { .value = sorted[i].value };
-		const void *list = &tags;
-
-		if (i > 0)
-			buf_put_u8(&out->body, ',');
-		json_put_text(&out->body, sorted[i].key);
-		buf_put_u8(&out->body, ':');
-		render_texts(view, &list, arena, out);
-	}
-	buf_put_u8(&out->body, '}');
-}
-
 void
 api_catalog_services(struct request *r)
 {
 	struct dc_specific_request q = { 0 };
-	struct view view = { .render = render_services };
+	struct view view = { .render = render_service_tags,
+		.flags = VIEW_LIST };
 
 	if (list_request(r, &q))
 		ask_cached(

@@ -1,4 +1,6 @@
 /* JSON of replies; see render.h. */
+#include <stdlib.h>
+
 #include "render.h"
 
 void
@@ -102,6 +104,37 @@ render_texts(const struct view *view UNUSED, const void *const *replies,
 		json_put_text(&out->body, reply->value.items[i]);
 	}
 	buf_put_u8(&out->body, ']');
+}
+
+static int
+entry_compare(const void *a, const void *b)
+{
+	const struct strs_entry *x = a, *y = b;
+
+	return (slice_compare(x->key, y->key));
+}
+
+void
+render_service_tags(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct indexed_services *reply = replies[0];
+	struct strs_entry *sorted = reply->services.items;
+
+	render_meta_consistency(view, &reply->meta, out);
+	qsort(sorted, reply->services.count, sizeof(*sorted), entry_compare);
+	buf_put_u8(&out->body, '{');
+	for (size_t i = 0; i < reply->services.count; i++) {
+		struct texts tags = { .value = sorted[i].value };
+		const void *list = &tags;
+
+		if (i > 0)
+			buf_put_u8(&out->body, ',');
+		json_put_text(&out->body, sorted[i].key);
+		buf_put_u8(&out->body, ':');
+		render_texts(view, &list, arena, out);
+	}
+	buf_put_u8(&out->body, '}');
 }
 
 void

@@ -37,6 +37,8 @@ render_fn render_text;
 render_fn render_texts;
 render_fn render_created; /* a text, as {"ID":...} */
 render_fn render_txn;	  /* of a write; 409 if it has errors */
+/* The reply of Catalog.ListServices, sorted by name. */
+render_fn render_service_tags;
 /* Make the answer a 404 without a body. Its index headers stay, so that the
  * client can wait for the object. */
 void render_not_found(struct response *);

@@ -34,7 +34,8 @@
 #define VIEW_REMOTE	      0x400 /* and ?dc names another datacenter */
 /* The answer is an array with an element for each row of the reply's list, or
  * for those that passing_keep() keeps. No element depends on anything but its
- * row, and no header on the rows; see listing.h. */
+ * row, and no header on the rows; see listing.h. If the reply has a map of
+ * lists of texts instead, the answer is an object that is sorted by key. */
 #define VIEW_LIST 0x8000
 /* ?missing=null: answer 200 and null for 404, which browsers log as an error.
  */

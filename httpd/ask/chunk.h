@@ -9,17 +9,23 @@
 #include "common/codec/type_shape.h"
 #include "printout.h"
 
-/* A chunk ends with the row that reaches this size, unless less follows. */
-#define CHUNK_BYTES ((size_t)32 * 1024)
+/* A chunk ends with the row that reaches this size, unless less follows. The
+ * rows of a map are much shorter than those of a list. */
+#define CHUNK_BYTES	((size_t)32 * 1024)
+#define CHUNK_MAP_BYTES ((size_t)8 * 1024)
 
 struct chunk {
 	atomic_uint references;
 	bool is_first;	   /* of its list */
 	bool has_gaps;	   /* the renderer leaves out some of its rows */
 	bool needs_others; /* a row fails, and a floor may keep it */
+	bool is_unsorted;  /* the keys of a map do not ascend in it */
 	size_t row_count;
-	size_t first_size;   /* of its first encoded row */
-	struct strand *rows; /* encoded; NULL unless the job keeps them */
+	size_t first_size; /* of its first encoded row */
+	size_t last_at;	   /* offset of its last one */
+	/* These are encoded. Those of a list are NULL unless the job keeps
+	 * them. */
+	struct strand *rows;
 	/* The JSON has a comma or the opening bracket before each row. It is
 	 * NULL if only the compressed form can be needed. */
 	struct strand *json;
@@ -33,6 +39,8 @@ struct printer {
 	const struct print_job *job;
 	const struct type *type; /* of the reply */
 	const struct slot *list; /* in the reply */
+	bool is_map;		 /* a row is a key and its value */
+	size_t chunk_size;
 	struct response scratch;
 	struct buf json, packed, sizes;
 };
@@ -48,6 +56,8 @@ struct chunk *printer_print(
 bool printer_print_head(struct printer *, struct slice before,
     struct slice after, struct response *);
 
+/* Returns the key of a map's row that begins at this offset of the chunk. */
+struct slice chunk_key_at(const struct chunk *, size_t at);
 void chunk_release(struct chunk *);
 
 #endif

@@ -12,9 +12,6 @@
 #include "common/codec/msgpack_leads.h"
 #include "common/hash/hash.h"
 
-/* Fewer rows join the next chunk, so that changes do not crumble a list. */
-#define CHUNK_BYTES_MIN (CHUNK_BYTES / 4)
-
 /* A chunk, and the offset of its rows in the reply. */
 struct placed {
 	struct chunk *chunk; /* a reference */
@@ -29,6 +26,7 @@ struct printout {
 	size_t tail_at;
 	struct buf tail; /* the reply after its last row */
 	bool needs_others;
+	bool is_unsorted;  /* the keys of a map do not ascend */
 	struct rope *rope; /* a reference; NULL if the rows must be joined */
 };
 
@@ -79,18 +77,20 @@ builder_init(struct builder *b, const struct print_job *job)
 	printer_init(&b->printer, job);
 }
 
-/* Read the head of an array. unpack_array() would insist that its items follow,
- * but they may be in chunks. */
+/* Read the head of an array or a map. unpack_array() would insist that its
+ * items follow, but they may be in chunks. */
 static size_t
-count_read(struct reader *rd)
+count_read(struct reader *rd, bool is_map)
 {
 	uint8_t lead = read_u8(rd);
+	uint8_t lead16 = is_map ? MAP16 : ARRAY16;
 
-	if (lead == ARRAY16)
+	if (lead == lead16)
 		return (read_be16(rd));
-	if (lead == ARRAY16 + 1)
+	if (lead == lead16 + 1)
 		return (read_be32(rd));
-	return ((lead & 0xf0) == FIX_ARRAY ? lead & 0x0fU : 0);
+	return (
+	    (lead & 0xf0) == (is_map ? FIX_MAP : FIX_ARRAY) ? lead & 0x0fU : 0);
 }
 
 /* Take the head from the front of the reply. Returns its size, or 0 if these
@@ -107,7 +107,7 @@ head_take(struct builder *b, struct slice front)
 	     left--)
 		(void)unpack_object(&rd);
 	b->made->list_at = front.size - rd.rest.size;
-	b->rows_left = count_read(&rd);
+	b->rows_left = count_read(&rd, b->printer.is_map);
 	b->has_failed |= left == 0 || rd.has_failed || b->rows_left == 0;
 	if (b->has_failed)
 		return (0);
@@ -116,12 +116,23 @@ head_take(struct builder *b, struct slice front)
 	return (b->made->tail_at);
 }
 
+/* Returns whether the keys of a map ascend from one chunk to the next. */
+static bool
+keys_ascend(const struct chunk *c, const struct chunk *next)
+{
+	return (slice_compare(
+		    chunk_key_at(c, c->last_at), chunk_key_at(next, 0)) < 0);
+}
+
 /* Append a chunk whose rows have this size, and take its reference. */
 static void
 chunk_append(struct builder *b, struct chunk *c, size_t size)
 {
 	struct printout *p = b->made;
 
+	p->is_unsorted |= c->is_unsorted ||
+			  (b->printer.is_map && p->count > 0 &&
+			      !keys_ascend(p->chunks[p->count - 1].chunk, c));
 	if ((p->count & (p->count - 1)) == 0) /* the array is full */
 		p->chunks = xreallocarray(
 		    p->chunks, MAX(2 * p->count, 1), sizeof(*p->chunks));
@@ -156,8 +167,11 @@ run_print(struct builder *b, struct slice run)
 static bool
 chunk_reuse(struct builder *b, struct slice run, struct chunk *c)
 {
-	if (c->rows->size < CHUNK_BYTES_MIN ||
-	    (run.size > 0 && run.size < CHUNK_BYTES_MIN) ||
+	/* Fewer rows join the next chunk, so that changes do not crumble a
+	 * list. */
+	size_t least = b->printer.chunk_size / 4;
+
+	if (c->rows->size < least || (run.size > 0 && run.size < least) ||
 	    c->is_first != (run.size == 0 && b->made->count == 0))
 		return (false);
 	b->has_failed |=
@@ -181,15 +195,19 @@ text_append(struct rope *rope, struct buf *text)
 
 /* Returns the body, or NULL if it is not just the texts of all chunks. */
 static struct rope *
-rope_make(const struct printout *p, unsigned flags)
+rope_make(const struct printout *p, const struct printer *printer)
 {
+	struct slice end = printer->is_map ? SLICE("}") : SLICE("]");
+	unsigned flags = printer->job->view->flags;
 	bool is_packed = (flags & VIEW_GZIP) != 0;
 	struct gzip_sum sum = { 0 };
 	struct buf text = { 0 };
 	struct rope *rope;
 
+	if (p->is_unsorted || (flags & VIEW_PRETTY))
+		return (NULL);
 	for (size_t i = 0; i < p->count; i++)
-		if (p->chunks[i].chunk->has_gaps || (flags & VIEW_PRETTY))
+		if (p->chunks[i].chunk->has_gaps)
 			return (NULL);
 	rope = rope_new(p->count + 2);
 	if (is_packed) {
@@ -204,9 +222,9 @@ rope_make(const struct printout *p, unsigned flags)
 			gzip_sum_add(&sum, c->sum);
 	}
 	if (is_packed)
-		gzip_end(sum, SLICE("]"), &text);
+		gzip_end(sum, end, &text);
 	else
-		buf_put_u8(&text, ']');
+		buf_put_slice(&text, end);
 	text_append(rope, &text);
 	return (rope);
 }
@@ -222,7 +240,7 @@ builder_finish(struct builder *b, struct slice run)
 		printout_free(p);
 		p = NULL;
 	} else
-		p->rope = rope_make(p, b->printer.job->view->flags);
+		p->rope = rope_make(p, &b->printer);
 	printer_deinit(&b->printer);
 	return (p);
 }
@@ -240,6 +258,18 @@ static uint64_t
 row_hash(struct slice row)
 {
 	return (hash_bytes(0, row));
+}
+
+/* Read a row without decoding it, and return its bytes. */
+static struct slice
+row_skip(struct reader *rd, bool is_map)
+{
+	struct slice from = rd->rest;
+
+	if (is_map)
+		(void)unpack_object(rd);
+	(void)unpack_object(rd);
+	return (slice_head(from, from.size - rd->rest.size));
 }
 
 /* Reuse the chunks of `base` that are among these rows. Returns the last run.
@@ -261,8 +291,8 @@ rows_match(struct builder *b, const struct printout *base, struct slice rows)
 	}
 	while (!b->has_failed && !rd.has_failed && rd.rest.size > 0) {
 		struct slice here = rd.rest;
-		struct known *k =
-		    idmap_get(&by_hash, row_hash(unpack_object(&rd)));
+		struct known *k = idmap_get(
+		    &by_hash, row_hash(row_skip(&rd, b->printer.is_map)));
 
 		if (k == NULL ||
 		    !slice_starts_with(here, strand_bytes(k->chunk->rows)) ||
@@ -433,6 +463,50 @@ rows_join(const struct printout *p, struct buf *out)
 	free(rows);
 }
 
+/* A row of a map. */
+struct member {
+	struct slice key;
+	struct slice json; /* with its comma */
+};
+
+static int
+member_compare(const void *a, const void *b)
+{
+	const struct member *x = a, *y = b;
+
+	return (slice_compare(x->key, y->key));
+}
+
+/* Join the rows of a map by their keys. Our servers sort names without regard
+ * to case, and Consul's do not sort them. */
+static void
+members_join(const struct printout *p, struct buf *out)
+{
+	size_t count, size, at = 0;
+	struct slice *rows = rows_list(p, &count, &size);
+	struct member *all = xcalloc(count, sizeof(*all));
+
+	for (size_t i = 0; i < p->count; i++) {
+		struct reader rd =
+		    reader(strand_bytes(p->chunks[i].chunk->rows));
+
+		for (; at < count && rd.rest.size > 0; at++) {
+			all[at] = (struct member){ unpack_raw(&rd), rows[at] };
+			(void)unpack_object(&rd);
+		}
+	}
+	if (p->is_unsorted)
+		qsort(all, count, sizeof(*all), member_compare);
+	buf_set_capacity(out, size + 1 + BLOB_HEAD_ROOM);
+	for (size_t i = 0; i < count; i++) {
+		buf_put_u8(out, i == 0 ? '{' : ',');
+		buf_put_slice(out, slice_tail(all[i].json, 1));
+	}
+	buf_put_u8(out, '}');
+	free(all);
+	free(rows);
+}
+
 bool
 printout_is_ready(const struct printout *p)
 {
@@ -452,6 +526,8 @@ printout_respond(
 		return (false);
 	if (p->rope != NULL)
 		out->rope = rope_hold(p->rope);
+	else if (printer.is_map)
+		members_join(p, &out->body);
 	else
 		rows_join(p, &out->body);
 	return (true);

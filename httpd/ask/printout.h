@@ -5,9 +5,9 @@
  * rows near a change are decoded, printed and compressed again.
  *
  * Valid    always: the JSON of a chunk is reused only for the same bytes and
- *the same view, so nothing has to tell a printout of changes Threads  a
- *printout never changes, so any thread may read or free it Tests
- *tests/httpd/listing_test.c
+ *          the same view, so nothing has to tell a printout of changes
+ * Threads  a printout never changes, so any thread may read or free it
+ * Tests    tests/httpd/listing_test.c
  */
 #ifndef HTTPD_PRINTOUT_H
 #define HTTPD_PRINTOUT_H

@@ -24,6 +24,7 @@ struct instance {
 static struct instance instances[ROWS_MAX];
 static size_t count;
 static unsigned last_id, seed = 1;
+static bool is_map; /* the replies are those of services_now() */
 static uint64_t last_index;
 static size_t printed; /* rows that the renderer has seen */
 static struct arena arena;
@@ -85,6 +86,44 @@ reply_now(void)
 	return (reply_encode(&indexed_check_service_nodes_type, &all));
 }
 
+/* Returns the instances as the names of services, with tags. A failing one has
+ * a capital letter if `has_capitals`, and so is out of order. */
+static struct reply *
+services_now(bool has_capitals)
+{
+	struct indexed_services all = { .meta.index = ++last_index };
+
+	arena_reset(&arena);
+	all.services.items =
+	    arena_array(&arena, count, sizeof(*all.services.items));
+	all.services.count = count;
+	for (size_t i = 0; i < count; i++) {
+		const struct instance *from = &instances[i];
+		struct slice *tags = arena_array(&arena, 2, sizeof(*tags));
+
+		tags[0] = arena_printf(&arena, "%0170u", from->version);
+		tags[1] = SLICE("<\"b\">");
+		all.services.items[i] = (struct strs_entry){
+			arena_printf(&arena, "%ceb<%06u>",
+			    has_capitals && from->is_failing ? 'W' : 'w',
+			    from->id),
+			{ from->id % 30 == 7 ? NULL : tags,
+			    from->id % 30 == 7 ? 0 : 1 + from->id % 2 }
+		};
+	}
+	return (reply_encode(&indexed_services_type, &all));
+}
+
+static void
+render_names(const struct view *view, const void *const *replies,
+    struct arena *scratch, struct response *out)
+{
+	const struct indexed_services *reply = replies[0];
+
+	printed += reply->services.count;
+	render_service_tags(view, replies, scratch, out);
+}
+
 /* A reader, and the last reply that it has got. */
 struct watcher {
 	uint64_t number;
@@ -144,10 +183,11 @@ static struct buf
 rendered(struct reply *reply, unsigned flags, struct listing_job *job)
 {
 	struct question q = { .asking = &asking,
-		.view = { .render = render_instances,
+		.view = { .render = is_map ? render_names : render_instances,
 		    .flags = flags | VIEW_LIST },
 		.piece_count = 1,
-		.pieces = { { .method = METHOD_Health_ServiceNodes,
+		.pieces = { { .method = is_map ? METHOD_Catalog_ListServices
+					       : METHOD_Health_ServiceNodes,
 		    .reply = reply } },
 		.listing = job };
 	struct listing_jobs waiting = TAILQ_HEAD_INITIALIZER(waiting);
@@ -340,7 +380,7 @@ test_malformed_replies(void)
 
 		if (step == 0 || step == 1950)
 			begin(step == 0 ? 3 : 150);
-		reply = reply_now();
+		reply = is_map ? services_now(false) : reply_now();
 		at = below(reply->bytes.size);
 		if (step % 4 == 0)
 			reply->bytes.size = at;
@@ -393,6 +433,61 @@ test_a_family_prints_one_reply_at_a_time(void)
 	CHECK_EQ(strands_size(), 0);
 }
 
+static int
+instance_compare(const void *a, const void *b)
+{
+	const struct instance *x = a, *y = b;
+
+	return ((x->id > y->id) - (x->id < y->id));
+}
+
+/* The names are sorted, sorted but for their case, or in any order. */
+static void
+test_random_changes_of_a_map(void)
+{
+	static const unsigned flags[] = { 0, VIEW_PRETTY, VIEW_GZIP,
+		VIEW_GZIP | VIEW_PRETTY };
+
+	for (size_t i = 0; i < COUNT_OF(flags); i++)
+		for (int step = 0; step < 60; step++) {
+			if (step % 20 == 0)
+				begin(step == 40 ? 3 : 300);
+			change();
+			if (below(4) > 0)
+				qsort(instances, count, sizeof(*instances),
+				    instance_compare);
+			check_same(services_now(below(4) == 0), flags[i],
+			    below(2) > 0 ? DELTA : below(FORM_COUNT));
+		}
+}
+
+/* Each chunk is in order if the order breaks between two of them. */
+static void
+test_a_map_may_be_out_of_order_anywhere(void)
+{
+	for (size_t at = 1; at < 70; at++) {
+		begin(130);
+		for (size_t i = 0; i < count; i++)
+			instances[i].is_failing = i >= at;
+		check_same(services_now(true), 0, WHOLE);
+	}
+}
+
+static void
+test_only_changes_of_a_map_are_printed(void)
+{
+	for (enum form form = 0; form < FORM_COUNT; form++)
+		for (int has_capitals = 0; has_capitals < 2; has_capitals++) {
+			begin(400);
+			CHECK_EQ(check_same(services_now(has_capitals),
+				     VIEW_GZIP, form),
+			    400);
+			instances[7].version++;
+			CHECK(check_same(services_now(has_capitals), VIEW_GZIP,
+				  form) < NEAR_ROWS);
+		}
+}
+
 int
 main(void)
 {
@@ -405,5 +500,10 @@ main(void)
 	RUN(test_malformed_replies);
 	RUN(test_equal_replies_are_kept_once);
 	RUN(test_a_family_prints_one_reply_at_a_time);
+	is_map = true;
+	RUN(test_random_changes_of_a_map);
+	RUN(test_a_map_may_be_out_of_order_anywhere);
+	RUN(test_only_changes_of_a_map_are_printed);
+	RUN(test_malformed_replies);
 	return (tap_done());
 }
