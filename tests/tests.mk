@@ -87,8 +87,9 @@ $(BUILD)/tests/raftd/script_test: $(BUILD)/obj/tests/raftd/script_test.o \
 	@mkdir -p $(@D)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_common)
 
-# The test of ipc needs the guard that catalogd puts on its sockets.
-$(BUILD)/tests/common/ipc_test: $(BUILD)/obj/catalogd/guard.o
+# The tests of ipc need the guard that catalogd puts on its sockets.
+$(BUILD)/tests/common/ipc_test $(BUILD)/tests/common/ipc_large_test: \
+    $(BUILD)/obj/catalogd/guard.o
 
 # These tests replace a function with one of their own.
 $(BUILD)/tests/catalogd/visits_test: override LDFLAGS += \

@@ -33,6 +33,8 @@
 #define SOCKET_BUFFER	 (1024 * 1024)
 #define QUEUE_STEP_BYTES ((size_t)8 * 1024 * 1024)
 #define KEPT_BUFFER_MAX	 (256 * 1024)
+/* With a small memory budget, such a queue holds back large answers. */
+#define QUEUE_LONG_BYTES ((size_t)16 * 1024)
 
 static void hello_start(struct edge *);
 
@@ -135,9 +137,14 @@ edge_make_room(struct edge *e, size_t size)
 		    &e->out, e->out.size + size + QUEUE_STEP_BYTES);
 }
 
+/* catalogd may wait for room in the queue, which comes only after its turn. So
+ * it gets another one. */
 void
 edge_flush(struct edge *e)
 {
+	size_t queued = edge_queue_size(e);
+	bool has_made_room;
+
 	pulls_send(e);
 	while (edge_is_up(e) && !e->is_blocked && edge_queue_size(e) > 0) {
 		struct slice waiting =
@@ -155,7 +162,10 @@ edge_flush(struct edge *e)
 	if (edge_queue_size(e) == 0)
 		edge_empty(e);
 	queue_compact(e);
-	if (e->is_full && edge_has_room(e) && !ev_is_active(&e->more))
+	has_made_room = e->config.is_binder && queued >= QUEUE_LONG_BYTES &&
+			edge_queue_size(e) < queued;
+	if (((e->is_full && edge_has_room(e)) || has_made_room) &&
+	    !ev_is_active(&e->more))
 		ev_timer_start(e->config.loop, &e->more);
 }
 

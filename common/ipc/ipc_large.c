@@ -6,7 +6,7 @@
  * time, so that other frames never wait long. An answer takes its whole memory
  * when it begins, so few begin at once: a huge one, and others beside it.
  *
- * Tests  tests/common/ipc_test.c
+ * Tests  tests/common/ipc_large_test.c
  */
 #include <assert.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  * answer above IPC_FRAME_BYTES_MAX stays with its sender as an offer, until the
  * receiver fetches it.
  *
- * Tests  tests/common/ipc_test.c
+ * Tests  tests/common/ipc_large_test.c
  */
 #ifndef COMMON_IPC_LARGE_H
 #define COMMON_IPC_LARGE_H

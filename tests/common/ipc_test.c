@@ -8,222 +8,12 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "catalogd/guard.h"
 #include "common/base/limits.h"
 #include "common/ipc/ipc.h"
 #include "common/ipc/ipc_edge.h"
 #include "common/ipc/ipc_frame.h"
 #include "common/ipc/longpoll.h"
-#include "common/log/log.h"
-#include "tests/lib/await.h"
-#include "tests/lib/tap.h"
-
-/* One end of the edge: `catalogd` answers, `httpd` sends requests. */
-struct end {
-	struct edge *edge;
-	unsigned ups;
-	unsigned downs;
-	unsigned answers;
-	unsigned kept; /* calls that stay open */
-	unsigned cancels;
-	unsigned notices;
-	unsigned writes;
-	struct call *write; /* the last one */
-	enum err last_err;
-	struct buf last_text;
-	size_t last_size;
-	size_t last_stamps;
-	size_t reply_size;
-};
-
-static struct ev_loop *loop;
-static char path[128];
-static struct end server, client;
-
-/* The guard replaces the other functions that a daemon's end needs. */
-int
-connect(int fd, const struct sockaddr *to, socklen_t size)
-{
-	return (direct_connect(fd, to, size));
-}
-
-static struct end *
-end_of(struct edge *edge)
-{
-	return (edge_peer(edge) == DAEMON_httpd ? &server : &client);
-}
-
-static void
-on_peer(struct daemon *d, struct edge *edge, bool is_up)
-{
-	(void)d;
-	if (is_up)
-		end_of(edge)->ups++;
-	else
-		end_of(edge)->downs++;
-}
-
-/* KVS.Get answers with one entry of reply_size bytes, or is refused. */
-static void
-on_get(struct daemon *d, struct call *call, const void *request)
-{
-	const struct key_request *q = request;
-	struct dir_entry entry = { .key = q->key };
-	struct indexed_dir_entries reply = { .entries = { &entry, 1 } };
-
-	(void)d;
-	if (slice_is(q->key, "refuse")) {
-		call_fail(call, "no key %d", 7);
-		return;
-	}
-	entry.value = slice(arena_alloc(&call->arena, server.reply_size + 1),
-	    server.reply_size);
-	call_stamp(call, 5, 77);
-	call_stamp(call, 6, 78);
-	call_answer(call, &indexed_dir_entries_type, &reply);
-}
-
-static void
-on_kept_cancel(struct call *call)
-{
-	(void)call;
-	server.cancels++;
-}
-
-/* KVS.List is never answered, so that it stays open. */
-static void
-on_list(struct daemon *d, struct call *call, const void *request)
-{
-	(void)d;
-	(void)request;
-	server.kept++;
-	call->on_cancel = on_kept_cancel;
-}
-
-static void
-on_notice(struct daemon *d, struct call *call, const void *request)
-{
-	const struct edge_monitor *q = request;
-
-	(void)d;
-	(void)call;
-	server.notices += q->level == 3;
-}
-
-/* KVS.ListKeys offers a huge reply, which follows three other bytes. */
-static void
-on_keys(struct daemon *d, struct call *call, const void *request)
-{
-	struct buf reply = { 0 };
-
-	(void)d;
-	(void)request;
-	memset(buf_extend(&reply, IPC_HUGE_BYTES + 20), 1, IPC_HUGE_BYTES + 20);
-	call_stamp(call, 5, 77);
-	call_answer_buf(call, &reply, 3);
-}
-
-/* KVS.Apply may not be repeated; the test answers it. */
-static void
-on_write(struct daemon *d, struct call *call, const void *request)
-{
-	(void)d;
-	(void)request;
-	server.writes++;
-	server.write = call;
-}
-
-static call_fn *const handlers[METHOD_COUNT] = {
-	[METHOD_KVS_Apply] = on_write,
-	[METHOD_KVS_ListKeys] = on_keys,
-	[METHOD_KVS_Get] = on_get,
-	[METHOD_KVS_List] = on_list,
-	[METHOD_Edge_Monitor] = on_notice,
-};
-
-static struct edge *
-open_end(enum daemon_id self)
-{
-	struct edge_config config = {
-		.loop = loop,
-		.self = self,
-		.peer =
-		    self == DAEMON_catalogd ? DAEMON_httpd : DAEMON_catalogd,
-		.path = path,
-		.is_binder = self == DAEMON_catalogd,
-		.guard = self ? &edge_guard : NULL,
-		.handlers = handlers,
-		.on_peer = on_peer,
-	};
-
-	return (edge_new(&config));
-}
-
-static void
-on_done(void *arg, const struct answer *answer)
-{
-	struct end *end = arg;
-
-	end->answers++;
-	end->last_err = answer->err;
-	end->last_size = answer->body.size;
-	end->last_stamps = answer->stamp_count;
-	buf_reset(&end->last_text);
-	buf_put_slice(&end->last_text, answer->text);
-}
-
-static void
-on_time_up(struct ev_loop *l, ev_timer *w, int events)
-{
-	(void)w;
-	(void)events;
-	ev_break(l, EVBREAK_ALL);
-}
-
-/* Run the event loop until *counter reaches `count`, for at most `ms`. */
-static bool
-turn_until(const unsigned *counter, unsigned count, unsigned ms)
-{
-	struct instant end = instant_add(instant_now(), MILLISECONDS(ms));
-	ev_timer limit;
-
-	while (*counter < count && instant_before(instant_now(), end)) {
-		if (server.edge != NULL)
-			edge_flush(server.edge);
-		if (client.edge != NULL)
-			edge_flush(client.edge);
-		ev_timer_init(&limit, on_time_up, 0.01, 0);
-		ev_timer_start(loop, &limit);
-		ev_run(loop, EVRUN_ONCE);
-		ev_timer_stop(loop, &limit);
-	}
-	return (*counter >= count);
-}
-
-static uint64_t
-ask(enum method method, const char *key, unsigned deadline_ms)
-{
-	struct key_request q = { .key = slice_of_text(key) };
-
-	return (edge_ask(client.edge, method, &key_request_type, &q,
-	    MILLISECONDS(deadline_ms), on_done, &client));
-}
-
-static void
-begin(void)
-{
-	buf_deinit(&client.last_text);
-	server = (struct end){ .edge = open_end(DAEMON_catalogd) };
-	client = (struct end){ .edge = open_end(DAEMON_httpd) };
-}
-
-static void
-end(void)
-{
-	edge_free(client.edge);
-	edge_free(server.edge);
-	client.edge = server.edge = NULL;
-}
+#include "ends.h"
 
 static void
 test_request_is_answered_with_stamps(void)
@@ -263,121 +53,6 @@ test_refusal_carries_its_text(void)
 	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
 	CHECK_EQ(client.last_err, ERR_REFUSED);
 	CHECK(strcmp(buf_text(&client.last_text), "no key 7") == 0);
-	end();
-}
-
-static void
-test_large_answer_comes_in_pieces(void)
-{
-	begin();
-	server.reply_size = 5 * IPC_FRAME_BYTES_MAX + 17;
-	ask(METHOD_KVS_Get, "a", PATIENCE_MS);
-	ask(METHOD_KVS_Get, "b", PATIENCE_MS);
-	CHECK(turn_until(&client.answers, 2, PATIENCE_MS));
-	CHECK_EQ(client.last_err, ERR_OK);
-	CHECK(client.last_size > server.reply_size);
-	end();
-}
-
-static void
-test_small_answer_overtakes_an_offered_one(void)
-{
-	begin();
-	ask(METHOD_KVS_ListKeys, "a", PATIENCE_MS);
-	ask(METHOD_KVS_Get, "b", PATIENCE_MS);
-	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
-	CHECK(client.last_size < 1000);
-	CHECK(turn_until(&client.answers, 2, PATIENCE_MS));
-	CHECK_EQ(client.last_size, IPC_HUGE_BYTES + 17);
-	CHECK_EQ(client.last_stamps, 1);
-	CHECK_EQ(edge_offered_bytes(server.edge), 0);
-	end();
-}
-
-static void
-test_offer_waits_for_room_or_is_cancelled(void)
-{
-	uint64_t id;
-
-	begin();
-	edge_set_backlog(client.edge, IPC_BACKLOG_HUGE_BYTES);
-	id = ask(METHOD_KVS_ListKeys, "a", PATIENCE_MS);
-	ask(METHOD_KVS_ListKeys, "b", PATIENCE_MS);
-	ask(METHOD_KVS_Get, "c", PATIENCE_MS);
-	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
-	CHECK(!turn_until(&client.answers, 2, 300));
-	CHECK_EQ(edge_offered_bytes(server.edge), 2 * (IPC_HUGE_BYTES + 20));
-	edge_cancel(client.edge, id);
-	edge_set_backlog(client.edge, 0);
-	CHECK(turn_until(&client.answers, 2, PATIENCE_MS));
-	CHECK_EQ(client.last_err, ERR_OK);
-	CHECK_EQ(edge_offered_bytes(server.edge), 0);
-	end();
-}
-
-static bool is_gate_open;
-
-static bool
-gate(void *arg, size_t size)
-{
-	CHECK(arg == &client);
-	CHECK_EQ(size, IPC_HUGE_BYTES + 17);
-	return (is_gate_open);
-}
-
-static void
-test_gate_holds_back_only_its_own_answer(void)
-{
-	begin();
-	is_gate_open = false;
-	edge_gate(
-	    client.edge, ask(METHOD_KVS_ListKeys, "a", PATIENCE_MS), gate);
-	ask(METHOD_KVS_ListKeys, "b", PATIENCE_MS);
-	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
-	CHECK_EQ(edge_offered_bytes(server.edge), IPC_HUGE_BYTES + 20);
-	CHECK_EQ(client.edge->pulled_huge_bytes, 0);
-	CHECK_EQ(edge_offers(server.edge, NULL, IPC_HUGE_BYTES).all, 0);
-	/* The offer of a slow reader counts only once the reserve is full. */
-	edge_set_reserve(server.edge, 2 * IPC_HUGE_BYTES);
-	AWAIT(edge_offered_bytes(server.edge) == 0,
-	    turn_until(&client.answers, 2, 10));
-	edge_set_reserve(server.edge, IPC_HUGE_BYTES);
-	CHECK_EQ(edge_offered_bytes(server.edge), IPC_HUGE_BYTES + 20);
-	is_gate_open = true;
-	CHECK(turn_until(&client.answers, 2, PATIENCE_MS));
-	CHECK_EQ(client.last_err, ERR_OK);
-	end();
-}
-
-static void
-on_done_and_full(void *arg, const struct answer *answer)
-{
-	on_done(arg, answer);
-	edge_set_backlog(client.edge, IPC_BACKLOG_BYTES);
-}
-
-/* The backlog comes in time for the second answer, and its sender knows that
- * the first is still held. */
-static void
-test_huge_answers_are_fetched_one_by_one(void)
-{
-	const struct key_request q = { .key = SLICE("a") };
-
-	begin();
-	for (int i = 0; i < 2; i++)
-		edge_ask(client.edge, METHOD_KVS_ListKeys, &key_request_type,
-		    &q, MILLISECONDS(PATIENCE_MS), on_done_and_full, &client);
-	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
-	ask(METHOD_KVS_Get, "c", PATIENCE_MS);
-	CHECK(turn_until(&client.answers, 2, PATIENCE_MS));
-	CHECK(client.last_size < 1000);
-	CHECK_EQ(edge_offered_bytes(server.edge), IPC_HUGE_BYTES + 20);
-	CHECK_EQ(edge_lent_bytes(server.edge), IPC_HUGE_BYTES + 20);
-	edge_set_backlog(client.edge, 0);
-	CHECK(turn_until(&client.answers, 3, PATIENCE_MS));
-	edge_set_backlog(client.edge, 0);
-	AWAIT(edge_lent_bytes(server.edge) == 0,
-	    turn_until(&client.answers, 4, 10));
 	end();
 }
 
@@ -874,21 +549,10 @@ test_batches_end_at_whole_frames(void)
 int
 main(void)
 {
-	char folder[] = "/tmp/ipc_test.XXXXXX";
-
-	if (mkdtemp(folder) == NULL)
-		return (1);
-	snprintf(path, sizeof(path), "%s/s", folder);
-	log_set_level(LOG_LEVEL_NONE);
-	loop = ev_default_loop(EVFLAG_NOENV);
+	ends_init();
 	RUN(test_request_is_answered_with_stamps);
 	RUN(test_messages_of_many_turns_are_all_read);
 	RUN(test_refusal_carries_its_text);
-	RUN(test_large_answer_comes_in_pieces);
-	RUN(test_small_answer_overtakes_an_offered_one);
-	RUN(test_offer_waits_for_room_or_is_cancelled);
-	RUN(test_gate_holds_back_only_its_own_answer);
-	RUN(test_huge_answers_are_fetched_one_by_one);
 	RUN(test_deadline_cancels_at_the_other_end);
 	RUN(test_cancelled_request_is_not_answered);
 	RUN(test_death_of_the_server_fails_open_requests);
@@ -904,8 +568,6 @@ main(void)
 	RUN(test_peer_with_endless_new_epochs_is_cut);
 	RUN(test_full_queue_refuses_at_once);
 	RUN(test_batches_end_at_whole_frames);
-	buf_deinit(&client.last_text);
-	unlink(path);
-	rmdir(folder);
+	ends_deinit();
 	return (tap_done());
 }
