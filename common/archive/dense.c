@@ -9,8 +9,7 @@
 #define JUDGED_BYTES_MIN (16 * 1024)
 #define SAMPLE_STEP	 7
 #define WINDOW_BYTES	 (32 * 1024) /* how far back deflate refers */
-#define ANCHOR_BITS	 6
-#define SLOT_BITS	 11
+#define SLOT_BITS	 9
 
 /* In random data two bytes are equal once in 256 times. If they are equal less
  * than one and a half times as often, no code saves more than 0.6 bits of 8. */
@@ -24,29 +23,45 @@ has_frequent_bytes(struct slice bytes)
 	return (equal_pairs * 256 >= total * total / 2 * 3 / 2);
 }
 
-/* Only anchors are looked up: the one word in 64 whose hash begins with zeros.
- * A repeated string has the same anchors, so the share of anchors that repeat
- * is the share of bytes that do. */
-static bool
-has_repeats(struct slice bytes)
-{
-	size_t seen_at[1 << SLOT_BITS] = { 0 }, anchors = 0, repeats = 0;
-	uint64_t word, hash;
+struct tally {
+	size_t anchors, repeats;
+};
 
-	for (size_t at = 0; at + sizeof(word) <= bytes.size; at++) {
+static void
+anchors_count(struct slice bytes, uint8_t first, struct tally *tally)
+{
+	size_t seen_at[1 << SLOT_BITS] = { 0 };
+	uint64_t word;
+
+	for (size_t at = slice_find(bytes, first, 0);
+	     at <= bytes.size - sizeof(word);
+	     at = slice_find(bytes, first, at + 1)) {
 		size_t *seen;
 
 		memcpy(&word, bytes.data + at, sizeof(word));
-		hash = ~word * 0x9e3779b97f4a7c15ULL;
-		if (hash >> (64 - ANCHOR_BITS) != 0)
-			continue;
-		seen = &seen_at[hash >> (64 - ANCHOR_BITS - SLOT_BITS)];
-		anchors++;
-		repeats += at - *seen <= WINDOW_BYTES &&
-			   memcmp(bytes.data + *seen, &word, sizeof(word)) == 0;
+		seen =
+		    &seen_at[word * 0x9e3779b97f4a7c15ULL >> (64 - SLOT_BITS)];
+		tally->anchors++;
+		tally->repeats +=
+		    at - *seen <= WINDOW_BYTES &&
+		    memcmp(bytes.data + *seen, &word, sizeof(word)) == 0;
 		*seen = at;
 	}
-	return (repeats * 10 >= anchors);
+}
+
+/* Only anchors are looked up: the words that begin with one of four bytes,
+ * which memchr() finds quickly, and which are rare in text and in msgpack. A
+ * repeated string has the same anchors, so the share of anchors that repeat is
+ * the share of bytes that do. */
+static bool
+has_repeats(struct slice bytes)
+{
+	static const uint8_t firsts[] = { 0x1d, 0xc1, 0xf5, 0xf9 };
+	struct tally tally = { 0 };
+
+	for (size_t i = 0; i < COUNT_OF(firsts); i++)
+		anchors_count(bytes, firsts[i], &tally);
+	return (tally.repeats * 10 >= tally.anchors);
 }
 
 bool
