@@ -3,6 +3,8 @@
  * makes an archive of it while it is read. The archive has no history, which
  * holds deleted secrets and which a restore would discard.
  *
+ * A worker packs the next piece while the last one travels to the user.
+ *
  * If the read must be consistent, catalogd has checked that we lead before it
  * opened the transfer. So the snapshot holds all writes that were acknowledged
  * before the request.
@@ -10,36 +12,88 @@
  * Without a folder (-dev) only two snapshots are kept in memory. If two more
  * are taken while an archive is read, the checksum is wrong and the reader gets
  * an error.
+ *
+ * Tests  tests/cluster/saves_test.py, tests/e2e/snapshots.bats
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
+#include "common/base/xmalloc.h"
 #include "common/hash/digest.h"
 #include "common/log/log.h"
 #include "raftd/raftd.h"
+#include "snapshot_history.h"
 
-/* How much of the state one piece of the archive holds. Compressing it holds up
- * the event loop for about two milliseconds. */
+/* How much of the state one piece of the archive holds. Compressing it takes
+ * about two milliseconds. */
 #define STATE_BYTES (128 * 1024)
+
+enum saving_stage {
+	SAVING_WAITS,	  /* until catalogd can be asked */
+	SAVING_TAKING,	  /* catalogd is making the snapshot */
+	SAVING_SEARCHING, /* for the history in its file */
+	SAVING_PACKING,	  /* the worker makes a piece */
+	SAVING_PACKED,	  /* the piece waits for a read */
+};
+
+/* It outlives a transfer that ends while a piece is being packed. */
+struct saving {
+	struct transfer *transfer; /* lent; NULL if it has ended */
+	enum saving_stage stage;
+	struct job job;
+	struct buf given; /* the piece before `piece` */
+
+	/* While the stage is SAVING_PACKING, only the worker uses the rest. */
+	struct snapshot snapshot;
+	struct snapshot_file file;
+	struct history_search history;
+	struct archive_writer *writer; /* owned */
+	struct buf state, piece, why;
+	enum err err;
+};
 
 void
 snapshot_save_begin(struct transfer *t)
 {
 	struct buf why = { 0 };
 
-	snapshot_file_init(&t->as.saving.file);
+	t->as.saving = xcalloc(1, sizeof(*t->as.saving));
+	t->as.saving->transfer = t;
+	snapshot_file_init(&t->as.saving->file);
 	if (digest_load(&why) != ERR_OK)
 		transfer_fail(t, buf_text(&why));
 	buf_deinit(&why);
 }
 
-void
-snapshot_save_deinit(struct saving *saving)
+static void
+saving_free(struct saving *saving)
 {
 	snapshot_close(&saving->file);
 	archive_writer_free(saving->writer);
 	buf_deinit(&saving->history.pending);
+	buf_deinit(&saving->given);
+	buf_deinit(&saving->state);
 	buf_deinit(&saving->piece);
+	buf_deinit(&saving->why);
+	free(saving);
+}
+
+void
+snapshot_save_deinit(struct saving *saving)
+{
+	saving->transfer = NULL;
+	if (saving->stage != SAVING_PACKING)
+		saving_free(saving);
+}
+
+static void
+save_fail(struct transfer *t, enum err err, const char *why)
+{
+	log_error(LOG_SNAPSHOT, "failed to save", "error=\"%s\"", why);
+	disk_snapshot_unreadable(t->d, &t->as.saving->snapshot, err, why);
+	transfer_fail(t, why);
 }
 
 /* --- The archive. --- */
@@ -57,11 +111,81 @@ writer_of(const struct snapshot *snapshot, uint64_t size)
 	return (writer);
 }
 
+static bool
+is_all_read(const struct saving *saving)
+{
+	return (saving->file.size == saving->snapshot.size);
+}
+
+static void
+pack_run(void *arg)
+{
+	struct saving *saving = arg;
+	uint64_t offset = saving->file.size;
+
+	buf_reset(&saving->state);
+	buf_reset(&saving->piece);
+	saving->err = snapshot_get(&saving->file, &saving->snapshot,
+	    STATE_BYTES, &saving->state, &saving->why);
+	if (saving->err != ERR_OK)
+		return;
+	history_search_omit(&saving->history, offset, &saving->state);
+	archive_writer_put(
+	    saving->writer, buf_slice(&saving->state), &saving->piece);
+	if (is_all_read(saving))
+		archive_writer_end(saving->writer, &saving->piece);
+}
+
+static void
+pack_done(void *arg)
+{
+	struct saving *saving = arg;
+
+	saving->stage = SAVING_PACKED;
+	if (saving->transfer == NULL)
+		saving_free(saving);
+	else if (saving->transfer->done != NULL)
+		snapshot_save_read(saving->transfer);
+}
+
+static void
+pack_begin(struct transfer *t)
+{
+	struct saving *saving = t->as.saving;
+
+	saving->stage = SAVING_PACKING;
+	saving->job =
+	    (struct job){ .run = pack_run, .done = pack_done, .arg = saving };
+	worker_add(t->d->daemon->workers[WORKER_SHORT], &saving->job);
+}
+
+void
+snapshot_save_read(struct transfer *t)
+{
+	struct saving *saving = t->as.saving;
+	struct buf packed;
+	bool is_last;
+
+	if (saving->stage != SAVING_PACKED)
+		return;
+	if (saving->err != ERR_OK) {
+		save_fail(t, saving->err, buf_text(&saving->why));
+		return;
+	}
+	packed = saving->piece;
+	saving->piece = saving->given;
+	saving->given = packed;
+	is_last = is_all_read(saving);
+	if (!is_last)
+		pack_begin(t);
+	transfer_piece(t, buf_slice(&packed), is_last);
+}
+
 static void
 make_ready(struct transfer *t)
 {
 	struct raftd *d = t->d;
-	struct saving *saving = &t->as.saving;
+	struct saving *saving = t->as.saving;
 	struct query_meta meta = {
 		.index = saving->snapshot.index,
 		.known_leader = raft_name_is_set(&d->raft.leader),
@@ -75,16 +199,27 @@ make_ready(struct transfer *t)
 	saving->file.crc = 0;
 	saving->writer =
 	    writer_of(&saving->snapshot, saving->snapshot.size - omitted);
-	saving->stage = SAVING_READY;
+	pack_begin(t);
 	transfer_opened(t, &meta);
 }
 
+/* --- Finding the history. --- */
+
 static void
-save_fail(struct transfer *t, enum err err, const char *why)
+search_forget(struct history_search *history)
 {
-	log_error(LOG_SNAPSHOT, "failed to save", "error=\"%s\"", why);
-	disk_snapshot_unreadable(t->d, &t->as.saving.snapshot, err, why);
-	transfer_fail(t, why);
+	buf_deinit(&history->pending);
+	*history = (struct history_search){ 0 };
+}
+
+/* Has snapshot_save_written() searched all of the newest snapshot? */
+static bool
+is_searched(const struct transfer *t)
+{
+	const struct raftd *d = t->d;
+
+	return (t->as.saving->history.offset == d->newest.size &&
+		strcmp(d->taking.file.name, d->newest.name) == 0);
 }
 
 /* An archive begins with its size, so the history must be found first. */
@@ -92,7 +227,7 @@ static void
 search_begin(struct transfer *t)
 {
 	struct raftd *d = t->d;
-	struct saving *saving = &t->as.saving;
+	struct saving *saving = t->as.saving;
 	struct buf why = { 0 };
 	enum err err;
 
@@ -101,6 +236,10 @@ search_begin(struct transfer *t)
 	err = snapshot_open(&d->snapshots, &d->newest, &saving->file, &why);
 	if (err != ERR_OK)
 		save_fail(t, err, buf_text(&why));
+	else if (is_searched(t))
+		make_ready(t);
+	else
+		search_forget(&saving->history);
 	buf_deinit(&why);
 	daemon_turn_again(d->daemon);
 }
@@ -108,7 +247,7 @@ search_begin(struct transfer *t)
 static void
 search_on(struct transfer *t)
 {
-	struct saving *saving = &t->as.saving;
+	struct saving *saving = t->as.saving;
 	struct buf why = { 0 };
 	enum err err = snapshot_get(&saving->file, &saving->snapshot,
 	    STATE_BYTES, &saving->history.pending, &why);
@@ -117,50 +256,22 @@ search_on(struct transfer *t)
 		save_fail(t, err, buf_text(&why));
 	else if (!history_search_step(&saving->history))
 		save_fail(t, ERR_CORRUPT, "the snapshot has a damaged record");
-	else if (saving->file.size == saving->snapshot.size)
+	else if (is_all_read(saving))
 		make_ready(t);
-	buf_deinit(&why);
-}
-
-void
-snapshot_save_read(struct transfer *t)
-{
-	struct saving *saving = &t->as.saving;
-	struct snapshot_file *file = &saving->file;
-	struct buf state = { 0 }, why = { 0 };
-	uint64_t offset = file->size;
-	enum err err;
-	bool is_last;
-
-	buf_reset(&saving->piece);
-	err = snapshot_get(file, &saving->snapshot, STATE_BYTES, &state, &why);
-	if (err == ERR_OK) {
-		history_search_omit(&saving->history, offset, &state);
-		archive_writer_put(
-		    saving->writer, buf_slice(&state), &saving->piece);
-	}
-	is_last = file->size == saving->snapshot.size;
-	if (err == ERR_OK && is_last)
-		archive_writer_end(saving->writer, &saving->piece);
-	if (err == ERR_OK)
-		transfer_piece(t, buf_slice(&saving->piece), is_last);
-	else
-		save_fail(t, err, buf_text(&why));
-	buf_deinit(&state);
 	buf_deinit(&why);
 }
 
 /* --- Waiting for a snapshot. --- */
 
 static bool
-is_at(const struct transfer *t, int stage)
+is_at(const struct transfer *t, enum saving_stage stage)
 {
 	return (t->kind == TRANSFER_SAVE && t->opening != NULL &&
-		(int)t->as.saving.stage == stage);
+		t->as.saving->stage == stage);
 }
 
 static struct transfer *
-first_at(struct raftd *d, int stage)
+first_at(struct raftd *d, enum saving_stage stage)
 {
 	struct transfer *t;
 
@@ -168,6 +279,24 @@ first_at(struct raftd *d, int stage)
 		if (is_at(t, stage))
 			return (t);
 	return (NULL);
+}
+
+/* Search the snapshot as it is written, which spares reading it twice. Only one
+ * save does so, since each search holds up the event loop. */
+void
+snapshot_save_written(struct raftd *d, const struct snapshot_piece *piece)
+{
+	struct transfer *t = first_at(d, SAVING_TAKING);
+	struct history_search *history;
+
+	if (t == NULL)
+		return;
+	history = &t->as.saving->history;
+	if (history->offset + history->pending.size != piece->offset)
+		return;
+	buf_put_slice(&history->pending, piece->data);
+	if (!history_search_step(history))
+		search_forget(history); /* search_on() will report it */
 }
 
 void
@@ -208,7 +337,7 @@ snapshot_save_turn(struct raftd *d)
 	for (t = TAILQ_FIRST(&d->transfers.all); t != NULL; t = next) {
 		next = TAILQ_NEXT(t, entry);
 		if (is_at(t, SAVING_WAITS))
-			t->as.saving.stage = SAVING_TAKING;
+			t->as.saving->stage = SAVING_TAKING;
 	}
 	if (!is_new)
 		snapshot_save_taken(

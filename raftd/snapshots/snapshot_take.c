@@ -224,10 +224,13 @@ snapshot_take_piece(struct raftd *d, const struct snapshot_piece *piece)
 		give_up(d, "its pieces are out of order");
 		return;
 	}
-	if (snapshot_put(&taking->file, piece->data, &why) != ERR_OK)
+	if (snapshot_put(&taking->file, piece->data, &why) != ERR_OK) {
 		fail(d, buf_text(&why));
-	else if (piece->is_last)
-		end(d);
+	} else {
+		snapshot_save_written(d, piece);
+		if (piece->is_last)
+			end(d);
+	}
 	buf_deinit(&why);
 }
 

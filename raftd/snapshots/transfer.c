@@ -25,7 +25,7 @@ deinit(struct transfer *t)
 {
 	switch (t->kind) {
 	case TRANSFER_SAVE:
-		snapshot_save_deinit(&t->as.saving);
+		snapshot_save_deinit(t->as.saving);
 		break;
 	case TRANSFER_RESTORE:
 		snapshot_restore_deinit(t);

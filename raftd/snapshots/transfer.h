@@ -12,7 +12,7 @@
  * catalogd decides whether a transfer is allowed and which server does it
  * (Raft.OpenSnapshot). After that it has no part in it.
  *
- * Memory   a piece of TRANSFER_PIECE_BYTES and zlib's state, for each
+ * Memory   two pieces of TRANSFER_PIECE_BYTES and zlib's state, for each
  * Bounds   TRANSFERS_MAX at a time, one of them a restore into this server
  * Time     a transfer that is not read or written for TRANSFER_IDLE ends
  * Source   docs/consul/rpc.md 10, docs/consul/raft.md 7
@@ -28,7 +28,6 @@
 #include "raftd/net/link.h"
 #include "raftd/store/snapshot.h"
 #include "raftd/store/store.h"
-#include "snapshot_history.h"
 
 #define TRANSFERS_MAX	     64
 #define TRANSFER_IDLE	     SECONDS(60)
@@ -38,6 +37,8 @@ struct raftd;
 struct call;
 struct transfer;
 struct install;
+struct saving;
+struct snapshot_piece;
 
 /* The result of a read or a write. After an error or the last piece the
  * transfer has been freed. */
@@ -56,20 +57,6 @@ enum transfer_kind {
 	TRANSFER_SAVE,
 	TRANSFER_RESTORE,
 	TRANSFER_REMOTE,
-};
-
-struct saving {
-	enum {
-		SAVING_WAITS,	  /* until catalogd can be asked */
-		SAVING_TAKING,	  /* catalogd is making the snapshot */
-		SAVING_SEARCHING, /* for the history in its file */
-		SAVING_READY,
-	} stage;
-	struct snapshot snapshot;
-	struct snapshot_file file;
-	struct history_search history;
-	struct archive_writer *writer; /* owned */
-	struct buf piece;
 };
 
 /* The part of a restore that keeps the enrolled machines (amended.h). */
@@ -124,7 +111,7 @@ struct transfer {
 	void *arg;
 	struct instant used_at;
 	union {
-		struct saving saving;
+		struct saving *saving; /* owned */
 		struct restoring restoring;
 		struct remote remote;
 	} as;
@@ -164,6 +151,8 @@ void snapshot_save_read(struct transfer *);
 void snapshot_save_deinit(struct saving *);
 /* Get a snapshot for the saves that wait for one. */
 void snapshot_save_turn(struct raftd *);
+/* A piece of the snapshot that is being taken has been written. */
+void snapshot_save_written(struct raftd *, const struct snapshot_piece *);
 /* The snapshot is on disk, or has failed if `why` is set. */
 void snapshot_save_taken(struct raftd *, const char *why);
 
