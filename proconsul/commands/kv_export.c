@@ -177,6 +177,10 @@ folder_export(
 	struct kv_folder folder = KV_FOLDER_OF(run, o, prefix);
 	struct kv_tree tree = { 0 };
 
+	/* Removing a folder named ~ again is a risk to the home directory. */
+	if (strcmp(o->dir, "~") == 0 || strncmp(o->dir, "~/", 2) == 0)
+		return (say_error("Error! The shell has not replaced the ~ in "
+				  "-dir. Write $HOME instead"));
 	if (!tree_get(run, o, folder.prefix, &tree))
 		return (1);
 	return (kv_folder_export(&folder, &tree));

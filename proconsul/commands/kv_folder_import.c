@@ -57,6 +57,37 @@ locks_check(struct run *run, struct differences all)
 	return (true);
 }
 
+/* Returns how the first line of a text ends, or NULL if it has no end or the
+ * value is binary. */
+static const char *
+line_end_of(struct slice value)
+{
+	size_t at = slice_find(value, '\n', 0);
+
+	if (at == SIZE_MAX || slice_find(value, '\0', 0) != SIZE_MAX)
+		return (NULL);
+	return (at > 0 && value.data[at - 1] == '\r' ? "CRLF" : "LF");
+}
+
+/* git may convert line ends at a checkout, and a diff does not show them. */
+static void
+line_ends_warn(struct run *run, struct differences all)
+{
+	for (size_t i = 0; i < all.count; i++) {
+		const struct difference *d = &all.items[i];
+		const char *key, *file;
+
+		if (d->from == NULL || d->to == NULL)
+			continue;
+		key = line_end_of(d->from->value);
+		file = line_end_of(d->to->value);
+		if (key != NULL && file != NULL && strcmp(key, file) != 0)
+			say_error("Warning: %s has lines that end in %s, but "
+				  "its file has %s",
+			    kv_printable(run, d->key), key, file);
+	}
+}
+
 int
 kv_folder_import(const struct kv_folder *f)
 {
@@ -78,6 +109,7 @@ kv_folder_import(const struct kv_folder *f)
 	all = changes_plan(f, &tree.pairs, &files);
 	if (f->is_dry_run)
 		differences_print(f->run, all);
+	line_ends_warn(f->run, all);
 	if (!locks_check(f->run, all))
 		return (run_fail(f->run, "Error! Nothing was imported"));
 	if (!f->is_dry_run && !kv_apply(f->run, all))

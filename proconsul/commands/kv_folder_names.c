@@ -30,7 +30,8 @@ kv_folder_path(const struct kv_folder *f, struct slice key)
 }
 
 /* A pattern matches a file or a folder at any depth, or only from the top if it
- * begins with "/" or "./". */
+ * begins with "/" or "./". As in git, two stars and a slash at its start also
+ * stand for no folder at all. */
 static bool
 pattern_matches(struct arena *arena, const char *given, const char *name)
 {
@@ -38,6 +39,10 @@ pattern_matches(struct arena *arena, const char *given, const char *name)
 	const char *pattern =
 	    arena_text(arena, slice_trim(slice_of_text(start), "/"));
 
+	if (strncmp(pattern, "**/", 3) == 0) {
+		pattern += 3;
+		start = pattern;
+	}
 	while (fnmatch(pattern, name, FNM_LEADING_DIR) != 0) {
 		if (*start == '/' || (name = strchr(name, '/')) == NULL)
 			return (false);

@@ -1,4 +1,6 @@
 /* `kv import`: writes what `kv export` has printed, or a folder of files. */
+#include <sys/stat.h>
+
 #include "common/base/utf8.h"
 #include "common/codec/json_syntax.h"
 #include "common/model/api_types.h"
@@ -165,6 +167,7 @@ kv_import_work(struct run *run, const void *options)
 {
 	const struct kv_import_options *o = options;
 	struct buf text = { 0 };
+	struct stat st;
 	int status = 1;
 
 	if (o->dir != NULL)
@@ -186,6 +189,9 @@ kv_import_work(struct run *run, const void *options)
 	else if (run_connect(run, &o->client))
 		status = entries_write(run, o->prefix, buf_slice(&text));
 	buf_deinit(&text);
+	if (status != 0 && stat(run->argv[0], &st) == 0 && S_ISDIR(st.st_mode))
+		say_error("To import the files of this folder, use -dir=%s",
+		    run_word(run, run->argv[0]));
 	return (status);
 }
 

@@ -23,13 +23,16 @@ class Place:
 
     def __init__(self, f, server, prefix):
         self.server, self.prefix = server, prefix
-        self.folder = Path(f.folder, prefix, "settings")
-        self.folder.parent.mkdir()
+        self.home = Path(f.folder, prefix)
+        self.folder = self.home / "settings"
+        self.home.mkdir()
 
     def run(self, *words, status=0):
         address = self.server.host + ":8500"
         env = {**os.environ, "CONSUL_HTTP_ADDR": address, "CONSUL_HTTP_TOKEN": MASTER}
-        done = subprocess.run([OURS, *words], env=env, capture_output=True, text=True, check=False)
+        done = subprocess.run(
+            [OURS, *words], env=env, cwd=self.home, capture_output=True, text=True, check=False
+        )
         assert done.returncode == status, done
         return done.stdout + done.stderr
 
@@ -349,5 +352,23 @@ def other_ways(f):
     same(manage(p.server, "GET", "kv/?keys"), sorted(files))
 
 
+def habits(f):
+    """patterns of git work, and CRLF, a missing -dir and an unexpanded ~ are named"""
+    p = Place(f, server_start(f, "ours"), "app")
+    p.write({"README.md": b"1", "a/README.md": b"1", "a/unix": b"1\n", "dos": b"1\r\n"})
+    assert "Warning" not in p.push("-exclude=**/README.md")
+    same(sorted(p.values()), ["a/unix", "dos"])
+    p.write({"dos": b"2\r\n"})
+    assert "Warning" not in p.push()
+    p.write({"a/unix": b"1\r\n", "dos": b"2\n"})
+    said = p.push("-dry-run")
+    contains(said, "app/a/unix has lines that end in LF, but its file has CRLF")
+    contains(said, "app/dos has lines that end in CRLF, but its file has LF")
+
+    contains(p.run("kv", "import", "settings/", status=1), "use -dir=settings/")
+    contains(p.pull("-dir=~/settings", status=1), "Write $HOME instead")
+    same(list(p.home.iterdir()), [p.folder])
+
+
 if __name__ == "__main__":
-    run_cases(ours, real, other_ways)
+    run_cases(ours, real, other_ways, habits)
