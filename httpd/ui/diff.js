@@ -88,7 +88,7 @@ function compare(old, now) {
 function markWords(text, partner) {
 	const [own, other] = [text, partner].map((line) => line.match(/\w+|[^]/gu));
 	const limit = Math.min(own.length, other.length);
-	const signs = { "\r": "␍", "\n": "↵", "\ufeff": "‹BOM›" };
+	const signs = { "\r": "‹CR›", "\n": "↵", "\ufeff": "‹BOM›" };
 	let head = 0;
 	let tail = 0;
 

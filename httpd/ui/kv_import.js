@@ -20,13 +20,28 @@ const UNFOLDED = 5;
 const ROWS_AT_ONCE = 50;
 
 /**
+ * Users also try their files of settings here, and the browser's own error is in English and gives no advice.
+ * @param {string} text
+ */
+function jsonParse(text) {
+	try {
+		return parse(text);
+	} catch (error) {
+		throw new Error(t(
+			`This file is not JSON, so it is not an export. To store it as one value, use “New key”. For a folder of files, use “${PROGRAM} kv import -dir”.`,
+			`此文件不是 JSON 格式的导出文件。如需将其存为一个值，请使用“新建键”；如需导入文件夹，请使用“${PROGRAM} kv import -dir”。`) +
+			"\n" + /** @type {Error} */ (error).message);
+	}
+}
+
+/**
  * Returns the entries of an export, or of an answer of /v1/kv/. Of equal names the last counts.
  * @param {string} text
  * @param {string} prefix
  * @returns {Entry[]}
  */
 function exportParse(text, prefix) {
-	const rows = parse(text), entries = new Map();
+	const rows = jsonParse(text), entries = new Map();
 
 	if (!Array.isArray(rows) || rows.length === 0)
 		throw new Error(t("Expected a list of keys.", "应为键的列表。"));

@@ -98,7 +98,7 @@ export function hitLine({ text, at, length }) {
 	const lines = text.slice(0, at).split("\n"), end = at + length;
 	const before = lines[lines.length - 1].trimStart();
 
-	return [text.includes("\n") && h("span.tag", t(`line ${lines.length}`, `第 ${lines.length} 行`)),
-		h("span.mono.key-hit", before.length > BEFORE && "…", before.slice(-BEFORE),
-			h("mark", text.slice(at, end)), text.slice(end, end + AFTER).split("\n")[0])];
+	return h("div.key-hit", text.includes("\n") && h("span.tag", t(`line ${lines.length}`, `第 ${lines.length} 行`)),
+		h("span.mono.before", before.length > BEFORE && "…", before.slice(-BEFORE)),
+		h("mark.mono", text.slice(at, end)), h("span.mono.after", text.slice(end, end + AFTER).split("\n")[0]));
 }

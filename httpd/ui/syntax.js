@@ -69,9 +69,11 @@ function looksLikeYaml(head) {
 	const lines = head.split(/[\r\n]+/).map((line) => line.trimEnd()).filter(Boolean);
 	const isAlike = (line) => YAML_LINE.test(line) || YAML_SLIP.test(line);
 	const others = lines.filter((line) => !isAlike(line) && !/^[\s\]}]/.test(line));
+	/* One plain assignment above nested keys is a habit from properties. */
+	const isStray = /^[\w.-]+ *= *[\w./:-]+$/.test(lines[0]) && /:\s*\n +\S/.test(head);
 
-	/* Sections, tags, braces and assignments begin other formats, which may have YAML inside. */
-	if (lines.length < 2 || !isAlike(lines[0]) && /^[[{<]|\{$|=/.test(lines[0]))
+	/* Sections, tags, braces and assignments begin other formats, which may have YAML inside. "<<" marks a conflict of git. */
+	if (lines.length < 2 || !isAlike(lines[0]) && !isStray && /^[[{]|^<(?!<)|\{$|=/.test(lines[0]))
 		return false;
 	return lines.some((line) => YAML_LINE.test(line)) && lines.filter(isAlike).length > others.length;
 }

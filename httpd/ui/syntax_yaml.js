@@ -10,7 +10,7 @@ const DASH = /-(?=[ \t\n]|$)/y;
 const QUESTION = /\?(?=[ \t\n]|$)/y;
 const COLON = /:(?=[ \t\n]|$)/y;
 const MARKER = /(?<=^|\n)(?:---|\.\.\.)(?=\s|$)/y;
-const PLAIN_START = /[^-?:,[\]{}#&*!|>'"%@` \t\n]|[-?:](?=\S)/y;
+const PLAIN_START = /[^-?:,[\]{}#&*!|>'"%@` \t\n]|[-?:](?=[^ \t\n])/y;
 const PLAIN_REST = /(?:[^:#\n]+|:(?=[^ \t\n])|(?<![ \t\n])#)*/y;
 const FLOW_REST = /(?:[^:#,[\]{}]+|:(?=[^\s,[\]{}])|(?<!\s)#)*/y;
 const DOUBLE = /"(?:[^"\\]+|\\(?:[0abtnvfreN_LP"/\\ \t\n]|x[\da-fA-F]{2}|u[\da-fA-F]{4}|U[\da-fA-F]{8}))*/y;
@@ -18,7 +18,9 @@ const SINGLE = /'(?:[^']+|'')*/y;
 
 /* These two end with the character that makes text of what looks like structure. */
 const ODD_SPACE = /(?:-|(?<=(?:^|\n)[ -]*)[\p{L}\w.-]+:)?[\u00a0\u2000-\u200b\u202f\u3000]/uy;
-const ODD_COLON = /(?<=(?:^|\n) *)[\p{L}_][\p{L}\w.-]*(?:：|:(?=[^\s/\\]))(?![^\n#]*:(?:\s|$))/uy;
+const ODD_COLON = /(?<=(?:^|\n) *)[\p{L}_][\p{L}\w.-]*(?:：|:(?=[^\s/\\])|(?<=\S\S):(?=\/(?!\/)))(?![^\n#]*:(?:\s|$))/uy;
+/* This one becomes part of a key or a value, together with what looks like a comment after it. */
+const ODD_END = /[\u00a0\u2000-\u200b\u202f\u3000](?= *(?:#|$))/;
 
 function skip(s) {
 	s.take(/(?:[ \t\n]+|#[^\n]*)*/y);
@@ -92,15 +94,20 @@ function flow(s) {
 }
 
 /* Input methods and web pages bring spaces that YAML takes for letters. */
-function spaceWarn(s) {
-	const [found] = s.peek(ODD_SPACE) ?? [];
-
-	if (!found)
-		return;
-	const name = { "\u3000": t("a full-width space", "全角空格"), "\u00a0": t("a non-breaking space", "不换行空格") }[found.at(-1)] ??
+function spaceWarn(s, at) {
+	const name = { "\u3000": t("a full-width space", "全角空格"), "\u00a0": t("a non-breaking space", "不换行空格") }[s.text[at]] ??
 		t("a typographic space", "特殊空格");
 
-	s.warn(t(`YAML reads ${name} as text; use ordinary spaces`, `YAML 会把${name}当作文本；请改用半角空格`), s.at + found.length - 1);
+	s.warn(t(`YAML reads ${name} as text; use ordinary spaces`, `YAML 会把${name}当作文本；请改用半角空格`), at);
+}
+
+/* Takes plain text, and warns of an odd space at its start or else at its end. */
+function plain(s, rest) {
+	const start = s.at, [found] = s.peek(ODD_SPACE) ?? [];
+	const end = s.take(rest)[0].search(ODD_END);
+
+	if (found || end >= 0)
+		spaceWarn(s, start + (found ? found.length - 1 : end));
 }
 
 /* A line such as "port:8080" is valid as the only one of its block, but is no key. */
@@ -128,11 +135,11 @@ function atom(s, rest) {
 			s.fail(t(`there is no anchor &${name}; text that begins with * needs quotes`,
 				`锚点 &${name} 不存在；以 * 开头的文本需要加引号`), start);
 	} else {
-		spaceWarn(s);
 		if (rest === PLAIN_REST)
 			colonWarn(s);
-		s.expect(PLAIN_START, t("a value", "值"));
-		s.take(rest);
+		if (!s.peek(PLAIN_START))
+			s.miss(t("a value", "值"));
+		plain(s, rest);
 		return true;
 	}
 	return false;
@@ -191,8 +198,7 @@ function plainLines(s, parent) {
 			return;
 		const start = s.at;
 
-		spaceWarn(s);
-		s.take(PLAIN_REST);
+		plain(s, PLAIN_REST);
 		if (s.peek(COLON))
 			s.fail(t("this key is indented too far, or the line above lacks “: ”",
 				"此键缩进过多，或上一行缺少“: ”"), start);

@@ -28,8 +28,8 @@ export function relative(time) {
 		.format(Math.trunc(seconds / size), unit);
 }
 
-/* The name by which the agent was started, as in common/base/called.h. */
-export const PROGRAM = document.querySelector("meta[name=program]")?.getAttribute("content") ?? "proconsul";
+/* The name by which the agent was started, as in common/base/called.h. With -ui-dir, httpd does not fill it in. */
+export const PROGRAM = document.querySelector('meta[name=program]:not([content^="{{"])')?.getAttribute("content") ?? "proconsul";
 
 const QUOTED = /(?<=^|[ =$])'(?:'\\''|[^'])*'?/;
 const COMMAND = /(?<=^|[ \n`"(])(proconsul)(?= (?!servers\b|for\b)[a-z])/;

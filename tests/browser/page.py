@@ -5,6 +5,7 @@ fill() see only the dialog. Text matches if it is equal, or else if it begins al
 """
 import base64
 import functools
+import itertools
 import os
 import subprocess
 import time
@@ -32,6 +33,13 @@ if (text === null)
     return all[0];
 return all.find(e => names(e).includes(text)) ?? all.find(e => names(e).some(name => name.startsWith(text)));
 """
+IN_SIGHT = """
+const all = [...document.querySelectorAll(arguments[0])];
+return all.length > 0 && all.every(e => {
+    const {left, right, top, height} = e.getBoundingClientRect();
+    return [left + 2, right - 2].every(x => e.contains(document.elementFromPoint(x, top + height / 2)));
+});
+"""
 AXE = """
 return axe.run({resultTypes: ["violations"], preload: false}).then(found => found.violations
     .filter(v => ["serious", "critical"].includes(v.impact))
@@ -54,8 +62,9 @@ class Page:
         self.servers = list(cluster.agents)
         self.agent = self.servers[0]
 
-    def reset(self):
-        """Begin a case: wide, light, in English, with the master token."""
+    def reset(self, name):
+        """Begin a case: wide, light, in English, with the master token. Its screenshots get this name."""
+        self.pictures = (f"{name}-{number}.png" for number in itertools.count(1))
         self.agent = self.servers[0]
         self.login(acls.MASTER)
         self.run("localStorage.clear()")
@@ -172,9 +181,16 @@ class Page:
         actions = [{"type": way, "value": key} for chord in keys for way in ("keyDown", "keyUp") for key in chord]
         self.browser.call("POST", "/actions", {"actions": [{"type": "key", "id": "keys", "actions": actions}]})
 
-    def screenshot(self, path):
-        with open(path, "wb") as file:
-            file.write(base64.b64decode(self.browser.call("GET", "/screenshot")))
+    def screenshot(self):
+        """Save the window as a picture, if the variable SCREENSHOTS names a folder."""
+        if folder := os.environ.get("SCREENSHOTS"):
+            os.makedirs(folder, exist_ok=True)
+            with open(os.path.join(folder, next(self.pictures)), "wb") as file:
+                file.write(base64.b64decode(self.browser.call("GET", "/screenshot")))
+
+    def in_sight(self, selector):
+        """Wait until each of these elements is in the window, and neither of its ends is covered or cut off."""
+        self.until(f"{selector!r} is in sight", lambda: self.run(IN_SIGHT, selector))
 
     def errors(self):
         """New errors of the console."""
@@ -194,6 +210,7 @@ class Page:
 
     def accessible(self):
         """axe finds nothing serious, and the page is no wider than the window."""
+        self.screenshot()
         self.check()
         if not self.run("return 'axe' in window"):
             self.browser.devtools("Runtime.evaluate", expression=axe_source())

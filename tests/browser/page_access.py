@@ -234,6 +234,12 @@ def without_acls(page):
         page.go("open/" + path)
         page.see(text, within="main")
         assert not (errors := page.errors()), f"{path}: {errors}"
+    page.agent.call("PUT", "kv/who", b"1")
+    for language, words in ("en", "From"), ("zh-CN", "来源"):
+        page.language(language)
+        page.open("open/kv/who/edit?history")
+        page.see(words, page.agent.address, within=".key-version .facts")
+        page.screenshot()
     page.agent.stop()
 
 

@@ -7,7 +7,8 @@ VALID = {
     "json": ["", '{"a": [1, -2.5e3, null, {}], "b": "\\u4e2d\\n文"}', "7"],
     "yaml": ["a:\n- b: 1\n  c: [x, {y: z}]\n- - 2\nd: http://x:1/#y # z\n", "a: |\n  b: c: \"\n\n  \td\ne: 'it''s'",
              "a: &x\n  b: 1\nc:\n  <<: *x\n---\na: !Ref b\n...\n", "a: one\n  two\n? b\n: c\nd:", "# nothing",
-             "a: |\n  \u3000b\n  c:d\ne: f\u00a0g：h\ni: '\u3000'", "a:\n  http://b\nc:d: [\n  e:1]\nf:\n- g:1"],
+             "a: |\n  \u3000b\n  c:d\ne: f\u00a0g：h\ni: '\u3000'", "a:\n  http://b\nc:d: [\n  e:1]\nf:\n- g:1",
+             "a:\n  C:/b\nc: d # e\u00a0"],
     "hcl": ['key_prefix "a/" { policy = "read" } // b', 'a = [1, "${f("x")}",]\n/* b */ c { d = { e: true } }',
             "a = <<-EOF\n  {\"\n  EOF\nb = 1", "a = b.c[0] > 1 ? f(d...) : [for e in g : e if !e]", '{"a": 1}'],
     "toml": ["a.b = 1_000 # c\na.'c d' = [\n 1.5e3, -inf, # e\n {f = true},\n]\n[g.h]\n[g]\ni = 2026-01-02 03:04:05Z",
@@ -38,11 +39,14 @@ GUESSES = [("a.YML", "", "yaml"), ("a", '\ufeff{"a": ', "json"), ("a", "[1]", "j
 # These are recognised as YAML without a name. The first are errors, and the others get a warning.
 BROKEN_YAML = ["server:\n  port‸:8080\n  address: 0.0.0.0", "server‸：\n  port: 1", "a:\n  b‸：1\n  c: 2",
                "服务:\n    端口: 1\n  ‸地址: 2", "server\n  ‸port: 1", "a‸:1\nb: 2", "a:\n-‸\u00a0b",
-               "a‸:1\nb: |\n  c d\n  e f\n  g h\n  i j"]
-DOUBTFUL_YAML = ["a:\n‸\u3000b: 1", "a:\n  b:\n  ‸\u00a0\u00a0c: 1", "a:\n  b‸:1", "服务‸：\n  端口：1", "a:\n  b:‸\u00a01"]
+               "a‸:1\nb: |\n  c d\n  e f\n  g h\n  i j", "a.b=1\n‸c:\n  d: 1\n  e: 2",
+               "<<<<<<< HEAD\n‸a: 1\n=======\na: 2\n>>>>>>> b\nc: 1\nd: 2"]
+DOUBTFUL_YAML = ["a:\n‸\u3000b: 1", "a:\n  b:\n  ‸\u00a0\u00a0c: 1", "a:\n  b‸:1", "服务‸：\n  端口：1", "a:\n  b:‸\u00a01",
+                 "a:\n  path‸:/b", "a: 1‸\u00a0\nb: 2", "a: 1‸\u3000# b\nc: 2", "a‸\u00a0: 1\nb: 2\nc: 3"]
 GUESSES += [("a", text, "text") for text in (
     "db:5432\ncache:6379", "http://a\nhttp://b", "[main]\na: 1\nb: 2", "p {\n  a: b;\n  c: d;\n}", "one\ntwo",
-    "Dear all,\nNote: it is late.\nGo home.", "注意：今晚维护\n时间：十点")]
+    "Dear all,\nNote: it is late.\nGo home.", "注意：今晚维护\n时间：十点", "a=1\nb: 2\nc: 3",
+    "a=$(cat <<EOF\nb:\n  c: 1\n  d: 2\nEOF\n)")]
 COLOURS = {"toml": ('[a] # b\nc = ["#", 1]', ["[a]", "# b", "c", '"#"', "1"]),
            "xml": ('<a b="c">d&amp;<!-- e --></a>', ["<a", '"c"', ">", "&amp;", "<!-- e -->", "</a", ">"]),
            "properties": ("! a\nb.c = ${d} # \\\n e", ["! a", "b.c", "${d}"])}
@@ -124,7 +128,7 @@ def longest_common(a, b):
 def differences(page):
     same = "".join(f"line {i}\n" for i in range(20))
     mount(page, "diff", "difference", f"port = 80\n{same}end\r\n", f"port = 443\n{same}end\n{MARKUP}")
-    assert [text for text in page.texts(".diff mark") if text] == ["80", "443", "␍"]
+    assert [text for text in page.texts(".diff mark") if text] == ["80", "443", "‹CR›"]
     assert "line 10" not in page.text()
     page.accessible()
     page.click("14 unchanged lines")

@@ -84,6 +84,14 @@ def switches(page):
     same(page.run("return document.documentElement.lang"), "en")
 
 
+def unfilled_name(page):
+    """With -ui-dir, httpd serves index.html as it is in the source."""
+    page.open("dc1/nowhere")
+    name = page.run("""document.querySelector("meta[name=program]").content = "{{program}}";
+                       return import("/ui/text.js?again").then(m => m.PROGRAM)""")
+    assert name == "proconsul", name
+
+
 def policy(page):
     page.open("dc1/nothing")
     same(page.run("try { document.body.innerHTML = '<b>' } catch (error) { return error.name }"), "TypeError")
@@ -164,6 +172,7 @@ CASES = {
     "Consul's paths and fragments lead to their views": addresses,
     "/ searches, arrows walk, Escape closes, Back restores": keyboard,
     "language and colours follow the browser, then the switches": switches,
+    "commands name the program also if httpd has not filled it in": unfilled_name,
     "the browser refuses markup and other hosts": policy,
     "another site cannot write through the browser": other_site,
     "a view outlives the leader and its own agent": deaths,

@@ -10,14 +10,21 @@ from federation import same
 from page import ESCAPE, MARKUP
 from page_keys import ask, confirm, entries, put, refused, stored
 
+ODD_SPACES = ["\u00a0\u00a0", "\u3000"]
+
 
 def yaml_mistakes(page):
     put(page, {"yaml/data": b"server:\n  port:8080\n  address: 0.0.0.0\n", "yaml/empty": b""})
+    page.width(1280, 500)
     page.open("dc1/kv/yaml/data/edit")
     page.see("Line 2, column 7", "a space after its colon", within=".editor-problem")
-    page.fill("Value", "server:\n\u00a0\u00a0port: 8080\n")
+    page.in_sight(".editor-problem")
+    page.screenshot()
+    page.fill("Value", "server:\n\u00a0\u00a0port: 8080\n\u3000address: a b\n")
+    page.until("all odd spaces are marked", lambda: page.texts(".syntax-space") == ODD_SPACES)
     ask(page, "Save…")
     page.see("Probably a mistake in line 2", "non-breaking space", within="dialog")
+    page.screenshot()
     confirm(page, "Save anyway")
     page.gone("Discard")
     page.language("zh-CN")
@@ -57,6 +64,9 @@ def search(page):
     page.fill("搜索名称和值", "shop 商店")
     page.see("第 1 行")
     lists(page, "shop/data")
+    page.fill("搜索名称和值", "onerror")
+    page.see("第 2 行")
+    page.in_sight(".key-hit mark")
     page.accessible()
 
 
@@ -85,13 +95,17 @@ def writers(page):
     page.accessible()
 
 
+def file_compare(page, file, words):
+    ask(page, words[0])
+    page.fill(words[1], str(file))
+    page.click(words[2])
+
+
 def compare(page, values, words=("Import…", "File", "Compare…")):
     file = Path(page.cluster.folder, "import.json")
     rows = [{"key": k, "value": base64.b64encode(v).decode()} for k, v in values.items()]
     file.write_text(json.dumps(rows))
-    ask(page, words[0])
-    page.fill(words[1], str(file))
-    page.click(words[2])
+    file_compare(page, file, words)
 
 
 def imports(page):
@@ -134,6 +148,8 @@ window.fetch = async (request) => {
 def late_write(page):
     put(page, {"late/k": "端口: 80".encode()})
     page.language("zh-CN")
+    page.theme("dark")
+    page.width(390)
     page.open("dc1/kv/late/")
     compare(page, {"late/k": "端口: 443".encode()}, ("导入…", "文件", "比较…"))
     page.see("1 个修改，0 个新增", within="dialog")
@@ -147,18 +163,39 @@ def late_write(page):
     same(stored(page, "late/"), {"k": b"theirs"})
 
 
+def wrong_file(page):
+    file = Path(page.cluster.folder, "application.yaml")
+    file.write_text("server:\n  port: 8080\n")
+    for language, words, said in (
+        ("en", ("Import…", "File", "Compare…"), "This file is not JSON"),
+        ("zh-CN", ("导入…", "文件", "比较…"), "此文件不是 JSON"),
+    ):
+        page.language(language)
+        page.open("dc1/kv/")
+        file_compare(page, file, words)
+        page.see(said, "proconsul kv import -dir", within="dialog .notice")
+        page.screenshot()
+
+
 @contextlib.contextmanager
-def new_tab(page, path):
-    """Like the tab of a link, this one begins with an empty sessionStorage."""
+def tab(page, handle):
+    """Work in another tab, and close it afterwards."""
     call = page.browser.call
     first = call("GET", "/window")
-    call("POST", "/window", {"handle": call("POST", "/window/new", {"type": "tab"})["handle"]})
+    call("POST", "/window", {"handle": handle})
     try:
-        page.open(path)
         yield
     finally:
         call("DELETE", "/window")
         call("POST", "/window", {"handle": first})
+
+
+@contextlib.contextmanager
+def new_tab(page, path):
+    """Like the tab of a link, this one begins with an empty sessionStorage."""
+    with tab(page, page.browser.call("POST", "/window/new", {"type": "tab"})["handle"]):
+        page.open(path)
+        yield
 
 
 def log_in(page, secret):
@@ -186,11 +223,31 @@ def tabs(page):
     same(page.run("return sessionStorage.token"), first)
 
 
+def clicked_link(page):
+    put(page, {"link/设置": b"1"})
+    page.login("")
+    page.run("localStorage.language = 'zh'")
+    page.open("dc1/kv/link/")
+    page.fill("密钥", acls.MASTER)
+    page.click("登录", selector="button")
+    call = page.browser.call
+    first = call("GET", "/window")
+    point = {"type": "pointerMove", "origin": page.find("a", "设置"), "x": 0, "y": 0}
+    middle = [point, {"type": "pointerDown", "button": 1}, {"type": "pointerUp", "button": 1}]
+    call("POST", "/actions", {"actions": [{"type": "pointer", "id": "mouse", "actions": middle}]})
+    [second] = page.until("a tab opens", lambda: set(call("GET", "/window/handles")) - {first})
+    with tab(page, second):
+        page.see("已登录", "写入令牌")
+        page.screenshot()
+
+
 CASES = {
     "YAML is checked despite a mistake in its first lines": yaml_mistakes,
     "the search in values is live, and finds only what the token may read": search,
     "a writer's token is described to those who may read it": writers,
     "an import shows its differences, and writes only these": imports,
     "an import overwrites no key that changes after its last check": late_write,
+    "an import says what to do with a file that is not an export": wrong_file,
     "a new tab gets the login that was used last, and logging out ends it in all": tabs,
+    "a link that the middle button opens is logged in": clicked_link,
 }

@@ -9,6 +9,7 @@ All share one cluster and one browser, so a case removes the faults that it caus
 """
 import importlib
 import pathlib
+import re
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -22,8 +23,8 @@ from settling import settle
 from tap import Tap
 
 
-def run(page, case):
-    page.reset()
+def run(page, name, case):
+    page.reset(re.sub(r"\W+", "-", name))
     case(page)
     page.check()
 
@@ -46,7 +47,8 @@ def run_all(tap, only="*", words="", table="CASES"):
             for file in files:
                 for name, case in getattr(modules[file], table, {}).items():
                     if words in name:
-                        tap.test(f"{file.stem.removeprefix('page_')}: {name}", run, page, case)
+                        title = f"{file.stem.removeprefix('page_')}: {name}"
+                        tap.test(title, run, page, title, case)
         tap.test("no daemon has crashed", cluster.check_no_crash)
 
 
