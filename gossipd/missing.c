@@ -67,8 +67,17 @@ must_be_silent(const struct pool *lan)
 	return (is_ignored);
 }
 
+static double
+period_s(const struct daemon *d)
+{
+	return (duration_seconds(
+	    absence_period(d->config->keys.missing_daemon_grace)));
+}
+
+/* The timer is never restarted. So it stays in step with the daemon's other
+ * timers, and an idle daemon wakes up less often. */
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events UNUSED)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct missing *m = w->data;
 	struct daemon *d = m->lan->daemon;
@@ -83,9 +92,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 		    "of Consul or of an earlier release may lead",
 		    "");
 	pool_silence(m->lan, is_silent);
-	w->repeat = duration_seconds(
-	    absence_period(d->config->keys.missing_daemon_grace));
-	ev_timer_again(loop, w);
+	w->repeat = period_s(d);
 }
 
 void
@@ -94,7 +101,7 @@ missing_start(struct missing *m, struct pool *lan)
 	m->lan = lan;
 	pool_announce(lan); /* what the predecessor missed (resume.h) */
 	absence_init(&m->catalogd, instant_now());
-	ev_timer_init(&m->timer, on_timer, 0, 0);
+	ev_timer_init(&m->timer, on_timer, 0, period_s(lan->daemon));
 	m->timer.data = m;
 	ev_timer_start(lan->daemon->loop, &m->timer);
 }

@@ -61,8 +61,17 @@ resign_consider(struct catalogd *c)
 	    SECONDS(RESIGN_AGAIN_S), on_resigned, NULL);
 }
 
+static double
+period_s(const struct daemon *d)
+{
+	return (duration_seconds(
+	    absence_period(d->config->keys.missing_daemon_grace)));
+}
+
+/* The timer is never restarted. So it stays in step with the daemon's other
+ * timers, and an idle daemon wakes up less often. */
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events UNUSED)
+on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 	struct daemon *d = c->daemon;
@@ -74,9 +83,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 	gossipd_see(c,
 	    edge_is_connected(d->edges[DAEMON_gossipd]) ? SEEN_UP : SEEN_GONE);
 	resign_consider(c);
-	w->repeat = duration_seconds(
-	    absence_period(d->config->keys.missing_daemon_grace));
-	ev_timer_again(loop, w);
+	w->repeat = period_s(d);
 }
 
 static void
@@ -106,7 +113,7 @@ missing_init(struct catalogd *c)
 	for (size_t i = 0; i < MISSING_WATCHED; i++)
 		absence_init(&m->of[i], instant_now());
 	absence_init(&m->gossipd, instant_now());
-	ev_timer_init(&m->timer, on_timer, 0, 0);
+	ev_timer_init(&m->timer, on_timer, 0, period_s(c->daemon));
 	m->timer.data = c;
 }
 
