@@ -321,7 +321,8 @@ cause_put(const struct status_cluster *all, struct buf *out)
 	if (t.voters == 0 && all->expected == 0) {
 		buf_put_text(out, "no server has bootstrap_expect");
 		return ("Set bootstrap_expect to the number of servers, or "
-			"join a running cluster.");
+			"join a running cluster. If all servers of a cluster "
+			"have lost their data, read: proconsul help recovery");
 	}
 	if (t.voters == 0) {
 		buf_printf(out, "%zu of %" PRIu64 " expected servers",
