@@ -502,7 +502,7 @@ cache_init(struct follower *w)
 	w->bytes_max =
 	    cache_room(w->owner->daemon->config, memory_limit().bytes).views;
 	tree_init(&w->entries);
-	TAILQ_INIT(&w->postponed);
+	reads_init(w);
 	for (enum lru_class i = 0; i < LRU_COUNT; i++)
 		TAILQ_INIT(&w->lru[i].list);
 }

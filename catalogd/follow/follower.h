@@ -72,6 +72,11 @@ struct follower {
 	 * the bytes that are set aside for those whose turn has come. */
 	TAILQ_HEAD(, waiting_call) postponed;
 	size_t reserved;
+	/* The part of that for reads that are not stale. If these stop getting
+	 * their confirmations, `stall` expires and sets `is_stalled`. */
+	size_t reserved_fresh;
+	ev_timer stall;
+	bool is_stalled;
 	/* Owned; hashes of names whose first reply was empty, or NULL. */
 	uint32_t *missed;
 	struct cache_entry *grown; /* lent; may need room after this event */
@@ -161,6 +166,7 @@ void upstream_call_heartbeat(struct follower *, struct heartbeat_call);
 /* --- reads.c --- */
 
 /* These carry out the effects FOLLOW_READ_ and FOLLOW_CONFIRMATION_CALL. */
+void reads_init(struct follower *);
 void reads_answer(struct waiting_read *, const struct view_answer *);
 void reads_pass_on(struct waiting_read *, bool is_hopeless);
 void reads_fail(struct waiting_read *, struct slice why);

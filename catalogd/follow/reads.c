@@ -6,6 +6,7 @@
 #include "follower.h"
 
 #define CONFIRMATION_LATE SECONDS(5) /* beyond rpc_hold_timeout */
+#define STALL_S		  0.25
 
 /* A call that waits at its view; in the arena of the call. */
 struct waiting_call {
@@ -23,6 +24,67 @@ struct waiting_call {
 	    has_turn; /* that size is reserved, and it is not postponed again */
 };
 
+/* --- Room for large answers. --- */
+
+static void
+on_stall(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
+{
+	struct follower *f = timer->data;
+
+	f->is_stalled = true;
+	ev_timer_stop(loop, timer);
+}
+
+void
+reads_init(struct follower *f)
+{
+	TAILQ_INIT(&f->postponed);
+	ev_timer_init(&f->stall, on_stall, 0, STALL_S);
+	f->stall.data = f;
+}
+
+static void
+reserved_fresh_set(struct follower *f, size_t bytes)
+{
+	f->reserved_fresh = bytes;
+	f->is_stalled = false;
+	if (bytes > 0)
+		ev_timer_again(f->owner->daemon->loop, &f->stall);
+	else
+		ev_timer_stop(f->owner->daemon->loop, &f->stall);
+}
+
+static void
+reserve(const struct waiting_call *w)
+{
+	w->owner->reserved += w->size;
+	if (w->read.mode != READ_STALE)
+		reserved_fresh_set(
+		    w->owner, w->owner->reserved_fresh + w->size);
+}
+
+static void
+unreserve(const struct waiting_call *w)
+{
+	w->owner->reserved -= w->size;
+	if (w->read.mode != READ_STALE)
+		reserved_fresh_set(
+		    w->owner, w->owner->reserved_fresh - w->size);
+}
+
+/* A stale read needs no leader, so it may use the room of those that wait for a
+ * silent one. */
+static bool
+has_room(const struct waiting_call *w, size_t size)
+{
+	const struct follower *f = w->owner;
+	size_t promised = f->reserved;
+
+	if (f->is_stalled && w->read.mode == READ_STALE)
+		promised -= f->reserved_fresh;
+	return (feed_has_room(&f->owner->feed, w->call->edge, size, promised));
+}
+
 /* --- The ends of a read. --- */
 
 static struct waiting_call *
@@ -32,7 +94,7 @@ release(struct waiting_read *r)
 
 	ev_timer_stop(w->owner->owner->daemon->loop, &w->timer);
 	if (w->has_turn)
-		w->owner->reserved -= w->size;
+		unreserve(w);
 	w->call->on_cancel = NULL;
 	return (w);
 }
@@ -85,12 +147,6 @@ on_postponed_cancel(struct call *call)
 	TAILQ_REMOVE(&w->owner->postponed, w, among_postponed);
 }
 
-static bool
-has_room(const struct follower *f, const struct call *call, size_t size)
-{
-	return (feed_has_room(&f->owner->feed, call->edge, size, f->reserved));
-}
-
 /* Let a large answer wait while httpd has others to fetch, since each is a copy
  * of its view. The read begins anew then, so it holds no reply meanwhile.
  * Returns false if the answer is to be sent now. */
@@ -101,7 +157,7 @@ postpone(struct waiting_call *w, size_t size)
 
 	if (size <= FEED_LARGE_BYTES || w->has_turn ||
 	    edge_peer(w->call->edge) != DAEMON_httpd ||
-	    (TAILQ_EMPTY(&f->postponed) && has_room(f, w->call, size)))
+	    (TAILQ_EMPTY(&f->postponed) && has_room(w, size)))
 		return (false);
 	w->size = size;
 	w->call->on_cancel = on_postponed_cancel;
@@ -318,7 +374,7 @@ wait_begin(struct catalogd *c, struct call *call, const void *request,
 		w->read.wait_index = 0;
 		w->has_turn = true;
 		w->size = postponed;
-		c->follower->reserved += postponed;
+		reserve(w);
 	} else if (w->is_blocking) {
 		struct duration wait =
 		    watch_limit(c, read.wait_index, watch_wait_of(options));
@@ -332,14 +388,17 @@ wait_begin(struct catalogd *c, struct call *call, const void *request,
 	return (true);
 }
 
-/* Only huge answers are overtaken while they wait. */
+/* Only huge answers are overtaken while they wait, and those that need a leader
+ * which is silent. */
 static struct waiting_call *
 postponed_next(const struct follower *f)
 {
 	struct waiting_call *w;
 
 	TAILQ_FOREACH(w, &f->postponed, among_postponed) {
-		if (has_room(f, w->call, w->size))
+		if (f->is_stalled && w->read.mode != READ_STALE)
+			continue;
+		if (has_room(w, w->size))
 			return (w);
 		if (w->size <= IPC_HUGE_BYTES)
 			break;

@@ -7,8 +7,8 @@
  *
  * Checksum CRC-64 (ECMA) of state.bin, as in Consul; kept in raft.db and
  *          compared whenever a snapshot is read
- * Threads  functions that take a folder may run in any thread, all else in the
- *          loop's
+ * Threads  snapshot_get() and the functions that take a folder may run in any
+ *          thread, all else in the loop's
  * Source   docs/consul/raft.md 8, docs/libraries.md 2
  */
 #ifndef RAFTD_SNAPSHOT_H

@@ -4,12 +4,15 @@
 import gzip
 import http.client
 import re
+import signal
+from concurrent.futures import FIRST_COMPLETED, wait
 from pathlib import Path
 
 import acls
 import network
 import views
 from acls import MASTER, manage, soon, with_token
+from agents import wait_for
 from federation import Federation, same
 from tap import Tap
 from views import block, get, index_of, key_set, metric, put, register
@@ -92,6 +95,40 @@ def barely_fits(stage, _):
     client.stop()
 
 
+def servers_are_silent(stage, _):
+    """large reads that wait for silent servers do not hold up a stale one"""
+    room = {"limits": {"cache_max_bytes": 8 << 20}, "views": {"max_bytes": 64 << 20}}
+    client = stage.client("small", **room)
+    transact(stage.leader(), [key_set(f"long/{n:0999}", b"") for n in range(600)])
+    names, changes = "kv/long/?keys&separator=", iter(range(1000))
+
+    def is_prompt():
+        change, leader = next(changes), stage.leader()
+        waiting = [block(stage.pool, client, f"{names}x{n}") for n in range(4)]
+        same(get(client, names + "y&stale").status, 200)
+        httpd = [client.daemon("httpd")]
+        silent = [server.daemon("catalogd") for server in stage.servers]
+        # One answer is offered to httpd, and the others wait their turn.
+        client.send_signal(signal.SIGSTOP, httpd)
+        put(leader, f"long/new{change}", "")
+        stage.settle()
+        for n in range(30):
+            views.lookup(client, f"unknown{change}-{n}")
+        leader.send_signal(signal.SIGSTOP, silent)
+        try:
+            client.send_signal(signal.SIGCONT, httpd)
+            wait(waiting, 1, FIRST_COMPLETED)
+            status = views.status_within(client, names + "y&stale", 1)
+            others_wait = not all(read.done() for read in waiting)
+        finally:
+            leader.send_signal(signal.SIGCONT, silent)
+        wait(waiting)
+        return status == 200 and others_wait
+
+    wait_for("a stale answer within a second, while other reads wait", is_prompt)
+    client.stop()
+
+
 def instance(number, name, **fields):
     service = {"ID": f"{name}{number}", "Service": name, "Port": 1, **fields}
     return {"Service": {"Verb": "set", "Node": f"n{number // 20}", "Service": service}}
@@ -154,7 +191,7 @@ def main():
     network.private()
     with Tap() as tap, Federation(network.Loopback()) as f:
         stage = views.Stage(f)
-        cases = (one_copy, barely_fits, at_servers, in_the_mesh)
+        cases = (one_copy, barely_fits, at_servers, in_the_mesh, servers_are_silent)
         views.run(tap, f, cases, stage, stage.client("c1"))
 
 
