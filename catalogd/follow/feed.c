@@ -1,6 +1,7 @@
 /* Holds and answers the subscriptions of client agents; see feed.h. */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "catalogd/acl/hide.h"
@@ -50,9 +51,9 @@ struct subscription {
 	const void *request;
 	struct shared_view *view; /* lent */
 	struct view_options options;
-	struct borrowing borrowing; /* zeroed for the call of a client */
-	uint64_t needed;	    /* an answer must show this entry */
-	bool is_late;		    /* MIN_INDEX_WAIT is over */
+	const struct borrowing *borrowing; /* NULL for the call of a client */
+	uint64_t needed;		   /* an answer must show this entry */
+	bool is_late;			   /* MIN_INDEX_WAIT is over */
 	struct instant until;
 	ev_timer timer;
 };
@@ -200,7 +201,7 @@ may_grow(struct shared_view *v, size_t growth)
 static bool
 is_borrower(const struct subscription *s)
 {
-	return (s->borrowing.on_lent != NULL);
+	return (s->borrowing != NULL);
 }
 
 /* End a call that has left the feed. A borrower scans the list itself. */
@@ -208,7 +209,7 @@ static void
 refuse(struct subscription *s, struct slice why)
 {
 	if (is_borrower(s))
-		s->borrowing.on_lent(s->borrowing.arg, NULL);
+		s->borrowing->on_lent(s->borrowing->arg, NULL);
 	else
 		call_fail_text(s->call, why);
 }
@@ -700,7 +701,8 @@ feed_borrow(struct catalogd *c, struct call *call, const void *request,
 {
 	struct subscription *s = subscription_new(c, call, request);
 
-	s->borrowing = borrowing;
+	s->borrowing = memcpy(arena_alloc(&call->arena, sizeof(borrowing)),
+	    &borrowing, sizeof(borrowing));
 	s->options.digest = borrowing.digest;
 	enter(s);
 }
@@ -755,13 +757,13 @@ static void
 lend(struct subscription *s)
 {
 	struct shared_view *v = s->view;
-	struct instant until = instant_add(instant_now(), s->borrowing.keep);
+	struct instant until = instant_add(instant_now(), s->borrowing->keep);
 
 	if (instant_before(v->kept_until, until))
 		v->kept_until = until;
 	leave(s);
 	shared_renew(v);
-	s->borrowing.on_lent(s->borrowing.arg, v);
+	s->borrowing->on_lent(s->borrowing->arg, v);
 }
 
 static void

@@ -5,12 +5,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "arena.h"
 #include "xmalloc.h"
 
 #define ARENA_ALIGN	16
 #define ARENA_BLOCK_MIN 1520 /* holds a call that waits, with its token */
+#define ARENA_SPILL	(ARENA_BLOCK_MIN / 2) /* holds the rest of a long one */
 #define ARENA_BLOCK_MAX (256 * 1024)
 
 struct arena_block {
@@ -74,10 +76,22 @@ arena_has_room(struct arena *a, size_t size)
 	return (a->refused_size == 0);
 }
 
+/* Returns the size of the next block. The second one is small, since a server
+ * holds many thousands of calls that may need only a few bytes of it. */
+static size_t
+room_next(const struct arena_block *last, size_t size)
+{
+	if (last == NULL)
+		return (ARENA_BLOCK_MIN);
+	if (last->next == NULL && size <= ARENA_SPILL)
+		return (ARENA_SPILL);
+	return (2 * MAX(last->size, ARENA_BLOCK_MIN));
+}
+
 static struct arena_block *
 block_add(struct arena *a, size_t size)
 {
-	size_t room = a->blocks == NULL ? ARENA_BLOCK_MIN : a->blocks->size * 2;
+	size_t room = room_next(a->blocks, size);
 	struct arena_block *block;
 
 	if (room > ARENA_BLOCK_MAX)

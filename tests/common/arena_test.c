@@ -1,4 +1,5 @@
 /* Arenas: alignment, zeroes, growth, and use after a reset. */
+#include <malloc.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -38,6 +39,20 @@ test_large_blocks(void)
 	CHECK(a.size >= 1000000);
 	arena_deinit(&a);
 	CHECK_EQ(a.size, 0);
+}
+
+/* A waiting call whose names are long fills the first block and little more. */
+static void
+test_small_overflow(void)
+{
+	struct arena a = { 0 };
+	const void *first;
+
+	(void)arena_alloc(&a, 16);
+	for (first = a.blocks; a.blocks == first;)
+		(void)arena_alloc(&a, 16);
+	CHECK(malloc_usable_size(a.blocks) < a.size);
+	arena_deinit(&a);
 }
 
 static void
@@ -81,6 +96,7 @@ main(void)
 {
 	RUN(test_aligned_and_zeroed);
 	RUN(test_large_blocks);
+	RUN(test_small_overflow);
 	RUN(test_reset_and_again);
 	RUN(test_copies);
 	return (tap_done());
