@@ -40,18 +40,23 @@ RUN number=61400 && \
     chown consul:root /consul/data /consul/config && \
     chmod 0775 /consul/data /consul/config
 
-# Further packages for the scripts of checks: --build-arg EXTRA="jq iproute2".
+# Further packages for the scripts of checks: --build-arg EXTRA="python3 dnsutils".
 ARG EXTRA=""
 
-# The libraries that the programs link or load, curl for probes and checks, and
-# dumb-init as process 1 for commands other than the agent.
+# The libraries that the programs link or load, and dumb-init as process 1 for
+# commands other than the agent. The other tools are those that probes, checks
+# and handlers find in Consul's image. busybox stands in only for missing ones.
 # hadolint ignore=DL3008
 RUN apt-get update -q && \
     apt-get install -y -q --no-install-recommends \
-        ca-certificates curl dumb-init libcurl4 libev4 libexpat1 libidn2-0 \
-        libmd0 libnanomsg5 libnghttp2-14 libseccomp2 libsqlite3-0 libssl3 \
-        libyajl2 libyaml-0-2 zlib1g $EXTRA && \
-    rm -rf /var/lib/apt/lists/*
+        busybox ca-certificates curl dumb-init iputils-ping jq libcurl4 libev4 \
+        libexpat1 libidn2-0 libmd0 libnanomsg5 libnghttp2-14 libseccomp2 \
+        libsqlite3-0 libssl3 libyajl2 libyaml-0-2 zlib1g $EXTRA && \
+    rm -rf /var/lib/apt/lists/* && \
+    for name in free ifconfig ip killall less nc netstat nslookup ps route \
+        telnet top traceroute unzip uptime vi watch wget; do \
+        command -v "$name" >/dev/null || ln -s busybox "/usr/bin/$name" || exit 1; \
+    done
 
 COPY --from=build /out/usr/bin/ /usr/bin/
 COPY --from=build /out/usr/libexec/ /usr/libexec/
