@@ -382,10 +382,23 @@ daemon_in() {
 	[[ "$output" =~ writes\ raft\ +read,write\ /consul/data/raft/raft.db ]]
 }
 
-@test "too few capabilities, or no place to write: the error says what to do" {
-	run container_run --caps setuid,setgid,chown -- agent -dev
-	[ "$status" -eq 1 ]
-	[[ "$output" == *"root needs CHOWN, DAC_OVERRIDE,"*"or none:"* ]]
+@test "with only the capabilities that Consul's image needs: all daemons are its user" {
+	local caps pid
+	for caps in setuid,setgid,chown setuid,setgid; do
+		container few --caps "$caps" \
+			--env 'CONSUL_LOCAL_CONFIG={"datacenter":"north"}' -- "${SERVER[@]}"
+		wait_until leads few
+		says few "All daemons run as user 100.*root needs CHOWN, DAC_OVERRIDE,"
+		[ "$(ask few /v1/catalog/datacenters)" = '["north"]' ]
+		for pid in "$(pid_of few)" $(daemons_of few); do
+			[ "$(stat -c %u:%g "/proc/$pid")" = 100:1000 ]
+		done
+		audited few users
+		container_stop few || [ $? -eq 1 ]
+	done
+}
+
+@test "the fewest capabilities for a user each are enough, and no place to write is an error" {
 	# The smallest set that works, as in conf/docker/README.md.
 	container enough --no-new-privs \
 		--caps chown,dac_override,fowner,fsetid,kill,setgid,setuid \

@@ -22,6 +22,7 @@ SETUPS = {
     "--read-only": [],
     "--security-opt=no-new-privileges": [],
     "--cap-drop=ALL": ["users", "folder"],
+    "--cap-drop=ALL --cap-add=CHOWN --cap-add=SETUID --cap-add=SETGID": ["users"],
     "--user=100:1000": ["users"],
     "--user=1000620000 --read-only --cap-drop=ALL": ["users", "folder"],
     "--env=CONSUL_UID=1234": ["users"],
@@ -59,6 +60,20 @@ def reload():
     docker("cp service.json client:/consul/config")
     docker("exec client consul reload")
     wait_for("the service is in the catalog", lambda: ask("catalog/service/hello"))
+
+
+def scripts():
+    """These commands are common in the health checks and handlers for Consul's image."""
+    for user in ("root", "consul"):
+        for script, wanted in {
+            "wget -qO- http://127.0.0.1:8500/v1/agent/self | jq -r .Config.Datacenter": "dc1",
+            "nc -z 127.0.0.1 8500 && echo open": "open",
+            "ping -c 1 127.0.0.1": "1 received",
+            "ip -o -4 addr show eth0": "172.17.0.2",
+            "ps": "catalogd",
+        }.items():
+            said = run("docker", "exec", "--user", user, "consul1", "sh", "-c", script)
+            assert wanted in said, f"{script}: {said}"
 
 
 def audit_as_documented():
@@ -104,6 +119,7 @@ def cases(tap, tools):
         return
     if tap.test("three servers and a client form a cluster", cluster):
         tap.test("a service comes by docker cp and reload", reload)
+        tap.test("the tools of Consul's image work", scripts)
         tap.test("docker exec --privileged audits them", audit_as_documented)
         tap.test("the servers keep their data over docker stop", restart)
     engine.succeeds(*"docker rm --force --volumes consul1 consul2 consul3 client".split())
