@@ -53,7 +53,8 @@ on_call_opened(void *arg, struct http2_stream *stream)
 	struct conn *carrier = arg;
 
 	carrier->has_served = true;
-	return (grpc_open(carrier->conns->httpd, stream, carrier->account));
+	return (grpc_open(
+	    carrier->conns->httpd, carrier, stream, carrier->account));
 }
 
 /* Either way, one write takes the frames of all streams. */
@@ -168,6 +169,7 @@ conn_carrier_begin(struct conn *c)
 		.lost = grpc_free,
 		.is_idle = grpc_is_idle,
 		.has_bare_bodies = true,
+		.allows_empty_authority = true,
 	};
 
 	c->http2 = http2_new(c->is_grpc ? &of_grpc : &of_https, c);

@@ -153,9 +153,13 @@ on_field(nghttp2_session *session, const nghttp2_frame *frame,
 			      session, NGHTTP2_ENHANCE_YOUR_CALM));
 		return (NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE);
 	}
-	if (is_request_head(frame))
-		http2_head_add(&h2->head, slice(name, name_size),
+	if (!is_request_head(frame))
+		return (0);
+	if (h2->callbacks->allows_empty_authority)
+		http2_head_check(&h2->head, slice(name, name_size),
 		    slice(value, value_size));
+	http2_head_add(
+	    &h2->head, slice(name, name_size), slice(value, value_size));
 	return (0);
 }
 
@@ -179,6 +183,24 @@ on_data(nghttp2_session *session, uint8_t flags UNUSED, int32_t id,
 	return (0);
 }
 
+/* Give a stream whose head has come to its owner, or reset it. */
+static void
+stream_open(struct http2_stream *s, bool has_body)
+{
+	struct http2 *h2 = s->h2;
+
+	if (h2->callbacks->allows_empty_authority &&
+	    !http2_head_is_valid(&h2->head))
+		queued(h2, nghttp2.submit_rst_stream(
+			       h2->session, 0, s->id, NGHTTP2_PROTOCOL_ERROR));
+	else {
+		s->is_chunked = http2_head_put(&h2->head,
+		    has_body && !h2->callbacks->has_bare_bodies, &s->in);
+		s->owner = h2->callbacks->opened(h2->arg, s);
+	}
+	http2_head_deinit(&h2->head);
+}
+
 static int
 on_frame(nghttp2_session *session UNUSED, const nghttp2_frame *frame, void *arg)
 {
@@ -190,13 +212,8 @@ on_frame(nghttp2_session *session UNUSED, const nghttp2_frame *frame, void *arg)
 		http2_go_away(h2);
 	if (s == NULL)
 		return (0);
-	if (is_request_head(frame)) {
-		s->is_chunked = http2_head_put(&h2->head,
-		    !ends_stream(frame) && !h2->callbacks->has_bare_bodies,
-		    &s->in);
-		http2_head_deinit(&h2->head);
-		s->owner = h2->callbacks->opened(h2->arg, s);
-	}
+	if (is_request_head(frame))
+		stream_open(s, !ends_stream(frame));
 	if (ends_stream(frame)) {
 		s->has_request = true;
 		if (s->is_chunked)
@@ -402,6 +419,8 @@ session_open(struct http2 *h2)
 	    on, on_stream_closed);
 	nghttp2.option_set_no_auto_window_update(option, 1);
 	nghttp2.option_set_no_closed_streams(option, 1);
+	nghttp2.option_set_no_http_messaging(
+	    option, h2->callbacks->allows_empty_authority);
 	if (nghttp2.session_server_new2(&h2->session, on, h2, option) != 0)
 		fatal("out of memory");
 	nghttp2.option_del(option);
@@ -418,6 +437,8 @@ http2_new(const struct http2_callbacks *callbacks, void *arg)
 	};
 	struct http2 *h2 = xcalloc(1, sizeof(*h2));
 
+	assert(
+	    callbacks->has_bare_bodies || !callbacks->allows_empty_authority);
 	h2->callbacks = callbacks;
 	h2->arg = arg;
 	LIST_INIT(&h2->streams);

@@ -35,6 +35,11 @@ struct http2_callbacks {
 	/* A body of unknown size comes without chunks, and
 	 * http2_stream_has_request() tells its end. */
 	bool has_bare_bodies;
+	/* Accept an empty :authority, as Go's gRPC does. libnghttp2 has no
+	 * setting for that alone, so http2_head_check() replaces its checks of
+	 * requests. This needs has_bare_bodies, because nothing then compares a
+	 * body with its Content-Length. */
+	bool allows_empty_authority;
 };
 
 /* Needs http2_library_load(). The callbacks are lent. */

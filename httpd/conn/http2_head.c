@@ -1,10 +1,20 @@
 /* Heads of HTTP/2; see http2_head.h. */
 #include "http2_head.h"
+#include "http2_library.h"
 #include "httpd/core/parse.h"
 #include "common/base/xmalloc.h"
 
 #define STATUS_AT    (sizeof("HTTP/1.1 ") - 1)
 #define STATUS_BYTES 3
+
+enum {
+	SEEN_METHOD = 1 << 0,
+	SEEN_SCHEME = 1 << 1,
+	SEEN_PATH = 1 << 2,
+	SEEN_AUTHORITY = 1 << 3,
+	SEEN_HOST = 1 << 4,
+	SEEN_REGULAR = 1 << 5, /* any field but a pseudo-header */
+};
 
 static void
 line_put(struct buf *out, struct slice name, struct slice value)
@@ -67,6 +77,53 @@ is_connection_specific(struct slice name)
 		slice_equal_fold(name, SLICE("Proxy-Connection")) ||
 		slice_equal_fold(name, SLICE("Transfer-Encoding")) ||
 		slice_equal_fold(name, SLICE("Upgrade")));
+}
+
+/* Returns 0 if requests have no such pseudo-header. */
+static unsigned
+pseudo_header_bit(struct slice name)
+{
+	if (slice_is(name, ":method"))
+		return (SEEN_METHOD);
+	if (slice_is(name, ":scheme"))
+		return (SEEN_SCHEME);
+	if (slice_is(name, ":path"))
+		return (SEEN_PATH);
+	return (slice_is(name, ":authority") ? SEEN_AUTHORITY : 0);
+}
+
+void
+http2_head_check(struct http2_head *head, struct slice name, struct slice value)
+{
+	unsigned bit = pseudo_header_bit(name);
+
+	if (!nghttp2.check_header_name(name.data, name.size) ||
+	    !nghttp2.check_header_value(value.data, value.size))
+		head->is_malformed = true;
+	if (!slice_starts_with(name, SLICE(":"))) {
+		head->is_malformed |=
+		    is_connection_specific(name) ||
+		    (slice_is(name, "te") &&
+			!slice_equal_fold(value, SLICE("trailers")));
+		head->seen |=
+		    SEEN_REGULAR | (slice_is(name, "host") ? SEEN_HOST : 0);
+		return;
+	}
+	head->is_malformed |= bit == 0 ||
+			      (head->seen & (bit | SEEN_REGULAR)) != 0 ||
+			      (value.size == 0 && bit != SEEN_AUTHORITY) ||
+			      slice_find(value, ' ', 0) != SIZE_MAX ||
+			      slice_find(value, '\t', 0) != SIZE_MAX;
+	head->seen |= bit;
+}
+
+bool
+http2_head_is_valid(const struct http2_head *head)
+{
+	const unsigned needed = SEEN_METHOD | SEEN_SCHEME | SEEN_PATH;
+
+	return (!head->is_malformed && (head->seen & needed) == needed &&
+		(head->seen & (SEEN_AUTHORITY | SEEN_HOST)) != 0);
 }
 
 /* libnghttp2 copies the texts, the name in lower case, and never writes to

@@ -9,10 +9,13 @@
 
 /* clang-format off */
 #define HTTP2_FUNCTIONS(X)                                                     \
+	X(check_header_name)                                                   \
+	X(check_header_value)                                                  \
 	X(option_new)                                                          \
 	X(option_del)                                                          \
 	X(option_set_no_auto_window_update)                                    \
 	X(option_set_no_closed_streams)                                        \
+	X(option_set_no_http_messaging)                                        \
 	X(session_callbacks_new)                                               \
 	X(session_callbacks_del)                                               \
 	X(session_callbacks_set_on_begin_headers_callback)                     \

@@ -6,11 +6,15 @@
 #include "common/base/url.h"
 #include "common/base/xmalloc.h"
 #include "grpc.h"
+#include "httpd/conn/conn.h"
 #include "httpd/core/parse.h"
 
 #define PREFIX_BYTES	 5 /* of a message: whether it is compressed, its size */
 #define REASON_BYTES_MAX 1024
 #define STATE_BYTES	 2048 /* of a method, for the budget */
+
+#define CONSUL_SERVICES "/hashicorp.consul."
+#define DATAPLANE	CONSUL_SERVICES "dataplane.DataplaneService/"
 
 static const struct {
 	const char *path;
@@ -24,11 +28,16 @@ static const struct {
 	    &delta_method },
 	{ "/envoy.service.auth.v2.Authorization/Check", &check_method },
 	{ "/envoy.service.auth.v2alpha.Authorization/Check", &check_method },
+	{ DATAPLANE "GetSupportedDataplaneFeatures", &features_method },
+	{ CONSUL_SERVICES "acl.ACLService/Login", &login_method },
+	{ CONSUL_SERVICES "acl.ACLService/Logout", &logout_method },
 };
 
 struct grpc_call {
 	struct httpd *httpd;	     /* lent */
 	struct http2_stream *stream; /* lent */
+	struct conn *carrier;	     /* lent */
+	const char *path;	     /* of the method */
 	const struct grpc_method *method;
 	void *state; /* the method's; NULL before the head and after the end */
 	struct account *account; /* lent by the carrier */
@@ -86,6 +95,16 @@ grpc_end(struct grpc_call *c, enum grpc_status status, const char *format, ...)
 			buf_put_u8(&c->trailers, (uint8_t)*at);
 	buf_put_text(&c->trailers, "\r\n");
 	grpc_wake(c);
+}
+
+void
+grpc_log_error(const struct grpc_call *c, struct slice why)
+{
+	const struct head head = { .method_text = SLICE("POST"),
+		.path = slice_of_text(c->path) };
+
+	conn_log_begin(c->carrier, &head);
+	conn_log_refusal(c->carrier, why);
 }
 
 bool
@@ -162,6 +181,27 @@ grpc_is_half_closed(const struct grpc_call *c)
 	return (http2_stream_has_request(c->stream));
 }
 
+const struct conn *
+grpc_carrier(const struct grpc_call *c)
+{
+	return (c->carrier);
+}
+
+/* Returns what to tell the caller of an unknown method. */
+static const char *
+method_advice(struct slice path)
+{
+	if (slice_starts_with(path, SLICE(DATAPLANE)))
+		return ("proconsul does not support consul-dataplane, nor the "
+			"injection of proxies into pods (connectInject)");
+	if (slice_starts_with(path, SLICE(CONSUL_SERVICES)))
+		return (
+		    "of Consul's own calls over gRPC, proconsul serves only "
+		    "Login, Logout and GetSupportedDataplaneFeatures");
+	return ("this agent serves version 3 of xDS with deltas (DELTA_GRPC), "
+		"and version 2 without");
+}
+
 /* A stream opens with its whole head. */
 static void
 method_open(struct grpc_call *c)
@@ -177,13 +217,13 @@ method_open(struct grpc_call *c)
 	}
 	for (size_t i = 0; i < COUNT_OF(methods); i++)
 		if (head.method == HTTP_POST &&
-		    slice_is(head.path, methods[i].path))
+		    slice_is(head.path, methods[i].path)) {
+			c->path = methods[i].path;
 			c->method = methods[i].method;
+		}
 	if (c->method == NULL)
-		grpc_end(c, GRPC_UNIMPLEMENTED,
-		    "unknown method %.*s: this agent serves version 3 of xDS "
-		    "with deltas (DELTA_GRPC), and version 2 without",
-		    SLICE_ARGS(head.path));
+		grpc_end(c, GRPC_UNIMPLEMENTED, "unknown method %.*s: %s",
+		    SLICE_ARGS(head.path), method_advice(head.path));
 	else if (head.consul_token.size > TOKEN_BYTES_MAX)
 		grpc_end(c, GRPC_UNAUTHENTICATED,
 		    "x-consul-token has more than %d bytes", TOKEN_BYTES_MAX);
@@ -257,11 +297,13 @@ on_wake(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 }
 
 struct grpc_call *
-grpc_open(struct httpd *h, struct http2_stream *stream, struct account *account)
+grpc_open(struct httpd *h, struct conn *carrier, struct http2_stream *stream,
+    struct account *account)
 {
 	struct grpc_call *c = xcalloc(1, sizeof(*c));
 
 	c->httpd = h;
+	c->carrier = carrier;
 	c->stream = stream;
 	c->account = account;
 	ev_timer_init(&c->wake, on_wake, 0, 0);

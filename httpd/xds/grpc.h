@@ -25,6 +25,7 @@ enum grpc_status {
 	GRPC_UNAUTHENTICATED = 16,
 };
 
+struct conn;
 struct grpc_call;
 
 struct grpc_method {
@@ -36,15 +37,21 @@ struct grpc_method {
 };
 
 extern const struct grpc_method discovery_method, delta_method, check_method;
+extern const struct grpc_method features_method, login_method, logout_method;
 
 /* For http2_callbacks. grpc_wake() also serves to have `run` called. */
-struct grpc_call *grpc_open(
-    struct httpd *, struct http2_stream *, struct account *);
+struct grpc_call *grpc_open(struct httpd *, struct conn *carrier,
+    struct http2_stream *, struct account *);
 bool grpc_is_idle(const void *call);
 void grpc_wake(void *call);
 void grpc_free(void *call);
 /* httpd is about to exit: end the call if it is endless. */
 void grpc_hurry(void *call);
+
+/* Returns the connection on which the call has come. */
+const struct conn *grpc_carrier(const struct grpc_call *);
+/* Log that the call has failed, in the line that a request of HTTP gets. */
+void grpc_log_error(const struct grpc_call *, struct slice why);
 
 /* Take the next request, which is lent until `run` returns. */
 bool grpc_receive(struct grpc_call *, struct slice *message);

@@ -3,7 +3,8 @@
  * request of HTTP/1.1 at most, and every stream must be given back.
  *
  * The first byte is the size of the pieces in which the frames arrive. The
- * second says what the server does with its streams.
+ * second says what the server does with its streams, and its highest bit
+ * chooses the settings of the gRPC port.
  */
 #include <assert.h>
 #include <bsd/sys/queue.h>
@@ -122,13 +123,15 @@ owner_serve(struct owner *o)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static const struct http2_callbacks callbacks = { .opened = on_opened,
-		.has_output = on_news,
-		.changed = on_news,
-		.lost = owner_free };
 	struct reader rd = reader(slice(data, size));
 	size_t step = (size_t)read_u8(&rd) + 1;
 	struct server server = { .turn = read_u8(&rd) };
+	const struct http2_callbacks callbacks = { .opened = on_opened,
+		.has_output = on_news,
+		.changed = on_news,
+		.lost = owner_free,
+		.has_bare_bodies = server.turn > INT8_MAX,
+		.allows_empty_authority = server.turn > INT8_MAX };
 	struct buf out = { 0 };
 	struct owner *o, *next;
 	struct http2 *h2;

@@ -1,6 +1,6 @@
 /*
- * Envoy's requests, resources that a user has written, and builds from any
- * facts. What is written must be well-formed.
+ * Envoy's requests, logins, resources that a user has written, and builds from
+ * any facts. What is written must be well-formed.
  *
  * Input  a request; or requests of version 3, as the fields of one message; or
  *        a resource as JSON; or a list in JSON with one reply for each kind of
@@ -11,6 +11,7 @@
 #include "common/codec/protobuf.h"
 #include "httpd/xds/core/delta.h"
 #include "httpd/xds/core/encode.h"
+#include "httpd/xds/core/login_messages.h"
 
 #define FACTS_MAX 64
 
@@ -94,6 +95,23 @@ requests_try(struct slice all)
 }
 
 static void
+logins_try(struct slice message, struct arena *arena)
+{
+	struct logout_message logout;
+	struct login_message login;
+	const struct pair_list *meta = &login.params.meta;
+
+	if (logout_message_read(message, &logout) == ERR_OK)
+		assert(
+		    logout.token.size + logout.datacenter.size <= message.size);
+	if (login_message_read(message, arena, &login) != ERR_OK)
+		return;
+	for (size_t i = 1; i < meta->count; i++)
+		assert(slice_compare(
+			   meta->items[i - 1].key, meta->items[i].key) < 0);
+}
+
+static void
 builds_try(const struct json *list, enum xds_api api, enum build_scope scope,
     bool has_safe_regex, struct arena *arena)
 {
@@ -153,6 +171,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (check_request_read(slice(data, size), &check) == ERR_OK)
 		assert(check.source.size + check.destination.size <= size);
 	requests_try(slice(data, size));
+	logins_try(slice(data, size), &arena);
 	if (json_parse_all(slice(data, size), &arena, &json, why) == ERR_OK) {
 		resource_try(ENVOY_Cluster, tree_of_json(&arena, json));
 		resource_try(ENVOY_Listener, tree_of_json(&arena, json));
