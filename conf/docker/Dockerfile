@@ -45,16 +45,18 @@ ARG EXTRA=""
 
 # The libraries that the programs link or load, and dumb-init as process 1 for
 # commands other than the agent. The other tools are those that probes, checks
-# and handlers find in Consul's image. busybox stands in only for missing ones.
+# and handlers find in Consul's image. Debian's busybox stands in for the rarer
+# ones; its nc and wget lack options that health checks use.
 # hadolint ignore=DL3008
 RUN apt-get update -q && \
     apt-get install -y -q --no-install-recommends \
         busybox ca-certificates curl dumb-init iputils-ping jq libcurl4 libev4 \
         libexpat1 libidn2-0 libmd0 libnanomsg5 libnghttp2-14 libseccomp2 \
-        libsqlite3-0 libssl3 libyajl2 libyaml-0-2 zlib1g $EXTRA && \
+        libsqlite3-0 libssl3 libyajl2 libyaml-0-2 netcat-openbsd procps wget \
+        zlib1g $EXTRA && \
     rm -rf /var/lib/apt/lists/* && \
-    for name in free ifconfig ip killall less nc netstat nslookup ps route \
-        telnet top traceroute unzip uptime vi watch wget; do \
+    for name in ifconfig ip killall less netstat nslookup route telnet \
+        traceroute unzip vi; do \
         command -v "$name" >/dev/null || ln -s busybox "/usr/bin/$name" || exit 1; \
     done
 

@@ -6,14 +6,18 @@ With --assemble the image gets the programs under test, instead of compiling its
 
 import errno
 import json
+import os
 import sys
+import tempfile
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "container"))
 
 import engine
 from engine import FOLDER, run
-from setups import Tap, fetch, same, wait_for
+from setups import OURS, Tap, fetch, same, wait_for
 from tap import Skip
 
 SERVER = "proconsul agent -server -bootstrap-expect=1 -client=0.0.0.0"
@@ -67,10 +71,12 @@ def scripts():
     for user in ("root", "consul"):
         for script, wanted in {
             "wget -qO- http://127.0.0.1:8500/v1/agent/self | jq -r .Config.Datacenter": "dc1",
+            "wget --no-verbose --tries=1 --spider http://127.0.0.1:8500/ui/ && echo up": "up",
             "nc -z 127.0.0.1 8500 && echo open": "open",
             "ping -c 1 127.0.0.1": "1 received",
             "ip -o -4 addr show eth0": "172.17.0.2",
-            "ps": "catalogd",
+            "ps aux": "catalogd",
+            "pgrep -l raftd": "raftd",
         }.items():
             said = run("docker", "exec", "--user", user, "consul1", "sh", "-c", script)
             assert wanted in said, f"{script}: {said}"
@@ -104,6 +110,33 @@ def setup(options, notes):
         docker("rm --force --volumes one")
 
 
+def full_reads():
+    """The data lies on a disk. The engine's own volumes are in memory here, and would count."""
+
+    def put(number):
+        url = f"http://127.0.0.1:8500/v1/kv/full/{number}"
+        return fetch(urllib.request.Request(url, os.urandom(500_000), method="PUT"))[0]
+
+    def read(_):
+        with urllib.request.urlopen("http://127.0.0.1:8500/v1/kv/full/?recurse") as answer:
+            return sum(map(len, iter(lambda: answer.read(1 << 20), b"")))
+
+    data = tempfile.TemporaryDirectory(dir=OURS.parent)
+    options = f"--memory=512m --memory-swap=512m --volume={data.name}:/consul/data"
+    docker(f"run -d --name=one -p 8500:8500 {options} {SERVER}")
+    try:
+        wait_for("the server is in the catalog", lambda: ask("catalog/nodes"))
+        daemons = docker("top one -o pid")
+        count = next(number for number in range(1000) if put(number) != 200)
+        same(put(count), 507)
+        with ThreadPoolExecutor(4) as pool:
+            assert min(pool.map(read, range(4))) > count * 500_000 > 100_000_000
+        assert set(daemons.split()) <= set(docker("top one -o pid").split()), "a daemon has died"
+    finally:
+        docker("rm --force --volumes one")
+        data.cleanup()
+
+
 def walk(tools):
     """The audit in the walk needs the capability to look into other users' processes."""
     engine.walk_build(tools)
@@ -129,6 +162,7 @@ def cases(tap, tools):
     (FOLDER / "no-landlock.json").write_text(json.dumps(profile))
     for options, notes in SETUPS.items():
         tap.test(f"a server works with {options}, and is as declared", setup, options, notes)
+    tap.test("with 512 MiB and a full quota, four callers read all keys at once", full_reads)
     tap.test("a secured agent goes through its features", walk, tools)
 
 
