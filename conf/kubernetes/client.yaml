@@ -17,7 +17,7 @@ metadata:
 data:
   client.json: |
     {
-      "retry_join": ["consul-0.consul", "consul-1.consul", "consul-2.consul"],
+      "retry_join": ["consul"],
       "retry_interval": "3s",
       "bind_addr": "0.0.0.0",
       "client_addr": "0.0.0.0",
@@ -52,6 +52,7 @@ spec:
         - name: consul
           image: proconsul:19.0.0
           args: ["agent", "-node=$(NODE_NAME)", "-advertise=$(POD_IP)"]
+          workingDir: /tmp
           env:
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
@@ -91,6 +92,7 @@ spec:
             - {name: data, mountPath: /consul/data}
             - {name: config, mountPath: /consul/config, readOnly: true}
             - {name: run, mountPath: /run}
+            - {name: tmp, mountPath: /tmp}
       volumes:
         # A client gets its data from the servers, so it may go with the pod.
         - name: data
@@ -99,3 +101,6 @@ spec:
           configMap: {name: consul-client-config}
         - name: run
           emptyDir: {medium: Memory, sizeLimit: 16Mi}
+        # For the files of commands such as `snapshot save` and `debug`.
+        - name: tmp
+          emptyDir: {}

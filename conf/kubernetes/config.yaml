@@ -1,5 +1,5 @@
 # The configuration of all servers. The gossip key is not here: server.yaml takes it
-# from the secret. Names of other pods are found by the pod's search path, so
+# from the secret. The headless service is found by the pod's search path, so
 # no namespace is written down.
 apiVersion: v1
 kind: ConfigMap
@@ -11,7 +11,7 @@ data:
     {
       "server": true,
       "bootstrap_expect": 3,
-      "retry_join": ["consul-0.consul", "consul-1.consul", "consul-2.consul"],
+      "retry_join": ["consul"],
       "retry_interval": "3s",
       "bind_addr": "0.0.0.0",
       "client_addr": "0.0.0.0",

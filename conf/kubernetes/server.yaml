@@ -30,9 +30,9 @@ spec:
       # Or each service's name would make variables, and some begin with CONSUL_.
       enableServiceLinks: false
       # On SIGTERM a server ends within a second and stays a member. Do not make
-      # it leave in a preStop hook, or each restart would change the quorum.
+      # it always leave, or each restart would change the quorum.
       terminationGracePeriodSeconds: 30
-      # The numbers of Consul's own image and chart: its volumes may be kept.
+      # The numbers of the image's user `consul`.
       securityContext:
         runAsNonRoot: true
         runAsUser: 100
@@ -52,6 +52,7 @@ spec:
         - name: consul
           image: proconsul:19.0.0
           args: ["agent", "-advertise=$(POD_IP)"]
+          workingDir: /tmp
           env:
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
@@ -70,13 +71,37 @@ spec:
             - {name: serfwan-udp, containerPort: 8302, protocol: UDP}
             - {name: dns-tcp, containerPort: 8600}
             - {name: dns-udp, containerPort: 8600, protocol: UDP}
-          # Ready: there is a leader, and it answers. (/v1/status/leader is 200
-          # without one, too, so that Consul's chart greps in what it says.)
+          # Ready means that another server may go: a leader answers, this server
+          # is a voter at its present address, and it leads or has caught up.
+          # LastContact is the age of its data in ms, or 0 if it had to ask the leader.
           readinessProbe:
-            httpGet: {path: /v1/health/service/consul, port: http}
+            exec:
+              command:
+                - sh
+                - -ec
+                - |
+                  case $POD_IP in *:*) self="[$POD_IP]" ;; *) self=$POD_IP ;; esac
+                  get() { curl -fgsS --max-time 4 --noproxy '*' -i "http://$self:8500/v1/$1"; }
+                  fail() { echo "$1"; exit 1; }
+                  get health/service/consul >/dev/null || fail "No leader answers."
+                  get status/peers | grep -F "\"$self:" || fail "This server has no vote yet."
+                  get status/leader | grep -F "\"$self:" ||
+                    get 'health/service/consul?stale' | grep -Ei '^X-Consul-LastContact: [1-9][0-9]{0,3}\s' ||
+                    fail "This server has not caught up."
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 3
+          # The pause lets services stop sending connections here. A server leaves
+          # the cluster only if it was marked for removal: see scaling.md.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - |
+                    sleep 5
+                    [ ! -e /tmp/leave ] || consul leave
           # Alive: HTTP answers from this server alone. Patient, because a
           # restart does not help a slow server; daemons are restarted anyway.
           livenessProbe:
@@ -96,12 +121,16 @@ spec:
             - {name: data, mountPath: /consul/data}
             - {name: config, mountPath: /consul/config, readOnly: true}
             - {name: run, mountPath: /run}
+            - {name: tmp, mountPath: /tmp}
       volumes:
         - name: config
           configMap: {name: consul-server-config}
         # Sockets and pages of one run.
         - name: run
           emptyDir: {medium: Memory, sizeLimit: 16Mi}
+        # For the files of commands such as `snapshot save` and `debug`.
+        - name: tmp
+          emptyDir: {}
   volumeClaimTemplates:
     - metadata:
         name: data

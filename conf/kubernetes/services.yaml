@@ -43,6 +43,8 @@ metadata:
   name: consul-dns
   labels: {app: consul, component: dns}
 spec:
+  # Without a leader no server is ready, but each still answers from its own data.
+  publishNotReadyAddresses: true
   selector: {app: consul, component: server}
   ports:
     - {name: dns-tcp, port: 53, targetPort: dns-tcp}

@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import re
 import socket
 import ssl
 import tempfile
@@ -77,7 +78,7 @@ def other_values(k):
         server.priorityClassName=high client.enabled=true client.join={a.b} dns.clusterIP=10.0.0.10
         ui.service.type=LoadBalancer ui.service.nodePort=30082 ui.service.annotations.k=v"""
     text = rendered(k, values, "--set-json=server.affinity={}")
-    assert '"bootstrap_expect": 3,' in text and '"dc-4.dc"]' in text
+    assert '"bootstrap_expect": 3,' in text and '"retry_join": ["dc"],' in text
     assert "kind: Secret\n" not in text and "topologySpreadConstraints" not in text
     for rest, has_token in (("", True), (" kubeconfig=/a", False)):
         join = f'--set-json=client.join=["a.b", "provider=k8s{rest}"]'
@@ -131,11 +132,33 @@ def shared_services(k):
     refused(k, "server.sharedServices=yes", "/server/sharedServices")
 
 
+def replicas(k):
+    def templates(values):
+        found = objects_of(k, f"client.enabled=true {values}").of("StatefulSet", "DaemonSet")
+        return [o["spec"]["template"] for o in found]
+
+    for count in (1, 5):
+        same(templates(f"server.replicas={count}"), templates(""))
+    for before, after in zip(templates(""), templates("global.datacenter=east"), strict=True):
+        assert before != after, "the pods would not restart"
+
+
+def logs(k):
+    for values, wanted in {
+        "global.logLevel=DEBUG global.logJSON=true": {"log_level": "debug", "log_json": True},
+        "global.logLevel=warn global.logJSON=false": {"log_level": "warn"},
+        "global.logLevel=verbose": {},
+        "global.logLevel.app=3 global.logJSON=1": {},
+    }.items():
+        maps = objects_of(k, f"client.enabled=true {values}").of("ConfigMap")
+        same([json.loads(o["data"].get("log.json", "{}")) for o in maps], [wanted] * 2)
+
+
 def earlier_values(k):
     """`helm upgrade --reuse-values` takes the earlier chart's defaults, which lack these."""
     lacking = """global.tls global.acls global.metrics server.extraVolumes server.serverCert
         client.extraVolumes ui.service.httpsPort ui.service.httpsNodePort server.minNodes
-        server.sharedServices ui.service.sessionAffinity""".split()
+        server.sharedServices ui.service.sessionAffinity global.logJSON""".split()
     rendered(k, " ".join(f"{name}=null" for name in lacking) + " client.enabled=true")
     refused(k, f"{TLS} global.tls.verify=null", "/global/tls", "verify")
 
@@ -251,6 +274,22 @@ def earlier_image(k):
     }.items():
         notes = helm(space, "install", values, "--dry-run=server").split("\nNOTES:\n")[1]
         same((values, "does not know shared_services" in notes), (values, warns))
+
+
+def ignored_values(k):
+    space = Namespace(k, "ignored")
+
+    def warned(values):
+        notes = helm(space, "install", values, "--dry-run=server").split("\nNOTES:\n")[1]
+        return set(re.findall(r"\* global\.(\w+): ", notes))
+
+    values = """global.openshift.enabled=true global.extraLabels.team=a global.trustedCAs={pem}
+        global.dualStack.defaultEnabled=true global.logLevel=verbose"""
+    same(warned(values), {"openshift", "extraLabels", "trustedCAs", "dualStack", "logLevel"})
+    values = """global.openshift.enabled=false global.dualStack.defaultEnabled=false
+        global.logLevel=info global.logJSON=true"""
+    same(warned(values), set())
+    same(warned("global.openshift=true global.dualStack=false"), {"openshift"})
 
 
 def own_ca(k):
@@ -444,6 +483,8 @@ def cases(tap, k):
     tap.test("other values fit together", other_values, k)
     tap.test("only the service of the API has session affinity", session_affinity, k)
     tap.test("only servers get shared_services, and only if it is on", shared_services, k)
+    tap.test("the number of servers is in no pod's template", replicas, k)
+    tap.test("agents get a log level that they know, and JSON if it is on", logs, k)
     tap.test("the values of the earlier chart serve, but never for half of TLS", earlier_values, k)
     tap.test("with the user's own secrets each rendering is the same", own_secrets, k)
     tap.test("values that cannot be honoured are named; false is accepted", refusals, k)
@@ -453,6 +494,7 @@ def cases(tap, k):
     tap.test("an open release warns, and keeps its gossip key", open_release, k)
     tap.test("sharing replaces session affinity, and upgrades keep it", sharing_switched, k)
     tap.test("sharing with an earlier image is warned of", earlier_image, k)
+    tap.test("values without an effect are warned of, and not refused", ignored_values, k)
     tap.test("the user's CA signs the servers' certificate", own_ca, k)
     s = Secured(k)
     if (

@@ -19,6 +19,7 @@ import os
 import re
 import socket
 import ssl
+import subprocess
 import sys
 import urllib.request
 
@@ -385,6 +386,10 @@ def probe(pod, which, ip):
     row = c[which + "Probe"]
     ports = {p["name"]: p["containerPort"] for p in c["ports"]}
     seconds = row.get("timeoutSeconds", 1)
+    if "exec" in row:
+        done = subprocess.run(row["exec"]["command"], capture_output=True, text=True,
+                              env={"PATH": os.environ["PATH"], "POD_IP": ip})
+        return [done.stdout + done.stderr] if done.returncode else []
     try:
         if "tcpSocket" in row:
             port = ports[row["tcpSocket"]["port"]]

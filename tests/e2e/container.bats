@@ -499,11 +499,11 @@ pod() {
 		--mount "$hosts:/etc/hosts:ro" "${all[@]}"
 }
 
-# names_write ADDRESS...: writes /etc/hosts with the pods' names.
+# names_write ADDRESS...: writes /etc/hosts with the names of the pods and their service.
 names_write() {
 	local i=0 address
 	for address in "$@"; do
-		echo "$address consul-$i consul-$i.consul"
+		echo "$address consul-$i consul-$i.consul consul"
 		i=$((i + 1))
 	done >"$BATS_TEST_TMPDIR/hosts"
 }
@@ -531,6 +531,7 @@ is_ready() {
 	wait_until is_ready 10.55.0.22
 	ask consul-0 /v1/kv/kept -X PUT -d yes
 	audited consul-0 users
+	inside consul-0 consul snapshot save /tmp/saved
 	local before
 	before=$(ask consul-1 /v1/agent/self | jq -r .Config.NodeID)
 	# The node is lost; the pod starts at another address, with its volume.
@@ -578,6 +579,16 @@ is_ready() {
 	done
 	wait_until is_ready 10.55.0.42
 	[ "$(ask consul-2 '/v1/kv/kept?raw')" = yes ]
+	# A server without a vote reaches the leader, but is not ready.
+	host 3 10.55.0.43
+	wait_until inside consul-2 consul operator autopilot set-config \
+		-server-stabilization-time=1h
+	pod 3 10.55.0.43
+	wait_until lacks_vote 10.55.0.43
+}
+
+lacks_vote() {
+	[[ "$(is_ready "$1")" == *"This server has no vote yet."* ]]
 }
 
 all_vote() {

@@ -1,6 +1,6 @@
-# All values with their defaults. Names are those of Consul's own chart if it
-# has them. values.schema.json refuses unknown ones, and takes features that
-# only Consul's chart has if they are off.
+# All values with their defaults. Many names come from HashiCorp's chart, but a
+# values file for that chart seldom works here. values.schema.json refuses unknown
+# names, and takes features that only that chart has if they are off.
 
 global:
   # Prefix of all names: pods are NAME-0, NAME-1, ... By default the release's.
@@ -11,6 +11,10 @@ global:
   datacenter: dc1
   # Domain of DNS names: NAME.service.DOMAIN.
   domain: consul
+  # The agents' log level: trace, debug, info, warn or error. It is info if null.
+  logLevel: null
+  # Write the agents' logs as JSON.
+  logJSON: false
   gossipEncryption:
     # Make a key and keep it in the secret NAME-gossip-key, also when the
     # release is upgraded or deleted. For `helm install` and `helm upgrade`
@@ -71,7 +75,8 @@ global:
       blockList: []
 
 server:
-  # Three or five; one is for trying out.
+  # Three or five; one is for trying out. Before you lower it, read scaling.md,
+  # or the cluster may lose its quorum.
   replicas: 3
   # How many must meet before the first leader is elected; replicas if null.
   bootstrapExpect: null
@@ -115,7 +120,7 @@ server:
   disruptionBudget:
     enabled: true
     maxUnavailable: 1
-  # The numbers of Consul's image and chart, so that its volumes may be kept.
+  # The numbers of the image's user `consul`.
   # runAsNonRoot: false and runAsUser: 0 give each daemon a user of its own, if
   # below capabilities has add: [CHOWN, DAC_OVERRIDE, FOWNER, FSETID, KILL,
   # SETGID, SETUID] beside its drop.

@@ -32,6 +32,17 @@ acl.json: |
     "acl": {"enabled": true, "default_policy": "deny", "down_policy": "extend-cache"}
   }
 {{- end }}
+{{- $log := dict }}
+{{- with include "proconsul.logLevel" $top }}
+{{- $_ := set $log "log_level" . }}
+{{- end }}
+{{- if eq (toString $global.logJSON) "true" }}
+{{- $_ := set $log "log_json" true }}
+{{- end }}
+{{- with $log }}
+log.json: |
+  {{ toJson . }}
+{{- end }}
 {{- if include "proconsul.hasMetrics" $top }}
 {{- $filter := list }}
 {{- range ($global.metrics.prefixFilter).allowList }}

@@ -24,14 +24,16 @@ release: {{ .Release.Name }}
 component: client
 {{- end -}}
 
-{{/* The servers' names, as a list in JSON; found by the pods' search path. */}}
+{{/* What agents join, as a list in JSON: the headless service, which the pods'
+search path resolves to all servers. It does not change with their number. */}}
 {{- define "proconsul.servers" -}}
-{{- $name := include "proconsul.fullname" . -}}
-{{- $servers := list -}}
-{{- range until (int .Values.server.replicas) -}}
-{{- $servers = append $servers (printf "%s-%d.%s" $name . $name) -}}
+{{- include "proconsul.fullname" . | list | toJson -}}
 {{- end -}}
-{{- toJson $servers -}}
+
+{{/* global.logLevel if agents know that level, or nothing. Other charts of the
+release share the value, and may have other levels. */}}
+{{- define "proconsul.logLevel" -}}
+{{- regexFind `^(trace|debug|info|warn|err|error)$` (toString .Values.global.logLevel | lower) -}}
 {{- end -}}
 
 {{- define "proconsul.gossipSecret" -}}

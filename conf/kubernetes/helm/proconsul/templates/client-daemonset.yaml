@@ -93,6 +93,7 @@ spec:
             - -node=$(NODE_NAME)
             - -advertise=$(POD_IP)
             {{- include "proconsul.loads" $agent | trim | nindent 12 }}
+          workingDir: /tmp
           env:
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
@@ -145,6 +146,7 @@ spec:
             - {name: data, mountPath: /consul/data}
             - {name: config, mountPath: /consul/config, readOnly: true}
             - {name: run, mountPath: /run}
+            - {name: tmp, mountPath: /tmp}
             {{- include "proconsul.mounts" $agent | trim | nindent 12 }}
       volumes:
         # A client gets its data from the servers, so it may go with the pod.
@@ -155,5 +157,8 @@ spec:
             name: {{ $name }}-client-config
         - name: run
           emptyDir: {medium: Memory, sizeLimit: 16Mi}
+        # For the files of commands such as `snapshot save` and `debug`.
+        - name: tmp
+          emptyDir: {}
         {{- include "proconsul.volumes" $agent | trim | nindent 8 }}
 {{- end }}

@@ -1,5 +1,7 @@
 {{- $name := include "proconsul.fullname" . }}
 {{- $agent := list . "server" }}
+{{- $hasTLS := include "proconsul.hasTLS" . }}
+{{- $config := include (print $.Template.BasePath "/server-config.yaml") . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -22,8 +24,9 @@ spec:
       labels:
         {{- include "proconsul.serverSelector" . | nindent 8 }}
       annotations:
-        # A changed configuration is a new version of the pods.
-        checksum/config: {{ include (print $.Template.BasePath "/server-config.yaml") . | sha256sum }}
+        # A changed configuration is a new version of the pods, unless only the
+        # number of servers has changed.
+        checksum/config: {{ regexReplaceAll `"bootstrap_expect": [0-9]+` $config "" | sha256sum }}
         {{- with merge (dict) (.Values.server.annotations | default dict) (include "proconsul.scrape" . | fromYaml) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -75,6 +78,7 @@ spec:
             - agent
             - -advertise=$(POD_IP)
             {{- include "proconsul.loads" $agent | trim | nindent 12 }}
+          workingDir: /tmp
           env:
             {{- include "proconsul.environment" $agent | nindent 12 }}
             {{- range $key, $value := .Values.server.extraEnvironmentVars }}
@@ -85,7 +89,7 @@ spec:
             {{- if include "proconsul.hasHTTP" . }}
             - {name: http, containerPort: 8500}
             {{- end }}
-            {{- if include "proconsul.hasTLS" . }}
+            {{- if $hasTLS }}
             - {name: https, containerPort: 8501}
             {{- end }}
             - {name: server, containerPort: 8300}
@@ -95,12 +99,37 @@ spec:
             - {name: serfwan-udp, containerPort: 8302, protocol: UDP}
             - {name: dns-tcp, containerPort: 8600}
             - {name: dns-udp, containerPort: 8600, protocol: UDP}
-          # Ready: there is a leader, and it answers.
+          # Ready means that another server may go: a leader answers, this server
+          # is a voter at its present address, and it leads or has caught up.
+          # LastContact is the age of its data in ms, or 0 if it had to ask the leader.
           readinessProbe:
-            httpGet: {path: /v1/health/service/consul, {{ include "proconsul.probePort" . }}}
+            exec:
+              command:
+                - sh
+                - -ec
+                - |
+                  case $POD_IP in *:*) self="[$POD_IP]" ;; *) self=$POD_IP ;; esac
+                  get() { curl -fgsS{{ if $hasTLS }}k{{ end }} --max-time 4 --noproxy '*' -i "{{ include "proconsul.scheme" . }}://$self:{{ if $hasTLS }}8501{{ else }}8500{{ end }}/v1/$1"; }
+                  fail() { echo "$1"; exit 1; }
+                  get health/service/consul >/dev/null || fail "No leader answers."
+                  get status/peers | grep -F "\"$self:" || fail "This server has no vote yet."
+                  get status/leader | grep -F "\"$self:" ||
+                    get 'health/service/consul?stale' | grep -Ei '^X-Consul-LastContact: [1-9][0-9]{0,3}\s' ||
+                    fail "This server has not caught up."
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 3
+          # The pause lets services stop sending connections here. A server leaves
+          # the cluster only if it was marked for removal: see scaling.md.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - |
+                    sleep 5
+                    [ ! -e /tmp/leave ] || {{ if include "proconsul.hasACLs" . }}CONSUL_HTTP_TOKEN=$BOOTSTRAP_TOKEN {{ end }}consul leave
           # Alive: HTTP answers from this server alone. Patient, because a
           # restart does not help a slow server; daemons are restarted anyway.
           livenessProbe:
@@ -119,6 +148,7 @@ spec:
             - {name: data, mountPath: /consul/data}
             - {name: config, mountPath: /consul/config, readOnly: true}
             - {name: run, mountPath: /run}
+            - {name: tmp, mountPath: /tmp}
             {{- include "proconsul.mounts" $agent | trim | nindent 12 }}
       volumes:
         - name: config
@@ -127,6 +157,9 @@ spec:
         # Sockets and pages of one run.
         - name: run
           emptyDir: {medium: Memory, sizeLimit: 16Mi}
+        # For the files of commands such as `snapshot save` and `debug`.
+        - name: tmp
+          emptyDir: {}
         {{- include "proconsul.volumes" $agent | trim | nindent 8 }}
   volumeClaimTemplates:
     - metadata:

@@ -90,6 +90,8 @@ spec:
   {{- with .Values.dns.clusterIP }}
   clusterIP: {{ . }}
   {{- end }}
+  # Without a leader no server is ready, but each still answers from its own data.
+  publishNotReadyAddresses: true
   selector:
     {{- include "proconsul.serverSelector" . | nindent 4 }}
   ports:

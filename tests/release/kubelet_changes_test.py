@@ -1,0 +1,281 @@
+#!/usr/bin/python3
+"""The chart of 19.0.0 is upgraded, drained and scaled under load, with a real kubelet.
+
+Arguments choose the cases that have one of these words in their names. Without the first
+upgrade, they meet the chart of 19.0.0.
+"""
+
+import http.client
+import itertools
+import json
+import socket
+import ssl
+import sys
+import threading
+import time
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "container"))
+
+import engine
+import node
+from engine import FOLDER, IMAGE, SOURCE, run
+from node import CHART, wait_for
+from setups import same
+
+RELEASE, OLD_IMAGE = "da7e0f0f", "earlier:19.0.0"
+VALUES = """--set=global.tls.enabled=true,global.acls.manageSystemACLs=true,client.enabled=true
+    --set=ui.service.sessionAffinity=None""".split()
+PAUSE_MAX, PENDING_S = 5, 50
+TEMPLATES = "get statefulsets,daemonsets -o jsonpath={.items[*].spec.template}"
+QUESTION = b"\0\1\1\0\0\1\0\0\0\0\0\0\6consul\7service\6consul\0\0\1\0\1"
+
+
+def earlier_unpack(commit, folder):
+    archive = folder / "conf.tar"
+    run("git", "-C", SOURCE, "archive", "-o", archive, commit, "conf/kubernetes", "conf/docker")
+    run("tar", "-C", folder, "-xf", archive)
+
+
+def earlier():
+    """Returns a folder with conf/ of 19.0.0. It is made before the machine is entered."""
+    return engine.TOOL["cached"]("chart", earlier_unpack, RELEASE)
+
+
+def old_image(tools):
+    """The programs and the entrypoint of 19.0.0, without jq, which its image lacked."""
+    context = FOLDER / "earlier"
+    run("cp", "-r", tools[f"optimized:{RELEASE}"], context)
+    run("cp", f"{earlier()}/conf/docker/entrypoint", context)
+    (context / "Dockerfile").write_text("""FROM proconsul
+COPY catalogd dnsd gossipd* healthd* httpd raftd proconsul-relay /usr/libexec/proconsul/
+COPY proconsul /usr/bin/
+COPY entrypoint /usr/local/bin/docker-entrypoint.sh
+RUN rm /usr/bin/jq
+""")
+    engine.build("-t", OLD_IMAGE, context)
+    return OLD_IMAGE
+
+
+def address_of(k, service):
+    return k.get(f"services/{service}")["spec"]["clusterIP"]
+
+
+def dns_answers(address):
+    with socket.socket(type=socket.SOCK_DGRAM) as asker:
+        asker.settimeout(1)
+        try:
+            asker.connect((address, 53))
+            asker.send(QUESTION)
+            return asker.recv(512)[6:8] != b"\0\0"
+        except OSError:
+            return False
+
+
+class Load:
+    """Writes through `consul-ui` and asks `consul-dns`, each time on a new connection."""
+
+    def __init__(self, k):
+        self.k, self.ui, self.dns = k, address_of(k, "consul-ui"), address_of(k, "consul-dns")
+        self.writes, self.answers = [time.monotonic()], [time.monotonic()]
+        self.unconnected, self.unanswered = [], 0
+        self.end = threading.Event()
+        self.threads = [threading.Thread(target=work) for work in (self.write, self.ask)]
+        for thread in self.threads:
+            thread.start()
+
+    def write(self):
+        context = ssl._create_unverified_context()
+        while not self.end.wait(0.1):
+            link = http.client.HTTPSConnection(self.ui, 8501, timeout=2, context=context)
+            try:
+                link.connect()
+            except OSError as error:
+                self.unconnected.append(str(error))
+                continue
+            try:
+                link.request("PUT", "/v1/kv/load", "1", {"X-Consul-Token": self.k.token})
+                if link.getresponse().status == 200:
+                    self.writes.append(time.monotonic())
+            except (OSError, http.client.HTTPException):
+                pass  # it counts as a pause
+            link.close()
+
+    def ask(self):
+        while not self.end.wait(0.1):
+            if dns_answers(self.dns):
+                self.answers.append(time.monotonic())
+            else:
+                self.unanswered += 1
+
+    def stop(self):
+        """Returns the longest pauses of writes and of DNS."""
+        both = [[*times, time.monotonic()] for times in (self.writes, self.answers)]
+        self.end.set()
+        for thread in self.threads:
+            thread.join()
+        return [max(b - a for a, b in itertools.pairwise(times)) for times in both]
+
+
+def under_load(tap, k, change, may_refuse):
+    load = Load(k)
+    try:
+        change(k)
+    finally:
+        pause, silence = load.stop()
+        tap.note(
+            f"longest pause {pause:.1f} s in {len(load.writes)} writes; "
+            f"{len(load.unconnected)} connections failed {set(load.unconnected) or ''}; "
+            f"DNS gave {len(load.answers)} answers, missed {load.unanswered}, "
+            f"and paused for {silence:.1f} s"
+        )
+    assert pause <= PAUSE_MAX, f"writes paused for {pause:.1f} s"
+    # consul-dns also has the pods that are ending, so single questions may be lost.
+    assert silence <= 2 * PAUSE_MAX, f"DNS paused for {silence:.1f} s"
+    same([error for error in load.unconnected if "refused" in error and not may_refuse], [])
+    same(k.consul("consul-0", "kv get kept"), "yes\n")
+
+
+def voters(k):
+    rows = [line.split() for line in k.consul("consul-0", "operator raft list-peers").splitlines()]
+    return {row[0] for row in rows if "true" in row}
+
+
+def names(count):
+    return {f"consul-{number}" for number in range(count)}
+
+
+def install(k):
+    chart = f"{earlier()}/conf/kubernetes/helm/proconsul"
+    k.helm("install", "consul", chart, VALUES[0], f"--set=global.image={OLD_IMAGE}")
+    wait_for("all are ready", lambda: (len(k.ready("server")), len(k.ready("client"))) == (3, 1))
+    template = "go-template={{.data.token | base64decode}}"
+    k.token = k.kubectl("get secret consul-bootstrap-acl-token -o", template)
+    k.consul("consul-1", "kv put kept yes")
+    wait_for("DNS answers", lambda: dns_answers(address_of(k, "consul-dns")))
+
+
+def roll(k, *flags):
+    before = k.ready("server")
+    k.helm("upgrade", "consul", CHART, *flags)
+    wait_for("three new servers are ready", lambda: len(k.ready("server") - before) == 3)
+    same(voters(k), names(3))
+
+
+def upgrade_chart(k):
+    roll(k, "--reuse-values", VALUES[1])
+    same({pod["spec"]["containers"][0]["image"] for pod in k.pods("server")}, {OLD_IMAGE})
+
+
+def upgrade_image(k):
+    roll(k, "--reset-values", *VALUES, f"--set=global.image={IMAGE}")
+
+
+def evict(k, name):
+    """Evicts a pod as soon as the disruption budget allows, and waits for its successor."""
+    path, body = f"/api/v1/namespaces/default/pods/{name}", {"metadata": {"name": name}}
+    body |= {"apiVersion": "policy/v1", "kind": "Eviction"}
+    old = k.get(f"pods/{name}")["metadata"]["uid"]
+    wait_for(f"{name} is evicted", lambda: k.ask("POST", f"{path}/eviction", body)[0] == 201)
+
+    def is_replaced():
+        status, text = k.ask("GET", path)
+        return status == 200 and json.loads(text)["metadata"]["uid"] != old
+
+    wait_for(f"{name} is made again", is_replaced)
+
+
+def stay_pending(k, name):
+    k.kubectl("cordon node")
+    try:
+        evict(k, name)
+        until = time.monotonic() + PENDING_S
+        wait_for("the node has been away", lambda: time.monotonic() > until)
+        wait_for(f"autopilot drops {name}", lambda: name not in voters(k))
+    finally:
+        k.kubectl("uncordon node")
+
+
+def drain(k):
+    """The second server must not go before the first has its vote again."""
+    stay_pending(k, "consul-2")
+    wait_for("consul-2 is ready", lambda: len(k.ready("server")) == 3)
+    same(voters(k), names(3))
+    evict(k, "consul-1")
+    evict(k, "consul-0")
+    wait_for("all are ready", lambda: len(k.ready("server")) == 3)
+
+
+def resize(k, count):
+    before, templates = k.ready("server") | k.ready("client"), k.kubectl(TEMPLATES)
+    k.helm("upgrade", "consul", CHART, "--reuse-values", f"--set=server.replicas={count}")
+    wait_for(f"{count} servers", lambda: len(k.pods("server")) == len(k.ready("server")) == count)
+    same(voters(k), names(count))
+    same(k.kubectl(TEMPLATES), templates)
+    same(len(before & (k.ready("server") | k.ready("client"))), min(len(before), count + 1))
+
+
+def shrink(k, count):
+    """Follows scaling.md."""
+    for last in range(len(k.pods("server")) - 1, count - 1, -1):
+        k.kubectl(f"exec consul-{last} -- touch /tmp/leave")
+        resize(k, last)
+
+
+def commands(k):
+    for pod in ("consul-0", k.pods("client")[0]["metadata"]["name"]):
+        k.consul(pod, "snapshot save /tmp/saved")
+        k.consul(pod, "debug -duration=10s -interval=5s -capture=agent -output=report")
+        same(k.kubectl(f"exec {pod} -- ls").split(), ["report.tar.gz", "saved"])
+
+
+def without_leader(k):
+    address = address_of(k, "consul-dns")
+    k.kubectl("cordon node")
+    try:
+        k.kubectl("delete pods consul-1 consul-2")
+        wait_for("no server is ready", lambda: not k.ready("server"))
+        until = time.monotonic() + 3
+        wait_for("kube-proxy has followed", lambda: time.monotonic() > until)
+        same([dns_answers(address) for _ in range(10)], [True] * 10)
+    finally:
+        k.kubectl("uncordon node")
+    wait_for("all are ready", lambda: len(k.ready("server")) == 3)
+
+
+def alone(k):
+    before = k.ready("server")
+    k.kubectl("delete pod consul-0")
+    wait_for("the server is ready at its new address", lambda: k.ready("server") - before)
+    resize(k, 3)
+
+
+def cases(tap, k, tools):
+    def loaded(change, may_refuse=False):
+        return lambda k: under_load(tap, k, change, may_refuse)
+
+    if not (
+        tap.test("containerd has the images", node.images_load, tools, old_image)
+        and tap.test("the node becomes ready", node.node_start, k, tools, 5)
+        and tap.test("the chart and the image of 19.0.0 are installed", install, k)
+    ):
+        return
+    for name, case in {
+        # The pods of 19.0.0 stop without a pause, so they may refuse a connection.
+        "the chart is upgraded with the old values and image": loaded(upgrade_chart, True),
+        "the servers are drained in turn, and one stays Pending": loaded(drain),
+        "the image is upgraded, and no connection is refused": loaded(upgrade_image),
+        "scaling from 3 to 5 restarts no pod": loaded(lambda k: resize(k, 5)),
+        "scaling from 5 to 3 restarts no pod": loaded(lambda k: shrink(k, 3)),
+        "scaling from 3 to 2 keeps a leader": loaded(lambda k: shrink(k, 2)),
+        "scaling from 2 to 1 keeps a leader": loaded(lambda k: shrink(k, 1)),
+        "a lone server restarts, and grows to 3 over the old volumes": alone,
+        "consul-dns answers without a leader": without_leader,
+        "snapshot save and debug work in the pods": commands,
+    }.items():
+        if any(word in name for word in sys.argv[1:] or [""]):
+            tap.test(name, case, k)
+
+
+earlier()
+node.main(cases, f"optimized:{RELEASE}")
