@@ -3,6 +3,7 @@
 
 import os
 import signal
+import socket
 import ssl
 import subprocess
 from pathlib import Path
@@ -87,19 +88,29 @@ def bad_logins(server, bearer):
     assert bearer().split(".")[1] not in server.logged(), "a bearer token is in the log"
 
 
+def audited(server, accessor):
+    return next(line for line in server.logged().splitlines() if f'"name":"{accessor}"' in line)
+
+
+def source_for(agent):
+    """Returns the address from which this test calls the agent."""
+    with socket.create_connection((agent.address, 8502), 60) as raw:
+        return raw.getsockname()[0]
+
+
 def with_acls(f):
-    """a follower logs in and out, with and without TLS, also after a restart of catalogd"""
+    """a follower logs in and out, with and without TLS, audited, limited, and after a crash"""
     words = ["tls", "init", f"-dir={f.folder}/tls", "-server=dc1/s"]
     subprocess.run([OURS, *words], check=True, capture_output=True)
     stem = f"{f.folder}/tls/dc1/s/certs/agent"
     files = {"cert_file": stem + ".pem", "key_file": stem + "-key.pem"}
     settings = acls.settings(audit_log=True) | {"tls": {"grpc": files}}
     settings["ports"] = {"grpc": 8502, "grpc_tls": 8503}
-    leader = f.server("ours", "s1", "dc1", **settings)
-    settle(leader, token=MASTER)
-    follower = f.client("ours", "s2", "dc1", server=True, **settings)
+    servers = [f.server("ours", name, "dc1", 2, **settings) for name in ("s1", "s2")]
+    leader = settle(*servers, token=MASTER)
+    follower = next(server for server in servers if server is not leader)
     bearer = auth_method(leader)
-    expect("ok", follower, MASTER, "kv/ready", "PUT", 1)
+    expect("ok", follower, MASTER, "acl/auth-method/m")
     listening(follower)
     context = ssl.create_default_context(cadata=Path(stem + "-ca.pem").read_text())
     context.check_hostname = False
@@ -113,10 +124,16 @@ def with_acls(f):
         for _ in range(2):
             same(raw_call(address, head(LOGOUT), put(1, secret), tls), b"")
         expect(NOT_FOUND, leader, secret, SELF)
-    leader.wait_for_log("ACL.Login")
+    leader.wait_for_log(f'"method":"ACL.Login","name":"{accessor}","from":"')
+    contains(audited(leader, accessor), f'"from":"{source_for(follower)}"')
     bad_logins(follower, bearer)
     os.kill(follower.daemon("catalogd"), signal.SIGKILL)
     soon(lambda: type(ask(follower, LOGIN, login(bearer()))), bytes)
+    settle(*servers, token=MASTER)
+    limit = "-node=" + follower.name, "-write=0", "-for=30m"
+    limited = leader.cli("limit", "-token=" + MASTER, *limit)
+    assert limited.returncode == 0, limited.stderr
+    soon(lambda: ask(follower, LOGIN, login(bearer()))[:18], "RESOURCE_EXHAUSTED")
 
 
 def other_datacenter(f):
@@ -132,13 +149,13 @@ def other_datacenter(f):
     for method in LOGIN, LOGOUT:
         contains(ask(first, method), "PERMISSION_DENIED: Endpoint is blocked")
         same(ask(third, method), "PERMISSION_DENIED: Access is restricted")
+    refusal = "FAILED_PRECONDITION: Token replication is required for auth methods to function"
+    soon(lambda: ask(second, LOGIN, login(bearer())), refusal)
     expect("ok", second, MASTER, "kv/ready?dc=dc1", "PUT", 1)
     _, secret = token_of(ask(second, LOGIN, login(bearer(), put(6, "dc1"))))
     expect("ok", first, secret, SELF)
     same(ask(second, LOGOUT, put(1, secret) + put(2, "dc1")), b"")
     expect(NOT_FOUND, first, secret, SELF)
-    refusal = "FAILED_PRECONDITION: Token replication is required for auth methods to function"
-    soon(lambda: ask(second, LOGIN, login(bearer())), refusal)
 
 
 run_cases(without_acls, with_acls, other_datacenter)
