@@ -22,6 +22,7 @@
 #include "httpd/conn/conn.h"
 #include "httpd/connect/leaves.h"
 #include "httpd/xds/facts.h"
+#include "httpd/xds/grpc.h"
 #include "request_metrics.h"
 #include "route.h"
 #include "serve.h"
@@ -48,6 +49,11 @@ static const struct conn_callbacks callbacks = {
 	.is_watch = asking_is_watch,
 	.forget = asking_forget,
 	.hurry = asking_hurry,
+	.call_open = grpc_open,
+	.call_wake = grpc_wake,
+	.call_is_idle = grpc_is_idle,
+	.call_hurry = grpc_hurry,
+	.call_free = grpc_free,
 };
 
 static void

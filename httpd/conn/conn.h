@@ -30,6 +30,7 @@ struct conn;
 struct conns;
 struct counted_endpoint;
 struct head;
+struct http2_stream;
 struct httpd;
 struct intake;
 struct accept_pause;
@@ -49,6 +50,13 @@ struct conn_callbacks {
 	void (*forget)(struct waiter *);
 	/* End the wait of a blocking read in the next turn. */
 	void (*hurry)(struct waiter *);
+	/* Calls of gRPC, each on a stream of its carrier (xds/grpc.h). */
+	void *(*call_open)(struct httpd *, struct conn *carrier,
+	    struct http2_stream *, struct account *);
+	void (*call_wake)(void *call);
+	bool (*call_is_idle)(const void *call);
+	void (*call_hurry)(void *call);
+	void (*call_free)(void *call);
 };
 
 /* `callbacks` is lent for good. */

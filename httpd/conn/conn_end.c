@@ -10,7 +10,6 @@
 #include "common/daemon/accept_pause.h"
 #include "conn_state.h"
 #include "http2.h"
-#include "httpd/xds/grpc.h"
 
 /* A close can cross the client's next request, while an answer can announce it.
  * So a client that was busy this recently gets the time to ask once more. */
@@ -70,7 +69,7 @@ carrier_end(struct conn *c)
 		http2_warn(c->http2);
 	}
 	if (c->is_hurried && c->is_grpc)
-		http2_each(c->http2, grpc_hurry);
+		http2_each(c->http2, c->conns->callbacks->call_hurry);
 }
 
 /* Returns whether the connection waits for something that may never come. */

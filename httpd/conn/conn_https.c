@@ -11,7 +11,6 @@
  */
 #include "conn_state.h"
 #include "http2.h"
-#include "httpd/xds/grpc.h"
 
 #define FRAMES_BYTES (48 * 1024) /* enough for one write */
 
@@ -53,7 +52,7 @@ on_call_opened(void *arg, struct http2_stream *stream)
 	struct conn *carrier = arg;
 
 	carrier->has_served = true;
-	return (grpc_open(
+	return (carrier->conns->callbacks->call_open(
 	    carrier->conns->httpd, carrier, stream, carrier->account));
 }
 
@@ -162,12 +161,13 @@ conn_carrier_begin(struct conn *c)
 		.lost = on_stream_lost,
 		.is_idle = stream_is_idle,
 	};
-	static const struct http2_callbacks of_grpc = {
+	const struct conn_callbacks *above = c->conns->callbacks;
+	const struct http2_callbacks of_grpc = {
 		.opened = on_call_opened,
 		.has_output = on_output,
-		.changed = grpc_wake,
-		.lost = grpc_free,
-		.is_idle = grpc_is_idle,
+		.changed = above->call_wake,
+		.lost = above->call_free,
+		.is_idle = above->call_is_idle,
 		.has_bare_bodies = true,
 		.allows_empty_authority = true,
 	};

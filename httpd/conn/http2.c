@@ -46,8 +46,8 @@ struct http2_stream {
 };
 
 struct http2 {
-	nghttp2_session *session;		 /* owned */
-	const struct http2_callbacks *callbacks; /* lent */
+	nghttp2_session *session; /* owned */
+	struct http2_callbacks callbacks;
 	void *arg;
 	LIST_HEAD(, http2_stream) streams;
 	struct http2_head head; /* heads never interleave */
@@ -71,7 +71,7 @@ static void
 queued(struct http2 *h2, int result)
 {
 	check(h2, result);
-	h2->callbacks->has_output(h2->arg);
+	h2->callbacks.has_output(h2->arg);
 }
 
 static struct http2_stream *
@@ -84,7 +84,7 @@ static void
 stream_changed(const struct http2_stream *s)
 {
 	if (s->owner != NULL)
-		s->h2->callbacks->changed(s->owner);
+		s->h2->callbacks.changed(s->owner);
 }
 
 static void
@@ -92,7 +92,7 @@ stream_free(struct http2_stream *s)
 {
 	s->is_lost = true;
 	if (s->owner != NULL)
-		s->h2->callbacks->lost(s->owner);
+		s->h2->callbacks.lost(s->owner);
 	assert(s->owner == NULL);
 	s->h2->out_size -= s->out.size;
 	LIST_REMOVE(s, link);
@@ -155,7 +155,7 @@ on_field(nghttp2_session *session, const nghttp2_frame *frame,
 	}
 	if (!is_request_head(frame))
 		return (0);
-	if (h2->callbacks->allows_empty_authority)
+	if (h2->callbacks.allows_empty_authority)
 		http2_head_check(&h2->head, slice(name, name_size),
 		    slice(value, value_size));
 	http2_head_add(
@@ -189,14 +189,14 @@ stream_open(struct http2_stream *s, bool has_body)
 {
 	struct http2 *h2 = s->h2;
 
-	if (h2->callbacks->allows_empty_authority &&
+	if (h2->callbacks.allows_empty_authority &&
 	    !http2_head_is_valid(&h2->head))
 		queued(h2, nghttp2.submit_rst_stream(
 			       h2->session, 0, s->id, NGHTTP2_PROTOCOL_ERROR));
 	else {
 		s->is_chunked = http2_head_put(&h2->head,
-		    has_body && !h2->callbacks->has_bare_bodies, &s->in);
-		s->owner = h2->callbacks->opened(h2->arg, s);
+		    has_body && !h2->callbacks.has_bare_bodies, &s->in);
+		s->owner = h2->callbacks.opened(h2->arg, s);
 	}
 	http2_head_deinit(&h2->head);
 }
@@ -420,7 +420,7 @@ session_open(struct http2 *h2)
 	nghttp2.option_set_no_auto_window_update(option, 1);
 	nghttp2.option_set_no_closed_streams(option, 1);
 	nghttp2.option_set_no_http_messaging(
-	    option, h2->callbacks->allows_empty_authority);
+	    option, h2->callbacks.allows_empty_authority);
 	if (nghttp2.session_server_new2(&h2->session, on, h2, option) != 0)
 		fatal("out of memory");
 	nghttp2.option_del(option);
@@ -439,7 +439,7 @@ http2_new(const struct http2_callbacks *callbacks, void *arg)
 
 	assert(
 	    callbacks->has_bare_bodies || !callbacks->allows_empty_authority);
-	h2->callbacks = callbacks;
+	h2->callbacks = *callbacks;
 	h2->arg = arg;
 	LIST_INIT(&h2->streams);
 	session_open(h2);
@@ -538,7 +538,7 @@ http2_is_idle(const struct http2 *h2)
 	const struct http2_stream *s;
 
 	LIST_FOREACH(s, &h2->streams, link)
-		if (s->owner != NULL && !h2->callbacks->is_idle(s->owner))
+		if (s->owner != NULL && !h2->callbacks.is_idle(s->owner))
 			return (false);
 	return (true);
 }

@@ -296,7 +296,7 @@ on_wake(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 	}
 }
 
-struct grpc_call *
+void *
 grpc_open(struct httpd *h, struct conn *carrier, struct http2_stream *stream,
     struct account *account)
 {

@@ -39,9 +39,9 @@ struct grpc_method {
 extern const struct grpc_method discovery_method, delta_method, check_method;
 extern const struct grpc_method features_method, login_method, logout_method;
 
-/* For http2_callbacks. grpc_wake() also serves to have `run` called. */
-struct grpc_call *grpc_open(struct httpd *, struct conn *carrier,
-    struct http2_stream *, struct account *);
+/* For conn_callbacks. grpc_wake() also serves to have `run` called. */
+void *grpc_open(struct httpd *, struct conn *carrier, struct http2_stream *,
+    struct account *);
 bool grpc_is_idle(const void *call);
 void grpc_wake(void *call);
 void grpc_free(void *call);
