@@ -396,6 +396,9 @@ daemon_in() {
 		audited few users
 		container_stop few || [ $? -eq 1 ]
 	done
+	run container_run --caps setuid,setgid,chown --env CONSUL_UID=0 -- agent -dev
+	[ "$status" -eq 1 ]
+	[[ "$output" == *"or name another CONSUL_UID"* ]]
 }
 
 @test "the fewest capabilities for a user each are enough, and no place to write is an error" {
