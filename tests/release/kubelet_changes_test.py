@@ -233,7 +233,7 @@ def without_leader(k):
     address = address_of(k, "consul-dns")
     k.kubectl("cordon node")
     try:
-        k.kubectl("delete pods consul-1 consul-2")
+        k.kubectl("delete pods consul-1 consul-2 --wait=false")
         wait_for("no server is ready", lambda: not k.ready("server"))
         until = time.monotonic() + 3
         wait_for("kube-proxy has followed", lambda: time.monotonic() > until)
@@ -245,7 +245,7 @@ def without_leader(k):
 
 def alone(k):
     before = k.ready("server")
-    k.kubectl("delete pod consul-0")
+    k.kubectl("delete pod consul-0 --wait=false")
     wait_for("the server is ready at its new address", lambda: k.ready("server") - before)
     resize(k, 3)
 

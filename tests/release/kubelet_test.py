@@ -88,7 +88,7 @@ def update(k):
 
 def lose_all(k):
     before = k.ready("server")
-    k.kubectl("delete pods --selector=component=server")
+    k.kubectl("delete pods --selector=component=server --wait=false")
     are_replaced(k, before)
 
 
