@@ -19,6 +19,18 @@ spec:
     - {name: dns-tcp, port: 8600, targetPort: dns-tcp}
     - {name: dns-udp, port: 8600, targetPort: dns-udp, protocol: UDP}
 ---
+# The servers that are ready. One that knows no leader asks these in its probe.
+apiVersion: v1
+kind: Service
+metadata:
+  name: consul-ready
+  labels: {app: consul, component: server}
+spec:
+  clusterIP: None
+  selector: {app: consul, component: server}
+  ports:
+    - {name: server, port: 8300, targetPort: server}
+---
 # The web page and the HTTP API from outside, on a port of every node:
 # anybody who reaches a node can read and write everything without a token. With
 # `type: ClusterIP` it stays inside (`kubectl port-forward service/consul-ui 8500`).
@@ -43,8 +55,6 @@ metadata:
   name: consul-dns
   labels: {app: consul, component: dns}
 spec:
-  # Without a leader no server is ready, but each still answers from its own data.
-  publishNotReadyAddresses: true
   selector: {app: consul, component: server}
   ports:
     - {name: dns-tcp, port: 53, targetPort: dns-tcp}

@@ -66,7 +66,7 @@ def lint(k):
 def equal_to_plain(k):
     rendered(k, "client.enabled=true")
     for name in """StatefulSet/consul Service/consul Service/consul-ui Service/consul-dns
-            PodDisruptionBudget/consul-pdb DaemonSet/consul-client""".split():
+            Service/consul-ready PodDisruptionBudget/consul-pdb DaemonSet/consul-client""".split():
         same(manifests.alike(name, k.folder / "rendered.yaml", PLAIN.glob("*.yaml")), [])
 
 
@@ -103,6 +103,7 @@ def objects_of(k, values):
 
 
 def session_affinity(k):
+    others = dict.fromkeys(("consul", "consul-ready", "consul-dns"), "None")
     balancer = "ui.service.type=LoadBalancer"
     for values, wanted in {
         "": "ClientIP",
@@ -116,7 +117,7 @@ def session_affinity(k):
     }.items():
         services = objects_of(k, values).of("Service")
         got = {o["metadata"]["name"]: o["spec"].get("sessionAffinity", "None") for o in services}
-        same((values, got), (values, {"consul": "None", "consul-ui": wanted, "consul-dns": "None"}))
+        same((values, got), (values, others | {"consul-ui": wanted}))
     refused(k, "ui.service.sessionAffinity=true", "/ui/service/sessionAffinity")
 
 

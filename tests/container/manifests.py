@@ -8,6 +8,8 @@
                                       the arguments of the entrypoint
     manifests.py probe KIND/NAME readiness|liveness IP FILE...
                                       runs a probe as the kubelet would
+    manifests.py script KIND/NAME FILE...
+                                      prints the script of the readiness probe
 
 kubernetes_test.py uses the same for the chart. The rules find mistakes that show only in a
 running cluster: names that do not match, unknown ports, missing volumes, quantities
@@ -21,6 +23,7 @@ import socket
 import ssl
 import subprocess
 import sys
+import tempfile
 import urllib.request
 
 import yaml
@@ -387,8 +390,9 @@ def probe(pod, which, ip):
     ports = {p["name"]: p["containerPort"] for p in c["ports"]}
     seconds = row.get("timeoutSeconds", 1)
     if "exec" in row:
-        done = subprocess.run(row["exec"]["command"], capture_output=True, text=True,
-                              env={"PATH": os.environ["PATH"], "POD_IP": ip})
+        with tempfile.TemporaryDirectory() as folder:  # the probe leaves a file
+            done = subprocess.run(row["exec"]["command"], capture_output=True, text=True,
+                                  cwd=folder, env={"PATH": os.environ["PATH"], "POD_IP": ip})
         return [done.stdout + done.stderr] if done.returncode else []
     try:
         if "tcpSocket" in row:
@@ -464,6 +468,10 @@ def main(argv):
         m = Manifests(argv[6:])
         options, args = pod_arguments(m, argv[2], argv[3], argv[4], argv[5])
         print("\n".join(options + ["--"] + args))
+        return 0
+    if argv[1] == "script":
+        pod = template_of(Manifests(argv[3:]).find(*argv[2].split("/")))["spec"]
+        print(pod["containers"][0]["readinessProbe"]["exec"]["command"][-1])
         return 0
     workload = Manifests(argv[5:]).find(*argv[2].split("/"))
     return tell(probe(template_of(workload)["spec"], argv[3], argv[4]))

@@ -518,6 +518,17 @@ is_ready() {
 		"$SOURCE"/conf/kubernetes/*.yaml
 }
 
+# is_ready_inside ORDINAL ADDRESS: runs the probe in the pod, with its files and names.
+is_ready_inside() {
+	local script
+	script=$("$CONTAINER/manifests.py" script StatefulSet/consul "$SOURCE"/conf/kubernetes/*.yaml)
+	inside "consul-$1" env -C /tmp "POD_IP=$2" sh -ec "$script"
+}
+
+is_leaderless() {
+	[ "$(ask "$1" /v1/status/leader)" = '""' ]
+}
+
 @test "StatefulSet: three pods form a cluster, and a lost one returns with its identity" {
 	host 0 10.55.0.20
 	host 1 10.55.0.21
@@ -571,9 +582,20 @@ is_ready() {
 	# A server ends on SIGTERM in time, and stays a member.
 	container_stop consul-2 || [ $? -eq 1 ]
 	[ "$(ask consul-0 /v1/operator/raft/configuration | jq '.Servers | length')" = 3 ]
-	# All pods are lost at once, and start at new addresses.
-	container_stop consul-0 KILL || true
+	# The last server stays ready for its DNS, unless another one may have a leader.
+	wait_until is_ready_inside 0 10.55.0.20
 	container_stop consul-1 KILL || true
+	wait_until is_leaderless consul-0
+	echo "10.55.0.20 consul-ready" >>"$BATS_TEST_TMPDIR/hosts"
+	is_ready_inside 0 10.55.0.20
+	echo "10.55.0.31 consul-ready" >"$BATS_TEST_TMPDIR/hosts"
+	run is_ready_inside 0 10.55.0.20
+	[[ "$status $output" == "1 "*"name does not resolve"* ]]
+	echo "10.55.0.20 consul" >>"$BATS_TEST_TMPDIR/hosts"
+	run is_ready_inside 0 10.55.0.20
+	[[ "$status $output" == "1 "*"10.55.0.31 may have one"* ]]
+	# All pods are lost, and start at new addresses.
+	container_stop consul-0 KILL || true
 	names_write 10.55.0.40 10.55.0.41 10.55.0.42
 	for i in 0 1 2; do
 		ip -n "$SWITCH-$i" addr flush dev eth0

@@ -26,7 +26,7 @@ from setups import same
 RELEASE, OLD_IMAGE = "da7e0f0f", "earlier:19.0.0"
 VALUES = """--set=global.tls.enabled=true,global.acls.manageSystemACLs=true,client.enabled=true
     --set=ui.service.sessionAffinity=None""".split()
-PAUSE_MAX, PENDING_S = 5, 50
+PAUSE_MAX, PENDING_S, UNREADY_S = 5, 50, 30
 TEMPLATES = "get statefulsets,daemonsets -o jsonpath={.items[*].spec.template}"
 QUESTION = b"\0\1\1\0\0\1\0\0\0\0\0\0\6consul\7service\6consul\0\0\1\0\1"
 
@@ -130,8 +130,8 @@ def under_load(tap, k, change, may_refuse):
             f"and paused for {silence:.1f} s"
         )
     assert pause <= PAUSE_MAX, f"writes paused for {pause:.1f} s"
-    # consul-dns also has the pods that are ending, so single questions may be lost.
-    assert silence <= 2 * PAUSE_MAX, f"DNS paused for {silence:.1f} s"
+    assert silence <= PAUSE_MAX, f"DNS paused for {silence:.1f} s"
+    assert may_refuse or load.unanswered == 0, f"{load.unanswered} DNS questions were lost"
     same([error for error in load.unconnected if "refused" in error and not may_refuse], [])
     same(k.consul("consul-0", "kv get kept"), "yes\n")
 
@@ -234,10 +234,18 @@ def without_leader(k):
     k.kubectl("cordon node")
     try:
         k.kubectl("delete pods consul-1 consul-2 --wait=false")
-        wait_for("no server is ready", lambda: not k.ready("server"))
-        until = time.monotonic() + 3
-        wait_for("kube-proxy has followed", lambda: time.monotonic() > until)
-        same([dns_answers(address) for _ in range(10)], [True] * 10)
+        leader = "exec consul-0 -- curl -ks https://127.0.0.1:8501/v1/status/leader"
+        wait_for("the leader is lost", lambda: k.kubectl(leader).strip() == '""')
+        until, answers = time.monotonic() + UNREADY_S, []
+
+        def has_outlasted_probes():
+            answers.append(dns_answers(address))
+            return time.monotonic() > until
+
+        wait_for("a failing probe would have taken effect", has_outlasted_probes)
+        same(set(answers), {True})
+        eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "consul-0"}}
+        same(k.ask("POST", "/api/v1/namespaces/default/pods/consul-0/eviction", eviction)[0], 429)
     finally:
         k.kubectl("uncordon node")
     wait_for("all are ready", lambda: len(k.ready("server")) == 3)

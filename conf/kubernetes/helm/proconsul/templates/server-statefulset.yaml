@@ -102,20 +102,32 @@ spec:
           # Ready means that another server may go: a leader answers, this server
           # is a voter at its present address, and it leads or has caught up.
           # LastContact is the age of its data in ms, or 0 if it had to ask the leader.
+          # If the whole cluster has lost its leader, the server stays ready, so that
+          # its DNS can be reached. No eviction can then cost a quorum.
           readinessProbe:
             exec:
               command:
                 - sh
                 - -ec
                 - |
-                  case $POD_IP in *:*) self="[$POD_IP]" ;; *) self=$POD_IP ;; esac
-                  get() { curl -fgsS{{ if $hasTLS }}k{{ end }} --max-time 4 --noproxy '*' -i "{{ include "proconsul.scheme" . }}://$self:{{ if $hasTLS }}8501{{ else }}8500{{ end }}/v1/$1"; }
+                  host() { case $1 in *:*) echo "[$1]" ;; *) echo "$1" ;; esac; }
+                  self=$(host "$POD_IP")
+                  get() { curl -fgsS{{ if $hasTLS }}k{{ end }} --max-time 4 --noproxy '*' -i "{{ include "proconsul.scheme" . }}://${2:-$self}:{{ if $hasTLS }}8501{{ else }}8500{{ end }}/v1/$1"; }
                   fail() { echo "$1"; exit 1; }
+                  lacks_leader() { get status/leader "$1" | grep '^""'; }
+                  if [ -e .was-ready ] && lacks_leader "$self"; then
+                    getent ahosts {{ $name }} || fail "No leader is known, and the servers' name does not resolve."
+                    for other in $(getent ahosts {{ $name }}-ready | sed -n 's/ *STREAM.*//p'); do
+                      lacks_leader "$(host "$other")" || fail "No leader is known, but $other may have one."
+                    done
+                    exit
+                  fi
                   get health/service/consul >/dev/null || fail "No leader answers."
                   get status/peers | grep -F "\"$self:" || fail "This server has no vote yet."
                   get status/leader | grep -F "\"$self:" ||
                     get 'health/service/consul?stale' | grep -Ei '^X-Consul-LastContact: [1-9][0-9]{0,3}\s' ||
                     fail "This server has not caught up."
+                  touch .was-ready || true
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 3

@@ -27,6 +27,21 @@ spec:
     - {name: serfwan-udp, port: 8302, targetPort: serfwan-udp, protocol: UDP}
     - {name: dns-tcp, port: 8600, targetPort: dns-tcp}
     - {name: dns-udp, port: 8600, targetPort: dns-udp, protocol: UDP}
+---
+# The servers that are ready. One that knows no leader asks these in its probe.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-ready
+  labels:
+    {{- include "proconsul.labels" . | nindent 4 }}
+    component: server
+spec:
+  clusterIP: None
+  selector:
+    {{- include "proconsul.serverSelector" . | nindent 4 }}
+  ports:
+    - {name: server, port: 8300, targetPort: server}
 {{- if and .Values.ui.enabled .Values.ui.service.enabled }}
 {{- range list "nodePort" "httpsNodePort" }}
 {{- if and (get $.Values.ui.service .) (eq $.Values.ui.service.type "ClusterIP") }}
@@ -90,8 +105,6 @@ spec:
   {{- with .Values.dns.clusterIP }}
   clusterIP: {{ . }}
   {{- end }}
-  # Without a leader no server is ready, but each still answers from its own data.
-  publishNotReadyAddresses: true
   selector:
     {{- include "proconsul.serverSelector" . | nindent 4 }}
   ports:
