@@ -122,7 +122,9 @@ render_service_tags(const struct view *view, const void *const *replies,
 	struct strs_entry *sorted = reply->services.items;
 
 	render_meta_consistency(view, &reply->meta, out);
-	qsort(sorted, reply->services.count, sizeof(*sorted), entry_compare);
+	if (reply->services.count > 1)
+		qsort(sorted, reply->services.count, sizeof(*sorted),
+		    entry_compare);
 	buf_put_u8(&out->body, '{');
 	for (size_t i = 0; i < reply->services.count; i++) {
 		struct texts tags = { .value = sorted[i].value };
