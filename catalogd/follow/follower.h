@@ -165,8 +165,8 @@ void upstream_call_heartbeat(struct follower *, struct heartbeat_call);
 
 /* --- reads.c --- */
 
-/* These carry out the effects FOLLOW_READ_ and FOLLOW_CONFIRMATION_CALL. */
 void reads_init(struct follower *);
+/* These carry out the effects FOLLOW_READ_ and FOLLOW_CONFIRMATION_CALL. */
 void reads_answer(struct waiting_read *, const struct view_answer *);
 void reads_pass_on(struct waiting_read *, bool is_hopeless);
 void reads_fail(struct waiting_read *, struct slice why);
