@@ -50,7 +50,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: consul
-          image: proconsul:19.0.0
+          image: proconsul:19.1.0
           args: ["agent", "-node=$(NODE_NAME)", "-advertise=$(POD_IP)"]
           workingDir: /tmp
           env:

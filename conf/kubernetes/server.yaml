@@ -50,7 +50,7 @@ spec:
             matchLabels: {app: consul, component: server}
       containers:
         - name: consul
-          image: proconsul:19.0.0
+          image: proconsul:19.1.0
           args: ["agent", "-advertise=$(POD_IP)"]
           workingDir: /tmp
           env:
