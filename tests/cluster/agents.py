@@ -211,6 +211,10 @@ class Agent:
     def running(self):
         return self.process is not None and self.process.poll() is None
 
+    def logged(self):
+        with open(self.log, errors="replace") as log:
+            return log.read()
+
     def pids(self):
         return tree(self.process.pid) if self.process else []
 

@@ -93,10 +93,6 @@ class Member(Agent):
     def wan(self):
         return {m["Name"]: m["Status"] for m in self.get("/v1/agent/members?wan=1") or []}
 
-    def logged(self):
-        with open(self.log, errors="replace") as log:
-            return log.read()
-
     def wait_for_log(self, text):
         wait_for(f"{self.name} logs {text}", lambda: text in self.logged())
 

@@ -18,7 +18,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import network
-from agents import OURS, ROOT, Agent, Clock, wait_for
+from agents import OURS, ROOT, Agent, Clock, binary, wait_for
 from tap import Tap
 
 PROGRAM = os.path.abspath(OURS)
@@ -291,8 +291,8 @@ class Machine(Agent):
     """Runs on the package's file and a copy of its folder. Only paths, and the addresses that
     machines of one host cannot share, are given as flags."""
 
-    def __init__(self, name, address, parent, folder):
-        super().__init__("ours", name, address, parent, ())
+    def __init__(self, name, address, parent, folder, kind="ours"):
+        super().__init__(kind, name, address, parent, ())
         self.etc = Path(parent, name + ".d")
         shutil.copytree(folder.path / name, self.etc)
         shutil.copy(Path(ROOT, "conf/proconsul.hcl"), self.etc)
@@ -304,7 +304,7 @@ class Machine(Agent):
             addresses {{ http = "{self.address}", dns = "{self.address}"
                 grpc = "{self.address}" }}"""
         flags = f"-config-dir={self.etc}", "-data-dir=" + self.data, "-hcl=" + settings
-        return [PROGRAM, "agent", *flags]
+        return [binary(self.kind), "agent", *flags]
 
 
 class Story:

@@ -14,3 +14,7 @@ load ../e2e/tools
 @test "a cluster of 1.8.7+11 is upgraded under writes" {
 	upgrade_from 11d24f45
 }
+
+@test "a cluster of 18.0.0 is upgraded under writes" {
+	upgrade_from 3e8cb924
+}

@@ -1,0 +1,195 @@
+#!/usr/bin/env python3
+"""Upgrades secured clusters of 19.0.0 one agent at a time, under writes, as the manual says.
+
+life_test.py upgrades an enrolled cluster, and cluster/upgrade.py one whose agents are killed."""
+
+import itertools
+import os
+import subprocess
+import sys
+import threading
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
+
+import acls
+from acls import MASTER, expect, manage, soon, with_token
+from agents import ROOT, binary, wait_for
+from federation import same
+from fixture import run_cases
+from init_test import Folder, Machine, run
+from settling import settle
+from waiting import NotYet
+
+GOSSIP_KEY = "cg8StVXbQJ0gPvMd9o7yrg=="
+WRITES_A_STEP = 20
+RULES = 'key_prefix "w/" { policy = "write" }'
+
+
+class Writer(threading.Thread):
+    """Writes new keys to a datacenter through one agent. It sends no write twice."""
+
+    def __init__(self, agent, dc, secret):
+        super().__init__(daemon=True)
+        self.agent, self.dc, self.secret = agent, dc, secret
+        self.acknowledged, self.failed, self.has_ended = [], 0, threading.Event()
+        self.start()
+
+    def run(self):
+        for number in itertools.count():
+            key = f"w/{self.agent.name}/{number}"
+            if self.agent.put(with_token(f"/v1/kv/{key}?dc={self.dc}", self.secret), key):
+                self.acknowledged.append(key)
+            else:
+                self.failed += 1
+            if self.has_ended.wait(0.02):
+                return
+
+    def await_writes(self):
+        wanted = len(self.acknowledged) + WRITES_A_STEP
+        what = f"writes through {self.agent.name} to {self.dc}"
+        wait_for(what, lambda: len(self.acknowledged) >= wanted)
+
+    def check(self, servers, secret):
+        """End the writes. Each of these servers must have all that were acknowledged."""
+        self.has_ended.set()
+        self.join()
+        path = with_token("/v1/kv/w/?keys&stale", secret)
+        for server in servers:
+            soon(lambda s=server: set(self.acknowledged) - set(s.get(path) or ()), set())
+        counts = f"{len(self.acknowledged)} writes are on each server, and {self.failed} failed"
+        print(f"# figure: through {self.agent.name} to {self.dc}, {counts}", flush=True)
+
+
+def has_no_fault(agent, secret):
+    flags = f"-http-addr={agent.host}:8500", f"-token={secret}"
+    done = subprocess.run([binary("ours"), "status", *flags], capture_output=True, text=True)
+    if done.returncode:
+        raise NotYet(done.stdout + done.stderr)
+    return True
+
+
+def upgrade(agent, neighbours, writers, secret):
+    """Restart an agent as this release. `neighbours` are all agents of its datacenter."""
+    agent.stop()
+    agent.kind = "ours"
+    agent.start()
+    settle(*neighbours, token=secret)
+    wait_for(f"a status without faults at {agent.name}", lambda: has_no_fault(agent, secret))
+    for writer in writers:
+        writer.await_writes()
+
+
+def levels(agent, secret, pool=""):
+    members = agent.get(with_token("/v1/agent/members" + pool, secret)) or ()
+    return {member["Tags"].get("level") for member in members}
+
+
+def from_init(f):
+    """a cluster from init loses no write, and this release's init goes on with its folder"""
+    names = "s1", "s2", "s3", "c1", "c2", "c3"
+    addresses = {name: f.network.address(f.first + n) for n, name in enumerate(names)}
+    folder = Folder(f.folder)
+
+    def named(*some):
+        return ",".join(f"{name}@{addresses[name]}" for name in some)
+
+    def start(name, kind):
+        machine = Machine(name, addresses[name], f.folder, folder, kind)
+        f.agents.append(machine)
+        machine.start()
+        return machine
+
+    flags = "-server=" + named("s1", "s2", "s3"), "-client=" + named("c1", "c2")
+    run(binary("earlier"), "init", f"-dir={folder.path}", *flags)
+    servers = [start(name, "earlier") for name in ("s1", "s2", "s3")]
+    clients = [start(name, "earlier") for name in ("c1", "c2")]
+    secret = folder.tokens()["management"][1]
+    settle(*f.agents, token=secret)
+    same(levels(clients[0], secret), {"19"})
+    writers = [Writer(client, "dc1", secret) for client in clients]
+    for agent in clients[0], *servers, clients[1]:
+        upgrade(agent, f.agents, writers, secret)
+    folder.init("-client=" + named("c3"))
+    start("c3", "ours")
+    settle(*f.agents, token=secret)
+    same(levels(clients[0], secret), {"20"})
+    for writer in writers:
+        writer.check(servers, secret)
+
+
+def datacenter(f, dc, primary=None):
+    """Start three servers and then a client of 19.0.0, and return them once they have settled."""
+    create = binary("earlier"), "tls", "cert", "create", f"-dc={dc}"
+
+    def settings(role):
+        run(*create, f"-{role}", cwd=f.folder)
+        stem = f"{f.folder}/{dc}-{role}-consul-0"
+        checks = "verify_incoming", "verify_outgoing", "verify_server_hostname"
+        return {
+            **acls.settings({"replication": MASTER}, enable_token_replication=True),
+            **dict.fromkeys(checks, True),
+            "encrypt": GOSSIP_KEY,
+            "connect": {"enabled": True},
+            "ca_file": f"{f.folder}/consul-agent-ca.pem",
+            "cert_file": stem + ".pem",
+            "key_file": stem + "-key.pem",
+        }
+
+    own = settings("server")
+    agents = [f.server("earlier", f"{dc}-s{n}", dc, 3, primary, **own) for n in range(3)]
+    agents.append(f.client("earlier", f"{dc}-c", dc, **settings("client")))
+    settle(*agents, token=MASTER)
+    return agents
+
+
+def replicates(first, second, name):
+    """A token, an intention and an entry that are made through `second` reach both datacenters."""
+    secret = acls.token(second, ServiceIdentities=[{"ServiceName": name}])["SecretID"]
+    intention = {"SourceName": "web", "DestinationName": name, "Action": "allow"}
+    intention_id = manage(second, "POST", "connect/intentions", intention)["ID"]
+    manage(second, "PUT", "config", {"Kind": "service-defaults", "Name": name, "Protocol": "http"})
+    for client in first, second:
+        expect("ok", client, secret, f"connect/intentions/{intention_id}")
+        expect("ok", client, secret, f"config/service-defaults/{name}")
+        expect("ok", client, secret, f"agent/connect/ca/leaf/{name}")
+
+
+def federated(f, first):
+    """Upgrade one datacenter and then the other, while each writes to itself and to the other."""
+    run(binary("earlier"), "tls", "ca", "create", cwd=f.folder)
+    sites = {"dc1": datacenter(f, "dc1")}
+    sites["dc2"] = datacenter(f, "dc2", sites["dc1"][0])
+    clients = [agents[-1] for agents in sites.values()]
+    secret = acls.token(clients[0], acls.policy(clients[0], "w", RULES))["SecretID"]
+    for client, dc in itertools.product(clients, sites):
+        expect("ok", client, secret, f"kv/w/ready?dc={dc}", "PUT")
+    replicates(*clients, "before")
+    root = manage(clients[1], "GET", "connect/ca/roots")["ActiveRootID"]
+    same(levels(sites["dc1"][0], MASTER, "?wan=1"), {"19"})
+    writers = [Writer(client, dc, secret) for client, dc in itertools.product(clients, sites)]
+    for dc in sorted(sites, key=lambda name: name != first):
+        for agent in sites[dc]:
+            upgrade(agent, sites[dc], writers, MASTER)
+            replicates(*clients, "after-" + agent.name)
+    soon(lambda: levels(sites["dc1"][0], MASTER, "?wan=1"), {"20"})
+    for client in clients:
+        same(manage(client, "GET", "connect/ca/roots")["ActiveRootID"], root)
+    for writer in writers:
+        writer.check(sites[writer.dc][:-1], MASTER)
+
+
+def primary_first(f):
+    """two federated datacenters lose no write and go on replicating, with the primary first"""
+    federated(f, "dc1")
+
+
+def secondary_first(f):
+    """two federated datacenters lose no write and go on replicating, with the primary last"""
+    federated(f, "dc2")
+
+
+if __name__ == "__main__":
+    FOLDER = subprocess.check_output([f"{ROOT}/tests/lib/tool", "commit:da7e0f0f"], text=True)
+    os.environ["PROCONSUL_EARLIER"] = FOLDER.strip() + "/proconsul"
+    run_cases(from_init, primary_first, secondary_first)
