@@ -16,6 +16,8 @@
 #include "laggards.h"
 
 #define NEEDS_UPGRADE " needs %s on all servers; upgrade %s"
+/* From this level on, a leader lets the agent token only update a check. */
+#define LEVEL_REPORTS LEVEL_SHARED
 
 struct laggard {
 	LIST_ENTRY(laggard) entry;
@@ -411,6 +413,27 @@ laggards_have_newer(const struct laggards *all)
 	return (newer_server_find(all) != NULL);
 }
 
+/* Returns true if healthd reports a status with the agent token while an older
+ * server may lead. That server would add the check if the catalog lacks it,
+ * although ACLs have refused the check's own token. */
+static bool
+refuses_report(const struct catalogd *c, const struct call *call,
+    const void *request, struct slice datacenter, struct buf *why)
+{
+	const struct register_request *q = request;
+	struct buf names = { 0 };
+
+	if (call->method != METHOD_Catalog_Register ||
+	    edge_peer(call->edge) != DAEMON_healthd || q->check == NULL ||
+	    mark_get(call->body, MARK_AS_AGENT).size == 0 ||
+	    !laggards_name(&c->laggards, LEVEL_REPORTS, &datacenter, &names))
+		return (false);
+	buf_printf(why, "a status with the agent token" NEEDS_UPGRADE,
+	    level_words(LEVEL_REPORTS), buf_text(&names));
+	buf_deinit(&names);
+	return (true);
+}
+
 bool
 laggards_refuse(struct catalogd *c, struct call *call, const void *request)
 {
@@ -432,7 +455,8 @@ laggards_refuse(struct catalogd *c, struct call *call, const void *request)
 		mark_put(&why, call->body, "Op", SLICE("delete"));
 		call->body = arena_take(&call->arena, &why);
 	}
-	if (!laggards_refuse_request(&c->laggards, call->method, request,
+	if (!refuses_report(c, call, request, datacenter, &why) &&
+	    !laggards_refuse_request(&c->laggards, call->method, request,
 		edge_peer(call->edge) == DAEMON_httpd, datacenter, &why))
 		return (false);
 	call_fail_text(call, buf_slice(&why));

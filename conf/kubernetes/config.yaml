@@ -16,5 +16,6 @@ data:
       "bind_addr": "0.0.0.0",
       "client_addr": "0.0.0.0",
       "leave_on_terminate": false,
+      "limits": {"http_max_conns_per_client": 1000},
       "ui": true
     }

@@ -95,13 +95,14 @@ interfaces_of(struct run *run)
 }
 
 /* Unlike the agent, this never takes a loopback address, which no second
- * machine could reach. */
+ * machine could reach. It takes a bridge only if there is nothing else. */
 const char *
 bind_detect(struct run *run)
 {
 	const struct interface_list *all = interfaces_of(run);
-	const char *only = NULL, *choices = "";
-	size_t count = 0;
+	const struct interface *only = NULL, *bridge = NULL;
+	const char *choices = "";
+	size_t count = 0, bridge_count = 0;
 
 	for (size_t i = 0; i < all->count; i++) {
 		const struct interface *one = &all->items[i];
@@ -110,17 +111,28 @@ bind_detect(struct run *run)
 			continue;
 		choices = run_printf(run, "%s\n    -bind=%s (%s)", choices,
 		    one->ip.text, one->name);
-		if (interface_is_private(one) &&
-		    !slice_is_among(slice_of_text(one->name), OWN_BRIDGES)) {
-			only = one->ip.text;
+		if (!interface_is_private(one))
+			continue;
+		if (slice_is_among(slice_of_text(one->name), OWN_BRIDGES)) {
+			bridge = one;
+			bridge_count++;
+		} else {
+			only = one;
 			count++;
 		}
 	}
 	if (count == 1)
-		return (only);
+		return (only->ip.text);
+	if (count == 0 && bridge_count == 1) {
+		say_error("Warning: only this machine's own guests can reach "
+			  "%s on %s. For other machines, give -bind.",
+		    bridge->ip.text, bridge->name);
+		return (bridge->ip.text);
+	}
 	say_error("This machine has %s. Say with -bind where the other "
 		  "machines reach it.%s",
-	    count == 0 ? "no private address" : "several private addresses",
+	    count + bridge_count == 0 ? "no private address"
+				      : "several private addresses",
 	    choices);
 	return (NULL);
 }

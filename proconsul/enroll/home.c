@@ -391,6 +391,16 @@ result_check(struct home *h, const struct identity *id)
 	    h->files.folder, key));
 }
 
+/* 19.0.0 has written addresses, telemetry and ui into FILE_MACHINE. They stay
+ * there, or a setting that they override, such as an open HTTP address, would
+ * suddenly take effect. */
+static const char *
+machine_text(struct home *h, struct identity id)
+{
+	id.has_extras = home_keys(h, FILE_MACHINE)->addresses.http.size > 0;
+	return (texts_identity(&h->files, &id));
+}
+
 int
 home_finish(struct home *h, const struct stanza *s, const struct identity *id)
 {
@@ -402,6 +412,6 @@ home_finish(struct home *h, const struct stanza *s, const struct identity *id)
 			run_printf(run, "%s\n", s->backup_token))) ||
 		home_put(
 		    h, FILE_DEFAULTS, texts_enrolled_defaults(&h->files, id)) ||
-		home_put(h, FILE_MACHINE, texts_identity(&h->files, id)) ||
+		home_put(h, FILE_MACHINE, machine_text(h, *id)) ||
 		result_check(h, id));
 }

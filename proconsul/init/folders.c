@@ -224,6 +224,7 @@ identity_text(const struct init *init, const struct machine *m, const char *key)
 		.gossip_key = key,
 		.agent_token = m->token.secret,
 		.dns_token = init->tokens[INIT_USE_DNS].secret,
+		.has_extras = true,
 	};
 
 	return (texts_identity(init, &identity));

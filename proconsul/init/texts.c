@@ -63,7 +63,7 @@ tls_put(struct buf *text, const struct init *init, const struct identity *id)
 	    "# Other machines get HTTPS only, and need a certificate.\n"
 	    "%sports { https = " INIT_HTTPS_PORT " }\n"
 	    "ca_file   = \"%s/" FILE_CA "\"\n",
-	    init->is_enrolling ? "" : addresses_text(init->run, id), home);
+	    id->has_extras ? addresses_text(init->run, id) : "", home);
 	if (!init->is_enrolling)
 		buf_printf(text,
 		    "cert_file = \"%s/certs/agent.pem\"\n"
@@ -103,7 +103,7 @@ texts_identity(const struct init *init, const struct identity *id)
 		? "  enable_token_replication = true\n"
 		: "",
 	    texts_quote(run, id->agent_token), texts_quote(run, id->dns_token),
-	    init->is_enrolling ? "" : extras_text(run, id));
+	    id->has_extras ? extras_text(run, id) : "");
 	if (id->primary_datacenter != NULL)
 		buf_printf(&text, "primary_datacenter = %s\n",
 		    texts_quote(run, id->primary_datacenter));

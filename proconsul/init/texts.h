@@ -26,6 +26,9 @@ struct identity {
 	const char *gossip_key, *agent_token, *dns_token;
 	const char *primary_datacenter; /* NULL if it is the machine's own */
 	bool is_server;
+	/* The identity also sets addresses, telemetry and ui, and so overrides
+	 * most of the operator's files. */
+	bool has_extras;
 };
 
 /* Returns the comment that begins a file which later runs replace. */
@@ -35,8 +38,8 @@ const char *texts_quote(struct run *, const char *);
 
 const char *texts_identity(const struct init *, const struct identity *);
 const char *texts_defaults(const struct init *);
-/* Returns FILE_DEFAULTS of an enrolled machine. It also has the settings that
- * `init` puts into the identity, but that an operator may want to change. */
+/* Returns FILE_DEFAULTS of an enrolled machine. It also has the extras, which
+ * an operator may want to change. */
 const char *texts_enrolled_defaults(
     const struct init *, const struct identity *);
 /* `lines` are the elements of retry_join. */

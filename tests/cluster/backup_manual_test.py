@@ -30,7 +30,7 @@ BY_HAND, AGENT_TOKENS = section("backup.md", "Restore on new servers")
 (JOIN,) = section("recovery.md", "The clients")
 (CHECK,) = section("recovery.md", "Checking the result")
 UNIT = Path(ROOT, "systemd/proconsul-backup.service").read_text()
-BACKUP = re.search("ExecStart=/usr/bin/(.*)", UNIT)[1]
+BACKUP = re.search("/usr/bin/(proconsul snapshot backup .*)", UNIT)[1]
 BACKUP = BACKUP.replace("/dev/stdin", "/etc/proconsul.d/backup.token")
 PRELUDE = f"""
 scp() {{ eval cp "$(echo "$*" | sed 's|root@\\([a-z0-9]*\\):|hosts/\\1|')"; }}

@@ -13,6 +13,7 @@ from federation import contains
 from tap import Tap
 
 UNITS = "/etc/systemd/system/"
+DROP_INS = UNITS + "proconsul-backup.service.d"
 MOUNT = "[Mount]\nWhat=/srv/local\nWhere=/usr/local\nType=none\nOptions=bind\n"
 # Debian has no preset that disables all. This machine shares /usr with one that has other units.
 PRESET = "enable proconsul*\nenable consul.service\nenable sign.target\ndisable *\n"
@@ -89,7 +90,7 @@ def data_elsewhere(machine):
 
 
 def backs_up(machine):
-    """backups need no LoadCredential=, and each reads the token's file anew"""
+    """backups need no LoadCredential=, read the token's file anew, and take a drop-in's token"""
     unit = machine.shell("systemctl show --value -p FragmentPath proconsul-backup")
     machine.shell(f"cp {unit} /root/unit; sed -i /^LoadCredential=/d {unit}")
     machine.shell("""cd /etc/proconsul.d; mv backup.token /root; systemctl daemon-reload
@@ -98,7 +99,11 @@ def backs_up(machine):
     machine.eventually("journalctl -o cat -u proconsul-backup | grep 'ACL not found'")
     machine.shell("mv /root/backup.token /etc/proconsul.d; systemctl start proconsul-backup")
     machine.eventually("consul status | grep 'The last good backup is'")
-    machine.shell(f"cp /root/unit {unit}")
+    machine.shell(f"""cp /root/unit {unit}; cd /etc/proconsul.d; cp -p backup.token /root
+        echo wrong >backup.token; mkdir -p {DROP_INS}
+        printf '[Service]\\nLoadCredential=token:/root/backup.token\\n' >{DROP_INS}/own.conf
+        systemctl daemon-reload; systemctl start proconsul-backup
+        mv /root/backup.token .; rm {DROP_INS}/own.conf; systemctl daemon-reload""")
 
 
 def late_address(machine):

@@ -101,6 +101,21 @@ def follows(o):
         ip("link del docker0")
 
 
+def takes_bridge(o):
+    """a host whose only address is that for its guests enrolls with it, and gets a warning"""
+    if not network.is_private():
+        raise Skip("needs root")
+    s1 = Machine("s1", "192.168.122.1", o.parent)
+    s1.own = without(s1.own, "-bind")
+    ip("link add virbr0 type veth peer name guest", "link set virbr0 up", "link set guest up")
+    try:
+        ip("address add 192.168.122.1/24 dev virbr0")
+        contains(o.create(s1, status=2), "guests can reach 192.168.122.1 on virbr0")
+        same(yields(s1), s1.address)
+    finally:
+        ip("link del virbr0")
+
+
 def advertises(o):
     """-advertise goes into the lines, env and the certificate, and need not lead back"""
     if not network.is_private():
@@ -165,6 +180,15 @@ class Story(Site):
         token = (self.folder / "admin/management.token").read_text().strip()
         assert token not in "".join(self.s1.files().values())
 
+    def keeps_precedence(self):
+        """What 19.0.0 has written into the machine's own file stays there until it is deleted."""
+        path, closed = self.c1.etc / IDENTITY, 'addresses { http = "127.0.0.1"'
+        plain = path.read_text()
+        for text, count in (plain + closed + " }\n", 1), (plain, 0):
+            path.write_text(text)
+            self.c1.enroll("join", *self.first_line)
+            same([path.read_text().count(key) for key in (closed, "telemetry")], [count] * 2)
+
     def grows(self):
         """the operator's own files override the defaults"""
         self.s1.stop()
@@ -174,6 +198,7 @@ class Story(Site):
             machine.start_and_join()
         self.first_line = self.line("-replace-dead")
         self.c1.enroll("join", *self.first_line)
+        self.keeps_precedence()
         (self.c1.etc / "docker.hcl").write_text(f'addresses {{ http = "{self.c1.address}" }}')
         self.c1.command = lambda: [
             word.replace(f'http = "{self.c1.address}", ', "") for word in Machine.command(self.c1)
@@ -307,7 +332,7 @@ class Story(Site):
 def main():
     network.private()
     with Tap() as tap, tempfile.TemporaryDirectory() as parent:
-        for case in follows, advertises, translates:
+        for case in follows, takes_bridge, advertises, translates:
             site = Site(parent)
             try:
                 tap.test(case.__doc__, case, site)

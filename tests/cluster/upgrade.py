@@ -203,6 +203,16 @@ def namespaces(f):
     soon(lambda: follower.call("GET", "connect/intentions?stale"), stored)
 
 
+def refused_check(f):
+    """An earlier leader would add whatever check the agent token reports a status of."""
+    server = f.server("earlier", "s0", "dc1", **acls.settings())
+    expect("ok", server, MASTER, "kv/ready", "PUT", 1)
+    check = {"name": "refused", "ttl": "1h", "token": acls.token(server)["SecretID"]}
+    client = f.client("ours", "c0", "dc1", check=check, log_level="debug", **acls.settings())
+    wait_for("the report", lambda: re.search("(Synced check|not synced) with the agent token", client.logged()))
+    same([one["CheckID"] for one in manage(server, "GET", "health/node/c0") if one["Name"] == "refused"], [])
+
+
 def levels(f):
     """18.0.0 reads no tag `level`. Both releases must allow a limit, which needs level 17."""
     ours = f.server("ours", "s0", "dc1")
@@ -244,7 +254,8 @@ if __name__ == "__main__":
     version = subprocess.check_output([binary("earlier"), "version"], text=True)
     if re.search(r"^proconsul (?!1\.8\.7\+2$)", version, re.M):
         cases = {"no write, history or change is lost, also when a server goes back and forth": (upgrade,),
-                 "a follower of that release stores intentions of other namespaces": (namespaces,)}
+                 "a follower of that release stores intentions of other namespaces": (namespaces,),
+                 "a check that ACLs refuse stays out of the catalog of that release": (refused_check,)}
         if "proconsul 18.0.0" in version:
             cases["neither release takes the other for a laggard"] = (levels,)
         acls.tell(cases)

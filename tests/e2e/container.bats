@@ -612,6 +612,13 @@ is_leaderless() {
 	wait_until lacks_vote 10.55.0.43
 }
 
+@test "StatefulSet: a server that blocks the list of peers becomes ready" {
+	host blocked 10.55.0.50
+	container blocked --net "$SWITCH-blocked" -- agent -dev -bind=10.55.0.50 -client=0.0.0.0 \
+		-hcl='http_config { block_endpoints = ["/v1/status/peers"] }'
+	wait_until is_ready 10.55.0.50
+}
+
 lacks_vote() {
 	[[ "$(is_ready "$1")" == *"This server has no vote yet."* ]]
 }

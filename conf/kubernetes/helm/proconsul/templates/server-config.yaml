@@ -19,6 +19,9 @@ data:
       "leave_on_terminate": false,
       {{- if .Values.server.sharedServices }}
       "shared_services": true,
+      {{- else }}
+      {{- /* With session affinity, one server takes the share of five from a proxy. */}}
+      "limits": {"http_max_conns_per_client": 1000},
       {{- end }}
       "ui": {{ .Values.ui.enabled }}
     }

@@ -123,7 +123,7 @@ spec:
                     exit
                   fi
                   get health/service/consul >/dev/null || fail "No leader answers."
-                  get status/peers | grep -F "\"$self:" || fail "This server has no vote yet."
+                  get status/peers 2>&1 | grep -Fe "\"$self:" -e 'error: 403' || fail "This server has no vote yet."
                   get status/leader | grep -F "\"$self:" ||
                     get 'health/service/consul?stale' | grep -Ei '^X-Consul-LastContact: [1-9][0-9]{0,3}\s' ||
                     fail "This server has not caught up."
