@@ -44,6 +44,19 @@ def have(kind):
     return os.access(binary(kind), os.X_OK)
 
 
+def fetch_newer():
+    """Build Consul 1.14.3 unless CONSUL_NEWER names it. If that cannot be done, skip the file.
+
+    Call it before network.private(), since the build needs the network."""
+    if os.environ.get("CONSUL_NEWER"):
+        return
+    folder = subprocess.check_output([ROOT + "/tests/lib/tool", "consul-1.14"], text=True).strip()
+    if folder.startswith("needs "):
+        print("1..0 # skip " + folder)
+        raise SystemExit
+    os.environ["CONSUL_NEWER"] = folder + "/consul"
+
+
 def need_real():
     if not have("real"):
         raise Skip(NO_REAL)

@@ -11,7 +11,6 @@ import contextlib
 import json
 import os
 import re
-import subprocess
 import sys
 import tempfile
 import time
@@ -21,7 +20,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
 
 import envoy_schema
 import network
-from agents import ROOT, Agent, wait_for
+from agents import Agent, fetch_newer, wait_for
 from envoy import DOMAIN, connect
 from newer_mesh import PHASES
 from tap import Tap
@@ -140,12 +139,7 @@ def all_occur(unused):
 
 
 def main(tap):
-    if not os.environ.get("CONSUL_NEWER"):
-        tool = subprocess.check_output([f"{ROOT}/tests/lib/tool", "consul-1.14"], text=True).strip()
-        if tool.startswith("needs "):
-            tap.skip("the comparison with Consul 1.14.3", tool)
-            return
-        os.environ["CONSUL_NEWER"] = tool + "/consul"
+    fetch_newer()
     envoy_schema.package()  # while there is a network
     network.private()
     if network.is_private():

@@ -8,6 +8,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
 
 import acls
 from acls import MASTER, expect, manage, soon
+from agents import fetch_newer
 from envoy import call, connect, put
 from federation import contains, same
 from fixture import run_cases
@@ -83,4 +84,5 @@ def without_acls(f):
     contains(features["newer"], put(1, put(1, 1), put(2, 1)))
 
 
+fetch_newer()
 run_cases(with_acls, without_acls)

@@ -19,11 +19,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
 import acls
 import views
 from acls import MASTER, manage, soon
-from agents import OURS, ROOT, wait_for
+from agents import OURS, ROOT, fetch_newer, wait_for
 from federation import LEFT, contains, same
 from fixture import run_cases
 from newer_entries import HTTP, RULES, decisions, deny, intentions
-from tap import Tap
 
 PAGE = Path(ROOT, "docs/migrate-federation.md").read_text()
 START, PREPARE, STOP, PRIMARY, SECONDARY, FINISH = re.findall(r"(?s)```sh\n(.*?)```", PAGE)
@@ -267,10 +266,5 @@ def primary_first(f):
 
 
 if __name__ == "__main__":
-    if not os.environ.get("CONSUL_NEWER"):
-        tool = subprocess.check_output([f"{ROOT}/tests/lib/tool", "consul-1.14"], text=True).strip()
-        if tool.startswith("needs "):
-            with Tap() as tap:
-                tap.skip("docs/migrate-federation.md", tool)
-        os.environ["CONSUL_NEWER"] = tool + "/consul"
+    fetch_newer()
     run_cases(secondary_first, primary_first)

@@ -19,7 +19,7 @@ import acls
 import network
 import views
 from acls import MASTER, manage
-from agents import OURS, ROOT, wait_for
+from agents import OURS, fetch_newer, wait_for
 from federation import contains, same
 from migrate_load import Flapper, Sessions, StayingWriter, Tokens, fill, forgive
 from moves import Lock, Loop, Watcher, Writer, relay
@@ -288,13 +288,10 @@ class Walk:
 
 def main(tap):
     why = network.can_unshare() or (platform.machine() != "x86_64" and "needs x86-64")
-    if not why and not os.environ.get("CONSUL_NEWER"):
-        tool = subprocess.check_output([f"{ROOT}/tests/lib/tool", "consul-1.14"], text=True).strip()
-        why = tool.startswith("needs ") and tool
-        os.environ["CONSUL_NEWER"] = tool + "/consul"
     if why:
         tap.skip("docs/migrate.md", why)
         return
+    fetch_newer()
     stage.program(stage.OLDEST)  # while there is a network
     network.private()
     assert network.is_private()

@@ -20,7 +20,7 @@ import acls
 import network
 import wire
 from acls import MASTER, manage, outcome, soon
-from agents import OURS, ROOT, wait_for
+from agents import OURS, ROOT, fetch_newer, wait_for
 from federation import Federation, contains, same
 from newer_entries import conditions
 from newer_mesh import CORNERS, GLOBAL, NEWER
@@ -381,9 +381,7 @@ def play(tap, mode):
 
 
 def main():
-    if not os.environ.get("CONSUL_NEWER"):
-        tool = subprocess.check_output([f"{ROOT}/tests/lib/tool", "consul-1.14"], text=True)
-        os.environ["CONSUL_NEWER"] = tool.strip() + "/consul"
+    fetch_newer()
     envoys.program(envoys.NEWEST)
     network.private()
     with Tap() as tap:

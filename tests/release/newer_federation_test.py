@@ -4,7 +4,6 @@
 With --record it writes the replies that tests/cluster/newer_replication_test.py plays.
 """
 
-import os
 import socket
 import subprocess
 import sys
@@ -16,7 +15,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
 import acls
 import wire
 from acls import MASTER, manage, outcome, soon
-from agents import OURS, ROOT, wait_for
+from agents import OURS, fetch_newer, wait_for
 from federation import contains, same
 from newer_entries import (
     HTTP,
@@ -30,7 +29,6 @@ from newer_entries import (
     entry,
     intentions,
 )
-from tap import Tap
 
 ALL = "connect/intentions"
 KINDS = "service-defaults", "proxy-defaults", "service-resolver", "mesh"
@@ -342,12 +340,7 @@ def record(f):
     REPLIES.write_text("".join(lines))
 
 
-if not os.environ.get("CONSUL_NEWER"):
-    tool = subprocess.check_output([f"{ROOT}/tests/lib/tool", "consul-1.14"], text=True).strip()
-    if tool.startswith("needs "):
-        with Tap() as tap:
-            tap.skip("the federations with Consul 1.14.3", tool)
-    os.environ["CONSUL_NEWER"] = tool + "/consul"
+fetch_newer()
 STORIES = {
     f"{name}, {'secured' if is_secured else 'open'}": (story, is_secured)
     for name, story in (

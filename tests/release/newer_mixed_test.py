@@ -21,7 +21,7 @@ import envoy_schema
 import network
 import views
 from acls import MASTER, manage, soon, with_token
-from agents import OURS, ROOT, wait_for
+from agents import OURS, fetch_newer, wait_for
 from envoy import DOMAIN, connect
 from envoy_compare_test import INTENDED, World, differences
 from federation import Federation, contains, same
@@ -222,12 +222,7 @@ def same_envoys():
 
 
 def main(tap):
-    if not os.environ.get("CONSUL_NEWER"):
-        tool = subprocess.check_output([f"{ROOT}/tests/lib/tool", "consul-1.14"], text=True).strip()
-        if tool.startswith("needs "):
-            tap.skip("mixed clusters with Consul 1.14.3", tool)
-            return
-        os.environ["CONSUL_NEWER"] = tool + "/consul"
+    fetch_newer()
     envoy_schema.package()  # while there is a network
     network.private()
     if network.is_private():

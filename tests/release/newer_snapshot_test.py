@@ -14,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
 
 import network
 from acls import MASTER, manage, settings, soon
-from agents import ROOT, binary, have, need_real, wait_for
+from agents import binary, fetch_newer, need_real, wait_for
 from enroll_restore_test import way_back
 from federation import Federation, contains, same
 from restore_test import (
@@ -235,12 +235,7 @@ STORIES = {
 
 
 def main(tap):
-    if not have("newer"):
-        tool = subprocess.check_output([f"{ROOT}/tests/lib/tool", "consul-1.14"], text=True).strip()
-        if tool.startswith("needs "):
-            tap.skip("snapshots of Consul 1.14.3", tool)
-            return
-        os.environ["CONSUL_NEWER"] = tool + "/consul"
+    fetch_newer()
     network.private()
     net, stories = network.Loopback(), dict(STORIES)
     if binary("earlier"):
