@@ -187,7 +187,10 @@ class Site:
         if is_slow:
             self.clients[dc].wait_for_log("EventMemberFailed: " + old.name)
         self.shell(PRIMARY if dc == "dc1" else SECONDARY, variables)
-        contains(self.shell(FINISH, variables), "All is well")
+        self.shell(FINISH, variables)
+        # A warning names the clients until the leader has seen them join.
+        status = FINISH.splitlines()[-1]
+        soon(lambda: "All is well" in self.shell(status, variables), True)
         self.check()
 
     def active_root(self, agent):
