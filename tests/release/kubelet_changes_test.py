@@ -61,15 +61,17 @@ def address_of(k, service):
     return k.get(f"services/{service}")["spec"]["clusterIP"]
 
 
-def dns_answers(address):
+def dns_fault(address):
+    """Asks once. Returns why no address came, or None. The caller judges how long that took."""
     with socket.socket(type=socket.SOCK_DGRAM) as asker:
-        asker.settimeout(1)
+        asker.settimeout(PAUSE_MAX)
         try:
             asker.connect((address, 53))
             asker.send(QUESTION)
-            return asker.recv(512)[6:8] != b"\0\0"
-        except OSError:
-            return False
+            answer = asker.recv(512)
+        except OSError as error:
+            return str(error)
+    return None if answer[6:8] != b"\0\0" else f"no address, and the code {answer[3] & 15}"
 
 
 class Load:
@@ -78,7 +80,7 @@ class Load:
     def __init__(self, k):
         self.k, self.ui, self.dns = k, address_of(k, "consul-ui"), address_of(k, "consul-dns")
         self.writes, self.answers = [time.monotonic()], [time.monotonic()]
-        self.unconnected, self.unanswered = [], 0
+        self.unconnected, self.unanswered = [], []
         self.end = threading.Event()
         self.threads = [threading.Thread(target=work) for work in (self.write, self.ask)]
         for thread in self.threads:
@@ -103,10 +105,10 @@ class Load:
 
     def ask(self):
         while not self.end.wait(0.1):
-            if dns_answers(self.dns):
-                self.answers.append(time.monotonic())
+            if fault := dns_fault(self.dns):
+                self.unanswered.append(f"at {time.monotonic() - self.answers[0]:.0f} s: {fault}")
             else:
-                self.unanswered += 1
+                self.answers.append(time.monotonic())
 
     def stop(self):
         """Returns the longest pauses of writes and of DNS."""
@@ -126,12 +128,12 @@ def under_load(tap, k, change, may_refuse):
         tap.note(
             f"longest pause {pause:.1f} s in {len(load.writes)} writes; "
             f"{len(load.unconnected)} connections failed {set(load.unconnected) or ''}; "
-            f"DNS gave {len(load.answers)} answers, missed {load.unanswered}, "
+            f"DNS gave {len(load.answers)} answers, missed {len(load.unanswered)}, "
             f"and paused for {silence:.1f} s"
         )
     assert pause <= PAUSE_MAX, f"writes paused for {pause:.1f} s"
     assert silence <= PAUSE_MAX, f"DNS paused for {silence:.1f} s"
-    assert may_refuse or load.unanswered == 0, f"{load.unanswered} DNS questions were lost"
+    assert may_refuse or not load.unanswered, f"DNS questions were lost: {load.unanswered}"
     same([error for error in load.unconnected if "refused" in error and not may_refuse], [])
     same(k.consul("consul-0", "kv get kept"), "yes\n")
 
@@ -152,7 +154,7 @@ def install(k):
     template = "go-template={{.data.token | base64decode}}"
     k.token = k.kubectl("get secret consul-bootstrap-acl-token -o", template)
     k.consul("consul-1", "kv put kept yes")
-    wait_for("DNS answers", lambda: dns_answers(address_of(k, "consul-dns")))
+    wait_for("DNS answers", lambda: not dns_fault(address_of(k, "consul-dns")))
 
 
 def roll(k, *flags):
@@ -239,11 +241,11 @@ def without_leader(k):
         until, answers = time.monotonic() + UNREADY_S, []
 
         def has_outlasted_probes():
-            answers.append(dns_answers(address))
+            answers.append(dns_fault(address))
             return time.monotonic() > until
 
         wait_for("a failing probe would have taken effect", has_outlasted_probes)
-        same(set(answers), {True})
+        same(set(answers), {None})
         eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "consul-0"}}
         same(k.ask("POST", "/api/v1/namespaces/default/pods/consul-0/eviction", eviction)[0], 429)
     finally:
