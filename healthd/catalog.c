@@ -19,6 +19,7 @@
 struct pushing {
 	struct healthd *healthd; /* lent */
 	struct push *push;
+	struct instant sent_at;
 };
 
 /* A comparison under way: the services are read first, then the checks. */
@@ -165,6 +166,7 @@ on_pushed(void *arg, const struct answer *answer)
 
 	self_check_pushed(h, p->push, answer);
 	p->push->reason = mark_take_reason(&error);
+	p->push->took = instant_since(instant_now(), p->sent_at);
 	result = sync_pushed(&h->sync, &h->local, p->push,
 	    answer->err == ERR_OK, answer->text, instant_now());
 	if (result == PUSH_IS_BLOCKED)
@@ -223,6 +225,7 @@ catalog_push(struct healthd *h)
 
 		p->healthd = h;
 		p->push = push;
+		p->sent_at = instant_now();
 		push_ask(p);
 	}
 }

@@ -71,6 +71,7 @@ struct sync_version {
 enum doubt_reason {
 	DOUBT_OVERTAKEN, /* a push has ended after a newer one of its row */
 	DOUBT_OVERLAP,	 /* both were under way, but have ended in order */
+	DOUBT_STALL,	 /* the same, and the older one was held up */
 	DOUBT_LOST,
 	DOUBT_REASON_COUNT,
 };
@@ -84,6 +85,7 @@ struct doubt {
 	 * change. Rows that have changed since are pushed even if equal. */
 	uint64_t comparable;
 	bool has_overlap; /* until no push is under way */
+	bool has_stall;	  /* likewise */
 	/* The comparison must read from the leader, because a follower may not
 	 * have applied the overtaken push yet. */
 	bool needs_leader;
@@ -141,6 +143,7 @@ struct push {
 	/* The accessor and the missing right if ACLs have refused the push and
 	 * said why. The caller lends it for sync_pushed(). */
 	struct slice reason;
+	struct duration took; /* the caller sets it for sync_pushed() */
 };
 
 enum push_result {

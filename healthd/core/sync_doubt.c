@@ -11,6 +11,10 @@
  * closed. So our pauses grow by a share of the time since the loss. */
 #define LOST_SPAN  SECONDS(300)
 #define LOST_SHARE 8
+/* While a push waits this long, the client may change to another server, so the
+ * next push takes another route. Faster pushes overlap often, but hardly ever
+ * change places. */
+#define STALL_MIN SECONDS(2)
 
 /* The random part of a wait grows with each member. So if all agents have lost
  * a push, they compare 400 times a second on average, however many they are. An
@@ -21,6 +25,7 @@ static const struct {
 } waits[] = {
 	[DOUBT_OVERTAKEN] = { 500,   1 },
 	[DOUBT_OVERLAP]   = { 15000, 5 },
+	[DOUBT_STALL]     = { 500,   5 },
 	[DOUBT_LOST]      = { 1000,  5 },
 };
 /* clang-format on */
@@ -137,9 +142,12 @@ doubt_pushed(struct sync *s, struct local *l, const struct push *p, bool is_ok,
 		reason_add(s, l, DOUBT_OVERTAKEN, now);
 	/* Only a comparison after the answer to the newer push is proof. */
 	d->has_overlap |= order == ORDER_LIKELY;
+	d->has_stall |= order == ORDER_LIKELY && p->took.ns >= STALL_MIN.ns;
 	if (d->has_overlap)
-		reason_add(s, l, DOUBT_OVERLAP, now);
+		reason_add(
+		    s, l, d->has_stall ? DOUBT_STALL : DOUBT_OVERLAP, now);
 	d->has_overlap &= s->pushes > 0;
+	d->has_stall &= d->has_overlap;
 }
 
 /* --- Comparisons. --- */
@@ -161,7 +169,8 @@ doubt_init(struct doubt *d)
 void
 doubt_begin(struct doubt *d)
 {
-	d->needs_leader |= d->due[DOUBT_OVERTAKEN].ns != INSTANT_NEVER.ns;
+	d->needs_leader |= d->due[DOUBT_OVERTAKEN].ns != INSTANT_NEVER.ns ||
+			   d->due[DOUBT_STALL].ns != INSTANT_NEVER.ns;
 	d->comparable = UINT64_MAX;
 	reasons_clear(d);
 }

@@ -323,6 +323,27 @@ test_answers_in_order_are_no_proof(void)
 	end();
 }
 
+/* Links that recover at the same moment deliver their pushes in any order. */
+static void
+test_an_overlap_with_a_stalled_push_is_checked_soon(void)
+{
+	for (int seconds = 1; seconds <= 3; seconds += 2) {
+		struct packet old, newer;
+
+		begin(1);
+		old = packet_after(check_flip);
+		newer = packet_after(check_flip);
+		apply(newer);
+		apply(old);
+		old.push->took = SECONDS(seconds);
+		answer(old, "");
+		answer(newer, "");
+		CHECK_EQ(run_for(2), seconds == 3);
+		CHECK_EQ(run_for(30), seconds == 1);
+		end();
+	}
+}
+
 /* The check returns to the status that the comparison has read. */
 static void
 test_a_comparison_that_has_missed_a_push(void)
@@ -415,6 +436,7 @@ main(void)
 	RUN(test_a_push_follows_the_client_to_its_next_server);
 	RUN(test_an_outdated_push_does_not_follow);
 	RUN(test_answers_in_order_are_no_proof);
+	RUN(test_an_overlap_with_a_stalled_push_is_checked_soon);
 	RUN(test_a_comparison_that_has_missed_a_push);
 	RUN(test_harmless_pushes_cost_no_comparison);
 	RUN(test_the_doubt_ends);
