@@ -16,7 +16,7 @@
 #include "laggards.h"
 
 #define NEEDS_UPGRADE " needs %s on all servers; upgrade %s"
-/* From this level on, a leader lets the agent token only update a check. */
+/* From this level on, a report with the agent token cannot add a check. */
 #define LEVEL_REPORTS LEVEL_SHARED
 
 struct laggard {
@@ -413,25 +413,30 @@ laggards_have_newer(const struct laggards *all)
 	return (newer_server_find(all) != NULL);
 }
 
-/* Returns true if healthd reports a status with the agent token while an older
- * server may lead. That server would add the check if the catalog lacks it,
- * although ACLs have refused the check's own token. */
+/* Returns true if healthd reports a status with the agent token while Consul or
+ * an older release may lead. That server would add the check if the catalog
+ * lacks it, although ACLs have refused the check's own token. */
 static bool
-refuses_report(const struct catalogd *c, const struct call *call,
-    const void *request, struct slice datacenter, struct buf *why)
+refuses_report(const struct catalogd *c, struct call *call, const void *request,
+    struct slice datacenter, struct buf *why)
 {
 	const struct register_request *q = request;
-	struct buf names = { 0 };
+	const struct laggard *l;
 
 	if (call->method != METHOD_Catalog_Register ||
 	    edge_peer(call->edge) != DAEMON_healthd || q->check == NULL ||
-	    mark_get(call->body, MARK_AS_AGENT).size == 0 ||
-	    !laggards_name(&c->laggards, LEVEL_REPORTS, &datacenter, &names))
+	    mark_get(call->body, MARK_AS_AGENT).size == 0)
 		return (false);
-	buf_printf(why, "a status with the agent token" NEEDS_UPGRADE,
-	    level_words(LEVEL_REPORTS), buf_text(&names));
-	buf_deinit(&names);
-	return (true);
+	LIST_FOREACH(l, &c->laggards, entry)
+		if ((l->later != NULL || l->level < LEVEL_REPORTS) &&
+		    slice_equal(l->datacenter, datacenter)) {
+			buf_printf(why,
+			    "a status with the agent token" NEEDS_UPGRADE,
+			    level_words(LEVEL_REPORTS),
+			    arena_text(&call->arena, l->name));
+			return (true);
+		}
+	return (false);
 }
 
 bool

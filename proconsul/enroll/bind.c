@@ -95,7 +95,8 @@ interfaces_of(struct run *run)
 }
 
 /* Unlike the agent, this never takes a loopback address, which no second
- * machine could reach. It takes a bridge only if there is nothing else. */
+ * machine could reach. It takes a bridge only if no other address is private.
+ */
 const char *
 bind_detect(struct run *run)
 {

@@ -203,9 +203,9 @@ def namespaces(f):
     soon(lambda: follower.call("GET", "connect/intentions?stale"), stored)
 
 
-def refused_check(f):
-    """An earlier leader would add whatever check the agent token reports a status of."""
-    server = f.server("earlier", "s0", "dc1", **acls.settings())
+def refused_check(f, kind="earlier"):
+    """A leader of that kind would add any check whose status the agent token reports."""
+    server = f.server(kind, "s0", "dc1", **acls.settings())
     expect("ok", server, MASTER, "kv/ready", "PUT", 1)
     check = {"name": "refused", "ttl": "1h", "token": acls.token(server)["SecretID"]}
     client = f.client("ours", "c0", "dc1", check=check, log_level="debug", **acls.settings())

@@ -20,7 +20,8 @@ data:
       {{- if .Values.server.sharedServices }}
       "shared_services": true,
       {{- else }}
-      {{- /* With session affinity, one server takes the share of five from a proxy. */}}
+      {{- /* With session affinity, one server gets all connections of a proxy. So it
+      allows as many as five servers do by default. */}}
       "limits": {"http_max_conns_per_client": 1000},
       {{- end }}
       "ui": {{ .Values.ui.enabled }}
