@@ -21,9 +21,10 @@ install_begin(
 	struct buf why = { 0 };
 	enum err err;
 
+	/* A snapshot that we seem to have is received too. A leader that has
+	 * missed our reply repeats it until the core confirms it. */
 	if (net->receiving != NULL || d->raft.installing.is_running ||
-	    message->term < d->raft.term ||
-	    message->as.install.index <= d->raft.commit_index)
+	    message->term < d->raft.term)
 		return (false);
 	/* In memory only one snapshot can be written at a time. */
 	snapshot_take_stop(d, "a leader sends one");

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A leader with a slow disk hands over, and says why."""
+"""A leader with a slow disk hands over, and says why. A follower with one catches up."""
 
 from pathlib import Path
 
@@ -8,6 +8,7 @@ from agents import wait_for
 from disks import Sync
 from emptied_test import cluster, write
 from log_id_test import restart
+from settling import settle
 
 
 def slow_leader(f):
@@ -47,5 +48,28 @@ def slow_leader(f):
     soon(lambda: "disk-slow" in (warnings() or []), False)
 
 
+def slow_install(f):
+    """The leader gives up waiting for the reply, and sends the same snapshot again."""
+    sync = Sync(f.folder, "slow")
+    first, slow, other = cluster(f)
+    slow.environment = sync.environment
+    slow.kill()
+    write(other, "more")
+    slow.start()
+    leader = settle(first, slow, other)
+    backup = leader.call("GET", "snapshot")
+    sync.hang()
+    leader.call("PUT", "snapshot", backup)
+    leader.wait_for_log("failed to install snapshot")
+    sync.mend()
+    slow.wait_for_log("Installed remote snapshot")
+    leader.settle()
+
+
 if __name__ == "__main__":
-    tell({"a leader with a slow disk hands over, and warns until it is fast": (slow_leader,)})
+    tell(
+        {
+            "a leader with a slow disk hands over, and warns until it is fast": (slow_leader,),
+            "a follower catches up after a snapshot that it has stored too late": (slow_install,),
+        }
+    )
