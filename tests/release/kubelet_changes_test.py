@@ -27,6 +27,10 @@ RELEASE, OLD_IMAGE = "da7e0f0f", "earlier:19.0.0"
 VALUES = """--set=global.tls.enabled=true,global.acls.manageSystemACLs=true,client.enabled=true
     --set=ui.service.sessionAffinity=None""".split()
 PAUSE_MAX, PENDING_S, UNREADY_S = 5, 50, 30
+DNS_PATIENCE = 2  # seconds, as CoreDNS has when it forwards
+# The kernel sends a question from a port that was used in the last 30 s to the same pod as then,
+# even if that pod is gone. So each question gets a new port.
+SOURCE_PORTS = itertools.cycle(range(15000, 20000))
 TEMPLATES = "get statefulsets,daemonsets -o jsonpath={.items[*].spec.template}"
 QUESTION = b"\0\1\1\0\0\1\0\0\0\0\0\0\6consul\7service\6consul\0\0\1\0\1"
 
@@ -62,9 +66,10 @@ def address_of(k, service):
 
 
 def dns_fault(address):
-    """Asks once. Returns why no address came, or None. The caller judges how long that took."""
+    """Asks once. Returns why no address came, or None."""
     with socket.socket(type=socket.SOCK_DGRAM) as asker:
-        asker.settimeout(PAUSE_MAX)
+        asker.settimeout(DNS_PATIENCE)
+        asker.bind(("", next(SOURCE_PORTS)))
         try:
             asker.connect((address, 53))
             asker.send(QUESTION)
