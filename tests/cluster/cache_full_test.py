@@ -32,7 +32,7 @@ def fill(server):
 def slow_reader(stage, client):
     """a caller that reads a large answer slowly does not hold up other large reads"""
     for agent in (client, stage.leader()):
-        with socket.socket() as slow:
+        with socket.socket(network.family_of(agent.address)) as slow:
             slow.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
             slow.connect((agent.address, 8500))
             slow.sendall(f"GET /v1/kv/large/?recurse&token={MASTER} HTTP/1.0\r\n\r\n".encode())

@@ -23,7 +23,7 @@ RULES = 'key_prefix "" { policy = "write" }'
 
 def resolves(machine, name="consul.service.consul"):
     words = "dig", "+short", "+tries=1", "+time=20", "-p8600", "@" + machine.address, name
-    return re.match(r"[0-9]", run(*words, status=None))
+    return re.match(r"[0-9a-f]", run(*words, network.record_type(machine.address), status=None))
 
 
 class Load(threading.Thread):

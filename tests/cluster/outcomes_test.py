@@ -65,11 +65,12 @@ def firewall(agent, port):
         f"add chain {table} guard {{ type filter hook input priority 0; }}",
         f"add rule {table} guard {ip} daddr {agent.address} th dport {port} drop",
     ]
-    network.run("nft", "\n".join(lines))
+    machine = network.machine_with(agent.address) if network.FAMILY == "both" else ()
+    network.run(*machine, "nft", "\n".join(lines))
     try:
         yield
     finally:
-        network.run("nft", "delete table " + table)
+        network.run(*machine, "nft", "delete table " + table)
 
 
 def code_of(agent, service):

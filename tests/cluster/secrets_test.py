@@ -344,6 +344,8 @@ def main():
             name = supervisor.__name__.lower()
             if not name.startswith("".join(sys.argv[1:])):
                 continue
+            if supervisor is Systemd and network.FAMILY in ("ipv6", "both"):
+                continue  # That machine has only the addresses of its loopback.
             agent = supervisor(f"s{n}", loopback.address(n), folder)
             agent.variables = {variable: str(uuid.uuid4()) for variable in VARIABLES}
             try:
