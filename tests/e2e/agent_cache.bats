@@ -45,12 +45,18 @@ has_node() { # has_node PATH NODE
 
 @test "the first read with ?cached is a MISS, the next a HIT with its age" {
 	register one web
-	local path
+	local path age begun=$SECONDS
 	for path in health/service/web catalog/service/web catalog/services \
 		catalog/datacenters; do
 		[ "$(header X-Cache "$path?cached")" = MISS ]
 		[ "$(header X-Cache "$path?cached")" = HIT ]
-		[ "$(header Age "$path?cached")" = 0 ]
+		age=$(header Age "$path?cached")
+		# The agent does not watch the list of datacenters, so only that entry ages.
+		if [ "$path" = catalog/datacenters ]; then
+			[ "$age" -le $((SECONDS - begun)) ]
+		else
+			[ "$age" = 0 ]
+		fi
 		[ -z "$(header X-Cache "$path")" ]
 	done
 }
