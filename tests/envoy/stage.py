@@ -32,7 +32,7 @@ from tap import Tap
 
 OLDEST, NEWEST = "envoy-oldest", "envoy-newest"
 NOBODY = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--no-new-privs"]
-COMPLAINT = re.compile(r"(?im)^.*(deprecated|rejected|\[(critical|error)\]).*$")
+COMPLAINT = re.compile(r"(?im)^.*(deprecated|rejected|fetch timed out|\[(critical|error)\]).*$")
 PORTS = itertools.count(20000)
 
 
