@@ -17,7 +17,7 @@ from acls import MASTER, manage
 from agents import TICKS, Http, table, wait_for
 from conditions import METRICS, command, found, gauges, kinds, until, wait_until_cleared
 from federation import contains, same
-from fixture import run_cases
+from fixture import need_one_machine, run_cases
 from sharing import wait_until_shared
 from troubled_test import is_content, stopped
 
@@ -179,6 +179,7 @@ def deregister(server, names):
 
 def prober_has_none(f):
     """without descriptors the prober blames no service, and recovers"""
+    need_one_machine()
     server = cramped(f)
     good = {
         "tcp": {"TCP": f"{server.host}:8500"},
@@ -256,6 +257,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 def watches_fail(f):
     """one watch that keeps failing is a warning, which names no key, while others work"""
+    need_one_machine()
     server = f.server("ours", "s1", "dc1", **acls.settings())
     acls.expect("ok", server, MASTER, "kv/ready", "PUT", 1)
     secret = "5f0c1a52-7d0b-4c58-9b6e-3d1c8a7e2f40"

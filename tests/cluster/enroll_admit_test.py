@@ -8,7 +8,7 @@ from agents import wait_for
 from enroll_test import MACHINES, TOKENS, elsewhere, names_in, refused, status_of
 from enrolling import GOSSIP_KEY, MASTER, Site, manage, managed, new_secret
 from federation import ALIVE, FAILED, contains, same
-from fixture import run_cases
+from fixture import need_one_machine, run_cases
 from newer_snapshot_test import gossip
 from settling import settle
 
@@ -38,6 +38,7 @@ def secondary(site):
 
 def datacenter(f):
     "a datacenter's token yields a server's secrets, and the new datacenter enrolls its machines"
+    need_one_machine()
     site = Site(f)
     first = site.alive()
     made = managed(first, "PUT", TOKENS, {"Role": "datacenter"})
@@ -72,6 +73,7 @@ def datacenter(f):
 
 def total_loss(f):
     "after the loss of all servers, a machine takes back the name that its agent has"
+    need_one_machine()
     site = Site(f)
     server, token = site.alive(), site.token()
     former = site.join(token, "c1")["AgentToken"]

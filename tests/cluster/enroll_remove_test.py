@@ -11,7 +11,7 @@ from enroll_admit_test import node_id, secondary
 from enroll_test import MACHINES, TOKENS, refused, status_of
 from enrolling import GOSSIP_KEY, MASTER, Site, manage, managed, new_secret
 from federation import ALIVE, FAILED, contains, same
-from fixture import run_cases
+from fixture import need_one_machine, run_cases
 from settling import settle
 
 NEW_KEY = "HS5lJ+XuTlYKWaeGYyG+/A=="
@@ -74,6 +74,7 @@ def running(f):
 
 def again(f):
     "a valid line gives a removed client its name back, and its old secret does not"
+    need_one_machine()
     site = Site(f)
     server, client, token = site.alive(), site.client("c1"), site.token()
     own = {"NodeID": node_id(client), "source": client.address}

@@ -6,8 +6,10 @@ is done by wait_for() of waiting.py, and settle() waits until agents are ready a
 """
 
 import acls
+import network
 import views
 from settling import settle
+from tap import Skip
 
 
 def run_cases(*cases):
@@ -27,3 +29,11 @@ def secured(f):
     client = servers.client("c1")
     settle(*servers.servers, client, token=acls.MASTER)
     return servers, client
+
+
+def need_one_machine() -> None:
+    """Skip a case that binds an agent's address, or that needs an agent to call from it.
+
+    With both families of addresses, each agent has a machine of its own, and two addresses."""
+    if network.FAMILY == "both":
+        raise Skip("needs agents with one address each, on the test's own machine")

@@ -13,7 +13,7 @@ from acls import MASTER, NOT_FOUND, expect, manage, soon
 from agents import OURS, wait_for
 from envoy import call, connect, put
 from federation import contains, same
-from fixture import run_cases, settle
+from fixture import need_one_machine, run_cases, settle
 from grpc_calls import (
     DATAPLANE,
     FEATURES,
@@ -100,6 +100,7 @@ def source_for(agent):
 
 def with_acls(f):
     """a follower logs in and out, with and without TLS, audited, limited, and after a crash"""
+    need_one_machine()
     words = ["tls", "init", f"-dir={f.folder}/tls", "-server=dc1/s"]
     subprocess.run([OURS, *words], check=True, capture_output=True)
     stem = f"{f.folder}/tls/dc1/s/certs/agent"

@@ -344,12 +344,14 @@ def main():
             name = supervisor.__name__.lower()
             if not name.startswith("".join(sys.argv[1:])):
                 continue
+            title = f"{name}: only its holder has a secret of files or flags"
             if supervisor is Systemd and network.FAMILY in ("ipv6", "both"):
-                continue  # That machine has only the addresses of its loopback.
+                tap.skip(title, "needs the addresses of loopback")
+                continue
             agent = supervisor(f"s{n}", loopback.address(n), folder)
             agent.variables = {variable: str(uuid.uuid4()) for variable in VARIABLES}
             try:
-                tap.test(f"{name}: only its holder has a secret of files or flags", story, agent)
+                tap.test(title, story, agent)
             finally:
                 agent.kill()
 

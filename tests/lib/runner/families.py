@@ -37,8 +37,8 @@ LEFT_OUT = [
     (
         "both",
         "it listens at an agent's address, which is on another machine",
-        "acl_setup awaited descriptors front_restart grace grace_full_disk http_addr"
-        " newer_replication mesh_state proxy proxy_denial resume troubled xds",
+        "acl_setup awaited front_restart grace grace_full_disk http_addr newer_replication"
+        " mesh_state proxy proxy_denial resume troubled xds",
     ),
     ("ipv6 both", "the benchmark's callers know only IPv4", "crowd site"),
     ("ipv6", "its recorded answers are those of an agent with IPv4", "xds_compare"),
@@ -46,7 +46,7 @@ LEFT_OUT = [
     (
         "both",
         "it expects an agent to call from the address that it advertises",
-        "enroll_admit enroll_remove grpc_login limit limit_spared limit_sync top",
+        "limit limit_spared limit_sync top",
     ),
     (
         "both",
