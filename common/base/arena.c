@@ -11,8 +11,9 @@
 #include "xmalloc.h"
 
 #define ARENA_ALIGN	16
-#define ARENA_BLOCK_MIN 1520 /* holds a call that waits, with its token */
+#define ARENA_BLOCK_MIN 1520		      /* holds most calls */
 #define ARENA_SPILL	(ARENA_BLOCK_MIN / 2) /* holds the rest of a long one */
+#define ARENA_SLACK	128		      /* for a few more short texts */
 #define ARENA_BLOCK_MAX (256 * 1024)
 
 struct arena_block {
@@ -76,15 +77,16 @@ arena_has_room(struct arena *a, size_t size)
 	return (a->refused_size == 0);
 }
 
-/* Returns the size of the next block. The second one is small, since a server
- * holds many thousands of calls that may need only a few bytes of it. */
+/* Returns the size of the next block. The second one is hardly larger than what
+ * is asked for, since a server holds many thousands of calls that need no more.
+ */
 static size_t
 room_next(const struct arena_block *last, size_t size)
 {
 	if (last == NULL)
 		return (ARENA_BLOCK_MIN);
-	if (last->next == NULL && size <= ARENA_SPILL)
-		return (ARENA_SPILL);
+	if (last->next == NULL && size <= ARENA_BLOCK_MIN)
+		return (MAX(ARENA_SPILL, size + ARENA_SLACK));
 	return (2 * MAX(last->size, ARENA_BLOCK_MIN));
 }
 

@@ -55,6 +55,25 @@ test_small_overflow(void)
 	arena_deinit(&a);
 }
 
+/* The state of a blocking query is too large for the rest of the first block.
+ */
+static void
+test_large_overflow(void)
+{
+	for (size_t size = 816; size <= 1504; size += 16) {
+		struct arena a = { 0 };
+		const void *second;
+
+		(void)arena_alloc(&a, 720);
+		(void)arena_alloc(&a, size);
+		second = a.blocks;
+		(void)arena_alloc(&a, 64);
+		CHECK(a.blocks == second);
+		CHECK(malloc_usable_size(a.blocks) < size + 256);
+		arena_deinit(&a);
+	}
+}
+
 static void
 test_reset_and_again(void)
 {
@@ -97,6 +116,7 @@ main(void)
 	RUN(test_aligned_and_zeroed);
 	RUN(test_large_blocks);
 	RUN(test_small_overflow);
+	RUN(test_large_overflow);
 	RUN(test_reset_and_again);
 	RUN(test_copies);
 	return (tap_done());
