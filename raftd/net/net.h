@@ -186,8 +186,11 @@ void raft_server_fail(struct net *, const struct message *, const char *text);
 
 /* --- install.c: a snapshot that a leader sends --- */
 
-/* Returns false if the snapshot cannot be received now; the caller drops its
- * bytes. */
+/* Returns whether a snapshot is our newest one. A leader that has missed our
+ * reply sends it again, and the core confirms it without its bytes. */
+bool install_is_repeated(const struct net *, const struct message *);
+/* Returns false if the snapshot is repeated or cannot be received now; the
+ * caller drops its bytes. */
 bool install_begin(struct net *, struct leader_conn *, const struct message *);
 void install_bytes(struct net *, struct slice);
 void install_stop(struct net *); /* drop an incomplete snapshot */

@@ -324,13 +324,17 @@ begin_install(
 	(void)install_begin(conn->net, conn, message);
 }
 
-/* A snapshot is complete: pass it to the core, if it could be written. */
+/* A snapshot is complete: pass it to the core, if we have it on disk. */
 static void
 end_install(struct leader_conn *conn)
 {
 	struct net *net = conn->net;
 	struct message *message = &conn->install;
 
+	if (net->receiving != conn && install_is_repeated(net, message)) {
+		give(conn, message);
+		return;
+	}
 	message->ticket.round = request_new(conn)->node.id;
 	if (net->receiving == conn) {
 		install_end(net, message);

@@ -12,6 +12,16 @@
 #include "raftd/raftd.h"
 
 bool
+install_is_repeated(const struct net *net, const struct message *message)
+{
+	const struct raft *raft = &net->raftd->raft;
+
+	return (message->as.install.index == raft->trail.snapshot_index &&
+		message->as.install.index_term == raft->trail.snapshot_term &&
+		message->as.install.index <= raft->commit_index);
+}
+
+bool
 install_begin(
     struct net *net, struct leader_conn *conn, const struct message *message)
 {
@@ -21,10 +31,10 @@ install_begin(
 	struct buf why = { 0 };
 	enum err err;
 
-	/* A snapshot that we seem to have is received too. A leader that has
-	 * missed our reply repeats it until the core confirms it. */
+	/* A snapshot of committed entries is received unless it is our newest,
+	 * because the core may find that they differ from the leader's. */
 	if (net->receiving != NULL || d->raft.installing.is_running ||
-	    message->term < d->raft.term)
+	    message->term < d->raft.term || install_is_repeated(net, message))
 		return (false);
 	/* In memory only one snapshot can be written at a time. */
 	snapshot_take_stop(d, "a leader sends one");

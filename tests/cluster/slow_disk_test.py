@@ -64,6 +64,8 @@ def slow_install(f):
     sync.mend()
     slow.wait_for_log("Installed remote snapshot")
     leader.settle()
+    since = slow.logged().split("Installed remote snapshot")[1]
+    assert "copied to local snapshot" not in since, "the same snapshot was written again"
 
 
 if __name__ == "__main__":
