@@ -266,6 +266,27 @@ stand_ins_set(const struct damages *all, struct local *l, struct instant now)
 	arena_deinit(&update.arena);
 }
 
+/* Release 19.0.0 gave every service a stand-in if a damaged check belonged to
+ * none. These are still in the catalog after an upgrade, where the agent's
+ * token may be unable to see them. So they are registered here with their
+ * services' tokens, and stand_ins_set() then removes them from the catalog. */
+static void
+stand_ins_inherit(
+    const struct damages *all, struct local *l, struct instant now)
+{
+	struct stand_in_update update = { .all = all, .local = l, .now = now };
+	const struct table *files = &all->files[SAVED_KIND_CHECK];
+
+	for (size_t i = 0; i < files->count && update.needed.count == 0; i++) {
+		const struct damage *d = (void *)files->rows[i];
+
+		if (d->owner.size == 0)
+			services_hold(&update, output_of(&update, d));
+	}
+	table_deinit(&update.needed);
+	arena_deinit(&update.arena);
+}
+
 /* --- The condition. --- */
 
 /* It names no service, because it may be read without a token. */
@@ -313,9 +334,12 @@ damages_are_due(const struct damages *all, const struct local *l)
 void
 damages_apply(struct damages *all, struct local *l, struct instant now)
 {
+	if (!all->was_applied)
+		stand_ins_inherit(all, l, now);
 	list_prune(all, l);
 	stand_ins_set(all, l, now);
 	condition_follow(all);
+	all->was_applied = true;
 	all->has_changed = false;
 	all->changes = l->changes;
 }

@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 import views
-from acls import manage, soon
+from acls import manage, policy, soon, token
 from conditions import until, wait_until_cleared
 from federation import contains, same
 from fixture import run_cases, secured
@@ -150,6 +150,30 @@ def lost_maintenance(f):
     until(agent, KIND)
 
 
+def left_by_earlier(f):
+    """the checks that 19.0.0 added for a damaged file go, also if the agent may not read them"""
+    stage, client = secured(f)
+    own = token(client, policy(client, "own", 'node "c1" { policy = "write" }'))
+    manage(client, "PUT", "acl/token/" + views.ANONYMOUS, {"Policies": []})
+    client.settings["acl"]["tokens"]["agent"] = own["SecretID"]
+    register(client, "web", CheckID="beat", TTL="1h", Status="passing")
+    register(client, "db")
+    client.kill()
+    leader = stage.leader()
+    for name in ("web", "db"):
+        check = {"CheckID": "_damaged_check:" + name, "Name": "Damaged", "ServiceID": name}
+        entry = {"Node": "c1", "SkipNodeUpdate": True, "Check": check}
+        manage(leader, "PUT", "catalog/register", entry)
+
+    def checks():
+        return {c["CheckID"] for c in manage(leader, "GET", "health/node/c1")}
+
+    same(checks(), {"serfHealth", "beat", "_damaged_check:web", "_damaged_check:db"})
+    file_of(client, "checks", "gone").write_text("")
+    client.start()
+    soon(checks, {"serfHealth", "beat"})
+
+
 def cut_service(f):
     """a service with a cut file leaves DNS, and comes back with all its checks"""
     agent = lone_server(f)
@@ -193,6 +217,7 @@ if __name__ == "__main__":
         old_maintenance,
         maintenance,
         lost_maintenance,
+        left_by_earlier,
         cut_service,
         cut_state,
     )
