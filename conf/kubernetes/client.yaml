@@ -52,7 +52,6 @@ spec:
         - name: consul
           image: proconsul:19.1.0
           args: ["agent", "-node=$(NODE_NAME)", "-advertise=$(POD_IP)"]
-          workingDir: /tmp
           env:
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}

@@ -52,7 +52,6 @@ spec:
         - name: consul
           image: proconsul:19.1.0
           args: ["agent", "-advertise=$(POD_IP)"]
-          workingDir: /tmp
           env:
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
@@ -87,7 +86,7 @@ spec:
                   get() { curl -fgsS --max-time 4 --noproxy '*' -i "http://${2:-$self}:8500/v1/$1"; }
                   fail() { echo "$1"; exit 1; }
                   lacks_leader() { get status/leader "$1" | grep '^""'; }
-                  if [ -e .was-ready ] && lacks_leader "$self"; then
+                  if [ -e /tmp/.was-ready ] && lacks_leader "$self"; then
                     getent ahosts consul || fail "No leader is known, and the servers' name does not resolve."
                     for other in $(getent ahosts consul-ready | sed -n 's/ *STREAM.*//p'); do
                       lacks_leader "$(host "$other")" || fail "No leader is known, but $other may have one."
@@ -99,7 +98,7 @@ spec:
                   get status/leader | grep -F "\"$self:" ||
                     get 'health/service/consul?stale' | grep -Ei '^X-Consul-LastContact: [1-9][0-9]{0,3}\s' ||
                     fail "This server has not caught up."
-                  touch .was-ready || true
+                  touch /tmp/.was-ready || true
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 3

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "common/archive/archive.h"
@@ -70,6 +71,22 @@ options_check(struct debug *d, const char *path)
 	return (true);
 }
 
+/* Returns the path to use without -output. It lies in the temporary folder if
+ * the working one cannot be written, as in a pod of Kubernetes. */
+static const char *
+default_stem(struct run *run)
+{
+	const char *folder = getenv("TMPDIR");
+	const char *name = run_printf(run, "%s-debug-%" PRId64,
+	    program_invocation_short_name, wall_now().seconds);
+
+	if (access(".", W_OK | X_OK) == 0)
+		return (name);
+	if (folder == NULL || *folder == '\0')
+		folder = "/tmp";
+	return (run_printf(run, "%s/%s", folder, name));
+}
+
 /* Returns the output's path without ENDING. */
 static const char *
 stem_of(struct run *run, const struct debug_options *o)
@@ -77,8 +94,7 @@ stem_of(struct run *run, const struct debug_options *o)
 	struct slice stem;
 
 	if (o->output == NULL || *o->output == '\0')
-		return (run_printf(run, "%s-debug-%" PRId64,
-		    program_invocation_short_name, wall_now().seconds));
+		return (default_stem(run));
 	stem = slice_of_text(o->output);
 	while (stem.size > 1 && slice_ends_with(stem, SLICE("/")))
 		stem.size--;

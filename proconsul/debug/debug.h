@@ -52,7 +52,8 @@ enum capture {
 	    "One more file with the agent's log. May be repeated.")            \
 	F(TEXT, output, "output", "string", NULL,                              \
 	    "Path to write, to which .tar.gz is added. The default is "        \
-	    "proconsul-debug-SECONDS.")                                        \
+	    "proconsul-debug-SECONDS, which goes into $TMPDIR or /tmp if the " \
+	    "working directory cannot be written.")                            \
 	F(TEXT, run_dir, "run-dir", "string", NULL,                            \
 	    "Run directory of the agent, if several run here.")
 OPTIONS_STRUCT(debug_options, DEBUG_OPTIONS);

@@ -339,6 +339,22 @@ class Story:
         assert (out / "x/index.txt").exists()
         assert not any(path.stat().st_mode & 0o077 for path in out.rglob("*"))
 
+    def leaves_read_only_folder(self):
+        """A pod in Kubernetes works in a read-only folder."""
+        here, spare = self.parent / "read-only", self.parent / "spare"
+        here.mkdir()
+        spare.mkdir()
+        words = PROGRAM, "debug", "-capture=host", f"-config-dir={here}"
+        script = f'mount --bind -o ro {here} {here} && cd {here} && exec "$@"'
+        locked = "unshare", "-m", "sh", "-c", script, "sh", *words
+        variables = self.variables | {"TMPDIR": str(spare)}
+        said = run(*locked, env=variables)
+        (archive,) = spare.iterdir()
+        assert str(archive) in said, said
+        assert "cannot write to ." in run(*locked, "-output=x", status=1, env=variables)
+        run(*words, env=variables, cwd=here)
+        assert len(list(here.iterdir())) == 1 and list(spare.iterdir()) == [archive]
+
 
 def main():
     network.private()
@@ -356,6 +372,7 @@ def main():
             story.agent.kill()
         tap.test("the logs of supervisord and the flags of the units", story.has_supervisord)
         tap.test("the output is whole, new and private, or absent", story.writes_whole_or_nothing)
+        tap.test("from a read-only folder it goes to TMPDIR", story.leaves_read_only_folder)
         if tap.bad and not crashes_tell(story.agent.log):
             tap.note("\n".join(Path(story.agent.log).read_text().splitlines()[-20:]))
 

@@ -144,6 +144,11 @@ def replicas(k):
         assert before != after, "the pods would not restart"
 
 
+def working_folder(k):
+    """Scripts have relative paths such as that of `kubectl cp consul-0:consul/data/x x`."""
+    assert "workingDir" not in rendered(k, "client.enabled=true")
+
+
 def logs(k):
     for values, wanted in {
         "global.logLevel=DEBUG global.logJSON=true": {"log_level": "debug", "log_json": True},
@@ -485,6 +490,7 @@ def cases(tap, k):
     tap.test("only the service of the API has session affinity", session_affinity, k)
     tap.test("only servers get shared_services, and only if it is on", shared_services, k)
     tap.test("the number of servers is in no pod's template", replicas, k)
+    tap.test("pods work in the image's folder, as in earlier charts", working_folder, k)
     tap.test("agents get a log level that they know, and JSON if it is on", logs, k)
     tap.test("the values of the earlier chart serve, but never for half of TLS", earlier_values, k)
     tap.test("with the user's own secrets each rendering is the same", own_secrets, k)

@@ -391,8 +391,9 @@ def probe(pod, which, ip):
     seconds = row.get("timeoutSeconds", 1)
     if "exec" in row:
         with tempfile.TemporaryDirectory() as folder:  # the probe leaves a file
-            done = subprocess.run(row["exec"]["command"], capture_output=True, text=True,
-                                  cwd=folder, env={"PATH": os.environ["PATH"], "POD_IP": ip})
+            command = [word.replace("/tmp/", folder + "/") for word in row["exec"]["command"]]
+            done = subprocess.run(command, capture_output=True, text=True,
+                                  env={"PATH": os.environ["PATH"], "POD_IP": ip})
         return [done.stdout + done.stderr] if done.returncode else []
     try:
         if "tcpSocket" in row:

@@ -522,7 +522,7 @@ is_ready() {
 is_ready_inside() {
 	local script
 	script=$("$CONTAINER/manifests.py" script StatefulSet/consul "$SOURCE"/conf/kubernetes/*.yaml)
-	inside "consul-$1" env -C /tmp "POD_IP=$2" sh -ec "$script"
+	inside "consul-$1" env "POD_IP=$2" sh -ec "$script"
 }
 
 is_leaderless() {

@@ -232,8 +232,10 @@ def shrink(k, count):
 def commands(k):
     for pod in ("consul-0", k.pods("client")[0]["metadata"]["name"]):
         k.consul(pod, "snapshot save /tmp/saved")
-        k.consul(pod, "debug -duration=10s -interval=5s -capture=agent -output=report")
-        same(k.kubectl(f"exec {pod} -- ls").split(), ["report.tar.gz", "saved"])
+        k.consul(pod, "debug -duration=10s -interval=5s -capture=agent")
+        # Relative paths begin at the root, as in Consul's pods.
+        report, saved = k.kubectl(f"exec {pod} -- ls tmp").split()
+        same((report.split("-")[1], saved), ("debug", "saved"))
 
 
 def without_leader(k):

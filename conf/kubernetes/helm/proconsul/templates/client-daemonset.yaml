@@ -93,7 +93,6 @@ spec:
             - -node=$(NODE_NAME)
             - -advertise=$(POD_IP)
             {{- include "proconsul.loads" $agent | trim | nindent 12 }}
-          workingDir: /tmp
           env:
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}

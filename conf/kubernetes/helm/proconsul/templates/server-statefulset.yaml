@@ -78,7 +78,6 @@ spec:
             - agent
             - -advertise=$(POD_IP)
             {{- include "proconsul.loads" $agent | trim | nindent 12 }}
-          workingDir: /tmp
           env:
             {{- include "proconsul.environment" $agent | nindent 12 }}
             {{- range $key, $value := .Values.server.extraEnvironmentVars }}
@@ -115,7 +114,7 @@ spec:
                   get() { curl -fgsS{{ if $hasTLS }}k{{ end }} --max-time 4 --noproxy '*' -i "{{ include "proconsul.scheme" . }}://${2:-$self}:{{ if $hasTLS }}8501{{ else }}8500{{ end }}/v1/$1"; }
                   fail() { echo "$1"; exit 1; }
                   lacks_leader() { get status/leader "$1" | grep '^""'; }
-                  if [ -e .was-ready ] && lacks_leader "$self"; then
+                  if [ -e /tmp/.was-ready ] && lacks_leader "$self"; then
                     getent ahosts {{ $name }} || fail "No leader is known, and the servers' name does not resolve."
                     for other in $(getent ahosts {{ $name }}-ready | sed -n 's/ *STREAM.*//p'); do
                       lacks_leader "$(host "$other")" || fail "No leader is known, but $other may have one."
@@ -127,7 +126,7 @@ spec:
                   get status/leader | grep -F "\"$self:" ||
                     get 'health/service/consul?stale' | grep -Ei '^X-Consul-LastContact: [1-9][0-9]{0,3}\s' ||
                     fail "This server has not caught up."
-                  touch .was-ready || true
+                  touch /tmp/.was-ready || true
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 3
