@@ -12,6 +12,10 @@
 
 #include "parts.h"
 
+/* Parts that look ahead keep their facts only up to this size, so that they
+ * take no room from other parts. */
+#define AHEAD_BYTES_MAX (XDS_BUILD_BYTES_MAX / 32)
+
 struct part
 part_begin(struct build *b)
 {
@@ -22,6 +26,14 @@ part_begin(struct build *b)
 	b->other_bytes += b->arena.size;
 	arena_init(&b->arena);
 	return (p);
+}
+
+/* Later parts can use the facts that were decoded into this arena. */
+static void
+part_retain(struct build *b, const struct arena *own)
+{
+	b->other_bytes += own->size;
+	buf_put(&b->arenas, own, sizeof(*own));
 }
 
 /* Later parts decode their facts again, since some lay in this arena. */
@@ -56,7 +68,11 @@ part_discard(struct build *b, const struct part *p)
 {
 	struct arena own = part_leave(b, p);
 
-	part_drop(b, p, &own);
+	if (b->result->outcome == p->outcome &&
+	    b->other_bytes + own.size <= AHEAD_BYTES_MAX)
+		part_retain(b, &own);
+	else
+		part_drop(b, p, &own);
 	b->result->outcome = p->outcome;
 	b->result->error = p->error;
 }
@@ -70,8 +86,7 @@ part_end(struct build *b, const struct part *p, struct slice subject)
 
 	assert(outcome >= p->outcome); /* a part can only worsen it */
 	if (!is_v3(b) || outcome <= BUILD_PARTIAL || outcome == p->outcome) {
-		b->other_bytes += own.size;
-		buf_put(&b->arenas, &own, sizeof(own));
+		part_retain(b, &own);
 		return (true);
 	}
 	part_drop(b, p, &own);

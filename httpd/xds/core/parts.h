@@ -132,7 +132,8 @@ struct part {
  * part in errors, and must be allocated before part_begin(). */
 struct part part_begin(struct build *);
 bool part_end(struct build *, const struct part *, struct slice subject);
-/* End a part that has only looked ahead, and forget its outcome. */
+/* End a part that has only looked ahead and emitted nothing, and forget its
+ * outcome. */
 void part_discard(struct build *, const struct part *);
 /* Let Envoy keep the listener of a part that has failed. An empty name keeps
  * all, for a part that does not know the names. */
