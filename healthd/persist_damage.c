@@ -212,6 +212,14 @@ stand_in_put(struct stand_in_update *update, struct slice id,
 		local_put_check(update->local, &r, update->now);
 }
 
+/* Returns the ID of a service's stand-in for a check of the node. */
+static struct slice
+held_id(struct arena *arena, struct slice service)
+{
+	return (
+	    arena_printf(arena, "_damaged_check:%.*s", SLICE_ARGS(service)));
+}
+
 /* The token of the node's maintenance is lost with its file, so ACLs may refuse
  * that stand-in. Each service therefore gets one too. */
 static void
@@ -223,9 +231,7 @@ services_hold(struct stand_in_update *update, struct slice output)
 		const struct local_service *s = (void *)services->rows[i];
 
 		if (!s->mark.is_deleted)
-			stand_in_put(update,
-			    arena_printf(&update->arena, "_damaged_check:%.*s",
-				SLICE_ARGS(s->row.id)),
+			stand_in_put(update, held_id(&update->arena, s->row.id),
 			    s, output);
 	}
 }
@@ -266,25 +272,31 @@ stand_ins_set(const struct damages *all, struct local *l, struct instant now)
 	arena_deinit(&update.arena);
 }
 
-/* Release 19.0.0 gave every service a stand-in if a damaged check belonged to
- * none. These are still in the catalog after an upgrade, where the agent's
- * token may be unable to see them. So they are registered here with their
- * services' tokens, and stand_ins_set() then removes them from the catalog. */
-static void
-stand_ins_inherit(
-    const struct damages *all, struct local *l, struct instant now)
+static bool
+has_ownerless_check(const struct damages *all)
 {
-	struct stand_in_update update = { .all = all, .local = l, .now = now };
 	const struct table *files = &all->files[SAVED_KIND_CHECK];
 
-	for (size_t i = 0; i < files->count && update.needed.count == 0; i++) {
-		const struct damage *d = (void *)files->rows[i];
+	for (size_t i = 0; i < files->count; i++)
+		if (((const struct damage *)files->rows[i])->owner.size == 0)
+			return (true);
+	return (false);
+}
 
-		if (d->owner.size == 0)
-			services_hold(&update, output_of(&update, d));
+/* Release 19.0.0 gave every service a stand-in if a damaged check belonged to
+ * none. After an upgrade these are still in the catalog, where the agent's
+ * token may be unable to see them. So they are removed without being seen. */
+static void
+leftovers_remove(struct local *l)
+{
+	struct arena arena = { 0 };
+
+	for (size_t i = 0; i < l->services.count; i++) {
+		struct slice service = l->services.rows[i]->id;
+
+		local_check_purge(l, held_id(&arena, service), service);
 	}
-	table_deinit(&update.needed);
-	arena_deinit(&update.arena);
+	arena_deinit(&arena);
 }
 
 /* --- The condition. --- */
@@ -334,8 +346,8 @@ damages_are_due(const struct damages *all, const struct local *l)
 void
 damages_apply(struct damages *all, struct local *l, struct instant now)
 {
-	if (!all->was_applied)
-		stand_ins_inherit(all, l, now);
+	if (!all->was_applied && has_ownerless_check(all))
+		leftovers_remove(l);
 	list_prune(all, l);
 	stand_ins_set(all, l, now);
 	condition_follow(all);

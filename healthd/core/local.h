@@ -54,8 +54,8 @@ struct mark {
 	bool has_failed;  /* the push failed; wait for the next comparison */
 	uint64_t change;  /* number of the last change, never 0 */
 	uint64_t pushing; /* change that is being pushed, or 0 */
-	/* The change that ACLs have refused and that is to be repeated with the
-	 * agent token, or 0. */
+	/* The change that ACLs have refused or would refuse, and that is to be
+	 * pushed with the agent token, or 0. */
 	uint64_t refused;
 	/* The change whose deregistration a rate limit has delayed, or 0. It is
 	 * not delayed a second time. */
@@ -444,6 +444,11 @@ void local_service_free(struct local_service *);
  * that it is deregistered there. */
 void local_service_shadow(struct local *, struct slice id);
 void local_check_shadow(
+    struct local *, struct slice id, struct slice service_id);
+/* The same for a check that the catalog may lack, unless it has a row here. It
+ * is deregistered with the agent token, since any other would then be refused.
+ */
+void local_check_purge(
     struct local *, struct slice id, struct slice service_id);
 
 #endif

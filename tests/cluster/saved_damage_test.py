@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 import views
-from acls import manage, policy, soon, token
+from acls import manage, policy, soon, token, with_token
 from conditions import until, wait_until_cleared
 from federation import contains, same
 from fixture import run_cases, secured
@@ -158,6 +158,8 @@ def left_by_earlier(f):
     client.settings["acl"]["tokens"]["agent"] = own["SecretID"]
     register(client, "web", CheckID="beat", TTL="1h", Status="passing")
     register(client, "db")
+    sole = token(client, policy(client, "api", 'service "api" { policy = "write" }'))
+    client.call("PUT", with_token("agent/service/register", sole["SecretID"]), {"Name": "api"})
     client.kill()
     leader = stage.leader()
     for name in ("web", "db"):
@@ -172,6 +174,11 @@ def left_by_earlier(f):
     file_of(client, "checks", "gone").write_text("")
     client.start()
     soon(checks, {"serfHealth", "beat"})
+    # The next start finds nothing to remove, which is no error.
+    client.kill()
+    client.start()
+    soon(lambda: client.logged().count("Deregistered check: check=_damaged_check:"), 6)
+    assert "Catalog.Deregister" not in client.logged()
 
 
 def cut_service(f):
