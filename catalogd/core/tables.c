@@ -85,6 +85,10 @@ shared_keys(struct packer *p, const void *object, struct slice *keys)
 	const struct shared_record *record = object;
 
 	PACK_KEY(p, &keys[0], record->kind, record->id);
+	if (record->given_id.size > 0 || record->owner.size > 0)
+		PACK_KEY(p, &keys[1], record->kind,
+		    slice_or(record->given_id, record->id), record->owner,
+		    record->id);
 }
 
 /* A definition counts like the registration of an agent. */
@@ -284,7 +288,7 @@ const struct table_description state_tables[TABLE_COUNT] = {
 		.type = &shared_record_type,
 		.record = FSM_SHARED,
 		.order = ORDER_SHARED,
-		.order_count = 1,
+		.order_count = 2,
 		.digest = DIGEST_OTHERS,
 		.since = LEVEL_SHARED,
 		.one_row = "shared services",

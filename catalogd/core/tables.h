@@ -98,6 +98,7 @@ enum order {
 	ORDER_JOIN_TOKENS,	  /* id */
 	ORDER_MACHINES,		  /* name */
 	ORDER_SHARED,		  /* kind, id */
+	ORDER_SHARED_BY_OWNER,	  /* kind, given id, owner, id; see replicas.h */
 	ORDER_TRUST,		  /* a constant, as there is only one row */
 	ORDER_AUTOPILOT,	  /* a constant, as there is only one row */
 	ORDER_TOKENS,		  /* bytes of the secret */

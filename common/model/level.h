@@ -33,7 +33,8 @@
 	X(SAFEGUARDS,  17, "proconsul 18.0.0 or later") \
 	X(UNTAGGED,    18, "proconsul 18.0.0 or later")   /* the last without the tag */ \
 	X(ENROLL,      19, "proconsul 19.0.0 or later") \
-	X(SHARED,      20, "proconsul 19.1.0 or later")
+	X(SHARED,      20, "proconsul 19.1.0 or later") \
+	X(REPLICAS,    21, "proconsul 19.2.0 or later")   /* shared instances with one ID */
 
 enum level {
 #define X(name, number, words) LEVEL_##name = number,

@@ -830,6 +830,7 @@
 	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \
 	F(STRUCT, session, session, "Session", 0, 0) \
 	F(BOOL, _, may_share, "MayShare", 0, WIRE_OMITEMPTY) /* ours; see write/on_session.c */ \
+	F(STR, _, caller, "Caller", NAME_BYTES_MAX, WIRE_OMITEMPTY) /* its IP address, with MayShare */ \
 	F(INC, write_request, write, "", 0, 0)
 
 #define SESSION_SPECIFIC_REQUEST(F) \

@@ -26,27 +26,52 @@ enum sharing {
 #define SHARED_OF_NODE	  SLICE("node")
 #define SHARED_OF_SERVICE SLICE("service")
 #define SHARED_OF_CHECK	  SLICE("check")
+#define SHARED_GONE_SERVICE SLICE("gone-service")
+#define SHARED_GONE_CHECK   SLICE("gone-check")
 
 /* clang-format off */
 
 /* What the servers store in addition to the catalog's rows of SHARED_NODE.
  *
- * node     exists unless sharing is off
- * service  marks an instance as shared. Server took its last registration
- * check    has the definition of a check, which may hold passwords */
+ * node     exists unless sharing is off. Replicas says that all servers have
+ *          LEVEL_REPLICAS. Until then no record has the fields below Definition
+ * service  marks an instance as shared. Server took its last registration, and
+ *          LocalCaller says that a program on that server's machine sent it
+ * check    has the definition of a check, which may hold passwords
+ * gone-*   a tombstone: Owner lately had an instance or a check with GivenID
+ *
+ * ID is that of the catalog. GivenID is the ID in the registration, if it is
+ * another one. Owner is the IP address of the machine that has registered
+ * itself, and is empty if anybody else has registered the instance. */
 #define SHARED_RECORD(F) \
 	F(STR, _, kind, "Kind", NAME_BYTES_MAX, 0) \
 	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
 	F(BOOL, _, is_ending, "Ending", 0, WIRE_OMITEMPTY) \
 	F(STR, _, server, "Server", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
-	F(PTR, check_type, type, "Definition", 0, WIRE_OMITEMPTY | JSON_SKIP)
+	F(PTR, check_type, type, "Definition", 0, WIRE_OMITEMPTY | JSON_SKIP) \
+	F(BOOL, _, has_replicas, "Replicas", 0, WIRE_OMITEMPTY) \
+	F(STR, _, given_id, "GivenID", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
+	F(STR, _, owner, "Owner", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
+	F(BOOL, _, is_caller_local, "LocalCaller", 0, WIRE_OMITEMPTY)
 
-/* A check with its definition. Maintenance mode and results have none. */
+/* A check with its definition. Maintenance mode and results have none. GivenID
+ * is as in a record. */
 #define SHARED_CHECK(F) \
 	F(STRUCT, health_check, check, "Check", 0, 0) \
-	F(PTR, check_type, type, "Definition", 0, 0)
+	F(PTR, check_type, type, "Definition", 0, 0) \
+	F(STR, _, given_id, "GivenID", NAME_BYTES_MAX, WIRE_OMITEMPTY)
 
-/* The log entry; catalogd/core/sharing.h has the operations. */
+/* The sender of a request, which decides what an ID means (core/replicas.h).
+ * Caller is its IP address, or empty if that is unknown. With OwnOnly, an ID
+ * reaches only an instance that the caller has registered for itself. */
+#define SHARED_CALLER(F) \
+	F(STR, _, address, "Caller", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
+	F(BOOL, _, is_own_only, "OwnOnly", 0, WIRE_OMITEMPTY)
+
+/* The log entry; catalogd/core/sharing.h has the operations. OwnAddress says
+ * that the Address of Service is the caller's, or resolves to it. LocalCaller
+ * and Replicas are as in a record. The leader sets Judged to the name of the
+ * service for which it has checked the caller's token. */
 #define SHARED_ENTRY(F) \
 	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \
 	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
@@ -54,7 +79,13 @@ enum sharing {
 	F(LIST, shared_check, checks, "Checks", 0, 0) \
 	F(BOOL, _, replaces_checks, "ReplaceChecks", 0, 0) \
 	F(STR, _, server, "Server", NAME_BYTES_MAX, 0) \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0)
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
+	F(INC, shared_caller, caller, "", 0, 0) \
+	F(BOOL, _, is_own_address, "OwnAddress", 0, WIRE_OMITEMPTY) \
+	F(BOOL, _, is_caller_local, "LocalCaller", 0, WIRE_OMITEMPTY) \
+	F(BOOL, _, has_replicas, "Replicas", 0, WIRE_OMITEMPTY) \
+	F(STR, _, judged, "Judged", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
+	F(U64, _, before, "Before", 0, WIRE_OMITEMPTY)
 
 /* Shared.Apply and Shared.Release. Like Shared.Update, they reply with false if
  * the subject does not belong to the cluster. */
@@ -62,18 +93,26 @@ enum sharing {
 	F(INC, shared_entry, entry, "", 0, 0) \
 	F(INC, write_request, write, "", 0, 0)
 
-/* A heartbeat of a TTL check. */
+/* A heartbeat of a TTL check. The leader's catalogd passes it to healthd with
+ * the check's ID and CreateIndex in the catalog, since the ID alone may have
+ * passed to another replica meanwhile. */
 #define SHARED_UPDATE(F) \
 	F(STR, _, check_id, "CheckID", 0, 0) \
 	F(STR, _, status, "Status", 0, 0) \
 	F(STR, _, output, "Output", 0, 0) \
+	F(INC, shared_caller, caller, "", 0, 0) \
+	F(U64, _, create_index, "CreateIndex", 0, WIRE_OMITEMPTY) \
 	F(INC, write_request, write, "", 0, 0)
 
-/* Ask for the instance with this ID, those with this name, or all. */
+/* Ask for the instance with this ID, those with this name, or all. The reply
+ * has each under the ID by which this caller reaches it. LocalTo names a server,
+ * and keeps only the instances that programs on its machine have registered. */
 #define SHARED_QUERY(F) \
 	F(STR, _, id, "ID", 0, 0) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(BOOL, _, has_checks, "WithChecks", 0, 0) \
+	F(INC, shared_caller, caller, "", 0, 0) \
+	F(STR, _, local_to, "LocalTo", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
 	F(INC, query_options, options, "", 0, 0)
 
 #define SHARED_LIST(F) \
@@ -82,12 +121,16 @@ enum sharing {
 	F(INC, query_meta, meta, "", 0, 0)
 
 /* An instance as the catalog has it. Without Service it is gone. Renewed says
- * that it has been registered again, which restarts its TTLs. */
+ * that it has been registered again, which restarts its TTLs. GivenID is as in a
+ * record. Collided says that a registration has just renamed the instance, or
+ * has given it another address. */
 #define SHARED_INSTANCE(F) \
 	F(STR, _, id, "ID", 0, 0) \
 	F(PTR, node_service, service, "Service", 0, 0) \
 	F(LIST, shared_check, checks, "Checks", 0, 0) \
-	F(BOOL, _, is_renewed, "Renewed", 0, 0)
+	F(BOOL, _, is_renewed, "Renewed", 0, 0) \
+	F(STR, _, given_id, "GivenID", 0, WIRE_OMITEMPTY) \
+	F(BOOL, _, has_collided, "Collided", 0, WIRE_OMITEMPTY)
 
 /* The leader's catalogd tells its healthd which checks to run. healthd forgets
  * all instances when Round changes, and round 0 has none. LostServer says that
@@ -123,6 +166,7 @@ enum sharing {
 #define SHARED_TYPES(X) \
 	X(shared_record, SHARED_RECORD, "SharedRecord") \
 	X(shared_check, SHARED_CHECK, "SharedCheck") \
+	X(shared_caller, SHARED_CALLER, "SharedCaller") \
 	X(shared_entry, SHARED_ENTRY, "SharedEntry") \
 	X(shared_request, SHARED_REQUEST, "SharedRequest") \
 	X(shared_update, SHARED_UPDATE, "SharedUpdate") \

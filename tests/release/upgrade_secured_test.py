@@ -113,7 +113,7 @@ def from_init(f):
     folder.init("-client=" + named("c3"))
     start("c3", "ours")
     settle(*f.agents, token=secret)
-    same(levels(clients[0], secret), {"20"})
+    same(levels(clients[0], secret), {"21"})
     for writer in writers:
         writer.check(servers, secret)
 
@@ -172,7 +172,7 @@ def federated(f, first):
         for agent in sites[dc]:
             upgrade(agent, sites[dc], writers, MASTER)
             replicates(*clients, "after-" + agent.name)
-    soon(lambda: levels(sites["dc1"][0], MASTER, "?wan=1"), {"20"})
+    soon(lambda: levels(sites["dc1"][0], MASTER, "?wan=1"), {"21"})
     for client in clients:
         same(manage(client, "GET", "connect/ca/roots")["ActiveRootID"], root)
     for writer in writers:
