@@ -5,17 +5,35 @@
 #include "sidecar.h"
 #include "target.h"
 
+#define HAS(id, condition) ((condition) ? OBSTACLE_BIT(OBSTACLE_##id) : 0U)
+
+const struct obstacle_row obstacle_rows[OBSTACLE_COUNT] = {
+#define X(id, word, text, advice) { word, text, advice },
+	OBSTACLES(X)
+#undef X
+};
+
 /* A target without a port is a Unix socket, or one that cannot be judged. */
+static unsigned
+obstacles_of_check(const struct check_type *check)
+{
+	struct host_and_port target = target_of_check(check);
+
+	if (check->alias_node.size > 0 || check->alias_service.size > 0)
+		return (OBSTACLE_BIT(OBSTACLE_ALIAS));
+	if (!shared_can_run(check))
+		return (OBSTACLE_BIT(OBSTACLE_SCRIPT));
+	if (check_kind_of(check) == CHECK_TTL)
+		return (0);
+	if (target.port.size == 0)
+		return (OBSTACLE_BIT(OBSTACLE_PORTLESS_CHECK));
+	return (HAS(LOOPBACK_CHECK, ip_is_loopback_host(target.host)));
+}
+
 bool
 shareable_check(const struct check_type *check)
 {
-	enum check_kind kind = check_kind_of(check);
-	struct host_and_port target = target_of_check(check);
-
-	if (!shared_can_run(check))
-		return (false);
-	return (kind == CHECK_TTL ||
-		(target.port.size > 0 && !ip_is_loopback_host(target.host)));
+	return (obstacles_of_check(check) == 0);
 }
 
 bool
@@ -46,23 +64,42 @@ is_aliased(const struct local *l, struct slice id)
 	return (false);
 }
 
+static unsigned
+obstacles_of_row(const struct local_check *c)
+{
+	if (c->mark.is_deleted)
+		return (0);
+	if (c->is_stand_in)
+		return (OBSTACLE_BIT(OBSTACLE_DAMAGED_CHECK));
+	return (
+	    HAS(FILE_CHECK, c->source == SOURCE_FILE) |
+	    (c->kind == CHECK_MAINTENANCE ? 0 : obstacles_of_check(&c->type)));
+}
+
+unsigned
+shareable_obstacles(const struct local *l, const struct local_service *s)
+{
+	struct slice address = s->service.address;
+	unsigned all =
+	    HAS(NO_ADDRESS, address.size == 0) |
+	    HAS(LOOPBACK, address.size > 0 && ip_is_loopback_host(address)) |
+	    HAS(PROXY, s->service.kind.size > 0) |
+	    HAS(SIDECAR, sidecar_find(l, s->row.id) != NULL);
+	const struct local_check *c;
+
+	/* A sidecar's own alias check follows its service. */
+	if ((all & OBSTACLE_BIT(OBSTACLE_SIDECAR)) == 0)
+		all |= HAS(FOLLOWED, is_aliased(l, s->row.id));
+	for (size_t i = 0; (c = local_check_of(l, s->row.id, i)) != NULL; i++)
+		all |= obstacles_of_row(c);
+	return (all);
+}
+
 bool
 shareable_service(const struct local *l, const struct local_service *s)
 {
-	const struct local_check *c;
-
-	if (s->mark.is_deleted || s->source != SOURCE_API ||
-	    s->service.kind.size > 0 ||
-	    ip_is_loopback_host(s->service.address) ||
-	    sidecar_find(l, s->row.id) != NULL || is_aliased(l, s->row.id))
-		return (false);
-	for (size_t i = 0; (c = local_check_of(l, s->row.id, i)) != NULL; i++)
-		if (!c->mark.is_deleted &&
-		    (c->source == SOURCE_FILE || c->is_stand_in ||
-			(c->kind != CHECK_MAINTENANCE &&
-			    !shareable_check(&c->type))))
-			return (false);
-	return (true);
+	return (!s->mark.is_deleted && s->source == SOURCE_API &&
+		shareable_obstacles(l, s) == 0);
 }
 
 static void

@@ -12,6 +12,58 @@
 #include "common/model/shared_types.h"
 #include "local.h"
 
+/* clang-format off */
+
+/* The obstacles: what keeps an instance with its agent. Programs and
+ * httpd/ui/unshared.js know them by the word, so it never changes. The text
+ * follows "it has", and "2 with". */
+#define OBSTACLES(X) \
+	/* id, word, text; advice */ \
+	X(NO_ADDRESS, "no-address", "no address", \
+	    "DNS gives the server's address for it. Register it with the application's Address, or let the load balancer set X-Forwarded-For.") \
+	X(LOOPBACK, "loopback-address", "a loopback address", \
+	    "Register it with an Address at which other machines reach the application.") \
+	X(LOOPBACK_CHECK, "loopback-check", "a check of localhost", \
+	    "That check probes the server itself, not the application's machine. Put the application's address into the check.") \
+	X(PORTLESS_CHECK, "portless-check", "a check of a Unix socket or without a port", \
+	    "Put the application's address and port into the check.") \
+	X(SCRIPT, "script-check", "a script or Docker check", \
+	    "That check runs on the server, not on the application's machine. Use an HTTP, TCP, gRPC or TTL check instead.") \
+	X(ALIAS, "alias-check", "an alias check", \
+	    "Use a check of another kind, or register the instance at a client agent on its machine.") \
+	X(FOLLOWED, "followed", "an alias check that follows it", \
+	    "Deregister that alias check. It can follow the shared instance later, with alias_node = \"shared-services\".") \
+	X(FILE_CHECK, "file-check", "a check from a configuration file", \
+	    "Move that check from the server's files into the registration.") \
+	X(DAMAGED_CHECK, "damaged-check", "a check whose saved file is damaged", \
+	    "Register that check again.") \
+	X(PROXY, "proxy", "the role of a proxy or gateway", \
+	    "Register it at a client agent on its machine.") \
+	X(SIDECAR, "sidecar", "a sidecar", \
+	    "Register it at a client agent on its machine, or without SidecarService.")
+
+/* clang-format on */
+
+enum obstacle {
+#define X(id, word, text, advice) OBSTACLE_##id,
+	OBSTACLES(X)
+#undef X
+	    OBSTACLE_COUNT
+};
+
+/* A set of obstacles has this bit for each. */
+#define OBSTACLE_BIT(obstacle) (1U << (obstacle))
+
+struct obstacle_row {
+	const char *word, *text, *advice;
+};
+
+extern const struct obstacle_row obstacle_rows[OBSTACLE_COUNT];
+
+/* Returns the set of all obstacles of a service of this agent. */
+unsigned shareable_obstacles(
+    const struct local *, const struct local_service *);
+
 /* Returns whether any server could run a check, with the same result. */
 bool shareable_check(const struct check_type *);
 /* Returns whether a registration has an address other than loopback, no part in
