@@ -166,5 +166,7 @@ void on_agent_load(struct daemon *, struct call *, const void *);
 void on_why_agent(struct daemon *, struct call *, const void *);
 void on_why_rights(struct daemon *, struct call *, const void *);
 void on_why_hidden(struct daemon *, struct call *, const void *);
+void on_why_sharing(struct daemon *, struct call *, const void *);
+void on_status_unshared(struct daemon *, struct call *, const void *);
 
 #endif

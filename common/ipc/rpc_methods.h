@@ -106,6 +106,7 @@
 	X(Status,  Services,         catalogd, agent_caller,             status_services,             LOCAL,  TOKEN,         PEER) \
 	X(Status,  Causes,           catalogd, agent_caller,             raft_report,                 LOCAL,  TOKEN,         PEER) \
 	X(Status,  Load,             catalogd, agent_caller,             load_report,                 LOCAL,  OPERATOR_READ, PEER) \
+	X(Status,  Unshared,         catalogd, why_sharing_request,      why_sharing,                 LOCAL,  TOKEN,         PEER) \
 	X(Status,  Compare,          catalogd, compare_request,          compare_reply,               LOCAL,  ANYONE,        PEER) \
 	X(Status,  Prove,            catalogd, empty,                    raft_report,                 LOCAL,  ANYONE,        PEER) \
 	X(Status,  Dropped,          catalogd, dropped_servers,          dropped_servers,             LOCAL,  ANYONE,        PEER) \
@@ -229,6 +230,7 @@
 	X(Agent,   SharedRun,        healthd,  shared_batch,             empty,                       AGAIN,  ANYONE,        ROUTED) \
 	X(Agent,   SharedUpdate,     healthd,  shared_update,            boolean,                     AGAIN,  ANYONE,        ROUTED) \
 	X(Agent,   SharedProbe,      healthd,  shared_check,             shared_opinion,              AGAIN,  ANYONE,        ROUTED) \
+	X(Agent,   Unshared,         healthd,  text,                     why_sharing,                 AGAIN,  ANYONE,        ROUTED) \
 	X(Agent,   RemoteExec,       healthd,  user_event_entry,         empty,                       LOCAL,  ANYONE,        FROM(gossipd)) \
 	X(Agent,   EventHeard,       healthd,  empty,                    empty,                       AGAIN,  ANYONE,        FROM(gossipd)) \
 	X(Agent,   Reload,           healthd,  agent_caller,             reload_report,               AGAIN,  AGENT_WRITE,   FROM(httpd)) \
@@ -271,6 +273,7 @@
 	X(Agent,   WhyHidden,        catalogd, empty,                    why_hidden,                  AGAIN,  ANYONE,        DNS) \
 	X(Agent,   WhyAnswer,        dnsd,     why_question,             why_answer,                  AGAIN,  CATALOG_READ,  FROM(httpd)) \
 	X(Agent,   WhySync,          healthd,  agent_caller,             why_sync,                    AGAIN,  TOKEN,         FROM(httpd)) \
+	X(Agent,   WhySharing,       catalogd, why_sharing_request,      why_sharing,                 AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Snapshot, Open,            catalogd, snapshot_request,         snapshot_opened,             LOCAL,  ACL_WRITE,     FROM(httpd) | FROM(raftd)) \
 	X(Snapshot, Read,            raftd,    snapshot_handle,          snapshot_bytes,              LOCAL,  ANYONE,        FROM(httpd)) \
 	X(Snapshot, Write,           raftd,    snapshot_write,           snapshot_bytes,              LOCAL,  ANYONE,        FROM(httpd)) \

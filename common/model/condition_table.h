@@ -223,8 +223,11 @@
 	    "Some servers have shared_services and others do not, or some instances have not yet moved after that key was changed.", \
 	    "Give shared_services the same value at all servers, and restart them one at a time. The log of the server that is named says why an instance has not moved.") \
 	X(SHARED_ID_REUSED, "shared-id-reused", WARNING, "SharedIDReused", " has seen two instances with one ID", \
-	    "In the last 10 minutes, a healthy shared instance was replaced by one that has the same service ID and another address.", \
-	    "Give each instance a service ID of its own, for example with its address in it. The leader's log names the ID and both addresses.") \
+	    "In the last 10 minutes, a healthy shared instance was replaced by one with the same service ID and another address, whose caller did not register its own address. Behind source NAT, the servers cannot tell such replicas apart.", \
+	    "Pass the callers' addresses on: let an HTTP balancer set X-Forwarded-For, and let any other keep the source address. With the Helm chart, set ui.service.preserveSourceIP. Or else give each instance a service ID of its own. The leader's log names the ID and both addresses.") \
+	X(INSTANCE_UNSHARED, "instance-unshared", WARNING, "InstanceUnshared", " has instances that it cannot share", \
+	    "With shared_services, a caller on another machine has registered an instance that cannot be shared. It stays with the server that took it, so heartbeats and deregistrations work only there.", \
+	    "That server's log names the instances, and proconsul why SERVICE says what to change. To keep an instance with one server on purpose, register it with ?shared=false.") \
 	X(INSTANCE_COPIES, "instance-copies", WARNING, "InstanceCopies", " has copies of one instance at several servers", \
 	    "The same service, address and port are registered at more than one server, as happens when applications register through a load balancer.", \
 	    "Set shared_services = true at all servers, or let the load balancer send each application to the same server every time.") \

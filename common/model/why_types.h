@@ -76,6 +76,27 @@
 #define WHY_SYNC(F) \
 	F(LIST, why_unsynced, unsynced, "Unsynced", 0, JSON_EMPTY_LIST)
 
+/* Ask about the instances of one service, or of all if Service is empty. */
+#define WHY_SHARING_REQUEST(F) \
+	F(STR, _, service, "Service", NAME_BYTES_MAX, 0) \
+	AGENT_CALLER(F)
+
+/* One reason why the server Node cannot share an instance that a remote caller
+ * has registered there. Reason, Text and Advice are those of a row in
+ * healthd/core/shareable.h. */
+#define WHY_UNSHARED(F) \
+	F(STR, _, node, "Node", 0, 0) \
+	F(STR, _, service_id, "ServiceID", 0, 0) \
+	F(STR, _, service, "Service", 0, 0) \
+	F(STR, _, reason, "Reason", 0, 0) \
+	F(STR, _, text, "Text", 0, 0) \
+	F(STR, _, advice, "Advice", 0, 0)
+
+/* Silent names the servers that were asked, and have not answered. */
+#define WHY_SHARING(F) \
+	F(LIST, why_unshared, unshared, "Unshared", 0, JSON_EMPTY_LIST) \
+	F(STRS, _, silent, "Silent", 0, JSON_EMPTY_LIST)
+
 /* Type is the number of a type of DNS. */
 #define WHY_QUESTION(F) \
 	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
@@ -103,7 +124,10 @@
 	X(why_question, WHY_QUESTION, "WhyQuestion") \
 	X(why_answer, WHY_ANSWER, "WhyAnswer") \
 	X(why_unsynced, WHY_UNSYNCED, "WhyUnsynced") \
-	X(why_sync, WHY_SYNC, "WhySync")
+	X(why_sync, WHY_SYNC, "WhySync") \
+	X(why_sharing_request, WHY_SHARING_REQUEST, "WhySharingRequest") \
+	X(why_unshared, WHY_UNSHARED, "WhyUnshared") \
+	X(why_sharing, WHY_SHARING, "WhySharing")
 
 /* clang-format on */
 

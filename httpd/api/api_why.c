@@ -86,3 +86,23 @@ api_why_sync(struct request *r)
 	ask(r, METHOD_Agent_WhySync, &(struct agent_caller){ r->token },
 	    &(struct view){ .render = render_sync });
 }
+
+static void
+render_sharing(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
+{
+	out->content = CONTENT_JSON;
+	json_from_type(&why_sharing_type, replies[0], &out->body);
+}
+
+void
+api_why_sharing(struct request *r)
+{
+	const struct why_sharing_request q = {
+		.service = query_get(&r->query, "service"),
+		.token = r->token,
+	};
+
+	ask(r, METHOD_Agent_WhySharing, &q,
+	    &(struct view){ .render = render_sharing });
+}
