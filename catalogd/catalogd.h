@@ -158,6 +158,7 @@ struct catalogd {
 	struct snapshot_load load;
 	struct snapshot_load
 	    trial; /* checked before a restore, and kept for it */
+	struct snapshot *amended;  /* owned; the trial, being sent to raftd */
 	struct instant load_begun; /* of the later of the two */
 	struct arena scratch;	   /* reset for each request or notice */
 	bool has_met_healthd;	   /* since we started */

@@ -279,7 +279,7 @@
 	X(Snapshot, Write,           raftd,    snapshot_write,           snapshot_bytes,              LOCAL,  ANYONE,        FROM(httpd)) \
 	X(Snapshot, Close,           raftd,    snapshot_handle,          empty,                       LOCAL,  ANYONE,        FROM(httpd)) \
 	X(Raft,    OpenSnapshot,     raftd,    raft_snapshot_open,       snapshot_opened,             LOCAL,  ANYONE,        ROUTED) \
-	X(Raft,    TrySnapshot,      catalogd, snapshot_piece,           empty,                       LOCAL,  ANYONE,        FROM(raftd)) \
+	X(Raft,    TrySnapshot,      catalogd, snapshot_piece,           tried_piece,                 LOCAL,  ANYONE,        FROM(raftd)) \
 	X(Raft,    AmendSnapshot,    catalogd, amendment_request,        amendment,                   LOCAL,  ANYONE,        FROM(raftd)) \
 	\
 	X(Serf,    MemberChanged,    catalogd, serf_member,              empty,                       NOTICE, ANYONE,        FROM(gossipd)) \

@@ -317,12 +317,19 @@
 	/* In Raft.TrySnapshot: Raft.AmendSnapshot will follow. */ \
 	F(BOOL, _, is_amended, "IsAmended", 0, WIRE_OMITEMPTY)
 
+/* The reply to Raft.TrySnapshot. After the last piece, AmendsWhole asks raftd to
+ * store only what Raft.AmendSnapshot returns. That of 19.1.0 ignores it. */
+#define TRIED_PIECE(F) \
+	F(BOOL, _, amends_whole, "AmendsWhole", 0, WIRE_OMITEMPTY)
+
 /* raftd asks for the records that a restore stores in place of those that it
- * has set aside (common/archive/amended.h). First is the number of records that
- * it has got so far, and Accessor is that of Raft.OpenSnapshot. */
+ * has set aside (common/archive/amended.h), or with IsWhole in place of the
+ * whole file. First is 0 in the first request, and Accessor is that of
+ * Raft.OpenSnapshot. */
 #define AMENDMENT_REQUEST(F) \
 	F(U64, _, first, "First", 0, 0) \
-	F(STR, _, accessor, "Accessor", NAME_BYTES_MAX, 0)
+	F(STR, _, accessor, "Accessor", NAME_BYTES_MAX, 0) \
+	F(BOOL, _, is_whole, "IsWhole", 0, WIRE_OMITEMPTY)
 
 /* Next is the First of the next request, or 0 after the last records. The first
  * reply has Lines for the user. */
@@ -440,7 +447,7 @@
 	F(STR, _, address, "Address", RAFT_NAME_BYTES_MAX, 0) /* of the server to use; "": this one */ \
 	F(BYTES, _, request, "Request", 0, 0) /* for that server: an encoded snapshot_request */ \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) /* of that server; "": ours */ \
-	F(BOOL, _, is_amended, "IsAmended", 0, WIRE_OMITEMPTY) /* a restore keeps the enrolled machines */ \
+	F(BOOL, _, is_amended, "IsAmended", 0, WIRE_OMITEMPTY) /* Raft.AmendSnapshot must precede the restore */ \
 	F(STR, _, accessor, "Accessor", NAME_BYTES_MAX, WIRE_OMITEMPTY) /* of the caller of such a restore */
 
 /* The handle of an open archive. It expires after a minute without a read or
@@ -537,6 +544,7 @@
 	X(raft_peer, RAFT_PEER, "configEntry") \
 	X(raft_contact, RAFT_CONTACT, "RaftContact") \
 	X(snapshot_piece, SNAPSHOT_PIECE, "SnapshotPiece") \
+	X(tried_piece, TRIED_PIECE, "TriedPiece") \
 	X(amendment_request, AMENDMENT_REQUEST, "AmendmentRequest") \
 	X(amendment, AMENDMENT, "Amendment") \
 	X(raft_bootstrap, RAFT_BOOTSTRAP, "RaftBootstrap") \
