@@ -259,7 +259,7 @@ on_checks(struct daemon *d, struct call *call, const void *request)
 	struct agent_services_request *q =
 	    arena_alloc(&call->arena, sizeof(*q));
 
-	q->token = ((const struct agent_caller *)request)->token;
+	q->token = ((const struct agent_services_request *)request)->token;
 	q->has_checks = true;
 	shared_read(healthd_of(d), call, q, checks_answer);
 }

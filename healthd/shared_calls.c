@@ -109,7 +109,7 @@ prepare_service(struct change *c, const struct local *l)
 	struct arrivals arrivals;
 	struct buf why = { 0 };
 
-	if ((q->is_caller_remote ||
+	if ((q->sender.is_remote ||
 		!own_host_is(c->healthd->daemon->config, d->address)) &&
 	    (old == NULL || shareable_service(l, old)) &&
 	    shareable_definition(d, &c->call->arena) &&

@@ -219,7 +219,7 @@
 	X(Agent,   HealthStats,      healthd,  agent_caller,             stats,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
 	X(Agent,   Services,         healthd,  empty,                    agent_services,              AGAIN,  ANYONE,        FROM(gossipd)) \
 	X(Agent,   ServicesAfter,    healthd,  agent_services_request,   agent_services,              AGAIN,  FILTERED,      ASK) \
-	X(Agent,   Checks,           healthd,  agent_caller,             agent_checks,                AGAIN,  FILTERED,      FROM(httpd)) \
+	X(Agent,   Checks,           healthd,  agent_services_request,   agent_checks,                AGAIN,  FILTERED,      FROM(httpd)) \
 	X(Agent,   RegisterService,  healthd,  agent_register_service,   agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   DeregisterService, healthd,  agent_id,                 agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   ServiceMaintenance, healthd,  agent_maintenance,        agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \

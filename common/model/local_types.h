@@ -8,6 +8,13 @@
 
 #include "rpc_types.h"
 
+/* The parameter ?shared of a registration. */
+enum share_choice {
+	SHARE_BY_CALLER, /* it is not given */
+	SHARE_ALWAYS,
+	SHARE_NEVER,
+};
+
 /* clang-format off */
 
 #define GATEWAY_SUMMARY(F) \
@@ -43,17 +50,34 @@
 #define AGENT_CALLER(F) \
 	F(STR, _, token, "Token", TOKEN_BYTES_MAX, 0)
 
+/* Who sends a request about services and checks to a server, in the terms of
+ * docs/shared-services.md. The caller is unknown if it is neither local nor
+ * remote, as with the httpd of 19.1.0. Caller is the IP address of a remote
+ * caller, if it has one. Forwarded says that the request has X-Forwarded-For.
+ * IfNode is the parameter ?if-node. */
+#define AGENT_SENDER(F) \
+	F(BOOL, _, is_local, "LocalCaller", 0, WIRE_OMITEMPTY) \
+	F(BOOL, _, is_remote, "RemoteCaller", 0, WIRE_OMITEMPTY) \
+	F(STR, _, address, "Caller", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
+	F(BOOL, _, is_forwarded, "Forwarded", 0, WIRE_OMITEMPTY) \
+	F(STR, _, node, "IfNode", 0, WIRE_OMITEMPTY)
+
 /* Part of a change to services and checks. If IsJudged, healthd may change only
- * what belongs to the services named in Granted, where "" is the node. */
+ * what belongs to the services named in Granted, where "" is the node. IsRefused
+ * is the answer no to a reply with IsQuestion. */
 #define AGENT_GRANT(F) \
 	AGENT_CALLER(F) \
+	F(INC, agent_sender, sender, "", 0, 0) \
 	F(BOOL, _, is_judged, "IsJudged", 0, 0) \
+	F(BOOL, _, is_refused, "IsRefused", 0, WIRE_OMITEMPTY) \
 	F(STRS, _, granted, "Granted", 0, 0)
 
 /* The reply to such a change. If it has names, nothing was done: these are all
- * that Granted must have. */
+ * that Granted must have. With IsQuestion, healthd wants the request again even
+ * if the token lacks one of them, since it may then mean a shared instance. */
 #define AGENT_NEEDS(F) \
-	F(STRS, _, names, "Names", 0, 0)
+	F(STRS, _, names, "Names", 0, 0) \
+	F(BOOL, _, is_question, "IsQuestion", 0, WIRE_OMITEMPTY)
 
 /* Set one of the agent's tokens, by its name in `acl.tokens`. */
 #define AGENT_SET_TOKEN(F) \
@@ -105,12 +129,14 @@
 
 /* Ask for the services with this ID or name, or for all. WithChecks adds their
  * checks and those of the node. ForProxy needs a token that may act as the
- * proxy, and adds the exposed checks to its paths. */
+ * proxy, and adds the exposed checks to its paths. Agent.Checks reads only the
+ * token and the sender. */
 #define AGENT_SERVICES_REQUEST(F) \
 	F(STR, _, id, "ID", 0, 0) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(BOOL, _, has_checks, "WithChecks", 0, 0) \
 	F(BOOL, _, is_for_proxy, "ForProxy", 0, 0) \
+	F(INC, agent_sender, sender, "", 0, 0) \
 	AGENT_AFTER(F)
 
 #define AGENT_CHECKS(F) \
@@ -127,7 +153,7 @@
 #define AGENT_REGISTER_SERVICE(F) \
 	F(STRUCT, service_definition, service, "Service", 0, 0) \
 	F(BOOL, _, replace_existing_checks, "ReplaceExistingChecks", 0, 0) \
-	F(BOOL, _, is_caller_remote, "RemoteCaller", 0, WIRE_OMITEMPTY) /* on another machine */ \
+	F(U64, _, choice, "Shared", 0, WIRE_OMITEMPTY) /* enum share_choice */ \
 	AGENT_GRANT(F)
 
 #define AGENT_REGISTER_CHECK(F) \
@@ -507,6 +533,7 @@
 	X(agent_services, AGENT_SERVICES, "AgentServices") \
 	X(agent_after, AGENT_AFTER, "AgentAfter") \
 	X(agent_caller, AGENT_CALLER, "AgentToken") \
+	X(agent_sender, AGENT_SENDER, "AgentSender") \
 	X(agent_needs, AGENT_NEEDS, "AgentNeeds") \
 	X(agent_services_request, AGENT_SERVICES_REQUEST, "AgentServicesRequest") \
 	X(agent_set_token, AGENT_SET_TOKEN, "AgentSetToken") \

@@ -72,6 +72,17 @@ struct local_service {
 	/* As in its file, encoded; compared at a reload. */
 	struct slice definition;
 	enum source source;
+	/* Who has registered it through the API of a server, as in
+	 * AGENT_SENDER. Neither flag is set if that is unknown. These four are
+	 * saved. */
+	bool is_from_local, is_from_remote;
+	struct slice caller; /* the address of a remote caller, or empty */
+	/* It becomes SHARE_NEVER once the instance is known to lie on this
+	 * machine, since a bridge or a name may be missing later. */
+	enum share_choice choice;
+	/* It replaces a shared instance, which is still to be removed. */
+	bool has_shared_copy;
+	bool is_handed_over; /* it is deleted because the cluster has it now */
 	/* It comes from a sidecar_service block, and is deregistered with the
 	 * service of that block. */
 	bool is_sidecar;

@@ -102,12 +102,12 @@ render_checks(const struct view *view, const void *const *replies,
 void
 api_agent_checks(struct request *r)
 {
-	const struct agent_caller caller = { r->token };
+	const struct agent_services_request q = { .token = r->token };
 	struct view view = { .render = render_checks,
 		.note = query_get(&r->query, "filter") };
 
 	if (request_check_namespace(r))
-		ask(r, METHOD_Agent_Checks, &caller, &view);
+		ask(r, METHOD_Agent_Checks, &q, &view);
 }
 
 /* --- Registering. --- */
@@ -116,7 +116,7 @@ void
 api_agent_service_register(struct request *r)
 {
 	struct agent_register_service q = { .token = r->token,
-		.is_caller_remote = request_is_remote(r) };
+		.sender.is_remote = request_is_remote(r) };
 	struct slice replace = query_get(&r->query, "replace-existing-checks");
 
 	if (!request_check_namespace(r) ||
