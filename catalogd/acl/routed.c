@@ -4,6 +4,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/connect/envoy_json.h"
 #include "catalogd/sharing/sharing.h"
+#include "common/ipc/mark.h"
 #include "common/model/errors.h"
 #include "common/model/why_types.h"
 #include "hide.h"
@@ -61,6 +62,8 @@ routed_request(const struct catalogd *c, struct call *call, const void *request,
 		copy[type_offset(type, KIND_BOOL, "IsJudged")] = true;
 	}
 	type_encode(type, copy, &body);
+	if (method_rows[call->method].reply == &agent_needs_type)
+		mark_pass_on(&body, call->body);
 	return (arena_take(&call->arena, &body));
 }
 

@@ -697,7 +697,6 @@ forward_resume(struct catalogd *c, struct call *call, const void *request,
 	size_t at = c->forwarding.methods[call->method].options;
 	char *copy = arena_alloc(&call->arena, type->size);
 	struct query_options *options = (void *)(copy + at);
-	struct slice client = mark_get(call->body, MARK_CLIENT);
 	struct buf body = { 0 };
 
 	assert(at != SIZE_MAX);
@@ -705,12 +704,8 @@ forward_resume(struct catalogd *c, struct call *call, const void *request,
 	/* 0 would mean the default time. */
 	options->max_query_time = left.ns < 1000000 ? MILLISECONDS(1) : left;
 	type_encode(type, copy, &body);
+	mark_pass_on(&body, call->body);
 	call->body = arena_copy(&call->arena, buf_slice(&body));
-	if (client.size > 0) {
-		buf_reset(&body);
-		mark_put(&body, call->body, MARK_CLIENT, client);
-		call->body = arena_copy(&call->arena, buf_slice(&body));
-	}
 	buf_deinit(&body);
 	f->wants_vector = false;
 	f->request = copy;

@@ -37,7 +37,8 @@ struct limiters {
 	struct arena arena;	      /* of `stored` */
 	struct stored_limit *stored;
 	size_t stored_count;
-	ev_timer review; /* runs while there are stored limits */
+	ev_timer review;       /* runs while there are stored limits */
+	struct delays *delays; /* owned; NULL until a call is delayed */
 };
 
 enum sending {
@@ -63,6 +64,11 @@ void limiters_load(struct catalogd *);
  * as `kind` says. Returns true if the call will be refused. */
 bool limiters_refuse_stored(
     struct catalogd *, struct call *, const void *request, struct slice kind);
+/* Counts the registration of a shared instance or check against the stored
+ * limits of its resolved token and of its node. Returns false if there is no
+ * such limit. Otherwise *wait is how long the call must wait, up to `most`. */
+bool limiters_delay(struct catalogd *, struct call *, const void *request,
+    struct duration most, struct duration *wait);
 /* Returns whether the answer to a read must stay out of httpd's cache, where
  * the next such read would escape its limit. */
 bool limiters_bar_cache(struct catalogd *, struct call *);

@@ -1,4 +1,5 @@
 /* Finds the token and the agent behind a call; see sender.h. */
+#include <arpa/inet.h>
 #include <string.h>
 
 #include "catalogd/acl/judge.h"
@@ -6,6 +7,7 @@
 #include "catalogd/core/acl.h"
 #include "catalogd/methods.h"
 #include "common/base/host_port.h"
+#include "common/base/ip.h"
 #include "common/codec/msgpack.h"
 #include "common/ipc/mark.h"
 #include "sender.h"
@@ -81,6 +83,29 @@ sender_agent(struct catalogd *c, struct call *call)
 	if (call->agent.size == 0)
 		call->agent = agent_find(c, call);
 	return (call->agent);
+}
+
+struct slice
+sender_client(struct catalogd *c, struct call *call)
+{
+	struct slice address = mark_get(call->body, MARK_CLIENT);
+	bool is_local = slice_is(address, "127.0.0.1") ||
+			slice_is(address, "::1") || slice_is(address, "@");
+
+	if (address.size == 0 ||
+	    (is_local && !mark_has_crossed_wan(call->body)))
+		address = sender_agent(c, call);
+	return (slice_at_most(address, INET6_ADDRSTRLEN));
+}
+
+struct slice
+sender_claimed(struct call *call)
+{
+	struct slice text = mark_get(call->body, MARK_CLAIMED);
+
+	if (text.size == 0)
+		return (text);
+	return (ip_text(ip_unmap(ip_parse(text)), &call->arena));
 }
 
 struct slice

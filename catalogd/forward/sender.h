@@ -1,6 +1,6 @@
 /*
- * Finds the token and the agent behind a call that has reached a server, for
- * counting load and for limiting it.
+ * Finds the token, the agent and the HTTP client behind a call that has reached
+ * a server, for counting load, for limiting it, and for naming an author.
  *
  * Trust  the agent is the peer of the connection. Only a server of this
  *        datacenter is believed if it names another, whose call it forwards.
@@ -27,6 +27,14 @@ struct senders {
 
 /* Returns the IP address of the agent, which lasts as long as the call. */
 struct slice sender_agent(struct catalogd *, struct call *);
+/* Returns the address of the HTTP client. The agent's address stands for a
+ * client on its own machine, and for one that it does not name, as with Consul.
+ * Of another datacenter, only the server that has forwarded the call is known.
+ */
+struct slice sender_client(struct catalogd *, struct call *);
+/* Returns the IP address that the HTTP client has claimed in X-Forwarded-For,
+ * in the arena of the call, or an empty text. */
+struct slice sender_claimed(struct call *);
 /* Returns the accessor of the token, lent until the state changes. It is empty
  * if the call has no token and needs none. Until the token is resolved, only
  * those of our own state are known. */

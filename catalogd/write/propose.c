@@ -1,6 +1,5 @@
 /* Proposing log entries; see propose.h. */
 #include <assert.h>
-#include <netinet/in.h>
 #include <stdlib.h>
 
 #include "catalogd/acl/hide.h"
@@ -11,7 +10,6 @@
 #include "catalogd/status/meter.h"
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
-#include "common/ipc/mark.h"
 #include "common/log/log.h"
 #include "common/model/errors.h"
 #include "quota.h"
@@ -157,24 +155,6 @@ lineage_of(struct catalogd *c)
 	    known != 0 ? known : *offer, changelog_end(c->state) });
 }
 
-/*
- * Returns the address of the HTTP client. The agent's address stands for a
- * client on its own machine, and for one that it does not name, as with Consul.
- * Of another datacenter, only the server that has forwarded the call is known.
- */
-static struct slice
-writer_address(struct catalogd *c, struct call *call)
-{
-	struct slice address = mark_get(call->body, MARK_CLIENT);
-	bool is_local = slice_is(address, "127.0.0.1") ||
-			slice_is(address, "::1") || slice_is(address, "@");
-
-	if (address.size == 0 ||
-	    (is_local && !mark_has_crossed_wan(call->body)))
-		address = sender_agent(c, call);
-	return (slice_at_most(address, INET6_ADDRSTRLEN));
-}
-
 static void
 submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
     const struct type *shape, const void *request)
@@ -187,7 +167,7 @@ submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
 	assert(p->call == NULL || judge_is_authorized(p->call));
 	open_locks_add(&c->proposals.locks, c->state, type, request, &p->locks);
 	if (p->call != NULL)
-		stamp.address = writer_address(c, p->call);
+		stamp.address = sender_client(c, p->call);
 	if (p->call != NULL && judge_caller(p->call) != NULL)
 		stamp.accessor = judge_caller(p->call)->accessor;
 	stamp_entry(&entry, type, shape, request, &stamp, lineage_of(c));

@@ -73,6 +73,7 @@ typedef void call_fn(struct daemon *, struct call *, const void *request);
 struct call_cost {
 	struct meter *meter; /* lent; NULL if the call is not counted */
 	const void *request;
+	struct slice service; /* of a call about a shared instance */
 	struct duration work;
 	bool is_forwarded; /* another server counts the call */
 };
@@ -104,9 +105,10 @@ struct call {
 	void *trial;	 /* likewise */
 	void (*on_free)(struct call *); /* runs however the call ends */
 	size_t answer_size;		/* for on_free; 0 without an answer */
-	/* Only catalogd sets these three. */
-	struct slice agent; /* the sending agent, once looked up */
-	bool is_throttled;  /* a rate limit has refused the call */
+	/* Only catalogd sets these four. */
+	struct slice agent;  /* the sending agent, once looked up */
+	bool is_throttled;   /* a rate limit has refused the call */
+	struct delay *delay; /* in the arena, if the call had to wait */
 	struct call_cost cost;
 	/* The remaining members are private to ipc*.c. */
 	struct buf stamps;

@@ -58,6 +58,28 @@ mark_append(
 	pack_raw(out, text);
 }
 
+/* Returns false if `cause` lacks the mark. */
+static bool
+one_pass_on(struct buf *request, struct slice cause, const char *key)
+{
+	struct slice text = mark_get(cause, key);
+	struct buf marked = { 0 };
+
+	if (text.size == 0)
+		return (false);
+	mark_append(&marked, buf_slice(request), key, text);
+	buf_deinit(request);
+	*request = marked;
+	return (true);
+}
+
+void
+mark_pass_on(struct buf *request, struct slice cause)
+{
+	if (one_pass_on(request, cause, MARK_CLIENT))
+		(void)one_pass_on(request, cause, MARK_CLAIMED);
+}
+
 uint64_t
 mark_ask(struct edge *e, enum method method, struct slice request,
     const char *key, const char *text, struct duration deadline,

@@ -3,15 +3,16 @@
  * say where the request comes from. Consul ignores marks, and drops them when
  * it forwards a request.
  *
- * httpd sets MARK_CLIENT while ACLs are on, on writes that record their author,
- * and for methods whose limits must tell users from agents (spared.h).
+ * httpd sets MARK_CLIENT while ACLs are on, on writes, and for methods whose
+ * limits must tell users from agents (spared.h).
  *
  * If ACLs refuse a request that has MARK_CLIENT or MARK_WHY, the error text
  * goes on with MARK_REASON and the missing right. These marks show that the
  * refusal ends up at an httpd or a healthd of ours, and httpd moves the reason
  * into a header. All other refusals have only Consul's text.
  *
- * Trust  A peer can claim any client, so MARK_CLIENT grants no right. raftd
+ * Trust  A peer can claim any client, so MARK_CLIENT grants no right. Any HTTP
+ *        client can choose MARK_CLAIMED, which is only recorded. raftd
  *        overrides any MARK_AGENT. MARK_FIRST counts only from a server, and
  *        MARK_AS_AGENT and MARK_OF_FILE choose a token only for healthd.
  *        MARK_VIEW and MARK_BASE only change the form of a reply.
@@ -24,6 +25,9 @@
 
 /* httpd sets this to the address of the HTTP client. */
 #define MARK_CLIENT "FromClient"
+/* Beside MARK_CLIENT, httpd sets this to the first field of X-Forwarded-For. It
+ * need not be an address. */
+#define MARK_CLAIMED "ClaimedClient"
 /* raftd sets this to the address of the agent from which it got the request. */
 #define MARK_AGENT "FromAgent"
 /* A server that forwards a request sets this to the agent that first sent
@@ -59,6 +63,9 @@ void mark_put(
  * returns the last. */
 void mark_append(
     struct buf *out, struct slice request, const char *key, struct slice text);
+/* Adds the marks that name the HTTP client of `cause` to an encoded request
+ * that is made on its behalf. */
+void mark_pass_on(struct buf *request, struct slice cause);
 /* Like edge_ask_bytes(), but first adds the mark with mark_append(), unless the
  * text is NULL. */
 uint64_t mark_ask(struct edge *, enum method, struct slice request,

@@ -6,7 +6,9 @@
  * catalog, hold back an intention, or lock the operator out.
  *
  * Some methods are spared only under a condition, which catalogd evaluates
- * (catalogd/forward/sparing.h).
+ * (catalogd/forward/sparing.h). A stored limit may still delay an agent's
+ * pushes and the registrations of shared instances
+ * (catalogd/forward/limiter.h).
  *
  * Threads  call these functions only from the event loop's thread
  * Tests    tests/cluster/limit_test.py, limit_spared_test.py

@@ -34,7 +34,8 @@
 	F(U64, _, limit, "Limit", 0, 0) /* of versions; 0: none */ \
 	F(INC, query_options, options, "", 0, 0)
 
-/* Time and writer are unknown if a version is older than the history. */
+/* Time and writer are unknown if a version is older than the history.
+ * ClaimedAddress is from the writer's X-Forwarded-For. */
 #define KEY_VERSION(F) \
 	F(U64, _, index, "Index", 0, 0) \
 	F(STR, _, time, "Time", NAME_BYTES_MAX, JSON_OMITEMPTY) \
@@ -44,7 +45,8 @@
 	F(BYTES, _, value, "Value", 0, 0) \
 	F(STR, _, session, "Session", NAME_BYTES_MAX, JSON_OMITEMPTY) \
 	F(STR, _, accessor, "Accessor", NAME_BYTES_MAX, JSON_OMITEMPTY) \
-	F(STR, _, address, "Address", NAME_BYTES_MAX, JSON_OMITEMPTY)
+	F(STR, _, address, "Address", NAME_BYTES_MAX, JSON_OMITEMPTY) \
+	F(STR, _, claimed, "ClaimedAddress", NAME_BYTES_MAX, WIRE_OMITEMPTY | JSON_OMITEMPTY)
 
 #define KEY_HISTORY(F) \
 	F(U64, _, since, "Since", 0, 0) /* all later changes are known */ \

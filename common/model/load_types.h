@@ -10,10 +10,11 @@
 
 /* clang-format off */
 
-/* The load of one token, agent or subject. Name is an accessor, an IP address,
- * or the name of Kind (key or service) that Method was asked for.
+/* The load of one token, agent, caller or subject. Name is an accessor, an IP
+ * address, or the name of Kind (key or service) that Method was asked for.
  * Description is the token's, or the agent's node name. A Hidden row sums the
- * names that the reader may not see. Refused is a part of Calls. */
+ * names that the reader may not see. Refused is a part of Calls. Operation is
+ * that of Shared.Apply, and ClaimedAddress is from a caller's X-Forwarded-For. */
 #define LOAD_ROW(F) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(STR, _, description, "Description", 0, JSON_OMITEMPTY) \
@@ -23,7 +24,9 @@
 	F(U64, _, calls, "Calls", 0, 0) \
 	F(U64, _, refused, "Refused", 0, 0) \
 	F(U64, _, micros, "TimeMicros", 0, 0) \
-	F(U64, _, bytes, "Bytes", 0, 0)
+	F(U64, _, bytes, "Bytes", 0, 0) \
+	F(STR, _, operation, "Operation", 0, WIRE_OMITEMPTY | JSON_OMITEMPTY) \
+	F(STR, _, claimed, "ClaimedAddress", 0, WIRE_OMITEMPTY | JSON_OMITEMPTY)
 
 /* A server that was asked. If it has an Error, its load is not in the sums. */
 #define LOAD_SERVER(F) \
@@ -47,14 +50,16 @@
 	F(LIST, stored_row, holders, "Holders", 0, JSON_EMPTY_LIST)
 
 /* Status.Load has the load of one server, unsorted and without Servers.
- * Agent.Load has the sums, with the most time first. */
+ * Agent.Load has the sums, with the most time first. Callers has only the
+ * writes and heartbeats of HTTP clients. */
 #define LOAD_REPORT(F) \
 	F(LIST, load_server, servers, "Servers", 0, JSON_EMPTY_LIST) \
 	F(STRUCT, load_row, total, "Total", 0, 0) \
 	F(LIST, load_row, tokens, "Tokens", 0, JSON_EMPTY_LIST) \
 	F(LIST, load_row, agents, "Agents", 0, JSON_EMPTY_LIST) \
 	F(LIST, load_row, subjects, "Subjects", 0, JSON_EMPTY_LIST) \
-	F(STRUCT, stored_report, stored, "Stored", 0, 0)
+	F(STRUCT, stored_report, stored, "Stored", 0, 0) \
+	F(LIST, load_row, callers, "Callers", 0, JSON_EMPTY_LIST)
 
 #define LOAD_TYPES(X) \
 	X(load_row, LOAD_ROW, "LoadRow") \
