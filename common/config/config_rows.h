@@ -305,7 +305,7 @@
 	    "Services of this agent; see SERVICES.") \
 	KEY(DURATION, _, session_ttl_min, "session_ttl_min", DEFAULT("10s"), NO_RANGE, RESTART, IN(catalogd), \
 	    "The shortest TTL that a session may have.") \
-	KEY(BOOL, _, shared_services, "shared_services", NO_DEFAULT, NO_RANGE, APPLIED, IN(gossipd) | IN(catalogd) | IN(healthd), \
+	KEY(BOOL, _, shared_services, "shared_services", NO_DEFAULT, NO_RANGE, APPLIED, IN(gossipd) | IN(catalogd) | IN(healthd) | IN(httpd), \
 	    "Once all servers have this key, an instance of another machine that is registered at a server belongs to the cluster, so applications can register through a load balancer. Client agents ignore it. Consul does not have it.") \
 	KEY(BOOL, _, skip_leave_on_interrupt, "skip_leave_on_interrupt", NO_DEFAULT, NO_RANGE, RESTART, LAUNCHER, \
 	    "Do not leave the cluster on SIGINT; true for servers, false for clients.") \
