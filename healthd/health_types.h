@@ -68,6 +68,7 @@
 #define PROBE_JOB     2 /* of remote execution: its output is streamed; `input`
 			 * is a script, whose file is the last argument */
 #define PROBE_MORE    3 /* allows one more piece of output */
+#define PROBE_LOCATE  4 /* find out where `host` and `caller` are (locate.h) */
 
 #define PROBE_REQUEST(F) \
 	F(U64, _, kind, "Kind", 0, 0) /* PROBE_* */ \
@@ -76,6 +77,10 @@
 	F(U64, _, output_max, "OutputMax", 0, 0) \
 	F(DURATION, _, timeout, "Timeout", 0, 0) \
 	F(BOOL, _, avoids_link_local, "AvoidsLinkLocal", 0, 0) \
+	/* A shared check avoids loopback, and its result may be `is_lingering`. */ \
+	F(BOOL, _, is_shared, "Shared", 0, WIRE_OMITEMPTY) \
+	F(STR, _, host, "Host", 0, WIRE_OMITEMPTY) \
+	F(STR, _, caller, "Caller", 0, WIRE_OMITEMPTY) \
 	F(STR, _, check_id, "CheckID", 0, 0) \
 	F(STRUCT, check_type, check, "Check", 0, 0) \
 	F(BYTES, _, input, "Input", 0, 0) \
@@ -86,6 +91,12 @@
 	F(STR, _, tls_ciphers, "TLSCiphers", 0, 0) \
 	F(BYTES, _, tls_paths, "TLSPaths", 0, 0) /* configuration_paths_put() */
 
+/* What PROBE_LOCATE has found, in the order of struct location. */
+#define FOUND_HOST        1U
+#define FOUND_HERE        2U
+#define FOUND_CALLER      4U
+#define FOUND_CALLER_HERE 8U
+
 /* From a helper: the result of a run. Run 0 means that a prober has died, and
  * `exit_code` is then its enum prober_id. */
 #define PROBE_RESULT(F) \
@@ -95,6 +106,10 @@
 	F(U64, _, status, "Status", 0, 0) /* enum check_status */ \
 	F(INT, _, exit_code, "ExitCode", 0, 0) /* or minus a signal, an HTTP status, or see result.h */ \
 	F(STR, _, last_line, "LastLine", 0, 0) /* a script's own, without our advice */ \
+	F(U64, _, found, "Found", 0, WIRE_OMITEMPTY) /* FOUND_* */ \
+	F(U64, _, files_max, "FilesMax", 0, WIRE_OMITEMPTY) /* the prober's limit */ \
+	/* A lookup still holds descriptors, and RUN_GONE follows at its end. */ \
+	F(BOOL, _, is_lingering, "Lingering", 0, WIRE_OMITEMPTY) \
 	F(STR, _, output, "Output", 0, 0)
 
 /* Remote execution (proconsul/commands/exec.h): the payload of the event, and

@@ -33,6 +33,19 @@ ip_of_bytes(struct slice bytes)
 	return (ip);
 }
 
+struct ip
+ip_of_socket(const struct sockaddr *address)
+{
+	const struct sockaddr_in *v4 = (const void *)address;
+	const struct sockaddr_in6 *v6 = (const void *)address;
+
+	if (address->sa_family == AF_INET)
+		return (ip_of_bytes(slice(&v4->sin_addr, IP_V4_BYTES)));
+	if (address->sa_family == AF_INET6)
+		return (ip_of_bytes(slice(&v6->sin6_addr, IP_V6_BYTES)));
+	return ((struct ip){ 0 });
+}
+
 bool
 ip_is_valid(struct slice text)
 {
@@ -60,6 +73,19 @@ ip_is_any(struct ip ip)
 	return (ip.size > 0 && memcmp(ip.bytes, zero, ip.size) == 0);
 }
 
+bool
+ip_is_loopback(struct ip ip)
+{
+	static const uint8_t one[IP_V6_BYTES] = { [IP_V6_BYTES - 1] = 1 };
+
+	ip = ip_unmap(ip);
+	if (ip_is_any(ip))
+		return (true);
+	if (ip.size == IP_V4_BYTES)
+		return (ip.bytes[0] == 127);
+	return (memcmp(ip.bytes, one, sizeof(one)) == 0);
+}
+
 /* Names below localhost are loopback too (RFC 6761 6.3), and so is one such as
  * localhost.localdomain. */
 static bool
@@ -76,14 +102,11 @@ is_localhost(struct slice name)
 bool
 ip_is_loopback_host(struct slice host)
 {
-	static const uint8_t one[IP_V6_BYTES] = { [IP_V6_BYTES - 1] = 1 };
-	struct ip ip = ip_unmap(ip_parse(host));
+	struct ip ip = ip_parse(host);
 
 	if (ip.size == 0)
 		return (host.size == 0 || is_localhost(host));
-	return (ip_is_any(ip) ||
-		(ip.size == IP_V4_BYTES ? ip.bytes[0] == 127
-					: memcmp(ip.bytes, one, ip.size) == 0));
+	return (ip_is_loopback(ip));
 }
 
 struct slice

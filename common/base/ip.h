@@ -25,6 +25,8 @@ struct ip {
 struct ip ip_parse(struct slice);
 /* Returns the address with these 4 or 16 bytes, or else one of size 0. */
 struct ip ip_of_bytes(struct slice);
+/* Returns the address in a socket address, or one of size 0. */
+struct ip ip_of_socket(const struct sockaddr *);
 /* Returns whether a text is an address of either family. */
 bool ip_is_valid(struct slice);
 /* Returns a.b.c.d for ::ffff:a.b.c.d, as Go's IP.To4 does, and any other
@@ -32,6 +34,9 @@ bool ip_is_valid(struct slice);
 struct ip ip_unmap(struct ip);
 /* Returns whether an address is 0.0.0.0 or ::. */
 bool ip_is_any(struct ip);
+/* Returns whether an address is a loopback or an unspecified one, also if it is
+ * mapped. A connection to it stays on the machine that makes it. */
+bool ip_is_loopback(struct ip);
 /* Returns whether a connection to this host stays on the machine that makes it:
  * the host is empty, localhost, or a loopback or unspecified address. */
 bool ip_is_loopback_host(struct slice host);

@@ -32,6 +32,7 @@ struct prober {
 	ev_timer idle;
 	struct instant files_at; /* when to look at the resolver's files */
 	CURLM *multi;
+	struct resolver resolver;
 	struct probe *probes; /* owned; under way */
 	uint8_t *in;	      /* owned; buffer for one message */
 };
@@ -87,6 +88,7 @@ probe_free(struct probe *probe)
 		at = &(*at)->next;
 	*at = probe->next;
 	handle_free(probe);
+	resolve_cancel(&probe->question);
 	tail_deinit(&probe->body);
 	buf_deinit(&probe->input);
 	secret_wipe(&probe->tls_files);
@@ -126,6 +128,7 @@ probe_end(struct probe *probe, enum run_end end, enum check_status status,
 		.end = end,
 		.status = status,
 		.exit_code = probe->exit_code,
+		.found = probe->found,
 		.output = output,
 	};
 
@@ -146,6 +149,14 @@ char *
 probe_text_of(struct probe *probe, struct slice text)
 {
 	return (arena_text(&probe->arena, text));
+}
+
+void
+probe_resolve(struct probe *probe, struct slice host, struct duration patience,
+    resolved_fn *done)
+{
+	resolve_start(&probe->prober->resolver, &probe->question,
+	    probe_text_of(probe, host), patience, done, probe);
 }
 
 /* libcurl adds the zone of a URL to the address only later. */
@@ -353,10 +364,12 @@ probe_new(struct prober *p, uint64_t run)
 }
 
 static const struct probe_kind *
-kind_of(const struct check_type *check)
+kind_of(const struct probe_request *request)
 {
-	enum check_kind kind = check_kind_of(check);
+	enum check_kind kind = check_kind_of(&request->check);
 
+	if (request->kind == PROBE_LOCATE)
+		return (&locate_kind);
 #define X(id, name, field, rank, probe, ...) \
 	if (kind == CHECK_##id)              \
 		return (&probe);
@@ -377,7 +390,7 @@ probe_begin(struct probe *probe, const struct probe_request *request,
 	}
 	if (request->kind == PROBE_HANDLER)
 		probe->request.check.body = buf_slice(&probe->input);
-	probe->kind = kind_of(&request->check);
+	probe->kind = kind_of(request);
 	probe->deadline = instant_add(instant_now(), request->timeout);
 	tail_init(&probe->body, request->output_max);
 	probe->kind->begin(probe);
@@ -672,7 +685,7 @@ prober_new(struct ev_loop *loop, int healthd)
 {
 	struct prober *p = xcalloc(1, sizeof(*p));
 
-	p->loop = loop;
+	p->loop = p->resolver.loop = loop;
 	p->healthd = healthd;
 	p->in = xmalloc(HELPER_MESSAGE_MAX);
 	p->multi = curl_multi_init();

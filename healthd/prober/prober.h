@@ -1,6 +1,7 @@
 /*
  * healthd's prober: the program that runs all checks that use the network or
- * Docker, and HTTP handlers of watches.
+ * Docker, and HTTP handlers of watches. It also tells healthd which addresses
+ * lie on this machine.
  *
  * The runner (healthd/runner.h) starts it when there is something to probe, and
  * it exits after IDLE_S without work, or if its sandbox lacks new files of the
@@ -23,6 +24,7 @@
 #include "healthd/core/local.h"
 #include "healthd/core/tail.h"
 #include "http2.h"
+#include "resolve.h"
 
 #define IDLE_S 60
 
@@ -54,7 +56,7 @@ struct probe_kind {
 	extern const struct probe_kind probe;
 CHECK_PROBES(X)
 #undef X
-extern const struct probe_kind docker_kind;
+extern const struct probe_kind docker_kind, locate_kind;
 
 struct probe {
 	struct probe *next;
@@ -67,6 +69,8 @@ struct probe {
 	struct buf
 	    tls_files; /* a copy with the agent's key; never to be sent */
 	int64_t exit_code;
+	uint64_t found;		    /* for PROBE_LOCATE */
+	struct question question;   /* see probe_resolve() */
 	struct buf url;		    /* of the current request */
 	CURL *easy;		    /* owned; NULL between requests */
 	struct curl_slist *headers; /* owned */
@@ -118,6 +122,9 @@ void probe_header_add(struct probe *, const char *line); /* copied */
 void probe_hold(struct probe *);
 /* Call the kind's ready() for that connection, until the probe ends. */
 void probe_listen(struct probe *);
+/* Pass the addresses of a host to the callback, unless the probe ends first. */
+void probe_resolve(
+    struct probe *, struct slice host, struct duration patience, resolved_fn *);
 /* Note the errno of a call that was to open a descriptor for the probe. */
 void probe_note_error(struct probe *, int error);
 /* Send the result to healthd, and free the probe. A check that has failed after
