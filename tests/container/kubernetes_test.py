@@ -121,6 +121,22 @@ def session_affinity(k):
     refused(k, "ui.service.sessionAffinity=true", "/ui/service/sessionAffinity")
 
 
+def source_addresses(k):
+    """Kubernetes refuses externalTrafficPolicy for a service of the type ClusterIP."""
+    preserve = "ui.service.preserveSourceIP=true"
+    for values, wanted in {
+        "": {},
+        SHARED: {},
+        preserve: {"consul-ui": "Local"},
+        f"{preserve} ui.service.type=LoadBalancer": {"consul-ui": "Local"},
+        f"{preserve} ui.service.type=ClusterIP": {},
+    }.items():
+        specs = {o["metadata"]["name"]: o["spec"] for o in objects_of(k, values).of("Service")}
+        key = "externalTrafficPolicy"
+        same((values, {name: s[key] for name, s in specs.items() if key in s}), (values, wanted))
+    refused(k, "ui.service.preserveSourceIP=Local", "/ui/service/preserveSourceIP")
+
+
 def shared_services(k):
     """Earlier images refuse the key, so it must be absent while the value is off."""
     for values in ("", "server.sharedServices=false", "server.sharedServices=null"):
@@ -164,7 +180,8 @@ def earlier_values(k):
     """`helm upgrade --reuse-values` takes the earlier chart's defaults, which lack these."""
     lacking = """global.tls global.acls global.metrics server.extraVolumes server.serverCert
         client.extraVolumes ui.service.httpsPort ui.service.httpsNodePort server.minNodes
-        server.sharedServices ui.service.sessionAffinity global.logJSON""".split()
+        server.sharedServices ui.service.sessionAffinity ui.service.preserveSourceIP
+        global.logJSON""".split()
     rendered(k, " ".join(f"{name}=null" for name in lacking) + " client.enabled=true")
     refused(k, f"{TLS} global.tls.verify=null", "/global/tls", "verify")
 
@@ -488,6 +505,7 @@ def cases(tap, k):
     tap.test("with defaults the chart equals the plain manifests", equal_to_plain, k)
     tap.test("other values fit together", other_values, k)
     tap.test("only the service of the API has session affinity", session_affinity, k)
+    tap.test("the service of the API can keep the addresses of callers", source_addresses, k)
     tap.test("only servers get shared_services, and only if it is on", shared_services, k)
     tap.test("the number of servers is in no pod's template", replicas, k)
     tap.test("pods work in the image's folder, as in earlier charts", working_folder, k)

@@ -176,6 +176,14 @@ ui:
     # time, and None does not. If null, it is ClientIP unless server.sharedServices
     # is on, or the type is LoadBalancer: some clouds' balancers refuse ClientIP.
     sessionAffinity: null
+    # Not in Consul's chart. Sets externalTrafficPolicy: Local, so that the servers
+    # see the addresses of callers outside the cluster instead of a node's. With
+    # server.sharedServices, replicas there may then have the same ID.
+    # The cost: only nodes with a ready server answer at the node port, and each
+    # passes calls only to its own. So callers need a balancer that checks the
+    # nodes, and calls may fail while a server restarts. It has no effect on
+    # ClusterIP, where the servers see the address of each pod anyway.
+    preserveSourceIP: false
     annotations: {}
 
 # A service to which the cluster's own DNS can forward `.consul`.

@@ -65,6 +65,9 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.ui.service.type }}
+  {{- if and .Values.ui.service.preserveSourceIP (ne .Values.ui.service.type "ClusterIP") }}
+  externalTrafficPolicy: Local
+  {{- end }}
   {{- with include "proconsul.sessionAffinity" . }}
   sessionAffinity: {{ . }}
   {{- end }}
