@@ -9,7 +9,8 @@
  *		     agent takes all the steps itself. A client answers from a
  *		     view what a server has judged for the same token
  *	4 resolve    find the identity of the token
- *	5 authorize  apply the rule of the method, or refuse the call
+ *	5 authorize  apply the rule of the method, or refuse the call. A limit
+ *		     may first delay a shared registration (forward/delay.h)
  *	6 handle     run the handler of the method
  *
  * A step ends by answering the call or by calling the next step, at once or
@@ -29,6 +30,7 @@
 #include "catalogd/acl/divert.h"
 #include "catalogd/acl/trial.h"
 #include "catalogd/follow/client.h"
+#include "catalogd/forward/delay.h"
 #include "catalogd/status/meter.h"
 #include "catalogd/write/node_id.h"
 #include "common/codec/box.h"
@@ -124,6 +126,7 @@ step_hold(struct catalogd *c, struct call *call, const void *request)
 static void
 on_free(struct call *call)
 {
+	delay_end(call);
 	meter_end(call);
 	judge_close(call);
 }
@@ -173,6 +176,7 @@ dispatch_start(struct catalogd *c)
 void
 dispatch_turn(struct catalogd *c)
 {
+	delay_turn(c);
 	if (ev_is_active(&c->dispatch.briefing) &&
 	    c->leader.members.is_complete &&
 	    (c->raft.is_known || !c->daemon->config->is_server))
@@ -248,18 +252,27 @@ step_token(struct catalogd *c, struct call *call, const void *request)
 
 /* --- 3. Forward. --- */
 
+static void
+on_delay_over(struct daemon *d, struct call *call, const void *request)
+{
+	step_resolve(catalogd_of(d), call, request, step_handle_if_still_ours);
+}
+
 /* forward.c has found that this server answers for its datacenter. The primary
  * datacenter may still own what the call is about. The rate is limited before a
- * token costs anything. */
+ * token costs anything, but a delay must know the token. */
 static void
 on_ours(struct daemon *d, struct call *call, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
 
 	assert(d->config->is_server);
+	meter_find_service(c, call);
 	if (!limiters_refuse_stored(c, call, request, SAFEGUARD_NODE) &&
 	    !limiters_refuse(c, call, request) &&
-	    !divert_call(c, call, request))
+	    !divert_call(c, call, request) &&
+	    (call->trial != NULL ||
+		!delay_call(c, call, request, on_delay_over)))
 		step_resolve(c, call, request, step_handle_if_still_ours);
 }
 
@@ -390,7 +403,9 @@ step_authorize(struct resolving *r, struct identity *caller, struct slice error)
 	if (caller != NULL)
 		judge_set_caller(t, caller);
 	if (must_count &&
-	    limiters_refuse_stored(c, call, t->request, SAFEGUARD_TOKEN))
+	    (limiters_refuse_stored(c, call, t->request, SAFEGUARD_TOKEN) ||
+		(caller != NULL &&
+		    delay_call(c, call, t->request, on_delay_over))))
 		return;
 	if (caller == NULL ||
 	    acl_token_is_expired(&caller->token, wall_now())) {

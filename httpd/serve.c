@@ -539,6 +539,7 @@ serve(struct httpd *h, struct conn *conn, struct intake *intake,
 		return;
 	arena_reset(&h->arena);
 	conn_log_begin(conn, &head);
+	conn_note_claim(conn, head.forwarded_for);
 	conn_hold(conn, head.size); /* a redirect repeats the target */
 	if (head.expects_more) {
 		conn_begin(conn, &head, false);

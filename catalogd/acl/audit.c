@@ -1,14 +1,18 @@
 /* Logs verdicts; see audit.h. */
+#include <string.h>
+
 #include "audit.h"
 #include "catalogd/catalogd.h"
 #include "common/codec/json.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
 #include "judge.h"
+#include "trial.h"
 
 /* Even with every byte escaped, a line must fit into one write to a pipe. */
-#define NAME_SHOWN    400
-#define ADDRESS_SHOWN 64
+#define NAME_SHOWN	400
+#define ADDRESS_SHOWN	64
+#define OPERATION_SHOWN 24
 
 static struct slice
 accessor_of(const struct call *call)
@@ -39,6 +43,21 @@ audit_origin(const struct call *call)
 				: hop_of(call));
 }
 
+/* Returns the operation of a method that has several, such as Shared.Apply, or
+ * an empty text. */
+static struct slice
+operation_of(const struct call *call)
+{
+	const struct trial *t = call->trial;
+	size_t at =
+	    type_offset(method_rows[call->method].request, KIND_STR, "Op");
+	struct slice op = SLICE("");
+
+	if (t != NULL && t->request != NULL && at != SIZE_MAX)
+		memcpy(&op, (const char *)t->request + at, sizeof(op));
+	return (slice_at_most(op, OPERATION_SHOWN));
+}
+
 static void
 put_member(struct buf *out, const char *key, struct slice value)
 {
@@ -49,6 +68,9 @@ put_member(struct buf *out, const char *key, struct slice value)
 static void
 record(const char *verdict, const struct call *call, const struct right *right)
 {
+	struct slice operation = operation_of(call);
+	struct arena arena = { 0 };
+	struct slice claimed = sender_claimed(call, &arena);
 	struct buf out = { 0 };
 
 	put_member(&out, "accessor", accessor_of(call));
@@ -62,7 +84,12 @@ record(const char *verdict, const struct call *call, const struct right *right)
 		    &out, "name", slice_at_most(right->name, NAME_SHOWN));
 	put_member(&out, "from", audit_origin(call));
 	put_member(&out, "via", hop_of(call));
+	if (operation.size > 0)
+		put_member(&out, "operation", operation);
+	if (claimed.size > 0)
+		put_member(&out, "claimed_from", claimed);
 	log_record("agent.audit", verdict, buf_slice(&out));
+	arena_deinit(&arena);
 	buf_deinit(&out);
 }
 
@@ -109,6 +136,8 @@ audit_denied(const struct catalogd *c, const struct call *call,
     const struct right *right)
 {
 	struct buf fields = { 0 };
+	struct arena arena = { 0 };
+	struct slice claimed;
 
 	if (is_repetition(call->method))
 		return;
@@ -119,12 +148,15 @@ audit_denied(const struct catalogd *c, const struct call *call,
 	buf_put_quoted(&fields, audit_origin(call));
 	buf_put_text(&fields, " name=");
 	buf_put_quoted(&fields, slice_at_most(right->name, NAME_SHOWN));
+	if ((claimed = sender_claimed(call, &arena)).size > 0)
+		buf_printf(&fields, " claimed_from=%.*s", SLICE_ARGS(claimed));
 	log_warn("agent.acl", "Permission denied",
 	    "accessorID=%.*s method=%s right=%s:%s from=%s",
 	    SLICE_ARGS(accessor_of(call)), method_rows[call->method].name,
 	    resource_word(right->resource), access_word(right->access),
 	    buf_text(&fields));
 	buf_deinit(&fields);
+	arena_deinit(&arena);
 }
 
 void

@@ -3,11 +3,12 @@
 #include <stdlib.h>
 
 #include "census.h"
+#include "sharing.h"
 
 /* A longer part of a key may be a token or the ID of a session. */
 #define KEY_PART_MAX 31
-/* A sample of a key gives two prefixes, and services are sampled twice. */
-#define FOUND_MAX   ((size_t)4 * CENSUS_SAMPLES)
+/* A sample of a key gives two prefixes, and three orders give services. */
+#define FOUND_MAX   ((size_t)5 * CENSUS_SAMPLES)
 #define HOLDERS_MAX 100
 
 /* An order that is sampled, and in how many orders all its rows are. */
@@ -19,12 +20,17 @@ struct source {
 static const struct source keys = { ORDER_KV, 1 };
 static const struct source services = { ORDER_SERVICES_BY_NAME, 2 };
 static const struct source checks = { ORDER_CHECKS_BY_NAME, 3 };
+static const struct source records = { ORDER_SHARED, 1 };
 
 struct census {
 	const struct state *state; /* lent */
 	struct arena *arena;	   /* lent */
 	struct stored_row *found;  /* in the arena; FOUND_MAX of them */
 	size_t count;
+	/* The service of each sample that is the definition of a shared check.
+	 */
+	struct slice defined[CENSUS_SAMPLES];
+	size_t defined_count;
 };
 
 struct slice
@@ -94,6 +100,16 @@ key_note(struct census *c, const struct row *row)
 		range_add(c, keys, upper, holder);
 }
 
+/* Returns the bytes of an order, as its samples are spread over them. */
+static uint64_t
+source_size(const struct census *c, struct source from)
+{
+	const struct btree *tree = &c->state->orders[from.order];
+
+	return (btree_size(tree) +
+		btree_count(tree) * state_overhead(from.order_count));
+}
+
 static void
 service_note(struct census *c, const struct row *row)
 {
@@ -109,12 +125,48 @@ service_note(struct census *c, const struct row *row)
 }
 
 static void
+record_note(struct census *c, const struct row *row)
+{
+	const struct row *check;
+
+	if (!slice_equal(SHARED_OF(row)->kind, SHARED_OF_CHECK))
+		return;
+	check = sharing_check_find(c->state, c->arena, SHARED_OF(row)->id);
+	if (check == NULL)
+		return;
+	c->defined[c->defined_count++] = CHECK_OF(check)->service_name;
+	service_note(c, check);
+}
+
+/* Returns the bytes of the definitions of a service's shared checks. No order
+ * has them by service, so many of them are estimated from the samples. */
+static uint64_t
+definitions_size(const struct census *c, struct slice name)
+{
+	const struct state *s = c->state;
+	struct slice prefix = KEY(c->arena, name, SHARED_NODE);
+	uint64_t size = 0, hits = 0;
+	struct row *row;
+
+	if (btree_sum(&s->orders[checks.order], prefix).count <=
+	    CENSUS_DEFINITIONS_MAX) {
+		STATE_EACH(s, checks.order, prefix, row)
+			size += state_size_of(state_find(s, records.order,
+			    KEY(c->arena, SHARED_OF_CHECK, CHECK_OF(row)->id)));
+		return (size);
+	}
+	for (size_t i = 0; i < c->defined_count; i++)
+		hits += slice_equal_fold(c->defined[i], name);
+	return (source_size(c, records) * hits / CENSUS_SAMPLES);
+}
+
+static void
 samples_take(struct census *c, struct source from,
     void (*note)(struct census *, const struct row *))
 {
 	const struct btree *tree = &c->state->orders[from.order];
 	size_t extra = state_overhead(from.order_count);
-	uint64_t total = btree_size(tree) + btree_count(tree) * extra;
+	uint64_t total = source_size(c, from);
 
 	for (size_t i = 0; i < CENSUS_SAMPLES && total > 0; i++)
 		note(c, btree_at_byte(
@@ -163,6 +215,11 @@ census_take(const struct state *s, struct arena *arena)
 	samples_take(&c, keys, key_note);
 	samples_take(&c, services, service_note);
 	samples_take(&c, checks, service_note);
+	samples_take(&c, records, record_note);
+	for (size_t i = 0; i < c.count; i++)
+		if (slice_equal(c.found[i].kind, CENSUS_SERVICE))
+			c.found[i].bytes +=
+			    definitions_size(&c, c.found[i].name);
 	qsort(c.found, c.count, sizeof(*c.found), by_bytes);
 	return ((struct stored_report){ .bytes = state_size(s),
 	    .tables = { rows, tables_measure(s, rows) },

@@ -10,6 +10,8 @@
  * Limits  A prefix or service is certain to be found if it takes more than
  *         1/CENSUS_SAMPLES of its table. Its size omits the 40 bytes that a
  *         locked key or an instance in the mesh takes in a further order.
+ *         A service includes the definitions of its shared checks. If it has
+ *         more than CENSUS_DEFINITIONS_MAX, their size is an estimate.
  * Tests   tests/catalogd/census_test.c
  */
 #ifndef CATALOGD_CENSUS_H
@@ -18,9 +20,10 @@
 #include "common/model/load_types.h"
 #include "state.h"
 
-#define CENSUS_SAMPLES 128
-#define CENSUS_KEY     SLICE("key")
-#define CENSUS_SERVICE SLICE("service")
+#define CENSUS_SAMPLES	       128
+#define CENSUS_DEFINITIONS_MAX 32
+#define CENSUS_KEY	       SLICE("key")
+#define CENSUS_SERVICE	       SLICE("service")
 
 /* Returns the prefix under which a key is reported: its first path segment, and
  * the second too if that is a folder. The prefix ends before any segment that

@@ -43,7 +43,8 @@
 struct stored_limit {
 	struct safeguard row;
 	char key[INET6_ADDRSTRLEN]; /* the accessor, or the node's address */
-	struct allowance reads, writes, pushes, new_rows, cleanups;
+	struct allowance reads, writes, pushes, registrations, new_rows,
+	    cleanups;
 	struct allowance *rows; /* in the arena; NULL before the first push */
 	struct instant warns_until;
 };
@@ -56,14 +57,11 @@ struct refusal {
 	ev_timer pause;
 };
 
-bool
-allowance_take(struct allowance *a, double rate, double burst)
+static void
+allowance_fill(struct allowance *a, double rate, double burst)
 {
-	struct instant now;
+	struct instant now = instant_now();
 
-	if (rate < 0)
-		return (true);
-	now = instant_now();
 	if (a->filled_at.ns == 0)
 		a->tokens = burst;
 	else
@@ -72,10 +70,28 @@ allowance_take(struct allowance *a, double rate, double burst)
 	a->filled_at = now;
 	if (a->tokens > burst)
 		a->tokens = burst;
+}
+
+bool
+allowance_take(struct allowance *a, double rate, double burst)
+{
+	if (rate < 0)
+		return (true);
+	allowance_fill(a, rate, burst);
 	if (a->tokens < 1)
 		return (false);
 	a->tokens -= 1;
 	return (true);
+}
+
+/* Takes a token even if there is none yet, and returns the seconds until there
+ * is. The debt never exceeds `most` seconds. The rate must be positive. */
+static double
+allowance_borrow(struct allowance *a, double rate, double burst, double most)
+{
+	allowance_fill(a, rate, burst);
+	a->tokens = fmax(a->tokens - 1, -rate * most);
+	return (fmax(0, -a->tokens / rate));
 }
 
 static bool
@@ -389,6 +405,46 @@ limiters_refuse_stored(struct catalogd *c, struct call *call,
 	    refusal_text(call, &l->row, rate,
 		rate > 0 ? (1 - a->tokens) / rate : INFINITY));
 	return (true);
+}
+
+/* Returns the seconds for which a limit delays a registration. It has the rates
+ * of pushes. One that changes its instance seldom borrows nothing, so that a
+ * deployment leaves no debt. */
+static double
+registration_delay(struct catalogd *c, struct stored_limit *l,
+    struct pushed_row row, double most)
+{
+	double rate = fmax(l->row.write_rate, PUSH_RATE_MIN);
+	double burst = rate * PUSH_BURST_S;
+	bool is_seldom = row_allowance_take(c, l, row);
+
+	if (allowance_take(&l->registrations, rate, burst) || is_seldom)
+		return (0);
+	l->warns_until = instant_add(instant_now(), LIMIT_WARNING_LASTS);
+	return (allowance_borrow(&l->registrations, rate, burst, most));
+}
+
+bool
+limiters_delay(struct catalogd *c, struct call *call, const void *request,
+    struct duration most, struct duration *wait)
+{
+	struct stored_limit *limits[] = { stored_find(c, call, SAFEGUARD_TOKEN),
+		stored_find(c, call, SAFEGUARD_NODE) };
+	bool is_limited = false;
+	double seconds = 0;
+
+	for (size_t i = 0; i < COUNT_OF(limits); i++) {
+		if (limits[i] == NULL || limits[i]->row.write_rate < 0)
+			continue;
+		is_limited = true;
+		seconds =
+		    fmax(seconds, registration_delay(c, limits[i],
+				      sparing_pushed_row(c, call, request),
+				      duration_seconds(most)));
+	}
+	if (is_limited)
+		*wait = MILLISECONDS((int64_t)(seconds * 1000));
+	return (is_limited);
 }
 
 /* dnsd may always cache, so that a limit on reads does not make names fail to

@@ -4,7 +4,8 @@
  *
  * A server counts the calls that it answers itself, not those that it forwards.
  * No limit counts the calls that common/ipc/spared.h lists. proconsul-limit(1)
- * has the rules of stored limits.
+ * has the rules of stored limits, which also delay the registrations of shared
+ * instances (delay.h).
  *
  * Tests  tests/cluster/today_keys_test.py, tests/cluster/limit_test.py
  */

@@ -99,13 +99,13 @@ sender_client(struct catalogd *c, struct call *call)
 }
 
 struct slice
-sender_claimed(struct call *call)
+sender_claimed(const struct call *call, struct arena *arena)
 {
 	struct slice text = mark_get(call->body, MARK_CLAIMED);
 
 	if (text.size == 0)
 		return (text);
-	return (ip_text(ip_unmap(ip_parse(text)), &call->arena));
+	return (ip_text(ip_unmap(ip_parse(text)), arena));
 }
 
 struct slice

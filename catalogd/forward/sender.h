@@ -33,8 +33,8 @@ struct slice sender_agent(struct catalogd *, struct call *);
  */
 struct slice sender_client(struct catalogd *, struct call *);
 /* Returns the IP address that the HTTP client has claimed in X-Forwarded-For,
- * in the arena of the call, or an empty text. */
-struct slice sender_claimed(struct call *);
+ * or an empty text. */
+struct slice sender_claimed(const struct call *, struct arena *);
 /* Returns the accessor of the token, lent until the state changes. It is empty
  * if the call has no token and needs none. Until the token is resolved, only
  * those of our own state are known. */

@@ -10,6 +10,7 @@
 #include "catalogd/follow/vector.h"
 #include "common/ipc/mark.h"
 #include "common/ipc/spared.h"
+#include "common/model/shared_types.h"
 #include "sparing.h"
 
 /* So many first reads of the intentions of unregistered services are spared. */
@@ -256,6 +257,7 @@ sparing_pushed_row(struct catalogd *c, struct call *call, const void *request)
 {
 	const struct deregister_request *gone = request;
 	const struct register_request *r = request;
+	const struct shared_request *shared = request;
 	struct arena *arena = &call->arena;
 	struct slice node, id;
 	bool is_new = false;
@@ -263,6 +265,11 @@ sparing_pushed_row(struct catalogd *c, struct call *call, const void *request)
 	if (call->method == METHOD_Catalog_Deregister) {
 		node = gone->node;
 		id = gone->check_id;
+	} else if (call->method == METHOD_Shared_Apply) {
+		node = SHARED_NODE;
+		id = shared->entry.service != NULL ? shared->entry.service->id
+						   : shared->entry.id;
+		is_new = service_find(c->state, arena, node, id) == NULL;
 	} else if (r->check != NULL) {
 		node = r->node;
 		id = r->check->check_id;

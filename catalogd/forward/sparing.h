@@ -32,7 +32,7 @@ bool sparing_is_cleanup(struct catalogd *, struct call *, const void *request);
 /* Returns whether a spared call is a push that its agent can repeat, and that
  * takes no instance out of service. */
 bool sparing_may_wait(struct catalogd *, struct call *, const void *request);
-/* The call must be a push that may wait. */
+/* The call must be a push that may wait, or a shared registration. */
 struct pushed_row sparing_pushed_row(
     struct catalogd *, struct call *, const void *request);
 

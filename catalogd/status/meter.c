@@ -5,9 +5,12 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "catalogd/core/census.h"
+#include "catalogd/core/sharing.h"
 #include "catalogd/core/tally.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
+#include "common/ipc/mark.h"
+#include "common/model/claim.h"
 #include "meter.h"
 
 /* A blocking read that is often woken in vain is counted before it ends. */
@@ -29,7 +32,7 @@ struct meter {
 		enum subject_kind kind;
 		size_t offset;
 	} fields[METHOD_COUNT];
-	struct tally tokens, agents, subjects;
+	struct tally tokens, agents, callers, subjects;
 };
 
 /* --- Subjects. --- */
@@ -58,9 +61,61 @@ subject_of_txn(const struct txn_op *ops, size_t count)
 	return ((struct subject){ SUBJECT_KEY, ops->kv->dir_ent.key });
 }
 
-static struct subject
-subject_of(const struct meter *m, enum method method, const void *request)
+/* Returns the service of a shared instance or check, or an empty text. */
+static struct slice
+shared_service_of(
+    const struct state *s, struct call *call, bool is_check, struct slice id)
 {
+	const struct row *row = is_check
+				    ? sharing_check_find(s, &call->arena, id)
+				    : sharing_service_find(s, &call->arena, id);
+
+	if (row == NULL)
+		return (SLICE(""));
+	return (arena_copy(&call->arena,
+	    is_check ? CHECK_OF(row)->service_name : SERVICE_OF(row)->name));
+}
+
+void
+meter_find_service(struct catalogd *c, struct call *call)
+{
+	const struct shared_update *update = call->cost.request;
+	const struct shared_request *change = call->cost.request;
+
+	if (call->cost.meter == NULL ||
+	    (call->method != METHOD_Shared_Apply &&
+		call->method != METHOD_Shared_Update))
+		return;
+	if (call->method == METHOD_Shared_Update)
+		call->cost.service =
+		    shared_service_of(c->state, call, true, update->check_id);
+	else if (change->entry.service != NULL)
+		call->cost.service = change->entry.service->service;
+	else
+		call->cost.service = shared_service_of(c->state, call,
+		    slice_is(change->entry.op, "remove-check"),
+		    change->entry.id);
+}
+
+/* The name is the operation, a blank, and the service if that fits. */
+static struct subject
+subject_of_shared_change(struct call *call)
+{
+	const struct shared_request *q = call->cost.request;
+	struct slice service = call->cost.service;
+
+	if (q->entry.op.size + 1 + service.size > TALLY_NAME_MAX)
+		service = SLICE("");
+	return ((struct subject){ SUBJECT_SERVICE,
+	    arena_printf(&call->arena, "%.*s %.*s", SLICE_ARGS(q->entry.op),
+		SLICE_ARGS(service)) });
+}
+
+static struct subject
+subject_of(const struct meter *m, struct call *call)
+{
+	enum method method = call->method;
+	const void *request = call->cost.request;
 	const struct txn_request *write = request;
 	const struct txn_read_request *read = request;
 	struct subject s = { m->fields[method].kind };
@@ -71,6 +126,10 @@ subject_of(const struct meter *m, enum method method, const void *request)
 		    sizeof(s.name));
 	else if (method == METHOD_Catalog_Register)
 		s = subject_of_registration(request);
+	else if (method == METHOD_Shared_Apply)
+		s = subject_of_shared_change(call);
+	else if (method == METHOD_Shared_Update)
+		s = (struct subject){ SUBJECT_SERVICE, call->cost.service };
 	else if (method == METHOD_Txn_Apply)
 		s = subject_of_txn(write->ops.items, write->ops.count);
 	else if (method == METHOD_Txn_Read)
@@ -107,13 +166,30 @@ fitting(struct slice name)
 	return (name.size <= TALLY_NAME_MAX ? name : SLICE(""));
 }
 
+/* Reads are not counted by caller. httpd joins those of several clients, and
+ * finding the marks would slow the most frequent calls. */
+static void
+caller_count(struct call *call, struct instant now, const struct tally_sum *sum)
+{
+	struct meter *m = call->cost.meter;
+	struct slice name;
+
+	if ((method_rows[call->method].kind != METHOD_WRITE &&
+		call->method != METHOD_Shared_Update) ||
+	    mark_get(call->body, MARK_CLIENT).size == 0)
+		return;
+	name = claim_join(sender_client(m->owner, call),
+	    sender_claimed(call, &call->arena), &call->arena);
+	tally_add(&m->callers, now, 0, fitting(name), sum);
+}
+
 /* Count `sum` and the work that the call has gathered. */
 static void
 count(struct call *call, struct instant now, struct tally_sum sum)
 {
 	struct meter *m = call->cost.meter;
 	const void *request = call->cost.request;
-	struct subject s = subject_of(m, call->method, request);
+	struct subject s = subject_of(m, call);
 
 	sum.work = call->cost.work;
 	call->cost.work.ns = 0;
@@ -123,6 +199,7 @@ count(struct call *call, struct instant now, struct tally_sum sum)
 	    &m->agents, now, 0, fitting(sender_agent(m->owner, call)), &sum);
 	tally_add(&m->subjects, now, call->method * SUBJECT_KINDS + s.kind,
 	    fitting(s.name), &sum);
+	caller_count(call, now, &sum);
 }
 
 static void
@@ -210,7 +287,8 @@ meter_open(struct catalogd *c)
 		return;
 	m = c->meter = xcalloc(1, sizeof(*m));
 	m->owner = c;
-	m->tokens.seed = m->agents.seed = m->subjects.seed = hash_seed();
+	m->tokens.seed = m->agents.seed = m->callers.seed = m->subjects.seed =
+	    hash_seed();
 	for (enum method i = 0; i < METHOD_COUNT; i++)
 		field_find(m, i);
 }
@@ -233,8 +311,11 @@ static void
 subject_show(const struct call *reader, uint32_t tag, struct load_row *row)
 {
 	enum subject_kind kind = tag % SUBJECT_KINDS;
+	enum method method = tag / SUBJECT_KINDS;
 
-	row->method = slice_of_text(method_rows[tag / SUBJECT_KINDS].name);
+	row->method = slice_of_text(method_rows[method].name);
+	if (method == METHOD_Shared_Apply)
+		row->operation = slice_take_field(&row->name, ' ');
 	if (kind == SUBJECT_NONE)
 		return;
 	row->kind = kind == SUBJECT_KEY ? SLICE("key") : SLICE("service");
@@ -277,6 +358,8 @@ rows_of(struct meter *m, struct tally *t, struct call *reader, size_t *size)
 		    &reader->arena, slice(from->name, from->name_size));
 		if (t == &m->tokens)
 			token_show(m, reader, &row);
+		else if (t == &m->callers)
+			row.claimed = claim_take(&row.name);
 		else if (t == &m->subjects)
 			subject_show(reader, from->tag, &row);
 		rows[(*size)++] = row;
@@ -302,6 +385,7 @@ meter_report(struct meter *m, struct call *reader)
 
 	r.tokens.items = rows_of(m, &m->tokens, reader, &r.tokens.count);
 	r.agents.items = rows_of(m, &m->agents, reader, &r.agents.count);
+	r.callers.items = rows_of(m, &m->callers, reader, &r.callers.count);
 	r.subjects.items = rows_of(m, &m->subjects, reader, &r.subjects.count);
 	r.total = row_of(m->agents.totals);
 	r.stored = census_take(m->owner->state, &reader->arena);

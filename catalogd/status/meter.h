@@ -1,6 +1,7 @@
 /*
  * Counts what each call costs this server, by token, by agent and by subject:
- * the method with its service or key prefix. top.c sums that over the servers.
+ * the method with its service or key prefix. Writes and heartbeats are also
+ * counted by their HTTP client. top.c sums that over the servers.
  *
  * Time   a stopwatch runs only while the event loop works for a call, so no
  *        wait counts: not for a change, for Raft, or behind other calls
@@ -18,6 +19,9 @@ struct catalogd;
 void meter_open(struct catalogd *);
 /* A call for servers has arrived: count it, and start its stopwatch. */
 void meter_begin(struct catalogd *, struct call *, const void *request);
+/* This server will answer the call. If it is about a shared instance, find the
+ * service now, since the call may remove the instance. */
+void meter_find_service(struct catalogd *, struct call *);
 /* Start the stopwatch of a call, and stop any other. */
 void meter_resume(struct call *);
 /* Stop the stopwatch that runs, if its call has not ended meanwhile. */

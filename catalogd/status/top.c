@@ -31,7 +31,7 @@ struct summing {
 	struct asked asked[ASKED_MAX];
 	size_t count;
 	struct load_row total;
-	struct buf tokens, agents, subjects; /* struct load_row */
+	struct buf tokens, agents, callers, subjects; /* struct load_row */
 	struct stored_report stored; /* the largest, as a server may lag */
 };
 
@@ -43,6 +43,10 @@ by_name(const void *a, const void *b)
 
 	if (order == 0)
 		order = slice_compare(x->method, y->method);
+	if (order == 0)
+		order = slice_compare(x->operation, y->operation);
+	if (order == 0)
+		order = slice_compare(x->claimed, y->claimed);
 	if (order == 0)
 		order = slice_compare(x->kind, y->kind);
 	return (order != 0 ? order : x->is_hidden - y->is_hidden);
@@ -118,7 +122,7 @@ answer_if_complete(void *arg)
 {
 	struct summing *s = arg;
 	struct buf tokens = s->tokens, agents = s->agents;
-	struct buf subjects = s->subjects;
+	struct buf callers = s->callers, subjects = s->subjects;
 
 	if (s->fanout.left > 0)
 		return;
@@ -127,9 +131,11 @@ answer_if_complete(void *arg)
 		{ (void *)tokens.data, rows_merge(s, &s->tokens) },
 		{ (void *)agents.data, rows_merge(s, &s->agents) },
 		{ (void *)subjects.data, rows_merge(s, &s->subjects) },
-		s->stored });
+		s->stored,
+		{ (void *)callers.data, rows_merge(s, &s->callers) } });
 	buf_deinit(&tokens);
 	buf_deinit(&agents);
+	buf_deinit(&callers);
 	buf_deinit(&subjects);
 }
 
@@ -143,6 +149,7 @@ report_add(struct summing *s, const struct load_report *r)
 		s->stored = r->stored;
 	buf_put(&s->tokens, r->tokens.items, r->tokens.count * size);
 	buf_put(&s->agents, r->agents.items, r->agents.count * size);
+	buf_put(&s->callers, r->callers.items, r->callers.count * size);
 	buf_put(&s->subjects, r->subjects.items, r->subjects.count * size);
 }
 

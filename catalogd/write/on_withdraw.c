@@ -10,6 +10,7 @@
 #include "catalogd/core/service.h"
 #include "catalogd/core/withdrawal.h"
 #include "catalogd/handlers.h"
+#include "common/model/claim.h"
 
 /* The leader words the output, so that servers of any release store the same.
  * It lacks the token's description, since all readers of the service see it. */
@@ -19,9 +20,12 @@ author_put(struct call *call, struct withdrawal *w)
 	const struct identity *caller = judge_caller(call);
 	struct wall now = { .seconds = wall_now().seconds };
 	struct buf text = { 0 };
+	struct slice from;
 
 	w->time = wire_time_of(now);
 	w->address = audit_origin(call);
+	w->claimed = sender_claimed(call, &call->arena);
+	from = claim_join(w->address, w->claimed, &call->arena);
 	buf_printf(&text, "%.*s was taken out of traffic at ",
 	    SLICE_ARGS(w->service_id));
 	wall_print(now, 0, &text);
@@ -30,8 +34,8 @@ author_put(struct call *call, struct withdrawal *w)
 		w->description = caller->token.description;
 		buf_printf(&text, " by token %.*s", SLICE_ARGS(w->accessor));
 	}
-	buf_printf(&text, " from %.*s through agent %.*s",
-	    SLICE_ARGS(w->address), SLICE_ARGS(w->agent));
+	buf_printf(&text, " from %.*s through agent %.*s", SLICE_ARGS(from),
+	    SLICE_ARGS(w->agent));
 	w->output = arena_take(&call->arena, &text);
 }
 

@@ -11,6 +11,7 @@
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "common/model/claim.h"
 #include "common/model/errors.h"
 #include "quota.h"
 
@@ -155,6 +156,20 @@ lineage_of(struct catalogd *c)
 	    known != 0 ? known : *offer, changelog_end(c->state) });
 }
 
+/* The claim is stored within the address, because earlier releases discard a
+ * history whose stamps have another part. They would show the whole text as the
+ * address, so the claim is left out while there are such servers. */
+static struct slice
+writer_of(struct catalogd *c, struct call *call)
+{
+	struct slice address = sender_client(c, call);
+	struct slice claimed = sender_claimed(call, &call->arena);
+
+	if (claimed.size == 0 || laggards_are_here(c, LEVEL_REPLICAS))
+		return (address);
+	return (claim_join(address, claimed, &call->arena));
+}
+
 static void
 submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
     const struct type *shape, const void *request)
@@ -167,7 +182,7 @@ submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
 	assert(p->call == NULL || judge_is_authorized(p->call));
 	open_locks_add(&c->proposals.locks, c->state, type, request, &p->locks);
 	if (p->call != NULL)
-		stamp.address = sender_client(c, p->call);
+		stamp.address = writer_of(c, p->call);
 	if (p->call != NULL && judge_caller(p->call) != NULL)
 		stamp.accessor = judge_caller(p->call)->accessor;
 	stamp_entry(&entry, type, shape, request, &stamp, lineage_of(c));

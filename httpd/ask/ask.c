@@ -624,31 +624,43 @@ deadline_of(const struct question *q)
 				   SECONDS(WATCH_GRACE_S).ns });
 }
 
-/* The history of keys and withdrawals name their author even without ACLs. The
- * end of a session changes the keys that it has locked. */
+/* The history of keys, withdrawals and `top` name the author of a change even
+ * without ACLs. A server's healthd passes on the changes of shared instances.
+ */
 static bool
-records_author(enum method method)
+records_author(const struct config *config, enum method method)
 {
-	return (method == METHOD_KVS_Apply || method == METHOD_KVS_Rollback ||
-		method == METHOD_Txn_Apply || method == METHOD_Session_Apply ||
-		method == METHOD_Catalog_Withdraw);
+	const struct method_row *row = &method_rows[method];
+
+	return (row->kind == METHOD_WRITE ||
+		(row->reply == &agent_needs_type && config->is_server));
 }
 
 uint64_t
 ask_for(struct httpd *h, const struct conn *conn, enum method method,
     struct slice request, struct duration deadline, answer_fn *done, void *arg)
 {
-	bool is_marked = conn != NULL && (h->daemon->config->keys.acl.enabled ||
-					     records_author(method) ||
+	const struct config *config = h->daemon->config;
+	bool is_marked = conn != NULL && (config->keys.acl.enabled ||
+					     records_author(config, method) ||
 					     spared_needs_client(method));
 	struct slice peer = is_marked ? conn_address(conn) : SLICE("");
+	struct slice claim = is_marked ? conn_claim(conn) : SLICE("");
 	char client[INET6_ADDRSTRLEN] = "@"; /* on a Unix socket */
+	struct buf claiming = { 0 };
+	uint64_t id;
 
 	if (peer.size > 0)
 		inet_ntop(peer.size == 4 ? AF_INET : AF_INET6, peer.data,
 		    client, sizeof(client));
-	return (mark_ask(httpd_catalogd(h), method, request, MARK_CLIENT,
-	    is_marked ? client : NULL, deadline, done, arg));
+	if (claim.size > 0) {
+		mark_append(&claiming, request, MARK_CLAIMED, claim);
+		request = buf_slice(&claiming);
+	}
+	id = mark_ask(httpd_catalogd(h), method, request, MARK_CLIENT,
+	    is_marked ? client : NULL, deadline, done, arg);
+	buf_deinit(&claiming);
+	return (id);
 }
 
 static answer_fn on_piece;

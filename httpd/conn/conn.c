@@ -1,6 +1,7 @@
 /* Reads a connection's requests, serves them and writes; see conn.h. */
 #include <assert.h>
 #include <stddef.h>
+#include <string.h>
 #include <sys/socket.h>
 
 #include "clients.h"
@@ -29,6 +30,24 @@ struct slice
 conn_address(const struct conn *c)
 {
 	return (client_address(c->client));
+}
+
+/* A field that is cut off is longer than any address. */
+void
+conn_note_claim(struct conn *c, struct slice forwarded_for)
+{
+	c->claim_size =
+	    (uint8_t)slice_at_most(forwarded_for, sizeof(c->claim)).size;
+	if (c->claim_size > 0)
+		memcpy(c->claim, forwarded_for.data, c->claim_size);
+}
+
+struct slice
+conn_claim(const struct conn *c)
+{
+	struct slice all = slice(c->claim, c->claim_size);
+
+	return (slice_trim(slice_take_field(&all, ','), " "));
 }
 
 /* --- Writing. --- */

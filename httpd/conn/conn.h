@@ -89,6 +89,11 @@ void conn_measure(
     struct conn *, struct metric *timed, const struct counted_endpoint *);
 /* Returns the peer's address, 4 or 16 bytes; empty for Unix sockets. */
 struct slice conn_address(const struct conn *);
+/* Note the header X-Forwarded-For of the request that is being served. */
+void conn_note_claim(struct conn *, struct slice forwarded_for);
+/* Returns the first field of that header, or an empty text. It is not parsed,
+ * since most requests never need it. */
+struct slice conn_claim(const struct conn *);
 const struct account *conn_account(const struct conn *);
 /* Returns how many bytes the request that is being served may hold. */
 size_t conn_room(const struct conn *);

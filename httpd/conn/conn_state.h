@@ -14,6 +14,7 @@
 #define HTTPD_CONN_STATE_H
 
 #include <bsd/sys/queue.h>
+#include <netinet/in.h>
 
 #include "channel.h"
 #include "conn.h"
@@ -64,6 +65,8 @@ struct conn {
 	struct instant begun;
 	struct metric *timed;			 /* lent; NULL: not measured */
 	const struct counted_endpoint *endpoint; /* lent, or NULL */
+	uint8_t claim[INET6_ADDRSTRLEN];	 /* see conn_claim() */
+	uint8_t claim_size;
 	bool is_http10;
 	bool is_write;	 /* its method is neither GET nor HEAD */
 	bool is_counted; /* its outcome has been reported as that of a duty */

@@ -1,5 +1,6 @@
 /* `kv history`: the versions of a key, or of the keys with a prefix. */
 #include "common/base/utf8.h"
+#include "common/model/claim.h"
 #include "kv.h"
 #include "kv_past.h"
 #include "proconsul/lib/table.h"
@@ -62,7 +63,8 @@ print_table(const struct past *p)
 	bool has_writers = false;
 
 	for (size_t i = 0; i < h->versions.count; i++)
-		has_writers |= h->versions.items[i].accessor.size > 0;
+		has_writers |= h->versions.items[i].accessor.size > 0 ||
+			       h->versions.items[i].claimed.size > 0;
 	table_init(
 	    &table, &run->arena, 3U + 2U * has_writers + p->range.is_prefix);
 	for (size_t i = 0; i <= h->versions.count; i++) {
@@ -74,7 +76,8 @@ print_table(const struct past *p)
 		cell_add(run, &table, v->time);
 		if (has_writers) {
 			cell_add(run, &table, v->accessor);
-			cell_add(run, &table, v->address);
+			cell_add(run, &table,
+			    claim_join(v->address, v->claimed, &run->arena));
 		}
 		if (p->range.is_prefix)
 			cell_add(run, &table, v->key);

@@ -2,6 +2,7 @@
  * out of traffic; set or shown. */
 #include "common/base/url.h"
 #include "common/model/api_types.h"
+#include "common/model/claim.h"
 #include "proconsul/lib/client_servers.h"
 #include "proconsul/lib/copies.h"
 #include "proconsul/lib/doc.h"
@@ -63,6 +64,9 @@ print_withdrawal(const struct json *w)
 	struct slice accessor = text_of(w, "Accessor");
 	struct slice description = text_of(w, "Description");
 	struct slice expires = text_of(w, "Expires");
+	struct arena arena = { 0 };
+	struct slice from = claim_join(
+	    text_of(w, "Address"), text_of(w, "ClaimedAddress"), &arena);
 	struct buf by = { 0 };
 
 	if (accessor.size > 0)
@@ -76,14 +80,15 @@ print_withdrawal(const struct json *w)
 	    SLICE_ARGS(text_of(w, "Node")), SLICE_ARGS(text_of(w, "ServiceID")),
 	    SLICE_ARGS(text_of(w, "Reason")));
 	printf("  Since:  %.*s\n  By:     %sfrom %.*s through agent %.*s\n",
-	    SLICE_ARGS(text_of(w, "Time")), buf_text(&by),
-	    SLICE_ARGS(text_of(w, "Address")), SLICE_ARGS(text_of(w, "Agent")));
+	    SLICE_ARGS(text_of(w, "Time")), buf_text(&by), SLICE_ARGS(from),
+	    SLICE_ARGS(text_of(w, "Agent")));
 	if (is_registered != NULL && !is_registered->boolean)
 		printf("  State:  not registered%s%.*s\n",
 		    expires.size > 0 ? "; the mark expires at " : "",
 		    SLICE_ARGS(expires));
 	putchar('\n');
 	buf_deinit(&by);
+	arena_deinit(&arena);
 }
 
 /* List the instances that are out of traffic, on one node unless it is NULL.

@@ -1,5 +1,5 @@
-/* `top`: the tokens, agents and subjects that load the servers most, and what
- * holds the most bytes. */
+/* `top`: the tokens, agents, callers and subjects that load the servers most,
+ * and what holds the most bytes. */
 #include <unistd.h>
 
 #include "common/model/load_types.h"
@@ -65,6 +65,11 @@ row_add(struct table *t, const struct load_row *row)
 	struct slice detail =
 	    row->method.size > 0 ? row->name : row->description;
 
+	if (row->operation.size > 0)
+		name = arena_printf(t->arena, "%.*s %.*s", SLICE_ARGS(name),
+		    SLICE_ARGS(row->operation));
+	if (row->claimed.size > 0)
+		detail = row->claimed;
 	table_add(t, name.size > 0 ? plain(t->arena, name) : SLICE("(none)"));
 	table_add(t, arena_printf(t->arena, "%7" PRIu64, row->calls));
 	table_add(t, arena_printf(t->arena, "%7" PRIu64, row->refused));
@@ -158,6 +163,9 @@ report_print(struct arena *arena, const struct top_options *o,
 	rows_print(arena, o, "AGENT", "NODE", r->agents.items, r->agents.count);
 	rows_print(arena, o, "METHOD", "SERVICE OR KEY PREFIX",
 	    r->subjects.items, r->subjects.count);
+	if (r->callers.count > 0)
+		rows_print(arena, o, "CALLER", "CLAIMED ADDRESS",
+		    r->callers.items, r->callers.count);
 	state_print(arena, &r->stored, o->rows);
 }
 
