@@ -264,12 +264,11 @@ bool
 rule_session_write(struct catalogd *c, struct call *call, const void *request)
 {
 	const struct session_request *q = request;
-	struct session new = q->session;
+	struct session new;
 
 	if (slice_is(q->op, "destroy"))
 		return (may_write_session(c, call, q->session.id));
-	if (q->may_share)
-		session_share(c->state, &call->arena, &new);
+	new = session_share(c->state, &call->arena, q);
 	return (judge_needs(call, RESOURCE_SESSION,
 	    session_subject(c, call, new.node, ACCESS_WRITE), ACCESS_WRITE));
 }

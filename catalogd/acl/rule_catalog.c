@@ -10,7 +10,8 @@
 #include "catalogd/core/node.h"
 #include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
-#include "catalogd/core/sharing.h"
+#include "catalogd/core/placement.h"
+#include "catalogd/core/replicas.h"
 #include "catalogd/core/withdrawal.h"
 #include "common/ipc/mark.h"
 #include "common/model/maintenance_id.h"
@@ -248,20 +249,49 @@ rule_floor_write(struct catalogd *c, struct call *call, const void *request)
 
 /* --- Shared instances. A call needs what it needs at an agent. --- */
 
+/* The row is that of an instance or of a check, or NULL. */
 static bool
-needs_shared_service(struct call *call, const struct row *row)
+needs_shared(struct catalogd *c, struct call *call, const struct row *row)
 {
-	return (
-	    row == NULL || needs_stored_service(call, SERVICE_OF(row)->name));
+	return (row == NULL ||
+		needs_stored_service(call,
+		    sharing_service_of(c->state, &call->arena, row)->name));
 }
 
+/* An instance that is only renamed has the name of the new one. */
 static bool
-needs_shared_check(struct catalogd *c, struct call *call, struct slice id)
+may_place(struct catalogd *c, struct call *call, const struct placement *p)
 {
-	const struct row *row = sharing_check_find(c->state, &call->arena, id);
+	const struct row *row =
+	    service_find(c->state, &call->arena, SHARED_NODE, p->id);
 
-	return (row == NULL ||
-		needs_stored_service(call, CHECK_OF(row)->service_name));
+	if (!needs_service(call, p->name)) {
+		judge_words(call,
+		    "Permission denied: Missing service:write on %.*s",
+		    SLICE_ARGS(p->name));
+		return (false);
+	}
+	return (
+	    needs_shared(c, call, row) && needs_shared(c, call, p->updated));
+}
+
+/* `id` is the one by which the call names the instance. */
+static bool
+may_place_checks(struct catalogd *c, struct call *call,
+    const struct placement *p, const struct shared_entry *e, struct slice id)
+{
+	for (size_t i = 0; i < e->checks.count; i++) {
+		struct health_check check = e->checks.items[i].check;
+		struct slice named;
+
+		check.service_id = id;
+		if ((maintenance_id_parse(id_of_check(&check), &named) ||
+			placement_takes_check_id(
+			    c->state, &call->arena, p, &e->checks.items[i])) &&
+		    !may_use_check_id(c, call, SHARED_NODE, &check))
+			return (false);
+	}
+	return (true);
 }
 
 /* If the subject does not exist yet, an entry that is under way could create
@@ -269,31 +299,26 @@ needs_shared_check(struct catalogd *c, struct call *call, struct slice id)
 bool
 rule_shared_write(struct catalogd *c, struct call *call, const void *request)
 {
-	const struct shared_entry *e =
-	    &((const struct shared_request *)request)->entry;
-	struct slice id =
-	    e->service != NULL ? id_of_service(e->service) : e->id;
+	struct shared_entry e = ((const struct shared_request *)request)->entry;
+	struct node_service service;
+	struct placement p;
+	struct row *row;
 
-	if (slice_is(e->op, "remove-check"))
-		return (needs_shared_check(c, call, e->id));
-	if (e->service != NULL &&
-	    !may_set_service(c, call, SHARED_NODE, e->service)) {
-		if (!judge_allows(call, RESOURCE_SERVICE, e->service->service,
-			ACCESS_WRITE))
-			judge_words(call,
-			    "Permission denied: Missing service:write on %.*s",
-			    SLICE_ARGS(e->service->service));
-		return (false);
+	if (e.service != NULL && slice_is_among(e.op, "register adopt")) {
+		service = *e.service;
+		service.id = id_of_service(&service);
+		e.service = &service;
+		p = placement_of(c->state, &call->arena, &e);
+		return (may_place(c, call, &p) &&
+			may_place_checks(c, call, &p, &e, service.id));
 	}
-	for (size_t i = 0; i < e->checks.count; i++) {
-		struct health_check check = e->checks.items[i].check;
-
-		check.service_id = id;
-		if (!may_use_check_id(c, call, SHARED_NODE, &check))
-			return (false);
-	}
-	return (needs_shared_service(
-	    call, sharing_service_find(c->state, &call->arena, e->id)));
+	if ((row = replicas_subject(c->state, &call->arena, &e)) == NULL)
+		return (true);
+	if (row->table == TABLE_CHECKS)
+		return (needs_shared(c, call, row));
+	p = placement_of_instance(c->state, &call->arena, row);
+	return (may_place_checks(c, call, &p, &e, e.id) &&
+		needs_shared(c, call, row));
 }
 
 bool
@@ -301,7 +326,9 @@ rule_shared_update(struct catalogd *c, struct call *call, const void *request)
 {
 	const struct shared_update *q = request;
 
-	return (needs_shared_check(c, call, q->check_id));
+	return (needs_shared(c, call,
+	    replicas_find(c->state, &call->arena, TABLE_CHECKS, q->check_id,
+		&q->caller)));
 }
 
 /* An instance that is asked for by its ID is refused, not left out. */
@@ -309,8 +336,8 @@ bool
 rule_shared_read(struct catalogd *c, struct call *call, const void *request)
 {
 	const struct shared_query *q = request;
-	const struct row *row =
-	    sharing_service_find(c->state, &call->arena, q->id);
+	const struct row *row = replicas_find(
+	    c->state, &call->arena, TABLE_SERVICES, q->id, &q->caller);
 
 	return (row == NULL || judge_needs_stored(call, RESOURCE_SERVICE,
 				   SERVICE_OF(row)->name, ACCESS_READ));

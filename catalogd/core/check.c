@@ -310,6 +310,31 @@ check_delete(struct state *s, struct row *row)
 	sessions_destroy_of_check(s, check->node, check->id);
 }
 
+void
+check_move(
+    struct state *s, struct row *row, struct slice id, struct slice service_id)
+{
+	const struct check_row *old = CHECK_OF(row);
+	bool is_renamed = !slice_equal_fold(old->id, id);
+	struct health_check check;
+	struct check_row new;
+
+	check_to_health_check(old, &s->arena, &check);
+	check.check_id = id;
+	check.service_id = service_id;
+	check.indexes = (struct raft_index){ s->index, s->index };
+	check_from_health_check(s, &check, &new);
+	new.has_passed = old->has_passed;
+	if (is_renamed) {
+		sessions_rebind(s, old->node, old->id, id);
+		check_delete(s, row);
+	}
+	state_put(s, row_of_check(&new, check_follows_session(row)
+					    ? check.definition.session_name
+					    : SLICE("")));
+	index_raise(s, INDEX_CHECKS);
+}
+
 bool
 check_delete_cas(
     struct state *s, struct slice node, struct slice id, uint64_t index)

@@ -31,6 +31,11 @@ void check_set_result(struct state *, const struct row *, struct slice status,
  * must be none. */
 MUST_CHECK enum err check_set_cas(
     struct state *, const struct health_check *, bool *is_done);
+/* Give a check another ID, which must be free, or another instance of the same
+ * service and node. It counts as newly created, but keeps its result and its
+ * sessions. */
+void check_move(
+    struct state *, struct row *, struct slice id, struct slice service_id);
 void check_delete(struct state *, struct row *);
 bool check_delete_cas(
     struct state *, struct slice node, struct slice id, uint64_t index);

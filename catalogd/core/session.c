@@ -184,6 +184,54 @@ sessions_depend_on(const struct state *s, struct arena *arena,
 	return (false);
 }
 
+/* Returns a copy of a list in which one ID is replaced. */
+static struct slice_list
+ids_replace(struct arena *arena, struct slice_list ids, struct slice from,
+    struct slice to)
+{
+	struct slice_list new = ids;
+
+	if (ids.count > 0)
+		new.items = arena_array(arena, ids.count, sizeof(*new.items));
+	for (size_t i = 0; i < ids.count; i++)
+		new.items[i] =
+		    slice_equal_fold(ids.items[i], from) ? to : ids.items[i];
+	return (new);
+}
+
+static void
+session_rebind(struct state *s, const struct session *old, struct slice from,
+    struct slice to)
+{
+	size_t count = old->service_checks.count;
+	struct session new = *old;
+
+	new.checks = ids_replace(&s->arena, old->checks, from, to);
+	new.node_checks = ids_replace(&s->arena, old->node_checks, from, to);
+	if (count > 0)
+		new.service_checks.items = arena_array(
+		    &s->arena, count, sizeof(*new.service_checks.items));
+	for (size_t i = 0; i < count; i++) {
+		new.service_checks.items[i] = old->service_checks.items[i];
+		if (slice_equal_fold(old->service_checks.items[i].id, from))
+			new.service_checks.items[i].id = to;
+	}
+	new.indexes.modify_index = s->index;
+	state_put(s, row_of_session(&new));
+	index_raise(s, INDEX_SESSIONS);
+}
+
+void
+sessions_rebind(
+    struct state *s, struct slice node, struct slice from, struct slice to)
+{
+	struct row_list found = candidates_find(s, &s->arena, node, from);
+
+	for (size_t i = 0; i < found.count; i++)
+		if (is_bound_to(SESSION_OF(found.items[i]), node, from))
+			session_rebind(s, SESSION_OF(found.items[i]), from, to);
+}
+
 /* --- Checks that follow sessions. --- */
 
 static void

@@ -26,6 +26,9 @@ void sessions_destroy_of_check(
 /* Returns whether a session is bound to a check. */
 bool sessions_depend_on(const struct state *, struct arena *, struct slice node,
     struct slice check_id);
+/* Bind the sessions of a check to its new ID. */
+void sessions_rebind(
+    struct state *, struct slice node, struct slice from, struct slice to);
 /* At the end of an entry, make the checks that follow a session passing if the
  * entry has created it, and critical if the entry has ended it. */
 void sessions_update_checks(struct state *);

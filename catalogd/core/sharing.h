@@ -6,6 +6,12 @@
  * catalog lacks: a mark for each instance, and the definition of each check.
  * One entry changes both, so no agent has to keep them in agreement.
  *
+ *	shared_rows.c   reads and writes these rows and records
+ *	replicas.c      finds the instance or check that a caller means by an ID
+ *	placement.c     decides what a registration replaces or renames
+ *	shared_store.c  stores it
+ *	sharing.c       applies the log entries
+ *
  * While sharing is off the table is empty, and all log entries have the same
  * effect as in Consul.
  *
@@ -15,30 +21,8 @@
 #ifndef CATALOGD_CORE_SHARING_H
 #define CATALOGD_CORE_SHARING_H
 
-#include "common/model/shared_types.h"
-#include "state.h"
+#include "shared_rows.h"
 
-#define SHARED_OF(r) ((const struct shared_record *)row_object(r, TABLE_SHARED))
-
-/* Returns the record of this kind and ID, or NULL. That of the node has the
- * empty ID. */
-const struct shared_record *sharing_find(
-    const struct state *, struct arena *, struct slice kind, struct slice id);
-enum sharing sharing_mode(const struct state *, struct arena *);
-/* Return the catalog's row of a shared instance, or of a check of one, or
- * NULL. */
-struct row *sharing_service_find(
-    const struct state *, struct arena *, struct slice id);
-struct row *sharing_check_find(
-    const struct state *, struct arena *, struct slice id);
-/* Read an instance with its checks, but not the check of a withdrawal. Its
- * `service` is NULL unless it is shared under exactly this spelling. */
-struct shared_instance sharing_instance_of(
-    const struct state *, struct arena *, struct slice id);
-/* Returns whether a session depends on a check of an instance. A move to
- * another node would end that session. */
-bool sharing_has_sessions(
-    const struct state *, struct arena *, struct slice node, struct slice id);
 /* Returns whether sharing has left its node behind, and nothing uses it. */
 bool sharing_node_is_idle(const struct state *, struct arena *);
 
@@ -46,7 +30,8 @@ bool sharing_node_is_idle(const struct state *, struct arena *);
  * Apply an entry. *is_done is false if its subject does not belong to the
  * cluster. Op is one of
  *
- * begin         turn sharing on, and create the node
+ * begin         turn sharing on, and create the node. With Replicas, also
+ *               begin to tell replicas apart
  * wind-down     take no further instances
  * end           turn sharing off, if no instance is left
  * register      store Service with Checks
@@ -58,7 +43,12 @@ bool sharing_node_is_idle(const struct state *, struct arena *);
  * adopt         move Service with Checks here from the node Server
  * release       move Service to the node Server, unless it has changed
  * report        store the status and output of Checks
- * reap          remove the instance ID if it has a critical check
+ * reap          remove the instance ID if it has a critical check, and was
+ *               created before the index Before
+ * forget        remove some of the tombstones from before the index Before
+ *
+ * In the operations from "register" to "resume", an ID is that of the caller
+ * (replicas.h). In the others it is that of the catalog.
  */
 MUST_CHECK enum err sharing_apply(
     struct state *, const struct shared_entry *, bool *is_done);

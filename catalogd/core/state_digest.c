@@ -187,6 +187,14 @@ hash_shared(const struct shared_record *record)
 {
 	uint64_t hash = hash_next(record->is_ending, hash_text(record->server));
 
+	/* Records of LEVEL_SHARED keep the hash that they have there. */
+	if (record->has_replicas || record->is_caller_local ||
+	    record->given_id.size > 0 || record->owner.size > 0) {
+		hash = hash_next(hash, record->has_replicas);
+		hash = hash_next(hash, record->is_caller_local);
+		hash = hash_next(hash, hash_text(record->given_id));
+		hash = hash_next(hash, hash_text(record->owner));
+	}
 	return (hash_next(
 	    hash, hash_one(KIND_PTR, &check_type_type, &record->type)));
 }

@@ -216,8 +216,8 @@ lift(struct state *s, struct row *row)
 }
 
 void
-withdrawal_move(
-    struct state *s, const struct service_row *service, struct slice node)
+withdrawal_move(struct state *s, const struct service_row *service,
+    struct slice node, struct slice id)
 {
 	struct row *row = own_find(s, &s->arena, service);
 	struct withdrawal moved;
@@ -226,8 +226,10 @@ withdrawal_move(
 		return;
 	moved = *WITHDRAWAL_OF(row);
 	moved.node = node;
+	if (!slice_equal_fold(moved.service_id, id))
+		moved.service_id = id;
 	put(s, &moved, (struct wire_time){ 0 });
-	node_settle(s, node, service->id);
+	node_settle(s, node, id);
 	lift(s, row);
 }
 

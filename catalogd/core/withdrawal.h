@@ -68,9 +68,10 @@ MUST_CHECK enum err withdrawal_guard(
  */
 MUST_CHECK enum err withdrawal_apply(
     struct state *, const struct withdrawal_entry *);
-/* Let an instance's withdrawal, if it has one, follow it to another node. */
-void withdrawal_move(
-    struct state *, const struct service_row *, struct slice node);
+/* Let an instance's withdrawal, if it has one, follow it to another node or
+ * another ID. */
+void withdrawal_move(struct state *, const struct service_row *,
+    struct slice node, struct slice id);
 /* Returns whether a sweep at this time would change something. */
 bool withdrawals_need_sweep(
     const struct state *, struct arena *, struct wire_time now);

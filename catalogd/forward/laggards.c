@@ -9,6 +9,7 @@
 #include "catalogd/core/intention_entries.h"
 #include "catalogd/core/object.h"
 #include "catalogd/core/txn.h"
+#include "catalogd/core/shared_rows.h"
 #include "common/acl/rules.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
@@ -243,6 +244,12 @@ if_expelled(const void *row)
 	return (machine_is_expelled(MACHINE_OF(row)) ? "" : NULL);
 }
 
+static const char *
+if_replicas(const void *row)
+{
+	return (SHARED_OF(row)->has_replicas ? "" : NULL);
+}
+
 /* clang-format off */
 #define CALL(method, type, member) \
 	0, METHOD_##method, ORDER_COUNT, offsetof(struct type, member)
@@ -265,6 +272,7 @@ static const struct feature {
 	const char *words;  /* for users; the finder's word follows */
 	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
+	{ LEVEL_REPLICAS, WHOLE_ROW(SHARED), if_replicas, "shared services that tell replicas apart" },
 	{ LEVEL_TRUST, CALL(Enroll_TrustSet, trust_request, trust.step), if_given, "replacing the CA or the tokens" },
 	{ LEVEL_TRUST, CALL(Enroll_TrustGet, dc_specific_request, options), always, "replacing the CA or the tokens" },
 	{ LEVEL_TRUST, CALL(Enroll_TokenCreate, join_token_request, role), if_for_datacenter, "a join token for a datacenter" },

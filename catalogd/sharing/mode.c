@@ -1,15 +1,20 @@
 /*
  * Turns sharing on once all servers have shared_services, and off once none has
  * it. The leader decides by their gossip tags, and stores the result. So all
- * servers behave alike while an operator changes them one at a time.
+ * servers behave alike while an operator changes them one at a time. In the
+ * same way it begins to tell replicas apart once all servers can, and it
+ * removes the tombstones that have expired (core/replicas.h).
  */
 #include "catalogd/catalogd.h"
+#include "catalogd/core/replicas.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "sharing.h"
 
 #define LOG_NAME "agent.server"
+/* A tombstone is kept for one to two of these periods. */
+#define TOMBSTONE_PERIOD_S 3600.0
 
 /* The servers that have not left, by whether they have the key. */
 struct keys_set {
@@ -42,7 +47,8 @@ on_proposed(struct catalogd *c, struct slice event, const struct buf *why)
 {
 	c->shared->is_proposing = false;
 	if (why == NULL) {
-		log_info(LOG_NAME, arena_text(&c->scratch, event), "");
+		if (event.size > 0)
+			log_info(LOG_NAME, arena_text(&c->scratch, event), "");
 		condition_clear_part(FAULT_SHARING_PARTIAL, "#write");
 		sharing_review(c);
 	} else if (c->leader.is_leading) {
@@ -51,12 +57,25 @@ on_proposed(struct catalogd *c, struct slice event, const struct buf *why)
 	}
 }
 
+/* Returns the index from before which tombstones are no longer needed. */
+static uint64_t
+tombstones_expiry(const struct catalogd *c, enum sharing mode)
+{
+	return (mode == SHARING_ENDING ? c->applied + 1 : c->shared->expiry);
+}
+
+/* An empty event is not logged. */
 static void
 mode_propose(struct catalogd *c, const char *op, const char *event)
 {
+	struct arena arena = { 0 };
 	const struct shared_entry entry = { .op = slice_of_text(op),
-		.datacenter = slice_of_text(c->daemon->config->datacenter) };
+		.datacenter = slice_of_text(c->daemon->config->datacenter),
+		.has_replicas = !laggards_are_here(c, LEVEL_REPLICAS),
+		.before =
+		    tombstones_expiry(c, sharing_mode(c->state, &arena)) };
 
+	arena_deinit(&arena);
 	c->shared->is_proposing = true;
 	propose(c, SHARED_ENTRY_TYPE, &shared_entry_type, &entry, on_proposed,
 	    slice_of_text(event));
@@ -89,6 +108,14 @@ mode_decide(
 	else if (keys->with == 0 && keys->without > 0 && mode == SHARING_ON)
 		mode_propose(
 		    c, "wind-down", "shared services return to single servers");
+	else if (keys->without == 0 && mode == SHARING_ON &&
+		 !sharing_has_replicas(c->state, arena) &&
+		 !laggards_are_here(c, LEVEL_REPLICAS))
+		mode_propose(
+		    c, "begin", "shared services tell replicas apart now");
+	else if (replicas_can_forget(
+		     c->state, arena, tombstones_expiry(c, mode)))
+		mode_propose(c, "forget", "");
 	else if (mode == SHARING_ENDING &&
 		 state_count(c->state, TABLE_SHARED) == 1)
 		mode_propose(c, "end", "shared services are off");
@@ -198,9 +225,25 @@ sharing_is_possible(const struct catalogd *c)
 		    c->shared->told != SHARING_OFF));
 }
 
+/* Every server counts the periods, so an election does not delay the expiry. */
+static void
+on_period(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
+{
+	struct catalogd *c = w->data;
+
+	c->shared->expiry = c->shared->next_expiry;
+	c->shared->next_expiry = c->applied + 1;
+	sharing_review(c);
+}
+
 void
 sharing_open(struct catalogd *c)
 {
 	c->shared = xcalloc(1, sizeof(*c->shared));
 	sharing_runs_init(c);
+	ev_timer_init(&c->shared->period, on_period, TOMBSTONE_PERIOD_S,
+	    TOMBSTONE_PERIOD_S);
+	c->shared->period.data = c;
+	if (c->daemon->config->is_server)
+		ev_timer_start(c->daemon->loop, &c->shared->period);
 }

@@ -5,6 +5,8 @@
  */
 #include "catalogd/catalogd.h"
 #include "catalogd/core/node.h"
+#include "catalogd/core/placement.h"
+#include "catalogd/core/replicas.h"
 #include "catalogd/forward/peer.h"
 #include "catalogd/write/on_writes.h"
 #include "catalogd/write/quota.h"
@@ -55,16 +57,6 @@ answer_unknown(struct catalogd *c, struct call *call)
 
 /* --- Registrations. --- */
 
-static bool
-is_healthy(const struct shared_instance *instance)
-{
-	for (size_t i = 0; i < instance->checks.count; i++)
-		if (slice_equal(
-			instance->checks.items[i].check.status, CRITICAL))
-			return (false);
-	return (true);
-}
-
 static void
 on_reuse_over(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 {
@@ -72,23 +64,25 @@ on_reuse_over(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 	condition_clear(FAULT_SHARED_ID_REUSED);
 }
 
-/* Two machines that use one ID replace each other. Only the log names them,
- * since a condition can be read without a token. */
+/* Two machines that use one ID replace each other unless each is known to
+ * register itself. Only the log names them, since a condition can be read
+ * without a token. */
 static void
-reuse_warn(
-    struct catalogd *c, const struct node_service *new, struct arena *arena)
+reuse_warn(struct catalogd *c, const struct shared_entry *e,
+    const struct placement *p, struct arena *arena)
 {
-	struct shared_instance old =
-	    sharing_instance_of(c->state, arena, new->id);
 	ev_timer *timer = &c->shared->reuse;
 
-	if (old.service == NULL || !is_healthy(&old) ||
-	    slice_equal(old.service->address, new->address))
+	if (p->updated == NULL || p->owner.size > 0 || e->is_own_address ||
+	    replicas_same_address(
+		SERVICE_OF(p->updated)->address, p->address) ||
+	    sharing_is_critical(c->state, arena, p->updated))
 		return;
 	log_warn("agent.server",
 	    "a healthy shared instance is replaced by one at another address",
-	    "service=%.*s old=%.*s new=%.*s", SLICE_ARGS(new->id),
-	    SLICE_ARGS(old.service->address), SLICE_ARGS(new->address));
+	    "service=%.*s old=%.*s new=%.*s", SLICE_ARGS(p->id),
+	    SLICE_ARGS(SERVICE_OF(p->updated)->address),
+	    SLICE_ARGS(p->address));
 	condition_raise(FAULT_SHARED_ID_REUSED, "its log names them");
 	ev_timer_stop(c->daemon->loop, timer);
 	ev_timer_init(timer, on_reuse_over, REUSE_WARNING_S, 0);
@@ -121,27 +115,39 @@ entry_prepare(struct catalogd *c, struct shared_entry *e, struct arena *arena,
 	return (service_prepare(c, service, why));
 }
 
-/* The catalog ignores the case of IDs, but an agent does not. */
-static bool
-has_check(const struct state *s, struct arena *arena, struct slice id)
-{
-	const struct row *row = sharing_check_find(s, arena, id);
-
-	return (row != NULL && slice_equal(CHECK_OF(row)->id, id));
-}
-
 /* Returns whether the state has what a call is about, and so its rule has
- * judged that. While sharing is off no entry is written at all, since servers
- * of earlier releases may be there. */
+ * judged that. The entry then names the service that was judged. While sharing
+ * is off no entry is written at all, since servers of earlier releases may be
+ * there. */
 static bool
-has_subject(
-    const struct state *s, const struct shared_entry *e, struct arena *arena)
+subject_note(const struct state *s, struct shared_entry *e, struct arena *arena)
 {
+	const struct row *row;
+
+	e->judged = SLICE("");
 	if (slice_is_among(e->op, "register adopt"))
 		return (sharing_mode(s, arena) != SHARING_OFF);
-	if (slice_is(e->op, "remove-check"))
-		return (has_check(s, arena, e->id));
-	return (sharing_instance_of(s, arena, e->id).service != NULL);
+	if (sharing_has_replicas(s, arena))
+		row = replicas_subject(s, arena, e);
+	else
+		row = replicas_find(s, arena,
+		    slice_is(e->op, "remove-check") ? TABLE_CHECKS
+						    : TABLE_SERVICES,
+		    e->id, &e->caller);
+	if (row != NULL)
+		e->judged = sharing_service_of(s, arena, row)->name;
+	return (row != NULL);
+}
+
+static void
+registration_note(
+    struct catalogd *c, const struct shared_entry *e, struct arena *arena)
+{
+	struct placement p = placement_of(c->state, arena, e);
+
+	reuse_warn(c, e, &p, arena);
+	if (p.updated != NULL)
+		sharing_runs_renew(c, SERVICE_OF(p.updated)->id);
 }
 
 /* The entry leaves out the caller's token. */
@@ -152,15 +158,13 @@ on_shared_apply(struct daemon *d, struct call *call, const void *request)
 	struct catalogd *c = catalogd_of(d);
 	struct buf why = { 0 };
 
-	if (!has_subject(c->state, &e, &call->arena)) {
+	if (!subject_note(c->state, &e, &call->arena)) {
 		answer_unknown(c, call);
 	} else if (entry_prepare(c, &e, &call->arena, &why) != ERR_OK) {
 		call_fail_text(call, buf_slice(&why));
 	} else {
-		if (slice_is(e.op, "register") && e.service != NULL) {
-			reuse_warn(c, e.service, &call->arena);
-			sharing_runs_renew(c, e.service->id);
-		}
+		if (slice_is(e.op, "register") && e.service != NULL)
+			registration_note(c, &e, &call->arena);
 		propose_change(
 		    c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);
 	}
@@ -197,17 +201,20 @@ on_shared_update(struct daemon *d, struct call *call, const void *request)
 {
 	struct shared_update q = *(const struct shared_update *)request;
 	struct catalogd *c = catalogd_of(d);
+	const struct row *row = replicas_find(
+	    c->state, &call->arena, TABLE_CHECKS, q.check_id, &q.caller);
 
-	if (!has_check(c->state, &call->arena, q.check_id)) {
+	if (row == NULL) {
 		answer_unknown(c, call);
 		return;
 	}
-	if (sharing_find(c->state, &call->arena, SHARED_OF_CHECK, q.check_id) ==
-	    NULL) {
+	if (sharing_record_of(c->state, &call->arena, row) == NULL) {
 		call_fail(call, "CheckID \"%.*s\" does not have associated TTL",
 		    SLICE_ARGS(q.check_id));
 		return;
 	}
+	q.check_id = CHECK_OF(row)->id;
+	q.create_index = CHECK_OF(row)->indexes.create_index;
 	q.write.token = SLICE("");
 	edge_ask(d->edges[DAEMON_healthd], METHOD_Agent_SharedUpdate,
 	    &shared_update_type, &q,
@@ -250,12 +257,13 @@ void
 on_shared_reap(struct daemon *d, struct call *call, const void *request)
 {
 	const struct shared_report *q = request;
+	struct catalogd *c = catalogd_of(d);
 	const struct shared_entry e = { .op = SLICE("reap"),
-		.id = q->service_id };
+		.id = q->service_id,
+		.before = c->applied + 1 };
 	const struct deregister_request removal = { .node = SHARED_NODE,
 		.service_id = q->service_id,
 		.check_id = q->absence };
-	struct catalogd *c = catalogd_of(d);
 
 	if (round_refuse(c, call, q->round))
 		return;

@@ -18,7 +18,7 @@
 
 struct changed {
 	struct link link; /* must be first; points to `id` */
-	bool is_renewed;
+	bool is_renewed, has_collided;
 	uint8_t id[];
 };
 
@@ -92,6 +92,27 @@ row_follow(struct catalogd *c, const struct row *row)
 		changed_add(r, CHECK_OF(row)->service_id);
 }
 
+/* Note an instance that has just been renamed, or has got another address. */
+static void
+collision_follow(struct catalogd *c, const struct change *change)
+{
+	const struct shared_record *record;
+	const struct service_row *new;
+
+	if (c->shared->runs.round == 0 || change->new == NULL ||
+	    change->new->table != TABLE_SERVICES)
+		return;
+	new = SERVICE_OF(change->new);
+	if (!slice_equal_fold(new->node, SHARED_NODE) ||
+	    (record = sharing_record_of(c->state, &c->scratch, change->new)) ==
+		NULL)
+		return;
+	if (change->old != NULL
+		? !slice_equal(SERVICE_OF(change->old)->address, new->address)
+		: record->given_id.size > 0)
+		changed_add(&c->shared->runs, new->id)->has_collided = true;
+}
+
 void
 sharing_runs_follow(struct catalogd *c)
 {
@@ -102,6 +123,7 @@ sharing_runs_follow(struct catalogd *c)
 	for (size_t i = 0; i < s->change_count; i++) {
 		row_follow(c, s->changes[i].old);
 		row_follow(c, s->changes[i].new);
+		collision_follow(c, &s->changes[i]);
 	}
 }
 
@@ -144,6 +166,7 @@ batch_fill(struct catalogd *c, struct shared_batch *batch, struct arena *arena)
 		items[count] = sharing_instance_of(
 		    c->state, arena, arena_copy(arena, one->link.key));
 		items[count].is_renewed = one->is_renewed;
+		items[count].has_collided = one->has_collided;
 		changed_free(r, one);
 		type_encode(&shared_instance_type, &items[count], &encoded);
 	}

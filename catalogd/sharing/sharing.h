@@ -2,7 +2,7 @@
  * Shared services: instances that belong to the cluster instead of the server
  * at which they were registered. core/sharing.h has their part of the state.
  *
- *	mode.c         turns sharing on and off, as the servers' keys say
+ *	mode.c         turns sharing on and off, and expires tombstones
  *	on_shared.c    takes registrations, heartbeats and results
  *	view_shared.c  lists the instances for the endpoints of an agent
  *	runs.c         tells the leader's healthd which checks to run
@@ -43,6 +43,9 @@ struct shared_services {
 	bool is_proposing;
 	struct shared_runs runs;
 	ev_timer reuse; /* ends the warning about an ID that is used twice */
+	/* Tombstones from before the index `expiry` may be removed. */
+	uint64_t expiry, next_expiry;
+	ev_timer period; /* advances both */
 };
 
 /* --- mode.c --- */

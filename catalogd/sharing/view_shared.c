@@ -1,40 +1,71 @@
 /*
  * Shared.List: the shared instances, which each server adds to its own in the
- * answers of /v1/agent/. Definitions of checks are never part of it.
+ * answers of /v1/agent/. Each has the ID by which the caller reaches it.
+ * Definitions of checks are never part of it.
  */
 #include "catalogd/core/check.h"
 #include "catalogd/core/index.h"
+#include "catalogd/core/replicas.h"
 #include "catalogd/core/service.h"
 #include "catalogd/core/sharing.h"
 #include "catalogd/read/view.h"
+#include "common/model/maintenance_id.h"
 
 struct rooms {
 	size_t services, checks;
 };
 
+static struct slice
+check_id_shown(struct view *v, const struct shared_query *q,
+    const struct row *row, struct slice service_id)
+{
+	const struct check_row *check = CHECK_OF(row);
+	struct slice named;
+
+	if (!maintenance_id_parse(check->id, &named))
+		return (replicas_shown_id(
+		    v->state, v->arena, row, q->caller.address));
+	if (slice_equal(named, check->service_id))
+		return (replicas_maintenance_id(v->arena, service_id));
+	return (check->id);
+}
+
 static void
 instance_add(struct view *v, const struct shared_query *q,
-    const struct service_row *service, struct rooms *rooms)
+    const struct service_row *service, struct slice id, struct rooms *rooms)
 {
 	struct slice prefix = KEY(v->arena, SHARED_NODE, service->id);
 	struct shared_list *r = v->reply;
+	struct health_check *check;
 	struct row *row;
 
-	if (sharing_find(v->state, v->arena, SHARED_OF_SERVICE, service->id) ==
-	    NULL)
-		return;
 	r->services.items = view_grow(v, r->services.items, r->services.count,
 	    &rooms->services, sizeof(*r->services.items));
 	service_to_node_service(
-	    service, v->arena, &r->services.items[r->services.count++]);
+	    service, v->arena, &r->services.items[r->services.count]);
+	r->services.items[r->services.count++].id = id;
 	if (!q->has_checks)
 		return;
 	STATE_EACH(v->state, ORDER_CHECKS_BY_SERVICE, prefix, row) {
 		r->checks.items = view_grow(v, r->checks.items, r->checks.count,
 		    &rooms->checks, sizeof(*r->checks.items));
-		check_to_health_check(CHECK_OF(row), v->arena,
-		    &r->checks.items[r->checks.count++]);
+		check = &r->checks.items[r->checks.count++];
+		check_to_health_check(CHECK_OF(row), v->arena, check);
+		check->check_id = check_id_shown(v, q, row, id);
+		check->service_id = id;
 	}
+}
+
+static bool
+is_listed(struct view *v, const struct shared_query *q, const struct row *row)
+{
+	const struct shared_record *record =
+	    sharing_record_of(v->state, v->arena, row);
+
+	return (record != NULL &&
+		(q->local_to.size == 0 ||
+		    (record->is_caller_local &&
+			slice_equal_fold(record->server, q->local_to))));
 }
 
 /* Only a read by ID blocks, and only until the service itself changes. */
@@ -52,11 +83,15 @@ view_shared(struct view *v, const void *request)
 	v->index = index_of(v->state, INDEX_SERVICES);
 	if (q->id.size == 0) {
 		STATE_EACH(v->state, order, prefix, row)
-			instance_add(v, q, SERVICE_OF(row), &rooms);
+			if (is_listed(v, q, row))
+				instance_add(v, q, SERVICE_OF(row),
+				    replicas_shown_id(v->state, v->arena, row,
+					q->caller.address),
+				    &rooms);
 		view_watches(v, GEN_SERVICES_TABLE, SLICE(""));
-	} else if ((row = sharing_service_find(v->state, v->arena, q->id)) !=
-		   NULL) {
-		instance_add(v, q, SERVICE_OF(row), &rooms);
+	} else if ((row = replicas_find(v->state, v->arena, TABLE_SERVICES,
+			q->id, &q->caller)) != NULL) {
+		instance_add(v, q, SERVICE_OF(row), q->id, &rooms);
 		v->index = SERVICE_OF(row)->indexes.modify_index;
 		view_watches(
 		    v, GEN_SERVICE, view_name(v, SERVICE_OF(row)->name));

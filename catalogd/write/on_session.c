@@ -3,11 +3,13 @@
  *
  * Source  docs/consul/http.md 4; Consul's session_endpoint.go
  */
+#include <string.h>
+
 #include "catalogd/catalogd.h"
 #include "catalogd/core/check.h"
 #include "catalogd/core/node.h"
+#include "catalogd/core/replicas.h"
 #include "catalogd/core/session.h"
-#include "catalogd/core/sharing.h"
 #include "catalogd/handlers.h"
 #include "on_writes.h"
 
@@ -72,52 +74,70 @@ is_valid(struct catalogd *c, struct call *call, struct session_request *r)
 
 /* --- Sessions that belong to the cluster. --- */
 
-/* Returns whether a check that a session names is found on the shared node. The
- * server's own checks come first. */
+/* Replace the ID of a check that a session names with its ID on the shared
+ * node. Returns false if it is not found there. A server's own check comes
+ * before a shared one, unless the caller has registered that one for itself. */
 static bool
-is_shared(const struct state *s, struct arena *arena, struct slice node,
-    struct slice id)
+check_share(const struct state *s, struct arena *arena,
+    const struct session_request *q, struct slice *id)
 {
-	return (slice_equal(id, SERF_CHECK_ID) ||
-		(check_find(s, arena, node, id) == NULL &&
-		    sharing_check_find(s, arena, id) != NULL));
-}
+	const struct shared_caller caller = { .address = q->caller,
+		.is_own_only =
+		    check_find(s, arena, q->session.node, *id) != NULL };
+	const struct row *row =
+	    replicas_find(s, arena, TABLE_CHECKS, *id, &caller);
 
-/* Returns false unless all these checks are shared. Otherwise *to has them,
- * with the shared node's check in place of serfHealth. */
-static bool
-checks_share(const struct state *s, struct arena *arena, struct slice node,
-    struct slice_list from, struct slice_list *to)
-{
-	if (from.count > 0)
-		to->items = arena_array(arena, from.count, sizeof(*to->items));
-	for (size_t i = 0; i < from.count; i++) {
-		if (!is_shared(s, arena, node, from.items[i]))
-			return (false);
-		to->items[i] = slice_equal(from.items[i], SERF_CHECK_ID)
-				   ? SHARED_NODE_CHECK
-				   : from.items[i];
-	}
+	if (slice_equal(*id, SERF_CHECK_ID))
+		*id = SHARED_NODE_CHECK;
+	else if (row != NULL)
+		*id = CHECK_OF(row)->id;
+	else
+		return (false);
 	return (true);
 }
 
-void
-session_share(const struct state *s, struct arena *arena, struct session *own)
+static void *
+items_copy(struct arena *arena, const void *items, size_t count, size_t size)
 {
-	struct session shared = *own;
+	return (memcpy(arena_array(arena, count, size), items, count * size));
+}
 
-	if (sharing_mode(s, arena) == SHARING_OFF ||
-	    node_find(s, arena, own->node) == NULL ||
-	    !checks_share(s, arena, own->node, own->checks, &shared.checks) ||
-	    !checks_share(
-		s, arena, own->node, own->node_checks, &shared.node_checks))
-		return;
-	for (size_t i = 0; i < own->service_checks.count; i++)
-		if (!is_shared(
-			s, arena, own->node, own->service_checks.items[i].id))
-			return;
+/* The same for a copy of a list, which replaces the list. */
+static bool
+checks_share(const struct state *s, struct arena *arena,
+    const struct session_request *q, struct slice_list *ids)
+{
+	if (ids->count > 0)
+		ids->items = items_copy(
+		    arena, ids->items, ids->count, sizeof(*ids->items));
+	for (size_t i = 0; i < ids->count; i++)
+		if (!check_share(s, arena, q, &ids->items[i]))
+			return (false);
+	return (true);
+}
+
+struct session
+session_share(
+    const struct state *s, struct arena *arena, const struct session_request *q)
+{
+	struct session shared = q->session;
+	size_t count = shared.service_checks.count;
+
+	if (!q->may_share || sharing_mode(s, arena) == SHARING_OFF ||
+	    node_find(s, arena, shared.node) == NULL ||
+	    !checks_share(s, arena, q, &shared.checks) ||
+	    !checks_share(s, arena, q, &shared.node_checks))
+		return (q->session);
+	if (count > 0)
+		shared.service_checks.items =
+		    items_copy(arena, shared.service_checks.items, count,
+			sizeof(*shared.service_checks.items));
+	for (size_t i = 0; i < count; i++)
+		if (!check_share(
+			s, arena, q, &shared.service_checks.items[i].id))
+			return (q->session);
 	shared.node = SHARED_NODE;
-	*own = shared;
+	return (shared);
 }
 
 /* --- Calls. --- */
@@ -134,9 +154,9 @@ on_session_apply(struct daemon *d, struct call *call, const void *request)
 	/* The id is random, so it must be in the log entry. */
 	if (slice_is(r.op, "create"))
 		r.session.id = uuid_new(&call->arena);
-	if (r.may_share)
-		session_share(c->state, &call->arena, &r.session);
+	r.session = session_share(c->state, &call->arena, &r);
 	r.may_share = false;
+	r.caller = SLICE("");
 	propose_change(c, call, FSM_SESSION, &session_request_type, &r);
 }
 

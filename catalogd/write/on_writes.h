@@ -29,9 +29,11 @@ MUST_CHECK enum err service_has_name(
     const struct node_service *, struct buf *why);
 /* The same as service_prepare(), for a check. */
 void check_prepare(const struct catalogd *, struct health_check *);
-/* Move a session from the server that took the request to the shared node, if
- * its checks allow that, so that it outlives that server. httpd has set
- * may_share if the caller does not expect the session on that server. */
-void session_share(const struct state *, struct arena *, struct session *);
+/* Returns the session of a request. It is moved to the shared node if its
+ * checks allow that, so that it outlives the server that took the request.
+ * httpd has set may_share if the caller does not expect the session on that
+ * server. */
+struct session session_share(
+    const struct state *, struct arena *, const struct session_request *);
 
 #endif

@@ -1,0 +1,204 @@
+/* Decides where a registration goes; see placement.h. */
+#include "placement.h"
+#include "common/base/ip.h"
+#include "replicas.h"
+
+/* --- Instances. --- */
+
+static bool
+has_running_check(
+    const struct state *s, struct arena *arena, const struct row *instance)
+{
+	struct row_list checks =
+	    sharing_checks_of(s, arena, SHARED_NODE, SERVICE_OF(instance)->id);
+
+	for (size_t i = 0; i < checks.count; i++)
+		if (sharing_record_of(s, arena, checks.items[i]) != NULL)
+			return (true);
+	return (false);
+}
+
+static void
+id_keep(const struct state *s, struct arena *arena, struct placement *p)
+{
+	p->given_id = sharing_record_of(s, arena, p->updated)->given_id;
+	if (p->given_id.size > 0)
+		p->id = SERVICE_OF(p->updated)->id;
+}
+
+static void
+id_qualify(const struct state *s, struct arena *arena, struct placement *p)
+{
+	p->given_id = p->id;
+	p->id = replicas_free_id(s, arena, TABLE_SERVICES, p->id, p->address);
+}
+
+/* An instance that has left while it was withdrawn comes back under the ID of
+ * its withdrawal. */
+static void
+withdrawal_meet(const struct state *s, struct arena *arena, struct placement *p)
+{
+	struct placement withdrawn = *p;
+
+	if (state_count(s, TABLE_WITHDRAWALS) == 0)
+		return;
+	id_qualify(s, arena, &withdrawn);
+	if (state_find(s, ORDER_WITHDRAWALS,
+		KEY(arena, SHARED_NODE, withdrawn.id, p->name)) != NULL)
+		*p = withdrawn;
+}
+
+/* Place a new instance, although `holder` has its ID. */
+static void
+collision_settle(const struct state *s, struct arena *arena,
+    const struct shared_entry *e, struct row *holder, struct placement *p)
+{
+	bool is_replica = slice_equal(SERVICE_OF(holder)->name, p->name);
+
+	if (!e->is_own_address ||
+	    (is_replica && !has_running_check(s, arena, holder))) {
+		p->updated = holder;
+		id_keep(s, arena, p);
+	} else if (is_replica) {
+		p->displaced = holder;
+	} else {
+		id_qualify(s, arena, p);
+	}
+}
+
+/* Place a renamed replica that registers again. Replicas that do so regularly
+ * must not take the plain ID from each other in turn. */
+static void
+return_settle(const struct state *s, struct arena *arena, struct row *holder,
+    struct placement *p)
+{
+	if (holder == NULL)
+		return;
+	if (slice_equal(SERVICE_OF(holder)->name, p->name) &&
+	    sharing_is_critical(s, arena, holder))
+		p->displaced = holder;
+	else if (replicas_same_address(
+		     SERVICE_OF(p->updated)->address, p->address))
+		id_keep(s, arena, p);
+	else
+		id_qualify(s, arena, p);
+}
+
+static struct slice
+owner_of(const struct state *s, struct arena *arena,
+    const struct shared_entry *e, const struct placement *p)
+{
+	struct slice former;
+
+	if (e->is_own_address)
+		return (e->caller.address);
+	if (p->updated == NULL)
+		return (SLICE(""));
+	former = sharing_record_of(s, arena, p->updated)->owner;
+	if (slice_equal(former, e->caller.address) ||
+	    replicas_same_address(SERVICE_OF(p->updated)->address, p->address))
+		return (former);
+	return (SLICE(""));
+}
+
+/* A server does not know which copy is the latest, or who has registered it. So
+ * a copy renames nothing, and only its IP address can tell its requests from
+ * those of another replica. A stale copy without a check would stay for ever.
+ */
+static void
+copy_settle(const struct state *s, struct arena *arena,
+    const struct shared_entry *e, struct row *holder, struct placement *p)
+{
+	if (p->updated != NULL) {
+		id_keep(s, arena, p);
+		p->owner = sharing_record_of(s, arena, p->updated)->owner;
+	} else if (holder != NULL && e->checks.count > 0 &&
+		   ip_is_valid(p->address)) {
+		id_qualify(s, arena, p);
+	} else {
+		p->updated = holder;
+	}
+}
+
+struct placement
+placement_of(
+    const struct state *s, struct arena *arena, const struct shared_entry *e)
+{
+	const struct shared_caller owner = { e->caller.address, true };
+	struct placement p = { .id = e->service->id,
+		.name = e->service->service,
+		.address = e->service->address };
+	struct row *holder = sharing_service_find(s, arena, p.id);
+
+	if (!sharing_has_replicas(s, arena)) {
+		p.updated = holder;
+		return (p);
+	}
+	p.updated = replicas_at(s, arena, TABLE_SERVICES, p.id, p.address);
+	if (slice_is(e->op, "adopt")) {
+		copy_settle(s, arena, e, holder, &p);
+		return (p);
+	}
+	if (p.updated == NULL)
+		p.updated =
+		    replicas_find(s, arena, TABLE_SERVICES, p.id, &owner);
+	if (p.updated == NULL && holder != NULL &&
+	    replicas_same_address(SERVICE_OF(holder)->address, p.address))
+		p.updated = holder;
+	if (p.updated == NULL)
+		withdrawal_meet(s, arena, &p);
+	if (p.updated == NULL && holder != NULL && p.given_id.size == 0)
+		collision_settle(s, arena, e, holder, &p);
+	else if (p.updated != NULL && p.updated != holder)
+		return_settle(s, arena, holder, &p);
+	else if (p.updated != NULL)
+		id_keep(s, arena, &p);
+	p.owner = owner_of(s, arena, e, &p);
+	return (p);
+}
+
+struct placement
+placement_of_instance(
+    const struct state *s, struct arena *arena, struct row *row)
+{
+	const struct shared_record *record = sharing_record_of(s, arena, row);
+
+	return ((struct placement){ .id = SERVICE_OF(row)->id,
+	    .given_id = record->given_id,
+	    .owner = record->owner,
+	    .name = SERVICE_OF(row)->name,
+	    .address = SERVICE_OF(row)->address,
+	    .updated = row });
+}
+
+/* --- Checks. --- */
+
+bool
+placement_shares_heartbeats(const struct placement *p,
+    const struct shared_check *c, const struct shared_record *held)
+{
+	return (held->type != NULL && held->type->ttl.ns > 0 &&
+		c->type != NULL && c->type->ttl.ns > 0 &&
+		slice_equal(held->owner, p->owner));
+}
+
+/* The check of an instance that has not registered itself needs the plain ID,
+ * because its requests may come from any address. */
+bool
+placement_takes_check_id(const struct state *s, struct arena *arena,
+    const struct placement *p, const struct shared_check *c)
+{
+	const struct row *holder =
+	    sharing_check_find(s, arena, c->check.check_id);
+	const struct shared_record *held =
+	    holder != NULL ? sharing_record_of(s, arena, holder) : NULL;
+
+	if (held == NULL || !sharing_has_replicas(s, arena) ||
+	    slice_equal_fold(CHECK_OF(holder)->service_id, p->id))
+		return (true);
+	return (
+	    p->given_id.size == 0 &&
+	    (p->owner.size == 0 || placement_shares_heartbeats(p, c, held) ||
+		slice_equal(
+		    sharing_service_of(s, arena, holder)->name, p->name)));
+}

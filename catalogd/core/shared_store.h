@@ -1,0 +1,23 @@
+/*
+ * Stores the registration of a shared instance or check where placement.h has
+ * put it, and renames the instances and checks that must make room.
+ *
+ * Time   linear in the checks of the instances that it changes
+ * Tests  tests/catalogd/replicas_test.c, tests/catalogd/sharing_test.c
+ */
+#ifndef CATALOGD_CORE_SHARED_STORE_H
+#define CATALOGD_CORE_SHARED_STORE_H
+
+#include "placement.h"
+
+/* Store the instance of an entry with its checks. */
+MUST_CHECK enum err shared_store_instance(
+    struct state *, const struct placement *, const struct shared_entry *);
+/* Store the checks of an entry for an instance that exists. */
+MUST_CHECK enum err shared_store_checks(
+    struct state *, const struct placement *, const struct shared_entry *);
+/* Store what the cluster lacks of an instance that a server hands over. */
+MUST_CHECK enum err shared_store_copy(
+    struct state *, const struct placement *, const struct shared_entry *);
+
+#endif

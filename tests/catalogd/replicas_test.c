@@ -1,0 +1,651 @@
+/* Shared instances with one ID: who reaches which, and what a collision keeps.
+ */
+#include "catalogd/core/replicas.h"
+#include "catalogd/core/sharing.h"
+#include "catalogd/core/withdrawal.h"
+#include "fixture.h"
+#include "twin.h"
+
+#define OURS	   "shared-services"
+#define SESSION_ID "00000000-0000-4000-8000-000000000001"
+#define A	   "10.0.0.1"
+#define B	   "10.0.0.2"
+#define C	   "10.0.0.3"
+#define OPERATOR   "10.9.9.9"
+
+static struct world w;
+static struct check_type ttl, probe;
+
+/* --- Entries. Each returns whether it was done. --- */
+
+static bool
+submit(const char *op, struct shared_entry e)
+{
+	e.op = T(op);
+	apply(&w, FSM_SHARED | FSM_IGNORE_UNKNOWN, &shared_entry_type, &e);
+	CHECK(!w.result.is_refused);
+	CHECK(digest_survives_snapshot(&w.s));
+	return (answered_true(&w));
+}
+
+static bool
+from(const char *caller, const char *op, const char *id)
+{
+	return (submit(op,
+	    (struct shared_entry){ .id = T(id), .caller.address = T(caller) }));
+}
+
+/* Returns the entry by which a machine registers itself as an instance of
+ * "web", with the passing TTL check "c". */
+static struct shared_entry
+replica(const char *id, const char *address)
+{
+	struct node_service *service = arena_alloc(&w.arena, sizeof(*service));
+	struct shared_check *c = arena_alloc(&w.arena, sizeof(*c));
+
+	*service = (struct node_service){
+		.id = T(id), .service = T("web"), .address = T(address)
+	};
+	*c = (struct shared_check){ .type = &ttl,
+		.check = { .check_id = T("c"), .status = T("passing") } };
+	return ((struct shared_entry){ .id = T(id),
+	    .service = service,
+	    .checks = { c, 1 },
+	    .server = T("s1"),
+	    .caller.address = T(address),
+	    .is_own_address = true });
+}
+
+/* The same, sent by a tool on another machine. */
+static struct shared_entry
+by_tool(const char *id, const char *address)
+{
+	struct shared_entry e = replica(id, address);
+
+	e.caller.address = T(OPERATOR);
+	e.is_own_address = false;
+	return (e);
+}
+
+static void
+add(struct shared_entry e)
+{
+	CHECK(submit("register", e));
+}
+
+static bool
+maintain(const char *caller, const char *id)
+{
+	struct shared_entry e = replica(id, caller);
+
+	e.service = NULL;
+	e.checks.items[0] = (struct shared_check){
+		.check = { .check_id = replicas_maintenance_id(&w.arena, T(id)),
+		    .type = T("maintenance") }
+	};
+	return (submit("maintain", e));
+}
+
+static void
+withdraw(const char *id)
+{
+	apply(&w, FSM_WITHDRAWAL | FSM_IGNORE_UNKNOWN, &withdrawal_entry_type,
+	    &(struct withdrawal_entry){
+		T("set"), { .node = T(OURS),
+			      .service_id = T(id),
+			      .service_name = T("web") } });
+	CHECK(!w.result.is_refused);
+}
+
+/* --- Reads. The empty text stands for a missing row. --- */
+
+static struct row *
+reached(enum table table, const char *caller, const char *id)
+{
+	return (replicas_find(&w.s, &w.arena, table, T(id),
+	    &(struct shared_caller){ .address = T(caller) }));
+}
+
+static bool
+is_at(const struct row *row, const char *address)
+{
+	return (slice_is(row != NULL
+			     ? sharing_service_of(&w.s, &w.arena, row)->address
+			     : T(""),
+	    address));
+}
+
+static bool
+reaches(const char *caller, const char *id, const char *address)
+{
+	return (is_at(reached(TABLE_SERVICES, caller, id), address));
+}
+
+static bool
+reaches_check(const char *caller, const char *id, const char *address)
+{
+	return (is_at(reached(TABLE_CHECKS, caller, id), address));
+}
+
+static bool
+catalog_has(const char *id, const char *address)
+{
+	return (is_at(sharing_service_find(&w.s, &w.arena, T(id)), address));
+}
+
+static bool
+shows(const char *id, const char *status)
+{
+	const struct row *row = check_find(&w.s, &w.arena, T(OURS), T(id));
+
+	return (slice_is(row != NULL ? CHECK_OF(row)->status : T(""), status));
+}
+
+static bool
+is_listed_as(const char *caller, const char *id, const char *shown)
+{
+	return (slice_is(
+	    replicas_shown_id(&w.s, &w.arena,
+		sharing_service_find(&w.s, &w.arena, T(id)), T(caller)),
+	    shown));
+}
+
+static size_t
+instances(void)
+{
+	return (state_count(&w.s, TABLE_SERVICES));
+}
+
+static void
+begin_at(bool has_replicas)
+{
+	world_init(&w);
+	ttl = (struct check_type){ .ttl = SECONDS(10) };
+	probe = (struct check_type){ .tcp = T("host:1") };
+	node_put(&w, "s1", "10.1.0.1");
+	CHECK(submit(
+	    "begin", (struct shared_entry){ .has_replicas = has_replicas }));
+}
+
+/* Begin with the replicas A and then B, which both have the ID "w". */
+static void
+begin(void)
+{
+	begin_at(true);
+	add(replica("w", A));
+	add(replica("w", B));
+}
+
+/* --- Who reaches which. --- */
+
+static void
+each_machine_reaches_its_own(void)
+{
+	begin();
+	CHECK(catalog_has("w", B) && catalog_has("w@" A, A));
+	CHECK(shows("c", "passing") && shows("c@" A, "passing"));
+	CHECK(reaches(A, "w", A) && reaches(B, "w", B));
+	CHECK(reaches_check(A, "c", A) && reaches_check(B, "c", B));
+	CHECK(reaches(OPERATOR, "w", B) && reaches("", "w", B));
+	CHECK(reaches(OPERATOR, "w@" A, A) && reaches(A, "w@" B, B));
+	CHECK(reaches_check(OPERATOR, "c@" B, B));
+	CHECK(reaches(A, "W", "") && reaches(A, "w@" C, ""));
+	CHECK(is_listed_as(A, "w@" A, "w") && is_listed_as(A, "w", "w@" B));
+	CHECK(is_listed_as(B, "w@" A, "w@" A) && is_listed_as(B, "w", "w"));
+	CHECK(is_listed_as(OPERATOR, "w", "w"));
+	world_deinit(&w);
+}
+
+static void
+a_name_belongs_to_the_machine_that_it_resolves_to(void)
+{
+	struct shared_entry e;
+
+	begin_at(true);
+	e = replica("w", "a.example");
+	e.caller.address = T(A);
+	add(e);
+	add(replica("w", B));
+	CHECK(
+	    reaches(A, "w", "a.example") && reaches_check(A, "c", "a.example"));
+	e.caller.address = T(C); /* the pod has returned under its name */
+	add(e);
+	CHECK_EQ(instances(), 2);
+	CHECK(
+	    reaches(C, "w", "a.example") && reaches_check(C, "c", "a.example"));
+	world_deinit(&w);
+}
+
+static void
+a_late_request_misses_the_other_replicas(void)
+{
+	begin();
+	CHECK(from(A, "deregister", "w") && !from(A, "deregister", "w"));
+	CHECK(reaches_check(A, "c", "") && !from(A, "remove-check", "c"));
+	CHECK(!maintain(A, "w") && is_listed_as(A, "w", "w@" B));
+	CHECK(catalog_has("w", B) && shows("c", "passing"));
+	deregister(&w, OURS, "w", "");
+	add(replica("w", C));
+	CHECK(!from(B, "deregister", "w") && catalog_has("w", C));
+	add(replica("w", A));
+	CHECK(reaches(A, "w", A) && reaches_check(A, "c", A));
+	world_deinit(&w);
+}
+
+static void
+an_operator_removes_one_replica_at_a_time(void)
+{
+	begin();
+	add(replica("w", C));
+	CHECK(from(OPERATOR, "deregister", "w") && catalog_has("w", ""));
+	CHECK(!from(OPERATOR, "deregister", "w"));
+	CHECK(reaches(OPERATOR, "w", B) && reaches_check(OPERATOR, "c", B));
+	CHECK(
+	    from(OPERATOR, "deregister", "w@" A) && from(B, "deregister", "w"));
+	CHECK_EQ(instances(), 0);
+	world_deinit(&w);
+
+	begin();
+	CHECK(from(B, "deregister", "w") && from(OPERATOR, "deregister", "w"));
+	CHECK_EQ(instances(), 0);
+	world_deinit(&w);
+}
+
+static void
+an_entry_stays_with_the_service_that_was_judged(void)
+{
+	struct shared_entry e = { .id = T("w"), .judged = T("db") };
+
+	begin();
+	CHECK(!submit("deregister", e));
+	e.judged = T("web");
+	CHECK(submit("deregister", e));
+	world_deinit(&w);
+}
+
+/* --- Registrations. --- */
+
+static void
+registering_again_changes_no_id(void)
+{
+	begin();
+	add(replica("w", A));
+	add(by_tool("w", A));
+	add(by_tool("w@" A, A));
+	add(replica("w", B));
+	CHECK(catalog_has("w", B) && catalog_has("w@" A, A));
+	CHECK(reaches(A, "w", A) && reaches_check(A, "c", A));
+	CHECK_EQ(instances(), 2);
+	CHECK_EQ(state_count(&w.s, TABLE_CHECKS), 3);
+	world_deinit(&w);
+}
+
+static void
+a_replica_takes_the_id_of_a_dead_one_back(void)
+{
+	begin();
+	check_put(&w, OURS, "c", "w", "critical");
+	add(replica("w", A));
+	CHECK(catalog_has("w", A) && catalog_has("w@" B, B));
+	CHECK(shows("c", "passing") && shows("c@" B, "critical"));
+	CHECK(shows("c@" A, "") && reaches_check(B, "c", B));
+	CHECK(from(A, "deregister", "w"));
+	add(replica("w", B));
+	CHECK(catalog_has("w", B) && shows("c", "critical"));
+	world_deinit(&w);
+}
+
+static void
+a_tool_replaces_an_instance_but_not_its_status(void)
+{
+	struct shared_entry e;
+
+	begin_at(true);
+	add(replica("w", A));
+	e = replica("w", A);
+	e.checks.items[0].check.check_id = T("added");
+	CHECK(submit("add-check", e));
+	e = by_tool("w", B);
+	e.checks.items[0].check.status = T("");
+	add(e);
+	CHECK_EQ(instances(), 1);
+	CHECK(shows("c", "critical") && shows("added", "critical"));
+	CHECK_EQ(CHECK_OF(reached(TABLE_CHECKS, B, "c"))->indexes.create_index,
+	    w.index);
+	CHECK(reaches(A, "w", "") && reaches_check(A, "added", ""));
+	CHECK(from(OPERATOR, "deregister", "w"));
+	add(by_tool("w", C));
+	CHECK(reaches(OPERATOR, "w", C) && reaches(B, "w", C));
+	world_deinit(&w);
+}
+
+static void
+a_machine_replaces_its_own_instance(void)
+{
+	struct shared_entry e;
+
+	begin();
+	e = by_tool("w", C);
+	e.caller.address = T(A);
+	add(e);
+	CHECK_EQ(instances(), 2);
+	CHECK(catalog_has("w", B) && catalog_has("w@" C, C));
+	CHECK(reaches(A, "w", C) && reaches_check(A, "c", C));
+	world_deinit(&w);
+}
+
+static void
+a_replica_without_a_check_is_replaced(void)
+{
+	struct shared_entry e;
+
+	begin_at(true);
+	e = replica("w", A);
+	e.checks.count = 0;
+	add(e);
+	add(replica("w", B));
+	CHECK_EQ(instances(), 1);
+	CHECK(!from(A, "deregister", "w") && catalog_has("w", B));
+	world_deinit(&w);
+}
+
+static void
+another_service_keeps_its_ids(void)
+{
+	struct shared_entry e;
+
+	begin_at(true);
+	add(replica("w", A));
+	e = replica("w", B);
+	e.service->service = T("db");
+	add(e);
+	CHECK(catalog_has("w", A) && catalog_has("w@" B, B));
+	CHECK(reaches_check(OPERATOR, "c", A) && reaches_check(B, "c", B));
+	check_put(&w, OURS, "c", "w", "critical");
+	add(e);
+	CHECK(catalog_has("w", A) && reaches_check(OPERATOR, "c", A));
+	world_deinit(&w);
+}
+
+static void
+a_taken_or_long_id_is_made_unique(void)
+{
+	char *id;
+
+	begin_at(true);
+	add(by_tool("w@" A, C));
+	add(replica("w", A));
+	add(replica("w", B));
+	CHECK(catalog_has("w@" A, C) && reaches(A, "w", A));
+	id = memset(
+	    arena_alloc(&w.arena, NAME_BYTES_MAX), 'x', NAME_BYTES_MAX - 1);
+	add(replica(id, A));
+	add(replica(id, B));
+	CHECK(reaches(A, id, A) && reaches(B, id, B));
+	CHECK_EQ(instances(), 5);
+	world_deinit(&w);
+}
+
+/* --- Checks with one ID. --- */
+
+static void
+a_check_stays_with_its_instance(void)
+{
+	static const char *const ids[] = { "1", "2", "3" };
+
+	begin_at(true);
+	add(replica("a", A));
+	add(replica("b", B));
+	CHECK(reaches_check(A, "c", A) && reaches_check(B, "c", B));
+	for (size_t round = 0; round < 2; round++)
+		for (size_t i = 0; i < COUNT_OF(ids); i++) {
+			struct shared_entry e = by_tool(ids[i], C);
+
+			e.checks.items[0].type = &probe;
+			add(e);
+		}
+	for (size_t i = 0; i < COUNT_OF(ids); i++)
+		CHECK_EQ(
+		    sharing_instance_of(&w.s, &w.arena, T(ids[i])).checks.count,
+		    1);
+	CHECK(reaches_check(A, "c", A) && reaches_check(B, "c", B));
+	world_deinit(&w);
+}
+
+/* The earlier instance would get no heartbeat, and leave DNS while it lives. */
+static void
+a_ttl_check_passes_if_its_callers_look_alike(void)
+{
+	struct shared_entry e;
+
+	begin_at(true);
+	add(by_tool("a", A));
+	e = by_tool("b", B);
+	e.checks.items[0].check.status = T("");
+	add(e);
+	CHECK_EQ(sharing_instance_of(&w.s, &w.arena, T("a")).checks.count, 0);
+	CHECK(reaches_check(A, "c", B) && shows("c", "critical"));
+	world_deinit(&w);
+}
+
+/* --- What a renamed replica keeps. --- */
+
+static void
+sessions_and_maintenance_follow_a_replica(void)
+{
+	begin_at(true);
+	add(replica("w", A));
+	session_put(&w, SESSION_ID, OURS, "c", "");
+	CHECK(maintain(A, "w"));
+	add(replica("w", B));
+	CHECK(shows("_service_maintenance:w@" A, "critical"));
+	CHECK(shows("_service_maintenance:w", ""));
+	CHECK(from(B, "deregister", "w"));
+	CHECK_EQ(state_count(&w.s, TABLE_SESSIONS), 1);
+	CHECK(from(A, "remove-check", "_service_maintenance:w"));
+	CHECK(maintain(OPERATOR, "w@" A) && from(A, "resume", "w"));
+	CHECK(shows("_service_maintenance:w@" A, ""));
+	check_put(&w, OURS, "c@" A, "w@" A, "critical");
+	CHECK_EQ(state_count(&w.s, TABLE_SESSIONS), 0);
+	world_deinit(&w);
+}
+
+static void
+a_withdrawal_waits_for_its_own_replica(void)
+{
+	begin_at(true);
+	add(replica("w", A));
+	withdraw("w");
+	add(replica("w", B));
+	CHECK(shows("_service_drain:w@" A, "critical"));
+	CHECK(shows("_service_drain:w", ""));
+	CHECK(from(A, "deregister", "w"));
+	add(replica("w", A));
+	CHECK(shows("_service_drain:w@" A, "critical") && catalog_has("w", B));
+	withdraw("w");
+	CHECK(from(B, "deregister", "w"));
+	add(replica("w", C));
+	add(replica("w", B));
+	CHECK(shows("_service_drain:w@" B, "critical"));
+	CHECK(shows("_service_drain:w", "") && catalog_has("w", C));
+	world_deinit(&w);
+}
+
+static void
+a_new_replica_is_not_reaped_for_a_dead_one(void)
+{
+	struct shared_entry e, reap = { .id = T("w") };
+
+	begin_at(true);
+	add(replica("w", A));
+	reap.before = w.index + 1;
+	e = replica("w", B);
+	e.checks.items[0].check.status = T("");
+	add(e);
+	CHECK(!submit("reap", reap));
+	reap.before = w.index + 1;
+	CHECK(submit("reap", reap));
+	world_deinit(&w);
+}
+
+/* --- Levels, handovers and the end of sharing. --- */
+
+static void
+earlier_entries_keep_their_effect(void)
+{
+	struct shared_entry e;
+
+	begin_at(false);
+	add(replica("w", A));
+	e = replica("w", B);
+	e.checks.items[0].check.status = T("");
+	add(e);
+	CHECK(catalog_has("w", B) && shows("c", "passing"));
+	CHECK_EQ(state_count(&w.s, TABLE_SHARED), 3);
+	CHECK_EQ(btree_count(&w.s.orders[ORDER_SHARED_BY_OWNER]), 0);
+	CHECK(submit("begin", (struct shared_entry){ .has_replicas = true }));
+	add(replica("w", C));
+	CHECK(reaches(B, "w", B) && reaches_check(B, "c", B));
+	CHECK(from(B, "deregister", "w") && !from(B, "deregister", "w"));
+	CHECK(catalog_has("w", C));
+	world_deinit(&w);
+}
+
+static void
+copies_with_one_id_are_adopted_as_replicas(void)
+{
+	begin_at(true);
+	for (size_t round = 0; round < 2; round++) {
+		struct shared_entry a = by_tool("w", A), b = by_tool("w", B);
+
+		CHECK(submit("adopt", a) && submit("adopt", b));
+	}
+	CHECK_EQ(instances(), 2);
+	CHECK_EQ(state_count(&w.s, TABLE_CHECKS), 3);
+	CHECK(reaches_check(A, "c", A) && reaches_check(B, "c", B));
+	world_deinit(&w);
+}
+
+static void
+tombstones_expire_and_let_sharing_end(void)
+{
+	struct shared_entry forget = { 0 };
+
+	begin();
+	CHECK(from(A, "deregister", "w"));
+	forget.before = w.index;
+	CHECK(!replicas_can_forget(&w.s, &w.arena, forget.before));
+	CHECK(!submit("forget", forget) && reaches(A, "w", ""));
+	forget.before++;
+	CHECK(submit("forget", forget) && reaches(A, "w", B));
+	CHECK(
+	    from("", "wind-down", "") && sharing_has_replicas(&w.s, &w.arena));
+	CHECK(from(B, "deregister", "w") && from("", "end", ""));
+	world_deinit(&w);
+}
+
+/* --- Against a model: one agent on each machine. --- */
+
+enum { MACHINES = 4, IDS = 2, STEPS = 400 };
+
+struct model {
+	bool has[MACHINES][IDS];
+	bool had[MACHINES][IDS];
+	bool is_down[MACHINES][IDS]; /* in maintenance mode */
+};
+
+static const char *const addresses[MACHINES] = { A, B, C, "fd00::4" };
+static const char *const names[IDS] = { "w", "x" };
+
+static void
+model_compare(const struct model *m)
+{
+	size_t count = 0;
+
+	for (size_t at = 0; at < MACHINES; at++)
+		for (size_t id = 0; id < IDS; id++) {
+			const char *wanted =
+			    m->has[at][id] ? addresses[at] : "";
+			const struct row *row =
+			    reached(TABLE_SERVICES, addresses[at], names[id]);
+
+			count += m->has[at][id];
+			if (!m->had[at][id])
+				continue;
+			CHECK(is_at(row, wanted));
+			CHECK(reaches_check(addresses[at], names[id], wanted));
+			CHECK(row == NULL || sharing_is_critical(&w.s, &w.arena,
+						 row) == m->is_down[at][id]);
+		}
+	CHECK_EQ(instances(), count);
+}
+
+/* A machine that has never registered an ID would act as an operator. */
+static void
+model_step(struct model *m, uint64_t random)
+{
+	size_t at = random % MACHINES, id = (random >> 8) % IDS;
+	size_t action = m->had[at][id] ? (random >> 16) % 5 : 0;
+	struct shared_entry e = replica(names[id], addresses[at]);
+	bool *has = &m->has[at][id], *is_down = &m->is_down[at][id];
+
+	e.checks.items[0].check.check_id = T(names[id]);
+	if (action <= 1) {
+		add(e);
+		*has = m->had[at][id] = true;
+	} else if (action == 2) {
+		CHECK_EQ(from(addresses[at], "deregister", names[id]), *has);
+		*has = *is_down = false;
+	} else if (action == 3) {
+		CHECK_EQ(maintain(addresses[at], names[id]), *has);
+		*is_down = *has;
+	} else {
+		CHECK_EQ(from(addresses[at], "resume", names[id]), *has);
+		*is_down = false;
+	}
+}
+
+static void
+random_calls_act_as_at_an_agent_of_each_machine(void)
+{
+	for (uint64_t seed = 1; seed <= 8; seed++) {
+		struct model m = { 0 };
+		uint64_t random = seed;
+
+		begin_at(true);
+		for (size_t step = 0; step < STEPS; step++) {
+			random = random * 6364136223846793005U +
+				 1442695040888963407U;
+			model_step(&m, random >> 32);
+			model_compare(&m);
+		}
+		world_deinit(&w);
+	}
+}
+
+int
+main(void)
+{
+	RUN(each_machine_reaches_its_own);
+	RUN(a_name_belongs_to_the_machine_that_it_resolves_to);
+	RUN(a_late_request_misses_the_other_replicas);
+	RUN(an_operator_removes_one_replica_at_a_time);
+	RUN(an_entry_stays_with_the_service_that_was_judged);
+	RUN(registering_again_changes_no_id);
+	RUN(a_replica_takes_the_id_of_a_dead_one_back);
+	RUN(a_tool_replaces_an_instance_but_not_its_status);
+	RUN(a_machine_replaces_its_own_instance);
+	RUN(a_replica_without_a_check_is_replaced);
+	RUN(another_service_keeps_its_ids);
+	RUN(a_taken_or_long_id_is_made_unique);
+	RUN(a_check_stays_with_its_instance);
+	RUN(a_ttl_check_passes_if_its_callers_look_alike);
+	RUN(sessions_and_maintenance_follow_a_replica);
+	RUN(a_withdrawal_waits_for_its_own_replica);
+	RUN(a_new_replica_is_not_reaped_for_a_dead_one);
+	RUN(earlier_entries_keep_their_effect);
+	RUN(copies_with_one_id_are_adopted_as_replicas);
+	RUN(tombstones_expire_and_let_sharing_end);
+	RUN(random_calls_act_as_at_an_agent_of_each_machine);
+	return (tap_done());
+}
