@@ -74,6 +74,7 @@ check_id_follow(struct state *s, const struct check_row *check, struct slice to)
 		return (check->id);
 	if ((other = check_find(s, &s->arena, SHARED_NODE, id)) != NULL)
 		check_delete(s, other);
+	sharing_record_remove(s, SHARED_OF_CHECK, id);
 	return (id);
 }
 
