@@ -50,7 +50,7 @@ quick test check check-all check-release sanitized thread-sanitized asan coverag
 #   make quick      unit tests and simulations
 #   make test       one test: T=catalogd/txn, T=catalog.bats, T='catalog.bats:NAME',
 #                   T=compat/txn.py; LIVE=1 adds the real Consul, SANITIZE=1 ASan
-#   make coverage   the lines of each program that CI's plain runs reach
+#   make coverage   the lines of each program that CI's tests reach
 #   make sim        simulations alone: SEEDS=200, or SEED=n to replay one
 #   make bless      rewrite the transcripts of tests/raftd/*.script
 #   make fuzz       every fuzz target for FUZZ_TIME=60 seconds each

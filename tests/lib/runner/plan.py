@@ -13,7 +13,7 @@ from .job import Job
 
 TESTS = Path("tests")
 TIERS = ["check", "ci", "release"]
-NEEDS = {"quiet", "core", "network", "asan", "no-asan", "tsan"}
+NEEDS = {"quiet", "core", "network", "asan", "plain", "no-asan", "tsan"}
 # The suffix of the build that a kind of run uses, if that is not the plain one.
 BUILDS = {"asan": "-asan", "soak": "-asan", "tsan": "-tsan"}
 # The flags of each simulation, and the seconds of each fuzzer, in their long runs.
@@ -73,7 +73,8 @@ def command_of(file: str, build: str) -> list[str]:
 
 def runs_of(file: str, row: Row) -> Iterator[tuple[str, str]]:
     """Yields the tier and the kind of each run of a test file."""
-    yield row.tier, "plain"
+    is_asan_enough = "asan" in row.needs and "plain" not in row.needs
+    yield "release" if is_asan_enough else row.tier, "plain"
     if "no-asan" not in row.needs:
         is_in_ci = row.tier == "check" or "asan" in row.needs
         yield "ci" if is_in_ci else "release", "asan"
@@ -95,6 +96,9 @@ class Plan:
     def __init__(self, build: str, real: str) -> None:
         self.build, self.real = os.path.abspath(build), real
         self.rows, self.skips = table_read()
+        # Lines are counted in plain runs, so these stand in for CI's runs with the sanitizers.
+        if self.build.endswith("-coverage"):
+            self.rows = {f: Row(row.tier, row.needs | {"plain"}) for f, row in self.rows.items()}
 
     def is_listed(self, job: Job, reason: str) -> bool:
         """Returns true if CI allows a job to skip a case for this reason."""

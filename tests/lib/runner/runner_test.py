@@ -106,7 +106,8 @@ def second_runs():
 
     assert runs("check") == "check:plain ci:asan"
     assert runs("ci") == "ci:plain release:asan"
-    assert runs("ci", "asan", "tsan") == "ci:plain ci:asan ci:tsan"
+    assert runs("ci", "asan") == "release:plain ci:asan"
+    assert runs("ci", "asan", "plain", "tsan") == "ci:plain ci:asan ci:tsan"
     assert runs("check", "no-asan") == "check:plain"
     assert runs("release") == "release:plain release:asan"
 
