@@ -22,7 +22,7 @@ SEEDS	  ?= 40
 CORES	  := $(shell nproc)
 RUN_TESTS  = tests/run --build $(BUILD) $(if $(STRICT),--strict) \
 	     $(if $(ONLY),--only '$(ONLY)')
-LAST_RELEASE := da7e0f0f
+LAST_RELEASE := ac9a71c9
 # The real Consul, fetched when a recipe first names it.
 CONSUL_REAL ?= $(shell tests/lib/tool consul)/usr/bin/consul
 # Consul 1.14.3, for the benchmark. Its first build takes five minutes.

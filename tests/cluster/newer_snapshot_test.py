@@ -212,7 +212,7 @@ def levels(f):
     limit = "operator/limits/node/untagged?read=1"
     announce(f, server, 1, "untagged", "consul", "1.8.7:1.8.7+18.0.0")
     announce(f, server, 2, "next", "consul", "1.8.7:1.8.7+18.1.0", level="19")
-    announce(f, server, 3, "future", "consul", "1.8.7:1.8.7+18.2.0", level="21")
+    announce(f, server, 3, "future", "consul", "1.8.7:1.8.7+18.2.0", level="22")
     same(server.call("PUT", limit)["ReadRate"], 1)
     announce(f, server, 4, "low", "consul", "1.8.7:1.8.7+18.1.0", level="16")
     server.wait_for_log("a limit or floor, which needs proconsul 18.0.0 or later; upgrade low")

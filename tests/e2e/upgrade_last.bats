@@ -3,6 +3,6 @@
 
 load tools
 
-@test "a cluster of 19.0.0 is upgraded under writes" {
-	upgrade_from da7e0f0f
+@test "a cluster of 19.1.0 is upgraded under writes" {
+	upgrade_from ac9a71c9
 }

@@ -22,7 +22,7 @@ from federation import Federation, Member
 from recording import Offer
 
 FOLDER = Path(__file__).resolve().parent / "steps"
-SCRIPTS = ("server", "scraped", "enrolled")
+SCRIPTS = ("server", "scraped", "enrolled", "shared")
 STEP = re.compile(r"(?:(\w+)=(\w+) )?(fails )?(.*?)(?: < (.*))?")
 STREAM_END = b'"ready"'
 
@@ -52,10 +52,14 @@ def agent_start(f: Federation, script: str, side: str) -> Member:
         return Site(f, shared=settings).servers[0]
     if script == "scraped":
         settings["telemetry"] = {"prometheus_retention_time": "1h"}
+    if script == "shared":
+        settings["shared_services"] = True
     tokens = {"master": MASTER, "agent": MASTER, "dns": MASTER}
     agent = f.server("ours", "s1", "dc1", **settings, **acls.settings(tokens))
     wait_for("a CA", lambda: (agent.get("/v1/connect/ca/roots") or {}).get("Roots"))
     wait_for("the node", lambda: agent.get("/v1/health/node/s1?token=" + MASTER))
+    if script == "shared":
+        wait_for("sharing", lambda: agent.get("/v1/health/node/shared-services?token=" + MASTER))
     return agent
 
 

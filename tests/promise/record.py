@@ -68,8 +68,11 @@ def main(commit: str) -> None:
         sys.exit(f"{OURS} is not release {version}; set PROCONSUL_BUILD")
     offers = declared.offers(read)
     unplayed_tell(offers)
-    can_enroll = any(one.place == "enroll create" for one in offers)
-    scripts = [script for script in SCRIPTS if can_enroll or script != "enrolled"]
+    is_possible = {
+        "enrolled": any(one.place == "enroll create" for one in offers),
+        "shared": any(one.name == "shared_services" for one in offers),
+    }
+    scripts = [script for script in SCRIPTS if is_possible.get(script, True)]
     earlier, added = recording.read(before=version), {}
     for side in SIDES:
         offered = offers | side_record(scripts, side)

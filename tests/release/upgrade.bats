@@ -18,3 +18,7 @@ load ../e2e/tools
 @test "a cluster of 18.0.0 is upgraded under writes" {
 	upgrade_from 3e8cb924
 }
+
+@test "a cluster of 19.0.0 is upgraded under writes" {
+	upgrade_from da7e0f0f
+}
