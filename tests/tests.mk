@@ -39,14 +39,16 @@ TOOLS	  := bindfs dnsmasq systemd-resolved \
 BUILD_ALL  = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$(CORES))
 
 # Warnings are errors in all that the tests build.
-quick test check check-all check-release sanitized thread-sanitized asan coverage sim \
-    lint: export WERROR := 1
+quick test check check-all check-changed check-release sanitized thread-sanitized \
+    asan coverage sim lint: export WERROR := 1
 
 #
 # Tests and checks:
 #   make check-release  what is too slow for CI: other platforms, upgrades, more
 #                   of the sanitizers and fuzzers; it resumes where it was stopped
 #                   The three checks take ONLY='e2e/dns*' to run some jobs.
+#   make check-changed  the jobs of check-all whose inputs have changed since it
+#                   last saw them pass
 #   make quick      unit tests and simulations
 #   make test       one test: T=catalogd/txn, T=catalog.bats, T='catalog.bats:NAME',
 #                   T=compat/txn.py; LIVE=1 adds the real Consul, SANITIZE=1 ASan
@@ -229,11 +231,11 @@ check:
 	$(RUN_TESTS) check
 
 # TIERS=ci leaves out what `make check` runs.
-.PHONY: check-all
-check-all:
+.PHONY: check-all check-changed
+check-all check-changed:
 	@conf/packages build check check-all dist
 	@+$(BUILD_ALL) tools bytecode own-dist fuzzers sanitized thread-sanitized
-	$(RUN_TESTS) $(or $(TIERS),check ci)
+	$(RUN_TESTS) $(or $(TIERS),check ci) $(if $(filter check-changed,$@),--changed)
 
 # What is too slow for CI. The files of tests/release/ fetch their own tools.
 .PHONY: check-release

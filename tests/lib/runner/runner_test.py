@@ -129,14 +129,15 @@ os.execlp("sh", "sh", "-c", f"printf {name} >>$STATE/ran; . $STATE/{name}")
 
 
 class Project:
-    """A source tree with the runner, and with the tests a, b and c in the tier `release`."""
+    """A source tree with the runner, and with the tests a, b and c in one tier."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, tier="release"):
+        self.tier = tier
         self.root, self.state = Path(folder, "root"), Path(folder)
         shutil.copytree(TESTS / "lib/runner", self.root / "tests/lib/runner")
         shutil.copy(TESTS / "run", self.root / "tests")
         (self.root / ".gitignore").write_text("build/\n__pycache__/\n")
-        (self.root / "tests/plan.txt").write_text("*_test.py release no-asan\n")
+        (self.root / "tests/plan.txt").write_text(f"*_test.py {tier} no-asan\n")
         for name in "abc":
             (self.root / f"tests/{name}_test.py").write_text(SMALL_TEST)
 
@@ -149,8 +150,9 @@ class Project:
             "TESTS_CACHE": self.state,
             "CONSUL_REAL": "-",
             "JOBS": "1",
+            "TIER": self.tier,
         }
-        command = 'echo $$ >"$STATE/pid"; exec python3 tests/run release --only "?_test.py" "$@"'
+        command = 'echo $$ >"$STATE/pid"; exec python3 tests/run $TIER --only "?_test.py" "$@"'
         done = subprocess.run(
             ["sh", "-c", command, "sh", *flags],
             cwd=self.root,
@@ -185,6 +187,18 @@ def release_resumes():
         (project.root / "new.c").touch()
         ran, status, said = project.run(GOOD, GOOD, GOOD, "--missing")
         assert (ran, status) == ("", 1) and "    3 passed only on another tree" in said, said
+        assert project.run(GOOD, GOOD, GOOD)[:2] == ("abc", 0)
+
+
+def only_changed_jobs_run():
+    with tempfile.TemporaryDirectory() as folder:
+        project = Project(folder, "ci")
+        assert project.run(GOOD, "echo 1..1; echo not ok 1", GOOD, "--changed")[:2] == ("abc", 1)
+        assert project.run(GOOD, GOOD, GOOD, "--changed")[:2] == ("b", 0)
+        with (project.root / "tests/c_test.py").open("a") as file:
+            print("# An edit.", file=file)
+        ran, status, said = project.run(GOOD, GOOD, GOOD, "--changed")
+        assert (ran, status) == ("c", 0) and "2 jobs have passed before" in said, said
         assert project.run(GOOD, GOOD, GOOD)[:2] == ("abc", 0)
 
 
@@ -260,5 +274,6 @@ with Tap() as tap:
     tap.test("only spare jobs run beside a quiet one", quiet_job_is_alone)
     tap.test("the release check resumes, and says what is missing", release_resumes)
     tap.test("an edit of a guide or a test voids only the jobs that read it", edits_void_readers)
+    tap.test("--changed skips the jobs that have passed unchanged", only_changed_jobs_run)
     for name, *case in CI_CASES:
         tap.test(name, ci_counts, *case)
