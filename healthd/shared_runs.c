@@ -53,7 +53,7 @@ on_shared_update(struct daemon *d, struct call *call, const void *request)
 {
 	const struct shared_update *q = request;
 	struct healthd *h = d->state;
-	struct local *l = &h->shared.checks.local;
+	struct local_check *c = shared_checks_find(&h->shared.checks, q);
 	struct buf why = { 0 };
 	enum check_status status;
 
@@ -61,9 +61,10 @@ on_shared_update(struct daemon *d, struct call *call, const void *request)
 		call_fail_status(call, STATUS_BAD_REQUEST,
 		    arena_printf(&call->arena, "Invalid check status: '%.*s'",
 			SLICE_ARGS(q->status)));
-	else if (local_check_find(l, q->check_id) != NULL &&
-		 local_update_ttl(l, q->check_id, status, q->output,
-		     instant_now(), &why) != ERR_OK)
+	else if (c == NULL)
+		call_answer(call, &boolean_type, &(struct boolean){ false });
+	else if (shared_checks_heartbeat(&h->shared.checks, c, status,
+		     q->output, instant_now(), &why) != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
 	else
 		parked_add(&h->shared.heartbeats, call, q, NULL);
@@ -79,9 +80,8 @@ heartbeats_answer(struct shared *s)
 	struct parked *p = TAILQ_FIRST(&s->heartbeats), *next;
 
 	for (; p != NULL; p = next) {
-		const struct shared_update *q = p->request;
 		const struct local_check *c =
-		    local_check_find(&s->checks.local, q->check_id);
+		    shared_checks_find(&s->checks, p->request);
 
 		next = TAILQ_NEXT(p, entry);
 		if (c != NULL && !c->mark.is_in_sync)

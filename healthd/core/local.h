@@ -17,6 +17,7 @@
 #define HEALTHD_LOCAL_H
 
 #include "agenda.h"
+#include "beat.h"
 #include "check.h"
 #include "common/base/arena.h"
 #include "common/base/err.h"
@@ -154,6 +155,10 @@ struct local_check {
 	/* Since when a shared check fails without another server's opinion, or
 	 * INSTANT_NEVER; see shared_checks.h. */
 	struct instant doubted_since;
+	struct beat beat; /* of a shared TTL check */
+	/* It replaces that check's TTL from a collision until the next
+	 * heartbeat, and is otherwise 0; see shared_checks.h. */
+	struct duration short_ttl;
 	/* A result since healthd started has had output. The first output is
 	 * pushed at once, and later ones after a delay. */
 	bool has_had_output;

@@ -46,6 +46,9 @@ ttl_expire(struct local *l, struct local_check *c, struct instant now)
 
 	log_warn(LOG_NAME, "Check missed TTL, is now critical", "check=%.*s",
 	    SLICE_ARGS(c->row.id));
+	if (c->short_ttl.ns > 0)
+		buf_put_text(&text, "Two heartbeats were missed, and another "
+				    "instance has registered with this ID. ");
 	check_expired_text(buf_slice(&c->last_note), &text);
 	local_set_status(l, c, CHECK_CRITICAL, buf_slice(&text), now);
 	buf_deinit(&text);

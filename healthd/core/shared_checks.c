@@ -19,6 +19,7 @@ shared_checks_init(
 	*sc = (struct shared_checks){ .pause = { .kind = AGENDA_SYNC },
 		.pulse = { .kind = AGENDA_SYNC } };
 	local_init(&sc->local, config, seed);
+	renamings_init(&sc->renamings);
 	shared_checks_configure(sc, config);
 	sc->local.runs = SHARED_RUN_BIT;
 }
@@ -26,6 +27,7 @@ shared_checks_init(
 void
 shared_checks_deinit(struct shared_checks *sc)
 {
+	renamings_expire(&sc->renamings, INSTANT_NEVER);
 	local_deinit(&sc->local);
 }
 
@@ -43,18 +45,24 @@ round_begin(struct shared_checks *sc, uint64_t round)
 	while (l->services.count > 0)
 		local_service_forget(
 		    l, (void *)l->services.rows[l->services.count - 1]);
+	renamings_expire(&sc->renamings, INSTANT_NEVER);
 	agenda_clear(&l->agenda, &sc->pause);
 	agenda_clear(&l->agenda, &sc->pulse);
 	sc->is_reporting = false;
 	sc->round = round;
 }
 
+static struct duration
+ttl_of(const struct local_check *c)
+{
+	return (c->short_ttl.ns > 0 ? c->short_ttl : c->type.ttl);
+}
+
 static void
 ttl_restart(struct local *l, struct local_check *c, struct instant now)
 {
 	if (c->kind == CHECK_TTL)
-		agenda_set(
-		    &l->agenda, &c->timer, instant_add(now, c->type.ttl));
+		agenda_set(&l->agenda, &c->timer, instant_add(now, ttl_of(c)));
 }
 
 /* Take a status that the catalog has got in another way than by our reports. A
@@ -99,29 +107,49 @@ is_as_defined(const struct local_check *c, const struct shared_check *from)
 		type_equal(&check_type_type, &c->type, from->type));
 }
 
+static bool
+is_same_row(const struct local_check *c, const struct shared_check *from)
+{
+	return (c != NULL && c->check.indexes.create_index ==
+				 from->check.indexes.create_index);
+}
+
 static void
-check_take(struct local *l, const struct shared_check *from, bool is_renewed,
-    struct instant now)
+check_drop(struct shared_checks *sc, struct local_check *c, struct instant now)
+{
+	renaming_begin(&sc->renamings, &sc->local, c, now);
+	local_check_forget(&sc->local, c);
+}
+
+static struct local_check *
+check_take(struct shared_checks *sc, const struct shared_instance *instance,
+    const struct shared_check *from, struct instant now)
 {
 	const struct check_registration registration = {
 		.check = from->check, .type = from->type, .source = SOURCE_API
 	};
+	struct local *l = &sc->local;
 	struct local_check *c = local_check_find(l, from->check.check_id);
-	bool is_new = c == NULL || c->check.indexes.create_index !=
-				       from->check.indexes.create_index;
+	bool is_new = !is_same_row(c, from);
 	bool has_news = !is_new && !c->mark.is_in_sync;
 
 	if (is_new && c != NULL)
-		local_check_forget(l, c);
+		check_drop(sc, c, now);
 	if (is_new || !is_as_defined(c, from)) {
 		local_put_check(l, &registration, now);
 		c = local_check_find(l, from->check.check_id);
 		history_assume(c);
-	} else if (is_renewed) {
-		ttl_restart(l, c, now);
 	}
 	/* Like a heartbeat, a full TTL allows one more; see ttls_extend(). */
-	c->ttl.has_heartbeat |= is_new || is_renewed;
+	if (is_new) {
+		c->ttl.has_heartbeat = true;
+		renaming_finish(&sc->renamings, l, c, instance, from);
+	}
+	if (instance->is_renewed) {
+		c->ttl.has_heartbeat = true;
+		c->short_ttl = (struct duration){ 0 };
+		ttl_restart(l, c, now);
+	}
 	if (!has_news)
 		status_take(l, c, &from->check, now);
 	/* Another status may be newer than the report that is under way. */
@@ -129,6 +157,56 @@ check_take(struct local *l, const struct shared_check *from, bool is_renewed,
 		local_check_changed(l, c);
 	else if (!has_news)
 		local_check_assume_synced(l, c);
+	return (c);
+}
+
+/* Find out soon whether an instance that has collided still lives. The missed
+ * heartbeats count from the start of the TTL, so an extension stays in force.
+ */
+static void
+check_hasten(struct local *l, struct local_check *c, struct instant now)
+{
+	struct duration limit = beat_two_missed(&c->beat, c->type.ttl);
+
+	if (check_is_probe(c->kind) && c->run == 0) {
+		agenda_set(&l->agenda, &c->timer, now);
+	} else if (limit.ns > 0 && agenda_has(&c->timer)) {
+		struct instant start = { c->timer.due.ns - ttl_of(c).ns };
+
+		c->short_ttl = limit;
+		ttl_restart(l, c, start);
+	}
+}
+
+/* Returns the time after which an instance is removed for a critical check that
+ * names no time itself, or 0 for never. A longer time of another check is not
+ * cut short. */
+static struct duration
+reap_default(const struct shared_instance *instance)
+{
+	struct duration longest = SHARED_RENAMED_REAP;
+
+	if (instance->given_id.size == 0)
+		return ((struct duration){ 0 });
+	for (size_t i = 0; i < instance->checks.count; i++) {
+		const struct check_type *t = instance->checks.items[i].type;
+
+		if (t != NULL && check_deregister_after(t).ns > longest.ns)
+			longest = check_deregister_after(t);
+	}
+	return (longest);
+}
+
+static void
+reap_default_set(struct local *l, struct local_check *c, struct duration after,
+    struct instant now)
+{
+	if (check_deregister_after(&c->type).ns > 0)
+		return;
+	c->deregister_after = after;
+	if (after.ns > 0 && !agenda_has(&l->reap_timer))
+		agenda_set(&l->agenda, &l->reap_timer,
+		    instant_add(now, CHECK_REAP_INTERVAL));
 }
 
 /* The state comes from other machines, so a check is judged again here. */
@@ -139,27 +217,40 @@ is_to_run(const struct shared_check *from)
 		shareable_check(from->type));
 }
 
-static bool
-has_check(const struct shared_instance *instance, struct slice id)
+/* Drop the rows that an instance no longer has. That begins with the last one,
+ * which moves the fewest others in the tables. */
+static void
+checks_prune(struct shared_checks *sc, const struct shared_instance *from,
+    struct instant now)
 {
-	for (size_t i = 0; i < instance->checks.count; i++)
-		if (slice_equal(instance->checks.items[i].check.check_id, id))
-			return (is_to_run(&instance->checks.items[i]));
-	return (false);
+	struct local *l = &sc->local;
+	struct local_check *c;
+	size_t count = 0;
+
+	for (; (c = local_check_of(l, from->id, count)) != NULL; count++)
+		c->is_listed = false;
+	for (size_t i = 0; from->service != NULL && i < from->checks.count;
+	     i++) {
+		const struct shared_check *one = &from->checks.items[i];
+
+		c = local_check_find(l, one->check.check_id);
+		if (is_same_row(c, one) && is_to_run(one))
+			c->is_listed = true;
+	}
+	while (count-- > 0)
+		if (!(c = local_check_of(l, from->id, count))->is_listed)
+			check_drop(sc, c, now);
 }
 
 static void
-instance_take(
-    struct local *l, const struct shared_instance *from, struct instant now)
+instance_take(struct shared_checks *sc, const struct shared_instance *from,
+    struct instant now)
 {
+	struct local *l = &sc->local;
 	struct local_service *s = local_service_find(l, from->id);
-	struct local_check *c;
+	struct duration reap_after = reap_default(from);
 
-	for (size_t i = 0; (c = local_check_of(l, from->id, i)) != NULL;)
-		if (has_check(from, c->row.id))
-			i++;
-		else
-			local_check_forget(l, c);
+	checks_prune(sc, from, now);
 	if (from->service == NULL) {
 		if (s != NULL)
 			local_service_forget(l, s);
@@ -170,18 +261,27 @@ instance_take(
 		local_restore_service(l, from->service, SLICE(""));
 		local_service_assume_synced(l, local_service_find(l, from->id));
 	}
-	for (size_t i = 0; i < from->checks.count; i++)
-		if (is_to_run(&from->checks.items[i]))
-			check_take(
-			    l, &from->checks.items[i], from->is_renewed, now);
+	for (size_t i = 0; i < from->checks.count; i++) {
+		struct local_check *c;
+
+		if (!is_to_run(&from->checks.items[i]))
+			continue;
+		c = check_take(sc, from, &from->checks.items[i], now);
+		reap_default_set(l, c, reap_after, now);
+		if (from->has_collided)
+			check_hasten(l, c, now);
+	}
 }
 
 /* A heartbeat may be lost with a server, so each running TTL starts again. That
  * happens once between two heartbeats, or a server that comes and goes would
  * keep a dead instance in traffic. */
 static void
-ttls_extend(struct local *l, struct instant now)
+ttls_extend(struct shared_checks *sc, struct instant now)
 {
+	struct local *l = &sc->local;
+
+	renamings_extend(&sc->renamings, now);
 	for (size_t i = 0; i < l->checks.count; i++) {
 		struct local_check *c = (void *)l->checks.rows[i];
 
@@ -196,7 +296,8 @@ shared_checks_notice_stall(struct shared_checks *sc, struct instant now)
 {
 	if (agenda_has(&sc->pulse) &&
 	    instant_before(instant_add(sc->pulse.due, SHARED_PULSE), now))
-		ttls_extend(&sc->local, now);
+		ttls_extend(sc, now);
+	renamings_expire(&sc->renamings, now);
 	if (sc->round != 0)
 		agenda_set(&sc->local.agenda, &sc->pulse,
 		    instant_add(now, SHARED_PULSE));
@@ -209,14 +310,43 @@ shared_checks_take(struct shared_checks *sc, const struct shared_batch *batch,
 	if (batch->round != sc->round)
 		round_begin(sc, batch->round);
 	if (batch->has_lost_server)
-		ttls_extend(&sc->local, now);
+		ttls_extend(sc, now);
 	for (size_t i = 0; sc->round != 0 && i < batch->instances.count; i++) {
 		const struct shared_instance *one = &batch->instances.items[i];
 
 		if (one->service == NULL ||
 		    slice_equal(one->service->id, one->id))
-			instance_take(&sc->local, one, now);
+			instance_take(sc, one, now);
 	}
+}
+
+/* --- Heartbeats. --- */
+
+struct local_check *
+shared_checks_find(
+    const struct shared_checks *sc, const struct shared_update *update)
+{
+	struct local_check *c = local_check_find(&sc->local, update->check_id);
+
+	if (c != NULL && update->create_index != 0 &&
+	    update->create_index != c->check.indexes.create_index)
+		return (NULL);
+	return (c);
+}
+
+enum err
+shared_checks_heartbeat(struct shared_checks *sc, struct local_check *c,
+    enum check_status status, struct slice note, struct instant now,
+    struct buf *why)
+{
+	enum err err =
+	    local_update_ttl(&sc->local, c->row.id, status, note, now, why);
+
+	if (err != ERR_OK)
+		return (err);
+	beat_note(&c->beat, c->type.ttl, now);
+	c->short_ttl = (struct duration){ 0 };
+	return (ERR_OK);
 }
 
 /* --- Results. --- */

@@ -11,6 +11,11 @@
  * fault. It counts only once another server has failed too. If no other server
  * gives an opinion for SHARED_DOUBT_MAX, the leader's result stands.
  *
+ * An instance whose ID another one has taken may be a pod that is gone. So
+ * after such a collision its probes run at once, and its TTLs end when two
+ * heartbeats are missed (beat.h). A renamed check goes on where it was
+ * (renaming.h).
+ *
  * Pure: callers pass in `now`, and carry out the effects of `local`.
  *
  * Source  docs/shared-services.md
@@ -21,6 +26,7 @@
 
 #include "common/model/shared_types.h"
 #include "local.h"
+#include "renaming.h"
 
 /* Set in the numbers of these runs, to tell them from those of own checks. */
 #define SHARED_RUN_BIT	 (UINT64_C(1) << 62)
@@ -32,6 +38,9 @@
 #define SHARED_REPORT_PAUSE	MILLISECONDS(250)    /* after a failure */
 /* A pulse that is late by this time again shows a stall. */
 #define SHARED_PULSE SECONDS(1)
+/* A renamed instance is removed when it has been critical for this time, unless
+ * it has a DeregisterCriticalServiceAfter. */
+#define SHARED_RENAMED_REAP SECONDS(72 * 3600)
 
 struct shared_checks {
 	struct local local;
@@ -40,6 +49,7 @@ struct shared_checks {
 	bool is_reporting;
 	struct agenda_entry pause; /* is set after a report has failed */
 	struct agenda_entry pulse; /* is set while this server leads */
+	struct renamings renamings;
 };
 
 /* How a run has ended at the leader. */
@@ -67,6 +77,16 @@ void shared_checks_take(
 /* Call this before local_due(). If the process has stood still, it could take
  * no heartbeats, so the running TTLs start again. */
 void shared_checks_notice_stall(struct shared_checks *, struct instant now);
+
+/* Returns the check that a heartbeat is for, or NULL if it is not run here. A
+ * check with that ID and another CreateIndex belongs to another instance. */
+struct local_check *shared_checks_find(
+    const struct shared_checks *, const struct shared_update *);
+/* Take a heartbeat for that check. The errors are those of local_update_ttl().
+ */
+MUST_CHECK enum err shared_checks_heartbeat(struct shared_checks *,
+    struct local_check *, enum check_status, struct slice note,
+    struct instant now, struct buf *why);
 
 /* Take the result of a run. Returns true if it does not count yet: the caller
  * must ask the other servers, and pass on their opinion, or an empty one. */

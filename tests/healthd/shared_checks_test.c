@@ -1,10 +1,13 @@
 /* The leader's runs of shared checks: batches, opinions and reports. */
+#include <time.h>
+
 #include "common/log/log.h"
 #include "healthd/core/shared_checks.h"
 #include "tests/lib/tap.h"
 
-#define T(text) slice_of_text(text)
-#define TTL	((struct check_type){ .ttl = SECONDS(10) })
+#define T(text)	 slice_of_text(text)
+#define TTL	 ((struct check_type){ .ttl = SECONDS(10) })
+#define LONG_TTL ((struct check_type){ .ttl = SECONDS(60) })
 #define TCP                   \
 	((struct check_type){ \
 	    .tcp = T("192.0.2.1:80"), .interval = SECONDS(5) })
@@ -35,7 +38,9 @@ begin(struct check_type definition, const char *status)
 		.hold_max = SECONDS(60) };
 
 	type = definition;
-	service = (struct node_service){ .id = T("a"), .service = T("web") };
+	service = (struct node_service){
+		.id = T("a"), .service = T("web"), .address = T("192.0.2.1")
+	};
 	stored = (struct shared_check){ .type = &type,
 		.check = { .check_id = T("c"),
 		    .service_id = T("a"),
@@ -60,7 +65,7 @@ end(void)
 static struct local_check *
 check(void)
 {
-	return (local_check_find(&sc.local, T("c")));
+	return (local_check_find(&sc.local, stored.check.check_id));
 }
 
 static bool
@@ -83,7 +88,8 @@ heartbeat(enum check_status status)
 {
 	struct buf why = { 0 };
 
-	CHECK_EQ(local_update_ttl(&sc.local, T("c"), status, T(""), now, &why),
+	CHECK_EQ(
+	    shared_checks_heartbeat(&sc, check(), status, T(""), now, &why),
 	    ERR_OK);
 }
 
@@ -398,6 +404,411 @@ a_critical_instance_is_offered_for_removal(void)
 	end();
 }
 
+/* --- Collisions. --- */
+
+/* Send a heartbeat now, and one more after each of these numbers of seconds. */
+static void
+heartbeats(const char *gaps)
+{
+	heartbeat(CHECK_PASSING);
+	for (; *gaps != '\0'; gaps++) {
+		time_pass(*gaps - '0');
+		heartbeat(CHECK_PASSING);
+	}
+}
+
+/* Another instance, at another address, gets the check "c". */
+static void
+newcomer_tell(const char *id)
+{
+	struct node_service other = {
+		.id = T(id), .service = T("web"), .address = T("192.0.2.2")
+	};
+	struct shared_check its = { .type = &type,
+		.check = { .check_id = T("c"),
+		    .service_id = other.id,
+		    .indexes.create_index = 20 } };
+	struct shared_instance one = {
+		.id = other.id, .service = &other, .checks = { &its, 1 }
+	};
+
+	shared_checks_take(&sc,
+	    &(struct shared_batch){
+		.round = batch.round, .instances = { &one, 1 } },
+	    now);
+}
+
+static void
+check_rename(void)
+{
+	stored.given_id = T("c");
+	stored.check.check_id = T("c@192.0.2.1");
+	stored.check.indexes.create_index++;
+}
+
+static void
+renamed_tell(const char *status)
+{
+	instance.given_id = T("a");
+	instance.id = service.id = stored.check.service_id = T("a@192.0.2.1");
+	instance.has_collided = true;
+	tell(status);
+	instance.has_collided = false;
+}
+
+static void
+collide(const char *status)
+{
+	newcomer_tell("a");
+	check_rename();
+	renamed_tell(status);
+}
+
+/* Returns the seconds until the check is critical. */
+static int
+life(void)
+{
+	int seconds = 0;
+
+	for (; !shows("critical") && seconds < 1000; seconds++)
+		time_pass(1);
+	return (seconds);
+}
+
+static void
+a_collision_runs_probes_at_once(void)
+{
+	struct check_type rare = TCP;
+
+	rare.interval = SECONDS(3600);
+	begin(rare, "passing");
+	collide("passing");
+	local_due(&sc.local, now);
+	CHECK(check()->run != 0 && shows("passing"));
+	CHECK_EQ(local_check_find(&sc.local, T("c"))->run, 0);
+	end();
+}
+
+static void
+two_missed_heartbeats_end_a_collided_ttl(void)
+{
+	begin(LONG_TTL, "passing");
+	heartbeats("33");
+	time_pass(2);
+	collide("passing");
+	tell("passing");
+	CHECK(is_quiet());
+	CHECK_EQ(life(), 2 * 3 + 2 - 2);
+	CHECK(slice_starts_with(check()->check.output, T("Two heartbeats")));
+	CHECK(sends("critical"));
+	CHECK_EQ(report.checks.items[0].indexes.create_index, 8);
+	end();
+}
+
+static void
+a_heartbeat_after_a_collision_restores_the_ttl(void)
+{
+	begin(LONG_TTL, "passing");
+	heartbeats("33");
+	collide("passing");
+	heartbeat(CHECK_PASSING);
+	CHECK_EQ(life(), 60);
+	CHECK(slice_is(check()->check.output, "TTL expired"));
+	end();
+}
+
+static void
+a_registration_after_a_collision_restores_the_ttl(void)
+{
+	begin(LONG_TTL, "passing");
+	heartbeats("33");
+	collide("passing");
+	instance.is_renewed = true;
+	tell("passing");
+	CHECK_EQ(life(), 60);
+	end();
+}
+
+/* Returns how long a check lasts that collides 1 s after these heartbeats. */
+static int
+life_after(const char *gaps)
+{
+	int seconds;
+
+	begin(LONG_TTL, "passing");
+	heartbeats(gaps);
+	time_pass(1);
+	collide("passing");
+	seconds = 1 + life();
+	end();
+	return (seconds);
+}
+
+static void
+the_longest_gap_is_the_pace(void)
+{
+	CHECK_EQ(life_after("1911111111"), 2 * 9 + 2);
+}
+
+static void
+an_unknown_pace_leaves_the_running_ttl(void)
+{
+	CHECK_EQ(life_after(""), 60);
+	CHECK_EQ(life_after("3"), 60);
+	CHECK_EQ(life_after("000001"), 60);
+}
+
+static void
+a_slow_pace_lengthens_no_ttl(void)
+{
+	begin(TTL, "passing");
+	heartbeats("77");
+	collide("passing");
+	CHECK_EQ(life(), 10);
+	end();
+}
+
+static void
+an_old_gap_is_forgotten(void)
+{
+	begin(LONG_TTL, "passing");
+	heartbeats("9");
+	for (int i = 0; i < 2 * BEAT_PERIOD_TTLS * 60 + 5; i++)
+		heartbeats("1");
+	collide("passing");
+	CHECK_EQ(life(), 2 * 1 + 2);
+	end();
+}
+
+static void
+a_lost_server_extends_a_collided_ttl_once(void)
+{
+	for (int moment = 0; moment < 3; moment++) {
+		begin(LONG_TTL, "passing");
+		heartbeats("33");
+		time_pass(7);
+		if (moment == 0)
+			server_lose();
+		newcomer_tell("a");
+		if (moment == 1)
+			server_lose();
+		check_rename();
+		renamed_tell("passing");
+		if (moment == 2)
+			server_lose();
+		time_pass(1);
+		server_lose();
+		CHECK_EQ(life(), 2 * 3 + 2 - 1);
+		end();
+	}
+}
+
+static void
+a_stall_extends_a_collided_ttl(void)
+{
+	begin(LONG_TTL, "passing");
+	heartbeats("33");
+	collide("passing");
+	turn_after(1);
+	turn_after(30);
+	CHECK_EQ(life(), 2 * 3 + 2);
+	end();
+}
+
+static void
+a_renamed_check_keeps_its_deadline(void)
+{
+	for (int is_newcomer_first = 0; is_newcomer_first < 2;
+	     is_newcomer_first++) {
+		begin(LONG_TTL, "passing");
+		heartbeats("33");
+		time_pass(20);
+		if (is_newcomer_first)
+			newcomer_tell("b");
+		check_rename();
+		tell("passing");
+		newcomer_tell("b");
+		CHECK_EQ(life(), 40);
+		end();
+	}
+}
+
+static void
+an_instance_may_be_renamed_after_its_check(void)
+{
+	begin(LONG_TTL, "passing");
+	heartbeats("33");
+	check_rename();
+	tell("passing");
+	newcomer_tell("a");
+	stored.check.indexes.create_index++;
+	renamed_tell("passing");
+	CHECK_EQ(life(), 2 * 3 + 2);
+	end();
+}
+
+static void
+an_unreported_expiry_outlasts_a_renaming(void)
+{
+	begin(TTL, "passing");
+	time_pass(10);
+	collide("passing");
+	local_due(&sc.local, now);
+	CHECK(sends("critical"));
+	end();
+}
+
+static void
+a_renaming_forgives_no_flapping(void)
+{
+	begin(TTL, "passing");
+	for (int i = 0; i <= DAMPING_FREE_FALLS; i++) {
+		heartbeat(CHECK_CRITICAL);
+		heartbeat(CHECK_PASSING);
+	}
+	collide("critical");
+	heartbeat(CHECK_PASSING);
+	CHECK(shows("critical"));
+	end();
+}
+
+static void
+no_other_check_inherits_a_deadline(void)
+{
+	begin(LONG_TTL, "passing");
+	heartbeats("33");
+	time_pass(20);
+	service.address = T("192.0.2.3");
+	collide("passing");
+	time_pass(59);
+	CHECK(shows("passing"));
+	stored.check.indexes.create_index++; /* removed, and registered again */
+	tell("passing");
+	CHECK_EQ(life(), 60);
+	turn_after(61);
+	CHECK_EQ(sc.renamings.by_key.count, 0);
+	end();
+}
+
+/* Returns whether the instance is offered for removal after these hours. */
+static bool
+is_reaped_after(int hours)
+{
+	bool is_reaped = false;
+
+	local_effects_clear(&sc.local);
+	now = instant_add(now, SECONDS(hours * INT64_C(3600)));
+	local_due(&sc.local, now);
+	for (size_t i = 0; i < sc.local.effect_count; i++) {
+		const struct effect *e = &sc.local.effects[i];
+
+		is_reaped |= e->kind == EFFECT_REAP &&
+			     slice_equal(buf_slice(&e->id), instance.id);
+	}
+	return (is_reaped);
+}
+
+static void
+a_renamed_instance_is_removed_after_72_hours(void)
+{
+	begin(TTL, "passing");
+	time_pass(10);
+	CHECK(!is_reaped_after(100));
+	heartbeats("");
+	time_pass(10);
+	CHECK(!is_reaped_after(40));
+	collide("critical");
+	CHECK(!is_reaped_after(31));
+	CHECK(is_reaped_after(2));
+	heartbeat(CHECK_PASSING);
+	CHECK(!is_reaped_after(1));
+	end();
+}
+
+static void
+a_renamed_instance_keeps_its_own_time_for_removal(void)
+{
+	struct check_type mortal = TTL;
+	struct shared_check both[2];
+
+	mortal.deregister_critical_service_after = SECONDS(3 * 3600);
+	begin(mortal, "passing");
+	collide("passing");
+	time_pass(10);
+	CHECK(!is_reaped_after(2));
+	CHECK(is_reaped_after(2));
+	end();
+	mortal.deregister_critical_service_after = SECONDS(100 * 3600);
+	begin(TTL, "passing");
+	collide("passing");
+	both[0] = both[1] = stored;
+	both[1].check.check_id = T("d");
+	both[1].type = &mortal;
+	instance.checks.items = both;
+	instance.checks.count = 2;
+	tell("passing");
+	time_pass(10);
+	CHECK(!is_reaped_after(99));
+	CHECK(is_reaped_after(2));
+	end();
+}
+
+static void
+a_heartbeat_reaches_only_its_own_row(void)
+{
+	struct shared_update update = { .check_id = T("c"), .create_index = 7 };
+
+	begin(TTL, "passing");
+	CHECK(shared_checks_find(&sc, &update) == check());
+	collide("passing");
+	CHECK(shared_checks_find(&sc, &update) == NULL);
+	update.create_index = 0; /* from the catalogd of an earlier release */
+	CHECK(shared_checks_find(&sc, &update) != NULL);
+	end();
+}
+
+/* Returns the CPU time for each check of an instance that comes, is told again,
+ * is renamed and goes. */
+static double
+cost_of_a_check(size_t count)
+{
+	struct shared_check *all;
+	clock_t begun;
+
+	begin(TTL, "passing");
+	all = arena_array(&arena, count, sizeof(*all));
+	for (size_t i = 0; i < count; i++) {
+		all[i] = stored;
+		all[i].check.check_id = arena_printf(&arena, "%05zu", i);
+	}
+	instance.checks.items = all;
+	instance.checks.count = count;
+	begun = clock();
+	tell("passing");
+	tell("passing");
+	newcomer_tell("a");
+	for (size_t i = 0; i < count; i++) {
+		all[i].check.service_id = T("a@192.0.2.1");
+		all[i].given_id = all[i].check.check_id;
+		all[i].check.check_id =
+		    arena_printf(&arena, "%05zu@192.0.2.1", i);
+	}
+	renamed_tell("passing");
+	CHECK_EQ(sc.local.checks.count, count + 1);
+	instance = (struct shared_instance){ .id = instance.id };
+	tell("passing");
+	begun = clock() - begun;
+	end();
+	return ((double)begun / (double)count);
+}
+
+/* A search of all checks for each would make a check 20 times as costly. */
+static void
+many_checks_cost_no_more_each(void)
+{
+	CHECK(cost_of_a_check(10000) < 8 * cost_of_a_check(500));
+}
+
 /* --- Opinions. --- */
 
 static void
@@ -581,6 +992,25 @@ main(void)
 	RUN(a_held_check_stays_critical);
 	RUN(a_new_leader_obeys_the_thresholds);
 	RUN(a_critical_instance_is_offered_for_removal);
+	RUN(a_collision_runs_probes_at_once);
+	RUN(two_missed_heartbeats_end_a_collided_ttl);
+	RUN(a_heartbeat_after_a_collision_restores_the_ttl);
+	RUN(a_registration_after_a_collision_restores_the_ttl);
+	RUN(the_longest_gap_is_the_pace);
+	RUN(an_unknown_pace_leaves_the_running_ttl);
+	RUN(a_slow_pace_lengthens_no_ttl);
+	RUN(an_old_gap_is_forgotten);
+	RUN(a_lost_server_extends_a_collided_ttl_once);
+	RUN(a_stall_extends_a_collided_ttl);
+	RUN(a_renamed_check_keeps_its_deadline);
+	RUN(an_instance_may_be_renamed_after_its_check);
+	RUN(an_unreported_expiry_outlasts_a_renaming);
+	RUN(a_renaming_forgives_no_flapping);
+	RUN(no_other_check_inherits_a_deadline);
+	RUN(a_renamed_instance_is_removed_after_72_hours);
+	RUN(a_renamed_instance_keeps_its_own_time_for_removal);
+	RUN(a_heartbeat_reaches_only_its_own_row);
+	RUN(many_checks_cost_no_more_each);
 	RUN(one_good_opinion_is_enough);
 	RUN(the_longest_timeout_is_no_hang);
 	RUN(a_failure_without_opinions_counts_late);

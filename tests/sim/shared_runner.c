@@ -165,11 +165,13 @@ runner_take(const struct shared_batch *batch)
 void
 runner_heartbeat(const struct instance *i)
 {
+	struct local_check *c = shared_checks_find(&runner.checks,
+	    &(struct shared_update){ .check_id = slice_of_text(i->id) });
 	struct buf why = { 0 };
 
-	if (runner_health(i) != GONE &&
-	    local_update_ttl(&runner.checks.local, slice_of_text(i->id),
-		CHECK_PASSING, SLICE("fine"), now(), &why) != ERR_OK)
+	if (c != NULL &&
+	    shared_checks_heartbeat(&runner.checks, c, CHECK_PASSING,
+		SLICE("fine"), now(), &why) != ERR_OK)
 		broken("a heartbeat is refused");
 }
 
