@@ -11,6 +11,7 @@
 #include "common/ipc/spared.h"
 #include "common/ipc/status.h"
 #include "common/model/errors.h"
+#include "heartbeats.h"
 #include "httpd/conn/conn.h"
 #include "httpd/httpd.h"
 #include "question.h"
@@ -32,6 +33,7 @@ asking_new(struct httpd *h)
 
 	a->httpd = h;
 	a->datacenter = xstrdup(h->daemon->config->datacenter);
+	heartbeats_init(a);
 	listings_init(&a->listings);
 	room_init(&a->room, h->daemon->config);
 	a->seed = hash_seed();
@@ -183,6 +185,7 @@ void
 question_free(struct question *q)
 {
 	assert(TAILQ_EMPTY(&q->waiters));
+	assert(!q->is_held);
 	if (q->is_rendering)
 		return;
 	question_unshare(q);
@@ -222,6 +225,8 @@ waiter_leave(struct waiter *w)
 
 	if (ev_is_active(&w->patience))
 		ev_timer_stop(loop, &w->patience);
+	if (w->question->pieces[0].method == METHOD_Agent_UpdateCheck)
+		w->sender.answered = instant_now();
 	TAILQ_REMOVE(&w->question->waiters, w, link);
 	w->question = NULL;
 }
@@ -254,6 +259,13 @@ asking_forget(struct waiter *w)
 		return;
 	if (!q->is_rendering)
 		wait_report(w, q, true);
+	/* A heartbeat that we have held is not canceled. Its answer frees it.
+	 */
+	if (q->is_held) {
+		heartbeats_release(q->asking);
+		waiter_leave(w);
+		return;
+	}
 	waiter_leave(w);
 	if (TAILQ_EMPTY(&q->waiters))
 		question_free(q);
@@ -809,7 +821,8 @@ ask_parts(struct request *r, const struct part *parts, size_t count,
 		return;
 	}
 	waiter_join(conn_waiter(r->conn), q);
-	question_ask(q);
+	if (!heartbeats_hold(q, conn_waiter(r->conn)))
+		question_ask(q);
 }
 
 void

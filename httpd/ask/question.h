@@ -34,6 +34,7 @@ TAILQ_HEAD(questions, question);
 
 struct question {
 	struct questions *confirming; /* that has `link`, or NULL; confirm.h */
+	bool is_held;		      /* `link` is in the group of heartbeats */
 	TAILQ_ENTRY(question) link;
 	struct question *next; /* in its bucket, if it is shared */
 	struct asking *asking; /* lent */
@@ -72,12 +73,20 @@ struct question {
 	struct listing_job *listing; /* owned while it is rendered; or NULL */
 };
 
+/* See heartbeats.h. */
+struct heartbeats {
+	struct gather gather;
+	struct questions group; /* that waits */
+	ev_timer timer;
+};
+
 struct asking {
 	struct httpd *httpd; /* lent */
 	char *datacenter;    /* owned; ours, copied for the workers */
 	uint64_t seed;
 	uint64_t random;      /* state of the jitter */
 	struct rounds rounds; /* of this turn; see confirm.h */
+	struct heartbeats heartbeats;
 	struct listings listings;
 	struct httpd_room room;
 	struct question *buckets[QUESTION_BUCKETS];

@@ -1,14 +1,15 @@
 #!/usr/bin/python3
 """The row `shared` of bench.py: three secured servers with instances that belong to the cluster.
 
-    shared.py INSTANCES SECONDS
+    shared.py INSTANCES SECONDS [heartbeats]
 
 Each instance has an address of its own, and an HTTP check that one nginx answers. Later a TTL
 replaces that check. docs/figures.md describes the steps. Addresses of 127/8 are never shared, so
 bench.py starts this file as a program, which makes a network namespace. That needs root.
 
-The target is met if the servers together need less than half a core for the HTTP checks, and
-nothing but the killed leader causes an election. Heartbeats cost more, and have no such limit.
+The target is met if the servers together need at most half a core for the HTTP checks and 40 % for
+the heartbeats, and nothing but the killed leader causes an election. With `heartbeats`, only these
+are measured, which needs no nginx.
 """
 
 import argparse
@@ -43,7 +44,7 @@ NET, PORT = "10.64.0.0/10", 8080
 INTERVAL = 10
 CALLERS = 30
 STEP_SECONDS = 180
-CPU_PERCENT_MAX = 50
+CPU_PERCENT_MAX = {"HTTP checks": 50, "heartbeats": 40}
 NGINX = f"""daemon off; master_process off; pid nginx.pid; events {{ worker_connections 4096; }}
 http {{
     log_format short '$msec $server_addr'; access_log checked.log short buffer=64k flush=100ms;
@@ -53,7 +54,8 @@ http {{
 }}
 """
 STEP = [("s", 1), ("slowest PUT ms", 0), ("elections", 0)]
-STEADY = [("% leader", 1), ("% servers", 1), ("checks/s", 0), ("log entries", 0), ("elections", 0)]
+STEADY = [("% leader", 1), ("% servers", 1), ("checks/s", 0), ("wake-ups each", 1)]
+STEADY += [("log entries", 0), ("elections", 0)]
 UNITS = {
     "registering all": STEP,
     "HTTP checks": STEADY,
@@ -78,20 +80,36 @@ class Target:
         folder.mkdir()
         (folder / "nginx.conf").write_text(NGINX)
         (folder / "checked.log").touch()
-        self.start()
+        self.process: subprocess.Popen[bytes] | None = None
 
     def start(self) -> None:
         command = ["nginx", "-e", os.devnull, "-p", str(self.folder), "-c", "nginx.conf"]
         self.process = subprocess.Popen(command)
 
     def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+
+    def hang(self) -> None:
+        assert self.process
+        self.process.send_signal(signal.SIGSTOP)
 
     def checked(self, since: float) -> list[str]:
         """Returns the address of each check after that time of day."""
         rows = map(str.split, (self.folder / "checked.log").read_text().split("\n")[:-1])
         return [address for when, address in rows if float(when) > since]
+
+
+def wake_ups(processes: Processes) -> int:
+    """Returns how often the threads of these processes have gone to sleep."""
+    total = 0
+    for pid in processes.pids:
+        for path in Path(f"/proc/{pid}/task").glob("*/status"):
+            with contextlib.suppress(OSError):
+                found = re.findall(r"\nvoluntary_ctxt_switches:\s*(\d+)", path.read_text())
+                total += sum(map(int, found))
+    return total
 
 
 class Run:
@@ -181,13 +199,15 @@ class Run:
         """Measures while nothing changes. checks() counts the runs or heartbeats so far."""
         parts = Processes([self.stage.wait_for_leader()]), Processes(self.stage.servers)
         term, index, before = self.raft("term"), self.raft("last_log_index"), checks()
+        woken = wake_ups(parts[1])
         cpu, begun = [part.cpu_seconds() for part in parts], time.monotonic()
         await asyncio.sleep(seconds)
         cpu = [part.cpu_seconds() - was for part, was in zip(parts, cpu, strict=True)]
         took = time.monotonic() - begun
-        rate = (checks() - before) / took
+        count = checks() - before
+        each = (wake_ups(parts[1]) - woken) / max(count, 1)
         raft = self.raft("last_log_index") - index, self.raft("term") - term
-        self.note(title, *(100 * one / took for one in cpu), rate, *raft)
+        self.note(title, *(100 * one / took for one in cpu), count / took, each, *raft)
         assert not await self.critical(), f"{title}: not all checks pass"
 
     async def failover(self) -> None:
@@ -209,7 +229,7 @@ class Run:
             self.target.start()
             await self.until_critical(0)
         async with self.step("all hang"):
-            self.target.process.send_signal(signal.SIGSTOP)
+            self.target.hang()
             await self.until_critical(self.count)
         self.target.kill()
 
@@ -237,6 +257,7 @@ class Run:
                 beating.result()
 
     async def measure(self, seconds: float) -> None:
+        self.target.start()
         async with self.step("registering all"):
             await self.register(lambda at: {"HTTP": f"http://{at}:{PORT}/", "Interval": "10s"})
         await asyncio.wait_for(self.until_critical(0), STEP_SECONDS)
@@ -253,13 +274,12 @@ class Run:
 def verdict(figures: Figures, count: int) -> str:
     """Returns why the target is missed, or an empty text."""
     faults = []
-    for title in ("HTTP checks", "heartbeats"):
-        _, cpu, rate, *_ = figures[title]
-        is_costly = title == "HTTP checks" and cpu >= CPU_PERCENT_MAX
-        if is_costly or rate < 0.95 * count / INTERVAL:
-            faults.append(f"{title}: {cpu:.0f} % of a core for {rate:.0f} a second")
-    for title, units in UNITS.items():
-        if units[-1][0] == "elections" and title != "a new leader runs all" and figures[title][-1]:
+    for title, row in figures.items():
+        if title in CPU_PERCENT_MAX:
+            _, cpu, rate, *_ = row
+            if cpu > CPU_PERCENT_MAX[title] or rate < 0.95 * count / INTERVAL:
+                faults.append(f"{title}: {cpu:.0f} % of a core for {rate:.0f} a second")
+        if UNITS[title][-1][0] == "elections" and title != "a new leader runs all" and row[-1]:
             faults.append(f"{title}: an election")
     return ", ".join(faults)
 
@@ -272,7 +292,7 @@ def complaints_tell(server: Agent) -> None:
         print(f"# shared: {server.name} logged {count:,} times: {line}")
 
 
-def measure(count: int, seconds: float) -> Figures:
+def measure(count: int, seconds: float, only_heartbeats: bool) -> Figures:
     """Returns the figures by their title. A text stands for those that could not be measured."""
     network.family_set()
     network.run("ip", "route", "add", "local", NET, "dev", "lo")
@@ -284,7 +304,7 @@ def measure(count: int, seconds: float) -> Figures:
         stage.set_up([("/v1/acl/policy", {"Name": "writer", "Rules": WRITER_RULES})])
         stage.fill([("/v1/acl/token", {"SecretID": WRITER, "Policies": [{"Name": "writer"}]})])
         settle(*stage.servers, token=MASTER)
-        asyncio.run(run.measure(seconds))
+        asyncio.run(run.heartbeats(seconds) if only_heartbeats else run.measure(seconds))
         return run.figures | {"meets the target": verdict(run.figures, count) or (count,)}
     except (AssertionError, OSError) as error:
         return dict.fromkeys(UNITS, str(error) or repr(error)) | run.figures
@@ -313,5 +333,5 @@ if __name__ == "__main__":
     network.private()
     assert network.is_private(), network.can_unshare()
     with contextlib.redirect_stdout(sys.stderr):
-        measured = measure(int(sys.argv[1]), float(sys.argv[2]))
+        measured = measure(int(sys.argv[1]), float(sys.argv[2]), sys.argv[3:] == ["heartbeats"])
     print(json.dumps(measured))
