@@ -88,16 +88,17 @@ def a_reset_loses_none_that_waits(server):
     """The first ones do not wait, and a reset may cancel these like any request."""
 
     def do_the_others_arrive():
-        for name in NAMES:
+        for name in [*NAMES, "last"]:
             put(server, "agent/check/pass/service:" + name)
         with senders(server) as links, at_once(server):
             for name, link in links.items():
                 link.beat("warn", name)
                 link.close()
-        time.sleep(10 * WAIT)
-        return list(statuses(server).values()).count("warning") >= COUNT - SENT_AT_ONCE
+        put(server, "agent/check/warn/service:last")
+        return list(statuses(server).values()).count("warning") > COUNT - SENT_AT_ONCE
 
     httpd = server.daemon("httpd")
+    register(server, beating("last"))
     wait_for("the heartbeats of connections that were reset", do_the_others_arrive)
     same(server.daemon("httpd"), httpd)
 
