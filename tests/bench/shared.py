@@ -137,12 +137,13 @@ class Run:
         print(f"# shared: {title}: {', '.join(told)}", file=sys.stderr, flush=True)
 
     async def callers(self, call: Callable[[Connection, int], Awaitable[object]]) -> None:
-        """Makes a call for each instance, through all servers in turn."""
+        """Makes a call for each instance, from its address and through all servers in turn."""
 
         async def some(first: int) -> None:
             server = self.stage.servers[first % len(self.stage.servers)]
             with contextlib.closing(Connection(server.address, WRITER)) as connection:
                 for number in range(first, self.count, CALLERS):
+                    connection.caller = address_of(number)
                     await call(connection, number)
 
         await together(map(some, range(CALLERS)))
@@ -158,6 +159,7 @@ class Run:
 
     async def read(self, server: Agent, path: str) -> bytes:
         with contextlib.closing(Connection(server.address, MASTER)) as connection:
+            connection.caller = address_of(0)
             return await persist(connection, "GET", path)
 
     async def critical(self) -> int:

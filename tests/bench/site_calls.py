@@ -34,6 +34,7 @@ class Connection:
 
     def __init__(self, address: str, token: str) -> None:
         self.address, self.token = address, token
+        self.caller = ""  # for whom it forwards requests, as a load balancer does
         self.writer: asyncio.StreamWriter | None = None
 
     async def pieces(self, head: bytes) -> AsyncIterator[bytes]:
@@ -74,6 +75,7 @@ class Connection:
         data = b"" if body is None else body if type(body) is bytes else json.dumps(body).encode()
         head = f"{method} {path} HTTP/1.1\r\nHost: bench\r\nX-Consul-Token: {self.token}\r\n"
         head += "".join(line + "\r\n" for line in go_client.lines())
+        head += f"X-Forwarded-For: {self.caller}\r\n" if self.caller else ""
         request = f"{head}Content-Length: {len(data)}\r\n\r\n".encode() + data
         try:
             async with asyncio.timeout(patience):

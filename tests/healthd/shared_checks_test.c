@@ -427,6 +427,7 @@ newcomer_tell(const char *id)
 	struct shared_check its = { .type = &type,
 		.check = { .check_id = T("c"),
 		    .service_id = other.id,
+		    .status = T("passing"),
 		    .indexes.create_index = 20 } };
 	struct shared_instance one = {
 		.id = other.id, .service = &other, .checks = { &its, 1 }
