@@ -1,4 +1,8 @@
-/* The pace of a check's heartbeats; see beat.h. */
+/*
+ * The pace of a check's heartbeats; see beat.h.
+ *
+ * Tests  tests/healthd/shared_checks_test.c
+ */
 #include "beat.h"
 
 void

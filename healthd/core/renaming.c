@@ -1,4 +1,7 @@
-/* The state of shared checks that may return under other IDs; see renaming.h.
+/*
+ * The state of shared checks that may return under other IDs; see renaming.h.
+ *
+ * Tests  tests/healthd/shared_checks_test.c
  */
 #include <stdlib.h>
 

@@ -41,9 +41,19 @@ asking_new(struct httpd *h)
 	return (a);
 }
 
+static void
+held_ask(struct asking *a)
+{
+	struct question *q;
+
+	while ((q = heartbeats_next(a)) != NULL)
+		question_ask(q);
+}
+
 void
 asking_turn(struct asking *a)
 {
+	held_ask(a);
 	a->httpd->turn++;
 	if (!TAILQ_EMPTY(&a->listings.all))
 		listings_expire(&a->listings, instant_now());
@@ -263,6 +273,7 @@ asking_forget(struct waiter *w)
 	 */
 	if (q->is_held) {
 		heartbeats_release(q->asking);
+		held_ask(q->asking);
 		waiter_leave(w);
 		return;
 	}
@@ -821,8 +832,10 @@ ask_parts(struct request *r, const struct part *parts, size_t count,
 		return;
 	}
 	waiter_join(conn_waiter(r->conn), q);
-	if (!heartbeats_hold(q, conn_waiter(r->conn)))
-		question_ask(q);
+	if (heartbeats_hold(q, conn_waiter(r->conn)))
+		return;
+	held_ask(q->asking);
+	question_ask(q);
 }
 
 void

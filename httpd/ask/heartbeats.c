@@ -7,16 +7,10 @@
 #define HELD_BYTES_MAX 8192
 
 static void
-group_ask(struct asking *a)
+group_end(struct asking *a)
 {
-	struct question *q;
-
 	ev_timer_stop(a->httpd->daemon->loop, &a->heartbeats.timer);
-	while ((q = TAILQ_FIRST(&a->heartbeats.group)) != NULL) {
-		TAILQ_REMOVE(&a->heartbeats.group, q, link);
-		q->is_held = false;
-		question_ask(q);
-	}
+	TAILQ_CONCAT(&a->heartbeats.ready, &a->heartbeats.group, link);
 }
 
 static void
@@ -25,13 +19,14 @@ on_due(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 	struct asking *a = timer->data;
 
 	gather_due(&a->heartbeats.gather, instant_now());
-	group_ask(a);
+	group_end(a);
 }
 
 void
 heartbeats_init(struct asking *a)
 {
 	TAILQ_INIT(&a->heartbeats.group);
+	TAILQ_INIT(&a->heartbeats.ready);
 	ev_timer_init(&a->heartbeats.timer, on_due, 0, 0);
 	a->heartbeats.timer.data = a;
 }
@@ -40,7 +35,7 @@ void
 heartbeats_release(struct asking *a)
 {
 	gather_cut_short(&a->heartbeats.gather);
-	group_ask(a);
+	group_end(a);
 }
 
 bool
@@ -65,4 +60,16 @@ heartbeats_hold(struct question *q, struct waiter *w)
 	TAILQ_INSERT_TAIL(&a->heartbeats.group, q, link);
 	q->is_held = true;
 	return (true);
+}
+
+struct question *
+heartbeats_next(struct asking *a)
+{
+	struct question *q = TAILQ_FIRST(&a->heartbeats.ready);
+
+	if (q != NULL) {
+		TAILQ_REMOVE(&a->heartbeats.ready, q, link);
+		q->is_held = false;
+	}
+	return (q);
 }

@@ -1,5 +1,5 @@
 /*
- * Sends the heartbeats of TTL checks to catalogd in groups, at a server with
+ * Gathers the heartbeats of TTL checks into groups, at a server with
  * shared_services. httpd/core/gather.h has the reason and the rules. The frames
  * of one turn leave as one message, so a group stays together on its whole way.
  *
@@ -12,11 +12,13 @@
 #include "question.h"
 
 void heartbeats_init(struct asking *);
-/* If the question is a heartbeat that is to wait, keep it and ask it later.
- * Otherwise this returns false, and the caller asks it. */
+/* Keep the question if it is a heartbeat that is to wait. Otherwise this
+ * returns false, and the caller asks it after those of heartbeats_next(). */
 bool heartbeats_hold(struct question *, struct waiter *);
-/* Call this before the waiter of a question that is held leaves. The question
- * is asked at once, since a client need not wait for the answer. */
+/* End the wait of all that are held. */
 void heartbeats_release(struct asking *);
+/* Returns the next one whose wait is over, which the caller must ask, or NULL.
+ */
+struct question *heartbeats_next(struct asking *);
 
 #endif

@@ -34,7 +34,7 @@ TAILQ_HEAD(questions, question);
 
 struct question {
 	struct questions *confirming; /* that has `link`, or NULL; confirm.h */
-	bool is_held;		      /* `link` is in the group of heartbeats */
+	bool is_held; /* `link` is in a list of struct heartbeats */
 	TAILQ_ENTRY(question) link;
 	struct question *next; /* in its bucket, if it is shared */
 	struct asking *asking; /* lent */
@@ -77,6 +77,7 @@ struct question {
 struct heartbeats {
 	struct gather gather;
 	struct questions group; /* that waits */
+	struct questions ready; /* have waited, and leave in this turn */
 	ev_timer timer;
 };
 
