@@ -128,6 +128,11 @@ extern call_fn *const healthd_handlers[METHOD_COUNT];
 /* Answer the calls that wait for a change of services, if there was one. */
 void service_waiters_answer(struct healthd *);
 
+/* --- unshared.c: instances that this server cannot share. --- */
+/* Log the new ones, and raise or clear their condition. */
+void unshared_review(struct healthd *);
+call_fn on_unshared;
+
 /* --- unsynced.c: what has not reached the catalog. --- */
 call_fn on_why_sync;
 

@@ -660,6 +660,7 @@ call_fn *const healthd_handlers[METHOD_COUNT] = {
 	[METHOD_Agent_SharedUpdate] = on_shared_update,
 	[METHOD_Agent_SharedProbe] = on_shared_probe,
 	[METHOD_Agent_WhySync] = on_why_sync,
+	[METHOD_Agent_Unshared] = on_unshared,
 	[METHOD_Agent_Reload] = on_reload,
 	[METHOD_Agent_RemoteExec] = on_remote_exec,
 	[METHOD_Agent_EventHeard] = on_event_heard,

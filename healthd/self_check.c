@@ -472,6 +472,7 @@ self_check_turn(struct healthd *h, struct instant now)
 	repair_review(h, refusals_review(h) || v->sync_failure.size > 0, now);
 	runs_review(h, now);
 	scripts_review(h);
+	unshared_review(h);
 	watches_review(h, now);
 	persist_test(&h->persist, now);
 	if (!v->is_reading && !instant_before(now, v->read.due))

@@ -547,8 +547,16 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: In the last 10 minutes, a healthy shared instance was replaced by one that has the same service ID and another address."
-          description: "proconsul status there names the cause. Give each instance a service ID of its own, for example with its address in it. The leader's log names the ID and both addresses."
+          summary: "{{ $labels.instance }} reports: In the last 10 minutes, a healthy shared instance was replaced by one with the same service ID and another address, whose caller did not register its own address. Behind source NAT, the servers cannot tell such replicas apart."
+          description: "proconsul status there names the cause. Pass the callers' addresses on: let an HTTP balancer set X-Forwarded-For, and let any other keep the source address. With the Helm chart, set ui.service.preserveSourceIP. Or else give each instance a service ID of its own. The leader's log names the ID and both addresses."
+
+      - alert: ProconsulInstanceUnshared
+        expr: consul_proconsul_condition{kind="instance-unshared"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: With shared_services, a caller on another machine has registered an instance that cannot be shared. It stays with the server that took it, so heartbeats and deregistrations work only there."
+          description: "proconsul status there names the cause. That server's log names the instances, and proconsul why SERVICE says what to change. To keep an instance with one server on purpose, register it with ?shared=false."
 
       - alert: ProconsulInstanceCopies
         expr: consul_proconsul_condition{kind="instance-copies"} > 0

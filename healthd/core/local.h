@@ -97,6 +97,8 @@ struct local_service {
 	/* local_reap() has kept it although it is critical for too long, and
 	 * has logged that. */
 	bool is_reap_held;
+	/* The obstacles (shareable.h) that the log has named. */
+	unsigned logged_obstacles;
 	/* The `round` of struct sync in which it was last pushed, or 0. */
 	uint64_t offered;
 	struct mark mark;

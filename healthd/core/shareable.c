@@ -64,6 +64,16 @@ is_aliased(const struct local *l, struct slice id)
 	return (false);
 }
 
+/* A sidecar goes with its service, which is reported instead. */
+bool
+shareable_is_wanted(const struct local_service *s)
+{
+	if (s->mark.is_deleted || s->source != SOURCE_API || s->is_sidecar)
+		return (false);
+	return (s->choice == SHARE_ALWAYS ||
+		(s->is_from_remote && s->choice != SHARE_NEVER));
+}
+
 static unsigned
 obstacles_of_row(const struct local_check *c)
 {

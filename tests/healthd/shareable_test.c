@@ -196,6 +196,65 @@ a_service_stays_if_its_agent_is_needed(void)
 	local_deinit(&local);
 }
 
+#define BIT(id) OBSTACLE_BIT(OBSTACLE_##id)
+
+static unsigned
+obstacles_with(const char *address, struct check_type check)
+{
+	struct service_definition d = plain();
+
+	d.address = T(address);
+	d.check = check;
+	service_add(d, SOURCE_API);
+	return (shareable_obstacles(&local, service()));
+}
+
+static void
+every_obstacle_is_named(void)
+{
+	const struct check_type ttl = plain().check;
+	const struct check_registration alias = { .check.check_id = T("other"),
+		.type = &(struct check_type){ .alias_service = T("a") } };
+	struct service_definition sidecar = plain();
+	struct slice command = T("true");
+
+	local_init(&local, &config, 1);
+	CHECK_EQ(obstacles_with(THERE, ttl), 0);
+	CHECK_EQ(obstacles_with("::1", ttl), BIT(LOOPBACK));
+	CHECK_EQ(obstacles_with("", PROBE(.tcp = T("localhost:1"))),
+	    BIT(NO_ADDRESS) | BIT(LOOPBACK_CHECK));
+	CHECK_EQ(obstacles_with(THERE, PROBE(.tcp = T("/run/socket"))),
+	    BIT(PORTLESS_CHECK));
+	CHECK_EQ(obstacles_with(THERE, PROBE(.script_args = { &command, 1 })),
+	    BIT(SCRIPT));
+	CHECK_EQ(obstacles_with(
+		     THERE, (struct check_type){ .alias_service = T("b") }),
+	    BIT(ALIAS));
+	local_put_check(&local, &alias, now);
+	CHECK_EQ(obstacles_with(THERE, ttl), BIT(FOLLOWED));
+	sidecar.id = T("a-sidecar-proxy");
+	service_add(sidecar, SOURCE_API);
+	CHECK_EQ(shareable_obstacles(&local, service()), BIT(SIDECAR));
+	local_deinit(&local);
+}
+
+static void
+sharing_is_wanted_by_remote_callers_or_on_request(void)
+{
+	struct local_service s = { .source = SOURCE_API };
+
+	CHECK(!shareable_is_wanted(&s));
+	s.is_from_remote = true;
+	CHECK(shareable_is_wanted(&s));
+	s.choice = SHARE_NEVER;
+	CHECK(!shareable_is_wanted(&s));
+	s = (struct local_service){ .source = SOURCE_API,
+		.choice = SHARE_ALWAYS };
+	CHECK(shareable_is_wanted(&s));
+	s.is_sidecar = true;
+	CHECK(!shareable_is_wanted(&s));
+}
+
 static void
 an_entry_has_the_present_checks(void)
 {
@@ -254,6 +313,8 @@ main(void)
 	RUN(a_check_must_mean_the_same_at_each_server);
 	RUN(a_definition_needs_an_address_and_no_proxy);
 	RUN(a_service_stays_if_its_agent_is_needed);
+	RUN(every_obstacle_is_named);
+	RUN(sharing_is_wanted_by_remote_callers_or_on_request);
 	RUN(an_entry_has_the_present_checks);
 	RUN(an_entry_has_no_token);
 	arena_deinit(&arena);
