@@ -3,6 +3,7 @@
  * releases lack /v1/internal/why/, and tell a part of them elsewhere.
  */
 #include "common/model/member_status.h"
+#include "common/model/shared_types.h"
 #include "common/model/trouble_tag.h"
 #include "proconsul/lib/doc.h"
 #include "why.h"
@@ -198,6 +199,37 @@ troubled_get(struct run *run, struct facts *f)
 	}
 }
 
+/* --- Instances that the servers cannot share. --- */
+
+static bool
+has_unshared_rows(const struct facts *f)
+{
+	for (size_t i = 0; i < f->row_count; i++)
+		if (f->rows[i].service != NULL &&
+		    !slice_equal(f->rows[i].node->node, SHARED_NODE))
+			return (true);
+	return (false);
+}
+
+/* Proxies and gateways have other names than the service that is asked for. */
+static void
+sharing_get(struct run *run, struct facts *f)
+{
+	struct response response;
+	struct request request;
+
+	request_init(&request, &run->arena, "GET", "/v1/internal/why/sharing");
+	if (!facts_are_of_mesh(f))
+		request_param(
+		    &request, "service", arena_text(&run->arena, f->service));
+	if (run_get_type(run, &request, &why_sharing_type, &f->sharing,
+		&response) != ERR_OK &&
+	    response_status_in(&run->why) != 404)
+		why_note(
+		    run, f, "Could not ask which instances cannot be shared");
+	buf_reset(&run->why);
+}
+
 void
 why_get_local(struct run *run, struct facts *f)
 {
@@ -205,7 +237,10 @@ why_get_local(struct run *run, struct facts *f)
 		rights_get(run, f);
 	if (f->service.size > 0)
 		sync_get(run, f);
-	if (f->lookup == LOOKUP_DONE &&
-	    slice_equal(f->question.datacenter, f->agent.datacenter))
-		troubled_get(run, f);
+	if (f->lookup != LOOKUP_DONE ||
+	    !slice_equal(f->question.datacenter, f->agent.datacenter))
+		return;
+	troubled_get(run, f);
+	if (f->failover.size == 0 && has_unshared_rows(f))
+		sharing_get(run, f);
 }

@@ -266,6 +266,63 @@ test_copies_count_only_at_servers(void)
 	CHECK(tells(VERDICT_FOUND, NULL));
 }
 
+static void
+test_the_servers_tell_what_is_not_shared(void)
+{
+	struct why_unshared told = { .node = SLICE("n1"),
+		.service_id = SLICE("w1"),
+		.text = SLICE("no address"),
+		.advice = SLICE("Give it one.") };
+	struct slice silent = SLICE("n2");
+	struct finding found;
+
+	begin("web", 0);
+	facts.sharing = (struct why_sharing){ { &told, 1 }, { &silent, 1 } };
+	CHECK(tells(VERDICT_FOUND, "not-shared"));
+	found = report_of(&facts, &arena).findings.items[0];
+	CHECK(!found.keeps_out && slice_equal(found.advice, told.advice));
+	CHECK(slice_starts_with(found.text, SLICE("w1 on n1: ")));
+	CHECK(slice_ends_with(found.text, SLICE("it has no address")));
+	CHECK_EQ(report_of(&facts, &arena).unknown.count, 0);
+	told.node = silent;
+	CHECK(tells(VERDICT_FOUND, NULL));
+	silent = node.node;
+	CHECK_EQ(report_of(&facts, &arena).unknown.count, 1);
+}
+
+/* Returns whether the ID of a critical instance is explained as that of a
+ * replica of "w@1". */
+static bool
+is_replica(const char *node_name, const char *id, const char *address)
+{
+	struct health_check check = { .status = SLICE("critical") };
+	struct report r;
+
+	begin("web", 0);
+	node.node = slice_of_text(node_name);
+	service.id = slice_of_text(id);
+	service.address = slice_of_text(address);
+	row.checks.items = &check;
+	row.checks.count = 1;
+	r = report_of(&facts, &arena);
+	row.checks.count = 0;
+	return (r.findings.count == 2 &&
+		slice_is(r.findings.items[1].cause, "replica-renamed") &&
+		strstr(arena_text(&arena, r.findings.items[1].text),
+		    "\"w@1\"") != NULL);
+}
+
+static void
+test_a_replica_is_explained_only_where_it_is_named(void)
+{
+	CHECK(is_replica("shared-services", "w@1@app", "app"));
+	CHECK(is_replica("shared-services", "w@1@2001:db8::7", "app"));
+	CHECK(!is_replica("shared-services", "w@1@blue", "192.0.2.7"));
+	CHECK(!is_replica("n1", "w@1@192.0.2.7", "192.0.2.7"));
+	CHECK(is_replica("shared-services", "w@1@192.0.2.7", "192.0.2.7"));
+	CHECK(tells(VERDICT_FOUND, NULL));
+}
+
 int
 main(void)
 {
@@ -282,6 +339,8 @@ main(void)
 	RUN(test_near_names);
 	RUN(test_checks_that_nobody_runs);
 	RUN(test_copies_count_only_at_servers);
+	RUN(test_the_servers_tell_what_is_not_shared);
+	RUN(test_a_replica_is_explained_only_where_it_is_named);
 	arena_deinit(&arena);
 	return (tap_done());
 }

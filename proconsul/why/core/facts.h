@@ -80,6 +80,7 @@ struct facts {
 	bool has_rights;
 	struct why_rights rights; /* its lists are sorted */
 	struct why_sync sync;
+	struct why_sharing sharing;
 	struct pair_list troubled; /* nodes, and the kinds of their faults */
 	/* The sorted names of the servers, if rows have copies that
 	 * shared_services might prevent. */

@@ -57,6 +57,8 @@ bool judge_token_row(struct judge *, const struct check_service_node *);
 void judge_rows(struct judge *);     /* rows.c */
 void judge_not_run(struct judge *);  /* not_run.c */
 void judge_copies(struct judge *);   /* copies.c */
+void judge_unshared(struct judge *); /* sharing.c */
+void judge_replicas(struct judge *); /* sharing.c */
 void judge_sync(struct judge *);     /* agent.c */
 void judge_troubled(struct judge *); /* troubled.c */
 void judge_name(struct judge *);     /* name.c */

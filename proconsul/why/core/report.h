@@ -54,6 +54,7 @@
 	X(CHECK_CRITICAL,      "check-critical",      true)                    \
 	X(CHECK_WARNING,       "check-warning",       true)                    \
 	X(CHECK_NOT_RUN,       "check-not-run",       false)                   \
+	X(NOT_SHARED,          "not-shared",          false)                   \
 	X(COPY_IN_TRAFFIC,     "copy-in-traffic",     false)                   \
 	X(INSTANCE_COPIES,     "instance-copies",     false)                   \
 	X(TAG,                 "tag",                 true)                    \
@@ -64,6 +65,7 @@
 	X(ADDRESS_UNRESOLVED,  "address-unresolved",  false)                   \
 	X(ADDRESS_IS_NAME,     "address-is-name",     true)                    \
 	X(WEIGHT_ZERO,         "weight-zero",         false)                   \
+	X(REPLICA_RENAMED,     "replica-renamed",     false)                   \
 	X(PROXY_REJECTS,       "proxy-rejects",       false)                   \
 	X(PROXY_OMITS,         "proxy-omits",         false)
 
