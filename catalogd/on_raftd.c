@@ -15,11 +15,14 @@
 #include "catalogd.h"
 #include "catalogd/core/belonging.h"
 #include "catalogd/core/changelog.h"
+#include "catalogd/core/running.h"
+#include "catalogd/core/sharing.h"
 #include "catalogd/write/quota.h"
 #include "common/base/called.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
+#include "common/model/amended_line.h"
 #include "compare.h"
 #include "handlers.h"
 #include "measure.h"
@@ -164,8 +167,20 @@ state_discard(struct catalogd *c, struct state *s)
 }
 
 static void
+amended_end(struct catalogd *c)
+{
+	if (c->amended == NULL)
+		return;
+	trash_add_rows(&c->trash, snapshot_state(c->amended));
+	snapshot_free(c->amended);
+	c->amended = NULL;
+}
+
+static void
 load_end(struct catalogd *c, struct snapshot_load *load)
 {
+	if (load == &c->trial)
+		amended_end(c);
 	if (load->state == NULL)
 		return;
 	snapshot_load_deinit(load);
@@ -421,6 +436,32 @@ on_raft_restore_piece(
 
 /* --- A user's snapshot. --- */
 
+/* Returns whether we have shared_services, and know no server that lacks it. */
+static bool
+sharing_is_configured(const struct catalogd *c)
+{
+	const struct config *config = c->daemon->config;
+	const struct member *m;
+
+	SERVERS_EACH(&c->leader.members, m)
+		if (member_is_server(&m->serf, config->datacenter) &&
+		    !member_is_gone(&m->serf) &&
+		    member_tag(&m->serf, SHARED_TAG).size == 0)
+			return (false);
+	return (config->keys.shared_services);
+}
+
+static struct running
+running_of(const struct catalogd *c)
+{
+	uint64_t identity = changelog_identity(c->state);
+
+	return ((struct running){ .present = c->state,
+	    .restored = c->trial.state,
+	    .is_configured = sharing_is_configured(c),
+	    .is_own = identity != 0 && identity == c->trial.lineage.identity });
+}
+
 /* Returns true, after appending why, if a whole snapshot must not be restored.
  * One that is amended is judged after that. */
 static bool
@@ -461,8 +502,14 @@ on_raft_try_snapshot(struct daemon *d, struct call *call, const void *request)
 	if (err == ERR_OK && piece->is_last && trial_refuse(c, piece, &why))
 		err = ERR_REFUSED;
 	if (err == ERR_OK) {
+		const struct running running = running_of(c);
+		const struct tried_piece reply = {
+			.amends_whole =
+			    piece->is_last && running_applies(&running),
+		};
+
 		c->leader.is_moving_in = piece->is_converted;
-		call_answer(call, &empty_type, &(struct empty){});
+		call_answer(call, &tried_piece_type, &reply);
 	} else {
 		load_end(c, &c->trial);
 		call_fail_text(call, buf_slice(&why));
@@ -473,23 +520,49 @@ on_raft_try_snapshot(struct daemon *d, struct call *call, const void *request)
 /* Returns false, after appending why, if some server could not keep the result.
  */
 static bool
-trial_amend(struct catalogd *c, struct slice accessor, struct buf *lines,
-    struct buf *why)
+trial_amend(struct catalogd *c, const struct amendment_request *q,
+    struct buf *lines, struct buf *why)
 {
+	const struct running running = running_of(c);
 	const struct enroll_keys *keys = &c->daemon->config->keys.enroll;
 	const struct belonging belonging = {
 		.present = c->state,
 		.restored = c->trial.state,
 		.is_primary = dc_role_is_primary(c),
-		.accessor = accessor,
+		.accessor = q->accessor,
 		.dns_token = keys->dns_token,
 		.backup_token = keys->backup_token,
 	};
 
 	if (belonging_applies(c->state))
 		belonging_keep(&belonging, lines);
+	if (q->is_whole)
+		running_keep(&running, lines);
+	else if (state_count(c->state, TABLE_SHARED) > 0)
+		buf_put_text(lines, AMENDED_SHARED_PREFIX
+		    "replaced the running instances by those of the snapshot, "
+		    "because the leader's raftd runs an earlier release\n");
 	return (!laggards_refuse_restore(
 	    c, c->trial.state, c->leader.is_moving_in, why));
+}
+
+/* Append the next piece of the amended state. Returns the number of the one
+ * after it, or 0 after the last. */
+static uint64_t
+amended_write(struct catalogd *c, uint64_t number, struct buf *out)
+{
+	if (number == 0) {
+		amended_end(c);
+		c->amended = snapshot_take(c->trial.state);
+		/* Delays that were only loaded count from instant 0. */
+		snapshot_put_delays(
+		    c->amended, &c->trial.lock_delays, (struct instant){ 0 });
+		snapshot_put_passes(c->amended);
+	}
+	if (snapshot_write(c->amended, SNAPSHOT_PIECE_SIZE, out))
+		return (number + 1);
+	amended_end(c);
+	return (0);
 }
 
 /* raftd asks when we have all entries of its log, and appends no further one
@@ -502,15 +575,18 @@ on_raft_amend_snapshot(struct daemon *d, struct call *call, const void *request)
 	struct buf data = { 0 }, lines = { 0 }, why = { 0 };
 	struct amendment reply = { 0 };
 
-	if (c->trial.state == NULL || c->trial.state->is_loading) {
+	if (c->trial.state == NULL || c->trial.state->is_loading ||
+	    (q->is_whole && q->first > 0 && c->amended == NULL)) {
 		call_fail(call, "catalogd has restarted");
-	} else if (q->first == 0 &&
-		   !trial_amend(c, q->accessor, &lines, &why)) {
+	} else if (q->first == 0 && !trial_amend(c, q, &lines, &why)) {
 		load_end(c, &c->trial);
 		call_fail_text(call, buf_slice(&why));
 	} else {
-		reply.next = belonging_write(
-		    c->trial.state, q->first, SNAPSHOT_PIECE_SIZE, &data);
+		if (q->is_whole)
+			reply.next = amended_write(c, q->first, &data);
+		else
+			reply.next = belonging_write(c->trial.state, q->first,
+			    SNAPSHOT_PIECE_SIZE, &data);
 		reply.data = buf_slice(&data);
 		reply.lines = buf_slice(&lines);
 		call_answer(call, &amendment_type, &reply);

@@ -88,6 +88,14 @@ on_opened(void *arg, const struct answer *answer)
 		call_answer_bytes(o->call, answer->body);
 }
 
+/* With shared services, a raftd that cannot keep them still passes our warning
+ * on to the user. */
+static bool
+needs_amending(const struct state *s)
+{
+	return (belonging_applies(s) || state_count(s, TABLE_SHARED) > 0);
+}
+
 /* Open the archive at the server with this address; "" is our own. */
 static void
 open_at(struct opening *o, struct slice address)
@@ -99,7 +107,7 @@ open_at(struct opening *o, struct slice address)
 		.datacenter = o->probe.datacenter,
 		.is_amended = address.size == 0 &&
 			      o->request->op == SNAPSHOT_RESTORE &&
-			      belonging_applies(o->owner->state),
+			      needs_amending(o->owner->state),
 	};
 
 	if (wanted.is_amended && judge_caller(o->call) != NULL)

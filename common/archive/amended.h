@@ -6,6 +6,9 @@
  * records aside, lets catalogd load them after all others, and stores in their
  * place what Raft.AmendSnapshot returns. Servers of any release can load that.
  *
+ * Shared services change rows of nearly all kinds (catalogd/core/running.h).
+ * With them, Raft.AmendSnapshot returns the whole file anew.
+ *
  * Tests  tests/cluster/enroll_restore_test.py
  */
 #ifndef COMMON_AMENDED_H

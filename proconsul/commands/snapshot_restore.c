@@ -17,8 +17,9 @@ restore_fail(struct run *run)
 	return (run_fail(run, "Error restoring snapshot"));
 }
 
-/* Print what was left out. The lines about enrollment come with each restore,
- * so they stay away from the scripts that read standard output. */
+/* Print what was left out. The lines about enrollment and shared services come
+ * with each restore, so they stay away from the scripts that read standard
+ * output. */
 static void
 lines_print(struct slice rest)
 {
@@ -26,7 +27,9 @@ lines_print(struct slice rest)
 		size_t end = slice_find(rest, '\n', 0);
 		struct slice line =
 		    end == SIZE_MAX ? rest : slice_head(rest, end + 1);
-		bool is_note = slice_starts_with(line, SLICE(AMENDED_PREFIX));
+		bool is_note =
+		    slice_starts_with(line, SLICE(AMENDED_PREFIX)) ||
+		    slice_starts_with(line, SLICE(AMENDED_SHARED_PREFIX));
 
 		fflush(stdout);
 		fprintf(is_note ? stderr : stdout, "%.*s", SLICE_ARGS(line));
@@ -80,8 +83,8 @@ const struct command_spec snapshot_restore_spec = {
 		 "save` has saved. Meant for disasters, and best done on "
 		 "servers that have just been set up. If the leader fails "
 		 "meanwhile, do it again. Of a snapshot of a later Consul it "
-		 "lists what it leaves out. The enrolled machines and the join "
-		 "tokens stay as they are.",
+		 "lists what it leaves out. The enrolled machines, the join "
+		 "tokens and the running shared instances stay as they are.",
 	.options = server_flags,
 	.work = snapshot_restore_work,
 };

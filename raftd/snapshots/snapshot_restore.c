@@ -7,7 +7,7 @@
  * index. One transaction on disk makes it the newest snapshot and deletes the
  * log, so a crash leaves either the old state or the new one.
  *
- * In a cluster with enrollment, catalogd amends the snapshot before that
+ * With enrollment or shared services, catalogd amends the snapshot before that
  * (amended.h). Proposals wait meanwhile, so it sees every acknowledged write.
  *
  * Source  docs/consul/raft.md 7; Consul's snapshot.Restore, hashicorp/raft's
@@ -224,6 +224,20 @@ snapshot_restore_holds(const struct raftd *d)
 			     t->as.restoring.amending.stage == AMENDING_ASKS));
 }
 
+/* Returns false, after failing the transfer, if there is no empty file now. */
+static bool
+file_renew(struct transfer *t)
+{
+	struct buf why = { 0 };
+	enum err err;
+
+	snapshot_abandon(&t->d->snapshots, &t->as.restoring.file);
+	if ((err = make_file(t->d, &t->as.restoring, &why)) != ERR_OK)
+		fail(t, RAFT_ERROR, buf_text(&why));
+	buf_deinit(&why);
+	return (err == ERR_OK);
+}
+
 static void
 amend_begin(struct transfer *t)
 {
@@ -231,6 +245,8 @@ amend_begin(struct transfer *t)
 	struct raftd *d = t->d;
 
 	buf_deinit(&a->aside);
+	if (a->is_whole && !file_renew(t))
+		return;
 	raftd_propose(d);
 	a->stage = AMENDING_DRAINS;
 	a->last_index = d->raft.trail.last_index;
@@ -307,7 +323,7 @@ amend_ask(struct transfer *t, uint64_t first)
 {
 	struct restoring *r = &t->as.restoring;
 	const struct amendment_request request = { first,
-		buf_slice(&r->amending.accessor) };
+		buf_slice(&r->amending.accessor), r->amending.is_whole };
 
 	r->amending.stage = AMENDING_ASKS;
 	r->ask = edge_ask(t->d->daemon->edges[DAEMON_catalogd],
@@ -330,6 +346,19 @@ amend_turn(struct transfer *t)
 
 static void try_piece(struct transfer *);
 
+/* The reply of a catalogd of 19.1.0 has no fields. */
+static bool
+amends_whole(const struct answer *answer)
+{
+	struct arena arena = { 0 };
+	struct tried_piece reply = { 0 };
+	enum err err =
+	    type_decode_all(&tried_piece_type, answer->body, &arena, &reply);
+
+	arena_deinit(&arena);
+	return (err == ERR_OK && reply.amends_whole);
+}
+
 static void
 on_tried(void *arg, const struct answer *answer)
 {
@@ -338,6 +367,7 @@ on_tried(void *arg, const struct answer *answer)
 
 	t->as.restoring.ask = 0;
 	if (answer->err == ERR_OK) {
+		t->as.restoring.amending.is_whole = amends_whole(answer);
 		try_piece(t);
 		return;
 	}
@@ -374,7 +404,10 @@ try_piece(struct transfer *t)
 
 	if (restoring->tried > 0 && restoring->tried == size) {
 		d->feed.has_tried = true;
-		(piece.is_amended ? amend_begin : put_in_place)(t);
+		if (piece.is_amended || restoring->amending.is_whole)
+			amend_begin(t);
+		else
+			put_in_place(t);
 		return;
 	}
 	if (piece_read(restoring, &bytes, &why) != ERR_OK)

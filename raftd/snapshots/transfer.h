@@ -59,7 +59,7 @@ enum transfer_kind {
 	TRANSFER_REMOTE,
 };
 
-/* The part of a restore that keeps the enrolled machines (amended.h). */
+/* The part of a restore that lets catalogd amend the snapshot (amended.h). */
 struct amending {
 	enum {
 		AMENDING_OFF,
@@ -68,6 +68,7 @@ struct amending {
 		AMENDING_ASKS,	 /* for the records to store */
 		AMENDING_DONE,
 	} stage;
+	bool is_whole; /* catalogd sends the whole file anew */
 	struct buf aside;
 	struct buf accessor; /* of the user's token */
 	uint64_t last_index; /* of the log when proposals began to wait */

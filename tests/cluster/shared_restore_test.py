@@ -1,0 +1,258 @@
+#!/usr/bin/env python3
+"""A restore leaves the running shared instances, and the mode of sharing, as they are."""
+
+import itertools
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import sharing
+from acls import soon
+from federation import QUICK_ELECTIONS, contains, same
+from fixture import run_cases
+from sampling import Watcher
+from settling import settle
+from sharing import NODE, ask, beating, get, places, put, register, statuses, switch
+from waiting import wait_for
+
+OLD, NEW, BOTH, BARE = (f"192.0.2.{number}" for number in range(11, 15))
+
+
+def save(server):
+    put(server, "kv/color", "old")
+    path = Path(server.data + ".snap")
+    path.write_bytes(get(server, "snapshot"))
+    put(server, "kv/color", "new")
+    return str(path)
+
+
+def wait_until_restored(*servers):
+    for server in servers:
+        soon(lambda s=server: get(s, "kv/color?raw&stale"), b"old")
+    settle(*servers)
+
+
+def restore(servers, path):
+    """Returns what the command says about shared services."""
+    done = servers[0].cli("snapshot", "restore", path)
+    assert (done.returncode, done.stdout) == (0, "Restored snapshot\n"), done
+    wait_until_restored(*servers)
+    return done.stderr
+
+
+def bare(name, service, address=BARE):
+    return {"ID": name, "Name": service, "Address": address}
+
+
+def healthy(server, service="web"):
+    rows = get(server, f"health/service/{service}?passing&stale")
+    return sorted(row["Service"]["Address"] for row in rows)
+
+
+def resolved(server):
+    return sorted(server.dig("+short", "web.service.consul").split())
+
+
+def rows_of(server, *names):
+    rows = get(server, "health/service/web?stale")
+    return [row for row in rows if row["Service"]["ID"] in names]
+
+
+def watch(servers, wanted):
+    """Returns a Watcher of each server's own answers, under that server's name."""
+    watcher = Watcher(0.02)
+    for server in servers:
+        watcher.watch(server.name, lambda s=server: healthy(s), wanted)
+    return watcher
+
+
+def deploy(server):
+    """Save a backup, and then replace the instance at OLD by one at NEW. Returns the backup."""
+    register(server, beating("old", Address=OLD))
+    register(server, beating("both", Address=BOTH))
+    backup = save(server)
+    register(server, beating("new", Address=NEW))
+    put(server, "agent/service/deregister/old")
+    return backup
+
+
+def deployment(f):
+    """a restore sends no traffic to the previous deployment, and the present one keeps it"""
+    servers = sharing.start(f)
+    s1 = servers[0]
+    register(s1, bare("bare", "web"))
+    register(s1, bare("db", "db"))
+    register(s1, beating("paused"))
+    backup = deploy(s1)
+    register(s1, beating("out"))
+    for path in (
+        "agent/service/deregister/bare",
+        "agent/service/deregister/db",
+        "agent/check/warn/service:paused?note=slow",
+        "agent/service/maintenance/paused?enable=true&reason=repairs",
+        f"catalog/maintenance/{NODE}/out?enable=true&reason=leaks",
+    ):
+        put(s1, path)
+    soon(lambda: statuses(s1)["service:paused"], "warning")
+    settle(*servers)
+    running = "new", "both", "paused", "out"
+    before = rows_of(s1, *running)
+    index = ask(s1, "GET", "health/service/db").headers["X-Consul-Index"]
+    watcher = watch(servers, [NEW, BOTH])
+
+    said = restore(servers, backup)
+    contains(said, "kept running instances: 4\n")
+    contains(said, f'until you end it: 1\nShared services:   "bare" of "web" at "{BARE}"\n')
+    contains(said, 'has no other: 1\nShared services:   "db" of "db"')
+    for server in servers:
+        same(rows_of(server, *running), before)
+        same((resolved(server), healthy(server, "db")), ([NEW, BOTH], [BARE]))
+    same(len(get(s1, f"health/service/db?index={index}&wait=10m")), 1)
+    same([row["Reason"] for row in get(s1, "catalog/maintenance")], ["leaks"])
+    contains(s1.cli("maint").stdout, "Restored from a backup")
+
+    put(s1, "agent/check/pass/service:old")
+    same(s1.cli("maint", "-disable", "-service=bare").returncode, 0)
+    soon(lambda: healthy(s1), [OLD, NEW, BOTH, BARE])
+    put(s1, "kv/color", "new")
+    same(restore(servers, backup), "Shared services: kept running instances: 7\n")
+    same(healthy(s1), [OLD, NEW, BOTH, BARE])
+    watcher.check([server.name for server in servers])
+    watcher.close()
+
+
+def probes(f):
+    """the probes of both states run after a restore, and a lock outlasts it with its instance"""
+    with sharing.Application() as back, sharing.Application() as later:
+        (server,) = sharing.start(f, 1)
+        register(server, back.definition("back"))
+        sessions = {}
+        for name in "stays", "gone":
+            register(server, beating(name, "job"))
+            wanted = {"ServiceChecks": [{"ID": "service:" + name}]}
+            sessions[name] = put(server, "session/create", wanted)["ID"]
+            assert put(server, f"kv/{name}?acquire={sessions[name]}")
+        backup = save(server)
+        put(server, "agent/service/deregister/back")
+        put(server, "agent/service/deregister/gone")
+        register(server, later.definition("later"))
+        soon(lambda: statuses(server), {"service:later": "passing"})
+
+        restore([server], backup)
+        holders = [get(server, "kv/" + key)[0].get("Session") for key in sessions]
+        same(holders, [sessions["stays"], None])
+        later.status = 500
+        soon(lambda: statuses(server), {"service:back": "passing", "service:later": "critical"})
+
+
+def emptied(f):
+    """a cluster that has removed all its instances is not taken for a new one"""
+    (server,) = sharing.start(f, 1)
+    register(server, beating("old"))
+    backup = save(server)
+    put(server, "agent/service/deregister/old")
+    restore([server], backup)
+    same(statuses(server), {"service:old": "critical"})
+
+
+def switches(f):
+    """sharing stays on with a backup from before it, and off with one from while it was on"""
+    servers = sharing.start(f, shared=False)
+    s1 = servers[0]
+    for server in servers:
+        register(server, beating("both", Address=BOTH))
+    soon(lambda: len(places(s1)), 3)
+    unshared = save(s1)
+    for server in servers:
+        switch(server, True)
+    soon(lambda: places(s1), [("both", NODE)])
+    register(s1, beating("old", Address=OLD))
+    settle(*servers)
+    watcher = watch(servers, [BOTH])
+    restore(servers, unshared)
+    same(places(s1), [("both", NODE), ("old", NODE)])
+    put(servers[1], "agent/check/pass/service:old")
+
+    shared = save(s1)
+    register(s1, beating("new", Address=NEW))
+    put(s1, "agent/service/deregister/old")
+    for server in servers:
+        switch(server, False)
+    soon(lambda: NODE in sharing.nodes(s1), False)
+    restore(servers, shared)
+    same(healthy(s1), [NEW, BOTH])
+    soon(lambda: NODE in sharing.nodes(s1), False)
+    same(healthy(s1), [NEW, BOTH])
+    watcher.check([server.name for server in servers])
+    watcher.close()
+
+
+def arrivals(f):
+    """no registration or deregistration that is acknowledged during a restore is lost"""
+    servers = sharing.start(f)
+    for number in range(16):
+        put(servers[0], f"kv/large/{number}", "x" * 400_000)
+    backup = deploy(servers[0])
+    numbers, added, removed, ended = itertools.count(), set(), set(), []
+
+    def churn(server):
+        while not ended:
+            number = next(numbers)
+            name = f"job{number}"
+            if ask(server, "PUT", "agent/service/register", beating(name, "job")).status != 200:
+                continue
+            if number % 2:
+                added.add(name)
+            elif ask(server, "PUT", "agent/service/deregister/" + name).status == 200:
+                removed.add(name)
+
+    def more_arrive():
+        before = len(added)
+        wait_for("further registrations", lambda: len(added) > before + 5)
+
+    with ThreadPoolExecutor() as pool:
+        workers = [pool.submit(churn, server) for server in servers]
+        try:
+            for _ in range(3):
+                more_arrive()
+                put(servers[0], "snapshot", Path(backup).read_bytes())
+            more_arrive()
+        finally:
+            ended.append(True)
+    for worker in workers:
+        worker.result()
+    wait_until_restored(*servers)
+    for server in servers:
+        listed = {row["ServiceID"] for row in get(server, "catalog/service/job?stale")}
+        same((added - listed, removed & listed), (set(), set()))
+
+
+def killed(f):
+    """the running instances outlast kill -9 of the leader during a restore, and of all after it"""
+    servers = sharing.start(f, performance=QUICK_ELECTIONS)
+    backup = deploy(servers[0])
+    leader = settle(*servers)
+    others = [server for server in servers if server is not leader]
+    watcher = watch(others, [NEW, BOTH])
+    with ThreadPoolExecutor() as pool:
+        pool.submit(leader.cli, "snapshot", "restore", backup)
+        wait_for("the restore", lambda: "kept running instances" in leader.logged(), every=0.001)
+        leader.kill()
+    settle(*others)
+    for server in others:
+        same(healthy(server), [NEW, BOTH])
+    put(others[0], "kv/color", "new")
+    restore(others, backup)
+    watcher.check([server.name for server in others])
+    watcher.close()
+
+    for server in others:
+        server.kill()
+    for server in others:
+        server.start()
+    wait_until_restored(*others)
+    for server in others:
+        same((healthy(server), statuses(server)["service:old"]), ([NEW, BOTH], "critical"))
+
+
+if __name__ == "__main__":
+    run_cases(deployment, probes, emptied, switches, arrivals, killed)
