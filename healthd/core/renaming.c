@@ -130,19 +130,22 @@ renaming_find(const struct renamings *all, const struct local_check *c,
 
 /* A TTL that is over ends once more, since the catalog may not know of that. */
 static void
-ttl_take(struct local *l, struct local_check *c, const struct renaming *r)
+ttl_take(struct local *l, struct local_check *c, const struct renaming *r,
+    struct instant now)
 {
 	c->beat = r->beat;
 	c->short_ttl = r->short_ttl;
 	c->ttl.has_heartbeat = r->has_heartbeat;
 	buf_put_slice(&c->last_note, buf_slice(&r->last_note));
-	agenda_set(&l->agenda, &c->timer, r->due);
+	agenda_set(&l->agenda, &c->timer,
+	    instant_max(r->due, instant_add(now, RENAMING_GRACE)));
 }
 
 /* The instance may have been renamed, or the check, or both. */
 void
 renaming_finish(struct renamings *all, struct local *l, struct local_check *c,
-    const struct shared_instance *instance, const struct shared_check *from)
+    const struct shared_instance *instance, const struct shared_check *from,
+    struct instant now)
 {
 	struct slice address = instance->service->address;
 	struct slice service_id = slice_or(instance->given_id, instance->id);
@@ -160,6 +163,6 @@ renaming_finish(struct renamings *all, struct local *l, struct local_check *c,
 	if (slice_is(c->check.status, "critical"))
 		c->critical_since = r->critical_since;
 	if (c->kind == CHECK_TTL && c->type.ttl.ns == r->ttl.ns)
-		ttl_take(l, c, r);
+		ttl_take(l, c, r, now);
 	renaming_free(all, r);
 }

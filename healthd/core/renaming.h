@@ -19,6 +19,9 @@
 #include "local.h"
 
 #define RENAMING_WAIT SECONDS(60)
+/* Heartbeats wait in catalogd until the new row is here. So no TTL ends within
+ * this time after that. */
+#define RENAMING_GRACE SECONDS(2)
 
 struct renamings {
 	struct table by_key;		/* owns the rows */
@@ -38,6 +41,7 @@ void renaming_begin(struct renamings *, const struct local *,
 /* Give a new row the state that it had under its earlier IDs, if there is any.
  * `instance` and `from` describe the row in a batch. */
 void renaming_finish(struct renamings *, struct local *, struct local_check *,
-    const struct shared_instance *instance, const struct shared_check *from);
+    const struct shared_instance *instance, const struct shared_check *from,
+    struct instant now);
 
 #endif

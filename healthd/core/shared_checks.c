@@ -143,7 +143,7 @@ check_take(struct shared_checks *sc, const struct shared_instance *instance,
 	/* Like a heartbeat, a full TTL allows one more; see ttls_extend(). */
 	if (is_new) {
 		c->ttl.has_heartbeat = true;
-		renaming_finish(&sc->renamings, l, c, instance, from);
+		renaming_finish(&sc->renamings, l, c, instance, from, now);
 	}
 	if (instance->is_renewed) {
 		c->ttl.has_heartbeat = true;
@@ -174,7 +174,9 @@ check_hasten(struct local *l, struct local_check *c, struct instant now)
 		struct instant start = { c->timer.due.ns - ttl_of(c).ns };
 
 		c->short_ttl = limit;
-		ttl_restart(l, c, start);
+		agenda_set(&l->agenda, &c->timer,
+		    instant_max(instant_add(start, limit),
+			instant_add(now, RENAMING_GRACE)));
 	}
 }
 

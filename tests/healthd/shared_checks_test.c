@@ -654,8 +654,21 @@ an_unreported_expiry_outlasts_a_renaming(void)
 	begin(TTL, "passing");
 	time_pass(10);
 	collide("passing");
-	local_due(&sc.local, now);
+	CHECK_EQ(life(), 2);
 	CHECK(sends("critical"));
+	end();
+}
+
+static void
+a_heartbeat_that_waits_for_the_new_row_is_in_time(void)
+{
+	begin(LONG_TTL, "passing");
+	heartbeats("33");
+	newcomer_tell("a");
+	time_pass(20);
+	check_rename();
+	renamed_tell("passing");
+	CHECK_EQ(life(), 2);
 	end();
 }
 
@@ -1006,6 +1019,7 @@ main(void)
 	RUN(a_renamed_check_keeps_its_deadline);
 	RUN(an_instance_may_be_renamed_after_its_check);
 	RUN(an_unreported_expiry_outlasts_a_renaming);
+	RUN(a_heartbeat_that_waits_for_the_new_row_is_in_time);
 	RUN(a_renaming_forgives_no_flapping);
 	RUN(no_other_check_inherits_a_deadline);
 	RUN(a_renamed_instance_is_removed_after_72_hours);

@@ -2,14 +2,23 @@
  * shared_sim.h. */
 #include "catalogd/core/check.h"
 #include "catalogd/core/fsm.h"
+#include "catalogd/core/replicas.h"
 #include "catalogd/core/sharing.h"
 #include "shared_sim.h"
+
+/* Each pair of replicas has a plain ID, and two with an address. */
+#define IDS ((size_t)INSTANCES / 2 * 3)
+
+/* What the runner has yet to hear about an ID. */
+struct news {
+	bool is_changed, is_renewed, has_collided;
+};
 
 static struct catalog {
 	struct state state;
 	uint64_t index;
 	uint64_t round, told_round;
-	bool is_changed[INSTANCES], is_renewed[INSTANCES];
+	struct news news[IDS];
 	bool has_lost_server;
 	struct buf batch; /* encoded; empty unless one is under way */
 	int batch_due;
@@ -17,19 +26,58 @@ static struct catalog {
 
 /* --- Writes. --- */
 
+/* Returns the place of an ID among those that the instances can have. In this
+ * order they are sorted. */
+static size_t
+place_of(struct slice id)
+{
+	size_t place = (size_t)(id.data[0] - 'a') * 3;
+
+	if (id.size == 1)
+		return (place);
+	return (place +
+		(instance_at(id) - world.instances < INSTANCES / 2 ? 1 : 2));
+}
+
+static struct slice
+id_at(size_t place)
+{
+	const struct instance *i = &world.instances[place / 3];
+
+	if (place % 3 == 0)
+		return (slice_of_text(i->id));
+	i += place % 3 == 2 ? INSTANCES / 2 : 0;
+	return (arena_printf(&world.scratch, "%s@%s", i->id, i->address));
+}
+
+static const struct row *
+row_of(const struct instance *i, enum table table)
+{
+	return (replicas_at(&catalog.state, &world.scratch, table,
+	    slice_of_text(i->id), slice_of_text(i->address)));
+}
+
 static void
 row_follow(const struct row *row)
 {
-	struct instance *i;
+	if (row != NULL && row->table == TABLE_CHECKS &&
+	    CHECK_OF(row)->service_id.size > 0)
+		catalog.news[place_of(CHECK_OF(row)->service_id)].is_changed =
+		    true;
+}
 
-	if (row == NULL || row->table != TABLE_CHECKS ||
-	    CHECK_OF(row)->service_id.size == 0)
-		return;
-	i = instance_of(CHECK_OF(row)->service_id);
-	catalog.is_changed[i - world.instances] = true;
-	row = sharing_check_find(
-	    &catalog.state, &world.scratch, slice_of_text(i->id));
-	stored_note(i, row != NULL ? health_of(CHECK_OF(row)->status) : GONE);
+static void
+change_follow(const struct change *change)
+{
+	row_follow(change->old);
+	row_follow(change->new);
+	if (change->old == NULL && change->new != NULL &&
+	    change->new->table ==
+		TABLE_SERVICES &&SERVICE_OF(change->new)->id.size > 1) {
+		catalog.news[place_of(SERVICE_OF(change->new)->id)]
+		    .has_collided = true;
+		world.collisions++;
+	}
 }
 
 static void
@@ -45,9 +93,14 @@ commit(uint8_t type, const void *request)
 		ERR_OK ||
 	    result.is_refused)
 		broken("an entry is refused");
-	for (size_t i = 0; i < s->change_count; i++) {
-		row_follow(s->changes[i].old);
-		row_follow(s->changes[i].new);
+	for (size_t i = 0; i < s->change_count; i++)
+		change_follow(&s->changes[i]);
+	for (size_t n = 0; n < INSTANCES; n++) {
+		const struct row *row =
+		    row_of(&world.instances[n], TABLE_CHECKS);
+
+		stored_note(&world.instances[n],
+		    row != NULL ? health_of(CHECK_OF(row)->status) : GONE);
 	}
 	world.writes++;
 	fsm_result_deinit(&result);
@@ -65,7 +118,10 @@ void
 catalog_register(const struct instance *i)
 {
 	struct slice id = slice_of_text(i->id);
-	struct node_service service = { .id = id, .service = SLICE("web") };
+	struct node_service service = { .id = id,
+		.service = SLICE("web"),
+		.address = slice_of_text(i->address) };
+	const struct row *old = row_of(i, TABLE_SERVICES);
 	struct check_type type = {
 		.notes = arena_printf(&world.scratch, "%d", i->version),
 		.deregister_critical_service_after =
@@ -81,24 +137,32 @@ catalog_register(const struct instance *i)
 		type.failures_before_critical = i->threshold;
 		type.success_before_passing = i->threshold;
 	}
-	catalog.is_renewed[i - world.instances] = true;
-	submit("register", (struct shared_entry){
-			       .service = &service, .checks = { &check, 1 } });
+	if (old != NULL) {
+		struct news *news =
+		    &catalog.news[place_of(SERVICE_OF(old)->id)];
+
+		news->is_changed = news->is_renewed = true;
+	}
+	submit("register", (struct shared_entry){ .service = &service,
+			       .checks = { &check, 1 },
+			       .caller.address = service.address,
+			       .is_own_address = true });
 }
 
 void
 catalog_deregister(const struct instance *i)
 {
-	submit(
-	    "deregister", (struct shared_entry){ .id = slice_of_text(i->id) });
+	submit("deregister", (struct shared_entry){ .id = slice_of_text(i->id),
+				 .caller.address = slice_of_text(i->address) });
 }
 
 void
 catalog_overwrite(const struct instance *i, const char *status)
 {
+	const struct row *row = row_of(i, TABLE_CHECKS);
 	struct health_check check = { .node = SHARED_NODE,
-		.check_id = slice_of_text(i->id),
-		.service_id = slice_of_text(i->id),
+		.check_id = CHECK_OF(row)->id,
+		.service_id = CHECK_OF(row)->service_id,
 		.status = slice_of_text(status) };
 
 	commit(FSM_REGISTER, &(struct register_request){ .node = SHARED_NODE,
@@ -121,12 +185,26 @@ catalog_report(const struct shared_report *report)
 }
 
 bool
-catalog_reap(const struct instance *i, uint64_t round)
+catalog_reap(struct slice id, uint64_t round)
 {
 	if (round != catalog.round)
 		return (false);
-	submit("reap", (struct shared_entry){ .id = slice_of_text(i->id) });
+	submit("reap", (struct shared_entry){ .id = id });
 	return (true);
+}
+
+struct shared_update
+catalog_resolve(const struct instance *i)
+{
+	const struct row *row = replicas_find(&catalog.state, &world.scratch,
+	    TABLE_CHECKS, slice_of_text(i->id),
+	    &(struct shared_caller){
+		.address = slice_of_text(i->address), .is_own_only = true });
+
+	if (row == NULL)
+		return ((struct shared_update){ 0 });
+	return ((struct shared_update){ .check_id = CHECK_OF(row)->id,
+	    .create_index = CHECK_OF(row)->indexes.create_index });
 }
 
 /* --- Batches. --- */
@@ -137,10 +215,11 @@ catalog_round_begin(void)
 	catalog.round = world.leader != NOBODY ? (uint64_t)++world.rounds : 0;
 	catalog.has_lost_server = false;
 	buf_reset(&catalog.batch);
-	for (size_t i = 0; i < INSTANCES; i++) {
-		catalog.is_changed[i] = world.instances[i].stored != GONE;
-		catalog.is_renewed[i] = false;
-	}
+	for (size_t i = 0; i < IDS; i++)
+		catalog.news[i] =
+		    (struct news){ .is_changed =
+				       sharing_service_find(&catalog.state,
+					   &world.scratch, id_at(i)) != NULL };
 }
 
 void
@@ -152,8 +231,8 @@ catalog_server_lost(void)
 static bool
 has_news(void)
 {
-	for (size_t i = 0; i < INSTANCES; i++)
-		if (catalog.is_changed[i])
+	for (size_t i = 0; i < IDS; i++)
+		if (catalog.news[i].is_changed)
 			return (true);
 	return (catalog.round != catalog.told_round || catalog.has_lost_server);
 }
@@ -164,23 +243,26 @@ catalog_is_idle(void)
 	return (catalog.round != 0 && catalog.batch.size == 0 && !has_news());
 }
 
+/* A batch may end anywhere, as between the two IDs of a renamed instance. */
 static void
 batch_send(void)
 {
-	struct shared_instance items[INSTANCES];
+	struct shared_instance items[IDS];
+	size_t size = is_unlucky() ? 1 + (size_t)draw(3) : IDS;
 	struct shared_batch batch = { .round = catalog.round,
 		.has_lost_server = catalog.has_lost_server,
 		.instances = { items, 0 } };
 
-	for (size_t i = 0; i < INSTANCES; i++) {
+	for (size_t i = 0; i < IDS && batch.instances.count < size; i++) {
 		struct shared_instance *next = &items[batch.instances.count];
 
-		if (!catalog.is_changed[i])
+		if (!catalog.news[i].is_changed)
 			continue;
-		*next = sharing_instance_of(&catalog.state, &world.scratch,
-		    slice_of_text(world.instances[i].id));
-		next->is_renewed = catalog.is_renewed[i];
-		catalog.is_changed[i] = catalog.is_renewed[i] = false;
+		*next = sharing_instance_of(
+		    &catalog.state, &world.scratch, id_at(i));
+		next->is_renewed = catalog.news[i].is_renewed;
+		next->has_collided = catalog.news[i].has_collided;
+		catalog.news[i] = (struct news){ 0 };
 		batch.instances.count++;
 	}
 	catalog.told_round = catalog.round;
@@ -221,7 +303,7 @@ catalog_init(void)
 {
 	catalog = (struct catalog){ 0 };
 	state_init(&catalog.state);
-	submit("begin", (struct shared_entry){ 0 });
+	submit("begin", (struct shared_entry){ .has_replicas = true });
 	catalog_round_begin();
 }
 

@@ -1,5 +1,7 @@
 /* The real core of the leader's healthd, with models of its edges, its prober
  * and the other servers; see shared_sim.h. */
+#include <stdio.h>
+
 #include "healthd/core/shared_checks.h"
 #include "shared_sim.h"
 
@@ -13,6 +15,7 @@ struct message {
 	int due;
 	struct instance *instance; /* lent; NULL for reports and answers */
 	uint64_t number;	   /* of a run, or else of a round */
+	char id[ID_BYTES];	   /* of the check or instance in the catalog */
 };
 
 static struct runner {
@@ -29,13 +32,21 @@ now(void)
 	return ((struct instant){ duration_of(world.now).ns });
 }
 
-static void
+static struct message *
 post(enum message_kind kind, struct instance *i, uint64_t number)
 {
 	if (runner.count == MESSAGES_MAX)
 		broken("too many messages are under way");
-	runner.messages[runner.count++] =
+	runner.messages[runner.count] =
 	    (struct message){ kind, arrival_draw(), i, number };
+	return (&runner.messages[runner.count++]);
+}
+
+static void
+post_about(enum message_kind kind, struct instance *i, uint64_t number,
+    struct slice id)
+{
+	snprintf(post(kind, i, number)->id, ID_BYTES, "%.*s", SLICE_ARGS(id));
 }
 
 /* --- Runs. --- */
@@ -43,11 +54,10 @@ post(enum message_kind kind, struct instance *i, uint64_t number)
 static struct shared_result
 failure_of(const struct message *m)
 {
-	return (
-	    (struct shared_result){ .check_id = slice_of_text(m->instance->id),
-		.run = m->number,
-		.status = CHECK_CRITICAL,
-		.output = SLICE("failed") });
+	return ((struct shared_result){ .check_id = slice_of_text(m->id),
+	    .run = m->number,
+	    .status = CHECK_CRITICAL,
+	    .output = SLICE("failed") });
 }
 
 static void
@@ -63,7 +73,7 @@ result_deliver(const struct message *m)
 		r.output = SLICE("fine");
 	}
 	if (shared_checks_ran(&runner.checks, &r, now()))
-		post(OPINION, m->instance, m->number);
+		post_about(OPINION, m->instance, m->number, r.check_id);
 }
 
 /* One of the two other servers can always reach the instance. Their opinions
@@ -105,7 +115,7 @@ deliver(const struct message *m)
 	else if (m->number != runner.checks.round)
 		return;
 	else if (m->kind == REMOVAL)
-		(void)catalog_reap(m->instance, m->number);
+		(void)catalog_reap(slice_of_text(m->id), m->number);
 	else if (m->kind == REPORT)
 		report_deliver(m);
 	else
@@ -115,17 +125,27 @@ deliver(const struct message *m)
 
 /* --- The turn. --- */
 
+static struct instance *
+instance_of_check(const struct local *l, struct slice id)
+{
+	struct slice service_id = local_check_find(l, id)->check.service_id;
+
+	return (
+	    instance_at(local_service_find(l, service_id)->service.address));
+}
+
 static void
 effects_do(struct local *l)
 {
 	for (size_t n = 0; n < l->effect_count; n++) {
 		const struct effect *e = &l->effects[n];
-		struct instance *i = instance_of(buf_slice(&e->id));
+		struct slice id = buf_slice(&e->id);
 
 		if (e->kind == EFFECT_RUN)
-			post(RESULT, i, e->run);
+			post_about(
+			    RESULT, instance_of_check(l, id), e->run, id);
 		else if (e->kind == EFFECT_REAP)
-			post(REMOVAL, i, runner.checks.round);
+			post_about(REMOVAL, NULL, runner.checks.round, id);
 		else if (e->kind != EFFECT_CANCEL)
 			broken("a run hangs, or a file is touched");
 	}
@@ -161,18 +181,28 @@ runner_take(const struct shared_batch *batch)
 	shared_checks_take(&runner.checks, batch, now());
 }
 
-/* It is lost if the runner does not have the check yet. */
-void
+static struct local_check *
+check_of(const struct instance *i)
+{
+	const struct shared_update update = catalog_resolve(i);
+
+	return (shared_checks_find(&runner.checks, &update));
+}
+
+bool
 runner_heartbeat(const struct instance *i)
 {
-	struct local_check *c = shared_checks_find(&runner.checks,
-	    &(struct shared_update){ .check_id = slice_of_text(i->id) });
+	struct local_check *c = check_of(i);
 	struct buf why = { 0 };
 
-	if (c != NULL &&
-	    shared_checks_heartbeat(&runner.checks, c, CHECK_PASSING,
+	if (c == NULL)
+		return (false);
+	if (instance_of_check(&runner.checks.local, c->row.id) != i)
+		broken("Health: a heartbeat reaches another replica");
+	if (shared_checks_heartbeat(&runner.checks, c, CHECK_PASSING,
 		SLICE("fine"), now(), &why) != ERR_OK)
 		broken("a heartbeat is refused");
+	return (true);
 }
 
 bool
@@ -182,11 +212,16 @@ runner_is_idle(void)
 		runner.checks.local.pending_checks.count == 0);
 }
 
+size_t
+runner_check_count(void)
+{
+	return (runner.checks.local.checks.count);
+}
+
 enum health
 runner_health(const struct instance *i)
 {
-	const struct local_check *c =
-	    local_check_find(&runner.checks.local, slice_of_text(i->id));
+	const struct local_check *c = check_of(i);
 
 	return (c != NULL ? health_of(c->check.status) : GONE);
 }

@@ -50,9 +50,9 @@ duration_of(int ticks)
 }
 
 struct instance *
-instance_of(struct slice id)
+instance_at(struct slice address)
 {
-	return (&world.instances[id.data[0] - 'a']);
+	return (&world.instances[address.data[address.size - 1] - '1']);
 }
 
 enum health
@@ -88,12 +88,18 @@ stored_note(struct instance *i, enum health health)
 static void
 agreement_check(void)
 {
+	size_t count = 0;
+
 	if (!catalog_is_idle() || !runner_is_idle())
 		return;
-	for (size_t n = 0; n < INSTANCES; n++)
+	for (size_t n = 0; n < INSTANCES; n++) {
 		if (runner_health(&world.instances[n]) !=
 		    world.instances[n].stored)
 			broken("Agreement: the catalog has another status");
+		count += world.instances[n].stored != GONE;
+	}
+	if (runner_check_count() != count)
+		broken("Agreement: the runner keeps a check that is gone");
 }
 
 /* `calm` is the time since the last fault. */
@@ -113,16 +119,19 @@ progress_check(const struct instance *i, int calm)
 
 /* An application registers again when it finds that it is gone. */
 static void
-instance_tick(const struct instance *i, int phase)
+instance_tick(struct instance *i, int phase)
 {
-	if (i->is_dead || world.leader == NOBODY ||
-	    (world.now + phase) % HEARTBEAT != 0 ||
-	    world.now <= world.deaf_until)
+	if (world.leader == NOBODY)
 		return;
-	if (i->stored == GONE)
-		catalog_register(i);
-	else if (i->has_ttl)
-		runner_heartbeat(i);
+	if (!i->is_dead && (world.now + phase) % i->pace == 0 &&
+	    world.now > world.deaf_until) {
+		if (i->stored == GONE)
+			catalog_register(i);
+		else
+			i->is_beating = i->has_ttl;
+	}
+	if (i->is_beating && (i->stored == GONE || runner_heartbeat(i)))
+		i->is_beating = false;
 }
 
 static void
@@ -237,19 +246,56 @@ heal(void)
 }
 
 static void
-run_seed(uint64_t seed)
+time_pass(int ticks)
 {
-	world = (struct world){ .seed = seed, .random = seed, .blind = NOBODY };
+	for (int i = 0; i < ticks; i++)
+		tick();
+}
+
+/* Without faults, replace a replica that has just died by the other one. */
+static void
+pod_replace(struct instance *old, struct instance *new)
+{
+	int patience = old->has_ttl ? 2 * QUICK + 4 * SECOND : 2 * SECOND;
+
+	old->is_dead = false;
+	time_pass(2 * TTL);
+	old->is_dead = true;
+	new->is_dead = false;
+	catalog_register(new);
+	time_pass(patience);
+	if (old->stored != BAD && old->threshold <= 1 &&
+	    (!old->has_ttl || old->pace == QUICK))
+		broken("Collision: a dead replica keeps its traffic");
+	old->excused_until = world.now + EXCUSE;
+}
+
+static void
+instances_init(void)
+{
 	for (int n = 0; n < INSTANCES; n++) {
 		struct instance *i = &world.instances[n];
 
-		i->id[0] = (char)('a' + n);
+		i->id[0] = (char)('a' + n % (INSTANCES / 2));
+		snprintf(i->address, sizeof(i->address), "192.0.2.%d", n + 1);
 		i->has_ttl = n % 2 == 0;
+		i->pace = i->has_ttl && draw(2) == 0 ? QUICK : HEARTBEAT;
 		i->is_mortal = draw(2) == 0;
-		i->threshold = draw(3);
+		i->threshold = i->has_ttl ? 0 : draw(3);
+		i->is_dead = true;
 	}
+}
+
+static void
+run_seed(uint64_t seed)
+{
+	world = (struct world){ .seed = seed, .random = seed, .blind = NOBODY };
+	instances_init();
 	catalog_init();
 	runner_init();
+	for (int n = 0; n < INSTANCES / 2; n++)
+		pod_replace(
+		    &world.instances[INSTANCES / 2 + n], &world.instances[n]);
 	for (int episode = 0; episode < EPISODES; episode++) {
 		world.fault_percent = 1 + draw(30);
 		for (int i = 0; i < 300 * SECOND; i++) {
@@ -259,8 +305,9 @@ run_seed(uint64_t seed)
 		}
 		heal();
 	}
-	printf("ok - shared seed %" PRIu64 ": %d rounds, %d writes, %d falls\n",
-	    seed, world.rounds, world.writes, world.falls);
+	printf("ok - shared seed %" PRIu64
+	       ": %d rounds, %d writes, %d falls, %d collisions\n",
+	    seed, world.rounds, world.writes, world.falls, world.collisions);
 	runner_deinit();
 	catalog_deinit();
 	arena_deinit(&world.scratch);

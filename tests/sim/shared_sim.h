@@ -9,12 +9,15 @@
  * Leaders change, healthd restarts, and servers fail with the heartbeats that
  * they carry. Batches, reports and opinions are late or lost, and one server at
  * a time cannot reach the instances. These die, recover and register again, and
- * an operator writes statuses into the catalog. The properties are:
+ * an operator writes statuses into the catalog. Each ID is used by two
+ * replicas, which displace each other. The properties are:
  *
  * Health       a healthy instance never turns critical, and is never removed
  * Agreement    with no message under way, catalog and runner have one status
  * Detection    after the faults, a dead instance is soon critical, and then
  *              removed if it has asked for that
+ * Collision    a dead replica that is displaced is critical long before its TTL
+ *              or its interval is over
  * Recovery     after the faults, a living instance is soon passing
  * Silence      nothing is written while nothing changes
  *
@@ -27,6 +30,7 @@
 
 #define INSTANCES 8
 #define SERVERS	  3
+#define ID_BYTES  32
 #define NOBODY	  (-1)
 
 /* Times are in ticks. */
@@ -34,19 +38,24 @@
 #define DELAY_MAX (2 * SECOND) /* of a message */
 #define TTL	  (20 * SECOND)
 #define HEARTBEAT (12 * SECOND) /* so a TTL outlasts no lost heartbeat */
-#define INTERVAL  (5 * SECOND)
-#define HOLD_MAX  (60 * SECOND)
-#define REAP	  (60 * SECOND)
+#define QUICK \
+	(3 * SECOND) /* the same for some, whose TTL a collision shortens */
+#define INTERVAL (5 * SECOND)
+#define HOLD_MAX (60 * SECOND)
+#define REAP	 (60 * SECOND)
 
 enum health { GONE, GOOD, BAD };
 
 /* It has one check, with the same ID. */
 struct instance {
-	char id[2];
+	char id[2]; /* as it registers it */
+	char address[ID_BYTES];
 	bool has_ttl;
-	bool is_mortal; /* it has DeregisterCriticalServiceAfter */
-	int threshold;	/* of failures and of successes */
-	int version;	/* of its definition */
+	int pace;	 /* of its heartbeats */
+	bool is_beating; /* a heartbeat waits until the runner has the check */
+	bool is_mortal;	 /* it has DeregisterCriticalServiceAfter */
+	int threshold;	 /* of failures and of successes */
+	int version;	 /* of its definition */
 	bool is_dead;
 	bool has_answer;    /* while it is dead, it answers with an error */
 	int excused_until;  /* it may turn critical before this time */
@@ -63,7 +72,7 @@ struct world {
 	int deaf_until; /* heartbeats go to a failed server until then */
 	int calm_until; /* no further server fails before this time */
 	struct instance instances[INSTANCES];
-	int writes, falls, rounds;
+	int writes, falls, rounds, collisions;
 	struct arena scratch; /* lasts for a tick */
 };
 
@@ -76,7 +85,7 @@ bool is_unlucky(void);
 /* Returns the time at which a message arrives that is sent now. */
 int arrival_draw(void);
 struct duration duration_of(int ticks);
-struct instance *instance_of(struct slice id);
+struct instance *instance_at(struct slice address);
 enum health health_of(struct slice status);
 _Noreturn void broken(const char *property);
 /* Note what the catalog has of an instance after a write. */
@@ -95,7 +104,10 @@ void catalog_deregister(const struct instance *);
 void catalog_overwrite(const struct instance *, const char *status);
 /* These return false if the round is over. */
 bool catalog_report(const struct shared_report *);
-bool catalog_reap(const struct instance *, uint64_t round);
+bool catalog_reap(struct slice id, uint64_t round);
+/* Returns the ID and CreateIndex with which a heartbeat of the instance goes to
+ * the runner. The ID is empty if the instance is gone. */
+struct shared_update catalog_resolve(const struct instance *);
 /* Returns whether the runner has been told all. */
 bool catalog_is_idle(void);
 
@@ -105,9 +117,11 @@ void runner_init(void);
 void runner_deinit(void);
 void runner_tick(void);
 void runner_take(const struct shared_batch *);
-void runner_heartbeat(const struct instance *);
+/* Returns false if the runner does not have the check yet. */
+bool runner_heartbeat(const struct instance *);
 /* Returns whether all results have been reported. */
 bool runner_is_idle(void);
+size_t runner_check_count(void);
 enum health runner_health(const struct instance *);
 
 #endif
