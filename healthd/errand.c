@@ -70,10 +70,10 @@ errand_start(struct healthd *h, const struct probe_request *request,
 	numbered.avoids_link_local =
 	    h->daemon->config->keys.disable_link_local_checks;
 	err = helper_send(helper_of(h, is_probe), &numbered);
-	if (err != ERR_OK) {
+	if (err == ERR_TOO_BIG) /* the helper may have pieces of the input */
 		cancel_send(h, numbered.run, is_probe);
+	if (err != ERR_OK)
 		return (err);
-	}
 	e = xcalloc(1, sizeof(*e));
 	e->run = *run = numbered.run;
 	e->is_brief = is_brief;

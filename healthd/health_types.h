@@ -107,7 +107,8 @@
 	F(INT, _, exit_code, "ExitCode", 0, 0) /* or minus a signal, an HTTP status, or see result.h */ \
 	F(STR, _, last_line, "LastLine", 0, 0) /* a script's own, without our advice */ \
 	F(U64, _, found, "Found", 0, WIRE_OMITEMPTY) /* FOUND_* */ \
-	F(U64, _, files_max, "FilesMax", 0, WIRE_OMITEMPTY) /* the prober's limit */ \
+	/* A message with the prober's limit of open files says nothing else. */ \
+	F(U64, _, files_max, "FilesMax", 0, WIRE_OMITEMPTY) \
 	/* A lookup still holds descriptors, and RUN_GONE follows at its end. */ \
 	F(BOOL, _, is_lingering, "Lingering", 0, WIRE_OMITEMPTY) \
 	F(STR, _, output, "Output", 0, 0)

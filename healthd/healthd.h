@@ -19,6 +19,7 @@
 #include "healthd/core/sync.h"
 #include "self_check.h"
 #include "shared.h"
+#include "shared_probes.h"
 
 /* A call that waits until the set of local services changes. */
 struct service_waiter {
@@ -66,6 +67,7 @@ struct healthd {
 	struct central central;
 	struct withdrawn withdrawn;
 	struct shared shared;
+	struct shared_probes shared_probes;
 	struct runner_ends ends;
 	struct buf script_user;		     /* its name, for messages */
 	struct helper *scripts;		     /* owned; the runner */
@@ -106,6 +108,12 @@ void orphans_follow(
 /* --- probe.c: running checks in the helpers. --- */
 void probe_open(struct healthd *);
 void probe_do(struct healthd *, const struct effect *);
+/* Send the present run of a check to its helper. Returns false if that has
+ * failed, which ends the run. */
+bool probe_start(struct healthd *, struct local_check *);
+/* Send a run of any definition to a helper. */
+MUST_CHECK enum err probe_request_send(struct healthd *, struct helper *,
+    uint64_t run, struct slice check_id, const struct check_type *);
 /* Run a check that uses the network once, as an errand. */
 MUST_CHECK enum err probe_once(struct healthd *, struct slice check_id,
     const struct check_type *, errand_fn *done, void *arg);

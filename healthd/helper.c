@@ -132,11 +132,8 @@ helper_new(struct ev_loop *loop, int fd, helper_result_fn *done,
 static enum err
 message_queue(struct helper *h, const struct probe_request *request)
 {
-	struct message *m;
+	struct message *m = xcalloc(1, sizeof(*m));
 
-	if (h->waiting >= HELPER_QUEUE_MAX)
-		return (ERR_FULL);
-	m = xcalloc(1, sizeof(*m));
 	type_encode(&probe_request_type, request, &m->bytes);
 	if (m->bytes.size > HELPER_MESSAGE_MAX ||
 	    (h->first == NULL && message_send(h, buf_slice(&m->bytes)))) {
@@ -166,10 +163,18 @@ helper_send(struct helper *helper, const struct probe_request *request)
 	struct probe_request last = *request;
 	enum err err = ERR_OK;
 
+	if (helper->waiting >= HELPER_QUEUE_MAX && !request->is_cancel)
+		return (ERR_FULL);
 	while (err == ERR_OK && last.input.size > PIECE_BYTES) {
 		piece.input = slice_head(last.input, PIECE_BYTES);
 		last.input = slice_tail(last.input, PIECE_BYTES);
 		err = message_queue(helper, &piece);
 	}
 	return (err == ERR_OK ? message_queue(helper, &last) : err);
+}
+
+bool
+helper_is_behind(const struct helper *helper)
+{
+	return (helper->first != NULL);
 }

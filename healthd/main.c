@@ -172,6 +172,7 @@ turn(struct daemon *d)
 		persist_ttls(&h->persist, &h->local, now);
 	/* 3. Only now push to the catalog and answer callers. */
 	shared_runs_turn(h, now);
+	shared_probes_turn(h);
 	shared_move_turn(h);
 	alias_remote_watch(h);
 	central_follow(h);

@@ -43,7 +43,7 @@ prober_of(const struct local *l, const struct local_check *c)
 }
 
 static void
-runs_lose(struct local *l, int64_t prober)
+runs_lose(const struct healthd *h, struct local *l, int64_t prober)
 {
 	struct slice text = SLICE("The prober died while it ran this check");
 
@@ -51,7 +51,8 @@ runs_lose(struct local *l, int64_t prober)
 		struct local_check *c = (struct local_check *)l->checks.rows[i];
 
 		if (c->run != 0 && c->kind != CHECK_SCRIPT &&
-		    prober_of(l, c) == prober)
+		    prober_of(l, c) == prober &&
+		    !shared_probes_is_waiting(h, c->run))
 			local_run_lost(l, c, text, instant_now());
 	}
 }
@@ -60,10 +61,12 @@ runs_lose(struct local *l, int64_t prober)
 static void
 probes_fail(struct healthd *h, int64_t prober)
 {
-	runs_lose(&h->local, prober);
-	runs_lose(&h->shared.checks.local, prober);
-	if (prober == PROBER_MAIN)
-		errands_fail_probes(h);
+	runs_lose(h, &h->local, prober);
+	runs_lose(h, &h->shared.checks.local, prober);
+	if (prober != PROBER_MAIN)
+		return;
+	shared_probes_lose(h);
+	errands_fail_probes(h);
 }
 
 static void
@@ -76,6 +79,8 @@ on_result(void *arg, const struct probe_result *result)
 		return;
 	if (result->end == RUN_STARVED)
 		self_check_starved(h, result->exit_code);
+	if (shared_probes_result(h, result))
+		return;
 	if (result->run == 0)
 		probes_fail(h, result->exit_code);
 	else if (result->run & ERRAND_BIT)
@@ -102,6 +107,7 @@ probe_open(struct healthd *h)
 {
 	struct ev_loop *loop = h->daemon->loop;
 
+	shared_probes_init(&h->shared_probes);
 	h->scripts = helper_new(loop, h->ends.scripts, on_result, on_gone, h);
 	for (size_t i = 0; i < PROBER_COUNT; i++)
 		h->probes[i] =
@@ -139,28 +145,56 @@ request_of(const struct healthd *h, struct slice check_id,
 	return (request);
 }
 
-static void
-run_start(struct healthd *h, struct local *l, struct local_check *c)
+enum err
+probe_request_send(struct healthd *h, struct helper *helper, uint64_t run,
+    struct slice check_id, const struct check_type *check)
 {
-	struct helper *helper =
-	    c->kind == CHECK_SCRIPT ? h->scripts : h->probes[prober_of(l, c)];
-	struct buf target = { 0 }, paths = { 0 };
-	struct check_type check = expose_route(l, c, &target);
-	struct probe_request request = request_of(h, c->row.id, &check, &paths);
+	struct buf paths = { 0 };
+	struct probe_request request = request_of(h, check_id, check, &paths);
 	enum err err;
 
-	request.run = c->run;
+	request.run = run;
+	request.is_shared = (run & (SHARED_RUN_BIT | REPEAT_RUN_BIT)) != 0;
 	err = helper_send(helper, &request);
-	buf_deinit(&target);
 	buf_deinit(&paths);
+	return (err);
+}
+
+/* A full queue says nothing about the service, so the check keeps its result.
+ */
+bool
+probe_start(struct healthd *h, struct local_check *c)
+{
+	struct local *l = local_of(h, c->run);
+	struct helper *helper =
+	    c->kind == CHECK_SCRIPT ? h->scripts : h->probes[prober_of(l, c)];
+	struct buf target = { 0 };
+	struct check_type check = expose_route(l, c, &target);
+	enum err err = probe_request_send(h, helper, c->run, c->row.id, &check);
+
+	buf_deinit(&target);
 	if (helper == h->probes[PROBER_SUSPECTS])
 		h->suspects_sent[is_shared(c->run)] = c->run;
-	if (err != ERR_OK)
-		run_ended(h, &(struct probe_result){ .run = c->run,
-				 .check_id = c->row.id,
-				 .end = RUN_NOT_STARTED,
-				 .status = CHECK_CRITICAL,
-				 .output = slice_of_text(err_text(err)) });
+	if (err == ERR_OK)
+		return (true);
+	if (err == ERR_FULL)
+		self_check_starved(h, STARVED_BY_QUEUE);
+	run_ended(h, &(struct probe_result){ .run = c->run,
+			 .check_id = c->row.id,
+			 .end = err == ERR_FULL ? RUN_STARVED : RUN_NOT_STARTED,
+			 .status = CHECK_CRITICAL,
+			 .output = slice_of_text(err_text(err)) });
+	return (false);
+}
+
+/* Suspects run one at a time in their own prober, and so need no room. */
+static void
+run_begin(struct healthd *h, const struct local *l, struct local_check *c)
+{
+	if (is_shared(c->run) && prober_of(l, c) == PROBER_MAIN)
+		shared_probes_add(h, c);
+	else
+		(void)probe_start(h, c);
 }
 
 enum err
@@ -170,8 +204,10 @@ probe_once(struct healthd *h, struct slice check_id,
 	struct buf paths = { 0 };
 	struct probe_request request = request_of(h, check_id, check, &paths);
 	uint64_t run;
-	enum err err = errand_start(h, &request, done, arg, &run);
+	enum err err;
 
+	request.is_shared = true;
+	err = errand_start(h, &request, done, arg, &run);
 	buf_deinit(&paths);
 	return (err);
 }
@@ -187,7 +223,7 @@ on_hang(struct healthd *h, const struct effect *e)
 }
 
 /* Send the cancellation to the runner and a prober: the check may be gone, and
- * only its kind tells which of them has the run. */
+ * only its kind tells which of them has the run. No script is shared. */
 static void
 run_cancel(struct healthd *h, uint64_t run)
 {
@@ -196,7 +232,9 @@ run_cancel(struct healthd *h, uint64_t run)
 				    ? PROBER_SUSPECTS
 				    : PROBER_MAIN;
 
-	if (helper_send(h->scripts, &request) != ERR_OK ||
+	if (shared_probes_cancel(h, run))
+		return;
+	if ((!is_shared(run) && helper_send(h->scripts, &request) != ERR_OK) ||
 	    helper_send(h->probes[prober], &request) != ERR_OK)
 		log_warn("agent", "Could not cancel a run", "");
 }
@@ -213,5 +251,5 @@ probe_do(struct healthd *h, const struct effect *e)
 		on_hang(h, e);
 	else if (e->kind == EFFECT_RUN && c != NULL && c->run == e->run &&
 		 !daemon_is_draining(h->daemon))
-		run_start(h, l, c);
+		run_begin(h, l, c);
 }

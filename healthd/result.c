@@ -25,6 +25,14 @@ result_is_starved(int error)
 	return (error == EMFILE || error == ENFILE);
 }
 
+uint64_t
+result_files_max(void)
+{
+	struct rlimit files;
+
+	return (getrlimit(RLIMIT_NOFILE, &files) == 0 ? files.rlim_cur : 0);
+}
+
 void
 result_send_starved(int healthd, const struct probe_request *q, int error)
 {
@@ -32,9 +40,8 @@ result_send_starved(int healthd, const struct probe_request *q, int error)
 		.check_id = q->check_id,
 		.end = RUN_STARVED,
 		.status = CHECK_CRITICAL };
-	struct rlimit files;
 
-	if (error == EMFILE && getrlimit(RLIMIT_NOFILE, &files) == 0)
-		result.exit_code = (int64_t)files.rlim_cur;
+	if (error == EMFILE)
+		result.exit_code = (int64_t)result_files_max();
 	result_send(healthd, &result);
 }

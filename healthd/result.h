@@ -8,6 +8,8 @@
 void result_send(int healthd, const struct probe_result *);
 /* Returns whether this errno means that no descriptor was left. */
 bool result_is_starved(int error);
+/* Returns this process's limit of open files, or 0 if it is unknown. */
+uint64_t result_files_max(void);
 /* Send RUN_STARVED for a check after such an error. Its exit code is this
  * process's limit of open files, or 0 if the limit of the system was reached.
  */

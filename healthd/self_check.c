@@ -24,6 +24,7 @@
 #define PAUSE_FIRST	  SECONDS(2)
 #define ROW_PATIENCE	  SECONDS(12) /* with other errors than those of ACLs */
 #define RUN_LATE	  SECONDS(2)  /* after the check's timeout */
+#define WAIT_LONG	  SECONDS(5)  /* of a shared check, for room */
 #define STARVED_LOG_EVERY SECONDS(10)
 #define NAMED_MAX	  5
 #define ID_SHOWN_MAX	  128
@@ -343,9 +344,16 @@ self_check_starved(struct healthd *h, int64_t limit)
 	    instant_since(now, v->starved_logged).ns < STARVED_LOG_EVERY.ns)
 		return;
 	v->starved_logged = now;
-	log_warn("agent",
-	    "Too many open files to run a check, which keeps its last result",
-	    "limit=%" PRId64, limit);
+	if (limit == STARVED_BY_QUEUE)
+		log_warn("agent",
+		    "Too many queued requests to run a check, which keeps its "
+		    "last result",
+		    "limit=%d", HELPER_QUEUE_MAX);
+	else
+		log_warn("agent",
+		    "Too many open files to run a check, which keeps its last "
+		    "result",
+		    "limit=%" PRId64, limit);
 }
 
 /* --- The review. --- */
@@ -409,7 +417,8 @@ run_trouble(const struct local_check *c, struct instant now)
 		    : "healthd-prober gives no result in time");
 }
 
-/* Fails the duty, and returns true, if a check has lacked descriptors. */
+/* Fails the duty, and returns true, if a check has lacked descriptors, or
+ * room in the queue. */
 static bool
 starved_review(const struct local *l, int64_t limit)
 {
@@ -421,7 +430,11 @@ starved_review(const struct local *l, int64_t limit)
 
 		if (!c->is_starved || c->mark.is_deleted)
 			continue;
-		if (limit > 0)
+		if (limit == STARVED_BY_QUEUE)
+			duty_fail(DUTY_RUN_CHECKS,
+			    "%s does not take requests as fast as they come",
+			    helper);
+		else if (limit > 0)
 			duty_fail(DUTY_RUN_CHECKS,
 			    "%s has too many open files; its limit is %" PRId64,
 			    helper, limit);
@@ -433,8 +446,30 @@ starved_review(const struct local *l, int64_t limit)
 	return (false);
 }
 
+/* Returns true if a shared check has waited long for room. The cause of the
+ * duty must not name a service, so the log does. */
+static bool
+wait_review(struct healthd *h, struct instant now)
+{
+	struct self_check *v = &h->self_check;
+	struct slice service;
+
+	if (shares_longest_wait(&h->shared_probes.shares, now, &service).ns <
+	    WAIT_LONG.ns)
+		return (false);
+	if (v->wait_logged.ns == 0 ||
+	    instant_since(now, v->wait_logged).ns >= STARVED_LOG_EVERY.ns) {
+		v->wait_logged = now;
+		log_warn("agent",
+		    "Shared checks wait for room in the prober, and keep their "
+		    "last results",
+		    "service=%.*s", SLICE_ARGS(service));
+	}
+	return (true);
+}
+
 static void
-runs_review(const struct healthd *h, struct instant now)
+runs_review(struct healthd *h, struct instant now)
 {
 	const struct local *l = &h->local;
 	int64_t limit = h->self_check.open_files_max;
@@ -447,6 +482,11 @@ runs_review(const struct healthd *h, struct instant now)
 		trouble = run_trouble((void *)l->checks.rows[i], now);
 	if (trouble != NULL)
 		duty_fail(DUTY_RUN_CHECKS, "%s", trouble);
+	else if (wait_review(h, now))
+		duty_falter(DUTY_RUN_CHECKS,
+		    "shared checks wait for room in healthd-prober, because "
+		    "too many others hang; that server's log names the "
+		    "service");
 	else
 		duty_succeed(DUTY_RUN_CHECKS);
 }

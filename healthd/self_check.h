@@ -20,6 +20,8 @@
 
 #include "common/ipc/ipc.h"
 
+#define STARVED_BY_QUEUE (-1) /* the queue to the helper is full */
+
 struct healthd;
 struct push;
 
@@ -39,7 +41,7 @@ struct self_check {
 	uint64_t round_change; /* the last local change before that one */
 	struct buf sync_failure;   /* empty if there is none */
 	struct buf report_failure; /* likewise, for shared checks */
-	struct instant starved_logged;
+	struct instant starved_logged, wait_logged;
 	int64_t open_files_max; /* of the last helper that had none left */
 };
 
@@ -52,7 +54,8 @@ void self_check_pushed(
 /* A report of the results of shared checks has ended. `failed` is NULL after a
  * success. */
 void self_check_reported(struct healthd *, const struct answer *failed);
-/* A run has ended with RUN_STARVED and this limit (result.h). */
+/* A run has ended with RUN_STARVED and this limit (result.h), or with
+ * STARVED_BY_QUEUE. */
 void self_check_starved(struct healthd *, int64_t limit);
 /* Call this in each turn. The daemon's pulse causes enough of them. */
 void self_check_turn(struct healthd *, struct instant now);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/core/check.h"
 #include "catalogd/core/node.h"
 #include "catalogd/forward/fanout.h"
 #include "common/base/xmalloc.h"
@@ -125,13 +126,17 @@ on_shared_probe(struct daemon *d, struct call *call, const void *request)
 	const struct catalogd *c = catalogd_of(d);
 	const struct shared_record *record =
 	    sharing_find(c->state, &call->arena, SHARED_OF_CHECK, q->check_id);
-	struct shared_check check = { .check.check_id = q->check_id };
+	const struct row *row =
+	    sharing_check_find(c->state, &call->arena, q->check_id);
+	struct shared_check check = { 0 };
 
-	if (record == NULL) {
+	if (record == NULL || row == NULL) {
 		call_answer(
 		    call, &shared_opinion_type, &(struct shared_opinion){ 0 });
 		return;
 	}
+	/* The service and the status decide the run's share of the prober. */
+	check_to_health_check(CHECK_OF(row), &call->arena, &check.check);
 	check.type = record->type;
 	call->may_repeat = true; /* a restart need not wait for the check */
 	edge_ask(d->edges[DAEMON_healthd], METHOD_Agent_SharedProbe,

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "healthd/core/link_local.h"
 #include "healthd/core/probe_text.h"
 #include "prober.h"
 
@@ -52,6 +53,20 @@ dial_host(const struct probe *probe)
 	    buf_slice(probe->proxy.size > 0 ? &probe->proxy : &probe->url)));
 }
 
+/* With a proxy, the address is that of the proxy, which the server's own
+ * environment has chosen. */
+const char *
+dial_refusal(const struct probe *probe, const struct sockaddr *address)
+{
+	if (probe->request.avoids_link_local && is_link_local(address))
+		return ("link-local addresses are refused by "
+			"disable_link_local_checks");
+	if (probe->request.is_shared && probe->proxy.size == 0 &&
+	    ip_is_loopback(ip_of_socket(address)))
+		return (LOOPBACK_REFUSED);
+	return (NULL);
+}
+
 static void
 lookup_text(const struct probe *probe, const char *fault, struct buf *out)
 {
@@ -89,8 +104,7 @@ connect_text(const struct probe *probe, struct buf *out)
 	buf_printf(out, "dial %s ", dial_network(probe));
 	if (probe->refused.size > 0) {
 		buf_put_slice(out, buf_slice(&probe->refused));
-		buf_put_text(out, ": link-local addresses are refused by "
-				  "disable_link_local_checks");
+		buf_printf(out, ": %s", probe->refusal);
 		return;
 	}
 	buf_put_slice(out, buf_slice(&probe->dialled));

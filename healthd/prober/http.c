@@ -286,8 +286,7 @@ http_send(struct probe *probe)
 	curl_easy_setopt(easy, CURLOPT_WRITEDATA, probe);
 	curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
 	curl_easy_setopt(easy, CURLOPT_HEADERDATA, probe);
-	http_proxy_set(probe);
-	probe_go(probe);
+	http_proxy_go(probe);
 }
 
 static void

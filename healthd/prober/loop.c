@@ -14,7 +14,6 @@
 #include "common/daemon/names.h"
 #include "common/log/log.h"
 #include "common/tls/curl_setup.h"
-#include "healthd/core/link_local.h"
 #include "healthd/helper.h"
 #include "healthd/result.h"
 #include "prober.h"
@@ -31,6 +30,7 @@ struct prober {
 	ev_timer timeout; /* set by libcurl */
 	ev_timer idle;
 	struct instant files_at; /* when to look at the resolver's files */
+	uint64_t files_told; /* the limit of open files that healthd knows */
 	CURLM *multi;
 	struct resolver resolver;
 	struct probe *probes; /* owned; under way */
@@ -74,6 +74,18 @@ probe_abandon(struct probe *probe)
 	curl_easy_setopt(probe->easy, CURLOPT_CONNECTTIMEOUT, LOOKUP_MAX_S);
 }
 
+/* healthd counts the room that shared checks hold. If one was cancelled, or its
+ * lookup has outlasted its result, tell healthd that the room is free now. */
+static void
+probe_release(const struct probe *probe)
+{
+	const struct probe_result gone = { .run = probe->request.run,
+		.end = RUN_GONE };
+
+	if (probe->is_gone_due)
+		result_send(probe->prober->healthd, &gone);
+}
+
 static void
 probe_free(struct probe *probe)
 {
@@ -88,6 +100,7 @@ probe_free(struct probe *probe)
 		at = &(*at)->next;
 	*at = probe->next;
 	handle_free(probe);
+	probe_release(probe);
 	resolve_cancel(&probe->question);
 	tail_deinit(&probe->body);
 	buf_deinit(&probe->input);
@@ -129,9 +142,11 @@ probe_end(struct probe *probe, enum run_end end, enum check_status status,
 		.status = status,
 		.exit_code = probe->exit_code,
 		.found = probe->found,
+		.is_lingering = probe->request.is_shared && probe->is_resolving,
 		.output = output,
 	};
 
+	probe->is_gone_due = result.is_lingering;
 	if (probe->shortage != 0 && end == RUN_NOT_STARTED)
 		result.output = SLICE("The prober has too many open files");
 	if (probe->shortage != 0 && probe->request.kind == PROBE_CHECK &&
@@ -178,21 +193,24 @@ address_put(const struct probe *probe, const struct curl_sockaddr *address,
 		buf_printf(out, "[%s]:%s", host, port);
 }
 
-/* Remember the address for error texts, and refuse it if it is link-local and
- * the configuration says so. At this point names are resolved and redirects
+/* Remember the address for error texts, and refuse it if the probe must not
+ * reach it. At this point names are resolved and redirects
  * followed, so this is the real destination. */
 static curl_socket_t
 on_socket_open(
     void *arg, curlsocktype purpose UNUSED, struct curl_sockaddr *address)
 {
 	struct probe *probe = arg;
+	const char *refusal = dial_refusal(probe, &address->addr);
 	int fd;
 
 	if (probe->is_abandoned)
 		return (CURL_SOCKET_BAD);
 	probe->is_resolving = false;
 	address_put(probe, address, &probe->dialled);
-	if (probe->request.avoids_link_local && is_link_local(&address->addr)) {
+	if (refusal != NULL) {
+		if (probe->refused.size == 0)
+			probe->refusal = refusal;
 		address_put(probe, address, &probe->refused);
 		return (CURL_SOCKET_BAD);
 	}
@@ -378,12 +396,29 @@ kind_of(const struct probe_request *request)
 	return (&docker_kind);
 }
 
+/* healthd starts only a few shared checks until it knows our limit, and none of
+ * them may end soon. So tell the limit before the first one begins. */
+static void
+limit_tell(struct prober *p, uint64_t run)
+{
+	const struct probe_result limit = {
+		.run = run, .end = RUN_OUTPUT, .files_max = result_files_max()
+	};
+
+	if (limit.files_max != p->files_told)
+		result_send(p->healthd, &limit);
+	p->files_told = limit.files_max;
+}
+
 static void
 probe_begin(struct probe *probe, const struct probe_request *request,
     struct arena *arena)
 {
 	probe->arena = *arena; /* ours from now on */
 	probe->request = *request;
+	probe->is_gone_due = request->is_shared;
+	if (request->is_shared)
+		limit_tell(probe->prober, request->run);
 	if (request->tls_name.size > 0) {
 		probe->tls_files = probe->input;
 		buf_init(&probe->input);
@@ -648,6 +683,9 @@ renew(struct prober *p)
 		if (!probe->is_abandoned)
 			probe_end(probe, RUN_AGAIN, CHECK_CRITICAL, SLICE(""));
 	}
+	for (struct probe *probe = p->probes; probe != NULL;
+	     probe = probe->next)
+		probe_release(probe);
 	ev_break(p->loop, EVBREAK_ALL);
 }
 

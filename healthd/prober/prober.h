@@ -31,6 +31,8 @@
 /* Go's prefix for faults in the head of an answer. */
 #define HTTP_BROKEN "net/http: HTTP/1.x transport connection broken: "
 
+#define LOOPBACK_REFUSED "a shared check must not reach a server's loopback"
+
 /* Before 7.78, libcurl allows spaces in URLs without being asked. */
 #ifndef CURLU_ALLOW_SPACE
 #define CURLU_ALLOW_SPACE 0
@@ -79,6 +81,7 @@ struct probe {
 	bool is_transferring; /* libcurl has not finished the request */
 	bool is_resolving;    /* and has opened no socket for it yet */
 	bool is_abandoned;    /* the probe is over, but its lookup is not */
+	bool is_gone_due;     /* healthd awaits RUN_GONE; see probe_release() */
 	int shortage; /* the errno if it has lacked a descriptor, or 0 */
 	/* For the question why a lookup has failed. */
 	pthread_t asker;
@@ -87,7 +90,8 @@ struct probe {
 	const char *lookup_fault; /* set by that thread */
 	struct buf dialled;	  /* "127.0.0.1:80": the first address tried */
 	const char *zone;	  /* of the host, or NULL; in the arena */
-	struct buf refused;	  /* a link-local address that was refused */
+	struct buf refused;	  /* an address that was refused */
+	const char *refusal;	  /* says why */
 	struct buf tls_fault;	  /* Go's text, if a callback of TLS knows it */
 	/* For UDP and HTTP/2, which talk after libcurl has connected. */
 	CURLSH *share; /* owned; holds the connection */
@@ -170,8 +174,8 @@ struct slice head_status_text(struct slice head);
 /* Take the lines up to the next header `name`. Returns false if none has it. */
 bool head_next(struct slice *rest, struct slice name, struct slice *value);
 
-/* proxy.c: let the request use the proxy that the environment names for it. */
-void http_proxy_set(struct probe *);
+/* proxy.c: start the request, with the proxy that the environment names. */
+void http_proxy_go(struct probe *);
 
 /* tls.c: load the certificates that the environment names. Call it before the
  * prober is confined. */
@@ -188,6 +192,8 @@ bool dial_fault(const struct probe *, CURLcode, struct buf *out);
 /* The name that libcurl looks up: that of the check, or of its proxy. */
 struct slice dial_host(const struct probe *);
 const char *dial_network(const struct probe *); /* "tcp" or "udp" */
+/* Returns why the probe must not connect to this address, or NULL. */
+const char *dial_refusal(const struct probe *, const struct sockaddr *);
 /* Whether the timeout came before there was a connection. */
 bool dial_was_cut(const struct probe *);
 /* NUL-terminated, in the probe's arena. */

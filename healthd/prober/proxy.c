@@ -6,6 +6,8 @@
 #include "healthd/core/proxy.h"
 #include "prober.h"
 
+#define LOOKUP_WAIT SECONDS(1) /* at most, before the proxy is asked */
+
 /* The first of two variables that has a value, or "". */
 static struct slice
 variable(const char *first, const char *second)
@@ -40,8 +42,8 @@ connect_headers(void)
 	return (&first);
 }
 
-void
-http_proxy_set(struct probe *probe)
+static void
+proxy_set(struct probe *probe)
 {
 	const struct proxy_settings settings = {
 		.http = variable("HTTP_PROXY", "http_proxy"),
@@ -67,4 +69,40 @@ http_proxy_set(struct probe *probe)
 	curl_easy_setopt(easy, CURLOPT_NOPROXY, "");
 	if (probe_url_is_tls(url))
 		curl_easy_setopt(easy, CURLOPT_PROXYHEADER, connect_headers());
+}
+
+static void
+on_resolved(void *arg, const struct ip *ips, size_t count)
+{
+	struct probe *probe = arg;
+	struct slice url = buf_slice(&probe->url);
+	struct buf fault = { 0 };
+	size_t at = 0;
+
+	while (at < count && !ip_is_loopback(ips[at]))
+		at++;
+	if (at == count) {
+		probe_go(probe);
+		return;
+	}
+	buf_printf(&fault, "dial tcp %.*s: " LOOPBACK_REFUSED,
+	    SLICE_ARGS(probe_url_authority(url)));
+	http_fail(probe, url, &fault);
+	buf_deinit(&fault);
+}
+
+/* The proxy may run on this server, and would connect to loopback for a shared
+ * check. So look the host up first. If that fails or is slow, go on, because
+ * often only the proxy can resolve outer names. */
+void
+http_proxy_go(struct probe *probe)
+{
+	struct duration wait = NANOSECONDS(probe->request.timeout.ns / 4);
+
+	proxy_set(probe);
+	if (probe->proxy.size > 0 && probe->request.is_shared)
+		probe_resolve(probe, probe_url_host(buf_slice(&probe->url)),
+		    wait.ns < LOOKUP_WAIT.ns ? wait : LOOKUP_WAIT, on_resolved);
+	else
+		probe_go(probe);
 }

@@ -111,6 +111,25 @@ test_ip_addresses(void)
 }
 
 static void
+test_loopback_addresses(void)
+{
+	static const char *const inner[] = { "127.0.0.1", "127.255.0.9",
+		"0.0.0.0", "::", "::1", "::ffff:127.0.0.2", "::ffff:0.0.0.0" };
+	static const char *const outer[] = { "", "128.0.0.1", "0.0.0.1", "::2",
+		"7f00::1", "::ffff:10.0.0.1" };
+	struct sockaddr_storage address;
+
+	for (size_t i = 0; i < COUNT_OF(inner); i++) {
+		ip_to_socket(ip_parse(slice_of_text(inner[i])), 80, &address);
+		CHECK(ip_is_loopback(ip_of_socket((void *)&address)));
+	}
+	for (size_t i = 0; i < COUNT_OF(outer); i++) {
+		ip_to_socket(ip_parse(slice_of_text(outer[i])), 80, &address);
+		CHECK(!ip_is_loopback(ip_of_socket((void *)&address)));
+	}
+}
+
+static void
 test_socket_addresses(void)
 {
 	union {
@@ -175,6 +194,7 @@ main(void)
 	RUN(test_uuids);
 	RUN(test_hosts_and_ports);
 	RUN(test_ip_addresses);
+	RUN(test_loopback_addresses);
 	RUN(test_socket_addresses);
 	RUN(test_percent_encoding);
 	RUN(test_fields_and_words);
