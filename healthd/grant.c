@@ -110,3 +110,25 @@ grant_has_new_check(struct grant g, const struct health_check *check)
 	need_id(&g, check);
 	return (grant_suffices(&g));
 }
+
+bool
+grant_has_name(struct grant g, struct slice name)
+{
+	need(&g, name);
+	return (grant_suffices(&g));
+}
+
+/* The reply replaces the granted names, so it repeats them. */
+enum grant_answer
+grant_ask(struct grant g, struct slice name)
+{
+	if (g.is_refused)
+		return (GRANT_NO);
+	if (!g.is_judged || slices_have(&g.granted, name))
+		return (GRANT_YES);
+	g.needed = g.granted;
+	need(&g, name);
+	call_answer(g.call, &agent_needs_type,
+	    &(struct agent_needs){ .names = g.needed, .is_question = true });
+	return (GRANT_ASKED);
+}

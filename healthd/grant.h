@@ -21,12 +21,14 @@ struct grant {
 	const struct local *local; /* lent */
 	bool is_judged;
 	struct slice_list granted;
+	bool is_refused;	  /* the answer to grant_ask() was no */
 	struct slice_list needed; /* in the call's arena */
 };
 
 /* The grant of a request with the rows AGENT_GRANT. */
 #define GRANT(call, local, q) \
-	((struct grant){ call, local, (q)->is_judged, (q)->granted })
+	((struct grant){      \
+	    call, local, (q)->is_judged, (q)->granted, (q)->is_refused })
 
 /* List what registering a service touches, apart from its checks: its name, a
  * proxy's destination, and the service that it replaces. */
@@ -42,5 +44,17 @@ MUST_CHECK bool grant_has_service(struct grant, struct slice id);
 MUST_CHECK bool grant_has_check(struct grant, struct slice id);
 /* The same for registering a check on its own. */
 MUST_CHECK bool grant_has_new_check(struct grant, const struct health_check *);
+/* The same for one name of a service. */
+MUST_CHECK bool grant_has_name(struct grant, struct slice name);
+
+enum grant_answer {
+	GRANT_YES,
+	GRANT_NO,
+	GRANT_ASKED, /* the call is answered, and catalogd will repeat it */
+};
+
+/* Find out whether the token may write a service, without refusing the call if
+ * it may not. A call can ask about only one name. */
+MUST_CHECK enum grant_answer grant_ask(struct grant, struct slice name);
 
 #endif

@@ -12,11 +12,17 @@
 
 /* clang-format off */
 
-/* services/MD5: a service that was registered by the API. */
+/* services/MD5: a service that was registered by the API. The rows after Source
+ * are ours; see struct local_service. */
 #define SAVED_SERVICE(F) \
 	F(STR, _, token, "Token", 0, 0) \
 	F(PTR, node_service, service, "Service", 0, 0) \
-	F(STR, _, source, "Source", 0, 0)
+	F(STR, _, source, "Source", 0, 0) \
+	F(BOOL, _, is_from_local, "LocalCaller", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, is_from_remote, "RemoteCaller", 0, JSON_OMITEMPTY) \
+	F(STR, _, caller, "Caller", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, is_always_shared, "AlwaysShared", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, is_never_shared, "NeverShared", 0, JSON_OMITEMPTY)
 
 /* services/configs/MD5: the central configuration of a proxy. */
 #define SAVED_DEFAULTS(F) \

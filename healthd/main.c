@@ -23,6 +23,7 @@
 #include "common/daemon/privsep.h"
 #include "common/log/log.h"
 #include "healthd.h"
+#include "healthd/core/claim.h"
 #include "persist_name.h"
 #include "script_user.h"
 #include "watch.h"
@@ -103,6 +104,9 @@ effects_do(struct healthd *h)
 		persist_do(&h->persist, &e);
 		probe_do(h, &e);
 		reaper_do(h, &e);
+		if (h->shared.mode != SHARING_OFF)
+			claim_note_removal(
+			    &h->local, &h->shared.recent, &e, instant_now());
 	}
 	local_effects_clear(&h->local);
 }
@@ -239,6 +243,7 @@ shared_open(struct healthd *h, const struct local_config *config)
 		h->shared.mode = SHARING_ON;
 	shared_checks_init(&h->shared.checks, config, entropy_word());
 	TAILQ_INIT(&h->shared.heartbeats);
+	recent_init(&h->shared.recent);
 	shared_move_init(h);
 }
 

@@ -48,6 +48,7 @@ services_generation(const struct healthd *h)
 	return (h->local.service_changes + h->born);
 }
 
+/* The catalog finds IDs and names in any case, but an agent does not. */
 static bool
 is_asked_for(
     const struct agent_services_request *q, struct slice id, struct slice name)
@@ -56,51 +57,40 @@ is_asked_for(
 		(q->name.size == 0 || slice_equal(q->name, name)));
 }
 
-/* The agent's own service hides a shared one with the same ID. */
-static bool
-is_shared_shown(const struct local *l, const struct agent_services_request *q,
-    struct slice id, struct slice name)
-{
-	return (is_asked_for(q, id, name) && local_service_find(l, id) == NULL);
-}
-
-/* Returns the checks of the node, and of the services that are asked for. Only
- * the health of services has those of withdrawals too. */
+/* Returns the checks of the node, and of the services that are listed. Only the
+ * health of services has those of withdrawals too. */
 static struct health_check *
-checks_list(const struct healthd *h, const struct agent_services_request *q,
-    const struct shared_list *shared, struct arena *arena, size_t *count)
+checks_list(const struct healthd *h, const struct listing *all,
+    bool has_withdrawals, struct arena *arena, size_t *count)
 {
 	const struct local *l = &h->local;
 	struct health_check *checks = arena_array(arena,
-	    l->checks.count + h->withdrawn.count + shared->checks.count,
+	    l->checks.count + h->withdrawn.count + all->shared.checks.count,
 	    sizeof(*checks));
 
 	*count = 0;
 	for (size_t i = 0; i < l->checks.count; i++) {
 		const struct local_check *c =
 		    (const struct local_check *)l->checks.rows[i];
-		const struct local_service *s =
-		    local_service_find(l, c->check.service_id);
 
 		if (!c->mark.is_deleted &&
-		    (s == NULL ||
-			is_asked_for(q, s->row.id, s->service.service)))
+		    listing_shows_check(all, l, &c->check))
 			checks[(*count)++] = c->check;
 	}
-	for (size_t i = 0; q->has_checks && i < h->withdrawn.count; i++) {
+	for (size_t i = 0; has_withdrawals && i < h->withdrawn.count; i++) {
 		const struct health_check *c = &h->withdrawn.checks[i];
+		const struct local_service *s =
+		    local_service_find(l, c->service_id);
 
-		if (is_asked_for(q, c->service_id, c->service_name))
+		if (s != NULL && listing_shows_service(all, s))
 			checks[(*count)++] = *c;
 	}
-	for (size_t i = 0; i < shared->checks.count; i++) {
-		struct health_check c = shared->checks.items[i];
+	for (size_t i = 0; i < all->shared.checks.count; i++) {
+		struct health_check c = all->shared.checks.items[i];
 
 		c.indexes = (struct raft_index){ 0 };
-		if (is_shared_shown(l, q, c.service_id, c.service_name) &&
-		    (q->has_checks ||
-			(!withdrawal_is_check(c.check_id) &&
-			    local_check_find(l, c.check_id) == NULL)))
+		if (is_asked_for(all->request, c.service_id, c.service_name) &&
+		    (has_withdrawals || !withdrawal_is_check(c.check_id)))
 			checks[(*count)++] = c;
 	}
 	return (checks);
@@ -136,9 +126,10 @@ service_append(const struct local *l, struct node_service *n, bool is_for_proxy,
 }
 
 static void
-services_answer(struct healthd *h, struct call *call,
-    const struct agent_services_request *q, const struct shared_list *shared)
+services_answer(struct healthd *h, struct call *call, const struct listing *all)
 {
+	const struct agent_services_request *q = all->request;
+	const struct shared_list *shared = &all->shared;
 	struct agent_services reply = { .generation = services_generation(h),
 		.is_filtered = shared->meta.is_filtered };
 	const struct local *l = &h->local;
@@ -149,25 +140,23 @@ services_answer(struct healthd *h, struct call *call,
 	for (size_t i = 0; i < l->services.count; i++) {
 		struct local_service *s = (void *)l->services.rows[i];
 
-		if (!s->mark.is_deleted &&
-		    is_asked_for(q, s->service.id, s->service.service))
+		if (listing_shows_service(all, s))
 			service_append(l, &s->service, q->is_for_proxy,
 			    &call->arena, &reply);
 	}
 	for (size_t i = 0; i < shared->services.count; i++) {
 		struct node_service *n = &shared->services.items[i];
 
-		if (n->weights == NULL ||
-		    !is_shared_shown(l, q, n->id, n->service))
+		if (n->weights == NULL || !is_asked_for(q, n->id, n->service))
 			continue;
 		service_append(l, n, false, &call->arena, &reply);
 		reply.shared_count++;
 	}
 	if (q->id.size > 0 && reply.shared_count > 0)
-		reply.generation = shared_generation(shared);
+		reply.generation = all->generation;
 	if (q->has_checks)
 		reply.checks.items = checks_list(
-		    h, q, shared, &call->arena, &reply.checks.count);
+		    h, all, true, &call->arena, &reply.checks.count);
 	call_answer(call, &agent_services_type, &reply);
 }
 
@@ -176,7 +165,7 @@ static void
 on_services(struct daemon *d, struct call *call, const void *request UNUSED)
 {
 	services_answer(
-	    healthd_of(d), call, &everything, &(struct shared_list){ 0 });
+	    healthd_of(d), call, &(struct listing){ .request = &everything });
 }
 
 static void
@@ -242,24 +231,26 @@ service_waiters_answer(struct healthd *h)
 }
 
 static void
-checks_answer(struct healthd *h, struct call *call,
-    const struct agent_services_request *q UNUSED,
-    const struct shared_list *shared)
+checks_answer(struct healthd *h, struct call *call, const struct listing *all)
 {
-	struct agent_checks reply = { .is_filtered = shared->meta.is_filtered };
+	struct agent_checks reply = {
+		.is_filtered = all->shared.meta.is_filtered,
+	};
 
-	reply.checks.items = checks_list(
-	    h, &everything, shared, &call->arena, &reply.checks.count);
+	reply.checks.items =
+	    checks_list(h, all, false, &call->arena, &reply.checks.count);
 	call_answer(call, &agent_checks_type, &reply);
 }
 
 static void
 on_checks(struct daemon *d, struct call *call, const void *request)
 {
+	const struct agent_services_request *sent = request;
 	struct agent_services_request *q =
 	    arena_alloc(&call->arena, sizeof(*q));
 
-	q->token = ((const struct agent_services_request *)request)->token;
+	q->token = sent->token;
+	q->sender = sent->sender;
 	q->has_checks = true;
 	shared_read(healthd_of(d), call, q, checks_answer);
 }
@@ -302,6 +293,10 @@ services_take(struct healthd *h, struct call *call,
 			.source = SOURCE_API,
 			.is_sidecar = all->is_sidecar[prepared],
 			.replaces_checks = q->replace_existing_checks,
+			.sender = q->sender,
+			.choice = q->choice <= SHARE_NEVER
+				      ? (enum share_choice)q->choice
+				      : SHARE_BY_CALLER,
 		};
 
 		grant_need_service(&grant, r.definition);
@@ -323,10 +318,10 @@ services_take(struct healthd *h, struct call *call,
 }
 
 static void
-on_register_service(struct daemon *d, struct call *call, const void *request)
+own_service_register(struct healthd *h, struct local *seen, struct call *call,
+    const void *request)
 {
 	const struct agent_register_service *q = request;
-	struct healthd *h = healthd_of(d);
 	struct service_definition service = q->service;
 	struct definitions one = { .services = &service, .service_count = 1 };
 	struct definitions all;
@@ -335,8 +330,8 @@ on_register_service(struct daemon *d, struct call *call, const void *request)
 	service.token = q->token; /* that of the body is ignored */
 	if (!registration_service_is_valid(&service, &why)) {
 		call_fail_status(call, STATUS_BAD_REQUEST, buf_slice(&why));
-	} else if (sidecars_expand(
-		       &h->local, &one, &call->arena, &all, &fault) != ERR_OK) {
+	} else if (sidecars_expand(seen, &one, &call->arena, &all, &fault) !=
+		   ERR_OK) {
 		buf_printf(&why, "Bad request: %s", buf_text(&fault));
 		call_fail_text(call, buf_slice(&why));
 	} else {
@@ -361,36 +356,38 @@ unknown_refuse(struct call *call, const char *what, struct slice id)
 }
 
 static void
-on_deregister_service(struct daemon *d, struct call *call, const void *request)
+own_service_deregister(struct healthd *h, struct local *seen, struct call *call,
+    const void *request)
 {
 	const struct agent_id *q = request;
-	struct healthd *h = healthd_of(d);
 	struct buf why = { 0 };
 
-	if (today(d->config, TODAY_unknown_removal) &&
-	    local_service_find(&h->local, q->id) == NULL) {
+	if (today(h->daemon->config, TODAY_unknown_removal) &&
+	    local_service_find(seen, q->id) == NULL) {
 		unknown_refuse(call, "service", q->id);
 		return;
 	}
-	if (!grant_has_service(GRANT(call, &h->local, q), q->id))
+	if (!grant_has_service(GRANT(call, seen, q), q->id))
 		return;
 	if (q->id.size == 0)
 		call_fail(call, "ServiceID missing");
+	else if (seen != &h->local) /* the file is not the caller's either */
+		call_wait(h, call);
 	else if (persist_drop_service(&h->persist, q->id, &why) != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
 	else {
-		local_deregister_service(&h->local, q->id);
+		local_deregister_service(seen, q->id);
 		call_wait(h, call);
 	}
 	buf_deinit(&why);
 }
 
 static void
-on_register_check(struct daemon *d, struct call *call, const void *request)
+own_check_register(struct healthd *h, struct local *seen, struct call *call,
+    const void *request)
 {
 	const struct agent_register_check *q = request;
 	const struct check_definition *def = &q->check;
-	struct healthd *h = healthd_of(d);
 	struct check_type type;
 	struct check_registration r = registration_of_check(q, &type);
 	struct arrivals arrivals;
@@ -398,16 +395,16 @@ on_register_check(struct daemon *d, struct call *call, const void *request)
 
 	if (!definition_check_validate(def, &why))
 		call_fail_status(call, STATUS_BAD_REQUEST, buf_slice(&why));
-	else if (!grant_has_new_check(GRANT(call, &h->local, q), &r.check))
+	else if (!grant_has_new_check(GRANT(call, seen, q), &r.check))
 		return;
-	else if (today(d->config, TODAY_unknown_service) &&
+	else if (today(h->daemon->config, TODAY_unknown_service) &&
 		 def->service_id.size > 0 &&
-		 local_service_find(&h->local, def->service_id) == NULL)
+		 local_service_find(seen, def->service_id) == NULL)
 		call_fail_status(call, STATUS_NOT_FOUND,
 		    arena_printf(&call->arena,
 			"ServiceID \"%.*s\" does not exist",
 			SLICE_ARGS(def->service_id)));
-	else if (local_prepare_check(&h->local, &r, &arrivals, &why) != ERR_OK)
+	else if (local_prepare_check(seen, &r, &arrivals, &why) != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
 	else if (arrivals_save(h, &arrivals, &why) != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
@@ -417,25 +414,27 @@ on_register_check(struct daemon *d, struct call *call, const void *request)
 }
 
 static void
-on_deregister_check(struct daemon *d, struct call *call, const void *request)
+own_check_deregister(struct healthd *h, struct local *seen, struct call *call,
+    const void *request)
 {
 	const struct agent_id *q = request;
-	struct healthd *h = healthd_of(d);
 	struct buf why = { 0 };
 
-	if (today(d->config, TODAY_unknown_removal) &&
-	    local_check_find(&h->local, q->id) == NULL) {
+	if (today(h->daemon->config, TODAY_unknown_removal) &&
+	    local_check_find(seen, q->id) == NULL) {
 		unknown_refuse(call, "check", q->id);
 		return;
 	}
-	if (!grant_has_check(GRANT(call, &h->local, q), q->id))
+	if (!grant_has_check(GRANT(call, seen, q), q->id))
 		return;
 	if (q->id.size == 0)
 		call_fail(call, "CheckID missing");
+	else if (seen != &h->local) /* the file is not the caller's either */
+		call_wait(h, call);
 	else if (persist_drop_check(&h->persist, q->id, &why) != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
 	else {
-		local_deregister_check(&h->local, q->id);
+		local_deregister_check(seen, q->id);
 		call_wait(h, call);
 	}
 	buf_deinit(&why);
@@ -444,29 +443,28 @@ on_deregister_check(struct daemon *d, struct call *call, const void *request)
 /* A status that can't be saved is applied all the same: a full disk must not
  * make every healthy TTL check critical. */
 static void
-on_update_check(struct daemon *d, struct call *call, const void *request)
+own_check_update(struct healthd *h, struct local *seen, struct call *call,
+    const void *request)
 {
 	const struct agent_check_update *q = request;
-	struct healthd *h = healthd_of(d);
 	struct buf why = { 0 };
 	enum check_status status;
 
-	if (today(d->config, TODAY_unknown_ttl) &&
-	    local_check_find(&h->local, q->check_id) == NULL) {
+	if (today(h->daemon->config, TODAY_unknown_ttl) &&
+	    local_check_find(seen, q->check_id) == NULL) {
 		unknown_refuse(call, "check", q->check_id);
 		return;
 	}
-	if (!grant_has_check(GRANT(call, &h->local, q), q->check_id))
+	if (!grant_has_check(GRANT(call, seen, q), q->check_id))
 		return;
 	if (!check_status_parse(q->status, &status)) {
 		buf_printf(&why, "Invalid check status: '%.*s'",
 		    SLICE_ARGS(q->status));
 		call_fail_status(call, STATUS_BAD_REQUEST, buf_slice(&why));
-	} else if (local_update_ttl(&h->local, q->check_id, status, q->output,
+	} else if (local_update_ttl(seen, q->check_id, status, q->output,
 		       instant_now(), &why) != ERR_OK ||
 		   persist_state(&h->persist,
-		       local_check_find(&h->local, q->check_id),
-		       &why) != ERR_OK)
+		       local_check_find(seen, q->check_id), &why) != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
 	else
 		call_wait(h, call);
@@ -500,19 +498,18 @@ maintenance_set(struct healthd *h, struct call *call,
 }
 
 static void
-on_service_maintenance(struct daemon *d, struct call *call, const void *request)
+own_service_maintain(struct healthd *h, struct local *seen, struct call *call,
+    const void *request)
 {
 	const struct agent_maintenance *q = request;
-	struct healthd *h = healthd_of(d);
-	const struct local_service *s =
-	    local_service_find(&h->local, q->service_id);
+	const struct local_service *s = local_service_find(seen, q->service_id);
 	struct buf why = { 0 };
 
-	if (s == NULL && today(d->config, TODAY_unknown_removal)) {
+	if (s == NULL && today(h->daemon->config, TODAY_unknown_removal)) {
 		unknown_refuse(call, "service", q->service_id);
 		return;
 	}
-	if (!grant_has_service(GRANT(call, &h->local, q), q->service_id))
+	if (!grant_has_service(GRANT(call, seen, q), q->service_id))
 		return;
 	if (s == NULL) {
 		buf_printf(&why, "No service registered with ID \"%.*s\"",
@@ -530,17 +527,17 @@ on_node_maintenance(struct daemon *d, struct call *call, const void *request)
 	maintenance_set(healthd_of(d), call, request, NULL);
 }
 
-static call_fn *const own_changes[METHOD_COUNT] = {
-	[METHOD_Agent_RegisterService] = on_register_service,
-	[METHOD_Agent_DeregisterService] = on_deregister_service,
-	[METHOD_Agent_ServiceMaintenance] = on_service_maintenance,
-	[METHOD_Agent_RegisterCheck] = on_register_check,
-	[METHOD_Agent_DeregisterCheck] = on_deregister_check,
-	[METHOD_Agent_UpdateCheck] = on_update_check,
+static own_change_fn *const own_changes[METHOD_COUNT] = {
+	[METHOD_Agent_RegisterService] = own_service_register,
+	[METHOD_Agent_DeregisterService] = own_service_deregister,
+	[METHOD_Agent_ServiceMaintenance] = own_service_maintain,
+	[METHOD_Agent_RegisterCheck] = own_check_register,
+	[METHOD_Agent_DeregisterCheck] = own_check_deregister,
+	[METHOD_Agent_UpdateCheck] = own_check_update,
 };
 
 /* At a server, these changes may concern an instance of the cluster. */
-static void
+void
 on_change(struct daemon *d, struct call *call, const void *request)
 {
 	struct healthd *h = healthd_of(d);

@@ -259,6 +259,11 @@ service_file(const struct persist *p, struct local_service *s)
 		.token = s->token,
 		.service = &s->service,
 		.source = source_text(s->source),
+		.is_from_local = s->is_from_local,
+		.is_from_remote = s->is_from_remote,
+		.caller = s->caller,
+		.is_always_shared = s->choice == SHARE_ALWAYS,
+		.is_never_shared = s->choice == SHARE_NEVER,
 	};
 
 	return (file_of(p->services, s->row.id, &saved_service_type, &saved));

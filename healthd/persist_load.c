@@ -50,6 +50,23 @@ damaged(struct loader *load, const char *why)
 
 /* --- The kinds of files. --- */
 
+static void
+service_restore(struct local *l, const struct saved_service *saved)
+{
+	const struct agent_sender sender = { .is_local = saved->is_from_local,
+		.is_remote = saved->is_from_remote,
+		.address = saved->caller };
+	struct local_service *s;
+
+	local_restore_service(l, saved->service, saved->token);
+	s = local_service_find(l, saved->service->id);
+	local_service_set_sender(s, &sender);
+	if (saved->is_never_shared)
+		s->choice = SHARE_NEVER;
+	else if (saved->is_always_shared)
+		s->choice = SHARE_ALWAYS;
+}
+
 static enum verdict
 service_load(struct loader *load, const char *name, const struct json *tree)
 {
@@ -71,7 +88,7 @@ service_load(struct loader *load, const char *name, const struct json *tree)
 	log_debug(LOG_NAME, "restored service definition from file",
 	    "service=%.*s file=%s/services/%s", SLICE_ARGS(saved.service->id),
 	    data_dir, name);
-	local_restore_service(load->local, saved.service, saved.token);
+	service_restore(load->local, &saved);
 	return (FILE_DONE);
 }
 

@@ -1,13 +1,16 @@
 /*
  * A server's part in shared services, whose instances belong to the cluster.
  *
- *	shared_calls.c    passes the API's calls about them on to the leader
+ *	shared_calls.c    passes the API's changes to them on to the leader
+ *	shared_register.c decides whether a new instance is shared
+ *	shared_read.c     adds them to the API's lists
  *	shared_move.c     moves instances between this server and the cluster
  *	shared_runs.c     runs their checks while this server leads
  *	shared_confirm.c  asks other servers before a failure counts
  *
  * Source  docs/shared-services.md, docs/architecture.md 3
- * Tests   tests/cluster/shared_api_test.py, shared_faults_test.py
+ * Tests   tests/cluster/shared_api_test.py, shared_callers_test.py,
+ *         shared_faults_test.py
  */
 #ifndef HEALTHD_SHARED_H
 #define HEALTHD_SHARED_H
@@ -16,6 +19,7 @@
 
 #include "common/ipc/ipc.h"
 #include "health_types.h"
+#include "healthd/core/recent.h"
 #include "healthd/core/shared_checks.h"
 #include "parked.h"
 
@@ -30,6 +34,7 @@ struct shared_move {
 	struct buf id;	   /* of the last instance */
 	size_t at;	   /* the next of the agent's own services */
 	size_t stuck;	   /* instances that could not move in this pass */
+	bool has_copies;   /* shared copies are left for a later pass */
 	uint64_t changes;  /* of the services, when the pass began */
 	bool is_due;	   /* another pass is to begin */
 	ev_timer again;	   /* makes it due */
@@ -39,6 +44,7 @@ struct shared_move {
 struct shared {
 	enum sharing mode; /* by the key, until catalogd tells it */
 	bool is_told;
+	struct recent recent; /* see core/claim.h */
 	struct shared_move move;
 	struct shared_checks checks;
 	struct shared_report report; /* the one under way; in its arena */
@@ -48,19 +54,37 @@ struct shared {
 };
 
 /* --- shared_calls.c --- */
+/* Carries out a change in the agent's own table, and answers the call. `seen`
+ * is that table, or an empty one if the caller must not find its entry. */
+typedef void own_change_fn(
+    struct healthd *, struct local *seen, struct call *, const void *request);
 /* Send a change of a service or check to the cluster if it belongs there, and
  * otherwise pass it to `own`. */
 void shared_change(
-    struct healthd *, struct call *, const void *request, call_fn *own);
-/* Gets the shared instances for a call, and answers it. */
-typedef void shared_list_fn(struct healthd *, struct call *,
-    const struct agent_services_request *, const struct shared_list *);
-/* Read the shared instances that a request asks for. The list is empty if it
+    struct healthd *, struct call *, const void *request, own_change_fn *own);
+
+/* --- shared_read.c --- */
+/* The shared instances in the answer to a request, and what they leave of the
+ * agent's own table. No ID is shown twice. */
+struct listing {
+	const struct agent_services_request *request; /* lent */
+	struct shared_list shared;
+	uint64_t generation; /* of an answer about one shared instance */
+	bool omits_remote;   /* the services of remote callers are not shown */
+	/* The agent's rows whose IDs mean shared ones to this caller. */
+	struct table covered_services, covered_checks;
+};
+bool listing_shows_service(
+    const struct listing *, const struct local_service *);
+bool listing_shows_check(
+    const struct listing *, const struct local *, const struct health_check *);
+/* Gets the listing for a call, and answers it. */
+typedef void listing_fn(
+    struct healthd *, struct call *, const struct listing *);
+/* Read the shared instances that a request asks for. There are none if it
  * cannot concern any. If they cannot be read, the call fails. */
 void shared_read(struct healthd *, struct call *,
-    const struct agent_services_request *, shared_list_fn *);
-/* Returns the generation of an answer about one shared instance. */
-uint64_t shared_generation(const struct shared_list *);
+    const struct agent_services_request *, listing_fn *);
 
 /* --- shared_move.c --- */
 void shared_move_init(struct healthd *);

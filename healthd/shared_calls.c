@@ -1,198 +1,162 @@
 /*
- * Passes the API's calls about shared instances on to the leader, with the
- * caller's token. This agent's own services and checks come first: an ID goes
- * to the leader only if it is unknown here. If the leader does not know it
- * either, the call is handled as without sharing, so the errors stay the same.
+ * Passes the API's changes of shared instances on to the leader, with the
+ * caller's address and token.
+ *
+ * An ID may also name an entry of the agent's own table. core/claim.h says
+ * which of the two comes first. An entry that the token may not write never
+ * does, so no team can block the IDs of another. If the leader does not know
+ * the ID, the call is handled as without sharing, so the errors stay the same.
  */
-#include "common/config/own_host.h"
+#include "common/base/ip.h"
 #include "common/ipc/mark.h"
+#include "common/ipc/status.h"
 #include "common/model/errors.h"
-#include "grant.h"
-#include "healthd.h"
 #include "healthd/core/definition.h"
 #include "healthd/core/shareable.h"
 #include "registration.h"
+#include "shared_change.h"
 
 /* catalogd holds a request for 7 s while there is no leader. */
 #define CHANGE_DEADLINE SECONDS(10)
 #define CHANGE_TRIES	3
-#define READ_DEADLINE	SECONDS(1) /* then this server's own copy is read */
-#define READ_WAIT	SECONDS(60)
-#define GENERATION_BIT	(UINT64_C(1) << 62)
 
-static struct edge *
-edge_of(const struct healthd *h)
+#define STATUS_CONFLICT 409
+
+#define SUBJECT(is_check, id, q)                                   \
+	((struct subject){ is_check, id, (q)->token, &(q)->sender, \
+	    GRANT(call, &h->local, q) })
+
+struct subject
+subject_of(const struct healthd *h, struct call *call, const void *request)
 {
-	return (h->daemon->edges[DAEMON_catalogd]);
+	const struct agent_register_service *service = request;
+	const struct agent_maintenance *maintenance = request;
+	const struct agent_register_check *check = request;
+	const struct agent_check_update *update = request;
+	const struct agent_id *removal = request;
+
+	switch (call->method) {
+	case METHOD_Agent_RegisterService:
+		return (SUBJECT(false,
+		    slice_or(service->service.id, service->service.name),
+		    service));
+	case METHOD_Agent_DeregisterService:
+		return (SUBJECT(false, removal->id, removal));
+	case METHOD_Agent_ServiceMaintenance:
+		return (SUBJECT(false, maintenance->service_id, maintenance));
+	case METHOD_Agent_RegisterCheck:
+		return (SUBJECT(false, check->check.service_id, check));
+	case METHOD_Agent_DeregisterCheck:
+		return (SUBJECT(true, removal->id, removal));
+	default:
+		return (SUBJECT(true, update->check_id, update));
+	}
 }
 
-/* Returns whether an error says that the servers cannot share services. */
-static bool
-is_unsupported(struct slice error)
+/* All programs of a server's machine are one caller, whatever address they have
+ * connected from. */
+struct shared_caller
+caller_of(const struct healthd *h, const struct agent_sender *sender,
+    struct arena *arena)
+{
+	struct slice own = slice_of_text(h->daemon->config->advertise_address);
+
+	return ((struct shared_caller){
+	    .address = sender->is_local
+			   ? ip_text(ip_unmap(ip_parse(own)), arena)
+			   : sender->address });
+}
+
+bool
+sharing_is_unsupported(struct slice error)
 {
 	return (error_kind(error) == ERROR_NO_METHOD ||
 		error_kind(error) == ERROR_OTHER_BUILD);
 }
 
-/* --- Changes. --- */
+/* --- The agent's own table. --- */
 
-/* A change that the leader is asked for; in the arena of its call. */
-struct change {
-	struct healthd *healthd; /* lent */
-	struct call *call;
-	const void *request;
-	call_fn *own;
-	enum method method;
-	struct slice body;
-	struct slice replaced; /* the ID of an own service, or empty */
-	bool is_removal;
-	unsigned tries;
-};
-
-static void
-request_set(struct change *c, enum method method, const void *request)
+static struct claim
+claim_now(const struct change *c)
 {
-	struct buf plain = { 0 }, marked = { 0 };
+	const struct healthd *h = c->healthd;
 
-	type_encode(method_rows[method].request, request, &plain);
-	mark_append(&marked, buf_slice(&plain), MARK_WHY, SLICE("yes"));
-	buf_deinit(&plain);
-	c->method = method;
-	c->body = arena_take(&c->call->arena, &marked);
+	return (claim_of(&h->local, &h->shared.recent, c->subject.sender,
+	    c->subject.is_check, c->subject.id, instant_now()));
 }
 
-static void
-apply_set(struct change *c, struct shared_entry entry, struct slice token)
+bool
+change_claim(struct change *c)
 {
-	entry.server = c->healthd->local.config.node;
-	request_set(c, METHOD_Shared_Apply,
-	    &(struct shared_request){ .entry = entry, .write.token = token });
+	struct claim claim = claim_now(c);
+	enum grant_answer right;
+
+	c->claim = claim.kind;
+	if (claim.kind == CLAIM_NONE || claim.kind == CLAIM_BARRED)
+		return (true);
+	right = grant_ask(c->subject.grant, claim.name);
+	c->may_write_own = right == GRANT_YES;
+	if (right == GRANT_NO)
+		c->claim =
+		    claim.kind == CLAIM_LAPSED ? CLAIM_NONE : CLAIM_FOREIGN;
+	return (right != GRANT_ASKED);
 }
 
-/* The same for an entry with one check. */
-static void
-apply_set_check(struct change *c, const char *op,
-    const struct check_registration *r, struct slice token)
+static bool
+has_entry(enum claim_kind claim)
 {
-	struct shared_entry entry = { .op = slice_of_text(op),
-		.id = r->check.service_id };
-	struct local blank = { .config = c->healthd->local.config };
-	struct local_check *check = local_check_new(&blank, r, NULL);
-
-	shareable_of_arrivals(
-	    &(struct arrivals){ .checks = &check, .check_count = 1 },
-	    &c->call->arena, &entry);
-	/* The leader refuses it, if the service turns out to be shared. */
-	if (r->type != NULL && !shareable_check(r->type))
-		entry.checks.items[0].type = NULL;
-	apply_set(c, entry, token);
-	local_check_free(check);
+	return (claim == CLAIM_OWN || claim == CLAIM_UNCLEAR ||
+		claim == CLAIM_FOREIGN);
 }
 
-/* Each of these sets the request if a call may concern the cluster. */
-typedef void prepare_fn(struct change *, const struct local *);
+bool
+change_restarts(struct change *c)
+{
+	struct healthd *h = c->healthd;
 
-/* An application on this machine that calls through a load balancer reaches the
- * other servers too, so its instance is shared here as well. */
+	if (shared_move_parks(h, c->call, c->request, on_change))
+		return (true);
+	if (!has_entry(c->claim) || has_entry(claim_now(c).kind))
+		return (false);
+	on_change(h->daemon, c->call, c->request);
+	return (true);
+}
+
+/* The agent's table has room for only one service with an ID. The token is
+ * judged first, so that the refusal tells a stranger nothing. */
 static void
-prepare_service(struct change *c, const struct local *l)
+registration_refuse(struct change *c)
 {
 	const struct agent_register_service *q = c->request;
-	const struct service_definition *d = &q->service;
-	const struct local_service *old =
-	    local_service_find(l, slice_or(d->id, d->name));
-	const struct service_registration r = { .definition = d,
-		.source = SOURCE_API,
-		.replaces_checks = q->replace_existing_checks };
-	struct shared_entry entry = { .op = SLICE("register") };
-	const struct local blank = { .config = l->config };
-	struct arrivals arrivals;
-	struct buf why = { 0 };
 
-	if ((q->sender.is_remote ||
-		!own_host_is(c->healthd->daemon->config, d->address)) &&
-	    (old == NULL || shareable_service(l, old)) &&
-	    shareable_definition(d, &c->call->arena) &&
-	    registration_service_is_valid(d, &why) &&
-	    local_prepare_service(&blank, &r, &arrivals, &why) == ERR_OK) {
-		shareable_of_arrivals(&arrivals, &c->call->arena, &entry);
-		apply_set(c, entry, q->token);
-		arrivals_deinit(&arrivals);
-		if (old != NULL)
-			c->replaced = arena_copy(&c->call->arena, old->row.id);
-	}
-	buf_deinit(&why);
+	if (grant_has_name(c->subject.grant, q->service.name))
+		call_fail_status(c->call, STATUS_CONFLICT,
+		    arena_printf(&c->call->arena,
+			"The instance is not shared, and another service of "
+			"this server has the ID \"%.*s\". Choose another ID.",
+			SLICE_ARGS(c->subject.id)));
 }
 
-static void
-prepare_check(struct change *c, const struct local *l)
+/* A caller that is barred from an entry gets the answer of an agent that has
+ * nothing. */
+void
+change_keep(struct change *c)
 {
-	const struct agent_register_check *q = c->request;
-	struct check_type type;
-	struct check_registration r = registration_of_check(q, &type);
-	struct buf why = { 0 };
+	struct healthd *h = c->healthd;
+	struct local nothing = { .config = h->local.config };
 
-	if (q->check.service_id.size > 0 &&
-	    local_service_find(l, q->check.service_id) == NULL &&
-	    definition_check_validate(&q->check, &why))
-		apply_set_check(c, "add-check", &r, q->token);
-	buf_deinit(&why);
-}
-
-static void
-prepare_removal(struct change *c, const struct local *l)
-{
-	const struct agent_id *q = c->request;
-	bool is_service = c->call->method == METHOD_Agent_DeregisterService;
-	const struct mark *mark = local_mark_find(l, is_service, q->id);
-	const struct shared_entry entry = { .id = q->id,
-		.op =
-		    is_service ? SLICE("deregister") : SLICE("remove-check") };
-
-	c->is_removal = true;
-	if (q->id.size > 0 && (mark == NULL || mark->is_deleted))
-		apply_set(c, entry, q->token);
-}
-
-static void
-prepare_maintenance(struct change *c, const struct local *l)
-{
-	const struct agent_maintenance *q = c->request;
-	const struct check_registration r =
-	    local_maintenance_check(q->service_id, q->reason, &c->call->arena);
-	const struct shared_entry end = { .op = SLICE("resume"),
-		.id = q->service_id };
-
-	if (q->service_id.size == 0 ||
-	    local_service_find(l, q->service_id) != NULL)
-		return;
-	if (q->is_enabled)
-		apply_set_check(c, "maintain", &r, q->token);
+	/* The check may have been all that kept its service here. */
+	if (c->call->method == METHOD_Agent_DeregisterCheck)
+		h->shared.move.is_due = true;
+	if (claim_now(c).kind != CLAIM_BARRED)
+		c->own(h, &h->local, c->call, c->request);
+	else if (c->call->method == METHOD_Agent_RegisterService)
+		registration_refuse(c);
 	else
-		apply_set(c, end, q->token);
+		c->own(h, &nothing, c->call, c->request);
 }
 
-static void
-prepare_heartbeat(struct change *c, const struct local *l)
-{
-	const struct agent_check_update *q = c->request;
-	const struct shared_update update = { .check_id = q->check_id,
-		.status = q->status,
-		.output = q->output,
-		.write.token = q->token };
-
-	if (local_check_find(l, q->check_id) == NULL)
-		request_set(c, METHOD_Shared_Update, &update);
-}
-
-static prepare_fn *const preparers[METHOD_COUNT] = {
-	[METHOD_Agent_RegisterService] = prepare_service,
-	[METHOD_Agent_DeregisterService] = prepare_removal,
-	[METHOD_Agent_ServiceMaintenance] = prepare_maintenance,
-	[METHOD_Agent_RegisterCheck] = prepare_check,
-	[METHOD_Agent_DeregisterCheck] = prepare_removal,
-	[METHOD_Agent_UpdateCheck] = prepare_heartbeat,
-};
+/* --- Asking the leader. --- */
 
 static answer_fn on_changed;
 
@@ -200,8 +164,33 @@ static void
 change_ask(struct change *c)
 {
 	c->tries++;
-	edge_ask_bytes(edge_of(c->healthd), c->method, c->body, CHANGE_DEADLINE,
-	    on_changed, c);
+	edge_ask_bytes(c->healthd->daemon->edges[DAEMON_catalogd], c->method,
+	    c->body, CHANGE_DEADLINE, on_changed, c);
+}
+
+static void
+change_send(struct change *c, enum method method, const void *request)
+{
+	struct buf plain = { 0 }, marked = { 0 };
+
+	type_encode(method_rows[method].request, request, &plain);
+	mark_append(&marked, buf_slice(&plain), MARK_WHY, SLICE("yes"));
+	mark_pass_on(&marked, c->call->body);
+	buf_deinit(&plain);
+	c->method = method;
+	c->body = arena_take(&c->call->arena, &marked);
+	change_ask(c);
+}
+
+void
+change_apply(struct change *c, struct shared_entry entry)
+{
+	entry.server = c->healthd->local.config.node;
+	entry.caller = c->caller;
+	entry.is_caller_local = c->subject.sender->is_local;
+	change_send(c, METHOD_Shared_Apply,
+	    &(struct shared_request){
+		.entry = entry, .write.token = c->subject.token });
 }
 
 /* Returns whether the leader may have failed during a call. All these changes
@@ -216,26 +205,79 @@ is_interrupted(const struct answer *answer)
 		    error_cause(answer->text), SLICE("leadership lost")));
 }
 
-/* As without sharing, a registration replaces the service with its ID. */
+/* Note the IDs that mean a shared instance to the caller from now on. */
+static void
+ids_note(struct change *c)
+{
+	const struct agent_sender *sender = c->subject.sender;
+	struct healthd *h = c->healthd;
+	struct instant now = instant_now();
+	struct shared_request sent;
+
+	if (!sender->is_local) {
+		if (c->may_write_own)
+			claim_note_shared(&h->local, &h->shared.recent, sender,
+			    c->subject.is_check, c->subject.id, now);
+		return;
+	}
+	if (c->method != METHOD_Shared_Apply ||
+	    type_decode_all(&shared_request_type, c->body, &c->call->arena,
+		&sent) != ERR_OK)
+		return;
+	if (sent.entry.service != NULL)
+		claim_note_shared(&h->local, &h->shared.recent, sender, false,
+		    c->subject.id, now);
+	for (size_t i = 0; i < sent.entry.checks.count; i++)
+		claim_note_shared(&h->local, &h->shared.recent, sender, true,
+		    sent.entry.checks.items[i].check.check_id, now);
+}
+
 static void
 change_finish(struct change *c)
 {
 	struct healthd *h = c->healthd;
+	struct local_service *own =
+	    local_service_find(&h->local, c->subject.id);
 	struct buf why = { 0 };
 
-	if (local_service_find(&h->local, c->replaced) == NULL) {
+	if (!c->replaces_own || own == NULL) {
 		call_answer(c->call, &empty_type, &(struct empty){});
-	} else if (persist_drop_service(&h->persist, c->replaced, &why) !=
+	} else if (persist_drop_service(&h->persist, own->row.id, &why) !=
 		   ERR_OK) {
 		call_fail_text(c->call, buf_slice(&why));
 	} else {
-		local_deregister_service(&h->local, c->replaced);
+		own->is_handed_over =
+		    c->call->method == METHOD_Agent_RegisterService;
+		local_deregister_service(&h->local, own->row.id);
 		call_wait(h, c->call);
 	}
 	buf_deinit(&why);
 }
 
-/* A removal that finds nothing at its second try has worked at its first. */
+/* Returns whether a call goes on with the agent's entry after the leader has
+ * failed it. The token may be meant for that entry. And the agent's own checks
+ * must get their heartbeats while there is no leader. */
+static bool
+survives(const struct change *c, struct slice error)
+{
+	if (sharing_is_unsupported(error))
+		return (true);
+	if (!c->may_write_own || !has_entry(c->claim) ||
+	    c->call->method == METHOD_Agent_RegisterService)
+		return (false);
+	return (error_is_denial(error) ||
+		c->call->method == METHOD_Agent_UpdateCheck);
+}
+
+/* A removal that finds nothing at its second try has worked at its first,
+ * unless it may mean the agent's entry. */
+static bool
+was_removed(const struct change *c)
+{
+	return (method_rows[c->call->method].request == &agent_id_type &&
+		c->tries > 1 && !has_entry(c->claim));
+}
+
 static void
 on_changed(void *arg, const struct answer *answer)
 {
@@ -243,132 +285,136 @@ on_changed(void *arg, const struct answer *answer)
 	struct boolean is_done = { false };
 
 	if (answer->err != ERR_OK && is_interrupted(answer) &&
-	    c->tries < CHANGE_TRIES && !call_is_orphan(c->call))
+	    c->tries < CHANGE_TRIES && !call_is_orphan(c->call)) {
 		change_ask(c);
-	else if (answer->err != ERR_OK && !is_unsupported(answer->text))
+	} else if (answer->err != ERR_OK && !survives(c, answer->text)) {
 		call_fail_text(c->call, error_cause(answer->text));
-	else if (answer->err == ERR_OK &&
-		 type_decode_all(&boolean_type, answer->body, &c->call->arena,
-		     &is_done) != ERR_OK)
+	} else if (answer->err == ERR_OK &&
+		   type_decode_all(&boolean_type, answer->body, &c->call->arena,
+		       &is_done) != ERR_OK) {
 		call_fail(c->call, "the leader's answer is malformed");
-	else if (is_done.value || (c->is_removal && c->tries > 1))
+	} else if (is_done.value || was_removed(c)) {
+		ids_note(c);
 		change_finish(c);
-	else
-		c->own(c->healthd->daemon, c->call, c->request);
+	} else if (!change_restarts(c)) {
+		change_keep(c);
+	}
 }
 
-void
-shared_change(
-    struct healthd *h, struct call *call, const void *request, call_fn *own)
+/* --- Changes that have only an ID. --- */
+
+static void
+check_apply(
+    struct change *c, const char *op, const struct check_registration *r)
 {
-	const struct agent_register_service *registration = request;
-	struct change *c = arena_alloc(&call->arena, sizeof(*c));
+	struct shared_entry entry = { .op = slice_of_text(op),
+		.id = r->check.service_id };
+	struct local blank = { .config = c->healthd->local.config };
+	struct local_check *check = local_check_new(&blank, r, NULL);
 
-	*c = (struct change){ h, call, request, own };
-	if (h->shared.mode != SHARING_OFF)
-		preparers[call->method](c, &h->local);
-	if (c->body.size == 0)
-		own(h->daemon, call, request);
-	else if (c->replaced.size == 0 ||
-		 grant_has_service(
-		     GRANT(call, &h->local, registration), c->replaced))
-		change_ask(c);
+	shareable_of_arrivals(
+	    &(struct arrivals){ .checks = &check, .check_count = 1 },
+	    &c->call->arena, &entry);
+	/* The leader refuses it, if the service turns out to be shared. */
+	if (r->type != NULL && !shareable_check(r->type))
+		entry.checks.items[0].type = NULL;
+	change_apply(c, entry);
+	local_check_free(check);
 }
 
-/* --- Reads. --- */
+static void
+check_send(struct change *c)
+{
+	const struct agent_register_check *q = c->request;
+	struct check_type type;
+	struct check_registration r = registration_of_check(q, &type);
+	struct buf why = { 0 };
 
-/* A read of the shared instances; in the arena of its call. */
-struct reading {
-	struct healthd *healthd; /* lent */
-	struct call *call;
-	const struct agent_services_request *request;
-	shared_list_fn *done;
-	struct shared_query query;
-	uint64_t ask;
+	if (definition_check_validate(&q->check, &why))
+		check_apply(c, "add-check", &r);
+	else
+		change_keep(c);
+	buf_deinit(&why);
+}
+
+static void
+removal_send(struct change *c)
+{
+	change_apply(c, (struct shared_entry){ .id = c->subject.id,
+			    .op = c->subject.is_check ? SLICE("remove-check")
+						      : SLICE("deregister") });
+}
+
+static void
+maintenance_send(struct change *c)
+{
+	const struct agent_maintenance *q = c->request;
+	const struct check_registration r =
+	    local_maintenance_check(q->service_id, q->reason, &c->call->arena);
+	const struct shared_entry end = { .op = SLICE("resume"),
+		.id = q->service_id };
+
+	if (q->is_enabled)
+		check_apply(c, "maintain", &r);
+	else
+		change_apply(c, end);
+}
+
+static void
+heartbeat_send(struct change *c)
+{
+	const struct agent_check_update *q = c->request;
+	const struct shared_update update = { .check_id = q->check_id,
+		.status = q->status,
+		.output = q->output,
+		.caller = c->caller,
+		.write.token = q->token };
+
+	change_send(c, METHOD_Shared_Update, &update);
+}
+
+static void (*const senders[METHOD_COUNT])(struct change *) = {
+	[METHOD_Agent_DeregisterService] = removal_send,
+	[METHOD_Agent_ServiceMaintenance] = maintenance_send,
+	[METHOD_Agent_RegisterCheck] = check_send,
+	[METHOD_Agent_DeregisterCheck] = removal_send,
+	[METHOD_Agent_UpdateCheck] = heartbeat_send,
 };
 
-static const struct shared_list no_instances;
-static answer_fn on_listed;
-
-uint64_t
-shared_generation(const struct shared_list *list)
-{
-	return (list->meta.index | GENERATION_BIT);
-}
-
+/* A service that is deregistered takes its shared copy along. */
 static void
-on_read_cancel(struct call *call)
+change_route(struct change *c)
 {
-	const struct reading *r = call->user_data;
-
-	edge_cancel(edge_of(r->healthd), r->ask);
-}
-
-/* Only the leader can leave a read that does not block unanswered for long. */
-static void
-read_ask(struct reading *r)
-{
-	const struct query_options *o = &r->query.options;
-	struct duration deadline =
-	    instant_since(r->call->deadline, instant_now());
-
-	if (o->min_query_index == 0 && !o->allow_stale)
-		deadline = READ_DEADLINE;
-	r->ask = edge_ask(edge_of(r->healthd), METHOD_Shared_List,
-	    &shared_query_type, &r->query, deadline, on_listed, r);
-	r->call->user_data = r;
-	r->call->on_cancel = on_read_cancel;
-}
-
-/* The agent's recovery token is unknown to the leader. It may read no service,
- * but must not fail for that. */
-static void
-on_listed(void *arg, const struct answer *answer)
-{
-	struct reading *r = arg;
-	struct call *call = r->call;
-	struct shared_list list;
-
-	call->on_cancel = NULL;
-	if (answer->err == ERR_OK) {
-		if (type_decode_all(&shared_list_type, answer->body,
-			&call->arena, &list) == ERR_OK)
-			r->done(r->healthd, call, r->request, &list);
-		else
-			call_fail(call, "the leader's answer is malformed");
-	} else if (is_unsupported(answer->text) ||
-		   error_kind(answer->text) == ERROR_NO_TOKEN) {
-		r->done(r->healthd, call, r->request, &no_instances);
-	} else if (error_is_denial(answer->text) ||
-		   r->query.options.allow_stale) {
-		call_fail_text(call, error_cause(answer->text));
-	} else {
-		r->query.options.allow_stale = true;
-		read_ask(r);
-	}
+	if (!change_claim(c))
+		return;
+	c->caller.is_own_only =
+	    c->claim == CLAIM_LAPSED || c->claim == CLAIM_UNCLEAR;
+	c->replaces_own = c->claim == CLAIM_OWN &&
+			  c->call->method == METHOD_Agent_DeregisterService &&
+			  local_service_find(&c->healthd->local, c->subject.id)
+			      ->has_shared_copy;
+	if (c->claim == CLAIM_OWN && !c->replaces_own)
+		change_keep(c);
+	else
+		senders[c->call->method](c);
 }
 
 void
-shared_read(struct healthd *h, struct call *call,
-    const struct agent_services_request *q, shared_list_fn *done)
+shared_change(struct healthd *h, struct call *call, const void *request,
+    own_change_fn *own)
 {
-	struct reading *r;
+	const struct subject subject = subject_of(h, call, request);
+	struct change *c;
 
-	if (h->shared.mode == SHARING_OFF || q->is_for_proxy ||
-	    local_service_find(&h->local, q->id) != NULL) {
-		done(h, call, q, &no_instances);
+	if (h->shared.mode == SHARING_OFF || subject.id.size == 0) {
+		own(h, &h->local, call, request);
 		return;
 	}
-	r = arena_alloc(&call->arena, sizeof(*r));
-	*r = (struct reading){ h, call, q, done,
-		.query = { .id = q->id,
-		    .name = q->name,
-		    .has_checks = q->has_checks,
-		    .options.token = q->token } };
-	if ((q->generation & GENERATION_BIT) != 0) {
-		r->query.options.min_query_index =
-		    q->generation & ~GENERATION_BIT;
-		r->query.options.max_query_time = READ_WAIT;
-	}
-	read_ask(r);
+	c = arena_alloc(&call->arena, sizeof(*c));
+	*c = (struct change){ h, call, request, own, subject,
+		.caller = caller_of(h, subject.sender, &call->arena) };
+	if (call->method == METHOD_Agent_RegisterService)
+		change_register(c);
+	else
+		change_route(c);
 }

@@ -1,7 +1,8 @@
 /*
  * Moves instances between this server and the cluster. When sharing begins, the
- * server hands over those that the API has registered here. When it ends, the
- * server takes back those that were last registered here.
+ * server hands over those that the API has registered here, except what local
+ * programs have registered for this machine. When it ends, the server takes
+ * back those that were last registered here.
  *
  * One log entry moves an instance's rows from one node to the other, so the
  * catalog always has it exactly once. Its files are saved before that entry, or
@@ -15,13 +16,13 @@
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/model/errors.h"
-#include "healthd.h"
 #include "healthd/core/deferral.h"
 #include "healthd/core/shareable.h"
+#include "shared_change.h"
 
-#define MOVE_DEADLINE  SECONDS(10)
-#define ENDING_PAUSE_S 1.0 /* between passes, while instances return */
-#define STUCK_PAUSE_S  10.0
+#define MOVE_DEADLINE SECONDS(10)
+#define AGAIN_PAUSE_S 1.0 /* between passes, while there is work left */
+#define STUCK_PAUSE_S 10.0
 
 static void
 ask(struct healthd *h, enum method method, const void *request, answer_fn *done)
@@ -82,12 +83,15 @@ static void
 own_copy_drop(struct healthd *h)
 {
 	struct slice id = buf_slice(&h->shared.move.id);
+	struct local_service *own = local_service_find(&h->local, id);
 	struct buf why = { 0 };
 
-	if (persist_drop_service(&h->persist, id, &why) != ERR_OK)
+	if (persist_drop_service(&h->persist, id, &why) != ERR_OK) {
 		move_fail(h, buf_slice(&why));
-	else if (local_service_find(&h->local, id) != NULL)
+	} else if (own != NULL) {
+		own->is_handed_over = true;
 		local_deregister_service(&h->local, id);
+	}
 	buf_deinit(&why);
 }
 
@@ -104,38 +108,17 @@ is_done(const struct answer *answer)
 	return (is_valid && reply.value);
 }
 
-static struct slice
-service_of_check(const struct local *l, struct slice check_id)
-{
-	const struct local_check *c = local_check_find(l, check_id);
-
-	return (c != NULL ? c->check.service_id : SLICE(""));
-}
-
 /* Returns the ID of the service that a call of the API changes. */
 static struct slice
-subject_of(const struct local *l, enum method method, const void *request)
+service_of(const struct healthd *h, struct call *call, const void *request)
 {
-	const struct agent_register_service *service = request;
-	const struct agent_maintenance *maintenance = request;
-	const struct agent_register_check *check = request;
-	const struct agent_check_update *update = request;
-	const struct agent_id *removal = request;
+	const struct subject subject = subject_of(h, call, request);
+	const struct local_check *c;
 
-	switch (method) {
-	case METHOD_Agent_RegisterService:
-		return (slice_or(service->service.id, service->service.name));
-	case METHOD_Agent_DeregisterService:
-		return (removal->id);
-	case METHOD_Agent_ServiceMaintenance:
-		return (maintenance->service_id);
-	case METHOD_Agent_RegisterCheck:
-		return (check->check.service_id);
-	case METHOD_Agent_DeregisterCheck:
-		return (service_of_check(l, removal->id));
-	default:
-		return (service_of_check(l, update->check_id));
-	}
+	if (!subject.is_check)
+		return (subject.id);
+	c = local_check_find(&h->local, subject.id);
+	return (c != NULL ? c->check.service_id : SLICE(""));
 }
 
 bool
@@ -145,8 +128,7 @@ shared_move_parks(
 	struct shared_move *m = &h->shared.move;
 
 	if (!m->is_open || m->id.size == 0 ||
-	    !slice_equal(subject_of(&h->local, call->method, request),
-		buf_slice(&m->id)))
+	    !slice_equal(service_of(h, call, request), buf_slice(&m->id)))
 		return (false);
 	parked_add(&m->parked, call, request, handler);
 	return (true);
@@ -162,11 +144,19 @@ on_again(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	m->is_due = true;
 }
 
+/* Returns whether a service stays here if it lies on this machine. */
+static bool
+depends_on_place(const struct local_service *s)
+{
+	return (!s->is_from_remote && s->choice != SHARE_ALWAYS);
+}
+
 static bool
 could_move(const struct healthd *h, const struct local_service *s)
 {
-	return (shareable_service(&h->local, s) &&
-		!own_host_is(h->daemon->config, s->service.address));
+	return (s->choice != SHARE_NEVER && shareable_service(&h->local, s) &&
+		!(depends_on_place(s) &&
+		    own_host_is(h->daemon->config, s->service.address)));
 }
 
 /* Hold back the pushes of all instances that could move, or release them. */
@@ -205,8 +195,8 @@ pass_end(struct healthd *h)
 		condition_clear(FAULT_SHARING_PARTIAL);
 	ev_timer_stop(h->daemon->loop, &m->again);
 	ev_timer_set(
-	    &m->again, m->stuck > 0 ? STUCK_PAUSE_S : ENDING_PAUSE_S, 0);
-	if (m->stuck > 0 || h->shared.mode == SHARING_ENDING)
+	    &m->again, m->stuck > 0 ? STUCK_PAUSE_S : AGAIN_PAUSE_S, 0);
+	if (m->stuck > 0 || m->has_copies || h->shared.mode == SHARING_ENDING)
 		ev_timer_start(h->daemon->loop, &m->again);
 }
 
@@ -227,6 +217,111 @@ on_adopted(void *arg, const struct answer *answer)
 	move_end(h);
 }
 
+static struct shared_request
+request_for(const struct healthd *h, const struct local_service *s,
+    const char *op, struct arena *arena)
+{
+	const struct agent_sender sender = local_service_sender(s);
+
+	return ((struct shared_request){ .write.token = s->token,
+	    .entry = { .op = slice_of_text(op),
+		.server = h->local.config.node,
+		.caller = caller_of(h, &sender, arena),
+		.is_caller_local = sender.is_local } });
+}
+
+static void
+hand_over(struct healthd *h, struct local_service *s, bool is_own_address)
+{
+	struct arena arena = { 0 };
+	struct shared_request request = request_for(h, s, "adopt", &arena);
+
+	request.entry.is_own_address = is_own_address;
+	shareable_of_service(&h->local, s, &arena, &request.entry);
+	ask(h, METHOD_Shared_Apply, &request, on_adopted);
+	arena_deinit(&arena);
+}
+
+/* The choice is saved, because a bridge may be missing after the next boot. */
+static void
+service_pin(struct healthd *h, struct local_service *s)
+{
+	struct buf why = { 0 };
+
+	s->choice = SHARE_NEVER;
+	if (persist_arrivals(&h->persist, &(struct arrivals){ .service = s },
+		&why) != ERR_OK)
+		log_warn("agent", "Failed to save that a service stays here",
+		    "service=%.*s error=\"%s\"", SLICE_ARGS(s->row.id),
+		    buf_text(&why));
+	buf_deinit(&why);
+}
+
+/* A reload may have changed the service meanwhile. */
+static void
+on_located(void *arg, const struct location *at)
+{
+	struct healthd *h = arg;
+	struct local_service *s =
+	    local_service_find(&h->local, buf_slice(&h->shared.move.id));
+
+	if (s != NULL && could_move(h, s)) {
+		if (!depends_on_place(s) || (at->is_known && !at->is_here)) {
+			hand_over(h, s, location_is_callers(at));
+			return;
+		}
+		if (at->is_known)
+			service_pin(h, s);
+		else
+			move_fail(h, SLICE("its address cannot be resolved, so "
+					   "it may be on this machine"));
+	}
+	move_end(h);
+}
+
+static void
+locate_first(struct healthd *h, const struct local_service *s)
+{
+	const struct agent_sender sender = local_service_sender(s);
+
+	h->shared.move.is_open = true;
+	instance_locate(h, &sender, s->service.address, on_located, h);
+}
+
+/* --- Shared copies of the agent's services; see shared_register.c. --- */
+
+/* A token that is refused would be refused again. */
+static void
+on_copy_removed(void *arg, const struct answer *answer)
+{
+	struct healthd *h = arg;
+	struct shared_move *m = &h->shared.move;
+	struct local_service *s =
+	    local_service_find(&h->local, buf_slice(&m->id));
+
+	if (answer->err != ERR_OK)
+		log_warn("agent",
+		    "Failed to remove the shared copy of a service",
+		    "service=%s error=\"%.*s\"", buf_text(&m->id),
+		    SLICE_ARGS(error_cause(answer->text)));
+	if (answer->err != ERR_OK && !error_is_denial(answer->text))
+		m->has_copies = true;
+	else if (s != NULL)
+		s->has_shared_copy = false;
+	move_end(h);
+}
+
+static void
+copy_remove(struct healthd *h, const struct local_service *s)
+{
+	struct arena arena = { 0 };
+	struct shared_request request = request_for(h, s, "deregister", &arena);
+
+	request.entry.id = s->row.id;
+	ask(h, METHOD_Shared_Apply, &request, on_copy_removed);
+	arena_deinit(&arena);
+}
+
 /* The table may change between two moves. That makes another pass due, which
  * finds the rows that this one has skipped. */
 static void
@@ -236,19 +331,20 @@ hand_over_next(struct healthd *h)
 	const struct local *l = &h->local;
 
 	while (m->at < l->services.count) {
-		struct local_service *s = (void *)l->services.rows[m->at++];
-		struct shared_request request = { .write.token = s->token,
-			.entry = {
-			    .op = SLICE("adopt"), .server = l->config.node } };
-		struct arena arena = { 0 };
+		const struct local_service *s =
+		    (void *)l->services.rows[m->at++];
+		bool has_copy = s->has_shared_copy && !s->mark.is_deleted;
 
-		if (!could_move(h, s))
-			continue;
-		shareable_of_service(l, s, &arena, &request.entry);
-		move_begin(h, s->row.id);
-		ask(h, METHOD_Shared_Apply, &request, on_adopted);
-		arena_deinit(&arena);
-		return;
+		if (has_copy && !s->is_in_catalog) {
+			m->has_copies = true;
+		} else if (has_copy || could_move(h, s)) {
+			move_begin(h, s->row.id);
+			if (has_copy)
+				copy_remove(h, s);
+			else
+				locate_first(h, s);
+			return;
+		}
 	}
 	pass_end(h);
 }
@@ -393,7 +489,7 @@ shared_move_turn(struct healthd *h)
 		if (!m->is_due && m->changes == h->local.service_changes)
 			return;
 		m->is_in_pass = true;
-		m->is_due = false;
+		m->is_due = m->has_copies = false;
 		m->changes = h->local.service_changes;
 		m->at = m->stuck = 0;
 		buf_reset(&m->id);

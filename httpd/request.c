@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/base/host_port.h"
 #include "common/base/ip.h"
 #include "common/base/limits.h"
 #include "common/config/own_host.h"
@@ -215,10 +216,41 @@ request_source(const struct request *r, struct query_source *source)
 	source->ip = caller_address(r);
 }
 
-bool
-request_is_remote(const struct request *r)
+/* Some load balancers append the client's port. */
+static struct slice
+forwarded_host(const struct request *r)
 {
-	return (!own_host_is(r->httpd->daemon->config, caller_address(r)));
+	struct slice first = conn_claim(r->conn);
+	struct host_and_port parts;
+
+	if (!ip_is_valid(first) && host_port_split(first, &parts))
+		first = parts.host;
+	return (ip_text(ip_unmap(ip_parse(first)), r->arena));
+}
+
+/* A forwarded request is remote even if it names this machine, since the load
+ * balancer sends the next one to another server. */
+struct agent_sender
+request_sender(const struct request *r)
+{
+	const struct config *config = r->httpd->daemon->config;
+	struct agent_sender sender = { 0 };
+
+	if (!config->is_server)
+		return (sender);
+	if (r->head->method == HTTP_PUT)
+		sender.node = query_get(&r->query, "if-node");
+	if (r->head->forwarded_for.size > 0) {
+		sender.is_remote = sender.is_forwarded = true;
+		sender.address = forwarded_host(r);
+	} else if (own_host_is(config, caller_address(r)) ||
+		   conn_is_from_own_address(r->conn)) {
+		sender.is_local = true;
+	} else {
+		sender.is_remote = true;
+		sender.address = caller_address(r);
+	}
+	return (sender);
 }
 
 bool

@@ -9,6 +9,7 @@
 
 #include "common/base/arena.h"
 #include "common/codec/json.h"
+#include "common/model/local_types.h"
 #include "httpd/core/parse.h"
 #include "httpd/core/query.h"
 #include "respond.h"
@@ -65,8 +66,9 @@ void request_near(const struct request *, struct query_source *);
 /* The same, and the client's address: the first of X-Forwarded-For, or the
  * peer's. */
 void request_source(const struct request *, struct query_source *);
-/* Returns whether that address is one of another machine. */
-bool request_is_remote(const struct request *);
+/* Returns who calls, for requests about services, checks and sessions. Only a
+ * server needs to know, so at a client the caller is unknown. */
+struct agent_sender request_sender(const struct request *);
 /* Read index, wait, consistency, token and filter, and refuse namespaces.
  * Returns false if it has answered 400. */
 MUST_CHECK bool request_options(struct request *, struct query_options *);

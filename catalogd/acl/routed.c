@@ -130,6 +130,39 @@ needs_judge(struct call *call, const void *request,
 	return (true);
 }
 
+static bool
+may_write_all(
+    const struct call *call, struct slice_list names, struct slice node)
+{
+	for (size_t i = 0; i < names.count; i++) {
+		struct slice name = names.items[i];
+
+		if (!judge_allows(call,
+			name.size > 0 ? RESOURCE_SERVICE : RESOURCE_NODE,
+			slice_or(name, node), ACCESS_WRITE))
+			return (false);
+	}
+	return (true);
+}
+
+const void *
+routed_refusal(const struct daemon *d, struct call *call, const void *request,
+    const void *reply)
+{
+	const struct method_row *method = &method_rows[call->method];
+	const struct agent_needs *needs = reply;
+	char *copy;
+
+	if (method->reply != &agent_needs_type || !needs->is_question ||
+	    may_write_all(
+		call, needs->names, slice_of_text(d->config->node_name)))
+		return (NULL);
+	copy = arena_alloc(&call->arena, method->request->size);
+	memcpy(copy, request, method->request->size);
+	copy[type_offset(method->request, KIND_BOOL, "IsRefused")] = true;
+	return (copy);
+}
+
 /* A sidecar acts as its destination, and a gateway as itself. */
 static bool
 proxies_judge(struct call *call, struct agent_services *reply)

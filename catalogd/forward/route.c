@@ -34,6 +34,21 @@ may_ask_again(const struct route *route)
 		route->tries < TRIES_MAX);
 }
 
+/* Repeat a change with what its caller has been granted. */
+static void
+grant_send(struct route *route, const void *request, struct slice_list granted)
+{
+	if (route->tries > TRIES_MAX) {
+		call_fail(route->call,
+		    "other requests keep replacing this service or check");
+		return;
+	}
+	route->request = request;
+	route->body = routed_request(
+	    catalogd_of(route->daemon), route->call, request, granted);
+	ask(route);
+}
+
 static void
 reply_judge(struct daemon *d, struct call *call, const void *request)
 {
@@ -41,21 +56,18 @@ reply_judge(struct daemon *d, struct call *call, const void *request)
 	void *reply = arena_alloc(&call->arena, type->size);
 	const struct agent_needs *needs = reply;
 	struct route *route = call->user_data;
+	const void *refused;
 
 	if (type_decode_all(type, route->reply, &call->arena, reply) != ERR_OK)
 		call_fail(call, "malformed answer of a daemon");
+	else if ((refused = routed_refusal(d, call, request, reply)) != NULL)
+		grant_send(route, refused, (struct slice_list){ 0 });
 	else if (!routed_judge(d, call, request, reply))
 		judge_deny(call);
 	else if (type != &agent_needs_type || needs->names.count == 0)
 		call_answer(call, type, reply);
-	else if (route->tries > TRIES_MAX)
-		call_fail(call,
-		    "other requests keep replacing this service or check");
-	else {
-		route->body =
-		    routed_request(catalogd_of(d), call, request, needs->names);
-		ask(route);
-	}
+	else
+		grant_send(route, request, needs->names);
 }
 
 /* While a call was blocking, its token may have lost rights. */

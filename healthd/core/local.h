@@ -271,6 +271,8 @@ struct service_registration {
 	bool is_sidecar;      /* as in struct local_service */
 	bool replaces_checks; /* deregister its other checks */
 	bool keeps_schedule;  /* unchanged checks keep their timers */
+	struct agent_sender sender;
+	enum share_choice choice;
 };
 
 MUST_CHECK enum err local_register_service(struct local *,
@@ -305,6 +307,10 @@ void arrivals_deinit(struct arrivals *); /* instead of local_arrive() */
  * saved. */
 void local_restore_service(
     struct local *, const struct node_service *, struct slice token);
+/* Set or read who has registered a service. */
+void local_service_set_sender(
+    struct local_service *, const struct agent_sender *);
+struct agent_sender local_service_sender(const struct local_service *);
 /* Deregister a service with its checks. An unknown service is only logged, as
  * in Consul. */
 void local_deregister_service(struct local *, struct slice id);

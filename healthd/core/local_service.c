@@ -58,6 +58,23 @@ local_restore_service(
 	service_insert(l, service_new(service, token, SOURCE_API));
 }
 
+void
+local_service_set_sender(
+    struct local_service *s, const struct agent_sender *sender)
+{
+	s->is_from_local = sender->is_local;
+	s->is_from_remote = sender->is_remote;
+	s->caller = arena_copy(&s->arena, sender->address);
+}
+
+struct agent_sender
+local_service_sender(const struct local_service *s)
+{
+	return ((struct agent_sender){ .is_local = s->is_from_local,
+	    .is_remote = s->is_from_remote,
+	    .address = s->caller });
+}
+
 static struct check_registration
 check_of_service(const struct node_service *s, const struct check_type *t,
     size_t n, size_t count, struct arena *arena)
@@ -158,6 +175,8 @@ local_prepare_service(const struct local *l,
 		    r->token.size > 0 ? r->token : r->definition->token,
 		    r->source);
 		out->service->is_sidecar = r->is_sidecar;
+		out->service->choice = r->choice;
+		local_service_set_sender(out->service, &r->sender);
 		checks_prepare(l, r, &types, &arena, out);
 	}
 	arena_deinit(&arena);

@@ -200,6 +200,7 @@ health_ask(
 		view.flags |= VIEW_TEXT;
 	q.has_checks = true;
 	q.token = r->token;
+	q.sender = request_sender(r);
 	ask(r, METHOD_Agent_ServicesAfter, &q, &view);
 }
 

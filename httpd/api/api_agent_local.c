@@ -50,7 +50,8 @@ render_services(const struct view *view, const void *const *replies,
 void
 api_agent_services(struct request *r)
 {
-	const struct agent_services_request q = { .token = r->token };
+	const struct agent_services_request q = { .token = r->token,
+		.sender = request_sender(r) };
 	struct view view = { .render = render_services,
 		.note = query_get(&r->query, "filter") };
 
@@ -102,7 +103,8 @@ render_checks(const struct view *view, const void *const *replies,
 void
 api_agent_checks(struct request *r)
 {
-	const struct agent_services_request q = { .token = r->token };
+	const struct agent_services_request q = { .token = r->token,
+		.sender = request_sender(r) };
 	struct view view = { .render = render_checks,
 		.note = query_get(&r->query, "filter") };
 
@@ -112,11 +114,23 @@ api_agent_checks(struct request *r)
 
 /* --- Registering. --- */
 
+/* Other values are ignored, as are unknown parameters. */
+static enum share_choice
+choice_of(const struct request *r)
+{
+	struct slice value = query_get(&r->query, "shared");
+
+	if (slice_is(value, "false"))
+		return (SHARE_NEVER);
+	return (slice_is(value, "true") ? SHARE_ALWAYS : SHARE_BY_CALLER);
+}
+
 void
 api_agent_service_register(struct request *r)
 {
 	struct agent_register_service q = { .token = r->token,
-		.sender.is_remote = request_is_remote(r) };
+		.sender = request_sender(r),
+		.choice = choice_of(r) };
 	struct slice replace = query_get(&r->query, "replace-existing-checks");
 
 	if (!request_check_namespace(r) ||
@@ -132,7 +146,8 @@ api_agent_service_register(struct request *r)
 void
 api_agent_check_register(struct request *r)
 {
-	struct agent_register_check q = { .token = r->token };
+	struct agent_register_check q = { .token = r->token,
+		.sender = request_sender(r) };
 
 	if (request_check_namespace(r) &&
 	    request_decode(r, JSON_API, &check_definition_type, &q.check,
@@ -143,7 +158,9 @@ api_agent_check_register(struct request *r)
 void
 api_agent_service_deregister(struct request *r)
 {
-	struct agent_id q = { .id = r->argument, .token = r->token };
+	struct agent_id q = { .id = r->argument,
+		.token = r->token,
+		.sender = request_sender(r) };
 
 	if (request_check_namespace(r))
 		ask(r, METHOD_Agent_DeregisterService, &q, &quiet);
@@ -152,7 +169,9 @@ api_agent_service_deregister(struct request *r)
 void
 api_agent_check_deregister(struct request *r)
 {
-	struct agent_id q = { .id = r->argument, .token = r->token };
+	struct agent_id q = { .id = r->argument,
+		.token = r->token,
+		.sender = request_sender(r) };
 
 	if (request_check_namespace(r))
 		ask(r, METHOD_Agent_DeregisterCheck, &q, &quiet);
@@ -166,7 +185,8 @@ check_ask(struct request *r, struct slice status)
 	struct agent_check_update q = { .check_id = r->argument,
 		.status = status,
 		.output = query_get(&r->query, "note"),
-		.token = r->token };
+		.token = r->token,
+		.sender = request_sender(r) };
 
 	if (request_check_namespace(r))
 		ask(r, METHOD_Agent_UpdateCheck, &q, &quiet);
@@ -208,7 +228,8 @@ void
 api_agent_check_update(struct request *r)
 {
 	struct agent_check_update q = { .check_id = r->argument,
-		.token = r->token };
+		.token = r->token,
+		.sender = request_sender(r) };
 	struct check_body body = { 0 };
 
 	if (!request_decode(r, JSON_API, &check_body_type, &body,
@@ -235,6 +256,7 @@ static bool
 maintenance_take(struct request *r, struct agent_maintenance *q)
 {
 	q->token = r->token;
+	q->sender = request_sender(r);
 	q->reason = query_get(&r->query, "reason");
 	return (request_enable(r, &q->is_enabled));
 }

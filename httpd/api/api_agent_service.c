@@ -35,7 +35,8 @@ void
 api_agent_service(struct request *r)
 {
 	const struct agent_services_request q = { .id = r->argument,
-		.token = r->token };
+		.token = r->token,
+		.sender = request_sender(r) };
 	struct slice hash = query_get(&r->query, "hash");
 	struct query_options options = { 0 };
 	struct view view = { .render = render_service };

@@ -1,5 +1,6 @@
 /* /v1/session/: docs/consul/http.md 4. */
 #include "api.h"
+#include "common/base/ip.h"
 #include "common/base/uuid.h"
 #include "common/config/today.h"
 #include "httpd/ask/ask_read.h"
@@ -81,9 +82,21 @@ may_share(
 	    (node != NULL && node->kind != JSON_NULL))
 		return (false);
 	return (has_other ||
-		(count == 0 && request_is_remote(r) &&
+		(count == 0 && request_sender(r).is_remote &&
 		    duration_parse(s->ttl, &ttl, why, sizeof(why)) == ERR_OK &&
 		    ttl.ns > 0));
+}
+
+/* As in healthd, a local caller has the address that its server advertises. */
+static struct slice
+caller_of(const struct request *r)
+{
+	const struct agent_sender sender = request_sender(r);
+	const char *own = r->httpd->daemon->config->advertise_address;
+
+	if (!sender.is_local)
+		return (sender.address);
+	return (ip_text(ip_unmap(ip_parse(slice_of_text(own))), r->arena));
 }
 
 /* Returns false if it has refused the request. Unknown fields and an ID are
@@ -101,6 +114,8 @@ body_decode(struct request *r, struct session_request *q)
 		ERR_OK) {
 		lock_delay_fix(tree, &s->lock_delay);
 		q->may_share = may_share(r, tree, s);
+		if (q->may_share)
+			q->caller = caller_of(r);
 		s->id = (struct slice){ 0 };
 		s->indexes = (struct raft_index){ 0 };
 		return (true);

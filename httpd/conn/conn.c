@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include "clients.h"
+#include "common/base/ip.h"
 #include "common/ipc/spared.h"
 #include "conn_state.h"
 #include "common/base/limits.h"
@@ -48,6 +49,20 @@ conn_claim(const struct conn *c)
 	struct slice all = slice(c->claim, c->claim_size);
 
 	return (slice_trim(slice_take_field(&all, ','), " "));
+}
+
+bool
+conn_is_from_own_address(const struct conn *c)
+{
+	struct sockaddr_storage at = { 0 };
+	socklen_t size = sizeof(at);
+	struct ip own, peer = ip_unmap(ip_of_bytes(conn_address(c)));
+
+	if (getsockname(c->channel.io.fd, (struct sockaddr *)&at, &size) != 0)
+		return (false);
+	own = ip_unmap(ip_of_socket((const struct sockaddr *)&at));
+	return (slice_equal(
+	    slice(own.bytes, own.size), slice(peer.bytes, peer.size)));
 }
 
 /* --- Writing. --- */

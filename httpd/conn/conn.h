@@ -94,6 +94,9 @@ void conn_note_claim(struct conn *, struct slice forwarded_for);
 /* Returns the first field of that header, or an empty text. It is not parsed,
  * since most requests never need it. */
 struct slice conn_claim(const struct conn *);
+/* Returns whether the peer has the address to which it has connected, as a
+ * program on this machine has unless it chooses another. */
+bool conn_is_from_own_address(const struct conn *);
 const struct account *conn_account(const struct conn *);
 /* Returns how many bytes the request that is being served may hold. */
 size_t conn_room(const struct conn *);

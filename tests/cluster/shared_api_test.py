@@ -26,7 +26,7 @@ from federation import contains, same
 from fixture import run_cases
 from probe_services import Grpc
 from settling import settle
-from sharing import ELSEWHERE, NODE, ask, beating, get, places, put, register, statuses
+from sharing import ELSEWHERE, NAT, NODE, ask, beating, get, places, put, register, statuses
 from waiting import wait_for
 
 NEWER = {"consul_version": "1.22"}
@@ -193,18 +193,19 @@ def the_catalog_removes_an_instance(servers):
 
 def a_reused_id_is_reported(servers):
     leader = settle(*servers)
-    register(servers[0], beating("w1", Check=TTL))
-    register(servers[1], beating("w1", Address="192.0.2.2"))
-    put(servers[2], "agent/check/pass/service:w1")
+    register(servers[0], beating("w1", Check=TTL), caller=NAT)
+    register(servers[1], beating("w1", Address="192.0.2.2"), caller=NAT)
+    put(servers[2], "agent/check/pass/service:w1", caller=NAT)
     same(conditions.found(leader, "shared-id-reused"), [])
-    register(servers[2], beating("w1", Address="192.0.2.3"))
+    register(servers[2], beating("w1", Address="192.0.2.3"), caller=NAT)
     conditions.until(leader, "shared-id-reused", ".*its log names them.*")
     leader.wait_for_log("service=w1 old=192.0.2.2 new=192.0.2.3")
+    register(servers[0], beating("w1"), caller=NAT)
 
 
 def sessions_find_their_node(servers):
-    def node_of(body, **sender):
-        session = put(servers[0], "session/create", body, **sender)["ID"]
+    def node_of(body):
+        session = put(servers[0], "session/create", body)["ID"]
         put(servers[1], "session/renew/" + session)
         node = get(servers[2], "session/info/" + session)[0]["Node"]
         put(servers[2], "session/destroy/" + session)
@@ -216,8 +217,6 @@ def sessions_find_their_node(servers):
         same((body, node_of(body)), (body, NODE))
     for body in {}, {**TTL, "Node": "s1"}, {**TTL, "Checks": both[:1]}, {"Checks": ["own"]}:
         same((body, node_of(body)), (body, "s1"))
-    for caller in "127.0.0.1", servers[0].address:
-        same(node_of(TTL, caller=caller), "s1")
     put(servers[0], "agent/check/deregister/own")
 
     session = put(servers[0], "session/create", {"Checks": both})["ID"]
@@ -237,13 +236,12 @@ def some_instances_stay_local(servers, client):
     local = {
         "bare": {"Address": ""},
         "loopback": {"Address": "127.0.0.9"},
-        "named": {"Address": own.name},
         "proxy": {"Kind": "connect-proxy", "Port": 1, "Proxy": {"DestinationServiceName": "x"}},
         "meshed": {"Port": 1, "Connect": {"SidecarService": {"Check": TTL}}},
         **{name: {"Check": check} for name, check in unshared.items()},
     }
     for name, fields in local.items():
-        register(own, beating(name, "local", **fields), caller="127.0.0.1")
+        register(own, beating(name, "local", **fields), caller=sharing.DIRECT)
     register(client, beating("client", "local"))
     wanted = sorted([("client", client.name), *((name, own.name) for name in local)])
     soon(lambda: places(other, "local"), wanted)
@@ -254,14 +252,6 @@ def some_instances_stay_local(servers, client):
         body = {"Name": name, "ServiceID": "w1", **check}
         contains(ask(other, "PUT", "agent/check/register", body).body.decode(), "is shared")
     same(list(get(client, "agent/services")), ["client"])
-
-    # A server's own service hides the shared one with its ID.
-    register(other, beating("bare", "local"))
-    same([get(s, "agent/service/bare")["Address"] for s in (own, other)], ["", ELSEWHERE])
-    put(own, "agent/check/fail/service:bare")
-    same(get(other, "agent/checks")["service:bare"]["Status"], "passing")
-    put(own, "agent/service/deregister/bare")
-    same(get(own, "agent/service/bare")["Address"], ELSEWHERE)
 
     alias = {"Name": "follower", "AliasNode": NODE, "AliasService": "w1"}
     put(client, "agent/check/register", alias)

@@ -16,7 +16,7 @@ from acls import MASTER, soon
 from federation import same
 from fixture import run_cases
 from settling import settle
-from sharing import NODE, ask, beating, get, places, put, register, statuses, switch
+from sharing import NAT, NODE, ask, beating, get, places, put, register, statuses, switch
 from waiting import wait_for
 
 PARTIAL = "sharing-partial"
@@ -161,7 +161,7 @@ def obstacles(f):
     s1, s2 = servers = sharing.start(f, 2, shared=False)
     register(s1, beating("locked"))
     for server in servers:
-        register(server, beating("taken", Address="192.0.2." + server.name[1]))
+        register(server, beating("taken", Address="192.0.2." + server.name[1]), caller=NAT)
     soon(lambda: len(get(s1, "health/checks/web")), 3)
     session = put(s1, "session/create", {"Checks": ["service:locked"]})["ID"]
     for server in servers:
@@ -173,11 +173,11 @@ def obstacles(f):
     same(places(s1), [("locked", "s1"), ("taken", loser.name), ("taken", NODE)])
     put(s1, "session/renew/" + session)
     put(s1, "session/destroy/" + session)
-    put(loser, "agent/service/deregister/taken")
+    put(loser, "agent/service/deregister/taken", caller=NAT)
     wait_until_moved(servers, [("locked", NODE), ("taken", NODE)])
 
-    register(s2, beating("taken"))
-    register(s2, beating("taken", Address=""))
+    register(s2, beating("taken"), caller=NAT)
+    register(s2, beating("taken", Address="127.0.0.1"))
     soon(lambda: len(places(s1)), 3)
     session = put(s1, "session/create", {"Checks": ["service:locked"]})["ID"]
     for server in servers:

@@ -21,12 +21,16 @@ from waiting import NotYet, Unanswered, wait_for
 
 NODE = "shared-services"
 ELSEWHERE = "192.0.2.1"
+NAT = "192.0.2.254"  # a caller that is never the address of its instances
+DIRECT = None  # a local caller, unless the agent has a network namespace of its own
 NUMBERS = itertools.count(1)
 
 
 def ask(agent, method, path, body=None, token=MASTER, caller=ELSEWHERE):
-    """Send a request as a load balancer would for this caller. Returns the Answer."""
-    headers = {"X-Consul-Token": token, "X-Forwarded-For": caller}
+    """Send a request as a load balancer would for this caller. Returns the Answer.
+
+    With the caller DIRECT, the request has no X-Forwarded-For."""
+    headers = {"X-Consul-Token": token, **({"X-Forwarded-For": caller} if caller else {})}
     text = json.dumps(body) if isinstance(body, (dict, list)) else body
     place = agent.address, 8500
     try:

@@ -1,0 +1,119 @@
+/* Whose an entry of the agent's own table is; see claim.h. */
+#include "claim.h"
+
+/* A service or a check. A check has the origin of its service. */
+struct entry {
+	const struct mark *mark;	     /* NULL if there is no such row */
+	const struct local_service *service; /* NULL for a check of the node */
+	struct slice name;
+	enum source source;
+};
+
+/* This finds deleted rows too. */
+static struct entry
+entry_find(const struct local *l, bool is_check, struct slice id)
+{
+	const struct local_check *c = NULL;
+	const struct local_service *s;
+
+	if (is_check && (c = (void *)table_find(&l->checks, id)) == NULL)
+		return ((struct entry){ 0 });
+	s = (void *)table_find(
+	    &l->services, c != NULL ? c->check.service_id : id);
+	if (s != NULL)
+		return ((struct entry){ c != NULL ? &c->mark : &s->mark, s,
+		    s->service.service, s->source });
+	if (c != NULL)
+		return (
+		    (struct entry){ .mark = &c->mark, .source = c->source });
+	return ((struct entry){ 0 });
+}
+
+static bool
+is_present(const struct entry *e)
+{
+	return (e->mark != NULL && !e->mark->is_deleted);
+}
+
+/* A remote caller may register again at another server, which this one would
+ * not learn, so only the entries of local programs lapse. */
+static bool
+has_lapsed(const struct entry *e)
+{
+	if (e->mark == NULL || !e->mark->is_deleted)
+		return (false);
+	return (e->service == NULL ||
+		(!e->service->is_from_remote && !e->service->is_handed_over));
+}
+
+/* A forwarded request must have the same result at every server, so it never
+ * reaches what a local program has registered at one of them. */
+static enum claim_kind
+remote_claim(const struct entry *e, const struct agent_sender *sender)
+{
+	const struct local_service *s = e->service;
+
+	if (s != NULL && s->is_from_local)
+		return (sender->is_forwarded ? CLAIM_BARRED : CLAIM_FOREIGN);
+	if (s != NULL && s->is_from_remote)
+		return (slice_equal(s->caller, sender->address)
+			    ? CLAIM_OWN
+			    : CLAIM_FOREIGN);
+	return (e->source == SOURCE_FILE ? CLAIM_FOREIGN : CLAIM_UNCLEAR);
+}
+
+struct claim
+claim_of(const struct local *l, const struct recent *recent,
+    const struct agent_sender *sender, bool is_check, struct slice id,
+    struct instant now)
+{
+	const struct recent_key key = { sender->address, is_check, id };
+	const struct entry e = entry_find(l, is_check, id);
+	struct slice name = e.name;
+
+	if (slice_equal(sender->node, SHARED_NODE))
+		return ((struct claim){ .kind = CLAIM_BARRED });
+	if (!is_present(&e)) {
+		if (sender->is_local &&
+		    (has_lapsed(&e) || recent_find(recent, key, now, &name)))
+			return ((struct claim){ CLAIM_LAPSED, name });
+		return ((struct claim){ .kind = CLAIM_NONE });
+	}
+	/* httpd has refused the request if it names any other node. */
+	if (!sender->is_remote || sender->node.size > 0)
+		return ((struct claim){ CLAIM_OWN, e.name });
+	if (remote_claim(&e, sender) != CLAIM_OWN && sender->address.size > 0 &&
+	    recent_find(recent, key, now, &name))
+		return ((struct claim){ CLAIM_BARRED, e.name });
+	return ((struct claim){ remote_claim(&e, sender), e.name });
+}
+
+void
+claim_note_removal(const struct local *l, struct recent *recent,
+    const struct effect *effect, struct instant now)
+{
+	const struct recent_key key = { .id = buf_slice(&effect->id),
+		.is_check = effect->kind != EFFECT_DROP_SERVICE };
+	struct entry e;
+
+	if (effect->kind != EFFECT_DROP_SERVICE &&
+	    effect->kind != EFFECT_DROP_CHECK)
+		return;
+	e = entry_find(l, key.is_check, key.id);
+	if (has_lapsed(&e))
+		recent_add(recent, key, e.name, now);
+}
+
+void
+claim_note_shared(const struct local *l, struct recent *recent,
+    const struct agent_sender *sender, bool is_check, struct slice id,
+    struct instant now)
+{
+	const struct recent_key key = { sender->address, is_check, id };
+	const struct entry e = entry_find(l, is_check, id);
+
+	if (sender->is_local)
+		recent_forget(recent, key);
+	else if (sender->address.size > 0 && is_present(&e))
+		recent_add(recent, key, SLICE(""), now);
+}
