@@ -233,10 +233,11 @@ top_work(struct run *run, const void *options)
 
 const struct command_spec top_spec = {
 	.usage = "top [options]",
-	.about = "Shows the tokens, agents, services and key prefixes that "
-		 "have loaded the servers most in the last minute, and what "
-		 "holds the most bytes of their state. It needs "
-		 "operator:read, and no leader.",
+	.about =
+	    "Shows the tokens, agents, callers, services and key prefixes that "
+	    "have loaded the servers most in the last minute, and what "
+	    "holds the most bytes of their state. It needs "
+	    "operator:read, and no leader.",
 	.options = top_options,
 	.work = top_work,
 };

@@ -1,5 +1,6 @@
 /* The tables, prefixes and services that hold the bytes of the state. */
 #include "catalogd/core/census.h"
+#include "catalogd/core/sharing.h"
 #include "fixture.h"
 
 static void
@@ -80,6 +81,52 @@ test_a_service_has_its_checks(void)
 	world_deinit(&w);
 }
 
+/* Register shared instances whose checks have definitions of about `size`. */
+static void
+shared_put(struct world *w, const char *name, int count, size_t size)
+{
+	char *body = memset(arena_alloc(&w->arena, size), 'x', size);
+	struct check_type type = { .body = slice(body, size) };
+
+	for (int i = 0; i < count; i++) {
+		struct slice id = arena_printf(&w->arena, "%s-%d", name, i);
+		struct node_service service = { .id = id, .service = T(name) };
+		struct shared_check check = { .type = &type,
+			.check = { .check_id = id, .status = T("passing") } };
+
+		apply(w, FSM_SHARED | FSM_IGNORE_UNKNOWN, &shared_entry_type,
+		    &(struct shared_entry){ .op = T("register"),
+			.service = &service,
+			.checks = { &check, 1 } });
+		CHECK(answered_true(w));
+	}
+}
+
+static void
+test_a_service_has_the_definitions_of_its_shared_checks(void)
+{
+	const uint64_t many = 200 * 20000;
+	struct stored_report r;
+	struct world w;
+
+	world_init(&w);
+	apply(&w, FSM_SHARED | FSM_IGNORE_UNKNOWN, &shared_entry_type,
+	    &(struct shared_entry){ .op = T("begin") });
+	shared_put(&w, "many", 200, 20000);
+	shared_put(&w, "one", 1, 900000);
+	shared_put(&w, "small", 300, 1);
+	r = census_take(&w.s, &w.arena);
+	CHECK(slice_is(r.holders.items[0].name, "many"));
+	CHECK_EQ(r.holders.items[0].count, 400);
+	CHECK(r.holders.items[0].bytes > many);
+	CHECK(r.holders.items[0].bytes < many + many / 10);
+	CHECK(slice_is(r.holders.items[1].name, "one"));
+	CHECK(r.holders.items[1].bytes > 900000);
+	CHECK(r.holders.items[1].bytes < 903000);
+	CHECK(slice_is(r.holders.items[2].name, "small"));
+	world_deinit(&w);
+}
+
 static void
 test_a_long_part_of_a_key_is_not_named(void)
 {
@@ -100,6 +147,7 @@ main(void)
 {
 	RUN(test_prefixes_are_measured_exactly);
 	RUN(test_a_service_has_its_checks);
+	RUN(test_a_service_has_the_definitions_of_its_shared_checks);
 	RUN(test_a_long_part_of_a_key_is_not_named);
 	return (tap_done());
 }

@@ -73,11 +73,12 @@ class Story:
         lines = self.client.cli("top", "-token=" + MASTER, "-sort=bytes", "-rows=1").stdout
         lines = lines.splitlines()
         contains(lines[0], "on 3 of 3 servers")
-        same((len(lines), lines[3].split()[:3]), (18, [accessor, "8", "0"]))
+        same((len(lines), lines[3].split()[:3]), (21, [accessor, "8", "0"]))
         contains(lines[3], "the?flood")
         contains(lines[9], "jobs/done/")
-        same(lines[14].split(), ["keys", "8", "0.76"])
-        same(lines[17].split(), ["key", "8", "0.76", "jobs/done/"])
+        contains(lines[11], "CLAIMED ADDRESS")
+        same(lines[17].split(), ["keys", "8", "0.76"])
+        same(lines[20].split(), ["key", "8", "0.76", "jobs/done/"])
 
     def stale_reads_are_summed(self):
         accessor, secret = self.token()

@@ -34,6 +34,21 @@ request_check(struct slice request)
 	arena_deinit(&arena);
 }
 
+/* A claim is passed on only with its client. */
+static void
+cause_check(struct slice cause)
+{
+	struct slice client = mark_get(cause, MARK_CLIENT);
+	struct buf request = { 0 };
+
+	pack_map(&request, 0);
+	mark_pass_on(&request, cause);
+	assert(slice_equal(mark_get(buf_slice(&request), MARK_CLIENT), client));
+	assert(slice_equal(mark_get(buf_slice(&request), MARK_CLAIMED),
+	    client.size > 0 ? mark_get(cause, MARK_CLAIMED) : client));
+	buf_deinit(&request);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -44,5 +59,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	for (size_t i = 0; i < reason.size; i++)
 		assert(reason.data[i] >= ' ');
 	request_check(slice(data, size));
+	cause_check(slice(data, size));
 	return (0);
 }
