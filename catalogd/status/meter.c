@@ -5,7 +5,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "catalogd/core/census.h"
-#include "catalogd/core/sharing.h"
+#include "catalogd/core/replicas.h"
 #include "catalogd/core/tally.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
@@ -61,40 +61,48 @@ subject_of_txn(const struct txn_op *ops, size_t count)
 	return ((struct subject){ SUBJECT_KEY, ops->kv->dir_ent.key });
 }
 
-/* Returns the service of a shared instance or check, or an empty text. */
+/* Returns the service of an instance or a check. The row may be NULL. */
 static struct slice
-shared_service_of(
-    const struct state *s, struct call *call, bool is_check, struct slice id)
+service_of(const struct row *row, struct arena *arena)
 {
-	const struct row *row = is_check
-				    ? sharing_check_find(s, &call->arena, id)
-				    : sharing_service_find(s, &call->arena, id);
-
 	if (row == NULL)
 		return (SLICE(""));
-	return (arena_copy(&call->arena,
-	    is_check ? CHECK_OF(row)->service_name : SERVICE_OF(row)->name));
+	return (arena_copy(arena, row->table == TABLE_CHECKS
+				      ? CHECK_OF(row)->service_name
+				      : SERVICE_OF(row)->name));
+}
+
+static struct slice
+service_of_change(
+    const struct state *s, const struct shared_request *q, struct arena *arena)
+{
+	if (q->entry.service != NULL)
+		return (q->entry.service->service);
+	return (service_of(replicas_subject(s, arena, &q->entry), arena));
+}
+
+static struct slice
+service_of_heartbeat(
+    const struct state *s, const struct shared_update *q, struct arena *arena)
+{
+	return (service_of(
+	    replicas_find(s, arena, TABLE_CHECKS, q->check_id, &q->caller),
+	    arena));
 }
 
 void
 meter_find_service(struct catalogd *c, struct call *call)
 {
-	const struct shared_update *update = call->cost.request;
-	const struct shared_request *change = call->cost.request;
+	struct call_cost *cost = &call->cost;
 
-	if (call->cost.meter == NULL ||
-	    (call->method != METHOD_Shared_Apply &&
-		call->method != METHOD_Shared_Update))
+	if (cost->meter == NULL)
 		return;
-	if (call->method == METHOD_Shared_Update)
-		call->cost.service =
-		    shared_service_of(c->state, call, true, update->check_id);
-	else if (change->entry.service != NULL)
-		call->cost.service = change->entry.service->service;
-	else
-		call->cost.service = shared_service_of(c->state, call,
-		    slice_is(change->entry.op, "remove-check"),
-		    change->entry.id);
+	if (call->method == METHOD_Shared_Apply)
+		cost->service =
+		    service_of_change(c->state, cost->request, &call->arena);
+	else if (call->method == METHOD_Shared_Update)
+		cost->service =
+		    service_of_heartbeat(c->state, cost->request, &call->arena);
 }
 
 /* The name is the operation, a blank, and the service if that fits. */
