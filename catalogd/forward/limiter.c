@@ -409,7 +409,8 @@ limiters_refuse_stored(struct catalogd *c, struct call *call,
 
 /* Returns the seconds for which a limit delays a registration. It has the rates
  * of pushes. One that changes its instance seldom borrows nothing, so that a
- * deployment leaves no debt. */
+ * deployment leaves no debt. Any other borrows from its row too, or the row's
+ * rate would add to that of the limit. */
 static double
 registration_delay(struct catalogd *c, struct stored_limit *l,
     struct pushed_row row, double most)
@@ -421,6 +422,8 @@ registration_delay(struct catalogd *c, struct stored_limit *l,
 	if (allowance_take(&l->registrations, rate, burst) || is_seldom)
 		return (0);
 	l->warns_until = instant_add(instant_now(), LIMIT_WARNING_LASTS);
+	(void)allowance_borrow(&l->rows[row.hash % ROW_ALLOWANCES],
+	    PUSH_RATE_MIN, PUSH_RATE_MIN * PUSH_BURST_S, most);
 	return (allowance_borrow(&l->registrations, rate, burst, most));
 }
 
