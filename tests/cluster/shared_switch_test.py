@@ -161,8 +161,9 @@ def obstacles(f):
     s1, s2 = servers = sharing.start(f, 2, shared=False)
     register(s1, beating("locked"))
     for server in servers:
-        register(server, beating("taken", Address="192.0.2." + server.name[1]), caller=NAT)
-    soon(lambda: len(get(s1, "health/checks/web")), 3)
+        unchecked = beating("taken", Address="192.0.2." + server.name[1], Check=None)
+        register(server, unchecked, caller=NAT)
+    soon(lambda: (len(places(s1)), len(statuses(s1))), (3, 1))
     session = put(s1, "session/create", {"Checks": ["service:locked"]})["ID"]
     for server in servers:
         switch(server, True)
