@@ -133,7 +133,6 @@ void withdrawn_use(struct healthd *);
 
 /* --- on_catalogd.c: requests from catalogd. --- */
 extern call_fn *const healthd_handlers[METHOD_COUNT];
-call_fn on_change; /* of a service or a check */
 /* Answer the calls that wait for a change of services, if there was one. */
 void service_waiters_answer(struct healthd *);
 

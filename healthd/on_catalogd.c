@@ -537,13 +537,14 @@ static own_change_fn *const own_changes[METHOD_COUNT] = {
 };
 
 /* At a server, these changes may concern an instance of the cluster. */
-void
+static void
 on_change(struct daemon *d, struct call *call, const void *request)
 {
 	struct healthd *h = healthd_of(d);
 
 	if (!shared_move_parks(h, call, request, on_change))
-		shared_change(h, call, request, own_changes[call->method]);
+		shared_change(
+		    h, call, request, own_changes[call->method], on_change);
 }
 
 /* --- The agent as a whole. --- */

@@ -9,8 +9,7 @@
  *	shared_confirm.c  asks other servers before a failure counts
  *
  * Source  docs/shared-services.md, docs/architecture.md 3
- * Tests   tests/cluster/shared_api_test.py, shared_callers_test.py,
- *         shared_faults_test.py
+ * Tests   tests/cluster/shared_api_test.py, shared_faults_test.py
  */
 #ifndef HEALTHD_SHARED_H
 #define HEALTHD_SHARED_H
@@ -59,9 +58,10 @@ struct shared {
 typedef void own_change_fn(
     struct healthd *, struct local *seen, struct call *, const void *request);
 /* Send a change of a service or check to the cluster if it belongs there, and
- * otherwise pass it to `own`. */
-void shared_change(
-    struct healthd *, struct call *, const void *request, own_change_fn *own);
+ * otherwise pass it to `own`. If its service moves meanwhile, `again` gets the
+ * call anew. */
+void shared_change(struct healthd *, struct call *, const void *request,
+    own_change_fn *own, call_fn *again);
 
 /* --- shared_read.c --- */
 /* The shared instances in the answer to a request, and what they leave of the

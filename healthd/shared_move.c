@@ -18,7 +18,7 @@
 #include "common/model/errors.h"
 #include "healthd/core/deferral.h"
 #include "healthd/core/shareable.h"
-#include "shared_change.h"
+#include "shared_caller.h"
 
 #define MOVE_DEADLINE SECONDS(10)
 #define AGAIN_PAUSE_S 1.0 /* between passes, while there is work left */

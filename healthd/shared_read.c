@@ -3,7 +3,8 @@
  * rows a caller sees if the agent's own table has the same IDs.
  */
 #include "common/model/errors.h"
-#include "shared_change.h"
+#include "healthd/core/claim.h"
+#include "shared_caller.h"
 
 #define READ_DEADLINE  SECONDS(1) /* then this server's own copy is read */
 #define READ_WAIT      SECONDS(60)

@@ -199,31 +199,6 @@ arrival_share(struct arrival *a, bool is_own_address)
 
 /* --- The choice. --- */
 
-void
-instance_locate(struct healthd *h, const struct agent_sender *sender,
-    struct slice address, locate_fn *done, void *arg)
-{
-	struct ip ip = ip_unmap(ip_parse(address));
-	struct arena arena = { 0 };
-	struct slice caller = caller_of(h, sender, &arena).address;
-	struct location plain = { .is_known = ip.size > 0 };
-
-	if (sender->is_remote && (plain.is_known || caller.size == 0)) {
-		plain.is_caller =
-		    plain.is_known && slice_equal(ip_text(ip, &arena), caller);
-		done(arg, &plain);
-	} else {
-		locate(h, address, caller, done, arg);
-	}
-	arena_deinit(&arena);
-}
-
-bool
-location_is_callers(const struct location *at)
-{
-	return (at->is_caller || (at->is_here && at->is_caller_here));
-}
-
 static bool
 depends_on_place(const struct arrival *a)
 {

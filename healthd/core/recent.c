@@ -1,4 +1,8 @@
-/* The IDs that callers have lately used; see recent.h. */
+/*
+ * The IDs that callers have lately used; see recent.h.
+ *
+ * Tests  tests/healthd/claim_test.c
+ */
 #include <stdlib.h>
 #include <string.h>
 

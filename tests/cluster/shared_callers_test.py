@@ -8,6 +8,7 @@ import ctypes
 import json
 import signal
 import sys
+import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -26,6 +27,7 @@ CLONE_NEWNET = 0x40000000
 IS_V6 = network.FAMILY == "ipv6"
 BRIDGE, CONTAINER = ("fd17::1/64", "fd17::2") if IS_V6 else ("172.17.0.1/16", "172.17.0.2")
 OTHER = "192.0.2.2"
+HOSTS = f"127.0.0.1 localhost\n{CONTAINER} box.test\n{ELSEWHERE} one.test\n{OTHER} two.test\n"
 TTL = {"TTL": "1h"}
 REGISTER = "service/register"
 
@@ -214,6 +216,20 @@ def an_instance_changes_sides(server):
     soon(lambda: health(server, "side"), {server.name: "warning"})
 
 
+def names_are_resolved(servers):
+    s1, s2, _ = servers
+    one, two = Caller(s1, ELSEWHERE), Caller(s2, OTHER)
+    one.register(beating("pod", "pod", Address="one.test"))
+    two.register(beating("pod", "pod", Address="two.test"))
+    same(places(s1, "pod"), [("pod", NODE), ("pod@one.test", NODE)])
+    one.put("service/deregister/pod")
+    same([row["ServiceAddress"] for row in get(s1, "catalog/service/pod")], ["two.test"])
+
+    for name in "box", "one":
+        local(s1).register(beating(name, "names", Address=name + ".test"))
+    soon(lambda: places(s1, "names"), [("box", "s1"), ("one", NODE)])
+
+
 def sessions_follow_the_caller(server):
     def node_of(caller):
         session = caller.send("PUT", "session/create", TTL).json()["ID"]
@@ -230,6 +246,7 @@ def three_machines(f):
     a_balancer_gives_one_result(servers)
     one_id_in_both_tables(servers)
     an_instance_changes_sides(servers[1])
+    names_are_resolved(servers)
     sessions_follow_the_caller(servers[0])
 
 
@@ -334,10 +351,13 @@ def main():
     cases = three_machines, two_teams, handover
     cases = [case for case in cases if " ".join(sys.argv[1:]) in case.__doc__]
     network.private()
-    with Tap() as tap, CasePool(len(cases)) as pool:
+    with Tap() as tap, tempfile.NamedTemporaryFile("w") as hosts, CasePool(len(cases)) as pool:
         if not network.is_private():
             tap.skip("the callers of shared services", network.can_unshare())
             return
+        Path(hosts.name).write_text(HOSTS)
+        Path(hosts.name).chmod(0o644)
+        network.run("mount", "--bind", hosts.name, "/etc/hosts")
         net = network.Routed(MACHINES * len(cases))
         runs = [pool.submit(run, case, net, 1 + MACHINES * n) for n, case in enumerate(cases)]
         for case, one in zip(cases, runs, strict=True):
