@@ -5,8 +5,10 @@ import itertools
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import enroll_restore_test as enrollment
 import sharing
 from acls import soon
+from enrolling import MASTER, Site, managed
 from federation import QUICK_ELECTIONS, contains, same
 from fixture import run_cases
 from sampling import Watcher
@@ -108,7 +110,7 @@ def deployment(f):
         same((resolved(server), healthy(server, "db")), ([NEW, BOTH], [BARE]))
     same(len(get(s1, f"health/service/db?index={index}&wait=10m")), 1)
     same([row["Reason"] for row in get(s1, "catalog/maintenance")], ["leaks"])
-    contains(s1.cli("maint").stdout, "Restored from a backup")
+    contains(s1.cli("why", "web").stdout, "Restored from a backup")
 
     put(s1, "agent/check/pass/service:old")
     same(s1.cli("maint", "-disable", "-service=bare").returncode, 0)
@@ -144,6 +146,22 @@ def probes(f):
         soon(lambda: statuses(server), {"service:back": "passing", "service:later": "critical"})
 
 
+def replicas(f):
+    """a restore knows a replica that was renamed since, and takes no ID from a running one"""
+    (server,) = sharing.start(f, 1)
+    for address in OLD, BOTH:
+        register(server, beating("web", Address=address), caller=address)
+    backup = save(server)
+    register(server, beating("web", Address=NEW), caller=NEW)
+    put(server, "agent/check/pass/service:web", caller=BOTH)
+    put(server, "agent/service/deregister/web", caller=OLD)
+    contains(restore([server], backup), f'ID is in use: 1\nShared services:   "web@{OLD}"')
+    ask(server, "PUT", "agent/service/deregister/web", caller=OLD)
+    same(places(server), [("web", NODE), ("web@" + BOTH, NODE)])
+    put(server, "agent/check/fail/service:web", caller=BOTH)
+    soon(lambda: healthy(server), [NEW])
+
+
 def emptied(f):
     """a cluster that has removed all its instances is not taken for a new one"""
     (server,) = sharing.start(f, 1)
@@ -152,6 +170,29 @@ def emptied(f):
     put(server, "agent/service/deregister/old")
     restore([server], backup)
     same(statuses(server), {"service:old": "critical"})
+
+
+def enrolled(f):
+    """one restore keeps both the enrolled machines and the running instances"""
+    site = Site(f, 1, shared={"shared_services": True})
+    (server,) = site.servers
+    server.wait_for_log("shared services are on")
+
+    def rows():
+        found = managed(server, "GET", "health/service/web?passing")
+        return [(row["Service"]["ID"], row["Node"]["Node"]) for row in found]
+
+    backup = enrollment.save(f, server)
+    register(server, beating("new"), token=MASTER)
+    soon(rows, [("new", NODE)])
+    _, token = enrollment.enroll(site, site.token(), "late")
+    said = enrollment.restore(server, backup)
+    contains(said, "kept machines that the snapshot lacks: 1 (late)")
+    contains(said, "kept running instances: 1")
+    server.kill()
+    server.start()
+    settle(server, token=MASTER)
+    same((rows(), enrollment.is_known(server, token)), ([("new", NODE)], True))
 
 
 def switches(f):
@@ -228,7 +269,9 @@ def arrivals(f):
 
 def killed(f):
     """the running instances outlast kill -9 of the leader during a restore, and of all after it"""
-    servers = sharing.start(f, performance=QUICK_ELECTIONS)
+    # A restore is refused while the dead server is being removed.
+    autopilot = {"cleanup_dead_servers": False}
+    servers = sharing.start(f, performance=QUICK_ELECTIONS, autopilot=autopilot)
     backup = deploy(servers[0])
     leader = settle(*servers)
     others = [server for server in servers if server is not leader]
@@ -255,4 +298,4 @@ def killed(f):
 
 
 if __name__ == "__main__":
-    run_cases(deployment, probes, emptied, switches, arrivals, killed)
+    run_cases(deployment, probes, replicas, emptied, enrolled, switches, arrivals, killed)
