@@ -238,8 +238,7 @@ request_sender(const struct request *r)
 
 	if (!config->is_server)
 		return (sender);
-	if (r->head->method == HTTP_PUT)
-		sender.node = query_get(&r->query, "if-node");
+	sender.node = r->if_node;
 	if (r->head->forwarded_for.size > 0) {
 		sender.is_remote = sender.is_forwarded = true;
 		sender.address = forwarded_host(r);

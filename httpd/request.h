@@ -27,6 +27,7 @@ struct request {
 	struct slice argument; /* what follows the route's pattern */
 	struct query query;
 	struct slice token;
+	struct slice if_node; /* of a PUT below /v1/agent/, or empty */
 	struct slice body;
 	const char *body_error; /* Go's text if the body was broken, or NULL */
 	struct arena *arena;	/* until the handler returns */

@@ -314,7 +314,7 @@ node_check(struct request *r)
 	if (r->head->method != HTTP_PUT || !query_has(&r->query, "if-node") ||
 	    !slice_starts_with(r->path, SLICE("/v1/agent/")))
 		return (true);
-	node = query_get(&r->query, "if-node");
+	node = r->if_node = query_get(&r->query, "if-node");
 	if (slice_equal_fold(node, slice_of_text(config->node_name)))
 		return (true);
 	if (slice_equal(node, SHARED_NODE) && config->is_server &&
