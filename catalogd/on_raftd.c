@@ -18,6 +18,7 @@
 #include "catalogd/core/running.h"
 #include "catalogd/core/sharing.h"
 #include "catalogd/write/quota.h"
+#include "catalogd/sharing/sharing.h"
 #include "common/base/called.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
@@ -435,21 +436,6 @@ on_raft_restore_piece(
 }
 
 /* --- A user's snapshot. --- */
-
-/* Returns whether we have shared_services, and know no server that lacks it. */
-static bool
-sharing_is_configured(const struct catalogd *c)
-{
-	const struct config *config = c->daemon->config;
-	const struct member *m;
-
-	SERVERS_EACH(&c->leader.members, m)
-		if (member_is_server(&m->serf, config->datacenter) &&
-		    !member_is_gone(&m->serf) &&
-		    member_tag(&m->serf, SHARED_TAG).size == 0)
-			return (false);
-	return (config->keys.shared_services);
-}
 
 static struct running
 running_of(const struct catalogd *c)

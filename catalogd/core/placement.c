@@ -101,10 +101,17 @@ owner_of(const struct state *s, struct arena *arena,
 	return (SLICE(""));
 }
 
-/* A server does not know which copy is the latest, or who has registered it. So
- * a copy renames nothing, and only its IP address can tell its requests from
- * those of another replica. A stale copy without a check would stay for ever.
- */
+/* If an earlier release has stored a copy, its caller is unknown. Its requests
+ * are then expected from its own address. */
+bool
+placement_is_distinct(const struct shared_entry *e)
+{
+	return (e->is_own_address || (e->caller.address.size == 0 &&
+					 ip_is_valid(e->service->address)));
+}
+
+/* A server does not know which copy is the latest, so a copy renames nothing. A
+ * stale one without a check would stay for ever. */
 static void
 copy_settle(const struct state *s, struct arena *arena,
     const struct shared_entry *e, struct row *holder, struct placement *p)
@@ -112,12 +119,14 @@ copy_settle(const struct state *s, struct arena *arena,
 	if (p->updated != NULL) {
 		id_keep(s, arena, p);
 		p->owner = sharing_record_of(s, arena, p->updated)->owner;
-	} else if (holder != NULL && e->checks.count > 0 &&
-		   ip_is_valid(p->address)) {
-		id_qualify(s, arena, p);
-	} else {
-		p->updated = holder;
+		return;
 	}
+	if (holder != NULL && e->checks.count > 0 && placement_is_distinct(e))
+		id_qualify(s, arena, p);
+	else
+		p->updated = holder;
+	if (p->updated == NULL && e->is_own_address)
+		p->owner = e->caller.address;
 }
 
 struct placement

@@ -31,6 +31,9 @@ struct placement {
 /* Decide about an entry "register" or "adopt". The state does not change. */
 struct placement placement_of(
     const struct state *, struct arena *, const struct shared_entry *);
+/* Returns whether the requests for the copy in an entry "adopt" can be told
+ * from those for other instances. Otherwise it must not be renamed. */
+bool placement_is_distinct(const struct shared_entry *);
 /* Returns the place that a shared instance has now. */
 struct placement placement_of_instance(
     const struct state *, struct arena *, struct row *);

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "common/base/ip.h"
 #include "common/model/maintenance_id.h"
 #include "node.h"
 #include "replicas.h"
@@ -427,7 +426,7 @@ copy_check_id(struct state *s, const struct placement *p,
 		return (replicas_maintenance_id(&s->arena, p->id));
 	row = check_find(s, &s->arena, SHARED_NODE, id);
 	if (row == NULL || slice_equal(CHECK_OF(row)->service_id, p->id) ||
-	    !sharing_has_replicas(s, &s->arena) || !ip_is_valid(p->address))
+	    !sharing_has_replicas(s, &s->arena) || !placement_is_distinct(e))
 		return (id);
 	return (replicas_free_id(s, &s->arena, TABLE_CHECKS, id, p->address));
 }

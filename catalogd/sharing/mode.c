@@ -41,6 +41,16 @@ keys_count(const struct catalogd *c, struct keys_set *out)
 	}
 }
 
+bool
+sharing_is_configured(const struct catalogd *c)
+{
+	struct keys_set keys = { 0 };
+
+	keys_count(c, &keys);
+	buf_deinit(&keys.lacking);
+	return (c->daemon->config->keys.shared_services && keys.without == 0);
+}
+
 /* A failed write is repeated with the leader's next reconciliation. */
 static void
 on_proposed(struct catalogd *c, struct slice event, const struct buf *why)

@@ -57,6 +57,8 @@ void sharing_review(struct catalogd *);
 void sharing_on_server(struct catalogd *, const struct serf_member *);
 /* healthd has connected, and knows nothing. */
 void sharing_healthd_up(struct catalogd *);
+/* Returns whether we have shared_services, and know no server that lacks it. */
+bool sharing_is_configured(const struct catalogd *);
 /* Returns whether this is a server whose healthd may meet shared instances. */
 bool sharing_is_possible(const struct catalogd *);
 

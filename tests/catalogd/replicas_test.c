@@ -513,15 +513,23 @@ earlier_entries_keep_their_effect(void)
 static void
 copies_with_one_id_are_adopted_as_replicas(void)
 {
+	struct shared_entry behind_nat;
+
 	begin_at(true);
 	for (size_t round = 0; round < 2; round++) {
-		struct shared_entry a = by_tool("w", A), b = by_tool("w", B);
+		struct shared_entry a = by_tool("w", A), b = replica("w", B);
 
+		a.caller.address = T("");
 		CHECK(submit("adopt", a) && submit("adopt", b));
 	}
 	CHECK_EQ(instances(), 2);
 	CHECK_EQ(state_count(&w.s, TABLE_CHECKS), 3);
 	CHECK(reaches_check(A, "c", A) && reaches_check(B, "c", B));
+	behind_nat = by_tool("w", C);
+	behind_nat.op = T("adopt");
+	apply(&w, FSM_SHARED | FSM_IGNORE_UNKNOWN, &shared_entry_type,
+	    &behind_nat);
+	CHECK(refused(&w, "another shared instance has this ID"));
 	world_deinit(&w);
 }
 
