@@ -7,7 +7,31 @@
 
 static const struct view quiet = { .render = render_empty };
 
+/* Other values are ignored, as are unknown parameters. */
+static enum share_choice
+choice_of(const struct request *r)
+{
+	struct slice value = query_get(&r->query, "shared");
+
+	if (slice_is(value, "false"))
+		return (SHARE_NEVER);
+	return (slice_is(value, "true") ? SHARE_ALWAYS : SHARE_BY_CALLER);
+}
+
 /* --- Lists. --- */
+
+/* With ?shared=true, a local caller's list has the instances of all machines,
+ * as that of an unknown caller does. */
+static struct agent_services_request
+list_request_of(const struct request *r)
+{
+	struct agent_services_request q = { .token = r->token,
+		.sender = request_sender(r) };
+
+	if (choice_of(r) == SHARE_ALWAYS)
+		q.sender.is_local = false;
+	return (q);
+}
 
 static int
 service_compare(const void *a, const void *b)
@@ -50,8 +74,7 @@ render_services(const struct view *view, const void *const *replies,
 void
 api_agent_services(struct request *r)
 {
-	const struct agent_services_request q = { .token = r->token,
-		.sender = request_sender(r) };
+	const struct agent_services_request q = list_request_of(r);
 	struct view view = { .render = render_services,
 		.note = query_get(&r->query, "filter") };
 
@@ -103,8 +126,7 @@ render_checks(const struct view *view, const void *const *replies,
 void
 api_agent_checks(struct request *r)
 {
-	const struct agent_services_request q = { .token = r->token,
-		.sender = request_sender(r) };
+	const struct agent_services_request q = list_request_of(r);
 	struct view view = { .render = render_checks,
 		.note = query_get(&r->query, "filter") };
 
@@ -113,17 +135,6 @@ api_agent_checks(struct request *r)
 }
 
 /* --- Registering. --- */
-
-/* Other values are ignored, as are unknown parameters. */
-static enum share_choice
-choice_of(const struct request *r)
-{
-	struct slice value = query_get(&r->query, "shared");
-
-	if (slice_is(value, "false"))
-		return (SHARE_NEVER);
-	return (slice_is(value, "true") ? SHARE_ALWAYS : SHARE_BY_CALLER);
-}
 
 void
 api_agent_service_register(struct request *r)

@@ -129,6 +129,7 @@ maint_show(struct run *run)
 	config = json_get(self, "Config");
 	node = config == NULL ? SLICE("") : text_of(config, "NodeName");
 	request_init(&request, &run->arena, "GET", "/v1/agent/checks");
+	request_param(&request, "shared", "true");
 	if ((checks = run_get(run, &request)) == NULL)
 		return (run_fail(run, "Error getting checks"));
 	for (check = checks->first; check != NULL; check = check->next)

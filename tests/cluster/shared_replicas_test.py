@@ -8,7 +8,7 @@ import conditions
 import sharing
 import views
 from acls import MASTER, soon
-from federation import same
+from federation import contains, same
 from fixture import run_cases
 from settling import settle
 from sharing import NODE, ask, beating, get, put, register, statuses
@@ -58,6 +58,7 @@ def a_rolling_deploy_keeps_the_new_replica(turns):
     put(next(turns), "agent/service/maintenance/w?enable=true", caller=A)
     same(healthy(next(turns)), [B])
     same(ask(next(turns), "GET", "agent/health/service/id/w", caller=A).status, 503)
+    contains(next(turns).cli("maint").stdout, f"w@{A}")
     for _ in range(3):
         put(next(turns), "agent/service/deregister/w", caller=A)
     same(ask(next(turns), "PUT", "agent/check/fail/service:w", caller=A).status, 500)
