@@ -14,15 +14,16 @@ const REFRESH_MS = 5000; // no stream tells of floors
  * @param {() => void} then
  */
 function floorSet(name, percent, then) {
-	action({ title: t(`Floor of ${name}`, `${name} 的保护阈值`), verb: t("Set", "设置"), isDangerous: false, then,
-		done: t("The floor is set.", "保护阈值已设置。"),
+	action({ title: t(`Protect ${name} from mass failure`, `${name} 的保护阈值`), verb: t("Set", "设置"), isDangerous: false, then,
+		done: t("The service is protected.", "保护阈值已设置。"),
 		content: [
 			h("p", t("While less than this share of the instances is healthy, DNS, ?passing, queries and the mesh also get " +
 				"failing ones. They never get those in maintenance or out of traffic, or that have not passed once.",
 			"健康实例的比例低于此值时，DNS、?passing、查询和服务网格也会返回检查失败的实例，但不包括维护中、已摘除流量或从未通过检查的实例。")),
-			notice("warning", t("Set no floor for a name whose checks choose an instance, such as a database's primary: " +
+			notice("warning", t("Do not protect a name whose checks choose an instance, such as a database's primary: " +
 				"callers would reach the replicas.", "请勿为依靠检查来选择实例的名称（如数据库主库）设置阈值，否则调用方会连到从库。")),
-			field(t("Percent", "百分比"), h("input", { name: "percent", type: "number", min: 1, max: 100, required: true, value: percent || 50 })),
+			field(t("Percent", "百分比"), h("input", { name: "percent", type: "number", min: 1, max: 100, required: true, value: percent || 50 }),
+				t("The commands and the manual call this share the floor.", "命令和手册中称此比例为 floor。")),
 		],
 		request: (/** @type {{ percent: string }} */ values) =>
 			({ method: "PUT", path: `catalog/floors/${encodeURIComponent(name)}?percent=${Number(values.percent)}` }),
@@ -34,8 +35,8 @@ function floorSet(name, percent, then) {
  * @param {() => void} then
  */
 function floorRemove(name, then) {
-	action({ title: t(`Floor of ${name}`, `${name} 的保护阈值`), verb: t("Remove", "移除"), isDangerous: true, then,
-		done: t("The floor is removed.", "保护阈值已移除。"),
+	action({ title: t(`Protection of ${name}`, `${name} 的保护阈值`), verb: t("Remove", "移除"), isDangerous: true, then,
+		done: t("The protection is removed.", "保护阈值已移除。"),
 		content: h("p", t("Callers get no failing instance any more, even if none is left.", "调用方将不再获得检查失败的实例，即使已没有可用实例。")),
 		request: () => ({ method: "DELETE", path: "catalog/floors/" + encodeURIComponent(name) }),
 		command: () => cli("protect", "-service=" + name, "-remove") });
@@ -72,10 +73,11 @@ export function floorFollow(name, signal) {
 		if (!floors)
 			return;
 		percent = floors.find(({ Name }) => Name.toLowerCase() === name.toLowerCase())?.Percent ?? 0;
-		patch(controls, percent > 0 && h("span.tag", t(`Floor: ${percent} %`, `保护阈值：${percent}%`)),
-			button(percent ? t("Change the floor", "修改阈值") : t("Set a floor", "设置保护阈值"), () => floorSet(name, percent, refresh)),
-			percent > 0 && button(t("Remove the floor", "移除阈值"), () => floorRemove(name, refresh), "danger"));
-		patch(mark, percent > 0 && await isHolding(name, signal) && notice("warning", h("strong", t("The floor holds. ", "保护阈值已生效。")),
+		patch(controls, percent > 0 && h("span.tag", t(`Protected below ${percent} % healthy`, `保护阈值：${percent}%`)),
+			button(percent ? t("Change protection", "修改阈值") : t("Protect from mass failure", "设置保护阈值"),
+				() => floorSet(name, percent, refresh)),
+			percent > 0 && button(t("Remove protection", "移除阈值"), () => floorRemove(name, refresh), "danger"));
+		patch(mark, percent > 0 && await isHolding(name, signal) && notice("warning", h("strong", t("The protection is in effect. ", "保护阈值已生效。")),
 			t(`Less than ${percent} % of the instances pass, so callers also get failing ones.`,
 				`通过检查的实例不足 ${percent}%，因此调用方也会获得检查失败的实例。`)));
 	});

@@ -3,7 +3,7 @@ import { plainError } from "./api.js";
 import { h, patch } from "./dom.js";
 import { list, ranked } from "./list.js";
 import { parameter } from "./place.js";
-import { notRun } from "./runners.js";
+import { isShared, notRun, realChecks } from "./runners.js";
 import { number, t } from "./text.js";
 import { STATES, ago, card, empty, filter, folding, link, notice, select, status, table, tags } from "./widgets.js";
 
@@ -28,7 +28,10 @@ export function urgency(states) {
 	return Object.keys(STATES).findIndex((state) => state === "passing" || states.includes(state));
 }
 
-/* Returns the checks of an instance and of its sidecars. */
+/**
+ * Returns the checks of an instance and of its sidecars.
+ * @param {import("./instances.js").Instance} instance
+ */
 export function allChecks({ Checks, Sidecars }) {
 	return Checks.concat(Sidecars?.flatMap((sidecar) => sidecar.Checks.filter((check) => check.ServiceID)) ?? []);
 }
@@ -70,6 +73,12 @@ function notRunCause({ Node, Checks }) {
 	return names.length > 0 && h("span.quiet", t("No agent runs the check: ", "没有代理执行此检查："), names.join(", "));
 }
 
+/** An agent's instance at least fails with its node, but a shared one has no machine that could. */
+function uncheckedCause({ Checks }) {
+	return isShared(Checks) && realChecks(Checks).length === 0 && [h("span.tag", { "data-state": "warning" }, t("no check", "无检查")),
+		h("span.quiet", t("It counts as passing even if it has died.", "即使实例已停止，也会被视为正常。"))];
+}
+
 /** `idle` lists the checks that nobody runs. */
 export function checksCard(title, checks, ages, idle = []) {
 	const row = (check) => [
@@ -91,7 +100,10 @@ export function checksCard(title, checks, ages, idle = []) {
 			t("Changed", "变更时间"), t("Output", "输出")], ranked(checks, (check) => urgency([checkState(check)])).map(row))));
 }
 
-/* Returns the address at which an instance on this node is reached. */
+/**
+ * Returns the address at which an instance on this node is reached.
+ * @param {{ Address?: string, Port?: number }} service
+ */
 export function endpoint({ Address, Port }, node) {
 	const host = Address || node.Address;
 
@@ -105,11 +117,14 @@ export function stateColumn(state) {
 		cell: (row) => status(state(row), h("span.word", STATES[state(row)])) };
 }
 
-/* Returns a list for rows of /v1/health/service, with the column `second` after the ID. Only a list.meshed shows sidecars. */
-export function instanceList({ second, action, ages, ...rest }) {
+/*
+ * Returns a list for rows of /v1/health/service, with the column `second` after the ID. Only a list.meshed
+ * shows sidecars. `selection` is that of selection.js.
+ */
+export function instanceList({ second, action, selection, ages, ...rest }) {
 	const columns = [
-		{ title: t("Instance", "实例"), cell: ({ Node, Service }) =>
-			link(Service.ID, "services", Service.Service, "instances", Node.Node, Service.ID) },
+		{ title: h("div.pick", selection.all, h("span", t("Instance", "实例"))), cell: (row) => h("div.pick", selection.box(row),
+			link(row.Service.ID, "services", row.Service.Service, "instances", row.Node.Node, row.Service.ID)) },
 		{ ...second, width: "20%", look: "second" },
 		{ title: t("Address", "地址"), width: "16%", isMinor: true,
 			cell: ({ Node, Service }) => h("code", endpoint(Service, Node)) },
@@ -117,7 +132,7 @@ export function instanceList({ second, action, ages, ...rest }) {
 		stateColumn((row) => stateOf(allChecks(row))),
 		{ title: t("Sidecar", "边车"), width: "var(--state-width)", look: "sidecars", cell: sidecarStates },
 		{ title: t("Traffic", "流量"), width: "6.5rem", look: "action", cell: (row) => action(row, true) },
-		{ title: t("Cause", "原因"), look: "below", cell: (row) => cause(allChecks(row), ages) ?? notRunCause(row) },
+		{ title: t("Cause", "原因"), look: "below", cell: (row) => cause(allChecks(row), ages) ?? (notRunCause(row) || uncheckedCause(row)) },
 	];
 
 	return list({ ...rest, columns, label: t("Instances", "实例"), wraps: true, isSteady: true,

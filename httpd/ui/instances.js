@@ -8,8 +8,9 @@ import { stateOf } from "./health.js";
  * @typedef {{ DestinationName: string, DestinationType?: string, Datacenter?: string,
  *   LocalBindPort?: number }} Upstream
  * @typedef {{ DestinationServiceName?: string, DestinationServiceID?: string, Upstreams?: Upstream[] }} Proxy
- * @typedef {{ ID: string, Service: string, Kind?: string, Proxy?: Proxy }} Service
- * @typedef {{ Node: { Node: string }, Service: Service, Checks: Check[], Sidecars?: Instance[] }} Instance
+ * @typedef {{ ID: string, Service: string, Kind?: string, Proxy?: Proxy, Address?: string, Port?: number,
+ *   ModifyIndex?: number }} Service
+ * @typedef {{ Node: { Node: string, Address?: string }, Service: Service, Checks: Check[], Sidecars?: Instance[] }} Instance
  * @typedef {{ Name: string, Kind?: string, Nodes: string[], ProxyFor?: string[] }} Summary
  * @typedef {Summary & { sidecars: string[], failing: Check[][], states: string[] }} Rated
  */

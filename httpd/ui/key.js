@@ -9,7 +9,7 @@ import { editor } from "./editor.js";
 import { changesOf, commandOf, entriesRead, folderHref, itemTabs, keyHeading, keyHref, parentOf, perform,
 	requestOf } from "./kv.js";
 import { download, itemButtons } from "./kv_actions.js";
-import { entryDifference, historyShow, lastVersionRead } from "./kv_history.js";
+import { entryDifference, historyShow, versionRead } from "./kv_history.js";
 import { bytesOf, flagsOf, hexForm, isSame, sizeOf, textForm } from "./kv_value.js";
 import { writerFacts } from "./kv_writer.js";
 import { follow } from "./live.js";
@@ -184,11 +184,14 @@ class Edit {
 		this.aboutDraw();
 	}
 
-	/* A write has a time if it is this version of the history. */
-	aboutDraw(version, writer = []) {
+	/* A write has a time if it is among these versions of the history. Without `versions`, they are still being read. */
+	aboutDraw(versions, writer = []) {
 		const { stored } = this;
-		const moment = (index) => index === version?.Index && version.Time ?
-			[ago(version.Time), h("span.quiet", t(" · index ", " · 索引 "), index)] : t("index ", "索引 ") + index;
+		const moment = (index) => {
+			const time = versions?.find((version) => version?.Index === index)?.Time;
+
+			return time ? ago(time) : h("span.quiet", versions ? t("not on record", "无记录") : "…");
+		};
 
 		patch(this.about, stored && facts([[t("Size", "大小"), sizeOf(stored.Value)],
 			[t("Created", "创建于"), moment(stored.CreateIndex)], [t("Changed", "修改于"), moment(stored.ModifyIndex)], ...writer]));
@@ -286,6 +289,7 @@ function creationShow(main, folder) {
 function editShow(main, signal, key) {
 	const edit = new Edit(key, false);
 	const actions = h("div.row", itemButtons(() => [{ key }], (to) => go(to ? keyHref(to) : folderHref(parentOf(key)))));
+	let first; // the version that has created the key
 
 	actions.hidden = edit.element.hidden = true;
 	main.append(keyHeading(key, actions), itemTabs({ key }, false), edit.element);
@@ -296,9 +300,11 @@ function editShow(main, signal, key) {
 		edit.element.hidden = false;
 		edit.onStored(stored);
 		patch(edit.lock, stored?.Session && await lockCard(stored.Session, signal));
-		const version = stored && await lastVersionRead(key, signal);
+		const last = stored && await versionRead(key, signal);
 
-		edit.aboutDraw(version, version && version.Index === stored.ModifyIndex ? await writerFacts(version, signal) : []);
+		if (last?.Time && last.Index !== stored.CreateIndex && first?.Index !== stored.CreateIndex)
+			first = await versionRead(key, signal, stored.CreateIndex) ?? { Index: stored.CreateIndex };
+		edit.aboutDraw([first, last], last && last.Index === stored.ModifyIndex ? await writerFacts(last, signal) : []);
 	});
 }
 

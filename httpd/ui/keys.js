@@ -4,13 +4,14 @@ import { changesOf, entriesRead, folderHref, foldersAbove, itemHref, itemTabs, k
 import { exportAsk, itemButtons, keyCount, readingButton } from "./kv_actions.js";
 import { historyShow } from "./kv_history.js";
 import { importAsk } from "./kv_import.js";
+import { latestFollow } from "./kv_latest.js";
 import { hitLine, ValueSearch } from "./kv_search.js";
 import { sizeOf, textOf } from "./kv_value.js";
 import { list } from "./list.js";
 import { loader, stream } from "./live.js";
 import { go, parameter, setParameter } from "./place.js";
 import { count, number, t } from "./text.js";
-import { button, search } from "./widgets.js";
+import { button, checkbox, search } from "./widgets.js";
 
 const PREVIEW_LENGTH = 120;
 
@@ -21,10 +22,6 @@ function idOf({ key, isFolder }) {
 
 function covers(item, row) {
 	return item.isFolder ? row.key.startsWith(item.key) : idOf(row) === idOf(item);
-}
-
-function checkbox(label, checked, onchange) {
-	return h("input", { type: "checkbox", "aria-label": label, checked, onchange });
 }
 
 /* A checkbox whose state is a parameter of the address. */
@@ -57,9 +54,10 @@ class Tree {
 		this.listings = new Map(); // folder -> promise of its names; null -> of all keys
 		this.previews = new Map();
 		this.values = parameter("in-values") ? new ValueSearch(prefix, signal) : null;
+		this.latest = parameter("writers") ? latestFollow(prefix, signal, () => this.draw()) : null;
 		this.reload = loader(signal, () => this.load());
 		this.previewsLoad = loader(signal, () => this.previewsRead());
-		this.bar = h("div.row.key-bar");
+		this.bar = h("div.row.selection");
 		this.all = checkbox(t("Select all", "全选"), false, () => this.select(this.all.checked));
 		this.list = list({ label: t("Keys", "键值"), signal, key: idOf, empty: emptyText,
 			columns: [
@@ -68,6 +66,8 @@ class Tree {
 				{ title: t("Name", "名称"), cell: (row) => this.nameCell(row) },
 				(parameter("values") || this.values) &&
 					{ title: t("Value", "值"), cell: (row) => !row.isFolder && this.valueCell(row) },
+				this.latest && { title: t("Changed", "修改于"), width: "8.5rem", cell: this.latest.timeOf },
+				this.latest && { title: t("By", "写入者"), width: "34%", isMinor: true, cell: this.latest.writerOf },
 			].filter(Boolean) });
 	}
 
@@ -130,6 +130,7 @@ class Tree {
 		const showsValues = parameter("values") || this.values;
 
 		this.values?.onChanges(changes);
+		this.latest?.onChanges(changes);
 		for (const { Key, Old, New } of changes) {
 			if (showsValues)
 				this.previews.set(Key, previewOf(New));
@@ -144,6 +145,7 @@ class Tree {
 	onGap() {
 		this.listings.clear();
 		this.values?.forget();
+		this.latest?.onGap();
 		this.previews = new Map();
 		this.reload();
 	}
@@ -250,7 +252,8 @@ export default async function show({ main, signal, path, query }) {
 		button(t("New key", "新建键"), () => go(folderHref(folder.key, "create")), "primary")]),
 	itemTabs(folder, false),
 	h("div.row", search(tree.values ? t("Search names and values", "搜索名称和值") : t("Search names", "搜索名称"), tree.reload),
-		viewOption("in-values", t("Also search values", "同时搜索值")), !tree.values && viewOption("values", t("Show values", "显示值"))),
+		viewOption("in-values", t("Also search values", "同时搜索值")), !tree.values && viewOption("values", t("Show values", "显示值")),
+		viewOption("writers", t("Show time and writer", "显示时间和写入者"))),
 	tree.list, tree.bar);
 	await tree.reload();
 	stream(signal, changesOf(folder), (changes) => tree.onChanges(changes), () => tree.onGap());

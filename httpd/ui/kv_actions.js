@@ -5,9 +5,8 @@ import { commandOf, entriesRead, foldersAbove, isTidy, namesRead, operand, paren
 	readPath, requestsOf, stringify } from "./kv.js";
 import { datacenters } from "./place.js";
 import { count, number, t } from "./text.js";
-import { button, field, notice } from "./widgets.js";
+import { button, excerpt, field, notice } from "./widgets.js";
 
-const NAMES_SHOWN = 8;
 const STEPS_SHOWN = 256; // as commands
 const VALUE_SHOWN = 100000; // Linux passes no argument above 128 KiB
 const SINGLE_READS = 16; // for more items, their common folder is read
@@ -36,13 +35,6 @@ export function option(name, label) {
 
 export function keyCount(list) {
 	return count(list.length, "key", "个键");
-}
-
-export function excerpt(names) {
-	const more = number(names.length - NAMES_SHOWN);
-
-	return names.slice(0, NAMES_SHOWN).join("\n") +
-		(names.length > NAMES_SHOWN ? t(`\n… and ${more} more`, `\n… 另有 ${more} 个`) : "");
 }
 
 function summary(entries) {

@@ -4,14 +4,14 @@ import { get, send } from "./api.js";
 import { difference } from "./diff.js";
 import { h, patch } from "./dom.js";
 import { changesOf, isTidy, itemTabs, keyHeading, keyHref, operand, parse, pathOf, perform, readPath } from "./kv.js";
-import { excerpt, keyCount, option, readingButton } from "./kv_actions.js";
+import { keyCount, option, readingButton } from "./kv_actions.js";
 import { comparable, isSame, sizeOf } from "./kv_value.js";
 import { writerFacts } from "./kv_writer.js";
 import { list } from "./list.js";
 import { follow, loader } from "./live.js";
 import { parameter, setParameter } from "./place.js";
 import { language, t } from "./text.js";
-import { ago, button, card, facts, notice } from "./widgets.js";
+import { ago, button, card, excerpt, facts, notice } from "./widgets.js";
 
 const FIRST_VERSIONS = 50;
 const DIFFERENCES_SHOWN = 5;
@@ -32,10 +32,10 @@ async function pastRead(item, index, signal) {
 	return [new Map(entries.map((entry) => [entry.Key, entry])), response.headers.get("X-Consul-Index")];
 }
 
-/* Returns undefined if the history is off, or cannot tell of this key. */
-export async function lastVersionRead(key, signal) {
+/* Returns the last version, or the one at an index. Returns undefined if the history is off, or cannot tell of it. */
+export async function versionRead(key, signal, index) {
 	try {
-		return (await get(readPath({ key }, "history", "limit=1"), signal))?.Versions?.[0];
+		return (await get(readPath({ key }, "history", "limit=1", index && "at=" + index), signal))?.Versions?.[0];
 	} catch (error) {
 		if (!error.status)
 			throw error;

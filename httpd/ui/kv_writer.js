@@ -4,6 +4,8 @@ import { h } from "./dom.js";
 import { t } from "./text.js";
 import { hostPort, link } from "./widgets.js";
 
+/** @typedef {{ Accessor?: string, Address?: string, ClaimedAddress?: string }} Writer */
+
 const UUID_LENGTH = 36;
 
 /**
@@ -12,7 +14,7 @@ const UUID_LENGTH = 36;
  * @param {string} accessor
  * @param {AbortSignal} signal
  */
-async function tokenDescribe(accessor, signal) {
+async function tokenRead(accessor, signal) {
 	const [{ Allow }] = await ask("internal/acl/authorize",
 		{ method: "POST", body: [{ Resource: "acl", Access: "read" }], signal });
 
@@ -28,15 +30,32 @@ async function tokenDescribe(accessor, signal) {
 }
 
 /**
- * Returns the writer as rows for facts(). If the lookup fails, its error stands in place of the description.
- * @param {{ Accessor?: string, Address?: string }} version
+ * Never fails: an error stands in place of the description. Tokens of the configuration have a word as their
+ * accessor, and no description.
+ * @param {string | undefined} accessor
  * @param {AbortSignal} signal
  */
-export async function writerFacts({ Accessor, Address }, signal) {
-	/* Tokens of the configuration have a word as their accessor, and no description. */
-	const about = Accessor?.length === UUID_LENGTH &&
-		await tokenDescribe(Accessor, signal).catch((error) => h("span.quiet", error.message));
+export async function tokenDescribe(accessor, signal) {
+	return accessor?.length === UUID_LENGTH && await tokenRead(accessor, signal).catch((error) => h("span.quiet", error.message));
+}
+
+/**
+ * Shows the address from which a request came. Anybody can send X-Forwarded-For, so its address is only a claim.
+ * @param {Writer} writer
+ */
+export function originOf({ Address, ClaimedAddress }) {
+	return Address && [hostPort(Address),
+		ClaimedAddress && [t(" (claims ", "（自称来自 "), hostPort(ClaimedAddress), t(")", "）")]];
+}
+
+/**
+ * Returns the writer as rows for facts().
+ * @param {Writer} version
+ * @param {AbortSignal} signal
+ */
+export async function writerFacts(version, signal) {
+	const { Accessor } = version, about = await tokenDescribe(Accessor, signal);
 
 	return [[t("By token", "写入令牌"), Accessor && [about && h("div", about), h("code", Accessor)]],
-		[t("From", "来源"), Address && hostPort(Address)]];
+		[t("From", "来源"), originOf(version)]];
 }

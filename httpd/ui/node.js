@@ -7,7 +7,8 @@ import { checkState, checksCard, instanceList, pairs, tally } from "./health.js"
 import { folded } from "./instances.js";
 import { follow, poll } from "./live.js";
 import { membersRead } from "./nodes.js";
-import { gossipCheck, isShared, notRun } from "./runners.js";
+import { gossipCheck, isShared, notRun, realChecks } from "./runners.js";
+import { instanceSelection } from "./selection.js";
 import { locksFollow, sessionsCard } from "./sessions.js";
 import { t } from "./text.js";
 import { nodeButtons, trafficButton } from "./upkeep.js";
@@ -44,10 +45,12 @@ function tripsCard(name, coordinates) {
 
 /** The node of shared instances has no machine, so it has no address, agent or round trips. */
 function sharedCard(node) {
+	const checks = realChecks(node.Checks);
+
 	return card(null, h("p", t("This node is not a machine. Its instances belong to the cluster, because the servers have " +
 		"shared_services. Any server takes their registrations and heartbeats, and the leader runs their checks.",
 	"此节点不是一台机器。服务器启用了 shared_services，因此这些实例属于整个集群：任一服务器都能接收其注册和心跳，健康检查由领导者执行。")),
-	facts([[t("All checks", "全部检查"), h("div.total", tally(node.Checks.map(checkState)))]]));
+	facts([[t("All checks", "全部检查"), checks.length > 0 && h("div.total", tally(checks.map(checkState)))]]));
 }
 
 function factsCard(node, member) {
@@ -70,8 +73,8 @@ export default function ({ main, signal, path: [name] }) {
 	let node, sessions, locks, members = new Map(), coordinates = [];
 
 	const word = encodeURIComponent(name), ages = checkAges({ node: name }, signal, draw);
-	const top = h("div.parts"), bottom = h("div");
-	const instances = instanceList({ signal, ages, action: trafficButton,
+	const top = h("div.parts"), bottom = h("div"), selection = instanceSelection(draw);
+	const instances = instanceList({ signal, ages, selection, action: trafficButton,
 		second: { title: t("Service", "服务"), cell: ({ Service }) => link(Service.Service, "services", Service.Service) },
 		empty: () => t("No instances on this node that the token may read.", "此节点上没有令牌可读取的实例。") });
 
@@ -86,14 +89,16 @@ export default function ({ main, signal, path: [name] }) {
 				"此节点不在目录中，或令牌无权读取。")),
 			node && [isShared(own) ? sharedCard(node) :
 				h("div.columns", factsCard(node, members.get(node.Node)), tripsCard(node.Node, coordinates)),
-				checksCard(t("Checks of the node", "节点的健康检查"), own, ages, notRun(own, node))]);
+				(!isShared(own) || realChecks(own).length > 0) &&
+					checksCard(t("Checks of the node", "节点的健康检查"), realChecks(own), ages, notRun(own, node))]);
 		instances.hidden = !node;
 		instances.classList.toggle("meshed", rows.some((row) => row.Sidecars?.length > 0));
+		selection.show(rows);
 		instances.show(rows);
 		patch(bottom, node && sessionsCard(sessions, locks));
 	}
 
-	main.append(top, instances, bottom);
+	main.append(top, instances, selection.bar, bottom);
 	draw();
 	follow(signal, `node=${word}&output`, async () => {
 		[node, sessions] = await Promise.all([get("internal/ui/node/" + word, signal),

@@ -1,4 +1,4 @@
-/* Tells who runs the checks of a node. proconsul/why/core/not_run.c has the same rules. */
+/* Tells who runs the checks of a node. not_run.c and sharing.c in proconsul/why/core/ have the same rules. */
 
 /**
  * @typedef {import("./instances.js").Check & { Definition?: Record<string, unknown> }} Check
@@ -17,12 +17,36 @@ export function gossipCheck(checks) {
 	return checks.find((check) => check.CheckID === "serfHealth");
 }
 
+/** @param {Check} check */
+function marksShared({ CheckID, Node }) {
+	return CheckID === "clusterHealth" && Node === SHARED_NODE;
+}
+
 /**
  * Returns whether the checks include that of the node whose instances belong to the cluster.
  * @param {Check[]} checks
  */
 export function isShared(checks) {
-	return checks.some((check) => check.CheckID === "clusterHealth" && check.Node === SHARED_NODE);
+	return checks.some(marksShared);
+}
+
+/**
+ * Leaves out the check of that node while it passes, since it tests nothing.
+ * @param {Check[]} checks
+ */
+export function realChecks(checks) {
+	return checks.filter((check) => !marksShared(check) || check.Status !== "passing");
+}
+
+/**
+ * Returns the ID with which a renamed replica has registered, or undefined if the ID does not end in `@ADDRESS`.
+ * @param {import("./instances.js").Instance} instance
+ */
+export function givenID({ Service: { ID, Address }, Checks }) {
+	const [, given, address] = ID.match(/^(.+)@([^@]+)$/) ?? [];
+
+	return given && isShared(Checks) && (address === Address || /^(\d+(\.\d+){3}|[\da-f]*(:[\da-f.]*){2,})$/i.test(address)) ?
+		given : undefined;
 }
 
 /**

@@ -12,9 +12,11 @@ import { follow, loader } from "./live.js";
 import { callersRead, meshRead, peerOf } from "./neighbours.js";
 import { TERMINATING, targetsRead } from "./reach.js";
 import { routingCard } from "./routing.js";
-import { notRun } from "./runners.js";
+import { givenID, isShared, notRun, realChecks } from "./runners.js";
+import { instanceSelection } from "./selection.js";
 import { count, t } from "./text.js";
 import { topologyCard } from "./topology.js";
+import { unsharedFollow } from "./unshared.js";
 import { instanceButtons, trafficButton } from "./upkeep.js";
 import { STATES, card, empty, facts, heading, hostPort, link, search, status, table, tags } from "./widgets.js";
 
@@ -49,6 +51,8 @@ function instanceFacts(instance) {
 		[t("State", "状态"), status(stateOf(allChecks(instance)))],
 		[t("Sidecar", "边车"), sidecarStates(instance)],
 		[t("Sidecar of", "所属服务"), destinationLink(Service)],
+		[t("Registered as", "注册时的 ID"), givenID(instance) && [h("code", givenID(instance)), h("p.quiet",
+			t("The servers add the address to an ID that several replicas use.", "多个副本使用同一 ID 时，服务器会在其后附加地址。"))]],
 		[t("Node", "节点"), link(Node.Node, "nodes", Node.Node)],
 		[t("Address", "地址"), hostPort(endpoint(Service, Node))],
 		...Object.entries(Service.TaggedAddresses ?? {})
@@ -67,21 +71,24 @@ function instanceFacts(instance) {
 function instanceView(main, signal, name, node, id) {
 	let instances = null;
 
-	const ages = checkAges({ node }, signal, draw);
+	const ages = checkAges({ node }, signal, draw), unshared = unsharedFollow(name, signal);
+	const top = h("div.parts"), rest = h("div.parts");
 
 	function draw() {
 		const found = instances?.find((row) => row.Node.Node === node && row.Service.ID === id);
 
-		patch(main, heading(id, { actions: found && instanceButtons(found),
-			above: [link(t("Services", "服务"), "services"), link(name, "services", name)] }),
-		found ? [instanceFacts(found), checksCard(t("Checks", "健康检查"), found.Checks, ages,
-			notRun(found.Checks, found.Node)),
+		unshared.show(found ? [found] : []);
+		patch(top, heading(id, { actions: found && instanceButtons(found),
+			above: [link(t("Services", "服务"), "services"), link(name, "services", name)] }));
+		patch(rest, found ? [instanceFacts(found),
+			checksCard(t("Checks", "健康检查"), realChecks(found.Checks), ages, notRun(found.Checks, found.Node)),
 			found.Sidecars?.map(({ Service, Checks }) => checksCard(t(`Checks of ${Service.ID}`, `${Service.ID} 的健康检查`),
 				Checks.filter((check) => check.ServiceID), ages))] : instances && empty(t(
 			"This instance is not registered, or the token may not read it.",
 			"此实例未注册，或令牌无权读取。")));
 	}
 
+	main.append(top, unshared.notices, rest);
 	draw();
 	follow(signal, `node=${encodeURIComponent(node)}&output`, async () => {
 		[instances] = await instancesRead(name, signal);
@@ -165,11 +172,19 @@ function serviceFollow(name, signal, draw, onInstances) {
 	return s;
 }
 
+/* Narrow screens have no column for the address. It tells shared instances apart, and their node does not. */
+function nodeCell({ Node, Service, Checks }) {
+	const node = link(Node.Node, "nodes", Node.Node);
+
+	return isShared(Checks) ? [h("span.minor", node), h("code.narrow", endpoint(Service, Node))] : node;
+}
+
 function serviceView(main, signal, name) {
 	const floor = floorFollow(name, signal), s = serviceFollow(name, signal, draw, floor.recheck);
 	const total = h("p.total"), drawing = h("div.stack"), users = h("div.columns");
-	const grid = instanceList({ signal, ages: s.ages, action: trafficButton,
-		second: { title: t("Node", "节点"), cell: ({ Node }) => link(Node.Node, "nodes", Node.Node) },
+	const selection = instanceSelection(draw), unshared = unsharedFollow(name, signal);
+	const grid = instanceList({ signal, selection, ages: s.ages, action: trafficButton,
+		second: { title: t("Node", "节点"), cell: nodeCell },
 		empty: () => s.instances.length > 0 ? NO_MATCH :
 			t("This service has no instances, or the token may not read them.", "此服务没有实例，或令牌无权读取。") });
 
@@ -189,15 +204,17 @@ function serviceView(main, signal, name) {
 			destination && h("span", t("Upstreams and callers are shown with its service, ", "上游和调用方见所属服务 "), destination));
 		patch(drawing, s.callers && s.catalog && s.targets && topologyCard(s, draw));
 		grid.classList.toggle("meshed", s.instances.some((row) => row.Sidecars?.length > 0));
+		unshared.show(s.instances);
+		selection.show(rows);
 		grid.show(rows);
 		patch(users, s.mesh && [routingCard(name, s.mesh.entries), intentionsCard(s.mesh)], queriesCard(name, s.queries ?? []));
 	}
 
 	main.append(heading(name, { above: [link(t("Services", "服务"), "services")], actions: floor.controls }),
-		h("div.row.summary", total, dnsName(name, signal)), floor.mark, drawing,
+		h("div.row.summary", total, dnsName(name, signal)), floor.mark, unshared.notices, drawing,
 		h("div.row.filters", search(t("Search instances", "搜索实例"), draw), stateFilter(draw),
 			valueFilter("tag", () => (s.instances ?? []).flatMap((row) => row.Service.Tags ?? []), draw)),
-		grid, users);
+		grid, selection.bar, users);
 }
 
 export default function ({ main, signal, path: [name, , node, id] }) {

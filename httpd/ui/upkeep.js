@@ -9,13 +9,15 @@
 import { action, cli, dialog, equivalents, quote } from "./action.js";
 import { ask, get, remote, send } from "./api.js";
 import { h } from "./dom.js";
-import { endpoint } from "./health.js";
+import { endpoint, stateOf } from "./health.js";
+import { originOf } from "./kv_writer.js";
 import { datacenters, go, href } from "./place.js";
 import { SHARED_NODE, gossipCheck, isShared } from "./runners.js";
-import { PROGRAM, t } from "./text.js";
-import { ago, button, copyable, facts, field, notice } from "./widgets.js";
+import { PROGRAM, count, number, t } from "./text.js";
+import { ago, button, copyable, excerpt, facts, field, notice } from "./widgets.js";
 
 const TRIES = 8; // to reach one agent through a load balancer
+const TXN_OPERATIONS = 64; // what an agent takes in one transaction
 
 /* A button whose dialog needs an answer of the agent first. */
 export function askingButton(text, open, look) {
@@ -57,21 +59,8 @@ async function insist(request, node) {
 	for (let i = 0; i < TRIES; i++)
 		if ((await send(request.path, { ...request, accept: [409] })).ok)
 			return;
-	throw new Error(node.Node === SHARED_NODE ?
-		t("Nothing was changed, because the request has reached no server with shared_services. Run the command on one.",
-			"请求未到达启用 shared_services 的服务器，因此未做任何更改。请在这样的服务器上运行命令。") :
-		t(`Nothing was changed, because the request has reached other agents than that of ${node.Node}. Run the command there.`,
-			`请求未到达 ${node.Node} 的代理，因此未做任何更改。请在该节点运行命令。`));
-}
-
-/** Throws if a server has an instance of its own with the ID of a shared one, since it would act on that. */
-async function requireUnique(id) {
-	const filter = new URLSearchParams({ filter: "ID == " + JSON.stringify(id) });
-
-	for (const { Node } of await get("catalog/service/consul") ?? [])
-		if (Object.hasOwn((await get(`catalog/node/${encodeURIComponent(Node)}?${filter}`))?.Services ?? {}, id))
-			throw new Error(t(`The server ${Node} has an instance of its own with this ID. Take the instance out of traffic instead.`,
-				`服务器 ${Node} 自己也有一个同 ID 的实例。请改用摘除流量。`));
+	throw new Error(t(`Nothing was changed, because the request has reached other agents than that of ${node.Node}. Run the command there.`,
+		`请求未到达 ${node.Node} 的代理，因此未做任何更改。请在该节点运行命令。`));
 }
 
 /* Returns a request as it is sent on another machine, to the agent there. */
@@ -88,25 +77,22 @@ function pageLink(node) {
 }
 
 /* This endpoint reads the datacenter from the body only. */
-function catalogRemoval(node, ServiceID) {
+function catalogRemoval(node, ServiceID, CheckID) {
 	return { method: "PUT", path: "catalog/deregister",
-		body: { Datacenter: datacenters.shown, Node: node.Node, ServiceID } };
+		body: { Datacenter: datacenters.shown, Node: node.Node, ServiceID, CheckID } };
 }
 
 /* --- Maintenance of an instance or, without `id`, of a node. --- */
 
-async function maintain(verb, enable, node, id, shared) {
-	const title = verb + t(": ", "：") + (id ?? node.Node), own = shared ? !remote() : await isOwn(node);
+const OTHER_CHECKS = t("The other checks decide again what DNS and queries return.", "DNS 和查询的结果将重新由其余健康检查决定。");
+
+async function maintain(verb, enable, node, id) {
+	const title = verb + t(": ", "：") + (id ?? node.Node), own = await isOwn(node);
 	const request = ({ reason }) => agentWrite(node, id ? "service/maintenance/" + encodeURIComponent(id) : "maintenance",
 		{ enable, ...reason && { reason } });
 	const command = ({ reason }) => [PROGRAM + " maint", enable ? "-enable" : "-disable",
 		id && "-service=" + quote(id), reason && "-reason=" + quote(reason)].filter(Boolean).join(" ");
 
-	if (shared && !own) {
-		tell(title, h("p", t(`Only a server in ${remote()} can do this. Run one of these there.`,
-			`只有 ${remote()} 中的服务器能执行此操作。请在那里运行以下任一命令。`)), equivalents(overThere(request({})), command({})));
-		return;
-	}
 	if (!own) {
 		tell(title, own === null && notice("info", t(
 			"Without agent:read, the page cannot tell which agent serves it.",
@@ -116,8 +102,6 @@ async function maintain(verb, enable, node, id, shared) {
 		pageLink(node)), equivalents(overThere(request({})), command({})));
 		return;
 	}
-	if (shared)
-		await requireUnique(id);
 	action({ title, verb, request, command, run: (write) => insist(write, node),
 		done: enable ? t("Maintenance has begun.", "维护已开始。") : t("Maintenance has ended.", "维护已结束。"),
 		content: enable ? [
@@ -126,18 +110,25 @@ async function maintain(verb, enable, node, id, shared) {
 				t("DNS and queries leave out all instances on this node until maintenance ends.",
 					"维护结束前，DNS 和查询不会返回此节点上的任何实例。")),
 			field(t("Reason", "原因"), h("input", { name: "reason", autocomplete: "off" })),
-		] : h("p", t("The other checks decide again what DNS and queries return.",
-			"DNS 和查询的结果将重新由其余健康检查决定。")),
+		] : h("p", OTHER_CHECKS),
 	});
 }
 
-function maintenanceButton(checks, node, id) {
-	const enable = !checks.some(({ CheckID }) =>
-		CheckID === (id ? "_service_maintenance:" + id : "_node_maintenance"));
-	const verb = enable ? t("Start maintenance", "开始维护") : t("End maintenance", "结束维护");
+/* Below /v1/agent/, an ID may mean another replica, so the check is removed from the catalog. */
+function sharedResume(verb, node, id, check) {
+	action({ title: verb + t(": ", "：") + id, verb, done: t("Maintenance has ended.", "维护已结束。"),
+		request: () => catalogRemoval(node, undefined, check.CheckID),
+		content: [facts([[t("Reason", "原因"), check.Notes]]), h("p", OTHER_CHECKS)] });
+}
 
-	return (isShared(checks) || gossipCheck(checks)?.Status === "passing") &&
-		askingButton(verb, () => maintain(verb, enable, node, id, isShared(checks)));
+/* "Take out of traffic" does the same for a shared instance, so its maintenance can only be ended here. */
+function maintenanceButton(checks, node, id) {
+	const check = checks.find(({ CheckID }) => CheckID === (id ? "_service_maintenance:" + id : "_node_maintenance"));
+	const verb = check ? t("End maintenance", "结束维护") : t("Start maintenance", "开始维护");
+
+	if (isShared(checks))
+		return check && button(verb, () => sharedResume(verb, node, id, check));
+	return gossipCheck(checks)?.Status === "passing" && askingButton(verb, () => maintain(verb, !check, node, id));
 }
 
 /* --- Out of traffic, and back. --- */
@@ -197,7 +188,7 @@ async function putBack(verb, { Node, Service }, check) {
 		[t("Reason", "原因"), mark.Reason],
 		[t("Taken out", "摘除时间"), ago(mark.Time)],
 		[t("Token", "令牌"), mark.Accessor && [mark.Description, " ", h("code", mark.Accessor)]],
-		[t("From", "来源"), t(`${mark.Address}, through ${mark.Agent}`, `${mark.Address}，经由 ${mark.Agent}`)],
+		[t("From", "来源"), [originOf(mark), t(`, through ${mark.Agent}`, `，经由 ${mark.Agent}`)]],
 	]), h("p", t("The other checks decide again whether it gets traffic.", "是否接收流量将重新由其余健康检查决定。"))],
 	t("The instance is back in traffic.", "实例已恢复流量。"));
 }
@@ -217,13 +208,38 @@ export function trafficButton(instance, isInRow) {
 const NO_AGENT = t("This node has no agent, so nothing comes back unless a program registers it again.",
 	"此节点没有代理，除非有程序重新注册，否则不会恢复。");
 
-async function deregister({ Node, Service, Checks }) {
-	const gossip = gossipCheck(Checks);
+/** Returns a transaction that removes these instances, unless one has changed, as when its ID has passed to another replica. */
+function exactRemoval(instances) {
+	return { method: "PUT", path: "txn", body: instances.map(({ Node, Service: { ID, Service, ModifyIndex } }) =>
+		({ Service: { Verb: "delete-cas", Node: Node.Node, Service: { ID, Service, ModifyIndex } } })) };
+}
+
+/** Send a request of exactRemoval(), and throw if it is refused. */
+async function exactlyRemove(request) {
+	const [refusal] = (await ask(request.path, { ...request, accept: [409] })).Errors ?? [];
+
+	if (!refusal)
+		return;
+	const { ID } = request.body[refusal.OpIndex].Service.Service;
+
+	throw new Error(refusal.What.endsWith("index is stale") ?
+		t(`${ID} has been registered again or removed meanwhile. Close this dialog, and look at it again.`,
+			`${ID} 已在此期间被重新注册或移除。请关闭此对话框并重新查看。`) : ID + t(": ", "：") + refusal.What);
+}
+
+async function deregister(instance) {
+	const { Node, Service, Checks } = instance, gossip = gossipCheck(Checks);
 	const command = PROGRAM + " services deregister -id=" + quote(Service.ID);
 	const common = { title: t("Deregister ", "注销 ") + Service.ID, verb: t("Deregister", "注销"),
 		isDangerous: true, done: t("The instance is deregistered.", "实例已注销。"),
 		then: () => go(href("services", Service.Service)) };
 
+	if (isShared(Checks)) {
+		action({ ...common, request: () => exactRemoval([instance]), run: exactlyRemove,
+			content: h("p", t("The cluster forgets the instance and its checks. It comes back only if a program registers it again.",
+				"集群将删除此实例及其健康检查。除非有程序重新注册，否则不会恢复。")) });
+		return;
+	}
 	if (gossip && await isOwn(Node)) {
 		action({ ...common, command: () => command, run: (write) => insist(write, Node),
 			request: () => agentWrite(Node, "service/deregister/" + encodeURIComponent(Service.ID)),
@@ -238,9 +254,65 @@ async function deregister({ Node, Service, Checks }) {
 				"restores its instances there every few minutes while it runs.",
 			`它会自动恢复。此操作只修改目录，而 ${Node.Node} 的代理运行时每隔几分钟就会重新同步自己的实例。`)),
 			copyable(t(`To remove it for good, run on ${Node.Node}`, `如需彻底注销，请在 ${Node.Node} 上运行`), command),
-		] : h("p", !isShared(Checks) ? NO_AGENT :
-			t("The cluster forgets the instance and its checks. It comes back only if a program registers it again.",
-				"集群将删除此实例及其健康检查。除非有程序重新注册，否则不会恢复。")) });
+		] : h("p", NO_AGENT) });
+}
+
+/** Returns the steps that deregister these instances, each with its `size`. `own` are those whose agents the page reaches. */
+function removalSteps(own, others) {
+	const steps = own.map(({ Node, Service }) => {
+		const request = agentWrite(Node, "service/deregister/" + encodeURIComponent(Service.ID));
+
+		return { request, size: 1, run: () => insist(request, Node) };
+	});
+
+	for (let i = 0; i < others.length; i += TXN_OPERATIONS) {
+		const request = exactRemoval(others.slice(i, i + TXN_OPERATIONS));
+
+		steps.push({ request, size: request.body.length, run: () => exactlyRemove(request) });
+	}
+	return steps;
+}
+
+/** Returns the names of the agents that the page reaches. */
+async function agentNames() {
+	const names = new Set();
+
+	for (let i = 0; i < TRIES && !remote(); i++)
+		names.add(await agentName());
+	return names;
+}
+
+/** Returns a warning that names these instances, if there are any. */
+function warningAbout(instances, text) {
+	return instances.length > 0 && notice("warning", text, "\n", excerpt(instances.map(instanceLine)));
+}
+
+function instanceLine({ Node, Service }) {
+	return t(`${Service.ID} on ${Node.Node}, ${endpoint(Service, Node)}`, `${Node.Node} 上的 ${Service.ID}，${endpoint(Service, Node)}`);
+}
+
+export async function deregisterMany(instances) {
+	const agents = instances.some(({ Checks }) => gossipCheck(Checks)) ? await agentNames() : new Set();
+	const others = instances.filter(({ Node }) => !agents.has(Node.Node));
+	const steps = removalSteps(instances.filter(({ Node }) => agents.has(Node.Node)), others);
+	const all = count(instances.length, "instance", "个实例");
+	let next = 0, done = 0; // after a failure, confirming again resumes
+
+	async function run() {
+		for (; next < steps.length; done += steps[next++].size)
+			await steps[next].run().catch(({ message }) => {
+				throw new Error(message + "\n" + t(`Deregistered ${number(done)} of ${all}.`, `共 ${all}，已注销 ${number(done)} 个。`));
+			});
+	}
+
+	action({ title: t("Deregister ", "注销 ") + all, verb: t("Deregister", "注销"), isDangerous: true, run,
+		request: () => steps.map(({ request }) => request), done: t("Deregistered ", "已注销 ") + all,
+		content: [h("pre", excerpt(instances.map(instanceLine))),
+			warningAbout(instances.filter(({ Checks }) => ["passing", "warning"].includes(stateOf(Checks))),
+				t("These still get traffic:", "以下实例仍在接收流量：")),
+			warningAbout(others.filter(({ Checks }) => gossipCheck(Checks)),
+				t("These come back whenever their agents run, because the page can change only the catalog. Deregister them at their agents:",
+					"本页面只能修改目录，因此以下实例会在其代理运行时自动恢复。请在其代理上注销："))] });
 }
 
 function remove(node) {

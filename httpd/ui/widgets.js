@@ -1,9 +1,10 @@
 /* The small parts that all views share; widgets.css has their looks. */
 import { h } from "./dom.js";
 import { href, parameter, setParameter } from "./place.js";
-import { language, relative, t } from "./text.js";
+import { language, number, relative, t } from "./text.js";
 
 const FOLD_CHARACTERS = 300;
+const NAMES_SHOWN = 8;
 
 /* The most urgent comes first. */
 export const STATES = {
@@ -22,6 +23,10 @@ export function button(text, onclick, look) {
 	return h("button", { type: "button", class: look, onclick }, text);
 }
 
+export function checkbox(label, checked, onchange) {
+	return h("input", { type: "checkbox", "aria-label": label, checked, onchange });
+}
+
 /* A state has a shape as well as a colour. */
 export function status(state, text = STATES[state]) {
 	return h("span.status", { "data-state": state }, text ?? state);
@@ -35,6 +40,14 @@ export function tags(list) {
 export function folding(text) {
 	return text.length <= 1.5 * FOLD_CHARACTERS ? text : h("details.folding",
 		h("summary", h("span", text.slice(0, FOLD_CHARACTERS), "… "), h("span.more", t("Whole text", "全文"))), text);
+}
+
+/* Returns the first of many names, one on each line. */
+export function excerpt(names) {
+	const more = number(names.length - NAMES_SHOWN);
+
+	return names.slice(0, NAMES_SHOWN).join("\n") +
+		(names.length > NAMES_SHOWN ? t(`\n… and ${more} more`, `\n… 另有 ${more} 个`) : "");
 }
 
 /* Returns "5 minutes ago", which keeps itself right. */

@@ -292,10 +292,10 @@ def details(page):
     for value in b"a = 1", b"a = b":
         put(page, {"dated.toml": value})
         shows(page, value.decode())
-    [version] = page.api("GET", "kv/dated.toml?history&limit=1")["Versions"]
-    page.until("only the change has a time", lambda: page.run(
-        "return [...document.querySelectorAll('.facts time')].map(e => Date.parse(e.dateTime) - Date.parse(arguments[0]))",
-        version["Time"]) == [0])
+    times = [version["Time"] for version in page.api("GET", "kv/dated.toml?history")["Versions"]]
+    page.until("the creation and the change have their times", lambda: page.run(
+        "return [...document.querySelectorAll('.facts time')].map((e, i) => Date.parse(e.dateTime) - Date.parse(arguments[0][i]))",
+        times[::-1]) == [0, 0])
     assert page.value("Format") == "toml"
     page.see("text needs quotes")
     page.api("DELETE", "kv/dated.toml")
@@ -354,7 +354,7 @@ CASES = {
     "the commands that are shown do the same": commands,
     "export, import, and values as files": files,
     "history and rollback": history,
-    "the details tell the time of the last change": details,
+    "the details tell when a key was created and changed": details,
     "the history of excluded and forgotten keys": erased_history,
     "the holder of a lock": lock,
     "a token that may do little": few_rights,

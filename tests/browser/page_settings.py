@@ -6,6 +6,7 @@ import json
 from pathlib import Path
 
 import acls
+import sharing
 from federation import same
 from page import ESCAPE, MARKUP
 from page_keys import ask, confirm, entries, put, refused, stored
@@ -93,6 +94,22 @@ def writers(page):
     page.open("dc1/kv/who/edit?history")
     page.see("已删除或已过期", made["AccessorID"], within=".key-version")
     page.accessible()
+
+
+def folder_writers(page):
+    sharing.put(page.agent, "kv/dated/sub/a", "1", caller="192.0.2.9")
+    page.api("PUT", "kv/dated/b", "1")
+    page.open("dc1/kv/dated/")
+    page.click("Show time and writer")
+    page.until("both have a time", lambda: len(page.texts(".list time")) == 2)
+    same(["(claims 192.0.2.9)" in row for row in page.texts(".list tbody tr")], [True, False])
+    sharing.put(page.agent, "kv/dated/b", "2", caller="192.0.2.8")
+    page.see("(claims 192.0.2.8)", within=".list")
+    page.accessible()
+    page.click("b", selector=".list a")
+    page.see("(claims 192.0.2.8)", within=".facts")
+    same(len(page.texts(".facts time")), 2)
+    assert "index" not in page.text(".facts")
 
 
 def file_compare(page, file, words):
@@ -245,6 +262,7 @@ CASES = {
     "YAML is checked despite a mistake in its first lines": yaml_mistakes,
     "the search in values is live, and finds only what the token may read": search,
     "a writer's token is described to those who may read it": writers,
+    "a folder shows the time and the writer of its keys": folder_writers,
     "an import shows its differences, and writes only these": imports,
     "an import overwrites no key that changes after its last check": late_write,
     "an import says what to do with a file that is not an export": wrong_file,

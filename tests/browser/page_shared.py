@@ -10,8 +10,9 @@ import threading
 from pathlib import Path
 
 import acls
+import sharing
 from federation import same
-from page_catalog import confirm
+from page_catalog import confirm, rows
 
 TILL = {"Name": "kiosk", "Address": "192.0.2.7", "Port": 80}
 
@@ -98,30 +99,108 @@ def share(page, is_on):
     acls.soon(lambda: bool(page.api("GET", "catalog/node/shared-services")), is_on)
 
 
-def shared(page):
+@contextlib.contextmanager
+def sharing_on(page):
     share(page, True)
     try:
-        acls.manage(page.servers[1], "PUT", "agent/service/register", TILL)
-        nodes(page, ["shared-services"])
-        with balancer(page) as show:
-            show("nodes/shared-services")
-            page.see("not a machine", "kiosk")
-            same([word for word in ("Remove", "0.0.0.0", "Start m") if word in page.text()], [])
-            page.click("kiosk")
-            maintain(page, [])
-            acls.manage(page.agent, "PUT", "agent/service/register", {"Name": "own", "ID": "kiosk"})
-            page.until("the ID is taken", lambda: page.api("GET", "catalog/service/own"))
-            page.click("Start maintenance")
-            page.see("s1 has an instance of its own", within="dialog")
-            page.click("Close")
-            page.click("Deregister")
-            page.see("The cluster forgets", within="dialog")
-            page.click("Deregister", selector="dialog button")
-            nodes(page, [], "")
-            assert page.api("GET", "catalog/service/own")
+        yield
     finally:
-        acls.outcome(page.agent, acls.MASTER, "agent/service/deregister/kiosk", "PUT")
+        for row in page.api("GET", "catalog/service/kiosk"):
+            page.api("PUT", "catalog/deregister", {key: row[key] for key in ("Node", "ServiceID")})
+        for server in page.servers:
+            acls.outcome(server, acls.MASTER, "agent/service/deregister/kiosk", "PUT")
         share(page, False)
+
+
+def lacks(page, *words):
+    same([word for word in words if word in page.text()], [])
+
+
+def shared(page):
+    with sharing_on(page), balancer(page) as show:
+        sharing.register(page.servers[1], TILL)
+        nodes(page, ["shared-services"])
+        show("nodes/shared-services")
+        page.see("not a machine", "kiosk", "no check")
+        lacks(page, "Remove", "0.0.0.0", "Start m", "Cluster H")
+        page.click("kiosk")
+        page.see("Take out of traffic", "No checks")
+        lacks(page, "Start m", "Cluster H")
+        sharing.put(page.servers[1], "agent/service/maintenance/kiosk?enable=true")
+        nodes(page, [])
+        acls.manage(page.agent, "PUT", "agent/service/register", {"Name": "own", "ID": "kiosk"})
+        page.until("the ID is taken", lambda: page.api("GET", "catalog/service/own"))
+        page.click("End maintenance")
+        confirm(page, "End maintenance")
+        nodes(page, ["shared-services"])
+        page.click("Deregister")
+        page.see("The cluster forgets", within="dialog")
+        page.click("Deregister", selector="dialog button")
+        nodes(page, [], "")
+        assert page.api("GET", "catalog/service/own")
+
+
+def kiosk(page, name, number, status):
+    """Register a shared instance from its own machine."""
+    address = f"192.0.2.{number}"
+    definition = {**TILL, "ID": name, "Address": address, "Check": {"TTL": "1h", "Status": status}}
+    sharing.register(page.agent, definition, caller=address)
+
+
+def left(page, *wanted):
+    def found():
+        return sorted(row["ServiceAddress"] for row in page.api("GET", "catalog/service/kiosk"))
+
+    acls.soon(found, list(wanted))
+
+
+def in_bulk(page):
+    with sharing_on(page):
+        for number in range(1, 4):
+            kiosk(page, f"k{number}", number, "critical" if number < 3 else "passing")
+        acls.manage(page.agent, "PUT", "agent/service/register", {"Name": "kiosk"})
+        page.width(390)
+        page.open("dc1/services/kiosk")
+        rows(page, "k1", "k2", "kiosk", "k3")
+        page.see("192.0.2.1:80", within=".list")
+        assert "shared-services" not in page.text(".list")
+        page.click("Select all critical")
+        page.see("2 selected")
+        page.accessible()
+        page.click("Deregister…")
+        page.see("k1 on shared-services, 192.0.2.1:80", within="dialog")
+        assert "still get traffic" not in page.text("dialog")
+        kiosk(page, "k2", 9, "passing")
+        page.click("Deregister", selector="dialog button")
+        page.see("k2 has been registered again", "Deregistered 0 of 2", within="dialog")
+        page.click("Cancel")
+        page.see("1 selected")
+        page.click("Select kiosk on s1")
+        page.click("Deregister…")
+        page.see("These still get traffic:\nkiosk on s1", "if-node=s1", within="dialog")
+        confirm(page, "Deregister")
+        page.until("k1 is gone", lambda: not {"k1", "kiosk"} & set(page.texts(".list td a")))
+        assert "kiosk" not in page.api("GET", "agent/services")
+        page.click("Select all")
+        page.click("Deregister…")
+        confirm(page, "Deregister")
+        left(page)
+
+
+def unshared(page):
+    with sharing_on(page):
+        check = {"TCP": "localhost:1", "Interval": "1h"}
+        sharing.register(page.servers[1], {**TILL, "Check": check})
+        acls.manage(page.servers[2], "PUT", "agent/service/register", {**TILL, "Check": check})
+        nodes(page, ["s2", "s3"], "")
+        page.open("dc1/services/kiosk")
+        page.see("Not shared: kiosk on s2\n", "probes the server itself", within=".unshared")
+        page.accessible()
+        page.language("zh-CN")
+        page.width(390)
+        page.open("dc1/services/kiosk/instances/s2/kiosk")
+        page.see("未共享：s2 上的 kiosk", "服务器自身", within=".unshared")
+        page.accessible()
 
 
 def not_run(page):
@@ -142,6 +221,8 @@ def not_run(page):
 
 CASES = {
     "behind a load balancer, a write reaches its node, and copies are named": copies,
-    "a shared instance is maintained and deregistered through any server": shared,
+    "a shared instance is resumed and deregistered through any server": shared,
+    "instances are deregistered in bulk, unless one has changed meanwhile": in_bulk,
+    "an instance that cannot be shared says why": unshared,
     "a check that nobody runs is marked": not_run,
 }
