@@ -14,7 +14,7 @@
 static unsigned
 obstacles_of(const struct healthd *h, const struct local_service *s)
 {
-	if (h->shared.mode != SHARING_ON || !shareable_is_wanted(s))
+	if (h->shared.mode != SHARING_ON || !shareable_is_wanted(&h->local, s))
 		return (0);
 	return (shareable_obstacles(&h->local, s));
 }

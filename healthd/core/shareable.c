@@ -66,9 +66,10 @@ is_aliased(const struct local *l, struct slice id)
 
 /* A sidecar goes with its service, which is reported instead. */
 bool
-shareable_is_wanted(const struct local_service *s)
+shareable_is_wanted(const struct local *l, const struct local_service *s)
 {
-	if (s->mark.is_deleted || s->source != SOURCE_API || s->is_sidecar)
+	if (s->mark.is_deleted || s->source != SOURCE_API || s->is_sidecar ||
+	    sidecar_recognize(l, s->service.proxy.destination_service_id) == s)
 		return (false);
 	return (s->choice == SHARE_ALWAYS ||
 		(s->is_from_remote && s->choice != SHARE_NEVER));
@@ -94,7 +95,7 @@ shareable_obstacles(const struct local *l, const struct local_service *s)
 	    HAS(NO_ADDRESS, address.size == 0) |
 	    HAS(LOOPBACK, address.size > 0 && ip_is_loopback_host(address)) |
 	    HAS(PROXY, s->service.kind.size > 0) |
-	    HAS(SIDECAR, sidecar_find(l, s->row.id) != NULL);
+	    HAS(SIDECAR, sidecar_recognize(l, s->row.id) != NULL);
 	const struct local_check *c;
 
 	/* A sidecar's own alias check follows its service. */

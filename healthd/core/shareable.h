@@ -62,7 +62,7 @@ extern const struct obstacle_row obstacle_rows[OBSTACLE_COUNT];
 
 /* Returns whether the caller of a service expects it to be shared: the caller
  * is remote or has asked for that, and has not asked to keep it here. */
-bool shareable_is_wanted(const struct local_service *);
+bool shareable_is_wanted(const struct local *, const struct local_service *);
 /* Returns the set of all obstacles of a service of this agent. */
 unsigned shareable_obstacles(
     const struct local *, const struct local_service *);

@@ -239,8 +239,8 @@ sidecars_expand(const struct local *l, const struct definitions *in,
 	return (err);
 }
 
-struct local_service *
-sidecar_find(const struct local *l, struct slice id)
+static struct local_service *
+suffixed_find(const struct local *l, struct slice id)
 {
 	struct local_service *s;
 	struct buf text = { 0 };
@@ -248,5 +248,26 @@ sidecar_find(const struct local *l, struct slice id)
 	buf_printf(&text, "%.*s" SUFFIX, SLICE_ARGS(id));
 	s = local_service_find(l, buf_slice(&text));
 	buf_deinit(&text);
+	return (s);
+}
+
+struct local_service *
+sidecar_find(const struct local *l, struct slice id)
+{
+	struct local_service *s = suffixed_find(l, id);
+
 	return (s != NULL && s->is_sidecar ? s : NULL);
+}
+
+const struct local_service *
+sidecar_recognize(const struct local *l, struct slice id)
+{
+	const struct local_service *s = suffixed_find(l, id);
+
+	if (s == NULL || local_service_find(l, id) == NULL)
+		return (NULL);
+	return (s->is_sidecar ||
+			slice_equal(s->service.proxy.destination_service_id, id)
+		    ? s
+		    : NULL);
 }

@@ -24,5 +24,9 @@ struct slice sidecar_bind_address(
 /* The sidecar of this service, if it was registered by a `sidecar_service`
  * block, or NULL. */
 struct local_service *sidecar_find(const struct local *, struct slice id);
+/* The same, but also finds a sidecar by its ID and its destination. That works
+ * after a restart too, which forgets how the API has registered it. */
+const struct local_service *sidecar_recognize(
+    const struct local *, struct slice id);
 
 #endif

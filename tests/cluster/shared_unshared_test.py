@@ -69,7 +69,8 @@ def reasons(f):
     soon(lambda: listed(s1), wanted)
     register(s2, beating("pay-1", "payroll"))
     soon(lambda: places(s1, "payroll"), [("pay-1", sharing.NODE)])
-    put(s2, "agent/service/deregister/web-1")
+    put(s2, "agent/service/deregister/web-1-sidecar-proxy")
+    soon(lambda: places(s1), [("web-1", sharing.NODE), ("web-2", sharing.NODE)])
     conditions.wait_until_cleared(s1, KIND)
     same(remarks(s1, "payroll"), [])
 

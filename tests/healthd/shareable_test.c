@@ -235,6 +235,11 @@ every_obstacle_is_named(void)
 	sidecar.id = T("a-sidecar-proxy");
 	service_add(sidecar, SOURCE_API);
 	CHECK_EQ(shareable_obstacles(&local, service()), BIT(SIDECAR));
+	local_restore_service(&local,
+	    &(struct node_service){
+		.id = sidecar.id, .proxy.destination_service_id = T("a") },
+	    T(""));
+	CHECK_EQ(shareable_obstacles(&local, service()), BIT(SIDECAR));
 	local_deinit(&local);
 }
 
@@ -243,16 +248,18 @@ sharing_is_wanted_by_remote_callers_or_on_request(void)
 {
 	struct local_service s = { .source = SOURCE_API };
 
-	CHECK(!shareable_is_wanted(&s));
+	local_init(&local, &config, 1);
+	CHECK(!shareable_is_wanted(&local, &s));
 	s.is_from_remote = true;
-	CHECK(shareable_is_wanted(&s));
+	CHECK(shareable_is_wanted(&local, &s));
 	s.choice = SHARE_NEVER;
-	CHECK(!shareable_is_wanted(&s));
+	CHECK(!shareable_is_wanted(&local, &s));
 	s = (struct local_service){ .source = SOURCE_API,
 		.choice = SHARE_ALWAYS };
-	CHECK(shareable_is_wanted(&s));
+	CHECK(shareable_is_wanted(&local, &s));
 	s.is_sidecar = true;
-	CHECK(!shareable_is_wanted(&s));
+	CHECK(!shareable_is_wanted(&local, &s));
+	local_deinit(&local);
 }
 
 static void
