@@ -232,8 +232,7 @@ on_shared_probe(struct daemon *d, struct call *call, const void *request)
 
 	if (q->type == NULL || !check_is_probe(check_kind_of(q->type)) ||
 	    !shareable_check(q->type) ||
-	    probe_once(d->state, q->check.check_id, q->type, on_probed, call) !=
-		ERR_OK)
+	    probe_repeat(d->state, q, on_probed, call) != ERR_OK)
 		call_answer(
 		    call, &shared_opinion_type, &(struct shared_opinion){ 0 });
 }
