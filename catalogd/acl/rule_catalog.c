@@ -285,6 +285,10 @@ may_place_checks(struct catalogd *c, struct call *call,
 		struct slice named;
 
 		check.service_id = id;
+		if (!needs_shared(c, call,
+			placement_renamed_rival(
+			    c->state, &call->arena, p, &e->checks.items[i])))
+			return (false);
 		if ((maintenance_id_parse(id_of_check(&check), &named) ||
 			placement_takes_check_id(
 			    c->state, &call->arena, p, &e->checks.items[i])) &&

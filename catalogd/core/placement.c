@@ -191,6 +191,22 @@ placement_shares_heartbeats(const struct placement *p,
 		slice_equal(held->owner, p->owner));
 }
 
+struct row *
+placement_renamed_rival(const struct state *s, struct arena *arena,
+    const struct placement *p, const struct shared_check *c)
+{
+	const struct shared_caller owner = { p->owner, true };
+	struct row *row =
+	    replicas_find(s, arena, TABLE_CHECKS, c->check.check_id, &owner);
+	const struct shared_record *held =
+	    row != NULL ? sharing_record_of(s, arena, row) : NULL;
+
+	if (held == NULL || !placement_shares_heartbeats(p, c, held) ||
+	    slice_equal_fold(CHECK_OF(row)->service_id, p->id))
+		return (NULL);
+	return (held->given_id.size > 0 || p->given_id.size > 0 ? row : NULL);
+}
+
 /* The check of an instance that has not registered itself needs the plain ID,
  * because its requests may come from any address. */
 bool

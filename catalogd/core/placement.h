@@ -45,5 +45,10 @@ bool placement_takes_check_id(const struct state *, struct arena *,
  * for the check of a record. It then replaces that check, as at one agent. */
 bool placement_shares_heartbeats(const struct placement *,
     const struct shared_check *, const struct shared_record *);
+/* Returns the check that is replaced in that way although the two would not
+ * meet under one ID, because one of them is renamed. Returns NULL if none is.
+ */
+struct row *placement_renamed_rival(const struct state *, struct arena *,
+    const struct placement *, const struct shared_check *);
 
 #endif

@@ -193,6 +193,8 @@ check_place(struct state *s, const struct placement *p,
 		return (check_return(s, p, row, id));
 	if (maintenance_id_parse(id, &named))
 		return (id);
+	if ((row = placement_renamed_rival(s, &s->arena, p, c)) != NULL)
+		check_delete(s, row);
 	if (!placement_takes_check_id(s, &s->arena, p, c))
 		return (replicas_free_id(
 		    s, &s->arena, TABLE_CHECKS, id, p->address));

@@ -427,6 +427,20 @@ a_ttl_check_passes_if_its_callers_look_alike(void)
 	world_deinit(&w);
 }
 
+/* Otherwise the machine's heartbeats would reach only one of the two. */
+static void
+a_ttl_check_passes_also_if_it_is_renamed(void)
+{
+	begin_at(true);
+	add(replica("a", A));
+	add(replica("w", B));
+	add(replica("b", A));
+	CHECK_EQ(sharing_instance_of(&w.s, &w.arena, T("a")).checks.count, 0);
+	CHECK_EQ(sharing_instance_of(&w.s, &w.arena, T("w")).checks.count, 1);
+	CHECK(reaches_check(A, "c", A) && reaches_check(B, "c", B));
+	world_deinit(&w);
+}
+
 /* --- What a renamed replica keeps. --- */
 
 static void
@@ -731,6 +745,7 @@ main(void)
 	RUN(a_taken_or_long_id_is_made_unique);
 	RUN(a_check_stays_with_its_instance);
 	RUN(a_ttl_check_passes_if_its_callers_look_alike);
+	RUN(a_ttl_check_passes_also_if_it_is_renamed);
 	RUN(sessions_and_maintenance_follow_a_replica);
 	RUN(a_withdrawal_waits_for_its_own_replica);
 	RUN(a_new_replica_is_not_reaped_for_a_dead_one);
