@@ -35,7 +35,11 @@ TICKS = os.sysconf("SC_CLK_TCK")
 
 
 def binary(kind):
-    """The path of the program: "ours", an "earlier" one of ours, the "real" or a "newer" Consul."""
+    """The path of the program: "ours", an "earlier" one of ours, the "real" or a "newer" Consul.
+
+    A test that needs several earlier releases gives the absolute path of each as its kind."""
+    if os.path.isabs(kind):
+        return kind
     return {"ours": OURS, "real": REAL, "earlier": os.environ.get("PROCONSUL_EARLIER"),
             "newer": os.environ.get("CONSUL_NEWER", "")}[kind]
 

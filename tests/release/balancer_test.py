@@ -22,9 +22,11 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "today"))
 
 import acls
+import balancer
 import network
 import spring_test
 import views
+from balancer import NGINX_TLS, SERVERS, SPRING
 from federation import Federation, same
 from sampling import Watcher
 from settling import settle
@@ -40,17 +42,7 @@ RULES = spring_test.RULES + 'service "myapp" { policy = "write" }'
 DNS_TOKEN = "646e7300-0000-4000-8000-000000000000"
 MACHINES = 6
 SPRING_TTL_S = 15
-SECTION = (TESTS.parent / "docs/recipes.md").read_text().split("## Spring Cloud behind nginx")[1]
-SERVERS, NGINX, SPRING, NGINX_TLS = re.findall(r"(?s)```\w+\n(.*?)```", SECTION.split("\n## ")[0])
-NGINX_FRAME = """daemon off; user root; pid nginx.pid; events {}
-http {
-    log_format short '$request_method $uri $status $upstream_addr';
-    access_log requests.log short;
-    client_body_temp_path temp; proxy_temp_path temp; fastcgi_temp_path temp;
-    uwsgi_temp_path temp; scgi_temp_path temp;
-    %s
-}
-"""
+TOOLS = {}
 
 
 class Site:
@@ -92,11 +84,8 @@ class Site:
         return settle(*self.servers(), token=self.root_token)
 
     def nginx_configure(self):
-        addresses = (f"{one.address}:{self.port}" for one in self.servers())
-        text = re.sub(r"10\.0\.0\.\d:8500", lambda _: next(addresses), NGINX)
-        if self.is_secured:
-            text = text.replace("listen 8500;", NGINX_TLS).replace("http://", "https://")
-        (self.folder / "nginx.conf").write_text(NGINX_FRAME % text.replace("balancer", "client"))
+        listen = NGINX_TLS.replace("balancer", "client") if self.is_secured else "listen 8500;"
+        balancer.configure(self.folder, self.servers(), listen, self.is_secured)
 
     def launch(self, name, command, **variables):
         with open(self.folder / f"{name}.log", "w") as log:
@@ -154,13 +143,12 @@ def servers_start(site):
     if site.is_shared:
         wait_until_shared(*site.servers())
     site.nginx_configure()
-    nginx = TOOLS["nginx"] / "usr/sbin/nginx"
-    site.launch("nginx", [nginx, "-e", "stderr", "-p", site.folder, "-c", "nginx.conf"])
+    site.launch("nginx", balancer.command(site.folder))
     wait_for("nginx", lambda: site.get(site.url + "/v1/status/leader"))
 
 
-def spring_start(site):
-    (site.folder / "application.yml").write_text(SPRING.replace("consul.example.com", HOME))
+def spring_start(site, name="shop", prefix=(), recipe=SPRING):
+    (site.folder / "application.yml").write_text(recipe.replace("consul.example.com", HOME))
     settings = {}
     if site.is_secured:
         settings = {"scheme": site.scheme, "port": site.port}
@@ -169,14 +157,14 @@ def spring_start(site):
     classes = spring_test.classpath(TOOLS["spring"], OURS.parent / "today/balancer")
     flags = [*spring_test.QUICK, f"-Djava.io.tmpdir={site.folder}", "-cp", classes]
     words = [f"--spring.cloud.consul.{key}={value}" for key, value in settings.items()]
-    site.launch("shop", ["java", *flags, "shop.Shop", *words])
+    site.launch(name, [*prefix, "java", *flags, "shop.Shop", *words])
 
 
-def python_start(site):
+def python_start(site, name="myapp", prefix=(), address=HOME):
     files = [site.ca, site.cert, site.key] if site.is_secured else []
     program = ["/usr/bin/python3", TESTS / "release/balancer_app.py"]
-    command = [*program, site.url, HOME, str(PORTS["myapp"]), *files]
-    site.launch("myapp", command, PYTHONPATH=TOOLS["py-consul"], CONSUL_HTTP_TOKEN=site.token)
+    command = [*prefix, *program, site.url, address, str(PORTS["myapp"]), *files]
+    site.launch(name, command, PYTHONPATH=TOOLS["py-consul"], CONSUL_HTTP_TOKEN=site.token)
 
 
 def by_dns(server, name):
@@ -320,8 +308,14 @@ def main():
                     tap.note("\n".join(site.tails()))
 
 
-if __name__ == "__main__":
+def prepare():
+    """Fetch the programs, and then leave the machine's network."""
     need_namespaces()
-    TOOLS = {name: tool(name) for name in ("nginx", "py-consul", "spring")}
+    TOOLS.update({name: tool(name) for name in ("py-consul", "spring")})
+    balancer.program()
     network.private()
+
+
+if __name__ == "__main__":
+    prepare()
     main()

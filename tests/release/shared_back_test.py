@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Shared services beside release 19.0.0, and the way back to that release and to Consul."""
+"""Shared services beside releases 19.0.0 and 19.1.0, and the way back to these and to Consul."""
 
 import os
 import subprocess
@@ -18,18 +18,42 @@ from settling import settle
 from sharing import NODE, beating, get, places, put, register, statuses, switch
 from tap import Skip
 
-RELEASE = "commit:da7e0f0f"
+WITHOUT_SHARING, WITH_SHARING = "da7e0f0f", "ac9a71c9"  # 19.0.0 and 19.1.0
+REPLICAS = ["192.0.2.21", "192.0.2.22"]
 PARTIAL = "sharing-partial"
 # A server that is replaced by another release must not be removed meanwhile.
 KEPT = {"autopilot": {"cleanup_dead_servers": False}}
 
 
-def need_earlier():
-    if not os.environ.get("PROCONSUL_EARLIER"):
-        folder = subprocess.check_output([ROOT + "/tests/lib/tool", RELEASE], text=True).strip()
-        if not os.path.isdir(folder):
-            raise Skip(folder)
-        os.environ["PROCONSUL_EARLIER"] = folder + "/proconsul"
+def release(commit):
+    """Returns the program of a release, which serves as the kind of an agent."""
+    command = [ROOT + "/tests/lib/tool", "commit:" + commit]
+    folder = subprocess.check_output(command, text=True).strip()
+    if not os.path.isdir(folder):
+        raise Skip(folder)
+    return folder + "/proconsul"
+
+
+def replica(name, address, ttl="1h", service="web"):
+    return beating(name, service, Address=address, Check={"TTL": ttl, "Status": "passing"})
+
+
+def addresses(server, query="", service="web"):
+    rows = get(server, f"health/service/{service}{query}")
+    return sorted(row["Service"]["Address"] for row in rows)
+
+
+def tell_apart(server):
+    """Wait until the servers tell replicas with one ID apart."""
+
+    def registered():
+        for address in REPLICAS:
+            register(server, replica("trial", address, service="trial"), caller=address)
+        return addresses(server, service="trial")
+
+    soon(registered, REPLICAS)
+    for address in REPLICAS:
+        put(server, "agent/service/deregister/trial", caller=address)
 
 
 def replace(servers, server, kind, **settings):
@@ -59,30 +83,26 @@ def save(server, *flags):
     return path, server.cli("snapshot", "inspect", path).stdout
 
 
-def an_earlier_server_is_kept_out(f, servers):
-    leader = settle(*servers)
-    late = f.client("earlier", "late", "dc1", server=True)
-    conditions.until(leader, PARTIAL, ".*not set at late, so sharing stays on.*")
+def is_kept_out(leader, late):
+    """The leader refuses a new server, which then goes."""
     leader.wait_for_log("not adding server to Raft")
     peers = get(leader, "operator/raft/configuration")["Servers"]
     same(sorted(peer["Node"] for peer in peers), ["s1", "s2", "s3"])
-    put(servers[0], "agent/check/pass/service:s3")
     late.kill()
     put(leader, "agent/force-leave/late?prune")
-    conditions.wait_until_cleared(leader, PARTIAL)
 
 
-def earlier(f):
+def without_sharing(f):
     """sharing waits for a server of 19.0.0, keeps one out, and leaves data on which 19.0.0 runs"""
-    need_earlier()
+    earlier = release(WITHOUT_SHARING)
     servers = [f.server("ours", n, "dc1", 3, shared_services=True, **KEPT) for n in ("s1", "s2")]
-    servers.append(f.server("earlier", "s3", "dc1", 3, **KEPT))
+    servers.append(f.server(earlier, "s3", "dc1", 3, **KEPT))
     leader = settle(*servers)
     own = [(server.name, server.name) for server in servers]
     for server in servers:
         register(server, beating(server.name))
     soon(lambda: places(leader), own)
-    if leader.kind == "earlier":
+    if leader.kind == earlier:
         leader.stop()
         leader = settle(*servers[:2])
         servers[2].start()
@@ -92,7 +112,12 @@ def earlier(f):
 
     replace(servers, servers[2], "ours", shared_services=True)
     soon(lambda: places(servers[0]), [(name, NODE) for name, _ in own])
-    an_earlier_server_is_kept_out(f, servers)
+    leader = settle(*servers)
+    late = f.client(earlier, "late", "dc1", server=True)
+    conditions.until(leader, PARTIAL, ".*not set at late, so sharing stays on.*")
+    put(servers[0], "agent/check/pass/service:s3")
+    is_kept_out(leader, late)
+    conditions.wait_until_cleared(leader, PARTIAL)
 
     turn_off(servers, own)
     soon(lambda: sharing.nodes(servers[0]), ["s1", "s2", "s3"])
@@ -100,12 +125,40 @@ def earlier(f):
     for server in servers:
         assert "shared_services" not in save(server, "-stale")[1]
     for server in servers:
-        replace(servers, server, "earlier")
+        replace(servers, server, earlier)
     for server in servers:
         same(places(server), own)
         put(server, "agent/check/warn/service:" + server.name)
     soon(lambda: list(statuses(servers[0]).values()), ["warning"] * 3)
     same(sharing.nodes(servers[0]), ["s1", "s2", "s3"])
+
+
+def with_sharing(f):
+    """replicas keep a server of 19.1.0 out until sharing is turned off, and then it shares again"""
+    earlier = release(WITH_SHARING)
+    servers = sharing.start(f, **KEPT)
+    tell_apart(servers[0])
+    for server, address in zip(servers, REPLICAS, strict=False):
+        register(server, replica("web", address), caller=address)
+    register(servers[2], beating("other"))
+    is_kept_out(
+        settle(*servers), f.client(earlier, "late", "dc1", server=True, shared_services=True)
+    )
+
+    own = [("other", "s3"), ("web", "s2"), ("web@" + REPLICAS[0], "s1")]
+    turn_off(servers, own)
+    settle(*servers)
+    for server in servers:
+        assert "shared_services" not in save(server, "-stale")[1]
+    for server in servers:
+        replace(servers, server, earlier)
+    same(places(servers[0]), own)
+    for server in servers:
+        switch(server, True)
+    soon(lambda: places(servers[0]), [(name, NODE) for name, _ in own])
+    for name in statuses(servers[0]):
+        put(servers[0], "agent/check/warn/" + name)
+    soon(lambda: list(statuses(servers[1]).values()), ["warning"] * 3)
 
 
 def consul(f):
@@ -131,4 +184,4 @@ def consul(f):
 
 
 if __name__ == "__main__":
-    run_cases(earlier, consul)
+    run_cases(without_sharing, with_sharing, consul)

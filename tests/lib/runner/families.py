@@ -42,6 +42,7 @@ LEFT_OUT = [
     ),
     ("ipv6 both", "the benchmark's callers know only IPv4", "crowd site"),
     ("ipv6", "its recorded answers are those of an agent with IPv4", "xds_compare"),
+    ("both", "it tells machines apart by their one address", "shared_oracle"),
     ("both", "it dials all agents from one address", "budget judge"),
     (
         "both",
