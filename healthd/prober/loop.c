@@ -264,6 +264,11 @@ probe_handle_new(struct probe *probe)
 	curl_easy_setopt(
 	    easy, CURLOPT_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
 #endif
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
+	/* If we are slow, libcurl's timeout may come first all the same. It
+	 * must not wait for the lookup then. */
+	curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
+#endif
 	curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
 	curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
 	curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
@@ -539,6 +544,15 @@ asker_start(struct probe *probe)
 
 /* --- The loop. --- */
 
+/* Returns whether libcurl has left the lookup of a shared check behind. That
+ * still holds descriptors, and repeating it shows for about how long. */
+static bool
+has_left_lookup(const struct probe *probe, CURLcode code)
+{
+	return (code == CURLE_OPERATION_TIMEDOUT && probe->is_resolving &&
+		probe->request.is_shared);
+}
+
 static void
 finished_take(struct prober *p)
 {
@@ -556,7 +570,7 @@ finished_take(struct prober *p)
 			probe->shortage = 0;
 		shortage_look(probe, code);
 		if (!probe->is_abandoned && probe->shortage == 0 &&
-		    is_lookup_failure(code))
+		    (is_lookup_failure(code) || has_left_lookup(probe, code)))
 			asker_start(probe);
 		else
 			transfer_end(probe, code);

@@ -22,6 +22,7 @@ from waiting import wait_for
 
 FILES = 256  # of each process of a cramped server
 INNER = "inner.test"  # a name for 127.0.0.1
+GUEST = "guest.test"  # a name for a container
 SILENT = "127.0.0.53"
 REFUSED = "a shared check must not reach a server's loopback"
 WAITING = "s1 falters at a duty: running checks: shared checks wait for room in healthd-prober.*"
@@ -192,6 +193,36 @@ def opinions(f):
         soon(lambda: list(statuses(servers[0], "b").values()), ["passing"])
 
 
+LINKS = """
+link add inner0 up type bridge
+link add guest0 up master inner0 type veth peer name guest1
+address add 10.61.0.1/24 dev inner0
+link add outer0 up type bridge
+link add lan0 type veth peer name lan1
+link add card0 link lan0 master outer0 type macvlan
+address add 10.62.0.1/24 dev outer0
+link add pod0 up type veth peer name pod1
+route add 10.63.0.2 dev pod0
+route add 10.64.0.0/24 dev pod0
+route add 10.65.0.0/24 via 10.61.0.2
+"""
+
+
+def machine(f):
+    """an instance lies on the server's machine only behind a link that leads to no other"""
+    need_one_machine()
+    sharing.new_address()
+    for line in LINKS.strip().splitlines():
+        network.run("ip", *line.split())
+    (server,) = sharing.start(f, 1)
+    here = "10.61.0.2", "10.62.0.1", "10.63.0.2", GUEST
+    elsewhere = "10.62.0.2", "10.64.0.2", "10.65.0.2", "silent.test"
+    for address in here + elsewhere:
+        register(server, beating(address, Address=address), caller=sharing.DIRECT)
+    wanted = dict.fromkeys(here, "s1") | dict.fromkeys(elsewhere, sharing.NODE)
+    soon(lambda: dict(sharing.places(server)), wanted)
+
+
 def file_cover(path, text):
     """Let this test see a file with the text in the place of one of the machine."""
     with tempfile.NamedTemporaryFile("w") as file:
@@ -207,9 +238,10 @@ def main():
         if network.is_private():
             network.family_set()
             silent.bind((SILENT, 53))
-            file_cover("/etc/hosts", f"127.0.0.1 localhost {INNER}\n")
-            file_cover("/etc/resolv.conf", f"nameserver {SILENT}\noptions timeout:30\n")
-        run_cases(loopback, proxied, hanging, lookups, opinions)
+            socket.getfqdn = str  # each HTTP server would look its own address up
+            file_cover("/etc/hosts", f"127.0.0.1 localhost {INNER}\n10.61.0.3 {GUEST}\n")
+            file_cover("/etc/resolv.conf", f"nameserver {SILENT}\noptions timeout:30 attempts:5\n")
+        run_cases(loopback, proxied, hanging, lookups, opinions, machine)
 
 
 if __name__ == "__main__":
