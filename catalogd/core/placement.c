@@ -1,4 +1,8 @@
-/* Decides where a registration goes; see placement.h. */
+/*
+ * Decides where a registration goes; see placement.h.
+ *
+ * Tests  tests/catalogd/replicas_test.c
+ */
 #include "placement.h"
 #include "common/base/ip.h"
 #include "replicas.h"

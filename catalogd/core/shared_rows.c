@@ -1,4 +1,8 @@
-/* The rows and records of shared instances; see shared_rows.h. */
+/*
+ * The rows and records of shared instances; see shared_rows.h.
+ *
+ * Tests  tests/catalogd/sharing_test.c
+ */
 #include "shared_rows.h"
 #include "check.h"
 #include "node.h"

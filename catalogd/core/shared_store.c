@@ -1,4 +1,8 @@
-/* Stores registrations, and renames replicas; see shared_store.h. */
+/*
+ * Stores registrations, and renames replicas; see shared_store.h.
+ *
+ * Tests  tests/catalogd/replicas_test.c
+ */
 #include <stdlib.h>
 
 #include "check.h"

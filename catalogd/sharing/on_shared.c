@@ -260,7 +260,7 @@ on_shared_reap(struct daemon *d, struct call *call, const void *request)
 	struct catalogd *c = catalogd_of(d);
 	const struct shared_entry e = { .op = SLICE("reap"),
 		.id = q->service_id,
-		.before = c->applied + 1 };
+		.before = c->shared->runs.known_index + 1 };
 	const struct deregister_request removal = { .node = SHARED_NODE,
 		.service_id = q->service_id,
 		.check_id = q->absence };

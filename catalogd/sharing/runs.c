@@ -142,8 +142,10 @@ on_told(void *arg, const struct answer *answer)
 	struct shared_runs *r = &c->shared->runs;
 
 	r->ask = 0;
-	if (answer->err == ERR_OK)
+	if (answer->err == ERR_OK) {
+		r->known_index = r->asked_index;
 		return;
+	}
 	r->told_round = UINT64_MAX;
 	sharing_runs_reset(c);
 	ev_timer_again(c->daemon->loop, &r->retry);
@@ -190,6 +192,7 @@ sharing_runs_turn(struct catalogd *c)
 	    !edge_is_up(healthd))
 		return;
 	batch_fill(c, &batch, &arena);
+	r->asked_index = c->applied;
 	r->told_round = r->round;
 	r->has_lost_server = false;
 	r->ask = edge_ask(healthd, METHOD_Agent_SharedRun, &shared_batch_type,

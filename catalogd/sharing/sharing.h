@@ -33,6 +33,10 @@ struct shared_runs {
 	struct tree changed; /* IDs of instances; owns its links */
 	bool has_lost_server;
 	uint64_t ask; /* the open batch, or 0 */
+	/* The last applied entry when that batch was made, and when the last
+	 * one that healthd has taken was. It knows no instance of a later
+	 * entry. */
+	uint64_t asked_index, known_index;
 	ev_timer retry;
 };
 
