@@ -10,8 +10,8 @@
 struct errand {
 	struct errand *next;
 	uint64_t run;
-	bool is_brief; /* is no job and no handler */
-	bool is_probe; /* runs in the prober, not in the runner */
+	bool is_locating; /* for locate() */
+	bool is_probe;	  /* runs in the prober, not in the runner */
 	errand_fn *done;
 	void *arg;
 };
@@ -32,7 +32,7 @@ errand_drop(struct healthd *h, struct errand **at)
 	struct errand *e = *at;
 
 	*at = e->next;
-	h->errand_counts[e->is_brief]--;
+	h->errand_counts[e->is_locating]--;
 	free(e);
 }
 
@@ -56,13 +56,12 @@ errand_start(struct healthd *h, const struct probe_request *request,
     errand_fn *done, void *arg, uint64_t *run)
 {
 	struct probe_request numbered = *request;
-	bool is_brief =
-	    request->kind == PROBE_CHECK || request->kind == PROBE_LOCATE;
-	bool is_probe = is_brief || request->check.http.size > 0;
+	bool is_locating = request->kind == PROBE_LOCATE;
+	bool is_probe = is_locating || request->check.http.size > 0;
 	struct errand *e;
 	enum err err;
 
-	if (h->errand_counts[is_brief] >= ERRANDS_MAX)
+	if (h->errand_counts[is_locating] >= ERRANDS_MAX)
 		return (ERR_FULL);
 	if (request->input.size > ERRAND_INPUT_MAX)
 		return (ERR_TOO_BIG);
@@ -76,13 +75,13 @@ errand_start(struct healthd *h, const struct probe_request *request,
 		return (err);
 	e = xcalloc(1, sizeof(*e));
 	e->run = *run = numbered.run;
-	e->is_brief = is_brief;
+	e->is_locating = is_locating;
 	e->is_probe = is_probe;
 	e->done = done;
 	e->arg = arg;
 	e->next = h->errands;
 	h->errands = e;
-	h->errand_counts[is_brief]++;
+	h->errand_counts[is_locating]++;
 	return (ERR_OK);
 }
 

@@ -1,6 +1,6 @@
 /*
- * Errands are runs other than those of the agent's checks: jobs of remote
- * execution, handlers of watches, and checks that are repeated for the leader.
+ * Errands are runs other than those of checks: jobs of remote
+ * execution, handlers of watches, and the questions of locate().
  * The helpers run them as they run checks. This module passes the results of
  * each run to its callback.
  */
@@ -12,7 +12,7 @@
 
 /* Set in the numbers of errands, to tell them from runs of checks. */
 #define ERRAND_BIT	 (UINT64_C(1) << 63)
-#define ERRANDS_MAX	 1024 /* of checks, and as many others */
+#define ERRANDS_MAX	 1024 /* of locate(), and as many others */
 #define ERRAND_INPUT_MAX (64 * 1024 * 1024)
 
 struct healthd;
@@ -22,7 +22,7 @@ struct errand;
  * final result. The result is lent for the call. */
 typedef void errand_fn(void *arg, const struct probe_result *);
 
-/* Start the request, in the prober if it is a check or has a URL, else in the
+/* Start the request, in the prober if it locates or has a URL, else in the
  * runner. Sets *run to the number of the run; request->run is ignored. */
 MUST_CHECK enum err errand_start(struct healthd *h,
     const struct probe_request *request, errand_fn *done, void *arg,

@@ -81,7 +81,7 @@ struct healthd {
 	uint64_t born;		   /* start time; differs between processes */
 	struct table aliases;	   /* owned; of services on other nodes */
 	struct errand *errands;	   /* owned; runs other than checks */
-	unsigned errand_counts[2]; /* of jobs and handlers, and of checks */
+	unsigned errand_counts[2]; /* of jobs and handlers, and of locate() */
 	uint64_t last_errand;
 	unsigned job_count;	  /* running jobs of remote execution */
 	struct watch *watches;	  /* owned */
@@ -114,9 +114,6 @@ bool probe_start(struct healthd *, struct local_check *);
 /* Send a run of any definition to a helper. */
 MUST_CHECK enum err probe_request_send(struct healthd *, struct helper *,
     uint64_t run, struct slice check_id, const struct check_type *);
-/* Run a check that uses the network once, as an errand. */
-MUST_CHECK enum err probe_once(struct healthd *, struct slice check_id,
-    const struct check_type *, errand_fn *done, void *arg);
 
 /* --- reaper.c: removing services that are critical for too long. --- */
 void reaper_do(struct healthd *, const struct effect *);

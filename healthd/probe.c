@@ -197,21 +197,6 @@ run_begin(struct healthd *h, const struct local *l, struct local_check *c)
 		(void)probe_start(h, c);
 }
 
-enum err
-probe_once(struct healthd *h, struct slice check_id,
-    const struct check_type *check, errand_fn *done, void *arg)
-{
-	struct buf paths = { 0 };
-	struct probe_request request = request_of(h, check_id, check, &paths);
-	uint64_t run;
-	enum err err;
-
-	request.is_shared = true;
-	err = errand_start(h, &request, done, arg, &run);
-	buf_deinit(&paths);
-	return (err);
-}
-
 /* A helper hangs. healthd may not be allowed to kill it, as it may run as
  * another user, so healthd exits and is restarted. */
 static void
