@@ -308,6 +308,7 @@ rule_shared_write(struct catalogd *c, struct call *call, const void *request)
 	struct placement p;
 	struct row *row;
 
+	(void)replicas_revive(c->state, &call->arena, &e);
 	if (e.service != NULL && slice_is_among(e.op, "register adopt")) {
 		service = *e.service;
 		service.id = id_of_service(&service);

@@ -323,8 +323,8 @@ tombstone_remove(
 
 /* The rest of the ID is what the tombstone is about, which makes it unique. */
 static void
-tombstone_put(
-    struct state *s, enum table table, struct slice id, struct slice owner)
+tombstone_put(struct state *s, enum table table, struct slice id,
+    struct slice owner, struct slice replaced)
 {
 	struct slice index = index_text(&s->arena, s->index);
 
@@ -337,7 +337,8 @@ tombstone_put(
 		       SLICE_ARGS(index), slice_hash(id),
 		       SLICE_ARGS(slice_at_most(owner, PART_BYTES_MAX))),
 		   .given_id = id,
-		   .owner = owner });
+		   .owner = owner,
+		   .replaced = replaced });
 }
 
 void
@@ -347,7 +348,57 @@ replicas_bury(struct state *s, const struct shared_record *record)
 
 	if (record->owner.size > 0)
 		tombstone_put(s, is_service ? TABLE_SERVICES : TABLE_CHECKS,
-		    slice_or(record->given_id, record->id), record->owner);
+		    slice_or(record->given_id, record->id), record->owner,
+		    SLICE(""));
+}
+
+void
+replicas_bury_whole(struct state *s, const struct row *instance)
+{
+	const struct shared_record *record =
+	    sharing_record_of(s, &s->arena, instance);
+	struct node_service service;
+	struct buf encoded = { 0 };
+
+	if (record->owner.size == 0)
+		return;
+	service_to_node_service(SERVICE_OF(instance), &s->arena, &service);
+	service.id = slice_or(record->given_id, record->id);
+	service.indexes = (struct raft_index){ 0 };
+	type_encode(&node_service_type, &service, &encoded);
+	tombstone_put(
+	    s, TABLE_SERVICES, service.id, record->owner, buf_slice(&encoded));
+	buf_deinit(&encoded);
+}
+
+bool
+replicas_revive(
+    const struct state *s, struct arena *arena, struct shared_entry *e)
+{
+	struct node_service *service;
+	const struct row *row;
+
+	if (!slice_is(e->op, "add-check") || e->checks.count == 0 ||
+	    e->caller.address.size == 0 ||
+	    replicas_subject(s, arena, e) != NULL)
+		return (false);
+	for (size_t i = 0; i < e->checks.count; i++)
+		if (e->checks.items[i].type == NULL)
+			return (false);
+	row =
+	    tombstone_find(s, arena, TABLE_SERVICES, e->id, e->caller.address);
+	service = arena_alloc(arena, sizeof(*service));
+	if (row == NULL ||
+	    type_decode_all(&node_service_type,
+		arena_copy(arena, SHARED_OF(row)->replaced), arena,
+		service) != ERR_OK ||
+	    !slice_equal(service->id, e->id))
+		return (false);
+	e->op = SLICE("register");
+	e->service = service;
+	e->is_own_address = true;
+	e->replaces_checks = false;
+	return (true);
 }
 
 /* A caller whose address is that of the instance need not be its owner, if
@@ -364,7 +415,7 @@ replicas_note_removal(
 		return;
 	if (own_find(s, &s->arena, row->table, e->id, caller) != row)
 		caller = SLICE("");
-	tombstone_put(s, row->table, e->id, caller);
+	tombstone_put(s, row->table, e->id, caller, SLICE(""));
 }
 
 void

@@ -60,6 +60,14 @@ struct slice replicas_maintenance_id(struct arena *, struct slice service_id);
 
 /* Note that the owner of a record, if it has one, loses that row. */
 void replicas_bury(struct state *, const struct shared_record *);
+/* The same for an instance that another replica replaces because it has no
+ * check. Its owner may be about to add one, so the tombstone keeps it. */
+void replicas_bury_whole(struct state *, const struct row *instance);
+/* Turn an entry "add-check" for such an instance into one that registers it
+ * again with those checks. Returns false, and changes nothing, for all other
+ * entries. */
+bool replicas_revive(
+    const struct state *, struct arena *, struct shared_entry *);
 /* Note that an entry is about to remove a row. If that is not the caller's own,
  * removals by the same ID then skip step 5, so a repeated one does no harm. */
 void replicas_note_removal(

@@ -334,7 +334,8 @@ check_restart(struct state *s, struct row *row)
 }
 
 /* Give the checks of an instance its new owner. With a new address they also
- * begin anew, and a former owner has then lost the instance. */
+ * begin anew. The former owner has lost the instance only if another machine
+ * has taken it: a tool may just have corrected its address. */
 static enum err
 instance_pass(struct state *s, const struct placement *p, bool has_moved)
 {
@@ -342,10 +343,12 @@ instance_pass(struct state *s, const struct placement *p, bool has_moved)
 	    sharing_checks_of(s, &s->arena, SHARED_NODE, p->id);
 	const struct shared_record *old =
 	    sharing_find(s, &s->arena, SHARED_OF_SERVICE, p->id);
-	bool is_lost = has_moved && !slice_equal(old->owner, p->owner);
+	bool is_lost = has_moved && p->owner.size > 0 &&
+		       !slice_equal(old->owner, p->owner);
 
 	if (is_lost)
-		replicas_bury(s, old);
+		replicas_bury_whole(
+		    s, sharing_service_find(s, &s->arena, p->id));
 	for (size_t i = 0; i < checks.count; i++) {
 		struct shared_record new;
 

@@ -147,12 +147,17 @@ deregister(struct state *s, const struct shared_entry *e)
 	return (ERR_OK);
 }
 
+/* The instance may have been replaced since the leader has judged the entry. */
 static enum err
 check_add(struct state *s, const struct shared_entry *e)
 {
 	struct row *row = subject_find(s, e);
+	struct shared_entry revival = *e;
 	struct placement p;
 
+	if (replicas_revive(s, &s->arena, &revival) &&
+	    slice_equal(revival.service->service, e->judged))
+		return (instance_register(s, &revival));
 	if (row == NULL)
 		return (ERR_NOT_FOUND);
 	for (size_t i = 0; i < e->checks.count; i++)

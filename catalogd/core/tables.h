@@ -98,21 +98,21 @@ enum order {
 	ORDER_JOIN_TOKENS,	  /* id */
 	ORDER_MACHINES,		  /* name */
 	ORDER_SHARED,		  /* kind, id */
-	ORDER_SHARED_BY_OWNER,	  /* kind, given id, owner, id; see replicas.h */
-	ORDER_TRUST,		  /* a constant, as there is only one row */
-	ORDER_AUTOPILOT,	  /* a constant, as there is only one row */
-	ORDER_TOKENS,		  /* bytes of the secret */
-	ORDER_TOKENS_BY_ID,	  /* accessor; before it has one: "", digest */
-	ORDER_TOKENS_BY_DIGEST,	  /* digest of the secret */
-	ORDER_TOKENS_BY_EXPIRY,	  /* is local, time, digest; if it expires */
-	ORDER_POLICIES,		  /* id */
-	ORDER_POLICIES_BY_NAME,	  /* name */
-	ORDER_ROLES,		  /* id */
-	ORDER_ROLES_BY_NAME,	  /* name */
-	ORDER_BINDING_RULES,	  /* id */
-	ORDER_AUTH_METHODS,	  /* name */
-	ORDER_INDEXES,		  /* name */
-	ORDER_KEPT,		  /* number */
+	ORDER_SHARED_BY_OWNER,	/* kind, given id, owner, id; see replicas.h */
+	ORDER_TRUST,		/* a constant, as there is only one row */
+	ORDER_AUTOPILOT,	/* a constant, as there is only one row */
+	ORDER_TOKENS,		/* bytes of the secret */
+	ORDER_TOKENS_BY_ID,	/* accessor; before it has one: "", digest */
+	ORDER_TOKENS_BY_DIGEST, /* digest of the secret */
+	ORDER_TOKENS_BY_EXPIRY, /* is local, time, digest; if it expires */
+	ORDER_POLICIES,		/* id */
+	ORDER_POLICIES_BY_NAME, /* name */
+	ORDER_ROLES,		/* id */
+	ORDER_ROLES_BY_NAME,	/* name */
+	ORDER_BINDING_RULES,	/* id */
+	ORDER_AUTH_METHODS,	/* name */
+	ORDER_INDEXES,		/* name */
+	ORDER_KEPT,		/* number */
 
 	ORDER_DERIVED,
 	ORDER_CHECKS_CRITICAL = ORDER_DERIVED, /* node, id */

@@ -158,6 +158,7 @@ on_shared_apply(struct daemon *d, struct call *call, const void *request)
 	struct catalogd *c = catalogd_of(d);
 	struct buf why = { 0 };
 
+	(void)replicas_revive(c->state, &call->arena, &e);
 	if (!subject_note(c->state, &e, &call->arena)) {
 		answer_unknown(c, call);
 	} else if (entry_prepare(c, &e, &call->arena, &why) != ERR_OK) {

@@ -23,9 +23,9 @@ enum sharing {
 };
 
 /* The kinds of records. */
-#define SHARED_OF_NODE	  SLICE("node")
-#define SHARED_OF_SERVICE SLICE("service")
-#define SHARED_OF_CHECK	  SLICE("check")
+#define SHARED_OF_NODE	    SLICE("node")
+#define SHARED_OF_SERVICE   SLICE("service")
+#define SHARED_OF_CHECK	    SLICE("check")
 #define SHARED_GONE_SERVICE SLICE("gone-service")
 #define SHARED_GONE_CHECK   SLICE("gone-check")
 
@@ -38,7 +38,8 @@ enum sharing {
  * service  marks an instance as shared. Server took its last registration, and
  *          LocalCaller says that a program on that server's machine sent it
  * check    has the definition of a check, which may hold passwords
- * gone-*   a tombstone: Owner lately had an instance or a check with GivenID
+ * gone-*   a tombstone: Owner lately had an instance or a check with GivenID.
+ *          If another replica has replaced it, Replaced is its node_service
  *
  * ID is that of the catalog. GivenID is the ID in the registration, if it is
  * another one. Owner is the IP address of the machine that has registered
@@ -52,7 +53,8 @@ enum sharing {
 	F(BOOL, _, has_replicas, "Replicas", 0, WIRE_OMITEMPTY) \
 	F(STR, _, given_id, "GivenID", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
 	F(STR, _, owner, "Owner", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
-	F(BOOL, _, is_caller_local, "LocalCaller", 0, WIRE_OMITEMPTY)
+	F(BOOL, _, is_caller_local, "LocalCaller", 0, WIRE_OMITEMPTY) \
+	F(BYTES, _, replaced, "Replaced", 0, WIRE_OMITEMPTY | JSON_SKIP)
 
 /* A check with its definition. Maintenance mode and results have none. GivenID
  * is as in a record. */

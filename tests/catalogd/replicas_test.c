@@ -311,7 +311,7 @@ a_tool_replaces_an_instance_but_not_its_status(void)
 	CHECK(shows("c", "critical") && shows("added", "critical"));
 	CHECK_EQ(CHECK_OF(reached(TABLE_CHECKS, B, "c"))->indexes.create_index,
 	    w.index);
-	CHECK(reaches(A, "w", "") && reaches_check(A, "added", ""));
+	CHECK(reaches(A, "w", B) && reaches_check(A, "added", B));
 	CHECK(from(OPERATOR, "deregister", "w"));
 	add(by_tool("w", C));
 	CHECK(reaches(OPERATOR, "w", C) && reaches(B, "w", C));
@@ -345,6 +345,29 @@ a_replica_without_a_check_is_replaced(void)
 	add(replica("w", B));
 	CHECK_EQ(instances(), 1);
 	CHECK(!from(A, "deregister", "w") && catalog_has("w", B));
+	world_deinit(&w);
+}
+
+/* Each registers its service first, and its check after the other's service. */
+static void
+a_replaced_replica_returns_with_its_check(void)
+{
+	struct shared_entry a, b;
+
+	begin_at(true);
+	a = replica("w", A);
+	b = replica("w", B);
+	a.checks.count = b.checks.count = 0;
+	add(a);
+	add(b);
+	a.checks.count = b.checks.count = 1;
+	a.service = b.service = NULL;
+	a.judged = b.judged = T("db");
+	CHECK(!submit("add-check", a));
+	a.judged = b.judged = T("web");
+	CHECK(submit("add-check", a) && submit("add-check", b));
+	CHECK(reaches_check(A, "c", A) && reaches_check(B, "c", B));
+	CHECK(from(A, "deregister", "w") && !submit("add-check", a));
 	world_deinit(&w);
 }
 
@@ -741,6 +764,7 @@ main(void)
 	RUN(a_tool_replaces_an_instance_but_not_its_status);
 	RUN(a_machine_replaces_its_own_instance);
 	RUN(a_replica_without_a_check_is_replaced);
+	RUN(a_replaced_replica_returns_with_its_check);
 	RUN(another_service_keeps_its_ids);
 	RUN(a_taken_or_long_id_is_made_unique);
 	RUN(a_check_stays_with_its_instance);

@@ -73,6 +73,16 @@ def a_check_stays_with_its_instance(turns):
     same(healthy(next(turns), "pay"), [B, C])
 
 
+def checks_may_come_later(turns):
+    for address in A, B:
+        own(next(turns), address, Check=None)
+    for address in A, B:
+        check = {"Name": "later", "ServiceID": "w", "TTL": "1h"}
+        put(next(turns), "agent/check/register", check, caller=address)
+        put(next(turns), "agent/check/pass/later", caller=address)
+    same(healthy(next(turns)), [A, B])
+
+
 def a_session_follows_its_replica(turns):
     def session_of(caller):
         return put(next(turns), "session/create", {"Checks": ["service:w"]}, caller=caller)["ID"]
@@ -104,6 +114,7 @@ def replicas(f):
     for step in (
         a_rolling_deploy_keeps_the_new_replica,
         a_check_stays_with_its_instance,
+        checks_may_come_later,
         a_session_follows_its_replica,
     ):
         step(turns)
