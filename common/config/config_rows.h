@@ -257,6 +257,8 @@
 	    "DNS servers to ask, in order, about names outside of the domain.") \
 	KEY(BOOL, _, rejoin_after_leave, "rejoin_after_leave", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd), \
 	    "Join the cluster again after a leave and a restart.") \
+	KEY(BOOL, _, require_sandbox, "require_sandbox", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
+	    "Refuse to start if the host cannot give a daemon seccomp or Landlock's rules for files. Otherwise the agent warns, and runs without them. Consul does not have it.") \
 	KEY(DURATION, _, restart_grace, "restart_grace", NO_DEFAULT, \
 	    BETWEEN(0, RESTART_GRACE_MAX.ns, "{key} must be between 0s and 1h"), \
 	    APPLIED, LAUNCHER, \

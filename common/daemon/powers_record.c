@@ -205,6 +205,20 @@ rlimit_parse(struct parse *p, struct slice rest)
 }
 
 static bool
+without_parse(struct parse *p, struct slice rest)
+{
+	size_t size = slice_find(rest, ':', 0);
+
+	if (size == 0 || size == SIZE_MAX || size + 2 >= rest.size)
+		return (false);
+	p->record.withouts[p->record.without_count++] = (struct powers_without){
+		arena_text(p->arena, slice_head(rest, size)),
+		arena_text(p->arena, slice_tail(rest, size + 2)),
+	};
+	return (true);
+}
+
+static bool
 version_parse(struct parse *p UNUSED, struct slice rest)
 {
 	return (slice_is(rest, "1"));
@@ -220,6 +234,7 @@ static const struct line {
 	{ "landlock", landlock_parse },
 	{ "seccomp", seccomp_parse },
 	{ "rlimit", rlimit_parse },
+	{ "without", without_parse },
 };
 
 static bool
@@ -258,6 +273,7 @@ record_init(struct parse *p, size_t count)
 	r->connects = arena_array(p->arena, count, sizeof(*r->connects));
 	r->calls = arena_array(p->arena, count, sizeof(*r->calls));
 	r->limits = arena_array(p->arena, count, sizeof(*r->limits));
+	r->withouts = arena_array(p->arena, count, sizeof(*r->withouts));
 }
 
 enum err
@@ -283,6 +299,15 @@ powers_record_parse(struct slice text, struct arena *arena,
 			    why, ERR_CORRUPT, "line %zu is malformed", at));
 	}
 	return (FAIL(why, ERR_CORRUPT, "its end is missing"));
+}
+
+const char *
+powers_without_cause(const struct powers_record *record, const char *defence)
+{
+	for (size_t i = 0; i < record->without_count; i++)
+		if (strcmp(record->withouts[i].defence, defence) == 0)
+			return (record->withouts[i].cause);
+	return (NULL);
 }
 
 /* --- Files. --- */

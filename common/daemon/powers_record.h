@@ -23,6 +23,10 @@
  *	rlimit NAME SOFT HARD        as in prlimit(1); numbers or `unlimited`;
  *	                             the tables declare maxima, and `fsize` is
  *	                             not set if the log is a file
+ *	without DEFENCE: CAUSE       the host cannot give it; such lines may be
+ *	                             anywhere. Landlock and seccomp have none if
+ *	                             they are merely absent. Without the rules
+ *	                             for files, nothing enforces `landlock fs`
  *	end                          the record is complete
  *
  * Helpers (wiring.h) have records too, which their daemon writes for them.
@@ -41,6 +45,13 @@
 #define POWERS_WRITE  0x2U
 #define POWERS_SOCKET 0x4U
 
+/* Defences of the lines `without`. A limit's name follows its prefix. */
+#define POWERS_WITHOUT_LANDLOCK "Landlock"
+#define POWERS_WITHOUT_FILES	"Landlock's rules for files"
+#define POWERS_WITHOUT_SECCOMP	"seccomp"
+#define POWERS_WITHOUT_TRACING	"protection from tracing"
+#define POWERS_WITHOUT_LIMIT	"limit "
+
 #define POWERS_PORT_ANY	 UINT32_MAX
 #define POWERS_UNLIMITED UINT64_MAX
 
@@ -57,6 +68,11 @@ struct powers_call {
 struct powers_limit {
 	const char *name;
 	uint64_t soft, hard;
+};
+
+struct powers_without {
+	const char *defence;
+	const char *cause;
 };
 
 /* Everything in the record is in the arena that it was read with. */
@@ -77,7 +93,13 @@ struct powers_record {
 	size_t call_count;
 	struct powers_limit *limits;
 	size_t limit_count;
+	struct powers_without *withouts;
+	size_t without_count;
 };
+
+/* Returns why the process goes without this defence, or NULL. */
+const char *powers_without_cause(
+    const struct powers_record *, const char *defence);
 
 /* Returns a static text like "read,socket". */
 const char *powers_access_text(unsigned access);

@@ -24,11 +24,26 @@
 
 bool privsep_is_confined;
 
+/* A filter that refuses to set the flag has usually come with it. */
 void
-privsep_flag_set(int option, unsigned long value, const char *what)
+privsep_privileges_fix(void)
 {
-	if (prctl(option, value, 0, 0, 0) != 0)
-		fatal("cannot %s: %s", what, strerror(errno));
+	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) {
+		int error = errno;
+
+		if (prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) != 1)
+			fatal("cannot give up new privileges: %s",
+			    strerror(error));
+	}
+}
+
+void
+privsep_undumpable(const char *process, struct buf *record)
+{
+	if (prctl(PR_GET_DUMPABLE, 0, 0, 0, 0) != 0 &&
+	    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) != 0)
+		privsep_leave_out(
+		    process, POWERS_WITHOUT_TRACING, strerror(errno), record);
 }
 
 /*
@@ -60,11 +75,11 @@ environment_clear(void)
 /* Give up the abilities that survive a change of user: new privileges through
  * exec, being traced, and memory that is both writable and executable. */
 static void
-process_narrow(void)
+process_narrow(const char *process)
 {
 	privsep_is_confined = true;
-	privsep_flag_set(PR_SET_NO_NEW_PRIVS, 1, "give up new privileges");
-	privsep_flag_set(PR_SET_DUMPABLE, 0, "become undumpable");
+	privsep_privileges_fix();
+	privsep_undumpable(process, NULL);
 	/* Forbids memory that is writable and executable; since Linux 6.3. */
 	(void)prctl(PR_SET_MDWE, PR_MDWE_REFUSE_EXEC_GAIN, 0, 0, 0);
 }
@@ -104,8 +119,8 @@ helper_scope(size_t helper)
 	};
 
 	assert(helper != HELPER_runner);
-	return (
-	    (struct privsep_scope){ programs[helper], &helper_rows[helper] });
+	return ((struct privsep_scope){
+	    .id = programs[helper], .row = &helper_rows[helper] });
 }
 
 static bool
@@ -153,6 +168,23 @@ head_put(
 	buf_put_u8(out, '\n');
 }
 
+/* Tries the defences of a process, and appends them to its record. Returns its
+ * Landlock ruleset, or -1. */
+static int
+defences_put(
+    struct privsep_scope scope, const struct config *config, struct buf *record)
+{
+	int ruleset;
+
+	scope.is_root = configured_ids_of(scope.row, config).uid == 0;
+	scope.is_demanded = config->keys.require_sandbox;
+	ruleset = privsep_landlock_prepare(&scope, true, record);
+	privsep_seccomp_try(&scope, record);
+	privsep_seccomp_put(scope.id, reaches_out(scope.row, config), record);
+	privsep_limits_put(scope.id, record);
+	return (ruleset);
+}
+
 static void
 helper_write(size_t helper, const struct config *config, const char *run_dir)
 {
@@ -165,12 +197,13 @@ helper_write(size_t helper, const struct config *config, const char *run_dir)
 		    "landlock missing what scripts may do is their user's "
 		    "affair\nseccomp missing likewise\n");
 	} else {
-		struct privsep_scope scope = helper_scope(helper);
+		int ruleset =
+		    defences_put(helper_scope(helper), config, &record);
 
-		(void)privsep_landlock_prepare(&scope, false, &record);
-		privsep_seccomp_put(scope.id, false, &record);
-		privsep_limits_put(scope.id, &record);
+		if (ruleset >= 0)
+			close(ruleset);
 	}
+	privsep_undumpable(row->name, &record);
 	buf_put_text(&record, "end\n");
 	powers_record_write(run_dir, row->name, buf_slice(&record));
 	buf_deinit(&record);
@@ -205,16 +238,15 @@ privsep_drop(
 
 	tzset(); /* load /etc/localtime while it is still readable */
 	head_put(scope.row, config, &record);
-	ruleset = privsep_landlock_prepare(&scope, true, &record);
-	privsep_seccomp_put(scope.id, reaches_out(scope.row, config), &record);
-	privsep_limits_put(scope.id, &record);
+	ruleset = defences_put(scope, config, &record);
+	privsep_undumpable(scope.row->name, &record);
 	buf_put_text(&record, "end\n");
 	powers_record_write(run_dir, scope.row->name, buf_slice(&record));
 	buf_deinit(&record);
 	helpers_write(id, config, run_dir);
 	environment_clear();
 	privsep_become(ids_of(scope.row), true, 0);
-	process_narrow();
+	process_narrow(scope.row->name);
 	privsep_limits_set(id, false);
 	privsep_landlock_restrict(ruleset);
 }
@@ -226,14 +258,15 @@ privsep_lock(enum daemon_id id, const struct config *config)
 
 	log_output_start();
 	privsep_limits_set(id, true);
+	privsep_missing_raise();
 	privsep_seccomp(id, reaches_out(row, config));
 }
 
 static void
 runner_flags_set(void)
 {
-	privsep_flag_set(PR_SET_NO_NEW_PRIVS, 1, "give up new privileges");
-	privsep_flag_set(PR_SET_DUMPABLE, 0, "become undumpable");
+	privsep_privileges_fix();
+	privsep_undumpable(helper_rows[HELPER_runner].name, NULL);
 }
 
 void
@@ -263,10 +296,12 @@ helper_confine(size_t helper)
 {
 	struct privsep_scope scope = helper_scope(helper);
 	struct buf record = { 0 };
-	int ruleset = privsep_landlock_prepare(&scope, true, &record);
+	int ruleset;
 
+	scope.is_root = geteuid() == 0;
+	ruleset = privsep_landlock_prepare(&scope, true, &record);
 	buf_deinit(&record);
-	process_narrow();
+	process_narrow(scope.row->name);
 	privsep_limits_set(scope.id, false);
 	privsep_landlock_restrict(ruleset);
 	if (helper == HELPER_prober)
@@ -312,7 +347,7 @@ privsep_confine_relay(void)
 	tzset();
 	privsep_become(
 	    privsep_ids_of("_proconsul-relay", RELAY_NUMBER), false, 0);
-	process_narrow();
+	process_narrow(privsep_program_name(PRIVSEP_RELAY));
 	privsep_limits_set(PRIVSEP_RELAY, false);
 	log_output_start();
 	privsep_limits_set(PRIVSEP_RELAY, true);
@@ -324,14 +359,15 @@ privsep_drop_sidecar(void)
 {
 	privsep_become(privsep_ids_of("_sidecar", SIDECAR_NUMBER), false,
 	    privsep_own_file_needs());
-	process_narrow();
+	process_narrow("sidecar");
 }
 
 void
 privsep_tie_to_parent(pid_t parent)
 {
-	privsep_flag_set(
-	    PR_SET_PDEATHSIG, SIGKILL, "tie our life to the parent's");
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0) != 0)
+		privsep_leave_out(program_invocation_short_name,
+		    "the signal at its parent's death", strerror(errno), NULL);
 	if (getppid() != parent)
 		_exit(1);
 }

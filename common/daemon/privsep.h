@@ -39,10 +39,10 @@ bool privsep_may_change_users(void);
  * that. */
 gid_t privsep_page_gid(void);
 
-/* These take the two steps above. They call fatal() if the kernel has a
- * mechanism but refuses it. If the kernel lacks a mechanism, they log that and
- * go on. Before dropping anything, privsep_drop() records the privileges that
- * will remain (powers_record.h). */
+/* These take the two steps above. They report a defence that the host cannot
+ * give, and go on without it; docs/privileges.md lists the cases in which they
+ * call fatal() instead. Before dropping anything, privsep_drop() records the
+ * privileges that will remain (powers_record.h). */
 void privsep_drop(enum daemon_id, const struct config *, const char *run_dir);
 void privsep_lock(enum daemon_id, const struct config *);
 

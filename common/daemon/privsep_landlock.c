@@ -3,7 +3,8 @@
  *
  * The installed kernel header may be older than the running kernel, so this
  * file defines the newer parts of the ABI itself. Parts that the running kernel
- * lacks are not used, and the log says so.
+ * lacks are not used, and the log says so. The same holds for parts that fail
+ * their trial (privsep_trial.c).
  *
  * Source Documentation/userspace-api/landlock.rst
  */
@@ -18,6 +19,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "common/base/xmalloc.h"
 #include "common/config/config_recursors.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics_read.h"
@@ -54,16 +56,26 @@
 #define NET_BIND_UDP	(1ULL << 2)  /* ABI 10 */
 #define NET_SEND_UDP	(1ULL << 3)
 
+#define FOLDERS_MAX 32
+
 struct ruleset_attr {
 	uint64_t handled_access_fs;
 	uint64_t handled_access_net;
 	uint64_t scoped;
 };
 
+/* The folders to try: for each file system, one that is read and one that is
+ * written. */
+struct folders {
+	struct privsep_folder items[FOLDERS_MAX];
+	size_t count;
+};
+
 struct ruleset {
 	int fd; /* -1: only write the record */
 	uint64_t handled;
-	struct buf *record; /* lent */
+	struct buf *record;	 /* lent */
+	struct folders *folders; /* lent; NULL: collect none */
 };
 
 static uint64_t
@@ -85,11 +97,16 @@ record_path(struct buf *record, const char *path, unsigned access)
 	free(real);
 }
 
+/* Returns 0 if there is no Landlock that we may call. */
 static long
 abi_version(void)
 {
-	return (syscall(SYS_landlock_create_ruleset, NULL, 0,
-	    LANDLOCK_CREATE_RULESET_VERSION));
+	long abi = privsep_filter_kills(CALLS_LANDLOCK)
+		       ? 0
+		       : syscall(SYS_landlock_create_ruleset, NULL, 0,
+			     LANDLOCK_CREATE_RULESET_VERSION);
+
+	return (abi < 0 ? 0 : abi);
 }
 
 /* The host's name service modules use UDP and Unix sockets that no table can
@@ -153,10 +170,34 @@ path_allow(
 
 	if (fstat(fd, &st) == 0 && !S_ISDIR(st.st_mode))
 		rule.allowed_access &= FILE_ACCESS;
-	if (syscall(SYS_landlock_add_rule, ruleset->fd,
-		LANDLOCK_RULE_PATH_BENEATH, &rule, 0) != 0)
+	/* EBADFD: the file is one that Landlock never restricts, such as a
+	 * pipe. */
+	if (rule.allowed_access != 0 &&
+	    syscall(SYS_landlock_add_rule, ruleset->fd,
+		LANDLOCK_RULE_PATH_BENEATH, &rule, 0) != 0 &&
+	    errno != EBADFD)
 		fatal("Landlock refuses a rule for %s: %s", path,
 		    strerror(errno));
+}
+
+/* Takes the descriptor of a rule for the trial, or returns false. */
+static bool
+folder_keep(struct folders *folders, int fd, const char *path, unsigned access)
+{
+	bool is_written = (access & POWERS_WRITE) != 0;
+	struct stat st;
+
+	if (folders == NULL || folders->count == FOLDERS_MAX ||
+	    !(access & POWERS_READ) || fstat(fd, &st) != 0 ||
+	    !S_ISDIR(st.st_mode))
+		return (false);
+	for (size_t i = 0; i < folders->count; i++)
+		if (folders->items[i].device == st.st_dev &&
+		    folders->items[i].is_written == is_written)
+			return (false);
+	folders->items[folders->count++] =
+	    (struct privsep_folder){ fd, st.st_dev, is_written, xstrdup(path) };
+	return (true);
 }
 
 /* Allow `access` to `path` and everything below it; a missing path needs no
@@ -171,7 +212,8 @@ allow(const struct ruleset *ruleset, const char *path, unsigned access)
 	record_path(ruleset->record, path, access);
 	if (ruleset->fd >= 0)
 		path_allow(ruleset, fd, path, access_bits(access));
-	close(fd);
+	if (!folder_keep(ruleset->folders, fd, path, access))
+		close(fd);
 }
 
 static void
@@ -313,7 +355,8 @@ static void
 allow_symbols(const struct ruleset *ruleset)
 {
 	struct buf unused = { 0 };
-	struct ruleset unrecorded = { ruleset->fd, ruleset->handled, &unused };
+	struct ruleset unrecorded = { ruleset->fd, ruleset->handled, &unused,
+		NULL };
 
 	allow(&unrecorded, "/proc/self/exe", POWERS_READ);
 	allow(&unrecorded, "/usr/lib", POWERS_READ);
@@ -434,7 +477,7 @@ allow_edges(const struct ruleset *ruleset, const struct privsep_scope *scope)
 static void
 record_abi(long abi, struct buf *record)
 {
-	buf_printf(record, "landlock abi %ld\n", abi < 0 ? 0 : abi);
+	buf_printf(record, "landlock abi %ld\n", abi);
 	if (abi < 1)
 		buf_put_text(record, "landlock missing all of it\n");
 	else if (abi < 4)
@@ -443,39 +486,175 @@ record_abi(long abi, struct buf *record)
 		buf_put_text(record, "landlock missing signals\n");
 }
 
-int
-privsep_landlock_prepare(
-    const struct privsep_scope *scope, bool is_ours, struct buf *record)
+/* Without Landlock the paths are only recorded, so that the audit knows which
+ * files are a daemon's own. */
+static void
+rules_add(
+    const struct ruleset *ruleset, long abi, const struct privsep_scope *scope)
+{
+	if (abi >= 4 && scope->row->network == NET_CONNECT)
+		buf_put_text(ruleset->record, "landlock net connect any\n");
+	allow_reads(ruleset, scope);
+	allow_writes(ruleset, scope);
+	allow_edges(ruleset, scope);
+	allow_unix_sockets(ruleset, scope);
+	if (PRIVSEP_IS_SANITIZED)
+		allow_symbols(ruleset);
+	allow_ports(ruleset, abi, scope);
+}
+
+static int
+ruleset_create(const struct ruleset_attr *attr, long abi)
+{
+	return (
+	    (int)syscall(SYS_landlock_create_ruleset, attr, attr_size(abi), 0));
+}
+
+static int
+ruleset_open(const struct ruleset_attr *attr, long abi)
+{
+	int fd = ruleset_create(attr, abi);
+
+	if (fd < 0)
+		fatal("Landlock refuses a ruleset: %s", strerror(errno));
+	return (fd);
+}
+
+/* --- Leaving out what the host cannot give. --- */
+
+/* Root owns most files of a host, so only Landlock keeps it from them. */
+static void
+files_leave_out(const struct privsep_scope *scope, const char *defence,
+    const char *cause, struct buf *record)
+{
+	privsep_demand_check(scope, defence, cause);
+	if (scope->is_root)
+		fatal("%s would run as root without %s: %s. Start the agent as "
+		      "an ordinary user who owns the data.",
+		    scope->row->name, defence, cause);
+	privsep_leave_out(scope->row->name, defence, cause, record);
+}
+
+/* Returns the errno with which the host refuses one of Landlock's calls,
+ * although it has told its version, or 0. */
+static int
+calls_refusal(long abi)
+{
+	const struct ruleset_attr attr = { .handled_access_fs = ACCESS_ABI_1 };
+	int fd = ruleset_create(&attr, abi), error = errno;
+
+	if (fd < 0)
+		return (error == ENOMEM || error == EMFILE || error == ENFILE
+			    ? 0
+			    : error);
+	if (syscall(SYS_landlock_add_rule, -1, LANDLOCK_RULE_PATH_BENEATH, NULL,
+		0) != 0 &&
+	    errno != EBADF)
+		error = errno;
+	else
+		error = privsep_ruleset_refusal(fd);
+	close(fd);
+	return (error);
+}
+
+/* Returns the version of Landlock that works here. If none does, it reports
+ * that and returns 0. */
+static long
+abi_try(const struct privsep_scope *scope, struct buf *record)
 {
 	long abi = abi_version();
+	int error = abi > 0 ? calls_refusal(abi) : 0;
+	char cause[128];
+
+	if (abi > 0 && error == 0)
+		return (abi);
+	if (error != 0) {
+		snprintf(cause, sizeof(cause), "the host refuses its calls: %s",
+		    error == E2BIG ? "too many nested sandboxes"
+				   : strerror(error));
+		files_leave_out(scope, POWERS_WITHOUT_LANDLOCK, cause, record);
+	} else if (privsep_filter_kills(CALLS_LANDLOCK)) {
+		files_leave_out(
+		    scope, POWERS_WITHOUT_LANDLOCK, PRIVSEP_KILLED, record);
+	} else {
+		privsep_demand_check(
+		    scope, POWERS_WITHOUT_LANDLOCK, PRIVSEP_ABSENT);
+		/* Every daemon has this in its record, but one log line is
+		 * enough. */
+		if (scope->id == DAEMON_catalogd)
+			log_warn("agent",
+			    "Landlock is not there, going on without it in all "
+			    "daemons",
+			    "");
+		(void)privsep_missing_add(
+		    POWERS_WITHOUT_LANDLOCK, PRIVSEP_ABSENT);
+	}
+	return (0);
+}
+
+/* Returns false, after reporting it, if the rules deny a folder that they name.
+ * A stacked file system opens a second file for each, which no rule covers. */
+static bool
+files_try(const struct ruleset *ruleset, const struct privsep_scope *scope)
+{
+	struct folders *folders = ruleset->folders;
+	const struct privsep_folder *denied =
+	    privsep_ruleset_denies(ruleset->fd, folders->items, folders->count);
+	struct buf cause = { 0 };
+
+	if (denied != NULL) {
+		buf_printf(&cause,
+		    "they deny %s its folder %s, as on a stacked file system",
+		    scope->row->name, denied->path);
+		files_leave_out(scope, POWERS_WITHOUT_FILES, buf_text(&cause),
+		    ruleset->record);
+		buf_deinit(&cause);
+	}
+	for (size_t i = 0; i < folders->count; i++) {
+		close(folders->items[i].fd);
+		free(folders->items[i].path);
+	}
+	return (denied == NULL);
+}
+
+/* Returns a ruleset for ports, signals and Unix sockets alone, or -1 if this
+ * kernel has none of these. */
+static int
+ruleset_without_files(long abi, const struct privsep_scope *scope)
+{
 	struct ruleset_attr attr = attr_for(abi, scope->row);
-	struct ruleset ruleset = { -1, attr.handled_access_fs, record };
+	struct buf unused = { 0 };
+	struct ruleset ruleset = { .record = &unused };
+
+	if (abi < 4)
+		return (-1);
+	attr.handled_access_fs &= ACCESS_UNIX;
+	ruleset.handled = attr.handled_access_fs;
+	ruleset.fd = ruleset_open(&attr, abi);
+	rules_add(&ruleset, abi, scope);
+	buf_deinit(&unused);
+	return (ruleset.fd);
+}
+
+int
+privsep_landlock_prepare(
+    const struct privsep_scope *scope, bool is_real, struct buf *record)
+{
+	long abi = is_real ? abi_try(scope, record) : abi_version();
+	struct ruleset_attr attr = attr_for(abi, scope->row);
+	struct ruleset ruleset = { -1, attr.handled_access_fs, record, NULL };
+	struct folders folders = { .count = 0 };
 
 	record_abi(abi, record);
-	/* Only catalogd logs that Landlock is missing. Every daemon has it in
-	 * its record. */
-	if (abi < 1 && is_ours && scope->id == DAEMON_catalogd)
-		log_warn("agent",
-		    "Landlock is not there, going on without it in all daemons",
-		    "");
-	/* Without Landlock the paths are only recorded, so that the audit knows
-	 * which files are a daemon's own. */
-	is_ours = is_ours && abi >= 1;
-	if (is_ours)
-		ruleset.fd = (int)syscall(
-		    SYS_landlock_create_ruleset, &attr, attr_size(abi), 0);
-	if (is_ours && ruleset.fd < 0)
-		fatal("Landlock refuses a ruleset: %s", strerror(errno));
-	if (abi >= 4 && scope->row->network == NET_CONNECT)
-		buf_put_text(record, "landlock net connect any\n");
-	allow_reads(&ruleset, scope);
-	allow_writes(&ruleset, scope);
-	allow_edges(&ruleset, scope);
-	allow_unix_sockets(&ruleset, scope);
-	if (PRIVSEP_IS_SANITIZED)
-		allow_symbols(&ruleset);
-	allow_ports(&ruleset, abi, scope);
-	return (ruleset.fd);
+	if (is_real && abi > 0) {
+		ruleset.fd = ruleset_open(&attr, abi);
+		ruleset.folders = &folders;
+	}
+	rules_add(&ruleset, abi, scope);
+	if (ruleset.fd < 0 || files_try(&ruleset, scope))
+		return (ruleset.fd);
+	close(ruleset.fd);
+	return (ruleset_without_files(abi, scope));
 }
 
 void

@@ -6,12 +6,13 @@
  * set after all threads have started.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/log/log.h"
+#include "powers_record.h"
 #include "privsep_parts.h"
 
 #define AS_IS UINT64_MAX
@@ -49,45 +50,72 @@ is_file(int fd)
 	return (fstat(fd, &st) == 0 && S_ISREG(st.st_mode));
 }
 
-/* Finds the new value of a limit; false if it is not changed. */
+/* Finds the present and the new value of a limit; false if the program has
+ * none. */
 static bool
-limit_find(const struct limit *limit, size_t program, struct rlimit *out)
+limit_find(const struct limit *limit, size_t program, struct rlimit *now,
+    struct rlimit *out)
 {
 	rlim_t most = limit->most[program];
 
 	if (most == AS_IS ||
 	    (limit->spares_log &&
 		(is_file(STDOUT_FILENO) || is_file(STDERR_FILENO))) ||
-	    getrlimit((__rlimit_resource_t)limit->resource, out) != 0)
+	    getrlimit((__rlimit_resource_t)limit->resource, now) != 0)
 		return (false);
-	if (out->rlim_max > most)
-		out->rlim_max = most;
+	out->rlim_max = now->rlim_max > most ? most : now->rlim_max;
 	out->rlim_cur = out->rlim_max;
 	return (true);
+}
+
+static bool
+is_same(const struct rlimit *a, const struct rlimit *b)
+{
+	return (a->rlim_cur == b->rlim_cur && a->rlim_max == b->rlim_max);
+}
+
+/* Sets a limit. If the host refuses, it reports that and returns false. */
+static bool
+limit_set(const struct limit *limit, size_t program, const struct rlimit *value,
+    struct buf *record)
+{
+	char defence[32];
+	const char *cause;
+
+	if (setrlimit((__rlimit_resource_t)limit->resource, value) == 0)
+		return (true);
+	cause = strerror(errno);
+	snprintf(
+	    defence, sizeof(defence), POWERS_WITHOUT_LIMIT "%s", limit->name);
+	privsep_leave_out(
+	    privsep_program_name(program), defence, cause, record);
+	return (false);
 }
 
 void
 privsep_limits_set(size_t program, bool is_late)
 {
-	struct rlimit value;
+	struct rlimit now, value;
 
 	for (size_t i = 0; i < LIMIT_COUNT; i++) {
 		if (limits[i].is_late == is_late &&
-		    limit_find(&limits[i], program, &value) &&
-		    setrlimit(
-			(__rlimit_resource_t)limits[i].resource, &value) != 0)
-			fatal("cannot limit %s: %s", limits[i].name,
-			    strerror(errno));
+		    limit_find(&limits[i], program, &now, &value) &&
+		    !is_same(&now, &value))
+			(void)limit_set(&limits[i], program, &value, NULL);
 	}
 }
 
+/* The record must be written before the limits are lowered. Setting a limit to
+ * its present value shows whether the host will refuse. */
 void
 privsep_limits_put(size_t program, struct buf *record)
 {
-	struct rlimit value;
+	struct rlimit now, value;
 
 	for (size_t i = 0; i < LIMIT_COUNT; i++) {
-		if (limit_find(&limits[i], program, &value))
+		if (limit_find(&limits[i], program, &now, &value) &&
+		    (is_same(&now, &value) ||
+			limit_set(&limits[i], program, &now, record)))
 			buf_printf(record, "rlimit %s %llu %llu\n",
 			    limits[i].name, (unsigned long long)value.rlim_cur,
 			    (unsigned long long)value.rlim_max);

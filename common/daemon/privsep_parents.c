@@ -67,9 +67,8 @@ capabilities_narrow(
 		log_warn("agent", "Cannot give up capabilities",
 		    "process=%s error=\"%s\"", parent.name, strerror(errno));
 	if (parent.has_no_new_privs)
-		privsep_flag_set(
-		    PR_SET_NO_NEW_PRIVS, 1, "give up new privileges");
-	privsep_flag_set(PR_SET_DUMPABLE, 0, "become undumpable");
+		privsep_privileges_fix();
+	privsep_undumpable(parent.name, NULL);
 }
 
 void

@@ -18,6 +18,8 @@ struct privsep_scope {
 	const struct daemon_row *row; /* lent */
 	const struct config *config;  /* lent */
 	const char *run_dir;	      /* lent */
+	bool is_root;		      /* the process will run as root */
+	bool is_demanded;	      /* require_sandbox is set */
 };
 
 /* The programs of privsep_calls.h: the daemons by their ids, then the
@@ -39,8 +41,56 @@ struct privsep_scope {
 /* Set when this process enters its sandbox, where it cannot be traced. */
 extern bool privsep_is_confined;
 
-/* Calls prctl(), and fatal() with "cannot WHAT" if that fails. */
-void privsep_flag_set(int option, unsigned long value, const char *what);
+/* Sets no_new_privs, or calls fatal(): without it, a program that the process
+ * starts could regain root or capabilities. */
+void privsep_privileges_fix(void);
+/* Makes the process undumpable, or reports that the host refuses that. `record`
+ * may be NULL. */
+void privsep_undumpable(const char *process, struct buf *record);
+
+/* --- Trials (privsep_trial.c). --- */
+
+#define PRIVSEP_KILLED "an inherited seccomp filter kills for its calls"
+#define PRIVSEP_ABSENT "the kernel lacks it, or a seccomp filter refuses it"
+
+enum privsep_calls { CALLS_LANDLOCK, CALLS_SECCOMP, CALLS_CAPSET, CALLS_COUNT };
+
+/* Returns whether an inherited seccomp filter would kill the process for these
+ * calls. The first use finds that out for all of them, and must come before the
+ * process installs a filter of its own. */
+bool privsep_filter_kills(enum privsep_calls);
+
+/* A folder that has a rule of Landlock. */
+struct privsep_folder {
+	int fd; /* the O_PATH descriptor that the rule was made from */
+	dev_t device;
+	bool is_written;
+	char *path;
+};
+
+/* Returns the errno with which the host refuses to apply a ruleset, or 0. */
+int privsep_ruleset_refusal(int ruleset);
+/* Returns a folder that can be used without the ruleset but not with it, or
+ * NULL. */
+const struct privsep_folder *privsep_ruleset_denies(
+    int ruleset, const struct privsep_folder *, size_t count);
+
+/* --- Missing defences (privsep_missing.c). --- */
+
+/* Notes a missing defence for privsep_missing_raise(). Returns false if it was
+ * noted before. */
+bool privsep_missing_add(const char *defence, const char *cause);
+/* Notes it, logs it once, and appends it to the record unless that is NULL.
+ * `defence` is one of POWERS_WITHOUT_*, if the audit compares it. */
+void privsep_leave_out(const char *process, const char *defence,
+    const char *cause, struct buf *record);
+/* Calls fatal() if the configuration demands this missing defence. */
+void privsep_demand_check(
+    const struct privsep_scope *, const char *defence, const char *cause);
+/* Raises the condition, if anything was noted. */
+void privsep_missing_raise(void);
+
+/* --- Users, Landlock, seccomp and limits. --- */
 
 /* Returns the ids of the user with this name, or PRIVSEP_UID_BASE + number if
  * the system has no such user. If we may not change users, privsep_ids_of()
@@ -75,10 +125,11 @@ bool privsep_has_capability(int);
 uint64_t privsep_own_file_needs(void);
 
 /* Make a Landlock ruleset for privsep_landlock_restrict(), and append its lines
- * to the record. If `is_ours` is false, only the record is written. Returns -1
- * if there is no ruleset, as when the kernel has no Landlock. */
+ * to the record. The ruleset is tried, and lacks what the host cannot give. If
+ * `is_real` is false, only the record is written. Returns -1 if there is no
+ * ruleset, as when the kernel has no Landlock. */
 int privsep_landlock_prepare(
-    const struct privsep_scope *, bool is_ours, struct buf *record);
+    const struct privsep_scope *, bool is_real, struct buf *record);
 void privsep_landlock_restrict(int ruleset);
 
 /* Installs the program's seccomp filter on every thread. If `reaches_out` is
@@ -89,16 +140,21 @@ void privsep_seccomp(size_t program, bool reaches_out);
 scmp_filter_ctx privsep_seccomp_filter(
     uint32_t architecture, size_t program, bool reaches_out);
 void privsep_seccomp_put(size_t program, bool reaches_out, struct buf *record);
+/* Reports it if the host cannot give seccomp. */
+void privsep_seccomp_try(const struct privsep_scope *, struct buf *record);
 
 /* Installs a filter on the calling thread that takes the action `listed` for
  * these calls and `otherwise` for the rest. It works where a unit of systemd
- * forbids seccomp(2). Returns 0, also if the kernel lacks seccomp, or an
- * errno. */
+ * forbids seccomp(2), or kills for it. Returns 0, also if the kernel lacks
+ * seccomp, or an errno. */
 int privsep_seccomp_list(const char *const *names, size_t count,
     uint32_t listed, uint32_t otherwise);
 
-/* Sets the program's resource limits. `is_late` selects those that must wait
- * until all threads are started. */
+/* Returns the name of a program, such as "raftd" or "prober". */
+const char *privsep_program_name(size_t program);
+
+/* Sets the program's resource limits, and reports those that the host refuses.
+ * `is_late` selects those that must wait until all threads are started. */
 void privsep_limits_set(size_t program, bool is_late);
 /* These append resource limits to the record. The first appends the limits that
  * will be in force, and the second those that the table declares. */

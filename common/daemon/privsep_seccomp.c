@@ -25,6 +25,7 @@
 
 #include "common/log/log.h"
 #include "common/log/log_output.h"
+#include "powers_record.h"
 #include "privsep_calls.h"
 #include "privsep_parts.h"
 
@@ -133,8 +134,8 @@ allowed_find(uint32_t architecture, size_t program, bool reaches_out,
 	}
 }
 
-static const char *
-program_name(size_t program)
+const char *
+privsep_program_name(size_t program)
 {
 	static const char *const others[PRIVSEP_PROGRAM_COUNT] = {
 		[PRIVSEP_PROBER] = "prober",
@@ -147,13 +148,35 @@ program_name(size_t program)
 	    others[program] != NULL ? others[program] : daemon_name(program));
 }
 
+/* A kernel that would load a filter for all threads answers EFAULT if it is
+ * given none. */
 static bool
 is_there(void)
 {
 	uint32_t action = SECCOMP_RET_TRAP;
 
 	return (
-	    syscall(SYS_seccomp, SECCOMP_GET_ACTION_AVAIL, 0, &action) == 0);
+	    !privsep_filter_kills(CALLS_SECCOMP) &&
+	    syscall(SYS_seccomp, SECCOMP_GET_ACTION_AVAIL, 0, &action) == 0 &&
+	    syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER,
+		SECCOMP_FILTER_FLAG_TSYNC, NULL) != 0 &&
+	    errno == EFAULT);
+}
+
+void
+privsep_seccomp_try(const struct privsep_scope *scope, struct buf *record)
+{
+	bool is_killed = privsep_filter_kills(CALLS_SECCOMP);
+	const char *cause = is_killed ? PRIVSEP_KILLED : PRIVSEP_ABSENT;
+
+	if (is_there())
+		return;
+	privsep_demand_check(scope, POWERS_WITHOUT_SECCOMP, cause);
+	if (is_killed)
+		privsep_leave_out(
+		    scope->row->name, POWERS_WITHOUT_SECCOMP, cause, record);
+	else
+		(void)privsep_missing_add(POWERS_WITHOUT_SECCOMP, cause);
 }
 
 /* --- The record. --- */
@@ -401,14 +424,22 @@ privsep_seccomp(size_t program, bool reaches_out)
 	scmp_filter_ctx filter;
 	int error;
 
+	if (privsep_filter_kills(CALLS_SECCOMP)) {
+		privsep_leave_out(privsep_program_name(program),
+		    POWERS_WITHOUT_SECCOMP, PRIVSEP_KILLED, NULL);
+		return;
+	}
 	if (!is_there()) {
 		log_warn("agent", "seccomp is not there, going on without it",
-		    "daemon=%s", program_name(program));
+		    "daemon=%s", privsep_program_name(program));
 		return;
 	}
 	filter =
 	    privsep_seccomp_filter(seccomp_arch_native(), program, reaches_out);
 	breach_catch();
+	/* The process has no_new_privs already. A load that fails now lacks
+	 * memory, which an intruder could bring about, so that is fatal. */
+	(void)seccomp_attr_set(filter, SCMP_FLTATR_CTL_NNP, 0);
 	error = seccomp_load(filter);
 	if (error != 0)
 		fatal("seccomp does not load: %s", strerror(-error));
@@ -424,6 +455,9 @@ privsep_seccomp_list(
 
 	if (prctl(PR_GET_SECCOMP, 0, 0, 0, 0) < 0)
 		return (0); /* each daemon logs that */
+	/* At its first level, libseccomp uses only prctl(). */
+	if (privsep_filter_kills(CALLS_SECCOMP))
+		(void)seccomp_api_set(1);
 	if ((filter = seccomp_init(otherwise)) == NULL)
 		return (ENOMEM);
 	for (size_t i = 0; i < count && error == 0; i++) {

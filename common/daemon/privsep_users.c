@@ -49,6 +49,10 @@ capabilities_set(const struct capabilities *all)
 		.version = _LINUX_CAPABILITY_VERSION_3,
 	};
 
+	if (privsep_filter_kills(CALLS_CAPSET)) {
+		errno = EPERM;
+		return (false);
+	}
 	return (syscall(SYS_capset, &header, all->sets) == 0);
 }
 
@@ -250,10 +254,17 @@ void
 privsep_become_member(struct privsep_ids ids, const gid_t *groups, size_t count,
     uint64_t bounding)
 {
+	uid_t real, effective, saved;
+
 	privsep_bounding_keep(bounding);
 	privsep_ids_set(ids, groups, count);
 	if (!privsep_capabilities_keep(0))
-		fatal("cannot give up capabilities: %s", strerror(errno));
-	if (ids.uid != 0 && setresuid(0, 0, 0) == 0)
+		fatal("cannot give up capabilities: %s. Allow the system call "
+		      "capset, or start the agent without capabilities.",
+		    strerror(errno));
+	/* Without capabilities, a process can take only one of these three IDs.
+	 * Trying setresuid() instead would kill it under some filters. */
+	if (ids.uid != 0 && (getresuid(&real, &effective, &saved) != 0 ||
+				real == 0 || effective == 0 || saved == 0))
 		fatal("could become root again");
 }

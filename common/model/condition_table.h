@@ -234,6 +234,9 @@
 	X(SCRIPT_FAILS, "script-fails", WARNING, "ScriptFails", " has a script that fails", \
 	    "The last run of a watch's script has failed, or the script of a check has failed and printed that the system denied it access. Only this agent reports the condition.", \
 	    "Try the script as the user that is named. If it lacks rights, grant them, or set script_user and restart the agent. In a container, CONSUL_UID also sets the user. See Scripts in healthd(8).") \
+	X(SANDBOX_INCOMPLETE, "sandbox-incomplete", WARNING, "SandboxIncomplete", " runs without a defence", \
+	    "The host cannot give a daemon a part of its sandbox, such as seccomp or Landlock's rules for files. The daemon works and keeps its other defences, but an intruder in it could do more.", \
+	    "Remove the cause and restart the agent, or accept the loss. A unit's SystemCallFilter must allow seccomp and the three calls of Landlock. See proconsul-powers(7).") \
 	X(RESTART_AWAITED, "restart-awaited", WARNING, "RestartAwaited", " has settings that are not in use yet", \
 	    "A reload has found changed keys that take effect only after a restart.", \
 	    "To restart one daemon, run proconsul restart DAEMON on that machine. To restart the whole agent, use its service manager, or stop and start it.") \

@@ -574,6 +574,14 @@ groups:
           summary: "{{ $labels.instance }} reports: The last run of a watch's script has failed, or the script of a check has failed and printed that the system denied it access. Only this agent reports the condition."
           description: "proconsul status there names the cause. Try the script as the user that is named. If it lacks rights, grant them, or set script_user and restart the agent. In a container, CONSUL_UID also sets the user. See Scripts in healthd(8)."
 
+      - alert: ProconsulSandboxIncomplete
+        expr: consul_proconsul_condition{kind="sandbox-incomplete"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The host cannot give a daemon a part of its sandbox, such as seccomp or Landlock's rules for files. The daemon works and keeps its other defences, but an intruder in it could do more."
+          description: "proconsul status there names the cause. Remove the cause and restart the agent, or accept the loss. A unit's SystemCallFilter must allow seccomp and the three calls of Landlock. See proconsul-powers(7)."
+
       - alert: ProconsulRestartAwaited
         expr: consul_proconsul_condition{kind="restart-awaited"} > 0
         for: 5m

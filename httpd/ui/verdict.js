@@ -76,6 +76,7 @@ const CHINESE = {
 	"instance-unshared": "上有无法共享的实例",
 	"instance-copies": "的实例在其他服务器上有副本",
 	"script-fails": "上的脚本运行失败",
+	"sandbox-incomplete": "缺少部分沙箱防护",
 	"restart-awaited": "有尚未生效的设置",
 	"join-failed": "加入集群失败",
 	"lookup-failed": "无法查询要加入的代理",

@@ -423,6 +423,12 @@ uint64_t audit_set_of(const struct audit_process *, enum audit_set);
 /* Returns their names with commas, or "none", "all" or "all but ...". */
 const char *audit_set_text(struct arena *, uint64_t set);
 
+/* Returns whether Landlock enforces the paths of a record. */
+bool audit_has_file_rules(const struct powers_record *);
+/* Returns whether an inherited filter has kept a process from adding its own.
+ */
+bool audit_is_seccomp_refused(const struct audit_process *);
+
 void audit_compare_process(struct audit_report *, const struct audit_process *,
     const struct audit_declared *);
 void audit_compare_handles(struct audit_report *, const struct audit_process *,

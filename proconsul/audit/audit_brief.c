@@ -92,7 +92,7 @@ files_text(const struct audit_suite *suite, const struct audit_process *p)
 
 	if (p->record_err != ERR_OK)
 		return ("?");
-	if (p->record.landlock_abi == 0)
+	if (!audit_has_file_rules(&p->record))
 		return (NO_LANDLOCK);
 	for (size_t i = 0; i < p->record.path_count; i++) {
 		const struct powers_path *path = &p->record.paths[i];

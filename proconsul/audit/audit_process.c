@@ -189,7 +189,11 @@ static void
 seccomp_compare(struct audit_report *r, const struct audit_process *p,
     const struct audit_declared *d)
 {
-	if (d->is_confined && d->record.seccomp_missing != NULL)
+	if (d->is_confined && audit_is_seccomp_refused(p))
+		audit_add(r, AUDIT_NOTE, "seccomp", "filter",
+		    "only an inherited one",
+		    "that filter forbids it to add its own; the rest holds");
+	else if (d->is_confined && d->record.seccomp_missing != NULL)
 		audit_add(r, AUDIT_NOTE, "seccomp", "filter",
 		    threads_text(r->arena, p, seccomp_text),
 		    "the kernel has none; the rest holds");
@@ -296,6 +300,14 @@ yes_compare(struct audit_report *r, const char *what, bool is_yes,
 {
 	audit_add(r, is_yes ? AUDIT_SAME : AUDIT_DIFFERENT, what, good,
 	    is_yes ? good : bad, is_yes ? "" : hint);
+}
+
+/* audit_compare_record() notes such a defence, with the cause. */
+static bool
+is_left_out(const struct audit_process *p, const char *defence)
+{
+	return (p->record_err == ERR_OK &&
+		powers_without_cause(&p->record, defence) != NULL);
 }
 
 /* Check that the process is not dumpable: then its files in /proc belong to
@@ -481,6 +493,8 @@ limits_compare(struct audit_report *r, const struct audit_process *p,
 		if (limit != NULL && limit->soft <= most->soft &&
 		    limit->hard <= most->hard)
 			audit_add(r, AUDIT_SAME, what, declared, found, "");
+		else if (is_left_out(p, what))
+			continue;
 		else if (strcmp(most->name, "fsize") == 0 && !p->is_open)
 			audit_add(r, AUDIT_UNSEEN, what, declared, found,
 			    "right only if its log is a file, which is hidden");
@@ -510,7 +524,8 @@ audit_compare_process(struct audit_report *r, const struct audit_process *p,
 	else
 		audit_add(r, AUDIT_SAME, "threads", "all of them",
 		    audit_text(r->arena, "%zu", p->thread_count), "");
-	dumpable_compare(r, p);
+	if (!is_left_out(p, POWERS_WITHOUT_TRACING))
+		dumpable_compare(r, p);
 	program_compare(r, p);
 	environment_compare(r, p, d);
 	limits_compare(r, p, d);

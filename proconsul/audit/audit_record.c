@@ -4,6 +4,7 @@
  * record is compared with the one that it would write now, by the tables and
  * the configuration; see audit.h. Pure: reads no file or process.
  */
+#include <linux/seccomp.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -14,6 +15,13 @@
 	"restart it"
 
 /* --- Landlock. --- */
+
+bool
+audit_has_file_rules(const struct powers_record *record)
+{
+	return (record->landlock_abi > 0 &&
+		powers_without_cause(record, POWERS_WITHOUT_FILES) == NULL);
+}
 
 static const struct audit_path *
 path_find(const struct audit_declared *d, const struct powers_path *p)
@@ -127,6 +135,13 @@ abi_compare(struct audit_report *r, const struct powers_record *record,
 }
 
 /* --- seccomp. --- */
+
+bool
+audit_is_seccomp_refused(const struct audit_process *p)
+{
+	return (p->record_err == ERR_OK && p->record.seccomp_missing != NULL &&
+		p->threads[0].seccomp == SECCOMP_MODE_FILTER);
+}
 
 static bool
 has_call(const struct powers_record *record, const struct powers_call *call)
@@ -256,6 +271,9 @@ audit_compare_record(struct audit_report *r, const struct audit_process *p,
 		    "it is another process's");
 		return;
 	}
+	for (size_t i = 0; i < record->without_count; i++)
+		audit_add(r, AUDIT_NOTE, record->withouts[i].defence,
+		    "in force", "left out", record->withouts[i].cause);
 	if (!d->is_confined) {
 		audit_add(r, AUDIT_SAME, "landlock", "none",
 		    record->path_count == 0 ? "none" : "some", "");
@@ -266,10 +284,12 @@ audit_compare_record(struct audit_report *r, const struct audit_process *p,
 		    "which cannot be read", "");
 		return;
 	}
-	abi_compare(r, record, d);
-	if (record->landlock_abi > 0)
+	if (powers_without_cause(record, POWERS_WITHOUT_LANDLOCK) == NULL)
+		abi_compare(r, record, d);
+	if (audit_has_file_rules(record))
 		rules_compare(r, record, d);
-	calls_compare(r, p, d);
+	if (!audit_is_seccomp_refused(p))
+		calls_compare(r, p, d);
 	/* gossipd writes the finder's record, but is not its parent. */
 	if (d->subject != AUDIT_FINDER)
 		record_limits_compare(r, record, p);

@@ -6,7 +6,9 @@
  */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/landlock.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -17,6 +19,7 @@
 #include <unistd.h>
 
 #include "common/daemon/notify.h"
+#include "common/daemon/powers_record.h"
 #include "common/daemon/privsep_parts.h"
 #include "tests/lib/tap.h"
 
@@ -76,6 +79,15 @@ udp_bind(const char *port)
 }
 
 static int
+tcp_bind(const char *port)
+{
+	struct sockaddr_in at = loopback(port);
+	int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+	return (bind(fd, (struct sockaddr *)&at, sizeof(at)) != 0 ? errno : 0);
+}
+
+static int
 udp_connect(const char *port)
 {
 	struct sockaddr_in to = loopback(port);
@@ -109,7 +121,7 @@ child_try(size_t program, const struct attempt *a)
 	const struct privsep_scope scope = { program,
 		program < DAEMON_COUNT ? &daemon_rows[program]
 				       : &helper_rows[HELPER_prober],
-		config, run.sun_path };
+		config, run.sun_path, false, false };
 	int status;
 	pid_t pid;
 
@@ -146,6 +158,49 @@ test_attempts(void)
 		}
 }
 
+/* The filter drops each rule for a path, so the trial of the rules fails. */
+static void
+others_check(void)
+{
+	struct sockaddr_un run = address_of("run");
+	const struct privsep_scope scope = { .id = DAEMON_httpd,
+		.row = &daemon_rows[DAEMON_httpd],
+		.config = config,
+		.run_dir = run.sun_path };
+	scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ALLOW);
+	struct buf record = { 0 };
+
+	CHECK(seccomp_rule_add(filter, SCMP_ACT_ERRNO(0), SYS_landlock_add_rule,
+		  1, SCMP_A1(SCMP_CMP_EQ, LANDLOCK_RULE_PATH_BENEATH)) == 0 &&
+	      seccomp_load(filter) == 0);
+	privsep_landlock_restrict(
+	    privsep_landlock_prepare(&scope, true, &record));
+	CHECK((strstr(buf_text(&record), "without " POWERS_WITHOUT_FILES) !=
+		  NULL) == (abi >= 1));
+	CHECK(open(top, O_RDONLY) >= 0);
+	CHECK_EQ(tcp_bind("0"), abi >= 4 ? EACCES : 0);
+	CHECK_EQ(kill(getppid(), 0), abi >= 6 ? -1 : 0);
+	CHECK_EQ(unix_connect("database"), abi >= 9 ? EACCES : 0);
+	CHECK_EQ(udp_bind("0"), abi >= 10 ? EACCES : 0);
+}
+
+static void
+test_others_stay_without_files(void)
+{
+	struct sockaddr_un metrics = address_of("run/metrics");
+	int status = -1;
+	pid_t pid;
+
+	CHECK(mkdir(metrics.sun_path, 0700) == 0);
+	fflush(stdout);
+	if ((pid = fork()) == 0) {
+		others_check();
+		fflush(stdout);
+		_exit(tap_is_ok ? 0 : 1);
+	}
+	CHECK(waitpid(pid, &status, 0) == pid && status == 0);
+}
+
 int
 main(void)
 {
@@ -167,6 +222,7 @@ main(void)
 	setenv("NOTIFY_SOCKET", manager.sun_path, 1);
 	close(notify_open());
 	RUN(test_attempts);
+	RUN(test_others_stay_without_files);
 	config_free(config);
 	snprintf(command, sizeof(command), "rm -rf %s", top);
 	return (system(command) == 0 ? tap_done() : 1);

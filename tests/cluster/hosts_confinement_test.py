@@ -1,0 +1,232 @@
+#!/usr/bin/env python3
+"""A defence that the host cannot give is left out and reported, and all others stay.
+
+call_filter.py stands in for a site's unit and for gVisor, and stacked_files.c for eCryptfs."""
+
+import ctypes
+import json
+import os
+import re
+import resource
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import network
+from agents import OURS, ROOT, wait_for
+from conditions import certificate, command, found, until
+from disks import library
+from federation import contains, same
+from fixture import run_cases
+from tap import Skip
+
+KIND = "sandbox-incomplete"
+USER = 4321
+FILES = "Landlock's rules for files"
+KILLED = "an inherited seccomp filter kills for its calls"
+LANDLOCK = ("landlock_create_ruleset", "landlock_add_rule", "landlock_restrict_self")
+# What SystemCallFilter=@system-service and ~@privileged forbid on systemd 252, of what we call.
+SERVICE = [f"kill:{call}" for call in ("seccomp", *LANDLOCK)]
+PRIVILEGED = [f"kill:{call}" for call in ("capset", "setgroups", "setresuid", "setresgid")]
+ROOT_ALONE = ["setpriv", "--bounding-set=-setuid,-setgid"]
+CREATE_RULESET, GET_VERSION = 444, 1
+
+
+def host(f, *rules, user=0, stacked=None, prefix=(), **settings):
+    """Start a server with every helper. `stacked` is a path below its data directory."""
+    if network.can_unshare():
+        raise Skip(network.can_unshare())
+    if ctypes.CDLL(None).syscall(CREATE_RULESET, None, ctypes.c_size_t(0), GET_VERSION) < 1:
+        raise Skip("needs Landlock")
+
+    def prepare(agent):
+        os.makedirs(agent.data)
+        os.chown(agent.data, user, user)
+        wrapper = [sys.executable, ROOT + "/tests/cluster/call_filter.py", str(user), *rules, "--"]
+        agent.prefix = [*agent.prefix, *prefix, *(wrapper if rules or user else ())]
+        if stacked is not None:
+            agent.environment = {
+                "LD_PRELOAD": library(f.folder, "stacked_files"),
+                "TEST_STACKED": os.path.realpath(agent.data) + stacked,
+            }
+
+    pem = certificate(Path(f.folder, f"tls{len(f.agents)}.pem"), 365)
+    checks = [
+        {"name": "probe", "interval": "1s", "tcp": "127.0.0.1:1"},
+        {"name": "script", "interval": "1s", "args": ["echo", "ran"]},
+    ]
+    settings.update(checks=checks, enable_local_script_checks=True, connect={"enabled": True})
+    settings.update(ca_file=pem, cert_file=pem, key_file=pem)
+    name = f"s{len(f.agents)}"
+    return f.server("ours", name, "dc" + name, prepare=prepare, **settings)
+
+
+def works(agent):
+    """Use the data, the prober, the runner and the parser of certificate requests."""
+    agent.settle()
+    agent.call("PUT", "kv/k", b"v")
+    agent.call("PUT", "agent/service/register", {"Name": "web"})
+    assert agent.ask("GET", "/v1/snapshot").status == 200
+    wait_for("a leaf", lambda: agent.get("/v1/agent/connect/ca/leaf/web"))
+
+    def outputs():
+        return {name: c["Output"] for name, c in agent.call("GET", "agent/checks").items()}
+
+    wait_for("the script", lambda: outputs()["script"] == "ran\n")
+    wait_for("the probe", lambda: "refused" in outputs()["probe"])
+    wait_for("status finds no fault", lambda: command(agent).returncode == 0)
+    assert "Daemon died" not in agent.logged()
+
+
+def audit(agent):
+    """Returns what `audit` notes as left out, by process. The defences must be as declared."""
+    words = [OURS, "audit", "-format=json", "-run-dir=" + agent.find_run_dir()]
+    (suite,) = json.loads(subprocess.run(words, capture_output=True).stdout)["Suites"]
+    left_out = {}
+    for block in suite["Blocks"]:
+        for line in block["Lines"]:
+            is_defence = re.match("landlock|seccomp|TCP|limit|dumpable|record", line["What"])
+            assert not (is_defence and line["Verdict"] == "different"), (block["Name"], line)
+            if line["Found"] == "left out":
+                left_out.setdefault(block["Name"], {})[line["What"]] = line["Hint"]
+    return left_out
+
+
+def filters(agent, daemon):
+    status = Path(f"/proc/{agent.daemon(daemon)}/status").read_text()
+    return int(re.search(r"Seccomp_filters:\s*(\d+)", status)[1])
+
+
+def own_filters(agent, daemon):
+    return filters(agent, daemon) - filters(agent, "proconsul")
+
+
+def limit_of(agent, daemon, name):
+    limits = Path(f"/proc/{agent.daemon(daemon)}/limits").read_text()
+    return re.search(rf"Max {name} +\S+ +(\S+)", limits)[1]
+
+
+def refuses(agent, text):
+    same(agent.process.wait(90), 1)
+    contains(agent.logged(), text)
+
+
+def stacked(f):
+    """on a stacked file system, only the daemons with data there lose the rules for files"""
+    agent = host(f, stacked="/raft")
+    works(agent)
+    cause = f"they deny raftd its folder {agent.data}/raft, as on a stacked file system"
+    until(agent, KIND, ".* runs without a defence: " + re.escape(f"{FILES} ({cause})"))
+    contains(agent.logged(), f'process=raftd defence="{FILES}" cause="{cause}"')
+    same(audit(agent), {"raftd": {FILES: cause}})
+    same(own_filters(agent, "raftd"), 1)
+    same(list(Path(agent.data).rglob(".trial")), [])
+
+
+def stacked_as_user(f):
+    """an ordinary user can keep all data on a stacked file system"""
+    agent = host(f, user=USER, stacked="/")
+    works(agent)
+    same(sorted(audit(agent)), ["gossipd", "healthd", "raftd"])
+
+
+def killing_unit(f):
+    """under a filter that kills for seccomp, Landlock and privileged calls, all else works"""
+    agent = host(f, *SERVICE, *PRIVILEGED, user=USER)
+    works(agent)
+    until(agent, KIND, ".*: " + re.escape(f"Landlock ({KILLED}), seccomp ({KILLED})"))
+    left_out = audit(agent)
+    for name in "raftd", "httpd", "prober", "forker":
+        same(left_out[name], {"Landlock": KILLED, "seccomp": KILLED})
+    same(limit_of(agent, "httpd", "processes"), "0")
+
+
+def one_call(f):
+    """a filter that forbids one call costs one defence"""
+    refused = "the host refuses its calls: Operation not permitted"
+    for rule, defence, cause in (
+        ("kill:seccomp", "seccomp", KILLED),
+        ("kill:landlock_restrict_self", "Landlock", KILLED),
+        ("refuse:landlock_restrict_self", "Landlock", refused),
+        ("refuse:landlock_add_rule", "Landlock", refused),
+    ):
+        agent = host(f, rule)
+        until(agent, KIND, ".*: " + re.escape(f"{defence} ({cause})"))
+        agent.settle()
+        same(audit(agent)["raftd"], {defence: cause})
+        same(own_filters(agent, "raftd"), int(defence != "seccomp"))
+        agent.kill()
+
+
+def like_gvisor(f):
+    """a refused limit, and a seccomp and a Landlock that are absent, are reported"""
+    limit = f"refuse:prlimit64:1={resource.RLIMIT_MSGQUEUE}:3=0"
+    agent = host(f, limit, "refuse:seccomp", "refuse:landlock_create_ruleset")
+    works(agent)
+    absent = r"\(the kernel lacks it, or a seccomp filter refuses it\)"
+    until(agent, KIND, rf".*: Landlock {absent}, seccomp {absent}, limit msgqueue \(Operation .*")
+    same(audit(agent)["dnsd"], {"limit msgqueue": "Operation not permitted"})
+    same(limit_of(agent, "dnsd", "locked memory"), "0")
+
+
+def as_root(f):
+    """no daemon runs as root without the rules for files because of a trial"""
+    advice = "Start the agent as an ordinary user who owns the data."
+    agent = host(f, stacked="/raft", prefix=ROOT_ALONE)
+    refuses(agent, f"raftd would run as root without {FILES}: they deny")
+    contains(agent.logged(), advice)
+    refuses(host(f, *SERVICE, prefix=ROOT_ALONE), f"as root without Landlock: {KILLED}. {advice}")
+
+
+def keeps_privileges(f):
+    """a daemon that cannot give up root, its groups or its capabilities does not run"""
+    refuses(host(f, "refuse:setresuid"), "cannot become user")
+    refuses(host(f, "refuse:setgroups"), "cannot become user")
+    refuses(host(f, "kill:capset", prefix=ROOT_ALONE), "cannot give up capabilities")
+
+
+def demanded(f):
+    """require_sandbox refuses a start without seccomp or the rules for files, but not a limit"""
+    said = "require_sandbox is set, but the host cannot give "
+    refuses(host(f, stacked="/raft", require_sandbox=True), said + FILES)
+    for rule, defence in (
+        ("kill:seccomp", "seccomp"),
+        ("refuse:seccomp", "seccomp"),
+        ("refuse:landlock_create_ruleset", "Landlock"),
+    ):
+        refuses(host(f, rule, require_sandbox=True), f"{said}{defence} to")
+    limit = f"refuse:prlimit64:1={resource.RLIMIT_MSGQUEUE}:3=0"
+    works(host(f, limit, require_sandbox=True))
+
+
+def planted(f):
+    """what a daemon leaves in its folder does not loosen its next start"""
+    agent = host(f, user=USER)
+    works(agent)
+    outside = Path(f.folder, "outside")
+    outside.write_text("kept")
+    os.chown(outside, USER, USER)
+    trial = Path(agent.data, "serf/.trial")
+    for plant in (
+        lambda: trial.symlink_to(outside),
+        lambda: os.mkfifo(trial),
+        lambda: trial.mkdir(0o700),
+    ):
+        plant()
+        os.lchown(trial, USER, USER)
+        record = Path(agent.find_run_dir(), "powers/gossipd")
+        record.unlink()
+        os.kill(agent.daemon("gossipd"), signal.SIGKILL)
+        wait_for("gossipd has started again", record.exists)
+        assert "without" not in record.read_text()
+        agent.settle()
+    same(found(agent, KIND), [])
+    same(outside.read_text(), "kept")
+
+
+if __name__ == "__main__":
+    run_cases(
+        *(stacked, stacked_as_user, killing_unit, one_call, like_gvisor),
+        *(as_root, keeps_privileges, demanded, planted),
+    )
