@@ -21,6 +21,7 @@ static const char whole[] = "powers 1\n"
 			    "seccomp openat O_RDONLY\n"
 			    "seccomp read\n"
 			    "rlimit core 0 0\n"
+			    "without limit msgqueue: refused: no\n"
 			    "rlimit nofile 256 unlimited\n"
 			    "end\n";
 
@@ -69,6 +70,9 @@ test_whole(void)
 	CHECK(strcmp(r.limits[1].name, "nofile") == 0);
 	CHECK_EQ(r.limits[1].soft, 256);
 	CHECK(r.limits[1].hard == POWERS_UNLIMITED);
+	CHECK(strcmp(powers_without_cause(&r, "limit msgqueue"),
+		  "refused: no") == 0);
+	CHECK(powers_without_cause(&r, "limit core") == NULL);
 	arena_deinit(&arena);
 }
 
@@ -83,6 +87,7 @@ test_broken(void)
 		"landlock fs all /etc\nend\n", "landlock net bind 65536\nend\n",
 		"landlock net listen 1\nend\n", "seccomp \nend\n",
 		"rlimit core 0\nend\n", "rlimit  0 0\nend\n", "what 1\nend\n",
+		"without x\nend\n", "without : y\nend\n", "without x:\nend\n",
 		"\nend\n", "end\npowers 1\n",
 		"rlimit core 99999999999999999999 0\nend\n" };
 	struct powers_record r = { 0 };
