@@ -562,10 +562,12 @@ calls_refusal(long abi)
 static long
 abi_try(const struct privsep_scope *scope, struct buf *record)
 {
+	static int error = -1; /* a daemon asks again for each helper */
 	long abi = abi_version();
-	int error = abi > 0 ? calls_refusal(abi) : 0;
 	char cause[128];
 
+	if (error < 0)
+		error = abi > 0 ? calls_refusal(abi) : 0;
 	if (abi > 0 && error == 0)
 		return (abi);
 	if (error != 0) {
