@@ -1,4 +1,5 @@
 /* Environment and limits of scripts; see script_rules.h. */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -72,14 +73,29 @@ script_environment_clean(
 /* The most that select(2) can handle. Scripts that need more may raise it. */
 #define OPEN_FILES_SOFT 1024
 
+/* Setting a limit to its present value shows whether the host refuses it. */
+static bool
+is_refused(const char *name, int resource)
+{
+	struct rlimit now;
+
+	if (getrlimit(resource, &now) == 0 && setrlimit(resource, &now) == 0)
+		return (false);
+	log_warn("agent", "Going on without a defence",
+	    "process=scripts defence=\"limit %s\" cause=\"%s\"", name,
+	    strerror(errno));
+	return (true);
+}
+
 static void
-limit_add(struct script_limits *limits, bool is_own_user, int resource,
-    uint64_t value, enum script_kinds of)
+limit_add(struct script_limits *limits, bool is_own_user, const char *name,
+    int resource, uint64_t value, enum script_kinds of)
 {
 	struct script_limit *row = &limits->rows[limits->count];
 
 	if ((value == 0 && resource != RLIMIT_CORE) ||
-	    (of == SCRIPTS_OF_OWN_USER && !is_own_user))
+	    (of == SCRIPTS_OF_OWN_USER && !is_own_user) ||
+	    is_refused(name, resource))
 		return;
 	*row = (struct script_limit){ resource, value, value,
 		of == SCRIPTS_OF_CHECKS };
@@ -94,7 +110,7 @@ script_limits_from(const struct limits_keys *limits, bool is_own_user,
 {
 	*out = (struct script_limits){ .count = 0 };
 #define X(name, value, of) \
-	limit_add(out, is_own_user, RLIMIT_##name, value, of);
+	limit_add(out, is_own_user, #name, RLIMIT_##name, value, of);
 	SCRIPT_LIMITS(X)
 #undef X
 }

@@ -30,7 +30,8 @@ struct script_limits {
 	size_t count;
 };
 
-/* `is_own_user`: scripts run as a user of their own, not as the agent's. */
+/* `is_own_user`: scripts run as a user of their own, not as the agent's. A
+ * limit that the host refuses is left out, and logged. */
 void script_limits_from(
     const struct limits_keys *, bool is_own_user, struct script_limits *);
 /* Apply the limits, in the child before exec. Returns false and sets errno on

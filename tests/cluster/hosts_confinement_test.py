@@ -31,6 +31,7 @@ SERVICE = [f"kill:{call}" for call in ("seccomp", *LANDLOCK)]
 PRIVILEGED = [f"kill:{call}" for call in ("capset", "setgroups", "setresuid", "setresgid")]
 ROOT_ALONE = ["setpriv", "--bounding-set=-setuid,-setgid"]
 CREATE_RULESET, GET_VERSION = 444, 1
+PR_SET_PDEATHSIG, PR_SET_DUMPABLE = 1, 4
 
 
 def host(f, *rules, user=0, stacked=None, prefix=(), **settings):
@@ -170,6 +171,19 @@ def like_gvisor(f):
     same(limit_of(agent, "dnsd", "locked memory"), "0")
 
 
+def small_refusals(f):
+    """daemons and scripts run if the host refuses all limits, and two flags of prctl"""
+    flags = [f"refuse:prctl:0={option}" for option in (PR_SET_PDEATHSIG, PR_SET_DUMPABLE)]
+    agent = host(f, "refuse:prlimit64:3=0", *flags, user=USER)
+    works(agent)
+    left_out = audit(agent)["dnsd"]
+    for defence in "limit nofile", "limit nproc", "protection from tracing":
+        same(left_out[defence], "Operation not permitted")
+    contains(" ".join(found(agent, KIND)), "the signal at its parent's death")
+    contains(agent.logged(), 'process=scripts defence="limit CORE"')
+    same(own_filters(agent, "dnsd"), 1)
+
+
 def as_root(f):
     """no daemon runs as root without the rules for files because of a trial"""
     advice = "Start the agent as an ordinary user who owns the data."
@@ -228,5 +242,5 @@ def planted(f):
 if __name__ == "__main__":
     run_cases(
         *(stacked, stacked_as_user, killing_unit, one_call, like_gvisor),
-        *(as_root, keeps_privileges, demanded, planted),
+        *(small_refusals, as_root, keeps_privileges, demanded, planted),
     )
