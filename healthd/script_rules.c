@@ -7,6 +7,7 @@
 
 #include "common/base/wiring.h"
 #include "common/base/xmalloc.h"
+#include "common/daemon/privsep.h"
 #include "common/log/log.h"
 #include "script_rules.h"
 
@@ -73,13 +74,10 @@ script_environment_clean(
 /* The most that select(2) can handle. Scripts that need more may raise it. */
 #define OPEN_FILES_SOFT 1024
 
-/* Setting a limit to its present value shows whether the host refuses it. */
 static bool
 is_refused(const char *name, int resource)
 {
-	struct rlimit now;
-
-	if (getrlimit(resource, &now) == 0 && setrlimit(resource, &now) == 0)
+	if (!privsep_limit_is_refused(resource))
 		return (false);
 	log_warn("agent", "Going on without a defence",
 	    "process=scripts defence=\"limit %s\" cause=\"%s\"", name,

@@ -46,6 +46,10 @@ gid_t privsep_page_gid(void);
 void privsep_drop(enum daemon_id, const struct config *, const char *run_dir);
 void privsep_lock(enum daemon_id, const struct config *);
 
+/* Returns true, with errno, if the host refuses to set this limit (RLIMIT_*).
+ * It changes nothing. */
+bool privsep_limit_is_refused(int resource);
+
 /* Makes the kernel kill this process when its parent dies, and exits if the
  * parent is dead already. A change of users undoes this. Use it only in
  * processes that the launcher or a helper has started. The kernel sends the

@@ -619,8 +619,8 @@ files_try(const struct ruleset *ruleset, const struct privsep_scope *scope)
 	return (denied == NULL);
 }
 
-/* Returns a ruleset for ports, signals and Unix sockets alone, or -1 if this
- * kernel has none of these. */
+/* Returns a ruleset without the rights that rules for files grant. What no rule
+ * grants stays forbidden, such as running programs and making links. */
 static int
 ruleset_without_files(long abi, const struct privsep_scope *scope)
 {
@@ -628,9 +628,7 @@ ruleset_without_files(long abi, const struct privsep_scope *scope)
 	struct buf unused = { 0 };
 	struct ruleset ruleset = { .record = &unused };
 
-	if (abi < 4)
-		return (-1);
-	attr.handled_access_fs &= ACCESS_UNIX;
+	attr.handled_access_fs &= ~(uint64_t)(WRITE_ACCESS | SOCKET_ACCESS);
 	ruleset.handled = attr.handled_access_fs;
 	ruleset.fd = ruleset_open(&attr, abi);
 	rules_add(&ruleset, abi, scope);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "powers_record.h"
+#include "privsep.h"
 #include "privsep_parts.h"
 
 #define AS_IS UINT64_MAX
@@ -74,22 +75,16 @@ is_same(const struct rlimit *a, const struct rlimit *b)
 	return (a->rlim_cur == b->rlim_cur && a->rlim_max == b->rlim_max);
 }
 
-/* Sets a limit. If the host refuses, it reports that and returns false. */
-static bool
-limit_set(const struct limit *limit, size_t program, const struct rlimit *value,
-    struct buf *record)
+static void
+limit_leave_out(
+    const struct limit *limit, size_t program, int error, struct buf *record)
 {
 	char defence[32];
-	const char *cause;
 
-	if (setrlimit((__rlimit_resource_t)limit->resource, value) == 0)
-		return (true);
-	cause = strerror(errno);
 	snprintf(
 	    defence, sizeof(defence), POWERS_WITHOUT_LIMIT "%s", limit->name);
 	privsep_leave_out(
-	    privsep_program_name(program), defence, cause, record);
-	return (false);
+	    privsep_program_name(program), defence, strerror(error), record);
 }
 
 void
@@ -100,22 +95,25 @@ privsep_limits_set(size_t program, bool is_late)
 	for (size_t i = 0; i < LIMIT_COUNT; i++) {
 		if (limits[i].is_late == is_late &&
 		    limit_find(&limits[i], program, &now, &value) &&
-		    !is_same(&now, &value))
-			(void)limit_set(&limits[i], program, &value, NULL);
+		    !is_same(&now, &value) &&
+		    setrlimit(
+			(__rlimit_resource_t)limits[i].resource, &value) != 0)
+			limit_leave_out(&limits[i], program, errno, NULL);
 	}
 }
 
-/* The record must be written before the limits are lowered. Setting a limit to
- * its present value shows whether the host will refuse. */
 void
 privsep_limits_put(size_t program, struct buf *record)
 {
 	struct rlimit now, value;
 
 	for (size_t i = 0; i < LIMIT_COUNT; i++) {
-		if (limit_find(&limits[i], program, &now, &value) &&
-		    (is_same(&now, &value) ||
-			limit_set(&limits[i], program, &now, record)))
+		if (!limit_find(&limits[i], program, &now, &value))
+			continue;
+		if (!is_same(&now, &value) &&
+		    privsep_limit_is_refused(limits[i].resource))
+			limit_leave_out(&limits[i], program, errno, record);
+		else
 			buf_printf(record, "rlimit %s %llu %llu\n",
 			    limits[i].name, (unsigned long long)value.rlim_cur,
 			    (unsigned long long)value.rlim_max);

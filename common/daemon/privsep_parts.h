@@ -146,7 +146,7 @@ void privsep_seccomp_try(const struct privsep_scope *, struct buf *record);
 /* Installs a filter on the calling thread that takes the action `listed` for
  * these calls and `otherwise` for the rest. It works where a unit of systemd
  * forbids seccomp(2), or kills for it. Returns 0, also if the kernel lacks
- * seccomp, or an errno. */
+ * seccomp, or an errno, which is EPERM if the host refuses all filters. */
 int privsep_seccomp_list(const char *const *names, size_t count,
     uint32_t listed, uint32_t otherwise);
 

@@ -469,5 +469,10 @@ privsep_seccomp_list(
 	if (error == 0)
 		error = seccomp_load(filter);
 	seccomp_release(filter);
+	/* libseccomp does not tell a refusal from a lack of memory. */
+	if (error != 0 && !is_there() &&
+	    prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, NULL, 0, 0) != 0 &&
+	    errno != EFAULT)
+		return (EPERM);
 	return (-error);
 }

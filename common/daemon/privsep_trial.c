@@ -17,10 +17,12 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "privsep.h"
 #include "privsep_parts.h"
 
 #define TRIAL_FILE ".trial"
@@ -90,6 +92,7 @@ bool
 privsep_filter_kills(enum privsep_calls calls)
 {
 	static bool is_known, kills[CALLS_COUNT];
+	const int flags = MAP_SHARED | MAP_ANONYMOUS;
 	int *at;
 
 	if (is_known)
@@ -97,8 +100,8 @@ privsep_filter_kills(enum privsep_calls calls)
 	is_known = true;
 	if (prctl(PR_GET_SECCOMP, 0, 0, 0, 0) == 0)
 		return (false);
-	at = mmap(NULL, sizeof(*at), PROT_READ | PROT_WRITE,
-	    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	/* cppcheck-suppress invalidFunctionArg ; -1 is right without a file */
+	at = mmap(NULL, sizeof(*at), PROT_READ | PROT_WRITE, flags, -1, 0);
 	if (at == MAP_FAILED)
 		return (false);
 	for (int i = 0; i < CALLS_COUNT; i++)
@@ -106,6 +109,19 @@ privsep_filter_kills(enum privsep_calls calls)
 			kills[i] = true;
 	munmap(at, sizeof(*at));
 	return (kills[calls]);
+}
+
+/* --- Limits. --- */
+
+/* A host that would set the limit objects only to the value, whose soft limit
+ * exceeds its hard one. */
+bool
+privsep_limit_is_refused(int resource)
+{
+	const struct rlimit invalid = { .rlim_cur = 1, .rlim_max = 0 };
+
+	return (setrlimit((__rlimit_resource_t)resource, &invalid) != 0 &&
+		errno != EINVAL);
 }
 
 /* --- Landlock's rules. --- */
@@ -154,12 +170,12 @@ attempt_run(void *argument)
 {
 	struct attempt *a = argument;
 
-	if (a->ruleset >= 0) {
-		(void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-		if (syscall(SYS_landlock_restrict_self, a->ruleset, 0) != 0) {
-			a->refusal = errno;
-			return (NULL);
-		}
+	/* /proc shows the flag, so it must not tell the attempts apart. */
+	(void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+	if (a->ruleset >= 0 &&
+	    syscall(SYS_landlock_restrict_self, a->ruleset, 0) != 0) {
+		a->refusal = errno;
+		return (NULL);
 	}
 	for (size_t i = 0; i < a->count && a->denied == a->count; i++) {
 		int error = folder_try(&a->folders[i]);
@@ -222,8 +238,18 @@ privsep_ruleset_denies(
     int ruleset, const struct privsep_folder *folders, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
+		struct privsep_folder opened;
+
 		i += attempt_make(ruleset, folders + i, count - i).denied;
-		if (i < count && is_denied_by(ruleset, &folders[i]))
+		if (i == count)
+			break;
+		/* A denial to open the folder counts even where no file can be
+		 * created, as on a full disk. */
+		opened = folders[i];
+		opened.is_written = false;
+		if (is_denied_by(ruleset, &opened) ||
+		    (folders[i].is_written &&
+			is_denied_by(ruleset, &folders[i])))
 			return (&folders[i]);
 	}
 	return (NULL);

@@ -178,6 +178,8 @@ others_check(void)
 	CHECK((strstr(buf_text(&record), "without " POWERS_WITHOUT_FILES) !=
 		  NULL) == (abi >= 1));
 	CHECK(open(top, O_RDONLY) >= 0);
+	CHECK_EQ(symlink("/", address_of("link").sun_path), abi >= 1 ? -1 : 0);
+	CHECK_EQ(system("true") == 0, abi < 1);
 	CHECK_EQ(tcp_bind("0"), abi >= 4 ? EACCES : 0);
 	CHECK_EQ(kill(getppid(), 0), abi >= 6 ? -1 : 0);
 	CHECK_EQ(unix_connect("database"), abi >= 9 ? EACCES : 0);

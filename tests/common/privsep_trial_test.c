@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/daemon/privsep.h"
 #include "common/daemon/privsep_parts.h"
 #include "tests/lib/tap.h"
 
@@ -90,6 +91,35 @@ list_without_the_call(void)
 	CHECK(syscall(SYS_getppid) == -1 && errno == EDOM);
 }
 IN_CHILD(list_without_the_call)
+
+static void
+reader_without_filters(void)
+{
+	scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ALLOW);
+
+	CHECK(seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM), SYS_seccomp, 0) ==
+	      0);
+	CHECK(seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM), SYS_prctl, 1,
+		  SCMP_A0(SCMP_CMP_EQ, PR_SET_SECCOMP)) == 0);
+	CHECK_EQ(seccomp_load(filter), 0);
+	privsep_confine_reader(DAEMON_raftd);
+	CHECK(syscall(SYS_getppid) > 0);
+}
+IN_CHILD(reader_without_filters)
+
+static void
+limits(void)
+{
+	struct rlimit before, after;
+
+	CHECK(getrlimit(RLIMIT_NOFILE, &before) == 0);
+	CHECK(!privsep_limit_is_refused(RLIMIT_NOFILE));
+	CHECK(getrlimit(RLIMIT_NOFILE, &after) == 0);
+	CHECK(memcmp(&before, &after, sizeof(before)) == 0);
+	filter_inherit(SYS_prlimit64, SCMP_ACT_ERRNO(EPERM));
+	CHECK(privsep_limit_is_refused(RLIMIT_NOFILE));
+}
+IN_CHILD(limits)
 
 static void
 no_child(void)
@@ -250,7 +280,7 @@ changing_mode(void)
 }
 IN_CHILD(changing_mode)
 
-/* Even a real denial counts only if the attempts without the rules pass. */
+/* A full disk costs no rules, and hides no denial that needs no room. */
 static void
 full_disk(void)
 {
@@ -262,7 +292,8 @@ full_disk(void)
 	    0);
 	CHECK_EQ(seccomp_load(filter), 0);
 	CHECK(!is_denied(&own, FILES));
-	CHECK(!is_denied(&own, FILES & ~LANDLOCK_ACCESS_FS_READ_DIR));
+	CHECK(!is_denied(&own, FILES & ~LANDLOCK_ACCESS_FS_MAKE_REG));
+	CHECK(is_denied(&own, FILES & ~LANDLOCK_ACCESS_FS_READ_DIR));
 }
 IN_CHILD(full_disk)
 
@@ -311,6 +342,8 @@ main(void)
 		return (1);
 	RUN(test_each_way_to_kill);
 	RUN(test_list_without_the_call);
+	RUN(test_reader_without_filters);
+	RUN(test_limits);
 	RUN(test_no_child);
 	RUN(test_sent_signal);
 	if (syscall(SYS_landlock_create_ruleset, NULL, 0,
