@@ -89,8 +89,12 @@ reserve_regain(const struct healthd *h)
 
 	if (fd >= 0)
 		close(fd);
-	if (fd >= 0 || renameat(folder, FILE_NAME, folder, RESERVE_NAME) != 0)
-		(void)unlinkat(folder, FILE_NAME, 0);
+	else if (renameat(folder, FILE_NAME, folder, RESERVE_NAME) == 0)
+		return;
+	else if (errno != ENOENT && folder >= 0)
+		log_warn("agent", "Failed to rename checks/state/" FILE_NAME,
+		    "error=\"%s\"", strerror(errno));
+	(void)unlinkat(folder, FILE_NAME, 0);
 }
 
 /* --- The end. --- */
@@ -203,7 +207,8 @@ resume_save(struct daemon *d)
 		if (!save_to_reserve(h, &bytes))
 			log_warn("agent",
 			    "Failed to write checks/state/" FILE_NAME,
-			    "error=\"%s\"", strerror(error));
+			    "error=\"%s\" reserve_error=\"%s\"",
+			    strerror(error), strerror(errno));
 	}
 	buf_deinit(&bytes);
 }

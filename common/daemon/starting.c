@@ -1,9 +1,12 @@
 /* The lock of a daemon that is starting; see starting.h. */
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "common/log/log.h"
 #include "common/metrics/metrics_read.h"
 #include "starting.h"
 
@@ -23,7 +26,11 @@ starting_begin(const char *run_dir, enum daemon_id id)
 	int fd = folder_open(run_dir);
 
 	/* Without the lock, the daemon only seems to be ready too early. */
-	(void)fcntl(fd, F_SETLK, &lock);
+	if (fd >= 0 && fcntl(fd, F_SETLK, &lock) != 0)
+		log_warn("agent",
+		    "Cannot lock a folder, going on without the lock",
+		    "path=%s/" METRICS_FOLDER " error=\"%s\"", run_dir,
+		    strerror(errno));
 	return (fd);
 }
 

@@ -41,8 +41,14 @@ init_lock(struct init *init)
 		errno_put(&init->run->why, errno);
 		return (run_fail(init->run, "Error opening %s", init->folder));
 	}
-	if (flock(init->lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK)
+	if (flock(init->lock, LOCK_EX | LOCK_NB) == 0)
 		return (0);
+	if (errno != EWOULDBLOCK) {
+		say_error(
+		    "Warning: cannot lock %s, going on without the lock: %s",
+		    init->folder, strerror(errno));
+		return (0);
+	}
 	close(init->lock);
 	return (say_error("Another %s is at work in %s",
 	    init->is_enrolling || init->is_refreshing ? "enroll" : "init",

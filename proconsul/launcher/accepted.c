@@ -14,6 +14,7 @@
 #include "common/codec/secret.h"
 #include "common/config/config_copy.h"
 #include "common/daemon/configuration.h"
+#include "common/log/log.h"
 #include "daemon_arguments.h"
 #include "daemon_process.h"
 #include "place_parts.h"
@@ -44,8 +45,14 @@ folder_lock(const char *run_dir)
 		close(fd);
 		return (-1);
 	}
-	while (fd >= 0 && flock(fd, LOCK_EX) != 0 && errno == EINTR)
-		continue;
+	while (fd >= 0 && flock(fd, LOCK_EX) != 0) {
+		if (errno == EINTR)
+			continue;
+		log_warn("agent",
+		    "Cannot lock a folder, going on without the lock",
+		    "path=%s error=\"%s\"", path, strerror(errno));
+		break;
+	}
 	return (fd);
 }
 

@@ -266,9 +266,12 @@ sockets_open(struct keeper *k, struct buf *why)
 	k->lock = open(run_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (k->lock < 0)
 		return (place_error(why, "open", run_dir));
-	if (flock(k->lock, LOCK_EX | LOCK_NB) != 0)
+	if (flock(k->lock, LOCK_EX | LOCK_NB) != 0) {
+		if (errno != EWOULDBLOCK)
+			return (place_error(why, "lock", run_dir));
 		return (FAIL(why, ERR_REFUSED,
 		    "%s has a keeper or a launcher already", run_dir));
+	}
 	unlink(place_path(path, run_dir, CONFIGURATION_SOCKET));
 	err = configuration_listen(&k->configuration, run_dir, why);
 	if (err == ERR_OK)

@@ -556,7 +556,7 @@ snapshot_restore_keep(struct raftd *d, const struct install *wanted)
 	snprintf(snapshot.name, sizeof(snapshot.name),
 	    "%" PRIu64 "-%" PRIu64 "-%" PRId64, wanted->term, wanted->index,
 	    now.seconds * 1000 + now.ns / 1000000);
-	snapshot_rename(&d->snapshots, file, snapshot.name);
+	memcpy(snapshot.draft, file->name, sizeof(snapshot.draft));
 	snapshot_close(file);
 	store_keep_snapshot(d->store, &snapshot, SNAPSHOT_INSTALLED);
 }

@@ -60,6 +60,13 @@ classify(sqlite3 *handle, enum db_phase phase)
 	}
 }
 
+/* SQLite says "database is locked" also if the file system has no locks. */
+static bool
+is_lock_refused(sqlite3 *handle, int error)
+{
+	return (sqlite3_errcode(handle) == SQLITE_BUSY && error != EAGAIN);
+}
+
 enum err
 db_fail_sqlite(struct db *db, enum db_phase phase)
 {
@@ -72,7 +79,8 @@ db_fail_sqlite(struct db *db, enum db_phase phase)
 		return (ERR_CORRUPT);
 	if (db->fault == DB_FAULT_FULL && db_vfs_was_over_quota())
 		error = EDQUOT;
-	else if (db->fault != DB_FAULT_SYSTEM)
+	else if (db->fault != DB_FAULT_SYSTEM &&
+		 !is_lock_refused(db->handle, error))
 		error = 0;
 	snprintf(text, sizeof(text), "%s%s%s", sqlite3_errmsg(db->handle),
 	    error == 0 ? "" : ": ", error == 0 ? "" : strerror(error));

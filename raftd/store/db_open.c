@@ -168,7 +168,8 @@ create(struct db *db, const char *folder)
 	if (err != ERR_OK)
 		return (err);
 	if (rename(path, db->path) != 0)
-		return (db_fail(db, ERR_IO, "%s", strerror(errno)));
+		return (db_fail(db, ERR_IO, "failed to rename the new file: %s",
+		    strerror(errno)));
 	return (sync_folder(db, folder));
 }
 

@@ -1,6 +1,7 @@
 /*
- * Adapts SQLite's access to files: paths stay as they are, a read that fails is
- * tried again, and a full quota counts as a full disk.
+ * Adapts SQLite's access to files: a file is locked only once, paths stay as
+ * they are, a read that fails is tried again, and a full quota counts as a full
+ * disk.
  *
  * SQLite reports a failed read as a malformed file. With the retries, that
  * happens only if the error lasts, and then it is damage.
@@ -16,9 +17,23 @@
 #include "common/base/file.h"
 #include "db.h"
 
+/* This VFS takes one exclusive lock at the first access, and keeps it until the
+ * file is closed. The default one turns a shared lock into an exclusive one,
+ * which SMB refuses. Both write and sync alike, and exclude each other. */
+#define BASE_VFS "unix-excl"
+
+static sqlite3_vfs *base; /* lent by SQLite */
 static int lasting_error; /* errno of a read, until it is reported */
 static bool is_salvaging;
 static bool was_over_quota;
+
+/* SQLite chooses the way of locking by the name of the VFS that opens. */
+static int
+base_open(sqlite3_vfs *vfs UNUSED, const char *path, sqlite3_file *file,
+    int flags, int *granted)
+{
+	return (base->xOpen(base, path, file, flags, granted));
+}
 
 /* Use paths as they are. SQLite's own function replaces symbolic links by their
  * targets, which may be in folders that we have no right to enter (folder.h).
@@ -78,9 +93,12 @@ db_vfs_register(void)
 	lasting_error = 0;
 	if (sqlite3_vfs_find(DB_VFS_NAME) != NULL)
 		return (true);
-	vfs = *sqlite3_vfs_find(NULL);
+	if ((base = sqlite3_vfs_find(BASE_VFS)) == NULL)
+		return (false);
+	vfs = *base;
 	vfs.zName = DB_VFS_NAME;
 	vfs.pNext = NULL;
+	vfs.xOpen = base_open;
 	vfs.xFullPathname = path_keep;
 	for (size_t i = 0; i < COUNT_OF(reads); i++)
 		(void)vfs.xSetSystemCall(

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -17,8 +18,10 @@
 #include "common/base/file.h"
 #include "common/base/folder.h"
 #include "common/codec/json.h"
+#include "common/log/log.h"
 #include "raftd/wire/codec.h"
 
+#define LOG_NAME    "agent.server.snapshot"
 #define ASIDE	    ".damaged"
 #define PATH_BYTES  1024
 #define CHECK_BYTES (256 * 1024)
@@ -273,17 +276,10 @@ snapshot_look(const struct snapshot_file *file, uint64_t from, size_t bytes,
 	return (fail_errno(why, "read", file->name));
 }
 
-void
-snapshot_rename(
-    struct snapshots *all, struct snapshot_file *file, const char *name)
+static const char *
+draft_name(const struct snapshot *snapshot)
 {
-	char from[PATH_BYTES], to[PATH_BYTES];
-
-	snprintf(from, sizeof(from), "%s/%s.tmp", all->folder, file->name);
-	snprintf(to, sizeof(to), "%s/%s.tmp", all->folder, name);
-	if (!snapshots_are_in_memory(all))
-		(void)rename(from, to);
-	snprintf(file->name, sizeof(file->name), "%s", name);
+	return (snapshot->draft[0] != '\0' ? snapshot->draft : snapshot->name);
 }
 
 void
@@ -302,8 +298,11 @@ void
 snapshot_failed(struct snapshots *all, const struct store_result *result)
 {
 	assert(result->kind == STORE_SNAPSHOT_FAILED);
-	if (!result->is_unsure)
-		snapshot_discard(all, result->snapshot->name);
+	if (result->is_unsure)
+		return;
+	snapshot_discard(all, result->snapshot->name);
+	if (result->snapshot->draft[0] != '\0')
+		snapshot_discard(all, result->snapshot->draft);
 }
 
 void
@@ -321,6 +320,21 @@ snapshots_promote(struct snapshots *all)
 }
 
 /* --- Publishing. --- */
+
+/* SMB and Windows refuse to rename a folder while a file in it is open. So the
+ * thread that syncs a draft and the one that renames it take turns. */
+static pthread_mutex_t draft_lock = PTHREAD_MUTEX_INITIALIZER;
+
+static bool
+draft_rename(const char *from, const char *to)
+{
+	bool is_renamed;
+
+	pthread_mutex_lock(&draft_lock);
+	is_renamed = rename(from, to) == 0;
+	pthread_mutex_unlock(&draft_lock);
+	return (is_renamed);
+}
 
 static bool
 sync_path(const char *path)
@@ -341,11 +355,13 @@ snapshot_sync(const char *folder, const char *name)
 	int fd;
 
 	snprintf(path, sizeof(path), "%s/%s.tmp/state.bin", folder, name);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return; /* published or abandoned meanwhile */
-	(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
-	close(fd);
+	pthread_mutex_lock(&draft_lock);
+	/* The draft may have been published or abandoned meanwhile. */
+	if ((fd = open(path, O_RDONLY | O_CLOEXEC)) >= 0) {
+		(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+		close(fd);
+	}
+	pthread_mutex_unlock(&draft_lock);
 }
 
 bool
@@ -443,7 +459,10 @@ rename_aside(const char *folder, const char *name)
 
 	snprintf(from, sizeof(from), "%s/%s", folder, name);
 	snprintf(to, sizeof(to), "%s/%s" ASIDE, folder, name);
-	(void)rename(from, to); /* one that stays is pruned later */
+	/* A snapshot that stays is pruned later. */
+	if (rename(from, to) != 0 && errno != ENOENT)
+		log_warn(LOG_NAME, "failed to set a damaged snapshot aside",
+		    "id=%s error=\"%s\"", name, strerror(errno));
 }
 
 void
@@ -536,11 +555,11 @@ snapshot_publish(const char *folder, const struct snapshot *snapshot, char *why,
 
 	if (folder[0] == '\0')
 		return (ERR_OK);
-	snprintf(from, sizeof(from), "%s/%s.tmp", folder, name);
+	snprintf(from, sizeof(from), "%s/%s.tmp", folder, draft_name(snapshot));
 	snprintf(to, sizeof(to), "%s/%s", folder, name);
 	snprintf(file, sizeof(file), "%s/state.bin", from);
 	if (!meta_write(from, snapshot) || !sync_path(file) ||
-	    !sync_path(from) || rename(from, to) != 0 || !sync_path(folder)) {
+	    !sync_path(from) || !draft_rename(from, to) || !sync_path(folder)) {
 		error = errno;
 		snprintf(why, why_size, "failed to keep snapshot %s: %s",
 		    folder_name(to, shown), strerror(error));
@@ -570,7 +589,11 @@ snapshot_open(struct snapshots *all, const struct snapshot *snapshot,
 	file->fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (file->fd < 0)
 		return (fail_reading(why, "open", path, true));
-	(void)flock(file->fd, LOCK_SH | LOCK_NB); /* see remove_slowly() */
+	/* Where this lock fails, that of remove_slowly() fails too. */
+	if (flock(file->fd, LOCK_SH | LOCK_NB) != 0)
+		log_warn(LOG_NAME,
+		    "failed to lock a snapshot, reading it without the lock",
+		    "id=%s error=\"%s\"", snapshot->name, strerror(errno));
 	return (ERR_OK);
 }
 

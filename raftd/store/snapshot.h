@@ -61,10 +61,6 @@ MUST_CHECK enum err snapshot_put(
 /* Read what was written, from offset `from`; appends at most `bytes`. */
 MUST_CHECK enum err snapshot_look(const struct snapshot_file *, uint64_t from,
     size_t bytes, struct buf *out, struct buf *why);
-/* Rename a snapshot that is being written. If this fails, snapshot_publish()
- * will report it. */
-void snapshot_rename(
-    struct snapshots *, struct snapshot_file *, const char *name);
 /* Close and delete a snapshot that is being written. */
 void snapshot_abandon(struct snapshots *, struct snapshot_file *);
 /* Delete a snapshot that is complete, but could not be published. */

@@ -424,21 +424,30 @@ copy_publish(struct takeover *t, const struct copy *copy,
     const struct bolt *bolt, struct buf *why)
 {
 	char text[ORIGIN_BYTES], path[FOLDER_NAME_MAX];
-	int folder = open_below(t->directory, UNFINISHED);
+	int folder = open_below(t->directory, UNFINISHED), origin;
 	enum err err = ERR_OK;
 
 	if (folder < 0)
 		return (fail_errno(t, UNFINISHED, why));
 	origin_print(bolt, text);
 	snprintf(path, sizeof(path), "%s/" RAFT_FILE_BESIDE, t->folder);
-	t->origin = openat(
-	    folder, "origin", O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (t->origin < 0 || dprintf(t->origin, "%s", text) < 0 ||
-	    fsync(t->origin) != 0 || fsync(folder) != 0 ||
-	    rename(copy->folder, path) != 0)
+	origin = openat(
+	    folder, "origin", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (origin < 0 || dprintf(origin, "%s", text) < 0 ||
+	    fsync(origin) != 0 || fsync(folder) != 0)
 		err = fail_errno(t, UNFINISHED, why);
+	/* SMB refuses to rename a folder while a file in it is open. */
+	if (origin >= 0)
+		close(origin);
 	close(folder);
-	return (err);
+	if (err != ERR_OK)
+		return (err);
+	if (rename(copy->folder, path) != 0)
+		return (fail_errno(t, UNFINISHED, why));
+	t->origin = open_below(t->directory, RAFT_FILE_BESIDE "/origin");
+	if (t->origin < 0)
+		return (fail_errno(t, RAFT_FILE_BESIDE "/origin", why));
+	return (ERR_OK);
 }
 
 static enum err
@@ -449,9 +458,15 @@ copy_make(struct takeover *t, int notify, struct buf *why)
 	struct bolt bolt;
 	enum err err;
 
-	if (flock(t->directory, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-		return (FAIL(why, ERR_REFUSED,
-		    "%s: another raftd is taking it over", t->shown));
+	if (flock(t->directory, LOCK_EX | LOCK_NB) != 0) {
+		if (errno == EWOULDBLOCK)
+			return (FAIL(why, ERR_REFUSED,
+			    "%s: another raftd is taking it over", t->shown));
+		log_warn(LOG_NAME,
+		    "failed to lock the folder, taking it over without the "
+		    "lock",
+		    "path=%s error=\"%s\"", t->shown, strerror(errno));
+	}
 	snprintf(copy.folder, sizeof(copy.folder), "%s/" UNFINISHED, t->folder);
 	tree_remove(copy.folder);
 	if (mkdir(copy.folder, 0700) != 0)

@@ -9,6 +9,8 @@
 
 struct snapshot {
 	char name[SNAPSHOT_NAME_MAX]; /* TERM-INDEX-MS; "" is none */
+	/* The name under which it was written, if that is another; or "". */
+	char draft[SNAPSHOT_NAME_MAX];
 	uint64_t index;
 	uint64_t term;
 	uint64_t membership_index;
