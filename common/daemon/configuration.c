@@ -15,11 +15,17 @@
 
 #define ANSWER_S 10 /* shorter than the launcher waits for a silent daemon */
 
+/* A daemon that starts serves nobody yet, and on a starved machine the reader
+ * may need minutes to check the files. */
+#define START_ANSWER_S 300
+
 /* `proconsul audit` also asks readers that other users have started. */
 #define ANSWER_BYTES_MAX (1U << 30)
 
 #define ODD_1 0x9e3779b97f4a7c15U
 #define ODD_2 0xd6e8feb86659fd93U
+
+static bool is_starting;
 
 static uint64_t
 fold(uint64_t a, uint64_t b)
@@ -127,6 +133,26 @@ silence_put(struct buf *why)
 	    strerror(errno)));
 }
 
+void
+configuration_set_starting(bool is_on)
+{
+	is_starting = is_on;
+}
+
+/* Like answer_receive(), but waits longer at the start. */
+static int
+answer_await(int fd, char *status)
+{
+	int file, waited_s = 0;
+
+	while ((file = answer_receive(fd, 0, status)) < 0 && errno == EAGAIN &&
+	       is_starting && (waited_s += ANSWER_S) < START_ANSWER_S)
+		log_warn("agent",
+		    "Still waiting for the reader of the configuration",
+		    "waited=%ds", waited_s);
+	return (file);
+}
+
 enum err
 configuration_request(
     int fd, struct slice request, struct buf *copy, struct buf *why)
@@ -139,8 +165,7 @@ configuration_request(
 		close(file);
 	if (write(fd, request.data, request.size) != (ssize_t)request.size)
 		return (silence_put(why));
-	while ((file = answer_receive(fd, 0, &status)) >= 0 &&
-	       is_for_watch(status))
+	while ((file = answer_await(fd, &status)) >= 0 && is_for_watch(status))
 		close(file);
 	if (file < 0)
 		return (silence_put(why));

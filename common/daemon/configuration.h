@@ -70,6 +70,8 @@ struct configuration_state {
 uint64_t configuration_id(int argc, char **argv);
 /* Connects to the socket at this path. Returns -1 and errno on failure. */
 int configuration_connect(const char *path);
+/* While this is on, a request waits minutes for its answer, not seconds. */
+void configuration_set_starting(bool is_on);
 /* Asks for a copy of the files, and waits for the answer. Returns ERR_NOT_FOUND
  * if the reader has another id, and ERR_IO if it does not answer. Returns
  * ERR_REFUSED if it refuses the files; *why then has the error that

@@ -23,6 +23,7 @@
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_heap.h"
 #include "common/metrics/metrics_read.h"
+#include "configuration.h"
 #include "configure.h"
 #include "daemon.h"
 #include "inherited.h"
@@ -546,6 +547,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	d.state = xcalloc(1, spec->state_size);
 	if (spec->prepare != NULL)
 		spec->prepare(&d);
+	configuration_set_starting(true);
 	configure_connect(&d);
 	places_look(&d);
 	configure_start(&d);
@@ -573,6 +575,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 		d.workers[i] = worker_new(d.loop);
 	privsep_lock(d.id, d.config);
 	spec->start(&d);
+	configuration_set_starting(false);
 	meeting_start(&d, &watchers);
 	xfree_postpone();
 	trim_tune();

@@ -2,10 +2,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "acceptance.h"
+#include "checker.h"
 #include "common/base/file.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
@@ -17,49 +17,32 @@
 #include "programs.h"
 #include "tls_reader.h"
 
-#define CHECK_S		  8 /* a daemon waits ten for its answer */
-#define VERDICT_BYTES_MAX 65536
-
 /* --- Services, checks and watches, whose rules only healthd knows. --- */
 
-static void __attribute__((noreturn))
-healthd_exec(const struct accepted *a, int in, int out)
+struct definitions {
+	const struct accepted *accepted;
+	struct slice state;
+};
+
+static void
+healthd_exec(const void *input, int out)
 {
+	const struct definitions *d = input;
+	const struct accepted *a = d->accepted;
 	char path[PLACE_PATH_MAX];
 	struct buf why = { 0 };
 	char **argv = xcalloc((size_t)a->argc + 3, sizeof(*argv));
+	int in = memfd_create("configuration", MFD_CLOEXEC);
 
 	argv[0] = xstrdup(daemon_name(DAEMON_healthd));
 	argv[1] = xstrdup(CONFIGURATION_CHECK_FLAG);
 	for (int i = 0; i < a->argc; i++)
 		cloud_line_mask(argv[i + 2] = a->argv[i]);
-	alarm(CHECK_S);
-	if (programs_find(argv[0], path, &why) && dup2(in, STDIN_FILENO) >= 0 &&
-	    dup2(out, STDOUT_FILENO) >= 0)
+	if (in >= 0 && file_write_open(in, d->state) &&
+	    lseek(in, 0, SEEK_SET) == 0 && programs_find(argv[0], path, &why) &&
+	    dup2(in, STDIN_FILENO) >= 0 && dup2(out, STDOUT_FILENO) >= 0)
 		execv(path, argv);
 	_exit(1);
-}
-
-static void
-healthd_ask(const struct accepted *a, struct slice state, struct buf *verdict)
-{
-	int in = memfd_create("configuration", MFD_CLOEXEC), ends[2];
-	pid_t pid;
-
-	if (in < 0)
-		return;
-	if (file_write_open(in, state) && lseek(in, 0, SEEK_SET) == 0 &&
-	    pipe2(ends, O_CLOEXEC) == 0) {
-		pid = fork();
-		if (pid == 0)
-			healthd_exec(a, in, ends[1]);
-		close(ends[1]);
-		(void)file_read_open(ends[0], VERDICT_BYTES_MAX, verdict);
-		close(ends[0]);
-		if (pid > 0)
-			waitpid(pid, NULL, 0);
-	}
-	close(in);
 }
 
 static enum err
@@ -68,6 +51,7 @@ definitions_check(const struct accepted *a,
     struct buf *why)
 {
 	struct buf state = { 0 }, verdict = { 0 };
+	struct definitions definitions = { .accepted = a };
 	bool is_usable;
 
 	if (config->service_count == 0 && config->check_count == 0 &&
@@ -75,12 +59,12 @@ definitions_check(const struct accepted *a,
 	    config->keys.script_user.size == 0)
 		return (ERR_OK);
 	configuration_state_put(next, &state);
-	healthd_ask(a, buf_slice(&state), &verdict);
-	is_usable = slice_is(buf_slice(&verdict), CONFIGURATION_CHECK_PASSED);
-	if (verdict.size == 0)
-		buf_put_text(why, "`healthd " CONFIGURATION_CHECK_FLAG
-				  "`, which checks the services, has failed");
-	else if (!is_usable)
+	definitions.state = buf_slice(&state);
+	is_usable = checker_run("`healthd " CONFIGURATION_CHECK_FLAG
+				"`, which checks the services,",
+			healthd_exec, &definitions, &verdict, why) &&
+		    slice_is(buf_slice(&verdict), CONFIGURATION_CHECK_PASSED);
+	if (!is_usable)
 		buf_put_slice(why, buf_slice(&verdict));
 	secret_wipe(&state);
 	buf_deinit(&verdict);

@@ -1,9 +1,8 @@
 /* Reads the files of TLS for the daemons; see tls_reader.h. */
-#include <fcntl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "accepted.h"
+#include "checker.h"
 #include "common/base/openssl_library.h"
 #include "common/codec/secret.h"
 #include "common/config/config.h"
@@ -14,7 +13,6 @@
 #include "common/tls/tls.h"
 #include "tls_reader.h"
 
-#define PARSE_S	     5
 #define VERDICT_FD   0 /* the only descriptor of the child */
 #define USABLE	     '+'
 #define VERDICTS_MAX (2 * TLS_USE_COUNT) /* before and after a reload */
@@ -54,42 +52,23 @@ agents_ca_parse(const void *keys, struct slice copy UNUSED, struct buf *why)
 	return (agents_ca_read(keys, &arena, &cert, why) != NULL);
 }
 
-static void __attribute__((noreturn))
-child_run(parse_fn *parse, const void *keys, struct slice copy, int out)
+struct parsing {
+	parse_fn *parse;
+	const void *keys;
+	struct slice copy;
+};
+
+static void __attribute__((noreturn)) child_run(const void *input, int out)
 {
+	const struct parsing *p = input;
 	struct buf why = { 0 };
 
-	alarm(PARSE_S);
 	if (dup2(out, VERDICT_FD) != VERDICT_FD)
 		_exit(1);
 	closefrom(VERDICT_FD + 1);
-	if (parse(keys, copy, &why))
+	if (p->parse(p->keys, p->copy, &why))
 		buf_put_u8(&why, USABLE);
 	_exit(write(VERDICT_FD, why.data, why.size) < 0 ? 1 : 0);
-}
-
-/* Returns false if the child gave no verdict. */
-static bool
-parse_in_child(
-    parse_fn *parse, const void *keys, struct slice copy, struct buf *verdict)
-{
-	char text[1024];
-	ssize_t size;
-	int ends[2];
-	pid_t pid;
-
-	if (pipe2(ends, O_CLOEXEC) != 0)
-		return (false);
-	pid = fork();
-	if (pid == 0)
-		child_run(parse, keys, copy, ends[1]);
-	close(ends[1]);
-	while ((size = read(ends[0], text, sizeof(text))) > 0)
-		buf_put(verdict, text, (size_t)size);
-	close(ends[0]);
-	if (pid > 0)
-		waitpid(pid, NULL, 0);
-	return (verdict->size > 0);
 }
 
 /* Judge a copy, or recall the verdict on an equal one. */
@@ -100,6 +79,7 @@ judge(const struct config_tls *keys, uint64_t hash, struct slice copy,
 	static struct buf verdicts[VERDICTS_MAX];
 	static uint64_t judged[VERDICTS_MAX];
 	static size_t oldest;
+	const struct parsing parsing = { files_parse, keys, copy };
 	size_t i = 0;
 
 	while (i < VERDICTS_MAX && judged[i] != hash)
@@ -110,9 +90,9 @@ judge(const struct config_tls *keys, uint64_t hash, struct slice copy,
 		buf_reset(&verdicts[i]);
 	}
 	if (verdicts[i].size == 0 &&
-	    !parse_in_child(files_parse, keys, copy, &verdicts[i]))
-		return (FAIL(why, ERR_IO,
-		    "the process that checks the TLS files has failed"));
+	    !checker_run("the process that checks the TLS files", child_run,
+		&parsing, &verdicts[i], why))
+		return (ERR_IO);
 	if (verdicts[i].data[0] == USABLE)
 		return (ERR_OK);
 	buf_put_slice(why, buf_slice(&verdicts[i]));
@@ -153,14 +133,15 @@ enum err
 tls_reader_check_ca(const struct config *config, struct buf *why)
 {
 	const struct enroll_keys *keys = &config->keys.enroll;
+	const struct parsing parsing = { agents_ca_parse, keys, SLICE("") };
 	struct buf verdict = { 0 };
 	enum err err = ERR_OK;
 
 	if (keys->ca_key.size == 0)
 		return (ERR_OK);
-	if (!parse_in_child(agents_ca_parse, keys, SLICE(""), &verdict))
-		err = FAIL(why, ERR_IO,
-		    "the process that checks enroll.ca_key has failed");
+	if (!checker_run("the process that checks enroll.ca_key", child_run,
+		&parsing, &verdict, why))
+		err = ERR_IO;
 	else if (verdict.data[0] != USABLE)
 		err = FAIL(why, ERR_INVALID, "%s", buf_text(&verdict));
 	buf_deinit(&verdict);
