@@ -350,6 +350,9 @@ folder_check(const struct places *p, const char *name, struct owner owner,
 	if (stat(path, &st) != 0)
 		return (refuse_setup(p, why, path,
 		    errno == ENOENT ? "is missing" : "can't be reached"));
+	/* If one user runs all daemons, they need no setgid bit. */
+	if (st.st_uid == geteuid() && !privsep_may_change_users())
+		st.st_mode |= mode & S_ISGID;
 	if ((owner.uid == (uid_t)-1 || st.st_uid == owner.uid) &&
 	    (owner.gid == (gid_t)-1 || st.st_gid == owner.gid) &&
 	    (st.st_mode & 07777) == mode)

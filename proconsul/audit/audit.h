@@ -287,7 +287,10 @@ struct audit_place {
 
 struct audit_suite {
 	struct arena *arena; /* lent */
-	const char *run_dir;
+	const char *run_dir; /* as the daemons name it */
+	/* The path by which we reach it. That leads through /proc if a mount
+	 * hides the folder from us, as PrivateTmp= of a unit does. */
+	const char *run_path;
 	const char *data_dir; /* absolute; "" with -dev, or without a config */
 	uint32_t run_uid, run_gid; /* owner of the run directory */
 	bool has_run_dir;

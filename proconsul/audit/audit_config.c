@@ -110,7 +110,7 @@ static void
 config_choose(struct audit_suite *suite, int argc, char **argv)
 {
 	const char *path = audit_text(
-	    suite->arena, "%s/" CONFIGURATION_SOCKET, suite->run_dir);
+	    suite->arena, "%s/" CONFIGURATION_SOCKET, suite->run_path);
 	struct config *accepted = accepted_ask(suite, path, argc, argv);
 	struct buf why = { 0 };
 

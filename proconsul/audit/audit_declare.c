@@ -446,6 +446,19 @@ is_landlock_refused(const struct audit_suite *suite)
 		first->record.landlock_abi == 0);
 }
 
+/* Gives the paths in the run directory the names that the daemons use. */
+static void
+paths_rename(const struct audit_suite *suite, struct powers_record *record)
+{
+	for (size_t i = 0; i < record->path_count; i++) {
+		struct powers_path *p = &record->paths[i];
+
+		if (is_below(p->path, suite->run_path))
+			p->path = audit_text(suite->arena, "%s%s",
+			    suite->run_dir, p->path + strlen(suite->run_path));
+	}
+}
+
 static void
 record_declare(const struct audit_suite *suite, struct audit_declared *d)
 {
@@ -453,11 +466,12 @@ record_declare(const struct audit_suite *suite, struct audit_declared *d)
 
 	d->record = (struct powers_record){ 0 };
 	privsep_declare_record(
-	    d->subject, suite->config, suite->run_dir, &text);
+	    d->subject, suite->config, suite->run_path, &text);
 	buf_put_text(&text, "end\n");
 	/* The record's texts are lent by the arena, not by the text. */
 	d->has_record = powers_record_parse(buf_slice(&text), suite->arena,
 			    &d->record, &why) == ERR_OK;
+	paths_rename(suite, &d->record);
 	if (is_landlock_refused(suite))
 		d->record.landlock_abi = 0;
 	buf_deinit(&text);

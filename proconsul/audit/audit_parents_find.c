@@ -165,7 +165,9 @@ audit_parents_find(struct audit_suite *suite)
 	suite->parents = arena_array(
 	    suite->arena, AUDIT_PROCESSES_MAX, sizeof(*suite->parents));
 	suite->parent_count = 0;
-	suite->has_keeper = access(keeper, F_OK) == 0;
+	suite->has_keeper = access(audit_text(suite->arena, "%s/" KEEPER_SOCKET,
+				       suite->run_path),
+				F_OK) == 0;
 	for (size_t i = 0; i < suite->count; i++)
 		if (suite->processes[i].subject < DAEMON_COUNT &&
 		    suite->processes[i].has_launcher)

@@ -49,6 +49,15 @@ top_uid(const struct audit_suite *suite)
 	return (declared(suite, 0)->is_shared ? suite->run_uid : 0);
 }
 
+/* Returns the other mode that a folder may have. If one user runs all daemons,
+ * they need no setgid bit. */
+static unsigned
+other_mode(const struct audit_suite *suite, unsigned mode)
+{
+	return (
+	    declared(suite, 0)->is_shared ? mode & ~(unsigned)S_ISGID : mode);
+}
+
 /* --- Edges. --- */
 
 static void
@@ -59,7 +68,7 @@ edge_look(struct audit_report *r, const struct audit_suite *suite,
 	    declared(suite, DAEMON_catalogd);
 	const struct audit_declared *d = declared(suite, peer);
 	const char *folder =
-	    audit_text(r->arena, "%s/%s", suite->run_dir, daemon_name(peer));
+	    audit_text(r->arena, "%s/%s", suite->run_path, daemon_name(peer));
 
 	audit_block_add(r, "edge", daemon_name(peer), 0);
 	place_look(r, (struct audit_place){ .path = folder,
@@ -69,7 +78,7 @@ edge_look(struct audit_report *r, const struct audit_suite *suite,
 			  .other_uid = catalogd->uid,
 			  .gid = d->gid,
 			  .mode = 02710,
-			  .other_mode = 02710 });
+			  .other_mode = other_mode(suite, 02710) });
 	place_look(r,
 	    (struct audit_place){ .path = audit_text(r->arena, "%s/s", folder),
 		.what = "socket",
@@ -99,7 +108,7 @@ files_look(struct audit_report *r, const struct audit_suite *suite,
 
 		place_look(r, (struct audit_place){
 				  .path = audit_text(r->arena, "%s/%s/%s",
-				      suite->run_dir, folder, d->row->name),
+				      suite->run_path, folder, d->row->name),
 				  .what = "file",
 				  .kind = S_IFREG,
 				  .uid = declared(suite, writer)->uid,
@@ -116,14 +125,14 @@ shared_folder_look(struct audit_report *r, const struct audit_suite *suite,
     const char *name, uint32_t uid, unsigned mode)
 {
 	place_look(r, (struct audit_place){ .path = audit_text(r->arena,
-						"%s/%s", suite->run_dir, name),
+						"%s/%s", suite->run_path, name),
 			  .what = "folder",
 			  .kind = S_IFDIR,
 			  .uid = uid,
 			  .other_uid = uid,
 			  .gid = declared(suite, 0)->page_gid,
 			  .mode = mode,
-			  .other_mode = mode });
+			  .other_mode = other_mode(suite, mode) });
 }
 
 static bool
@@ -189,7 +198,7 @@ static void
 supervisor_look(struct audit_report *r, const struct audit_suite *suite)
 {
 	struct audit_place place = {
-		.path = audit_text(r->arena, "%s/notify", suite->run_dir),
+		.path = audit_text(r->arena, "%s/notify", suite->run_path),
 		.what = "socket",
 		.kind = S_IFSOCK,
 		.uid = top_uid(suite),
@@ -204,15 +213,16 @@ supervisor_look(struct audit_report *r, const struct audit_suite *suite)
 
 	place_look(r, place);
 	/* Whoever may connect here gets a finder with root's credentials. */
-	place.path = audit_text(r->arena, "%s/" FINDING_SOCKET, suite->run_dir);
+	place.path =
+	    audit_text(r->arena, "%s/" FINDING_SOCKET, suite->run_path);
 	place_look(r, place);
 	place.any_group = false;
 	place.mode = place.other_mode = 0660;
-	place.path = audit_text(r->arena, "%s/" KEEPER_SOCKET, suite->run_dir);
+	place.path = audit_text(r->arena, "%s/" KEEPER_SOCKET, suite->run_path);
 	place_look(r, place);
 	place.mode = place.other_mode = is_launched ? 0600 : 0660;
 	place.path =
-	    audit_text(r->arena, "%s/" CONFIGURATION_SOCKET, suite->run_dir);
+	    audit_text(r->arena, "%s/" CONFIGURATION_SOCKET, suite->run_path);
 	place_look(r, place);
 }
 
@@ -221,7 +231,7 @@ static void
 accepted_look(struct audit_report *r, const struct audit_suite *suite)
 {
 	const char *folder =
-	    audit_text(r->arena, "%s/" ACCEPTED_FOLDER, suite->run_dir);
+	    audit_text(r->arena, "%s/" ACCEPTED_FOLDER, suite->run_path);
 	struct audit_place place = {
 		.path = folder,
 		.what = "accepted copy",
@@ -259,7 +269,7 @@ page_look(struct audit_report *r, const struct audit_suite *suite,
 	const struct audit_declared *catalogd =
 	    declared(suite, DAEMON_catalogd);
 	const char *path =
-	    audit_text(r->arena, "%s/genpage/%s", suite->run_dir, name);
+	    audit_text(r->arena, "%s/genpage/%s", suite->run_path, name);
 
 	place_look(r, (struct audit_place){ .path = path,
 			  .what = "file",
@@ -280,7 +290,7 @@ run_dir_look(struct audit_report *r, const struct audit_suite *suite)
 	uint32_t top = top_uid(suite);
 
 	audit_block_add(r, "folder", "run directory", 0);
-	place_look(r, (struct audit_place){ .path = suite->run_dir,
+	place_look(r, (struct audit_place){ .path = suite->run_path,
 			  .what = "folder",
 			  .kind = S_IFDIR,
 			  .uid = top,
@@ -297,12 +307,12 @@ run_dir_look(struct audit_report *r, const struct audit_suite *suite)
 	accepted_look(r, suite);
 	files_look(r, suite, METRICS_FOLDER, DAEMON_COUNT);
 	files_look(r, suite, POWERS_FOLDER, AUDIT_SUBJECTS);
-	strangers_look(r, suite->run_dir, 0);
+	strangers_look(r, suite->run_path, 0);
 	strangers_look(r,
-	    audit_text(r->arena, "%s/" METRICS_FOLDER, suite->run_dir),
+	    audit_text(r->arena, "%s/" METRICS_FOLDER, suite->run_path),
 	    DAEMON_COUNT);
 	strangers_look(r,
-	    audit_text(r->arena, "%s/" POWERS_FOLDER, suite->run_dir),
+	    audit_text(r->arena, "%s/" POWERS_FOLDER, suite->run_path),
 	    AUDIT_SUBJECTS);
 }
 

@@ -291,6 +291,20 @@ audit_suite_container(const struct audit_suite *suite)
 	return (pid);
 }
 
+static const char *
+run_path_of(struct arena *arena, const struct audit_candidate *c)
+{
+	const char *path =
+	    audit_text(arena, "/proc/%d/root%s", (int)c->pid, c->run_dir);
+	struct stat ours, theirs;
+
+	if (stat(path, &theirs) != 0 ||
+	    (stat(c->run_dir, &ours) == 0 && ours.st_dev == theirs.st_dev &&
+		ours.st_ino == theirs.st_ino))
+		return (c->run_dir);
+	return (path);
+}
+
 static struct audit_suite *
 suite_for(struct arena *arena, const struct audit_candidate *c,
     struct audit_suite *suites, size_t *count, size_t max)
@@ -308,6 +322,7 @@ suite_for(struct arena *arena, const struct audit_candidate *c,
 	*suite = (struct audit_suite){
 		.arena = arena,
 		.run_dir = c->run_dir,
+		.run_path = run_path_of(arena, c),
 		.data_dir = "",
 		.root = root,
 		.config_why = "",
@@ -438,7 +453,7 @@ audit_suite_look(struct audit_suite *suite)
 	struct stat st;
 
 	suite->knows_holders = true;
-	suite->has_run_dir = stat(suite->run_dir, &st) == 0;
+	suite->has_run_dir = stat(suite->run_path, &st) == 0;
 	if (suite->has_run_dir) {
 		suite->run_uid = st.st_uid;
 		suite->run_gid = st.st_gid;
@@ -446,7 +461,7 @@ audit_suite_look(struct audit_suite *suite)
 	for (size_t i = 0; i < suite->count; i++) {
 		struct audit_process p = suite->processes[i];
 
-		if (!audit_look(suite->arena, p.pid, suite->run_dir, &p)) {
+		if (!audit_look(suite->arena, p.pid, suite->run_path, &p)) {
 			suite->missed += audit_is_running(p.pid);
 			continue;
 		}

@@ -57,12 +57,37 @@ folders_fill(struct run_folder folders[FOLDER_COUNT])
 	    (struct run_folder){ POWERS_FOLDER, own, page, 03770 };
 }
 
+/* The setgid bit gives new sockets and files the group of their readers. If one
+ * user runs all daemons, they do without it where it is forbidden. */
+static enum err
+mode_set(int fd, const char *path, mode_t *mode, struct buf *why)
+{
+	enum err err;
+
+	if (fchmod(fd, *mode) == 0)
+		return (ERR_OK);
+	if (errno != EPERM)
+		return (place_error(why, "chmod", path));
+	if (!privsep_may_change_users()) {
+		*mode &= ~(mode_t)S_ISGID;
+		return (fchmod(fd, *mode) == 0
+			    ? ERR_OK
+			    : place_error(why, "chmod", path));
+	}
+	err = place_error(why, "chmod", path);
+	buf_put_text(why,
+	    "; daemons with users of their own need the setgid bit there. If "
+	    "the unit has RestrictSUIDSGID=, give it an ordinary User=");
+	return (err);
+}
+
 /* Set owner and mode of an open folder, if they differ. */
 static enum err
 own(int fd, const char *path, uid_t uid, gid_t gid, mode_t mode, FILE *report,
     struct buf *why)
 {
 	struct stat st;
+	enum err err;
 
 	if (fstat(fd, &st) != 0)
 		return (place_error(why, "stat", path));
@@ -71,8 +96,9 @@ own(int fd, const char *path, uid_t uid, gid_t gid, mode_t mode, FILE *report,
 		return (ERR_OK);
 	if ((st.st_uid != uid || st.st_gid != gid) && fchown(fd, uid, gid) != 0)
 		return (place_error(why, "chown", path));
-	if ((st.st_mode & 07777) != mode && fchmod(fd, mode) != 0)
-		return (place_error(why, "chmod", path));
+	if ((st.st_mode & 07777) != mode &&
+	    (err = mode_set(fd, path, &mode, why)) != ERR_OK)
+		return (err);
 	place_report(report, "%s: mode %04o, owner %u:%u", path, (unsigned)mode,
 	    (unsigned)uid, (unsigned)gid);
 	return (ERR_OK);

@@ -1,8 +1,12 @@
 /* `restart`: ends the daemons of this machine in turn, and waits until their
  * supervisor has started each again. */
+#include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "common/daemon/starting.h"
 #include "common/metrics/daemon_facts.h"
@@ -178,6 +182,28 @@ suite_find(struct run *run, const char *only)
 	return (NULL);
 }
 
+/* Returns a path to the run directory that outlasts the daemons, or NULL and
+ * run->why. The descriptor behind it stays open until the command ends. */
+static const char *
+run_dir_hold(struct run *run, const struct audit_suite *suite)
+{
+	int fd;
+
+	if (strcmp(suite->run_path, suite->run_dir) == 0) {
+		if (geteuid() == 0 || access(suite->run_dir, F_OK) == 0)
+			return (suite->run_dir);
+		buf_printf(&run->why,
+		    "%s: %s. If the agent's unit has PrivateTmp=, only root "
+		    "reaches that folder",
+		    suite->run_dir, strerror(errno));
+		return (NULL);
+	}
+	if ((fd = open(suite->run_path, O_PATH | O_DIRECTORY | O_CLOEXEC)) >= 0)
+		return (run_printf(run, "/proc/self/fd/%d", fd));
+	buf_printf(&run->why, "%s: %s", suite->run_path, strerror(errno));
+	return (NULL);
+}
+
 static bool
 suite_has(const struct audit_suite *suite, enum daemon_id id)
 {
@@ -216,6 +242,7 @@ restart_work(struct run *run, const void *options)
 	enum daemon_id *ids =
 	    arena_array(&run->arena, (size_t)count, sizeof(*ids));
 	const struct audit_suite *suite;
+	const char *run_dir;
 
 	for (int i = 0; i < count; i++) {
 		if (run->argc == 0)
@@ -226,18 +253,19 @@ restart_work(struct run *run, const void *options)
 	}
 	if (o->timeout.ns <= 0)
 		return (say_error("-timeout must be positive"));
-	if ((suite = suite_find(run, o->run_dir)) == NULL)
+	if ((suite = suite_find(run, o->run_dir)) == NULL ||
+	    (run_dir = run_dir_hold(run, suite)) == NULL)
 		return (run_fail(run, "Cannot restart"));
 	for (int i = 0; i < count; i++) {
 		if (run->argc == 0 && !suite_has(suite, ids[i]))
 			printf(
 			    "%s: does not run, skipped\n", daemon_name(ids[i]));
-		else if (renew(suite->run_dir, ids[i], o->timeout, &run->why) !=
+		else if (renew(run_dir, ids[i], o->timeout, &run->why) !=
 			 ERR_OK)
 			return (run_fail(run, "Restart failed"));
 		fflush(stdout);
 	}
-	awaited_print(run, suite->run_dir);
+	awaited_print(run, run_dir);
 	return (0);
 }
 
