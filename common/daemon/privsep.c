@@ -269,11 +269,13 @@ runner_flags_set(void)
 	privsep_undumpable(helper_rows[HELPER_runner].name, NULL);
 }
 
+/* The runner keeps its bounding set, because the kernel refuses to start a
+ * program such as ping(8) if that set lacks a capability of its file. With
+ * no_new_privs, the program still gains none. */
 void
 privsep_drop_runner(void)
 {
-	privsep_become(ids_of(&helper_rows[HELPER_runner]), false,
-	    privsep_own_file_needs());
+	privsep_become(ids_of(&helper_rows[HELPER_runner]), false, UINT64_MAX);
 	runner_flags_set();
 }
 
@@ -287,7 +289,7 @@ privsep_drop_runner_to(const struct script_account *a)
 		privsep_ids_set(ids, a->groups, a->group_count);
 	else
 		privsep_become_member(
-		    ids, a->groups, a->group_count, privsep_own_file_needs());
+		    ids, a->groups, a->group_count, UINT64_MAX);
 	runner_flags_set();
 }
 

@@ -45,10 +45,13 @@ privsep_parent_declared(enum parent_id id, bool is_root, bool has_root_scripts)
 	parent.capabilities = id == PARENT_launcher && has_root_scripts
 				  ? UINT64_MAX
 				  : marked(id, "+w");
-	parent.bounding = parent.capabilities;
 	/* The launcher of another user must let a daemon gain what setcap(8)
 	 * has given to its file, such as the right to open port 53. */
 	parent.has_no_new_privs = is_root || parent.has_filter;
+	/* Scripts inherit the launcher's set; see privsep_drop_runner(). */
+	parent.bounding = id == PARENT_launcher && parent.has_no_new_privs
+			      ? UINT64_MAX
+			      : parent.capabilities;
 	return (parent);
 }
 
@@ -62,7 +65,8 @@ capabilities_narrow(
 
 	if (!has_root_scripts && privsep_has_capability(CAP_DAC_OVERRIDE))
 		kept &= ~marked(id, "w");
-	privsep_bounding_keep(kept | privsep_own_file_needs());
+	if (parent.bounding != UINT64_MAX)
+		privsep_bounding_keep(kept | privsep_own_file_needs());
 	if (!privsep_capabilities_keep(kept))
 		log_warn("agent", "Cannot give up capabilities",
 		    "process=%s error=\"%s\"", parent.name, strerror(errno));

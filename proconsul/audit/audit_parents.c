@@ -95,7 +95,10 @@ set_compare(struct audit_report *r, const struct audit_suite *suite,
 		    audit_set_text(r->arena, has & ~most)),
 	};
 
-	if (most == UINT64_MAX)
+	if (most == UINT64_MAX && set == AUDIT_BOUNDING)
+		audit_add(
+		    r, AUDIT_SAME, what, "that of its start", line.found, "");
+	else if (most == UINT64_MAX)
 		audit_add(r, AUDIT_NOTE, what, "those of its start", line.found,
 		    "script_user is root");
 	else if ((has & ~most) == 0)

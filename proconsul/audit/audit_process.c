@@ -215,13 +215,19 @@ all_without_new_privileges(const struct audit_process *p)
 
 /* Emptying the bounding set takes CAP_SETPCAP, which daemons surely have if
  * their launcher has it. In other cases a non-empty set is only noted,
- * because no_new_privs makes it harmless. */
+ * because no_new_privs makes it harmless. The runner keeps the set for scripts,
+ * and the prober inherits it. */
 static void
 bounding_compare(struct audit_report *r, const struct audit_process *p)
 {
 	const char *found = threads_text(r->arena, p, bounding_text);
+	bool is_kept = p->subject == DAEMON_COUNT + HELPER_runner ||
+		       p->subject == DAEMON_COUNT + HELPER_prober;
 
-	if (strcmp(found, "none") == 0)
+	if (is_kept && all_without_new_privileges(p))
+		audit_add(r, AUDIT_SAME, "bounding set", "that of its start",
+		    found, "");
+	else if (strcmp(found, "none") == 0)
 		audit_add(r, AUDIT_SAME, "bounding set", "none", found, "");
 	else if (!p->could_bound && all_without_new_privileges(p))
 		audit_add(r, AUDIT_NOTE, "bounding set", "none", found,

@@ -108,7 +108,7 @@ def as_root(f):
     for name in "healthd", "healthd-prober":
         pid = wait_for(name, lambda n=name: agent.daemon(n))
         assert field_of(pid, "Uid") != "0"
-        same([int(field_of(pid, kind), 16) for kind in ("CapPrm", "CapBnd")], [0, 0])
+        same([int(field_of(pid, kind), 16) for kind in ("CapPrm", "NoNewPrivs")], [0, 1])
     agent.wait_for_log("callers of the API can run programs as root")
     same(audit(agent), "root")
 

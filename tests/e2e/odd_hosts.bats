@@ -43,10 +43,10 @@ passes() { # CHECK
 	runner=$(pgrep -P "$(daemon_pid capable healthd)" -x healthd-runner)
 	prober=$(pgrep -P "$runner" -x healthd-prober)
 	grep -q '^CapPrm:.0000000000000000$' "/proc/$prober/status"
-	grep -q '^CapBnd:.0000000000002400$' "/proc/$prober/status"
+	grep -qx "$(grep ^CapBnd /proc/self/status)" "/proc/$prober/status"
 	grep -q '^CapBnd:.0000000000000000$' "/proc/$(daemon_pid capable dnsd)/status"
 	run cli audit -long -run-dir="$(echo "$PROCONSUL_RUN_DIR"/proconsul-*)"
-	[[ $output == *"i  bounding set "*" net_bind_service,net_raw"* ]]
+	[[ $output == *"helper prober"*"bounding set "*" that of its start "* ]]
 }
 
 @test "the quota follows the memory that LXC shows in /proc/meminfo" {

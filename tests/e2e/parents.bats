@@ -37,9 +37,9 @@ declared() {
 	printf '%016x\n' $((set & 0x$(field self CapPrm)))
 }
 
-# has PID CAPABILITIES NO_NEW_PRIVS FILTERS: each of its threads has these.
+# has PID CAPABILITIES NO_NEW_PRIVS FILTERS [BOUNDING]: each of its threads has these.
 has() {
-	local task found wanted="$NONE $2 $2 $2 $NONE $3 $(($(field self Seccomp_filters) + $4))"
+	local task found wanted="$NONE $2 $2 ${5:-$2} $NONE $3 $(($(field self Seccomp_filters) + $4))"
 	for task in "/proc/$1/task/"*; do
 		found=$(awk '/^(Cap|NoNewPrivs|Seccomp_filters)/ { print $2 }' "$task/status" | xargs)
 		[ "$found" = "$wanted" ] || {
@@ -65,7 +65,7 @@ has_come_back() { # DAEMON PID
 	local dnsd
 	agent_start one -dev -dns-port=53 -log-file="$PWD/one.copy"
 	[ "$(field "$(agent_pid one)" Threads)" -gt 1 ]
-	has "$(agent_pid one)" "$(declared launcher)" 1 0
+	has "$(agent_pid one)" "$(declared launcher)" 1 0 "$(field self CapBnd)"
 	dnsd=$(daemon_pid one dnsd)
 	kill -KILL "$dnsd"
 	wait_until has_come_back dnsd "$dnsd"

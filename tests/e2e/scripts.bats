@@ -96,7 +96,7 @@ scripts_write() {
 	END
 	program setuid /bin/false
 	chmod u+s "$BATS_FILE_TMPDIR/setuid"
-	program capable /bin/true
+	program capable /bin/false
 	[ "$(id -u)" -ne 0 ] || setcap cap_net_raw+ep "$BATS_FILE_TMPDIR/capable"
 	script killer <<-'END'
 		#!/bin/sh
@@ -184,8 +184,7 @@ said() {
 @test "so does a program with a set-user-ID bit or with capabilities" {
 	need_root
 	wait_until said setuid warning "$WHY"
-	wait_until said capable critical \
-		"fork/exec $BATS_FILE_TMPDIR/capable: operation not permitted. $WHY"
+	wait_until said capable warning "$WHY"
 }
 
 @test "a script cannot write a file beyond its limit" {

@@ -110,6 +110,9 @@ test_bounding_set(void)
 {
 	begin(PARENT_launcher);
 	f.threads[0].capabilities[AUDIT_BOUNDING] |= CAP(SYS_ADMIN);
+	CHECK(says(AUDIT_SAME, NULL));
+	begin(PARENT_keeper);
+	f.threads[0].capabilities[AUDIT_BOUNDING] |= CAP(SYS_ADMIN);
 	CHECK(says(AUDIT_DIFFERENT, "bounding set"));
 	f.threads[0].capabilities[AUDIT_PERMITTED] &= ~CAP(SETPCAP);
 	f.threads[1] = f.threads[0];
