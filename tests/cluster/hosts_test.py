@@ -88,6 +88,18 @@ def smb(f):
         agent.stop()
 
 
+def second_raftd(f):
+    """the one lock keeps a second server from the same log"""
+    first = on_share(f)
+    first.settle()
+
+    def share(agent):
+        os.symlink(first.data, agent.data)
+
+    refuses(f.server("ours", "second", "dc2", prepare=share), "raft.db: database is locked")
+    first.call("PUT", "kv/k", b"v")
+
+
 def causes(f):
     """a rename or a lock that fails is reported with its cause"""
     answer = restore(on_share(f, "stuck"))
@@ -204,6 +216,6 @@ def slow_reader(f):
 
 if __name__ == "__main__":
     run_cases(
-        *(smb, causes, without_setgid, private_tmp, file_capability),
+        *(smb, second_raftd, causes, without_setgid, private_tmp, file_capability),
         *(starved, endless, slow_reader),
     )

@@ -195,9 +195,10 @@ vfs_open(sqlite3_vfs *self, const char *name, sqlite3_file *out, int flags,
 static void
 vfs_install(void)
 {
-	real_vfs = sqlite3_vfs_find(NULL);
+	/* The wrapper has the name of the VFS that db_vfs.c builds on. As the
+	 * default, it is found first. */
+	real_vfs = sqlite3_vfs_find("unix-excl");
 	vfs = *real_vfs;
-	vfs.zName = "failing";
 	vfs.szOsFile = real_vfs->szOsFile + (int)sizeof(struct failing_file);
 	vfs.xOpen = vfs_open;
 	sqlite3_vfs_register(&vfs, 1);
@@ -827,9 +828,8 @@ run_sql(const char *sql)
 {
 	sqlite3 *db;
 
-	CHECK_EQ(
-	    sqlite3_open_v2(path, &db,
-		SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, real_vfs->zName),
+	CHECK_EQ(sqlite3_open_v2(path, &db,
+		     SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, "unix"),
 	    SQLITE_OK);
 	CHECK_EQ(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK);
 	sqlite3_close(db);
