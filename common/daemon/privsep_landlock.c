@@ -628,7 +628,7 @@ ruleset_without_files(long abi, const struct privsep_scope *scope)
 	struct buf unused = { 0 };
 	struct ruleset ruleset = { .record = &unused };
 
-	attr.handled_access_fs &= ~(uint64_t)(WRITE_ACCESS | SOCKET_ACCESS);
+	attr.handled_access_fs &= ~access_bits(POWERS_WRITE | POWERS_SOCKET);
 	ruleset.handled = attr.handled_access_fs;
 	ruleset.fd = ruleset_open(&attr, abi);
 	rules_add(&ruleset, abi, scope);

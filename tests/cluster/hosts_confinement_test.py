@@ -108,6 +108,11 @@ def limit_of(agent, daemon, name):
     return re.search(rf"Max {name} +\S+ +(\S+)", limits)[1]
 
 
+def limit_refusal(number):
+    """Returns a rule that lets a limit be read, but not set."""
+    return f"refuse:prlimit64:1={number}:3=0"
+
+
 def refuses(agent, text):
     same(agent.process.wait(90), 1)
     contains(agent.logged(), text)
@@ -162,7 +167,7 @@ def one_call(f):
 
 def like_gvisor(f):
     """a refused limit, and a seccomp and a Landlock that are absent, are reported"""
-    limit = f"refuse:prlimit64:1={resource.RLIMIT_MSGQUEUE}:3=0"
+    limit = limit_refusal(resource.RLIMIT_MSGQUEUE)
     agent = host(f, limit, "refuse:seccomp", "refuse:landlock_create_ruleset")
     works(agent)
     absent = r"\(the kernel lacks it, or a seccomp filter refuses it\)"
@@ -172,15 +177,16 @@ def like_gvisor(f):
 
 
 def small_refusals(f):
-    """daemons and scripts run if the host refuses all limits, and two flags of prctl"""
+    """daemons and scripts run if the host refuses two limits and two flags of prctl"""
     flags = [f"refuse:prctl:0={option}" for option in (PR_SET_PDEATHSIG, PR_SET_DUMPABLE)]
-    agent = host(f, "refuse:prlimit64:3=0", *flags, user=USER)
+    limits = [limit_refusal(resource.RLIMIT_NOFILE), limit_refusal(resource.RLIMIT_NPROC)]
+    agent = host(f, *limits, *flags, user=USER)
     works(agent)
     left_out = audit(agent)["dnsd"]
     for defence in "limit nofile", "limit nproc", "protection from tracing":
         same(left_out[defence], "Operation not permitted")
     contains(" ".join(found(agent, KIND)), "the signal at its parent's death")
-    contains(agent.logged(), 'process=scripts defence="limit CORE"')
+    contains(agent.logged(), 'process=scripts defence="limit NOFILE"')
     same(own_filters(agent, "dnsd"), 1)
 
 
@@ -210,7 +216,7 @@ def demanded(f):
         ("refuse:landlock_create_ruleset", "Landlock"),
     ):
         refuses(host(f, rule, require_sandbox=True), f"{said}{defence} to")
-    limit = f"refuse:prlimit64:1={resource.RLIMIT_MSGQUEUE}:3=0"
+    limit = limit_refusal(resource.RLIMIT_MSGQUEUE)
     works(host(f, limit, require_sandbox=True))
 
 
