@@ -48,12 +48,22 @@ static struct {
 	struct buf changed;   /* their names, if the files now differ */
 } own_keys;
 
+/* An event carries the descriptor in its low half, and the process at the other
+ * end in its high half. That is 0 until the first request has come. */
 static bool
-watch(const struct configuration_server *s, int fd)
+watch(const struct configuration_server *s, int operation, int fd, pid_t pid)
 {
-	struct epoll_event event = { .events = EPOLLIN, .data.fd = fd };
+	struct epoll_event event = { .events = EPOLLIN,
+		.data.u64 = (uint64_t)pid << 32 | (uint32_t)fd };
 
-	return (epoll_ctl(s->events, EPOLL_CTL_ADD, fd, &event) == 0);
+	return (epoll_ctl(s->events, operation, fd, &event) == 0);
+}
+
+static bool
+credentials_pass(int fd, int is_on)
+{
+	return (setsockopt(
+		    fd, SOL_SOCKET, SO_PASSCRED, &is_on, sizeof(is_on)) == 0);
 }
 
 enum err
@@ -71,10 +81,12 @@ configuration_move(
 	s->listener =
 	    socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (s->events < 0 || s->listener < 0 ||
+	    !credentials_pass(s->listener, true) ||
 	    bind(s->listener, (struct sockaddr *)&at, sizeof(at)) != 0 ||
 	    chown(at.sun_path, (uid_t)-1, privsep_page_gid()) != 0 ||
 	    chmod(at.sun_path, 0600) != 0 ||
-	    listen(s->listener, QUEUE_MAX) != 0 || !watch(s, s->listener))
+	    listen(s->listener, QUEUE_MAX) != 0 ||
+	    !watch(s, EPOLL_CTL_ADD, s->listener, 0))
 		return (place_error(why, "socket", at.sun_path));
 	return (ERR_OK);
 }
@@ -453,17 +465,60 @@ configuration_forget(const char *run_dir)
 	accepted_forget(run_dir);
 }
 
-static enum daemon_id
-daemon_at(int fd, struct children *children)
+/* Returns the process that has sent the next request, or 0. The request stays
+ * in the queue, and so does its descriptor, for which there is no room here. */
+static pid_t
+sender_of(int fd)
 {
-	const struct child *child = NULL;
+	struct ucred sender = { 0 };
+	union {
+		struct cmsghdr head;
+		char bytes[CMSG_SPACE(sizeof(sender))];
+	} control = { 0 };
+	char first;
+	struct iovec part = { &first, 1 };
+	struct msghdr message = { .msg_iov = &part,
+		.msg_iovlen = 1,
+		.msg_control = &control,
+		.msg_controllen = sizeof(control) };
+
+	if (recvmsg(fd, &message, MSG_PEEK | MSG_DONTWAIT) > 0 &&
+	    control.head.cmsg_type == SCM_CREDENTIALS)
+		memcpy(&sender, control.bytes + CMSG_LEN(0), sizeof(sender));
+	return (sender.pid);
+}
+
+/* Returns the process at the other end of a connection, or 0. gVisor answers
+ * SO_PEERCRED with the process that asks, but names the sender of a message. */
+static pid_t
+peer_of(int fd)
+{
 	struct ucred peer;
 	socklen_t size = sizeof(peer);
 
-	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 &&
-	    peer.pid > 0)
-		child = children_find(children, peer.pid);
-	return (child != NULL ? child->id : DAEMON_COUNT);
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
+		return (0);
+	return (peer.pid != getpid() ? peer.pid : sender_of(fd));
+}
+
+/* Returns false if the connection is to be closed. */
+static bool
+connection_serve(const struct configuration_server *s, int fd, pid_t pid,
+    struct children *children)
+{
+	const struct child *child;
+
+	if (pid == 0) {
+		pid = peer_of(fd);
+		/* Credentials would take the room of a request's descriptor. */
+		if (!credentials_pass(fd, false) ||
+		    !watch(s, EPOLL_CTL_MOD, fd, pid))
+			return (false);
+	}
+	child = pid > 0 ? children_find(children, pid) : NULL;
+	return (
+	    configuration_answer(fd, child != NULL ? child->id : DAEMON_COUNT,
+		children->argc, children->argv));
 }
 
 void
@@ -474,15 +529,15 @@ configuration_serve(
 	int count = epoll_wait(s->events, events, TURN_MAX, 0), i, fd;
 
 	for (i = 0; i < count; i++) {
-		fd = events[i].data.fd;
+		fd = (int)(uint32_t)events[i].data.u64;
 		if (fd != s->listener) {
-			if (!configuration_answer(fd, daemon_at(fd, children),
-				children->argc, children->argv))
+			if (!connection_serve(s, fd,
+				(pid_t)(events[i].data.u64 >> 32), children))
 				close(fd);
 			continue;
 		}
 		fd = accept4(s->listener, NULL, NULL, SOCK_CLOEXEC);
-		if (fd >= 0 && !watch(s, fd))
+		if (fd >= 0 && !watch(s, EPOLL_CTL_ADD, fd, 0))
 			close(fd);
 	}
 }
