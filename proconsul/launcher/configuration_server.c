@@ -83,8 +83,7 @@ configuration_move(
 	if (s->events < 0 || s->listener < 0 ||
 	    !credentials_pass(s->listener, true) ||
 	    bind(s->listener, (struct sockaddr *)&at, sizeof(at)) != 0 ||
-	    chown(at.sun_path, (uid_t)-1, privsep_page_gid()) != 0 ||
-	    chmod(at.sun_path, 0600) != 0 ||
+	    !place_socket_share(at.sun_path, 0600) ||
 	    listen(s->listener, QUEUE_MAX) != 0 ||
 	    !watch(s, EPOLL_CTL_ADD, s->listener, 0))
 		return (place_error(why, "socket", at.sun_path));

@@ -249,8 +249,7 @@ running_renew(const struct run *run)
 static enum err
 socket_share(const char *path, struct buf *why)
 {
-	if (chown(path, (uid_t)-1, privsep_page_gid()) != 0 ||
-	    chmod(path, 0660) != 0)
+	if (!place_socket_share(path, 0660))
 		return (place_error(why, "chmod", path));
 	return (ERR_OK);
 }

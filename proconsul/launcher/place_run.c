@@ -187,6 +187,18 @@ place_run_fill(const char *run_dir, FILE *report, struct buf *why)
 	return (err);
 }
 
+/* A unit may forbid chown(), so it is called only if the group differs. */
+bool
+place_socket_share(const char *path, mode_t mode)
+{
+	gid_t gid = privsep_page_gid();
+	struct stat st;
+
+	return (stat(path, &st) == 0 &&
+		(st.st_gid == gid || chown(path, (uid_t)-1, gid) == 0) &&
+		chmod(path, mode) == 0);
+}
+
 enum err
 place_notify_make(
     const char *run_dir, const char *name, int *fd, struct buf *why)
