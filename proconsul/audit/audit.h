@@ -129,7 +129,7 @@ struct audit_thread {
 	uint32_t gids[4];
 	const char *groups; /* "61406", "none" */
 	uint64_t capabilities[AUDIT_SETS];
-	int no_new_privs;
+	int no_new_privs;      /* -1: the kernel does not show it */
 	int seccomp;	       /* 0 none, 1 strict, 2 filter */
 	uint64_t filter_count; /* 0 before Linux 5.9 */
 };
@@ -431,6 +431,10 @@ bool audit_has_file_rules(const struct powers_record *);
 /* Returns whether an inherited filter has kept a process from adding its own.
  */
 bool audit_is_seccomp_refused(const struct audit_process *);
+/* Returns true, after adding a line that says so, if the kernel does not show
+ * whether the process may gain privileges. */
+bool audit_privileges_are_hidden(
+    struct audit_report *, const struct audit_process *);
 
 void audit_compare_process(struct audit_report *, const struct audit_process *,
     const struct audit_declared *);

@@ -28,6 +28,10 @@ filter_compare(struct audit_report *r, const struct audit_process *parser,
 		    "the kernel counts no filters");
 	else if (parser->threads[0].filter_count > inherited)
 		audit_add(r, AUDIT_SAME, what, declared, declared, "");
+	else if (audit_is_seccomp_refused(parser))
+		audit_add(r, AUDIT_NOTE, what, declared,
+		    "only an inherited one",
+		    "that filter forbids it to add its own");
 	else
 		audit_add(
 		    r, AUDIT_DIFFERENT, what, declared, "the forker's", "");

@@ -62,9 +62,10 @@ is_as_declared(const struct audit_place *p)
 {
 	unsigned mode = p->found_mode & 07777U;
 
-	/* A new folder inherits the setgid bit from a volume of Kubernetes.
+	/* A new folder inherits the setgid bit from a volume of Kubernetes, and
+	 * under gVisor a socket inherits it from its folder.
 	 * That grants nothing. */
-	if (p->kind == S_IFDIR && (p->mode & S_ISGID) == 0)
+	if (p->kind != S_IFREG && (p->mode & S_ISGID) == 0)
 		mode &= ~(unsigned)S_ISGID;
 	if ((p->found_mode & S_IFMT) != p->kind ||
 	    (p->found_uid != p->uid && p->found_uid != p->other_uid) ||

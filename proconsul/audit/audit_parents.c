@@ -127,7 +127,7 @@ restrictions_compare(struct audit_report *r, const struct audit_suite *suite,
 		audit_add(r, AUDIT_SAME, "no new privileges",
 		    d->has_no_new_privs ? "yes" : "not needed",
 		    is_fixed ? "yes" : "no", "");
-	else
+	else if (!audit_privileges_are_hidden(r, p))
 		excess_add(r, suite, parent,
 		    (struct audit_line){ .what = "no new privileges",
 			.declared = "yes",

@@ -105,20 +105,24 @@ audit_parse_status(
 	uint64_t id, parent, no_new_privs, seccomp;
 	size_t i;
 
+	/* gVisor shows neither the ambient set, which is a part of the
+	 * permitted one, nor no_new_privs. */
 	for (i = 0; i < AUDIT_SETS; i++)
-		if (!number_read(text, sets[i], 16, &t.capabilities[i]))
+		if (!number_read(text, sets[i], 16, &t.capabilities[i]) &&
+		    i != AUDIT_AMBIENT)
 			return (false);
 	if (!ids_read(text, "Uid", t.uids) || !ids_read(text, "Gid", t.gids) ||
 	    !number_read(text, "Pid", 10, &id) ||
 	    !number_read(text, "PPid", 10, &parent) ||
-	    !number_read(text, "NoNewPrivs", 10, &no_new_privs) ||
 	    !number_read(text, "Seccomp", 10, &seccomp))
 		return (false);
 	if (!number_read(text, "Seccomp_filters", 10, &t.filter_count))
 		t.filter_count = 0;
 	t.id = (pid_t)id;
 	t.parent = (pid_t)parent;
-	t.no_new_privs = (int)no_new_privs;
+	t.no_new_privs = number_read(text, "NoNewPrivs", 10, &no_new_privs)
+			     ? (int)no_new_privs
+			     : -1;
 	t.seccomp = (int)seccomp;
 	t.groups = groups_read(text, t.gids[1], arena);
 	*thread = t;

@@ -204,11 +204,23 @@ seccomp_compare(struct audit_report *r, const struct audit_process *p,
 		    threads_text(r->arena, p, seccomp_text), "");
 }
 
+bool
+audit_privileges_are_hidden(
+    struct audit_report *r, const struct audit_process *p)
+{
+	if (p->threads[0].no_new_privs >= 0)
+		return (false);
+	audit_add(r, AUDIT_UNSEEN, "no new privileges", "yes", "cannot be told",
+	    "the kernel does not show it");
+	return (true);
+}
+
+/* Where the kernel hides the flag, its own line says so. */
 static bool
 all_without_new_privileges(const struct audit_process *p)
 {
 	for (size_t i = 0; i < p->thread_count; i++)
-		if (p->threads[i].no_new_privs != 1)
+		if (p->threads[i].no_new_privs == 0)
 			return (false);
 	return (true);
 }
@@ -522,7 +534,9 @@ audit_compare_process(struct audit_report *r, const struct audit_process *p,
 	else
 		users_compare(r, p, d);
 	capabilities_compare(r, p, d);
-	fact_compare(r, p, "no new privileges", privileges_text, "yes", "");
+	if (!audit_privileges_are_hidden(r, p))
+		fact_compare(
+		    r, p, "no new privileges", privileges_text, "yes", "");
 	seccomp_compare(r, p, d);
 	if (p->threads_why != NULL)
 		audit_add(r, AUDIT_UNSEEN, "threads", "all of them",

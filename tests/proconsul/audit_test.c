@@ -676,6 +676,13 @@ test_status(void)
 	for (size_t size = 0;
 	     size < text.size - sizeof("Seccomp_filters:\t39\n"); size++)
 		CHECK(!audit_parse_status(slice_head(text, size), &arena, &t));
+	/* gVisor has no lines for CapAmb and NoNewPrivs. */
+	text = SLICE("Name:\tdnsd\nPid:\t44\nPPid:\t1\nUid:\t7\t7\t7\t7\n"
+		     "Gid:\t7\t7\t7\t7\nGroups:\t \nCapInh:\t0\nCapPrm:\t0\n"
+		     "CapEff:\t0\nCapBnd:\t3\nSeccomp:\t0\n");
+	CHECK(audit_parse_status(text, &arena, &t));
+	CHECK_EQ(t.id, 44);
+	CHECK_EQ(t.no_new_privs, -1);
 	arena_deinit(&arena);
 }
 
