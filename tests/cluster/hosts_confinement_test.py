@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """A defence that the host cannot give is left out and reported, and all others stay.
 
-call_filter.py stands in for a site's unit and for gVisor, and stacked_files.c for eCryptfs."""
+call_filter.py stands in for a site's unit and for gVisor, own_peer.c for gVisor's sockets, and
+stacked_files.c for eCryptfs."""
 
 import ctypes
 import json
@@ -29,12 +30,14 @@ LANDLOCK = ("landlock_create_ruleset", "landlock_add_rule", "landlock_restrict_s
 # What SystemCallFilter=@system-service and ~@privileged forbid on systemd 252, of what we call.
 SERVICE = [f"kill:{call}" for call in ("seccomp", *LANDLOCK)]
 PRIVILEGED = [f"kill:{call}" for call in ("capset", "setgroups", "setresuid", "setresgid")]
+PRIVILEGED += [f"kill:{call}" for call in ("chown", "fchown", "fchownat")]
+DEFENCES = "landlock|seccomp|TCP|limit|dumpable|record|parser's filter"
 ROOT_ALONE = ["setpriv", "--bounding-set=-setuid,-setgid"]
 CREATE_RULESET, GET_VERSION = 444, 1
 PR_SET_PDEATHSIG, PR_SET_DUMPABLE = 1, 4
 
 
-def host(f, *rules, user=0, stacked=None, prefix=(), **settings):
+def host(f, *rules, user=0, stacked=None, prefix=(), preload=None, **settings):
     """Start a server with every helper. `stacked` is a path below its data directory."""
     if network.can_unshare():
         raise Skip(network.can_unshare())
@@ -46,6 +49,8 @@ def host(f, *rules, user=0, stacked=None, prefix=(), **settings):
         os.chown(agent.data, user, user)
         wrapper = [sys.executable, ROOT + "/tests/cluster/call_filter.py", str(user), *rules, "--"]
         agent.prefix = [*agent.prefix, *prefix, *(wrapper if rules or user else ())]
+        if preload:
+            agent.environment = {"LD_PRELOAD": library(f.folder, preload)}
         if stacked is not None:
             agent.environment = {
                 "LD_PRELOAD": library(f.folder, "stacked_files"),
@@ -87,7 +92,7 @@ def audit(agent):
     left_out = {}
     for block in suite["Blocks"]:
         for line in block["Lines"]:
-            is_defence = re.match("landlock|seccomp|TCP|limit|dumpable|record", line["What"])
+            is_defence = re.match(DEFENCES, line["What"])
             assert not (is_defence and line["Verdict"] == "different"), (block["Name"], line)
             if line["Found"] == "left out":
                 left_out.setdefault(block["Name"], {})[line["What"]] = line["Hint"]
@@ -168,7 +173,7 @@ def one_call(f):
 def like_gvisor(f):
     """a refused limit, and a seccomp and a Landlock that are absent, are reported"""
     limit = limit_refusal(resource.RLIMIT_MSGQUEUE)
-    agent = host(f, limit, "refuse:seccomp", "refuse:landlock_create_ruleset")
+    agent = host(f, limit, "refuse:seccomp", "refuse:landlock_create_ruleset", preload="own_peer")
     works(agent)
     absent = r"\(the kernel lacks it, or a seccomp filter refuses it\)"
     until(agent, KIND, rf".*: Landlock {absent}, seccomp {absent}, limit msgqueue \(Operation .*")
