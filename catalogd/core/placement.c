@@ -9,17 +9,38 @@
 
 /* --- Instances. --- */
 
+/* Returns whether an instance has a probe that a registration has too. */
 static bool
-has_running_check(
-    const struct state *s, struct arena *arena, const struct row *instance)
+has_same_probe(const struct state *s, struct arena *arena,
+    const struct row *instance, const struct shared_check *c)
+{
+	const struct row *row = sharing_check_find(s, arena, c->check.check_id);
+	const struct shared_record *record =
+	    row != NULL ? sharing_record_of(s, arena, row) : NULL;
+
+	return (
+	    record != NULL && record->type != NULL && c->type != NULL &&
+	    c->type->ttl.ns == 0 &&
+	    slice_equal(CHECK_OF(row)->service_id, SERVICE_OF(instance)->id) &&
+	    type_equal(&check_type_type, record->type, c->type));
+}
+
+/* Returns whether a check would show that an instance has died while the one of
+ * an entry lives. A probe that both have, as of a pod's lasting name, would
+ * not. */
+static bool
+can_fail_alone(const struct state *s, struct arena *arena,
+    const struct row *instance, const struct shared_entry *e)
 {
 	struct row_list checks =
 	    sharing_checks_of(s, arena, SHARED_NODE, SERVICE_OF(instance)->id);
+	size_t running = 0, same = 0;
 
 	for (size_t i = 0; i < checks.count; i++)
-		if (sharing_record_of(s, arena, checks.items[i]) != NULL)
-			return (true);
-	return (false);
+		running += sharing_record_of(s, arena, checks.items[i]) != NULL;
+	for (size_t i = 0; i < e->checks.count; i++)
+		same += has_same_probe(s, arena, instance, &e->checks.items[i]);
+	return (running > same);
 }
 
 static void
@@ -60,7 +81,7 @@ collision_settle(const struct state *s, struct arena *arena,
 	bool is_replica = slice_equal(SERVICE_OF(holder)->name, p->name);
 
 	if (!e->is_own_address ||
-	    (is_replica && !has_running_check(s, arena, holder))) {
+	    (is_replica && !can_fail_alone(s, arena, holder, e))) {
 		p->updated = holder;
 		id_keep(s, arena, p);
 	} else if (is_replica) {

@@ -61,7 +61,8 @@ struct slice replicas_maintenance_id(struct arena *, struct slice service_id);
 /* Note that the owner of a record, if it has one, loses that row. */
 void replicas_bury(struct state *, const struct shared_record *);
 /* The same for an instance that another replica replaces because it has no
- * check. Its owner may be about to add one, so the tombstone keeps it. */
+ * check of its own. Its owner may be about to add one, so the tombstone keeps
+ * it. */
 void replicas_bury_whole(struct state *, const struct row *instance);
 /* Turn an entry "add-check" for such an instance into one that registers it
  * again with those checks. Returns false, and changes nothing, for all other

@@ -348,6 +348,27 @@ a_replica_without_a_check_is_replaced(void)
 	world_deinit(&w);
 }
 
+static void
+a_replica_with_the_same_probe_is_replaced(void)
+{
+	struct check_type other = { .tcp = T("other:1") };
+	struct shared_entry e;
+
+	begin_at(true);
+	e = replica("w", A);
+	e.checks.items[0].type = &probe;
+	add(e);
+	e = replica("w", B);
+	e.checks.items[0].type = &probe;
+	add(e);
+	CHECK_EQ(instances(), 1);
+	e = replica("w", C);
+	e.checks.items[0].type = &other;
+	add(e);
+	CHECK_EQ(instances(), 2);
+	world_deinit(&w);
+}
+
 /* Each registers its service first, and its check after the other's service. */
 static void
 a_replaced_replica_returns_with_its_check(void)
@@ -764,6 +785,7 @@ main(void)
 	RUN(a_tool_replaces_an_instance_but_not_its_status);
 	RUN(a_machine_replaces_its_own_instance);
 	RUN(a_replica_without_a_check_is_replaced);
+	RUN(a_replica_with_the_same_probe_is_replaced);
 	RUN(a_replaced_replica_returns_with_its_check);
 	RUN(another_service_keeps_its_ids);
 	RUN(a_taken_or_long_id_is_made_unique);
