@@ -108,12 +108,6 @@ void orphans_follow(
 /* --- probe.c: running checks in the helpers. --- */
 void probe_open(struct healthd *);
 void probe_do(struct healthd *, const struct effect *);
-/* Send the present run of a check to its helper. Returns false if that has
- * failed, which ends the run. */
-bool probe_start(struct healthd *, struct local_check *);
-/* Send a run of any definition to a helper. */
-MUST_CHECK enum err probe_request_send(struct healthd *, struct helper *,
-    uint64_t run, struct slice check_id, const struct check_type *);
 
 /* --- reaper.c: removing services that are critical for too long. --- */
 void reaper_do(struct healthd *, const struct effect *);

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
-#include "healthd.h"
+#include "probe_run.h"
 
 #define FILES_ASSUMED 8192 /* for a prober of 19.1.0, which tells no limit */
 /* The leader's catalogd allows this time beyond the check's timeout. */
