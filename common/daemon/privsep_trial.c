@@ -5,8 +5,7 @@
  * fail. Each accepts only the one outcome that the host alone can cause. After
  * any other, such as a lack of memory or of processes, the defence stays.
  *
- * Tests  tests/common/privsep_trial_test.c,
- *        tests/cluster/hosts_confinement_test.py
+ * Tests  tests/common/privsep_trial_test.c
  */
 #include <errno.h>
 #include <fcntl.h>
