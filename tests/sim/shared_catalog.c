@@ -132,7 +132,8 @@ catalog_register(const struct instance *i)
 	if (i->has_ttl) {
 		type.ttl = duration_of(TTL);
 	} else {
-		type.http = SLICE("http://192.0.2.1/");
+		type.http =
+		    arena_printf(&world.scratch, "http://%s/", i->address);
 		type.interval = duration_of(INTERVAL);
 		type.failures_before_critical = i->threshold;
 		type.success_before_passing = i->threshold;
