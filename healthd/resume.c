@@ -85,13 +85,15 @@ reserve_use(const struct healthd *h, struct slice content)
 static void
 reserve_regain(const struct healthd *h)
 {
-	int folder = h->persist.states, fd = reserve_open(h, 0);
+	int folder = h->persist.states, fd;
 
-	if (fd >= 0)
+	if (folder < 0)
+		return;
+	if ((fd = reserve_open(h, 0)) >= 0)
 		close(fd);
 	else if (renameat(folder, FILE_NAME, folder, RESERVE_NAME) == 0)
 		return;
-	else if (errno != ENOENT && folder >= 0)
+	else if (errno != ENOENT)
 		log_warn("agent", "Failed to rename checks/state/" FILE_NAME,
 		    "error=\"%s\"", strerror(errno));
 	(void)unlinkat(folder, FILE_NAME, 0);

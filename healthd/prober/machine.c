@@ -304,15 +304,17 @@ machine_place_of(struct ip ip)
 {
 	struct netlink n = { 0 };
 	enum machine_place place;
+	int fd;
 
 	if (ip.size == 0)
 		return (MACHINE_OTHER);
 	if (ip_is_loopback(ip))
 		return (MACHINE_OWN);
-	n.fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
-	if (n.fd < 0)
+	fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+	if (fd < 0)
 		return (MACHINE_UNKNOWN);
+	n.fd = fd;
 	place = place_find(&n, ip_unmap(ip));
-	close(n.fd);
+	close(fd);
 	return (n.has_failed ? MACHINE_UNKNOWN : place);
 }

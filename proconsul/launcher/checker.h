@@ -17,7 +17,7 @@ typedef void checker_fn(const void *input, int out);
 
 /* Runs a child and appends its verdict. If it gives none, the result is false,
  * and `why` gets the text "NAME has failed" with the cause. */
-MUST_CHECK bool checker_run(const char *name, checker_fn *, const void *input,
-    struct buf *verdict, struct buf *why);
+MUST_CHECK bool checker_run(const char *name, checker_fn *check,
+    const void *input, struct buf *verdict, struct buf *why);
 
 #endif
