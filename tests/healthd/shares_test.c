@@ -127,7 +127,7 @@ test_least_held_comes_first(void)
 static void
 test_thirty_services_leave_room(void)
 {
-	char name[8];
+	char name[16];
 
 	begin(FILES);
 	for (int i = 0; i < 30; i++) {
@@ -142,7 +142,7 @@ static void
 test_thousands_of_names_delay_no_healthy_check(void)
 {
 	struct share_run *healthy;
-	char name[8];
+	char name[16];
 
 	begin(FILES);
 	for (int i = 0; i < 9000; i++) {
