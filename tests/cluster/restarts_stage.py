@@ -18,6 +18,7 @@ from restarts_load import Connection, Failed
 from tap import Skip
 
 BUILD = Path(OURS).resolve().parent
+PROGRAMS = (*DAEMONS, "gossipd-finder", "healthd-prober", "proconsul-relay", "proconsul")
 WATCHDOG = 8  # seconds; more than a hanging leader may keep its lead
 GRACE = 4  # missing_daemon_grace
 RULES = """
@@ -55,7 +56,7 @@ class Launcher(Agent):
         """Do what must be done before any agent is configured."""
         self.programs.mkdir(parents=True)
         self.run_dir.mkdir()
-        for name in (*DAEMONS, "gossipd-finder", "healthd-prober", "proconsul-relay", "proconsul"):
+        for name in PROGRAMS:
             self.install(BUILD / name)
 
     def install(self, program):
