@@ -72,8 +72,8 @@ OPTIONS = [
     "SystemCallFilter=@system-service SystemCallFilter=~@privileged,@resources",
     "UMask=0077",
 ]
-# The kernel refuses to start ping without its capability, and ping calls capset().
-STOPS_PING = "CapabilityBoundingSet=|~@privileged"
+# The kernel refuses to start ping without its capability, and ping changes its capabilities.
+STOPS_PING = "CapabilityBoundingSet=|~@privileged|keep-caps-locked"
 CONSUL_SETTINGS = {
     "server": True,
     "bootstrap": True,
@@ -81,7 +81,12 @@ CONSUL_SETTINGS = {
     "data_dir": DATA,
     "disable_update_check": True,
     "enable_local_script_checks": True,
-    "check": {"name": "ping", "args": [PING, "-c1", "127.0.0.1"], "interval": "1s"},
+    # The output shows that the check has run, even if a filter kills ping.
+    "check": {
+        "name": "ping",
+        "args": ["/bin/sh", "-c", f"echo ran; exec {PING} -c1 127.0.0.1"],
+        "interval": "1s",
+    },
 }
 CHECKS = "curl -fsS http://127.0.0.1:8500/v1/agent/checks"
 
