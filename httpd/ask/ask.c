@@ -233,8 +233,9 @@ waiter_leave(struct waiter *w)
 {
 	struct ev_loop *loop = w->question->asking->httpd->daemon->loop;
 
-	if (ev_is_active(&w->patience))
-		ev_timer_stop(loop, &w->patience);
+	/* A timer that has expired in this turn is inactive, but still pending.
+	 */
+	ev_timer_stop(loop, &w->patience);
 	if (w->question->pieces[0].method == METHOD_Agent_UpdateCheck)
 		w->sender.answered = instant_now();
 	TAILQ_REMOVE(&w->question->waiters, w, link);
