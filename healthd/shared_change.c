@@ -31,11 +31,13 @@ change_claim(struct change *c)
 	if (claim.kind == CLAIM_NONE || claim.kind == CLAIM_BARRED)
 		return (true);
 	right = grant_ask(c->subject.grant, claim.name);
+	if (right == GRANT_ASKED)
+		return (false); /* the call is answered, and has freed `c` */
 	c->may_write_own = right == GRANT_YES;
 	if (right == GRANT_NO)
 		c->claim =
 		    claim.kind == CLAIM_LAPSED ? CLAIM_NONE : CLAIM_FOREIGN;
-	return (right != GRANT_ASKED);
+	return (true);
 }
 
 static bool
