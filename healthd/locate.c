@@ -6,7 +6,8 @@
 #include "locate.h"
 
 #define LOOKUP_WAIT MILLISECONDS(1700) /* the prober's time for a name */
-#define ANSWER_WAIT SECONDS(2)
+/* The prober may have to start first, which takes seconds on a busy machine. */
+#define ANSWER_WAIT SECONDS(8)
 
 struct locating {
 	struct healthd *healthd; /* lent */

@@ -28,7 +28,7 @@ typedef void locate_fn(void *arg, const struct location *);
 
 /* Locate a host, which is an IP address or a name, and a caller, which is an IP
  * address. An empty host means this machine, and an empty caller is nowhere.
- * The callback is called once, within 2 seconds, and never before this function
+ * The callback is called once, within 8 seconds, and never before this function
  * has returned. */
 void locate(struct healthd *, struct slice host, struct slice caller,
     locate_fn *, void *arg);
