@@ -250,21 +250,28 @@ privsep_become(struct privsep_ids ids, bool has_page_group, uint64_t bounding)
 	privsep_become_member(ids, &page, has_page_group ? 1 : 0, bounding);
 }
 
+/* Without capabilities, a process can take only one of its three user IDs. Some
+ * filters kill for setresuid(), so that is tried only if the IDs are hidden. */
+static bool
+can_become_root(void)
+{
+	uid_t real, effective, saved;
+
+	if (getresuid(&real, &effective, &saved) != 0)
+		return (setresuid(0, 0, 0) == 0);
+	return (real == 0 || effective == 0 || saved == 0);
+}
+
 void
 privsep_become_member(struct privsep_ids ids, const gid_t *groups, size_t count,
     uint64_t bounding)
 {
-	uid_t real, effective, saved;
-
 	privsep_bounding_keep(bounding);
 	privsep_ids_set(ids, groups, count);
 	if (!privsep_capabilities_keep(0))
 		fatal("cannot give up capabilities: %s. Allow the system call "
 		      "capset, or start the agent without capabilities.",
 		    strerror(errno));
-	/* Without capabilities, a process can take only one of these three IDs.
-	 * Trying setresuid() instead would kill it under some filters. */
-	if (ids.uid != 0 && (getresuid(&real, &effective, &saved) != 0 ||
-				real == 0 || effective == 0 || saved == 0))
+	if (ids.uid != 0 && can_become_root())
 		fatal("could become root again");
 }

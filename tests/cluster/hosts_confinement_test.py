@@ -195,6 +195,11 @@ def small_refusals(f):
     same(own_filters(agent, "dnsd"), 1)
 
 
+def hidden_ids(f):
+    """the agent runs if the host refuses to tell a process its saved user ID"""
+    works(host(f, "refuse:getresuid", user=USER))
+
+
 def as_root(f):
     """no daemon runs as root without the rules for files because of a trial"""
     advice = "Start the agent as an ordinary user who owns the data."
@@ -253,5 +258,5 @@ def planted(f):
 if __name__ == "__main__":
     run_cases(
         *(stacked, stacked_as_user, killing_unit, one_call, like_gvisor),
-        *(small_refusals, as_root, keeps_privileges, demanded, planted),
+        *(small_refusals, hidden_ids, as_root, keeps_privileges, demanded, planted),
     )
