@@ -55,7 +55,7 @@ quick test check check-all check-changed check-release sanitized thread-sanitize
 #   make coverage   the lines of each program that CI's tests reach
 #   make sim        simulations alone: SEEDS=200, or SEED=n to replay one
 #   make bless      rewrite the transcripts of tests/raftd/*.script
-#   make fuzz       every fuzz target for FUZZ_TIME=60 seconds each
+#   make fuzz       every fuzzer for FUZZ_TIME=60 seconds of CPU each
 #   make lint       formatting, clang-tidy, cppcheck, shellcheck, ruff, man pages
 #   make audit      edges, messages and privileges, declared and real
 #   make bench      against Consul 1.8.7 and 1.14.3, as a table of ratios
@@ -135,51 +135,7 @@ sim: $(SIMS)
 purity: all
 	tests/lint/purity $(BUILD)
 
-# Fuzz targets and the code that they fuzz are compiled by clang.
-FUZZ_dns_fuzz := $(addprefix dnsd/,answer.c build.c instance.c packet.c reply.c \
-    settings.c write.c)
-FUZZ_probe_text_fuzz := healthd/core/probe_text.c
-FUZZ_tls_agents_fuzz := proconsul/commands/tls_agents.c
-FUZZ_membership_fuzz := raftd/wire/codec.c raftd/core/membership.c
-FUZZ_bolt_fuzz := $(addprefix raftd/,takeover/bolt.c takeover/consul_files.c \
-    store/snapshot.c) $(FUZZ_membership_fuzz)
-FUZZ_x509_fuzz := catalogd/connect/ca_fields.c
-FUZZ_view_fuzz := httpd/ask/patch.c catalogd/follow/mirror.c catalogd/follow/vector.c
-FUZZ_enroll_fuzz := catalogd/enroll/core/verdict.c
-FUZZ_yamux_fuzz := raftd/wire/yamux.c
-FUZZ_calls_fuzz := raftd/wire/call_frame.c
-FUZZ_raft_wire_fuzz := $(addprefix raftd/,wire/raft_wire.c wire/codec.c \
-    core/membership.c core/effects.c)
-FUZZ_http_fuzz := $(wildcard httpd/core/*.c)
-FUZZ_http2_fuzz := $(wildcard httpd/conn/http2*.c) $(FUZZ_http_fuzz)
-FUZZ_xds_fuzz := $(wildcard httpd/xds/core/*.c)
-FUZZ_fsm_fuzz := $(wildcard catalogd/core/*.c)
-FUZZ_chain_fuzz := $(FUZZ_fsm_fuzz)
-FUZZ_snapshot_fuzz := $(FUZZ_fsm_fuzz)
-FUZZ_template_fuzz := $(addprefix catalogd/core/,hil.c hil_number.c hil_parse.c \
-    template.c)
-FUZZ_login_fuzz := $(addprefix catalogd/login/,auth_config.c claims.c jwt.c \
-    signature.c) catalogd/core/hil_number.c
-FUZZ_gossip_fuzz := $(addprefix gossipd/wire/,codec.c codec_stream.c fields.c \
-    layouts.c lzw.c)
-FUZZ_member_fuzz := $(wildcard gossipd/core/*.c) $(FUZZ_gossip_fuzz)
-$(foreach p,aws gce k8s srv,$(eval FUZZ_cloud_$(p)_fuzz := \
-    $(wildcard gossipd/finder/$(p)*.c) gossipd/finder/lookup.c))
-FUZZ_FLAGS := -std=gnu11 -D_GNU_SOURCE -g1 -O1 -Werror=switch -I. -MMD -MP \
-    -fno-sanitize-recover=all -DPROCONSUL_VERSION='"$(VERSION)"'
-%/obj/common/base/release.o: FUZZ_FLAGS += $(RELEASE_FLAGS)
-fuzz_objects = $(patsubst %.c,$(BUILD)/fuzz/obj/%.o,$(1))
-$(BUILD)/fuzz/obj/%.o: %.c
-	@mkdir -p $(@D)
-	$(call say,CC)clang $(FUZZ_FLAGS) -fsanitize=fuzzer-no-link,address,undefined -c -o $@ $<
-$(BUILD)/fuzz/libcommon.a: $(call fuzz_objects,$(call sources,common))
-	$(call say,AR)rm -f $@ && $(AR) rcs $@ $^
-define fuzzer
-$(BUILD)/fuzz/$(1): $(call fuzz_objects,tests/fuzz/$(1).c $(FUZZ_$(1))) $(BUILD)/fuzz/libcommon.a
-	$$(call say,FUZZ)clang -fsanitize=fuzzer,address,undefined -o $$@ $$^ $$(LIBS_common) -lm -lz \
-	    $(if $(filter cloud_%,$(1)),$(LIBS_finder))
-endef
-$(foreach f,$(notdir $(FUZZERS)),$(eval $(call fuzzer,$(f))))
+include tests/fuzz/fuzz.mk
 
 # Each daemon with another method table (tests/e2e/next_table.c), to test upgrades.
 NEXT := $(DAEMONS:%=$(BUILD)/next/%)
@@ -284,11 +240,6 @@ coverage:
 	rm -f build-coverage/counters/*
 	-tests/run --build build-coverage check ci --only 'plain *'
 	tests/coverage build-coverage
-
-.PHONY: fuzzers fuzz
-fuzzers: $(FUZZERS)
-fuzz: fuzzers
-	TEST_TIMEOUT=$$(($(or $(FUZZ_TIME),1) + 600)) $(RUN_TESTS) ci --only 'fuzz *'
 
 .PHONY: bench
 bench: all $(BENCH)

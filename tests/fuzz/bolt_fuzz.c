@@ -1,5 +1,10 @@
-/* The files of a Consul server: the input is read as raft.db, as meta.json and
- * as state.bin. A log that is accepted has no gap and no falling term. */
+/*
+ * The files of a Consul server: the input is read as raft.db, as meta.json and
+ * as state.bin. A log that is accepted has no gap and no falling term.
+ *
+ * Links    raftd/takeover/bolt.c raftd/takeover/consul_files.c
+ * Links    raftd/store/snapshot.c raftd/wire/codec.c raftd/core/membership.c
+ */
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>

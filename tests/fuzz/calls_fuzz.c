@@ -2,6 +2,8 @@
  * Any bytes as RPC calls: the end of a call is the same whether its bytes come
  * one by one or at once, and a call that is read and written again is
  * unchanged.
+ *
+ * Links    raftd/wire/call_frame.c
  */
 #include <assert.h>
 

@@ -3,6 +3,8 @@
  * or all its ways end at a resolver.
  *
  * Input  entries as JSON, one after the other
+ *
+ * Links    catalogd/core/
  */
 #include <assert.h>
 

@@ -3,6 +3,8 @@
  * profiles. The first byte chooses the source of credentials and the type of
  * address. The replies follow, each ended by `|`, with a first byte that
  * chooses the status. No request is made.
+ *
+ * Links    gossipd/finder/aws*.c gossipd/finder/lookup.c
  */
 #include <assert.h>
 #include <string.h>

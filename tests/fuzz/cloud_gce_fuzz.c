@@ -2,6 +2,8 @@
  * Any bytes as a file of credentials, and as the replies of a whole look-up of
  * provider=gce. Each line is a reply, whose first byte chooses the status. The
  * first byte of all chooses the keys. No request is made.
+ *
+ * Links    gossipd/finder/gce*.c gossipd/finder/lookup.c
  */
 #include <assert.h>
 #include <string.h>

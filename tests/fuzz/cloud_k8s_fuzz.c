@@ -1,6 +1,8 @@
 /*
  * Any bytes as a kubeconfig, and as the replies of a whole look-up. A NUL ends
  * each reply, and a first byte of `!` or `?` makes its status 410 or 403.
+ *
+ * Links    gossipd/finder/k8s*.c gossipd/finder/lookup.c
  */
 #include <assert.h>
 #include <string.h>

@@ -1,6 +1,8 @@
 /*
  * Any bytes as a resolver's reply to provider=srv, and to its questions for the
  * addresses of targets. No question is sent.
+ *
+ * Links    gossipd/finder/srv*.c gossipd/finder/lookup.c
  */
 #include <assert.h>
 #include <string.h>

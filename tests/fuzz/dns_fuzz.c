@@ -5,6 +5,9 @@
  * same bytes. The datagram is also checked as the reply of a recursor.
  *
  * The first byte chooses transport and settings.
+ *
+ * Links    dnsd/answer.c dnsd/build.c dnsd/instance.c dnsd/packet.c
+ * Links    dnsd/reply.c dnsd/settings.c dnsd/write.c
  */
 #include <assert.h>
 #include <stdlib.h>

@@ -1,6 +1,10 @@
-/* Any bytes as a call of a stranger to a cluster that has one join token for
+/*
+ * Any bytes as a call of a stranger to a cluster that has one join token for
  * clients, and one enrolled client. Only their secrets admit a caller, and only
- * as a client. */
+ * as a client.
+ *
+ * Links    catalogd/enroll/core/verdict.c
+ */
 #include <assert.h>
 
 #include "catalogd/enroll/core/verdict.h"

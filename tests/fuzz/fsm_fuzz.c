@@ -4,6 +4,8 @@
  * restored from its own snapshot now and then has the same digest.
  *
  * Input  entries, each after its size as a big-endian u16
+ *
+ * Links    catalogd/core/
  */
 #include <assert.h>
 

@@ -4,6 +4,9 @@
  * come one by one or at once.
  *
  * The first byte chooses: a packet, a stream, or a user event's envelope.
+ *
+ * Links    gossipd/wire/codec*.c gossipd/wire/fields.c gossipd/wire/layouts.c
+ * Links    gossipd/wire/lzw.c
  */
 #include <assert.h>
 #include <stdlib.h>

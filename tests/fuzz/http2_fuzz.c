@@ -5,6 +5,8 @@
  * The first byte is the size of the pieces in which the frames arrive. The
  * second says what the server does with its streams, and its highest bit
  * chooses the settings of the gRPC port.
+ *
+ * Links    httpd/conn/http2*.c httpd/core/
  */
 #include <assert.h>
 #include <bsd/sys/queue.h>

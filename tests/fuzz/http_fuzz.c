@@ -2,6 +2,8 @@
  * Any bytes as an HTTP request: head, path, parameters and chunks. If they are
  * accepted, the head has the size that was found, cleaning a clean path changes
  * nothing, and a body is the same whether it comes in pieces or at once.
+ *
+ * Links    httpd/core/
  */
 #include <assert.h>
 #include <string.h>

@@ -2,6 +2,10 @@
  * Any bytes as each thing that a login reads: a token, its claims, a key set,
  * the Config of an auth method, a URL and a reply. No token may pass as signed
  * by a key whose private half nobody has.
+ *
+ * Links    catalogd/login/auth_config.c catalogd/login/claims.c
+ * Links    catalogd/login/jwt.c catalogd/login/signature.c
+ * Links    catalogd/core/hil_number.c
  */
 #include <assert.h>
 

@@ -6,6 +6,9 @@
  * The input is a sequence of op byte, two bytes of length, and so many bytes of
  * a packet or stream. For OP_TIME the length is in milliseconds, for
  * OP_LONG_TIME in seconds.
+ *
+ * Links    gossipd/core/ gossipd/wire/codec*.c gossipd/wire/fields.c
+ * Links    gossipd/wire/layouts.c gossipd/wire/lzw.c
  */
 #include <assert.h>
 #include <string.h>

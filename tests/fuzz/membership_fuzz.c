@@ -1,5 +1,9 @@
-/* Raft configuration entries: decoding, encoding and decoding again gives the
- * same members. */
+/*
+ * Raft configuration entries: decoding, encoding and decoding again gives the
+ * same members.
+ *
+ * Links    raftd/wire/codec.c raftd/core/membership.c
+ */
 #include <stdlib.h>
 #include <string.h>
 

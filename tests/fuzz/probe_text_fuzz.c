@@ -1,6 +1,8 @@
 /*
  * Any bytes as the URL and method of an HTTP check, and as the address of a TCP
  * check: a URL that is accepted has a host.
+ *
+ * Links    healthd/core/probe_text.c
  */
 #include <assert.h>
 

@@ -4,6 +4,9 @@
  *
  * The first byte is the type of a request; if its highest bit is set, the rest
  * is a reply to such a request.
+ *
+ * Links    raftd/wire/raft_wire.c raftd/wire/codec.c raftd/core/membership.c
+ * Links    raftd/core/effects.c
  */
 #include <assert.h>
 #include <stdlib.h>

@@ -1,6 +1,8 @@
 /*
  * Any bytes as state.bin, in two pieces: they are refused, or give a state that
  * can be written. The same holds for what a restore converts them to.
+ *
+ * Links    catalogd/core/
  */
 #include <assert.h>
 

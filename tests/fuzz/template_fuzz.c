@@ -3,6 +3,8 @@
  * twice gives the same result or the same error.
  *
  * Input  the service, NUL, the regular expression, NUL, the name
+ *
+ * Links    catalogd/core/hil*.c catalogd/core/template.c
  */
 #include <assert.h>
 

@@ -1,5 +1,10 @@
-/* Any bytes as a reply with a version vector, as a delta, as two versions, and
- * as the content of a view for catalogd and for httpd. */
+/*
+ * Any bytes as a reply with a version vector, as a delta, as two versions, and
+ * as the content of a view for catalogd and for httpd.
+ *
+ * Links    httpd/ask/patch.c catalogd/follow/mirror.c
+ * Links    catalogd/follow/vector.c
+ */
 #include <assert.h>
 
 #include "common/codec/delta.h"

@@ -2,6 +2,8 @@
  * Any bytes as PEM, as the DER of a request and of a certificate, as a reply of
  * the parser, and as a SPIFFE ID. A leaf made from an accepted request or reply
  * has its key and names, and is never a CA.
+ *
+ * Links    catalogd/connect/ca_fields.c
  */
 #include <assert.h>
 

@@ -5,6 +5,8 @@
  * Input  a request; or requests of version 3, as the fields of one message; or
  *        a resource as JSON; or a list in JSON with one reply for each kind of
  *        fact
+ *
+ * Links    httpd/xds/core/
  */
 #include <assert.h>
 

@@ -3,6 +3,8 @@
  * pieces in which the bytes come, and no stream buffers more than its window.
  *
  * The first byte chooses client or server, and the size of the pieces.
+ *
+ * Links    raftd/wire/yamux.c
  */
 #include <assert.h>
 #include <stdlib.h>

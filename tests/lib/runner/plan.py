@@ -16,13 +16,13 @@ TIERS = ["check", "ci", "release"]
 NEEDS = {"quiet", "core", "network", "asan", "plain", "no-asan", "tsan"}
 # The suffix of the build that a kind of run uses, if that is not the plain one.
 BUILDS = {"asan": "-asan", "soak": "-asan", "tsan": "-tsan"}
-# The flags of each simulation, and the seconds of each fuzzer, in their long runs.
+# The flags of each simulation, and the seconds of CPU of each fuzzer, in their long runs.
 SOAK_FLAGS = {
     "sim/gossip_sim.c": "-n 200 -m 200",
     "sim/raft_sim.c": "-n 200",
     "sim/views_sim.c": "-n 1500",
 }
-SOAK_FUZZ_TIME = "60"
+SOAK_FUZZ_TIME = "300"
 # The states of each function that clang-tidy's analyzer follows in its long run.
 SOAK_NODES = "20000"
 # The reasons for which a file's plain run may leave a case to its run with sanitizers.
@@ -134,11 +134,14 @@ class Plan:
             yield Job("release", "soak", file, ["tests/lint/all", check], deep, spare)
 
     def fuzzers(self) -> Iterator[Job]:
-        core = frozenset({"core"})
+        environment = {"PROCONSUL_BUILD": self.build}
         for file in names("fuzz/*_fuzz.c"):
-            command = ["tests/fuzz/one", f"{self.build}/fuzz/{Path(file).stem}"]
-            yield Job("ci", "fuzz", file, command, {}, core)
-            yield Job("release", "soak", file, command, {"FUZZ_TIME": SOAK_FUZZ_TIME}, core)
+            name = Path(file).name.removesuffix("_fuzz.c")
+            run = ["tests/fuzz/run"]
+            yield Job("ci", "fuzz", file, [*run, "replay", name], environment)
+            yield Job("release", "coverage", file, [*run, "coverage", name], environment)
+            search = [*run, "search", name, "--seconds", SOAK_FUZZ_TIME]
+            yield Job("release", "soak", file, search, environment, frozenset({"core"}))
 
     def jobs(self) -> Iterator[Job]:
         """Yields the jobs in the order in which they should start."""

@@ -1,0 +1,53 @@
+# Builds the fuzzers with clang; included by tests/tests.mk. README.md explains the
+# lines `Decoder` and `Links` at the head of each fuzzer, which name its sources.
+
+# One word for each source of each fuzzer, as in `dns:Decoder:dnsd/packet.c`.
+FUZZ_HEADS := $(shell awk '/^ \* (Decoder|Links)  / { \
+    name = FILENAME; gsub(/.*\/|_fuzz\.c/, "", name); \
+    for (i = 3; i <= NF; i++) print name ":" $$2 ":" $$i }' \
+    $(wildcard tests/fuzz/*_fuzz.c) /dev/null)
+# The files in a fuzzer's lines of one kind. A folder stands for its C files.
+fuzz_sources = $(sort $(wildcard $(patsubst %/,%/*.c, \
+    $(patsubst $(1):$(2):%,%,$(filter $(1):$(2):%,$(FUZZ_HEADS))))))
+fuzz_objects = $(patsubst %.c,$(BUILD)/fuzz/obj/%.o,$(1))
+fuzz_decoder = $(call fuzz_sources,$(1),Decoder)
+fuzz_others  = tests/fuzz/$(1)_fuzz.c \
+    $(filter-out $(call fuzz_decoder,$(1)),$(call fuzz_sources,$(1),Links))
+
+FUZZ_FLAGS := -std=gnu11 -D_GNU_SOURCE -g1 -O1 -Werror=switch -I. -MMD -MP \
+    -fno-sanitize-recover=all -DPROCONSUL_VERSION='"$(VERSION)"'
+%/obj/common/base/release.o: FUZZ_FLAGS += $(RELEASE_FLAGS)
+# A fuzzer replaces the function X by defining __wrap_X at the start of a line.
+FUZZ_LINK = clang -fsanitize=fuzzer,address,undefined -o $@ $^ -Wl,--as-needed \
+    $$(sed -n 's/^__wrap_\([a-z0-9_A-Z]*\).*/-Wl,--wrap=\1/p' tests/fuzz/$(@F).c) \
+    $(LIBS_common) $(sort $(LIBS_finder) $(LIBS_prober) $(LIBS_healthd) $(LIBS_raftd))
+
+$(BUILD)/fuzz/obj/%.o: %.c
+	@mkdir -p $(@D)
+	$(call say,CC)clang $(FUZZ_FLAGS) -fsanitize=fuzzer-no-link,address,undefined -c -o $@ $<
+
+# To measure coverage, only the decoder is compiled again, with line counters.
+$(BUILD)/fuzz/obj/counted/%.o: %.c
+	@mkdir -p $(@D)
+	$(call say,CC)clang $(FUZZ_FLAGS) -O0 -fsanitize=address \
+	    -fprofile-instr-generate -fcoverage-mapping -c -o $@ $<
+
+$(BUILD)/fuzz/libcommon.a: $(call fuzz_objects,$(call sources,common))
+	$(call say,AR)rm -f $@ && $(AR) rcs $@ $^
+
+define fuzzer
+$(BUILD)/fuzz/$(1)_fuzz: $(call fuzz_objects,$(call fuzz_others,$(1)) \
+    $(call fuzz_decoder,$(1))) $(BUILD)/fuzz/libcommon.a
+	$$(call say,FUZZ)$$(FUZZ_LINK)
+
+$(BUILD)/fuzz/counted/$(1)_fuzz: $(call fuzz_objects,$(call fuzz_others,$(1)) \
+    $(addprefix counted/,$(call fuzz_decoder,$(1)))) $(BUILD)/fuzz/libcommon.a
+	@mkdir -p $$(@D)
+	$$(call say,FUZZ)$$(FUZZ_LINK) -fprofile-instr-generate
+endef
+$(foreach f,$(FUZZERS:$(BUILD)/fuzz/%_fuzz=%),$(eval $(call fuzzer,$(f))))
+
+.PHONY: fuzzers fuzz
+fuzzers: $(FUZZERS)
+fuzz: fuzzers
+	PROCONSUL_BUILD=$(BUILD) tests/fuzz/run search --seconds $(or $(FUZZ_TIME),60)
