@@ -2,9 +2,10 @@
  * Any bytes as a yamux connection: the events do not depend on the sizes of the
  * pieces in which the bytes come, and no stream buffers more than its window.
  *
- * The first byte chooses client or server, and the size of the pieces.
+ * The first byte chooses client or server, and the size of the pieces. Each
+ * answer to a ping makes our side open a stream.
  *
- * Links    raftd/wire/yamux.c
+ * Decoder  raftd/wire/yamux.c
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -26,6 +27,29 @@ add(struct seen *seen, uint64_t value)
 	seen->sum = (seen->sum ^ value) * 0x100000001b3ULL;
 }
 
+/* Sends a request on a new stream. An input is too short to use up a window, so
+ * the stream begins with little credit. */
+static void
+request_send(struct mux *mux, uint32_t choice)
+{
+	struct buf body = { 0 };
+	struct mux_stream *stream;
+
+	if (!mux_has_room(mux))
+		return;
+	stream = mux_open(mux);
+	assert((stream == NULL) == mux->is_going_away);
+	if (stream == NULL)
+		return;
+	stream->out_credit = choice / 2 % 32;
+	buf_put_text(&body, "a short request");
+	mux_write_buf(mux, stream, &body);
+	assert(mux_unsent(stream) == 0 || stream->out_credit == 0);
+	if (choice % 2 != 0)
+		mux_finish(mux, stream);
+	mux_ping(mux, choice + 1);
+}
+
 /* Answer events like rpc_server.c, but refuse every third stream. */
 static void
 use(struct mux *mux, const struct mux_event *event, struct seen *seen)
@@ -45,9 +69,10 @@ use(struct mux *mux, const struct mux_event *event, struct seen *seen)
 	case MUX_DATA:
 		assert(stream->in.size <= MUX_WINDOW);
 		seen->bytes += stream->in.size;
+		/* An echo uses the same credit whatever the pieces are. */
+		if (!stream->is_out_closed)
+			mux_write(mux, stream, buf_slice(&stream->in));
 		mux_take(mux, stream, stream->in.size);
-		if (!stream->is_out_closed && stream->out.size < 1000)
-			mux_write(mux, stream, SLICE("answer"));
 		break;
 	case MUX_FINISHED:
 		mux_finish(mux, stream);
@@ -57,7 +82,11 @@ use(struct mux *mux, const struct mux_event *event, struct seen *seen)
 	case MUX_RESET:
 		mux_forget(mux, stream);
 		break;
+	case MUX_PONG:
+		request_send(mux, event->number);
+		break;
 	case MUX_BROKEN:
+		mux_go_away(mux, 1);
 		seen->is_broken = true;
 		break;
 	default:
@@ -91,6 +120,8 @@ run(const uint8_t *data, size_t size, bool is_client, size_t piece)
 		assert(mux.out.size <= 40 * size + 64);
 	}
 	mux_deinit(&mux);
+	assert(mux.backlog == 0);
+	assert(mux_bytes(&mux) == 0);
 	buf_deinit(&in);
 	return (seen);
 }
