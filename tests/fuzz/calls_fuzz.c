@@ -3,7 +3,7 @@
  * one by one or at once, and a call that is read and written again is
  * unchanged.
  *
- * Links    raftd/wire/call_frame.c
+ * Decoder  raftd/wire/call_frame.c common/codec/msgpack_end.c
  */
 #include <assert.h>
 
@@ -23,20 +23,35 @@ walk_slowly(struct slice in, struct call_frame *frame)
 	return (state);
 }
 
+/* Checks the call that was written to `out`, and empties the buffer. */
+static void
+read_again(struct buf *out, const struct call_head *head, struct slice error,
+    struct slice body)
+{
+	struct call_frame frame;
+	struct call_head again;
+
+	call_frame_init(&frame);
+	assert(call_frame_walk(&frame, buf_slice(out)) == MSGPACK_DONE);
+	assert(call_frame_head(&frame, buf_slice(out), &again) == ERR_OK);
+	assert(again.seq == head->seq);
+	assert(slice_equal(again.method, head->method));
+	assert(slice_equal(again.error, error));
+	assert(slice_equal(call_frame_body(&frame, buf_slice(out)), body));
+	buf_reset(out);
+}
+
 static void
 write_again(const struct call_head *head, struct slice body)
 {
 	struct buf out = { 0 };
-	struct call_frame frame;
-	struct call_head again;
 
+	call_put_request(&out, head->seq, head->method, body);
+	read_again(&out, head, SLICE(""), body);
 	call_put_reply(&out, head->seq, head->method, body);
-	call_frame_init(&frame);
-	assert(call_frame_walk(&frame, buf_slice(&out)) == MSGPACK_DONE);
-	assert(call_frame_head(&frame, buf_slice(&out), &again) == ERR_OK);
-	assert(again.seq == head->seq);
-	assert(slice_equal(again.method, head->method));
-	assert(slice_equal(call_frame_body(&frame, buf_slice(&out)), body));
+	read_again(&out, head, SLICE(""), body);
+	call_put_error(&out, head->seq, head->method, head->error);
+	read_again(&out, head, head->error, SLICE("\x80"));
 	buf_deinit(&out);
 }
 
