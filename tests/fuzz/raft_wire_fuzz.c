@@ -5,8 +5,8 @@
  * The first byte is the type of a request; if its highest bit is set, the rest
  * is a reply to such a request.
  *
- * Links    raftd/wire/raft_wire.c raftd/wire/codec.c raftd/core/membership.c
- * Links    raftd/core/effects.c
+ * Decoder  raftd/wire/raft_wire.c raftd/wire/codec.c
+ * Links    raftd/core/membership.c raftd/core/effects.c
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -19,7 +19,21 @@ static struct arena arena;
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
 static void
-put_request(struct buf *out, const struct message *m)
+put_install(struct buf *out, const struct message *m, uint64_t size)
+{
+	const struct snapshot snapshot = {
+		.index = m->as.install.index,
+		.term = m->as.install.index_term,
+		.membership_index = m->as.install.membership_index,
+		.membership = *m->as.install.membership,
+		.size = size,
+	};
+
+	wire_put_install(out, m, &m->peer, &snapshot);
+}
+
+static void
+put_request(struct buf *out, const struct message *m, uint64_t size)
 {
 	const struct entry *entries[WIRE_ENTRIES_MAX];
 
@@ -27,6 +41,8 @@ put_request(struct buf *out, const struct message *m)
 		wire_put_vote(out, m, &m->peer);
 	else if (m->kind == MESSAGE_TIMEOUT_NOW)
 		wire_put_timeout_now(out, m);
+	else if (m->kind == MESSAGE_INSTALL)
+		put_install(out, m, size);
 	else {
 		for (size_t i = 0; i < m->as.append.count; i++)
 			entries[i] = &m->as.append.entries[i];
@@ -53,25 +69,36 @@ check_append(const struct message *a, const struct message *b)
 }
 
 static void
+check_install(const struct message *a, const struct message *b)
+{
+	assert(a->as.install.index == b->as.install.index);
+	assert(a->as.install.index_term == b->as.install.index_term);
+	assert(
+	    a->as.install.membership_index == b->as.install.membership_index);
+	assert(
+	    a->as.install.membership->count == b->as.install.membership->count);
+}
+
+static void
 request(uint8_t type, struct slice map)
 {
 	struct message once, twice;
 	struct buf out = { 0 };
-	uint64_t size = 0;
+	uint64_t size = 0, size_again = 0;
 
 	if (wire_get_request(type, map, &arena, &once, &size) != ERR_OK)
 		return;
-	if (once.kind == MESSAGE_INSTALL) {
-		assert(once.as.install.membership != NULL);
-		return;
-	}
 	if (once.kind == MESSAGE_APPEND &&
 	    once.as.append.count > WIRE_ENTRIES_MAX)
 		return; /* more entries than we ever write */
-	put_request(&out, &once);
+	/* We never send these with an install, whose map has no room left. */
+	if (once.kind == MESSAGE_INSTALL)
+		once.timing = (struct timing){ 0 };
+	put_request(&out, &once, size);
 	assert(out.data[0] == type);
 	assert(wire_get_request(type, slice_tail(buf_slice(&out), 1), &arena,
-		   &twice, &size) == ERR_OK);
+		   &twice, &size_again) == ERR_OK);
+	assert(size_again == size);
 	assert(twice.term == once.term || once.kind == MESSAGE_TIMEOUT_NOW);
 	assert(twice.is_pre_vote == once.is_pre_vote);
 	assert(!once.is_pre_vote || once.kind == MESSAGE_VOTE);
@@ -84,16 +111,29 @@ request(uint8_t type, struct slice map)
 	assert(twice.refill.is_waived == once.refill.is_waived);
 	if (once.kind == MESSAGE_APPEND)
 		check_append(&once, &twice);
+	if (once.kind == MESSAGE_INSTALL)
+		check_install(&once, &twice);
 	buf_deinit(&out);
 }
 
 static void
 reply(enum message_kind asked, struct slice map)
 {
-	struct message once;
+	struct buf out = { 0 }, again = { 0 };
+	struct message once, twice;
 
-	if (wire_get_reply(asked, map, &once) == ERR_OK)
-		assert(once.kind == asked + 1 || once.kind == asked);
+	if (wire_get_reply(asked, map, &once) != ERR_OK)
+		return;
+	assert(once.kind == asked + 1 || once.kind == asked);
+	wire_put_reply(&out, &once);
+	/* The first byte is the empty text of an error. */
+	assert(wire_get_reply(asked, slice_tail(buf_slice(&out), 1), &twice) ==
+	       ERR_OK);
+	assert(twice.term == once.term || asked == MESSAGE_TIMEOUT_NOW);
+	wire_put_reply(&again, &twice);
+	assert(slice_equal(buf_slice(&out), buf_slice(&again)));
+	buf_deinit(&out);
+	buf_deinit(&again);
 }
 
 int
