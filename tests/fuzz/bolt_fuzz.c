@@ -2,13 +2,14 @@
  * The files of a Consul server: the input is read as raft.db, as meta.json and
  * as state.bin. A log that is accepted has no gap and no falling term.
  *
- * Links    raftd/takeover/bolt.c raftd/takeover/consul_files.c
+ * Decoder  raftd/takeover/bolt.c raftd/takeover/consul_files.c
  * Links    raftd/store/snapshot.c raftd/wire/codec.c raftd/core/membership.c
  */
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "raftd/store/snapshot.h"
 #include "raftd/takeover/consul_files.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
@@ -39,6 +40,33 @@ log_read(
 		abort();
 }
 
+static enum err
+on_piece(void *arg, struct slice piece, struct buf *why UNUSED)
+{
+	struct reader *expected = arg;
+
+	if (!slice_equal(read_bytes(expected, piece.size), piece))
+		abort();
+	return (ERR_OK);
+}
+
+/* A state that is accepted is passed on whole, and only with its own CRC. */
+static void
+state_read(int fd, struct slice bytes, struct buf *why)
+{
+	struct snapshot snapshot = { .size = bytes.size,
+		.crc = crc64(0, bytes) };
+	struct reader expected = reader(bytes);
+
+	if (consul_state_read(fd, &snapshot, on_piece, &expected, why) !=
+	    ERR_OK)
+		return;
+	snapshot.crc++;
+	if (!reader_done(&expected) ||
+	    consul_state_read(fd, &snapshot, NULL, NULL, why) == ERR_OK)
+		abort();
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -55,10 +83,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	} else if (consul_meta_read(fd, &snapshot, &why) == ERR_OK) {
 		if (!membership_is_sound(&snapshot.membership))
 			abort();
-	} else if (consul_state_read(fd, &snapshot, NULL, NULL, &why) ==
-		       ERR_OK &&
-		   snapshot.size != size)
-		abort();
+	} else
+		state_read(fd, slice(data, size), &why);
 	buf_deinit(&why);
 	close(fd);
 	return (0);
