@@ -2,16 +2,26 @@
  * Reads any bytes as a snapshot archive, in two pieces: the archive is refused
  * with an error, or it is complete. A fuzzer would hardly find a valid gzip
  * stream, so an input that starts with 't' is a tar file, and this program adds
- * the gzip.
+ * the gzip. After 'T' it also corrects the checksums of the tar headers.
+ *
+ * Decoder  common/archive/archive_read.c common/archive/archive_tar.c
  */
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define ZLIB_CONST
 #include <zlib.h>
 
 #include "common/archive/archive.h"
+#include "common/archive/archive_tar.h"
 #include "common/hash/digest.h"
+
+/* The places of two fields in a tar header. */
+#define SUM_AT	 148
+#define SUM_SIZE 8
+#define MAGIC_AT 257
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
@@ -43,6 +53,43 @@ wrap(struct slice tar, struct buf *out)
 	(void)deflateEnd(&zlib);
 }
 
+/* A header that is accepted keeps its name and size when it is written again.
+ */
+static void
+header_check(const uint8_t *block)
+{
+	struct tar_header header, again;
+	struct buf out = { 0 };
+
+	/* The writer needs room for a NUL after the name. */
+	if (!tar_get_header(block, &header) ||
+	    strlen(header.name) == sizeof(header.name) - 1)
+		return;
+	tar_put_header(&out, header.name, header.size, 0);
+	assert(tar_get_header(out.data, &again));
+	assert(strcmp(again.name, header.name) == 0);
+	assert(again.size == header.size);
+	buf_deinit(&out);
+}
+
+static void
+checksums_correct(struct buf *tar)
+{
+	for (size_t at = 0; at + TAR_BLOCK_BYTES <= tar->size;
+	     at += TAR_BLOCK_BYTES) {
+		uint8_t *block = tar->data + at;
+		unsigned sum = 0;
+
+		if (memcmp(block + MAGIC_AT, "ustar", 5) != 0)
+			continue;
+		memset(block + SUM_AT, ' ', SUM_SIZE);
+		for (size_t i = 0; i < TAR_BLOCK_BYTES; i++)
+			sum += block[i];
+		snprintf((char *)block + SUM_AT, SUM_SIZE, "%06o", sum);
+		header_check(block);
+	}
+}
+
 static void
 read_all(struct slice all)
 {
@@ -67,15 +114,19 @@ read_all(struct slice all)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct buf why = { 0 }, wrapped = { 0 };
+	struct buf why = { 0 }, tar = { 0 }, wrapped = { 0 };
 
 	if (digest_load(&why) != ERR_OK)
 		abort();
-	if (size > 0 && data[0] == 't') {
-		wrap(slice(data + 1, size - 1), &wrapped);
+	if (size > 0 && (data[0] == 't' || data[0] == 'T')) {
+		buf_put(&tar, data + 1, size - 1);
+		if (data[0] == 'T')
+			checksums_correct(&tar);
+		wrap(buf_slice(&tar), &wrapped);
 		read_all(buf_slice(&wrapped));
 	} else
 		read_all(slice(data, size));
+	buf_deinit(&tar);
 	buf_deinit(&wrapped);
 	buf_deinit(&why);
 	return (0);
