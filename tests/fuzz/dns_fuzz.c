@@ -6,8 +6,9 @@
  *
  * The first byte chooses transport and settings.
  *
- * Links    dnsd/answer.c dnsd/build.c dnsd/instance.c dnsd/packet.c
- * Links    dnsd/reply.c dnsd/settings.c dnsd/write.c
+ * Decoder  dnsd/packet.c dnsd/reply.c common/model/dns_question.c dnsd/answer.c
+ * Decoder  dnsd/build.c dnsd/instance.c dnsd/write.c
+ * Links    dnsd/settings.c
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -22,9 +23,15 @@
 #define CHOICE_PLAIN	0x04
 #define CHOICE_LIMITED	0x08
 #define CHOICE_RECURSE	0x10
+#define CHOICE_NEWER	0x20 /* the behaviour of a newer Consul */
+#define CHOICE_MANY	0x40 /* more instances than fit into a datagram */
+
+#define INSTANCES_FEW  6
+#define INSTANCES_MANY 40
 
 static struct dns_settings settings;
-static struct writer writer = { .random = { 1 } };
+static struct writer writer;
+static size_t instance_count;
 static struct arena arena;
 static uint8_t data[DNS_MESSAGE_BYTES_MAX];
 static struct slice input_rest; /* the input after its header, for replies */
@@ -46,9 +53,13 @@ settings_choose(uint8_t choice)
 	settings.disable_compression = choice & CHOICE_PLAIN;
 	settings.udp_answer_limit = choice & CHOICE_LIMITED ? 0 : 3;
 	settings.a_record_limit = choice & CHOICE_LIMITED ? 1 : 0;
+	settings.has_extra_addr = choice & CHOICE_NEWER;
+	settings.denies_addresses = choice & CHOICE_NEWER;
+	settings.zone.keeps_alt_domain = choice & CHOICE_NEWER;
+	instance_count = choice & CHOICE_MANY ? INSTANCES_MANY : INSTANCES_FEW;
 }
 
-/* --- A catalog in which every name exists. --- */
+/* --- A catalog with all but the nodes and tags z*, and the queries _*. --- */
 
 static struct node *
 node_of(const char *name, const char *address)
@@ -72,6 +83,9 @@ instance_init(struct check_service_node *i, const char *node,
 	i->service = arena_alloc(&arena, sizeof(*i->service));
 	i->service->address = address;
 	i->service->port = 80;
+	i->service->tags.items = arena_alloc(&arena, sizeof(struct slice));
+	i->service->tags.items[0] = SLICE("v1.z");
+	i->service->tags.count = 1;
 }
 
 /* Some instances have addresses that are made from the name, and lead to other
@@ -83,7 +97,7 @@ know_service(struct fact *f)
 	struct slice inside =
 	    arena_printf(&arena, "%.*s.service.consul", SLICE_ARGS(name));
 	struct check_service_node *items =
-	    arena_array(&arena, 6, sizeof(*items));
+	    arena_array(&arena, instance_count, sizeof(*items));
 
 	if (name.size > 2)
 		inside = arena_printf(&arena, "%.*s.node.alt.consul.",
@@ -94,8 +108,11 @@ know_service(struct fact *f)
 	instance_init(&items[3], "n3", "10.0.0.3", inside);
 	instance_init(&items[4], "n4", "a..b", SLICE(""));
 	instance_init(&items[5], "n5", "out.example.com", SLICE(""));
+	for (size_t i = INSTANCES_FEW; i < instance_count; i++)
+		instance_init(&items[i], "n6", "10.0.0.6",
+		    arena_printf(&arena, "10.0.1.%zu", i % 32));
 	f->instances.nodes.items = items;
-	f->instances.nodes.count = 6;
+	f->instances.nodes.count = instance_count;
 	if (name.size % 3 == 1) { /* only names, no addresses */
 		f->instances.nodes.items = &items[3];
 		f->instances.nodes.count = 3;
@@ -109,6 +126,29 @@ know_node(struct fact *f)
 	    arena_alloc(&arena, sizeof(*f->node.node_services));
 	f->node.node_services->node = node_of(
 	    "n1", f->key.name.size % 2 ? "10.0.0.1" : "x.service.consul");
+}
+
+static void
+know_query(struct fact *f)
+{
+	know_service(f);
+	f->has_stamps = f->key.name.size % 2 != 0;
+	f->query.nodes.items = f->instances.nodes.items;
+	f->query.nodes.count = f->instances.nodes.count;
+	f->query.service = f->key.name;
+	f->query.datacenter = f->key.datacenter;
+	f->query.dns.ttl = f->has_stamps ? SLICE("10s") : SLICE("");
+}
+
+static void
+know_address(struct fact *f)
+{
+	struct service_node *service = arena_alloc(&arena, sizeof(*service));
+
+	service->service_name = SLICE("web");
+	service->service_address = SLICE("10.0.0.2");
+	f->addresses.service_nodes.items = service;
+	f->addresses.service_nodes.count = 1;
 }
 
 /* --- Recursors. --- */
@@ -190,12 +230,36 @@ static void
 know(struct fact *f)
 {
 	f->state = (enum fact_state)(f->key.datacenter.size % 3);
-	if (f->key.kind == FACT_SERVICE || f->key.kind == FACT_TAGS)
-		know_service(f);
-	else if (f->key.kind == FACT_NODE)
-		know_node(f);
-	else if (f->key.kind >= FACT_OUTSIDE_A)
+	switch (f->key.kind) {
+	case FACT_SERVICE:
+	case FACT_CONNECT:
+	case FACT_INGRESS:
+	case FACT_TAGS:
+		if (!slice_starts_with(f->key.tag, SLICE("z")))
+			know_service(f);
+		break;
+	case FACT_NODE:
+		if (!slice_starts_with(f->key.name, SLICE("z")))
+			know_node(f);
+		break;
+	case FACT_NODES:
+	case FACT_DOTTED_NODES:
+		f->nodes.nodes.items = node_of("n1.z", "10.0.0.1");
+		f->nodes.nodes.count = 1;
+		break;
+	case FACT_ADDRESS:
+		know_address(f);
+		break;
+	case FACT_QUERY:
+		if (!slice_starts_with(f->key.name, SLICE("_")))
+			know_query(f);
+		break;
+	case FACT_OUTSIDE_A:
+	case FACT_OUTSIDE_AAAA:
+	case FACT_OUTSIDE_TXT:
 		know_outside(f);
+		break;
+	}
 }
 
 /* --- Answering a query. --- */
@@ -206,11 +270,13 @@ reply_to(const struct dns_query *q, bool is_tcp)
 	struct slice name = slice(q->folded, q->name_size);
 	struct facts facts = { 0 };
 	struct dns_answer *answer;
-	struct question question;
+	struct question routed, question;
 	struct needs needs;
 	size_t size;
 
-	question_route(&settings.zone, name, q->type, &question);
+	question_route(&settings.zone, name, q->type, &routed);
+	question_copy(&question, &routed);
+	memset(&routed, 0, sizeof(routed)); /* the copy must not need it */
 	while (!answer_build(&settings, &question, name, &facts, &writer.random,
 	    &arena, &answer, &needs)) {
 		assert(needs.count > 0);
@@ -257,6 +323,7 @@ LLVMFuzzerTestOneInput(const uint8_t *input, size_t size)
 	if (size < 1)
 		return (0);
 	settings_choose(input[0]);
+	writer.random = (struct random){ 1 };
 	input_rest = slice(NULL, 0);
 	if (size > 1 + DNS_HEADER_BYTES)
 		input_rest = slice(
