@@ -4,9 +4,11 @@
  *
  * The first byte is the size of the pieces in which the frames arrive. The
  * second says what the server does with its streams, and its highest bit
- * chooses the settings of the gRPC port.
+ * chooses the settings of the gRPC port. With the next bit the server begins to
+ * shut down after the first piece.
  *
- * Links    httpd/conn/http2*.c httpd/core/
+ * Decoder  httpd/conn/http2.c httpd/conn/http2_head.c
+ * Links    httpd/conn/http2_library.c httpd/core/
  */
 #include <assert.h>
 #include <bsd/sys/queue.h>
@@ -26,6 +28,9 @@
 	"HTTP/1.1 100 Continue\r\n\r\n" \
 	"HTTP/1.1 200 OK\r\nConnection: close\r\nX-A: b\r\n\r\nbody"
 
+#define TRAILERS	"grpc-status: 0\r\n"
+#define CHOICE_SHUTDOWN 0x40
+
 enum manner { ANSWERS, ANSWERS_EARLY, RESETS, WAITS, MANNER_COUNT };
 
 struct owner {
@@ -40,6 +45,7 @@ struct server {
 	LIST_HEAD(, owner) owners;
 	size_t count;
 	unsigned turn; /* picks the manner of the next stream */
+	bool is_grpc;
 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
@@ -63,6 +69,14 @@ static void
 on_news(void *arg)
 {
 	assert(arg != NULL);
+}
+
+static bool
+is_idle(const void *arg)
+{
+	const struct owner *o = arg;
+
+	return (!http2_stream_has_request(o->stream));
 }
 
 static void
@@ -115,10 +129,12 @@ owner_serve(struct owner *o)
 	if ((!request_check(buf_slice(&o->request)) && o->manner == ANSWERS) ||
 	    o->manner == WAITS)
 		return;
+	assert(http2_stream_is_writable(o->stream));
 	size = http2_stream_write(o->stream, SLICE(ANSWER));
 	assert(size == SLICE(ANSWER).size);
 	if (o->manner != RESETS)
-		http2_stream_end(o->stream, SLICE(""));
+		http2_stream_end(o->stream,
+		    o->server->is_grpc ? SLICE(TRAILERS) : SLICE(""));
 	owner_free(o);
 }
 
@@ -127,13 +143,16 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct reader rd = reader(slice(data, size));
 	size_t step = (size_t)read_u8(&rd) + 1;
-	struct server server = { .turn = read_u8(&rd) };
+	uint8_t choice = read_u8(&rd);
+	bool must_warn = (choice & CHOICE_SHUTDOWN) != 0;
+	struct server server = { .turn = choice, .is_grpc = choice > INT8_MAX };
 	const struct http2_callbacks callbacks = { .opened = on_opened,
 		.has_output = on_news,
 		.changed = on_news,
 		.lost = owner_free,
-		.has_bare_bodies = server.turn > INT8_MAX,
-		.allows_empty_authority = server.turn > INT8_MAX };
+		.is_idle = is_idle,
+		.has_bare_bodies = server.is_grpc,
+		.allows_empty_authority = server.is_grpc };
 	struct buf out = { 0 };
 	struct owner *o, *next;
 	struct http2 *h2;
@@ -146,9 +165,15 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		http2_receive(h2, read_bytes(&rd, MIN(step, rd.rest.size)));
 		LIST_FOREACH_SAFE(o, &server.owners, link, next)
 			owner_serve(o);
+		assert(server.count > 0 || http2_is_idle(h2));
+		if (must_warn)
+			http2_warn(h2);
+		must_warn = false;
 		buf_reset(&out);
 		http2_send(h2, step, &out);
 	}
+	assert(server.count == 0 || http2_size(h2) > 0);
+	assert((choice & CHOICE_SHUTDOWN) != 0 || !http2_is_gone_away(h2));
 	http2_free(h2);
 	assert(server.count == 0);
 	buf_deinit(&out);
