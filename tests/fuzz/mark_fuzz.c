@@ -1,5 +1,9 @@
-/* Any bytes as a request that is marked before its token is judged, and as the
- * text of a refusal. */
+/*
+ * Any bytes as a request that is marked before its token is judged, and as the
+ * text of a refusal.
+ *
+ * Decoder  common/ipc/mark.c common/codec/box.c
+ */
 #include <assert.h>
 
 #include "common/codec/msgpack.h"
@@ -49,6 +53,41 @@ cause_check(struct slice cause)
 	buf_deinit(&request);
 }
 
+/* A mark that is appended to a map hides an earlier one, and no other. */
+static void
+append_check(struct slice request)
+{
+	struct buf appended = { 0 }, put = { 0 };
+	struct reader in = reader(request);
+
+	(void)unpack_object(&in);
+	if (!reader_done(&in))
+		return;
+	mark_append(&appended, request, MARK_AGENT, SLICE("peer"));
+	mark_put(&put, request, MARK_AGENT, SLICE("peer"));
+	assert(slice_equal(mark_get(buf_slice(&appended), MARK_AGENT),
+	    mark_get(buf_slice(&put), MARK_AGENT)));
+	assert(slice_equal(mark_get(buf_slice(&appended), MARK_CLIENT),
+	    mark_get(buf_slice(&put), MARK_CLIENT)));
+	if (mark_has_crossed_wan(request))
+		assert(mark_has_crossed_wan(buf_slice(&appended)));
+	buf_deinit(&appended);
+	buf_deinit(&put);
+}
+
+/* A reason is still one line in the words of a newer Consul. */
+static void
+lack_check(struct slice reason)
+{
+	struct buf lack = { 0 };
+
+	mark_put_lack(&lack, reason);
+	assert(reason.size > 0 || lack.size == 0);
+	for (size_t i = 0; i < lack.size; i++)
+		assert(lack.data[i] >= ' ');
+	buf_deinit(&lack);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -58,6 +97,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	assert(error.size + reason.size <= size);
 	for (size_t i = 0; i < reason.size; i++)
 		assert(reason.data[i] >= ' ');
+	lack_check(reason);
+	append_check(slice(data, size));
 	request_check(slice(data, size));
 	cause_check(slice(data, size));
 	return (0);
