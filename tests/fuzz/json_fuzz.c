@@ -1,9 +1,15 @@
-/* Any bytes as JSON: to a tree, to a struct in every dialect, and back to
- * text. */
+/*
+ * Any bytes as JSON: to a tree, to a struct in every dialect, and back to text.
+ *
+ * Input    a line with the name of a struct, then the JSON
+ * Decoder  common/codec/json_parse.c common/codec/json_syntax.c
+ * Decoder  common/codec/json_read.c common/codec/json_words.c
+ */
 #include <assert.h>
 #include <string.h>
 
 #include "common/codec/json.h"
+#include "common/codec/json_syntax.h"
 #include "types_list.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
@@ -46,11 +52,55 @@ check_type(const struct json *tree, enum json_dialect dialect,
 	buf_init(&out);
 	if (json_to_type(tree, dialect, type, arena, object, why) == ERR_OK) {
 		json_from_type(type, object, &out);
+		assert(json_is_utf8(buf_slice(&out)));
 		buf_reset(&out);
 		type_encode(type, object, &out);
 	} else
 		assert(why[0] != '\0');
 	buf_deinit(&out);
+}
+
+/* An error lies within the text, and has a line only if there are several. */
+static void
+check_place(struct slice text)
+{
+	char why[JSON_WHY_MAX];
+	struct buf place = { 0 };
+	size_t at = json_syntax_error(text, why);
+
+	assert(at <= text.size);
+	json_put_place(text, at, &place);
+	assert(place.size == 0 || slice_find(text, '\n', 0) != SIZE_MAX ||
+	       slice_find(text, '\r', 0) != SIZE_MAX);
+	buf_deinit(&place);
+}
+
+static size_t
+values_count(const struct json *tree)
+{
+	size_t count = 1;
+
+	for (const struct json *at = tree->first; at != NULL; at = at->next)
+		count += values_count(at);
+	return (count);
+}
+
+/* The stricter parsers refuse a valid text only for their own reasons. */
+static void
+check_strict(
+    struct slice text, size_t count, struct slice rest, struct arena *arena)
+{
+	const size_t count_max = 8;
+	char why[JSON_WHY_MAX];
+	struct json *tree;
+	enum err err;
+
+	err = json_parse_bounded(text, count_max, arena, &tree, NULL, why);
+	assert((err == ERR_OK) == (count <= count_max));
+	if (rest.size == 0)
+		return;
+	err = json_parse_all(text, arena, &tree, why);
+	assert((err == ERR_OK) == (slice_trim(rest, " \t\r\n").size == 0));
 }
 
 int
@@ -63,17 +113,18 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct json *tree;
 	struct slice rest;
 
-	if (type == NULL)
-		return (0);
 	arena_init(&arena);
 	if (json_parse(in, &arena, &tree, &rest, why) == ERR_OK) {
 		assert(rest.size <= in.size);
+		check_strict(in, values_count(tree), rest, &arena);
 		check_any(tree, &arena);
 		check_type(tree, JSON_API, type, &arena);
 		check_type(tree, JSON_API_LAX, type, &arena);
 		check_type(tree, JSON_CONFIG, type, &arena);
-	} else
+	} else {
 		assert(why[0] != '\0');
+		check_place(in);
+	}
 	arena_deinit(&arena);
 	return (0);
 }

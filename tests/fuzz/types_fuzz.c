@@ -1,5 +1,10 @@
-/* Any bytes as any struct: encoding, decoding and copying it does not change
- * it. */
+/*
+ * Any bytes as any struct: encoding, decoding and copying it does not change
+ * it.
+ *
+ * Input    a line with the name of a struct, then its msgpack
+ * Decoder  common/codec/type_decode.c common/codec/msgpack.c
+ */
 #include <assert.h>
 
 #include "common/codec/json.h"
@@ -39,6 +44,7 @@ check_round(const struct type *type, const void *object, struct arena *arena)
 	err = type_decode_all(type, buf_slice(&first), arena, again);
 	assert(err == ERR_OK);
 	assert(type_equal(type, object, again));
+	assert(type_find_lost(type, buf_slice(&first)).size == 0);
 	type_copy(type, again, arena, copy);
 	type_encode(type, copy, &second);
 	assert(slice_equal(buf_slice(&first), buf_slice(&second)));
@@ -54,11 +60,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct arena arena;
 	void *object;
 
-	if (type == NULL)
-		return (0);
 	arena_init(&arena);
 	object = arena_alloc(&arena, type->size);
 	if (type_decode_all(type, in, &arena, object) == ERR_OK) {
+		(void)type_find_lost(type, in);
 		check_round(type, object, &arena);
 		check_json(type, object, &arena);
 	}

@@ -16,28 +16,31 @@
 #include "common/model/why_types.h"
 #include "common/model/withdrawal_types.h"
 
-static const struct type *const types_list[] = {
-#define X(name, rows, go_name) &name##_type,
+static const struct {
+	const char *name;
+	const struct type *type;
+} types_list[] = {
+#define X(name, rows, go_name) { #name, &name##_type },
 	RPC_MAP_TYPES(X) CA_TYPES(X) RPC_BARE_TYPES(X) LOCAL_TYPES(X)
 	    CHANGE_TYPES(X) ACL_TYPES(X) CHAIN_TYPES(X) STATUS_TYPES(X)
 		VIEW_TYPES(X) WHY_TYPES(X) WITHDRAWAL_TYPES(X) COMPARE_TYPES(X)
 		    SAFEGUARD_TYPES(X) ENROLL_TYPES(X) SHARED_TYPES(X)
+			X(defaults_response, _, _)
 #undef X
 };
 
-/* Choose a type by the first two bytes of *in, and remove them; NULL if there
- * are fewer. */
+/* Removes the first line of *in, and returns the type that it names. Names keep
+ * their meaning when types are added. Any other line chooses by its hash, so
+ * that a search also reaches the types that have no seed. */
 static inline const struct type *
 types_pick(struct slice *in)
 {
-	size_t number;
+	struct slice name = slice_take_field(in, '\n');
 
-	if (in->size < 2)
-		return (NULL);
-	number = (size_t)in->data[0] << 8 | in->data[1];
-	*in = slice_tail(*in, 2);
-	return (
-	    types_list[number % (sizeof(types_list) / sizeof(types_list[0]))]);
+	for (size_t i = 0; i < COUNT_OF(types_list); i++)
+		if (slice_is(name, types_list[i].name))
+			return (types_list[i].type);
+	return (types_list[slice_hash(name) % COUNT_OF(types_list)].type);
 }
 
 #endif
