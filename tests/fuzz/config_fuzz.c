@@ -1,62 +1,170 @@
 /*
- * Any bytes as a configuration file: it is refused, or read, merged with the
- * defaults and stored in a struct. The same bytes are also expanded as an
+ * Any bytes as an agent's configuration file, which is JSON if it begins with
+ * `{` and else HCL. A refusal has a reason, and a daemon can load its copy of
+ * every file that the agent accepts. The same bytes are also expanded as an
  * address template, and read as a line of cloud auto-join.
+ *
+ * Decoder  common/config/cloud*.c common/config/config.c
+ * Decoder  common/config/config_address.c common/config/config_blame*.c
+ * Decoder  common/config/config_build.c common/config/config_check*.c
+ * Decoder  common/config/config_ciphers.c common/config/config_cure*.c
+ * Decoder  common/config/config_definitions.c common/config/config_durations.c
+ * Decoder  common/config/config_entries.c common/config/config_hints.c
+ * Decoder  common/config/config_interfaces*.c common/config/config_lines.c
+ * Decoder  common/config/config_note.c common/config/config_proxies.c
+ * Decoder  common/config/config_read.c common/config/config_recursors.c
+ * Decoder  common/config/config_refuse.c common/config/config_secrets.c
+ * Decoder  common/config/config_sources.c common/config/config_template*.c
+ * Decoder  common/config/config_tls.c common/config/config_today.c
+ * Decoder  common/config/config_tree.c common/config/config_warn.c
+ * Decoder  common/config/watch_plan.c
  */
+#include <arpa/inet.h>
 #include <assert.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "common/config/cloud_line.h"
-#include "common/config/config_cures.h"
-#include "common/config/config_defaults.h"
-#include "common/config/config_definitions.h"
-#include "common/config/config_keys.h"
+#include "common/config/config_check.h"
 #include "common/config/config_template.h"
-#include "common/config/config_lines.h"
-#include "common/config/config_tree.h"
+#include "common/config/watch_plan.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
+int __wrap_getifaddrs(struct ifaddrs **);
+void __wrap_freeifaddrs(struct ifaddrs *);
+unsigned __wrap_if_nametoindex(const char *);
 
-static struct json *
-tree_of(struct slice text, struct arena *arena)
+/* --- Interfaces that are the same on every machine. --- */
+
+union socket_address {
+	struct sockaddr any;
+	struct sockaddr_in v4;
+	struct sockaddr_in6 v6;
+};
+
+static struct sockaddr *
+address_set(union socket_address *address, const char *text)
 {
-	struct config_hints hints = { .arena = arena };
-	struct json *raw = NULL, *tree = NULL;
-	char why[JSON_WHY_MAX];
-	struct buf reason = { 0 };
-
-	(void)config_hints_begin(&hints, "fuzz", text);
-	if (json_parse(text, arena, &raw, NULL, why) != ERR_OK) {
-		config_cure_syntax(&hints, 0, text, why);
-		return (NULL);
+	address->any.sa_family = AF_INET;
+	if (inet_pton(AF_INET, text, &address->v4.sin_addr) != 1) {
+		address->any.sa_family = AF_INET6;
+		assert(inet_pton(AF_INET6, text, &address->v6.sin6_addr) == 1);
 	}
-	config_lines_of_json(text, raw);
-	if (config_tree_read(raw, &config_keys_type, arena, NULL, &hints, &tree,
-		&reason) != ERR_OK)
-		config_hints_put(&hints, &reason);
-	if (tree != NULL)
-		config_definitions_gather(tree, arena);
-	buf_deinit(&reason);
-	return (tree);
+	return (&address->any);
+}
+
+int
+__wrap_getifaddrs(struct ifaddrs **first)
+{
+	static struct {
+		char name[IF_NAMESIZE];
+		const char *ip, *mask;
+		unsigned flags;
+		union socket_address addresses[2];
+		struct ifaddrs entry;
+	} rows[] = {
+		{ "lo", "127.0.0.1", "255.0.0.0", IFF_LOOPBACK },
+		{ "lo", "::1", "ffff:ffff::", IFF_LOOPBACK },
+		{ "inner", "10.1.2.3", "255.255.0.0", IFF_BROADCAST },
+		{ "inner", "fe80::1", "ffff::", IFF_MULTICAST },
+		{ "outside", "1.2.3.4", "255.255.255.0", IFF_POINTOPOINT },
+		{ "outside", "3fff::1", "ffff:ffff::", IFF_POINTOPOINT },
+	};
+
+	*first = NULL;
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
+		rows[i].entry = (struct ifaddrs){
+			.ifa_next = *first,
+			.ifa_name = rows[i].name,
+			.ifa_flags = IFF_UP | rows[i].flags,
+			.ifa_addr =
+			    address_set(&rows[i].addresses[0], rows[i].ip),
+			.ifa_netmask =
+			    address_set(&rows[i].addresses[1], rows[i].mask),
+		};
+		*first = &rows[i].entry;
+	}
+	return (0);
+}
+
+void
+__wrap_freeifaddrs(struct ifaddrs *first UNUSED)
+{
+}
+
+/* The names above differ in length. */
+unsigned
+__wrap_if_nametoindex(const char *name)
+{
+	return ((unsigned)strlen(name));
+}
+
+/* --- The checks. --- */
+
+static void
+start_check(const struct config *config, struct arena *arena)
+{
+	struct watch_plans plans;
+	struct buf why = { 0 };
+	bool is_good =
+	    config_check_acl(config, &why) == ERR_OK &&
+	    watch_plans_read(config, arena, &plans, &why) == ERR_OK &&
+	    config_check_start(config, &why) == ERR_OK;
+
+	assert(is_good == (why.size == 0));
+	buf_deinit(&why);
 }
 
 static void
-merge_and_bind(const struct json *tree, struct arena *arena)
+copy_check(const struct config *whole, enum daemon_id id, int argc, char **argv)
 {
-	struct config_hints hints = { .arena = arena };
-	struct config_keys keys = { 0 };
-	struct buf reason = { 0 };
-	char why[JSON_WHY_MAX];
-	struct json *merged;
+	struct buf copy = { 0 }, why = { 0 };
+	struct config *config;
 
-	merged = config_defaults(arena);
-	merged = config_tree_merge(merged, tree, &config_keys_type, arena);
-	merged = config_tree_merge(merged, tree, &config_keys_type, arena);
-	/* A tree that was read without an error fits the struct. */
-	if (config_tree_check_durations(
-		merged, &config_keys_type, &hints, &reason) == ERR_OK)
-		assert(json_to_type(merged, JSON_CONFIG, &config_keys_type,
-			   arena, &keys, why) == ERR_OK);
-	buf_deinit(&reason);
+	assert(config_copy(id, argc, argv, &copy, &why) == ERR_OK);
+	config = config_load_copy(argc, argv, buf_slice(&copy), &why);
+	if (config == NULL) {
+		fprintf(stderr, "the copy is refused: %s\n", buf_text(&why));
+		abort();
+	}
+	assert(
+	    strcmp(config->advertise_address, whole->advertise_address) == 0);
+	assert(strcmp(config->node_name, whole->node_name) == 0);
+	assert(config->is_server == whole->is_server);
+	config_free(config);
+	buf_deinit(&copy);
+	buf_deinit(&why);
+}
+
+static void
+file_load(struct slice text, struct arena *arena)
+{
+	/* This flag overrides the file, so no input chooses what is opened. */
+	char folder[] = "-data-dir=/nonexistent/proconsul";
+	char path[64], format[32], *argv[] = { folder, path, format };
+	int file = memfd_create("config", MFD_CLOEXEC);
+	struct buf why = { 0 };
+	struct config *config;
+
+	assert(write(file, text.data, text.size) == (ssize_t)text.size);
+	snprintf(path, sizeof(path), "-config-file=/proc/self/fd/%d", file);
+	snprintf(format, sizeof(format), "-config-format=%s",
+	    slice_starts_with(text, SLICE("{")) ? "json" : "hcl");
+	config = config_load(COUNT_OF(argv), argv, &why);
+	assert((config == NULL) == (why.size > 0));
+	if (config != NULL) {
+		start_check(config, arena);
+		copy_check(config, text.size % (DAEMON_COUNT + 1),
+		    COUNT_OF(argv), argv);
+	}
+	config_free(config);
+	buf_deinit(&why);
+	close(file);
 }
 
 static void
@@ -76,18 +184,15 @@ cloud_read(struct slice text, struct arena *arena)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+	struct slice text = slice(data, size);
 	struct buf out = { 0 }, why = { 0 };
-	const struct json *tree;
-	struct arena arena;
+	struct arena arena = { 0 };
+	enum err err = config_template_expand(text, &out, &why);
 
-	arena_init(&arena);
-	cloud_read(slice(data, size), &arena);
-	tree = tree_of(slice(data, size), &arena);
-	if (tree != NULL)
-		merge_and_bind(tree, &arena);
-	if (size < 256 &&
-	    config_template_expand(slice(data, size), &out, &why) == ERR_OK)
-		assert(why.size == 0);
+	assert((err == ERR_OK) == (why.size == 0));
+	cloud_read(text, &arena);
+	if (!slice_starts_with(text, SLICE("{{")))
+		file_load(text, &arena);
 	buf_deinit(&out);
 	buf_deinit(&why);
 	arena_deinit(&arena);

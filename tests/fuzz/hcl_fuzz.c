@@ -1,6 +1,10 @@
 /*
  * Any bytes as HCL: they give a valid tree or an error text. A tree that is a
- * valid configuration can be merged with itself.
+ * valid configuration can be merged with itself. acl_rules_fuzz.c covers
+ * hcl_json.c, which only ACL rules use.
+ *
+ * Decoder  common/config/hcl.c common/config/hcl_scan.c
+ * Decoder  common/config/hcl_text.c common/config/hcl_tree.c
  */
 #include <assert.h>
 #include <string.h>
