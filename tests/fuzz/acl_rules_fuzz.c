@@ -1,6 +1,9 @@
 /*
  * Any bytes as ACL rules: they give rights or an error text. Each rule in
  * effect is found by its own name, and valid legacy rules can be translated.
+ *
+ * Decoder  common/acl/rules.c common/acl/rules_translate.c
+ * Decoder  common/acl/rights.c common/config/hcl_json.c
  */
 #include <assert.h>
 
@@ -26,18 +29,73 @@ check(const struct rights *rights, const struct rule *rule)
 		   rights, rule->resource, rule->name, ACCESS_WRITE_PREFIX));
 }
 
+/* What is allowed for all names, or for all keys with a prefix, is allowed for
+ * one of them. */
+static void
+check_groups(const struct rights *rights, struct slice name, enum access access)
+{
+	struct slice prefix = slice_head(name, name.size / 2);
+	bool is_allowed = rights_allow(rights, RESOURCE_KEY, name, access);
+	bool are_all_allowed =
+	    rights_allow_prefix(rights, RESOURCE_KEY, prefix, access);
+
+	assert(is_allowed || !are_all_allowed);
+	if (rights_agree_on_keys(rights, prefix, access))
+		assert(is_allowed == are_all_allowed);
+	for (enum resource r = 0; r < RESOURCE_COUNT; r++)
+		if (access_applies(access, r))
+			assert(rights_allow(rights, r, name, access) ||
+			       !rights_allow_all(rights, r, access));
+}
+
+/* A printed rule is read as the same rule. HCL takes the text within ${ }
+ * literally, so not every name with a dollar sign can be printed. */
+static void
+check_printed(const struct rule *rule)
+{
+	struct buf text = { 0 }, why = { 0 };
+	struct arena arena = { 0 };
+	struct rules again;
+
+	if (slice_find(rule->name, '$', 0) != SIZE_MAX)
+		return;
+	rule_print(&text, rule);
+	assert(rules_parse(buf_slice(&text), RULES_CURRENT, &arena, &again,
+		   &why) == ERR_OK);
+	assert(again.count == 1);
+	assert(again.items[0].resource == rule->resource);
+	assert(again.items[0].access == rule->access);
+	assert(slice_equal(again.items[0].name, rule->name));
+	buf_deinit(&text);
+	arena_deinit(&arena);
+}
+
 static bool
 compile(struct slice text, enum rights_origin origin)
 {
-	struct rights_source source = { origin, .text = text };
+	const struct rights_source sources[] = {
+		{ origin, .text = text },
+		{ RIGHTS_SERVICE_IDENTITY, SLICE("web") },
+		{ RIGHTS_NODE_IDENTITY, SLICE("node") },
+		{ RIGHTS_POLICY, .text = SLICE("operator = \"write\""),
+		    .is_management = true },
+	};
+	/* The size of the text chooses how many other sources the token has. */
+	size_t count = 1 + text.size % COUNT_OF(sources);
 	struct rights *rights = NULL;
 	struct buf why = { 0 };
 	bool is_valid =
-	    rights_new(&source, 1, RIGHTS_ALLOW, &rights, &why) == ERR_OK;
+	    rights_new(sources, count, RIGHTS_ALLOW, &rights, &why) == ERR_OK;
 
 	assert(is_valid == (why.size == 0));
-	for (size_t i = 0; is_valid && rights_rule_at(rights, i) != NULL; i++)
-		check(rights, &rights_rule_at(rights, i)->rule);
+	for (size_t i = 0; is_valid && rights_rule_at(rights, i) != NULL; i++) {
+		const struct rule *rule = &rights_rule_at(rights, i)->rule;
+
+		check(rights, rule);
+		check_groups(rights, rule->name, ACCESS_READ);
+		check_groups(rights, rule->name, ACCESS_WRITE);
+		check_printed(rule);
+	}
 	rights_release(rights);
 	buf_deinit(&why);
 	return (is_valid);
@@ -50,9 +108,15 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct buf out = { 0 }, why = { 0 };
 	bool is_valid = compile(text, RIGHTS_LEGACY);
 	enum err err = rules_translate(text, &out, &why);
+	const char *newer;
 
 	assert(err == ERR_OK || !is_valid);
-	compile(text, RIGHTS_POLICY);
+	is_valid = compile(text, RIGHTS_POLICY);
+	assert(is_valid == (rules_check(text, RULES_CURRENT, &why) == ERR_OK));
+	assert(rules_check_new(text, &why) != ERR_OK || is_valid);
+	newer = rules_find_newer(text);
+	assert(newer == NULL ||
+	       resource_of_word(slice_of_text(newer)) >= RESOURCE_MESH);
 	buf_deinit(&out);
 	buf_deinit(&why);
 	return (0);

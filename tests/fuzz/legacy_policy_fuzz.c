@@ -1,6 +1,8 @@
 /*
  * Any bytes as the policy in a reply of ACL.GetPolicy, and as rules: their way
  * through such a reply adds no right.
+ *
+ * Decoder  common/acl/legacy_policy.c
  */
 #include <assert.h>
 
