@@ -2,7 +2,7 @@
  * Any bytes as a list of agents for `tls init`: what is accepted stays inside
  * its folder and its line, and gives no client the name of a server.
  *
- * Links    proconsul/commands/tls_agents.c
+ * Decoder  proconsul/commands/tls_agents.c
  */
 #include <assert.h>
 #include <string.h>
