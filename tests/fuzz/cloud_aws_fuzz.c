@@ -2,18 +2,39 @@
  * Any bytes as the replies of a whole look-up in EC2, and as a file of
  * profiles. The first byte chooses the source of credentials and the type of
  * address. The replies follow, each ended by `|`, with a first byte that
- * chooses the status. No request is made.
+ * chooses the status. No request is made. The settings of cloud_input.h may
+ * follow.
  *
- * Links    gossipd/finder/aws*.c gossipd/finder/lookup.c
+ * Decoder  gossipd/finder/aws*.c gossipd/finder/lookup.c
+ * Links    tests/fuzz/cloud_input.c
  */
 #include <assert.h>
 #include <string.h>
 
+#include "cloud_input.h"
 #include "gossipd/finder/aws.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
 static struct slice rest;
+
+const char *
+__wrap_lookup_variable(struct lookup *lookup, const char *name)
+{
+	return (cloud_input_variable(lookup, name));
+}
+
+const char *
+__wrap_lookup_home_file(struct lookup *lookup, const char *name)
+{
+	return (cloud_input_home_file(lookup, name));
+}
+
+bool
+__wrap_lookup_file(struct lookup *lookup, const char *path, struct slice *out)
+{
+	return (cloud_input_file(lookup, path, out));
+}
 
 bool
 web_ask(struct lookup *lookup, const struct web_request *request,
@@ -56,12 +77,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	aws.fetch = sources[data[0] % 3];
 	aws.task_url = data[0] % 3 != 0 ? aws.metadata_url : NULL;
 	lookup.line.addr_type = types[data[0] / 3 % 3];
-	rest = slice(data + 1, size - 1);
+	rest = cloud_input_begin(slice(data + 1, size - 1));
+	cloud_input_prepare(aws_prepare);
 	(void)aws_profile_read(&lookup, rest, &profile);
-	if (!aws_find(&lookup, &aws))
-		assert(lookup.why.size > 0);
-	arena_deinit(&lookup.arena);
-	buf_deinit(&lookup.addresses);
-	buf_deinit(&lookup.why);
+	cloud_input_finish(&lookup, aws_find(&lookup, &aws));
 	return (0);
 }

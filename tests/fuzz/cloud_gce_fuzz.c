@@ -1,18 +1,46 @@
 /*
  * Any bytes as a file of credentials, and as the replies of a whole look-up of
  * provider=gce. Each line is a reply, whose first byte chooses the status. The
- * first byte of all chooses the keys. No request is made.
+ * first byte of all chooses the keys. No request is made. The settings of
+ * cloud_input.h may follow.
  *
- * Links    gossipd/finder/gce*.c gossipd/finder/lookup.c
+ * Decoder  gossipd/finder/gce*.c gossipd/finder/lookup.c
+ * Links    tests/fuzz/cloud_input.c
  */
 #include <assert.h>
 #include <string.h>
 
+#include "cloud_input.h"
 #include "gossipd/finder/gce.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
+struct wall __wrap_wall_now(void);
 
 static struct slice replies;
+
+const char *
+__wrap_lookup_variable(struct lookup *lookup, const char *name)
+{
+	return (cloud_input_variable(lookup, name));
+}
+
+const char *
+__wrap_lookup_home_file(struct lookup *lookup, const char *name)
+{
+	return (cloud_input_home_file(lookup, name));
+}
+
+bool
+__wrap_lookup_file(struct lookup *lookup, const char *path, struct slice *out)
+{
+	return (cloud_input_file(lookup, path, out));
+}
+
+struct wall
+__wrap_wall_now(void)
+{
+	return ((struct wall){ .seconds = 1700000000 });
+}
 
 bool
 web_ask(struct lookup *lookup, const struct web_request *request,
@@ -54,11 +82,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		lookup.line.label_key = lookup.line.label_value = "k";
 	if (data[0] & 4)
 		gce.token_url = gce.token_form = "token";
-	replies = slice(data + 1, size - 1);
-	if (!gce_find(&lookup, &gce))
-		assert(lookup.why.size > 0);
-	arena_deinit(&lookup.arena);
-	buf_deinit(&lookup.addresses);
-	buf_deinit(&lookup.why);
+	replies = cloud_input_begin(slice(data + 1, size - 1));
+	cloud_input_prepare(gce_prepare);
+	cloud_input_finish(&lookup, gce_find(&lookup, &gce));
 	return (0);
 }
