@@ -18,15 +18,13 @@ from concurrent.futures import ThreadPoolExecutor
 from fnmatch import fnmatchcase
 from pathlib import Path
 
-sys.path.insert(1, str(Path(__file__).resolve().parents[1] / "cluster"))
-sys.path.insert(1, str(Path(__file__).resolve().parents[1] / "whole"))
-
-import network
 import recordings
 import verdict
 from play import key_of, play
 from scenarios import SEED, scenarios
-from tap import Tap
+
+from harness import network
+from harness.tap import Tap
 
 HERE = Path(__file__).resolve().parent
 # Each other program's kind of agent, the variable with its path, and else its tool and file.

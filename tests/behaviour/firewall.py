@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-import network
+from harness import network
 
 
 class Loss(NamedTuple):

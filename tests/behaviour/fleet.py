@@ -17,8 +17,10 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import firewall
-import network
-from agents import Agent, settle, wait_for
+
+from harness import network
+from harness.agents import Agent
+from harness.waits import settle, wait_for
 
 SERVERS = "leader", "follower", "second"
 CLIENTS = "leaders_client", "client", "seconds_client"

@@ -3,7 +3,7 @@
 import re
 from typing import NamedTuple
 
-from ledger import MINUTE_S, names
+from harness.probe_ledger import MINUTE_S, names
 
 SHARE_MAX = 0.1  # of an agent's probes may fail under "All is well"
 

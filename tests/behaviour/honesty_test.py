@@ -1,16 +1,14 @@
 #!/usr/bin/env python3
 """Tests the verdict of status.py. No agent runs."""
 
-from status import cases
-
-# isort: split
-
 import honesty
 from firewall import Loss
 from honesty import Said
 from probes import Sample
 from scenarios import GENERATED, OPERATIONS, SEED, generated
-from tap import Tap
+from status import cases
+
+from harness.tap import Tap
 
 WELL = "All is well. Covered: this agent; 3 servers; 1 service, none down."
 

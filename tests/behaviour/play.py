@@ -6,9 +6,11 @@ import itertools
 import threading
 import time
 
-from agents import crashes_tell, wait_for
 from fleet import Fleet
 from probes import GRACE_S, LATE_S, LOCK_WAIT_S, PAUSES_S, Probes
+
+from harness.agents import crashes_tell
+from harness.waits import wait_for
 
 METHOD = 1  # Raise this after a change to what a step does, or to what a probe counts.
 HEALTH_S = 1  # so long after the first step, one instance of each client goes down

@@ -13,11 +13,13 @@ import json
 import time
 from typing import NamedTuple
 
-from agents import Http, Unanswered
 from fleet import CLIENTS, SERVERS
-from ledger import Probe
-from repeater import Repeater
-from views import NOERROR, NXDOMAIN, resolve
+
+from harness.api import Http
+from harness.background import Repeater
+from harness.lookups import NOERROR, NXDOMAIN, resolve
+from harness.probe_ledger import Probe
+from harness.waits import Unanswered
 
 PAUSES_S = {"write": 1, "direct": 2, "lock": 3, "health": 2, "dns": 1, "remote": 1, "voters": 4}
 LATE_S = 2  # an answer that takes longer has failed

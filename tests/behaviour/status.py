@@ -15,16 +15,14 @@ import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
-from compare import STALL_S, play_apart, select
-
-# isort: split
-
 import honesty
-import network
-from agents import OURS
+from compare import STALL_S, play_apart, select
 from play import conclude, prepare, steps_take
 from scenarios import GENERATED, OPERATIONS, SEED, Scenario, generated
-from tap import Tap
+
+from harness import network, probe_ledger
+from harness.programs import OURS
+from harness.tap import Tap
 
 MOMENTS_S = 60, 70  # so long after a fault has begun, the share of failed probes is taken
 HOLD_S = 85  # until then, a further failure shows that the failures go on
@@ -129,7 +127,7 @@ def operate(scenario, fleet, probes):
     time.sleep(YOUTH_S)
     events = steps_take(scenario.steps, fleet, probes)
     probes.is_second_up = True
-    time.sleep(honesty.MINUTE_S)
+    time.sleep(probe_ledger.MINUTE_S)
     dead = [one.name for one in fleet.holders("servers") if not one.is_present]
     answers = ask([one for one in fleet.holders("all") if one.is_present], events).values()
     misses = [f"{one.agent}: {line}" for one in answers for line in honesty.faults_left(one, dead)]

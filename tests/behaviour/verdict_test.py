@@ -4,15 +4,13 @@
 import unittest
 from fnmatch import filter as matching
 
-from compare import HERE, OTHERS
-
-# isort: split
-
 import recordings
+from compare import HERE, OTHERS
 from play import key_of
 from scenarios import fault, scenarios
-from tap import Tap
 from verdict import ALLOWANCES, Worse, excuses_parse, judge
+
+from harness.tap import Tap
 
 RECORDED = recordings.parse((HERE / "recorded.txt").read_text())
 EXCUSES = excuses_parse((HERE / "exceptions.txt").read_text())

@@ -14,9 +14,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import wake
-from cluster import NAMES, guarded, turns
-from stage import Processes, instance, instances, new_mark, staged
-from via import WATCHERS, Watcher
+from bench_cluster import Processes, instance, instances, new_mark, staged
+from cluster import guarded, turns
+from results import NAMES
+from via import WATCHERS, ServiceFollower
 
 ROWS = ["change"]
 SIZES = (2000, 20000)
@@ -70,7 +71,7 @@ def one_change(stage, watchers, count, idle):
 def samples_of(kind, count, rounds):
     cluster = [kind], 1, WATCHERS, False, list(transactions(count))
     with staged(*cluster) as (stage,), contextlib.ExitStack() as held:
-        watchers = [Watcher(stage, client) for client in stage.clients]
+        watchers = [ServiceFollower(stage, client) for client in stage.clients]
         for watcher in watchers:
             held.callback(watcher.http.close)
             watcher.poll("&stale")

@@ -18,8 +18,8 @@ import time
 
 import wake
 from acl import MASTER, SECRET
+from bench_cluster import PROGRAMS, Processes, instance, instances, new_mark, staged
 from cluster import guarded
-from stage import PROGRAMS, Processes, instance, instances, new_mark, staged
 
 ROWS = ["crowd", "crowd-secure"]
 SERVICES = 200

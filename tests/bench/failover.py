@@ -10,12 +10,11 @@ import statistics
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cluster"))
+from cluster import failover
 
-import delay  # noqa: E402
-import network  # noqa: E402
-from agents import Cluster, wait_for  # noqa: E402
-from cluster import failover  # noqa: E402
+from harness import delay, network
+from harness.clusters import Cluster
+from harness.waits import wait_for
 
 FAILOVERS = 7
 IDLE_SECONDS = 30

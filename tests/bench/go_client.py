@@ -5,7 +5,7 @@
 
 import gzip
 
-from agents import Answer
+from harness.api import Answer
 
 HEADERS = {"Accept-Encoding": "gzip"}
 

@@ -12,10 +12,12 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from agents import ROOT, Cluster, binary
-from network import Loopback, reserve
+from bench_cluster import Processes
 from results import NAMES
-from stage import Processes
+
+from harness.clusters import Cluster
+from harness.network import Loopback, reserve
+from harness.programs import ROOT, binary
 
 ROWS = ["idle"]
 RELEASE, COMMIT = "proconsul 18.0.0", "3e8cb924"

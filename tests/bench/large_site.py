@@ -16,11 +16,12 @@ from collections.abc import Iterator
 from typing import Any
 
 from acl import MASTER
-from agents import Agent
 from site_calls import PATIENCE
 from site_life import AT_SERVER, Life
 from site_load import CHECKS, SERVICE, SERVICES, Load, Tally
-from site_stage import PHASE_SECONDS, Site, on_site, samples_of
+from site_stage import PHASE_SECONDS, LargeCluster, on_site, samples_of
+
+from harness.agents import Agent
 
 ROWS = ["large-site"]
 TIMES = [("median ms", 1), ("p99 ms", 1), ("slowest ms", 0)]
@@ -56,7 +57,7 @@ TARGETS = {"memory": (None, None, 600), "a change": (None, None, 100)}
 Figures = dict[str, Any]
 
 
-def term_of(site: Site) -> int:
+def term_of(site: LargeCluster) -> int:
     """Returns the highest term of Raft. Each election raises it, also one that nobody wins."""
     path = site.stage.path("/v1/agent/self", MASTER)
     selves = [server.get(path, PATIENCE) for server in site.stage.servers]
@@ -67,7 +68,7 @@ def term_of(site: Site) -> int:
 class Meter:
     """Measures the agents from its making on."""
 
-    def __init__(self, site: Site) -> None:
+    def __init__(self, site: LargeCluster) -> None:
         self.site, self.term = site, term_of(site)
         self.leader: Agent = site.stage.wait_for_leader()
         self.cpu, self.own_cpu = site.cpu_seconds(), time.process_time()
@@ -117,7 +118,7 @@ def verdict(figures: Figures, tally: Tally, rate: float) -> str:
     return ", ".join(text for text, is_so in faults.items() if is_so)
 
 
-async def loaded(site: Site, load: Load, life: Life, seconds: float) -> Figures:
+async def loaded(site: LargeCluster, load: Load, life: Life, seconds: float) -> Figures:
     await life.prepare()
     sessions = await site.phase("making sessions", load.sessions())
     await site.phase("starting watchers", load.subscribe(), lambda: f"{len(load.services):,}")
@@ -147,7 +148,7 @@ async def loaded(site: Site, load: Load, life: Life, seconds: float) -> Figures:
     }
 
 
-async def measure(site: Site, options: argparse.Namespace) -> Figures:
+async def measure(site: LargeCluster, options: argparse.Namespace) -> Figures:
     load = Load(site, options.changes, options.list_pause)
     gc.disable()  # A collection among 10,000 watchers would count as a slow write.
     try:

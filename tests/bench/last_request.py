@@ -7,21 +7,16 @@ Run it as root. Caller and instances are at two client agents of three servers.
 import http.client
 import queue
 import statistics
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import grpc
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "envoy"))
-
-from stage import NEWEST, Instance, answers, main
-
-# isort: split
-from acls import MASTER, manage
-from agents import memory_mib
-from envoy import put
+from harness.acls import MASTER, manage
+from harness.envoys import NEWEST, Instance, answers, main
+from harness.processes import memory_mib
+from harness.xds_client import put
 
 ROUNDS, STREAMS, UPSTREAMS, INSTANCES = 40, 200, 10, 20
 DELTAS = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources"

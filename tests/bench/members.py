@@ -17,9 +17,10 @@ import threading
 from collections.abc import Iterator
 from typing import BinaryIO
 
-from agents import wait_for
-from stage import GOSSIP_KEY
-from wire import pack
+from bench_cluster import GOSSIP_KEY
+
+from harness.waits import wait_for
+from harness.wire import pack
 
 PING, ACK, PUSH_PULL, COMPOUND, COMPRESSED, ENCRYPTED, CHECKSUM = 0, 2, 6, 7, 9, 10, 12
 LZW_CLEAR, LZW_END = 256, 257

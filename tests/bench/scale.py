@@ -26,14 +26,14 @@ from typing import Any, NamedTuple
 
 import via
 from acl import MASTER
+from bench_cluster import BenchCluster, instance
 from change import transactions
 from results import NAMES
 from scale_store import STORE_FLAGS, Store
 from shapes import ROUNDS, Figure, Gauge, Shapes
 from site_calls import PATIENCE, A, Failed, Resolver
 from site_load import CHECKS, SERVICE, Watch, ticks
-from site_stage import CONFIG, Site, Write, private_mib, samples_of, task_token, together
-from stage import Stage, instance
+from site_stage import CONFIG, LargeCluster, Write, private_mib, samples_of, task_token, together
 
 SIZES = {"tokens": 100, "nodes": 2000, "store_mib": 1024, "wait_seconds": 60}
 FOLDER_KEYS = 1000
@@ -64,7 +64,7 @@ async def following(watches: list[Watch]) -> AsyncIterator[None]:
 
 
 class Scale(Shapes):
-    def __init__(self, site: Site, options: argparse.Namespace) -> None:
+    def __init__(self, site: LargeCluster, options: argparse.Namespace) -> None:
         super().__init__(site)
         self.options, self.has_catalog = options, False
 
@@ -228,7 +228,7 @@ class Scale(Shapes):
 class Setting(NamedTuple):
     """A cluster. Its catalog has --nodes nodes, divided by `divisor`."""
 
-    measures: Callable[[Site, argparse.Namespace], Any]
+    measures: Callable[[LargeCluster, argparse.Namespace], Any]
     is_secure: bool
     divisor: int = 1
     flags: tuple[str, ...] = ()
@@ -279,7 +279,9 @@ PARTS = [
 ROWS = list(dict.fromkeys(part.row for part in PARTS))
 
 
-async def measure(site: Site, parts: list[Part], options: argparse.Namespace) -> dict[str, Any]:
+async def measure(
+    site: LargeCluster, parts: list[Part], options: argparse.Namespace
+) -> dict[str, Any]:
     """Returns the figure of each part, or a text that says why it has failed."""
     measures, figures = parts[0].setting.measures(site, options), {}
 
@@ -304,8 +306,8 @@ async def measure(site: Site, parts: list[Part], options: argparse.Namespace) ->
 
 def on_stage(kind: str, parts: list[Part], options: argparse.Namespace) -> dict[str, Any] | str:
     setting = parts[0].setting
-    stage = Stage(kind, 1, 1, setting.is_secure)
-    site = Site(stage, options.nodes // setting.divisor, NAMES[kind])
+    stage = BenchCluster(kind, 1, 1, setting.is_secure)
+    site = LargeCluster(stage, options.nodes // setting.divisor, NAMES[kind])
     for agent in stage.agents:
         agent.flags += setting.flags
     try:

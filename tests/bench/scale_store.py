@@ -23,7 +23,7 @@ from pathlib import Path
 from acl import MASTER
 from shapes import Figure, Gauge
 from site_load import ticks
-from site_stage import FILLERS, PHASE_SECONDS, Site, Write, private_mib, together
+from site_stage import FILLERS, PHASE_SECONDS, LargeCluster, Write, private_mib, together
 
 STORE_FLAGS = ('-hcl=raft_snapshot_interval = "100ms"',)
 VALUE_BYTES, BATCH = 4096, 64
@@ -33,7 +33,7 @@ WRITES_PER_SECOND = 100
 
 
 class Store:
-    def __init__(self, site: Site, options: argparse.Namespace) -> None:
+    def __init__(self, site: LargeCluster, options: argparse.Namespace) -> None:
         self.site, self.agent, self.options = site, site.stage.head, options
         self.server, self.writer = Gauge(self.agent), site.connect(MASTER, self.agent)
         self.is_filled = False

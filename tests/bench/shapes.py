@@ -19,11 +19,13 @@ from typing import Any
 
 import via
 from acl import MASTER, SECRET
-from agents import TICKS, Agent
+from bench_cluster import Processes
 from site_calls import PATIENCE, PTR, A, reverse
 from site_load import CHECKS, SERVICES, Load, Watch, ticks
-from site_stage import EACH, PROMETHEUS, Site, Write, on_site, samples_of, together
-from stage import Processes
+from site_stage import EACH, PROMETHEUS, LargeCluster, Write, on_site, samples_of, together
+
+from harness.agents import Agent
+from harness.processes import TICKS
 
 ROWS = ["shapes"]
 FLAGS = ["-enable-script-checks", "-hcl=connect { enabled = true }"]
@@ -78,7 +80,7 @@ class Wave(Load):
 
 
 class Shapes:
-    def __init__(self, site: Site) -> None:
+    def __init__(self, site: LargeCluster) -> None:
         self.site, self.server = site, Gauge(site.stage.head)
         self.writer = site.connect(MASTER, site.stage.head)
 
@@ -277,7 +279,7 @@ SHAPES = {
 }
 
 
-async def measure(site: Site, titles: list[str]) -> dict[str, Figure | str]:
+async def measure(site: LargeCluster, titles: list[str]) -> dict[str, Figure | str]:
     """Returns the figure of each shape, or a text that says why it has failed."""
     shapes, figures = Shapes(site), {}
 

@@ -28,16 +28,15 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
-
-import network
 from acl import MASTER
-from agents import Agent
+from bench_cluster import BenchCluster, Processes
 from results import NAMES, Unable
-from settling import settle
 from site_calls import PATIENCE, Connection
 from site_stage import EACH, WRITER, WRITER_RULES, address_of, persist, together
-from stage import Processes, Stage
+
+from harness import network
+from harness.agents import Agent
+from harness.waits import settle
 
 ROWS = ["shared"]
 NET, PORT = "10.64.0.0/10", 8080
@@ -113,7 +112,7 @@ def wake_ups(processes: Processes) -> int:
 
 
 class Run:
-    def __init__(self, stage: Stage, target: Target, count: int) -> None:
+    def __init__(self, stage: BenchCluster, target: Target, count: int) -> None:
         self.stage, self.target, self.count = stage, target, count
         self.figures: Figures = {}
         self.beats = 0
@@ -298,7 +297,7 @@ def measure(count: int, seconds: float, only_heartbeats: bool) -> Figures:
     """Returns the figures by their title. A text stands for those that could not be measured."""
     network.family_set()
     network.run("ip", "route", "add", "local", NET, "dev", "lo")
-    stage = Stage("ours", 3, 0, True)
+    stage = BenchCluster("ours", 3, 0, True)
     for server in stage.servers:
         server.flags += ["-hcl=shared_services = true", "-hcl=performance { raft_multiplier = 5 }"]
     run = Run(stage, Target(Path(stage.folder) / "nginx"), count)

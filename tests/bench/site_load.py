@@ -17,7 +17,7 @@ from typing import Any
 
 import members
 from site_calls import DNS_PATIENCE, PATIENCE, PTR, A, Answer, Connection, Failed, Resolver, reverse
-from site_stage import EACH, PROMETHEUS, TRAEFIK, WRITER, Site, address_of, passing, persist
+from site_stage import EACH, PROMETHEUS, TRAEFIK, WRITER, LargeCluster, address_of, passing, persist
 
 WRITES_OPEN_MAX = 500  # with the probe. Further changes are left out, which lowers their rate.
 DEPLOY_EVERY = 5  # Of so many changes one is a new version of an instance.
@@ -90,7 +90,7 @@ def instances_check(answer: Answer) -> None:
 
 
 class Load:
-    def __init__(self, site: Site, rate: float, list_pause: float) -> None:
+    def __init__(self, site: LargeCluster, rate: float, list_pause: float) -> None:
         self.site, self.rate, self.list_pause = site, rate, list_pause
         self.tally, self.random, self.serial = Tally(), random.Random(1), itertools.count(1)
         self.tasks: set[asyncio.Task[None]] = set()

@@ -11,7 +11,6 @@ import contextlib
 import json
 import random
 import re
-import sys
 import time
 from collections.abc import Awaitable, Callable, Iterable
 from pathlib import Path
@@ -19,14 +18,14 @@ from typing import Any, TypeVar
 
 import members
 from acl import MASTER, SECRET
-from agents import ROOT, Agent, memory_mib, table, tree, wait_for
+from bench_cluster import BenchCluster
 from results import NAMES, Unable
 from site_calls import PATIENCE, Connection, Resolver
-from stage import Stage
 
-sys.path.append(ROOT + "/tests/compat/lib")
-
-from provider import Key  # noqa: E402
+from harness.agents import Agent
+from harness.identity_provider import Key
+from harness.processes import memory_mib, table, tree
+from harness.waits import wait_for
 
 EACH = 20  # instances of a machine, and of a service
 FILLERS = 8
@@ -64,8 +63,8 @@ def passing(node: str, name: str) -> dict[str, str]:
     return {"Node": node, "CheckID": name, "Name": "alive", "Status": "passing", "Output": output}
 
 
-class Site:
-    def __init__(self, stage: Stage, machines: int, title: str) -> None:
+class LargeCluster:
+    def __init__(self, stage: BenchCluster, machines: int, title: str) -> None:
         self.stage, self.machines, self.title = stage, machines, title
         self.client: Agent = stage.clients[0]
         self.connections: list[Connection] = []
@@ -249,7 +248,7 @@ def on_site(
     kind: str,
     servers: int,
     machines: int,
-    work: Callable[[Site], Awaitable[Result]],
+    work: Callable[[LargeCluster], Awaitable[Result]],
     flags: Iterable[str] = (),
 ) -> Result | str:
     """Returns what the work returns on a new site, or a text that says why it has failed."""
@@ -263,8 +262,8 @@ def on_site(
             for connection in site.connections:
                 connection.close()
 
-    stage = Stage(kind, servers, 1, True)
-    site = Site(stage, machines, f"{row}, {NAMES[kind]}")
+    stage = BenchCluster(kind, servers, 1, True)
+    site = LargeCluster(stage, machines, f"{row}, {NAMES[kind]}")
     for agent in stage.agents:
         agent.flags += ["-hcl=performance { raft_multiplier = 5 }", *flags]
     site.say(f"{machines:,} machines; the logs are in {stage.folder} while it runs")

@@ -16,12 +16,12 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "cluster"))
+import crowd
+from acl import MASTER, SECRET
+from bench_cluster import PROGRAMS, BenchCluster, Processes, staged
 
-import crowd  # noqa: E402
-from acl import MASTER, SECRET  # noqa: E402
-from agents import Agent, wait_for  # noqa: E402
-from stage import PROGRAMS, Processes, Stage, staged  # noqa: E402
+from harness.agents import Agent
+from harness.waits import wait_for
 
 SIZES = 50, 500, 5000
 EACH = 10  # instances and keys of a machine, and instances of a service
@@ -56,13 +56,15 @@ def check(number: int, service: str, status: str) -> dict[str, str]:
     return names | {"Status": status, "Output": "HTTP GET http://localhost:8000/health: 200 OK"}
 
 
-def call(stage: Stage, agent: Agent, method: str, path: str, body: bytes | None = None) -> bytes:
+def call(
+    stage: BenchCluster, agent: Agent, method: str, path: str, body: bytes | None = None
+) -> bytes:
     answer = agent.ask(method, stage.path(path, MASTER), body, crowd.PATIENCE)
     assert answer.status == 200, f"{method} {path}: {answer.body!r}"
     return answer.body
 
 
-def state_bytes(stage: Stage) -> float:
+def state_bytes(stage: BenchCluster) -> float:
     metrics = call(stage, stage.head, "GET", "/v1/agent/metrics").decode()
     found = re.search(r'state\.size_bytes",\s*"Value":\s*([\d.e+]+)', metrics)
     assert found, "the server reports no size of its state"
@@ -80,7 +82,7 @@ def disk_mib(agent: Agent) -> float:
     return sum(path.stat().st_blocks for path in Path(agent.data).rglob("*")) * 512 / MIB
 
 
-def client_use(stage: Stage) -> None:
+def client_use(stage: BenchCluster) -> None:
     """Give the real client its services with checks, and views as the simulated ones have."""
     client = stage.clients[0]
     for slot in range(EACH):
@@ -93,7 +95,7 @@ def client_use(stage: Stage) -> None:
     wait_for("passing checks", lambda: stage.head.get(critical) == [], crowd.PATIENCE, 2)
 
 
-def idle(stage: Stage) -> Iterator[Figure]:
+def idle(stage: BenchCluster) -> Iterator[Figure]:
     both = Processes([stage.head]), Processes(stage.clients)
     before = [one.cpu_seconds() for one in both]
     time.sleep(IDLE_SECONDS)
@@ -104,7 +106,7 @@ def idle(stage: Stage) -> Iterator[Figure]:
     yield "client: data directory, MiB", disk_mib(stage.clients[0])
 
 
-def write_ms(stage: Stage, write: Callable[[int], Write]) -> float:
+def write_ms(stage: BenchCluster, write: Callable[[int], Write]) -> float:
     """Returns the leader's CPU time for each write of one caller, with its idle work meanwhile."""
     leader = Processes([stage.head])
     before = leader.cpu_seconds()
@@ -114,7 +116,7 @@ def write_ms(stage: Stage, write: Callable[[int], Write]) -> float:
     return float(leader.cpu_seconds() - before) * 1e3 / WRITES
 
 
-def under_load(stage: Stage, agents: crowd.Crowd) -> Iterator[Figure]:
+def under_load(stage: BenchCluster, agents: crowd.Crowd) -> Iterator[Figure]:
     def flip(number: int) -> Write:
         at, status = 1 + number // 2 % (agents.count - 1), ("critical", "passing")[number % 2]
         return "/v1/txn", [{"Check": {"Verb": "set", "Check": check(at, f"web{at}", status)}}]

@@ -5,7 +5,7 @@ via      one caller (caller.c) asks by DNS and HTTP; then 64 callers read keys, 
 rollout  20 client agents each have a blocking query for a service of 2,000 instances, and
          one instance changes.
 
-With -secure there are three servers, with TLS and ACLs (stage.py). The client of `via` then
+With -secure there are three servers, with TLS and ACLs (bench_cluster.py). The client of `via` then
 has a follower as its server, as most have. With -busy the same cluster also takes 100 changes
 a second, all to the service or the keys that are read; CPU includes their cost.
 """
@@ -21,9 +21,21 @@ from concurrent.futures import ThreadPoolExecutor
 
 import go_client
 import wake
-from agents import Http, Unanswered
-from cluster import KEYS, NAMES, follower, guarded, load, turns, wrk
-from stage import APPLICATION, PROGRAMS, Processes, instance, instances, key, new_mark, staged
+from bench_cluster import (
+    APPLICATION,
+    PROGRAMS,
+    Processes,
+    instance,
+    instances,
+    key,
+    new_mark,
+    staged,
+)
+from cluster import KEYS, follower, guarded, load, turns, wrk
+from results import NAMES
+
+from harness.api import Http
+from harness.waits import Unanswered
 
 ROWS = [row + variant for row in ("via", "rollout") for variant in ("", "-secure", "-busy")]
 SERVICES = {"web": 10, "web100": 100}
@@ -162,7 +174,7 @@ def lines_via(kinds, options, is_secure, wanted):
             yield measured(stages, options, "", *FOLLOWER_LOAD)
 
 
-class Watcher:
+class ServiceFollower:
     """An application that follows the large service with blocking queries."""
 
     def __init__(self, stage, client):
@@ -224,7 +236,7 @@ def lines_rollout(kinds, options, is_secure, wanted):
     for kind, rounds in turns(kinds, options):
         cluster = [kind], 3 if is_secure else 1, WATCHERS, is_secure, instances("web", WATCHED)
         with staged(*cluster) as (stage,), contextlib.ExitStack() as held:
-            watchers = [Watcher(stage, client) for client in stage.clients]
+            watchers = [ServiceFollower(stage, client) for client in stage.clients]
             for watcher in watchers:
                 held.callback(watcher.http.close)
                 watcher.poll("&stale")

@@ -6,11 +6,12 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-import acls
-from agents import ROOT, wait_for
-from conditions import METRICS, call_consul, command, gauges, kinds
-from federation import same
 from page_overview import WATCHFUL, own_agents
+
+from harness.comparisons import same
+from harness.conditions import METRICS, call_consul, command, gauges, kinds
+from harness.programs import ROOT, tool
+from harness.waits import soon, wait_for
 
 TABLE = Path(ROOT, "common/model/condition_table.h").read_text()
 ALERTS = dict(re.findall(r'X\(\w+, "([\w-]+)", \w+, "(\w+)"', TABLE))
@@ -44,7 +45,7 @@ def alerts_fire(agent, wanted):
 
 def all_tell(page, *wanted):
     agent = page.agent
-    acls.soon(lambda: (kinds(agent), gauges(agent)), (sorted(wanted), sorted(wanted)))
+    soon(lambda: (kinds(agent), gauges(agent)), (sorted(wanted), sorted(wanted)))
     alerts_fire(agent, {ALERTS[kind] for kind in wanted})
     seen = json.loads(command(agent, "-format=json").stdout)
     faults, warnings, services = seen["Faults"], seen["Warnings"], seen["Services"]
@@ -113,8 +114,7 @@ def words(_):
     same(sorted(re.findall(r'(?m)^\t"([a-z-]+)": "', script)), sorted(ALERTS))
 
 
-PROMTOOL = subprocess.check_output([ROOT + "/tests/lib/tool", "prometheus"], text=True).strip()
-PROMTOOL += "/usr/bin/promtool"
+PROMTOOL = str(tool("prometheus") / "usr/bin/promtool")
 
 CASES = {
     "status, the page, the gauges and the alerts name the same conditions": conditions,

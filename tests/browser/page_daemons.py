@@ -2,8 +2,8 @@
 
 import re
 
-from agents import ROOT
-from federation import contains, same
+from harness.comparisons import contains, same
+from harness.programs import ROOT
 
 with open(f"{ROOT}/conf/debian/changelog") as changelog:
     RELEASE = changelog.readline().split()[1].strip("()")

@@ -2,8 +2,9 @@
 
 import contextlib
 
-from federation import contains, same
 from page import ENTER, MARKUP, TAB
+
+from harness.comparisons import contains, same
 
 
 def check(node, name, status, service=""):

@@ -1,9 +1,10 @@
 """The view of the servers' load, and the floor of a service."""
 
-import acls
-from federation import same
 from page import MARKUP
 from page_health import check, instance, nodes, write
+
+from harness import acls
+from harness.comparisons import same
 
 
 def load(page):

@@ -1,9 +1,10 @@
 """The rows of instances: their order, their causes, their buttons, and how they hold still."""
 
-import acls
-from federation import same
 from page import ESCAPE
 from page_health import check, instance, nodes, shows, write
+
+from harness import acls
+from harness.comparisons import same
 
 NAMES = ".list td:first-child"
 LONG = "settlement-reconciliation-worker-for-european-card-payments"

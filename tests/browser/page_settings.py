@@ -5,11 +5,11 @@ import contextlib
 import json
 from pathlib import Path
 
-import acls
-import sharing
-from federation import same
 from page import ESCAPE, MARKUP
 from page_keys import ask, confirm, entries, put, refused, stored
+
+from harness import acls, sharing
+from harness.comparisons import same
 
 ODD_SPACES = ["\u00a0\u00a0", "\u3000"]
 

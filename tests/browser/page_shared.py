@@ -9,10 +9,11 @@ import socketserver
 import threading
 from pathlib import Path
 
-import acls
-import sharing
-from federation import same
 from page_catalog import confirm, rows
+
+from harness import acls, sharing
+from harness.comparisons import same
+from harness.waits import soon
 
 TILL = {"Name": "kiosk", "Address": "192.0.2.7", "Port": 80}
 
@@ -61,7 +62,7 @@ def nodes(page, wanted, query="?passing"):
     def found():
         return [row["Node"]["Node"] for row in page.api("GET", "health/service/kiosk" + query)]
 
-    acls.soon(lambda: sorted(found()), wanted)
+    soon(lambda: sorted(found()), wanted)
 
 
 def maintain(page, left):
@@ -96,7 +97,7 @@ def share(page, is_on):
     for server in page.servers:
         Path(server.file).write_text(json.dumps({**server.settings, "shared_services": is_on}))
         acls.manage(server, "PUT", "agent/reload")
-    acls.soon(lambda: bool(page.api("GET", "catalog/node/shared-services")), is_on)
+    soon(lambda: bool(page.api("GET", "catalog/node/shared-services")), is_on)
 
 
 @contextlib.contextmanager
@@ -151,7 +152,7 @@ def left(page, *wanted):
     def found():
         return sorted(row["ServiceAddress"] for row in page.api("GET", "catalog/service/kiosk"))
 
-    acls.soon(found, list(wanted))
+    soon(found, list(wanted))
 
 
 def in_bulk(page):

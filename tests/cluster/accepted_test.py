@@ -7,9 +7,9 @@ show the latter with proxies."""
 import json
 from urllib.parse import quote
 
-import wire
-from federation import contains, same
-from fixture import run_cases
+from harness import wire
+from harness.cases import run_cases
+from harness.comparisons import contains, same
 
 ALL = "connect/intentions"
 IDLE = "Intention does not affect traffic"

@@ -4,31 +4,27 @@
 import json
 import os
 import subprocess
-import sys
 import time
 from pathlib import Path
 
-from acls import (
+from harness.acls import (
     DENIED,
     MASTER,
-    REAL,
     expect,
     links,
     manage,
     outcome,
     policy,
     settings,
-    soon,
-    tell,
     token,
     with_token,
 )
-from agents import binary
-from federation import contains, same
-from network import record_type
-
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "compat/lib"))
-from provider import Key
+from harness.cases import REAL, run_named_cases
+from harness.comparisons import contains, same
+from harness.identity_provider import Key
+from harness.network import record_type
+from harness.programs import binary
+from harness.waits import soon
 
 DNS, FILES, RESCUE = (f"70da7000-0000-4000-8000-00000000000{n}" for n in range(3))
 READ_ONLY, READ_ONLY_ID = "builtin/global-read-only", "00000000-0000-0000-0000-000000000002"
@@ -256,7 +252,7 @@ def laggard(f, kind):
     same(len(manage(client, "GET", "acl/tokens?servicename=web")), 1)
 
 
-tell(
+run_named_cases(
     {
         "tokens for DNS and for files serve nothing else": (agent_tokens,),
         "rules, templates, logins and commands": (objects,),

@@ -15,11 +15,15 @@ import tempfile
 import threading
 from pathlib import Path
 
-import network
-from agents import Agent, Http, binary, need_real, wait_for
-from https_client import certificates
-from network import host
-from tap import Tap
+from harness import network
+from harness.agents import Agent
+from harness.api import Http
+from harness.http_handlers import QuietHandler
+from harness.https_client import certificates
+from harness.network import host
+from harness.programs import binary, need_real
+from harness.tap import Tap
+from harness.waits import wait_for
 
 PORTS = {"RPC": 8300, "LAN": 8301, "WAN": 8302, "HTTP": 8500, "HTTPS": 8501, "gRPC": 8502}
 PORTS |= {"DNS": 8600, "proxy": 21000}
@@ -27,14 +31,11 @@ SERVICE, UPSTREAM = 8080, 9191
 GATES = network.addresses_of(254)
 
 
-class Hello(http.server.BaseHTTPRequestHandler):
+class Hello(QuietHandler):
     def do_GET(self):
         self.send_response(200)
         self.end_headers()
         self.wfile.write(b"hello")
-
-    def log_message(self, *_):
-        pass
 
 
 class Program(Agent):

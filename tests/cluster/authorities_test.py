@@ -16,9 +16,12 @@ import tempfile
 import threading
 from pathlib import Path
 
-import network
-from agents import OURS, Cluster, wait_for
-from tap import Tap
+from harness import network
+from harness.clusters import Cluster
+from harness.http_handlers import QuietHandler
+from harness.programs import OURS
+from harness.tap import Tap
+from harness.waits import wait_for
 
 SERVER = "https://127.0.0.1:8443"
 EXTRACTED = "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem"
@@ -61,16 +64,13 @@ DOUBTING = {
 }
 
 
-class Web(http.server.BaseHTTPRequestHandler):
+class Web(QuietHandler):
     def do_GET(self):
         body = b'{"keys": []}' if self.path == "/keys" else b'["dc1"]'
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
 
 
 def server_start():

@@ -4,9 +4,9 @@
 import json
 from pathlib import Path
 
-from agents import wait_for
-from fixture import run_cases
-from grace import Holder
+from harness.cases import run_cases
+from harness.grace import Holder
+from harness.waits import wait_for
 
 WHOLE = 'status="needs a restart" daemons="the whole agent"'
 

@@ -13,13 +13,15 @@ import signal
 import subprocess
 from pathlib import Path
 
-import network
-from agents import OURS, ROOT, Agent, Cluster, Unanswered, wait_for
-from federation import ALIVE, contains, same
-from manual import section
-from tap import Tap
+from harness import network
+from harness.agents import ALIVE, Agent
+from harness.clusters import Cluster
+from harness.comparisons import contains, same
+from harness.manual import section
+from harness.programs import PROGRAM, ROOT
+from harness.tap import Tap
+from harness.waits import Unanswered, wait_for
 
-PROGRAM = os.path.abspath(OURS)
 FAILED = 4
 SERVERS = ("s1", "s2", "s3")
 (COPY,) = section("backup.md", "Hourly backups")

@@ -12,14 +12,17 @@ import shlex
 import subprocess
 import threading
 import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import ThreadingHTTPServer
 from pathlib import Path
 
-import network
-import newer_snapshot
-from agents import OURS, REAL, ROOT, Agent, Cluster, need_real, wait_for
-from federation import contains, same
-from tap import Skip, Tap
+from harness import network, newer_snapshot
+from harness.agents import Agent
+from harness.clusters import Cluster
+from harness.comparisons import contains, same
+from harness.http_handlers import QuietHandler
+from harness.programs import OURS, ROOT, binary, need_real
+from harness.tap import Skip, Tap
+from harness.waits import wait_for
 
 METRIC = "consul.proconsul.backup.last_success_seconds"
 ARCHIVE = newer_snapshot.archive(newer_snapshot.records())
@@ -39,7 +42,7 @@ def indexes(folder):
     return sorted(int(path.stem.split("-")[2]) for path in folder.glob("proconsul-*.snap"))
 
 
-class Handler(BaseHTTPRequestHandler):
+class Handler(QuietHandler):
     """Sends a snapshot in two halves, and lacks the route that records a backup."""
 
     def do_GET(self):
@@ -57,9 +60,6 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_PUT(self):
         self.send_error(404)
-
-    def log_message(self, *_):
-        pass
 
 
 class Test:
@@ -250,7 +250,7 @@ class Test:
         address = f"-http-addr={real.host}:8500"
         real.start()
         try:
-            self.export_of(real, REAL)
+            self.export_of(real, binary("real"))
             cli("snapshot", "restore", address, self.top / "with.snap")
             said = cli("snapshot", "backup", address, self.top / "real").stderr
             contains(said, "not recorded")

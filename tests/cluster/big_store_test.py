@@ -3,28 +3,17 @@
 
 import gzip
 import os
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from agents import Http, memory_mib, wait_for
-from federation import same
-from fixture import run_cases
+from harness.api import write_many
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.disks import MIB
+from harness.processes import memory_mib
+from harness.waits import wait_for
 
-MIB = 1 << 20
 VALUES = 800  # of 128 KiB
 THRESHOLD = 16384
-WRITERS = 50
-
-
-def write(server, keys, size):
-    def some(first):
-        http = Http(server.address, 90)
-        for key in keys[first::WRITERS]:
-            same(http.ask("PUT", f"/v1/kv/{key}", os.urandom(size)).status, 200)
-        http.close()
-
-    with ThreadPoolExecutor(WRITERS) as pool:
-        list(pool.map(some, range(WRITERS)))
 
 
 def snapshots(server):
@@ -38,7 +27,7 @@ def on_disk(server):
 def filled(f):
     server = f.server("ours", "s1", "dc1", raft_snapshot_interval="100ms", raft_trailing_logs=10)
     server.settle()
-    write(server, [f"big/{i}" for i in range(VALUES)], 128 * 1024)
+    write_many(server, [f"big/{i}" for i in range(VALUES)], 128 * 1024)
     return server
 
 
@@ -50,16 +39,16 @@ def rewritten_seldom(f):
     assert len(gzip.decompress(archive)) > 100 * MIB
     wait_for("raft.db gives its room back", lambda: on_disk(server) < 45 * MIB)
 
-    write(server, ["small"] * (THRESHOLD + 5000), 1)
+    write_many(server, ["small"] * (THRESHOLD + 5000), 1)
     same(snapshots(server), 1)
-    write(server, ["small"] * 4500, 1)  # now one entry for each 4 KiB
+    write_many(server, ["small"] * 4500, 1)  # now one entry for each 4 KiB
     wait_for("a second snapshot", lambda: server.logged().count("snapshot complete") == 2)
 
     server.stop()
     server.settings["raft_snapshot_threshold"] = 100
     server.start()
     server.settle()
-    write(server, ["small"] * 100, 1)
+    write_many(server, ["small"] * 100, 1)
     wait_for("a third snapshot", lambda: snapshots(server) >= 3)
 
 
@@ -72,7 +61,7 @@ def memory_returns(f):
     server.call("DELETE", "kv/big/?recurse")
 
     def is_small():
-        write(server, ["small"] * 200, 1)
+        write_many(server, ["small"] * 200, 1)
         return memory_mib(catalogd)[1] < 40
 
     wait_for("catalogd shrinks under writes", is_small)

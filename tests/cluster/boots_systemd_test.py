@@ -7,48 +7,17 @@ its systemd lacks LoadCredential=. release/boots_test.py has the packages, and u
 import re
 import tempfile
 
-import network
-from bare_machine import BareMachine
-from federation import contains
-from tap import Tap
+from harness import network
+from harness.bare_machine import BareMachine
+from harness.boots import HAS_LEADER, UNITS, first_boot, local_mount, reboot, want
+from harness.comparisons import contains
+from harness.tap import Tap
 
-UNITS = "/etc/systemd/system/"
 DROP_INS = UNITS + "proconsul-backup.service.d"
-MOUNT = "[Mount]\nWhat=/srv/local\nWhere=/usr/local\nType=none\nOptions=bind\n"
-# Debian has no preset that disables all. This machine shares /usr with one that has other units.
-PRESET = "enable proconsul*\nenable consul.service\nenable sign.target\ndisable *\n"
 HOLDER = "[Socket]\nListenStream=127.0.0.1:8600\nListenStream=127.0.0.1:8301\n"
 ADDRESS = """ip link add late type veth peer name other; ip address add 10.0.0.1/24 dev late
 ip link set late up; ip link set other up"""
 CREATE = "consul enroll create -bind=127.0.0.1 -data-dir=/srv/data"
-HAS_LEADER = "curl -fsS -m 5 http://127.0.0.1:8500/v1/status/leader | grep -q :8300"
-ENABLED = "find /etc/systemd/system -type l -name '*consul*'"
-
-
-def reboot(machine):
-    machine.begin_reboot()
-    machine.await_reboot(until="systemctl is-active multi-user.target")
-
-
-def want(machine, unit, text, by):
-    machine.write(UNITS + unit, text)
-    machine.shell(f"systemctl add-wants {by} {unit}; systemctl start {unit}")
-
-
-def local_mount(machine):
-    machine.shell("mkdir /srv/local")
-    want(machine, "usr-local.mount", MOUNT, "local-fs.target")
-
-
-def first_boot(machine):
-    """the first boot of an image enables and starts nothing"""
-    machine.write("/etc/systemd/system-preset/89-debian.preset", PRESET)
-    machine.write(UNITS + "sign.target", "[Install]\nWantedBy=multi-user.target\n")
-    machine.shell("systemctl mask systemd-firstboot; echo uninitialized >/etc/machine-id")
-    reboot(machine)
-    machine.shell("systemctl is-active sign.target")  # so it was a first boot
-    assert machine.shell(ENABLED) == "", machine.shell(ENABLED)
-    assert machine.shell("ls /var/lib/proconsul") == ""
 
 
 def boots(machine):

@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
 """Follows the guides that replace a CA: that of the mesh, and that of the agents."""
 
-import manual
-import network
-from tap import Tap
+from harness import manual, network
+from harness.tap import Tap
 
 # One server from init. Its /etc/proconsul.d is the folder s1, into which the page's scp copies.
 MACHINE = """

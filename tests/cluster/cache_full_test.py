@@ -3,20 +3,20 @@
 
 import socket
 
-import conditions
-import network
-import views
-from acls import MASTER, manage
-from agents import wait_for
-from federation import Federation, same
-from tap import Tap
-from views import get, key_set, put
+from harness import conditions, network
+from harness.acls import MASTER, manage
+from harness.api import get, key_set, put
+from harness.cases import run_in_order
+from harness.clusters import Federation, SecuredCluster
+from harness.comparisons import same
+from harness.tap import Tap
+from harness.waits import wait_for
 
 FOLDER = "kv/config/?recurse&stale&index=1"
 SMALL = {"limits": {"cache_max_bytes": 1 << 20}}
 
 
-class SmallStage(views.Stage):
+class SmallCacheCluster(SecuredCluster):
     def settings(self, role, **acl):
         return {**super().settings(role, **acl), **SMALL}
 
@@ -62,9 +62,9 @@ def stays_full(stage, client):
 def main():
     network.private()
     with Tap() as tap, Federation(network.Loopback()) as f:
-        stage = SmallStage(f, multiplier=1, size=1)
+        stage = SmallCacheCluster(f, multiplier=1, size=1)
         fill(stage.leader())
-        views.run(tap, f, (slow_reader, stays_full), stage, stage.client("c1"))
+        run_in_order(tap, f, (slow_reader, stays_full), stage, stage.client("c1"))
 
 
 if __name__ == "__main__":

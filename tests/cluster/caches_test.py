@@ -3,12 +3,14 @@
 
 import http.client
 
-import network
-import views
-from acls import MASTER, manage, with_token
-from federation import Federation, same
-from tap import Tap
-from views import NOERROR, lookup, metric
+from harness import network
+from harness.acls import MASTER, manage, with_token
+from harness.api import metric
+from harness.cases import run_in_order
+from harness.clusters import Federation, SecuredCluster
+from harness.comparisons import same
+from harness.lookups import NOERROR, lookup
+from harness.tap import Tap
 
 SERVICES = 2200
 
@@ -40,7 +42,7 @@ def many_views(stage):
 def main():
     network.private()
     with Tap() as tap, Federation(network.Loopback()) as f:
-        views.run(tap, f, (many_views,), views.Stage(f, multiplier=1, size=1))
+        run_in_order(tap, f, (many_views,), SecuredCluster(f, multiplier=1, size=1))
 
 
 if __name__ == "__main__":

@@ -5,10 +5,11 @@ import json
 import subprocess
 from pathlib import Path
 
-from agents import OURS, wait_for
-from conditions import call_consul, kinds
-from federation import contains, same
-from fixture import run_cases
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.conditions import call_consul, kinds
+from harness.programs import OURS
+from harness.waits import wait_for
 
 WORDS = "run proconsul status, see raftd(8)"
 

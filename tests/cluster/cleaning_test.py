@@ -3,16 +3,17 @@
 
 import shutil
 
-import acls
-import views
-from acls import MASTER, manage, soon
-from agents import wait_for
-from federation import same
-from fixture import run_cases, secured
-from moves import Lock
+from harness import acls, api
+from harness.acls import MASTER, manage
+from harness.cases import run_cases
+from harness.clusters import secured
+from harness.comparisons import same
+from harness.lookups import NOERROR, lookup
+from harness.users import Lock
+from harness.waits import soon, wait_for
 
 WEB = {"Name": "web", "Address": "192.0.2.1", "Check": {"TTL": "1h", "Status": "passing"}}
-FOUND = views.NOERROR, ["192.0.2.1"]
+FOUND = NOERROR, ["192.0.2.1"]
 
 
 def all_are_cleaned(f):
@@ -20,8 +21,8 @@ def all_are_cleaned(f):
     servers, client = secured(f)
     agents = [*servers.servers, client]
     manage(client, "PUT", "agent/service/register", WEB)
-    soon(lambda: views.lookup(client, "web"), FOUND)
-    views.put(client, "before", "1")
+    soon(lambda: lookup(client, "web"), FOUND)
+    api.put(client, "before", "1")
     lock = Lock(client)
 
     old = {agent: agent.daemon("dnsd") for agent in agents}  # it moves last
@@ -31,9 +32,9 @@ def all_are_cleaned(f):
         wait_for("a new dnsd", lambda a=agent, p=pid: a.daemon("dnsd") not in (None, p))
 
     acls.expect("ok", client, MASTER, "kv/after", "PUT", 2)
-    same(views.value(client, "before", "consistent"), "1")
+    same(api.value(client, "before", "consistent"), "1")
     lock.renew()
-    soon(lambda: views.lookup(client, "web"), FOUND)
+    soon(lambda: lookup(client, "web"), FOUND)
     acls.expect("ok", client, MASTER, "operator/autopilot/health")
 
 

@@ -9,11 +9,14 @@ import time
 import uuid
 from pathlib import Path
 
-from acls import REAL, soon
-from agents import need_real, wait_for
-from conditions import found, until, wait_until_cleared
-from federation import ALIVE, FAILED, QUICK_ELECTIONS, Member, same
-from fixture import run_cases, settle
+from harness.agents import ALIVE, FAILED, Member
+from harness.cases import REAL, run_cases
+from harness.clusters import QUICK_ELECTIONS
+from harness.comparisons import same
+from harness.conditions import found, until, wait_until_cleared
+from harness.programs import need_real
+from harness.raft import seats
+from harness.waits import settle, soon, wait_for
 
 KIND = "node-cloned"
 # Members fail twice as fast as by default.
@@ -38,11 +41,6 @@ def instances(agent):
 def nodes(agent):
     """Return the names of all nodes. A lookup by name would also match the start of an ID."""
     return [row["Node"] for row in agent.call("GET", "catalog/nodes")]
-
-
-def seats(agent):
-    rows = (agent.get("/v1/operator/raft/configuration") or {}).get("Servers", [])
-    return sorted((row["Node"], row["Address"], row["Voter"]) for row in rows)
 
 
 def changes(leader):

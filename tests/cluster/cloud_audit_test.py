@@ -3,17 +3,15 @@
 
 import json
 import subprocess
-import sys
 import tempfile
 import threading
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parent.parent / "lib"))
-
-import cloud  # noqa: E402
-import network  # noqa: E402
-from agents import OURS, Agent, wait_for  # noqa: E402
-from tap import Skip, Tap  # noqa: E402
+from harness import cloud, network
+from harness.agents import Agent
+from harness.programs import OURS
+from harness.tap import Skip, Tap
+from harness.waits import wait_for
 
 LINE = "provider=aws tag_key=k tag_value=v region=r access_key_id=id secret_access_key=secret"
 

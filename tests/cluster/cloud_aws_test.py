@@ -5,16 +5,12 @@ tests/release/cloud_aws_test.py has the signatures checked.
 """
 
 import json
-import sys
 import tempfile
 from pathlib import Path
 from urllib.parse import parse_qsl
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "lib"))
-
-import cloud
-import network
-from tap import Tap
+from harness import cloud, network
+from harness.tap import Tap
 
 REGION = "region=eu-west-1"
 KEYS = f"{REGION} access_key_id=LINE secret_access_key=hush-line"

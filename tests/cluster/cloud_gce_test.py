@@ -3,17 +3,13 @@
 
 import json
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
-import network
-from cloud_gce import EMAIL, PROJECT, USER, ZONES, Google, error, instance
-from tap import Tap
-
-sys.path.insert(0, str(Path(__file__).parent.parent / "lib"))
-
-import cloud  # noqa: E402
+from harness import cloud, network
+from harness.cloud import finds
+from harness.cloud_gce import EMAIL, PROJECT, USER, ZONES, Google, error, instance
+from harness.tap import Tap
 
 ONE = ["10.0.0.1"]
 THROTTLED = error(403, "rateLimitExceeded", "Rate Limit Exceeded")
@@ -23,10 +19,6 @@ def find(server, keys="tag_value=consul", **variables):
     server.requests.clear()
     line = f"provider=gce endpoint={server.url} {keys}"
     return cloud.find(line, **{"GCE_METADATA_HOST": server.host, **variables})
-
-
-def finds(addresses, result):
-    assert (sorted(result.addresses), result.error) == (sorted(addresses), ""), result
 
 
 def fails(result, *words):

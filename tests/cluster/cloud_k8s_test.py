@@ -6,17 +6,13 @@ import json
 import os
 import ssl
 import subprocess
-import sys
 import tempfile
 import urllib.parse
 from pathlib import Path
 
-import network
-from tap import Tap
-
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "lib"))
-
-from cloud import CUT, OVERSIZED, Server, find  # noqa: E402
+from harness import network
+from harness.cloud import CUT, OVERSIZED, Server, find
+from harness.tap import Tap
 
 TOKEN, ACCOUNT_TOKEN = "the-users-token", "the-accounts-token"
 CA = "certificate-authority: own.pem"

@@ -5,17 +5,13 @@ import contextlib
 import json
 import socket
 import struct
-import sys
 import threading
-from pathlib import Path
 
-import network
-from agents import Cluster, wait_for
-from tap import Skip, Tap
-
-sys.path.insert(0, str(Path(__file__).parent.parent / "lib"))
-
-import cloud  # noqa: E402
+from harness import cloud, network
+from harness.cloud import finds
+from harness.clusters import Cluster
+from harness.tap import Skip, Tap
+from harness.waits import wait_for
 
 A, CNAME, AAAA, SRV = 1, 5, 28, 33
 FORMERR, SERVFAIL, NXDOMAIN, REFUSED, TRUNCATED = 1, 2, 3, 5, 0x200
@@ -25,10 +21,6 @@ ASKED = b"\xc0\x0c"  # points to the name of the question
 def find(resolver, keys="service=s domain=example", seconds=10):
     line = f"provider=srv resolver={resolver} {keys}"
     return cloud.find(line, RES_OPTIONS=f"timeout:{seconds} attempts:1")
-
-
-def finds(addresses, result):
-    assert (sorted(result.addresses), result.error) == (sorted(addresses), ""), result
 
 
 def fails(result, *words):

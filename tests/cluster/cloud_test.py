@@ -13,47 +13,23 @@ import threading
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parent.parent / "lib"))
+from cloud_ec2 import AWS, KEYS, SECRET, agent_start, instances, line
 
-import cloud  # noqa: E402
-import network  # noqa: E402
-from agents import DAEMONS, OURS, ROOT, table, wait_for  # noqa: E402
-from cloud import SAFE, Server, find  # noqa: E402
-from federation import ALIVE, Federation, Member, contains, same  # noqa: E402
-from tap import Tap  # noqa: E402
-
-SECRET = "planted/Secret+0123456789"
-AWS = "provider=aws region=eu-west-1 tag_key=role tag_value=consul"
-KEYS = f"access_key_id=AKIAPLANTED secret_access_key={SECRET}"
-
-
-def instances(*addresses, more=""):
-    items = "".join(f"<item><privateIpAddress>{one}</privateIpAddress></item>" for one in addresses)
-    return 200, (
-        f"<DescribeInstancesResponse>{more}<reservationSet><item><instancesSet>{items}"
-        "</instancesSet></item></reservationSet></DescribeInstancesResponse>"
-    )
+from harness import cloud, network
+from harness.agents import ALIVE
+from harness.cases import logs_on_failure
+from harness.cloud import SAFE, Server, find
+from harness.clusters import Federation
+from harness.comparisons import contains, same
+from harness.processes import DAEMONS, table
+from harness.programs import OURS, ROOT
+from harness.tap import Tap
+from harness.waits import wait_for
 
 
 def refusal(status, code, message="No"):
     error = f"<Error><Code>{code}</Code><Message>{message}</Message></Error>"
     return status, f"<Response><Errors>{error}</Errors></Response>"
-
-
-def line(server, keys=KEYS):
-    return f"{AWS} {keys} endpoint={server.url}"
-
-
-def agent_start(f, name, *flags, **settings):
-    """Start an agent that joins only as its flags and settings say."""
-    cloud.check_safe(AWS, os.environ)
-    address = f.network.address(f.first + len(f.agents))
-    every = {"retry_interval": "100ms", "retry_interval_wan": "100ms"}
-    agent = Member("ours", name, address, f.folder, (), {"datacenter": "dc1", **every, **settings})
-    agent.flags += flags
-    f.agents.append(agent)
-    agent.start()
-    return agent
 
 
 def status(agent):
@@ -287,13 +263,8 @@ def certificates(f):
 
 
 def run(number, story):
-    with Federation(LOOPBACK, 1 + 10 * number) as f:
-        try:
-            story(f)
-        except AssertionError as error:
-            tails = [f"{a.name}: {text}" for a in f.agents for text in a.logged().splitlines()[-5:]]
-            raise RuntimeError("\n".join(tails)) from error
-        f.check_no_crash()
+    with Federation(LOOPBACK, 1 + 10 * number) as f, logs_on_failure(f):
+        story(f)
 
 
 if __name__ == "__main__":

@@ -12,14 +12,15 @@ import re
 import tempfile
 from pathlib import Path
 
-import disks
-import network
-from agents import DAEMONS, ROOT, Agent, wait_for
-from federation import contains, same
-from init_systemd_test import Network, Walk
-from manual import matches, section
-from restarts_stage import BUILD
-from tap import Tap
+from harness import disks, network
+from harness.agents import Agent
+from harness.comparisons import contains, same
+from harness.manual import matches, section
+from harness.offline_ca_guide import Network, Walk
+from harness.processes import DAEMONS
+from harness.programs import BUILD, ROOT
+from harness.tap import Tap
+from harness.waits import wait_for
 
 NAMES = "s1", "s2", "s3", "app1", "app2", "s4"  # at 10.0.0.1 and up
 BLOCK = re.compile(r"(?s)```sh\n(.*?)```(?:\s+```text\n(.*?)```)?")

@@ -7,17 +7,19 @@ import shutil
 import socket
 import ssl
 import subprocess
-import threading
 from datetime import UTC, datetime
 from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
 
-import network
-from agents import OURS, Clock, wait_for
-from federation import Federation, contains, same
-from settling import settle
-from tap import Tap
+from harness import network
+from harness.agents import Clock
+from harness.background import Loop
+from harness.clusters import Federation
+from harness.comparisons import contains, same
+from harness.programs import OURS
+from harness.tap import Tap
+from harness.waits import settle, wait_for
 
 MASTER = "5ec2e700-0000-4000-8000-00000000c10c"
 HOUR = 3600
@@ -194,27 +196,10 @@ def alter(server):
     wait_for("the wrong value", lambda: value(server) == WRONG, LIMIT)
 
 
-@contextlib.contextmanager
-def writes_to(server):
-    done = threading.Event()
-
-    def keep_writing():
-        while not done.wait(0.05):
-            server.put("/v1/kv/busy", b"1")
-
-    writer = threading.Thread(target=keep_writing)
-    writer.start()
-    try:
-        yield
-    finally:
-        done.set()
-        writer.join()
-
-
 def differs(f):
     """under writes, the server with another state is named, and no other"""
     leader, f.odd, other = roles(f)
-    with writes_to(leader):
+    with Loop("the writer", lambda: leader.put("/v1/kv/busy", b"1")):
         alter(f.odd)
         cause = wait_until_named(other, "state-differs", f.odd)[f.odd.name]
     for part in (leader.name, other.name, "first in keys"):

@@ -9,8 +9,8 @@ import tempfile
 import time
 from pathlib import Path
 
-from agents import OURS, ROOT
-from tap import Tap
+from harness.programs import OURS, ROOT
+from harness.tap import Tap
 
 # What is typed, and the line after Tab.
 LINES = {

@@ -10,12 +10,13 @@ import subprocess
 from pathlib import Path
 from types import SimpleNamespace
 
-import acls
-import network
-from agents import Clock, wait_for
-from conditions import METRICS, certificate, command, found, until, wait_until_cleared
-from federation import contains, same
-from settling import settle
+from harness import acls, network
+from harness.agents import Clock
+from harness.cases import run_named_cases
+from harness.comparisons import contains, same
+from harness.conditions import METRICS, certificate, command, found, until, wait_until_cleared
+from harness.processes import restart_daemon
+from harness.waits import settle, soon, wait_for
 
 
 def gauge(agent, kind):
@@ -28,7 +29,7 @@ def ends_with(agent, line, status=0, token=None):
         done = command(agent, token=token)
         return done.stdout.splitlines()[-1], done.returncode
 
-    acls.soon(last, (line, status), 120)
+    soon(last, (line, status), 120)
 
 
 def certificates(f):
@@ -50,9 +51,7 @@ def certificates(f):
     same((gauge(server, "certificate-expires"), gauge(server, "certificate-expired")), (1, 0))
     same(server.logged().count("Condition raised: kind=certificate-expires"), 1)
     for name in "catalogd", "raftd":
-        pid = server.daemon(name)
-        server.send_signal(signal.SIGKILL, [pid])
-        wait_for(name, lambda name=name, pid=pid: server.daemon(name) not in (None, pid))
+        restart_daemon(server, name, signal.SIGKILL)
         until(client, "certificate-expires", of_https)
     certificate(https, 40)
     certificate(own, -1)
@@ -309,7 +308,7 @@ def laggard(f):
 
 
 signal.signal(signal.SIGIO, signal.SIG_IGN)  # tells the holder of a lease that somebody waits
-acls.tell(
+run_named_cases(
     {
         "a replication that fails": (replication,),
         "a backup that fails, and services that are down": (backups_and_services,),

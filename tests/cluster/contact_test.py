@@ -5,75 +5,28 @@ Nothing here bounds how long a step takes; tests/release/leaving_test.py does.
 """
 
 import contextlib
-import os
-import subprocess
 import time
-from pathlib import Path
-from unittest import mock
 
-import disks
-import network
-import views
-from acls import MASTER, manage, soon, with_token
-from agents import wait_for
-from federation import Federation, same
-from stream_outage_test import after
-from stream_test import Stream
-from tap import Tap
-from views import NOERROR, age_of, get, lookup, put, register, value
-from views_lag_test import feed_by_follower
+from harness import api
+from harness.acls import MASTER, manage
+from harness.api import age_of, get, put, register, value
+from harness.comparisons import same
+from harness.exempt_tests import Stream, after
+from harness.lookups import NOERROR, lookup
+from harness.unwritable import (
+    MAX_STALE,
+    NEW,
+    OLD,
+    failing_disk,
+    full_disk,
+    hanging_disk,
+    main,
+    prepare,
+    recover,
+)
+from harness.waits import soon, wait_for
 
-OLD, NEW = "192.0.2.1", "192.0.2.2"
-MAX_STALE = 1.5
 RULES = 'key_prefix "" { policy = "read" } agent_prefix "" { policy = "read" }'
-
-
-class Machines(Federation):
-    """Each server has a small disk whose syncs can be made to fail or hang."""
-
-    def __init__(self):
-        super().__init__(network.Routed(4))
-        self.syncs = {}
-
-    def server(self, kind, name, dc, expect=1, wan=None, **settings):
-        data, most = Path(self.folder, name), f"{MAX_STALE}s"
-        data.mkdir()
-        network.run("mount", "-t", "tmpfs", "-o", "size=32m,mode=755", "none", str(data))
-        self.syncs[name] = disks.Sync(self.folder, name)
-        settings.update(discovery_max_stale=most, dns_config={"max_stale": most})
-        with mock.patch.dict(os.environ, self.syncs[name].environment):
-            return super().server(kind, name, dc, expect, wan, **settings)
-
-    def end(self):
-        for name in self.syncs:
-            subprocess.run(["umount", "-l", Path(self.folder, name)], check=False)
-        super().end()
-
-
-# --- Faults: each begins one at a server, and returns what ends it. ---
-
-
-def failing_disk(stage, server):
-    stage.f.syncs[server.name].fail()
-    return stage.f.syncs[server.name].mend
-
-
-def hanging_disk(stage, server):
-    stage.f.syncs[server.name].hang()
-    return stage.f.syncs[server.name].mend
-
-
-def full_disk(stage, server):
-    """The log's files have room of their own, which must be used up too."""
-    mend, leader = disks.fill(server.data), stage.leader()
-
-    def is_refused():
-        put(leader, "ballast", "x" * 400_000)
-        return "failed to store logs" in server.logged()[known:]
-
-    known = len(server.logged())
-    wait_for("a write fails", is_refused, every=0.2)
-    return mend
 
 
 # --- Cases. ---
@@ -81,16 +34,6 @@ def full_disk(stage, server):
 
 def stream(agent, more=""):
     return Stream(agent, f"key=k&stale&token={MASTER}{more}").ready()
-
-
-def prepare(stage, client):
-    """Give the client views of the old state. Returns their server."""
-    server = feed_by_follower(stage, client)
-    register(stage.leader(), "db", OLD)
-    put(stage.leader(), "k", OLD)
-    stage.settle()
-    soon(lambda: lookup(client, "db"), (NOERROR, [OLD]))
-    return server
 
 
 def is_truthful(server, written):
@@ -114,7 +57,7 @@ def cannot_write(stage, client, fault):
         soon(lambda a=agent: value(a, "k", secret=secret), OLD)
     same(get(server, "agent/self", secret).status, 200)
     streams = [stream(client), stream(server)]
-    waiting = views.block(stage.pool, server, "kv/never?stale", secret)
+    waiting = api.block(stage.pool, server, "kv/never?stale", secret)
     mend = fault(stage, server)
     try:
         register(leader, "db", NEW)
@@ -139,12 +82,6 @@ def cannot_write(stage, client, fault):
         for one in streams:
             one.close()
     recover(stage, server)
-
-
-def recover(stage, server):
-    mark, path = time.monotonic_ns(), "/v1/" + with_token("kv/mended?raw&stale", MASTER)
-    put(stage.leader(), "mended", str(mark))
-    wait_for(f"{server.name} catches up", lambda: server.get_own(path) == mark, every=0.2)
 
 
 def failing(stage, client):
@@ -175,18 +112,6 @@ def cut_off(stage, client):
         same(moving.next()["Key"], "k")
         stage.f.network.heal()
         same(after(staying, "stalled", "progress")["Key"], "k")
-
-
-def main(cases):
-    network.private()
-    with Tap() as tap:
-        if not network.is_private():
-            tap.skip("a server that cannot write", network.can_unshare())
-            return
-        with Machines() as f:
-            stage = views.Stage(f)
-            views.run(tap, f, cases, stage, stage.client("c1"))
-            tap.test("no daemon has crashed", f.check_no_crash)
 
 
 if __name__ == "__main__":

@@ -9,12 +9,11 @@ import json
 import threading
 from pathlib import Path
 
-import acls
-from acls import MASTER, manage, soon
-from federation import contains, same
-from fixture import run_cases
-from settling import settle
-from waiting import wait_for
+from harness import acls
+from harness.acls import MASTER, manage
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.waits import settle, soon, wait_for
 
 ORDERS = {"Name": "orders", "ID": "o 1", "Address": "192.0.2.7", "Port": 80}
 CAUSES = "check-not-run", "copy-in-traffic", "instance-copies"

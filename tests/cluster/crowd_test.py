@@ -1,17 +1,8 @@
 #!/usr/bin/python3
 """The simulated client agents and the lone caller of the benchmark, in small numbers."""
 
-import os
-import sys
-
-from agents import ROOT
-from tap import Tap
-
-sys.path.insert(0, os.path.join(ROOT, "tests", "bench"))
-
-import crowd  # noqa: E402
-import stage  # noqa: E402
-import via  # noqa: E402
+from harness.benchmarks import bench_cluster, crowd, via
+from harness.tap import Tap
 
 AGENTS = 3
 
@@ -29,7 +20,9 @@ def follows(is_secure):
 
 
 def caller_checks():
-    with stage.staged(["ours"], 1, 1, False, stage.instances("web", 10)) as (cluster,):
+    with bench_cluster.staged(["ours"], 1, 1, False, bench_cluster.instances("web", 10)) as (
+        cluster,
+    ):
 
         def call(arguments):
             take, _ = via.one_caller(lambda _: arguments)

@@ -2,14 +2,16 @@
 """Servers notice damaged files, and mend them. tests/release/damage_test.py has many more seeds."""
 
 import os
-import signal
 import subprocess
 from pathlib import Path
 
-import damage
-import network
-from agents import Cluster, Unanswered, wait_for
-from tap import Skip, Tap
+from harness import damage, network
+from harness.clusters import Cluster
+from harness.conditions import wait_for_kind
+from harness.damage import saves, snapshot
+from harness.processes import kill_daemon
+from harness.tap import Skip, Tap
+from harness.waits import wait_for
 
 # Snapshots are taken only when a test asks for one.
 # The scrub, which empties the write-ahead log, begins only after 20 of these intervals.
@@ -18,39 +20,6 @@ SETTINGS = damage.SETTINGS | {
     "raft_snapshot_interval": "10s",
     "raft_trailing_logs": 10,
 }
-
-
-def kinds(server):
-    """Returns the kinds of the conditions that this server has about itself."""
-    status = server.get("/v1/agent/status")
-    if not status:
-        return None
-    found = (status.get("Faults") or []) + (status.get("Warnings") or [])
-    return {one["Kind"] for one in found if one["Subject"] == server.name}
-
-
-def wait_for_kind(server, kind, is_raised=True):
-    def is_so():
-        found = kinds(server)
-        return found is not None and (kind in found) == is_raised
-
-    wait_for(f"{kind} is {'raised' if is_raised else 'cleared'} at {server.name}", is_so)
-
-
-def saves(server):
-    try:
-        return server.ask("GET", "/v1/snapshot?stale").status == 200
-    except Unanswered:
-        return False
-
-
-def snapshot(server):
-    wait_for("a snapshot", lambda: saves(server))
-    return damage.newest_snapshot(server)
-
-
-def kill_daemon(server, name):
-    os.kill(wait_for(name + " runs", lambda: server.daemon(name)), signal.SIGKILL)
 
 
 def logged(server, text):

@@ -7,9 +7,12 @@ import re
 import signal
 import subprocess
 
-from agents import OURS, Cluster, wait_for
-from network import Loopback
-from tap import Tap
+from harness.clusters import Cluster
+from harness.network import Loopback
+from harness.processes import restart_daemon
+from harness.programs import OURS
+from harness.tap import Tap
+from harness.waits import wait_for
 
 
 def cli(agent, *words):
@@ -33,12 +36,6 @@ def in_catalog(agent, words):
         return [row for row in agent.get("/v1/health/checks/web") or [] if words in row["Output"]]
 
     return wait_for(f"an output with {words!r}", find)[0]
-
-
-def replace_healthd(agent, how):
-    old = agent.daemon("healthd")
-    os.kill(old, how)
-    wait_for("a new healthd", lambda: agent.daemon("healthd") not in (None, old))
 
 
 def hold(agent):
@@ -66,13 +63,13 @@ def held_check_writes_nothing(agent):
 
 def hold_outlasts_a_restart(agent):
     before = local(agent)
-    replace_healthd(agent, signal.SIGTERM)
+    restart_daemon(agent, "healthd", signal.SIGTERM)
     beat(agent, "pass", "again")
     assert local(agent) == before
 
 
 def crash_leaves_the_true_result(agent):
-    replace_healthd(agent, signal.SIGKILL)
+    restart_daemon(agent, "healthd", signal.SIGKILL)
     assert in_catalog(agent, "again")["Status"] == "passing"
 
 

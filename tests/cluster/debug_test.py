@@ -15,10 +15,13 @@ import uuid
 from pathlib import Path
 from urllib.parse import quote
 
-import network
-from agents import crashes_tell, tree, wait_for
-from init_test import PROGRAM, Folder, Machine, run
-from tap import Skip, Tap
+from harness import network
+from harness.agents import crashes_tell
+from harness.init_folders import Folder, Machine
+from harness.processes import tree
+from harness.programs import PROGRAM, run
+from harness.tap import Skip, Tap
+from harness.waits import wait_for
 
 PLANTED = {}
 API = {"agent.json", "checks.json", "members.json", "raft.json", "host.json", "metrics-001.json"}

@@ -5,10 +5,12 @@ import json
 import os
 import subprocess
 
-from acls import manage, soon
-from agents import binary
-from federation import contains, same
-from fixture import run_cases, secured
+from harness.acls import manage
+from harness.cases import run_cases
+from harness.clusters import secured
+from harness.comparisons import contains, same
+from harness.programs import binary
+from harness.waits import soon
 
 DEEPEST = 31
 TOO_DEEP = f"' is nested deeper than {DEEPEST} levels"

@@ -10,16 +10,25 @@ import threading
 import time
 from pathlib import Path
 
-import acls
-import network
-import views
-from acls import MASTER, manage
-from agents import TICKS, Http, table, wait_for
-from conditions import METRICS, command, found, gauges, kinds, until, wait_until_cleared
-from federation import contains, same
-from fixture import need_one_machine, run_cases
-from sharing import wait_until_shared
-from troubled_test import is_content, stopped
+from harness import acls, network
+from harness.acls import MASTER, manage
+from harness.api import Http
+from harness.cases import need_one_machine, run_cases
+from harness.comparisons import contains, same
+from harness.conditions import (
+    METRICS,
+    command,
+    found,
+    gauges,
+    is_content,
+    kinds,
+    until,
+    wait_until_cleared,
+)
+from harness.http_handlers import QuietHandler
+from harness.processes import TICKS, restart_daemon, stopped, table
+from harness.sharing import wait_until_shared
+from harness.waits import soon, wait_for
 
 FILES = 64  # of each process of a cramped agent
 LACK = f" has too many open files; its limit is {FILES}"
@@ -144,7 +153,7 @@ def client_is_greedy(f):
                 callers[-1].recv(512)
             return "closing idle connections" in server.logged()
 
-        acls.soon(hold_and_ask, 429)
+        soon(hold_and_ask, 429)
         wait_for("the shortage", crowd_and_look, every=1)
     assert CANNOT not in server.logged()
 
@@ -198,7 +207,7 @@ def prober_has_none(f):
         hogs = starve(server, "healthd-prober", hog, FILES, good | bad | named)
         deregister(server, [*named, *hogs])
     wanted = dict.fromkeys(good, "passing") | dict.fromkeys(bad, "critical")
-    acls.soon(lambda: statuses(server), wanted)
+    soon(lambda: statuses(server), wanted)
     is_content(server)
 
 
@@ -207,13 +216,13 @@ def runner_has_none(f):
     server = cramped(f, enable_script_checks=True)
     hog, checks = {"Args": ["sleep", "600"]}, {"script": {"Args": ["true"]}}
     deregister(server, starve(server, "the runner of scripts", hog, FILES // 2, checks))
-    acls.soon(lambda: statuses(server), {"script": "passing"})
+    soon(lambda: statuses(server), {"script": "passing"})
     is_content(server)
 
 
 def restart(agent, name, how):
     """Have a daemon replaced, and wait until the new one runs its loop."""
-    views.restart(agent, name, how)
+    restart_daemon(agent, name, how)
     pid = wait_for("the daemon", lambda: agent.daemon(name))
     wait_for("its loop", lambda: daemons_of(agent)[name] == (pid, "running"))
 
@@ -238,21 +247,18 @@ def daemons_keep_crashing(f):
     until(server, "daemon-restarts", fault)
     until(client, "daemon-restarts", fault)
     same(command(client).returncode, 1)
-    acls.soon(lambda: gauges(server), ["daemon-restarts"])
+    soon(lambda: gauges(server), ["daemon-restarts"])
     for _ in range(3):
         restart(client, "dnsd", signal.SIGKILL)
     until(server, "node-in-trouble", "c1 reports faults: daemon-restarts")
     is_content(client, server)
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
+class Handler(QuietHandler):
     def do_POST(self):
         self.rfile.read(int(self.headers["Content-Length"]))
         self.send_response(self.server.status if self.path == "/moody" else 200)
         self.end_headers()
-
-    def log_message(self, *_):
-        pass
 
 
 def watches_fail(f):
@@ -289,7 +295,7 @@ def watches_fail(f):
     configure(watch("private", "good", secret))
     until(client, "duty-falters", warning + "its token is refused.*")
     configure({"type": "key", "key": "private", "token": MASTER, "args": ["/no/such/handler"]})
-    acls.soon(lambda: kinds(client), ["script-fails"])
+    soon(lambda: kinds(client), ["script-fails"])
     hooks.shutdown()
     hooks.server_close()
 

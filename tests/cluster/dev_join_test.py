@@ -4,11 +4,11 @@
 import os
 import signal
 
-from acls import REAL, soon
-from agents import need_real, wait_for
-from federation import same
-from fixture import run_cases
-from moved_test import seats, seats_of
+from harness.cases import REAL, run_cases
+from harness.comparisons import same
+from harness.programs import need_real
+from harness.raft import seats, seats_of
+from harness.waits import soon, wait_for
 
 
 def dev(f, name, kind="ours", **settings):

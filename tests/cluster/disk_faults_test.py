@@ -5,14 +5,6 @@ import contextlib
 import shutil
 import time
 
-import damage
-import network
-from acls import outcome
-from agents import wait_for
-from disks import Sync, fill
-from emptied_test import keys, term, write
-from federation import contains, same
-from fixture import run_cases
 from repairs import (
     RENEWED,
     RESTARTS,
@@ -29,7 +21,15 @@ from repairs import (
     three,
     wait_for_log,
 )
-from tap import Skip
+
+from harness import damage, network
+from harness.acls import outcome
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.disks import Sync, fill
+from harness.raft import keys, term, write
+from harness.tap import Skip
+from harness.waits import wait_for
 
 # --- Full disks. ---
 

@@ -4,10 +4,10 @@
 import subprocess
 from pathlib import Path
 
-from agents import OURS, wait_for
-from conditions import found, until, wait_until_cleared
-from fixture import run_cases
-from settling import settle
+from harness.cases import run_cases
+from harness.conditions import found, until, wait_until_cleared
+from harness.programs import OURS
+from harness.waits import settle, wait_for
 
 KIND = "server-dropped"
 FAST = {"autopilot": {"server_stabilization_time": "1s"}}

@@ -5,11 +5,13 @@ import itertools
 import json
 from concurrent.futures import ThreadPoolExecutor
 
-import conditions
-from agents import Clock, wait_for
-from federation import same
-from fixture import run_cases
 from repairs import lone
+
+from harness import conditions
+from harness.agents import Clock
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.waits import wait_for
 
 
 def is_content(agent):

@@ -4,64 +4,13 @@
 import shutil
 from pathlib import Path
 
-from acls import soon, tell
-from agents import need_real, wait_for
-from federation import QUICK_ELECTIONS, contains, same
-from log_id_test import empty, peers_write, restart
-from settling import settle
-
-
-def cluster(f, kinds=("ours",) * 3, **settings):
-    """Start servers, and return them with the leader first, once each has the key `old`."""
-    settings.setdefault("performance", QUICK_ELECTIONS)
-    settings["autopilot"] = {"cleanup_dead_servers": False}
-    servers = [
-        f.server(kind, name, "dc1", expect=len(kinds), **settings)
-        for kind, name in zip(kinds, "abc", strict=False)
-    ]
-    for server in servers:
-        server.settings["retry_join"] = [other.address for other in servers]
-    write(servers[0], "old")
-    for server in servers:
-        soon(lambda s=server: keys(s), ["old"])
-    leader = settle(*servers)
-    return sorted(servers, key=lambda server: server is not leader)
-
-
-def write(server, key):
-    wait_for(f"a write of {key}", lambda: server.put("/v1/kv/k/" + key), every=0.1)
-
-
-def keys(server, mode="stale"):
-    return [key.removeprefix("k/") for key in server.get("/v1/kv/k/?keys&" + mode) or []]
-
-
-def own_keys(server):
-    """Return the keys of the server's own state, or none while it forwards stale reads.
-
-    A server forwards them after a start, until it has caught up with the leader."""
-    return [key.removeprefix("k/") for key in server.get_own("/v1/kv/k/?keys&stale") or []]
-
-
-def fault(server, kind):
-    """Returns the server's own fault of this kind, or None."""
-    status = server.get("/v1/agent/status") or {}
-    return next(
-        (
-            one
-            for one in status.get("Faults") or []
-            if (one["Kind"], one["Subject"]) == (kind, server.name)
-        ),
-        None,
-    )
-
-
-def term(server):
-    return int(wait_for("the term", lambda: server.get("/v1/agent/self"))["Stats"]["raft"]["term"])
-
-
-def elections(server):
-    return server.logged().count("entering candidate state")
+from harness.cases import run_named_cases
+from harness.comparisons import contains, same
+from harness.conditions import own_fault
+from harness.exempt_tests import empty, peers_write, restart
+from harness.programs import need_real
+from harness.raft import cluster, elections, keys, own_keys, write
+from harness.waits import soon, wait_for
 
 
 def loses_elections(candidate):
@@ -79,15 +28,15 @@ def one_emptied(f):
     empty(b)
     b.start()
     c.start()
-    contains(wait_for("the fault", lambda: fault(b, "log-incomplete"))["Advice"], "peers.json")
+    contains(wait_for("the fault", lambda: own_fault(b, "log-incomplete"))["Advice"], "peers.json")
     loses_elections(c)
     c.kill()
     restart(b)
-    wait_for("the fault after kill -9", lambda: fault(b, "log-incomplete"))
+    wait_for("the fault after kill -9", lambda: own_fault(b, "log-incomplete"))
     c.start()
     loses_elections(c)
     a.start()
-    soon(lambda: (own_keys(b), fault(b, "log-incomplete")), (["new", "old"], None))
+    soon(lambda: (own_keys(b), own_fault(b, "log-incomplete")), (["new", "old"], None))
     a.kill()
     soon(lambda: keys(c, "consistent"), ["new", "old"])
 
@@ -107,20 +56,20 @@ def way_out(f):
     a.stop()
     b.start()
     c.start()
-    wait_for("the fault", lambda: fault(b, "log-incomplete"))
+    wait_for("the fault", lambda: own_fault(b, "log-incomplete"))
     peers_write(c, a, b, c)
     c.start()
     write(c, "later")
-    soon(lambda: (own_keys(b), fault(b, "log-incomplete")), (["later", "old", "shared"], None))
+    soon(lambda: (own_keys(b), own_fault(b, "log-incomplete")), (["later", "old", "shared"], None))
 
     a.start()
-    cause = wait_for("the fault", lambda: fault(a, "committed-erased"))["Cause"]
+    cause = wait_for("the fault", lambda: own_fault(a, "committed-erased"))["Cause"]
     soon(lambda: own_keys(a), ["later", "old", "shared"])
-    same([fault(s, "committed-erased") for s in (b, c)], [None, None])
+    same([own_fault(s, "committed-erased") for s in (b, c)], [None, None])
     (copy,) = Path(a.data, "raft").glob("erased-*")
     contains(cause, str(copy))
     restart(a)
-    wait_for("the fault after kill -9", lambda: fault(a, "committed-erased"))
+    wait_for("the fault after kill -9", lambda: own_fault(a, "committed-erased"))
 
     # The copy is opened as raftd(8) says.
     reader = f.server("ours", "reader", "dc1", retry_join=[])
@@ -131,7 +80,7 @@ def way_out(f):
     peers_write(reader, reader)
     reader.start()
     soon(lambda: keys(reader, "consistent"), ["new", "old", "shared"])
-    soon(lambda: a.get("/v1/agent/status") and fault(a, "committed-erased"), None)
+    soon(lambda: a.get("/v1/agent/status") and own_fault(a, "committed-erased"), None)
 
 
 def lost_restore(f):
@@ -147,7 +96,7 @@ def lost_restore(f):
     c.start()
     write(c, "later")
     a.start()
-    wait_for("the fault", lambda: fault(a, "committed-erased"))
+    wait_for("the fault", lambda: own_fault(a, "committed-erased"))
     soon(lambda: own_keys(a), ["later", "old"])
     assert "restore-erased" not in a.logged()
 
@@ -176,7 +125,7 @@ def under_consul(f):
 
 
 if __name__ == "__main__":
-    tell(
+    run_named_cases(
         {
             "an emptied server elects nobody until it is filled, also after kill -9": (
                 one_emptied,

@@ -4,19 +4,29 @@
 import shutil
 from datetime import datetime, timedelta
 
-from agents import wait_for
-from enroll_test import MACHINES, TOKENS, elsewhere, names_in, refused, status_of
-from enrolling import GOSSIP_KEY, MASTER, Site, manage, managed, new_secret
-from federation import ALIVE, FAILED, contains, same
-from fixture import need_one_machine, run_cases
-from newer_snapshot_test import gossip
-from settling import settle
+from harness.agents import ALIVE, FAILED
+from harness.cases import need_one_machine, run_cases
+from harness.comparisons import contains, same
+from harness.enrollment import (
+    GOSSIP_KEY,
+    MACHINES,
+    MASTER,
+    TOKENS,
+    EnrolledCluster,
+    elsewhere,
+    manage,
+    managed,
+    names_in,
+    new_secret,
+    node_id,
+    refused,
+    secondary,
+    status_of,
+)
+from harness.membership import gossip
+from harness.waits import settle, wait_for
 
 ENROLLED, EXISTS = "another machine has enrolled", "a node with this name exists"
-
-
-def node_id(agent):
-    return managed(agent, "GET", "agent/self")["Config"]["NodeID"]
 
 
 def is_valid(server, token):
@@ -27,19 +37,10 @@ def token_of(agent):
     return agent.settings["acl"]["tokens"]["agent"]
 
 
-def secondary(site):
-    """Start the server of dc2, whose token for backups copies the ACLs."""
-    site.enroll["backup_token"] = MASTER
-    acl = site.common(agent=MASTER)["acl"] | {"enable_token_replication": True}
-    server = site.server("b1", dc="dc2", wan=site.alive(), primary_datacenter="dc1", acl=acl)
-    wait_for("dc2", lambda: manage(site.alive(), "PUT", "kv/x?dc=dc2", "1").status == 200)
-    return server
-
-
 def datacenter(f):
     "a datacenter's token yields a server's secrets, and the new datacenter enrolls its machines"
     need_one_machine()
-    site = Site(f)
+    site = EnrolledCluster(f)
     first = site.alive()
     made = managed(first, "PUT", TOKENS, {"Role": "datacenter"})
     created, expires = (datetime.fromisoformat(made[k]) for k in ("CreateTime", "ExpirationTime"))
@@ -74,7 +75,7 @@ def datacenter(f):
 def total_loss(f):
     "after the loss of all servers, a machine takes back the name that its agent has"
     need_one_machine()
-    site = Site(f)
+    site = EnrolledCluster(f)
     server, token = site.alive(), site.token()
     former = site.join(token, "c1")["AgentToken"]
     saved = manage(server, "GET", "snapshot").body
@@ -101,7 +102,7 @@ def total_loss(f):
 
 def dead(f):
     "a token with ReplaceDead lets a new machine take the name of its own dead client"
-    site = Site(f)
+    site = EnrolledCluster(f)
     server, token = site.alive(), site.token(ReplaceDead=True)
     same(manage(server, "PUT", TOKENS, {"Role": "server", "ReplaceDead": True}).status, 400)
     old = site.client("c1", token)
@@ -125,7 +126,7 @@ def dead(f):
 
 def earlier(f):
     "while a server of 19.0.0 is there, nothing is stored that it would apply otherwise"
-    site = Site(f)
+    site = EnrolledCluster(f)
     server, token = site.alive(), site.token(ReplaceDead=True)
     server.stop()
     del server.settings["encrypt"]

@@ -7,12 +7,14 @@ import shlex
 import tempfile
 from pathlib import Path
 
-import network
-from agents import wait_for
-from enroll_command_test import PROGRAM, Operator, lines_in, run, value_of, without
-from federation import contains, same
-from manual import section
-from tap import Tap
+from enroll_operator import Operator, lines_in, value_of, without
+
+from harness import network
+from harness.comparisons import contains, same
+from harness.manual import section
+from harness.programs import PROGRAM, run
+from harness.tap import Tap
+from harness.waits import wait_for
 
 TRUST = "/v1/operator/enroll/trust"
 

@@ -2,14 +2,18 @@
 """Other features that use TLS work on enrolled agents as they do with certificate files."""
 
 import os
+import signal
 import subprocess
 
-import conditions
-from agents import OURS, wait_for
-from enroll_renew_test import DAY, OPEN, clocked, replace, until_it_lasts
-from enrolling import Site, manage, managed
-from federation import same
-from fixture import run_cases
+from enroll_clocks import DAY, OPEN, clocked, until_it_lasts
+
+from harness import conditions
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.enrollment import EnrolledCluster, manage, managed
+from harness.processes import restart_daemon
+from harness.programs import OURS
+from harness.waits import wait_for
 
 
 def pair(f, role, *flags):
@@ -27,22 +31,24 @@ def is_issued(served):
 
 def auto_encrypt(f):
     "an enrolled server serves clients of auto_encrypt, after renewals and restarts too"
-    site = Site(f, 1, clocked(f), {"acl": OPEN, "auto_encrypt": {"allow_tls": True}}, cert_ttl="1h")
+    site = EnrolledCluster(
+        f, 1, clocked(f), {"acl": OPEN, "auto_encrypt": {"allow_tls": True}}, cert_ttl="1h"
+    )
     server = site.alive()
     client = f.client("ours", "c1", "dc1", **site.common() | {"auto_encrypt": {"tls": True}})
     site.wait_for_write(client)
     server.clock.sleep(3600)
     until_it_lasts(site, server, 3600)
     for daemon in "raftd", "catalogd":
-        replace(server, daemon)
-        replace(client, "raftd")
+        restart_daemon(server, daemon, signal.SIGKILL)
+        restart_daemon(client, "raftd", signal.SIGKILL)
         site.wait_for_write(client)
         assert is_issued(site.served(server))
 
 
 def checks(f):
     "a check with the agent's TLS shows the certificate that is current"
-    site = Site(f, 1, clocked(f), {"acl": OPEN, "verify_incoming_https": True})
+    site = EnrolledCluster(f, 1, clocked(f), {"acl": OPEN, "verify_incoming_https": True})
     server = site.alive()
     client = site.client(
         "c1", prepare=clocked(f), enable_agent_tls_for_checks=True, server_name="localhost"
@@ -61,7 +67,7 @@ def checks(f):
 
 def files(f):
     "an expired cert_file does no harm, and a certificate of its own stays on HTTPS"
-    site = Site(f, 1, clocked(f, 2 * DAY), {"acl": OPEN})
+    site = EnrolledCluster(f, 1, clocked(f, 2 * DAY), {"acl": OPEN})
     server = site.alive()
     server.stop()
     server.settings |= pair(f, "server", "-days=1")
@@ -73,7 +79,7 @@ def files(f):
     assert not is_issued(site.served(client))
     assert is_issued(site.served(client, 8502))
     for daemon in "raftd", "httpd":
-        replace(server, daemon)
+        restart_daemon(server, daemon, signal.SIGKILL)
         assert is_issued(site.served(server))
         site.wait_for_write(client)
     same(conditions.found(server, "certificate-expired"), [])
@@ -82,7 +88,7 @@ def files(f):
 
 def datacenters(f):
     "two datacenters with the same CA reach each other"
-    site = Site(f, shared={"acl": OPEN})
+    site = EnrolledCluster(f, shared={"acl": OPEN})
     first = site.alive()
     second = site.server("s2", dc="dc2", wan=first, primary_datacenter="dc2")
     first.wait_for_path("dc2")

@@ -8,11 +8,13 @@ import shutil
 import tempfile
 from pathlib import Path
 
-import network
-from agents import wait_for
-from enroll_command_test import PROGRAM, Operator, lines_in, run
-from federation import contains, same
-from tap import Tap
+from enroll_operator import Operator, lines_in
+
+from harness import network
+from harness.comparisons import contains, same
+from harness.programs import PROGRAM, run
+from harness.tap import Tap
+from harness.waits import wait_for
 
 SHOW = 'echo "$CONSUL_CACERT $CONSUL_CLIENT_CERT $CONSUL_CLIENT_KEY $CONSUL_HTTP_TOKEN"'
 SHELLS = [name for name in ("sh", "bash", "zsh", "dash") if shutil.which(name)]

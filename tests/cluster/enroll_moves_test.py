@@ -10,11 +10,14 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-import network
-from agents import Clock, wait_for
-from enroll_command_test import PROGRAM, Machine, Operator, lines_in, run, value_of, without
-from federation import contains, same
-from tap import Skip, Tap
+from enroll_operator import Machine, Operator, lines_in, value_of, without
+
+from harness import network
+from harness.agents import Clock
+from harness.comparisons import contains, same
+from harness.programs import PROGRAM, run
+from harness.tap import Skip, Tap
+from harness.waits import wait_for
 
 IDENTITY, PEERS = "proconsul.machine.hcl", "proconsul.peers.hcl"
 OLD_TEMPLATE = json.dumps(
@@ -49,7 +52,7 @@ def lose_template(machine):
     path.write_text(text + f"addresses {{ https = {OLD_TEMPLATE} }}\n")
 
 
-class Site(Operator):
+class FoundingOperator(Operator):
     def create(self, machine, *flags, **options):
         return machine.enroll("create", f"-dir={self.folder}", *flags, **options)
 
@@ -170,7 +173,7 @@ def translates(o):
     contains(run(*s1.prefix, "sh", "-c", ENV, o.folder, PROGRAM, *asked), outer + ":8301")
 
 
-class Story(Site):
+class Story(FoundingOperator):
     def founds(self):
         """the first server keeps no management token, and -server names the servers"""
         self.s1, self.s2, self.s3, self.c1 = map(self.machine, ("s1", "s2", "s3", "c1"))
@@ -307,7 +310,7 @@ class Story(Site):
     def revives(self):
         """a line of a cluster that is founded with a retired CA is taken, and a stranger's not"""
         self.end()
-        other, heir = Site(self.parent), self.machine("s1")
+        other, heir = FoundingOperator(self.parent), self.machine("s1")
         try:
             _, line = other.found(self.machine("stranger"))
             said = self.c2.refuses("another cluster", "join", *line)
@@ -333,7 +336,7 @@ def main():
     network.private()
     with Tap() as tap, tempfile.TemporaryDirectory() as parent:
         for case in follows, takes_bridge, advertises, translates:
-            site = Site(parent)
+            site = FoundingOperator(parent)
             try:
                 tap.test(case.__doc__, case, site)
             finally:

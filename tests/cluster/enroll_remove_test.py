@@ -5,14 +5,26 @@ import os
 import subprocess
 from pathlib import Path
 
-import conditions
-from agents import OURS, wait_for
-from enroll_admit_test import node_id, secondary
-from enroll_test import MACHINES, TOKENS, refused, status_of
-from enrolling import GOSSIP_KEY, MASTER, Site, manage, managed, new_secret
-from federation import ALIVE, FAILED, contains, same
-from fixture import need_one_machine, run_cases
-from settling import settle
+from harness import conditions
+from harness.agents import ALIVE, FAILED
+from harness.cases import need_one_machine, run_cases
+from harness.comparisons import contains, same
+from harness.enrollment import (
+    GOSSIP_KEY,
+    MACHINES,
+    MASTER,
+    TOKENS,
+    EnrolledCluster,
+    manage,
+    managed,
+    new_secret,
+    node_id,
+    refused,
+    secondary,
+    status_of,
+)
+from harness.programs import OURS
+from harness.waits import settle, wait_for
 
 NEW_KEY = "HS5lJ+XuTlYKWaeGYyG+/A=="
 
@@ -39,7 +51,7 @@ def keyring(agent):
 
 def running(f):
     "a removed client that runs stays out of the catalog under any leader, and gets no new key"
-    site = Site(f, 3)
+    site = EnrolledCluster(f, 3)
     # With its own token, the service could bring the node back.
     gone = site.client("c1", services=[{"name": "web", "port": 80, "token": MASTER}])
     other = site.client("c2")
@@ -75,7 +87,7 @@ def running(f):
 def again(f):
     "a valid line gives a removed client its name back, and its old secret does not"
     need_one_machine()
-    site = Site(f)
+    site = EnrolledCluster(f)
     server, client, token = site.alive(), site.client("c1"), site.token()
     own = {"NodeID": node_id(client), "source": client.address}
     settle(server, client, token=MASTER)
@@ -92,7 +104,7 @@ def again(f):
 
 def record(f):
     "the record of a removed client ends after its agent has"
-    site = Site(f)
+    site = EnrolledCluster(f)
     server, client = site.alive(), site.client("c1", site.token(ForgetAfter="1s"))
     secret = client.settings["enroll"]["secret"]
     settle(server, client, token=MASTER)
@@ -107,7 +119,7 @@ def record(f):
 
 def remote(f):
     "the primary datacenter lists and removes the machines of another, whose leader prunes them"
-    site = Site(f)
+    site = EnrolledCluster(f)
     first, second = site.alive(), secondary(site)
     there, secret = TOKENS + "?dc=dc2", new_secret()
     token = wait_for("a token", lambda: managed(first, "PUT", there, {"Role": "server"}))

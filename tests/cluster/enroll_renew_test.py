@@ -10,42 +10,26 @@ import ssl
 import subprocess
 import time
 
-import conditions
-from agents import DAEMONS, OURS, Clock, wait_for
-from enrolling import MASTER, Site, manage, managed
-from federation import contains, same
-from fixture import run_cases
-from restarts_load import Connection, Load
-from restarts_test import KILL, MAY_FAIL, NONE
+from enroll_clocks import DAY, HOUR, OPEN, clocked, life_left, until_it_lasts
+from restarts import KILL, MAY_FAIL, NONE
 
-HOUR, DAY = 3600, 86400
+from harness import conditions
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.enrollment import MASTER, EnrolledCluster, manage, managed
+from harness.processes import DAEMONS, restart_daemon
+from harness.programs import OURS
+from harness.waits import wait_for
+from harness.workload import Connection, Load
+
 RENEWED = "renewed the certificate"
 DUTY = " fails at a duty: renewing the certificate of this enrolled agent: "
-OPEN = {"enabled": True, "default_policy": "allow", "tokens": {"master": MASTER, "agent": MASTER}}
-# The users of restarts_load.py need Connect, and may do everything.
+# The users of harness/workload.py need Connect, and may do everything.
 SERVING = {
     "connect": {"enabled": True},
     "acl": OPEN,
     "performance": {"raft_multiplier": 5, "leave_drain_time": "1s"},
 }
-
-
-def clocked(f, offset=0):
-    def prepare(agent):
-        agent.clock = Clock(agent, f.folder, agent.name + ".clock")
-        agent.clock.set(offset)
-
-    return prepare
-
-
-def life_left(site, agent):
-    """Returns the seconds from the true time to the end of an agent's certificate, or 0."""
-    served = site.served(agent)
-    return ssl.cert_time_to_seconds(served["notAfter"]) - time.time() if served else 0
-
-
-def until_it_lasts(site, agent, seconds):
-    wait_for(f"a later certificate of {agent.name}", lambda: life_left(site, agent) > seconds)
 
 
 @contextlib.contextmanager
@@ -86,7 +70,7 @@ def failures(load, excused=NONE):
 
 def ten_renewals(f):
     "a cluster under load renews ten times with new keys, through a change of leader"
-    site = Site(f, 3, shared=SERVING, cert_ttl="12s")
+    site = EnrolledCluster(f, 3, shared=SERVING, cert_ttl="12s")
     client = site.client("c1")
     seen = {agent: set() for agent in f.agents}
 
@@ -110,7 +94,7 @@ def ten_renewals(f):
 
 def restarts(f):
     "a daemon that restarts fails no request that it would not fail with certificate files"
-    site = Site(f, 3, shared=SERVING)
+    site = EnrolledCluster(f, 3, shared=SERVING)
     server, client = site.servers[0], site.client("c1")
     with loaded(site, (server, client)) as load:
         for agent in server, client:
@@ -122,25 +106,19 @@ def restarts(f):
             same(failures(load), [])
             for daemon in DAEMONS:
                 load.rush()
-                replace(agent, daemon)
+                restart_daemon(agent, daemon, signal.SIGKILL)
                 same(failures(load, MAY_FAIL.get((daemon, KILL), (NONE,))[0]), [])
     for agent in f.agents:
         same(re.findall(".*(?:tls: |x509: ).*", agent.logged()), [])
 
 
-def replace(agent, daemon):
-    old = agent.daemon(daemon)
-    os.kill(old, signal.SIGKILL)
-    wait_for("another " + daemon, lambda: agent.daemon(daemon) not in (old, None))
-
-
 def early_callers(f):
     "the TLS ports of a new httpd let callers wait until it has its certificate"
-    site = Site(f, shared={"ports": {"https": 8501, "grpc": 8502}})
+    site = EnrolledCluster(f, shared={"ports": {"https": 8501, "grpc": 8502}})
     server, context = site.alive(), ssl.create_default_context(cafile=site.ca)
     catalogd = server.daemon("catalogd")
     os.kill(catalogd, signal.SIGSTOP)
-    replace(server, "httpd")
+    restart_daemon(server, "httpd", signal.SIGKILL)
     with contextlib.ExitStack() as stack:
         peers = []
         for port in 8501, 8502:
@@ -160,7 +138,7 @@ def early_callers(f):
 
 def switched_off(f):
     "a cluster that was off beyond its certificates' end comes back by itself, in any order"
-    site = Site(f, 3, clocked(f))
+    site = EnrolledCluster(f, 3, clocked(f))
     first, client = site.servers[0], site.client("c1", prepare=clocked(f))
     secret = client.settings["enroll"]["secret"]
     wait_for("its record", lambda: "IssuedCert" in site.certify("c1", secret, server=first))
@@ -186,7 +164,7 @@ def switched_off(f):
 
 def clocks(f):
     "certificates follow a suspend, clocks that differ or are set, and a clock that stood still"
-    site = Site(f, 1, clocked(f, 10 * DAY))
+    site = EnrolledCluster(f, 1, clocked(f, 10 * DAY))
     server = site.alive()
     ahead = site.client("c1", prepare=clocked(f, 17 * DAY))
     behind = site.client("c2", prepare=clocked(f, 3 * DAY))
@@ -199,14 +177,14 @@ def clocks(f):
 
     # By its own clock, the other client's certificate is still good for weeks.
     server.clock.set(45 * DAY)
-    replace(server, "raftd")
+    restart_daemon(server, "raftd", signal.SIGKILL)
     site.wait_for_write(behind)
     until_it_lasts(site, behind, 74 * DAY)
 
 
 def clock_before_ca(f):
     "status at any agent names a server that cannot sign, until its clock is corrected"
-    site = Site(f, 1, clocked(f))
+    site = EnrolledCluster(f, 1, clocked(f))
     server, client = site.alive(), site.client("c1")
     server.clock.set(-400 * DAY)
     conditions.until(server, "duty-fails", f"s1{DUTY}the agents' CA is not yet valid.*")
@@ -220,7 +198,7 @@ def clock_before_ca(f):
 
 def old_ca(f):
     "a certificate spans less than Apple's 825 days, however old the CA is"
-    site = Site(f, prepare=clocked(f, 900 * DAY))
+    site = EnrolledCluster(f, prepare=clocked(f, 900 * DAY))
     pem = ssl.get_server_certificate((site.alive().address, 8501))
     shown = subprocess.check_output(["openssl", "x509", "-noout", "-dates"], input=pem, text=True)
     begin, end = (ssl.cert_time_to_seconds(line.split("=")[1]) for line in shown.splitlines())
@@ -229,7 +207,7 @@ def old_ca(f):
 
 def failing_renewal(f):
     "status warns while a client's renewal fails, with the cause"
-    site = Site(f, 1, clocked(f), {"acl": OPEN})
+    site = EnrolledCluster(f, 1, clocked(f), {"acl": OPEN})
     server, client = site.alive(), site.client("c1", prepare=clocked(f))
     accessor = managed(server, "PUT", "acl/token", {})["AccessorID"]
     record = {"Role": "client", "AccessorID": accessor, "Secret": "0" * 64}
@@ -249,7 +227,7 @@ def failing_renewal(f):
 
 def without_leader(f):
     "a client keeps its certificate rather than take a shorter one from a server without a leader"
-    site = Site(f, 2, clocked(f))
+    site = EnrolledCluster(f, 2, clocked(f))
     client = site.client("c1", prepare=clocked(f))
     until_it_lasts(site, client, 29 * DAY)
     site.servers[0].kill()
@@ -264,7 +242,7 @@ def without_leader(f):
 
 def hanging_server(f):
     "a client soon gives up a server that hangs, and gets its certificate from the next one"
-    site = Site(f, 3, clocked(f))
+    site = EnrolledCluster(f, 3, clocked(f))
     client = site.client("c1", prepare=clocked(f))
     raftds = {server.host: server.daemon("raftd") for server in site.servers}
     known, begun = len(client.logged()), time.monotonic()

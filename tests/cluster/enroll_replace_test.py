@@ -9,45 +9,37 @@ import socket
 import ssl
 import subprocess
 import tempfile
-import threading
 from pathlib import Path
 
-import network
-from agents import wait_for
-from enroll_command_test import PROGRAM, Operator, lines_in, run, value_of
-from federation import contains, same
-from tap import Tap
+from enroll_operator import Operator, lines_in, value_of
+
+from harness import network
+from harness.background import Loop
+from harness.comparisons import contains, same
+from harness.lookups import has_address
+from harness.programs import PROGRAM, run
+from harness.tap import Tap
+from harness.waits import wait_for
 
 RULES = 'key_prefix "" { policy = "write" }'
 
 
-def resolves(machine, name="consul.service.consul"):
-    words = "dig", "+short", "+tries=1", "+time=20", "-p8600", "@" + machine.address, name
-    return re.match(r"[0-9a-f]", run(*words, network.record_type(machine.address), status=None))
+def resolves(machine):
+    return has_address(machine, "consul.service.consul")
 
 
-class Load(threading.Thread):
-    """Writes through each agent and asks its DNS, and notes every failure."""
+class Load(Loop):
+    """Writes through each agent in turn, and asks its DNS."""
 
     def __init__(self, machines, token):
-        super().__init__(daemon=True)
         self.machines, self.token = machines, token
-        self.failures, self.count, self.ended = [], 0, threading.Event()
-        self.start()
+        super().__init__("the load", self.use_next)
 
-    def run(self):
-        while not self.ended.wait(0.05):
-            machine = self.machines[self.count % len(self.machines)]
-            self.count += 1
-            if not machine.put(f"/v1/kv/load?token={self.token}", b"1", 30):
-                self.failures.append(f"a write through {machine.name}")
-            if not resolves(machine):
-                self.failures.append(f"DNS at {machine.name}")
-
-    def end(self):
-        self.ended.set()
-        self.join()
-        assert self.count > len(self.machines) and not self.failures, (self.count, self.failures)
+    def use_next(self):
+        machine = self.machines[self.count % len(self.machines)]
+        path = f"/v1/kv/load?token={self.token}"
+        assert machine.put(path, b"1", 30), f"a write through {machine.name}"
+        assert resolves(machine), f"DNS at {machine.name}"
 
 
 class Story(Operator):
@@ -180,7 +172,8 @@ class Story(Operator):
         said = self.replace()
         contains(said, "Replaced the CA and the cluster's tokens")
         assert re.search(r"needs a new line:\s+c2\n", said), said
-        load.end()
+        load.finish()
+        assert load.count > len(load.machines), load.count
 
     def old_secrets_are_dead(self):
         record = (self.old / "record").read_text()

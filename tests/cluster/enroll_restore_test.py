@@ -1,50 +1,29 @@
 #!/usr/bin/env python3
 """Restores in clusters with enrollment, and the way from such a cluster back to Consul."""
 
-import gzip
+import contextlib
+import itertools
 import os
-import subprocess
-from concurrent.futures import ThreadPoolExecutor
 from hashlib import blake2b
 from pathlib import Path
 
-from acls import REAL, outcome, soon, tell
-from agents import OURS, wait_for
-from enrolling import MASTER, Site, manage, managed, new_secret, read
-from federation import contains, same
-from newer_snapshot import archive, extended, record
-from waiting import NotYet
-
-TOKENS, MACHINES = "operator/enroll/tokens", "operator/enroll/machines"
-CONNECT = {"connect": {"enabled": True}}
-
-
-def save(f, agent, name="backup"):
-    path = Path(f.folder, name)
-    path.write_bytes(manage(agent, "GET", "snapshot").body)
-    return path
-
-
-def restore(agent, path, token=MASTER):
-    """Returns what the command says about enrollment."""
-    words = ["snapshot", "restore", "-token=" + token, f"-http-addr={agent.host}:8500", path]
-    done = subprocess.run([OURS, *words], check=False, capture_output=True, text=True)
-    same((done.returncode, done.stdout), (0, "Restored snapshot\n"))
-    wait_for("a write", lambda: outcome(agent, token, "kv/ready", "PUT", 1) == "ok")
-    return done.stderr
-
-
-def enroll(site, token, name, role="client"):
-    """Returns the secret and the ACL token of a new machine, which runs no agent."""
-    secret = new_secret()
-    reply = site.join(token, name, secret, role)
-    assert isinstance(reply, dict), reply
-    return secret, reply["AgentToken"]
-
-
-def is_known(agent, secret):
-    answer = agent.ask_once_up("GET", "/v1/acl/token/self?stale&token=" + secret, None)
-    return answer.status == 200
+from harness.acls import outcome
+from harness.background import Loop
+from harness.cases import REAL, run_named_cases
+from harness.comparisons import contains, same
+from harness.enrolled_restores import enroll, is_known, restore, save, way_back
+from harness.enrollment import (
+    MACHINES,
+    MASTER,
+    TOKENS,
+    EnrolledCluster,
+    manage,
+    managed,
+    new_secret,
+    read,
+)
+from harness.newer_snapshot import archive, extended, record
+from harness.waits import NotYet, soon, wait_for
 
 
 def token_new(agent, **fields):
@@ -61,7 +40,7 @@ def revoke(agent, join_token):
 
 def running(f):
     """machines, join tokens and their ACL tokens stay, on all servers and after kill -9"""
-    site = Site(f, 3)
+    site = EnrolledCluster(f, 3)
     server, line, revoked = site.leader(), site.token(), site.token()
     follower = next(s for s in site.servers if s is not server)
     stays, gone, former = (enroll(site, line, name) for name in ("stays", "gone", "twice"))
@@ -112,7 +91,7 @@ def running(f):
 
 def racing(f):
     """no join or removal that is acknowledged during restores is lost"""
-    site = Site(f)
+    site = EnrolledCluster(f)
     server, line = site.alive(), site.token()
     # The amendment then takes many pieces.
     many = [
@@ -120,30 +99,24 @@ def racing(f):
         for n in range(3000)
     ]
     backup = extended(save(f, server).read_bytes(), many)
-    joined, removed, is_over = set(), set(), False
+    joined, removed, counts = set(), set(), itertools.count(1)
 
     def churn(prefix):
-        count = 0
-        while not is_over:
-            count += 1
-            name = f"{prefix}{count}"
-            if not isinstance(site.join(line, name), dict):
-                continue
-            if count % 2:
-                joined.add(name)
-            elif manage(server, "DELETE", f"{MACHINES}/{name}").status == 200:
-                removed.add(name)
+        count = next(counts)
+        name = f"{prefix}{count}"
+        if not isinstance(site.join(line, name), dict):
+            return
+        if count % 2:
+            joined.add(name)
+        elif manage(server, "DELETE", f"{MACHINES}/{name}").status == 200:
+            removed.add(name)
 
-    with ThreadPoolExecutor(3) as pool:
-        workers = [pool.submit(churn, prefix) for prefix in "abc"]
-        try:
-            wait_for("some joins", lambda: joined and removed)
-            for _ in range(5):
-                same(manage(server, "PUT", "snapshot", backup).status, 200)
-        finally:
-            is_over = True
-        for worker in workers:
-            worker.result()
+    with contextlib.ExitStack() as users:
+        for prefix in "abc":
+            users.enter_context(Loop("the joins of " + prefix, lambda p=prefix: churn(p), 0))
+        wait_for("some joins", lambda: joined and removed)
+        for _ in range(5):
+            same(manage(server, "PUT", "snapshot", backup).status, 200)
     names = site.machines().keys()
     same((joined - names, removed & names), (set(), set()))
     server.kill()
@@ -154,7 +127,7 @@ def racing(f):
 
 def replaced(f):
     """the services of a new machine and of a replaced one come back by themselves"""
-    site = Site(f)
+    site = EnrolledCluster(f)
     server, line = site.alive(), site.token()
 
     def start(name, service):
@@ -184,7 +157,7 @@ def replaced(f):
 
 def trusted(f):
     """the record of trust and the cluster's tokens stay, and replaced tokens stay away"""
-    site = Site(f)
+    site = EnrolledCluster(f)
     server = site.alive()
     site.token()
 
@@ -210,7 +183,7 @@ def trusted(f):
 def changed_since(f):
     """a machine's former token stays deleted, and the token for backups keeps its new rights"""
     backups = "7c1d2e3f-4a5b-4c6d-8e7f-0a1b2c3d4e5f"
-    site = Site(f, backup_token=backups)
+    site = EnrolledCluster(f, backup_token=backups)
     server, line = site.alive(), site.token()
     policy = policy_new(server, "backup", 'acl = "write"')
     token_new(server, SecretID=backups, Policies=[policy])
@@ -234,7 +207,7 @@ def found_again(site, server):
 
 def total_loss(f):
     """new servers take the machines of a backup once, but none of its join tokens"""
-    site = Site(f)
+    site = EnrolledCluster(f)
     server, line = site.alive(), site.token()
     lost = enroll(site, site.token("server"), "s2", "server")
     first, second = enroll(site, line, "first"), enroll(site, line, "second")
@@ -266,7 +239,7 @@ def total_loss(f):
 
 def heirs(f):
     """on new servers, a token that was replaced since the backup has the rights from there"""
-    site = Site(f)
+    site = EnrolledCluster(f)
     server = site.alive()
     site.token()
 
@@ -290,7 +263,7 @@ def heirs(f):
 def secondary(f):
     """a secondary datacenter tells a new founding from a removal too"""
     shared = {"primary_datacenter": "dc1"}
-    site = Site(f, shared=shared)
+    site = EnrolledCluster(f, shared=shared)
     acl = {"enabled": True, "default_policy": "deny", "enable_token_replication": True}
     acl["tokens"] = {"agent": MASTER, "replication": MASTER}
     server = site.server("t1", dc="dc2", wan=site.alive(), acl=acl)
@@ -317,44 +290,6 @@ def secondary(f):
     same(names(), ["t1"])
 
 
-def way_back(f, kind):
-    """A snapshot with -for-consul brings keys, tokens and intentions to a server of this kind."""
-    site = Site(f, shared=CONNECT)
-    server = site.alive()
-    _, secret = enroll(site, site.token(), "app")
-    trust = {"Serial": 1, "Step": "done", "Authority": read(site.ca)}
-    managed(server, "PUT", "operator/enroll/trust", trust)
-    denial = {"SourceName": "web", "DestinationName": "db", "Action": "deny"}
-    managed(server, "POST", "connect/intentions", denial)
-    managed(server, "PUT", "kv/color", "blue")
-    same(server.cli("limit", "-token=" + MASTER, "-node=s1", "-write=5000").stderr, "")
-    whole, direct, converted = save(f, server), f.folder + "/direct", f.folder + "/converted"
-    contains(server.cli("snapshot", "inspect", whole).stdout, f"-for-consul -from={whole} ")
-
-    done = server.cli("snapshot", "save", "-token=" + MASTER, "-for-consul", direct)
-    contains(done.stderr, "Left out records of enrolled machines: 1")
-    contains(done.stderr, "Left out limits and floors: 1")
-    contains(done.stdout, "Saved and verified")
-    server.kill()
-    convert = [OURS, "snapshot", "save", "-for-consul", f"-from={whole}"]
-    subprocess.run([*convert, converted], check=True, capture_output=True)
-    piped = subprocess.run([*convert, "/dev/stdout"], check=True, capture_output=True).stdout
-    assert b"JoinToken" not in gzip.decompress(piped)
-    whole.write_bytes(whole.read_bytes()[:-40])
-    cut = subprocess.run([*convert, converted], check=False, capture_output=True, text=True)
-    same((cut.returncode, cut.stderr[:25]), (1, "Error converting snapshot"))
-
-    acl = {"enabled": True, "default_policy": "deny", "tokens": {"master": MASTER}}
-    theirs = f.server(kind, "t", "dc1", retry_join=[], acl=acl, primary_datacenter="dc1", **CONNECT)
-    for path in direct, converted:
-        wait_for("a write", lambda: managed(theirs, "PUT", "kv/color", "red"))
-        assert "records of enrollment" not in server.cli("snapshot", "inspect", path).stdout
-        wait_for("the restore", lambda p=path: restored(theirs, p))
-        soon(lambda: manage(theirs, "GET", "kv/color?raw").body, b"blue")
-        wait_for("the machine's token", lambda: is_known(theirs, secret))
-        soon(lambda: [i["Action"] for i in managed(theirs, "GET", "connect/intentions")], ["deny"])
-
-
 def migrates(f, kind):
     """migrate leaves our own records out of its copy for Consul"""
     old = f.server(kind, "old", "dc1")
@@ -375,13 +310,9 @@ def migrates(f, kind):
     same(old.ask("GET", "/v1/kv/color?raw").body, b"blue")
 
 
-def restored(agent, path):
-    return manage(agent, "PUT", "snapshot", Path(path).read_bytes()).status == 200
-
-
 if __name__ == "__main__":
     CASES = running, racing, replaced, trusted, changed_since, total_loss, heirs, secondary
-    tell(
+    run_named_cases(
         {
             **{case.__doc__: (case,) for case in CASES},
             "-for-consul leaves out our own records": (way_back, "ours"),

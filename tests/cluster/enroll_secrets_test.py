@@ -7,12 +7,14 @@ import subprocess
 import tarfile
 from pathlib import Path
 
-from agents import OURS, table, wait_for
-from ca_key_test import FORKER, PARSER, holders, memory
-from enrolling import MASTER, Site, manage, new_secret, read
-from federation import contains, same
-from fixture import run_cases
-from tap import Skip
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.enrollment import MASTER, EnrolledCluster, manage, new_secret, read
+from harness.exempt_tests import holders, memory
+from harness.processes import FORKER, PARSER, table
+from harness.programs import OURS
+from harness.tap import Skip
+from harness.waits import wait_for
 
 TOKENS = {"dns_token": "dns-" + new_secret(), "backup_token": "backup-" + new_secret()}
 
@@ -61,7 +63,7 @@ def with_connect(agent):
 
 def held(f):
     "only the declared daemons have the secrets in memory, and audit names them"
-    site = Site(f, prepare=with_connect, **TOKENS)
+    site = EnrolledCluster(f, prepare=with_connect, **TOKENS)
     server = site.alive()
     wait_for("the parser", lambda: server.daemon(PARSER))
     memories = memories_of(server)
@@ -107,7 +109,7 @@ def hidden(f):
     def with_log(agent):
         agent.settings |= {"log_level": "debug", "log_file": f"{logs}/"}
 
-    site = Site(f, prepare=with_log, hosts=["consul.example"], **TOKENS)
+    site = EnrolledCluster(f, prepare=with_log, hosts=["consul.example"], **TOKENS)
     server, token, own = site.alive(), site.token("server"), new_secret()
     enroll = server.settings["enroll"]
     site.join(token, "s2", own, "server")
@@ -140,7 +142,7 @@ def hidden(f):
 
 def wrong_key(f):
     "validate, a reload and a start refuse a key that does not fit the agents' CA"
-    site = Site(f)
+    site = EnrolledCluster(f)
     server = site.alive()
     other = Path(f.folder, "other")
     other.mkdir()

@@ -5,41 +5,33 @@ import gzip
 import subprocess
 import time
 
-from agents import OURS, wait_for
-from enrolling import GOSSIP_KEY, POINT, REFUSED, Site, manage, managed, new_secret, read
-from federation import ALIVE, contains, same
-from fixture import run_cases
-from newer_snapshot_test import gossip
-
-TOKENS, MACHINES = "operator/enroll/tokens", "operator/enroll/machines"
-
-
-def refused(reply, cause):
-    assert isinstance(reply, str), f"not refused: {reply!r}"
-    contains(reply, REFUSED + cause)
-
-
-def names_in(reply):
-    assert isinstance(reply, dict), reply
-    command = ["openssl", "x509", "-noout", "-ext", "subjectAltName"]
-    pem = reply["IssuedCert"]["CertPEM"]
-    done = subprocess.run(command, input=pem, capture_output=True, text=True, check=True)
-    return done.stdout.splitlines()[1].strip().split(", ")
-
-
-def elsewhere(f, server):
-    """Returns an address that no agent has. Every second one is of the server's family."""
-    return f.network.address(f.first + f.agents.index(server) + 4)
-
-
-def status_of(site, name):
-    members = managed(site.alive(), "GET", "agent/members")
-    return {m["Name"]: m["Status"] for m in members}.get(name)
+from harness.agents import ALIVE
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.enrollment import (
+    GOSSIP_KEY,
+    MACHINES,
+    POINT,
+    REFUSED,
+    TOKENS,
+    EnrolledCluster,
+    elsewhere,
+    manage,
+    managed,
+    names_in,
+    new_secret,
+    read,
+    refused,
+    status_of,
+)
+from harness.membership import gossip
+from harness.programs import OURS
+from harness.waits import wait_for
 
 
 def admitted(f):
     "a machine gets its tokens, the gossip key and a certificate that names only itself"
-    site = Site(f)
+    site = EnrolledCluster(f)
     server, secret, token = site.alive(), new_secret(), site.token()
     same(site.call("Enroll.Authorities").strip(), read(site.ca).strip())
     reply = site.join(token, "server", secret)
@@ -71,7 +63,7 @@ def admitted(f):
 
 def roles(f):
     "a client's token or secret never yields what a server has"
-    site = Site(f)
+    site = EnrolledCluster(f)
     token, secret = site.token(), new_secret()
     refused(site.join(token, "x", role="server"), "the join token is for another role")
     forged = token.replace("client", "server")
@@ -96,7 +88,7 @@ def roles(f):
 
 def names(f):
     "no token takes the name of a machine, a node or a member"
-    site = Site(f)
+    site = EnrolledCluster(f)
     token, secret = site.token(), new_secret()
     site.join(token, "first", secret)
     refused(site.join(token, "first"), "another machine has enrolled under this name")
@@ -109,7 +101,7 @@ def names(f):
 
 def tokens(f):
     "join tokens expire, are listed without secrets, and can be revoked"
-    site = Site(f)
+    site = EnrolledCluster(f)
     server, token, brief = site.alive(), site.token(Description="web"), site.token(TTL="1s")
     _, number, secret = token.split(".")
     listed = manage(server, "GET", TOKENS)
@@ -141,7 +133,7 @@ def tokens(f):
 
 def flood(f):
     "wrong secrets are limited for their address, and right ones are not"
-    site = Site(f, 3)
+    site = EnrolledCluster(f, 3)
     follower = next(s for s in site.servers if s is not site.leader())
     token, secret = site.token(), new_secret()
     wrong = token[:-4] + "0" * 4 if token[-4:] != "0" * 4 else token[:-4] + "1" * 4
@@ -160,7 +152,7 @@ def flood(f):
 
 def removal(f):
     "a removed machine gets no certificate, and its token ends"
-    site = Site(f, cert_ttl="6s")
+    site = EnrolledCluster(f, cert_ttl="6s")
     server, client = site.alive(), site.client("c1")
     own = "/v1/acl/token/self?token=" + client.settings["acl"]["tokens"]["agent"]
     assert server.get(own)
@@ -180,7 +172,7 @@ def removal(f):
 
 def removed_server(f):
     "a server is removed only when it is not alive, and is then kept out of Raft"
-    site = Site(f)
+    site = EnrolledCluster(f)
     first, secret = site.alive(), new_secret()
     site.join(site.token("server"), "s2", secret, "server")
     site.count = 0
@@ -199,7 +191,7 @@ def removed_server(f):
 
 def full(f):
     "machines can enroll while the data is at its quota"
-    site = Site(f)
+    site = EnrolledCluster(f)
     server = site.alive()
     server.stop()
     server.settings["limits"] = {"state_max_bytes": 1 << 20}
@@ -214,7 +206,7 @@ def full(f):
 
 def earlier(f):
     "nothing is stored that a server of 18.0.0 would lose, and none is let in afterwards"
-    site = Site(f)
+    site = EnrolledCluster(f)
     server, token = site.alive(), site.token()
     server.stop()
     del server.settings["encrypt"]

@@ -4,11 +4,21 @@
 import subprocess
 from pathlib import Path
 
-from agents import OURS, wait_for
-from enroll_test import MACHINES, status_of
-from enrolling import MASTER, Site, manage, managed, new_secret, read
-from federation import ALIVE, FAILED, contains, same
-from fixture import run_cases
+from harness.agents import ALIVE, FAILED
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.enrollment import (
+    MACHINES,
+    MASTER,
+    EnrolledCluster,
+    manage,
+    managed,
+    new_secret,
+    read,
+    status_of,
+)
+from harness.programs import OURS
+from harness.waits import wait_for
 
 QUICK = {"probe_interval": "200ms", "probe_timeout": "100ms", "suspicion_mult": 2}
 
@@ -31,7 +41,7 @@ def restart(site, agent):
 
 def ends(f):
     "only the end of the CA is a warning, and that lasts until the CA is replaced"
-    site = Site(f, cert_ttl="36h")
+    site = EnrolledCluster(f, cert_ttl="36h")
     server, client = site.alive(), site.client("c1")
     for agent in (server, client):
         done = cli(agent, "tls", "check", "-ca-file=" + site.ca)
@@ -67,7 +77,7 @@ def ends(f):
 
 def kept_out(f):
     "status names a removed server, and inspect names the way back"
-    site = Site(f)
+    site = EnrolledCluster(f)
     first, secret = site.alive(), new_secret()
     site.join(site.token("server"), "s2", secret, "server")
     managed(first, "DELETE", MACHINES + "/s2")
@@ -89,7 +99,7 @@ def kept_out(f):
 
 def forgotten(f):
     "the leader forgets a client that stays away, but not one that returns or may be cut off"
-    site = Site(f, prepare=lambda agent: agent.settings.update(gossip_lan=QUICK))
+    site = EnrolledCluster(f, prepare=lambda agent: agent.settings.update(gossip_lan=QUICK))
     server, brief, patient = site.alive(), site.token(ForgetAfter="1s"), site.token()
 
     def start(name):

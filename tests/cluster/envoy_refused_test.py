@@ -4,8 +4,8 @@ real Envoys take the rest."""
 
 import json
 
-import acls
-from federation import contains
+from harness.cases import run_named_cases
+from harness.comparisons import contains
 
 REGISTER = "agent/service/register"
 LONG = "a" * 300
@@ -107,4 +107,4 @@ def refused(f):
 
 
 if __name__ == "__main__":
-    acls.tell({"an error names the field and the cause": (refused,)})
+    run_named_cases({"an error names the field and the cause": (refused,)})

@@ -14,8 +14,9 @@ import sys
 from pathlib import Path
 
 import envoy_api
-from agents import ROOT
 from google.protobuf import descriptor_pb2, descriptor_pool
+
+from harness.programs import ROOT
 
 SCHEMA = Path(ROOT, "httpd/xds/core/schema.def")
 Field = descriptor_pb2.FieldDescriptorProto

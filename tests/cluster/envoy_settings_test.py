@@ -4,11 +4,12 @@
 import json
 from pathlib import Path
 
-import acls
-import newer_snapshot as newer
-from acls import MASTER, expect, manage, outcome, soon, tell
-from federation import contains, same
-from newer_snapshot_test import announce
+from harness import acls, newer_snapshot
+from harness.acls import MASTER, expect, manage, outcome
+from harness.cases import run_named_cases
+from harness.comparisons import contains, same
+from harness.membership import announce
+from harness.waits import soon
 
 WEB = {"Kind": "service-defaults", "Name": "web"}
 GLOBAL = {"Kind": "proxy-defaults", "Name": "global"}
@@ -163,21 +164,23 @@ def restored(f):
     limits = {"MaxConnections": 0, "MaxPendingRequests": None, "MaxConcurrentRequests": 5}
     overrides = [{"Name": "db", "Peer": "east"}, {"Name": "db", "Peer": "", "Limits": limits}]
     blank = {"AccessLogs": {"Enabled": False, "Path": ""}}
-    plain = [newer.register("old", Service=newer.service("web", Proxy=blank))]
-    entry = newer.entry("service-defaults", Name="web", UpstreamConfig={"Overrides": overrides})
-    server.call("PUT", "snapshot", newer.archive([*plain, entry]))
+    plain = [newer_snapshot.register("old", Service=newer_snapshot.service("web", Proxy=blank))]
+    entry = newer_snapshot.entry(
+        "service-defaults", Name="web", UpstreamConfig={"Overrides": overrides}
+    )
+    server.call("PUT", "snapshot", newer_snapshot.archive([*plain, entry]))
     server.wait_for_log("settings for upstreams of peers")
     stored = server.call("GET", "config/service-defaults/web")["UpstreamConfig"]
     same(stored, {"Overrides": [{"Name": "db", "Limits": limits, "MeshGateway": {}}]})
     assert "AccessLogs" not in server.call("GET", "catalog/service/web")[0]["ServiceProxy"]
 
     announce(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+10")
-    server.call("PUT", "snapshot", newer.archive(plain))
+    server.call("PUT", "snapshot", newer_snapshot.archive(plain))
     server.wait_for_log('entry=service-defaults/first error="' + NEEDS.strip())
 
 
 if __name__ == "__main__":
-    tell(
+    run_named_cases(
         {
             "settings are checked, and merged into proxies": (checked_and_merged,),
             "an earlier server gets none by a call, a restore or replication": (among_earlier,),

@@ -4,13 +4,12 @@
 import json
 from concurrent.futures import ThreadPoolExecutor
 
-import network
-import views
-import wire
-from acls import soon
-from agents import wait_for
-from federation import Federation, same
-from tap import Tap
+from harness import api, network, wire
+from harness.cases import run_in_order
+from harness.clusters import MEASURED, Federation
+from harness.comparisons import same
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
 HEADER = "X-Consul-Floor"
 
@@ -68,7 +67,7 @@ def all_readers(server, client, far):
 
     def change(action, wanted, header):
         with ThreadPoolExecutor(4) as pool:
-            waiting = [views.block(pool, *reader) for reader in readers]
+            waiting = [api.block(pool, *reader) for reader in readers]
             action()
             for one in waiting:
                 same(ports_in(one.result(60)), (wanted, header))
@@ -89,7 +88,7 @@ def all_readers(server, client, far):
         (warning,) = (one for one in warnings if one["Kind"] == "floor-holds")
         assert warning["Text"].startswith("A protected service gets traffic at"), warning
         same(warning["Advice"], "Find out why the checks fail: proconsul why WEB")
-    soon(lambda: views.metric(server, "floor_holding"), 1)
+    soon(lambda: api.metric(server, "floor_holding"), 1)
     for name in "web", "q.query.consul":
         told = json.loads(client.cli("why", "-format=json", name).stdout)
         same(told["Verdict"], "found")
@@ -98,7 +97,7 @@ def all_readers(server, client, far):
     change(lambda: put(server, "web-1", "passing"), [1, 2, 3], "50")
     change(lambda: put(server, "web-2", "passing"), [1, 2], None)
     wait_for("no condition", lambda: "floor" not in status(client))
-    same(views.metric(server, "floor_holding"), 0)
+    same(api.metric(server, "floor_holding"), 0)
     change(lambda: protect(server, "web", 100), [1, 2, 3], "100")
     change(lambda: server.call("DELETE", "catalog/floors/web"), [1, 2], None)
 
@@ -229,13 +228,13 @@ def lasting(server, _, __):
 def main():
     network.private()
     with Tap() as tap, Federation(network.Loopback()) as f:
-        server = f.server("ours", "s1", "dc1", connect={"enabled": True}, **views.MEASURED)
+        server = f.server("ours", "s1", "dc1", connect={"enabled": True}, **MEASURED)
         client = f.client("ours", "c1", "dc1")
         far = f.server("ours", "s2", "dc2", wan=server)
         wait_for("a write", lambda: client.put("/v1/kv/ready"))
         wait_for("a path", lambda: far.get("/v1/catalog/nodes?dc=dc1"))
         cases = all_readers, selection, sidecars, lasting, removals, keeps_none, gone
-        views.run(tap, f, cases, server, client, far)
+        run_in_order(tap, f, cases, server, client, far)
         tap.test("no daemon has crashed", f.check_no_crash)
 
 

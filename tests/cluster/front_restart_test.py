@@ -17,11 +17,16 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from agents import OURS, reap, wait_for
-from envoy import Envoy, call, connect, peers
-from https_client import GOAWAY, PING, Http2, Server, certificates
-from network import Loopback, family_of, host, server_at, udp_socket
-from tap import Tap
+from harness.background import Loop
+from harness.http_handlers import QuietHandler
+from harness.https_client import GOAWAY, PING, Http2, Server, certificates
+from harness.lookups import question
+from harness.network import Loopback, family_of, host, server_at, udp_socket
+from harness.processes import reap
+from harness.programs import OURS
+from harness.tap import Tap
+from harness.waits import wait_for
+from harness.xds_client import Envoy, call, connect, peers
 
 ADDRESS = Loopback().address(1)
 HOST = host(ADDRESS)
@@ -275,11 +280,6 @@ def xds():
         Envoy(channel, "web-sidecar-proxy", TOKEN).wait().call.cancel()
 
 
-def question(name, number=1):
-    labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
-    return struct.pack(">6H", number, 0x100, 1, 0, 0, 0) + labels + b"\0\0\1\0\1"
-
-
 def framed(message):
     return struct.pack(">H", len(message)) + message
 
@@ -400,7 +400,7 @@ def commands():
             assert line_of(waiter) == b"held\n"
 
 
-class Vanishing(http.server.BaseHTTPRequestHandler):
+class Vanishing(QuietHandler):
     """An agent that grants a lock, and then takes requests without answering."""
 
     def do_GET(self):
@@ -414,9 +414,6 @@ class Vanishing(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b"true" if self.server.has_granted else b'{"ID":"a"}')
 
     do_PUT = do_GET
-
-    def log_message(self, *_):
-        pass
 
 
 def unheard_lock():
@@ -457,7 +454,7 @@ def mesh():
 
 def under_load():
     """Restart both daemons $RESTARTS times, and print the longest wait of each client."""
-    over, kept = threading.Event(), Client()
+    kept = Client()
 
     def write():
         nonlocal kept
@@ -465,23 +462,12 @@ def under_load():
         if kept.is_last:
             kept = Client()
 
-    def repeat(once):
-        longest = 0
-        while not over.wait(0.005):
-            begun = time.monotonic()
-            once()
-            longest = max(longest, time.monotonic() - begun)
-        return round(longest * 1000)
-
     kinds = write, lambda: ask(LEADER), lambda: dns_check(dns_send("web.service.consul"))
-    with ThreadPoolExecutor() as pool:
-        clients = [pool.submit(repeat, once) for once in kinds]
-        try:
-            for name in ("httpd", "dnsd") * int(os.environ.get("RESTARTS", 2)):
-                restarted(name)
-        finally:
-            over.set()
-        print("# longest write, read and query in ms:", [one.result() for one in clients])
+    with contextlib.ExitStack() as users:
+        clients = [users.enter_context(Loop("a client", once, 0.005)) for once in kinds]
+        for name in ("httpd", "dnsd") * int(os.environ.get("RESTARTS", 2)):
+            restarted(name)
+    print("# longest write, read and query in ms:", [round(one.longest * 1000) for one in clients])
 
 
 def register():

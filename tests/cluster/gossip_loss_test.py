@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """A leader that loses only its gossip hands over, and harms no other node."""
 
-import network
-from agents import wait_for
-from conditions import until
-from federation import ALIVE, Federation, same
-from settling import settle
-from tap import Tap
+from harness import network
+from harness.agents import ALIVE
+from harness.clusters import Federation
+from harness.comparisons import same
+from harness.conditions import until
+from harness.tap import Tap
+from harness.waits import settle, wait_for
 
 
 def failed(agent):

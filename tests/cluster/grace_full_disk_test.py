@@ -4,12 +4,11 @@
 import signal
 from pathlib import Path
 
-import disks
-import network
-from agents import wait_for
-from fixture import run_cases
-from grace import Holder
-from tap import Skip
+from harness import disks, network
+from harness.cases import run_cases
+from harness.grace import Holder
+from harness.tap import Skip
+from harness.waits import wait_for
 
 
 def is_in_step(holder):

@@ -3,10 +3,11 @@
 
 import signal
 
-from agents import Cluster, wait_for
-from grace import Holder
-from network import Loopback
-from tap import Tap
+from harness.clusters import Cluster
+from harness.grace import Holder
+from harness.network import Loopback
+from harness.tap import Tap
+from harness.waits import wait_for
 
 AWAITED = "Agent restarts, and is awaited until "
 

@@ -8,13 +8,11 @@ import ssl
 import subprocess
 from pathlib import Path
 
-import acls
-from acls import MASTER, NOT_FOUND, expect, manage, soon
-from agents import OURS, wait_for
-from envoy import call, connect, put
-from federation import contains, same
-from fixture import need_one_machine, run_cases, settle
-from grpc_calls import (
+from harness import acls
+from harness.acls import MASTER, NOT_FOUND, expect, manage
+from harness.cases import need_one_machine, run_cases
+from harness.comparisons import contains, same
+from harness.grpc_calls import (
     DATAPLANE,
     FEATURES,
     LOGIN,
@@ -26,6 +24,9 @@ from grpc_calls import (
     raw_call,
     token_of,
 )
+from harness.programs import OURS
+from harness.waits import settle, soon, wait_for
+from harness.xds_client import call, connect, put
 
 PLAIN = {"ports": {"grpc": 8502}}
 PROTOCOL_ERROR = 1

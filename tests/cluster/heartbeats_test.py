@@ -2,17 +2,16 @@
 """Many heartbeats travel in groups (httpd/core/gather.h), and each arrives as if it were alone."""
 
 import contextlib
-import signal
 import socket
 import struct
 import time
 
-import sharing
-from acls import soon
-from federation import same
-from fixture import run_cases
-from sharing import ELSEWHERE, beating, put, register, statuses
-from waiting import wait_for
+from harness import sharing
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.processes import stopped
+from harness.sharing import ELSEWHERE, beating, put, register, statuses
+from harness.waits import soon, wait_for
 
 COUNT = 40
 SENT_AT_ONCE = 10  # GATHER_RECENT
@@ -59,15 +58,9 @@ def senders(server):
         yield {name: held.enter_context(contextlib.closing(Sender(server))) for name in NAMES}
 
 
-@contextlib.contextmanager
 def at_once(server):
     """httpd stands still meanwhile, so it sees a high rate even on a slow machine."""
-    httpd = [server.daemon("httpd")]
-    server.send_signal(signal.SIGSTOP, httpd)
-    try:
-        yield
-    finally:
-        server.send_signal(signal.SIGCONT, httpd)
+    return stopped(server.daemon("httpd"))
 
 
 def each_gets_its_answer_in_order(server):

@@ -9,9 +9,9 @@ import re
 import subprocess
 from pathlib import Path
 
-from agents import OURS, ROOT
-from federation import contains, same
-from fixture import run_cases
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.programs import OURS, ROOT
 
 BARE = {"PATH": "/nowhere"}
 LINK = re.compile(r"\[([^][]*)\]\(([^)#:\s]+)(#[^)]*)?\)")

@@ -10,10 +10,13 @@ import subprocess
 from pathlib import Path
 from subprocess import DEVNULL
 
-from agents import OURS, wait_for
-from ca_key_test import memory
-from cloud_test import SAFE, Server, agent_start, instances, line
-from fixture import run_cases
+from cloud_ec2 import agent_start, instances, line
+
+from harness.cases import run_cases
+from harness.cloud import SAFE, Server
+from harness.exempt_tests import memory
+from harness.programs import OURS
+from harness.waits import wait_for
 
 PR_SET_CHILD_SUBREAPER = 36
 

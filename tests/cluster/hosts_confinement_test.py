@@ -14,13 +14,15 @@ import subprocess
 import sys
 from pathlib import Path
 
-import network
-from agents import OURS, ROOT, wait_for
-from conditions import certificate, command, found, until
-from disks import library
-from federation import contains, same
-from fixture import run_cases
-from tap import Skip
+from harness import network
+from harness.agents import refuses_to_start
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.conditions import certificate, command, found, until
+from harness.disks import library
+from harness.programs import OURS, ROOT
+from harness.tap import Skip
+from harness.waits import wait_for
 
 KIND = "sandbox-incomplete"
 USER = 4321
@@ -118,11 +120,6 @@ def limit_refusal(number):
     return f"refuse:prlimit64:1={number}:3=0"
 
 
-def refuses(agent, text):
-    same(agent.process.wait(90), 1)
-    contains(agent.logged(), text)
-
-
 def stacked(f):
     """on a stacked file system, only the daemons with data there lose the rules for files"""
     agent = host(f, stacked="/raft")
@@ -204,28 +201,30 @@ def as_root(f):
     """no daemon runs as root without the rules for files because of a trial"""
     advice = "Start the agent as an ordinary user who owns the data."
     agent = host(f, stacked="/raft", prefix=ROOT_ALONE)
-    refuses(agent, f"raftd would run as root without {FILES}: they deny")
+    refuses_to_start(agent, f"raftd would run as root without {FILES}: they deny")
     contains(agent.logged(), advice)
-    refuses(host(f, *SERVICE, prefix=ROOT_ALONE), f"as root without Landlock: {KILLED}. {advice}")
+    refuses_to_start(
+        host(f, *SERVICE, prefix=ROOT_ALONE), f"as root without Landlock: {KILLED}. {advice}"
+    )
 
 
 def keeps_privileges(f):
     """a daemon that cannot give up root, its groups or its capabilities does not run"""
-    refuses(host(f, "refuse:setresuid"), "cannot become user")
-    refuses(host(f, "refuse:setgroups"), "cannot become user")
-    refuses(host(f, "kill:capset", prefix=ROOT_ALONE), "cannot give up capabilities")
+    refuses_to_start(host(f, "refuse:setresuid"), "cannot become user")
+    refuses_to_start(host(f, "refuse:setgroups"), "cannot become user")
+    refuses_to_start(host(f, "kill:capset", prefix=ROOT_ALONE), "cannot give up capabilities")
 
 
 def demanded(f):
     """require_sandbox refuses a start without seccomp or the rules for files, but not a limit"""
     said = "require_sandbox is set, but the host cannot give "
-    refuses(host(f, stacked="/raft", require_sandbox=True), said + FILES)
+    refuses_to_start(host(f, stacked="/raft", require_sandbox=True), said + FILES)
     for rule, defence in (
         ("kill:seccomp", "seccomp"),
         ("refuse:seccomp", "seccomp"),
         ("refuse:landlock_create_ruleset", "Landlock"),
     ):
-        refuses(host(f, rule, require_sandbox=True), f"{said}{defence} to")
+        refuses_to_start(host(f, rule, require_sandbox=True), f"{said}{defence} to")
     limit = limit_refusal(resource.RLIMIT_MSGQUEUE)
     works(host(f, limit, require_sandbox=True))
 

@@ -13,22 +13,17 @@ import subprocess
 import sys
 from pathlib import Path
 
-import network
-from agents import OURS, ROOT, wait_for
-from conditions import certificate
-from disks import library
-from federation import contains, same
-from fixture import run_cases
-from tap import Skip
+from harness.agents import refuses_to_start
+from harness.cases import need_root, run_cases
+from harness.comparisons import contains, same
+from harness.conditions import certificate
+from harness.disks import library
+from harness.programs import OURS, ROOT
+from harness.waits import wait_for
 
 USER = 4321
 SETGID_MODES = (0o2710, 0o2750, 0o3770)
 SYSTEM_PATH = os.environ["PATH"] + ":/usr/sbin:/sbin"
-
-
-def need_root():
-    if network.can_unshare():
-        raise Skip(network.can_unshare())
 
 
 def start(f, prefix=(), environment=None, user=0, **settings):
@@ -41,11 +36,6 @@ def start(f, prefix=(), environment=None, user=0, **settings):
 
     name = f"s{len(f.agents)}"
     return f.server("ours", name, "dc" + name, prepare=prepare, **settings)
-
-
-def refuses(agent, text):
-    same(agent.process.wait(120), 1)
-    contains(agent.logged(), text)
 
 
 def differences(run_dir):
@@ -96,7 +86,9 @@ def second_raftd(f):
     def share(agent):
         os.symlink(first.data, agent.data)
 
-    refuses(f.server("ours", "second", "dc2", prepare=share), "raft.db: database is locked")
+    refuses_to_start(
+        f.server("ours", "second", "dc2", prepare=share), "raft.db: database is locked"
+    )
     first.call("PUT", "kv/k", b"v")
 
 
@@ -105,7 +97,7 @@ def causes(f):
     answer = restore(on_share(f, "stuck"))
     same(answer.status, 500)
     contains(answer.body.decode(), "Device or resource busy")
-    refuses(on_share(f, "lockless"), "database is locked: No locks available")
+    refuses_to_start(on_share(f, "lockless"), "database is locked: No locks available")
 
 
 def without_setgid(f):
@@ -118,7 +110,9 @@ def without_setgid(f):
     run_dir = agent.find_run_dir()
     same(oct(Path(run_dir, "httpd").stat().st_mode & 0o7777), "0o710")
     same(of_run_dir(differences(run_dir), run_dir), [])
-    refuses(start(f, [*wrapper, "0", *rules, "--"]), "RestrictSUIDSGID=, give it an ordinary User=")
+    refuses_to_start(
+        start(f, [*wrapper, "0", *rules, "--"]), "RestrictSUIDSGID=, give it an ordinary User="
+    )
 
 
 def private_tmp(f):
@@ -188,7 +182,7 @@ def endless(f):
     """a check that computes for ever is ended, and the error says why"""
     cause = " has failed: it has used up its 8 s of CPU time"
     with_tls, with_service = (checked(f, "busy", **settings) for settings in inputs(f))
-    refuses(with_tls, "checks the TLS files" + cause)
+    refuses_to_start(with_tls, "checks the TLS files" + cause)
     with_service.settle()  # healthd itself judges the services at a start
     answer = with_service.ask("PUT", "/v1/agent/reload", timeout=90)
     contains(answer.body.decode(), "checks the services," + cause)

@@ -7,19 +7,19 @@ import os
 import ssl
 import subprocess
 import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import ThreadingHTTPServer
 from pathlib import Path
 
-import acls
-import network
-from acls import MASTER
-from agents import OURS
-from federation import contains, same
-from fixture import run_cases
-from https_client import certificates
+from harness import acls, network
+from harness.acls import MASTER
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.http_handlers import QuietHandler
+from harness.https_client import certificates
+from harness.programs import OURS
 
 
-class Handler(BaseHTTPRequestHandler):
+class Handler(QuietHandler):
     protocol_version = "HTTP/1.1"
 
     def body_read(self):
@@ -41,9 +41,6 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     do_PUT = do_GET
-
-    def log_message(self, *_):
-        pass
 
 
 @contextlib.contextmanager

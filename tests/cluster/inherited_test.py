@@ -10,9 +10,12 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-import network
-from agents import DAEMONS, Agent, binary, kinds, wait_for
-from tap import Tap
+from harness import network
+from harness.agents import Agent
+from harness.processes import DAEMONS
+from harness.programs import binary, kinds
+from harness.tap import Tap
+from harness.waits import wait_for
 
 SIGNALS = signal.valid_signals() - {signal.SIGKILL, signal.SIGSTOP}
 SETTINGS = "disable_update_check=true enable_script_checks=true performance{raft_multiplier=1}"

@@ -6,10 +6,10 @@ e2e/install.bats has the cases that need no running systemd."""
 import re
 import tempfile
 
-import network
-from agents import DAEMONS
-from bare_machine import BareMachine
-from tap import Tap
+from harness import network
+from harness.bare_machine import BareMachine
+from harness.processes import DAEMONS
+from harness.tap import Tap
 
 UNITS = "systemctl list-units --plain --no-legend 'proconsul*'"
 

@@ -7,10 +7,13 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote
 
-from acls import DENIED, MASTER, REAL, expect, manage, outcome, policy, settings, soon, tell, token
-from agents import binary
-from federation import same
-from intentions_test import ALL, AUTHORIZE, CONNECT, QUICK, WEB_TO_DB, intend
+from harness.acls import DENIED, MASTER, expect, manage, outcome, policy, settings, token
+from harness.cases import REAL, run_named_cases
+from harness.comparisons import same
+from harness.exempt_tests import ALL, AUTHORIZE, CONNECT, QUICK_REPLICATION, WEB_TO_DB, intend
+from harness.newer_entries import allow
+from harness.programs import binary
+from harness.waits import soon
 
 KIND = "service-intentions"
 DB = f"config/{KIND}/db"
@@ -30,10 +33,6 @@ sources {
   }
 }
 """
-
-
-def allow(name):
-    return {"Name": name, "Action": "allow"}
 
 
 def entry(*sources, **fields):
@@ -211,7 +210,7 @@ def commands(server):
 
 
 def alone(f):
-    server = f.server("ours", "a1", "dc1", default_intention_policy="deny", **QUICK)
+    server = f.server("ours", "a1", "dc1", default_intention_policy="deny", **QUICK_REPLICATION)
     server.settle()
     same(is_allowed(server, "web"), False)
     same(server.call("POST", AUTHORIZE, WEB_TO_DB)["Reason"], "Default intention policy")
@@ -223,7 +222,7 @@ def rights(f):
     def secret(name, rules):
         return token(server, policy(server, name, rules))["SecretID"]
 
-    server = f.server("ours", "a1", "dc1", **settings(), **QUICK)
+    server = f.server("ours", "a1", "dc1", **settings(), **QUICK_REPLICATION)
     expect("ok", server, MASTER, "acl/tokens")
     owner = secret("owner", 'service "db" { policy = "write" }')
     keeper = secret("keeper", 'service "db" { policy = "read" intentions = "write" }')
@@ -255,8 +254,10 @@ def replicated(f):
 
     first = entry({"Name": "web", "Permissions": PERMISSIONS}, allow("*"), Meta={"a": "b"})
     bootstrap = {"bootstrap": [first, {"Kind": "mesh"}]}
-    primary = f.server("ours", "a1", "dc1", config_entries=bootstrap, **CONNECT, **QUICK)
-    secondary = f.server("ours", "b1", "dc2", wan=primary, **CONNECT, **QUICK)
+    primary = f.server(
+        "ours", "a1", "dc1", config_entries=bootstrap, **CONNECT, **QUICK_REPLICATION
+    )
+    secondary = f.server("ours", "b1", "dc2", wan=primary, **CONNECT, **QUICK_REPLICATION)
     secondary.wait_for_path("dc1")
     secondary.wait_for_path("dc2")
     soon(lambda: len(content(primary)), 4)
@@ -272,12 +273,12 @@ def replicated(f):
 
 
 def beside_consul(f, kind):
-    server = f.server("ours", "a1", "dc1", **CONNECT, **QUICK)
+    server = f.server("ours", "a1", "dc1", **CONNECT, **QUICK_REPLICATION)
     client = f.client(kind, "c1", "dc1", **CONNECT)
     client.settle()
     manage(server, "PUT", "config", entry({"Name": "web", "Permissions": PERMISSIONS}))
     same(client.call("POST", AUTHORIZE, WEB_TO_DB)["Authorized"], False)
-    f.server(kind, "b1", "dc2", wan=server, **CONNECT, **QUICK)
+    f.server(kind, "b1", "dc2", wan=server, **CONNECT, **QUICK_REPLICATION)
     soon(lambda: "upgrade b1.dc2" in outcome(server, MASTER, DB + "?cas=1", "DELETE"), True)
     for body in (entry(allow("web")), {"Kind": "mesh"}):
         refused(server, "upgrade b1.dc2", body)
@@ -286,13 +287,13 @@ def beside_consul(f, kind):
 
 
 def late_datacenter(f, kind):
-    primary = f.server("ours", "a1", "dc1", **CONNECT, **QUICK)
-    leader = f.server("ours", "b1", "dc2", **CONNECT, **QUICK)
+    primary = f.server("ours", "a1", "dc1", **CONNECT, **QUICK_REPLICATION)
+    leader = f.server("ours", "b1", "dc2", **CONNECT, **QUICK_REPLICATION)
     primary.settle()
     leader.settle()
     for body in ({"Kind": "mesh"}, {"Kind": "service-defaults", "Name": "db"}):
         manage(primary, "PUT", "config", body)
-    old = f.server(kind, "b2", "dc2", expect=0, **CONNECT, **QUICK)
+    old = f.server(kind, "b2", "dc2", expect=0, **CONNECT, **QUICK_REPLICATION)
     old.wait_for_path("dc2")
     manage(leader, "PUT", f"agent/join/{primary.address}?wan=1")
     leader.wait_for_log("an entry is not copied until servers are upgraded")
@@ -308,4 +309,4 @@ STORIES = {
 }
 
 if __name__ == "__main__":
-    tell(STORIES)
+    run_named_cases(STORIES)

@@ -9,10 +9,11 @@ import socket
 import subprocess
 from pathlib import Path
 
-import network
-from agents import OURS, wait_for
-from federation import contains, same
-from fixture import run_cases
+from harness import network
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.programs import OURS
+from harness.waits import wait_for
 
 AWS = "provider=aws tag_key=role tag_value=consul"
 SRV = "provider=srv service=consul domain=example"

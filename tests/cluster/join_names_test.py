@@ -9,10 +9,11 @@ import tempfile
 import threading
 from pathlib import Path
 
-import network
-from agents import wait_for
-from federation import Federation, contains
-from tap import Skip, Tap
+from harness import network
+from harness.clusters import Federation
+from harness.comparisons import contains
+from harness.tap import Skip, Tap
+from harness.waits import wait_for
 
 WILDCARD = bytes([127, 0, 0, 99])  # nobody listens there
 

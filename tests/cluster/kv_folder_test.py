@@ -6,14 +6,15 @@ import contextlib
 import os
 import subprocess
 import threading
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from http.server import HTTPServer
 from pathlib import Path
 
-import acls
-from acls import MASTER, manage
-from agents import OURS, need_real
-from federation import contains, same
-from fixture import run_cases
+from harness import acls
+from harness.acls import MASTER, manage
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.http_handlers import QuietHandler
+from harness.programs import OURS, need_real
 
 VALUE_MAX = 512 * 1024
 
@@ -66,7 +67,7 @@ class Place:
         return {name: base64.b64decode(text or "") for name, text in self.keys("Value").items()}
 
 
-class Relay(BaseHTTPRequestHandler):
+class Relay(QuietHandler):
     """Passes requests to the agent. After each, a hook says whether the answer arrives."""
 
     def relay(self):
@@ -79,9 +80,6 @@ class Relay(BaseHTTPRequestHandler):
             self.wfile.write(answer.body)
 
     do_GET = do_PUT = do_DELETE = relay
-
-    def log_message(self, *_):
-        pass
 
 
 @contextlib.contextmanager

@@ -5,10 +5,11 @@ import contextlib
 import http.client
 import json
 
-import network
-from agents import need_real
-from federation import Federation, same
-from tap import Tap
+from harness import network
+from harness.clusters import Federation
+from harness.comparisons import same
+from harness.programs import need_real
+from harness.tap import Tap
 
 FAR = "127.0.9.7"  # stands for a program on another machine
 LOCAL = "127.0.0.1"

@@ -4,9 +4,8 @@
 import contextlib
 import http.client
 
-from agents import wait_for
-from fixture import run_cases
-from settling import settle
+from harness.cases import run_cases
+from harness.waits import settle, wait_for
 
 PATIENT = {"performance": {"rpc_hold_timeout": "60s"}}
 

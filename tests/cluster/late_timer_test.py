@@ -6,8 +6,8 @@ import http.client
 import os
 from concurrent.futures import ThreadPoolExecutor
 
-from federation import same
-from fixture import run_cases
+from harness.cases import run_cases
+from harness.comparisons import same
 
 READERS, READS, KEYS = 8, 400, 64
 

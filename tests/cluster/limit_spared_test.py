@@ -6,9 +6,10 @@ import json
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-import acls
-from agents import wait_for
-from federation import same
+from harness import acls
+from harness.cases import REAL, run_named_cases
+from harness.comparisons import same
+from harness.waits import soon, wait_for
 
 RULES = """
 key_prefix "" { policy = "write" }
@@ -19,7 +20,7 @@ node_prefix "" { policy = "read" }
 MESH = {"connect": {"enabled": True}}
 
 
-class Scene:
+class ProxiedApplication:
     """A server and a client, and an application that shares its token with its proxy."""
 
     def __init__(self, f, has_acls=True, kind="ours"):
@@ -108,7 +109,7 @@ def denials_arrive(scene):
 
     for action in "allow", "deny", "allow", "deny":
         acls.manage(scene.server, "PUT", path, {**intention, "Action": action})
-        acls.soon(verdict, action == "allow", 30)
+        soon(verdict, action == "allow", 30)
     assert scene.passes("GET", "agent/connect/ca/leaf/api")["CertPEM"]
 
 
@@ -118,11 +119,11 @@ def services_are_synced(scene):
         return [check["Status"] for check in scene.server.call("GET", path)]
 
     scene.passes("PUT", "agent/service/register", {"Name": "api", "Check": {"TTL": "1h"}})
-    acls.soon(states, ["critical"], 30)
+    soon(states, ["critical"], 30)
 
 
 def all_is_spared(f, limit, has_acls):
-    scene = Scene(f, has_acls)
+    scene = ProxiedApplication(f, has_acls)
     session = scene.passes("PUT", "session/create", {"TTL": "1h", "Checks": []})["ID"]
     assert scene.passes("PUT", f"kv/lock?acquire={session}")
     begin(scene, limit)
@@ -149,7 +150,7 @@ def all_is_spared(f, limit, has_acls):
 
 
 def endless_cleanups_count(f):
-    scene = Scene(f, has_acls=False)
+    scene = ProxiedApplication(f, has_acls=False)
     begin(scene, limit_node)
 
     def destroy(_):
@@ -160,7 +161,7 @@ def endless_cleanups_count(f):
 
 
 def invented_targets_count(f):
-    scene = Scene(f, has_acls=False)
+    scene = ProxiedApplication(f, has_acls=False)
     begin(scene, limit_node)
     services_are_synced(scene)
     wait_for(
@@ -171,14 +172,14 @@ def invented_targets_count(f):
 
 
 def client_of_consul(f, kind):
-    scene = Scene(f, kind=kind)
+    scene = ProxiedApplication(f, kind=kind)
     begin(scene, limit_token)
     denials_arrive(scene)
     scene.refused("GET", "connect/intentions/match?by=destination&name=api")
 
 
 def surplus_connections(f):
-    scene = Scene(f, has_acls=False)
+    scene = ProxiedApplication(f, has_acls=False)
     session = scene.passes("PUT", "session/create", {"TTL": "1h", "Checks": []})["ID"]
     assert scene.passes("PUT", f"kv/lock?acquire={session}")
     scene.reload(scene.client, {"http_max_conns_per_client": 2})
@@ -200,10 +201,10 @@ def surplus_connections(f):
     scene.refused("GET", "agent/connect/ca/roots?index=1")
     for connection in idle:
         connection.close()
-    acls.soon(lambda: scene.warnings(scene.client), "")
+    soon(lambda: scene.warnings(scene.client), "")
 
 
-acls.tell(
+run_named_cases(
     {
         "the limit of a token": (all_is_spared, limit_token, True),
         "the limit of a node, without ACLs": (all_is_spared, limit_node, False),
@@ -212,6 +213,6 @@ acls.tell(
         "limits.rpc_rate": (all_is_spared, limit_client, False),
         "limits.http_max_conns_per_client": (surplus_connections,),
         "a flood of invented targets is limited": (invented_targets_count,),
-        "denials reach a client of Consul": (client_of_consul, acls.REAL),
+        "denials reach a client of Consul": (client_of_consul, REAL),
     }
 )

@@ -3,14 +3,16 @@
 
 import time
 
-import acls
+from harness import acls
+from harness.cases import run_named_cases
+from harness.waits import soon
 
 FLOOD = 200
 NEW_ROWS_BURST = 500
 RULES = 'service_prefix "" { policy = "write" }'
 
 
-class Scene:
+class SyncingAgents:
     """A server and a client, at which the token `secret` registers services."""
 
     def __init__(self, f, kind):
@@ -20,7 +22,7 @@ class Scene:
         token = acls.token(self.server, acls.policy(self.server, "app", RULES))
         self.secret = token["SecretID"]
         self.register("web", 0)
-        acls.soon(lambda: self.stored("web"), ("0", ["passing"]))
+        soon(lambda: self.stored("web"), ("0", ["passing"]))
         name = token["AccessorID"] if kind == "token" else self.client.name
         acls.manage(self.server, "PUT", f"operator/limits/{kind}/{name}?write=0")
 
@@ -53,28 +55,28 @@ class Scene:
 
 
 def floods_are_merged(f, kind):
-    scene = Scene(f, kind)
+    scene = SyncingAgents(f, kind)
     scene.flood(lambda n: scene.register("web", n))
-    acls.soon(lambda: scene.stored("web"), (str(FLOOD), ["passing"]))
+    soon(lambda: scene.stored("web"), (str(FLOOD), ["passing"]))
     scene.flood(lambda n: scene.put(f"check/{'fail' if n % 2 else 'pass'}/service:web"))
-    acls.soon(lambda: scene.stored("web"), (str(FLOOD), ["passing"]))
+    soon(lambda: scene.stored("web"), (str(FLOOD), ["passing"]))
     scene.flood(lambda n: scene.put(f"service/maintenance/web?enable={n % 2}"))
-    acls.soon(lambda: scene.stored("web"), (str(FLOOD), ["passing"]))
+    soon(lambda: scene.stored("web"), (str(FLOOD), ["passing"]))
 
 
 def ordinary_changes_do_not_wait(f):
-    scene = Scene(f, "token")
+    scene = SyncingAgents(f, "token")
     for name in (f"app{n}" for n in range(20)):
         scene.register(name, 1)
         scene.put(f"check/fail/service:{name}")
         scene.put(f"check/pass/service:{name}")
         scene.register(name, 2)
-        acls.soon(lambda n=name: scene.stored(n), ("2", ["passing"]))
+        soon(lambda n=name: scene.stored(n), ("2", ["passing"]))
         assert "limit-refuses" not in scene.server.logged(), name
 
 
 def urgent_changes_overtake(f):
-    scene = Scene(f, "token")
+    scene = SyncingAgents(f, "token")
 
     def backlog():
         stored = acls.manage(scene.server, "GET", "catalog/services")
@@ -88,18 +90,18 @@ def urgent_changes_overtake(f):
     scene.flood(lambda n: scene.register(f"a{n}", n))
     for state, action in ("critical", "fail"), ("passing", "pass"):
         scene.put(f"check/{action}/service:web")
-        acls.soon(lambda: scene.stored("web"), ("0", [state]), 20)
+        soon(lambda: scene.stored("web"), ("0", [state]), 20)
     for action, states in ("maintenance/web?enable=1", 2), ("maintenance/web?enable=0", 1):
         scene.put("service/" + action)
-        acls.soon(lambda: len(scene.stored("web")[1]), states, 20)
+        soon(lambda: len(scene.stored("web")[1]), states, 20)
     scene.register("web", 1)
     scene.put("check/fail/service:web")
-    acls.soon(lambda: scene.stored("web"), ("1", ["critical"]), 20)
+    soon(lambda: scene.stored("web"), ("1", ["critical"]), 20)
     scene.put("service/deregister/web")
-    acls.soon(lambda: scene.stored("web"), None, 20)
+    soon(lambda: scene.stored("web"), None, 20)
     for number in range(20):
         scene.register("other", number, acls.MASTER)
-        acls.soon(lambda: scene.stored("other"), (str(number), ["passing"]), 20)
+        soon(lambda: scene.stored("other"), (str(number), ["passing"]), 20)
     assert backlog() > FLOOD / 10, backlog()
     stored = acls.manage(scene.server, "GET", "catalog/services")
     name = next(f"a{n}" for n in range(FLOOD, 0, -1) if f"a{n}" not in stored)
@@ -107,10 +109,10 @@ def urgent_changes_overtake(f):
     assert "is limited" in why.stdout or scene.stored(name), why
     path = acls.manage(scene.server, "GET", "operator/limits")[0]["Name"]
     acls.manage(scene.server, "DELETE", "operator/limits/token/" + path)
-    acls.soon(backlog, 0, 20)
+    soon(backlog, 0, 20)
 
 
-acls.tell(
+run_named_cases(
     {
         "the floods of a token are merged": (floods_are_merged, "token"),
         "the floods of a node are merged": (floods_are_merged, "node"),

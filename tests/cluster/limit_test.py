@@ -1,76 +1,21 @@
 #!/usr/bin/env python3
 """Stored limits refuse the calls of one token or node, at all servers and through clients."""
 
-import json
 import re
 import time
 
-import acls
-import wire
-from agents import Clock, wait_for
-from federation import Federation, contains, same
-from network import FAMILY, Loopback
-from settling import settle
-from tap import Tap
+from harness import acls, wire
+from harness.agents import Clock
+from harness.clusters import Federation
+from harness.comparisons import contains, same
+from harness.limits import LimitedCluster, ask, passes, refusals, services_are_synced
+from harness.network import FAMILY, Loopback
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
-RULES = """
-key_prefix "" { policy = "write" }
-session_prefix "" { policy = "write" }
-service_prefix "" { policy = "write" }
-node_prefix "" { policy = "read" }
-operator = "write"
-"""
 REFUSAL = re.compile(
     r"RPC rate limit exceeded: (.*) a second until (\S+Z); seconds to wait: (\d+)$"
 )
-
-
-class Scene:
-    """Three servers and a client, with ACLs that deny."""
-
-    def __init__(self, federation):
-        telemetry = {"prometheus_retention_time": "1h", "disable_hostname": True}
-        settings = {**acls.settings(), "telemetry": telemetry}
-        self.servers = [federation.server("ours", f"s{n}", "dc1", 3, **settings) for n in (1, 2, 3)]
-        self.client = federation.client("ours", "c1", "dc1", **settings)
-        self.agents, self.folder = [*self.servers, self.client], federation.folder
-        for agent in self.agents:
-            acls.expect("ok", agent, acls.MASTER, "kv/data/a", "PUT", 1)
-            acls.expect("ok", agent, acls.MASTER, "acl/policies")
-        settle(*self.agents, token=acls.MASTER)
-        self.policy = acls.policy(self.client, "users", RULES)
-
-    def token(self):
-        """Returns the secret of a new token that all servers know, and the path of its limit."""
-        token = acls.token(self.client, self.policy)
-        for server in self.servers:
-            acls.expect("ok", server, token["SecretID"], "kv/data/a?stale")
-        return token["SecretID"], "token/" + token["AccessorID"]
-
-    def limit(self, path, query):
-        """Set a limit, and wait until each server has it."""
-        url = f"operator/limits/{path}?{query}"
-        row = acls.manage(self.client, "PUT", url)
-        for server in self.servers:
-            wait_for("the limit", lambda s=server: row in self.limits(s))
-        return row
-
-    def limits(self, server):
-        return server.get("/v1/" + acls.with_token("operator/limits?stale", acls.MASTER)) or []
-
-    def remove(self, path):
-        acls.manage(self.client, "DELETE", "operator/limits/" + path)
-
-
-def ask(agent, secret, method, path, body=None):
-    body = None if body is None else json.dumps(body)
-    return agent.ask_once_up(method, "/v1/" + acls.with_token(path, secret), body)
-
-
-def passes(*request):
-    answer = ask(*request)
-    assert answer.status == 200, f"{request[0].name} {request[2:]}: {answer.status} {answer.body}"
-    return answer
 
 
 def refused(*request):
@@ -80,16 +25,6 @@ def refused(*request):
     assert answer.status == 429 and found, f"{request[0].name}: {answer.status} {answer.body}"
     same(answer.headers["Retry-After"], found[3])
     return found[1], found[2], int(found[3])
-
-
-def refusals(scene, kind):
-    """Returns the sum of the servers' counters."""
-    pattern = rf'^consul_proconsul_limit_refused_calls_total{{kind="{kind}"}} (\S+)$'
-    texts = [
-        passes(server, acls.MASTER, "GET", "agent/metrics?format=prometheus").body.decode()
-        for server in scene.servers
-    ]
-    return sum(float(n) for text in texts for n in re.findall(pattern, text, re.MULTILINE))
 
 
 def warnings(agent):
@@ -107,7 +42,7 @@ def writes_are_refused(scene):
         same(passes(agent, secret, "GET", "kv/data/a?raw").body, b"1")
         passes(agent, acls.MASTER, "PUT", "kv/other", 1)
     # No agent has sent a call again, and no server has counted one that it forwarded.
-    acls.soon(lambda: refusals(scene, "token"), len(scene.agents))
+    soon(lambda: refusals(scene, "token"), len(scene.agents))
 
     def is_named():
         refused(scene.client, secret, "PUT", "kv/data/a", 2)
@@ -117,7 +52,7 @@ def writes_are_refused(scene):
     scene.remove(path)
     passes(scene.client, secret, "PUT", "kv/other", 2)
     for server in scene.servers:
-        acls.soon(lambda s=server: warnings(s), [])
+        soon(lambda s=server: warnings(s), [])
 
 
 def accessor_may_be_cut(scene):
@@ -191,20 +126,6 @@ def locks_and_limits_pass(scene):
     passes(*user, "PUT", "kv/other", 1)
 
 
-def services_are_synced(scene, agent, secret):
-    """Register a service at an agent, and see the catalog follow its check and its end."""
-
-    def states():
-        return [c["Status"] for c in acls.manage(scene.servers[0], "GET", "health/checks/web")]
-
-    passes(agent, secret, "PUT", "agent/service/register", {"Name": "web", "Check": {"TTL": "1h"}})
-    acls.soon(states, ["critical"])
-    passes(agent, secret, "PUT", "agent/check/pass/service:web")
-    acls.soon(states, ["passing"])
-    passes(agent, secret, "PUT", "agent/service/deregister/web")
-    acls.soon(states, [])
-
-
 def token_keeps_services(scene):
     secret, path = scene.token()
     scene.limit(path, "read=0&write=0")
@@ -252,7 +173,7 @@ def limit_lasts_until_its_end(scene):
     wait_for("the limit in its own state", lambda: server.get_own(limits) == [row])
     for other in others:
         other.kill()
-    acls.soon(lambda: server.get("/v1/status/leader"), "")
+    soon(lambda: server.get("/v1/status/leader"), "")
     refused(server, secret, "GET", "kv/other?stale")
     clock.set(3700)
     passes(server, secret, "GET", "kv/other?stale")
@@ -261,7 +182,7 @@ def limit_lasts_until_its_end(scene):
 
 def main():
     with Tap() as tap, Federation(Loopback()) as federation:
-        scene = Scene(federation)
+        scene = LimitedCluster(federation)
         tap.test("writes get 429 at each agent, and status warns", writes_are_refused, scene)
         tap.test("the start of an accessor names its token", accessor_may_be_cut, scene)
         tap.test("a rate holds for all servers together", rate_is_for_all_servers, scene)

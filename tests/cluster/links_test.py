@@ -7,12 +7,12 @@ The cases run in order, on three servers and a client that each have a network o
 import json
 import re
 
-import network
-from agents import wait_for
-from conditions import command, found, until, wait_until_cleared
-from federation import Federation, same
-from settling import settle
-from tap import Tap
+from harness import network
+from harness.clusters import Federation
+from harness.comparisons import same
+from harness.conditions import command, found, until, wait_until_cleared
+from harness.tap import Tap
+from harness.waits import settle, wait_for
 
 
 def seen_at(agent):

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """The token of one service cannot keep the node or another service out of maintenance."""
 
-import acls
-from acls import DENIED, MASTER, manage, outcome, soon
-from federation import contains, same
-from fixture import run_cases
+from harness import acls
+from harness.acls import DENIED, MASTER, manage, outcome
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.waits import soon
 
 NODE, VICTIM = "_node_maintenance", "_service_maintenance:victim"
 IDS = NODE, VICTIM, NODE.upper(), VICTIM.upper()

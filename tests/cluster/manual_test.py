@@ -5,10 +5,10 @@ import concurrent.futures
 import re
 from pathlib import Path
 
-import network
-from agents import ROOT
-from manual import PROGRAM, follow, report, step, validate
-from tap import Tap
+from harness import network
+from harness.manual import PROGRAM, follow, report, step, validate
+from harness.programs import ROOT
+from harness.tap import Tap
 
 GUIDES = "tutorial services external-services dns kv locks acl".split()
 PAGES = ["README.md"] + [f"docs/{name}.md" for name in GUIDES]

@@ -7,28 +7,22 @@ import signal
 import subprocess
 from contextlib import contextmanager
 
-from agents import OURS, Cluster, need_real, wait_for
-from network import Loopback
-from tap import Tap
+from harness.clusters import Cluster, started
+from harness.network import Loopback
+from harness.programs import OURS, need_real
+from harness.tap import Tap
+from harness.waits import wait_for
 
 NETWORK = Loopback()
 ALIVE = 1
 
 
-@contextmanager
 def running(kind, servers):
     cluster = Cluster(kind, NETWORK, servers, 1, client_kind="ours")
     for agent in cluster.agents:
         if agent.kind == "ours":
             agent.flags.append('-hcl=missing_daemon_grace="3s"')
-    try:
-        cluster.start()
-        cluster.settle()
-        yield cluster
-    except AssertionError as error:
-        raise AssertionError("\n".join([str(error), *cluster.tails()])) from None
-    finally:
-        cluster.end()
+    return started(cluster)
 
 
 @contextmanager

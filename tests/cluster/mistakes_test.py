@@ -4,8 +4,8 @@
 import json
 from pathlib import Path
 
-from agents import wait_for
-from fixture import run_cases
+from harness.cases import run_cases
+from harness.waits import wait_for
 
 # The token matters: a daemon gets such a file from the reader without its lines.
 NO_INTERVAL = """service {

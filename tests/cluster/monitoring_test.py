@@ -13,16 +13,18 @@ import time
 import urllib.parse
 from pathlib import Path
 
-import acls
-import network
-from agents import DAEMONS, ROOT, Http, Unanswered
-from federation import Federation, contains, same
-from settling import settle
-from tap import Tap
+from harness import acls, network
+from harness.api import Http
+from harness.clusters import Federation
+from harness.comparisons import contains, same
+from harness.processes import DAEMONS
+from harness.programs import ROOT, tool
+from harness.tap import Tap
+from harness.waits import Unanswered, settle, soon
 
 CONF = Path(ROOT, "conf/prometheus")
 RULES = re.search(r"the rule `(.*?)`", Path(ROOT, "docs/monitoring.md").read_text())[1]
-TOOLS = Path(subprocess.check_output([ROOT + "/tests/lib/tool", "prometheus"], text=True).strip())
+TOOLS = tool("prometheus")
 PATIENCE = 120
 VARIABLES = {"$dc": "dc1", "$instance": ".*", "$__rate_interval": "1m"}
 # Names of ours that break Prometheus' conventions, but that users' queries rely on.
@@ -134,7 +136,7 @@ class Story:
         }
 
     def expect(self, query, wanted, label="instance"):
-        acls.soon(lambda: self.values(query, label), wanted, PATIENCE)
+        soon(lambda: self.values(query, label), wanted, PATIENCE)
 
     def expect_data(self, queries, meanwhile=lambda: None):
         end = time.monotonic() + PATIENCE
@@ -209,7 +211,7 @@ class Story:
         alert, last = self.alerts()["ProconsulNoLeader"], self.servers[2]
         # An agent registers nothing before its first comparison with the catalog.
         acls.manage(last, "PUT", "agent/service/register", {"Name": "early"})
-        acls.soon(lambda: len(acls.manage(last, "GET", "catalog/service/early")), 1)
+        soon(lambda: len(acls.manage(last, "GET", "catalog/service/early")), 1)
         for server in self.servers[:2]:
             server.kill()
         self.expect("consul_proconsul_has_leader", {last.name: 0, "c1": 0})

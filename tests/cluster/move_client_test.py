@@ -2,13 +2,13 @@
 """What a client says about a move, and where it writes after a restart. The test plays
 `proconsul migrate` by the key, where the tool would have to die at a certain step."""
 
-import os
 import signal
 
-import views
-from agents import wait_for
-from federation import same
-from fixture import run_cases
+from harness import api
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.processes import restart_daemon
+from harness.waits import wait_for
 
 KEY = "kv/proconsul/move"
 FAILED = 4
@@ -40,12 +40,10 @@ def restart_without_successors(f):
     old, client, new = moved(f)
     new.kill()
     wait_for("the failure", lambda: member(client, "new")["Status"] == FAILED)
-    before = client.daemon("catalogd")
-    os.kill(before, signal.SIGKILL)
-    wait_for("the next catalogd", lambda: client.daemon("catalogd") not in (None, before))
+    restart_daemon(client, "catalogd", signal.SIGKILL)
     status_says(client, "it uses the successors, and holds its writes")
     same(client.ask("PUT", "/v1/kv/late", b"1").status, 500)
-    same(views.value(old, "late"), 404)
+    same(api.value(old, "late"), 404)
 
 
 def restart_after_rehearsal(f):
@@ -56,8 +54,8 @@ def restart_after_rehearsal(f):
     client.kill()
     client.start()
     wait_for("a server", lambda: client.get("/v1/status/leader"))
-    views.put(client, "late", "1")
-    same((views.value(new, "late"), views.value(old, "late")), ("1", 404))
+    api.put(client, "late", "1")
+    same((api.value(new, "late"), api.value(old, "late")), ("1", 404))
 
 
 if __name__ == "__main__":

@@ -9,23 +9,24 @@ import subprocess
 import threading
 from pathlib import Path
 
-import acls
-import views
-from acls import MASTER, manage, soon
-from agents import OURS, wait_for
-from federation import contains, same
-from fixture import run_cases
-from moves import relay
-from network import udp_socket
-from newer_snapshot import pack
-from newer_snapshot_test import gossip
+from harness import acls, api
+from harness.acls import MASTER, manage
+from harness.background import Loop
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.membership import gossip
+from harness.network import udp_socket
+from harness.newer_snapshot import pack
+from harness.programs import OURS
+from harness.relay import relay
+from harness.waits import soon, wait_for
 
 RESTORE = b"PUT /v1/snapshot"
 OUTSIDE = {"Node": "outside", "Address": "192.0.2.9"}
 MOVED = "The clients use the target"
 
 
-class Site:
+class RehearsedMigration:
     """An old server, a client and a successor, after a rehearsal. No member fails by itself."""
 
     source_kind = "ours"
@@ -45,7 +46,7 @@ class Site:
         for agent in self.old, self.new, self.client:
             acls.expect("ok", agent, MASTER, "kv/ready", "PUT", 1)
         policy = acls.policy(self.old, "move", 'key "proconsul/move" { policy = "read" }')
-        self.put("acl/token/" + views.ANONYMOUS, {"Policies": acls.links(policy)})
+        self.put("acl/token/" + acls.ANONYMOUS, {"Policies": acls.links(policy)})
         soon(lambda: bool(self.get("health/node/c1")), True)
         self.migrate(0, "-rehearse")
 
@@ -104,11 +105,11 @@ class Site:
 
 def expiring(f):
     """a token that expires in the pause is no lost write"""
-    s = Site(f)
+    s = RehearsedMigration(f)
     token = acls.token(s.old, ExpirationTTL="1m")
 
     def index():
-        return views.index_of(s.old.ask("GET", "/v1/" + acls.with_token("acl/tokens", MASTER)))
+        return api.index_of(s.old.ask("GET", "/v1/" + acls.with_token("acl/tokens", MASTER)))
 
     def expire():
         wait_for("the token is deleted", lambda: index() > token["CreateIndex"], every=1)
@@ -119,7 +120,7 @@ def expiring(f):
 
 def by_itself(f):
     """sessions and members that end are no lost writes, and do not live on in the copy"""
-    s = Site(f, consul_clients=["gone"])
+    s = RehearsedMigration(f, consul_clients=["gone"])
     s.join(5, "gone")
     soon(lambda: s.health("gone"), ["passing"])
     s.put("catalog/register", {**OUTSIDE, "Node": "gone", "Service": {"Service": "theirs"}})
@@ -136,12 +137,11 @@ def by_itself(f):
     deleted = s.lock("wide/deleted", TTL="2s", Behavior="delete")
     s.put("kv/deep/odd%20name?acquire=" + deleted, "1")
     manage(s.old, "POST", "query", {"Session": deleted, "Service": {"Service": "db"}})
-    renewed, is_over = {lasting, released, deleted}, threading.Event()
+    renewed = {lasting, released, deleted}
 
     def renew():
-        while not is_over.wait(0.3):
-            for session in list(renewed):
-                acls.outcome(s.client, MASTER, "session/renew/" + session, "PUT")
+        for session in list(renewed):
+            acls.outcome(s.client, MASTER, "session/renew/" + session, "PUT")
 
     def end():
         renewed.difference_update({released, deleted})
@@ -150,8 +150,7 @@ def by_itself(f):
         for session in checked, reaped, released, deleted:
             s.await_end(session)
 
-    threading.Thread(target=renew, daemon=True).start()
-    try:
+    with Loop("the renewals", renew, 0.3):
         contains(s.migrate(0, meanwhile=end), MOVED)
         for session in reaped, released, deleted:
             same(s.get("session/info/" + session, s.new), [])
@@ -160,13 +159,11 @@ def by_itself(f):
         s.await_end(lasting)  # at the source, where it is no longer renewed
         contains(s.migrate(0), MOVED)
         same(s.get("kv/lasting", s.new)[0]["Session"], lasting)
-    finally:
-        is_over.set()
 
 
 def direct(f):
     """each write straight to the source is named, in the pause and after the move"""
-    s = Site(f)
+    s = RehearsedMigration(f)
     tokens = [acls.token(s.old, **fields)["AccessorID"] for fields in ({}, {"ExpirationTTL": "1h"})]
     held, plain = s.lock("held", TTL="1h"), s.put("session/create", {"Node": "c1"})["ID"]
     for key in "a/b/gone", "tree/1", "late/gone":
@@ -211,7 +208,7 @@ def direct(f):
 
 def ahead(f):
     """writes resume at once, even if the source's index has run far ahead of the copy"""
-    s = Site(f)
+    s = RehearsedMigration(f)
     s.put("kv/same", "1")
 
     def raise_index():
@@ -227,7 +224,7 @@ def ahead(f):
 
 def unchecked(f):
     """an old server that was copied before it had its serfHealth does not stay in the catalog"""
-    s = Site(f)
+    s = RehearsedMigration(f)
     s.put("catalog/register", OUTSIDE)
     s.put("catalog/deregister", {"Node": "old", "CheckID": "serfHealth"})
     same(s.health("old"), [])
@@ -237,7 +234,7 @@ def unchecked(f):
 
 def slow(f):
     """a copy that outlasts the pause stops with it, and a rehearsal warns of that"""
-    s = Site(f)
+    s = RehearsedMigration(f)
     has_ended = threading.Event()
     words = [OURS, "migrate", "-token=" + MASTER, f"-http-addr={s.old.host}:8500", "-max-pause=7s"]
     with relay(s.new, RESTORE, has_ended.wait) as target:
@@ -267,7 +264,7 @@ def slow(f):
 
 def cut(f):
     """a cut snapshot is blamed on the source, and the refusal of a whole one on the target"""
-    s = Site(f)
+    s = RehearsedMigration(f)
     saved = Path(f.folder, "whole.snap")
     same(s.old.cli("snapshot", "save", "-token=" + MASTER, str(saved)).returncode, 0)
     whole = saved.read_bytes()
@@ -291,7 +288,7 @@ def cut(f):
 
 def kept(f):
     """clients that keep Consul pass a rehearsal, and must be away during the move"""
-    s = Site(f, consul_clients=["win*"])
+    s = RehearsedMigration(f, consul_clients=["win*"])
     s.join(4, "win1")
     contains(s.migrate(0, "-rehearse"), "just before the move:\n  win1 runs Consul")
     contains(s.migrate(1, "-max-pause=2s"), "win1 runs Consul, and is alive")
@@ -317,7 +314,7 @@ def kept(f):
 
 def tokenless(f):
     """a rehearsal warns of a successor whose agent token is missing or unknown"""
-    s = Site(f, **acls.settings({"agent": ""}))
+    s = RehearsedMigration(f, **acls.settings({"agent": ""}))
 
     def warns(cause, warning):
         wait_for(cause, lambda: cause in str(s.get("agent/status", s.new)), 120, 0.5)

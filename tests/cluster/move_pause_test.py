@@ -6,9 +6,9 @@ import itertools
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from agents import wait_for
-from disks import Sync
-from fixture import run_cases
+from harness.cases import run_cases
+from harness.disks import Sync
+from harness.waits import wait_for
 
 KEY = "kv/proconsul/move"
 SYNC_MS = 1500

@@ -11,21 +11,22 @@ import signal
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
-import acls
-import network
-import views
-from acls import MASTER, manage
-from agents import OURS, wait_for
-from federation import Federation, contains, same
-from moves import Lock, Writer, relay
-from tap import Tap
+from harness import acls, api, network
+from harness.acls import MASTER, manage
+from harness.clusters import Federation
+from harness.comparisons import contains, same
+from harness.programs import OURS
+from harness.relay import relay
+from harness.tap import Tap
+from harness.users import KeyWriter, Lock
+from harness.waits import soon, wait_for
 
 KEY = "kv/proconsul/move"
 
 
 class Story:
     def __init__(self, f):
-        settings = {**acls.settings({"agent_master": views.AGENT_MASTER}), "ports": {"dns": -1}}
+        settings = {**acls.settings({"agent_master": acls.AGENT_MASTER}), "ports": {"dns": -1}}
         self.old = f.server("ours", "old", "dc1", **settings)
         self.client = f.client("ours", "c1", "dc1", leave_on_terminate=False, **settings)
         self.new = f.server("ours", "new", "dc1", successor=True, **settings)
@@ -59,15 +60,15 @@ class Story:
     def writes_go_to(self, home, other):
         name = os.urandom(4).hex()
         acls.expect("ok", self.client, MASTER, "kv/" + name, "PUT", 1)
-        same((views.value(home, name), views.value(other, name)), ("1", 404))
+        same((api.value(home, name), api.value(other, name)), ("1", 404))
 
     def held_write(self, key):
         """Begin a write, and see that reads and renewals pass it."""
         self.status_says("move-holds-writes")
-        write = self.pool.submit(views.put, self.client, key, "1")
+        write = self.pool.submit(api.put, self.client, key, "1")
         for _ in range(3):
             self.lock.renew()
-        same((write.done(), views.value(self.client, key, "consistent")), (False, 404))
+        same((write.done(), api.value(self.client, key, "consistent")), (False, 404))
         return write
 
     def apart(self):
@@ -85,8 +86,8 @@ class Story:
     def rehearsal(self):
         """a rehearsal copies, and moves nobody"""
         policy = acls.policy(self.old, "move", 'key "proconsul/move" { policy = "read" }')
-        manage(self.old, "PUT", "acl/token/" + views.ANONYMOUS, {"Policies": acls.links(policy)})
-        acls.soon(lambda: bool(manage(self.old, "GET", "health/node/c1")), True)
+        manage(self.old, "PUT", "acl/token/" + acls.ANONYMOUS, {"Policies": acls.links(policy)})
+        soon(lambda: bool(manage(self.old, "GET", "health/node/c1")), True)
         self.lock = Lock(self.client)
         everything = 'key_prefix "" { policy = "write" }'
         acls.policy(self.old, "all-keys", everything)
@@ -95,7 +96,7 @@ class Story:
         assert status == 0 and "Copied" in said, said
         writers = re.findall(r"(?m)^  (\S+)$", said.partition("These policies allow that:")[2])
         same(sorted(writers), ["all-keys", "global-management"])
-        same(views.value(self.new, "lock"), "mine")
+        same(api.value(self.new, "lock"), "mine")
         self.writes_go_to(self.old, self.new)
 
     def direct_writes(self):
@@ -120,7 +121,7 @@ class Story:
         write = self.held_write("before")
         manage(self.old, "PUT", "session/destroy/" + manage(self.old, "GET", KEY)[0]["Session"])
         write.result()
-        same((views.value(self.old, "before"), views.value(self.new, "before")), ("1", 404))
+        same((api.value(self.old, "before"), api.value(self.new, "before")), ("1", 404))
 
     def death_after(self):
         """a second run finishes a move that has happened, and names a late write"""
@@ -131,10 +132,10 @@ class Story:
         self.ends(0, "The clients use the target", self.old, self.new)
         write.result()
         self.writes_go_to(self.new, self.old)
-        views.put(self.old, "late", "1")
+        api.put(self.old, "late", "1")
         self.ends(1, "at the source: \n  late", self.old, self.new)
         self.ends(1, "Nothing was changed", self.old, self.new, "-rehearse")
-        same(views.value(self.new, "after"), "1")
+        same(api.value(self.new, "after"), "1")
 
     def restart(self):
         """a restarted client does not fall back"""
@@ -144,16 +145,16 @@ class Story:
 
     def under_load(self):
         """back and forth, no write fails or is lost, the lock stays, and blocking reads follow"""
-        writer = Writer(self.client)
+        writer = KeyWriter(self.client)
         for source, target in (self.new, self.old), (self.old, self.new):
-            views.put(self.client, "watched", "")
-            reads = [views.block(self.pool, self.client, "kv/watched?raw")]
-            reads.append(views.block(self.pool, self.client, "kv/watched?raw&consistent"))
+            api.put(self.client, "watched", "")
+            reads = [api.block(self.pool, self.client, "kv/watched?raw")]
+            reads.append(api.block(self.pool, self.client, "kv/watched?raw&consistent"))
             self.ends(0, "Writes were paused for", source, target)
-            views.put(target, "watched", target.name)
+            api.put(target, "watched", target.name)
             for read in reads:
                 same(read.result().status, 200)
-            same(views.value(self.client, "watched", "default"), target.name)
+            same(api.value(self.client, "watched", "default"), target.name)
             writer.check_kept(target)
             self.lock.renew()
         writer.end()
@@ -161,7 +162,7 @@ class Story:
     def finish(self):
         """without the setting the successor is an ordinary server"""
         self.old.kill()
-        acls.soon(lambda: "old" in acls.tags(self.client), False, 120)
+        soon(lambda: "old" in acls.tags(self.client), False, 120)
         self.new.stop()
         del self.new.settings["successor"]
         self.new.start()
@@ -169,7 +170,7 @@ class Story:
         def tags():
             return json.dumps(manage(self.client, "GET", "agent/members"))
 
-        acls.soon(lambda: '"move"' in tags() or "successor" in tags(), False)
+        soon(lambda: '"move"' in tags() or "successor" in tags(), False)
         acls.expect("ok", self.client, MASTER, "kv/finished", "PUT", 1)
         self.lock.renew()
 

@@ -1,21 +1,13 @@
 #!/usr/bin/env python3
 """Agents that restart together at other addresses find each other, and keep their data."""
 
-from acls import soon
-from agents import wait_for
-from federation import ALIVE, same
-from fixture import run_cases
-from log_id_test import QUICK, alone
-from rejoin_test import DEAF, alive, snapshot_of
-
-
-def seats(agent):
-    rows = (agent.get("/v1/operator/raft/configuration") or {}).get("Servers", [])
-    return sorted((row["Node"], row["Address"], row["Voter"]) for row in rows)
-
-
-def seats_of(servers):
-    return sorted((s.name, s.host + ":8300", True) for s in servers)
+from harness.agents import ALIVE
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.exempt_tests import QUICK, alone
+from harness.membership import DEAF, alive, snapshot_of
+from harness.raft import seats, seats_of
+from harness.waits import soon, wait_for
 
 
 def nodes(agent):

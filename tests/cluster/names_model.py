@@ -8,8 +8,8 @@ import json
 import threading
 import time
 
-from agents import wait_for
-from views import NOERROR, lookup
+from harness.lookups import NOERROR, lookup
+from harness.waits import wait_for
 
 LATE = 8  # seconds; the 3 that are promised, and room for a busy machine
 

@@ -4,11 +4,12 @@
 import json
 from pathlib import Path
 
-import acls
-import newer_snapshot as newer
-from acls import MASTER, expect, manage, outcome, tell
-from federation import contains, same
-from newer_snapshot_test import announce
+from harness import acls, newer_snapshot
+from harness.acls import MASTER, expect, manage, outcome
+from harness.cases import run_named_cases
+from harness.comparisons import contains, same
+from harness.membership import announce
+from harness.newer_entries import entry
 
 ECDSA, RSA = (f"TLS_ECDHE_{key}_WITH_AES_128_GCM_SHA256" for key in ("ECDSA", "RSA"))
 DEFAULT = {"Partition": "default"}
@@ -26,10 +27,6 @@ listeners = [{
   services = [{ name = "web" }]
 }]
 """
-
-
-def entry(kind, name, **fields):
-    return {"Kind": kind, "Name": name, **fields}
 
 
 def failover(*targets, **fields):
@@ -249,7 +246,11 @@ def restored(f):
     transparent = {"Mode": "transparent", "TransparentProxy": {"DialedDirectly": True}}
     kept = [BUILT["TLS"], ingress({"TLSMaxVersion": "TLSv1_2"}, "a.test", CipherSuites=[ECDSA])]
     entries = [*kept, failover(*targets), entry("service-defaults", "a", **transparent)]
-    server.call("PUT", "snapshot", newer.archive([newer.entry(e["Kind"], **e) for e in entries]))
+    server.call(
+        "PUT",
+        "snapshot",
+        newer_snapshot.archive([newer_snapshot.entry(e["Kind"], **e) for e in entries]),
+    )
     for body in *kept, failover({"Datacenter": "dc2"}):
         stored = server.call("GET", "config/{Kind}/{Name}".format(**body))
         same(stored, {**stored, **body})
@@ -280,7 +281,7 @@ def restored(f):
 
 
 if __name__ == "__main__":
-    tell(
+    run_named_cases(
         {
             "what asks for nothing is read back, and needs no upgrade": (read_back,),
             "targets, TLS, splits and protocols are checked": (checked,),

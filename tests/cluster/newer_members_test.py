@@ -9,13 +9,13 @@ import json
 import socket
 from pathlib import Path
 
-import wire
-from acls import soon, tell
-from agents import wait_for
-from federation import contains, same
-from newer_entries import conditions
-from newer_snapshot import pack
-from newer_snapshot_test import gossip
+from harness import wire
+from harness.cases import run_named_cases
+from harness.comparisons import contains, same
+from harness.membership import gossip
+from harness.newer_entries import conditions
+from harness.newer_snapshot import pack
+from harness.waits import soon, wait_for
 
 REFUSAL = "proconsul cannot apply the log of Consul 1.9 or later"
 APPEND, VOTE, TIMEOUT_NOW = 0, 1, 3
@@ -231,7 +231,7 @@ def for_proxies(f):
 
 
 if __name__ == "__main__":
-    tell(
+    run_named_cases(
         {
             "a later server gets no vote, and cannot lead": (refused,),
             "the clients in consul_clients are no faults, at any agent": (kept_clients,),

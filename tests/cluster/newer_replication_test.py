@@ -10,11 +10,11 @@ import socket
 import struct
 import threading
 
-import newer_snapshot
-import wire
-from acls import MASTER, expect, manage, settings, soon, tell
-from federation import contains, same
-from newer_entries import (
+from harness import newer_snapshot, wire
+from harness.acls import MASTER, expect, manage, settings
+from harness.cases import run_named_cases
+from harness.comparisons import contains, same
+from harness.newer_entries import (
     HTTP,
     MESH,
     REPLIES,
@@ -25,6 +25,7 @@ from newer_entries import (
     deny,
     intentions,
 )
+from harness.waits import soon
 
 CONNECT = {"primary_datacenter": "dc1", "connect": {"enabled": True}}
 FRAME = struct.Struct(">BBHII")  # of yamux: version, type, flags, stream, length
@@ -158,7 +159,7 @@ def moved_policy(f):
     same(manage(server, "GET", path)["Hash"], "YWJj")
 
 
-tell(
+run_named_cases(
     {
         "the lists of its primary are copied": (its_primary,),
         "its secondary gets intentions, and may write them": (its_secondary,),

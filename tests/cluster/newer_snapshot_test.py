@@ -1,17 +1,17 @@
 #!/usr/bin/env python3
 """Snapshots and members of a Consul after 1.8.7."""
 
-import ipaddress
 import json
 import subprocess
 from pathlib import Path
 
-import newer_snapshot as newer
-from acls import soon, tell
-from agents import binary, wait_for
-from federation import contains, same
-from network import udp_socket
-from newer_snapshot import archive, entry, intentions, pack, policy, record
+from harness import newer_snapshot
+from harness.cases import run_named_cases
+from harness.comparisons import contains, same
+from harness.membership import announce
+from harness.newer_snapshot import archive, entry, intentions, pack, policy, record
+from harness.programs import binary
+from harness.waits import soon, wait_for
 
 LEFT_OUT = [
     "virtual addresses of services: 1",
@@ -66,14 +66,14 @@ def stored_intentions(agent):
 
 
 def check_state(agent):
-    same(agent.call("GET", "kv/app/db/a")[0]["Session"], newer.SESSION_ID)
+    same(agent.call("GET", "kv/app/db/a")[0]["Session"], newer_snapshot.SESSION_ID)
     same([s["Node"] for s in agent.call("GET", "catalog/service/web")], ["old"])
     same(agent.ask("GET", "/v1/catalog/service/web").headers["X-Consul-Index"], "700")
     same(agent.ask("GET", "/v1/connect/intentions").headers["X-Consul-Index"], "900")
     same(agent.call("GET", "config/service-defaults/web")["Protocol"], "http")
     same(agent.call("GET", "config/proxy-defaults/global")["Config"], {"a": "b"})
     assert agent.call("GET", "config/mesh/mesh")["TransparentProxy"]["MeshDestinationsOnly"]
-    same(stored_intentions(agent)["web", "db"]["ID"], newer.LEGACY_ID)
+    same(stored_intentions(agent)["web", "db"]["ID"], newer_snapshot.LEGACY_ID)
     for pair, is_allowed in (("web db", True), ("other db", False), ("edge web", False)):
         query = "connect/intentions/check?source={}&destination={}".format(*pair.split())
         same(agent.call("GET", query)["Allowed"], is_allowed)
@@ -85,7 +85,7 @@ def restores(f):
         server.settle()
     leads = wait_for("a leader", lambda: servers[0].get("/v1/status/leader"))
     leader, follower = sorted(servers, key=lambda s: leads != s.host + ":8300")
-    done = follower.cli("snapshot", "restore", save(f, newer.records()))
+    done = follower.cli("snapshot", "restore", save(f, newer_snapshot.records()))
     wanted = ["Restored snapshot"] + ["Left out " + line for line in LEFT_OUT]
     same(done.stdout.splitlines() or done.stderr, wanted)
     for line in LEFT_OUT:
@@ -97,9 +97,9 @@ def restores(f):
     follower.kill()
     files = [p for p in Path(follower.data, "raft").glob("**/*") if p.is_file()]
     stored = b"".join(p.read_bytes() for p in files)
-    assert newer.TOKEN.encode() in stored
-    assert newer.SECRET.encode() not in stored
-    assert newer.SECRET not in leader.logged()
+    assert newer_snapshot.TOKEN.encode() in stored
+    assert newer_snapshot.SECRET.encode() not in stored
+    assert newer_snapshot.SECRET not in leader.logged()
     alone = f.server("ours", "c", "dc2", connect={"enabled": True})
     alone.settle()
     same(alone.call("PUT", "snapshot", saved), b"")
@@ -126,7 +126,7 @@ def names_the_file(f):
 
 
 def inspects(f):
-    path = save(f, newer.records())
+    path = save(f, newer_snapshot.records())
     lines = inspect(path).stdout.splitlines()
     same(lines[2], "Index        900")
     same(next(line.split()[1] for line in lines if line.startswith(" KVS ")), "3")
@@ -138,48 +138,17 @@ def inspects(f):
     ):
         facts = json.loads(inspect("-format=json", "-kvdetails", *flags, path).stdout)
         same({row["Name"]: row["Count"] for row in facts["StatsKV"]}, groups)
-        same(facts["TotalSize"], len(b"".join(newer.records())))
+        same(facts["TotalSize"], len(b"".join(newer_snapshot.records())))
     contains(inspect("-kvfilter=a", path).stderr, "need -kvdetails")
     bare = Path(f.folder, "state.bin")
-    bare.write_bytes(newer.state(newer.records()))
+    bare.write_bytes(newer_snapshot.state(newer_snapshot.records()))
     contains(inspect(bare).stderr, "state.bin needs its meta.json")
-    bare.with_name("meta.json").write_bytes(newer.meta(bare.read_bytes()))
+    bare.with_name("meta.json").write_bytes(newer_snapshot.meta(bare.read_bytes()))
     same(inspect(bare).stdout.splitlines(), lines)
     contains(inspect(save(f, [VAULT, NOTE])).stdout, "A restore would be refused: the CA")
     for real in (Path(__file__).parents[1] / "vectors").glob("**/*.snap"):
         done = inspect(real)
         assert done.returncode == 0 and "A restore" not in done.stdout, done
-
-
-def gossip(f, agent, number, name, role, build, node_id=None, level=None, **more):
-    """Send news of a member that does not exist, or of the new life of the one with this ID."""
-    tags = {"role": role, "build": build, "dc": "dc1", "port": "8300", "vsn": "2", **more}
-    tags["id"] = node_id or f"00000000-0000-4000-8000-{number:012}"
-    if level is not None:
-        tags["level"] = level
-    alive = {
-        "Addr": ipaddress.ip_address(f.network.address(f.first + number)).packed,
-        "Incarnation": 1000 if node_id else 1,
-        "Meta": b"\xff" + pack(tags),
-        "Node": name,
-        "Port": 8301,
-        "Vsn": bytes([1, 5, 2, 2, 5, 4]),
-    }
-    with udp_socket(agent.address) as udp:
-        udp.sendto(b"\x04" + pack(alive), (agent.address, 8301))
-
-
-def announce(f, server, number, name, role, build, level=None):
-    """Tell the server by gossip of a member that does not exist.
-
-    Without a level, it is like an agent up to 18.0.0, which has that of its major number.
-    """
-
-    def is_known():
-        gossip(f, server, number, name, role, build, level=level)
-        return server.get("/v1/catalog/node/" + name)
-
-    wait_for(f"{name} is a member", is_known)
 
 
 def among_others(f):
@@ -220,7 +189,7 @@ def levels(f):
 
 
 if __name__ == "__main__":
-    tell(
+    run_named_cases(
         {
             "a restore converts for all servers, and lists what it leaves out": (restores,),
             "a restore that would lift a denial is refused": (refuses,),

@@ -8,19 +8,22 @@ import ssl
 import subprocess
 import threading
 from functools import partial
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import ThreadingHTTPServer
 from pathlib import Path
 from types import SimpleNamespace
 
-import network
-from agents import OURS, Clock, wait_for
-from federation import contains, same
-from fixture import run_cases
+from harness import network
+from harness.agents import Clock
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.http_handlers import QuietHandler
+from harness.programs import OURS
+from harness.waits import wait_for
 
 NOTHING = "Cannot tell whether the cluster is well. Nothing was covered. "
 
 
-class Handler(BaseHTTPRequestHandler):
+class Handler(QuietHandler):
     """Gives every request the server's status, or with None hangs up after reading it."""
 
     def do_GET(self):
@@ -33,9 +36,6 @@ class Handler(BaseHTTPRequestHandler):
             self.wfile.write(b"true")
 
     do_PUT = do_POST = do_GET
-
-    def log_message(self, *_):
-        pass
 
 
 class StandIns(contextlib.ExitStack):

@@ -8,23 +8,18 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import acls
-import network
-from acls import MASTER, manage
-from agents import Unanswered, wait_for
-from conditions import METRICS, command, found, kinds, until, wait_until_cleared
-from federation import contains, same
-from fixture import run_cases, settle
-from tap import Skip
-from views import NOERROR, NXDOMAIN, resolve
+from harness import acls, network
+from harness.acls import MASTER, manage
+from harness.api import attempt
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.conditions import METRICS, command, found, kinds, until, wait_until_cleared
+from harness.lookups import NOERROR, NXDOMAIN, resolve
+from harness.tap import Skip
+from harness.waits import settle, soon, wait_for
 
 SHARE = r"( \(\d+ of \d+ in the last minute\))?"
 READ_ALL = 'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }'
-
-
-def attempt(agent, method, path, body=None):
-    with contextlib.suppress(Unanswered):
-        agent.ask(method, "/v1/" + path, body, timeout=6)
 
 
 def work_until(work, agent, kind, pattern):
@@ -91,7 +86,7 @@ def with_dns_policy(f, rules):
 def dns_policy_is_deleted(f):
     """DNS that the agent's own token has emptied is a fault, there and at the server"""
     server, client, policy = with_dns_policy(f, READ_ALL)
-    acls.soon(lambda: code_of(client, "consul"), NOERROR)
+    soon(lambda: code_of(client, "consul"), NOERROR)
     manage(server, "DELETE", "acl/policy/" + policy["ID"])
     cause = "answers are empty, because the token acl.tokens.default may read no node"
     pattern = f"c1 fails at a duty: answering DNS: {cause}{SHARE}"

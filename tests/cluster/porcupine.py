@@ -10,8 +10,7 @@ import os
 import subprocess
 from pathlib import Path
 
-from agents import OURS, ROOT
-from go_cache import GO_CACHE
+from harness.programs import GO_CACHE, OURS, ROOT
 
 SOURCE = Path(ROOT, "tests/cluster/porcupine_model")
 BUILD = Path(OURS).resolve().parent / "porcupine"

@@ -8,11 +8,12 @@ import random
 import tempfile
 
 import chaos
-import network
 import porcupine
-from history import Op, check_key
-from history_test import BAD, GOOD, NEVER, any_history, get, put
-from tap import Tap
+
+from harness import network
+from harness.exempt_tests import BAD, GOOD, NEVER, any_history, get, put
+from harness.linearizability import Op, check_key
+from harness.tap import Tap
 
 RUN = [
     "--seconds=22",

@@ -4,15 +4,15 @@
 import contextlib
 import itertools
 
-import network
-import views
-from acls import soon
-from agents import need_real, wait_for
-from emptied_test import cluster, elections, keys, own_keys, term, write
-from federation import Federation, same
-from log_id_test import restart
-from settling import settle
-from tap import Tap
+from harness import network
+from harness.cases import run_in_order
+from harness.clusters import Federation
+from harness.comparisons import same
+from harness.exempt_tests import restart
+from harness.programs import need_real
+from harness.raft import cluster, elections, keys, own_keys, term, write
+from harness.tap import Tap
+from harness.waits import settle, soon, wait_for
 
 # A busy machine causes no election with the default timing.
 PERFORMANCE = {"leave_drain_time": "1s"}
@@ -116,10 +116,10 @@ def main():
         net = network.Routed(3)
         with Federation(net) as f:
             cluster(f, performance=PERFORMANCE)
-            views.run(tap, f, (cut_off, one_way, leaves, disabled), f)
+            run_in_order(tap, f, (cut_off, one_way, leaves, disabled), f)
             f.check_no_crash()
         with Federation(net) as f:
-            views.run(tap, f, (beside_consul,), f)
+            run_in_order(tap, f, (beside_consul,), f)
             f.check_no_crash()
 
 

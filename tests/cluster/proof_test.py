@@ -5,13 +5,13 @@ import errno
 import json
 from pathlib import Path
 
-import network
-from agents import need_real, wait_for
-from conditions import command, until
-from disks import Sync, fill
-from fixture import run_cases
-from settling import settle
-from tap import Skip
+from harness import network
+from harness.cases import run_cases
+from harness.conditions import command, until
+from harness.disks import Sync, fill
+from harness.programs import need_real
+from harness.tap import Skip
+from harness.waits import settle, wait_for
 
 QUIET = {"disable_coordinates": True, "autopilot": {"cleanup_dead_servers": False}}
 STORING = " fails at a duty: storing the Raft log and votes: "

@@ -14,14 +14,15 @@ import threading
 import time
 from pathlib import Path
 
-import acls
-import fixture
-import network
-from acls import manage
-from agents import OURS, wait_for
-from federation import same
 from proxies import Echo, Proxy, Service, echoes
-from tap import Skip
+
+from harness import acls, network
+from harness.acls import manage
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.programs import OURS
+from harness.tap import Skip
+from harness.waits import wait_for
 
 PORTS = itertools.count(19000)
 SOON = 15  # seconds on a busy machine; each fault here lasts longer
@@ -272,6 +273,4 @@ def by_https(db):
 
 
 if __name__ == "__main__":
-    fixture.run_cases(
-        faulty, replaced, no_name_server, slow_agent, limited, outage, no_server, by_https
-    )
+    run_cases(faulty, replaced, no_name_server, slow_agent, limited, outage, no_server, by_https)

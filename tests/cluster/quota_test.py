@@ -3,14 +3,17 @@
 
 import base64
 import json
-import os
 import signal
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from agents import OURS, Cluster, wait_for
-from network import Loopback
-from tap import Tap
+from harness import api
+from harness.clusters import Cluster
+from harness.network import Loopback
+from harness.processes import restart_daemon
+from harness.programs import OURS
+from harness.tap import Tap
+from harness.waits import wait_for
 
 MIB = 1 << 20
 QUOTA = 2 * MIB
@@ -22,10 +25,7 @@ SERVICE = {"Name": "web", "Check": {"CheckID": "beat", "TTL": "1h", "Status": "p
 
 
 def ask(agent, method, path, body=None, status=200):
-    body = json.dumps(body) if isinstance(body, (dict, list)) else body
-    answer = agent.ask(method, "/v1/" + path, body, timeout=60)
-    assert answer.status == status, f"{method} {path}: {answer.status} {answer.body[:300]}"
-    return answer
+    return api.request(agent, method, path, body, token=None, status=status, timeout=60)
 
 
 def gauge(agent, name):
@@ -123,9 +123,7 @@ def a_larger_state_opens_whole(cluster):
     small = cluster.small
     keys = ask(small, "GET", "kv/?keys").json()
     limit(small, 100_000)
-    old = small.daemon("catalogd")
-    os.kill(old, signal.SIGKILL)
-    wait_for("a new catalogd", lambda: small.daemon("catalogd") not in (None, old))
+    restart_daemon(small, "catalogd", signal.SIGKILL)
     wait_for("all keys", lambda: small.get_own("/v1/kv/?keys&stale") == keys)
     settle(cluster, 100_000)
     ask(small, "PUT", "agent/check/warn/beat?note=" + "n" * 3000)

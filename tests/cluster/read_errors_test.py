@@ -3,11 +3,6 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
-import damage
-from agents import wait_for
-from damage_test import kill_daemon, snapshot, wait_for_kind
-from disks import Reads
-from fixture import run_cases
 from repairs import (
     RENEWED,
     RESTARTS,
@@ -24,6 +19,14 @@ from repairs import (
     three,
     wait_until_whole,
 )
+
+from harness import damage
+from harness.cases import run_cases
+from harness.conditions import wait_for_kind
+from harness.damage import snapshot
+from harness.disks import Reads
+from harness.processes import kill_daemon
+from harness.waits import wait_for
 
 BLOCK = 4096
 

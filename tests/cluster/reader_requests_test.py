@@ -19,8 +19,8 @@ import tempfile
 from pathlib import Path
 from stat import S_IMODE
 
-from tap import Skip, Tap
-from waiting import wait_for
+from harness.tap import Skip, Tap
+from harness.waits import wait_for
 
 TOP = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("PROCONSUL_BUILD") or TOP / "build").resolve()

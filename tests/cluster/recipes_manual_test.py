@@ -5,18 +5,13 @@ import os
 import subprocess
 from pathlib import Path
 
-import network
-from agents import ROOT
-from go_cache import GO_CACHE
-from manual import PROGRAM, follow, report
-from tap import Tap
+from harness import network
+from harness.manual import PROGRAM, follow, report
+from harness.programs import GO_CACHE, ROOT, tool
+from harness.tap import Tap
 
 PAGE = "docs/consul-template.md"
 BUILD = PROGRAM.parent / "today"
-
-
-def tool(name):
-    return subprocess.check_output([Path(ROOT, "tests/lib/tool"), name], text=True).strip()
 
 
 def compile_template(modules):
@@ -33,7 +28,7 @@ def compile_template(modules):
 
 def main():
     with Tap() as tap:
-        modules = tool("consul-template")
+        modules = str(tool("consul-template"))
         if why := modules if modules.startswith("needs ") else network.can_unshare():
             tap.skip(f"the commands of {PAGE}", why)
             return

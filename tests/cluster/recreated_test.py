@@ -3,11 +3,11 @@
 
 import time
 
-import acls
-from acls import MASTER, soon
-from agents import wait_for
-from fixture import run_cases
-from network import record_type
+from harness import acls
+from harness.acls import MASTER
+from harness.cases import run_cases
+from harness.network import record_type
+from harness.waits import soon, wait_for
 
 # The former name is awaited for 5 s. The rest allows for a busy machine, and is less than the
 # pause after which the client would repeat any other refused registration.

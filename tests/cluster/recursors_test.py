@@ -6,24 +6,19 @@ import json
 import re
 import select
 import socket
-import struct
 import threading
 import time
 from collections import Counter
 
-import network
-from acls import soon
-from conditions import found, until, wait_until_cleared
-from federation import same
-from fixture import run_cases
+from harness import network
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.conditions import found, until, wait_until_cleared
+from harness.lookups import question
+from harness.waits import soon
 
 PORT = 8653
 KIND = "recursor-silent"
-
-
-def question(number, name):
-    labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
-    return struct.pack(">6H", number, 0x0100, 1, 0, 0, 0) + labels + b"\0\0\1\0\1"
 
 
 class Recursor(threading.Thread):
@@ -89,7 +84,7 @@ def flood(agent, count, rate):
                 number = int.from_bytes(reply[:2], "big")
                 replies.append((reply[3] & 15, time.monotonic() - sent[number]))
             elif is_sending:
-                asker.send(question(len(sent), f"n{len(sent)}.example"))
+                asker.send(question(f"n{len(sent)}.example", len(sent)))
                 sent.append(time.monotonic())
                 # After a stall of this program, a burst would overflow the agent's socket.
                 begun = max(begun, sent[-1] - len(sent) / rate - 0.05)

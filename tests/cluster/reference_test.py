@@ -15,9 +15,11 @@ import string
 import subprocess
 import tempfile
 
-import network
-from agents import OURS, ROOT, Agent, wait_for
-from tap import Tap
+from harness import network
+from harness.agents import Agent
+from harness.programs import OURS, ROOT
+from harness.tap import Tap
+from harness.waits import wait_for
 
 PAGES = os.path.join(os.path.dirname(OURS), "pages")
 MASTER = "the-master-token"
@@ -204,7 +206,7 @@ def parameters_are_those_read():
 # --- A running agent. ---
 
 
-class Stage:
+class PopulatedAgent:
     """An agent with one of each thing that the routes name."""
 
     def __init__(self, folder):
@@ -374,7 +376,7 @@ def main():
         tap.test("a route without a text, or a text without a route, fails", mistakes_are_refused)
         tap.test("the parameters are those that the handlers read", parameters_are_those_read)
         os.chmod(folder, 0o755)
-        stage = Stage(folder)
+        stage = PopulatedAgent(folder)
         try:
             stage.start()
             for route in sorted(

@@ -4,22 +4,11 @@
 import shutil
 from pathlib import Path
 
-from acls import soon
-from agents import wait_for
-from federation import ALIVE, same
-from fixture import run_cases
-from log_id_test import QUICK, alone, empty, hello, log_ids, own_id, voters
-
-# Such a client pings nobody, so it notices no restart of a server.
-DEAF = {"gossip_lan": {"probe_interval": "1h"}}
-
-
-def alive(agent):
-    return sorted(m["Name"] for m in agent.get("/v1/agent/members") or [] if m["Status"] == ALIVE)
-
-
-def snapshot_of(agent, pool="local"):
-    return Path(agent.data, f"serf/{pool}.snapshot")
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.exempt_tests import QUICK, alone, empty, hello, log_ids, own_id, voters
+from harness.membership import DEAF, alive, snapshot_of
+from harness.waits import soon, wait_for
 
 
 def nodes(server):

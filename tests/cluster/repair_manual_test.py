@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
 """Follows docs/repair.md on a single server whose log has lost its last write."""
 
-import manual
-import network
-from tap import Tap
+from harness import manual, network
+from harness.tap import Tap
 
 PAGE = "docs/repair.md"
 # The page's systemctl starts and stops one launcher.

@@ -2,19 +2,9 @@
 """The repair of damage costs no more than the damage has destroyed, and shows no old state."""
 
 import contextlib
-import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import acls
-import damage
-import views
-from agents import Unanswered, wait_for
-from damage_test import kill_daemon, snapshot, wait_for_kind
-from emptied_test import fault, keys, term, write
-from federation import MAKING, contains, same
-from fixture import run_cases
-from log_id_test import empty
 from repairs import (
     QUICK,
     RENEWED,
@@ -39,6 +29,19 @@ from repairs import (
     wait_until_whole,
 )
 
+from harness import acls, api, damage
+from harness.agents import MAKING
+from harness.background import Loop
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.conditions import own_fault, wait_for_kind
+from harness.damage import snapshot
+from harness.exempt_tests import empty
+from harness.lookups import SERVFAIL, resolve
+from harness.processes import kill_daemon
+from harness.raft import keys, term, write
+from harness.waits import Unanswered, wait_for
+
 # --- Damage at a running server. ---
 
 
@@ -53,7 +56,7 @@ def damaged_leader_fills(f, make_newcomer):
     wait_for_kind(leader, "disk-damaged")
     share(leader, [other, newcomer], "new")
     wait_until_whole(newcomer)
-    same(views.value(newcomer, "twice"), "the-second-value")
+    same(api.value(newcomer, "twice"), "the-second-value")
     still_leads(leader, before)
     never_logged(leader, *RESTARTS)
     leader.kill()
@@ -91,27 +94,26 @@ def scrub(f):
     wait_for("a checkpoint", lambda: b"the-kept-value" in raft(server, "raft.db").read_bytes())
     flip_entry(server, b"the-kept-value")
     wait_for_log(server, RENEWED)
-    contains(wait_for("the fault", lambda: fault(server, "disk-damaged"))["Cause"], "checksum")
+    contains(wait_for("the fault", lambda: own_fault(server, "disk-damaged"))["Cause"], "checksum")
     damage.flip(damage.newest_snapshot(server), b"the-kept-value")
     wait_for("a new snapshot", lambda: list(raft(server).glob("snapshots/*.damaged")))
     never_logged(server, *RESTARTS)
     server.kill()
     server.start()
     have([server], "old")
-    same(views.value(server, "kept"), "the-kept-value")
+    same(api.value(server, "kept"), "the-kept-value")
     never_logged(server, SET_ASIDE)
 
 
 # --- Answers during a repair. ---
 
 
-class Watcher:
+class UnchangedAnswers:
     """Asks a server for a key, a service and by a deleted token. Only errors may differ."""
 
     def __init__(self, server, secret):
         self.server, self.secret = server, secret
         self.rounds = self.answered = 0
-        self.is_over = threading.Event()
         self.wanted = wait_for("answers", lambda: all(seen := self.look()) and seen)
 
     def read(self, query):
@@ -124,49 +126,42 @@ class Watcher:
 
     def look(self):
         """Returns the three answers, with None for an error."""
-        found = views.resolve(self.server.address, "web.service.consul", 3)
-        is_error = found[0] in (None, views.SERVFAIL)
+        found = resolve(self.server.address, "web.service.consul", 3)
+        is_error = found[0] in (None, SERVFAIL)
         return self.read(""), None if is_error else found, self.read("&token=" + self.secret)
 
-    def run(self):
-        while not self.is_over.wait(0.02):
-            seen = self.look()
-            for got, wanted in zip(seen, self.wanted, strict=True):
-                same(got or wanted, wanted)
-            self.rounds += 1
-            self.answered += all(seen)
+    def compare(self):
+        seen = self.look()
+        for got, wanted in zip(seen, self.wanted, strict=True):
+            same(got or wanted, wanted)
+        self.rounds += 1
+        self.answered += all(seen)
 
-    @contextlib.contextmanager
     def running(self):
-        with ThreadPoolExecutor(1) as pool:
-            self.future = pool.submit(self.run)
-            try:
-                yield
-            finally:
-                self.is_over.set()
-                self.future.result()
+        self.loop = Loop("the watcher", self.compare, 0.02)
+        return self.loop
 
     def wait_for_more(self, counter, count):
         goal = getattr(self, counter) + count
-        wait_for(counter, lambda: self.future.done() or getattr(self, counter) >= goal)
+        wait_for(counter, lambda: self.loop.failures or getattr(self, counter) >= goal)
 
 
 def watched_follower(f, has_snapshot):
-    """Returns a follower whose log is damaged before three changes, the others, and a Watcher."""
+    """Returns a follower whose log is damaged before three changes, the others, and a watcher."""
     leader, victim, other = three(f, **acls.settings({"default": acls.MASTER}))
     wait_for("ACLs", lambda: acls.outcome(leader, acls.MASTER, "acl/tokens") == "ok")
     token = acls.token(leader, acls.policy(leader, "keys", 'key_prefix "" { policy = "read" }'))
-    views.register(leader, "web", "192.0.2.10")
+    api.register(leader, "web", "192.0.2.10")
     put(leader, "watched", b"before")
     share(leader, [victim], "before")
     if has_snapshot:
         snapshot(victim)
     put(leader, "spoiled", b"the-spoiled-value")
-    views.register(leader, "web", "192.0.2.20")
+    api.register(leader, "web", "192.0.2.20")
     acls.manage(leader, "DELETE", "acl/token/" + token["AccessorID"])
     put(leader, "watched", b"after")
     share(leader, [victim, other], "after")
-    watcher = Watcher(victim, token["SecretID"])
+    watcher = UnchangedAnswers(victim, token["SecretID"])
     key, service, refusal = watcher.wanted
     same((key[1], service[1], refusal[0]), (b"after", ["192.0.2.20"], 403))
     flip_entry(victim, b"the-spoiled-value")
@@ -289,7 +284,7 @@ def two_know_their_ends(f):
         flip_entry(victim, b"the-middle-value")
         victim.start()
     for victim in victims:
-        found = wait_for("the fault", lambda v=victim: fault(v, "log-incomplete"))
+        found = wait_for("the fault", lambda v=victim: own_fault(v, "log-incomplete"))
         contains(found["Cause"], "votes only for a server whose log reaches")
     whole.start()
     have(servers, "old", "last")
@@ -297,7 +292,7 @@ def two_know_their_ends(f):
         wait_until_whole(victim)
     whole.kill()
     have(victims, "old", "last")
-    same(views.value(victims[0], "middle"), "the-middle-value")
+    same(api.value(victims[0], "middle"), "the-middle-value")
 
 
 # --- An interrupted restore. ---
@@ -333,7 +328,7 @@ def interrupted_restore(servers, archive):
     share(others[0], servers, "last")
     wait_until_whole(old_leader)
     same(keys(old_leader), ["last", "later", "new", "old"])
-    same([fault(server, "committed-erased") for server in servers], [None] * 3)
+    same([own_fault(server, "committed-erased") for server in servers], [None] * 3)
     others[0].kill()
     write(old_leader, "needs-it")
 

@@ -2,11 +2,10 @@
 
 from pathlib import Path
 
-import damage
-from acls import soon
-from agents import wait_for
-from emptied_test import cluster, keys, own_keys, term, write
-from federation import same
+from harness import damage
+from harness.comparisons import same
+from harness.raft import cluster, keys, own_keys, term, write
+from harness.waits import soon, wait_for
 
 # A busy machine causes no election with Consul's default timing.
 STEADY = {"raft_multiplier": 5, "leave_drain_time": "100ms", "rpc_hold_timeout": "1s"}

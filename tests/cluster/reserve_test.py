@@ -3,10 +3,11 @@
 
 import json
 
-import acls
-from acls import MASTER, manage, outcome, soon
-from federation import contains, same
-from fixture import run_cases
+from harness import acls
+from harness.acls import MASTER, manage, outcome
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.waits import soon
 
 QUOTA = 500_000
 SETTINGS = {**acls.settings({"default": MASTER}), "limits": {"state_max_bytes": QUOTA}}

@@ -1,44 +1,20 @@
 #!/usr/bin/env python3
 """Debian's dnsmasq and systemd-resolved send .consul to the agent, with conf/resolvers/."""
 
-import contextlib
 import os
 import shutil
 import subprocess
 from pathlib import Path
 
-import network
-from agents import ROOT, Cluster, wait_for
-from tap import Tap
+from harness import network
+from harness.clusters import Cluster
+from harness.programs import ROOT, tool
+from harness.resolvers import NOBODY, running
+from harness.tap import Tap
+from harness.waits import wait_for
 
 EXAMPLES = Path(ROOT, "conf/resolvers")
-NOBODY = 65534
 WEB = '{"Name": "web", "Address": "10.1.2.3", "Port": 80}'
-
-
-def tool(name):
-    return Path(subprocess.check_output([f"{ROOT}/tests/lib/tool", name], text=True).strip())
-
-
-@contextlib.contextmanager
-def running(folder, program, *flags):
-    """Runs a program of a tool as nobody, with the capabilities of systemd-resolved's unit."""
-    powers = "+net_bind_service,+net_raw,+setpcap"
-    user = [f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
-    libraries = [*folder.glob("**/lib/*-linux-gnu"), *folder.glob("usr/lib/*/systemd")]
-    process = subprocess.Popen(
-        ["setpriv", *user, f"--inh-caps={powers}", f"--ambient-caps={powers}"]
-        + [folder / program, *flags],
-        stderr=subprocess.PIPE,
-        text=True,
-        env={"PATH": os.environ["PATH"], "LD_LIBRARY_PATH": ":".join(map(str, libraries))},
-    )
-    try:
-        yield
-    finally:
-        process.kill()
-        for line in process.communicate()[1].splitlines():
-            print("#", line[:200], flush=True)
 
 
 def follows_the_catalog(agent, resolver):

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs a part of restarts_test.py under supervisord, with a program for each daemon."""
 
-import restarts_test
+import restarts
 
 if __name__ == "__main__":
-    restarts_test.main(["--supervisor=supervisord"])
+    restarts.main(["--supervisor=supervisord"])

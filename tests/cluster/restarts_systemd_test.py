@@ -5,11 +5,13 @@ import re
 import sys
 from pathlib import Path
 
-import acls
-import restarts_test
-from agents import ROOT, wait_for
-from grace import Holder
-from restarts_stage import run
+import restarts
+
+from harness import acls
+from harness.grace import Holder
+from harness.programs import ROOT
+from harness.supervisors import run
+from harness.waits import wait_for
 
 
 def systemctl(stage, *words):
@@ -46,4 +48,4 @@ def whole_agent(tap, stage):
 
 
 if __name__ == "__main__":
-    restarts_test.main(["--supervisor=systemd", *sys.argv[1:]], whole_agent)
+    restarts.main(["--supervisor=systemd", *sys.argv[1:]], whole_agent)

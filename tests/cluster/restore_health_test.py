@@ -3,9 +3,10 @@
 
 import time
 
-from acls import manage
-from agents import wait_for
-from fixture import run_cases, secured
+from harness.acls import manage
+from harness.cases import run_cases
+from harness.clusters import secured
+from harness.waits import wait_for
 
 SOON = 30  # seconds; an agent's own comparisons are at least 60 s apart
 JOIN_SYNC = 4  # seconds within which a joined server makes agents compare anyway

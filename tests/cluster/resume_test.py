@@ -12,9 +12,11 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from agents import Cluster, wait_for
-from network import Loopback, family_of
-from tap import Tap
+from harness.clusters import Cluster
+from harness.network import Loopback, family_of
+from harness.processes import restart_daemon
+from harness.tap import Tap
+from harness.waits import wait_for
 
 RESTARTS = int(os.environ.get("RESTARTS", "6"))
 EVENTS_KEPT = 256
@@ -30,9 +32,7 @@ def ask(agent, method, path, body=None):
 
 
 def restart(agent, daemon, how=signal.SIGTERM):
-    old = agent.daemon(daemon)
-    os.kill(old, how)
-    wait_for(f"a new {daemon}", lambda: agent.daemon(daemon) not in (None, old))
+    restart_daemon(agent, daemon, how)
     ask(agent, "GET", "agent/" + ASKED[daemon])
 
 

@@ -4,9 +4,11 @@
 import json
 import subprocess
 
-from agents import Cluster, binary, kinds, wait_for
-from network import Loopback
-from tap import Tap
+from harness.clusters import Cluster
+from harness.network import Loopback
+from harness.programs import binary, kinds
+from harness.tap import Tap
+from harness.waits import wait_for
 
 
 def register(agent, node, address, service_address=""):

@@ -5,11 +5,13 @@ import shlex
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import acls
-from acls import MASTER, manage, soon, tell, with_token
-from agents import wait_for
-from federation import contains, same
-from newer_snapshot_test import announce
+from harness import acls
+from harness.acls import MASTER, manage, token_with_rules, with_token
+from harness.api import status_and_text
+from harness.cases import run_named_cases
+from harness.comparisons import contains, same
+from harness.membership import announce
+from harness.waits import soon, wait_for
 
 LIMITS, FLOORS = "operator/limits", "catalog/floors"
 NEEDS = " needs proconsul 18.0.0 or later"
@@ -23,23 +25,14 @@ def run(agent, line, secret=MASTER, status=0):
     return done.stdout + done.stderr
 
 
-def answer(agent, method, path, secret=MASTER):
-    got = agent.ask_once_up(method, "/v1/" + with_token(path, secret), None)
-    return f"{got.status} {got.body.decode()}"
-
-
 def names(agent, path, secret=MASTER):
     rows = agent.get("/v1/" + with_token(path, secret))
     return rows and [row["Name"] for row in rows]
 
 
-def token(server, name, rules):
-    return acls.token(server, acls.policy(server, name, rules))
-
-
 def limits(server, user):
     accessor, secret = user["AccessorID"], user["SecretID"]
-    viewer = token(server, "viewer", 'operator = "read"')["SecretID"]
+    viewer = token_with_rules(server, "viewer", 'operator = "read"')["SecretID"]
     same(run(server, "limit", viewer), "No limits\n")
     contains(run(server, "limit", secret, 1), "operator:read")
     contains(run(server, "limit -node=s1 -read=1", viewer, 1), "operator:write")
@@ -65,8 +58,8 @@ def floors(server, user):
     contains(run(server, "protect -service=db -floor=1", secret, 1), "service:write")
     contains(run(server, "protect -service=db -floor=1"), 'the catalog has no service "db"')
     same(run(server, "protect", secret).split(), ["Service", "Floor", "web", "50"])
-    other = token(server, "other", 'service "WEB" { policy = "write" }')["SecretID"]
-    contains(answer(server, "DELETE", FLOORS + "/WEB", other), "403 ")
+    other = token_with_rules(server, "other", 'service "WEB" { policy = "write" }')["SecretID"]
+    contains(status_and_text(server, "DELETE", FLOORS + "/WEB", secret=other), "403 ")
 
     index = server.ask("GET", "/v1/" + with_token(FLOORS, MASTER)).headers["X-Consul-Index"]
     with ThreadPoolExecutor(1) as pool:
@@ -78,7 +71,7 @@ def floors(server, user):
 def secured(f):
     server = f.server("ours", "s1", "dc1", log_level="debug", **acls.settings(audit_log=True))
     wait_for("ACLs", lambda: server.get("/v1/" + with_token("acl/policies", MASTER)))
-    user = token(server, "web", 'service "web" { policy = "write" }')
+    user = token_with_rules(server, "web", 'service "web" { policy = "write" }')
     limits(server, user)
     floors(server, user)
 
@@ -100,10 +93,12 @@ def secured(f):
 def all_places_taken(f):
     server = f.server("ours", "s1", "dc1", **acls.settings())
     wait_for("ACLs", lambda: server.get("/v1/" + with_token("acl/policies", MASTER)))
-    secret = token(server, "app", 'service_prefix "app" { policy = "write" }')["SecretID"]
+    secret = token_with_rules(server, "app", 'service_prefix "app" { policy = "write" }')[
+        "SecretID"
+    ]
 
     def protect(name, secret=secret):
-        return answer(server, "PUT", f"{FLOORS}/{name}?percent=1", secret)
+        return status_and_text(server, "PUT", f"{FLOORS}/{name}?percent=1", secret=secret)
 
     with ThreadPoolExecutor(16) as pool:
         same({text[:3] for text in pool.map(protect, (f"app{n}" for n in range(4096)))}, {"200"})
@@ -131,7 +126,7 @@ def bad_input(server):
         FLOORS + "/web?percent=101": "400 Invalid floor: it must be from 1",
         FLOORS + "/?percent=1": "400 Invalid floor: it must name",
     }.items():
-        contains(answer(server, "PUT", path), error)
+        contains(status_and_text(server, "PUT", path), error)
     for line, error in {
         "limit -write=1": "-token is your own",
         "limit -node=s1": "Give -read or -write",
@@ -157,7 +152,10 @@ def open_cluster(f):
     run(other, "limit -node=::0:1 -remove")
     for number in range(256):
         other.call("PUT", f"{LIMITS}/node/192.0.2.{number}?read=1")
-    contains(answer(other, "PUT", LIMITS + "/node/s2?read=1"), "400 Invalid limit: there are 256")
+    contains(
+        status_and_text(other, "PUT", LIMITS + "/node/s2?read=1"),
+        "400 Invalid limit: there are 256",
+    )
     same(other.call("PUT", LIMITS + "/node/192.0.2.7?read=2")["ReadRate"], 2)
 
     saved = server.call("GET", "snapshot")
@@ -171,7 +169,7 @@ def open_cluster(f):
 
 
 if __name__ == "__main__":
-    tell(
+    run_named_cases(
         {
             "rights, secrets, expiry, kill -9 and a restore": (secured,),
             "bad input, another datacenter, the bound, laggards": (open_cluster,),

@@ -4,10 +4,9 @@
 import re
 from pathlib import Path
 
-import manual
-import network
-from agents import ROOT
-from tap import Tap
+from harness import manual, network
+from harness.programs import ROOT
+from harness.tap import Tap
 
 PAGE = "docs/safeguards.md"
 

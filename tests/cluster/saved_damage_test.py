@@ -5,20 +5,17 @@ import hashlib
 import re
 from pathlib import Path
 
-import views
-from acls import manage, policy, soon, token, with_token
-from conditions import until, wait_until_cleared
-from federation import contains, same
-from fixture import run_cases, secured
+from harness import acls, api
+from harness.acls import manage, policy, token, with_token
+from harness.cases import run_cases
+from harness.clusters import lone_server, secured
+from harness.comparisons import contains, same
+from harness.conditions import until, wait_until_cleared
+from harness.lookups import NOERROR, NXDOMAIN, lookup
+from harness.waits import soon
 
 KIND = "saved-file-damaged"
-FOUND, NOT_FOUND = (views.NOERROR, ["192.0.2.1"]), (views.NXDOMAIN, [])
-
-
-def lone_server(f, **settings):
-    agent = f.server("ours", "s1", "dc1", **settings)
-    agent.settle()
-    return agent
+FOUND, NOT_FOUND = (NOERROR, ["192.0.2.1"]), (NXDOMAIN, [])
 
 
 def register(agent, name, **check):
@@ -42,12 +39,12 @@ def damage(agent, path, keeps=0):
 
 def in_catalog(agent, service):
     """Returns the status of each check of a service by its ID, or None without an answer."""
-    answer = views.get(agent, "health/checks/" + service)
+    answer = api.get(agent, "health/checks/" + service)
     return {c["CheckID"]: c["Status"] for c in answer.json()} if answer.status == 200 else None
 
 
 def in_dns(agent, **wanted):
-    soon(lambda: {name: views.lookup(agent, name) for name in wanted}, wanted)
+    soon(lambda: {name: lookup(agent, name) for name in wanted}, wanted)
 
 
 def cut_check(f):
@@ -58,7 +55,7 @@ def cut_check(f):
     path = file_of(agent, "checks", "service:web")
     for _ in range(2):
         damage(agent, path, 20)
-        soon(lambda: str(path) in views.get(agent, "health/checks/web").body.decode(), True)
+        soon(lambda: str(path) in api.get(agent, "health/checks/web").body.decode(), True)
         in_dns(agent, web=NOT_FOUND, db=FOUND)
     register(agent, "web", TTL="1h", Status="passing")
     in_dns(agent, web=FOUND)
@@ -127,9 +124,9 @@ def maintenance(f):
     agent = lone_server(f)
     register(agent, "web")
     agent.call("PUT", "agent/maintenance?enable=true")
-    soon(lambda: b"_node_maintenance" in views.get(agent, "health/node/s1").body, True)
+    soon(lambda: b"_node_maintenance" in api.get(agent, "health/node/s1").body, True)
     damage(agent, file_of(agent, "checks", "_node_maintenance"))
-    soon(lambda: b"Damaged Saved Check" in views.get(agent, "health/node/s1").body, True)
+    soon(lambda: b"Damaged Saved Check" in api.get(agent, "health/node/s1").body, True)
     in_dns(agent, web=NOT_FOUND)
     agent.call("PUT", "agent/maintenance?enable=false")
     in_dns(agent, web=FOUND)
@@ -154,7 +151,7 @@ def left_by_earlier(f):
     """the checks that 19.0.0 added for a damaged file go, also if the agent may not read them"""
     stage, client = secured(f)
     own = token(client, policy(client, "own", 'node "c1" { policy = "write" }'))
-    manage(client, "PUT", "acl/token/" + views.ANONYMOUS, {"Policies": []})
+    manage(client, "PUT", "acl/token/" + acls.ANONYMOUS, {"Policies": []})
     client.settings["acl"]["tokens"]["agent"] = own["SecretID"]
     register(client, "web", CheckID="beat", TTL="1h", Status="passing")
     register(client, "db")

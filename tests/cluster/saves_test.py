@@ -8,11 +8,12 @@ from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPConnection, IncompleteRead
 from pathlib import Path
 
-import damage
-from agents import wait_for
-from big_store_test import MIB, write
-from federation import same
-from fixture import run_cases
+from harness import damage
+from harness.api import write_many
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.disks import MIB
+from harness.waits import wait_for
 
 
 def saved_state(server):
@@ -34,7 +35,7 @@ def saves_overlap(f):
     server = f.server("ours", "s1", "dc1")
     server.settle()
     raftd = server.daemon("raftd")
-    write(server, [f"big/{i}" for i in range(100)], 128 * 1024)
+    write_many(server, [f"big/{i}" for i in range(100)], 128 * 1024)
     server.call("PUT", "kv/key", b"old secret" * 30000)  # longer than two pieces
     server.call("PUT", "kv/key", b"new secret")
     with ThreadPoolExecutor(8) as pool:
@@ -53,7 +54,7 @@ def damaged_meanwhile(f):
     """a snapshot that is damaged during a save cuts the archive, and is replaced"""
     server = f.server("ours", "s1", "dc1")
     server.settle()
-    write(server, [f"big/{i}" for i in range(200)], 128 * 1024)  # more than sockets hold
+    write_many(server, [f"big/{i}" for i in range(200)], 128 * 1024)  # more than sockets hold
     server.call("PUT", "kv/last", b"last value")
     connection = HTTPConnection(server.address, 8500, timeout=90)
     connection.request("GET", "/v1/snapshot")

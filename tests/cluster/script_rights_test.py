@@ -7,20 +7,13 @@ import re
 import subprocess
 from pathlib import Path
 
-import network
-from acls import soon
-from agents import OURS, wait_for
-from conditions import command, found, until
-from federation import contains, same
-from fixture import run_cases
-from tap import Skip
+from harness.cases import need_root, run_cases
+from harness.comparisons import contains, same
+from harness.conditions import command, found, until
+from harness.programs import OURS
+from harness.waits import soon, wait_for
 
 KIND = "script-fails"
-
-
-def need_root():
-    if network.can_unshare():
-        raise Skip(network.can_unshare())
 
 
 def check(name, script):

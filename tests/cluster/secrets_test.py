@@ -20,11 +20,13 @@ import tempfile
 import uuid
 from pathlib import Path
 
-import network
-from agents import DAEMONS, table, tree, wait_for
-from ca_key_test import FORKER, PARSER, memory
-from restarts_stage import BUILD, Launcher, Supervisord, Systemd, run
-from tap import Skip, Tap
+from harness import network
+from harness.exempt_tests import memory
+from harness.processes import DAEMONS, FORKER, PARSER, table, tree
+from harness.programs import BUILD
+from harness.supervisors import Launcher, Supervisord, Systemd, run
+from harness.tap import Skip, Tap
+from harness.waits import wait_for
 
 Row = collections.namedtuple("Row", "path type kind holder relays members")
 ROWS = [Row(*line.split("\t")) for line in run(BUILD / "pages", "secrets").stdout.splitlines()]

@@ -3,8 +3,8 @@
 
 from pathlib import Path
 
-from acls import tell
-from agents import wait_for
+from harness.cases import run_named_cases
+from harness.waits import wait_for
 
 
 def long_file_is_rewritten(f):
@@ -21,4 +21,4 @@ def long_file_is_rewritten(f):
 
 
 if __name__ == "__main__":
-    tell({"a long file is rewritten, and then appended to": (long_file_is_rewritten,)})
+    run_named_cases({"a long file is rewritten, and then appended to": (long_file_is_rewritten,)})

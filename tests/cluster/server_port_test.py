@@ -8,14 +8,13 @@ import ssl
 import time
 from pathlib import Path
 
-import acls
-import views
-import wire
-from acls import DENIED, MASTER, manage
-from agents import wait_for
-from conditions import command, until
-from federation import contains, same
-from fixture import run_cases, secured
+from harness import acls, api, wire
+from harness.acls import DENIED, MASTER, manage
+from harness.cases import run_cases
+from harness.clusters import secured
+from harness.comparisons import contains, same
+from harness.conditions import command, until
+from harness.waits import wait_for
 
 FLOOR = "A protected service gets traffic at failing instances: "
 
@@ -81,7 +80,7 @@ def rest(f):
     hashed, begun = set(), time.monotonic()
 
     def ask():
-        views.put(server, "ready", "1")
+        api.put(server, "ready", "1")
         index = wire.call(server, "Status.RaftStats")["LastIndex"]
         digests = wire.call(server, "Status.Compare", Index=index)["Digests"]
         hashed.update(one["Index"] for one in digests or [])

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """The duties of catalogd and dnsd that fail or hang, and the requests that must not fail them."""
 
-import contextlib
 import fcntl
 import os
 import re
@@ -10,9 +9,11 @@ import time
 import uuid
 from pathlib import Path
 
-import acls
-from agents import Unanswered, wait_for
-from conditions import (
+from harness import acls
+from harness.api import attempt
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.conditions import (
     METRICS,
     certificate,
     command,
@@ -22,19 +23,13 @@ from conditions import (
     until,
     wait_until_cleared,
 )
-from federation import contains, same
-from fixture import run_cases
+from harness.waits import wait_for
 
 RAISED = "Condition raised: kind=duty-fails cause="
 
 
 def raised(agent):
     return re.findall("Condition raised: (.*)", agent.logged())
-
-
-def attempt(agent, method, path, body=None):
-    with contextlib.suppress(Unanswered):
-        agent.ask(method, "/v1/" + path, body, timeout=6)
 
 
 def resolve(agent, name):

@@ -4,9 +4,10 @@
 import json
 from concurrent.futures import ThreadPoolExecutor
 
-from acls import soon, tell
-from federation import contains, same
-from newer_snapshot_test import announce
+from harness.cases import run_named_cases
+from harness.comparisons import contains, same
+from harness.membership import announce
+from harness.waits import soon
 
 NEEDS = "SessionName needs proconsul 18.0.0 or later on all servers; upgrade lagging"
 DEFINITION = {"SessionName": "health", "DeregisterCriticalServiceAfter": "30m0s"}
@@ -96,7 +97,7 @@ def among_earlier_servers(f):
 
 
 if __name__ == "__main__":
-    tell(
+    run_named_cases(
         {
             "a check follows its sessions, also after a restore and kill -9": (lifetime,),
             "SessionName is kept from earlier servers": (among_earlier_servers,),

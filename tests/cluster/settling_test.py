@@ -3,11 +3,9 @@
 
 from unittest import mock
 
-from acls import soon
-from federation import contains, same
-from fixture import run_cases, settle
-from settling import Readiness
-from waiting import NotYet, Unanswered, wait_for
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.waits import NotYet, Readiness, Unanswered, settle, soon, wait_for
 
 
 def failure(function, *arguments):

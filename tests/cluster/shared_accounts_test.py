@@ -7,14 +7,12 @@ import json
 import select
 import time
 
-import acls
-import conditions
-import sharing
-from acls import MASTER, soon
-from federation import contains, same
-from fixture import run_cases
-from sharing import NODE, ask, beating, get, places, put, register
-from waiting import wait_for
+from harness import acls, conditions, sharing
+from harness.acls import MASTER
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.sharing import NODE, ask, beating, get, places, put, register
+from harness.waits import soon, wait_for
 
 ONE, OTHER = "192.0.2.6", "2001:db8::7"
 REGISTER = "agent/service/register"

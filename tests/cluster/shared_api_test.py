@@ -8,26 +8,18 @@ import itertools
 import json
 import socketserver
 import subprocess
-import sys
 import tarfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "e2e"))
-
-import acls
-import conditions
-import network
-import sharing
-import views
-from acls import MASTER, soon
-from federation import contains, same
-from fixture import run_cases
-from probe_services import Grpc
-from settling import settle
-from sharing import ELSEWHERE, NAT, NODE, ask, beating, get, places, put, register, statuses
-from waiting import wait_for
+from harness import acls, conditions, network, sharing
+from harness.acls import MASTER
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.lookups import NOERROR, NXDOMAIN, lookup
+from harness.probe_services import Grpc
+from harness.sharing import ELSEWHERE, NAT, NODE, ask, beating, get, places, put, register, statuses
+from harness.waits import settle, soon, wait_for
 
 NEWER = {"consul_version": "1.22"}
 TTL = {"TTL": "1h"}
@@ -131,7 +123,7 @@ def no_copy_is_made(servers):
     for server in servers:
         register(server, beating("w1"))
         same(places(server), [("w1", NODE)])
-    soon(lambda: views.lookup(servers[1], "web"), (views.NOERROR, [ELSEWHERE]))
+    soon(lambda: lookup(servers[1], "web"), (NOERROR, [ELSEWHERE]))
 
 
 def a_read_blocks_on_its_hash(servers):
@@ -178,7 +170,7 @@ def an_instance_is_taken_out(servers):
         same(servers[0].cli("maint", "-enable", "-service=w1", *where).stderr, "")
         register(servers[1], beating("w1"))
         same(health(), [b"maintenance"] * 3)
-        soon(lambda: views.lookup(servers[2], "web"), (views.NXDOMAIN, []))
+        soon(lambda: lookup(servers[2], "web"), (NXDOMAIN, []))
         same(servers[2].cli("maint", "-disable", "-service=w1", *where).stderr, "")
         same(health(), [b"passing"] * 3)
 

@@ -12,15 +12,15 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import acls
-import network
-import sharing
-import views
-from acls import MASTER, CasePool, soon
-from federation import Federation, contains, same
-from sharing import DIRECT, ELSEWHERE, NODE, beating, get, places, statuses
-from tap import Tap
-from waiting import wait_for
+from harness import acls, network, sharing
+from harness.acls import MASTER
+from harness.cases import CasePool, logs_on_failure
+from harness.clusters import Federation
+from harness.comparisons import contains, same
+from harness.processes import restart_daemon
+from harness.sharing import DIRECT, ELSEWHERE, NODE, beating, get, places, statuses
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
 MACHINES = 3  # of each case
 CLONE_NEWNET = 0x40000000
@@ -316,7 +316,7 @@ def handover(f):
     Caller(server, server.address).register(beating("near", Address=server.address))
     for name in "old-box", "old-hosted":
         origin_forget(server, name)
-    views.restart(server, "healthd", signal.SIGKILL)
+    restart_daemon(server, "healthd", signal.SIGKILL)
 
     wait_for("the reload", lambda: sharing.switch(server, True) is None)
     wanted = [(name, "s1") for name in ("box", "old-box", "second", "kept")]
@@ -331,20 +331,15 @@ def handover(f):
 
     pass_through("z1")
     network.run(*server.prefix, "ip", "link", "delete", "docker0")
-    views.restart(server, "healthd", signal.SIGKILL)
+    restart_daemon(server, "healthd", signal.SIGKILL)
     wait_for("healthd", lambda: get(server, "agent/services"))
     pass_through("z2")
     same(places(server), sorted(wanted))
 
 
 def run(case, net, first):
-    with Federation(net, first) as f:
-        try:
-            case(f)
-            f.check_no_crash()
-        except AssertionError as error:
-            tails = [f"{a.name}: {x}" for a in f.agents for x in a.logged().splitlines()[-5:]]
-            raise RuntimeError("\n".join(tails)) from error
+    with Federation(net, first) as f, logs_on_failure(f):
+        case(f)
 
 
 def main():

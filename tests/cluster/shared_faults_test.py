@@ -14,15 +14,16 @@ import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-import network
-import views
-from acls import CasePool, soon
-from federation import QUICK_ELECTIONS, Federation, same
-from sampling import Repeater, Watcher
-from settling import settle
-from sharing import NODE, wait_until_shared
-from tap import Tap
-from waiting import NotYet, wait_for
+from harness import network
+from harness.cases import CasePool, logs_on_failure
+from harness.clusters import QUICK_ELECTIONS, Federation
+from harness.comparisons import same
+from harness.http_handlers import QuietHandler
+from harness.lookups import NOERROR, NXDOMAIN, lookup
+from harness.sampling import AnswerSampler
+from harness.sharing import NODE, wait_until_shared
+from harness.tap import Tap
+from harness.waits import NotYet, settle, soon, wait_for
 
 HEALTHY = {"http": "192.0.2.1", "tcp": "192.0.2.2", "ttl": "192.0.2.3"}
 # A healthy instance gets time for a very busy machine. The others need not wait so long.
@@ -32,15 +33,12 @@ MACHINES = 5  # of each case: the instances, three servers, and a new one
 CLONE_NEWNET = 0x40000000
 
 
-class Page(http.server.BaseHTTPRequestHandler):
+class Page(QuietHandler):
     def do_GET(self):
         self.server.callers.append(self.client_address[0])
         self.server.may_answer.wait(3)
         self.send_response(200)
         self.end_headers()
-
-    def log_message(self, *_):
-        pass
 
 
 class Program:
@@ -81,18 +79,17 @@ class Program:
         self.server.server_close()
 
 
-class Site(Federation):
+class WatchedCluster(Federation):
     """Three servers, a healthy instance of each kind, a lock, and a watcher at each server."""
 
     def __init__(self, net, machine):
         super().__init__(net, machine + 1)
         self.machine, self.numbers = machine, itertools.count()
-        self.watcher, self.application = Watcher(0.3), Repeater(1)
+        self.watcher = AnswerSampler(0.3)
         self.program = Program(net, machine)
 
     def end(self):
         self.watcher.close()
-        self.application.close()
         super().end()
 
     def server_add(self):
@@ -130,7 +127,7 @@ class Site(Federation):
             self.register("web", kind, self.program.check(kind, PATIENT), address)
         self.session = self.call("PUT", "session/create", {"TTL": "60s"})["ID"]
         same(self.call("PUT", f"kv/lock?acquire={self.session}"), True)
-        self.application.repeat(self.beat)
+        self.watcher.accompany(1, self.beat)
         self.beat()
         for server in self.agents:
             for read in reads_of(server).values():
@@ -188,8 +185,8 @@ def reads_of(server):
         return [row["Service"]["Address"] for row in rows]
 
     def by_dns():
-        code, addresses = views.lookup(server, "web")
-        if code not in (views.NOERROR, views.NXDOMAIN):
+        code, addresses = lookup(server, "web")
+        if code not in (NOERROR, NXDOMAIN):
             raise NotYet(f"{server.name}: DNS answers with {code}")
         return addresses
 
@@ -277,14 +274,10 @@ def leader_is_cut_off(site):
 
 
 def run(case, net, machine):
-    with Site(net, machine) as site:
-        try:
+    with WatchedCluster(net, machine) as site:
+        with logs_on_failure(site, 15):
             site.open()
             case(site)
-            site.check_no_crash()
-        except AssertionError as error:
-            tails = [f"{a.name}: {x}" for a in site.agents for x in a.logged().splitlines()[-15:]]
-            raise RuntimeError("\n".join(tails)) from error
         print(f"# {case.__name__}: {site.watcher.summary()}")
 
 

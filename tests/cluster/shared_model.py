@@ -15,8 +15,8 @@ import socket
 import threading
 import time
 
-import network
-from agents import Unanswered, wait_for
+from harness import network
+from harness.waits import Unanswered, wait_for
 
 NODE, SERVICE = "shared-services", "app"
 ADDRESS, PORT = network.Routed.GATE, 8080

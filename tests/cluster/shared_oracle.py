@@ -20,13 +20,12 @@ import subprocess
 import tempfile
 import threading
 
-import balancer
-import network
-from agents import Answer
-from federation import Federation
-from settling import settle
-from sharing import wait_until_shared
-from waiting import NotYet, Unanswered, wait_for
+from harness import balancer, network
+from harness.api import Answer
+from harness.clusters import Federation
+from harness.http_handlers import QuietHandler
+from harness.sharing import wait_until_shared
+from harness.waits import NotYet, Unanswered, settle, wait_for
 
 COUNT = 7
 PORTS = (8080, 8081)  # of the applications
@@ -50,13 +49,10 @@ def inside(holder):
             assert LIBC.setns(own.fileno(), 0) == 0
 
 
-class Page(http.server.BaseHTTPRequestHandler):
+class Page(QuietHandler):
     def do_GET(self):
         self.send_response(200)
         self.end_headers()
-
-    def log_message(self, *_):
-        pass
 
 
 class Application:

@@ -19,13 +19,12 @@ import collections
 import json
 import random
 
-import balancer
-import network
 import shared_oracle
-from agents import NO_REAL, have
-from settling import settle
-from tap import Tap
-from waiting import NotYet, wait_for
+
+from harness import balancer, network
+from harness.programs import NO_REAL, have
+from harness.tap import Tap
+from harness.waits import NotYet, settle, wait_for
 
 SERVICES = ("web", "pay")
 CHECK_ID = "health"  # that of all checks which have no default ID

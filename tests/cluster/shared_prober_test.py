@@ -11,14 +11,13 @@ import socket
 import tempfile
 import threading
 
-import network
-import sharing
-from acls import soon
-from conditions import until
-from federation import contains, same
-from fixture import need_one_machine, run_cases
-from sharing import Application, beating, get, put, register, statuses
-from waiting import wait_for
+from harness import network, sharing
+from harness.cases import need_one_machine, run_cases
+from harness.comparisons import contains, same
+from harness.conditions import until
+from harness.http_handlers import QuietHandler
+from harness.sharing import Application, beating, get, put, register, statuses
+from harness.waits import soon, wait_for
 
 FILES = 256  # of each process of a cramped server
 INNER = "inner.test"  # a name for 127.0.0.1
@@ -28,7 +27,7 @@ REFUSED = "a shared check must not reach a server's loopback"
 WAITING = "s1 falters at a duty: running checks: shared checks wait for room in healthd-prober.*"
 
 
-class Page(http.server.BaseHTTPRequestHandler):
+class Page(QuietHandler):
     """Redirects from /to/URL, and otherwise does what its server's `decide` returns."""
 
     def do_GET(self):
@@ -41,9 +40,6 @@ class Page(http.server.BaseHTTPRequestHandler):
             self.send_response(action)
             self.send_header("Location", target)
             self.end_headers()
-
-    def log_message(self, *_):
-        pass
 
 
 class Web(http.server.ThreadingHTTPServer):

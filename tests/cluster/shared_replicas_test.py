@@ -3,15 +3,13 @@
 
 import itertools
 
-import acls
-import conditions
-import sharing
-import views
-from acls import MASTER, soon
-from federation import contains, same
-from fixture import run_cases
-from settling import settle
-from sharing import NODE, ask, beating, get, put, register, statuses
+from harness import acls, conditions, sharing
+from harness.acls import MASTER
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.lookups import lookup
+from harness.sharing import NODE, ask, beating, get, put, register, statuses
+from harness.waits import settle, soon
 
 A, B, C = "192.0.2.11", "192.0.2.12", "192.0.2.13"
 OPERATOR = "192.0.2.99"
@@ -45,7 +43,7 @@ def a_rolling_deploy_keeps_the_new_replica(turns):
     own(next(turns), A)
     own(next(turns), B)
     same(catalog(next(turns)), {"w": B, f"w@{A}": A})
-    soon(lambda: sorted(views.lookup(next(turns), "web")[1]), [A, B])
+    soon(lambda: sorted(lookup(next(turns), "web")[1]), [A, B])
     same(listed(next(turns), A), {"w": A, f"w@{B}": B})
     same(get(next(turns), "agent/checks", caller=A)["service:w"]["ServiceID"], "w")
     for caller, name, address in (A, "w", A), (OPERATOR, "w", B), (OPERATOR, f"w@{B}", B):

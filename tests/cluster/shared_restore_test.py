@@ -1,53 +1,35 @@
 #!/usr/bin/env python3
 """A restore leaves the running shared instances, and the mode of sharing, as they are."""
 
+import contextlib
 import itertools
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import enroll_restore_test as enrollment
-import sharing
-from acls import soon
-from enrolling import MASTER, Site, managed
-from federation import QUICK_ELECTIONS, contains, same
-from fixture import run_cases
-from sampling import Watcher
-from settling import settle
-from sharing import NODE, ask, beating, get, places, put, register, statuses, switch
-from waiting import wait_for
-
-OLD, NEW, BOTH, BARE = (f"192.0.2.{number}" for number in range(11, 15))
-
-
-def save(server):
-    put(server, "kv/color", "old")
-    path = Path(server.data + ".snap")
-    path.write_bytes(get(server, "snapshot"))
-    put(server, "kv/color", "new")
-    return str(path)
-
-
-def wait_until_restored(*servers):
-    for server in servers:
-        soon(lambda s=server: get(s, "kv/color?raw&stale"), b"old")
-    settle(*servers)
-
-
-def restore(servers, path):
-    """Returns what the command says about shared services."""
-    done = servers[0].cli("snapshot", "restore", path)
-    assert (done.returncode, done.stdout) == (0, "Restored snapshot\n"), done
-    wait_until_restored(*servers)
-    return done.stderr
+from harness import enrolled_restores, sharing
+from harness.background import Loop
+from harness.cases import run_cases
+from harness.clusters import QUICK_ELECTIONS
+from harness.comparisons import contains, same
+from harness.enrollment import MASTER, EnrolledCluster, managed
+from harness.sampling import AnswerSampler
+from harness.shared_restores import (
+    BARE,
+    BOTH,
+    NEW,
+    OLD,
+    deploy,
+    healthy,
+    restore,
+    save,
+    wait_until_restored,
+)
+from harness.sharing import NODE, ask, beating, get, places, put, register, statuses, switch
+from harness.waits import settle, soon, wait_for
 
 
 def bare(name, service, address=BARE):
     return {"ID": name, "Name": service, "Address": address}
-
-
-def healthy(server, service="web"):
-    rows = get(server, f"health/service/{service}?passing&stale")
-    return sorted(row["Service"]["Address"] for row in rows)
 
 
 def resolved(server):
@@ -60,21 +42,11 @@ def rows_of(server, *names):
 
 
 def watch(servers, wanted):
-    """Returns a Watcher of each server's own answers, under that server's name."""
-    watcher = Watcher(0.02)
+    """Returns a sampler of each server's own answers, under that server's name."""
+    watcher = AnswerSampler(0.02)
     for server in servers:
         watcher.watch(server.name, lambda s=server: healthy(s), wanted)
     return watcher
-
-
-def deploy(server):
-    """Save a backup, and then replace the instance at OLD by one at NEW. Returns the backup."""
-    register(server, beating("old", Address=OLD))
-    register(server, beating("both", Address=BOTH))
-    backup = save(server)
-    register(server, beating("new", Address=NEW))
-    put(server, "agent/service/deregister/old")
-    return backup
 
 
 def deployment(f):
@@ -174,7 +146,7 @@ def emptied(f):
 
 def enrolled(f):
     """one restore keeps both the enrolled machines and the running instances"""
-    site = Site(f, 1, shared={"shared_services": True})
+    site = EnrolledCluster(f, 1, shared={"shared_services": True})
     (server,) = site.servers
     server.wait_for_log("shared services are on")
 
@@ -182,17 +154,17 @@ def enrolled(f):
         found = managed(server, "GET", "health/service/web?passing")
         return [(row["Service"]["ID"], row["Node"]["Node"]) for row in found]
 
-    backup = enrollment.save(f, server)
+    backup = enrolled_restores.save(f, server)
     register(server, beating("new"), token=MASTER)
     soon(rows, [("new", NODE)])
-    _, token = enrollment.enroll(site, site.token(), "late")
-    said = enrollment.restore(server, backup)
+    _, token = enrolled_restores.enroll(site, site.token(), "late")
+    said = enrolled_restores.restore(server, backup)
     contains(said, "kept machines that the snapshot lacks: 1 (late)")
     contains(said, "kept running instances: 1")
     server.kill()
     server.start()
     settle(server, token=MASTER)
-    same((rows(), enrollment.is_known(server, token)), ([("new", NODE)], True))
+    same((rows(), enrolled_restores.is_known(server, token)), ([("new", NODE)], True))
 
 
 def switches(f):
@@ -233,34 +205,29 @@ def arrivals(f):
     for number in range(16):
         put(servers[0], f"kv/large/{number}", "x" * 400_000)
     backup = deploy(servers[0])
-    numbers, added, removed, ended = itertools.count(), set(), set(), []
+    numbers, added, removed = itertools.count(), set(), set()
 
     def churn(server):
-        while not ended:
-            number = next(numbers)
-            name = f"job{number}"
-            if ask(server, "PUT", "agent/service/register", beating(name, "job")).status != 200:
-                continue
-            if number % 2:
-                added.add(name)
-            elif ask(server, "PUT", "agent/service/deregister/" + name).status == 200:
-                removed.add(name)
+        number = next(numbers)
+        name = f"job{number}"
+        if ask(server, "PUT", "agent/service/register", beating(name, "job")).status != 200:
+            return
+        if number % 2:
+            added.add(name)
+        elif ask(server, "PUT", "agent/service/deregister/" + name).status == 200:
+            removed.add(name)
 
     def more_arrive():
         before = len(added)
         wait_for("further registrations", lambda: len(added) > before + 5)
 
-    with ThreadPoolExecutor() as pool:
-        workers = [pool.submit(churn, server) for server in servers]
-        try:
-            for _ in range(3):
-                more_arrive()
-                put(servers[0], "snapshot", Path(backup).read_bytes())
+    with contextlib.ExitStack() as users:
+        for server in servers:
+            users.enter_context(Loop(server.name, lambda s=server: churn(s), 0))
+        for _ in range(3):
             more_arrive()
-        finally:
-            ended.append(True)
-    for worker in workers:
-        worker.result()
+            put(servers[0], "snapshot", Path(backup).read_bytes())
+        more_arrive()
     wait_until_restored(*servers)
     for server in servers:
         listed = {row["ServiceID"] for row in get(server, "catalog/service/job?stale")}

@@ -5,44 +5,32 @@ import collections
 import functools
 import itertools
 import signal
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import acls
-import conditions
-import sharing
-import views
-from acls import MASTER, soon
-from federation import same
-from fixture import run_cases
-from settling import settle
-from sharing import NAT, NODE, ask, beating, get, places, put, register, statuses, switch
-from waiting import wait_for
+from harness import acls, api, conditions, sharing
+from harness.acls import MASTER
+from harness.background import Loop
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.processes import restart_daemon
+from harness.sharing import NAT, NODE, ask, beating, get, places, put, register, statuses, switch
+from harness.waits import settle, soon, wait_for
 
 PARTIAL = "sharing-partial"
 AGENT = "6167656e-7400-4000-8000-000000000000"
 
 
-class Watcher:
+class InstanceFollower(Loop):
     """Follows the service web by blocking queries, and compares each answer with the one before.
 
     Every instance must stay, and none may gain a copy. Those in `healthy` must keep a copy whose
     own checks pass."""
 
     def __init__(self, servers, healthy):
-        self.servers, self.healthy, self.is_over = itertools.cycle(servers), set(healthy), False
+        self.servers, self.healthy, self.index = itertools.cycle(servers), set(healthy), 0
         self.copies = collections.Counter(name for name, _ in places(servers[0]))
-        self.pool, self.index = ThreadPoolExecutor(1), 0
-
-    def __enter__(self):
         self.judge_next()
-        self.watching = self.pool.submit(self.run)
-        return self
-
-    def __exit__(self, *_):
-        self.is_over = True
-        self.pool.shutdown()
-        self.watching.result()
+        super().__init__("the watcher", self.judge_next, 0)
 
     def read(self):
         path = f"health/service/web?consistent&wait=300ms&index={self.index}"
@@ -59,11 +47,7 @@ class Watcher:
         same(sorted(copies), sorted(self.copies))
         same(copies - self.copies, {})
         same(self.healthy - {row["Service"]["ID"] for row in rows if passes(row)}, set())
-        self.copies, self.index = copies, views.index_of(answer)
-
-    def run(self):
-        while not self.is_over:
-            self.judge_next()
+        self.copies, self.index = copies, api.index_of(answer)
 
 
 def own_files(server):
@@ -109,7 +93,7 @@ def by_reload(f):
     def marks():
         return [(row["Node"], row["Reason"]) for row in get(s1, "catalog/maintenance")]
 
-    with Watcher(servers, ["copied", "local"]):
+    with InstanceFollower(servers, ["copied", "local"]):
         switch_all(servers, True)
         shared = [(name, NODE) for name in ("copied", "out", "resting")]
         wait_until_moved(servers, [*shared, ("local", "s3")])
@@ -146,7 +130,7 @@ def by_restart(f):
         register(server, beating(name), token=token)
         put(server, "agent/check/pass/service:" + name, token=token)
     soon(lambda: list(statuses(servers[0]).values()), ["passing"] * 3)
-    with Watcher(servers, dict(own)):
+    with InstanceFollower(servers, dict(own)):
         switch_all(servers, True, restart=True)
         wait_until_moved(servers, [(name, NODE) for name, _ in own])
         switch_all(servers, False, restart=True)
@@ -217,7 +201,7 @@ def crash(f):
         put(server, "agent/check/pass/service:" + name)
     soon(lambda: list(statuses(server).values()), ["passing"] * len(names))
     moves = (True, NODE, "belongs to the cluster now"), (False, "s1", "belongs to this agent again")
-    with Watcher(servers, names):
+    with InstanceFollower(servers, names):
         for shared, node, line in moves:
             healthd = server.daemon("healthd")
             switch(server, shared)
@@ -246,8 +230,8 @@ def left_files(f):
     for file, copy in kept.items():
         file.hardlink_to(copy)
         copy.unlink()
-    with Watcher(servers, []):
-        views.restart(server, "healthd", signal.SIGKILL)
+    with InstanceFollower(servers, []):
+        restart_daemon(server, "healthd", signal.SIGKILL)
         soon(lambda: own_files(server), [])
     same(sorted(places(server)), sorted((name, NODE) for name in names))
 

@@ -3,14 +3,12 @@
 
 import json
 
-import acls
-import conditions
-import sharing
-from acls import MASTER, manage, soon
-from federation import contains, same
-from fixture import run_cases
-from settling import settle
-from sharing import beating, places, put, register
+from harness import acls, conditions, sharing
+from harness.acls import MASTER, manage
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.sharing import beating, places, put, register
+from harness.waits import settle, soon
 
 KIND = "instance-unshared"
 LOCALHOST = {"HTTP": "http://localhost:1/health", "Interval": "1h"}

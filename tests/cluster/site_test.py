@@ -2,18 +2,9 @@
 """The benchmark's large site, at its smallest size."""
 
 import argparse
-import os
-import sys
 
-from agents import ROOT
-from tap import Tap
-
-sys.path.insert(0, os.path.join(ROOT, "tests", "bench"))
-
-import large_site  # noqa: E402
-import shapes  # noqa: E402
-import site_stage  # noqa: E402
-from results import Results, Unable  # noqa: E402
+from harness.benchmarks import large_site, results, shapes, site_load, site_stage
+from harness.tap import Tap
 
 OPTIONS = argparse.Namespace(
     machines=site_stage.EACH, site_seconds=2, changes=10, list_pause=0, tokens=3
@@ -39,7 +30,7 @@ async def measures_a_shape(site):
 
 async def tells_of_failures(site):
     site.client.kill()
-    load = large_site.Load(site, OPTIONS.changes, 0)
+    load = site_load.Load(site, OPTIONS.changes, 0)
     await load.register("write", {}, 1, load.lists)
     assert load.tally.failed("write") == 1 and not load.unseen()
     figures = {"achieved": (0,), "faults": (1, 0, 0, 0), "failed requests": (1, 0)}
@@ -62,11 +53,11 @@ def reports():
         of = {kind: "too slow" if kind == failed else {"row": (1,)} for kind in ("newer", "ours")}
         return site_stage.samples_of(of, "row")
 
-    assert isinstance(samples("newer")["Consul 1.14.3"], Unable)
-    assert Results().report("# row", samples("newer"), [("s", 0)])
-    assert not Results().report("# row", samples("ours"), [("s", 0)])
-    assert Results().report("# row", samples(None), [("s", 0)], (1,))
-    assert not Results().report("# row", samples(None), [("s", 0)], (0.9,))
+    assert isinstance(samples("newer")["Consul 1.14.3"], results.Unable)
+    assert results.Results().report("# row", samples("newer"), [("s", 0)])
+    assert not results.Results().report("# row", samples("ours"), [("s", 0)])
+    assert results.Results().report("# row", samples(None), [("s", 0)], (1,))
+    assert not results.Results().report("# row", samples(None), [("s", 0)], (0.9,))
 
 
 with Tap() as tap:

@@ -4,22 +4,19 @@
 import subprocess
 from pathlib import Path
 
-import acls
-import views
-from acls import MASTER, manage, soon
-from agents import OURS, wait_for
-from conditions import until
-from federation import contains, same
-from fixture import run_cases
+from harness import acls
+from harness.acls import MASTER, manage, token_with_rules
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.conditions import until
+from harness.lookups import lookup
+from harness.programs import OURS
+from harness.waits import soon, wait_for
 
 BEAT = {"CheckID": "beat", "TTL": "1h", "Status": "passing"}
 WEB = {"Name": "web", "Address": "192.0.2.1"}
 READER = 'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }'
 REFUSED = "registration-refused"
-
-
-def token_with(server, name, rules):
-    return acls.token(server, acls.policy(server, name, rules))
 
 
 def checks_of(agent, service, field):
@@ -31,11 +28,11 @@ def orphan(f, agent_rules):
     server = f.server("ours", "s1", "dc1", **acls.settings())
     acls.expect("ok", server, MASTER, "kv/ready", "PUT", 1)
     tokens = {
-        "agent": token_with(server, "c1", agent_rules)["SecretID"],
-        "default": token_with(server, "dns", READER)["SecretID"],
+        "agent": token_with_rules(server, "c1", agent_rules)["SecretID"],
+        "default": token_with_rules(server, "dns", READER)["SecretID"],
     }
     client = f.client("ours", "c1", "dc1", **acls.settings(tokens))
-    own = token_with(server, "web", 'service "web" { policy = "write" }')
+    own = token_with_rules(server, "web", 'service "web" { policy = "write" }')
     service = {**WEB, "Check": BEAT}
     acls.expect("ok", client, own["SecretID"], "agent/service/register", "PUT", service)
     soon(lambda: checks_of(server, "web", "Status"), {"beat": "passing"})
@@ -46,7 +43,7 @@ def orphan(f, agent_rules):
 def fails_and_recovers(client):
     for verb, addresses in ("fail", []), ("pass", [WEB["Address"]]):
         acls.expect("ok", client, MASTER, f"agent/check/{verb}/beat", "PUT")
-        soon(lambda: views.lookup(client, "web")[1], addresses)
+        soon(lambda: lookup(client, "web")[1], addresses)
 
 
 def deleted_token(f):

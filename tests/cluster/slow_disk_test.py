@@ -3,12 +3,11 @@
 
 from pathlib import Path
 
-from acls import soon, tell
-from agents import wait_for
-from disks import Sync
-from emptied_test import cluster, write
-from log_id_test import restart
-from settling import settle
+from harness.cases import run_named_cases
+from harness.disks import Sync
+from harness.exempt_tests import restart
+from harness.raft import cluster, write
+from harness.waits import settle, soon, wait_for
 
 
 def slow_leader(f):
@@ -69,7 +68,7 @@ def slow_install(f):
 
 
 if __name__ == "__main__":
-    tell(
+    run_named_cases(
         {
             "a leader with a slow disk hands over, and warns until it is fast": (slow_leader,),
             "a follower catches up after a snapshot that it has stored too late": (slow_install,),

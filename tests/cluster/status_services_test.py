@@ -3,12 +3,10 @@
 
 import re
 
-from acls import soon
-from agents import wait_for
-from conditions import METRICS
-from federation import contains, same
-from fixture import run_cases
-from settling import settle
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.conditions import METRICS
+from harness.waits import settle, soon, wait_for
 
 NAMED_MAX = 50
 

@@ -13,11 +13,14 @@ import subprocess
 import time
 from pathlib import Path
 
-import acls
-from agents import DAEMONS, OURS, need_real, wait_for
-from federation import Federation, contains, same
-from network import Loopback
-from tap import Tap
+from harness import acls
+from harness.clusters import Federation
+from harness.comparisons import contains, same
+from harness.network import Loopback
+from harness.processes import DAEMONS
+from harness.programs import OURS, need_real
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
 AGENT_MASTER = "a9e27000-0000-4000-8000-000000000000"
 SETTINGS = {
@@ -115,7 +118,7 @@ class Story:
         self.add_server()
         self.add_server()
         # A follower applies its first entries a moment after the election.
-        acls.soon(lambda: all(s["Index"] for s in until(here, self.client)["Servers"]), True)
+        soon(lambda: all(s["Index"] for s in until(here, self.client)["Servers"]), True)
         for look in here, there:
             seen = until(look, self.client)
             daemons = [(d["Name"], d["State"], d["Release"]) for d in seen["Daemons"]]
@@ -133,9 +136,7 @@ class Story:
     def measured(self):
         leader, follower, _ = self.roles()
         for agent, leads in (leader, 1), (follower, 0), (self.client, 0):
-            acls.soon(
-                lambda a=agent: [metrics(a)[n] for n in ("has_leader", "is_leader")], [1, leads]
-            )
+            soon(lambda a=agent: [metrics(a)[n] for n in ("has_leader", "is_leader")], [1, leads])
         seen = metrics(self.client)
         same(seen['daemon_up{daemon="raftd"}'], 1)
         same(seen[f'daemon_release{{daemon="raftd",release="{self.release}"}}'], 1)
@@ -156,7 +157,7 @@ class Story:
 
     def restart(self):
         self.client.send_signal(signal.SIGKILL, [self.client.daemon("dnsd")])
-        acls.soon(lambda: metrics(self.client)['daemon_restarts{daemon="dnsd"}'], 1)
+        soon(lambda: metrics(self.client)['daemon_restarts{daemon="dnsd"}'], 1)
         same(by_name(until(here, self.client)["Daemons"])["dnsd"]["Restarts"], 1)
 
     def refused_reload(self):

@@ -13,21 +13,24 @@ import os
 import re
 import signal
 import subprocess
-import sys
-import threading
 import time
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
 import large
-from agents import ROOT, Agent, Cluster, wait_for
-from envoy import ENDPOINTS, Envoy, connect
-from network import Loopback, udp_socket
-from tap import Tap
-from xds_mesh import sidecar, upstream
 
-sys.path.insert(0, os.path.join(ROOT, "tests/compat/lib"))
-from provider import Key, Provider  # noqa: E402
+from harness import api
+from harness.agents import Agent
+from harness.background import Loop
+from harness.clusters import Cluster
+from harness.identity_provider import Key, Provider
+from harness.network import Loopback, udp_socket
+from harness.processes import restart_daemon
+from harness.programs import ROOT
+from harness.tap import Tap
+from harness.waits import wait_for
+from harness.xds_client import ENDPOINTS, Envoy, connect
+from harness.xds_mesh import sidecar, upstream
 
 MASTER = "5ec2e700-0000-4000-8000-00000000aaaa"
 KEYS = 3000  # more than LOOP_BUDGET of catalogd/read/scan.c
@@ -47,12 +50,7 @@ SETTINGS = {
 
 
 def ask(agent, path, method="GET", body=None):
-    if isinstance(body, dict | list):
-        body = json.dumps(body)
-    token = ("&" if "?" in path else "?") + "token=" + MASTER
-    answer = agent.ask(method, f"/v1/{path}{token}", body, PATIENCE)
-    assert answer.status == 200, f"{path}: {answer.status} {answer.body[:200]}"
-    return answer
+    return api.request(agent, method, path, body, MASTER, timeout=PATIENCE)
 
 
 def together(run, items):
@@ -73,26 +71,16 @@ def fill(server):
         ask(server, "txn", "PUT", [wide_instance(n) for n in range(first, first + 50)])
 
 
-@contextlib.contextmanager
 def writes(server):
-    """Change the rows that the workers read, for as long as the block runs."""
-    over = threading.Event()
+    """Returns a loop that changes the rows that the workers read."""
 
-    def repeat():
-        while not over.wait(0.1):
-            number = next(large.SERIAL)
-            keys = [f"large/{n // 1000:04}/{n:07}" for n in (0, number * 97 % KEYS, KEYS - 1)]
-            value = f"{number:08}"
-            changes = [large.key_set(key, value) for key in keys]
-            ask(server, "txn", "PUT", [*changes, wide_instance(number % WIDE)])
+    def change():
+        number = next(large.SERIAL)
+        keys = [f"large/{n // 1000:04}/{n:07}" for n in (0, number * 97 % KEYS, KEYS - 1)]
+        changes = [large.key_set(key, f"{number:08}") for key in keys]
+        ask(server, "txn", "PUT", [*changes, wide_instance(number % WIDE)])
 
-    with ThreadPoolExecutor(1) as pool:
-        writer = pool.submit(repeat)
-        try:
-            yield
-        finally:
-            over.set()
-        writer.result()
+    return Loop("the writer", change, 0.1)
 
 
 def scans(server, client):
@@ -213,9 +201,7 @@ def snapshots(server, client):
 
 def restarts(server, client):
     for name in ("catalogd", "raftd"):
-        pid = server.daemon(name)
-        os.kill(pid, signal.SIGKILL)
-        wait_for(name, lambda n=name, p=pid: server.daemon(n) not in (None, p))
+        restart_daemon(server, name, signal.SIGKILL)
         wait_for("a write", lambda: client.put("/v1/kv/again", b"1"))
         assert len(ask(client, ALL_KEYS).json()) == KEYS
 

@@ -2,7 +2,6 @@
 """The stanza tls: each port has its own certificate, CA and rules, and renews them."""
 
 import json
-import os
 import pathlib
 import shutil
 import signal
@@ -11,9 +10,12 @@ import ssl
 import subprocess
 import tempfile
 
-import network
-from agents import OURS, Agent, wait_for
-from tap import Tap
+from harness import network
+from harness.agents import Agent
+from harness.processes import restart_daemon
+from harness.programs import OURS
+from harness.tap import Tap
+from harness.waits import wait_for
 
 RPC, HTTPS, GRPC_TLS = 8300, 8501, 8503
 STANZAS = {RPC: "internal_rpc", HTTPS: "https", GRPC_TLS: "grpc"}
@@ -21,7 +23,7 @@ BOOTSTRAP = ["connect", "envoy", "-bootstrap", "-no-central-config", "-proxy-id=
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 
 
-class World:
+class TlsAgents:
     def __init__(self, folder):
         self.folder, self.net, self.agents = pathlib.Path(folder), network.Loopback(), []
         self.folder.chmod(0o755)
@@ -126,9 +128,7 @@ class World:
             for key, path in self.files(port, "next").items():
                 shutil.copyfile(path, self.files(port)[key])
         wait_for("the new certificates", lambda: all(map(self.shows_own, STANZAS)), every=0.3)
-        old = self.server.daemon("httpd")
-        os.kill(old, signal.SIGKILL)
-        wait_for("a new httpd", lambda: self.server.daemon("httpd") not in (old, None))
+        restart_daemon(self.server, "httpd", signal.SIGKILL)
         wait_for("its certificates", lambda: all(map(self.shows_own, STANZAS)), every=0.3)
 
     def envoy(self):
@@ -164,7 +164,7 @@ class World:
 def main():
     network.private()
     with Tap() as tap, tempfile.TemporaryDirectory() as folder:
-        world = World(folder)
+        world = TlsAgents(folder)
         try:
             world.begin()
             tap.test("each port shows its own certificate", world.certificates)

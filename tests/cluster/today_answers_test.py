@@ -4,10 +4,10 @@
 import re
 import socket
 
-from acls import DENIED, NOT_FOUND, expect, outcome, soon
-from agents import wait_for
-from federation import contains, same
-from fixture import run_cases
+from harness.acls import DENIED, NOT_FOUND, expect, outcome
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.waits import soon, wait_for
 
 TODAY = {"consul_version": "1.22"}
 CONNECT = {"connect": {"enabled": True}}

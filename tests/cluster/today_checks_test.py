@@ -8,12 +8,15 @@ import ssl
 import subprocess
 import tempfile
 import threading
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 
-from agents import OURS, Agent, Cluster, need_real, wait_for
-from https_client import PREFACE, certificates, frame
-from network import Loopback, family_of, host, udp_socket
-from tap import Tap
+from harness.agents import Agent
+from harness.clusters import Cluster, started
+from harness.https_client import PREFACE, certificates, frame
+from harness.network import Loopback, family_of, host, udp_socket
+from harness.programs import OURS, need_real
+from harness.tap import Tap
+from harness.waits import wait_for
 
 NETWORK = Loopback()
 ADDRESS = NETWORK.address(9)
@@ -27,17 +30,9 @@ PORTS = [
 NEWER = {"SocketPath": "/run/web", "Locality": LOCALITY, "Ports": PORTS}
 
 
-@contextmanager
 def running(kind, clients=0, **more):
     cluster = Cluster(kind, NETWORK, 1, clients, client_kind="ours", **more)
-    try:
-        cluster.start()
-        cluster.settle()
-        yield cluster
-    except AssertionError as error:
-        raise AssertionError("\n".join([str(error), *cluster.tails()])) from None
-    finally:
-        cluster.end()
+    return started(cluster)
 
 
 def put(agent, path, body=None, status=200):

@@ -8,12 +8,15 @@ import re
 import subprocess
 import urllib.parse
 
-from agents import OURS, Answer, Cluster, need_real, wait_for
-from network import Loopback
-from tap import Tap
+from harness.acls import ANONYMOUS
+from harness.api import Answer
+from harness.clusters import Cluster
+from harness.network import Loopback
+from harness.programs import OURS, need_real
+from harness.tap import Tap
+from harness.waits import wait_for
 
 MASTER = "5ec2e700-0000-4000-8000-00000000aaaa"
-ANONYMOUS = "00000000-0000-0000-0000-000000000002"
 FILTERED = "X-Consul-Results-Filtered-By-ACLs"
 RULES = """node_prefix "" { policy = "read" } node "n2" { policy = "deny" }
 node "s1" { policy = "deny" } service "web" { policy = "read" }

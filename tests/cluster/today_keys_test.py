@@ -14,9 +14,11 @@ import time
 import uuid
 from pathlib import Path
 
-from agents import OURS, Agent, wait_for
-from network import Loopback, host, udp_socket
-from tap import Tap
+from harness.agents import Agent
+from harness.network import Loopback, host, udp_socket
+from harness.programs import OURS
+from harness.tap import Tap
+from harness.waits import wait_for
 
 NETWORK = Loopback()
 TOKEN = "3f1c7a52-8d04-4e6b-b1a9-52c0e7d4f816"

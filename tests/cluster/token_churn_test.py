@@ -3,13 +3,15 @@
 
 import uuid
 
-import acls
-import network
-import views
-from acls import manage, soon
-from federation import Federation, contains, same
-from tap import Tap
-from views import NOERROR, block, get, lookup, metric, put, value
+from harness import acls, api, network
+from harness.acls import manage
+from harness.api import block, get, metric, put, value
+from harness.cases import run_in_order
+from harness.clusters import Federation, SecuredCluster
+from harness.comparisons import contains, same
+from harness.lookups import NOERROR, lookup
+from harness.tap import Tap
+from harness.waits import soon
 
 KEYS = 'key_prefix "" { policy = "read" }'
 MODES = ("", "consistent", "stale")
@@ -119,8 +121,8 @@ def feed_ends_unasked(stage, client):
 def dns(stage, client):
     """cached DNS answers end with the agent's token"""
     leader = stage.leader()
-    _, token = stage.token("dns", views.READ_ALL)
-    views.register(leader, "web", "192.0.2.7")
+    _, token = stage.token("dns", acls.READ_ALL)
+    api.register(leader, "web", "192.0.2.7")
     stage.settle()
     for agent in (leader, client):
         manage(agent, "PUT", "agent/token/default", {"Token": token["SecretID"]})
@@ -138,8 +140,8 @@ CASES = (others_keep_their_answers, refusals_end, deleted, narrowed, feed_ends_u
 def main():
     network.private()
     with Tap() as tap, Federation(network.Loopback()) as f:
-        stage = views.Stage(f)
-        views.run(tap, f, CASES, stage, stage.client("c1"))
+        stage = SecuredCluster(f)
+        run_in_order(tap, f, CASES, stage, stage.client("c1"))
 
 
 if __name__ == "__main__":

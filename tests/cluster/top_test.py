@@ -8,13 +8,14 @@ import json
 import subprocess
 import uuid
 
-import acls
-import wire
-from acls import MASTER, manage, with_token
-from agents import OURS, wait_for
-from federation import Federation, contains, same
-from network import Loopback
-from tap import Tap
+from harness import acls, wire
+from harness.acls import MASTER, manage, with_token
+from harness.clusters import Federation
+from harness.comparisons import contains, same
+from harness.network import Loopback
+from harness.programs import OURS
+from harness.tap import Tap
+from harness.waits import wait_for
 
 SETTINGS = {**acls.settings(), "autopilot": {"cleanup_dead_servers": False}}
 

@@ -3,7 +3,6 @@
 
 import base64
 import contextlib
-import json
 import os
 import re
 import socket
@@ -12,11 +11,11 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import wire
-from agents import Cluster, wait_for
-from network import Loopback
-from settling import settle
-from tap import Tap
+from harness import api, wire
+from harness.clusters import Cluster
+from harness.network import Loopback
+from harness.tap import Tap
+from harness.waits import settle, wait_for
 
 MIB = 1 << 20
 MASTER = "11111111-2222-3333-4444-555555555555"
@@ -83,10 +82,7 @@ class Limit:
 
 
 def ask(agent, method, path, body=None, token=MASTER, status=200):
-    path = f"/v1/{path}{'&' if '?' in path else '?'}token={token}"
-    answer = agent.ask(method, path, None if body is None else json.dumps(body), timeout=120)
-    assert answer.status == status, f"{agent.name} {path}: {answer.status} {answer.body[:300]}"
-    return answer
+    return api.request(agent, method, path, body, token, status)
 
 
 def values_of(answer):

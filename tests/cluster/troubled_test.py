@@ -1,29 +1,24 @@
 #!/usr/bin/env python3
 """An agent that cannot sync, save or run checks says so, and the servers name it."""
 
-import contextlib
 import json
-import os
 import signal
 import socket
 import subprocess
 import time
 from pathlib import Path
 
-import acls
-from acls import MASTER, manage
-from agents import OURS, table, wait_for
-from conditions import command, found, until
-from federation import contains, same
-from fixture import run_cases
+from harness import acls
+from harness.acls import MASTER, manage
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.conditions import command, found, is_content, until
+from harness.processes import stopped, table
+from harness.programs import OURS
+from harness.waits import soon, wait_for
 
 NODE = 'node "c1" { policy = "write" } service_prefix "" { policy = "read" }'
 BEAT = {"CheckID": "beat", "TTL": "1h", "Status": "passing"}
-
-
-def is_content(*agents):
-    for agent in agents:
-        wait_for(f"{agent.name} is content", lambda a=agent: command(a).returncode == 0, every=0.5)
 
 
 def pair(f):
@@ -143,7 +138,7 @@ def typo_at_a_client(f):
     contains(command(server).stdout, "* c1 reports faults")
     rules = 'agent_prefix "" { policy = "read" } operator = "read"'
     blind = acls.token(server, acls.policy(server, "blind", rules))["SecretID"]
-    acls.soon(lambda: command(server, token=blind).returncode, 0)
+    soon(lambda: command(server, token=blind).returncode, 0)
     same(found(server, "node-in-trouble", blind), [])
 
     policy = acls.policy(server, "web", 'service "web" { policy = "write" }')
@@ -177,23 +172,11 @@ def disk_refuses(f):
     same(list(folder.iterdir()), [])
 
 
-@contextlib.contextmanager
-def stopped(*pids):
-    for pid in pids:
-        os.kill(pid, signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        for pid in pids:
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, signal.SIGCONT)
-
-
 def with_probe(f):
     server = f.server("ours", "s1", "dc1")
     check = {"Name": "port", "TCP": f"{server.host}:8500", "Interval": "1s", "Timeout": "1s"}
     server.call("PUT", "agent/check/register", check)
-    acls.soon(lambda: server.call("GET", "agent/checks")["port"]["Status"], "passing")
+    soon(lambda: server.call("GET", "agent/checks")["port"]["Status"], "passing")
     return server
 
 

@@ -6,10 +6,9 @@ import json
 import select
 import signal
 
-import acls
-from agents import wait_for
-from federation import same
-from settling import settle
+from harness.cases import REAL, run_named_cases
+from harness.comparisons import same
+from harness.waits import settle, wait_for
 
 UNKNOWN = "00000000-1111-4222-8333-444444444444"
 REPEATS = 10
@@ -156,10 +155,10 @@ def deposed_leader_asks(f):
     same(other.ask("GET", "/v1/kv/new?consistent").status, 404)
 
 
-acls.tell(
+run_named_cases(
     {
         "writes that change nothing make no entries": (no_entries,),
-        "their replies and indexes are Consul's": (as_consul, acls.REAL),
+        "their replies and indexes are Consul's": (as_consul, REAL),
         "writes of a node keep their order behind one in flight": (order_is_kept,),
         "a deposed leader does not answer from its state": (deposed_leader_asks,),
     }

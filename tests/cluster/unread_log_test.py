@@ -10,11 +10,15 @@ import socket
 import subprocess
 from pathlib import Path
 
-import network
-from agents import DAEMONS, OURS, Http, wait_for
-from federation import Member, same
-from fixture import run_cases
-from tap import Skip
+from harness import network
+from harness.agents import Member
+from harness.api import Http
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.processes import DAEMONS, restart_daemon
+from harness.programs import OURS
+from harness.tap import Skip
+from harness.waits import wait_for
 
 # Each request logs 1 KB, so these are more than the backlogs and the pipes hold.
 REQUESTS = 3200
@@ -98,9 +102,7 @@ def works(agent, name):
 
 def restarts_daemons(agent):
     for name in "healthd", "gossipd":
-        old = agent.daemon(name)
-        os.kill(old, signal.SIGKILL)
-        wait_for(f"a new {name}", lambda n=name, o=old: agent.daemon(n) not in (o, None))
+        restart_daemon(agent, name, signal.SIGKILL)
     works(agent, "restarted")
 
 

@@ -8,14 +8,14 @@ import signal
 import socket
 from concurrent.futures import ThreadPoolExecutor
 
-import network
-import views
-import wire
-from acls import soon
-from agents import Http, wait_for
-from federation import Federation, same
-from tap import Tap
-from views import MEASURED, index_of, metric, put, value
+from harness import api, network, wire
+from harness.api import Http, index_of, metric, put, value
+from harness.cases import run_in_order
+from harness.clusters import MEASURED, Federation
+from harness.comparisons import same
+from harness.processes import restart_daemon
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
 READS = 500
 BUCKETS = list(range(15))
@@ -106,13 +106,13 @@ def alone(f):
 
     writes_show()
     wait_for("the checks are counted", lambda: metric(server, "views_checks") >= READS / 2)
-    snapshot = views.get(server, "snapshot").body
+    snapshot = api.get(server, "snapshot").body
     put(server, "key", "later")
     same([value(client, "key", "") for _ in range(3)], ["later"] * 3)
     same(server.ask("PUT", "/v1/snapshot", snapshot, 60).status, 200)
     same(value(client, "key", ""), "c")
     writes_show()
-    views.restart(server, "catalogd", signal.SIGKILL)
+    restart_daemon(server, "catalogd", signal.SIGKILL)
     server.wait_for_path("dc1")
     writes_show()
 
@@ -167,7 +167,7 @@ def behind(servers):
         # On a starved machine the entry may be another, or the lead may be lost with it.
         with contextlib.suppress(AssertionError):
             wait_for("the write", lambda: value(followers[0], "key") == "new", 5, 0.01)
-        index = index_of(views.get(followers[0], "kv/key?stale"))
+        index = index_of(api.get(followers[0], "kv/key?stale"))
         caller.send()
         last_index(leader)
         last_index(leader)
@@ -184,7 +184,7 @@ def deposed(servers):
             with stopped("raftd", leader):
                 heir, _ = leader_of(followers)
                 put(heir, "key", "newest")
-                index = index_of(views.get(heir, "kv/key"))
+                index = index_of(api.get(heir, "kv/key"))
                 caller.send()
             last_index(leader)
         is_fresh(caller.receive(), index)
@@ -206,11 +206,11 @@ def main():
     net = network.Loopback()
     with Tap() as tap:
         with Federation(net) as f:
-            views.run(tap, f, [alone], f)
+            run_in_order(tap, f, [alone], f)
         with Federation(net, 11) as f:
             settings = {"performance": {"raft_multiplier": 3}}
             servers = [f.server("ours", f"s{n}", "dc1", 3, **settings) for n in (1, 2, 3)]
-            views.run(tap, f, [under_lease, behind, deposed, without_lease], servers)
+            run_in_order(tap, f, [under_lease, behind, deposed, without_lease], servers)
             tap.test("no daemon has crashed", f.check_no_crash)
 
 

@@ -7,30 +7,28 @@ import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import acls
-import network
-import views
-from acls import manage, soon
-from agents import DAEMONS, wait_for
-from federation import Federation, same
-from tap import Tap
-from views import (
-    NOERROR,
-    SERVFAIL,
+from harness import acls, network
+from harness.acls import manage
+from harness.api import (
     age_of,
     block,
-    feeder,
     get,
     has_leader,
     index_of,
-    lookup,
     metric,
     put,
     register,
-    restart,
     status_within,
     value,
 )
+from harness.cases import is_wanted, run_in_order
+from harness.clusters import Federation, SecuredCluster
+from harness.comparisons import same
+from harness.lookups import NOERROR, NXDOMAIN, SERVFAIL, lookup
+from harness.processes import DAEMONS, restart_daemon
+from harness.tap import Tap
+from harness.views import feeder
+from harness.waits import soon, wait_for
 
 KEY = "kv/key?raw&stale"
 
@@ -42,8 +40,8 @@ def restarts(stage, client):
         # httpd answers its blocking reads before it restarts.
         paths = (KEY, "kv/key?raw")
         waiting = [block(stage.pool, client, path) for path in paths]
-        restart(feeder(stage.servers), name)
-        restart(client, name)
+        restart_daemon(feeder(stage.servers), name)
+        restart_daemon(client, name)
         stage.wait_for_writes(*stage.servers, client)
         put(stage.leader(), "key", name)
         for one in waiting:
@@ -129,7 +127,7 @@ def outage(stage, client, begin, end):
         same(get(client, KEY + "&max_stale=1h").body, before.body)
         for path in ("kv/key?max_stale=500ms", "kv/key?", "kv/unknown?stale"):
             assert status_within(client, path, 0.3) in (500, None), path
-        assert status_within(client, KEY, 0.3, views.ANONYMOUS) != 200
+        assert status_within(client, KEY, 0.3, acls.ANONYMOUS) != 200
         soon(lambda: lookup(strict, "web"), (SERVFAIL, []))
         assert status_within(strict, KEY, 0.3) in (403, 500, None)
         assert not waiting.done()
@@ -195,7 +193,7 @@ def wiped(stage, client):
     stage.open_catalog()
     assert waiting.result().status in (403, 404), waiting.result().body
     soon(lambda: value(client, "key"), 404)
-    soon(lambda: lookup(client, "web"), (views.NXDOMAIN, []))
+    soon(lambda: lookup(client, "web"), (NXDOMAIN, []))
     waiting = block(stage.pool, client, KEY)
     put(stage.leader(), "key", "anew")
     same(waiting.result().body, b"anew")
@@ -247,10 +245,10 @@ def main():
             "the write that ends an outage is in the next answer": (after_outage, g),
             "a view ends when its token expires, also without a server": (expiry, h),
         }
-        runs = {name: pool.submit(*one) for name, one in asides.items() if views.is_wanted(one[0])}
-        stage = views.Stage(f, multiplier=2)
+        runs = {name: pool.submit(*one) for name, one in asides.items() if is_wanted(one[0])}
+        stage = SecuredCluster(f, multiplier=2)
         cases = (restarts, silent, shortcut, restore, stopped, killed, headless, wiped)
-        views.run(tap, f, cases, stage, stage.client("c1"))
+        run_in_order(tap, f, cases, stage, stage.client("c1"))
         for name, one in runs.items():
             tap.test(name, one.result)
 

@@ -5,12 +5,13 @@ import contextlib
 import json
 import os
 import re
-import signal
 import subprocess
 
-from agents import Cluster, wait_for
-from network import Loopback, host, udp_socket
-from tap import Tap
+from harness.clusters import Cluster
+from harness.network import Loopback, host, udp_socket
+from harness.processes import stopped
+from harness.tap import Tap
+from harness.waits import wait_for
 
 NETWORK = Loopback()
 RECURSOR = (NETWORK.address(9), 5353)
@@ -71,15 +72,6 @@ def recursor():
 
 def deny(listener, question, peer):
     listener.sendto(question[:2] + b"\x81\x83" + question[4:], peer)
-
-
-@contextlib.contextmanager
-def stopped(pid):
-    os.kill(pid, signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        os.kill(pid, signal.SIGCONT)
 
 
 def cached_looks_the_same():

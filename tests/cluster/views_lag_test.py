@@ -3,33 +3,19 @@
 
 import contextlib
 
-import acls
-import network
-import views
-from acls import manage, soon
-from agents import wait_for
-from federation import Federation, same
-from tap import Tap
-from views import NOERROR, block, feeder, get, index_of, lookup, metric, put, register, value
+from harness import acls, api, network
+from harness.acls import manage
+from harness.api import block, get, index_of, metric, put, register, value
+from harness.cases import run_in_order
+from harness.clusters import Federation, SecuredCluster
+from harness.comparisons import same
+from harness.lookups import NOERROR, lookup
+from harness.processes import restart_daemon
+from harness.tap import Tap
+from harness.views import feed_by_follower
+from harness.waits import soon, wait_for
 
 CLIENT = 4
-
-
-def feed_by_follower(stage, client):
-    """Return the follower that feeds the client. A new catalogd picks a server at random."""
-
-    def has_view():
-        # A read that comes before catalogd knows a server is forwarded, and makes no view.
-        return value(client, "ready") == "1" and metric(client, "views_kept") > 0
-
-    def attempt():
-        views.restart(client, "catalogd")
-        soon(lambda: sum(metric(server, "views_fed") for server in stage.servers), 0)
-        wait_for("the client keeps a view", has_view)
-        server = feeder(stage.servers)
-        return server is not stage.leader() and server
-
-    return wait_for("a follower feeds", attempt)
 
 
 @contextlib.contextmanager
@@ -61,7 +47,7 @@ def key(stage, client):
 def transaction(stage, client):
     """so is a transaction, in a view that is new"""
     with lagging(stage, feed_by_follower(stage, client)):
-        manage(client, "PUT", "txn", [views.key_set("txn", b"1")])
+        manage(client, "PUT", "txn", [api.key_set("txn", b"1")])
         same(value(client, "txn"), "1")
 
 
@@ -152,10 +138,10 @@ def after_restart(stage, client):
     with lagging(stage, stage.follower()):
         put(client, "restarted", "1")
         for _ in range(10):
-            views.restart(client, "catalogd")
+            restart_daemon(client, "catalogd")
             get(client, "status/leader")
             answer = get(client, "kv/restarted?stale")
-            assert answer.status == 200 or not views.has_leader(answer), answer.status
+            assert answer.status == 200 or not api.has_leader(answer), answer.status
 
 
 def failover(stage, client):
@@ -218,8 +204,8 @@ def main():
             return
         with Federation(network.Routed(CLIENT)) as f:
             # The follower must not miss its leader before a case has ended.
-            stage = views.Stage(f, multiplier=10)
-            views.run(tap, f, CASES, stage, stage.client("c1"))
+            stage = SecuredCluster(f, multiplier=10)
+            run_in_order(tap, f, CASES, stage, stage.client("c1"))
 
 
 if __name__ == "__main__":

@@ -20,8 +20,11 @@ import time
 from unittest.mock import ANY
 
 import replay
-import views
-from agents import Http, Unanswered, wait_for
+
+from harness import api
+from harness.api import Http
+from harness.lookups import NOERROR, NXDOMAIN, resolve
+from harness.waits import Unanswered, wait_for
 
 UNTOLD = ("CreateIndex", "ModifyIndex")
 DNS = "svc1.service.consul"
@@ -121,9 +124,9 @@ def ask(link, path, mode):
     """Return what the agent answers, or None."""
     seen = Seen(path, mode, time.monotonic())
     if path == DNS:
-        code, seen.content = views.resolve(link.address, path, link.timeout)
+        code, seen.content = resolve(link.address, path, link.timeout)
         seen.ended = time.monotonic()
-        return seen if code in (views.NOERROR, views.NXDOMAIN) else None
+        return seen if code in (NOERROR, NXDOMAIN) else None
     try:
         answer = link.ask("GET", f"/v1/{path}&{mode}")
     except Unanswered:
@@ -131,7 +134,7 @@ def ask(link, path, mode):
     if answer.status not in (200, 404):
         return None
     seen.ended, seen.content = time.monotonic(), answer.json() if answer.body else []
-    seen.index, seen.has_leader = views.index_of(answer), views.has_leader(answer)
+    seen.index, seen.has_leader = api.index_of(answer), api.has_leader(answer)
     if path.startswith("health/"):
         seen.content = health_of(seen.content)
     return seen

@@ -5,14 +5,16 @@ import socket
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
-import network
-import views
-import wire
-from acls import soon
-from agents import need_real, wait_for
-from federation import Federation, contains, same
-from tap import Tap
-from views import MEASURED, NOERROR, block, lookup, metric, put, register, value
+from harness import network, wire
+from harness.api import block, metric, put, register, value
+from harness.cases import run_in_order
+from harness.clusters import MEASURED, Federation
+from harness.comparisons import contains, same
+from harness.lookups import NOERROR, lookup
+from harness.processes import restart_daemon
+from harness.programs import need_real
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
 TRUE = b"\xc3"
 HUGE = b"\xcf" + b"\xff" * 8
@@ -99,7 +101,7 @@ def behind_consul(f):
     client = f.client("ours", "c", "dc1", **MEASURED)
 
     def is_fed():
-        views.restart(client, "catalogd")
+        restart_daemon(client, "catalogd")
         client.wait_for_path("dc1")
         soon(lambda: value(client, "ready"), "1")
         return metric(client, "views_kept") > 0
@@ -116,7 +118,7 @@ def main():
     with Tap() as tap:
         for number, case in enumerate((malformed, under_consul, behind_consul)):
             with Federation(net, 1 + 10 * number) as f:
-                views.run(tap, f, [case], f)
+                run_in_order(tap, f, [case], f)
 
 
 if __name__ == "__main__":

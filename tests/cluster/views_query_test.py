@@ -1,14 +1,15 @@
 #!/usr/bin/env python3
 """DNS for prepared queries, from a client's views and from a server's cache (dnsd(8))."""
 
-import acls
-import network
-import views
-from acls import manage, soon
-from agents import wait_for
-from federation import Federation, same
-from tap import Tap
-from views import NOERROR, NXDOMAIN, SERVFAIL, get, metric, register, resolve
+from harness import acls, network
+from harness.acls import manage
+from harness.api import get, metric, register
+from harness.cases import run_in_order
+from harness.clusters import MEASURED, Federation
+from harness.comparisons import same
+from harness.lookups import NOERROR, NXDOMAIN, SERVFAIL, resolve
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
 RULES = 'node_prefix "" { policy = "read" } service_prefix "open" { policy = "read" }'
 NOTHING = (NXDOMAIN, [])
@@ -28,7 +29,7 @@ def instance(agent, service, number, status="passing", **fields):
     manage(agent, "PUT", "catalog/register", body)
 
 
-class Scene:
+class QueriedAgents:
     """A server and its client, whose DNS may read the services whose names begin with "open"."""
 
     def __init__(self, f):
@@ -39,10 +40,10 @@ class Scene:
         path = "/v1/" + acls.with_token("kv/ready", acls.MASTER)
         wait_for("a write", lambda: self.client.put(path, b"1"))
         policies = acls.links(acls.policy(self.server, "dns", RULES))
-        manage(self.server, "PUT", "acl/token/" + views.ANONYMOUS, {"Policies": policies})
+        manage(self.server, "PUT", "acl/token/" + acls.ANONYMOUS, {"Policies": policies})
 
     def settings(self):
-        return {**acls.settings({"agent_master": views.AGENT_MASTER}), **views.MEASURED}
+        return {**acls.settings({"agent_master": acls.AGENT_MASTER}), **MEASURED}
 
     def create(self, name, service, **fields):
         """Return a function that replaces the fields of the new query, or else deletes it."""
@@ -155,7 +156,7 @@ def templates(s):
 def own_token(s):
     """a query shows what its own token may read, for as long as it has that token"""
     instance(s.server, "secret", 1)
-    policy = acls.policy(s.server, "all", views.READ_ALL)
+    policy = acls.policy(s.server, "all", acls.READ_ALL)
     token = acls.token(s.server, policy)
     edit = s.create("secret", {"Service": "secret"})
     s.caches("secret", NOTHING)
@@ -224,7 +225,7 @@ CASES = shuffled, changes, own_writes, templates, own_token, near, failover, out
 def main():
     network.private()
     with Tap() as tap, Federation(network.Loopback()) as f:
-        views.run(tap, f, CASES, Scene(f))
+        run_in_order(tap, f, CASES, QueriedAgents(f))
         tap.test("no daemon has crashed", f.check_no_crash)
 
 

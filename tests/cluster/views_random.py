@@ -7,8 +7,7 @@ import base64
 import itertools
 import uuid
 
-from acls import MASTER
-from views import ANONYMOUS
+from harness.acls import ANONYMOUS, MASTER
 
 ROWS = 1100  # of each large list
 TOKENS, POLICIES, ROLES = 8, 5, 2

@@ -19,15 +19,17 @@ import sys
 import threading
 from urllib.parse import parse_qs, quote
 
-import network
-import views
-from acls import MASTER, NOT_FOUND, manage
-from agents import Http, Unanswered, wait_for
-from federation import MAKING, Federation, same
-from fixture import secured
-from tap import Tap
 from views_random import Catalog, Keys, Rights, may_read
-from waiting import NotYet
+
+from harness import api, network
+from harness.acls import MASTER, NOT_FOUND, manage
+from harness.agents import MAKING
+from harness.api import Http
+from harness.clusters import Federation, secured
+from harness.comparisons import same
+from harness.seeded import shuffled
+from harness.tap import Tap
+from harness.waits import NotYet, Unanswered, wait_for
 
 SEED = int(sys.argv[1]) if sys.argv[1:] else 1
 ROUNDS = int(sys.argv[2]) if sys.argv[2:] else 8
@@ -95,13 +97,7 @@ def difference(got, wanted):
     )
 
 
-def shuffled(rng, items):
-    """Yields all items in a random order, again and again."""
-    while True:
-        yield from rng.sample(items, len(items))
-
-
-class Watcher(threading.Thread):
+class BlockingQuery(threading.Thread):
     """Repeats a blocking query, which only a change can end, until it is refused."""
 
     def __init__(self, agent, *request):
@@ -263,7 +259,7 @@ class Run:
 
     def watch(self, agent, path):
         options = self.rng.choice(("", "stale")), self.rng.random() < 0.3
-        self.watchers.append(Watcher(agent, path, self.rng.choice(self.secrets), *options))
+        self.watchers.append(BlockingQuery(agent, path, self.rng.choice(self.secrets), *options))
 
     def watchers_start(self):
         """The watchers of a large list come in pairs, which may share it."""
@@ -329,7 +325,7 @@ class Run:
         """the answer for another token is noticed, and so is a key that the model lacks"""
         path, wrong = LARGE[0], self.rights.uuid()
         manage(self.leader, "PUT", "acl/token", {"SecretID": wrong})
-        views.put(self.leader, "big/unknown", "1")
+        api.put(self.leader, "big/unknown", "1")
         self.references = {}
         for check in (
             lambda: self.compare(self.client, path, MASTER, "", self.reference(path, wrong)),

@@ -1,14 +1,15 @@
 #!/usr/bin/env python3
 """Unchanged names need no call after a write or a change of ACLs (docs/client-cache.md)."""
 
-import acls
-import network
-import views
-from acls import manage, soon
-from agents import wait_for
-from federation import Federation, same
-from tap import Tap
-from views import NOERROR, NXDOMAIN, READ_ALL, get, lookup, metric, register, resolve, value
+from harness import acls, api, network
+from harness.acls import READ_ALL, manage
+from harness.api import get, metric, register, value
+from harness.cases import run_in_order
+from harness.clusters import Federation, SecuredCluster
+from harness.comparisons import same
+from harness.lookups import NOERROR, NXDOMAIN, lookup, resolve
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
 COUNT = 40
 NAMES = {
@@ -75,7 +76,7 @@ def after_logout(stage, client):
 def tokens(stage, client):
     """each token is asked about once, and one that was deleted or narrowed reads no more"""
     server, keys = stage.leader(), [f"app/{n}" for n in range(COUNT)]
-    manage(server, "PUT", "txn", [views.key_set(key, b"1") for key in keys])
+    manage(server, "PUT", "txn", [api.key_set(key, b"1") for key in keys])
     rules = READ_ALL + 'key_prefix "app/" { policy = "read" }'
     made = {name: stage.token(name, rules) for name in ("kept", "narrowed", "deleted")}
 
@@ -100,14 +101,14 @@ def tokens(stage, client):
 def main():
     network.private()
     with Tap() as tap, Federation(network.Loopback()) as f:
-        stage = views.Stage(f, multiplier=1, size=1)
+        stage = SecuredCluster(f, multiplier=1, size=1)
         for number in range(COUNT):
             register(stage.leader(), f"svc{number}", f"192.0.2.{number}")
         client = stage.client("c1")
         for _ in range(2):
             ask_all(client)
         soon(lambda: metric(client, "views_kept") >= len(NAMES), True)
-        views.run(tap, f, (after_write, after_logout, tokens), stage, client)
+        run_in_order(tap, f, (after_write, after_logout, tokens), stage, client)
         tap.test("no daemon has crashed", f.check_no_crash)
 
 

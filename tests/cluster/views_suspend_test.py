@@ -3,17 +3,18 @@
 
 import itertools
 
-import network
-import views
-from acls import manage, soon
-from agents import wait_for
-from federation import Federation, same
-from tap import Tap
-from views import age_of, get, has_leader, metric, put, register, status_within
+from harness import acls, network
+from harness.acls import manage
+from harness.api import age_of, get, has_leader, metric, put, register, status_within
+from harness.cases import run_in_order
+from harness.clusters import Federation, SecuredCluster
+from harness.comparisons import same
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
 SERIAL = itertools.count()
 LISTS = ("catalog/services?stale", "health/state/any?stale", "kv/app/?recurse&stale")
-RULES = views.READ_ALL + 'key_prefix "app/" { policy = "read" }'
+RULES = acls.READ_ALL + 'key_prefix "app/" { policy = "read" }'
 LARGE = 50_000
 SERVICE = "health/service/web?stale"
 
@@ -94,14 +95,16 @@ def outage(stage, client, tokens):
 def main():
     network.private()
     with Tap() as tap, Federation(network.Loopback()) as f:
-        stage = views.Stage(f, multiplier=1, size=1)
+        stage = SecuredCluster(f, multiplier=1, size=1)
         names = ("reading", "forgotten", "narrowed", "deleted")
         # Each token is denied another key, since equal replies would be kept only once.
         deny = 'key "app/not-%s" { policy = "deny" }'
         tokens = {name: stage.token(name, RULES + deny % name) for name in names}
         for name in names:
             put(stage.leader(), "app/not-" + name, "")
-        views.run(tap, f, (suspension, refresh, rights, outage), stage, stage.client("c1"), tokens)
+        run_in_order(
+            tap, f, (suspension, refresh, rights, outage), stage, stage.client("c1"), tokens
+        )
 
 
 if __name__ == "__main__":

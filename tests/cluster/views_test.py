@@ -9,28 +9,17 @@ import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import acls
-import network
 import replay
-import views
-from acls import MASTER, manage, soon, with_token
-from agents import Http, wait_for
-from federation import Federation, contains, same
-from tap import Tap
-from views import (
-    NOERROR,
-    NXDOMAIN,
-    READ_ALL,
-    block,
-    get,
-    index_of,
-    key_set,
-    lookup,
-    metric,
-    put,
-    register,
-    value,
-)
+
+from harness import acls, network
+from harness.acls import MASTER, READ_ALL, manage, with_token
+from harness.api import Http, block, get, index_of, key_set, metric, put, register, value
+from harness.cases import run_in_order
+from harness.clusters import Federation, SecuredCluster
+from harness.comparisons import contains, same
+from harness.lookups import NOERROR, NXDOMAIN, lookup
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
 READS = """
 catalog/nodes? catalog/nodes?node-meta=rack:a catalog/nodes?filter=Meta.rack==b
@@ -447,8 +436,8 @@ CASES = (
 def main():
     network.private()
     with Tap() as tap, Federation(network.Loopback()) as f:
-        stage = views.Stage(f)
-        views.run(tap, f, CASES, stage, stage.client("c1"))
+        stage = SecuredCluster(f)
+        run_in_order(tap, f, CASES, stage, stage.client("c1"))
 
 
 if __name__ == "__main__":

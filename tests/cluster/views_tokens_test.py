@@ -8,14 +8,15 @@ import signal
 from concurrent.futures import FIRST_COMPLETED, wait
 from pathlib import Path
 
-import acls
-import network
-import views
-from acls import MASTER, manage, soon, with_token
-from agents import wait_for
-from federation import Federation, same
-from tap import Tap
-from views import block, get, index_of, key_set, metric, put, register
+from harness import acls, api, network
+from harness.acls import MASTER, manage, with_token
+from harness.api import block, get, index_of, key_set, metric, put, register
+from harness.cases import run_in_order
+from harness.clusters import Federation, SecuredCluster
+from harness.comparisons import same
+from harness.lookups import lookup
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
 FOLDER = "kv/config/?recurse"
 READ = 'key_prefix "config/" { policy = "read" } '
@@ -113,12 +114,12 @@ def servers_are_silent(stage, _):
         put(leader, f"long/new{change}", "")
         stage.settle()
         for n in range(30):
-            views.lookup(client, f"unknown{change}-{n}")
+            lookup(client, f"unknown{change}-{n}")
         leader.send_signal(signal.SIGSTOP, silent)
         try:
             client.send_signal(signal.SIGCONT, httpd)
             wait(waiting, 1, FIRST_COMPLETED)
-            status = views.status_within(client, names + "y&stale", 1)
+            status = api.status_within(client, names + "y&stale", 1)
             others_wait = not all(read.done() for read in waiting)
         finally:
             leader.send_signal(signal.SIGCONT, silent)
@@ -175,8 +176,8 @@ def at_servers(stage, _):
             path = "health/service/web?" + mode
             follows_by_deltas(stage, agent, path, lambda n, **more: instance(n, "web", **more))
     answer = get(stage.follower(), "health/service/web?stale&index=1")
-    assert views.has_leader(answer)
-    soon(lambda: views.age_of(get(stage.follower(), "health/service/web?stale&index=1")) > 0, True)
+    assert api.has_leader(answer)
+    soon(lambda: api.age_of(get(stage.follower(), "health/service/web?stale&index=1")) > 0, True)
 
 
 def in_the_mesh(stage, client):
@@ -190,9 +191,9 @@ def in_the_mesh(stage, client):
 def main():
     network.private()
     with Tap() as tap, Federation(network.Loopback()) as f:
-        stage = views.Stage(f)
+        stage = SecuredCluster(f)
         cases = (one_copy, barely_fits, at_servers, in_the_mesh, servers_are_silent)
-        views.run(tap, f, cases, stage, stage.client("c1"))
+        run_in_order(tap, f, cases, stage, stage.client("c1"))
 
 
 if __name__ == "__main__":

@@ -4,10 +4,12 @@
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from acls import manage, soon
-from federation import same
-from fixture import run_cases
-from views import Stage, get, index_of, put
+from harness.acls import manage
+from harness.api import get, index_of, put
+from harness.cases import run_cases
+from harness.clusters import SecuredCluster
+from harness.comparisons import same
+from harness.waits import soon
 
 # For so long after a restore, every read with an earlier index ends early.
 UNSETTLED = 10
@@ -21,7 +23,7 @@ PATHS = (
 )
 
 
-class MeshStage(Stage):
+class MeshCluster(SecuredCluster):
     def settings(self, role, **acl):
         return {**super().settings(role, **acl), "connect": {"enabled": True}}
 
@@ -52,7 +54,7 @@ def outcome(read, index):
 
 def late(f):
     """it gets the restored data soon, while a read with a valid index still blocks"""
-    stage = MeshStage(f)
+    stage = MeshCluster(f)
     client = stage.client("c1")
     reads = [(agent, path) for agent in (*stage.servers, client) for path in PATHS]
     write(client, "saved")

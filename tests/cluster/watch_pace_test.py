@@ -7,11 +7,12 @@ import subprocess
 import threading
 import time
 
-from agents import OURS
-from tap import Tap
+from harness.http_handlers import QuietHandler
+from harness.programs import OURS
+from harness.tap import Tap
 
 
-class Hasty(http.server.BaseHTTPRequestHandler):
+class Hasty(QuietHandler):
     """Answers at once, always with the same index."""
 
     def do_GET(self):
@@ -21,9 +22,6 @@ class Hasty(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b"{}")
         if "/catalog/" in self.path:
             self.server.paths.put(self.path)
-
-    def log_message(self, *_):
-        pass
 
 
 def does_not_spin(index, asked):

@@ -6,11 +6,13 @@ import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-import network
-from federation import NO_PATH, UNREACHABLE, Federation, contains, same
-from tap import Tap
-from views import has_leader, key_set
-from waiting import wait_for
+from harness import network
+from harness.agents import NO_PATH, UNREACHABLE
+from harness.api import has_leader, key_set
+from harness.clusters import Federation
+from harness.comparisons import contains, same
+from harness.tap import Tap
+from harness.waits import wait_for
 
 MOVED = "calls do not get through a server"
 GIVEN_UP = "the server does not answer"

@@ -13,13 +13,14 @@ import time
 from datetime import datetime
 from pathlib import Path
 
-import acls
-from acls import MASTER, manage
-from agents import OURS, need_real, wait_for
-from federation import Federation, contains, same
-from network import Loopback
-from settling import settle
-from tap import Tap
+from harness import acls
+from harness.acls import MASTER, manage
+from harness.clusters import Federation
+from harness.comparisons import contains, same
+from harness.network import Loopback
+from harness.programs import OURS, need_real
+from harness.tap import Tap
+from harness.waits import settle, soon, wait_for
 
 DNS = "d0500000-0000-4000-8000-000000000000"
 DNS_RULES = """
@@ -377,7 +378,7 @@ class Story:
                 operations.append({"Service": {"Verb": "set", "Node": "ext", "Service": service}})
                 operations.append({"Check": {"Verb": "set", "Check": check}})
             manage(self.server, "PUT", "txn", operations)
-        acls.soon(lambda: len(manage(self.client, "GET", "health/service/many?stale")), 2000)
+        soon(lambda: len(manage(self.client, "GET", "health/service/many?stale")), 2000)
         self.agree("many", 1, *["check-critical"] * 1999)
         screen = shows(self.client, "many", "And 1994 more")
         assert len(screen.splitlines()) <= 24, screen
@@ -387,7 +388,7 @@ class Story:
         self.other.send_signal(signal.SIGSTOP, [self.other.process.pid])
         self.other.send_signal(signal.SIGKILL, map(self.other.daemon, ("healthd", "dnsd")))
         self.agree("shop", 0, "daemon-missing")
-        acls.soon(
+        soon(
             lambda: causes(why(self.other, "shop")),
             ["dnsd-missing", "(daemon-missing)", "daemon-missing"],
         )

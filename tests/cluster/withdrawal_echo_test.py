@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """An instance that is out of traffic also shows the check ID of Consul's maintenance mode."""
 
-from acls import soon
-from federation import contains, same
-from fixture import run_cases
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.waits import soon
 
 MARK = ("_service_drain:web", "Out of Traffic")
 ECHO = ("_service_maintenance:web", "Out of Traffic")

@@ -1,15 +1,16 @@
 #!/usr/bin/env python3
 """Instances that are taken out of traffic: docs/maintenance.md."""
 
-import json
 from pathlib import Path
 
-import acls
-from acls import MASTER, REAL, manage, soon, tell, with_token
-from agents import wait_for
-from federation import contains, same
-from network import FAMILY, record_type
-from newer_snapshot_test import announce
+from harness import acls
+from harness.acls import MASTER, manage, with_token
+from harness.api import status_and_text
+from harness.cases import REAL, run_named_cases
+from harness.comparisons import contains, same
+from harness.membership import announce
+from harness.network import FAMILY, record_type
+from harness.waits import soon, wait_for
 
 OUT = "catalog/maintenance/c1/web-1?enable=true&reason=leaks"
 WEB = {
@@ -39,13 +40,8 @@ def is_out(agent):
     same(counts(agent), [0, 0])
 
 
-def answer(agent, method, path, body=None, secret=MASTER):
-    got = agent.ask_once_up(method, "/v1/" + with_token(path, secret), body and json.dumps(body))
-    return f"{got.status} {got.body.decode()}"
-
-
 def polled(agent):
-    return answer(agent, "GET", "agent/health/service/id/web-1?format=text")
+    return status_and_text(agent, "GET", "agent/health/service/id/web-1?format=text")
 
 
 def maint(agent, *words, secret=MASTER, status=0):
@@ -71,7 +67,7 @@ def secured(f):
     kind = record_type(owner.address)
     soon(lambda: owner.dig("+short", "web.service.consul", kind), owner.address)
 
-    contains(answer(owner, "PUT", OUT, secret=reader["SecretID"]), "403 ")
+    contains(status_and_text(owner, "PUT", OUT, secret=reader["SecretID"]), "403 ")
     words = "-enable", "-node=c1", "-service=web-1", "-reason=leaks"
     contains(maint(server, *words, secret=writer["SecretID"]), "is out of traffic")
     is_out(owner)
@@ -87,11 +83,11 @@ def secured(f):
     contains(listed, f"{writer['AccessorID']} from")
     stranger = acls.token(server)["SecretID"]
     same(read(owner, "catalog/maintenance", stranger), [])
-    contains(answer(owner, "PUT", OUT.replace("true", "false"), secret=stranger), "403 ")
+    contains(status_and_text(owner, "PUT", OUT.replace("true", "false"), secret=stranger), "403 ")
     sidecar = "-disable", "-node=c1", "-service=web-1-sidecar-proxy"
     contains(maint(owner, *sidecar, status=1), "409")
     removal = {"Node": "c1", "CheckID": check["CheckID"]}
-    contains(answer(owner, "PUT", "catalog/deregister", removal), "400 ")
+    contains(status_and_text(owner, "PUT", "catalog/deregister", removal), "400 ")
 
     manage(owner, "PUT", "agent/token/agent", {"Token": MASTER})  # begins a full sync
     owner.wait_for_log("managed automatically: check=_service_drain:web-1")
@@ -137,7 +133,7 @@ def external(f):
         "s1/Permission%20denied?enable=1": "404 Unknown service ID",
         "RPC%20rate%20limit%20exceeded/x?enable=1": "404 Unknown service ID",
     }.items():
-        contains(answer(server, "PUT", "catalog/maintenance/" + path), error)
+        contains(status_and_text(server, "PUT", "catalog/maintenance/" + path), error)
     contains(maint(server, "-enable", "-node=", status=1), "must not be empty")
     contains(maint(server, "-enable", "-node=s1", "-service=", status=1), "must not be empty")
     contains(maint(server, "-enable", "-datacenter=dc1", status=1), "requires -node")
@@ -210,7 +206,7 @@ def owned_by(f, kind):
 
 
 if __name__ == "__main__":
-    tell(
+    run_named_cases(
         {
             "a mark shows its author, and outlasts restarts and a restore": (secured,),
             "an external instance in another datacenter; bad input; laggards": (external,),

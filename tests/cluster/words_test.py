@@ -16,10 +16,12 @@ import tty
 from pathlib import Path
 from urllib.parse import quote
 
-from agents import OURS, wait_for
-from federation import Federation, contains, same
-from network import Loopback
-from tap import Skip, Tap
+from harness.clusters import Federation
+from harness.comparisons import contains, same
+from harness.network import Loopback
+from harness.programs import OURS
+from harness.tap import Skip, Tap
+from harness.waits import wait_for
 
 SAVED = b"Saved and verified snapshot to index "
 

@@ -12,8 +12,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent / "lib"))
-
 from alike import Alike
 from exchange_sets import grpc, http, pings
 from faulty_server import serve

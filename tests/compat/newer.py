@@ -16,9 +16,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
-
-from tap import Tap
+from harness.programs import newer_consul
+from harness.tap import Tap
 
 HERE = Path(__file__).resolve().parent
 NEEDS = "# needs "
@@ -40,14 +39,6 @@ ONLY_LIVE = [
     "cli_scripts",
     "dns",
 ]
-
-
-def real_consul():
-    """Returns the path of Consul 1.14.3, which is built unless CONSUL_NEWER names one."""
-    if named := os.environ.get("CONSUL_NEWER"):
-        return named
-    folder = subprocess.check_output([HERE / "../lib/tool", "consul-1.14"], text=True)
-    return folder.strip() + "/consul"
 
 
 def run(name, real, needed):
@@ -83,7 +74,7 @@ def masks_check(needed):
 
 
 def main(names, is_live):
-    real = real_consul() if is_live else ""
+    real = newer_consul() if is_live else ""
     needed = set()
     with Tap() as tap:
         for name in names or RECORDED + ONLY_LIVE * is_live:

@@ -12,10 +12,15 @@ from pathlib import Path
 
 import manifests
 import yaml
-from apiserver import HERE, OURS, URL, Kubernetes, Namespace
-from setups import PATIENCE, Tap, fetch, need_namespaces, network, same, tool, wait_for
 
-PLAIN = HERE.parent.parent / "conf/kubernetes"
+from harness import network
+from harness.comparisons import same
+from harness.kubernetes_api import URL, Kubernetes, Namespace
+from harness.programs import ROOT
+from harness.setups import OURS, PATIENCE, fetch, need_namespaces, tool_or_skip, wait_for
+from harness.tap import Tap
+
+PLAIN = Path(ROOT, "conf/kubernetes")
 CHART = PLAIN / "helm/proconsul"
 SERVERS, CLIENTS = "statefulsets/consul", "daemonsets/consul-client"
 TLS, ACLS = "global.tls.enabled=true", "global.acls.manageSystemACLs=true"
@@ -541,8 +546,8 @@ def cases(tap, k):
 
 def main():
     need_namespaces()
-    folders = [tool(name) / "bin" for name in ("helm", "kubectl", "kubernetes")]
-    path = ":".join(map(str, [*folders, tool("etcd") / "usr/bin"]))
+    folders = [tool_or_skip(name) / "bin" for name in ("helm", "kubectl", "kubernetes")]
+    path = ":".join(map(str, [*folders, tool_or_skip("etcd") / "usr/bin"]))
     network.private()
     with (
         Tap() as tap,

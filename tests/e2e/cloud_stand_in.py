@@ -14,9 +14,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parent.parent / "lib"))
-
-import cloud
+from harness import cloud
 
 # Each key sees another instance, so that the agent's log tells which one has signed.
 INSTANCES = {"AKIDLINE": "127.0.0.8", "AKIDFILE": "127.0.0.9"}

@@ -4,12 +4,21 @@
 import json
 from types import SimpleNamespace
 
-from stage import NEWEST, OLDEST, PORTS, Backend, Instance, answers, fetch, main, no_complaints
-
-# isort: split
-from acls import manage, soon
-from agents import wait_for
-from federation import same
+from harness.acls import manage
+from harness.comparisons import same
+from harness.envoys import (
+    NEWEST,
+    OLDEST,
+    PORTS,
+    Backend,
+    Instance,
+    answers,
+    fetch,
+    main,
+    no_complaints,
+    proxy_of,
+)
+from harness.waits import soon, wait_for
 
 TYPE = "type.googleapis.com/envoy."
 NETWORK = TYPE + "extensions.filters.network."
@@ -69,10 +78,6 @@ def lua_chain(target, word, **fields):
     }
     name = "envoy.filters.network.http_connection_manager"
     return {"filters": [{"name": name, "typedConfig": config}]}
-
-
-def proxy_of(instance):
-    return instance.definition["Connect"]["SidecarService"]["Proxy"]
 
 
 def configure(instance, **config):

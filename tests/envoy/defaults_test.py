@@ -13,17 +13,15 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from stage import NEWEST, NOBODY, OLDEST, PORTS, Backend, answers, fetch, program
-
-# isort: split
-import network
-from acls import soon
-from agents import OURS, Agent, Unanswered, wait_for
-from tap import Tap
+from harness import network
+from harness.agents import Agent
+from harness.envoys import NEWEST, NOBODY, OLDEST, PORTS, Backend, answers, fetch, program
+from harness.programs import PROGRAM
+from harness.tap import Tap
+from harness.waits import Unanswered, soon, wait_for
 
 NODE, OWN4, OWN6 = "fd00::1", "10.9.0.5", "fd00::5"
 HOSTS = f"127.0.0.1 localhost\n{OWN6} six.test\n"
-PROGRAM = os.path.abspath(OURS)
 
 
 class Machine(Agent):

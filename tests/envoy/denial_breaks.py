@@ -9,19 +9,19 @@ import itertools
 import json
 import socket
 import subprocess
-import threading
 from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
 from denial_mesh import GATEWAY, SIDECAR
-from stage import PORTS, fetch
 
-# isort: split
-import acls
-import views
-from acls import MASTER, manage
-from agents import OURS, Unanswered, wait_for
+from harness import acls, api
+from harness.acls import MASTER, manage
+from harness.background import Repeater
+from harness.envoys import PORTS, fetch
+from harness.processes import restart_daemon
+from harness.programs import OURS
+from harness.waits import Unanswered, soon, wait_for
 
 CLUSTER = "type.googleapis.com/envoy.config.cluster.v3.Cluster"
 FAULTY_JSON = ("{", "[]", "7", '{"@type": 1')
@@ -44,7 +44,7 @@ def reported(mesh, *texts):
 
 
 def restart(mesh, agent, daemon):
-    views.restart(agent, daemon)
+    restart_daemon(agent, daemon)
     path = "agent/service/" + mesh.proxy["ID"]
     acls.expect("ok", mesh.server, MASTER, "kv/up?cas=1", "DELETE")
     acls.expect("ok", mesh.agent, MASTER, path)
@@ -62,15 +62,15 @@ def has_neighbour(mesh):
 
 
 def lose_upstream(mesh):
-    acls.soon(lambda: has_neighbour(mesh), True)
+    soon(lambda: has_neighbour(mesh), True)
     with reported(mesh, mesh.neighbour):
         mesh.hide(mesh.neighbour)
 
 
 def lose_link(mesh):
-    acls.soon(lambda: has_neighbour(mesh), True)
+    soon(lambda: has_neighbour(mesh), True)
     mesh.hide(mesh.neighbour)
-    acls.soon(lambda: has_neighbour(mesh), False)
+    soon(lambda: has_neighbour(mesh), False)
 
 
 def upstream_add(mesh, name, **fields):
@@ -82,7 +82,7 @@ def upstream_add(mesh, name, **fields):
 def hidden_upstream(mesh):
     mesh.hide(f"secret{mesh.tag}")
     path = f"discovery-chain/secret{mesh.tag}"
-    acls.soon(lambda: views.get(mesh.agent, path, mesh.token["SecretID"]).status, 403)
+    soon(lambda: api.get(mesh.agent, path, mesh.token["SecretID"]).status, 403)
     upstream_add(mesh, f"secret{mesh.tag}")
 
 
@@ -207,7 +207,7 @@ def no_leaf(mesh):
 
 def flood(mesh, rate):
     """Read with Envoy's token at its agent until the mend. A rate of 0 needs no flood."""
-    stop, numbers = threading.Event(), itertools.count()
+    readers, numbers = Repeater(), itertools.count()
 
     def is_refused():
         number = next(numbers)
@@ -215,15 +215,9 @@ def flood(mesh, rate):
         with contextlib.suppress(Unanswered):
             return mesh.agent.ask("GET", path + "&stale" * (number % 2)).status == 429
 
-    def read():
-        while not stop.wait(0.05):
-            is_refused()
-
     for _ in range(FLOODERS if rate > 0 else 0):
-        thread = threading.Thread(target=read)
-        thread.start()
-        mesh.mends.callback(thread.join)
-    mesh.mends.callback(stop.set)
+        readers.repeat(0.05, is_refused)
+    mesh.mends.callback(readers.stop)
     mesh.is_broken = is_refused
 
 
@@ -242,7 +236,7 @@ def configure(mesh, agent, **limits):
     def reload(settings):
         agent.settings = settings
         Path(agent.file).write_text(json.dumps(settings))
-        agent.call("PUT", acls.with_token("agent/reload", views.AGENT_MASTER))
+        agent.call("PUT", acls.with_token("agent/reload", acls.AGENT_MASTER))
 
     mesh.mends.callback(reload, agent.settings)
     reload({**agent.settings, "limits": limits})

@@ -12,15 +12,12 @@ from pathlib import Path
 
 import meshes
 import odd
-import stage
-from rbac_test import Client
-from stage import NEWEST, OLDEST, PORTS, Backend
+from rbac import Client
 
-# isort: split
-import acls
-import views
-from acls import manage
-from agents import wait_for
+from harness import acls, api, envoys
+from harness.acls import manage
+from harness.envoys import NEWEST, OLDEST, PORTS, Backend
+from harness.waits import wait_for
 
 SIDECAR, GATEWAY = "connect-proxy", "terminating-gateway"
 USUAL = {
@@ -33,13 +30,13 @@ USUAL = {
 }
 
 
-class Envoy(stage.Envoy):
+class Envoy(envoys.Envoy):
     """Has the flags of docs/envoy-intentions.md that cut old connections within seconds."""
 
-    OPTIONS = (*stage.Envoy.OPTIONS, "--drain-time-s", "3", "--drain-strategy", "immediate")
+    OPTIONS = (*envoys.Envoy.OPTIONS, "--drain-time-s", "3", "--drain-strategy", "immediate")
 
 
-class Stage(stage.Stage):
+class OneServerMesh(envoys.EnvoyCluster):
     """One secured server, at which the operator works, and a client agent for the Envoys."""
 
     def __init__(self, f, callers):
@@ -181,7 +178,7 @@ class Mesh(contextlib.ExitStack):
 
     def complaints(self):
         """Returns the faults of Envoy's agent, and the last warnings of both, as lines."""
-        seen = views.get(self.agent, "agent/status", views.AGENT_MASTER)
+        seen = api.get(self.agent, "agent/status", acls.AGENT_MASTER)
         faults = seen.json()["Faults"] if seen.status == 200 else []
         lines = [f"{one['Kind']}: {one['Cause']}" for one in faults]
         lines += re.findall(r"\[WARN\] +agent.envoy: .*", self.agent.logged())[-2:]

@@ -17,9 +17,15 @@ from urllib.parse import urlencode
 
 import meshes
 from denial_breaks import BREAKS, restart
-from denial_mesh import GATEWAY, Mesh, Stage
-from rbac_test import ask, rule, source
-from stage import Federation, Tap, isolate, manage, network, wait_for
+from denial_mesh import GATEWAY, Mesh, OneServerMesh
+from rbac import ask, rule, source
+
+from harness import network
+from harness.acls import manage
+from harness.clusters import Federation
+from harness.envoys import isolate
+from harness.tap import Tap
+from harness.waits import wait_for
 
 PROMISE = 5  # seconds
 PATIENCE = 20  # a later refusal is not put down to a busy machine
@@ -131,7 +137,7 @@ def main(first, count):
         if not isolate(tap, "denials reach traffic"):
             return
         with Federation(network.Loopback()) as f:
-            stage, times = Stage(f, ("other", *DENIALS)), []
+            stage, times = OneServerMesh(f, ("other", *DENIALS)), []
             for seed in meshes.seeds(first, count):
                 trial = Trial(stage, seed)
                 if not tap.test(trial.name, trial.run):

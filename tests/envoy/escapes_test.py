@@ -8,16 +8,15 @@ import signal
 from types import SimpleNamespace
 
 import denial_mesh
-import web_socket
-from rbac_test import TYPE, ask, client_of, own_listener, rule, source
-from rejects_test import restart, run
-from stage import NEWEST, OLDEST, PORTS, Backend, Envoy, Instance, answers, fetch, main
+from rbac import TYPE, ask, client_of, own_listener, rule, source
+from rejections import restart, run
 
-# isort: split
-import views
-from acls import manage, soon
-from agents import wait_for
-from federation import same
+from harness import api, web_socket
+from harness.acls import manage
+from harness.comparisons import same
+from harness.envoys import NEWEST, OLDEST, PORTS, Backend, Envoy, Instance, answers, fetch, main
+from harness.processes import restart_daemon
+from harness.waits import soon, wait_for
 
 HANDSHAKE = "Connection: Upgrade", "Sec-WebSocket-Key: " + web_socket.KEY
 
@@ -34,7 +33,7 @@ def permit(stage, name, *rules):
 def gateway_of(stage, name):
     """Put a service behind a terminating gateway. Returns the gateway's port and the SNI."""
     port = next(PORTS)
-    views.register(stage.agent, name, "127.0.0.1", Port=Backend(name).port)
+    api.register(stage.agent, name, "127.0.0.1", Port=Backend(name).port)
     stage.entry("terminating-gateway", "exit", Services=[{"Name": name}])
     service = {"Name": "exit", "Kind": "terminating-gateway", "Address": "127.0.0.1", "Port": port}
     manage(stage.agent, "PUT", "agent/service/register", service)
@@ -94,7 +93,7 @@ def is_closed(link):
 
 def draining(stage):
     """Returns the proxies that `status` warns of, or None while httpd is away."""
-    seen = views.get(stage.agent, "agent/status")
+    seen = api.get(stage.agent, "agent/status")
     if seen.status != 200:
         return None
     causes = (one["Cause"] for one in seen.json()["Warnings"] if one["Kind"] == "proxy-drains")
@@ -125,7 +124,7 @@ def from_tcp(stage, world):
     soon(lambda: run(stage, "status")[1], 0)
     soon(lambda: [world.web.status(api.public, "/admin") for api in slow], [403] * 2)
     same([ask(link, "/admin") for link in kept], [200] * 2)
-    views.restart(stage.agent, "httpd", signal.SIGKILL)
+    restart_daemon(stage.agent, "httpd", signal.SIGKILL)
     soon(lambda: draining(stage), [api.id for api in slow])
     while slow:
         api = slow.pop()

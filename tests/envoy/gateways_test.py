@@ -3,7 +3,6 @@
 
 import contextlib
 import http.client
-import json
 import socket
 import ssl
 import subprocess
@@ -12,17 +11,16 @@ import time
 from pathlib import Path
 from types import SimpleNamespace
 
-from stage import NEWEST, OLDEST, PORTS, Backend, Envoy, Instance, answers, fetch, main
-from web_socket import Client, Http2Backend, talk
+from gateway_setup import HOSTS, gateway, second_datacenter, wait_for_token
 
-# isort: split
-import acls
-import views
-from acls import MASTER, manage, soon
-from agents import OURS, wait_for
-from federation import same
+from harness import api
+from harness.acls import manage
+from harness.background import Loop
+from harness.comparisons import same
+from harness.envoys import NEWEST, OLDEST, PORTS, Backend, Instance, answers, fetch, main
+from harness.waits import soon, wait_for
+from harness.web_socket import Client, Http2Backend, talk
 
-HOSTS = {OLDEST: "127.0.1.1", NEWEST: "127.0.1.2"}
 TCP, HTTP, SECURE = next(PORTS), next(PORTS), next(PORTS)
 SINGLE = next(PORTS)
 CHACHA = "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256"
@@ -53,38 +51,6 @@ class SecureBackend:
                 link.recv(4096)
 
 
-def gateway(stage, kind, which, agent=None, linked=()):
-    """Register and start a gateway, whose name is its kind."""
-    agent, own, port = agent or stage.agent, f"{kind}-{which}", next(PORTS)
-    service = {"Kind": kind + "-gateway", "Name": kind, "ID": own, "Port": port}
-    # A caller's filter for a subset applies to the gateway too.
-    service.update(Address=HOSTS[which], Tags=["v1", "v2"])
-    manage(agent, "PUT", "agent/service/register", service)
-    identities = [{"ServiceName": name.lower()} for name in (kind, *linked)]
-    policies = [acls.policy(stage.agent, own, 'service "Rest" { policy = "write" }')]
-    secret = acls.token(stage.agent, *policies * bool(linked), ServiceIdentities=identities)
-    wait_for_token(stage, agent, secret["SecretID"])
-    envoy = Envoy(stage, agent, own, which, secret["SecretID"], "-proxy-id=" + own)
-    envoy.host, envoy.port = HOSTS[which], port
-    return envoy
-
-
-def wait_for_token(stage, agent, secret):
-    stage.settle()
-    soon(lambda: views.get(agent, "acl/token/self", secret).status, 200)
-
-
-def second_datacenter(stage):
-    words = ["tls", "init", "-dir=" + stage.certificates, "-server=dc2/s"]
-    subprocess.run([OURS, *words], check=True, capture_output=True)
-    settings = stage.settings("s", enable_token_replication=True)
-    settings = json.loads(json.dumps(settings).replace("/dc1/", "/dc2/"))
-    settings["acl"]["tokens"]["replication"] = MASTER
-    far = stage.f.server("ours", "far", "dc2", wan=stage.servers[0], **settings)
-    stage.wait_for_writes(far)  # it refuses all tokens until it has joined the primary
-    return far
-
-
 def link(stage, mesh, *names, sni="secure.test"):
     secure = {"Name": "secure", "CAFile": str(mesh.secure.ca), "SNI": sni}
     services = [secure, *({"Name": name} for name in ("plain", "named", "Rest", *names))]
@@ -104,7 +70,7 @@ def outside_add(stage, mesh):
     mesh.site, mesh.talk = Backend("site"), Http2Backend("talk", next(PORTS))
     for name, protocol, backend in ("site", "http", mesh.site), ("talk", "http2", mesh.talk):
         stage.entry("service-defaults", name, Protocol=protocol)
-        views.register(stage.agent, name, "localhost", Port=backend.port)
+        api.register(stage.agent, name, "localhost", Port=backend.port)
 
 
 def prepare(stage):
@@ -114,10 +80,10 @@ def prepare(stage):
         stage.entry("service-defaults", name, Protocol="http")
     for name, address in ("plain", "127.0.0.1"), ("named", "localhost"), ("late", "127.0.0.1"):
         mesh.backends[name] = Backend(name)
-        views.register(stage.agent, name, address, Port=mesh.backends[name].port)
+        api.register(stage.agent, name, address, Port=mesh.backends[name].port)
     for tag in "v1", "v2":
-        views.register(stage.agent, "Rest", "127.0.0.1", tag, Port=Backend(tag).port, Tags=[tag])
-    views.register(stage.agent, "secure", "127.0.0.1", Port=mesh.secure.port)
+        api.register(stage.agent, "Rest", "127.0.0.1", tag, Port=Backend(tag).port, Tags=[tag])
+    api.register(stage.agent, "secure", "127.0.0.1", Port=mesh.secure.port)
     link(stage, mesh)
     open_ports(stage)
     outside_add(stage, mesh)
@@ -260,7 +226,7 @@ def host_rewrite(stage, mesh):
     same(manage(stage.agent, "GET", "config/terminating-gateway/terminating")["Services"], kept)
     link(stage, mesh, "site")
     soon(hosts_seen, {"localhost"})
-    views.register(stage.agent, "site", "127.0.0.1", Port=mesh.site.port)
+    api.register(stage.agent, "site", "127.0.0.1", Port=mesh.site.port)
     soon(hosts_seen, {"own"})
 
 
@@ -273,25 +239,20 @@ def failover_outside(stage, mesh):
 
 def unguarded(stage, mesh):
     """no byte reaches a cluster whose guarded chain has not come, or has gone"""
-    done, tries = threading.Event(), []
+    tries = []
 
     def knock():
-        while not done.wait(0.005):
-            for e in mesh.exits:
-                tries.append(fetch_by_tls(mesh.as_web, e.host, e.port, sni_of(mesh, "late")))
+        for e in mesh.exits:
+            tries.append(fetch_by_tls(mesh.as_web, e.host, e.port, sni_of(mesh, "late")))
 
     with socket.create_server(("127.0.0.1", next(PORTS)), backlog=4096) as trap:
-        views.register(stage.agent, "late", "127.0.0.1", Port=trap.getsockname()[1])
-        knocking = stage.pool.submit(knock)
-        try:
+        api.register(stage.agent, "late", "127.0.0.1", Port=trap.getsockname()[1])
+        with Loop("the caller", knock, 0.005):
             for names in ["late"], []:
                 link(stage, mesh, *names)
                 for e in mesh.exits:
                     soon(lambda e=e: "late.default" in fetch(e.admin, "/clusters")[1], bool(names))
                     soon(lambda e=e: total(e, "total_listeners_warming"), 0)
-        finally:
-            done.set()
-        knocking.result()
         trap.setblocking(False)
         # Envoy connects while the guard still waits for the caller's first bytes.
         with contextlib.suppress(BlockingIOError):
@@ -331,7 +292,7 @@ def undisturbed(stage, mesh):
     held = [connect(None, host, TCP, None) for host in HOSTS.values()]
     held += [connect(mesh.as_web, e.host, e.port, sni_of(mesh, "plain")) for e in mesh.exits]
     modified = [total(e, "listener_modified") for e in mesh.entrances]
-    views.register(stage.agent, "late", "127.0.0.1", Port=mesh.backends["late"].port)
+    api.register(stage.agent, "late", "127.0.0.1", Port=mesh.backends["late"].port)
     open_ports(stage, services=[{"Name": "*"}])
     link(stage, mesh, "late")
     stage.allow("web", "late")
@@ -552,8 +513,8 @@ def datacenters(stage, mesh):
     """mesh gateways lead to another datacenter: its own in the mode remote, both in local"""
     stage.wait_for_writes(mesh.far)
     wait_for_token(stage, mesh.far, stage.identity("api"))
-    soon(lambda: views.get(mesh.far, "agent/connect/ca/leaf/api").status, 200)
-    soon(lambda: views.get(mesh.far, "config/service-defaults/api").status, 200)
+    soon(lambda: api.get(mesh.far, "agent/connect/ca/leaf/api").status, 200)
+    soon(lambda: api.get(mesh.far, "config/service-defaults/api").status, 200)
     Instance(stage, "api", agent=mesh.far, ID="far").start(OLDEST)
     mesh.borders = [gateway(stage, "mesh", OLDEST), gateway(stage, "mesh", NEWEST, mesh.far)]
     for envoy in stage.envoys[-3:]:

@@ -16,9 +16,14 @@ from pathlib import Path
 
 import meshes
 import odd
-import stage
 from meshes import METRICS, REJECTED
-from stage import NEWEST, OLDEST, OURS, Federation, Tap, fetch, network, wait_for
+
+from harness import envoys, network
+from harness.clusters import Federation
+from harness.envoys import NEWEST, OLDEST, fetch
+from harness.programs import OURS
+from harness.tap import Tap
+from harness.waits import wait_for
 
 PROXY = "parent-sidecar-proxy"
 REJECTION = re.compile(r".*(?:rejected|\[(?:critical|error)\])")
@@ -26,8 +31,8 @@ STRUCTURE = {"writes", "proxy", "is_nested", "path", "body", "Kind", "Name", "Pr
 MARKERS = itertools.cycle(range(22000, 32000))
 
 
-class Envoy(stage.Envoy):
-    OPTIONS = (*stage.Envoy.OPTIONS, "--drain-time-s", "0")
+class Envoy(envoys.Envoy):
+    OPTIONS = (*envoys.Envoy.OPTIONS, "--drain-time-s", "0")
     seen = 0
 
     def rejections(self):
@@ -204,7 +209,7 @@ def main(first, count):
     seeds = meshes.seeds(first, count)
     name = f"both Envoys accept the meshes of {len(seeds)} seeds from {seeds[0]} on"
     with Tap() as tap:
-        if not stage.isolate(tap, name):
+        if not envoys.isolate(tap, name):
             return
         with Federation(network.Loopback()) as f:
             player = Player(f)

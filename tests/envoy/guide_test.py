@@ -10,13 +10,11 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from stage import NEWEST, NOBODY, Backend, fetch, program
-
-# isort: split
-import network
-from acls import soon
-from agents import OURS, ROOT, wait_for
-from tap import Tap
+from harness import network
+from harness.envoys import NEWEST, NOBODY, Backend, fetch, program
+from harness.programs import OURS, ROOT
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
 PAGES = "docs/envoy.md", "docs/envoy-intentions.md", "docs/envoy-settings.md"
 PAGE = "\n".join(Path(ROOT, page).read_text() for page in PAGES)

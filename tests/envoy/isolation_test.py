@@ -5,14 +5,13 @@ import os
 import signal
 from types import SimpleNamespace
 
-from rejects_test import DENIED, TOO_LONG, limit_patterns, run, shows, why
-from stage import NEWEST, OLDEST, Backend, Instance, answers, fetch, main
+from rejections import DENIED, TOO_LONG, limit_patterns, run, shows, why
 
-# isort: split
-import acls
-import views
-from acls import manage, soon
-from federation import same
+from harness import acls, api
+from harness.acls import manage
+from harness.comparisons import same
+from harness.envoys import NEWEST, OLDEST, Backend, Instance, answers, fetch, main
+from harness.waits import soon
 
 OWN_RIGHTS = """
 service "api" { policy = "write" }
@@ -140,10 +139,10 @@ def broken_fallback(stage, mesh):
     deny = {"Action": "deny", "HTTP": {"PathRegex": TOO_LONG}}
     allow = {"Action": "allow", "HTTP": {"PathPrefix": "/"}}
     sources = [{"Name": "web", "Permissions": [deny, allow]}]
-    sent = views.metric(stage.agent, "xds_responses")
+    sent = api.metric(stage.agent, "xds_responses")
     mesh.api.envoy.process.send_signal(signal.SIGSTOP)
     stage.entry("service-intentions", "api", Sources=sources)
-    soon(lambda: views.metric(stage.agent, "xds_responses") > sent, True)
+    soon(lambda: api.metric(stage.agent, "xds_responses") > sent, True)
     kill_httpd(stage)
     mesh.api.envoy.process.send_signal(signal.SIGCONT)
     answers(mesh.web.to["api"], DENIED)

@@ -5,24 +5,34 @@ import http.client
 import json
 import signal
 
-import bootstrap_test
-from limits_test import CLUSTERS, applied
-from rbac_test import TYPE, ask
-from stage import NEWEST, OLDEST, PORTS, Instance, answers, fetch, main
+import executed
+from rbac import TYPE, ask
 
-# isort: split
-import views
-from acls import manage, soon
-from federation import same
+from harness.acls import manage
+from harness.comparisons import same
+from harness.envoys import (
+    CLUSTERS,
+    NEWEST,
+    OLDEST,
+    PORTS,
+    Instance,
+    answers,
+    applied,
+    fetch,
+    main,
+    proxy_of,
+)
+from harness.processes import restart_daemon
+from harness.waits import soon
 
 
 def prepare(stage):
     stage.allow("*", "*")
-    world = bootstrap_test.prepare(stage)
+    world = executed.prepare(stage)
     Instance(stage, "db").start(OLDEST)
     web = world.web = Instance(stage, "web", ["db"], agent=world.strict)
-    flags = bootstrap_test.strict_flags(world)
-    web.envoy = bootstrap_test.Executed(stage, world, web, NEWEST, *flags)
+    flags = executed.strict_flags(world)
+    web.envoy = executed.Executed(stage, world, web, NEWEST, *flags)
     answers(web.to["db"], (200, "db"))
     return world
 
@@ -58,10 +68,6 @@ def tune(stage, seconds, **more):
     stage.entry("service-defaults", "web", UpstreamConfig={"Defaults": defaults})
 
 
-def proxy_of(instance):
-    return instance.definition["Connect"]["SidecarService"]["Proxy"]
-
-
 def tuned(stage, world):
     """timeouts and limits change no listener, even if httpd is killed"""
     web, first = world.web, usual_name(stage, 0)
@@ -76,7 +82,7 @@ def tuned(stage, world):
     tune(stage, 17)
     holds(17)
     assert web.envoy.stats(usual_name(stage, 17) + ".upstream_cx_total")
-    views.restart(web.agent, "httpd", signal.SIGKILL)
+    restart_daemon(web.agent, "httpd", signal.SIGKILL)
     tune(stage, 18, Limits={"MaxConnections": 70}, PassiveHealthCheck={"MaxFailures": 9})
     holds(18)
     stage.entry("service-resolver", "db", ConnectTimeout="19s", LoadBalancer={"Policy": "random"})

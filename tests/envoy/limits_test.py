@@ -10,21 +10,22 @@ from contextlib import contextmanager
 from pathlib import Path
 from types import SimpleNamespace
 
-from stage import (
+from harness.acls import manage
+from harness.envoys import (
+    CLUSTERS,
     NEWEST,
     OLDEST,
     PORTS,
+    ROUTES,
     Backend,
     Envoy,
     Instance,
     answers,
+    applied,
     fetch,
     main,
-    manage,
-    wait_for,
 )
-
-CLUSTERS, ROUTES = "dynamic_active_clusters", "dynamic_route_configs"
+from harness.waits import wait_for
 
 
 class Slow(Backend):
@@ -68,13 +69,6 @@ def prepare(stage):
     for name in ("db", "api"):
         answers(mesh.web.to[name], (200, "slow"))
     return mesh
-
-
-def applied(instance, resource, text):
-    def is_there():
-        return text in fetch(instance.envoy.admin, "/config_dump?resource=" + resource)[1]
-
-    wait_for(f"the Envoy of {instance.name} has {text}", is_there)
 
 
 def second_request(mesh, name):

@@ -6,7 +6,9 @@ import sys
 from pathlib import Path
 
 import odd
-from stage import acls, plant
+
+from harness import acls
+from harness.envoys import plant
 
 REJECTED = "update_rejected|config_fail|listener_create_failure"
 # To make all other metrics would take most of Envoy's time.

@@ -1,96 +1,32 @@
 #!/usr/bin/env python3
 """Intentions in Envoy. The clients are ours: they show a certificate at a public port."""
 
-import http.client
 import itertools
 import json
 import random
 import signal
-import socket
-import ssl
 import subprocess
 import time
 from pathlib import Path
 from types import SimpleNamespace
 from urllib.parse import quote
 
-from stage import NEWEST, OLDEST, PORTS, Backend, Envoy, Instance, main, plant
+from rbac import Client, ask, client_of, own_listener, rule, source
 
-# isort: split
-import acls
-import views
-from acls import manage, soon
-from agents import wait_for
-from federation import contains, same
+from harness import acls
+from harness.acls import manage
+from harness.api import register
+from harness.comparisons import contains, same
+from harness.envoys import NEWEST, OLDEST, PORTS, Backend, Envoy, Instance, main, plant
+from harness.processes import restart_daemon
+from harness.waits import soon, wait_for
 
-TYPE = "type.googleapis.com/envoy.extensions.filters."
 NAMES = ("web", "Web", "web.api", "web-api", "api", "a|web", "é (1)", "x" * 250)
 MARKS = itertools.count()
 
 
-class Client:
-    def __init__(self, *files):
-        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        self.tls.check_hostname, self.tls.verify_mode = False, ssl.CERT_NONE
-        if files:
-            self.tls.load_cert_chain(*files)
-
-    def connect(self, port, sni=None):
-        link = http.client.HTTPConnection("127.0.0.1", port)
-        plain = socket.create_connection(("127.0.0.1", port), 20)
-        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        link.sock, link.auto_open = self.tls.wrap_socket(plain, server_hostname=sni), 0
-        return link
-
-    def status(self, port, *request, sni=None):
-        """Returns the status of a request on a new connection, or 0."""
-        try:
-            link = self.connect(port, sni)
-            try:
-                return ask(link, *request)
-            finally:
-                link.close()
-        except (OSError, http.client.HTTPException):
-            return 0
-
-
-def ask(link, path="/", method="GET", *headers):
-    link.putrequest(method, path, skip_host=any(h.startswith("Host:") for h in headers))
-    for header in headers:
-        link.putheader(*header.split(": ", 1))
-    link.endheaders()
-    answer = link.getresponse()
-    answer.read()
-    return answer.status
-
-
-def client_of(stage, name):
-    leaf = manage(stage.agent, "GET", "agent/connect/ca/leaf/" + quote(name))
-    file = Path(stage.f.folder, "client.pem")
-    file.write_text(leaf["CertPEM"] + "\n" + leaf["PrivateKeyPEM"])
-    return Client(file)
-
-
 def openssl(*words):
     return subprocess.run(["openssl", *words], check=True, capture_output=True, text=True).stdout
-
-
-def own_listener(port):
-    route = {"match": {"prefix": "/"}, "route": {"cluster": "local_app"}}
-    router = {"name": "router", "typedConfig": {"@type": TYPE + "http.router.v3.Router"}}
-    manager = {
-        "@type": TYPE + "network.http_connection_manager.v3.HttpConnectionManager",
-        "statPrefix": "own",
-        "normalizePath": False,
-        "routeConfig": {"virtualHosts": [{"name": "all", "domains": ["*"], "routes": [route]}]},
-        "httpFilters": [router],
-        "upgradeConfigs": [{"upgradeType": "websocket", "filters": [router]}],
-    }
-    return {
-        "name": "own",
-        "address": {"socketAddress": {"address": "127.0.0.1", "portValue": port}},
-        "defaultFilterChain": {"filters": [{"name": "http", "typedConfig": manager}]},
-    }
 
 
 def prepare(stage):
@@ -115,14 +51,6 @@ def prepare(stage):
     mesh.clients = {name: client_of(stage, name) for name in NAMES}
     mesh.web, mesh.marker = mesh.clients["web"], client_of(stage, "marker")
     return mesh
-
-
-def rule(action, **http):
-    return {"Action": action, "HTTP": http}
-
-
-def source(name, verdict):
-    return {"Name": name, "Action" if isinstance(verdict, str) else "Permissions": verdict}
 
 
 def intend(stage, mesh, *sources, is_checked=True):
@@ -436,7 +364,7 @@ def gateway(stage, mesh):
     """a terminating gateway judges too, and leaves out a service whose intentions it cannot read"""
     port, linked = next(PORTS), ("legacy", "hidden")
     for name in linked:
-        views.register(stage.agent, name, "127.0.0.1", Port=Backend(name).port)
+        register(stage.agent, name, "127.0.0.1", Port=Backend(name).port)
         stage.allow("web", name)
     stage.entry("terminating-gateway", "exit", Services=[{"Name": name} for name in linked])
     service = {"Name": "exit", "Kind": "terminating-gateway", "Address": "127.0.0.1", "Port": port}
@@ -500,7 +428,7 @@ def alone(stage, mesh):
         server.kill()
     same(verdicts(), [{"web"}] * 2)
     before = streams()
-    views.restart(stage.agent, "httpd", signal.SIGKILL)
+    restart_daemon(stage.agent, "httpd", signal.SIGKILL)
     wait_for("Envoy is back", lambda: streams() > before)
     same(verdicts(), [{"web"}] * 2)
     stage.agent.kill()

@@ -5,57 +5,29 @@ the same is held back alone. Both are conditions.
 To provoke rejections, the bootstraps allow only small patterns.
 """
 
-import json
-import subprocess
 from types import SimpleNamespace
 
-from gateways_test import HOSTS, gateway, second_datacenter
-from stage import NEWEST, OLDEST, PORTS, Backend, Instance, answers, fetch, main, no_complaints
+from gateway_setup import HOSTS, gateway, second_datacenter
+from rejections import DENIED, TOO_LONG, limit_patterns, restart, run, shows, why
 
-# isort: split
-import views
-from acls import MASTER, manage, soon
-from agents import OURS
-from federation import contains, same
+from harness import api
+from harness.acls import manage
+from harness.comparisons import contains, same
+from harness.envoys import (
+    NEWEST,
+    OLDEST,
+    PORTS,
+    Backend,
+    Instance,
+    answers,
+    fetch,
+    main,
+    no_complaints,
+)
+from harness.waits import soon
 
-TOO_LONG = "/a{300}"
-DENIED = 403, "RBAC: access denied"
 ODD = {"name": "api2.test", "octal": "010.0.0.1", "zone": "fe80::1%eth9", "url": "http://a:1"}
 HOST = HOSTS[OLDEST]
-
-
-def limit_patterns(stage, size):
-    """Set the size from which the next Envoys reject a pattern."""
-    layer = {"name": "small", "static_layer": {"re2.max_program_size.error_level": size}}
-    stage.bootstrap = {"layered_runtime": {"layers": [layer]}}
-
-
-def restart(instance, which):
-    instance.envoy.stop()
-    instance.start(which)
-
-
-def run(stage, *words, token=MASTER):
-    flags = f"-http-addr={stage.agent.address}:8500", "-token=" + token, "-format=json"
-    done = subprocess.run([OURS, words[0], *flags, *words[1:]], capture_output=True, text=True)
-    return json.loads(done.stdout), done.returncode
-
-
-def shows(stage, kind, *parts):
-    """Wait until the agent has one condition of this kind for each part, and no other."""
-
-    def found():
-        seen = manage(stage.agent, "GET", "agent/status")
-        causes = [c["Cause"] for c in seen["Faults"] + seen["Warnings"] if c["Kind"] == kind]
-        return sorted(next((part for part in parts if part in c), c) for c in causes)
-
-    soon(found, sorted(parts))
-    if parts:
-        soon(lambda: views.metric(stage.agent, f'condition{{kind="{kind}"}}'), len(parts))
-
-
-def why(stage, name, token=MASTER):
-    return {one["Cause"] for one in run(stage, "why", name, token=token)[0]["Findings"]}
 
 
 def put(agent, node, **service):
@@ -83,7 +55,7 @@ def prepare(stage):
         stage.entry("service-defaults", name, Protocol="http")
     mesh = SimpleNamespace(api=Instance(stage, "api").start(OLDEST), port=next(PORTS))
     mesh.db, mesh.outside = Backend("db"), Backend("outside")
-    views.register(stage.agent, "db", "127.0.0.1", Port=mesh.db.port)
+    api.register(stage.agent, "db", "127.0.0.1", Port=mesh.db.port)
     stage.entry("terminating-gateway", "terminating", Services=[{"Name": "db"}])
     services = [{"Name": name, "Hosts": [name + ".test"]} for name in ("api", "db")]
     listener = {"Port": mesh.port, "Protocol": "http", "Services": services}
@@ -141,11 +113,11 @@ def behind_a_gateway(stage, mesh):
     """a terminating gateway leaves out what is neither an address nor a name"""
     put(stage.agent, "octal", Service="db", Address="010.0.0.1")
     put(stage.agent, "port", Service="db", Address="db.test", Port=70000)
-    views.register(stage.agent, "db", "127.0.0.1", Port=mesh.outside.port)
+    api.register(stage.agent, "db", "127.0.0.1", Port=mesh.outside.port)
     reach(mesh, "db", (200, "outside"))
     shows(stage, "proxy-omits", "octal of db", "port of db")
     remove(stage.agent, "octal", "port")
-    views.register(stage.agent, "db", "127.0.0.1", Port=mesh.db.port)
+    api.register(stage.agent, "db", "127.0.0.1", Port=mesh.db.port)
     reach(mesh, "db", (200, "db"))
 
 
@@ -159,7 +131,7 @@ def other_datacenter(stage, mesh):
         put(far, node + "-gateway", Kind="mesh-gateway", Service="mesh", **tagged)
     for name in "connect/far", "service/mesh":
         path = f"health/{name}?dc=dc2"
-        soon(lambda p=path: b"far.test" in views.get(stage.agent, p, mesh.web.secret).body, True)
+        soon(lambda p=path: b"far.test" in api.get(stage.agent, p, mesh.web.secret).body, True)
     put_proxy(stage.agent, "name", "api", Address="api2.test")
     upstreams = mesh.web.definition["Connect"]["SidecarService"]["Proxy"]["Upstreams"]
     for name, mode in ("far", "none"), ("beyond", "remote"):

@@ -8,10 +8,14 @@ import socketserver
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import ThreadingHTTPServer
 from types import SimpleNamespace
 
-from stage import NEWEST, OLDEST, PORTS, Envoy, Instance, acls, fetch, main, manage, plant, wait_for
+from harness import acls
+from harness.acls import manage
+from harness.envoys import NEWEST, OLDEST, PORTS, Envoy, Instance, fetch, main, plant
+from harness.http_handlers import QuietHandler
+from harness.waits import soon, wait_for
 
 SUBSETS = {name: {"Filter": f"Service.Meta.version == {name}"} for name in ("v1", "v2")}
 VARIABLES = """DOWNSTREAM_LOCAL_ADDRESS DOWNSTREAM_LOCAL_ADDRESS_WITHOUT_PORT DOWNSTREAM_LOCAL_PORT
@@ -24,7 +28,7 @@ NUMBERS = itertools.count()
 TRIES, HELD, RELEASE = Counter(), {}, threading.Event()
 
 
-class Echo(BaseHTTPRequestHandler):
+class Echo(QuietHandler):
     """Tells what it got. /hold waits for RELEASE, and /flaky/STATUS/KEY fails twice."""
 
     protocol_version, wbufsize = "HTTP/1.1", -1
@@ -45,9 +49,6 @@ class Echo(BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.do_GET()
-
-    def log_message(self, *_):
-        pass
 
 
 class Server(ThreadingHTTPServer):
@@ -88,7 +89,7 @@ def names(port, count, *request):
 
 def everywhere(ports, look, wanted=True):
     for port in ports:
-        acls.soon(lambda port=port: (port, look(port)), (port, wanted))
+        soon(lambda port=port: (port, look(port)), (port, wanted))
 
 
 def all_go_to(ports, *wanted):
@@ -232,7 +233,7 @@ def timeouts(stage, mesh):
     manage(stage.agent, "DELETE", "config/service-router/api")
     stage.entry("service-resolver", "api", RequestTimeout="1ms")
     for port in mesh.ports:
-        acls.soon(lambda port=port: timeout_in(mesh, port), "0.001s")
+        soon(lambda port=port: timeout_in(mesh, port), "0.001s")
         assert get(port, "/hold").status == 504
     reset(stage, mesh)
 

@@ -15,13 +15,15 @@ from types import SimpleNamespace
 from unittest import mock
 
 import grpc
-from stage import NEWEST, OLDEST, PORTS, Instance, answers, fetch, main
 
-# isort: split
-import views
-from acls import MASTER, manage, soon, with_token
-from agents import DAEMONS, OURS, Clock, wait_for
-from federation import same
+from harness import api
+from harness.acls import MASTER, manage, with_token
+from harness.agents import Clock
+from harness.comparisons import same
+from harness.envoys import NEWEST, OLDEST, PORTS, Instance, answers, fetch, main
+from harness.processes import DAEMONS, restart_daemon
+from harness.programs import OURS
+from harness.waits import soon, wait_for
 
 PROTOCOLS = {"web": "tcp", "api": "http", "h2": "http2", "rpc": "grpc"}
 QUERY = {"DestinationType": "prepared_query", "DestinationName": "query"}
@@ -196,7 +198,7 @@ def deltas(_, mesh):
     endpoints = changed(before)
     same([name.split(".")[:2] for name in endpoints], [["cluster", "mark"]])
     with new_leaves(mesh):
-        views.restart(mesh.agent, "httpd")
+        restart_daemon(mesh.agent, "httpd")
     follow(mesh)
     # Each stream begins with the changes of clusters and of listeners, even if there are none.
     lists = {"cluster_manager.cds.update_success", "listener_manager.lds.update_success"}
@@ -291,7 +293,7 @@ def renewal(_, mesh):
     with steady(mesh), new_leaves(mesh) as instances:
         mesh.clock.set(66 * HOUR)
         for one in instances:  # a request makes httpd look at the clock
-            same(views.get(mesh.agent, "agent/connect/ca/leaf/" + one.name, one.secret).status, 200)
+            same(api.get(mesh.agent, "agent/connect/ca/leaf/" + one.name, one.secret).status, 200)
     mesh.clock.set(0)
     reach(mesh, "web", both("web"))
 
@@ -300,7 +302,7 @@ def restarts(stage, mesh):
     """nor a planned restart or a kill -9 of each daemon"""
     for how, daemon in itertools.product((signal.SIGTERM, signal.SIGKILL), DAEMONS):
         with steady(mesh, f"{how.name} to {daemon}"):
-            views.restart(mesh.agent, daemon, how)
+            restart_daemon(mesh.agent, daemon, how)
             stage.wait_for_writes(mesh.agent)
             follow(mesh)
 
@@ -320,7 +322,7 @@ def redirect(stage, mesh):
 
 def deleted_token(stage, mesh):
     """a token that is deleted ends its streams"""
-    token = views.get(stage.agent, "acl/token/self", mesh.h2[0].secret).json()
+    token = api.get(stage.agent, "acl/token/self", mesh.h2[0].secret).json()
     for connected in (1, 0):
         for instance in mesh.h2:
             soon(lambda e=instance.envoy: sum(e.stats("connected_state").values()), connected)

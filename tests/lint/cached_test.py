@@ -3,14 +3,12 @@
 
 import os
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "cluster"))
+from harness.tap import Tap
 
-from tap import Tap  # noqa: E402
+HERE = Path(__file__).resolve().parent
 
 LINTER = ["sh", "-c", 'echo "$@"; ! grep -q bad "$@"', "linter"]
 SOURCES = {"d/a.c": '#include "a.h"', "d/a.h": '#include "top.h"', "top.h": "", "b.c": ""}

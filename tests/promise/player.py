@@ -7,19 +7,19 @@ import os
 import re
 import shlex
 import subprocess
-import sys
 from pathlib import Path
 from string import Template
 from typing import NamedTuple
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import acls
 import shapes
-from agents import OURS, wait_for
-from enrolling import GOSSIP_KEY, MASTER, Site
-from federation import Federation, Member
 from recording import Offer
+
+from harness import acls
+from harness.agents import Member
+from harness.clusters import Federation
+from harness.enrollment import GOSSIP_KEY, MASTER, EnrolledCluster
+from harness.programs import OURS
+from harness.waits import wait_for
 
 FOLDER = Path(__file__).resolve().parent / "steps"
 SCRIPTS = ("server", "scraped", "enrolled", "shared")
@@ -49,7 +49,7 @@ def steps(script: str) -> list[Step]:
 def agent_start(f: Federation, script: str, side: str) -> Member:
     settings = {"consul_version": side, "connect": {"enabled": True}, "encrypt": GOSSIP_KEY}
     if script == "enrolled":
-        return Site(f, shared=settings).servers[0]
+        return EnrolledCluster(f, shared=settings).servers[0]
     if script == "scraped":
         settings["telemetry"] = {"prometheus_retention_time": "1h"}
     if script == "shared":

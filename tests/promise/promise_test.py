@@ -2,19 +2,18 @@
 """All that the recorded releases offer to programs is still there (docs/stability.md)."""
 
 import contextlib
-import sys
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import acls
 import declared
 import recording
 import shapes
-from agents import ROOT, wait_for
-from federation import same
 from player import SCRIPTS, Player, steps
 from recording import SIDES, Offer, lost
+
+from harness.cases import run_named_cases
+from harness.comparisons import same
+from harness.programs import ROOT
+from harness.waits import wait_for
 
 PROMISED = recording.read()
 PATIENCE = 90  # seconds
@@ -78,7 +77,7 @@ def comparison(_):
 
 
 if __name__ == "__main__":
-    acls.tell(
+    run_named_cases(
         {
             "a lost member or another type is noticed, and an addition is not": (comparison,),
             "each recorded step is still played, and only once": (subjects,),

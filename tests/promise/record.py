@@ -10,17 +10,15 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from fnmatch import fnmatchcase
-from pathlib import Path
-
-sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
 
 import declared
-import network
 import recording
-from agents import OURS, ROOT
-from federation import Federation
 from player import SCRIPTS, Player, steps
 from recording import SIDES, Offer
+
+from harness import network
+from harness.clusters import Federation
+from harness.programs import OURS, ROOT
 
 # Nothing tells a recorder when an answer is complete. So before a script's first read, it waits
 # for two intervals of the metrics, which are the slowest work in the background.

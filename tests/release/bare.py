@@ -13,11 +13,14 @@ import tempfile
 from pathlib import Path
 from typing import NamedTuple
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "container"))
+from tarball import checkout_make, passes
 
-import engine
-from setups import Tap, need_namespaces, same, skip_all, tool
-from tarball import TOP, checkout_make, passes
+from harness import docker_engine
+from harness.comparisons import same
+from harness.setups import need_namespaces, tool_or_skip
+from harness.tap import Tap, skip_all
+from harness.tool_script import tool_script
+from runner.sources import TOP
 
 README = (TOP / "README.md").read_text()
 FIRST_PACKAGES = sorted(set(re.search(r"apt-get install ([^#\n]*)", README)[1].split()) - {"git"})
@@ -82,9 +85,9 @@ def base_of(release):
     """Returns the tar file of the minimal system."""
     needed = passes(TOP, "conf/packages -list build check").split()
     packages = sorted({*FIRST_PACKAGES, *needed, "sudo"})
-    archive = engine.TOOL["cached"]("bare-archive", engine.archive_unpack, release, packages)
-    pins = release, str(tool("mmdebstrap")), str(archive)
-    return engine.TOOL["cached"]("bare-base", engine.base_unpack, *pins) / "base.tar"
+    archive = tool_script.cached("bare-archive", docker_engine.archive_unpack, release, packages)
+    pins = release, str(tool_or_skip("mmdebstrap")), str(archive)
+    return tool_script.cached("bare-base", docker_engine.base_unpack, *pins) / "base.tar"
 
 
 def root_make(root):

@@ -2,13 +2,11 @@
 """The benchmark's rows of scale run to their end, at small sizes."""
 
 import subprocess
-import sys
 from pathlib import Path
 
-TESTS = Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(TESTS / "cluster"))
+from harness.tap import Tap
 
-from tap import Tap  # noqa: E402
+TESTS = Path(__file__).resolve().parent.parent
 
 SIZES = "--tokens 3 --nodes 200 --store-mib 8 --wait-seconds 1"
 

@@ -5,20 +5,16 @@ them. Then it enrolls with data directories that the units cannot see by themsel
 import subprocess
 import sys
 import tempfile
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import network
-from agents import ROOT
-from bare_machine import BareMachine
-from boots_systemd_test import ENABLED, HAS_LEADER, first_boot, local_mount, reboot
 from earlier import EARLIER, earlier_make
-from federation import contains, same
-from machines import ARCH, dist, make
-from restarts_stage import BUILD
-from rpm_test import empty_package
-from tap import Tap
+
+from harness import network
+from harness.bare_machine import BareMachine
+from harness.boots import ENABLED, HAS_LEADER, first_boot, local_mount, reboot
+from harness.comparisons import contains, same
+from harness.machines import ARCH, dist, empty_package, make
+from harness.programs import BUILD, ROOT
+from harness.tap import Tap
 
 PACKAGES = BUILD / "boots"
 OLD_UNITS = "/usr/local/lib/systemd/system"

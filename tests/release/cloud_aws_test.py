@@ -7,17 +7,12 @@ Its metadata has no identity document and no valid key, so a stand-in serves a k
 import json
 import logging
 import os
-import sys
 import tempfile
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "lib"))
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "today"))
-
-import cloud
-import network
-from setups import need_namespaces, same, tool
-from tap import Tap
+from harness import cloud, network, use_library
+from harness.comparisons import same
+from harness.setups import need_namespaces, tool_or_skip
+from harness.tap import Tap
 
 URL, REGION = "http://127.0.0.1:5000", "eu-west-1"
 # Characters that a form must escape. A blank is left out: moto checks the signature against its own
@@ -146,7 +141,7 @@ def cluster(moto):
 
 
 if __name__ == "__main__":
-    sys.path.insert(0, str(tool("moto")))
+    use_library(tool_or_skip("moto"))
     need_namespaces()
     network.private()
     network.Loopback()

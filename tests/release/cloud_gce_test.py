@@ -1,15 +1,9 @@
 #!/usr/bin/env python3
 """A secured cluster forms by one line of provider=gce, with the machines' own identity."""
 
-import sys
-from pathlib import Path
-
-sys.path[:0] = [str(Path(__file__).parent.parent / name) for name in ("cluster", "lib")]
-
-import cloud  # noqa: E402
-import network  # noqa: E402
-from cloud_gce import ZONES, Google, instance  # noqa: E402
-from tap import Tap  # noqa: E402
+from harness import cloud, network
+from harness.cloud_gce import ZONES, Google, instance
+from harness.tap import Tap
 
 
 def cluster():

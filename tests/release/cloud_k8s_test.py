@@ -2,15 +2,15 @@
 """The provider k8s, against the real API server. No kubelet runs: the test sets pods' status."""
 
 import contextlib
-import sys
 import tempfile
 from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parent.parent / name) for name in ("container", "lib")]
-
-from apiserver import Kubernetes  # noqa: E402
-from cloud import find, secured_cluster  # noqa: E402
-from setups import Tap, need_namespaces, network, same, tool, wait_for  # noqa: E402
+from harness import network
+from harness.cloud import find, secured_cluster
+from harness.comparisons import same
+from harness.kubernetes_api import Kubernetes
+from harness.setups import need_namespaces, tool_or_skip, wait_for
+from harness.tap import Tap
 
 PODS = "/api/v1/namespaces/servers/pods"
 PORT = "consul.hashicorp.com/auto-join-port"
@@ -118,7 +118,11 @@ def cluster(k):
 
 def main():
     need_namespaces()
-    folders = [tool("kubectl") / "bin", tool("kubernetes") / "bin", tool("etcd") / "usr/bin"]
+    folders = [
+        tool_or_skip("kubectl") / "bin",
+        tool_or_skip("kubernetes") / "bin",
+        tool_or_skip("etcd") / "usr/bin",
+    ]
     network.private()
     with (
         Tap() as tap,

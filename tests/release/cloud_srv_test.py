@@ -2,15 +2,10 @@
 """A secured cluster forms by one line of provider=srv, from the DNS of another cluster."""
 
 import json
-import sys
-from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).parent.parent / name) for name in ("cluster", "lib")]
-
-import cloud  # noqa: E402
-import network  # noqa: E402
-from agents import Cluster  # noqa: E402
-from tap import Tap  # noqa: E402
+from harness import cloud, network
+from harness.clusters import Cluster
+from harness.tap import Tap
 
 
 def cluster():

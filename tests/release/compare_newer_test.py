@@ -4,24 +4,12 @@
 import base64
 import os
 import resource
-import subprocess
-import sys
 import time
-from pathlib import Path
 
-TESTS = Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(TESTS / "cluster"))
-for variable, tool, program in (
-    ("CONSUL_REAL", "consul", "/usr/bin/consul"),
-    ("CONSUL_NEWER", "consul-1.14", "/consul"),
-):
-    if not os.environ.get(variable):
-        folder = subprocess.check_output([TESTS / "lib/tool", tool], text=True)
-        os.environ[variable] = folder.strip() + program
-
-import compare_clusters_test as base  # noqa: E402
-from network import Loopback  # noqa: E402
-from tap import Tap  # noqa: E402
+from harness import compared_clusters
+from harness.network import Loopback
+from harness.programs import fetch_real, newer_consul
+from harness.tap import Tap
 
 KEYS, NODES, TOKENS = 100_000, 2000, 2000
 PERMISSIONS = [{"Action": "allow", "HTTP": {"PathPrefix": "/"}}]
@@ -39,23 +27,25 @@ NEWER = [
 
 def transact(agent, operations):
     for at in range(0, len(operations), 64):
-        base.ask(agent, "PUT", "txn", operations[at : at + 64])
+        compared_clusters.ask(agent, "PUT", "txn", operations[at : at + 64])
 
 
 def large(consul, ours):
     value = base64.b64encode(b"v" * 100).decode()
     keys = [{"Verb": "set", "Key": f"many/{n}", "Value": value} for n in range(KEYS)]
-    nodes = [{**base.NODE, "Node": f"n{n}"} for n in range(NODES)]
-    services = [{"Verb": "set", "Node": node["Node"], "Service": base.WEB} for node in nodes]
+    nodes = [{**compared_clusters.NODE, "Node": f"n{n}"} for n in range(NODES)]
+    services = [
+        {"Verb": "set", "Node": node["Node"], "Service": compared_clusters.WEB} for node in nodes
+    ]
     transact(consul, [{"KV": key} for key in keys])
     transact(consul, [{"Node": {"Verb": "set", "Node": node}} for node in nodes])
     transact(consul, [{"Service": service} for service in services])
     for _ in range(TOKENS):
-        base.ask(consul, "PUT", "acl/token", {})
-    base.copy(consul, ours)
-    base.ask(ours, "PUT", "kv/many/77777", b"w")
+        compared_clusters.ask(consul, "PUT", "acl/token", {})
+    compared_clusters.copy(consul, ours)
+    compared_clusters.ask(ours, "PUT", "kv/many/77777", b"w")
     begun, before = time.monotonic(), resource.getrusage(resource.RUSAGE_CHILDREN)
-    lines, counts, _ = base.compare(consul, ours, status=1)
+    lines, counts, _ = compared_clusters.compare(consul, ours, status=1)
     used = resource.getrusage(resource.RUSAGE_CHILDREN)
     cpu = used.ru_utime + used.ru_stime - before.ru_utime - before.ru_stime
     TAP.note(f"{time.monotonic() - begun:.1f} s, {cpu:.1f} s of CPU, {used.ru_maxrss >> 10} MiB")
@@ -65,27 +55,34 @@ def large(consul, ours):
 
 
 def judge(kind, network):
-    clusters = [base.server_new(kind, network, 1), base.server_new("ours", network, 2)]
+    clusters = [
+        compared_clusters.server_new(kind, network, 1),
+        compared_clusters.server_new("ours", network, 2),
+    ]
     consul, ours = (cluster.servers[0] for cluster in clusters)
     try:
-        base.wait_ready(consul)
-        base.wait_ready(ours)
-        ids = base.fill(consul)
-        base.copy(consul, ours)
-        TAP.test("each difference is named", base.differences, consul, ours, ids)
+        compared_clusters.wait_ready(consul)
+        compared_clusters.wait_ready(ours)
+        ids = compared_clusters.fill(consul)
+        compared_clusters.copy(consul, ours)
+        TAP.test("each difference is named", compared_clusters.differences, consul, ours, ids)
         for entry in NEWER if kind == "newer" else ():
-            base.ask(consul, "PUT", "config", entry)
-        base.copy(consul, ours)
-        TAP.test("our restore of its snapshot is the same", base.same, consul, ours)
-        TAP.test("so it is the other way round", base.same, ours, consul)
+            compared_clusters.ask(consul, "PUT", "config", entry)
+        compared_clusters.copy(consul, ours)
+        TAP.test("our restore of its snapshot is the same", compared_clusters.same, consul, ours)
+        TAP.test("so it is the other way round", compared_clusters.same, ours, consul)
         if kind == "newer":
             TAP.test("one key among 100,000 is found", large, consul, ours)
-        TAP.test("a token that might hide something is refused", base.tokens, consul, ours)
+        TAP.test(
+            "a token that might hide something is refused", compared_clusters.tokens, consul, ours
+        )
     finally:
         for cluster in clusters:
             cluster.end()
 
 
+fetch_real()
+os.environ["CONSUL_NEWER"] = newer_consul()
 with Tap() as TAP:
     NETWORK = Loopback()
     for TAP.prefix, KIND in (("Consul 1.8.7: ", "real"), ("Consul 1.14.3: ", "newer")):

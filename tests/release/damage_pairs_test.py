@@ -10,18 +10,14 @@ import os
 import random
 import re
 import shutil
-import sys
 from collections import Counter
 from pathlib import Path
 from typing import NamedTuple
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "cluster"))
-
-import damage
-import network
-from agents import wait_for
-from emptied_test import fault
-from tap import Tap
+from harness import damage, network, raft
+from harness.conditions import own_fault
+from harness.tap import Tap
+from harness.waits import wait_for
 
 PAIRS_PER_COPY = 10
 WHOLE, OWING, BLIND = "whole", "knows its end", "blind"
@@ -90,7 +86,7 @@ def log_of(server):
         return None
     if not damage.is_incomplete(server):
         return Log(WHOLE, (int(stats["last_log_term"]), int(stats["last_log_index"])))
-    found = fault(server, "log-incomplete")
+    found = own_fault(server, "log-incomplete")
     if not found:
         return None
     owed = re.search(r"reaches entry (\d+) of term (\d+)", found["Cause"])
@@ -120,7 +116,7 @@ def outcome(trial):
 
 def elects_nobody(trial):
     def elections():
-        return sum(map(damage.elections, trial.servers))
+        return sum(map(raft.elections, trial.servers))
 
     begun = elections()
     wait_for("two more elections", lambda: has_leader(trial) or elections() >= begun + 2)

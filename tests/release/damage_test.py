@@ -6,14 +6,9 @@ operator. DAMAGE_SEEDS (1000) is their number, and DAMAGE_FIRST (0) the first se
 """
 
 import os
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "cluster"))
-
-import damage
-import network
-from tap import Tap
+from harness import damage, network
+from harness.tap import Tap
 
 
 def run(tap, trial, seeds):

@@ -5,16 +5,13 @@ Consul's snapshot have one digest."""
 import socket
 import struct
 import subprocess
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "cluster"))
-
-import agents
-import network
-from agents import wait_for
-from federation import Federation, same
-from tap import Tap
+from harness import network
+from harness.clusters import Federation
+from harness.comparisons import same
+from harness.programs import fetch_real
+from harness.tap import Tap
+from harness.waits import wait_for
 
 MASTER = "5ec2e700-0000-4000-8000-00000000d16e"
 SETTINGS = {
@@ -130,8 +127,7 @@ def replayed_and_loaded(f):
     one_digest(f, leader, (replayed, loaded))
 
 
-tool = subprocess.check_output([Path(agents.ROOT, "tests/lib/tool"), "consul"], text=True)
-agents.REAL = tool.strip() + "/usr/bin/consul"
+fetch_real()
 network.private()
 with Tap() as tap, Federation(network.Loopback()) as federation:
     tap.test("a replay and Consul's snapshot give one digest", replayed_and_loaded, federation)

@@ -13,12 +13,11 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "container"))
-
-import engine
-from engine import FOLDER, run
-from setups import OURS, Tap, fetch, same, wait_for
-from tap import Skip
+from harness import docker_engine
+from harness.comparisons import same
+from harness.docker_engine import FOLDER, run
+from harness.setups import OURS, fetch, wait_for
+from harness.tap import Skip, Tap
 
 SERVER = "proconsul agent -server -bootstrap-expect=1 -client=0.0.0.0"
 # The options of `docker run`, and the notes of the audit.
@@ -45,7 +44,7 @@ def ask(path):
 
 def audit(name, notes=()):
     pid = docker(f"inspect --format={{{{.State.Pid}}}} {name}")
-    engine.audit_check("nsenter", "--all", "--target", pid, notes=notes)
+    docker_engine.audit_check("nsenter", "--all", "--target", pid, notes=notes)
 
 
 def cluster():
@@ -88,7 +87,7 @@ def audit_as_documented():
     if f"CapBnd:\t{2 ** (last + 1) - 1:016x}" not in Path("/proc/self/status").read_text():
         raise Skip("root lacks a capability here")
     for name in ("consul1", "client"):
-        engine.audit_check("docker", "exec", "--privileged", name)
+        docker_engine.audit_check("docker", "exec", "--privileged", name)
 
 
 def restart():
@@ -139,14 +138,14 @@ def full_reads():
 
 def walk(tools):
     """The audit in the walk needs the capability to look into other users' processes."""
-    engine.walk_build(tools)
+    docker_engine.walk_build(tools)
     said = docker("run --rm --cap-add=SYS_PTRACE walk:1 /usr/local/bin/walk consul")
     assert "audit finds no difference" in said and "# skip" not in said, said
 
 
 def cases(tap, tools):
-    image = engine.image_assemble if "--assemble" in sys.argv else engine.image_build
-    if not tap.test("dockerd starts", engine.docker_start, tools):
+    image = docker_engine.image_assemble if "--assemble" in sys.argv else docker_engine.image_build
+    if not tap.test("dockerd starts", docker_engine.docker_start, tools):
         return
     if not tap.test("the image is built without a network", image):
         return
@@ -155,7 +154,7 @@ def cases(tap, tools):
         tap.test("the tools of Consul's image work", scripts)
         tap.test("docker exec --privileged audits them", audit_as_documented)
         tap.test("the servers keep their data over docker stop", restart)
-    engine.succeeds(*"docker rm --force --volumes consul1 consul2 consul3 client".split())
+    docker_engine.succeeds(*"docker rm --force --volumes consul1 consul2 consul3 client".split())
     names = [f"landlock_{call}" for call in ("create_ruleset", "add_rule", "restrict_self")]
     refusal = {"names": names, "action": "SCMP_ACT_ERRNO", "errnoRet": errno.ENOSYS}
     profile = {"defaultAction": "SCMP_ACT_ALLOW", "syscalls": [refusal]}
@@ -167,11 +166,11 @@ def cases(tap, tools):
 
 
 def main():
-    tools = engine.machine_enter()
+    tools = docker_engine.machine_enter()
     with Tap() as tap:
         cases(tap, tools)
         if tap.bad:
-            tap.note("\n".join(engine.tails()))
+            tap.note("\n".join(docker_engine.tails()))
 
 
 main()

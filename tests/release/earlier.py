@@ -5,9 +5,8 @@ import shutil
 import subprocess
 import sys
 
-from agents import ROOT
-from machines import ARCH, dist
-from restarts_stage import BUILD
+from harness.machines import ARCH, dist
+from harness.programs import BUILD, ROOT
 
 COMMIT = "da7e0f0f"
 EARLIER = BUILD / COMMIT  # its source

@@ -8,112 +8,16 @@ line there that matches none.
 """
 
 import contextlib
-import json
-import os
-import re
-import sys
 import tempfile
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import envoy_schema
-import network
-from agents import Agent, fetch_newer, wait_for
-from envoy import DOMAIN, connect
+from envoy_comparison import INTENDED, LIMIT, QUIET, ComparedMesh, differences
 from newer_mesh import PHASES
-from tap import Tap
-from xds_delta import Stream
-from xds_effect import effect
 
-SETTINGS = {
-    "disable_update_check": True,
-    "disable_coordinates": True,
-    "primary_datacenter": "dc1",
-    "alt_domain": "Mesh",
-    "use_streaming_backend": False,  # with it, Consul misses some new instances for good
-    "ports": {"grpc": 8502},
-    "connect": {"enabled": True, "ca_config": {"cluster_id": DOMAIN[:36], "csr_max_per_second": 0}},
-}
-LINES = Path(__file__).with_name("envoy_differences.txt").read_text().splitlines()
-INTENDED = [re.compile(line) for line in LINES if line and not line.startswith("#")]
-QUIET, LIMIT = 3, 60  # seconds
-
-
-class World:
-    """A server in each datacenter. The proxies are on a client in the first."""
-
-    def __init__(self, kind, addresses, folder, client=None):
-        first, second, third = addresses
-        os.chmod(folder, 0o755)
-        Path(folder, "settings.json").write_text(json.dumps(SETTINGS))
-        flags = [f"-config-file={folder}/settings.json", "-log-level=warn"]
-        far = ["-datacenter=dc2", "-retry-join-wan=" + first, "-retry-interval-wan=100ms"]
-        join = ["-retry-join=" + first, "-retry-interval=1s"]
-        self.agents = [
-            Agent(kind, "s1", first, folder, ["-dev", *flags]),
-            Agent(kind, "s2", second, folder, ["-dev", *flags, *far]),
-            Agent(client or kind, "a", third, folder, [*flags, *join]),
-        ]
-        self.agent, self.streams, self.services = self.agents[2], {}, set()
-        self.channel = connect(self.agent.host + ":8502")
-        for agent in self.agents:
-            if agent.kind == self.agent.kind == "ours":
-                agent.flags.append('-hcl=consul_version="1.22"')
-            agent.start()
-
-    def close(self):
-        self.channel.close()
-        for agent in self.agents:
-            agent.kill()
-
-    def write(self, path, body):
-        method = "POST" if path.startswith("query") else "PUT"
-        answer = self.agent.ask(method, "/v1/" + path, json.dumps(body))
-        assert answer.status == 200, (self.agent.kind, path, body, answer.body)
-
-    def play(self, writes, proxies):
-        for path in "catalog/nodes?dc=dc2", "agent/connect/ca/leaf/web":
-            wait_for(path, lambda p=path: self.agent.get("/v1/" + p))
-        for path, body in writes:
-            self.write(path, body)
-            if body.get("Kind", "").startswith("service-") and body["Name"] != "*":
-                self.services.add(body["Name"])
-        for name, proxy in proxies.items():
-            self.write("agent/service/register", {"Name": name, **proxy})
-            if name not in self.streams:
-                self.streams[name] = Stream(self.channel, name)
-        self.written = time.monotonic()
-
-    def is_quiet(self):
-        """Consul ends a stream if one fact overtakes another. Envoy then connects again."""
-        for name, stream in self.streams.items():
-            if stream.end and self.agent.kind == "newer":
-                self.streams[name] = Stream(self.channel, name)
-        last = max(self.written, *(stream.heard for stream in self.streams.values()))
-        return time.monotonic() - last > QUIET
-
-    def seen(self):
-        found = {"chain of " + s: self.agent.get("/v1/discovery-chain/" + s) for s in self.services}
-        assert all(found.values()), found
-        for name, stream in self.streams.items():
-            assert stream.end is None, (self.agent.kind, name, stream.end)
-            found[name] = effect(stream.held)
-        text = json.dumps(found).replace(DOMAIN, "DOMAIN")
-        return json.loads(text.replace(f'"{self.agent.address}"', '"AGENT"'))
-
-
-def differences(path, theirs, ours):
-    """Yields lines such as `web/listeners/127.0.0.1:80/key: CONSUL'S -> OURS`."""
-    if isinstance(theirs, list) and isinstance(ours, list) and len(theirs) == len(ours):
-        theirs, ours = dict(enumerate(theirs)), dict(enumerate(ours))
-    if isinstance(theirs, dict) and isinstance(ours, dict):
-        for key in sorted({*theirs, *ours}):
-            yield from differences([*path, str(key)], theirs.get(key), ours.get(key))
-    elif theirs != ours:
-        both = " -> ".join(json.dumps(one, sort_keys=True) for one in (theirs, ours))
-        yield "/".join(path) + ": " + both.replace('"', "")
+from harness import envoy_schema, network
+from harness.programs import fetch_newer
+from harness.tap import Tap
+from harness.waits import wait_for
 
 
 def phase(worlds, unused, writes, proxies):
@@ -150,7 +54,7 @@ def main(tap):
         for number, kind, client in (11, "newer", None), (21, "ours", None), (31, "newer", "ours"):
             folder = stack.enter_context(tempfile.TemporaryDirectory())
             addresses = map(net.address, range(number, number + 3))
-            worlds.append(World(kind, addresses, folder, client))
+            worlds.append(ComparedMesh(kind, addresses, folder, client))
             stack.callback(worlds[-1].close)
         for number, one in enumerate(PHASES, 1):
             tap.test(f"phase {number} differs only as listed", phase, worlds, unused, *one)

@@ -8,16 +8,16 @@ ccache. Both heed CFLAGS, so CFLAGS=-O0 makes the test quicker.
 import filecmp
 import re
 import shutil
-import sys
 import tempfile
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "today"))
+from tarball import checkout_make, passes
 
-from machines import ARCH
-from setups import Tap, same, skip_all, tool
-from tap import Skip
-from tarball import TOP, checkout_make, passes
+from harness.comparisons import same
+from harness.machines import ARCH
+from harness.setups import tool_or_skip
+from harness.tap import Skip, Tap, skip_all
+from runner.sources import TOP
 
 VERSION = re.search(r"\((.*)\)", (TOP / "conf/debian/changelog").read_text())[1]
 NAME = f"proconsul-{VERSION}"
@@ -106,7 +106,7 @@ def same_zip(builds):
     passes(
         builds.folder,
         f"localedef -i et_EE -f UTF-8 ./{LOCALE}",
-        I18NPATH=f"{tool('locales')}/usr/share/i18n",
+        I18NPATH=f"{tool_or_skip('locales')}/usr/share/i18n",
     )
     unpack = f"umask 077; tar -xf {builds.release}/{NAME}.tar.gz --no-same-permissions --touch"
     passes(builds.second.parent, unpack)

@@ -1,16 +1,12 @@
 #!/usr/bin/env python3
 """deregister_critical_service_after waits while a floor holds. It takes some minutes."""
 
-import sys
-from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import acls
-from acls import manage, outcome, soon
-from agents import wait_for
-from federation import same
-from fixture import run_cases, secured
+from harness import acls
+from harness.acls import manage, outcome
+from harness.cases import run_cases
+from harness.clusters import secured
+from harness.comparisons import same
+from harness.waits import soon, wait_for
 
 REMOVAL = {"TTL": "1h", "Status": "passing", "DeregisterCriticalServiceAfter": "1m"}
 

@@ -1,18 +1,24 @@
 #!/usr/bin/python3
 """Makes the calls of consul-k8s over gRPC to Consul 1.14.3 and to us, and compares the answers."""
 
-import sys
-from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import acls
-from acls import MASTER, expect, manage, soon
-from agents import fetch_newer
-from envoy import call, connect, put
-from federation import contains, same
-from fixture import run_cases
-from grpc_calls import FEATURES, LOGIN, LOGOUT, auth_method, head, login, meta, raw_call, token_of
+from harness import acls
+from harness.acls import MASTER, expect, manage
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.grpc_calls import (
+    FEATURES,
+    LOGIN,
+    LOGOUT,
+    auth_method,
+    head,
+    login,
+    meta,
+    raw_call,
+    token_of,
+)
+from harness.programs import fetch_newer
+from harness.waits import soon
+from harness.xds_client import call, connect, put
 
 PORTS = {"ports": {"grpc": 8502}}
 KINDS = "ours", "newer"

@@ -8,7 +8,11 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from walks import LACKS, Skip, Tap, can_unshare, cases_pass_on, programs_copy, tool
+from walks import LACKS, cases_pass_on, programs_copy
+
+from harness.network import can_unshare
+from harness.programs import tool
+from harness.tap import Skip, Tap
 
 USERS = {"root": "", "user": "setpriv --reuid=100 --regid=100 --clear-groups"}
 

@@ -13,12 +13,12 @@ import re
 import sys
 import tempfile
 
-from machines import HAS_LEADER, Machine, network
-from walks import HERE, LACKS, Tap, cases_pass_on, programs_copy, tool
+from walks import LACKS, cases_pass_on, programs_copy
 
-sys.path.insert(0, str(HERE.parent / "compat"))
-
-from newer import real_consul  # noqa: E402
+from harness import network
+from harness.machines import HAS_LEADER, Machine
+from harness.programs import newer_consul, tool
+from harness.tap import Tap
 
 DATA = "/var/lib/consul"
 PING = "/usr/local/bin/ping"
@@ -132,14 +132,14 @@ def walks(tap, machine, option):
 
 
 def main():
-    os.environ["CONSUL_NEWER"] = real_consul()  # its build needs the network
+    os.environ["CONSUL_NEWER"] = newer_consul()  # its build needs the network
     ping = tool("ping") / "bin/ping"
     network.private()
     options = {"none": "", **{one: one for one in OPTIONS}, "all": " ".join(OPTIONS)}
     with Tap() as tap, tempfile.TemporaryDirectory(prefix="machine-") as folder:
         machine = Machine("machine", "127.0.0.1", folder)
         try:
-            if not tap.test("a machine boots", prepare, machine, real_consul(), ping):
+            if not tap.test("a machine boots", prepare, machine, newer_consul(), ping):
                 return
             for name, option in options.items():
                 if machine.first and name.startswith(tuple(sys.argv[1:]) or ""):

@@ -12,17 +12,16 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "cluster"))
-
-import network
-from agents import ROOT, Clock, wait_for
-from init_test import PROGRAM, Folder, Machine, run
-from tap import Tap
+from harness import network
+from harness.agents import Clock
+from harness.init_folders import Folder, Machine
+from harness.programs import PROGRAM, ROOT, run
+from harness.tap import Tap
+from harness.waits import wait_for
 
 NAMES = "s1", "s2", "s3", "app1"
 # The manual's commands, for machines that are folders. Each prints its name.

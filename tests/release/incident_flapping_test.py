@@ -2,19 +2,14 @@
 """1,000 instances of a secured cluster flap, without and with check_damping."""
 
 import os
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
-
-import acls
-import network
-from agents import wait_for
-from restarts_load import Connection
-from restarts_stage import Stage
-from tap import Tap
+from harness import acls, network
+from harness.supervisors import SupervisedCluster
+from harness.tap import Tap
+from harness.waits import wait_for
+from harness.workload import Connection
 
 INSTANCES = 1000
 CALLERS = 20
@@ -26,7 +21,7 @@ ROUNDS, DAMPED_ROUNDS = 2, 200
 
 class Flapping:
     def __init__(self, tap):
-        self.tap, self.stage, self.undamped = tap, Stage({}), None
+        self.tap, self.stage, self.undamped = tap, SupervisedCluster({}), None
 
     def each(self, request):
         """Send request(number), which returns a path and a body, for all instances."""

@@ -11,17 +11,14 @@ import contextlib
 import itertools
 import multiprocessing
 import statistics
-import sys
 import threading
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parent.parent / "cluster"))
-
-from agents import Http, Unanswered  # noqa: E402
-from restarts_load import Connection  # noqa: E402
-from restarts_stage import Stage  # noqa: E402
-from tap import Tap  # noqa: E402
+from harness.api import Http
+from harness.supervisors import SupervisedCluster
+from harness.tap import Tap
+from harness.waits import Unanswered
+from harness.workload import Connection
 
 KEYS = 200
 VALUE = b"v" * 10_000  # so that a read of all keys has 2 MB
@@ -115,7 +112,7 @@ def incident(stage, tap):
 
 def main():
     with Tap() as tap:
-        stage = Stage({})
+        stage = SupervisedCluster({})
         try:
             tap.test("top names a flooding token, and limit stops it", incident, stage, tap)
         finally:

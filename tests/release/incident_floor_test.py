@@ -4,24 +4,18 @@
 The instances of web go on serving, but their checks ask a database, which stops answering.
 """
 
-import sys
 import time
-from pathlib import Path
 from types import SimpleNamespace
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "envoy"))
-
-from stage import NEWEST, Backend, Instance, fetch, main
-
-# isort: split
-import views
-from acls import MASTER, manage, soon
-from agents import wait_for
-from federation import contains, same
+from harness.acls import MASTER, manage
+from harness.comparisons import contains, same
+from harness.envoys import NEWEST, Backend, Instance, fetch, main
+from harness.lookups import NOERROR, NXDOMAIN, lookup
+from harness.waits import soon, wait_for
 
 NUMBERS = 1, 2
-FOUND = views.NOERROR, [f"127.0.9.{number}" for number in NUMBERS]
-GONE = views.NXDOMAIN, []
+FOUND = NOERROR, [f"127.0.9.{number}" for number in NUMBERS]
+GONE = NXDOMAIN, []
 
 
 def instance(stage, number, database):
@@ -46,7 +40,7 @@ def prepare(stage):
 
 def seen(stage, mesh):
     """Returns the answers of DNS at each agent, and the status of a request through Envoy."""
-    names = [views.lookup(agent, "web") for agent in (*stage.servers, stage.agent)]
+    names = [lookup(agent, "web") for agent in (*stage.servers, stage.agent)]
     return names, fetch(mesh.port)[0]
 
 

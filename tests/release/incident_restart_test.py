@@ -2,48 +2,34 @@
 """All clients of a secured cluster are restarted by SIGTERM, without and with restart_grace."""
 
 import json
+import math
 import os
 import signal
-import sys
-import threading
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
-
-import acls
-import network
-from agents import wait_for
-from grace import Holder
-from restarts_load import Connection
-from restarts_stage import Launcher, Stage
-from tap import Tap
+from harness import acls, network
+from harness.background import Loop
+from harness.grace import Holder
+from harness.supervisors import Launcher, SupervisedCluster
+from harness.tap import Tap
+from harness.waits import wait_for
+from harness.workload import Connection
 
 
-class Watcher(threading.Thread):
+class InstanceCounter(Loop):
     """Follows the healthy instances at a server, and keeps their smallest number."""
 
     def __init__(self, server):
-        super().__init__(daemon=True)
         self.connection = Connection(server.address, acls.MASTER)
-        self.fewest, self.is_going, self.has_ended_well = None, True, False
-        self.start()
-        wait_for("the watcher's first answer", lambda: self.fewest is not None)
+        self.fewest, self.index = math.inf, 0
+        self.read()
+        super().__init__("the watcher at " + server.name, self.read, 0)
 
-    def run(self):
-        index = 0
-        while self.is_going:
-            path = f"health/service/kept?passing&wait=1s&index={index}"
-            answer = self.connection.open("GET", path)
-            index, count = answer.headers["X-Consul-Index"], len(json.loads(answer.read()))
-            self.fewest = count if self.fewest is None else min(self.fewest, count)
-        self.has_ended_well = True
-
-    def end(self):
-        self.is_going = False
-        self.join()
-        assert self.has_ended_well
-        return self.fewest
+    def read(self):
+        path = f"health/service/kept?passing&wait=1s&index={self.index}"
+        answer = self.connection.open("GET", path)
+        self.index = answer.headers["X-Consul-Index"]
+        self.fewest = min(self.fewest, len(json.loads(answer.read())))
 
 
 def restart_all(tap, stage, clients):
@@ -51,7 +37,7 @@ def restart_all(tap, stage, clients):
 
     The clients stay away until gossip misses them. Their successors have restart_grace."""
     holders = [Holder(client, stage.server, acls.MASTER) for client in clients]
-    watchers = [Watcher(server) for server in stage.servers]
+    watchers = [InstanceCounter(server) for server in stage.servers]
     begun = time.monotonic()
     for client in clients:
         client.process.send_signal(signal.SIGTERM)
@@ -63,7 +49,9 @@ def restart_all(tap, stage, clients):
         client.start()
     for holder in holders:
         holder.wait_for_return()
-    gone = len(clients) - min(watcher.end() for watcher in watchers)
+    for watcher in watchers:
+        watcher.finish()
+    gone = len(clients) - min(watcher.fewest for watcher in watchers)
     lost = sum(not holder.has_lock() for holder in holders)
     seconds = time.monotonic() - begun
     tap.note(f"figure: {len(clients)} clients, {seconds:.0f} s: {gone} went, {lost} locks lost")
@@ -81,7 +69,7 @@ def with_grace(tap, stage, clients):
 def main():
     network.private()
     os.umask(0o022)
-    stage, net = Stage({}), network.Loopback()
+    stage, net = SupervisedCluster({}), network.Loopback()
     stage.agents += [Launcher(f"c{n}", net.address(3 + n), stage.folder) for n in (2, 3)]
     clients = stage.agents[3:]
     with Tap() as tap:

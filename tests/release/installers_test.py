@@ -5,7 +5,7 @@ of the user consul, which may bind port 53."""
 import json
 import re
 
-from machines import HAS_LEADER, dist, walk
+from harness.machines import HAS_LEADER, dist, walk
 
 UNIT = """[Service]
 User=consul

@@ -12,7 +12,10 @@ import shutil
 import sys
 import zipfile
 
-from walks import BUILD, HERE, LACKS, Tap, cases_pass_on, console_lines, libraries_copy
+from walks import HERE, LACKS, cases_pass_on, console_lines, libraries_copy
+
+from harness.programs import BUILD
+from harness.tap import Tap
 
 DIST = BUILD / "dist"
 NEWEST = "debian14-amd64"  # also runs the test of Landlock's rights

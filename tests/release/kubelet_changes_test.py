@@ -11,17 +11,14 @@ import json
 import socket
 import ssl
 import sys
-import threading
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "container"))
-
-import engine
-import node
-from engine import FOLDER, IMAGE, SOURCE, run
-from node import CHART, wait_for
-from setups import same
+from harness import docker_engine, kubernetes_node
+from harness.background import Repeater
+from harness.comparisons import same
+from harness.docker_engine import FOLDER, IMAGE, SOURCE, run
+from harness.kubernetes_node import CHART, wait_for
+from harness.tool_script import tool_script
 
 RELEASE, OLD_IMAGE = "da7e0f0f", "earlier:19.0.0"
 VALUES = """--set=global.tls.enabled=true,global.acls.manageSystemACLs=true,client.enabled=true
@@ -43,7 +40,7 @@ def earlier_unpack(commit, folder):
 
 def earlier():
     """Returns a folder with conf/ of 19.0.0. It is made before the machine is entered."""
-    return engine.TOOL["cached"]("chart", earlier_unpack, RELEASE)
+    return tool_script.cached("chart", earlier_unpack, RELEASE)
 
 
 def old_image(tools):
@@ -57,7 +54,7 @@ COPY proconsul /usr/bin/
 COPY entrypoint /usr/local/bin/docker-entrypoint.sh
 RUN rm /usr/bin/jq
 """)
-    engine.build("-t", OLD_IMAGE, context)
+    docker_engine.build("-t", OLD_IMAGE, context)
     return OLD_IMAGE
 
 
@@ -86,41 +83,35 @@ class Load:
         self.k, self.ui, self.dns = k, address_of(k, "consul-ui"), address_of(k, "consul-dns")
         self.writes, self.answers = [time.monotonic()], [time.monotonic()]
         self.unconnected, self.unanswered = [], []
-        self.end = threading.Event()
-        self.threads = [threading.Thread(target=work) for work in (self.write, self.ask)]
-        for thread in self.threads:
-            thread.start()
+        self.context, self.users = ssl._create_unverified_context(), Repeater()
+        self.users.repeat(0.1, self.write)
+        self.users.repeat(0.1, self.ask)
 
     def write(self):
-        context = ssl._create_unverified_context()
-        while not self.end.wait(0.1):
-            link = http.client.HTTPSConnection(self.ui, 8501, timeout=2, context=context)
-            try:
-                link.connect()
-            except OSError as error:
-                self.unconnected.append(str(error))
-                continue
-            try:
-                link.request("PUT", "/v1/kv/load", "1", {"X-Consul-Token": self.k.token})
-                if link.getresponse().status == 200:
-                    self.writes.append(time.monotonic())
-            except (OSError, http.client.HTTPException):
-                pass  # it counts as a pause
-            link.close()
+        link = http.client.HTTPSConnection(self.ui, 8501, timeout=2, context=self.context)
+        try:
+            link.connect()
+        except OSError as error:
+            self.unconnected.append(str(error))
+            return
+        try:
+            link.request("PUT", "/v1/kv/load", "1", {"X-Consul-Token": self.k.token})
+            if link.getresponse().status == 200:
+                self.writes.append(time.monotonic())
+        except (OSError, http.client.HTTPException):
+            pass  # it counts as a pause
+        link.close()
 
     def ask(self):
-        while not self.end.wait(0.1):
-            if fault := dns_fault(self.dns):
-                self.unanswered.append(f"at {time.monotonic() - self.answers[0]:.0f} s: {fault}")
-            else:
-                self.answers.append(time.monotonic())
+        if fault := dns_fault(self.dns):
+            self.unanswered.append(f"at {time.monotonic() - self.answers[0]:.0f} s: {fault}")
+        else:
+            self.answers.append(time.monotonic())
 
     def stop(self):
         """Returns the longest pauses of writes and of DNS."""
         both = [[*times, time.monotonic()] for times in (self.writes, self.answers)]
-        self.end.set()
-        for thread in self.threads:
-            thread.join()
+        self.users.stop()
         return [max(b - a for a, b in itertools.pairwise(times)) for times in both]
 
 
@@ -272,8 +263,8 @@ def cases(tap, k, tools):
         return lambda k: under_load(tap, k, change, may_refuse)
 
     if not (
-        tap.test("containerd has the images", node.images_load, tools, old_image)
-        and tap.test("the node becomes ready", node.node_start, k, tools, 5)
+        tap.test("containerd has the images", kubernetes_node.images_load, tools, old_image)
+        and tap.test("the node becomes ready", kubernetes_node.node_start, k, tools, 5)
         and tap.test("the chart and the image of 19.0.0 are installed", install, k)
     ):
         return
@@ -295,4 +286,4 @@ def cases(tap, k, tools):
 
 
 earlier()
-node.main(cases, f"optimized:{RELEASE}")
+kubernetes_node.main(cases, f"optimized:{RELEASE}")

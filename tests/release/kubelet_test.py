@@ -3,24 +3,20 @@
 
 import json
 import ssl
-import sys
 import urllib.request
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "container"))
-
-import engine
-import node
-from apiserver import HOST
-from engine import run
-from node import CHART, has, wait_for
-from setups import fetch, same
+from harness import docker_engine, kubernetes_node
+from harness.comparisons import same
+from harness.docker_engine import run
+from harness.kubernetes_api import HOST
+from harness.kubernetes_node import CHART, has, wait_for
+from harness.setups import fetch
 
 VALUES = "--set=global.tls.enabled=true,global.acls.manageSystemACLs=true,client.enabled=true"
 
 
 def walk_image(tools):
-    engine.walk_build(tools)
+    docker_engine.walk_build(tools)
     return "walk:1"
 
 
@@ -69,7 +65,7 @@ def audit(k):
     pids = dict(line.split()[:2] for line in tasks)
     for pod in k.pods("server") + k.pods("client"):
         pid = pids[pod["status"]["containerStatuses"][0]["containerID"].rpartition("/")[2]]
-        engine.audit_check("nsenter", "--all", "--target", pid, notes=["users"])
+        docker_engine.audit_check("nsenter", "--all", "--target", pid, notes=["users"])
     done = k.attempt(*"kubectl exec consul-0 -- proconsul audit -quiet".split())
     assert done.returncode == 2 and " 0 different" in done.stdout, done.stdout + done.stderr
 
@@ -110,8 +106,8 @@ def walk(k):
 
 def cases(tap, k, tools):
     if (
-        tap.test("containerd has the image", node.images_load, tools, walk_image)
-        and tap.test("the node becomes ready", node.node_start, k, tools, 3)
+        tap.test("containerd has the image", kubernetes_node.images_load, tools, walk_image)
+        and tap.test("the node becomes ready", kubernetes_node.node_start, k, tools, 3)
         and tap.test("with server.minNodes=3, servers do not share the node", strict, k)
         and tap.test("by default, three servers and a client run on the one node", install, k)
     ):
@@ -124,4 +120,4 @@ def cases(tap, k, tools):
         tap.test("audit finds no difference on volumes that are mounted again", audit, k)
 
 
-node.main(cases)
+kubernetes_node.main(cases)

@@ -8,7 +8,7 @@ import threading
 import time
 from typing import NamedTuple
 
-from agents import wait_for
+from harness.waits import wait_for
 
 PATIENCE = 15  # seconds for an answer. No request is sent twice.
 PAUSE = 0.1

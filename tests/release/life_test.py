@@ -18,20 +18,20 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import network
-from agents import ROOT, wait_for
-from bare_machine import BareMachine
-from boots_systemd_test import first_boot
 from earlier import EARLIER, EARLIER_FILE, earlier_make
-from enroll_systemd_test import Enrolled
-from federation import contains, same
-from init_systemd_test import Network
 from life_load import Load
-from machines import ARCH, dist
-from manual import section
-from tap import Tap
+
+from harness import network
+from harness.bare_machine import BareMachine
+from harness.boots import first_boot
+from harness.cluster_guide import Enrolled
+from harness.comparisons import contains, same
+from harness.machines import ARCH, dist
+from harness.manual import section
+from harness.offline_ca_guide import Network
+from harness.programs import ROOT
+from harness.tap import Tap
+from harness.waits import wait_for
 
 SERVERS = ("s1", "s2", "s3")
 # The last number of each address. b1 is the server of dc2.

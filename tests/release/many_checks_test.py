@@ -9,16 +9,15 @@ import contextlib
 import json
 import os
 import signal
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parent.parent / "cluster"))
-
-from agents import TICKS, Cluster, Http, table, wait_for  # noqa: E402
-from network import Loopback  # noqa: E402
-from tap import Tap  # noqa: E402
+from harness.api import Http
+from harness.clusters import Cluster
+from harness.network import Loopback
+from harness.processes import TICKS, table
+from harness.tap import Tap
+from harness.waits import wait_for
 
 CHECKS = 10_000
 WAIT_MAX = 2

@@ -1,15 +1,13 @@
 #!/usr/bin/env python3
 """Writers cannot fill the memory of servers that have 200 MiB and the default quota."""
 
-import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parent.parent / "cluster"))
-
-from agents import Cluster, wait_for  # noqa: E402
-from network import Loopback  # noqa: E402
-from tap import Tap  # noqa: E402
+from harness.clusters import Cluster
+from harness.network import Loopback
+from harness.tap import Tap
+from harness.waits import wait_for
 
 MEMORY = 200 << 20
 VALUE = b"v" * 100_000

@@ -9,20 +9,19 @@ agent. Arguments select cases by name.
 import os
 import re
 import subprocess
-import sys
 import threading
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from http.server import HTTPServer
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import acls
-import views
-from acls import MASTER, manage, soon
-from agents import OURS, ROOT, fetch_newer, wait_for
-from federation import LEFT, contains, same
-from fixture import run_cases
-from newer_entries import HTTP, RULES, decisions, deny, intentions
+from harness import acls
+from harness.acls import MASTER, manage
+from harness.agents import LEFT
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.http_handlers import QuietHandler
+from harness.newer_entries import HTTP, RULES, decisions, deny, intentions
+from harness.programs import OURS, ROOT, fetch_newer
+from harness.waits import soon, wait_for
 
 PAGE = Path(ROOT, "docs/migrate-federation.md").read_text()
 START, PREPARE, STOP, PRIMARY, SECONDARY, FINISH = re.findall(r"(?s)```sh\n(.*?)```", PAGE)
@@ -37,7 +36,7 @@ TOOLS = {
 }
 
 
-class Site:
+class MigratingFederation:
     def __init__(self, f):
         self.f, self.folder = f, Path(f.folder)
         self.servers, self.clients, self.secrets, self.locks = {}, {}, {}, {}
@@ -54,8 +53,8 @@ class Site:
         replicator = acls.token(primary, acls.policy(primary, "replicator", REPLICATOR))
         self.tokens["dc2"] = {"replication": replicator["SecretID"]}
         self.old_start("dc2", wan=primary)
-        catalog = acls.links(acls.policy(primary, "catalog", views.READ_ALL))
-        manage(primary, "PUT", "acl/token/" + views.ANONYMOUS, {"Policies": catalog})
+        catalog = acls.links(acls.policy(primary, "catalog", acls.READ_ALL))
+        manage(primary, "PUT", "acl/token/" + acls.ANONYMOUS, {"Policies": catalog})
         self.keys = acls.policy(primary, "keys", 'key_prefix "app/" { policy = "write" }')
         self.secret = acls.token(primary, self.keys)["SecretID"]
         manage(primary, "PUT", "config", HTTP)
@@ -118,14 +117,11 @@ class Site:
     def control_start(self):
         systemctl = self.systemctl
 
-        class Handler(BaseHTTPRequestHandler):
+        class Handler(QuietHandler):
             def do_POST(self):
                 systemctl(*self.path.split("/")[1:])
                 self.send_response(200)
                 self.end_headers()
-
-            def log_message(self, *_):
-                pass
 
         server = HTTPServer(("127.0.0.1", 0), Handler)
         threading.Thread(target=server.serve_forever, daemon=True).start()
@@ -251,7 +247,7 @@ def has_registered(server):
 
 
 def move_all(f, *order):
-    site = Site(f)
+    site = MigratingFederation(f)
     site.check()
     for dc in order:
         site.move(dc, is_slow=dc == order[0])

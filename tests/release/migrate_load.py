@@ -1,15 +1,15 @@
-"""The life of the cluster in migrate_test.py, besides the load of cluster/moves.py."""
+"""The life of the cluster in migrate_test.py, besides the load of harness/users.py."""
 
 import itertools
 import os
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import acls
-import views
-from acls import MASTER, manage
-from federation import same
-from moves import Loop, Writer
+from harness import acls, api
+from harness.acls import MASTER, manage
+from harness.background import Loop
+from harness.comparisons import same
+from harness.waits import soon
 
 TRANSACTION_MAX = 64  # operations, in Consul 1.14.3
 
@@ -19,7 +19,7 @@ def fill(server, count):
 
     def write(first):
         numbers = range(first, min(first + TRANSACTION_MAX, count))
-        batch = [views.key_set(f"data/{n}", os.urandom(200).hex().encode()) for n in numbers]
+        batch = [api.key_set(f"data/{n}", os.urandom(200).hex().encode()) for n in numbers]
         manage(server, "PUT", "txn", batch)
 
     with ThreadPoolExecutor(4) as pool:
@@ -29,7 +29,7 @@ def fill(server, count):
 def forgive(loop):
     """Forget the failures of a loop, up to the end of its present step."""
     count = loop.count
-    acls.soon(lambda: loop.count > count, True)
+    soon(lambda: loop.count > count, True)
     loop.failures.clear()
 
 
@@ -53,7 +53,7 @@ class Mortals(Loop):
         """Wait until the oldest that this server has is gone."""
         born = dict(self.born)
         oldest = min(self.listed(server) & set(born), key=born.get)
-        acls.soon(lambda: oldest in self.listed(server), False, 3 * self.life + 30)
+        soon(lambda: oldest in self.listed(server), False, 3 * self.life + 30)
 
 
 class Tokens(Mortals):
@@ -104,28 +104,8 @@ class Flapper(Loop):
 
     def check_seen(self, server):
         for state in "passing", "critical":
-            acls.soon(lambda: self.states(server), [state])
+            soon(lambda: self.states(server), [state])
 
     def states(self, server):
         checks = manage(server, "GET", "health/node/" + self.agent.name)
         return [check["Status"] for check in checks if check["CheckID"] == "flap"]
-
-
-class StayingWriter(Writer):
-    """Writes through a client of Consul, where a write may fail. It keeps the longest gap."""
-
-    def __init__(self, agent):
-        self.refused, self.last, self.gap = 0, time.monotonic(), 0.0
-        super().__init__(agent, 0.2)
-
-    def write(self):
-        key = next(self.keys)
-        if acls.outcome(self.agent, MASTER, "kv/" + key, "PUT", 1) != "ok":
-            self.refused += 1
-            return
-        self.acknowledged.add(key)
-        self.gap, self.last = max(self.gap, time.monotonic() - self.last), time.monotonic()
-
-    def wait_for_a_write(self):
-        count = len(self.acknowledged)
-        acls.soon(lambda: len(self.acknowledged) > count, True, 120)

@@ -9,11 +9,11 @@ import re
 import shutil
 from pathlib import Path
 
-from machines import Machine, make  # isort: skip (it finds the modules of tests/cluster)
-import network
-from agents import ROOT, binary
-from federation import Member
-from restarts_stage import run
+from harness import network
+from harness.agents import Member
+from harness.machines import Machine, make
+from harness.programs import ROOT, binary
+from harness.supervisors import run
 
 HOSTS = {"o1": 1, "o2": 2, "o3": 3, "n1": 11, "n2": 12, "n3": 13}
 HOSTS |= {"app1": 21, "app2": 22, "keep1": 23}

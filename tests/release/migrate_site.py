@@ -7,18 +7,16 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "envoy"))
-
-import stage  # isort: skip (it finds the modules of tests/cluster)
-import acls
-import views
-from acls import MASTER, manage
-from agents import OURS, ROOT, crashes_tell
 from migrate_machines import HOSTS, Host, Network, Packages, put_tools
-from restarts_stage import run
+
+from harness import acls, envoys
+from harness.acls import MASTER, manage
+from harness.agents import crashes_tell
+from harness.programs import OURS, ROOT
+from harness.supervisors import run
+from harness.waits import soon
 
 OLD_KEY = "cg8StVXbQJ0gPvMd9o7yrg=="
 UPSTREAM = 19001
@@ -65,7 +63,7 @@ def blocks(page):
     return re.findall(r"(?s)```sh\n(.*?)```", Path(ROOT, "docs", page).read_text())
 
 
-class Site:
+class MigratingCluster:
     """`preamble` has the commands that the operator's shell has run before any others."""
 
     def __init__(self, folder, preamble):
@@ -133,8 +131,8 @@ class Site:
             manage(host, "PUT", "agent/token/agent", {"Token": self.agent_token(host)})
             host.path("/etc/consul.d/first.hcl").unlink()
         old = self.at["o1"]
-        policy = acls.policy(old, "catalog", views.READ_ALL)
-        manage(old, "PUT", "acl/token/" + views.ANONYMOUS, {"Policies": acls.links(policy)})
+        policy = acls.policy(old, "catalog", acls.READ_ALL)
+        manage(old, "PUT", "acl/token/" + acls.ANONYMOUS, {"Policies": acls.links(policy)})
 
     def start_clients(self):
         for host in self.named("app", "keep"):
@@ -152,7 +150,7 @@ class Site:
         self.allow("/")
 
     def start_service(self, host, name, **proxy):
-        backend = stage.Backend(name, host=Network.GATE)
+        backend = envoys.Backend(name, host=Network.GATE)
         secret = acls.token(self.at["o1"], ServiceIdentities=[{"ServiceName": name}])["SecretID"]
         check = {"Name": "up", "TTL": "1h", "CheckID": name}
         proxy["LocalServiceAddress"] = Network.GATE
@@ -164,12 +162,12 @@ class Site:
         bootstrap = self.folder / f"{name}.json"
         bootstrap.write_text(run(*host.inside(), *words, "-token=" + secret).stdout)
         bootstrap.chmod(0o644)
-        command = [*host.prefix, *stage.NOBODY, stage.program(stage.OLDEST), "-c", bootstrap]
+        command = [*host.prefix, *envoys.NOBODY, envoys.program(envoys.OLDEST), "-c", bootstrap]
         with (self.folder / f"envoy-{name}.log").open("w") as log:
-            self.envoys.append(subprocess.Popen([*command, *stage.Envoy.OPTIONS], stderr=log))
+            self.envoys.append(subprocess.Popen([*command, *envoys.Envoy.OPTIONS], stderr=log))
 
     def call_db(self, path="/"):
-        return stage.fetch(UPSTREAM, path, host=self.at["app1"].address)
+        return envoys.fetch(UPSTREAM, path, host=self.at["app1"].address)
 
     def allow(self, *paths):
         """Let web call db at these paths. Returns when the last of them passes."""
@@ -177,8 +175,8 @@ class Site:
         sources = [{"Name": "web", "Permissions": rules}]
         entry = {"Kind": "service-intentions", "Name": "db", "Sources": sources}
         manage(self.at["app1"], "PUT", "config", entry)
-        acls.soon(lambda: self.call_db(paths[-1]), (200, "db"), 120)
-        acls.soon(lambda: self.call_db("/denied")[0], 403)
+        soon(lambda: self.call_db(paths[-1]), (200, "db"), 120)
+        soon(lambda: self.call_db("/denied")[0], 403)
 
     def wait_for_routes(self):
         """Wait until the Envoy of web gets the routes to db from the agent that runs now."""
@@ -186,7 +184,7 @@ class Site:
         route = {"Match": {"HTTP": {"PathExact": path}}, "Destination": {"PrefixRewrite": "/"}}
         entry = {"Kind": "service-router", "Name": "db", "Routes": [route]}
         manage(self.at["o1"], "PUT", "config", entry)
-        acls.soon(lambda: self.call_db(path), (200, "db"), 120)
+        soon(lambda: self.call_db(path), (200, "db"), 120)
         manage(self.at["o1"], "DELETE", "config/service-router/db")
 
     def end(self, tap):
@@ -203,4 +201,4 @@ class Site:
 
 
 def wait_for_writes(host):
-    acls.soon(lambda: acls.outcome(host, MASTER, "kv/ready", "PUT", 1), "ok", 120)
+    soon(lambda: acls.outcome(host, MASTER, "kv/ready", "PUT", 1), "ok", 120)

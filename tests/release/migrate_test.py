@@ -14,16 +14,19 @@ import signal
 import subprocess
 import tempfile
 
-from migrate_site import Site, blocks, stage, wait_for_writes  # isort: skip (it finds the others)
-import acls
-import network
-import views
-from acls import MASTER, manage
-from agents import OURS, fetch_newer, wait_for
-from federation import contains, same
-from migrate_load import Flapper, Sessions, StayingWriter, Tokens, fill, forgive
-from moves import Lock, Loop, Watcher, Writer, relay
-from tap import Tap
+from migrate_load import Flapper, Sessions, Tokens, fill, forgive
+from migrate_site import MigratingCluster, blocks, wait_for_writes
+
+from harness import acls, api, envoys, network
+from harness.acls import MASTER, manage
+from harness.background import Loop
+from harness.comparisons import contains, same
+from harness.lookups import NOERROR, lookup
+from harness.programs import OURS, fetch_newer
+from harness.relay import relay
+from harness.tap import Tap
+from harness.users import BlockingReader, KeyWriter, Lock, TolerantWriter
+from harness.waits import soon, wait_for
 
 BEGIN, SWAP, CLIENTS, CLIENT_BACK, CONFIGURE, START, REHEARSE, MOVE, BACK, FINISH = blocks(
     "migrate.md"
@@ -61,8 +64,8 @@ class Walk:
         self.loops, self.writers, self.mortals, self.flappers = [], [], [], []
 
     def resolve(self, *agents):
-        found = [views.lookup(agent, "db") for agent in agents]
-        assert (views.NOERROR, [self.app2.address]) in found, found
+        found = [lookup(agent, "db") for agent in agents]
+        assert (NOERROR, [self.app2.address]) in found, found
 
     def load(self):
         return [*self.loops, *self.writers, *self.mortals, *self.flappers]
@@ -77,8 +80,8 @@ class Walk:
             flapper.check_seen(home)
         self.lock.renew()
         name = "s" + os.urandom(4).hex()
-        views.register(home, name, "192.0.2.7")
-        acls.soon(lambda: views.lookup(self.app2, name), (views.NOERROR, ["192.0.2.7"]))
+        api.register(home, name, "192.0.2.7")
+        soon(lambda: lookup(self.app2, name), (NOERROR, ["192.0.2.7"]))
         self.site.allow("/", "/" + name)
         acls.expect("ok", self.app1, MASTER, "agent/connect/ca/leaf/" + name)
         same(manage(home, "GET", "connect/ca/roots")["ActiveRootID"], self.root)
@@ -118,9 +121,9 @@ class Walk:
         before = self.app1.shell(identity)
         for block, version in (CLIENTS, "1.8.7"), (CLIENT_BACK, "1.14.3"):
             self.shell(block)
-            acls.soon(lambda: views.lookup(self.app1, "db")[0], views.NOERROR)
+            soon(lambda: lookup(self.app1, "db")[0], NOERROR)
             line = "proconsul members | grep '^app1 .* client '"
-            acls.soon(lambda v=version, line=line: v in self.shell(line), True)
+            soon(lambda v=version, line=line: v in self.shell(line), True)
             same(self.app1.shell(identity), before)
             self.site.wait_for_routes()
             if block is CLIENT_BACK:
@@ -147,15 +150,18 @@ class Walk:
 
     def give_up(self):
         """the new servers can be stopped, under load"""
-        self.staying = StayingWriter(self.keep1)
-        self.writers = [Writer(self.app1), Writer(self.app2), self.staying]
+        self.staying = TolerantWriter(self.keep1, 0.2)
+        self.writers = [KeyWriter(self.app1), KeyWriter(self.app2), self.staying]
         self.mortals = [Tokens(self.app1), Sessions(self.app1)]
         self.flappers = [Flapper(self.app1), Flapper(self.app2)]
-        self.loops += [Loop("the lock", self.lock.renew, 0.2), Watcher(self.app2, "kv/load/?keys")]
-        self.loops.append(Watcher(self.app1, "health/service/db?passing"))
+        self.loops += [
+            Loop("the lock", self.lock.renew, 0.2),
+            BlockingReader(self.app2, "kv/load/?keys"),
+        ]
+        self.loops.append(BlockingReader(self.app1, "health/service/db?passing"))
         for agent in self.app1, self.app2:
             self.loops.append(Loop("DNS at " + agent.name, lambda a=agent: self.resolve(a), 0.1))
-        self.staying.wait_for_a_write()
+        self.staying.wait_for_writes(limit=120)
         for verb in "stop", "start":
             self.shell(f"for m in n1 n2 n3; do ssh $m systemctl {verb} consul; done")
             self.check(self.old)
@@ -164,7 +170,7 @@ class Walk:
     def refusal(self):
         """the move refuses while the client that stays is alive"""
         contains(self.shell(MOVE, (1,)), "keep1")
-        self.staying.wait_for_a_write()
+        self.staying.wait_for_writes(limit=120)
         self.check(self.old)
         self.keep1.shell("systemctl stop consul")
 
@@ -234,25 +240,25 @@ class Walk:
         self.shell("proconsul intention create -http-addr=$new -replace -allow web db")
         self.moves(BACK, self.old)
         self.server_flapper.remove()  # the page says that such a service does not move
-        acls.soon(lambda: self.server_flapper.states(self.old), [])
+        soon(lambda: self.server_flapper.states(self.old), [])
         self.keep1.shell("systemctl start consul")
-        self.staying.wait_for_a_write()
+        self.staying.wait_for_writes(limit=120)
 
     def move_staying(self):
         """the move with a client that stays, whose writes fail or are kept"""
         self.staying.refused, self.staying.gap = 0, 0.0
         self.moves(MOVE_STAYING, self.new)
-        self.staying.wait_for_a_write()
+        self.staying.wait_for_writes(limit=120)
         self.tap.note(f"keep1 could not write for {self.staying.gap:.1f} s")
         assert self.staying.refused > 0
-        acls.soon(lambda: views.lookup(self.app1, "kept"), (views.NOERROR, [self.keep1.address]))
+        soon(lambda: lookup(self.app1, "kept"), (NOERROR, [self.keep1.address]))
         (db,) = manage(self.keep1, "GET", "health/service/db?index=1&wait=1s")
         same(db["Node"]["Node"], "app2")
 
     def finish(self):
         """the new servers become ordinary, and an old one cannot come back"""
         self.shell(FINISH)
-        self.staying.wait_for_a_write()
+        self.staying.wait_for_writes(limit=120)
         self.check(self.new)
         known = len(self.new.logged())
         self.old.shell("systemctl start consul")
@@ -292,11 +298,11 @@ def main(tap):
         tap.skip("docs/migrate.md", why)
         return
     fetch_newer()
-    stage.program(stage.OLDEST)  # while there is a network
+    envoys.program(envoys.OLDEST)  # while there is a network
     network.private()
     assert network.is_private()
     with tempfile.TemporaryDirectory(prefix="migrate-") as folder:
-        site = Site(folder, BEGIN + SWAP)
+        site = MigratingCluster(folder, BEGIN + SWAP)
         try:
             for case in Walk(site, tap).cases():
                 if not tap.test(case.__doc__, case):

@@ -3,23 +3,18 @@
 
 import os
 import subprocess
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-from acls import soon
-from agents import ROOT, wait_for
-from enroll_restore_test import MACHINES, enroll, is_known, restore, save
-from enrolling import MASTER, Site, manage, managed
-from federation import contains, same
-from fixture import run_cases
-from settling import settle
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.enrolled_restores import enroll, is_known, restore, save
+from harness.enrollment import MACHINES, MASTER, EnrolledCluster, manage, managed
+from harness.programs import ROOT
+from harness.waits import settle, soon, wait_for
 
 
 def mixed(f):
     """followers of 19.0.0 install the amended snapshot of a backup that they have made"""
-    site = Site(f, 3, prepare=lambda agent: setattr(agent, "kind", "earlier"))
+    site = EnrolledCluster(f, 3, prepare=lambda agent: setattr(agent, "kind", "earlier"))
     ours, line = site.servers[0], site.token()
     gone = enroll(site, line, "gone")
     managed(ours, "PUT", "kv/color", "old")

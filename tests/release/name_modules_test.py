@@ -5,17 +5,14 @@ import json
 import os
 import socket
 import socketserver
-import sys
 import threading
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "cluster"))
-
-import network
-import resolvers_test as resolvers
-from agents import wait_for
-from host_names_test import HOSTS, files_reset, finds, machine_make, replace, running
-from tap import Tap
+from harness import network, resolvers
+from harness.host_names import HOSTS, files_reset, finds, machine_make, replace, running
+from harness.programs import tool
+from harness.tap import Tap
+from harness.waits import wait_for
 
 # Fedora's line, with the modules that other packages add to it.
 MODULES = (
@@ -94,7 +91,7 @@ def nscd(folder):
 
 
 def main():
-    modules, resolver = resolvers.tool("name-modules"), resolvers.tool("systemd-resolved")
+    modules, resolver = tool("name-modules"), tool("systemd-resolved")
     network.private()
     with Tap() as tap:
         if not network.is_private():

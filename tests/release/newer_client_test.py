@@ -13,18 +13,16 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "envoy"))
-
-import stage as envoys  # isort: skip (it finds the modules of tests/cluster)
-import acls
-import network
-import wire
-from acls import MASTER, manage, outcome, soon
-from agents import OURS, ROOT, fetch_newer, wait_for
-from federation import Federation, contains, same
-from newer_entries import conditions
 from newer_mesh import CORNERS, GLOBAL, NEWER
-from tap import Tap
+
+from harness import acls, envoys, network, wire
+from harness.acls import MASTER, manage, outcome
+from harness.clusters import Federation
+from harness.comparisons import contains, same
+from harness.newer_entries import conditions
+from harness.programs import OURS, ROOT, fetch_newer
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
 LIMITS = {"MaxConnections": 77, "MaxPendingRequests": 78, "MaxConcurrentRequests": 79}
 PASSIVE = {"Interval": "3s", "MaxFailures": 2, "EnforcingConsecutive5xx": 50}
@@ -43,7 +41,7 @@ LACKS = " is not in Consul 1.14.3, which s1 runs"
 UNSUPPORTED = " is not supported by proconsul"
 
 
-class Stage(envoys.Stage):
+class NewerConsulCluster(envoys.EnvoyCluster):
     """The server, and a client that still runs Consul."""
 
     def __init__(self, f, is_secured):
@@ -367,7 +365,7 @@ def record(stage):
 def play(tap, mode):
     cases = (goes_on, traffic, entries, intentions, peers, nothing_dropped, transparent, refusals)
     with Federation(network.Loopback()) as f:
-        stage = Stage(f, mode == "secured")
+        stage = NewerConsulCluster(f, mode == "secured")
         try:
             swap(stage)
             for case in [case for case in cases if case.__name__ in sys.argv] or cases:

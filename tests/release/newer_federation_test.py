@@ -7,17 +7,13 @@ With --record it writes the replies that tests/cluster/newer_replication_test.py
 import socket
 import subprocess
 import sys
-from pathlib import Path
 from types import SimpleNamespace
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import acls
-import wire
-from acls import MASTER, manage, outcome, soon
-from agents import OURS, fetch_newer, wait_for
-from federation import contains, same
-from newer_entries import (
+from harness import acls, wire
+from harness.acls import MASTER, manage, outcome
+from harness.cases import run_named_cases
+from harness.comparisons import contains, same
+from harness.newer_entries import (
     HTTP,
     MESH,
     REPLIES,
@@ -29,6 +25,8 @@ from newer_entries import (
     entry,
     intentions,
 )
+from harness.programs import OURS, fetch_newer
+from harness.waits import soon, wait_for
 
 ALL = "connect/intentions"
 KINDS = "service-defaults", "proxy-defaults", "service-resolver", "mesh"
@@ -37,7 +35,7 @@ REPLICATOR = """acl = "write" operator = "write"
 service_prefix "" { policy = "read" intentions = "read" }"""
 
 
-class World:
+class MixedFederation:
     def __init__(self, f, is_secured):
         self.f, self.is_secured, self.replicator = f, is_secured, MASTER
         if is_secured:
@@ -190,7 +188,7 @@ def everything(world, primary, secondary):
 
 
 def its_primary(f, is_secured):
-    world = World(f, is_secured)
+    world = MixedFederation(f, is_secured)
     primary = world.server("newer", "a1", "dc1")
     secondary = world.server("ours", "b1", "dc2", primary)
     everything(world, primary, secondary)
@@ -215,7 +213,7 @@ def forwarded_refusals(primary, secondary):
 
 
 def its_secondary(f, is_secured):
-    world = World(f, is_secured)
+    world = MixedFederation(f, is_secured)
     primary = world.server("ours", "a1", "dc1")
     intend(primary, "early", "cache", "deny")
     secondary = world.server("newer", "b1", "dc2", primary)
@@ -225,7 +223,7 @@ def its_secondary(f, is_secured):
 
 
 def moved_primary(f, is_secured):
-    world = World(f, is_secured)
+    world = MixedFederation(f, is_secured)
     old = world.server("newer", "a1", "dc1")
     secondary = world.server("newer", "b1", "dc2", old)
     write(old, entry("service-defaults", "shop", Protocol="http"), MESH)
@@ -267,7 +265,7 @@ def moved_primary(f, is_secured):
 
 
 def renamed_policy(f):
-    world = World(f, True)
+    world = MixedFederation(f, True)
     primary = world.server("ours", "a1", "dc1")
     secondary = world.server("newer", "b1", "dc2", primary)
     acls.expect("ok", secondary, MASTER, "acl/policy/name/replicator")
@@ -282,7 +280,7 @@ def renamed_policy(f):
 
 def late_secondary(f):
     """The primary has things already that the secondary lacks."""
-    world = World(f, False)
+    world = MixedFederation(f, False)
     primary = world.server("ours", "a1", "dc1")
     header = {"Header": [{"Name": "x-role", "Contains": "staff"}]}
     rules = [{"Action": "allow", "HTTP": header}]
@@ -322,7 +320,7 @@ def reply_of(server, method, request):
 
 
 def record(f):
-    server = World(f, False).server("newer", "a1", "dc1")
+    server = MixedFederation(f, False).server("newer", "a1", "dc1")
     listener = {"Port": 80, "Protocol": "http", "Services": [{"Name": "db"}]}
     tls = {"SDS": {"ClusterName": "sds", "CertResource": "door"}}
     sources = deny("foe"), {**allow("foe"), "Peer": "east"}, {"Name": "web", "Permissions": RULES}
@@ -353,4 +351,4 @@ STORIES = {
     "what its secondary lacks is reported": (late_secondary,),
     "a renamed global-management does not stop its secondary": (renamed_policy,),
 }
-acls.tell({"--record": (record,)} if "--record" in sys.argv else STORIES)
+run_named_cases({"--record": (record,)} if "--record" in sys.argv else STORIES)

@@ -2,8 +2,8 @@
 
 import json
 
-import xds_mesh
-from xds_mesh import SUBSETS, entry, gateway, instance, native, route, sidecar, upstream
+from harness import xds_mesh
+from harness.xds_mesh import SUBSETS, entry, gateway, instance, native, route, sidecar, upstream
 
 CHANGES = {
     "RequestHeaders": {"Add": {"x-add": "1"}, "Set": {"x-set": "2"}, "Remove": ["x-old"]},

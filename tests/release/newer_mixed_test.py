@@ -12,23 +12,22 @@ import subprocess
 import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import acls
-import envoy_schema
-import network
-import views
-from acls import MASTER, manage, soon, with_token
-from agents import OURS, fetch_newer, wait_for
-from envoy import DOMAIN, connect
-from envoy_compare_test import INTENDED, World, differences
-from federation import Federation, contains, same
+from envoy_comparison import INTENDED, ComparedMesh, differences
 from newer_mesh import PHASES
-from tap import Tap
 from xds_delta import Stream
 from xds_effect import effect
+
+from harness import acls, api, envoy_schema, network
+from harness.acls import MASTER, manage, with_token
+from harness.cases import logs_on_failure
+from harness.clusters import Federation, SecuredCluster
+from harness.comparisons import contains, same
+from harness.lookups import NOERROR, lookup
+from harness.programs import OURS, fetch_newer
+from harness.tap import Tap
+from harness.waits import soon, wait_for
+from harness.xds_client import DOMAIN, connect
 
 REFUSAL = "proconsul cannot apply the log of Consul 1.9 or later"
 COMMON = {
@@ -37,7 +36,7 @@ COMMON = {
 }
 
 
-class Mixed(views.Stage):
+class Mixed(SecuredCluster):
     """Starts open or secured agents of both programs."""
 
     def __init__(self, f, is_secured):
@@ -62,7 +61,7 @@ class Mixed(views.Stage):
 
 
 def faults(agent):
-    rows = agent.call("GET", with_token("agent/status", views.AGENT_MASTER))["Faults"]
+    rows = agent.call("GET", with_token("agent/status", acls.AGENT_MASTER))["Faults"]
     return {(row["Kind"], row["Subject"]): row for row in rows}
 
 
@@ -76,15 +75,15 @@ def known_servers(agent):
 
 
 def basics(stage, agent):
-    views.put(agent, "a", "1")
-    same(views.value(agent, "a", "consistent"), "1")
+    api.put(agent, "a", "1")
+    same(api.value(agent, "a", "consistent"), "1")
     session = manage(agent, "PUT", "session/create", {"Checks": [], "NodeChecks": []})["ID"]
     same(manage(agent, "PUT", "kv/lock?acquire=" + session), True)
     with ThreadPoolExecutor(1) as pool:
-        waiting = views.block(pool, agent, "health/service/plain?passing")
+        waiting = api.block(pool, agent, "health/service/plain?passing")
         manage(agent, "PUT", "agent/service/register", {"Name": "plain", "Address": "192.0.2.7"})
         same(waiting.result().status, 200)
-    soon(lambda: views.lookup(agent, "plain"), (views.NOERROR, ["192.0.2.7"]))
+    soon(lambda: lookup(agent, "plain"), (NOERROR, ["192.0.2.7"]))
     acls.expect("ok", agent, MASTER, "agent/connect/ca/leaf/web")
     if stage.is_secured:
         contains(acls.outcome(agent, "anonymous", "kv/a", "PUT"), acls.DENIED)
@@ -136,7 +135,7 @@ def ours_joins(stage):
     leader.wait_for_log(REFUSAL)
 
     def health():
-        answer = views.get(leader, "operator/autopilot/health")
+        answer = api.get(leader, "operator/autopilot/health")
         return answer.status, {s["Name"]: s["Healthy"] for s in answer.json()["Servers"]}
 
     soon(health, (429, {"s1": True, "s2": False}))
@@ -154,7 +153,7 @@ def theirs_joins(stage):
     client = stage.client("ours", "c1")
     theirs = stage.server("newer", "s3", 0)
     wait_for("the fault", lambda: ("node-too-new", "s3") in faults(client))
-    views.put(client, "before", "1")
+    api.put(client, "before", "1")
     theirs.kill()
     theirs.settings["bootstrap_expect"] = 1
     theirs.start()
@@ -162,7 +161,7 @@ def theirs_joins(stage):
     basics(stage, client)
     same((peers(client), known_servers(client)), ({"s1": True, "s2": True}, 2))
     for server in ours:
-        same(views.value(server, "before"), "1")
+        same(api.value(server, "before"), "1")
         assert "Daemon died" not in server.logged()
     same([row["Node"] for row in manage(client, "GET", "catalog/service/consul")], ["s1", "s2"])
 
@@ -181,13 +180,8 @@ def begin_together(stage):
 
 
 def run(case, first, is_secured):
-    with Federation(network.Loopback(), first) as f:
-        try:
-            case(Mixed(f, is_secured))
-            f.check_no_crash()
-        except AssertionError as error:
-            tails = [f"{a.name}: {x}" for a in f.agents for x in a.logged().splitlines()[-8:]]
-            raise RuntimeError("\n".join(tails)) from error
+    with Federation(network.Loopback(), first) as f, logs_on_failure(f, 8):
+        case(Mixed(f, is_secured))
 
 
 # Its mesh gateways wait for the trust bundles of peers. The other differences are those of
@@ -206,7 +200,7 @@ def same_envoys():
         for number, kind in (101, "newer"), (111, "ours"):
             folder = stack.enter_context(tempfile.TemporaryDirectory())
             addresses = map(net.address, range(number, number + 3))
-            worlds.append(World(kind, addresses, folder, client="newer"))
+            worlds.append(ComparedMesh(kind, addresses, folder, client="newer"))
             stack.callback(worlds[-1].close)
 
         def unlisted():

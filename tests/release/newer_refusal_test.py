@@ -1,14 +1,9 @@
 #!/usr/bin/env python3
 """Our client does not get a refused check into the catalog of Consul 1.14.3."""
 
-import sys
-from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import acls
-from agents import fetch_newer
-from upgrade import refused_check
+from harness.cases import run_named_cases
+from harness.exempt_tests import refused_check
+from harness.programs import fetch_newer
 
 fetch_newer()
-acls.tell({"a check that ACLs refuse stays out of the catalog": (refused_check, "newer")})
+run_named_cases({"a check that ACLs refuse stays out of the catalog": (refused_check, "newer")})

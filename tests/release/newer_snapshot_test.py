@@ -10,14 +10,12 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import network
-from acls import MASTER, manage, settings, soon
-from agents import binary, fetch_newer, need_real, wait_for
-from enroll_restore_test import way_back
-from federation import Federation, contains, same
-from restore_test import (
+from harness import network
+from harness.acls import MASTER, manage, settings
+from harness.clusters import Federation
+from harness.comparisons import contains, same
+from harness.enrolled_restores import way_back
+from harness.newer_restores import (
     PERMISSIONS,
     TODAY,
     VECTORS,
@@ -28,7 +26,9 @@ from restore_test import (
     primary,
     start,
 )
-from tap import Tap
+from harness.programs import binary, fetch_newer, need_real
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
 SIZES = [("ec", 224), ("ec", 384), ("ec", 521), ("rsa", 2048), ("rsa", 4096), ("ec", 256)]
 DENIAL = {"Name": "b", "Action": "deny"}

@@ -6,7 +6,8 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from machines import HAS_LEADER, ROOT, dist, make, walk
+from harness.machines import HAS_LEADER, dist, empty_package, make, walk
+from harness.programs import ROOT
 
 MESH = """
 enable_local_script_checks = true
@@ -26,29 +27,12 @@ services {
 """
 SIDECARS = "proconsul-sidecar@web proconsul-sidecar@api"
 THROUGH_MESH = HAS_LEADER.replace("8500", "9191")
-EMPTY = """Name: {name}
-Version: 1
-Release: 1
-Summary: {name}
-License: ISC
-BuildArch: noarch
-{relation}
-%description
-%files
-"""
 ALONE = 'server = true, bootstrap = true, bind_addr = "127.0.0.1"'
 NODE_ID = "6f1c1f0e-3d5b-4c57-9a53-0c8f3b1d2e4a"
 OURS = "/srv/first/proconsul-*.rpm"
 # What a swap must keep. The key stands for Consul's files in other places.
 BELONGINGS = """id consul; cd /etc/consul.d; grep -r '' . | sort
 stat -c '%n %U:%G %a' . * /opt/consul /opt/consul/node-id /srv/key"""
-
-
-def empty_package(machine, name, relation):
-    """Build a package without files, and return its path."""
-    machine.write("/srv/empty.spec", EMPTY.format(name=name, relation=relation))
-    machine.shell("rpmbuild --quiet -bb --define '_rpmdir /srv' /srv/empty.spec")
-    return f"/srv/noarch/{name}-1-1.noarch.rpm"
 
 
 def packages(machine):

@@ -1,67 +1,24 @@
 #!/usr/bin/env python3
 """Shared services beside releases 19.0.0 and 19.1.0, and the way back to these and to Consul."""
 
-import os
-import subprocess
-import sys
-from pathlib import Path
+from shared_releases import (
+    KEPT,
+    REPLICAS,
+    WITH_SHARING,
+    WITHOUT_SHARING,
+    replace,
+    replica,
+    tell_apart,
+)
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
+from harness import conditions, sharing
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.programs import need_real, release
+from harness.sharing import NODE, beating, get, places, put, register, statuses, switch
+from harness.waits import settle, soon
 
-import conditions
-import sharing
-from acls import soon
-from agents import ROOT, need_real
-from federation import contains, same
-from fixture import run_cases
-from settling import settle
-from sharing import NODE, beating, get, places, put, register, statuses, switch
-from tap import Skip
-
-WITHOUT_SHARING, WITH_SHARING = "da7e0f0f", "ac9a71c9"  # 19.0.0 and 19.1.0
-REPLICAS = ["192.0.2.21", "192.0.2.22"]
 PARTIAL = "sharing-partial"
-# A server that is replaced by another release must not be removed meanwhile.
-KEPT = {"autopilot": {"cleanup_dead_servers": False}}
-
-
-def release(commit):
-    """Returns the program of a release, which serves as the kind of an agent."""
-    command = [ROOT + "/tests/lib/tool", "commit:" + commit]
-    folder = subprocess.check_output(command, text=True).strip()
-    if not os.path.isdir(folder):
-        raise Skip(folder)
-    return folder + "/proconsul"
-
-
-def replica(name, address, ttl="1h", service="web"):
-    return beating(name, service, Address=address, Check={"TTL": ttl, "Status": "passing"})
-
-
-def addresses(server, query="", service="web"):
-    rows = get(server, f"health/service/{service}{query}")
-    return sorted(row["Service"]["Address"] for row in rows)
-
-
-def tell_apart(server):
-    """Wait until the servers tell replicas with one ID apart."""
-
-    def registered():
-        for address in REPLICAS:
-            register(server, replica("trial", address, service="trial"), caller=address)
-        return addresses(server, service="trial")
-
-    soon(registered, REPLICAS)
-    for address in REPLICAS:
-        put(server, "agent/service/deregister/trial", caller=address)
-
-
-def replace(servers, server, kind, **settings):
-    server.stop()
-    server.kind = kind
-    server.settings.update(settings)
-    server.start()
-    return settle(*servers)
 
 
 def turn_off(servers, wanted):

@@ -1,28 +1,23 @@
 #!/usr/bin/env python3
 """Replicas with one ID go through a rolling deploy and a restore, behind nginx.
 
-The applications and the servers are those of balancer_test.py. Each machine runs a replica of
+The applications and the servers are those of balanced_cluster.py. Each machine runs a replica of
 both applications, and Spring keeps its default ID.
 """
 
 import contextlib
 import functools
 import re
-import sys
 import urllib.parse
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "today"))
+import balanced_cluster
+from balanced_cluster import PORTS, BalancedCluster, by_dns
 
-import balancer
-import balancer_test
-import network
-from acls import soon
-from balancer_test import PORTS, Site, by_dns
-from federation import same
-from setups import PATIENCE, wait_for
-from tap import Tap
+from harness import balancer, network
+from harness.comparisons import same
+from harness.setups import PATIENCE, wait_for
+from harness.tap import Tap
+from harness.waits import soon
 
 OLD, NEW = (4, 5), (6, 7)  # the machines of the two deployments
 SPRING = re.sub(r" *instance-id: .*\n", "", balancer.SPRING)
@@ -75,8 +70,8 @@ class Deployment:
 
     def start(self, number):
         address, prefix = self.net.address(number), self.net.prefix(number)
-        balancer_test.spring_start(self.site, f"shop{number}", prefix, SPRING)
-        balancer_test.python_start(self.site, f"myapp{number}", prefix, address)
+        balanced_cluster.spring_start(self.site, f"shop{number}", prefix, SPRING)
+        balanced_cluster.python_start(self.site, f"myapp{number}", prefix, address)
         wait_for(f"{address} is listed", lambda: all(address in one for one in self.listed()))
         self.started.append(address)
 
@@ -136,8 +131,8 @@ def ends(d):
 
 def main():
     net = network.Routed(NEW[-1])
-    with Tap() as tap, contextlib.closing(Site(net, 1, False, True)) as site:
-        balancer_test.servers_start(site)
+    with Tap() as tap, contextlib.closing(BalancedCluster(net, 1, False, True)) as site:
+        balanced_cluster.servers_start(site)
         d = Deployment(site, net)
         steps = {
             "two replicas with one ID are both listed": starts,
@@ -152,5 +147,5 @@ def main():
 
 
 if __name__ == "__main__":
-    balancer_test.prepare()
+    balanced_cluster.prepare()
     main()

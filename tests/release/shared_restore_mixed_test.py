@@ -4,21 +4,17 @@
 import os
 import shutil
 import subprocess
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import sharing
-from agents import OURS, ROOT, binary
-from federation import contains, same
-from fixture import run_cases
-from settling import settle
-from shared_restore_test import BOTH, NEW, OLD, deploy, healthy, restore, save
-from sharing import ask, beating, get, put, register
-from waiting import wait_for
+from harness import sharing
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.programs import OURS, ROOT, binary
+from harness.shared_restores import BOTH, NEW, OLD, deploy, healthy, restore, save
+from harness.sharing import ask, beating, get, put, register
+from harness.waits import settle, wait_for
 
 RELEASE = "commit:ac9a71c9"
 MANY = 10_000

@@ -1,19 +1,13 @@
 #!/usr/bin/env python3
 """Removal, floors and damping of shared instances. It takes some minutes."""
 
-import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import sharing
-from acls import soon
-from federation import contains, same
-from fixture import run_cases
-from settling import settle
-from sharing import beating, get, put, register, statuses
-from waiting import wait_for
+from harness import sharing
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.sharing import beating, get, put, register, statuses
+from harness.waits import settle, soon, wait_for
 
 REMOVAL = {"TTL": "1h", "Status": "passing", "DeregisterCriticalServiceAfter": "1m"}
 

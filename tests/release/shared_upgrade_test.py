@@ -3,21 +3,17 @@
 
 import functools
 import itertools
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
+from shared_releases import KEPT, WITH_SHARING, addresses, replace, replica, tell_apart
 
-import sharing
-import views
-from acls import soon
-from federation import same
-from fixture import run_cases
-from sampling import Watcher
-from settling import settle
-from shared_back_test import KEPT, WITH_SHARING, addresses, release, replace, replica, tell_apart
-from sharing import get, put, register
-from waiting import NotYet, wait_for
+from harness import sharing
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.lookups import NOERROR, NXDOMAIN, lookup
+from harness.programs import release
+from harness.sampling import AnswerSampler
+from harness.sharing import get, put, register
+from harness.waits import NotYet, settle, soon, wait_for
 
 TTL = "20s"
 STALE = "?passing&stale"
@@ -28,7 +24,11 @@ class Load:
     """Registers instances, sends their heartbeats, and looks them up at every server."""
 
     def __init__(self, servers):
-        self.servers, self.turns, self.watcher = servers, itertools.cycle(servers), Watcher(0.1)
+        self.servers, self.turns, self.watcher = (
+            servers,
+            itertools.cycle(servers),
+            AnswerSampler(0.1),
+        )
         self.beating, self.listed, self.reads, self.rounds = {}, [], {}, 0
         for server in servers:
             self.reads |= {
@@ -39,8 +39,8 @@ class Load:
             }
 
     def by_dns(self, server):
-        code, found = views.lookup(server, "web")
-        if code not in (views.NOERROR, views.NXDOMAIN):
+        code, found = lookup(server, "web")
+        if code not in (NOERROR, NXDOMAIN):
             raise NotYet(f"{server.name}: DNS answers with {code}")
         return found
 
@@ -70,7 +70,7 @@ class Load:
         self.rounds += 1
 
     def begin(self):
-        self.watcher.repeat(self.beat)
+        self.watcher.accompany(0.1, self.beat)
         for name, read in self.reads.items():
             self.watcher.watch(name, read, self.listed)
 

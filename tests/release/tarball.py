@@ -3,11 +3,9 @@
 import os
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "lib"))
-
+import harness  # noqa: F401 (it makes `runner` importable)
 from runner.sources import TOP, present
 
 # What the make and the runner around a test have set must not steer the make inside it.

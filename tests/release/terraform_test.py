@@ -3,12 +3,8 @@
 
 import json
 import subprocess
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "today"))
-
-from setups import OPEN, OPEN_TODAY, PATIENCE, judge, need_namespaces, tool
+from harness.setups import OPEN, OPEN_TODAY, PATIENCE, judge, need_namespaces, tool_or_skip
 
 DEFAULT = {"Namespace": "default", "Partition": "default"}
 LIMITS = {"TLSMinVersion": "TLSv1_2", "CipherSuites": ["TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"]}
@@ -74,5 +70,8 @@ def cases(tap, setup):
 
 if __name__ == "__main__":
     need_namespaces()
-    PROGRAM, PLUGINS = tool("opentofu") / "bin/tofu", tool("terraform-provider") / "plugins"
+    PROGRAM, PLUGINS = (
+        tool_or_skip("opentofu") / "bin/tofu",
+        tool_or_skip("terraform-provider") / "plugins",
+    )
     judge(cases, [OPEN, OPEN_TODAY])

@@ -21,20 +21,13 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from importlib.machinery import SourceFileLoader
 from pathlib import Path
-from types import ModuleType
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "lib"))
-
-import network
-from tap import Skip, Tap
+from harness import network
+from harness.tap import Skip, Tap
+from harness.tool_script import tool_script
 
 TOP = Path(__file__).resolve().parents[2]
-tool = ModuleType("tool")
-tool.__file__ = str(TOP / "tests/lib/tool")
-SourceFileLoader("tool", tool.__file__).exec_module(tool)
 
 GCC_OLDEST = "gcc_impl_linux-64==11.4.0 sysroot_linux-64==2.34"
 GCC_NEWEST = "gcc_impl_linux-64==16.2.0"
@@ -57,23 +50,23 @@ def conda_unpack(packages, folder):
     flags = ["--yes", "--override-channels", "--channel", "conda-forge"]
     folder.rmdir()
     with tempfile.TemporaryDirectory() as root:
-        tool.run("micromamba", "create", *flags, "-r", root, "-p", folder, *packages.split())
+        tool_script.run("micromamba", "create", *flags, "-r", root, "-p", folder, *packages.split())
 
 
 def debian_unpack(release, packages, unwanted, folder):
     """Unpacks packages with all that they need, but for those that match `unwanted`."""
-    apt = [*tool.apt(release), "-oDir::State::status=/dev/null"]
-    planned = tool.run(*apt, "install", "-s", "--no-install-recommends", *packages.split())
+    apt = [*tool_script.apt(release), "-oDir::State::status=/dev/null"]
+    planned = tool_script.run(*apt, "install", "-s", "--no-install-recommends", *packages.split())
     names = re.findall(r"^Inst (\S+) \(", planned, re.M)
     for name in ("lib", "lib64"):
         (folder / "usr" / name).mkdir(parents=True)
         (folder / name).symlink_to("usr/" + name)
     with tempfile.TemporaryDirectory() as downloads:
         wanted = [name for name in names if not re.fullmatch(unwanted, name)]
-        tool.run(*apt, "download", *wanted, cwd=downloads)
+        tool_script.run(*apt, "download", *wanted, cwd=downloads)
         for package in Path(downloads).iterdir():
             unpack = 'dpkg-deb --fsys-tarfile "$0" | tar -x --keep-directory-symlink -C "$1"'
-            tool.run("sh", "-c", unpack, package, folder)
+            tool_script.run("sh", "-c", unpack, package, folder)
     for link in (folder / "usr/lib" / ARCH).glob("*.so"):
         if link.is_symlink() and (target := link.readlink()).is_absolute():
             link.unlink()
@@ -83,14 +76,14 @@ def debian_unpack(release, packages, unwanted, folder):
 def curl_compile(version, compiler, flags, roots, folder):
     """Compiles Debian 11's libcurl with OpenSSL 3, as RHEL 9 has it; Debian's needs 1.1."""
     with tempfile.TemporaryDirectory() as work:
-        line = (tool.CACHE / "apt-bullseye/sources.list").read_text()
+        line = (tool_script.CACHE / "apt-bullseye/sources.list").read_text()
         Path(work, "sources.list").write_text(line.replace("deb ", "deb-src ", 1))
         Path(work, "lists/partial").mkdir(parents=True)
         own = [f"-oDir::Etc::sourcelist={work}/sources.list", f"-oDir::State::Lists={work}/lists"]
-        apt = [*tool.apt("bullseye"), *own]
-        tool.run(*apt, "update")
-        tool.run(*apt, "source", "--tar-only", "curl", cwd=work)
-        tool.run("tar", "-xf", f"curl_{version}.orig.tar.gz", cwd=work)
+        apt = [*tool_script.apt("bullseye"), *own]
+        tool_script.run(*apt, "update")
+        tool_script.run(*apt, "source", "--tar-only", "curl", cwd=work)
+        tool_script.run("tar", "-xf", f"curl_{version}.orig.tar.gz", cwd=work)
         settings = {
             "CMAKE_C_COMPILER": compiler,
             "CMAKE_C_FLAGS": flags,
@@ -106,8 +99,8 @@ def curl_compile(version, compiler, flags, roots, folder):
             "USE_NGHTTP2": "ON",
         }
         options = [f"-D{key}={value}" for key, value in settings.items()]
-        tool.run("cmake", "-S", f"curl-{version}", "-B", "build", *options, cwd=work)
-        tool.run("cmake", "--build", "build", "--target", "install", cwd=work)
+        tool_script.run("cmake", "-S", f"curl-{version}", "-B", "build", *options, cwd=work)
+        tool_script.run("cmake", "--build", "build", "--target", "install", cwd=work)
     # This version's CMake gives the library no number.
     (folder / "usr/lib" / ARCH / "libcurl.so.4").symlink_to("libcurl.so")
 
@@ -123,33 +116,33 @@ def library_folders(roots):
 
 def oldest():
     """Returns the compiler, and the folders of libraries, of which the first has glibc."""
-    gcc = tool.cached("gcc", conda_unpack, GCC_OLDEST)
+    gcc = tool_script.cached("gcc", conda_unpack, GCC_OLDEST)
     glibc = r"libc6.*|libc-dev-bin|linux-libc-dev|libgcc-s1|lib(crypt|nsl|tirpc|ssl1).*"
     roots = [
-        tool.cached("openssl", debian_unpack, "bookworm", "libssl-dev", "(?!libssl).*"),
-        tool.cached("debian-11", debian_unpack, "bullseye", LIBRARIES, glibc),
+        tool_script.cached("openssl", debian_unpack, "bookworm", "libssl-dev", "(?!libssl).*"),
+        tool_script.cached("debian-11", debian_unpack, "bullseye", LIBRARIES, glibc),
     ]
-    tool.apt("bullseye")
+    tool_script.apt("bullseye")
     flags = "-w " + include_flags(roots)
-    roots.append(tool.cached("curl", curl_compile, "7.74.0", gcc / GCC, flags, roots))
+    roots.append(tool_script.cached("curl", curl_compile, "7.74.0", gcc / GCC, flags, roots))
     own = [gcc / "x86_64-conda-linux-gnu/sysroot/lib64", *library_folders(roots), gcc / "lib"]
     return f"{gcc / GCC} {include_flags(roots)}", own
 
 
 def on_debian_13(compiler):
     packages = LIBRARIES + " libc6-dev libcurl4-openssl-dev libssl-dev"
-    root = tool.cached("debian-13", debian_unpack, "trixie", packages, "")
+    root = tool_script.cached("debian-13", debian_unpack, "trixie", packages, "")
     [libraries] = library_folders([root])
     flags = f"--sysroot={root} -isystem {root}/usr/include/{ARCH} -B{libraries}"
     return f"{compiler} {flags}", [libraries]
 
 
 def newest_gcc():
-    return on_debian_13(tool.cached("gcc", conda_unpack, GCC_NEWEST) / GCC)
+    return on_debian_13(tool_script.cached("gcc", conda_unpack, GCC_NEWEST) / GCC)
 
 
 def newest_clang():
-    clang = tool.cached("clang", conda_unpack, CLANG_NEWEST) / "bin/clang"
+    clang = tool_script.cached("clang", conda_unpack, CLANG_NEWEST) / "bin/clang"
     return on_debian_13(f"{clang} --no-default-config")
 
 
@@ -234,7 +227,7 @@ def openssl_sources():
 
 
 def compiles_with_newest_openssl():
-    headers = tool.cached("openssl", conda_unpack, OPENSSL_NEWEST) / "include"
+    headers = tool_script.cached("openssl", conda_unpack, OPENSSL_NEWEST) / "include"
     folder = folder_of("openssl")
     jobs = os.environ.get("JOBS", os.cpu_count())
     settings = [f"BUILD={folder}", f"CC=cc -isystem {headers}", "WERROR=1", "SANITIZE="]

@@ -4,16 +4,16 @@
 Each run has its own /usr, /etc and /var, and can see neither the checkout nor its build.
 """
 
-import sys
 import tempfile
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "today"))
-
-from machines import ARCH, ROOT, dist, make
-from manual import follow, report, step
-from setups import Tap, need_namespaces
 from tarball import checkout_make, passes
+
+from harness.machines import ARCH, dist, make
+from harness.manual import follow, report, step
+from harness.programs import ROOT
+from harness.setups import need_namespaces
+from harness.tap import Tap
 
 PAGE = "docs/tutorial.md"
 OWN_SYSTEM = """

@@ -6,59 +6,29 @@ life_test.py upgrades an enrolled cluster, and cluster/upgrade.py one whose agen
 import itertools
 import os
 import subprocess
-import sys
-import threading
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-import acls
-from acls import MASTER, expect, manage, soon, with_token
-from agents import ROOT, binary, wait_for
-from federation import same
-from fixture import run_cases
-from init_test import Folder, Machine, run
-from settling import settle
-from waiting import NotYet
+from harness import acls
+from harness.acls import MASTER, expect, manage, with_token
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.init_folders import Folder, Machine
+from harness.programs import ROOT, binary, run
+from harness.users import TolerantWriter
+from harness.waits import NotYet, settle, soon, wait_for
 
 GOSSIP_KEY = "cg8StVXbQJ0gPvMd9o7yrg=="
 WRITES_A_STEP = 20
 RULES = 'key_prefix "w/" { policy = "write" }'
 
 
-class Writer(threading.Thread):
-    """Writes new keys to a datacenter through one agent. It sends no write twice."""
-
-    def __init__(self, agent, dc, secret):
-        super().__init__(daemon=True)
-        self.agent, self.dc, self.secret = agent, dc, secret
-        self.acknowledged, self.failed, self.has_ended = [], 0, threading.Event()
-        self.start()
-
-    def run(self):
-        for number in itertools.count():
-            key = f"w/{self.agent.name}/{number}"
-            if self.agent.put(with_token(f"/v1/kv/{key}?dc={self.dc}", self.secret), key):
-                self.acknowledged.append(key)
-            else:
-                self.failed += 1
-            if self.has_ended.wait(0.02):
-                return
-
-    def await_writes(self):
-        wanted = len(self.acknowledged) + WRITES_A_STEP
-        what = f"writes through {self.agent.name} to {self.dc}"
-        wait_for(what, lambda: len(self.acknowledged) >= wanted)
-
-    def check(self, servers, secret):
-        """End the writes. Each of these servers must have all that were acknowledged."""
-        self.has_ended.set()
-        self.join()
-        path = with_token("/v1/kv/w/?keys&stale", secret)
-        for server in servers:
-            soon(lambda s=server: set(self.acknowledged) - set(s.get(path) or ()), set())
-        counts = f"{len(self.acknowledged)} writes are on each server, and {self.failed} failed"
-        print(f"# figure: through {self.agent.name} to {self.dc}, {counts}", flush=True)
+def check_writes(writer, servers, secret):
+    """End the writes. Each of these servers must have all that were acknowledged."""
+    writer.finish()
+    path = with_token("/v1/kv/w/?keys&stale", secret)
+    for server in servers:
+        soon(lambda s=server: writer.acknowledged - set(s.get(path) or ()), set())
+    counts = f"{len(writer.acknowledged)} writes are on each server, and {writer.refused} failed"
+    print(f"# figure: through {writer.agent.name} to {writer.dc}, {counts}", flush=True)
 
 
 def has_no_fault(agent, secret):
@@ -77,7 +47,7 @@ def upgrade(agent, neighbours, writers, secret):
     settle(*neighbours, token=secret)
     wait_for(f"a status without faults at {agent.name}", lambda: has_no_fault(agent, secret))
     for writer in writers:
-        writer.await_writes()
+        writer.wait_for_writes(WRITES_A_STEP)
 
 
 def levels(agent, secret, pool=""):
@@ -107,7 +77,7 @@ def from_init(f):
     secret = folder.tokens()["management"][1]
     settle(*f.agents, token=secret)
     same(levels(clients[0], secret), {"19"})
-    writers = [Writer(client, "dc1", secret) for client in clients]
+    writers = [TolerantWriter(client, 0.02, "w", "dc1", secret) for client in clients]
     for agent in clients[0], *servers, clients[1]:
         upgrade(agent, f.agents, writers, secret)
     folder.init("-client=" + named("c3"))
@@ -115,7 +85,7 @@ def from_init(f):
     settle(*f.agents, token=secret)
     same(levels(clients[0], secret), {"21"})
     for writer in writers:
-        writer.check(servers, secret)
+        check_writes(writer, servers, secret)
 
 
 def datacenter(f, dc, primary=None):
@@ -167,7 +137,10 @@ def federated(f, first):
     replicates(*clients, "before")
     root = manage(clients[1], "GET", "connect/ca/roots")["ActiveRootID"]
     same(levels(sites["dc1"][0], MASTER, "?wan=1"), {"19"})
-    writers = [Writer(client, dc, secret) for client, dc in itertools.product(clients, sites)]
+    writers = [
+        TolerantWriter(client, 0.02, "w", dc, secret)
+        for client, dc in itertools.product(clients, sites)
+    ]
     for dc in sorted(sites, key=lambda name: name != first):
         for agent in sites[dc]:
             upgrade(agent, sites[dc], writers, MASTER)
@@ -176,7 +149,7 @@ def federated(f, first):
     for client in clients:
         same(manage(client, "GET", "connect/ca/roots")["ActiveRootID"], root)
     for writer in writers:
-        writer.check(sites[writer.dc][:-1], MASTER)
+        check_writes(writer, sites[writer.dc][:-1], MASTER)
 
 
 def primary_first(f):

@@ -10,16 +10,11 @@ import re
 import sys
 import tempfile
 
-from walks import (
-    BUILD,
-    LACKS,
-    PROGRAMS,
-    Tap,
-    cases_pass_on,
-    console_lines,
-    libraries_copy,
-    programs_copy,
-)
+from walks import LACKS, cases_pass_on, console_lines, libraries_copy, programs_copy
+
+from harness.programs import BUILD
+from harness.supervisors import PROGRAMS
+from harness.tap import Tap
 
 PREPARE = """
 printf 'root:x:0:0::/:/bin/sh\\nnobody:x:65534:65534::/:/bin/false\\n' >/etc/passwd

@@ -3,17 +3,14 @@
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import time
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "cluster"))
+from harness.programs import BUILD, tool
+from harness.supervisors import PROGRAMS
 
-from network import can_unshare  # noqa: E402, F401
-from restarts_stage import BUILD, PROGRAMS  # noqa: E402
-from tap import Skip, Tap  # noqa: E402, F401
+HERE = Path(__file__).resolve().parent
 
 LACKS = "runs without a defence: "  # the walk prints this warning of `status`
 # The emulator and the console of each architecture.
@@ -44,10 +41,6 @@ echo "kernel: $(uname -srm) $has Landlock"
 {script}
 reboot -f
 """
-
-
-def tool(name):
-    return Path(subprocess.check_output([HERE.parent / "lib/tool", name], text=True).strip())
 
 
 def programs_copy(folder):

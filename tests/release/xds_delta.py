@@ -7,9 +7,10 @@ import re
 import threading
 import time
 
-import envoy_schema
 import grpc
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
+
+from harness import envoy_schema
 
 DELTA = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources"
 URL = "type.googleapis.com/envoy."

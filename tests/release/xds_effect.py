@@ -9,9 +9,10 @@ import json
 import re
 import subprocess
 
-from envoy import DOMAIN, uri
 from newer_mesh import CALLERS, REQUESTS
 from xds_delta import CLUSTERS, ENDPOINTS, FILTERS, LISTENERS, ROUTES, SECRETS
+
+from harness.xds_client import DOMAIN, uri
 
 LABELS = ("@type", "stat_prefix", "alt_stat_name", "cluster_name", "google_re2")
 DEFAULTS = {"invert_match": False, "timeout": "15s", "endpoints": [{}]}

@@ -4,17 +4,27 @@
 import functools
 import os
 import subprocess
+from pathlib import Path
 
-from setups import HERE, OPEN, OURS, PATIENCE, ROOT_TOKEN, SECURED, SECURED_TODAY, judge, tool
-
-# isort: split
-from go_cache import GO_CACHE
+from harness.programs import GO_CACHE, ROOT
+from harness.setups import (
+    OPEN,
+    OURS,
+    PATIENCE,
+    ROOT_TOKEN,
+    SECURED,
+    SECURED_TODAY,
+    judge,
+    tool_or_skip,
+)
 
 BUILD = OURS.parent / "today"
 
 
 def run(*command, **options):
-    done = subprocess.run(command, cwd=HERE / "api", capture_output=True, text=True, **options)
+    done = subprocess.run(
+        command, cwd=Path(ROOT, "tests/today/api"), capture_output=True, text=True, **options
+    )
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 
@@ -44,5 +54,5 @@ def cases(tap, setup):
 
 
 if __name__ == "__main__":
-    MODULES = tool("consul-api")
+    MODULES = tool_or_skip("consul-api")
     judge(cases, [OPEN, SECURED, SECURED_TODAY])

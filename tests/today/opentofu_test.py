@@ -4,7 +4,8 @@
 import json
 import subprocess
 
-from setups import OPEN, PATIENCE, SECURED, judge, need_namespaces, same, tool, wait_for
+from harness.comparisons import same
+from harness.setups import OPEN, PATIENCE, SECURED, judge, need_namespaces, tool_or_skip, wait_for
 
 RULES = 'key_prefix "tofu/" { policy = "write" }\nsession_prefix "" { policy = "write" }'
 SOURCE = """
@@ -87,5 +88,5 @@ def cases(tap, setup):
 
 if __name__ == "__main__":
     need_namespaces()
-    PROGRAM = tool("opentofu") / "bin/tofu"
+    PROGRAM = tool_or_skip("opentofu") / "bin/tofu"
     judge(cases, [OPEN, SECURED])

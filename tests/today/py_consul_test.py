@@ -3,10 +3,20 @@
 
 import importlib
 import os
-import sys
 import threading
 
-from setups import OPEN, OPEN_TODAY, ROOT_TOKEN, SECURED, SECURED_TODAY, judge, same, tool, wait_for
+from harness import use_library
+from harness.comparisons import same
+from harness.setups import (
+    OPEN,
+    OPEN_TODAY,
+    ROOT_TOKEN,
+    SECURED,
+    SECURED_TODAY,
+    judge,
+    tool_or_skip,
+    wait_for,
+)
 
 
 def client(setup, token):
@@ -95,6 +105,6 @@ if __name__ == "__main__":
     # The library lets these overrule its arguments.
     for name in [name for name in os.environ if name.startswith("CONSUL_HTTP")]:
         del os.environ[name]
-    sys.path.insert(0, str(tool("py-consul")))
+    use_library(tool_or_skip("py-consul"))
     consul = importlib.import_module("consul")
     judge(cases, [OPEN, OPEN_TODAY, SECURED, SECURED_TODAY])

@@ -1,44 +1,13 @@
 #!/usr/bin/env python3
 """An application of Spring Cloud Consul registers, beats, discovers and reads its settings."""
 
-import functools
 import json
-import subprocess
 
-from setups import HERE, OPEN, OURS, PATIENCE, SECURED_TODAY, fetch, judge, same, tool, wait_for
+from harness.comparisons import same
+from harness.setups import OPEN, OURS, PATIENCE, SECURED_TODAY, fetch, judge, tool_or_skip, wait_for
+from harness.spring import PORT, QUICK, RULES, classpath, stores
 
 CLASSES = OURS.parent / "today/spring"
-QUICK = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
-PORT, PASSWORD = 8080, "secret"
-RULES = """
-key_prefix "config/" { policy = "read" }
-node_prefix "" { policy = "read" }
-service_prefix "" { policy = "read" }
-service "shop" { policy = "write" }
-"""
-
-
-@functools.cache
-def classpath(jars, classes):
-    flags = [*(f"-J{flag}" for flag in QUICK), "-proc:none", "-cp", f"{jars}/*", "-d", classes]
-    subprocess.run(["javac", *flags, HERE / "spring/Shop.java"], check=True)
-    return f"{classes}:{jars}/*"
-
-
-def stores(setup):
-    """Returns the settings of TLS, for which Java wants its own kinds of files."""
-    own, trusted = setup.folder / "client.p12", setup.folder / "ca.p12"
-    export = ["openssl", "pkcs12", "-export", "-in", setup.cert, "-inkey", setup.key, "-out", own]
-    subprocess.run([*export, "-passout", f"pass:{PASSWORD}"], check=True)
-    add = ["keytool", "-importcert", "-noprompt", "-file", setup.ca, "-keystore", trusted]
-    subprocess.run([*add, "-storepass", PASSWORD], check=True, capture_output=True)
-    return {
-        "key-store-instance-type": "PKCS12",
-        "certificate-path": str(own),
-        "certificate-password": PASSWORD,
-        "key-store-path": str(trusted),
-        "key-store-password": PASSWORD,
-    }
 
 
 def shows(setup, path):
@@ -128,5 +97,5 @@ def cases(tap, setup):
 
 
 if __name__ == "__main__":
-    JARS = tool("spring")
+    JARS = tool_or_skip("spring")
     judge(cases, [OPEN, SECURED_TODAY])

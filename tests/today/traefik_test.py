@@ -3,9 +3,19 @@
 
 import json
 import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import ThreadingHTTPServer
 
-from setups import OPEN, OURS, SECURED, fetch, judge, need_namespaces, tool, wait_for
+from harness.http_handlers import QuietHandler
+from harness.setups import (
+    OPEN,
+    OURS,
+    SECURED,
+    fetch,
+    judge,
+    need_namespaces,
+    tool_or_skip,
+    wait_for,
+)
 
 FRONT, BACK, SIDECAR = 8080, 8081, 8082
 RULES = """
@@ -17,7 +27,7 @@ service "traefik" { policy = "write" }
 """
 
 
-class Backend(BaseHTTPRequestHandler):
+class Backend(QuietHandler):
     """Closes each connection, so that each request is judged by the intentions anew."""
 
     def do_GET(self):
@@ -25,9 +35,6 @@ class Backend(BaseHTTPRequestHandler):
         self.send_header("Content-Length", "5")
         self.end_headers()
         self.wfile.write(b"hello")
-
-    def log_message(self, *_):
-        pass
 
 
 def start(setup):
@@ -119,5 +126,5 @@ def cases(tap, setup):
 
 if __name__ == "__main__":
     need_namespaces()
-    PROGRAM = tool("traefik") / "bin/traefik"
+    PROGRAM = tool_or_skip("traefik") / "bin/traefik"
     judge(cases, [OPEN, SECURED])

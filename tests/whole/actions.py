@@ -4,10 +4,11 @@ import math
 import time
 from pathlib import Path
 
-import damage
 from faults import CLIENT, SERVER
 from machines import insist
 from steps import Row
+
+from harness import damage
 
 
 def replace_server(world, _rng, machine):

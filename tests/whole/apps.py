@@ -12,7 +12,8 @@ import uuid
 from datetime import datetime
 
 from machines import insist
-from stage import NEWEST, NOBODY, Backend, Envoy, fetch, program
+
+from harness.envoys import NEWEST, NOBODY, Backend, Envoy, fetch, program
 
 UPSTREAM_PORT = 9191
 GRPC = "-grpc-addr=127.0.0.1:8502"

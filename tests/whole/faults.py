@@ -7,13 +7,13 @@ import json
 import signal
 from pathlib import Path
 
-import damage
-import disks
-import network
-from agents import DAEMONS, wait_for
 from apps import service_rules
 from machines import QUOTA_BYTES, command, insist
 from steps import Row
+
+from harness import damage, disks, network
+from harness.processes import DAEMONS
+from harness.waits import wait_for
 
 HOUR, DAY = 3600, 86400
 REISSUE = """
@@ -301,4 +301,3 @@ FAULTS = {
 
     "block_gossip":         Row("client",      block_gossip,                 FAILED, flaps=True),
 }
-# fmt: on

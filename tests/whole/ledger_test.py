@@ -1,13 +1,8 @@
 #!/usr/bin/env python3
-"""Tests the verdicts of ledger.py on made-up timelines. No agent runs."""
+"""Tests the verdicts of harness/probe_ledger.py on made-up timelines. No agent runs."""
 
-import sys
-from pathlib import Path
-
-sys.path.insert(1, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-from ledger import Ledger, Probe, Status
-from tap import Tap
+from harness.probe_ledger import Ledger, Probe, Status
+from harness.tap import Tap
 
 WELL = "All is well."
 LOCK, DNS = Probe("lock", "c1"), Probe("dns", "c1", "c2")

@@ -17,9 +17,12 @@ import subprocess
 import threading
 from pathlib import Path
 
-import disks
-import network
-from agents import OURS, Agent, Clock, Http, Unanswered, table, tree, wait_for
+from harness import disks, network
+from harness.agents import Agent, Clock
+from harness.api import Http
+from harness.processes import table, tree
+from harness.programs import OURS
+from harness.waits import Unanswered, wait_for
 
 LIBC = ctypes.CDLL(None)
 DISK_MIB = 96
@@ -203,7 +206,7 @@ class Machine(Agent):
         return command(*self.prefix, OURS, *words, env=token)
 
 
-class Site:
+class Installation:
     """The machines, and the operator's own. A new server takes the slot of the one it replaces."""
 
     def __init__(self, folder, certificate_life):

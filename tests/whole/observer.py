@@ -21,10 +21,10 @@ import os
 import time
 from functools import partial
 
-from agents import Unanswered
-from ledger import Probe, Status, is_own
-from repeater import Repeater
-from views import NOERROR, NXDOMAIN, resolve
+from harness.background import Repeater
+from harness.lookups import NOERROR, NXDOMAIN, resolve
+from harness.probe_ledger import Probe, Status, is_own
+from harness.waits import Unanswered
 
 FRESH_S = 10
 LAST_SECOND_S = 3  # what a killed server may lack, with the time between two reads

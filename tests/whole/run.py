@@ -22,18 +22,15 @@ import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from itertools import islice
-from pathlib import Path
 
-sys.path.insert(1, str(Path(__file__).resolve().parents[1] / "cluster"))
-sys.path.insert(1, str(Path(__file__).resolve().parents[1] / "envoy"))
-
-import network
 from actions import ACTIONS
+from fault_run import FaultRun
 from faults import FAULTS
-from stage import NEWEST, program
 from steps import episodes
-from tap import Tap
-from world import World
+
+from harness import network
+from harness.envoys import NEWEST, program
+from harness.tap import Tap
 
 
 def arguments(words):
@@ -66,7 +63,7 @@ def run_here(tap, options):
     """Run one seed in the namespaces of this process. After a failure its folder is kept."""
     folder = tempfile.mkdtemp(prefix=f"proconsul-whole-{options.seed}-")
     os.chmod(folder, 0o755)
-    world, violations = World(folder, options.seed, tap.note), ["the test itself has failed"]
+    world, violations = FaultRun(folder, options.seed, tap.note), ["the test itself has failed"]
     try:
         plan = episodes(options.seed, *options.tables, options.long)
         violations = world.run(islice(plan, options.episodes), options.seconds)

@@ -4,7 +4,7 @@ import random
 from collections.abc import Callable
 from typing import NamedTuple
 
-from chaos import in_turn
+from harness.seeded import shuffled
 
 # The places of a row, each with the machines that it takes: so many servers, and so many clients.
 PLACES = {
@@ -65,7 +65,7 @@ def episodes(seed, faults, actions, long_share):
     A long one has few steps, since any fault that `status` reports hides its silence on others.
     """
     rng, rows = random.Random(seed), faults | actions
-    next_fault, next_action = (in_turn(rng, list(table) or [None]) for table in (faults, actions))
+    next_fault, next_action = (shuffled(rng, list(table) or [None]) for table in (faults, actions))
     while True:
         is_long = rng.random() < long_share
         names = [next(next_fault)]

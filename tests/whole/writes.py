@@ -4,9 +4,9 @@ import base64
 import math
 import time
 
-from history import Op, check
-from load import Worker
 from machines import Link
+
+from harness.linearizability import Op, Worker, check
 
 WORKERS = 3
 PAUSE_S = 0.4

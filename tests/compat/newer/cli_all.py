@@ -7,7 +7,8 @@ from pathlib import Path
 
 from alike import Alike
 from cli import PURE, compare_worlds, results_of
-from runner.permits import CasePool
+
+from harness.cases import CasePool
 
 
 def without_errors(result):

@@ -47,6 +47,8 @@ def python_texts(source: str, name: str) -> Iterator[str]:
             yield from (alias.name.replace(".", "/") + ".py" for alias in node.names)
         elif isinstance(node, ast.ImportFrom) and node.module:
             yield node.module.replace(".", "/") + ".py"
+            if node.module == "harness":
+                yield from (f"harness/{alias.name}.py" for alias in node.names)
         elif isinstance(node, ast.Constant) and node not in docstrings:
             yield str(node.value)
 

@@ -7,12 +7,11 @@ import sys
 import tempfile
 from pathlib import Path
 
-TESTS = Path(__file__).resolve().parents[2]
-sys.path[:1] = [str(TESTS / "lib"), str(TESTS / "cluster")]
+from harness.tap import Tap
+from runner import permits, schedule
+from runner.job import Job
 
-from runner import permits, schedule  # noqa: E402
-from runner.job import Job  # noqa: E402
-from tap import Tap  # noqa: E402
+TESTS = Path(__file__).resolve().parents[2]
 
 # Four cases note their start and end. None ends before WANTED cases have started. Each then
 # stays for a while, in which a case without a permit would show.

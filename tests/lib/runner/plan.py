@@ -37,7 +37,8 @@ class Row:
 
 
 def names(pattern: str) -> list[str]:
-    return sorted(str(file.relative_to(TESTS)) for file in TESTS.glob(pattern))
+    files = (file for file in TESTS.glob(pattern) if file.name != "harness.py")
+    return sorted(str(file.relative_to(TESTS)) for file in files)
 
 
 def table_read() -> tuple[dict[str, Row], set[tuple[str, str]]]:

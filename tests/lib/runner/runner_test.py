@@ -6,18 +6,16 @@ import io
 import os
 import shutil
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
-TESTS = Path(__file__).resolve().parents[2]
-sys.path[:1] = [str(TESTS / "lib"), str(TESTS / "cluster")]
+from harness.tap import Tap
+from runner import schedule
+from runner.job import Job
+from runner.plan import Plan, Row, runs_of
+from runner.report import Report
 
-from runner import schedule  # noqa: E402
-from runner.job import Job  # noqa: E402
-from runner.plan import Plan, Row, runs_of  # noqa: E402
-from runner.report import Report  # noqa: E402
-from tap import Tap  # noqa: E402
+TESTS = Path(__file__).resolve().parents[2]
 
 GOOD = "echo 1..1; echo ok 1"
 SLOW = "echo 1..1; echo not ok 1; echo '# too slow: 2 s'"

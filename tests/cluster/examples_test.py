@@ -1,0 +1,45 @@
+#!/usr/bin/env python3
+"""The examples of tests/harness/README.md pass, and a failure in a Loop is not lost."""
+
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from harness.background import Loop
+from harness.comparisons import contains, same
+from harness.programs import ROOT
+from harness.tap import Tap
+
+PAGE = Path(ROOT, "tests/harness/README.md")
+
+
+def passes(example: str) -> None:
+    """Run an example in a new folder, which gets its link as the page says."""
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "harness.py").symlink_to(PAGE.with_name("__init__.py"))
+        program = Path(folder, "example.py")
+        program.write_text(example)
+        done = subprocess.run([sys.executable, program], capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr
+    contains(done.stdout, "ok 1 - ")
+
+
+def loop_reports() -> None:
+    try:
+        with Loop("the user", lambda: same(1, 2)):
+            pass
+    except AssertionError as error:
+        contains(str(error), "the user: AssertionError('got 1, wanted 2')")
+    else:
+        raise AssertionError("the block has passed")
+
+
+if __name__ == "__main__":
+    examples = re.findall(r"(?ms)^## ([^\n]*).*?^```python\n(.*?)^```", PAGE.read_text())
+    assert examples, "the page has no example"
+    with Tap() as tap:
+        for heading, example in examples:
+            tap.test(f'the example under "{heading}" passes', passes, example)
+        tap.test("a failed step of a Loop fails its block", loop_reports)

@@ -1,0 +1,23 @@
+"""The package for agents, clusters, simulated users, waits and comparisons. See README.md.
+
+Each folder with tests has a link `harness.py` to this file, so a test finds the package beside
+itself, wherever it is started. This file imports none of the package's modules, and is the only
+one outside tests/lint/exempt.txt that changes sys.path.
+"""
+
+import os
+import sys
+
+# A module with a __path__ is a package, also if Python has found it through one of the links.
+__path__ = [os.path.dirname(os.path.realpath(__file__))]
+
+# The package builds on `runner` and on the exempt modules of these folders. Those import each
+# other by bare names, so the package does too: under a second name a module would load twice.
+# The folders come last, so that they hide no module of a test's own folder.
+FOLDERS = ("cluster", "lib", "compat/lib", "bench", "browser", "container", "e2e")
+sys.path += [os.path.join(os.path.dirname(__path__[0]), folder) for folder in FOLDERS]
+
+
+def use_library(folder: os.PathLike[str]) -> None:
+    """Make a library from tests/lib/tool importable, in preference to an installed version."""
+    sys.path.insert(0, os.fspath(folder))

@@ -1,0 +1,68 @@
+"""Runs the cases of a test, and skips those that cannot run here. README.md has examples."""
+
+import contextlib
+import sys
+
+from acls import REAL
+from acls import tell as run_named_cases
+
+from harness import network
+from harness.tap import Skip
+from runner.permits import CasePool
+
+__all__ = [
+    "CasePool",
+    "REAL",
+    "is_wanted",
+    "logs_on_failure",
+    "need_one_machine",
+    "need_root",
+    "run_cases",
+    "run_in_order",
+    "run_named_cases",
+]
+
+
+def run_cases(*cases):
+    """Run cases side by side, print TAP, and exit. The program's arguments select by name.
+
+    A case that fails prints the ends of its agents' logs, and a crash of a daemon fails it.
+    Agents and files are removed afterwards."""
+    run_named_cases({case.__doc__: (case,) for case in cases})
+
+
+def need_one_machine() -> None:
+    """Skip a case that binds an agent's address, or that needs an agent to call from it.
+
+    With both families of addresses, each agent has a machine of its own, and two addresses."""
+    if network.FAMILY == "both":
+        raise Skip("needs agents with one address each, on the test's own machine")
+
+
+def is_wanted(case):
+    """The program's arguments select cases by the names of their functions."""
+    return case.__name__ in sys.argv[1:] or len(sys.argv) == 1
+
+
+def run_in_order(tap, f, cases, *arguments):
+    """Run cases, which their docstrings name."""
+    for case in cases:
+        if is_wanted(case) and not tap.test(case.__doc__, case, *arguments):
+            for agent in f.agents:
+                tap.note("\n".join(f"{agent.name}: {x}" for x in agent.logged().splitlines()[-6:]))
+
+
+def need_root():
+    if network.can_unshare():
+        raise Skip(network.can_unshare())
+
+
+@contextlib.contextmanager
+def logs_on_failure(f, lines=5):
+    """Fail if a daemon of a Federation has crashed, and add the ends of its logs to a failure."""
+    try:
+        yield
+        f.check_no_crash()
+    except AssertionError as error:
+        tails = [f"{a.name}: {line}" for a in f.agents for line in a.logged().splitlines()[-lines:]]
+        raise RuntimeError("\n".join(tails)) from error

@@ -1,0 +1,5 @@
+"""Delays the packets between agents."""
+
+from delay import is_possible, start
+
+__all__ = ["is_possible", "start"]

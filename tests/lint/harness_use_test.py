@@ -1,0 +1,53 @@
+#!/usr/bin/env python3
+"""tests/lint/harness_use refuses each way around the harness, and accepts its exceptions."""
+
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from harness.comparisons import contains, same
+from harness.tap import Tap
+
+LINTER = Path(__file__).resolve().with_name("harness_use")
+NEW, BRIDGE = "cluster/new_test.py", "harness/exempt_tests.py"
+OTHERS = ("cluster/other_test.py", "cluster/ca_test.py", "cluster/near.py", "bench/far.py")
+# A file, its text, and a part of the complaint. Without that part the file must pass.
+CASES = (
+    (NEW, "import near, os.path; from harness import network", ""),
+    (NEW, "import other_test", "import no test"),
+    ("harness/new.py", "def f(): from ca_test import sign", "import no test"),
+    (NEW, "importlib.import_module('other_test')", "import no test"),
+    (BRIDGE, "from ca_test import sign", ""),
+    (BRIDGE, "import other_test", "import no test"),
+    (NEW, "import runpy", "not by its path"),
+    (NEW, "from importlib import util", "not by its path"),
+    (NEW, "sys.path[:0] = ['x']", "leave sys.path"),
+    (NEW, "from sys import path", "leave sys.path"),
+    ("harness/__init__.py", "sys.path += ['x']", ""),
+    ("cluster/acls.py", "sys.path += ['x']", ""),
+    (NEW, "from federation import same", "not from federation"),
+    (NEW, "import far", "not from far"),
+    ("harness/new.py", "import far, federation", ""),
+    ("bench/new.py", "class Site: pass", "the class Site"),
+    (NEW, "while busy(): time.sleep(1)", "wait_for()"),
+)
+
+
+def judge(name: str, text: str, complaint: str) -> None:
+    with tempfile.TemporaryDirectory() as top:
+        for file, content in (dict.fromkeys(OTHERS, "") | {name: text}).items():
+            path = Path(top, "tests", file)
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(content)
+        command = [sys.executable, LINTER, "tests/" + name]
+        done = subprocess.run(command, cwd=top, capture_output=True, text=True)
+    same((done.returncode, done.stderr), (1 if complaint else 0, ""))
+    contains(done.stdout, complaint)
+
+
+if __name__ == "__main__":
+    with Tap() as tap:
+        for name, text, complaint in CASES:
+            verdict = "refused" if complaint else "accepted"
+            tap.test(f"{verdict} in {name}: {text}", judge, name, text, complaint)
