@@ -4,9 +4,10 @@
  *
  * Input  the service, NUL, the regular expression, NUL, the name
  *
- * Links    catalogd/core/hil*.c catalogd/core/template.c
+ * Decoder  catalogd/core/hil*.c catalogd/core/template.c
  */
 #include <assert.h>
+#include <math.h>
 
 #include "catalogd/core/hil.h"
 #include "catalogd/core/template.h"
@@ -25,6 +26,45 @@ part_take(struct slice *rest)
 	}
 	*rest = slice_tail(*rest, end + 1);
 	return (slice_head(part, end));
+}
+
+/* A template gives the same text in every field of a query. */
+static void
+fields_check(struct prepared_query q, struct slice name, struct slice expected,
+    struct arena *arena)
+{
+	struct slice text = q.service.service;
+	struct query_failover_target target = { .datacenter = text };
+	struct pair meta = { SLICE("key"), text };
+	struct prepared_query out;
+	struct buf why = { 0 };
+
+	q.template.remove_empty_tags = true;
+	q.service = (struct service_query){ .tags = { &text, 1 },
+		.node_meta = { &meta, 1 },
+		.failover.targets = { &target, 1 } };
+	assert(
+	    template_render(&q, name, SLICE("s"), arena, &out, &why) == ERR_OK);
+	assert(out.service.tags.count == (expected.size > 0));
+	assert(slice_equal(out.service.node_meta.items[0].value, expected));
+	assert(slice_equal(
+	    out.service.failover.targets.items[0].datacenter, expected));
+	buf_deinit(&why);
+}
+
+/* A number keeps its value when it is printed and read again. */
+static void
+number_check(struct slice text)
+{
+	struct buf printed = { 0 };
+	double number, again;
+
+	if (go_parse_float(text, &number) != NULL)
+		return;
+	go_put_float(&printed, number);
+	assert(go_parse_float(buf_slice(&printed), &again) == NULL);
+	assert(isnan(number) ? isnan(again) : again == number);
+	buf_deinit(&printed);
 }
 
 int
@@ -53,6 +93,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		assert(slice_equal(buf_slice(&why), buf_slice(&why_again)));
 	if (err != ERR_OK)
 		assert(why.size > 0);
+	else
+		fields_check(q, name, once.service.service, &arena);
+	number_check(name);
 	buf_deinit(&why);
 	buf_deinit(&why_again);
 	arena_deinit(&arena);
