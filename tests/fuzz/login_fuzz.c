@@ -3,11 +3,13 @@
  * the Config of an auth method, a URL and a reply. No token may pass as signed
  * by a key whose private half nobody has.
  *
- * Links    catalogd/login/auth_config.c catalogd/login/claims.c
- * Links    catalogd/login/jwt.c catalogd/login/signature.c
+ * Decoder  catalogd/login/auth_config.c catalogd/login/claims.c
+ * Decoder  catalogd/login/jwt.c catalogd/login/signature.c
+ * Decoder  common/codec/web_text.c
  * Links    catalogd/core/hil_number.c
  */
 #include <assert.h>
+#include <string.h>
 
 #include "catalogd/login/claims.h"
 #include "catalogd/login/signature.h"
@@ -69,7 +71,23 @@ as_method(struct slice text, struct arena *arena)
 		   claims_of_jwt(&jwt, &config, (struct wall){ 1000 }, arena,
 		       &claims, &why);
 	assert(is_valid == (why.size == 0));
+	assert(!signature_by_pem(&jwt, config.public_keys));
 	buf_deinit(&why);
+}
+
+/* Only a location with two slashes in a row can lead to another server. */
+static void
+redirect_check(struct slice location, struct arena *arena)
+{
+	struct url base, next;
+
+	assert(url_parse(SLICE("https://issuer/a/b?c"), arena, &base) == NULL);
+	if (url_parse(url_follow(&base, location, arena), arena, &next) !=
+		NULL ||
+	    strstr(arena_text(arena, location), "//") != NULL)
+		return;
+	assert(next.is_secure);
+	assert(slice_equal(next.authority, base.authority));
 }
 
 static void
@@ -78,10 +96,12 @@ as_web(struct slice text, struct arena *arena)
 	struct web_reply reply;
 	struct url url;
 
-	if (web_reply_parse(text, arena, &reply) == NULL)
+	if (web_reply_parse(text, arena, &reply) == NULL) {
 		assert(reply.body.size < text.size);
-	else
+		redirect_check(reply.location, arena);
+	} else {
 		assert(!web_reply_is_whole(text));
+	}
 	if (url_parse(text, arena, &url) != NULL)
 		return;
 	assert(slice_find(url.target, ' ', 0) == SIZE_MAX);
