@@ -3,11 +3,13 @@
  * the parser, and as a SPIFFE ID. A leaf made from an accepted request or reply
  * has its key and names, and is never a CA.
  *
- * Links    catalogd/connect/ca_fields.c
+ * Decoder  common/codec/x509.c common/codec/der.c common/codec/pem.c
+ * Decoder  common/model/spiffe.c catalogd/connect/ca_fields.c
  */
 #include <assert.h>
 
 #include "catalogd/connect/ca_fields.h"
+#include "common/codec/pem.h"
 #include "common/codec/x509.h"
 #include "common/model/spiffe.h"
 
@@ -19,6 +21,15 @@ lists_check(const struct slice_list *a, const struct slice_list *b)
 	assert(a->count == b->count);
 	for (size_t i = 0; i < a->count; i++)
 		assert(slice_equal(a->items[i], b->items[i]));
+}
+
+static void
+key_and_names_check(const struct x509 *a, const struct x509 *b)
+{
+	assert(slice_equal(a->public_key, b->public_key));
+	lists_check(&a->uris, &b->uris);
+	lists_check(&a->dns_names, &b->dns_names);
+	lists_check(&a->addresses, &b->addresses);
 }
 
 static void
@@ -37,10 +48,7 @@ leaf_try(struct x509 *wish, struct arena *arena, struct buf *why)
 	    x509_pem(X509_CERTIFICATE, der, arena), arena, &leaf, why);
 	assert(err == ERR_OK);
 	assert(leaf.role == X509_LEAF);
-	assert(slice_equal(leaf.public_key, wish->public_key));
-	lists_check(&leaf.uris, &wish->uris);
-	lists_check(&leaf.dns_names, &wish->dns_names);
-	lists_check(&leaf.addresses, &wish->addresses);
+	key_and_names_check(&leaf, wish);
 }
 
 static void
@@ -69,6 +77,67 @@ uri_try(struct slice uri, struct arena *arena, struct buf *why)
 		    again.kind == id.kind && slice_equal(again.name, id.name));
 }
 
+static struct slice
+pem_of(const char *label, struct slice body, bool is_rsa, struct arena *arena)
+{
+	return (x509_pem(
+	    label, x509_signed(body, is_rsa, SLICE("x"), arena), arena));
+}
+
+/* A certificate that is signed again, as for a new root, keeps its content. */
+static void
+certificate_check(const struct x509 *x, struct arena *arena, struct buf *why)
+{
+	struct x509 issuer = *x, copy = *x, again;
+	struct slice pem;
+
+	if (x->der.size > INT16_MAX / 4)
+		return;
+	issuer.subject =
+	    x509_subject(x509_hex(slice_at_most(x->key_id, 20), arena), arena);
+	/* The signer chooses the times. */
+	copy.not_before.seconds = 0;
+	copy.not_after.seconds = (uint32_t)x->not_after.seconds;
+	pem = pem_of(X509_CERTIFICATE, x509_body(&copy, &issuer, arena),
+	    x->is_rsa, arena);
+	assert(x509_read(pem, arena, &again, why) == ERR_OK);
+	key_and_names_check(&again, x);
+	assert(again.role == x->role);
+	assert(again.serial == x->serial);
+	assert(again.not_after.seconds == copy.not_after.seconds);
+	assert(slice_equal(again.key_id, x->key_id));
+	assert(slice_equal(again.issuer, issuer.subject));
+
+	/* A key may be too weak for a new request. */
+	pem =
+	    pem_of(X509_REQUEST, x509_request_body(x, arena), x->is_rsa, arena);
+	if (x509_read_request(pem, arena, &again, why) == ERR_OK)
+		key_and_names_check(&again, x);
+}
+
+static size_t
+blocks_count(
+    struct slice text, bool (*next)(struct slice *, struct pem_block *))
+{
+	struct pem_block block = { 0 };
+	size_t count = 0;
+
+	while (next(&text, &block))
+		count++;
+	return (count);
+}
+
+/* No block is both a key and a certificate, and a broken one has begun. */
+static void
+blocks_check(struct slice text)
+{
+	assert(blocks_count(text, pem_next_certificate) +
+		   blocks_count(text, pem_next_key) <=
+	       blocks_count(text, pem_next));
+	if (pem_ends_broken(text))
+		assert(slice_find(text, '-', 0) != SIZE_MAX);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -81,6 +150,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (x509_read(cert, &arena, &x, &why) != ERR_OK)
 		assert(why.size > 0);
+	else
+		certificate_check(&x, &arena, &why);
+	blocks_check(bytes);
 	request_try(bytes, &arena, &why);
 	request_try(request, &arena, &why);
 	if (ca_fields_read(bytes, &arena, &x, &why) == ERR_OK)
