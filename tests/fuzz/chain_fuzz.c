@@ -2,8 +2,9 @@
  * Any set of entries, even invalid ones: each chain is refused with a reason,
  * or all its ways end at a resolver.
  *
- * Input  entries as JSON, one after the other
+ * Input  entries and requests for chains as JSON, one after the other
  *
+ * Decoder  catalogd/core/chain*.c
  * Links    catalogd/core/
  */
 #include <assert.h>
@@ -33,20 +34,37 @@ follow(const struct chain *chain, struct slice key)
 }
 
 static void
-entry_try(struct state *s, const struct config_entry *e)
+chain_try(struct state *s, const struct chain_request *q)
 {
-	const struct entry_change change = { entry_kind_of(e->kind), e->name,
-		e };
 	const struct chain_source source = { s, NULL, SLICE("dc2"),
 		SLICE("t") };
-	const struct chain_request q = { .name = e->name };
 	struct chain chain;
 
+	buf_reset(&s->why);
+	if (chain_compile(&source, q, &s->arena, &chain, &s->why) == ERR_OK)
+		follow(&chain, chain.start_node);
+	else
+		assert(s->why.size > 0);
+}
+
+static void
+change_try(struct state *s, struct entry_change change)
+{
+	buf_reset(&s->why);
 	if (chain_check(s, &change) != ERR_OK)
 		assert(s->why.size > 0);
-	if (entries_put(s, e) == ERR_OK &&
-	    chain_compile(&source, &q, &s->arena, &chain, &s->why) == ERR_OK)
-		follow(&chain, chain.start_node);
+}
+
+/* Judge both the write and the deletion, and store the entry in any case. */
+static void
+entry_try(struct state *s, const struct config_entry *e)
+{
+	enum entry_kind kind = entry_kind_of(e->kind);
+
+	change_try(s, (struct entry_change){ kind, e->name, e });
+	change_try(s, (struct entry_change){ kind, e->name, NULL });
+	if (entries_put(s, e) == ERR_OK)
+		chain_try(s, &(struct chain_request){ .name = e->name });
 }
 
 int
@@ -59,6 +77,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	for (uint64_t index = 1; index <= ENTRIES_MAX; index++) {
 		char why[JSON_WHY_MAX];
 		struct config_entry e;
+		struct chain_request q = { 0 };
 		struct json *tree;
 
 		state_begin(&s, index);
@@ -66,7 +85,13 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			break;
 		if (entry_from_json(tree, &s.arena, &e, &s.why) == ERR_OK)
 			entry_try(&s, &e);
+		else if (json_to_type(tree, JSON_API_LAX, &chain_request_type,
+			     &s.arena, &q, why) == ERR_OK)
+			chain_try(&s, &q);
 	}
+	buf_reset(&s.why);
+	if (!chain_all_fit(&s))
+		assert(s.why.size > 0);
 	state_deinit(&s);
 	return (0);
 }
