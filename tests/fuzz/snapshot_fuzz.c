@@ -1,26 +1,37 @@
 /*
  * Any bytes as state.bin, in two pieces: they are refused, or give a state that
- * can be written. The same holds for what a restore converts them to.
+ * can be written and loaded again. The same holds for what a restore converts
+ * them to.
  *
+ * Decoder  catalogd/core/snapshot*.c catalogd/core/changelog_records.c
+ * Decoder  common/archive/convert.c common/archive/omissions.c
+ * Decoder  common/archive/records.c
  * Links    catalogd/core/
  */
 #include <assert.h>
 
 #include "catalogd/core/snapshot.h"
 #include "common/archive/convert.h"
+#include "tests/catalogd/twin.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
 static void
-write_out(const struct state *s)
+round_trip(const struct snapshot_load *load)
 {
-	struct snapshot *snap = snapshot_take(s);
+	struct snapshot *snap = snapshot_take(load->state);
 	struct buf bytes = { 0 };
+	struct state again;
 
+	snapshot_put_passes(snap);
+	snapshot_put_delays(snap, &load->lock_delays, (struct instant){ 0 });
 	snapshot_put_changelog(snap);
 	while (snapshot_write(snap, 256, &bytes))
 		;
-	assert(bytes.size > 0);
+	twin_load(&again, buf_slice(&bytes));
+	assert(state_count(&again, TABLE_KV) ==
+	       state_count(load->state, TABLE_KV));
+	state_deinit(&again);
 	snapshot_free(snap);
 	buf_deinit(&bytes);
 }
@@ -43,7 +54,7 @@ load_in(struct slice all)
 		    &load, slice_tail(all, size / 2), true, &why);
 	assert((err == ERR_OK) == (why.size == 0));
 	if (err == ERR_OK)
-		write_out(&s);
+		round_trip(&load);
 	snapshot_load_deinit(&load);
 	state_deinit(&s);
 	buf_deinit(&why);
@@ -62,12 +73,17 @@ convert(struct slice all, struct buf *out)
 
 	for (size_t i = 0; i < 2; i++) {
 		records_put(&records, pieces[i]);
-		while (records_next(&records, &record))
+		while (records_next(&records, &record)) {
 			convert_record(&c, &record, out);
+			if (!record.is_header &&
+			    convert_type_name(record.type) == NULL)
+				assert(c.refusal.size > 0);
+		}
 	}
 	err = convert_end(&c, &records, &why);
 	assert((err == ERR_OK) == (why.size == 0));
 	omissions_print(&c.omissions, "", &why);
+	convert_warn(&c, NULL, &why);
 	convert_deinit(&c);
 	records_deinit(&records);
 	buf_deinit(&why);
