@@ -1,20 +1,53 @@
 /*
  * Any bytes as log entries: afterwards the state can still be written as a
  * snapshot and read again, and a refused entry changes nothing. A twin that is
- * restored from its own snapshot now and then has the same digest.
+ * restored from its own snapshot now and then has the same digest. A restore of
+ * a backup keeps the enrolled machines and the shared instances.
  *
- * Input  entries, each after its size as a big-endian u16
+ * Input  entries, each after its size as a big-endian u16. Three texts stand
+ *        for other steps: "backup" saves the state, "found" starts a new
+ *        cluster, and "restore" restores the last backup
  *
+ * Decoder  catalogd/core/fsm.c catalogd/core/acl.c catalogd/core/acl_fsm.c
+ * Decoder  catalogd/core/ca.c catalogd/core/check.c catalogd/core/coordinate.c
+ * Decoder  catalogd/core/enrollment.c catalogd/core/entries.c
+ * Decoder  catalogd/core/federation.c catalogd/core/intentions.c
+ * Decoder  catalogd/core/intention_entries.c catalogd/core/kv.c
+ * Decoder  catalogd/core/node.c catalogd/core/placement.c
+ * Decoder  catalogd/core/queries.c catalogd/core/safeguard.c
+ * Decoder  catalogd/core/service.c catalogd/core/session.c
+ * Decoder  catalogd/core/shared_*.c catalogd/core/sharing.c
+ * Decoder  catalogd/core/stamp.c catalogd/core/trust.c catalogd/core/txn.c
+ * Decoder  catalogd/core/withdrawal.c catalogd/core/ancestry.c
+ * Decoder  catalogd/core/belonging.c catalogd/core/running.c
+ * Decoder  catalogd/core/replicas.c
  * Links    catalogd/core/
  */
 #include <assert.h>
+#include <stdlib.h>
+#include <sys/param.h>
 
+#include "catalogd/core/belonging.h"
 #include "catalogd/core/changelog.h"
+#include "catalogd/core/enrollment.h"
+#include "catalogd/core/running.h"
+#include "catalogd/core/sharing.h"
 #include "catalogd/core/snapshot.h"
 #include "catalogd/core/stamp.h"
+#include "catalogd/core/trust.h"
+#include "common/codec/msgpack.h"
 #include "tests/catalogd/twin.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
+size_t LLVMFuzzerCustomCrossOver(const uint8_t *, size_t, const uint8_t *,
+    size_t, uint8_t *, size_t, unsigned);
+
+struct cluster {
+	struct state state, twin;
+	uint64_t index; /* of the last entry */
+	struct buf backup;
+	bool is_own_backup; /* no cluster was founded since */
+};
 
 static void
 write_out(const struct state *s, struct buf *bytes)
@@ -51,34 +84,198 @@ round_trip(const struct state *s)
 	buf_deinit(&why);
 }
 
+static void
+entry_apply(struct cluster *c, struct slice entry)
+{
+	struct fsm_result result = { 0 };
+	enum err err = fsm_apply(&c->state, ++c->index, entry, &result);
+	struct write_stamp stamp;
+
+	if (err != ERR_OK || result.is_refused)
+		assert(c->state.change_count == 0);
+	if (!stamp_of_entry(entry, &stamp, &(struct lineage){ 0 }))
+		stamp = (struct write_stamp){ 0 };
+	changelog_note(&c->state, &stamp);
+	twin_follow(&c->twin, c->index, entry);
+	fsm_result_deinit(&result);
+}
+
+static void
+states_begin(struct cluster *c)
+{
+	state_init(&c->state);
+	state_init(&c->twin);
+}
+
+/* Check both states, and free them. */
+static void
+states_end(struct cluster *c)
+{
+	assert(digests_are_equal(&c->state, &c->twin));
+	state_deinit(&c->twin);
+	round_trip(&c->state);
+	state_deinit(&c->state);
+}
+
+/* --- Restores. --- */
+
+static void
+machines_check(const struct state *present, const struct state *restored)
+{
+	struct row *row;
+
+	STATE_EACH(present, ORDER_MACHINES, SLICE(""), row) {
+		const struct row *kept = state_find_same(restored, row);
+
+		assert(kept != NULL);
+		assert(slice_equal(
+		    MACHINE_OF(kept)->digest, MACHINE_OF(row)->digest));
+		assert(MACHINE_OF(kept)->is_removed ==
+		       MACHINE_OF(row)->is_removed);
+	}
+	assert(state_count(restored, TABLE_JOIN_TOKENS) ==
+	       state_count(present, TABLE_JOIN_TOKENS));
+	if (trust_of(present) == NULL)
+		assert(trust_of(restored) == NULL);
+	else
+		assert(trust_of(restored)->serial == trust_of(present)->serial);
+}
+
+/* A server can load the amended records, and they have the present machines. */
+static void
+machines_keep(
+    const struct state *present, struct state *restored, struct buf *lines)
+{
+	const struct belonging belonging = { present, restored,
+		.is_primary = true };
+	struct buf records = { 0 };
+	struct state loaded;
+	uint64_t next = 0;
+
+	belonging_keep(&belonging, lines);
+	pack_map(&records, 0); /* the header */
+	do
+		next = belonging_write(restored, next, 256, &records);
+	while (next != 0);
+	twin_load(&loaded, buf_slice(&records));
+	machines_check(present, &loaded);
+	state_deinit(&loaded);
+	buf_deinit(&records);
+}
+
+static void
+instances_check(const struct state *present, struct state *restored)
+{
+	struct arena *arena = &restored->arena;
+	struct row *row;
+
+	STATE_EACH(present, ORDER_SERVICES, SLICE(""), row) {
+		const struct service_row *service = SERVICE_OF(row);
+		const struct row *kept;
+
+		if (sharing_service_find(present, arena, service->id) != row)
+			continue;
+		kept = sharing_service_find(restored, arena, service->id);
+		assert(kept != NULL);
+		assert(
+		    slice_equal(SERVICE_OF(kept)->address, service->address));
+	}
+}
+
+/* Amend the backup as the leader does, and let both servers load the result. */
+static void
+backup_restore(struct cluster *c)
+{
+	struct state restored;
+	const struct running running = { &c->state, &restored,
+		.is_own = c->is_own_backup };
+	struct buf lines = { 0 };
+
+	twin_load(&restored, buf_slice(&c->backup));
+	if (belonging_applies(&c->state))
+		machines_keep(&c->state, &restored, &lines);
+	if (running_applies(&running))
+		running_keep(&running, &lines);
+	instances_check(&c->state, &restored);
+	states_end(c);
+	twin_restore(&c->state, &restored);
+	twin_restore(&c->twin, &restored);
+	c->index = MAX(c->index + 1, c->state.index);
+	state_deinit(&restored);
+	buf_deinit(&lines);
+}
+
+/* --- The input. --- */
+
+static struct slice
+step_read(struct reader *from)
+{
+	size_t wanted = read_be16(from);
+
+	return (read_bytes(from, MIN(wanted, from->rest.size)));
+}
+
+static void
+step_take(struct cluster *c, struct slice step)
+{
+	if (slice_is(step, "backup")) {
+		buf_reset(&c->backup);
+		write_out(&c->state, &c->backup);
+		c->is_own_backup = true;
+	} else if (slice_is(step, "found")) {
+		states_end(c);
+		states_begin(c);
+		c->is_own_backup = false;
+	} else if (slice_is(step, "restore") && c->backup.size > 0) {
+		backup_restore(c);
+	} else {
+		entry_apply(c, step);
+	}
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct reader from = reader(slice(data, size));
-	struct fsm_result result = { 0 };
-	uint64_t index = 1;
-	struct state s, twin;
+	struct cluster c = { 0 };
 
-	state_init(&s);
-	state_init(&twin);
-	while (from.rest.size > 2 && !from.has_failed) {
-		size_t wanted = read_be16(&from);
-		struct slice entry = read_bytes(
-		    &from, wanted < from.rest.size ? wanted : from.rest.size);
-		enum err err = fsm_apply(&s, index++, entry, &result);
-		struct write_stamp stamp;
-
-		if (err != ERR_OK || result.is_refused)
-			assert(s.change_count == 0);
-		if (!stamp_of_entry(entry, &stamp, &(struct lineage){ 0 }))
-			stamp = (struct write_stamp){ 0 };
-		changelog_note(&s, &stamp);
-		twin_follow(&twin, index - 1, entry);
-	}
-	assert(digests_are_equal(&s, &twin));
-	state_deinit(&twin);
-	round_trip(&s);
-	fsm_result_deinit(&result);
-	state_deinit(&s);
+	states_begin(&c);
+	while (from.rest.size > 2)
+		step_take(&c, step_read(&from));
+	states_end(&c);
+	buf_deinit(&c.backup);
 	return (0);
+}
+
+/* Returns a random offset at which a step begins or the input ends. */
+static size_t
+boundary_choose(struct slice input, unsigned *seed)
+{
+	struct reader from = reader(input);
+	size_t chosen = 0;
+
+	for (int count = 2; from.rest.size > 0; count++) {
+		step_read(&from);
+		if (rand_r(seed) % count == 0)
+			chosen = input.size - from.rest.size;
+	}
+	return (chosen);
+}
+
+/* Join the first steps of one input to the last steps of another. libFuzzer
+ * itself cuts inside of entries, so it rarely finds a new order of them. */
+size_t
+LLVMFuzzerCustomCrossOver(const uint8_t *first, size_t first_size,
+    const uint8_t *second, size_t second_size, uint8_t *out, size_t size_max,
+    unsigned seed)
+{
+	size_t end = boundary_choose(slice(first, first_size), &seed);
+	size_t start = boundary_choose(slice(second, second_size), &seed);
+	size_t size = end + second_size - start;
+
+	if (size == 0 || size > size_max)
+		return (0);
+	memcpy(out, first, end);
+	memcpy(out + end, second + start, second_size - start);
+	return (size);
 }
