@@ -1,21 +1,39 @@
 /*
  * Envoy's requests, logins, resources that a user has written, and builds from
- * any facts. What is written must be well-formed.
+ * any facts. What is written must be well-formed, and an Envoy that answers
+ * each response gets no endless series of them.
  *
  * Input  a request; or requests of version 3, as the fields of one message; or
- *        a resource as JSON; or a list in JSON with one reply for each kind of
- *        fact
+ *        a resource as JSON; or lists in JSON, which one Envoy sees in turn.
+ *        A list has a reply for each kind of fact (see reply_choose()), and
+ *        then a text with Envoy's answers, in which "n" rejects a response
  *
- * Links    httpd/xds/core/
+ * Decoder  httpd/xds/core/
  */
 #include <assert.h>
+#include <string.h>
 
 #include "common/codec/protobuf.h"
 #include "httpd/xds/core/delta.h"
 #include "httpd/xds/core/encode.h"
 #include "httpd/xds/core/login_messages.h"
 
-#define FACTS_MAX 64
+#define FACTS_MAX     64
+#define LISTS_MAX     3
+#define ANSWERS_MAX   64 /* from the input; Envoy accepts later responses */
+#define RESPONSES_MAX 10000
+
+/* The numbers of fields in incremental xDS, and in the response to a login. */
+enum {
+	REQUEST_TYPE = 2,
+	REQUEST_SUBSCRIBE = 3,
+	REQUEST_NONCE = 6,
+	REQUEST_ERROR = 7,
+	RESPONSE_TYPE = 4,
+	RESPONSE_NONCE = 5,
+	LOGIN_TOKEN = 1,
+	TOKEN_SECRET = 2,
+};
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
@@ -43,18 +61,54 @@ resource_try(enum envoy_type type, const struct tree *t)
 	buf_deinit(&why);
 }
 
+static struct slice
+field_of(struct slice message, unsigned number)
+{
+	enum err err = ERR_OK;
+	struct slice bytes = message_field(message, number, &err).bytes;
+
+	assert(err == ERR_OK);
+	return (bytes);
+}
+
+static const struct json *
+item_at(const struct json *list, unsigned index)
+{
+	const struct json *item = list->first;
+
+	for (unsigned i = 0; item != NULL && i < index; i++)
+		item = item->next;
+	return (item);
+}
+
+/* With { "by": { NAME: REPLY, ... } } in place of a reply, a request gets the
+ * first reply whose name it contains. */
+static const struct json *
+reply_choose(struct slice key, const struct json *list)
+{
+	const struct json *reply = item_at(list, key.data[0]);
+	const struct json *choices = json_get(reply, "by");
+
+	if (choices == NULL)
+		return (reply);
+	for (reply = choices->first; reply != NULL; reply = reply->next)
+		if (reply->key.size == 0 ||
+		    memmem(key.data, key.size, reply->key.data,
+			reply->key.size) != NULL)
+			break;
+	return (reply);
+}
+
 static struct build_fact
 fact_make(struct slice key, const struct json *list, struct arena *arena)
 {
 	const struct type *type = fact_rows[key.data[0]].reply;
 	struct build_fact fact = { .key = arena_copy(arena, key) };
 	void *reply = arena_alloc(arena, type->size);
-	const struct json *j = list->first;
+	const struct json *j = reply_choose(key, list);
 	char why[JSON_WHY_MAX];
 	struct buf wire = { 0 };
 
-	for (unsigned i = 0; j != NULL && i < key.data[0]; i++)
-		j = j->next;
 	if (j != NULL &&
 	    json_to_type(j, JSON_API_LAX, type, arena, reply, why) == ERR_OK)
 		type_encode(type, reply, &wire);
@@ -97,6 +151,18 @@ requests_try(struct slice all)
 }
 
 static void
+login_response_check(struct slice secret)
+{
+	struct buf out = { 0 };
+	struct slice token;
+
+	login_response_put(&(struct acl_token){ .secret_id = secret }, &out);
+	token = field_of(buf_slice(&out), LOGIN_TOKEN);
+	assert(slice_equal(field_of(token, TOKEN_SECRET), secret));
+	buf_deinit(&out);
+}
+
+static void
 logins_try(struct slice message, struct arena *arena)
 {
 	struct logout_message logout;
@@ -111,50 +177,141 @@ logins_try(struct slice message, struct arena *arena)
 	for (size_t i = 1; i < meta->count; i++)
 		assert(slice_compare(
 			   meta->items[i - 1].key, meta->items[i].key) < 0);
+	login_response_check(login.params.bearer_token);
 }
 
+/* --- Builds. --- */
+
 static void
-builds_try(const struct json *list, enum xds_api api, enum build_scope scope,
-    bool has_safe_regex, struct arena *arena)
+result_check(const struct build_result *result, enum build_scope scope)
+{
+	assert((result->outcome > BUILD_BLOCKED) == (result->error.size > 0));
+	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++) {
+		assert(scope_of(r) == scope || result->resources[r].size == 0);
+		form_check(&result->resources[r]);
+	}
+}
+
+/* Build until no fact is missing. Only version 3 has a stream `d`. */
+static void
+builds_try(struct build_input in, const struct json *list, struct delta *d,
+    struct arena *arena)
 {
 	struct build_fact facts[FACTS_MAX];
-	struct build_input in = { .proxy_id = SLICE("p"),
-		.token = SLICE("t"),
-		.has_safe_regex = has_safe_regex,
-		.datacenter = SLICE("dc1"),
-		.domains = { SLICE("consul.") },
-		.agent_address = SLICE("::1"),
-		.api = api,
-		.scope = scope,
-		.rejected_types = api == XDS_V3 && has_safe_regex ? ~0U : 0,
-		.facts = facts };
 	struct build_result result;
-	struct delta d;
 	size_t before;
 
-	delta_init(&d, 1);
-	d.types[XDS_CLUSTERS].is_requested = true;
+	in.facts = facts;
+	in.api = d != NULL ? XDS_V3 : XDS_V2;
 	do {
 		before = in.fact_count;
-		in.clusters = delta_clusters(&d, arena);
 		build_run(&in, &result);
-		assert((result.outcome > BUILD_BLOCKED) ==
-		       (result.error.size > 0));
-		for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++) {
-			assert(scope_of(r) == scope ||
-			       result.resources[r].size == 0);
-			form_check(&result.resources[r]);
-		}
+		result_check(&result, in.scope);
 		for (size_t i = 0;
 		     i < result.missing.count && in.fact_count < FACTS_MAX; i++)
 			facts[in.fact_count++] =
 			    fact_make(result.missing.items[i], list, arena);
-		if (api == XDS_V3 && result.outcome <= BUILD_PARTIAL) {
-			delta_update(&d, &result);
-			responses_check(&d);
-		}
+		if (d != NULL && result.outcome <= BUILD_PARTIAL)
+			delta_update(d, &result);
 		build_result_deinit(&result);
 	} while (in.fact_count > before);
+}
+
+/* --- An Envoy. --- */
+
+/* This frees the request. */
+static void
+envoy_send(struct delta *d, struct slice type_url, struct buf *request)
+{
+	struct discovery_request q;
+
+	protobuf_put_bytes(request, REQUEST_TYPE, type_url);
+	assert(delta_request(d, buf_slice(request), &q) != ERR_INVALID);
+	buf_deinit(request);
+}
+
+/* Ask for all resources of this type that the last build has. */
+static void
+envoy_subscribe(struct delta *d, enum xds_resource r)
+{
+	struct reader rd = reader(buf_slice(&d->types[r].resources));
+	struct protobuf_field field;
+	struct buf request = { 0 };
+
+	while (protobuf_next(&rd, &field))
+		protobuf_put_bytes(&request, REQUEST_SUBSCRIBE,
+		    resource_name_and_version(field.bytes).key);
+	envoy_send(d, xds_type_url(XDS_V3, r), &request);
+}
+
+static void
+envoy_answer(struct delta *d, struct slice answers)
+{
+	struct buf out = { 0 };
+
+	for (size_t i = 0; delta_next(d, &out); i++) {
+		struct slice response = buf_slice(&out);
+		struct buf request = { 0 };
+
+		assert(i < RESPONSES_MAX);
+		protobuf_put_bytes(&request, REQUEST_NONCE,
+		    field_of(response, RESPONSE_NONCE));
+		if (i < answers.size && answers.data[i] == 'n')
+			protobuf_put_bytes(
+			    &request, REQUEST_ERROR, SLICE("\x12\x02no"));
+		envoy_send(d, field_of(response, RESPONSE_TYPE), &request);
+		buf_reset(&out);
+	}
+	assert(delta_unanswered_rules(d) == 0);
+	buf_deinit(&out);
+}
+
+static void
+list_try(struct build_input in, const struct json *list, struct delta *d,
+    struct arena *arena)
+{
+	const struct json *answers = item_at(list, FACT_KIND_COUNT);
+	struct buf reasons = { 0 };
+
+	builds_try(in, list, NULL, arena);
+	in.clusters = delta_clusters(d, arena);
+	in.is_early = !delta_knows_clusters(d);
+	in.rejected_types = delta_rejections(d, &reasons);
+	assert((in.rejected_types != 0) == (reasons.size > 0));
+	/* Half of the inputs get all fallbacks, without needing a rejection. */
+	if (in.has_safe_regex)
+		in.rejected_types = ~0U;
+	for (in.scope = 0; in.scope < SCOPE_COUNT; in.scope++)
+		builds_try(in, list, d, arena);
+	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
+		envoy_subscribe(d, r);
+	envoy_answer(d, answers != NULL
+			    ? slice_at_most(answers->text, ANSWERS_MAX)
+			    : SLICE(""));
+	buf_deinit(&reasons);
+}
+
+/* The size of the input chooses Envoy's age and the default of intentions. */
+static void
+lists_try(struct slice rest, struct arena *arena)
+{
+	const struct build_input in = { .proxy_id = SLICE("p"),
+		.token = SLICE("t"),
+		.has_safe_regex = rest.size % 2 == 0,
+		.allows_by_default = rest.size % 4 >= 2,
+		.datacenter = SLICE("dc1"),
+		.domains = { SLICE("consul.") },
+		.agent_address = SLICE("::1") };
+	char why[JSON_WHY_MAX];
+	struct json *list;
+	struct delta d;
+
+	delta_init(&d, 1);
+	for (size_t i = 0; i < LISTS_MAX; i++) {
+		if (json_parse(rest, arena, &list, &rest, why) != ERR_OK)
+			break;
+		list_try(in, list, &d, arena);
+	}
 	delta_deinit(&d);
 }
 
@@ -181,10 +338,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		    ENVOY_v3_cluster_Cluster, tree_of_json(&arena, json));
 		resource_try(
 		    ENVOY_v3_listener_Listener, tree_of_json(&arena, json));
-		builds_try(json, XDS_V2, SCOPE_TRAFFIC, size % 2 == 0, &arena);
-		builds_try(json, XDS_V3, SCOPE_TRAFFIC, size % 2 == 0, &arena);
-		builds_try(json, XDS_V3, SCOPE_SECURITY, size % 2 == 0, &arena);
 	}
+	lists_try(slice(data, size), &arena);
 	arena_deinit(&arena);
 	return (0);
 }
