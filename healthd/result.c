@@ -4,7 +4,21 @@
 #include <sys/socket.h>
 
 #include "healthd/core/local.h"
+#include "helper.h"
 #include "result.h"
+
+/* Encode a result, and cut its output if the message would be too long. An
+ * output may quote a server's headers, which no setting limits. */
+static void
+result_encode(struct probe_result result, struct buf *out)
+{
+	type_encode(&probe_result_type, &result, out);
+	if (out->size <= HELPER_MESSAGE_MAX)
+		return;
+	result.output = slice_at_most(result.output, OUTPUT_BYTES_MAX);
+	buf_reset(out);
+	type_encode(&probe_result_type, &result, out);
+}
 
 void
 result_send(int healthd, const struct probe_result *result)
@@ -12,7 +26,7 @@ result_send(int healthd, const struct probe_result *result)
 	struct buf bytes = { 0 };
 	ssize_t size;
 
-	type_encode(&probe_result_type, result, &bytes);
+	result_encode(*result, &bytes);
 	do
 		size = send(healthd, bytes.data, bytes.size, MSG_NOSIGNAL);
 	while (size < 0 && errno == EINTR);

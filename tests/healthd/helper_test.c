@@ -1,16 +1,18 @@
-/* A faulty helper: it sends malformed messages, or never stops sending. */
+/* A helper sends malformed messages or too long an output, or never stops
+ * sending. */
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "common/log/log.h"
 #include "healthd/helper.h"
+#include "healthd/result.h"
 #include "tests/lib/tap.h"
 
 static struct ev_loop *loop;
 static unsigned results, losses;
 static int ends[2];
-static struct helper *helpers[2]; /* never freed */
+static struct helper *helpers[3]; /* never freed */
 
 static void
 on_result(void *arg, const struct probe_result *result)
@@ -30,11 +32,14 @@ on_gone(void *arg)
 static void
 begin(void)
 {
+	struct helper **place = helpers;
+
 	results = losses = 0;
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends) != 0)
 		fatal("no socket pair");
-	helpers[helpers[0] != NULL] =
-	    helper_new(loop, ends[0], on_result, on_gone, NULL);
+	while (*place != NULL)
+		place++;
+	*place = helper_new(loop, ends[0], on_result, on_gone, NULL);
 }
 
 static void
@@ -89,6 +94,23 @@ test_endless_messages_get_a_share_of_the_turn(void)
 	buf_deinit(&bytes);
 }
 
+static void
+test_result_with_too_long_an_output_arrives(void)
+{
+	static uint8_t output[2 * HELPER_MESSAGE_MAX];
+	struct probe_result result = { .output =
+					   slice(output, sizeof(output)) };
+
+	begin();
+	result_send(ends[1], &result);
+	ev_run(loop, EVRUN_NOWAIT);
+	CHECK_EQ(results, 1);
+	result.output.size = HELPER_MESSAGE_MAX;
+	result_send(ends[1], &result);
+	end();
+	CHECK_EQ(results, 2);
+}
+
 int
 main(void)
 {
@@ -96,5 +118,6 @@ main(void)
 	loop = ev_loop_new(EVFLAG_NOENV);
 	RUN(test_malformed_messages_are_skipped_then_end_the_helper);
 	RUN(test_endless_messages_get_a_share_of_the_turn);
+	RUN(test_result_with_too_long_an_output_arrives);
 	return (tap_done());
 }
