@@ -316,13 +316,16 @@ bool
 probe_url_is_below(struct slice url, struct slice above)
 {
 	struct buf child = { 0 }, parent = { 0 };
+	/* An IPv6 address is no subdomain, even if its zone ends like one. */
+	bool is_name = slice_find(probe_url_host(url), ':', 0) == SIZE_MAX;
 	bool is_below;
 
 	canonical_put(url, &child);
 	canonical_put(above, &parent);
-	is_below = slice_ends_with(buf_slice(&child), buf_slice(&parent)) &&
-		   (child.size == parent.size ||
-		       child.data[child.size - parent.size - 1] == '.');
+	is_below =
+	    slice_ends_with(buf_slice(&child), buf_slice(&parent)) &&
+	    (child.size == parent.size ||
+		(is_name && child.data[child.size - parent.size - 1] == '.'));
 	buf_deinit(&child);
 	buf_deinit(&parent);
 	return (is_below);

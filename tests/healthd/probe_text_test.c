@@ -127,6 +127,10 @@ test_where_secrets_may_go(void)
 	CHECK(!probe_url_is_below(SLICE("http://xh/"), SLICE("http://h/")));
 	CHECK(!probe_url_is_below(SLICE("https://h/"), SLICE("http://h/")));
 	CHECK(!probe_url_is_below(SLICE("http://h:81/"), SLICE("http://h/")));
+	CHECK(
+	    probe_url_is_below(SLICE("http://[::1]/a"), SLICE("http://[::1]")));
+	CHECK(
+	    !probe_url_is_below(SLICE("http://[::1%25.h]"), SLICE("http://h")));
 	CHECK(probe_header_is_secret(SLICE("authorization")));
 	CHECK(!probe_header_is_secret(SLICE("X-Token")));
 }
