@@ -81,13 +81,14 @@ def report(folder, name, found):
 
 
 def ask(folder, name, *flags):
-    """Plays a daemon that the launcher has started, and stays until the launcher ends."""
+    """Plays a daemon that the launcher has started, and stays until the launcher ends.
+
+    It never says that it is ready. The launcher would then miss the daemon's sockets, and replace
+    the run directory while the others still ask."""
     if "-check" in flags:
         os.execv(BUILD / name, [name, *flags])
     notify = Path(os.environ["NOTIFY_SOCKET"])
     report(folder, name, answers(notify.with_name("configuration")))
-    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as supervisor:
-        supervisor.sendto(b"READY=1", str(notify))
     signal.pause()
 
 
