@@ -10,6 +10,7 @@ from pathlib import Path
 from enroll_operator import Operator, lines_in, value_of, without
 
 from harness import network
+from harness.cases import run_steps
 from harness.comparisons import contains, same
 from harness.manual import section
 from harness.programs import PROGRAM, run
@@ -159,7 +160,7 @@ def main():
     with Tap() as tap, tempfile.TemporaryDirectory() as parent:
         story = Story(parent)
         try:
-            for step in (
+            steps = (
                 story.prepares,
                 story.founds,
                 story.grows,
@@ -167,9 +168,8 @@ def main():
                 story.replaces,
                 story.restarts,
                 story.remembers,
-            ):
-                if not tap.test(step.__doc__, step):
-                    break
+            )
+            run_steps(tap, steps)
         finally:
             story.end()
 

@@ -11,6 +11,7 @@ from pathlib import Path
 from enroll_operator import Operator, lines_in
 
 from harness import network
+from harness.cases import run_steps
 from harness.comparisons import contains, same
 from harness.programs import PROGRAM, run
 from harness.tap import Tap
@@ -118,15 +119,14 @@ def main():
     with Tap() as tap, tempfile.TemporaryDirectory() as parent:
         story = Story(parent)
         try:
-            for step in (
+            steps = (
                 story.set_up,
                 story.moves,
                 story.learns,
                 story.follows_sources,
                 story.outlives,
-            ):
-                if not tap.test(step.__doc__, step):
-                    break
+            )
+            run_steps(tap, steps)
         finally:
             story.end()
 

@@ -14,6 +14,7 @@ from enroll_operator import Machine, Operator, lines_in, value_of, without
 
 from harness import network
 from harness.agents import Clock
+from harness.cases import run_steps
 from harness.comparisons import contains, same
 from harness.programs import PROGRAM, run
 from harness.tap import Skip, Tap
@@ -343,7 +344,7 @@ def main():
                 site.end()
         story = Story(parent)
         try:
-            for step in (
+            steps = (
                 story.founds,
                 story.grows,
                 story.refills,
@@ -353,9 +354,8 @@ def main():
                 story.returns,
                 story.keeps_the_new_ca,
                 story.revives,
-            ):
-                if not tap.test(step.__doc__, step):
-                    break
+            )
+            run_steps(tap, steps)
         finally:
             story.end()
 

@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 from harness import network
-from harness.manual import PROGRAM, follow, report, step, validate
+from harness.manual import PROGRAM, follow, report, step, validate, validate_blocks
 from harness.programs import ROOT
 from harness.tap import Tap
 
@@ -31,18 +31,10 @@ def types_of_checks():
         validate(f'enable_local_script_checks = true\nservice {{ name = "a", check {{ {keys} }} }}')
 
 
-def settings():
-    text = "".join(Path(ROOT, page).read_text() for page in PAGES)
-    blocks = re.findall(r"(?s)```hcl\n(.*?)```", text)
-    assert blocks
-    for block in blocks:
-        validate(block)
-
-
 def main():
     with Tap() as tap:
         tap.test("each type of check in docs/services.md is valid", types_of_checks)
-        tap.test("each block of HCL is valid", settings)
+        tap.test("each block of HCL is valid", validate_blocks, *PAGES)
         if why := network.can_unshare():
             tap.skip("the commands of the pages", why)  # they use 127.0.0.1
             return

@@ -20,6 +20,7 @@ __all__ = [
     "run_cases",
     "run_in_order",
     "run_named_cases",
+    "run_steps",
 ]
 
 
@@ -66,3 +67,10 @@ def logs_on_failure(f, lines=5):
     except AssertionError as error:
         tails = [f"{a.name}: {line}" for a in f.agents for line in a.logged().splitlines()[-lines:]]
         raise RuntimeError("\n".join(tails)) from error
+
+
+def run_steps(tap, steps, *arguments):
+    """Run steps that build on each other, until one fails. Their docstrings name them."""
+    for step in steps:
+        if not tap.test(step.__doc__, step, *arguments):
+            break

@@ -142,3 +142,12 @@ def validate(text):
         file.flush()
         done = subprocess.run([PROGRAM, "validate", file.name], capture_output=True, text=True)
     assert done.returncode == 0, f"{text}\n{done.stdout}{done.stderr}"
+
+
+def validate_blocks(*pages):
+    """Each block of HCL on these pages must be a valid configuration."""
+    text = "".join(Path(ROOT, page).read_text() for page in pages)
+    blocks = re.findall(r"(?s)```hcl\n(.*?)```", text)
+    assert blocks
+    for block in blocks:
+        validate(block)

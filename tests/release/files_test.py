@@ -13,6 +13,7 @@ from pathlib import Path
 
 from tarball import checkout_make, passes
 
+from harness.cases import run_steps
 from harness.comparisons import same
 from harness.machines import ARCH
 from harness.setups import tool_or_skip
@@ -144,9 +145,7 @@ def main():
         skip_all("needs git")
     with Tap() as tap, tempfile.TemporaryDirectory(prefix="release-") as folder:
         builds = Builds(Path(folder))
-        for step in (release, lgpl_sources, same_zip, relink, debian_rules):
-            if not tap.test(step.__doc__, step, builds):
-                break
+        run_steps(tap, (release, lgpl_sources, same_zip, relink, debian_rules), builds)
 
 
 main()
