@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The examples of tests/harness/README.md pass, and a failure in a Loop is not lost."""
 
+import os
 import re
 import subprocess
 import sys
@@ -9,6 +10,7 @@ from pathlib import Path
 
 from harness.background import Loop
 from harness.comparisons import contains, same
+from harness.network import MARK
 from harness.programs import ROOT
 from harness.tap import Tap
 
@@ -17,11 +19,14 @@ PAGE = Path(ROOT, "tests/harness/README.md")
 
 def passes(example: str) -> None:
     """Run an example in a new folder, which gets its link as the page says."""
+    # Without the mark it makes namespaces of its own, with which its processes and links end.
+    variables = {name: value for name, value in os.environ.items() if name != MARK}
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "harness.py").symlink_to(PAGE.with_name("__init__.py"))
         program = Path(folder, "example.py")
         program.write_text(example)
-        done = subprocess.run([sys.executable, program], capture_output=True, text=True)
+        command = [sys.executable, program]
+        done = subprocess.run(command, env=variables, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr
     contains(done.stdout, "ok 1 - ")
 
