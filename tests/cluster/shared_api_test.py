@@ -411,6 +411,10 @@ def probes(f):
 
         expect("passing", "passing")
         same(app.requests[0]["X-Key"], HEADER)
+        for server in servers:
+            answer = ask(server, "PUT", "agent/check/fail/service:http")
+            refusal = b'CheckID "service:http" does not have associated TTL'
+            same((answer.status, answer.body), (500, refusal))
         app.status = 429
         expect("warning", "passing")
         app.stop()

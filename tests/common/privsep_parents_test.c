@@ -27,12 +27,19 @@ holds_in_child(bool (*attempt)(enum parent_id), enum parent_id id)
 	return (waitpid(pid, &status, 0) == pid && status == 0);
 }
 
-/* No call accepts these arguments, so none has an effect without a filter. */
+/*
+ * No call accepts these arguments, so none has an effect without a filter.
+ *
+ * The filter skips a name without a number. That is right for a call that this
+ * architecture lacks, but a name that libseccomp does not know is misspelled.
+ */
 static bool
 is_refused(const char *name)
 {
 	int number = seccomp_syscall_resolve_name(name);
 
+	if (number == __NR_SCMP_ERROR)
+		return (false);
 	return (
 	    number < 0 || (syscall(number, -1L, -1L, -1L, -1L, -1L, -1L) < 0 &&
 			      errno == EPERM));
@@ -57,6 +64,16 @@ keeps_a_call_of_scripts(enum parent_id id)
 
 	privsep_confine_parent(id, false);
 	return (unshare(0) == before);
+}
+
+static void
+test_names(void)
+{
+#define X(name) CHECK(seccomp_syscall_resolve_name(#name) != __NR_SCMP_ERROR);
+	PRIVSEP_PARENT_REFUSALS(X)
+	PRIVSEP_CHECKER_CALLS(X)
+	PRIVSEP_ALARMS(X)
+#undef X
 }
 
 static void
@@ -104,6 +121,7 @@ test_checker(void)
 int
 main(void)
 {
+	RUN(test_names);
 	RUN(test_parents);
 	RUN(test_checker);
 	return (tap_done());
