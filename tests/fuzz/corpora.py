@@ -1,6 +1,6 @@
 """Keeps the inputs of a fuzzer, and the CPU time that finding them has taken.
 
-corpus/NAME/ has the seeds, which people wrote or captured. found/NAME.tar.gz has the minimized
+corpus/NAME/ has the seeds, which were written or captured. found/NAME.tar.gz has the minimized
 inputs that searches have found; as single files they would be most files of the project. What a
 search has found since then lies in the cache of the tests, so that a search changes no source.
 """
@@ -60,12 +60,12 @@ class Corpus:
         return self.seed_inputs() | {found[name] for name in found if name != SECONDS}
 
     @contextlib.contextmanager
-    def unpacked(self) -> Iterator[list[Path]]:
-        """Yields folders with the seeds and the saved inputs."""
+    def unpacked(self) -> Iterator[Path]:
+        """Yields a folder with the seeds and the saved inputs."""
         with tempfile.TemporaryDirectory(prefix="proconsul-fuzz-") as folder:
             for content in self.committed_inputs():
                 Path(folder, name_of(content)).write_bytes(content)
-            yield [Path(folder)]
+            yield Path(folder)
 
     @contextlib.contextmanager
     def locked(self) -> Iterator[None]:

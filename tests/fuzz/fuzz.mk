@@ -47,7 +47,25 @@ $(BUILD)/fuzz/counted/$(1)_fuzz: $(call fuzz_objects,$(call fuzz_others,$(1)) \
 endef
 $(foreach f,$(FUZZERS:$(BUILD)/fuzz/%_fuzz=%),$(eval $(call fuzzer,$(f))))
 
-.PHONY: fuzzers fuzz
+.PHONY: fuzzers counted-fuzzers
 fuzzers: $(FUZZERS)
-fuzz: fuzzers
-	PROCONSUL_BUILD=$(BUILD) tests/fuzz/run search --seconds $(or $(FUZZ_TIME),60)
+counted-fuzzers: $(FUZZERS:$(BUILD)/fuzz/%=$(BUILD)/fuzz/counted/%)
+
+# FUZZ='dns yamux' chooses some fuzzers.
+FUZZ ?= $(FUZZERS:$(BUILD)/fuzz/%_fuzz=%)
+FUZZ_UNKNOWN = $(filter-out $(FUZZERS:$(BUILD)/fuzz/%_fuzz=%),$(FUZZ))
+FUZZ_RUN = PROCONSUL_BUILD=$(BUILD) tests/fuzz/run
+
+.PHONY: fuzz fuzz-coverage fuzz-packages
+fuzz-packages:
+	$(if $(FUZZ_UNKNOWN),$(error there is no tests/fuzz/$(firstword $(FUZZ_UNKNOWN))_fuzz.c))
+	@conf/packages build fuzz
+
+fuzz: fuzz-packages
+	@+$(BUILD_ALL) $(FUZZ:%=$(BUILD)/fuzz/%_fuzz)
+	@printf '%s\n' $(FUZZ) | xargs -n 1 -P $(CORES) \
+	    env $(FUZZ_RUN) search --seconds $(or $(FUZZ_TIME),60)
+
+fuzz-coverage: fuzz-packages
+	@+$(BUILD_ALL) $(FUZZ:%=$(BUILD)/fuzz/counted/%_fuzz)
+	@$(FUZZ_RUN) coverage $(FUZZ)
