@@ -28,7 +28,7 @@ CONSUL_REAL ?= $(shell tests/lib/tool consul)/usr/bin/consul
 # Consul 1.14.3, for the benchmark. Its first build takes five minutes.
 CONSUL_NEWER ?= $(shell tests/lib/tool consul-1.14)/consul
 # Fetched before the tests start, since these have no network.
-TOOLS	  := bindfs dnsmasq systemd-resolved \
+TOOLS	  := actionlint bindfs dnsmasq systemd-resolved \
 	    haproxy patroni postgresql prometheus prometheus-sd \
 	    python3-consul python3-consul2 \
 	    nginx consul-template serf supervisor ruff npm:consul go porcupine \
@@ -56,6 +56,7 @@ quick test check check-all check-changed check-release sanitized thread-sanitize
 #   make sim        simulations alone: SEEDS=200, or SEED=n to replay one
 #   make bless      rewrite the transcripts of tests/raftd/*.script
 #   make fuzz       every fuzzer for FUZZ_TIME=60 seconds of CPU each
+#   make fuzz-coverage  the lines of its decoder that the inputs of each fuzzer reach
 #   make lint       formatting, clang-tidy, cppcheck, shellcheck, ruff, man pages
 #   make audit      edges, messages and privileges, declared and real
 #   make bench      against Consul 1.8.7 and 1.14.3, as a table of ratios
@@ -92,6 +93,11 @@ $(BUILD)/tests/raftd/script_test: $(BUILD)/obj/tests/raftd/script_test.o \
 # The tests of ipc need the guard that catalogd puts on its sockets.
 $(BUILD)/tests/common/ipc_test $(BUILD)/tests/common/ipc_large_test: \
     $(BUILD)/obj/catalogd/guard.o
+
+# These unit tests start programs (tests/lib/start.h). The others need none.
+$(BUILD)/tests/catalogd/forward_test: | $(BUILD)/catalogd $(BUILD)/proconsul
+$(BUILD)/tests/raftd/cluster_test $(BUILD)/tests/raftd/edge_test: \
+    | $(BUILD)/raftd $(BUILD)/proconsul
 
 # These tests replace a function with one of their own.
 $(BUILD)/tests/catalogd/visits_test: override LDFLAGS += \
@@ -161,17 +167,19 @@ $(BENCH): $(BUILD)/tests/bench/%: $(BUILD)/obj/tests/bench/%.o $(COMMON)
 	@mkdir -p $(@D)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $(filter %.o,$^) $(COMMON) $(LIBS_common)
 
-.PHONY: tests-built
-tests-built: all $(TESTS) $(SIMS) $(NEXT) $(HOSTILE) $(BENCH)
+# The programs that the system tests start, and with them the unit tests.
+.PHONY: system-built tests-built
+system-built: all $(NEXT) $(HOSTILE) $(BENCH)
+tests-built: system-built $(TESTS) $(SIMS)
 
 .PHONY: quick
-quick: $(TESTS) $(SIMS) all
+quick: $(TESTS) $(SIMS)
 	$(RUN_TESTS) check --only '*.c'
 
 .PHONY: test
 ifdef T
 T_FILE := $(firstword $(subst :, ,$(T)))
-test: all $(if $(filter %.bats %.py,$(T_FILE)),$(NEXT) $(HOSTILE) $(BENCH),$(BUILD)/tests/$(T_FILE)_test)
+test: $(if $(filter %.bats %.py,$(T_FILE)),system-built,$(BUILD)/tests/$(T_FILE)_test)
 	$(if $(filter single.bats install.bats %/boots_systemd_test.py %/install_systemd_test.py %/enroll_systemd_test.py,$(T_FILE)),@+$(MAKE) dist ARCHES=$(OWN_ARCH))
 	$(if $(LIVE),CONSUL_REAL=$(CONSUL_REAL)) \
 	    PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/one "$(T)"
@@ -186,24 +194,36 @@ check:
 	@+$(BUILD_ALL) tests-built
 	$(RUN_TESTS) check
 
-# TIERS=ci leaves out what `make check` runs.
+# What each part of CI builds. part_of() in tests/lib/runner/plan.py assigns the jobs.
+PARTS	       := check asan cluster e2e
+BUILDS_check   := tests-built fuzzers thread-sanitized
+BUILDS_asan    := sanitized
+BUILDS_cluster := own-dist
+BUILDS_e2e     := own-dist
+# The linters are the only programs of others that the part `check` runs.
+TOOLS_check    := ruff npm:oxlint actionlint
+
+# TIERS=ci leaves out what `make check` runs, and PART=NAME the other parts of CI.
 .PHONY: check-all check-changed
 check-all check-changed:
+	$(if $(filter-out $(PARTS),$(PART)),$(error PART must be one of: $(PARTS)))
 	@conf/packages build check check-all dist
-	@+$(BUILD_ALL) tools bytecode own-dist fuzzers sanitized thread-sanitized
-	$(RUN_TESTS) $(or $(TIERS),check ci) $(if $(filter check-changed,$@),--changed)
+	@+$(BUILD_ALL) tools bytecode $(foreach p,$(or $(PART),$(PARTS)),$(BUILDS_$(p)))
+	$(RUN_TESTS) $(or $(TIERS),check ci) $(if $(PART),--part $(PART)) \
+	    $(if $(filter check-changed,$@),--changed)
 
 # What is too slow for CI. The files of tests/release/ fetch their own tools.
 .PHONY: check-release
 check-release:
 	@conf/packages build check check-release
-	@+$(BUILD_ALL) tools tests-built fuzzers sanitized
+	@+$(BUILD_ALL) tools tests-built fuzzers counted-fuzzers sanitized
 	@+$(BUILD_ALL) dist
 	KILLS=200 PROCONSUL_DIST=$(abspath $(DIST))/$(OWN_ARCH) $(RUN_TESTS) release
 
 # The zip for this machine. Its make starts when no other writes into $(BUILD).
 .PHONY: own-dist
-own-dist: $(DIST)/$(OWN_ARCH)/root/LICENSES.txt tests-built fuzzers
+own-dist: $(DIST)/$(OWN_ARCH)/root/LICENSES.txt system-built \
+    $(filter tests-built fuzzers,$(MAKECMDGOALS))
 	@+$(BUILD_ALL) dist ARCHES=$(OWN_ARCH)
 
 .PHONY: sanitized
@@ -217,7 +237,7 @@ thread-sanitized:
 # A target, so that the fetching runs beside the compiler.
 .PHONY: tools
 tools:
-	@tests/lib/tool $(TOOLS) >/dev/null
+	@tests/lib/tool $(or $(TOOLS_$(PART)),$(TOOLS)) >/dev/null
 
 # Under PYTHONDONTWRITEBYTECODE, each job would compile the fixtures again.
 .PHONY: bytecode

@@ -3,6 +3,8 @@
 Every job depends on the product and on all that tests share. A guide or a test file counts only
 for the jobs that read it: their file names or imports it, directly or through other scripts.
 Man pages count as guides, and a job that runs `help` or `install` reads all guides.
+The files of tests/fuzz/ count only for the fuzzers. Outside the release check, which must be able
+to decide without a build, a program in C depends on itself in place of all C and Python sources.
 Comments do not count. In doubt a file counts as read, which costs only time.
 """
 
@@ -15,7 +17,7 @@ import stat
 from collections import defaultdict
 from collections.abc import Iterator
 from fnmatch import filter as matching
-from pathlib import PurePath
+from pathlib import Path, PurePath
 
 from .job import Job
 from .sources import TOP, present
@@ -28,6 +30,8 @@ FETCHERS = ("tests/lib/tool", "tests/lib/consul-package")
 SCRIPT_SUFFIXES = (".py", ".bats", ".bash", ".sh", ".c", "")
 # This script copies all files, without naming them.
 PACKER = "tests/release/tarball.py"
+# A unit test that includes this header starts daemons, and so depends on more than its program.
+STARTER = "tests/lib/start.h"
 
 
 def hash_of_file(name: str) -> bytes:
@@ -65,14 +69,38 @@ def paths_in(name: str) -> set[str]:
     return {word.rstrip("./") for word in re.findall(r"[\w./-]+", text)}
 
 
+def is_data(name: str) -> bool:
+    """Returns true if a file can change the result of a program in C, but not the program."""
+    return name.startswith("tests/lib/runner/") or not name.endswith((".c", ".h", ".py"))
+
+
+def hash_of_program(job: Job) -> bytes | None:
+    """Returns the hash of the only program of ours that a job runs, or None."""
+    if job.tier == "release" or not job.file.endswith(".c"):
+        return None
+    build, name = Path(job.environment["PROCONSUL_BUILD"]), job.file.removesuffix(".c")
+    try:
+        if job.kind == "fuzz":
+            return hashlib.sha256((build / name).read_bytes()).digest()
+        if STARTER in (build / f"obj/tests/{name}.d").read_text():
+            return None
+        return hashlib.sha256((build / "tests" / name).read_bytes()).digest()
+    except FileNotFoundError:
+        return None
+
+
 class Tree:
     """The source files as they are, whether they are committed or not."""
 
     def __init__(self, jobs: list[Job]) -> None:
         self.hashes = {name: hash_of_file(name) for name in present()}
         self.guides = set(filter(GUIDE.fullmatch, self.hashes))
-        self.unshared = self.guides | ({f"tests/{job.file}" for job in jobs} & set(self.hashes))
-        self.shared_hash = self.hash_of_files(set(self.hashes) - self.unshared)
+        test_files = {f"tests/{job.file}" for job in jobs} & set(self.hashes)
+        self.fuzzing = set(matching(self.hashes, "tests/fuzz/*")) - test_files
+        self.unshared = self.guides | test_files | self.fuzzing
+        shared = set(self.hashes) - self.unshared
+        self.shared_hash = self.hash_of_files(shared)
+        self.data_hash = self.hash_of_files(set(filter(is_data, shared)))
         tests = matching(self.hashes, "tests/*")
         self.scripts = {name for name in tests if PurePath(name).suffix in SCRIPT_SUFFIXES}
         self.by_end: dict[str, set[str]] = defaultdict(set)
@@ -105,10 +133,14 @@ class Tree:
         while new:
             found |= new
             new = set().union(*map(self.named_by, new & self.scripts)) - found
+        if job.file.startswith("fuzz/"):
+            found |= self.fuzzing - self.guides
         return self.unshared if PACKER in found else found & self.unshared
 
     def hash_of_files(self, names: set[str]) -> bytes:
         return hashlib.sha256(b"".join(self.hashes[name] for name in sorted(names))).digest()
 
     def hash_of(self, job: Job) -> str:
-        return hashlib.sha256(self.shared_hash + self.hash_of_files(self.read_by(job))).hexdigest()
+        program = hash_of_program(job)
+        shared = program + self.data_hash if program else self.shared_hash
+        return hashlib.sha256(shared + self.hash_of_files(self.read_by(job))).hexdigest()

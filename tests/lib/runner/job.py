@@ -29,7 +29,7 @@ class Job:
     that gets only the processor time which the others leave."""
 
     tier: str
-    kind: str  # plain, asan, tsan, lint, fuzz, soak, or a family of addresses
+    kind: str  # plain, asan, tsan, lint, fuzz, coverage, soak, or a family of addresses
     file: str
     command: list[str]
     environment: dict[str, str] = field(default_factory=dict)

@@ -13,6 +13,7 @@ from .job import Job
 
 TESTS = Path("tests")
 TIERS = ["check", "ci", "release"]
+PARTS = ["check", "asan", "cluster", "e2e"]
 NEEDS = {"quiet", "core", "network", "asan", "plain", "no-asan", "tsan"}
 # The suffix of the build that a kind of run uses, if that is not the plain one.
 BUILDS = {"asan": "-asan", "soak": "-asan", "tsan": "-tsan"}
@@ -85,6 +86,15 @@ def runs_of(file: str, row: Row) -> Iterator[tuple[str, str]]:
         yield "release", "soak"
     for family in families.families_of(file):
         yield "release", family
+
+
+def part_of(job: Job) -> str:
+    """Returns the part of CI that has a job. tests/tests.mk lists the builds of each part."""
+    if job.tier == "check" or job.kind in ("lint", "fuzz", "tsan"):
+        return "check"
+    if job.kind == "asan":
+        return "asan"
+    return "cluster" if job.file.startswith(("cluster/", "behaviour/", "whole/")) else "e2e"
 
 
 def has_recorded_answers(file: str) -> bool:

@@ -4,15 +4,17 @@
 import contextlib
 import io
 import os
+import re
 import shutil
 import subprocess
 import tempfile
 from pathlib import Path
+from unittest import mock
 
 from harness.tap import Tap
 from runner import schedule
 from runner.job import Job
-from runner.plan import Plan, Row, runs_of
+from runner.plan import PARTS, Plan, Row, part_of, runs_of
 from runner.report import Report
 
 TESTS = Path(__file__).resolve().parents[2]
@@ -110,13 +112,63 @@ def second_runs():
     assert runs("release") == "release:plain release:asan"
 
 
-def quiet_job_is_alone():
-    def job(*needs):
-        return Job("ci", "plain", str(needs), [], needs=frozenset(needs))
+def job_with(*needs, file="next"):
+    return Job("ci", "plain", file, [], needs=frozenset(needs))
 
-    assert schedule.next_of([job("quiet")], [job("spare")])
-    assert not schedule.next_of([job("quiet")], [job()])
-    assert not schedule.next_of([job()], [job("quiet")])
+
+def run_with(*needs, is_extra=False):
+    return schedule.Run(job_with(*needs, file="running"), Path(), 0, is_extra)
+
+
+def quiet_job_is_alone():
+    assert schedule.next_of([job_with("quiet")], [run_with("spare")])
+    assert not schedule.next_of([job_with("quiet")], [run_with()])
+    assert not schedule.next_of([job_with("quiet")], [run_with(is_extra=True)])
+    assert not schedule.next_of([job_with()], [run_with("quiet")])
+    with mock.patch.multiple(schedule, SLOTS=3, EXTRA_JOBS_MAX=3):
+        assert schedule.extra_of([job_with()], [run_with()])
+        assert not schedule.extra_of([job_with()], [run_with("quiet")])
+        assert not schedule.extra_of([job_with("quiet")], [run_with()])
+
+
+def jobs_at_once(unused_share):
+    """Returns how many of four jobs run at most, with one slot and room for two extra jobs."""
+    counts = []
+
+    def ended(running):
+        """Lets a job end only when the runner has had a turn without starting another."""
+        counts.append(len(running))
+        return really_ended(running) if counts[-2:] == [len(running)] * 2 else None
+
+    really_ended = schedule.ended
+    jobs = [Job("ci", "plain", name, ["sh", "-c", GOOD]) for name in "abcd"]
+    with (
+        tempfile.TemporaryDirectory() as logs,
+        mock.patch.multiple(schedule, SLOTS=1, EXTRA_JOBS_MAX=2, ended=ended),
+        mock.patch.object(schedule.Load, "unused_share", return_value=unused_share),
+    ):
+        assert [run.result.passed for run in schedule.run_all(jobs, Path(logs))] == [1] * 4
+    return max(counts)
+
+
+def idle_time_is_used():
+    assert jobs_at_once(unused_share=0.1) == 1
+    assert jobs_at_once(unused_share=0.9) == 3
+
+
+def parts_have_their_builds():
+    makefile = (TESTS / "tests.mk").read_text()
+    builds = dict(re.findall(r"(?m)^BUILDS_(\w+) *:= (.*)", makefile))
+    targets = {"asan": "sanitized", "tsan": "thread-sanitized", "fuzz": "fuzzers"}
+    needed = {part: set() for part in PARTS}
+    for job in Plan("build", "consul").jobs():
+        if job.tier != "release":
+            is_unit = job.tier == "check" or job.kind == "lint" or job.file.endswith(".c")
+            plain = "tests-built" if is_unit else "own-dist"
+            needed[part_of(job)].add(targets.get(job.kind, plain))
+    assert {part: set(words.split()) for part, words in builds.items()} == needed
+    assert f"[{', '.join(PARTS)}]" in (TESTS.parent / ".github/workflows/ci.yml").read_text()
+    assert f"{' | '.join(PARTS)})" in (TESTS.parent / ".ci/run").read_text()
 
 
 # A test of the small project below. It notes its run, and then does what a file tells it.
@@ -150,7 +202,7 @@ class Project:
             "JOBS": "1",
             "TIER": self.tier,
         }
-        command = 'echo $$ >"$STATE/pid"; exec python3 tests/run $TIER --only "?_test.py" "$@"'
+        command = 'echo $$ >"$STATE/pid"; exec python3 tests/run $TIER --only "?_test.*" "$@"'
         done = subprocess.run(
             ["sh", "-c", command, "sh", *flags],
             cwd=self.root,
@@ -200,6 +252,32 @@ def only_changed_jobs_run():
         assert project.run(GOOD, GOOD, GOOD)[:2] == ("abc", 0)
 
 
+def unit_tests_depend_on_programs():
+    with tempfile.TemporaryDirectory() as folder:
+        project = Project(folder, "ci")
+
+        def append(name, line):
+            (project.root / name).parent.mkdir(parents=True, exist_ok=True)
+            with (project.root / name).open("a") as file:
+                print(line, file=file)
+
+        def runs_after(name):
+            append(name, "# An edit.")
+            return project.run(GOOD, GOOD, GOOD, "--changed")[0]
+
+        append("tests/plan.txt", "*_test.c ci no-asan")
+        for name, header in ("s", "start.h"), ("u", "tap.h"):
+            append(f"tests/{name}_test.c", "")
+            append(f"build/obj/tests/{name}_test.d", f"{name}_test.o: tests/lib/{header}")
+            append(f"build/tests/{name}_test", f"#!/bin/sh\nprintf {name} >>$STATE/ran; {GOOD}")
+            (project.root / f"build/tests/{name}_test").chmod(0o755)
+        assert runs_after("dnsd/main.c") == "abcsu"
+        assert runs_after("dnsd/main.c") == "abcs"
+        assert runs_after("build/tests/u_test") == "u"
+        assert runs_after("tests/vectors/packet") == "abcsu"
+        assert runs_after("tests/fuzz/corpus/dns/packet") == ""
+
+
 def edits_void_readers():
     with tempfile.TemporaryDirectory() as folder:
         project = Project(folder)
@@ -230,21 +308,24 @@ def edits_void_readers():
 MAKE = """#!/bin/sh
 case $1 in
 check) [ -d "$TESTS_CACHE" ] && [ -z "$(ls -A "$TESTS_CACHE")" ] && eval "$check" ;;
-check-all) [ "$2 $3" = "TIERS=ci STRICT=1" ] && eval "$check_all" ;;
+check-all) [ "$2 $3 $4" = "TIERS=ci PART=$part STRICT=1" ] && eval "$check_all" ;;
+sanitized) touch sanitized ;;
 esac
 """
 PASSES = "echo 5 passed, 0 failed, 1 skipped"
 FAILS = "echo 3 passed, 2 failed, 0 skipped; echo 'make: *** Error 1'; exit 2"
-# Name, what `make check` and `make check-all` do, and the counts of the last line.
+# Name, what `make check` and `make check-all` do, the counts of the last line, and the part.
 CI_CASES = [
     ("CI adds the counts of both commands", PASSES, PASSES, (10, 0, 2)),
     ("CI fails if make check does, and goes on", FAILS, PASSES, (8, 2, 1)),
     ("CI fails if make check-all does", PASSES, FAILS, (8, 2, 1)),
     ("CI fails if a build does", PASSES, "printf error; exit 2", (5, 1, 1)),
+    ("the part check of CI has make check", FAILS, PASSES, (8, 2, 1), "check"),
+    ("another part has not", FAILS, PASSES, (5, 0, 1), "e2e"),
 ]
 
 
-def ci_counts(check, check_all, expected):
+def ci_counts(check, check_all, expected, part=""):
     with tempfile.TemporaryDirectory() as root:
         for name, text in ("conf/packages", "#!/bin/sh"), ("bin/make", MAKE), (".ci/run", ""):
             Path(root, name).parent.mkdir()
@@ -252,8 +333,10 @@ def ci_counts(check, check_all, expected):
             Path(root, name).chmod(0o755)
         script = shutil.copy(TESTS.parent / ".ci/run", f"{root}/.ci/run")
         path = f"{root}/bin:{os.environ['PATH']}"
-        environment = {"PATH": path, "check": check, "check_all": check_all}
-        done = subprocess.run(["bash", script], env=environment, capture_output=True, text=True)
+        environment = {"PATH": path, "check": check, "check_all": check_all, "part": part}
+        command = ["bash", script, *part.split()]
+        done = subprocess.run(command, env=environment, capture_output=True, text=True)
+        assert Path(root, "sanitized").exists() == (not part)
     lines = done.stdout.splitlines()
     last = "{} passed, {} failed, {} skipped".format(*expected)
     assert [line for line in lines if line[:1].isdigit()] == lines[-1:] == [last], done.stdout
@@ -273,5 +356,8 @@ with Tap() as tap:
     tap.test("the release check resumes, and says what is missing", release_resumes)
     tap.test("an edit of a guide or a test voids only the jobs that read it", edits_void_readers)
     tap.test("--changed skips the jobs that have passed unchanged", only_changed_jobs_run)
+    tap.test("a unit test runs again if its program has changed", unit_tests_depend_on_programs)
+    tap.test("extra jobs start only while the processors are idle", idle_time_is_used)
+    tap.test("each part of CI builds what its jobs need, and no more", parts_have_their_builds)
     for name, *case in CI_CASES:
         tap.test(name, ci_counts, *case)

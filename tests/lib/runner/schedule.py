@@ -11,12 +11,17 @@ from pathlib import Path
 
 from . import permits
 from .job import Job, Result, result_of, supervise
+from .load import Load
 
 # System tests mostly wait, so several share a processor. One that needs a `core` does not.
 SLOTS_A_CORE = 3
 SLOTS = int(os.environ.get("JOBS") or SLOTS_A_CORE * len(os.sched_getaffinity(0)))
 # Jobs, and the cases that they run side by side, share five permits for each processor.
 PERMITS = SLOTS * 5 // SLOTS_A_CORE
+# Many tests wait for timers nearly all the time. While this share of the processors' time is
+# unused, extra jobs start, one for each sample of the load. They need no slot and no permit.
+UNUSED_SHARE_MIN = 0.25
+EXTRA_JOBS_MAX = 0 if os.environ.get("JOBS") else SLOTS
 SECONDS_MAX = int(os.environ.get("TEST_TIMEOUT") or 600)
 # The jobs of each tier, and the spare ones, get so many times as long.
 PATIENCE = {"check": 1, "ci": 3, "release": 24}
@@ -28,6 +33,7 @@ class Run:
     job: Job
     log: Path
     begun: float
+    is_extra: bool
     result: Result | None = None
     seconds: float = 0
     cpu_seconds: float = 0
@@ -46,26 +52,44 @@ def seconds_of(job: Job) -> int:
     return SECONDS_MAX * max(PATIENCE[job.tier], SPARE_PATIENCE * ("spare" in job.needs))
 
 
-def start(job: Job, logs: Path, permit_folder: str) -> tuple[int, Run]:
+def start(job: Job, logs: Path, permit_folder: str, is_extra: bool) -> tuple[int, Run]:
     """Returns the pid of the job's supervisor, and its run."""
     log = logs / f"{re.sub('[/ ]', '-', job.name)}.log"
     log.write_text("")
     pid = os.fork()
     if pid == 0:
         try:
-            with permits.for_job(permit_folder, slots_of(job)):
+            signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGCHLD])
+            with permits.for_job(permit_folder, 0 if is_extra else slots_of(job)):
                 os._exit(supervise(job, log, seconds_of(job)))
         except BaseException:
             log.write_text(traceback.format_exc())
             os._exit(126)
-    return pid, Run(job, log, time.monotonic())
+    return pid, Run(job, log, time.monotonic(), is_extra)
 
 
-def next_of(waiting: list[Job], running: list[Job]) -> Job | None:
-    """Returns the job to start now, or None. Two runs of a file would see each other's daemons."""
-    files = {job.file for job in running}
-    job = next((job for job in waiting if job.file not in files), None)
-    return job if job and sum(map(slots_of, [job, *running])) <= SLOTS else None
+def first_of(waiting: list[Job], running: list[Run]) -> Job | None:
+    """Returns the job whose turn it is. Two runs of a file would see each other's daemons."""
+    files = {run.job.file for run in running}
+    return next((job for job in waiting if job.file not in files), None)
+
+
+def next_of(waiting: list[Job], running: list[Run]) -> Job | None:
+    """Returns the job to start now, or None."""
+    job = first_of(waiting, running)
+    if job is None:
+        return None
+    # A job that needs a processor of its own waits for the extra jobs too.
+    counted = [run.job for run in running if not run.is_extra or slots_of(job) > 1]
+    return job if sum(map(slots_of, [job, *counted])) <= SLOTS else None
+
+
+def extra_of(waiting: list[Job], running: list[Run]) -> Job | None:
+    """Returns the job that may use idle processor time, or None."""
+    job = first_of(waiting, running)
+    if job is None or slots_of(job) > 1 or any("quiet" in run.job.needs for run in running):
+        return None
+    return job if sum(run.is_extra for run in running) < EXTRA_JOBS_MAX else None
 
 
 def rank(job: Job) -> int:
@@ -74,25 +98,38 @@ def rank(job: Job) -> int:
     return 0 if "spare" in job.needs else 1 if "quiet" in job.needs else 2
 
 
+def ended(running: dict[int, Run]) -> Run | None:
+    """Removes and returns a run that has ended. If there is none, waits for a moment."""
+    pid, status, usage = os.wait4(-1, os.WNOHANG)
+    if pid == 0:
+        signal.sigtimedwait([signal.SIGCHLD], 0.5)
+    run = running.pop(pid, None)
+    if run:
+        run.seconds = time.monotonic() - run.begun
+        run.cpu_seconds = usage.ru_utime + usage.ru_stime
+        output = run.log.read_text(errors="replace")
+        run.result = result_of(output, os.waitstatus_to_exitcode(status))
+    return run
+
+
 def run_all(jobs: list[Job], logs: Path) -> Generator[Run, None, None]:
     """Runs each job once, and yields its run when it has ended."""
-    waiting, running = sorted(jobs, key=rank), {}
+    waiting, running, load = sorted(jobs, key=rank), {}, Load()
     with permits.folder_with(PERMITS) as permit_folder:
+        signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCHLD])
         try:
             while waiting or running:
-                while job := next_of(waiting, [run.job for run in running.values()]):
+                while job := next_of(waiting, list(running.values())):
                     waiting.remove(job)
-                    running.update([start(job, logs, permit_folder)])
-                pid, status, usage = os.wait4(-1, 0)
-                run = running.pop(pid, None)
-                if run is None:
-                    continue
-                run.seconds = time.monotonic() - run.begun
-                run.cpu_seconds = usage.ru_utime + usage.ru_stime
-                output = run.log.read_text(errors="replace")
-                run.result = result_of(output, os.waitstatus_to_exitcode(status))
-                yield run
+                    running.update([start(job, logs, permit_folder, is_extra=False)])
+                has_time = load.unused_share() >= UNUSED_SHARE_MIN
+                if has_time and (job := extra_of(waiting, list(running.values()))):
+                    waiting.remove(job)
+                    running.update([start(job, logs, permit_folder, is_extra=True)])
+                if run := ended(running):
+                    yield run
         finally:
+            signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGCHLD])
             for pid in running:
                 os.kill(pid, signal.SIGTERM)
             for pid in running:

@@ -1,0 +1,33 @@
+"""Measures how much of the processors' time no test wants."""
+
+import os
+import time
+from pathlib import Path
+
+# An agent's start keeps a processor busy for less than this, so a new job shows in one sample.
+SAMPLE_SECONDS = 1.5
+
+
+def unused_seconds() -> float:
+    """Returns how long our processors have been idle, or have run jobs of a low priority."""
+    ours = {f"cpu{number}" for number in os.sched_getaffinity(0)}
+    rows = [line.split() for line in Path("/proc/stat").read_text().splitlines()]
+    nice, idle = 2, 4
+    ticks = sum(int(row[nice]) + int(row[idle]) for row in rows if row[0] in ours)
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+class Load:
+    def __init__(self) -> None:
+        self.sampled, self.unused = time.monotonic(), unused_seconds()
+
+    def unused_share(self) -> float:
+        """Returns the share of the time since the last sample, or 0 if none is due yet."""
+        now = time.monotonic()
+        if now - self.sampled < SAMPLE_SECONDS:
+            return 0
+        unused = unused_seconds()
+        available = (now - self.sampled) * len(os.sched_getaffinity(0))
+        share = (unused - self.unused) / available
+        self.sampled, self.unused = now, unused
+        return share
