@@ -13,17 +13,25 @@ import io
 import shutil
 import tarfile
 import tempfile
+import zlib
 from collections.abc import Iterator
 from pathlib import Path
 
 SECONDS = "cpu-seconds"
 
 
+class DamagedArchive(Exception):
+    pass
+
+
 def archive_read(path: Path) -> dict[str, bytes]:
     if not path.exists():
         return {}
-    with tarfile.open(path) as archive:
-        return {member.name: archive.extractfile(member).read() for member in archive}
+    try:
+        with tarfile.open(fileobj=io.BytesIO(gzip.decompress(path.read_bytes()))) as archive:
+            return {one.name: archive.extractfile(one).read() for one in archive if one.isfile()}
+    except (EOFError, gzip.BadGzipFile, tarfile.TarError, zlib.error) as error:
+        raise DamagedArchive(f"{path} is damaged; restore it with git") from error
 
 
 def archive_write(path: Path, files: dict[str, bytes]) -> None:
@@ -72,7 +80,11 @@ class Corpus:
         """Waits until no other command searches for this fuzzer's inputs, or saves them."""
         self.cache.mkdir(parents=True, exist_ok=True)
         with open(self.cache / "lock", "w") as lock:
-            fcntl.flock(lock, fcntl.LOCK_EX)
+            try:
+                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                print(f"# waiting for another command that uses {self.cache}", flush=True)
+                fcntl.flock(lock, fcntl.LOCK_EX)
             self.unsaved.mkdir(exist_ok=True)
             yield
 

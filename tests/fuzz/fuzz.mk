@@ -2,7 +2,7 @@
 # lines `Decoder` and `Links` at the head of each fuzzer, which name its sources.
 
 # One word for each source of each fuzzer, as in `dns:Decoder:dnsd/packet.c`.
-FUZZ_HEADS := $(shell awk '/^ \* (Decoder|Links)  / { \
+FUZZ_HEADS := $(shell awk '/^ \* (Decoder|Links) / { \
     name = FILENAME; gsub(/.*\/|_fuzz\.c/, "", name); \
     for (i = 3; i <= NF; i++) print name ":" $$2 ":" $$i }' \
     $(wildcard tests/fuzz/*_fuzz.c) /dev/null)

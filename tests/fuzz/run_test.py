@@ -57,8 +57,8 @@ class Project:
         assert done.returncode == status, done.stdout + done.stderr
         return done.stdout + done.stderr
 
-    def seconds(self):
-        return int(re.search(r"after (\d+) s", self.run("coverage"))[1])
+    def seconds(self, status):
+        return int(re.search(r"after (\d+) s", self.run("coverage", status))[1])
 
 
 def shallow_seeds(project):
@@ -68,7 +68,7 @@ def shallow_seeds(project):
 
 def search_is_kept(project):
     project.run("search --seconds 1")
-    assert project.seconds() >= 1
+    assert project.seconds(status=1) >= 1
     assert not (project.fuzz / "found").exists()
 
 
@@ -78,15 +78,20 @@ def failure_is_not_dropped(project):
 
 
 def saved_inputs(project):
-    seconds, archive = project.seconds(), project.fuzz / "found/sample.tar.gz"
+    seconds, archive = project.seconds(status=1), project.fuzz / "found/sample.tar.gz"
     project.run("save")
     first = archive.read_bytes()
     project.run("save")
     same(archive.read_bytes(), first)
     shutil.rmtree(project.cache)
-    same(project.seconds(), seconds)
+    same(project.seconds(status=0), seconds)
     project.run("replay")
     contains(project.run("replay", status=1, BUG="1"), "deadly signal")
+
+
+def damaged_archive(project):
+    os.truncate(project.fuzz / "found/sample.tar.gz", 50)
+    contains(project.run("replay", status=1), "sample.tar.gz is damaged")
 
 
 def search_finds_a_bug(project):
@@ -107,5 +112,6 @@ with Tap() as tap, tempfile.TemporaryDirectory() as folder:
     tap.test("a search keeps its inputs and time outside the source", search_is_kept, sample)
     tap.test("nothing is saved while an input fails", failure_is_not_dropped, sample)
     tap.test("saved inputs are replayed, and saving again changes nothing", saved_inputs, sample)
+    tap.test("a damaged archive is named", damaged_archive, sample)
     tap.test("a search names the input that fails", search_finds_a_bug, sample)
     tap.test("the committed inputs have at most 10 MB", inputs_are_small)
