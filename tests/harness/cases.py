@@ -29,7 +29,12 @@ def run_cases(*cases):
 
     A case that fails prints the ends of its agents' logs, and a crash of a daemon fails it.
     Agents and files are removed afterwards."""
-    run_named_cases({case.__doc__: (case,) for case in cases})
+    named = {}
+    for case in cases:
+        assert case.__doc__, f"{case.__name__} needs a docstring, which names the case"
+        assert case.__doc__ not in named, f"two cases have the docstring: {case.__doc__}"
+        named[case.__doc__] = (case,)
+    run_named_cases(named)
 
 
 def need_one_machine() -> None:
