@@ -32,9 +32,9 @@ TOOLS	  := actionlint bindfs dnsmasq systemd-resolved \
 	    haproxy patroni postgresql prometheus prometheus-sd \
 	    python3-consul python3-consul2 \
 	    nginx consul-template serf supervisor ruff npm:consul go porcupine \
-	    consul-api opentofu py-consul spring traefik \
-	    etcd helm kubectl kubernetes \
+	    consul-api opentofu py-consul traefik \
 	    envoy-oldest envoy-newest xds-protos commit:$(LAST_RELEASE)
+RELEASE_TOOLS := etcd helm kubectl kubernetes spring
 # A make that uses all cores, unless it was given -j.
 BUILD_ALL  = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$(CORES))
 
@@ -216,6 +216,7 @@ check-all check-changed:
 .PHONY: check-release
 check-release:
 	@conf/packages build check check-release
+	@tests/lib/tool $(RELEASE_TOOLS) >/dev/null
 	@+$(BUILD_ALL) tools tests-built fuzzers counted-fuzzers sanitized
 	@+$(BUILD_ALL) dist
 	KILLS=200 PROCONSUL_DIST=$(abspath $(DIST))/$(OWN_ARCH) $(RUN_TESTS) release

@@ -29,7 +29,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
 
-      - uses: actions/cache@v4
+      - uses: actions/cache/restore@v4
         with:
           path: ${{ runner.temp }}/cache
           key: ${{ matrix.part }}-${{ github.sha }}
@@ -58,6 +58,12 @@ jobs:
       - name: Return the files to the runner's user
         if: always()
         run: sudo chown -R "$(id -u)" . "$RUNNER_TEMP"
+
+      - uses: actions/cache/save@v4
+        if: always()
+        with:
+          path: ${{ runner.temp }}/cache
+          key: ${{ matrix.part }}-${{ github.sha }}
 
       - uses: actions/upload-artifact@v4
         if: failure()

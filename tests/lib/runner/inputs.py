@@ -76,7 +76,7 @@ def is_data(name: str) -> bool:
 
 def hash_of_program(job: Job) -> bytes | None:
     """Returns the hash of the only program of ours that a job runs, or None."""
-    if job.tier == "release" or not job.file.endswith(".c"):
+    if not job.file.endswith(".c"):
         return None
     build, name = Path(job.environment["PROCONSUL_BUILD"]), job.file.removesuffix(".c")
     try:
@@ -87,6 +87,18 @@ def hash_of_program(job: Job) -> bytes | None:
         return hashlib.sha256((build / "tests" / name).read_bytes()).digest()
     except FileNotFoundError:
         return None
+
+
+@functools.cache
+def hash_of_objects(build: str) -> bytes:
+    """Returns the hash of the compiled product, without the guides that it carries.
+
+    A source that is edited during the build would otherwise count as tested."""
+    folder, digest = Path(build, "obj"), hashlib.sha256()
+    for file in sorted(folder.rglob("*.o")):
+        if not file.is_relative_to(folder / "tests") and file.name != "bundle_bytes.o":
+            digest.update(file.read_bytes())
+    return digest.digest()
 
 
 class Tree:
@@ -141,6 +153,10 @@ class Tree:
         return hashlib.sha256(b"".join(self.hashes[name] for name in sorted(names))).digest()
 
     def hash_of(self, job: Job) -> str:
-        program = hash_of_program(job)
-        shared = program + self.data_hash if program else self.shared_hash
+        if job.tier == "release":
+            shared = self.shared_hash
+        elif program := hash_of_program(job):
+            shared = program + self.data_hash
+        else:
+            shared = hash_of_objects(job.environment["PROCONSUL_BUILD"]) + self.shared_hash
         return hashlib.sha256(shared + self.hash_of_files(self.read_by(job))).hexdigest()

@@ -8,12 +8,20 @@ from pathlib import Path
 SAMPLE_SECONDS = 1.5
 
 
+def has_quota() -> bool:
+    """Returns true in a container with a limit on CPU time, which may not use the idle time."""
+    limit = Path("/sys/fs/cgroup/cpu.max")
+    return limit.exists() and not limit.read_text().startswith("max")
+
+
 def unused_seconds() -> float:
     """Returns how long our processors have been idle, or have run jobs of a low priority."""
     ours = {f"cpu{number}" for number in os.sched_getaffinity(0)}
     rows = [line.split() for line in Path("/proc/stat").read_text().splitlines()]
     nice, idle = 2, 4
-    ticks = sum(int(row[nice]) + int(row[idle]) for row in rows if row[0] in ours)
+    # Under nice(1), the time at a low priority is that of the tests themselves.
+    columns = [idle] if os.nice(0) > 0 else [nice, idle]
+    ticks = sum(int(row[column]) for row in rows if row[0] in ours for column in columns)
     return ticks / os.sysconf("SC_CLK_TCK")
 
 

@@ -128,6 +128,7 @@ def quiet_job_is_alone():
     with mock.patch.multiple(schedule, SLOTS=3, EXTRA_JOBS_MAX=3):
         assert schedule.extra_of([job_with()], [run_with()])
         assert not schedule.extra_of([job_with()], [run_with("quiet")])
+        assert not schedule.extra_of([job_with()], [run_with("core")])
         assert not schedule.extra_of([job_with("quiet")], [run_with()])
 
 
@@ -244,6 +245,8 @@ def only_changed_jobs_run():
     with tempfile.TemporaryDirectory() as folder:
         project = Project(folder, "ci")
         assert project.run(GOOD, "echo 1..1; echo not ok 1", GOOD, "--changed")[:2] == ("abc", 1)
+        in_part = "echo 1..2; echo ok 1; echo 'ok 2 # skip needs a moon'"
+        assert project.run(GOOD, in_part, GOOD, "--changed")[:2] == ("b", 0)
         assert project.run(GOOD, GOOD, GOOD, "--changed")[:2] == ("b", 0)
         with (project.root / "tests/c_test.py").open("a") as file:
             print("# An edit.", file=file)
@@ -273,6 +276,7 @@ def unit_tests_depend_on_programs():
             (project.root / f"build/tests/{name}_test").chmod(0o755)
         assert runs_after("dnsd/main.c") == "abcsu"
         assert runs_after("dnsd/main.c") == "abcs"
+        assert runs_after("build/obj/dnsd/main.o") == "abcs"
         assert runs_after("build/tests/u_test") == "u"
         assert runs_after("tests/vectors/packet") == "abcsu"
         assert runs_after("tests/fuzz/corpus/dns/packet") == ""

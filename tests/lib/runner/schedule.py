@@ -11,7 +11,7 @@ from pathlib import Path
 
 from . import permits
 from .job import Job, Result, result_of, supervise
-from .load import Load
+from .load import Load, has_quota
 
 # System tests mostly wait, so several share a processor. One that needs a `core` does not.
 SLOTS_A_CORE = 3
@@ -21,7 +21,7 @@ PERMITS = SLOTS * 5 // SLOTS_A_CORE
 # Many tests wait for timers nearly all the time. While this share of the processors' time is
 # unused, extra jobs start, one for each sample of the load. They need no slot and no permit.
 UNUSED_SHARE_MIN = 0.25
-EXTRA_JOBS_MAX = 0 if os.environ.get("JOBS") else SLOTS
+EXTRA_JOBS_MAX = 0 if os.environ.get("JOBS") or has_quota() else SLOTS
 SECONDS_MAX = int(os.environ.get("TEST_TIMEOUT") or 600)
 # The jobs of each tier, and the spare ones, get so many times as long.
 PATIENCE = {"check": 1, "ci": 3, "release": 24}
@@ -85,17 +85,22 @@ def next_of(waiting: list[Job], running: list[Run]) -> Job | None:
 
 
 def extra_of(waiting: list[Job], running: list[Run]) -> Job | None:
-    """Returns the job that may use idle processor time, or None."""
+    """Returns the job that may use idle processor time, unless that is reserved for another."""
     job = first_of(waiting, running)
-    if job is None or slots_of(job) > 1 or any("quiet" in run.job.needs for run in running):
+    if job is None or any(slots_of(one) > 1 for one in [job, *(run.job for run in running)]):
         return None
     return job if sum(run.is_extra for run in running) < EXTRA_JOBS_MAX else None
 
 
 def rank(job: Job) -> int:
-    """Quiet jobs run first, while the spare ones still have work for the idle processor. The
-    others keep their order."""
-    return 0 if "spare" in job.needs else 1 if "quiet" in job.needs else 2
+    """Quiet jobs run first, while the spare ones still have work for the idle processor. Those
+    that need a core follow, because later they would have to wait until one is free. The others
+    keep their order, and so do those of the release check, which its record has sorted."""
+    if "spare" in job.needs:
+        return 0
+    if "quiet" in job.needs:
+        return 1
+    return 2 if "core" in job.needs and job.tier != "release" else 3
 
 
 def ended(running: dict[int, Run]) -> Run | None:
