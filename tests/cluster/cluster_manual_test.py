@@ -24,11 +24,11 @@ from harness.waits import wait_for
 
 NAMES = "s1", "s2", "s3", "app1", "app2", "s4"  # at 10.0.0.1 and up
 BLOCK = re.compile(r"(?s)```sh\n(.*?)```(?:\s+```text\n(.*?)```)?")
-# The loss of all servers needs systemd, so these tests run its sections of recovery.md.
+# The loss of all servers needs systemd, so these files run its sections of recovery.md.
 ELSEWHERE = {
-    "The servers": "tests/cluster/enroll_systemd_test.py",
-    "The clients": "tests/cluster/enroll_systemd_test.py",
-    "Checking the result": "tests/cluster/enroll_systemd_test.py",
+    "The servers": "tests/harness/cluster_guide.py",
+    "The clients": "tests/harness/cluster_guide.py",
+    "Checking the result": "tests/harness/cluster_guide.py",
     "Other datacenters": "tests/release/life_test.py",
 }
 BOOT = """
