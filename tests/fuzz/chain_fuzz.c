@@ -63,6 +63,7 @@ entry_try(struct state *s, const struct config_entry *e)
 
 	change_try(s, (struct entry_change){ kind, e->name, e });
 	change_try(s, (struct entry_change){ kind, e->name, NULL });
+	buf_reset(&s->why);
 	if (entries_put(s, e) == ERR_OK)
 		chain_try(s, &(struct chain_request){ .name = e->name });
 }
