@@ -209,8 +209,7 @@ check-all check-changed:
 	$(if $(filter-out $(PARTS),$(PART)),$(error PART must be one of: $(PARTS)))
 	@conf/packages build check check-all dist
 	@+$(BUILD_ALL) tools bytecode $(foreach p,$(or $(PART),$(PARTS)),$(BUILDS_$(p)))
-	$(RUN_TESTS) $(or $(TIERS),check ci) $(if $(PART),--part $(PART)) \
-	    $(if $(filter check-changed,$@),--changed)
+	$(RUN_TESTS) $(or $(TIERS),check ci) $(PART:%=--part %) $(if $(filter check-changed,$@),--changed)
 
 # What is too slow for CI. The files of tests/release/ fetch their own tools.
 .PHONY: check-release
