@@ -225,14 +225,17 @@ enum err
 ca_apply(struct state *s, const struct ca_request *r)
 {
 	const struct ca_provider_state *provider = r->provider_state;
+	/* ca_load() drops a configuration without a provider. If one were
+	 * stored, a server that restarts would differ from the others. */
+	bool has_config = r->config != NULL && r->config->provider.size > 0;
 
 	if (slice_equal(r->op, CA_NEXT_SERIAL))
 		return (serial_raise(s));
 	if (slice_equal(r->op, CA_SET_ROOTS))
 		return (roots_set(s, r));
-	if (slice_equal(r->op, CA_SET_CONFIG) && r->config != NULL)
+	if (slice_equal(r->op, CA_SET_CONFIG) && has_config)
 		return (config_set(s, r->config));
-	if (slice_equal(r->op, CA_SET_ROOTS_CONFIG) && r->config != NULL)
+	if (slice_equal(r->op, CA_SET_ROOTS_CONFIG) && has_config)
 		return (roots_config_set(s, r));
 	if (slice_equal(r->op, CA_SET_PROVIDER) && provider != NULL)
 		return (provider_set(s, provider));

@@ -395,9 +395,10 @@ gateway_write(void)
 static void
 ca_configure(void)
 {
-	submit(FSM_CA, &(struct ca_request){ .op = T("set-config"),
-			   .config = &(struct ca_configuration){
-			       .cluster_id = uuid_of(0, 0) } });
+	submit(FSM_CA,
+	    &(struct ca_request){ .op = T("set-config"),
+		.config = &(struct ca_configuration){
+		    .cluster_id = uuid_of(0, 0), .provider = T("consul") } });
 }
 
 /* All shared instances are on one node. */
