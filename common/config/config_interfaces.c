@@ -50,6 +50,41 @@ default_name_read(char name[IF_NAMESIZE])
 		fclose(in);
 }
 
+/* Returns the index of an interface, or of an alias such as eth0:1, or 0.
+ * if_nametoindex() needs a datagram socket, which the reader may not make. */
+static unsigned
+index_find(const struct if_nameindex *all, const char *name)
+{
+	struct slice device = slice(name, strcspn(name, ":"));
+
+	while (all->if_index != 0 && !slice_is(device, all->if_name))
+		all++;
+	return (all->if_index);
+}
+
+/* Sorts by interface, as Go lists them; the kernel lists them by family. */
+static void
+index_sort(struct interface_list *list)
+{
+	struct if_nameindex *all = if_nameindex();
+
+	if (all == NULL)
+		return;
+	for (size_t a = 1; a < list->count; a++) {
+		struct interface moved = list->items[a];
+		unsigned index = index_find(all, moved.name);
+		size_t b = a;
+
+		while (
+		    b > 0 && index_find(all, list->items[b - 1].name) > index) {
+			list->items[b] = list->items[b - 1];
+			b--;
+		}
+		list->items[b] = moved;
+	}
+	if_freenameindex(all);
+}
+
 static void
 interfaces_ask(struct interface_list *list)
 {
@@ -74,20 +109,7 @@ interfaces_ask(struct interface_list *list)
 		list->count++;
 	}
 	freeifaddrs(all);
-	/* Sort by interface, as Go lists them; the kernel lists them by family.
-	 */
-	for (size_t a = 1; a < list->count; a++) {
-		struct interface moved = list->items[a];
-		unsigned index = if_nametoindex(moved.name);
-		size_t b = a;
-
-		while (
-		    b > 0 && if_nametoindex(list->items[b - 1].name) > index) {
-			list->items[b] = list->items[b - 1];
-			b--;
-		}
-		list->items[b] = moved;
-	}
+	index_sort(list);
 }
 
 /* Reads the interfaces only once. At a reload the sandbox forbids a daemon to

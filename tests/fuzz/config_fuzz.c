@@ -37,7 +37,8 @@
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 int __wrap_getifaddrs(struct ifaddrs **);
 void __wrap_freeifaddrs(struct ifaddrs *);
-unsigned __wrap_if_nametoindex(const char *);
+struct if_nameindex *__wrap_if_nameindex(void);
+void __wrap_if_freenameindex(struct if_nameindex *);
 
 /* --- Interfaces that are the same on every machine. --- */
 
@@ -97,11 +98,19 @@ __wrap_freeifaddrs(struct ifaddrs *first UNUSED)
 {
 }
 
-/* The names above differ in length. */
-unsigned
-__wrap_if_nametoindex(const char *name)
+struct if_nameindex *
+__wrap_if_nameindex(void)
 {
-	return ((unsigned)strlen(name));
+	static char names[][IF_NAMESIZE] = { "lo", "inner", "outside" };
+	static struct if_nameindex all[] = { { 1, names[0] }, { 2, names[1] },
+		{ 3, names[2] }, { 0, NULL } };
+
+	return (all);
+}
+
+void
+__wrap_if_freenameindex(struct if_nameindex *all UNUSED)
+{
 }
 
 /* --- The checks. --- */
