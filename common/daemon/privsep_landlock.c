@@ -1,10 +1,8 @@
 /*
  * Landlock: limits a daemon to its files, its ports and its Unix sockets.
  *
- * The installed kernel header may be older than the running kernel, so this
- * file defines the newer parts of the ABI itself. Parts that the running kernel
- * lacks are not used, and the log says so. The same holds for parts that fail
- * their trial (privsep_trial.c).
+ * Parts that the running kernel lacks are not used, and the log says so. The
+ * same holds for parts that fail their trial (privsep_trial.c).
  *
  * Source Documentation/userspace-api/landlock.rst
  */
@@ -24,6 +22,7 @@
 #include "common/log/log.h"
 #include "common/metrics/metrics_read.h"
 #include "common/tls/tls_files.h"
+#include "landlock_abi.h"
 #include "names.h"
 #include "notify.h"
 #include "powers_record.h"
@@ -43,26 +42,7 @@
 	(LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_WRITE_FILE | \
 	    ACCESS_TRUNCATE | ACCESS_UNIX)
 
-/* The rights of the first ABI, and those that later ones added. */
-#define ACCESS_ABI_1	0x1fffULL
-#define ACCESS_REFER	(1ULL << 13) /* ABI 2 */
-#define ACCESS_TRUNCATE (1ULL << 14) /* ABI 3 */
-#define ACCESS_IOCTL	(1ULL << 15) /* ABI 5; of devices */
-#define NET_BIND_TCP	(1ULL << 0)  /* ABI 4 */
-#define NET_CONNECT_TCP (1ULL << 1)
-#define SCOPE_ABSTRACT	(1ULL << 0) /* ABI 6 */
-#define SCOPE_SIGNAL	(1ULL << 1)
-#define ACCESS_UNIX	(1ULL << 16) /* ABI 9; reaching a socket by its path */
-#define NET_BIND_UDP	(1ULL << 2)  /* ABI 10 */
-#define NET_SEND_UDP	(1ULL << 3)
-
 #define FOLDERS_MAX 32
-
-struct ruleset_attr {
-	uint64_t handled_access_fs;
-	uint64_t handled_access_net;
-	uint64_t scoped;
-};
 
 /* The folders to try: for each file system, one that is read and one that is
  * written. */
@@ -95,18 +75,6 @@ record_path(struct buf *record, const char *path, unsigned access)
 	buf_printf(record, "landlock fs %s %s\n", powers_access_text(access),
 	    real != NULL ? real : path);
 	free(real);
-}
-
-/* Returns 0 if there is no Landlock that we may call. */
-static long
-abi_version(void)
-{
-	long abi = privsep_filter_kills(CALLS_LANDLOCK)
-		       ? 0
-		       : syscall(SYS_landlock_create_ruleset, NULL, 0,
-			     LANDLOCK_CREATE_RULESET_VERSION);
-
-	return (abi < 0 ? 0 : abi);
 }
 
 /* The host's name service modules use UDP and Unix sockets that no table can
@@ -563,7 +531,7 @@ static long
 abi_try(const struct privsep_scope *scope, struct buf *record)
 {
 	static int error = -1; /* a daemon asks again for each helper */
-	long abi = abi_version();
+	long abi = landlock_abi();
 	char cause[128];
 
 	if (error < 0)
@@ -640,7 +608,7 @@ int
 privsep_landlock_prepare(
     const struct privsep_scope *scope, bool is_real, struct buf *record)
 {
-	long abi = is_real ? abi_try(scope, record) : abi_version();
+	long abi = is_real ? abi_try(scope, record) : landlock_abi();
 	struct ruleset_attr attr = attr_for(abi, scope->row);
 	struct ruleset ruleset = { -1, attr.handled_access_fs, record, NULL };
 	struct folders folders = { .count = 0 };

@@ -2,7 +2,7 @@
  * Confines the parents of wiring.h: the launcher, the reader and the keeper. A
  * parent keeps its user, because its children must be able to take theirs.
  *
- * Tests  tests/e2e/parents.bats
+ * Tests  tests/e2e/parents.bats, tests/common/privsep_sockets_test.c
  */
 #ifndef COMMON_PRIVSEP_PARENTS_H
 #define COMMON_PRIVSEP_PARENTS_H
@@ -37,6 +37,12 @@ void privsep_confine_parent(enum parent_id, bool has_root_scripts);
 /* The same for a launcher that has yet to start the daemons: it also keeps the
  * capabilities marked `s`. */
 void privsep_narrow_launcher(bool has_root_scripts);
+
+/* Keeps a confined reader and its children from the host's Unix sockets. Files,
+ * netlink, and pairs of the types SOCK_STREAM and SOCK_SEQPACKET stay usable.
+ * With `needs_finder`, so does the finder's socket, which is in the folder at
+ * which the daemon's `connection` was made. */
+void privsep_hide_sockets(int connection, bool needs_finder);
 
 /* For the checker, the child in which a parent or a command parses certificates
  * and keys: become a user of its own, without capabilities, and keep only

@@ -149,6 +149,11 @@ void privsep_seccomp_try(const struct privsep_scope *, struct buf *record);
  * seccomp, or an errno, which is EPERM if the host refuses all filters. */
 int privsep_seccomp_list(const char *const *names, size_t count,
     uint32_t listed, uint32_t otherwise);
+/* The same in two steps, between which the caller adds rules. The first returns
+ * NULL if memory is lacking. The second releases the filter, and installs it
+ * only if `error`, libseccomp's result for those rules, is 0. */
+scmp_filter_ctx privsep_seccomp_begin(uint32_t otherwise);
+int privsep_seccomp_finish(scmp_filter_ctx, int error);
 
 /* Returns the name of a program, such as "raftd" or "prober". */
 const char *privsep_program_name(size_t program);

@@ -446,27 +446,21 @@ privsep_seccomp(size_t program, bool reaches_out)
 	seccomp_release(filter);
 }
 
-int
-privsep_seccomp_list(
-    const char *const *names, size_t count, uint32_t listed, uint32_t otherwise)
+scmp_filter_ctx
+privsep_seccomp_begin(uint32_t otherwise)
 {
-	scmp_filter_ctx filter;
-	int error = 0;
-
-	if (prctl(PR_GET_SECCOMP, 0, 0, 0, 0) < 0)
-		return (0); /* each daemon logs that */
 	/* At its first level, libseccomp uses only prctl(). */
 	if (privsep_filter_kills(CALLS_SECCOMP))
 		(void)seccomp_api_set(1);
-	if ((filter = seccomp_init(otherwise)) == NULL)
-		return (ENOMEM);
-	for (size_t i = 0; i < count && error == 0; i++) {
-		int number = seccomp_syscall_resolve_name(names[i]);
+	return (seccomp_init(otherwise));
+}
 
-		if (number >= 0)
-			error = seccomp_rule_add(filter, listed, number, 0);
-	}
-	if (error == 0)
+int
+privsep_seccomp_finish(scmp_filter_ctx filter, int error)
+{
+	if (prctl(PR_GET_SECCOMP, 0, 0, 0, 0) < 0)
+		error = 0; /* each daemon logs that */
+	else if (error == 0)
 		error = seccomp_load(filter);
 	seccomp_release(filter);
 	/* libseccomp does not tell a refusal from a lack of memory. */
@@ -475,4 +469,22 @@ privsep_seccomp_list(
 	    errno != EFAULT)
 		return (EPERM);
 	return (-error);
+}
+
+int
+privsep_seccomp_list(
+    const char *const *names, size_t count, uint32_t listed, uint32_t otherwise)
+{
+	scmp_filter_ctx filter = privsep_seccomp_begin(otherwise);
+	int error = 0;
+
+	if (filter == NULL)
+		return (ENOMEM);
+	for (size_t i = 0; i < count && error == 0; i++) {
+		int number = seccomp_syscall_resolve_name(names[i]);
+
+		if (number >= 0)
+			error = seccomp_rule_add(filter, listed, number, 0);
+	}
+	return (privsep_seccomp_finish(filter, error));
 }

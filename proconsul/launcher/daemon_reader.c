@@ -43,6 +43,8 @@ reader_work(struct run *run, const void *options UNUSED)
 	 * service manager, and starts the finders itself, as a keeper does. */
 	privsep_confine_parent(
 	    privsep_may_change_users() ? PARENT_keeper : PARENT_reader, false);
+	if (geteuid() == 0 && !privsep_may_change_users())
+		privsep_hide_sockets(STDIN_FILENO, id == DAEMON_gossipd);
 	/* Without their folder the readers share nothing, and must keep
 	 * nothing. */
 	while (request_await(ended) && configuration_answer(STDIN_FILENO, id,

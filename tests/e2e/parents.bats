@@ -90,23 +90,23 @@ has_come_back() { # DAEMON PID
 	wait_until has "$(agent_pid keeper)" "$(declared keeper)" 1 1
 }
 
-# reader_has PARENT COMMAND...: a reader that the command starts has the
-# privileges of this parent, and serves a daemon.
+# reader_has PARENT FILTERS COMMAND...: a reader that the command starts has the
+# privileges of this parent and so many filters, and serves a daemon.
 reader_has() {
 	local run=$PWD/run-$1
 	"$PROCONSUL" setup -run-dir="$run" "${flags[@]}"
 	start readers python3 "$BATS_TEST_DIRNAME/readers.py" "$run/configuration" \
-		"${@:2}" "$PROCONSUL" daemon reader "${flags[@]}"
+		"${@:3}" "$PROCONSUL" daemon reader "${flags[@]}"
 	wait_until test -S "$run/configuration"
 	start dnsd "$BUILD/dnsd" -run-dir "$run" "${flags[@]}"
 	wait_until grep -q 'Started DNS server' dnsd.log
-	has "$(pgrep -P "$(agent_pid readers)")" "$(declared "$1")" 1 1
+	has "$(pgrep -P "$(agent_pid readers)")" "$(declared "$1")" 1 "$2"
 }
 
 @test "a reader has its capability and a filter, or the keeper's if it may change users" {
-	reader_has reader setpriv --bounding-set -setuid
+	reader_has reader 2 setpriv --bounding-set -setuid # the second is for sockets
 	agents_stop
-	reader_has keeper env
+	reader_has keeper 1 env
 }
 
 checker_has_ended_work() { grep -q 'write(0,' trace; }
