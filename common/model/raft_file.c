@@ -23,6 +23,32 @@
 /* Offset of the magic number in Bolt's first page. */
 #define AT_BOLT_MAGIC 16
 
+int
+raft_file_open(const char *path, int flags)
+{
+	const char *slash = strrchr(path, '/');
+	char above[FOLDER_NAME_MAX];
+	int folder, fd, error;
+
+	/* O_NONBLOCK: opening a pipe of that name must not hang. */
+	flags |= O_RDONLY | O_NONBLOCK | O_CLOEXEC;
+	if (geteuid() != 0)
+		return (open(path, flags));
+	snprintf(above, sizeof(above), "%.*s",
+	    slash == NULL ? 0 : (int)(slash - path), path);
+	if (slash == NULL ||
+	    !slice_ends_with(slice_of_text(above), SLICE("/" RAFT_FILE_BESIDE)))
+		return (open(path, flags | O_NOFOLLOW));
+	folder = open(above, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (folder < 0)
+		return (-1);
+	fd = openat(folder, slash + 1, flags | O_NOFOLLOW);
+	error = errno;
+	close(folder);
+	errno = error;
+	return (fd);
+}
+
 static uint32_t
 number_at(const uint8_t *header, size_t at)
 {
@@ -80,8 +106,7 @@ enum err
 raft_file_look(const char *path, struct buf *why)
 {
 	uint8_t header[HEADER_BYTES] = { 0 };
-	/* O_NONBLOCK: opening a pipe of that name must not hang. */
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	int fd = raft_file_open(path, 0);
 	char shown[FOLDER_NAME_MAX];
 	enum err err = ERR_CORRUPT;
 	const char *name;
@@ -115,7 +140,7 @@ raft_file_is_from_consul(const char *folder)
 	if (lstat(path, &st) == 0)
 		return (true);
 	snprintf(path, sizeof(path), "%s/raft.db", folder);
-	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	fd = raft_file_open(path, 0);
 	if (fd < 0)
 		return (false);
 	size = file_read_patiently(fd, &magic, sizeof(magic), AT_BOLT_MAGIC);

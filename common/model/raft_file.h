@@ -21,6 +21,9 @@
 /* The CAs that an enrolled agent trusts; KEPT_TRUST as JSON. */
 #define RAFT_FILE_TRUST "enroll-trust.json"
 
+/* Open a file of DATA/raft or of RAFT_FILE_BESIDE for reading, with further
+ * flags. Root follows no symbolic link there. -1 and errno on failure. */
+int raft_file_open(const char *path, int flags);
 /* ERR_OK also if the file is missing or this user may not read it: opening it
  * will report that. ERR_CORRUPT with "PATH: the fault". */
 MUST_CHECK enum err raft_file_look(const char *path, struct buf *why);

@@ -11,6 +11,7 @@
 #include "common/base/called.h"
 #include "common/base/file.h"
 #include "common/hash/hash.h"
+#include "raft_file.h"
 
 /* A release that raises RAFT_FILE_VERSION must change this as well. Otherwise
  * this release would take that raft.db for a damaged one. */
@@ -67,8 +68,7 @@ raft_receipt_read(const char *folder, struct raft_receipt *out)
 	int fd;
 
 	snprintf(path, sizeof(path), "%s/" RAFT_RECEIPT_FILE, folder);
-	/* O_NONBLOCK: opening a pipe of that name must not hang. */
-	fd = open(path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+	fd = raft_file_open(path, O_NOFOLLOW);
 	if (fd < 0)
 		return (false);
 	size = file_read_patiently(fd, bytes, sizeof(bytes), 0);

@@ -158,10 +158,11 @@ static bool
 is_log_outdated_soon(const char *data_dir)
 {
 	char raft[PLACE_PATH_MAX], beside[PLACE_PATH_MAX];
+	struct stat st;
 
 	place_path(raft, data_dir, "raft");
 	return (raft_file_is_from_consul(raft) &&
-		access(place_path(beside, raft, RAFT_FILE_BESIDE), F_OK) != 0);
+		lstat(place_path(beside, raft, RAFT_FILE_BESIDE), &st) != 0);
 }
 
 int

@@ -93,6 +93,9 @@ place_file_keep(int folder, const char *name)
 
 	if (fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
 		return (errno != ENOENT);
+	/* A file with a second hard link may be somebody else's. */
+	if (!S_ISDIR(st.st_mode) && st.st_nlink > 1)
+		return (true);
 	if (st.st_mtime < wall_now().seconds - RECENT_S)
 		(void)utimensat(folder, name, NULL, AT_SYMLINK_NOFOLLOW);
 	return (true);

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <spawn.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -84,13 +85,27 @@ ours_check(const char *folder, struct buf *why)
 	return (err);
 }
 
+/* Root does not look behind a link in the place of raft.db. Without our receipt
+ * beside it, the log counts as Consul's, whose check refuses links. */
+static bool
+is_foreign_link(const char *folder)
+{
+	char path[PLACE_PATH_MAX];
+	struct stat st;
+
+	return (geteuid() == 0 &&
+		lstat(place_path(path, folder, "raft.db"), &st) == 0 &&
+		S_ISLNK(st.st_mode) &&
+		lstat(place_path(path, folder, RAFT_RECEIPT_FILE), &st) != 0);
+}
+
 enum err
 place_raft_look(const char *folder, struct buf *why)
 {
 	char path[PLACE_PATH_MAX];
 	enum err err;
 
-	if (!raft_file_is_from_consul(folder))
+	if (!raft_file_is_from_consul(folder) && !is_foreign_link(folder))
 		return (ours_check(folder, why));
 	err = consul_check(folder, why);
 	place_path(path, folder, RAFT_FILE_BESIDE);

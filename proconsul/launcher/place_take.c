@@ -195,8 +195,8 @@ maker_find(int folder, uid_t *uid)
 	return (is_found);
 }
 
-/* A daemon makes some files while it is root, and cannot hand them over here.
- * So it must become their owner, who must own the part, too. */
+/* The folders and files that root makes cannot be handed over here. So the
+ * daemon must become their owner, who must own the part, too. */
 static enum err
 volume_user_choose(int fd, const struct stat *st, const char *path,
     enum daemon_id id, struct buf *why)

@@ -99,13 +99,34 @@ newest_open(struct takeover *t, const char *file, int *fd, struct buf *why)
 	return (*fd < 0 ? fail_errno(t, path, why) : ERR_OK);
 }
 
-/* Open `origin` if our folder exists. Our log or its receipt must be there as
- * well, or the store would make an empty one. */
+/* Our log or its receipt must be in our folder, or the store would make an
+ * empty log. The store reports a log that is there but cannot be opened. */
+static enum err
+log_check(const struct takeover *t, struct buf *why)
+{
+	struct raft_receipt receipt;
+	char path[FOLDER_NAME_MAX];
+	int fd, error;
+
+	snprintf(
+	    path, sizeof(path), "%s/" RAFT_FILE_BESIDE "/raft.db", t->folder);
+	fd = raft_file_open(path, O_PATH);
+	if (fd >= 0) {
+		close(fd);
+		return (ERR_OK);
+	}
+	error = errno;
+	snprintf(path, sizeof(path), "%s/" RAFT_FILE_BESIDE, t->folder);
+	if (raft_receipt_read(path, &receipt))
+		return (ERR_OK);
+	errno = error;
+	return (fail_errno(t, RAFT_FILE_BESIDE "/raft.db", why));
+}
+
+/* Open `origin` if our folder exists. */
 static enum err
 origin_open(struct takeover *t, struct buf *why)
 {
-	struct raft_receipt receipt;
-	char ours[FOLDER_NAME_MAX];
 	struct stat st;
 
 	if (fstatat(t->directory, RAFT_FILE_BESIDE, &st, AT_SYMLINK_NOFOLLOW) !=
@@ -115,11 +136,7 @@ origin_open(struct takeover *t, struct buf *why)
 	t->origin = open_below(t->directory, RAFT_FILE_BESIDE "/origin");
 	if (t->origin < 0)
 		return (fail_errno(t, RAFT_FILE_BESIDE "/origin", why));
-	snprintf(ours, sizeof(ours), "%s/" RAFT_FILE_BESIDE, t->folder);
-	if (!raft_receipt_read(ours, &receipt) &&
-	    fstatat(t->directory, RAFT_FILE_BESIDE "/raft.db", &st, 0) != 0)
-		return (fail_errno(t, RAFT_FILE_BESIDE "/raft.db", why));
-	return (ERR_OK);
+	return (log_check(t, why));
 }
 
 /* Consul holds an exclusive lock on raft.db while it runs. Ours is shared,
