@@ -6,13 +6,28 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/links.h"
 #include "common/log/log.h"
 #include "page_file.h"
+
+/* The caller may still be root, and the folder belongs to a daemon. So a link
+ * of either kind is replaced. Returns -1 and errno on failure. */
+static int
+file_open_or_make(const char *path)
+{
+	int fd = links_open_plain(path);
+
+	if (fd >= 0 || (errno != ENOENT && errno != ELOOP))
+		return (fd);
+	if (errno == ELOOP && unlink(path) != 0)
+		return (-1);
+	return (open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0640));
+}
 
 void *
 page_file_create(const char *path, size_t size)
 {
-	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
+	int fd = file_open_or_make(path);
 	void *page;
 
 	/* Independent of the umask: the readers are in the file's group. */
