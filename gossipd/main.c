@@ -5,17 +5,13 @@
  *
  * Read pool.h next (sockets, files, timers), then gossip.h (the pure core).
  */
-#include <errno.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/entropy.h"
-#include "common/base/folder.h"
+#include "common/daemon/data_folders.h"
 #include "common/daemon/names.h"
 #include "common/daemon/signals.h"
-#include "common/log/log.h"
 #include "gossipd.h"
 #include "on_catalogd.h"
 #include "unbound.h"
@@ -31,36 +27,20 @@ on_leave_signal(struct ev_loop *loop UNUSED, ev_signal *w, int events UNUSED)
 	leave_begin(w->data, NULL);
 }
 
-/* Open DATA/serf while it can be reached; see folder.h. Writes "" with -dev. */
-static void
-folder_open(const char *data_dir, char held[FOLDER_HELD_MAX])
-{
-	char path[FOLDER_NAME_MAX];
-
-	held[0] = '\0';
-	if (data_dir[0] == '\0')
-		return;
-	snprintf(path, sizeof(path), "%s/serf", data_dir);
-	if (!folder_hold(path, held))
-		fatal("cannot open %s: %s", path, strerror(errno));
-}
-
 static void
 gossipd_open(struct daemon *d)
 {
-	char folder[FOLDER_HELD_MAX];
 	struct state *s = d->state;
 	struct gossipd *g = &s->gossipd;
 
 	/* random() chooses delays and orders, but no secrets. */
 	srandom((unsigned)entropy_word());
 	names_load();
-	folder_open(d->config->data_dir, folder);
-	g->lan = pool_open(d, folder, false);
+	g->lan = pool_open(d, false);
 	if (d->config->is_server && d->config->serf_wan_port > 0)
-		g->wan = pool_open(d, folder, true);
+		g->wan = pool_open(d, true);
 	unbound_check(d->config);
-	resume_open(d, folder);
+	resume_open(d);
 	ev_signal_init(&s->leave, on_leave_signal, SIGUSR1);
 	s->leave.data = d;
 	signal_start(d->loop, &s->leave);
@@ -70,8 +50,13 @@ static void
 gossipd_start(struct daemon *d)
 {
 	struct gossipd *g = d->state;
+	char folder[FOLDER_HELD_MAX];
 
-	resume_start(d);
+	data_folders_path("serf", folder);
+	pool_load(g->lan, folder);
+	if (g->wan != NULL)
+		pool_load(g->wan, folder);
+	resume_start(d, folder);
 	if (g->wan != NULL) {
 		flood_init(d);
 		pool_start(g->wan);

@@ -545,7 +545,7 @@ names_make(struct pool *pool, const struct config *c)
 }
 
 struct pool *
-pool_open(struct daemon *d, const char *folder, bool is_wan)
+pool_open(struct daemon *d, bool is_wan)
 {
 	struct pool *pool = xcalloc(1, sizeof(*pool));
 
@@ -556,13 +556,21 @@ pool_open(struct daemon *d, const char *folder, bool is_wan)
 	gossip_effects_init(&pool->effects[0]);
 	gossip_effects_init(&pool->effects[1]);
 	names_make(pool, d->config);
-	if (!d->config->keys.disable_keyring_file)
-		path_make(pool, folder, "keyring", pool->keyring_path);
 	pool_keys_open(pool, d->config);
-	snapshot_make(pool, d->config, folder);
-	core_make(pool, d->config);
 	net_make(pool, d->config);
 	return (pool);
+}
+
+void
+pool_load(struct pool *pool, const char *folder)
+{
+	const struct config *c = pool->daemon->config;
+
+	if (!c->keys.disable_keyring_file)
+		path_make(pool, folder, "keyring", pool->keyring_path);
+	pool_keys_load(pool, c);
+	snapshot_make(pool, c, folder);
+	core_make(pool, c);
 }
 
 void

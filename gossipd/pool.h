@@ -74,9 +74,11 @@ struct pool {
 	ev_timer flush; /* writes the snapshot */
 };
 
-/* Open ports, keys and files; fatal() if that fails. The files are in `folder`;
- * "" keeps none. */
-struct pool *pool_open(struct daemon *, const char *folder, bool is_wan);
+/* Open the ports, and libcrypto if there are keys; fatal() if that fails. */
+struct pool *pool_open(struct daemon *, bool is_wan);
+/* Read the keys and the members of the last run, and make the core; fatal() if
+ * that fails. The files are in `folder`; "" keeps none. */
+void pool_load(struct pool *, const char *folder);
 void pool_start(struct pool *);
 /* Carry out the effects of this turn's steps, and of the steps that follow from
  * them. */

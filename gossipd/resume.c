@@ -152,25 +152,25 @@ on_pace(struct ev_loop *loop UNUSED, ev_timer *w UNUSED, int events UNUSED)
 }
 
 void
-resume_open(struct daemon *d, const char *folder)
+resume_open(struct daemon *d)
 {
 	struct resume *r = &((struct gossipd *)d->state)->resume;
 
-	if (folder[0] != '\0')
-		snprintf(r->path, sizeof(r->path), "%s/resume", folder);
 	ev_signal_init(&r->restart, on_restart_signal, RESTART_SIGNAL);
 	r->restart.data = d->state;
 	signal_start(d->loop, &r->restart);
 }
 
 void
-resume_start(struct daemon *d)
+resume_start(struct daemon *d, const char *folder)
 {
 	struct gossipd *g = d->state;
 	struct resume *r = &g->resume;
 
-	if (r->path[0] != '\0')
+	if (folder[0] != '\0') {
+		snprintf(r->path, sizeof(r->path), "%s/resume", folder);
 		file_load(g);
+	}
 	r->begun = instant_now();
 	ev_timer_init(&r->pace, on_pace, PACE_S, PACE_S);
 	ev_timer_start(d->loop, &r->pace);

@@ -25,9 +25,10 @@ struct resume {
 	ev_signal restart; /* common/model/restart.h */
 };
 
-/* Read the file in `folder`, after the pools are opened. */
-void resume_open(struct daemon *, const char *folder);
-void resume_start(struct daemon *);
+/* Watch for the signal of a restart, before the sandbox closes. */
+void resume_open(struct daemon *);
+/* Read the file in `folder`, after the pools are loaded. */
+void resume_start(struct daemon *, const char *folder);
 void resume_turn(struct daemon *);
 bool resume_intercept(struct daemon *, struct call *, const void *request);
 enum drain_state resume_drain(struct daemon *);

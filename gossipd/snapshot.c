@@ -11,6 +11,7 @@
 #include "address.h"
 #include "common/base/file.h"
 #include "common/base/folder.h"
+#include "common/base/links.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
@@ -20,6 +21,7 @@
 #define COMPACT_BYTES_MIN (128U << 10)
 #define BYTES_PER_NODE	  256
 #define PAST_NODES_MAX	  GOSSIP_NODES_MAX
+#define OPEN_FLAGS	  (O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC)
 
 struct snapshot {
 	char *path;	      /* owned */
@@ -157,6 +159,20 @@ past_read(struct snapshot *s, struct reading *r)
 	buf_deinit(&text);
 }
 
+/* An agent can start without the members of its last run, so a link that cannot
+ * be followed gives way to an empty file. */
+static void
+link_replace(const struct snapshot *s)
+{
+	struct file_update update = { AT_FDCWD, s->path, DRAFT_REUSED, 0644 };
+	char name[FOLDER_NAME_MAX];
+
+	if (links_is_denied(AT_FDCWD, s->path, OPEN_FLAGS) &&
+	    file_replace(&update, SLICE("")))
+		log_warn(s->log_name, "Replacing " LINKS_DENIED, "path=%s",
+		    folder_name(s->path, name));
+}
+
 struct snapshot *
 snapshot_open(const char *path, bool keeps_after_leave, const char *log_name,
     struct arena *arena, struct snapshot_past *past)
@@ -169,7 +185,8 @@ snapshot_open(const char *path, bool keeps_after_leave, const char *log_name,
 	s->path = xstrdup(path);
 	s->log_name = log_name;
 	s->keeps_after_leave = keeps_after_leave;
-	s->fd = open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+	link_replace(s);
+	s->fd = open(path, OPEN_FLAGS, 0644);
 	if (s->fd < 0)
 		fatal("failed to open snapshot: open %s: %s",
 		    folder_name(path, name), strerror(errno));

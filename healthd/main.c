@@ -16,10 +16,12 @@
 
 #include "common/base/entropy.h"
 #include "common/base/file.h"
+#include "common/config/config_blame.h"
 #include "common/config/config_changes.h"
 #include "common/config/today.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/configure.h"
+#include "common/daemon/data_folders.h"
 #include "common/daemon/privsep.h"
 #include "common/log/log.h"
 #include "healthd.h"
@@ -28,6 +30,13 @@
 #include "script_user.h"
 #include "watch.h"
 #include "watch_token.h"
+
+struct state {
+	struct healthd healthd; /* first, as d->state also points to it */
+	/* During the start, why the checks of the configuration are invalid
+	 * without the saved services. It is empty if they are valid. */
+	struct buf checks_fault;
+};
 
 static struct healthd *
 healthd_of(struct daemon *d)
@@ -193,31 +202,63 @@ turn(struct daemon *d)
 /* Configuration files come first, because they win over saved definitions. But
  * their checks must wait if one belongs to a saved service. */
 static void
-definitions_load(struct healthd *h, struct instant now)
+configured_load(struct state *s, struct instant now)
 {
-	struct definitions all = definitions_from(h->daemon->config);
-	struct definitions first = all;
+	struct healthd *h = &s->healthd;
+	const struct daemon *d = h->daemon;
+	struct definitions first = definitions_from(d->config);
 	struct buf why = { 0 };
-	struct arena arena;
 
-	arena_init(&arena);
-	if (local_reload_check(&h->local, &all, &why) != ERR_OK)
+	if (local_reload_check(&h->local, &first, &s->checks_fault) != ERR_OK) {
 		first.check_count = 0;
-	buf_reset(&why);
-	if (local_reload(&h->local, &first, now, &why) != ERR_OK)
-		configure_fatal(h->daemon, &why);
-	persist_load(&h->persist, &h->local, now);
-	if (first.check_count < all.check_count) {
-		/* The service of a check may have been deregistered since the
-		 * files were accepted. */
-		orphans_drop(h, &all, configure_is_accepted(), &arena);
-		if (local_reload(&h->local, &all, now, &why) != ERR_OK)
-			configure_fatal(h->daemon, &why);
+		/* Without a reader, find the faulty line now. The files may be
+		 * closed to healthd's own user. */
+		if (d->configuration < 0)
+			config_blame_loaded(d->config, d->argc, d->argv, NULL,
+			    &s->checks_fault);
 	}
-	persist_load_states(&h->persist, &h->local, now);
-	damages_follow(h, now);
+	if (local_reload(&h->local, &first, now, &why) != ERR_OK)
+		configure_fatal(d, &why);
+	buf_deinit(&why);
+}
+
+/* Load the checks that have waited for the saved services. */
+static void
+waiting_checks_load(struct state *s, struct instant now)
+{
+	struct healthd *h = &s->healthd;
+	struct definitions all = definitions_from(h->daemon->config);
+	struct arena arena = { 0 };
+	struct buf why = { 0 };
+
+	/* The service of a check may have been deregistered since the files
+	 * were accepted. */
+	orphans_drop(h, &all, configure_is_accepted(), &arena);
+	if (local_reload(&h->local, &all, now, &why) != ERR_OK) {
+		bool is_same = slice_starts_with(
+		    buf_slice(&s->checks_fault), buf_slice(&why));
+
+		configure_fatal(h->daemon, is_same ? &s->checks_fault : &why);
+	}
 	arena_deinit(&arena);
 	buf_deinit(&why);
+}
+
+static void
+saved_load(struct state *s, struct instant now)
+{
+	struct healthd *h = &s->healthd;
+	int folders[SAVED_KIND_COUNT];
+
+	for (size_t kind = 0; kind < SAVED_KIND_COUNT; kind++)
+		folders[kind] = data_folders_get(saved_folders[kind]);
+	persist_init(&h->persist, h->daemon->config->data_dir, folders);
+	persist_load(&h->persist, &h->local, now);
+	if (s->checks_fault.size > 0)
+		waiting_checks_load(s, now);
+	buf_deinit(&s->checks_fault);
+	persist_load_states(&h->persist, &h->local, now);
+	damages_follow(h, now);
 }
 
 /* Warn if scripts run as healthd's own user, whose files they can read. */
@@ -253,8 +294,6 @@ healthd_prepare(struct daemon *d)
 	healthd_of(d)->ends = runner_start(d->argc, d->argv);
 }
 
-/* All definitions are loaded before the first comparison, or the catalog would
- * drop them. */
 static void
 healthd_open(struct daemon *d)
 {
@@ -273,25 +312,26 @@ healthd_open(struct daemon *d)
 	runner_user_check(d->config);
 	runner_configure(&h->ends, d->config, d->is_launched);
 	watch_token_open(h);
-	persist_open(&h->persist, d->config->data_dir);
 	h->central.is_enabled = d->config->keys.enable_central_service_config;
-	if (h->central.is_enabled)
-		persist_open_defaults(&h->persist);
 	local_config_from(d->config, &config);
 	sync_node_from(d->config, &node);
 	local_init(&h->local, &config, seed);
 	sync_init(&h->sync, &node);
 	shared_open(h, &config);
 	self_check_init(&h->self_check, now);
-	definitions_load(h, now);
+	configured_load(d->state, now);
 	resume_open(h);
 }
 
+/* All definitions are loaded before the first comparison, or the catalog would
+ * drop them. */
 static void
 healthd_start(struct daemon *d)
 {
 	struct healthd *h = healthd_of(d);
 
+	saved_load(d->state, instant_now());
+	resume_load(h);
 	probe_open(h);
 	ev_timer_init(&h->timer, on_timer, 0, 0);
 	waiters_init(h);
@@ -458,7 +498,7 @@ main(int argc, char **argv)
 {
 	const struct daemon_spec spec = {
 		.id = DAEMON_healthd,
-		.state_size = sizeof(struct healthd),
+		.state_size = sizeof(struct state),
 		.prepare = healthd_prepare,
 		.open = healthd_open,
 		.start = healthd_start,

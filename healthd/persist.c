@@ -1,17 +1,14 @@
 /* Saves services and checks in the data directory; see persist.h. */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/file.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/json.h"
-#include "common/daemon/privsep.h"
 #include "common/log/log.h"
 #include "common/metrics/duty.h"
 #include "health_types.h"
@@ -24,73 +21,19 @@
 #define TEST_PAUSE SECONDS(8) /* longer than the patience of the duty */
 #define TEST_BYTES 4096
 
-/* --- Folders. --- */
-
-/* Take over the files of an agent that ran as another user. The IDs are looked
- * up once, because each look-up reads the list of users. */
-static void
-files_own(int folder)
-{
-	int copy = openat(folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *dir = copy < 0 ? NULL : fdopendir(copy);
-	uid_t uid = privsep_uid(DAEMON_healthd);
-	gid_t gid = privsep_gid(DAEMON_healthd);
-	const struct dirent *entry;
-	struct stat st;
-
-	if (dir == NULL)
-		fatal("cannot read the data directory: %s", strerror(errno));
-	while ((entry = readdir(dir)) != NULL) {
-		const char *name = entry->d_name;
-
-		if (strcmp(name, "..") == 0 ||
-		    (fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-			st.st_uid == uid))
-			continue;
-		if (fchownat(folder, name, uid, gid, AT_SYMLINK_NOFOLLOW) != 0)
-			fatal("cannot own %s of the data directory: %s", name,
-			    strerror(errno));
-	}
-	closedir(dir);
-}
-
-static int
-folder_open(const char *data_dir, const char *name)
-{
-	char path[4096];
-	int fd;
-
-	if (snprintf(path, sizeof(path), "%s/%s", data_dir, name) >=
-	    (int)sizeof(path))
-		fatal("path too long: %s/%s", data_dir, name);
-	if (mkdir(path, 0700) != 0 && errno != EEXIST)
-		fatal("cannot make %s: %s", path, strerror(errno));
-	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0)
-		fatal("cannot open %s: %s", path, strerror(errno));
-	if (geteuid() == 0)
-		files_own(fd);
-	return (fd);
-}
-
 void
-persist_open(struct persist *p, const char *data_dir)
+persist_init(struct persist *p, const char *data_dir,
+    const int folders[SAVED_KIND_COUNT])
 {
-	*p = (struct persist){ "", -1, -1, -1, -1,
-		.damages = { .data_dir = p->data_dir }, .failing = -1 };
+	*p = (struct persist){
+		.services = folders[SAVED_KIND_SERVICE],
+		.checks = folders[SAVED_KIND_CHECK],
+		.states = folders[SAVED_KIND_STATE],
+		.defaults = folders[SAVED_KIND_DEFAULTS],
+		.damages = { .data_dir = p->data_dir },
+		.failing = -1,
+	};
 	snprintf(p->data_dir, sizeof(p->data_dir), "%s", data_dir);
-	if (data_dir[0] == '\0')
-		return;
-	p->services = folder_open(data_dir, "services");
-	p->checks = folder_open(data_dir, "checks");
-	p->states = folder_open(data_dir, "checks/state");
-}
-
-void
-persist_open_defaults(struct persist *p)
-{
-	if (p->services >= 0)
-		p->defaults = folder_open(p->data_dir, "services/configs");
 }
 
 /* --- The duty. --- */

@@ -34,11 +34,10 @@ struct persist {
 	struct instant test_at; /* when to try that folder again */
 };
 
-/* Create missing folders, and give them to healthd's user. Call it before
- * privileges are dropped; fatal() on failure. */
-void persist_open(struct persist *, const char *data_dir);
-/* The same for the folder of central configuration. */
-void persist_open_defaults(struct persist *);
+/* `folders` has a descriptor for each of saved_folders, or -1 if that kind is
+ * not saved. `data_dir` is only for messages. */
+void persist_init(struct persist *, const char *data_dir,
+    const int folders[SAVED_KIND_COUNT]);
 /* Load the saved definitions into the tables. Those of configuration files
  * must be there already: they win, and their saved copies are deleted. */
 void persist_load(struct persist *, struct local *, struct instant now);

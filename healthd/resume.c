@@ -245,13 +245,18 @@ is_agent_restart(const struct resume *r)
 void
 resume_open(struct healthd *h)
 {
+	ev_signal_init(&h->resume.restart, on_restart_signal, RESTART_SIGNAL);
+	h->resume.restart.data = h;
+	signal_start(h->daemon->loop, &h->resume.restart);
+}
+
+void
+resume_load(struct healthd *h)
+{
 	int fd = h->persist.states < 0 ? -1
 				       : openat(h->persist.states, FILE_NAME,
 					     O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 
-	ev_signal_init(&h->resume.restart, on_restart_signal, RESTART_SIGNAL);
-	h->resume.restart.data = h;
-	signal_start(h->daemon->loop, &h->resume.restart);
 	if (fd < 0) {
 		if (!h->local.has_held_ttls)
 			gate_open(&h->resume.gate, h->daemon);

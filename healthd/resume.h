@@ -35,8 +35,10 @@ struct resume {
 	struct instant reserve_retry; /* after a failure; else zero */
 };
 
-/* Read the file, after the checks are loaded. */
+/* Watch for the signal of a restart, before the sandbox closes. */
 void resume_open(struct healthd *);
+/* Read the file, after the checks are loaded. */
+void resume_load(struct healthd *);
 /* catalogd has connected. */
 void resume_ask(struct healthd *);
 /* catalogd says that healthd alone was restarted. */

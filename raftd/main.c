@@ -4,13 +4,13 @@
  * This file starts and stops the daemon. core/raft.c has the rules, turn.c the
  * work of each turn, store_sqlite.c the disk, on_catalogd.c the calls.
  */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/daemon/data_folders.h"
 #include "common/daemon/listen_given.h"
 #include "common/daemon/privsep.h"
 #include "common/hash/digest.h"
@@ -75,21 +75,7 @@ options_of(const struct config *config)
 	return (options);
 }
 
-/* Open DATA/raft while it can be reached; see folder.h. */
-static void
-folder_open(struct raftd *d, const char *data_dir)
-{
-	char path[FOLDER_NAME_MAX];
-
-	if (data_dir[0] == '\0')
-		return;
-	snprintf(path, sizeof(path), "%s/raft", data_dir);
-	if (!folder_hold(path, d->folder))
-		fatal("cannot open %s: %s", path, strerror(errno));
-}
-
-/* Do what needs privileges, such as opening our folder in the data
- * directory. */
+/* Do what the sandbox would forbid: open the port, and load libraries. */
 static void
 raftd_open(struct daemon *daemon)
 {
@@ -104,9 +90,6 @@ raftd_open(struct daemon *daemon)
 	umask(0077); /* the log holds tokens */
 	snapshot_file_init(&d->feed.restore);
 	snapshot_file_init(&d->taking.file);
-	if (daemon->config->is_server || config_is_enrolled(daemon->config) ||
-	    daemon->config->keys.acl.enable_token_persistence)
-		folder_open(d, daemon->config->data_dir);
 	if (!daemon->config->is_server)
 		return;
 	/* The library for the checksums of archives; it cannot be loaded later.
@@ -120,7 +103,7 @@ raftd_open(struct daemon *daemon)
 	if (!sqlite_library_load(&why))
 		fatal("%s", buf_text(&why));
 	/* Anonymous files must be created before the sandbox closes. */
-	if (d->folder[0] == '\0' &&
+	if (daemon->config->is_dev &&
 	    snapshots_open(&d->snapshots, "", &why) != ERR_OK)
 		fatal("%s", buf_text(&why));
 }
@@ -308,6 +291,9 @@ raftd_start(struct daemon *daemon)
 	struct raftd *d = daemon->state;
 	struct raft_options options;
 
+	if (daemon->config->is_server || config_is_enrolled(daemon->config) ||
+	    daemon->config->keys.acl.enable_token_persistence)
+		data_folders_path("raft", d->folder);
 	tls_status_start(daemon->config);
 	net_start(&d->net);
 	transfers_init(d);

@@ -105,7 +105,6 @@ $(BUILD)/tests/catalogd/visits_test: override LDFLAGS += \
 $(BUILD)/tests/common/drain_test: override LDFLAGS += -Wl,--wrap=instant_now
 $(BUILD)/tests/catalogd/members_test: override LDFLAGS += \
     -Wl,--wrap=slice_equal_fold,--wrap=slice_is
-$(BUILD)/tests/healthd/persist_test: override LDFLAGS += -Wl,--wrap=privsep_uid
 $(BUILD)/tests/healthd/scale_test: override LDFLAGS += \
     -Wl,--wrap=slice_compare,--wrap=slice_equal
 

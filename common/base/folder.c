@@ -10,17 +10,10 @@
 
 #define PREFIX "/proc/self/fd/"
 
-bool
-folder_hold(const char *path, char held[FOLDER_HELD_MAX])
+void
+folder_path(int fd, char held[FOLDER_HELD_MAX])
 {
-	int fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
-
-	if (fd < 0)
-		return (false);
 	snprintf(held, FOLDER_HELD_MAX, PREFIX "%d", fd);
-	/* The descriptor stays open for the life of the process. */
-	/* cppcheck-suppress resourceLeak */
-	return (true);
 }
 
 const char *

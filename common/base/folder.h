@@ -14,9 +14,9 @@
 #define FOLDER_HELD_MAX 32
 #define FOLDER_NAME_MAX 4096
 
-/* Open a folder for the rest of this process's life, and write the path by
- * which to reach it from now on. Returns false, and errno, if that fails. */
-MUST_CHECK bool folder_hold(const char *path, char held[FOLDER_HELD_MAX]);
+/* Write the path by which to reach an open folder. The path is valid as long as
+ * the descriptor stays open. */
+void folder_path(int fd, char held[FOLDER_HELD_MAX]);
 /* Returns a path for messages: if it leads through a held folder, that part is
  * replaced by the folder's own path; any other path stays as it is. */
 const char *folder_name(const char *path, char out[FOLDER_NAME_MAX]);

@@ -1,5 +1,6 @@
 /* The steps of the start and the event loop that all daemons share; see
  * daemon.h. */
+#include <assert.h>
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
@@ -22,10 +23,12 @@
 #include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_heap.h"
+#include "common/metrics/metrics_past.h"
 #include "common/metrics/metrics_read.h"
 #include "configuration.h"
 #include "configure.h"
 #include "daemon.h"
+#include "data_folders.h"
 #include "inherited.h"
 #include "keeper.h"
 #include "listen_given.h"
@@ -78,9 +81,10 @@ on_busy(struct ev_loop *loop, ev_idle *w, int events UNUSED)
 const char *
 daemon_run_path(struct daemon *d, const char *name)
 {
-	int size =
-	    snprintf(d->path, sizeof(d->path), "%s/%s", d->run_dir, name);
+	int size;
 
+	assert(d->run_dir != NULL); /* see open_without_paths() */
+	size = snprintf(d->path, sizeof(d->path), "%s/%s", d->run_dir, name);
 	if (size < 0 || (size_t)size >= sizeof(d->path))
 		fatal("path too long: %s/%s", d->run_dir, name);
 	return (d->path);
@@ -480,6 +484,25 @@ places_give(const struct daemon *d)
 	places_hand_over(&places, d->config);
 }
 
+/* Call spec->open, which is privileged, without the paths of the folders that
+ * daemons write. Only catalogd keeps the run directory, to make its pages. */
+static void
+open_without_paths(struct daemon *d)
+{
+	struct config *config = d->config;
+	const char *data_dir = config->data_dir, *run_dir = d->run_dir;
+	const struct slice key = config->keys.data_dir;
+
+	config->data_dir = NULL;
+	config->keys.data_dir = SLICE("");
+	if (d->id != DAEMON_catalogd)
+		d->run_dir = NULL;
+	d->spec->open(d);
+	config->data_dir = data_dir;
+	config->keys.data_dir = key;
+	d->run_dir = run_dir;
+}
+
 static void
 daemon_open(struct daemon *d)
 {
@@ -487,12 +510,29 @@ daemon_open(struct daemon *d)
 
 	if (!certificates_load(d, d->config, &why))
 		fatal("%s", buf_text(&why));
-	d->spec->open(d);
+	data_folders_open(d->id, d->config);
+	open_without_paths(d);
 	listen_given_check();
 	/* The ports for other agents are not held: those should try elsewhere.
 	 */
 	if (d->id == DAEMON_httpd || d->id == DAEMON_dnsd)
 		listen_given_store();
+}
+
+/* Close the sandbox. What lies between its two steps must not be privileged,
+ * but needs system calls that seccomp forbids. */
+static void
+daemon_confine(struct daemon *d, pid_t parent)
+{
+	privsep_drop(d->id, d->config, d->run_dir);
+	if (d->is_launched)
+		privsep_tie_to_parent(parent);
+	data_folders_fill(d->config);
+	handlers_fill(d);
+	edges_open(d);
+	for (size_t i = 0; d->spec->has_workers && i < WORKER_COUNT; i++)
+		d->workers[i] = worker_new(d->loop);
+	privsep_lock(d->id, d->config);
 }
 
 static void *
@@ -566,14 +606,9 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	listen_given_read(d.notify);
 	daemon_open(&d);
 	places_give(&d);
-	privsep_drop(d.id, d.config, d.run_dir);
-	if (d.is_launched)
-		privsep_tie_to_parent(parent);
-	handlers_fill(&d);
-	edges_open(&d);
-	for (size_t i = 0; spec->has_workers && i < WORKER_COUNT; i++)
-		d.workers[i] = worker_new(d.loop);
-	privsep_lock(d.id, d.config);
+	daemon_confine(&d, parent);
+	data_folders_release();
+	metrics_past_take();
 	spec->start(&d);
 	configuration_set_starting(false);
 	meeting_start(&d, &watchers);

@@ -9,11 +9,11 @@
  *     spec->prepare    forks the helpers that must not see the configuration
  *     configure_start  reads flags and files, as `consul agent` does
  *     certificates     loads libssl and the TLS files, if they are used
- *     spec->open       opens all that needs privileges: ports, keys, files
+ *     spec->open       opens ports and libraries, but gets no data directory
  *     privsep_drop     sets the user, groups, no_new_privs and Landlock
  *     edges, workers   starts the first threads, which are confined too
  *     privsep_lock     installs seccomp on every thread
- *     spec->start      starts timers and sends the first requests
+ *     spec->start      reads saved files (data_folders.h) and starts timers
  *     event loop       calls spec->turn after each turn, then flushes edges
  *
  * A daemon handles these signals:
@@ -65,7 +65,7 @@ struct daemon {
 	struct tls *tls;
 	struct certificates certificates;
 	struct ev_loop *loop;
-	const char *run_dir;
+	const char *run_dir; /* NULL in spec->open, except for catalogd */
 	struct edge
 	    *edges[DAEMON_COUNT]; /* by peer; NULL where there is none */
 	void *state;		  /* the daemon's own struct */
@@ -88,7 +88,7 @@ struct daemon_spec {
 	enum daemon_id id;
 	size_t state_size; /* size of d->state, which starts zeroed */
 	bool has_workers;
-	void (*open)(struct daemon *); /* fatal() on failure */
+	void (*open)(struct daemon *); /* config->data_dir is NULL meanwhile */
 	void (*start)(struct daemon *);
 	void (*turn)(struct daemon *); /* may be NULL */
 	/* Returns whether a reload can apply this configuration. If not, it

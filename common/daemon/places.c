@@ -24,6 +24,7 @@
 #define TREE_DEPTH_MAX 5 /* raft/proconsul/snapshots/NAME/file */
 #define PATH_BYTES_MAX 4096
 #define KEYRING_SUFFIX ".keyring"
+#define LIST_FLAGS     (O_RDONLY | O_DIRECTORY | O_CLOEXEC)
 
 /* The user and group that a file or folder must belong to. */
 struct owner {
@@ -171,17 +172,18 @@ entry_check(const struct places_part *part, const char *path,
 	return (ERR_OK);
 }
 
+/* Check what is in a folder, and close its descriptor, which may be -1. */
 static enum err
-tree_check(const struct places_part *part, const char *path, int depth,
+tree_check(const struct places_part *part, int fd, const char *path, int depth,
     struct buf *why)
 {
 	char inside[PATH_BYTES_MAX];
 	enum err err = ERR_OK;
 	struct dirent *entry;
 	struct stat st;
-	DIR *folder = opendir(path);
+	DIR *folder = fd < 0 ? NULL : fdopendir(fd);
 
-	/* opendir() only fails if somebody has just changed the mode, which was
+	/* Opening only fails if somebody has just changed the entry, which was
 	 * checked. */
 	while (folder != NULL && err == ERR_OK &&
 	       (entry = readdir(folder)) != NULL) {
@@ -189,21 +191,26 @@ tree_check(const struct places_part *part, const char *path, int depth,
 		    strcmp(entry->d_name, "..") == 0 ||
 		    snprintf(inside, sizeof(inside), "%s/%s", path,
 			entry->d_name) >= (int)sizeof(inside) ||
-		    lstat(inside, &st) != 0)
+		    fstatat(fd, entry->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0)
 			continue;
 		err = entry_check(part, inside, &st, why);
 		if (err == ERR_OK && S_ISDIR(st.st_mode) && depth > 0)
-			err = tree_check(part, inside, depth - 1, why);
+			err = tree_check(part,
+			    openat(fd, entry->d_name, LIST_FLAGS | O_NOFOLLOW),
+			    inside, depth - 1, why);
 	}
 	if (folder != NULL)
 		closedir(folder);
+	else if (fd >= 0)
+		close(fd);
 	return (err);
 }
 
 enum err
 places_check_inside(const struct places_part *part, struct buf *why)
 {
-	return (tree_check(part, part->path, TREE_DEPTH_MAX, why));
+	return (tree_check(part, open(part->path, LIST_FLAGS), part->path,
+	    TREE_DEPTH_MAX, why));
 }
 
 enum err
@@ -290,8 +297,7 @@ data_check(const struct places *p, const struct config *config,
 	return (err);
 }
 
-/* Give a file to the daemon's user. Skip all but regular files of ours, which
- * the daemon has just made. */
+/* Give a file to the daemon's user. Skip all but regular files of ours. */
 static void
 file_hand_over(int folder, const char *path, const char *name, struct owner own)
 {

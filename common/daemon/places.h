@@ -51,8 +51,8 @@ MUST_CHECK enum err places_check(
 MUST_CHECK enum err places_check_configuration(
     const struct places *, struct buf *why);
 
-/* Give the files that the daemon has created as root in its data folders to its
- * user, who needs them at the next start. */
+/* Give the files that root has left in the daemon's data folders to its user,
+ * who may have to write them. */
 void places_hand_over(const struct places *, const struct config *);
 
 /* Checks that the daemon's user may enter this folder and all above it. */

@@ -10,14 +10,17 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/links.h"
 #include "common/base/release.h"
 #include "common/log/log.h"
 #include "metrics.h"
 #include "metrics_heap.h"
 #include "metrics_page.h"
+#include "metrics_past.h"
 
 #define INDEX_SLOTS  1024U /* a power of two, over METRICS_ROWS_MAX */
 #define REUSE_TRIES  8
@@ -44,6 +47,7 @@ static struct {
 	double interval_end;
 	bool keeps_values;
 	bool measures_use;
+	bool has_predecessor;
 	uint64_t values_at;
 	int stat_fd;	 /* /proc/self/stat */
 	size_t reuse_at; /* row where the next search for a free one begins */
@@ -585,42 +589,47 @@ metrics_measure_use(bool measures)
 
 /* --- The page. --- */
 
-/* Mark the page of our predecessor as obsolete, so that its readers open the
- * new one. Returns how many processes came before us. The record of crashes
- * stays untouched if the page has none. */
-static uint64_t
-page_retire(const char *path, struct crash_record *crashes)
+/* Have the kernel copy a field from one page to another, so that it outlasts a
+ * start that fails. It stays zero if the old page ends before it. */
+static void
+field_carry(int from, int to, off_t at, size_t size)
 {
-	int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+	if (lseek(to, at, SEEK_SET) == at)
+		(void)sendfile(to, from, &at, size);
+}
+
+/* Mark the page of our predecessor as obsolete, so that its readers open the
+ * new one, and carry its history over for metrics_past_take(). Returns false if
+ * there is no such page. */
+static bool
+page_retire(const char *path, int successor)
+{
+	int fd = links_open_plain(path);
 	const uint32_t is_over = 1;
-	struct page_facts facts;
-	uint64_t restarts = 0;
 
 	if (fd < 0)
-		return (0);
-	if (pread(fd, &facts, sizeof(facts),
-		offsetof(struct metrics_page, facts)) ==
-	    (ssize_t)sizeof(facts)) {
-		restarts = facts.restarts;
-		*crashes = facts.crashes;
-	}
+		return (false);
+	field_carry(fd, successor,
+	    offsetof(struct metrics_page, facts.restarts),
+	    sizeof(state.page->facts.restarts));
+	field_carry(fd, successor, offsetof(struct metrics_page, facts.crashes),
+	    sizeof(state.page->facts.crashes));
 	if (pwrite(fd, &is_over, sizeof(is_over),
 		offsetof(struct metrics_page, is_over)) < 0)
 		log_warn("agent", "cannot retire the old metrics page",
 		    "error=\"%s\"", strerror(errno));
 	close(fd);
-	return (restarts + 1);
+	return (true);
 }
 
 /* Without robust mutexes a daemon that has ended seems to hang. */
 static void
-facts_begin(struct page_facts *facts, uint64_t restarts)
+facts_begin(struct page_facts *facts)
 {
 	pthread_mutexattr_t kind;
 
 	facts->started_ns = instant_now().ns;
 	facts->started_s = wall_now().seconds;
-	facts->restarts = restarts;
 	snprintf(facts->release, sizeof(facts->release), "%s", release_text());
 	pthread_mutexattr_init(&kind);
 	pthread_mutexattr_setpshared(&kind, PTHREAD_PROCESS_SHARED);
@@ -652,15 +661,12 @@ page_keep_from_children(void)
 void
 metrics_open(const char *path, gid_t group)
 {
-	struct crash_record crashes = { 0 };
 	char early[256];
-	uint64_t restarts;
 	int fd;
 
 	if (snprintf(early, sizeof(early), "%s.new", path) >=
 	    (int)sizeof(early))
 		fatal("path too long: %s", path);
-	restarts = page_retire(path, &crashes);
 	(void)unlink(early);
 	fd = open(
 	    early, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -672,10 +678,10 @@ metrics_open(const char *path, gid_t group)
 	    MAP_SHARED, fd, 0);
 	if (state.page == MAP_FAILED)
 		fatal("cannot map %s: %s", early, strerror(errno));
+	state.has_predecessor = page_retire(path, fd);
 	close(fd);
 	page_keep_from_children();
-	facts_begin(&state.page->facts, restarts);
-	crashes_begin(&state.page->facts.crashes, &crashes, instant_now());
+	facts_begin(&state.page->facts);
 	atomic_store(&state.page->pid, (uint32_t)getpid());
 	atomic_store(&state.page->magic, METRICS_MAGIC);
 	if (rename(early, path) != 0)
@@ -691,6 +697,17 @@ metrics_open(const char *path, gid_t group)
 	/* Reserve the row that counts dropped metrics before the page can be
 	 * full. */
 	(void)known(METRIC_dropped);
+}
+
+void
+metrics_past_take(void)
+{
+	struct page_facts *facts = &state.page->facts;
+	const struct crash_record last = facts->crashes;
+
+	if (state.has_predecessor)
+		facts->restarts++;
+	crashes_begin(&facts->crashes, &last, instant_now());
 }
 
 void

@@ -4,6 +4,7 @@
 
 #include "common/base/base64.h"
 #include "common/base/file.h"
+#include "common/base/links.h"
 #include "common/codec/json.h"
 #include "common/codec/secret.h"
 #include "keyring.h"
@@ -55,7 +56,10 @@ keyring_load(struct keyring *k, const char *path, struct buf *why)
 	struct buf text = { 0 };
 	enum err err = ERR_CORRUPT;
 
-	if (file_read(path, FILE_BYTES_MAX, &text))
+	if (links_is_denied(AT_FDCWD, path, O_RDONLY))
+		buf_put_text(why, "it is " LINKS_DENIED
+				  "; put a copy of the file in its place");
+	else if (file_read(path, FILE_BYTES_MAX, &text))
 		err = keys_install(k, buf_slice(&text), why);
 	else if (errno == ENOENT)
 		err = ERR_NOT_FOUND;

@@ -4,6 +4,7 @@
 #include "common/base/base64.h"
 #include "common/base/folder.h"
 #include "common/codec/json.h"
+#include "common/daemon/data_folders.h"
 #include "common/log/log.h"
 #include "gossipd/gossipd.h"
 #include "keys.h"
@@ -83,14 +84,36 @@ key_of_config(struct pool *pool, struct slice text, bool has_file)
 	buf_deinit(&key);
 }
 
+/* libcrypto reads its configuration and loads its providers at its first use,
+ * so use it once. */
+static void
+cipher_prepare(void)
+{
+	static const uint8_t zeros[32];
+	struct keyring *keyring = keyring_new();
+
+	(void)keyring_install(keyring, slice(zeros, sizeof(zeros)));
+	keyring_free(keyring);
+}
+
 void
 pool_keys_open(struct pool *pool, const struct config *c)
+{
+	const char *file = pool->is_wan ? "remote.keyring" : "local.keyring";
+
+	pool->keyring = keyring_new();
+	if (c->keys.encrypt.size > 0 ||
+	    (!c->keys.disable_keyring_file && data_folders_have("serf", file)))
+		cipher_prepare();
+}
+
+void
+pool_keys_load(struct pool *pool, const struct config *c)
 {
 	char name[FOLDER_NAME_MAX];
 	struct buf why = { 0 };
 	enum err err = ERR_NOT_FOUND;
 
-	pool->keyring = keyring_new();
 	if (pool->keyring_path[0] != '\0')
 		err = keyring_load(pool->keyring, pool->keyring_path, &why);
 	if (err != ERR_OK && err != ERR_NOT_FOUND)

@@ -12,9 +12,12 @@
 
 #include "gossipd/pool.h"
 
+/* Make the empty keyring. If the pool will have keys, also load libcrypto,
+ * which the sandbox would forbid. */
+void pool_keys_open(struct pool *, const struct config *);
 /* Call this when pool->keyring_path is set; fatal() if the keys are not
  * usable. */
-void pool_keys_open(struct pool *, const struct config *);
+void pool_keys_load(struct pool *, const struct config *);
 /* Call this once per turn. It ends the trial of the configured key as soon as
  * another member is alive. */
 void pool_keys_settle(struct pool *);

@@ -11,6 +11,7 @@
 #include "common/metrics/metrics.h"
 #include "common/metrics/daemon_watch.h"
 #include "common/metrics/metrics_page.h"
+#include "common/metrics/metrics_past.h"
 #include "common/metrics/status_pages.h"
 #include "common/model/status_faults.h"
 #include "tests/lib/await.h"
@@ -62,7 +63,14 @@ test_a_life(void)
 	CHECK(strcmp(facts().release, release_text()) == 0);
 	metrics_open(path, getgid());
 	CHECK_EQ(facts().state, DAEMON_IS_STARTING);
+	metrics_past_take();
 	CHECK_EQ(facts().restarts, 1);
+	/* The count outlasts a start that fails before its sandbox closes. */
+	metrics_open(path, getgid());
+	CHECK_EQ(facts().restarts, 1);
+	metrics_open(path, getgid());
+	metrics_past_take();
+	CHECK_EQ(facts().restarts, 2);
 	metrics_pulse();
 	CHECK_EQ(facts().state, DAEMON_IS_RUNNING);
 	CHECK_EQ(facts().pid, getpid());
@@ -143,6 +151,7 @@ test_pages_of_other_builds(void)
 	CHECK_EQ(facts().state, DAEMON_IS_UNKNOWN);
 	CHECK((page = metrics_page_map(path)) != NULL);
 	metrics_open(path, getgid());
+	metrics_past_take();
 	CHECK_EQ(facts().restarts, 1);
 	CHECK(page != NULL && metrics_page_is_over(page));
 	metrics_page_unmap(page);

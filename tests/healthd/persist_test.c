@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "common/base/file.h"
-#include "common/base/wiring.h"
 #include "common/log/log.h"
 #include "healthd/persist.h"
 #include "tests/lib/tap.h"
@@ -17,17 +16,15 @@ static char folder[] = "/tmp/persist_test.XXXXXX";
 static struct persist persist;
 static struct local local;
 static struct instant now;
-static unsigned user_lookups;
 
-/* The linker puts this in the place of privsep_uid(). */
-uid_t uid_count(enum daemon_id) __asm__("__wrap_privsep_uid");
-
-uid_t
-uid_count(enum daemon_id id)
+static int
+folder_make(enum saved_kind kind)
 {
-	(void)id;
-	user_lookups++;
-	return (geteuid());
+	char path[128];
+
+	snprintf(path, sizeof(path), "%s/%s", folder, saved_folders[kind]);
+	(void)mkdir(path, 0700);
+	return (open(path, O_RDONLY | O_DIRECTORY));
 }
 
 static void
@@ -37,9 +34,13 @@ begin(void)
 		.node = SLICE("n1"),
 		.output_max = 4096,
 	};
+	int folders[SAVED_KIND_COUNT];
 
+	for (enum saved_kind kind = 0; kind < SAVED_KIND_COUNT; kind++)
+		folders[kind] =
+		    kind == SAVED_KIND_DEFAULTS ? -1 : folder_make(kind);
 	now = instant_now();
-	persist_open(&persist, folder);
+	persist_init(&persist, folder, folders);
 	local_init(&local, &config, 3);
 }
 
@@ -257,17 +258,6 @@ test_an_expired_state_is_deleted(void)
 	CHECK(c != NULL && slice_is(c->check.status, "critical"));
 	drop_all();
 	CHECK(!is_there("checks/state", "service:api"));
-	end();
-}
-
-/* A look-up reads the list of users, which takes longer than all else that is
- * done for a file. Only root makes any. */
-static void
-test_a_user_is_looked_up_once_a_folder(void)
-{
-	user_lookups = 0;
-	begin();
-	CHECK(user_lookups <= 3);
 	end();
 }
 
@@ -489,7 +479,7 @@ test_nothing_without_a_folder(void)
 
 	begin();
 	kept = persist;
-	persist_open(&persist, "");
+	persist_init(&persist, "", (const int[]){ -1, -1, -1, -1 });
 	api_register(3);
 	local_deregister_service(&local, SLICE("api"));
 	drop_all();
@@ -509,7 +499,6 @@ main(void)
 	RUN(test_files_are_consuls);
 	RUN(test_restored_after_a_restart);
 	RUN(test_an_expired_state_is_deleted);
-	RUN(test_a_user_is_looked_up_once_a_folder);
 	RUN(test_a_crash_rewrites_no_state);
 	RUN(test_a_start_of_the_agent_ends_a_held_state);
 	RUN(test_files_win);

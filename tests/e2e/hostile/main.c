@@ -18,13 +18,25 @@ struct hostile {
 	ev_io readable;
 };
 
+/* The configuration has no data directory while the daemon is privileged. */
+static const char *
+data_dir_flag(const struct daemon *d)
+{
+	static const char flag[] = "-data-dir=";
+
+	for (int i = 0; i < d->argc; i++)
+		if (strncmp(d->argv[i], flag, strlen(flag)) == 0)
+			return (d->argv[i] + strlen(flag));
+	fatal("start it with %sDIR", flag);
+}
+
 static int
 file_open(const struct daemon *d, const char *what, int flags)
 {
 	char path[4096];
 	int fd;
 
-	snprintf(path, sizeof(path), "%s.%s.%s", d->config->data_dir,
+	snprintf(path, sizeof(path), "%s.%s.%s", data_dir_flag(d),
 	    daemon_name(d->id), what);
 	fd = open(path, flags | O_CLOEXEC, 0666);
 	if (fd < 0)
