@@ -3,6 +3,7 @@
  * certificates renew themselves.
  *
  *	core/verdict.c   decides who is admitted
+ *	core/founder.c   binds a datacenter's join token to one machine
  *	core/throttle.c  limits the rate of refusals
  *	signer.c         the CA of the agents
  *	on_machines.c    lets machines join

@@ -16,6 +16,7 @@
 #include "catalogd/core/node.h"
 #include "catalogd/core/service.h"
 #include "catalogd/core/trust.h"
+#include "catalogd/enroll/core/founder.h"
 #include "common/archive/convert.h"
 #include "common/base/host_port.h"
 #include "common/base/ip.h"
@@ -26,6 +27,7 @@
 
 #define ASK_DEADLINE SECONDS(5) /* of gossipd */
 #define NOT_READY    "the leader's gossipd is not ready"
+#define TOKENS_BUSY  "the leader is changing a join token"
 #define TOO_MANY                                                          \
 	"too many refused enrollment calls have come from this address; " \
 	"one a second is answered"
@@ -340,9 +342,22 @@ machine_repeat(const struct joining *j, const struct enrolled_machine *m,
 	call_answer(j->call, &join_reply_type, &reply);
 }
 
+/* The reply has the CA's key, so it waits until the binding is committed. */
+static void
+binding_propose(const struct joining *j, const struct join_token *used,
+    const struct join_reply *reply)
+{
+	const struct join_token_entry entry = { .op = SLICE("set"),
+		.token = founder_bind(used, j->request, &j->call->arena) };
+
+	propose_call_with(j->owner, j->call,
+	    FSM_JOIN_TOKEN | FSM_IGNORE_UNKNOWN, &join_token_entry_type, &entry,
+	    reply);
+}
+
 static void
 datacenter_admit(const struct joining *j, const struct join_token *used,
-    struct slice gossip_key)
+    bool is_first, struct slice gossip_key)
 {
 	const struct join_reply reply =
 	    reply_of(j, used->role, gossip_key, SLICE(""));
@@ -351,11 +366,21 @@ datacenter_admit(const struct joining *j, const struct join_token *used,
 		call_fail(j->call, NOT_READY);
 		return;
 	}
+	/* Servers of 19.1.0 know no conditional entry. Ours would so undo a
+	 * binding or a revocation that is ahead of it in the log. */
+	if (is_first && (propose_has_open(j->owner, FSM_JOIN_TOKEN) ||
+			    propose_has_open(j->owner, FSM_TRUST))) {
+		call_fail(j->call, TOKENS_BUSY);
+		return;
+	}
 	log_info(ENROLL_LOG, "admitted a datacenter",
 	    "datacenter=%.*s from=%.*s join_id=%.*s",
 	    SLICE_ARGS(j->request->name), SLICE_ARGS(reply.address),
 	    SLICE_ARGS(used->id));
-	call_answer(j->call, &join_reply_type, &reply);
+	if (is_first)
+		binding_propose(j, used, &reply);
+	else
+		call_answer(j->call, &join_reply_type, &reply);
 }
 
 static void
@@ -368,8 +393,9 @@ admit(const struct joining *j, enum enroll_verdict verdict,
 		return;
 	}
 	assert(f->token != NULL);
-	if (verdict == ENROLL_FEDERATED)
-		datacenter_admit(j, f->token, gossip_key);
+	if (verdict == ENROLL_FEDERATED || verdict == ENROLL_REPEATED)
+		datacenter_admit(
+		    j, f->token, verdict == ENROLL_FEDERATED, gossip_key);
 	else if (verdict == ENROLL_RETAKEN)
 		machine_propose(j, "retake", f, gossip_key);
 	else if (verdict == ENROLL_REPLACING)

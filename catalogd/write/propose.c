@@ -17,7 +17,8 @@
 
 struct proposal {
 	struct idmap_node node;
-	struct call *call; /* kept until answered; or NULL */
+	struct call *call;  /* kept until answered; or NULL */
+	enum fsm_type type; /* without FSM_IGNORE_UNKNOWN */
 	propose_fn *done;
 	struct buf arg; /* for `done`, or the reply of propose_call_with() */
 	struct entry_locks locks; /* its part of proposals.locks */
@@ -180,6 +181,7 @@ submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
 	enum err err;
 
 	assert(p->call == NULL || judge_is_authorized(p->call));
+	p->type = type & ~(unsigned)FSM_IGNORE_UNKNOWN;
 	open_locks_add(&c->proposals.locks, c->state, type, request, &p->locks);
 	if (p->call != NULL)
 		stamp.address = writer_of(c, p->call);
@@ -252,6 +254,29 @@ propose_within_quota(struct catalogd *c, enum fsm_type type,
 	p->done = done;
 	buf_put_slice(&p->arg, arg);
 	submit(c, p, type, shape, request);
+}
+
+struct type_search {
+	enum fsm_type type;
+	bool is_found;
+};
+
+static void
+type_look(void *node, void *arg)
+{
+	const struct proposal *p = node;
+	struct type_search *search = arg;
+
+	search->is_found |= p->type == search->type;
+}
+
+bool
+propose_has_open(struct catalogd *c, enum fsm_type type)
+{
+	struct type_search search = { .type = type };
+
+	idmap_each(&c->proposals.open, type_look, &search);
+	return (search.is_found);
 }
 
 void

@@ -46,6 +46,10 @@ void propose(struct catalogd *, enum fsm_type, const struct type *,
 void propose_within_quota(struct catalogd *, enum fsm_type, const struct type *,
     const void *request, propose_fn *done, struct slice arg);
 
+/* Returns whether we have proposed an entry of this type that has neither been
+ * applied nor failed. It looks at each open proposal. */
+bool propose_has_open(struct catalogd *, enum fsm_type);
+
 /* The entry with this id was applied since `begun`, with its result in
  * c->result. Id 0 means that another server proposed it. */
 void propose_applied(struct catalogd *, uint64_t id, struct instant begun);

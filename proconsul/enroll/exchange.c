@@ -73,6 +73,15 @@ refusal_advise(const struct exchange *x, const char *error)
 	else if (says(error, "enrollment is off"))
 		say_error(ADVICE("Give every server its file from `proconsul "
 				 "enroll enable`, and restart it."));
+	else if (says(error, "another machine has used"))
+		say_error(
+		    ADVICE("Finish the founding on that machine, which then "
+			   "prints a line for further servers.\nIf it is lost, "
+			   "get a new line with `proconsul enroll token create "
+			   "-role=datacenter -new-dc=%s`.\nIf it was none of "
+			   "yours, it has the CA's key: run `proconsul enroll "
+			   "replace all`."),
+		    applicant_of(x));
 	else if (slice_equal(x->role, ENROLL_DATACENTER) &&
 		 says(error, "join token"))
 		say_error(ADVICE("Get a new line with `proconsul enroll token "

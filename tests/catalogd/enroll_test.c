@@ -1,6 +1,7 @@
 /* The decisions of enrollment, and its records in the state machine. */
 #include "catalogd/core/acl.h"
 #include "catalogd/core/enrollment.h"
+#include "catalogd/enroll/core/founder.h"
 #include "catalogd/enroll/core/throttle.h"
 #include "catalogd/enroll/core/verdict.h"
 #include "fixture.h"
@@ -78,6 +79,40 @@ a_token_admits_its_role_until_it_expires(void)
 	CHECK_EQ(join(&f, right, "client", OWN), ENROLL_WRONG_TOKEN);
 	token.digest = T("");
 	CHECK_EQ(join(&f, right, "client", OWN), ENROLL_WRONG_TOKEN);
+	world_deinit(&w);
+}
+
+static void
+a_datacenters_token_serves_one_machine_and_name(void)
+{
+	static const char *const descriptions[] = { "", "]", "Founds dc2",
+		"[used for dc2 by machine number seven in the second rack.]" };
+	const struct join_request first = { .join_token =
+						T("datacenter." ID "." SECRET),
+		.role = ENROLL_DATACENTER,
+		.name = T("dc2"),
+		.secret = T(OWN) };
+
+	world_init(&w);
+	for (size_t i = 0; i < COUNT_OF(descriptions); i++) {
+		struct join_token token = token_until(100);
+		struct enroll_facts f = { .token = &token };
+		struct join_request q = first;
+
+		token.role = ENROLL_DATACENTER;
+		token.description = T(descriptions[i]);
+		CHECK_EQ(enroll_judge_join(&q, &f), ENROLL_FEDERATED);
+		token = founder_bind(&token, &q, &w.arena);
+		CHECK(slice_starts_with(token.description, T(descriptions[i])));
+		CHECK_EQ(enroll_judge_join(&q, &f), ENROLL_REPEATED);
+		q.name = T("c2");
+		CHECK_EQ(enroll_judge_join(&q, &f), ENROLL_OTHER_DATACENTER);
+		q = first;
+		q.secret = T(OTHER);
+		CHECK_EQ(enroll_judge_join(&q, &f), ENROLL_USED_TOKEN);
+		f.now = at(100);
+		CHECK_EQ(enroll_judge_join(&first, &f), ENROLL_EXPIRED_TOKEN);
+	}
 	world_deinit(&w);
 }
 
@@ -447,6 +482,7 @@ int
 main(void)
 {
 	RUN(a_token_admits_its_role_until_it_expires);
+	RUN(a_datacenters_token_serves_one_machine_and_name);
 	RUN(only_its_secret_speaks_for_a_machine);
 	RUN(a_name_is_taken_back_only_from_the_callers_agent);
 	RUN(only_a_restored_record_gives_way_to_a_live_agent);

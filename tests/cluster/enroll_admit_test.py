@@ -46,7 +46,8 @@ def datacenter(f):
     created, expires = (datetime.fromisoformat(made[k]) for k in ("CreateTime", "ExpirationTime"))
     same(expires - created, timedelta(days=1))
     token, source = made["JoinToken"], elsewhere(f, first)
-    reply = site.join(token, "dc2", role="datacenter", source=source)
+    secret = new_secret()
+    reply = site.join(token, "dc2", secret, role="datacenter", source=source)
     same((reply["CAKey"], reply["GossipKey"], reply["AgentToken"]), (site.key, GOSSIP_KEY, ""))
     same((reply["DNSToken"], reply["BackupToken"]), ("for-dns", "for-backups"))
     same((reply["PrimaryDatacenter"], reply["Address"]), ("dc1", source))
@@ -60,7 +61,7 @@ def datacenter(f):
 
     second = secondary(site)
     refused(site.join(token, "dc2", role="datacenter", source=source), "a datacenter with this")
-    assert site.join(token, "dc2", role="datacenter", source=second.address)["CAKey"]
+    assert site.join(token, "dc2", secret, role="datacenter", source=second.address)["CAKey"]
     there = TOKENS + "?dc=dc2"
     line = wait_for("a token of dc2", lambda: managed(first, "PUT", there, {"Role": "server"}))
     contains(manage(first, "PUT", there, {"Role": "datacenter"}).body.decode(), "only the primary")

@@ -60,6 +60,25 @@ class Story(Operator):
         self.b1.refuses("must differ", "join", *self.first_line, "-new-dc=dc1")
         self.a1.refuses("enrolled as the server a1 in dc1", "join", *self.first_line)
 
+    def resumes(self):
+        """a machine that is killed before each of its files goes on, and no other can"""
+        machine, line = self.machine("killed"), self.line("-role=datacenter", "-new-dc=dc2")
+        renames = "?rename,?renameat,renameat2"
+
+        def run_until_file(number):
+            fault = f"inject={renames}:signal=KILL:when={number}"
+            words = "strace", "-e", "trace=" + renames, "-e", fault, *machine.words("join", *line)
+            return run(*words, status=None)
+
+        # The secret and the CA are saved before the call, and the third file after it.
+        for number in 1, 2, 3:
+            contains(run_until_file(number), "killed by SIGKILL")
+        contains(self.does("enroll", "token", "list"), "Founds dc2 [used for dc2 by machine ")
+        self.b2.refuses("Finish the founding on that machine", "join", *line)
+        machine.refuses("give the same -new-dc", "join", *line, "-new-dc=dc3")
+        # Each run saves one more file.
+        wait_for("all files", lambda: "run this command again" in run_until_file(2))
+
     def founds(self):
         """that line founds the datacenter once, prints its lines, and may be repeated"""
         b1, line = self.b1, self.first_line
@@ -162,6 +181,7 @@ def main():
         try:
             steps = (
                 story.prepares,
+                story.resumes,
                 story.founds,
                 story.grows,
                 story.shares,

@@ -8,6 +8,7 @@
 
 #include "common/codec/secret.h"
 #include "common/hash/blake2b.h"
+#include "founder.h"
 #include "verdict.h"
 
 #define EXPIRED_KEPT_S (INT64_C(7) * 24 * 3600)
@@ -74,6 +75,12 @@ token_judge(const struct join_request *q, const struct enroll_facts *f)
 static enum enroll_verdict
 datacenter_judge(const struct join_request *q, const struct enroll_facts *f)
 {
+	static const enum enroll_verdict verdicts[] = {
+		[FOUNDER_NONE] = ENROLL_FEDERATED,
+		[FOUNDER_SAME] = ENROLL_REPEATED,
+		[FOUNDER_OTHER_MACHINE] = ENROLL_USED_TOKEN,
+		[FOUNDER_OTHER_NAME] = ENROLL_OTHER_DATACENTER,
+	};
 	enum enroll_verdict verdict = token_judge(q, f);
 
 	if (verdict != ENROLL_NEW)
@@ -84,7 +91,9 @@ datacenter_judge(const struct join_request *q, const struct enroll_facts *f)
 		return (ENROLL_NAME_OF_PRIMARY);
 	if (f->has_other_server)
 		return (ENROLL_NAME_OF_DATACENTER);
-	return (f->lacks_wan ? ENROLL_NO_WAN : ENROLL_FEDERATED);
+	if (f->lacks_wan)
+		return (ENROLL_NO_WAN);
+	return (verdicts[founder_compare(f->token, q)]);
 }
 
 /* Returns whether the agent that has the name is the caller's. Node IDs are no

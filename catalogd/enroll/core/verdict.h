@@ -18,7 +18,8 @@
 	X(KNOWN, "")  /* it is recorded, and has shown its secret */ \
 	X(RETAKEN,    "") /* record it under the name that its agent has */ \
 	X(REPLACING,  "") /* record it, and delete the dead client of that name */ \
-	X(FEDERATED,  "") /* admit a datacenter, and record nothing */ \
+	X(FEDERATED,  "") /* admit a datacenter, and bind the token to its machine */ \
+	X(REPEATED,   "") /* admit that machine and datacenter again */ \
 	X(UNDECIDED,     "the leader cannot tell yet whether the client with this name is dead") /* not final */ \
 	X(NEEDS_UPGRADE, "taking a name that is in use needs proconsul 19.1.0 or later on all servers") \
 	X(BAD_SECRET,    "the machine's secret must have 64 hexadecimal digits") \
@@ -26,6 +27,8 @@
 	X(WRONG_TOKEN,   "the join token is wrong, was revoked, or belongs to another cluster") \
 	X(EXPIRED_TOKEN, "the join token has expired") \
 	X(WRONG_ROLE,    "the join token is for another role") \
+	X(USED_TOKEN,    "another machine has used this join token, or this one before its files were deleted; each first server of a datacenter needs a new line") \
+	X(OTHER_DATACENTER, "this machine has used this join token for another datacenter; give the same -new-dc as then, or use a new line") \
 	X(BAD_NAME,      "a name must have 1 to 63 lowercase letters, digits, hyphens and underscores, and begin and end with a letter or digit") \
 	X(NAME_ENROLLED, "another machine has enrolled under this name") \
 	X(NAME_OF_NODE,  "a node with this name exists") \
