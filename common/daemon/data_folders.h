@@ -8,7 +8,7 @@
  * A name is that of a part in wiring.h, such as "checks", or of a folder that
  * is made in one, such as "checks/state". The folders stay open for good.
  *
- * Tests  tests/common/data_folders_test.c,
+ * Tests  tests/common/data_folders_test.c
  *        tests/cluster/privileged_start_test.py
  */
 #ifndef COMMON_DATA_FOLDERS_H
