@@ -31,6 +31,7 @@ DESTDIR	 ?=
 
 DAEMONS	 := gossipd raftd catalogd healthd httpd dnsd
 PROGRAMS := $(DAEMONS) proconsul
+HELPER_PROGRAMS := gossipd-finder healthd-prober proconsul-parent proconsul-relay
 
 # Libraries that each program links besides libc and common/.
 LIBS_common    := -lev -lnanomsg -lyajl -lseccomp -lm # sqrt() is a call without -O
@@ -42,6 +43,7 @@ LIBS_httpd     := -lz
 LIBS_dnsd      :=
 LIBS_prober    := -lcurl -lnghttp2 -lssl -lcrypto -lidn2 -lresolv -lpthread
 LIBS_finder    := -lcurl -lssl -lcrypto -lexpat -lyaml -lresolv -lpthread
+LIBS_parent    := -Wl,--gc-sections -lseccomp -lpthread
 LIBS_proconsul := -lz # libcurl too, but not before it is needed: curl_library.h
 
 # Warnings are errors only with WERROR=1, which the tests set. Otherwise each new
@@ -105,7 +107,8 @@ ALL_CFLAGS = -std=gnu11 -D_GNU_SOURCE -DPROCONSUL_VERSION='"$(VERSION)"' \
 
 # The files of a folder and its subfolders, without those that are programs of
 # their own. tests/lint/rooms says which folder may include which.
-HELPERS	 := gossipd/finder healthd/prober proconsul/relay proconsul/single
+HELPERS	 := gossipd/finder healthd/prober proconsul/parent proconsul/relay \
+	    proconsul/single
 files	 = $(sort $(filter-out $(addsuffix /%,$(filter-out $(1),$(HELPERS))), \
 	    $(wildcard $(1)/*.$(2) $(1)/*/*.$(2) $(1)/*/*/*.$(2))))
 sources	 = $(call files,$(1),c)
@@ -131,8 +134,7 @@ say	 = $(if $(V),,@printf '%-4s %s\n' '$(1)' '$@';)
 PAGES	 := $(patsubst man/%,$(BUILD)/man/%,$(sort $(wildcard man/*.[0-9])))
 
 .PHONY: all
-all: $(addprefix $(BUILD)/,$(PROGRAMS) gossipd-finder healthd-prober \
-    proconsul-relay) $(PAGES)
+all: $(addprefix $(BUILD)/,$(PROGRAMS) $(HELPER_PROGRAMS)) $(PAGES)
 
 $(BUILD)/obj/common/base/release.o: conf/debian/changelog
 %/obj/common/base/release.o: ALL_CFLAGS += $(RELEASE_FLAGS)
@@ -181,6 +183,20 @@ OBJECTS_proconsul-relay := $(call objects,proconsul/relay) \
     $(BUILD)/obj/proconsul/proxy/message.o
 $(BUILD)/proconsul-relay: $(OBJECTS_proconsul-relay) $(COMMON)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_common)
+
+# The launcher, the reader and the keeper (docs/parents.md). The linker must drop
+# the parsers in common/, which it cannot do in the builds for tests.
+OBJECTS_proconsul-parent := $(call objects,proconsul/parent) \
+    $(call objects,proconsul/launcher) $(BUILD)/obj/proconsul/lib/files.o
+$(BUILD)/proconsul-parent: $(OBJECTS_proconsul-parent) $(COMMON)
+	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ \
+	    $(if $(SANITIZE),$(LIBS_common),$(LIBS_parent))
+
+# Prints each program with its objects, for tests/lint/reach.py.
+.PHONY: objects-listed
+objects-listed:
+	@$(foreach p,$(PROGRAMS) $(HELPER_PROGRAMS),$(info $(p) \
+	    $(or $(OBJECTS_$(p)),$(call objects,$(p))) $(call objects,common))):
 
 # A build tool that generates the lists in manual pages from the tables.
 $(BUILD)/pages: $(call objects,man) \

@@ -94,8 +94,7 @@ install-scripts:
 	install -m 755 systemd/unit-ended conf/supervisord/proconsul-ended $(libexecdir)
 
 install-programs: all install-scripts
-	install -m 755 $(addprefix $(BUILD)/,$(DAEMONS) gossipd-finder healthd-prober \
-	    proconsul-relay) $(libexecdir)
+	install -m 755 $(addprefix $(BUILD)/,$(DAEMONS) $(HELPER_PROGRAMS)) $(libexecdir)
 	install -m 755 $(BUILD)/proconsul $(bindir)
 
 # The file SINGLE_FILE of `make dist` is each program by whose name it is called.

@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -20,6 +21,7 @@
 #include "common/codec/newer.h"
 #include "common/config/cloud_line.h"
 #include "common/daemon/inherited.h"
+#include "proconsul/checker/jobs.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/why/core/facts.h"
 
@@ -186,6 +188,10 @@ main(int argc, char **argv)
 	struct words w = { 0 };
 	int used = 0, behind;
 
+	if (strcmp(program_invocation_name, CHECKER_NAME) == 0) {
+		called_set(getenv(CALLED_VARIABLE), is_single_file);
+		checker_main();
+	}
 	called_set(program_invocation_short_name, is_single_file);
 	arguments_mask(argc, argv);
 	inherited_reset();

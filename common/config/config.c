@@ -18,10 +18,8 @@
 #include "config_sources.h"
 #include "config_today.h"
 #include "config_tree.h"
-#include "common/base/trim.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
-#include "common/hash/hash.h"
 
 /* Copies the merged tree into config->keys, with texts in config's arena. */
 static enum err
@@ -160,8 +158,8 @@ load_end(struct config_sources *sources, struct config *config, enum err err,
 }
 
 static struct config *
-load(int argc, char **argv, const struct slice *copy, bool is_whole,
-    struct buf *why)
+load(int argc, char **argv, const struct slice *copy, const char *read_error,
+    bool is_whole, struct buf *why)
 {
 	struct config *config = config_new();
 	struct config_sources sources;
@@ -170,6 +168,7 @@ load(int argc, char **argv, const struct slice *copy, bool is_whole,
 
 	config_sources_init(&sources);
 	sources.copy = copy;
+	sources.read_error = read_error;
 	err = config_flags_read(argc, argv, &sources.arena, &flags, why);
 	if (err == ERR_OK)
 		err = is_whole
@@ -181,25 +180,32 @@ load(int argc, char **argv, const struct slice *copy, bool is_whole,
 struct config *
 config_load(int argc, char **argv, struct buf *why)
 {
-	return (load(argc, argv, NULL, true, why));
+	return (load(argc, argv, NULL, NULL, true, why));
 }
 
 struct config *
 config_load_keys(int argc, char **argv, struct buf *why)
 {
-	return (load(argc, argv, NULL, false, why));
+	return (load(argc, argv, NULL, NULL, false, why));
 }
 
 struct config *
 config_load_copy(int argc, char **argv, struct slice copy, struct buf *why)
 {
-	return (load(argc, argv, &copy, true, why));
+	return (load(argc, argv, &copy, NULL, true, why));
 }
 
 struct config *
 config_copy_keys(int argc, char **argv, struct slice copy, struct buf *why)
 {
-	return (load(argc, argv, &copy, false, why));
+	return (load(argc, argv, &copy, NULL, false, why));
+}
+
+struct config *
+config_copy_start(int argc, char **argv, struct slice copy,
+    const char *read_error, struct buf *why)
+{
+	return (load(argc, argv, &copy, read_error, true, why));
 }
 
 /* Copies the files, or those in `whole`. With `spots`, it copies their trees.
@@ -224,82 +230,33 @@ copy_make(int argc, char **argv, const struct slice *whole, struct buf *copy,
 	return (err);
 }
 
-/* The packed trees of all files; see config_secrets_pack(). */
-struct trees {
-	uint64_t digest; /* of the flags and files that they were made from */
-	struct buf packed, spots;
-};
-
-static void
-trees_wipe(struct trees *t)
-{
-	secret_wipe(&t->packed);
-	buf_deinit(&t->spots);
-	t->digest = 0;
-}
-
 enum err
 config_copy(
     enum daemon_id id, int argc, char **argv, struct buf *copy, struct buf *why)
 {
-	struct trees t = { 0 };
+	struct buf packed = { 0 }, spots = { 0 }, patches = { 0 };
 	enum err err;
 
 	if (id == DAEMON_COUNT)
 		return (copy_make(argc, argv, NULL, copy, NULL, why));
-	err = copy_make(argc, argv, NULL, &t.packed, &t.spots, why);
-	if (err == ERR_OK)
-		config_secrets_narrow(
-		    buf_slice(&t.packed), buf_slice(&t.spots), id, copy);
-	trees_wipe(&t);
+	err = copy_make(argc, argv, NULL, &packed, &spots, why);
+	if (err == ERR_OK) {
+		config_secrets_patches(
+		    buf_slice(&packed), buf_slice(&spots), id, &patches);
+		(void)config_secrets_narrow(
+		    buf_slice(&packed), buf_slice(&patches), copy);
+	}
+	buf_deinit(&patches);
+	secret_wipe(&packed);
+	buf_deinit(&spots);
 	return (err);
 }
 
-static uint64_t
-digest_of(int argc, char **argv, struct slice whole)
-{
-	static uint64_t seed;
-	uint64_t digest;
-
-	if (seed == 0)
-		seed = hash_seed();
-	digest = hash_bytes(seed, whole);
-	for (int i = 0; i < argc; i++)
-		digest = hash_bytes(digest, slice_of_text(argv[i]));
-	return (digest | 1);
-}
-
-/* Each of six daemons asks for the files and the base of a configuration_state.
- * The trees of the last two copies are kept, so that each is parsed once. */
 enum err
-config_copy_narrow(enum daemon_id id, int argc, char **argv, struct slice whole,
-    struct buf *copy, struct buf *why)
+config_copy_trees(int argc, char **argv, struct slice copy, struct buf *packed,
+    struct buf *spots, struct buf *why)
 {
-	static struct trees kept[2];
-	static size_t last;
-	uint64_t digest;
-	struct trees *t;
-	enum err err;
-
-	if (id == DAEMON_COUNT) {
-		buf_put_slice(copy, whole);
-		return (ERR_OK);
-	}
-	digest = digest_of(argc, argv, whole);
-	if (kept[last].digest != digest)
-		last = 1 - last;
-	t = &kept[last];
-	if (t->digest != digest) {
-		trees_wipe(t);
-		err = copy_make(argc, argv, &whole, &t->packed, &t->spots, why);
-		if (err != ERR_OK)
-			return (err);
-		t->digest = digest;
-		trim_memory(); /* the parser's, which lies below the trees */
-	}
-	config_secrets_narrow(
-	    buf_slice(&t->packed), buf_slice(&t->spots), id, copy);
-	return (ERR_OK);
+	return (copy_make(argc, argv, &copy, packed, spots, why));
 }
 
 struct config *

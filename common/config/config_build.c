@@ -2,19 +2,17 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "cloud_line.h"
-#include "common/base/file.h"
 #include "config_build.h"
 #include "config_ciphers.h"
 #include "config_definitions.h"
 #include "config_errors.h"
+#include "config_host.h"
 #include "config_template.h"
 #include "config_tree.h"
 #include "today.h"
@@ -251,19 +249,23 @@ families_build(
 static enum err
 advertise_detect(struct build *b, struct address *lan)
 {
-	struct buf why = { 0 };
-	enum err err = address_detect(lan->family, lan, &why);
+	struct buf answer = { 0 };
+	enum host_fact fact =
+	    lan->family == AF_INET ? HOST_PRIVATE_IPV4 : HOST_PUBLIC_IPV6;
+	enum err err = ERR_NOT_FOUND;
 
+	if (host_ask(fact, "", &answer) == 0)
+		err = address_parse(buf_slice(&answer), lan);
 	if (err != ERR_OK && b->is_agent) {
-		buf_put_slice(b->why, buf_slice(&why));
+		buf_put_slice(b->why, buf_slice(&answer));
 	} else if (err != ERR_OK) {
 		config_sources_warn(b->sources,
 		    "An agent on this host would not start: %s",
-		    buf_text(&why));
+		    buf_text(&answer));
 		lan->text[0] = '\0';
 		err = ERR_OK;
 	}
-	buf_deinit(&why);
+	buf_deinit(&answer);
 	return (err);
 }
 
@@ -502,13 +504,15 @@ static const char *
 node_name_build(struct build *b)
 {
 	struct slice name = slice_trim_space(b->config->keys.node_name);
-	char host[256] = "";
+	struct buf host = { 0 };
+	const char *text;
 
 	if (name.size > 0)
 		return (text_of(b, name));
-	if (gethostname(host, sizeof(host) - 1) != 0)
-		host[0] = '\0';
-	return (text_of(b, slice_of_text(host)));
+	(void)host_ask(HOST_NAME, "", &host);
+	text = text_of(b, buf_slice(&host));
+	buf_deinit(&host);
+	return (text);
 }
 
 /* Returns the configured ID, or the one that the first start has saved.
@@ -517,22 +521,16 @@ static const char *
 node_id_build(struct build *b)
 {
 	struct slice id = b->config->keys.node_id;
-	char path[4096], text[64];
-	ssize_t size = -1;
-	int file;
+	struct buf saved = { 0 };
+	const char *text;
 
 	if (id.size > 0 || *b->config->data_dir == '\0')
 		return (lower_text_of(b, id));
-	snprintf(path, sizeof(path), "%s/node-id", b->config->data_dir);
-	file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	if (file >= 0)
-		size = read(file, text, sizeof(text));
-	b->config->node_id_error = size < 0 ? errno : 0;
-	if (file >= 0)
-		close(file);
-	if (size < 0)
-		return ("");
-	return (lower_text_of(b, slice_trim_space(slice(text, (size_t)size))));
+	b->config->node_id_error =
+	    host_ask(HOST_NODE_ID, b->config->data_dir, &saved);
+	text = lower_text_of(b, slice_trim_space(buf_slice(&saved)));
+	buf_deinit(&saved);
+	return (text);
 }
 
 static void
@@ -563,21 +561,14 @@ bool_or(struct build *b, const char *key, bool otherwise)
 /* Is it certain that this agent joins nobody? Its last run may have had other
  * members, unless Serf's snapshot is missing or empty. */
 static bool
-is_alone(const struct config *c)
+is_alone(struct build *b)
 {
-	struct buf path = { 0 }, text = { 0 };
-	bool is_new;
+	const struct config *c = b->config;
 
 	if (c->keys.retry_join.count > 0 || c->keys.start_join.count > 0)
 		return (false);
-	if (c->is_dev)
-		return (true);
-	buf_printf(
-	    &path, "%.*s/serf/local.snapshot", SLICE_ARGS(c->keys.data_dir));
-	is_new = file_read(buf_text(&path), 0, &text) || errno == ENOENT;
-	buf_deinit(&text);
-	buf_deinit(&path);
-	return (is_new);
+	return (c->is_dev || host_check(HOST_MEMBERS,
+				 text_of(b, c->keys.data_dir)) == ENOENT);
 }
 
 static void
@@ -596,7 +587,7 @@ roles_build(struct build *b)
 		    "BootstrapExpect is set to 1; this is the same as "
 		    "Bootstrap mode.");
 	}
-	c->is_bootstrap = (c->is_dev || c->has_bootstrap) && is_alone(c);
+	c->is_bootstrap = (c->is_dev || c->has_bootstrap) && is_alone(b);
 	c->has_ui = c->keys.ui;
 	c->log_json = c->keys.log_json;
 	/* A voter with -dev has no data to return with. Unlike Consul's, it

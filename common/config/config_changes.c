@@ -1,5 +1,6 @@
 /* What a reload changes; see config_changes.h. */
 #include <assert.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,7 +55,9 @@ struct walk {
 	struct arena *arena;
 	struct reload_changes *changes;
 	bool has_shared_change;
-	struct buf *names; /* lent; of keys */
+	struct buf *names;   /* lent; of keys */
+	struct buf *digests; /* lent; see config_launcher_keys() */
+	struct slice earlier;
 };
 
 static bool
@@ -485,38 +488,37 @@ is_of_launcher(const struct config_doc *doc)
 }
 
 static void
-launcher_copy_visit(struct walk *w, const struct config_doc *doc,
-    const struct slot *slot, const void *now, void *next)
+launcher_visit(struct walk *w, const struct config_doc *doc,
+    const struct slot *slot, const void *now, void *next UNUSED)
 {
-	if (is_of_launcher(doc))
-		slot_copy(slot, now, w->arena, next);
-}
+	const void *member = (const char *)now + slot->offset;
+	struct slice value = slot->field->kind == KIND_STR
+				 ? *(const struct slice *)member
+				 : slice(member, slot_size(slot));
+	struct buf line = { 0 };
+	struct slice earlier = w->earlier;
 
-struct config *
-config_launcher_copy(const struct config *config)
-{
-	struct config *copy = xcalloc(1, sizeof(*copy));
-	struct walk w = { launcher_copy_visit, &copy->arena };
-
-	arena_init(&copy->arena);
-	walk(&w, &config_keys_type, slice(NULL, 0), &config->keys, &copy->keys);
-	return (copy);
-}
-
-static void
-launcher_change_visit(struct walk *w, const struct config_doc *doc,
-    const struct slot *slot, const void *now, void *next)
-{
-	if (is_of_launcher(doc) && !slot_equal(slot, now, next))
+	if (!is_of_launcher(doc))
+		return;
+	assert(kind_rows[slot->field->kind].form == FORM_ONE);
+	buf_printf(&line, "%s=%" PRIx64 "\n", doc->path, slice_hash(value));
+	buf_put_slice(w->digests, buf_slice(&line));
+	if (earlier.size > 0 &&
+	    memmem(earlier.data, earlier.size, line.data, line.size) == NULL)
 		buf_printf(w->names, "%s%s", w->names->size > 0 ? ", " : "",
 		    doc->path);
+	buf_deinit(&line);
 }
 
 void
-config_launcher_changes_put(
-    const struct config *copy, struct config *next, struct buf *out)
+config_launcher_keys(struct config *config, struct slice earlier,
+    struct buf *digests, struct buf *changed)
 {
-	struct walk w = { .visit = launcher_change_visit, .names = out };
+	struct walk w = { .visit = launcher_visit,
+		.names = changed,
+		.digests = digests,
+		.earlier = earlier };
 
-	walk(&w, &config_keys_type, slice(NULL, 0), &copy->keys, &next->keys);
+	walk(&w, &config_keys_type, slice(NULL, 0), &config->keys,
+	    &config->keys);
 }

@@ -55,11 +55,11 @@ void config_warnings_report(struct config *, struct slice_list known);
 
 /* Returns whether a change waits for a restart of the whole agent. */
 bool config_change_needs_agent(const struct reload_change *);
-/* Returns a configuration with only those keys that the launcher alone uses. */
-struct config *config_launcher_copy(const struct config *);
-/* Appends those of these keys that `next` changes, with commas between them. */
-void config_launcher_changes_put(
-    const struct config *copy, struct config *next, struct buf *);
+/* Appends the digests of the keys that the launcher alone uses. If `earlier`
+ * has such digests too, `changed` gets the names of the keys that differ, with
+ * commas between them. */
+void config_launcher_keys(struct config *, struct slice earlier,
+    struct buf *digests, struct buf *changed);
 
 /* Appends "key=a.b status=applied", as the log and the command line show it. */
 void config_change_put(const struct reload_change *, struct buf *);

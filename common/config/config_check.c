@@ -1,16 +1,14 @@
 /* Consul's checks of a configuration; see config_check.h. */
 #include <ctype.h>
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
-#include "common/base/advice.h"
 #include "common/base/base64.h"
 #include "common/codec/json.h"
 #include "common/model/meta.h"
 #include "common/model/enroll_types.h"
 #include "config_check.h"
+#include "config_host.h"
 #include "config_secrets.h"
 #include "config_check_parts.h"
 #include "config_definitions.h"
@@ -150,7 +148,6 @@ static enum err
 check_data_dir(struct check *c)
 {
 	const char *path = c->config->data_dir;
-	struct stat st;
 
 	if (c->config->is_dev)
 		return (ERR_OK);
@@ -158,21 +155,10 @@ check_data_dir(struct check *c)
 		return (config_refuse_text(c, "data_dir cannot be empty"));
 	/* The launcher, which made the copy, can reach the folder. We may not
 	 * be allowed to. */
-	if (c->sources->copy != NULL)
+	if (!config_sources_are_fresh(c->sources))
 		return (ERR_OK);
-	if (stat(path, &st) != 0) {
-		if (errno == ENOENT)
-			return (ERR_OK); /* data_dir will be created */
-		buf_printf(c->why,
-		    "Error getting info on data_dir: stat %s: %s", path,
-		    strerror(errno));
-		advice_put_closed(c->why, path);
-		return (ERR_INVALID);
-	}
-	if (S_ISDIR(st.st_mode))
-		return (ERR_OK);
-	return (FAIL(
-	    c->why, ERR_INVALID, "data_dir \"%s\" is not a directory", path));
+	return (
+	    host_ask(HOST_DATA_DIR, path, c->why) == 0 ? ERR_OK : ERR_INVALID);
 }
 
 /* A NUL would end our copies of names, addresses and paths. */

@@ -4,13 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/base/advice.h"
 #include "common/base/uuid.h"
 #include "common/codec/msgpack.h"
 #include "common/log/log.h"
 #include "common/model/ca_settings.h"
 #include "config_check.h"
 #include "config_check_parts.h"
+#include "config_host.h"
 
 /* Returns what is wrong, or NULL. `why` is room for a text that quotes the ID.
  */
@@ -43,13 +43,11 @@ node_id_file_refuse(
     const struct config *config, const char *mistake, struct buf *why)
 {
 	const char *folder = config->data_dir;
-	char path[4096];
 
 	if (mistake == NULL) {
-		snprintf(path, sizeof(path), "%s/node-id", folder);
-		buf_printf(why, "failed to setup node ID: read %s: %s", path,
-		    strerror(config->node_id_error));
-		advice_put_closed(why, path);
+		buf_printf(why, "failed to setup node ID: read %s/node-id: %s",
+		    folder, strerror(config->node_id_error));
+		(void)host_ask(HOST_NODE_ID_ADVICE, folder, why);
 		return;
 	}
 	buf_printf(why,

@@ -3,11 +3,11 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 
 #include "config_check_parts.h"
 #include "config_errors.h"
 #include "common/base/xmalloc.h"
+#include "config_host.h"
 #include "config_recursors.h"
 
 #define DESCRIPTORS_FOR_SELF 20 /* besides those of clients */
@@ -139,18 +139,18 @@ config_check_listeners(struct check *c)
 	return (err);
 }
 
-/* Returns the limit at our start. Most daemons lower theirs later
- * (privsep_limits.c), but the check is made for httpd. */
-static const struct rlimit *
+static uint64_t
 descriptors_allowed(void)
 {
-	static struct rlimit limit;
-	static bool is_known;
+	struct buf answer = { 0 };
+	struct reader in;
+	uint64_t limit;
 
-	if (!is_known && getrlimit(RLIMIT_NOFILE, &limit) != 0)
-		limit.rlim_cur = RLIM_INFINITY;
-	is_known = true;
-	return (&limit);
+	(void)host_ask(HOST_DESCRIPTORS, "", &answer);
+	in = reader(buf_slice(&answer));
+	limit = read_be64(&in);
+	buf_deinit(&answer);
+	return (limit);
 }
 
 enum err
@@ -158,13 +158,13 @@ config_check_descriptors(struct check *c)
 {
 	int64_t per_client = c->config->keys.limits.http_max_conns_per_client;
 	int64_t needed = per_client + DESCRIPTORS_FOR_SELF;
-	const struct rlimit *limit = descriptors_allowed();
+	uint64_t limit = descriptors_allowed();
 
-	if (per_client <= 0 || (uint64_t)needed <= limit->rlim_cur)
+	if (per_client <= 0 || (uint64_t)needed <= limit)
 		return (ERR_OK);
 	return (FAIL(c->why, ERR_INVALID,
 	    "system allows a max of %llu file descriptors, but "
 	    "limits.http_max_conns_per_client: %lld needs at least %lld",
-	    (unsigned long long)limit->rlim_cur, (long long)per_client,
+	    (unsigned long long)limit, (long long)per_client,
 	    (long long)needed));
 }

@@ -5,13 +5,12 @@
  * Stand-ins for secrets pass, because a daemon may advise running `proconsul
  * setup` with its own flags, which have them.
  */
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/base/base64.h"
 #include "common/codec/json.h"
 #include "config_check.h"
+#include "config_host.h"
 #include "config_secrets.h"
 #include "watch_plan.h"
 
@@ -22,12 +21,9 @@
 bool
 config_has_keyring(const struct config *config)
 {
-	char path[4096];
-
 	if (*config->data_dir == '\0' || config->keys.disable_keyring_file)
 		return (false);
-	snprintf(path, sizeof(path), "%s/serf/local.keyring", config->data_dir);
-	return (access(path, F_OK) == 0);
+	return (host_check(HOST_KEYRING, config->data_dir) == 0);
 }
 
 static enum err

@@ -1,14 +1,18 @@
-/* Works on a copy that config_copy() has made for DAEMON_COUNT. */
+/* Works on a copy of the files (config_files.h). */
 #ifndef COMMON_CONFIG_COPY_H
 #define COMMON_CONFIG_COPY_H
 
 #include "config.h"
 
-/* As config_copy(), from such a copy instead of the files. */
-MUST_CHECK enum err config_copy_narrow(enum daemon_id, int argc, char **argv,
-    struct slice whole, struct buf *copy, struct buf *why);
+/* Appends the trees of the files, for config_secrets_patches(). */
+MUST_CHECK enum err config_copy_trees(int argc, char **argv, struct slice copy,
+    struct buf *packed, struct buf *spots, struct buf *why);
 /* As config_load_keys(), with the files of a copy. */
 MUST_CHECK struct config *config_copy_keys(
     int argc, char **argv, struct slice copy, struct buf *why);
+/* As config_load(), with files that another process has just read for a start
+ * of the agent. `read_error` is the error at which it stopped, or "". */
+MUST_CHECK struct config *config_copy_start(int argc, char **argv,
+    struct slice copy, const char *read_error, struct buf *why);
 
 #endif

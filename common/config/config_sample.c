@@ -1,9 +1,8 @@
 /* Finds conflicts between the sample and other sources; see config_sample.h. */
 #include <errno.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "common/model/raft_file.h"
+#include "config_host.h"
 #include "config_sample.h"
 #include "config_tree.h"
 
@@ -121,24 +120,12 @@ cannot_work(const enum conflict *conflicts, const struct config *config)
 			names_other_machine(&config->keys.start_join))));
 }
 
-static bool
-is_missing(struct arena *arena, const char *folder, const char *name)
-{
-	struct slice path = arena_printf(arena, "%s/%s", folder, name);
-
-	return (access(arena_text(arena, path), F_OK) != 0 && errno == ENOENT);
-}
-
 /* Returns whether it is certain that the data directory has no Raft log of
  * ours. Consul's log does not count, since Consul never read the sample. */
 static bool
-is_first_start(struct arena *arena, const struct config *config)
+is_first_start(const struct config *config)
 {
-	const char *raft =
-	    arena_text(arena, arena_printf(arena, "%s/raft", config->data_dir));
-
-	return (is_missing(arena, raft,
-	    raft_file_is_from_consul(raft) ? RAFT_FILE_BESIDE : "raft.db"));
+	return (host_check(HOST_RAFT_LOG, config->data_dir) == ENOENT);
 }
 
 static void
@@ -197,9 +184,8 @@ config_sample_check(
 	}
 	if (!has_conflict)
 		return (ERR_OK);
-	if (s->copy == NULL && !config->is_dev &&
-	    cannot_work(conflicts, config) &&
-	    is_first_start(&s->arena, config)) {
+	if (config_sources_are_fresh(s) && !config->is_dev &&
+	    cannot_work(conflicts, config) && is_first_start(config)) {
 		conflicts_put(why, s->sample_path, conflicts);
 		rivals_blame(s);
 		return (ERR_INVALID);

@@ -138,6 +138,14 @@ config_secrets_each(const struct json *tree, config_text_fn *visit, void *arg)
 
 /* --- Stand-ins. --- */
 
+static uint64_t seed;
+
+void
+config_secrets_seed(uint64_t given)
+{
+	seed = given;
+}
+
 void
 config_secrets_mask_key(char *text, size_t size)
 {
@@ -171,8 +179,6 @@ prefix_put(enum secret_kind kind, struct buf *out)
 static void
 stand_in_put(struct slice text, enum secret_kind kind, struct buf *out)
 {
-	static uint64_t seed;
-
 	if (seed == 0)
 		seed = hash_seed();
 	prefix_put(kind, out);
@@ -264,15 +270,16 @@ config_secrets_pack(
 	node_pack(tree, (struct place){ &config_keys_type }, packed, spots);
 }
 
+/* A patch is the number of bytes to keep, and the text that replaces the one
+ * after them. */
 void
-config_secrets_narrow(
+config_secrets_patches(
     struct slice packed, struct slice spots, enum daemon_id id, struct buf *out)
 {
 	struct reader list = reader(spots);
 	struct buf other = { 0 };
 	size_t done = 0;
 
-	buf_reserve(out, packed.size);
 	while (!reader_done(&list)) {
 		size_t at = read_be32(&list);
 		struct reader in = reader(slice_tail(packed, at));
@@ -284,12 +291,29 @@ config_secrets_narrow(
 		buf_reset(&other);
 		if (!config_secrets_replace(text, secret, id, &other))
 			continue;
-		buf_put(out, packed.data + done, at - done);
+		buf_put_be32(out, (uint32_t)(at - done));
 		text_pack(buf_slice(&other), out);
 		done = packed.size - in.rest.size;
 	}
-	buf_put_slice(out, slice_tail(packed, done));
 	buf_deinit(&other);
+}
+
+bool
+config_secrets_narrow(
+    struct slice packed, struct slice patches, struct buf *out)
+{
+	struct reader list = reader(patches), in = reader(packed);
+
+	buf_reserve(out, packed.size + patches.size);
+	while (!reader_done(&list)) {
+		buf_put_slice(out, read_bytes(&in, read_be32(&list)));
+		(void)read_bytes(&in, read_be32(&in));
+		text_pack(read_bytes(&list, read_be32(&list)), out);
+		if (list.has_failed || in.has_failed)
+			return (false);
+	}
+	buf_put_slice(out, in.rest);
+	return (true);
 }
 
 static struct json *

@@ -37,6 +37,9 @@ void config_secrets_each(const struct json *, config_text_fn *, void *arg);
  * nothing, if it gets the text itself. */
 bool config_secrets_replace(
     struct slice, struct config_secret, enum daemon_id, struct buf *);
+/* Sets the seed of the stand-ins, which is otherwise random. Processes that
+ * share a seed give equal secrets equal stand-ins. */
+void config_secrets_seed(uint64_t);
 /* Overwrites the digits of a gossip key. Valid base64 stays valid, and invalid
  * base64 keeps its mistake. */
 void config_secrets_mask_key(char *, size_t size);
@@ -45,9 +48,12 @@ void config_secrets_mask_key(char *, size_t size);
  * `spots`. The text of the root may hold any note. */
 void config_secrets_pack(
     const struct json *, struct buf *packed, struct buf *spots);
-/* Appends packed trees as a daemon gets them. */
-void config_secrets_narrow(
+/* Appends the patches that put stand-ins into packed trees for a daemon. */
+void config_secrets_patches(
     struct slice packed, struct slice spots, enum daemon_id, struct buf *);
+/* Appends packed trees with these patches. Returns false if they do not fit. */
+bool config_secrets_narrow(
+    struct slice packed, struct slice patches, struct buf *);
 /* Reads one tree back. The reader fails if the bytes are damaged. */
 struct json *config_secrets_unpack(struct reader *, struct arena *);
 /* Returns whether a copy has stand-ins for this daemon's own secrets. */

@@ -1,22 +1,17 @@
 /* Reads files, directories and defaults, and merges them; see
  * config_sources.h. */
-#include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#include "common/base/file.h"
-#include "common/base/limits.h"
 #include "common/base/utf8.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/json_syntax.h"
 #include "config_cures.h"
 #include "config_defaults.h"
 #include "config_definitions.h"
+#include "config_files.h"
 #include "config_keys.h"
 #include "config_lines.h"
 #include "config_note.h"
@@ -26,12 +21,6 @@
 #include "config_today.h"
 #include "config_tree.h"
 #include "hcl.h"
-
-enum format {
-	FORMAT_NONE,
-	FORMAT_HCL,
-	FORMAT_JSON,
-};
 
 void
 config_sources_init(struct config_sources *s)
@@ -116,8 +105,9 @@ hcl_read(
 
 /* Parses a source, and gives its values their lines. */
 static enum err
-source_parse(struct config_sources *s, const char *name, enum format format,
-    struct slice text, struct json **out, struct buf *why)
+source_parse(struct config_sources *s, const char *name,
+    enum config_format format, struct slice text, struct json **out,
+    struct buf *why)
 {
 	enum err err = format == FORMAT_HCL
 			   ? hcl_read(text, &s->arena, out, why)
@@ -136,8 +126,9 @@ source_parse(struct config_sources *s, const char *name, enum format format,
 
 /* Reads one source as a tree. *out is NULL if the source is empty. */
 static enum err
-source_read(struct config_sources *s, const char *name, enum format format,
-    struct slice text, struct json **out, struct buf *why)
+source_read(struct config_sources *s, const char *name,
+    enum config_format format, struct slice text, struct json **out,
+    struct buf *why)
 {
 	struct json *raw = NULL;
 	struct buf reason = { 0 };
@@ -198,49 +189,11 @@ trees_merge(struct config_sources *s, struct json **trees, size_t count)
 	    trees_merge(s, trees + half, count - half)));
 }
 
-/* Go's text for a failed open: a path and what errno means, in lower case. */
-static void
-put_errno(struct buf *why, const char *path)
-{
-	int error = errno;
-	const char *text = strerror(error);
-
-	buf_printf(why, "open %s: %c%s", path,
-	    text[0] >= 'A' && text[0] <= 'Z' ? text[0] + 32 : text[0],
-	    text + 1);
-}
-
-static enum err
-text_read(int file, const char *path, struct buf *out, struct buf *why)
-{
-	if (file_read_open(file, CONFIG_FILE_BYTES_MAX, out))
-		return (ERR_OK);
-	if (errno == EFBIG)
-		return (
-		    FAIL(why, ERR_TOO_BIG, "config: %s has more than %d bytes",
-			path, CONFIG_FILE_BYTES_MAX));
-	return (FAIL(why, ERR_IO, "config: Read failed on %s: %s", path,
-	    strerror(errno)));
-}
-
-static enum format
-format_of(const char *path, const char *format)
-{
-	struct slice name = slice_of_text(path);
-
-	if (*format != '\0')
-		return (strcmp(format, "hcl") == 0 ? FORMAT_HCL : FORMAT_JSON);
-	if (slice_ends_with(name, SLICE(".hcl")))
-		return (FORMAT_HCL);
-	return (
-	    slice_ends_with(name, SLICE(".json")) ? FORMAT_JSON : FORMAT_NONE);
-}
-
 /* Warns of a file that is accepted, as by Consul, but not read as it was meant.
  */
 static void
-misreading_warn(struct config_sources *s, const char *path, enum format format,
-    struct slice text)
+misreading_warn(struct config_sources *s, const char *path,
+    enum config_format format, struct slice text)
 {
 	if (format == FORMAT_JSON && !json_is_utf8(text))
 		config_sources_warn(s,
@@ -271,7 +224,7 @@ static enum err
 text_merge(struct config_sources *s, const char *path, const char *format,
     struct slice text, struct buf *why)
 {
-	enum format is_in = format_of(path, format);
+	enum config_format is_in = config_files_format(path, format);
 	struct json *tree;
 	enum err err;
 
@@ -298,13 +251,6 @@ text_merge(struct config_sources *s, const char *path, const char *format,
 	return (err);
 }
 
-static void
-copy_put(struct buf *copy, struct slice part)
-{
-	buf_put_be32(copy, (uint32_t)part.size);
-	buf_put_slice(copy, part);
-}
-
 /* Appends a file to the copy: its path and text or, for a daemon, an empty path
  * and its tree. */
 static enum err
@@ -317,17 +263,17 @@ copy_add(struct config_sources *s, const char *path, const char *format,
 	enum err err;
 
 	if (s->spots == NULL || text.size == 0) {
-		copy_put(s->copy_to, slice_of_text(path));
-		copy_put(s->copy_to, text);
+		config_files_put(s->copy_to, path, text);
 		return (ERR_OK);
 	}
-	misreading_warn(s, path, format_of(path, format), text);
-	err = source_read(s, path, format_of(path, format), text, &tree, why);
+	misreading_warn(s, path, config_files_format(path, format), text);
+	err = source_read(
+	    s, path, config_files_format(path, format), text, &tree, why);
 	if (err != ERR_OK || tree == NULL)
 		return (err);
 	config_note_put(s, start, path, tree, &note);
 	tree->text = buf_slice(&note);
-	copy_put(s->copy_to, SLICE(""));
+	buf_put_be32(s->copy_to, 0);
 	config_secrets_pack(tree, s->copy_to, s->spots);
 	buf_deinit(&note);
 	return (ERR_OK);
@@ -351,9 +297,10 @@ text_add(struct config_sources *s, const char *path, const char *format,
 }
 
 static enum err
-copy_read(struct config_sources *s, const char *format, struct buf *why)
+copy_read(struct config_sources *s, struct slice copy, const char *format,
+    struct buf *why)
 {
-	struct reader rd = reader(*s->copy);
+	struct reader rd = reader(copy);
 	enum err err = ERR_OK;
 
 	while (err == ERR_OK && !reader_done(&rd)) {
@@ -371,91 +318,6 @@ copy_read(struct config_sources *s, const char *format, struct buf *why)
 			err = text_add(
 			    s, arena_text(&s->arena, path), format, text, why);
 	}
-	return (err);
-}
-
-static enum err
-file_add(struct config_sources *s, int file, const char *path,
-    const char *format, struct buf *why)
-{
-	struct buf text = { 0 };
-	enum err err = ERR_OK;
-
-	if (format_of(path, format) != FORMAT_NONE)
-		err = text_read(file, path, &text, why);
-	if (err == ERR_OK)
-		err = text_add(s, path, format, buf_slice(&text), why);
-	buf_deinit(&text);
-	return (err);
-}
-
-static int
-is_no_dot(const struct dirent *entry)
-{
-	return (strcmp(entry->d_name, ".") != 0 &&
-		strcmp(entry->d_name, "..") != 0);
-}
-
-static int
-compare_names(const struct dirent **a, const struct dirent **b)
-{
-	return (strcmp((*a)->d_name, (*b)->d_name));
-}
-
-static enum err path_read(struct config_sources *, const char *,
-    const char *format, bool is_inside, struct buf *why);
-
-/* Reads the files of a directory, sorted by name bytewise, without
- * subdirectories. */
-static enum err
-directory_read(struct config_sources *s, const char *path, const char *format,
-    struct buf *why)
-{
-	struct dirent **entries;
-	int count, i;
-	enum err err = ERR_OK;
-	struct buf name = { 0 };
-
-	count = scandir(path, &entries, is_no_dot, compare_names);
-	if (count < 0) {
-		buf_printf(why, "config: Readdir failed on %s. ", path);
-		put_errno(why, path);
-		return (ERR_IO);
-	}
-	for (i = 0; i < count; i++) {
-		buf_reset(&name);
-		buf_printf(&name, "%s%s%s", path,
-		    slice_ends_with(slice_of_text(path), SLICE("/")) ? "" : "/",
-		    entries[i]->d_name);
-		if (err == ERR_OK)
-			err = path_read(s, buf_text(&name), format, true, why);
-		free(entries[i]);
-	}
-	free(entries);
-	buf_deinit(&name);
-	return (err);
-}
-
-static enum err
-path_read(struct config_sources *s, const char *path, const char *format,
-    bool is_inside, struct buf *why)
-{
-	int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	struct stat st;
-	enum err err = ERR_OK;
-
-	if (file < 0 || fstat(file, &st) != 0) {
-		buf_printf(why, "config: Open failed on %s. ", path);
-		put_errno(why, path);
-		if (file >= 0)
-			close(file);
-		return (ERR_IO);
-	}
-	if (!S_ISDIR(st.st_mode))
-		err = file_add(s, file, path, format, why);
-	else if (!is_inside)
-		err = directory_read(s, path, format, why);
-	close(file);
 	return (err);
 }
 
@@ -486,19 +348,33 @@ texts_read(
 	return (err);
 }
 
+/* A mistake in a file is reported before a later file that cannot be read. */
 static enum err
 files_read(
     struct config_sources *s, const struct config_flags *flags, struct buf *why)
 {
+	struct buf copy = { 0 }, error = { 0 };
 	enum err err = ERR_OK;
-	size_t i;
 
-	if (s->copy != NULL)
-		return (copy_read(s, flags->format, why));
-	for (i = 0; err == ERR_OK && i < flags->paths.count; i++)
-		err = path_read(
-		    s, flags->paths.items[i], flags->format, false, why);
+	if (s->read_error != NULL)
+		buf_put_text(&error, s->read_error);
+	for (size_t i = 0;
+	     s->copy == NULL && err == ERR_OK && i < flags->paths.count; i++)
+		err = config_files_read(
+		    flags->paths.items[i], flags->format, &copy, &error);
+	err = copy_read(s, s->copy != NULL ? *s->copy : buf_slice(&copy),
+	    flags->format, why);
+	if (err == ERR_OK && error.size > 0)
+		err = FAIL(why, ERR_IO, "%s", buf_text(&error));
+	buf_deinit(&copy);
+	buf_deinit(&error);
 	return (err);
+}
+
+bool
+config_sources_are_fresh(const struct config_sources *s)
+{
+	return (s->copy == NULL || s->read_error != NULL);
 }
 
 enum err

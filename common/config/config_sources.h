@@ -25,6 +25,7 @@ struct config_sources {
 	struct slice_list inert;  /* warnings of newer keys without effect */
 	struct slice hidden_keys; /* a warning of unread keys, or empty */
 	const struct slice *copy; /* lent; copy of the files; NULL: read them */
+	const char *read_error;	  /* lent; only for config_copy_start() */
 	struct buf *copy_to;	  /* lent; NULL unless files are copied */
 	struct buf *spots; /* lent; NULL unless they are copied as trees */
 };
@@ -35,6 +36,9 @@ void config_sources_deinit(struct config_sources *);
  * sources. */
 MUST_CHECK enum err config_sources_read(
     struct config_sources *, const struct config_flags *, struct buf *why);
+/* Returns whether the files were just read, by this process or by one that
+ * answers its questions about the machine (config_host.h). */
+bool config_sources_are_fresh(const struct config_sources *);
 /* Appends a copy of all files that the flags name, with their paths. */
 MUST_CHECK enum err config_sources_copy(struct config_sources *,
     const struct config_flags *, struct buf *copy, struct buf *why);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config_host.h"
 #include "config_template.h"
 #include "config_template_functions.h"
 #include "config_template_parse.h"
@@ -379,7 +380,7 @@ template_run(const struct node *tree, struct run *r, struct buf *why)
 	struct value dot = { .kind = VALUE_LIST, .list = all };
 	enum err err;
 
-	interfaces_read(all);
+	host_interfaces(all);
 	r->variables[0] = dot; /* $ */
 	err = nodes_run(r, tree, &dot);
 	if (err != ERR_OK)

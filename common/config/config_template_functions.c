@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "config_host.h"
 #include "config_template_functions.h"
 
 /* --- Values. --- */
@@ -156,7 +157,7 @@ list_result(struct template_call *c, const struct interface_list *from)
 	if (from != NULL)
 		*list = *from;
 	else
-		interfaces_read(list);
+		host_interfaces(list);
 	*c->result = (struct value){ .kind = VALUE_LIST, .list = list };
 	return (list);
 }

@@ -1,7 +1,7 @@
 /*
  * Registers a daemon with `proconsul daemon keeper`. The keeper does for
  * daemons under supervisord what the launcher does for its children
- * (proconsul/launcher/daemon_keeper.c).
+ * (proconsul/launcher/keeper.c).
  *
  * Protocol  $NOTIFY_SOCKET names KEEPER_SOCKET. A daemon sends KEEPER_START and
  *           its name there, with one end of a socket pair. The keeper answers

@@ -177,13 +177,18 @@
 	X(userfaultfd) X(io_uring_setup) X(add_key) X(request_key) X(keyctl)   \
 	X(init_module) X(finit_module) X(kexec_load) X(kexec_file_load)
 
-/* The calls of the child that checks certificates and keys for a parent. None
- * takes a path or an address, or reaches another process. Others fail. */
+/* The calls of the child that parses input for a parent. None takes a path or
+ * an address, or reaches another process. Others fail. */
 #define PRIVSEP_CHECKER_CALLS(X)                                               \
 	X(write) X(exit_group) X(brk) X(mmap) X(mremap) X(munmap) X(madvise)   \
 	X(mprotect) X(futex) X(getpid) X(gettid) X(getrandom) X(sysinfo)       \
 	X(clock_gettime) X(gettimeofday) X(time) X(sched_yield)                \
-	X(sigaltstack) X(rt_sigreturn)
+	X(sigaltstack) X(rt_sigreturn) X(read)
+
+/* The child that reads the metrics pages has these calls as well, and may open
+ * files for reading. */
+#define PRIVSEP_METRICS_CHECKER_CALLS(X)                                       \
+	X(close) X(pread64) X(fstat) X(newfstatat) X(uname)
 
 /* Calls that the sanitizers need as well. ThreadSanitizer has a thread of its
  * own in each process, which it starts again after fork(). */

@@ -1,5 +1,6 @@
 /* Confines the launcher, the reader and the keeper; see privsep_parents.h. */
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <linux/capability.h>
 #include <string.h>
@@ -101,23 +102,55 @@ privsep_confine_parent(enum parent_id id, bool has_root_scripts)
 		    strerror(error));
 }
 
-void
-privsep_confine_checker(void)
+static void
+checker_become(const gid_t *groups, size_t group_count)
 {
-	static const char *const calls[] = { PRIVSEP_CHECKER_CALLS(CALL_NAME) };
 	struct privsep_ids ids =
 	    privsep_ids_named("_proconsul-checker", CHECKER_NUMBER);
 
 	privsep_is_confined = true;
-	tzset(); /* for the dates of certificates */
+	tzset(); /* for the dates of certificates and metrics */
 	privsep_bounding_keep(0);
-	if (privsep_may_change_users() && setgroups(0, NULL) == 0 &&
+	if (privsep_may_change_users() && setgroups(group_count, groups) == 0 &&
 	    setresgid(ids.gid, ids.gid, ids.gid) == 0 &&
 	    setresuid(ids.uid, ids.uid, ids.uid) != 0)
 		errno = 0; /* the filter leaves root's user of no use */
 	(void)privsep_capabilities_keep(0);
 	(void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
 	(void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
+}
+
+void
+privsep_confine_checker(void)
+{
+	static const char *const calls[] = { PRIVSEP_CHECKER_CALLS(CALL_NAME) };
+
+	checker_become(NULL, 0);
 	(void)privsep_seccomp_list(
 	    calls, COUNT_OF(calls), SCMP_ACT_ALLOW, REFUSE);
+}
+
+void
+privsep_confine_metrics_checker(void)
+{
+	static const char *const calls[] = { PRIVSEP_CHECKER_CALLS(CALL_NAME)
+		    PRIVSEP_METRICS_CHECKER_CALLS(CALL_NAME) };
+	const gid_t page_group = privsep_page_gid();
+	scmp_filter_ctx filter;
+	int error;
+
+	checker_become(&page_group, 1);
+	if ((filter = privsep_seccomp_begin(REFUSE)) == NULL)
+		return;
+	error = seccomp_rule_add(filter, SCMP_ACT_ALLOW, SCMP_SYS(openat), 1,
+	    SCMP_A2(
+		SCMP_CMP_MASKED_EQ, O_ACCMODE | O_CREAT | O_TRUNC, O_RDONLY));
+	for (size_t i = 0; i < COUNT_OF(calls) && error == 0; i++) {
+		int number = seccomp_syscall_resolve_name(calls[i]);
+
+		if (number >= 0)
+			error =
+			    seccomp_rule_add(filter, SCMP_ACT_ALLOW, number, 0);
+	}
+	(void)privsep_seccomp_finish(filter, error);
 }

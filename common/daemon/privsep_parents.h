@@ -44,10 +44,13 @@ void privsep_narrow_launcher(bool has_root_scripts);
  * which the daemon's `connection` was made. */
 void privsep_hide_sockets(int connection, bool needs_finder);
 
-/* For the checker, the child in which a parent or a command parses certificates
- * and keys: become a user of its own, without capabilities, and keep only
- * PRIVSEP_CHECKER_CALLS. It skips each step that a unit or a container forbids,
- * because a failure would refuse good files. */
+/* For the checker, the child in which a parent or a command parses the
+ * configuration, certificates and keys: become a user of its own, without
+ * capabilities, and keep only PRIVSEP_CHECKER_CALLS. It skips each step that a
+ * unit or a container forbids, because a failure would refuse good files. */
 void privsep_confine_checker(void);
+/* The same for a checker that reads the daemons' metrics pages. It is in their
+ * group, and may open files for reading. */
+void privsep_confine_metrics_checker(void);
 
 #endif

@@ -94,28 +94,26 @@ metrics_dump(const struct metrics_set *set, uint32_t current, struct buf *out)
 			item_put(out, &set->items[i], interval);
 }
 
-/* Write the dump to standard error. */
+/* Appends the dump, and frees the set. */
 static void
-set_write(struct metrics_set *set)
+set_put(struct metrics_set *set, struct buf *out)
 {
 	uint32_t current = (uint32_t)(wall_now().seconds / METRICS_INTERVAL_S);
-	struct buf text = { 0 };
 
-	metrics_dump(set, current, &text);
-	log_output_put_error(buf_slice(&text));
-	buf_deinit(&text);
+	metrics_dump(set, current, out);
 	metrics_set_deinit(set);
 }
 
 void
-metrics_dump_all(const char *run_dir, const struct config *config)
+metrics_dump_all(
+    const char *run_dir, const struct config *config, struct buf *out)
 {
 	struct metrics_naming naming;
 	struct metrics_set set = { 0 };
 
 	metrics_naming_init(&naming, config);
 	metrics_gather(&set, run_dir, &naming);
-	set_write(&set);
+	set_put(&set, out);
 }
 
 void
@@ -124,11 +122,14 @@ metrics_dump_own(const struct config *config)
 	const struct metrics_page *page = metrics_own_page();
 	struct metrics_naming naming;
 	struct metrics_set set = { 0 };
+	struct buf text = { 0 };
 
 	if (page == NULL)
 		return;
 	metrics_naming_init(&naming, config);
 	metrics_gather_page(&set, page, &naming);
 	metrics_set_finish(&set);
-	set_write(&set);
+	set_put(&set, &text);
+	log_output_put_error(buf_slice(&text));
+	buf_deinit(&text);
 }

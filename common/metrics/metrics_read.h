@@ -160,9 +160,8 @@ bool metric_label_next(
 
 /* Append the text that go-metrics prints on SIGUSR1: all complete intervals. */
 void metrics_dump(const struct metrics_set *, uint32_t current, struct buf *);
-/* Write the text of metrics_dump() for all daemons of a run folder to standard
- * error. */
-void metrics_dump_all(const char *run_dir, const struct config *);
+/* Append the text of metrics_dump() for all daemons of a run folder. */
+void metrics_dump_all(const char *run_dir, const struct config *, struct buf *);
 /* Write the text of metrics_dump() for this daemon to standard error. */
 void metrics_dump_own(const struct config *);
 

@@ -4,6 +4,7 @@
 
 #include "common/codec/secret.h"
 #include "common/daemon/starting.h"
+#include "invocation.h"
 #include "proconsul/audit/audit.h"
 #include "proconsul/launcher/accepted.h"
 #include "proconsul/launcher/daemon_process.h"
@@ -73,7 +74,8 @@ units_config(struct run *run)
 	if (geteuid() != 0 || !is_anonymous_here(run))
 		return (NULL);
 	if ((argc = arguments_read(run, &argv)) >= 0)
-		config = accepted_load(UNITS_RUN_DIR, argc, argv, &ignored);
+		config =
+		    invocation_accepted(UNITS_RUN_DIR, argc, argv, &ignored);
 	buf_deinit(&ignored);
 	if (config != NULL && listens_here(config))
 		return (config);
@@ -113,6 +115,7 @@ bool
 units_compare_files(struct run *run, bool *have_changed)
 {
 	struct buf files = { 0 }, ignored = { 0 };
+	struct invocation invocation;
 	struct accepted a;
 	bool has_record;
 	char **argv;
@@ -120,7 +123,8 @@ units_compare_files(struct run *run, bool *have_changed)
 
 	if (argc < 0)
 		return (false);
-	accepted_open(&a, UNITS_RUN_DIR, argc, argv);
+	invocation = invocation_of(argc, argv, &run->arena);
+	accepted_open(&a, UNITS_RUN_DIR, &invocation);
 	has_record = a.has_files;
 	if (has_record)
 		*have_changed = config_copy(DAEMON_COUNT, argc, argv, &files,

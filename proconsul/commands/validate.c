@@ -46,7 +46,8 @@ validate_work(struct run *run, const void *options)
 		    say_error("-config-format must be either 'hcl' or 'json"));
 	if ((config = files_check(run, o)) == NULL)
 		return (run_fail(run, "Config validation failed"));
-	if (tls_reader_check_ca(config, &run->why) != ERR_OK) {
+	if (tls_reader_check_ca(config->keys.enroll.ca_key,
+		config->keys.enroll.ca_cert, &run->why) != ERR_OK) {
 		config_free(config);
 		return (run_fail(run, "Config validation failed"));
 	}

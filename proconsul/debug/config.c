@@ -15,7 +15,7 @@
 #include "debug.h"
 #include "common/model/check_fields.h"
 #include "proconsul/audit/audit.h"
-#include "proconsul/launcher/daemon_arguments.h"
+#include "proconsul/commands/daemon_arguments.h"
 #include "proconsul/lib/doc.h"
 
 #define UNITS_CONFIG_DIR "/etc/proconsul.d"

@@ -6,9 +6,17 @@
 #define PROCONSUL_ACCEPTANCE_H
 
 #include "accepted.h"
+#include "loading.h"
 
 /* Read the files and those of TLS, and save them in the record. If they are
  * refused, this returns NULL and changes only `refusal`. */
-MUST_CHECK struct config *acceptance_try(struct accepted *);
+MUST_CHECK struct loaded *acceptance_try(struct accepted *);
+/* Takes over the configuration with which the launcher has started. It spares
+ * the first acceptance_try() a checker, unless the files have changed by then.
+ */
+void acceptance_prepare(struct loaded *);
+/* Returns the names of the keys that only the launcher uses, and that differ
+ * between the files that were accepted first and last. */
+struct slice acceptance_awaited(void);
 
 #endif

@@ -12,11 +12,9 @@
 #include "accepted.h"
 #include "common/base/file.h"
 #include "common/codec/secret.h"
-#include "common/config/config_copy.h"
-#include "common/daemon/configuration.h"
 #include "common/log/log.h"
-#include "daemon_arguments.h"
 #include "daemon_process.h"
+#include "loading.h"
 #include "place_parts.h"
 
 #define RECORD_BYTES_MAX (1U << 30)
@@ -68,20 +66,21 @@ record_read(struct accepted *a, struct slice record)
 }
 
 void
-accepted_open(struct accepted *a, const char *run_dir, int argc, char **argv)
+accepted_open(struct accepted *a, const char *run_dir,
+    const struct invocation *invocation)
 {
 	struct buf record = { 0 };
 	int file;
 
-	*a = (struct accepted){ .argc = argc, .argv = argv };
+	*a = (struct accepted){ .invocation = invocation };
 	arena_init(&a->arena);
 	a->folder = folder_lock(run_dir);
 	if (a->folder < 0) {
 		record_read(a, buf_slice(&own));
 		return;
 	}
-	snprintf(a->name, sizeof(a->name), "%016" PRIx64,
-	    configuration_id(argc, argv));
+	snprintf(
+	    a->name, sizeof(a->name), "%016" PRIx64, (uint64_t)invocation->id);
 	file = openat(a->folder, a->name, O_RDONLY | O_CLOEXEC);
 	if (file < 0)
 		return;
@@ -134,26 +133,21 @@ accepted_close(struct accepted *a)
 		close(a->folder);
 }
 
-struct config *
+const struct parsed_files *
 accepted_keys(const struct accepted *a, struct slice copy, struct buf *why)
 {
-	return (a->has_files ? config_copy_keys(a->argc, a->argv, copy, why)
-			     : config_load_keys(a->argc, a->argv, why));
-}
+	const struct parsed_files *parsed = NULL;
+	struct buf now = { 0 };
 
-struct config *
-accepted_load(const char *run_dir, int argc, char **argv, struct buf *why)
-{
-	struct config *config;
-	struct accepted a;
-
-	accepted_open(&a, run_dir, argc, argv);
-	if (run_dir != NULL)
-		argv = daemon_arguments_unmask(&a.arena, 0, argc, argv);
-	config = a.has_files ? config_load_copy(argc, argv, a.base, why)
-			     : config_load(argc, argv, why);
-	accepted_close(&a);
-	return (config);
+	if (a->has_files)
+		parsed = loading_parse(a->invocation, copy, why);
+	else if (loading_read(a->invocation, &now, why) == ERR_OK)
+		parsed = loading_parse(a->invocation, buf_slice(&now), why);
+	secret_wipe(&now);
+	if (parsed == NULL ||
+	    loading_refusal(parsed->keys_refusal, why) != ERR_OK)
+		return (NULL);
+	return (parsed);
 }
 
 enum err

@@ -11,38 +11,35 @@
 
 #include <stdio.h>
 
-#include "common/config/config.h"
+#include "common/base/err.h"
+#include "messages.h"
 
 #define ACCEPTED_FOLDER "accepted" /* in the run directory */
 
 struct accepted {
 	bool has_files;		/* false until something is accepted */
-	struct slice files;	/* config_copy() for DAEMON_COUNT */
+	struct slice files;	/* loading_read() */
 	struct slice base;	/* the same; see struct configuration_state */
 	struct slice refusal;	/* why the last reload failed, or empty */
 	struct slice tls_paths; /* configuration_sets() of all ports */
 	struct slice tls;	/* a tls_files_copy() for each set */
-	int argc;		/* flags of the agent */
-	char **argv;		/* lent */
-	struct arena arena;	/* of the slices */
-	int folder;		/* owned; -1: the record is in memory */
-	char name[24];		/* of the file */
+	const struct invocation *invocation; /* lent */
+	struct arena arena;		     /* of the slices */
+	int folder;    /* owned; -1: the record is in memory */
+	char name[24]; /* of the file */
 };
 
 /* Reads the record that belongs to these flags. `run_dir` may be NULL. */
 void accepted_open(
-    struct accepted *, const char *run_dir, int argc, char **argv);
+    struct accepted *, const char *run_dir, const struct invocation *);
 MUST_CHECK enum err accepted_save(const struct accepted *, struct buf *why);
 void accepted_close(struct accepted *);
 
-/* As config_load_keys(), with `files` or `base`; without a record, with the
- * files as they are now. */
-MUST_CHECK struct config *accepted_keys(
+/* Returns the parsed form of `files` or `base`, or without a record that of the
+ * files as they are now. Returns NULL and *why unless their keys are valid. The
+ * result is lent, as that of loading_parse() is. */
+MUST_CHECK const struct parsed_files *accepted_keys(
     const struct accepted *, struct slice copy, struct buf *why);
-/* As config_load(), with the values that running daemons have for the keys that
- * need a restart. */
-MUST_CHECK struct config *accepted_load(
-    const char *run_dir, int argc, char **argv, struct buf *why);
 
 MUST_CHECK enum err accepted_folder_make(
     const char *run_dir, FILE *report, struct buf *why);

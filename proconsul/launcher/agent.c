@@ -1,5 +1,5 @@
 /*
- * proconsul agent: reads the configuration, makes the directories that the
+ * The launcher: reads the configuration, makes the directories that the
  * daemons need, starts all six, and restarts any that dies. It prints what
  * Consul prints and ends with Consul's exit status. It takes no part in what
  * the daemons tell each other. It learns that one has ended, and by a datagram
@@ -15,35 +15,29 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "accepted.h"
-#include "agent_banner.h"
+#include "acceptance.h"
 #include "agent_log.h"
 #include "agent_place.h"
+#include "checker.h"
 #include "children.h"
-#include "common/base/called.h"
 #include "common/base/trim.h"
-#include "common/config/config_blame.h"
-#include "common/config/config_check.h"
-#include "common/config/config_flags.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/notify.h"
 #include "common/daemon/privsep_parents.h"
 #include "common/daemon/script_account.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
-#include "common/metrics/metrics_read.h"
 #include "common/model/restart.h"
 #include "configuration_server.h"
 #include "move.h"
+#include "parent.h"
 #include "place.h"
 #include "programs.h"
-#include "proconsul/lib/command.h"
 #include "tls_reader.h"
 
 #define LOG_NAME      "agent"
@@ -169,42 +163,61 @@ restart_begin(struct agent *a)
 	stop_begin(a, 0);
 }
 
+static void
+level_apply(const struct agent *a, const struct agent_settings *settings)
+{
+	log_set_level((enum log_level)settings->log_level);
+	agent_log_tap(&a->log, (enum log_level)settings->log_level);
+}
+
 /* The daemons get SIGHUP after a refusal too, so that they show it. */
 static void
 reload(struct agent *a)
 {
 	struct buf why = { 0 };
-	struct config *config;
+	struct loaded *loaded;
 
 	log_info(LOG_NAME, "Reloading configuration...", "");
-	config = configuration_reload(a->children.argc, a->children.argv, &why);
-	if (config == NULL) {
+	loaded = configuration_reload(a->children.invocation, &why);
+	if (loaded == NULL) {
 		log_error(LOG_NAME, "Failed to reload configs", "error=\"%s\"",
 		    buf_text(&why));
 	} else {
-		log_set_level(config->log_level);
-		agent_log_tap(&a->log, config->log_level);
+		level_apply(a, &loaded->settings);
 	}
 	children_signal(&a->children, SIGHUP);
-	config_free(config);
+	loaded_free(loaded);
 	buf_deinit(&why);
 	malloc_trim(0);
 }
 
-/* Print the metrics of all daemons to standard error. */
+/* Prints the metrics of all daemons to standard error. A checker reads their
+ * pages, because the daemons have written those. It gets the files as dnsd
+ * does, which has no secrets. */
 static void
-dump(struct agent *a)
+dump(const struct agent *a)
 {
-	struct buf why = { 0 };
-	struct config *config =
-	    accepted_load(NULL, a->children.argc, a->children.argv, &why);
+	const struct invocation *invocation = a->children.invocation;
+	struct checker_input input = { invocation->flags,
+		.run_dir = a->place.run.path };
+	struct buf files = { 0 }, text = { 0 }, why = { 0 };
+	const struct parsed_files *parsed;
+	struct accepted accepted;
+	bool has_files;
 
-	if (config != NULL)
-		metrics_dump_all(a->place.run.path, config);
+	accepted_open(&accepted, NULL, invocation);
+	parsed = accepted_keys(&accepted, accepted.base, &why);
+	has_files = parsed != NULL && parsed_files_narrow(parsed, DAEMON_dnsd,
+					  &files, &why) == ERR_OK;
+	input.files = buf_slice(&files);
+	if (has_files && checker_ask(JOB_metrics, &input, &text, &why))
+		log_output_put_error(buf_slice(&text));
 	else
-		log_error(LOG_NAME, "Failed to read configuration",
+		log_error(LOG_NAME, "Failed to dump the metrics",
 		    "error=\"%s\"", buf_text(&why));
-	config_free(config);
+	accepted_close(&accepted);
+	buf_deinit(&files);
+	buf_deinit(&text);
 	buf_deinit(&why);
 	malloc_trim(0);
 }
@@ -238,7 +251,7 @@ on_end_signal(struct agent *a, int signal)
 	log_info(LOG_NAME, "Caught", "signal=%s", name);
 	if (signal == RESTART_SIGNAL ||
 	    (signal == SIGTERM &&
-		configuration_has_grace(a->children.argc, a->children.argv))) {
+		configuration_has_grace(a->children.invocation))) {
 		restart_begin(a);
 		return;
 	}
@@ -504,15 +517,6 @@ signals_open(void)
 }
 
 static void
-log_warnings(const struct config *config)
-{
-	size_t i;
-
-	for (i = 0; i < config->warning_count; i++)
-		log_warn(LOG_NAME, config->warnings[i], "");
-}
-
-static void
 agent_end(struct agent *a)
 {
 	struct slice rest = buf_slice(&a->listeners);
@@ -551,8 +555,8 @@ log_taken_over(char *report)
 /* Make the agent's directories. *report lists what was done; the caller frees
  * it. */
 static enum err
-agent_place(struct agent *a, const struct config *config, char **report,
-    struct buf *why)
+agent_place(struct agent *a, const struct agent_settings *settings,
+    char **report, struct buf *why)
 {
 	size_t size = 0;
 	FILE *stream = open_memstream(report, &size);
@@ -560,34 +564,37 @@ agent_place(struct agent *a, const struct config *config, char **report,
 
 	if (stream == NULL)
 		fatal("open_memstream: %s", strerror(errno));
-	err = place_make(&a->place, config, stream, why);
+	err = place_make(&a->place, settings, stream, why);
 	fclose(stream);
 	return (err);
 }
 
 static void
-log_begin(struct agent *a, const struct config *config)
+log_begin(const struct agent *a, const struct loaded *loaded)
 {
-	agent_banner_print(config);
-	log_set_level(config->log_level);
-	log_set_json(config->log_json);
-	agent_log_tap(&a->log, config->log_level);
-	log_warnings(config);
+	struct buf banner = { 0 };
+
+	buf_put_slice(&banner, loaded->settings.banner_head);
+	buf_put_text(&banner, a->place.node_id);
+	buf_put_slice(&banner, loaded->settings.banner_tail);
+	log_output_put(buf_slice(&banner));
+	buf_deinit(&banner);
+	log_set_json(loaded->settings.log_json);
+	level_apply(a, &loaded->settings);
+	loading_log_warnings(loaded);
 }
 
 /* Check what Consul checks after its banner. Nothing has been made by then. */
 static bool
-is_start_refused(struct agent *a, struct config *config)
+is_start_refused(struct agent *a, const struct loaded *loaded)
 {
 	struct buf why = { 0 };
-	enum err err = config_check_start(config, &why);
+	enum err err = loading_refusal(loaded->settings.start_refusal, &why);
 
 	if (err != ERR_OK) {
-		config_blame_loaded(
-		    config, a->children.argc, a->children.argv, NULL, &why);
-		place_node_id(config, a->place.node_id);
-		config->node_id = a->place.node_id;
-		log_begin(a, config);
+		loading_blame(a->children.invocation, loaded, &why);
+		place_node_id(&loaded->settings, a->place.node_id);
+		log_begin(a, loaded);
 		log_error(LOG_NAME, "Error starting agent", "error=\"%s\"",
 		    buf_text(&why));
 		log_info(LOG_NAME, "Exit code", "code=1");
@@ -597,11 +604,11 @@ is_start_refused(struct agent *a, struct config *config)
 }
 
 static bool
-is_placed(struct agent *a, struct config *config)
+is_placed(struct agent *a, const struct loaded *loaded)
 {
 	struct buf why = { 0 };
 	char *report = NULL;
-	enum err err = agent_place(a, config, &report, &why);
+	enum err err = agent_place(a, &loaded->settings, &report, &why);
 
 	if (err == ERR_OK) {
 		err = configuration_listen(
@@ -610,8 +617,7 @@ is_placed(struct agent *a, struct config *config)
 			place_remove(&a->place);
 	}
 	if (err == ERR_OK) {
-		config->node_id = a->place.node_id;
-		log_begin(a, config);
+		log_begin(a, loaded);
 		log_taken_over(report);
 		place_warn(&a->place);
 	} else
@@ -633,129 +639,57 @@ daemons_start(struct children *c, bool has_root_scripts)
 	agent_log_start();
 }
 
-/*
- * Start the agent, and free the configuration, which the running launcher does
- * not need.
- */
+/* Starts the agent, and takes over its configuration. */
 static int
-agent_start(struct agent *a, struct config *config)
+agent_start(struct agent *a, struct loaded *loaded)
 {
-	bool has_root_scripts =
-	    script_account_is_root(config->keys.script_user);
+	const struct agent_settings *settings = &loaded->settings;
+	bool has_root_scripts = script_account_is_root(settings->script_user);
 
-	if (is_start_refused(a, config) || !is_placed(a, config)) {
-		config_free(config);
+	if (is_start_refused(a, loaded) || !is_placed(a, loaded)) {
+		loaded_free(loaded);
 		return (1);
 	}
-	agent_listeners_put(config, &a->listeners);
-	a->leaves_on_terminate = config->leave_on_terminate;
-	a->leaves_on_interrupt = !config->skip_leave_on_interrupt;
-	a->is_server = config->is_server;
+	buf_put_slice(&a->listeners, settings->listeners);
+	a->leaves_on_terminate = settings->leave_on_terminate;
+	a->leaves_on_interrupt = !settings->skip_leave_on_interrupt;
+	a->is_server = settings->is_server;
 	a->children.log = a->log.output;
 	a->children.run_dir = a->place.run.path;
 	a->children.node_id = a->place.node_id;
 	move_init(&a->move, &a->place, &a->configuration, &a->children);
-	config_free(config);
-	malloc_trim(0);
+	acceptance_prepare(loaded);
 	daemons_start(&a->children, has_root_scripts);
 	return (0);
 }
 
-/* Errors in the flags are followed by the list of flags; other errors are
- * not. */
-static struct config *
-configuration_read(int argc, char **argv)
+static struct loaded *
+configuration_read(const struct invocation *invocation, struct buf *why)
 {
-	struct config *config = NULL;
-	struct config_flags flags;
-	struct buf why = { 0 };
-	struct arena arena;
-	enum err err;
+	struct loaded *loaded = loading_start(invocation, why);
 
-	/* A core file would have the tokens and keys. */
-	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
-	arena_init(&arena);
-	err = config_flags_read(argc, argv, &arena, &flags, &why);
-	arena_deinit(&arena);
-	if (err == ERR_OK)
-		config = config_load(argc, argv, &why);
-	if (config != NULL && tls_reader_check(config, &why) != ERR_OK) {
-		config_blame_loaded(config, argc, argv, NULL, &why);
-		config_free(config);
-		config = NULL;
-	}
-	if (err == ERR_INVALID) {
-		fprintf(stderr, "%s\n", buf_text(&why));
-		flags_usage(stderr, config_flag_table);
-		fprintf(
-		    stderr, "==> error parsing flags: %s\n", buf_text(&why));
-	} else if (config == NULL) {
-		fprintf(stderr, "==> %s\n", buf_text(&why));
-	}
-	buf_deinit(&why);
-	return (config);
+	if (loaded == NULL || tls_reader_check(loaded, why) == ERR_OK)
+		return (loaded);
+	loading_blame(invocation, loaded, why);
+	loaded_free(loaded);
+	return (NULL);
 }
 
-/* Called before signals are blocked, as it may wait a minute for syslog. */
-static bool
-log_open(struct agent_log *log, const struct config *config)
-{
-	struct buf why = { 0 };
-	enum err err = agent_log_open(log, config, &why);
-
-	if (err != ERR_OK)
-		fprintf(stderr, "==> %s\n", buf_text(&why));
-	buf_deinit(&why);
-	return (err == ERR_OK);
-}
-
-/* Refuse sockets of a socket unit: nobody would accept connections there. */
-static bool
-were_sockets_given(void)
-{
-	const char *count = getenv("LISTEN_FDS"), *pid = getenv("LISTEN_PID");
-
-	if (count == NULL || pid == NULL || strtol(count, NULL, 10) <= 0 ||
-	    strtol(pid, NULL, 10) != (long)getpid())
-		return (false);
-	fprintf(
-	    stderr, ADVICE("==> LISTEN_FDS: `proconsul agent` takes no sockets "
-			   "from a service manager: start the daemons as units "
-			   "of their own (proconsul.target with "
-			   "proconsul-httpd.socket and proconsul-dnsd.socket), "
-			   "or the agent without a socket unit\n"));
-	return (true);
-}
-
-static int
-agent_main(int argc, char **argv)
+int
+launcher_main(const struct invocation *invocation)
 {
 	struct agent a = { .phase = STARTING, .deadline = INSTANT_NEVER };
 	char home[PLACE_PATH_MAX];
 	struct buf why = { 0 };
-	struct config *config;
+	struct loaded *loaded = configuration_read(invocation, &why);
 
-	if (argc == 1 && strcmp(argv[0], "-h") == 0) {
-		printf("Usage: %s agent [options]\n\n"
-		       "  Runs an agent, the part of Consul that every node "
-		       "has, until it\n  is interrupted.\n",
-		    program_invocation_short_name);
-		flags_help(stdout, config_flag_table);
-		return (0);
-	}
-	if (were_sockets_given())
-		return (1);
-	config = configuration_read(argc, argv);
-	if (config == NULL)
-		return (1);
-	if (!programs_find_home(home, &why)) {
+	/* Opening the log may wait a minute for syslog, so signals are blocked
+	 * only afterwards. */
+	if (loaded == NULL || !programs_find_home(home, &why) ||
+	    agent_log_open(&a.log, &loaded->settings, &why) != ERR_OK) {
 		fprintf(stderr, "==> %s\n", buf_text(&why));
 		buf_deinit(&why);
-		config_free(config);
-		return (1);
-	}
-	if (!log_open(&a.log, config)) {
-		config_free(config);
+		loaded_free(loaded);
 		return (1);
 	}
 	a.signals = signals_open();
@@ -763,9 +697,8 @@ agent_main(int argc, char **argv)
 	children_init(&a.children);
 	children_read_watchdog(&a.children);
 	a.children.home = home;
-	a.children.argc = argc;
-	a.children.argv = argv;
-	if (agent_start(&a, config) != 0)
+	a.children.invocation = invocation;
+	if (agent_start(&a, loaded) != 0)
 		return (1);
 	a.trim_at = instant_add(instant_now(), SECONDS(TRIM_AFTER_S));
 	loop(&a);
@@ -774,17 +707,3 @@ agent_main(int argc, char **argv)
 	agent_log_close(&a.log);
 	return (a.exit_status);
 }
-
-static const struct flag *
-agent_flags(void **options UNUSED)
-{
-	return (config_flag_table);
-}
-
-const struct command_spec agent_spec = {
-	.usage = "agent [options]",
-	.about = "Runs an agent, the part of Consul that every node has, until "
-		 "it is interrupted.",
-	.options = agent_flags,
-	.main = agent_main,
-};

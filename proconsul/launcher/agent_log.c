@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "agent_log.h"
-#include "common/config/today.h"
 #include "common/base/utf8.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
@@ -216,18 +215,17 @@ on_fork_in_child(void)
 }
 
 static enum err
-file_open(const struct config *config, struct buf *why)
+file_open(const struct agent_settings *settings, struct buf *why)
 {
-	const struct config_keys *keys = &config->keys;
 	struct buf reason = { 0 };
 	enum err err;
 
-	log_file_init(&file, keys->log_file);
-	file.keeps_name = today(config, TODAY_log_name);
-	if (keys->log_rotate_duration.ns != 0)
-		file.age_max = keys->log_rotate_duration;
-	file.bytes_max = keys->log_rotate_bytes;
-	file.files_max = keys->log_rotate_max_files;
+	log_file_init(&file, settings->log_file);
+	file.keeps_name = settings->log_keeps_name;
+	if (settings->log_rotate_ns != 0)
+		file.age_max = NANOSECONDS(settings->log_rotate_ns);
+	file.bytes_max = settings->log_rotate_bytes;
+	file.files_max = settings->log_rotate_max_files;
 	err = log_file_open(&file, &reason);
 	if (err != ERR_OK)
 		buf_printf(
@@ -240,13 +238,13 @@ file_open(const struct config *config, struct buf *why)
 
 /* Retries, because at boot syslog may start after us. */
 static enum err
-syslog_open(const struct config_keys *keys, struct buf *why)
+syslog_open(const struct agent_settings *settings, struct buf *why)
 {
 	unsigned facility;
 
-	if (!log_syslog_facility(keys->syslog_facility, &facility))
+	if (!log_syslog_facility(settings->syslog_facility, &facility))
 		return (FAIL(why, ERR_INVALID, "invalid syslog facility: %.*s",
-		    SLICE_ARGS(keys->syslog_facility)));
+		    SLICE_ARGS(settings->syslog_facility)));
 	for (int i = 0; i <= SYSLOG_TRIES; i++) {
 		if (i > 0)
 			sleep(SYSLOG_WAIT_S);
@@ -276,18 +274,17 @@ pipe_open(struct agent_log *l, struct buf *why)
 
 enum err
 agent_log_open(
-    struct agent_log *l, const struct config *config, struct buf *why)
+    struct agent_log *l, const struct agent_settings *settings, struct buf *why)
 {
-	const struct config_keys *keys = &config->keys;
 	enum err err = ERR_OK;
 
 	*l = (struct agent_log){ .input = -1, .output = -1 };
 	log_output_prepare();
 	(void)pthread_atfork(NULL, NULL, on_fork_in_child);
-	if (keys->enable_syslog)
-		err = syslog_open(keys, why);
-	if (err == ERR_OK && keys->log_file.size > 0)
-		err = file_open(config, why);
+	if (settings->enable_syslog)
+		err = syslog_open(settings, why);
+	if (err == ERR_OK && settings->log_file.size > 0)
+		err = file_open(settings, why);
 	if (err == ERR_OK && (file_copy.is_open || syslog_copy.is_open))
 		err = pipe_open(l, why);
 	if (err != ERR_OK)

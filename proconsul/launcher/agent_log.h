@@ -14,7 +14,9 @@
 #ifndef PROCONSUL_AGENT_LOG_H
 #define PROCONSUL_AGENT_LOG_H
 
-#include "common/config/config.h"
+#include "common/base/err.h"
+#include "common/log/log.h"
+#include "messages.h"
 
 struct agent_log {
 	int input;	 /* owned; read end of the pipe; -1: no pipe */
@@ -24,7 +26,7 @@ struct agent_log {
 
 /* Waits for syslog, as Consul does: a minute at most. */
 MUST_CHECK enum err agent_log_open(
-    struct agent_log *, const struct config *, struct buf *why);
+    struct agent_log *, const struct agent_settings *, struct buf *why);
 /* Start the threads, after privsep_confine_parent(). */
 void agent_log_start(void);
 /* From now on copy our own lines of this level and above, too; LOG_LEVEL_NONE:

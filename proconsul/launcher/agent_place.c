@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "agent_place.h"
-#include "proconsul/commands/agent_ports.h"
+#include "common/daemon/listen.h"
 #include "place_parts.h"
 #include "common/base/xmalloc.h"
 #include "common/daemon/volume_user.h"
@@ -16,17 +16,16 @@
 
 /* A device such as /dev/null stands for no file. */
 static enum err
-pid_file_make(struct place *p, const struct config *config, struct buf *why)
+pid_file_make(
+    struct place *p, const struct agent_settings *settings, struct buf *why)
 {
 	char text[32];
 	struct stat st;
 	enum err err;
 
-	if (config->keys.pid_file.size == 0)
+	if (*settings->pid_file == '\0')
 		return (ERR_OK);
-	p->pid_file = xmalloc(config->keys.pid_file.size + 1);
-	snprintf(p->pid_file, config->keys.pid_file.size + 1, "%.*s",
-	    SLICE_ARGS(config->keys.pid_file));
+	p->pid_file = xstrdup(settings->pid_file);
 	snprintf(text, sizeof(text), "%ld", (long)getpid());
 	if (!path_is_special(p->pid_file)) {
 		err = place_file_put(p->pid_file, text, why);
@@ -44,30 +43,45 @@ pid_file_make(struct place *p, const struct config *config, struct buf *why)
 	return (err);
 }
 
+/* Returns ERR_REFUSED if a port is in use; *why says which, and by whom. */
+static enum err
+ports_look(struct slice ports, struct buf *why)
+{
+	enum err err = ERR_OK;
+	struct agent_port p;
+	struct slice item;
+
+	while (err == ERR_OK && fields_list_next(&ports, &item) &&
+	       fields_read(agent_port_rows, item, &p))
+		err = listen_look(
+		    p.address, (int)p.port, p.what, p.is_udp, p.is_mixed, why);
+	return (err);
+}
+
 enum err
-place_make(
-    struct place *p, const struct config *config, FILE *report, struct buf *why)
+place_make(struct place *p, const struct agent_settings *settings, FILE *report,
+    struct buf *why)
 {
 	bool is_change;
 	enum err err;
 
 	*p = (struct place){ .run = RUN_DIR_NONE, .borrowed = -1 };
-	p->data_dir = xstrdup(config->data_dir);
+	p->data_dir = xstrdup(settings->data_dir);
 	p->taking = (struct taking){ p->data_dir, .is_launched = true };
-	err = place_data_look(config, true, &is_change, why);
+	err = place_data_look(settings, true, &is_change, why);
 	/* Another agent may be running on this data: then its ports are in
 	 * use. */
 	if (err == ERR_OK && is_change)
-		err = agent_ports_look(config, why);
+		err = ports_look(settings->ports, why);
 	if (err == ERR_OK)
-		err = run_dir_make(&p->run, config->data_dir, why);
+		err = run_dir_make(&p->run, settings->data_dir, why);
 	if (err == ERR_OK)
 		err = place_data_make(
-		    config, &p->taking, p->node_id, report, why);
+		    settings, &p->taking, p->node_id, report, why);
 	if (err == ERR_OK && getenv("SUDO_UID") != NULL)
 		p->borrowed = place_data_borrow(&p->taking);
 	if (err == ERR_OK)
-		err = pid_file_make(p, config, why);
+		err = pid_file_make(p, settings, why);
 	if (err != ERR_OK)
 		place_remove(p);
 	return (err);

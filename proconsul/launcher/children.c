@@ -62,14 +62,16 @@ children_read_watchdog(struct children *c)
 static char **
 arguments_make(const struct children *c, enum daemon_id id)
 {
-	char **argv = xcalloc((size_t)c->argc + 6, sizeof(*argv));
-	int i, n = 0;
+	struct arena arena = { 0 };
+	int count, i, n = 0;
+	char **flags = fields_list_texts(c->invocation->flags, &arena, &count);
+	char **argv = xcalloc((size_t)count + 6, sizeof(*argv));
 
 	argv[n++] = xstrdup(daemon_name(id));
 	argv[n++] = xstrdup("-run-dir");
 	argv[n++] = xstrdup(c->run_dir);
-	for (i = 0; i < c->argc && strcmp(c->argv[i], "--") != 0; i++)
-		cloud_line_mask(argv[n++] = xstrdup(c->argv[i]));
+	for (i = 0; i < count && strcmp(flags[i], "--") != 0; i++)
+		cloud_line_mask(argv[n++] = flags[i]);
 	argv[n++] = xstrdup("-node-id");
 	argv[n++] = xstrdup(c->node_id);
 	return (argv);

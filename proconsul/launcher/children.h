@@ -79,9 +79,8 @@ struct children {
 	int log;		  /* their standard output; lent, -1: ours */
 	struct duration watchdog; /* 0: nobody is watched */
 	unsigned said_max;
-	struct instant watched_next; /* when to look again */
-	int argc;
-	char **argv; /* the user's flags */
+	struct instant watched_next;	     /* when to look again */
+	const struct invocation *invocation; /* lent */
 };
 
 void children_init(struct children *);

@@ -10,10 +10,9 @@
 #include <unistd.h>
 
 #include "acceptance.h"
+#include "checker.h"
 #include "common/base/called.h"
 #include "common/codec/secret.h"
-#include "common/config/config_changes.h"
-#include "common/config/config_copy.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/fd_message.h"
 #include "common/daemon/privsep.h"
@@ -41,12 +40,6 @@ struct question {
 };
 
 static uint64_t logged; /* hash of the refusal that the launcher has logged */
-
-/* The keys that only the launcher uses keep their first values. */
-static struct {
-	struct config *first; /* owned; config_launcher_copy() */
-	struct buf changed;   /* their names, if the files now differ */
-} own_keys;
 
 /* An event carries the descriptor in its low half, and the process at the other
  * end in its high half. That is 0 until the first request has come. */
@@ -121,36 +114,16 @@ answer(int fd, char status, struct slice text)
 static enum err
 reset_answer(struct question *q)
 {
-	struct config *config =
+	const struct parsed_files *parsed =
 	    accepted_keys(&q->accepted, q->accepted.base, &q->why);
 	struct reader from = reader(q->rest);
-	struct buf folder = { 0 };
-	enum err err = ERR_OK;
 
-	if (config == NULL)
+	if (parsed == NULL)
 		return (ERR_REFUSED);
-	buf_put_slice(&folder, config->keys.data_dir);
-	if (folder.size > 0)
-		err = reset_file_take(
-		    buf_text(&folder), read_be64(&from), &q->copy, &q->why);
-	buf_deinit(&folder);
-	config_free(config);
-	return (err);
-}
-
-/* As acceptance_try(), and notes which of the launcher's own keys differ. */
-static struct config *
-files_take(struct accepted *a)
-{
-	struct config *config = acceptance_try(a);
-
-	if (config == NULL)
-		return (NULL);
-	if (own_keys.first == NULL)
-		own_keys.first = config_launcher_copy(config);
-	buf_reset(&own_keys.changed);
-	config_launcher_changes_put(own_keys.first, config, &own_keys.changed);
-	return (config);
+	if (*parsed->data_dir == '\0')
+		return (ERR_OK);
+	return (reset_file_take(
+	    parsed->data_dir, read_be64(&from), &q->copy, &q->why));
 }
 
 /* The first request of an agent's life is like a reload whose refusal the
@@ -165,51 +138,54 @@ state_answer(struct question *q)
 	enum err err = ERR_OK;
 
 	if (is_reload || !a->has_files)
-		config_free(files_take(a));
+		loaded_free(acceptance_try(a));
 	if (a->has_files)
-		err = config_copy_narrow(
-		    q->daemon, a->argc, a->argv, a->files, &files, &q->why);
+		err = loading_narrow(
+		    a->invocation, a->files, q->daemon, &files, &q->why);
 	if (a->has_files && err == ERR_OK)
-		err = config_copy_narrow(
-		    q->daemon, a->argc, a->argv, a->base, &base, &q->why);
+		err = loading_narrow(
+		    a->invocation, a->base, q->daemon, &base, &q->why);
 	state.has_files = a->has_files;
 	state.is_logged = !is_reload || slice_hash(a->refusal) == logged;
 	state.files = buf_slice(&files);
 	state.base = buf_slice(&base);
 	state.refusal = a->refusal;
-	state.awaited = buf_slice(&own_keys.changed);
+	state.awaited = acceptance_awaited();
 	configuration_state_put(&state, &q->copy);
 	secret_wipe(&files);
 	secret_wipe(&base);
 	return (err);
 }
 
-/* A file that is half written or away for a moment must not let anybody in. */
-static bool
-is_guarded(const struct accepted *a, struct slice files)
+/* A file that is half written or away for a moment must not let anybody in. The
+ * last verdict is kept, because catalogd asks every two seconds. A change that
+ * no checker could judge counts as guarded. It gets another digest meanwhile,
+ * so that catalogd acts on the true verdict when that comes. */
+static enum configuration_files
+change_judge(const struct accepted *a, struct slice files, uint64_t *digest)
 {
-	static const char parts[][16] = { "verify_", "ca_file", "ca_path",
-		"default_policy" };
-	struct buf why = { 0 };
-	struct config *now = config_copy_keys(a->argc, a->argv, a->files, &why);
-	struct config *next = config_copy_keys(a->argc, a->argv, files, &why);
-	bool is_found = false;
+	static enum configuration_files verdict;
+	static uint64_t judged, failed;
+	const struct checker_input input = { a->invocation->flags, files,
+		.accepted_files = a->files };
+	uint64_t change = hash_bytes(*digest, a->files);
+	struct buf result = { 0 }, why = { 0 };
 
-	if (now != NULL && next != NULL)
-		config_changes(now, next);
-	for (size_t i = 0; next != NULL && i < next->changes.count; i++) {
-		const char *key =
-		    arena_text(&next->arena, next->changes.items[i].key);
-
-		for (size_t j = 0; j < COUNT_OF(parts); j++)
-			is_found |=
-			    strstr(key, parts[j]) != NULL &&
-			    config_doc_find(key)->fate == CONFIG_APPLIED;
+	if (change == judged)
+		return (verdict);
+	if (checker_ask(JOB_guard, &input, &result, &why)) {
+		judged = change;
+		verdict = result.size > 0 ? FILES_GUARDED : FILES_CHANGED;
+		buf_deinit(&result);
+		return (verdict);
 	}
-	config_free(now);
-	config_free(next);
+	if (change != failed)
+		log_error("agent",
+		    "Cannot check the changed configuration files",
+		    "error=\"%s\"", buf_text(&why));
+	*digest = failed = change;
 	buf_deinit(&why);
-	return (is_found);
+	return (FILES_GUARDED);
 }
 
 /* The digest has a secret seed, because the files hold the tokens of other
@@ -221,23 +197,23 @@ changes_answer(struct question *q)
 	const struct accepted *a = &q->accepted;
 	struct buf files = { 0 }, reason = { 0 };
 	enum configuration_files verdict = FILES_CHANGED;
+	uint64_t digest;
 	bool is_read;
 
 	if (!a->has_files)
 		return (FAIL(&q->why, ERR_REFUSED,
 		    ADVICE("the reader keeps no accepted configuration: see "
 			   "proconsul-setup(8)")));
-	is_read = config_copy(DAEMON_COUNT, a->argc, a->argv, &files,
-		      &reason) == ERR_OK;
+	is_read = loading_read(a->invocation, &files, &reason) == ERR_OK;
 	if (seed == 0)
 		seed = hash_seed();
+	digest = hash_bytes(seed, buf_slice(is_read ? &files : &reason));
 	if (is_read && slice_equal(buf_slice(&files), a->files))
 		verdict = a->refusal.size == 0 ? FILES_ACCEPTED : FILES_CHANGED;
-	else if (is_read && is_guarded(a, buf_slice(&files)))
-		verdict = FILES_GUARDED;
+	else if (is_read)
+		verdict = change_judge(a, buf_slice(&files), &digest);
 	buf_put_u8(&q->copy, (uint8_t)verdict);
-	buf_put_be64(
-	    &q->copy, hash_bytes(seed, buf_slice(is_read ? &files : &reason)));
+	buf_put_be64(&q->copy, digest);
 	secret_wipe(&files);
 	buf_deinit(&reason);
 	return (ERR_OK);
@@ -246,8 +222,15 @@ changes_answer(struct question *q)
 static enum err
 copy_answer(struct question *q)
 {
-	return (config_copy(
-	    q->daemon, q->accepted.argc, q->accepted.argv, &q->copy, &q->why));
+	const struct invocation *invocation = q->accepted.invocation;
+	struct buf files = { 0 };
+	enum err err = loading_read(invocation, &files, &q->why);
+
+	if (err == ERR_OK)
+		err = loading_narrow(invocation, buf_slice(&files), q->daemon,
+		    &q->copy, &q->why);
+	secret_wipe(&files);
+	return (err);
 }
 
 static enum err
@@ -355,9 +338,10 @@ run_dir_of(int fd, struct sockaddr_un *at)
 
 /* Fill q->copy or q->why. Returns the status of the answer. */
 static char
-prepare(struct question *q, struct slice request, int argc, char **argv)
+prepare(struct question *q, struct slice request,
+    const struct invocation *invocation)
 {
-	uint64_t id = configuration_id(argc, argv);
+	uint64_t id = (uint64_t)invocation->id;
 	enum err err = ERR_REFUSED;
 
 	if (!slice_starts_with(request, slice(&id, sizeof(id)))) {
@@ -371,7 +355,7 @@ prepare(struct question *q, struct slice request, int argc, char **argv)
 		 * agent. */
 		if (q->kind == CONFIGURATION_ACCEPTED)
 			accepted_forget(q->run_dir);
-		accepted_open(&q->accepted, q->run_dir, argc, argv);
+		accepted_open(&q->accepted, q->run_dir, invocation);
 		err = dispatch(q);
 		accepted_close(&q->accepted);
 	}
@@ -386,7 +370,8 @@ prepare(struct question *q, struct slice request, int argc, char **argv)
 
 /* A request that brings a descriptor gets no answer on the connection. */
 bool
-configuration_answer(int fd, enum daemon_id daemon, int argc, char **argv)
+configuration_answer(
+    int fd, enum daemon_id daemon, const struct invocation *invocation)
 {
 	struct sockaddr_un at;
 	struct question q = { .daemon = daemon,
@@ -399,7 +384,7 @@ configuration_answer(int fd, enum daemon_id daemon, int argc, char **argv)
 
 	if (is_open) {
 		char status =
-		    prepare(&q, slice(request.data, (size_t)size), argc, argv);
+		    prepare(&q, slice(request.data, (size_t)size), invocation);
 
 		is_open = q.pipe >= 0 ||
 			  answer(fd, status,
@@ -427,32 +412,31 @@ configuration_daemon_at(int fd)
 	return (id);
 }
 
-struct config *
-configuration_reload(int argc, char **argv, struct buf *why)
+struct loaded *
+configuration_reload(const struct invocation *invocation, struct buf *why)
 {
-	struct config *config;
+	struct loaded *loaded;
 	struct accepted a;
 
-	accepted_open(&a, NULL, argc, argv);
-	config = files_take(&a);
+	accepted_open(&a, NULL, invocation);
+	loaded = acceptance_try(&a);
 	buf_put_slice(why, a.refusal);
 	logged = slice_hash(a.refusal);
 	accepted_close(&a);
-	return (config);
+	return (loaded);
 }
 
 bool
-configuration_has_grace(int argc, char **argv)
+configuration_has_grace(const struct invocation *invocation)
 {
 	struct buf ignored = { 0 };
-	struct config *config;
+	const struct parsed_files *parsed;
 	struct accepted a;
 	bool has_grace;
 
-	accepted_open(&a, NULL, argc, argv);
-	config = accepted_keys(&a, a.files, &ignored);
-	has_grace = config != NULL && config->keys.restart_grace.ns > 0;
-	config_free(config);
+	accepted_open(&a, NULL, invocation);
+	parsed = accepted_keys(&a, a.files, &ignored);
+	has_grace = parsed != NULL && parsed->has_restart_grace;
 	accepted_close(&a);
 	buf_deinit(&ignored);
 	return (has_grace);
@@ -515,9 +499,8 @@ connection_serve(const struct configuration_server *s, int fd, pid_t pid,
 			return (false);
 	}
 	child = pid > 0 ? children_find(children, pid) : NULL;
-	return (
-	    configuration_answer(fd, child != NULL ? child->id : DAEMON_COUNT,
-		children->argc, children->argv));
+	return (configuration_answer(fd,
+	    child != NULL ? child->id : DAEMON_COUNT, children->invocation));
 }
 
 void

@@ -18,7 +18,7 @@
 #include "children.h"
 #include "common/base/bytes.h"
 #include "common/base/err.h"
-#include "common/config/config.h"
+#include "loading.h"
 
 struct configuration_server {
 	int listener; /* owned */
@@ -35,19 +35,19 @@ MUST_CHECK enum err configuration_move(
 void configuration_serve(
     const struct configuration_server *, struct children *);
 /* Answers the request that waits on the connection of this daemon; DAEMON_COUNT
- * stands for any other process. `argv` has the flags of the agent. Returns
+ * stands for any other process. Returns
  * false if the connection is over. */
-bool configuration_answer(int fd, enum daemon_id, int argc, char **argv);
+bool configuration_answer(int fd, enum daemon_id, const struct invocation *);
 /* Returns the daemon whose user has made this connection, or DAEMON_COUNT. */
 enum daemon_id configuration_daemon_at(int fd);
 /* For the launcher's SIGHUP: read the files anew. Returns NULL and *why if they
  * are refused. Send SIGHUP to the daemons in both cases, so that they show a
  * refusal; only the caller logs it. */
-MUST_CHECK struct config *configuration_reload(
-    int argc, char **argv, struct buf *why);
+MUST_CHECK struct loaded *configuration_reload(
+    const struct invocation *, struct buf *why);
 /* Returns whether the configuration that was accepted last has restart_grace.
  */
-bool configuration_has_grace(int argc, char **argv);
+bool configuration_has_grace(const struct invocation *);
 /* Remove what is kept in the run directory, unless a daemon still runs. For a
  * reader that ends with the agent. */
 void configuration_forget(const char *run_dir);

@@ -142,20 +142,20 @@ line_send(const char *run_dir, struct slice line, int pipe, struct buf *why)
 		    why, "cannot reach " FINDER_NAME ": %s", strerror(errno));
 }
 
-/* Returns NULL if the configuration has no such line. */
-static const struct slice *
-line_find(const struct config *config, struct slice request)
+/* Returns false if the configuration has no such line. */
+static bool
+line_find(
+    const struct parsed_files *parsed, struct slice request, struct slice *line)
 {
 	struct reader in = reader(request);
-	const struct slice_list *list = read_u8(&in)
-					    ? &config->keys.retry_join_wan
-					    : &config->keys.retry_join;
+	struct slice list =
+	    read_u8(&in) ? parsed->cloud_wan : parsed->cloud_lan;
 	size_t number = read_u8(&in);
 
-	for (size_t i = 0; reader_done(&in) && i < list->count; i++)
-		if (cloud_line_is(list->items[i]) && number-- == 0)
-			return (&list->items[i]);
-	return (NULL);
+	while (reader_done(&in) && fields_list_next(&list, line))
+		if (number-- == 0)
+			return (true);
+	return (false);
 }
 
 /* The pipe comes from a daemon, so a full one must not stop us. */
@@ -175,22 +175,21 @@ void
 finder_start(const struct accepted *a, const char *run_dir,
     struct slice request, int pipe)
 {
-	const struct slice *line;
+	const struct parsed_files *parsed;
 	struct buf why = { 0 };
-	struct config *config;
+	struct slice line;
 	struct stat st;
 
 	if (run_dir == NULL || fstat(pipe, &st) != 0 || !S_ISFIFO(st.st_mode))
 		return;
-	config = accepted_keys(a, a->base, &why);
-	if (config != NULL && (line = line_find(config, request)) != NULL)
-		line_send(run_dir, *line, pipe, &why);
-	else if (config != NULL)
+	parsed = accepted_keys(a, a->base, &why);
+	if (parsed != NULL && line_find(parsed, request, &line))
+		line_send(run_dir, line, pipe, &why);
+	else if (parsed != NULL)
 		buf_put_text(&why, "the line is no longer in the "
 				   "configuration: restart gossipd");
 	if (why.size > 0)
 		failure_write(pipe, buf_text(&why));
-	config_free(config);
 	buf_deinit(&why);
 }
 

@@ -3,6 +3,7 @@
 #define PROCONSUL_FINDER_START_H
 
 #include "accepted.h"
+#include "common/base/clock.h"
 
 /* Serve what follows the wish CONFIGURATION_FIND. It does not wait for the
  * look-up. The pipe is lent, and gets the reason if no finder starts. */

@@ -27,7 +27,7 @@
 
 #include <stdio.h>
 
-#include "common/config/config.h"
+#include "messages.h"
 #include "place_take.h"
 
 #define PLACE_NODE_ID_BYTES 64
@@ -46,11 +46,12 @@
  * names what is in the way: a raft.db that is damaged or in use, a part that
  * can't be taken over. *is_change: something is missing or belongs to another
  * user. */
-MUST_CHECK enum err place_data_look(
-    const struct config *, bool is_launched, bool *is_change, struct buf *why);
+MUST_CHECK enum err place_data_look(const struct agent_settings *,
+    bool is_launched, bool *is_change, struct buf *why);
 
 /* The node's stored UUID, or one that a first start could choose. */
-void place_node_id(const struct config *, char node_id[PLACE_NODE_ID_BYTES]);
+void place_node_id(
+    const struct agent_settings *, char node_id[PLACE_NODE_ID_BYTES]);
 
 /* Make the data directory without its parts. */
 MUST_CHECK enum err place_data_top_make(const char *data_dir, struct buf *why);
@@ -58,7 +59,7 @@ MUST_CHECK enum err place_data_top_make(const char *data_dir, struct buf *why);
  * lower case. On failure *why says what could not be done. Each change is
  * written to `report` as a line; NULL: nowhere. The caller sets `data_dir`
  * and `is_launched` in *taking, and frees its `exposure`. */
-MUST_CHECK enum err place_data_make(const struct config *,
+MUST_CHECK enum err place_data_make(const struct agent_settings *,
     struct taking *taking, char node_id[PLACE_NODE_ID_BYTES], FILE *report,
     struct buf *why);
 /* Returns a descriptor of the data directory if all data was taken from the

@@ -197,22 +197,22 @@ place_data_give_back(const struct taking *t, int top, struct buf *why)
 /* --- The trial. --- */
 
 enum err
-place_data_look(const struct config *config, bool is_launched, bool *is_change,
-    struct buf *why)
+place_data_look(const struct agent_settings *settings, bool is_launched,
+    bool *is_change, struct buf *why)
 {
-	struct taking taking = { config->data_dir, is_launched,
+	struct taking taking = { settings->data_dir, is_launched,
 		.is_trial = true };
 	char path[PLACE_PATH_MAX];
 	enum err err;
 
 	volume_users_forget();
 	*is_change = false;
-	if (config->is_dev)
+	if (settings->is_dev)
 		return (ERR_OK);
 	err = parts_make(&taking, NULL, why);
-	if (err == ERR_OK && config->is_server)
+	if (err == ERR_OK && settings->is_server)
 		err = place_raft_look(
-		    place_path(path, config->data_dir, "raft"), why);
+		    place_path(path, settings->data_dir, "raft"), why);
 	*is_change = taking.is_change;
 	return (err);
 }
@@ -231,15 +231,15 @@ uuid_make(char out[PLACE_NODE_ID_BYTES])
 	uuid_print(b, out);
 }
 
-/* config_load() has read the node-id file if there is one. If not, this is a
- * first start, or -dev, which is a new node each time. */
+/* The settings have the ID of the file node-id if there is one. If not, this is
+ * a first start, or -dev, which is a new node each time. */
 void
-place_node_id(const struct config *config, char node_id[PLACE_NODE_ID_BYTES])
+place_node_id(
+    const struct agent_settings *settings, char node_id[PLACE_NODE_ID_BYTES])
 {
-	if (*config->node_id != '\0')
-		snprintf(node_id, PLACE_NODE_ID_BYTES, "%s", config->node_id);
-	else if (config->keys.disable_host_node_id ||
-		 !host_id_make("", node_id))
+	if (*settings->node_id != '\0')
+		snprintf(node_id, PLACE_NODE_ID_BYTES, "%s", settings->node_id);
+	else if (settings->disable_host_node_id || !host_id_make("", node_id))
 		uuid_make(node_id);
 }
 
@@ -257,14 +257,14 @@ is_closed_to_daemons(const char *path)
 /* A file that holds this ID is left alone: the sandboxes of running daemons
  * know it by its inode. */
 static enum err
-node_id_keep(const struct config *config, const char *node_id, FILE *report,
-    struct buf *why)
+node_id_keep(const struct agent_settings *settings, const char *node_id,
+    FILE *report, struct buf *why)
 {
 	char path[PLACE_PATH_MAX], kept[PLACE_NODE_ID_BYTES] = "";
 	enum err err;
 	FILE *file;
 
-	place_path(path, config->data_dir, "node-id");
+	place_path(path, settings->data_dir, "node-id");
 	file = fopen(path, "re");
 	if (file != NULL) {
 		if (fgets(kept, sizeof(kept), file) == NULL)
@@ -277,26 +277,26 @@ node_id_keep(const struct config *config, const char *node_id, FILE *report,
 	if (err == ERR_OK)
 		place_report(report, "wrote %s: %s", path, node_id);
 	/* Only a new ID must be stored. The file may be mounted read-only. */
-	if (err == ERR_OK || *config->node_id == '\0')
+	if (err == ERR_OK || *settings->node_id == '\0')
 		return (err);
 	buf_reset(why);
 	return (ERR_OK);
 }
 
 enum err
-place_data_make(const struct config *config, struct taking *taking,
+place_data_make(const struct agent_settings *settings, struct taking *taking,
     char node_id[PLACE_NODE_ID_BYTES], FILE *report, struct buf *why)
 {
 	enum err err;
 
-	place_node_id(config, node_id);
-	if (config->is_dev)
+	place_node_id(settings, node_id);
+	if (settings->is_dev)
 		return (ERR_OK);
-	err = place_data_top_make(config->data_dir, why);
+	err = place_data_top_make(settings->data_dir, why);
 	if (err == ERR_OK)
 		err = parts_make(taking, report, why);
 	if (err == ERR_OK)
-		err = node_id_keep(config, node_id, report, why);
+		err = node_id_keep(settings, node_id, report, why);
 	if (err == ERR_OK)
 		way_back_report(taking, report);
 	return (err);

@@ -97,6 +97,14 @@ programs_is_safe(const char *path, struct buf *why)
 
 /* --- Where the suite is. --- */
 
+static const char *command_link = RUNNING;
+
+void
+programs_set_command(const char *link)
+{
+	command_link = link;
+}
+
 static bool
 has_daemons(const char *folder)
 {
@@ -144,7 +152,7 @@ started_path(char out[PLACE_PATH_MAX])
 bool
 programs_find_home(char out[PLACE_PATH_MAX], struct buf *why)
 {
-	ssize_t size = readlink(RUNNING, out, PLACE_PATH_MAX - 1);
+	ssize_t size = readlink(command_link, out, PLACE_PATH_MAX - 1);
 
 	if (size <= 0)
 		return (FAIL(why, false,

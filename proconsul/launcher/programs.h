@@ -11,6 +11,10 @@
 #include "common/base/bytes.h"
 #include "place.h"
 
+/* Looks for the suite beside the program to which this link leads, and not
+ * beside our own. The text is lent. */
+void programs_set_command(const char *link);
+
 /* Get the place where the suite is installed: the path by which the single file
  * was started, or else the folder of the daemons. That is our own, as in a
  * build directory, or PREFIX/libexec/proconsul if we are in PREFIX/bin.

@@ -1,102 +1,49 @@
 /* Reads the files of TLS for the daemons; see tls_reader.h. */
-#include <unistd.h>
-
-#include "accepted.h"
+#include "tls_reader.h"
 #include "checker.h"
-#include "common/base/openssl_library.h"
 #include "common/codec/secret.h"
-#include "common/config/config.h"
-#include "common/daemon/privsep_parents.h"
 #include "common/hash/hash.h"
 #include "common/log/log.h"
-#include "common/tls/agents_ca.h"
-#include "common/tls/tls.h"
-#include "tls_reader.h"
 
-#define VERDICT_FD   0 /* the only descriptor of the child */
-#define USABLE	     '+'
-#define VERDICTS_MAX (2 * TLS_USE_COUNT) /* before and after a reload */
+/* One for each port and one for enroll.ca_key, before and after a reload. */
+#define VERDICTS_MAX (2 * (TLS_USE_COUNT + 1))
 
 /* All sets of paths whose files were granted, each after its size. A
  * daemon goes on watching its files until it has taken a reload. */
 static struct buf granted[DAEMON_COUNT];
 
-/* Runs in a child that ends afterwards, and so frees nothing. It loads and uses
- * OpenSSL once, which may open files, and confines itself before it looks at
- * the input. Returns false, after appending why, if the keys are unusable. */
-typedef bool parse_fn(const void *keys, struct slice copy, struct buf *why);
-
-static bool
-files_parse(const void *keys, struct slice copy, struct buf *why)
-{
-	struct tls_files files;
-
-	if (!openssl_load_ssl(why))
-		return (false);
-	openssl.SSL_CTX_free(openssl.SSL_CTX_new(openssl.TLS_method()));
-	privsep_confine_checker();
-	files = tls_files_of(copy);
-	return (tls_new(keys, &files, why) != NULL);
-}
-
-static bool
-agents_ca_parse(const void *keys, struct slice copy UNUSED, struct buf *why)
-{
-	struct arena arena = { 0 };
-	struct x509 cert;
-
-	if (pki_load(why) != ERR_OK)
-		return (false);
-	pki_key_free(pki_key_new(SLICE("ec"), 256));
-	privsep_confine_checker();
-	return (agents_ca_read(keys, &arena, &cert, why) != NULL);
-}
-
-struct parsing {
-	parse_fn *parse;
-	const void *keys;
-	struct slice copy;
-};
-
-static void __attribute__((noreturn)) child_run(const void *input, int out)
-{
-	const struct parsing *p = input;
-	struct buf why = { 0 };
-
-	if (dup2(out, VERDICT_FD) != VERDICT_FD)
-		_exit(1);
-	closefrom(VERDICT_FD + 1);
-	if (p->parse(p->keys, p->copy, &why))
-		buf_put_u8(&why, USABLE);
-	_exit(write(VERDICT_FD, why.data, why.size) < 0 ? 1 : 0);
-}
-
-/* Judge a copy, or recall the verdict on an equal one. */
+/* Has a checker judge an input with this hash, or recalls the verdict. */
 static enum err
-judge(const struct config_tls *keys, uint64_t hash, struct slice copy,
+judge(enum checker_job job, const struct checker_input *input, uint64_t hash,
     struct buf *why)
 {
 	static struct buf verdicts[VERDICTS_MAX];
 	static uint64_t judged[VERDICTS_MAX];
 	static size_t oldest;
-	const struct parsing parsing = { files_parse, keys, copy };
 	size_t i = 0;
 
 	while (i < VERDICTS_MAX && judged[i] != hash)
 		i++;
 	if (i == VERDICTS_MAX) {
+		struct buf verdict = { 0 };
+
+		if (!checker_ask(job, input, &verdict, why))
+			return (ERR_IO);
 		i = oldest++ % VERDICTS_MAX;
 		judged[i] = hash;
-		buf_reset(&verdicts[i]);
+		buf_deinit(&verdicts[i]);
+		verdicts[i] = verdict;
 	}
-	if (verdicts[i].size == 0 &&
-	    !checker_run("the process that checks the TLS files", child_run,
-		&parsing, &verdicts[i], why))
-		return (ERR_IO);
-	if (verdicts[i].data[0] == USABLE)
-		return (ERR_OK);
-	buf_put_slice(why, buf_slice(&verdicts[i]));
-	return (ERR_INVALID);
+	return (loading_refusal(buf_slice(&verdicts[i]), why));
+}
+
+static enum err
+files_judge(struct slice set, struct slice copy, struct buf *why)
+{
+	const struct checker_input input = { .tls_paths = set,
+		.tls_files = copy };
+
+	return (judge(JOB_tls, &input, hash_bytes(slice_hash(set), copy), why));
 }
 
 /* Append a checked copy for each set: the one in `kept` if that is given and
@@ -119,8 +66,7 @@ copies_make(const struct accepted *kept, struct slice sets, struct buf *copies,
 			copy = buf_slice(&fresh);
 		}
 		if (fresh.size > 0 && tls_has_files(&keys))
-			err = judge(&keys, hash_bytes(slice_hash(set), copy),
-			    copy, why);
+			err = files_judge(set, copy, why);
 		tls_files_append(copies, copy);
 		secret_wipe(&fresh);
 	}
@@ -130,42 +76,36 @@ copies_make(const struct accepted *kept, struct slice sets, struct buf *copies,
 }
 
 enum err
-tls_reader_check_ca(const struct config *config, struct buf *why)
+tls_reader_check_ca(struct slice key, struct slice cert, struct buf *why)
 {
-	const struct enroll_keys *keys = &config->keys.enroll;
-	const struct parsing parsing = { agents_ca_parse, keys, SLICE("") };
-	struct buf verdict = { 0 };
-	enum err err = ERR_OK;
+	const struct checker_input input = { .ca_key = key, .ca_cert = cert };
 
-	if (keys->ca_key.size == 0)
+	if (key.size == 0)
 		return (ERR_OK);
-	if (!checker_run("the process that checks enroll.ca_key", child_run,
-		&parsing, &verdict, why))
-		err = ERR_IO;
-	else if (verdict.data[0] != USABLE)
-		err = FAIL(why, ERR_INVALID, "%s", buf_text(&verdict));
-	buf_deinit(&verdict);
-	return (err);
+	return (judge(JOB_ca, &input, hash_bytes(slice_hash(cert), key), why));
 }
 
 enum err
-tls_reader_copy(const struct config *config, struct buf *copy, struct buf *why)
+tls_reader_copy(const struct loaded *loaded, struct buf *copy, struct buf *why)
 {
-	struct buf sets = configuration_sets(config, TLS_ALL);
-	enum err err = copies_make(NULL, buf_slice(&sets), copy, why);
+	enum err err = copies_make(NULL, loaded->parsed.tls_sets, copy, why);
 
-	buf_deinit(&sets);
-	return (err == ERR_OK ? tls_keys_check(config, why) : err);
+	if (err != ERR_OK)
+		return (err);
+	return (loading_refusal(loaded->settings.tls_refusal, why));
 }
 
 enum err
-tls_reader_check(const struct config *config, struct buf *why)
+tls_reader_check(const struct loaded *loaded, struct buf *why)
 {
 	struct buf copy = { 0 };
-	enum err err = tls_reader_copy(config, &copy, why);
+	enum err err = tls_reader_copy(loaded, &copy, why);
 
 	secret_wipe(&copy);
-	return (err == ERR_OK ? tls_reader_check_ca(config, why) : err);
+	if (err != ERR_OK)
+		return (err);
+	return (tls_reader_check_ca(
+	    loaded->settings.ca_key, loaded->settings.ca_cert, why));
 }
 
 static bool
@@ -179,47 +119,52 @@ was_granted(enum daemon_id id, struct slice paths)
 	return (false);
 }
 
+static unsigned
+uses_in(const struct parsed_files *parsed, enum daemon_id id)
+{
+	return (id < parsed->tls_uses.size ? parsed->tls_uses.data[id] : 0);
+}
+
 /* Ports need a restart, so httpd may have them from the base. */
 static unsigned
-uses_of(
-    const struct accepted *a, const struct config *config, enum daemon_id id)
+uses_of(const struct accepted *a, const struct parsed_files *parsed,
+    enum daemon_id id)
 {
-	unsigned uses = tls_uses_of(config, id);
+	unsigned uses = uses_in(parsed, id);
+	const struct parsed_files *base;
 	struct buf ignored = { 0 };
-	struct config *base;
 
 	if (id != DAEMON_httpd)
 		return (uses);
 	base = accepted_keys(a, a->base, &ignored);
 	if (base != NULL)
-		uses |= tls_uses_of(base, id);
-	config_free(base);
+		uses |= uses_in(base, id);
 	buf_deinit(&ignored);
 	return (uses);
 }
 
 static bool
-has_set(const struct config *config, unsigned uses, struct slice set)
+has_set(const struct parsed_files *parsed, unsigned uses, struct slice set)
 {
-	struct buf sets = configuration_sets(config, uses);
-	struct slice ignored;
-	bool is_found =
-	    configuration_sets_find(buf_slice(&sets), SLICE(""), set, &ignored);
+	struct slice ports = parsed->tls_ports, one;
 
-	buf_deinit(&sets);
-	return (is_found);
+	for (enum tls_use use = 0;
+	     use < TLS_USE_COUNT && fields_list_next(&ports, &one); use++)
+		if ((uses & TLS_BIT(use)) && slice_equal(one, set))
+			return (true);
+	return (false);
 }
 
 /* Whether the configuration has these paths and, if the daemon wants the files
  * and not just a verdict, a use for them in this daemon. */
 static bool
 is_configured(const struct accepted *a, enum daemon_id id, bool wants_files,
-    struct slice paths, const struct config *config, struct buf *why)
+    struct slice paths, const struct parsed_files *parsed, struct buf *why)
 {
-	if (!has_set(config, TLS_ALL, paths))
+	if (!has_set(parsed, TLS_ALL, paths))
 		buf_put_text(
 		    why, "the reader's configuration names other TLS files");
-	else if (wants_files && !has_set(config, uses_of(a, config, id), paths))
+	else if (wants_files && !has_set(parsed, uses_of(a, parsed, id), paths))
 		buf_printf(why,
 		    "the reader's configuration gives no TLS key to %s",
 		    id < DAEMON_COUNT ? daemon_name(id) : "this user");
@@ -232,15 +177,14 @@ static bool
 grant(const struct accepted *a, enum daemon_id id, bool wants_files,
     struct slice paths, struct buf *why)
 {
-	struct config *config;
+	const struct parsed_files *parsed;
 	bool is_allowed;
 
 	if (id < DAEMON_COUNT && was_granted(id, paths))
 		return (true);
-	config = accepted_keys(a, a->files, why);
-	is_allowed = config != NULL &&
-		     is_configured(a, id, wants_files, paths, config, why);
-	config_free(config);
+	parsed = accepted_keys(a, a->files, why);
+	is_allowed = parsed != NULL &&
+		     is_configured(a, id, wants_files, paths, parsed, why);
 	if (is_allowed && wants_files && id < DAEMON_COUNT) {
 		buf_put_be32(&granted[id], (uint32_t)paths.size);
 		buf_put_slice(&granted[id], paths);

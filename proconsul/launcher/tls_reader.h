@@ -2,7 +2,7 @@
  * Reads and checks the files of TLS for the daemons; see
  * common/daemon/certificates.h.
  *
- * A confined child, the checker (privsep_parents.h), parses the files, so that
+ * A confined child, the checker (checker.h), parses the files, so that
  * this process never loads libssl. That happens only when they have changed.
  */
 #ifndef PROCONSUL_TLS_READER_H
@@ -11,15 +11,17 @@
 #include "accepted.h"
 #include "common/daemon/configuration.h"
 #include "common/tls/tls_files.h"
+#include "loading.h"
 
 /* Check that enroll.ca_key and enroll.ca_cert, if set, can sign together. */
-MUST_CHECK enum err tls_reader_check_ca(const struct config *, struct buf *why);
+MUST_CHECK enum err tls_reader_check_ca(
+    struct slice key, struct slice cert, struct buf *why);
 /* Check these, and the keys and files of TLS, as the daemons will. */
-MUST_CHECK enum err tls_reader_check(const struct config *, struct buf *why);
+MUST_CHECK enum err tls_reader_check(const struct loaded *, struct buf *why);
 /* Check the keys and files of TLS, and append a copy of the files for each of
  * configuration_sets(). */
 MUST_CHECK enum err tls_reader_copy(
-    const struct config *, struct buf *copy, struct buf *why);
+    const struct loaded *, struct buf *copy, struct buf *why);
 /* Answer a request with the paths of TLS files. These must be the ones that the
  * accepted configuration gives to this daemon, or has given to it earlier. A
  * daemon that watches them gets them as they are now, and what it will apply

@@ -4,6 +4,7 @@
 import os
 import re
 import shutil
+import signal
 from pathlib import Path
 
 from start_trace import COPIES, READS, traced_calls, tracer
@@ -104,8 +105,10 @@ def reads_late(f):
         restart(server, name)
     soon(lambda: server.call("GET", "agent/checks")["service:web"]["Status"], "passing")
     folders = writable_folders(server)
+    server.process.send_signal(signal.SIGUSR1)  # has the metrics pages read
     assert server.stop()
     calls = traced_calls(f.folder, launcher)
+    assert any(call.program == "launcher" and "/metrics/dnsd>" in call.arguments for call in calls)
     read = "\n".join(check_order(calls, folders))
     for name in DAEMONS:
         assert any(call.program == name and call.is_confined for call in calls), name

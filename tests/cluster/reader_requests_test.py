@@ -124,7 +124,8 @@ def launcher(folder):
     """the launcher refuses exactly what the table forbids"""
     programs = folder / "programs"
     programs.mkdir()
-    shutil.copy(BUILD / "proconsul", programs)
+    for name in "proconsul", "proconsul-parent":
+        shutil.copy(BUILD / name, programs)
     for name in DAEMONS:
         command = f"{sys.executable} -B {Path(__file__).resolve()} ask {folder} {name}"
         (programs / name).write_text(f'#!/bin/sh\nPROCONSUL_BUILD={BUILD} exec {command} "$@"\n')

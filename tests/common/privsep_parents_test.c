@@ -90,8 +90,18 @@ checker_reaches_nothing(enum parent_id id UNUSED)
 	privsep_confine_checker();
 	return (is_refused("openat") && is_refused("socket") &&
 		is_refused("execve") && is_refused("clone") &&
-		is_refused("read") && is_refused("setitimer") &&
+		is_refused("recvmsg") && is_refused("setitimer") &&
 		kill(getpid(), 0) < 0 && errno == EPERM);
+}
+
+static bool
+metrics_checker_only_reads(enum parent_id id UNUSED)
+{
+	privsep_confine_metrics_checker();
+	return (close(open("/dev/null", O_RDONLY)) == 0 &&
+		close(open("/dev/null", O_WRONLY)) != 0 &&
+		close(open("/dev/null", O_RDONLY | O_TRUNC)) != 0 &&
+		is_refused("socket") && is_refused("execve"));
 }
 
 /* As in a unit with SystemCallFilter=~@privileged, on a systemd that does not
@@ -115,6 +125,7 @@ static void
 test_checker(void)
 {
 	CHECK(holds_in_child(checker_reaches_nothing, PARENT_launcher));
+	CHECK(holds_in_child(metrics_checker_only_reads, PARENT_launcher));
 	CHECK(holds_in_child(works_in_a_unit, PARENT_reader));
 }
 

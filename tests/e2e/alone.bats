@@ -13,7 +13,7 @@ export PATH="$BATS_FILE_TMPDIR/programs:$PATH"
 setup_file() {
 	# Each daemon's user must be able to run its program.
 	mkdir "$BATS_FILE_TMPDIR/programs" "$BATS_FILE_TMPDIR/up"
-	cp "$BUILD"/{proconsul,gossipd,raftd,catalogd,healthd,healthd-prober,httpd,dnsd} \
+	cp "$BUILD"/{proconsul{,-parent},gossipd,raftd,catalogd,healthd,healthd-prober,httpd,dnsd} \
 		"$BATS_FILE_TMPDIR/programs"
 	chmod 755 "$BATS_FILE_TMPDIR/programs" "$BATS_FILE_TMPDIR/up"
 	python3 "$BATS_TEST_DIRNAME/notify_log.py" "$BATS_FILE_TMPDIR/notify" \

@@ -437,7 +437,7 @@ daemon_in() {
 libraries_named() {
 	{
 		objdump -p "$BUILD"/{gossipd,raftd,catalogd,healthd,healthd-prober} \
-			"$BUILD"/{httpd,dnsd,proconsul,gossipd-finder} | awk '/NEEDED/ { print $2 }'
+			"$BUILD"/{httpd,dnsd,proconsul{,-parent},gossipd-finder} | awk '/NEEDED/ { print $2 }'
 		(cd "$SOURCE" && tests/lib/sources '*.c' | xargs grep -ho '"lib[a-z0-9]*\.so\.[0-9]*"') |
 			tr -d '"'
 	} | sort -u | sed 's|^|*-linux-gnu/|'

@@ -64,7 +64,7 @@ killed() {
 		ln -sf ../../bin/proconsul "$made/usr/local/libexec/proconsul/$name"
 	done
 	cp "$FILE" "$made/usr/local/bin/proconsul"
-	rm "$made"/usr/local/libexec/proconsul/{healthd-prober,proconsul-relay}
+	rm "$made"/usr/local/libexec/proconsul/{healthd-prober,proconsul-{parent,relay}}
 	diff -u <(cd "$made" && files usr/local etc/{default,proconsul.d,systemd}) \
 		<(files usr/local etc/{default,proconsul.d,systemd} | grep -v usr/local/lib/proconsul)
 

@@ -26,7 +26,7 @@ passes() { # CHECK
 	need_root
 	local bin=$BATS_TEST_TMPDIR/bin name check
 	mkdir "$bin"
-	for name in proconsul gossipd raftd catalogd healthd healthd-prober httpd dnsd; do
+	for name in proconsul{,-parent} gossipd raftd catalogd healthd healthd-prober httpd dnsd; do
 		cp "$BUILD/$name" "$bin"
 		setcap cap_net_bind_service,cap_net_raw+ep "$bin/$name"
 	done

@@ -217,7 +217,7 @@ suggestion_try() {
 	local root=$BATS_TEST_TMPDIR/deb program
 	dpkg-deb -x "$BATS_FILE_TMPDIR"/one/proconsul_*.deb "$root"
 	for program in "$root/usr/bin/proconsul" "$root"/usr/libexec/proconsul/*d \
-		"$root"/usr/libexec/proconsul/{gossipd-finder,healthd-prober,proconsul-relay}; do
+		"$root"/usr/libexec/proconsul/{gossipd-finder,healthd-prober,proconsul-{parent,relay}}; do
 		[ "$(head -c 4 "$program" | tail -c 3)" = ELF ] || continue
 		readelf -hldW --dyn-syms "$program" >"$BATS_TEST_TMPDIR/elf"
 		echo "$program"

@@ -109,32 +109,38 @@ reader_has() {
 	reader_has keeper 1 env
 }
 
-checker_has_ended_work() { grep -q 'write(0,' trace; }
+# checker_with_result N: prints the pid of the Nth checker that has sent its result.
+checker_with_result() { awk '/write\(0, "\\377/ { print $1 }' trace | sed -n "$1p" | grep .; }
 
-# checker_is_confined COMMAND...: strace holds the first child of the command
-# at its end. That child is confined, and none of its calls was refused.
+# checker_is_confined N COMMAND...: strace holds each checker of the command at
+# its end, and lets the parent go on. The Nth is confined, and none of its calls
+# was refused.
 checker_is_confined() {
 	local checker is_declared=true
 	rm -f trace
-	start traced strace -f -o trace -e inject=exit_group:delay_enter=60s "$@"
-	wait_until checker_has_ended_work
-	checker=$(awk '/write\(0,/ { print $1; exit }' trace)
+	start traced strace -f -o trace -e inject=exit_group:delay_enter=60s -e inject=wait4:retval=1 "${@:2}"
+	wait_until checker_with_result "$1"
+	checker=$(checker_with_result "$1")
 	cp "/proc/$checker/status" status
 	has "$checker" $NONE 1 1 || is_declared=false
 	ls "/proc/$checker/fd" >descriptors
-	pgrep -P "$(agent_pid traced)" | xargs kill -KILL "$checker"
+	{ pgrep -P "$(agent_pid traced)" && checker_with_result '1,$'; } | xargs kill -KILL
 	agent_stop traced KILL
 	$is_declared
 	grep -qP "^Uid:(\t$CHECKER){4}$" status
 	grep -qP "^Gid:(\t$CHECKER){4}$" status
 	grep -qP '^Groups:\s*$' status
 	[ "$(cat descriptors)" = 0 ]
-	grep -qE "^$checker +write\(0, \"\+\", 1" trace
 	not grep "^$checker .* EPERM " trace
 }
 
-@test "the child that parses certificates has a user of its own, a filter and only its pipe" {
-	checker_is_confined "$PROCONSUL" agent "${flags[@]}"
+# The agent refuses this protocol after its checkers, and so starts no daemon.
+@test "the child that parses the configuration has a user of its own, a filter and only its socket" {
+	checker_is_confined 1 "$PROCONSUL" agent "${flags[@]}" -protocol=9
+}
+
+@test "so has the child that parses certificates" {
+	checker_is_confined 2 "$PROCONSUL" agent "${flags[@]}" -protocol=9
 }
 
 @test "so has the child that parses the key of the agents' CA" {
@@ -144,5 +150,5 @@ checker_is_confined() {
 		verify_server_hostname: true,
 		enroll: { ca_cert: $cert, ca_key: $key } }' >enroll.json
 	"$PROCONSUL" validate enroll.json
-	checker_is_confined "$PROCONSUL" validate enroll.json
+	checker_is_confined 1 "$PROCONSUL" validate enroll.json
 }

@@ -13,7 +13,7 @@ setup_file() {
 	local run=$BATS_FILE_TMPDIR
 	use supervisor
 	mkdir "$run/programs"
-	cp "$BUILD"/{proconsul,gossipd,raftd,catalogd,healthd,healthd-prober,httpd,dnsd,proconsul-relay} \
+	cp "$BUILD"/{proconsul{,-parent},gossipd,raftd,catalogd,healthd,healthd-prober,httpd,dnsd,proconsul-relay} \
 		"$BUILD/gossipd-finder" "$conf/proconsul-ended" "$run/programs"
 	chmod 755 "$run/programs"
 }

@@ -13,7 +13,7 @@ setup_file() {
 	mkdir "$SUITE"
 	chmod 755 "$SUITE"
 	cp "$PROCONSUL" "$SUITE/"
-	for name in gossipd raftd catalogd healthd httpd dnsd healthd-prober; do
+	for name in gossipd raftd catalogd healthd httpd dnsd healthd-prober proconsul-parent; do
 		ln -s "$(realpath "$BUILD")/$name" "$SUITE/$name"
 	done
 	PROCONSUL=$SUITE/proconsul

@@ -10,7 +10,7 @@ setup_file() {
 	local folder=$BATS_FILE_TMPDIR/programs here
 	here=$(address)
 	mkdir "$folder"
-	cp "$BUILD"/{proconsul,gossipd,raftd,catalogd,healthd,healthd-prober,httpd,dnsd} "$folder"
+	cp "$BUILD"/{proconsul{,-parent},gossipd,raftd,catalogd,healthd,healthd-prober,httpd,dnsd} "$folder"
 	PROCONSUL=$folder/proconsul agent_launch n1 -node=n1 -bind="$here" \
 		-client="$here" -data-dir="$BATS_FILE_TMPDIR/n1" \
 		-server -bootstrap-expect=1

@@ -17,7 +17,7 @@
  * Decoder  common/config/config_sources.c common/config/config_template*.c
  * Decoder  common/config/config_tls.c common/config/config_today.c
  * Decoder  common/config/config_tree.c common/config/config_warn.c
- * Decoder  common/config/watch_plan.c
+ * Decoder  common/config/config_files.c common/config/watch_plan.c
  */
 #include <arpa/inet.h>
 #include <assert.h>

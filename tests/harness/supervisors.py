@@ -20,7 +20,14 @@ from harness.tap import Skip
 from harness.waits import wait_for
 from harness.workload import Connection, Failed
 
-PROGRAMS = (*DAEMONS, "gossipd-finder", "healthd-prober", "proconsul-relay", "proconsul")
+PROGRAMS = (
+    *DAEMONS,
+    "gossipd-finder",
+    "healthd-prober",
+    "proconsul-parent",
+    "proconsul-relay",
+    "proconsul",
+)
 WATCHDOG = 8  # seconds; more than a hanging leader may keep its lead
 GRACE = 4  # missing_daemon_grace
 RULES = """

@@ -1,6 +1,7 @@
 /* The reader gives the files of TLS only to daemons that use them. */
 #include <string.h>
 
+#include "proconsul/commands/invocation.h"
 #include "proconsul/launcher/tls_reader.h"
 #include "tests/lib/tap.h"
 
@@ -19,16 +20,19 @@ says(enum daemon_id id, enum reader_request wish, const char *key,
 		.tls_min_version = SLICE("tls12"),
 	};
 	struct buf request = { 0 }, copy = { 0 }, why = { 0 };
+	struct arena arena = { 0 };
+	const struct invocation invocation = invocation_of(1, argv, &arena);
 	struct accepted accepted;
 	bool is_said;
 
-	accepted_open(&accepted, NULL, 1, argv);
+	accepted_open(&accepted, NULL, &invocation);
 	buf_put_u8(&request, (uint8_t)wish);
 	configuration_paths_put(&keys, &request);
 	is_said = tls_reader_answer(&accepted, id, buf_slice(&request), &copy,
 		      &why) != ERR_OK &&
 		  strstr(buf_text(&why), text) != NULL;
 	accepted_close(&accepted);
+	arena_deinit(&arena);
 	buf_deinit(&request);
 	buf_deinit(&copy);
 	buf_deinit(&why);
@@ -67,16 +71,19 @@ httpd_gets(unsigned uses)
 	struct buf request = { 0 }, copy = { 0 }, why = { 0 };
 	struct config *config = config_load_keys(1, argv, &why);
 	struct buf sets = configuration_sets(config, uses);
+	struct arena arena = { 0 };
+	const struct invocation invocation = invocation_of(1, argv, &arena);
 	struct accepted accepted;
 	bool is_tried;
 
-	accepted_open(&accepted, NULL, 1, argv);
+	accepted_open(&accepted, NULL, &invocation);
 	buf_put_u8(&request, CONFIGURATION_TLS);
 	buf_put_slice(&request, buf_slice(&sets));
 	is_tried = tls_reader_answer(&accepted, DAEMON_httpd,
 		       buf_slice(&request), &copy, &why) != ERR_OK &&
 		   strstr(buf_text(&why), TRIED) != NULL;
 	accepted_close(&accepted);
+	arena_deinit(&arena);
 	config_free(config);
 	buf_deinit(&sets);
 	buf_deinit(&request);

@@ -49,7 +49,7 @@ def old_image(tools):
     run("cp", "-r", tools[f"optimized:{RELEASE}"], context)
     run("cp", f"{earlier()}/conf/docker/entrypoint", context)
     (context / "Dockerfile").write_text("""FROM proconsul
-COPY catalogd dnsd gossipd* healthd* httpd raftd proconsul-relay /usr/libexec/proconsul/
+COPY catalogd dnsd gossipd* healthd* httpd raftd proconsul-* /usr/libexec/proconsul/
 COPY proconsul /usr/bin/
 COPY entrypoint /usr/local/bin/docker-entrypoint.sh
 RUN rm /usr/bin/jq

@@ -3,7 +3,7 @@
 #include <signal.h>
 
 #include "proconsul/lib/command.h"
-#include "daemon_process.h"
+#include "proconsul/launcher/daemon_process.h"
 
 #define ANSWER_MS 20000 /* the longest that a daemon may hang */
 #define LOOK_MS	  5

@@ -15,7 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "accepted.h"
+#include "invocation.h"
+#include "proconsul/launcher/accepted.h"
 #include "common/base/file.h"
 #include "common/codec/secret.h"
 #include "common/daemon/privsep.h"
@@ -94,13 +95,18 @@ static bool
 look(const struct run *run, const struct sidecar_options *o, struct buf *out,
     struct buf *why)
 {
+	int argc = run->agent_argc;
+	char **argv = run->agent_argv;
+	struct arena arena = { 0 };
+	const struct invocation invocation = invocation_of(argc, argv, &arena);
 	struct config *config;
 	struct accepted a;
 
-	accepted_open(&a, o->run_dir, run->agent_argc, run->agent_argv);
-	config = a.has_files ? config_load_copy(a.argc, a.argv, a.files, why)
-			     : config_load(a.argc, a.argv, why);
+	accepted_open(&a, o->run_dir, &invocation);
+	config = a.has_files ? config_load_copy(argc, argv, a.files, why)
+			     : config_load(argc, argv, why);
 	accepted_close(&a);
+	arena_wipe(&arena);
 	if (config == NULL)
 		return (false);
 	if (!proxy_put(config, o->service_id, out))

@@ -11,7 +11,7 @@
 #include "common/daemon/starting.h"
 #include "common/metrics/daemon_facts.h"
 #include "common/model/status_faults.h"
-#include "daemon_process.h"
+#include "proconsul/launcher/daemon_process.h"
 #include "proconsul/audit/audit.h"
 #include "proconsul/lib/command.h"
 

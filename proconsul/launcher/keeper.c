@@ -1,14 +1,15 @@
 /*
- * `daemon keeper`: the launcher's work for daemons that supervisord starts. It
+ * The keeper: does the launcher's work for daemons that supervisord starts. It
  * reads their configuration, kills one that hangs, and holds their listening
  * sockets. Daemons report to it as common/daemon/keeper.h says.
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/file.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -22,21 +23,14 @@
 #include "configuration_server.h"
 #include "daemon_process.h"
 #include "finder_start.h"
+#include "parent.h"
 #include "place_parts.h"
-#include "proconsul/lib/command.h"
 
 #define LOG_NAME "agent.keeper"
 
 /* Daemons without a launcher also report their reloads. */
 #define KEEPER_SAID_MAX 1000
 #define NUDGE_DELAY	MILLISECONDS(15)
-
-/* clang-format off */
-#define KEEPER_OPTIONS(F)                                                      \
-	F(TEXT, run_dir, "run-dir", "string", "",                              \
-	    "Run directory of the daemons.")
-OPTIONS(keeper_options, KEEPER_OPTIONS, NO_CLIENT_FLAGS)
-/* clang-format on */
 
 /* A daemon's process, which is not our child. */
 struct ward {
@@ -231,7 +225,7 @@ running_adopt(struct keeper *k)
 /* Daemons that ran before us have no connection to our reader, and their
  * sandboxes let them make none: restart them in turn, by a child. */
 static void
-running_renew(const struct run *run)
+running_renew(const char *run_dir)
 {
 	pid_t keeper = getpid(), pid;
 
@@ -242,8 +236,7 @@ running_renew(const struct run *run)
 	if (pid > 0)
 		return;
 	privsep_tie_to_parent(keeper);
-	closefrom(STDERR_FILENO + 1);
-	_exit(command_main(&restart_spec, run->own_argc, run->own_argv));
+	child_become_restart(run_dir);
 }
 
 static enum err
@@ -282,49 +275,35 @@ sockets_open(struct keeper *k, struct buf *why)
 	return (err == ERR_OK ? socket_share(path, why) : err);
 }
 
-static int
-keeper_work(struct run *run, const void *options)
+int
+keeper_main(const struct invocation *invocation)
 {
-	const struct keeper_options *o = options;
+	struct buf why = { 0 };
 	struct keeper k;
 
-	if (*o->run_dir == '\0')
-		return (say_error("Must specify -run-dir"));
-	/* A core file would have the tokens and keys. */
-	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
 	signal(SIGHUP, SIG_IGN);
 	children_init(&k.children);
 	children_read_watchdog(&k.children);
 	k.children.said_max = KEEPER_SAID_MAX;
-	k.children.run_dir = o->run_dir;
-	k.children.argc = run->agent_argc;
-	k.children.argv = run->agent_argv;
+	k.children.run_dir = invocation->run_dir;
+	k.children.invocation = invocation;
 	for (size_t i = 0; i < DAEMON_COUNT; i++)
 		k.wards[i] =
 		    (struct ward){ { .pidfd = -1 }, -1, INSTANT_NEVER };
-	if (!running_adopt(&k) &&
-	    command_main(&setup_spec, run->own_argc + run->agent_argc,
-		run->own_argv) != 0)
+	if (!running_adopt(&k) && setup_main(invocation, false) != 0)
 		return (1);
-	if (sockets_open(&k, &run->why) != ERR_OK)
-		return (run_fail(run, "Cannot keep the daemons"));
+	if (sockets_open(&k, &why) != ERR_OK) {
+		fprintf(
+		    stderr, "Cannot keep the daemons: %s\n", buf_text(&why));
+		buf_deinit(&why);
+		return (1);
+	}
 	privsep_confine_parent(PARENT_keeper, false);
 	log_output_start();
 	k.ended = finders_watch();
 	/* A daemon may have given up waiting during a long setup. */
 	if (running_adopt(&k))
-		running_renew(run);
+		running_renew(invocation->run_dir);
 	for (;;)
 		turn(&k);
 }
-
-const struct command_spec daemon_keeper_spec = {
-	.usage = "daemon keeper [options] [AGENT_OPTION...]",
-	.about = "Serves daemons that supervisord starts one by one: makes "
-		 "their directories, reads their configuration, kills one "
-		 "that hangs, and holds the listening sockets of httpd and "
-		 "dnsd. Runs until it gets a signal.",
-	.options = keeper_options,
-	.takes_agent_flags = true,
-	.work = keeper_work,
-};

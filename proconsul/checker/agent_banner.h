@@ -4,7 +4,10 @@
 
 #include "common/config/config.h"
 
-void agent_banner_print(const struct config *);
+/* Append the banner before and after the node's ID, which the launcher may
+ * have yet to choose. */
+void agent_banner_head_put(const struct config *, struct buf *);
+void agent_banner_tail_put(const struct config *, struct buf *);
 /* Append the fields of the "Stopping server" lines that end the log, a line for
  * each address. */
 void agent_listeners_put(const struct config *, struct buf *);

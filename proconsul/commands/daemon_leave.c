@@ -2,9 +2,9 @@
  * machine are stopped. */
 #include <signal.h>
 
+#include "invocation.h"
 #include "proconsul/lib/command.h"
-#include "accepted.h"
-#include "daemon_process.h"
+#include "proconsul/launcher/daemon_process.h"
 
 #define LEAVE_MS 15000 /* as long as the launcher waits */
 
@@ -25,7 +25,7 @@ is_wanted(struct run *run, const struct leave_options *o, bool *wanted)
 	*wanted = true;
 	if (run->agent_argc == 0)
 		return (ERR_OK);
-	config = accepted_load(
+	config = invocation_accepted(
 	    o->run_dir, run->agent_argc, run->agent_argv, &run->why);
 	if (config == NULL)
 		return (ERR_INVALID);

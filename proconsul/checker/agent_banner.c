@@ -9,7 +9,6 @@
 #include "agent_banner.h"
 #include "common/base/release.h"
 #include "common/config/config_check.h"
-#include "common/log/log_output.h"
 
 static const char *
 truth(bool is_true)
@@ -33,13 +32,19 @@ clients_put(const struct config *c, struct buf *out)
 	buf_printf(out, "DNS: %d)\n", c->dns_port);
 }
 
-static void
-banner_put(const struct config *c, struct buf *out)
+void
+agent_banner_head_put(const struct config *c, struct buf *out)
 {
 	buf_printf(out, "==> Starting Consul agent...\n");
 	buf_printf(out, "%18s: '%s'\n", "Version", c->version);
 	buf_printf(out, "%18s: 'proconsul %s'\n", "Release", release_text());
-	buf_printf(out, "%18s: '%s'\n", "Node ID", c->node_id);
+	buf_printf(out, "%18s: '", "Node ID");
+}
+
+void
+agent_banner_tail_put(const struct config *c, struct buf *out)
+{
+	buf_put_text(out, "'\n");
 	buf_printf(out, "%18s: '%s'\n", "Node name", c->node_name);
 	buf_printf(out, "%18s: '%s' (Segment: '%s')\n", "Datacenter",
 	    c->datacenter, c->is_server ? "<all>" : "");
@@ -56,16 +61,6 @@ banner_put(const struct config *c, struct buf *out)
 	    truth(c->keys.verify_incoming),
 	    truth(c->keys.auto_encrypt.tls || c->keys.auto_encrypt.allow_tls));
 	buf_printf(out, "\n==> Log data will now stream in as it occurs:\n\n");
-}
-
-void
-agent_banner_print(const struct config *c)
-{
-	struct buf text = { 0 };
-
-	banner_put(c, &text);
-	log_output_put(buf_slice(&text));
-	buf_deinit(&text);
 }
 
 static void

@@ -17,5 +17,7 @@
  * that process's user. */
 char **daemon_arguments_unmask(
     struct arena *, pid_t daemon, int argc, char **argv);
+/* Returns the arguments of this process as ps(1) shows them, or NULL. */
+char **daemon_arguments_own(struct arena *);
 
 #endif

@@ -112,3 +112,9 @@ daemon_arguments_unmask(
 	closedir(proc);
 	return (found != NULL ? found : argv);
 }
+
+char **
+daemon_arguments_own(struct arena *arena)
+{
+	return (words_read(arena, "self").items);
+}

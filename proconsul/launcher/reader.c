@@ -1,16 +1,14 @@
-/* `daemon reader`: reads the configuration's files for one daemon that has no
+/* The reader: reads the configuration's files for one daemon that has no
  * launcher; see common/daemon/configuration.h. */
 #include <poll.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "accepted.h"
-#include "common/base/called.h"
 #include "common/daemon/privsep.h"
 #include "common/daemon/privsep_parents.h"
 #include "configuration_server.h"
 #include "finder_start.h"
-#include "proconsul/lib/command.h"
+#include "parent.h"
 
 /* Wait for the daemon's next request. Returns false if that fails. */
 static bool
@@ -27,18 +25,12 @@ request_await(int ended)
 	return (false);
 }
 
-static int
-reader_work(struct run *run, const void *options UNUSED)
+int
+reader_main(const struct invocation *invocation)
 {
 	enum daemon_id id = configuration_daemon_at(STDIN_FILENO);
-	int ended = finders_watch(), type = 0;
-	socklen_t size = sizeof(type);
+	int ended = finders_watch();
 
-	if (getsockopt(STDIN_FILENO, SOL_SOCKET, SO_TYPE, &type, &size) != 0 ||
-	    type != SOCK_SEQPACKET)
-		return (
-		    say_error(ADVICE("Standard input must be the connection of "
-				     "a daemon: see proconsul-daemon(8)")));
 	/* Its unit lets no reader change users. One that may do so has another
 	 * service manager, and starts the finders itself, as a keeper does. */
 	privsep_confine_parent(
@@ -47,17 +39,8 @@ reader_work(struct run *run, const void *options UNUSED)
 		privsep_hide_sockets(STDIN_FILENO, id == DAEMON_gossipd);
 	/* Without their folder the readers share nothing, and must keep
 	 * nothing. */
-	while (request_await(ended) && configuration_answer(STDIN_FILENO, id,
-					   run->agent_argc, run->agent_argv))
+	while (request_await(ended) &&
+	       configuration_answer(STDIN_FILENO, id, invocation))
 		accepted_forget_own();
 	return (0);
 }
-
-const struct command_spec daemon_reader_spec = {
-	.usage = "daemon reader [AGENT_OPTION...]",
-	.about = "Sends copies of the configuration files that the options "
-		 "name to the daemon that is connected to standard input, at "
-		 "its start and at each reload. Ends when that daemon ends.",
-	.takes_agent_flags = true,
-	.work = reader_work,
-};

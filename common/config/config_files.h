@@ -1,0 +1,28 @@
+/*
+ * Reads the files and directories of the configuration, without parsing them.
+ *
+ * Source  docs/consul/config.md 1
+ */
+#ifndef COMMON_CONFIG_FILES_H
+#define COMMON_CONFIG_FILES_H
+
+#include "common/base/bytes.h"
+#include "common/base/err.h"
+
+enum config_format {
+	FORMAT_NONE,
+	FORMAT_HCL,
+	FORMAT_JSON,
+};
+
+/* Returns the format of a file. `format` is the value of -config-format. */
+enum config_format config_files_format(const char *path, const char *format);
+/* Appends a file to a copy: its path and its text, each after its size. */
+void config_files_put(struct buf *copy, const char *path, struct slice text);
+/* Appends the file at this path to a copy, or the files of this directory.
+ * Those without a format get an empty text. After an error, the copy has the
+ * files that came before it. */
+MUST_CHECK enum err config_files_read(
+    const char *path, const char *format, struct buf *copy, struct buf *why);
+
+#endif

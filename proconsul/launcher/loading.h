@@ -1,0 +1,53 @@
+/*
+ * Reads the files of the configuration for a parent, and has a checker parse
+ * them (checker.h).
+ */
+#ifndef PROCONSUL_LOADING_H
+#define PROCONSUL_LOADING_H
+
+#include "common/base/err.h"
+#include "common/base/wiring.h"
+#include "messages.h"
+
+/* A configuration that a checker has loaded. */
+struct loaded {
+	struct agent_settings settings; /* lent by `result` */
+	struct parsed_files parsed;	/* likewise */
+	struct buf files;		/* owned; the checker's input */
+	struct buf result;		/* owned */
+};
+
+/* Appends a copy of the files as they are now (config_files.h). */
+MUST_CHECK enum err loading_read(
+    const struct invocation *, struct buf *files, struct buf *why);
+
+/* Loads the files of the input. Returns NULL and *why if config_load() would,
+ * or if the checker fails. */
+MUST_CHECK struct loaded *loading_load(
+    const struct checker_input *, struct buf *why);
+/* The same for a start of the agent, with the files as they are now. */
+MUST_CHECK struct loaded *loading_start(
+    const struct invocation *, struct buf *why);
+void loaded_free(struct loaded *);
+
+/* Returns ERR_OK if a refusal of a message is empty, and otherwise appends it.
+ */
+MUST_CHECK enum err loading_refusal(struct slice refusal, struct buf *why);
+/* Adds to an error in these files its file and line, if they are known. */
+void loading_blame(
+    const struct invocation *, const struct loaded *, struct buf *why);
+void loading_log_warnings(const struct loaded *);
+
+/* Returns the parsed form of a copy, or NULL and *why. The results of the last
+ * two copies are cached, which are normally the `files` and the `base` of
+ * accepted.h. So a result stays valid during the next call. */
+MUST_CHECK const struct parsed_files *loading_parse(
+    const struct invocation *, struct slice files, struct buf *why);
+/* Appends a copy as this daemon gets it: as trees, with only its own secrets.
+ * DAEMON_COUNT gets the copy as it is. */
+MUST_CHECK enum err loading_narrow(const struct invocation *,
+    struct slice files, enum daemon_id, struct buf *out, struct buf *why);
+/* Puts files that were accepted into the cache. */
+void loading_remember(const struct invocation *, const struct loaded *);
+
+#endif
