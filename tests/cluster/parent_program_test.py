@@ -10,7 +10,6 @@ from pathlib import Path
 from harness.agents import refuses_to_start
 from harness.cases import run_cases
 from harness.comparisons import contains, same
-from harness.network import can_unshare
 from harness.processes import DAEMONS, restart_daemon
 from harness.programs import BUILD, release, run
 from harness.supervisors import PROGRAMS
@@ -69,7 +68,7 @@ class Installed:
 
 def need_root():
     if os.geteuid() != 0:
-        raise Skip("needs root, who alone sees the launcher's files in /proc")
+        raise Skip("needs root")
 
 
 def executes(f):
@@ -143,8 +142,7 @@ def own_keys(f):
 
 def new_interface(f):
     """a second private address that appears after the start does not make a reload fail"""
-    if not can_unshare() or os.geteuid() != 0:
-        raise Skip("needs root")
+    need_root()
     link = "ip link add a type veth peer name b; ip link set a up; ip address add 10.9.0.1/24 dev a"
     prefix = ["unshare", "-n", "sh", "-ec", f'ip link set lo up; {link}; exec "$@"', "sh"]
 
