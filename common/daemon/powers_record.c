@@ -154,6 +154,15 @@ landlock_parse(struct parse *p, struct slice rest)
 		return (fs_parse(p, rest));
 	if (slice_is(what, "net"))
 		return (net_parse(p, rest));
+	if (slice_is(what, "unix")) {
+		p->record.unix_paths[p->record.unix_count++] =
+		    arena_text(p->arena, rest);
+		return (rest.size > 0);
+	}
+	if (slice_is(what, "notify")) {
+		p->record.notify_path = arena_text(p->arena, rest);
+		return (rest.size > 0);
+	}
 	if (slice_is(what, "missing")) {
 		p->record.landlock_missing = arena_text(p->arena, rest);
 		return (true);
@@ -271,6 +280,7 @@ record_init(struct parse *p, size_t count)
 	r->paths = arena_array(p->arena, count, sizeof(*r->paths));
 	r->binds = arena_array(p->arena, count, sizeof(*r->binds));
 	r->connects = arena_array(p->arena, count, sizeof(*r->connects));
+	r->unix_paths = arena_array(p->arena, count, sizeof(*r->unix_paths));
 	r->calls = arena_array(p->arena, count, sizeof(*r->calls));
 	r->limits = arena_array(p->arena, count, sizeof(*r->limits));
 	r->withouts = arena_array(p->arena, count, sizeof(*r->withouts));

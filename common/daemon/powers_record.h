@@ -17,6 +17,9 @@
  *	                             nothing enforces these lines
  *	landlock net bind PORT|any   TCP; 0: a port that the kernel picks;
  *	landlock net connect PORT|any	no line: none
+ *	landlock unix PATH|any       admits the Unix sockets below PATH;
+ *	                             no line: none, or a release up to 19.1.0
+ *	landlock notify PATH         admits this one of the service manager
  *	seccomp missing REASON
  *	seccomp NAME [CONDITION]     an allowed call, sorted by name; CONDITION
  *	                             is a text of privsep_calls.h
@@ -51,6 +54,9 @@
 #define POWERS_WITHOUT_SECCOMP	"seccomp"
 #define POWERS_WITHOUT_TRACING	"protection from tracing"
 #define POWERS_WITHOUT_LIMIT	"limit "
+
+#define POWERS_UNIX_ANY "any"
+#define POWERS_UNIX_ABI 9 /* the first with rules for Unix sockets */
 
 #define POWERS_PORT_ANY	 UINT32_MAX
 #define POWERS_UNLIMITED UINT64_MAX
@@ -89,6 +95,9 @@ struct powers_record {
 	size_t bind_count;
 	uint32_t *connects;
 	size_t connect_count;
+	const char **unix_paths; /* folders, or POWERS_UNIX_ANY */
+	size_t unix_count;
+	const char *notify_path; /* NULL: none */
 	struct powers_call *calls;
 	size_t call_count;
 	struct powers_limit *limits;
@@ -114,7 +123,8 @@ MUST_CHECK enum err powers_record_parse(
     struct slice text, struct arena *, struct powers_record *, struct buf *why);
 
 /* Replace a record atomically; fatal() on failure. A daemon must do this before
- * it drops privileges, because later it may not write there. */
+ * it drops privileges, because later it may not write there. Daemons may
+ * add files to the folder, so no link in it is followed. */
 void powers_record_write(
     const char *run_dir, const char *name, struct slice text);
 

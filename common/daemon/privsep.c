@@ -106,6 +106,32 @@ ids_of(const struct daemon_row *row)
 	return (privsep_ids_of(row->user, user_number(row)));
 }
 
+/* The templates of `recursors` are expanded here, so that the programs of the
+ * helpers need no interpreter for them. */
+static struct privsep_scope
+daemon_scope(size_t id, const struct config *config, const char *run_dir)
+{
+	struct privsep_scope scope = {
+		.id = id,
+		.row = &daemon_rows[id],
+		.config = config,
+		.run_dir = run_dir,
+	};
+	struct config_recursors recursors;
+	struct arena arena = { 0 };
+	struct buf why = { 0 };
+
+	if (scope.row->network != NET_RECURSE)
+		return (scope);
+	if (config_recursors_read(config, &arena, &recursors, &why) != ERR_OK)
+		fatal("%s", buf_text(&why));
+	for (size_t i = 0; i < recursors.count; i++)
+		scope.recursor_ports[i] = recursors.items[i].port;
+	scope.recursor_count = recursors.count;
+	arena_deinit(&arena);
+	return (scope);
+}
+
 /* The runner has no scope, because only its user restricts it. The finder runs
  * libcurl as the prober does, and so has the prober's filter and limits. */
 static struct privsep_scope
@@ -227,12 +253,7 @@ void
 privsep_drop(
     enum daemon_id id, const struct config *config, const char *run_dir)
 {
-	struct privsep_scope scope = {
-		.id = id,
-		.row = &daemon_rows[id],
-		.config = config,
-		.run_dir = run_dir,
-	};
+	struct privsep_scope scope = daemon_scope(id, config, run_dir);
 	struct buf record = { 0 };
 	int ruleset;
 
@@ -404,15 +425,10 @@ void
 privsep_declare_record(size_t subject, const struct config *config,
     const char *run_dir, struct buf *record)
 {
-	struct privsep_scope scope = {
-		.id = subject,
-		.row = subject_row(subject),
-		.config = config,
-		.run_dir = run_dir,
-	};
+	struct privsep_scope scope =
+	    subject < DAEMON_COUNT ? daemon_scope(subject, config, run_dir)
+				   : helper_scope(subject - DAEMON_COUNT);
 
-	if (subject >= DAEMON_COUNT)
-		scope = helper_scope(subject - DAEMON_COUNT);
 	(void)privsep_landlock_prepare(&scope, false, record);
 	privsep_seccomp_put(scope.id, reaches_out(scope.row, config), record);
 	privsep_limits_declare(scope.id, record);

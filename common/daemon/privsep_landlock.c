@@ -18,7 +18,6 @@
 #include <unistd.h>
 
 #include "common/base/xmalloc.h"
-#include "common/config/config_recursors.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics_read.h"
 #include "common/tls/tls_files.h"
@@ -26,6 +25,7 @@
 #include "names.h"
 #include "notify.h"
 #include "powers_record.h"
+#include "privsep.h"
 #include "privsep_calls.h"
 #include "privsep_parts.h"
 #include "reset_file.h"
@@ -66,15 +66,11 @@ access_bits(unsigned access)
 		((access & POWERS_SOCKET) ? SOCKET_ACCESS : 0));
 }
 
-/* Record the path without symbolic links, as the kernel sees it. */
-static void
-record_path(struct buf *record, const char *path, unsigned access)
+/* Returns the path as the kernel sees it, without symbolic links. */
+static const char *
+path_resolve(const char *path, char real[PATH_MAX])
 {
-	char *real = realpath(path, NULL);
-
-	buf_printf(record, "landlock fs %s %s\n", powers_access_text(access),
-	    real != NULL ? real : path);
-	free(real);
+	return (realpath(path, real) != NULL ? real : path);
 }
 
 /* The host's name service modules use UDP and Unix sockets that no table can
@@ -109,7 +105,7 @@ attr_for(long abi, const struct daemon_row *row)
 		attr.handled_access_fs |= ACCESS_IOCTL;
 	if (abi >= 6)
 		attr.scoped = SCOPE_ABSTRACT | SCOPE_SIGNAL;
-	if (abi >= 9 && !resolves_names(row))
+	if (abi >= POWERS_UNIX_ABI && !resolves_names(row))
 		attr.handled_access_fs |= ACCESS_UNIX;
 	if (abi >= 10)
 		attr.handled_access_net |=
@@ -168,31 +164,81 @@ folder_keep(struct folders *folders, int fd, const char *path, unsigned access)
 	return (true);
 }
 
-/* Allow `access` to `path` and everything below it; a missing path needs no
- * rule. */
+/* Add and record the rule for an open path. Takes the descriptor. */
 static void
-allow(const struct ruleset *ruleset, const char *path, unsigned access)
+allow_open(
+    const struct ruleset *ruleset, int fd, const char *path, unsigned access)
 {
-	int fd = open(path, O_PATH | O_CLOEXEC);
-
-	if (fd < 0)
-		return;
-	record_path(ruleset->record, path, access);
+	buf_printf(ruleset->record, "landlock fs %s %s\n",
+	    powers_access_text(access), path);
 	if (ruleset->fd >= 0)
 		path_allow(ruleset, fd, path, access_bits(access));
 	if (!folder_keep(ruleset->folders, fd, path, access))
 		close(fd);
 }
 
+/* Allow `access` to `path` and everything below it; a missing path needs no
+ * rule. */
+static void
+allow(const struct ruleset *ruleset, const char *path, unsigned access)
+{
+	int fd = open(path, O_PATH | O_CLOEXEC);
+	char real[PATH_MAX];
+
+	if (fd >= 0)
+		allow_open(ruleset, fd, path_resolve(path, real), access);
+}
+
+/* Returns whether a daemon or a helper may have put a link into this folder. */
+static bool
+is_open_to_daemons(const char *folder)
+{
+	struct stat st;
+
+	if (stat(folder, &st) != 0 || (st.st_mode & S_IWOTH) != 0)
+		return (true);
+	/* On some volumes, a daemon runs as the owner of the data. */
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+		if (st.st_uid != 0 && st.st_uid == privsep_uid(id))
+			return (true);
+	for (size_t i = 0; i < DAEMON_COUNT + HELPER_COUNT; i++) {
+		struct privsep_declared ids = privsep_declared(i);
+		bool is_member =
+		    st.st_gid == ids.gid || st.st_gid == ids.page_gid;
+
+		if (st.st_uid == ids.uid ||
+		    (is_member && (st.st_mode & S_IWGRP) != 0))
+			return (true);
+	}
+	return (false);
+}
+
+/* Allow an entry of the data directory or the run directory. By a link there,
+ * an intruder could choose the rules of the next start. */
 static void
 allow_below(const struct ruleset *ruleset, const char *folder, const char *name,
     unsigned access)
 {
-	char path[4096];
+	char path[2 * PATH_MAX], real[PATH_MAX];
+	struct stat st;
+	int fd;
 
-	if (snprintf(path, sizeof(path), "%s/%s", folder, name) <
-	    (int)sizeof(path))
+	snprintf(path, sizeof(path), "%s/%s", folder, name);
+	if ((fd = open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC)) < 0)
+		return;
+	if (fstat(fd, &st) == 0 && !S_ISLNK(st.st_mode)) {
+		snprintf(path, sizeof(path), "%s/%s",
+		    path_resolve(folder, real), name);
+		allow_open(ruleset, fd, path, access);
+		return;
+	}
+	close(fd);
+	if (geteuid() != 0 || !is_open_to_daemons(folder))
 		allow(ruleset, path, access);
+	else if (ruleset->fd >= 0)
+		log_warn("agent",
+		    "A link in a folder that daemons may write is not followed",
+		    "path=%s", path);
 }
 
 /* Allow the folder of a configuration file instead of the file: editors replace
@@ -357,20 +403,6 @@ allow_port(const struct ruleset *ruleset, uint64_t access, uint16_t port)
 	port_allow(ruleset, access, port);
 }
 
-static void
-allow_recursors(const struct ruleset *ruleset, const struct config *config)
-{
-	struct config_recursors recursors;
-	struct arena arena = { 0 };
-	struct buf why = { 0 };
-
-	if (config_recursors_read(config, &arena, &recursors, &why) != ERR_OK)
-		fatal("%s", buf_text(&why));
-	for (size_t i = 0; i < recursors.count; i++)
-		allow_port(ruleset, NET_CONNECT_TCP, recursors.items[i].port);
-	arena_deinit(&arena);
-}
-
 /* Connections to other agents come from our own address (-bind), so sockets may
  * be bound, but only to port 0: the kernel chooses the port. */
 static void
@@ -381,20 +413,23 @@ allow_ports(
 		return;
 	if (scope->row->network == NET_CONNECT)
 		allow_port(ruleset, NET_BIND_TCP, 0);
-	else if (scope->row->network == NET_RECURSE)
-		allow_recursors(ruleset, scope->config);
+	for (size_t i = 0; i < scope->recursor_count; i++)
+		allow_port(ruleset, NET_CONNECT_TCP, scope->recursor_ports[i]);
 	if (abi >= 10 && sends_udp(scope->row))
 		port_allow(ruleset, NET_BIND_UDP, 0);
 }
 
+/* Allow the sockets at or below a path, and record that under `word`. */
 static void
-allow_unix(const struct ruleset *ruleset, const char *path)
+allow_unix(const struct ruleset *ruleset, const char *word, const char *path)
 {
 	int fd = open(path, O_PATH | O_CLOEXEC);
 
 	if (fd < 0)
 		return;
-	path_allow(ruleset, fd, path, ACCESS_UNIX);
+	buf_printf(ruleset->record, "landlock %s %s\n", word, path);
+	if (ruleset->fd >= 0)
+		path_allow(ruleset, fd, path, ACCESS_UNIX);
 	close(fd);
 }
 
@@ -410,8 +445,9 @@ allow_unix_after_cleaning(const struct ruleset *ruleset, const char *run_dir)
 	if (slash == NULL ||
 	    !slice_starts_with(slice_of_text(slash + 1), SLICE(RUN_PREFIX)))
 		return;
-	snprintf(parent, sizeof(parent), "%s/..", run_dir);
-	allow_unix(ruleset, parent);
+	snprintf(parent, sizeof(parent), "%.*s",
+	    slash == run_dir ? 1 : (int)(slash - run_dir), run_dir);
+	allow_unix(ruleset, "unix", parent);
 }
 
 /* A daemon connects to catalogd again after each restart of that, and sends to
@@ -421,13 +457,17 @@ static void
 allow_unix_sockets(
     const struct ruleset *ruleset, const struct privsep_scope *scope)
 {
-	if (ruleset->fd < 0 || !(ruleset->handled & ACCESS_UNIX) ||
-	    scope->id >= DAEMON_COUNT)
+	if (!(ruleset->handled & ACCESS_UNIX)) {
+		buf_put_text(
+		    ruleset->record, "landlock unix " POWERS_UNIX_ANY "\n");
 		return;
-	allow_unix(ruleset, scope->run_dir);
+	}
+	if (scope->id >= DAEMON_COUNT)
+		return;
+	allow_unix(ruleset, "unix", scope->run_dir);
 	allow_unix_after_cleaning(ruleset, scope->run_dir);
 	if (notify_path() != NULL)
-		allow_unix(ruleset, notify_path());
+		allow_unix(ruleset, "notify", notify_path());
 }
 
 /* catalogd binds the edges, each in its folder. */
@@ -465,10 +505,10 @@ rules_add(
 	allow_reads(ruleset, scope);
 	allow_writes(ruleset, scope);
 	allow_edges(ruleset, scope);
-	allow_unix_sockets(ruleset, scope);
 	if (PRIVSEP_IS_SANITIZED)
 		allow_symbols(ruleset);
 	allow_ports(ruleset, abi, scope);
+	allow_unix_sockets(ruleset, scope);
 }
 
 static int

@@ -6,6 +6,7 @@
 #include <sys/types.h>
 
 #include "common/config/config.h"
+#include "common/config/config_recursors.h"
 #include "common/base/wiring.h"
 
 struct privsep_ids {
@@ -20,6 +21,8 @@ struct privsep_scope {
 	const char *run_dir;	      /* lent */
 	bool is_root;		      /* the process will run as root */
 	bool is_demanded;	      /* require_sandbox is set */
+	uint16_t recursor_ports[CONFIG_RECURSORS_MAX]; /* only of dnsd */
+	size_t recursor_count;
 };
 
 /* The programs of privsep_calls.h: the daemons by their ids, then the

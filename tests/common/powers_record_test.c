@@ -18,6 +18,8 @@ static const char whole[] = "powers 1\n"
 			    "landlock net bind 0\n"
 			    "landlock net connect any\n"
 			    "landlock net connect 53\n"
+			    "landlock unix /run\n"
+			    "landlock notify /run/n\n"
 			    "seccomp openat O_RDONLY\n"
 			    "seccomp read\n"
 			    "rlimit core 0 0\n"
@@ -57,6 +59,8 @@ test_whole(void)
 	CHECK(strcmp(r.paths[0].path, "/etc/a folder") == 0);
 	CHECK_EQ(r.paths[1].access, POWERS_READ | POWERS_WRITE);
 	CHECK_EQ(r.paths[2].access, POWERS_SOCKET);
+	CHECK(r.unix_count == 1 && strcmp(r.unix_paths[0], "/run") == 0);
+	CHECK(r.notify_path != NULL && strcmp(r.notify_path, "/run/n") == 0);
 	CHECK_EQ(r.bind_count, 1);
 	CHECK_EQ(r.binds[0], 0);
 	CHECK_EQ(r.connect_count, 2);
@@ -171,6 +175,13 @@ test_files(void)
 	CHECK_EQ(unlink(path), 0);
 	CHECK_EQ(symlink("/etc/passwd", path), 0);
 	CHECK_EQ(powers_record_read(run, "dnsd", &arena, &r, &why), ERR_IO);
+	CHECK_EQ(unlink(path), 0);
+	CHECK_EQ(symlink("../victim", path), 0);
+	snprintf(path, sizeof(path), "%s/" POWERS_FOLDER "/dnsd.new", run);
+	CHECK_EQ(symlink("../victim", path), 0);
+	powers_record_write(run, "dnsd", slice_of_text(whole));
+	snprintf(path, sizeof(path), "%s/victim", run);
+	CHECK_EQ(stat(path, &st), -1);
 	buf_deinit(&why);
 	arena_deinit(&arena);
 	snprintf(command, sizeof(command), "rm -rf %s", run);

@@ -20,6 +20,7 @@
 
 #include "common/daemon/notify.h"
 #include "common/daemon/powers_record.h"
+#include "common/daemon/privsep.h"
 #include "common/daemon/privsep_parts.h"
 #include "tests/lib/tap.h"
 
@@ -118,10 +119,11 @@ static int
 child_try(size_t program, const struct attempt *a)
 {
 	struct sockaddr_un run = address_of("run");
-	const struct privsep_scope scope = { program,
-		program < DAEMON_COUNT ? &daemon_rows[program]
-				       : &helper_rows[HELPER_prober],
-		config, run.sun_path, false, false };
+	const struct privsep_scope scope = { .id = program,
+		.row = program < DAEMON_COUNT ? &daemon_rows[program]
+					      : &helper_rows[HELPER_prober],
+		.config = config,
+		.run_dir = run.sun_path };
 	int status;
 	pid_t pid;
 
@@ -203,6 +205,33 @@ test_others_stay_without_files(void)
 	CHECK(waitpid(pid, &status, 0) == pid && status == 0);
 }
 
+static bool
+has_rule_for_usr(const char *run_dir)
+{
+	struct buf record = { 0 };
+	bool is_found;
+
+	privsep_declare_record(DAEMON_dnsd, config, run_dir, &record);
+	is_found = strstr(buf_text(&record), "landlock fs read /usr\n") != NULL;
+	buf_deinit(&record);
+	return (is_found);
+}
+
+static void
+test_root_follows_no_link_of_a_daemon(void)
+{
+	struct sockaddr_un run = address_of("linked");
+
+	CHECK(mkdir(run.sun_path, 0755) == 0);
+	CHECK(symlink("/usr", address_of("linked/genpage").sun_path) == 0);
+	CHECK(has_rule_for_usr(run.sun_path));
+	CHECK(chmod(run.sun_path, 0777) == 0);
+	CHECK_EQ(has_rule_for_usr(run.sun_path), geteuid() != 0);
+	CHECK(chmod(run.sun_path, 0755) == 0);
+	if (chown(run.sun_path, privsep_declared(DAEMON_httpd).uid, 0) == 0)
+		CHECK(!has_rule_for_usr(run.sun_path));
+}
+
 int
 main(void)
 {
@@ -225,6 +254,7 @@ main(void)
 	close(notify_open());
 	RUN(test_attempts);
 	RUN(test_others_stay_without_files);
+	RUN(test_root_follows_no_link_of_a_daemon);
 	config_free(config);
 	snprintf(command, sizeof(command), "rm -rf %s", top);
 	return (system(command) == 0 ? tap_done() : 1);

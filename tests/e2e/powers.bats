@@ -192,7 +192,7 @@ is_equal() {
 
 # Prints a record without lines that name users, folders or the log.
 powers_of() { # powers_of WAY DAEMON
-	grep -Ev '^(user|groups|rlimit (fsize|nofile)) ' "$(run_dir "$1")/powers/$2" |
+	grep -Ev '^(user|groups|rlimit (fsize|nofile)|landlock (unix|notify)) ' "$(run_dir "$1")/powers/$2" |
 		sed -E "s!$(run_dir "$1")!RUN!; s!$BATS_FILE_TMPDIR/one!DATA!; s!$PLACE/$1/data!DATA!"
 }
 
