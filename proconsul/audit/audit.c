@@ -122,6 +122,7 @@ process_compare(struct audit_report *r, const struct audit_suite *suite,
 		    "one of them is none of the suite's");
 	arguments_compare(r, suite, p);
 	audit_compare_process(r, p, d);
+	audit_programs_of_process(r, suite, p);
 	audit_compare_record(r, p, d);
 	audit_compare_handles(r, p, d);
 	if (p->subject == AUDIT_FINDER)
@@ -144,16 +145,18 @@ missing_report(
 	struct audit_block *block =
 	    audit_block_add(r, d->kind, d->row->name, 0);
 
-	if (subject == DAEMON_COUNT + HELPER_prober || subject == AUDIT_FINDER)
+	if (subject == DAEMON_COUNT + HELPER_prober ||
+	    subject == AUDIT_FINDER) {
 		audit_add(
 		    r, AUDIT_SAME, "processes", "one, when needed", "none", "");
-	else if (subject >= DAEMON_COUNT && d->row->daemon == DAEMON_catalogd &&
-		 !has_ca(suite))
+		audit_programs_of_idle(r, suite, subject);
+	} else if (subject >= DAEMON_COUNT &&
+		   d->row->daemon == DAEMON_catalogd && !has_ca(suite)) {
 		audit_add(
 		    r, AUDIT_SAME, "processes", "one, with a CA", "none", "");
-	else {
-		block->brief =
-		    (struct audit_brief){ "-", "-", "-", "-", "-", NULL };
+	} else {
+		block->brief = (struct audit_brief){ "-", "-", "-", "-", "-",
+			NULL, false };
 		r->is_changing = true;
 		audit_add(r, AUDIT_DIFFERENT, "processes", "one", "missing",
 		    "it does not run");
@@ -264,13 +267,15 @@ parents_compare(const struct audit_suite *suite, struct audit_report *r)
 		const char *network = audit_compare_parent(r, suite, parent);
 
 		block->brief = audit_brief_of_parent(r->arena, parent, network);
+		audit_programs_of_parent(r, suite, &parent->process);
 	}
 	/* Only their sockets tie readers and keeper to the suite. */
 	if (suite->parent_count > 0 || !suite->has_reader ||
 	    !r->lacks_privilege)
 		return;
 	audit_block_add(r, "parent", suite->has_keeper ? "keeper" : "reader", 0)
-	    ->brief = (struct audit_brief){ "?", "?", "?", "?", "all", NULL };
+	    ->brief =
+	    (struct audit_brief){ "?", "?", "?", "?", "all", NULL, false };
 	audit_add(
 	    r, AUDIT_UNSEEN, "processes", "as the tables say", "hidden", "");
 }

@@ -10,6 +10,11 @@
  *	audit_parents_find.c  finds the launcher, the readers or the keeper
  *	audit_parse.c    parses files of /proc                         (core)
  *	audit_places.c   looks at the folders and files of the suite
+ *	audit_mounts.c   finds the mounts through which a parent may write
+ *	audit_access.c   answers who else can change or read a path
+ *	audit_trust.c    decides which users do not count for that
+ *	audit_programs.c asks it of the programs
+ *	audit_files.c    asks it of the configuration and the files of TLS
  *	audit_config.c   gets the configuration that the daemons run on
  *	audit_declare.c  works out what is declared of each process
  *	audit_process.c  compares a process with its declaration       (core)
@@ -34,8 +39,10 @@
 
 #include <sys/types.h>
 
+#include "audit_access.h"
 #include "common/base/arena.h"
 #include "common/config/config.h"
+#include "common/config/config_flags.h"
 #include "common/daemon/powers_record.h"
 #include "common/daemon/privsep_parents.h"
 #include "common/base/wiring.h"
@@ -78,6 +85,7 @@ struct audit_brief {
 	const char *capabilities, *network, *writes, *secrets;
 	/* Printed below the table; NULL if the cell says it all. */
 	const char *capability_names;
+	bool is_weak; /* it runs as root, or lacks a part of its sandbox */
 };
 
 struct audit_block {
@@ -98,6 +106,8 @@ struct audit_report {
 	/* Something is absent that a restart would explain. */
 	bool is_changing;
 	bool lacks_privilege; /* we do, so some facts are unseen */
+	const char
+	    *exposure; /* the first secret that others can read, or NULL */
 	struct audit_block *blocks;
 	size_t count, capacity;
 };
@@ -110,6 +120,10 @@ void audit_add(struct audit_report *, enum audit_verdict, const char *what,
 size_t audit_block_count(const struct audit_block *, enum audit_verdict);
 size_t audit_count(const struct audit_report *, enum audit_verdict);
 char *audit_text(struct arena *, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Returns an absolute path without its last name. */
+const char *audit_folder_of(struct arena *, const char *path);
+/* Returns whether a path is this folder, or lies below it. */
+bool audit_is_below(const char *path, const char *folder);
 
 /* --- What is found. --- */
 
@@ -191,7 +205,7 @@ struct audit_process {
 	size_t limit_count;
 	bool is_open;	     /* may we read what follows? */
 	const char *program; /* without " (deleted)" */
-	bool program_was_replaced, program_is_loose; /* others may write it */
+	bool program_was_replaced;
 	bool program_is_single; /* the one file that holds all programs */
 	/* Texts are NULL where they could not be read, or not to the end. */
 	const char *arguments; /* behind `-run-dir DIR`, with blanks between */
@@ -207,14 +221,28 @@ struct audit_process {
 	struct powers_record record;
 };
 
+struct audit_mount {
+	const char *path;
+	bool is_writable;
+	bool is_of_host; /* the audit has a mount at this path, too */
+};
+
+struct audit_mounts {
+	struct audit_mount *items;
+	size_t count;
+};
+
 /* The launcher, a reader or the keeper. */
 struct audit_parent {
 	enum parent_id id;
 	struct privsep_parent declared;
 	struct audit_process process; /* as of a holder, and with its program */
 	const char *serves;	      /* a reader's daemon; else NULL */
-	bool is_other_program;	      /* than the one that audits */
-	bool has_read_only_root;
+	bool is_other_program;	      /* than the audit's command would start */
+	bool knows_mounts;	      /* false: what follows is hidden */
+	bool has_own_mounts;	      /* a namespace, such as that of a unit */
+	bool has_writable_root;
+	struct audit_mounts writable; /* only if the root is read-only */
 };
 
 /* --- What is declared. --- */
@@ -310,7 +338,9 @@ struct audit_suite {
 	const char *config_why;
 	bool is_reader_silent; /* so `config` is that of the files */
 	const char *files_why; /* why the files would be refused; NULL: fine */
-	const char **config_paths; /* absolute */
+	const char *work_dir;  /* of the daemons; NULL: hidden */
+	struct config_flags flags;
+	const char **config_paths; /* those of the flags, without links */
 	size_t config_path_count;
 	struct audit_declared declared[AUDIT_SUBJECTS];
 	/* catalogd, if there is no reader and it has a file of its own. */
@@ -367,6 +397,11 @@ void audit_single_file_mark(struct audit_suite *, const char *own);
  * is hidden. */
 const char *audit_program_read(struct arena *, pid_t, bool *was_replaced);
 
+/* Returns the name of a subject's file, if the programs are separate. */
+const char *audit_program_name(size_t subject);
+/* Returns whether both paths exist, and lead to one file. */
+bool audit_is_same_file(const char *, const char *);
+
 /* Read threads, limits, descriptors and mappings. False if the process has
  * ended meanwhile. */
 MUST_CHECK bool audit_look(
@@ -404,6 +439,12 @@ const char *audit_protocol_read(struct arena *, pid_t, int number);
  * directory. */
 void audit_sockets_look(struct audit_suite *);
 
+MUST_CHECK bool audit_mounts_read(struct arena *, pid_t, struct audit_mounts *);
+bool audit_mounts_have(const struct audit_mounts *, const char *path);
+void audit_mounts_look(struct arena *, struct audit_parent *);
+
+MUST_CHECK bool audit_parse_mounts(
+    struct slice text, struct arena *, struct audit_mounts *);
 MUST_CHECK bool audit_parse_status(
     struct slice text, struct arena *, struct audit_thread *);
 void audit_parse_limits(
@@ -469,6 +510,32 @@ const char *audit_secrets_text(
     struct arena *, const struct audit_suite *, size_t subject);
 /* Add the blocks of the edges, the run directory and the data directory. */
 void audit_places_look(struct audit_report *, const struct audit_suite *);
+
+/* Each level includes those before it. */
+enum audit_trusted {
+	AUDIT_TRUST_ROOT,
+	AUDIT_TRUST_AGENT,   /* the one user who runs all daemons */
+	AUDIT_TRUST_CONSUL,  /* the user `consul` */
+	AUDIT_TRUST_DAEMONS, /* their users, but not that of scripts */
+};
+struct audit_trust audit_trust_of(
+    const struct audit_suite *, enum audit_trusted);
+/* These add to the last block who can change the program of a process, that of
+ * a helper which is not running, or the programs of a parent. */
+void audit_programs_of_process(struct audit_report *,
+    const struct audit_suite *, const struct audit_process *);
+void audit_programs_of_idle(
+    struct audit_report *, const struct audit_suite *, size_t subject);
+void audit_programs_of_parent(struct audit_report *, const struct audit_suite *,
+    const struct audit_process *);
+/* Add the blocks of the configuration's files and of those of TLS. */
+void audit_files_look(struct audit_report *, const struct audit_suite *);
+/* These add to the last block who can read the secrets of the configuration, or
+ * a private key. */
+void audit_files_note_secrets(
+    struct audit_report *, const struct audit_suite *);
+void audit_files_note_key(
+    struct audit_report *, const struct audit_suite *, const char *path);
 
 /* Returns a list with commas, and this word at its end. */
 const char *audit_word_add(struct arena *, const char *list, const char *word);

@@ -2,29 +2,21 @@
  * Sums up a process for its row of the screen; see audit.h. For a process that
  * runs, user, capabilities, ports and folders are those that were found.
  */
-#include <pwd.h>
 #include <string.h>
 
 #include "audit.h"
 #include "common/daemon/privsep.h"
+#include "proconsul/launcher/accepted.h"
 
-#define PORTS	    65536
-#define NO_LANDLOCK "as its user"
+#define PORTS	     65536
+#define MOUNTS_SHOWN 3
+#define NO_LANDLOCK  "as its user"
 
 const char *
 audit_word_add(struct arena *arena, const char *list, const char *word)
 {
 	return (
 	    audit_text(arena, "%s%s%s", list, *list != '\0' ? "," : "", word));
-}
-
-static const char *
-user_name(struct arena *arena, uint32_t uid)
-{
-	const struct passwd *entry = getpwuid(uid);
-
-	return (entry != NULL ? audit_text(arena, "%s", entry->pw_name)
-			      : audit_text(arena, "%u", uid));
 }
 
 static const char *
@@ -35,7 +27,7 @@ user_text(const struct audit_suite *suite, const struct audit_process *p)
 
 	if (!d->is_shared && !d->has_volume_user && uid == d->uid)
 		return (d->script_user != NULL ? d->script_user : d->row->user);
-	return (user_name(suite->arena, uid));
+	return (audit_user_name(suite->arena, uid));
 }
 
 static void
@@ -54,12 +46,28 @@ capabilities_set(struct arena *arena, uint64_t set, struct audit_brief *brief)
 	}
 }
 
+/* Returns whether both Landlock and seccomp let a process connect by TCP. */
+static bool
+may_connect(const struct powers_record *record)
+{
+	if (record->landlock_abi >= 4 && record->connect_count == 0)
+		return (false);
+	for (size_t i = 0; i < record->call_count; i++) {
+		const struct powers_call *call = &record->calls[i];
+
+		if (strcmp(call->name, "socket") == 0 &&
+		    (*call->condition == '\0' ||
+			strstr(call->condition, "AF_INET") != NULL))
+			return (true);
+	}
+	return (record->seccomp_missing != NULL);
+}
+
 /* UDP has no listening state. Its ports are those of TCP, or picked by the
  * kernel for a question. */
 static const char *
 ports_text(const struct audit_suite *suite, const struct audit_process *p)
 {
-	const struct audit_declared *d = &suite->declared[p->subject];
 	bool *listens = arena_array(suite->arena, PORTS, sizeof(*listens));
 	bool has_path = false;
 	const char *text = "";
@@ -80,9 +88,19 @@ ports_text(const struct audit_suite *suite, const struct audit_process *p)
 			    audit_text(suite->arena, "%d", port));
 	if (has_path)
 		text = audit_word_add(suite->arena, text, "unix");
-	if (d->row->network == NET_CONNECT || d->recursor_count > 0)
+	if (p->record_err != ERR_OK)
+		text = audit_word_add(suite->arena, text, "?");
+	else if (may_connect(&p->record))
 		text = audit_word_add(suite->arena, text, "out");
 	return (*text != '\0' ? text : "-");
+}
+
+static const char *
+last_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return (slash != NULL && slash[1] != '\0' ? slash + 1 : path);
 }
 
 static const char *
@@ -96,14 +114,22 @@ files_text(const struct audit_suite *suite, const struct audit_process *p)
 		return (NO_LANDLOCK);
 	for (size_t i = 0; i < p->record.path_count; i++) {
 		const struct powers_path *path = &p->record.paths[i];
-		const char *slash = strrchr(path->path, '/');
 
 		if ((path->access & POWERS_WRITE) != 0)
-			text = audit_word_add(suite->arena, text,
-			    slash != NULL && slash[1] != '\0' ? slash + 1
-							      : path->path);
+			text = audit_word_add(
+			    suite->arena, text, last_name(path->path));
 	}
 	return (*text != '\0' ? text : "-");
+}
+
+static bool
+is_weak(const struct audit_process *p)
+{
+	if (p->threads[0].uids[1] == 0)
+		return (true);
+	return (
+	    p->record_err == ERR_OK && (!audit_has_file_rules(&p->record) ||
+					   p->record.seccomp_missing != NULL));
 }
 
 struct audit_brief
@@ -114,6 +140,8 @@ audit_brief_of(const struct audit_suite *suite, const struct audit_process *p)
 		.network = ports_text(suite, p),
 		.writes = files_text(suite, p),
 		.secrets = audit_secrets_text(suite->arena, suite, p->subject),
+		.is_weak =
+		    suite->declared[p->subject].is_confined && is_weak(p),
 	};
 
 	capabilities_set(
@@ -121,17 +149,33 @@ audit_brief_of(const struct audit_suite *suite, const struct audit_process *p)
 	return (brief);
 }
 
-/* Only the reader is kept from writing, by a unit that mounts all but one
- * folder read-only. That folder is the first word in its row. */
 static const char *
-parent_writes(
-    struct arena *arena, const struct audit_parent *parent, bool is_root)
+mounts_text(struct arena *arena, const struct audit_parent *parent)
 {
-	const char *writes = parent->declared.writes;
+	const struct audit_mounts *mounts = &parent->writable;
+	const char *text = "";
 
-	if (parent->id != PARENT_reader || !parent->has_read_only_root)
-		return (is_root ? "everything" : NO_LANDLOCK);
-	return (arena_text(arena, slice(writes, strcspn(writes, "/ "))));
+	if (!parent->knows_mounts)
+		return ("?");
+	if (parent->has_writable_root)
+		return (parent->process.threads[0].uids[1] == 0 ? "everything"
+								: NO_LANDLOCK);
+	for (size_t i = 0; i < mounts->count && i < MOUNTS_SHOWN; i++)
+		text = audit_word_add(
+		    arena, text, last_name(mounts->items[i].path));
+	if (mounts->count > MOUNTS_SHOWN)
+		text = audit_text(
+		    arena, "%s,%zu more", text, mounts->count - MOUNTS_SHOWN);
+	return (*text != '\0' ? text : "-");
+}
+
+static bool
+writes_to_host(const struct audit_parent *parent)
+{
+	for (size_t i = 0; i < parent->writable.count; i++)
+		if (parent->writable.items[i].is_of_host)
+			return (true);
+	return (parent->has_writable_root);
 }
 
 struct audit_brief
@@ -140,11 +184,12 @@ audit_brief_of_parent(
 {
 	const struct audit_process *p = &parent->process;
 	struct audit_brief brief = {
-		.user = user_name(arena, p->threads[0].uids[1]),
+		.user = audit_user_name(arena, p->threads[0].uids[1]),
 		.network = network,
-		.writes =
-		    parent_writes(arena, parent, p->threads[0].uids[1] == 0),
+		.writes = mounts_text(arena, parent),
 		.secrets = "all",
+		.is_weak =
+		    parent->id == PARENT_reader && writes_to_host(parent),
 	};
 
 	capabilities_set(arena, audit_set_of(p, AUDIT_PERMITTED), &brief);
@@ -160,7 +205,8 @@ parent_declare(struct arena *arena, const struct audit_parent *parent)
 	struct audit_brief brief = {
 		.user = d->user,
 		.network = strcmp(d->network, "none") == 0 ? "-" : d->network,
-		.writes = parent_writes(arena, parent, true),
+		.writes = parent->id == PARENT_reader ? ACCEPTED_FOLDER
+						      : "everything",
 		.secrets = "all",
 	};
 
@@ -203,7 +249,6 @@ audit_briefs_declare(struct audit_report *r)
 		const struct audit_parent parent = {
 			.id = id,
 			.declared = privsep_parent_declared(id, true, false),
-			.has_read_only_root = true,
 		};
 
 		audit_block_add(r, "parent", parent.declared.name, 0)->brief =

@@ -90,6 +90,7 @@ flags_keep(struct audit_suite *suite, int argc, char **argv)
 
 	if (config_flags_read(argc, argv, suite->arena, &flags, &ignored) ==
 	    ERR_OK) {
+		suite->flags = flags;
 		suite->config_path_count = flags.paths.count;
 		for (size_t i = 0; i < flags.texts.count; i++)
 			suite->has_enroll_flag |=
@@ -143,6 +144,8 @@ audit_config_read(struct audit_suite *suite, bool is_there)
 	    "its command line cannot be read, or not to the end";
 	if (argc < 0)
 		return;
+	if (is_there)
+		suite->work_dir = path_absolute(suite->arena, ".");
 	config_choose(suite, argc, argv);
 	data_dir = suite->config != NULL ? suite->config->data_dir : "";
 	is_absolute = flags_keep(suite, argc, argv) &&

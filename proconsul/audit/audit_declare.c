@@ -26,15 +26,6 @@
 
 /* --- Paths. --- */
 
-static bool
-is_below(const char *path, const char *folder)
-{
-	size_t size = strlen(folder);
-
-	return (strncmp(path, folder, size) == 0 &&
-		(path[size] == '\0' || path[size] == '/'));
-}
-
 /* Returns "writes PART" if the daemon's row lets it write there, else NULL. */
 static const char *
 write_word(const struct audit_suite *suite, const struct daemon_row *row,
@@ -87,7 +78,7 @@ is_config(const struct audit_suite *suite, const char *path)
 	for (size_t i = 0; !is_it && i < suite->config_path_count; i++) {
 		const char *real = suite->config_paths[i];
 
-		is_it = is_below(real, path) &&
+		is_it = audit_is_below(real, path) &&
 			(strcmp(real, path) == 0 ||
 			    strchr(real + strlen(path) + 1, '/') == NULL);
 	}
@@ -120,17 +111,17 @@ is_tls(const struct audit_suite *suite, enum daemon_id id, const char *path)
 static bool
 is_host(const char *path)
 {
-	return (is_below(path, "/proc") || is_below(path, "/etc") ||
+	return (audit_is_below(path, "/proc") || audit_is_below(path, "/etc") ||
 		strcmp(path, "/usr/lib/os-release") == 0);
 }
 
 static bool
 is_system(const char *path)
 {
-	return (is_below(path, "/etc") ||
-		is_below(path, "/usr/share/ca-certificates") ||
-		is_below(path, "/usr/local/share/ca-certificates") ||
-		is_below(path, "/var/lib/ca-certificates"));
+	return (audit_is_below(path, "/etc") ||
+		audit_is_below(path, "/usr/share/ca-certificates") ||
+		audit_is_below(path, "/usr/local/share/ca-certificates") ||
+		audit_is_below(path, "/var/lib/ca-certificates"));
 }
 
 static bool
@@ -152,7 +143,7 @@ read_word(const struct audit_suite *suite, const struct daemon_row *row,
 {
 	const char *below = "";
 
-	if (is_below(path, suite->run_dir))
+	if (audit_is_below(path, suite->run_dir))
 		below = path + strlen(suite->run_dir);
 	if ((row->reads & READ_PAGE) && strcmp(below, "/genpage") == 0)
 		return ("reads page");
@@ -453,7 +444,7 @@ paths_rename(const struct audit_suite *suite, struct powers_record *record)
 	for (size_t i = 0; i < record->path_count; i++) {
 		struct powers_path *p = &record->paths[i];
 
-		if (is_below(p->path, suite->run_path))
+		if (audit_is_below(p->path, suite->run_path))
 			p->path = audit_text(suite->arena, "%s%s",
 			    suite->run_dir, p->path + strlen(suite->run_path));
 	}

@@ -175,9 +175,6 @@ audit_program_read(struct arena *arena, pid_t pid, bool *was_replaced)
 static void
 program_look(struct arena *arena, struct audit_process *p)
 {
-	struct stat st;
-	char path[64];
-
 	p->program =
 	    audit_program_read(arena, p->pid, &p->program_was_replaced);
 	/* Reading the link to the program takes the same right as reading
@@ -185,11 +182,15 @@ program_look(struct arena *arena, struct audit_process *p)
 	p->is_open = p->program != NULL;
 	if (!p->is_open)
 		p->program = "?";
-	snprintf(path, sizeof(path), "/proc/%d/exe", (int)p->pid);
-	p->program_is_loose = stat(path, &st) == 0 &&
-			      ((st.st_mode & S_IWOTH) != 0 ||
-				  (st.st_uid != 0 && st.st_uid != geteuid() &&
-				      st.st_uid == p->threads[0].uids[1]));
+}
+
+bool
+audit_is_same_file(const char *one, const char *other)
+{
+	struct stat a, b;
+
+	return (stat(one, &a) == 0 && stat(other, &b) == 0 &&
+		a.st_dev == b.st_dev && a.st_ino == b.st_ino);
 }
 
 /* --- Descriptors and mappings. --- */

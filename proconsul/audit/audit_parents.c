@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "audit.h"
+#include "proconsul/launcher/accepted.h"
 
 #define OUTDATED                                                              \
 	"it runs another program than this one, such as an earlier release: " \
@@ -148,6 +149,39 @@ restrictions_compare(struct audit_report *r, const struct audit_suite *suite,
 			.hint = "" });
 }
 
+/* Only the mounts of its unit keep a reader from writing. */
+static void
+mounts_compare(struct audit_report *r, const struct audit_suite *suite,
+    const struct audit_parent *reader)
+{
+	const char *what = "writable mounts", *declared = ACCEPTED_FOLDER;
+	const char *own =
+	    audit_text(r->arena, "%s/" ACCEPTED_FOLDER, suite->run_dir);
+
+	if (!reader->knows_mounts)
+		audit_add(r, AUDIT_UNSEEN, what, declared, "hidden", "");
+	else if (reader->has_writable_root && reader->has_own_mounts)
+		audit_add(r, AUDIT_DIFFERENT, what, declared, "/",
+		    "its unit needs ProtectSystem=strict");
+	else if (reader->has_writable_root)
+		audit_add(r, AUDIT_NOTE, what, declared, "/",
+		    "it runs outside its unit, or the host allows no mount "
+		    "namespaces");
+	for (size_t i = 0; i < reader->writable.count; i++) {
+		const struct audit_mount *m = &reader->writable.items[i];
+
+		if (strcmp(m->path, own) == 0)
+			audit_add(r, AUDIT_SAME, what, declared, m->path, "");
+		else if (m->is_of_host)
+			audit_add(r, AUDIT_NOTE, what, declared, m->path,
+			    "it was mounted after the reader's start, or the "
+			    "unit leaves it writable");
+		else
+			audit_add(r, AUDIT_DIFFERENT, what, declared, m->path,
+			    "remove it from ReadWritePaths= of its unit");
+	}
+}
+
 /* Netlink tells the addresses of interfaces, which a configuration may name. */
 static bool
 is_network(const struct audit_handle *h)
@@ -210,6 +244,8 @@ audit_compare_parent(struct audit_report *r, const struct audit_suite *suite,
 	set_compare(r, suite, parent, "bounding set", AUDIT_BOUNDING);
 	set_compare(r, suite, parent, "ambient set", AUDIT_AMBIENT);
 	restrictions_compare(r, suite, parent);
+	if (parent->id == PARENT_reader)
+		mounts_compare(r, suite, parent);
 	held = sockets_compare(r, suite, &parent->process, &has_own);
 	if (parent->process.handles_why != NULL)
 		return ("?");

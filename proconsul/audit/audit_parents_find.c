@@ -9,13 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "audit.h"
 #include "common/daemon/file_capabilities.h"
 #include "common/daemon/keeper.h"
 #include "common/daemon/script_account.h"
+#include "proconsul/launcher/parent.h"
+#include "proconsul/launcher/programs.h"
 
 bool
 audit_runs_command(struct arena *arena, pid_t pid, enum parent_id id)
@@ -38,26 +39,32 @@ audit_runs_command(struct arena *arena, pid_t pid, enum parent_id id)
 	return (is_it);
 }
 
+/* Returns whether this is the file that audits, or the parents' program that is
+ * installed with it. */
+static bool
+is_our_program(const char *path)
+{
+	char parent[PLACE_PATH_MAX];
+	struct buf ignored = { 0 };
+	bool has_suite = programs_find(PARENT_PROGRAM, parent, &ignored);
+
+	buf_deinit(&ignored);
+	return (audit_is_same_file(path, "/proc/self/exe") ||
+		(has_suite && audit_is_same_file(path, parent)));
+}
+
 static void
 program_look(struct arena *arena, struct audit_parent *parent)
 {
 	struct audit_process *p = &parent->process;
 	const char *path = audit_text(arena, "/proc/%d/exe", (int)p->pid);
-	struct stat ours, theirs;
-	struct statvfs root;
+	struct stat st;
 
 	p->program =
 	    audit_program_read(arena, p->pid, &p->program_was_replaced);
-	p->is_open = p->program != NULL && stat(path, &theirs) == 0 &&
-		     stat("/proc/self/exe", &ours) == 0;
-	parent->is_other_program =
-	    p->is_open &&
-	    (ours.st_dev != theirs.st_dev || ours.st_ino != theirs.st_ino);
+	p->is_open = p->program != NULL && stat(path, &st) == 0;
+	parent->is_other_program = p->is_open && !is_our_program(path);
 	parent->declared.bounding |= file_capabilities_needed(path);
-	parent->has_read_only_root =
-	    statvfs(audit_text(arena, "/proc/%d/root", (int)p->pid), &root) ==
-		0 &&
-	    (root.f_flag & ST_RDONLY) != 0;
 }
 
 /* A socket tells its protocol in any network namespace. */
@@ -93,6 +100,7 @@ parent_add(struct audit_suite *suite, enum parent_id id, pid_t pid)
 		return (NULL);
 	audit_parent_declare(parent, has_root_scripts);
 	program_look(suite->arena, parent);
+	audit_mounts_look(suite->arena, parent);
 	protocols_look(suite->arena, p);
 	if (!audit_is_running(pid))
 		return (NULL);

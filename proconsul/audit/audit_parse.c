@@ -17,6 +17,8 @@
 #define UNIX_ACCEPTS  0x10000
 #define UNIX_DATAGRAM 2
 
+#define MOUNT_PATH_FIELD 5
+
 /* The text after "Name:" on its line; empty if there is no such line. */
 static struct slice
 field_find(struct slice text, const char *name)
@@ -238,6 +240,54 @@ audit_parse_polls(struct slice text, uint64_t device, uint64_t inode)
 			return (true);
 	}
 	return (false);
+}
+
+/* --- Mounts. --- */
+
+/* The kernel writes blanks and backslashes of a path in octal, as in \040. */
+static const char *
+mount_path(struct slice field, struct arena *arena)
+{
+	char *path = arena_text(arena, field), *to = path;
+
+	for (const char *at = path; *at != '\0'; at++) {
+		if (*at == '\\' && strspn(at + 1, "01234567") >= 3) {
+			*to++ = (char)((at[1] - '0') << 6 | (at[2] - '0') << 3 |
+				       (at[3] - '0'));
+			at += 3;
+		} else {
+			*to++ = *at;
+		}
+	}
+	*to = '\0';
+	return (path);
+}
+
+/* Lines are like "36 35 98:0 /etc /etc rw,noatime - ext4 /dev/vda rw". */
+bool
+audit_parse_mounts(
+    struct slice text, struct arena *arena, struct audit_mounts *out)
+{
+	struct audit_mounts mounts = { 0 };
+	size_t most = 1;
+
+	for (size_t i = 0; i < text.size; i++)
+		most += text.data[i] == '\n';
+	mounts.items = arena_array(arena, most, sizeof(*mounts.items));
+	while (text.size > 0) {
+		struct slice line = slice_take_field(&text, '\n'), path;
+
+		for (int field = 0; field < MOUNT_PATH_FIELD; field++)
+			path = slice_take_field(&line, ' ');
+		if (!slice_starts_with(path, SLICE("/")) || line.size == 0)
+			return (false);
+		mounts.items[mounts.count++] = (struct audit_mount){
+			.path = mount_path(path, arena),
+			.is_writable = slice_starts_with(line, SLICE("rw")),
+		};
+	}
+	*out = mounts;
+	return (true);
 }
 
 /* --- Sockets. --- */

@@ -4,12 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "audit.h"
-#include "common/base/advice.h"
-#include "common/base/called.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/finding.h"
 #include "common/daemon/keeper.h"
@@ -341,7 +338,6 @@ key_look(
 	bool is_issued = use == TLS_RPC && config_is_issued(c);
 	unsigned uses = key_sharers(c, use);
 	struct buf users = { 0 };
-	struct stat st;
 
 	if ((uses & (TLS_BIT(use) - 1)) || (!tls_has_pair(keys) && !is_issued))
 		return;
@@ -364,20 +360,8 @@ key_look(
 		    config_is_enrolled(c)
 			? "an enrolled agent keeps its key in memory"
 			: "auto_encrypt keeps its key in memory");
-	if (!tls_has_pair(keys))
-		return;
-	if (path[0] != '/' || stat(path, &st) != 0)
-		audit_add(r, AUDIT_NOTE, "file", "closed to other users", path,
-		    "its mode cannot be seen from here");
-	else if (st.st_mode & (S_IRGRP | S_IROTH))
-		audit_add(r, AUDIT_NOTE, "file", "closed to other users", path,
-		    suite->has_reader
-			? "others may read it; mode 0600 is enough"
-			: ADVICE("others may read it; mode 0600 is enough only "
-				 "with a reader, see proconsul-daemon(8)"));
-	else
-		audit_add(
-		    r, AUDIT_SAME, "file", "closed to other users", path, "");
+	if (tls_has_pair(keys))
+		audit_files_note_key(r, suite, path);
 }
 
 /* --- The data directory. --- */
@@ -518,53 +502,6 @@ data_dir_look(struct audit_report *r, const struct audit_suite *suite)
 		parts_look(r, suite, declared(suite, i));
 }
 
-/* --- The configuration. --- */
-
-/* All daemons read the configuration, so it must be neither writable by a
- * daemon nor world-writable. On a read-only mount, as that of a ConfigMap, the
- * mode means nothing. */
-static void
-config_path_look(
-    struct audit_report *r, const struct audit_suite *suite, const char *path)
-{
-	const char *found;
-	struct statvfs mount;
-	struct stat st;
-	bool is_theirs = false;
-
-	if (stat(path, &st) != 0) {
-		audit_add(r, AUDIT_UNSEEN, "path", "written by no daemon", path,
-		    strerror(errno));
-		return;
-	}
-	for (size_t i = 0; i < AUDIT_SUBJECTS && !declared(suite, i)->is_shared;
-	     i++)
-		/* No owner could keep it from scripts that run as root. */
-		if (st.st_uid != 0 || declared(suite, i)->script_user == NULL)
-			is_theirs |= st.st_uid == declared(suite, i)->uid;
-	is_theirs = is_theirs || (st.st_mode & S_IWOTH) != 0;
-	found = audit_text(r->arena, "%04o %u:%u %s", st.st_mode & 07777U,
-	    st.st_uid, st.st_gid, path);
-	if (statvfs(path, &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0) {
-		is_theirs = false;
-		found = audit_text(r->arena, "%s, mounted read-only", found);
-	}
-	path = advice_word(r->arena, slice_of_text(path));
-	audit_add(r, is_theirs ? AUDIT_DIFFERENT : AUDIT_SAME, "path",
-	    "written by no daemon", found,
-	    is_theirs ? audit_text(r->arena, "chown root %s && chmod o-w %s",
-			    path, path)
-		      : "");
-}
-
-static void
-config_look(struct audit_report *r, const struct audit_suite *suite)
-{
-	audit_block_add(r, "folder", "configuration", 0);
-	for (size_t i = 0; i < suite->config_path_count; i++)
-		config_path_look(r, suite, suite->config_paths[i]);
-}
-
 void
 audit_places_look(struct audit_report *r, const struct audit_suite *suite)
 {
@@ -574,8 +511,7 @@ audit_places_look(struct audit_report *r, const struct audit_suite *suite)
 	run_dir_look(r, suite);
 	if (suite->data_dir[0] != '\0')
 		data_dir_look(r, suite);
-	if (suite->config_path_count > 0)
-		config_look(r, suite);
+	audit_files_look(r, suite);
 	for (enum tls_use use = 0; suite->config != NULL && use < TLS_USE_COUNT;
 	     use++)
 		key_look(r, suite, use);

@@ -341,8 +341,8 @@ dumpable_compare(struct audit_report *r, const struct audit_process *p)
 		    "no", "yes", "");
 }
 
-static const char *
-program_name(size_t subject)
+const char *
+audit_program_name(size_t subject)
 {
 	if (subject == DAEMON_COUNT + HELPER_prober)
 		return ("healthd-prober");
@@ -394,21 +394,13 @@ audit_single_file_mark(struct audit_suite *suite, const char *own)
 static void
 program_compare(struct audit_report *r, const struct audit_process *p)
 {
-	if (!p->is_open) {
-		audit_add(r, AUDIT_UNSEEN, "program", "writable by root alone",
-		    "hidden", "");
-		return;
-	}
+	if (!p->is_open)
+		return; /* audit_programs_of_process() says so */
 	if (!p->program_is_single &&
-	    !is_called(p->program, program_name(p->subject)))
+	    !is_called(p->program, audit_program_name(p->subject)))
 		audit_add(r, AUDIT_DIFFERENT, "program",
-		    program_name(p->subject), p->program,
+		    audit_program_name(p->subject), p->program,
 		    "it only calls itself so");
-	else
-		yes_compare(r, "program", !p->program_is_loose,
-		    "writable by root alone",
-		    audit_text(r->arena, "%s: others may write it", p->program),
-		    "chmod o-w, chown root");
 	if (p->program_was_replaced)
 		audit_add(r, AUDIT_NOTE, "program", "the one on disk",
 		    audit_text(r->arena, "%s (deleted)", p->program),

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "audit.h"
+#include "common/daemon/run_prefix.h"
 
 #define CHANGED                                                          \
 	"the configuration or the program has changed since its start: " \
@@ -132,6 +133,57 @@ abi_compare(struct audit_report *r, const struct powers_record *record,
 	ports_compare(r, "TCP connect",
 	    ports_text(arena, d->record.connects, d->record.connect_count),
 	    ports_text(arena, record->connects, record->connect_count));
+}
+
+/* Returns the reason for which a process may reach the Unix sockets below a
+ * path, or NULL. */
+static const char *
+unix_reason(struct arena *arena, const struct powers_record *record,
+    const struct audit_declared *d, const char *path)
+{
+	struct slice name = slice_of_text(strrchr(d->run_dir, '/') + 1);
+
+	if (strcmp(path, POWERS_UNIX_ANY) == 0) {
+		if (record->landlock_abi < POWERS_UNIX_ABI)
+			return ("no rules on this kernel");
+		return ((d->row->reads & (READ_NAMES | READ_SYSTEM)) != 0
+			    ? "reads names"
+			    : NULL);
+	}
+	if (strcmp(path, d->run_dir) == 0)
+		return ("the run directory");
+	if (slice_starts_with(name, SLICE(RUN_PREFIX)) &&
+	    strcmp(path, audit_folder_of(arena, d->run_dir)) == 0)
+		return ("run directory's parent");
+	return (NULL);
+}
+
+static void
+unix_compare(struct audit_report *r, const struct powers_record *record,
+    const struct audit_declared *d)
+{
+	const char *what = "Unix connect";
+
+	for (size_t i = 0; i < record->unix_count; i++) {
+		const char *path = record->unix_paths[i];
+		const char *reason = unix_reason(r->arena, record, d, path);
+		const char *found =
+		    *path == '/'
+			? audit_text(r->arena, "any socket below %s", path)
+			: "any socket";
+
+		if (reason != NULL)
+			audit_add(r, AUDIT_SAME, what, reason, found, "");
+		else
+			audit_add(r, AUDIT_DIFFERENT, what, "not declared",
+			    found, CHANGED);
+	}
+	if (record->notify_path != NULL)
+		audit_add(r, AUDIT_SAME, what, "its service manager",
+		    record->notify_path, "");
+	if (record->unix_count == 0 && d->record.unix_count > 0)
+		audit_add(r, AUDIT_NOTE, what, "recorded", "not recorded",
+		    "an earlier release wrote the record: restart it");
 }
 
 /* --- seccomp. --- */
@@ -288,6 +340,7 @@ audit_compare_record(struct audit_report *r, const struct audit_process *p,
 		abi_compare(r, record, d);
 	if (audit_has_file_rules(record))
 		rules_compare(r, record, d);
+	unix_compare(r, record, d);
 	if (!audit_is_seccomp_refused(p))
 		calls_compare(r, p, d);
 	/* gossipd writes the finder's record, but is not its parent. */

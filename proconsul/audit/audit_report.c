@@ -24,6 +24,25 @@ audit_text(struct arena *arena, const char *format, ...)
 	return (text);
 }
 
+const char *
+audit_folder_of(struct arena *arena, const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	if (slash == NULL || slash == path)
+		return ("/");
+	return (arena_text(arena, slice(path, (size_t)(slash - path))));
+}
+
+bool
+audit_is_below(const char *path, const char *folder)
+{
+	size_t size = strlen(folder);
+
+	return (strncmp(path, folder, size) == 0 &&
+		(path[size] == '\0' || path[size] == '/'));
+}
+
 struct audit_block *
 audit_block_add(
     struct audit_report *r, const char *kind, const char *name, pid_t pid)

@@ -111,7 +111,9 @@ verdict_of(const struct audit_block *block)
 		return (block->pid == 0 ? "MISSING" : "DIFFERENT");
 	if (audit_block_count(block, AUDIT_UNSEEN) > 0)
 		return ("unseen");
-	return (block->is_outdated ? "restart" : "ok");
+	if (block->is_outdated)
+		return ("restart");
+	return (block->brief.is_weak ? "weak" : "ok");
 }
 
 /* Equal processes, such as the readers, share a row. */
@@ -225,7 +227,8 @@ table_print(struct screen *s, bool has_verdicts)
 		row_print(s, s->rows[i]);
 	/* Differences need the room more than the legend does. */
 	if (audit_count(r, AUDIT_DIFFERENT) + audit_count(r, AUDIT_UNSEEN) == 0)
-		line_print(s, "SECRETS: what each process keeps or passes on");
+		line_print(s, "SECRETS: what each process keeps or passes on, "
+			      "going by the configuration");
 	capabilities_print(s);
 }
 
@@ -235,13 +238,15 @@ static void
 remarks_print(struct screen *s)
 {
 	const struct audit_report *r = s->report;
-	bool is_outdated = false;
+	bool is_outdated = false, is_weak = false;
 	int holders = 0;
 
 	for (size_t i = 0; i < r->count; i++) {
 		const struct audit_block *b = &r->blocks[i];
 
 		is_outdated |= b->is_outdated;
+		is_weak |=
+		    b->brief.user != NULL && strcmp(verdict_of(b), "weak") == 0;
 		if (strcmp(b->kind, "holder") != 0 || holders++ >= HOLDERS_MAX)
 			continue;
 		line_print(s, audit_text(r->arena,
@@ -251,6 +256,12 @@ remarks_print(struct screen *s)
 				      ? "which waits for no input on them"
 				      : "see below"));
 	}
+	if (is_weak)
+		line_print(s, "weak: the process runs as root, or without a "
+			      "part of its sandbox");
+	if (r->exposure != NULL)
+		line_print(s, audit_text(r->arena, "Secrets are exposed: %s",
+				  r->exposure));
 	if (is_outdated)
 		line_print(s, "An earlier release may give the daemons more "
 			      "secrets: stop and start the agent.");

@@ -158,6 +158,7 @@ audit_secrets_add(struct audit_report *r, const struct audit_suite *suite)
 	else
 		audit_add(r, AUDIT_NOTE, "read by", "the parent", "all daemons",
 		    "without a reader, each reads the files itself");
+	audit_files_note_secrets(r, suite);
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
 		struct buf names = { 0 };
 

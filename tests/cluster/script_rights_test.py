@@ -47,7 +47,7 @@ def field_of(pid, name):
 
 def concerns_users(line):
     is_of_process = re.fullmatch("user|groups?|.* set|record", line["What"])
-    return is_of_process or line["Declared"] == "written by no daemon"
+    return is_of_process or line["Declared"] == "no other user writes it"
 
 
 def audit(agent):

@@ -188,6 +188,28 @@ now_ms() {
 	all_are active
 }
 
+# reader_with SETTING: gives dnsd a new reader with this setting, and runs the audit.
+reader_with() {
+	drop_in proconsul.reader@.service wide <<<"[Service]"$'\n'"$1"
+	ctl reset-failed
+	ctl restart proconsul-dnsd
+	run in_machine proconsul audit
+	grep -E '^reader|writable mounts|^  !' <<<"$output"
+}
+
+@test "the audit finds what a reader may write" {
+	reader_with ReadWritePaths=/etc
+	[ "$status" -eq 1 ]
+	grep -Eq '^reader +root .*etc.* +all +DIFFERENT$' <<<"$output"
+	reader_with ProtectSystem=no
+	[ "$status" -eq 1 ]
+	grep -Eq '^reader +root .* everything +all +DIFFERENT$' <<<"$output"
+	reader_with ''
+	[ "$status" -eq 0 ]
+	in_machine rm /run/systemd/system/proconsul.reader@.service.d/wide.conf
+	ctl daemon-reload
+}
+
 # listeners: the inodes of the sockets of HTTP and DNS.
 listeners() {
 	at_machine ss -Hlntue | grep -E ':(8500|8600) ' | grep -o 'ino:[0-9]*' | sort
@@ -206,7 +228,8 @@ listeners() {
 	wait_until answers
 	in_machine proconsul audit -summary >"$BATS_TEST_TMPDIR/audit"
 	grep -q '^Ports are held by systemd .* waits for no input' "$BATS_TEST_TMPDIR/audit"
-	grep -Eq '^reader\*6 +root +1 +- +accepted +all +ok$' "$BATS_TEST_TMPDIR/audit"
+	# systemd 252 leaves /run writable in this unit.
+	grep -Eq '^reader\*6 +root +1 +- +(accepted +all +ok|run,.* +all +weak)$' "$BATS_TEST_TMPDIR/audit"
 	# The audit goes by the accepted configuration.
 	configure zone <<<'ports {'
 	in_machine proconsul audit -quiet

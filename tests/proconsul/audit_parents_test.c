@@ -41,13 +41,16 @@ begin(enum parent_id id)
 	f.dnsd = (struct audit_process){
 		.subject = DAEMON_dnsd, .handles = &f.own, .handle_count = 1
 	};
-	f.parent = (struct audit_parent){ .id = id, .declared = d };
+	f.parent = (struct audit_parent){
+		.id = id, .declared = d, .knows_mounts = true
+	};
 	f.parent.process = (struct audit_process){ .is_open = true,
 		.threads = f.threads,
 		.thread_count = 2,
 		.handles = &f.held,
 		.handle_count = 1 };
 	f.suite.processes = &f.dnsd;
+	f.suite.run_dir = "/run/a b";
 	f.suite.count = 1;
 	f.suite.config = &f.config;
 	f.suite.declared[DAEMON_dnsd].row = &daemon_rows[DAEMON_dnsd];
@@ -168,6 +171,31 @@ test_sockets(void)
 	CHECK(says(AUDIT_SAME, NULL));
 }
 
+static void
+test_mounts_of_a_reader(void)
+{
+	static const char text[] =
+	    "7 1 0:2 / /run/a\\040b/accepted rw - x y rw\n"
+	    "8 1 0:3 /etc /etc rw,noatime - x y rw\n";
+	struct audit_mounts *mounts = &f.parent.writable;
+	struct arena arena = { 0 };
+
+	begin(PARENT_reader);
+	f.parent.has_writable_root = true;
+	CHECK(says(AUDIT_NOTE, "writable mounts"));
+	f.parent.has_own_mounts = true;
+	CHECK(says(AUDIT_DIFFERENT, "writable mounts"));
+	f.parent.has_writable_root = false;
+	CHECK(!audit_parse_mounts(SLICE("7 1 0:2 /\n"), &arena, mounts));
+	CHECK(audit_parse_mounts(slice_of_text(text), &arena, mounts));
+	CHECK(says(AUDIT_DIFFERENT, "writable mounts"));
+	mounts->items[1].is_of_host = true;
+	CHECK(says(AUDIT_NOTE, "writable mounts"));
+	mounts->count = 1;
+	CHECK(says(AUDIT_SAME, NULL));
+	arena_deinit(&arena);
+}
+
 int
 main(void)
 {
@@ -178,5 +206,6 @@ main(void)
 	RUN(test_user_of_a_daemon);
 	RUN(test_reader_outside_its_unit);
 	RUN(test_sockets);
+	RUN(test_mounts_of_a_reader);
 	return (tap_done());
 }

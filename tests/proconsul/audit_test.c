@@ -275,7 +275,6 @@ CHANGE(new_privileges, f->threads[1].no_new_privs = 0)
 CHANGE(no_filter, f->threads[1].seccomp = 0)
 CHANGE(strict_filter, f->threads[0].seccomp = 1)
 CHANGE(dumpable, f->process.proc_uid = 500)
-CHANGE(loose_program, f->process.program_is_loose = true)
 CHANGE(other_program, f->process.program = "/tmp/dnsd2")
 CHANGE(old_program, f->process.program_was_replaced = true)
 CHANGE(old_library, f->process.replaced_code = "/lib/x (deleted)")
@@ -400,7 +399,6 @@ static const struct change {
 	{ "no filter", no_filter, D, "seccomp", "filter; none on thread 71" },
 	{ "strict", strict_filter, D, "seccomp", "strict" },
 	{ "dumpable", dumpable, D, "dumpable", "yes" },
-	{ "loose program", loose_program, D, "program", "others may write it" },
 	{ "other program", other_program, D, "program", "/tmp/dnsd2" },
 	{ "old program", old_program, AUDIT_NOTE, "program", "dnsd" },
 	{ "old library", old_library, AUDIT_NOTE, "libraries", "/lib/x" },
@@ -550,7 +548,7 @@ test_changes_with_two_sides(void)
 		{ call_more_of_before, 0, 2, 0 }, /* program, calls */
 		{ rule_writes, 1, 1, 0 },	  /* one more, one less */
 		{ listens_wide, 2, 0, 0 },	  /* here, and not there */
-		{ file_hidden, 0, 0, 3 }, /* program, environment, files */
+		{ file_hidden, 0, 0, 2 },	  /* environment, files */
 	};
 	struct fixture f;
 

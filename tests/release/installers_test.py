@@ -107,10 +107,10 @@ def is_inspected(machine):
 
 
 def names_owner(machine):
-    """audit tells root if the program belongs to the user, as after Ansible, and nothing else"""
+    """audit notes that the program belongs to the agent's user, as after Ansible"""
     machine.shell("chown consul /usr/local/bin/consul")
     said, status = machine.shell("consul audit -quiet", False)
-    assert status == 1 and set(re.findall(r"(?m)^ +! +(\w+)", said)) == {"program"}, said
+    assert status == 0 and re.search(r"(?m)^ +i +program .* user consul owns", said), said
 
 
 def upgrades(machine):

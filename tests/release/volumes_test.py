@@ -63,8 +63,8 @@ VOLUMES = {
         bindfs /lower /volume
     """,
 }
-# What `audit` must find. On this share all may write, and the daemons with data stay root.
-OPEN = {"cifs": " 0777 0:0 /volume/|written by no daemon +0700 0:0 "}
+# What `audit` must find. On this share all may write.
+OPEN = {"cifs": " 0777 0:0 /volume/"}
 WALK = """
 echo "volume: {name}"
 mount -t tmpfs -o mode=755 lower /lower

@@ -1,0 +1,112 @@
+/* Checks who can change the programs of a suite; see audit.h. */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "audit.h"
+#include "proconsul/launcher/parent.h"
+
+#define ROOT_ALONE "writable by root alone"
+#define LIBEXEC	   "/libexec/proconsul"
+
+static void
+program_check(struct audit_report *r, const struct audit_suite *suite,
+    const char *path, bool may_be_gone)
+{
+	const char *what = "program", *declared = ROOT_ALONE;
+	struct audit_trust root = audit_trust_of(suite, AUDIT_TRUST_ROOT);
+	struct audit_trust agent = audit_trust_of(suite, AUDIT_TRUST_AGENT);
+	struct audit_access other = audit_access_writer(r->arena, &agent, path);
+	struct audit_access own = audit_access_writer(r->arena, &root, path);
+
+	if (other.error != 0 && !(may_be_gone && other.error == ENOENT))
+		audit_add(r, AUDIT_UNSEEN, what, declared, path,
+		    strerror(other.error));
+	else if (other.finding != NULL)
+		audit_add(r, AUDIT_DIFFERENT, what, declared, other.finding,
+		    other.remedy);
+	else if (own.finding != NULL)
+		audit_add(r, AUDIT_NOTE, what, declared, own.finding,
+		    audit_text(r->arena,
+			"the agent's own user, and so a script, can replace "
+			"it: %s",
+			own.remedy));
+	else
+		audit_add(r, AUDIT_SAME, what, declared, path, "");
+}
+
+static void
+sibling_check(struct audit_report *r, const struct audit_suite *suite,
+    const char *folder, const char *name)
+{
+	const char *path = audit_text(r->arena, "%s/%s", folder, name);
+
+	if (access(path, F_OK) == 0)
+		program_check(r, suite, path, false);
+}
+
+void
+audit_programs_of_process(struct audit_report *r,
+    const struct audit_suite *suite, const struct audit_process *p)
+{
+	if (p->is_open)
+		program_check(r, suite, p->program, p->program_was_replaced);
+	else
+		audit_add(r, AUDIT_UNSEEN, "program", ROOT_ALONE, "hidden", "");
+}
+
+void
+audit_programs_of_idle(
+    struct audit_report *r, const struct audit_suite *suite, size_t subject)
+{
+	const struct audit_process *first = &suite->processes[0];
+
+	if (first->is_open && !first->program_is_single)
+		sibling_check(r, suite,
+		    audit_folder_of(r->arena, first->program),
+		    audit_program_name(subject));
+}
+
+/* The path by which a parent was started may lead through links, which the
+ * kernel's name of its program does not show. */
+static void
+command_check(struct audit_report *r, const struct audit_suite *suite,
+    const struct audit_process *p)
+{
+	struct buf words = { 0 };
+
+	if (audit_file_read(
+		audit_text(r->arena, "/proc/%d/cmdline", (int)p->pid),
+		&words)) {
+		const char *path = audit_text(r->arena, "%s", buf_text(&words));
+
+		if (*path == '/' && strcmp(path, p->program) != 0 &&
+		    access(path, F_OK) == 0)
+			program_check(r, suite, path, false);
+	}
+	buf_deinit(&words);
+}
+
+void
+audit_programs_of_parent(struct audit_report *r,
+    const struct audit_suite *suite, const struct audit_process *p)
+{
+	const char *folder;
+
+	audit_programs_of_process(r, suite, p);
+	if (!p->is_open)
+		return;
+	command_check(r, suite, p);
+	if (!slice_ends_with(
+		slice_of_text(p->program), SLICE("/" PARENT_PROGRAM)))
+		return;
+	/* It starts the command line's program, which lies beside it in a build
+	 * directory, and in PREFIX/bin once it is installed. */
+	folder = audit_folder_of(r->arena, p->program);
+	sibling_check(r, suite, folder, "proconsul");
+	if (slice_ends_with(slice_of_text(folder), SLICE(LIBEXEC)))
+		sibling_check(r, suite,
+		    arena_text(r->arena,
+			slice(folder, strlen(folder) - strlen(LIBEXEC))),
+		    "bin/proconsul");
+}

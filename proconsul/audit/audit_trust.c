@@ -1,0 +1,81 @@
+/* Decides which users may change or read the files of a suite; see audit.h. */
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "audit.h"
+#include "common/daemon/privsep.h"
+
+#define UNMAPPED_ID 65534
+
+/* Returns the folder above the run directory if it is a pod's volume, or NULL.
+ * The image puts CONSUL_LOCAL_CONFIG there. Kubernetes opens an emptyDir to all
+ * users, but mounts it only into its pod, and sets setgid and the pod's group.
+ */
+static const char *
+volume_find(const struct audit_suite *suite)
+{
+	const char *folder = audit_folder_of(suite->arena, suite->run_dir);
+	struct audit_mounts mounts;
+	struct stat st;
+
+	if (stat(folder, &st) != 0 || st.st_uid != 0 ||
+	    st.st_gid != suite->run_gid || (st.st_mode & S_ISGID) == 0 ||
+	    !audit_mounts_read(suite->arena, getpid(), &mounts))
+		return (NULL);
+	return (audit_mounts_have(&mounts, folder) ? folder : NULL);
+}
+
+/* Consul's packages and the image give the configuration to the user `consul`,
+ * also if root starts the agent. That is safe unless a daemon or the scripts
+ * run as this user, and could so gain the rights of the others. */
+static void
+account_add(const struct audit_suite *suite, struct audit_trust *trust)
+{
+	const struct passwd *account = getpwnam("consul");
+
+	if (account == NULL)
+		return;
+	for (size_t i = 0; i < AUDIT_SUBJECTS; i++)
+		if (suite->declared[i].uid == account->pw_uid)
+			return;
+	audit_ids_add(&trust->users, account->pw_uid);
+}
+
+/* The daemons' users and groups need not be in the system's files. */
+static void
+daemons_add(const struct audit_suite *suite, bool are_trusted,
+    struct audit_trust *trust)
+{
+	for (size_t i = 0; i < AUDIT_SUBJECTS; i++) {
+		const struct audit_declared *d = &suite->declared[i];
+
+		if (are_trusted && d->has_page_group)
+			audit_ids_add(&trust->users, d->uid);
+		else if (d->uid != 0)
+			audit_ids_add(&trust->foreign_groups, d->gid);
+	}
+	audit_ids_add(are_trusted ? &trust->groups : &trust->foreign_groups,
+	    suite->declared[0].page_gid);
+}
+
+struct audit_trust
+audit_trust_of(const struct audit_suite *suite, enum audit_trusted level)
+{
+	struct audit_trust trust = { 0 };
+
+	/* A user namespace shows this owner for the files of the host's root.
+	 */
+	if (!privsep_declared(0).has_users)
+		audit_ids_add(&trust.users, UNMAPPED_ID);
+	if (level >= AUDIT_TRUST_CONSUL)
+		account_add(suite, &trust);
+	if (!suite->declared[0].is_shared) {
+		daemons_add(suite, level == AUDIT_TRUST_DAEMONS, &trust);
+	} else if (level >= AUDIT_TRUST_AGENT) {
+		audit_ids_add(&trust.users, suite->run_uid);
+		audit_ids_add(&trust.groups, suite->run_gid);
+		trust.volume = volume_find(suite);
+	}
+	return (trust);
+}
