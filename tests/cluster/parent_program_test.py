@@ -143,7 +143,7 @@ def own_keys(f):
 def new_interface(f):
     """a second private address that appears after the start does not make a reload fail"""
     need_root()
-    link = "ip link add a type veth peer name b; ip link set a up; ip address add 10.9.0.1/24 dev a"
+    link = "ip link add v0 up type veth peer name v1; ip address add 10.9.0.1/24 dev v0"
     prefix = ["unshare", "-n", "sh", "-ec", f'ip link set lo up; {link}; exec "$@"', "sh"]
 
     def prepare(agent):
@@ -151,13 +151,13 @@ def new_interface(f):
         agent.flags += ["-bind=0.0.0.0", "-client=127.0.0.1"]
 
     agent = f.server(
-        "ours", "s1", "dc1", prepare=prepare, advertise_addr_wan='{{GetInterfaceIP "a"}}'
+        "ours", "s1", "dc1", prepare=prepare, advertise_addr_wan='{{GetInterfaceIP "v0"}}'
     )
     agent.wait_for_log("Cluster Addr: 10.9.0.1")
     inside = "nsenter", f"--net=/proc/{agent.process.pid}/ns/net"
     reload = *inside, BUILD / "proconsul", "reload", "-http-addr=127.0.0.1:8500"
     wait_for("the start", lambda: "triggered" in run(*reload, status=None))
-    run(*inside, "ip", "address", "add", "172.17.0.1/16", "dev", "a")
+    run(*inside, "ip", "address", "add", "172.17.0.1/16", "dev", "v0")
     contains(run(*reload), "triggered")
 
 

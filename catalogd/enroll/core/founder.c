@@ -1,4 +1,8 @@
-/* Writes and reads the note in a datacenter's join token; see founder.h. */
+/*
+ * Writes and reads the note in a datacenter's join token; see founder.h.
+ *
+ * Tests  tests/catalogd/enroll_test.c
+ */
 #include <assert.h>
 
 #include "founder.h"
