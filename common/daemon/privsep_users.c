@@ -126,6 +126,19 @@ privsep_own_file_needs(void)
 
 /* --- Users and groups. --- */
 
+/* fgetpwent() and fgetgrent() ask for the position before each line. That takes
+ * a system call unless a seek has told the stream where it is, and such calls
+ * would be half of all that the agent makes at its start. */
+static FILE *
+table_open(const char *path)
+{
+	FILE *file = fopen(path, "re");
+
+	if (file != NULL)
+		(void)fseek(file, 0, SEEK_SET);
+	return (file);
+}
+
 /*
  * Get the ids of a system user from /etc/passwd, where adduser and sysusers.d
  * write them. The name service would load its modules into every daemon for
@@ -134,7 +147,7 @@ privsep_own_file_needs(void)
 static bool
 user_find(const char *name, struct privsep_ids *ids)
 {
-	FILE *file = fopen("/etc/passwd", "re");
+	FILE *file = table_open("/etc/passwd");
 	const struct passwd *user = NULL;
 
 	if (file == NULL)
@@ -151,7 +164,7 @@ user_find(const char *name, struct privsep_ids *ids)
 static bool
 group_find(const char *name, gid_t *gid)
 {
-	FILE *file = fopen("/etc/group", "re");
+	FILE *file = table_open("/etc/group");
 	const struct group *group = NULL;
 
 	if (file == NULL)
