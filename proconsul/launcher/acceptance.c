@@ -8,6 +8,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
 #include "common/config/cloud_line.h"
+#include "parsed_cache.h"
 #include "programs.h"
 #include "tls_reader.h"
 
@@ -58,7 +59,7 @@ healthd_state_put(const struct accepted *a, const struct loaded *next,
 
 	state.base = state.files = buf_slice(&files);
 	if (err == ERR_OK && next->settings.keeps_base) {
-		err = loading_narrow(
+		err = parsed_cache_narrow(
 		    a->invocation, a->base, DAEMON_healthd, &base, why);
 		state.base = buf_slice(&base);
 	}
@@ -162,7 +163,7 @@ success_note(struct accepted *a, const struct loaded *next)
 	if (a->has_files)
 		loading_log_warnings(next);
 	a->has_files = true;
-	loading_remember(a->invocation, next);
+	parsed_cache_add(a->invocation, next);
 	if (first_launcher_keys.size == 0)
 		buf_put_slice(
 		    &first_launcher_keys, next->settings.launcher_keys);

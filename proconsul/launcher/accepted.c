@@ -15,6 +15,7 @@
 #include "common/log/log.h"
 #include "daemon_process.h"
 #include "loading.h"
+#include "parsed_cache.h"
 #include "place_parts.h"
 
 #define RECORD_BYTES_MAX (1U << 30)
@@ -140,9 +141,9 @@ accepted_keys(const struct accepted *a, struct slice copy, struct buf *why)
 	struct buf now = { 0 };
 
 	if (a->has_files)
-		parsed = loading_parse(a->invocation, copy, why);
+		parsed = parsed_cache_get(a->invocation, copy, why);
 	else if (loading_read(a->invocation, &now, why) == ERR_OK)
-		parsed = loading_parse(a->invocation, buf_slice(&now), why);
+		parsed = parsed_cache_get(a->invocation, buf_slice(&now), why);
 	secret_wipe(&now);
 	if (parsed == NULL ||
 	    loading_refusal(parsed->keys_refusal, why) != ERR_OK)

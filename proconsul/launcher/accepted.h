@@ -37,7 +37,7 @@ void accepted_close(struct accepted *);
 
 /* Returns the parsed form of `files` or `base`, or without a record that of the
  * files as they are now. Returns NULL and *why unless their keys are valid. The
- * result is lent, as that of loading_parse() is. */
+ * result is lent, as that of parsed_cache_get() is. */
 MUST_CHECK const struct parsed_files *accepted_keys(
     const struct accepted *, struct slice copy, struct buf *why);
 

@@ -160,18 +160,22 @@ checker_answer_for_start(void)
 	fact_find = host_ask;
 }
 
-/* All checkers of the configuration get the same seed, because a reload takes a
- * changed stand-in for a changed secret. */
-static void
-input_put(const struct child_process *child, struct checker_input input,
-    struct buf *out)
+uint64_t
+checker_seed(uint64_t offered)
 {
 	static uint64_t seed;
 
 	if (seed == 0)
-		seed = hash_seed();
+		seed = offered != 0 ? offered : hash_seed();
+	return (seed);
+}
+
+static void
+input_put(const struct child_process *child, struct checker_input input,
+    struct buf *out)
+{
 	if (!child->is_limited)
-		input.seed = (int64_t)seed;
+		input.seed = (int64_t)checker_seed(0);
 	fields_put(checker_input_rows, &input, out);
 }
 

@@ -57,6 +57,10 @@ enum checker_job {
  * this returns false, and `why` says which process has failed, and how. */
 MUST_CHECK bool checker_ask(enum checker_job, const struct checker_input *,
     struct buf *result, struct buf *why);
+/* Returns the seed of the stand-ins for secrets. It never changes, because a
+ * daemon takes a changed stand-in for a changed secret. The first call fixes
+ * it: to `offered`, or at random if that is 0. */
+uint64_t checker_seed(uint64_t offered);
 /* From now on, checkers may also ask what only a start of the whole agent needs
  * to know. A reader never calls this. */
 void checker_answer_for_start(void);

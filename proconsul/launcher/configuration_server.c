@@ -21,6 +21,7 @@
 #include "common/log/log.h"
 #include "configuration_server.h"
 #include "finder_start.h"
+#include "parsed_cache.h"
 #include "place_parts.h"
 #include "tls_reader.h"
 
@@ -140,10 +141,10 @@ state_answer(struct question *q)
 	if (is_reload || !a->has_files)
 		loaded_free(acceptance_try(a));
 	if (a->has_files)
-		err = loading_narrow(
+		err = parsed_cache_narrow(
 		    a->invocation, a->files, q->daemon, &files, &q->why);
 	if (a->has_files && err == ERR_OK)
-		err = loading_narrow(
+		err = parsed_cache_narrow(
 		    a->invocation, a->base, q->daemon, &base, &q->why);
 	state.has_files = a->has_files;
 	state.is_logged = !is_reload || slice_hash(a->refusal) == logged;
@@ -227,8 +228,8 @@ copy_answer(struct question *q)
 	enum err err = loading_read(invocation, &files, &q->why);
 
 	if (err == ERR_OK)
-		err = loading_narrow(invocation, buf_slice(&files), q->daemon,
-		    &q->copy, &q->why);
+		err = parsed_cache_narrow(invocation, buf_slice(&files),
+		    q->daemon, &q->copy, &q->why);
 	secret_wipe(&files);
 	return (err);
 }
@@ -356,7 +357,10 @@ prepare(struct question *q, struct slice request,
 		if (q->kind == CONFIGURATION_ACCEPTED)
 			accepted_forget(q->run_dir);
 		accepted_open(&q->accepted, q->run_dir, invocation);
+		parsed_cache_read(q->accepted.folder);
 		err = dispatch(q);
+		if (q->accepted.has_files)
+			parsed_cache_write(q->accepted.folder);
 		accepted_close(&q->accepted);
 	}
 	if (err != ERR_OK)

@@ -5,7 +5,6 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
 #include "common/config/config_files.h"
-#include "common/hash/hash.h"
 #include "common/log/log.h"
 #include "loading.h"
 
@@ -30,8 +29,6 @@ loading_refusal(struct slice refusal, struct buf *why)
 	buf_put_slice(why, refusal);
 	return (refusal.size > 0 ? ERR_INVALID : ERR_OK);
 }
-
-/* --- Whole configurations. --- */
 
 static bool
 load(const struct checker_input *input, struct loaded *l, struct buf *why)
@@ -110,83 +107,4 @@ loading_log_warnings(const struct loaded *loaded)
 	while (fields_list_next(&warnings, &warning))
 		log_warn("agent", arena_text(&arena, warning), "");
 	arena_deinit(&arena);
-}
-
-/* --- The cache of parsed files. --- */
-
-struct cached {
-	uint64_t digest; /* of the flags and the files */
-	bool is_filled;
-	struct parsed_files parsed; /* lent by `bytes` */
-	struct buf bytes;	    /* owned */
-};
-
-/* Returns the entry of these files. If they have none, they get the one that
- * was not used last, empty. */
-static struct cached *
-cache_find(const struct invocation *invocation, struct slice files)
-{
-	static struct cached cache[2];
-	static uint64_t seed;
-	static size_t last;
-	uint64_t digest;
-
-	if (seed == 0)
-		seed = hash_seed();
-	digest = hash_bytes(hash_bytes(seed, files), invocation->flags);
-	if (cache[last].digest != digest)
-		last = 1 - last;
-	if (cache[last].digest != digest || !cache[last].is_filled) {
-		secret_wipe(&cache[last].bytes);
-		cache[last] = (struct cached){ .digest = digest };
-	}
-	return (&cache[last]);
-}
-
-const struct parsed_files *
-loading_parse(
-    const struct invocation *invocation, struct slice files, struct buf *why)
-{
-	const struct checker_input input = { invocation->flags, files };
-	struct cached *c = cache_find(invocation, files);
-
-	if (!c->is_filled) {
-		if (!checker_ask(JOB_parse, &input, &c->bytes, why))
-			return (NULL);
-		if (!fields_read(
-			parsed_files_rows, buf_slice(&c->bytes), &c->parsed))
-			return (FAIL(why, NULL, RESULT_IS_DAMAGED));
-		c->is_filled = true;
-	}
-	if (loading_refusal(c->parsed.trees_refusal, why) != ERR_OK)
-		return (NULL);
-	return (&c->parsed);
-}
-
-enum err
-loading_narrow(const struct invocation *invocation, struct slice files,
-    enum daemon_id id, struct buf *out, struct buf *why)
-{
-	const struct parsed_files *parsed;
-
-	if (id == DAEMON_COUNT) {
-		buf_put_slice(out, files);
-		return (ERR_OK);
-	}
-	if ((parsed = loading_parse(invocation, files, why)) == NULL)
-		return (ERR_REFUSED);
-	return (parsed_files_narrow(parsed, id, out, why));
-}
-
-void
-loading_remember(
-    const struct invocation *invocation, const struct loaded *loaded)
-{
-	struct cached *c = cache_find(invocation, buf_slice(&loaded->files));
-
-	if (c->is_filled)
-		return;
-	buf_put_slice(&c->bytes, loaded->settings.parsed_files);
-	c->is_filled =
-	    fields_read(parsed_files_rows, buf_slice(&c->bytes), &c->parsed);
 }

@@ -38,16 +38,4 @@ void loading_blame(
     const struct invocation *, const struct loaded *, struct buf *why);
 void loading_log_warnings(const struct loaded *);
 
-/* Returns the parsed form of a copy, or NULL and *why. The results of the last
- * two copies are cached, which are normally the `files` and the `base` of
- * accepted.h. So a result stays valid during the next call. */
-MUST_CHECK const struct parsed_files *loading_parse(
-    const struct invocation *, struct slice files, struct buf *why);
-/* Appends a copy as this daemon gets it: as trees, with only its own secrets.
- * DAEMON_COUNT gets the copy as it is. */
-MUST_CHECK enum err loading_narrow(const struct invocation *,
-    struct slice files, enum daemon_id, struct buf *out, struct buf *why);
-/* Puts files that were accepted into the cache. */
-void loading_remember(const struct invocation *, const struct loaded *);
-
 #endif

@@ -196,7 +196,7 @@ refusal_stays() { # RELOAD...
 	wait_until test -S run/configuration
 	for name in "${DAEMONS[@]}"; do alone_start "$name"; done
 	wait_until works
-	[ "$(stat -c %a run/accepted run/accepted/*)" = $'700\n600' ]
+	[ "$(stat -c %a run/accepted run/accepted/*)" = $'700\n600\n600' ]
 	echo 'service { name = "db" }' >conf/db.hcl
 	"$PROCONSUL" daemon reload -run-dir="$PWD/run"
 	refusal_stays "$PROCONSUL" daemon reload -run-dir="$PWD/run"
@@ -205,6 +205,17 @@ refusal_stays() { # RELOAD...
 	rm -r conf
 	crash healthd httpd
 	has_services "db web"
+}
+
+@test "a new reader takes the parsed files of the others, unless they are damaged" {
+	local stamp
+	stamp=$(stat -c '%i %y' run/accepted/parsed)
+	crash healthd
+	[ "$(stat -c '%i %y' run/accepted/parsed)" = "$stamp" ]
+	truncate -s 30 run/accepted/parsed
+	crash healthd
+	has_services "db web"
+	[ "$(stat -c %s run/accepted/parsed)" -gt 30 ]
 }
 
 @test "daemon leave needs no readable files" {
