@@ -25,8 +25,12 @@ starting_begin(const char *run_dir, enum daemon_id id)
 	struct flock lock = { .l_type = F_RDLCK, .l_start = id, .l_len = 1 };
 	int fd = folder_open(run_dir);
 
-	/* Without the lock, the daemon only seems to be ready too early. */
-	if (fd >= 0 && fcntl(fd, F_SETLK, &lock) != 0)
+	/* A lock of F_SETLK ends when the process closes any descriptor of the
+	 * folder, as the trial of Landlock does. So it serves only on a host
+	 * that has no other. Without a lock, the daemon seems to be ready too
+	 * early. */
+	if (fd >= 0 && fcntl(fd, F_OFD_SETLK, &lock) != 0 &&
+	    fcntl(fd, F_SETLK, &lock) != 0)
 		log_warn("agent",
 		    "Cannot lock a folder, going on without the lock",
 		    "path=%s/" METRICS_FOLDER " error=\"%s\"", run_dir,
