@@ -11,6 +11,7 @@
 #include "common/base/links.h"
 #include "common/log/log.h"
 #include "data_folders.h"
+#include "privsep.h"
 
 #define FOLDERS_MAX    4
 #define PART_BYTES_MAX 32
@@ -105,6 +106,33 @@ data_folders_have(const char *name, const char *entry)
 
 	assert(strchr(entry, '/') == NULL);
 	return (fd >= 0 && fstatat(fd, entry, &st, AT_SYMLINK_NOFOLLOW) == 0);
+}
+
+void
+data_folders_follow(const char *name, const char *entry)
+{
+	int folder = folder_find(name), target;
+	struct stat st;
+
+	if (geteuid() == 0 || privsep_may_change_users() || folder < 0 ||
+	    fstatat(folder, entry, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+	    !S_ISLNK(st.st_mode))
+		return;
+	target =
+	    openat(folder, entry, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	if (target >= 0)
+		folder_keep(name, entry, target);
+}
+
+int
+data_folders_take_target(const char *entry)
+{
+	int target = data_folders_get(entry);
+
+	for (size_t i = 0; i < folders.count; i++)
+		if (folders.items[i].fd == target)
+			folders.items[i].fd = -1;
+	return (target);
 }
 
 int

@@ -33,8 +33,15 @@ void data_folders_release(void);
 /* --- For the daemons. --- */
 
 /* Returns whether a folder has an entry of this name, which is neither opened
- * nor followed. This is all that spec->open can learn. */
+ * nor followed. */
 bool data_folders_have(const char *name, const char *entry);
+/* If an entry is a symbolic link, this opens its target for reading, which the
+ * sandbox may forbid later. data_folders_take_target() hands it out. A process
+ * that is root, or has yet to change its user, follows no link. */
+void data_folders_follow(const char *name, const char *entry);
+/* Returns that descriptor, which the caller closes, or -1. fatal() if the
+ * sandbox has not closed yet. */
+int data_folders_take_target(const char *entry);
 /* Returns a folder's descriptor, or -1 if the daemon has no such folder, as
  * with -dev. fatal() if the sandbox has not closed yet. */
 int data_folders_get(const char *name);

@@ -59,6 +59,9 @@ MUST_CHECK enum err keyring_open(
  * if there is no file; ERR_CORRUPT with *why. */
 MUST_CHECK enum err keyring_load(
     struct keyring *, const char *path, struct buf *why);
+/* The same for an open file, which this closes. */
+MUST_CHECK enum err keyring_load_open(
+    struct keyring *, int file, struct buf *why);
 /* Write the file under another name, rename it, and sync its folder; mode
  * 0600. ERR_IO with *why. */
 MUST_CHECK enum err keyring_save(

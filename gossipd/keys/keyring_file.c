@@ -1,6 +1,7 @@
 /* Reads and writes the file of a keyring; see keyring.h. */
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/base64.h"
 #include "common/base/file.h"
@@ -51,23 +52,35 @@ keys_install(struct keyring *k, struct slice text, struct buf *why)
 }
 
 enum err
-keyring_load(struct keyring *k, const char *path, struct buf *why)
+keyring_load_open(struct keyring *k, int file, struct buf *why)
 {
 	struct buf text = { 0 };
 	enum err err = ERR_CORRUPT;
 
-	if (links_is_denied(AT_FDCWD, path, O_RDONLY))
-		buf_put_text(why, "it is " LINKS_DENIED
-				  "; put a copy of the file in its place");
-	else if (file_read(path, FILE_BYTES_MAX, &text))
+	if (file_read_open(file, FILE_BYTES_MAX, &text))
 		err = keys_install(k, buf_slice(&text), why);
-	else if (errno == ENOENT)
-		err = ERR_NOT_FOUND;
 	else
 		buf_put_text(
 		    why, errno == EFBIG ? "it is too large" : strerror(errno));
+	close(file);
 	secret_wipe(&text);
 	return (err);
+}
+
+enum err
+keyring_load(struct keyring *k, const char *path, struct buf *why)
+{
+	int file;
+
+	if (links_is_denied(AT_FDCWD, path, O_RDONLY))
+		return (FAIL(why, ERR_CORRUPT,
+		    "it is " LINKS_DENIED
+		    "; put a copy of the file in its place"));
+	if ((file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)) >= 0)
+		return (keyring_load_open(k, file, why));
+	if (errno == ENOENT)
+		return (ERR_NOT_FOUND);
+	return (FAIL(why, ERR_CORRUPT, "%s", strerror(errno)));
 }
 
 enum err

@@ -96,15 +96,23 @@ cipher_prepare(void)
 	keyring_free(keyring);
 }
 
+static const char *
+file_name_of(const struct pool *pool)
+{
+	return (pool->is_wan ? "remote.keyring" : "local.keyring");
+}
+
 void
 pool_keys_open(struct pool *pool, const struct config *c)
 {
-	const char *file = pool->is_wan ? "remote.keyring" : "local.keyring";
+	const char *file = file_name_of(pool);
 
 	pool->keyring = keyring_new();
 	if (c->keys.encrypt.size > 0 ||
 	    (!c->keys.disable_keyring_file && data_folders_have("serf", file)))
 		cipher_prepare();
+	if (!c->keys.disable_keyring_file)
+		data_folders_follow("serf", file);
 }
 
 void
@@ -113,8 +121,11 @@ pool_keys_load(struct pool *pool, const struct config *c)
 	char name[FOLDER_NAME_MAX];
 	struct buf why = { 0 };
 	enum err err = ERR_NOT_FOUND;
+	int target = data_folders_take_target(file_name_of(pool));
 
-	if (pool->keyring_path[0] != '\0')
+	if (target >= 0)
+		err = keyring_load_open(pool->keyring, target, &why);
+	else if (pool->keyring_path[0] != '\0')
 		err = keyring_load(pool->keyring, pool->keyring_path, &why);
 	if (err != ERR_OK && err != ERR_NOT_FOUND)
 		fatal("error initializing keyring: %s: %s",

@@ -14,12 +14,15 @@ from harness.cases import run_cases
 from harness.clusters import lone_server
 from harness.comparisons import contains, same
 from harness.processes import DAEMONS, restart_daemon
+from harness.programs import BUILD, PROGRAM, run
+from harness.supervisors import PROGRAMS
 from harness.tap import Skip
 from harness.waits import soon, wait_for
 
 KEY = "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s="
 TOKEN = "6c1f0b52-7e0d-4f0c-9d53-0a4f1c7b2e11"
 SECRET = b"only root may read this\n"
+NOBODY = 65534
 HEADER_BYTES = 100  # of raft.db
 CARRIED_BYTES = 32  # of a metrics page's record of crashes
 
@@ -198,8 +201,34 @@ def refuses_link(f, server, name, text):
 
 
 def linked_keyring(f):
-    """a link in the place of a keyring stops the start"""
+    """a link in the place of a keyring stops a start by root"""
     refuses_link(f, used_server(f), "serf/local.keyring", "keyring: it is a symbolic link that")
+
+
+def users_linked_keyring(f):
+    """an ordinary user's agent reads its keyring through a link"""
+    server = used_server(f)
+    os.rename(server.data + "/serf/local.keyring", f.folder + "/keyring")
+    os.symlink(f.folder + "/keyring", server.data + "/serf/local.keyring")
+    for name in PROGRAMS:  # the user may be unable to reach the build
+        shutil.copy(BUILD / name, f.folder)
+    run("chown", "-R", f"{NOBODY}:{NOBODY}", f.folder)
+    del server.settings["encrypt"]
+    server.kind = f.folder + "/proconsul"
+    server.prefix = [*server.prefix, "setpriv", f"--reuid={NOBODY}"]
+    server.start()
+    server.settle()
+    contains(server.call("GET", "operator/keyring")[-1]["Keys"], KEY)
+
+
+def damaged_keyring(f):
+    """restart fails if a daemon ends while it reads its saved files"""
+    server = used_server(f)
+    server.start()
+    server.settle()
+    Path(server.data, "serf/local.keyring").write_text("[x")
+    said = run(PROGRAM, "restart", "-run-dir=" + server.find_run_dir(), status=1)
+    contains(said, "gossipd: ended while it started")
 
 
 def linked_log(f):
@@ -214,15 +243,15 @@ def links_in_run(f):
     server = used_server(f)
     server.start()
     server.settle()
-    run = server.find_run_dir()
-    targets = Targets(run)  # hard links cannot leave the file system
+    run_dir = server.find_run_dir()
+    targets = Targets(run_dir)  # hard links cannot leave the file system
     try:
         for link in (os.link, os.symlink, lambda _, path: os.mkfifo(path)):
             for name in ("metrics/catalogd", "powers/catalogd"):
-                targets.plant(f"{run}/{name}", link)
-                targets.plant(f"{run}/{name}.new", link)
-            targets.plant(run + "/genpage/page", link)
-            targets.plant(run + "/genpage/ledger", link)
+                targets.plant(f"{run_dir}/{name}", link)
+                targets.plant(f"{run_dir}/{name}.new", link)
+            targets.plant(run_dir + "/genpage/page", link)
+            targets.plant(run_dir + "/genpage/ledger", link)
             restart(server, "catalogd")
             targets.check_untouched()
     finally:
@@ -245,4 +274,13 @@ def operators_links(f):
     contains(server.cli("keyring", "-list").stdout, KEY)
 
 
-run_cases(reads_late, links_in_data, linked_keyring, linked_log, links_in_run, operators_links)
+run_cases(
+    reads_late,
+    links_in_data,
+    linked_keyring,
+    users_linked_keyring,
+    damaged_keyring,
+    linked_log,
+    links_in_run,
+    operators_links,
+)
