@@ -1,13 +1,13 @@
 /* Checks who can change the programs of a suite; see audit.h. */
 #include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "audit.h"
 #include "proconsul/launcher/parent.h"
 
 #define ROOT_ALONE "writable by root alone"
-#define LIBEXEC	   "/libexec/proconsul"
 
 static void
 program_check(struct audit_report *r, const struct audit_suite *suite,
@@ -87,12 +87,39 @@ command_check(struct audit_report *r, const struct audit_suite *suite,
 	buf_deinit(&words);
 }
 
+/* The link of a descriptor has no permissions if that was opened with O_PATH.
+ */
+static bool
+is_only_a_path(struct arena *arena, pid_t pid, int fd)
+{
+	struct stat st;
+
+	return (lstat(audit_text(arena, "/proc/%d/fd/%d", (int)pid, fd), &st) ==
+		    0 &&
+		(st.st_mode & S_IRWXU) == 0);
+}
+
+/* A parent keeps the command line's program open, to start it as its checker.
+ * The file may have been renamed since. */
+static void
+open_programs_check(struct audit_report *r, const struct audit_suite *suite,
+    const struct audit_process *p)
+{
+	for (size_t i = 0; i < p->handle_count; i++) {
+		const char *path = p->handles[i].target;
+		struct stat st;
+
+		if (*path == '/' && stat(path, &st) == 0 &&
+		    S_ISREG(st.st_mode) &&
+		    is_only_a_path(r->arena, p->pid, p->handles[i].number))
+			program_check(r, suite, path, false);
+	}
+}
+
 void
 audit_programs_of_parent(struct audit_report *r,
     const struct audit_suite *suite, const struct audit_process *p)
 {
-	const char *folder;
-
 	audit_programs_of_process(r, suite, p);
 	if (!p->is_open)
 		return;
@@ -100,13 +127,7 @@ audit_programs_of_parent(struct audit_report *r,
 	if (!slice_ends_with(
 		slice_of_text(p->program), SLICE("/" PARENT_PROGRAM)))
 		return;
-	/* It starts the command line's program, which lies beside it in a build
-	 * directory, and in PREFIX/bin once it is installed. */
-	folder = audit_folder_of(r->arena, p->program);
-	sibling_check(r, suite, folder, "proconsul");
-	if (slice_ends_with(slice_of_text(folder), SLICE(LIBEXEC)))
-		sibling_check(r, suite,
-		    arena_text(r->arena,
-			slice(folder, strlen(folder) - strlen(LIBEXEC))),
-		    "bin/proconsul");
+	open_programs_check(r, suite, p);
+	sibling_check(
+	    r, suite, audit_folder_of(r->arena, p->program), "proconsul-relay");
 }
