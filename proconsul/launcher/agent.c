@@ -193,7 +193,7 @@ reload(struct agent *a)
 
 /* Prints the metrics of all daemons to standard error. A checker reads their
  * pages, because the daemons have written those. It gets the files as dnsd
- * does, which has no secrets. */
+ * does, without their secrets. */
 static void
 dump(const struct agent *a)
 {

@@ -34,20 +34,16 @@ command_expose(void)
 	return (command_path);
 }
 
-static _Noreturn void
-command_fail(void)
-{
-	fprintf(stderr, "==> Cannot start %s: %s\n", called_name(),
-	    strerror(errno));
-	_exit(EXIT_CANNOT_EXECUTE);
-}
-
+/* A proconsul that is too old to be a checker would print its usage into the
+ * log. The parent reports the failure. */
 void
 child_become_checker(void)
 {
+	close(STDOUT_FILENO);
+	close(STDERR_FILENO);
 	setenv(CALLED_VARIABLE, called_name(), 1);
 	execl(command_expose(), CHECKER_NAME, (char *)NULL);
-	command_fail();
+	_exit(EXIT_CANNOT_EXECUTE);
 }
 
 void
@@ -55,7 +51,9 @@ child_become_restart(const char *run_dir)
 {
 	execl(command_expose(), program_invocation_name, "restart", "-run-dir",
 	    run_dir, (char *)NULL);
-	command_fail();
+	fprintf(
+	    stderr, "==> Cannot restart the daemons: %s\n", strerror(errno));
+	_exit(EXIT_CANNOT_EXECUTE);
 }
 
 /* Fills *invocation, which is lent by *bytes. */
