@@ -169,6 +169,28 @@ def reader(folder):
         for name in DAEMONS:
             in_child(folder, name, lambda name=name: os.setuid(user_of(name)))
         in_child(folder, "other", lambda: None)
+        check_shared_cache(folder)
+
+
+def check_shared_cache(folder):
+    """A new reader takes the parsed files of the others, unless they are damaged."""
+    cache = folder / "run/accepted/parsed"
+    cache.unlink(missing_ok=True)
+
+    def ask_for_files():
+        os.seteuid(user_of("dnsd"))
+        with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as connection:
+            try:
+                connection.connect(str(folder / "run/configuration"))
+            finally:
+                os.seteuid(0)
+            assert answer(connection, b"")[0] == "c"
+        return cache.stat()
+
+    first = ask_for_files()
+    assert ask_for_files().st_mtime_ns == first.st_mtime_ns
+    os.truncate(cache, first.st_size // 2)
+    assert ask_for_files().st_size == first.st_size
 
 
 def user_of(daemon):

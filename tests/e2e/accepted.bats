@@ -207,17 +207,6 @@ refusal_stays() { # RELOAD...
 	has_services "db web"
 }
 
-@test "a new reader takes the parsed files of the others, unless they are damaged" {
-	local stamp
-	stamp=$(stat -c '%i %y' run/accepted/parsed)
-	crash healthd
-	[ "$(stat -c '%i %y' run/accepted/parsed)" = "$stamp" ]
-	truncate -s 30 run/accepted/parsed
-	crash healthd
-	has_services "db web"
-	[ "$(stat -c %s run/accepted/parsed)" -gt 30 ]
-}
-
 @test "daemon leave needs no readable files" {
 	mkdir conf
 	echo 'leave_on_terminate = true' >conf/leave.hcl
