@@ -12,6 +12,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
 #include "common/config/cache_room.h"
+#include "common/ipc/ipc_extend.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "common/model/errors.h"
@@ -470,6 +471,16 @@ on_reply(void *arg, const struct answer *answer)
 	arena_deinit(&arena);
 }
 
+static void
+on_extension(void *arg, bool is_arriving)
+{
+	struct cache_entry *e = arg;
+
+	reads_extend(&e->view, is_arriving);
+	if (is_arriving)
+		tell(e, VIEW_ON_ARRIVING);
+}
+
 /* Returns the size of the largest reply that a server should send. A larger one
  * would only be dropped, and be sent again at each new try. */
 static size_t
@@ -493,6 +504,8 @@ cache_call(struct cache_entry *e, const struct subscription_call *call)
 	view_options_put(&options, slice_tail(buf_slice(&e->name), 1), &body);
 	e->call = upstream_ask(e->owner, method_of(e), buf_slice(&body),
 	    call->waits ? WAIT_DEADLINE : REFRESH_DEADLINE, on_reply, e);
+	edge_on_extension(e->owner->owner->daemon->edges[DAEMON_raftd], e->call,
+	    on_extension);
 	buf_deinit(&body);
 }
 

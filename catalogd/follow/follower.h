@@ -171,6 +171,8 @@ void reads_answer(struct waiting_read *, const struct view_answer *);
 void reads_pass_on(struct waiting_read *, bool is_hopeless);
 void reads_fail(struct waiting_read *, struct slice why);
 void reads_call_confirmation(struct follower *, struct confirmation *);
+/* The call of a view has got an extension: pass it on to the view's reads. */
+void reads_extend(struct cached_view *, bool is_arriving);
 /* End of turn: take up the postponed reads for which there is room now. */
 void reads_turn(struct follower *);
 

@@ -2,6 +2,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/peer.h"
 #include "common/codec/msgpack.h"
+#include "common/ipc/ipc_extend.h"
 #include "common/model/errors.h"
 #include "follower.h"
 
@@ -295,6 +296,17 @@ timer_start(struct waiting_call *w, const struct cached_view *v)
 	ev_timer_set(&w->timer,
 	    duration_seconds(instant_since(deadline, instant_now())), 0);
 	ev_timer_start(c->daemon->loop, &w->timer);
+}
+
+void
+reads_extend(struct cached_view *v, bool is_arriving)
+{
+	struct waiting_read *r;
+
+	TAILQ_FOREACH(r, &v->reads, entry)
+		if (is_arriving || v->state != VIEW_WATCHING)
+			call_extend(
+			    ((struct waiting_call *)r)->call, is_arriving);
 }
 
 static void

@@ -8,6 +8,7 @@
 #include "catalogd/follow/client.h"
 #include "catalogd/read/transit.h"
 #include "common/base/entropy.h"
+#include "common/ipc/ipc_extend.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
@@ -387,9 +388,22 @@ may_fetch(void *arg, size_t size)
 }
 
 static void
+on_extension(void *arg, bool is_arriving)
+{
+	struct forward *f = arg;
+	struct ev_loop *loop = f->owner->daemon->loop;
+
+	call_extend(f->call, is_arriving);
+	timer_extend(loop, &f->timer);
+	timer_extend(loop, &f->silence);
+	timer_extend(loop, &f->waiver);
+}
+
+static void
 put(struct forward *f, struct slice address)
 {
 	struct duration left = instant_since(f->call->deadline, instant_now());
+	struct edge *raftd = f->owner->daemon->edges[DAEMON_raftd];
 	struct buf marked = { 0 };
 
 	if (!slice_equal(f->address, address))
@@ -403,7 +417,8 @@ put(struct forward *f, struct slice address)
 	f->ask = peer_ask_bytes(f->owner, address, f->call->method,
 	    sender_mark(f->owner, f->call, &marked),
 	    f->is_shortcut ? SHORTCUT_DEADLINE : left, on_reply, f);
-	edge_gate(f->owner->daemon->edges[DAEMON_raftd], f->ask, may_fetch);
+	edge_gate(raftd, f->ask, may_fetch);
+	edge_on_extension(raftd, f->ask, on_extension);
 	buf_deinit(&marked);
 	f->call->cost.is_forwarded = true;
 	if (!target_may_block(&f->target))

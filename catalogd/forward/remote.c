@@ -7,6 +7,7 @@
 #include "catalogd/read/transit.h"
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
+#include "common/ipc/ipc_extend.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
@@ -150,8 +151,19 @@ may_fetch(void *arg, size_t size)
 }
 
 static void
+on_extension(void *arg, bool is_arriving)
+{
+	struct remote *r = arg;
+
+	r->deadline = instant_add(r->deadline, IPC_EXTENSION);
+	if (r->done == on_forwarded)
+		call_extend(r->arg, is_arriving);
+}
+
+static void
 try(struct remote *r)
 {
+	struct edge *raftd = r->owner->daemon->edges[DAEMON_raftd];
 	struct slice why;
 
 	assert(r->ask == 0);
@@ -168,8 +180,8 @@ try(struct remote *r)
 	r->ask = peer_ask_remote(r->server, r->method, r->body,
 	    instant_since(r->deadline, instant_now()), on_answer, r);
 	if (r->done == on_forwarded)
-		edge_gate(
-		    r->owner->daemon->edges[DAEMON_raftd], r->ask, may_fetch);
+		edge_gate(raftd, r->ask, may_fetch);
+	edge_on_extension(raftd, r->ask, on_extension);
 }
 
 void

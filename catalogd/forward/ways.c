@@ -4,6 +4,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/core/contest.h"
 #include "common/base/xmalloc.h"
+#include "common/ipc/ipc_extend.h"
 #include "common/log/log.h"
 #include "common/model/errors.h"
 #include "peer.h"
@@ -113,6 +114,27 @@ probe_cancel(const struct way *w, uint64_t *probe)
 	*probe = 0;
 }
 
+/* The time that the probe spends behind a transfer is not the suspect's. */
+static void
+on_suspect_extension(void *arg, bool is_arriving UNUSED)
+{
+	struct way *w = arg;
+
+	w->contest.due = instant_add(w->contest.due, IPC_EXTENSION);
+	timer_extend(w->all->owner->daemon->loop, &w->timer);
+}
+
+static void
+suspect_probe(struct way *w)
+{
+	struct catalogd *c = w->all->owner;
+
+	w->suspect_probe = peer_probe(c, buf_slice(&w->suspect),
+	    buf_slice(&w->datacenter), on_suspect, w);
+	edge_on_extension(c->daemon->edges[DAEMON_raftd], w->suspect_probe,
+	    on_suspect_extension);
+}
+
 /* The rivals are the servers of the list without the suspect. */
 static void
 rival_probe(struct way *w, size_t suspect_place)
@@ -165,8 +187,7 @@ step(struct way *w, enum contest_event event)
 	    &w->contest, event, place < count ? count - 1 : count, now);
 
 	if (effect == CONTEST_PROBE_SUSPECT)
-		w->suspect_probe = peer_probe(c, buf_slice(&w->suspect),
-		    buf_slice(&w->datacenter), on_suspect, w);
+		suspect_probe(w);
 	else if (effect == CONTEST_PROBE_RIVAL)
 		rival_probe(w, place);
 	else if (effect != CONTEST_WAIT) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ipc_edge.h"
+#include "ipc_extend.h"
 #include "common/base/xmalloc.h"
 
 struct ask {
@@ -12,7 +13,8 @@ struct ask {
 	ev_timer deadline;
 	enum err failure; /* the error when the deadline passes */
 	answer_fn *done;
-	edge_gate_fn *gate; /* or NULL */
+	edge_gate_fn *gate;	    /* or NULL */
+	extension_fn *on_extension; /* or NULL */
 	void *arg;
 	struct pull *pull; /* owned; of a large answer, or NULL */
 	bool is_kept;	   /* for the replacement of a closing peer */
@@ -156,6 +158,15 @@ edge_gate(struct edge *e, uint64_t id, edge_gate_fn *gate)
 }
 
 void
+edge_on_extension(struct edge *e, uint64_t id, extension_fn *on_extension)
+{
+	struct ask *ask = idmap_get(&e->asks, id);
+
+	assert(ask != NULL);
+	ask->on_extension = on_extension;
+}
+
+void
 edge_cancel(struct edge *e, uint64_t id)
 {
 	struct ask *ask = ask_take(e, id);
@@ -185,12 +196,48 @@ edge_notify(struct edge *e, enum method method, const struct type *type,
 }
 
 void
+timer_extend(struct ev_loop *loop, ev_timer *timer)
+{
+	double left = ev_timer_remaining(loop, timer), repeat = timer->repeat;
+
+	if (!ev_is_active(timer))
+		return;
+	ev_timer_stop(loop, timer);
+	ev_timer_set(timer, left + duration_seconds(IPC_EXTENSION), repeat);
+	ev_timer_start(loop, timer);
+}
+
+/* catalogd lets no daemon but raftd keep its requests open. */
+static void
+extension_receive(struct edge *e, const struct frame *frame)
+{
+	struct ask *ask;
+	uint64_t id;
+
+	if (frame->payload.size != sizeof(id) ||
+	    (e->config.is_binder && e->config.peer != DAEMON_raftd))
+		return;
+	memcpy(&id, frame->payload.data, sizeof(id));
+	ask = idmap_get(&e->asks, id);
+	if (ask == NULL)
+		return; /* cancelled, or timed out */
+	timer_extend(e->config.loop, &ask->deadline);
+	if (ask->on_extension != NULL)
+		ask->on_extension(
+		    ask->arg, (frame->head.flags & FRAME_ARRIVING) != 0);
+}
+
+void
 asks_receive(struct edge *e, const struct frame *frame)
 {
 	struct ask *ask = idmap_get(&e->asks, frame->head.id);
 	struct answer answer = { .err = ERR_REFUSED, .text = frame->payload };
 	struct arena arena;
 
+	if (frame->head.kind == FRAME_ANSWER && frame->head.id == 0) {
+		extension_receive(e, frame);
+		return;
+	}
 	if (ask == NULL)
 		return; /* cancelled, or timed out */
 	arena_init(&arena);

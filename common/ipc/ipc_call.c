@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "ipc_edge.h"
+#include "ipc_extend.h"
 #include "common/metrics/metrics.h"
 #include "common/base/xmalloc.h"
 
@@ -162,6 +163,21 @@ call_answer_buf(struct call *call, struct buf *reply, size_t from)
 	else
 		call_offer(call, reply, from);
 	buf_deinit(reply);
+}
+
+void
+call_extend(struct call *call, bool is_arriving)
+{
+	struct buf *out = &call->edge->out;
+	size_t begun;
+
+	if (call->is_orphan || is_unread(call))
+		return;
+	call->deadline = instant_add(call->deadline, IPC_EXTENSION);
+	begun = frame_begin(out);
+	buf_put(out, &call->node.id, sizeof(call->node.id));
+	frame_end(out, begun, FRAME_ANSWER, is_arriving ? FRAME_ARRIVING : 0,
+	    call->method, 0);
 }
 
 bool

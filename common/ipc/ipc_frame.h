@@ -23,7 +23,10 @@ enum frame_kind {
 	FRAME_HELLO,
 	FRAME_CALL, /* payload: deadline in ns (i64), request */
 	FRAME_NOTICE,
-	FRAME_ANSWER,  /* payload: stamp count (u32), stamps, reply */
+	/* payload: stamp count (u32), stamps, reply. With the id 0 it is an
+	 * extension (ipc_extend.h), whose payload is the id of the request, and
+	 * which may have FRAME_ARRIVING. Earlier builds ignore that. */
+	FRAME_ANSWER,
 	FRAME_REFUSAL, /* payload: text */
 	/* With the id 0 it cancels nothing, and tells by FRAME_BUSY whether the
 	 * sender still holds a huge answer. Earlier builds ignore that. */
@@ -43,6 +46,7 @@ enum frame_kind {
 #define FRAME_MORE	   0x01 /* the next frame carries the rest */
 #define FRAME_WANTS_ANSWER 0x02
 #define FRAME_BUSY	   0x04
+#define FRAME_ARRIVING	   0x08
 
 struct batch_head {
 	uint32_t magic;

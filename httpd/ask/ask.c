@@ -7,6 +7,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/delta.h"
 #include "common/hash/hash.h"
+#include "common/ipc/ipc_extend.h"
 #include "common/ipc/mark.h"
 #include "common/ipc/spared.h"
 #include "common/ipc/status.h"
@@ -17,7 +18,7 @@
 #include "question.h"
 
 /* catalogd ends requests after rpc_hold_timeout. This is for a catalogd that
- * never answers. */
+ * never answers. A slow link extends it (ipc_extend.h). */
 #define ASK_DEADLINE_S 30
 #define WAIT_JITTER    16 /* a random part of 1/16 is added */
 /* Added to the deadline of blocking requests. */
@@ -719,6 +720,8 @@ piece_ask(struct piece *piece)
 	piece->ask_id =
 	    ask_for(q->asking->httpd, w != NULL ? waiter_conn(w) : NULL,
 		piece->method, wire, deadline_of(q), on_piece, piece);
+	edge_on_extension(
+	    httpd_catalogd(q->asking->httpd), piece->ask_id, patience_extend);
 	buf_deinit(&marked);
 }
 

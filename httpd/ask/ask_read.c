@@ -7,6 +7,7 @@
 #include "ask_read.h"
 #include "common/hash/hash.h"
 #include "confirm.h"
+#include "common/ipc/ipc_extend.h"
 #include "httpd/conn/conn.h"
 #include "httpd/httpd.h"
 #include "pass.h"
@@ -213,6 +214,16 @@ on_impatient(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 		read_join(a, &read, w);
 	if (TAILQ_EMPTY(&watch->waiters))
 		question_free(watch);
+}
+
+void
+patience_extend(void *arg, bool is_arriving UNUSED)
+{
+	struct question *q = ((struct piece *)arg)->question;
+	struct waiter *w;
+
+	TAILQ_FOREACH(w, &q->waiters, link)
+		timer_extend(q->asking->httpd->daemon->loop, &w->patience);
 }
 
 static void

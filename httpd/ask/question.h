@@ -123,5 +123,8 @@ struct view view_of(const struct request *, const struct view *);
 /* Returns how long a blocking read waits: `wait` within its limits, and a
  * random part. */
 struct duration patience(struct asking *, struct duration wait);
+/* The extension_fn of a piece. It lets blocking reads wait for a reply that is
+ * on its way, since the end of their wait would start the download again. */
+void patience_extend(void *arg, bool is_arriving);
 
 #endif

@@ -5,13 +5,20 @@
 #include "common/ipc/ipc_large.h"
 #include "net.h"
 
+/* A window holds the bytes that arrive in this time and these round trips. */
+#define WINDOW_TIME	   MILLISECONDS(250)
+#define WINDOW_ROUND_TRIPS 4
+
 struct intake *
-intake_new(struct net *net, struct mux_link *mux, struct mux_stream *stream)
+intake_new(struct net *net, struct mux_link *mux, struct mux_stream *stream,
+    struct instant begun)
 {
 	struct intake *one = xcalloc(1, sizeof(*one));
 
 	one->mux = mux;
 	one->stream = stream;
+	one->begun = begun;
+	one->round_trip = progress_round_trip(mux->link);
 	TAILQ_INSERT_TAIL(&net->intakes.list, one, entry);
 	return (one);
 }
@@ -73,6 +80,17 @@ leader_choose(struct net *net, const struct edge *catalogd, size_t bytes)
 	all->led_since = now;
 }
 
+static uint64_t
+window_wanted(const struct intake *one)
+{
+	int64_t ms = MILLISECONDS(1).ns;
+	int64_t taken_ms = instant_since(instant_now(), one->begun).ns / ms + 1;
+	int64_t window_ms =
+	    (WINDOW_TIME.ns + WINDOW_ROUND_TRIPS * one->round_trip.ns) / ms;
+
+	return (one->size * (uint64_t)window_ms / (uint64_t)taken_ms);
+}
+
 /* Returns by how much the weight has grown. */
 static size_t
 credit_give(struct intake *one)
@@ -80,6 +98,7 @@ credit_give(struct intake *one)
 	size_t before = weight(one);
 
 	one->is_owed = false;
+	mux_want_window(one->stream, window_wanted(one));
 	mux_take(&one->mux->mux, one->stream, 0);
 	/* The next call or reply closes a connection that is too full. */
 	(void)mux_link_push(one->mux);

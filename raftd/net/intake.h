@@ -8,6 +8,9 @@
  * and the next one does once catalogd has fetched it. A slow leader gives way
  * to a reply from another agent.
  *
+ * Small replies wait behind all bytes for which there is credit. So a window
+ * grows only as far as the speed and the distance of the link need it.
+ *
  * Tests  tests/cluster/transit_test.py
  */
 #ifndef RAFTD_INTAKE_H
@@ -30,7 +33,9 @@ struct intake {
 	struct mux_link *mux;	   /* lent */
 	struct mux_stream *stream; /* lent */
 	size_t size;		   /* so far */
-	bool is_owed;		   /* bytes have come since the last credit */
+	struct instant begun;	   /* when its first bytes came */
+	struct duration round_trip;
+	bool is_owed; /* bytes have come since the last credit */
 };
 
 struct intakes {
@@ -39,7 +44,8 @@ struct intakes {
 	struct instant led_since;
 };
 
-struct intake *intake_new(struct net *, struct mux_link *, struct mux_stream *);
+struct intake *intake_new(
+    struct net *, struct mux_link *, struct mux_stream *, struct instant begun);
 void intake_free(struct net *, struct intake *);
 /* End of turn: give credit to the replies that may go on. */
 void intakes_turn(struct net *);

@@ -272,6 +272,7 @@ receive(struct link *link)
 		if (size < READ_BYTES)
 			break;
 	}
+	link->received_bytes += link->in.size - before;
 	if (size < 0 && (errno == EAGAIN || errno == EINTR))
 		size = 1;
 	else if (size < 0) {
@@ -362,6 +363,7 @@ send_from(struct link *link, const struct buf *from, size_t *at)
 			return (false);
 		}
 		*at += (size_t)size;
+		link->sent_bytes += (size_t)size;
 	}
 	return (true);
 }

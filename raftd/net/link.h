@@ -81,6 +81,7 @@ struct link {
 	struct buf wire;	/* of TLS: bytes to send before `out` */
 	int dial_errno;		/* why the peer could not be reached */
 	size_t in_counted;	/* our part of links->in_bytes */
+	uint64_t received_bytes, sent_bytes; /* through the socket, in all */
 	ev_io readable, writable;
 	ev_timer timer, dialing;
 };

@@ -8,6 +8,7 @@ mux_link_init(struct mux_link *ml, struct link *link, bool is_client)
 	ml->link = link;
 	ml->counted = 0;
 	ml->pings = 0;
+	ml->progress = (struct link_progress){ 0 };
 	ml->awaits_pong = false;
 	link_set_timer(link, MUX_PING_EVERY);
 }
@@ -42,11 +43,14 @@ mux_link_fits(const struct mux_link *ml, size_t size)
 bool
 mux_link_tick(struct mux_link *ml)
 {
+	bool is_silent = progress_take(&ml->progress, ml->link) == 0;
+
+	link_set_timer(ml->link, MUX_PONG_WITHIN);
 	if (ml->awaits_pong)
-		return (false);
+		return (!is_silent);
+	progress_expect(&ml->progress, ml->link);
 	ml->awaits_pong = true;
 	mux_ping(&ml->mux, ml->pings++);
-	link_set_timer(ml->link, MUX_PONG_WITHIN);
 	return (mux_link_push(ml));
 }
 

@@ -11,6 +11,7 @@
  *
  *	rpc_client.c       calls of our catalogd to other agents
  *	intake.c           bounds the large replies to these
+ *	queue_delay.c      measures how long a slow link delays these
  *	certify_client.c   our own request for a certificate
  *	raft_client.c      Raft requests to other servers
  *
@@ -30,6 +31,7 @@
 #include "intake.h"
 #include "link.h"
 #include "parcel.h"
+#include "progress.h"
 #include "raftd/core/raft.h"
 #include "raftd/store/snapshot.h"
 #include "raftd/store/store.h"
@@ -250,6 +252,7 @@ struct mux_link {
 	size_t counted; /* see links_keep() */
 	uint32_t pings;
 	bool awaits_pong;
+	struct link_progress progress; /* while it does */
 };
 
 void mux_link_init(struct mux_link *, struct link *, bool is_client);
@@ -260,7 +263,8 @@ bool mux_link_push(struct mux_link *);
 /* Is there room for a reply of this size? */
 bool mux_link_fits(const struct mux_link *, size_t size);
 /* Call it when the link's timer ends: sends a ping. Returns false if the last
- * one was not answered; the caller must close the connection. */
+ * one was not answered and the connection is silent; the caller must close the
+ * connection. */
 bool mux_link_tick(struct mux_link *);
 void mux_link_pong(struct mux_link *);
 

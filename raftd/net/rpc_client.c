@@ -4,6 +4,9 @@
  * call. If too many new streams wait for the other agent to accept them,
  * further calls wait for a stream.
  *
+ * The time that a slow link takes is added to the deadlines of the calls, so
+ * that no daemon takes a transfer for a dead server.
+ *
  * Source  docs/consul/rpc.md 2, 3, 5; Consul's agent/pool for the errors'
  *         prefixes
  */
@@ -13,7 +16,9 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
+#include "common/ipc/ipc_extend.h"
 #include "common/log/log.h"
+#include "queue_delay.h"
 #include "raftd/raftd.h"
 #include "raftd/wire/call_frame.h"
 
@@ -22,6 +27,9 @@
 /* Calls of clients wait while a server dials another of its datacenter. This is
  * enough for three attempts of TCP. */
 #define NEIGHBOUR_REACH MILLISECONDS(3500)
+/* See may_be_blocking(). */
+#define ANSWER_USUAL  SECONDS(2)
+#define DEADLINE_NEAR SECONDS(30)
 
 struct client_call;
 
@@ -30,6 +38,7 @@ struct rpc_client_conn {
 	struct net *net; /* lent */
 	struct link *link;
 	struct mux_link mux;
+	struct queue_delay delay;
 	char datacenter[DATACENTER_BYTES_MAX + 1]; /* "": ours */
 	char address[RAFT_NAME_BYTES_MAX + 1];
 	struct mux_stream *idle[IDLE_STREAMS_MAX];
@@ -52,6 +61,9 @@ struct client_call {
 	size_t in_counted;     /* see links_keep() */
 	struct intake *intake; /* owned; of a long reply, or NULL */
 	uint64_t seq;
+	struct instant reply_begun; /* unless the reply has come at once */
+	uint32_t extensions;	    /* of its deadline */
+	uint32_t delay_ticks; /* those of them that are for the queue's delay */
 };
 
 /* --- Ending a call. --- */
@@ -105,6 +117,7 @@ stream_keep(struct rpc_client_conn *conn, struct mux_stream *stream)
 {
 	size_t window_max = conn->net->transit.share / IDLE_STREAMS_MAX;
 
+	mux_want_window(stream, stream->in_window);
 	mux_take(&conn->mux.mux, stream, 0);
 	if (stream->is_in_closed || conn->idle_count == IDLE_STREAMS_MAX ||
 	    (stream->in_window > MUX_WINDOW && stream->in_window > window_max))
@@ -139,6 +152,7 @@ conn_free(struct rpc_client_conn *conn, const char *prefix, const char *why)
 			fail(stream->user_data, prefix, slice_of_text(why));
 		mux_forget(&conn->mux.mux, stream);
 	}
+	queue_delay_deinit(&conn->delay);
 	mux_link_deinit(&conn->mux);
 	free(conn);
 }
@@ -153,8 +167,81 @@ conn_end(struct rpc_client_conn *conn, const char *why)
 static void
 push(struct rpc_client_conn *conn)
 {
-	if (!mux_link_push(&conn->mux))
+	if (mux_link_push(&conn->mux))
+		queue_delay_watch(&conn->delay);
+	else
 		conn_end(conn, "connection write timeout");
+}
+
+/* --- Deadlines. --- */
+
+/* Extend a deadline by some ticks, but in all by no more than the call's age.
+ * Returns by how many. */
+static uint32_t
+extend(struct client_call *one, uint32_t ticks)
+{
+	struct duration age = instant_since(instant_now(), one->call->begun);
+	uint32_t given = 0;
+
+	while (given < ticks && one->extensions * IPC_EXTENSION.ns < age.ns) {
+		call_extend(one->call, one->in.size > 0);
+		one->extensions++;
+		given++;
+	}
+	return (given);
+}
+
+/* Thousands of blocking reads may be open. They need no extensions until their
+ * replies begin or their deadlines come near. */
+static bool
+may_be_blocking(const struct client_call *one)
+{
+	struct instant now = instant_now();
+	int64_t at_server_ns = instant_since(now, one->call->begun).ns -
+			       one->extensions * IPC_EXTENSION.ns;
+
+	return (at_server_ns > ANSWER_USUAL.ns &&
+		instant_since(one->call->deadline, now).ns > DEADLINE_NEAR.ns);
+}
+
+/* A call gains all the time in which its own bytes travel. Otherwise it gains
+ * only the longest delay of the queue, so a server that never answers it is
+ * found out even on a link that is always full. */
+static void
+progress_count(struct client_call *one)
+{
+	const struct queue_delay *delay = &one->conn->delay;
+
+	if (one->in.size > 0 ||
+	    (one->stream != NULL && mux_unsent(one->stream) > 0) ||
+	    (one->stream == NULL && delay->ticks > 0))
+		(void)extend(one, delay->elapsed_ticks);
+	else if (delay->ticks > one->delay_ticks && !may_be_blocking(one))
+		one->delay_ticks +=
+		    extend(one, delay->ticks - one->delay_ticks);
+}
+
+static void
+stream_progress_count(void *node, void *arg UNUSED)
+{
+	const struct mux_stream *stream = node;
+
+	if (stream->user_data != NULL)
+		progress_count(stream->user_data);
+}
+
+static void
+on_progress(void *arg)
+{
+	struct rpc_client_conn *conn = arg;
+	struct client_call *one;
+
+	if (conn->delay.ticks == 0 && conn->mux.mux.out_waiting == 0 &&
+	    !conn->mux.mux.is_in_data && TAILQ_EMPTY(&conn->net->intakes.list))
+		return; /* nothing is under way */
+	idmap_each(&conn->mux.mux.streams, stream_progress_count, NULL);
+	TAILQ_FOREACH(one, &conn->waiting, entry)
+		progress_count(one);
 }
 
 /* --- Replies. --- */
@@ -198,6 +285,8 @@ await_more(struct client_call *one)
 	size_t size_max = transit_room_reply_max(&net->transit, 0);
 	struct buf why = { 0 };
 
+	if (one->reply_begun.ns == 0)
+		one->reply_begun = instant_now();
 	if (one->in.size > size_max) {
 		transit_room_refuse(
 		    &net->transit, "more than ", one->in.size, size_max, &why);
@@ -207,8 +296,8 @@ await_more(struct client_call *one)
 		mux_take(&one->conn->mux.mux, one->stream, 0);
 	} else {
 		if (one->intake == NULL)
-			one->intake =
-			    intake_new(net, &one->conn->mux, one->stream);
+			one->intake = intake_new(net, &one->conn->mux,
+			    one->stream, one->reply_begun);
 		one->intake->size = one->in.size;
 		one->intake->is_owed = true;
 	}
@@ -268,6 +357,10 @@ use_event(struct rpc_client_conn *conn, const struct mux_event *event)
 	case MUX_DATA:
 		on_data(conn, event->stream);
 		break;
+	case MUX_DELAYED:
+		if (event->stream->user_data != NULL)
+			(void)extend(event->stream->user_data, 1);
+		break;
 	case MUX_FINISHED:
 	case MUX_RESET:
 		on_stream_over(conn, event);
@@ -277,6 +370,7 @@ use_event(struct rpc_client_conn *conn, const struct mux_event *event)
 		break;
 	case MUX_PONG:
 		mux_link_pong(&conn->mux);
+		queue_delay_pong(&conn->delay, event->number);
 		break;
 	case MUX_GO_AWAY:
 		conn->is_retired = true;
@@ -360,6 +454,7 @@ conn_new(struct net *net, const char *address, const char *datacenter)
 	if (net->daemon->config->is_server && datacenter[0] == '\0')
 		link_reach_within(conn->link, NEIGHBOUR_REACH);
 	mux_link_init(&conn->mux, conn->link, true);
+	queue_delay_init(&conn->delay, &conn->mux, on_progress, conn);
 	TAILQ_INSERT_TAIL(&net->pool, conn, entry);
 	return (conn);
 }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
+#include "common/ipc/ipc_extend.h"
 #include "common/ipc/ipc_large.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
@@ -258,6 +259,19 @@ on_answer(void *arg, const struct answer *answer)
 	push(caller);
 }
 
+/* catalogd has forwarded the call over a slow link: let the caller wait too. */
+static void
+on_extension(void *arg, bool is_arriving UNUSED)
+{
+	struct server_call *one = arg;
+
+	if (one->stream == NULL)
+		return;
+	mux_delay(&one->caller->mux.mux, one->stream);
+	/* The next push() closes a connection that is too full. */
+	(void)mux_link_push(&one->caller->mux);
+}
+
 static bool
 may_fetch(void *arg, size_t size)
 {
@@ -414,6 +428,7 @@ ask(struct server_call *one, struct slice body)
 	one->ask = mark_ask(catalogd(one), method, body, MARK_AGENT,
 	    one->caller->link->remote, CALL_DEADLINE, on_answer, one);
 	edge_gate(catalogd(one), one->ask, may_fetch);
+	edge_on_extension(catalogd(one), one->ask, on_extension);
 }
 
 /* --- Reading. --- */
@@ -558,6 +573,7 @@ use_event(struct caller *caller, const struct mux_event *event)
 		log_warn(LOG_RPC, "multiplexing is broken", "from=%s",
 		    caller->link->remote);
 		return (false);
+	case MUX_DELAYED:
 	case MUX_GO_AWAY:
 	case MUX_NOTHING:
 		break;

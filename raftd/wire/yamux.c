@@ -7,6 +7,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/base/xmalloc.h"
 
@@ -91,7 +92,7 @@ stream_new(struct mux *mux, uint32_t id)
 
 	stream->node.id = id;
 	stream->out_credit = stream->in_credit = MUX_WINDOW;
-	stream->in_window = MUX_WINDOW;
+	stream->in_window = stream->in_wanted = MUX_WINDOW;
 	idmap_put(&mux->streams, &stream->node);
 	return (stream);
 }
@@ -232,16 +233,27 @@ mux_take(struct mux *mux, struct mux_stream *stream, size_t size)
 	buf_drop_front(&stream->in, size);
 	if (stream->in.size == 0)
 		buf_deinit(&stream->in);
-	stream->in_owed = stream->in_window - stream->in_credit;
-	if (stream->in_owed < stream->in_window / 2 || stream->is_in_closed)
+	if (stream->in_credit > MIN(stream->in_window, stream->in_wanted) / 2 ||
+	    stream->is_in_closed)
 		return;
-	if (is_ours(mux, stream) && stream->in_window < MUX_WINDOW_MAX) {
-		stream->in_owed += stream->in_window;
-		stream->in_window *= 2;
-	}
-	put_head(mux, TYPE_WINDOW, 0, stream->node.id, stream->in_owed);
-	stream->in_credit += stream->in_owed;
-	stream->in_owed = 0;
+	stream->in_window = MIN(2 * stream->in_window, stream->in_wanted);
+	put_head(mux, TYPE_WINDOW, 0, stream->node.id,
+	    stream->in_window - stream->in_credit);
+	stream->in_credit = stream->in_window;
+}
+
+void
+mux_want_window(struct mux_stream *stream, uint64_t size)
+{
+	stream->in_wanted = (uint32_t)MIN(size, MUX_WINDOW_MAX);
+	if (stream->in_wanted < MUX_WINDOW)
+		stream->in_wanted = MUX_WINDOW;
+}
+
+void
+mux_delay(struct mux *mux, const struct mux_stream *stream)
+{
+	put_head(mux, TYPE_WINDOW, 0, stream->node.id, 0);
 }
 
 void
@@ -322,6 +334,9 @@ on_window(struct mux *mux, struct mux_stream *stream)
 		return (nothing); /* for a stream that we have reset */
 	if (mux->head.number > UINT32_MAX - stream->out_credit)
 		return (broken);
+	if (mux->head.number == 0 && mux->head.flags == 0 &&
+	    is_ours(mux, stream))
+		return ((struct mux_event){ MUX_DELAYED, stream, 0 });
 	give_credit(mux, stream, mux->head.number);
 	return (ended(stream, mux->head.flags));
 }

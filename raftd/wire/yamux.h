@@ -5,8 +5,10 @@
  * Source     docs/consul/rpc.md 2 (hashicorp/yamux, protocol version 0)
  * Windows    256 KiB each way from the start. Received data is in stream->in;
  *            mux_take() removes it and lets the peer send more. For a long
- *            reply on a stream of ours the window grows, so that it does not
- *            take a round trip for each 128 KiB
+ *            reply the user may let the window grow, so that it does not take
+ *            a round trip for each 128 KiB
+ * Waiting    a window update without credit or flags says that a slow link
+ *            further on delays the reply. Consul ignores it, and sends none
  * Ownership  the mux owns its streams; `user_data` is the user's
  * Bounds     a stream holds at most a window of data that was not taken. The
  *            user bounds mux_bytes(): data that waits to be sent, and the
@@ -35,7 +37,7 @@ struct mux_stream {
 	uint32_t out_credit;
 	uint32_t in_window; /* how much the peer may send ahead of us */
 	uint32_t in_credit; /* how much of that is left */
-	uint32_t in_owed;   /* taken, but not given back as credit yet */
+	uint32_t in_wanted; /* see mux_want_window() */
 	bool is_accepted;   /* by the side that has not opened it */
 	bool is_in_closed;  /* FIN came */
 	bool is_out_closed;
@@ -67,6 +69,7 @@ enum mux_news {
 	MUX_NOTHING,  /* all bytes have been used */
 	MUX_OPENED,   /* the peer has opened a stream: accept or reset it */
 	MUX_DATA,     /* stream->in has more data */
+	MUX_DELAYED,  /* the peer has called mux_delay() */
 	MUX_FINISHED, /* the peer sends no more on this stream */
 	MUX_RESET,    /* the peer has ended the stream: call mux_forget() */
 	MUX_PONG,     /* the answer to a ping; `number` is the ping's */
@@ -97,6 +100,11 @@ void mux_write(struct mux *, struct mux_stream *, struct slice);
 void mux_write_buf(struct mux *, struct mux_stream *, struct buf *);
 /* Remove the first `size` bytes from stream->in. */
 void mux_take(struct mux *, struct mux_stream *, size_t size);
+/* Let mux_take() move the window towards this size, within MUX_WINDOW and
+ * MUX_WINDOW_MAX. It at most doubles each time. */
+void mux_want_window(struct mux_stream *, uint64_t size);
+/* Tell the peer that our data for this stream is delayed. */
+void mux_delay(struct mux *, const struct mux_stream *);
 /* Remove all of stream->in, but let the peer send more only at the next
  * mux_take(). */
 void mux_withhold(struct mux_stream *);

@@ -94,7 +94,7 @@ transfer(struct mux *from, struct mux *to, uint32_t id, size_t size)
 }
 
 static void
-test_window_grows_for_long_replies_only(void)
+test_window_follows_the_wanted_size(void)
 {
 	struct mux_stream *stream;
 
@@ -102,9 +102,14 @@ test_window_grows_for_long_replies_only(void)
 	mux_init(&server, false);
 	stream = mux_open(&client);
 	(void)pass(&client, &server, MUX_OPENED, true);
+	CHECK_EQ(transfer(&server, &client, 1, 4 << 20), 16);
+	mux_want_window(stream, UINT64_MAX);
 	CHECK(transfer(&server, &client, 1, 64 << 20) < 30);
 	CHECK_EQ(stream->in_window, MUX_WINDOW_MAX);
 	CHECK_EQ(transfer(&client, &server, 1, 64 << 20), 256);
+	mux_want_window(stream, 0);
+	(void)transfer(&server, &client, 1, 8 << 20);
+	CHECK_EQ(stream->in_window, MUX_WINDOW);
 	mux_deinit(&client);
 	mux_deinit(&server);
 }
@@ -114,6 +119,6 @@ main(void)
 {
 	RUN(test_streams_wait_until_others_are_accepted);
 	RUN(test_ended_streams_make_room);
-	RUN(test_window_grows_for_long_replies_only);
+	RUN(test_window_follows_the_wanted_size);
 	return (tap_done());
 }

@@ -11,6 +11,8 @@
  *				       then WATCHING. If nobody reads the
  *				       changes: SUSPENDED
  *	RECEIVED, WATCHING    WANTED   REFRESHING
+ *	WATCHING              ARRIVING REFRESHING, with the same call, so that
+ *				       no read starts the download again
  *	SUSPENDED             WANTED   REFRESHING; OUTDATED without a server
  *	SUSPENDED             RIGHTS   the same; REFRESHING if it names other
  *				       rights
@@ -415,6 +417,10 @@ cached_view_step(struct follow *f, struct cached_view *v, struct view_input in,
 		break;
 	case VIEW_ON_WANTED:
 		refresh(f, v);
+		break;
+	case VIEW_ON_ARRIVING:
+		if (v->state == VIEW_WATCHING)
+			state_set(f, v, VIEW_REFRESHING);
 		break;
 	case VIEW_ON_LEFT:
 		call_cancel(f, v);

@@ -164,16 +164,17 @@ enum view_state {
 };
 
 enum view_event {
-	VIEW_ON_REPLY,	 /* the view's call was answered */
-	VIEW_ON_APPLIED, /* the host has carried out FOLLOW_VIEW_APPLY */
-	VIEW_ON_REFUSAL, /* the call has failed, or the reply cannot be kept */
-	VIEW_ON_WANTED,	 /* a read needs a later state */
-	VIEW_ON_LEFT,	 /* the upstream server was left */
-	VIEW_ON_OPENED,	 /* a new upstream server has answered */
-	VIEW_ON_OUTAGE,	 /* an outage has begun or changed */
-	VIEW_ON_ACL,	 /* the rights of some token have changed */
-	VIEW_ON_RIGHTS,	 /* the call of a suspended view's bearer has ended */
-	VIEW_ON_RESET,	 /* the servers have another history */
+	VIEW_ON_REPLY,	  /* the view's call was answered */
+	VIEW_ON_APPLIED,  /* the host has carried out FOLLOW_VIEW_APPLY */
+	VIEW_ON_REFUSAL,  /* the call has failed, or the reply cannot be kept */
+	VIEW_ON_ARRIVING, /* a reply has begun, and takes long */
+	VIEW_ON_WANTED,	  /* a read needs a later state */
+	VIEW_ON_LEFT,	  /* the upstream server was left */
+	VIEW_ON_OPENED,	  /* a new upstream server has answered */
+	VIEW_ON_OUTAGE,	  /* an outage has begun or changed */
+	VIEW_ON_ACL,	  /* the rights of some token have changed */
+	VIEW_ON_RIGHTS,	  /* the call of a suspended view's bearer has ended */
+	VIEW_ON_RESET,	  /* the servers have another history */
 	VIEW_ON_TIMER,
 	VIEW_ON_END,
 };

@@ -373,7 +373,9 @@ on_min_index_missed(
 	(void)leave_for_better(f, now);
 }
 
-/* A server that answers other calls is busy, and leaving it would add work. */
+/* The time that a slow link takes does not count (raftd/net/progress.h), so the
+ * server itself is late. If it answers other calls it is busy, and leaving it
+ * would add work. */
 static void
 on_heartbeat_late(struct follow *f, struct instant now)
 {
