@@ -10,6 +10,7 @@
 
 #include "audit.h"
 #include "common/base/called.h"
+#include "common/config/config_files.h"
 #include "common/config/config_secrets.h"
 #include "common/config/config_sources.h"
 #include "common/tls/tls_files.h"
@@ -87,7 +88,7 @@ writers_check(const struct visit *v, const char *path)
 
 	if (found.error == 0 && stat(path, &st) != 0)
 		found.error = errno;
-	if (found.error != 0)
+	if (found.error != 0 && found.finding == NULL)
 		audit_add(r, v->if_hidden, v->what, NO_OTHER_WRITER, path,
 		    strerror(found.error));
 	else if (found.finding != NULL)
@@ -115,13 +116,8 @@ exposure_note(const struct visit *v, struct audit_access found)
 static bool
 is_config_file(const struct audit_suite *suite, const char *path)
 {
-	struct slice name = slice_of_text(path);
-	struct stat st;
-
-	return (stat(path, &st) == 0 && !S_ISDIR(st.st_mode) &&
-		(*suite->flags.format != '\0' ||
-		    slice_ends_with(name, SLICE(".hcl")) ||
-		    slice_ends_with(name, SLICE(".json"))));
+	return (!is_folder(path) &&
+		config_files_format(path, suite->flags.format) != FORMAT_NONE);
 }
 
 static void

@@ -105,6 +105,15 @@ def writers(f):
     same(ours.findings(), {})
 
 
+def out_of_sight(f):
+    """so do a renamed program that the launcher holds open, and the missing target of a link"""
+    ours = Installation(f)
+    ours.shell("cd bin; mv proconsul old; cp old proconsul; chmod 777 old")
+    ours.shell("mkdir -m 1777 public; ln -s ../public/later.hcl etc")
+    expected = ["different: anybody may write bin/old", "different: anybody may write public"]
+    same(sorted(ours.findings()), expected)
+
+
 def readers(f):
     """secrets that others can read are noted, also on the screen"""
     ours = Installation(f)
@@ -156,4 +165,6 @@ def as_root_alone(f):
     assert done.returncode == 0 and re.search("(?m)^dnsd +root .* weak$", done.stdout), done.stdout
 
 
-run_cases(writers, readers, of_consul, of_scripts, of_its_user, in_a_pod, as_root_alone)
+run_cases(
+    writers, out_of_sight, readers, of_consul, of_scripts, of_its_user, in_a_pod, as_root_alone
+)
