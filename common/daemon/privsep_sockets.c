@@ -73,18 +73,19 @@ run_dir_allow(int ruleset, int connection)
 	struct sockaddr_un at = { 0 };
 	socklen_t size = sizeof(at) - 1;
 	bool is_added;
+	int folder;
 
 	if (getsockname(connection, (struct sockaddr *)&at, &size) != 0)
 		return (false);
+	/* Without a run directory, no finder is started. */
 	if (at.sun_path[0] == '\0')
-		return (
-		    true); /* without a run directory, no finder is started */
-	rule.parent_fd = open(dirname(at.sun_path), O_PATH | O_CLOEXEC);
-	if (rule.parent_fd < 0)
+		return (true);
+	if ((folder = open(dirname(at.sun_path), O_PATH | O_CLOEXEC)) < 0)
 		return (false);
+	rule.parent_fd = folder;
 	is_added = syscall(SYS_landlock_add_rule, ruleset,
 		       LANDLOCK_RULE_PATH_BENEATH, &rule, 0) == 0;
-	close(rule.parent_fd);
+	close(folder);
 	return (is_added);
 }
 

@@ -105,6 +105,8 @@ checker_main(void)
 			privsep_confine_checker();
 		jobs[code](&job);
 	}
-	_exit(!checker_frame_send(
-	    CHECKER_FD, CHECKER_RESULT, buf_slice(&job.result)));
+	if (!checker_frame_send(
+		CHECKER_FD, CHECKER_RESULT, buf_slice(&job.result)))
+		_exit(1);
+	_exit(0);
 }
