@@ -109,6 +109,7 @@ step(struct raftd *d, struct event *event, const char *why)
 	uint64_t known = d->raft.is_recovered ? 0 : saved_commit_index(d);
 
 	event->now = instant_now();
+	event->cached_from = recent_first_index(&d->recent);
 	raft_step(&d->raft, event, &d->fx);
 	alarms_step(d, known);
 	use_effects(d, why);

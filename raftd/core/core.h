@@ -75,8 +75,8 @@ void election_begun(struct step *);
 /* Brings the next election forward if this server has skipped one only because
  * it was unfit. */
 void election_fit_again(struct step *);
-void election_leader_gone(
-    struct step *, const struct raft_name *leader, struct instant at);
+void election_leader_gone(struct step *, const struct raft_name *leader,
+    struct instant at, struct instant closed_at);
 void election_on_vote(struct step *, const struct message *);
 void election_on_vote_reply(struct step *, const struct message *);
 void election_on_timeout_now(struct step *, const struct message *);
@@ -133,6 +133,12 @@ void stall_abandon(struct step *);
 /* Called at the end of each step. During a stall, it repeats the write when
  * that is due, or steps down if the others can commit without us. */
 void stall_consider(struct step *);
+
+/* --- hang.c --- */
+
+/* Called at the end of each step. A leader whose disk hangs tests whether the
+ * others can elect a successor, and steps down if they can. */
+void hang_consider(struct step *, uint64_t cached_from);
 
 /* --- follower.c --- */
 

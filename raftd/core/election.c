@@ -22,6 +22,9 @@
 #define BEGUN_FIRST	 MILLISECONDS(50)
 #define BEGUN_NEXT	 MILLISECONDS(200)
 
+/* The connections of a process that dies all end within this time. */
+#define CLOSING_TIME SECONDS(1)
+
 #define RECOVERY_TERMS 1000 /* skipped after peers.json; see next_term() */
 
 static void take_vote(struct step *, const struct member *);
@@ -366,6 +369,10 @@ election_begun(struct step *s)
  * refuses connections or belongs to a server that does not lead. There is no
  * need to wait for the timer, which only guesses that the leader is gone.
  *
+ * A firewall that answers with resets also ends connections and refuses new
+ * ones, while the leader sees nothing and trusts its lease. So one connection
+ * must have just ended in order. Otherwise the timer runs on.
+ *
  * The catalogd and httpd beside the dead raftd are still running, and may
  * answer reads for up to 200 ms more, from a page in shared memory that is
  * valid as long as the lease (docs/architecture.md 4); catalogd renews the page
@@ -378,8 +385,8 @@ election_begun(struct step *s)
  * is still the one set here.
  */
 void
-election_leader_gone(
-    struct step *s, const struct raft_name *leader, struct instant at)
+election_leader_gone(struct step *s, const struct raft_name *leader,
+    struct instant at, struct instant closed_at)
 {
 	struct raft *raft = s->raft;
 	struct duration some;
@@ -387,6 +394,11 @@ election_leader_gone(
 	if (raft->role != ROLE_FOLLOWER || !raft_name_is_set(leader) ||
 	    !raft_name_is(&raft->leader, leader))
 		return;
+	if (closed_at.ns == 0 ||
+	    instant_before(instant_add(closed_at, CLOSING_TIME), at))
+		return;
+	if (instant_before(at, closed_at))
+		at = closed_at;
 	effects_note(s->fx, NOTE_LEADER_GONE, 0, leader);
 	step_set_leader(s, &(struct raft_name){ "" });
 	raft->lease_end = instant_add(at, raft->options.gone_wait);

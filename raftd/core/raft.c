@@ -677,8 +677,8 @@ dispatch(struct step *s, const struct event *event)
 		    &event->as.unreachable.ticket);
 		break;
 	case RAFT_LEADER_GONE:
-		election_leader_gone(
-		    s, &event->as.leader_gone.leader, event->as.leader_gone.at);
+		election_leader_gone(s, &event->as.leader_gone.leader,
+		    event->as.leader_gone.at, event->as.leader_gone.closed_at);
 		break;
 	case RAFT_DISCONNECTED:
 		replication_disconnected(s, &event->as.disconnected);
@@ -717,6 +717,7 @@ raft_step(struct raft *raft, const struct event *event, struct effects *fx)
 	assert(fx->message_count == 0);
 	dispatch(&s, event);
 	stall_consider(&s);
+	hang_consider(&s, event->cached_from);
 	handover_consider(&s);
 	log_id_tell(&s);
 	refill_tell(&s);

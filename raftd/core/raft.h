@@ -214,6 +214,9 @@ struct proposal {
 struct event {
 	enum event_kind kind;
 	struct instant now;
+	/* The caller can send the entries from this index on without reading
+	 * its disk. */
+	uint64_t cached_from;
 	union {
 		const struct membership *bootstrap;
 		struct {
@@ -234,6 +237,9 @@ struct event {
 		struct {
 			struct raft_name leader; /* its address */
 			struct instant at;	 /* when it disconnected */
+			/* When it last closed a connection in order; 0: never.
+			 */
+			struct instant closed_at;
 		} leader_gone;
 		struct raft_name disconnected; /* address */
 		struct {
@@ -484,6 +490,13 @@ struct handover {
 	struct instant limit;  /* stay leader if no heir is found by then */
 };
 
+/* The test of the other voters by a leader whose disk hangs; see hang.c. */
+struct hang {
+	uint64_t test_index;	  /* the entry that they must store; 0: none */
+	struct instant limit;	  /* the test is repeated if they take longer */
+	struct instant repeat_at; /* 0: this is the first test */
+};
+
 struct raft {
 	struct raft_options options;
 	uint64_t random;
@@ -581,6 +594,7 @@ struct raft {
 		STALL_REPEATING,
 	} stall;
 	struct instant repeat_at;
+	struct hang hang;
 };
 
 void raft_init(struct raft *, const struct raft_options *);

@@ -460,7 +460,7 @@ contact_end(const struct raft *raft)
 
 /*
  * A follower that has answered us gives no vote until our lease has ended
- * (election_hold()). There is one exception: if its connection to us was closed
+ * (election_hold()). There is one exception: if we have closed our connections
  * and our port refuses another, it takes us for dead. We see the connection end
  * as well, and do not count that follower until it answers again.
  */
@@ -767,13 +767,6 @@ replication_tick(struct step *s)
 	 * cannot reach a quorum steps down, so that clients look elsewhere. */
 	if (instant_before(contact_end(raft), s->now)) {
 		effects_note(s->fx, NOTE_LEASE_LOST, raft->term, NULL);
-		step_become_follower(s, raft->term);
-		return;
-	}
-	/* A leader whose disk hangs cannot commit anything, so let another
-	 * server lead. (Consul's leader stays, and all writes hang.) */
-	if (step_disk_hangs(s) && !raft_is_sole_voter(raft)) {
-		effects_note(s->fx, NOTE_DISK_HANGS, raft->term, NULL);
 		step_become_follower(s, raft->term);
 		return;
 	}

@@ -14,6 +14,7 @@
  *	queue_delay.c      measures how long a slow link delays these
  *	certify_client.c   our own request for a certificate
  *	raft_client.c      Raft requests to other servers
+ *	raft_watch.c       finds out whether the leader has died
  *
  * A client agent does not listen; it only calls.
  *
@@ -81,6 +82,19 @@ struct unreached {
 	bool is_connection;
 };
 
+/* The signs by which a follower tells that its leader has died. */
+struct raft_watch {
+	uint64_t term;		   /* of the last heartbeat */
+	struct raft_name leader;   /* the sender of that heartbeat */
+	struct link *idle;	   /* to that leader; NULL: none */
+	struct instant idle_after; /* `idle` is not dialled before this time */
+	struct instant closed_at;  /* the last orderly end of a connection */
+	struct link *probe; /* asks a silent leader whether it still leads */
+	ev_timer probe_again;
+	struct raft_name probed;
+	struct instant probed_at;
+};
+
 struct net {
 	struct raftd *raftd;   /* lent */
 	struct daemon *daemon; /* lent */
@@ -117,10 +131,7 @@ struct net {
 	uint64_t last_request;
 	struct leader_conn *receiving; /* sends us a snapshot; lent */
 	struct snapshot_file received; /* that snapshot */
-	struct link *probe; /* asks a silent leader whether it still leads */
-	ev_timer probe_again;
-	struct raft_name probed;
-	struct instant probed_at;
+	struct raft_watch watch;
 	/* A newer Consul counts as leading this server until then. */
 	struct instant newer_until;
 	bool is_renewing; /* addresses or members have changed */
@@ -185,6 +196,19 @@ void raft_server_begin(struct net *, struct link *);
 void raft_server_resume(struct net *);
 void raft_server_reply(struct net *, const struct message *);
 void raft_server_fail(struct net *, const struct message *, const char *text);
+/* Returns whether a connection is open on which this server has led. */
+bool raft_server_hears(const struct net *, const struct raft_name *leader);
+
+/* --- raft_watch.c --- */
+
+void raft_watch_init(struct net *);
+/* Called after the core has handled a heartbeat. It keeps an idle connection to
+ * the leader open. */
+void raft_watch_heartbeat(struct net *, const struct raft_name *peer);
+/* Called when a connection with this peer has ended. If it was the leader's
+ * last one, the leader is dialled to find out whether it is still there. */
+void raft_watch_ended(
+    struct net *, const struct raft_name *peer, bool is_orderly);
 
 /* --- install.c: a snapshot that a leader sends --- */
 

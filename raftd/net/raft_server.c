@@ -2,13 +2,8 @@
  * Serves Raft requests of other servers. Each connection is answered in order,
  * but may have several open requests, which then share one fsync. Heartbeats
  * have a connection of their own.
- *
- * When all connections of the leader have ended, it is dialled. If its port
- * refuses, or the server there says that it does not lead, an election starts
- * early (election_leader_gone()).
  */
 #include <assert.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,12 +12,9 @@
 #include "common/codec/msgpack_end.h"
 #include "common/log/log.h"
 #include "raftd/raftd.h"
-#include "raftd/wire/call_frame.h"
 #include "raftd/wire/raft_wire.h"
 
-#define PROBE_REPLY_BYTES_MAX 4096
-#define OPEN_MAX	      128   /* hashicorp/raft's pipeline */
-#define PROBE_AGAIN_S	      0.001 /* a restarted raftd listens in 15 ms */
+#define OPEN_MAX 128 /* hashicorp/raft's pipeline */
 /* A leader of Consul tries again at least every ten seconds. */
 #define NEWER_LEADS SECONDS(25)
 
@@ -121,10 +113,18 @@ raft_server_fail(struct net *net, const struct message *reply, const char *text)
 	answered(request);
 }
 
-/* --- Is the leader gone? --- */
+/* --- Connections. --- */
 
-static bool
-is_heard(const struct net *net, const struct raft_name *leader)
+void
+raft_server_init(struct net *net)
+{
+	TAILQ_INIT(&net->leaders);
+	idmap_init(&net->requests);
+	raft_watch_init(net);
+}
+
+bool
+raft_server_hears(const struct net *net, const struct raft_name *leader)
 {
 	const struct leader_conn *conn;
 
@@ -135,145 +135,13 @@ is_heard(const struct net *net, const struct raft_name *leader)
 }
 
 static void
-gone(struct net *net)
-{
-	raftd_step(
-	    net->raftd, &(struct event){
-			    .kind = RAFT_LEADER_GONE,
-			    .as.leader_gone = { net->probed, net->probed_at },
-			});
-}
-
-/*
- * The leader is gone if its port refuses the connection, or if the server there
- * says that it does not lead, because raftd was restarted before we dialled
- * (on_probe_bytes()). After any other error the leader may still be alive. A
- * dying process may close its connections before its port, and then accept us
- * and drop us at once, so we dial again until the limit.
- */
-static void
-on_probe_end(struct link *link, const char *why UNUSED)
-{
-	struct net *net = link->user_data;
-	struct instant limit =
-	    instant_add(net->probed_at, net->raftd->raft.options.lease_timeout);
-
-	net->probe = NULL;
-	if (is_heard(net, &net->probed))
-		return;
-	if (link->dial_errno == ECONNREFUSED)
-		gone(net);
-	else if (instant_before(instant_now(), limit))
-		ev_timer_start(net->daemon->loop, &net->probe_again);
-}
-
-static void
-on_probe_time(struct link *link)
-{
-	struct net *net = link->user_data;
-
-	link_close(link);
-	net->probe = NULL;
-}
-
-/* Only a leader reports a last contact of 0 (docs/consul/rpc.md 8). */
-static bool
-says_it_does_not_lead(struct slice body)
-{
-	struct server_stats stats;
-	struct arena arena;
-	bool is_so;
-
-	arena_init(&arena);
-	is_so = type_decode_all(&server_stats_type, body, &arena, &stats) ==
-		    ERR_OK &&
-		stats.last_contact.size > 0 &&
-		!slice_is(stats.last_contact, "0");
-	arena_deinit(&arena);
-	return (is_so);
-}
-
-/* The server at the leader's address replies. */
-static void
-on_probe_bytes(struct link *link)
-{
-	struct net *net = link->user_data;
-	struct slice in = buf_slice(&link->in);
-	struct call_frame frame;
-	struct call_head head;
-	enum msgpack_end_state state;
-	bool has_gone;
-
-	call_frame_init(&frame);
-	state = call_frame_walk(&frame, in);
-	if (state == MSGPACK_MORE && in.size <= PROBE_REPLY_BYTES_MAX)
-		return;
-	has_gone = state == MSGPACK_DONE &&
-		   call_frame_head(&frame, in, &head) == ERR_OK &&
-		   head.error.size == 0 &&
-		   says_it_does_not_lead(call_frame_body(&frame, in)) &&
-		   !is_heard(net, &net->probed);
-	on_probe_time(link);
-	if (has_gone)
-		gone(net);
-}
-
-static const struct link_use probe_use = {
-	.on_bytes = on_probe_bytes,
-	.on_timer = on_probe_time,
-	.on_end = on_probe_end,
-};
-
-static void
-probe(struct net *net)
-{
-	struct raft_name where = net_address(net, &net->probed);
-
-	net->probe =
-	    net_dial(net, where.text, SLICE(""), FIRST_CALLS, &probe_use, net);
-	call_put_request(link_out(net->probe), ++net->last_seq,
-	    SLICE("Status.RaftStats"), SLICE("\x80"));
-	link_set_timer(net->probe, net->raftd->raft.options.lease_timeout);
-}
-
-static void
-on_probe_again(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
-{
-	probe(w->data);
-}
-
-void
-raft_server_init(struct net *net)
-{
-	TAILQ_INIT(&net->leaders);
-	idmap_init(&net->requests);
-	ev_timer_init(&net->probe_again, on_probe_again, PROBE_AGAIN_S, 0);
-	net->probe_again.data = net;
-}
-
-/* A connection from the leader has ended. If it was the last one, dial the
- * leader to find out whether it is still there. */
-static void
-suspect(struct net *net, const struct raft_name *leader)
-{
-	const struct raft *raft = &net->raftd->raft;
-
-	if (net->probe != NULL || ev_is_active(&net->probe_again) ||
-	    raft->role != ROLE_FOLLOWER || !raft_name_is_set(leader) ||
-	    !raft_name_is(&raft->leader, leader) || is_heard(net, leader))
-		return;
-	net->probed = *leader;
-	net->probed_at = instant_now();
-	probe(net);
-}
-
-/* --- Connections. --- */
-
-static void
 conn_free(struct leader_conn *conn)
 {
 	struct net *net = conn->net;
 	struct raft_name leader = conn->leader;
+	/* A leader that lives also closes the connection of each snapshot. */
+	bool is_orderly =
+	    conn->link->is_in_over && conn->install.kind != MESSAGE_INSTALL;
 
 	if (net->receiving == conn)
 		install_stop(net);
@@ -281,7 +149,7 @@ conn_free(struct leader_conn *conn)
 		request_drop(conn);
 	TAILQ_REMOVE(&net->leaders, conn, entry);
 	free(conn);
-	suspect(net, &leader);
+	raft_watch_ended(net, &leader, is_orderly);
 }
 
 static void
@@ -424,6 +292,8 @@ use_request(struct leader_conn *conn, uint8_t type, struct slice map)
 		metric = metric_of(&message);
 		give(conn, &message);
 		metrics_add_since(metric, begun);
+		if (metric == METRIC_raft_heartbeat)
+			raft_watch_heartbeat(conn->net, &message.peer);
 	}
 	arena_deinit(&arena);
 	/* After a refused install the next request cannot be found, because the

@@ -109,6 +109,14 @@ recent_shrink(struct recent *recent, uint64_t keep_behind)
 		pop_first(recent);
 }
 
+uint64_t
+recent_first_index(const struct recent *recent)
+{
+	if (recent->first == recent->last)
+		return (UINT64_MAX);
+	return (recent->nodes[recent->first].batch->entries[0].index);
+}
+
 size_t
 recent_find(const struct recent *recent, uint64_t index, struct entry **entries)
 {

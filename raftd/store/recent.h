@@ -32,6 +32,8 @@ void recent_deinit(struct recent *);
 void recent_put(struct recent *, struct batch *);
 /* Drop old entries while there are too many, but none after `keep_behind`. */
 void recent_shrink(struct recent *, uint64_t keep_behind);
+/* Returns the index of the oldest cached entry, or UINT64_MAX if none is. */
+uint64_t recent_first_index(const struct recent *);
 /* Find the entry `index`. Returns how many consecutive entries *entries points
  * to, 0 if it is not cached. They are lent until the next put or shrink. */
 size_t recent_find(

@@ -30,6 +30,7 @@
  *	verify X           ask X whether it still leads
  *	snapshot X         take a snapshot of X, and trim its log
  *	restore X I        restore a user's snapshot with index I on X
+ *	cache X I          let X have only its entries from I on in memory
  *	sleep N            let N ms pass
  *	fit X, slow X, unfit X, clone X
  *	                   set the fitness of X
@@ -73,6 +74,7 @@ struct server {
 	struct recent log;
 	struct flying held[IN_FLIGHT_MAX]; /* wait for its disk */
 	size_t held_count;
+	uint64_t cached_from;
 	bool has_asked;
 	bool is_unsure; /* of its failed writes */
 };
@@ -351,6 +353,7 @@ step(struct world *w, size_t at, struct event *event)
 
 	w->now = instant_add(w->now, MILLISECONDS(1));
 	event->now = w->now;
+	event->cached_from = w->servers[at].cached_from;
 	raft_step(&server->raft, event, fx);
 	for (size_t i = 0; i < fx->note_count; i++)
 		tell_note(w, at, &fx->notes[i]);
@@ -787,6 +790,8 @@ run_one(struct world *w, const char *verb, size_t a, size_t b)
 		restore(w, a, b + 1);
 	else if (strcmp(verb, "snapshot") == 0)
 		snapshot(w, a);
+	else if (strcmp(verb, "cache") == 0)
+		w->servers[a].cached_from = b + 1;
 	else if (strcmp(verb, "transfer") == 0)
 		step(w, a, &(struct event){ .kind = RAFT_TRANSFER });
 	else if (strcmp(verb, "fit") == 0)

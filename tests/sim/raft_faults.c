@@ -68,6 +68,24 @@ fault_isolate(struct cluster *c)
 		c->is_cut[at][i] = c->is_cut[i][at] = i != at;
 }
 
+/* A firewall cuts the leader off. Its followers see their connections reset,
+ * and its port refuses them. Some have seen an orderly end long before. */
+static void
+fault_reject(struct cluster *c)
+{
+	size_t at = leading_node(c);
+
+	node_cut_off(c, at);
+	for (size_t i = 0; i < c->node_count; i++) {
+		struct happening *one = happen(c, HAPPEN_GONE, i, MS);
+
+		one->from = at;
+		one->since = node_now(c, i);
+		if (one->since.ns > 2000 * MS && chance(c, 500))
+			one->closed_at.ns = one->since.ns - 2000 * MS;
+	}
+}
+
 static void
 fault_split(struct cluster *c)
 {
@@ -105,6 +123,7 @@ fault_disk(struct cluster *c)
 
 	node->disk_ns = speeds[roll(c, 4)];
 	node->is_disk_full = chance(c, 150);
+	node->is_disk_hanging = chance(c, 50);
 }
 
 /* Does this disk have all that its node has acknowledged, and more than the
@@ -173,7 +192,7 @@ fault_calm(struct cluster *c)
 	fault_heal(c);
 	c->loss = 0;
 	for (size_t i = 0; i < c->node_count; i++)
-		c->nodes[i].is_disk_full = false;
+		c->nodes[i].is_disk_full = c->nodes[i].is_disk_hanging = false;
 }
 
 static void
@@ -322,7 +341,7 @@ fault(struct cluster *c)
 		fault_split, fault_one_way, fault_net, fault_disk, fault_disk,
 		fault_membership, fault_membership, fault_snapshot,
 		fault_snapshot, fault_snapshot, fault_transfer, fault_pause,
-		fault_fitness };
+		fault_fitness, fault_reject };
 	static void (*const damages[])(struct cluster *) = { fault_damage,
 		fault_read_error, fault_scrub, fault_scrub, fault_restore,
 		fault_restore, fault_calm };

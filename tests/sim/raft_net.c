@@ -474,6 +474,10 @@ node_disk(struct cluster *c, size_t at)
 	struct duration took = NANOSECONDS(node->took_ns);
 	struct store_result result;
 
+	if (node->is_disk_hanging) {
+		happen(c, HAPPEN_DISK, at, 10 * MS);
+		return;
+	}
 	node->is_disk_busy = false;
 	store_mem_end(node->store, node->is_disk_full);
 	if (!node->disk.is_incomplete && disk_last_index(&node->disk) > 0)
@@ -520,6 +524,7 @@ options_of(struct cluster *c, const struct node *node)
 	    .lease_timeout = MILLISECONDS(c->seed % 3 == 0 ? 5000 : 75),
 	    .gone_wait = GONE_WAIT,
 	    .reply_timeout = MILLISECONDS(300),
+	    .disk_timeout = MILLISECONDS(DISK_TIMEOUT_MS),
 	    .slow_write = MILLISECONDS(30),
 	    .append_entries_max = 1 + roll(c, c->seed % 4 == 0 ? 3 : 64),
 	    .trailing_logs = roll(c, 60),
@@ -590,7 +595,7 @@ tell_of_death(struct cluster *c, size_t at)
 			continue;
 		one = happen(c, HAPPEN_GONE, i, (int64_t)roll(c, 3 * MS));
 		one->from = at;
-		one->since = node_now(c, i);
+		one->since = one->closed_at = node_now(c, i);
 	}
 }
 

@@ -1,8 +1,9 @@
 /*
  * The simulation of raftd's core: runs each seed with leaders that do not last,
  * then with all kinds of faults, then with damaged files, then with disks that
- *lose data too, and checks each time that the cluster works again. At last the
- *disks become slow and full, and a minority of the followers has faults.
+ * lose data too, and checks each time that the cluster works again. At last the
+ * disks become slow, fill up and hang, and a minority of the followers has
+ * faults.
  *
  *	raft_sim [-s SEED] [-n SEEDS]
  */
@@ -115,7 +116,8 @@ gone(struct cluster *c, const struct happening *one)
 	node_step(c, one->node,
 	    &(struct event){
 		.kind = RAFT_LEADER_GONE,
-		.as.leader_gone = { c->nodes[one->from].address, one->since },
+		.as.leader_gone = { c->nodes[one->from].address, one->since,
+		    one->closed_at },
 	    });
 }
 
@@ -521,6 +523,62 @@ full_disks(struct cluster *c)
 		    c, "nothing is committed when the disks have room again");
 }
 
+/* Let the leader's disk hang, and after one more entry those of so many other
+ * voters. Then wait until the leader has noticed. */
+static void
+disks_hang(struct cluster *c, size_t leader, size_t others)
+{
+	const struct proposal barrier = { .is_barrier = true };
+
+	c->nodes[leader].is_disk_hanging = true;
+	node_step(c, leader,
+	    &(struct event){
+		.kind = RAFT_PROPOSE, .as.propose = { &barrier, 1 } });
+	run_for(c, (int64_t)roll(c, 20));
+	for (size_t i = 0; i < c->node_count && others > 0; i++)
+		if (i != leader &&
+		    membership_is_voter(&c->members, &c->nodes[i].id)) {
+			c->nodes[i].is_disk_hanging = true;
+			others--;
+		}
+	run_for(c, DISK_TIMEOUT_MS + 150);
+}
+
+/* A leader whose disk hangs steps down only if the others can elect one. */
+static void
+hanging_disks(struct cluster *c)
+{
+	size_t quorum = membership_quorum(&c->members);
+	size_t spare = membership_voter_count(&c->members) - quorum;
+	const struct raft *leader;
+	uint64_t term;
+	size_t at;
+
+	c->is_quiet = true;
+	run_for(c, 4 * CALM_MS);
+	at = newest_leader(c);
+	leader = &c->nodes[at].raft;
+	term = leader->term;
+	disks_hang(c, at, spare + (size_t)roll(c, quorum));
+	fault_calm(c);
+	if (!commits_soon(c) || !raft_is_ready(leader) || leader->term != term)
+		broken(c, "the leader is lost although no other could lead");
+	if (chance(c, 500)) {
+		disks_hang(c, at, spare - 1);
+	} else {
+		disks_hang(c, at, spare);
+		fault_calm(c);
+		c->nodes[at].is_disk_hanging = true;
+		run_for(c, CALM_MS);
+	}
+	if (leader->role == ROLE_LEADER)
+		broken(c, "node %zu keeps the lead with a disk that hangs", at);
+	clients_start(c);
+	if (!commits_soon(c))
+		broken(c, "nobody succeeds a leader whose disk hangs");
+	fault_calm(c);
+}
+
 /* A write takes longer than the election timeout. */
 static void
 slow_election(struct cluster *c)
@@ -559,6 +617,7 @@ run_phases(struct cluster *c)
 	steady_writes(c);
 	slow_disks(c);
 	full_disks(c);
+	hanging_disks(c);
 	slow_election(c);
 	pre_vote_everywhere(c);
 	minority_faults(c);

@@ -4,10 +4,11 @@
  *
  * Each node is the real core with a simulated disk (store_mem.c), which loses
  * at a crash what was not synced. The network drops, doubles, delays and
- * reorders messages, and is partitioned. Disks are slow or full. Nodes crash,
- * restart, and are added and removed, and leaders are cut off one after the
- * other. Snapshots are restored. Up to all disks are damaged or cannot be read,
- * and one at a time is shortened or emptied.
+ * reorders messages, and is partitioned. Firewalls reset connections. Disks are
+ * slow or full, or hang. Nodes crash, restart, and are added and removed, and
+ * leaders are cut off one after the other. Snapshots are restored. Up to all
+ * disks are damaged or cannot be read, and one at a time is shortened or
+ * emptied.
  *
  * After every step the safety properties of Raft are checked. When the faults
  * end, the cluster must elect a leader and repair all members, unless the files
@@ -51,6 +52,7 @@ struct happening {
 	size_t node;		       /* where it happens */
 	size_t from;		       /* DELIVER, GONE */
 	struct instant since;	       /* GONE, by the node's own clock */
+	struct instant closed_at;      /* GONE; 0 after resets */
 	unsigned life;		       /* ignored after a restart of the node */
 	struct message message;	       /* DELIVER, UNREACHABLE */
 	struct batch *entries;	       /* held; of an append */
@@ -96,6 +98,7 @@ struct node {
 	int64_t took_ns; /* of the write that runs or has just ended */
 	bool knows_pre_vote;
 	bool is_disk_full;
+	bool is_disk_hanging;
 	bool was_emptied; /* so it finds its cluster, and founds none */
 	bool is_retired;  /* no member, and switched off for good */
 	bool is_disk_busy;
@@ -147,6 +150,8 @@ struct cluster {
  * lease. After a leader's death nothing is committed for GONE_WAIT. */
 #define PAGE_WAIT MILLISECONDS(40)
 #define GONE_WAIT MILLISECONDS(45)
+
+#define DISK_TIMEOUT_MS 700
 
 /* --- raft_net.c --- */
 
