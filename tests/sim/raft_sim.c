@@ -109,6 +109,10 @@ unreachable(struct cluster *c, const struct happening *one)
 static void
 gone(struct cluster *c, const struct happening *one)
 {
+	const struct raft *raft = &c->nodes[one->node].raft;
+	struct instant lease_end = raft->lease_end;
+	bool is_reset = instant_before(one->closed_at, one->since);
+
 	if (!c->nodes[one->node].is_alive ||
 	    c->nodes[one->node].life != one->life)
 		return;
@@ -119,6 +123,8 @@ gone(struct cluster *c, const struct happening *one)
 		.as.leader_gone = { c->nodes[one->from].address, one->since,
 		    one->closed_at },
 	    });
+	if (is_reset && instant_before(raft->lease_end, lease_end))
+		broken(c, "resets let node %zu vote within a lease", one->node);
 }
 
 /* Delay an event for a paused node until the node continues. Returns whether
