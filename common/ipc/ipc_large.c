@@ -241,15 +241,32 @@ edge_set_backlog(struct edge *e, size_t bytes)
 }
 
 /* Huge answers have a lower backlog limit, to leave room for smaller ones. */
+static size_t
+backlog_max(const struct pull *p)
+{
+	return (p->size > IPC_HUGE_BYTES ? IPC_BACKLOG_HUGE_BYTES
+					 : IPC_BACKLOG_BYTES);
+}
+
+bool
+edge_is_held_up(const struct edge *e, size_t backlog)
+{
+	const struct pull *p;
+
+	if (backlog < IPC_BACKLOG_HUGE_BYTES)
+		return (false);
+	TAILQ_FOREACH(p, &e->pulls, entry)
+		if (p->wanted == 0 && backlog >= backlog_max(p))
+			return (true);
+	return (e->is_busy);
+}
+
 static bool
 may_pull(struct edge *e, const struct pull *p)
 {
-	size_t backlog_max = p->size > IPC_HUGE_BYTES ? IPC_BACKLOG_HUGE_BYTES
-						      : IPC_BACKLOG_BYTES;
-
 	if (p->wanted > 0)
 		return (p->wanted < p->size);
-	return (e->backlog < backlog_max &&
+	return (e->backlog < backlog_max(p) &&
 		*pulled_bytes_like(e, p) < PULLED_BYTES_MAX &&
 		(p->gate == NULL || p->gate(p->arg, p->size)));
 }

@@ -39,5 +39,8 @@ void edge_set_reserve(struct edge *, size_t bytes);
  * begins to fetch it until its backlog has room for the next. Otherwise returns
  * 0. */
 size_t edge_lent_bytes(const struct edge *);
+/* Returns whether a backlog of this size keeps an offered answer waiting, or
+ * lets the peer hold back others because of edge_lent_bytes(). */
+bool edge_is_held_up(const struct edge *, size_t backlog);
 
 #endif

@@ -76,6 +76,24 @@ shrink(struct asking *a)
 	return (true);
 }
 
+/* Returns the backlog that remains once slow readers have got their reserve. */
+static size_t
+lasting_backlog(const struct httpd_room *r, size_t bytes)
+{
+	if (bytes > r->bytes_max + r->reserve + r->largest)
+		return (IPC_BACKLOG_BYTES);
+	return (bytes > r->bytes_max + r->reserve ? IPC_BACKLOG_HUGE_BYTES
+						  : blobs_backlog());
+}
+
+/* The backlog admits one answer beyond its bound. Still more can come only from
+ * answers that never wait, such as those of healthd and gossipd. */
+static bool
+is_overdrawn(const struct httpd_room *r, size_t bytes)
+{
+	return (bytes > r->bytes_max + r->reserve + 2 * r->largest);
+}
+
 /* Returns the backlog that lets the edge fetch only the replies for which there
  * is room. Replies that wait for a worker do not empty the caches, since they
  * soon become answers. They only keep further ones from being fetched. */
@@ -89,25 +107,28 @@ backlog_of(const struct httpd_room *r, size_t bytes)
 		return (r->rendering + blobs_backlog());
 	if (r->full_since.ns == INSTANT_NEVER.ns ||
 	    instant_since(instant_now(), r->full_since).ns <
-		MILLISECONDS(IPC_SLOW_MS).ns ||
-	    bytes > r->bytes_max + r->reserve + r->largest)
+		MILLISECONDS(IPC_SLOW_MS).ns)
 		return (IPC_BACKLOG_BYTES);
-	return (bytes > r->bytes_max + r->reserve ? IPC_BACKLOG_HUGE_BYTES
-						  : blobs_backlog());
+	return (lasting_backlog(r, bytes));
 }
 
 void
 room_turn(struct asking *a)
 {
 	struct httpd_room *r = &a->room;
+	struct edge *catalogd = httpd_catalogd(a->httpd);
+	size_t bytes;
 
 	while (held(a) > r->bytes_max && shrink(a))
 		continue;
-	a->httpd->lacks_room = held(a) > r->bytes_max;
-	if (!a->httpd->lacks_room) {
+	bytes = held(a);
+	if (bytes <= r->bytes_max) {
 		r->full_since = INSTANT_NEVER;
 		r->largest = 0;
 	} else if (r->rendering == 0)
 		r->full_since = instant_min(r->full_since, instant_now());
-	edge_set_backlog(httpd_catalogd(a->httpd), backlog_of(r, held(a)));
+	edge_set_backlog(catalogd, backlog_of(r, bytes));
+	a->httpd->lacks_room =
+	    is_overdrawn(r, bytes) ||
+	    edge_is_held_up(catalogd, lasting_backlog(r, bytes));
 }

@@ -10,6 +10,7 @@
  *	  turns. The largest answer alone keeps only huge replies waiting
  *
  * Tests  tests/cluster/views_tokens_test.py, cache_full_test.py
+ *	  tests/cluster/slow_reader_test.py
  */
 #ifndef HTTPD_ROOM_H
 #define HTTPD_ROOM_H

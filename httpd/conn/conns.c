@@ -15,8 +15,8 @@
 /* How long to linger before closing, and how long to wait for the request of a
  * client that has too many connections. */
 #define LINGER	      MILLISECONDS(2000)
-#define UNREAD	      SECONDS(10) /* see holds_up_others() */
-#define SHORT_PERCENT 50	  /* of the budget; likewise */
+#define UNREAD	      SECONDS(10) /* see has_stalled() */
+#define SHORT_PERCENT 50	  /* of the budget; see on_tick() */
 #define LOG_EVERY     SECONDS(10)
 #define LOG_NAME      "agent.http"
 
@@ -152,18 +152,30 @@ conns_make_room(struct conns *all)
 	return (room);
 }
 
-/* Has the client stopped sending its request or reading its answer, while
- * memory is short? Pieces of a body that have come wait for the servers. */
+/* Has the client stopped sending its request or reading its answer? Pieces of a
+ * body that have come wait for the servers. */
 static bool
-holds_up_others(const struct conn *c, struct instant now)
+has_stalled(const struct conn *c, struct instant now)
 {
-	if (instant_since(now, c->active).ns <= UNREAD.ns ||
-	    (c->is_flowing && c->in.size > 0) || !conn_waits_for_client(c))
-		return (false);
-	return (account_is_above(c->account, SHORT_PERCENT) ||
-		(c->lent != NULL &&
-		    (c->conns->httpd->lacks_room ||
-			blobs_backlog() >= IPC_BACKLOG_HUGE_BYTES)));
+	return (instant_since(now, c->active).ns > UNREAD.ns &&
+		!(c->is_flowing && c->in.size > 0) && conn_waits_for_client(c));
+}
+
+/* Free a connection whose unread answer takes room that others need. */
+static void
+reader_evict(struct conn *c)
+{
+	struct buf peer = { 0 };
+
+	if (log_is_due(&c->conns->shortage_logged)) {
+		access_put_peer(&peer, c->channel.io.fd);
+		log_warn(LOG_NAME,
+		    "Memory for answers is short, closing stalled connections",
+		    "from=%s answer_bytes=%zu setting=limits.cache_max_bytes",
+		    buf_text(&peer), c->lent->size);
+		buf_deinit(&peer);
+	}
+	conn_free(c);
 }
 
 void
@@ -208,8 +220,12 @@ on_tick(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 		conn_recount(c);
 		if (is_overdue(c, now))
 			conn_free(c);
-		else if (holds_up_others(c, now))
+		else if (!has_stalled(c, now))
+			continue;
+		else if (account_is_above(c->account, SHORT_PERCENT))
 			conn_evict(c);
+		else if (c->lent != NULL && all->httpd->lacks_room)
+			reader_evict(c);
 	}
 }
 
