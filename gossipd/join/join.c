@@ -18,7 +18,7 @@
 
 struct joining {
 	struct pool *pool; /* lent */
-	join_fn *done;
+	join_fn *done;	   /* NULL if nobody waits for the result */
 	void *arg;
 	struct slice *texts; /* in the arena */
 	size_t count, next;
@@ -193,6 +193,11 @@ on_joined(void *arg, bool is_ok, struct slice why)
 }
 
 static void
+on_unawaited(void *arg UNUSED, bool is_ok UNUSED, struct slice why UNUSED)
+{
+}
+
+static void
 address_join(struct joining *j)
 {
 	struct gossip_event event = { .kind = GOSSIP_JOIN };
@@ -207,6 +212,12 @@ address_join(struct joining *j)
 		return;
 	}
 	event.as.join.to = *to;
+	if (j->done == NULL) {
+		pool_command(j->pool, &event,
+		    &(struct pool_command){ .done = on_unawaited });
+		step_later(j);
+		return;
+	}
 	pool_command(j->pool, &event,
 	    &(struct pool_command){ .done = on_joined, .arg = j });
 }
@@ -274,7 +285,7 @@ text_take(struct joining *j, struct slice text)
 }
 
 static void
-finish(struct joining *j)
+result_report(struct joining *j)
 {
 	struct slice why = { 0 };
 
@@ -285,6 +296,13 @@ finish(struct joining *j)
 	if (!j->is_flood)
 		result_note(j);
 	j->done(j->arg, j->joined, why);
+}
+
+static void
+finish(struct joining *j)
+{
+	if (j->done != NULL)
+		result_report(j);
 	buf_deinit(&j->cause);
 	buf_deinit(&j->errors);
 	arena_deinit(&j->arena);
@@ -336,6 +354,13 @@ void
 join_flood(struct pool *pool, struct slice address, join_fn *done, void *arg)
 {
 	begin(pool, &address, 1, done, arg)->is_flood = true;
+}
+
+void
+join_at_once(struct pool *pool, const struct slice_list *addresses)
+{
+	for (size_t i = 0; i < addresses->count; i++)
+		(void)begin(pool, &addresses->items[i], 1, NULL, NULL);
 }
 
 /* --- The log. --- */

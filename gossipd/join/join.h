@@ -24,6 +24,8 @@ void join_start(struct pool *, const struct slice *addresses, size_t count,
     join_fn *done, void *arg);
 /* The same without the condition, for a server of our own datacenter. */
 void join_flood(struct pool *, struct slice address, join_fn *done, void *arg);
+/* Join all these addresses at the same time, and report no result. */
+void join_at_once(struct pool *, const struct slice_list *addresses);
 /* Log the start and the result of a join that a user has asked for. */
 void join_log_start(const struct pool *, const struct slice_list *addresses);
 void join_log_end(const struct pool *, size_t joined, struct slice why);

@@ -2,10 +2,14 @@
 #include "search.h"
 #include "common/config/founder.h"
 #include "common/log/log.h"
+#include "join.h"
 
 #define PACE_S	     0.02
 #define JOINS_WAIT   SECONDS(15) /* longer than a join that times out */
 #define SERVERS_WAIT SECONDS(60)
+/* With -dev. By default, requests wait for a leader for 7 s. */
+#define DEV_HURRY_AFTER MILLISECONDS(500)
+#define DEV_JOINS_WAIT	SECONDS(3)
 
 /* A snapshot has no roles, but the WAN pool has only servers, whose names end
  * in their datacenter. */
@@ -29,6 +33,35 @@ had_servers(const struct pool *wan)
 	return (has_any);
 }
 
+static void
+hurry(struct search *s)
+{
+	const struct retry *r = s->retry;
+
+	s->has_hurried = true;
+	join_at_once(r->pool, &r->at_start);
+	for (size_t i = 0; i < r->source_count; i++)
+		join_at_once(r->pool, &r->sources[i].addresses);
+}
+
+/* Returns whether a server with -dev waits on for joins that have not ended. */
+static bool
+dev_goes_on(struct search *s, struct duration waited)
+{
+	const struct retry *r = s->retry;
+
+	if (r->hold.active) {
+		s->begun = instant_now(); /* no join has begun yet */
+		return (true);
+	}
+	if (!s->has_hurried && waited.ns >= DEV_HURRY_AFTER.ns)
+		hurry(s);
+	/* If start_join finds nobody, the agent ends rather than leads. */
+	return (waited.ns < DEV_JOINS_WAIT.ns ||
+		(r->at_start.count > 0 && !r->has_started &&
+		    !pool_knows_server(r->pool)));
+}
+
 static bool
 goes_on(struct search *s)
 {
@@ -38,7 +71,7 @@ goes_on(struct search *s)
 	if (lan->told.log_id[0] != '\0')
 		return (false); /* this server has a cluster */
 	if (!retry_has_tried_all(s->retry) && waited.ns < JOINS_WAIT.ns)
-		return (true);
+		return (!lan->daemon->config->is_dev || dev_goes_on(s, waited));
 	if (!s->had_servers || waited.ns >= SERVERS_WAIT.ns ||
 	    pool_knows_server(lan))
 		return (false);

@@ -7,7 +7,11 @@
  * had other servers, it goes on for a minute or until one is found, because
  * they may be starting too.
  *
- * Tests  tests/cluster/rejoin_test.py
+ * A server with -dev has no data to protect, and must lead before its first
+ * requests fail. So it gives retry_join only a few seconds. If that is slow, it
+ * tries all addresses at once, so that a silent one hides no cluster.
+ *
+ * Tests  tests/cluster/rejoin_test.py, tests/cluster/dev_join_test.py
  */
 #ifndef GOSSIPD_SEARCH_H
 #define GOSSIPD_SEARCH_H
@@ -19,6 +23,7 @@ struct search {
 	struct instant begun;
 	bool had_servers; /* in the last run, other than this one */
 	bool has_warned;
+	bool has_hurried; /* all addresses were tried at once */
 	bool is_over;
 	ev_timer timer;
 };

@@ -3,9 +3,11 @@
 
 import os
 import signal
+import socket
 
 from harness.cases import REAL, run_cases
 from harness.comparisons import same
+from harness.network import family_of
 from harness.programs import need_real
 from harness.raft import seats, seats_of
 from harness.waits import soon, wait_for
@@ -70,5 +72,31 @@ def nobody(f):
     write(agent, "after")
 
 
+def silent_peer(address):
+    """Return a socket on the port of gossip that never answers."""
+    return socket.create_server((address, 8301), family=family_of(address))
+
+
+def silent(f):
+    """the first write succeeds although the address in retry_join is silent"""
+    address = f.network.address(f.first + 1)
+    with silent_peer(address):
+        agent = dev(f, "d1", retry_join=[address] * 2)
+        wait_for("HTTP", lambda: agent.get("/v1/agent/self"))
+        same(agent.call("PUT", "kv/first", "1"), True)
+
+
+def behind_silent(f):
+    """a cluster is found whose address follows silent ones"""
+    address = f.network.address(f.first + 3)
+    first = dev(f, "d3")
+    write(first, "early")
+    with silent_peer(address):
+        for name, key in (("d1", "retry_join"), ("d2", "start_join")):
+            agent = dev(f, name, **{key: [address, address, first.address]})
+            wait_for("a leader", lambda one=agent: one.get("/v1/status/leader"))
+            same(agent.call("GET", "kv/early?raw"), b"1")
+
+
 if __name__ == "__main__":
-    run_cases(joined, joined_to_consul, together, stopped, nobody)
+    run_cases(joined, joined_to_consul, together, stopped, nobody, silent, behind_silent)
