@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/model/floor.h"
+#include "common/model/query_dns.h"
 #include "instance.h"
 
 #define NAMESERVERS_MAX 3
@@ -342,8 +343,10 @@ build_query(struct build *b, const struct question *q, struct asking *asking,
 	asking->datacenter = f->query.datacenter;
 	service_groups(
 	    b, asking, f->query.nodes.items, f->query.nodes.count, true, d);
-	/* _NAME._tcp.query.consul is below _tcp.query.consul. */
-	if (slice_is(q->name, "_tcp"))
+	/* _NAME._tcp.query.consul is below _tcp.query.consul, and
+	 * web.prod.query.consul below prod.query.consul. */
+	if (slice_is(q->name, "_tcp") ||
+	    slice_is(f->query.dns.ttl, QUERY_TTL_PARENT))
 		d->rcode = DNS_NOERROR;
 }
 

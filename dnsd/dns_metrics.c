@@ -28,3 +28,9 @@ dns_metrics_answered(struct dns_metrics *f, const struct dns_settings *settings,
 	f->at = instant_now();
 	metric_add(m, (double)instant_since(f->at, begun).ns / 1e6);
 }
+
+void
+dns_metrics_query_reused(struct instant begun)
+{
+	metrics_add_since(METRIC_query_execute, begun);
+}

@@ -24,5 +24,8 @@ void dns_metrics_init(struct dns_metrics *, const struct config *);
 /* Call this when a question that arrived at `begun` has been answered. */
 void dns_metrics_answered(struct dns_metrics *, const struct dns_settings *,
     const struct dns_query *, struct instant begun);
+/* Count a question that has used the execution of a prepared query for another
+ * one. catalogd counts the executions, so the sum has each question once. */
+void dns_metrics_query_reused(struct instant begun);
 
 #endif

@@ -12,9 +12,11 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
+#include "common/ipc/mark.h"
 #include "common/log/log.h"
 #include "common/model/dns_instance.h"
 #include "common/model/errors.h"
+#include "common/model/query_dns.h"
 #include "common/model/status_faults.h"
 #include "dnsd.h"
 #include "reply.h"
@@ -46,7 +48,7 @@ struct lookup {
 	bool is_lost;	     /* catalogd died before it answered */
 	bool must_be_fresh;  /* no stale answer this time */
 	struct slice outage; /* see struct lag; in the arena */
-	struct instant patience;
+	struct instant begun;
 	ev_timer timer;
 	uint64_t epoch;
 	struct stamp *stamps; /* in the arena */
@@ -173,6 +175,9 @@ lookup_end(struct lookup *l)
 	if (is_worth_keeping(l->fact.key.kind) &&
 	    l->fact.state == FACT_IS_KNOWN && l->dnsd->settings.allow_stale)
 		kept_add(l);
+	if (l->fact.key.kind == FACT_QUERY)
+		for (size_t i = 1; i < count; i++)
+			dns_metrics_query_reused(l->begun);
 	serve_begin(l->dnsd);
 	for (size_t i = 0; i < count; i++)
 		pending_advance(l->dnsd, waiting[i]);
@@ -440,7 +445,8 @@ on_patience(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 static void
 lookup_wait(struct lookup *l)
 {
-	struct duration left = instant_since(l->patience, instant_now());
+	struct duration left =
+	    instant_since(instant_add(l->begun, PATIENCE), instant_now());
 
 	l->is_lost = true;
 	ev_timer_stop(l->dnsd->daemon->loop, &l->timer);
@@ -540,8 +546,13 @@ ask_query(struct lookup *l, const struct query_options *options)
 		    .node = slice_of_text(config->node_name),
 		    .segment = config->keys.segment },
 		.options = *options };
+	struct buf request = { 0 };
 
-	ask(l, METHOD_PreparedQuery_Execute, &q);
+	type_encode(&prepared_query_execute_request_type, &q, &request);
+	mark_ask(l->dnsd->daemon->edges[DAEMON_catalogd],
+	    METHOD_PreparedQuery_Execute, buf_slice(&request), MARK_FOR_DNS,
+	    "1", DEADLINE, on_answer, l);
+	buf_deinit(&request);
 }
 
 static void
@@ -629,7 +640,7 @@ lookup_new(struct dnsd *d, const struct fact_key *key)
 	l->writes = serve_writes(d);
 	l->is_open = true;
 	l->references = 1;
-	l->patience = instant_add(instant_now(), PATIENCE);
+	l->begun = instant_now();
 	ev_timer_init(&l->timer, on_patience, 0, 0);
 	l->timer.data = l;
 	TAILQ_INSERT_TAIL(&d->lookups, l, link);

@@ -233,6 +233,8 @@ waiters_reply(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 		waiter_reply(d, w, answer, &p->lag);
 		dns_metrics_answered(
 		    &d->metrics, &d->settings, &w->query, w->begun);
+		if (answer->has_query && !STAILQ_EMPTY(&p->waiters))
+			dns_metrics_query_reused(w->begun);
 		buf_deinit(&w->message);
 		free(w);
 	}
@@ -307,8 +309,10 @@ is_hollow(const struct dns_answer *a, uint16_t type)
 static void
 pending_end(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 {
-	for (size_t i = 0; i < p->facts.count; i++)
+	for (size_t i = 0; i < p->facts.count; i++) {
 		lookup_add_lag(p->lookups[i], &p->lag);
+		answer->has_query |= p->facts.items[i]->key.kind == FACT_QUERY;
+	}
 	/* A prepared query may have a token of its own. */
 	answer->is_by_token = p->question.kind != QUESTION_QUERY;
 	answer->is_filtered = p->lag.is_filtered;
@@ -490,6 +494,8 @@ serve_query(struct dnsd *d, const struct dns_query *q,
 	}
 	if (answer == NULL)
 		return (serve_missing(d, q, name, &question, asker, data));
+	if (answer->has_query)
+		dns_metrics_query_reused(d->metrics.at);
 	return (answer_give(d, answer, &lag, q, asker, data));
 }
 

@@ -191,6 +191,8 @@ reads_answer(struct waiting_read *r, const struct view_answer *how)
 	if (postpone(
 		w, is_aged ? bytes.size : mirror_answer_size(&e->copy, call)))
 		return;
+	if (call->method == METHOD_PreparedQuery_Execute)
+		call_measure(call, METRIC_query_execute);
 	if (is_cached)
 		forwarded_stamp(c, call, how->changes, how->change_count);
 	call_stamp(call, e->bucket,

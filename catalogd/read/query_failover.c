@@ -53,6 +53,8 @@ on_reply(void *arg, const struct answer *answer)
 		       &reply) != ERR_OK) {
 		failure_log(f, SLICE("malformed reply"));
 	} else {
+		if (reply.nodes.count == 0) /* see query_note_parent() */
+			reply.dns = f->reply.dns;
 		f->reply = reply;
 		if (reply.nodes.count > 0) {
 			finish(f);

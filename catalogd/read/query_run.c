@@ -3,9 +3,11 @@
 
 #include "query_run.h"
 #include "catalogd/core/derived.h"
+#include "catalogd/core/queries.h"
 #include "catalogd/core/rtt.h"
 #include "catalogd/core/service.h"
 #include "common/model/floor.h"
+#include "common/model/query_dns.h"
 
 /* Consul moves the node that `near` names to the front, but only if it is among
  * the first 10 after sorting by distance. */
@@ -103,6 +105,46 @@ query_run(struct view *v, const struct prepared_query *query, bool must_connect,
 	reply->service = query->service.service;
 	reply->dns = query->dns;
 	reply->datacenter = v->datacenter;
+}
+
+/* --- Names with dots. --- */
+
+/* Returns whether the query answers to a name that ends in a dot and `parent`.
+ * A template's name is only the beginning of those that it answers to. */
+static bool
+is_below(const struct prepared_query *query, struct slice parent)
+{
+	struct slice rest = query->name;
+	size_t dot;
+
+	while ((dot = slice_find(rest, '.', 0)) != SIZE_MAX) {
+		rest = slice_tail(rest, dot + 1);
+		if (query_is_template(query) && parent.size > rest.size)
+			parent = slice_head(parent, rest.size);
+		if (slice_equal_fold(rest, parent))
+			return (true);
+	}
+	return (false);
+}
+
+void
+query_note_parent(const struct state *s, struct slice name,
+    struct prepared_query_execute_response *reply)
+{
+	struct slice tcp = SLICE("._tcp"), bare = name;
+	const struct row *row;
+
+	if (reply->nodes.count > 0)
+		return;
+	/* The query web.prod also answers to _web.prod._tcp. */
+	if (slice_ends_with(name, tcp))
+		bare.size -= tcp.size;
+	STATE_EACH(s, ORDER_QUERIES, SLICE(""), row)
+		if (is_below(QUERY_OF(row), name) ||
+		    is_below(QUERY_OF(row), bare)) {
+			reply->dns.ttl = SLICE(QUERY_TTL_PARENT);
+			return;
+		}
 }
 
 /* --- Sorting by distance. --- */

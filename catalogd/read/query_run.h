@@ -14,6 +14,10 @@
  * arena and datacenter, and gets what the instances depend on. */
 void query_run(struct view *, const struct prepared_query *, bool must_connect,
     struct prepared_query_execute_response *reply);
+/* If a reply for DNS has no instances, let it say whether the name that was
+ * asked for has queries below it (common/model/query_dns.h). */
+void query_note_parent(const struct state *, struct slice name,
+    struct prepared_query_execute_response *reply);
 /* Returns whether other datacenters are asked if there are no instances. */
 bool query_fails_over(const struct prepared_query *);
 

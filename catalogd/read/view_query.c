@@ -67,8 +67,10 @@ view_query_result(struct view *v, const void *request)
 	    q->agent.segment, v->arena, &query, &v->why);
 
 	view_depends(v, GEN_QUERIES_TABLE, SLICE(""));
-	if (err == ERR_NOT_FOUND)
+	if (err == ERR_NOT_FOUND) {
+		query_note_parent(v->state, q->query_id_or_name, reply);
 		return;
+	}
 	if (err != ERR_OK) {
 		v->refusal = buf_text(&v->why);
 		return;
@@ -84,6 +86,7 @@ view_query_result(struct view *v, const void *request)
 	if (reply->nodes.count > 0)
 		return;
 	reply->floor = 0; /* the caller may not know of it */
+	query_note_parent(v->state, q->query_id_or_name, reply);
 	if (query_fails_over(&query))
 		v->refusal = "a query that fails over has no view";
 }

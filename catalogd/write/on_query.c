@@ -13,8 +13,10 @@
 #include "catalogd/read/query_failover.h"
 #include "catalogd/read/query_run.h"
 #include "common/base/entropy.h"
+#include "common/ipc/mark.h"
 #include "common/log/log.h"
 #include "common/model/meta.h"
+#include "common/model/query_dns.h"
 #include "on_writes.h"
 
 #define LOG_NAME      "agent.server.prepared_query"
@@ -153,8 +155,13 @@ on_query_apply(struct daemon *d, struct call *call, const void *request)
 
 /* --- Finding the query. --- */
 
-/* Returns false after answering the call with an error. For dnsd, a query that
- * does not exist is one without instances, since an error cannot be cached. */
+static bool
+is_for_dns(const struct call *call)
+{
+	return (mark_get(call->body, MARK_FOR_DNS).size > 0);
+}
+
+/* Returns false after answering the call with an error. */
 static bool
 look_up(struct catalogd *c, struct call *call,
     const struct prepared_query_execute_request *q,
@@ -165,7 +172,7 @@ look_up(struct catalogd *c, struct call *call,
 
 	err = query_resolve(c->state, q->query_id_or_name, q->agent.segment,
 	    &call->arena, query, &why);
-	if (err == ERR_NOT_FOUND && edge_peer(call->edge) == DAEMON_dnsd) {
+	if (err == ERR_NOT_FOUND && is_for_dns(call)) {
 		*query = (struct prepared_query){ 0 };
 		err = ERR_OK;
 	}
@@ -220,6 +227,7 @@ struct execution {
 	const struct prepared_query_execute_request *request;
 	struct slice datacenter; /* ours */
 	bool must_connect;
+	bool is_for_dns;
 	int64_t limit;
 	bool is_without_address;
 	struct prepared_query_execute_response reply;
@@ -251,6 +259,9 @@ execution_read(struct scan *scan, struct state *state, struct arena *arena)
 	hide_rows(scan->call, &e->reply);
 	if (e->reply.nodes.count == 0) /* the caller may not know of it */
 		e->reply.floor = 0;
+	if (e->request != NULL && e->is_for_dns)
+		query_note_parent(
+		    state, e->request->query_id_or_name, &e->reply);
 	shuffle(&e->reply);
 	if (e->request != NULL)
 		query_sort(state,
@@ -344,6 +355,7 @@ on_query_execute(struct daemon *d, struct call *call, const void *request)
 		return;
 	e = execution_new(c, call, &query);
 	e->request = q;
+	e->is_for_dns = is_for_dns(call);
 	e->must_connect = q->connect;
 	e->limit = q->limit;
 	scan_start(&e->scan);

@@ -7,12 +7,14 @@ from harness.api import get, metric, register
 from harness.cases import run_in_order
 from harness.clusters import MEASURED, Federation
 from harness.comparisons import same
-from harness.lookups import NOERROR, NXDOMAIN, SERVFAIL, resolve
+from harness.lookups import AAAA, NOERROR, NXDOMAIN, SERVFAIL, A, question, resolve
 from harness.tap import Tap
 from harness.waits import soon, wait_for
 
 RULES = 'node_prefix "" { policy = "read" } service_prefix "open" { policy = "read" }'
 NOTHING = (NXDOMAIN, [])
+NO_RECORDS = (NOERROR, [])
+EXECUTIONS = "prepared_query_execute_count"
 
 
 def found(*numbers):
@@ -56,17 +58,22 @@ class QueriedAgents:
         return edit
 
     def executions(self):
-        return metric(self.server, "prepared_query_execute_count")
+        return metric(self.server, EXECUTIONS)
 
     def shows(self, name, wanted):
         for agent in self.agents:
             soon(lambda a=agent: resolve(a.address, name + ".query.consul"), wanted)
 
     def is_cached(self, name, wanted):
-        before = self.executions()
-        for agent in self.agents * 3:
-            same(resolve(agent.address, name + ".query.consul"), wanted)
-        return self.executions() == before
+        """The client must not ask the server, nor the server's dnsd its catalogd."""
+
+        def growth(agent, counter):
+            before = metric(self.server, counter)
+            for _ in range(3):
+                same(resolve(agent.address, name + ".query.consul"), wanted)
+            return metric(self.server, counter) - before
+
+        return growth(self.client, EXECUTIONS) == 0 and growth(self.server, "client_rpc") == 0
 
     def caches(self, name, wanted):
         self.shows(name, wanted)
@@ -191,6 +198,52 @@ def near(s):
         same(s.executions(), before + 1)
 
 
+def counted(s):
+    """prepared-query.execute counts each question once, cached or not"""
+
+    def total():
+        return sum(metric(agent, EXECUTIONS) for agent in s.agents)
+
+    instance(s.server, "open-count", 1)
+    s.create("count", {"Service": "open-count"})
+    s.create("count-near", {"Service": "open-count", "Near": "_agent"})
+    for agent in s.agents:
+        with network.udp_socket(agent.address) as udp:
+            udp.settimeout(20)
+            udp.connect((agent.address, 8600))
+            for name in ("count", "count-near", "count-none") * 2:
+                before = total()
+                for kind in (A, AAAA) * 3:
+                    udp.send(question(name + ".query.consul", kind=kind))
+                for _ in range(6):
+                    udp.recv(4096)
+                soon(total, before + 6)
+
+
+def dotted(s):
+    """the names above a query with dots exist, as a strict resolver demands"""
+    instance(s.server, "open-dot", 1)
+    s.caches("prod", NOTHING)
+    edit = s.create("web.EU.prod", {"Service": "open-dot"})
+    for name in ("prod", "eu.prod", "prod._tcp", "eu.prod._tcp"):
+        s.caches(name, NO_RECORDS)
+    for name in ("web.eu.prod", "_web.eu.prod._tcp"):
+        s.shows(name, found(1))
+    for name in ("rod", "eu", "prod2", "us.prod", "x.web.eu.prod"):
+        s.shows(name, NOTHING)
+    same(get(s.client, "query/prod/execute").status, 404)
+    for fields in ({}, {"Near": "_agent"}):
+        delete = s.create("eu.prod", {"Service": "open-none", **fields})
+        same(get(s.client, "query/eu.prod/execute").json()["DNS"], {"TTL": ""})
+        s.shows("eu.prod", NO_RECORDS)
+        delete()
+    edit(Template={"Type": "name_prefix_match"})
+    s.shows("prod2", NO_RECORDS)
+    s.shows("pro", NOTHING)
+    edit()
+    s.shows("prod", NOTHING)
+
+
 def failover(s):
     """a cached query fails over when its last instance fails, and returns with it"""
     far = s.f.server("ours", "far", "dc2", wan=s.server, primary_datacenter="dc2")
@@ -206,6 +259,13 @@ def failover(s):
     s.shows("over", found(2, 3))
     instance(s.server, "open-over", 1)
     s.shows("over", found(1))
+    # A name above a query exists after a failover in vain, and in the other datacenter.
+    s.create("vain", {"Service": "open-none", "Failover": {"Datacenters": ["dc2"]}})
+    s.create("a.vain", {"Service": "open-over"})
+    s.shows("vain", NO_RECORDS)
+    manage(far, "POST", "query", {"Name": "a.far", "Service": {"Service": "open-over"}})
+    same(resolve(s.client.address, "far.query.dc2.consul"), NO_RECORDS)
+    same(resolve(s.client.address, "vain.query.dc2.consul"), NOTHING)
 
 
 def outage(s):
@@ -219,7 +279,7 @@ def outage(s):
     same(resolve(s.client.address, "unknown.query.consul"), (SERVFAIL, []))
 
 
-CASES = shuffled, changes, own_writes, templates, own_token, near, failover, outage
+CASES = shuffled, changes, own_writes, templates, own_token, near, counted, dotted, failover, outage
 
 
 def main():
