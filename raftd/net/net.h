@@ -14,7 +14,6 @@
  *	queue_delay.c      measures how long a slow link delays these
  *	certify_client.c   our own request for a certificate
  *	raft_client.c      Raft requests to other servers
- *	raft_watch.c       finds out whether the leader has died
  *
  * A client agent does not listen; it only calls.
  *
@@ -196,19 +195,6 @@ void raft_server_begin(struct net *, struct link *);
 void raft_server_resume(struct net *);
 void raft_server_reply(struct net *, const struct message *);
 void raft_server_fail(struct net *, const struct message *, const char *text);
-/* Returns whether a connection is open on which this server has led. */
-bool raft_server_hears(const struct net *, const struct raft_name *leader);
-
-/* --- raft_watch.c --- */
-
-void raft_watch_init(struct net *);
-/* Called after the core has handled a heartbeat. It keeps an idle connection to
- * the leader open. */
-void raft_watch_heartbeat(struct net *, const struct raft_name *peer);
-/* Called when a connection with this peer has ended. If it was the leader's
- * last one, the leader is dialled to find out whether it is still there. */
-void raft_watch_ended(
-    struct net *, const struct raft_name *peer, bool is_orderly);
 
 /* --- install.c: a snapshot that a leader sends --- */
 
