@@ -103,6 +103,7 @@ $(BUILD)/tests/raftd/cluster_test $(BUILD)/tests/raftd/edge_test: \
 $(BUILD)/tests/catalogd/visits_test: override LDFLAGS += \
     -Wl,--wrap=btree_find,--wrap=btree_first,--wrap=btree_next
 $(BUILD)/tests/common/drain_test: override LDFLAGS += -Wl,--wrap=instant_now
+$(BUILD)/tests/catalogd/services_test: override LDFLAGS += -Wl,--wrap=btree_next
 $(BUILD)/tests/catalogd/members_test: override LDFLAGS += \
     -Wl,--wrap=slice_equal_fold,--wrap=slice_is
 $(BUILD)/tests/healthd/scale_test: override LDFLAGS += \

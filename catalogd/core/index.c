@@ -110,6 +110,14 @@ index_drop_service(struct state *s, struct slice name)
 		state_remove(s, row);
 }
 
+size_t
+index_count_services(const struct state *s)
+{
+	const struct btree *indexes = &s->orders[ORDER_INDEXES];
+
+	return (btree_sum(indexes, SLICE(SERVICE_PREFIX)).count);
+}
+
 static uint64_t
 value_of(const struct row *row)
 {

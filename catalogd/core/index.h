@@ -45,6 +45,10 @@ bool index_is_of_service(struct slice name);
  * cover indexes, so each server may drop them by itself. */
 bool index_is_orphan(const struct state *, struct arena *, struct slice name);
 
+/* Returns the number of services, in which names that differ only in case are
+ * one. Each has an index, so this reads no instance. */
+size_t index_count_services(const struct state *);
+
 /* Returns 0 if the index was never set. */
 uint64_t index_of(const struct state *, struct slice name);
 uint64_t index_of_kv(const struct state *); /* keys and tombstones */

@@ -33,34 +33,48 @@ backup_measure(const struct state *s)
 		metrics_end(METRIC_backup_time);
 }
 
-/* The age of the token tells since when backups are expected. So the rule needs
- * no state of its own, and holds for clusters of earlier releases too. */
+/* Search the tokens, if they or the policies have changed. */
+static void
+oldest_update(struct backup_token *oldest, const struct state *s,
+    const struct acl_policy *policy)
+{
+	uint64_t index = acl_index(s, ACL_TOKENS) + acl_index(s, ACL_POLICIES);
+	const struct row *row;
+
+	if (oldest->index == index)
+		return;
+	*oldest = (struct backup_token){ index, INT64_MAX };
+	ACL_EACH(s, ACL_TOKENS, row) {
+		const struct acl_token *token = &ACL_OF(row)->token;
+
+		if (token->create_time.seconds < oldest->created &&
+		    acl_links_have(
+			acl_grants_of(ACL_TOKENS, token).policies, policy->id))
+			oldest->created = token->create_time.seconds;
+	}
+}
+
+/* The age of the token tells since when backups are expected. So the rule
+ * stores nothing, and holds for clusters of earlier releases too. */
 static bool
-is_first_overdue(const struct state *s)
+is_first_overdue(struct backup_token *oldest, const struct state *s)
 {
 	const struct acl_policy *policy =
 	    acl_find_named(s, ACL_POLICIES, SLICE(POLICY_NAME));
 	int64_t limit =
 	    wire_time_of(wall_now()).seconds - INT64_C(3600) * FIRST_DUE_H;
-	const struct row *row;
 
 	if (policy == NULL || index_of(s, INDEX_BACKUP_TIME) > 0)
 		return (false);
-	ACL_EACH(s, ACL_TOKENS, row) {
-		const struct acl_token *token = &ACL_OF(row)->token;
-
-		if (token->create_time.seconds < limit &&
-		    acl_links_have(
-			acl_grants_of(ACL_TOKENS, token).policies, policy->id))
-			return (true);
-	}
-	return (false);
+	oldest_update(oldest, s, policy);
+	return (oldest->created < limit);
 }
 
 void
-backup_expect(const struct state *s, bool is_leader)
+backup_expect(
+    struct backup_token *oldest, const struct state *s, bool is_leader)
 {
-	if (is_leader && is_first_overdue(s))
+	if (is_leader && is_first_overdue(oldest, s))
 		condition_raise(FAULT_BACKUP_NONE,
 		    "the cluster has had a token for backups for over %d hours",
 		    FIRST_DUE_H);

@@ -12,11 +12,17 @@
 
 struct state;
 
+/* The oldest token for backups. The struct begins as zeros. */
+struct backup_token {
+	uint64_t index;	 /* of the tokens and policies that were searched */
+	int64_t created; /* as in struct wire_time; INT64_MAX: there is none */
+};
+
 struct status_backup backup_last(const struct state *);
 /* Update the metric, which is absent until there is a backup. */
 void backup_measure(const struct state *);
 /* Warn at the leader if the cluster was set up for backups and has made none.
  * Only a good backup sets the limit of -overdue, so that cannot tell. */
-void backup_expect(const struct state *, bool is_leader);
+void backup_expect(struct backup_token *, const struct state *, bool is_leader);
 
 #endif

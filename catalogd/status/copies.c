@@ -8,6 +8,7 @@
 #include "catalogd/core/sharing.h"
 #include "common/base/ip.h"
 #include "common/base/xmalloc.h"
+#include "common/hash/hash.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "copies.h"
@@ -155,8 +156,6 @@ search_done(void *arg)
 		copies_warn(s);
 	else
 		condition_clear(FAULT_INSTANCE_COPIES);
-	/* After a reload, an instance may turn out to be one of a file. */
-	s->copies->is_due |= s->count > 0;
 	s->copies->is_searching = false;
 	trash_add_rows(&s->owner->trash, &s->state);
 	state_deinit(&s->state);
@@ -188,23 +187,50 @@ search_start(struct copies *copies, struct catalogd *c)
 	worker_add(c->daemon->workers[WORKER_LONG], &s->job);
 }
 
+/* After a reload, an instance may turn out to be one of a file. */
+static uint64_t
+files_hash(const struct config *config)
+{
+	uint64_t hash = 0;
+
+	for (size_t i = 0; i < config->service_count; i++)
+		hash = hash_bytes(hash,
+		    slice_or(config->services[i].id, config->services[i].name));
+	return (hash);
+}
+
+static bool
+has_several_servers(struct catalogd *c)
+{
+	const struct btree *instances =
+	    &c->state->orders[ORDER_SERVICES_BY_NAME];
+
+	return (
+	    btree_sum(instances, KEY(&c->scratch, SERVER_SERVICE)).count > 1);
+}
+
 void
 copies_watch(struct copies *copies, struct catalogd *c, int64_t now)
 {
-	uint64_t index = index_of(c->state, INDEX_SERVICES);
+	uint64_t index = index_of(c->state, INDEX_SERVICES), hash;
 
 	/* The wall clock may step back. */
 	if (copies->is_searching || llabs(now - copies->searched_at) < PAUSE_S)
 		return;
-	if (sharing_mode(c->state, &c->scratch) != SHARING_OFF) {
+	arena_reset(&c->scratch);
+	if (sharing_mode(c->state, &c->scratch) != SHARING_OFF ||
+	    !has_several_servers(c)) {
 		condition_clear(FAULT_INSTANCE_COPIES);
 		copies->is_due = true;
 		return;
 	}
-	if (!copies->is_due && copies->services_index == index)
+	hash = files_hash(c->daemon->config);
+	if (!copies->is_due && copies->services_index == index &&
+	    copies->files_hash == hash)
 		return;
 	*copies = (struct copies){ .is_searching = true,
 		.searched_at = now,
-		.services_index = index };
+		.services_index = index,
+		.files_hash = hash };
 	search_start(copies, c);
 }

@@ -24,6 +24,7 @@ struct copies {
 	bool is_due;		 /* even if no instance has changed */
 	int64_t searched_at;	 /* seconds of the wall clock */
 	uint64_t services_index; /* at that time */
+	uint64_t files_hash; /* of the IDs of the services in files, likewise */
 };
 
 /* Call this at most once a second. The struct begins as zeros. */

@@ -1,29 +1,18 @@
 /* Gauges of members, services and the signing CA; see gauges.h. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/catalogd.h"
 #include "catalogd/core/ca.h"
 #include "catalogd/core/index.h"
-#include "common/base/xmalloc.h"
 #include "common/codec/x509.h"
 #include "common/metrics/metrics.h"
 #include "gauges.h"
 
-#define NAMES_PAUSE_S 5
 /* The pause after a count of the services that are down is so many times as
  * long as the count, within these bounds. */
 #define DOWN_PAUSE_FACTOR 100
 #define DOWN_PAUSE_MIN	  SECONDS(5)
 #define DOWN_PAUSE_MAX	  SECONDS(30)
-
-struct name_count {
-	struct catalogd *owner; /* lent */
-	struct gauges *gauges;	/* lent */
-	struct state state;	/* the copy that the job reads */
-	struct job job;
-	size_t count;
-};
 
 static void
 gauge_set(const struct catalogd *c, enum metric_id id, size_t value)
@@ -46,53 +35,6 @@ members_measure(const struct catalogd *c)
 	gauge_set(c, METRIC_members_servers, servers);
 	gauge_set(
 	    c, METRIC_members_clients, c->leader.members.live_client_count);
-}
-
-static void
-names_count(void *arg)
-{
-	struct name_count *n = arg;
-	struct slice last = SLICE("");
-	struct row *row;
-
-	STATE_EACH(&n->state, ORDER_SERVICES_BY_NAME, SLICE(""), row) {
-		n->count += !slice_equal_fold(SERVICE_OF(row)->name, last);
-		last = SERVICE_OF(row)->name;
-	}
-}
-
-static void
-names_done(void *arg)
-{
-	struct name_count *n = arg;
-
-	gauge_set(n->owner, METRIC_state_services, n->count);
-	n->gauges->is_counting = false;
-	trash_add_rows(&n->owner->trash, &n->state);
-	state_deinit(&n->state);
-	free(n);
-}
-
-static void
-names_measure(struct gauges *g, struct catalogd *c, int64_t now)
-{
-	uint64_t index = index_of(c->state, INDEX_SERVICES);
-	struct name_count *n;
-
-	/* The wall clock may step back. */
-	if (g->is_counting || g->services_index == index ||
-	    llabs(now - g->counted_at) < NAMES_PAUSE_S)
-		return;
-	g->is_counting = true;
-	g->counted_at = now;
-	g->services_index = index;
-	n = xcalloc(1, sizeof(*n));
-	n->owner = c;
-	n->gauges = g;
-	n->job =
-	    (struct job){ .run = names_count, .done = names_done, .arg = n };
-	state_init_copy(&n->state, c->state);
-	worker_add(c->daemon->workers[WORKER_LONG], &n->job);
 }
 
 static void
@@ -154,7 +96,7 @@ down_measure(struct down_gauges *g, struct catalogd *c)
 	g->is_counting = g->is_wanted = true;
 	g->index = index;
 	g->begun = instant_now();
-	services_count_all(c, down_done, g);
+	services_count_down(c, down_done, g);
 }
 
 /* The primary datacenter signs with the root, and any other with its newest
@@ -201,7 +143,7 @@ void
 gauges_measure(struct gauges *g, struct catalogd *c, int64_t now)
 {
 	members_measure(c);
-	names_measure(g, c, now);
+	gauge_set(c, METRIC_state_services, index_count_services(c->state));
 	down_measure(&g->down, c);
 	signer_measure(g, c, now);
 }

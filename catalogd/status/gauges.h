@@ -3,8 +3,8 @@
  * names of services, the end of the certificate that signs leaves, and on the
  * leader the services that are down.
  *
- * Time   services are counted only after a change, in a worker, and with a
- *        pause of some seconds between two counts
+ * Time   the services that are down are found only after a change, in a
+ *        worker, and with a pause of some seconds between two counts
  * Tests  tests/cluster/today_answers_test.py, status_services_test.py
  */
 #ifndef CATALOGD_STATUS_GAUGES_H
@@ -30,11 +30,8 @@ struct down_gauges {
 };
 
 struct gauges {
-	bool is_counting;	 /* the names */
-	int64_t counted_at;	 /* seconds of the wall clock */
-	uint64_t services_index; /* at that time */
-	uint64_t root_index;	 /* of the root that signer_end was read from */
-	int64_t signer_end;	 /* seconds since 1970; 0 if it is unknown */
+	uint64_t root_index; /* of the root that signer_end was read from */
+	int64_t signer_end;  /* seconds since 1970; 0 if it is unknown */
 	struct down_gauges down;
 };
 

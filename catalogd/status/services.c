@@ -1,8 +1,11 @@
 /* Counts the services that are down; see services.h. */
+#include <assert.h>
 #include <stdlib.h>
 
 #include "catalogd/acl/identity.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/core/derived.h"
+#include "catalogd/core/index.h"
 #include "catalogd/core/service.h"
 #include "catalogd/forward/peer.h"
 #include "common/base/xmalloc.h"
@@ -19,6 +22,7 @@ struct counting {
 	void *arg;
 	struct status_services result;
 	size_t names_max;
+	bool wants_only_down;
 	struct slice names[SERVICES_NAMED_MAX]; /* lent by the rows */
 	struct state state; /* the copy that the job reads */
 	struct job job;
@@ -106,7 +110,7 @@ is_up(const struct counting *n, const struct state *state,
 static void
 service_add(struct counting *n, struct slice name, bool has_one_up)
 {
-	n->result.count++;
+	n->result.count += !n->wants_only_down;
 	if (has_one_up)
 		return;
 	n->result.down++;
@@ -114,35 +118,97 @@ service_add(struct counting *n, struct slice name, bool has_one_up)
 		n->names[n->result.names.count++] = name;
 }
 
+/* Count the service with this KEY(). One instance that is up decides. */
 static void
-count(struct counting *n, const struct state *state)
+service_judge(struct counting *n, const struct state *state, struct slice key,
+    struct arena *a)
 {
-	const struct service_row *first = NULL; /* of the current service */
-	struct arena arena = { 0 };
+	const struct service_row *first = NULL;
 	bool has_one_up = false;
 	struct row *row;
 
-	STATE_EACH(state, ORDER_SERVICES_BY_NAME, SLICE(""), row) {
+	STATE_EACH(state, ORDER_SERVICES_BY_NAME, key, row) {
 		const struct service_row *one = SERVICE_OF(row);
 
-		/* One instance that is up decides for its service. */
-		if (has_one_up && slice_equal_fold(first->name, one->name))
-			continue;
-		arena_reset(&arena);
+		arena_reset(a);
 		if (!sees(n, RESOURCE_SERVICE, one->name) ||
 		    !sees(n, RESOURCE_NODE, one->node) ||
-		    is_sidecar(n, state, one, &arena))
+		    is_sidecar(n, state, one, a))
 			continue;
-		if (first == NULL ||
-		    !slice_equal_fold(first->name, one->name)) {
-			if (first != NULL)
-				service_add(n, first->name, has_one_up);
+		if (first == NULL)
 			first = one;
-		}
-		has_one_up = is_up(n, state, row, &arena);
+		if ((has_one_up = is_up(n, state, row, a)))
+			break;
 	}
 	if (first != NULL)
 		service_add(n, first->name, has_one_up);
+}
+
+/* Append the first name of a key to an array of slices, as a key of its own. */
+static void
+name_add(struct buf *keys, struct slice key)
+{
+	if (key.size == 0)
+		return;
+	key = slice_head(key, slice_find(key, '\0', 0) + 1);
+	buf_put(keys, &key, sizeof(key));
+}
+
+static void
+all_list(const struct state *state, struct buf *keys)
+{
+	struct row *row;
+
+	STATE_EACH(state, ORDER_SERVICE_NAMES, SLICE(""), row)
+		name_add(keys, row->keys[0]);
+}
+
+/* List the services that a critical check concerns, also through a sidecar. No
+ * other can be down. Returns false if it is less work to judge all. */
+static bool
+failing_list(const struct state *state, struct buf *keys, struct arena *a)
+{
+	size_t left = index_count_services(state);
+	struct row *row, *instance;
+
+	STATE_EACH(state, ORDER_CHECKS_CRITICAL, SLICE(""), row) {
+		const struct check_row *check = CHECK_OF(row);
+		struct slice prefix;
+
+		arena_reset(a);
+		prefix = check->service_id.size > 0
+			     ? KEY(a, check->node, check->service_id)
+			     : KEY(a, check->node);
+		STATE_EACH(state, ORDER_SERVICES, prefix, instance) {
+			if (left-- == 0)
+				return (false);
+			name_add(keys,
+			    state_key_of(ORDER_SERVICES_BY_NAME, instance));
+			name_add(keys, derived_mesh_key(instance));
+		}
+	}
+	return (true);
+}
+
+static void
+count(struct counting *n, const struct state *state)
+{
+	struct arena arena = { 0 };
+	struct buf list = { 0 };
+	struct slice *keys;
+	size_t key_count;
+
+	if (!n->wants_only_down || !failing_list(state, &list, &arena)) {
+		buf_reset(&list);
+		all_list(state, &list);
+	}
+	keys = (void *)list.data;
+	key_count = list.size / sizeof(*keys);
+	slices_sort_unique(keys, &key_count);
+	assert(keys != NULL || key_count == 0);
+	for (size_t i = 0; i < key_count; i++)
+		service_judge(n, state, keys[i], &arena);
+	buf_deinit(&list);
 	arena_deinit(&arena);
 }
 
@@ -230,12 +296,12 @@ services_count(
 }
 
 void
-services_count_all(struct catalogd *c, services_fn *done, void *arg)
+services_count_down(struct catalogd *c, services_fn *done, void *arg)
 {
 	struct counting *n = xcalloc(1, sizeof(*n));
 
 	*n = (struct counting){ c, NULL, done, arg,
-		.names_max = SERVICES_NAMED_MAX };
+		.names_max = SERVICES_NAMED_MAX, .wants_only_down = true };
 	begin(n, METRICS_DEADLINE);
 }
 

@@ -7,7 +7,7 @@
  * those of its instance.
  *
  * Time   a count is given up after two seconds, so that no status waits longer
- * Tests  tests/cluster/conditions_test.py, status_services_test.py
+ * Tests  tests/catalogd/services_test.c, tests/cluster/status_services_test.py
  */
 #ifndef CATALOGD_STATUS_SERVICES_H
 #define CATALOGD_STATUS_SERVICES_H
@@ -26,9 +26,10 @@ typedef void services_fn(void *arg, struct status_services *);
  * called exactly once, perhaps before this returns. */
 void services_count(
     struct catalogd *, struct identity *reader, services_fn *done, void *arg);
-/* The same for the metrics: it sees all, names up to SERVICES_NAMED_MAX, and
- * may take a minute. */
-void services_count_all(struct catalogd *, services_fn *done, void *arg);
+/* Count only the services that are down, for the metrics. This sees all, names
+ * up to SERVICES_NAMED_MAX, and may take a minute. Its work grows with the
+ * critical checks, and not with the catalog. */
+void services_count_down(struct catalogd *, services_fn *done, void *arg);
 /* Like services_count(), at the server with this address and for a token. */
 void services_ask(struct catalogd *, struct slice address, struct slice token,
     services_fn *done, void *arg);

@@ -44,6 +44,7 @@ struct survey {
 	ev_signal wanted;
 	ev_timer next_round;
 	struct instant backup_failed_at;
+	struct backup_token backup_token;
 	struct buf logged;   /* the last cause of "no leader" */
 	size_t counts[3];    /* see state_measure() */
 	int64_t measured_at; /* seconds of the wall clock */
@@ -482,7 +483,7 @@ on_round(struct catalogd *c, const struct status_cluster *all)
 		cause_log(v, all, &arena);
 	if (all != NULL && all->backup != NULL)
 		backup_follow(v, *all->backup);
-	backup_expect(c->state, v->is_leader);
+	backup_expect(&v->backup_token, c->state, v->is_leader);
 	if (all != NULL && v->is_leader) {
 		s = status_of(c, NULL, all, &arena);
 		faults_measure(&s);
@@ -712,7 +713,7 @@ survey_turn(struct catalogd *c)
 	if (!is_leader) {
 		faults_measure(&(struct agent_status){ 0 });
 		gauges_resign(&v->gauges);
-		backup_expect(c->state, false);
+		backup_expect(&v->backup_token, c->state, false);
 	}
 	links_follow(&v->links, NULL);
 	next_round_set(c);

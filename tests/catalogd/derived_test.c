@@ -4,6 +4,7 @@
  * the state goes through snapshots and copies.
  */
 #include "catalogd/core/derived.h"
+#include "catalogd/core/index.h"
 #include "catalogd/read/query_run.h"
 #include "common/model/dns_instance.h"
 #include "fixture.h"
@@ -307,6 +308,20 @@ sessions_compare(struct world *w, const struct state *s)
 }
 
 static void
+service_count_compare(const struct state *s)
+{
+	struct slice last = SLICE("");
+	size_t count = 0;
+	struct row *row;
+
+	STATE_EACH(s, ORDER_SERVICES_BY_NAME, SLICE(""), row) {
+		count += !slice_equal_fold(SERVICE_OF(row)->name, last);
+		last = SERVICE_OF(row)->name;
+	}
+	CHECK_EQ(index_count_services(s), count);
+}
+
+static void
 all_compare(struct world *w, const struct state *s)
 {
 	struct pair rack = { SLICE("rack"), PICK(ids) };
@@ -319,6 +334,7 @@ all_compare(struct world *w, const struct state *s)
 	CHECK_EQ(btree_count(&s->orders[ORDER_SERVICES_AT]), links);
 	sessions_compare(w, s);
 	counters_compare(s);
+	service_count_compare(s);
 	for (size_t i = 0; i < COUNT_OF(statuses); i++)
 		status_compare(w, s, T(statuses[i]));
 	names_compare(w, s, (struct pair_list){ NULL, 0 });
