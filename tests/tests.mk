@@ -102,6 +102,8 @@ $(BUILD)/tests/raftd/cluster_test $(BUILD)/tests/raftd/edge_test: \
 # These tests replace a function with one of their own.
 $(BUILD)/tests/catalogd/visits_test: override LDFLAGS += \
     -Wl,--wrap=btree_find,--wrap=btree_first,--wrap=btree_next
+$(BUILD)/tests/common/metrics_heap_test: override LDFLAGS += \
+    -Wl,--wrap=mallinfo2,--wrap=process_stat_read
 $(BUILD)/tests/common/drain_test: override LDFLAGS += -Wl,--wrap=instant_now
 $(BUILD)/tests/catalogd/services_test: override LDFLAGS += -Wl,--wrap=btree_next
 $(BUILD)/tests/catalogd/members_test: override LDFLAGS += \

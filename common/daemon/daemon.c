@@ -205,7 +205,7 @@ trimming_turn(struct watchers *w)
 		daemon_turn_again(w->daemon);
 		return;
 	}
-	metrics_heap_measure();
+	metrics_heap_refresh();
 	trim_note(&w->trimming, metrics_heap());
 }
 

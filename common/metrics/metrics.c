@@ -22,6 +22,10 @@
 #include "metrics_page.h"
 #include "metrics_past.h"
 
+/* A heap with more free blocks is walked again after so much CPU time. */
+#define WALK_BLOCKS_CHEAP 2048
+#define WALK_AFTER_CPU_MS 100
+
 #define INDEX_SLOTS  1024U /* a power of two, over METRICS_ROWS_MAX */
 #define REUSE_TRIES  8
 #define REUSE_IDLE_S (METRICS_INTERVAL_S * METRICS_INTERVALS)
@@ -43,6 +47,8 @@ static struct {
 	uint32_t slot;
 	uint32_t now_ms;
 	struct heap_use heap;
+	uint64_t cpu_ms;      /* of the process, when it was last measured */
+	uint64_t walk_cpu_ms; /* the same, at which the heap is walked again */
 	double now;
 	double interval_end;
 	bool keeps_values;
@@ -481,6 +487,7 @@ process_measure(void)
 	if (!process_stat_read(state.stat_fd, &now))
 		return;
 	state.page->facts.memory = now.resident_bytes;
+	state.cpu_ms = now.cpu_ms;
 	state.heap.resident = (size_t)now.resident_bytes;
 	metrics_add(METRIC_runtime_threads, (double)now.threads);
 	metrics_add(METRIC_runtime_sys, (double)now.resident_bytes);
@@ -505,6 +512,23 @@ metrics_heap_measure(void)
 	};
 	metrics_add(METRIC_runtime_alloc, (double)state.heap.allocated);
 	process_measure();
+	state.walk_cpu_ms = info.ordblks + info.smblks > WALK_BLOCKS_CHEAP
+				? state.cpu_ms + WALK_AFTER_CPU_MS
+				: 0;
+}
+
+void
+metrics_heap_refresh(void)
+{
+	struct process_stat now;
+
+	if (state.walk_cpu_ms == 0 || !process_stat_read(state.stat_fd, &now) ||
+	    now.cpu_ms >= state.walk_cpu_ms) {
+		metrics_heap_measure();
+		return;
+	}
+	metrics_add(METRIC_runtime_alloc, (double)state.heap.allocated);
+	process_measure();
 }
 
 static void
@@ -515,7 +539,7 @@ interval_begin(double now)
 	state.interval_end = (state.interval + 1.0) * METRICS_INTERVAL_S;
 	if (atomic_load(&state.page->first) == 0)
 		atomic_store(&state.page->first, state.interval);
-	metrics_heap_measure();
+	metrics_heap_refresh();
 }
 
 void

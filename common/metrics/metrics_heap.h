@@ -11,5 +11,8 @@
 struct heap_use metrics_heap(void);
 /* Measure now, and set the gauges. Only after metrics_open(). */
 void metrics_heap_measure(void);
+/* The same, but a heap with many free blocks is walked again only after the
+ * daemon has done some work. The resident size is always read. */
+void metrics_heap_refresh(void);
 
 #endif
