@@ -14,6 +14,7 @@ rotate(uint64_t x, unsigned by)
 static inline void
 mix(uint64_t v[4], unsigned rounds)
 {
+#pragma GCC unroll 4
 	for (unsigned i = 0; i < rounds; i++) {
 		v[0] += v[1];
 		v[1] = rotate(v[1], 13) ^ v[0];

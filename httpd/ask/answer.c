@@ -141,6 +141,12 @@ answers_free(struct answers *a)
 	free(a);
 }
 
+uint64_t
+answers_hash(const struct answers *a, struct slice key)
+{
+	return (hash_bytes(a->seed, key));
+}
+
 static struct cached *
 cached_find(struct answers *a, struct slice key, uint64_t hash)
 {
@@ -165,13 +171,12 @@ cached_is_valid(const struct cached *cached, const struct genpage *page)
 }
 
 static struct cached *
-cached_find_valid(
-    struct answers *a, struct slice key, const struct genpage *page)
+cached_find_valid(struct answers *a, struct slice key, uint64_t hash,
+    const struct genpage *page)
 {
 	struct cached *cached;
 
-	if (page == NULL ||
-	    (cached = cached_find(a, key, hash_bytes(a->seed, key))) == NULL)
+	if (page == NULL || (cached = cached_find(a, key, hash)) == NULL)
 		return (NULL);
 	if (!cached_is_valid(cached, page)) {
 		cached_drop(a, cached);
@@ -185,7 +190,8 @@ static struct blob *
 find_valid(struct answers *a, struct slice key, const struct genpage *page,
     uint64_t *index)
 {
-	const struct cached *cached = cached_find_valid(a, key, page);
+	const struct cached *cached =
+	    cached_find_valid(a, key, answers_hash(a, key), page);
 
 	if (cached == NULL)
 		return (NULL);
@@ -196,14 +202,14 @@ find_valid(struct answers *a, struct slice key, const struct genpage *page,
 bool
 answers_have(struct answers *a, struct slice key, const struct genpage *page)
 {
-	return (cached_find_valid(a, key, page) != NULL);
+	return (cached_find_valid(a, key, answers_hash(a, key), page) != NULL);
 }
 
 const struct stamp *
-answers_stamps(struct answers *a, struct slice key, const struct genpage *page,
-    size_t *count)
+answers_stamps(struct answers *a, struct slice key, uint64_t hash,
+    const struct genpage *page, size_t *count)
 {
-	const struct cached *cached = cached_find_valid(a, key, page);
+	const struct cached *cached = cached_find_valid(a, key, hash, page);
 
 	if (cached == NULL)
 		return (NULL);
@@ -212,10 +218,10 @@ answers_stamps(struct answers *a, struct slice key, const struct genpage *page,
 }
 
 struct blob *
-answers_find_checked(struct answers *a, struct slice key,
+answers_find_checked(struct answers *a, struct slice key, uint64_t hash,
     const struct genpage *page, const struct bucket_set *asked)
 {
-	const struct cached *cached = cached_find_valid(a, key, page);
+	const struct cached *cached = cached_find_valid(a, key, hash, page);
 
 	for (size_t i = 0; cached != NULL && i < cached->stamp_count; i++)
 		if (!bucket_set_covers(asked, cached->stamps[i].bucket))
@@ -227,8 +233,7 @@ answers_find_checked(struct answers *a, struct slice key,
 void
 answers_drop(struct answers *a, struct slice key)
 {
-	struct cached *cached =
-	    idmap_get(&a->by_hash, hash_bytes(a->seed, key));
+	struct cached *cached = idmap_get(&a->by_hash, answers_hash(a, key));
 
 	if (cached != NULL)
 		cached_drop(a, cached);
@@ -241,7 +246,7 @@ answers_drop_watched(struct answers *a, struct slice key, uint64_t index)
 
 	if (!answers_have_grown(a))
 		return;
-	cached = cached_find(a, key, hash_bytes(a->seed, key));
+	cached = cached_find(a, key, answers_hash(a, key));
 	if (cached != NULL && !cached->was_used && cached->index <= index)
 		cached_drop(a, cached);
 }
@@ -323,7 +328,7 @@ answers_add(struct answers *a, struct slice key, struct blob *blob,
     uint64_t index, uint64_t epoch, const struct stamp *stamps,
     size_t stamp_count)
 {
-	uint64_t hash = hash_bytes(a->seed, key);
+	uint64_t hash = answers_hash(a, key);
 	struct cached *cached;
 
 	answers_drop(a, key);

@@ -8,9 +8,9 @@
  *	   sent, and has the generations of all stamps (at least one). For
  *	   requests that allow stale answers the page need not be trusted, but
  *	   its writer must have heard from a leader
- * Bounds  bytes of keys and answers; least recently used ones are evicted
- *first. Equal answers under different keys are kept and counted once Source
- *docs/architecture.md 4
+ * Bounds  bytes of keys and answers; the least recently used are evicted first.
+ *	   Equal answers under different keys are kept and counted once
+ * Source  docs/architecture.md 4
  */
 #ifndef HTTPD_ANSWER_H
 #define HTTPD_ANSWER_H
@@ -41,12 +41,15 @@ struct blob *answers_find_stale(struct answers *, struct slice key,
 bool answers_have(
     struct answers *, struct slice key, const struct genpage *page);
 
-/* Returns the stamps of such an answer, lent until the next call, or NULL. */
+/* Returns the hash of a key, which the next two functions take beside it. */
+uint64_t answers_hash(const struct answers *, struct slice key);
+/* Returns the stamps of an answer that answers_have() would find, lent until
+ * the next call, or NULL. */
 const struct stamp *answers_stamps(struct answers *, struct slice key,
-    const struct genpage *page, size_t *count);
+    uint64_t hash, const struct genpage *page, size_t *count);
 /* Returns such an answer if the leader was asked about all its stamps. */
 struct blob *answers_find_checked(struct answers *, struct slice key,
-    const struct genpage *page, const struct bucket_set *asked);
+    uint64_t hash, const struct genpage *page, const struct bucket_set *asked);
 void answers_drop(struct answers *, struct slice key);
 /* A watcher has the answer with this index. If the cache is above its base size
  * and nobody else has asked for that answer, drop it: the watcher never will.

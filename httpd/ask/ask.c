@@ -33,6 +33,7 @@ asking_new(struct httpd *h)
 	struct asking *a = xcalloc(1, sizeof(*a));
 
 	a->httpd = h;
+	turn_time_init(&a->clock, h->daemon->loop);
 	a->datacenter = xstrdup(h->daemon->config->datacenter);
 	heartbeats_init(a);
 	listings_init(&a->listings);
@@ -223,7 +224,7 @@ waiter_join(struct waiter *w, struct question *q)
 {
 	assert(w->question == NULL);
 	w->question = q;
-	w->joined_at = instant_now();
+	w->joined_at = turn_time(&q->asking->clock);
 	TAILQ_INSERT_TAIL(&q->waiters, w, link);
 	conn_wait(waiter_conn(w));
 }
@@ -259,7 +260,8 @@ wait_report(struct waiter *w, const struct question *q, bool has_given_up)
 	if (q->piece_count > 0 && !is_blocking(q) &&
 	    (kind == METHOD_READ || kind == METHOD_WRITE))
 		conn_note_wait(waiter_conn(w),
-		    instant_since(instant_now(), w->joined_at), has_given_up);
+		    instant_since(turn_time(&q->asking->clock), w->joined_at),
+		    has_given_up);
 }
 
 void

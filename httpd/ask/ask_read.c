@@ -168,11 +168,21 @@ question_open(struct asking *a, const struct read *read, uint64_t hash)
 	return (q);
 }
 
+/* A read that does not block has the hash of its cached answer, so that its
+ * confirmation need not hash the key again. */
+static uint64_t
+hash_of(const struct asking *a, const struct read *read)
+{
+	if (read->min_index == 0)
+		return (answers_hash(a->httpd->answers, read->key));
+	return (hash_bytes(a->seed + read->min_index, read->key));
+}
+
 /* Wait for an open question that has the same answer, or ask one. */
 static struct question *
 read_join(struct asking *a, const struct read *read, struct waiter *w)
 {
-	uint64_t hash = hash_bytes(a->seed + read->min_index, read->key);
+	uint64_t hash = hash_of(a, read);
 	struct question *q = question_find(a, read, hash);
 
 	if (q == NULL) {

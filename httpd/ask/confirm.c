@@ -26,8 +26,8 @@ confirm_begin(struct question *q)
 	const struct stamp *stamps;
 	size_t count;
 
-	stamps = answers_stamps(
-	    a->httpd->answers, buf_slice(&q->key), a->httpd->page, &count);
+	stamps = answers_stamps(a->httpd->answers, buf_slice(&q->key), q->hash,
+	    a->httpd->page, &count);
 	if (stamps == NULL)
 		return (false);
 	if (c == NULL) {
@@ -51,7 +51,7 @@ confirmed_answer(const struct confirmation *c, const struct question *q)
 	struct httpd *h = c->asking->httpd;
 
 	return (answers_find_checked(
-	    h->answers, buf_slice(&q->key), h->page, &c->buckets));
+	    h->answers, buf_slice(&q->key), q->hash, h->page, &c->buckets));
 }
 
 static enum round_outcome

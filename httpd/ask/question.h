@@ -13,6 +13,7 @@
 #include "listing.h"
 #include "reply.h"
 #include "room.h"
+#include "turn_time.h"
 
 #define QUESTION_BUCKETS 1024U /* of open questions; a power of two */
 
@@ -87,6 +88,7 @@ struct asking {
 	uint64_t seed;
 	uint64_t random;      /* state of the jitter */
 	struct rounds rounds; /* of this turn; see confirm.h */
+	struct turn_time clock;
 	struct heartbeats heartbeats;
 	struct listings listings;
 	struct httpd_room room;
