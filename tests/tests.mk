@@ -162,7 +162,8 @@ $(HOSTILE): $(call objects,tests/e2e/hostile) $(COMMON)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_common)
 
 # The benchmark's own programs.
-BENCH := $(BUILD)/tests/bench/caller $(BUILD)/tests/bench/crowd
+BENCH := $(addprefix $(BUILD)/tests/bench/,caller crowd meter)
+$(BUILD)/tests/bench/caller $(BUILD)/tests/bench/meter: $(BUILD)/obj/tests/bench/exchange.o
 $(BUILD)/tests/bench/crowd: $(patsubst %,$(BUILD)/obj/%.o,\
     raftd/net/link raftd/wire/yamux raftd/wire/call_frame)
 $(BENCH): $(BUILD)/tests/bench/%: $(BUILD)/obj/tests/bench/%.o $(COMMON)

@@ -23,6 +23,7 @@ https-get https-handshake https-idle, and of clusters
 change (change.py). With --machines: large-site (large_site.py) and shapes (shapes.py), which take
 Consul 1.8.7 only if --systems names it. --shapes selects by title. --list-pause is the least
 number of seconds between two reads of a list by the Traefik-like watcher.
+Instructions and system calls beside the last release, in an emulator: counts (counts.py).
 With --instances, as root: shared (shared.py).
 `scale` stands for these rows, which take Consul 1.8.7 only if --systems names it: tokens cached-dns
 watchers server-watch connect-watch query-dns backup rewrites deleted (scale.py), and idle (idle.py).
@@ -47,6 +48,7 @@ import time
 import acl
 import change
 import cluster
+import counts
 import crowd
 import flood
 import go_client
@@ -83,7 +85,7 @@ HTTP_READS = [
 ALONE = ["start", "memory", "put", *(row[0] for row in HTTP_READS), "dns"]
 ROWS = [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *crowd.ROWS,
         *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS, *shared.ROWS,
-        *scale.ROWS, *idle.ROWS]
+        *scale.ROWS, *idle.ROWS, *counts.ROWS]
 
 
 class System:
@@ -260,12 +262,13 @@ def main():
     if options.no_gzip:
         go_client.HEADERS.clear()
     kinds = [kind for kind in results.NAMES if kind in wanted and binary(kind) and have(kind)]
-    for kind in (kind for kind in wanted if kind not in kinds and (kind, rows) != ("earlier", idle.ROWS)):
+    built = ["earlier"] if set(rows) <= {*idle.ROWS, *counts.ROWS} else []
+    for kind in (kind for kind in wanted if kind not in kinds + built):
         print(f"{results.NAMES[kind]} is left out: there is no program at '{binary(kind) or ''}'")
     report = results.Results(options.tables).report
-    fine = True
+    fine = all([report(*line) for line in counts.lines(rows, options)])
     if any(row in ALONE for row in rows):
-        fine = alone(kinds, options, rows, report)
+        fine &= alone(kinds, options, rows, report)
     if "acl" in rows:
         fine &= all([report(*line) for line in acl.lines(kinds, options, sys.modules[__name__])])
     fine &= all([report(*line) for line in wake.lines(rows, kinds, options, sys.modules[__name__])])

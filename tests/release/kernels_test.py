@@ -12,8 +12,9 @@ import shutil
 import sys
 import zipfile
 
-from walks import HERE, LACKS, cases_pass_on, console_lines, libraries_copy
+from walks import HERE, LACKS, cases_pass_on
 
+from harness.emulator import console_lines, libraries_copy
 from harness.programs import BUILD
 from harness.tap import Tap
 

@@ -10,8 +10,9 @@ import re
 import sys
 import tempfile
 
-from walks import LACKS, cases_pass_on, console_lines, libraries_copy, programs_copy
+from walks import LACKS, cases_pass_on, programs_copy
 
+from harness.emulator import console_lines, libraries_copy
 from harness.programs import BUILD
 from harness.supervisors import PROGRAMS
 from harness.tap import Tap
