@@ -5,7 +5,9 @@
  * further calls wait for a stream.
  *
  * The time that a slow link takes is added to the deadlines of the calls, so
- * that no daemon takes a transfer for a dead server.
+ * that no daemon takes a transfer for a dead server. A session would expire all
+ * the same, so a renewal that has waited long is sent again over a second
+ * connection, the bypass.
  *
  * Source  docs/consul/rpc.md 2, 3, 5; Consul's agent/pool for the errors'
  *         prefixes
@@ -26,7 +28,8 @@
 #define IDLE_CLOSE	 SECONDS(127)
 /* Calls of clients wait while a server dials another of its datacenter. This is
  * enough for three attempts of TCP. */
-#define NEIGHBOUR_REACH MILLISECONDS(3500)
+#define NEIGHBOUR_REACH	   MILLISECONDS(3500)
+#define BYPASS_AFTER_TICKS 6
 /* See may_be_blocking(). */
 #define ANSWER_USUAL  SECONDS(2)
 #define DEADLINE_NEAR SECONDS(30)
@@ -46,6 +49,7 @@ struct rpc_client_conn {
 	size_t open; /* calls without a reply, also those in `waiting` */
 	TAILQ_HEAD(waiting_calls, client_call) waiting; /* for a stream */
 	struct instant used_at;
+	bool is_bypass;
 	bool is_retired; /* takes no more calls */
 };
 
@@ -175,6 +179,10 @@ push(struct rpc_client_conn *conn)
 
 /* --- Deadlines. --- */
 
+static void move_to_bypass(struct client_call *);
+static struct rpc_client_conn *conn_find(
+    struct net *, const char *address, const char *datacenter, bool is_bypass);
+
 /* Extend a deadline by some ticks, but in all by no more than the call's age.
  * Returns by how many. */
 static uint32_t
@@ -208,10 +216,8 @@ may_be_blocking(const struct client_call *one)
  * only the longest delay of the queue, so a server that never answers it is
  * found out even on a link that is always full. */
 static void
-progress_count(struct client_call *one)
+progress_count(struct client_call *one, const struct queue_delay *delay)
 {
-	const struct queue_delay *delay = &one->conn->delay;
-
 	if (one->in.size > 0 ||
 	    (one->stream != NULL && mux_unsent(one->stream) > 0) ||
 	    (one->stream == NULL && delay->ticks > 0))
@@ -221,27 +227,43 @@ progress_count(struct client_call *one)
 		    extend(one, delay->ticks - one->delay_ticks);
 }
 
-static void
-stream_progress_count(void *node, void *arg UNUSED)
+static bool
+needs_bypass(const struct client_call *one)
 {
-	const struct mux_stream *stream = node;
+	return (!one->conn->is_bypass && one->in.size == 0 &&
+		one->delay_ticks >= BYPASS_AFTER_TICKS &&
+		method_find(one->wanted->method) == METHOD_Session_Renew);
+}
 
-	if (stream->user_data != NULL)
-		progress_count(stream->user_data);
+static void
+stream_progress_count(void *node, void *delay)
+{
+	struct client_call *one = ((struct mux_stream *)node)->user_data;
+
+	if (one == NULL)
+		return;
+	progress_count(one, delay);
+	if (needs_bypass(one))
+		move_to_bypass(one);
 }
 
 static void
 on_progress(void *arg)
 {
-	struct rpc_client_conn *conn = arg;
+	struct rpc_client_conn *conn = arg, *bypass;
 	struct client_call *one;
 
 	if (conn->delay.ticks == 0 && conn->mux.mux.out_waiting == 0 &&
 	    !conn->mux.mux.is_in_data && TAILQ_EMPTY(&conn->net->intakes.list))
 		return; /* nothing is under way */
-	idmap_each(&conn->mux.mux.streams, stream_progress_count, NULL);
+	/* The bypass shares the link, so its calls are delayed too. */
+	bypass = conn_find(conn->net, conn->address, conn->datacenter, true);
+	if (bypass != NULL && bypass != conn)
+		idmap_each(&bypass->mux.mux.streams, stream_progress_count,
+		    &conn->delay);
+	idmap_each(&conn->mux.mux.streams, stream_progress_count, &conn->delay);
 	TAILQ_FOREACH(one, &conn->waiting, entry)
-		progress_count(one);
+		progress_count(one, &conn->delay);
 }
 
 /* --- Replies. --- */
@@ -460,15 +482,31 @@ conn_new(struct net *net, const char *address, const char *datacenter)
 }
 
 static struct rpc_client_conn *
-conn_to(struct net *net, const char *address, const char *datacenter)
+conn_find(struct net *net, const char *address, const char *datacenter,
+    bool is_bypass)
 {
 	struct rpc_client_conn *conn;
 
 	TAILQ_FOREACH(conn, &net->pool, entry)
-		if (!conn->is_retired && strcmp(conn->address, address) == 0 &&
+		if (!conn->is_retired && conn->is_bypass == is_bypass &&
+		    strcmp(conn->address, address) == 0 &&
 		    strcmp(conn->datacenter, datacenter) == 0)
 			return (conn);
-	return (conn_new(net, address, datacenter));
+	return (NULL);
+}
+
+static struct rpc_client_conn *
+conn_to(struct net *net, const char *address, const char *datacenter,
+    bool is_bypass)
+{
+	struct rpc_client_conn *conn =
+	    conn_find(net, address, datacenter, is_bypass);
+
+	if (conn == NULL) {
+		conn = conn_new(net, address, datacenter);
+		conn->is_bypass = is_bypass;
+	}
+	return (conn);
 }
 
 /* --- Calls. --- */
@@ -508,8 +546,8 @@ start(struct client_call *one, struct mux_stream *stream)
 static void
 move_waiting(struct rpc_client_conn *from)
 {
-	struct rpc_client_conn *to =
-	    conn_to(from->net, from->address, from->datacenter);
+	struct rpc_client_conn *to = conn_to(
+	    from->net, from->address, from->datacenter, from->is_bypass);
 	struct client_call *one;
 
 	assert(to != from);
@@ -520,6 +558,23 @@ move_waiting(struct rpc_client_conn *from)
 		from->open--;
 		to->open++;
 	}
+	start_waiting(to);
+	push(to);
+}
+
+static void
+move_to_bypass(struct client_call *one)
+{
+	struct rpc_client_conn *from = one->conn;
+	struct rpc_client_conn *to =
+	    conn_to(from->net, from->address, from->datacenter, true);
+
+	mux_reset(&from->mux.mux, one->stream);
+	from->open--;
+	one->stream = NULL;
+	one->conn = to;
+	to->open++;
+	TAILQ_INSERT_TAIL(&to->waiting, one, entry);
 	start_waiting(to);
 	push(to);
 }
@@ -557,8 +612,8 @@ rpc_client_forward(
     struct net *net, struct call *call, const struct peer_forward *wanted)
 {
 	const char *address = arena_text(&call->arena, wanted->address);
-	struct rpc_client_conn *conn =
-	    conn_to(net, address, arena_text(&call->arena, wanted->datacenter));
+	struct rpc_client_conn *conn = conn_to(
+	    net, address, arena_text(&call->arena, wanted->datacenter), false);
 	struct client_call *one = xcalloc(1, sizeof(*one));
 	enum method method = method_find(wanted->method);
 

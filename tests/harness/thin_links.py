@@ -64,4 +64,5 @@ def sent_once(agent, mbits, count, is_upload=False):
             size = sent()
             print(f"# {taken:.1f} s, {size} bytes, renewals within {renewals.longest:.1f} s")
     assert size < 1.3 * count * VALUE_BYTES, f"{size} bytes were sent"
+    assert renewals.longest < 20, "a session with the shortest TTL would have expired"
     same([alarm for alarm in ALARMS if alarm in agent.logged()[before:]], [])
