@@ -114,7 +114,20 @@ stream_finish(struct rpc_client_conn *conn, struct mux_stream *stream)
 		mux_forget(&conn->mux.mux, stream);
 }
 
-/* A window that has grown cannot shrink, and the next reply may fill it at
+/* End a stream whose reply is not wanted. Consul 1.8 closes the whole
+ * connection if a stream is reset before it has accepted it, which takes long
+ * behind a transfer. Such a stream is reset only when its reply begins. */
+static void
+stream_abandon(struct rpc_client_conn *conn, struct mux_stream *stream)
+{
+	stream->user_data = NULL;
+	if (!stream->is_accepted && mux_unsent(stream) == 0)
+		stream_finish(conn, stream);
+	else
+		mux_reset(&conn->mux.mux, stream);
+}
+
+/* Credit cannot be taken back, and the next reply may use all of it at
  * once. So only windows that fit into the share together are used again. */
 static void
 stream_keep(struct rpc_client_conn *conn, struct mux_stream *stream)
@@ -332,6 +345,10 @@ on_data(struct rpc_client_conn *conn, struct mux_stream *stream)
 	struct call_head head;
 	enum msgpack_end_state state;
 
+	if (one == NULL && stream->is_out_closed) {
+		mux_reset(&conn->mux.mux, stream);
+		return;
+	}
 	if (one == NULL) { /* no call is open on this stream */
 		mux_take(&conn->mux.mux, stream, stream->in.size);
 		return;
@@ -569,7 +586,7 @@ move_to_bypass(struct client_call *one)
 	struct rpc_client_conn *to =
 	    conn_to(from->net, from->address, from->datacenter, true);
 
-	mux_reset(&from->mux.mux, one->stream);
+	stream_abandon(from, one->stream);
 	from->open--;
 	one->stream = NULL;
 	one->conn = to;
@@ -602,7 +619,7 @@ on_cancel(struct call *call)
 	client_call_free(one);
 	if (stream == NULL)
 		return;
-	mux_reset(&conn->mux.mux, stream);
+	stream_abandon(conn, stream);
 	start_waiting(conn);
 	push(conn);
 }

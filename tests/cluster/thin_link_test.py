@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from harness import network
 from harness.clusters import Federation
 from harness.comparisons import same
+from harness.programs import need_real
 from harness.tap import Tap
 from harness.thin_links import VALUE_BYTES, download, fill, limited, sent_once
 from harness.waits import settle, wait_for
@@ -24,6 +25,14 @@ def overlapping(leader, client):
         fill(leader, f"many{number}", 1)
     with sent_once(client, 4, 10), ThreadPoolExecutor(10) as pool:
         list(pool.map(lambda n: download(client, f"many{n}", 1, "stale" * (n % 2)), range(10)))
+
+
+def consul_server(f):
+    """Calls are given up before Consul has accepted their streams."""
+    need_real()
+    server, client = f.server("real", "consul", "dc2"), f.client("ours", "c2", "dc2")
+    settle(server, client)
+    overlapping(server, client)
 
 
 def short_wait(leader, client):
@@ -66,7 +75,7 @@ def main():
         if not network.is_private():
             tap.skip("thin links", network.can_unshare())
             return
-        with Federation(network.Routed(4)) as f:
+        with Federation(network.Routed(6)) as f:
             servers = [f.server("ours", f"s{n}", "dc1", 3) for n in (1, 2, 3)]
             client = f.client("ours", "c1", "dc1")
             settle(*servers, client)
@@ -77,6 +86,7 @@ def main():
             tap.test("a blocking read whose wait ends during the reply", short_wait, *both)
             tap.test("ten writes at once", uploads, client)
             tap.test("a silent sender is left", server_falls_silent, f.network, servers, *both)
+            tap.test("ten replies of Consul at once", consul_server, f)
             tap.test("no daemon has crashed", f.check_no_crash)
 
 

@@ -13,6 +13,7 @@
  * Decoder  raftd/net/link.c raftd/net/listener.c raftd/net/mux_link.c
  * Decoder  raftd/net/c*.c raftd/net/r*.c raftd/net/exchange.c
  * Decoder  raftd/net/intake.c raftd/net/parcel.c raftd/net/net.c
+ * Links    raftd/net/progress.c raftd/net/queue_delay.c
  * Links    raftd/core/ raftd/wire/ raftd/raft_metrics.c
  * Links    raftd/store/batch.c raftd/store/recent.c tests/fuzz/raft_replies.c
  * Links    tests/fuzz/peers.c tests/fuzz/plain_tls.c tests/fuzz/virtual_time.c
@@ -29,6 +30,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
 #include "common/codec/msgpack_end.h"
+#include "common/ipc/ipc_extend.h"
 #include "common/ipc/ipc_large.h"
 #include "common/ipc/ledger_page.h"
 #include "common/log/log.h"
@@ -224,6 +226,19 @@ void
 __wrap_edge_gate(struct edge *edge UNUSED, uint64_t id, edge_gate_fn *gate)
 {
 	ask_find(id)->gate = gate;
+}
+
+void
+__wrap_edge_on_extension(
+    struct edge *edge UNUSED, uint64_t id, extension_fn *on_extension UNUSED)
+{
+	assert(ask_find(id) != NULL);
+}
+
+void
+__wrap_call_extend(struct call *call, bool is_arriving UNUSED)
+{
+	call->deadline = instant_add(call->deadline, IPC_EXTENSION);
 }
 
 void
