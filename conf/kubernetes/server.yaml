@@ -18,6 +18,7 @@ spec:
   # All at once, for none is ready before a majority is there.
   podManagementPolicy: Parallel
   # An update goes on when the server before has been well for this long.
+  # It does not wait for servers with a lower number: see scaling.md.
   minReadySeconds: 10
   selector:
     matchLabels: {app: consul, component: server}

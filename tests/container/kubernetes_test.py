@@ -186,7 +186,7 @@ def earlier_values(k):
     lacking = """global.tls global.acls global.metrics server.extraVolumes server.serverCert
         client.extraVolumes ui.service.httpsPort ui.service.httpsNodePort server.minNodes
         server.sharedServices ui.service.sessionAffinity ui.service.preserveSourceIP
-        global.logJSON""".split()
+        global.logJSON server.forceUpgrade""".split()
     rendered(k, " ".join(f"{name}=null" for name in lacking) + " client.enabled=true")
     refused(k, f"{TLS} global.tls.verify=null", "/global/tls", "verify")
 

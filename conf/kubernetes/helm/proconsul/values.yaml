@@ -80,6 +80,9 @@ server:
   replicas: 3
   # How many must meet before the first leader is elected; replicas if null.
   bootstrapExpect: null
+  # Not in Consul's chart. Upgrade even if servers are down and stopping another
+  # one costs the quorum: see scaling.md.
+  forceUpgrade: false
   # Not in Consul's chart. Sets shared_services: an instance that an application
   # registers at any server belongs to the cluster, and outlives that server.
   # Changing it restarts the servers. Images of 19.0.0 and before refuse the key.
