@@ -10,8 +10,8 @@
 
 SYSCONFDIR  ?= /etc
 CONSUL_NAME ?= no
-# Has the units and their preset. If PREFIX is a mount of its own, this must be
-# /etc/systemd, since systemd reads them before it mounts anything.
+# Has the units, their preset and their generators. If PREFIX is a mount of its own,
+# this must be /etc/systemd, since systemd reads them before it mounts anything.
 SYSTEMD_DIR ?= $(PREFIX)/lib/systemd
 
 bindir	    := $(DESTDIR)$(PREFIX)/bin
@@ -26,11 +26,13 @@ zshdir	    := $(DESTDIR)$(PREFIX)/share/zsh/$(ZSH_FOLDER)
 libdir	    := $(DESTDIR)$(PREFIX)/lib
 unitdir	    := $(DESTDIR)$(SYSTEMD_DIR)/system
 presetdir   := $(DESTDIR)$(SYSTEMD_DIR)/system-preset
+generatordir := $(DESTDIR)$(SYSTEMD_DIR)/system-generators
 confdir	    := $(DESTDIR)$(SYSCONFDIR)/proconsul.d
 defaultdir  := $(DESTDIR)$(SYSCONFDIR)/default
 
 UNITS	    := $(sort $(wildcard $(addprefix systemd/*.,service socket target timer)))
 PRESET	    := systemd/system-preset/80-proconsul.preset
+GENERATORS  := $(wildcard systemd/system-generators/*-generator)
 SYSUSERS    := $(wildcard systemd/sysusers.d/*.conf)
 TMPFILES    := $(wildcard systemd/tmpfiles.d/*.conf)
 GUIDES	    := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md \
@@ -124,8 +126,9 @@ install-pages: $(PAGES)
 	done
 
 install-units:
-	install -d -m 755 $(unitdir) $(presetdir) $(libdir)/sysusers.d \
-	    $(libdir)/tmpfiles.d
+	install -d -m 755 $(unitdir) $(presetdir) $(generatordir) \
+	    $(libdir)/sysusers.d $(libdir)/tmpfiles.d
+	install -m 755 $(GENERATORS) $(generatordir)
 	install -m 644 $(PRESET) $(presetdir)
 	for unit in $(UNITS); do \
 		$(call put,644,$$unit,$(unitdir)/$${unit##*/}) || exit 1; \
@@ -188,6 +191,7 @@ uninstall:
 	rm -f $(addprefix $(mandir)/man,$(foreach p,$(notdir $(filter-out \
 	    %.1,$(PAGES))),$(lastword $(subst ., ,$(p)))/$(p)))
 	rm -f $(addprefix $(unitdir)/,$(notdir $(UNITS))) $(presetdir)/$(notdir $(PRESET))
+	rm -f $(addprefix $(generatordir)/,$(notdir $(GENERATORS)))
 	rm -f $(libdir)/sysusers.d/proconsul.conf $(libdir)/tmpfiles.d/proconsul.conf
 	rm -rf $(libexecdir) $(docdir)
 	if [ "`readlink $(bindir)/consul`" = proconsul ]; then \

@@ -9,11 +9,12 @@ import tempfile
 
 from harness import network
 from harness.bare_machine import BareMachine
-from harness.boots import HAS_LEADER, UNITS, first_boot, local_mount, reboot, want
+from harness.boots import HAS_LEADER, UNITS, first_boot, local_mount, preset_all, reboot, want
 from harness.comparisons import contains
 from harness.tap import Tap
 
 DROP_INS = UNITS + "proconsul-backup.service.d"
+BACKUPS = "/var/lib/proconsul-backup/*.snap"
 HOLDER = "[Socket]\nListenStream=127.0.0.1:8600\nListenStream=127.0.0.1:8301\n"
 ADDRESS = """ip link add late type veth peer name other; ip address add 10.0.0.1/24 dev late
 ip link set late up; ip link set other up"""
@@ -75,6 +76,32 @@ def backs_up(machine):
         mv /root/backup.token .; rm {DROP_INS}/own.conf; systemctl daemon-reload""")
 
 
+def other_token(machine):
+    """a drop-in that loads another token needs no backup.token"""
+    start = "systemctl daemon-reload; systemctl start proconsul-backup"
+    machine.shell("mv /etc/proconsul.d/backup.token /root")
+    loads = "[Service]\nLoadCredential=token:/root/backup.token\n"
+    # A drop-in for 19.0.0 had to remove the assertion, and could give the token any name.
+    earlier = """[Unit]\nAssertPathExists=\n[Service]\nLoadCredential=\nExecStart=
+        LoadCredential=mine:/root/backup.token
+        ExecStart=proconsul snapshot backup -token-file=%d/mine /var/lib/proconsul-backup\n"""
+    for text in loads, earlier:
+        machine.write(DROP_INS + "/own.conf", text)
+        machine.shell(f"rm -f {BACKUPS}; {start}; ls {BACKUPS}")
+    said, _ = machine.shell(f"rm {DROP_INS}/own.conf; {start}", False)
+    contains(said, "Assertion failed")
+    machine.shell("mv /root/backup.token /etc/proconsul.d")
+
+
+def presets(machine):
+    """preset-all changes nothing, whether units were enabled by enroll, by hand or not at all"""
+    units = "proconsul-dnsd.socket proconsul-sidecar@web proconsul-sidecar@db.1"
+    machine.shell(f"systemctl is-enabled proconsul.target; systemctl enable {units}")
+    preset_all(machine)
+    machine.shell(f"systemctl disable proconsul.target {units}")
+    preset_all(machine)
+
+
 def late_address(machine):
     """if the address comes late, the target becomes active and can be reloaded"""
     machine.shell("consul install -undo -purge; /root/consul install")
@@ -103,7 +130,7 @@ def main():
     network.private()
     with Tap() as tap, tempfile.TemporaryDirectory(prefix="machine-") as folder:
         machine = BareMachine("machine", "127.0.0.1", folder)
-        enrolled = names_port, boot_goes_on, data_elsewhere, backs_up
+        enrolled = names_port, boot_goes_on, data_elsewhere, backs_up, other_token, presets
         try:
             for step in boots, first_boot, *enrolled, late_address, stays_stopped:
                 if not tap.test(step.__doc__, step, machine) or not machine.first:

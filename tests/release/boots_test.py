@@ -10,7 +10,7 @@ from earlier import EARLIER, earlier_make
 
 from harness import network
 from harness.bare_machine import BareMachine
-from harness.boots import ENABLED, HAS_LEADER, first_boot, local_mount, reboot
+from harness.boots import ENABLED, HAS_LEADER, first_boot, local_mount, preset_all, reboot
 from harness.comparisons import contains, same
 from harness.machines import ARCH, dist, empty_package, make
 from harness.programs import BUILD, ROOT
@@ -43,9 +43,10 @@ def starts(machine):
 
 
 def lasts(machine):
-    """The agent runs before and after a reboot. An image of the machine starts none."""
+    """The agent runs before and after presets and a reboot. An image of the machine starts none."""
     machine.shell("systemctl is-active proconsul.target; systemctl reload proconsul.target")
     machine.eventually(HAS_LEADER)
+    preset_all(machine)
     reboot(machine)
     machine.eventually("proconsul kv get kept")
     machine.shell("proconsul audit -quiet; systemctl is-active proconsul-sidecar@web")
@@ -91,7 +92,9 @@ def deb_upgrades(machine):
     copy(machine, PACKAGES, "*.deb", "/srv/new")
     machine.shell(f"{DPKG} /srv/old/*.deb")
     starts(machine)
-    machine.shell(f"{DPKG} /srv/new/*.deb")
+    machine.shell(f"{DPKG} /srv/new/*.deb; systemctl enable consul")
+    preset_all(machine)
+    machine.shell("systemctl disable consul")
     lasts(machine)
     machine.shell("cd /root; proconsul enroll create -bind=127.0.0.1 -data-dir=/srv/data")
     machine.shell("dpkg -P proconsul-consul proconsul")
