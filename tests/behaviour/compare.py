@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares how proconsul, Consul 1.14.3 and release 19.0.0 behave under faults and operations.
+"""Compares how proconsul, Consul 1.14.3 and an earlier release behave under faults and operations.
 
 README.md describes it. The output is TAP, with one case for each scenario.
 """
@@ -27,10 +27,11 @@ from harness import network
 from harness.tap import Tap
 
 HERE = Path(__file__).resolve().parent
-# Each other program's kind of agent, the variable with its path, and else its tool and file.
+# The variable with each other program's path, and else its tool and file.
 OTHERS = {
-    "consul": ("newer", "CONSUL_NEWER", "consul-1.14", "consul"),
-    "19.0.0": ("earlier", "PROCONSUL_EARLIER", "commit:da7e0f0f", "proconsul"),
+    "consul": ("CONSUL_NEWER", "consul-1.14", "consul"),
+    "19.0.0": ("PROCONSUL_19_0_0", "commit:da7e0f0f", "proconsul"),
+    "19.1.0": ("PROCONSUL_19_1_0", "commit:ac9a71c9", "proconsul"),
 }
 STALL_S = 0.5  # a run is not recorded if the machine has kept the probes waiting for longer
 START_GAP_S = 2  # between the starts of two clusters, which is when they need the processor
@@ -63,13 +64,15 @@ def select(parser, table, patterns):
     return chosen
 
 
-def others_fetch():
-    for _, variable, tool, file in OTHERS.values():
-        if not os.environ.get(variable):
-            folder = subprocess.check_output([HERE.parent / "lib/tool", tool], text=True).strip()
-            if not os.path.isdir(folder):
-                sys.exit(f"{tool} {folder}")
-            os.environ[variable] = f"{folder}/{file}"
+def program_fetch(subject):
+    """Returns the path of another program."""
+    variable, tool, file = OTHERS[subject]
+    if path := os.environ.get(variable):
+        return os.path.abspath(path)
+    folder = subprocess.check_output([HERE.parent / "lib/tool", tool], text=True).strip()
+    if not os.path.isdir(folder):
+        sys.exit(f"{tool} {folder}")
+    return f"{folder}/{file}"
 
 
 def play_apart(label, *words):
@@ -98,6 +101,7 @@ class Comparison:
     def __init__(self, options, figures):
         self.options, self.figures = options, figures
         self.writing = threading.Lock()
+        self.kinds = {"ours": "ours"}  # of the agents; that of another program is its path
         self.keys = {name: key_of(one) for name, one in scenarios(options.seed).items()}
         self.excuses = verdict.excuses_parse((HERE / "exceptions.txt").read_text())
         path = options.recorded
@@ -106,9 +110,10 @@ class Comparison:
     def recorded(self, name, subject):
         return recordings.select(self.runs, name, self.keys[name], subject)
 
-    def run_apart(self, name, kind):
+    def run_apart(self, name, subject):
         """Returns the figures of one run, and the folder of its logs."""
-        return play_apart(kind, __file__, name, f"--seed={self.options.seed}", "--play", kind)
+        kind = self.kinds[subject]
+        return play_apart(subject, __file__, name, f"--seed={self.options.seed}", "--play", kind)
 
     def report(self, subject, figures, folder, is_needed=False):
         """Returns a line about a run, and removes its logs unless they are wanted."""
@@ -121,7 +126,7 @@ class Comparison:
         return line
 
     def record(self, name, subject, notes):
-        figures, folder = self.run_apart(name, OTHERS[subject][0])
+        figures, folder = self.run_apart(name, subject)
         notes.append(self.report(subject, figures, folder))
         assert figures["stall"] <= STALL_S, "the machine is too busy for a recording"
         with self.writing:
@@ -135,7 +140,8 @@ class Comparison:
         return [str(one) for one in found if one.figure in counted]
 
     def compare(self, name, subject, notes):
-        ours, others = [], {other: self.recorded(name, other) for other in OTHERS}
+        scenario = self.options.scenarios[name]
+        ours, others = [], {other: self.recorded(name, other) for other in scenario.others}
         again = f"tests/behaviour/compare.py --seed={self.options.seed} {name}"
         assert all(others.values()), f"the scenario is new or has changed: {again} --record=3"
         for other, runs in others.items():
@@ -161,13 +167,14 @@ class Comparison:
     def jobs(self):
         if not self.options.record:
             return [(self.compare, name, "ours") for name in self.options.scenarios]
-        others_fetch()
-        return [
+        jobs = [
             (self.record, name, subject)
-            for name in self.options.scenarios
-            for subject in OTHERS
+            for name, scenario in self.options.scenarios.items()
+            for subject in scenario.others
             for _ in range(len(self.recorded(name, subject)), self.options.record)
         ]
+        self.kinds |= {one: program_fetch(one) for one in {subject for *_, subject in jobs}}
+        return jobs
 
 
 def main(words, figures=None):

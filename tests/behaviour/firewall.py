@@ -1,4 +1,4 @@
-"""Loses packets between machines, by nftables in the test's namespace, which routes them all."""
+"""Loses, rejects or slows packets between machines, in the test's namespace, which routes them."""
 
 from typing import NamedTuple
 
@@ -41,6 +41,23 @@ def rules_of(loss, sources, targets):
         match = f"{way} {at_port} meta length > {loss.above}"
         yield f"{match} numgen random mod 100 <= {loss.percent - 1} drop"
         yield f"{match} accept"  # so that no other rule draws for the same packet
+
+
+def reset_rule(sources, targets, port):
+    """Only the sender of a packet gets the reset."""
+    match = "meta l4proto tcp" if port == "any" else f"tcp dport {port}"
+    return f"{between(sources, targets)} {match} reject with tcp reset"
+
+
+def throttle(near, far, mbits):
+    """Limit what each machine gets from the other side. The test's own requests pass the queue."""
+    limit = f"tbf rate {mbits}mbit burst 16k latency 200ms"
+    for machine in *near, *far:
+        device = f"dev v{machine.number}"
+        network.run(*f"tc qdisc add {device} root handle 1: htb".split())
+        network.run(*f"tc class add {device} parent 1: classid 1:1 htb rate 1gbit".split())
+        network.run(*f"tc qdisc add {device} parent 1:1 {limit}".split())
+    install(f"{way} meta priority set 1:1" for way in (between(near, far), between(far, near)))
 
 
 def install(rules):

@@ -6,6 +6,7 @@ moved to a server of its own, and steps name roles, which are fixed after the fi
 leader, follower, second   the servers
 client                     the follower's client; the others are leaders_client and seconds_client
 remote                     the only server of dc2, if the scenario names it
+majority                   the leader and the follower
 followers, servers, clients, all
 """
 
@@ -17,15 +18,16 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import firewall
+from slow_disk import SlowDisk
 
-from harness import network
+from harness import delay, network
 from harness.agents import Agent
 from harness.waits import settle, wait_for
 
 SERVERS = "leader", "follower", "second"
 CLIENTS = "leaders_client", "client", "seconds_client"
 GROUPS = {"followers": SERVERS[1:], "servers": SERVERS, "clients": CLIENTS}
-GROUPS["all"] = SERVERS + CLIENTS
+GROUPS |= {"majority": SERVERS[:2], "all": SERVERS + CLIENTS}
 
 
 class Machine(Agent):
@@ -45,6 +47,8 @@ class Machine(Agent):
         self.is_present, self.changed = False, -math.inf
         self.is_second_up = None  # as the running agent was last told
         self.environment = {"GOMAXPROCS": "1"}  # or the idle threads of many Consuls spin
+        self.number = number
+        self.disk = SlowDisk() if is_server and fleet.has_slow_disks else None
         fleet.machines.append(self)
 
     def start_with(self, settings):
@@ -53,7 +57,10 @@ class Machine(Agent):
         own = {"server": True, "bootstrap_expect": 3} if self.is_server else {"services": web}
         self.config.write_text(json.dumps({"disable_update_check": True, **own, **settings}))
         self.is_second_up = None
-        self.start()
+        if self.disk:
+            self.disk.run(self.start)
+        else:
+            self.start()
 
     def await_start(self):
         wait_for(f"{self.name} answers", lambda: self.get("/v1/agent/members"), every=0.3)
@@ -68,8 +75,9 @@ class Machine(Agent):
 class Fleet:
     """`machines` has all that ever ran, and `roles` the present holder of each role."""
 
-    def __init__(self, kind, folder, settings):
+    def __init__(self, kind, folder, settings, has_slow_disks):
         self.kind, self.folder, self.settings = kind, Path(folder), settings
+        self.has_slow_disks = has_slow_disks
         self.net, self.machines = network.Routed(0), []
         # Clusters that run side by side would otherwise wait for each other's syncs.
         (self.folder / "disks").mkdir()
@@ -100,7 +108,7 @@ class Fleet:
     def pin(self, clients, servers):
         """Refuse each client at all servers but one, until it has moved there."""
         firewall.install(
-            f"{firewall.between([client], {*servers} - {own})} tcp dport 8300 reject with tcp reset"
+            firewall.reset_rule([client], {*servers} - {own}, "8300")
             for client, own in zip(clients, servers, strict=True)
         )
         for client in clients:
@@ -126,8 +134,31 @@ class Fleet:
         sides = self.holders(loss.source), self.holders(loss.target)
         firewall.install(firewall.rules_of(loss, *sides))
 
+    def reset(self, source, target, port):
+        firewall.install([firewall.reset_rule(self.holders(source), self.holders(target), port)])
+
+    def throttle(self, role, mbits):
+        near = self.holders(role)
+        firewall.throttle(near, {*self.machines} - {*near}, mbits)
+
     def heal(self):
         firewall.install([])
+
+    def spread(self, milliseconds, *roles):
+        """Put each role so much further away than the one before, in round trip and for good."""
+        places = {machine.number: 0 for machine in self.machines}
+        for rank, role in enumerate(roles, 1):
+            places |= {one.number: rank * milliseconds / 1000 for one in self.holders(role)}
+        delay.start(self.net, places)
+
+    def slow_disks(self, role, seconds):
+        """Each sync takes so long, or hangs with None."""
+        for machine in self.holders(role):
+            machine.disk.delay(seconds)
+
+    def mend_disks(self, role):
+        assert any(one.disk.delayed for one in self.holders(role)), "no sync has been delayed"
+        self.slow_disks(role, 0)
 
     def start(self, role):
         """Clients start after servers, since a join that comes too early is repeated after 30 s."""

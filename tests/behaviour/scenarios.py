@@ -1,4 +1,4 @@
-"""The table of scenarios. A step is a method of Fleet (fleet.py) with its arguments."""
+"""The table of scenarios. A step is a method of Fleet or of Readers, with its arguments."""
 
 import random
 from typing import NamedTuple
@@ -13,6 +13,12 @@ class Scenario(NamedTuple):
     steps: list
     settings: tuple = ()
     has_remote: bool = False
+    release: str = "19.0.0"
+
+    @property
+    def others(self):
+        """The programs that proconsul is compared with."""
+        return "consul", self.release
 
 
 def fault(seconds, *fields):
@@ -85,13 +91,15 @@ TARGETS = {
 }
 
 
+def picker(seed):
+    """Returns a function that picks an argument. Only random() is the same in each Python."""
+    rng = random.Random(seed)
+    return lambda *choices: choices[int(rng.random() * len(choices))]
+
+
 def generated(seed, count):
-    """Returns network faults by name. Python promises the same numbers only of random()."""
-    rng, found = random.Random(seed), {}
-
-    def pick(*choices):
-        return choices[int(rng.random() * len(choices))]
-
+    """Returns losses of packets by name."""
+    pick, found = picker(seed), {}
     while len(found) < count:
         source = pick(*TARGETS)
         target = pick(*TARGETS[source].split())
@@ -111,5 +119,72 @@ def generated(seed, count):
     return found
 
 
+def thin_link(role, mbits, verb, mode, kilobytes):
+    """The reader is behind the link. A leader has the data, so then a client reads."""
+    read = verb, "client" if role == "leader" else role, "" if mode == "default" else mode
+    steps = [("store", kilobytes), ("wait", 3), ("throttle", role, mbits), read]
+    return f"thin-{role}-{mbits}mbit-{verb}-{mode}", [*steps, ("wait", 3), ("heal",)]
+
+
+def thin_links(pick):
+    """The folder fills the link for some seconds. No stale read crosses the link of a server."""
+    yield thin_link("client", 4, "download", "stale", 4800)
+    for role, rates, verb in (
+        ("client", [1], "watch"),
+        ("client", [2, 3, 5], "download"),
+        ("client", [20], pick("download", "watch")),
+        ("follower", [2, 5, 10], pick("download", "watch")),
+        ("leader", [2, 5, 10], pick("download", "watch")),
+    ):
+        mbits, seconds = pick(*rates), pick(5, 8, 12)
+        mode = pick("default", "stale" if role == "client" else "consistent")
+        yield thin_link(role, mbits, verb, mode, min(125 * mbits * seconds, 12_000))
+
+
+def distances(pick):
+    """Once the machines are far apart, the leader fails."""
+    for name, roles, choices in (
+        ("servers", ["follower", "second"], [80, 120, 160]),
+        ("leader", ["leader"], [100, 200, 300]),
+        ("clients", ["clients"], [100, 200, 300]),
+    ):
+        milliseconds, end = pick(*choices), pick("kill", "stop")
+        steps = [("spread", milliseconds, *roles), ("wait", 10), *restart("leader", end, seconds=8)]
+        yield f"far-{name}-{milliseconds}ms-{end}", steps
+
+
+def resets(pick):
+    for source, target, port in (
+        ("followers", "leader", "any"),
+        (pick("followers", "all"), "leader", "8300"),
+        ("leader", pick("follower", "followers"), pick("any", "8300")),
+        (pick("clients", "all"), "follower", pick("any", "8300")),
+    ):
+        seconds = pick(15, 20)
+        steps = [("reread", 2), ("reset", source, target, port), ("reread", seconds), ("heal",)]
+        yield f"reset-{source}-to-{target}-{port}-{seconds}s", steps
+
+
+def disk(role, sync_s, seconds):
+    steps = [
+        ("create_session",),
+        ("slow_disks", role, sync_s),
+        ("read_and_renew", seconds),
+        ("mend_disks", role),
+    ]
+    return f"disk-{role}-{f'takes{sync_s}s' if sync_s else 'hangs'}-{seconds}s", steps
+
+
+def disks(pick):
+    for role in "leader", "follower", "majority", "followers", "servers":
+        yield disk(role, None, 30)
+    for role in "leader", pick("majority", "followers"), "servers":
+        yield disk(role, pick(0.3, 1, 3), pick(15, 30))
+
+
 def scenarios(seed=SEED):
-    return FAULTS | OPERATIONS | generated(seed, GENERATED)
+    """Each generator draws its own numbers, so that a change to one leaves the others alone."""
+    table = FAULTS | OPERATIONS | generated(seed, GENERATED)
+    for generate in thin_links, distances, resets, disks:
+        table |= {name: Scenario(steps, release="19.1.0") for name, steps in generate(picker(seed))}
+    return table

@@ -5,8 +5,9 @@ import unittest
 from fnmatch import filter as matching
 
 import recordings
-from compare import HERE, OTHERS
+from compare import HERE
 from play import key_of
+from readers import outdated_count
 from scenarios import fault, scenarios
 from verdict import ALLOWANCES, Worse, excuses_parse, judge
 
@@ -61,6 +62,12 @@ def bad_lines_are_refused():
     raises(ValueError, recordings.parse, "cut 123456 consul wrote=40\n")
 
 
+def a_read_is_outdated_only_if_it_began_after_the_write():
+    writes = [(1.0, 10), (2.0, 20)]
+    assert outdated_count(writes, [(0.9, 5), (1.9, 10), (2.1, 20), (2.2, 30)]) == 0
+    assert outdated_count(writes, [(1.1, 5), (2.1, 5), (2.1, 10)]) == 3
+
+
 def a_changed_scenario_has_no_recording():
     name = "follower-cut-off-4s"
     assert recordings.select(RECORDED, name, key_of(fault(4, "follower", "all")), "consul")
@@ -68,7 +75,7 @@ def a_changed_scenario_has_no_recording():
 
 
 def the_files_fit_the_scenarios():
-    wanted = {(name, key_of(one), other) for name, one in SCENARIOS.items() for other in OTHERS}
+    wanted = {(name, key_of(one), other) for name, one in SCENARIOS.items() for other in one.others}
     odd = wanted ^ {run[:3] for run in RECORDED}
     assert not odd, f"record these by compare.py --record=3, or delete them: {sorted(odd)}"
     assert recordings.parse(recordings.render(RECORDED)) == RECORDED
@@ -82,8 +89,12 @@ def the_known_faults_of_release_19_are_found():
         ("server-cannot-reach-dc2", "remote"),
         ("follower-cut-off-5s", "elections"),
         ("follower-leaves-and-returns", "elections"),
+        ("thin-client-4mbit-download-stale", "large"),
+        ("disk-servers-hangs-30s", "read"),
+        ("reset-followers-to-leader-any-15s", "outdated"),
     ):
-        found = judge(name, recorded(name, "19.0.0"), {"consul": recorded(name, "consul")}, EXCUSES)
+        earlier = recorded(name, SCENARIOS[name].release)
+        found = judge(name, earlier, {"consul": recorded(name, "consul")}, EXCUSES)
         assert figure in [one.figure for one in found], f"{name} has only {found}"
 
 
@@ -94,6 +105,7 @@ with Tap() as tap:
         the_luck_of_one_run_decides_nothing,
         an_exception_covers_only_what_it_names,
         bad_lines_are_refused,
+        a_read_is_outdated_only_if_it_began_after_the_write,
         a_changed_scenario_has_no_recording,
         the_files_fit_the_scenarios,
         the_known_faults_of_release_19_are_found,
