@@ -1,6 +1,6 @@
 /*
  * A leader lets another server lead: when it is asked to, when it was removed,
- * while it is unfit, and if its disk is far slower than those of the others.
+ * while it is unfit, and if its disk hangs or is far slower than the others.
  *
  * A follower that gets TimeoutNow wins every vote at once, whatever the lease
  * says. So the leader first withdraws its lease, and goes on working until no
@@ -188,8 +188,10 @@ offer(struct step *s)
 {
 	struct raft *raft = s->raft;
 
-	/* The fate of an entry that is not committed would be unknown. */
-	if (raft->commit_index < raft->trail.last_index ||
+	/* The fate of an entry that is not committed would be unknown. But
+	 * with a disk that hangs, waiting commits none. */
+	if ((raft->commit_index < raft->trail.last_index &&
+		!raft->hang.is_leaving) ||
 	    raft->installing.is_running)
 		return (false);
 	for (size_t i = 0; i < raft->progress_count; i++) {
@@ -223,8 +225,10 @@ handover_tick(struct step *s)
 	if (h->stage == HANDOVER_NONE || instant_before(s->now, h->at))
 		return;
 	is_offered = is_in_time && offer(s);
-	/* No heir asks a removed leader for its vote. */
-	if (replication_is_removed(raft) && (is_offered || !is_in_time)) {
+	/* No heir asks a removed leader for its vote, and one whose disk
+	 * hangs must go even without an heir. */
+	if ((replication_is_removed(raft) || raft->hang.is_leaving) &&
+	    (is_offered || !is_in_time)) {
 		step_become_follower(s, raft->term);
 	} else if (is_in_time) {
 		stage_set(s, HANDOVER_OFFERING);

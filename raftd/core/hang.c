@@ -3,7 +3,7 @@
  *
  * Such a leader commits nothing, but it still serves reads. If it stepped down
  * while the others cannot store a vote, reads would end too. So it tests them
- * with an empty entry, and steps down once a quorum of them has stored that.
+ * with an empty entry, and hands over once a quorum of them has stored that.
  * Earlier entries prove nothing, because disks seldom stop at the same write.
  * (Consul's leader always stays, and all writes hang.)
  *
@@ -84,7 +84,8 @@ test_passed(struct step *s)
 		return;
 	}
 	effects_note(s->fx, NOTE_DISK_HANGS, raft->term, NULL);
-	step_become_follower(s, raft->term);
+	raft->hang.is_leaving = true;
+	handover_begin(s, &(struct raft_name){ "" });
 }
 
 void
@@ -97,7 +98,8 @@ hang_consider(struct step *s, uint64_t cached_from)
 		raft->hang = (struct hang){ 0 };
 		return;
 	}
-	if (instant_before(s->now, raft->hang.repeat_at))
+	if (raft->hang.is_leaving ||
+	    instant_before(s->now, raft->hang.repeat_at))
 		return;
 	if (raft->hang.test_index == 0)
 		test_begin(s);

@@ -495,6 +495,7 @@ struct hang {
 	uint64_t test_index;	  /* the entry that they must store; 0: none */
 	struct instant limit;	  /* the test is repeated if they take longer */
 	struct instant repeat_at; /* 0: this is the first test */
+	bool is_leaving; /* the test is passed, and the handover has begun */
 };
 
 struct raft {
