@@ -92,7 +92,7 @@
 	    "run directory, data directory, log_file, pid_file",               \
 	    "daemons, finder, checker, healthd -check")                        \
 	X(reader, "daemon reader", "root", true, "none",                       \
-	    "accepted/ in the run directory", "checker, healthd -check")       \
+	    "run directory", "checker, healthd -check")                        \
 	X(keeper, "daemon keeper", "root", true, "holds ports",                \
 	    "run directory, data directory", "finder, checker, healthd -check")
 

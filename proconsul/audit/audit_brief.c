@@ -6,7 +6,6 @@
 
 #include "audit.h"
 #include "common/daemon/privsep.h"
-#include "proconsul/launcher/accepted.h"
 
 #define PORTS	     65536
 #define MOUNTS_SHOWN 3
@@ -205,7 +204,7 @@ parent_declare(struct arena *arena, const struct audit_parent *parent)
 	struct audit_brief brief = {
 		.user = d->user,
 		.network = strcmp(d->network, "none") == 0 ? "-" : d->network,
-		.writes = parent->id == PARENT_reader ? ACCEPTED_FOLDER
+		.writes = parent->id == PARENT_reader ? "run directory"
 						      : "everything",
 		.secrets = "all",
 	};

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "audit.h"
-#include "proconsul/launcher/accepted.h"
 
 #define OUTDATED                                                              \
 	"it runs another program than this one, such as an earlier release: " \
@@ -154,9 +153,7 @@ static void
 mounts_compare(struct audit_report *r, const struct audit_suite *suite,
     const struct audit_parent *reader)
 {
-	const char *what = "writable mounts", *declared = ACCEPTED_FOLDER;
-	const char *own =
-	    audit_text(r->arena, "%s/" ACCEPTED_FOLDER, suite->run_dir);
+	const char *what = "writable mounts", *declared = "the run directory";
 
 	if (!reader->knows_mounts)
 		audit_add(r, AUDIT_UNSEEN, what, declared, "hidden", "");
@@ -170,7 +167,7 @@ mounts_compare(struct audit_report *r, const struct audit_suite *suite,
 	for (size_t i = 0; i < reader->writable.count; i++) {
 		const struct audit_mount *m = &reader->writable.items[i];
 
-		if (strcmp(m->path, own) == 0)
+		if (audit_is_below(m->path, suite->run_dir))
 			audit_add(r, AUDIT_SAME, what, declared, m->path, "");
 		else if (m->is_of_host)
 			audit_add(r, AUDIT_NOTE, what, declared, m->path,

@@ -228,8 +228,7 @@ listeners() {
 	wait_until answers
 	in_machine proconsul audit -summary >"$BATS_TEST_TMPDIR/audit"
 	grep -q '^Ports are held by systemd .* waits for no input' "$BATS_TEST_TMPDIR/audit"
-	# systemd 252 leaves /run writable in this unit.
-	grep -Eq '^reader\*6 +root +1 +- +(accepted +all +ok|run,.* +all +weak)$' "$BATS_TEST_TMPDIR/audit"
+	grep -Eq '^reader\*6 +root +1 +- +proconsul +all +ok$' "$BATS_TEST_TMPDIR/audit"
 	# The audit goes by the accepted configuration.
 	configure zone <<<'ports {'
 	in_machine proconsul audit -quiet
