@@ -77,8 +77,8 @@
  * TLS for the daemons, and answers their requests (reader_requests.h). An agent
  * has a launcher, a reader for each daemon under systemd, or a keeper under
  * supervisord. Each has the user that starts it, which is normally root. None
- * reads from the network, and each leaves certificates to a confined child, the
- * checker (privsep_parents.h). `healthd -check` judges new files for them, with
+ * reads from the network, and each leaves all parsing to a confined child, the
+ * checker (docs/parents.md). `healthd -check` judges new files for them, with
  * their privileges, and then ends.
  * filter  true: seccomp refuses the calls of PRIVSEP_PARENT_REFUSALS. The
  *         launcher can have no filter, because scripts would inherit it, and
