@@ -105,10 +105,12 @@ on_ping(void *arg, const struct answer *answer)
 
 	s->ping = 0;
 	router_note(s, answer);
+	/* On a busy line, other answers may have delayed that of the ping. */
+	if (instant_before(s->pinged_at, s->heard_at))
+		return;
 	if (answer->err == ERR_TIMEOUT)
 		mark_down(s, SLICE("no answer to a ping"));
-	else if (answer->err == ERR_REFUSED &&
-		 !instant_before(s->pinged_at, s->heard_at))
+	else if (answer->err == ERR_REFUSED)
 		mark_down(s, answer->text);
 	if (s->is_down)
 		remote_move(s);

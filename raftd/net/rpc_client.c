@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/xmalloc.h"
 #include "common/ipc/ipc_extend.h"
@@ -25,6 +26,7 @@
 #include "raftd/wire/call_frame.h"
 
 #define IDLE_STREAMS_MAX 32
+#define ABANDONED_MAX	 (MUX_BACKLOG_MAX / 2)
 #define IDLE_CLOSE	 SECONDS(127)
 /* Calls of clients wait while a server dials another of its datacenter. This is
  * enough for three attempts of TCP. */
@@ -68,6 +70,8 @@ struct client_call {
 	struct instant reply_begun; /* unless the reply has come at once */
 	uint32_t extensions;	    /* of its deadline */
 	uint32_t delay_ticks; /* those of them that are for the queue's delay */
+	size_t last_received, last_unsent; /* at the previous tick */
+	bool has_tried_bypass;
 };
 
 /* --- Ending a call. --- */
@@ -114,6 +118,27 @@ stream_finish(struct rpc_client_conn *conn, struct mux_stream *stream)
 		mux_forget(&conn->mux.mux, stream);
 }
 
+static void
+abandoned_count(void *node, void *count)
+{
+	const struct mux_stream *stream = node;
+
+	*(size_t *)count += !stream->is_accepted && stream->user_data == NULL;
+}
+
+/* Consul may never acknowledge a stream that was finished before it was
+ * accepted. If such streams filled the backlog, no call could start. */
+static void
+backlog_check(struct rpc_client_conn *conn)
+{
+	size_t count = 0;
+
+	if (conn->is_retired || conn->mux.mux.backlog < ABANDONED_MAX)
+		return;
+	idmap_each(&conn->mux.mux.streams, abandoned_count, &count);
+	conn->is_retired = count >= ABANDONED_MAX;
+}
+
 /* End a stream whose reply is not wanted. Consul 1.8 closes the whole
  * connection if a stream is reset before it has accepted it, which takes long
  * behind a transfer. Such a stream is reset only when its reply begins. */
@@ -121,10 +146,12 @@ static void
 stream_abandon(struct rpc_client_conn *conn, struct mux_stream *stream)
 {
 	stream->user_data = NULL;
-	if (!stream->is_accepted && mux_unsent(stream) == 0)
+	if (!stream->is_accepted && mux_unsent(stream) == 0) {
 		stream_finish(conn, stream);
-	else
+		backlog_check(conn);
+	} else {
 		mux_reset(&conn->mux.mux, stream);
+	}
 }
 
 /* Credit cannot be taken back, and the next reply may use all of it at
@@ -134,7 +161,7 @@ stream_keep(struct rpc_client_conn *conn, struct mux_stream *stream)
 {
 	size_t window_max = conn->net->transit.share / IDLE_STREAMS_MAX;
 
-	mux_want_window(stream, stream->in_window);
+	mux_want_window(stream, MAX(stream->in_window, MUX_WINDOW));
 	mux_take(&conn->mux.mux, stream, 0);
 	if (stream->is_in_closed || conn->idle_count == IDLE_STREAMS_MAX ||
 	    (stream->in_window > MUX_WINDOW && stream->in_window > window_max))
@@ -192,6 +219,7 @@ push(struct rpc_client_conn *conn)
 
 /* --- Deadlines. --- */
 
+static void call_move(struct client_call *, struct rpc_client_conn *);
 static void move_to_bypass(struct client_call *);
 static struct rpc_client_conn *conn_find(
     struct net *, const char *address, const char *datacenter, bool is_bypass);
@@ -225,15 +253,22 @@ may_be_blocking(const struct client_call *one)
 		instant_since(one->call->deadline, now).ns > DEADLINE_NEAR.ns);
 }
 
-/* A call gains all the time in which its own bytes travel. Otherwise it gains
+/* A call gains all the time in which its own bytes travel, or wait for a
+ * link that is full. Otherwise it gains
  * only the longest delay of the queue, so a server that never answers it is
  * found out even on a link that is always full. */
 static void
 progress_count(struct client_call *one, const struct queue_delay *delay)
 {
-	if (one->in.size > 0 ||
-	    (one->stream != NULL && mux_unsent(one->stream) > 0) ||
-	    (one->stream == NULL && delay->ticks > 0))
+	size_t unsent = one->stream != NULL ? mux_unsent(one->stream) : 0;
+	bool has_moved =
+	    one->in.size != one->last_received || unsent != one->last_unsent;
+	bool is_under_way =
+	    one->in.size > 0 || unsent > 0 || one->stream == NULL;
+
+	one->last_received = one->in.size;
+	one->last_unsent = unsent;
+	if (has_moved || (is_under_way && delay->ticks > 0))
 		(void)extend(one, delay->elapsed_ticks);
 	else if (delay->ticks > one->delay_ticks && !may_be_blocking(one))
 		one->delay_ticks +=
@@ -243,7 +278,7 @@ progress_count(struct client_call *one, const struct queue_delay *delay)
 static bool
 needs_bypass(const struct client_call *one)
 {
-	return (!one->conn->is_bypass && one->in.size == 0 &&
+	return (!one->has_tried_bypass && one->in.size == 0 &&
 		one->delay_ticks >= BYPASS_AFTER_TICKS &&
 		method_find(one->wanted->method) == METHOD_Session_Renew);
 }
@@ -457,10 +492,38 @@ on_timer(struct link *link)
 }
 
 static void
+stream_return(void *node, void *first)
+{
+	struct client_call *one = ((struct mux_stream *)node)->user_data;
+
+	if (one == NULL || one->in.size > 0)
+		return;
+	one->delay_ticks = 0; /* it passes through the queue anew */
+	call_move(one, first);
+}
+
+/* A healthy server may refuse a second connection, as it does at its limit for
+ * one client. So the calls of a bypass that ends go back to the first one. */
+static void
+bypass_leave(struct rpc_client_conn *bypass)
+{
+	struct rpc_client_conn *first =
+	    conn_find(bypass->net, bypass->address, bypass->datacenter, false);
+
+	if (first == NULL)
+		return;
+	idmap_each(&bypass->mux.mux.streams, stream_return, first);
+	start_waiting(first);
+	push(first);
+}
+
+static void
 on_end(struct link *link, const char *why)
 {
 	struct rpc_client_conn *conn = link->user_data;
 
+	if (conn->is_bypass)
+		bypass_leave(conn);
 	/* Whatever has ended the connection, Consul's error is "EOF". We name
 	 * an alert: TLS 1.3 refuses our certificate only after the handshake.
 	 */
@@ -579,19 +642,29 @@ move_waiting(struct rpc_client_conn *from)
 	push(to);
 }
 
+/* Take a call off its stream, and let it wait at another connection. */
+static void
+call_move(struct client_call *one, struct rpc_client_conn *to)
+{
+	one->stream->user_data = NULL;
+	one->stream = NULL;
+	one->conn->open--;
+	one->conn = to;
+	to->open++;
+	TAILQ_INSERT_TAIL(&to->waiting, one, entry);
+}
+
 static void
 move_to_bypass(struct client_call *one)
 {
 	struct rpc_client_conn *from = one->conn;
+	struct mux_stream *stream = one->stream;
 	struct rpc_client_conn *to =
 	    conn_to(from->net, from->address, from->datacenter, true);
 
-	stream_abandon(from, one->stream);
-	from->open--;
-	one->stream = NULL;
-	one->conn = to;
-	to->open++;
-	TAILQ_INSERT_TAIL(&to->waiting, one, entry);
+	one->has_tried_bypass = true;
+	call_move(one, to);
+	stream_abandon(from, stream);
 	start_waiting(to);
 	push(to);
 }

@@ -23,7 +23,8 @@ enum frame_type {
 #define FLAG_FIN 4
 #define FLAG_RST 8
 
-#define ID_LAST 0x7fffffffU
+#define WINDOW_MIN (MUX_WINDOW / 4) /* half a second at 1 Mbit/s */
+#define ID_LAST	   0x7fffffffU
 
 static const struct mux_event nothing = { MUX_NOTHING, NULL, 0 };
 static const struct mux_event broken = { MUX_BROKEN, NULL, 0 };
@@ -246,8 +247,8 @@ void
 mux_want_window(struct mux_stream *stream, uint64_t size)
 {
 	stream->in_wanted = (uint32_t)MIN(size, MUX_WINDOW_MAX);
-	if (stream->in_wanted < MUX_WINDOW)
-		stream->in_wanted = MUX_WINDOW;
+	if (stream->in_wanted < WINDOW_MIN)
+		stream->in_wanted = WINDOW_MIN;
 }
 
 void

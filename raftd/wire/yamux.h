@@ -100,8 +100,8 @@ void mux_write(struct mux *, struct mux_stream *, struct slice);
 void mux_write_buf(struct mux *, struct mux_stream *, struct buf *);
 /* Remove the first `size` bytes from stream->in. */
 void mux_take(struct mux *, struct mux_stream *, size_t size);
-/* Let mux_take() move the window towards this size, within MUX_WINDOW and
- * MUX_WINDOW_MAX. It at most doubles each time. */
+/* Let mux_take() move the window towards this size, within a quarter of
+ * MUX_WINDOW and MUX_WINDOW_MAX. It at most doubles each time. */
 void mux_want_window(struct mux_stream *, uint64_t size);
 /* Tell the peer that our data for this stream is delayed. */
 void mux_delay(struct mux *, const struct mux_stream *);

@@ -109,7 +109,7 @@ test_window_follows_the_wanted_size(void)
 	CHECK_EQ(transfer(&client, &server, 1, 64 << 20), 256);
 	mux_want_window(stream, 0);
 	(void)transfer(&server, &client, 1, 8 << 20);
-	CHECK_EQ(stream->in_window, MUX_WINDOW);
+	CHECK_EQ(stream->in_window, MUX_WINDOW / 4);
 	mux_deinit(&client);
 	mux_deinit(&server);
 }
