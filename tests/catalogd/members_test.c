@@ -213,7 +213,7 @@ round_run(struct agent *a)
 static uint64_t
 events_run(struct agent *a, unsigned count)
 {
-	struct gauges gauges = { .is_counting = true };
+	struct gauges gauges = { 0 };
 	struct ev_loop *loop = a->d.loop;
 
 	looks = 0;
