@@ -237,9 +237,10 @@ raftd_propose(struct raftd *d)
 	struct inbox *inbox = &d->inbox;
 	struct instant begun;
 
-	/* Proposals wait while a restored snapshot replaces the log. */
-	if (inbox->count > 0 && !raft_is_restoring(&d->raft) &&
-	    !snapshot_restore_holds(d)) {
+	/* Proposals wait while a restored snapshot replaces the log, and while
+	 * a slow disk delays a handover. */
+	if (inbox->count > 0 && !raft_is_draining(&d->raft) &&
+	    !raft_is_restoring(&d->raft) && !snapshot_restore_holds(d)) {
 		begun = instant_now();
 		raftd_step(d, &(struct event){
 				  .kind = RAFT_PROPOSE,

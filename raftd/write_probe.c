@@ -137,7 +137,8 @@ needs_barrier(const struct raftd *d)
 	const struct write_probe *p = &d->proof;
 	const struct raft *raft = &d->raft;
 
-	return (raft_is_ready(raft) && !raft_is_restoring(raft) &&
+	return (raft_is_ready(raft) && !raft_is_draining(raft) &&
+		!raft_is_restoring(raft) &&
 		raft->commit_index == raft->trail.last_index &&
 		!is_within(p->barrier_at, RENEW_AFTER) &&
 		(d->write_failure.size > 0 ||

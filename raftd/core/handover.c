@@ -212,6 +212,16 @@ offer(struct step *s)
 	return (false);
 }
 
+/* A slow disk may need seconds for the writes that are queued. Nobody has had
+ * an offer by then, so reads can go on. */
+static bool
+awaits_disk(const struct raft *raft)
+{
+	return (raft->handover.needs_faster &&
+		raft->handover.stage != HANDOVER_OFFERING &&
+		raft->commit_index < raft->trail.last_index);
+}
+
 void
 handover_tick(struct step *s)
 {
@@ -231,7 +241,8 @@ handover_tick(struct step *s)
 	    (is_offered || !is_in_time)) {
 		step_become_follower(s, raft->term);
 	} else if (is_in_time) {
-		stage_set(s, HANDOVER_OFFERING);
+		stage_set(s,
+		    awaits_disk(raft) ? HANDOVER_DRAINING : HANDOVER_OFFERING);
 		h->at =
 		    instant_add(s->now, is_offered ? OFFER_AGAIN : LOOK_AGAIN);
 	} else

@@ -396,7 +396,7 @@ propose(struct step *s, const struct proposal *items, size_t count)
 	struct raft *raft = s->raft;
 
 	for (size_t i = 0; i < count; i++) {
-		if (raft->role != ROLE_LEADER ||
+		if (raft->role != ROLE_LEADER || raft_is_draining(raft) ||
 		    raft->handover.stage == HANDOVER_OFFERING) {
 			effects_refuse(s->fx, items[i].id, REFUSED_NOT_LEADER);
 			continue;
@@ -752,6 +752,13 @@ raft_is_ready(const struct raft *raft)
 	return (raft->role == ROLE_LEADER &&
 		raft->handover.stage != HANDOVER_OFFERING &&
 		raft->commit_index >= raft->noop_index);
+}
+
+bool
+raft_is_draining(const struct raft *raft)
+{
+	return (raft->role == ROLE_LEADER &&
+		raft->handover.stage == HANDOVER_DRAINING);
 }
 
 bool

@@ -480,7 +480,8 @@ struct handover {
 	enum {
 		HANDOVER_NONE,
 		HANDOVER_WAITING,  /* until no reader trusts the lease */
-		HANDOVER_OFFERING, /* proposals are refused */
+		HANDOVER_DRAINING, /* see raft_is_draining() */
+		HANDOVER_OFFERING, /* proposals and reads are refused */
 	} stage;
 	bool is_asked;	       /* false if it began because we are unfit */
 	bool needs_faster;     /* it began because our disk is slow */
@@ -633,6 +634,10 @@ struct instant raft_deadline(const struct raft *);
  * since only then does it know which entries are committed. It returns false
  * while the server is offering the lead to another. */
 bool raft_is_ready(const struct raft *);
+/* Returns whether the leader waits for its slow disk before a handover. It
+ * still serves reads. It refuses proposals, so the caller should hold them
+ * back. */
+bool raft_is_draining(const struct raft *);
 /* Returns whether this server leads but has not yet committed an entry of its
  * own term. */
 bool raft_is_taking_over(const struct raft *);
