@@ -6,6 +6,7 @@
  * Input  a big-endian u16 with the bits of enum setting, and then the message
  *
  * Decoder  catalogd/enroll/core/verdict.c common/model/enroll_types.c
+ * Links    catalogd/enroll/core/founder.c
  */
 #include <assert.h>
 
