@@ -90,6 +90,8 @@ parsed_cache_add(
 {
 	struct cached *c = cache_find(invocation, buf_slice(&loaded->files));
 
+	/* A start of the whole agent has removed the shared file. */
+	has_changed = true;
 	if (c->is_filled)
 		return;
 	buf_put_slice(&c->bytes, loaded->settings.parsed_files);
