@@ -633,9 +633,9 @@ cli_here() {
 	"$PROCONSUL" "$@"
 }
 
-@test "the launcher does not load libcurl, though it is the same program" {
+@test "the launcher does not load libcurl" {
 	need_root
-	grep -q libyajl "/proc/$(agent_pid one)/maps"
+	grep -q libseccomp "/proc/$(agent_pid one)/maps"
 	run ! grep -q libcurl "/proc/$(agent_pid one)/maps"
 }
 
