@@ -76,7 +76,7 @@ keyring_load(struct keyring *k, const char *path, struct buf *why)
 		return (FAIL(why, ERR_CORRUPT,
 		    "it is " LINKS_DENIED
 		    "; put a copy of the file in its place"));
-	if ((file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)) >= 0)
+	if ((file = open(path, O_RDONLY | O_CLOEXEC)) >= 0)
 		return (keyring_load_open(k, file, why));
 	if (errno == ENOENT)
 		return (ERR_NOT_FOUND);
