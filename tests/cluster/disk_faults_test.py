@@ -66,7 +66,8 @@ def all_disks_full(f):
     with small_disks(f) as servers:
         leader = servers[0]
         before = term(leader)
-        frees = [fill(server.data) for server in servers]
+        # The leader's disk comes last: it steps down if the others store a write that it cannot.
+        frees = [fill(server.data) for server in reversed(servers)][::-1]
         contains(wait_for("a failed write", lambda: refusal(leader)), "disk is full")
         # Followers without a leader would have stood for election by then.
         until = time.monotonic() + 2 * STEADY["raft_multiplier"]
