@@ -314,7 +314,8 @@ static const struct link_use idle_use = {
 	.on_end = on_idle_end,
 };
 
-/* Dial the idle connection if there is none to the sender of this heartbeat. */
+/* Dial the idle connection if there is none to the sender of this append. A new
+ * server learns the members from entries, and must not wait for a heartbeat. */
 static void
 idle_keep(struct net *net, const struct raft_name *peer)
 {
@@ -510,7 +511,7 @@ use_request(struct leader_conn *conn, uint8_t type, struct slice map)
 		metric = metric_of(&message);
 		give(conn, &message);
 		metrics_add_since(metric, begun);
-		if (metric == METRIC_raft_heartbeat)
+		if (type == WIRE_APPEND)
 			idle_keep(conn->net, &message.peer);
 	}
 	arena_deinit(&arena);

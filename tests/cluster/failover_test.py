@@ -11,7 +11,7 @@ from harness.cases import need_one_machine, need_root, run_cases
 from harness.clusters import SecuredCluster
 from harness.processes import stopped
 from harness.raft import cluster, write
-from harness.waits import wait_for
+from harness.waits import settle, wait_for
 
 EARLY = "leader has closed its connections"
 PATIENT = 10  # as raft_multiplier, it gives a lease of 5 s
@@ -76,5 +76,16 @@ def killed_with_tls(f):
     dies_with_unread_replies(leader, [s for s in secured.servers if s is not leader], MASTER)
 
 
+def killed_after_bootstrap(f):
+    """so it is if the followers learn the members only after the first heartbeat"""
+    servers = [
+        f.server("ours", name, "dc1", expect=expect, performance={"raft_multiplier": PATIENT})
+        for name, expect in (("a", 3), ("b", 0), ("c", 0))
+    ]
+    leader = settle(*servers)
+    write(leader, "old")
+    dies_with_unread_replies(leader, [s for s in servers if s is not leader], "unused")
+
+
 if __name__ == "__main__":
-    run_cases(killed, killed_with_tls, rejected)
+    run_cases(killed, killed_with_tls, killed_after_bootstrap, rejected)
