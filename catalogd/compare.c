@@ -68,6 +68,7 @@ struct compare {
 
 	uint64_t wanted; /* the index of the next digest, if it lies ahead */
 	struct digest_job job;
+	struct digest_cache cache;
 	struct state_digest digests[COMPARE_DIGESTS_MAX]; /* newest first */
 	uint8_t parts[COMPARE_DIGESTS_MAX][STATE_DIGEST_BYTES];
 	size_t digest_count;
@@ -107,6 +108,7 @@ digest_keep(struct compare *all, const struct digest_job *j)
 	memcpy(all->parts[0], j->digester.parts, STATE_DIGEST_BYTES);
 	all->digests[0] = (struct state_digest){ j->index, j->term,
 		STATE_DIGEST_FORMAT, slice(all->parts[0], STATE_DIGEST_BYTES) };
+	digest_cache_fill(&all->cache, &j->digester);
 	all->digested_at = instant_now();
 	all->digest_took = instant_since(all->digested_at, j->begun);
 	all->is_shared = false;
@@ -132,6 +134,12 @@ job_done(void *arg)
 }
 
 void
+compare_changes(struct catalogd *c)
+{
+	digest_cache_note_entry(&c->compare->cache, c->state);
+}
+
+void
 compare_applied(struct catalogd *c)
 {
 	struct compare *all = c->compare;
@@ -150,6 +158,9 @@ compare_applied(struct catalogd *c)
 		.is_running = true,
 	};
 	digester_init(&j->digester, c->state);
+	if (all->is_undecided || condition_is_raised(FAULT_STATE_DIFFERS))
+		all->cache = (struct digest_cache){ 0 };
+	digest_cache_use(&all->cache, &j->digester);
 	worker_add(c->daemon->workers[WORKER_LONG], &j->job);
 }
 
@@ -558,6 +569,7 @@ compare_restored(struct catalogd *c)
 	struct compare *all = c->compare;
 
 	all->digest_count = 0;
+	all->cache = (struct digest_cache){ 0 };
 	all->job.is_outdated = true;
 	all->round_index = c->applied;
 	condition_clear(FAULT_STATE_DIFFERS);

@@ -20,6 +20,8 @@ struct catalogd;
 
 void compare_open(struct catalogd *);
 void compare_turn(struct catalogd *);
+/* Called while the journal has the changes of an entry. */
+void compare_changes(struct catalogd *);
 /* Called after each entry of the log, and after a snapshot replaced the state.
  */
 void compare_applied(struct catalogd *);

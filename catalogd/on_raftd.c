@@ -19,6 +19,7 @@
 #include "catalogd/core/sharing.h"
 #include "catalogd/write/quota.h"
 #include "catalogd/sharing/sharing.h"
+#include "catalogd/status/survey.h"
 #include "common/base/called.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
@@ -230,6 +231,8 @@ command_apply(
 	measure_entry(data.data[0], &c->result, begun);
 	c->applied = entry->index;
 	c->applied_term = entry->term;
+	compare_changes(c);
+	survey_changes(c);
 	apply_changes(c);
 	propose_applied(c, entry->id, begun);
 }
@@ -402,6 +405,7 @@ load_done(struct catalogd *c, struct snapshot_load *load,
 	kept_log(c->state);
 	apply_restored(c);
 	compare_restored(c);
+	survey_restored(c);
 	role_trust(c); /* the generation page was reset */
 	catch_up(c);
 }

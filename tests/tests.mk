@@ -106,6 +106,8 @@ $(BUILD)/tests/common/metrics_heap_test: override LDFLAGS += \
     -Wl,--wrap=mallinfo2,--wrap=process_stat_read
 $(BUILD)/tests/common/drain_test: override LDFLAGS += -Wl,--wrap=instant_now
 $(BUILD)/tests/catalogd/services_test: override LDFLAGS += -Wl,--wrap=btree_next
+$(BUILD)/tests/catalogd/periodic_test: override LDFLAGS += \
+    -Wl,--wrap=btree_next,--wrap=worker_add,--wrap=trash_add_rows
 $(BUILD)/tests/catalogd/members_test: override LDFLAGS += \
     -Wl,--wrap=slice_equal_fold,--wrap=slice_is
 $(BUILD)/tests/healthd/scale_test: override LDFLAGS += \

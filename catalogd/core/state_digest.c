@@ -256,7 +256,7 @@ part_next_row(struct digester *d)
 		const struct table_description *t = &state_tables[d->table];
 		const struct row *row;
 
-		if (t->digest != d->part)
+		if (t->digest != d->part || d->is_cached[d->table])
 			continue;
 		row = state_step(&d->state, t->order, SLICE(""), &d->cursor);
 		if (row != NULL)
@@ -264,6 +264,17 @@ part_next_row(struct digester *d)
 		d->cursor.depth = 0;
 	}
 	return (NULL);
+}
+
+static uint64_t
+part_sum(const struct digester *d)
+{
+	uint64_t sum = 0;
+
+	for (enum table t = 0; t < TABLE_COUNT; t++)
+		if (state_tables[t].digest == d->part)
+			sum += d->table_sums[t];
+	return (sum);
 }
 
 bool
@@ -275,17 +286,59 @@ digester_step(struct digester *d)
 	assert(d->part <= DIGEST_OTHERS);
 	if ((row = part_next_row(d)) != NULL) {
 		arena_reset(&d->state.arena);
-		d->sum += hash_row(row, &d->state.arena);
+		d->table_sums[d->table] += hash_row(row, &d->state.arena);
 		return (true);
 	}
-	buf_put_be64(&d->sums, d->sum);
+	buf_put_be64(&d->sums, part_sum(d));
 	blake2b(buf_slice(&d->sums), hash);
 	memcpy(d->parts + (d->part - DIGEST_TOKENS) * PART_BYTES, hash,
 	    PART_BYTES);
-	d->sum = 0;
 	d->table = 0;
 	d->part++;
 	return (d->part <= DIGEST_OTHERS);
+}
+
+/* --- The cache. --- */
+
+void
+digest_cache_note_entry(struct digest_cache *cache, const struct state *s)
+{
+	for (size_t i = 0; i < s->change_count; i++) {
+		const struct change *one = &s->changes[i];
+		const struct row *row = one->old != NULL ? one->old : one->new;
+
+		cache->reuses_left[row->table] = 0;
+	}
+	if (btree_count(&s->cut.before) > 0)
+		cache->reuses_left[TABLE_KV] = 0;
+}
+
+static size_t
+reuses_allowed(const struct state *s, enum table table)
+{
+	size_t count = state_size_of_table(s, table) / DIGEST_REUSE_BYTES;
+
+	return (count < DIGEST_REUSES_MAX ? count : DIGEST_REUSES_MAX);
+}
+
+void
+digest_cache_use(struct digest_cache *cache, struct digester *d)
+{
+	for (enum table t = 0; t < TABLE_COUNT; t++) {
+		d->is_cached[t] = cache->reuses_left[t] > 0;
+		if (d->is_cached[t]) {
+			d->table_sums[t] = cache->sums[t];
+			cache->reuses_left[t]--;
+		} else {
+			cache->reuses_left[t] = reuses_allowed(&d->state, t);
+		}
+	}
+}
+
+void
+digest_cache_fill(struct digest_cache *cache, const struct digester *d)
+{
+	memcpy(cache->sums, d->table_sums, sizeof(cache->sums));
 }
 
 /* --- The verdict. --- */

@@ -33,13 +33,25 @@
 #define STATE_DIGEST_PARTS  16
 #define STATE_DIGEST_BYTES  ((size_t)STATE_DIGEST_PARTS * 8)
 
+/* Memory can change by itself, so even a table that no entry changes is read
+ * again. Its sum is reused once for each DIGEST_REUSE_BYTES of its size. */
+#define DIGEST_REUSE_BYTES ((size_t)1024 * 1024)
+#define DIGEST_REUSES_MAX  23
+
+/* The sums of the tables in the last digest. Zeros are an empty cache. */
+struct digest_cache {
+	uint64_t sums[TABLE_COUNT];
+	size_t reuses_left[TABLE_COUNT];
+};
+
 /* Computes a digest a row at a time, in any thread. */
 struct digester {
 	struct state state; /* a copy */
 	struct btree_cursor cursor;
 	enum digest_part part;
 	enum table table;
-	uint64_t sum;	 /* of the rows of this part so far */
+	uint64_t table_sums[TABLE_COUNT]; /* of their rows so far */
+	bool is_cached[TABLE_COUNT];
 	struct buf sums; /* of the parts that are done */
 	uint8_t parts[STATE_DIGEST_BYTES];
 };
@@ -49,6 +61,13 @@ void digester_init(struct digester *, const struct state *);
 void digester_deinit(struct digester *);
 /* Add one row. Returns false once `parts` is complete. */
 bool digester_step(struct digester *);
+
+/* Forget the tables that the last entry has changed. */
+void digest_cache_note_entry(struct digest_cache *, const struct state *);
+/* Give a new digester the sums that it need not compute. Before the next call,
+ * digest_cache_fill() must take its result, or the cache must be emptied. */
+void digest_cache_use(struct digest_cache *, struct digester *);
+void digest_cache_fill(struct digest_cache *, const struct digester *);
 
 /* The digests that one server has, the newest first. */
 struct server_digests {

@@ -2,14 +2,14 @@
  * Reports the services whose floor holds, by a condition and a metric, and to
  * agents that are about to remove a failing instance. Readers do not depend on
  * this: each judges the floor itself (common/model/floor.h).
- * The leader counts in a worker, a second after the catalog has changed.
+ * The leader counts in a worker, a second after a change that may concern a
+ * floor.
  *
  * Tests  tests/cluster/floor_test.py, tests/release/floor_removal_test.py
  */
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/index.h"
 #include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
 #include "catalogd/read/view.h"
@@ -119,7 +119,7 @@ census_done(void *arg)
 	f->arena = n->arena;
 	f->holding = n->holding;
 	f->down = n->down;
-	f->has_counted = f->index != 0; /* else it was reset meanwhile */
+	f->has_counted = !f->is_outdated;
 	trash_add_rows(&c->trash, &n->state);
 	state_deinit(&n->state);
 	buf_deinit(&n->cause);
@@ -129,20 +129,13 @@ census_done(void *arg)
 	floors_follow(c);
 }
 
-/* Both indexes only rise, so their sum changes if either does. */
-static uint64_t
-index_now(const struct state *s)
-{
-	return (index_of_catalog(s, true) + index_of(s, INDEX_SAFEGUARDS));
-}
-
 static void
 on_pause(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
 	struct census *n = xcalloc(1, sizeof(*n));
 
-	c->leader.floors.index = index_now(c->state);
+	c->leader.floors.is_due = c->leader.floors.is_outdated = false;
 	n->owner = c;
 	n->job =
 	    (struct job){ .run = census_run, .done = census_done, .arg = n };
@@ -158,7 +151,7 @@ floors_follow(struct catalogd *c)
 	if (!c->leader.is_leading ||
 	    state_count(c->state, TABLE_SAFEGUARDS) == 0) {
 		report(0, "", "");
-	} else if (!f->is_counting && f->index != index_now(c->state)) {
+	} else if (!f->is_counting && f->is_due) {
 		f->is_counting = true;
 		ev_timer_init(&f->pause, on_pause, PAUSE_S, 0);
 		f->pause.data = c;
@@ -169,9 +162,64 @@ floors_follow(struct catalogd *c)
 void
 floors_reset(struct catalogd *c)
 {
-	c->leader.floors.index = 0;
+	c->leader.floors.is_due = c->leader.floors.is_outdated = true;
 	c->leader.floors.has_counted = false;
 	floors_follow(c);
+}
+
+/* --- Changes that call for a count. --- */
+
+static bool
+has_floor(
+    const struct state *s, const struct row *instance, struct arena *arena)
+{
+	struct node_service whole;
+
+	service_to_node_service(SERVICE_OF(instance), arena, &whole);
+	return (safeguard_floor(s, arena, whole.service) > 0 ||
+		safeguard_floor(
+		    s, arena, whole.proxy.destination_service_name) > 0);
+}
+
+/* A check that has never passed, or one of maintenance, also concerns a proxy
+ * that names its instance. That proxy may lead to any service. */
+static bool
+check_concerns_floor(
+    const struct state *s, const struct check_row *check, struct arena *arena)
+{
+	const struct row *instance;
+
+	if (check->service_id.size == 0 || !check->has_passed ||
+	    slice_is(check->type, "maintenance"))
+		return (true);
+	instance = service_find(s, arena, check->node, check->service_id);
+	return (instance != NULL && has_floor(s, instance, arena));
+}
+
+static bool
+concerns_floor(
+    const struct state *s, const struct row *row, struct arena *arena)
+{
+	if (row == NULL)
+		return (false);
+	if (row->table == TABLE_SERVICES)
+		return (has_floor(s, row, arena));
+	if (row->table == TABLE_CHECKS)
+		return (check_concerns_floor(s, CHECK_OF(row), arena));
+	return (row->table == TABLE_SAFEGUARDS);
+}
+
+void
+floors_note_change(
+    struct catalogd *c, const struct row *old, const struct row *new)
+{
+	struct floor_watch *f = &c->leader.floors;
+
+	if (f->is_due || state_count(c->state, TABLE_SAFEGUARDS) == 0)
+		return;
+	arena_reset(&c->scratch);
+	f->is_due = concerns_floor(c->state, old, &c->scratch) ||
+		    concerns_floor(c->state, new, &c->scratch);
 }
 
 /* --- Removals. --- */

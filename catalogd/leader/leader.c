@@ -3,6 +3,7 @@
  *
  * Source  docs/consul/semantics.md 6; Consul's leader.go
  */
+#include <assert.h>
 #include <stdlib.h>
 
 #include "catalogd/acl/legacy.h"
@@ -131,6 +132,7 @@ leader_member(struct catalogd *c, const struct serf_member *serf)
 
 	need_log(c, serf);
 	m = members_put(&c->leader.members, serf);
+	rounds_want_full(&c->leader.rounds);
 	if (!clones_judge(c, m) && member_is_server(&m->serf, datacenter)) {
 		c->senders.valid_until.ns = 0;
 		legacy_on_member(c, &m->serf);
@@ -180,6 +182,7 @@ leader_gossipd_up(struct catalogd *c)
 	/* gossipd sends this answer after its first report of all members, so
 	 * it marks the end of the list. */
 	c->leader.members.is_complete = false;
+	rounds_want_full(&c->leader.rounds);
 	edge_ask(c->daemon->edges[DAEMON_gossipd], METHOD_Serf_Size,
 	    &empty_type, &(struct empty){}, SECONDS(10), on_members, c);
 }
@@ -290,6 +293,9 @@ leader_changes(struct catalogd *c)
 		const struct row *old = s->changes[i].old;
 		const struct row *new = s->changes[i].new;
 
+		assert(old != NULL || new != NULL);
+		rounds_note_row(c, old != NULL ? old : new);
+		floors_note_change(c, old, new);
 		if (new != NULL &&new->table == TABLE_SESSIONS)
 			session_timer_reset(c, SESSION_OF(new));
 		else if (new != NULL &&new->table == TABLE_TOMBSTONES)
@@ -323,5 +329,6 @@ leader_restored(struct catalogd *c)
 	floors_reset(c);
 	sharing_runs_reset(c);
 	leader_acls_reset(c);
+	rounds_want_full(&c->leader.rounds);
 	rounds_grace_reset(c);
 }

@@ -51,7 +51,8 @@ struct peers {
 /* Finds the services whose floor holds. */
 struct floor_watch {
 	ev_timer pause;
-	uint64_t index; /* of the catalog at the last count, or 0 */
+	bool is_due; /* a change since the last count may concern a floor */
+	bool is_outdated; /* our role or the whole state has changed since */
 	bool is_counting;
 	bool has_counted;	   /* since this server leads */
 	struct slice_list holding; /* names of services, at the last count */
@@ -121,6 +122,9 @@ uint64_t reconcile_grace_left(const struct catalogd *);
 void reconcile_init(struct catalogd *);
 
 /* --- floors.c --- */
+/* Note that `new` has replaced `old`. One of them may be NULL. */
+void floors_note_change(
+    struct catalogd *, const struct row *old, const struct row *new);
 /* Bring the condition and the metric up to date, within about a second. */
 void floors_follow(struct catalogd *);
 /* The same after our role or the whole state has changed. */

@@ -62,6 +62,7 @@ static void
 on_write(struct catalogd *c, struct slice name, const struct buf *why)
 {
 	c->leader.open_count--;
+	rounds_want_full(&c->leader.rounds);
 	if (why == NULL) {
 		reconcile_review(&c->leader);
 		return;
@@ -184,6 +185,7 @@ restarts_watch(struct catalogd *c, struct slice name)
 	link = xcalloc(1, sizeof(*link) + name.size);
 	link->key = slice(memcpy(link + 1, name.data, name.size), name.size);
 	tree_put(&c->leader.restarting, link);
+	rounds_want_full(&c->leader.rounds);
 	if (!ev_is_active(&c->leader.restarts))
 		ev_timer_again(c->daemon->loop, &c->leader.restarts);
 }
@@ -428,10 +430,12 @@ reconcile_failure(struct catalogd *c, const struct serf_member *m)
 static void
 member_failed(struct catalogd *c, const struct serf_member *m)
 {
-	if (c->raft.state.peers.count < 2)
+	if (c->raft.state.peers.count < 2) {
 		reconcile_failure(c, m);
-	else if (is_failure_news(c, m))
+	} else if (is_failure_news(c, m)) {
 		inquiry_accuse(c, m->name);
+		rounds_want_full(&c->leader.rounds);
+	}
 }
 
 /* Fail a healthy client that is no member, unless it restarts as planned. */
@@ -579,6 +583,7 @@ reconcile_member(struct catalogd *c, const struct serf_member *m)
 		if (has_serf_check(c, m->name))
 			node_deregister(c, m->name, "removed");
 		enroll_dismiss(c, m);
+		rounds_want_full(&c->leader.rounds);
 		return;
 	}
 	if (member_restarts(c, m))

@@ -121,6 +121,8 @@ clients_step(struct catalogd *c, size_t *left)
 	if (!nodes_visit(c, &r->from, left, client_count))
 		return;
 	r->spares_clients = 2 * r->unknown_count > r->client_count;
+	if (r->spares_clients)
+		rounds_want_full(&c->leader.rounds);
 	r->phase = ROUND_NODES;
 }
 
@@ -166,6 +168,27 @@ round_step(struct catalogd *c)
 		daemon_turn_again(c->daemon);
 }
 
+/* Returns whether the mere passing of time may change what a round does. */
+static bool
+depends_on_time(const struct catalogd *c)
+{
+	return (!members_settled(&c->leader.members) ||
+		reconcile_grace_left(c) > 0 ||
+		ev_is_active(&c->leader.restarts));
+}
+
+/* What a server needs also depends on Raft's configuration, and on ours. */
+static void
+servers_reconcile(struct catalogd *c)
+{
+	struct instant begun = instant_now();
+	struct member *m;
+
+	SERVERS_EACH(&c->leader.members, m)
+		clones_reconcile(c, m);
+	metrics_add_since(METRIC_leader_reconcile, begun);
+}
+
 void
 rounds_begin(struct catalogd *c)
 {
@@ -174,6 +197,11 @@ rounds_begin(struct catalogd *c)
 
 	if (r->phase != ROUND_NONE)
 		return;
+	if (r->is_in_sync && !l->is_moving_in && !depends_on_time(c)) {
+		servers_reconcile(c);
+		return;
+	}
+	r->is_in_sync = !depends_on_time(c);
 	r->phase = ROUND_MEMBERS;
 	r->begun = instant_now();
 	r->next = TAILQ_FIRST(&l->members.list);
@@ -187,6 +215,18 @@ rounds_stop(struct catalogd *c)
 {
 	c->leader.rounds.phase = ROUND_NONE;
 	buf_deinit(&c->leader.rounds.from);
+	rounds_want_full(&c->leader.rounds);
+}
+
+void
+rounds_note_row(struct catalogd *c, const struct row *row)
+{
+	if (row->table == TABLE_NODES || row->table == TABLE_MACHINES ||
+	    (row->table == TABLE_CHECKS &&
+		slice_equal_fold(CHECK_OF(row)->id, SERF_CHECK_ID)) ||
+	    (row->table == TABLE_SERVICES &&
+		slice_equal_fold(SERVICE_OF(row)->id, SERVICE_CONSUL)))
+		rounds_want_full(&c->leader.rounds);
 }
 
 /* --- The awaited nodes in `status`. --- */

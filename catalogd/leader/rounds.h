@@ -2,6 +2,10 @@
  * The leader's rounds over all members and all nodes. They repair what no
  * notice of gossipd has told, such as the changes under an earlier leader.
  *
+ * A round that finds nothing to do would find nothing the next time either. So
+ * later rounds visit only the servers, until a member changes, or a row that a
+ * round reads.
+ *
  * Time   a turn of the event loop visits ROUND_STEP_MAX members or nodes, so
  *        requests are answered in between. A round pauses while as many writes
  *        of reconcile.c are open, so that users' writes do not queue behind it
@@ -17,6 +21,7 @@
 #define ROUND_STEP_MAX 256
 
 struct catalogd;
+struct row;
 
 enum round_phase {
 	ROUND_NONE,
@@ -40,6 +45,8 @@ struct rounds {
 	struct member *next; /* lent */
 	struct buf from;     /* the key of the next node */
 	bool is_moving_in;   /* this round follows such a restore (leader.h) */
+	bool is_in_sync; /* no action or change since the last full round began
+			  */
 	bool may_reap;
 	size_t client_count;
 	size_t unknown_count; /* of those clients */
@@ -47,10 +54,19 @@ struct rounds {
 	struct awaited awaited;
 };
 
+/* Let the next round visit all members and nodes. */
+static inline void
+rounds_want_full(struct rounds *r)
+{
+	r->is_in_sync = false;
+}
+
 /* Begin a round and take its first step, unless one is running. */
 void rounds_begin(struct catalogd *);
 void rounds_stop(struct catalogd *);
 void rounds_turn(struct catalogd *);
+/* Note a row that an entry has written or removed. */
+void rounds_note_row(struct catalogd *, const struct row *);
 /* Start or stop showing the awaited nodes in `status`, after a restore. */
 void rounds_grace_reset(struct catalogd *);
 

@@ -33,23 +33,43 @@ backup_measure(const struct state *s)
 		metrics_end(METRIC_backup_time);
 }
 
-/* Search the tokens, if they or the policies have changed. */
+static bool
+has_policy(const struct acl_token *token, const struct acl_policy *policy)
+{
+	return (acl_links_have(
+	    acl_grants_of(ACL_TOKENS, token).policies, policy->id));
+}
+
+void
+backup_note_row(
+    struct backup_token *oldest, const struct state *s, const struct row *row)
+{
+	const struct acl_policy *policy;
+
+	if (row->table == TABLE_ACL_POLICIES &&
+	    slice_equal_fold(ACL_OF(row)->policy.name, SLICE(POLICY_NAME)))
+		oldest->is_current = false;
+	if (row->table != TABLE_ACL_TOKENS || !oldest->is_current)
+		return;
+	policy = acl_find_named(s, ACL_POLICIES, SLICE(POLICY_NAME));
+	if (policy != NULL && has_policy(&ACL_OF(row)->token, policy))
+		oldest->is_current = false;
+}
+
 static void
 oldest_update(struct backup_token *oldest, const struct state *s,
     const struct acl_policy *policy)
 {
-	uint64_t index = acl_index(s, ACL_TOKENS) + acl_index(s, ACL_POLICIES);
 	const struct row *row;
 
-	if (oldest->index == index)
+	if (oldest->is_current)
 		return;
-	*oldest = (struct backup_token){ index, INT64_MAX };
+	*oldest = (struct backup_token){ true, INT64_MAX };
 	ACL_EACH(s, ACL_TOKENS, row) {
 		const struct acl_token *token = &ACL_OF(row)->token;
 
 		if (token->create_time.seconds < oldest->created &&
-		    acl_links_have(
-			acl_grants_of(ACL_TOKENS, token).policies, policy->id))
+		    has_policy(token, policy))
 			oldest->created = token->create_time.seconds;
 	}
 }

@@ -10,11 +10,12 @@
 
 #include "common/model/status_types.h"
 
+struct row;
 struct state;
 
 /* The oldest token for backups. The struct begins as zeros. */
 struct backup_token {
-	uint64_t index;	 /* of the tokens and policies that were searched */
+	bool is_current; /* no change since the search concerns it */
 	int64_t created; /* as in struct wire_time; INT64_MAX: there is none */
 };
 
@@ -24,5 +25,8 @@ void backup_measure(const struct state *);
 /* Warn at the leader if the cluster was set up for backups and has made none.
  * Only a good backup sets the limit of -overdue, so that cannot tell. */
 void backup_expect(struct backup_token *, const struct state *, bool is_leader);
+/* Note a row that an entry has written, replaced or removed. */
+void backup_note_row(
+    struct backup_token *, const struct state *, const struct row *);
 
 #endif

@@ -4,7 +4,7 @@
 #include <strings.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/index.h"
+#include "catalogd/core/service.h"
 #include "catalogd/core/sharing.h"
 #include "common/base/ip.h"
 #include "common/base/xmalloc.h"
@@ -210,9 +210,22 @@ has_several_servers(struct catalogd *c)
 }
 
 void
+copies_note_row(
+    struct copies *copies, struct catalogd *c, const struct row *row)
+{
+	if (row->table != TABLE_SERVICES || !copies->is_current)
+		return;
+	arena_reset(&c->scratch);
+	if (slice_equal(SERVICE_OF(row)->id, SERVER_SERVICE) ||
+	    service_find(c->state, &c->scratch, SERVICE_OF(row)->node,
+		SERVER_SERVICE) != NULL)
+		copies->is_current = false;
+}
+
+void
 copies_watch(struct copies *copies, struct catalogd *c, int64_t now)
 {
-	uint64_t index = index_of(c->state, INDEX_SERVICES), hash;
+	uint64_t hash;
 
 	/* The wall clock may step back. */
 	if (copies->is_searching || llabs(now - copies->searched_at) < PAUSE_S)
@@ -221,16 +234,15 @@ copies_watch(struct copies *copies, struct catalogd *c, int64_t now)
 	if (sharing_mode(c->state, &c->scratch) != SHARING_OFF ||
 	    !has_several_servers(c)) {
 		condition_clear(FAULT_INSTANCE_COPIES);
-		copies->is_due = true;
+		copies->is_current = false;
 		return;
 	}
 	hash = files_hash(c->daemon->config);
-	if (!copies->is_due && copies->services_index == index &&
-	    copies->files_hash == hash)
+	if (copies->is_current && copies->files_hash == hash)
 		return;
 	*copies = (struct copies){ .is_searching = true,
 		.searched_at = now,
-		.services_index = index,
+		.is_current = true,
 		.files_hash = hash };
 	search_start(copies, c);
 }

@@ -12,6 +12,7 @@
 #include "common/match/node_list.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
+#include "common/metrics/metrics_heap.h"
 #include "common/model/trouble_tag.h"
 #include "copies.h"
 #include "failures.h"
@@ -669,6 +670,16 @@ root_measure(struct catalogd *c, int64_t now)
 	    has_end && c->raft.state.is_leader ? &end : NULL, true);
 }
 
+static size_t
+stored_bytes(const struct state *s)
+{
+	size_t bytes = state_size(s);
+
+	for (enum track t = 0; t < TRACK_COUNT; t++)
+		bytes += s->log.bytes[t];
+	return (bytes);
+}
+
 /* Do what a server needs in at most one turn a second. */
 static void
 second_turn(struct catalogd *c)
@@ -678,6 +689,7 @@ second_turn(struct catalogd *c)
 	if (c->survey->measured_at == now)
 		return;
 	c->survey->measured_at = now;
+	metrics_heap_note_stored(stored_bytes(c->state));
 	root_measure(c, now);
 	gauges_measure(&c->survey->gauges, c, now);
 	dropped_count_voters(c);
@@ -717,6 +729,31 @@ survey_turn(struct catalogd *c)
 	}
 	links_follow(&v->links, NULL);
 	next_round_set(c);
+}
+
+static void
+row_note(struct catalogd *c, const struct row *row)
+{
+	if (row == NULL)
+		return;
+	backup_note_row(&c->survey->backup_token, c->state, row);
+	copies_note_row(&c->survey->copies, c, row);
+}
+
+void
+survey_changes(struct catalogd *c)
+{
+	for (size_t i = 0; i < c->state->change_count; i++) {
+		row_note(c, c->state->changes[i].old);
+		row_note(c, c->state->changes[i].new);
+	}
+}
+
+void
+survey_restored(struct catalogd *c)
+{
+	c->survey->backup_token.is_current = false;
+	c->survey->copies.is_current = false;
 }
 
 void

@@ -23,6 +23,10 @@ struct catalogd;
 /* Call this before seccomp forbids new signal handlers. */
 void survey_open(struct catalogd *);
 void survey_turn(struct catalogd *);
+/* Called after an entry was applied, and after a snapshot replaced the state.
+ */
+void survey_changes(struct catalogd *);
+void survey_restored(struct catalogd *);
 
 call_fn on_agent_status;
 call_fn on_status_services;

@@ -27,6 +27,9 @@
 /* A trim is due if it may free this much, and an eighth of what is in use. */
 #define DUE_BYTES ((ptrdiff_t)(8 * MIB))
 
+/* A change by less than this fraction of the resident size needs no trim. */
+#define SLACK_DIVISOR 256
+
 #define STEP_BYTES	(4 * MIB)
 #define BLOCK_BYTES_MAX (512 * KIB)
 #define BLOCK_BYTES_MIN (32 * KIB)
@@ -54,6 +57,7 @@ void
 trim_note(struct trim *t, struct heap_use use)
 {
 	t->least_excess = excess_of(use);
+	t->after = use;
 }
 
 bool
@@ -70,8 +74,25 @@ trim_is_due(struct trim *t, struct heap_use use)
 	if (trim_is_running(t) || use.resident == 0)
 		return (false);
 	if (gain < 0)
-		trim_note(t, use);
+		t->least_excess = excess_of(use);
 	return (gain >= DUE_BYTES && (size_t)gain >= use.allocated / 8);
+}
+
+static size_t
+distance(size_t a, size_t b)
+{
+	return (a > b ? a - b : b - a);
+}
+
+bool
+trim_is_needless(const struct trim *t, struct heap_use use)
+{
+	size_t slack = use.resident / SLACK_DIVISOR;
+
+	return (use.stored > 0 &&
+		distance(use.stored, t->after.stored) < slack &&
+		distance(use.allocated, t->after.allocated) < slack &&
+		distance(use.resident, t->after.resident) < slack);
 }
 
 void

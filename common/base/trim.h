@@ -16,7 +16,7 @@
 
 /* Memory is trimmed TRIM_AFTER_S seconds after the start, and then every
  * TRIM_EVERY_S seconds if the event loop made fewer than TRIM_TURNS_MAX
- * turns. A busier loop trims when trim_is_due(). */
+ * turns, unless trim_is_needless(). A busier loop trims when trim_is_due(). */
 #define TRIM_AFTER_S   3
 #define TRIM_EVERY_S   60
 #define TRIM_TURNS_MAX 2000
@@ -25,6 +25,7 @@ struct heap_use {
 	size_t allocated; /* by malloc(), and not freed */
 	size_t unused;	  /* free in malloc()'s heaps, resident or not */
 	size_t resident;  /* the whole process; 0 if that is unknown */
+	size_t stored; /* the data, as the daemon counts it; 0 if it does not */
 };
 
 /* It begins as zeros. */
@@ -32,9 +33,10 @@ struct trim {
 	/* Resident bytes that were not allocated, at their lowest since the
 	 * last trim. Trimming cannot free these: code, stacks, and gaps. */
 	ptrdiff_t least_excess;
-	size_t left;	   /* free bytes that the steps have not seen */
-	size_t block_size; /* that the next step takes; 0: no trim runs */
-	void *held;	   /* owned: a list of blocks without pages */
+	struct heap_use after; /* the last trim */
+	size_t left;	       /* free bytes that the steps have not seen */
+	size_t block_size;     /* that the next step takes; 0: no trim runs */
+	void *held;	       /* owned: a list of blocks without pages */
 };
 
 /* Tell malloc() which blocks to map directly, and how much to keep at the end
@@ -45,6 +47,9 @@ void trim_memory(void);
 
 /* Returns true if no trim runs, and one would probably free much. */
 bool trim_is_due(struct trim *, struct heap_use);
+/* Returns true if the use is about what the last trim has left. `allocated` may
+ * be old, so this needs a daemon that counts its data. */
+bool trim_is_needless(const struct trim *, struct heap_use);
 /* Begin a trim, unless one runs. */
 void trim_begin(struct trim *, struct heap_use);
 bool trim_is_running(const struct trim *);

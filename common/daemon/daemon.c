@@ -242,7 +242,8 @@ on_trim(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 	struct watchers *watchers = w->data;
 	unsigned turns = ev_iteration(loop);
 
-	if (turns - watchers->turns < TRIM_TURNS_MAX) {
+	if (turns - watchers->turns < TRIM_TURNS_MAX &&
+	    !trim_is_needless(&watchers->trimming, metrics_heap())) {
 		metrics_heap_measure();
 		trim_begin(&watchers->trimming, metrics_heap());
 	}

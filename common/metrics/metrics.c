@@ -502,6 +502,12 @@ metrics_heap(void)
 }
 
 void
+metrics_heap_note_stored(size_t bytes)
+{
+	state.heap.stored = bytes;
+}
+
+void
 metrics_heap_measure(void)
 {
 	struct mallinfo2 info = mallinfo2();
@@ -509,6 +515,7 @@ metrics_heap_measure(void)
 	state.heap = (struct heap_use){
 		.allocated = info.uordblks + info.hblkhd,
 		.unused = info.fordblks,
+		.stored = state.heap.stored,
 	};
 	metrics_add(METRIC_runtime_alloc, (double)state.heap.allocated);
 	process_measure();

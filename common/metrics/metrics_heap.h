@@ -14,5 +14,7 @@ void metrics_heap_measure(void);
 /* The same, but a heap with many free blocks is walked again only after the
  * daemon has done some work. The resident size is always read. */
 void metrics_heap_refresh(void);
+/* Set `stored`, which shows without a walk that data has been freed. */
+void metrics_heap_note_stored(size_t bytes);
 
 #endif

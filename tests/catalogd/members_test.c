@@ -300,6 +300,73 @@ test_unmet_clients_are_spared(void)
 	agent_deinit(&a);
 }
 
+static void
+test_an_idle_round_visits_no_client(void)
+{
+	struct agent a;
+
+	begin(&a, FEW, FEW);
+	CHECK(round_run(&a) > FEW);
+	CHECK(round_run(&a) < FEW);
+	report(&a, 0, 0, MEMBER_ALIVE);
+	CHECK(round_run(&a) > FEW);
+	agent_deinit(&a);
+}
+
+static void
+journal_note(struct agent *a)
+{
+	const struct state *s = a->c.state;
+
+	for (size_t i = 0; i < s->change_count; i++) {
+		const struct change *one = &s->changes[i];
+
+		rounds_note_row(&a->c, one->old != NULL ? one->old : one->new);
+	}
+}
+
+static void
+test_a_round_repairs_what_a_user_has_changed(void)
+{
+	const struct deregister_request removal = { .node = T("client-1"),
+		.check_id = SERF_CHECK_ID };
+	const struct register_request move = { .node = T("client-1"),
+		.address = T("192.0.2.1") };
+	struct agent a;
+
+	begin(&a, FEW, FEW);
+	round_run(&a);
+	agent_apply(&a, FSM_DEREGISTER, &deregister_request_type, &removal);
+	journal_note(&a);
+	round_run(&a);
+	CHECK_EQ(state_count(a.c.state, TABLE_CHECKS), FEW);
+	round_run(&a);
+	agent_apply(&a, FSM_REGISTER, &register_request_type, &move);
+	journal_note(&a);
+	round_run(&a);
+	CHECK(slice_is(
+	    NODE_OF(node_find(a.c.state, &a.c.scratch, move.node))->address,
+	    "10.0.0.1"));
+	agent_deinit(&a);
+}
+
+/* The list is first too young for any removal, and then for that of most. */
+static void
+test_rounds_go_on_while_nodes_are_spared(void)
+{
+	struct agent a;
+
+	begin(&a, 1, 5);
+	a.c.leader.members.complete_since = instant_now();
+	for (int i = 0; i < 3; i++) {
+		CHECK_EQ(state_count(a.c.state, TABLE_NODES), 5);
+		round_run(&a);
+		a.c.leader.members.complete_since.ns -= SECONDS(100).ns;
+	}
+	CHECK_EQ(state_count(a.c.state, TABLE_NODES), 1);
+	agent_deinit(&a);
+}
+
 int
 main(void)
 {
@@ -309,5 +376,8 @@ main(void)
 	RUN(test_a_round_reaches_every_member_and_node);
 	RUN(test_a_round_waits_for_its_writes);
 	RUN(test_unmet_clients_are_spared);
+	RUN(test_an_idle_round_visits_no_client);
+	RUN(test_a_round_repairs_what_a_user_has_changed);
+	RUN(test_rounds_go_on_while_nodes_are_spared);
 	return (tap_done());
 }

@@ -200,6 +200,82 @@ only_one_index_is_compared(void)
 	    is_judged(SERVERS("2a1b", "2a1a", "2a1a"), STATE_IN_MAJORITY, ""));
 }
 
+/* --- The cache. --- */
+
+#define KEYS 2000
+
+/* The keys take between two and three times DIGEST_REUSE_BYTES. */
+static void
+fill_large(struct world *w)
+{
+	char key[32], value[1100] = "";
+
+	memset(value, 'v', sizeof(value) - 1);
+	fill(w, "v");
+	for (int i = 0; i < KEYS; i++) {
+		snprintf(key, sizeof(key), "many/%d", i);
+		kv_do(w, "set", key, value, "");
+	}
+}
+
+/* Returns whether the digest is the same as without a cache. */
+static bool
+is_right(const struct world *w, struct digest_cache *cache, size_t *steps)
+{
+	uint8_t parts[STATE_DIGEST_BYTES];
+	struct digester d;
+
+	digest_compute(&w->s, parts);
+	digester_init(&d, &w->s);
+	digest_cache_use(cache, &d);
+	for (*steps = 0; digester_step(&d);)
+		++*steps;
+	digest_cache_fill(cache, &d);
+	digester_deinit(&d);
+	return (memcmp(parts, d.parts, sizeof(parts)) == 0);
+}
+
+static void
+only_changed_tables_are_read(void)
+{
+	struct digest_cache cache = { 0 };
+	struct world w;
+	size_t steps;
+
+	fill_large(&w);
+	CHECK(is_right(&w, &cache, &steps) && steps > KEYS);
+	service_put(&w, "n1", "web1", "web", 81);
+	digest_cache_note_entry(&cache, &w.s);
+	CHECK(is_right(&w, &cache, &steps) && steps < 30);
+	kv_do(&w, "set", "account", "other", "");
+	digest_cache_note_entry(&cache, &w.s);
+	CHECK(is_right(&w, &cache, &steps));
+	state_begin(&w.s, w.s.index + 1);
+	state_cut_keys(&w.s, T("many/"));
+	digest_cache_note_entry(&cache, &w.s);
+	CHECK(is_right(&w, &cache, &steps));
+	world_deinit(&w);
+}
+
+/* To the cache, an entry that it is not told of is like faulty memory. */
+static void
+a_silent_change_is_found(void)
+{
+	struct digest_cache cache = { 0 };
+	struct world w;
+	size_t steps;
+
+	fill_large(&w);
+	CHECK(is_right(&w, &cache, &steps));
+	service_put(&w, "n1", "web1", "web", 81);
+	CHECK(is_right(&w, &cache, &steps)); /* at once in a small table */
+	kv_do(&w, "set", "account", "other", "");
+	(void)is_right(&w, &cache, &steps);
+	for (int i = 0; i < 2; i++)
+		CHECK(is_right(&w, &cache, &steps));
+	world_deinit(&w);
+}
+
 int
 main(void)
 {
@@ -209,5 +285,7 @@ main(void)
 	RUN(nor_do_blanks);
 	RUN(the_majority_decides);
 	RUN(only_one_index_is_compared);
+	RUN(only_changed_tables_are_read);
+	RUN(a_silent_change_is_found);
 	return (tap_done());
 }

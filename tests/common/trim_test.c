@@ -28,7 +28,7 @@ measure(void)
 		abort();
 	fclose(file);
 	return ((struct heap_use){ info.uordblks + info.hblkhd, info.fordblks,
-	    strtoul(second, NULL, 10) * (size_t)getpagesize() });
+	    strtoul(second, NULL, 10) * (size_t)getpagesize(), 0 });
 }
 
 static void
@@ -43,7 +43,7 @@ touch_and_free(size_t size)
 static bool
 is_due(struct trim *t, size_t allocated_mib, size_t resident_mib)
 {
-	struct heap_use use = { allocated_mib * MIB, 0, resident_mib * MIB };
+	struct heap_use use = { allocated_mib * MIB, 0, resident_mib * MIB, 0 };
 
 	return (trim_is_due(t, use));
 }
@@ -53,7 +53,7 @@ test_due_only_if_much_has_been_freed(void)
 {
 	struct trim t = { 0 };
 
-	trim_note(&t, (struct heap_use){ 1000 * MIB, 0, 1200 * MIB });
+	trim_note(&t, (struct heap_use){ 1000 * MIB, 0, 1200 * MIB, 0 });
 	CHECK(!is_due(&t, 1000, 1200)); /* gaps that no trim frees */
 	CHECK(!is_due(&t, 950, 1200));
 	CHECK(is_due(&t, 800, 1200));
@@ -61,6 +61,32 @@ test_due_only_if_much_has_been_freed(void)
 	CHECK(is_due(&t, 1000, 1200));	/* so these are new ones */
 	CHECK(!is_due(&t, 1, 15));
 	CHECK(!is_due(&t, 1, 0));
+}
+
+static bool
+is_needless(const struct trim *t, size_t allocated_mib, size_t resident_mib,
+    size_t stored_mib)
+{
+	struct heap_use use = { allocated_mib * MIB, 0, resident_mib * MIB,
+		stored_mib * MIB };
+
+	return (trim_is_needless(t, use));
+}
+
+static void
+test_needless_only_if_nothing_has_changed(void)
+{
+	struct trim t = { 0 };
+
+	CHECK(!is_needless(&t, 1000, 1200, 900));
+	trim_note(
+	    &t, (struct heap_use){ 1000 * MIB, 0, 1200 * MIB, 900 * MIB });
+	CHECK(is_needless(&t, 999, 1201, 901));
+	CHECK(!is_needless(&t, 990, 1200, 900));
+	CHECK(!is_needless(&t, 1000, 1210, 900));
+	CHECK(!is_needless(&t, 1000, 1200, 890));
+	trim_note(&t, (struct heap_use){ 1000 * MIB, 0, 1200 * MIB, 0 });
+	CHECK(!is_needless(&t, 1000, 1200, 0));
 }
 
 /* One row in `keeps_one_in` stays, as the history keeps some deleted values. */
@@ -157,6 +183,7 @@ main(void)
 {
 	trim_tune();
 	RUN(test_due_only_if_much_has_been_freed);
+	RUN(test_needless_only_if_nothing_has_changed);
 	if (!is_glibc_malloc())
 		return (tap_done());
 	RUN(test_steps_are_small);
