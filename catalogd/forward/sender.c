@@ -85,10 +85,10 @@ sender_agent(struct catalogd *c, struct call *call)
 	return (call->agent);
 }
 
-struct slice
-sender_client(struct catalogd *c, struct call *call)
+/* `address` is the call's MARK_CLIENT. */
+static struct slice
+client_of(struct catalogd *c, struct call *call, struct slice address)
 {
-	struct slice address = mark_get(call->body, MARK_CLIENT);
 	bool is_local = slice_is(address, "127.0.0.1") ||
 			slice_is(address, "::1") || slice_is(address, "@");
 
@@ -96,6 +96,20 @@ sender_client(struct catalogd *c, struct call *call)
 	    (is_local && !mark_has_crossed_wan(call->body)))
 		address = sender_agent(c, call);
 	return (slice_at_most(address, INET6_ADDRSTRLEN));
+}
+
+struct slice
+sender_client(struct catalogd *c, struct call *call)
+{
+	return (client_of(c, call, mark_get(call->body, MARK_CLIENT)));
+}
+
+struct slice
+sender_named_client(struct catalogd *c, struct call *call)
+{
+	struct slice address = mark_get(call->body, MARK_CLIENT);
+
+	return (address.size > 0 ? client_of(c, call, address) : address);
 }
 
 struct slice

@@ -32,6 +32,8 @@ struct slice sender_agent(struct catalogd *, struct call *);
  * Of another datacenter, only the server that has forwarded the call is known.
  */
 struct slice sender_client(struct catalogd *, struct call *);
+/* The same, but returns an empty text if the call names no client. */
+struct slice sender_named_client(struct catalogd *, struct call *);
 /* Returns the IP address that the HTTP client has claimed in X-Forwarded-For,
  * or an empty text. */
 struct slice sender_claimed(const struct call *, struct arena *);

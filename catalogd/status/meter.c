@@ -9,7 +9,6 @@
 #include "catalogd/core/tally.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
-#include "common/ipc/mark.h"
 #include "common/model/claim.h"
 #include "meter.h"
 
@@ -182,12 +181,14 @@ caller_count(struct call *call, struct instant now, const struct tally_sum *sum)
 	struct meter *m = call->cost.meter;
 	struct slice name;
 
-	if ((method_rows[call->method].kind != METHOD_WRITE &&
-		call->method != METHOD_Shared_Update) ||
-	    mark_get(call->body, MARK_CLIENT).size == 0)
+	if (method_rows[call->method].kind != METHOD_WRITE &&
+	    call->method != METHOD_Shared_Update)
 		return;
-	name = claim_join(sender_client(m->owner, call),
-	    sender_claimed(call, &call->arena), &call->arena);
+	name = sender_named_client(m->owner, call);
+	if (name.size == 0)
+		return;
+	name =
+	    claim_join(name, sender_claimed(call, &call->arena), &call->arena);
 	tally_add(&m->callers, now, 0, fitting(name), sum);
 }
 

@@ -7,6 +7,8 @@
 #include "mark.h"
 
 #define ENTRY_ROOM 32 /* for a key and the heads */
+/* A larger request mostly has a long value, which decoding skips at once. */
+#define SEARCHED_MAX 2048
 
 /* Read one entry of a map. Returns its bytes, or none if it has this key. */
 static struct slice
@@ -97,19 +99,50 @@ mark_ask(struct edge *e, enum method method, struct slice request,
 	return (id);
 }
 
-struct slice
-mark_get(struct slice request, const char *key)
+static struct slice
+last_text_of(struct slice request, struct slice key)
 {
 	struct reader in = box_open(request);
 	struct slice text = SLICE("");
 
 	for (size_t left = unpack_map(&in); left > 0 && !in.has_failed; left--)
-		if (slice_is(unpack_raw(&in), key) &&
+		if (slice_equal(unpack_raw(&in), key) &&
 		    unpack_peek(&in) == TOKEN_RAW)
 			text = unpack_raw(&in);
 		else
 			(void)unpack_object(&in);
 	return (reader_done(&in) ? text : SLICE(""));
+}
+
+/* memmem() first builds a table, which takes longer than this whole search. */
+static bool
+has_bytes(struct slice request, struct slice key)
+{
+	size_t at = 0;
+
+	while (request.size - at >= key.size) {
+		const uint8_t *first = memchr(request.data + at, key.data[0],
+		    request.size - at - key.size + 1);
+
+		if (first == NULL)
+			return (false);
+		if (memcmp(first, key.data, key.size) == 0)
+			return (true);
+		at = (size_t)(first - request.data) + 1;
+	}
+	return (false);
+}
+
+/* Most marks are absent, which a search for the key shows without decoding. A
+ * match proves nothing, since it may lie within a value. */
+struct slice
+mark_get(struct slice request, const char *key)
+{
+	struct slice name = slice_of_text(key);
+
+	if (request.size <= SEARCHED_MAX && !has_bytes(request, name))
+		return (SLICE(""));
+	return (last_text_of(request, name));
 }
 
 bool
