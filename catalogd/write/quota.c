@@ -38,6 +38,7 @@ struct quota {
 	struct instant next_ask;
 	size_t logged;		  /* our own quota, as it was logged */
 	size_t shown_size, shown; /* what the metrics have */
+	uint64_t measured_at;	  /* the applied index of shown_size */
 };
 
 /* The quota that counts, and the server that has it. */
@@ -244,10 +245,13 @@ quota_turn(struct catalogd *c)
 	}
 	voters_update(c);
 	least = least_quota(c);
-	size = state_size(c->state);
 	/* A replay passes through sizes that are long gone. */
 	if (!c->raft.has_replayed ||
-	    (size == q->shown_size && least.bytes == q->shown))
+	    (c->applied == q->measured_at && least.bytes == q->shown))
+		return;
+	q->measured_at = c->applied;
+	size = state_size(c->state);
+	if (size == q->shown_size && least.bytes == q->shown)
 		return;
 	q->shown_size = size;
 	q->shown = least.bytes;
