@@ -1,18 +1,32 @@
 #!/usr/bin/python3
-"""The benchmark's rows of scale run to their end, at small sizes, and its counts repeat."""
+"""The benchmark's rows of scale run to their end, at small sizes. Its counts repeat, and stay
+within bounds of those of 19.0.0. That release is fixed, so that small losses cannot add up."""
 
 import os
 import platform
 import re
 import subprocess
+import textwrap
 from pathlib import Path
 
-from harness.programs import OURS
+from harness.programs import OURS, tool
 from harness.tap import Skip, Tap
 
 TESTS = Path(__file__).resolve().parent.parent
 
 SIZES = "--tokens 3 --nodes 200 --store-mib 8 --wait-seconds 1"
+COUNT_LINE = r"counts: (.+?) +(instructions|system calls) .*?\[([\d.]+)-.*?\[([\d.]+)-"
+BASELINE = "da7e0f0f"  # 19.0.0
+CALLS_NOISE = 0.03
+# These are multiples of the baseline. Two counts of one build differ by up to 3 %, and by 0.5 % for
+# writes. A heartbeat is known to take 5 % more than the baseline.
+INSTRUCTIONS_DEFAULT = 1.05
+INSTRUCTIONS_MAX = {
+    "KV GET, 64 callers": 1.01,
+    "KV PUT": 1.02,
+    "registration": 1.02,
+    "heartbeat of a check": 1.08,
+}
 
 
 def runs():
@@ -21,17 +35,47 @@ def runs():
     assert done.returncode == 0 and "idle: " in done.stdout, done.stdout + done.stderr
 
 
-def counts_repeat():
+def counts_beside(program):
+    """Returns the counts of that program and of ours, by request and unit."""
+    command = [TESTS / "bench/bench.py", "--systems", "earlier,ours", "counts"]
+    environment = os.environ | {"PROCONSUL_EARLIER": str(program)}
+    done = subprocess.run(command, capture_output=True, text=True, env=environment)
+    rows = re.findall(COUNT_LINE, done.stdout)
+    assert len(rows) >= 20, done.stdout + done.stderr
+    print(textwrap.indent(done.stdout, "# "), end="")
+    return {(title, unit): (float(earlier), float(ours)) for title, unit, earlier, ours in rows}
+
+
+def emulator_require():
     if platform.machine() != "x86_64":
         raise Skip("needs x86-64")
-    command = [TESTS / "bench/bench.py", "--systems", "earlier,ours", "counts"]
-    environment = os.environ | {"PROCONSUL_EARLIER": OURS}
-    done = subprocess.run(command, capture_output=True, text=True, env=environment)
-    ratios = [float(ratio) for ratio in re.findall(r"instructions .* ratio (\S+)", done.stdout)]
-    assert len(ratios) >= 10, done.stdout + done.stderr
-    assert all(0.9 < ratio < 1.1 for ratio in ratios), done.stdout
+
+
+def counts_repeat():
+    emulator_require()
+    for name, (first, second) in counts_beside(OURS).items():
+        assert 0.9 < second / first < 1.1, f"{name}: {first}, then {second}"
+
+
+def most_allowed(title, unit, earlier):
+    if unit == "instructions":
+        return earlier * INSTRUCTIONS_MAX.get(title, INSTRUCTIONS_DEFAULT)
+    return earlier + max(0.5, earlier * CALLS_NOISE)
+
+
+def costs_no_more():
+    emulator_require()
+    if not (folder := tool("optimized:" + BASELINE)).is_dir():
+        raise Skip(str(folder))
+    excesses = [
+        f"{title}: {ours} {unit}, after {earlier}"
+        for (title, unit), (earlier, ours) in counts_beside(folder / "proconsul").items()
+        if ours > most_allowed(title, unit, earlier)
+    ]
+    assert not excesses, "\n".join(excesses)
 
 
 with Tap() as tap:
     tap.test("each row gives its figures", runs)
     tap.test("one build gets the same counts twice", counts_repeat)
+    tap.test("requests take hardly more work than in 19.0.0", costs_no_more)
