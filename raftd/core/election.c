@@ -576,8 +576,10 @@ election_on_vote(struct step *s, const struct message *ask)
 		answer(s, ask, false);
 		return;
 	}
+	/* With a disk that hangs we could not give the vote itself. Consent
+	 * would only bring a second candidate, and split the others' votes. */
 	if (ask->is_pre_vote) {
-		answer(s, ask, true);
+		answer(s, ask, !step_disk_hangs(s));
 		return;
 	}
 	if (!raft_name_is_set(&raft->vote)) {

@@ -9,6 +9,8 @@
  *
  * Tests  tests/raftd/disk_hangs.script, tests/cluster/hanging_disks_test.py
  */
+#include <sys/param.h>
+
 #include "core.h"
 
 /* Returns the time within which disks that share their storage recover. */
@@ -18,8 +20,20 @@ grace(const struct raft *raft)
 	return (NANOSECONDS(raft->options.disk_timeout.ns / 10));
 }
 
+/* Returns the time that the others have for a test: a tenth of that for which
+ * our disk has hung. An election stops reads for about five of their writes, so
+ * slow disks take over only when writes have waited twice as long as that. */
+static struct duration
+test_time(const struct step *s)
+{
+	struct duration hung = instant_since(s->now, s->raft->disk_since);
+
+	return (
+	    NANOSECONDS(MIN(hung.ns / 10, s->raft->options.disk_timeout.ns)));
+}
+
 /* During a stall or a restore the log takes no entry, so its last one serves as
- * the test. A repeated test has more time, so that slow disks pass it. */
+ * the test. */
 static void
 test_begin(struct step *s)
 {
@@ -35,8 +49,7 @@ test_begin(struct step *s)
 		replication_flush(s);
 	}
 	hang->test_index = raft->trail.last_index;
-	hang->limit = instant_add(s->now,
-	    hang->repeat_at.ns == 0 ? grace(raft) : raft->options.disk_timeout);
+	hang->limit = instant_add(s->now, test_time(s));
 }
 
 /* Returns whether this follower is in contact, and is allowed to vote. */
@@ -71,8 +84,8 @@ others_can_elect(const struct step *s, uint64_t cached_from)
 		passed + untested >= membership_quorum(&raft->latest));
 }
 
-/* If the others pass late, their disks have hung as well, and ours may be about
- * to recover with them. */
+/* If the others pass late, their disks are slow, or they have hung as well, and
+ * ours may be about to recover with them. */
 static void
 test_passed(struct step *s)
 {

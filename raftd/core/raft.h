@@ -495,7 +495,7 @@ struct handover {
 struct hang {
 	uint64_t test_index;	  /* the entry that they must store; 0: none */
 	struct instant limit;	  /* the test is repeated if they take longer */
-	struct instant repeat_at; /* 0: this is the first test */
+	struct instant repeat_at; /* no test begins before this */
 	bool is_leaving; /* the test is passed, and the handover has begun */
 };
 
