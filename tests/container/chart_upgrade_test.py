@@ -130,6 +130,17 @@ def by_hand(k):
         release.allows(CHANGE)
 
 
+def edited(k):
+    """an upgrade that would undo `kubectl set image` counts as replacing the pods"""
+    release = Release(k, "edited", 5)
+    release.kubectl("set image statefulset/consul *=hotfix:1")
+    release.await_status(updatedReplicas=1)
+    release.down(0, 4)
+    release.allows()
+    release.down(0, 1, 4)
+    contains(release.refusal(), "which the quorum needs")
+
+
 def few_rights(k):
     """a user who may not read pods upgrades, repairs and forces; nobody needs to list them"""
     release = Release(k, "rights")
@@ -158,7 +169,7 @@ def main():
         contextlib.closing(WithStatefulSets(Path(folder), path)) as k,
     ):
         if tap.test("the API server starts", k.start):
-            for case in drain, last_down, sizes, by_hand, few_rights:
+            for case in drain, last_down, sizes, by_hand, edited, few_rights:
                 tap.test(case.__doc__, case, k)
 
 

@@ -13,6 +13,12 @@ the StatefulSet, which Helm must read anyway, does not show that all is safe. */
   {{- $ready := int .status.readyReplicas -}}
   {{- $down := sub $before $ready -}}
 
+  {{- /* `kubectl set image` leaves the checksum as it is, and the upgrade would undo it in every pod. */ -}}
+  {{- $template := .spec.template -}}
+  {{- if and (eq $checksum (dig "annotations" "checksum/pod" "" $template.metadata)) (ne (first $template.spec.containers).image $top.Values.global.image) -}}
+    {{- $checksum = "edited" -}}
+  {{- end -}}
+
   {{- /* Kubernetes replaces the pods from the last one down to this number. */ -}}
   {{- $lowest := dig "rollingUpdate" "partition" 0 .spec.updateStrategy | int -}}
   {{- if or (eq .spec.updateStrategy.type "OnDelete") (eq $checksum (dig "annotations" "checksum/pod" "" .spec.template.metadata)) -}}
