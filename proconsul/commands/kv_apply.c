@@ -79,7 +79,12 @@ transaction_put(struct buf *body, struct differences batch)
 
 	for (count = 0; count < batch.count; count++) {
 		size_t size = body->size;
+		const struct api_kv_pair *to = batch.items[count].to;
 
+		/* Such a value is sent alone, so it need not be encoded. */
+		if (count == 0 && to != NULL &&
+		    to->value.size > BATCH_BYTES_MAX)
+			return (1);
 		buf_put_u8(body, count == 0 ? '[' : ',');
 		operation_put(body, &batch.items[count]);
 		if (count > 0 && body->size >= BATCH_BYTES_MAX) {

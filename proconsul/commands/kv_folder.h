@@ -4,11 +4,13 @@
  * without an index.
  *
  * Others choose the names, in the cluster or in a repository. So each path is
- * opened part by part from the folder, and no link below it is followed.
+ * opened part by part from the folder, and the kernel follows no link below it.
+ * An import resolves links itself, and takes those that stay inside.
  *
  * Errors  false, and run->why
- * Memory  all keys and files are in the arena of the run
- * Tests   tests/cluster/kv_folder_test.py
+ * Memory  all keys and files are in the arena of the run, but large files
+ *         stay mapped until the process ends
+ * Tests   tests/cluster/kv_folder_test.py, tests/cluster/kv_pipeline_test.py
  */
 #ifndef PROCONSUL_KV_FOLDER_H
 #define PROCONSUL_KV_FOLDER_H
@@ -18,6 +20,8 @@
 
 /* A file is written under this name and a process ID, and then renamed. */
 #define KV_FOLDER_DRAFT ".proconsul-draft."
+/* The default of limits.kv_max_value_size. */
+#define KV_FOLDER_VALUE_USUAL ((size_t)512 * 1024)
 
 struct kv_folder {
 	struct run *run;     /* lent */
@@ -25,6 +29,15 @@ struct kv_folder {
 	struct slice prefix; /* ends in a slash, or is empty */
 	struct flag_list excluded;
 	bool takes_hidden, deletes, is_dry_run;
+	/* Only an import sets these. */
+	bool is_import, is_strict, allows_empty_submodules;
+	const char *baseline; /* lent; or NULL */
+};
+
+/* What an import has read and would change. All lists are sorted. */
+struct kv_import_plan {
+	struct api_kv_pairs keys, files;
+	struct differences changes;
 };
 
 /* The flags that both commands have, besides their own -delete and -dir. */
@@ -49,6 +62,7 @@ struct kv_folder {
 	    (o)->takes_hidden)
 #define KV_FOLDER_MISSING \
 	"Error! -delete, -dry-run, -exclude and -hidden need -dir"
+#define KV_FOLDER_LOOP "it is a symbolic link to a folder that contains it"
 
 /* --- kv_folder_names.c --- */
 
@@ -67,12 +81,17 @@ const char *kv_folder_key_flaw(
 /* Returns whether a key only marks a folder, as those that the web UI makes. */
 bool kv_folder_is_marker(const struct api_kv_pair *);
 
+/* Set *target to the key of the file or folder that a link leads to. Returns
+ * why an import does not follow the link, or NULL if it does. */
+const char *kv_folder_link_flaw(
+    const struct kv_folder *, struct slice link, struct slice *target);
+
 /* --- kv_folder_files.c; a key that is passed must have no flaw --- */
 
-/* Read all files that are not skipped, and sort them. `tells` names the hidden
- * ones. */
+/* Read all files that are not skipped, and sort them. An import names the
+ * hidden ones. */
 MUST_CHECK bool kv_folder_read_all(
-    const struct kv_folder *, bool tells, struct api_kv_pairs *files);
+    const struct kv_folder *, struct api_kv_pairs *files);
 /* Append the file of a key, if it exists. */
 MUST_CHECK bool kv_folder_read(
     const struct kv_folder *, struct slice key, struct api_kv_pairs *files);
@@ -81,6 +100,22 @@ MUST_CHECK bool kv_folder_write(
     const struct kv_folder *, const struct difference *);
 /* Delete a file, and the folders that become empty. */
 MUST_CHECK bool kv_folder_delete(const struct kv_folder *, struct slice key);
+
+/* --- kv_folder_check.c, kv_folder_git.c and kv_folder_baseline.c --- */
+
+/* Print all warnings and errors of a plan. Returns false if it is refused. */
+MUST_CHECK bool kv_folder_check(
+    const struct kv_folder *, const struct kv_import_plan *);
+
+/* Returns whether a .gitmodules names the folder of this prefix. */
+bool kv_folder_is_submodule(const struct kv_folder *, struct slice prefix);
+
+/* Save the keys' indexes in the file of -baseline. */
+MUST_CHECK bool kv_baseline_write(
+    const struct kv_folder *, const struct api_kv_pairs *keys);
+/* Print each key of the changes whose index is not the saved one. Returns false
+ * if there is one. */
+MUST_CHECK bool kv_baseline_check(const struct kv_folder *, struct differences);
 
 /* --- kv_folder_import.c and kv_folder_export.c --- */
 

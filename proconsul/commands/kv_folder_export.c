@@ -47,7 +47,7 @@ files_read(const struct kv_folder *f, const struct api_kv_pairs *keys,
     struct api_kv_pairs *files)
 {
 	if (f->deletes && path_is_taken(f->path))
-		return (kv_folder_read_all(f, false, files));
+		return (kv_folder_read_all(f, files));
 	for (size_t i = 0; i < keys->list.count; i++)
 		if (!kv_folder_read(f, keys->list.items[i].key, files))
 			return (false);

@@ -1,7 +1,8 @@
-/* Reads and writes the files of keys, and follows no link; see kv_folder.h. */
+/* Reads and writes the files of keys; see kv_folder.h. */
 #include <assert.h>
 #include <dirent.h>
 #include <errno.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -10,6 +11,8 @@
 #include "proconsul/lib/files.h"
 
 #define OPEN_FOLDER (O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+/* A few links to folders can multiply each other's files. */
+#define LINKED_NAMES_MAX 100000
 
 /* Set run->why to the cause in errno. Returns false. */
 static bool
@@ -78,14 +81,50 @@ struct entry {
 	const char *name; /* lent */
 	struct slice key;
 	struct stat st;
+	const struct entry *above; /* lent; its folder, or NULL at the top */
+	bool is_linked;		   /* it was reached through a link */
 };
+
+/* A folder may hold build output by mistake. Such a file is judged by its size,
+ * so mapping it takes no memory. Returns false if it must be read instead. */
+static bool
+large_map(int fd, struct slice *value)
+{
+	struct stat st;
+	const void *bytes;
+
+	if (fstat(fd, &st) != 0 ||
+	    (size_t)st.st_size <= KV_FOLDER_VALUE_USUAL ||
+	    st.st_size > (off_t)ARGUMENT_FILE_BYTES_MAX)
+		return (false);
+	bytes = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+	if (bytes == MAP_FAILED)
+		return (false);
+	*value = slice(bytes, (size_t)st.st_size);
+	return (true);
+}
+
+static bool
+value_read(const struct kv_folder *f, int fd, struct api_kv_pair *file)
+{
+	struct buf content = { 0 };
+	bool is_read;
+
+	errno = 0;
+	if (f->is_import && large_map(fd, &file->value))
+		return (true);
+	is_read = (errno != ENOMEM &&
+		      file_read_open(fd, ARGUMENT_FILE_BYTES_MAX, &content)) ||
+		  fail(f, "read", file->key);
+	file->value = arena_take(&f->run->arena, &content);
+	return (is_read);
+}
 
 static bool
 entry_read(const struct kv_folder *f, const struct entry *e,
     struct api_kv_pairs *files)
 {
 	struct api_kv_pair file = { .key = e->key };
-	struct buf content = { 0 };
 	bool is_read;
 	int fd;
 
@@ -97,10 +136,8 @@ entry_read(const struct kv_folder *f, const struct entry *e,
 	    e->parent, e->name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0)
 		return (fail(f, "open", e->key));
-	is_read = file_read_open(fd, ARGUMENT_FILE_BYTES_MAX, &content) ||
-		  fail(f, "read", e->key);
+	is_read = value_read(f, fd, &file);
 	close(fd);
-	file.value = arena_take(&f->run->arena, &content);
 	if (is_read)
 		kv_pairs_add(f->run, files, file);
 	return (is_read);
@@ -126,50 +163,119 @@ kv_folder_read(
 struct walk {
 	const struct kv_folder *folder; /* lent */
 	struct api_kv_pairs *files;	/* lent */
-	bool tells;
+	struct stat baseline;		/* zeros if there is no such file */
+	size_t linked_count;
 };
 
-static bool walk_folder(const struct walk *, int fd, struct slice prefix);
+static bool walk_folder(struct walk *, int fd, const struct entry *folder);
 
 static bool
-walk_entry(const struct walk *w, struct entry *e)
+is_same_file(const struct stat *a, const struct stat *b)
+{
+	return (a->st_dev == b->st_dev && a->st_ino == b->st_ino);
+}
+
+/* Read an entry whose `st` is set. */
+static bool
+walk_into(struct walk *w, const struct entry *e)
+{
+	if (is_same_file(&e->st, &w->baseline))
+		return (true);
+	if (e->is_linked && ++w->linked_count > LINKED_NAMES_MAX)
+		return (refuse(w->folder, e->key,
+		    run_printf(w->folder->run,
+			"symbolic links lead to more than %d names",
+			LINKED_NAMES_MAX)));
+	if (!S_ISDIR(e->st.st_mode))
+		return (entry_read(w->folder, e, w->files));
+	for (const struct entry *up = e->above; up != NULL; up = up->above)
+		if (e->is_linked && is_same_file(&up->st, &e->st))
+			return (refuse(w->folder, e->key, KV_FOLDER_LOOP));
+	return (walk_folder(
+	    w, openat(e->parent, e->name, OPEN_FOLDER | O_NOFOLLOW), e));
+}
+
+/* Read the target of a link under the link's own key. */
+static bool
+walk_link(struct walk *w, const struct entry *link)
 {
 	const struct kv_folder *f = w->folder;
-	struct slice below;
+	struct entry e = {
+		.key = link->key, .above = link->above, .is_linked = true
+	};
+	struct slice target = { 0 };
+	const char *flaw = kv_folder_link_flaw(f, link->key, &target);
+	bool is_read;
+
+	if (flaw != NULL)
+		return (refuse(f, link->key, flaw));
+	if ((e.parent = parent_open(f, target, false, &e.name)) < 0)
+		return (fail(f, "open", target));
+	if (fstatat(e.parent, e.name, &e.st, AT_SYMLINK_NOFOLLOW) == 0)
+		is_read = walk_into(w, &e);
+	else
+		is_read = fail(f, "open", target);
+	close(e.parent);
+	return (is_read);
+}
+
+/* Returns whether this is the link ..data of a Kubernetes volume, or a folder
+ * that it leads to. Other links give their files the proper names. */
+static bool
+is_volume_internal(const struct entry *e)
+{
+	struct stat st;
+
+	return (strncmp(e->name, "..", 2) == 0 &&
+		fstatat(e->parent, "..data", &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+		S_ISLNK(st.st_mode));
+}
+
+static bool
+walk_entry(struct walk *w, struct entry *e)
+{
+	const struct kv_folder *f = w->folder;
 	const char *flaw;
 
-	if (kv_folder_skips(
-		f, e->key, w->tells ? kv_folder_path(f, e->key) : NULL))
+	if ((f->is_import && is_volume_internal(e)) ||
+	    kv_folder_skips(
+		f, e->key, f->is_import ? kv_folder_path(f, e->key) : NULL))
 		return (true);
 	if ((flaw = kv_folder_name_flaw(f, e->key)) != NULL)
 		return (refuse(f, e->key, flaw));
 	if (fstatat(e->parent, e->name, &e->st, AT_SYMLINK_NOFOLLOW) != 0)
 		return (fail(f, "open", e->key));
-	if (!S_ISDIR(e->st.st_mode))
-		return (entry_read(f, e, w->files));
-	below = arena_printf(&f->run->arena, "%.*s/", SLICE_ARGS(e->key));
-	return (walk_folder(
-	    w, openat(e->parent, e->name, OPEN_FOLDER | O_NOFOLLOW), below));
+	if (f->is_import && S_ISLNK(e->st.st_mode))
+		return (walk_link(w, e));
+	return (walk_into(w, e));
 }
 
 /* Takes over `fd`, which may be the -1 of a failed open(). Every error ends the
  * walk, because -delete would take an unread file for a deleted one. */
 static bool
-walk_folder(const struct walk *w, int fd, struct slice prefix)
+walk_folder(struct walk *w, int fd, const struct entry *folder)
 {
+	struct slice prefix = w->folder->prefix;
 	struct dirent **found;
 	bool is_read;
 	int count;
 
 	if (fd < 0)
-		return (fail(w->folder, "open", prefix));
+		return (fail(
+		    w->folder, "open", folder != NULL ? folder->key : prefix));
+	if (folder != NULL)
+		prefix = arena_printf(
+		    &w->folder->run->arena, "%.*s/", SLICE_ARGS(folder->key));
 	if ((count = scandirat(fd, ".", &found, NULL, alphasort)) < 0) {
 		close_keeping_errno(fd);
 		return (fail(w->folder, "read", prefix));
 	}
 	is_read = true;
 	for (int i = 0; i < count; i++) {
-		struct entry e = { .parent = fd, .name = found[i]->d_name };
+		struct entry e = { .parent = fd,
+			.name = found[i]->d_name,
+			.above = folder,
+			.is_linked = folder != NULL && folder->is_linked };
 
 		e.key = arena_printf(&w->folder->run->arena, "%.*s%s",
 		    SLICE_ARGS(prefix), e.name);
@@ -184,12 +290,13 @@ walk_folder(const struct walk *w, int fd, struct slice prefix)
 }
 
 bool
-kv_folder_read_all(
-    const struct kv_folder *f, bool tells, struct api_kv_pairs *files)
+kv_folder_read_all(const struct kv_folder *f, struct api_kv_pairs *files)
 {
-	struct walk w = { f, files, tells };
+	struct walk w = { f, files };
 
-	if (!walk_folder(&w, open(f->path, OPEN_FOLDER), f->prefix))
+	if (f->baseline != NULL)
+		(void)stat(f->baseline, &w.baseline);
+	if (!walk_folder(&w, open(f->path, OPEN_FOLDER), NULL))
 		return (false);
 	kv_pairs_sort(files);
 	return (true);

@@ -1,6 +1,7 @@
 /* Decides which keys and files stand for each other; see kv_folder.h. */
 #include <fnmatch.h>
 #include <limits.h>
+#include <stdlib.h>
 
 #include "common/base/utf8.h"
 #include "kv_folder.h"
@@ -154,4 +155,49 @@ kv_folder_is_marker(const struct api_kv_pair *pair)
 {
 	return (
 	    pair->value.size == 0 && slice_ends_with(pair->key, SLICE("/")));
+}
+
+/* --- Links. --- */
+
+/* Kubernetes keeps the files of a volume in a folder such as ..2026_01_31, and
+ * links to them. Returns the key that a file has without such folders. */
+static struct slice
+key_without_versions(const struct kv_folder *f, struct slice key)
+{
+	struct slice rest = name_of(f, key);
+	struct buf plain = { 0 };
+
+	buf_put_slice(&plain, f->prefix);
+	while (rest.size > 0) {
+		struct slice part = slice_take_field(&rest, '/');
+
+		if (!slice_starts_with(part, SLICE("..")))
+			buf_printf(&plain, "%.*s%s", SLICE_ARGS(part),
+			    rest.size > 0 ? "/" : "");
+	}
+	return (arena_take(&f->run->arena, &plain));
+}
+
+/* A link must not bring in what is left out, such as the passwords in .git. */
+const char *
+kv_folder_link_flaw(
+    const struct kv_folder *f, struct slice link, struct slice *target)
+{
+	char top[PATH_MAX], end[PATH_MAX];
+	size_t size;
+
+	if (realpath(f->path, top) == NULL ||
+	    realpath(kv_folder_path(f, link), end) == NULL)
+		return ("it is a symbolic link whose target cannot be found");
+	if (strcmp(top, end) == 0)
+		return (KV_FOLDER_LOOP);
+	size = strcmp(top, "/") == 0 ? 0 : strlen(top);
+	if (strncmp(end, top, size) != 0 || end[size] != '/')
+		return ("it is a symbolic link that leads out of the folder");
+	*target = arena_printf(
+	    &f->run->arena, "%.*s%s", SLICE_ARGS(f->prefix), end + size + 1);
+	if (kv_folder_name_flaw(f, *target) != NULL ||
+	    kv_folder_skips(f, key_without_versions(f, *target), NULL))
+		return ("it is a symbolic link to a name that is left out");
+	return (NULL);
 }

@@ -12,6 +12,12 @@
 
 /* clang-format off */
 #define KV_IMPORT_OPTIONS(F)                                                   \
+	F(BOOL, allows_empty_submodules, "allow-empty-submodules", "", false,  \
+	    "With -dir, accept git submodules that were not checked out, so "  \
+	    "that -delete deletes their keys.")                                \
+	F(TEXT, baseline, "baseline", "file", NULL,                            \
+	    "With -dir, a dry run saves the keys' indexes in this file, and "  \
+	    "an import fails if it would undo a later change.")                \
 	F(BOOL, deletes, "delete", "", false,                                  \
 	    "With -dir, delete the keys below -prefix that have no file.")     \
 	F(TEXT, dir, "dir", "directory", NULL,                                 \
@@ -21,7 +27,9 @@
 	    "Take DATA as a prefix, and write its keys as they were at this "  \
 	    "index.")                                                          \
 	F(TEXT, prefix, "prefix", "string", "",                                \
-	    "Write the keys into this folder.")
+	    "Write the keys into this folder.")                                \
+	F(BOOL, is_strict, "strict", "", false,                                \
+	    "With -dir, fail if a file or a folder causes a warning.")
 OPTIONS(kv_import_options, KV_IMPORT_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
     NAMESPACE_FLAG)
 /* clang-format on */
@@ -157,6 +165,12 @@ folder_write(struct run *run, const struct kv_import_options *o)
 	if (o->deletes && *o->prefix == '\0')
 		return (say_error("Error! -delete needs -prefix. To delete "
 				  "among all keys, give -prefix=/"));
+	if (o->baseline != NULL && *o->baseline == '\0')
+		return (say_error("Error! -baseline needs the name of a file"));
+	folder.is_import = true;
+	folder.is_strict = o->is_strict;
+	folder.allows_empty_submodules = o->allows_empty_submodules;
+	folder.baseline = o->baseline;
 	if (!run_connect(run, &o->client))
 		return (1);
 	return (kv_folder_import(&folder));
@@ -174,6 +188,9 @@ kv_import_work(struct run *run, const void *options)
 		return (folder_write(run, o));
 	if (KV_FOLDER_IS_MEANT(o))
 		return (say_error(KV_FOLDER_MISSING));
+	if (o->allows_empty_submodules || o->baseline != NULL || o->is_strict)
+		return (say_error("Error! -allow-empty-submodules, -baseline "
+				  "and -strict need -dir"));
 	if (run->argc == 0)
 		return (say_error("Error! Missing DATA argument"));
 	if (run->argc > 1)

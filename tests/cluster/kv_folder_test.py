@@ -1,70 +1,18 @@
 #!/usr/bin/env python3
 """`kv import -dir` and `kv export -dir`, against our server and against Consul's."""
 
-import base64
 import contextlib
 import os
-import subprocess
 import threading
 from http.server import HTTPServer
-from pathlib import Path
 
 from harness import acls
 from harness.acls import MASTER, manage
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.http_handlers import QuietHandler
-from harness.programs import OURS, need_real
-
-VALUE_MAX = 512 * 1024
-
-
-class Place:
-    """A prefix at a server, and the folder that stands for it."""
-
-    def __init__(self, f, server, prefix):
-        self.server, self.prefix = server, prefix
-        self.home = Path(f.folder, prefix)
-        self.folder = self.home / "settings"
-        self.home.mkdir()
-
-    def run(self, *words, status=0):
-        address = self.server.host + ":8500"
-        env = {**os.environ, "CONSUL_HTTP_ADDR": address, "CONSUL_HTTP_TOKEN": MASTER}
-        done = subprocess.run(
-            [OURS, *words], env=env, cwd=self.home, capture_output=True, text=True, check=False
-        )
-        assert done.returncode == status, done
-        return done.stdout + done.stderr
-
-    def push(self, *flags, status=0):
-        where = f"-dir={self.folder}", f"-prefix={self.prefix}"
-        return self.run("kv", "import", *where, *flags, status=status)
-
-    def pull(self, *flags, status=0):
-        return self.run("kv", "export", f"-dir={self.folder}", *flags, self.prefix, status=status)
-
-    def write(self, files):
-        for name, content in files.items():
-            (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
-            (self.folder / name).write_bytes(content)
-
-    def files(self):
-        paths = [p for p in self.folder.rglob("*") if p.is_file()]
-        return {str(p.relative_to(self.folder)): p.read_bytes() for p in paths}
-
-    def put(self, name, value, **fields):
-        """Write a key by a transaction, which takes any name."""
-        text = base64.b64encode(value).decode()
-        operation = {"Verb": "set", "Key": f"{self.prefix}/{name}", "Value": text, **fields}
-        manage(self.server, "PUT", "txn", [{"KV": operation}])
-
-    def keys(self, field):
-        rows = manage(self.server, "GET", f"kv/{self.prefix}/?recurse")
-        return {row["Key"].split("/", 1)[1]: row[field] for row in rows}
-
-    def values(self):
-        return {name: base64.b64decode(text or "") for name, text in self.keys("Value").items()}
+from harness.kv_folders import VALUE_MAX, Place, server_start
+from harness.programs import need_real
 
 
 class Relay(QuietHandler):
@@ -116,7 +64,7 @@ def round_trip(p):
     assert p.files() == files
 
     p.write({"a.b": b"new", "a.c": b"new", "z": b"x" * (VALUE_MAX + 1)})
-    contains(p.push(status=1), "Failed changing round_trip/z")
+    contains(p.push(status=1), "round_trip/z would have 524289 bytes")
     assert p.values() == files
 
 
@@ -283,12 +231,6 @@ def rights(p):
         now = f"-index={p.keys('ModifyIndex')['a']}"
         contains(p.pull(token, "-delete", status=1), "ACLs hide some")
         contains(p.pull(token, "-delete", now, status=1), "ACLs hide some")
-
-
-def server_start(f, kind, **settings):
-    server = f.server(kind, "s1", "dc1", **acls.settings(), **settings)
-    acls.expect("ok", server, MASTER, "acl/token", "PUT", {})
-    return server
 
 
 def all_steps(f, kind):

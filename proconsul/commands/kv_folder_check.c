@@ -1,0 +1,384 @@
+/*
+ * Judges the plan of an import, before it is printed or carried out; see
+ * kv_folder.h. A file that equals its key is not judged, because the import
+ * does nothing with it.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fnmatch.h>
+
+#include "common/base/utf8.h"
+#include "common/codec/json_syntax.h"
+#include "kv_folder.h"
+#include "proconsul/lib/doc.h"
+
+#define UTF8_MARK SLICE("\xef\xbb\xbf")
+
+struct judge {
+	const struct kv_folder *folder;	   /* lent */
+	const struct kv_import_plan *plan; /* lent */
+	uint64_t value_max; /* the agent's limit, or 0 if it is not known */
+	size_t error_count, warning_count;
+};
+
+static void
+report_error(struct judge *j, struct slice key, const char *text)
+{
+	say_error("Error! %s %s", kv_printable(j->folder->run, key), text);
+	j->error_count++;
+}
+
+static void
+report_warning(struct judge *j, struct slice key, const char *text)
+{
+	say_error("Warning: %s %s", kv_printable(j->folder->run, key), text);
+	j->warning_count++;
+}
+
+/* --- Names. --- */
+
+static const char *
+leftover_doubt(struct run *run, const struct difference *d)
+{
+	static const char *const patterns[] = { "*~", "#*#", "~$*", "*.bak",
+		"*.orig", "*.rej", "*.sw[op]", "*:Zone.Identifier", "._*",
+		".DS_Store", "Thumbs.db", "desktop.ini" };
+	const char *key = arena_text(&run->arena, d->key);
+	const char *slash = strrchr(key, '/');
+
+	for (size_t i = 0; d->from == NULL && i < COUNT_OF(patterns); i++)
+		if (fnmatch(patterns[i], slash != NULL ? slash + 1 : key,
+			FNM_CASEFOLD) == 0)
+			return (run_printf(run,
+			    "looks like a leftover of an editor or a desktop. "
+			    "Remove its file, or add -exclude='%s'",
+			    patterns[i]));
+	return (NULL);
+}
+
+/* These are the accents, the voicing marks of kana, and the vowels of Hangul.
+ */
+static bool
+is_combining(int32_t rune)
+{
+	return ((rune >= 0x300 && rune <= 0x36f) || rune == 0x3099 ||
+		rune == 0x309a || (rune >= 0x1161 && rune <= 0x1175));
+}
+
+static const char *
+decomposed_doubt(struct run *run UNUSED, const struct difference *d)
+{
+	size_t width;
+
+	for (size_t at = 0; d->from == NULL && at < d->key.size; at += width)
+		if (is_combining(utf8_decode(slice_tail(d->key, at), &width)))
+			return ("has a decomposed name (NFD), as macOS writes "
+				"it. A key that is typed looks the same, but "
+				"is another");
+	return (NULL);
+}
+
+/* --- Contents. --- */
+
+static bool
+is_control(uint8_t byte)
+{
+	return (byte < ' ' && byte != '\t' && byte != '\n' && byte != '\r');
+}
+
+/* Without its mark, only ASCII text can be told from binary data. */
+static bool
+is_utf16(struct slice value)
+{
+	size_t zero_at;
+
+	if (slice_starts_with(value, SLICE("\xff\xfe")) ||
+	    slice_starts_with(value, SLICE("\xfe\xff")))
+		return (true);
+	if (value.size < 4 || value.size % 2 != 0)
+		return (false);
+	zero_at = value.data[0] == 0 ? 0 : 1;
+	for (size_t i = 0; i < value.size; i += 2)
+		if (value.data[i + zero_at] != 0 ||
+		    is_control(value.data[i + 1 - zero_at]))
+			return (false);
+	return (true);
+}
+
+static bool
+is_binary(struct slice value)
+{
+	for (size_t i = 0; i < value.size; i++)
+		if (is_control(value.data[i]))
+			return (true);
+	return (false);
+}
+
+static const char *
+encoding_doubt(struct run *run UNUSED, const struct difference *d)
+{
+	struct slice value = d->to->value;
+
+	if (slice_starts_with(value, UTF8_MARK))
+		return ("would begin with a byte order mark, which many "
+			"programs take for a part of the text");
+	if (is_utf16(value))
+		return ("would be UTF-16, but most programs expect UTF-8");
+	if (!is_binary(value) && !json_is_utf8(value))
+		return ("would be text that is not UTF-8");
+	return (NULL);
+}
+
+static const char *
+json_doubt(struct run *run, const struct difference *d)
+{
+	struct slice text = d->to->value;
+	char why[JSON_WHY_MAX];
+	struct buf doubt = { 0 };
+	struct arena arena;
+	struct json *json;
+	enum err err;
+
+	if (fnmatch("*.json", arena_text(&run->arena, d->key), FNM_CASEFOLD) !=
+		0 ||
+	    is_utf16(text))
+		return (NULL);
+	if (slice_starts_with(text, UTF8_MARK))
+		text = slice_tail(text, UTF8_MARK.size);
+	arena_init(&arena);
+	err = json_parse_all(text, &arena, &json, why);
+	arena_deinit(&arena);
+	if (err == ERR_OK)
+		return (NULL);
+	buf_printf(&doubt, "would not be valid JSON: %s", why);
+	json_put_place(text, json_syntax_error(text, why), &doubt);
+	return (run_keep(run, &doubt));
+}
+
+static const char *
+pointer_doubt(struct run *run UNUSED, const struct difference *d)
+{
+	if (slice_starts_with(d->to->value, SLICE("version https://git-lfs.")))
+		return ("would be a pointer of Git LFS. Run `git lfs pull`");
+	return (NULL);
+}
+
+/* Returns how the first line of a text ends, or NULL if it has no end or the
+ * value is binary. */
+static const char *
+line_end_of(struct slice value)
+{
+	size_t at = slice_find(value, '\n', 0);
+
+	if (at == SIZE_MAX || slice_find(value, '\0', 0) != SIZE_MAX)
+		return (NULL);
+	return (at > 0 && value.data[at - 1] == '\r' ? "CRLF" : "LF");
+}
+
+/* git may convert line ends at a checkout, and a diff does not show them. */
+static const char *
+line_end_doubt(struct run *run, const struct difference *d)
+{
+	const char *key = d->from != NULL ? line_end_of(d->from->value) : NULL;
+	const char *file = line_end_of(d->to->value);
+
+	if (key == NULL || file == NULL || strcmp(key, file) == 0)
+		return (NULL);
+	return (run_printf(
+	    run, "has lines that end in %s, but its file has %s", key, file));
+}
+
+static const char *
+newline_doubt(struct run *run UNUSED, const struct difference *d)
+{
+	struct slice added;
+
+	if (d->from == NULL || line_end_of(d->from->value) != NULL ||
+	    !slice_starts_with(d->to->value, d->from->value))
+		return (NULL);
+	added = slice_tail(d->to->value, d->from->value.size);
+	if (slice_is(added, "\n") || slice_is(added, "\r\n"))
+		return ("would only gain a newline at its end");
+	return (NULL);
+}
+
+/* Each returns the rest of a warning that begins with the key, or NULL. */
+static const char *(*const doubts[])(
+    struct run *, const struct difference *) = {
+	leftover_doubt,
+	decomposed_doubt,
+	encoding_doubt,
+	json_doubt,
+	pointer_doubt,
+	line_end_doubt,
+	newline_doubt,
+};
+
+/* --- Sizes. --- */
+
+/* An import learns of a lowered limit from its first write, which is its
+ * largest (kv_apply.c), and so saves this request. */
+static bool
+needs_limit(const struct judge *j)
+{
+	struct differences all = j->plan->changes;
+
+	for (size_t i = 0; i < all.count; i++)
+		if (all.items[i].to != NULL &&
+		    (j->folder->is_dry_run ||
+			all.items[i].to->value.size > KV_FOLDER_VALUE_USUAL))
+			return (true);
+	return (false);
+}
+
+/* Returns 0 if the agent does not tell, as to a token without agent:read. */
+static uint64_t
+limit_ask(struct run *run)
+{
+	const struct json *self = doc_get(run, "/v1/agent/self");
+
+	buf_reset(&run->why);
+	if (self == NULL)
+		return (0);
+	return (strtoull(
+	    doc_text(run, json_get(self, "DebugConfig"), "KVMaxValueSize"),
+	    NULL, 10));
+}
+
+/* Returns whether the file is known to be small enough, or else reports it. */
+static bool
+size_check(struct judge *j, const struct api_kv_pair *file)
+{
+	struct run *run = j->folder->run;
+	size_t size = file->value.size;
+
+	if (size <= (j->value_max > 0 ? j->value_max : KV_FOLDER_VALUE_USUAL))
+		return (true);
+	if (j->value_max > 0)
+		report_error(j, file->key,
+		    run_printf(run,
+			"would have %zu bytes, but the agent's "
+			"limits.kv_max_value_size is %" PRIu64,
+			size, j->value_max));
+	else
+		report_warning(j, file->key,
+		    run_printf(run,
+			"would have %zu bytes, which the agent refuses unless "
+			"limits.kv_max_value_size was raised. A token with "
+			"agent:read could tell",
+			size));
+	return (false);
+}
+
+static void
+change_check(struct judge *j, const struct difference *d)
+{
+	struct run *run = j->folder->run;
+
+	/* Locks are advisory, so the servers would accept the write. */
+	if (d->from != NULL && d->from->session.size > 0)
+		report_error(j, d->key,
+		    run_printf(run,
+			"is locked by the session %s. Leave it out with "
+			"-exclude",
+			kv_printable(run, d->from->session)));
+	if (d->to == NULL || !size_check(j, d->to))
+		return;
+	for (size_t i = 0; i < COUNT_OF(doubts); i++) {
+		const char *doubt = doubts[i](run, d);
+
+		if (doubt != NULL)
+			report_warning(j, d->key, doubt);
+	}
+}
+
+/* --- Folders that have keys, but no files. --- */
+
+enum content { CONTENT_ABSENT, CONTENT_EMPTY, CONTENT_SOME };
+
+static enum content
+content_of(const char *path)
+{
+	enum content content = CONTENT_EMPTY;
+	DIR *dir = opendir(path);
+	const struct dirent *e;
+
+	if (dir == NULL)
+		return (errno == ENOENT ? CONTENT_ABSENT : CONTENT_SOME);
+	while (content == CONTENT_EMPTY && (e = readdir(dir)) != NULL)
+		if (!slice_is_among(slice_of_text(e->d_name), ". .. .git"))
+			content = CONTENT_SOME;
+	closedir(dir);
+	return (content);
+}
+
+/* git leaves the folder of a submodule empty, and a copy may then drop it. */
+static void
+folder_check(struct judge *j, struct slice prefix)
+{
+	const struct kv_folder *f = j->folder;
+	enum content content = content_of(kv_folder_path(f, prefix));
+
+	if (content == CONTENT_SOME)
+		return;
+	if (!kv_folder_is_submodule(f, prefix)) {
+		if (content == CONTENT_EMPTY)
+			report_warning(
+			    j, prefix, "has keys, but its folder is empty");
+		return;
+	}
+	if (f->allows_empty_submodules)
+		return;
+	if (f->deletes) {
+		report_error(j, prefix,
+		    "is a git submodule that was not checked out. Run `git "
+		    "submodule update --init --recursive`, or add "
+		    "-allow-empty-submodules to delete its keys");
+	} else {
+		report_warning(
+		    j, prefix, "is a git submodule that was not checked out");
+	}
+}
+
+/* The keys are sorted, so a folder of the previous key is checked already. */
+static void
+folders_check(struct judge *j)
+{
+	const struct kv_folder *f = j->folder;
+	struct slice previous = f->prefix;
+
+	for (size_t i = 0; i < j->plan->keys.list.count; i++) {
+		struct slice key = j->plan->keys.list.items[i].key;
+		size_t at = f->prefix.size;
+
+		if (kv_folder_name_flaw(f, key) != NULL ||
+		    kv_folder_skips(f, key, NULL))
+			continue;
+		while ((at = slice_find(key, '/', at)) != SIZE_MAX) {
+			struct slice prefix = slice_head(key, ++at);
+
+			if (!slice_starts_with(previous, prefix) &&
+			    kv_pairs_first(&j->plan->files, prefix) == NULL)
+				folder_check(j, prefix);
+		}
+		previous = key;
+	}
+}
+
+bool
+kv_folder_check(const struct kv_folder *f, const struct kv_import_plan *plan)
+{
+	struct judge j = { f, plan };
+
+	if (needs_limit(&j))
+		j.value_max = limit_ask(f->run);
+	for (size_t i = 0; i < plan->changes.count; i++)
+		change_check(&j, &plan->changes.items[i]);
+	folders_check(&j);
+	if (j.error_count > 0)
+		return (run_explain(f->run, "see the errors above"));
+	if (f->is_strict && j.warning_count > 0)
+		return (run_explain(
+		    f->run, "-strict allows none of the warnings above"));
+	return (true);
+}
