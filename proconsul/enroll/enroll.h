@@ -71,6 +71,15 @@
 
 /* --- home.c --- */
 
+/* What a run has done to the agent. */
+enum agent_action {
+	AGENT_ACTION_NONE,
+	AGENT_ACTION_START,
+	AGENT_ACTION_RELOAD,
+	AGENT_ACTION_RESTART,
+	AGENT_ACTION_MANUAL, /* the operator has to start or restart it */
+};
+
 struct home {
 	struct init files; /* writes into -config-dir */
 	const char *name, *data_dir;
@@ -80,6 +89,7 @@ struct home {
 	struct config *found; /* owned; the keys from before this run */
 	bool is_enrolled;     /* an earlier run has written all files */
 	bool has_changed;     /* files, since the agent was last started */
+	enum agent_action action;
 	/* It is enrolled, but does not know the CA that home_claim() got. */
 	bool is_doubtful;
 	const char *secret;	/* of this machine; NULL until it has one */
