@@ -4,6 +4,8 @@
  * Order  DIR/admin is written first. The server's files follow from it until
  *        the cluster is founded, and from then on keep their own secrets
  */
+#include <limits.h>
+
 #include "common/base/called.h"
 #include "common/codec/pem_set.h"
 #include "enroll.h"
@@ -44,6 +46,20 @@ struct founding {
 	struct machine *server;
 	const struct place *places; /* of -server */
 };
+
+/* --- The operator's folder. --- */
+
+static int
+folder_note(struct founding *f)
+{
+	struct run *run = f->admin.run;
+	char *path = arena_alloc(&run->arena, PATH_MAX);
+
+	if (realpath(f->admin.folder, path) == NULL)
+		return (say_error("Error resolving %s: %m", f->admin.folder));
+	doc_set_text(run, f->home.outcome.object, "Dir", path);
+	return (0);
+}
 
 /* --- The record. --- */
 
@@ -249,12 +265,12 @@ server_record(struct founding *f)
 /* --- The command. --- */
 
 static int
-lines_print(const struct founding *f)
+lines_print(struct founding *f)
 {
 	struct run *run = f->admin.run;
 	const char *admin = run_word(run, init_path(&f->admin, INIT_ADMIN));
 
-	if (founder_print_lines(run, f->places) != 0)
+	if (founder_print_lines(&f->home, f->places) != 0)
 		return (1);
 	printf(
 	    ADVICE("Keep a copy of %s/ in a safe place off this machine. It "
@@ -281,7 +297,7 @@ create_locked(struct founding *f)
 	has_founded = founder_has_founded(&f->home);
 	if ((has_founded &&
 		founder_recall(&first, f->places, others_recall(admin))) ||
-	    folders_save(admin))
+	    folders_save(admin) || folder_note(f))
 		return (1);
 	printf(admin->is_first
 		   ? "==> Saved a new CA, gossip key and tokens in %s/\n"
@@ -321,14 +337,18 @@ create_work(struct run *run, const void *options)
 	if (o->given.cert_ttl && (o->cert_ttl.ns < CERT_TTL_MIN.ns ||
 				     o->cert_ttl.ns > CERT_TTL_MAX.ns))
 		return (say_error("-cert-ttl must be from 5s to 87600h"));
-	if (places_parse(run, o->servers, &f.places) || home_open(&f.home))
+	if (places_parse(run, o->servers, &f.places) ||
+	    outcome_begin(&f.home.outcome, run, o->format))
 		return (1);
+	if (home_open(&f.home) != 0)
+		return (home_report(&f.home, 1));
 	if (init_lock(&f.admin) == 0) {
 		status = create_locked(&f);
 		init_unlock(&f.admin);
 	}
 	home_close(&f.home);
-	return (status);
+	f.home.has_changed_admin = f.admin.has_written;
+	return (home_report(&f.home, status));
 }
 
 const struct command_spec enroll_create_spec = {

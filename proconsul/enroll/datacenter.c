@@ -256,5 +256,5 @@ datacenter_found(struct exchange *x)
 	if (f.outfit.is_founding)
 		line_revoke(&f, x->join_token);
 	return (founder_end(&f, token, INIT_TRUST_PATH) ||
-		founder_print_lines(run, NULL));
+		founder_print_lines(f.home, NULL));
 }

@@ -30,7 +30,7 @@
 #include "common/config/config.h"
 #include "common/model/enroll_types.h"
 #include "proconsul/init/texts.h"
-#include "proconsul/lib/doc.h"
+#include "proconsul/lib/outcome.h"
 
 #define RPC_PORT_DEFAULT   8300
 #define FINGERPRINT_PREFIX "sha256:"
@@ -56,7 +56,8 @@
 	    "Name of this machine's node; by default the configured one, or "  \
 	    "the short host name in lowercase.")                               \
 	F(BOOL, skips_start, "no-start", "", false,                            \
-	    "Only write the files, and do not start the agent.")
+	    "Only write the files, and do not start the agent.")               \
+	FORMAT_OPTION(F)
 #define HOME_OF(run_, o)                                                       \
 	{ .files = { .run = (run_), .folder = (o)->config_dir,                 \
 	      .config_dir = (o)->config_dir, .is_enrolling = true },           \
@@ -90,6 +91,8 @@ struct home {
 	bool is_enrolled;     /* an earlier run has written all files */
 	bool has_changed;     /* files, since the agent was last started */
 	enum agent_action action;
+	struct outcome outcome;
+	bool has_changed_admin; /* `create` has written into its -dir */
 	/* It is enrolled, but does not know the CA that home_claim() got. */
 	bool is_doubtful;
 	const char *secret;	/* of this machine; NULL until it has one */
@@ -111,6 +114,9 @@ struct stanza {
  * After a success, call home_close(). */
 int home_open(struct home *);
 void home_close(struct home *);
+/* Add Changed and Action to the outcome, and end it. Returns the exit status.
+ */
+int home_report(struct home *, int status);
 /* Refuse a machine that has the configuration or data of another cluster, or of
  * another node. Otherwise set is_enrolled, is_doubtful and secret. */
 int home_claim(struct home *, const char *fingerprint, bool is_server);
@@ -307,8 +313,9 @@ int founder_start(struct founder *);
 int founder_await(const struct founder *, const char *token, const char *path);
 /* Take away the right to found, restart the agent, and wait as above. */
 int founder_end(struct founder *, const char *token, const char *path);
-/* Print a line for servers and one for clients. */
-int founder_print_lines(struct run *, const struct place *servers);
+/* Print the join commands for servers and clients, and add them to the outcome.
+ */
+int founder_print_lines(struct home *, const struct place *servers);
 
 /* --- datacenter.c --- */
 
@@ -319,9 +326,18 @@ int datacenter_prepare(struct run *, const char *name);
 
 /* --- tokens.c and machines.c; run->client leads to an agent --- */
 
-/* Create a join token for a role, and print its line. Unless `servers` is NULL,
- * it replaces the servers' addresses there. */
-int line_create(struct run *, const char *role, const struct place *servers);
+/* What a join command has beside the facts from the servers. */
+struct wishes {
+	const struct place *servers; /* NULL for their addresses */
+	const char *new_datacenter;  /* NULL unless the command founds one */
+};
+
+/* Create a join token for a role. Returns the servers' reply, or NULL after
+ * printing an error. */
+const struct json *token_obtain(struct run *, const char *role);
+/* Return and print the join command for such a reply. */
+const char *line_text(struct run *, const struct json *made, struct wishes);
+void line_print(struct run *, const struct json *made, struct wishes);
 /* Check the arguments and -format of a command without arguments, and connect.
  */
 int format_connect(

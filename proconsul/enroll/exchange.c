@@ -24,7 +24,7 @@
 /* Part of the error for a certificate whose dates do not fit our clock. */
 #define WRONG_TIME "has expired or is not yet valid"
 
-enum outcome {
+enum attempt_outcome {
 	OUTCOME_SILENT,	  /* no answer came */
 	OUTCOME_STRANGER, /* it is not a server that the line describes */
 	OUTCOME_CLOCK,	  /* it cannot be verified at this time of our clock */
@@ -132,7 +132,7 @@ refusal_advise(const struct exchange *x, const char *error)
 		    x->datacenter);
 }
 
-static enum outcome
+static enum attempt_outcome
 error_judge(const struct attempts *a, const struct target *target)
 {
 	struct slice why = buf_slice(&a->run->why);
@@ -157,7 +157,7 @@ error_judge(const struct attempts *a, const struct target *target)
 
 /* --- One server. --- */
 
-static enum outcome
+static enum attempt_outcome
 stranger(struct attempts *a, const char *doubt)
 {
 	a->doubt = doubt;
@@ -172,7 +172,7 @@ authorities_ask(struct attempts *a, struct server_call *call, struct text *pem)
 }
 
 /* Steps 1 and 2. Returns OUTCOME_LATER once a->cluster trusts the CA. */
-static enum outcome
+static enum attempt_outcome
 authority_find(struct attempts *a, struct server_call call)
 {
 	struct tls_files files = { 0 };
@@ -199,7 +199,7 @@ authority_find(struct attempts *a, struct server_call call)
 	return (OUTCOME_LATER);
 }
 
-static enum outcome
+static enum attempt_outcome
 end_judge(struct attempts *a, enum call_end end, const struct target *target)
 {
 	if (end == CALL_DISTRUSTED && says(buf_text(&a->run->why), WRONG_TIME))
@@ -213,7 +213,7 @@ end_judge(struct attempts *a, enum call_end end, const struct target *target)
 
 /* A machine that does not know the line's CA may have been off while that CA
  * replaced its own. Returns OUTCOME_LATER once the server has said so. */
-static enum outcome
+static enum attempt_outcome
 kinship_ask(struct attempts *a, struct server_call *call)
 {
 	struct text retired = { 0 };
@@ -244,7 +244,7 @@ is_complete(const struct exchange *x)
 }
 
 /* Steps 3 to 6. */
-static enum outcome
+static enum attempt_outcome
 join_ask(struct attempts *a, struct server_call *call)
 {
 	struct exchange *x = a->x;
@@ -256,7 +256,7 @@ join_ask(struct attempts *a, struct server_call *call)
 		.name = slice_of_text(applicant_of(x)),
 		.node_id = home_node_id(home),
 	};
-	enum outcome outcome;
+	enum attempt_outcome outcome;
 	enum call_end end;
 
 	if (home->secret == NULL) {
@@ -282,7 +282,7 @@ join_ask(struct attempts *a, struct server_call *call)
 }
 
 /* Unless the outcome is final, run->why has its cause. */
-static enum outcome
+static enum attempt_outcome
 server_try(struct attempts *a, const struct target *target)
 {
 	const struct home *h = a->x->home;
@@ -290,7 +290,7 @@ server_try(struct attempts *a, const struct target *target)
 		ip_parse(slice_of_text(h->address != NULL ? h->address : "")),
 		.deadline = instant_min(
 		    a->deadline, instant_add(instant_now(), CALL_TIME_MAX)) };
-	enum outcome outcome;
+	enum attempt_outcome outcome;
 	enum call_end end;
 	struct text pem;
 
@@ -329,7 +329,7 @@ round_run(struct attempts *a, size_t counts[OUTCOME_COUNT])
 	counts[OUTCOME_SILENT] += misses.size > 0;
 	for (size_t i = 0; i < all.count; i++) {
 		const struct target *t = &all.items[(first + i) % all.count];
-		enum outcome outcome = server_try(a, t);
+		enum attempt_outcome outcome = server_try(a, t);
 
 		counts[outcome]++;
 		if (outcome == OUTCOME_ENDED || outcome == OUTCOME_ENROLLED)

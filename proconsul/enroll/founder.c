@@ -200,15 +200,48 @@ founder_end(struct founder *f, const char *token, const char *path)
 	return (0);
 }
 
-int
-founder_print_lines(struct run *run, const struct place *servers)
+/* --- The join commands. --- */
+
+static const struct offer {
+	const char *role;
+	const char *command_key, *token_key; /* in the outcome */
+} offers[] = {
+	{ "server", "ServerCommand", "ServerToken" },
+	{ "client", "ClientCommand", "ClientToken" },
+};
+
+static int
+offer_print(
+    struct home *h, const struct offer *offer, const struct place *servers)
 {
-	printf("\n");
-	if (line_create(run, "server", servers) != 0)
+	const struct wishes wishes = { servers };
+	struct json *shown = h->outcome.object;
+	struct run *run = h->files.run;
+	const struct json *made = token_obtain(run, offer->role);
+
+	if (made == NULL)
 		return (1);
 	printf("\n");
-	if (line_create(run, "client", servers) != 0)
-		return (1);
+	line_print(run, made, wishes);
+	doc_set(run, shown, "Fingerprint", json_get(made, "Fingerprint"));
+	doc_set(run, shown, "Servers",
+	    servers == NULL ? json_get(made, "Servers")
+			    : doc_new(run, JSON_ARRAY));
+	for (; servers != NULL; servers = servers->next)
+		doc_push(
+		    run, shown, "Servers", doc_of_text(run, servers->text));
+	doc_set_text(
+	    run, shown, offer->command_key, line_text(run, made, wishes));
+	doc_set(run, shown, offer->token_key, json_get(made, "JoinToken"));
+	return (0);
+}
+
+int
+founder_print_lines(struct home *h, const struct place *servers)
+{
+	for (size_t i = 0; i < COUNT_OF(offers); i++)
+		if (offer_print(h, &offers[i], servers) != 0)
+			return (1);
 	printf("\nBoth lines are secrets. Run three or five servers.\n");
 	return (0);
 }

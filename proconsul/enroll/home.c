@@ -144,6 +144,27 @@ home_close(struct home *h)
 	init_unlock(&h->files);
 }
 
+int
+home_report(struct home *h, int status)
+{
+	static const char *const names[] = {
+		[AGENT_ACTION_NONE] = "none",
+		[AGENT_ACTION_START] = "start",
+		[AGENT_ACTION_RELOAD] = "reload",
+		[AGENT_ACTION_RESTART] = "restart",
+		[AGENT_ACTION_MANUAL] = "manual",
+	};
+	struct outcome *o = &h->outcome;
+	bool has_acted =
+	    h->action != AGENT_ACTION_NONE && h->action != AGENT_ACTION_MANUAL;
+
+	outcome_set_bool(o, "Changed",
+	    has_acted || h->has_changed || h->files.has_written ||
+		h->has_changed_admin);
+	doc_set_text(o->run, o->object, "Action", names[h->action]);
+	return (outcome_end(o, status));
+}
+
 static bool
 has_data(const struct home *h, const char *name)
 {
@@ -317,7 +338,7 @@ home_drop(struct home *h, const char *name)
 
 	if (!path_is_taken(path))
 		return (0);
-	h->has_changed = true;
+	h->has_changed = h->files.has_written = true;
 	if (unlink(path) == 0 && folder_sync_above(path))
 		return (0);
 	return (say_error("Error deleting %s: %m", path));

@@ -154,15 +154,18 @@ join_work(struct run *run, const void *options)
 
 	home.files.common.datacenter = o->datacenter;
 	home.files.common.domain = o->domain;
-	if (flags_take(run, o, &x) || home_open(&home))
+	if (flags_take(run, o, &x) ||
+	    outcome_begin(&home.outcome, run, o->format))
 		return (1);
+	if (home_open(&home) != 0)
+		return (home_report(&home, 1));
 	if (home_claim(&home, x.fingerprint,
 		!slice_equal(x.role, ENROLL_CLIENT)) == 0 &&
 	    bind_choose(&home, o->bind) == 0)
 		status = o->new_datacenter != NULL ? datacenter_found(&x)
 						   : join_locked(run, &x);
 	home_close(&home);
-	return (status);
+	return (home_report(&home, status));
 }
 
 const struct command_spec enroll_join_spec = {

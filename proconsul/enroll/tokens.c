@@ -34,13 +34,7 @@ addresses_text(struct run *run, const struct json *servers)
 	return (run_keep(run, &text));
 }
 
-/* What a line has beside the facts from the servers. */
-struct wishes {
-	const struct place *servers; /* NULL for their addresses */
-	const char *new_datacenter;  /* NULL unless the line founds one */
-};
-
-static const char *
+const char *
 line_text(struct run *run, const struct json *made, struct wishes wishes)
 {
 	const struct place *servers = wishes.servers;
@@ -105,14 +99,11 @@ folder_choose(struct run *run)
 	return ("");
 }
 
-static int
-line_print(struct run *run, const struct json *body, struct wishes wishes)
+void
+line_print(struct run *run, const struct json *made, struct wishes wishes)
 {
-	const struct json *made = token_ask(run, body);
 	const char *where = "each client";
 
-	if (made == NULL)
-		return (1);
 	if (wishes.new_datacenter != NULL)
 		where = run_printf(
 		    run, "the first server of %s", wishes.new_datacenter);
@@ -121,14 +112,12 @@ line_print(struct run *run, const struct json *body, struct wishes wishes)
 	printf("Run this on %s, until %s:\n    %s%s\n", where,
 	    doc_text(run, made, "ExpirationTime"), folder_choose(run),
 	    line_text(run, made, wishes));
-	return (0);
 }
 
-int
-line_create(struct run *run, const char *role, const struct place *servers)
+const struct json *
+token_obtain(struct run *run, const char *role)
 {
-	return (line_print(
-	    run, doc_of_pair(run, "Role", role), (struct wishes){ servers }));
+	return (token_ask(run, doc_of_pair(run, "Role", role)));
 }
 
 /* --- create --- */
@@ -214,10 +203,12 @@ token_create_work(struct run *run, const void *options)
 	doc_set_text(run, body, "Description", o->description);
 	doc_set_duration(run, body, "TTL", o->ttl);
 	doc_set_duration(run, body, "ForgetAfter", o->forget_after);
-	if (strcmp(o->format, "json") != 0)
-		return (line_print(run, body, wishes));
 	if ((made = token_ask(run, body)) == NULL)
 		return (1);
+	if (strcmp(o->format, "json") != 0) {
+		line_print(run, made, wishes);
+		return (0);
+	}
 	shown = doc_copy(run, made, JSON_OBJECT);
 	doc_set_text(run, shown, "Line", line_text(run, made, wishes));
 	doc_print_tabbed(run, shown);

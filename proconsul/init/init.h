@@ -104,6 +104,7 @@ struct init {
 	int64_t first_day, last_day;   /* when new certificates end */
 	const struct machine *contact; /* the server that answered last */
 	size_t stale_count;	       /* files that stop this run */
+	bool has_written;	       /* any file */
 	struct output *outputs, *last_output;
 };
 

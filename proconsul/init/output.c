@@ -144,6 +144,7 @@ outputs_write(struct init *init)
 				  "the same command "
 				  "again: it completes the folders."));
 	}
+	init->has_written |= init->outputs != NULL;
 	init->outputs = init->last_output = NULL;
 	return (0);
 }

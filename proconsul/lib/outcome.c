@@ -7,7 +7,7 @@
 int
 outcome_begin(struct outcome *o, struct run *run, const char *format)
 {
-	*o = (struct outcome){ run, doc_new(run, JSON_OBJECT), -1 };
+	*o = (struct outcome){ run, doc_new(run, JSON_OBJECT), -1, stdout };
 	if (strcmp(format, "pretty") == 0)
 		return (0);
 	if (strcmp(format, "json") != 0)
@@ -16,6 +16,7 @@ outcome_begin(struct outcome *o, struct run *run, const char *format)
 	o->output = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
 	if (o->output < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
 		return (say_error("Error redirecting the output: %m"));
+	stdout = stderr; /* for its order, and for the filter of terminal.h */
 	return (0);
 }
 
@@ -31,7 +32,7 @@ outcome_end(struct outcome *o, int status)
 {
 	if (o->output < 0)
 		return (status);
-	fflush(stdout);
+	stdout = o->stream;
 	if (dup2(o->output, STDOUT_FILENO) < 0)
 		status = say_error("Error restoring the output: %m");
 	close(o->output);

@@ -14,6 +14,7 @@ struct outcome {
 	struct run *run;     /* lent */
 	struct json *object; /* for the command to fill, in either format */
 	int output;	     /* owned; the real standard output, or -1 */
+	FILE *stream;	     /* lent; the real stdout */
 };
 
 /* Check the format, which is pretty or json. Returns 1 after printing an error.
