@@ -45,7 +45,7 @@ static int
 install_work(struct run *run, const void *options)
 {
 	const struct install_options *o = options;
-	struct install in = { .run = run, .outer_root = -1, .lock = -1 };
+	struct install in = machine_tools(run);
 	bool is_done;
 
 	umask(022);

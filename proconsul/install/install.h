@@ -117,6 +117,9 @@ void record_close(struct install *);
 
 /* --- machine.c --- */
 
+/* Returns what other commands need for running tools on this machine. */
+struct install machine_tools(struct run *);
+bool machine_runs_systemd(void);
 /* Read the running file, and enter the root directory unless it is NULL. */
 MUST_CHECK bool machine_enter(struct install *, const char *root);
 /* Returns the unit's file if a package has installed one, else NULL. */

@@ -20,6 +20,19 @@
 	"/usr/local/sbin:" INSTALL_BIN \
 	":/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin"
 
+struct install
+machine_tools(struct run *run)
+{
+	return ((struct install){
+	    .run = run, .root = "", .outer_root = -1, .lock = -1 });
+}
+
+bool
+machine_runs_systemd(void)
+{
+	return (path_is_taken("/run/systemd/system")); /* sd_booted(3) */
+}
+
 static bool
 program_read(struct install *in)
 {
@@ -40,14 +53,12 @@ machine_enter(struct install *in, const char *root)
 {
 	char absolute[PATH_MAX] = "/";
 
-	in->root = "";
 	if (!program_read(in))
 		return (false);
 	if (root != NULL && realpath(root, absolute) == NULL)
 		return (install_fail(in, "enter", root));
 	if (strcmp(absolute, "/") == 0) {
-		/* sd_booted(3) */
-		in->is_live = path_is_taken("/run/systemd/system");
+		in->is_live = machine_runs_systemd();
 		in->is_image = root != NULL && !in->is_live;
 		return (true);
 	}

@@ -1,0 +1,286 @@
+/* The orders for each supervisor, and the same as advice; see supervisor.h. */
+#include <assert.h>
+#include <errno.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include "common/base/called.h"
+#include "common/daemon/starting.h"
+#include "common/model/restart.h"
+#include "proconsul/launcher/daemon_process.h"
+#include "supervisor.h"
+
+#define WHOLE_GROUP SUPERVISOR_GROUP ":*"
+#define LISTENER    "proconsul-ended"
+#define DEBIAN_FILE "/etc/supervisor/supervisord.conf"
+#define WORDS_MAX   8
+#define LOOK_MS	    20
+#define END_WAIT    SECONDS(90)
+
+/* --- Advice. --- */
+
+/* In these texts, @ stands for the name, and ! for supervisorctl with its file.
+ */
+/* clang-format off */
+static const struct {
+	const char *title, *commands[SUPERVISOR_LOGS + 1];
+} kinds[] = {
+	[SUPERVISOR_NONE] = { "the agent" },
+	[SUPERVISOR_TARGET] = { "@", {
+	    "systemctl enable --now @",
+	    "systemctl stop @",
+	    "systemctl reload @",
+	    "systemctl restart @",
+	    "journalctl -u 'proconsul*'" } },
+	[SUPERVISOR_UNIT] = { "@", {
+	    "systemctl start @",
+	    "systemctl stop @",
+	    "systemctl kill --kill-who=main --signal=HUP @",
+	    "systemctl restart @",
+	    "journalctl -u @" } },
+	[SUPERVISOR_PROGRAM] = { "the program @ of supervisord", {
+	    "! update @ && ! start @",
+	    "! stop @",
+	    "! signal HUP @",
+	    "! restart @",
+	    "! tail @" } },
+	[SUPERVISOR_PROGRAMS] = { "the group @ of supervisord", {
+	    "! update && ! start @-keeper '@:*'",
+	    "! stop '@:*' @-keeper",
+	    "! signal HUP '@:*'",
+	    "! restart '@:*' @-keeper",
+	    "! tail @-keeper; ! tail @:DAEMON" } },
+	[SUPERVISOR_OTHER] = { "the agent" },
+};
+/* clang-format on */
+
+static const char *
+text_fill(const struct supervisor *s, const char *pattern)
+{
+	struct buf text = { 0 };
+
+	for (const char *p = pattern; *p != '\0'; p++) {
+		if (*p == '@')
+			buf_put_text(&text, run_word(s->run, s->name));
+		else if (*p != '!')
+			buf_printf(&text, "%c", *p);
+		else if (s->file == NULL || strcmp(s->file, DEBIAN_FILE) == 0)
+			buf_put_text(&text, "supervisorctl");
+		else
+			buf_printf(&text, "supervisorctl -c %s",
+			    run_word(s->run, s->file));
+	}
+	return (run_keep(s->run, &text));
+}
+
+const char *
+supervisor_title(const struct supervisor *s)
+{
+	return (text_fill(s, kinds[s->kind].title));
+}
+
+const char *
+supervisor_advice(const struct supervisor *s, enum supervisor_verb verb)
+{
+	const char *pattern = kinds[s->kind].commands[verb];
+
+	if (s->kind == SUPERVISOR_NONE && verb == SUPERVISOR_START &&
+	    s->config_dir != NULL)
+		return (
+		    run_printf(s->run, ADVICE("proconsul agent -config-dir=%s"),
+			run_word(s->run, s->config_dir)));
+	return (pattern != NULL ? text_fill(s, pattern) : NULL);
+}
+
+/* --- supervisord. --- */
+
+/* Run supervisorctl in the root directory. It would otherwise read a file
+ * supervisord.conf in the working directory, which can name code to load. */
+static bool
+control_read(
+    const struct supervisor *s, const char *const *words, struct slice *output)
+{
+	const char *all[2 * WORDS_MAX] = { "sh", "-c",
+		"cd / && exec supervisorctl \"$@\" 2>&1 </dev/null", "sh" };
+	struct install tools = machine_tools(s->run);
+	struct buf text = { 0 };
+	size_t count = 4;
+	bool is_done;
+
+	if (s->file != NULL) {
+		all[count++] = "-c";
+		all[count++] = s->file;
+	}
+	while (*words != NULL)
+		all[count++] = *words++;
+	is_done = machine_read(&tools, all, &text);
+	buf_reset(&s->run->why);
+	*output = slice_trim_space(arena_take(&s->run->arena, &text));
+	return (is_done);
+}
+
+static bool
+control(const struct supervisor *s, const char *const *words)
+{
+	struct slice output;
+
+	return (control_read(s, words, &output) ||
+		run_explain(s->run, "`supervisorctl %s` has failed: %.*s",
+		    words[0], SLICE_ARGS(output)));
+}
+
+bool
+supervisor_answers(const struct supervisor *s)
+{
+	struct slice output;
+
+	return (control_read(s, WORDS("pid"), &output));
+}
+
+/* The exit status is not 0 if any program is stopped. */
+struct slice
+supervisor_programs(const struct supervisor *s)
+{
+	struct slice output;
+
+	if (control_read(s, WORDS("status"), &output) || supervisor_answers(s))
+		return (output);
+	return (SLICE(""));
+}
+
+/* `update` restarts programs whose files have changed, so it is only for an
+ * agent that does not run. */
+static bool
+programs_start(const struct supervisor *s)
+{
+	if (s->kind == SUPERVISOR_PROGRAM)
+		return (
+		    (s->is_running || control(s, WORDS("update", s->name))) &&
+		    control(s, WORDS("start", s->name)));
+	return (
+	    (s->is_running || control(s, WORDS("update", SUPERVISOR_KEEPER,
+					     SUPERVISOR_GROUP, LISTENER))) &&
+	    control(s, WORDS("start", SUPERVISOR_KEEPER, WHOLE_GROUP)));
+}
+
+static bool
+programs_stop(const struct supervisor *s)
+{
+	if (s->kind == SUPERVISOR_PROGRAM)
+		return (control(s, WORDS("stop", s->name)));
+	return (control(s, WORDS("stop", WHOLE_GROUP, SUPERVISOR_KEEPER)));
+}
+
+static bool
+launcher_signal(const struct supervisor *s, int signal)
+{
+	return (kill(s->pid, signal) == 0 ||
+		run_explain(
+		    s->run, "cannot signal the agent: %s", strerror(errno)));
+}
+
+/* End the agent so that it keeps its services and locks; see restart.h. */
+static bool
+programs_suspend(const struct supervisor *s)
+{
+	struct instant deadline = instant_add(instant_now(), END_WAIT);
+	struct slice ignored;
+
+	if (s->kind == SUPERVISOR_PROGRAMS) {
+		/* This fails for a daemon that is stopped already. */
+		(void)control_read(s,
+		    WORDS("signal", "USR2", SUPERVISOR_GROUP ":gossipd",
+			SUPERVISOR_GROUP ":healthd"),
+		    &ignored);
+		return (programs_stop(s));
+	}
+	if (!launcher_signal(s, RESTART_SIGNAL))
+		return (false);
+	while (kill(s->pid, 0) == 0) {
+		if (instant_before(deadline, instant_now()))
+			return (run_explain(s->run, "the agent does not end"));
+		(void)poll(NULL, 0, LOOK_MS);
+	}
+	return (true);
+}
+
+/* --- Orders. --- */
+
+static bool
+target_order(struct run *run, enum supervisor_verb verb)
+{
+	struct install tools = machine_tools(run);
+
+	if (verb == SUPERVISOR_STOP)
+		return (machine_run(&tools,
+		    WORDS("systemctl", "stop", SUPERVISOR_TARGET_NAME)));
+	/* `enable` also makes systemd read the drop-ins. */
+	return (machine_run(&tools, WORDS("systemctl", "--quiet", "enable",
+					SUPERVISOR_TARGET_NAME)) &&
+		machine_run(
+		    &tools, WORDS("systemctl", "--no-block",
+				verb == SUPERVISOR_START ? "start" : "restart",
+				SUPERVISOR_TARGET_NAME)));
+}
+
+/* Unlike a signal from the supervisor, `daemon reload` waits for the daemons.
+ */
+static bool
+daemons_reload(const struct supervisor *s)
+{
+	char *argv[] = { run_printf(s->run, "-run-dir=%s", s->run_dir), NULL };
+
+	return (command_main(&daemon_reload_spec, 1, argv) == 0 ||
+		run_explain(s->run, "the daemons have not read their files"));
+}
+
+bool
+supervisor_order(const struct supervisor *s, enum supervisor_verb verb)
+{
+	assert(s->takes_orders);
+	assert(verb != SUPERVISOR_LOGS);
+	if (verb == SUPERVISOR_RELOAD)
+		return (!s->is_running || daemons_reload(s));
+	if (s->kind == SUPERVISOR_TARGET)
+		return (target_order(s->run, verb));
+	if (verb == SUPERVISOR_STOP)
+		return (programs_stop(s));
+	if (verb == SUPERVISOR_RESTART && s->is_running && !programs_suspend(s))
+		return (false);
+	return (programs_start(s));
+}
+
+static bool
+is_ready(const char *run_dir, enum daemon_id id)
+{
+	struct daemon_process p;
+	struct buf ignored = { 0 };
+	bool runs = daemon_process_open(&p, run_dir, id, &ignored) == ERR_OK;
+
+	daemon_process_close(&p);
+	buf_deinit(&ignored);
+	return (runs && !starting_is_under_way(run_dir, id));
+}
+
+enum progress
+supervisor_progress(struct supervisor *s, struct wall since, const char **cause)
+{
+	struct install tools = machine_tools(s->run);
+	enum progress progress = PROGRESS_READY;
+	struct supervisor now;
+
+	if (s->kind == SUPERVISOR_TARGET &&
+	    (progress = progress_look(&tools, since, cause)) != PROGRESS_READY)
+		return (progress);
+	now = supervisor_find(s->run, s->config_dir);
+	if (now.kind == s->kind && now.takes_orders)
+		*s = now;
+	for (enum daemon_id id = 0;
+	     id < DAEMON_COUNT && s->kind != SUPERVISOR_TARGET; id++)
+		if (!now.is_running || !is_ready(now.run_dir, id)) {
+			*cause = run_printf(
+			    s->run, "%s is not ready", daemon_name(id));
+			return (PROGRESS_WAITING);
+		}
+	return (progress);
+}
