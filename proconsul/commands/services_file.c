@@ -5,6 +5,7 @@
 #include "common/config/config_keys.h"
 #include "common/config/config_sources.h"
 #include "common/config/config_tree.h"
+#include "proconsul/lib/files.h"
 #include "services_file.h"
 
 /*
@@ -104,16 +105,48 @@ services_bind(struct run *run, const struct config_sources *sources,
 }
 
 static enum err
-sources_read(struct run *run, struct config_sources *sources, struct buf *why)
+sources_read(
+    int count, char **paths, struct config_sources *sources, struct buf *why)
 {
 	struct config_flags flags;
 	enum err err =
-	    config_flags_read(0, run->argv, &sources->arena, &flags, why);
+	    config_flags_read(0, paths, &sources->arena, &flags, why);
 
-	for (int i = 0; i < run->argc; i++)
-		flag_list_add(&flags.paths, run->argv[i], &sources->arena);
+	for (int i = 0; i < count; i++)
+		flag_list_add(&flags.paths, paths[i], &sources->arena);
 	return (
 	    err == ERR_OK ? config_sources_read(sources, &flags, why) : err);
+}
+
+/* A pipe cannot be read again, so only a regular file is judged. */
+static bool
+lacks_services(char *path)
+{
+	struct config_sources sources;
+	struct buf ignored = { 0 };
+	bool lacks = false;
+
+	config_sources_init(&sources);
+	if (!path_is_special(path) &&
+	    sources_read(1, &path, &sources, &ignored) == ERR_OK) {
+		const struct json *list = json_get(sources.set, "services");
+
+		lacks = list == NULL || list->count == 0;
+	}
+	config_sources_deinit(&sources);
+	buf_deinit(&ignored);
+	return (lacks);
+}
+
+/* Consul succeeds with such a file, and scripts may rely on that. */
+static void
+empty_files_warn(const struct run *run, const struct services_file *all)
+{
+	for (int i = 0; i < run->argc; i++)
+		if (all->count == 0 ||
+		    (run->argc > 1 && lacks_services(run->argv[i])))
+			say_error("Warning: no service was read from %s",
+			    run->argv[i]);
 }
 
 bool
@@ -124,7 +157,7 @@ services_file_read(struct run *run, struct services_file *out)
 
 	*out = (struct services_file){ 0 };
 	config_sources_init(&sources);
-	err = sources_read(run, &sources, &run->why);
+	err = sources_read(run->argc, run->argv, &sources, &run->why);
 	if (err == ERR_OK)
 		err = config_tree_check_durations(
 		    sources.set, &config_keys_type, &sources.hints, &run->why);
@@ -135,6 +168,8 @@ services_file_read(struct run *run, struct services_file *out)
 	if (err != ERR_OK) {
 		config_blame(&sources, &run->why);
 		run_fail(run, "Error");
+	} else {
+		empty_files_warn(run, out);
 	}
 	for (size_t n = 0; err == ERR_OK && n < out->count; n++) {
 		struct service_definition kept = { 0 };
@@ -157,7 +192,7 @@ services_file_blame(struct run *run, size_t index)
 	struct buf ignored = { 0 };
 
 	config_sources_init(&sources);
-	if (sources_read(run, &sources, &ignored) == ERR_OK)
+	if (sources_read(run->argc, run->argv, &sources, &ignored) == ERR_OK)
 		list = json_get(sources.set, "services");
 	service = list != NULL ? list->first : NULL;
 	for (; service != NULL && index > 0; index--)

@@ -1,4 +1,5 @@
 /* `validate`: checks configuration files as the agent does. */
+#include "common/daemon/script_account.h"
 #include "proconsul/lib/command.h"
 #include "common/config/config.h"
 #include "proconsul/launcher/tls_reader.h"
@@ -30,6 +31,18 @@ files_check(struct run *run, const struct validate_options *o)
 	return (config_validate(count, arguments, &run->why));
 }
 
+/* This is no error, because the files may be meant for another machine. */
+static void
+script_user_warn(struct run *run, struct slice user)
+{
+	if (!script_account_is_default(user) &&
+	    script_account_find(user, &run->arena) == NULL)
+		say_error(
+		    "Warning: script_user \"%s\" is not in /etc/passwd, and is "
+		    "not UID:GID, so the agent would not start on this machine",
+		    say_text(&run->arena, user));
+}
+
 static int
 validate_work(struct run *run, const void *options)
 {
@@ -53,6 +66,7 @@ validate_work(struct run *run, const void *options)
 	}
 	for (i = 0; i < config->warning_count; i++)
 		say_error("%s", config->warnings[i]);
+	script_user_warn(run, config->keys.script_user);
 	config_free(config);
 	if (!o->is_quiet)
 		puts("Configuration is valid!");

@@ -117,5 +117,28 @@ def register_names_the_line(f):
     ]
 
 
+def useless_files_are_named(f):
+    """a file without services and an unknown script_user get a warning, and no other status"""
+    agent, file = begin(f)
+    serve(agent)
+    file.write_text('service { name = "web" }')
+    empty = file.with_name("empty.hcl")
+    empty.write_text("# nothing\n")
+    warning = f"Warning: no service was read from {empty}\n"
+    for paths, said in ([empty], warning), ([file, empty], warning), ([file.parent], ""):
+        done = agent.cli("services", "register", *map(str, paths))
+        assert (done.returncode, done.stderr) == (0, said), done
+    for user in "nosuchuser", "root", "_runner", "4000:4000":
+        file.write_text(f'data_dir = "data"\nbind_addr = "127.0.0.1"\nscript_user = "{user}"')
+        done = agent.cli("validate", str(file))
+        assert done.returncode == 0, done
+        assert ("is not in /etc/passwd" in done.stderr) == (user == "nosuchuser"), done
+
+
 if __name__ == "__main__":
-    run_cases(start_names_the_line, reload_names_the_line, register_names_the_line)
+    run_cases(
+        start_names_the_line,
+        reload_names_the_line,
+        register_names_the_line,
+        useless_files_are_named,
+    )
