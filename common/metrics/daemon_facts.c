@@ -61,6 +61,18 @@ state_of(const struct page_facts *facts, struct instant now)
 		    : DAEMON_IS_RUNNING);
 }
 
+static unsigned
+crashes_count_recent(const struct crash_record *record)
+{
+	int64_t since_ns = instant_now().ns - SECONDS(900).ns;
+	unsigned count = 0;
+
+	for (size_t i = 0; i < CRASHES_COUNT; i++)
+		count += record->returned_ns[i] > 0 &&
+			 record->returned_ns[i] > since_ns;
+	return (count);
+}
+
 static void
 facts_take(int fd, const struct page_facts *facts, struct daemon_facts *out)
 {
@@ -68,6 +80,7 @@ facts_take(int fd, const struct page_facts *facts, struct daemon_facts *out)
 
 	out->state = state_of(facts, now);
 	out->restarts = facts->restarts;
+	out->recent_crashes = crashes_count_recent(&facts->crashes);
 	out->reports = facts->report_sequence / 2;
 	memcpy(out->release, facts->release, sizeof(out->release));
 	text_clean(out->release, sizeof(out->release));

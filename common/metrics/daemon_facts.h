@@ -31,7 +31,8 @@ struct daemon_facts {
 	struct duration age;
 	int64_t started; /* seconds of the wall clock */
 	uint64_t restarts;
-	uint64_t memory;		  /* resident bytes */
+	unsigned recent_crashes; /* unplanned restarts within 15 minutes */
+	uint64_t memory;	 /* resident bytes */
 	char release[DAEMON_RELEASE_MAX]; /* "" if the page has no facts */
 	char refused[METRICS_WHY_MAX];	  /* error of the last reload, or "" */
 	uint32_t reports;		  /* changes with each report */

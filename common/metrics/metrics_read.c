@@ -432,6 +432,7 @@ facts_gather(struct metrics_set *set, const struct metrics_naming *naming,
 	const struct fact all[] = {
 		{ METRIC_daemon_up, facts->state == DAEMON_IS_RUNNING },
 		{ METRIC_daemon_restarts, (double)facts->restarts },
+		{ METRIC_daemon_crashes, facts->recent_crashes },
 		{ METRIC_daemon_start, (double)facts->started },
 		{ METRIC_daemon_memory, (double)facts->memory },
 		{ METRIC_reload_refused, facts->refused[0] != '\0' },

@@ -43,6 +43,8 @@ enum metric_kind {
 	    "1 if the daemon runs; 0 while it is missing, starts or hangs.") \
 	X(daemon_restarts,    LEVEL,   "proconsul.daemon.restarts", "daemon", \
 	    "Restarts of the daemon since the run directory was made.") \
+	X(daemon_crashes,     LEVEL,   "proconsul.daemon.recent_crashes", "daemon", \
+	    "Unplanned restarts of the daemon in the last 15 minutes, counted up to 3.") \
 	X(daemon_start,       LEVEL,   "proconsul.daemon.start_time_seconds", "daemon", \
 	    "Start of the daemon, in seconds since 1970.") \
 	X(daemon_memory,      LEVEL,   "proconsul.daemon.memory_bytes", "daemon", \

@@ -46,8 +46,12 @@ groups:
           summary: "{{ $labels.instance }} does not reach the leader"
           description: Run proconsul status there. Check that it can reach the servers' ports 8300 and 8301.
 
+      # Agents up to 19.1.0 do not count crashes apart, so all their restarts count.
       - alert: ProconsulDaemonFails
-        expr: consul_proconsul_daemon_up == 0 or increase(consul_proconsul_daemon_restarts[15m]) > 3
+        expr: >-
+          consul_proconsul_daemon_up == 0
+          or consul_proconsul_daemon_recent_crashes >= 3
+          or (increase(consul_proconsul_daemon_restarts[15m]) > 3 unless consul_proconsul_daemon_recent_crashes)
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -212,7 +216,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log. It does not stand for election until a leader has sent it the missing entries, and votes only if it knows where its log ended."
-          description: "proconsul status there names the cause. Start the other servers. If no majority of the servers still has its Raft log, recover with peers.json as described in raftd(8)."
+          description: "proconsul status there names the cause. Start the other servers. If no majority of the servers still has its Raft log, see 'The majority is lost' in proconsul help recovery."
 
       - alert: ProconsulDiskDamaged
         expr: consul_proconsul_condition{kind="disk-damaged"} > 0
@@ -388,7 +392,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Autopilot has dropped a dead server from Raft, and that server has not returned, been replaced by another voter, or been removed by an operator."
-          description: "proconsul status there names the cause. Start that server again. If it is permanently lost, add another one. To go on with fewer servers, run: proconsul force-leave NAME"
+          description: "proconsul status there names the cause. Start that server again. If it is permanently lost, see 'A server is dead' in proconsul help recovery."
 
       - alert: ProconsulServerKeptOut
         expr: consul_proconsul_condition{kind="server-kept-out"} > 0

@@ -102,6 +102,22 @@ tests:
               summary: raftd on c1 is down, or keeps restarting
               description: Read its log there, as by journalctl -u proconsul-raftd.
 
+  - name: crashes count, and planned restarts do not
+    interval: 1m
+    input_series:
+      - {series: 'consul_proconsul_daemon_restarts{dc="a", instance="c1", daemon="dnsd"}', values: 0+2x10}
+      - {series: 'consul_proconsul_daemon_recent_crashes{dc="a", instance="c1", daemon="dnsd"}', values: 0x10}
+      - {series: 'consul_proconsul_daemon_recent_crashes{dc="a", instance="c1", daemon="raftd"}', values: 1x2 2x2 3x4}
+    alert_rule_test:
+      - {alertname: ProconsulDaemonFails, eval_time: 5m}
+      - alertname: ProconsulDaemonFails
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, dc: a, instance: c1, daemon: raftd}
+            exp_annotations:
+              summary: raftd on c1 is down, or keeps restarting
+              description: Read its log there, as by journalctl -u proconsul-raftd.
+
   - name: a refused reload is one alert for all daemons
     interval: 1m
     input_series:

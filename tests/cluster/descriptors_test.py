@@ -241,6 +241,12 @@ def daemons_keep_crashing(f):
         restart(server, "httpd", how)
     is_content(server)
     assert "daemon-restarts" not in server.logged()
+    crashes = {
+        gauge["Labels"]["daemon"]: gauge["Value"]
+        for gauge in server.call("GET", "agent/metrics")["Gauges"]
+        if gauge["Name"].endswith(".recent_crashes")
+    }
+    same((crashes["httpd"], crashes["dnsd"]), (2, 0))
 
     restart(server, "httpd", signal.SIGKILL)
     fault = r"s1 keeps restarting: httpd has crashed or was killed 3 times within \d+ s"
