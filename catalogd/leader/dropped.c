@@ -3,7 +3,6 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/peer.h"
-#include "common/base/advice.h"
 #include "common/metrics/condition.h"
 #include "dropped.h"
 
@@ -162,9 +161,8 @@ name_one(
 	    arena_text(arena,
 		arena_printf(arena,
 		    "Start the server at %.*s again. If it is permanently "
-		    "lost, add another one. To go on with fewer servers, run: "
-		    "proconsul force-leave %s",
-		    SLICE_ARGS(one->address), advice_word(arena, one->name))));
+		    "lost, see 'A server is dead' in proconsul help recovery.",
+		    SLICE_ARGS(one->address))));
 	buf_deinit(&time);
 }
 

@@ -70,7 +70,7 @@
 	    "Read its log, and look for the OOM killer in the kernel's log.") \
 	X(LOG_INCOMPLETE, "log-incomplete", DEGRADED, "LogIncomplete", " waits for its log", \
 	    "A server has lost entries of its Raft log. It does not stand for election until a leader has sent it the missing entries, and votes only if it knows where its log ended.", \
-	    "Start the other servers. If no majority of the servers still has its Raft log, recover with peers.json as described in raftd(8).") \
+	    "Start the other servers. If no majority of the servers still has its Raft log, see 'The majority is lost' in proconsul help recovery.") \
 	\
 	X(DISK_DAMAGED, "disk-damaged", DEGRADED, "DiskDamaged", " has found damaged files", \
 	    "The data that a server has read from its disk differs from what it wrote, or cannot be read.", \
@@ -78,7 +78,7 @@
 	\
 	X(UNREACHABLE, "server-unreachable", DEGRADED, "ServerUnhealthy", " cannot be reached", \
 	    "A server has not answered within two seconds.", \
-	    "Run proconsul status on that server. If it is permanently lost, remove it with proconsul force-leave.") \
+	    "Run proconsul status on that server. If it is permanently lost, see 'A server is dead' in proconsul help recovery.") \
 	X(IMPAIRED, "server-impaired", DEGRADED, "ServerImpaired", " is impaired", \
 	    "A server answers, but it cannot act as the leader, or another server cannot reach it.", \
 	    "Run proconsul status on that machine.") \
@@ -154,7 +154,7 @@
 	    "Restore the snapshot again if it is still wanted.") \
 	X(DROPPED, "server-dropped", WARNING, "ServerDropped", " misses a server", \
 	    "Autopilot has dropped a dead server from Raft, and that server has not returned, been replaced by another voter, or been removed by an operator.", \
-	    "Start that server again. If it is permanently lost, add another one. To go on with fewer servers, run: proconsul force-leave NAME") \
+	    "Start that server again. If it is permanently lost, see 'A server is dead' in proconsul help recovery.") \
 	X(KEPT_OUT, "server-kept-out", WARNING, "ServerKeptOut", " keeps a server out of Raft", \
 	    "The leader does not add a running server, because that server was removed from the enrolled machines, or cannot keep the newer data of this cluster.", \
 	    "Stop a server that was removed, or enroll it again. Upgrade a server that is too old. The leader's log names the server, too.") \

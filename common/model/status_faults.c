@@ -2,7 +2,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "common/base/advice.h"
 #include "status_faults.h"
 
 #define BEHIND_S 5 /* a voter that lacks an entry for so long is not well */
@@ -338,8 +337,8 @@ cause_put(const struct status_cluster *all, struct buf *out)
 		    t.reached, t.voters, t.needed);
 		return ("Too few servers are reachable for a quorum. Start the "
 			"other servers, or fix the connection to them. If they "
-			"are permanently lost, recover with peers.json as "
-			"described in raftd(8).");
+			"are permanently lost, see 'The majority is lost' in "
+			"proconsul help recovery.");
 	}
 	buf_put_text(out, "no server has won the election yet");
 	return ("If this persists, run proconsul status on each server.");
@@ -405,11 +404,7 @@ server_judge(struct agent_status *s, struct arena *arena,
 		vouched_warn(s, arena, one);
 	else if (one->error.size > 0 && !has_answered(one))
 		status_add_fault(s, arena, FAULT_UNREACHABLE, one->name,
-		    one->error,
-		    arena_printf(arena,
-			"Run proconsul status on that server. If it is "
-			"permanently lost, remove it: proconsul force-leave %s",
-			advice_word(arena, one->name)));
+		    one->error, SLICE(""));
 	else if (one->error.size > 0)
 		status_add_fault(
 		    s, arena, FAULT_IMPAIRED, one->name, one->error, SLICE(""));

@@ -83,10 +83,19 @@ class Story:
             **self.settings("client", agent=self.token),
         )
 
+    def copy_files(self):
+        """Run the guide's commands that fill Prometheus' folder for proconsul."""
+        guide = Path(ROOT, "docs/monitoring.md").read_text()
+        for command in re.findall(r"(?m)^    (cp .*) /etc/prometheus/proconsul$", guide):
+            subprocess.run([*command.split(), "proconsul"], cwd=self.folder, check=True)
+
     def start_prometheus(self):
         """Only the intervals differ from the example."""
-        own = self.folder / "proconsul"
-        own.mkdir()
+        own = self.folder / "cluster/admin/prometheus"
+        own.mkdir(parents=True)
+        shutil.copy(CONF / "alerts.yml", self.folder)
+        (own / "token").write_text("replaced\n")
+        self.copy_files()
         (own / "token").write_text(self.token + "\n")
         for name, source in ("ca", "ca"), ("cert", "client-only"), ("key", "client-only-key"):
             shutil.copy(self.folder / f"{source}.pem", own / f"{name}.pem")
@@ -95,7 +104,7 @@ class Story:
             for a in self.cluster.agents
         ]
         (own / "targets.json").write_text(json.dumps(targets))
-        shutil.copy(CONF / "alerts.yml", own)
+        self.copy_files()
         example = (CONF / "prometheus.yml").read_text()
         (self.folder / "prometheus.yml").write_text(
             example.replace("_interval: 15s", "_interval: 4s")

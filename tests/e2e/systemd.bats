@@ -407,6 +407,21 @@ mesh_answers() {
 	[ "$(api GET /v1/kv/first?raw)" = 1 ]
 }
 
+@test "the steps of dns.md move a running agent to port 53, and may be repeated" {
+	local steps
+
+	steps=$(sed -n '/^## Port 53/,/^The reload/p' "$BATS_TEST_DIRNAME/../../docs/dns.md" |
+		grep -E '^(echo|systemctl) ')
+	for _ in first second; do
+		in_machine sh -ec "$steps"
+		at_machine dig +short +time=5 @127.0.0.1 consul.service.consul | grep -qx 127.0.0.1
+	done
+	in_machine rm /etc/proconsul.d/port-53.hcl
+	ctl reload proconsul-dnsd
+	ctl disable --now proconsul-dnsd.socket
+	ctl restart proconsul-dnsd
+}
+
 @test "ports 53 and 80 come from socket units, without any capability" {
 	configure extra <<<'ports { dns = 53 http = 80 }'
 	ctl reload proconsul-raftd
