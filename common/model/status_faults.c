@@ -186,11 +186,8 @@ state_judge(
     struct agent_status *s, struct arena *arena, const struct status_daemon *d)
 {
 	if (slice_is(d->state, "missing"))
-		status_add_fault(s, arena, FAULT_MISSING, d->name, SLICE(""),
-		    arena_printf(arena,
-			"Check the log to see why it exited, and start it. "
-			"With systemd: systemctl start proconsul-%.*s",
-			SLICE_ARGS(d->name)));
+		status_add_fault(
+		    s, arena, FAULT_MISSING, d->name, SLICE(""), SLICE(""));
 	else if (slice_is(d->state, "hangs"))
 		status_add_fault(s, arena, FAULT_HANGS, d->name, SLICE(""),
 		    arena_printf(arena,

@@ -4,6 +4,7 @@
 #include "common/codec/json.h"
 #include "common/config/config_changes.h"
 #include "common/config/config_hints.h"
+#include "proconsul/install/supervisor.h"
 #include "proconsul/lib/doc.h"
 #include "status.h"
 #include "units.h"
@@ -90,12 +91,14 @@ reload_by_signal(struct run *run)
 {
 	char run_dir[] = "-run-dir=" UNITS_RUN_DIR;
 	char *argv[] = { run_dir, NULL };
+	struct supervisor s = supervisor_of_run_dir(run, UNITS_RUN_DIR);
+	const char *logs = supervisor_advice(&s, SUPERVISOR_LOGS);
 
 	if (command_main(&daemon_reload_spec, 1, argv) != 0)
 		return (1);
-	puts("Configuration reload triggered\n"
-	     "Without a token, only the log tells what has changed: "
-	     "journalctl -u 'proconsul-*'");
+	printf("Configuration reload triggered\n"
+	       "Without a token, only the log tells what has changed%s%s\n",
+	    logs != NULL ? ": " : ".", logs != NULL ? logs : "");
 	if (units_lend_token(run))
 		unsynced_print(run);
 	return (0);

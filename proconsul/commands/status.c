@@ -13,6 +13,7 @@
 #include "common/metrics/status_pages.h"
 #include "common/model/status_faults.h"
 #include "proconsul/audit/audit.h"
+#include "proconsul/install/supervisor.h"
 #include "proconsul/launcher/daemon_process.h"
 #include "proconsul/lib/command.h"
 #include "status.h"
@@ -222,6 +223,32 @@ status_there(struct run *run, const char *run_dir)
 	return (s);
 }
 
+/* Add the command that starts each missing daemon. Only the agent's own machine
+ * can tell which supervisor that is for. */
+static void
+starts_advise(struct run *run, const char *run_dir, struct agent_status *status)
+{
+	struct supervisor s = { 0 };
+
+	for (size_t i = 0; i < status->faults.count; i++) {
+		struct status_fault *f = &status->faults.items[i];
+		const char *command;
+
+		if (status_fault_kind(f) != FAULT_MISSING)
+			continue;
+		if (s.run == NULL) {
+			s = supervisor_of_run_dir(run, run_dir);
+			if (!s.is_running &&
+			    strcmp(run_dir, UNITS_RUN_DIR) == 0)
+				s = supervisor_find(run, INSTALL_CONFIGURATION);
+		}
+		if ((command = supervisor_daemon_advice(&s, f->subject)) !=
+		    NULL)
+			f->advice = arena_printf(&run->arena, "%.*s Run: %s",
+			    SLICE_ARGS(f->advice), command);
+	}
+}
+
 bool
 status_find(struct run *run, const struct client_options *client,
     const char *run_dir, struct agent_status *out)
@@ -237,9 +264,10 @@ status_find(struct run *run, const struct client_options *client,
 	if (run_dir == NULL && client->http_addr == NULL)
 		run_dir = status_run_dir_find(run);
 	if (is_named ||
-	    (run_dir != NULL && is_ours(run_dir) && is_address_local()))
+	    (run_dir != NULL && is_ours(run_dir) && is_address_local())) {
 		*out = status_here(run, run_dir);
-	else if (run_connect(run, client))
+		starts_advise(run, run_dir, out);
+	} else if (run_connect(run, client))
 		*out = status_there(run, run_dir);
 	else
 		return (false);

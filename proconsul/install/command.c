@@ -4,9 +4,13 @@
 
 #include "common/base/library.h"
 #include "install.h"
+#include "proconsul/lib/outcome.h"
 
 /* clang-format off */
 #define INSTALL_OPTIONS(F)                                                     \
+	F(TEXT, format, "format", "string", "pretty",                          \
+	    "Output format: pretty or json. The JSON says whether anything "   \
+	    "has changed, and whether the agent needs a restart.")             \
 	F(BOOL, purges, "purge", "", false,                                    \
 	    "With -undo, also delete the configuration and the agent's data.") \
 	F(TEXT, root, "root", "directory", NULL,                               \
@@ -46,18 +50,23 @@ install_work(struct run *run, const void *options)
 {
 	const struct install_options *o = options;
 	struct install in = machine_tools(run);
+	struct outcome outcome;
 	bool is_done;
 
+	if (outcome_begin(&outcome, run, o->format) != 0)
+		return (1);
 	umask(022);
 	is_done = options_accept(run, o) && machine_enter(&in, o->root) &&
 		  (o->undoes ? install_undo(&in, o->purges) : install_put(&in));
 	record_close(&in);
 	if (in.outer_root >= 0)
 		close(in.outer_root);
-	if (is_done)
-		return (0);
-	return (run_fail(
-	    run, "Cannot %s", o->undoes ? "undo the installation" : "install"));
+	if (!is_done)
+		run_fail(run, "Cannot %s",
+		    o->undoes ? "undo the installation" : "install");
+	outcome_set_bool(&outcome, "Changed", in.has_changed);
+	outcome_set_bool(&outcome, "NeedsRestart", in.needs_restart);
+	return (outcome_end(&outcome, is_done ? 0 : 1));
 }
 
 const struct command_spec install_spec = {

@@ -68,11 +68,14 @@ struct item {
 
 struct install {
 	struct run *run;
-	const char *root;     /* the absolute path of -root; "" without it */
-	int outer_root;	      /* owned; the root before -root, or -1 */
-	int lock;	      /* owned; the record's folder, or -1 */
-	bool is_live;	      /* the running systemd reads these files */
-	bool is_image;	      /* -root was given, and is not live */
+	const char *root;   /* the absolute path of -root; "" without it */
+	int outer_root;	    /* owned; the root before -root, or -1 */
+	int lock;	    /* owned; the record's folder, or -1 */
+	bool is_live;	    /* the running systemd reads these files */
+	bool is_image;	    /* -root was given, and is not live */
+	bool has_sysusers;  /* and systemd-tmpfiles */
+	bool has_changed;   /* this run has changed the machine */
+	bool needs_restart; /* daemons run another than the installed program */
 	struct slice program; /* the bytes of the running file */
 	const char *program_sum;
 	const char *release; /* that the last complete run installed, or NULL */
@@ -159,6 +162,12 @@ enum progress {
  * names the units, with the errors that they have logged from `since` on. */
 enum progress progress_look(
     struct install *, struct wall since, const char **cause);
+
+/* --- users.c --- */
+
+/* Set in->has_sysusers. Fails if the machine has no tool that adds users. */
+MUST_CHECK bool users_accept(struct install *);
+MUST_CHECK bool users_make(struct install *, const struct bundle *);
 
 /* --- plan.c, put.c and undo.c --- */
 

@@ -204,8 +204,12 @@ bool
 item_remove(struct install *in, const struct item *item)
 {
 	draft_discard(in, item->path);
-	if (item->found != FOUND_EARLIER || remove(item->path) == 0)
+	if (item->found != FOUND_EARLIER)
 		return (true);
+	if (remove(item->path) == 0) {
+		in->has_changed = true;
+		return (true);
+	}
 	if (item_is_folder(item) && (errno == ENOTEMPTY || errno == EBUSY))
 		return (true);
 	return (install_fail(in, "remove", item->path));

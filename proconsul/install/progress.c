@@ -15,7 +15,8 @@ struct unit {
 	bool is_active;
 	bool is_inactive; /* as a masked unit is */
 	bool has_job;
-	bool has_failed; /* now, or in an earlier attempt */
+	bool has_failed;
+	bool was_restarted; /* after a failure, or as planned */
 };
 
 /* Take the lines of one unit, which end with an empty one. */
@@ -36,18 +37,19 @@ unit_take(struct run *run, struct slice *rest)
 		} else if (slice_is(key, "Job"))
 			u.has_job = value.size > 0 && !slice_is(value, "0");
 		else if (slice_is(key, "Result"))
-			u.has_failed |= !slice_is(value, "success");
+			u.has_failed = !slice_is(value, "success");
 		else if (slice_is(key, "NRestarts"))
-			u.has_failed |= !slice_is(value, "0");
+			u.was_restarted = !slice_is(value, "0");
 	}
 	return (u);
 }
 
 /* Append the last error of a unit. The lines of setup have no levels. */
 static void
-error_put(
-    struct install *in, const char *name, struct wall since, struct buf *errors)
+error_put(struct install *in, const struct unit *u, struct wall since,
+    struct buf *errors)
 {
+	const char *name = u->name;
 	bool is_setup = strcmp(name, SETUP) == 0;
 	struct buf log = { 0 };
 	struct slice rest = { 0 };
@@ -63,8 +65,10 @@ error_put(
 		&log))
 		rest = slice_trim_space(buf_slice(&log));
 	buf_reset(&in->run->why);
-	buf_printf(
-	    errors, "\n    %s has failed%s", name, rest.size > 0 ? ":" : "");
+	/* systemd counts planned restarts too, but those log no error. */
+	if (u->has_failed || rest.size > 0)
+		buf_printf(errors, "\n    %s has failed%s", name,
+		    rest.size > 0 ? ":" : "");
 	while (rest.size > 0) {
 		struct slice line = slice_take_field(&rest, '\n');
 
@@ -100,8 +104,8 @@ progress_look(struct install *in, struct wall since, const char **cause)
 			continue;
 		if (slow == NULL || strcmp(slow, TARGET) == 0)
 			slow = u.name;
-		if (u.has_failed)
-			error_put(in, u.name, since, &errors);
+		if (u.has_failed || u.was_restarted)
+			error_put(in, &u, since, &errors);
 	}
 	if (errors.size == 0 && has_ended)
 		buf_put_text(&errors, "systemd has refused or stopped " TARGET);

@@ -7,11 +7,7 @@
 
 #include "common/base/folder.h"
 #include "common/base/release.h"
-#include "install.h"
-
-#define CONSUL_USER BUNDLE_PREFIX "/libexec/proconsul/consul-user"
-/* The name of our file in sysusers.d and in tmpfiles.d. */
-#define TOOL_FILE "proconsul.conf"
+#include "supervisor.h"
 
 static bool
 machine_accept(struct install *in)
@@ -31,17 +27,7 @@ machine_accept(struct install *in)
 		    "package proconsul-consul, which keeps its configuration "
 		    "and data",
 		    unit));
-	if (!in->is_live && !in->is_image)
-		return (run_explain(in->run,
-		    "systemd does not run on this machine. Without it the "
-		    "program needs no installation: run `%s agent` under your "
-		    "supervisor. To prepare an image from inside, add -root=/",
-		    program_invocation_name));
-	if (!machine_run(in, WORDS("systemd-sysusers", "--version")) ||
-	    !machine_run(in, WORDS("systemd-tmpfiles", "--version")))
-		return (run_explain(
-		    in->run, "it needs systemd's tools for users and folders"));
-	return (true);
+	return (users_accept(in));
 }
 
 /* --- The steps. --- */
@@ -50,8 +36,10 @@ static bool
 intent_record(struct install *in)
 {
 	for (struct item *i = in->first; i != NULL; i = i->next)
-		if (i->is_due)
+		if (i->is_due) {
 			item_record(in, i, i->wanted_sum);
+			in->has_changed = true;
+		}
 	return (record_write(in));
 }
 
@@ -123,31 +111,6 @@ files_write(struct install *in)
 	return (is_done);
 }
 
-/* As in the packages, a deleted user consul gets its number back first, or one
- * of our users would own the files that Consul has left. */
-static bool
-users_make(struct install *in, const struct bundle *bundle)
-{
-	const char *script = arena_text(
-	    &in->run->arena, bundle_find(bundle, CONSUL_USER)->content);
-
-	if (in->release == NULL &&
-	    !machine_run(
-		in, WORDS("sh", "-c", script, "consul-user", in->root)))
-		return (false);
-	if (in->is_image) {
-		const char *root = run_printf(in->run, "--root=%s/", in->root);
-
-		return (machine_run(
-			    in, WORDS("systemd-sysusers", root, TOOL_FILE)) &&
-			machine_run(in, WORDS("systemd-tmpfiles", root,
-					    "--create", TOOL_FILE)));
-	}
-	return (
-	    machine_run(in, WORDS("systemd-sysusers", TOOL_FILE)) &&
-	    machine_run(in, WORDS("systemd-tmpfiles", "--create", TOOL_FILE)));
-}
-
 /* An edited file keeps its earlier sum, so it counts as ours again if the edit
  * is taken back. A folder is ours only if we have created it. */
 static bool
@@ -162,6 +125,8 @@ result_record(struct install *in)
 			item_record(in, i, i->wanted_sum);
 		}
 	}
+	in->has_changed |=
+	    in->release == NULL || strcmp(in->release, release_text()) != 0;
 	in->release = release_text();
 	return (record_write(in));
 }
@@ -209,44 +174,59 @@ name_of(struct install *in)
 	    is_consul ? "consul" : "proconsul"));
 }
 
-/* With the units of 19.0.0, the daemons may run while the target is inactive.
- */
-static bool
-agent_runs(struct install *in)
+static void
+restart_tell(struct install *in, const struct supervisor *s, bool has_written)
 {
-	bool runs =
-	    in->is_live &&
-	    machine_run(in, WORDS("systemctl", "is-active", "proconsul.target",
-				"proconsul-setup.service"));
-
-	buf_reset(&in->run->why);
-	return (runs);
+	if (!has_written && !s->is_outdated) {
+		puts("The agent runs this program.");
+		return;
+	}
+	puts("The agent still runs the earlier files. To use the new, restart "
+	     "the daemons in turn:\n");
+	if (s->kind == SUPERVISOR_TARGET)
+		printf("    systemctl reload proconsul-setup && %s restart\n"
+		       "    systemctl try-restart 'proconsul-sidecar@*'\n",
+		    name_of(in));
+	else if (s->kind == SUPERVISOR_PROGRAMS)
+		printf("    %s && %s restart\n", supervisor_keeper_advice(s),
+		    name_of(in));
+	else
+		printf("    %s restart\n", name_of(in));
 }
 
 static void
-next_step_tell(struct install *in, bool has_changed)
+next_step_tell(struct install *in, bool has_written)
 {
+	struct supervisor s = { .run = in->run,
+		.kind = SUPERVISOR_TARGET,
+		.name = SUPERVISOR_TARGET_NAME };
 	const char *name = name_of(in);
 
-	if (agent_runs(in)) {
-		printf("%s, restart the daemons in turn:\n\n"
-		       "    systemctl reload proconsul-setup && %s restart\n"
-		       "    systemctl try-restart 'proconsul-sidecar@*'\n",
-		    has_changed
-			? "The agent still runs the earlier files. To use the "
-			  "new"
-			: "The agent runs. If it is older than these files",
-		    name);
+	if (*in->root == '\0') {
+		struct supervisor found =
+		    supervisor_find(in->run, INSTALL_CONFIGURATION);
+
+		if (found.kind != SUPERVISOR_NONE || !in->is_image)
+			s = found;
+	}
+	in->needs_restart = s.is_outdated;
+	if (s.is_running) {
+		restart_tell(in, &s, has_written);
 		return;
 	}
-	printf("Nothing was started. %s\n\n    %s enroll -h\n\n"
-	       "To run the agent as " INSTALL_CONFIGURATION
-	       " configures it now:\n\n"
-	       "    systemctl enable --now proconsul.target\n",
+	printf("Nothing was started. %s\n\n    %s enroll -h\n\n",
 	    in->is_image ? "On each machine from this image, create a cluster "
 			   "or join one:"
 			 : "Next, create a cluster or join one:",
 	    name);
+	if (s.kind == SUPERVISOR_NONE)
+		printf("systemd does not run here. To run the agent under "
+		       "supervisord, first read:\n\n    %s help supervisord\n",
+		    name);
+	else
+		printf("To run the agent as " INSTALL_CONFIGURATION
+		       " configures it now:\n\n    %s\n",
+		    supervisor_advice(&s, SUPERVISOR_START));
 }
 
 static void

@@ -92,6 +92,23 @@ supervisor_advice(const struct supervisor *s, enum supervisor_verb verb)
 	return (pattern != NULL ? text_fill(s, pattern) : NULL);
 }
 
+const char *
+supervisor_daemon_advice(const struct supervisor *s, struct slice daemon)
+{
+	if (s->kind != SUPERVISOR_TARGET && s->kind != SUPERVISOR_PROGRAMS)
+		return (NULL);
+	return (run_printf(s->run, "%s%.*s",
+	    s->kind == SUPERVISOR_TARGET ? "systemctl start proconsul-"
+					 : text_fill(s, "! start @:"),
+	    SLICE_ARGS(daemon)));
+}
+
+const char *
+supervisor_keeper_advice(const struct supervisor *s)
+{
+	return (text_fill(s, "! restart " SUPERVISOR_KEEPER));
+}
+
 /* --- supervisord. --- */
 
 /* Run supervisorctl in the root directory. It would otherwise read a file

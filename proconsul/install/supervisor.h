@@ -9,6 +9,7 @@
  *
  * Errors  false, and run->why
  * Memory  all lives in the arena of the run
+ * Tests   tests/cluster/supervisord_guide_test.py
  */
 #ifndef PROCONSUL_SUPERVISOR_H
 #define PROCONSUL_SUPERVISOR_H
@@ -61,6 +62,9 @@ struct supervisor {
 struct supervisor supervisor_find(struct run *, const char *config_dir);
 /* Returns the supervisor of the daemons that have this run directory. */
 struct supervisor supervisor_of_run_dir(struct run *, const char *run_dir);
+/* Returns a daemon of any agent that has a file below this folder open, or 0.
+ */
+pid_t supervisor_folder_user(struct run *, const char *folder);
 
 /* --- supervisor_files.c --- */
 
@@ -92,5 +96,10 @@ struct slice supervisor_programs(const struct supervisor *);
 const char *supervisor_title(const struct supervisor *);
 /* Returns the command for an operator's shell, or NULL if none is known. */
 const char *supervisor_advice(const struct supervisor *, enum supervisor_verb);
+/* The same for starting one daemon. It is NULL if a launcher does that. */
+const char *supervisor_daemon_advice(
+    const struct supervisor *, struct slice daemon);
+/* The same for restarting the keeper of SUPERVISOR_PROGRAMS. */
+const char *supervisor_keeper_advice(const struct supervisor *);
 
 #endif

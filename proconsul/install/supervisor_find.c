@@ -297,3 +297,33 @@ supervisor_find(struct run *run, const char *config_dir)
 		s.takes_orders = s.kind == SUPERVISOR_TARGET;
 	return (s);
 }
+
+static bool
+has_file_below(struct run *run, pid_t pid, const char *folder)
+{
+	const char *prefix = run_printf(run, "%s/", folder);
+	struct audit_process p = { 0 };
+
+	if (!audit_look_at_holder(&run->arena, pid, &p))
+		return (false);
+	for (size_t i = 0; i < p.handle_count; i++)
+		if (strncmp(p.handles[i].target, prefix, strlen(prefix)) == 0)
+			return (true);
+	return (false);
+}
+
+pid_t
+supervisor_folder_user(struct run *run, const char *folder)
+{
+	struct audit_suite *suites =
+	    arena_array(&run->arena, SUITES_MAX, sizeof(*suites));
+	size_t missed, count = audit_suites_find(
+			   &run->arena, NULL, suites, SUITES_MAX, &missed);
+
+	for (size_t i = 0; i < count && *suites[i].root == '\0'; i++)
+		for (size_t k = 0; k < suites[i].count; k++)
+			if (has_file_below(
+				run, suites[i].processes[k].pid, folder))
+				return (suites[i].processes[k].pid);
+	return (0);
+}

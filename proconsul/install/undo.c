@@ -6,9 +6,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "install.h"
+#include "proconsul/audit/audit.h"
 #include "proconsul/lib/new_files.h"
+#include "supervisor.h"
 
+#define DATA		 "/var/lib/proconsul"
 #define BACKUPS		 "/var/lib/proconsul-backup"
 #define ADMIN_HAS	 "the CA's key and the management token"
 #define OPEN_FOLDERS_MAX 16
@@ -20,7 +22,7 @@ static const struct {
 	{ INSTALL_CONFIGURATION, "the configuration" },
 	{ "/etc/default/proconsul", "the agent's flags" },
 	{ "/etc/default/proconsul-cloud", "the credentials for the cloud" },
-	{ "/var/lib/proconsul", "the data" },
+	{ DATA, "the data" },
 	{ "/run/proconsul", "sockets, until the next boot" },
 };
 
@@ -109,6 +111,69 @@ units_disable(struct install *in)
 	return (is_done);
 }
 
+/* --- Other supervisors. --- */
+
+static bool
+runs_installed_program(struct install *in, const struct supervisor *s)
+{
+	bool was_replaced;
+	const char *path =
+	    audit_program_read(&in->run->arena, s->pid, &was_replaced);
+
+	return (in->first != NULL && path != NULL &&
+		audit_is_same_file(path, BUNDLE_PROGRAM));
+}
+
+/* Stop an agent outside the units, if it would lose its program or its data. */
+static bool
+agent_stop(struct install *in, const struct supervisor *s, bool purges)
+{
+	const char *advice = supervisor_advice(s, SUPERVISOR_STOP);
+
+	if (s->kind == SUPERVISOR_TARGET)
+		return (true);
+	if (!s->is_running) {
+		/* The keeper outlasts daemons that have left. The order fails
+		 * if supervisord has never loaded the programs. */
+		if (purges && s->takes_orders &&
+		    !supervisor_order(s, SUPERVISOR_STOP))
+			buf_reset(&in->run->why);
+		return (true);
+	}
+	if (!purges && !runs_installed_program(in, s))
+		return (true);
+	if (s->takes_orders) {
+		printf("Stopping %s.\n", supervisor_title(s));
+		in->has_changed = true;
+		return (supervisor_order(s, SUPERVISOR_STOP));
+	}
+	advice = advice != NULL
+		     ? run_printf(in->run, "Stop it with `%s`", advice)
+		     : "Stop it where it was started";
+	if (purges)
+		return (run_explain(in->run,
+		    "-purge would delete the data of a running agent (pid "
+		    "%ld). Nothing was changed. %s, and run this again",
+		    (long)s->pid, advice));
+	say_error("Warning: the agent (pid %ld) keeps running. %s.",
+	    (long)s->pid, advice);
+	return (true);
+}
+
+/* An agent with another folder of configuration may use the same data. */
+static bool
+data_is_unused(struct install *in)
+{
+	pid_t pid =
+	    *in->root == '\0' ? supervisor_folder_user(in->run, DATA) : 0;
+
+	return (pid == 0 ||
+		run_explain(in->run,
+		    "a running daemon (pid %ld) uses " DATA
+		    ". Nothing was deleted. Stop its agent, and run this again",
+		    (long)pid));
+}
+
 /* --- Files. --- */
 
 /* A mount point stays, and so do the folders above it. */
@@ -124,18 +189,19 @@ entry_delete(const char *path, const struct stat *st UNUSED, int kind UNUSED,
 static bool
 lasting_purge(struct install *in)
 {
-	bool have_changed;
-
 	for (size_t i = 0; i < COUNT_OF(lasting); i++) {
-		struct stat st;
+		struct stat st, after;
 
 		if (lstat(lasting[i].path, &st) != 0 || S_ISLNK(st.st_mode))
 			continue;
 		if (nftw(lasting[i].path, entry_delete, OPEN_FOLDERS_MAX,
 			FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0)
 			return (install_fail(in, "delete", lasting[i].path));
+		in->has_changed |= lstat(lasting[i].path, &after) != 0 ||
+				   after.st_mtim.tv_sec != st.st_mtim.tv_sec ||
+				   after.st_mtim.tv_nsec != st.st_mtim.tv_nsec;
 	}
-	return (data_dir_forget(in, &have_changed));
+	return (data_dir_forget(in, &in->has_changed));
 }
 
 /* Going backwards empties each folder before its turn, and leaves the program
@@ -189,7 +255,7 @@ admin_tell(const struct install *in)
 }
 
 static void
-report(const struct install *in, bool purges)
+report(const struct install *in, const struct supervisor *s, bool purges)
 {
 	if (in->first == NULL)
 		puts("This command has installed nothing here.");
@@ -211,6 +277,9 @@ report(const struct install *in, bool purges)
 			   : lasting[i].what);
 	kept_tell(in, BACKUPS, "the backups");
 	admin_tell(in);
+	if (s->name != NULL && s->kind != SUPERVISOR_TARGET)
+		printf("    %s: remove it, so that it does not start again\n",
+		    supervisor_title(s));
 	puts("    the daemons' users, so that nobody else gets their IDs");
 	if (!purges)
 		puts("To delete the configuration and the data too, run the "
@@ -238,14 +307,21 @@ purge_accept(struct install *in)
 bool
 install_undo(struct install *in, bool purges)
 {
+	struct supervisor s = { .run = in->run };
 	bool is_live;
 
 	if ((path_is_taken(INSTALL_RECORD_FOLDER) && !record_open(in)) ||
 	    (purges && !purge_accept(in)) || !items_look(in))
 		return (false);
+	if (*in->root == '\0')
+		s = supervisor_find(in->run, INSTALL_CONFIGURATION);
+	if (!agent_stop(in, &s, purges))
+		return (false);
 	is_live = in->is_live && in->first != NULL;
 	/* The daemons need their readers, which are instances, to the end. */
 	if (is_live && (!units_stop(in, false) || !units_stop(in, true)))
+		return (false);
+	if (purges && !data_is_unused(in))
 		return (false);
 	if (!units_disable(in) || (purges && !lasting_purge(in)) ||
 	    !files_remove(in) ||
@@ -253,6 +329,6 @@ install_undo(struct install *in, bool purges)
 		return (false);
 	if (unlink(INSTALL_RECORD) != 0 && errno != ENOENT)
 		return (install_fail(in, "remove", INSTALL_RECORD));
-	report(in, purges);
+	report(in, &s, purges);
 	return (true);
 }

@@ -232,7 +232,7 @@ killed() {
 	refused "$RECORD is damaged"
 }
 
-@test "it refuses other users, an empty -root, and a machine without systemd" {
+@test "it refuses other users, an empty -root, and a machine that cannot add users" {
 	need_namespaces -m
 	mkdir proc
 	cp "$FILE" .
@@ -245,7 +245,7 @@ killed() {
 	inside . /consul install -root=
 	[[ $output == *"-root needs a directory"* ]]
 	inside . /consul install
-	[[ $output == *"systemd does not run"* ]]
+	[[ $output == *"or else useradd"* ]]
 	inside . /consul install -root=/
 	[[ $output == *"needs systemd's tools"* ]]
 	[ -z "$(find usr etc -type f)" ]

@@ -46,6 +46,7 @@ write_conf() {
 write_daemons() { # write_daemons FOLDER [MORE PROGRAM-FILES]
 	sed -e "s|/usr/libexec/proconsul|$BATS_FILE_TMPDIR/programs|" \
 		-e "s|/usr/bin|$BATS_FILE_TMPDIR/programs|" \
+		-e "s|/var/log/supervisor|$1|" \
 		-e "s|/run/proconsul|$1/run|; s|/etc/proconsul.d|$1/conf|" \
 		"$conf/proconsul-daemons.conf" "${@:2}" >"$1/daemons.conf"
 	mkdir "$1/conf"
@@ -135,7 +136,7 @@ sidecar_listens() { ss -Hlnt src "$(address):21000" | grep -q .; }
 
 is_new() { [ "$(pid_of "$1")" -gt 0 ] && [ "$(pid_of "$1")" != "$2" ]; } # is_new DAEMON PID
 
-keeper_said() { cat "$1"/proconsul-keeper-stdout-* | grep -q "$2"; } # keeper_said FOLDER TEXT
+keeper_said() { grep -q "$2" "$1/proconsul-keeper.log"; } # keeper_said FOLDER TEXT
 
 # The keeper holds sockets and kills a daemon that hangs, also after its own
 # restart.

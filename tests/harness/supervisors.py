@@ -142,6 +142,7 @@ class Supervisord(Launcher):
         shipped = Path(ROOT, "conf/supervisord")
         self.install(shipped / "proconsul-ended")
         lines = (shipped / "proconsul-daemons.conf").read_text().splitlines()
+        lines = [line for line in lines if not line.startswith("stdout_logfile=")]
         if network.is_private():
             self.add_users()
         else:
