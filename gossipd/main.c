@@ -89,6 +89,9 @@ gossipd_reload(struct daemon *d, const struct config *old)
 	struct gossipd *g = d->state;
 
 	sinks_reload(g->sinks);
+	retry_reload(&g->lan_retry);
+	if (g->wan != NULL)
+		retry_reload(&g->wan_retry);
 	if (old->keys.shared_services != d->config->keys.shared_services)
 		pool_announce(g->lan);
 }

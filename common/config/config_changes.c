@@ -8,6 +8,7 @@
 #include "common/base/wiring.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/type_shape.h"
+#include "cloud_line.h"
 #include "config_changes.h"
 #include "config_rows.h"
 
@@ -99,6 +100,38 @@ walk(struct walk *w, const struct type *type, struct slice above,
 
 /* --- Changes. --- */
 
+/* Returns the next element that names a provider, or an empty text. */
+static struct slice
+provider_next(const struct slice_list *list, size_t *index)
+{
+	while (*index < list->count)
+		if (cloud_line_is(list->items[(*index)++]))
+			return (list->items[*index - 1]);
+	return (SLICE(""));
+}
+
+/* Returns whether this is a list to join whose providers stay. gossipd reloads
+ * its other elements, but the look-ups in a cloud are set up at the start. */
+static bool
+is_reloadable_list(const struct config_doc *doc, const struct slot *slot,
+    const void *now, const void *next)
+{
+	const void *before = (const char *)now + slot->offset;
+	const void *after = (const char *)next + slot->offset;
+	struct slice provider;
+	size_t i = 0, j = 0;
+
+	if (strcmp(doc->path, "retry_join") != 0 &&
+	    strcmp(doc->path, "retry_join_wan") != 0)
+		return (false);
+	do {
+		provider = provider_next(before, &i);
+		if (!slice_equal(provider, provider_next(after, &j)))
+			return (false);
+	} while (provider.size > 0);
+	return (true);
+}
+
 static struct slice_list
 daemons_of(unsigned daemons, struct arena *arena)
 {
@@ -127,7 +160,7 @@ row_add(struct reload_changes *list, struct arena *arena)
 }
 
 static struct reload_change *
-change_add(struct walk *w, const struct config_doc *doc)
+change_add(struct walk *w, const struct config_doc *doc, enum config_fate fate)
 {
 	static const char *const statuses[] = {
 		[CONFIG_APPLIED] = "applied",
@@ -142,8 +175,8 @@ change_add(struct walk *w, const struct config_doc *doc)
 	if (w->has_shared_change && __builtin_popcount(daemons) == 1)
 		daemons |= CONFIG_LAUNCHER;
 	change->key = slice_of_text(doc->path);
-	change->status = slice_of_text(statuses[doc->fate]);
-	if (doc->fate == CONFIG_RESTART)
+	change->status = slice_of_text(statuses[fate]);
+	if (fate == CONFIG_RESTART)
 		change->daemons = daemons_of(daemons, w->arena);
 	return (change);
 }
@@ -157,7 +190,9 @@ change_visit(struct walk *w, const struct config_doc *doc,
 	    strcmp(doc->path, "watches") == 0)
 		return; /* things_diff() counts its changes */
 	if (!slot_equal(slot, now, next))
-		change_add(w, doc);
+		change_add(w, doc,
+		    is_reloadable_list(doc, slot, now, next) ? CONFIG_APPLIED
+							     : doc->fate);
 }
 
 /* --- Numbers of changed services, checks and watches. --- */
@@ -263,7 +298,7 @@ things_diff(
 	free(next.items);
 	if (counts.added + counts.removed + counts.changed == 0)
 		return;
-	change = change_add(w, config_doc_find(key));
+	change = change_add(w, config_doc_find(key), CONFIG_APPLIED);
 	change->added = counts.added;
 	change->removed = counts.removed;
 	change->changed = counts.changed;
@@ -336,7 +371,8 @@ static void
 pin_visit(struct walk *w, const struct config_doc *doc, const struct slot *slot,
     const void *now, void *next)
 {
-	if (doc->fate == CONFIG_RESTART && !slot_equal(slot, now, next))
+	if (doc->fate == CONFIG_RESTART && !slot_equal(slot, now, next) &&
+	    !is_reloadable_list(doc, slot, now, next))
 		slot_copy(slot, now, w->arena, next);
 }
 

@@ -147,7 +147,8 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	struct retry_source *s = w->data;
 	const struct retry *r = s->retry;
 
-	if (r->has_joined && pool_knows_server(r->pool))
+	if ((r->has_joined && pool_knows_server(r->pool)) ||
+	    (s == r->plain && s->addresses.count == 0))
 		timer_set(s, duration_seconds(r->interval));
 	else if (s->cloud != NULL && !s->is_knocking)
 		cloud_look_up(s->cloud);
@@ -167,28 +168,64 @@ source_add(struct retry *r)
 	return (s);
 }
 
-static void
-sources_make(struct retry *r, const struct slice_list *list)
+static const struct slice_list *
+list_of(const struct retry *r)
 {
-	struct slice_list plain = texts_copy(&r->arena, list);
+	const struct config_keys *keys = &r->pool->daemon->config->keys;
+
+	return (r->pool->is_wan ? &keys->retry_join_wan : &keys->retry_join);
+}
+
+/* Copy the elements that name no provider into their source. */
+static void
+plain_take(struct retry *r)
+{
+	struct slice_list all, plain;
+
+	arena_deinit(&r->plain_arena);
+	arena_init(&r->plain_arena);
+	plain = all = texts_copy(&r->plain_arena, list_of(r));
+	plain.count = 0;
+	for (size_t i = 0; i < all.count; i++)
+		if (!cloud_line_is(all.items[i]))
+			plain.items[plain.count++] = all.items[i];
+	if (r->plain == NULL && plain.count > 0)
+		r->plain = source_add(r);
+	if (r->plain != NULL)
+		r->plain->addresses = plain;
+}
+
+static void
+sources_make(struct retry *r)
+{
+	const struct slice_list *list = list_of(r);
 
 	r->sources =
 	    arena_array(&r->arena, CLOUD_LINES_MAX + 1, sizeof(*r->sources));
-	plain.count = 0;
 	for (size_t i = 0; i < list->count; i++) {
 		struct retry_source *s;
 
-		if (!cloud_line_is(list->items[i])) {
-			plain.items[plain.count++] = plain.items[i];
+		if (!cloud_line_is(list->items[i]))
 			continue;
-		}
 		s = source_add(r);
 		s->cloud = arena_alloc(&r->arena, sizeof(*s->cloud));
 		cloud_init(s->cloud, r->pool, list->items[i],
 		    (uint8_t)(s - r->sources), on_found, s);
 	}
-	if (plain.count > 0)
-		source_add(r)->addresses = plain;
+	plain_take(r);
+}
+
+/* An agent that has run without addresses must not exit because of new ones. */
+void
+retry_reload(struct retry *r)
+{
+	bool had_source = r->plain != NULL;
+
+	plain_take(r);
+	if (had_source || r->plain == NULL || ev_is_active(&r->hold))
+		return;
+	r->attempts_max = 0;
+	timer_set(r->plain, 0);
 }
 
 /* --- start_join. --- */
@@ -262,8 +299,7 @@ retry_start(struct retry *r, struct pool *pool)
 	const struct config_keys *keys = &pool->daemon->config->keys;
 
 	r->pool = pool;
-	sources_make(
-	    r, pool->is_wan ? &keys->retry_join_wan : &keys->retry_join);
+	sources_make(r);
 	r->at_start = texts_copy(&r->arena,
 	    pool->is_wan ? &keys->start_join_wan : &keys->start_join);
 	r->interval =

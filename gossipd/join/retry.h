@@ -39,6 +39,8 @@ struct retry {
 	size_t source_count;
 	struct slice_list at_start; /* start_join */
 	struct arena arena;	    /* of these, which outlast a reload */
+	struct retry_source *plain; /* among the sources, or NULL */
+	struct arena plain_arena;   /* of its addresses */
 	struct duration interval;
 	int64_t attempts_max; /* 0: no limit */
 	bool has_joined;
@@ -48,6 +50,9 @@ struct retry {
 };
 
 void retry_start(struct retry *, struct pool *);
+/* Use the plain addresses of a reloaded configuration from the next attempt on.
+ */
+void retry_reload(struct retry *);
 /* Let a server join its LAN pool, and be joined. It waits for this call, for
  * two seconds at most, so that it meets nobody before it knows its log ID. */
 void retry_release(struct retry *);

@@ -13,7 +13,9 @@
 #include "common/model/status_faults.h"
 #include "proconsul/launcher/daemon_process.h"
 #include "proconsul/audit/audit.h"
-#include "proconsul/lib/command.h"
+#include "proconsul/enroll/turn.h"
+#include "restart.h"
+#include "units.h"
 
 #define LOOK_MS	   5
 #define SUITES_MAX 64
@@ -24,6 +26,9 @@
 
 /* clang-format off */
 #define RESTART_OPTIONS(F)                                                     \
+	F(BOOL, takes_turn, "in-turn", "", false,                              \
+	    "At a server, first wait until the cluster can spare it, and "     \
+	    "afterwards until it has caught up.")                              \
 	F(TEXT, run_dir, "run-dir", "directory", "",                           \
 	    "Run directory of the daemons; needed only if several agents "     \
 	    "run here.")                                                       \
@@ -213,10 +218,11 @@ suite_has(const struct audit_suite *suite, enum daemon_id id)
 	return (false);
 }
 
-/* Warns of the changed keys that this restart has not applied. */
-static void
-awaited_print(struct run *run, const char *run_dir)
+unsigned
+restart_awaited(struct run *run, const char *run_dir, struct buf *causes)
 {
+	unsigned daemons = 0;
+
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
 		struct status_raised raised;
 
@@ -224,14 +230,76 @@ awaited_print(struct run *run, const char *run_dir)
 			continue;
 		for (size_t i = 0; i < raised.faults.count; i++) {
 			const struct status_fault *f = &raised.faults.items[i];
+			const char *cause = say_text(&run->arena, f->cause);
 
-			if (status_fault_kind(f) == FAULT_RESTART_AWAITED)
-				say_error(
-				    "Warning: some settings are not in use "
-				    "yet: %s",
-				    say_text(&run->arena, f->cause));
+			if (status_fault_kind(f) != FAULT_RESTART_AWAITED)
+				continue;
+			/* These are the words of pending_keys_show(). */
+			daemons |= strstr(cause, "the whole agent") != NULL
+				       ? RESTART_WHOLE_AGENT
+				       : 1U << id;
+			buf_printf(causes, "%s%s", causes->size > 0 ? "; " : "",
+			    cause);
 		}
 	}
+	return (daemons);
+}
+
+int
+restart_daemons(struct run *run, const char *run_dir, unsigned daemons,
+    struct duration timeout)
+{
+	for (size_t i = 0; i < DAEMON_COUNT; i++)
+		if ((daemons & (1U << order[i])) != 0 &&
+		    renew(run_dir, order[i], timeout, &run->why) != ERR_OK)
+			return (run_fail(run, "Restart failed"));
+	return (0);
+}
+
+/* The daemons that the command restarts. */
+struct selection {
+	const struct audit_suite *suite; /* lent */
+	const char *run_dir;
+	const enum daemon_id *ids; /* lent */
+	int count;
+	struct duration timeout;
+};
+
+static int
+selection_restart(struct run *run, const struct selection *s)
+{
+	struct buf causes = { 0 };
+
+	for (int i = 0; i < s->count; i++) {
+		if (run->argc == 0 && !suite_has(s->suite, s->ids[i]))
+			printf("%s: does not run, skipped\n",
+			    daemon_name(s->ids[i]));
+		else if (renew(s->run_dir, s->ids[i], s->timeout, &run->why) !=
+			 ERR_OK)
+			return (run_fail(run, "Restart failed"));
+		fflush(stdout);
+	}
+	if (restart_awaited(run, s->run_dir, &causes) != 0)
+		say_error("Warning: some settings are not in use yet: %s",
+		    run_keep(run, &causes));
+	return (0);
+}
+
+static int
+selection_restart_in_turn(struct run *run, const struct selection *s)
+{
+	struct config *config = units_config_at(run, s->run_dir);
+	struct turn turn = { run, config, s->timeout };
+	int status;
+
+	if (config == NULL)
+		return (run_fail(run, "Cannot read the agent's configuration"));
+	if (turn_take(&turn))
+		status = selection_restart(run, s) || !turn_end(&turn);
+	else
+		status = say_error("Nothing was restarted.");
+	config_free(config);
+	return (status);
 }
 
 static int
@@ -241,8 +309,9 @@ restart_work(struct run *run, const void *options)
 	int count = run->argc > 0 ? run->argc : DAEMON_COUNT;
 	enum daemon_id *ids =
 	    arena_array(&run->arena, (size_t)count, sizeof(*ids));
-	const struct audit_suite *suite;
-	const char *run_dir;
+	struct selection s = {
+		.ids = ids, .count = count, .timeout = o->timeout
+	};
 
 	for (int i = 0; i < count; i++) {
 		if (run->argc == 0)
@@ -253,20 +322,11 @@ restart_work(struct run *run, const void *options)
 	}
 	if (o->timeout.ns <= 0)
 		return (say_error("-timeout must be positive"));
-	if ((suite = suite_find(run, o->run_dir)) == NULL ||
-	    (run_dir = run_dir_hold(run, suite)) == NULL)
+	if ((s.suite = suite_find(run, o->run_dir)) == NULL ||
+	    (s.run_dir = run_dir_hold(run, s.suite)) == NULL)
 		return (run_fail(run, "Cannot restart"));
-	for (int i = 0; i < count; i++) {
-		if (run->argc == 0 && !suite_has(suite, ids[i]))
-			printf(
-			    "%s: does not run, skipped\n", daemon_name(ids[i]));
-		else if (renew(run_dir, ids[i], o->timeout, &run->why) !=
-			 ERR_OK)
-			return (run_fail(run, "Restart failed"));
-		fflush(stdout);
-	}
-	awaited_print(run, run_dir);
-	return (0);
+	return (o->takes_turn ? selection_restart_in_turn(run, &s)
+			      : selection_restart(run, &s));
 }
 
 const struct command_spec restart_spec = {

@@ -43,21 +43,33 @@ listens_here(const struct config *config)
 
 /* Returns the number of httpd's flags, or -1 unless httpd is ready. */
 static int
-arguments_read(struct run *run, char ***argv)
+arguments_read(struct run *run, const char *run_dir, char ***argv)
 {
 	struct daemon_process httpd;
 	struct buf ignored = { 0 };
 	int argc = -1;
 
 	*argv = arena_array(&run->arena, ARGUMENTS_MAX + 1, sizeof(**argv));
-	if (daemon_process_open(
-		&httpd, UNITS_RUN_DIR, DAEMON_httpd, &ignored) == ERR_OK &&
-	    !starting_is_under_way(UNITS_RUN_DIR, DAEMON_httpd))
+	if (daemon_process_open(&httpd, run_dir, DAEMON_httpd, &ignored) ==
+		ERR_OK &&
+	    !starting_is_under_way(run_dir, DAEMON_httpd))
 		argc = audit_arguments_read(
 		    &run->arena, httpd.pid, *argv, ARGUMENTS_MAX);
 	daemon_process_close(&httpd);
 	buf_deinit(&ignored);
 	return (argc);
+}
+
+struct config *
+units_config_at(struct run *run, const char *run_dir)
+{
+	char **argv;
+	int argc = arguments_read(run, run_dir, &argv);
+
+	if (argc >= 0)
+		return (invocation_accepted(run_dir, argc, argv, &run->why));
+	buf_put_text(&run->why, "httpd is not ready");
+	return (NULL);
 }
 
 /* Any user may listen on the port while httpd does not, and must not be sent a
@@ -73,7 +85,7 @@ units_config(struct run *run)
 
 	if (geteuid() != 0 || !is_anonymous_here(run))
 		return (NULL);
-	if ((argc = arguments_read(run, &argv)) >= 0)
+	if ((argc = arguments_read(run, UNITS_RUN_DIR, &argv)) >= 0)
 		config =
 		    invocation_accepted(UNITS_RUN_DIR, argc, argv, &ignored);
 	buf_deinit(&ignored);
@@ -112,19 +124,19 @@ units_lend_token(struct run *run)
 
 /* Files that cannot be read count as changed, as they do for the reader. */
 bool
-units_compare_files(struct run *run, bool *have_changed)
+units_compare_files(struct run *run, const char *run_dir, bool *have_changed)
 {
 	struct buf files = { 0 }, ignored = { 0 };
 	struct invocation invocation;
 	struct accepted a;
 	bool has_record;
 	char **argv;
-	int argc = arguments_read(run, &argv);
+	int argc = arguments_read(run, run_dir, &argv);
 
 	if (argc < 0)
 		return (false);
 	invocation = invocation_of(argc, argv, &run->arena);
-	accepted_open(&a, UNITS_RUN_DIR, &invocation);
+	accepted_open(&a, run_dir, &invocation);
 	has_record = a.has_files;
 	if (has_record)
 		*have_changed = config_copy(DAEMON_COUNT, argc, argv, &files,

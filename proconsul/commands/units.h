@@ -18,9 +18,13 @@ MUST_CHECK struct config *units_config(struct run *);
 /* On the same conditions, make run->client send the agent's token for DNS,
  * which may read nodes and services. Returns false if there is none to lend. */
 bool units_lend_token(struct run *);
-/* Find out whether the files differ from those that the units have accepted.
- * Returns false if that cannot be told. */
-MUST_CHECK bool units_compare_files(struct run *, bool *have_changed);
+/* Returns the configuration of the daemons in any run directory, or NULL and
+ * run->why. The caller frees it. */
+MUST_CHECK struct config *units_config_at(struct run *, const char *run_dir);
+/* Find out whether the files differ from those that these daemons have
+ * accepted. Returns false if that cannot be told. */
+MUST_CHECK bool units_compare_files(
+    struct run *, const char *run_dir, bool *have_changed);
 /* Would it be worth trying as root? */
 bool units_need_root(struct run *);
 

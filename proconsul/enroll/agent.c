@@ -1,4 +1,5 @@
-/* Starts the agent of this machine, and waits; see enroll.h. */
+/* Tells who starts the agent of this machine, and waits for it; see enroll.h.
+ */
 #include <poll.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -6,13 +7,10 @@
 #include "common/base/called.h"
 #include "common/base/entropy.h"
 #include "enroll.h"
-#include "proconsul/commands/units.h"
-#include "proconsul/install/install.h"
+#include "proconsul/install/supervisor.h"
 
-#define TARGET	       "proconsul.target"
 #define PAUSE_FIRST    MILLISECONDS(200)
 #define REPORT_FIRST   SECONDS(2)
-#define START_REPORT   SECONDS(5)
 #define REPORT_SPACING SECONDS(15)
 
 /* --- Waiting. --- */
@@ -54,22 +52,13 @@ patience_lasts(struct patience *p, const char *cause)
 	return (true);
 }
 
-/* --- The units. --- */
+/* --- The agent. --- */
 
 static bool
 has_default_folder(const struct home *h)
 {
 	return (slice_equal(slice_trim(slice_of_text(h->files.folder), "/"),
 	    slice_trim(SLICE(INIT_CONFIG_DIR), "/")));
-}
-
-static bool
-has_units(void)
-{
-	return (path_is_taken(INSTALL_UNITS TARGET) ||
-		path_is_taken("/usr/lib/systemd/system/" TARGET) ||
-		path_is_taken("/lib/systemd/system/" TARGET) ||
-		path_is_taken(INSTALL_LOCAL_UNITS TARGET));
 }
 
 static bool
@@ -81,25 +70,34 @@ has_systemd(void)
 bool
 agent_is_startable(const struct home *h)
 {
-	return (!h->skips_start && has_default_folder(h) && has_units() &&
-		has_systemd());
+	return (!h->skips_start && has_default_folder(h) &&
+		supervisor_find(h->files.run, h->files.folder).takes_orders);
 }
 
 void
-agent_explain_start(const struct home *h)
+agent_explain_start(struct home *h)
 {
-	printf("\nStart the agent%s:\n", h->is_enrolled && h->has_changed
-					     ? ", or restart it if it runs"
-					     : ", unless it runs");
-	if (has_default_folder(h) && has_units())
-		printf("    systemctl enable --now " TARGET "\n");
+	struct supervisor s = supervisor_find(h->files.run, h->files.folder);
+	const char *advice = supervisor_advice(
+	    &s, s.is_running && h->has_changed ? SUPERVISOR_RESTART
+					       : SUPERVISOR_START);
+
+	if (!s.is_running || h->has_changed)
+		h->action = AGENT_ACTION_MANUAL;
+	printf("\nStart the agent%s",
+	    (h->is_enrolled || s.is_running) && h->has_changed
+		? ", or restart it if it runs"
+		: ", unless it runs");
+	if (advice != NULL)
+		printf(":\n    %s\n", advice);
 	else
-		printf(ADVICE("    proconsul agent -config-dir=%s\n"),
-		    run_word(h->files.run, h->files.folder));
-	if (!(has_default_folder(h) && has_units()) && geteuid() == 0)
+		printf(".\n");
+	if (s.kind != SUPERVISOR_NONE)
+		return;
+	if (geteuid() == 0)
 		printf("Only root can read these files, so start it as root, "
 		       "also under supervisord.\n");
-	if (has_default_folder(h) && !has_units() && has_systemd())
+	if (has_default_folder(h) && has_systemd())
 		printf(ADVICE("Or get the units for systemd with `proconsul "
 			      "install`, and run this again.\n"));
 }
@@ -115,59 +113,6 @@ anonymous_connect(struct run *run, const char *address)
 	run->client = client_new(&options, &run->why);
 	return (run->client != NULL &&
 		client_set_token(run->client, "", &run->why) == ERR_OK);
-}
-
-static int
-start_advise(void)
-{
-	return (say_error("See `journalctl -u 'proconsul*'`, and then run the "
-			  "same line again."));
-}
-
-/* systemctl would wait without a limit, and would not name a failing daemon. */
-static int
-daemons_await(const struct home *h, struct install *tools, struct wall since)
-{
-	struct patience p = patience_begin(
-	    h->files.run, "the daemons to start", h->timeout, PAUSE_FIRST);
-	enum progress progress;
-	const char *cause;
-
-	p.next_report = instant_add(instant_now(), START_REPORT);
-	while ((progress = progress_look(tools, since, &cause)) ==
-	       PROGRESS_WAITING)
-		if (!patience_lasts(&p, cause))
-			return (start_advise());
-	if (progress == PROGRESS_READY)
-		return (0);
-	say_error("Error starting the agent: %s", cause);
-	return (start_advise());
-}
-
-/* An earlier run may have been killed between its files and the restart. */
-int
-agent_start(struct home *h)
-{
-	struct run *run = h->files.run;
-	struct install tools = { .run = run, .root = "", .outer_root = -1 };
-	struct wall since = wall_now();
-	bool is_stale = false;
-
-	if (!data_dir_allow(&tools, h->data_dir, &h->has_changed))
-		return (run_fail(run, "Error preparing the data directory"));
-	if (h->has_changed || !units_compare_files(run, &is_stale))
-		is_stale = h->has_changed;
-	printf(
-	    "==> Starting " TARGET "%s\n", is_stale ? "" : ", unless it runs");
-	h->has_changed = false;
-	/* `enable` also makes systemd read the drop-ins. */
-	if (machine_run(
-		&tools, WORDS("systemctl", "--quiet", "enable", TARGET)) &&
-	    machine_run(&tools, WORDS("systemctl", "--no-block",
-				    is_stale ? "restart" : "start", TARGET)))
-		return (daemons_await(h, &tools, since));
-	run_fail(run, "Error starting the agent");
-	return (start_advise());
 }
 
 /* Returns the address of the agent's plain HTTP, or NULL if it has none. */

@@ -13,7 +13,10 @@
  *	home.c        the configuration and data of this machine
  *	outfit.c      its files, from a reply of the servers
  *	kept.c        the CAs that it trusts
- *	agent.c       starting its agent, and waiting for it
+ *	agent.c       who starts its agent, and waiting for it
+ *	apply.c       starting, reloading or restarting its agent
+ *	turn.c        restarting one server at a time
+ *	server.c      HTTPS to a server, with the key of the CA
  *	enable.c      enrollment for a cluster from `init`
  *	tokens.c      join tokens, and the line that has one
  *	machines.c    listing and removing machines
@@ -173,9 +176,8 @@ const char *bind_lasting(const struct home *);
 
 /* Returns whether this run starts the agent. */
 bool agent_is_startable(const struct home *);
-/* Enable and start the units, or restart them if their files have changed. */
-int agent_start(struct home *);
-void agent_explain_start(const struct home *);
+/* Tell the operator to start or restart the agent, and set `action`. */
+void agent_explain_start(struct home *);
 /* Wait until the agent knows a leader, for which it needs its certificate. */
 int agent_await(const struct home *);
 
@@ -193,6 +195,26 @@ struct patience patience_begin(struct run *, const char *goal,
 /* Pause after a failed attempt, and show its cause now and then. Returns false,
  * after printing the error, once the time is up. */
 MUST_CHECK bool patience_lasts(struct patience *, const char *cause);
+
+/* --- apply.c --- */
+
+/* Start, reload or restart the agent through its supervisor, and set `action`.
+ */
+int apply_files(struct home *);
+/* Make apply_files() restart the whole agent, even in a later run. Call this
+ * before a change whose need for a restart the daemons do not report. */
+int apply_require_restart(const struct home *);
+
+/* --- server.c --- */
+
+struct server_access {
+	const char *address, *datacenter, *domain, *ca_file;
+	struct pem_pair authority;
+	const char *cert_file, *key_file; /* made by the first connection */
+};
+
+/* Let run->client lead to a server's HTTPS. */
+MUST_CHECK bool server_connect(struct run *, struct server_access *);
 
 /* --- targets.c --- */
 

@@ -4,12 +4,9 @@
  * Order  the server has bootstrap_expect = 1 only until it has led: with that
  *        setting and a new disk, it would found a second cluster
  */
-#include <errno.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include "common/base/called.h"
-#include "common/base/file.h"
 #include "enroll.h"
 #include "proconsul/lib/files.h"
 
@@ -106,7 +103,7 @@ founder_start(struct founder *f)
 		printf("==> Saved the files of the server %s at %s in %s\n",
 		    h->name, h->advertised, h->files.folder);
 	if (agent_is_startable(h))
-		return (agent_start(h));
+		return (apply_files(h));
 	if (!h->has_changed && (f->outfit.is_founding || home_has_raft(h)))
 		return (0);
 	agent_explain_start(h);
@@ -117,18 +114,6 @@ founder_start(struct founder *f)
 	return (INIT_NEEDS_YOU);
 }
 
-/* Returns a path with this content, which lasts until the process ends. */
-static const char *
-path_of_memory(struct run *run, struct slice content)
-{
-	int fd = memfd_create("enroll", MFD_CLOEXEC);
-
-	if (fd >= 0 && file_write_open(fd, content))
-		return (run_printf(run, "/proc/self/fd/%d", fd));
-	errno_put(&run->why, errno);
-	return (NULL);
-}
-
 /* A machine may not reach the outer address of its own NAT, and any of its
  * users may listen on the port of plain HTTP while the agent does not. */
 static bool
@@ -136,29 +121,11 @@ own_connect(const struct founder *f)
 {
 	const struct join_reply *r = &f->outfit.reply;
 	const struct home *h = f->home;
-	struct run *run = h->files.run;
-	const struct order order = { HOLDER_CLI, h->files.common.datacenter,
-		h->files.common.domain, .validity = { 1, ISSUE_BACKDATE } };
-	struct client_options options = {
-		.http_addr = run_printf(run,
-		    strchr(h->address, ':') != NULL
-			? "https://[%s]:" INIT_HTTPS_PORT
-			: "https://%s:" INIT_HTTPS_PORT,
-		    h->address),
-		.ca_file = init_path(&h->files, FILE_CA),
-		.tls_server_name = run_printf(
-		    run, "server.%s.%s", order.datacenter, order.domain),
-	};
-	struct pem_pair pair;
+	struct server_access access = { h->address, h->files.common.datacenter,
+		h->files.common.domain, init_path(&h->files, FILE_CA),
+		{ r->ca_cert, r->ca_key } };
 
-	if (issue_certificate(&(struct pem_pair){ r->ca_cert, r->ca_key },
-		&order, &run->arena, &pair, &run->why) != ERR_OK ||
-	    (options.client_cert = path_of_memory(run, pair.certificate)) ==
-		NULL ||
-	    (options.client_key = path_of_memory(run, pair.key)) == NULL)
-		return (false);
-	client_free(run->client);
-	return ((run->client = client_new(&options, &run->why)) != NULL);
+	return (server_connect(h->files.run, &access));
 }
 
 int
@@ -194,7 +161,8 @@ founder_end(struct founder *f, const char *token, const char *path)
 	printf("==> The cluster is founded, so this server will never found "
 	       "another\n");
 	if (agent_is_startable(h))
-		return (agent_start(h) || founder_await(f, token, path));
+		return (apply_files(h) || founder_await(f, token, path));
+	h->action = AGENT_ACTION_MANUAL;
 	printf("Restart the agent when it suits you, since its "
 	       "bootstrap_expect has changed.\n");
 	return (0);

@@ -139,7 +139,7 @@ join_locked(struct run *run, struct exchange *x)
 	    h->files.folder, h->has_changed ? "are saved" : "were up to date");
 	outfit_compare_address(h, x->reply.address);
 	if (agent_is_startable(h))
-		return (agent_start(h) || agent_await(h));
+		return (apply_files(h) || agent_await(h));
 	agent_explain_start(h);
 	return (0);
 }

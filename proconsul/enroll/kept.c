@@ -72,6 +72,8 @@ kept_revive(struct home *h, const char *fingerprint)
 	if (fingerprint_find(h->files.run, record_of(h).retired, fingerprint) ==
 	    NULL)
 		return (0);
+	if (apply_require_restart(h) != 0)
+		return (1);
 	h->has_changed = true;
 	if ((folder = kept_trust_open_folder(
 		 h->data_dir, &h->files.run->arena)) < 0 ||

@@ -84,6 +84,19 @@ hosts_of(const struct home *h, bool is_server)
 	return (all);
 }
 
+/* Returns whether the servers have admitted an enrolled machine anew, as after
+ * its removal, or give it its first key of the CA. A reload would not make its
+ * agent join again, or sign. */
+static bool
+begins_anew(const struct home *h, const struct join_reply *r)
+{
+	return (h->is_enrolled &&
+		(!slice_equal(home_keys(h, FILE_MACHINE)->acl.tokens.agent,
+		     r->agent_token) ||
+		    (r->ca_key.size > 0 &&
+			h->found->keys.enroll.ca_key.size == 0)));
+}
+
 int
 outfit_write(struct home *h, const struct outfit *o)
 {
@@ -109,6 +122,8 @@ outfit_write(struct home *h, const struct outfit *o)
 		    arena_text(arena, r->primary_datacenter);
 	if (r->consul_version.size > 0)
 		h->files.consul_version = arena_text(arena, r->consul_version);
+	if (begins_anew(h, r) && apply_require_restart(h) != 0)
+		return (1);
 	/* FILE_TOKENS has the management token, and only a founder needs it. */
 	return (home_put(h, FILE_CA, o->authorities) ||
 		home_put(h, FILE_PEERS, peers_text(h, o, &identity)) ||

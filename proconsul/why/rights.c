@@ -41,8 +41,8 @@ why_get_as_root(struct run *run, struct facts *f)
 	f->agent.node =
 	    arena_copy(&run->arena, slice_of_text(config->node_name));
 	config_free(config);
-	f->agent.sees_agent =
-	    units_compare_files(run, &f->agent.has_changed_files);
+	f->agent.sees_agent = units_compare_files(
+	    run, UNITS_RUN_DIR, &f->agent.has_changed_files);
 	why_add_daemons(&f->agent, &run->arena, UNITS_RUN_DIR);
 }
 

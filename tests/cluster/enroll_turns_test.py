@@ -1,0 +1,58 @@
+#!/usr/bin/env python3
+"""A repeated `enroll` does the least that suffices, and servers restart one at a time.
+
+release/enroll_turns_faults_test.py has the cases that wait or measure time."""
+
+from itertools import pairwise
+
+from harness.comparisons import contains, same
+from harness.turns import Servers, walk
+
+TIMES = "systemctl show --value -p {}TimestampMonotonic proconsul-raftd"
+
+
+def alone(s):
+    """a single server restarts without waiting, and only the daemon that needs it"""
+    first = s.machines[0]
+    before = first.daemon_pids()
+    same(s.enroll(first, "-host=consul.example"), "restart")
+    same([name for name, pid in first.daemon_pids().items() if pid != before[name]], ["catalogd"])
+
+
+def reloads(s):
+    """a longer list of servers is reloaded, and the next run does nothing"""
+    before = s.pids()
+    same(s.at_once(s.enroll)[:2], ["reload"] * 2)
+    same(s.at_once(s.enroll), ["none"] * 3)
+    same(s.pids(), before)
+
+
+def take_turns(s):
+    """servers that all need a restart are never down together, even after a reload by hand"""
+    s.need_restart(*s.machines)
+    s.machines[1].shell("proconsul reload")
+    same(s.at_once(s.enroll), ["restart"] * 3)
+    gaps = sorted(
+        [int(machine.shell(TIMES.format(event))) for event in ("ActiveExit", "ActiveEnter")]
+        for machine in s.machines
+    )
+    assert all(0 < one[0] < one[1] < other[0] for one, other in pairwise(gaps)), gaps
+    same(s.tickets(), [])
+    same(s.at_once(s.enroll), ["none"] * 3)
+
+
+def by_hand(s):
+    """restart -in-turn waits for an older ticket, unless that is the server's own"""
+    _, second, third = s.machines
+    s.manage(
+        "acl token create -local -service-identity=x -description='Turn to restart the server s3'"
+    )
+    before = second.daemon_pids()
+    said, status = second.shell("proconsul restart -in-turn -timeout=1s", False)
+    contains(said, "Nothing was restarted")
+    same((status, second.daemon_pids()), (1, before))
+    contains(third.shell("proconsul restart -in-turn raftd"), "raftd: restarted")
+    same(s.tickets(), [])
+
+
+walk(alone, Servers.grow, reloads, take_turns, by_hand)
