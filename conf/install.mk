@@ -41,7 +41,7 @@ GUIDES	    := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md \
 LINKED	    := LICENSE NOTICE $(sort $(wildcard docs/pictures/*.png)) \
 	       conf/kubernetes/helm/proconsul/values.yaml \
 	       $(addprefix tests/compat/,added.txt differences.txt newer/differences.txt)
-EXAMPLES    := $(sort $(wildcard conf/prometheus/* conf/resolvers/*.conf \
+EXAMPLES    := $(sort $(wildcard conf/ansible/* conf/prometheus/* conf/resolvers/*.conf \
 	       conf/supervisord/*.conf))
 # Makes plain text of links into the source tree. A link to an installed file
 # first gets a ./ at its start, and so stays.
