@@ -185,7 +185,7 @@ quick: $(TESTS) $(SIMS)
 ifdef T
 T_FILE := $(firstword $(subst :, ,$(T)))
 test: $(if $(filter %.bats %.py,$(T_FILE)),system-built,$(BUILD)/tests/$(T_FILE)_test)
-	$(if $(filter single.bats install.bats %/boots_systemd_test.py %/install_systemd_test.py %/enroll_systemd_test.py,$(T_FILE)),@+$(MAKE) dist ARCHES=$(OWN_ARCH))
+	$(if $(filter single.bats install.bats %/boots_systemd_test.py %/install_systemd_test.py %/supervisord_guide_test.py %/twice_test.py %/enroll_systemd_test.py,$(T_FILE)),@+$(MAKE) dist ARCHES=$(OWN_ARCH))
 	$(if $(LIVE),CONSUL_REAL=$(CONSUL_REAL)) \
 	    PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/one "$(T)"
 else

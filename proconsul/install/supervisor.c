@@ -180,12 +180,21 @@ programs_start(const struct supervisor *s)
 	    control(s, WORDS("start", SUPERVISOR_KEEPER, WHOLE_GROUP)));
 }
 
+/* The keeper may run without daemons. If no daemon runs, supervisord may also
+ * not have loaded the programs, which is no failure. */
 static bool
 programs_stop(const struct supervisor *s)
 {
-	if (s->kind == SUPERVISOR_PROGRAM)
-		return (control(s, WORDS("stop", s->name)));
-	return (control(s, WORDS("stop", WHOLE_GROUP, SUPERVISOR_KEEPER)));
+	const char *const *words =
+	    s->kind == SUPERVISOR_PROGRAM
+		? WORDS("stop", s->name)
+		: WORDS("stop", WHOLE_GROUP, SUPERVISOR_KEEPER);
+	struct slice ignored;
+
+	if (s->is_running)
+		return (control(s, words));
+	(void)control_read(s, words, &ignored);
+	return (true);
 }
 
 static bool
@@ -262,7 +271,8 @@ supervisor_order(const struct supervisor *s, enum supervisor_verb verb)
 		return (target_order(s->run, verb));
 	if (verb == SUPERVISOR_STOP)
 		return (programs_stop(s));
-	if (verb == SUPERVISOR_RESTART && s->is_running && !programs_suspend(s))
+	if (verb == SUPERVISOR_RESTART &&
+	    !(s->is_running ? programs_suspend(s) : programs_stop(s)))
 		return (false);
 	return (programs_start(s));
 }

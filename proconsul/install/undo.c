@@ -132,14 +132,9 @@ agent_stop(struct install *in, const struct supervisor *s, bool purges)
 
 	if (s->kind == SUPERVISOR_TARGET)
 		return (true);
-	if (!s->is_running) {
-		/* The keeper outlasts daemons that have left. The order fails
-		 * if supervisord has never loaded the programs. */
-		if (purges && s->takes_orders &&
-		    !supervisor_order(s, SUPERVISOR_STOP))
-			buf_reset(&in->run->why);
-		return (true);
-	}
+	if (!s->is_running)
+		return (!purges || !s->takes_orders ||
+			supervisor_order(s, SUPERVISOR_STOP));
 	if (!purges && !runs_installed_program(in, s))
 		return (true);
 	if (s->takes_orders) {

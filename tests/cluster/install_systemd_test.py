@@ -3,6 +3,7 @@
 
 e2e/install.bats has the cases that need no running systemd."""
 
+import json
 import re
 import tempfile
 
@@ -42,6 +43,8 @@ def repeats(machine):
     """the installed command repeats the installation, and restarts nothing"""
     before = machine.daemon_pids()
     assert "is already installed" in machine.shell("consul install")
+    result = json.loads(machine.shell("consul install -format=json 2>/dev/null"))
+    assert result == {"Changed": False, "NeedsRestart": False}, result
     assert machine.daemon_pids() == before
 
 

@@ -265,8 +265,8 @@ keeper_works() { # keeper_works FOLDER
 	sed -i '/^user=/d' "$folder/daemons.conf"
 	supervisor_start "$folder" unshare -n sh -c 'ip link set lo up && exec "$@"' - \
 		"$BATS_TEST_DIRNAME/cloud_stand_in.py" "$folder/conf/cloud.json"
-	wait_until grep -r 'Discovered servers.*127.0.0.8' "$folder" --include='gossipd-*' || {
-		cat "$folder"/gossipd-*
+	wait_until grep -r 'Discovered servers.*127.0.0.8' "$folder" --include='proconsul-gossipd.log' || {
+		cat "$folder"/proconsul-gossipd.log
 		return 1
 	}
 }
