@@ -94,6 +94,7 @@ $(BUILD)/bundle.gz: $(GUIDES) $(LINKED) $(EXAMPLES) docs
 install-scripts:
 	install -d -m 755 $(bindir) $(libexecdir)
 	install -m 755 systemd/unit-ended conf/supervisord/proconsul-ended $(libexecdir)
+	$(call put,755,systemd/unit-guard,$(libexecdir)/unit-guard)
 
 install-programs: all install-scripts
 	install -m 755 $(addprefix $(BUILD)/,$(DAEMONS) $(HELPER_PROGRAMS)) $(libexecdir)

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "arguments.h"
+#include "claim.h"
 #include "common/base/called.h"
 #include "common/base/library.h"
 #include "common/base/trim.h"
@@ -436,9 +437,9 @@ arguments_take(struct daemon *d, int argc, char **argv)
 }
 
 /* Open the metrics page. The launcher makes its folder, but a daemon that was
- * started alone may have to make it. */
+ * started alone may have to make it. `starting` is from starting_begin(). */
 static void
-metrics_page_open(struct daemon *d)
+metrics_page_open(struct daemon *d, int starting)
 {
 	const char *folder = daemon_run_path(d, METRICS_FOLDER);
 	char path[sizeof(d->path) + 32];
@@ -446,7 +447,10 @@ metrics_page_open(struct daemon *d)
 	if (mkdir(folder, 0750) != 0 && errno != EEXIST)
 		fatal("cannot make %s: %s", folder, strerror(errno));
 	snprintf(path, sizeof(path), "%s/%s", folder, daemon_name(d->id));
+	claim_turn_begin(starting);
+	claim_check_name(d->run_dir, d->id);
 	metrics_open(path, privsep_page_gid());
+	claim_turn_end(starting);
 	metrics_keep_values(metrics_has_sinks(d->config));
 	metrics_measure_use(
 	    d->config->keys.telemetry.prometheus_retention_time.ns > 0);
@@ -512,6 +516,7 @@ daemon_open(struct daemon *d)
 	if (!certificates_load(d, d->config, &why))
 		fatal("%s", buf_text(&why));
 	data_folders_open(d->id, d->config);
+	data_folders_claim(d->id, d->config, d->run_dir);
 	open_without_paths(d);
 	listen_given_check();
 	/* The ports for other agents are not held: those should try elsewhere.
@@ -583,8 +588,9 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	watchers.has_keeper = reports_to(&d, KEEPER_SOCKET);
 	listen_given_close_others();
 	signal(SIGPIPE, SIG_IGN);
+	claim_check_name(d.run_dir, d.id);
 	if (watchers.has_keeper)
-		keeper_join(d.id);
+		keeper_join(d.run_dir, d.id);
 	d.state = xcalloc(1, spec->state_size);
 	if (spec->prepare != NULL)
 		spec->prepare(&d);
@@ -602,7 +608,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	watchdog_start(&d, &watchers);
 	places_look(&d);
 	watchers.starting = starting_begin(d.run_dir, d.id);
-	metrics_page_open(&d);
+	metrics_page_open(&d, watchers.starting);
 	configure_show(&d);
 	listen_given_read(d.notify);
 	daemon_open(&d);

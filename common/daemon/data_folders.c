@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "claim.h"
 #include "common/base/links.h"
 #include "common/log/log.h"
 #include "data_folders.h"
@@ -63,6 +64,14 @@ data_folders_open(enum daemon_id id, const struct config *config)
 			fatal("path too long: %s/%s", data_dir, name);
 		folder_keep(data_dir, name, open(path, OPEN_FLAGS));
 	}
+}
+
+void
+data_folders_claim(
+    enum daemon_id id, const struct config *config, const char *run_dir)
+{
+	if (folders.count > 0)
+		claim_part(folders.items[0].fd, config->data_dir, run_dir, id);
 }
 
 /* Make and open a folder in a part, if this daemon has that part. */

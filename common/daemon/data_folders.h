@@ -24,6 +24,9 @@
  * closed to the daemon's user. No daemon may write those folders, so links are
  * followed. */
 void data_folders_open(enum daemon_id, const struct config *);
+/* Claim the first part, which stands for all (claim.h). */
+void data_folders_claim(
+    enum daemon_id, const struct config *, const char *run_dir);
 /* Make and open the folders inside the parts. Call it after privsep_drop(), and
  * before privsep_lock() forbids mkdir(). */
 void data_folders_fill(const struct config *);

@@ -6,7 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "claim.h"
 #include "common/log/log.h"
+#include "configuration.h"
 #include "keeper.h"
 #include "listen_given.h"
 #include "notify.h"
@@ -49,11 +51,14 @@ keeper_ask(int keeper, enum daemon_id id, struct notify_message *answer)
 }
 
 void
-keeper_join(enum daemon_id id)
+keeper_join(const char *run_dir, enum daemon_id id)
 {
 	struct notify_message answer;
 	int keeper = keeper_connect();
 
+	if (claim_has_socket(run_dir, CONFIGURATION_SOCKET) &&
+	    !claim_has_socket(run_dir, KEEPER_SOCKET))
+		fatal(KEEPER_UNWANTED, run_dir);
 	if (keeper >= 0 && keeper_ask(keeper, id, &answer)) {
 		setenv("WATCHDOG_USEC", answer.text, 1);
 		for (size_t i = 0; i < answer.fd_count; i++)

@@ -16,9 +16,13 @@
 
 #define KEEPER_SOCKET "keeper" /* in the run directory */
 #define KEEPER_START  "X_START="
+/* The error if somebody else serves the configuration in a run directory. */
+#define KEEPER_UNWANTED                                             \
+	"%s is in use by another supervisor, such as systemd with " \
+	"proconsul.target. Stop the agent there first"
 
 /* Sends KEEPER_START, and waits some seconds for the answer. If none comes, it
  * logs a warning and the daemon starts without the keeper. */
-void keeper_join(enum daemon_id);
+void keeper_join(const char *run_dir, enum daemon_id);
 
 #endif

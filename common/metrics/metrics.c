@@ -689,6 +689,16 @@ page_keep_from_children(void)
 	(void)madvise(state.page, sizeof(*state.page), MADV_DONTFORK);
 }
 
+/* Claims the daemon's name, if the file system has locks. The mapping keeps the
+ * lock after the descriptor is closed, and no child inherits the mapping. */
+static void
+page_lock(int fd)
+{
+	struct flock lock = { .l_type = F_WRLCK, .l_start = getpid() };
+
+	(void)fcntl(fd, F_OFD_SETLK, &lock);
+}
+
 void
 metrics_open(const char *path, gid_t group)
 {
@@ -709,6 +719,7 @@ metrics_open(const char *path, gid_t group)
 	    MAP_SHARED, fd, 0);
 	if (state.page == MAP_FAILED)
 		fatal("cannot map %s: %s", early, strerror(errno));
+	page_lock(fd);
 	state.has_predecessor = page_retire(path, fd);
 	close(fd);
 	page_keep_from_children();

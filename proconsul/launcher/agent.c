@@ -686,6 +686,7 @@ launcher_main(const struct invocation *invocation)
 	/* Opening the log may wait a minute for syslog, so signals are blocked
 	 * only afterwards. */
 	if (loaded == NULL || !programs_find_home(home, &why) ||
+	    place_data_check_unused(&loaded->settings, NULL, &why) != ERR_OK ||
 	    agent_log_open(&a.log, &loaded->settings, &why) != ERR_OK) {
 		fprintf(stderr, "==> %s\n", buf_text(&why));
 		buf_deinit(&why);

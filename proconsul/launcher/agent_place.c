@@ -69,9 +69,10 @@ place_make(struct place *p, const struct agent_settings *settings, FILE *report,
 	p->data_dir = xstrdup(settings->data_dir);
 	p->taking = (struct taking){ p->data_dir, .is_launched = true };
 	err = place_data_look(settings, true, &is_change, why);
-	/* Another agent may be running on this data: then its ports are in
-	 * use. */
-	if (err == ERR_OK && is_change)
+	/* An agent without our locks, such as Consul, may be running on this
+	 * data, or have this pid file: then its ports are in use. */
+	if (err == ERR_OK &&
+	    (is_change || access(settings->pid_file, F_OK) == 0))
 		err = ports_look(settings->ports, why);
 	if (err == ERR_OK)
 		err = run_dir_make(&p->run, settings->data_dir, why);

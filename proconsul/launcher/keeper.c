@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "children.h"
+#include "common/daemon/claim.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/keeper.h"
 #include "common/daemon/privsep.h"
@@ -26,7 +27,8 @@
 #include "parent.h"
 #include "place_parts.h"
 
-#define LOG_NAME "agent.keeper"
+#define LOG_NAME   "agent.keeper"
+#define HAS_PARENT "%s has a keeper or a launcher already"
 
 /* Daemons without a launcher also report their reloads. */
 #define KEEPER_SAID_MAX 1000
@@ -261,8 +263,7 @@ sockets_open(struct keeper *k, struct buf *why)
 	if (flock(k->lock, LOCK_EX | LOCK_NB) != 0) {
 		if (errno != EWOULDBLOCK)
 			return (place_error(why, "lock", run_dir));
-		return (FAIL(why, ERR_REFUSED,
-		    "%s has a keeper or a launcher already", run_dir));
+		return (FAIL(why, ERR_REFUSED, HAS_PARENT, run_dir));
 	}
 	unlink(place_path(path, run_dir, CONFIGURATION_SOCKET));
 	err = configuration_listen(&k->configuration, run_dir, why);
@@ -275,6 +276,27 @@ sockets_open(struct keeper *k, struct buf *why)
 	return (err == ERR_OK ? socket_share(path, why) : err);
 }
 
+/* Whoever serves the configuration runs the agent. systemd holds no lock. */
+static enum err
+rival_check(const char *run_dir, struct buf *why)
+{
+	if (claim_has_socket(run_dir, KEEPER_SOCKET) ||
+	    claim_has_socket(run_dir, "notify"))
+		return (FAIL(why, ERR_REFUSED, HAS_PARENT, run_dir));
+	if (claim_has_socket(run_dir, CONFIGURATION_SOCKET))
+		return (FAIL(why, ERR_REFUSED, KEEPER_UNWANTED, run_dir));
+	return (ERR_OK);
+}
+
+/* Prints and frees the reason, and returns the exit status. */
+static int
+start_fail(struct buf *why)
+{
+	fprintf(stderr, "Cannot keep the daemons: %s\n", buf_text(why));
+	buf_deinit(why);
+	return (1);
+}
+
 int
 keeper_main(const struct invocation *invocation)
 {
@@ -282,6 +304,8 @@ keeper_main(const struct invocation *invocation)
 	struct keeper k;
 
 	signal(SIGHUP, SIG_IGN);
+	if (rival_check(invocation->run_dir, &why) != ERR_OK)
+		return (start_fail(&why));
 	children_init(&k.children);
 	children_read_watchdog(&k.children);
 	k.children.said_max = KEEPER_SAID_MAX;
@@ -292,12 +316,8 @@ keeper_main(const struct invocation *invocation)
 		    (struct ward){ { .pidfd = -1 }, -1, INSTANT_NEVER };
 	if (!running_adopt(&k) && setup_main(invocation, false) != 0)
 		return (1);
-	if (sockets_open(&k, &why) != ERR_OK) {
-		fprintf(
-		    stderr, "Cannot keep the daemons: %s\n", buf_text(&why));
-		buf_deinit(&why);
-		return (1);
-	}
+	if (sockets_open(&k, &why) != ERR_OK)
+		return (start_fail(&why));
 	privsep_confine_parent(PARENT_keeper, false);
 	log_output_start();
 	k.ended = finders_watch();

@@ -42,6 +42,10 @@
 	"The data directory is not closed to other users, who may read its " \
 	"tokens and keys or change its data"
 
+/* Returns ERR_REFUSED if daemons use the data, except those of `run_dir`, which
+ * may be NULL. */
+MUST_CHECK enum err place_data_check_unused(
+    const struct agent_settings *, const char *run_dir, struct buf *why);
 /* Check whether place_data_make() can succeed, without changing anything. *why
  * names what is in the way: a raft.db that is damaged or in use, a part that
  * can't be taken over. *is_change: something is missing or belongs to another

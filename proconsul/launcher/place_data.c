@@ -13,6 +13,7 @@
 #include "common/base/uuid.h"
 #include "common/base/wiring.h"
 #include "common/base/xmalloc.h"
+#include "common/daemon/claim.h"
 #include "common/daemon/volume_user.h"
 #include "common/model/raft_file.h"
 #include "host_id.h"
@@ -195,6 +196,22 @@ place_data_give_back(const struct taking *t, int top, struct buf *why)
 }
 
 /* --- The trial. --- */
+
+enum err
+place_data_check_unused(
+    const struct agent_settings *settings, const char *run_dir, struct buf *why)
+{
+	char path[PLACE_PATH_MAX];
+	enum err err = ERR_OK;
+	enum daemon_id id;
+
+	if (settings->is_dev)
+		return (ERR_OK);
+	for (size_t i = 0;
+	     err == ERR_OK && part_find(settings->data_dir, i, path, &id); i++)
+		err = claim_check_part(path, run_dir, id, why);
+	return (err);
+}
 
 enum err
 place_data_look(const struct agent_settings *settings, bool is_launched,

@@ -93,6 +93,9 @@ place_set_up(const struct invocation *invocation, const struct loaded *loaded,
 	else
 		err = launcher_keys_check(settings, why);
 	if (err == ERR_OK)
+		err =
+		    place_data_check_unused(settings, invocation->run_dir, why);
+	if (err == ERR_OK)
 		err = place_data_look(settings, false, &is_change, why);
 	if (err == ERR_OK)
 		err = ways_check(settings, why);

@@ -80,7 +80,7 @@ def smb(f):
 
 def second_raftd(f):
     """the one lock keeps a second server from the same log"""
-    first = on_share(f)
+    first = on_share(f, "no-ofd")  # as on another machine, its locks of folders are not seen
     first.settle()
 
     def share(agent):
@@ -196,6 +196,7 @@ def slow_reader(f):
     program = os.readlink(f"/proc/{agent.daemon('dnsd')}/exe")
     log = Path(f.folder, "dnsd.log")
     os.kill(agent.process.pid, signal.SIGSTOP)
+    os.kill(agent.daemon("dnsd"), signal.SIGKILL)
     with log.open("w") as out:
         second = subprocess.Popen(words, executable=program, stdout=out, stderr=out)
     try:

@@ -2,7 +2,8 @@
  * A stand-in for an SMB share. Preloaded into an agent, this library refuses to
  * turn a shared lock into an exclusive one, and to rename a folder while a file
  * in it is open. TEST_SMB changes that: `nobrl` allows all locks, `lockless`
- * refuses all exclusive ones, and `stuck` lets a restore's rename fail.
+ * refuses all exclusive ones, and `stuck` lets a restore's rename fail. With
+ * `no-ofd`, there are no locks of open file descriptions.
  */
 #include <sys/stat.h>
 
@@ -64,6 +65,9 @@ fcntl(int fd, int command, ...)
 	va_start(args, command);
 	argument = va_arg(args, void *);
 	va_end(args);
+	if ((command == F_OFD_SETLK || command == F_OFD_GETLK) &&
+	    strcmp(variant, "no-ofd") == 0)
+		return (refuse(ENOLCK));
 	if (command == F_SETLK && fd >= 0 && fd < FDS_MAX &&
 	    (error = lock_judge(fd, argument)) != 0)
 		return (refuse(error));

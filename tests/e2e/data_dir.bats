@@ -88,7 +88,8 @@ value_is() {
 	done
 	# Consul could not start now, but setup may run.
 	not flock -n "$DATA/raft/raft.db" true
-	"$PROCONSUL" setup -run-dir="$BATS_TEST_TMPDIR/run" "${FLAGS[@]}" "${OLD[@]}"
+	run_dir=$(pgrep -axP "${PIDS[-1]}" raftd | sed 's/.* -run-dir \([^ ]*\).*/\1/')
+	"$PROCONSUL" setup -run-dir="$run_dir" "${FLAGS[@]}" "${OLD[@]}"
 	last_stop
 	diff -r -x proconsul "$BATS_TEST_TMPDIR/before/raft" "$DATA/raft"
 	cmp "$BATS_TEST_TMPDIR/before/node-id" "$DATA/node-id"
