@@ -1,6 +1,6 @@
 /* `install -undo`: removes what the record lists; see install.h. */
 #include <errno.h>
-#include <ftw.h>
+#include <fts.h>
 #include <glob.h>
 #include <limits.h>
 #include <sys/stat.h>
@@ -10,10 +10,9 @@
 #include "proconsul/lib/new_files.h"
 #include "supervisor.h"
 
-#define DATA		 "/var/lib/proconsul"
-#define BACKUPS		 "/var/lib/proconsul-backup"
-#define ADMIN_HAS	 "the CA's key and the management token"
-#define OPEN_FOLDERS_MAX 16
+#define DATA	  "/var/lib/proconsul"
+#define BACKUPS	  "/var/lib/proconsul-backup"
+#define ADMIN_HAS "the CA's key and the management token"
 
 /* What stays unless -purge is given. */
 static const struct {
@@ -171,13 +170,28 @@ data_is_unused(struct install *in)
 
 /* --- Files. --- */
 
-/* A mount point stays, and so do the folders above it. */
-static int
-entry_delete(const char *path, const struct stat *st UNUSED, int kind UNUSED,
-    struct FTW *walk UNUSED)
+/* A mount point stays, and so do the folders above it. nftw() would take each
+ * file of an overlay for one, because its device differs from its folder's. */
+static bool
+tree_delete(struct install *in, const char *path)
 {
-	return (
-	    remove(path) == 0 || errno == EBUSY || errno == ENOTEMPTY ? 0 : -1);
+	char *tops[] = { run_printf(in->run, "%s", path), NULL };
+	FTS *walk = fts_open(tops, FTS_PHYSICAL | FTS_XDEV | FTS_NOCHDIR, NULL);
+	bool is_done = true;
+	const FTSENT *e;
+
+	if (walk == NULL)
+		return (install_fail(in, "delete", path));
+	while (is_done && (e = fts_read(walk)) != NULL) {
+		if (e->fts_info == FTS_D)
+			continue;
+		if (remove(e->fts_path) == 0)
+			in->has_changed = true;
+		else if (errno != EBUSY && errno != ENOTEMPTY)
+			is_done = install_fail(in, "delete", e->fts_path);
+	}
+	fts_close(walk);
+	return (is_done);
 }
 
 /* A link stays, so that the report names it: what it leads to is not ours. */
@@ -185,16 +199,12 @@ static bool
 lasting_purge(struct install *in)
 {
 	for (size_t i = 0; i < COUNT_OF(lasting); i++) {
-		struct stat st, after;
+		struct stat st;
 
 		if (lstat(lasting[i].path, &st) != 0 || S_ISLNK(st.st_mode))
 			continue;
-		if (nftw(lasting[i].path, entry_delete, OPEN_FOLDERS_MAX,
-			FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0)
-			return (install_fail(in, "delete", lasting[i].path));
-		in->has_changed |= lstat(lasting[i].path, &after) != 0 ||
-				   after.st_mtim.tv_sec != st.st_mtim.tv_sec ||
-				   after.st_mtim.tv_nsec != st.st_mtim.tv_nsec;
+		if (!tree_delete(in, lasting[i].path))
+			return (false);
 	}
 	return (data_dir_forget(in, &in->has_changed));
 }
