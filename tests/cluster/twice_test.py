@@ -81,7 +81,7 @@ def restarts(server, client):
     join = once(server, "consul enroll create")["ClientCommand"]
     for machine, command in (client, join), (server, "consul enroll create"):
         before = machine.daemon_pids()
-        machine.write("/etc/proconsul.d/own.hcl", 'alt_domain = "site"\n')
+        machine.write("/etc/proconsul.d/own.hcl", "translate_wan_addrs = true\n")
         assert twice(machine, command)[0]["Action"] == "restart"
         assert not before.items() & machine.daemon_pids().items()
     log = server.shell("cat /var/log/supervisor/proconsul-gossipd.log")
