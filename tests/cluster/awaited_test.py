@@ -82,5 +82,22 @@ def status_lists_awaited_keys(f):
     wait_for_awaited(agent)
 
 
+def reload_applies_addresses(f):
+    """a reload applies the addresses in retry_join, but a provider waits for a restart"""
+    server = f.server("ours", "s1", "dc1")
+    server.settle()
+    for name, first in ("c1", []), ("c2", [server.host + ":1"]):
+        client = f.client("ours", name, "dc1", retry_join=first, retry_interval="200ms")
+        wait_for("its start", lambda c=client: len(c.get("/v1/agent/members") or []) == 1)
+        assert "key=retry_join status=applied" in reload(client, retry_join=[server.address])
+        client.settle()
+    wait_for_awaited(client)
+    reload(
+        client,
+        retry_join=[server.address, "provider=srv service=s domain=test resolver=127.0.0.1:1"],
+    )
+    wait_for_awaited(client, "restart gossipd for retry_join")
+
+
 if __name__ == "__main__":
-    run_cases(reload_applies_grace, status_lists_awaited_keys)
+    run_cases(reload_applies_grace, reload_applies_addresses, status_lists_awaited_keys)
