@@ -10,7 +10,7 @@
 #include "kv_folder.h"
 #include "proconsul/lib/files.h"
 
-#define HEADING "proconsul kv baseline 1, prefix /"
+#define HEADING "kv baseline 1, prefix /"
 
 static const char *
 heading_of(const struct kv_folder *f)

@@ -15,11 +15,11 @@
 	F(BOOL, allows_empty_submodules, "allow-empty-submodules", "", false,  \
 	    "With -dir, accept git submodules that were not checked out, so "  \
 	    "that -delete deletes their keys.")                                \
+	F(BOOL, deletes, "delete", "", false,                                  \
+	    "With -dir, delete the keys below -prefix that have no file.")     \
 	F(TEXT, baseline, "baseline", "file", NULL,                            \
 	    "With -dir, a dry run saves the keys' indexes in this file, and "  \
 	    "an import fails if it would undo a later change.")                \
-	F(BOOL, deletes, "delete", "", false,                                  \
-	    "With -dir, delete the keys below -prefix that have no file.")     \
 	F(TEXT, dir, "dir", "directory", NULL,                                 \
 	    "In place of DATA, write each file of this folder to a key.")      \
 	KV_FOLDER_OPTIONS(F)                                                   \
