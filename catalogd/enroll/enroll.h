@@ -30,7 +30,8 @@
 #include "catalogd/read/view.h"
 #include "common/ipc/ipc.h"
 
-#define ENROLL_LOG "agent.enroll"
+#define ENROLL_LOG	   "agent.enroll"
+#define ENROLL_TOKENS_BUSY "the leader is changing a join token"
 
 struct catalogd;
 struct row;
@@ -106,6 +107,10 @@ call_fn on_trust_set;
 
 /* --- on_operators.c --- */
 
+/* Returns whether an entry that may change or delete a join token is under way.
+ * No stored token may be written again meanwhile: that entry has no condition,
+ * so it would undo a binding or a revocation that is ahead of it in the log. */
+bool enroll_tokens_are_busy(struct catalogd *);
 call_fn on_join_token_create;
 call_fn on_join_token_revoke;
 call_fn on_machine_add;

@@ -27,7 +27,6 @@
 
 #define ASK_DEADLINE SECONDS(5) /* of gossipd */
 #define NOT_READY    "the leader's gossipd is not ready"
-#define TOKENS_BUSY  "the leader is changing a join token"
 #define TOO_MANY                                                          \
 	"too many refused enrollment calls have come from this address; " \
 	"one a second is answered"
@@ -366,11 +365,8 @@ datacenter_admit(const struct joining *j, const struct join_token *used,
 		call_fail(j->call, NOT_READY);
 		return;
 	}
-	/* Servers of 19.1.0 know no conditional entry. Ours would so undo a
-	 * binding or a revocation that is ahead of it in the log. */
-	if (is_first && (propose_has_open(j->owner, FSM_JOIN_TOKEN) ||
-			    propose_has_open(j->owner, FSM_TRUST))) {
-		call_fail(j->call, TOKENS_BUSY);
+	if (is_first && enroll_tokens_are_busy(j->owner)) {
+		call_fail(j->call, ENROLL_TOKENS_BUSY);
 		return;
 	}
 	log_info(ENROLL_LOG, "admitted a datacenter",

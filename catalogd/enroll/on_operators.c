@@ -1,6 +1,6 @@
 /*
- * Creates, lists and revokes join tokens, and adds, lists and removes machines;
- * see enroll.h.
+ * Creates, renews, lists and revokes join tokens, and adds, lists and removes
+ * machines; see enroll.h.
  *
  * Secrets  no error repeats a name or an ID that the state does not have,
  *          because a mistake may have put a secret in its place
@@ -56,14 +56,61 @@ token_fault(const struct catalogd *c, const struct join_token_request *q)
 	return (NULL);
 }
 
-static struct join_token
-token_of(const struct catalogd *c, const struct join_token_request *q,
-    struct slice secret, struct arena *arena)
+bool
+enroll_tokens_are_busy(struct catalogd *c)
 {
-	bool is_client = slice_equal(q->role, ENROLL_CLIENT);
+	return (propose_has_open(c, FSM_JOIN_TOKEN) ||
+		propose_has_open(c, FSM_TRUST));
+}
+
+static struct wire_time
+expiry_of(const struct join_token_request *q, struct wall now)
+{
 	struct duration ttl = q->ttl;
+
+	if (ttl.ns == 0)
+		ttl = slice_equal(q->role, ENROLL_CLIENT) ? CLIENT_TTL_DEFAULT
+							  : SERVER_TTL_DEFAULT;
+	return (wire_time_of(
+	    (struct wall){ .seconds = now.seconds + ttl.ns / SECONDS(1).ns }));
+}
+
+static void
+token_propose(struct catalogd *c, struct call *call,
+    const struct join_token *token, struct slice text)
+{
+	const struct join_token_entry entry = { SLICE("set"), *token };
+	const struct daemon *d = c->daemon;
+	struct arena *arena = &call->arena;
+	struct join_token_created reply = {
+		.stored = *token,
+		.text = text,
+		.fingerprint = signer_fingerprint(c->enroll.signer, arena),
+		.servers = enroll_servers(c, true, arena),
+		.datacenter = slice_of_text(d->config->datacenter),
+		.domain =
+		    slice(d->config->domain, strlen(d->config->domain) - 1),
+	};
+
+	slices_sort_unique(reply.servers.items, &reply.servers.count);
+	reply.stored.digest = SLICE("");
+	audit_object(c, call, entry.token.id);
+	propose_call_with(c, call, FSM_JOIN_TOKEN | FSM_IGNORE_UNKNOWN,
+	    &join_token_entry_type, &entry, &reply);
+}
+
+static void
+token_create(struct catalogd *c, struct call *call,
+    const struct join_token_request *q, struct wall now)
+{
+	struct arena *arena = &call->arena;
+	struct slice secret =
+	    enroll_digits_new(JOIN_TOKEN_SECRET_DIGITS, arena);
 	struct join_token token = { .role = q->role,
 		.description = q->description,
+		.created =
+		    wire_time_of((struct wall){ .seconds = now.seconds }),
+		.expires = expiry_of(q, now),
 		.forget_after = q->forget_after,
 		.replaces_dead = q->replaces_dead,
 		.digest = enroll_digest(secret, arena) };
@@ -71,49 +118,35 @@ token_of(const struct catalogd *c, const struct join_token_request *q,
 	do
 		token.id = enroll_digits_new(JOIN_TOKEN_ID_DIGITS, arena);
 	while (join_token_find(c->state, arena, token.id) != NULL);
-	if (ttl.ns == 0)
-		ttl = is_client ? CLIENT_TTL_DEFAULT : SERVER_TTL_DEFAULT;
-	if (token.forget_after.ns == 0 && is_client)
+	if (token.forget_after.ns == 0 && slice_equal(q->role, ENROLL_CLIENT))
 		token.forget_after = FORGET_DEFAULT;
-	token.created = token.expires =
-	    wire_time_of((struct wall){ .seconds = wall_now().seconds });
-	token.expires.seconds += ttl.ns / SECONDS(1).ns;
-	return (token);
+	token_propose(c, call, &token,
+	    arena_printf(arena, "%.*s.%.*s.%.*s", SLICE_ARGS(q->role),
+		SLICE_ARGS(token.id), SLICE_ARGS(secret)));
 }
 
 void
 on_join_token_create(struct daemon *d, struct call *call, const void *request)
 {
 	const struct join_token_request *q = request;
-	struct join_token_entry entry = { .op = SLICE("set") };
 	struct catalogd *c = catalogd_of(d);
-	struct arena *arena = &call->arena;
-	struct join_token_created reply;
-	struct slice secret;
+	const struct enroll_facts f =
+	    enroll_facts_of(c, call, SLICE(""), q->renew);
 
 	if (!enroll_is_on(c, call))
 		return;
 	if (token_fault(c, q) != NULL) {
 		call_fail(call, ENROLL_INVALID "%s", token_fault(c, q));
-		return;
+	} else if (!enroll_may_renew(q, &f)) {
+		token_create(c, call, q, f.now);
+	} else if (enroll_tokens_are_busy(c)) {
+		forward_again(call, SLICE(ENROLL_TOKENS_BUSY));
+	} else {
+		struct join_token renewed = *f.token;
+
+		renewed.expires = expiry_of(q, f.now);
+		token_propose(c, call, &renewed, q->renew);
 	}
-	secret = enroll_digits_new(JOIN_TOKEN_SECRET_DIGITS, arena);
-	entry.token = token_of(c, q, secret, arena);
-	reply = (struct join_token_created){
-		.stored = entry.token,
-		.text =
-		    arena_printf(arena, "%.*s.%.*s.%.*s", SLICE_ARGS(q->role),
-			SLICE_ARGS(entry.token.id), SLICE_ARGS(secret)),
-		.fingerprint = signer_fingerprint(c->enroll.signer, arena),
-		.servers = enroll_servers(c, true, arena),
-		.datacenter = slice_of_text(d->config->datacenter),
-		.domain =
-		    slice(d->config->domain, strlen(d->config->domain) - 1),
-	};
-	reply.stored.digest = SLICE("");
-	audit_object(c, call, entry.token.id);
-	propose_call_with(c, call, FSM_JOIN_TOKEN | FSM_IGNORE_UNKNOWN,
-	    &join_token_entry_type, &entry, &reply);
 }
 
 void

@@ -173,7 +173,8 @@ enum trust_step {
 
 /* --- The calls of operators. --- */
 
-/* Enroll.TokenCreate. A duration of 0 stands for its default. */
+/* Enroll.TokenCreate. A duration of 0 stands for its default. Renew is a whole
+ * join token to renew in place of creating one; 19.1.0 ignores it. */
 #define JOIN_TOKEN_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, JSON_SKIP) \
 	F(STR, _, role, "Role", NAME_BYTES_MAX, 0) \
@@ -181,6 +182,7 @@ enum trust_step {
 	F(DURATION, _, ttl, "TTL", 0, JSON_DURATION_TEXT) \
 	F(DURATION, _, forget_after, "ForgetAfter", 0, JSON_DURATION_TEXT) \
 	F(BOOL, _, replaces_dead, "ReplaceDead", 0, WIRE_OMITEMPTY) \
+	F(STR, _, renew, "Renew", 256, WIRE_OMITEMPTY) \
 	F(INC, write_request, write, "", 0, JSON_SKIP)
 
 /* All that the line of a new machine needs. Servers has the addresses of their

@@ -295,8 +295,8 @@ tokens_mark(struct slice line, uint8_t *mask)
 	}
 }
 
-/* Mark the secrets of join tokens, also of those that were cut short. No file
- * has them, so they cannot be learnt. */
+/* Mark the secrets of join tokens, also of those that were cut short. The
+ * configuration lacks them, so they cannot be learnt. */
 static void
 join_tokens_mark(struct slice line, uint8_t *mask)
 {

@@ -11,6 +11,7 @@
 #include "enroll.h"
 #include "proconsul/acl/object.h"
 
+#define LAST_FOLDER  "dir" /* for home_remember() */
 #define CERT_TTL_MIN SECONDS(5)
 #define CERT_TTL_MAX SECONDS(INT64_C(87600) * 3600)
 
@@ -26,7 +27,8 @@
 	F(TEXT, datacenter, "dc", "string", NULL,                              \
 	    "Name of the datacenter; dc1 by default.")                         \
 	F(TEXT, folder, "dir", "path", "cluster",                              \
-	    "Folder for the operator's files.", .initial = "\"cluster\"")      \
+	    "Folder for the operator's files. A repeated run finds it from "   \
+	    "any working directory.", .initial = "\"cluster\"")                \
 	F(TEXT, domain, "domain", "string", NULL,                              \
 	    "Domain of the cluster; consul by default.")                       \
 	F(LIST, servers, "server", "addresses", { 0 },                         \
@@ -49,6 +51,45 @@ struct founding {
 
 /* --- The operator's folder. --- */
 
+/* Returns whether the folder's record has the token of this machine's agent. */
+static bool
+folder_is_own(const struct founding *f)
+{
+	const char *token = arena_text(
+	    &f->admin.run->arena, f->home.found->keys.acl.tokens.agent);
+
+	return (
+	    *token != '\0' &&
+	    strstr(init_text_on_disk(&f->admin, INIT_RECORD), token) != NULL);
+}
+
+/* An enrolled server takes -dir, or else its own cluster's folder in the
+ * working directory, or else the folder of its last run. */
+static int
+folder_choose(struct founding *f)
+{
+	const struct home *h = &f->home;
+	const char *last = home_recall(h, LAST_FOLDER);
+
+	if (!home_keys(h, FILE_MACHINE)->server ||
+	    h->found->keys.enroll.secret.size == 0)
+		return (0);
+	if (!f->options->given.folder && *last != '\0' && !folder_is_own(f))
+		f->admin.folder = last;
+	if (path_is_taken(init_path(&f->admin, INIT_RECORD)))
+		return (0);
+	say_error("This machine is a server of a cluster already, and %s is "
+		  "missing.\n"
+		  "Nothing was changed. If it has founded the cluster, give "
+		  "-dir with the folder that has admin/.",
+	    init_path(&f->admin, INIT_RECORD));
+	if (*last != '\0' && f->admin.folder != last)
+		say_error(
+		    "Its last run had -dir=%s.", run_word(f->admin.run, last));
+	return (say_error(ADVICE(
+	    "`proconsul enroll token create` also prints a join command.")));
+}
+
 static int
 folder_note(struct founding *f)
 {
@@ -58,7 +99,7 @@ folder_note(struct founding *f)
 	if (realpath(f->admin.folder, path) == NULL)
 		return (say_error("Error resolving %s: %m", f->admin.folder));
 	doc_set_text(run, f->home.outcome.object, "Dir", path);
-	return (0);
+	return (home_remember(&f->home, LAST_FOLDER, path));
 }
 
 /* --- The record. --- */
@@ -342,7 +383,7 @@ create_work(struct run *run, const void *options)
 		return (1);
 	if (home_open(&f.home) != 0)
 		return (home_report(&f.home, 1));
-	if (init_lock(&f.admin) == 0) {
+	if (folder_choose(&f) == 0 && init_lock(&f.admin) == 0) {
 		status = create_locked(&f);
 		init_unlock(&f.admin);
 	}

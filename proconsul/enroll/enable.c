@@ -126,6 +126,7 @@ enable_locked(struct init *init)
 		   "at a time, and wait until\n`proconsul status` is healthy "
 		   "before the next:\n"));
 	steps_print(init, HOLDER_CLIENT, "\nThen the clients, in any order:\n");
+	puts(INIT_SUPERVISORD_NOTE);
 	printf(
 	    ADVICE("\nThen get a line for new machines:\n    . %s/" INIT_ADMIN
 		   "/env && proconsul enroll token create -role=client\n"),

@@ -132,6 +132,10 @@ struct slice home_node_id(const struct home *);
 bool home_has_raft(const struct home *);
 /* Write one file, unless it has this content. */
 int home_put(struct home *, const char *name, const char *text);
+/* Save and read a value for later runs, in a folder that no agent reads. A
+ * missing value is "". */
+int home_remember(struct home *, const char *name, const char *value);
+const char *home_recall(const struct home *, const char *name);
 /* Delete one file, if it exists. */
 int home_drop(struct home *, const char *name);
 /* Save a new secret and the CA, which says what cluster the secret is for. */
@@ -354,9 +358,11 @@ struct wishes {
 	const char *new_datacenter;  /* NULL unless the command founds one */
 };
 
-/* Create a join token for a role. Returns the servers' reply, or NULL after
- * printing an error. */
-const struct json *token_obtain(struct run *, const char *role);
+/* Renew the join token `earlier`, which may be "". If the servers do not know
+ * it, or cannot renew, create one for the role. Returns the servers' reply, or
+ * NULL after printing an error. */
+const struct json *token_obtain(
+    struct run *, const char *role, const char *earlier);
 /* Return and print the join command for such a reply. */
 const char *line_text(struct run *, const struct json *made, struct wishes);
 void line_print(struct run *, const struct json *made, struct wishes);

@@ -185,9 +185,12 @@ offer_print(
 	const struct wishes wishes = { servers };
 	struct json *shown = h->outcome.object;
 	struct run *run = h->files.run;
-	const struct json *made = token_obtain(run, offer->role);
+	const char *file = run_printf(run, "%s.token", offer->role);
+	const struct json *made =
+	    token_obtain(run, offer->role, home_recall(h, file));
 
-	if (made == NULL)
+	if (made == NULL ||
+	    home_remember(h, file, doc_text(run, made, "JoinToken")))
 		return (1);
 	printf("\n");
 	line_print(run, made, wishes);

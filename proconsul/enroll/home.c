@@ -10,7 +10,10 @@
 #include "common/base/uuid.h"
 #include "common/hash/digest.h"
 #include "enroll.h"
+#include "proconsul/install/supervisor.h"
 #include "proconsul/lib/files.h"
+
+#define REMEMBERED "enroll/"
 
 /* --- The stanza. --- */
 
@@ -251,22 +254,30 @@ home_refuse(const struct home *h)
 }
 
 static int
-strangers_refuse(const struct home *h, bool is_ours)
+data_refuse(const struct home *h)
 {
 	struct run *run = h->files.run;
-	const char *data = run_word(run, h->data_dir);
+	const struct supervisor s = supervisor_find(run, h->files.folder);
+	const char *stop = supervisor_advice(&s, SUPERVISOR_STOP);
 
+	say_error("This machine has the data of another cluster, or of the "
+		  "sample server, in %s.\nNothing was changed. To give up "
+		  "that data, %srun this, and then the same line again:",
+	    h->data_dir, stop == NULL ? "stop its agent, " : "");
+	if (stop != NULL)
+		say_error("    %s", stop);
+	return (say_error("    mv %s %s", run_word(run, h->data_dir),
+	    run_word(run, run_printf(run, "%s.old", h->data_dir))));
+}
+
+static int
+strangers_refuse(const struct home *h, bool is_ours)
+{
 	if (!is_ours && tie_find(&h->found->keys) != NULL)
 		return (home_refuse(h));
 	if (home_has_raft(h) || has_data(h, "serf/local.snapshot") ||
 	    has_data(h, "serf/local.keyring"))
-		return (say_error(
-		    "This machine has the data of another cluster, or of the "
-		    "sample server, in %s.\nNothing was changed. To give up "
-		    "that data, run this, and then the same line again:\n"
-		    "    systemctl stop proconsul.target\n    mv %s %s",
-		    h->data_dir, data,
-		    run_word(run, run_printf(run, "%s.old", h->data_dir))));
+		return (data_refuse(h));
 	return (0);
 }
 
@@ -329,6 +340,27 @@ home_put(struct home *h, const char *name, const char *text)
 		return (1);
 	h->has_changed |= h->files.outputs != NULL;
 	return (outputs_write(&h->files));
+}
+
+int
+home_remember(struct home *h, const char *name, const char *value)
+{
+	struct run *run = h->files.run;
+
+	return (output_add(&h->files, OUTPUT_CHANGING,
+		    run_printf(run, REMEMBERED "%s", name),
+		    arena_printf(&run->arena, "%s\n", value)) ||
+		outputs_write(&h->files));
+}
+
+const char *
+home_recall(const struct home *h, const char *name)
+{
+	struct run *run = h->files.run;
+	const char *text = init_text_on_disk(
+	    &h->files, run_printf(run, REMEMBERED "%s", name));
+
+	return (arena_text(&run->arena, slice_trim(slice_of_text(text), "\n")));
 }
 
 int

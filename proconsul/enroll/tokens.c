@@ -57,8 +57,8 @@ line_text(struct run *run, const struct json *made, struct wishes wishes)
 	return (run_keep(run, &line));
 }
 
-/* Returns whether an error is that of 19.0.0 for a kind of token that it lacks.
- */
+/* Returns whether an error is that of an earlier release for a field or a role
+ * that it lacks. */
 static bool
 needs_upgrade(struct run *run)
 {
@@ -115,9 +115,24 @@ line_print(struct run *run, const struct json *made, struct wishes wishes)
 }
 
 const struct json *
-token_obtain(struct run *run, const char *role)
+token_obtain(struct run *run, const char *role, const char *earlier)
 {
-	return (token_ask(run, doc_of_pair(run, "Role", role)));
+	struct json *body = doc_of_pair(run, "Role", role);
+	struct join_token_parts parts;
+	const struct json *made;
+
+	if (!join_token_parse(slice_of_text(earlier), &parts))
+		return (token_ask(run, body));
+	doc_set_text(run, body, "Renew", earlier);
+	if ((made = doc_ask(run, "PUT", TOKENS_PATH, "", body)) != NULL)
+		return (made);
+	if (!needs_upgrade(run)) {
+		run_fail(run, "Error renewing a join token");
+		return (NULL);
+	}
+	buf_reset(&run->why);
+	doc_set(run, body, "Renew", NULL);
+	return (token_ask(run, body));
 }
 
 /* --- create --- */

@@ -202,10 +202,10 @@ report_steps(const struct init *init)
 	while (first != NULL && !first->is_saved && !first->has_new_token)
 		first = first->next;
 	if (first != NULL)
-		printf(
-		    "\nInstall proconsul on each new machine, and then:\n"
-		    "    scp -r %s/%s/* %s\n"
-		    "    ssh root@%s systemctl enable --now proconsul.target\n",
+		printf("\nInstall proconsul on each new machine, and then:\n"
+		       "    scp -r %s/%s/* %s\n"
+		       "    ssh root@%s systemctl enable --now "
+		       "proconsul.target\n" INIT_SUPERVISORD_NOTE "\n",
 		    word, run_word(run, first->name), target_of(init, first),
 		    first->address);
 	printf(ADVICE("\nThe command line:\n"

@@ -235,7 +235,8 @@ class Story(Operator):
         m = self.machine("x")
         Path(m.data, "raft").mkdir(parents=True)
         Path(m.data, "raft/raft.db").touch()
-        m.refuses(f"mv {m.data} {m.data}.old", "join", *self.client_line)
+        said = m.refuses(f"mv {m.data} {m.data}.old", "join", *self.client_line)
+        assert "stop its agent" in said and "systemctl" not in said, said
         m.refuses("sample server", "create", f"-dir={m.data}.cluster")
         shutil.rmtree(m.data)
         (m.etc / "own.hcl").write_text('retry_join = ["127.0.0.1"]')

@@ -97,7 +97,12 @@ class Story(Operator):
         b1.stop()
         b1.start()
         before = b1.files()
-        assert len(lines_in(b1.enroll("join", *line))) == 2 and b1.files() == before
+        again = lines_in(b1.enroll("join", *line))
+        same(
+            [value_of(one, "-join-token") for one in again],
+            [value_of(one, "-join-token") for one in (self.server_line, self.client_line)],
+        )
+        assert b1.files() == before
 
     def grows(self):
         """further machines enroll there, and the operator manages its tokens from the primary"""

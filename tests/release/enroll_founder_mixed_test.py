@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""The binding of a datacenter's join token, with the command and the servers of 19.1.0."""
+"""The binding and the renewal of join tokens, with the command and the servers of 19.1.0."""
 
+import subprocess
+import sys
 from pathlib import Path
 
 from harness.cases import run_cases
 from harness.comparisons import contains
 from harness.enrollment import MASTER, TOKENS, EnrolledCluster, manage, managed, node_id
+from harness.network import Loopback
 from harness.programs import OURS, release, run
 from harness.waits import settle, wait_for
 
@@ -51,4 +54,19 @@ def mixed(f):
     contains(join(OURS, "b2", 1), "another machine has used this join token")
 
 
-run_cases(mixed)
+def renewals(f):
+    """a repeated create works with an agent of 19.1.0, which cannot renew join tokens"""
+    earlier, address = release("ac9a71c9"), Loopback().address(1)
+    own = f"-config-dir={f.folder}/etc", f"-data-dir={f.folder}/data", f"-dir={f.folder}/cluster"
+    create = "enroll", "create", *own, "-name=s1", "-bind=" + address
+    run(earlier, *create, status=2)
+    agent = subprocess.Popen([earlier, "agent", own[0], "-log-level=err"], stdout=sys.stderr)
+    try:
+        for _ in range(2):
+            contains(run(OURS, *create), "-join-token=client.")
+    finally:
+        agent.terminate()
+        agent.wait()
+
+
+run_cases(mixed, renewals)

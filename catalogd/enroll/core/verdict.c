@@ -72,6 +72,17 @@ token_judge(const struct join_request *q, const struct enroll_facts *f)
 	return (ENROLL_NEW);
 }
 
+bool
+enroll_may_renew(
+    const struct join_token_request *q, const struct enroll_facts *f)
+{
+	struct join_token_parts parts;
+
+	return (f->token != NULL && join_token_parse(q->renew, &parts) &&
+		has_digest(parts.secret, f->token->digest) &&
+		slice_equal(f->token->role, q->role));
+}
+
 static enum enroll_verdict
 datacenter_judge(const struct join_request *q, const struct enroll_facts *f)
 {

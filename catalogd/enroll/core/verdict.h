@@ -90,6 +90,10 @@ enum enroll_verdict enroll_judge_join(
  */
 enum enroll_verdict enroll_judge_certify(
     struct slice secret, const struct enroll_facts *);
+/* Returns whether a request has the secret and the role of the join token,
+ * which may have expired. */
+bool enroll_may_renew(
+    const struct join_token_request *, const struct enroll_facts *);
 /* Returns why a request is refused, or "" if it is not. */
 const char *enroll_refusal(enum enroll_verdict);
 
