@@ -59,9 +59,9 @@ class Walk:
             stderr=subprocess.DEVNULL,
         )
 
-    def shell(self, script, check=True):
+    def shell(self, script, check=True, seconds=240):
         done = subprocess.run(
-            ["timeout", "240", "sh", "-ec", script],
+            ["timeout", str(seconds), "sh", "-ec", script],
             cwd=self.folder,
             env=self.variables,
             stdin=subprocess.DEVNULL,

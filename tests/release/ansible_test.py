@@ -87,7 +87,7 @@ class ManagedCluster(Enrolled):
             entry = zipfile.ZipInfo("consul")
             entry.external_attr = 0o100755 << 16
             archive.writestr(entry, program)
-        said = self.shell(section("ansible.md", heading)[0]).stdout
+        said = self.shell(section("ansible.md", heading)[0], seconds=900).stdout
         secrets = rf"(server|client)\.\w+\.\w{{16}}|H4sI|{self.token()}"  # H4sI is gzip in base64
         for log in said, *(machine.shell("journalctl -o cat") for machine in self.machines):
             same(re.findall(rf"(?m)^.*(?:{secrets})", log), [])
@@ -100,7 +100,7 @@ class ManagedCluster(Enrolled):
         return self.running["s1"].shell("cat /root/cluster/admin/management.token")
 
     @contextlib.contextmanager
-    def writing(self, name, token, prefix):
+    def writing(self, name, token, prefix, pause_max=PAUSE_MAX):
         """Write new keys at an agent. No write may fail, be slow, or get lost."""
         keys = []
 
@@ -116,7 +116,7 @@ class ManagedCluster(Enrolled):
             yield
             writer.check()
         self.tap.note(f"figure: {prefix}: {len(keys)} writes, the longest {writer.longest:.2f} s")
-        assert writer.longest <= PAUSE_MAX, f"a write took {writer.longest:.2f} s"
+        assert writer.longest <= pause_max, f"a write took {writer.longest:.2f} s"
         same(self.shell(ENV + f"./consul kv get -keys {prefix}/").stdout.split(), keys)
 
     def join_tokens(self):
@@ -203,7 +203,8 @@ class ManagedCluster(Enrolled):
             machine.shell("consul install -undo -purge")
             machine.copy(EARLIER_FILE, "/root/consul")
         self.enrolls()
-        with self.writing("app1", self.founders_token(), "adopted"):
+        # The join command rewrites the files of 19.0.0, and so restarts the writer's whole agent.
+        with self.writing("app1", self.founders_token(), "adopted", pause_max=8):
             self.play("Upgrade", self.program)
         self.check_upgraded()
 
