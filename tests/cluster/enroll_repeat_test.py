@@ -124,4 +124,5 @@ def races(f):
     assert id_of(token) not in [listed["ID"] for listed in managed(server, "GET", TOKENS)]
 
 
+# The first case gets the first addresses, which its own agent uses.
 run_cases(commands, renews, races)

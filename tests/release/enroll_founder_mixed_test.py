@@ -69,4 +69,5 @@ def renewals(f):
         agent.wait()
 
 
-run_cases(mixed, renewals)
+# The first case gets the first addresses, which its own agent uses.
+run_cases(renewals, mixed)
