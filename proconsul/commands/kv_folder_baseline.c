@@ -9,6 +9,7 @@
 
 #include "kv_folder.h"
 #include "proconsul/lib/files.h"
+#include "proconsul/lib/new_files.h"
 
 #define HEADING "kv baseline 1, prefix /"
 
@@ -19,6 +20,24 @@ heading_of(const struct kv_folder *f)
 	    run_printf(f->run, HEADING "%s", kv_printable(f->run, f->prefix)));
 }
 
+/* Returns whether the file is missing, empty as from mktemp, or a baseline. */
+static bool
+may_replace(const struct kv_folder *f)
+{
+	struct buf text = { 0 };
+	bool may = !path_is_taken(f->baseline) || path_is_special(f->baseline);
+
+	if (!may &&
+	    user_file_read_text(f->baseline, &text, &f->run->why) == ERR_OK)
+		may = text.size == 0 ||
+		      slice_starts_with(buf_slice(&text), SLICE(HEADING)) ||
+		      run_explain(f->run,
+			  "%s exists, and was not written by a dry run",
+			  f->baseline);
+	buf_deinit(&text);
+	return (may);
+}
+
 /* A key that cannot be a file is never changed, and may contain a newline. */
 bool
 kv_baseline_write(const struct kv_folder *f, const struct api_kv_pairs *keys)
@@ -26,6 +45,8 @@ kv_baseline_write(const struct kv_folder *f, const struct api_kv_pairs *keys)
 	struct buf text = { 0 };
 	enum err err;
 
+	if (!may_replace(f))
+		return (false);
 	buf_printf(&text, "%s\n", heading_of(f));
 	for (size_t i = 0; i < keys->list.count; i++) {
 		const struct api_kv_pair *pair = &keys->list.items[i];

@@ -148,7 +148,8 @@ json_doubt(struct run *run, const struct difference *d)
 	arena_init(&arena);
 	err = json_parse_all(text, &arena, &json, why);
 	arena_deinit(&arena);
-	if (err == ERR_OK)
+	/* Our parser has a limit that JSON itself lacks. */
+	if (err == ERR_OK || strstr(why, "exceeded max depth") != NULL)
 		return (NULL);
 	buf_printf(&doubt, "would not be valid JSON: %s", why);
 	json_put_place(text, json_syntax_error(text, why), &doubt);
@@ -296,6 +297,7 @@ change_check(struct judge *j, const struct difference *d)
 
 enum content { CONTENT_ABSENT, CONTENT_EMPTY, CONTENT_SOME };
 
+/* Hidden files do not count, since a desktop may leave one in any folder. */
 static enum content
 content_of(const char *path)
 {
@@ -306,7 +308,7 @@ content_of(const char *path)
 	if (dir == NULL)
 		return (errno == ENOENT ? CONTENT_ABSENT : CONTENT_SOME);
 	while (content == CONTENT_EMPTY && (e = readdir(dir)) != NULL)
-		if (!slice_is_among(slice_of_text(e->d_name), ". .. .git"))
+		if (e->d_name[0] != '.')
 			content = CONTENT_SOME;
 	closedir(dir);
 	return (content);

@@ -32,6 +32,7 @@ HARMLESS = {
     "empty": b"",
     "origin": b"1\n",
     "good.json": b'{"a": [1e999]}\r\n',
+    "deep.json": b"[" * 200 + b"]" * 200,
     "template.json.j2": b"{{",
     "largest": b"x" * VALUE_MAX,
 }
@@ -91,6 +92,7 @@ def submodules(p):
     p.folder = p.home / "clone/settings"
     text = "submodules/vendor/c#/ is a git submodule that was not checked out"
     refused(p, text, "-delete")
+    p.write({"vendor/c#/.DS_Store": b"1"})
     contains(p.push(), "Warning: " + text)
     p.push("-delete", "-strict", "-exclude=vendor")
     shutil.rmtree(p.folder / "vendor")
@@ -163,6 +165,7 @@ def baseline(p):
     contains(p.push(*flags, "-prefix=other", status=1), "by a dry run with this -prefix")
     contains(p.push(*flags), "1 created, 2 changed, 1 deleted")
     contains(p.push(*flags), "0 created, 0 changed, 0 deleted")
+    contains(p.push(f"-baseline={p.folder}/a", "-dry-run", status=1), "exists, and was not")
     contains(p.push("-baseline=", status=1), "needs the name of a file")
 
 
