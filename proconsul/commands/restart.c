@@ -33,7 +33,7 @@
 	    "Run directory of the daemons; needed only if several agents "     \
 	    "run here.")                                                       \
 	F(DURATION, timeout, "timeout", "duration", SECONDS(60),               \
-	    "How long to wait for each daemon; 1m by default.")
+	    "How long to wait for each daemon or turn; 1m by default.")
 OPTIONS(restart_options, RESTART_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 

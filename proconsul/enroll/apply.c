@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/base/file.h"
+#include "common/metrics/daemon_facts.h"
 #include "enroll.h"
 #include "proconsul/commands/restart.h"
 #include "proconsul/commands/units.h"
@@ -63,6 +64,28 @@ order_await(
 	return (logs_advise(s));
 }
 
+/* Returns the daemons to restart after a failed reload. Files that a daemon has
+ * refused would probably keep it from starting again. */
+static unsigned
+failure_judge(struct home *h, const struct supervisor *s)
+{
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		struct daemon_facts facts = daemon_facts_read(s->run_dir, id);
+
+		if (facts.state != DAEMON_IS_RUNNING ||
+		    facts.refused[0] == '\0')
+			continue;
+		h->action = AGENT_ACTION_MANUAL;
+		say_error("Warning: the agent has refused its files, and keeps "
+			  "its old settings.\n"
+			  "Correct them, and run this again. If they need a "
+			  "restart, run `%s`.",
+		    supervisor_advice(s, SUPERVISOR_RESTART));
+		return (0);
+	}
+	return (RESTART_WHOLE_AGENT);
+}
+
 /* Returns the daemons that need a restart. A launcher does not show which files
  * it has accepted, so it always reloads. */
 static unsigned
@@ -78,7 +101,7 @@ reload(struct home *h, const struct supervisor *s, bool is_stale)
 		printf("==> Reloading %s\n", supervisor_title(s));
 		h->action = AGENT_ACTION_RELOAD;
 		if (!supervisor_order(s, SUPERVISOR_RELOAD))
-			return (RESTART_WHOLE_AGENT);
+			return (failure_judge(h, s));
 	} else if (!is_known && s->has_launcher &&
 		   !supervisor_order(s, SUPERVISOR_RELOAD))
 		return (0);
@@ -136,6 +159,40 @@ start(struct home *h, struct supervisor *s)
 	return (order_await(h, s, SUPERVISOR_RESTART));
 }
 
+/* A new keeper restarts all daemons, so its start must wait for a turn. */
+static bool
+lacks_keeper(const struct supervisor *s)
+{
+	struct slice rest =
+	    s->kind == SUPERVISOR_PROGRAMS ? supervisor_programs(s) : SLICE("");
+
+	while (rest.size > 0) {
+		struct slice line = slice_take_field(&rest, '\n');
+
+		if (!slice_is(slice_take_field(&line, ' '), SUPERVISOR_KEEPER))
+			continue;
+		line = slice_trim_space(line);
+		return (!slice_is_among(
+		    slice_take_field(&line, ' '), "RUNNING STARTING"));
+	}
+	return (false);
+}
+
+/* Enable the agent, and start any daemon that is stopped. */
+static int
+complete(struct home *h, struct supervisor *s)
+{
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+		if (daemon_facts_read(s->run_dir, id).state ==
+		    DAEMON_IS_MISSING) {
+			printf("==> Starting %s\n", daemon_name(id));
+			h->action = AGENT_ACTION_START;
+		}
+	if (h->action != AGENT_ACTION_START)
+		printf("==> The agent runs, and needs no restart\n");
+	return (order_await(h, s, SUPERVISOR_START));
+}
+
 int
 apply_files(struct home *h)
 {
@@ -160,12 +217,11 @@ apply_files(struct home *h)
 		return (order_await(h, &s, SUPERVISOR_RESTART));
 	if (!s.is_running || !h->is_enrolled)
 		return (start(h, &s));
-	if (!path_is_taken(init_path(&h->files, FILE_RESTART)))
+	if (!path_is_taken(init_path(&h->files, FILE_RESTART)) &&
+	    !lacks_keeper(&s))
 		daemons = reload(h, &s, is_stale);
 	buf_reset(&run->why);
 	if (daemons != 0)
 		return (restart_in_turn(h, &s, daemons));
-	printf("==> The agent runs, and needs no restart\n");
-	/* This enables the agent, and starts any daemon that is stopped. */
-	return (order_await(h, &s, SUPERVISOR_START));
+	return (h->action == AGENT_ACTION_MANUAL ? 0 : complete(h, &s));
 }

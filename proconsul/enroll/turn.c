@@ -12,6 +12,7 @@
 #define ELECTION_S    12 /* without a leader for longer, there is no quorum */
 #define ABANDONED_S   20 /* for which a ticket may leave its turn unused */
 #define SPACING_S     20 /* between servers that have no tickets */
+#define HEALTH_AGE_S  3	 /* autopilot's report is no older */
 
 /* --- Requests. --- */
 
@@ -80,6 +81,7 @@ ask(struct turn *t, const char *method, const char *path,
 	if (body != NULL)
 		request.body = doc_encode(run, body);
 	if (client_ask(run->client, &request, &response, &run->why) == ERR_OK) {
+		t->has_answered |= response.status == 200;
 		if ((response.status == 200 || response.status == 429) &&
 		    json_parse(response.body, &run->arena, &answer, NULL,
 			why) == ERR_OK)
@@ -274,22 +276,61 @@ queue_await(struct turn *t)
 	return (false);
 }
 
-/* Servers that began together restart in the order of their addresses. */
-static void
+/* Wait until the cluster can spare this server, if the token may read that. */
+static bool
+spare_await(struct turn *t)
+{
+	struct patience p =
+	    patience_begin(t->run, "the other servers", t->timeout, PAUSE_MAX);
+
+	t->is_refused = false;
+	while (!can_be_spared(t) && !t->is_refused)
+		if (!patience_lasts(&p, run_keep(t->run, &t->run->why)))
+			return (false);
+	return (true);
+}
+
+/* Servers that began together restart in the order of their addresses. So do
+ * those that have waited together for a missing one. */
+static bool
 rank_await(struct turn *t, const struct json *voters)
 {
 	struct slice own = slice_of_text(t->config->advertise_address);
+	const char *cause = run_keep(t->run, &t->run->why);
 	struct host_and_port other;
 	unsigned seconds = 0;
 
+	if (!spare_await(t))
+		return (false);
 	DOC_FOREACH(voter, voters)
 		if (host_port_split(voter->text, &other) &&
 		    slice_compare(other.host, own) < 0)
 			seconds += SPACING_S;
 	say_error("Warning: the servers cannot agree on turns, so this one "
 		  "restarts in %u s: %s",
-	    seconds, run_keep(t->run, &t->run->why));
+	    seconds, cause);
 	sleep(seconds);
+	t->is_ranked = !t->is_refused;
+	return (spare_await(t));
+}
+
+/* Returns whether a server that finds no leader may restart. One that has not
+ * enrolled asks a single address, so silence says nothing about its cluster. */
+static bool
+leaderless_judge(struct turn *t)
+{
+	const char *cause = run_keep(t->run, &t->run->why);
+
+	if (!t->has_answered && t->config->keys.enroll.ca_key.size == 0) {
+		say_error("Cannot ask the agent for its leader. Check "
+			  "CONSUL_HTTP_ADDR and the variables for TLS: %s",
+		    cause);
+		return (false);
+	}
+	say_error("Warning: no leader answers, so this server restarts "
+		  "without waiting for its turn. %s",
+	    cause);
+	return (true);
 }
 
 bool
@@ -303,13 +344,10 @@ turn_take(struct turn *t)
 	fflush(stdout);
 	disconnect(t);
 	if ((voters = voters_await(t, SECONDS(ELECTION_S))) == NULL)
-		say_error("Warning: no leader answers, so this server restarts "
-			  "without waiting for its turn. %s",
-		    run_keep(t->run, &t->run->why));
+		may_restart = leaderless_judge(t);
 	else if (voters->first != NULL && voters->first->next != NULL &&
 		 !queue_await(t)) {
-		if ((may_restart = t->is_refused))
-			rank_await(t, voters);
+		may_restart = t->is_refused && rank_await(t, voters);
 		ticket_delete(t, t->ticket);
 		t->ticket = NULL;
 	}
@@ -318,23 +356,30 @@ turn_take(struct turn *t)
 }
 
 /* Autopilot's report may be from before the restart. So it has to show that the
- * server has a later write, for which a second ticket serves. */
+ * server has a later write, for which a second ticket serves. Without tickets,
+ * a later report has to do. */
 bool
 turn_end(struct turn *t)
 {
 	struct run *run = t->run;
 	struct patience p = patience_begin(
 	    run, "this server to catch up", t->timeout, PAUSE_MAX);
-	const struct json *later = NULL;
+	const struct json *later;
+	uint64_t index = 0;
 
-	if (t->ticket == NULL)
+	if (t->ticket == NULL && !t->is_ranked)
 		return (true);
 	p.next_report = instant_add(instant_now(), SECONDS(ELECTION_S));
-	while ((later = ticket_create(t)) == NULL)
-		if (!patience_lasts(&p, run_keep(run, &run->why)))
-			return (false);
-	ticket_delete(t, doc_text(run, later, "AccessorID"));
-	while (!has_caught_up(t, number_of(t, later, "CreateIndex")))
+	if (t->is_ranked) {
+		sleep(HEALTH_AGE_S);
+	} else {
+		while ((later = ticket_create(t)) == NULL)
+			if (!patience_lasts(&p, run_keep(run, &run->why)))
+				return (false);
+		ticket_delete(t, doc_text(run, later, "AccessorID"));
+		index = number_of(t, later, "CreateIndex");
+	}
+	while (!has_caught_up(t, index))
 		if (!patience_lasts(&p, run_keep(run, &run->why)))
 			return (false);
 	ticket_delete(t, t->ticket);

@@ -22,6 +22,8 @@ struct turn {
 	size_t failures;    /* of requests; chooses the server to ask */
 	const char *ticket; /* its accessor ID, or NULL */
 	bool is_refused;    /* the servers do not accept the token */
+	bool has_answered;  /* any server has */
+	bool is_ranked;	    /* it has no ticket, but may read the health */
 	bool was_voter;
 };
 

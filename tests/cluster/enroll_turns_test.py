@@ -19,6 +19,20 @@ def alone(s):
     same([name for name, pid in first.daemon_pids().items() if pid != before[name]], ["catalogd"])
 
 
+def mistakes(s):
+    """refused files restart nothing, and starting a stopped daemon counts as an action"""
+    first = s.machines[0]
+    before, own = first.daemon_pids(), first.path("/etc/proconsul.d/own.hcl")
+    own.write_text('service { name = "x" check { args = ["true"] interval = "10s" } }')
+    same(s.enroll(first), "manual")
+    contains(s.said(first), "Scripts are disabled")
+    own.unlink()
+    first.shell("proconsul reload")
+    same(first.daemon_pids(), before)
+    first.shell("systemctl stop proconsul-dnsd")
+    same(s.enroll(first), "start")
+
+
 def reloads(s):
     """a longer list of servers is reloaded, and the next run does nothing"""
     before = s.pids()
@@ -55,4 +69,4 @@ def by_hand(s):
     same(s.tickets(), [])
 
 
-walk(alone, Servers.grow, reloads, take_turns, by_hand)
+walk(alone, mistakes, Servers.grow, reloads, take_turns, by_hand)
