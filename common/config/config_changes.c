@@ -20,6 +20,8 @@
 #define IN(id)	 (1U << DAEMON_##id)
 #define ALL	 ((1U << DAEMON_COUNT) - 1)
 #define LAUNCHER CONFIG_LAUNCHER
+#define COMPARED 0
+#define ENFORCED 0
 
 #define KEY(kind, type, member, path, initial, range, reload, daemons, text) \
 	{ path, CONFIG_##reload, (daemons) & ~SECRET_KIND_BITS },

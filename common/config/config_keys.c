@@ -28,6 +28,8 @@ TYPE_DEFINE_BARE(any_map_keys, ANY_MAP_KEYS, "any_map_keys")
 #define IN(id)   0
 #define ALL      0
 #define LAUNCHER 0
+#define COMPARED 0
+#define ENFORCED 0
 
 #define FIELD_OF(kind_, member, mark)                                          \
 	{ .offset = offsetof(type_self, member), .kind = KIND_##kind_,         \

@@ -25,7 +25,9 @@
  *          and has no effect
  * daemons  those that use the key: IN(daemon), ALL and LAUNCHER, joined by |.
  *          A secret adds SECRET_KIND(kind), which names the one daemon that is
- *          given its value; see common/model/secret_kinds.h
+ *          given its value; see common/model/secret_kinds.h. A key that changes
+ *          answers adds COMPARED, or ENFORCED if some values protect less than
+ *          others: the servers compare these. No secret may have either mark
  * text     for proconsul.conf(5); it says so if Consul lacks the key. Only the
  *          tool that makes the manual contains these texts
  *
@@ -90,7 +92,7 @@
 	    "How long other agents remember this client after it has failed, in place of their reconnect_timeout. Consul 1.8 ignores it. Not for servers.") \
 	KEY(STR, _, ae_interval, "ae_interval", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Fixed at 1m.") \
-	KEY(STR, _, alt_domain, "alt_domain", NO_DEFAULT, NO_RANGE, RESTART, IN(dnsd), \
+	KEY(STR, _, alt_domain, "alt_domain", NO_DEFAULT, NO_RANGE, RESTART, IN(dnsd) | COMPARED, \
 	    "A second domain that DNS answers for.") \
 	STANZA(audit_keys, audit, AUDIT_KEYS(KEY, STANZA)) \
 	STANZA(auto_config_keys, auto_config, AUTO_CONFIG_KEYS(KEY, STANZA)) \
@@ -136,7 +138,7 @@
 	STANZA(consul_keys, consul, CONSUL_KEYS(KEY, STANZA)) \
 	KEY(STRS, _, consul_clients, "consul_clients", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | IN(httpd), \
 	    "For servers: the names of the nodes that keep Consul's client agent, such as Windows hosts. A * stands for any text, and case is ignored. proconsul status does not count their version as a fault, and proconsul migrate does not wait for them to be replaced. Consul does not have it.") \
-	KEY(STR, _, consul_version, "consul_version", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
+	KEY(STR, _, consul_version, "consul_version", NO_DEFAULT, NO_RANGE, RESTART, ALL | COMPARED, \
 	    "Whose side the agent takes where today's Consul contradicts 1.8.7: 1.8, the default, or 1.22. See proconsul-today(7). Consul lacks this key.") \
 	KEY(STR, _, data_dir, "data_dir", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
 	    "Directory in which the agent keeps its state. Needed, but for -dev.") \
@@ -144,7 +146,7 @@
 	    "Datacenter of this agent, in lower case.") \
 	KEY(STR, _, default_intention_policy, "default_intention_policy", NO_DEFAULT, \
 	    ONE_OF("allow deny", "{key} must be allow or deny, not \"{value}\""), \
-	    APPLIED, IN(catalogd) | IN(httpd), \
+	    APPLIED, IN(catalogd) | IN(httpd) | ENFORCED, \
 	    "The fate of a connection that no intention covers: allow or deny. If it is not set, acl.default_policy decides. Set it on all agents.") \
 	KEY(DURATION, _, default_query_time, "default_query_time", DEFAULT("300s"), NO_RANGE, RESTART, IN(httpd), \
 	    "How long a blocking query waits if it does not say so itself.") \
@@ -171,7 +173,7 @@
 	KEY(DURATION, _, discovery_max_stale, "discovery_max_stale", DEFAULT("0s"), NO_RANGE, RESTART, IN(httpd), \
 	    "Any server may answer discovery requests, with data up to this old; 0 asks the leader.") \
 	STANZA(dns_config_keys, dns_config, DNS_CONFIG_KEYS(KEY, STANZA)) \
-	KEY(STR, _, domain, "domain", DEFAULT("consul."), NO_RANGE, RESTART, IN(dnsd) | IN(httpd), \
+	KEY(STR, _, domain, "domain", DEFAULT("consul."), NO_RANGE, RESTART, IN(dnsd) | IN(httpd) | COMPARED, \
 	    "Domain that DNS answers for.") \
 	KEY(BOOL, _, enable_acl_replication, "enable_acl_replication", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
 	    "Old name of acl.enable_token_replication.") \
@@ -189,9 +191,9 @@
 	    "Write the log to syslog, too.") \
 	KEY(STR, _, encrypt, "encrypt", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd) | SECRET_KIND(gossip_key), \
 	    "Key that gossip is encrypted with: 16, 24 or 32 bytes in base64. Only for the first start; then the keyring's file counts.") \
-	KEY(BOOL, _, encrypt_verify_incoming, "encrypt_verify_incoming", DEFAULT(true), NO_RANGE, RESTART, IN(gossipd), \
+	KEY(BOOL, _, encrypt_verify_incoming, "encrypt_verify_incoming", DEFAULT(true), NO_RANGE, RESTART, IN(gossipd) | ENFORCED, \
 	    "Refuse gossip that is not encrypted.") \
-	KEY(BOOL, _, encrypt_verify_outgoing, "encrypt_verify_outgoing", DEFAULT(true), NO_RANGE, RESTART, IN(gossipd), \
+	KEY(BOOL, _, encrypt_verify_outgoing, "encrypt_verify_outgoing", DEFAULT(true), NO_RANGE, RESTART, IN(gossipd) | ENFORCED, \
 	    "Encrypt gossip that is sent.") \
 	STANZA(enroll_keys, enroll, ENROLL_KEYS(KEY, STANZA)) \
 	STANZA(gossip_keys, gossip_lan, GOSSIP_LAN_KEYS(KEY, STANZA)) \
@@ -231,7 +233,7 @@
 	KEY(STR, _, pid_file, "pid_file", NO_DEFAULT, NO_RANGE, RESTART, LAUNCHER, \
 	    "File with the agent's process ID while it runs.") \
 	STANZA(ports_keys, ports, PORTS_KEYS(KEY, STANZA)) \
-	KEY(STR, _, primary_datacenter, "primary_datacenter", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | IN(httpd), \
+	KEY(STR, _, primary_datacenter, "primary_datacenter", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | IN(httpd) | COMPARED, \
 	    "Datacenter that is authoritative for access control; this agent's by default.") \
 	KEY(STRS, _, primary_gateways, "primary_gateways", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Gateways of the primary datacenter. Not built yet: refused.") \
@@ -268,9 +270,9 @@
 	KEY(DURATION, _, retry_interval_wan, "retry_interval_wan", DEFAULT("30s"), NO_RANGE, RESTART, IN(gossipd), \
 	    "Time between tries of retry_join_wan.") \
 	KEY(STRS, _, retry_join, "retry_join", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd) | SECRET_KIND(cloud), \
-	    "Agents to join at start, tried until one answers. May be templates. An element may also name a provider (provider=aws, gce, k8s or srv): see proconsul-cloud(7).") \
+	    "Agents to join at start, tried until one answers. May be templates. An element may also name a provider (provider=aws, gce, k8s or srv): see proconsul-cloud(7). A reload applies it, unless a provider has changed.") \
 	KEY(STRS, _, retry_join_wan, "retry_join_wan", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd) | SECRET_KIND(cloud), \
-	    "Servers of other datacenters to join, tried until one answers. May name providers, as retry_join does.") \
+	    "Servers of other datacenters to join, tried until one answers. May name providers, and is reloaded, as retry_join is.") \
 	KEY(INT, _, retry_max, "retry_max", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd), \
 	    "Tries of retry_join before the agent gives up; 0 is no end.") \
 	KEY(INT, _, retry_max_wan, "retry_max_wan", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd), \

@@ -33,19 +33,19 @@
 #define ACL_KEYS(KEY, STANZA) \
 	KEY(BOOL, _, audit_log, "acl.audit_log", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
 	    "Log a line of JSON for each call that is denied or changes something. Consul lacks this key.") \
-	KEY(STR, _, default_policy, "acl.default_policy", DEFAULT("allow"), NO_RANGE, APPLIED, IN(catalogd) | IN(httpd), \
+	KEY(STR, _, default_policy, "acl.default_policy", DEFAULT("allow"), NO_RANGE, APPLIED, IN(catalogd) | IN(httpd) | ENFORCED, \
 	    "What a token may do where no rule covers it: allow or deny.") \
 	KEY(STR, _, disabled_ttl, "acl.disabled_ttl", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Fixed at 120s.") \
-	KEY(STR, _, down_policy, "acl.down_policy", DEFAULT("extend-cache"), NO_RANGE, RESTART, IN(catalogd), \
+	KEY(STR, _, down_policy, "acl.down_policy", DEFAULT("extend-cache"), NO_RANGE, RESTART, IN(catalogd) | ENFORCED, \
 	    "What applies while no server that knows the tokens can be reached: extend-cache, async-cache, allow or deny.") \
-	KEY(BOOL, _, enable_key_list_policy, "acl.enable_key_list_policy", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
+	KEY(BOOL, _, enable_key_list_policy, "acl.enable_key_list_policy", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | ENFORCED, \
 	    "Listing of keys needs the right to list.") \
 	KEY(BOOL, _, enable_token_persistence, "acl.enable_token_persistence", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | IN(raftd), \
 	    "Tokens that are set through the API outlive a restart.") \
 	KEY(BOOL, _, enable_token_replication, "acl.enable_token_replication", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
 	    "Copy tokens from the primary datacenter.") \
-	KEY(BOOL, _, enabled, "acl.enabled", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
+	KEY(BOOL, _, enabled, "acl.enabled", NO_DEFAULT, NO_RANGE, RESTART, ALL | ENFORCED, \
 	    "Judge every request by its token. Each server and client needs this key.") \
 	KEY(BOOL, _, msp_disable_bootstrap, "acl.msp_disable_bootstrap", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Enterprise only.") \
@@ -178,7 +178,7 @@
 	    "Provider of the certificate authority: consul. With Connect on, a server refuses vault and aws-pca.") \
 	KEY(BOOL, _, enable_mesh_gateway_wan_federation, "connect.enable_mesh_gateway_wan_federation", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Join datacenters through mesh gateways. Not built yet: true is refused.") \
-	KEY(BOOL, _, enabled, "connect.enabled", DEV(true), NO_RANGE, RESTART, ALL, \
+	KEY(BOOL, _, enabled, "connect.enabled", DEV(true), NO_RANGE, RESTART, ALL | COMPARED, \
 	    "Run the certificate authority of Connect, the service mesh. Each server needs this key, and each client that hands out leaf certificates; -dev sets it.") \
 	KEY(STR, _, test_ca_leaf_root_change_spread, "connect.test_ca_leaf_root_change_spread", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
 	    "For tests: the time within which leaf certificates follow a new root, instead of 30s.")
@@ -237,7 +237,7 @@
 	    "If an answer is older than this, ask the leader.") \
 	KEY(DURATION, _, node_ttl, "dns_config.node_ttl", DEFAULT("0s"), NO_RANGE, APPLIED, IN(dnsd), \
 	    "Time to live of answers about nodes.") \
-	KEY(BOOL, _, only_passing, "dns_config.only_passing", NO_DEFAULT, NO_RANGE, APPLIED, IN(dnsd), \
+	KEY(BOOL, _, only_passing, "dns_config.only_passing", NO_DEFAULT, NO_RANGE, APPLIED, IN(dnsd) | COMPARED, \
 	    "Leave out services with a warning.") \
 	KEY(BOOL, _, prefer_namespace, "dns_config.prefer_namespace", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Enterprise only.") \
@@ -544,11 +544,11 @@
 	    "Overrides tls.defaults.tls_cipher_suites for calls between agents, and for checks.") \
 	KEY(STR, _, tls_min_version, "tls.internal_rpc.tls_min_version", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | IN(healthd), \
 	    "Overrides tls.defaults.tls_min_version for calls between agents, and for checks.") \
-	KEY(BOOL, _, verify_incoming, "tls.internal_rpc.verify_incoming", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd), \
+	KEY(BOOL, _, verify_incoming, "tls.internal_rpc.verify_incoming", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | ENFORCED, \
 	    "Overrides tls.defaults.verify_incoming for calls between agents.") \
-	KEY(BOOL, _, verify_outgoing, "tls.internal_rpc.verify_outgoing", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd), \
+	KEY(BOOL, _, verify_outgoing, "tls.internal_rpc.verify_outgoing", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | ENFORCED, \
 	    "Overrides tls.defaults.verify_outgoing for calls between agents.") \
-	KEY(BOOL, _, verify_server_hostname, "tls.internal_rpc.verify_server_hostname", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd), \
+	KEY(BOOL, _, verify_server_hostname, "tls.internal_rpc.verify_server_hostname", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | ENFORCED, \
 	    "Overrides tls.defaults.verify_server_hostname for calls between agents.")
 
 #define TLS_KEYS(KEY, STANZA) \

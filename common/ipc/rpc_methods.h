@@ -270,7 +270,7 @@
 	X(Agent,   AnonymousUsage,   catalogd, datacenters_request,      acl_usage,                   AGAIN,  AGENT_READ,    FROM(httpd)) \
 	X(Agent,   WhyAgent,         catalogd, agent_caller,             why_agent,                   AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   WhyRights,        catalogd, why_rights_request,       why_rights,                  AGAIN,  TOKEN,         FROM(httpd)) \
-	X(Agent,   WhyHidden,        catalogd, empty,                    why_hidden,                  AGAIN,  ANYONE,        DNS) \
+	X(Agent,   WhyHidden,        catalogd, empty,                    why_hidden,                  AGAIN,  ANYONE,        DNS | FROM(httpd)) \
 	X(Agent,   WhyAnswer,        dnsd,     why_question,             why_answer,                  AGAIN,  CATALOG_READ,  FROM(httpd)) \
 	X(Agent,   WhySync,          healthd,  agent_caller,             why_sync,                    AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   WhySharing,       catalogd, why_sharing_request,      why_sharing,                 AGAIN,  TOKEN,         FROM(httpd)) \

@@ -92,6 +92,9 @@
 	X(CLOCK_OFF, "clock-off", DEGRADED, "ClockOff", " has a wrong clock", \
 	    "A server's clock differs from those of the other servers by over ten seconds, or has just jumped. Meanwhile, that server does not delete data because of its age.", \
 	    "Correct that server's clock, and keep it synchronized with NTP. If the jump was itself a correction, wait five minutes.") \
+	X(LAX, "server-lax", DEGRADED, "ServerLax", " enforces less than another server", \
+	    "For an hour, a server has had a weaker setting of ACLs, TLS or gossip encryption than another.", \
+	    "Give that key one value at all servers. See 'Servers have different settings' in proconsul help troubleshooting.") \
 	\
 	X(SNAPSHOT_FAILS, "snapshot-fails", DEGRADED, "SnapshotFails", " cannot write a snapshot", \
 	    "A server's last snapshot has failed, so its Raft log keeps growing.", \
@@ -149,6 +152,15 @@
 	X(LINK_FAILS, "server-link-fails", WARNING, "ServerLinkFails", " cannot reach another server", \
 	    "A follower keeps failing to call a server that is running. The cluster still works, but may be unable to elect the next leader.", \
 	    "Let every server connect to the RPC port of every other one, and check their certificates. Until then, do not stop the leader.") \
+	X(SETTINGS_DIFFER, "settings-differ", WARNING, "SettingsDiffer", " differs from another server", \
+	    "The servers differ in a setting that changes answers, as they do during a rolling change.", \
+	    "Give that key one value at all servers. See 'Servers have different settings' in proconsul help troubleshooting.") \
+	X(ELECTIONS, "elections-frequent", WARNING, "ElectionsFrequent", " has seen frequent elections", \
+	    "The leader has changed three times within ten minutes. Planned changes do not count.", \
+	    "See 'The leader keeps changing' in proconsul help troubleshooting.") \
+	X(DATACENTER_FAILED, "datacenter-failed", WARNING, "DatacenterFailed", " cannot reach a datacenter", \
+	    "No server of another datacenter is alive in the WAN pool, and at least one has failed.", \
+	    "See 'A datacenter has failed' in proconsul help datacenters.") \
 	X(RESTORE_ERASED, "restore-erased", WARNING, "RestoreErased", " has undone a restore that did not finish", \
 	    "A leader has lost its quorum while it restored a snapshot. The restore was answered with an error, and the server has returned to the cluster's data. The warning ends after 15 minutes.", \
 	    "Restore the snapshot again if it is still wanted.") \

@@ -7,10 +7,11 @@
 
 #include "rpc_types.h"
 
-#define STATUS_TEXT_MAX	   512
-#define STATUS_RAISED_MAX  32 /* conditions of one agent */
-#define STATUS_DROPPED_MAX 16 /* dropped servers that are remembered */
-#define STATUS_DOWN_MAX	   5  /* services that are named */
+#define STATUS_TEXT_MAX	    512
+#define STATUS_RAISED_MAX   32 /* conditions of one agent */
+#define STATUS_DROPPED_MAX  16 /* dropped servers that are remembered */
+#define STATUS_SETTINGS_MAX 64 /* compared keys of one server */
+#define STATUS_DOWN_MAX	    5  /* services that are named */
 
 /* clang-format off */
 
@@ -56,10 +57,18 @@
 	F(STR, _, text, "Text", 0, 0) \
 	F(STR, _, advice, "Advice", 0, 0)
 
+/* The value in use of a key that the servers compare. A value with a higher
+ * Rank protects more; 0 says that the key's values have no such order. */
+#define STATUS_SETTING(F) \
+	F(STR, _, key, "Key", STATUS_TEXT_MAX, 0) \
+	F(STR, _, value, "Value", STATUS_TEXT_MAX, 0) \
+	F(U64, _, rank, "Rank", 0, WIRE_OMITEMPTY)
+
 /* The conditions that daemons have raised. They lack their Text, and their
  * Subject unless they are about another agent. */
 #define STATUS_RAISED(F) \
-	F(LIST, status_fault, faults, "Faults", STATUS_RAISED_MAX, 0)
+	F(LIST, status_fault, faults, "Faults", STATUS_RAISED_MAX, 0) \
+	F(LIST, status_setting, settings, "Settings", STATUS_SETTINGS_MAX, WIRE_OMITEMPTY)
 
 /* Status.RaftStats, which also travels between agents. Consul neither sends nor
  * reads our fields. Servers is the Raft configuration as the sender sees it.
@@ -158,6 +167,7 @@
 	X(status_daemon, STATUS_DAEMON, "StatusDaemon") \
 	X(status_server, STATUS_SERVER, "StatusServer") \
 	X(status_fault, STATUS_FAULT, "StatusFault") \
+	X(status_setting, STATUS_SETTING, "StatusSetting") \
 	X(status_raised, STATUS_RAISED, "StatusRaised") \
 	X(status_proof, STATUS_PROOF, "StatusProof") \
 	X(raft_report, RAFT_REPORT, "ServerStats") \
