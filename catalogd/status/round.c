@@ -236,6 +236,24 @@ raised_of(const struct asked *one)
 }
 
 static void
+settings_gather(struct round *r, struct status_cluster *all)
+{
+	struct server_settings *rows =
+	    arena_array(&r->arena, r->count + 1, sizeof(*rows));
+
+	all->settings = rows;
+	all->settings_count = r->count;
+	for (size_t i = 0; i < r->count; i++) {
+		const struct status_raised *its = raised_of(&r->all[i]);
+
+		rows[i] = (struct server_settings){ .name = r->all[i].row.name,
+			.items = its != NULL ? its->settings.items : NULL,
+			.count = its != NULL ? its->settings.count : 0,
+			.is_self = &r->all[i] == r->self };
+	}
+}
+
+static void
 raised_gather(struct round *r, struct status_cluster *all)
 {
 	struct status_fault *rows;
@@ -324,6 +342,7 @@ cluster_of(struct round *r)
 		if (has_seat || one->is_alive || one == r->self)
 			rows[all.count++] = row;
 	}
+	settings_gather(r, &all);
 	raised_gather(r, &all);
 	missed_gather(r, &all);
 	qsort(rows, all.count, sizeof(*rows), row_compare);

@@ -21,6 +21,14 @@ struct condition_row {
 
 extern const struct condition_row condition_rows[FAULT_COUNT];
 
+/* The values in use at one server, of the keys that servers compare. */
+struct server_settings {
+	struct slice name;
+	const struct status_setting *items; /* lent */
+	size_t count; /* 0 if the server has not told them */
+	bool is_self;
+};
+
 /* What the servers are judged by. */
 struct status_cluster {
 	const struct status_server *servers; /* lent */
@@ -33,6 +41,8 @@ struct status_cluster {
 	 * no subject, and are left to status_add_daemons(). */
 	const struct status_fault *raised;
 	size_t raised_count;
+	const struct server_settings *settings; /* lent */
+	size_t settings_count;
 	size_t older_count; /* have answered, but cannot raise any */
 	struct slice
 	    counter; /* address of one that counts services, or empty */
