@@ -250,6 +250,14 @@ groups:
           summary: "{{ $labels.instance }} reports: A server's clock differs from those of the other servers by over ten seconds, or has just jumped. Meanwhile, that server does not delete data because of its age."
           description: "proconsul status there names the cause. Correct that server's clock, and keep it synchronized with NTP. If the jump was itself a correction, wait five minutes."
 
+      - alert: ProconsulServerLax
+        expr: consul_proconsul_condition{kind="server-lax"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: For an hour, a server has had a weaker setting of ACLs, TLS or gossip encryption than another."
+          description: "proconsul status there names the cause. Give that key one value at all servers. See 'Servers have different settings' in proconsul help troubleshooting."
+
       - alert: ProconsulSnapshotFails
         expr: consul_proconsul_condition{kind="snapshot-fails"} > 0
         for: 5m
@@ -377,6 +385,30 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: A follower keeps failing to call a server that is running. The cluster still works, but may be unable to elect the next leader."
           description: "proconsul status there names the cause. Let every server connect to the RPC port of every other one, and check their certificates. Until then, do not stop the leader."
+
+      - alert: ProconsulSettingsDiffer
+        expr: consul_proconsul_condition{kind="settings-differ"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The servers differ in a setting that changes answers, as they do during a rolling change."
+          description: "proconsul status there names the cause. Give that key one value at all servers. See 'Servers have different settings' in proconsul help troubleshooting."
+
+      - alert: ProconsulElectionsFrequent
+        expr: consul_proconsul_condition{kind="elections-frequent"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The leader has changed three times within ten minutes. Planned changes do not count."
+          description: "proconsul status there names the cause. See 'The leader keeps changing' in proconsul help troubleshooting."
+
+      - alert: ProconsulDatacenterFailed
+        expr: consul_proconsul_condition{kind="datacenter-failed"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: No server of another datacenter is alive in the WAN pool, and at least one has failed."
+          description: "proconsul status there names the cause. See 'A datacenter has failed' in proconsul help datacenters."
 
       - alert: ProconsulRestoreErased
         expr: consul_proconsul_condition{kind="restore-erased"} > 0
