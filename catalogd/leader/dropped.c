@@ -158,11 +158,11 @@ name_one(
 	    "%.*s was dead, and autopilot dropped it at %s",
 	    SLICE_ARGS(one->name), buf_text(&time));
 	condition_advise(FAULT_DROPPED, part,
-	    arena_text(arena,
-		arena_printf(arena,
-		    "Start the server at %.*s again. If it is permanently "
-		    "lost, see 'A server is dead' in proconsul help recovery.",
-		    SLICE_ARGS(one->address))));
+	    arena_text(arena, arena_printf(arena,
+				  "Start the server at %.*s again, or repair "
+				  "its network. See 'A server cannot be "
+				  "reached' in proconsul help troubleshooting.",
+				  SLICE_ARGS(one->address))));
 	buf_deinit(&time);
 }
 

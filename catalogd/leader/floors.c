@@ -50,7 +50,8 @@ service_count(struct census *n, struct slice name, bool is_in_mesh)
 	floor_judge(&floor, found.nodes.items, found.nodes.count);
 	if (floor.percent > 0 && n->holding.count == 0)
 		buf_printf(&n->advice,
-		    "Find out why the checks fail: proconsul why %s",
+		    "Run proconsul why %s to see why the checks fail. See 'A "
+		    "name stops resolving' in proconsul help troubleshooting.",
 		    advice_word(&arena, name));
 	arena_deinit(&arena);
 	if (floor.percent > 0 && n->holding.count < NAMES_MAX)

@@ -303,6 +303,37 @@ missed_gather(struct round *r, struct status_cluster *all)
 	}
 }
 
+/* A follower vouches for the leader by passing a call on to it. The leader
+ * vouches for a follower that stores its entries, but only to other agents. */
+static enum server_seen
+seen_of(struct round *r, const struct asked *one)
+{
+	const struct asked *leader = leader_of(r);
+	const struct status_server *seat = NULL;
+
+	if (one == NULL || one->has_answered)
+		return (SEEN_BY_NOBODY);
+	if (one == leader && leader == vouched_of(r))
+		return (SEEN_WORKING);
+	if (leader != NULL && leader != r->self && leader->report.proof != NULL)
+		seat = seat_in(&leader->report, one->row.id);
+	if (seat != NULL && seat->error.size == 0 && seat->behind == 0 &&
+	    !seat->is_unproven)
+		return (SEEN_WORKING);
+	return (one->is_alive ? SEEN_IN_GOSSIP : SEEN_BY_NOBODY);
+}
+
+static void
+seen_gather(struct round *r, struct status_cluster *all)
+{
+	enum server_seen *seen =
+	    arena_array(&r->arena, all->count + 1, sizeof(*seen));
+
+	for (size_t i = 0; i < all->count; i++)
+		seen[i] = seen_of(r, find(r, all->servers[i].id));
+	all->seen = seen;
+}
+
 /* Servers that have no seat and are not alive are left out. */
 static struct status_cluster
 cluster_of(struct round *r)
@@ -316,8 +347,6 @@ cluster_of(struct round *r)
 		.backup = r->backup,
 		.consul_clients = r->consul_clients,
 		.proof = leader != NULL ? leader->report.proof : NULL,
-		.is_leader_vouched = leader != NULL && !leader->has_answered &&
-				     leader == vouched_of(r),
 		.expected = expected_of(r),
 		.trailing_max =
 		    autopilot_config_now(r->owner).max_trailing_logs,
@@ -346,6 +375,7 @@ cluster_of(struct round *r)
 	raised_gather(r, &all);
 	missed_gather(r, &all);
 	qsort(rows, all.count, sizeof(*rows), row_compare);
+	seen_gather(r, &all);
 	for (size_t i = 0; leader != NULL && i < all.count; i++)
 		if (slice_equal(rows[i].id, leader->row.id))
 			all.leader = &rows[i];

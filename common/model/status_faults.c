@@ -6,6 +6,12 @@
 
 #define BEHIND_S 5 /* a voter that lacks an entry for so long is not well */
 
+#define SEE_NO_LEADER \
+	"See 'There is no leader' in proconsul help troubleshooting."
+#define SEE_PATH                                                  \
+	"See 'The path to a server is broken' in proconsul help " \
+	"troubleshooting."
+
 const struct condition_row condition_rows[FAULT_COUNT] = {
 #define X(id, kind, severity, alert, words, meaning, advice) \
 	{ kind, SEVERITY_##severity, words, advice },
@@ -192,7 +198,8 @@ state_judge(
 		status_add_fault(s, arena, FAULT_HANGS, d->name, SLICE(""),
 		    arena_printf(arena,
 			"If the watchdog does not restart it soon, run: kill "
-			"-9 %" PRIu64,
+			"-9 %" PRIu64 ". See 'A daemon fails' in proconsul "
+			"help troubleshooting.",
 			d->pid));
 	else if (slice_is(d->state, "starting"))
 		status_add_fault(
@@ -253,16 +260,17 @@ status_server_lags(
 		all->leader->index - s->index > all->trailing_max);
 }
 
-static bool
-is_vouched(const struct status_cluster *all, const struct status_server *s)
+static enum server_seen
+how_seen(const struct status_cluster *all, const struct status_server *s)
 {
-	return (all->is_leader_vouched && s == all->leader);
+	return (
+	    all->seen != NULL ? all->seen[s - all->servers] : SEEN_BY_NOBODY);
 }
 
 static bool
 is_well(const struct status_cluster *all, const struct status_server *s)
 {
-	if (is_vouched(all, s))
+	if (how_seen(all, s) == SEEN_WORKING)
 		return (true);
 	return (s->error.size == 0 && s->behind < BEHIND_S &&
 		!status_server_lags(all, s));
@@ -272,6 +280,7 @@ struct tally {
 	size_t voters;
 	size_t needed;	/* for a majority */
 	size_t reached; /* voters that no error has kept from answering */
+	size_t seen;	/* further voters, which only others see alive */
 	size_t well;	/* voters without any fault */
 	const struct status_server *claimant; /* says that it leads */
 };
@@ -290,6 +299,7 @@ tally_of(const struct status_cluster *all)
 			continue;
 		t.voters++;
 		t.reached += has_answered(s) || s->error.size == 0;
+		t.seen += how_seen(all, s) != SEEN_BY_NOBODY;
 		t.well += is_well(all, s);
 	}
 	t.needed = t.voters / 2 + 1;
@@ -304,41 +314,46 @@ cause_put(const struct status_cluster *all, struct buf *out)
 
 	if (all->count == 0) {
 		buf_put_text(out, "no server is known");
-		return ("List the servers in retry_join, or run: proconsul "
-			"join ADDRESS");
+		return ("List the servers in retry_join. See 'An agent does "
+			"not join' in proconsul help troubleshooting.");
 	}
 	if (t.claimant != NULL) {
 		buf_printf(out, "%.*s leads, but not this server",
 		    SLICE_ARGS(t.claimant->name));
 		return (
 		    "If this persists, read the leader's log, and check that "
-		    "the leader can connect to this server's RPC port.");
+		    "the leader can connect to this server's RPC "
+		    "port. " SEE_PATH);
 	}
 	if (t.voters == 0 && all->expected == 0) {
 		buf_put_text(out, "no server has bootstrap_expect");
 		return ("Set bootstrap_expect to the number of servers, or "
-			"join a running cluster. If all servers of a cluster "
-			"have lost their data, read: proconsul help recovery");
+			"join a running cluster. " SEE_NO_LEADER);
 	}
 	if (t.voters == 0) {
 		buf_printf(out, "%zu of %" PRIu64 " expected servers",
 		    all->count, all->expected);
 		if (all->count >= all->expected)
 			return ("Fix any errors that are listed, or wait for "
-				"the election.");
+				"the election. " SEE_NO_LEADER);
 		return ("Start all servers with the same bootstrap_expect, and "
-			"list the other servers in retry_join on each.");
+			"list the other servers in retry_join on "
+			"each. " SEE_NO_LEADER);
 	}
 	if (t.reached < t.needed) {
 		buf_printf(out, "%zu of %zu voters reached, %zu needed",
 		    t.reached, t.voters, t.needed);
-		return ("Too few servers are reachable for a quorum. Start the "
-			"other servers, or fix the connection to them. If they "
-			"are permanently lost, see 'The majority is lost' in "
-			"proconsul help recovery.");
+		if (t.reached + t.seen >= t.needed)
+			return ("Gossip sees enough servers alive for a "
+				"quorum. If proconsul status on them shows a "
+				"leader, this agent's own path to their RPC "
+				"port is broken. " SEE_PATH);
+		return ("Either the servers are down, or this machine is cut "
+			"off from them. Run proconsul status on each "
+			"server. " SEE_NO_LEADER);
 	}
 	buf_put_text(out, "no server has won the election yet");
-	return ("If this persists, run proconsul status on each server.");
+	return (condition_rows[FAULT_NO_LEADER].advice);
 }
 
 void
@@ -377,31 +392,33 @@ status_judge_leader(struct agent_status *s, struct arena *arena,
 	buf_deinit(&cause);
 }
 
-/* Calls of this client still arrive, so the fault is only a warning. */
 static void
-vouched_warn(struct agent_status *s, struct arena *arena,
-    const struct status_server *leader)
+unreachable_add(struct agent_status *s, struct arena *arena,
+    const struct status_server *one, enum server_seen seen)
 {
-	struct status_fault warning =
-	    status_fault_of(FAULT_UNREACHABLE, leader->name, leader->error);
+	struct status_fault fault =
+	    status_fault_of(FAULT_UNREACHABLE, one->name, one->error);
 
-	warning.severity = SLICE("warning");
-	warning.advice = SLICE(
-	    "It leads, and the other servers pass this agent's calls on to it. "
-	    "Check the path from this machine to its RPC port. To see its own "
-	    "faults, run proconsul status on a server.");
-	status_add(s, arena, warning);
+	if (seen == SEEN_WORKING) {
+		/* This agent's calls still arrive at the leader. */
+		fault.severity = SLICE("warning");
+		fault.advice = SLICE(
+		    "Another server reaches it. If this lasts, this agent's "
+		    "own path to its RPC port is broken. " SEE_PATH);
+	} else if (seen == SEEN_IN_GOSSIP)
+		fault.advice =
+		    SLICE("Gossip sees it alive. If proconsul status on that "
+			  "server shows its daemons running, this agent's own "
+			  "path to its RPC port is broken. " SEE_PATH);
+	status_add(s, arena, fault);
 }
 
 static void
 server_judge(struct agent_status *s, struct arena *arena,
     const struct status_cluster *all, const struct status_server *one)
 {
-	if (is_vouched(all, one))
-		vouched_warn(s, arena, one);
-	else if (one->error.size > 0 && !has_answered(one))
-		status_add_fault(s, arena, FAULT_UNREACHABLE, one->name,
-		    one->error, SLICE(""));
+	if (one->error.size > 0 && !has_answered(one))
+		unreachable_add(s, arena, one, how_seen(all, one));
 	else if (one->error.size > 0)
 		status_add_fault(
 		    s, arena, FAULT_IMPAIRED, one->name, one->error, SLICE(""));

@@ -29,6 +29,13 @@ struct server_settings {
 	bool is_self;
 };
 
+/* What others know of a server that has not answered this agent. */
+enum server_seen {
+	SEEN_BY_NOBODY,
+	SEEN_IN_GOSSIP, /* its raftd may be dead all the same */
+	SEEN_WORKING,	/* by another server */
+};
+
 /* What the servers are judged by. */
 struct status_cluster {
 	const struct status_server *servers; /* lent */
@@ -48,9 +55,7 @@ struct status_cluster {
 	    counter; /* address of one that counts services, or empty */
 	const struct status_proof *proof; /* lent; NULL: the leader gave none */
 	struct slice_list consul_clients; /* lent; as told to a client */
-	/* The leader has not answered this client, but has just answered a call
-	 * that a follower passed on. */
-	bool is_leader_vouched;
+	const enum server_seen *seen; /* lent; one for each server, or NULL */
 	/* Lent; the servers that have not answered, but seem to be running. */
 	const struct status_server *missed;
 	size_t missed_count;

@@ -56,7 +56,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.daemon }} on {{ $labels.instance }} is down, or keeps restarting"
-          description: Read its log there, as by journalctl -u proconsul-{{ $labels.daemon }}.
+          description: Read its log there. See 'A daemon fails' in proconsul help troubleshooting.
 
       - alert: ProconsulReloadRefused
         expr: max by (dc, instance) (consul_proconsul_daemon_reload_refused) == 1
@@ -150,7 +150,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.dc }} has had no good backup for hours"
-          description: Read journalctl -u proconsul-backup on a server, or set backups up as in docs/backup.md.
+          description: See 'Backups fail' in proconsul help troubleshooting.
 
       # `make reference` writes the rest from common/model/condition_table.h.
 
@@ -160,7 +160,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: The leader has been unable to commit a log entry for 10 seconds, because its own disk or those of too many other voters fail or hang."
-          description: "proconsul status there names the cause. Repair the disks of the servers that are named, or free up space on them. Writes then resume by themselves."
+          description: "proconsul status there names the cause. Repair the disks of the servers that are named. See 'A server lags' in proconsul help troubleshooting."
 
       - alert: ProconsulCommittedErased
         expr: consul_proconsul_condition{kind="committed-erased"} > 0
@@ -168,7 +168,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: A leader has overwritten Raft log entries that this server had recorded as committed, so acknowledged writes may be lost."
-          description: "proconsul status there names the cause. Keep the saved copy of the old Raft log, and compare the cluster's data with the last backup."
+          description: "proconsul status there names the cause. Keep the saved copy of the old Raft log. See 'Read writes that a recovery has erased' in proconsul help repair."
 
       - alert: ProconsulStateDiffers
         expr: consul_proconsul_condition{kind="state-differs"} > 0
@@ -176,7 +176,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: The servers have compared checksums of their data at the same Raft index, and this server's checksum differs."
-          description: "proconsul status there names the cause. Take a backup from another server. Then stop this server, move the folder raft out of its data directory, and start it again. If no majority of the servers agrees, first compare their data by using stale reads."
+          description: "proconsul status there names the cause. Take no backup from this server. See 'A server has different data' in proconsul help repair."
 
       - alert: ProconsulQuotaReached
         expr: consul_proconsul_condition{kind="quota-reached"} > 0
@@ -184,7 +184,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: The stored data has reached its quota, limits.state_max_bytes. Reads, deletions, session renewals and health checks still work."
-          description: "proconsul status there names the cause. proconsul top names the key prefixes and services that hold the most bytes. Delete data, or raise limits.state_max_bytes on the server that is named, and reload it."
+          description: "proconsul status there names the cause. proconsul top names what holds the most bytes. Delete data, or raise limits.state_max_bytes. See 'Memory and the quota' in proconsul help sizing."
 
       - alert: ProconsulCertificateExpired
         expr: consul_proconsul_condition{kind="certificate-expired"} > 0
@@ -192,7 +192,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: One of the agent's certificates, the last of its CA certificates, or the Connect root certificate has expired. New connections fail."
-          description: "proconsul status there names the cause. Do not restart anything until the certificate is renewed. Run proconsul init -renew, and copy each certs/ folder to its machine. If the cluster was not set up with init, see proconsul-tls(1), and for an enrolled agent proconsul-enrollment(7). For Connect, see proconsul-ca(7)."
+          description: "proconsul status there names the cause. Do not restart anything until the certificate is renewed. If init has made it, run proconsul init -renew. See 'Certificates have expired' in proconsul help troubleshooting."
 
       - alert: ProconsulCertificateNotYetValid
         expr: consul_proconsul_condition{kind="certificate-not-yet-valid"} > 0
@@ -200,7 +200,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: By the agent's clock, one of its certificates, each of its unexpired CA certificates, or the Connect root certificate begins in the future. New connections fail."
-          description: "proconsul status there names the cause. Check the clock of that machine, and the clock and time zone of the machine that issued the certificate. If the issuer was wrong, correct it and issue the certificate again: proconsul init -renew, or see proconsul-tls(1)."
+          description: "proconsul status there names the cause. Check the clocks of that machine and of the certificate's issuer. See 'Certificates have expired' in proconsul help troubleshooting."
 
       - alert: ProconsulCaCannotSign
         expr: consul_proconsul_condition{kind="ca-cannot-sign"} > 0
@@ -208,7 +208,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: The leader of the primary datacenter has an active root certificate, but its private key or its CA provider is missing. Sidecars and auto_encrypt get no certificates."
-          description: "proconsul status there names the cause. Correct primary_datacenter if it has changed. Otherwise give the CA a new key with ForceWithoutCrossSigning: see proconsul-ca(7)."
+          description: "proconsul status there names the cause. Correct primary_datacenter if it has changed. Otherwise the CA needs a new key. See 'If the old key is lost' in proconsul help mesh-ca."
 
       - alert: ProconsulLogIncomplete
         expr: consul_proconsul_condition{kind="log-incomplete"} > 0
@@ -216,7 +216,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log. It does not stand for election until a leader has sent it the missing entries, and votes only if it knows where its log ended."
-          description: "proconsul status there names the cause. Start the other servers. If no majority of the servers still has its Raft log, see 'The majority is lost' in proconsul help recovery."
+          description: "proconsul status there names the cause. Start the other servers, and empty none of them. See 'The server has repaired itself' in proconsul help repair."
 
       - alert: ProconsulDiskDamaged
         expr: consul_proconsul_condition{kind="disk-damaged"} > 0
@@ -224,7 +224,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The data that a server has read from its disk differs from what it wrote, or cannot be read."
-          description: "proconsul status there names the cause. A server in a cluster repairs itself. For a single server, see Damage in raftd(8). Check the disk and the memory of that machine, then delete raft/damaged* and raft/snapshots/*.damaged in its data directory."
+          description: "proconsul status there names the cause. Check the disk and the memory of that machine. See 'The server has repaired itself' in proconsul help repair."
 
       - alert: ProconsulServerImpaired
         expr: consul_proconsul_condition{kind="server-impaired"} > 0
@@ -232,7 +232,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A server answers, but it cannot act as the leader, or another server cannot reach it."
-          description: "proconsul status there names the cause. Run proconsul status on that machine."
+          description: "proconsul status there names the cause. Run proconsul status on that machine. See 'A server cannot be reached' in proconsul help troubleshooting."
 
       - alert: ProconsulNoTolerance
         expr: consul_proconsul_condition{kind="no-tolerance"} > 0
@@ -240,7 +240,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The cluster has several voting servers, but only just enough of them are healthy for a quorum."
-          description: "proconsul status there names the cause. If one more server fails, the cluster loses its quorum. Do not restart any server until you have repaired or added one."
+          description: "proconsul status there names the cause. Do not restart a healthy server until the others are repaired. See 'A server cannot be reached' in proconsul help troubleshooting."
 
       - alert: ProconsulClockOff
         expr: consul_proconsul_condition{kind="clock-off"} > 0
@@ -248,7 +248,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A server's clock differs from those of the other servers by over ten seconds, or has just jumped. Meanwhile, that server does not delete data because of its age."
-          description: "proconsul status there names the cause. Correct that server's clock, and keep it synchronized with NTP. If the jump was itself a correction, wait five minutes."
+          description: "proconsul status there names the cause. Correct that server's clock. See 'Wrong clocks and wrong states' in proconsul help faults."
 
       - alert: ProconsulServerLax
         expr: consul_proconsul_condition{kind="server-lax"} > 0
@@ -264,7 +264,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A server's last snapshot has failed, so its Raft log keeps growing."
-          description: "proconsul status there names the cause. Free up space on its disk, or fix the reported error."
+          description: "proconsul status there names the cause. Free up space on its disk, or fix the reported error. See 'A disk is full' in proconsul help troubleshooting."
 
       - alert: ProconsulReplicationFails
         expr: consul_proconsul_condition{kind="replication-fails"} > 0
@@ -272,7 +272,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The leader of a secondary datacenter keeps failing to copy ACLs, configuration entries, intentions or the CA from the primary."
-          description: "proconsul status there names the cause. Check the network connection to the primary datacenter, and the permissions of the token in acl.tokens.replication."
+          description: "proconsul status there names the cause. Correct the cause that is named. See 'Replication fails' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeCloned
         expr: consul_proconsul_condition{kind="node-cloned"} > 0
@@ -280,7 +280,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Two live machines have the same node ID, usually because a disk was copied with the data directory. The node that had the ID first keeps it, and the other one is kept out of the cluster."
-          description: "proconsul status there names the cause. Stop the agent of the copy, empty its data directory, and start it with a name of its own. If the original is the one that is kept out, restart its agent afterwards."
+          description: "proconsul status there names the cause. Stop the agent of the copy. See 'Two machines have one node ID' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeLacksDaemon
         expr: consul_proconsul_condition{kind="node-lacks-daemon"} > 0
@@ -288,7 +288,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Another agent says that one of its daemons is missing."
-          description: "proconsul status there names the cause. Run proconsul status on that machine."
+          description: "proconsul status there names the cause. Run proconsul status on that machine. See 'A daemon fails' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeInTrouble
         expr: consul_proconsul_condition{kind="node-in-trouble"} > 0
@@ -296,7 +296,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. At a client it is only a warning. It is a warning at a server, and left out at a client, if all these faults leave the catalog right: reload-refused, releases-differ, proxy-frozen, proxy-rejects and duty-falters."
-          description: "proconsul status there names the cause. Run proconsul status on that machine."
+          description: "proconsul status there names the cause. Run proconsul status on that machine. See 'An agent fails at a duty' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeTooNew
         expr: consul_proconsul_condition{kind="node-too-new"} > 0
@@ -304,7 +304,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: An agent runs a version of Consul that needs features which these servers do not have. Clients that the servers name in consul_clients do not count."
-          description: "proconsul status there names the cause. If it is a client, replace it with proconsul. If it must keep Consul, give it use_streaming_backend = false, add its name to consul_clients on each server, and reload the servers. If it is a server, it cannot be in one cluster with proconsul servers: stop whichever kind of server joined last, and migrate the data with a snapshot."
+          description: "proconsul status there names the cause. Replace a client with proconsul, or name it in consul_clients. For a server, stop whichever kind of server joined last. See 'An agent runs a newer Consul' in proconsul help troubleshooting."
 
       - alert: ProconsulSavedFileDamaged
         expr: consul_proconsul_condition{kind="saved-file-damaged"} > 0
@@ -312,7 +312,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The file of a service, a check or the state of a TTL check in the agent's data directory is damaged. Such a service is not registered, and such a check counts as critical. A file whose owner the agent cannot tell affects no service."
-          description: "proconsul status there names the cause. Register the service or check again, or update the TTL check. Or repair the file, or delete it if it is not needed, and then run: proconsul reload"
+          description: "proconsul status there names the cause. Register the service or check again. See 'A saved service or check is damaged' in proconsul help repair."
 
       - alert: ProconsulBackupOverdue
         expr: consul_proconsul_condition{kind="backup-overdue"} > 0
@@ -320,7 +320,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The last good backup is older than the -overdue option of proconsul snapshot backup allows."
-          description: "proconsul status there names the cause. Read the log of proconsul snapshot backup. With systemd: journalctl -u proconsul-backup"
+          description: "proconsul status there names the cause. Read the log of proconsul snapshot backup. See 'Backups fail' in proconsul help troubleshooting."
 
       - alert: ProconsulMoveHoldsWrites
         expr: consul_proconsul_condition{kind="move-holds-writes"} > 0
@@ -328,7 +328,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: proconsul migrate has paused the writes of this client agent. Reads and session renewals still work."
-          description: "proconsul status there names the cause. Wait: the pause ends by itself. To end it at once, destroy the session that is named."
+          description: "proconsul status there names the cause. Wait: the pause ends by itself. To end it at once, destroy the session that is named. See 'The pause' in proconsul help migrate.md."
 
       - alert: ProconsulReleasesDiffer
         expr: consul_proconsul_condition{kind="releases-differ"} > 0
@@ -336,7 +336,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: An upgrade has replaced only some of the agent's daemons."
-          description: "proconsul status there names the cause. Finish the upgrade: proconsul restart"
+          description: "proconsul status there names the cause. Finish the upgrade with proconsul restart. See 'Steps' in proconsul help upgrade."
 
       - alert: ProconsulProxyFrozen
         expr: consul_proconsul_condition{kind="proxy-frozen"} > 0
@@ -344,7 +344,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The agent cannot read the intentions or get the certificate of one of its Envoy proxies, has ended that proxy's stream, or gets no confirmation of new rules. New denials may not take effect there. Only this agent reports the condition."
-          description: "proconsul status there names the cause. Correct the cause that is named. If Envoy's token was deleted or has expired, restart Envoy with a new one."
+          description: "proconsul status there names the cause. Correct the cause that is named. If Envoy's token is gone, restart Envoy with a new one. See 'Intentions' in proconsul help envoy.md."
 
       - alert: ProconsulProxyRejects
         expr: consul_proconsul_condition{kind="proxy-rejects"} > 0
@@ -352,7 +352,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected a resource, or the agent cannot build a part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition."
-          description: "proconsul status there names the cause. Correct the configuration entry, intention, token or service registration that causes this. Until then, Envoy uses an older or a reduced version of that part: see httpd(8)."
+          description: "proconsul status there names the cause. Correct the cause that is named. See 'Envoy gets only part of its configuration' in proconsul help envoy.md."
 
       - alert: ProconsulDutyFalters
         expr: consul_proconsul_condition{kind="duty-falters"} > 0
@@ -360,7 +360,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: More than 5 percent of the last minute's answers were late, or a duty whose failures do not reach callers at once has failed that often. Or a watch is refused, or its HTTP handler has missed the last change."
-          description: "proconsul status there names the cause. Read the cause, and the agent's log."
+          description: "proconsul status there names the cause. Read the cause, and the agent's log. See 'An agent fails at a duty' in proconsul help troubleshooting."
 
       - alert: ProconsulNodesFailed
         expr: consul_proconsul_condition{kind="nodes-failed"} > 0
@@ -368,7 +368,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: At least two nodes, and at least a tenth of all, have failed within the last 30 minutes, and have neither returned nor been replaced by new ones."
-          description: "proconsul status there names the cause. proconsul members -status=failed lists them. If their machines run, check that all agents reach each other's port serf_lan over TCP and UDP. If they are gone for good, remove them with proconsul force-leave."
+          description: "proconsul status there names the cause. If other agents see them alive, this agent's own path to them is broken. See 'Nodes fail' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeFlaps
         expr: consul_proconsul_condition{kind="node-flaps"} > 0
@@ -376,7 +376,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Gossip has declared a node failed twice within two minutes, most recently in the last minute. Its services come and go in DNS."
-          description: "proconsul status there names the cause. Run proconsul status on that machine. Check that the other agents reach that address and port over TCP and UDP, that its replies arrive, and that the machine is not overloaded."
+          description: "proconsul status there names the cause. Run proconsul status on that machine. See 'Nodes fail' in proconsul help troubleshooting."
 
       - alert: ProconsulServerLinkFails
         expr: consul_proconsul_condition{kind="server-link-fails"} > 0
@@ -384,7 +384,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A follower keeps failing to call a server that is running. The cluster still works, but may be unable to elect the next leader."
-          description: "proconsul status there names the cause. Let every server connect to the RPC port of every other one, and check their certificates. Until then, do not stop the leader."
+          description: "proconsul status there names the cause. Do not stop the leader until that path is repaired. See 'The path to a server is broken' in proconsul help troubleshooting."
 
       - alert: ProconsulSettingsDiffer
         expr: consul_proconsul_condition{kind="settings-differ"} > 0
@@ -416,7 +416,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A leader has lost its quorum while it restored a snapshot. The restore was answered with an error, and the server has returned to the cluster's data. The warning ends after 15 minutes."
-          description: "proconsul status there names the cause. Restore the snapshot again if it is still wanted."
+          description: "proconsul status there names the cause. Restore the snapshot again if it is still wanted. See 'Restoring all data' in proconsul help backup."
 
       - alert: ProconsulServerDropped
         expr: consul_proconsul_condition{kind="server-dropped"} > 0
@@ -424,7 +424,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Autopilot has dropped a dead server from Raft, and that server has not returned, been replaced by another voter, or been removed by an operator."
-          description: "proconsul status there names the cause. Start that server again. If it is permanently lost, see 'A server is dead' in proconsul help recovery."
+          description: "proconsul status there names the cause. Start that server again, or repair its network. See 'A server cannot be reached' in proconsul help troubleshooting."
 
       - alert: ProconsulServerKeptOut
         expr: consul_proconsul_condition{kind="server-kept-out"} > 0
@@ -432,7 +432,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The leader does not add a running server, because that server was removed from the enrolled machines, or cannot keep the newer data of this cluster."
-          description: "proconsul status there names the cause. Stop a server that was removed, or enroll it again. Upgrade a server that is too old. The leader's log names the server, too."
+          description: "proconsul status there names the cause. See 'A server is kept out of Raft' in proconsul help troubleshooting."
 
       - alert: ProconsulNodesAwaited
         expr: consul_proconsul_condition{kind="nodes-awaited"} > 0
@@ -440,7 +440,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A snapshot restored from another cluster contains nodes that have not joined. They keep their health status and their locks for 15 minutes, and are then removed."
-          description: "proconsul status there names the cause. Join the agents of those nodes to these servers. If a node no longer exists, remove it with PUT /v1/catalog/deregister."
+          description: "proconsul status there names the cause. Join the agents of those nodes to these servers. See 'Nodes fail' in proconsul help troubleshooting."
 
       - alert: ProconsulFloorHolds
         expr: consul_proconsul_condition{kind="floor-holds"} > 0
@@ -448,7 +448,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The percentage of a service's instances that are healthy is below the floor (the minimum) set with proconsul protect, so its failing instances get traffic too."
-          description: "proconsul status there names the cause. Find out why the checks fail: proconsul why SERVICE"
+          description: "proconsul status there names the cause. Run proconsul why SERVICE to see why the checks fail. See 'A name stops resolving' in proconsul help troubleshooting."
 
       - alert: ProconsulQuotaNear
         expr: consul_proconsul_condition{kind="quota-near"} > 0
@@ -456,7 +456,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The stored data has reached 80 percent of its quota, limits.state_max_bytes."
-          description: "proconsul status there names the cause. proconsul top names the key prefixes and services that hold the most bytes. Delete data, or raise limits.state_max_bytes on the server that is named, and reload it."
+          description: "proconsul status there names the cause. proconsul top names what holds the most bytes. Delete data, or raise limits.state_max_bytes. See 'Memory and the quota' in proconsul help sizing."
 
       - alert: ProconsulLimitRefuses
         expr: consul_proconsul_condition{kind="limit-refuses"} > 0
@@ -464,7 +464,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Within the last 10 seconds, a caller has exceeded a limit set with proconsul limit, or the limit of the configuration that is named."
-          description: "proconsul status there names the cause. Slow that caller down. Otherwise raise the setting that is named, or change the limit as proconsul-limit(1) describes."
+          description: "proconsul status there names the cause. Slow that caller down, or raise the limit that is named. See 'Limit a token or an agent' in proconsul help safeguards."
 
       - alert: ProconsulCacheFull
         expr: consul_proconsul_condition{kind="cache-full"} > 0
@@ -472,7 +472,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: For a minute, a cache has had no room for data that callers keep asking for. They still get their answers, but these are slower and cost the servers more."
-          description: "proconsul status there names the cause. Give the agent more memory, or raise limits.cache_max_bytes and restart it."
+          description: "proconsul status there names the cause. Give the agent more memory, or raise limits.cache_max_bytes and restart it. See 'Caches' in proconsul help resource-limits."
 
       - alert: ProconsulDiskFull
         expr: consul_proconsul_condition{kind="disk-full"} > 0
@@ -480,7 +480,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The disk that holds a server's data directory has little free space left."
-          description: "proconsul status there names the cause. Free up space on that disk."
+          description: "proconsul status there names the cause. Free up space on that disk. See 'A disk is full' in proconsul help troubleshooting."
 
       - alert: ProconsulDiskSlow
         expr: consul_proconsul_condition{kind="disk-slow"} > 0
@@ -488,7 +488,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A server takes a long time to write its Raft log to disk."
-          description: "proconsul status there names the cause. Find what else uses that disk, or move the data directory to a faster one."
+          description: "proconsul status there names the cause. See 'A server lags' in proconsul help troubleshooting."
 
       - alert: ProconsulProxyOmits
         expr: consul_proconsul_condition{kind="proxy-omits"} > 0
@@ -496,7 +496,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because proconsul lacks the feature, or because a lookup keeps failing. Only this agent reports the condition."
-          description: "proconsul status there names the cause. Correct the configuration entry, service registration or lookup that is named."
+          description: "proconsul status there names the cause. Correct the configuration entry, service registration or lookup that is named. See 'Envoy gets only part of its configuration' in proconsul help envoy.md."
 
       - alert: ProconsulProxyDrains
         expr: consul_proconsul_condition{kind="proxy-drains"} > 0
@@ -504,7 +504,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections from before. Intentions do not apply to the requests on them. Only this agent reports the condition."
-          description: "proconsul status there names the cause. Wait for Envoy's drain time to pass, which is 10 minutes by default. To close those connections now, restart the Envoys that are named."
+          description: "proconsul status there names the cause. Wait for Envoy's drain time to pass, or restart the Envoys that are named. See 'Changing the protocol from tcp to http' in proconsul help envoy-intentions."
 
       - alert: ProconsulReplicationOmits
         expr: consul_proconsul_condition{kind="replication-omits"} > 0
@@ -512,7 +512,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not have. It is left out in that datacenter, and such an intention denies connections there."
-          description: "proconsul status there names the cause. Change that configuration entry or intention, or run the same release in all datacenters."
+          description: "proconsul status there names the cause. Change that configuration entry or intention, or run the same release in all datacenters. See 'What is copied' in proconsul help datacenters."
 
       - alert: ProconsulClientUnfiltered
         expr: consul_proconsul_condition{kind="client-unfiltered"} > 0
@@ -520,7 +520,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A node that is named in consul_clients runs Consul 1.19 or later. Such a client expects the servers to filter instances by health, which these servers do not do for it."
-          description: "proconsul status there names the cause. Run Consul 1.18 or earlier on that machine, or let its programs ask an agent of proconsul for healthy instances."
+          description: "proconsul status there names the cause. See 'An agent runs a newer Consul' in proconsul help troubleshooting."
 
       - alert: ProconsulBackupFails
         expr: consul_proconsul_condition{kind="backup-fails"} > 0
@@ -528,7 +528,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A run of proconsul snapshot backup through this agent has failed, and none has succeeded since."
-          description: "proconsul status there names the cause. Read the log of proconsul snapshot backup. With systemd: journalctl -u proconsul-backup"
+          description: "proconsul status there names the cause. Read the log of proconsul snapshot backup. See 'Backups fail' in proconsul help troubleshooting."
 
       - alert: ProconsulBackupMissing
         expr: consul_proconsul_condition{kind="backup-missing"} > 0
@@ -536,7 +536,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The cluster has had a token with the policy backup for three hours, as enroll and init create one, but no run of proconsul snapshot backup is recorded. The leader reports this."
-          description: "proconsul status there names the cause. On a server, run systemctl start proconsul-backup, and read journalctl -u proconsul-backup. If you make backups in another way, run proconsul snapshot backup -overdue=0 once."
+          description: "proconsul status there names the cause. See 'Backups fail' in proconsul help troubleshooting."
 
       - alert: ProconsulCentralConfigOff
         expr: consul_proconsul_condition{kind="proxy-central-off"} > 0
@@ -544,7 +544,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Configuration entries have a setting for a sidecar or gateway of this agent, but enable_central_service_config is off on the agent. Only this agent reports the condition."
-          description: "proconsul status there names the cause. Set enable_central_service_config = true and restart the agent, or put the setting into the registration."
+          description: "proconsul status there names the cause. Set enable_central_service_config = true and restart the agent, or put the setting into the registration. See 'enable_central_service_config' in proconsul help reference/configuration."
 
       - alert: ProconsulMoveUnfinished
         expr: consul_proconsul_condition{kind="move-unfinished"} > 0
@@ -552,7 +552,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The gossip pool has servers with successor = true, or the previous servers are still running. The cause says which servers this client agent uses, and whether it is ready to migrate."
-          description: "proconsul status there names the cause. Continue with the steps in proconsul-migrate(1)."
+          description: "proconsul status there names the cause. Continue the migration. See 'From a later Consul' in proconsul help migrate.md."
 
       - alert: ProconsulAddressUnbound
         expr: consul_proconsul_condition{kind="address-unbound"} > 0
@@ -560,7 +560,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The agent advertises an address of this machine to other agents, but nothing was listening on that address when the agent started."
-          description: "proconsul status there names the cause. Make advertise_addr and advertise_addr_wan agree with bind_addr, and restart the agent."
+          description: "proconsul status there names the cause. Make advertise_addr and advertise_addr_wan agree with bind_addr, and restart the agent. See 'The path to a server is broken' in proconsul help troubleshooting."
 
       - alert: ProconsulRecursorSilent
         expr: consul_proconsul_condition{kind="recursor-silent"} > 0
@@ -568,7 +568,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: One of the agent's recursors has answered none of its last DNS questions. The other recursors are asked first until it answers again."
-          description: "proconsul status there names the cause. Check that DNS server and the network path to it, or remove it from recursors and reload the agent."
+          description: "proconsul status there names the cause. Check that DNS server and the network path to it, or remove it from recursors and reload the agent. See 'Settings' in proconsul help dns."
 
       - alert: ProconsulSharingPartial
         expr: consul_proconsul_condition{kind="sharing-partial"} > 0
@@ -576,7 +576,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Some servers have shared_services and others do not, or some instances have not yet moved after that key was changed."
-          description: "proconsul status there names the cause. Give shared_services the same value at all servers, and restart them one at a time. The log of the server that is named says why an instance has not moved."
+          description: "proconsul status there names the cause. Give shared_services the same value at all servers. The log of the server that is named says why an instance has not moved. See 'Turn it on' in proconsul help shared-services."
 
       - alert: ProconsulSharedIDReused
         expr: consul_proconsul_condition{kind="shared-id-reused"} > 0
@@ -584,7 +584,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: In the last 10 minutes, a healthy shared instance was replaced by one with the same service ID and another address, whose caller did not register its own address. Behind source NAT, the servers cannot tell such replicas apart."
-          description: "proconsul status there names the cause. Pass the callers' addresses on: let an HTTP balancer set X-Forwarded-For, and let any other keep the source address. With the Helm chart, set ui.service.preserveSourceIP. Or else give each instance a service ID of its own. The leader's log names the ID and both addresses."
+          description: "proconsul status there names the cause. Let the balancer pass the addresses of callers on, or give each instance a service ID of its own. The leader's log names the ID. See 'Callers' in proconsul help shared-services."
 
       - alert: ProconsulInstanceUnshared
         expr: consul_proconsul_condition{kind="instance-unshared"} > 0
@@ -592,7 +592,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: With shared_services, a caller on another machine has registered an instance that cannot be shared. It stays with the server that took it, so heartbeats and deregistrations work only there."
-          description: "proconsul status there names the cause. That server's log names the instances, and proconsul why SERVICE says what to change. To keep an instance with one server on purpose, register it with ?shared=false."
+          description: "proconsul status there names the cause. That server's log names the instances, and proconsul why SERVICE says what to change. See 'What is shared' in proconsul help shared-services."
 
       - alert: ProconsulInstanceCopies
         expr: consul_proconsul_condition{kind="instance-copies"} > 0
@@ -600,7 +600,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The same service, address and port are registered at more than one server, as happens when applications register through a load balancer."
-          description: "proconsul status there names the cause. Set shared_services = true at all servers, or let the load balancer send each application to the same server every time."
+          description: "proconsul status there names the cause. Set shared_services = true at all servers, or let the load balancer send each application to the same server every time. See 'Turn it on' in proconsul help shared-services."
 
       - alert: ProconsulScriptFails
         expr: consul_proconsul_condition{kind="script-fails"} > 0
@@ -608,7 +608,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The last run of a watch's script has failed, or the script of a check has failed and printed that the system denied it access. Only this agent reports the condition."
-          description: "proconsul status there names the cause. Try the script as the user that is named. If it lacks rights, grant them, or set script_user and restart the agent. In a container, CONSUL_UID also sets the user. See Scripts in healthd(8)."
+          description: "proconsul status there names the cause. Try the script as the user that is named. See 'Scripts' in proconsul help services.md."
 
       - alert: ProconsulSandboxIncomplete
         expr: consul_proconsul_condition{kind="sandbox-incomplete"} > 0
@@ -616,7 +616,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The host cannot give a daemon a part of its sandbox, such as seccomp or Landlock's rules for files. The daemon works and keeps its other defences, but an intruder in it could do more."
-          description: "proconsul status there names the cause. Remove the cause and restart the agent, or accept the loss. A unit's SystemCallFilter must allow seccomp and the three calls of Landlock. See proconsul-powers(7)."
+          description: "proconsul status there names the cause. Remove the cause and restart the agent, or accept the loss. See 'Hosts that cannot give a defence' in proconsul help privileges."
 
       - alert: ProconsulRestartAwaited
         expr: consul_proconsul_condition{kind="restart-awaited"} > 0
@@ -624,7 +624,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A reload has found changed keys that take effect only after a restart."
-          description: "proconsul status there names the cause. To restart one daemon, run proconsul restart DAEMON on that machine. To restart the whole agent, use its service manager, or stop and start it."
+          description: "proconsul status there names the cause. Restart what is named. For one daemon, run proconsul restart DAEMON on that machine. See 'Restarts and leaving' in proconsul help operating."
 
       - alert: ProconsulJoinFailed
         expr: consul_proconsul_condition{kind="join-failed"} > 0
@@ -632,7 +632,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The agent's last attempt to join has failed, and it knows no other server in that gossip pool."
-          description: "proconsul status there names the cause. Check that the addresses in retry_join are correct and reachable, and that all agents have the same gossip key and datacenter."
+          description: "proconsul status there names the cause. See 'An agent does not join' in proconsul help troubleshooting."
 
       - alert: ProconsulLookupFailed
         expr: consul_proconsul_condition{kind="lookup-failed"} > 0
@@ -640,4 +640,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The last cloud auto-join look-up for retry_join has failed or found no addresses, and the agent knows no other server in that gossip pool."
-          description: "proconsul status there names the cause. Check the provider's line in retry_join, and the credentials and permissions that proconsul-cloud(7) lists for that provider."
+          description: "proconsul status there names the cause. See 'If an agent does not join' in proconsul help cloud.md."

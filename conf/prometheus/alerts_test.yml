@@ -96,11 +96,11 @@ tests:
           - exp_labels: {severity: warning, dc: a, instance: c1, daemon: dnsd}
             exp_annotations:
               summary: dnsd on c1 is down, or keeps restarting
-              description: Read its log there, as by journalctl -u proconsul-dnsd.
+              description: Read its log there. See 'A daemon fails' in proconsul help troubleshooting.
           - exp_labels: {severity: warning, dc: a, instance: c1, daemon: raftd}
             exp_annotations:
               summary: raftd on c1 is down, or keeps restarting
-              description: Read its log there, as by journalctl -u proconsul-raftd.
+              description: Read its log there. See 'A daemon fails' in proconsul help troubleshooting.
 
   - name: crashes count, and planned restarts do not
     interval: 1m
@@ -116,7 +116,7 @@ tests:
           - exp_labels: {severity: warning, dc: a, instance: c1, daemon: raftd}
             exp_annotations:
               summary: raftd on c1 is down, or keeps restarting
-              description: Read its log there, as by journalctl -u proconsul-raftd.
+              description: Read its log there. See 'A daemon fails' in proconsul help troubleshooting.
 
   - name: a refused reload is one alert for all daemons
     interval: 1m
@@ -204,11 +204,11 @@ tests:
           - exp_labels: {severity: warning, dc: a}
             exp_annotations:
               summary: a has had no good backup for hours
-              description: Read journalctl -u proconsul-backup on a server, or set backups up as in docs/backup.md.
+              description: See 'Backups fail' in proconsul help troubleshooting.
           - exp_labels: {severity: warning, dc: b}
             exp_annotations:
               summary: b has had no good backup for hours
-              description: Read journalctl -u proconsul-backup on a server, or set backups up as in docs/backup.md.
+              description: See 'Backups fail' in proconsul help troubleshooting.
 
   - name: a service stays down while the lead moves, another recovers, and some have no name
     interval: 1m

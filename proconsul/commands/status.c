@@ -176,9 +176,10 @@ status_public(struct run *run, const char *why)
 	else if (leader != NULL)
 		status_add_fault(&s, &run->arena, FAULT_NO_LEADER, SLICE(""),
 		    SLICE(""),
-		    SLICE("To see the cause, run this command with the agent's "
-			  "agent_master token, or as root on the agent's "
-			  "machine."));
+		    arena_printf(&run->arena,
+			"The cause is shown only to the agent's agent_master "
+			"token, or to root on its machine. %s",
+			condition_rows[FAULT_NO_LEADER].advice));
 	return (s);
 }
 
@@ -244,8 +245,9 @@ starts_advise(struct run *run, const char *run_dir, struct agent_status *status)
 		}
 		if ((command = supervisor_daemon_advice(&s, f->subject)) !=
 		    NULL)
-			f->advice = arena_printf(&run->arena, "%.*s Run: %s",
-			    SLICE_ARGS(f->advice), command);
+			f->advice = arena_printf(&run->arena,
+			    "To start it, run `%s`. %.*s", command,
+			    SLICE_ARGS(f->advice));
 	}
 }
 

@@ -116,8 +116,8 @@ enrolled_ca_follow(struct raftd *d, const struct wall *trusted_end)
 	static const char *const parts[] = { "CA", "enroll.ca_cert" };
 	static const char advice[] =
 	    "No certificate of an enrolled agent outlasts the agents' CA, and "
-	    "that does not renew itself. Run proconsul enroll replace ca; see "
-	    "proconsul-enrollment(7).";
+	    "that does not renew itself. Run proconsul enroll replace ca. See "
+	    "'The steps' in proconsul help replace-ca.";
 
 	signer_follow(d, trusted_end);
 	if (!config_is_enrolled(d->daemon->config))
@@ -192,10 +192,8 @@ static void
 enrolled_advise(void)
 {
 	static const char advice[] =
-	    "This enrolled agent renews its certificate by itself. Check its "
-	    "clock and those of the servers, and its connection to their RPC "
-	    "port. If the machine was removed, enroll it again: see "
-	    "proconsul-enroll(1).";
+	    "This enrolled agent renews its certificate by itself. See "
+	    "'Certificates' in proconsul help enrollment.md.";
 
 	condition_advise(FAULT_CERT_ENDED, OWN, advice);
 	condition_advise(FAULT_CERT_EARLY, OWN, advice);

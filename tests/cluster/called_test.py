@@ -35,9 +35,11 @@ def advice_of_an_agent(f):
     agent.cli("reload")
     wait_for("a refused reload", lambda: "reload-refused" in kinds(agent))
     for name in "consul", "proconsul", "consul-18":
-        contains(run(name, agent, "status"), f"then run: {name} reload\n")
+        contains(run(name, agent, "status"), f"then run {name} reload.")
+        contains(run(name, agent, "status"), f" in {name} help operating.")
     seen = json.loads(run("consul", agent, "status", "-format=json"))
-    same([one["Advice"].split(": ")[-1] for one in seen["Faults"]], ["proconsul reload"])
+    (fault,) = seen["Faults"]
+    contains(fault["Advice"], "then run proconsul reload.")
 
 
 def texts_of_users(f):

@@ -28,7 +28,7 @@ def one_emptied(f):
     empty(b)
     b.start()
     c.start()
-    contains(wait_for("the fault", lambda: own_fault(b, "log-incomplete"))["Advice"], "recovery")
+    contains(wait_for("the fault", lambda: own_fault(b, "log-incomplete"))["Advice"], "help repair")
     loses_elections(c)
     c.kill()
     restart(b)

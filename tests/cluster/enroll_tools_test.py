@@ -63,7 +63,7 @@ def ends(f):
     restart(site, server)
     (row,) = wait_for("the warning", lambda: conditions(server, "certificate-expires"))
     contains(row["Cause"], "enroll.ca_cert: valid until")
-    contains(row["Advice"], "proconsul-enrollment(7)")
+    contains(row["Advice"], "proconsul help replace-ca")
     restart(site, client)
     Path(site.ca).write_text(cert)
 

@@ -9,7 +9,7 @@ import re
 
 from harness import network
 from harness.clusters import Federation
-from harness.comparisons import same
+from harness.comparisons import contains, same
 from harness.conditions import command, found, until, wait_until_cleared
 from harness.tap import Tap
 from harness.waits import settle, wait_for
@@ -24,6 +24,19 @@ def warnings(agent):
     """Returns the kinds of the warnings, once there is no fault and nothing is unknown."""
     seen = seen_at(agent)
     return seen["Exit"] == 0 and [one["Kind"] for one in seen["Warnings"]]
+
+
+def blames_own_path(agent, kind, code):
+    """Waits for that exit code, with `kind` as the gravest finding, and checks all advice."""
+
+    def findings():
+        seen = seen_at(agent)
+        rows = seen["Faults"] + seen["Warnings"]
+        return seen["Exit"] == code and rows and rows[0]["Kind"] == kind and rows
+
+    advice = [one["Advice"] for one in wait_for(f"{kind} with exit code {code}", findings)]
+    contains(advice[0], "this agent's own path")
+    same(re.findall(r"force-leave|peers\.json|recovery", " ".join(advice)), [])
 
 
 class Story:
@@ -58,7 +71,7 @@ class Story:
         for agent in self.leader, second:
             until(agent, "server-link-fails", text + re.escape(second.host) + ":8300: .+")
             wait_for("only a warning", lambda a=agent: warnings(a) == ["server-link-fails"])
-        same(seen_at(first)["Exit"], 1)
+        blames_own_path(first, "server-unreachable", 0)
         self.heal()
         wait_until_cleared(self.leader, "server-link-fails")
 
@@ -81,6 +94,16 @@ class Story:
         wait_for("only a warning", lambda: "server-unreachable" in (warnings(self.client) or []))
         same(seen_at(self.client)["Leader"], self.leader.name)
         until(self.client, "server-unreachable", self.leader.name + " cannot be reached: .+")
+
+    def client_without_servers(self):
+        self.heal()
+        self.drop(self.client, self.first, "dport", "8300")
+        blames_own_path(self.client, "server-unreachable", 0)
+        for server in self.leader, self.second:
+            self.drop(self.client, server, "dport", "8300")
+        blames_own_path(self.client, "no-leader", 1)
+        self.heal()
+        wait_for("a leader", lambda: seen_at(self.client)["Leader"])
 
     def dead_leader(self):
         """The followers still name a leader for some seconds if it falls silent."""
@@ -106,6 +129,7 @@ def main():
             tap.test("every server tells that a follower misses another", story.followers_apart)
             tap.test("an agent without UDP warns, and its peers do not", story.without_udp)
             tap.test("a client that misses only the leader warns", story.client_without_leader)
+            tap.test("a client that is cut off blames its own path", story.client_without_servers)
             tap.test("a dead leader is not taken on the followers' word", story.dead_leader)
             tap.test("no daemon has crashed", f.check_no_crash)
 

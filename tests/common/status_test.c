@@ -222,6 +222,27 @@ test_lag_costs_the_tolerance(void)
 }
 
 static void
+test_only_a_server_can_excuse_a_silent_one(void)
+{
+	const struct status_server rows[] = { voter("a", "leader", 9, ""),
+		voter("b", "follower", 9, ""),
+		voter("c", "unknown", 0, "timeout") };
+	enum server_seen seen[3] = { [2] = SEEN_IN_GOSSIP };
+	struct status_cluster all = { rows, 3, &rows[0], .seen = seen };
+	struct agent_status s = { 0 };
+
+	status_judge_servers(&s, &arena, &all);
+	CHECK(has_fault(&s, 0, "c cannot be reached: timeout"));
+	CHECK(slice_starts_with(s.faults.items[0].advice, SLICE("Gossip")));
+	CHECK_EQ(status_count(&s, FAULT_TOLERANCE), 1);
+	seen[2] = SEEN_WORKING;
+	s = (struct agent_status){ 0 };
+	status_judge_servers(&s, &arena, &all);
+	CHECK_EQ(s.faults.count, 0);
+	CHECK_EQ(s.warnings.count, 1);
+}
+
+static void
 test_causes_of_no_leader(void)
 {
 	const struct status_server rows[] = {
@@ -475,6 +496,7 @@ main(void)
 	RUN(test_malformed_reports);
 	RUN(test_releases_differ);
 	RUN(test_lag_costs_the_tolerance);
+	RUN(test_only_a_server_can_excuse_a_silent_one);
 	RUN(test_causes_of_no_leader);
 	RUN(test_brief_errors);
 	RUN(test_no_leader_while_raftd_hangs);
