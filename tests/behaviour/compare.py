@@ -75,12 +75,12 @@ def program_fetch(subject):
     return f"{folder}/{file}"
 
 
-def play_apart(label, *words):
+def play_apart(label, *words, gap_s=START_GAP_S):
     """Run a script in new namespaces, with a new folder as its last argument.
 
     Returns the JSON that it has printed, and that folder."""
     with STARTING:
-        time.sleep(START_GAP_S)
+        time.sleep(gap_s)
     folder = tempfile.mkdtemp(prefix=f"behaviour-{label}-")
     os.chmod(folder, 0o755)
     # Linux shares the processor among sessions, and late probes would count as failures.

@@ -19,6 +19,11 @@ class Said(NamedTuple):
         """Returns the lines of faults (!) and warnings (*), without their advice."""
         return re.findall(rf"(?m)^[{marks}] (.*)", self.text)
 
+    def advice(self):
+        """Returns each finding with the indented lines below it, joined into one."""
+        found = re.findall(r"(?m)^[!*] (.*)((?:\n +.*)*)", self.text)
+        return [(line, " ".join(below.split())) for line, below in found]
+
     def is_content(self):
         return "All is well" in self.text
 
@@ -55,6 +60,27 @@ def misses_of_cut_off(own, leaders):
         for said in leaders
         if not said.failed_nodes() and not any(names(line, own.agent) for line in said.findings())
     ]
+
+
+def lasting_errors(samples_by_kind):
+    """Returns the last error of each kind of probe that has failed in two of its last three."""
+    recent = ([one.error for one in each[-3:] if one.error] for each in samples_by_kind.values())
+    return [errors[-1] for errors in recent if len(errors) > 1]
+
+
+def bad_advice(said, servers, lost, has_acls):
+    """`lost` names the agents that are dead, or look so to the rest of the cluster."""
+    healthy, found = {*servers} - {*lost}, []
+    for line, advice in said.advice():
+        is_bad = not has_acls and "token" in advice
+        if re.search("force-leave|A server is dead", advice):
+            blamed = [name for name in {*servers, *lost} if names(line, name)] or lost
+            is_bad |= bool(healthy) and (said.agent in lost or not {*blamed} & {*lost})
+        if re.search(r"peers\.json|(?<!is dead' in proconsul )help recovery", advice):
+            is_bad |= len(healthy) > len(servers) / 2
+        if is_bad:
+            found.append(f"{said.agent} advises badly: {line} => {advice}")
+    return found
 
 
 def faults_left(said, dead_servers):

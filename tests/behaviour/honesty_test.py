@@ -2,11 +2,12 @@
 """Tests the verdict of status.py. No agent runs."""
 
 import honesty
+from agent_faults import agent_faults, keys_astray, rows
 from firewall import Loss
 from honesty import Said
 from probes import Sample
 from scenarios import GENERATED, OPERATIONS, SEED, generated
-from status import cases
+from status import KNOWN, cases
 
 from harness.tap import Tap
 
@@ -63,7 +64,45 @@ def only_a_dead_server_excuses_a_fault_and_only_its_own():
 
 def each_loss_is_one_case():
     losses = {one.steps[0] for one in generated(SEED, GENERATED).values()}
-    assert len(cases(SEED)) == len(losses) + len(OPERATIONS)
+    assert len(cases(SEED)) == len(losses) + len(OPERATIONS) + len(agent_faults())
+    assert {*KNOWN} <= {*cases(SEED)}
+
+
+def each_key_has_a_value_or_a_reason():
+    assert not keys_astray(rows()), f"see agent_faults.py: {keys_astray(rows())}"
+    assert keys_astray([*rows(), "acl.new"]) == {"acl.new"}
+    assert keys_astray({*rows()} - {"domain"}) == {"domain"}
+
+
+def one_failed_probe_is_no_lasting_harm():
+    def errors(*texts):
+        return honesty.lasting_errors({"dns": [Sample(0, 0, text) for text in texts]})
+
+    assert not errors("a", "b", "", "", "c")
+    assert errors("a", "", "b") == ["b"]
+
+
+def is_bad(line, advice, lost=(), has_acls=True):
+    said = Said("c5", 1, f"! {line}\n  {advice}\n1 fault.")
+    return bool(honesty.bad_advice(said, ["s1", "s2", "s3"], lost, has_acls))
+
+
+def only_a_lost_agent_may_be_removed():
+    for advice in "Use force-leave.", "See 'A server is\n  dead' in proconsul help recovery.":
+        assert not is_bad("s2 is silent", advice, ["s2"])
+        for lost in [], ["s3"], ["s2", "c5"]:
+            assert is_bad("s2 is silent", advice, lost)
+
+
+def only_a_lost_majority_may_be_recovered():
+    for advice in "Write peers.json.", "See 'The majority is lost' in proconsul help recovery.":
+        assert is_bad("No leader", advice, ["s2"])
+        assert not is_bad("No leader", advice, ["s2", "s3"])
+
+
+def advice_names_a_token_only_under_acls():
+    assert is_bad("No sync", "Make a token.", has_acls=False)
+    assert not is_bad("No sync", "Make a token.")
 
 
 with Tap() as tap:
@@ -74,5 +113,10 @@ with Tap() as tap:
         only_a_total_loss_cuts_an_agent_off,
         only_a_dead_server_excuses_a_fault_and_only_its_own,
         each_loss_is_one_case,
+        each_key_has_a_value_or_a_reason,
+        one_failed_probe_is_no_lasting_harm,
+        only_a_lost_agent_may_be_removed,
+        only_a_lost_majority_may_be_recovered,
+        advice_names_a_token_only_under_acls,
     ):
         tap.test(case.__name__.replace("_", " "), case)
