@@ -3,6 +3,7 @@
 #include "proconsul/lib/client_env.h"
 #include "proconsul/lib/files.h"
 #include "replace.h"
+#include "scraped.h"
 
 OPTIONS(enroll_refresh_options, FOLDER_OPTION, NO_CLIENT_FLAGS)
 
@@ -79,6 +80,7 @@ static int
 refresh_locked(struct init *folder)
 {
 	struct run *run = folder->run;
+	const char *former = init_text_on_disk(folder, INIT_TARGETS);
 	const struct json *members;
 
 	if (path_is_taken(init_path(folder, PLAN_FILE)))
@@ -91,7 +93,7 @@ refresh_locked(struct init *folder)
 	    folder_connect(folder) || retired_follow(folder) ||
 	    gossip_key_follow(folder))
 		return (1);
-	if ((members = doc_get(run, "/v1/agent/members")) == NULL)
+	if ((members = scraped_list(folder, former)) == NULL)
 		return (run_fail(run, "Error listing the members"));
 	if (targets_plan(folder, members) || outputs_write(folder))
 		return (1);

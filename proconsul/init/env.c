@@ -1,11 +1,8 @@
 /* The files of the operator's folder that name machines; see init.h. */
-#include "common/model/member_status.h"
 #include "init.h"
 #include "proconsul/lib/client_env.h"
 #include "proconsul/lib/doc.h"
 #include "texts.h"
-
-#define TARGETS INIT_PROMETHEUS "targets.json"
 
 static const char *
 host_of(const struct init *init, const struct machine *m)
@@ -116,32 +113,25 @@ env_plan(struct init *init)
 /* --- The targets of Prometheus. --- */
 
 static void
-target_put(const struct init *init, struct buf *text, const char *host,
-    const char *name)
+target_put(struct buf *text, const char *host, const char *name,
+    const char *datacenter)
 {
 	buf_printf(text, "%s  {\"targets\": [", text->size > 0 ? ",\n" : "");
 	json_put_text(text, slice_of_text(host));
 	buf_put_text(text, "], \"labels\": {\"instance\": ");
 	json_put_text(text, slice_of_text(name));
-	buf_printf(text, ", \"dc\": \"%s\"}}", init->common.datacenter);
+	buf_put_text(text, ", \"dc\": ");
+	json_put_text(text, slice_of_text(datacenter));
+	buf_put_text(text, "}}");
 }
 
-/* A member that has failed stays a target, so that its alert goes on. */
 static void
-members_put(const struct init *init, struct buf *text, const struct json *all)
+agents_put(struct run *run, struct buf *text, const struct json *agents)
 {
-	struct run *run = init->run;
-
-	DOC_FOREACH(m, all) {
-		const char *ip = doc_text(run, m, "Addr");
-
-		if (!doc_is(m, "Status", run_printf(run, "%d", MEMBER_LEFT)))
-			target_put(init, text,
-			    run_printf(run,
-				strchr(ip, ':') != NULL ? "[%s]:%s" : "%s:%s",
-				ip, INIT_HTTPS_PORT),
-			    doc_text(run, m, "Name"));
-	}
+	DOC_FOREACH(one, agents)
+		target_put(text, doc_text(run, one, "Host"),
+		    doc_text(run, one, "Name"),
+		    doc_text(run, one, "Datacenter"));
 }
 
 /* Returns whether the file of an enrolled cluster knows more than the record.
@@ -149,7 +139,7 @@ members_put(const struct init *init, struct buf *text, const struct json *all)
 static bool
 targets_stay(const struct init *init)
 {
-	const char *old = init_text_on_disk(init, TARGETS);
+	const char *old = init_text_on_disk(init, INIT_TARGETS);
 
 	return (init->is_enrolling && *old != '\0' &&
 		(init->contact == NULL ||
@@ -158,19 +148,20 @@ targets_stay(const struct init *init)
 }
 
 int
-targets_plan(struct init *init, const struct json *members)
+targets_plan(struct init *init, const struct json *agents)
 {
 	struct buf text = { 0 };
 
-	if (members != NULL)
-		members_put(init, &text, members);
+	if (agents != NULL)
+		agents_put(init->run, &text, agents);
 	else if (targets_stay(init))
 		return (0);
 	else
 		for (const struct machine *m = init->machines; m != NULL;
 		     m = m->next)
-			target_put(init, &text, host_of(init, m), m->name);
-	return (output_add(init, OUTPUT_CHANGING, TARGETS,
+			target_put(&text, host_of(init, m), m->name,
+			    init->common.datacenter);
+	return (output_add(init, OUTPUT_CHANGING, INIT_TARGETS,
 	    arena_printf(
 		&init->run->arena, "[\n%s\n]\n", run_keep(init->run, &text))));
 }

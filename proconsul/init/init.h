@@ -168,12 +168,14 @@ int folders_delete(struct init *, const struct machine *);
 
 /* --- env.c --- */
 
+#define INIT_TARGETS INIT_PROMETHEUS "targets.json"
+
 int env_plan(struct init *);
 /* Returns the servers that env lists, as HOST:PORT with blanks between. */
 const char *env_servers(const struct init *);
-/* Add the targets of Prometheus to the outputs: these members of the cluster,
- * or with NULL the machines of the record. */
-int targets_plan(struct init *, const struct json *members);
+/* Add the targets of Prometheus to the outputs: these agents, each with Host,
+ * Name and Datacenter, or with NULL the machines of the record. */
+int targets_plan(struct init *, const struct json *agents);
 
 /* --- retired.c --- */
 

@@ -15,7 +15,7 @@ from harness.comparisons import contains, same
 from harness.manual import section
 from harness.programs import PROGRAM, run
 from harness.tap import Tap
-from harness.waits import wait_for
+from harness.waits import soon, wait_for
 
 TRUST = "/v1/operator/enroll/trust"
 
@@ -178,6 +178,31 @@ class Story(Operator):
         self.sees("Success", "kv", "put", "-datacenter=dc2", "back", "again")
         self.shares("db")
 
+    def monitors(self):
+        """Prometheus gets the agents of both datacenters, and keeps those of a failed one"""
+        external = json.dumps({"Node": "external", "Address": "192.0.2.7"})
+        path = f"/v1/catalog/register?token={self.manager}"
+        wait_for("an external node", lambda: self.b1.put(path, external))
+        machines = {"a1": "dc1", "b1": "dc2", "b2": "dc2", "c1": "dc2"}
+        wanted = [
+            {
+                "targets": [getattr(self, name).host + ":8501"],
+                "labels": {"instance": name, "dc": dc},
+            }
+            for name, dc in machines.items()
+        ]
+        refresh = PROGRAM, "enroll", "refresh", f"-dir={self.folder}"
+
+        def targets():
+            run(*refresh)
+            return json.loads((self.folder / "admin/prometheus/targets.json").read_text())
+
+        soon(targets, wanted)
+        for server in self.b1, self.b2:
+            server.kill()
+        contains(run(*refresh), "the agents of dc2 could not be listed")
+        same(targets(), wanted)
+
 
 def main():
     network.private()
@@ -193,6 +218,7 @@ def main():
                 story.replaces,
                 story.restarts,
                 story.remembers,
+                story.monitors,
             )
             run_steps(tap, steps)
         finally:
