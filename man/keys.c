@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/codec/type_shape.h"
+#include "common/config/config_compared.h"
 #include "common/config/config_defaults.h"
 #include "common/config/config_docs.h"
 #include "common/config/config_rows.h"
@@ -155,6 +156,11 @@ keys_each(enum key_set set, key_fn *print, const char *prefix)
 void
 key_fate_print(const struct config_doc *doc)
 {
+	if (config_compared_mark(doc) == CONFIG_COMPARED)
+		printf("Servers warn if they differ in it. ");
+	else if (config_compared_mark(doc) == CONFIG_ENFORCED)
+		printf("Servers warn if they differ in it, and a weaker value "
+		       "is a fault after an hour. ");
 	if (doc->fate == CONFIG_APPLIED) {
 		puts("Applied on reload.");
 		return;

@@ -71,6 +71,7 @@ other_of(const struct raftd *d, const struct member *member)
 static void
 causes_hide(struct status_raised *raised)
 {
+	raised->settings.count = 0;
 	for (size_t i = 0; i < raised->faults.count; i++) {
 		struct status_fault *f = &raised->faults.items[i];
 		enum status_fault_kind kind = status_fault_kind(f);

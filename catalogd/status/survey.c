@@ -1,11 +1,13 @@
 /* The state of the cluster for callers, log and metrics; see survey.h. */
 #include <signal.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "backup.h"
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/ca.h"
+#include "catalogd/core/settings.h"
 #include "catalogd/forward/peer.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
@@ -15,6 +17,7 @@
 #include "common/metrics/metrics_heap.h"
 #include "common/model/trouble_tag.h"
 #include "copies.h"
+#include "datacenters.h"
 #include "failures.h"
 #include "gauges.h"
 #include "links.h"
@@ -28,7 +31,7 @@
 #define LEADERLESS_S	 3  /* between rounds; most elections take less */
 #define LEADING_S	 10 /* between the leader's rounds for the metrics */
 #define FOLLOWING_S	 15 /* between a follower's rounds */
-#define MISSING_S	 4  /* the same while it misses a server */
+#define MISSING_S	 4  /* the same while it misses a server, or differs */
 #define LEADER_DEADLINE	 SECONDS(1)
 #define LEADER_TRIES_MAX 3
 
@@ -52,6 +55,8 @@ struct survey {
 	struct gauges gauges;
 	struct copies copies;
 	struct missed_servers links;
+	struct weak_keys weak_keys;
+	struct failed_datacenters datacenters;
 	bool is_measured;
 	bool has_leader;
 	bool is_leader;
@@ -465,12 +470,30 @@ next_round_set(struct catalogd *c)
 	struct survey *v = c->survey;
 	double pause = v->links.count > 0 ? MISSING_S : FOLLOWING_S;
 
+	if (condition_is_raised(FAULT_SETTINGS_DIFFER) ||
+	    condition_is_raised(FAULT_LAX))
+		pause = MISSING_S;
 	if (v->is_leader || !v->has_leader)
 		pause = v->is_leader ? LEADING_S : LEADERLESS_S;
 	if (v->next_round.repeat == pause)
 		return;
 	v->next_round.repeat = pause;
 	ev_timer_again(c->daemon->loop, &v->next_round);
+}
+
+static void
+settings_follow(
+    struct survey *v, const struct status_cluster *all, struct arena *arena)
+{
+	struct settings_verdict verdict;
+	struct timespec uptime;
+
+	clock_gettime(CLOCK_BOOTTIME, &uptime);
+	verdict = settings_judge(&v->weak_keys, all,
+	    (struct instant){ SECONDS(uptime.tv_sec).ns }, arena);
+	condition_set(FAULT_LAX, verdict.lax.items, verdict.lax.count);
+	condition_set(FAULT_SETTINGS_DIFFER, verdict.differing.items,
+	    verdict.differing.count);
 }
 
 static void
@@ -491,6 +514,9 @@ on_round(struct catalogd *c, const struct status_cluster *all)
 	}
 	if (c->daemon->config->is_server) {
 		links_follow(&v->links, v->is_leader ? NULL : all);
+		if (all != NULL)
+			settings_follow(v, all, &arena);
+		datacenters_follow(&v->datacenters, c);
 		next_round_set(c);
 	}
 	/* The command has no token, so a client counts what DNS may see. */
@@ -728,6 +754,7 @@ survey_turn(struct catalogd *c)
 		backup_expect(&v->backup_token, c->state, false);
 	}
 	links_follow(&v->links, NULL);
+	datacenters_follow(&v->datacenters, c);
 	next_round_set(c);
 }
 

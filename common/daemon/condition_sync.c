@@ -1,16 +1,18 @@
 /* Passes conditions on towards raftd; see condition_sync.h. */
 #include "condition_sync.h"
 
+#include "common/config/config_compared.h"
 #include "common/metrics/condition.h"
 #include "common/model/status_types.h"
 #include "daemon.h"
 
 /* Global, like the conditions themselves. */
 static struct {
-	struct buf heard[DAEMON_COUNT]; /* an encoded status_raised, by peer */
+	/* An encoded status_raised by daemon. Our own has only settings. */
+	struct buf heard[DAEMON_COUNT];
 	uint64_t version_sent;
 	bool is_due;
-	bool has_sent; /* any condition, ever */
+	bool has_sent; /* any condition or setting, ever */
 } state;
 
 void
@@ -27,6 +29,20 @@ condition_sync_forget(enum daemon_id peer)
 {
 	buf_deinit(&state.heard[peer]);
 	state.is_due = true;
+}
+
+void
+condition_sync_configure(const struct daemon *d)
+{
+	struct arena arena = { 0 };
+	struct status_raised own = { 0 };
+
+	if (!d->config->is_server)
+		return;
+	config_compared_list(d->config, d->id, &arena, &own);
+	condition_sync_forget(d->id);
+	type_encode(&status_raised_type, &own, &state.heard[d->id]);
+	arena_deinit(&arena);
 }
 
 bool
@@ -51,12 +67,19 @@ list_add(struct slice encoded, struct arena *arena, struct status_raised *out)
 		if (condition_sync_carries(&one.faults.items[i]))
 			out->faults.items[out->faults.count++] =
 			    one.faults.items[i];
+	for (size_t i = 0; i < one.settings.count &&
+			   out->settings.count < STATUS_SETTINGS_MAX;
+	     i++)
+		out->settings.items[out->settings.count++] =
+		    one.settings.items[i];
 }
 
 void
 condition_sync_gather(struct arena *arena, struct status_raised *out)
 {
-	out->faults.count = 0;
+	*out = (struct status_raised){ 0 };
+	out->settings.items = arena_array(
+	    arena, STATUS_SETTINGS_MAX, sizeof(*out->settings.items));
 	out->faults.items =
 	    arena_array(arena, STATUS_RAISED_MAX, sizeof(*out->faults.items));
 	list_add(conditions_encoded(), arena, out);
@@ -78,7 +101,7 @@ condition_sync_turn(struct daemon *d)
 		return;
 	condition_sync_gather(&arena, &all);
 	state.version_sent = conditions_version();
-	state.has_sent |= all.faults.count > 0;
+	state.has_sent |= all.faults.count > 0 || all.settings.count > 0;
 	state.is_due =
 	    state.has_sent && edge_notify(next, METHOD_Edge_Conditions,
 				  &status_raised_type, &all) != ERR_OK;

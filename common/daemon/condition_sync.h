@@ -6,7 +6,10 @@
  *
  * Each notice has the sender's whole list. The receiver forgets a list when its
  * sender goes away, and the sender repeats its list for a new peer. A daemon
- * that has never raised a condition sends nothing.
+ * that has never had anything to tell sends nothing.
+ *
+ * The settings that servers compare (config_compared.h) take the same way, and
+ * are told only along with the causes.
  *
  * Conditions of proxies, scripts and refused registrations are not passed on.
  * They concern single services, and one service must not make `status` fail at
@@ -23,6 +26,8 @@ struct status_fault;
 struct status_raised;
 
 call_fn on_conditions; /* Edge.Conditions */
+/* Notes this daemon's settings. Call this whenever d->config is new. */
+void condition_sync_configure(const struct daemon *);
 /* Returns false for a condition that stays at its agent. */
 bool condition_sync_carries(const struct status_fault *);
 /* Forgets this peer's list, and marks our own to be sent again. Call this when

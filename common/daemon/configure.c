@@ -14,6 +14,7 @@
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_read.h"
+#include "condition_sync.h"
 #include "configuration.h"
 #include "configure.h"
 #include "notify.h"
@@ -193,6 +194,7 @@ configuration_renew(
 	d->config = config;
 	state_note(state);
 	log_configure(config);
+	condition_sync_configure(d);
 	tokens_check(d);
 	pending_keys_show(d, state->awaited);
 	if (d->spec->reload != NULL)
@@ -377,6 +379,7 @@ configure_start(struct daemon *d)
 	buf_put_slice(&in_use.awaited, state.awaited);
 	buf_deinit(&answer);
 	log_configure(d->config);
+	condition_sync_configure(d);
 	tokens_check(d);
 }
 

@@ -51,6 +51,8 @@ def callers(f):
     wait_for("the cause", lambda: "payroll" in told("s", "Status.RaftStats"))
     contains(told("c", "Status.Causes", Token=operator["SecretID"]), "payroll")
     contains(told("c", "Status.RaftStats"), "floor-holds")
+    contains(told("s", "Status.RaftStats"), "acl.default_policy")
+    assert "acl.default_policy" not in told("c", "Status.RaftStats")
     for method, secret in itertools.product(("RaftStats", "Causes"), ("", weak["SecretID"])):
         assert "payroll" not in told("c", "Status." + method, Token=secret), method
     for_servers = {

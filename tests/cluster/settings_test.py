@@ -1,0 +1,55 @@
+#!/usr/bin/env python3
+"""Servers compare the settings that change answers."""
+
+import json
+from pathlib import Path
+
+from harness.acls import MASTER
+from harness.agents import Clock
+from harness.cases import run_cases
+from harness.conditions import found, until, wait_until_cleared
+from harness.processes import restart_daemon
+from harness.waits import settle, wait_for
+
+ACL = {"enabled": True, "default_policy": "deny", "tokens": {"master": MASTER, "agent": MASTER}}
+KEY = "AAECAwQFBgcICQoLDA0ODw=="
+
+
+def without_acls(f):
+    """a server without ACLs is a warning, and a fault after an hour"""
+    clocks = []
+    a = f.server("ours", "a", "dc1", acl=ACL)
+    settle(a, token=MASTER)
+    b = f.server("ours", "b", "dc1", expect=0, prepare=lambda s: clocks.append(Clock(s, f.folder)))
+    cause = "its acl.enabled is false, but true at a"
+    wait_for("the warning", lambda: any(cause in text for text in found(b, "settings-differ")))
+    assert not found(b, "server-lax")
+    # Only the uptime moves on, so that the wall clocks still agree.
+    clocks[0].offset = -3600
+    clocks[0].sleep(3600)
+    for server in b, a:
+        until(server, "server-lax", f"b enforces less than another server: {cause}")
+
+
+def in_use(f):
+    """the values in use count, however they are spelled"""
+    a = f.server("ours", "a", "dc1", encrypt=KEY)
+    harmless = {"domain": "Consul", "primary_datacenter": "dc1", "acl": {"down_policy": "allow"}}
+    odd = {"encrypt_verify_incoming": False, "dns_config": {"only_passing": True}}
+    b = f.server("ours", "b", "dc1", expect=0, encrypt=KEY, **harmless, **odd)
+    settle(a, b)
+
+    def differ(*keys):
+        found(b, "settings-differ")  # makes b compare now
+        patterns = (f"{name} differs .*: its {key} is .*" for name in "ab" for key in keys)
+        until(a, "settings-differ", *patterns)
+
+    differ("dns_config.only_passing", "encrypt_verify_incoming")
+    Path(b.file).write_text(json.dumps({k: v for k, v in b.settings.items() if k not in odd}))
+    b.call("PUT", "agent/reload")
+    differ("encrypt_verify_incoming")
+    restart_daemon(b, "gossipd")
+    wait_until_cleared(a, "settings-differ")
+
+
+run_cases(without_acls, in_use)
