@@ -135,7 +135,6 @@ struct dns_answer {
 	bool is_forwarded;
 	bool has_surplus;
 	bool is_by_token; /* it shows what the agent's token may read */
-	bool is_filtered; /* the servers say that this token hides a part */
 	bool has_query;	  /* a prepared query was executed for it */
 	size_t group_limit;
 	uint32_t mark; /* number of write.c's current pass over the answer */

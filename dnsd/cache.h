@@ -20,7 +20,6 @@ struct lag {
 	struct duration age;
 	bool is_leaderless;  /* no server answers, or it knows no leader */
 	bool is_unreachable; /* a fact is missing for that reason */
-	bool is_filtered;    /* ACLs have left rows out of a fact */
 	/* Why a fact is missing, unless the question may be at fault. It is
 	 * lent by the lookup. */
 	struct slice outage;

@@ -22,6 +22,7 @@
 #include "common/daemon/daemon.h"
 #include "common/daemon/accept_pause.h"
 #include "common/daemon/acceptor.h"
+#include "common/daemon/hiding.h"
 #include "dns_metrics.h"
 #include "recurse.h"
 #include "write.h"
@@ -37,14 +38,6 @@ TAILQ_HEAD(lookup_list, lookup);
 TAILQ_HEAD(tcp_conn_list, tcp_conn);
 
 #define PENDING_BUCKETS 256U
-
-/* Whether the token of DNS hides the whole catalog; see outcome.c. */
-struct hiding {
-	struct instant ask_at; /* 0 while the last answer had records */
-	bool is_asking;
-	bool is_fault;
-	struct buf cause; /* empty if it does not */
-};
 
 struct dnsd {
 	struct daemon *daemon; /* lent */

@@ -360,7 +360,6 @@ lookup_add_lag(const struct lookup *l, struct lag *lag)
 		return;
 	meta = meta_of(l);
 	lag->is_leaderless |= !meta->known_leader;
-	lag->is_filtered |= meta->is_filtered;
 	if (meta->last_contact.ns > lag->age.ns)
 		lag->age = meta->last_contact;
 }

@@ -10,6 +10,7 @@
 #include "common/base/limits.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "common/metrics/duty.h"
 #include "dnsd.h"
 #include "reply.h"
 
@@ -109,14 +110,26 @@ health_log(struct recursors *all, bool has_failed, struct instant now)
 }
 
 static void
+duty_report(bool has_failed)
+{
+	if (has_failed)
+		duty_fail(
+		    DUTY_RECURSE, "they are silent, or answer with errors");
+	else
+		duty_succeed(DUTY_RECURSE);
+}
+
+static void
 finish(struct recursion *r, uint8_t *data, size_t size)
 {
 	struct dnsd *d = r->dnsd;
 
 	socket_close(r);
 	serve_begin(d);
-	if (r->slot.is_taken)
+	if (r->slot.is_taken) {
 		health_log(&d->recursors, size == 0, d->now);
+		duty_report(size == 0);
+	}
 	recursor_slots_leave(slots_of(r), &r->slot);
 	r->done(r->arg, data, size);
 	buf_deinit(&r->out);

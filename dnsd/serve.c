@@ -315,7 +315,6 @@ pending_end(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 	}
 	/* A prepared query may have a token of its own. */
 	answer->is_by_token = p->question.kind != QUESTION_QUERY;
-	answer->is_filtered = p->lag.is_filtered;
 	if (p->lag.is_unreachable && is_hollow(answer, p->type)) {
 		answer->rcode = DNS_SERVFAIL;
 		answer->order_count = 0;

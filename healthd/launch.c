@@ -162,6 +162,18 @@ texts_take(char *text, char **out, size_t count)
 	return (text);
 }
 
+/* Tell the runner why there is no child. The subreaper then ends, which closes
+ * the descriptors. */
+static void
+failure_send(int line, int error)
+{
+	int fds[LAUNCH_FD_COUNT];
+
+	if (fds_receive(line, fds) &&
+	    write(fds[LAUNCH_FAILURE], &error, sizeof(error)) < 0)
+		_exit(1);
+}
+
 static pid_t
 message_start(char *bytes, struct child *c)
 {
@@ -182,6 +194,8 @@ message_start(char *bytes, struct child *c)
 	text = texts_take(text + strlen(text) + 1, c->argv, head.arg_count);
 	texts_take(text, c->environment + own_count, head.environment_count);
 	pid = child_start(c);
+	if (pid < 0)
+		failure_send(c->line, errno);
 	free(c->argv);
 	free(c->environment);
 	return (pid);

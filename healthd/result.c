@@ -33,10 +33,34 @@ result_send(int healthd, const struct probe_result *result)
 	buf_deinit(&bytes);
 }
 
+static const struct shortage {
+	int error;
+	const char *text;
+} shortages[] = {
+	{ EMFILE, "Too many open files" },
+	{ ENFILE, "Too many open files in system" },
+	{ ENOMEM, "no memory is left" },
+	{ ENOBUFS, "no buffer space is left" },
+	{ EAGAIN, "the limit on processes is reached" },
+	{ EADDRNOTAVAIL, "no local port is free" },
+};
+
+const char *
+result_shortage_text(int64_t exit_code)
+{
+	for (size_t i = 0; i < COUNT_OF(shortages); i++)
+		if (exit_code == -shortages[i].error)
+			return (shortages[i].text);
+	return ("a resource is used up");
+}
+
 bool
 result_is_starved(int error)
 {
-	return (error == EMFILE || error == ENFILE);
+	for (size_t i = 0; i < COUNT_OF(shortages); i++)
+		if (error == shortages[i].error)
+			return (true);
+	return (false);
 }
 
 uint64_t
@@ -53,9 +77,10 @@ result_send_starved(int healthd, const struct probe_request *q, int error)
 	struct probe_result result = { .run = q->run,
 		.check_id = q->check_id,
 		.end = RUN_STARVED,
+		.exit_code = -error,
 		.status = CHECK_CRITICAL };
 
-	if (error == EMFILE)
+	if (error == EMFILE && result_files_max() > 0)
 		result.exit_code = (int64_t)result_files_max();
 	result_send(healthd, &result);
 }

@@ -9,6 +9,7 @@
 #include "common/model/errors.h"
 #include "common/model/status_faults.h"
 #include "healthd.h"
+#include "result.h"
 #include "script_faults.h"
 #include "watch.h"
 
@@ -107,6 +108,8 @@ read_failed(struct healthd *h, struct slice error)
 		buf_put_text(&cause, "the agent token is refused: ");
 	error_put(&cause, error);
 	duty_fail(DUTY_REACH_SERVERS, "%s", buf_text(&cause));
+	if (error_is_denial(error))
+		duty_advise(DUTY_REACH_SERVERS, DUTY_MEND_AGENT_TOKEN);
 	buf_deinit(&cause);
 	h->self_check.has_read_failed = true;
 	backoff_extend(h, &h->self_check.read, READ_PAUSE_MAX);
@@ -186,6 +189,15 @@ round_fail(struct self_check *v, const char *what, struct slice error)
 	buf_reset(&v->sync_failure);
 	buf_printf(&v->sync_failure, "%s: ", what);
 	error_put(&v->sync_failure, error);
+	v->is_sync_denied = error_is_denial(error);
+}
+
+static void
+sync_failure_report(struct self_check *v)
+{
+	duty_fail(DUTY_SYNC, "%s", buf_text(&v->sync_failure));
+	if (v->is_sync_denied)
+		duty_advise(DUTY_SYNC, DUTY_MEND_AGENT_TOKEN);
 }
 
 void
@@ -211,7 +223,7 @@ node_fail(struct self_check *v, struct slice error)
 	round_fail(v, "the agent cannot register its node", error);
 	if (error_kind(error) != ERROR_DENIED)
 		return;
-	duty_fail(DUTY_SYNC, "%s", buf_text(&v->sync_failure));
+	sync_failure_report(v);
 	duty_lose_patience(DUTY_SYNC);
 }
 
@@ -334,26 +346,30 @@ self_check_reported(struct healthd *h, const struct answer *failed)
 }
 
 void
-self_check_starved(struct healthd *h, int64_t limit)
+self_check_starved(struct healthd *h, int64_t shortage)
 {
 	struct self_check *v = &h->self_check;
 	struct instant now = instant_now();
 
-	v->open_files_max = limit;
+	v->shortage = shortage;
 	if (v->starved_logged.ns != 0 &&
 	    instant_since(now, v->starved_logged).ns < STARVED_LOG_EVERY.ns)
 		return;
 	v->starved_logged = now;
-	if (limit == STARVED_BY_QUEUE)
+	if (shortage == STARVED_BY_QUEUE)
 		log_warn("agent",
 		    "Too many queued requests to run a check, which keeps its "
 		    "last result",
 		    "limit=%d", HELPER_QUEUE_MAX);
+	else if (shortage < 0)
+		log_warn("agent",
+		    "Cannot start a check, which keeps its last result",
+		    "error=\"%s\"", result_shortage_text(shortage));
 	else
 		log_warn("agent",
 		    "Too many open files to run a check, which keeps its last "
 		    "result",
-		    "limit=%" PRId64, limit);
+		    "limit=%" PRId64, shortage);
 }
 
 /* --- The review. --- */
@@ -372,7 +388,7 @@ sync_review(struct healthd *h)
 	if (h->shared.checks.local.pending_checks.count == 0)
 		buf_reset(&v->report_failure);
 	if (v->sync_failure.size > 0)
-		duty_fail(DUTY_SYNC, "%s", buf_text(&v->sync_failure));
+		sync_failure_report(v);
 	else if (v->report_failure.size > 0)
 		duty_fail(DUTY_SYNC, "%s", buf_text(&v->report_failure));
 	else if (is_busy && !v->has_progress)
@@ -417,10 +433,10 @@ run_trouble(const struct local_check *c, struct instant now)
 		    : "healthd-prober gives no result in time");
 }
 
-/* Fails the duty, and returns true, if a check has lacked descriptors, or
+/* Fails the duty, and returns true, if a check has lacked a resource, or
  * room in the queue. */
 static bool
-starved_review(const struct local *l, int64_t limit)
+starved_review(const struct local *l, int64_t shortage)
 {
 	for (size_t i = 0; i < l->checks.count; i++) {
 		const struct local_check *c = (void *)l->checks.rows[i];
@@ -430,17 +446,17 @@ starved_review(const struct local *l, int64_t limit)
 
 		if (!c->is_starved || c->mark.is_deleted)
 			continue;
-		if (limit == STARVED_BY_QUEUE)
+		if (shortage == STARVED_BY_QUEUE)
 			duty_fail(DUTY_RUN_CHECKS,
 			    "%s does not take requests as fast as they come",
 			    helper);
-		else if (limit > 0)
+		else if (shortage > 0)
 			duty_fail(DUTY_RUN_CHECKS,
 			    "%s has too many open files; its limit is %" PRId64,
-			    helper, limit);
+			    helper, shortage);
 		else
-			duty_fail(DUTY_RUN_CHECKS,
-			    "%s: Too many open files in system", helper);
+			duty_fail(DUTY_RUN_CHECKS, "%s: %s", helper,
+			    result_shortage_text(shortage));
 		return (true);
 	}
 	return (false);
@@ -472,11 +488,11 @@ static void
 runs_review(struct healthd *h, struct instant now)
 {
 	const struct local *l = &h->local;
-	int64_t limit = h->self_check.open_files_max;
+	int64_t shortage = h->self_check.shortage;
 	const char *trouble = NULL;
 
-	if (starved_review(l, limit) ||
-	    starved_review(&h->shared.checks.local, limit))
+	if (starved_review(l, shortage) ||
+	    starved_review(&h->shared.checks.local, shortage))
 		return;
 	for (size_t i = 0; i < l->checks.count && trouble == NULL; i++)
 		trouble = run_trouble((void *)l->checks.rows[i], now);

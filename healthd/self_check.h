@@ -20,7 +20,7 @@
 
 #include "common/ipc/ipc.h"
 
-#define STARVED_BY_QUEUE (-1) /* the queue to the helper is full */
+#define STARVED_BY_QUEUE 0 /* the queue to the helper is full */
 
 struct healthd;
 struct push;
@@ -38,11 +38,12 @@ struct self_check {
 	bool has_read_failed;
 	bool has_progress;     /* the sync has had an answer since the review */
 	bool has_round_failed; /* anything, since the last comparison */
-	uint64_t round_change; /* the last local change before that one */
+	bool is_sync_denied; /* sync_failure is a refusal of the agent token */
+	uint64_t round_change;	   /* the last local change before that one */
 	struct buf sync_failure;   /* empty if there is none */
 	struct buf report_failure; /* likewise, for shared checks */
 	struct instant starved_logged, wait_logged;
-	int64_t open_files_max; /* of the last helper that had none left */
+	int64_t shortage; /* the last one of self_check_starved() */
 };
 
 void self_check_init(struct self_check *, struct instant now);
@@ -54,9 +55,9 @@ void self_check_pushed(
 /* A report of the results of shared checks has ended. `failed` is NULL after a
  * success. */
 void self_check_reported(struct healthd *, const struct answer *failed);
-/* A run has ended with RUN_STARVED and this limit (result.h), or with
+/* A run has ended with RUN_STARVED and this exit code (result.h), or with
  * STARVED_BY_QUEUE. */
-void self_check_starved(struct healthd *, int64_t limit);
+void self_check_starved(struct healthd *, int64_t shortage);
 /* Call this in each turn. The daemon's pulse causes enough of them. */
 void self_check_turn(struct healthd *, struct instant now);
 

@@ -12,6 +12,7 @@
 #include "serve.h"
 #include "ui.h"
 #include "httpd/api/api.h"
+#include "httpd/conn/conn_token.h"
 #include "httpd/core/uri.h"
 
 /* --- Routing. --- */
@@ -172,6 +173,8 @@ token_take(struct request *r)
 		r->token = word_of(slice_tail(bearer, 7));
 	if (r->token.size > TOKEN_BYTES_MAX) /* longer tokens are never valid */
 		r->token.size = TOKEN_BYTES_MAX;
+	if (r->token.size == 0 && r->httpd->daemon->config->keys.acl.enabled)
+		conn_note_tokenless(r->conn);
 }
 
 /* Returns whether the path runs or explains a prepared query, where GET is the

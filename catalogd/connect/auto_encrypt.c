@@ -146,6 +146,8 @@ duty_report(const struct auto_encrypt *a, struct slice why)
 	else
 		duty_fail(DUTY_AUTO_ENCRYPT, "%.*s",
 		    SLICE_ARGS(status_error_brief(why)));
+	if (error_is_denial(why))
+		duty_advise(DUTY_AUTO_ENCRYPT, DUTY_MEND_AGENT_TOKEN);
 }
 
 static void

@@ -88,7 +88,7 @@ on_why_agent(struct daemon *d, struct call *call, const void *request UNUSED)
 	auto_reload_look(&catalogd_of(d)->auto_reload, &l->look);
 }
 
-/* --- The token of DNS. --- */
+/* --- The tokens that the agent supplies. --- */
 
 /* Outlives its call if that is cancelled. */
 struct finding {
@@ -160,9 +160,7 @@ reads_any(const struct rights *rights, enum resource resource)
 	return (rights_allow(rights, resource, SLICE(""), ACCESS_READ));
 }
 
-/* The anonymous and the default token have other uses, so an operator may keep
- * DNS from them on purpose. But nobody sets a token that has no rules at all.
- */
+/* An operator may keep DNS from a token on purpose, so this is no fault. */
 static void
 hidden_answer(const struct finding *f, const struct identity *dns)
 {
@@ -170,20 +168,34 @@ hidden_answer(const struct finding *f, const struct identity *dns)
 	struct why_hidden reply = { 0 };
 	const char *lacked = NULL;
 
-	if (dns != NULL && !reads_any(dns->rights, RESOURCE_NODE)) {
+	if (dns != NULL && !reads_any(dns->rights, RESOURCE_NODE))
 		lacked = "node";
-		reply.is_fault =
-		    strcmp(f->setting, agent_token_name(AGENT_TOKEN_DNS)) ==
-			0 ||
-		    (is_set && rights_rule_at(dns->rights, 0) == NULL);
-	} else if (dns != NULL && !reads_any(dns->rights, RESOURCE_SERVICE)) {
+	else if (dns != NULL && !reads_any(dns->rights, RESOURCE_SERVICE))
 		lacked = "service";
-	}
 	if (lacked != NULL)
 		reply.cause = arena_printf(&f->call->arena,
 		    "answers are empty, because the %s%s may read no %s",
 		    is_set ? "token acl.tokens." : "anonymous token",
 		    f->setting, lacked);
+	call_answer(f->call, &why_hidden_type, &reply);
+}
+
+/* A default token that has any rule denies the rest on purpose. */
+static void
+default_answer(const struct finding *f, const struct identity *token)
+{
+	struct why_hidden reply = { .is_fault = token == NULL };
+
+	if (token == NULL)
+		reply.cause =
+		    SLICE("requests without a token are refused, because the "
+			  "token acl.tokens.default does not exist");
+	else if (!slice_is(token->accessor, ACL_ANONYMOUS_ID) &&
+		 rights_rule_at(token->rights, 0) == NULL &&
+		 !reads_any(token->rights, RESOURCE_NODE))
+		reply.cause =
+		    SLICE("requests without a token get nothing, because the "
+			  "token acl.tokens.default has no rights");
 	call_answer(f->call, &why_hidden_type, &reply);
 }
 
@@ -222,10 +234,8 @@ on_rights_cancel(struct call *call)
 }
 
 static const char *
-setting_of(const struct catalogd *c)
+setting_of(const struct catalogd *c, struct slice secret)
 {
-	struct slice secret = agent_token(c, AGENT_TOKEN_DNS);
-
 	if (secret.size == 0)
 		return ("");
 	if (slice_equal(secret, agent_token(c, AGENT_TOKEN_DEFAULT)))
@@ -235,9 +245,9 @@ setting_of(const struct catalogd *c)
 
 /* Returns NULL if it has answered the call. */
 static struct finding *
-finding_new(struct catalogd *c, struct call *call)
+finding_new(struct catalogd *c, struct call *call, enum agent_token which)
 {
-	struct slice secret = agent_token(c, AGENT_TOKEN_DNS);
+	struct slice secret = agent_token(c, which);
 	struct finding *f;
 
 	if (!c->daemon->config->keys.acl.enabled) {
@@ -250,7 +260,7 @@ finding_new(struct catalogd *c, struct call *call)
 	    &f->arena, secret.size > 0 ? secret : SLICE(ACL_ANONYMOUS_SECRET));
 	f->resolving.done = on_resolved;
 	f->call = call;
-	f->setting = setting_of(c);
+	f->setting = setting_of(c, secret);
 	call->user_data = f;
 	call->on_cancel = on_rights_cancel;
 	return (f);
@@ -271,7 +281,7 @@ void
 on_why_rights(struct daemon *d, struct call *call, const void *request)
 {
 	const struct why_rights_request *q = request;
-	struct finding *f = finding_new(catalogd_of(d), call);
+	struct finding *f = finding_new(catalogd_of(d), call, AGENT_TOKEN_DNS);
 
 	if (f == NULL)
 		return;
@@ -283,10 +293,18 @@ on_why_rights(struct daemon *d, struct call *call, const void *request)
 void
 on_why_hidden(struct daemon *d, struct call *call, const void *request UNUSED)
 {
-	struct finding *f = finding_new(catalogd_of(d), call);
+	struct catalogd *c = catalogd_of(d);
+	bool is_dns = edge_peer(call->edge) == DAEMON_dnsd;
+	struct finding *f;
 
+	if (!is_dns && agent_token(c, AGENT_TOKEN_DEFAULT).size == 0) {
+		call_answer(call, &why_hidden_type, &(struct why_hidden){ 0 });
+		return;
+	}
+	f = finding_new(
+	    c, call, is_dns ? AGENT_TOKEN_DNS : AGENT_TOKEN_DEFAULT);
 	if (f == NULL)
 		return;
-	f->answer = hidden_answer;
-	finding_start(catalogd_of(d), f);
+	f->answer = is_dns ? hidden_answer : default_answer;
+	finding_start(c, f);
 }

@@ -46,6 +46,8 @@ static struct record {
 	bool is_hopeless;		 /* see duty_lose_patience() */
 	char cause[STATUS_TEXT_MAX + 1]; /* of the last failure */
 	char flaw[STATUS_TEXT_MAX + 1];	 /* of the last work that faltered */
+	/* From duty_advise(), or else from the table. */
+	const char *cause_advice, *flaw_advice;
 } records[DUTY_COUNT];
 
 static struct instant slot_end; /* of the current slot of all outcomes */
@@ -88,6 +90,7 @@ duty_falter(enum duty duty, const char *cause, ...)
 
 	assert(duty < DUTY_COUNT);
 	success_note(r);
+	r->flaw_advice = rows[duty].advice;
 	outcomes_fail(&r->done_well);
 	va_start(args, cause);
 	vsnprintf(r->flaw, sizeof(r->flaw), cause, args);
@@ -109,11 +112,22 @@ duty_fail(enum duty duty, const char *cause, ...)
 	r->awaited_at = NOT_YET;
 	r->is_used = true;
 	r->flaw[0] = '\0';
+	r->cause_advice = rows[duty].advice;
 	outcomes_fail(&r->done);
 	outcomes_fail(&r->done_well);
 	va_start(args, cause);
 	vsnprintf(r->cause, sizeof(r->cause), cause, args);
 	va_end(args);
+}
+
+void
+duty_advise(enum duty duty, const char *advice)
+{
+	assert(duty < DUTY_COUNT);
+	if (records[duty].flaw[0] != '\0')
+		records[duty].flaw_advice = advice;
+	else
+		records[duty].cause_advice = advice;
 }
 
 void
@@ -142,15 +156,17 @@ is_broken(
 		    row->retries ? now : r->last_failure, patience));
 }
 
-/* Returns the verdict, and appends its cause. */
+/* Returns the verdict, appends its cause, and sets its advice. */
 static enum verdict
 judge(const struct duty_row *row, const struct record *r, struct instant now,
-    struct buf *cause)
+    struct buf *cause, const char **advice)
 {
 	struct outcomes_sum sum = outcomes_sum(&r->done);
-	bool is_fault;
+	bool is_fault, is_flaw;
 
 	if (is_broken(row, r, now)) {
+		*advice =
+		    r->first_failure.ns != 0 ? r->cause_advice : row->advice;
 		if (r->first_failure.ns != 0)
 			buf_put_text(cause, r->cause);
 		else
@@ -167,9 +183,10 @@ judge(const struct duty_row *row, const struct record *r, struct instant now,
 		sum = outcomes_sum(&r->done_well);
 	if (!outcomes_are_poor(&sum, row->patience_s))
 		return (VERDICT_WELL);
+	is_flaw = !is_fault && r->flaw[0] != '\0';
+	*advice = is_flaw ? r->flaw_advice : r->cause_advice;
 	buf_printf(cause, "%s (%" PRIu64 " of %" PRIu64 " in the last minute)",
-	    is_fault || r->flaw[0] == '\0' ? r->cause : r->flaw, sum.failures,
-	    sum.tries);
+	    is_flaw ? r->flaw : r->cause, sum.failures, sum.tries);
 	return (is_fault ? VERDICT_FAILS : VERDICT_FALTERS);
 }
 
@@ -185,17 +202,18 @@ conditions_follow(
     const struct duty_row *row, struct record *r, struct instant now)
 {
 	struct buf cause = { 0 };
+	const char *advice = NULL;
 	enum verdict verdict;
 
 	if (!row->retries && has_lasted(r->last_failure, now, DUTY_LAPSE))
 		r->first_failure = r->last_failure = NOT_YET;
-	verdict = judge(row, r, now, &cause);
+	verdict = judge(row, r, now, &cause, &advice);
 	if (r->raised != VERDICT_WELL && r->raised != verdict)
 		condition_clear_part(kind_of(r->raised), row->words);
 	if (verdict != VERDICT_WELL) {
 		condition_raise_part(
 		    kind_of(verdict), row->words, "%s", buf_text(&cause));
-		condition_advise(kind_of(verdict), row->words, row->advice);
+		condition_advise(kind_of(verdict), row->words, advice);
 	}
 	r->raised = verdict;
 	buf_deinit(&cause);

@@ -34,54 +34,63 @@ enum duty_weight {
  * retries   whether the daemon tries again by itself, so that a failure stands
  *           until a success. Otherwise callers cause the work. Its failures
  *           then count only if they go on, and end DUTY_LAPSE after the last
+ * advice    must hold for every cause, and ends with a section of the guides
  */
 /* clang-format off */
 #define DUTIES(X) \
 	/* id, words, patience, retries, weight; advice */ \
 	X(HTTP_READ, "answering HTTP reads", 15, false, SERVED, \
-	    "Run proconsul status on a server. Check the network path to the RPC port of the servers, also of other datacenters if requests go there, and the TLS settings of the agents.") \
+	    "Run proconsul status on a server, to learn whether only this agent is affected. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
 	X(HTTP_WRITE, "answering HTTP writes", 15, false, SERVED, \
-	    "Run proconsul status on a server. Check the network path to the RPC port of the servers, also with large packets, and the TLS settings of the agents.") \
+	    "Run proconsul status on a server, to learn whether only this agent is affected. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
 	X(DNS_QUERY, "answering DNS", 15, false, SERVED, \
-	    "If the cause names a token, correct acl.tokens.dns or acl.tokens.default, or give that token node:read and service:read. Otherwise run proconsul why NAME.") \
+	    "Run proconsul status on a server, to learn whether only this agent is affected. See 'A name stops resolving' in proconsul help troubleshooting.") \
 	X(RPC, "answering other agents", 15, false, SERVED, \
-	    "Check the network path from that server to the RPC port of the leader, and of the servers of other datacenters.") \
+	    "Run proconsul status on that server, to learn whom it cannot reach. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
 	X(ACCEPT, "accepting connections", 15, false, SERVED, \
-	    "If the daemon has too many open files, raise its limit (LimitNOFILE with systemd, or ulimit -n) and restart it, or find the program that holds so many connections.") \
+	    "Raise the limit that was reached, or find the program that holds so many connections. See 'Open files, ports and processes' in proconsul help resource-limits.") \
 	X(BE_REACHED, "being reached by other agents", 15, true, SERVED, \
-	    "While this node counts as failed, DNS leaves its services out and its sessions end. Let the other agents reach that address and port over both TCP and UDP. Behind NAT, set advertise_addr to the outer address.") \
+	    "While this node counts as failed, DNS leaves its services out and its sessions end. Let the other agents reach that address and port over both TCP and UDP. See 'Nodes fail' in proconsul help troubleshooting.") \
 	X(STORE_LOG, "storing the Raft log and votes", 10, true, NEEDED, \
-	    "Check the disk that holds that server's data directory, and the kernel's log. The server recovers by itself once the disk works.") \
+	    "Check the disk that holds that server's data directory. The server recovers by itself once the disk works. See 'The disk' in proconsul help faults.") \
 	X(STORE_SNAPSHOT, "storing a snapshot", 60, true, NEEDED, \
-	    "Check the disk that holds that server's data directory, and the kernel's log.") \
+	    "Check the disk that holds that server's data directory. See 'The disk' in proconsul help faults.") \
 	X(REACH_SERVERS, "reaching the servers", 12, true, NEEDED, \
-	    "DNS and the catalog may show outdated health for this node. Check its connection to the servers' RPC port, its certificate, and that its agent token exists.") \
+	    "DNS and the catalog may show outdated health for this node. Run proconsul status on a server, to learn whether only this agent is affected. See 'The path to a server is broken' in proconsul help troubleshooting.") \
 	X(SYNC, "syncing with the catalog", 12, true, NEEDED, \
-	    "DNS and the catalog may show outdated health for this node. Read the agent's log. If the agent token lacks node:write, make one with proconsul acl token create -node-identity=NODE:DATACENTER, and set it as acl.tokens.agent on that machine.") \
+	    "DNS and the catalog may show outdated health for this node. The agent's log has the whole error. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
 	X(SAVE_REGISTRATIONS, "saving services and checks", 4, true, NEEDED, \
-	    "Registrations and updates of TTL checks fail meanwhile. Free up space on the disk of the data directory, or make it writable.") \
+	    "Registrations and updates of TTL checks fail until the data directory can be written. See 'A disk is full' in proconsul help troubleshooting.") \
 	X(RUN_CHECKS, "running checks", 10, true, NEEDED, \
-	    "The results of checks may be outdated. If the cause is a limit on open files, raise it. Read the agent's log, and run: proconsul restart healthd") \
+	    "The results of checks may be outdated. See 'Open files, ports and processes' in proconsul help resource-limits.") \
 	X(RESOLVE, "resolving tokens", 20, false, NEEDED, \
-	    "Meanwhile acl.down_policy decides what tokens may do. Check the connection to the servers, and theirs to the primary datacenter.") \
+	    "Meanwhile acl.down_policy decides what callers may do. See 'While no server answers' in proconsul help acl-clusters.") \
 	X(AUTO_ENCRYPT, "getting a certificate by auto_encrypt", 25, true, NEEDED, \
-	    "Check that acl.tokens.agent may write this node, and that the servers have auto_encrypt.allow_tls and a working CA.") \
+	    "The agent keeps trying, and its log has the whole error. See 'When a client starts' in proconsul help auto-encrypt.") \
 	X(RENEW_OWN, "renewing the certificate of this enrolled agent", 25, true, NEEDED, \
-	    "The present certificate works until it expires; proconsul info shows when. Check the connection to the servers' RPC port, and the clocks. If the machine was removed, stop its agent and enroll it again: see proconsul-enroll(1).") \
+	    "The present certificate works until it expires; proconsul info shows when. See 'Certificates' in proconsul help enrollment.md.") \
 	X(RECONCILE, "registering members in the catalog", 25, true, NEEDED, \
-	    "The leader's log names the member. Compare proconsul members with proconsul catalog nodes, and deregister the node that is in the way.") \
+	    "The leader's log names the member and the error. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
 	X(END_SESSIONS, "ending expired sessions", 25, true, NEEDED, \
-	    "Their locks stay held meanwhile. Read the leader's log.") \
+	    "Their locks stay held meanwhile. Read the leader's log. See 'When a session ends' in proconsul help locks.") \
 	X(KEEP_ACLS, "deleting expired tokens and writing built-in ones", 25, true, NEEDED, \
-	    "Expired tokens are refused all the same. Read the leader's log.") \
+	    "Expired tokens are refused all the same. Read the leader's log. See 'Troubleshooting' in proconsul help acl-clusters.") \
 	X(KEEP_CA, "keeping the Connect CA up to date", 30, true, NEEDED, \
-	    "Read the leader's log, and check the CA's configuration: see proconsul-ca(7).") \
+	    "The leader's log has the whole error. See 'Change a setting' in proconsul help mesh-ca.") \
 	X(RENEW_LEAF, "renewing the certificates of services", 20, false, NEEDED, \
-	    "The old certificates work until they expire. Check the CA and the leader with proconsul status on a server.") \
+	    "The old certificates work until they expire. Run proconsul status on a server, to learn whether only this agent is affected. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
 	X(GOSSIP_UDP, "gossiping over UDP", 15, false, MINOR, \
-	    "Meanwhile events get lost, and failed nodes are noticed late. Let all agents reach each other's port serf_lan over UDP as well as TCP.") \
+	    "Meanwhile events get lost, and failed nodes are noticed late. Let all agents reach each other's port serf_lan over UDP as well as TCP. See 'Nodes fail' in proconsul help troubleshooting.") \
+	X(RECURSE, "asking the recursors", 15, false, MINOR, \
+	    "Some or all names outside the agent's domain do not resolve. Ask the recursors for them directly, from that machine. See 'Settings' in proconsul help dns.") \
 	X(RUN_WATCHES, "running watches", 10, true, MINOR, \
-	    "The agent's log names the watch. Check its handler, and that its token may read what it watches. A handler that has missed a change is called again at the next one, or after: proconsul reload")
+	    "The agent's log names the watch. A handler that has missed a change is called again at the next one, or after a reload. See 'Run a command when a key changes' in proconsul help kv.md.")
+
+/* Advice for duty_advise(), once a token has been refused. */
+#define DUTY_MEND_AGENT_TOKEN \
+	"Make a token with proconsul acl token create -node-identity=NODE:DATACENTER, and set it as acl.tokens.agent on that machine. See 'Error messages' in proconsul help acl.md."
+#define DUTY_MEND_SUPPLIED_TOKEN \
+	"Give that agent a token that exists and has the rights that its callers need. DNS needs node:read and service:read. See 'Error messages' in proconsul help acl.md."
 
 #define X(id, ...) DUTY_##id,
 enum duty { DUTIES(X) DUTY_COUNT };
@@ -105,6 +114,9 @@ void duty_fail(enum duty, const char *cause, ...) PRINTF_LIKE(2, 3);
 /* A piece of work was done, but badly, for example late. That can raise the
  * warning, and never the fault. */
 void duty_falter(enum duty, const char *cause, ...) PRINTF_LIKE(2, 3);
+/* The failure or flaw just reported has a known remedy, which replaces the
+ * table's advice. The text is lent for good. */
+void duty_advise(enum duty, const char *advice);
 /* Waiting cannot mend the failure just reported, so it is a fault at once. */
 void duty_lose_patience(enum duty);
 

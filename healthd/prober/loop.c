@@ -147,7 +147,8 @@ probe_end(struct probe *probe, enum run_end end, enum check_status status,
 	};
 
 	probe->is_gone_due = result.is_lingering;
-	if (probe->shortage != 0 && end == RUN_NOT_STARTED)
+	if ((probe->shortage == EMFILE || probe->shortage == ENFILE) &&
+	    end == RUN_NOT_STARTED)
 		result.output = SLICE("The prober has too many open files");
 	if (probe->shortage != 0 && probe->request.kind == PROBE_CHECK &&
 	    status == CHECK_CRITICAL)
@@ -214,6 +215,9 @@ on_socket_open(
 		address_put(probe, address, &probe->refused);
 		return (CURL_SOCKET_BAD);
 	}
+	if (address->family != AF_UNIX)
+		memcpy(&probe->targets[address->family == AF_INET6],
+		    &address->addr, address->addrlen);
 	/* libcurl resolves the name and connects, as it would for TCP. */
 	if (probe->kind->is_datagram)
 		fd = socket(address->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -495,6 +499,40 @@ shortage_look(struct probe *probe, CURLcode code)
 		close(fds[--count]);
 }
 
+/* Returns whether this machine has an address from which to reach the target.
+ * Connecting a UDP socket sends nothing. */
+static bool
+has_source(const struct sockaddr_storage *target)
+{
+	int fd = socket(target->ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	bool is_found;
+
+	if (fd < 0)
+		return (false);
+	is_found = connect(fd, (const void *)target, sizeof(*target)) == 0;
+	close(fd);
+	return (is_found);
+}
+
+/* connect() gives the same error if no local port is free as for a target that
+ * can never be reached, such as ::1 without IPv6. */
+static void
+ports_look(struct probe *probe, CURLcode code)
+{
+	long error = 0;
+
+	if (code != CURLE_COULDNT_CONNECT)
+		return;
+	curl_easy_getinfo(probe->easy, CURLINFO_OS_ERRNO, &error);
+	if (error != EADDRNOTAVAIL)
+		return;
+	for (size_t i = 0; i < COUNT_OF(probe->targets); i++)
+		if (probe->targets[i].ss_family != AF_UNSPEC &&
+		    !has_source(&probe->targets[i]))
+			return;
+	probe_note_error(probe, EADDRNOTAVAIL);
+}
+
 static void
 transfer_end(struct probe *probe, CURLcode code)
 {
@@ -569,6 +607,7 @@ finished_take(struct prober *p)
 		if (!dial_was_cut(probe))
 			probe->shortage = 0;
 		shortage_look(probe, code);
+		ports_look(probe, code);
 		if (!probe->is_abandoned && probe->shortage == 0 &&
 		    (is_lookup_failure(code) || has_left_lookup(probe, code)))
 			asker_start(probe);

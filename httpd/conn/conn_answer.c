@@ -3,9 +3,10 @@
 #include <string.h>
 
 #include "conn_state.h"
+#include "conn_token.h"
 #include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
-#include "common/model/errors.h"
+#include "common/model/blame.h"
 #include "common/model/status_faults.h"
 
 /* Larger bodies are sent without copying them. The copies for a crowd would all
@@ -67,6 +68,36 @@ conn_note_wait(struct conn *c, struct duration waited, bool has_given_up)
 		duty_falter(duty_of(c),
 		    "the servers take over %.0f s to answer",
 		    duration_seconds(DUTY_LATE));
+}
+
+void
+conn_note_tokenless(struct conn *c)
+{
+	c->is_tokenless = true;
+}
+
+/* Returns whether the answer is a denial, or ACLs have left rows out of it. */
+static bool
+is_withheld(const struct blob *blob)
+{
+	const struct slice filtered = SLICE("-Filtered-By-Acls: true");
+	struct slice head = slice(blob->data, blob->head_size);
+
+	return (
+	    slice_starts_with(head, SLICE("HTTP/1.1 403")) ||
+	    memmem(head.data, head.size, filtered.data, filtered.size) != NULL);
+}
+
+static void
+answer_count(struct conn *c, const struct blob *blob)
+{
+	struct conns *all = c->conns;
+
+	if (c->is_tokenless && is_withheld(blob) &&
+	    hiding_count(
+		&all->hiding, all->httpd->daemon, duty_of(c), instant_now()))
+		return;
+	duty_succeed(duty_of(c));
 }
 
 /* Turn the head at the end of the output into one of HTTP/1.0. That has no
@@ -183,8 +214,9 @@ blob_put(struct conn *c, struct blob *blob, const struct duration *contact)
 	}
 	c->is_last |= !c->keeps_alive;
 	if (!c->is_counted)
-		duty_succeed(duty_of(c));
+		answer_count(c, blob);
 	c->is_counted = true;
+	c->is_tokenless = false;
 	if (c->endpoint != NULL)
 		c->conns->callbacks->answered(c->endpoint, blob);
 	c->endpoint = NULL;
@@ -221,7 +253,7 @@ void
 conn_log_error(struct conn *c, struct slice why)
 {
 	conn_log_refusal(c, why);
-	if (c->is_counted || !error_is_outage(why))
+	if (c->is_counted || blame_is_callers(why))
 		return;
 	c->is_counted = true;
 	duty_fail(duty_of(c), "%.*s", SLICE_ARGS(status_error_brief(why)));

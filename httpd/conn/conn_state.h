@@ -17,6 +17,7 @@
 #include <netinet/in.h>
 
 #include "channel.h"
+#include "common/daemon/hiding.h"
 #include "conn.h"
 #include "common/daemon/limit_warning.h"
 #include "httpd/access.h"
@@ -68,8 +69,9 @@ struct conn {
 	uint8_t claim[INET6_ADDRSTRLEN];	 /* see conn_claim() */
 	uint8_t claim_size;
 	bool is_http10;
-	bool is_write;	 /* its method is neither GET nor HEAD */
-	bool is_counted; /* its outcome has been reported as that of a duty */
+	bool is_write;	   /* its method is neither GET nor HEAD */
+	bool is_counted;   /* its outcome has been reported as that of a duty */
+	bool is_tokenless; /* see conn_note_tokenless() */
 	bool keeps_alive;
 	bool is_waiting;
 	size_t offered;	  /* bytes from its start on, inside conn_serve() */
@@ -99,6 +101,7 @@ struct conn {
 struct conns {
 	struct httpd *httpd; /* lent */
 	const struct conn_callbacks *callbacks;
+	struct hiding hiding; /* of acl.tokens.default */
 	struct clients *clients;
 	struct channels *channels; /* NULL until HTTPS is used */
 	TAILQ_HEAD(, conn) all;	   /* the newest first */

@@ -15,6 +15,7 @@
 #include "common/log/log.h"
 #include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
+#include "common/model/blame.h"
 #include "common/model/errors.h"
 #include "common/model/status_faults.h"
 #include "raftd/raftd.h"
@@ -169,7 +170,7 @@ static void
 error_count(struct slice text)
 {
 	metrics_add(METRIC_rpc_request_error, 1);
-	if (!error_is_outage(text))
+	if (blame_is_callers(text))
 		duty_succeed(DUTY_RPC);
 	else if (error_kind(text) != ERROR_TURNED_AWAY)
 		duty_fail(

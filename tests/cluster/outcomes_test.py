@@ -19,6 +19,7 @@ from harness.tap import Skip
 from harness.waits import settle, soon, wait_for
 
 SHARE = r"( \(\d+ of \d+ in the last minute\))?"
+UNKNOWN = "11111111-2222-3333-4444-555555555555"
 READ_ALL = 'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }'
 
 
@@ -84,31 +85,70 @@ def with_dns_policy(f, rules):
 
 
 def dns_policy_is_deleted(f):
-    """DNS that the agent's own token has emptied is a fault, there and at the server"""
+    """DNS that the agent's own token has emptied is a warning, there and at the server"""
     server, client, policy = with_dns_policy(f, READ_ALL)
     soon(lambda: code_of(client, "consul"), NOERROR)
     manage(server, "DELETE", "acl/policy/" + policy["ID"])
     cause = "answers are empty, because the token acl.tokens.default may read no node"
-    pattern = f"c1 fails at a duty: answering DNS: {cause}{SHARE}"
+    pattern = f"c1 falters at a duty: answering DNS: {cause}{SHARE}"
 
     def work():
-        """An answer that needs no token must not hide the fault."""
+        """An answer that needs no token must not hide the warning."""
         code_of(client, "consul")
         same(resolve(client.address, "7f000001.addr.dc1.consul")[0], NOERROR)
 
-    work_until(work, client, "duty-fails", pattern)
-    same(command(client).returncode, 1)
-    until(server, "node-in-trouble", "c1 reports faults: duty-fails")
+    work_until(work, client, "duty-falters", pattern)
+    same(command(client).returncode, 0)
+    work_until(work, server, "node-in-trouble", "c1 reports faults: duty-falters")
     manage(client, "PUT", "agent/token/default", {"Token": MASTER})
     work_until_well(lambda: code_of(client, "consul"), client, server)
 
 
-def unknown_names(f):
-    """names that do not exist are no fault, even if the token has no rules"""
+def default_token_is_empty(f):
+    """reads that a default token without rights has emptied are a warning"""
     _, client, _ = with_dns_policy(f, "")
-    pattern = f"c1 falters at a duty: answering DNS: .* may read no node{SHARE}"
-    work_until(lambda: code_of(client, "example.com"), client, "duty-falters", pattern)
+
+    def work():
+        same(client.call("GET", "health/service/consul"), [])
+
+    pattern = f"c1 falters at a duty: answering HTTP reads: .*default has no rights{SHARE}"
+    work_until(work, client, "duty-falters", pattern)
     same(command(client).returncode, 0)
+
+
+def default_token_is_gone(f):
+    """an unknown token is a fault if the agent has supplied it, but not if the caller has"""
+    server, client, _ = with_dns_policy(f, READ_ALL)
+    manage(client, "PUT", "agent/token/default", {"Token": UNKNOWN})
+
+    def work():
+        attempt(client, "PUT", "kv/a?token=" + UNKNOWN)
+        attempt(client, "GET", "kv/a")
+        attempt(server, "GET", "kv/a")
+
+    pattern = f"c1 fails at a duty: answering HTTP reads: .*default does not exist{SHARE}"
+    work_until(work, client, "duty-fails", pattern)
+    contains(command(client, "-format=json").stdout, "a token that exists")
+    work_until(work, server, "node-in-trouble", "c1 reports faults: duty-fails")
+    assert "answering HTTP writes" not in client.logged()
+    assert "answering HTTP reads" not in server.logged()
+    manage(client, "PUT", "agent/token/default", {"Token": MASTER})
+    work_until_well(work, client, server)
+
+
+def recursor_refuses(f):
+    """errors of a client's recursor are a warning, there and at the server"""
+    server = f.server("ours", "s1", "dc1")
+    client = f.client("ours", "c1", "dc1", recursors=[server.host + ":8600"])
+    client.settle()
+
+    def work():
+        resolve(client.address, "outside.invalid")
+
+    work_until(work, client, "duty-falters", "c1 falters at a duty: asking the recursors: .+")
+    work_until(work, server, "node-in-trouble", "c1 reports faults: duty-falters")
+    for agent in client, server:
+        wait_for("no fault", lambda agent=agent: command(agent).returncode == 0)
 
 
 def hidden_on_purpose(f):
@@ -119,6 +159,7 @@ def hidden_on_purpose(f):
     def work():
         for agent in client, server:
             same(code_of(agent, "consul"), NXDOMAIN)
+            attempt(agent, "GET", "kv/denied")
 
     cause = "answers are empty, because the anonymous token may read no node"
     work_until(work, server, "duty-falters", f"s1 falters at a duty: answering DNS: {cause}{SHARE}")
@@ -147,6 +188,7 @@ def datacenter_is_unreachable(f):
         work_until(work, client, "duty-fails", pattern)
     work_until(work, server, "duty-fails", "s1 fails at a duty: answering other agents: .+")
     same(command(client).returncode, 1)
+    assert "token" not in command(client).stdout
     assert 0.05 < ratio(client, "http_read") < 0.9, ratio(client, "http_read")
     far.start()
     work_until_well(work, client, server)
@@ -213,6 +255,8 @@ if __name__ == "__main__":
         dns_policy_is_deleted,
         late_answers,
         hidden_on_purpose,
-        unknown_names,
+        default_token_is_empty,
+        default_token_is_gone,
+        recursor_refuses,
         many_nodes_fail,
     )

@@ -89,7 +89,7 @@ def dns(f):
     server = f.server("ours", "s1", "dc1", **acls.settings({"default": str(uuid.uuid4())}))
     acls.expect("ok", server, acls.MASTER, "acl/token/self")
     repeat_until(server, lambda: resolve(server, "consul.service.consul"), "answering DNS")
-    until(server, "duty-fails", "s1 fails at a duty: answering DNS: ACL not found")
+    until(server, "duty-fails", "s1 fails at a duty: answering DNS: .*tokens.dns.*: ACL not found")
     same(command(server).returncode, 1)
     acls.manage(server, "PUT", "agent/token/default", {"Token": acls.MASTER})
     contains(resolve(server, "consul.service.consul"), "NOERROR")

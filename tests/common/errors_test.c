@@ -1,4 +1,5 @@
 /* The kinds of errors are found at the beginning of their texts. */
+#include "common/model/blame.h"
 #include "common/model/errors.h"
 #include "tests/lib/tap.h"
 
@@ -104,6 +105,25 @@ test_an_outage_is_not_the_callers_fault(void)
 		CHECK(!error_is_outage(slice_of_text(others[i])));
 }
 
+static void
+test_only_the_callers_errors_are_excused(void)
+{
+	static const char *const ours[] = { "No cluster leader",
+		FORWARDED LEADERSHIP_LOST, "stored data is corrupt",
+		FORWARDED "input or output failed",
+		FORWARDED "failed to write the Raft log: disk I/O error",
+		FORWARDED "remote error: tls: bad record MAC" };
+	static const char *const callers[] = { "No path to datacenter",
+		"ACL not found", "queue full", "larger than the limit",
+		FORWARDED "Must provide key",
+		"Invalid key: input or output failed" };
+
+	for (size_t i = 0; i < COUNT_OF(ours); i++)
+		CHECK(!blame_is_callers(slice_of_text(ours[i])));
+	for (size_t i = 0; i < COUNT_OF(callers); i++)
+		CHECK(blame_is_callers(slice_of_text(callers[i])));
+}
+
 int
 main(void)
 {
@@ -111,5 +131,6 @@ main(void)
 	RUN(test_a_quoted_error_has_no_kind);
 	RUN(test_only_a_stored_limit_names_a_wait);
 	RUN(test_an_outage_is_not_the_callers_fault);
+	RUN(test_only_the_callers_errors_are_excused);
 	return (tap_done());
 }
