@@ -3,6 +3,7 @@
 #define GOSSIPD_GOSSIPD_H
 
 #include "coord_send.h"
+#include "crash_file.h"
 #include "events.h"
 #include "gossipd/join/flood.h"
 #include "gossipd/join/leave.h"
@@ -27,6 +28,7 @@ struct gossipd {
 	struct missing missing;
 	struct trouble trouble;
 	struct resume resume;
+	struct crash_file crash_file;
 	struct sinks *sinks; /* NULL: metrics are sent nowhere */
 };
 

@@ -57,6 +57,7 @@ gossipd_start(struct daemon *d)
 	if (g->wan != NULL)
 		pool_load(g->wan, folder);
 	resume_start(d, folder);
+	crash_file_start(&g->crash_file, d, folder);
 	if (g->wan != NULL) {
 		flood_init(d);
 		pool_start(g->wan);
@@ -81,6 +82,7 @@ gossipd_turn(struct daemon *d)
 	pool_turn(g->wan);
 	pool_turn(g->lan);
 	resume_turn(d);
+	crash_file_update(&g->crash_file, d);
 }
 
 static void
@@ -104,6 +106,7 @@ gossipd_stop(struct daemon *d)
 	pool_stop(g->wan);
 	pool_stop(g->lan);
 	resume_save(d);
+	crash_file_update(&g->crash_file, d);
 }
 
 static void

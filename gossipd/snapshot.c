@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "address.h"
+#include "common/base/disk_wait.h"
 #include "common/base/file.h"
 #include "common/base/folder.h"
 #include "common/base/links.h"
@@ -313,13 +314,17 @@ snapshot_flush(struct snapshot *s, const struct gossip *g)
 {
 	struct instant begun = instant_now();
 	size_t limit;
+	bool is_written;
 
 	if (!snapshot_is_dirty(s))
 		return;
 	limit = s->alive * BYTES_PER_NODE;
 	if (limit < COMPACT_BYTES_MIN)
 		limit = COMPACT_BYTES_MIN;
-	if (!file_write_open(s->fd, buf_slice(&s->lines))) {
+	disk_wait_begin();
+	is_written = file_write_open(s->fd, buf_slice(&s->lines));
+	disk_wait_end();
+	if (!is_written) {
 		give_up(s);
 		return;
 	}

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/disk_wait.h"
 #include "common/base/file.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/json.h"
@@ -148,9 +149,15 @@ file_set_apart(struct file *f, struct table *names)
 static bool
 file_remove(int folder, struct persist_name name, bool is_volatile)
 {
+	bool is_gone;
+
+	disk_wait_begin();
 	if (unlinkat(folder, name.text, 0) != 0)
-		return (errno == ENOENT);
-	return (is_volatile || fsync(folder) == 0);
+		is_gone = errno == ENOENT;
+	else
+		is_gone = is_volatile || fsync(folder) == 0;
+	disk_wait_end();
+	return (is_gone);
 }
 
 /* If an ID has a file under each name, the outdated one goes first, so that a

@@ -173,6 +173,7 @@ alarms_turn(struct raftd *d)
 		duty_await(DUTY_STORE_LOG, "the disk");
 	snapshot_follow(d);
 	unconfirmed_turn(d);
+	elections_expire(&d->elections, instant_now());
 	if ((d->alarms.awaits_copy ||
 		condition_is_raised(FAULT_COMMITTED_ERASED)) &&
 	    instant_since(instant_now(), d->alarms.looked_at).ns >=

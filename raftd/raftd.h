@@ -15,6 +15,7 @@
 #include "common/base/arena.h"
 #include "common/base/folder.h"
 #include "common/daemon/daemon.h"
+#include "elections.h"
 #include "kept_tokens.h"
 #include "kept_trust.h"
 #include "write_probe.h"
@@ -216,6 +217,7 @@ struct raftd {
 	struct known_so_far known;
 	struct checkup checkup;
 	struct alarms alarms;
+	struct elections elections;
 	struct unconfirmed unconfirmed;
 	struct write_probe proof;
 	struct resignation resignation;

@@ -112,6 +112,7 @@ step(struct raftd *d, struct event *event, const char *why)
 	event->cached_from = recent_first_index(&d->recent);
 	raft_step(&d->raft, event, &d->fx);
 	alarms_step(d, known);
+	elections_step(&d->elections, &d->raft, event);
 	use_effects(d, why);
 }
 

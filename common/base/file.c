@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "disk_wait.h"
 #include "file.h"
 
 /* The pause before a read is tried again doubles from the first to the last. */
@@ -150,8 +151,8 @@ draft_mode_set(const struct file_update *u, int fd)
 		(u->kind == DRAFT_FRESH && (u->mode & S_IROTH) != 0));
 }
 
-bool
-file_draft(struct file_update *u, struct slice content)
+static bool
+draft_write(struct file_update *u, struct slice content)
 {
 	int fd = draft_open(u);
 	bool is_written;
@@ -164,10 +165,21 @@ file_draft(struct file_update *u, struct slice content)
 	return (close_after(fd, is_written));
 }
 
+bool
+file_draft(struct file_update *u, struct slice content)
+{
+	bool is_written;
+
+	disk_wait_begin();
+	is_written = draft_write(u, content);
+	disk_wait_end();
+	return (is_written);
+}
+
 /* rename() and renameat() are different system calls, and no daemon's sandbox
  * allows both. The same holds for unlink() and unlinkat(). */
-bool
-file_commit(const struct file_update *u)
+static bool
+draft_rename(const struct file_update *u)
 {
 	assert(u->was_opened);
 	if (u->folder == AT_FDCWD)
@@ -175,6 +187,17 @@ file_commit(const struct file_update *u)
 			(u->is_volatile || folder_sync_above(u->path)));
 	return (renameat(u->folder, u->draft, u->folder, u->path) == 0 &&
 		(u->is_volatile || fsync(u->folder) == 0));
+}
+
+bool
+file_commit(const struct file_update *u)
+{
+	bool is_renamed;
+
+	disk_wait_begin();
+	is_renamed = draft_rename(u);
+	disk_wait_end();
+	return (is_renamed);
 }
 
 void

@@ -4,6 +4,8 @@
 
 static struct crash_record *record; /* lent by the metrics page */
 static bool is_excused;
+/* The circumstances of the predecessor's crash. */
+static bool was_whole_agent, has_awaited_disk;
 
 /* A time in the future is from before the machine's last boot. */
 void
@@ -16,10 +18,46 @@ crashes_begin(struct crash_record *own, const struct crash_record *last,
 	if (last->is_at_work != 0)
 		own->returned_ns[count++] = now.ns;
 	for (size_t i = 0; i < CRASHES_COUNT && count < CRASHES_COUNT; i++)
-		if (last->returned_ns[i] > 0 && last->returned_ns[i] <= now.ns)
+		if (last->returned_ns[i] != 0 &&
+		    last->returned_ns[i] > -SECONDS(CRASHES_RECENT_S).ns &&
+		    last->returned_ns[i] <= now.ns)
 			own->returned_ns[count++] = last->returned_ns[i];
 	record = own;
-	is_excused = false;
+	is_excused = was_whole_agent = false;
+	has_awaited_disk = last->is_at_work != 0 && last->awaits_disk != 0;
+}
+
+void
+crashes_restore(const struct crash_record *last, struct instant now)
+{
+	crashes_begin(record, last, now);
+	was_whole_agent = last->is_at_work != 0;
+}
+
+const struct crash_record *
+crashes_record(void)
+{
+	return (record);
+}
+
+const char *
+crashes_disk_advice(void)
+{
+	return ("Check the disk of the data directory. See 'A disk hangs' in "
+		"proconsul help daemon-faults.");
+}
+
+static void
+fault_raise(const char *daemon, struct duration span)
+{
+	condition_raise(FAULT_RESTARTS,
+	    "%s has crashed or was killed %d times within %d s%s",
+	    was_whole_agent ? "the whole agent" : daemon, CRASHES_COUNT,
+	    (int)duration_seconds(span) + 1,
+	    has_awaited_disk ? ", the last time while it waited for the disk"
+			     : "");
+	if (has_awaited_disk)
+		condition_advise(FAULT_RESTARTS, "", crashes_disk_advice());
 }
 
 void
@@ -32,9 +70,7 @@ crashes_review(const char *daemon, struct instant now)
 	record->is_at_work = !is_excused;
 	if (first.ns != 0 && span.ns <= CRASHES_SPAN.ns &&
 	    instant_since(now, last).ns < CRASHES_FAULT_LASTS.ns)
-		condition_raise(FAULT_RESTARTS,
-		    "%s has crashed or was killed %d times within %d s", daemon,
-		    CRASHES_COUNT, (int)duration_seconds(span) + 1);
+		fault_raise(daemon, span);
 	else
 		condition_clear(FAULT_RESTARTS);
 }

@@ -18,19 +18,27 @@
 #define CRASHES_COUNT	    3
 #define CRASHES_SPAN	    SECONDS(180)
 #define CRASHES_FAULT_LASTS SECONDS(45)
+#define CRASHES_RECENT_S    900 /* for the metric of recent crashes */
 
 /* A part of the metrics page. Release 19.0.0 and older ones leave it zero. */
 struct crash_record {
 	uint64_t is_at_work; /* so an end is unplanned */
 	/* When the daemon returned from its last crashes, the latest first.
-	 * The clock is monotonic, and 0 is no crash. */
+	 * The clock is monotonic, and 0 is no crash. A restored time from
+	 * before the boot is negative. */
 	int64_t returned_ns[CRASHES_COUNT];
+	uint64_t awaits_disk; /* see disk_wait.h; zero up to release 19.1.0 */
 };
 
 /* Begin this process's record from that of its predecessor. `own` is lent for
  * good. The other functions may be called only after this one. */
 void crashes_begin(struct crash_record *own, const struct crash_record *last,
     struct instant now);
+/* Begin again, from a record that has outlived the run directory. */
+void crashes_restore(const struct crash_record *last, struct instant now);
+const struct crash_record *crashes_record(void);
+/* Returns the advice for a daemon that is stuck in a write. */
+const char *crashes_disk_advice(void);
 /* Raise or clear the condition. Each daemon calls this with its pulse. */
 void crashes_review(const char *daemon, struct instant now);
 /* The end of this process is planned, even if it is killed after all. */

@@ -64,11 +64,11 @@ state_of(const struct page_facts *facts, struct instant now)
 static unsigned
 crashes_count_recent(const struct crash_record *record)
 {
-	int64_t since_ns = instant_now().ns - SECONDS(900).ns;
+	int64_t since_ns = instant_now().ns - SECONDS(CRASHES_RECENT_S).ns;
 	unsigned count = 0;
 
 	for (size_t i = 0; i < CRASHES_COUNT; i++)
-		count += record->returned_ns[i] > 0 &&
+		count += record->returned_ns[i] != 0 &&
 			 record->returned_ns[i] > since_ns;
 	return (count);
 }
@@ -91,6 +91,7 @@ facts_take(int fd, const struct page_facts *facts, struct daemon_facts *out)
 	out->started = facts->started_s;
 	out->memory = facts->memory;
 	out->use = facts->use;
+	out->awaits_disk = facts->crashes.awaits_disk != 0;
 	(void)PAGE_READ(fd, pid, &out->pid);
 	(void)PAGE_READ(fd, refused_why, &out->refused);
 	text_clean(out->refused, sizeof(out->refused));

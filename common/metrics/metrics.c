@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/disk_wait.h"
 #include "common/base/links.h"
 #include "common/base/release.h"
 #include "common/log/log.h"
@@ -675,6 +676,7 @@ static void
 page_forget(void)
 {
 	state.page = NULL;
+	disk_wait_show(NULL);
 	memset(state.known, 0, sizeof(state.known));
 }
 
@@ -750,6 +752,7 @@ metrics_past_take(void)
 	if (state.has_predecessor)
 		facts->restarts++;
 	crashes_begin(&facts->crashes, &last, instant_now());
+	disk_wait_show(&facts->crashes.awaits_disk);
 }
 
 void

@@ -55,7 +55,7 @@ struct page_facts {
 	_Atomic uint32_t raised_sequence; /* like that of the report */
 	uint32_t raised_size;
 	struct crash_record crashes;
-	uint8_t spare[256];
+	uint8_t spare[248];
 };
 
 struct metrics_page {

@@ -1,5 +1,6 @@
 /* An agent's status from its pages; see status_pages.h. */
 #include "common/model/status_faults.h"
+#include "crashes.h"
 #include "daemon_facts.h"
 #include "duty.h"
 #include "status_pages.h"
@@ -25,6 +26,25 @@ raised_add(struct agent_status *s, struct arena *arena, const char *run_dir,
 	}
 }
 
+/* Name the disk as the cause if this daemon hangs, or does not finish its
+ * start. */
+static void
+disk_blame(struct agent_status *s, struct arena *arena, enum daemon_id id)
+{
+	for (size_t i = 0; i < s->faults.count; i++) {
+		struct status_fault *f = &s->faults.items[i];
+		enum status_fault_kind kind = status_fault_kind(f);
+
+		if ((kind != FAULT_HANGS && kind != FAULT_STARTS) ||
+		    !slice_is(f->subject, daemon_name(id)))
+			continue;
+		f->cause = SLICE("it waits for the disk of the data directory");
+		f->text = arena_printf(arena, "%.*s: %.*s", SLICE_ARGS(f->text),
+		    SLICE_ARGS(f->cause));
+		f->advice = slice_of_text(crashes_disk_advice());
+	}
+}
+
 void
 status_read_daemons(
     struct agent_status *s, struct arena *arena, const char *run_dir)
@@ -36,6 +56,7 @@ status_read_daemons(
 		[DAEMON_IS_HANGING] = "hangs",
 		[DAEMON_IS_UNKNOWN] = "unknown",
 	};
+	bool awaits_disk[DAEMON_COUNT];
 
 	s->daemons.count = DAEMON_COUNT;
 	s->daemons.items =
@@ -43,6 +64,8 @@ status_read_daemons(
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
 		struct daemon_facts facts = daemon_facts_read(run_dir, id);
 
+		awaits_disk[id] =
+		    facts.awaits_disk && facts.age.ns > DAEMON_HANGS_AFTER.ns;
 		s->daemons.items[id] = (struct status_daemon){
 			.name = slice_of_text(daemon_name(id)),
 			.state = slice_of_text(states[facts.state]),
@@ -55,6 +78,9 @@ status_read_daemons(
 		};
 	}
 	status_judge_daemons(s, arena);
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+		if (awaits_disk[id])
+			disk_blame(s, arena, id);
 }
 
 /* Remove the faults of duties that no-leader explains. Returns their number. */

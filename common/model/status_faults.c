@@ -76,13 +76,16 @@ grown(struct arena *arena, const void *items, size_t count, size_t size)
 	return (count > 0 ? memcpy(copy, items, count * size) : copy);
 }
 
-/* Several agents may see one clone, and its cause names both machines. */
+/* Several agents may see one clone, and its cause names both machines. All
+ * voters see the same elections. */
 static bool
 is_same(const struct status_fault *a, const struct status_fault *b)
 {
 	if (status_fault_kind(a) == FAULT_CLONED &&
 	    slice_equal(a->kind, b->kind))
 		return (slice_equal(a->cause, b->cause));
+	if (status_fault_kind(a) == FAULT_ELECTIONS)
+		return (slice_equal(a->kind, b->kind));
 	return (slice_equal(a->text, b->text));
 }
 

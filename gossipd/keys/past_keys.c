@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/disk_wait.h"
 #include "common/base/file.h"
 #include "common/base/folder.h"
 #include "common/hash/blake2b.h"
@@ -66,8 +67,13 @@ past_keys_is_new(
 static bool
 file_append(int fd, struct slice bytes)
 {
-	return (
-	    bytes.size == 0 || (file_write_open(fd, bytes) && fsync(fd) == 0));
+	bool is_written;
+
+	disk_wait_begin();
+	is_written =
+	    bytes.size == 0 || (file_write_open(fd, bytes) && fsync(fd) == 0);
+	disk_wait_end();
+	return (is_written);
 }
 
 void

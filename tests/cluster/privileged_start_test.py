@@ -174,6 +174,7 @@ def links_in_data(f):
         "serf/remote.snapshot",
         "serf/local.keyring.past",
         "serf/resume",
+        "serf/crashes",
         "checks/state",
         "checks/" + "0" * 32,
         "services/configs",

@@ -90,6 +90,19 @@ test_crashes_before_a_boot_are_forgotten(void)
 	CHECK(!run_at(20));
 }
 
+static void
+test_restored_crashes_outlast_a_boot(void)
+{
+	const struct crash_record saved = {
+		.is_at_work = 1,
+		.returned_ns = { second(-30).ns, second(-80).ns },
+	};
+
+	first_run_at(20);
+	crashes_restore(&saved, second(20));
+	CHECK(is_fault_at(20));
+}
+
 int
 main(void)
 {
@@ -98,5 +111,6 @@ main(void)
 	RUN(test_planned_ends_do_not_count);
 	RUN(test_starts_that_fail_do_not_count);
 	RUN(test_crashes_before_a_boot_are_forgotten);
+	RUN(test_restored_crashes_outlast_a_boot);
 	return (tap_done());
 }
