@@ -180,6 +180,9 @@ class Story(Operator):
 
     def monitors(self):
         """Prometheus gets the agents of both datacenters, and keeps those of a failed one"""
+        (
+            self.folder / "admin/replacement.json"
+        ).unlink()  # gives up the replacement that waits for dc3
         external = json.dumps({"Node": "external", "Address": "192.0.2.7"})
         path = f"/v1/catalog/register?token={self.manager}"
         wait_for("an external node", lambda: self.b1.put(path, external))
