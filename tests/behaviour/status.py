@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks `proconsul status` under faults of the network or of an agent, and after everyday operations.
+"""Checks `proconsul status` under faults of the network or of an agent, and after operations.
 
 README.md describes it. The output is TAP, with one case for each scenario.
 """
