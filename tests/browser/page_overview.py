@@ -148,7 +148,7 @@ def elsewhere(page):
         page.agent = cluster.server("ours", "ov-near", "ov-near", wan=far, ui=True, ca_file=ca)
         page.agent.wait_for_path("ov-far")
         page.open()
-        page.see("ov-near has a certificate that expires soon", "ov-ca.pem", "To renew it", within=".verdict")
+        page.see("ov-near has a certificate that expires soon", "ov-ca.pem", "Renew it in time", within=".verdict")
         page.see("CA certificate", "9 days")
         page.click("ov-far")
         page.see("open the page of an agent in ov-far", far.address)
