@@ -10,12 +10,12 @@ from pathlib import Path
 from harness import network
 from harness.cases import need_one_machine, run_cases
 from harness.comparisons import same
-from harness.conditions import is_content, until
+from harness.conditions import found, is_content, until
 from harness.processes import table
 from harness.tap import Skip
 from harness.waits import soon, wait_for
 
-PORTS = range(40000, 40500)
+PORTS = range(20000, 20500)
 FAILS = "s1 fails at a duty: running checks: "
 
 
@@ -39,10 +39,17 @@ def no_port(f):
     at, family = (server.address, 8999), network.family_of(server.address)
     with contextlib.ExitStack() as held:
         held.enter_context(socket.create_server(at, family=family, backlog=2 * len(PORTS)))
-        with contextlib.suppress(OSError):
-            for _ in PORTS:
-                held.enter_context(socket.create_connection(at))
+
+        def take_ports_and_look():
+            """Another program may give a port back at any time."""
+            with contextlib.suppress(OSError):
+                for _ in PORTS:
+                    held.enter_context(socket.create_connection(at, 5))
+            return found(server, "duty-fails")
+
+        take_ports_and_look()
         register(server, TCP=f"{server.host}:8999")
+        wait_for("the fault", take_ports_and_look, 120, 0.3)
         until(server, "duty-fails", FAILS + "healthd-prober: no local port is free")
         assert status(server) != "critical"
 
