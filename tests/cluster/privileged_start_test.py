@@ -24,7 +24,7 @@ TOKEN = "6c1f0b52-7e0d-4f0c-9d53-0a4f1c7b2e11"
 SECRET = b"only root may read this\n"
 NOBODY = 65534
 HEADER_BYTES = 100  # of raft.db
-CARRIED_BYTES = 32  # of a metrics page's record of crashes
+CARRIED_BYTES = 40  # of a metrics page's record of crashes
 
 
 def used_server(f):
@@ -119,6 +119,7 @@ def reads_late(f):
         r"serf/local\.keyring",
         r"serf/remote\.snapshot",
         r"serf/resume",
+        r"serf/crashes",
         r"services/\w{32}",
         r"services/configs/\w{32}",
         r"checks/\w{32}",

@@ -46,7 +46,9 @@ class Status(NamedTuple):
     signs: frozenset = frozenset()
 
     def is_content(self):
-        return "All is well" in self.text
+        """The warning of frequent elections outlasts their cause by up to ten minutes."""
+        only_elections = "has seen frequent elections", "No fault found, 1 warning.", "none down"
+        return "All is well" in self.text or all(part in self.text for part in only_elections)
 
     def tells(self):
         """A client, and a faulty machine itself, may know no more than their own trouble."""
