@@ -16,7 +16,7 @@
 struct call;
 
 /* Only the nodes that the caller may read count. NULL may read all. */
-void failures_judge(const struct members *, const struct call *,
-    struct instant now, struct agent_status *, struct arena *);
+void failures_judge(struct members *, const struct call *, struct instant now,
+    struct agent_status *, struct arena *);
 
 #endif

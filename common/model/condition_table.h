@@ -67,7 +67,7 @@
 	    "A recurring duty of a daemon, such as storing the log or syncing with the catalog, has kept failing or has hung. Or more than 5 percent of the last minute's HTTP requests, DNS questions, calls of other agents or new connections have failed by no fault of the caller. Or other agents keep declaring this running agent failed.", \
 	    "Read the cause, and the agent's log. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
 	X(RESTARTS, "daemon-restarts", DEGRADED, "DaemonFails", " keeps restarting", \
-	    "A daemon has crashed or was killed three times within three minutes, most recently in the last 45 seconds. Requests in progress fail each time. Planned restarts do not count.", \
+	    "A daemon, or the whole agent, has crashed or was killed three times within three minutes, most recently in the last 45 seconds. Requests in progress fail each time. Planned restarts do not count.", \
 	    "Read its log. See 'A daemon fails' in proconsul help troubleshooting.") \
 	X(LOG_INCOMPLETE, "log-incomplete", DEGRADED, "LogIncomplete", " waits for its log", \
 	    "A server has lost entries of its Raft log. It does not stand for election until a leader has sent it the missing entries, and votes only if it knows where its log ended.", \
@@ -95,7 +95,7 @@
 	    "Correct that server's clock. See 'Wrong clocks and wrong states' in proconsul help faults.") \
 	X(LAX, "server-lax", DEGRADED, "ServerLax", " enforces less than another server", \
 	    "For an hour, a server has had a weaker setting of ACLs, TLS or gossip encryption than another.", \
-	    "Give that key one value at all servers. See 'Servers have different settings' in proconsul help troubleshooting.") \
+	    "Give that key one value everywhere. See 'Servers have different settings' in proconsul help troubleshooting.") \
 	\
 	X(SNAPSHOT_FAILS, "snapshot-fails", DEGRADED, "SnapshotFails", " cannot write a snapshot", \
 	    "A server's last snapshot has failed, so its Raft log keeps growing.", \
@@ -154,8 +154,8 @@
 	    "A follower keeps failing to call a server that is running. The cluster still works, but may be unable to elect the next leader.", \
 	    "Do not stop the leader until that path is repaired. See 'The path to a server is broken' in proconsul help troubleshooting.") \
 	X(SETTINGS_DIFFER, "settings-differ", WARNING, "SettingsDiffer", " differs from another server", \
-	    "The servers differ in a setting that changes answers, as they do during a rolling change.", \
-	    "Give that key one value at all servers. See 'Servers have different settings' in proconsul help troubleshooting.") \
+	    "The servers differ in a setting that changes answers, as they do during a rolling change. status also names clients that lack ACLs, without an alert.", \
+	    "Give that key one value everywhere. See 'Servers have different settings' in proconsul help troubleshooting.") \
 	X(ELECTIONS, "elections-frequent", WARNING, "ElectionsFrequent", " has seen frequent elections", \
 	    "The leader has changed three times within ten minutes. Planned changes do not count.", \
 	    "See 'The leader keeps changing' in proconsul help troubleshooting.") \

@@ -256,7 +256,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: For an hour, a server has had a weaker setting of ACLs, TLS or gossip encryption than another."
-          description: "proconsul status there names the cause. Give that key one value at all servers. See 'Servers have different settings' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Give that key one value everywhere. See 'Servers have different settings' in proconsul help troubleshooting."
 
       - alert: ProconsulSnapshotFails
         expr: consul_proconsul_condition{kind="snapshot-fails"} > 0
@@ -391,8 +391,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The servers differ in a setting that changes answers, as they do during a rolling change."
-          description: "proconsul status there names the cause. Give that key one value at all servers. See 'Servers have different settings' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: The servers differ in a setting that changes answers, as they do during a rolling change. status also names clients that lack ACLs, without an alert."
+          description: "proconsul status there names the cause. Give that key one value everywhere. See 'Servers have different settings' in proconsul help troubleshooting."
 
       - alert: ProconsulElectionsFrequent
         expr: consul_proconsul_condition{kind="elections-frequent"} > 0

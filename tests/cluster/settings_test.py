@@ -31,6 +31,14 @@ def without_acls(f):
         until(server, "server-lax", f"b enforces less than another server: {cause}")
 
 
+def client_without_acls(f):
+    """a client without ACLs is named, and one with them is not"""
+    a = f.server("ours", "a", "dc1", acl=ACL)
+    settle(a, f.client("ours", "closed", "dc1", acl=ACL), token=MASTER)
+    f.client("ours", "open", "dc1")
+    until(a, "settings-differ", "open differs from the servers: its acl.enabled is false")
+
+
 def in_use(f):
     """the values in use count, however they are spelled"""
     a = f.server("ours", "a", "dc1", encrypt=KEY)
@@ -52,4 +60,4 @@ def in_use(f):
     wait_until_cleared(a, "settings-differ")
 
 
-run_cases(without_acls, in_use)
+run_cases(without_acls, client_without_acls, in_use)
