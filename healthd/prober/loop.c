@@ -215,9 +215,6 @@ on_socket_open(
 		address_put(probe, address, &probe->refused);
 		return (CURL_SOCKET_BAD);
 	}
-	if (address->family != AF_UNIX)
-		memcpy(&probe->targets[address->family == AF_INET6],
-		    &address->addr, address->addrlen);
 	/* libcurl resolves the name and connects, as it would for TCP. */
 	if (probe->kind->is_datagram)
 		fd = socket(address->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -499,23 +496,27 @@ shortage_look(struct probe *probe, CURLcode code)
 		close(fds[--count]);
 }
 
-/* Returns whether this machine has an address from which to reach the target.
- * Connecting a UDP socket sends nothing. */
+/* Returns whether no connection at all can get a local port. Nothing can listen
+ * on port 0, so this attempt reaches no program. */
 static bool
-has_source(const struct sockaddr_storage *target)
+lacks_ports(void)
 {
-	int fd = socket(target->ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	bool is_found;
+	const struct sockaddr_in nowhere = { .sin_family = AF_INET,
+		.sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	bool lacks;
 
 	if (fd < 0)
 		return (false);
-	is_found = connect(fd, (const void *)target, sizeof(*target)) == 0;
+	lacks = connect(fd, (const void *)&nowhere, sizeof(nowhere)) != 0 &&
+		errno == EADDRNOTAVAIL;
 	close(fd);
-	return (is_found);
+	return (lacks);
 }
 
 /* connect() gives the same error if no local port is free as for a target that
- * can never be reached, such as ::1 without IPv6. */
+ * can never be reached, such as ::1 without IPv6, or a hung one to which
+ * all ports are connected. */
 static void
 ports_look(struct probe *probe, CURLcode code)
 {
@@ -524,13 +525,8 @@ ports_look(struct probe *probe, CURLcode code)
 	if (code != CURLE_COULDNT_CONNECT)
 		return;
 	curl_easy_getinfo(probe->easy, CURLINFO_OS_ERRNO, &error);
-	if (error != EADDRNOTAVAIL)
-		return;
-	for (size_t i = 0; i < COUNT_OF(probe->targets); i++)
-		if (probe->targets[i].ss_family != AF_UNSPEC &&
-		    !has_source(&probe->targets[i]))
-			return;
-	probe_note_error(probe, EADDRNOTAVAIL);
+	if (error == EADDRNOTAVAIL && lacks_ports())
+		probe_note_error(probe, EADDRNOTAVAIL);
 }
 
 static void

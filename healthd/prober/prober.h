@@ -83,8 +83,6 @@ struct probe {
 	bool is_abandoned;    /* the probe is over, but its lookup is not */
 	bool is_gone_due;     /* healthd awaits RUN_GONE; see probe_release() */
 	int shortage;	      /* the errno if it has lacked a resource, or 0 */
-	/* The last address of IPv4, and of IPv6, that was dialled. */
-	struct sockaddr_storage targets[2];
 	/* For the question why a lookup has failed. */
 	pthread_t asker;
 	ev_async asked;		  /* sent at the end of that thread */

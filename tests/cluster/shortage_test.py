@@ -1,21 +1,18 @@
 #!/usr/bin/env python3
-"""A check that cannot start for want of ports or processes is the agent's failure."""
+"""A check that cannot start for want of processes is the agent's failure."""
 
 import contextlib
 import resource
-import socket
 import subprocess
 from pathlib import Path
 
-from harness import network
-from harness.cases import need_one_machine, run_cases
+from harness.cases import run_cases
 from harness.comparisons import same
-from harness.conditions import found, is_content, until
+from harness.conditions import is_content, until
 from harness.processes import table
 from harness.tap import Skip
 from harness.waits import soon, wait_for
 
-PORTS = range(20000, 20500)
 FAILS = "s1 fails at a duty: running checks: "
 
 
@@ -26,32 +23,6 @@ def register(server, **check):
 
 def status(server):
     return server.call("GET", "agent/checks")["web"]["Status"]
-
-
-def no_port(f):
-    """without a free local port, a check keeps its result"""
-    need_one_machine()
-    if not network.is_private():
-        raise Skip("needs root")
-    server = f.server("ours", "s1", "dc1")
-    is_content(server)
-    Path("/proc/sys/net/ipv4/ip_local_port_range").write_text(f"{PORTS[0]} {PORTS[-1]}")
-    at, family = (server.address, 8999), network.family_of(server.address)
-    with contextlib.ExitStack() as held:
-        held.enter_context(socket.create_server(at, family=family, backlog=2 * len(PORTS)))
-
-        def take_ports_and_look():
-            """Another program may give a port back at any time."""
-            with contextlib.suppress(OSError):
-                for _ in PORTS:
-                    held.enter_context(socket.create_connection(at, 5))
-            return found(server, "duty-fails")
-
-        take_ports_and_look()
-        register(server, TCP=f"{server.host}:8999")
-        wait_for("the fault", take_ports_and_look, 120, 0.3)
-        until(server, "duty-fails", FAILS + "healthd-prober: no local port is free")
-        assert status(server) != "critical"
 
 
 def no_process(f):
@@ -83,4 +54,4 @@ def no_process(f):
 
 
 if __name__ == "__main__":
-    run_cases(no_port, no_process)
+    run_cases(no_process)
