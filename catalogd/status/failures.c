@@ -86,7 +86,7 @@ unprotected_add(
 	struct status_fault warning = status_fault_of(
 	    FAULT_SETTINGS_DIFFER, m->name, SLICE("its acl.enabled is false"));
 
-	warning.words = SLICE(" differs from the servers");
+	warning.words = SLICE("differs from the servers");
 	status_add(s, arena, warning);
 }
 

@@ -89,6 +89,8 @@ enum duty_weight {
 /* Advice for duty_advise(), once a token has been refused. */
 #define DUTY_MEND_AGENT_TOKEN \
 	"Make a token with proconsul acl token create -node-identity=NODE:DATACENTER, and set it as acl.tokens.agent on that machine. See 'Error messages' in proconsul help acl.md."
+#define DUTY_MEND_DATACENTER \
+	"Callers ask for another datacenter. See 'A datacenter has failed' in proconsul help datacenters."
 #define DUTY_MEND_SUPPLIED_TOKEN \
 	"Give that agent a token that exists and has the rights that its callers need. DNS needs node:read and service:read. See 'Error messages' in proconsul help acl.md."
 

@@ -324,9 +324,9 @@ cause_put(const struct status_cluster *all, struct buf *out)
 		buf_printf(out, "%.*s leads, but not this server",
 		    SLICE_ARGS(t.claimant->name));
 		return (
-		    "If this persists, read the leader's log, and check that "
-		    "the leader can connect to this server's RPC "
-		    "port. " SEE_PATH);
+		    "If this persists, read the leader's log. It adds no "
+		    "server whose ACLs are off while its own are on, and it "
+		    "must reach this server's RPC port. " SEE_PATH);
 	}
 	if (t.voters == 0 && all->expected == 0) {
 		buf_put_text(out, "no server has bootstrap_expect");

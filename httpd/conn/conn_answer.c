@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/model/errors.h"
 #include "conn_state.h"
 #include "conn_token.h"
 #include "common/metrics/duty.h"
@@ -257,6 +258,8 @@ conn_log_error(struct conn *c, struct slice why)
 		return;
 	c->is_counted = true;
 	duty_fail(duty_of(c), "%.*s", SLICE_ARGS(status_error_brief(why)));
+	if (slice_is(error_cause(why), DATACENTER_UNREACHABLE))
+		duty_advise(duty_of(c), DUTY_MEND_DATACENTER);
 }
 
 void
