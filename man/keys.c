@@ -157,10 +157,10 @@ void
 key_fate_print(const struct config_doc *doc)
 {
 	if (config_compared_mark(doc) == CONFIG_COMPARED)
-		printf("Servers warn if they differ in it. ");
+		puts("Servers warn if they differ in it.");
 	else if (config_compared_mark(doc) == CONFIG_ENFORCED)
-		printf("Servers warn if they differ in it, and a weaker value "
-		       "is a fault after an hour. ");
+		puts("Servers warn if they differ in it, and a weaker value "
+		     "is a fault after an hour.");
 	if (doc->fate == CONFIG_APPLIED) {
 		puts("Applied on reload.");
 		return;
