@@ -33,7 +33,8 @@ config_make(const char *hcl)
 static void
 slot_change(const struct slot *slot, void *object)
 {
-	static struct slice text = { (const uint8_t *)"changed", 7 };
+	/* In retry_join, only a provider needs the restart of its row. */
+	static struct slice text = { (const uint8_t *)"provider=aws", 12 };
 	static struct pair pair = { { (const uint8_t *)"k", 1 },
 		{ (const uint8_t *)"\xa1v", 2 } };
 	void *at = (char *)object + slot->offset;
@@ -166,6 +167,20 @@ test_counts(void)
 }
 
 static void
+test_addresses_to_join(void)
+{
+	struct config *now = config_make("");
+	struct config *next = config_make("retry_join = [\"127.0.0.2\"]");
+
+	config_follow(now, next);
+	CHECK_EQ(next->changes.count, 1);
+	CHECK(slice_is(next->changes.items[0].status, "applied"));
+	CHECK_EQ(next->keys.retry_join.count, 1);
+	config_free(next);
+	config_free(now);
+}
+
+static void
 test_again(void)
 {
 	static char text[] = "-hcl=datacenter=\"x\" node_meta { a = \"b\" } "
@@ -202,6 +217,7 @@ main(void)
 {
 	RUN(test_every_key);
 	RUN(test_counts);
+	RUN(test_addresses_to_join);
 	RUN(test_again);
 	return (tap_done());
 }
