@@ -65,19 +65,25 @@ def killed_agent(f):
 def lost_leaders(f):
     """leaders that are killed cause one warning, and those that are stopped cause none"""
     servers = cluster(f, performance={"raft_multiplier": 5})
+    witness = servers[-1]  # The count is in memory, so one server must outlive the leaders.
+
+    def other_leader():
+        leader = settle(*servers)
+        if leader is witness:
+            witness.ask("POST", "/v1/operator/raft/transfer-leader")
+        return leader is not witness and leader
 
     def replace_leader(is_planned):
-        leader = settle(*servers)
+        leader = wait_for("another leader", other_leader)
         (leader.stop if is_planned else leader.kill)()
-        witness = next(one for one in servers if one is not leader)
         wait_for("a new leader", lambda: witness.put("/v1/kv/key"))
         leader.start()
         settle(*servers)
         return any("elections-frequent" in one.logged() for one in servers)
 
     assert not any(replace_leader(is_planned=True) for _ in range(3))
-    # One server must outlive three leaders, and the lowest IDs usually take turns.
-    assert any(replace_leader(is_planned=False) for _ in range(12))
+    for _ in range(3):
+        replace_leader(is_planned=False)
     warning = r". has seen frequent elections: the leader was lost 3 times within \d+ s"
     until(settle(*servers), "elections-frequent", warning)
 
