@@ -207,7 +207,12 @@ class Reader(Walk):
         self.until("proconsul members -status='failed|left'", "...app1 ...")
         self.read("enrollment.md", "Change the gossip key")
         self.type("ssh root@app1 systemctl start proconsul.target")
-        self.read("troubleshooting.md", "An agent does not join")
+        look, cure = section("troubleshooting.md", "An agent does not join")
+        self.until(look, "...No installed keys could decrypt the message...")
+        # `enroll` leaves daemons alone that run outside units. Real ones are in
+        # release/enroll_key_test.py.
+        self.type(STOP.format("app1"))
+        self.type(cure)
         self.is_whole("s1", "s2", "s3")
 
     def dead_server(self):

@@ -23,8 +23,7 @@ LEFT_OUT = [
         "ipv4 ipv6 both",
         "it is about a service manager or another's program, or it measures time",
         "completion enroll_systemd init_systemd install_systemd large monitoring porcupine"
-        " enroll_turns"
-        " supervisord_guide twice"
+        " enroll_turns second_start_systemd supervisord_guide twice"
         " boots_systemd resolvers restarts_supervisord restarts_systemd restarts_timed",
     ),
     ("ipv6 both", "it is about the host's 127.0.0.1", "authorities kv_writer"),
