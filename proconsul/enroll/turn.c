@@ -64,8 +64,8 @@ disconnect(struct turn *t)
 /* Returns the answer, or NULL and run->why. After a failure, the next request
  * goes to another server. Autopilot reports bad health with the status 429. */
 static const struct json *
-ask(struct turn *t, const char *method, const char *path,
-    const struct json *body)
+ask_into(struct turn *t, struct arena *arena, const char *method,
+    const char *path, const struct json *body)
 {
 	struct run *run = t->run;
 	struct response response = { 0 };
@@ -77,14 +77,14 @@ ask(struct turn *t, const char *method, const char *path,
 	if (run->client == NULL && !turn_connect(t))
 		return (NULL);
 	client_set_timeout(run->client, ASK_TIMEOUT);
-	request_init(&request, &run->arena, method, path);
+	request_init(&request, arena, method, path);
 	if (body != NULL)
 		request.body = doc_encode(run, body);
 	if (client_ask(run->client, &request, &response, &run->why) == ERR_OK) {
 		t->has_answered |= response.status == 200;
 		if ((response.status == 200 || response.status == 429) &&
-		    json_parse(response.body, &run->arena, &answer, NULL,
-			why) == ERR_OK)
+		    json_parse(response.body, arena, &answer, NULL, why) ==
+			ERR_OK)
 			return (answer);
 		response_why(&response, &run->why);
 	}
@@ -92,6 +92,13 @@ ask(struct turn *t, const char *method, const char *path,
 	t->failures++;
 	disconnect(t);
 	return (NULL);
+}
+
+static const struct json *
+ask(struct turn *t, const char *method, const char *path,
+    const struct json *body)
+{
+	return (ask_into(t, &t->run->arena, method, path, body));
 }
 
 static uint64_t
@@ -202,12 +209,40 @@ ticket_delete(struct turn *t, const char *id)
 	buf_reset(&t->run->why);
 }
 
+/* Returns the tickets, or NULL and run->why. Each enrolled machine has a token,
+ * so the whole list is freed at once, and not kept until the command ends. */
+static const struct json *
+tickets_read(struct turn *t)
+{
+	struct arena arena = { 0 };
+	const struct json *tokens =
+	    ask_into(t, &arena, "GET", "/v1/acl/tokens", NULL);
+	bool is_read = tokens != NULL;
+	struct buf items = { 0 };
+
+	DOC_FOREACH(token, tokens) {
+		const struct json *text = json_get(token, "Description");
+
+		if (text == NULL ||
+		    !slice_starts_with(text->text, SLICE(TICKET_PREFIX)))
+			continue;
+		if (items.size > 0)
+			buf_put_u8(&items, ',');
+		buf_put_slice(&items, doc_encode(t->run, token));
+	}
+	arena_deinit(&arena);
+	if (!is_read)
+		return (NULL);
+	return (run_parse(t->run,
+	    arena_printf(&t->run->arena, "[%s]", run_keep(t->run, &items))));
+}
+
 /* Returns the oldest ticket, or NULL and run->why. Creates this server's ticket
  * if it is missing, and deletes those of its killed commands. */
 static const struct json *
 queue_enter(struct turn *t)
 {
-	const struct json *tokens = ask(t, "GET", "/v1/acl/tokens", NULL);
+	const struct json *tokens = tickets_read(t);
 	const struct json *first = NULL, *own = NULL;
 
 	if (tokens == NULL)
@@ -215,9 +250,6 @@ queue_enter(struct turn *t)
 	DOC_FOREACH(token, tokens) {
 		const char *text = doc_text(t->run, token, "Description");
 
-		if (!slice_starts_with(
-			slice_of_text(text), SLICE(TICKET_PREFIX)))
-			continue;
 		if (first == NULL || number_of(t, token, "CreateIndex") <
 					 number_of(t, first, "CreateIndex"))
 			first = token;
