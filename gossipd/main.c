@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
+#include "common/config/client_tags.h"
 #include "common/base/entropy.h"
 #include "common/daemon/data_folders.h"
 #include "common/daemon/names.h"
@@ -94,7 +95,8 @@ gossipd_reload(struct daemon *d, const struct config *old)
 	retry_reload(&g->lan_retry);
 	if (g->wan != NULL)
 		retry_reload(&g->wan_retry);
-	if (old->keys.shared_services != d->config->keys.shared_services)
+	if (old->keys.shared_services != d->config->keys.shared_services ||
+	    (!old->is_server && client_tags_differ(old, d->config)))
 		pool_announce(g->lan);
 }
 

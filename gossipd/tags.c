@@ -3,6 +3,7 @@
 
 #include "common/base/release.h"
 #include "common/codec/msgpack.h"
+#include "common/config/client_tags.h"
 #include "common/config/founder.h"
 #include "common/model/clone.h"
 #include "common/model/enroll_types.h"
@@ -75,6 +76,17 @@ server_tags_add(
 		tag_add_text(tags, "use_tls", "1");
 	if (!is_wan && c->serf_wan_port > 0)
 		tag_add_number(tags, "wan_join_port", c->serf_wan_port, arena);
+}
+
+static void
+client_tags_add(struct tags *tags, const struct config *c, struct arena *arena)
+{
+	for (enum client_tag tag = 0; tag < CLIENT_TAG_COUNT; tag++) {
+		struct slice value = client_tag_value(tag, c, arena);
+
+		if (value.size > 0)
+			tag_add(tags, client_tag_name(tag), value);
+	}
 }
 
 /* The tag is like "healthd,raftd", and absent if no daemon is missing. */
@@ -157,6 +169,8 @@ tags_of_config(const struct config *c, bool is_wan,
 	tag_add_text(&tags, "vsn_min", "2");
 	if (c->is_server)
 		server_tags_add(&tags, c, is_wan, arena);
+	else
+		client_tags_add(&tags, c, arena);
 	faults_add(&tags, told);
 	qsort(tags.items, tags.count, sizeof(*tags.items), slice_order);
 	return ((struct pair_list){ tags.items, tags.count });

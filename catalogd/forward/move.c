@@ -1,5 +1,6 @@
 /* Keeps two sets of servers apart, and moves a client; see move.h. */
 #include "catalogd/follow/client.h"
+#include "catalogd/status/survey.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
@@ -14,6 +15,7 @@ static void
 pass_on(struct catalogd *c, const struct serf_member *m)
 {
 	laggards_member(&c->laggards, m, false);
+	survey_member(c, m);
 	leader_member(c, m);
 	servers_member(c, m);
 }

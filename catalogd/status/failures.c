@@ -68,28 +68,6 @@ misleading_add(
 	status_add(s, arena, warning);
 }
 
-/* Such a client lets anybody use its own routes, below /v1/agent/. `own` is
- * this agent's member, or NULL. */
-static bool
-lacks_acls(const struct serf_member *m, const struct member *own)
-{
-	return (own != NULL && m->status == MEMBER_ALIVE &&
-		slice_is(member_tag(&own->serf, "acls"), "1") &&
-		slice_is(member_tag(m, "acls"), "0") &&
-		!slice_is(member_tag(m, "role"), "consul"));
-}
-
-static void
-unprotected_add(
-    const struct serf_member *m, struct agent_status *s, struct arena *arena)
-{
-	struct status_fault warning = status_fault_of(
-	    FAULT_SETTINGS_DIFFER, m->name, SLICE("its acl.enabled is false"));
-
-	warning.words = SLICE("differs from the servers");
-	status_add(s, arena, warning);
-}
-
 static bool
 is_seen(const struct member *m, const struct call *call)
 {
@@ -129,10 +107,7 @@ failures_judge(struct members *all, const struct call *call, struct instant now,
 {
 	size_t alive = 0, recent = 0, flapping = 0, misleading = 0, replaced;
 	struct instant first = now, youngest = INSTANT_NONE;
-	const struct member *own =
-	    s->is_server ? members_find(all, s->node) : NULL;
 	const struct member *m;
-	size_t unprotected = 0;
 
 	TAILQ_FOREACH(m, &all->list, entry) {
 		if (!is_seen(m, call))
@@ -141,8 +116,6 @@ failures_judge(struct members *all, const struct call *call, struct instant now,
 			flapping_add(&m->serf, s, arena);
 		if (misleads(&m->serf, s) && misleading++ < NAMED_MAX)
 			misleading_add(&m->serf, s, arena);
-		if (lacks_acls(&m->serf, own) && unprotected++ < NAMED_MAX)
-			unprotected_add(&m->serf, s, arena);
 		alive += m->serf.status == MEMBER_ALIVE;
 		if (m->serf.status != MEMBER_FAILED)
 			continue;

@@ -9,6 +9,7 @@
 #include "catalogd/core/ca.h"
 #include "catalogd/core/settings.h"
 #include "catalogd/forward/peer.h"
+#include "clients.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/match/node_list.h"
@@ -56,6 +57,7 @@ struct survey {
 	struct copies copies;
 	struct missed_servers links;
 	struct weak_keys weak_keys;
+	struct client_changes client_changes;
 	struct failed_datacenters datacenters;
 	bool is_measured;
 	bool has_leader;
@@ -324,6 +326,7 @@ status_of(struct catalogd *c, const struct call *call,
 	}
 	/* One client's fault must not make `status` fail at every agent. */
 	if (s.is_server) {
+		clients_judge(&c->survey->client_changes, c, call, &s, arena);
 		troubled_judge(c, call, &s, arena);
 		troubled_warn(c, call, &s, arena);
 	}
@@ -774,6 +777,13 @@ survey_changes(struct catalogd *c)
 		row_note(c, c->state->changes[i].old);
 		row_note(c, c->state->changes[i].new);
 	}
+}
+
+void
+survey_member(struct catalogd *c, const struct serf_member *m)
+{
+	if (c->daemon->config->is_server)
+		clients_note(&c->survey->client_changes, c, m);
 }
 
 void

@@ -19,6 +19,7 @@
 #include "common/ipc/ipc.h"
 
 struct catalogd;
+struct serf_member;
 
 /* Call this before seccomp forbids new signal handlers. */
 void survey_open(struct catalogd *);
@@ -27,6 +28,8 @@ void survey_turn(struct catalogd *);
  */
 void survey_changes(struct catalogd *);
 void survey_restored(struct catalogd *);
+/* Called with news of a member, before that is stored. */
+void survey_member(struct catalogd *, const struct serf_member *);
 
 call_fn on_agent_status;
 call_fn on_status_services;

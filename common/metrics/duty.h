@@ -83,6 +83,10 @@ enum duty_weight {
 	    "Meanwhile events get lost, and failed nodes are noticed late. Let all agents reach each other's port serf_lan over UDP as well as TCP. See 'Nodes fail' in proconsul help troubleshooting.") \
 	X(RECURSE, "asking the recursors", 15, false, MINOR, \
 	    "Some or all names outside the agent's domain do not resolve. Ask the recursors for them directly, from that machine. See 'Settings' in proconsul help dns.") \
+	X(HTTPS_TLS, "completing TLS handshakes for HTTPS", 15, false, MINOR, \
+	    "Either the files of tls.https at that agent are wrong, or those of its callers. See 'TLS handshakes fail' in proconsul help troubleshooting.") \
+	X(GRPC_TLS, "completing TLS handshakes for gRPC", 15, false, MINOR, \
+	    "Either the files of tls.grpc at that agent are wrong, or those of its callers. See 'TLS handshakes fail' in proconsul help troubleshooting.") \
 	X(RUN_WATCHES, "running watches", 10, true, MINOR, \
 	    "The agent's log names the watch. A handler that has missed a change is called again at the next one, or after a reload. See 'Run a command when a key changes' in proconsul help kv.md.")
 

@@ -154,7 +154,7 @@
 	    "A follower keeps failing to call a server that is running. The cluster still works, but may be unable to elect the next leader.", \
 	    "Do not stop the leader until that path is repaired. See 'The path to a server is broken' in proconsul help troubleshooting.") \
 	X(SETTINGS_DIFFER, "settings-differ", WARNING, "SettingsDiffer", " differs from another server", \
-	    "The servers differ in a setting that changes answers, as they do during a rolling change. status also names clients that lack ACLs, without an alert.", \
+	    "The servers differ in a setting that changes answers, as they do during a rolling change. status also names clients with weaker ACLs or newly changed DNS settings, without an alert.", \
 	    "Give that key one value everywhere. See 'Servers have different settings' in proconsul help troubleshooting.") \
 	X(ELECTIONS, "elections-frequent", WARNING, "ElectionsFrequent", " has seen frequent elections", \
 	    "The leader has changed three times within ten minutes. Planned changes do not count.", \

@@ -391,7 +391,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The servers differ in a setting that changes answers, as they do during a rolling change. status also names clients that lack ACLs, without an alert."
+          summary: "{{ $labels.instance }} reports: The servers differ in a setting that changes answers, as they do during a rolling change. status also names clients with weaker ACLs or newly changed DNS settings, without an alert."
           description: "proconsul status there names the cause. Give that key one value everywhere. See 'Servers have different settings' in proconsul help troubleshooting."
 
       - alert: ProconsulElectionsFrequent

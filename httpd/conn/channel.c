@@ -310,6 +310,16 @@ channel_handshake(struct channel *ch, const struct tls *tls, enum tls_port port)
 						     : HANDSHAKE_HTTP1);
 }
 
+const char *
+channel_tls_error(const struct channel *ch)
+{
+	struct tls_stream *tls = ch->layer != NULL ? ch->layer->tls : NULL;
+
+	if (tls == NULL || tls_state(tls) != TLS_FAILED)
+		return (NULL);
+	return (tls_error(tls));
+}
+
 static ssize_t
 encrypted_read(struct channel *ch, uint8_t *to, size_t room)
 {

@@ -53,6 +53,9 @@ struct channels *channels_new(struct ev_loop *);
 void channel_use_tls(struct channel *, struct channels *);
 enum channel_handshake channel_handshake(
     struct channel *, const struct tls *, enum tls_port);
+/* Returns why TLS has failed; lent. It is NULL if the caller has only hung up,
+ * or has not spoken TLS. */
+const char *channel_tls_error(const struct channel *);
 void channel_use_stream(
     struct channel *, struct channels *, struct http2_stream *);
 bool channel_is_stream(const struct channel *);

@@ -9,10 +9,13 @@
  *
  * Source  docs/consul/tls.md 2, 9
  */
+#include "common/metrics/duty.h"
 #include "conn_state.h"
 #include "http2.h"
 
 #define FRAMES_BYTES (48 * 1024) /* enough for one write */
+/* For so long after a good handshake, failures are blamed on the callers. */
+#define PORT_TRUSTED SECONDS(5 * 60)
 
 /* Write what is left, and close without losing it to a reset. */
 static void
@@ -180,19 +183,41 @@ conn_carrier_begin(struct conn *c)
 /* --- The handshake. As in Consul, one that fails is not logged. --- */
 
 static void
+handshake_count(struct conn *c, enum channel_handshake result)
+{
+	enum duty duty = c->is_grpc ? DUTY_GRPC_TLS : DUTY_HTTPS_TLS;
+	struct instant *worked_at =
+	    c->is_grpc ? &c->conns->grpc_worked_at : &c->conns->https_worked_at;
+	const char *error = channel_tls_error(&c->channel);
+	struct instant now = instant_now();
+
+	if (result == HANDSHAKE_HTTP1 || result == HANDSHAKE_HTTP2) {
+		*worked_at = now;
+		duty_succeed(duty);
+	} else if (error != NULL &&
+		   (worked_at->ns == 0 ||
+		       instant_since(now, *worked_at).ns > PORT_TRUSTED.ns)) {
+		duty_fail(duty, "%s", error);
+	}
+}
+
+static void
 on_handshake_io(struct ev_loop *loop, ev_io *w, int events)
 {
 	struct conn *c = w->data;
 	const struct daemon *d = c->conns->httpd->daemon;
+	enum channel_handshake result;
 
 	if (events != EV_CUSTOM) {
 		ev_io_stop(loop, w);
 		channel_queue(&c->channel, CHANNEL_HANDSHAKES);
 		return;
 	}
-	switch (channel_handshake(&c->channel,
+	result = channel_handshake(&c->channel,
 	    c->is_grpc ? d->certificates.grpc : d->tls,
-	    c->is_grpc ? TLS_PORT_RPC : TLS_PORT_HTTPS)) {
+	    c->is_grpc ? TLS_PORT_RPC : TLS_PORT_HTTPS);
+	handshake_count(c, result);
+	switch (result) {
 	case HANDSHAKE_MORE:
 		break;
 	case HANDSHAKE_HTTP1:

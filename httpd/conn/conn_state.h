@@ -99,6 +99,8 @@ struct conn {
 };
 
 struct conns {
+	/* When a handshake last succeeded at each port, or 0. */
+	struct instant https_worked_at, grpc_worked_at;
 	struct httpd *httpd; /* lent */
 	const struct conn_callbacks *callbacks;
 	struct hiding hiding; /* of acl.tokens.default */

@@ -38,18 +38,9 @@ YOUTH_S = 30
 # A fault of an agent is judged after each round, and a crash is repeated in each. Only a harmless
 # key is decided in the first: the advice of a failing duty, or the need for a token, comes later.
 ROUND_S, ROUNDS_LEAST, ROUNDS_MOST = 12, 3, 6
-INTENDED = "clients may differ on purpose, and this one answers as it is configured to"
-HANDSHAKE = "a failed handshake looks the same if the caller has the wrong files"
 # These misses are printed and counted like any other, but do not fail the test.
 KNOWN = {
     "client-and-all-above200": "pings still pass, but the gossip that tells of faults is too large",
-    "key-client-acl.default_policy": INTENDED,
-    "key-client-alt_domain": INTENDED,
-    "key-client-dns_config.only_passing": INTENDED,
-    "key-client-tls.https.ca_file": HANDSHAKE,
-    "key-client-tls.https.cert_file": HANDSHAKE,
-    "key-client-tls.grpc.ca_file": HANDSHAKE,
-    "key-client-tls.grpc.cert_file": HANDSHAKE,
 }
 SUMMARY = """\
 Of {faults} network faults, {harmful} did lasting harm, and status missed {missed} of those.

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Servers compare the settings that change answers."""
+"""Servers compare the settings that change answers, also those of clients."""
 
 import json
 from pathlib import Path
 
-from harness.acls import MASTER
+from harness.acls import MASTER, manage
 from harness.agents import Clock
 from harness.cases import run_cases
 from harness.conditions import found, until, wait_until_cleared
@@ -13,6 +13,11 @@ from harness.waits import settle, wait_for
 
 ACL = {"enabled": True, "default_policy": "deny", "tokens": {"master": MASTER, "agent": MASTER}}
 KEY = "AAECAwQFBgcICQoLDA0ODw=="
+
+
+def reload_with(agent, **settings):
+    Path(agent.file).write_text(json.dumps(agent.settings | settings))
+    manage(agent, "PUT", "agent/reload")
 
 
 def without_acls(f):
@@ -32,11 +37,33 @@ def without_acls(f):
 
 
 def client_without_acls(f):
-    """a client without ACLs is named, and one with them is not"""
+    """a client with weaker ACLs is named, and one with the same is not"""
     a = f.server("ours", "a", "dc1", acl=ACL)
     settle(a, f.client("ours", "closed", "dc1", acl=ACL), token=MASTER)
     f.client("ours", "open", "dc1")
-    until(a, "settings-differ", "open differs from the servers: its acl.enabled is false")
+    f.client("ours", "lax", "dc1", acl=ACL | {"default_policy": "allow"})
+    without = "open differs from the servers: its acl.enabled is false"
+    until(a, "settings-differ", "lax differs .*: its acl.default_policy is allow", without)
+    reload_with(a, acl=ACL | {"default_policy": "allow"})
+    until(a, "settings-differ", without)
+
+
+def client_dns(f):
+    """a client's DNS settings are a warning only for an hour after a change"""
+    clocks = []
+    a = f.server("ours", "a", "dc1", prepare=lambda s: clocks.append(Clock(s, f.folder)))
+    passing = {"only_passing": True}
+    c = f.client("ours", "c", "dc1")
+    settle(a, c, f.client("ours", "meant", "dc1", alt_domain="meant", dns_config=passing))
+    reload_with(c, dns_config=passing)
+    until(a, "settings-differ", "c differs .*: its dns_config.only_passing has changed .*")
+    c.stop()
+    c.settings["alt_domain"] = "other"
+    c.start()
+    until(a, "settings-differ", "c differs .*: its alt_domain has changed .*")
+    clocks[0].offset = -3600
+    clocks[0].sleep(3600)
+    wait_until_cleared(a, "settings-differ")
 
 
 def in_use(f):
@@ -60,4 +87,4 @@ def in_use(f):
     wait_until_cleared(a, "settings-differ")
 
 
-run_cases(without_acls, client_without_acls, in_use)
+run_cases(without_acls, client_without_acls, client_dns, in_use)
