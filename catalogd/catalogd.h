@@ -147,6 +147,7 @@ struct catalogd {
 	struct auto_encrypt *auto_encrypt; /* owned; NULL if it is off */
 	struct enroll enroll;
 	struct shared_services *shared; /* owned */
+	struct spread *spread; /* owned; NULL until httpd asks for servers */
 	struct issued issued;
 	struct pending_coordinates coordinates;
 	struct snapshot *snapshot; /* owned; being sent to raftd */

@@ -43,6 +43,8 @@ enum watch_kind {
 	WATCH_TOKEN,	   /* by secret */
 	WATCH_COORDINATES, /* by node */
 	WATCH_ADDRESS,	   /* of a node or instance; see addresses.h */
+	WATCH_INSTANCE,	   /* by node and service ID; without its checks */
+	WATCH_NODE_ROW,	   /* by name or ID; without services and checks */
 	WATCH_TABLE,	   /* plus an enum table: any logged change of it */
 };
 

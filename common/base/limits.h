@@ -78,8 +78,7 @@
  * be without a call that has made one. Consul limits neither. */
 #define GRPC_FIRST_MESSAGE_S 5
 #define GRPC_IDLE_CONNS_MAX  1024
-/* The Envoys of one agent, and the memory for building one configuration. */
-#define XDS_STREAMS_MAX	    4096
+/* The names that an Envoy asks for, and the memory for one build. */
 #define XDS_NAMES_BYTES_MAX (16 * 1024 * 1024) /* of a stream */
 #define XDS_BUILD_BYTES_MAX (512 * 1024 * 1024)
 #define UI_FILE_BYTES_MAX   (16 * 1024 * 1024) /* of ui_dir; Consul: any */

@@ -107,6 +107,8 @@
 	X(Status,  Causes,           catalogd, agent_caller,             raft_report,                 LOCAL,  TOKEN,         PEER) \
 	X(Status,  Load,             catalogd, agent_caller,             load_report,                 LOCAL,  OPERATOR_READ, PEER) \
 	X(Status,  Unshared,         catalogd, why_sharing_request,      why_sharing,                 LOCAL,  TOKEN,         PEER) \
+	X(Status,  StreamCount,      catalogd, empty,                    stream_count,                LOCAL,  ANYONE,        PEER) \
+	X(Status,  Proxies,          catalogd, served_query,             served_proxies,              LOCAL,  TOKEN,         PEER) \
 	X(Status,  Compare,          catalogd, compare_request,          compare_reply,               LOCAL,  ANYONE,        PEER) \
 	X(Status,  Prove,            catalogd, empty,                    raft_report,                 LOCAL,  ANYONE,        PEER) \
 	X(Status,  Dropped,          catalogd, dropped_servers,          dropped_servers,             LOCAL,  ANYONE,        PEER) \
@@ -118,6 +120,7 @@
 	X(Internal, ServiceDump,     catalogd, service_summary_request,  service_summaries,           READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Internal, GatewayServiceDump, catalogd, service_specific_request, indexed_service_dump,     READ,   GATEWAY_READ,  FROM(httpd) | PEER) \
 	X(Internal, TokenRights,     catalogd, acl_rights_request,       acl_rights,                  READ,   ACL_READ,      FROM(httpd) | PEER) \
+	X(Internal, ProxyConfig,     catalogd, proxy_query,              proxy_found,                 READ,   TOKEN,         FROM(httpd) | PEER) \
 	X(Internal, EventFire,       catalogd, event_fire_request,       event_fire_response,         READ,   EVENT_WRITE,   FROM(httpd) | PEER) \
 	X(Operator, RaftGetConfiguration, catalogd, dc_specific_request, raft_configuration_response, READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, RaftRemovePeerByAddress, catalogd, raft_remove_peer_request,   empty,                       WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
@@ -274,6 +277,11 @@
 	X(Agent,   WhyAnswer,        dnsd,     why_question,             why_answer,                  AGAIN,  CATALOG_READ,  FROM(httpd)) \
 	X(Agent,   WhySync,          healthd,  agent_caller,             why_sync,                    AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   WhySharing,       catalogd, why_sharing_request,      why_sharing,                 AGAIN,  TOKEN,         FROM(httpd)) \
+	X(Agent,   WhyProxies,       catalogd, served_query,             served_proxies,              AGAIN,  TOKEN,         FROM(httpd)) \
+	X(Agent,   Proxies,          httpd,    served_query,             served_proxies,              AGAIN,  ANYONE,        ROUTED) \
+	X(Agent,   MayWatchServers,  catalogd, agent_caller,             empty,                       AGAIN,  TOKEN,         FROM(httpd)) \
+	X(Agent,   ReadyServers,     catalogd, ready_query,              ready_servers,               AGAIN,  ANYONE,        FROM(httpd)) \
+	X(Agent,   DNSQuery,         dnsd,     relayed_question,         relayed_answer,              AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Snapshot, Open,            catalogd, snapshot_request,         snapshot_opened,             LOCAL,  ACL_WRITE,     FROM(httpd) | FROM(raftd)) \
 	X(Snapshot, Read,            raftd,    snapshot_handle,          snapshot_bytes,              LOCAL,  ANYONE,        FROM(httpd)) \
 	X(Snapshot, Write,           raftd,    snapshot_write,           snapshot_bytes,              LOCAL,  ANYONE,        FROM(httpd)) \

@@ -180,6 +180,14 @@ enum metric_kind {
 	    "Responses that were sent to Envoy proxies.") \
 	X(xds_rejections,     COUNTER, "proconsul.xds.rejections", "", \
 	    "Configurations that an Envoy proxy has rejected.") \
+	X(xds_builds, COUNTER, "proconsul.xds.builds", "",                     \
+	    "Builds of a part of the configuration of Envoy proxies.")         \
+	X(xds_lookups, LEVEL, "proconsul.xds.lookups", "",                     \
+	    "Lookups that the agent keeps up to date for Envoy proxies.")      \
+	X(xds_refused, COUNTER, "proconsul.xds.refused", "",                   \
+	    "Streams of Envoy proxies that were refused for lack of memory.")  \
+	X(xds_moved, COUNTER, "proconsul.xds.moved", "",                       \
+	    "WatchServers calls that were ended so that their clients change servers.") \
 	/* TLS */                                                              \
 	X(tls_days,           LEVEL,   "proconsul.tls.cert.days_left", "", \
 	    "Whole days until the agent's certificate expires; negative afterwards.") \

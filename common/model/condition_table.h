@@ -223,6 +223,9 @@
 	X(CENTRAL_OFF, "proxy-central-off", WARNING, "CentralConfigOff", " ignores central proxy settings", \
 	    "Configuration entries have a setting for a sidecar or gateway of this agent, but enable_central_service_config is off on the agent. Only this agent reports the condition.", \
 	    "Set enable_central_service_config = true and restart the agent, or put the setting into the registration. See 'enable_central_service_config' in proconsul help reference/configuration.") \
+	X(PROXY_PLAINTEXT, "proxy-plaintext", WARNING, "ProxyPlaintext", " sends private keys to proxies without TLS", \
+	    "An Envoy proxy on another machine gets its private key from this agent over gRPC without TLS. Anybody who can read that traffic can act as the proxy's service.", \
+	    "Let the proxies connect to ports.grpc_tls. See 'TLS' in proconsul help dataplane.") \
 	X(MOVE_OPEN, "move-unfinished", WARNING, "MoveUnfinished", " is migrating to other servers", \
 	    "The gossip pool has servers with successor = true, or the previous servers are still running. The cause says which servers this client agent uses, and whether it is ready to migrate.", \
 	    "Continue the migration. See 'From a later Consul' in proconsul help migrate.md.") \

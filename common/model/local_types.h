@@ -114,12 +114,13 @@ enum share_choice {
 
 /* Generation: a number that changes whenever the services do; never 0. The last
  * SharedCount services belong to the cluster, so the node's checks do not count
- * for them. */
+ * for them. catalogd adds ProxyRights (proxy_types.h) if ForProxy was set. */
 #define AGENT_SERVICES(F) \
 	F(LIST, agent_service, services, "Services", 0, 0) \
 	F(U64, _, shared_count, "SharedCount", 0, WIRE_OMITEMPTY) \
 	F(LIST, health_check, checks, "Checks", 0, 0) \
 	F(U64, _, generation, "Generation", 0, 0) \
+	F(U64,  _, proxy_rights, "ProxyRights", 0, JSON_SKIP | WIRE_OMITEMPTY) \
 	FILTERED_BY_ACLS(F)
 
 /* Wait until the generation differs from this one; 0: answer at once. */

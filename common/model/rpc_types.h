@@ -586,7 +586,8 @@
 #define NODE_SPECIFIC_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STR, _, node, "Node", NAME_BYTES_MAX, 0) \
-	F(INC, query_options, options, "", 0, 0)
+	F(INC, query_options, options, "", 0, 0)                               \
+	F(BOOL,     _, merges_defaults, "MergeCentralConfig", 0, JSON_SKIP | WIRE_OMITEMPTY)
 
 #define OPERATOR_HEALTH_REPLY(F) \
 	F(BOOL, _, healthy, "Healthy", 0, 0) \
@@ -811,7 +812,8 @@
 	F(STRS, _, service_tags, "ServiceTags", TAGS_MAX, 0) \
 	F(STRUCT, query_source, source, "Source", 0, 0) \
 	F(BOOL, _, tag_filter, "TagFilter", 0, 0) \
-	F(INC, query_options, options, "", 0, 0)
+	F(INC, query_options, options, "", 0, 0)                               \
+	F(BOOL,     _, merges_defaults, "MergeCentralConfig", 0, JSON_SKIP | WIRE_OMITEMPTY)
 
 #define SESSION(F) \
 	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \

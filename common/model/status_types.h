@@ -39,7 +39,8 @@
 	F(STR, _, release, "Release", STATUS_TEXT_MAX, 0) \
 	F(STR, _, error, "Error", STATUS_TEXT_MAX, 0) \
 	F(U64, _, behind, "BehindSeconds", 0, WIRE_OMITEMPTY | JSON_OMITEMPTY) \
-	F(BOOL, _, is_unproven, "Unproven", 0, WIRE_OMITEMPTY | JSON_OMITEMPTY)
+	F(BOOL, _, is_unproven, "Unproven", 0, WIRE_OMITEMPTY | JSON_OMITEMPTY) \
+	F(U64,  _, streams, "ProxyStreams", 0, WIRE_OMITEMPTY | JSON_OMITEMPTY)
 
 /* A leader's evidence that writes work. With Due, Status.Prove brings newer. */
 #define STATUS_PROOF(F) \

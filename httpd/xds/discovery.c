@@ -19,6 +19,7 @@
 #include "httpd/xds/core/delta.h"
 #include "troubles.h"
 
+#define XDS_STREAMS_MAX	  4096
 #define REASON_HEAD_BYTES 200
 #define REASON_TAIL_BYTES 500
 #define STRANGERS_MAX	  8 /* refused streams that are reported on their word */

@@ -7,6 +7,9 @@
 #include "common/model/chain_types.h"
 #include "common/model/change_types.h"
 #include "common/model/compare_types.h"
+#include "common/model/dataplane_types.h"
+#include "common/model/proxy_types.h"
+#include "common/model/served_types.h"
 #include "common/model/view_types.h"
 #include "common/model/local_types.h"
 #include "common/model/enroll_types.h"
@@ -24,8 +27,9 @@ static const struct {
 	RPC_MAP_TYPES(X) CA_TYPES(X) RPC_BARE_TYPES(X) LOCAL_TYPES(X)
 	    CHANGE_TYPES(X) ACL_TYPES(X) CHAIN_TYPES(X) STATUS_TYPES(X)
 		VIEW_TYPES(X) WHY_TYPES(X) WITHDRAWAL_TYPES(X) COMPARE_TYPES(X)
-		    SAFEGUARD_TYPES(X) ENROLL_TYPES(X) SHARED_TYPES(X)
-			X(defaults_response, _, _)
+		    PROXY_TYPES(X) DATAPLANE_TYPES(X) SERVED_TYPES(X)
+			SAFEGUARD_TYPES(X) ENROLL_TYPES(X) SHARED_TYPES(X)
+			    X(defaults_response, _, _)
 #undef X
 };
 

@@ -1,0 +1,56 @@
+/*
+ * Structs behind the gRPC calls WatchServers and DNSService/Query.
+ * type.h explains the rows.
+ */
+#ifndef COMMON_DATAPLANE_TYPES_H
+#define COMMON_DATAPLANE_TYPES_H
+
+#include "local_types.h"
+
+/* clang-format off */
+
+/* The open xDS streams of one server. */
+#define STREAM_COUNT(F)                                                        \
+	F(U64, _, streams, "Streams", 0, 0)
+
+/* httpd tells its number of streams whenever it asks for the servers. */
+#define READY_QUERY(F)                                                         \
+	F(U64, _, streams, "Streams", 0, 0)                                    \
+	F(BOOL, _, is_wan, "WAN", 0, 0)
+
+/* Address has no port. */
+#define READY_SERVER(F)                                                        \
+	F(STR, _, id, "ID", 0, 0)                                              \
+	F(STR, _, address, "Address", 0, 0)                                    \
+	F(STR, _, version, "Version", 0, 0)
+
+/* Share is the mean number of streams of a server, or 0 if that is not known.
+ * Leaderless says for how long this server has known no leader. */
+#define READY_SERVERS(F)                                                       \
+	F(LIST, ready_server, servers, "Servers", RAFT_SERVERS_MAX, 0)         \
+	F(U64, _, share, "Share", 0, 0)                                        \
+	F(DURATION, _, leaderless, "Leaderless", 0, 0)
+
+/* Message is a whole DNS message, and Source the IP address of the caller. */
+#define RELAYED_QUESTION(F)                                                    \
+	F(BYTES, _, message, "Message", UINT16_MAX, 0)                         \
+	F(BOOL, _, is_tcp, "TCP", 0, 0)                                        \
+	F(STR, _, source, "Source", NAME_BYTES_MAX, 0)                         \
+	AGENT_CALLER(F)
+
+#define RELAYED_ANSWER(F)                                                      \
+	F(BYTES, _, message, "Message", UINT16_MAX, 0)
+
+#define DATAPLANE_TYPES(X)                                                     \
+	X(stream_count, STREAM_COUNT, "StreamCount")                           \
+	X(ready_query, READY_QUERY, "ReadyQuery")                              \
+	X(ready_server, READY_SERVER, "ReadyServer")                           \
+	X(ready_servers, READY_SERVERS, "ReadyServers")                        \
+	X(relayed_question, RELAYED_QUESTION, "RelayedQuestion")               \
+	X(relayed_answer, RELAYED_ANSWER, "RelayedAnswer")
+
+/* clang-format on */
+
+DATAPLANE_TYPES(TYPE_DECLARE)
+
+#endif
