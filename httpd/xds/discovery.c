@@ -75,12 +75,12 @@ static void
 failure_report(struct stream *s, const struct build_result *result)
 {
 	if (s->troubles == NULL) {
-		if (troubles_prolong(s->httpd, s->proxy_id) ||
+		if (troubles_prolong(s->httpd, SLICE(""), s->proxy_id) ||
 		    !s->has_resources ||
 		    troubles_count_left(s->httpd) >= STRANGERS_MAX)
 			return;
-		s->troubles =
-		    troubles_new(s->httpd, s->proxy_id, SLICE("some service"));
+		s->troubles = troubles_new(
+		    s->httpd, SLICE(""), s->proxy_id, SLICE("some service"));
 	}
 	troubles_leave(s->troubles, failure_of(result->scope),
 	    arena_printf(
@@ -179,8 +179,8 @@ on_built(void *arg, struct build_result *result)
 		return;
 	if (s->troubles == NULL &&
 	    (result->service.size > 0 || result->outcome <= BUILD_PARTIAL))
-		s->troubles =
-		    troubles_new(s->httpd, s->proxy_id, result->service);
+		s->troubles = troubles_new(
+		    s->httpd, SLICE(""), s->proxy_id, result->service);
 	if (result->outcome <= BUILD_PARTIAL)
 		result_take(s, result);
 	else if (s->api == XDS_V3 && result->scope == SCOPE_TRAFFIC)

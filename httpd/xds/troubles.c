@@ -9,6 +9,10 @@
 #define CAUSES_MAX 8 /* conditions of one kind */
 /* By default, Envoy connects again within 30 s. */
 #define RECONNECT SECONDS(40)
+/* Conditions are made from all proxies, so with many they are made less often.
+ */
+#define PROMPT_PROXIES_MAX 64
+#define PUBLISH_DELAY	   MILLISECONDS(500)
 
 static const enum status_fault_kind kinds[TROUBLE_COUNT] = {
 	[TROUBLE_REJECTED] = FAULT_PROXY_REJECTS,
@@ -24,9 +28,18 @@ struct troubles {
 	LIST_ENTRY(troubles) link;
 	struct httpd *httpd; /* lent */
 	struct arena arena;
+	struct slice node; /* empty for a proxy of this agent */
 	struct slice proxy_id, service;
 	struct buf texts[TROUBLE_COUNT];
+	bool has_left;
 	ev_timer end; /* runs once the stream has ended */
+};
+
+/* The troubles of all streams. */
+struct roster {
+	LIST_HEAD(, troubles) open, left;
+	size_t open_count, left_count;
+	ev_timer publish;
 };
 
 /* The conditions of one kind, while they are gathered. */
@@ -53,8 +66,10 @@ cause_takes(
 static void
 cause_add(struct causes *all, const struct troubles *t, struct slice text)
 {
-	struct slice proxy = arena_printf(&all->arena, "; for %.*s of %.*s",
-	    SLICE_ARGS(t->proxy_id), SLICE_ARGS(t->service));
+	struct slice proxy =
+	    arena_printf(&all->arena, "; for %.*s of %.*s%s%.*s",
+		SLICE_ARGS(t->proxy_id), SLICE_ARGS(t->service),
+		t->node.size > 0 ? " on " : "", SLICE_ARGS(t->node));
 	size_t i = 0;
 
 	while (i < all->count && !cause_takes(all, i, text, proxy))
@@ -82,17 +97,69 @@ causes_add(struct causes *all, const struct troubles *t, struct slice texts)
 }
 
 static void
-publish(struct httpd *h, enum status_fault_kind kind)
+kind_add(
+    struct causes *all, const struct troubles *t, enum status_fault_kind kind)
+{
+	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
+		if (kinds[i] == kind)
+			causes_add(all, t, buf_slice(&t->texts[i]));
+}
+
+static void
+publish(const struct roster *r, enum status_fault_kind kind)
 {
 	struct causes all = { .may_continue = kind == FAULT_PROXY_DRAINS };
 	const struct troubles *t;
 
-	LIST_FOREACH(t, &h->xds.troubles, link)
-		for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
-			if (kinds[i] == kind)
-				causes_add(&all, t, buf_slice(&t->texts[i]));
+	LIST_FOREACH(t, &r->left, link)
+		kind_add(&all, t, kind);
+	LIST_FOREACH(t, &r->open, link)
+		kind_add(&all, t, kind);
 	condition_set(kind, all.with_proxies, all.count);
 	arena_deinit(&all.arena);
+}
+
+static void
+on_publish(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
+{
+	publish(timer->data, FAULT_PROXY_FROZEN);
+	publish(timer->data, FAULT_PROXY_REJECTS);
+	publish(timer->data, FAULT_PROXY_OMITS);
+	publish(timer->data, FAULT_PROXY_DRAINS);
+}
+
+static void
+publish_soon(struct httpd *h, enum status_fault_kind kind)
+{
+	struct roster *r = h->xds.roster;
+
+	if (r->open_count + r->left_count <= PROMPT_PROXIES_MAX)
+		publish(r, kind);
+	else if (!ev_is_active(&r->publish))
+		httpd_timer_set(h, &r->publish, PUBLISH_DELAY);
+}
+
+static struct roster *
+roster_of(struct httpd *h)
+{
+	if (h->xds.roster == NULL) {
+		h->xds.roster = xcalloc(1, sizeof(*h->xds.roster));
+		ev_timer_init(&h->xds.roster->publish, on_publish, 0, 0);
+		h->xds.roster->publish.data = h->xds.roster;
+	}
+	return (h->xds.roster);
+}
+
+/* Returns an empty name for a proxy of this agent. A client has no others. */
+static struct slice
+foreign_node(const struct httpd *h, struct slice node)
+{
+	const struct config *config = h->daemon->config;
+
+	if (!config->is_server ||
+	    slice_equal_fold(node, slice_of_text(config->node_name)))
+		return (SLICE(""));
+	return (node);
 }
 
 void
@@ -102,7 +169,7 @@ troubles_set(struct troubles *t, enum trouble which, struct slice texts)
 		return;
 	buf_deinit(&t->texts[which]);
 	buf_put_slice(&t->texts[which], texts);
-	publish(t->httpd, kinds[which]);
+	publish_soon(t->httpd, kinds[which]);
 }
 
 void
@@ -113,6 +180,10 @@ troubles_free(struct troubles *t)
 	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
 		troubles_set(t, i, SLICE(""));
 	LIST_REMOVE(t, link);
+	if (t->has_left)
+		t->httpd->xds.roster->left_count--;
+	else
+		t->httpd->xds.roster->open_count--;
 	ev_timer_stop(t->httpd->daemon->loop, &t->end);
 	arena_deinit(&t->arena);
 	free(t);
@@ -126,50 +197,62 @@ on_end(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 
 /* Returns what an ended stream of this proxy has left, or NULL. */
 static struct troubles *
-left_find(struct httpd *h, struct slice proxy_id)
+left_find(struct httpd *h, struct slice node, struct slice proxy_id)
 {
 	struct troubles *t;
 
-	LIST_FOREACH(t, &h->xds.troubles, link)
-		if (ev_is_active(&t->end) && slice_equal(t->proxy_id, proxy_id))
+	LIST_FOREACH(t, &roster_of(h)->left, link)
+		if (slice_equal(t->proxy_id, proxy_id) &&
+		    slice_equal_fold(t->node, node))
 			return (t);
 	return (NULL);
 }
 
 struct troubles *
-troubles_new(struct httpd *h, struct slice proxy_id, struct slice service)
+troubles_new(struct httpd *h, struct slice node, struct slice proxy_id,
+    struct slice service)
 {
 	struct troubles *t = xcalloc(1, sizeof(*t));
+	struct roster *r = roster_of(h);
 
 	t->httpd = h;
+	t->node = arena_copy(&t->arena, foreign_node(h, node));
 	t->proxy_id = arena_copy(&t->arena, proxy_id);
 	t->service = arena_copy(&t->arena, service);
 	ev_timer_init(&t->end, on_end, 0, 0);
 	t->end.data = t;
-	LIST_INSERT_HEAD(&h->xds.troubles, t, link);
+	LIST_INSERT_HEAD(&r->open, t, link);
+	r->open_count++;
 	return (t);
 }
 
 void
 troubles_supersede(const struct troubles *t)
 {
-	troubles_free(left_find(t->httpd, t->proxy_id));
+	troubles_free(left_find(t->httpd, t->node, t->proxy_id));
 }
 
 void
 troubles_leave(struct troubles *t, enum trouble which, struct slice text)
 {
+	struct roster *r = t->httpd->xds.roster;
+
 	text = arena_printf(&t->arena, "%.*s%c", SLICE_ARGS(text), 0);
 	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
 		troubles_set(t, i, i == which ? text : SLICE(""));
 	troubles_supersede(t);
+	LIST_REMOVE(t, link);
+	r->open_count--;
+	LIST_INSERT_HEAD(&r->left, t, link);
+	r->left_count++;
+	t->has_left = true;
 	httpd_timer_set(t->httpd, &t->end, RECONNECT);
 }
 
 bool
-troubles_prolong(struct httpd *h, struct slice proxy_id)
+troubles_prolong(struct httpd *h, struct slice node, struct slice proxy_id)
 {
-	struct troubles *t = left_find(h, proxy_id);
+	struct troubles *t = left_find(h, foreign_node(h, node), proxy_id);
 
 	if (t != NULL)
 		httpd_timer_set(h, &t->end, RECONNECT);
@@ -179,10 +262,5 @@ troubles_prolong(struct httpd *h, struct slice proxy_id)
 size_t
 troubles_count_left(const struct httpd *h)
 {
-	const struct troubles *t;
-	size_t count = 0;
-
-	LIST_FOREACH(t, &h->xds.troubles, link)
-		count += t->end.active != 0;
-	return (count);
+	return (h->xds.roster != NULL ? h->xds.roster->left_count : 0);
 }

@@ -25,8 +25,10 @@ enum trouble {
 /* Those of one stream. */
 struct troubles;
 
-struct troubles *troubles_new(
-    struct httpd *, struct slice proxy_id, struct slice service);
+/* `node` is that of a proxy without an agent. For a proxy of this agent it is
+ * empty, or the agent's own name. */
+struct troubles *troubles_new(struct httpd *, struct slice node,
+    struct slice proxy_id, struct slice service);
 /* Replace the troubles of one sort. Each text ends with a NUL. */
 void troubles_set(struct troubles *, enum trouble, struct slice texts);
 void troubles_free(struct troubles *); /* NULL is fine */
@@ -38,7 +40,7 @@ void troubles_leave(struct troubles *, enum trouble, struct slice text);
 void troubles_supersede(const struct troubles *);
 /* Another stream of this proxy has failed, so what the last has left goes on.
  * Returns false if none has left anything. */
-bool troubles_prolong(struct httpd *, struct slice proxy_id);
+bool troubles_prolong(struct httpd *, struct slice node, struct slice proxy_id);
 /* Returns how many ended streams have left troubles. */
 size_t troubles_count_left(const struct httpd *);
 

@@ -24,7 +24,7 @@ struct xds {
 	void *facts;	   /* a tree of tsearch(3) */
 	size_t idle_facts; /* without followers */
 	size_t streams;
-	LIST_HEAD(, troubles) troubles;
+	struct roster *roster; /* owned; NULL until a proxy is served */
 };
 
 #endif
