@@ -7,6 +7,7 @@ server-watch   a change under a watch of health/state/any at the server's own po
 connect-watch  a change under a watch of health/connect at the client
 query-dns      a DNS question for a prepared query, and the same when the server has gone
 backup, rewrites, deleted: scale_store.py
+dataplane, dataplane-all: dataplane.py
 
 The catalog has --nodes nodes of 20 instances, and the mesh as many instances. A tenth of that is
 the number of cached names, and of the query's instances. Memory is private memory. CPU time is
@@ -24,6 +25,7 @@ import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from typing import Any, NamedTuple
 
+import dataplane
 import via
 from acl import MASTER
 from bench_cluster import BenchCluster, instance
@@ -35,7 +37,7 @@ from site_calls import PATIENCE, A, Failed, Resolver
 from site_load import CHECKS, SERVICE, Watch, ticks
 from site_stage import CONFIG, LargeCluster, Write, private_mib, samples_of, task_token, together
 
-SIZES = {"tokens": 100, "nodes": 2000, "store_mib": 1024, "wait_seconds": 60}
+SIZES = {"tokens": 100, "nodes": 2000, "store_mib": 1024, "wait_seconds": 60, **dataplane.SIZES}
 FOLDER_KEYS = 1000
 CHANGES = 10  # before memory is measured, since earlier versions of a list may stay behind
 AFTER_SECONDS = 2  # from an event to the next DNS question
@@ -276,7 +278,7 @@ PARTS = [
     Part("rewrites", "for a byte", STORE, Store.rewrites, [("B written", 1), ("PUTs", 0)], (10,)),
     Part("deleted", "memory", STORE, Store.deleted, [("MiB server", 0), ("MiB before", 0)], (100,)),
 ]
-ROWS = list(dict.fromkeys(part.row for part in PARTS))
+ROWS = [*dict.fromkeys(part.row for part in PARTS), *dataplane.ROWS]
 
 
 async def measure(
@@ -328,3 +330,4 @@ def lines(rows: list[str], kinds: list[str], options: argparse.Namespace) -> Ite
         of = {kind: on_stage(kind, parts, options) for kind in kinds}
         for part in parts:
             yield part.title, samples_of(of, part.title), part.units, part.targets * is_default
+    yield from dataplane.lines(rows, kinds, options)

@@ -14,7 +14,7 @@ from harness.tap import Skip, Tap
 
 TESTS = Path(__file__).resolve().parent.parent
 
-SIZES = "--tokens 3 --nodes 200 --store-mib 8 --wait-seconds 1"
+SIZES = "--tokens 3 --nodes 200 --store-mib 8 --wait-seconds 1 --streams 30 --services 10"
 COUNT_LINE = r"counts: (.+?) +(instructions|system calls) .*?\[([\d.]+)-.*?\[([\d.]+)-"
 BASELINE = "da7e0f0f"  # 19.0.0
 CALLS_NOISE = 0.03
