@@ -60,8 +60,15 @@ typedef void change_fn(
 static void
 notify_node(struct catalogd *c, const struct row *row)
 {
-	if (row != NULL)
-		notify(c, GEN_NODE, lower(c, NODE_OF(row)->node));
+	struct slice name, id;
+
+	if (row == NULL)
+		return;
+	name = lower(c, NODE_OF(row)->node);
+	id = lower(c, NODE_OF(row)->id);
+	notify(c, GEN_NODE, name);
+	watch_fire(c, thing_of(WATCH_NODE_ROW, name), SLICE(""));
+	watch_fire(c, thing_of(WATCH_NODE_ROW, id), SLICE(""));
 }
 
 static void
@@ -83,8 +90,11 @@ notify_service(struct catalogd *c, const struct row *row)
 static void
 on_service(struct catalogd *c, const struct row *old, const struct row *new)
 {
+	const struct row *row = old != NULL ? old : new;
+
 	notify_service(c, old);
 	notify_service(c, new);
+	watch_fire(c, thing_of(WATCH_INSTANCE, row->keys[0]), SLICE(""));
 }
 
 static void

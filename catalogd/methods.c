@@ -3,10 +3,12 @@
 #include "catalogd/acl/legacy.h"
 #include "catalogd/acl/replication.h"
 #include "catalogd/connect/ca.h"
+#include "catalogd/connect/view_proxy.h"
 #include "catalogd/enroll/enroll.h"
 #include "catalogd/login/login.h"
 #include "catalogd/sharing/sharing.h"
 #include "catalogd/status/survey.h"
+#include "common/model/proxy_types.h"
 #include "handlers.h"
 #include "catalogd/leader/leader.h"
 #include "methods.h"
@@ -37,6 +39,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Internal_NodeDump] = on_read,
 	[METHOD_Internal_ServiceDump] = on_read,
 	[METHOD_Internal_GatewayServiceDump] = on_read,
+	[METHOD_Internal_ProxyConfig] = on_proxy_config,
 	[METHOD_KVS_Apply] = on_kvs_apply,
 	[METHOD_KVS_Get] = on_read,
 	[METHOD_KVS_List] = on_read,
@@ -278,6 +281,7 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(Operator, Usage,          view_usage,               dc_specific_request,      indexed_usage)               \
 	X(Internal, ServiceDump,    view_service_dump,        service_summary_request,  service_summaries)           \
 	X(Internal, GatewayServiceDump, view_gateway_dump,    service_specific_request, indexed_service_dump)        \
+	X(Internal, ProxyConfig,    view_proxy_config,        proxy_query,              proxy_found)                 \
 	X(KVS,     Get,             view_kv_get,              key_request,              indexed_dir_entries)         \
 	X(KVS,     List,            view_kv_list,             key_request,              indexed_dir_entries)         \
 	X(KVS,     ListKeys,        view_kv_keys,             key_list_request,         indexed_key_list)            \

@@ -3,6 +3,8 @@
 #include "common/codec/msgpack.h"
 #include "envoy_json.h"
 
+#define LOG_PATH SLICE("AccessLogs.Path")
+
 static bool
 has_at(struct slice key, size_t at, struct slice part)
 {
@@ -59,7 +61,7 @@ static bool
 proxy_judge(struct call *call, const struct connect_proxy_config *proxy)
 {
 	if (proxy->access_logs != NULL && proxy->access_logs->path.size > 0 &&
-	    !key_judge(call, SLICE("AccessLogs.Path")))
+	    !key_judge(call, LOG_PATH))
 		return (false);
 	for (size_t i = 0; i < proxy->upstreams.count; i++)
 		if (!config_judge(call, &proxy->upstreams.items[i].config))
@@ -75,4 +77,47 @@ envoy_json_judge(struct call *call, const struct agent_register_service *q)
 		if (d->proxy != NULL && !proxy_judge(call, d->proxy))
 			return (false);
 	return (true);
+}
+
+static void
+config_drop(
+    struct pair_list *config, struct arena *arena, struct slice_list *names)
+{
+	const struct pair_list old = *config;
+
+	if (old.count == 0)
+		return;
+	config->items = arena_array(arena, old.count, sizeof(*old.items));
+	config->count = 0;
+	for (size_t i = 0; i < old.count; i++)
+		if (is_guarded(old.items[i].key) &&
+		    !is_empty(old.items[i].value))
+			names->items[names->count++] = old.items[i].key;
+		else
+			config->items[config->count++] = old.items[i];
+}
+
+struct slice_list
+envoy_json_drop(struct connect_proxy_config *proxy, struct arena *arena)
+{
+	const struct upstream *old = proxy->upstreams.items;
+	size_t most = 1 + proxy->config.count;
+	struct slice_list names = { 0 };
+
+	for (size_t i = 0; i < proxy->upstreams.count; i++)
+		most += old[i].config.count;
+	names.items = arena_array(arena, most, sizeof(*names.items));
+	if (proxy->access_logs != NULL && proxy->access_logs->path.size > 0) {
+		proxy->access_logs = NULL;
+		names.items[names.count++] = LOG_PATH;
+	}
+	config_drop(&proxy->config, arena, &names);
+	proxy->upstreams.items =
+	    arena_array(arena, proxy->upstreams.count, sizeof(*old));
+	for (size_t i = 0; i < proxy->upstreams.count; i++) {
+		proxy->upstreams.items[i] = old[i];
+		config_drop(&proxy->upstreams.items[i].config, arena, &names);
+	}
+	slices_sort_unique(names.items, &names.count);
+	return (names);
 }

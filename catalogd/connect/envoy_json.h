@@ -3,9 +3,9 @@
  * configuration, and so reach files and ports on its host. Consul 1.8.7 lets
  * any service's token set them. The path of an access log is guarded too.
  *
- * Envoy is configured from the agent's own registrations, never from their
- * copies in the catalog. Writes to the catalog therefore need no such guard,
- * and anti-entropy goes on with the service's token.
+ * Writes to the catalog have no such guard, since anti-entropy goes on with the
+ * service's token. So a proxy that is configured from the catalog does not get
+ * these settings from its row.
  *
  * Tests  tests/cluster/mesh_trust_test.py
  */
@@ -18,5 +18,9 @@
  * lacks operator:write. */
 MUST_CHECK bool envoy_json_judge(
     struct call *, const struct agent_register_service *);
+/* Remove such settings from a copy of a row, and return their names. What the
+ * copy points to is not changed. */
+struct slice_list envoy_json_drop(
+    struct connect_proxy_config *, struct arena *);
 
 #endif

@@ -15,6 +15,8 @@
 #include "catalogd/read/view.h"
 #include "common/codec/msgpack.h"
 #include "common/model/access_logs.h"
+#include "common/model/proxy_defaults.h"
+#include "view_chain.h"
 
 #define PROTOCOL SLICE("protocol")
 
@@ -34,15 +36,14 @@ entry_find(struct view *v, enum entry_kind kind, struct slice name)
 	return (entries_find(v->state, v->arena, kind, name));
 }
 
-/* Call this after the last lookup. A read that was cut short does not know what
- * else a worker will look up. */
-static void
-table_depends(struct view *v)
+/* A read that was cut short does not know what else a worker will look up. */
+void
+view_depends_on_entries(struct view *v)
 {
-	v->index = index_of(v->state, INDEX_ENTRIES);
+	view_raise(v, index_of(v->state, INDEX_ENTRIES));
 	view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
 	if (state_is_over_budget(v->state))
-		view_watches(v, GEN_ENTRIES_TABLE, SLICE(""));
+		view_watches_named(v, GEN_ENTRIES_TABLE, SLICE(""));
 }
 
 /* --- Discovery chains. --- */
@@ -89,7 +90,7 @@ view_chain(struct view *v, const void *request)
 	else if (chain_compile(&source, q, v->arena, &reply->chain, &v->why) !=
 		 ERR_OK)
 		v->refusal = buf_text(&v->why);
-	table_depends(v);
+	view_depends_on_entries(v);
 }
 
 /* --- The defaults of proxies. --- */
@@ -272,12 +273,10 @@ upstreams_to_map(struct defaults_response *reply, struct arena *arena)
 	buf_deinit(&map);
 }
 
-void
-view_defaults(struct view *v, const void *request)
+static void
+defaults_find(
+    struct view *v, const struct defaults_request *q, struct defaults *d)
 {
-	const struct defaults_request *q = request;
-	struct defaults_response *reply = v->reply;
-	struct defaults *d = &reply->defaults;
 	struct slice protocol = global_take(v, d);
 	const struct upstream_configs *configs;
 	bool is_old = q->upstreams.count == 0;
@@ -291,7 +290,31 @@ view_defaults(struct view *v, const void *request)
 		    is_old ? q->old_upstreams.items[i]
 			   : q->upstreams.items[i].id,
 		    protocol, configs, q->mesh_gateway);
-	if (is_old && d->upstreams.count > 0)
+}
+
+void
+view_defaults(struct view *v, const void *request)
+{
+	const struct defaults_request *q = request;
+	struct defaults_response *reply = v->reply;
+
+	defaults_find(v, q, &reply->defaults);
+	if (q->upstreams.count == 0 && reply->defaults.upstreams.count > 0)
 		upstreams_to_map(reply, v->arena);
-	table_depends(v);
+	view_depends_on_entries(v);
+}
+
+void
+view_merge_defaults(struct view *v, struct slice kind, struct slice service,
+    struct connect_proxy_config *proxy)
+{
+	struct defaults_request q = { .name = proxy_defaults_name(
+					  kind, service, proxy) };
+	struct defaults defaults = { 0 };
+
+	if (q.name.size == 0)
+		return;
+	proxy_defaults_name_upstreams(proxy, v->arena, &q);
+	defaults_find(v, &q, &defaults);
+	*proxy = proxy_defaults_merge(proxy, &defaults, v->arena);
 }

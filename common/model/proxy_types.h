@@ -28,11 +28,13 @@ enum proxy_right {
 
 /* Services has the proxy with its central defaults. If the node or the ID is
  * unknown, it is empty and Node is NULL. A reply of Agent.ServicesAfter also
- * decodes as this struct, without a Node. */
+ * decodes as this struct, without a Node. Dropped names the settings that a row
+ * of the catalog may not make; see catalogd/connect/envoy_json.h. */
 #define PROXY_FOUND(F)                                                         \
 	F(LIST, agent_service, services, "Services", 0, 0)                     \
 	F(PTR, node, node, "Node", 0, 0)                                       \
 	F(U64, _, proxy_rights, "ProxyRights", 0, 0)                           \
+	F(STRS, _, dropped, "Dropped", 0, 0)                                   \
 	F(INC, query_meta, meta, "", 0, 0)
 
 #define PROXY_TYPES(X)                                                         \

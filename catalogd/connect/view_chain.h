@@ -1,0 +1,14 @@
+/* Lets views of the catalog show proxies with their central defaults. */
+#ifndef CATALOGD_CONNECT_VIEW_CHAIN_H
+#define CATALOGD_CONNECT_VIEW_CHAIN_H
+
+#include "catalogd/read/view.h"
+
+/* Merge the defaults into a reply's copy of an instance, if that is a proxy or
+ * a gateway, and watch their entries. Clients cannot follow such a view. */
+void view_merge_defaults(struct view *, struct slice kind, struct slice service,
+    struct connect_proxy_config *);
+/* Raise the index to that of the entries. Call this after the last lookup. */
+void view_depends_on_entries(struct view *);
+
+#endif
