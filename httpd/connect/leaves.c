@@ -28,7 +28,8 @@ enum leaf_state { LEAF_RESTING, LEAF_QUEUED, LEAF_SIGNING };
 
 struct leaf {
 	struct leaf_name name; /* first, as the key of the tree */
-	struct arena arena;    /* of the name */
+	struct arena arena;    /* of the name, but for its token */
+	struct arena token;    /* of the name's token */
 	struct leaves *all;    /* lent */
 	TAILQ_ENTRY(leaf) by_use;
 	TAILQ_ENTRY(leaf) in_queue;
@@ -54,6 +55,7 @@ struct signing {
 	struct arena arena; /* of the texts below */
 	struct spiffe_id id;
 	struct slice signer; /* when the signing began */
+	struct slice token;  /* likewise */
 	struct slice key;
 	struct slice request;
 };
@@ -102,7 +104,11 @@ name_compare(const void *left, const void *right)
 	for (size_t i = 0; order == 0 && i < a->dns_names.count; i++)
 		order =
 		    slice_compare(a->dns_names.items[i], b->dns_names.items[i]);
-	return (order != 0 ? order : slice_compare(a->token, b->token));
+	if (order == 0)
+		order = (int)a->is_shared - (int)b->is_shared;
+	if (order == 0 && !a->is_shared)
+		order = slice_compare(a->token, b->token);
+	return (order);
 }
 
 static struct leaf *
@@ -157,6 +163,7 @@ leaf_free(struct leaf *l)
 	ev_timer_stop(all->loop, &l->renewal);
 	reply_release(l->reply);
 	arena_wipe(&l->arena);
+	arena_wipe(&l->token);
 	free(l);
 }
 
@@ -228,7 +235,8 @@ leaf_new(struct leaves *all, const struct leaf_name *name)
 	l->all = all;
 	l->name.service = arena_copy(&l->arena, name->service);
 	l->name.datacenter = arena_copy(&l->arena, name->datacenter);
-	l->name.token = arena_copy(&l->arena, name->token);
+	l->name.token = arena_copy(&l->token, name->token);
+	l->name.is_shared = name->is_shared;
 	l->name.dns_names = texts_copy(&l->arena, &name->dns_names);
 	ev_timer_init(&l->renewal, on_renewal, 0, 0);
 	l->renewal.data = l;
@@ -258,9 +266,13 @@ is_our_failure(const struct leaf *l, struct slice error)
 static void
 leaf_fail(struct leaf *l, struct slice error)
 {
+	/* Without a waiter, no other token will come. */
+	bool has_other_tokens = l->name.is_shared && !LIST_EMPTY(&l->waiters);
+
 	if (is_our_failure(l, error))
 		duty_fail(DUTY_RENEW_LEAF, "%.*s", SLICE_ARGS(error));
-	if (!leaf_is_valid(l) || error_is_denial(error)) {
+	if (!leaf_is_valid(l) ||
+	    (error_is_denial(error) && !has_other_tokens)) {
 		leaf_wake(l, NULL, error);
 		leaf_free(l);
 		return;
@@ -269,6 +281,9 @@ leaf_fail(struct leaf *l, struct slice error)
 	    "service=%.*s error=\"%.*s\"", SLICE_ARGS(l->name.service),
 	    SLICE_ARGS(error));
 	leaf_renew_soon(l);
+	if (has_other_tokens && (error_is_denial(error) ||
+				    error_kind(error) == ERROR_RATE_EXCEEDED))
+		leaf_wake(l, NULL, error);
 }
 
 static void
@@ -348,6 +363,8 @@ on_signed(void *arg, const struct answer *answer)
 		signing_finish(s, answer->body);
 	else if (s->leaf->is_retried)
 		signing_retry(s);
+	else if (!slice_equal(s->token, s->leaf->name.token))
+		leaf_enqueue(s->leaf); /* the present token may do better */
 	else
 		leaf_fail(s->leaf, answer->text);
 	arena_wipe(&s->arena);
@@ -377,7 +394,7 @@ signing_ask(void *arg)
 	const struct ca_sign_request request = {
 		.datacenter = s->id.datacenter,
 		.csr = s->request,
-		.write.token = s->leaf->name.token,
+		.write.token = s->token,
 	};
 
 	edge_ask(httpd_catalogd(s->leaf->all->httpd), METHOD_ConnectCA_Sign,
@@ -393,6 +410,7 @@ signing_begin(struct leaves *all, struct leaf *l)
 	l->state = LEAF_SIGNING;
 	all->signing_count++;
 	s->leaf = l;
+	s->token = arena_copy(&s->arena, l->name.token);
 	s->signer = arena_copy(&s->arena, buf_slice(&all->signer));
 	s->id = (struct spiffe_id){
 		.kind = SPIFFE_SERVICE,
@@ -570,6 +588,10 @@ leaves_wait(
 
 	if (l == NULL)
 		l = leaf_new(all, name);
+	if (!slice_equal(l->name.token, name->token)) {
+		arena_wipe(&l->token);
+		l->name.token = arena_copy(&l->token, name->token);
+	}
 	w->is_waiting = true;
 	LIST_INSERT_HEAD(&l->waiters, w, link);
 	if (!leaf_is_valid(l))

@@ -29,6 +29,10 @@ struct leaf_name {
 	struct slice datacenter;
 	struct slice token;
 	struct slice_list dns_names; /* of an ingress gateway */
+	/* One leaf serves all tokens, which the caller must have had judged. It
+	 * is signed with the token of the last waiter. If that is refused, the
+	 * waiters get the error, and a valid leaf stays. */
+	bool is_shared;
 };
 
 struct leaf_cert {

@@ -32,6 +32,9 @@ struct builder {
 	struct httpd *httpd; /* lent */
 	built_fn *built;     /* NULL: free the builder after this build */
 	void *arg;
+	struct admission *admission; /* lent by the stream */
+	struct audience
+	    *audience;	     /* of the dependencies; a reference, or NULL */
 	struct delta *delta; /* lent by the stream, or NULL */
 	struct arena arena;  /* of the input's texts */
 	LIST_HEAD(, dependency) dependencies;
@@ -81,7 +84,7 @@ dependency_add(struct builder *b, struct slice key)
 	struct dependency *d = xcalloc(1, sizeof(*d));
 
 	d->follower = (struct follower){ .changed = on_changed, .arg = b };
-	fact_follow(b->httpd, key, &d->follower);
+	fact_follow(b->httpd, b->audience, key, &d->follower);
 	LIST_INSERT_HEAD(&b->dependencies, d, link);
 	b->is_stale |= fact_reply(d->follower.fact) != NULL ||
 		       fact_error(d->follower.fact).size > 0;
@@ -93,6 +96,19 @@ dependency_free(struct dependency *d)
 	LIST_REMOVE(d, link);
 	fact_leave(&d->follower);
 	free(d);
+}
+
+static void
+audience_set(struct builder *b, struct audience *audience)
+{
+	struct dependency *d, *next;
+
+	if (audience == b->audience)
+		return;
+	LIST_FOREACH_SAFE(d, &b->dependencies, link, next)
+		dependency_free(d);
+	audience_release(b->audience);
+	b->audience = audience_hold(audience);
 }
 
 /* Give the input the facts as they are now. Returns their size. */
@@ -197,7 +213,8 @@ on_built(void *arg)
 	struct builder *b = arg;
 
 	facts_take_back(b);
-	if (b->built != NULL)
+	if (b->built != NULL &&
+	    b->audience == admission_audience(b->admission, REACH_TOKEN))
 		result_take(b);
 	build_result_deinit(&b->result);
 	b->is_building = false;
@@ -222,7 +239,18 @@ static void
 on_next(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct builder *b = timer->data;
-	bool is_short =
+	const struct reply *registration = admission_reply(b->admission);
+	bool is_short;
+
+	b->is_stale = false;
+	audience_set(b, admission_audience(b->admission, REACH_TOKEN));
+	if (registration == NULL)
+		return;
+	b->input.registration =
+	    arena_copy(&b->facts, buf_slice(&registration->bytes));
+	b->input.registration_error =
+	    arena_copy(&b->facts, admission_warning(b->admission));
+	is_short =
 	    facts_lend(b) < SHORT_BYTES &&
 	    (b->took.ns < SHORT_TIME.ns || b->input.scope == SCOPE_SECURITY);
 
@@ -234,7 +262,6 @@ on_next(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 		b->input.is_early = !delta_knows_clusters(b->delta);
 		b->input.clusters = delta_clusters(b->delta, &b->facts);
 	}
-	b->is_stale = false;
 	b->is_building = true;
 	b->job = (struct job){ .run = build, .done = on_built, .arg = b };
 	worker_add(
@@ -245,7 +272,8 @@ on_next(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 /* The texts are copied, because a reload frees the configuration. */
 struct builder *
 builder_new(struct httpd *h, const struct build_input *given,
-    struct delta *delta, built_fn *built, void *arg)
+    struct admission *admission, struct delta *delta, built_fn *built,
+    void *arg)
 {
 	const struct config *config = h->daemon->config;
 	struct builder *b = xcalloc(1, sizeof(*b));
@@ -254,6 +282,7 @@ builder_new(struct httpd *h, const struct build_input *given,
 	b->httpd = h;
 	b->built = built;
 	b->arg = arg;
+	b->admission = admission;
 	b->delta = delta;
 	b->input = (struct build_input){
 		.proxy_id = arena_copy(arena, given->proxy_id),
@@ -273,8 +302,13 @@ builder_new(struct httpd *h, const struct build_input *given,
 	b->holds_until = INSTANT_NEVER;
 	ev_timer_init(&b->next, on_next, 0, 0);
 	b->next.data = b;
-	on_changed(b);
 	return (b);
+}
+
+void
+builder_refresh(struct builder *b)
+{
+	on_changed(b);
 }
 
 void
@@ -291,15 +325,12 @@ builder_adapt(struct builder *b, unsigned rejected_types, uint32_t rules_salt)
 void
 builder_free(struct builder *b)
 {
-	struct dependency *d, *next;
-
 	if (b == NULL)
 		return;
 	b->built = NULL;
 	if (b->is_building)
 		return;
-	LIST_FOREACH_SAFE(d, &b->dependencies, link, next)
-		dependency_free(d);
+	audience_set(b, NULL);
 	ev_timer_stop(b->httpd->daemon->loop, &b->next);
 	arena_wipe(&b->arena);
 	free(b);

@@ -11,7 +11,7 @@
 #ifndef HTTPD_XDS_BUILDER_H
 #define HTTPD_XDS_BUILDER_H
 
-#include "httpd/httpd.h"
+#include "admission.h"
 #include "httpd/xds/core/delta.h"
 
 struct builder;
@@ -24,7 +24,9 @@ typedef void built_fn(void *arg, struct build_result *);
  * The delta is lent, and tells each build which clusters Envoy has. It is NULL
  * if the builds do not need that. */
 struct builder *builder_new(struct httpd *, const struct build_input *,
-    struct delta *, built_fn *, void *arg);
+    struct admission *, struct delta *, built_fn *, void *arg);
+/* Build again, because the admission, which is lent, has changed. */
+void builder_refresh(struct builder *);
 /* Build again if these fields of the input have changed, or if the last build
  * began before Envoy told its clusters. */
 void builder_adapt(

@@ -80,12 +80,12 @@ intentions_follow(struct check *c)
 		.datacenter =
 		    slice_of_text(c->httpd->daemon->config->datacenter),
 		.match = &match,
-		.options.token = c->token,
 	};
 	struct buf key = { 0 };
 
 	fact_key_put(FACT_INTENTIONS, &request, &key);
-	fact_follow(c->httpd, buf_slice(&key), &c->intentions);
+	fact_follow_with_token(
+	    c->httpd, c->token, buf_slice(&key), &c->intentions);
 	buf_deinit(&key);
 }
 

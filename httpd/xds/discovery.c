@@ -41,6 +41,7 @@ struct stream {
 	struct grpc_call *call; /* lent */
 	struct arena arena;
 	struct slice token, proxy_id;
+	struct admission *admission; /* owned; NULL before the first request */
 	/* They are owned, and NULL before the first request. Version 2 has only
 	 * the first. */
 	struct builder *builders[SCOPE_COUNT];
@@ -190,6 +191,26 @@ on_built(void *arg, struct build_result *result)
 }
 
 static void
+on_admission(void *arg)
+{
+	struct stream *s = arg;
+	struct slice error = admission_error(s->admission);
+	struct build_result failure = { .outcome = BUILD_UNAVAILABLE };
+
+	for (enum build_scope scope = 0; scope < SCOPE_COUNT; scope++)
+		if (s->builders[scope] != NULL)
+			builder_refresh(s->builders[scope]);
+	if (error.size == 0 || s->has_failed)
+		return;
+	failure.scope = s->api == XDS_V3 ? SCOPE_SECURITY : SCOPE_TRAFFIC;
+	failure.cause = error_kind(error);
+	failure.error = arena_printf(&s->arena,
+	    "cannot get the registration for %.*s: %.*s",
+	    SLICE_ARGS(s->proxy_id), SLICE_ARGS(error));
+	stream_fail(s, &failure);
+}
+
+static void
 deltas_send(struct stream *s)
 {
 	struct buf out = { 0 };
@@ -260,6 +281,10 @@ stream_begin(struct stream *s, const struct discovery_request *q)
 {
 	struct build_input input = { q->proxy_id, s->token, q->has_safe_regex,
 		.api = s->api };
+	/* Version 2 asks its own agent about each connection. */
+	const struct proxy_name name = {
+		s->api == XDS_V3 ? q->node_name : SLICE(""), q->proxy_id
+	};
 
 	if (q->proxy_id.size == 0 || q->proxy_id.size > NAME_BYTES_MAX) {
 		grpc_end(s->call, GRPC_INVALID_ARGUMENT,
@@ -267,14 +292,21 @@ stream_begin(struct stream *s, const struct discovery_request *q)
 		    NAME_BYTES_MAX);
 		return;
 	}
+	if (name.node.size > NAME_BYTES_MAX) {
+		grpc_end(s->call, GRPC_INVALID_ARGUMENT,
+		    "node.metadata.node_name has more than %d bytes",
+		    NAME_BYTES_MAX);
+		return;
+	}
+	s->admission = admission_new(s->httpd, name, s->token, on_admission, s);
 	s->proxy_id = arena_copy(&s->arena, q->proxy_id);
 	s->has_resources = q->has_resources;
-	s->builders[SCOPE_TRAFFIC] = builder_new(
-	    s->httpd, &input, s->api == XDS_V3 ? &s->delta : NULL, on_built, s);
+	s->builders[SCOPE_TRAFFIC] = builder_new(s->httpd, &input, s->admission,
+	    s->api == XDS_V3 ? &s->delta : NULL, on_built, s);
 	input.scope = SCOPE_SECURITY;
 	if (s->api == XDS_V3)
-		s->builders[SCOPE_SECURITY] =
-		    builder_new(s->httpd, &input, NULL, on_built, s);
+		s->builders[SCOPE_SECURITY] = builder_new(
+		    s->httpd, &input, s->admission, NULL, on_built, s);
 }
 
 /* Ends the stream if the request is of no use; the first begins the builds.
@@ -475,6 +507,7 @@ stream_close(void *state)
 	metrics_add(METRIC_xds_streams, (double)--s->httpd->xds.streams);
 	for (enum build_scope scope = 0; scope < SCOPE_COUNT; scope++)
 		builder_free(s->builders[scope]);
+	admission_free(s->admission);
 	for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
 		buf_deinit(&s->types[r].resources);
 	delta_deinit(&s->delta);

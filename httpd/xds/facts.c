@@ -4,17 +4,17 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
-#include "common/ipc/longpoll.h"
+#include "common/codec/msgpack.h"
 #include "common/ipc/mark.h"
 #include "common/model/errors.h"
 #include "facts.h"
 #include "httpd/connect/leaves.h"
+#include "lookup.h"
 
-#define DEADLINE SECONDS(30)
-#define POLL	 SECONDS(10)
-#define IDLE	 SECONDS(60)
-/* So many failures in a row, about 4 s, are more than a restart explains. */
-#define FAILURES_LASTING 5
+#define POLL SECONDS(10)
+#define IDLE SECONDS(60)
+/* After so many borrowed tokens in a row have failed, the next ones wait. */
+#define REJECTIONS_MAX 16
 
 static const enum method methods[FACT_KIND_COUNT] = {
 #define X(kind, name, method, request, reply) METHOD_##method,
@@ -23,17 +23,20 @@ static const enum method methods[FACT_KIND_COUNT] = {
 };
 
 struct fact {
-	struct slice key;    /* first, for the tree; points to `key_bytes` */
+	/* The key, the ID of `lenders` or 0, and the token. It comes first, for
+	 * the tree. */
+	struct slice name;
+	struct slice key, token;  /* parts of the name */
+	struct audience *lenders; /* a reference; NULL if `token` is used */
+	struct loan loan;
+	unsigned rejections; /* of lenders, in a row */
 	struct httpd *httpd; /* lent */
 	enum fact_kind kind;
 	LIST_HEAD(, follower) followers;
-	struct reply *reply; /* a reference, or NULL */
-	struct buf error;
-	unsigned failures; /* in a row */
-	struct longpoll poll;
+	struct lookup lookup;
 	struct leaf_waiter waiter;
 	ev_timer idle; /* runs while nobody follows */
-	uint8_t key_bytes[];
+	uint8_t name_bytes[];
 };
 
 struct slice
@@ -45,19 +48,19 @@ fact_key(const struct fact *f)
 struct reply *
 fact_reply(const struct fact *f)
 {
-	return (f->reply);
+	return (f->lookup.reply);
 }
 
 struct slice
 fact_error(const struct fact *f)
 {
-	return (buf_slice(&f->error));
+	return (buf_slice(&f->lookup.error));
 }
 
 bool
 fact_keeps_failing(const struct fact *f)
 {
-	return (f->failures >= FAILURES_LASTING);
+	return (f->lookup.failures >= LOOKUP_FAILURES_LASTING);
 }
 
 /* --- Answers. --- */
@@ -74,52 +77,111 @@ followers_notify(const struct fact *f)
 static void
 fact_set(struct fact *f, struct reply *reply)
 {
-	f->failures = 0;
-	if (f->reply != NULL && f->error.size == 0 &&
-	    reply_says_same(f->reply, reply))
-		return;
-	reply->references++;
-	reply_release(f->reply);
-	f->reply = reply;
-	buf_deinit(&f->error);
-	followers_notify(f);
+	f->rejections = 0;
+	if (lookup_set(&f->lookup, reply))
+		followers_notify(f);
 }
 
-/* A leaf fails only when it is no longer valid. */
+/* Ask again without an index, since the last token may have seen less. */
+static void
+on_loan_ended(void *arg)
+{
+	struct fact *f = arg;
+
+	leaves_cancel(&f->waiter);
+	longpoll_stop(&f->lookup.poll);
+	longpoll_pause(&f->lookup.poll, SECONDS(0));
+}
+
+/* A lender that has lost a right is about to leave the audience. So followers
+ * hear only of a failure that lasts, and never the words about that token. */
+static void
+lender_replace(struct fact *f)
+{
+	loan_reject(&f->loan);
+	if (++f->rejections < REJECTIONS_MAX) {
+		on_loan_ended(f);
+	} else if (f->lookup.failures + 1 < LOOKUP_FAILURES_LASTING) {
+		f->lookup.failures++;
+		longpoll_retry(&f->lookup.poll);
+	} else if (lookup_fail(&f->lookup, SLICE("the proxies' tokens are "
+						 "refused or rate limited"))) {
+		followers_notify(f);
+	}
+}
+
+static bool
+is_about_token(struct slice error)
+{
+	mark_take_reason(&error);
+	return (
+	    error_is_denial(error) || error_kind(error) == ERROR_RATE_EXCEEDED);
+}
+
 static void
 fact_fail(struct fact *f, struct slice error)
 {
-	struct slice reason = mark_take_reason(&error);
-
-	longpoll_retry(&f->poll);
-	f->failures++;
-	if (f->kind == FACT_LEAF || error_is_denial(error) ||
-	    error_kind(error) == ERROR_NO_QUERY) {
-		reply_release(f->reply);
-		f->reply = NULL;
-	}
-	if (f->reply != NULL && f->failures != FAILURES_LASTING)
+	if (f->lenders != NULL && is_about_token(error)) {
+		lender_replace(f);
 		return;
-	buf_reset(&f->error);
-	buf_put_slice(&f->error, error);
-	if (reason.size > 0)
-		buf_printf(&f->error, ": %.*s", SLICE_ARGS(reason));
-	followers_notify(f);
+	}
+	/* A leaf fails only when it is no longer valid. */
+	if (f->kind == FACT_LEAF)
+		lookup_forget(&f->lookup);
+	if (lookup_fail(&f->lookup, error))
+		followers_notify(f);
 }
 
-static uint64_t
-index_of(const struct fact *f, const struct reply *reply)
+static bool
+is_filtered(const struct reply *reply)
+{
+	struct reader rd = reader(buf_slice(&reply->bytes));
+	size_t count = unpack_map(&rd);
+
+	for (size_t i = 0; i < count && !rd.has_failed; i++) {
+		if (slice_is(unpack_raw(&rd), "ResultsFilteredByACLs"))
+			return (unpack_bool(&rd));
+		unpack_object(&rd);
+	}
+	return (false);
+}
+
+/* Returns the index, and for a borrowed token also is_filtered. */
+static struct query_meta
+meta_of(const struct fact *f, const struct reply *reply)
 {
 	struct arena *arena = &f->httpd->arena;
 	struct indexed_config_entries boxed;
+	struct query_meta meta = { 0 };
 
-	if (f->kind != FACT_ENTRIES)
-		return (reply_index(reply));
+	if (f->kind != FACT_ENTRIES) {
+		meta.index = reply_index(reply);
+		meta.is_filtered = f->lenders != NULL && is_filtered(reply);
+		return (meta);
+	}
 	arena_reset(arena);
 	if (type_decode_all(&indexed_config_entries_type,
-		buf_slice(&reply->bytes), arena, &boxed) != ERR_OK)
-		return (0);
-	return (boxed.meta.index);
+		buf_slice(&reply->bytes), arena, &boxed) == ERR_OK)
+		meta = boxed.meta;
+	return (meta);
+}
+
+static void
+reply_take(struct fact *f, struct reply *reply)
+{
+	struct query_meta meta = meta_of(f, reply);
+	struct longpoll *poll = &f->lookup.poll;
+
+	if (f->lenders != NULL && meta.is_filtered) {
+		lender_replace(f);
+		return;
+	}
+	if (f->kind == FACT_QUERY || f->kind == FACT_DATACENTERS) {
+		longpoll_stop(poll);
+		longpoll_pause(poll, POLL);
+	} else
+		longpoll_next(poll, meta.index);
+	fact_set(f, reply);
 }
 
 static void
@@ -133,12 +195,7 @@ on_answer(void *arg, const struct answer *answer)
 		return;
 	}
 	reply = reply_new(answer);
-	if (f->kind == FACT_QUERY || f->kind == FACT_DATACENTERS) {
-		longpoll_stop(&f->poll);
-		longpoll_pause(&f->poll, POLL);
-	} else
-		longpoll_next(&f->poll, index_of(f, reply));
-	fact_set(f, reply);
+	reply_take(f, reply);
 	reply_release(reply);
 }
 
@@ -146,20 +203,27 @@ static void
 on_leaf(void *arg, struct reply *reply, struct slice error)
 {
 	struct fact *f = arg;
+	struct longpoll *poll = &f->lookup.poll;
 
 	if (reply == NULL)
 		fact_fail(f, error);
 	else
-		longpoll_next(&f->poll, f->poll.pace.index + 1); /* is new */
+		longpoll_next(poll, poll->pace.index + 1); /* is new */
 }
 
 /* --- Requests. --- */
 
+static struct slice
+token_of(const struct fact *f)
+{
+	return (f->lenders != NULL ? f->loan.lender->token : f->token);
+}
+
 static void
 leaf_ask(struct fact *f, const struct leaf_query *q)
 {
-	const struct leaf_name name = { q->service, q->datacenter, q->token,
-		q->dns_names };
+	const struct leaf_name name = { q->service, q->datacenter, token_of(f),
+		q->dns_names, .is_shared = f->lenders != NULL };
 	struct reply *reply = leaves_get(f->httpd->leaves, &name).reply;
 
 	if (reply != NULL)
@@ -167,45 +231,26 @@ leaf_ask(struct fact *f, const struct leaf_query *q)
 	leaves_wait(f->httpd->leaves, &name, &f->waiter);
 }
 
-/* healthd blocks without an end, so our timer ends its wait. Any server may
- * answer the other requests. */
+/* Any server may answer. The admissions judge borrowed tokens, so requests with
+ * those need not end within acl.token_ttl. */
 static void
-request_block(struct fact *f, void *request, struct duration wait)
-{
-	struct agent_services_request *local = request;
-	struct query_options *options;
-
-	if (f->kind == FACT_PROXY) {
-		local->generation = f->poll.pace.index;
-		if (f->poll.pace.index > 0)
-			longpoll_pause(&f->poll, wait);
-		return;
-	}
-	options = (void *)((char *)request +
-			   type_offset(
-			       fact_rows[f->kind].request, KIND_STR, "Token") -
-			   offsetof(struct query_options, token));
-	options->allow_stale = true;
-	options->min_query_index = f->poll.pace.index;
-	options->max_query_time = wait;
-}
-
-/* The mark makes catalogd name the missing right in a refusal. */
-static void
-catalogd_ask(struct fact *f, void *request)
+catalogd_ask(struct fact *f, char *request)
 {
 	struct httpd *h = f->httpd;
-	struct duration wait = httpd_within_token_ttl(h, h->policy.wait_max);
-	int64_t deadline_ns =
-	    DEADLINE.ns + (f->poll.pace.index > 0 ? 2 * wait.ns : 0);
+	size_t token_at =
+	    type_offset(fact_rows[f->kind].request, KIND_STR, "Token");
+	struct query_options *options =
+	    (void *)(request + token_at -
+		     offsetof(struct query_options, token));
+	struct duration wait = h->policy.wait_max;
 
-	request_block(f, request, wait);
-	buf_reset(&h->scratch);
-	type_encode(fact_rows[f->kind].request, request, &h->scratch);
-	f->poll.ask_id = mark_ask(httpd_catalogd(h), methods[f->kind],
-	    buf_slice(&h->scratch), MARK_CLIENT,
-	    h->daemon->config->keys.acl.enabled ? "xDS" : NULL,
-	    NANOSECONDS(deadline_ns), longpoll_done, &f->poll);
+	if (f->lenders == NULL)
+		wait = httpd_within_token_ttl(h, wait);
+	options->token = token_of(f);
+	options->allow_stale = true;
+	options->min_query_index = f->lookup.poll.pace.index;
+	options->max_query_time = wait;
+	lookup_send(h, &f->lookup, methods[f->kind], request, wait);
 }
 
 static void
@@ -217,6 +262,14 @@ fact_ask(void *arg)
 	void *request;
 
 	leaves_cancel(&f->waiter);
+	/* Without a lender the reply would grow old, and the next stream would
+	 * begin with outdated rules. */
+	if (f->lenders != NULL && !loan_take(&f->loan, f->lenders)) {
+		lookup_forget(&f->lookup);
+		f->rejections = f->lookup.failures = 0;
+		followers_notify(f);
+		return;
+	}
 	arena_reset(arena);
 	request = arena_alloc(arena, type->size);
 	if (type_decode_all(type, slice_tail(f->key, 1), arena, request) !=
@@ -234,11 +287,11 @@ static void
 fact_free(struct fact *f)
 {
 	leaves_cancel(&f->waiter);
-	longpoll_stop(&f->poll);
+	lookup_deinit(f->httpd, &f->lookup);
+	loan_end(&f->loan);
+	audience_release(f->lenders);
 	tdelete(f, &f->httpd->xds.facts, slice_order);
-	reply_release(f->reply);
-	buf_deinit(&f->error);
-	explicit_bzero(f->key_bytes, f->key.size);
+	explicit_bzero(f->name_bytes, f->name.size);
 	free(f);
 }
 
@@ -252,7 +305,8 @@ on_idle(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 }
 
 static struct fact *
-fact_new(struct httpd *h, struct slice key)
+fact_new(struct httpd *h, struct slice name, size_t key_size,
+    struct audience *lenders)
 {
 	static const struct longpoll_kind kind = {
 		fact_ask, on_answer,
@@ -263,34 +317,61 @@ fact_new(struct httpd *h, struct slice key)
 		fact_ask, on_answer,
 		{ .retry_ms = 250, .retry_max_ms = 2000, .jitter_percent = 25 }
 	};
-	struct fact *f = xcalloc(1, sizeof(*f) + key.size);
+	struct fact *f = xcalloc(1, sizeof(*f) + name.size);
 
-	f->key = slice(memcpy(f->key_bytes, key.data, key.size), key.size);
+	f->name = slice(memcpy(f->name_bytes, name.data, name.size), name.size);
+	f->key = slice_head(f->name, key_size);
+	f->token = slice_tail(f->name, key_size + sizeof(uint64_t));
+	f->lenders = audience_hold(lenders);
+	f->loan = (struct loan){ .ended = on_loan_ended, .arg = f };
 	f->httpd = h;
-	f->kind = key.data[0];
+	f->kind = f->key.data[0];
 	f->waiter = (struct leaf_waiter){ .wake = on_leaf, .arg = f };
 	ev_timer_init(&f->idle, on_idle, 0, 0);
 	f->idle.data = f;
-	if (f->kind != FACT_PROXY &&
-	    tsearch(f, &h->xds.facts, slice_order) == NULL)
+	if (tsearch(f, &h->xds.facts, slice_order) == NULL)
 		fatal("out of memory");
-	longpoll_start(&f->poll, f->kind == FACT_INTENTIONS ? &urgent : &kind,
-	    httpd_catalogd(h), f);
+	lookup_start(
+	    h, &f->lookup, f->kind == FACT_INTENTIONS ? &urgent : &kind, f);
 	return (f);
 }
 
-void
-fact_follow(struct httpd *h, struct slice key, struct follower *follower)
+static void
+follow(struct httpd *h, struct credentials by, struct slice key,
+    struct follower *follower)
 {
-	struct fact *const *found = tfind(&key, &h->xds.facts, slice_order);
-	struct fact *f = found != NULL ? *found : fact_new(h, key);
+	uint64_t id = by.lenders != NULL ? audience_id(by.lenders) : 0;
+	struct fact *const *found, *f;
+	struct buf bytes = { 0 };
+	struct slice name;
 
+	buf_put_slice(&bytes, key);
+	buf_put(&bytes, &id, sizeof(id));
+	buf_put_slice(&bytes, by.token);
+	name = buf_slice(&bytes);
+	found = tfind(&name, &h->xds.facts, slice_order);
+	f = found != NULL ? *found : fact_new(h, name, key.size, by.lenders);
+	buf_deinit(&bytes);
 	if (found != NULL && LIST_EMPTY(&f->followers)) {
 		ev_timer_stop(h->daemon->loop, &f->idle);
 		h->xds.idle_facts--;
 	}
 	follower->fact = f;
 	LIST_INSERT_HEAD(&f->followers, follower, link);
+}
+
+void
+fact_follow(struct httpd *h, struct audience *audience, struct slice key,
+    struct follower *follower)
+{
+	follow(h, audience_credentials(audience, key), key, follower);
+}
+
+void
+fact_follow_with_token(struct httpd *h, struct slice token, struct slice key,
+    struct follower *follower)
+{
+	follow(h, (struct credentials){ .token = token }, key, follower);
 }
 
 void
@@ -304,7 +385,7 @@ fact_leave(struct follower *follower)
 	LIST_REMOVE(follower, link);
 	if (!LIST_EMPTY(&f->followers))
 		return;
-	if (f->kind == FACT_PROXY || f->reply == NULL ||
+	if (f->lookup.reply == NULL ||
 	    f->httpd->xds.idle_facts >= AGENT_CACHE_ENTRIES_MAX) {
 		fact_free(f);
 		return;

@@ -2,16 +2,18 @@
  * Keeps facts (core/build.h) up to date while calls follow them: by blocking
  * requests, or by polling for the methods that cannot block.
  *
- * Sharing  calls with the same token share a fact, except the registration, by
- *          which catalogd judges each stream
- * Errors   a fact keeps its reply while requests fail, unless its token is
- *          refused. Tokens are judged again within acl.token_ttl
+ * Sharing  calls with the same token share a fact. So do the streams of a
+ * shared audience (audience.h), which take only answers that ACLs have left
+ *          whole. If one token gets less, the next is tried at once
+ * Errors   a fact keeps its reply while requests fail, unless its own token is
+ *          refused. That token is judged again within acl.token_ttl
  * Time     a fact outlasts its last follower by a minute, so that an Envoy can
  *          restart while the servers are away
  */
 #ifndef HTTPD_XDS_FACTS_H
 #define HTTPD_XDS_FACTS_H
 
+#include "audience.h"
 #include "httpd/ask/reply.h"
 #include "httpd/httpd.h"
 #include "httpd/xds/core/build.h"
@@ -27,7 +29,12 @@ struct follower {
 	void *arg;
 };
 
-void fact_follow(struct httpd *, struct slice key, struct follower *);
+/* The key has no token, and the audience must cover it. */
+void fact_follow(
+    struct httpd *, struct audience *, struct slice key, struct follower *);
+/* The same for a call that has no admission. */
+void fact_follow_with_token(
+    struct httpd *, struct slice token, struct slice key, struct follower *);
 void fact_leave(struct follower *);
 /* Notify the followers of intentions, because their default may have changed.
  */

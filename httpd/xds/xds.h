@@ -7,6 +7,9 @@
  * troubles.c   reports what is wrong with it
  * check.c      authorizes each connection that comes in to an Envoy
  * facts.c      follows the replies of catalogd that these depend on
+ * admission.c  follows the registration, by which a stream's token is judged
+ * audience.c   groups the streams that may see the same facts
+ * lookup.c     keeps the last answer for a fact or an admission
  * core/        makes the configuration from the facts
  *
  * Source  docs/consul/connect.md 15
@@ -16,6 +19,7 @@
 #define HTTPD_XDS_H
 
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/queue.h>
 
 #define XDS_LOG_NAME "agent.envoy"
@@ -23,6 +27,9 @@
 struct xds {
 	void *facts;	   /* a tree of tsearch(3) */
 	size_t idle_facts; /* without followers */
+	size_t lookups;
+	void *audiences; /* a tree of tsearch(3) */
+	uint64_t last_audience_id;
 	size_t streams;
 	struct roster *roster; /* owned; NULL until a proxy is served */
 };

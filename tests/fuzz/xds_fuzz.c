@@ -5,8 +5,9 @@
  *
  * Input  a request; or requests of version 3, as the fields of one message; or
  *        a resource as JSON; or lists in JSON, which one Envoy sees in turn.
- *        A list has a reply for each kind of fact (see reply_choose()), and
- *        then a text with Envoy's answers, in which "n" rejects a response
+ *        A list has the registration, a reply for each kind of fact (see
+ *        reply_choose()), and then a text with Envoy's answers, in which "n"
+ *        rejects a response
  *
  * Decoder  httpd/xds/core/
  */
@@ -86,7 +87,7 @@ item_at(const struct json *list, unsigned index)
 static const struct json *
 reply_choose(struct slice key, const struct json *list)
 {
-	const struct json *reply = item_at(list, key.data[0]);
+	const struct json *reply = item_at(list, 1 + key.data[0]);
 	const struct json *choices = json_get(reply, "by");
 
 	if (choices == NULL)
@@ -99,23 +100,30 @@ reply_choose(struct slice key, const struct json *list)
 	return (reply);
 }
 
-static struct build_fact
-fact_make(struct slice key, const struct json *list, struct arena *arena)
+/* Returns no bytes if the JSON is missing or not of this type. */
+static struct slice
+reply_make(const struct type *type, const struct json *j, struct arena *arena)
 {
-	const struct type *type = fact_rows[key.data[0]].reply;
-	struct build_fact fact = { .key = arena_copy(arena, key) };
 	void *reply = arena_alloc(arena, type->size);
-	const struct json *j = reply_choose(key, list);
 	char why[JSON_WHY_MAX];
 	struct buf wire = { 0 };
 
-	if (j != NULL &&
-	    json_to_type(j, JSON_API_LAX, type, arena, reply, why) == ERR_OK)
-		type_encode(type, reply, &wire);
-	else
+	if (j == NULL ||
+	    json_to_type(j, JSON_API_LAX, type, arena, reply, why) != ERR_OK)
+		return (SLICE(""));
+	type_encode(type, reply, &wire);
+	return (arena_take(arena, &wire));
+}
+
+static struct build_fact
+fact_make(struct slice key, const struct json *list, struct arena *arena)
+{
+	struct build_fact fact = { .key = arena_copy(arena, key) };
+
+	fact.reply = reply_make(
+	    fact_rows[key.data[0]].reply, reply_choose(key, list), arena);
+	if (fact.reply.size == 0)
 		fact.error = SLICE("no reply");
-	fact.reply = arena_copy(arena, buf_slice(&wire));
-	buf_deinit(&wire);
 	return (fact);
 }
 
@@ -270,9 +278,10 @@ static void
 list_try(struct build_input in, const struct json *list, struct delta *d,
     struct arena *arena)
 {
-	const struct json *answers = item_at(list, FACT_KIND_COUNT);
+	const struct json *answers = item_at(list, 1 + FACT_KIND_COUNT);
 	struct buf reasons = { 0 };
 
+	in.registration = reply_make(&proxy_found_type, list->first, arena);
 	builds_try(in, list, NULL, arena);
 	in.clusters = delta_clusters(d, arena);
 	in.is_early = !delta_knows_clusters(d);
@@ -325,8 +334,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct json *json;
 
 	if (discovery_request_read(slice(data, size), &discovery) == ERR_OK)
-		assert(
-		    discovery.proxy_id.size + discovery.type_url.size <= size);
+		assert(discovery.proxy_id.size + discovery.node_name.size +
+			   discovery.type_url.size <=
+		       size);
 	if (check_request_read(slice(data, size), &check) == ERR_OK)
 		assert(check.source.size + check.destination.size <= size);
 	requests_try(slice(data, size));

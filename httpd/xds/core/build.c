@@ -58,17 +58,24 @@ scope_build(struct build *b, const struct proxy_kind *kind)
 }
 
 /* catalogd gives the registration only to a token that may act as the proxy. No
- * other fact is asked for before. */
+ * fact is asked for before. */
 static void
 proxy_build(struct build *b)
 {
-	struct agent_services_request request = { .id = b->input->proxy_id,
-		.is_for_proxy = true };
-	const struct agent_services *reply =
-	    build_need(b, FACT_PROXY, request.id, &request);
+	const struct build_input *in = b->input;
+	struct proxy_found *reply = arena_alloc(&b->arena, sizeof(*reply));
 
-	if (reply == NULL)
+	if (type_decode_all(&proxy_found_type, in->registration, &b->arena,
+		reply) != ERR_OK) {
+		build_worsen(
+		    b, BUILD_UNAVAILABLE, SLICE("malformed registration"));
 		return;
+	}
+	if (in->registration_error.size > 0 && in->scope == SCOPE_TRAFFIC)
+		build_warn(b,
+		    FORMAT(b, "cannot refresh the registration for %.*s: %.*s",
+			SLICE_ARGS(in->proxy_id),
+			SLICE_ARGS(in->registration_error)));
 	b->service = reply->services.count > 0 ? reply->services.items : NULL;
 	for (size_t i = 0; i < COUNT_OF(kinds); i++) {
 		if (b->service == NULL || b->service->proxy == NULL ||

@@ -23,7 +23,7 @@
 #include "common/model/errors.h"
 #include "common/model/gateway_types.h"
 #include "common/model/intention_types.h"
-#include "common/model/local_types.h"
+#include "common/model/proxy_types.h"
 
 /* clang-format off */
 
@@ -42,7 +42,6 @@
 /* A row for each kind of fact: its constant, its name in errors, the method
  * that fetches it, and the types of request and reply. */
 #define FACTS(X)                                                               \
-	X(PROXY,       "the registration",       Agent_ServicesAfter,     agent_services_request,   agent_services) \
 	X(ROOTS,       "the CA's roots",         ConnectCA_Roots,         dc_specific_request,      indexed_ca_roots) \
 	X(LEAF,        "the certificate",        ConnectCA_Sign,          leaf_query,               issued_cert) \
 	X(INTENTIONS,  "the intentions",         Intention_Match,         intention_query,          intention_matches) \
@@ -58,8 +57,7 @@
 #define LEAF_QUERY(F)                                                          \
 	F(STR,  _, service, "Service", 0, 0)                                   \
 	F(STRS, _, dns_names, "DNSSAN", 0, 0)                                  \
-	F(STR,  _, datacenter, "Datacenter", 0, 0)                             \
-	F(STR,  _, token, "Token", 0, 0)
+	F(STR,  _, datacenter, "Datacenter", 0, 0)
 
 struct leaf_query { LEAF_QUERY(TYPE_MEMBER) };
 
@@ -118,8 +116,10 @@ struct build_fact {
 /* The input of a build. The caller lends all texts and facts. */
 struct build_input {
 	struct slice proxy_id;
-	struct slice token;
-	bool has_safe_regex; /* Envoy 1.11.2 or later */
+	struct slice token;		 /* for the listener of version 2 */
+	bool has_safe_regex;		 /* Envoy 1.11.2 or later */
+	struct slice registration;	 /* an encoded proxy_found */
+	struct slice registration_error; /* if that may be outdated */
 	struct slice datacenter;
 	struct slice domains[2]; /* of DNS; the second may be empty */
 	struct slice agent_address, agent_wan_address;

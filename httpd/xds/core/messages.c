@@ -14,7 +14,10 @@
 enum {
 	REQUEST_NODE = 2, REQUEST_NAMES = 3, REQUEST_TYPE = 4, REQUEST_ERROR = 6,
 	RESPONSE_VERSION = 1, RESPONSE_TYPE = 4, RESPONSE_NONCE = 5,
-	NODE_ID = 1, NODE_BUILD_TEXT = 5, NODE_AGENT = 6, NODE_BUILD = 8,
+	NODE_ID = 1, NODE_METADATA = 3, NODE_BUILD_TEXT = 5, NODE_AGENT = 6, NODE_BUILD = 8,
+	STRUCT_FIELDS = 1,
+	ENTRY_KEY = 1, ENTRY_VALUE = 2,
+	VALUE_STRING = 3,
 	BUILD_VERSION = 1,
 	STATUS_CODE = 1, STATUS_MESSAGE = 2,
 	CHECK_ATTRIBUTES = 1,
@@ -77,11 +80,29 @@ has_safe_regex(struct slice node, enum err *err)
 	return (true);
 }
 
+static struct slice
+node_name_of(struct slice node, enum err *err)
+{
+	struct reader rd =
+	    reader(message_field(node, NODE_METADATA, err).bytes);
+	struct protobuf_field entry;
+	struct slice value = SLICE("");
+
+	while (protobuf_next(&rd, &entry))
+		if (entry.number == STRUCT_FIELDS &&
+		    slice_is(message_field(entry.bytes, ENTRY_KEY, err).bytes,
+			"node_name"))
+			value =
+			    message_field(entry.bytes, ENTRY_VALUE, err).bytes;
+	return (message_field(value, VALUE_STRING, err).bytes);
+}
+
 void
 discovery_request_complete(struct discovery_request *q, struct slice node,
     struct slice status, enum err *err)
 {
 	q->proxy_id = message_field(node, NODE_ID, err).bytes;
+	q->node_name = node_name_of(node, err);
 	q->has_safe_regex = has_safe_regex(node, err);
 	q->is_rejection = status.size > 0;
 	q->error = message_field(status, STATUS_MESSAGE, err).bytes;

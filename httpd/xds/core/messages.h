@@ -13,9 +13,10 @@
 
 struct discovery_request {
 	struct slice type_url;
-	struct slice proxy_id; /* only the first request must have it */
-	bool has_safe_regex;   /* likewise */
-	uint64_t names_hash;   /* of the wanted resources, in any order */
+	struct slice proxy_id;	/* only the first request must have it */
+	struct slice node_name; /* of the proxy's node, or empty; likewise */
+	bool has_safe_regex;	/* likewise */
+	uint64_t names_hash;	/* of the wanted resources, in any order */
 	/* Envoy has resources from an earlier stream. Only version 3 tells
 	 * that. */
 	bool has_resources;

@@ -163,7 +163,6 @@ fact_use(struct build *b, enum fact_kind kind, void *request)
 	struct build_fact *fact;
 	struct slice key;
 
-	request_fill(kind, request, "Token", in->token);
 	request_fill(kind, request, "Datacenter", in->datacenter);
 	buf_reset(&b->scratch);
 	fact_key_put(kind, request, &b->scratch);

@@ -1,0 +1,17 @@
+/*
+ * Tells httpd what the token of a proxy may read wholly, so that proxies with
+ * different tokens can share lookups (httpd/xds/audience.h).
+ *
+ * Threads  safe in a worker
+ * Tests    tests/cluster/xds_rights_test.py
+ */
+#ifndef CATALOGD_ACL_PROXY_RIGHTS_H
+#define CATALOGD_ACL_PROXY_RIGHTS_H
+
+#include "common/ipc/ipc.h"
+
+/* Returns the bits of enum proxy_right for a caller that acts as this service.
+ * Without ACLs all are set. */
+uint64_t proxy_rights(const struct call *, struct slice identity);
+
+#endif

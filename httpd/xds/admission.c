@@ -1,0 +1,212 @@
+/* Follows the registration of a stream's proxy; see admission.h. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "admission.h"
+#include "common/base/xmalloc.h"
+#include "common/model/errors.h"
+#include "common/model/proxy_types.h"
+#include "lookup.h"
+
+struct admission {
+	struct httpd *httpd; /* lent */
+	struct proxy_name name;
+	struct slice token;
+	struct buf texts; /* of the name and the token */
+	bool is_local;
+	bool is_terminating_gateway;
+	void (*changed)(void *);
+	void *arg;
+	struct lookup lookup;
+	struct lender places[REACH_COUNT];
+};
+
+struct reply *
+admission_reply(const struct admission *a)
+{
+	return (a->lookup.reply);
+}
+
+struct slice
+admission_error(const struct admission *a)
+{
+	return (
+	    a->lookup.reply == NULL ? buf_slice(&a->lookup.error) : SLICE(""));
+}
+
+struct slice
+admission_warning(const struct admission *a)
+{
+	return (
+	    a->lookup.reply != NULL ? buf_slice(&a->lookup.error) : SLICE(""));
+}
+
+/* A terminating gateway acts as other services too, which catalogd has not
+ * judged. */
+struct audience *
+admission_audience(struct admission *a, enum reach reach)
+{
+	if (reach == REACH_SERVICE && a->is_terminating_gateway)
+		reach = REACH_TOKEN;
+	return (a->places[reach].audience);
+}
+
+/* --- Answers. --- */
+
+/* Returns the service on which catalogd has demanded service:write. */
+static struct slice
+identity_of(const struct agent_service *s)
+{
+	if (s->proxy != NULL && slice_is(s->kind, "connect-proxy"))
+		return (s->proxy->destination_service_name);
+	return (s->service);
+}
+
+/* Returns whether the rights in the reply can be relied on. An agent without
+ * ACLs judges nothing, although other agents may. A failure of healthd or a
+ * limit on the token stops our request, while shared facts still come. */
+static bool
+is_judged(const struct admission *a)
+{
+	struct slice error = admission_warning(a);
+
+	if (!a->httpd->daemon->config->keys.acl.enabled)
+		return (false);
+	return (error.size == 0 ||
+		(!a->is_local && error_kind(error) != ERROR_RATE_EXCEEDED));
+}
+
+static void
+audiences_choose(struct admission *a)
+{
+	const struct reply *reply = a->lookup.reply;
+	struct arena arena = { 0 };
+	struct proxy_found found;
+
+	if (reply != NULL &&
+	    type_decode_all(&proxy_found_type, buf_slice(&reply->bytes), &arena,
+		&found) == ERR_OK &&
+	    found.services.count > 0) {
+		const struct agent_service *s = found.services.items;
+
+		a->is_terminating_gateway =
+		    slice_is(s->kind, "terminating-gateway");
+		audiences_join(a->httpd, a->places, a->token, identity_of(s),
+		    is_judged(a) ? found.proxy_rights : 0);
+	} else
+		audiences_leave(a->places);
+	arena_deinit(&arena);
+}
+
+static void
+on_answer(void *arg, const struct answer *answer)
+{
+	struct admission *a = arg;
+	bool has_changed;
+
+	if (answer->err == ERR_OK) {
+		struct reply *reply = reply_new(answer);
+
+		longpoll_next(&a->lookup.poll, reply_index(reply));
+		has_changed = lookup_set(&a->lookup, reply);
+		reply_release(reply);
+	} else
+		has_changed = lookup_fail(&a->lookup, answer->text);
+	if (!has_changed)
+		return;
+	audiences_choose(a);
+	a->changed(a->arg);
+}
+
+/* --- Requests. --- */
+
+/* healthd blocks without an end, so our timer ends its wait. */
+static void
+agent_ask(struct admission *a)
+{
+	struct httpd *h = a->httpd;
+	struct duration wait = httpd_within_token_ttl(h, h->policy.wait_max);
+	const struct agent_services_request request = {
+		.id = a->name.id,
+		.is_for_proxy = true,
+		.generation = a->lookup.poll.pace.index,
+		.token = a->token,
+	};
+
+	if (request.generation > 0)
+		longpoll_pause(&a->lookup.poll, wait);
+	lookup_send(h, &a->lookup, METHOD_Agent_ServicesAfter, &request, wait);
+}
+
+/* catalogd judges a blocked read again when its token changes or expires. */
+static void
+catalog_ask(struct admission *a)
+{
+	struct httpd *h = a->httpd;
+	const struct proxy_query request = {
+		.datacenter = slice_of_text(h->daemon->config->datacenter),
+		.node = a->name.node,
+		.id = a->name.id,
+		.is_for_proxy = true,
+		.options.token = a->token,
+		.options.allow_stale = true,
+		.options.min_query_index = a->lookup.poll.pace.index,
+		.options.max_query_time = h->policy.wait_max,
+	};
+
+	lookup_send(h, &a->lookup, METHOD_Internal_ProxyConfig, &request,
+	    h->policy.wait_max);
+}
+
+static void
+admission_ask(void *arg)
+{
+	struct admission *a = arg;
+
+	if (a->is_local)
+		agent_ask(a);
+	else
+		catalog_ask(a);
+}
+
+struct admission *
+admission_new(struct httpd *h, struct proxy_name name, struct slice token,
+    void (*changed)(void *), void *arg)
+{
+	static const struct longpoll_kind kind = {
+		admission_ask, on_answer,
+		{ .retry_ms = 250, .retry_max_ms = 8000, .jitter_percent = 25 }
+	};
+	const struct config *config = h->daemon->config;
+	struct admission *a = xcalloc(1, sizeof(*a));
+	struct slice texts;
+
+	buf_put_slice(&a->texts, name.id);
+	buf_put_slice(&a->texts, name.node);
+	buf_put_slice(&a->texts, token);
+	texts = buf_slice(&a->texts);
+	a->name.id = slice_head(texts, name.id.size);
+	texts = slice_tail(texts, name.id.size);
+	a->name.node = slice_head(texts, name.node.size);
+	a->token = slice_tail(texts, name.node.size);
+	a->httpd = h;
+	a->is_local =
+	    !config->is_server || name.node.size == 0 ||
+	    slice_equal_fold(name.node, slice_of_text(config->node_name));
+	a->changed = changed;
+	a->arg = arg;
+	lookup_start(h, &a->lookup, &kind, a);
+	return (a);
+}
+
+void
+admission_free(struct admission *a)
+{
+	if (a == NULL)
+		return;
+	audiences_leave(a->places);
+	lookup_deinit(a->httpd, &a->lookup);
+	explicit_bzero(a->texts.data, a->texts.size);
+	buf_deinit(&a->texts);
+	free(a);
+}
