@@ -21,6 +21,7 @@
 #include "httpd/conn/accept.h"
 #include "httpd/conn/conn.h"
 #include "httpd/connect/leaves.h"
+#include "httpd/xds/capacity.h"
 #include "httpd/xds/facts.h"
 #include "httpd/xds/grpc.h"
 #include "request_metrics.h"
@@ -68,6 +69,7 @@ static void
 httpd_open(struct daemon *d)
 {
 	struct httpd *h = d->state;
+	struct memory_limit memory = memory_limit();
 
 	h->daemon = d;
 	policy_init(&h->policy, d->config);
@@ -77,13 +79,13 @@ httpd_open(struct daemon *d)
 	    h->policy.txn_max);
 	files_raise();
 	h->routes = routes_new();
-	h->answers =
-	    answers_new(cache_room(d->config, memory_limit().bytes).answers);
+	h->answers = answers_new(cache_room(d->config, memory.bytes).answers);
 	ev_timer_init(&h->aging, on_aging, 0, CACHE_AGING_S);
 	h->aging.data = h->answers;
 	h->asking = asking_new(h);
 	h->agent_cache = agent_cache_new(h);
 	h->leaves = leaves_new(h);
+	h->xds.capacity = capacity_new(memory);
 	h->conns = conns_new(h, &callbacks);
 	h->request_metrics = request_metrics_new(d->config);
 	h->monitors = monitors_new(h);

@@ -21,6 +21,7 @@
 #include "common/daemon/listen_given.h"
 #include "common/log/log.h"
 #include "conn.h"
+#include "conn_arrivals.h"
 #include "http2_library.h"
 #include "httpd/httpd.h"
 
@@ -29,15 +30,24 @@
 #define CERTIFICATE_WAIT_S 10.0
 #define UNIX_PREFIX	   "unix://"
 #define KEEPALIVE_S	   30 /* as Consul: finds clients that have vanished */
+/* See listener_pace(). */
+#define STARTING_STREAMS_MANY 128
+#define PACE_CONNS	      32
+#define PACE_S		      0.02
+#define PACE_PAUSE_MAX	      MILLISECONDS(250)
 
 struct listener {
 	struct listener *next;
 	struct acceptor acceptor;
-	ev_timer patience;   /* runs while a certificate is awaited */
-	struct conns *conns; /* lent */
+	ev_timer patience;     /* runs while a certificate is awaited */
+	ev_timer pace;	       /* runs while a crowd is left in the backlog */
+	struct instant paused; /* when `pace` was started */
+	struct httpd *httpd;   /* lent */
 	bool is_tls;
 	bool is_grpc;
 	bool lacks_certificate;
+	size_t
+	    taken; /* connections of gRPC, since listener_pace() last looked */
 };
 
 /* The port of HTTP, HTTPS or gRPC. */
@@ -61,15 +71,51 @@ on_wait_over(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 	acceptor_switch(&listener->acceptor, true);
 }
 
+static bool
+is_behind(const struct httpd *h)
+{
+	return (h->xds.starting >= STARTING_STREAMS_MANY ||
+		conns_are_crowded(h->conns));
+}
+
+static void
+on_pace(struct ev_loop *loop, ev_timer *w, int events UNUSED)
+{
+	struct listener *l = w->data;
+
+	if (instant_since(instant_now(), l->paused).ns < PACE_PAUSE_MAX.ns &&
+	    is_behind(l->httpd))
+		return;
+	ev_timer_stop(loop, w);
+	acceptor_switch(&l->acceptor, true);
+}
+
+/* When a server is lost, thousands of proxies come at once. Together their
+ * first requests would fill the budget, and their handshakes would time out.
+ * So they wait in the backlog while httpd is behind. Each pause has an end,
+ * because callers can keep httpd waiting for as long as they like. */
+static void
+listener_pace(struct listener *l)
+{
+	l->taken = 0;
+	if (!is_behind(l->httpd))
+		return;
+	acceptor_switch(&l->acceptor, false);
+	l->paused = instant_now();
+	ev_timer_again(l->httpd->daemon->loop, &l->pace);
+}
+
 static const char *
 connection_take(void *arg, int fd, struct sockaddr_storage *from)
 {
-	const struct listener *listener = arg;
+	struct listener *listener = arg;
+	struct conns *all = listener->httpd->conns;
 
 	listen_unmap(from);
+	listener->taken += listener->is_grpc;
 	if (!listener->is_grpc)
-		conns_add(listener->conns, fd, from, listener->is_tls);
-	else if (!conns_add_grpc(listener->conns, fd, from, listener->is_tls))
+		conns_add(all, fd, from, listener->is_tls);
+	else if (!conns_add_grpc(all, fd, from, listener->is_tls))
 		return ("its limit of gRPC connections, which is half of its "
 			"limit of open files");
 	return (NULL);
@@ -80,7 +126,7 @@ room_make(void *arg)
 {
 	const struct listener *listener = arg;
 
-	return (conns_make_room(listener->conns));
+	return (conns_make_room(listener->httpd->conns));
 }
 
 static const struct acceptor_kind accepting = { "httpd", connection_take,
@@ -105,13 +151,14 @@ listener_start(struct httpd *h, int fd, const struct port *port, bool is_unix)
 
 	listener->next = h->listeners;
 	h->listeners = listener;
-	listener->conns = h->conns;
+	listener->httpd = h;
 	listener->is_tls = port->is_tls && (port->is_grpc || !is_unix);
 	listener->is_grpc = port->is_grpc;
 	acceptor_init(
 	    &listener->acceptor, h->daemon->loop, fd, &accepting, listener);
 	ev_timer_init(&listener->patience, on_wait_over, CERTIFICATE_WAIT_S, 0);
-	listener->patience.data = listener;
+	ev_timer_init(&listener->pace, on_pace, 0, PACE_S);
+	listener->patience.data = listener->pace.data = listener;
 	listener->lacks_certificate = awaits_certificate(h, listener);
 	if (listener->lacks_certificate)
 		ev_timer_start(h->daemon->loop, &listener->patience);
@@ -295,6 +342,8 @@ accept_turn(struct httpd *h)
 	for (struct listener *l = h->listeners; l != NULL; l = l->next)
 		if (l->lacks_certificate && !awaits_certificate(h, l))
 			on_wait_over(loop, &l->patience, 0);
+		else if (l->taken >= PACE_CONNS)
+			listener_pace(l);
 }
 
 void
@@ -306,8 +355,11 @@ accept_pause(struct httpd *h, bool is_paused)
 		if (l->lacks_certificate) {
 			/* The backlog is left to the replacement. */
 			ev_timer_stop(loop, &l->patience);
-		} else
+		} else {
+			l->taken = 0;
+			ev_timer_stop(loop, &l->pace);
 			acceptor_switch(&l->acceptor, !is_paused);
+		}
 }
 
 void

@@ -15,7 +15,8 @@ struct httpd;
 /* Open and log all addresses of the configuration, while httpd still has the
  * privileges for that. fatal() if one cannot be opened. */
 void accept_open(struct httpd *, const struct config *);
-/* Begin to accept on the TLS ports whose certificate has come. */
+/* Begin to accept on the TLS ports whose certificate has come, and pause the
+ * ports of gRPC for a moment if callers come faster than they are served. */
 void accept_turn(struct httpd *);
 /* Leave new connections in the backlog, or accept them again. The sockets stay
  * as they are, since the replacement may get them. */

@@ -79,6 +79,12 @@ channel_queue(struct channel *ch, enum channel_queue queue)
 	ev_idle_start(all->loop, &all->busy);
 }
 
+size_t
+channels_count_queued(const struct channels *all, enum channel_queue queue)
+{
+	return (all->counts[queue]);
+}
+
 static void
 queue_leave(struct channel_layer *l, enum channel_queue queue)
 {

@@ -65,6 +65,7 @@ void channel_want(struct channel *, struct ev_loop *, int events);
 /* Run the callback once from this queue, with EV_CUSTOM unless the queue is
  * CHANNEL_BUFFERED. Not for plain channels. */
 void channel_queue(struct channel *, enum channel_queue);
+size_t channels_count_queued(const struct channels *, enum channel_queue);
 
 /* Returns 0 if the client sends no more. */
 ssize_t channel_read(struct channel *, uint8_t *to, size_t room);

@@ -115,6 +115,7 @@ struct conns {
 	struct limit_warning refusing;
 	size_t grpc_count;
 	size_t grpc_count_max;
+	size_t grpc_idle_count; /* at the last count, and all new ones since */
 	struct instant refusal_logged;
 	struct instant shortage_logged;
 	bool is_ending;

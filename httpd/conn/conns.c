@@ -8,6 +8,7 @@
 #include "common/base/limits.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "conn_arrivals.h"
 #include "conn_state.h"
 #include "http2.h"
 
@@ -19,6 +20,10 @@
 #define SHORT_PERCENT 50	  /* of the budget; see on_tick() */
 #define LOG_EVERY     SECONDS(10)
 #define LOG_NAME      "agent.http"
+/* See conns_are_crowded(). */
+#define HANDSHAKES_MANY	 64
+#define IDLE_CONNS_MANY	 (GRPC_IDLE_CONNS_MAX * 5 / 8)
+#define IDLE_CONNS_FLOOD (GRPC_IDLE_CONNS_MAX * 7 / 8)
 
 void
 conn_free(struct conn *c)
@@ -269,18 +274,38 @@ conns_add(
 	conn_want(c, EV_READ);
 }
 
+/* Returns whether so many connections of gRPC are idle. They are counted only
+ * if the estimate says so, which is seldom while new connections make calls. */
+static bool
+grpc_has_idle(struct conns *all, size_t count)
+{
+	const struct conn *c;
+
+	if (all->grpc_idle_count < count)
+		return (false);
+	all->grpc_idle_count = 0;
+	TAILQ_FOREACH(c, &all->all, link)
+		all->grpc_idle_count += is_idle_grpc(c);
+	return (all->grpc_idle_count >= count);
+}
+
 static bool
 grpc_is_full(struct conns *all)
 {
-	const struct conn *c;
-	size_t idle = 0;
+	return (all->grpc_count >= all->grpc_count_max ||
+		grpc_has_idle(all, GRPC_IDLE_CONNS_MAX));
+}
 
-	if (all->grpc_count >= all->grpc_count_max)
+bool
+conns_are_crowded(struct conns *all)
+{
+	if (all->channels != NULL && channels_count_queued(all->channels,
+					 CHANNEL_HANDSHAKES) >= HANDSHAKES_MANY)
 		return (true);
-	if (all->grpc_count >= GRPC_IDLE_CONNS_MAX)
-		TAILQ_FOREACH(c, &all->all, link)
-			idle += is_idle_grpc(c);
-	return (idle >= GRPC_IDLE_CONNS_MAX);
+	/* If the pauses have not helped, these connections will make no call.
+	 * Further pauses would only keep others out. */
+	return (grpc_has_idle(all, IDLE_CONNS_MANY) &&
+		!grpc_has_idle(all, IDLE_CONNS_FLOOD));
 }
 
 /* Close the connection of gRPC that has been idle longest. Returns false if
@@ -313,6 +338,7 @@ conns_add_grpc(
 	}
 	c = conn_new(all, fd, clients_enter(all->clients, from, false));
 	all->grpc_count++;
+	all->grpc_idle_count++;
 	c->is_grpc = true;
 	if (is_tls) {
 		conn_https_begin(c);

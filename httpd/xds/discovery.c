@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "builder.h"
+#include "capacity.h"
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
@@ -19,7 +20,6 @@
 #include "httpd/xds/core/delta.h"
 #include "troubles.h"
 
-#define XDS_STREAMS_MAX	  4096
 #define REASON_HEAD_BYTES 200
 #define REASON_TAIL_BYTES 500
 #define STRANGERS_MAX	  8 /* refused streams that are reported on their word */
@@ -37,8 +37,9 @@ struct subscription {
 };
 
 struct stream {
-	struct httpd *httpd;	/* lent */
-	struct grpc_call *call; /* lent */
+	struct httpd *httpd;	    /* lent */
+	struct grpc_call *call;	    /* lent */
+	struct capacity_slot *slot; /* owned; NULL before the first request */
 	struct arena arena;
 	struct slice token, proxy_id;
 	struct admission *admission; /* owned; NULL before the first request */
@@ -298,6 +299,9 @@ stream_begin(struct stream *s, const struct discovery_request *q)
 		    NAME_BYTES_MAX);
 		return;
 	}
+	s->slot = capacity_take(s->httpd, s->call, s->token);
+	if (s->slot == NULL)
+		return;
 	s->admission = admission_new(s->httpd, name, s->token, on_admission, s);
 	s->proxy_id = arena_copy(&s->arena, q->proxy_id);
 	s->has_resources = q->has_resources;
@@ -462,6 +466,7 @@ stream_run(void *state)
 		grpc_end(s->call, GRPC_OK, "");
 	if (s->version == 0)
 		return;
+	capacity_note_served(s->httpd, s->slot);
 	if (!grpc_is_congested(s->call))
 		responses_send(s);
 	if (s->has_failed)
@@ -482,11 +487,7 @@ stream_open(struct httpd *h, struct grpc_call *call, struct slice token)
 	ev_timer_init(&s->retry, on_retry, 0, 0);
 	ev_timer_init(&s->silence, on_silence, 0, 0);
 	s->retry.data = s->silence.data = s;
-	if (++h->xds.streams > XDS_STREAMS_MAX)
-		grpc_end(call, GRPC_RESOURCE_EXHAUSTED,
-		    "an agent serves at most %d streams (XDS_STREAMS_MAX)",
-		    XDS_STREAMS_MAX);
-	metrics_add(METRIC_xds_streams, (double)h->xds.streams);
+	metrics_add(METRIC_xds_streams, (double)++h->xds.streams);
 	return (s);
 }
 
@@ -514,6 +515,7 @@ stream_close(void *state)
 	troubles_free(s->troubles);
 	ev_timer_stop(s->httpd->daemon->loop, &s->retry);
 	ev_timer_stop(s->httpd->daemon->loop, &s->silence);
+	capacity_release(s->httpd, s->slot);
 	arena_wipe(&s->arena);
 	free(s);
 }

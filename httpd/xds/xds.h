@@ -5,6 +5,7 @@
  * discovery.c  the stream that carries one Envoy's configuration
  * builder.c    builds that configuration again when a fact changes
  * troubles.c   reports what is wrong with it
+ * capacity.c   refuses streams when memory is full
  * check.c      authorizes each connection that comes in to an Envoy
  * facts.c      follows the replies of catalogd that these depend on
  * admission.c  follows the registration, by which a stream's token is judged
@@ -31,7 +32,9 @@ struct xds {
 	void *audiences; /* a tree of tsearch(3) */
 	uint64_t last_audience_id;
 	size_t streams;
-	struct roster *roster; /* owned; NULL until a proxy is served */
+	size_t starting; /* streams that wait for their first configuration */
+	struct capacity *capacity; /* owned */
+	struct roster *roster;	   /* owned; NULL until a proxy is served */
 };
 
 #endif
