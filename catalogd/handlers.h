@@ -162,6 +162,11 @@ void on_anonymous_usage(struct daemon *, struct call *, const void *);
 void on_status_load(struct daemon *, struct call *, const void *);
 void on_agent_load(struct daemon *, struct call *, const void *);
 
+/* --- spread.c --- */
+void on_may_watch_servers(struct daemon *, struct call *, const void *);
+void on_ready_servers(struct daemon *, struct call *, const void *);
+void on_stream_count(struct daemon *, struct call *, const void *);
+
 /* --- status/why.c --- */
 void on_why_agent(struct daemon *, struct call *, const void *);
 void on_why_rights(struct daemon *, struct call *, const void *);

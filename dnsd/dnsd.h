@@ -84,7 +84,8 @@ struct dnsd {
 
 struct asker {
 	struct tcp_conn *conn; /* or NULL */
-	struct call *call;     /* of `proconsul why`, or NULL */
+	struct call *call;     /* of `proconsul why` or gRPC, or NULL */
+	bool is_relayed_tcp;   /* the caller over gRPC has got it by TCP */
 	struct udp_socket *udp;
 	struct sockaddr_storage address;
 	socklen_t address_size;
@@ -95,6 +96,13 @@ struct asker {
 	bool is_in_doubt;
 };
 
+/* Returns whether the reply may be as large as over TCP. */
+static inline bool
+asker_is_tcp(const struct asker *asker)
+{
+	return (asker->conn != NULL || asker->is_relayed_tcp);
+}
+
 /* --- serve.c --- */
 
 /* Write the reply to one message into data[DNS_MESSAGE_BYTES_MAX]. Returns its
@@ -104,6 +112,8 @@ size_t serve(
     struct dnsd *, struct slice message, const struct asker *, uint8_t *data);
 /* Answer a question of `proconsul why` like that of a client. */
 call_fn on_why_answer;
+/* Answer a message that has come to httpd over gRPC. */
+call_fn on_dns_query;
 void serve_init(struct dnsd *);
 /* Set the time of this turn. */
 void serve_begin(struct dnsd *);

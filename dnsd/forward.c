@@ -27,7 +27,7 @@ on_reply(void *arg, uint8_t *data, size_t size)
 	if (size == 0) {
 		data = d->message;
 		size = answer_write(&d->writer, &d->settings, d->unresolved,
-		    &f->query, f->asker.conn != NULL, data);
+		    &f->query, asker_is_tcp(&f->asker), data);
 	}
 	reply_set_id(data, f->query.id);
 	asker_reply(d, &f->asker, slice(data, size));
@@ -50,7 +50,7 @@ forward(struct dnsd *d, const struct dns_query *q, struct slice message,
 	struct recurse_goal goal = {
 		.query = &f->query,
 		.reply_bytes_max = reply_bytes_max(q),
-		.is_tcp = asker->conn != NULL,
+		.is_tcp = asker_is_tcp(asker),
 		.is_relay = true,
 	};
 

@@ -122,6 +122,7 @@ main(int argc, char **argv)
 {
 	static call_fn *const handlers[METHOD_COUNT] = {
 		[METHOD_Agent_WhyAnswer] = on_why_answer,
+		[METHOD_Agent_DNSQuery] = on_dns_query,
 	};
 	static const struct daemon_spec spec = {
 		.id = DAEMON_dnsd,

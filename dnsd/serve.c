@@ -9,10 +9,12 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "common/base/ip.h"
 #include "common/base/limits.h"
 #include "common/base/xmalloc.h"
 #include "common/config/cache_room.h"
 #include "common/log/log.h"
+#include "common/model/dataplane_types.h"
 #include "common/model/why_types.h"
 #include "dnsd.h"
 #include "reply.h"
@@ -189,7 +191,11 @@ asker_reply(struct dnsd *d, const struct asker *asker, struct slice message)
 		d->message[3] ^= DNS_NXDOMAIN ^ DNS_SERVFAIL;
 		message.data = d->message;
 	}
-	if (asker->call != NULL) {
+	if (asker->call != NULL &&
+	    asker->call->method == METHOD_Agent_DNSQuery) {
+		call_answer(asker->call, &relayed_answer_type,
+		    &(struct relayed_answer){ message });
+	} else if (asker->call != NULL) {
 		struct why_answer answer =
 		    reply_summary(message, &asker->call->arena);
 
@@ -207,13 +213,13 @@ static void
 waiter_reply(struct dnsd *d, struct waiter *w, struct dns_answer *answer,
     const struct lag *lag)
 {
-	bool is_tcp = w->asker.conn != NULL;
+	bool is_tcp = asker_is_tcp(&w->asker);
 	size_t size;
 
 	if (answer->is_forwarded && w->message.size > 0) {
 		w->asker.is_in_doubt = lag->is_unreachable;
 		forward(d, &w->query, buf_slice(&w->message), &w->asker);
-		if (is_tcp) /* forward() holds the connection now */
+		if (w->asker.conn != NULL) /* forward() holds it now */
 			tcp_release(d, w->asker.conn);
 		return;
 	}
@@ -393,7 +399,7 @@ answer_give(struct dnsd *d, struct dns_answer *answer, const struct lag *lag,
 	}
 	outcome_count(d, answer, lag, NANOSECONDS(0));
 	return (
-	    answer_write_with(d, answer, lag, q, asker->conn != NULL, data));
+	    answer_write_with(d, answer, lag, q, asker_is_tcp(asker), data));
 }
 
 /* Answer a question that is not in the cache. */
@@ -404,7 +410,7 @@ serve_missing(struct dnsd *d, const struct dns_query *q, struct slice name,
 	struct facts nothing = { 0 };
 	uint64_t hash = slice_hash(name) + q->type;
 	struct pending *p = pending_find(d, hash, name, question);
-	bool is_tcp = asker->conn != NULL;
+	bool is_tcp = asker_is_tcp(asker);
 	struct dns_answer *answer;
 	size_t size;
 
@@ -551,4 +557,28 @@ serve(struct dnsd *d, struct slice message, const struct asker *asker,
 		break;
 	}
 	return (0);
+}
+
+void
+on_dns_query(struct daemon *daemon, struct call *call, const void *request)
+{
+	const struct relayed_question *relayed = request;
+	struct asker asker = { .call = call,
+		.is_relayed_tcp = relayed->is_tcp };
+	struct dnsd *d = daemon->state;
+	enum dns_rcode rcode;
+	struct dns_query q;
+	size_t size;
+
+	/* serve() would never reply, but a call needs an answer. */
+	if (packet_parse(relayed->message, &q, &rcode) == PACKET_IGNORE) {
+		call_fail(call, "not a DNS query");
+		return;
+	}
+	asker.address_size =
+	    ip_to_socket(ip_parse(relayed->source), 0, &asker.address);
+	serve_begin(d);
+	size = serve(d, relayed->message, &asker, d->message);
+	if (size > 0)
+		asker_reply(d, &asker, slice(d->message, size));
 }

@@ -7,21 +7,26 @@
 
 #include "local_types.h"
 
+/* A server with fewer streams sends no clients away for balance. */
+#define SPREAD_STREAMS_MIN 100
+
 /* clang-format off */
 
-/* The open xDS streams of one server. */
+/* The open xDS streams of one server, or 0 if it has no WatchServers calls.
+ * TakesMore says that it has a leader and a port for gRPC. */
 #define STREAM_COUNT(F)                                                        \
-	F(U64, _, streams, "Streams", 0, 0)
+	F(U64, _, streams, "Streams", 0, 0)                                    \
+	F(BOOL, _, takes_more, "TakesMore", 0, 0)
 
 /* httpd tells its number of streams whenever it asks for the servers. */
 #define READY_QUERY(F)                                                         \
-	F(U64, _, streams, "Streams", 0, 0)                                    \
-	F(BOOL, _, is_wan, "WAN", 0, 0)
+	F(U64, _, streams, "Streams", 0, 0)
 
-/* Address has no port. */
+/* The addresses have no port. */
 #define READY_SERVER(F)                                                        \
 	F(STR, _, id, "ID", 0, 0)                                              \
 	F(STR, _, address, "Address", 0, 0)                                    \
+	F(STR, _, wan_address, "WANAddress", 0, 0)                             \
 	F(STR, _, version, "Version", 0, 0)
 
 /* Share is the mean number of streams of a server, or 0 if that is not known.

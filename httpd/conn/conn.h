@@ -97,6 +97,10 @@ struct slice conn_claim(const struct conn *);
 /* Returns whether the peer has the address to which it has connected, as a
  * program on this machine has unless it chooses another. */
 bool conn_is_from_own_address(const struct conn *);
+/* Returns whether a connection that is not a stream of HTTP/2 uses TLS. */
+bool conn_has_tls(const struct conn *);
+/* Call a function with each call of a gRPC connection. */
+void conn_each_call(const struct conn *, void (*)(void *call));
 const struct account *conn_account(const struct conn *);
 /* Returns how many bytes the request that is being served may hold. */
 size_t conn_room(const struct conn *);

@@ -252,3 +252,15 @@ conn_https_begin(struct conn *c)
 	ev_set_cb(&c->channel.io, on_handshake_io);
 	c->is_mute = true;
 }
+
+bool
+conn_has_tls(const struct conn *c)
+{
+	return (c->channel.layer != NULL);
+}
+
+void
+conn_each_call(const struct conn *c, void (*visit)(void *call))
+{
+	http2_each(c->http2, visit);
+}

@@ -8,10 +8,12 @@
 #include "grpc.h"
 #include "httpd/conn/conn.h"
 #include "httpd/core/parse.h"
+#include "plaintext.h"
 
 #define PREFIX_BYTES	 5 /* of a message: whether it is compressed, its size */
 #define REASON_BYTES_MAX 1024
 #define STATE_BYTES	 2048 /* of a method, for the budget */
+#define DISMISSAL	 SECONDS(5)
 
 #define CONSUL_SERVICES "/hashicorp.consul."
 #define DATAPLANE	CONSUL_SERVICES "dataplane.DataplaneService/"
@@ -29,6 +31,10 @@ static const struct {
 	{ "/envoy.service.auth.v2.Authorization/Check", &check_method },
 	{ "/envoy.service.auth.v2alpha.Authorization/Check", &check_method },
 	{ DATAPLANE "GetSupportedDataplaneFeatures", &features_method },
+	{ DATAPLANE "GetEnvoyBootstrapParams", &bootstrap_method },
+	{ CONSUL_SERVICES "dns.DNSService/Query", &dns_method },
+	{ CONSUL_SERVICES "serverdiscovery.ServerDiscoveryService/WatchServers",
+	    &watch_servers_method },
 	{ CONSUL_SERVICES "acl.ACLService/Login", &login_method },
 	{ CONSUL_SERVICES "acl.ACLService/Logout", &logout_method },
 };
@@ -44,13 +50,21 @@ struct grpc_call {
 	size_t charged;
 	ev_timer wake;
 	ev_timer silence; /* runs until the first request has come */
+	ev_timer dismissal;
 	struct buf in;
 	size_t in_taken;
 	struct buf out;
 	size_t out_sent;
 	bool has_head;	     /* of the response */
+	bool is_plaintext;   /* see plaintext_begin() */
 	struct buf trailers; /* empty until the call is ended */
 };
+
+static bool
+is_discovery(const struct grpc_call *c)
+{
+	return (c->method == &discovery_method || c->method == &delta_method);
+}
 
 /* --- Responses. --- */
 
@@ -68,6 +82,8 @@ grpc_send(struct grpc_call *c, struct slice message)
 {
 	if (c->trailers.size > 0)
 		return;
+	if (!c->has_head && is_discovery(c))
+		c->is_plaintext = plaintext_begin(&c->httpd->xds, c->carrier);
 	head_put(c);
 	buf_put_u8(&c->out, false);
 	buf_put_be32(&c->out, (uint32_t)message.size);
@@ -191,13 +207,10 @@ grpc_carrier(const struct grpc_call *c)
 static const char *
 method_advice(struct slice path)
 {
-	if (slice_starts_with(path, SLICE(DATAPLANE)))
-		return ("proconsul does not support consul-dataplane, nor the "
-			"injection of proxies into pods (connectInject)");
 	if (slice_starts_with(path, SLICE(CONSUL_SERVICES)))
 		return (
 		    "of Consul's own calls over gRPC, proconsul serves only "
-		    "Login, Logout and GetSupportedDataplaneFeatures");
+		    "those that consul-dataplane makes");
 	return ("this agent serves version 3 of xDS with deltas (DELTA_GRPC), "
 		"and version 2 without");
 }
@@ -280,6 +293,12 @@ on_silence(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 }
 
 static void
+on_dismissal(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
+{
+	grpc_end(timer->data, GRPC_UNAVAILABLE, "continue at another server");
+}
+
+static void
 on_wake(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct grpc_call *c = timer->data;
@@ -308,7 +327,8 @@ grpc_open(struct httpd *h, struct conn *carrier, struct http2_stream *stream,
 	c->account = account;
 	ev_timer_init(&c->wake, on_wake, 0, 0);
 	ev_timer_init(&c->silence, on_silence, 0, 0);
-	c->wake.data = c->silence.data = c;
+	ev_timer_init(&c->dismissal, on_dismissal, 0, 0);
+	c->wake.data = c->dismissal.data = c->silence.data = c;
 	httpd_timer_set(h, &c->silence, SECONDS(GRPC_FIRST_MESSAGE_S));
 	return (c);
 }
@@ -335,8 +355,25 @@ grpc_hurry(void *call)
 {
 	struct grpc_call *c = call;
 
-	if (c->method == &discovery_method || c->method == &delta_method)
+	if (is_discovery(c) || c->method == &watch_servers_method)
 		grpc_end(c, GRPC_UNAVAILABLE, "the agent restarts or stops");
+}
+
+void
+grpc_dismiss(void *call)
+{
+	struct grpc_call *c = call;
+
+	if (is_discovery(c))
+		httpd_timer_set(c->httpd, &c->dismissal, DISMISSAL);
+}
+
+void
+grpc_keep(void *call)
+{
+	struct grpc_call *c = call;
+
+	ev_timer_stop(c->httpd->daemon->loop, &c->dismissal);
 }
 
 void
@@ -346,6 +383,9 @@ grpc_free(void *call)
 
 	method_close(c);
 	ev_timer_stop(c->httpd->daemon->loop, &c->wake);
+	ev_timer_stop(c->httpd->daemon->loop, &c->dismissal);
+	if (c->is_plaintext)
+		plaintext_end(&c->httpd->xds);
 	http2_stream_close(c->stream);
 	buf_deinit(&c->out);
 	buf_deinit(&c->trailers);

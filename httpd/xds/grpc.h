@@ -16,6 +16,7 @@
 enum grpc_status {
 	GRPC_OK = 0,
 	GRPC_INVALID_ARGUMENT = 3,
+	GRPC_NOT_FOUND = 5,
 	GRPC_PERMISSION_DENIED = 7,
 	GRPC_RESOURCE_EXHAUSTED = 8,
 	GRPC_FAILED_PRECONDITION = 9,
@@ -38,6 +39,8 @@ struct grpc_method {
 
 extern const struct grpc_method discovery_method, delta_method, check_method;
 extern const struct grpc_method features_method, login_method, logout_method;
+extern const struct grpc_method bootstrap_method, dns_method;
+extern const struct grpc_method watch_servers_method;
 
 /* For conn_callbacks. grpc_wake() also serves to have `run` called. */
 void *grpc_open(struct httpd *, struct conn *carrier, struct http2_stream *,
@@ -47,6 +50,10 @@ void grpc_wake(void *call);
 void grpc_free(void *call);
 /* httpd is about to exit: end the call if it is endless. */
 void grpc_hurry(void *call);
+/* The client has been told to change servers. If the call is a stream of xDS,
+ * end it once the client has had the time for that. grpc_keep() undoes this. */
+void grpc_dismiss(void *call);
+void grpc_keep(void *call);
 
 /* Returns the connection on which the call has come. */
 const struct conn *grpc_carrier(const struct grpc_call *);

@@ -1,7 +1,6 @@
 /*
  * The calls with which the programs of consul-k8s begin and end their work with
- * a server: they log in, ask for its features, and log out. All else goes over
- * HTTP.
+ * a server: they log in and log out.
  *
  * A login and a logout call the same methods of catalogd as over HTTP, so
  * catalogd limits, audits and forwards them in the same way.
@@ -9,94 +8,10 @@
  * Source  agent/grpc-external/services of Consul 1.14.3
  * Tests   tests/cluster/grpc_login_test.py, tests/release/grpc_compare_test.py
  */
-#include <stdlib.h>
-
-#include "common/base/xmalloc.h"
-#include "common/ipc/mark.h"
-#include "common/ipc/status.h"
 #include "common/model/errors.h"
-#include "grpc.h"
-#include "httpd/ask/ask.h"
 #include "httpd/conn/conn.h"
 #include "httpd/xds/core/login_messages.h"
-#include "httpd/xds/core/messages.h"
-
-#define ASK_DEADLINE SECONDS(30) /* as over HTTP */
-
-struct unary {
-	struct httpd *httpd;	/* lent */
-	struct grpc_call *call; /* lent */
-	bool has_request;
-	enum method method; /* of catalogd */
-	uint64_t ask_id;    /* while catalogd works */
-	struct buf auth_method;
-};
-
-static void *
-unary_open(struct httpd *h, struct grpc_call *call, struct slice token UNUSED)
-{
-	struct unary *u = xcalloc(1, sizeof(*u));
-
-	u->httpd = h;
-	u->call = call;
-	return (u);
-}
-
-static void
-unary_close(void *state)
-{
-	struct unary *u = state;
-
-	if (u->ask_id != 0)
-		edge_cancel(httpd_catalogd(u->httpd), u->ask_id);
-	buf_deinit(&u->auth_method);
-	free(u);
-}
-
-/* Returns true once, when the request has come. The request counts against the
- * budget until the call ends. */
-static bool
-unary_take(struct unary *u, struct slice *message)
-{
-	if (u->has_request)
-		return (false);
-	if (!u->httpd->daemon->config->is_server)
-		grpc_end(u->call, GRPC_UNIMPLEMENTED,
-		    "only servers answer this call, and this agent is a "
-		    "client");
-	else if (grpc_peek(u->call, message))
-		u->has_request = true;
-	else if (grpc_is_half_closed(u->call))
-		grpc_end(u->call, GRPC_INTERNAL, "the call takes one request");
-	return (u->has_request);
-}
-
-static void
-unary_answer(const struct unary *u, struct slice response)
-{
-	grpc_send(u->call, response);
-	grpc_end(u->call, GRPC_OK, "");
-}
-
-/* --- Features. --- */
-
-/* The list of features is empty. Unlike Consul, this asks for no token, since
- * the answer tells nothing. */
-static void
-features_run(void *state)
-{
-	struct unary *u = state;
-	struct slice message;
-	enum err err = ERR_OK;
-
-	if (!unary_take(u, &message))
-		return;
-	(void)message_field(message, 1, &err);
-	if (err != ERR_OK)
-		grpc_end(u->call, GRPC_INTERNAL, "malformed request");
-	else
-		unary_answer(u, SLICE(""));
-}
+#include "unary.h"
 
 /* --- Answers of catalogd. --- */
 
@@ -135,12 +50,9 @@ status_of(const struct unary *u, enum err err, struct slice text)
 static void
 refusal_answer(const struct unary *u, const struct answer *answer)
 {
-	struct slice text = answer->text;
-	bool is_missing;
+	struct slice text = unary_error(answer);
+	bool is_missing = error_kind(text) == ERROR_NO_TOKEN;
 
-	(void)status_take(&text, 0);
-	(void)mark_take_reason(&text);
-	is_missing = error_kind(text) == ERROR_NO_TOKEN;
 	/* As in Consul, a logout may be repeated. */
 	if (is_missing && u->method == METHOD_ACL_Logout) {
 		unary_answer(u, SLICE(""));
@@ -150,8 +62,7 @@ refusal_answer(const struct unary *u, const struct answer *answer)
 	text = error_cause(text);
 	if (is_missing)
 		grpc_end(u->call, GRPC_INVALID_ARGUMENT,
-		    "auth method \"%.*s\" not found",
-		    SLICE_ARGS(buf_slice(&u->auth_method)));
+		    "auth method \"%.*s\" not found", SLICE_ARGS(u->subject));
 	else
 		grpc_end(u->call, status_of(u, answer->err, text), "%.*s",
 		    SLICE_ARGS(text));
@@ -178,10 +89,8 @@ token_answer(const struct unary *u, struct slice reply)
 static void
 on_answer(void *arg, const struct answer *answer)
 {
-	struct unary *u = arg;
+	const struct unary *u = arg;
 
-	u->ask_id = 0;
-	arena_reset(&u->httpd->arena);
 	if (answer->err != ERR_OK)
 		refusal_answer(u, answer);
 	else if (u->method == METHOD_ACL_Login)
@@ -221,35 +130,6 @@ datacenter_or_own(const struct unary *u, struct slice name)
 		    : slice_of_text(u->httpd->daemon->config->datacenter));
 }
 
-/* Returns false if the call has been ended. */
-static bool
-size_check(
-    const struct unary *u, const char *name, struct slice text, size_t most)
-{
-	if (text.size > most)
-		grpc_end(u->call, GRPC_INVALID_ARGUMENT,
-		    "%s has more than %zu bytes", name, most);
-	return (text.size <= most);
-}
-
-static void
-catalogd_ask(struct unary *u, enum method method, const void *request)
-{
-	struct buf wire = { 0 };
-
-	type_encode(method_rows[method].request, request, &wire);
-	u->method = method;
-	u->ask_id = ask_for(u->httpd, grpc_carrier(u->call), method,
-	    buf_slice(&wire), ASK_DEADLINE, on_answer, u);
-	buf_deinit(&wire);
-}
-
-static bool
-is_default(struct slice name)
-{
-	return (name.size == 0 || slice_is(name, "default"));
-}
-
 static void
 login_ask(struct unary *u, struct login_message *m)
 {
@@ -258,16 +138,14 @@ login_ask(struct unary *u, struct login_message *m)
 		.auth = &m->params,
 	};
 
-	if (!is_default(m->namespace) || !is_default(m->partition))
-		grpc_end(u->call, GRPC_INVALID_ARGUMENT,
-		    "%s are a Consul Enterprise feature",
-		    is_default(m->namespace) ? "Partitions" : "Namespaces");
-	else if (size_check(
-		     u, "auth_method", m->params.auth_method, NAME_BYTES_MAX) &&
-		 size_check(
-		     u, "datacenter", m->datacenter, DATACENTER_BYTES_MAX)) {
-		buf_put_slice(&u->auth_method, m->params.auth_method);
-		catalogd_ask(u, METHOD_ACL_Login, &request);
+	if (unary_check_tenancy(u, m->namespace, m->partition) &&
+	    unary_check_size(
+		u, "auth_method", m->params.auth_method, NAME_BYTES_MAX) &&
+	    unary_check_size(
+		u, "datacenter", m->datacenter, DATACENTER_BYTES_MAX)) {
+		u->subject = arena_copy(&u->arena, m->params.auth_method);
+		unary_ask(
+		    u, METHOD_ACL_Login, &request, UNARY_DEADLINE, on_answer);
 	}
 }
 
@@ -303,17 +181,16 @@ logout_run(void *state)
 		grpc_end(u->call, GRPC_INTERNAL, "malformed LogoutRequest");
 	else if (m.token.size == 0) /* it would stand for the default token */
 		grpc_end(u->call, GRPC_INVALID_ARGUMENT, "token is required");
-	else if (size_check(u, "token", m.token, TOKEN_BYTES_MAX) &&
-		 size_check(
+	else if (unary_check_size(u, "token", m.token, TOKEN_BYTES_MAX) &&
+		 unary_check_size(
 		     u, "datacenter", m.datacenter, DATACENTER_BYTES_MAX))
-		catalogd_ask(u, METHOD_ACL_Logout,
+		unary_ask(u, METHOD_ACL_Logout,
 		    &(struct acl_logout_request){
 			.datacenter = datacenter_or_own(u, m.datacenter),
-			.write.token = m.token });
+			.write.token = m.token },
+		    UNARY_DEADLINE, on_answer);
 }
 
-const struct grpc_method features_method = { unary_open, features_run,
-	unary_close };
 const struct grpc_method login_method = { unary_open, login_run, unary_close };
 const struct grpc_method logout_method = { unary_open, logout_run,
 	unary_close };

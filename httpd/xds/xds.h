@@ -13,6 +13,9 @@
  * lookup.c     keeps the last answer for a fact or an admission
  * core/        makes the configuration from the facts
  *
+ * Consul's own calls are in server_calls.c, dataplane_calls.c and
+ * watch_servers.c, which build on unary.c.
+ *
  * Source  docs/consul/connect.md 15
  * Tests   tests/cluster/xds_test.py, xds_compare_test.py
  */
@@ -35,6 +38,8 @@ struct xds {
 	size_t starting; /* streams that wait for their first configuration */
 	struct capacity *capacity; /* owned */
 	struct roster *roster;	   /* owned; NULL until a proxy is served */
+	size_t plaintext_streams;  /* see plaintext.h */
+	struct server_watches *server_watches; /* owned, or NULL */
 };
 
 #endif

@@ -13,7 +13,6 @@ from harness.acls import MASTER, NOT_FOUND, expect, manage
 from harness.cases import need_one_machine, run_cases
 from harness.comparisons import contains, same
 from harness.grpc_calls import (
-    DATAPLANE,
     FEATURES,
     LOGIN,
     LOGOUT,
@@ -44,13 +43,12 @@ def listening(*agents):
 
 
 def without_acls(f):
-    """without ACLs: no features, an empty authority, malformed heads, and refusals by name"""
+    """without ACLs: an empty authority, malformed heads, and refusals by name"""
     server = f.server("ours", "s1", "dc1", **PLAIN)
     client = f.client("ours", "c1", "dc1", **PLAIN)
     listening(server, client)
     address, good = (server.address, 8502), head(FEATURES)
-    same(ask(server, FEATURES), b"")
-    same(raw_call(address, good), b"")
+    same(raw_call(address, good), ask(server, FEATURES))
     wrong = [good[:n] + good[n + 1 :] for n in range(4)]
     wrong += [good[::-1], good[:1] + good, [(":status", "200"), *good], head(""), head("/a b")]
     for field in ("a", "b\r\nc: d"), ("A", "b"), ("transfer-encoding", "chunked"), ("te", "x"):
@@ -61,11 +59,9 @@ def without_acls(f):
         same(ask(server, method), "FAILED_PRECONDITION: ACL support disabled")
     contains(ask(server, FEATURES, b"\xff"), "INTERNAL: malformed")
     contains(ask(client, FEATURES), "UNIMPLEMENTED: only servers")
-    refusal = ask(server, DATAPLANE + "GetEnvoyBootstrapParams")
-    for words in "UNIMPLEMENTED", "consul-dataplane", "connectInject":
+    refusal = ask(server, "/hashicorp.consul.connectca.ConnectCAService/Sign")
+    for words in "UNIMPLEMENTED", "serves only those that consul-dataplane makes":
         contains(refusal, words)
-    watch = "/hashicorp.consul.serverdiscovery.ServerDiscoveryService/WatchServers"
-    contains(ask(server, watch), "serves only Login, Logout")
 
 
 def bad_logins(server, bearer):

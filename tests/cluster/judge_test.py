@@ -145,7 +145,7 @@ def no_method_is_unchecked():
         "KVS.Forgotten", "Status.Leader", "Status.Peers", "Status.Ping", "Status.RaftStats",
         "Status.Backup", "Status.Quota", "Status.Compare", "Status.Prove", "Status.Dropped",
         "Shared.Probe", "Shared.Release",  # raftd takes these only from servers
-        "Status.ConsulClients", "Status.Witness", "Views.Check"}, str(unchecked)
+        "Status.ConsulClients", "Status.StreamCount", "Status.Witness", "Views.Check"}, str(unchecked)
 
 
 def malformed_requests_harm_nobody():

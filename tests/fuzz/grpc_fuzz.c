@@ -20,6 +20,7 @@
 #include "httpd/conn/conn.h"
 #include "httpd/core/parse.h"
 #include "httpd/xds/grpc.h"
+#include "httpd/xds/plaintext.h"
 
 #define RESPONSE_HEAD \
 	"HTTP/1.1 200 OK\r\ncontent-type: application/grpc\r\n\r\n"
@@ -118,6 +119,19 @@ conn_log_refusal(const struct conn *carrier UNUSED, struct slice why)
 	assert(slice_starts_with(why, SLICE("!")));
 }
 
+bool
+plaintext_begin(struct xds *xds, const struct conn *carrier UNUSED)
+{
+	xds->plaintext_streams++;
+	return (true);
+}
+
+void
+plaintext_end(struct xds *xds)
+{
+	xds->plaintext_streams--;
+}
+
 /* --- The method. --- */
 
 static void *
@@ -166,6 +180,10 @@ const struct grpc_method check_method = { echo_open, echo_run, echo_close };
 const struct grpc_method features_method = { echo_open, echo_run, echo_close };
 const struct grpc_method login_method = { echo_open, echo_run, echo_close };
 const struct grpc_method logout_method = { echo_open, echo_run, echo_close };
+const struct grpc_method bootstrap_method = { echo_open, echo_run, echo_close };
+const struct grpc_method dns_method = { echo_open, echo_run, echo_close };
+const struct grpc_method watch_servers_method = { echo_open, echo_run,
+	echo_close };
 
 /* --- The expected response. --- */
 
@@ -320,6 +338,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	stream =
 	    (struct http2_stream){ .unread = rd.rest, .readable = head_size };
 	call_run(&httpd, &plan);
+	assert(httpd.xds.plaintext_streams == 0);
 	assert(stream.opened <= 1);
 	assert(stream.closed == stream.opened);
 	if (plan.incident != RESET || stream.trailers.size > 0)

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "common/codec/protobuf.h"
+#include "httpd/xds/core/dataplane_messages.h"
 #include "httpd/xds/core/delta.h"
 #include "httpd/xds/core/encode.h"
 #include "httpd/xds/core/login_messages.h"
@@ -188,6 +189,29 @@ logins_try(struct slice message, struct arena *arena)
 	login_response_check(login.params.bearer_token);
 }
 
+/* --- Calls of consul-dataplane. --- */
+
+static void
+dataplane_try(struct slice message)
+{
+	struct bootstrap_message wanted;
+	struct buf out = { 0 };
+	struct dns_message dns;
+	bool is_wan;
+
+	if (watch_message_read(message, &is_wan) == ERR_OK)
+		assert(!is_wan || message.size > 0);
+	if (bootstrap_message_read(message, &wanted) == ERR_OK)
+		assert(wanted.node_name.size + wanted.proxy_id.size <=
+		       message.size);
+	if (dns_message_read(message, &dns) != ERR_OK)
+		return;
+	assert(slice_starts_with(dns.query, dns.head));
+	dns_failure_put(dns.head, DNS_FAILURE_REFUSED, &out);
+	assert(field_of(buf_slice(&out), 1).size == dns.head.size);
+	buf_deinit(&out);
+}
+
 /* --- Builds. --- */
 
 static void
@@ -341,6 +365,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		assert(check.source.size + check.destination.size <= size);
 	requests_try(slice(data, size));
 	logins_try(slice(data, size), &arena);
+	dataplane_try(slice(data, size));
 	if (json_parse_all(slice(data, size), &arena, &json, why) == ERR_OK) {
 		resource_try(ENVOY_Cluster, tree_of_json(&arena, json));
 		resource_try(ENVOY_Listener, tree_of_json(&arena, json));

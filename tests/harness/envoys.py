@@ -89,15 +89,17 @@ class Envoy:
 
     def __init__(self, stage, agent, name, which, secret, *flags):
         self.name, self.admin = name, next(PORTS)
-        self.log = Path(stage.f.folder, f"envoy-{name}-{self.admin}.log")
-        bootstrap = self.log.with_suffix(".json")
         words = [
             *(OURS, "connect", "envoy", "-bootstrap", "-envoy-version=1.36.2"),
             *(f"-http-addr={agent.address}:8500", f"-grpc-addr=https://{agent.address}:8503"),
             *(f"-grpc-ca-file={agent.settings['ca_file']}", f"-token={secret}"),
             f"-admin-bind=127.0.0.1:{self.admin}",
         ]
-        written = json.loads(subprocess.check_output([*words, *flags]))
+        self.run(stage, which, json.loads(subprocess.check_output([*words, *flags])))
+
+    def run(self, stage, which, written):
+        self.log = Path(stage.f.folder, f"envoy-{self.name}-{self.admin}.log")
+        bootstrap = self.log.with_suffix(".json")
         bootstrap.write_text(json.dumps({**written, **stage.bootstrap}))
         bootstrap.chmod(0o644)
         with self.log.open("w") as log:
@@ -221,13 +223,13 @@ def isolate(tap, name):
     return True
 
 
-def main(cases, prepare):
+def main(cases, prepare, cluster=EnvoyCluster):
     """Run cases, which get the stage and what prepare(stage) returns."""
     with Tap() as tap:
         if not isolate(tap, "traffic through Envoy"):
             return
         with Federation(network.Loopback()) as f:
-            stage = EnvoyCluster(f)
+            stage = cluster(f)
             try:
                 run_in_order(tap, f, (*cases, no_complaints), stage, prepare(stage))
             finally:

@@ -485,3 +485,11 @@ encode(enum envoy_type type, const struct tree *t, struct buf *out,
 	buf_put_text(why, e.fault);
 	return (ERR_INVALID);
 }
+
+enum err
+encode_struct(const struct tree *t, struct buf *out)
+{
+	struct encoder e = { .out = out };
+
+	return (children_put(&e, t) ? ERR_OK : ERR_INVALID);
+}

@@ -29,5 +29,7 @@ enum envoy_type {
  * *out has a part of the message. */
 MUST_CHECK enum err encode(
     enum envoy_type, const struct tree *, struct buf *out, struct buf *why);
+/* Append an object as a google.protobuf.Struct. */
+MUST_CHECK enum err encode_struct(const struct tree *, struct buf *out);
 
 #endif

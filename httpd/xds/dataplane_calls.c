@@ -1,0 +1,219 @@
+/*
+ * The calls of consul-dataplane that have one response: the server's features,
+ * the parameters of Envoy's bootstrap, and DNS questions.
+ *
+ * Source  docs/consul/connect.md 15
+ * Tests   tests/cluster/dataplane_calls_test.py,
+ *         tests/release/grpc_compare_test.py
+ */
+#include "common/base/ip.h"
+#include "common/model/errors.h"
+#include "httpd/conn/conn.h"
+#include "httpd/xds/core/dataplane_messages.h"
+#include "httpd/xds/core/messages.h"
+#include "unary.h"
+
+#define FEATURES_DEADLINE SECONDS(3)
+#define DNS_DEADLINE	  SECONDS(4) /* resolvers usually wait for 5 s */
+
+/* --- Features. --- */
+
+static void
+features_answer(const struct unary *u, bool may_watch)
+{
+	struct buf response = { 0 };
+
+	if (may_watch)
+		feature_put(FEATURE_WATCH_SERVERS, &response);
+	feature_put(FEATURE_BOOTSTRAP, &response);
+	unary_answer(u, buf_slice(&response));
+	buf_deinit(&response);
+}
+
+static void
+on_features_judged(void *arg, const struct answer *answer)
+{
+	features_answer(
+	    arg, answer->err == ERR_OK ||
+		     error_kind(unary_error(answer)) != ERROR_DENIED);
+}
+
+/* Unlike Consul, this refuses no token. WatchServers is not announced to a
+ * token that may not call it, because its client would change servers without
+ * end. Such a client checks its server once a minute instead. */
+static void
+features_run(void *state)
+{
+	struct unary *u = state;
+	struct slice message;
+	enum err err = ERR_OK;
+
+	if (!unary_take(u, &message))
+		return;
+	(void)message_field(message, 1, &err);
+	if (err != ERR_OK)
+		grpc_end(u->call, GRPC_INTERNAL, "malformed request");
+	else if (!u->httpd->daemon->config->keys.acl.enabled)
+		features_answer(u, true);
+	else
+		unary_ask(u, METHOD_Agent_MayWatchServers,
+		    &(struct agent_caller){ u->token }, FEATURES_DEADLINE,
+		    on_features_judged);
+}
+
+/* --- The parameters of the bootstrap. --- */
+
+static void
+on_proxy_found(void *arg, const struct answer *answer)
+{
+	const struct unary *u = arg;
+	struct httpd *h = u->httpd;
+	struct slice datacenter = slice_of_text(h->daemon->config->datacenter);
+	struct buf response = { 0 };
+	struct proxy_found found;
+
+	if (answer->err != ERR_OK)
+		unary_refuse(u, answer);
+	else if (type_decode_all(&proxy_found_type, answer->body, &h->arena,
+		     &found) != ERR_OK)
+		grpc_end(
+		    u->call, GRPC_INTERNAL, "malformed answer of a daemon");
+	else if (found.services.count == 0 || found.node == NULL)
+		grpc_end(u->call, GRPC_NOT_FOUND, "the catalog has no %.*s",
+		    SLICE_ARGS(u->subject));
+	else if (bootstrap_response_put(found.services.items, found.node->node,
+		     datacenter, &response) != ERR_OK)
+		grpc_end(u->call, GRPC_FAILED_PRECONDITION,
+		    "cannot convert Proxy.Config of the %.*s",
+		    SLICE_ARGS(u->subject));
+	else
+		unary_answer(u, buf_slice(&response));
+	buf_deinit(&response);
+}
+
+/* The read may be stale, so that pods also start while there is no leader. */
+static void
+proxy_ask(struct unary *u, const struct bootstrap_message *m)
+{
+	struct slice node = slice_or(m->node_name, m->node_id);
+	const struct proxy_query query = {
+		.datacenter =
+		    slice_of_text(u->httpd->daemon->config->datacenter),
+		.node = m->node_name,
+		.node_id = m->node_name.size > 0 ? SLICE("") : m->node_id,
+		.id = m->proxy_id,
+		.options = { .token = u->token, .allow_stale = true },
+	};
+
+	if (!unary_check_tenancy(u, m->namespace, m->partition) ||
+	    !unary_check_size(u, "the node", node, NAME_BYTES_MAX) ||
+	    !unary_check_size(u, "proxy_id", m->proxy_id, NAME_BYTES_MAX))
+		return;
+	u->subject =
+	    arena_printf(&u->arena, "service \"%.*s\" on node \"%.*s\"",
+		SLICE_ARGS(m->proxy_id), SLICE_ARGS(node));
+	unary_ask(u, METHOD_Internal_ProxyConfig, &query, UNARY_DEADLINE,
+	    on_proxy_found);
+}
+
+static void
+bootstrap_run(void *state)
+{
+	struct unary *u = state;
+	struct bootstrap_message m;
+	struct slice message;
+
+	if (!unary_take(u, &message))
+		return;
+	if (bootstrap_message_read(message, &m) != ERR_OK)
+		grpc_end(u->call, GRPC_INTERNAL, "malformed request");
+	else if (m.node_name.size == 0 && m.node_id.size == 0)
+		grpc_end(u->call, GRPC_INVALID_ARGUMENT,
+		    "node_name or node_id is required");
+	else
+		proxy_ask(u, &m);
+}
+
+/* --- DNS. --- */
+
+/* A failure is a DNS message too. After a status of gRPC, consul-dataplane
+ * would leave its resolver waiting, and might change servers. */
+static void
+dns_fail(const struct unary *u, enum dns_failure failure)
+{
+	struct buf response = { 0 };
+
+	dns_failure_put(u->subject, failure, &response);
+	unary_answer(u, buf_slice(&response));
+	buf_deinit(&response);
+}
+
+static void
+on_dns_answer(void *arg, const struct answer *answer)
+{
+	const struct unary *u = arg;
+	struct buf response = { 0 };
+	struct relayed_answer relayed;
+
+	if (answer->err != ERR_OK) {
+		enum error_kind kind = error_kind(unary_error(answer));
+
+		dns_fail(u, kind == ERROR_NO_TOKEN || kind == ERROR_DENIED
+				? DNS_FAILURE_REFUSED
+				: DNS_FAILURE_SERVER);
+	} else if (type_decode_all(&relayed_answer_type, answer->body,
+		       &u->httpd->arena, &relayed) != ERR_OK) {
+		dns_fail(u, DNS_FAILURE_SERVER);
+	} else {
+		dns_response_put(relayed.message, &response);
+		unary_answer(u, buf_slice(&response));
+	}
+	buf_deinit(&response);
+}
+
+/* The caller's token only admits the question, and dnsd's own token decides the
+ * answer. An empty token would stand for the agent's default token. */
+static void
+dns_ask(struct unary *u, const struct dns_message *m)
+{
+	struct ip source = ip_of_bytes(conn_address(grpc_carrier(u->call)));
+	const struct relayed_question question = {
+		.message = m->query,
+		.is_tcp = m->protocol == DNS_PROTOCOL_TCP,
+		.source = ip_text(source, &u->arena),
+		.token = u->token,
+	};
+
+	u->subject = arena_copy(&u->arena, m->head);
+	if (u->httpd->daemon->config->keys.acl.enabled &&
+	    (u->token.size == 0 || slice_is(u->token, ACL_ANONYMOUS_SECRET)))
+		dns_fail(u, DNS_FAILURE_REFUSED);
+	else
+		unary_ask(u, METHOD_Agent_DNSQuery, &question, DNS_DEADLINE,
+		    on_dns_answer);
+}
+
+static void
+dns_run(void *state)
+{
+	struct unary *u = state;
+	struct dns_message m;
+	struct slice message;
+
+	if (!unary_take(u, &message))
+		return;
+	if (dns_message_read(message, &m) != ERR_OK)
+		grpc_end(u->call, GRPC_INTERNAL, "malformed DNS query");
+	else if (m.protocol != DNS_PROTOCOL_TCP &&
+		 m.protocol != DNS_PROTOCOL_UDP)
+		grpc_end(u->call, GRPC_INVALID_ARGUMENT,
+		    "protocol must be TCP or UDP");
+	else
+		dns_ask(u, &m);
+}
+
+const struct grpc_method features_method = { unary_open, features_run,
+	unary_close };
+const struct grpc_method bootstrap_method = { unary_open, bootstrap_run,
+	unary_close };
+const struct grpc_method dns_method = { unary_open, dns_run, unary_close };

@@ -1,0 +1,78 @@
+#!/usr/bin/python3
+"""Servers send proxies to other servers, by ending their WatchServers calls."""
+
+import itertools
+import time
+
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.dataplane import ServerWatch, bootstrap_params, named, sidecar
+from harness.pods import RunningPods, registered
+from harness.processes import restart_daemon
+from harness.waits import settle, soon, wait_for
+from harness.xds_client import Envoy, connect
+
+SETTINGS = {"ports": {"grpc": 8502}, "connect": {"enabled": True}}
+
+
+def two_servers(f):
+    servers = [f.server("ours", name, "dc1", 2, **SETTINGS) for name in ("s1", "s2")]
+    settle(*servers)
+    return servers
+
+
+def addresses(*servers):
+    return sorted(server.address for server in servers)
+
+
+def coming_and_going(f):
+    """the list follows the servers, and one that stops ends its calls"""
+    first, second = two_servers(f)
+    with connect(first.host + ":8502") as one, connect(second.host + ":8502") as other:
+        staying, leaving = ServerWatch(one), ServerWatch(other)
+        for watch in staying, leaving:
+            soon(watch.addresses, addresses(first, second))
+        second.cli("leave")
+        soon(leaving.outcome, "UNAVAILABLE")
+        soon(staying.addresses, [first.address])
+        assert all(a != b for a, b in itertools.pairwise(staying.lists)), staying.lists
+        restart_daemon(first, "httpd")
+        soon(lambda: staying.end, "UNAVAILABLE: the agent restarts or stops")
+
+
+def without_leader(f):
+    """a server without a leader ends its calls once, names the others, and goes on serving"""
+    first, second = two_servers(f)
+    first.call("PUT", "catalog/register", sidecar("web"))
+    with connect(first.host + ":8502") as leaving, connect(first.host + ":8502") as returning:
+        same(bootstrap_params(leaving, named("web-1"))["service"], "web")
+        watches = ServerWatch(leaving), ServerWatch(returning)
+        left, kept = Envoy(leaving, "awaited"), Envoy(returning, "awaited")
+        for watch in watches:
+            soon(watch.addresses, addresses(first, second))
+        lost = time.monotonic()
+        second.kill()
+        contains(wait_for("the end", lambda: watches[1].end), "this server has no leader")
+        again = ServerWatch(returning)
+        assert time.monotonic() - lost > 5, "an election would have ended the call"
+        same(left.ending(), "UNAVAILABLE: continue at another server")
+        for watch in (*watches, again):
+            soon(watch.addresses, addresses(first, second))
+        same(bootstrap_params(returning, named("web-1"))["service"], "web")
+        same((again.end, kept.end), (None, None))
+
+
+def too_many(f):
+    """a server with more than its share sends pods away, and refuses none"""
+    servers = two_servers(f)
+    pods = registered(servers[0], 104, 2, 0, has_acls=False)
+    for pod in pods:
+        pod.number *= len(servers)  # all begin at the first server
+    with RunningPods(pods, [(server.address, 8502) for server in servers]) as running:
+        moved = servers[0].address, "the end of stream 1"
+        wait_for("fewer than 100 stay", lambda: running.ends[moved] > 4)
+        running.wait()
+        assert sum(pod.moves == 0 for pod in pods) > len(pods) / 2, running.ends
+
+
+run_cases(coming_and_going, without_leader, too_many)
