@@ -4,7 +4,8 @@
  *
  *	1 hold       right after our start, wait for the agent's tokens, the
  *		     members and the Raft state
- *	2 token      give the agent's token to a call that has none
+ *	2 token      give the agent's token to a call that has none. A proxy's
+ *		     first call may wait for its token (forward/catch_up.h)
  *	3 forward    if another agent must answer, send the call there; that
  *		     agent takes all the steps itself. A client answers from a
  *		     view what a server has judged for the same token
@@ -30,6 +31,7 @@
 #include "catalogd/acl/divert.h"
 #include "catalogd/acl/trial.h"
 #include "catalogd/follow/client.h"
+#include "catalogd/forward/catch_up.h"
 #include "catalogd/forward/delay.h"
 #include "catalogd/status/meter.h"
 #include "catalogd/write/node_id.h"
@@ -247,7 +249,7 @@ step_token(struct catalogd *c, struct call *call, const void *request)
 			return;
 		}
 	}
-	step_forward(c, call, token_supply(c, call, request));
+	catch_up(c, call, token_supply(c, call, request), step_forward);
 }
 
 /* --- 3. Forward. --- */

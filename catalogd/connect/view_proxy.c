@@ -6,7 +6,6 @@
 #include "catalogd/core/node.h"
 #include "catalogd/core/service.h"
 #include "catalogd/handlers.h"
-#include "common/model/proxy_types.h"
 #include "envoy_json.h"
 #include "view_chain.h"
 
@@ -36,6 +35,13 @@ instance_meant(
 	copy = arena_alloc(arena, sizeof(*copy));
 	service_to_node_service(SERVICE_OF(row), arena, copy);
 	return (copy);
+}
+
+bool
+proxy_is_registered(
+    const struct state *state, struct arena *arena, const struct proxy_query *q)
+{
+	return (instance_meant(state, arena, q) != NULL);
 }
 
 /* A sidecar acts as its destination, and a gateway as itself. */
