@@ -345,6 +345,7 @@ request_service(struct request *r, struct service_specific_request *q)
 	q->service_name = r->argument;
 	q->service_tags = query_all(&r->query, "tag", r->arena);
 	q->tag_filter = q->service_tags.count > 0;
+	q->merges_defaults = query_has(&r->query, "merge-central-config");
 	request_near(r, &q->source);
 	query_node_meta(&r->query, r->arena, &q->node_meta_filters);
 	return (request_options(r, &q->options));

@@ -105,6 +105,20 @@ followed_options(
 	return (member_at(request, c->forwarding.methods[method].options));
 }
 
+/* Such a reply depends on entries that its rows name, which no view tracks. */
+static bool
+merges_defaults(enum method method, const void *request)
+{
+	const struct service_specific_request *service = request;
+	const struct node_specific_request *node = request;
+
+	if (method == METHOD_Catalog_NodeServiceList)
+		return (node->merges_defaults);
+	return ((method == METHOD_Catalog_ServiceNodes ||
+		    method == METHOD_Health_ServiceNodes) &&
+		service->merges_defaults);
+}
+
 bool
 followed_is_ours(
     const struct catalogd *c, enum method method, const void *request)
@@ -112,7 +126,8 @@ followed_is_ours(
 	const struct slice *datacenter;
 
 	if (followed_realm(method) == REALM_COUNT ||
-	    method == METHOD_PreparedQuery_Execute)
+	    method == METHOD_PreparedQuery_Execute ||
+	    merges_defaults(method, request))
 		return (false);
 	datacenter =
 	    member_at(request, c->forwarding.methods[method].datacenter);

@@ -273,6 +273,9 @@ static const struct feature {
 	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
 	{ LEVEL_REPLICAS, WHOLE_ROW(SHARED), if_replicas, "shared services that tell replicas apart" },
+	{ LEVEL_DATAPLANE, CALL(Catalog_NodeServiceList, node_specific_request, merges_defaults), if_true, "merge-central-config", "1.13" },
+	{ LEVEL_DATAPLANE, CALL(Catalog_ServiceNodes, service_specific_request, merges_defaults), if_true, "merge-central-config", "1.13" },
+	{ LEVEL_DATAPLANE, CALL(Health_ServiceNodes, service_specific_request, merges_defaults), if_true, "merge-central-config", "1.13" },
 	{ LEVEL_TRUST, CALL(Enroll_TrustSet, trust_request, trust.step), if_given, "replacing the CA or the tokens" },
 	{ LEVEL_TRUST, CALL(Enroll_TrustGet, dc_specific_request, options), always, "replacing the CA or the tokens" },
 	{ LEVEL_TRUST, CALL(Enroll_TokenCreate, join_token_request, role), if_for_datacenter, "a join token for a datacenter" },

@@ -4,6 +4,7 @@
 
 #include "catalogd/acl/hide.h"
 #include "catalogd/connect/mesh.h"
+#include "catalogd/connect/view_chain.h"
 #include "catalogd/core/derived.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
@@ -369,6 +370,20 @@ service_nodes_in_mesh(struct view *v, const struct service_specific_request *q)
 		    v, &found.items[i]->row, &q->node_meta_filters, &room);
 }
 
+static void
+service_nodes_merge(struct view *v)
+{
+	struct indexed_service_nodes *reply = v->reply;
+
+	for (size_t i = 0; i < reply->service_nodes.count; i++) {
+		struct service_node *s = &reply->service_nodes.items[i];
+
+		view_merge_defaults(
+		    v, s->service_kind, s->service_name, &s->service_proxy);
+	}
+	view_depends_on_entries(v);
+}
+
 void
 view_service_nodes(struct view *v, const void *request)
 {
@@ -385,6 +400,8 @@ view_service_nodes(struct view *v, const void *request)
 		service_nodes_in_mesh(v, q);
 	else
 		view_instances(v, q, false, service_node_add);
+	if (q->merges_defaults)
+		service_nodes_merge(v);
 	view_near(v, &q->source, reply->service_nodes.items,
 	    reply->service_nodes.count, sizeof(*reply->service_nodes.items),
 	    node_of_service);
@@ -471,9 +488,21 @@ view_node_services(struct view *v, const void *request)
 	reply->node_services = services;
 }
 
+static void
+node_services_merge(struct view *v, struct node_service_list *list)
+{
+	for (size_t i = 0; i < list->services.count; i++) {
+		struct node_service *s = &list->services.items[i];
+
+		view_merge_defaults(v, s->kind, s->service, &s->proxy);
+	}
+	view_depends_on_entries(v);
+}
+
 void
 view_node_service_list(struct view *v, const void *request)
 {
+	const struct node_specific_request *q = request;
 	struct indexed_node_service_list *reply = v->reply;
 	struct node_service_list *list = &reply->node_services;
 	const struct node *node = node_of(v, request);
@@ -491,6 +520,8 @@ view_node_service_list(struct view *v, const void *request)
 		service_to_node_service(SERVICE_OF(row), v->arena,
 		    &list->services.items[list->services.count++]);
 	}
+	if (q->merges_defaults)
+		node_services_merge(v, list);
 }
 
 /* Lists the floors or the limits, by the method. */

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "catalogd/connect/mesh.h"
+#include "catalogd/connect/view_chain.h"
 #include "catalogd/core/check.h"
 #include "catalogd/core/derived.h"
 #include "catalogd/core/index.h"
@@ -273,6 +274,19 @@ instances_in_mesh(struct view *v, const struct service_specific_request *q)
 		    v, &found.items[i]->row, &q->node_meta_filters, &room);
 }
 
+static void
+instances_merge(struct view *v)
+{
+	struct indexed_check_service_nodes *reply = v->reply;
+
+	for (size_t i = 0; i < reply->nodes.count; i++) {
+		struct node_service *s = reply->nodes.items[i].service;
+
+		view_merge_defaults(v, s->kind, s->service, &s->proxy);
+	}
+	view_depends_on_entries(v);
+}
+
 void
 view_check_service_nodes(struct view *v, const void *request)
 {
@@ -290,6 +304,8 @@ view_check_service_nodes(struct view *v, const void *request)
 	else
 		view_instances(v, q, true, instance_add);
 	floor_mark(v, q);
+	if (q->merges_defaults)
+		instances_merge(v);
 	view_near(v, &q->source, reply->nodes.items, reply->nodes.count,
 	    sizeof(*reply->nodes.items), node_of_instance);
 }

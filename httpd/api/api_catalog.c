@@ -183,6 +183,8 @@ node_ask(struct request *r, enum method method, render_fn *render)
 		.node = r->argument };
 	struct view view = { .render = render };
 
+	q.merges_defaults = method == METHOD_Catalog_NodeServiceList &&
+			    query_has(&r->query, "merge-central-config");
 	if (!request_options(r, &q.options))
 		return;
 	if (r->argument.size == 0)

@@ -2,9 +2,12 @@
 #include "api.h"
 #include "common/model/entry.h"
 #include "httpd/ask/ask_read.h"
+#include "httpd/httpd.h"
 #include "render.h"
 
 #define UNDECODABLE "Bad request: Request decoding failed: "
+/* A flag of these views: proxy-defaults always has AccessLogs. */
+#define VIEW_ACCESS_LOGS VIEW_RAW
 
 /* Split KIND/NAME. Returns false if the path has only a kind. */
 static bool
@@ -19,6 +22,33 @@ path_split(struct slice path, struct slice *kind, struct slice *name)
 
 /* --- Reading. --- */
 
+/* The webhook of consul-k8s refuses all pods if proxy-defaults lacks
+ * AccessLogs. It asks only servers that it has reached by gRPC. Other agents
+ * leave the empty field out, so that Consul before 1.15 accepts what was read
+ * from them. */
+static unsigned
+flags_of(const struct request *r)
+{
+	const struct config *config = r->httpd->daemon->config;
+	bool has_grpc = config->grpc_port > 0 || config->grpc_tls_port > 0;
+
+	return (config->is_server && has_grpc ? VIEW_ACCESS_LOGS : 0);
+}
+
+static void
+entry_put(
+    const struct view *view, const struct config_entry *entry, struct buf *out)
+{
+	struct config_entry shown = *entry;
+	struct access_logs none = { 0 };
+
+	if ((view->flags & VIEW_ACCESS_LOGS) != 0 &&
+	    shown.access_logs == NULL &&
+	    entry_kind_of(shown.kind) == ENTRY_PROXY_DEFAULTS)
+		shown.access_logs = &none;
+	entry_to_json(&shown, out);
+}
+
 static void
 render_entries(const struct view *view, const void *const *replies,
     struct arena *arena UNUSED, struct response *out)
@@ -30,7 +60,7 @@ render_entries(const struct view *view, const void *const *replies,
 	for (size_t i = 0; i < reply->entries.count; i++) {
 		if (i > 0)
 			buf_put_u8(&out->body, ',');
-		entry_to_json(&reply->entries.items[i], &out->body);
+		entry_put(view, &reply->entries.items[i], &out->body);
 	}
 	buf_put_u8(&out->body, ']');
 }
@@ -44,7 +74,7 @@ render_entry(const struct view *view, const void *const *replies,
 
 	render_meta(view, &reply->meta, out);
 	if (reply->entries.count > 0) {
-		entry_to_json(reply->entries.items, &out->body);
+		entry_put(view, reply->entries.items, &out->body);
 		return;
 	}
 	(void)path_split(view->note, &kind, &name);
@@ -61,8 +91,11 @@ entries_read(struct request *r)
 {
 	struct config_entry_query q = { .datacenter = request_datacenter(r) };
 	struct dc_specific_request all = { .datacenter = q.datacenter };
-	const struct view one = { .render = render_entry, .note = r->argument };
-	const struct view list = { .render = render_entries };
+	const struct view one = { .render = render_entry,
+		.flags = flags_of(r),
+		.note = r->argument };
+	const struct view list = { .render = render_entries,
+		.flags = flags_of(r) };
 
 	if (!request_options(r, &q.options))
 		return;

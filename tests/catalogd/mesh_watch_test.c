@@ -1,5 +1,6 @@
 /* What proxies and gateways watch wakes for each change of its reply, and not
  * for the entries of others. SEED=n replays one history. */
+#include "catalogd/connect/view_proxy.h"
 #include "catalogd/core/ca.h"
 #include "catalogd/core/entries.h"
 #include "common/model/entry.h"
@@ -21,6 +22,8 @@ enum reading {
 	READ_GATEWAY,
 	READ_CONNECT,
 	READ_INGRESS,
+	READ_PROXY,
+	READ_MERGED,
 	READ_COUNT
 };
 
@@ -87,7 +90,8 @@ read_one(struct watcher *w, enum reading reading, const char *name,
 	const struct service_specific_request service = { .service_name =
 							      T(name),
 		.connect = reading == READ_CONNECT,
-		.ingress = reading == READ_INGRESS };
+		.ingress = reading == READ_INGRESS,
+		.merges_defaults = reading == READ_MERGED };
 
 	if (reading == READ_CHAIN)
 		method_read(w, METHOD_DiscoveryChain_Get, view_chain,
@@ -104,6 +108,9 @@ read_one(struct watcher *w, enum reading reading, const char *name,
 		method_read(w, METHOD_ConfigEntry_Get, view_entries,
 		    &(struct config_entry_query){
 			.kind = T("service-intentions"), .name = T(name) });
+	else if (reading == READ_PROXY)
+		method_read(w, METHOD_Internal_ProxyConfig, view_proxy_config,
+		    &(struct proxy_query){ .node = T("N1"), .id = T(name) });
 	else if (reading == READ_GATEWAY)
 		method_read(w, METHOD_Catalog_GatewayServices,
 		    view_gateway_services, &service);
@@ -390,6 +397,23 @@ an_incomplete_list_of_names_stands_for_all(void)
 	watching_end();
 }
 
+static void
+a_proxy_does_not_wake_for_its_neighbours(void)
+{
+	begin(1);
+	instance_put("n1", "door", "ingress-gateway");
+	read_one(watchers, READ_PROXY, "door", "");
+	instance_put("n1", "web", "");
+	instance_put("n2", "door", "ingress-gateway");
+	CHECK(PUT("service-defaults", "web", "'Protocol':'http'"));
+	CHECK_EQ(watchers_woken(), 0);
+	CHECK(commit(FSM_REGISTER, &register_request_type,
+	    &(struct register_request){
+		.node = T("n1"), .address = T("10.0.0.2") }));
+	CHECK_EQ(watchers_woken(), 1);
+	watching_end();
+}
+
 int
 main(void)
 {
@@ -399,5 +423,6 @@ main(void)
 	RUN(the_entries_of_others_cost_nothing);
 	RUN(a_wildcard_wakes_only_for_the_oldest_instance);
 	RUN(an_incomplete_list_of_names_stands_for_all);
+	RUN(a_proxy_does_not_wake_for_its_neighbours);
 	return (tap_done());
 }

@@ -109,7 +109,7 @@ def rules(s):
         ('mesh = "wirte"', "Invalid mesh policy"),
         ('peering { policy = "deny" }', "Invalid peering policy"),
         ('namespace_prefix "" { acl = "deny" }', "namespaces"),
-        ('{"identity": {"a": {"policy": "deny"}}}', "workload identities"),
+        ('{"partition": {"a": {"mesh": "deny"}}}', "admin partitions"),
     ):
         contains(refusal(s, "policy", {"Name": "bad", "Rules": text}), words)
 

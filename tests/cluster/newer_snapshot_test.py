@@ -26,7 +26,7 @@ LEFT_OUT = [
 JWT = {"Providers": [{"Name": "okta"}]}
 NOTE = record(31, Key="intention-format", Value="config-entry")
 VAULT = record(15, Provider="vault")
-IDENTITY = policy("p", 'identity "a" { policy = "deny" }')
+NAMESPACE = policy("p", 'namespace "a" { policy = "deny" }')
 REFUSED = {
     '"db" has the field "JWT"': intentions("db", {"Name": "a", "Action": "allow"}, JWT=JWT),
     '"l7" has the field "JWT"': intentions("l7", {"Name": "a", "Permissions": [{"JWT": JWT}]}),
@@ -41,7 +41,7 @@ REFUSED = {
         "ingress-gateway", Name="in", Listeners=[{"Port": 1, "TLS": {"SDS": {"ClusterName": "c"}}}]
     ),
     '"k" has the field "Namespace"': record(2, Key="k", Namespace="team"),
-    'ACL policy "p": identity': IDENTITY,
+    'ACL policy "p": namespace': NAMESPACE,
     'the provider "vault"': VAULT,
     'the kind "firewall" are unknown': entry("firewall", Name="f"),
     "TrafficPermissions": b"\x2a" + pack(b"\x1a\x12TrafficPermissions"),
@@ -113,7 +113,7 @@ def refuses(f):
         contains(server.error("PUT", "snapshot", archive([one, NOTE])), cause)
     same(server.call("GET", "kv/ready?raw"), b"1")
     # Consul 1.8.7 writes such snapshots too.
-    same(server.call("PUT", "snapshot", archive([IDENTITY, VAULT])), b"")
+    same(server.call("PUT", "snapshot", archive([NAMESPACE, VAULT])), b"")
 
 
 def names_the_file(f):

@@ -83,7 +83,6 @@ def parameters():
         name = query.split("=")[0]
         refused(400, name + " (Consul", "GET", "health/service/web?" + query)
         refused(400, name + " (Consul", "PUT", "kv/lost?" + query, "1")
-    refused(400, "merge-central-config", "GET", "catalog/service/web?merge-central-config")
     refused(400, "partitions", "PUT", "kv/lost", "1", headers={"X-Consul-Partition": "p"})
     refused(400, "Partition", "PUT", "txn", [{"KV": {"Verb": "set", "Partition": "p"}}])
     assert ask("GET", "kv/lost").status == 404
