@@ -1,6 +1,7 @@
 /* Reads one proxy from the catalog; see view_proxy.h. */
 #include "view_proxy.h"
 #include "catalogd/acl/judge.h"
+#include "catalogd/acl/proxy_rights.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
@@ -134,6 +135,8 @@ view_proxy_config(struct view *v, const void *request)
 	reply->dropped = envoy_json_drop(&s->proxy, v->arena);
 	view_merge_defaults(v, s->kind, s->service, &s->proxy);
 	reply_fill(v, node, s);
+	if (q->is_for_proxy)
+		reply->proxy_rights = proxy_rights(v->call, name_needed(q, s));
 	view_raise(v, node->indexes.modify_index);
 	view_raise(v, s->indexes.modify_index);
 	view_depends_on_entries(v);
