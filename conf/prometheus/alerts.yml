@@ -546,6 +546,14 @@ groups:
           summary: "{{ $labels.instance }} reports: Configuration entries have a setting for a sidecar or gateway of this agent, but enable_central_service_config is off on the agent. Only this agent reports the condition."
           description: "proconsul status there names the cause. Set enable_central_service_config = true and restart the agent, or put the setting into the registration. See 'enable_central_service_config' in proconsul help reference/configuration."
 
+      - alert: ProconsulProxyPlaintext
+        expr: consul_proconsul_condition{kind="proxy-plaintext"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: An Envoy proxy on another machine gets its private key from this agent over gRPC without TLS. Anybody who can read that traffic can act as the proxy's service."
+          description: "proconsul status there names the cause. Let the proxies connect to ports.grpc_tls. See 'TLS' in proconsul help dataplane."
+
       - alert: ProconsulMoveUnfinished
         expr: consul_proconsul_condition{kind="move-unfinished"} > 0
         for: 5m
