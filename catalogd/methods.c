@@ -7,6 +7,7 @@
 #include "catalogd/enroll/enroll.h"
 #include "catalogd/login/login.h"
 #include "catalogd/sharing/sharing.h"
+#include "catalogd/status/served.h"
 #include "catalogd/status/survey.h"
 #include "common/model/proxy_types.h"
 #include "handlers.h"
@@ -177,6 +178,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Agent_Stats] = on_agent_stats,
 	[METHOD_Status_Services] = on_status_services,
 	[METHOD_Status_Load] = on_status_load,
+	[METHOD_Status_Proxies] = on_status_proxies,
 	[METHOD_Status_Unshared] = on_status_unshared,
 	[METHOD_Agent_BackupTried] = on_backup_tried,
 	[METHOD_Agent_Metrics] = on_agent_metrics,
@@ -208,6 +210,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Agent_WhyHidden] = on_why_hidden,
 	[METHOD_Agent_WhyAnswer] = on_routed,
 	[METHOD_Agent_WhySync] = on_routed,
+	[METHOD_Agent_WhyProxies] = on_why_proxies,
 	[METHOD_Agent_WhySharing] = on_why_sharing,
 	[METHOD_Agent_Reload] = on_routed,
 	[METHOD_Agent_RemoteExec] = on_routed,

@@ -24,6 +24,7 @@
 #include "httpd/xds/capacity.h"
 #include "httpd/xds/facts.h"
 #include "httpd/xds/grpc.h"
+#include "httpd/xds/troubles.h"
 #include "request_metrics.h"
 #include "route.h"
 #include "serve.h"
@@ -163,6 +164,7 @@ httpd_on_peer(struct daemon *d, struct edge *edge UNUSED, bool is_up)
 static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Edge_LogLine] = on_log_line,
 	[METHOD_Edge_Monitor] = on_monitor,
+	[METHOD_Agent_Proxies] = on_agent_proxies,
 };
 
 int

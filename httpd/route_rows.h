@@ -162,6 +162,7 @@
 	X("/v1/internal/federation-state/", GET, api_federation_state, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/internal/why/agent",         GET, api_why_agent,                     0, BODY_ANY)  \
 	X("/v1/internal/why/answer",        GET, api_why_answer,                    0, BODY_ANY)  \
+	X("/v1/internal/why/proxies",       GET, api_why_proxies,                   0, BODY_ANY)  \
 	X("/v1/internal/why/rights",        POST, api_why_rights,           ROUTE_ACL, BODY_ANY)  \
 	X("/v1/internal/why/sharing",       GET, api_why_sharing,                   0, BODY_ANY)  \
 	X("/v1/internal/why/sync",          GET, api_why_sync,                      0, BODY_ANY)  \

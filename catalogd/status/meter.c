@@ -6,10 +6,12 @@
 #include "catalogd/core/acl.h"
 #include "catalogd/core/census.h"
 #include "catalogd/core/replicas.h"
+#include "catalogd/core/service.h"
 #include "catalogd/core/tally.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
 #include "common/model/claim.h"
+#include "common/model/proxy_types.h"
 #include "meter.h"
 
 /* A blocking read that is often woken in vain is counted before it ends. */
@@ -119,6 +121,16 @@ subject_of_shared_change(struct call *call)
 }
 
 static struct subject
+subject_of_proxy(const struct state *s, struct call *call)
+{
+	const struct proxy_query *q = call->cost.request;
+	const struct row *row = service_find(s, &call->arena, q->node, q->id);
+
+	return (
+	    (struct subject){ SUBJECT_SERVICE, service_of(row, &call->arena) });
+}
+
+static struct subject
 subject_of(const struct meter *m, struct call *call)
 {
 	enum method method = call->method;
@@ -137,6 +149,8 @@ subject_of(const struct meter *m, struct call *call)
 		s = subject_of_shared_change(call);
 	else if (method == METHOD_Shared_Update)
 		s = (struct subject){ SUBJECT_SERVICE, call->cost.service };
+	else if (method == METHOD_Internal_ProxyConfig)
+		s = subject_of_proxy(m->owner->state, call);
 	else if (method == METHOD_Txn_Apply)
 		s = subject_of_txn(write->ops.items, write->ops.count);
 	else if (method == METHOD_Txn_Read)

@@ -23,6 +23,7 @@
 #include "gauges.h"
 #include "links.h"
 #include "round.h"
+#include "served.h"
 #include "services.h"
 #include "survey.h"
 
@@ -401,27 +402,42 @@ backup_follow(const struct survey *v, struct status_backup last)
 		condition_clear(FAULT_BACKUP_FAILS);
 }
 
-/* --- Services. --- */
+/* --- Services and proxies. --- */
 
-/* A status that waits for the count of services. */
+/* A status that waits for the count of services, and for the proxies. */
 struct telling {
 	struct call *call; /* NULL: the status goes to the page */
 	struct agent_status status;
 	struct arena arena;
+	size_t parts_left;
 };
 
 static void
-on_counted(void *arg, struct status_services *services)
+on_part(void *arg)
 {
 	struct telling *t = arg;
 
-	t->status.services = services;
+	if (--t->parts_left > 0)
+		return;
 	if (t->call != NULL)
 		call_answer(t->call, &agent_status_type, &t->status);
 	else
 		report(&t->status);
 	arena_deinit(&t->arena);
 	free(t);
+}
+
+static void
+on_counted(void *arg, struct status_services *services)
+{
+	struct telling *t = arg;
+
+	if (services != NULL) {
+		t->status.services = arena_alloc(&t->arena, sizeof(*services));
+		type_copy(&status_services_type, services, &t->arena,
+		    t->status.services);
+	}
+	on_part(t);
 }
 
 /* The token agent_master means nothing to a server, and is not sent there. */
@@ -431,17 +447,25 @@ tell(struct catalogd *c, struct waiter w, const struct status_cluster *all,
 {
 	const struct agent_status s = status_of(c, w.call, all, arena);
 	struct telling *t = xcalloc(1, sizeof(*t));
+	bool is_master =
+	    w.token.size > 0 &&
+	    slice_equal(w.token, agent_token(c, AGENT_TOKEN_AGENT_MASTER));
 
 	t->call = w.call;
+	t->parts_left = 2;
 	type_copy(&agent_status_type, &s, &t->arena, &t->status);
+	if (served_is_possible(c) && !is_master)
+		served_add_to_status(c,
+		    w.call != NULL ? w.token
+				   : agent_token(c, AGENT_TOKEN_AGENT),
+		    &t->status, &t->arena, on_part, t);
+	else
+		t->parts_left--;
 	if (all != NULL && c->daemon->config->is_server)
 		services_count(c,
 		    w.call != NULL ? judge_hold_caller(w.call) : NULL,
 		    on_counted, t);
-	else if (all == NULL || all->counter.size == 0 ||
-		 (w.token.size > 0 &&
-		     slice_equal(
-			 w.token, agent_token(c, AGENT_TOKEN_AGENT_MASTER))))
+	else if (all == NULL || all->counter.size == 0 || is_master)
 		on_counted(t, NULL);
 	else
 		services_ask(c, all->counter, w.token, on_counted, t);

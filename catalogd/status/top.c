@@ -12,7 +12,9 @@
 #include "catalogd/forward/fanout.h"
 #include "catalogd/forward/peer.h"
 #include "catalogd/handlers.h"
+#include "common/model/served_types.h"
 #include "meter.h"
+#include "served.h"
 
 #define ASK_DEADLINE SECONDS(5) /* these are the servers that are busy */
 #define ASKED_MAX    (2 * RAFT_SERVERS_MAX)
@@ -188,6 +190,36 @@ server_ask(struct summing *s, const struct serf_member *m, const void *request)
 	}
 }
 
+static void
+on_streams(void *arg, const void *reply, const struct answer *answer UNUSED)
+{
+	const struct served_proxies *told = reply;
+	struct load_server *row = arg;
+
+	if (told != NULL)
+		row->streams = told->streams;
+}
+
+static void
+streams_ask(struct summing *s, const struct agent_caller *caller)
+{
+	const struct fanout_call list = { METHOD_Status_Proxies,
+		&(struct served_query){ .token = caller->token },
+		&served_proxies_type, ASK_DEADLINE, on_streams };
+
+	for (size_t i = 0; i < s->count; i++) {
+		struct load_server *row = &s->servers[i];
+		const struct member *m =
+		    members_find(&s->fanout.owner->leader.members, row->name);
+
+		if (m != NULL && row->error.size == 0 &&
+		    served_is_known_to(&m->serf))
+			fanout_ask(&s->fanout,
+			    member_address(&m->serf, &s->call->arena), &list,
+			    row);
+	}
+}
+
 void
 on_agent_load(struct daemon *d, struct call *call, const void *request)
 {
@@ -209,6 +241,8 @@ on_agent_load(struct daemon *d, struct call *call, const void *request)
 		    member_is_server(&m->serf, d->config->datacenter) &&
 		    !slice_is(m->serf.name, d->config->node_name))
 			server_ask(s, &m->serf, request);
+	if (served_is_possible(c))
+		streams_ask(s, request);
 	answer_if_complete(s);
 }
 

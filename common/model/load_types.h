@@ -31,7 +31,8 @@
 /* A server that was asked. If it has an Error, its load is not in the sums. */
 #define LOAD_SERVER(F) \
 	F(STR, _, name, "Name", 0, 0) \
-	F(STR, _, error, "Error", 0, 0)
+	F(STR, _, error, "Error", 0, 0) \
+	F(U64, _, streams, "ProxyStreams", 0, WIRE_OMITEMPTY | JSON_OMITEMPTY)
 
 /* The rows and bytes of a table, or of the Name of a Kind: a key prefix, or a
  * service with its checks. If the reader may not see the name, it is Hidden. */

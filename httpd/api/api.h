@@ -170,6 +170,7 @@ route_fn api_coordinate_update;
 route_fn api_why_agent;
 route_fn api_why_answer;
 route_fn api_why_rights;
+route_fn api_why_proxies;
 route_fn api_why_sharing;
 route_fn api_why_sync;
 

@@ -2,6 +2,7 @@
 #include "api.h"
 #include "common/metrics/why_pages.h"
 #include "common/model/dns_name.h"
+#include "common/model/served_types.h"
 #include "common/model/why_types.h"
 #include "httpd/httpd.h"
 #include "render.h"
@@ -105,4 +106,24 @@ api_why_sharing(struct request *r)
 
 	ask(r, METHOD_Agent_WhySharing, &q,
 	    &(struct view){ .render = render_sharing });
+}
+
+static void
+render_proxies(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
+{
+	out->content = CONTENT_JSON;
+	json_from_type(&served_proxies_type, replies[0], &out->body);
+}
+
+void
+api_why_proxies(struct request *r)
+{
+	const struct served_query q = {
+		.service = query_get(&r->query, "service"),
+		.token = r->token,
+	};
+
+	ask(r, METHOD_Agent_WhyProxies, &q,
+	    &(struct view){ .render = render_proxies });
 }

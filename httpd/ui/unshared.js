@@ -4,6 +4,7 @@ import { grouped } from "./catalog.js";
 import { h, patch } from "./dom.js";
 import { poll } from "./live.js";
 import { isShared } from "./runners.js";
+import { servedFollow } from "./served.js";
 import { number, t } from "./text.js";
 import { notice } from "./widgets.js";
 
@@ -48,12 +49,13 @@ function reasonNotice(rows) {
 
 /**
  * Returns the `notices` for the instances of a service, which keep themselves up to date.
+ * They include those of served.js, which depend on the same instances.
  * show() sets the instances that are on the page.
  * @param {string} name
  * @param {AbortSignal} signal
  */
 export function unsharedFollow(name, signal) {
-	const notices = h("div.stack.unshared");
+	const notices = h("div.stack.unshared"), served = servedFollow(name, signal);
 	/** @type {Instance[]} */
 	let own = []; // the instances that are not shared
 
@@ -74,10 +76,14 @@ export function unsharedFollow(name, signal) {
 		const signature = () => JSON.stringify(own.map(({ Node, Service }) => [Node.Node, Service.ID, Service.ModifyIndex]));
 		const before = signature();
 
+		served.show(instances);
 		own = instances.filter(({ Checks }) => !isShared(Checks));
 		if (signature() !== before)
 			refresh();
 	}
 
-	return { notices, show };
+	const all = document.createDocumentFragment();
+
+	all.append(notices, served.notices);
+	return { notices: all, show };
 }

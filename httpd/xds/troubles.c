@@ -3,10 +3,12 @@
 
 #include "common/base/xmalloc.h"
 #include "common/metrics/condition.h"
-#include "common/model/status_types.h"
+#include "common/model/served_types.h"
+#include "common/model/status_faults.h"
 #include "troubles.h"
 
 #define CAUSES_MAX 8 /* conditions of one kind */
+#define LISTED_MAX 4 /* troubles of one proxy in Agent.Proxies */
 /* By default, Envoy connects again within 30 s. */
 #define RECONNECT SECONDS(40)
 /* Conditions are made from all proxies, so with many they are made less often.
@@ -30,8 +32,13 @@ struct troubles {
 	struct arena arena;
 	struct slice node; /* empty for a proxy of this agent */
 	struct slice proxy_id, service;
+	struct slice key; /* served_key() */
 	struct buf texts[TROUBLE_COUNT];
 	bool has_left;
+	/* A pod that ends loses its token, which is no fault. So the end of the
+	 * stream of a proxy without an agent is reported only once that proxy
+	 * has tried again. */
+	bool may_be_gone;
 	ev_timer end; /* runs once the stream has ended */
 };
 
@@ -101,7 +108,7 @@ kind_add(
     struct causes *all, const struct troubles *t, enum status_fault_kind kind)
 {
 	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
-		if (kinds[i] == kind)
+		if (kinds[i] == kind && !t->may_be_gone)
 			causes_add(all, t, buf_slice(&t->texts[i]));
 }
 
@@ -218,6 +225,7 @@ troubles_new(struct httpd *h, struct slice node, struct slice proxy_id,
 	t->httpd = h;
 	t->node = arena_copy(&t->arena, foreign_node(h, node));
 	t->proxy_id = arena_copy(&t->arena, proxy_id);
+	t->key = served_key(&t->arena, node, proxy_id);
 	t->service = arena_copy(&t->arena, service);
 	ev_timer_init(&t->end, on_end, 0, 0);
 	t->end.data = t;
@@ -237,6 +245,8 @@ troubles_leave(struct troubles *t, enum trouble which, struct slice text)
 {
 	struct roster *r = t->httpd->xds.roster;
 
+	t->may_be_gone = t->node.size > 0 &&
+			 left_find(t->httpd, t->node, t->proxy_id) == NULL;
 	text = arena_printf(&t->arena, "%.*s%c", SLICE_ARGS(text), 0);
 	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
 		troubles_set(t, i, i == which ? text : SLICE(""));
@@ -254,13 +264,87 @@ troubles_prolong(struct httpd *h, struct slice node, struct slice proxy_id)
 {
 	struct troubles *t = left_find(h, foreign_node(h, node), proxy_id);
 
-	if (t != NULL)
-		httpd_timer_set(h, &t->end, RECONNECT);
-	return (t != NULL);
+	if (t == NULL)
+		return (false);
+	httpd_timer_set(h, &t->end, RECONNECT);
+	t->may_be_gone = false;
+	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
+		if (t->texts[i].size > 0)
+			publish_soon(h, kinds[i]);
+	return (true);
 }
 
 size_t
 troubles_count_left(const struct httpd *h)
 {
 	return (h->xds.roster != NULL ? h->xds.roster->left_count : 0);
+}
+
+/* --- Agent.Proxies. --- */
+
+/* Append those of one sort to an array that has room for LISTED_MAX. */
+static void
+texts_list(
+    const struct troubles *t, enum trouble which, struct served_proxy *out)
+{
+	struct slice texts = buf_slice(&t->texts[which]);
+
+	while (texts.size > 0 && out->troubles.count < LISTED_MAX)
+		out->troubles.items[out->troubles.count++] =
+		    (struct served_trouble){
+			    slice_of_text(condition_rows[kinds[which]].kind),
+			    slice_take_field(&texts, '\0'),
+		    };
+}
+
+static bool
+is_asked_for(const struct troubles *t, const struct slice_list *keys)
+{
+	if (t->node.size == 0 || t->may_be_gone)
+		return (false);
+	if (keys->count > 0)
+		return (bsearch(&t->key, keys->items, keys->count,
+			    sizeof(t->key), slice_order) != NULL);
+	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
+		if (t->texts[i].size > 0)
+			return (true);
+	return (false);
+}
+
+static void
+proxy_list(const struct troubles *t, struct arena *arena, struct buf *out)
+{
+	struct served_proxy proxy = {
+		.node = t->node,
+		.id = t->proxy_id,
+		.is_connected = !t->has_left,
+		.troubles.items = arena_array(
+		    arena, LISTED_MAX, sizeof(struct served_trouble)),
+	};
+
+	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
+		texts_list(t, i, &proxy);
+	buf_put(out, &proxy, sizeof(proxy));
+}
+
+void
+on_agent_proxies(struct daemon *d, struct call *call, const void *request)
+{
+	const struct served_query *q = request;
+	struct httpd *h = d->state;
+	const struct troubles *t;
+	struct buf all = { 0 };
+
+	LIST_FOREACH(t, &roster_of(h)->left, link)
+		if (is_asked_for(t, &q->keys))
+			proxy_list(t, &call->arena, &all);
+	LIST_FOREACH(t, &roster_of(h)->open, link)
+		if (is_asked_for(t, &q->keys))
+			proxy_list(t, &call->arena, &all);
+	call_answer(call, &served_proxies_type,
+	    &(struct served_proxies){
+		.proxies = { (void *)all.data,
+		    all.size / sizeof(struct served_proxy) },
+		.streams = h->xds.streams });
+	buf_deinit(&all);
 }

@@ -3,7 +3,8 @@
  * proxy-frozen, proxy-rejects, proxy-omits and proxy-drains. Proxies that have
  * the same trouble share one condition.
  *
- * Tests  tests/envoy/rejects_test.py, tests/envoy/isolation_test.py
+ * Tests  tests/envoy/rejects_test.py, tests/envoy/isolation_test.py,
+ *        tests/cluster/dataplane_why_test.py
  */
 #ifndef HTTPD_XDS_TROUBLES_H
 #define HTTPD_XDS_TROUBLES_H
@@ -43,5 +44,9 @@ void troubles_supersede(const struct troubles *);
 bool troubles_prolong(struct httpd *, struct slice node, struct slice proxy_id);
 /* Returns how many ended streams have left troubles. */
 size_t troubles_count_left(const struct httpd *);
+
+/* Lists the streams of proxies without an agent for catalogd, which judges who
+ * may see them. */
+call_fn on_agent_proxies;
 
 #endif

@@ -104,6 +104,24 @@ servers_print(struct arena *arena, const struct agent_status *s)
 }
 
 static void
+streams_print(struct arena *arena, const struct agent_status *s)
+{
+	size_t shown = 0;
+
+	for (size_t i = 0; i < s->servers.count; i++) {
+		const struct status_server *one = &s->servers.items[i];
+
+		if (one->streams > 0)
+			printf("%s%" PRIu64 " at %.*s",
+			    shown++ == 0 ? "Connected proxies: " : ", ",
+			    one->streams,
+			    SLICE_ARGS(status_safe(arena, one->name)));
+	}
+	if (shown > 0)
+		putchar('\n');
+}
+
+static void
 faults_print(struct arena *arena, char mark, const struct status_fault *faults,
     size_t count)
 {
@@ -235,6 +253,7 @@ status_print(struct arena *arena, const struct agent_status *s)
 		puts("No backup is recorded");
 	for (size_t i = 0; i < s->lookups.count; i++)
 		lookup_print(arena, &s->lookups.items[i]);
+	streams_print(arena, s);
 	if (s->daemons.count > 0)
 		daemons_print(arena, s);
 	if (s->servers.count > 0)

@@ -5,6 +5,7 @@
 #include "common/model/load_types.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/table.h"
+#include "status.h"
 
 #define GAP	  2
 #define FOLLOW_S  5
@@ -150,6 +151,24 @@ tokens_describe(const struct load_report *r)
 }
 
 static void
+streams_print(struct arena *arena, const struct load_report *r)
+{
+	size_t shown = 0;
+
+	for (size_t i = 0; i < r->servers.count; i++) {
+		const struct load_server *one = &r->servers.items[i];
+
+		if (one->streams > 0)
+			printf("%s%" PRIu64 " at %.*s",
+			    shown++ == 0 ? "Connected proxies: " : ", ",
+			    one->streams,
+			    SLICE_ARGS(status_safe(arena, one->name)));
+	}
+	if (shown > 0)
+		putchar('\n');
+}
+
+static void
 report_print(struct arena *arena, const struct top_options *o,
     const struct load_report *r, size_t answered)
 {
@@ -157,6 +176,7 @@ report_print(struct arena *arena, const struct top_options *o,
 	       " refused, %.3f seconds, %.2f MiB\n",
 	    answered, r->servers.count, r->total.calls, r->total.refused,
 	    (double)r->total.micros / 1e6, MIB(r->total.bytes));
+	streams_print(arena, r);
 	tokens_describe(r);
 	rows_print(
 	    arena, o, "TOKEN", "DESCRIPTION", r->tokens.items, r->tokens.count);

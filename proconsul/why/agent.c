@@ -230,6 +230,32 @@ sharing_get(struct run *run, struct facts *f)
 	buf_reset(&run->why);
 }
 
+/* --- Proxies without an agent. --- */
+
+static bool
+has_rows_without_agent(const struct facts *f)
+{
+	for (size_t i = 0; i < f->row_count; i++)
+		if (!row_has_runner(&f->rows[i]))
+			return (true);
+	return (false);
+}
+
+static void
+served_get(struct run *run, struct facts *f)
+{
+	struct response response;
+	struct request request;
+
+	request_init(&request, &run->arena, "GET", "/v1/internal/why/proxies");
+	request_param(&request, "service", arena_text(&run->arena, f->service));
+	if (run_get_type(run, &request, &served_proxies_type, &f->served,
+		&response) != ERR_OK &&
+	    response_status_in(&run->why) != 404)
+		why_note(run, f, "Could not ask the servers about proxies");
+	buf_reset(&run->why);
+}
+
 void
 why_get_local(struct run *run, struct facts *f)
 {
@@ -243,4 +269,7 @@ why_get_local(struct run *run, struct facts *f)
 	troubled_get(run, f);
 	if (f->failover.size == 0 && has_unshared_rows(f))
 		sharing_get(run, f);
+	if (f->failover.size == 0 && f->service.size > 0 &&
+	    has_rows_without_agent(f))
+		served_get(run, f);
 }

@@ -43,6 +43,30 @@ head_print(struct arena *arena, const struct report *r)
 	puts(".");
 }
 
+/* Print how many proxies each server configures. */
+static void
+servers_print(struct arena *arena, const struct report *r)
+{
+	struct slice_list all = { 0 };
+
+	for (size_t i = 0; i < r->proxies.count; i++)
+		if (r->proxies.items[i].is_connected)
+			names_add(&all, arena, r->proxies.items[i].server);
+	if (all.count == 0)
+		return;
+	slices_sort(all.items, all.count);
+	fputs("Proxies without an agent are configured by ", stdout);
+	for (size_t first = 0, end = 1; end <= all.count; end++) {
+		if (end < all.count &&
+		    slice_equal(all.items[end], all.items[first]))
+			continue;
+		printf("%.*s (%zu)%s",
+		    SLICE_ARGS(status_safe(arena, all.items[first])),
+		    end - first, end < all.count ? ", " : ".\n");
+		first = end;
+	}
+}
+
 static void
 finding_print(struct arena *arena, const struct finding *f)
 {
@@ -91,6 +115,7 @@ why_print(struct arena *arena, const struct report *r)
 	const struct finding *all = r->findings.items;
 
 	head_print(arena, r);
+	servers_print(arena, r);
 	for (size_t first = 0, end = 1; end <= r->findings.count; end++) {
 		if (end < r->findings.count &&
 		    slice_equal(all[end].cause, all[first].cause))

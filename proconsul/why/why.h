@@ -25,7 +25,8 @@ void why_note(struct run *, struct facts *, const char *text);
 /* Get the agent's settings. On failure returns false, and run->why is set. */
 MUST_CHECK bool why_get_agent(struct run *, struct facts *);
 /* Get the rights of DNS on the rows, the agent's unsynced services, the nodes
- * that report faults, and the instances that the servers cannot share. */
+ * that report faults, the instances that the servers cannot share, and the
+ * proxies that they configure. */
 void why_get_local(struct run *, struct facts *);
 
 /* --- rights.c --- */

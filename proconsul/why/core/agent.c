@@ -22,11 +22,27 @@ has_word(struct slice text, struct slice word)
 	return (false);
 }
 
+/* Returns whether judge_served() reports this cause of a condition. */
+static bool
+is_of_served(const struct facts *f, struct slice cause)
+{
+	for (size_t i = 0; i < f->served.proxies.count; i++) {
+		const struct served_proxy *proxy = &f->served.proxies.items[i];
+
+		for (size_t k = 0; k < proxy->troubles.count; k++)
+			if (slice_starts_with(
+				cause, proxy->troubles.items[k].text))
+				return (true);
+	}
+	return (false);
+}
+
 static void
 proxies_judge(struct judge *j, enum cause cause, struct slice_list texts)
 {
 	for (size_t i = 0; i < texts.count; i++)
-		if (has_word(texts.items[i], j->facts->service))
+		if (has_word(texts.items[i], j->facts->service) &&
+		    !is_of_served(j->facts, texts.items[i]))
 			finding_add(j, cause, texts.items[i],
 			    ADVICE_SLICE("This concerns the mesh, not DNS. See "
 					 "proconsul status."))

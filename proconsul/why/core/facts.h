@@ -15,6 +15,7 @@
 #include "common/base/arena.h"
 #include "common/model/dns_instance.h"
 #include "common/model/dns_question.h"
+#include "common/model/served_types.h"
 #include "common/model/why_types.h"
 
 /* The result of looking the name up in the catalog. */
@@ -81,6 +82,7 @@ struct facts {
 	struct why_rights rights; /* its lists are sorted */
 	struct why_sync sync;
 	struct why_sharing sharing;
+	struct served_proxies served;
 	struct pair_list troubled; /* nodes, and the kinds of their faults */
 	/* The sorted names of the servers, if rows have copies that
 	 * shared_services might prevent. */
@@ -115,6 +117,9 @@ bool facts_are_of_mesh(const struct facts *);
 /* Returns whether rows of several nodes have one service, address and port, and
  * are of a kind that servers can share (copies.c). */
 bool facts_have_copies(const struct facts *, struct arena *);
+/* Returns whether an agent or the leader runs the checks of the row's node
+ * (not_run.c). */
+bool row_has_runner(const struct check_service_node *);
 /* Returns whether a part of a question has a byte that dnsd spells with a
  * backslash, so that it matches nothing in the catalog. */
 bool name_is_escaped(struct slice);

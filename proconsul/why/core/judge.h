@@ -61,6 +61,7 @@ void judge_unshared(struct judge *); /* sharing.c */
 void judge_replicas(struct judge *); /* sharing.c */
 void judge_sync(struct judge *);     /* agent.c */
 void judge_troubled(struct judge *); /* troubled.c */
+void judge_served(struct judge *);   /* served.c */
 void judge_name(struct judge *);     /* name.c */
 /* Returns the final verdict. `expected` follows from the catalog, and the real
  * answer of dnsd overrules it. */

@@ -7,9 +7,8 @@
 #include "common/model/shared_types.h"
 #include "judge.h"
 
-/* Returns whether an agent or the leader runs the checks of the node. */
-static bool
-has_runner(const struct check_service_node *row)
+bool
+row_has_runner(const struct check_service_node *row)
 {
 	for (size_t i = 0; i < row->checks.count; i++) {
 		struct slice id = row->checks.items[i].check_id;
@@ -71,7 +70,7 @@ judge_not_run(struct judge *j)
 	for (size_t i = 0; i < j->facts->row_count; i++) {
 		const struct check_service_node *row = &j->facts->rows[i];
 
-		if (has_runner(row))
+		if (row_has_runner(row))
 			continue;
 		for (size_t k = 0; k < row->checks.count; k++) {
 			const struct health_check *c = &row->checks.items[k];

@@ -86,6 +86,7 @@ report_of(const struct facts *f, struct arena *arena)
 	judge_replicas(&j);
 	judge_sync(&j);
 	judge_troubled(&j);
+	judge_served(&j);
 	judge_name(&j);
 	if (j.is_blocked)
 		j.report.given = 0;

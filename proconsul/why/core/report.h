@@ -66,6 +66,7 @@
 	X(ADDRESS_IS_NAME,     "address-is-name",     true)                    \
 	X(WEIGHT_ZERO,         "weight-zero",         false)                   \
 	X(REPLICA_RENAMED,     "replica-renamed",     false)                   \
+	X(PROXY_UNSERVED,      "proxy-unserved",      false)                   \
 	X(PROXY_REJECTS,       "proxy-rejects",       false)                   \
 	X(PROXY_OMITS,         "proxy-omits",         false)
 
@@ -88,6 +89,7 @@
 	F(U64, _, instances, "Instances", 0, 0) /* in the catalog */ \
 	F(U64, _, given, "InDNS", 0, 0) \
 	F(LIST, finding, findings, "Findings", 0, JSON_EMPTY_LIST) \
+	F(LIST, served_proxy, proxies, "Proxies", 0, JSON_OMITEMPTY) \
 	F(STRS, _, near, "Near", 0, JSON_EMPTY_LIST) \
 	F(STRS, _, unknown, "Unknown", 0, JSON_EMPTY_LIST)
 

@@ -29,6 +29,9 @@ critical_advice(const struct health_check *c)
 	if (slice_is(c->type, "ttl"))
 		return (SLICE("The application must report to its agent within "
 			      "the check's TTL."));
+	if (slice_is(c->type, "kubernetes-readiness"))
+		return (SLICE("Kubernetes says that the pod is not ready, or "
+			      "is ending. Run kubectl describe pod."));
 	if (c->output.size == 0)
 		return (SLICE("A check is critical until it has run and "
 			      "passed. Its agent logs each failure."));
