@@ -1,10 +1,14 @@
-/* Builds a configuration whenever its facts change; see builder.h. */
+/* Builds a unit whenever its facts change; see builder.h. */
+#include <search.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "audience.h"
 #include "builder.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/secret.h"
 #include "common/daemon/worker.h"
+#include "common/metrics/metrics.h"
 #include "facts.h"
 #include "httpd/connect/verdict.h"
 
@@ -13,43 +17,47 @@
  * an earlier stream. */
 #define HOLD_FIRST SECONDS(5)
 #define HOLD	   SECONDS(1)
-/* After a result, pause for three times the duration of its build, and at least
- * 20 ms, so that frequent changes cannot keep a worker busy. */
+/* After a build, pause for three times its duration, and after a result for at
+ * least 20 ms, so that frequent changes cannot keep a worker busy. */
 #define REST_MIN    MILLISECONDS(20)
 #define REST_FACTOR 3
-/* A build runs in WORKER_SHORT if its facts are smaller than this, and the last
- * build took less than this time. For SCOPE_SECURITY only the size counts. */
+/* A build runs in WORKER_SHORT if its facts are smaller and fewer than this,
+ * and the last build took less than this time. For UNIT_SECURITY only the size
+ * counts. */
 #define SHORT_BYTES (256 * 1024)
+#define SHORT_FACTS 64
 #define SHORT_TIME  MILLISECONDS(100)
 
+#define NO_SLOT SIZE_MAX
+
+/* A fact, or the builder of one cluster's endpoints. */
 struct dependency {
 	LIST_ENTRY(dependency) link;
+	struct builder *owner; /* lent */
 	struct follower follower;
 	struct reply *reply; /* a reference during a build, or NULL */
+	struct builder_user user;
+	size_t slot; /* in the owner's product, or NO_SLOT */
 };
 
 struct builder {
-	struct httpd *httpd; /* lent */
-	built_fn *built;     /* NULL: free the builder after this build */
-	void *arg;
-	struct admission *admission; /* lent by the stream */
-	struct audience
-	    *audience;	     /* of the dependencies; a reference, or NULL */
-	struct delta *delta; /* lent by the stream, or NULL */
-	struct arena arena;  /* of the input's texts */
+	struct slice key;	   /* first, for the tree */
+	struct httpd *httpd;	   /* lent */
+	struct audience *audience; /* a reference */
+	struct arena arena;	   /* of the key and the input's texts */
+	LIST_HEAD(, builder_user) users;
 	LIST_HEAD(, dependency) dependencies;
-	ev_timer next; /* begins a build */
+	struct product *product; /* a reference, or NULL */
+	ev_timer next;		 /* begins a build */
 	struct instant rests_until;
 	struct instant holds_until; /* INSTANT_NEVER if nothing is held back */
-	bool has_result;
+	bool needs_token;
 	bool has_new_facts; /* since the last result */
 	bool is_stale;	    /* a fact has changed since the last build began */
-	unsigned rejected_types; /* for the next build */
-	uint32_t rules_salt;	 /* likewise */
-	uint64_t warnings_hash;	 /* of those that were logged last */
-	bool is_building;	 /* a worker uses the members below */
+	uint64_t warnings_hash; /* of those that were logged last */
+	bool is_building;	/* a worker uses the members below */
 	struct job job;
-	struct arena facts; /* of the input's facts and clusters */
+	struct arena facts; /* of the input's facts and the agent's settings */
 	struct build_input input;
 	struct build_result result;
 	struct duration took;
@@ -60,7 +68,7 @@ build_schedule(struct builder *b)
 {
 	struct instant at = b->is_stale ? b->rests_until : b->holds_until;
 
-	if (!b->is_building && at.ns != INSTANT_NEVER.ns)
+	if (!b->is_building && !b->needs_token && at.ns != INSTANT_NEVER.ns)
 		httpd_timer_set(
 		    b->httpd, &b->next, instant_since(at, instant_now()));
 }
@@ -76,16 +84,88 @@ on_changed(void *arg)
 	build_schedule(b);
 }
 
+static void
+users_notify(const struct builder *b)
+{
+	struct builder_user *it;
+
+	LIST_FOREACH(it, &b->users, link)
+		it->changed(it->arg);
+}
+
 /* --- Dependencies. --- */
+
+/* Put the newest endpoints into the owner's product, or else have it built. */
+static void
+endpoints_take(const struct dependency *d)
+{
+	const struct builder *from = d->user.builder;
+
+	if (from->product == NULL && !from->needs_token)
+		return;
+	if (from->needs_token || d->slot == NO_SLOT ||
+	    !product_replace(d->owner->product, d->slot, from->product))
+		on_changed(d->owner);
+}
+
+static void
+on_endpoints(void *arg)
+{
+	const struct dependency *d = arg;
+	const struct product *p = d->owner->product;
+	uint64_t before = p != NULL ? p->revision : 0;
+
+	endpoints_take(d);
+	if (p != NULL && p->revision != before)
+		users_notify(d->owner);
+}
+
+static void
+endpoints_join(
+    struct dependency *d, struct audience *audience, struct slice key)
+{
+	const struct build_input input = {
+		.unit = UNIT_ENDPOINTS, .subject = key, .api = XDS_V3
+	};
+
+	d->user = (struct builder_user){ .changed = on_endpoints, .arg = d };
+	builder_join(d->owner->httpd, audience, &input, &d->user);
+}
+
+/* Endpoints that the widest audience cannot share are built for our own. */
+static void
+endpoints_narrow(struct dependency *d)
+{
+	const struct builder *wide = d->user.builder;
+	struct builder *b = d->owner;
+
+	if (wide == NULL || !wide->needs_token)
+		return;
+	if (wide->audience != b->audience) {
+		struct slice key = arena_copy(&b->facts, wide->input.subject);
+
+		builder_leave(&d->user);
+		endpoints_join(d, b->audience, key);
+	}
+	b->needs_token |= d->user.builder->needs_token;
+}
 
 static void
 dependency_add(struct builder *b, struct slice key)
 {
 	struct dependency *d = xcalloc(1, sizeof(*d));
 
+	d->owner = b;
+	d->slot = NO_SLOT;
+	LIST_INSERT_HEAD(&b->dependencies, d, link);
+	b->has_new_facts = true;
+	if (key_is_of_endpoints(key)) {
+		endpoints_join(d, audience_widest(b->audience), key);
+		endpoints_take(d);
+		return;
+	}
 	d->follower = (struct follower){ .changed = on_changed, .arg = b };
 	fact_follow(b->httpd, b->audience, key, &d->follower);
-	LIST_INSERT_HEAD(&b->dependencies, d, link);
 	b->is_stale |= fact_reply(d->follower.fact) != NULL ||
 		       fact_error(d->follower.fact).size > 0;
 }
@@ -95,20 +175,29 @@ dependency_free(struct dependency *d)
 {
 	LIST_REMOVE(d, link);
 	fact_leave(&d->follower);
+	builder_leave(&d->user);
 	free(d);
 }
 
-static void
-audience_set(struct builder *b, struct audience *audience)
+static struct build_fact
+dependency_lend(struct dependency *d)
 {
-	struct dependency *d, *next;
+	const struct fact *fact = d->follower.fact;
+	struct build_fact lent = { .owner = d };
 
-	if (audience == b->audience)
-		return;
-	LIST_FOREACH_SAFE(d, &b->dependencies, link, next)
-		dependency_free(d);
-	audience_release(b->audience);
-	b->audience = audience_hold(audience);
+	if (d->user.builder != NULL) {
+		lent.key = d->user.builder->input.subject;
+		lent.product = product_hold(d->user.builder->product);
+		return (lent);
+	}
+	lent.key = fact_key(fact);
+	if ((d->reply = fact_reply(fact)) != NULL) {
+		d->reply->references++;
+		lent.reply = buf_slice(&d->reply->bytes);
+	}
+	lent.error = arena_copy(&d->owner->facts, fact_error(fact));
+	lent.is_lasting = fact_keeps_failing(fact);
+	return (lent);
 }
 
 /* Give the input the facts as they are now. Returns their size. */
@@ -124,87 +213,144 @@ facts_lend(struct builder *b)
 	b->input.facts = to = arena_array(&b->facts, count, sizeof(*to));
 	b->input.fact_count = count;
 	LIST_FOREACH(d, &b->dependencies, link) {
-		const struct fact *fact = d->follower.fact;
-
-		*to = (struct build_fact){ .key = fact_key(fact), .owner = d };
-		if ((d->reply = fact_reply(fact)) != NULL) {
-			d->reply->references++;
-			to->reply = buf_slice(&d->reply->bytes);
-		}
-		to->error = arena_copy(&b->facts, fact_error(fact));
-		to->is_lasting = fact_keeps_failing(fact);
+		*to = dependency_lend(d);
 		size += to->key.size + to->reply.size;
 		to++;
 	}
 	return (size);
 }
 
+/* While a result is held back, the last product still needs its endpoints. */
 static void
 facts_take_back(struct builder *b)
 {
+	bool is_held = b->holds_until.ns != INSTANT_NEVER.ns;
+
 	for (size_t i = 0; i < b->input.fact_count; i++) {
 		struct dependency *d = b->input.facts[i].owner;
 
 		reply_release(d->reply);
-		if (!b->input.facts[i].is_used)
+		product_release(b->input.facts[i].product);
+		if (!b->input.facts[i].is_used && !is_held)
 			dependency_free(d);
 	}
 	arena_deinit(&b->facts);
 }
 
-/* --- Builds. --- */
+/* --- Results. --- */
 
+/* The log names one of the proxies that share the build. The warnings about
+ * endpoints are repeated by the builds of their clusters. */
 static void
 warnings_log(struct builder *b)
 {
 	struct slice rest = buf_slice(&b->result.warnings);
+	struct slice proxy_id = LIST_FIRST(&b->users)->proxy_id;
 	size_t end;
 
-	if (slice_hash(rest) == b->warnings_hash)
+	if (b->input.unit == UNIT_ENDPOINTS ||
+	    slice_hash(rest) == b->warnings_hash)
 		return;
 	b->warnings_hash = slice_hash(rest);
 	while ((end = slice_find(rest, '\0', 0)) != SIZE_MAX) {
 		log_warn(XDS_LOG_NAME, "incomplete configuration",
-		    "proxy=%.*s error=\"%.*s\"", SLICE_ARGS(b->input.proxy_id),
+		    "proxy=%.*s error=\"%.*s\"", SLICE_ARGS(proxy_id),
 		    SLICE_ARGS(slice_head(rest, end)));
 		rest = slice_tail(rest, end + 1);
 	}
 }
 
+static void
+missing_follow(struct builder *b)
+{
+	for (size_t i = 0; i < b->result.missing.count; i++) {
+		struct slice key = b->result.missing.items[i];
+
+		if (key_is_of_endpoints(key) ||
+		    audience_covers(b->audience, key))
+			dependency_add(b, key);
+		else
+			b->needs_token = true;
+	}
+}
+
+/* Endpoints wait only for their first fact, since the build of their cluster
+ * holds them back. */
 static bool
 is_held_back(struct builder *b, struct instant now)
 {
+	bool is_served = b->product != NULL || LIST_FIRST(&b->users)->is_served;
+
 	if (b->result.outcome != BUILD_PARTIAL || !b->has_new_facts ||
-	    b->input.scope == SCOPE_SECURITY)
+	    b->input.unit == UNIT_SECURITY)
 		return (false);
+	if (b->input.unit == UNIT_ENDPOINTS)
+		return (b->result.missing.count > 0);
 	if (b->holds_until.ns == INSTANT_NEVER.ns)
 		b->holds_until =
-		    instant_add(now, b->has_result ? HOLD : HOLD_FIRST);
+		    instant_add(now, is_served ? HOLD : HOLD_FIRST);
 	return (instant_before(now, b->holds_until));
+}
+
+/* Endpoints may have changed during the build. */
+static void
+result_publish(struct builder *b)
+{
+	const struct build_fact *facts = b->input.facts;
+
+	product_release(b->product);
+	b->product = product_new(&b->result, facts, b->input.fact_count);
+	for (size_t i = 0; i < b->input.fact_count; i++) {
+		struct dependency *d = facts[i].owner;
+
+		d->slot = i;
+		if (facts[i].is_used && d->user.builder != NULL)
+			endpoints_take(d);
+	}
+	b->has_new_facts = false;
+	users_notify(b);
 }
 
 static void
 result_take(struct builder *b)
 {
-	enum build_outcome outcome = b->result.outcome;
+	int64_t rest_ns = REST_FACTOR * b->took.ns;
 	struct instant now = instant_now();
 
-	for (size_t i = 0;
-	     outcome <= BUILD_BLOCKED && i < b->result.missing.count; i++) {
-		dependency_add(b, b->result.missing.items[i]);
-		b->has_new_facts = true;
+	if (b->result.outcome <= BUILD_BLOCKED)
+		missing_follow(b);
+	if (b->needs_token) {
+		users_notify(b);
+		return;
 	}
 	warnings_log(b);
-	if (is_held_back(b, now))
+	if (is_held_back(b, now)) {
+		b->rests_until = instant_add(now, NANOSECONDS(rest_ns));
 		return;
+	}
 	b->holds_until = INSTANT_NEVER;
-	if (outcome == BUILD_BLOCKED)
+	if (b->result.outcome == BUILD_BLOCKED)
 		return;
-	b->has_result = true;
-	b->has_new_facts = false;
-	b->rests_until = instant_add(
-	    now, NANOSECONDS(MAX(REST_MIN.ns, REST_FACTOR * b->took.ns)));
-	b->built(b->arg, &b->result);
+	b->rests_until =
+	    instant_add(now, NANOSECONDS(MAX(REST_MIN.ns, rest_ns)));
+	result_publish(b);
+}
+
+/* --- Builds. --- */
+
+static void
+builder_free(struct builder *b)
+{
+	struct dependency *d, *next;
+
+	LIST_FOREACH_SAFE(d, &b->dependencies, link, next)
+		dependency_free(d);
+	ev_timer_stop(b->httpd->daemon->loop, &b->next);
+	product_release(b->product);
+	audience_release(b->audience);
+	arena_deinit(&b->facts);
+	arena_wipe(&b->arena);
+	free(b);
 }
 
 static void
@@ -212,13 +358,12 @@ on_built(void *arg)
 {
 	struct builder *b = arg;
 
-	facts_take_back(b);
-	if (b->built != NULL &&
-	    b->audience == admission_audience(b->admission, REACH_TOKEN))
+	if (!LIST_EMPTY(&b->users))
 		result_take(b);
+	facts_take_back(b);
 	build_result_deinit(&b->result);
 	b->is_building = false;
-	if (b->built != NULL)
+	if (!LIST_EMPTY(&b->users))
 		build_schedule(b);
 	else
 		builder_free(b);
@@ -235,103 +380,157 @@ build(void *arg)
 	b->took = instant_since(instant_now(), begun);
 }
 
+/* The texts are copied, because a reload frees the configuration. */
+static void
+settings_lend(struct builder *b)
+{
+	const struct config *config = b->httpd->daemon->config;
+	struct build_input *in = &b->input;
+	struct arena *arena = &b->facts;
+
+	in->allows_by_default = fallback_allows(verdict_fallback(config));
+	in->datacenter = arena_copy(arena, slice_of_text(config->datacenter));
+	in->domains[0] = arena_copy(arena, config->keys.domain);
+	in->domains[1] = arena_copy(arena, config->keys.alt_domain);
+	in->agent_address =
+	    arena_copy(arena, slice_of_text(config->advertise_address));
+	in->agent_wan_address =
+	    arena_copy(arena, slice_of_text(config->advertise_wan_address));
+}
+
+static enum worker_id
+worker_choose(const struct builder *b, size_t fact_bytes)
+{
+	if (fact_bytes + b->input.subject.size >= SHORT_BYTES)
+		return (WORKER_LONG);
+	if (b->input.unit == UNIT_SECURITY ||
+	    (b->input.fact_count < SHORT_FACTS && b->took.ns < SHORT_TIME.ns))
+		return (WORKER_SHORT);
+	return (WORKER_LONG);
+}
+
 static void
 on_next(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct builder *b = timer->data;
-	const struct reply *registration = admission_reply(b->admission);
-	bool is_short;
+	enum worker_id worker;
+	struct dependency *d;
 
-	b->is_stale = false;
-	audience_set(b, admission_audience(b->admission, REACH_TOKEN));
-	if (registration == NULL)
+	LIST_FOREACH(d, &b->dependencies, link)
+		endpoints_narrow(d);
+	if (b->needs_token) {
+		users_notify(b);
 		return;
-	b->input.registration =
-	    arena_copy(&b->facts, buf_slice(&registration->bytes));
-	b->input.registration_error =
-	    arena_copy(&b->facts, admission_warning(b->admission));
-	is_short =
-	    facts_lend(b) < SHORT_BYTES &&
-	    (b->took.ns < SHORT_TIME.ns || b->input.scope == SCOPE_SECURITY);
-
-	b->input.allows_by_default =
-	    fallback_allows(verdict_fallback(b->httpd->daemon->config));
-	b->input.rejected_types = b->rejected_types;
-	b->input.rules_salt = b->rules_salt;
-	if (b->delta != NULL) {
-		b->input.is_early = !delta_knows_clusters(b->delta);
-		b->input.clusters = delta_clusters(b->delta, &b->facts);
 	}
+	settings_lend(b);
+	worker = worker_choose(b, facts_lend(b));
+	b->is_stale = false;
 	b->is_building = true;
 	b->job = (struct job){ .run = build, .done = on_built, .arg = b };
-	worker_add(
-	    b->httpd->daemon->workers[is_short ? WORKER_SHORT : WORKER_LONG],
-	    &b->job);
+	worker_add(b->httpd->daemon->workers[worker], &b->job);
+	metrics_add(METRIC_xds_builds, 1);
 }
 
-/* The texts are copied, because a reload frees the configuration. */
-struct builder *
-builder_new(struct httpd *h, const struct build_input *given,
-    struct admission *admission, struct delta *delta, built_fn *built,
-    void *arg)
+/* --- Users. --- */
+
+static void
+sized_put(struct buf *out, struct slice text)
 {
-	const struct config *config = h->daemon->config;
+	buf_put_be64(out, text.size);
+	buf_put_slice(out, text);
+}
+
+/* The key ends with the subject. */
+static void
+key_put(const struct audience *audience, const struct build_input *in,
+    struct buf *out)
+{
+	buf_put_be64(out, audience_id(audience));
+	buf_put_u8(out, in->unit);
+	buf_put_u8(out, in->api);
+	buf_put_u8(out, in->has_safe_regex);
+	buf_put_be32(out, in->rejected_types);
+	buf_put_be32(out, in->rules_salt);
+	sized_put(out, in->token);
+	for (size_t i = 0; i < in->clusters.count; i++)
+		sized_put(out, in->clusters.items[i]);
+	sized_put(out, in->subject);
+}
+
+static struct builder *
+builder_new(struct httpd *h, struct audience *audience,
+    const struct build_input *given, struct slice key)
+{
 	struct builder *b = xcalloc(1, sizeof(*b));
-	struct arena *arena = &b->arena;
 
 	b->httpd = h;
-	b->built = built;
-	b->arg = arg;
-	b->admission = admission;
-	b->delta = delta;
-	b->input = (struct build_input){
-		.proxy_id = arena_copy(arena, given->proxy_id),
-		.token = arena_copy(arena, given->token),
-		.api = given->api,
-		.scope = given->scope,
-		.has_safe_regex = given->has_safe_regex,
-		.datacenter =
-		    arena_copy(arena, slice_of_text(config->datacenter)),
-		.domains[0] = arena_copy(arena, config->keys.domain),
-		.domains[1] = arena_copy(arena, config->keys.alt_domain),
-		.agent_address =
-		    arena_copy(arena, slice_of_text(config->advertise_address)),
-		.agent_wan_address = arena_copy(
-		    arena, slice_of_text(config->advertise_wan_address)),
-	};
+	b->audience = audience_hold(audience);
+	b->input = *given;
+	b->input.token = arena_copy(&b->arena, given->token);
+	b->input.clusters = texts_copy(&b->arena, &given->clusters);
+	b->key = arena_copy(&b->arena, key);
+	b->input.subject = slice_tail(b->key, key.size - given->subject.size);
 	b->holds_until = INSTANT_NEVER;
 	ev_timer_init(&b->next, on_next, 0, 0);
 	b->next.data = b;
+	if (tsearch(b, &h->xds.builders, slice_order) == NULL)
+		fatal("out of memory");
+	on_changed(b);
 	return (b);
 }
 
 void
-builder_refresh(struct builder *b)
+builder_join(struct httpd *h, struct audience *audience,
+    const struct build_input *input, struct builder_user *user)
 {
-	on_changed(b);
+	struct builder *const *found;
+	struct buf bytes = { 0 };
+	struct slice key;
+
+	key_put(audience, input, &bytes);
+	key = buf_slice(&bytes);
+	found = tfind(&key, &h->xds.builders, slice_order);
+	user->builder =
+	    found != NULL ? *found : builder_new(h, audience, input, key);
+	LIST_INSERT_HEAD(&user->builder->users, user, link);
+	secret_wipe(&bytes);
 }
 
 void
-builder_adapt(struct builder *b, unsigned rejected_types, uint32_t rules_salt)
+builder_leave(struct builder_user *user)
 {
-	if (rejected_types != b->rejected_types ||
-	    rules_salt != b->rules_salt ||
-	    (b->input.is_early && delta_knows_clusters(b->delta)))
-		on_changed(b);
-	b->rejected_types = rejected_types;
-	b->rules_salt = rules_salt;
-}
+	struct builder *b = user->builder;
 
-void
-builder_free(struct builder *b)
-{
 	if (b == NULL)
 		return;
-	b->built = NULL;
-	if (b->is_building)
+	user->builder = NULL;
+	LIST_REMOVE(user, link);
+	if (!LIST_EMPTY(&b->users))
 		return;
-	audience_set(b, NULL);
-	ev_timer_stop(b->httpd->daemon->loop, &b->next);
-	arena_wipe(&b->arena);
-	free(b);
+	tdelete(b, &b->httpd->xds.builders, slice_order);
+	if (!b->is_building)
+		builder_free(b);
+}
+
+struct product *
+builder_product(const struct builder *b)
+{
+	return (b->product);
+}
+
+bool
+builder_needs_token(const struct builder *b)
+{
+	return (b->needs_token);
+}
+
+bool
+builder_has_clusters(const struct builder *b, struct slice_list names)
+{
+	if (names.count != b->input.clusters.count)
+		return (false);
+	for (size_t i = 0; i < names.count; i++)
+		if (!slice_equal(names.items[i], b->input.clusters.items[i]))
+			return (false);
+	return (true);
 }

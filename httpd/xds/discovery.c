@@ -9,9 +9,8 @@
  */
 #include <stdlib.h>
 
-#include "builder.h"
+#include "assembly.h"
 #include "capacity.h"
-#include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
 #include "common/metrics/metrics.h"
@@ -41,34 +40,25 @@ struct stream {
 	struct grpc_call *call;	    /* lent */
 	struct capacity_slot *slot; /* owned; NULL before the first request */
 	struct arena arena;
-	struct slice token, proxy_id;
+	struct slice token, proxy_id, node;
 	struct admission *admission; /* owned; NULL before the first request */
-	/* They are owned, and NULL before the first request. Version 2 has only
-	 * the first. */
-	struct builder *builders[SCOPE_COUNT];
-	uint64_t version; /* 0 before the first build */
+	struct assembly *assembly;   /* likewise */
+	uint64_t version;	     /* 0 before the first build */
 	enum xds_api api;
 	uint64_t nonce; /* this and `types` serve version 2 */
 	struct subscription types[XDS_V2_RESOURCE_COUNT];
 	struct delta delta;
 	ev_timer retry; /* of what is rejected: a port may have become free */
-	uint32_t rules_salt;	   /* see build.h */
 	struct troubles *troubles; /* owned; NULL until its token is accepted */
 	uint64_t unanswered;	   /* see delta_unanswered_rules() */
 	ev_timer silence;	   /* runs while that is not 0 */
 	bool has_resources;	   /* Envoy says that it was served before */
 	bool drains_tcp;	   /* see delta_drains_tcp() */
+	bool is_unregistered;	   /* and that has been logged */
 	bool has_failed;	   /* it ends for that reason */
 };
 
 /* --- Builds. --- */
-
-static enum trouble
-failure_of(enum build_scope scope)
-{
-	return (scope == SCOPE_SECURITY ? TROUBLE_SECURITY_FAILS
-					: TROUBLE_TRAFFIC_FAILS);
-}
 
 /* Anybody can open a stream, so one whose token is refused from the start
  * counts only if it has old resources. That Envoy may have lost its token while
@@ -77,14 +67,15 @@ static void
 failure_report(struct stream *s, const struct build_result *result)
 {
 	if (s->troubles == NULL) {
-		if (troubles_prolong(s->httpd, SLICE(""), s->proxy_id) ||
+		if (troubles_prolong(s->httpd, s->node, s->proxy_id) ||
 		    !s->has_resources ||
 		    troubles_count_left(s->httpd) >= STRANGERS_MAX)
 			return;
 		s->troubles = troubles_new(
-		    s->httpd, SLICE(""), s->proxy_id, SLICE("some service"));
+		    s->httpd, s->node, s->proxy_id, SLICE("some service"));
 	}
-	troubles_leave(s->troubles, failure_of(result->scope),
+	troubles_leave(s->troubles,
+	    s->api == XDS_V3 ? TROUBLE_SECURITY_FAILS : TROUBLE_TRAFFIC_FAILS,
 	    arena_printf(
 		&s->arena, "nothing is sent: %.*s", SLICE_ARGS(result->error)));
 	s->troubles = NULL;
@@ -109,37 +100,56 @@ stream_fail(struct stream *s, const struct build_result *result)
 	grpc_end(s->call, status, "%.*s", SLICE_ARGS(result->error));
 }
 
-/* Envoy keeps all but its rules and certificates as they are. */
+/* If a unit for traffic has failed, Envoy keeps its resources as they are. */
 static void
-traffic_fail(struct stream *s, const struct build_result *result)
+scope_report(struct stream *s, enum build_scope scope, enum trouble fails,
+    enum trouble omits)
 {
-	struct buf text = { 0 };
+	struct slice outdated = admission_warning(s->admission);
+	struct buf failures = { 0 }, omissions = { 0 };
 
-	buf_printf(&text, "only rules and certificates are sent: %.*s%c",
-	    SLICE_ARGS(result->error), 0);
-	if (s->troubles != NULL)
-		troubles_set(
-		    s->troubles, TROUBLE_TRAFFIC_FAILS, buf_slice(&text));
-	buf_deinit(&text);
+	if (scope == SCOPE_TRAFFIC && outdated.size > 0)
+		buf_printf(&omissions,
+		    "cannot refresh the registration for %.*s: %.*s%c",
+		    SLICE_ARGS(s->proxy_id), SLICE_ARGS(outdated), 0);
+	for (enum build_unit unit = 0; unit < STREAM_UNIT_COUNT; unit++) {
+		const struct build_result *result =
+		    assembly_result(s->assembly, unit);
+
+		if (result == NULL || scope_of_unit(unit) != scope)
+			continue;
+		if (result->outcome > BUILD_PARTIAL) {
+			buf_printf(&failures,
+			    "only rules and certificates are sent: %.*s%c",
+			    SLICE_ARGS(result->error), 0);
+			break;
+		}
+		buf_put_slice(&failures, buf_slice(&result->failures));
+		buf_put_slice(&omissions, buf_slice(&result->omissions));
+	}
+	troubles_set(s->troubles, fails, buf_slice(&failures));
+	troubles_set(s->troubles, omits, buf_slice(&omissions));
+	buf_deinit(&failures);
+	buf_deinit(&omissions);
 }
 
 /* Envoy warms a changed cluster until its endpoints come again, and a listener
  * likewise with its routes. So all types are sent, unless only endpoints have
  * changed. */
 static void
-subscriptions_renew(struct stream *s, struct build_result *result)
+subscriptions_renew(struct stream *s, const struct build_result *result)
 {
 	bool is_new = s->version == 0, is_all_due = is_new;
 	enum xds_resource r;
 
 	for (r = 0; r < XDS_V2_RESOURCE_COUNT; r++) {
-		struct buf old = s->types[r].resources;
+		struct slice built = buf_slice(&result->resources[r]);
+		struct buf *kept = &s->types[r].resources;
 
-		if (slice_equal(
-			buf_slice(&old), buf_slice(&result->resources[r])))
+		if (slice_equal(buf_slice(kept), built))
 			continue;
-		s->types[r].resources = result->resources[r];
-		result->resources[r] = old;
+		buf_reset(kept);
+		buf_put_slice(kept, built);
 		is_new = s->types[r].is_due = true;
 		is_all_due |= r != XDS_ENDPOINTS;
 	}
@@ -148,67 +158,74 @@ subscriptions_renew(struct stream *s, struct build_result *result)
 	for (r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
 		s->types[r].is_due |= is_all_due || s->types[r].is_rejected;
 	s->version++;
-	grpc_wake(s->call);
 }
 
+/* The stream is served once the unit with its rules has a result, and ends if
+ * that unit fails. */
 static void
-result_take(struct stream *s, struct build_result *result)
+results_take(struct stream *s)
 {
-	troubles_set(s->troubles, failure_of(result->scope),
-	    buf_slice(&result->failures));
-	troubles_set(s->troubles,
-	    result->scope == SCOPE_SECURITY ? TROUBLE_SECURITY_OMITS
-					    : TROUBLE_TRAFFIC_OMITS,
-	    buf_slice(&result->omissions));
-	if (s->version == 0)
-		troubles_supersede(s->troubles);
-	if (s->api == XDS_V2) {
-		subscriptions_renew(s, result);
+	const struct build_result *result = assembly_result(
+	    s->assembly, s->api == XDS_V3 ? UNIT_SECURITY : UNIT_PROXY);
+
+	if (result != NULL && result->outcome > BUILD_PARTIAL) {
+		stream_fail(s, result);
 		return;
 	}
-	delta_update(&s->delta, result);
-	s->version++;
-	grpc_wake(s->call);
-}
-
-/* A result names the service if the token may act as the proxy. */
-static void
-on_built(void *arg, struct build_result *result)
-{
-	struct stream *s = arg;
-
-	if (s->has_failed)
+	scope_report(
+	    s, SCOPE_TRAFFIC, TROUBLE_TRAFFIC_FAILS, TROUBLE_TRAFFIC_OMITS);
+	scope_report(
+	    s, SCOPE_SECURITY, TROUBLE_SECURITY_FAILS, TROUBLE_SECURITY_OMITS);
+	if (result == NULL)
 		return;
-	if (s->troubles == NULL &&
-	    (result->service.size > 0 || result->outcome <= BUILD_PARTIAL))
-		s->troubles = troubles_new(
-		    s->httpd, SLICE(""), s->proxy_id, result->service);
-	if (result->outcome <= BUILD_PARTIAL)
-		result_take(s, result);
-	else if (s->api == XDS_V3 && result->scope == SCOPE_TRAFFIC)
-		traffic_fail(s, result);
+	if (s->version == 0)
+		troubles_supersede(s->troubles);
+	if (s->api == XDS_V2)
+		subscriptions_renew(s, result);
 	else
-		stream_fail(s, result);
+		s->version++;
 }
 
+static void
+admission_fail(struct stream *s, struct slice error)
+{
+	const struct build_result failure = {
+		.outcome = BUILD_UNAVAILABLE,
+		.cause = error_kind(error),
+		.error = arena_printf(&s->arena,
+		    "cannot get the registration for %.*s: %.*s",
+		    SLICE_ARGS(s->proxy_id), SLICE_ARGS(error)),
+	};
+
+	stream_fail(s, &failure);
+}
+
+/* The stream of a proxy that is not registered stays open, and gets nothing. */
 static void
 on_admission(void *arg)
 {
 	struct stream *s = arg;
 	struct slice error = admission_error(s->admission);
-	struct build_result failure = { .outcome = BUILD_UNAVAILABLE };
+	struct buf service = { 0 };
+	bool is_registered;
 
-	for (enum build_scope scope = 0; scope < SCOPE_COUNT; scope++)
-		if (s->builders[scope] != NULL)
-			builder_refresh(s->builders[scope]);
-	if (error.size == 0 || s->has_failed)
+	if (s->has_failed)
 		return;
-	failure.scope = s->api == XDS_V3 ? SCOPE_SECURITY : SCOPE_TRAFFIC;
-	failure.cause = error_kind(error);
-	failure.error = arena_printf(&s->arena,
-	    "cannot get the registration for %.*s: %.*s",
-	    SLICE_ARGS(s->proxy_id), SLICE_ARGS(error));
-	stream_fail(s, &failure);
+	is_registered = assembly_admit(s->assembly, &service);
+	if (error.size > 0)
+		admission_fail(s, error);
+	else if (is_registered && s->troubles == NULL)
+		s->troubles = troubles_new(
+		    s->httpd, s->node, s->proxy_id, buf_slice(&service));
+	else if (!is_registered && !s->is_unregistered)
+		log_warn(XDS_LOG_NAME, "incomplete configuration",
+		    "proxy=%.*s error=\"no proxy or gateway with this ID is "
+		    "registered on %.*s\"",
+		    SLICE_ARGS(s->proxy_id),
+		    SLICE_ARGS(slice_or(s->node, SLICE("this agent"))));
+	s->is_unregistered = !is_registered;
+	buf_deinit(&service);
+	grpc_wake(s->call);
 }
 
 static void
@@ -280,8 +297,6 @@ subscription_update(const struct stream *s, struct subscription *type,
 static void
 stream_begin(struct stream *s, const struct discovery_request *q)
 {
-	struct build_input input = { q->proxy_id, s->token, q->has_safe_regex,
-		.api = s->api };
 	/* Version 2 asks its own agent about each connection. */
 	const struct proxy_name name = {
 		s->api == XDS_V3 ? q->node_name : SLICE(""), q->proxy_id
@@ -305,12 +320,18 @@ stream_begin(struct stream *s, const struct discovery_request *q)
 	s->admission = admission_new(s->httpd, name, s->token, on_admission, s);
 	s->proxy_id = arena_copy(&s->arena, q->proxy_id);
 	s->has_resources = q->has_resources;
-	s->builders[SCOPE_TRAFFIC] = builder_new(s->httpd, &input, s->admission,
-	    s->api == XDS_V3 ? &s->delta : NULL, on_built, s);
-	input.scope = SCOPE_SECURITY;
-	if (s->api == XDS_V3)
-		s->builders[SCOPE_SECURITY] = builder_new(
-		    s->httpd, &input, s->admission, NULL, on_built, s);
+	s->node = arena_copy(&s->arena, name.node);
+	s->assembly = assembly_new(&(struct assembly_owner){
+	    .httpd = s->httpd,
+	    .admission = s->admission,
+	    .proxy_id = s->proxy_id,
+	    .api = s->api,
+	    .delta = &s->delta,
+	    .token = s->token,
+	    .has_safe_regex = q->has_safe_regex,
+	    .wake = grpc_wake,
+	    .arg = s->call,
+	});
 }
 
 /* Ends the stream if the request is of no use; the first begins the builds.
@@ -346,7 +367,7 @@ subscriptions_receive(struct stream *s)
 				subscription_update(s, &s->types[r], &q);
 }
 
-/* The first build judges the token. Until then the requests stay where they
+/* Until the token is accepted, the requests stay where they
  * count against the budget, since their names would be kept. */
 static void
 deltas_receive(struct stream *s)
@@ -356,7 +377,7 @@ deltas_receive(struct stream *s)
 
 	if (s->proxy_id.size == 0 && grpc_peek(s->call, &message))
 		request_admit(s, delta_request_read(message, &q), &q);
-	while (s->version > 0 && grpc_receive(s->call, &message) &&
+	while (s->troubles != NULL && grpc_receive(s->call, &message) &&
 	       request_admit(s, delta_request(&s->delta, message, &q), &q))
 		if (q.is_rejection)
 			rejection_log(s, &q);
@@ -373,27 +394,13 @@ on_retry(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 	grpc_wake(s->call);
 }
 
-/* Only the builder of the rules gets their salt. */
-static void
-builders_adapt(struct stream *s, unsigned rejected_types)
-{
-	unsigned secure = 1U << XDS_SECRETS | 1U << XDS_FILTERS;
-
-	if (s->delta.has_old_rules && s->rules_salt == 0)
-		s->rules_salt = 1 + (uint32_t)entropy_below(UINT32_MAX);
-	builder_adapt(s->builders[SCOPE_TRAFFIC], rejected_types & ~secure, 0);
-	builder_adapt(s->builders[SCOPE_SECURITY], rejected_types & secure,
-	    s->rules_salt);
-}
-
 /* The reasons of version 2 are only logged, since they may quote a token. */
 static void
 rejections_follow(struct stream *s)
 {
 	struct buf texts = { 0 };
 
-	if (s->api == XDS_V3)
-		builders_adapt(s, delta_rejections(&s->delta, &texts));
+	delta_rejections(&s->delta, &texts);
 	if (texts.size > 0 && !ev_is_active(&s->retry))
 		httpd_timer_set(s->httpd, &s->retry, RETRY);
 	for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
@@ -449,8 +456,7 @@ responses_send(struct stream *s)
 	for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
 		if (s->types[r].is_requested && s->types[r].is_due)
 			response_send(s, r);
-	if (!s->has_failed)
-		rejections_follow(s);
+	rejections_follow(s);
 }
 
 static void
@@ -464,13 +470,13 @@ stream_run(void *state)
 		deltas_receive(s);
 	if (grpc_is_half_closed(s->call))
 		grpc_end(s->call, GRPC_OK, "");
-	if (s->version == 0)
+	if (s->troubles != NULL && assembly_update(s->assembly))
+		results_take(s);
+	if (s->version == 0 || s->has_failed)
 		return;
 	capacity_note_served(s->httpd, s->slot);
 	if (!grpc_is_congested(s->call))
 		responses_send(s);
-	if (s->has_failed)
-		return;
 	answers_follow(s);
 	drain_follow(s);
 }
@@ -483,7 +489,9 @@ stream_open(struct httpd *h, struct grpc_call *call, struct slice token)
 	s->httpd = h;
 	s->call = call;
 	s->token = arena_copy(&s->arena, token);
-	delta_init(&s->delta, hash_seed());
+	if (h->xds.names.seed == 0)
+		h->xds.names.seed = hash_seed();
+	delta_init(&s->delta, &h->xds.names);
 	ev_timer_init(&s->retry, on_retry, 0, 0);
 	ev_timer_init(&s->silence, on_silence, 0, 0);
 	s->retry.data = s->silence.data = s;
@@ -506,8 +514,7 @@ stream_close(void *state)
 	struct stream *s = state;
 
 	metrics_add(METRIC_xds_streams, (double)--s->httpd->xds.streams);
-	for (enum build_scope scope = 0; scope < SCOPE_COUNT; scope++)
-		builder_free(s->builders[scope]);
+	assembly_free(s->assembly);
 	admission_free(s->admission);
 	for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
 		buf_deinit(&s->types[r].resources);

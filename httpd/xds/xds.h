@@ -3,8 +3,9 @@
  *
  * grpc.c       calls and their messages, on streams of HTTP/2
  * discovery.c  the stream that carries one Envoy's configuration
- * builder.c    builds that configuration again when a fact changes
- * troubles.c   reports what is wrong with it
+ * troubles.c   reports what is wrong with that configuration
+ * assembly.c   puts it together from units, which streams share
+ * builder.c    builds a unit again when a fact changes
  * capacity.c   refuses streams when memory is full
  * check.c      authorizes each connection that comes in to an Envoy
  * facts.c      follows the replies of catalogd that these depend on
@@ -26,6 +27,8 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
+#include "httpd/xds/core/names.h"
+
 #define XDS_LOG_NAME "agent.envoy"
 
 struct xds {
@@ -34,6 +37,9 @@ struct xds {
 	size_t lookups;
 	void *audiences; /* a tree of tsearch(3) */
 	uint64_t last_audience_id;
+	void *builders; /* a tree of tsearch(3) */
+	struct resource_names names;
+	uint32_t rules_salt; /* of resumed streams; 0 until one needs it */
 	size_t streams;
 	size_t starting; /* streams that wait for their first configuration */
 	struct capacity *capacity; /* owned */

@@ -17,6 +17,7 @@
 #include "common/codec/protobuf.h"
 #include "httpd/xds/core/dataplane_messages.h"
 #include "httpd/xds/core/delta.h"
+#include "httpd/xds/core/division.h"
 #include "httpd/xds/core/encode.h"
 #include "httpd/xds/core/login_messages.h"
 
@@ -145,18 +146,23 @@ responses_check(struct delta *d)
 static void
 requests_try(struct slice all)
 {
+	struct product *empty =
+	    product_new(&(struct build_result){ 0 }, NULL, 0);
 	struct discovery_request q;
 	struct reader rd = reader(all);
 	struct protobuf_field field;
+	struct resource_names names = { .seed = 1 };
 	struct delta d;
 
-	delta_init(&d, 1);
-	delta_update(&d, &(struct build_result){ 0 });
+	delta_init(&d, &names);
+	delta_update(&d, UNIT_PROXY, empty);
+	product_release(empty);
 	while (protobuf_next(&rd, &field) &&
 	       delta_request(&d, field.bytes, &q) == ERR_OK)
 		responses_check(&d);
 	delta_deinit(&d);
 	assert(d.bytes == 0);
+	assert(names.all.count == 0);
 }
 
 static void
@@ -224,29 +230,88 @@ result_check(const struct build_result *result, enum build_scope scope)
 	}
 }
 
-/* Build until no fact is missing. Only version 3 has a stream `d`. */
-static void
+static struct product *builds_try(struct build_input, const struct json *list,
+    struct delta *, struct arena *);
+
+static struct build_fact
+endpoints_make(struct build_input in, struct slice key, const struct json *list,
+    struct arena *arena)
+{
+	in.unit = UNIT_ENDPOINTS;
+	in.subject = arena_copy(arena, key);
+	return ((struct build_fact){
+	    .key = in.subject, .product = builds_try(in, list, NULL, arena) });
+}
+
+/* Build until no fact is missing, and return the last product. Each that is
+ * usable goes to the stream `d`, unless that is NULL. */
+static struct product *
 builds_try(struct build_input in, const struct json *list, struct delta *d,
     struct arena *arena)
 {
 	struct build_fact facts[FACTS_MAX];
 	struct build_result result;
-	size_t before;
+	struct product *p = NULL;
+	size_t count = 0;
 
 	in.facts = facts;
-	in.api = d != NULL ? XDS_V3 : XDS_V2;
 	do {
-		before = in.fact_count;
+		in.fact_count = count;
 		build_run(&in, &result);
-		result_check(&result, in.scope);
+		result_check(&result, scope_of_unit(in.unit));
 		for (size_t i = 0;
-		     i < result.missing.count && in.fact_count < FACTS_MAX; i++)
-			facts[in.fact_count++] =
-			    fact_make(result.missing.items[i], list, arena);
-		if (d != NULL && result.outcome <= BUILD_PARTIAL)
-			delta_update(d, &result);
-		build_result_deinit(&result);
-	} while (in.fact_count > before);
+		     i < result.missing.count && count < FACTS_MAX; i++) {
+			struct slice key = result.missing.items[i];
+
+			facts[count++] =
+			    key_is_of_endpoints(key)
+				? endpoints_make(in, key, list, arena)
+				: fact_make(key, list, arena);
+		}
+		product_release(p);
+		p = product_new(&result, facts, in.fact_count);
+		if (d != NULL && p->result.outcome <= BUILD_PARTIAL)
+			delta_update(d, in.unit, p);
+	} while (count > in.fact_count);
+	for (size_t i = 0; i < count; i++)
+		product_release(facts[i].product);
+	return (p);
+}
+
+/* Build again if Envoy has clusters that may become aliases. */
+static void
+unit_try(struct build_input in, const struct json *list, struct delta *d,
+    struct arena *arena)
+{
+	struct product *p = builds_try(in, list, d, arena);
+
+	if (d != NULL)
+		in.clusters = aliases_candidates(
+		    &p->result, delta_clusters(d, arena), arena);
+	product_release(p);
+	if (in.clusters.count > 0)
+		product_release(builds_try(in, list, d, arena));
+}
+
+/* Only version 3 has a stream `d`. */
+static void
+units_try(struct build_input in, const struct json *list, struct delta *d,
+    struct arena *arena)
+{
+	struct slice registration =
+	    reply_make(&proxy_found_type, list->first, arena);
+	struct division division;
+
+	in.api = d != NULL ? XDS_V3 : XDS_V2;
+	if (!division_make(registration, in.api, arena, &division))
+		return;
+	for (in.unit = 0; in.unit < STREAM_UNIT_COUNT; in.unit++) {
+		in.subject = division.subjects[in.unit];
+		if (in.subject.size > 0)
+			unit_try(in, list, d, arena);
+		else if (d != NULL)
+			delta_update(d, in.unit, NULL);
+	}
 }
 
 /* --- An Envoy. --- */
@@ -262,17 +327,29 @@ envoy_send(struct delta *d, struct slice type_url, struct buf *request)
 	buf_deinit(request);
 }
 
-/* Ask for all resources of this type that the last build has. */
+static void
+names_put(const struct product *p, enum xds_resource r, struct buf *request)
+{
+	struct reader rd = reader(buf_slice(&p->result.resources[r]));
+	struct protobuf_field field;
+
+	while (protobuf_next(&rd, &field))
+		if (field.number == XDS_REFERENCE)
+			names_put(p->slots[field.varint].endpoints, r, request);
+		else
+			protobuf_put_bytes(request, REQUEST_SUBSCRIBE,
+			    resource_name_and_version(field.bytes).key);
+}
+
+/* Ask for all resources of this type that the last builds have. */
 static void
 envoy_subscribe(struct delta *d, enum xds_resource r)
 {
-	struct reader rd = reader(buf_slice(&d->types[r].resources));
-	struct protobuf_field field;
 	struct buf request = { 0 };
 
-	while (protobuf_next(&rd, &field))
-		protobuf_put_bytes(&request, REQUEST_SUBSCRIBE,
-		    resource_name_and_version(field.bytes).key);
+	for (enum build_unit u = 0; u < STREAM_UNIT_COUNT; u++)
+		if (d->sources[u].product != NULL)
+			names_put(d->sources[u].product, r, &request);
 	envoy_send(d, xds_type_url(XDS_V3, r), &request);
 }
 
@@ -305,17 +382,14 @@ list_try(struct build_input in, const struct json *list, struct delta *d,
 	const struct json *answers = item_at(list, 1 + FACT_KIND_COUNT);
 	struct buf reasons = { 0 };
 
-	in.registration = reply_make(&proxy_found_type, list->first, arena);
-	builds_try(in, list, NULL, arena);
-	in.clusters = delta_clusters(d, arena);
-	in.is_early = !delta_knows_clusters(d);
-	in.rejected_types = delta_rejections(d, &reasons);
+	units_try(in, list, NULL, arena);
+	delta_rejections(d, &reasons);
+	in.rejected_types = delta_rejected_types(d);
 	assert((in.rejected_types != 0) == (reasons.size > 0));
 	/* Half of the inputs get all fallbacks, without needing a rejection. */
 	if (in.has_safe_regex)
 		in.rejected_types = ~0U;
-	for (in.scope = 0; in.scope < SCOPE_COUNT; in.scope++)
-		builds_try(in, list, d, arena);
+	units_try(in, list, d, arena);
 	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
 		envoy_subscribe(d, r);
 	envoy_answer(d, answers != NULL
@@ -328,8 +402,7 @@ list_try(struct build_input in, const struct json *list, struct delta *d,
 static void
 lists_try(struct slice rest, struct arena *arena)
 {
-	const struct build_input in = { .proxy_id = SLICE("p"),
-		.token = SLICE("t"),
+	const struct build_input in = { .token = SLICE("t"),
 		.has_safe_regex = rest.size % 2 == 0,
 		.allows_by_default = rest.size % 4 >= 2,
 		.datacenter = SLICE("dc1"),
@@ -337,9 +410,10 @@ lists_try(struct slice rest, struct arena *arena)
 		.agent_address = SLICE("::1") };
 	char why[JSON_WHY_MAX];
 	struct json *list;
+	struct resource_names names = { .seed = 1 };
 	struct delta d;
 
-	delta_init(&d, 1);
+	delta_init(&d, &names);
 	for (size_t i = 0; i < LISTS_MAX; i++) {
 		if (json_parse(rest, arena, &list, &rest, why) != ERR_OK)
 			break;

@@ -31,6 +31,7 @@ struct queue {
 	size_t first, end;
 };
 
+static struct resource_names all_names = { .seed = 1 };
 static struct delta delta;
 static struct config built, envoy;
 static struct queue requests, responses;
@@ -95,6 +96,16 @@ agent_send(void)
 	}
 }
 
+static void
+agent_update(enum build_unit unit, struct build_result *result)
+{
+	struct product *p = product_new(result, NULL, 0);
+
+	delta_update(&delta, unit, p);
+	product_release(p);
+	agent_send();
+}
+
 /* Each text has a character for each name; a space stands for none. */
 static struct config
 config_of(const char *clusters, const char *endpoints, const char *routes)
@@ -136,9 +147,7 @@ agent_build(struct config c, enum build_outcome outcome)
 				protobuf_close(out, start);
 			}
 		}
-	delta_update(&delta, &result);
-	build_result_deinit(&result);
-	agent_send();
+	agent_update(UNIT_PROXY, &result);
 }
 
 static bool
@@ -206,7 +215,7 @@ static void
 envoy_connect(void)
 {
 	delta_deinit(&delta);
-	delta_init(&delta, 1);
+	delta_init(&delta, &all_names);
 	queue_clear(&requests);
 	queue_clear(&responses);
 	queue_clear(&held_back);
@@ -481,7 +490,7 @@ test_constant_changes_keep_no_fallback_away(void)
 static void
 filters_build(const char *a, const char *b)
 {
-	struct build_result result = { .scope = SCOPE_SECURITY };
+	struct build_result result = { 0 };
 	struct buf *out = &result.resources[XDS_FILTERS];
 
 	for (int i = 0; i < 2; i++)
@@ -494,9 +503,7 @@ filters_build(const char *a, const char *b)
 			protobuf_put_bytes(out, RESOURCE_NAME, name_of(i));
 			protobuf_close(out, start);
 		}
-	delta_update(&delta, &result);
-	build_result_deinit(&result);
-	agent_send();
+	agent_update(UNIT_SECURITY, &result);
 }
 
 /* Answer all responses as Envoy does. Returns whether they had these forms. */
@@ -612,16 +619,14 @@ test_a_partial_build_takes_nothing_from_a_resumed_envoy(void)
 }
 
 static void
-test_a_resumed_envoy_waits_for_a_build_that_knows_its_clusters(void)
+test_a_resumed_envoy_tells_its_clusters(void)
 {
-	struct build_result early = { .is_early = true };
 	struct arena arena = { 0 };
 	struct slice_list names;
 
 	begin();
 	envoy_connect();
 	CHECK(!delta_knows_clusters(&delta));
-	delta_update(&delta, &early);
 	CHECK(sends(""));
 	CHECK(delta_knows_clusters(&delta));
 	names = delta_clusters(&delta, &arena);
@@ -629,8 +634,81 @@ test_a_resumed_envoy_waits_for_a_build_that_knows_its_clusters(void)
 	CHECK(slice_is(names.items[0], "a") && slice_is(names.items[1], "b"));
 	change("11  ", "11  ", "ab  ");
 	CHECK(sends("C L "));
-	build_result_deinit(&early);
 	arena_deinit(&arena);
+}
+
+static void
+resource_put(struct buf *out, int name, char content)
+{
+	size_t start = protobuf_open(out, RESPONSE_RESOURCE);
+
+	version_put(out, RESOURCE_VERSION, content);
+	protobuf_put_bytes(out, RESOURCE_NAME, name_of(name));
+	protobuf_close(out, start);
+}
+
+static void
+test_a_suspended_unit_holds_back_its_scope(void)
+{
+	struct build_result other = { 0 };
+
+	begin();
+	delta_suspend(&delta, UNIT_UPSTREAMS);
+	change("1   ", "2   ", "ab  ");
+	CHECK(sends(""));
+	resource_put(&other.resources[XDS_CLUSTERS], 0, '9'); /* a duplicate */
+	resource_put(&other.resources[XDS_CLUSTERS], 1, '1');
+	agent_update(UNIT_UPSTREAMS, &other);
+	CHECK(sends("E+a "));
+}
+
+static struct product *
+endpoints_make(char content, const char *peers)
+{
+	struct build_result result = { 0 };
+
+	resource_put(&result.resources[XDS_ENDPOINTS], 2, content);
+	buf_put_text(&result.peers, peers);
+	return (product_new(&result, NULL, 0));
+}
+
+static bool
+replaces(char content, const char *peers)
+{
+	struct product *p = delta.sources[UNIT_UPSTREAMS].product;
+	struct product *endpoints = endpoints_make(content, peers);
+	bool is_replaced = product_replace(p, 0, endpoints);
+
+	product_release(endpoints);
+	delta_update(&delta, UNIT_UPSTREAMS, p);
+	agent_send();
+	return (is_replaced);
+}
+
+static void
+test_shared_endpoints_change_without_their_cluster(void)
+{
+	struct build_fact fact = { .product = endpoints_make('1', "db"),
+		.is_used = true };
+	struct build_result result = { 0 };
+	struct product *p;
+
+	begin();
+	resource_put(&result.resources[XDS_CLUSTERS], 2, '1');
+	protobuf_put_uint(&result.resources[XDS_ENDPOINTS], XDS_REFERENCE, 0);
+	p = product_new(&result, &fact, 1);
+	delta_update(&delta, UNIT_UPSTREAMS, p);
+	product_release(p);
+	product_release(fact.product);
+	agent_send();
+	CHECK(sends("C+c E+c "));
+	CHECK(replaces('2', "db") && sends("E+c "));
+	CHECK(replaces('2', "db") && sends(""));
+	CHECK(!replaces('3', "DB") && sends(""));
+	CHECK(replaces(BAD, "db") && sends("E+c E+c "));
+	CHECK(tells("Envoy rejects c: no"));
+	CHECK(replaces('4', "db") && sends("E+c "));
+	CHECK(tells(""));
 }
 
 static void
@@ -713,7 +791,7 @@ test_any_order_keeps_routes_whole_and_converges(void)
 int
 main(void)
 {
-	delta_init(&delta, 1);
+	delta_init(&delta, &all_names);
 	RUN(test_only_changes_are_sent);
 	RUN(test_clusters_come_first_and_go_last);
 	RUN(test_routes_wait_for_a_cluster_without_endpoints);
@@ -727,7 +805,9 @@ main(void)
 	RUN(test_a_new_stream_brings_only_changes);
 	RUN(test_a_new_stream_ends_the_warming_of_a_cluster);
 	RUN(test_a_partial_build_takes_nothing_from_a_resumed_envoy);
-	RUN(test_a_resumed_envoy_waits_for_a_build_that_knows_its_clusters);
+	RUN(test_a_resumed_envoy_tells_its_clusters);
+	RUN(test_a_suspended_unit_holds_back_its_scope);
+	RUN(test_shared_endpoints_change_without_their_cluster);
 	RUN(test_requests_that_are_of_no_use);
 	RUN(test_any_order_keeps_routes_whole_and_converges);
 	return (tap_done());

@@ -239,7 +239,7 @@ test_rules_fall_back_on_no_patterns_and_then_on_nobody(void)
 	reply.matches.items = &list;
 	reply.matches.count = 1;
 	begin(XDS_V3, 1U << XDS_FILTERS);
-	input.scope = SCOPE_SECURITY;
+	input.unit = UNIT_SECURITY;
 	CHECK(!intentions_have_come(&b, SLICE("api"), false));
 	memcpy(&fact.key, b.missing.data, sizeof(fact.key));
 	input.facts = &fact;

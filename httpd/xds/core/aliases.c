@@ -8,13 +8,20 @@
  * Consul's. An Envoy that starts gets Consul's names, and statistics always
  * have them.
  *
+ * Builds are shared, so they are told only those of Envoy's clusters that may
+ * become aliases. Usually there are none.
+ *
  * Tests  tests/envoy/lasting_test.py, tests/fuzz/xds_fuzz.c
  */
 #include <string.h>
 
+#include "common/codec/protobuf.h"
 #include "parts.h"
 
 #define HASH_BYTES (sizeof("01234567~") - 1)
+
+/* The fields of `tcp_clusters` in a build_result, which alternate. */
+enum { CLUSTER_USUAL = 1, CLUSTER_TARGET };
 
 /* A cluster of a tcp upstream that Envoy does not have under Consul's name. */
 struct alias {
@@ -84,13 +91,19 @@ user_mentions(const struct build *b, struct slice target)
 	return (config_mentions(&b->service->proxy->config, target));
 }
 
+static struct slice
+without_hash(struct slice name)
+{
+	if (name.size >= HASH_BYTES && name.data[HASH_BYTES - 1] == '~')
+		return (slice_tail(name, HASH_BYTES));
+	return (name);
+}
+
 static bool
 is_name_of(struct slice name, struct slice target)
 {
-	if (name.size == HASH_BYTES + target.size &&
-	    name.data[HASH_BYTES - 1] == '~')
-		name = slice_tail(name, HASH_BYTES);
-	return (slice_equal(name, target));
+	return (slice_equal(name, target) ||
+		slice_equal(without_hash(name), target));
 }
 
 /* Returns a name that Envoy has for the target and that no other upstream
@@ -148,4 +161,42 @@ aliases_apply(const struct build *b, const struct chain *c, struct slice usual)
 	if (alias == NULL || protocol_is_http(c->protocol))
 		return (usual);
 	return (alias->name);
+}
+
+void
+aliases_note(struct build *b, const struct chain *c)
+{
+	const struct chain_resolver *r = chain_node(c, c->start_node)->resolver;
+	struct buf *out = &b->result->tcp_clusters;
+
+	if (r == NULL || protocol_is_http(c->protocol))
+		return;
+	protobuf_put_bytes(out, CLUSTER_USUAL, chain_cluster(b, c, r));
+	protobuf_put_bytes(
+	    out, CLUSTER_TARGET, chain_target(c, r->target)->name);
+}
+
+struct slice_list
+aliases_candidates(const struct build_result *result, struct slice_list held,
+    struct arena *arena)
+{
+	struct reader rd = reader(buf_slice(&result->tcp_clusters));
+	struct slice_list found = { arena_array(
+	    arena, held.count, sizeof(*found.items)) };
+	struct protobuf_field usual, target;
+	struct buf lacking = { 0 };
+	struct slice_list targets;
+
+	while (protobuf_next(&rd, &usual) && protobuf_next(&rd, &target))
+		if (MAP_FIND(held, usual.bytes) == NULL)
+			buf_put(&lacking, &target.bytes, sizeof(target.bytes));
+	targets = (struct slice_list){ (void *)lacking.data,
+		lacking.size / sizeof(struct slice) };
+	MAP_SORT(targets);
+	EACH(it, held)
+		if (MAP_FIND(targets, *it) != NULL ||
+		    MAP_FIND(targets, without_hash(*it)) != NULL)
+			found.items[found.count++] = *it;
+	buf_deinit(&lacking);
+	return (found);
 }

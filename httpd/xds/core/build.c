@@ -41,13 +41,53 @@ roots_need(struct build *b)
 	b->trust_domain = reply->trust_domain;
 }
 
-/* The rules and certificates do not depend on the proxy's settings. */
+static const struct proxy_kind *
+kind_find(const struct agent_service *s)
+{
+	for (size_t i = 0; s->proxy != NULL && i < COUNT_OF(kinds); i++)
+		if (slice_is(s->kind, kinds[i].name))
+			return (&kinds[i]);
+	return (NULL);
+}
+
+bool
+build_takes(const struct agent_service *s)
+{
+	return (kind_find(s) != NULL);
+}
+
+/* Only a proxy from the catalog comes with a node. */
 static void
-scope_build(struct build *b, const struct proxy_kind *kind)
+node_take(struct build *b, const struct proxy_found *found)
+{
+	if (found->node == NULL) {
+		b->node_address = b->input->agent_address;
+		b->node_wan_address = b->input->agent_wan_address;
+		return;
+	}
+	b->node_address = b->node_wan_address = found->node->address;
+	EACH(it, found->node->tagged_addresses)
+		if (slice_is(it->key, "wan"))
+			b->node_wan_address = it->value;
+	EACH(it, found->dropped)
+		build_warn(
+		    b, FORMAT(b,
+			   "%.*s is ignored: only proxy-defaults may set "
+			   "this for a proxy without an agent",
+			   SLICE_ARGS(*it)));
+	if (b->service->proxy->expose.checks)
+		build_warn(b, SLICE("Expose.Checks is ignored: the proxy has "
+				    "no agent that runs checks"));
+}
+
+static void
+unit_build(struct build *b, const struct proxy_kind *kind)
 {
 	roots_need(b);
-	if (b->input->scope == SCOPE_TRAFFIC) {
-		b->settings = settings_read(b, &b->service->proxy->config);
+	b->settings = settings_read(b, &b->service->proxy->config);
+	if (b->input->unit == UNIT_UPSTREAMS)
+		sidecar_build_upstreams(b);
+	else if (b->input->unit == UNIT_PROXY) {
 		settings_warn(b);
 		kind->build(b);
 		guards_finish(b);
@@ -57,40 +97,23 @@ scope_build(struct build *b, const struct proxy_kind *kind)
 	}
 }
 
-/* catalogd gives the registration only to a token that may act as the proxy. No
- * fact is asked for before. */
 static void
 proxy_build(struct build *b)
 {
-	const struct build_input *in = b->input;
-	struct proxy_found *reply = arena_alloc(&b->arena, sizeof(*reply));
+	const struct proxy_kind *kind = NULL;
+	struct proxy_found found = { 0 };
 
-	if (type_decode_all(&proxy_found_type, in->registration, &b->arena,
-		reply) != ERR_OK) {
-		build_worsen(
-		    b, BUILD_UNAVAILABLE, SLICE("malformed registration"));
+	if (type_decode_all(&proxy_found_type, b->input->subject, &b->arena,
+		&found) == ERR_OK &&
+	    found.services.count > 0)
+		kind = kind_find(found.services.items);
+	if (kind == NULL) {
+		build_refuse(b, SLICE("malformed registration"));
 		return;
 	}
-	if (in->registration_error.size > 0 && in->scope == SCOPE_TRAFFIC)
-		build_warn(b,
-		    FORMAT(b, "cannot refresh the registration for %.*s: %.*s",
-			SLICE_ARGS(in->proxy_id),
-			SLICE_ARGS(in->registration_error)));
-	b->service = reply->services.count > 0 ? reply->services.items : NULL;
-	for (size_t i = 0; i < COUNT_OF(kinds); i++) {
-		if (b->service == NULL || b->service->proxy == NULL ||
-		    !slice_is(b->service->kind, kinds[i].name))
-			continue;
-		b->result->service = arena_copy(&b->result->arena,
-		    slice_or(b->service->proxy->destination_service_name,
-			b->service->service));
-		scope_build(b, &kinds[i]);
-		return;
-	}
-	if (b->input->scope == SCOPE_TRAFFIC)
-		build_remark(b, SLICE("no proxy or gateway with this ID is "
-				      "registered on this agent"));
-	build_worsen(b, BUILD_BLOCKED, SLICE(""));
+	b->service = found.services.items;
+	node_take(b, &found);
+	unit_build(b, kind);
 }
 
 void
@@ -99,13 +122,15 @@ build_run(const struct build_input *input, struct build_result *result)
 	struct build b = { .input = input, .result = result };
 	struct slice_list *missing = &result->missing;
 
-	assert(input->api == XDS_V3 || input->scope == SCOPE_TRAFFIC);
-	*result = (struct build_result){ .scope = input->scope,
-		.is_early = input->is_early };
+	assert(input->api == XDS_V3 || input->unit == UNIT_PROXY);
+	*result = (struct build_result){ 0 };
 	keys_sort(input->facts, input->fact_count, sizeof(*input->facts));
 	for (size_t i = 0; i < input->fact_count; i++)
 		input->facts[i].decoded = NULL;
-	proxy_build(&b);
+	if (input->unit == UNIT_ENDPOINTS)
+		endpoints_build(&b);
+	else
+		proxy_build(&b);
 	assert(b.forms.size == 0); /* whatever was offered has been emitted */
 	assert((result->outcome > BUILD_BLOCKED) == (result->error.size > 0));
 	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
@@ -138,5 +163,7 @@ build_result_deinit(struct build_result *result)
 	buf_deinit(&result->failures);
 	buf_deinit(&result->kept_listeners);
 	buf_deinit(&result->retired_rules);
+	buf_deinit(&result->tcp_clusters);
+	buf_deinit(&result->peers);
 	arena_deinit(&result->arena);
 }

@@ -1,13 +1,13 @@
 /*
- * Builds the configuration of one Envoy. Its inputs are called facts: replies
- * of catalogd, and leaf certificates.
+ * Builds a unit of Envoy's configuration from a registration and from facts:
+ * replies of catalogd, and leaf certificates.
  *
  * A build reports which facts it lacks and which it has used. The caller
  * watches exactly these, and builds again when one changes. So no state lasts
  * from one build to the next.
  *
- * In version 3 of xDS, the RBAC rules and the certificates have a build of
- * their own (enum build_scope), so that a failure in clusters, routes or
+ * Version 3 of xDS has several units (enum build_unit), so that proxies share
+ * them, a change rebuilds little, and a failure in clusters, routes or
  * listeners cannot delay a denial. Each build is divided into parts, such as
  * one upstream. If a part fails, Envoy keeps its old resources for that part,
  * and the other parts are updated.
@@ -71,13 +71,25 @@ enum fact_kind { FACTS(X) FACT_KIND_COUNT };
 
 #define XDS_V2_RESOURCE_COUNT (XDS_LISTENERS + 1)
 #define XDS_VERSION_BYTES     32 /* of a resource: a hash in hexadecimal */
-/* These two field numbers mark special resources in a build_result, and never
+/* These field numbers mark special resources in a build_result, and never
  * appear in a response. A fallback is a reduced form of the resource before it,
  * and is sent if Envoy rejects that one. */
 #define XDS_FALLBACK 15
 /* A stand-in is an empty list of endpoints. It is sent only to an Envoy that
  * has no endpoints for that cluster yet. */
 #define XDS_STAND_IN 14
+/* A reference is the index of the fact whose product has these endpoints. */
+#define XDS_REFERENCE 13
+
+/* The first byte of a key that asks for a product of UNIT_ENDPOINTS. The key is
+ * the subject of that build. */
+#define KEY_OF_ENDPOINTS FACT_KIND_COUNT
+
+static inline bool
+key_is_of_endpoints(struct slice key)
+{
+	return (key.data[0] == KEY_OF_ENDPOINTS);
+}
 
 enum xds_api { XDS_V2, XDS_V3 };
 
@@ -86,7 +98,6 @@ enum xds_api { XDS_V2, XDS_V3 };
 enum build_scope {
 	SCOPE_TRAFFIC,	/* clusters, endpoints, routes and listeners */
 	SCOPE_SECURITY, /* secrets, and the filters with the rules */
-	SCOPE_COUNT,
 };
 
 static inline enum build_scope
@@ -94,6 +105,23 @@ scope_of(enum xds_resource r)
 {
 	return (r == XDS_SECRETS || r == XDS_FILTERS ? SCOPE_SECURITY
 						     : SCOPE_TRAFFIC);
+}
+
+/* What one build makes. Version 2 has only the first unit. */
+enum build_unit {
+	UNIT_PROXY,	/* all that the other units leave, for one proxy */
+	UNIT_UPSTREAMS, /* outbound clusters, routes and listeners of sidecars
+			 */
+	UNIT_SECURITY,	/* SCOPE_SECURITY, for one service */
+	UNIT_ENDPOINTS, /* of one cluster; the first two units refer to them */
+};
+
+#define STREAM_UNIT_COUNT UNIT_ENDPOINTS /* those that a stream uses itself */
+
+static inline enum build_scope
+scope_of_unit(enum build_unit unit)
+{
+	return (unit == UNIT_SECURITY ? SCOPE_SECURITY : SCOPE_TRAFFIC);
 }
 
 extern const struct fact_row {
@@ -107,24 +135,23 @@ struct build_fact {
 	struct slice key; /* from fact_key_put() */
 	struct slice reply;
 	struct slice error;
-	bool is_lasting; /* the error has come several times in a row */
-	void *owner;	 /* for the caller */
-	void *decoded;	 /* for the build */
-	bool is_used;	 /* set by the build */
+	struct product *product; /* in place of both, for endpoints */
+	bool is_lasting;	 /* the error has come several times in a row */
+	void *owner;		 /* for the caller */
+	void *decoded;		 /* for the build */
+	bool is_used;		 /* set by the build */
 };
 
 /* The input of a build. The caller lends all texts and facts. */
 struct build_input {
-	struct slice proxy_id;
-	struct slice token;		 /* for the listener of version 2 */
-	bool has_safe_regex;		 /* Envoy 1.11.2 or later */
-	struct slice registration;	 /* an encoded proxy_found */
-	struct slice registration_error; /* if that may be outdated */
+	enum build_unit unit;
+	struct slice subject; /* from division.h, or a key of endpoints */
+	struct slice token;   /* for the listener of version 2 */
+	bool has_safe_regex;  /* Envoy 1.11.2 or later */
 	struct slice datacenter;
 	struct slice domains[2]; /* of DNS; the second may be empty */
 	struct slice agent_address, agent_wan_address;
 	enum xds_api api;
-	enum build_scope scope;
 	/* Unless it is 0, this number becomes part of the RBAC rules, so that
 	 * they differ from those that Envoy has from an earlier stream. */
 	uint32_t rules_salt;
@@ -134,23 +161,21 @@ struct build_input {
 	/* A bit for each type of which Envoy has rejected a resource. The build
 	 * adds fallbacks to these types. */
 	unsigned rejected_types;
-	/* The sorted names of the clusters that Envoy has; see aliases.c. */
+	/* Clusters that Envoy has, from aliases_candidates(). */
 	struct slice_list clusters;
-	bool is_early; /* Envoy has not told those names yet */
 };
 
 /* The outcomes of a build, from the best to the worst. */
 enum build_outcome {
 	BUILD_WHOLE,
 	BUILD_PARTIAL, /* usable, but lacks parts whose facts have not come */
-	BUILD_BLOCKED, /* waits for a fact, or for the registration */
+	BUILD_BLOCKED, /* waits for a fact */
 	BUILD_UNAVAILABLE, /* a fact has failed */
 	BUILD_INVALID,	   /* the registration is of no use */
 };
 
 struct build_result {
 	struct arena arena; /* of the texts and `missing` */
-	enum build_scope scope;
 	enum build_outcome outcome;
 	struct slice error;
 	enum error_kind cause; /* of the fact that has failed */
@@ -163,9 +188,9 @@ struct build_result {
 	/* The names of the rules for tcp of those services that the listeners
 	 * guard only as HTTP, each with a NUL. */
 	struct buf retired_rules;
-	bool is_early;		   /* as in the input */
+	struct buf tcp_clusters;   /* for aliases_candidates() */
+	struct buf peers;	   /* of UNIT_ENDPOINTS; see endpoints.c */
 	bool keeps_clusters;	   /* none is to be removed */
-	struct slice service;	   /* of the sidecar, or the gateway's name */
 	struct slice_list missing; /* keys */
 	/* The field `resources` of a response, sorted by name. A resource of
 	 * the rejected_types is followed by its fallbacks, the best first. */
@@ -177,6 +202,12 @@ void fact_key_put(enum fact_kind, const void *request, struct buf *);
 struct slice xds_type_url(enum xds_api, enum xds_resource);
 /* Read one of the resources that a build has made for version 3. */
 struct pair resource_name_and_version(struct slice resource);
+
+/* Of the sorted names of Envoy's clusters, return those that may be aliases of
+ * this result's clusters (aliases.c). The result suits that Envoy if its input
+ * had the same list. */
+struct slice_list aliases_candidates(
+    const struct build_result *, struct slice_list held, struct arena *);
 
 void build_run(const struct build_input *, struct build_result *);
 void build_result_deinit(struct build_result *);

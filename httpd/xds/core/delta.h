@@ -9,8 +9,7 @@
  *         nor removed.
  * Resume  An Envoy that has clusters from an earlier stream gets only secrets
  *         and filters until a build is whole, so that a partial build does not
- *         replace a working configuration. That build must also have known the
- *         names of those clusters.
+ *         replace a working configuration.
  * Faults  If Envoy rejects a response, its resources are sent again one at a
  *         time, to find the faulty one. For that one, its fallbacks (build.h)
  *         are tried in their order. It is sent again after each change, since
@@ -19,6 +18,8 @@
  *         acknowledges it without using it. So filters are always sent one at a
  *         time, and a rejected one is repeated only after a fallback. See
  *         has_old_rules for filters from an earlier stream.
+ * Memory  Resources and their names are shared with other streams. A stream has
+ *         only a small record for each.
  * Limits  XDS_NAMES_BYTES_MAX limits the names that one Envoy asks for.
  * Source  "Incremental xDS" in the documentation of Envoy
  * Tests   tests/httpd/delta_test.c
@@ -28,13 +29,14 @@
 
 #include "common/base/idmap.h"
 #include "messages.h"
+#include "names.h"
+#include "product.h"
 
 /* The state of one type of resource on a stream. Each response has the next
  * nonce of the stream, and Envoy repeats that in its answer. */
 struct delta_type {
-	struct buf resources; /* of the last build */
-	struct idmap held;    /* what Envoy has or has asked for, by name */
-	struct buf removals;  /* in responses that Envoy has not answered */
+	struct idmap held;   /* what Envoy has or has asked for, by name */
+	struct buf removals; /* in responses that Envoy has not answered */
 	/* The nonce of the last response, or 0 if Envoy has answered it. */
 	uint64_t awaited;
 	/* The nonce of the last response that Envoy has answered. */
@@ -45,7 +47,7 @@ struct delta_type {
 	uint64_t last_batch;
 	/* Rises with each change that may have removed the cause of a
 	 * rejection. Rejected resources are then tried again. */
-	uint64_t epoch;
+	uint32_t epoch;
 	/* The number of resources that Envoy has rejected, and not accepted
 	 * since. */
 	size_t rejected;
@@ -58,25 +60,31 @@ struct delta_type {
 	bool is_careful;
 };
 
+/* The resources of one unit. */
+struct delta_source {
+	struct product *product; /* a reference, or NULL */
+	uint64_t revision;	 /* of the product, at the last update */
+	uint64_t sent_revision;	 /* when its endpoints were last compared */
+	bool is_suspended;
+};
+
 struct delta {
+	struct delta_source sources[STREAM_UNIT_COUNT];
 	struct delta_type types[XDS_RESOURCE_COUNT];
-	uint64_t seed; /* for the hashes of names */
+	struct resource_names *names; /* lent */
 	uint64_t nonce;
 	size_t bytes;	 /* of all that is held */
 	bool is_resumed; /* Envoy has clusters from an earlier stream */
-	bool was_built;	 /* SCOPE_TRAFFIC has had a build */
-	/* Some build of SCOPE_TRAFFIC has been whole, and not early. */
+	/* All units of SCOPE_TRAFFIC have been whole at some time. */
 	bool was_whole;
 	/* Envoy has said that it has filters from an earlier stream. It says so
 	 * even of a filter that it has rejected. So the rules are sent with a
 	 * salt (build.h), which makes Envoy judge them anew. */
 	bool has_old_rules;
-	bool keeps_clusters; /* these three are from the last build */
-	struct buf kept_listeners;
-	struct buf retired_rules;
+	bool has_new_endpoints; /* in a slot of some product */
 };
 
-void delta_init(struct delta *, uint64_t seed);
+void delta_init(struct delta *, struct resource_names *);
 void delta_deinit(struct delta *);
 /* Read a DeltaDiscoveryRequest. Returns ERR_INVALID if it is malformed. */
 MUST_CHECK enum err delta_request_read(
@@ -85,14 +93,19 @@ MUST_CHECK enum err delta_request_read(
  * lack are ignored, and so is a rejection that says nothing new. */
 MUST_CHECK enum err delta_request(
     struct delta *, struct slice message, struct discovery_request *);
-/* Take the resources of a build that has not failed. Those that have changed
- * are swapped with the old ones, which the caller frees with the result. */
-void delta_update(struct delta *, struct build_result *);
+/* Take a unit's product, which has not failed, or its new revision. NULL means
+ * that the proxy does not need the unit. */
+void delta_update(struct delta *, enum build_unit, struct product *);
+/* Send nothing of a unit's scope until the unit is updated. */
+void delta_suspend(struct delta *, enum build_unit);
 /* Send all rejected resources again. */
 void delta_retry(struct delta *);
-/* Append a text and a NUL for each rejected resource. Returns a bit for each
- * type that has one, as in `rejected_types` of build.h. */
-unsigned delta_rejections(struct delta *, struct buf *out);
+/* Append a text and a NUL for each rejected resource. */
+void delta_rejections(struct delta *, struct buf *out);
+/* Returns the `rejected_types` of build.h. */
+unsigned delta_rejected_types(const struct delta *);
+/* Returns whether Envoy has one of these filters from an earlier stream. */
+bool delta_had_rules(const struct delta *, const struct product *);
 /* Returns 0 if Envoy has answered the newest rules. Otherwise returns a number
  * that changes with each of its answers. */
 uint64_t delta_unanswered_rules(const struct delta *);

@@ -81,7 +81,7 @@ lookup_family(const struct build *b, struct slice type)
 {
 	if (!is_v3(b))
 		return ("V4_ONLY");
-	if (!is_ipv6(b->input->agent_address))
+	if (!is_ipv6(b->node_address))
 		return ("V4_PREFERRED");
 	return (slice_is(type, "strict_dns") ? "AUTO" : "ALL");
 }

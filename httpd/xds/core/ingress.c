@@ -270,7 +270,7 @@ ingress_read(struct build *b, struct ingress *in)
 	EACH(it, all->entries)
 		if (slice_equal_fold(it->name, name))
 			in->entry = it;
-	if (in->entry == NULL && b->input->scope == SCOPE_TRAFFIC)
+	if (in->entry == NULL && build_scope(b) == SCOPE_TRAFFIC)
 		build_remark(
 		    b, FORMAT(b, "no ingress-gateway entry has the name %.*s",
 			   SLICE_ARGS(name)));

@@ -23,13 +23,13 @@ protocol_is_http(struct slice protocol)
 	return (slice_is(protocol, "http") || protocol_is_http2(protocol));
 }
 
-/* Callers dial an address of the agent's node, and the sidecar's check that of
+/* Callers dial an address of the proxy's node, and the sidecar's check that of
  * the local service. Without IPv6 among these, the machine may have none. */
 struct slice
 listener_address(const struct build *b)
 {
-	bool uses_ipv6 = is_ipv6(b->input->agent_address) ||
-			 is_ipv6(b->input->agent_wan_address) ||
+	bool uses_ipv6 = is_ipv6(b->node_address) ||
+			 is_ipv6(b->node_wan_address) ||
 			 is_ipv6(b->service->proxy->local_service_address);
 
 	return (slice_or(b->service->address,

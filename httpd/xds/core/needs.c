@@ -155,19 +155,12 @@ request_fill(
 	}
 }
 
-/* Note that the fact is used, or missing. Returns NULL if it is missing. */
-static struct build_fact *
-fact_use(struct build *b, enum fact_kind kind, void *request)
+struct build_fact *
+build_use(struct build *b, struct slice key)
 {
-	const struct build_input *in = b->input;
-	struct build_fact *fact;
-	struct slice key;
+	struct build_fact *fact = keys_find(
+	    b->input->facts, b->input->fact_count, sizeof(*fact), key);
 
-	request_fill(kind, request, "Datacenter", in->datacenter);
-	buf_reset(&b->scratch);
-	fact_key_put(kind, request, &b->scratch);
-	key = buf_slice(&b->scratch);
-	fact = keys_find(in->facts, in->fact_count, sizeof(*fact), key);
 	if (fact != NULL) {
 		fact->is_used = true;
 		return (fact);
@@ -175,6 +168,15 @@ fact_use(struct build *b, enum fact_kind kind, void *request)
 	key = arena_copy(&b->result->arena, key);
 	buf_put(&b->missing, &key, sizeof(key));
 	return (NULL);
+}
+
+static struct build_fact *
+fact_use(struct build *b, enum fact_kind kind, void *request)
+{
+	request_fill(kind, request, "Datacenter", b->input->datacenter);
+	buf_reset(&b->scratch);
+	fact_key_put(kind, request, &b->scratch);
+	return (build_use(b, buf_slice(&b->scratch)));
 }
 
 /* Say that a fact may be outdated. That is a fault if it decides who may call.
@@ -186,10 +188,10 @@ outdated_note(struct build *b, enum fact_kind kind, struct slice subject,
 	struct slice text = FORMAT(b, "cannot refresh %s for %.*s: %.*s",
 	    fact_rows[kind].name, SLICE_ARGS(subject), SLICE_ARGS(error));
 
-	if (kind != FACT_INTENTIONS && b->input->scope == SCOPE_TRAFFIC)
+	if (kind != FACT_INTENTIONS && build_scope(b) == SCOPE_TRAFFIC)
 		build_warn(b, text);
 	else if (kind == FACT_INTENTIONS &&
-		 (b->input->scope == SCOPE_SECURITY || !is_v3(b)))
+		 (build_scope(b) == SCOPE_SECURITY || !is_v3(b)))
 		build_report(b, text);
 }
 
@@ -235,7 +237,7 @@ fact_read(struct build *b, enum fact_kind kind, struct slice subject,
 		b->result->cause = error_kind(fact->error);
 	if (is_needed)
 		build_worsen(b, BUILD_UNAVAILABLE, why);
-	else if (fact->is_lasting && b->input->scope == SCOPE_TRAFFIC)
+	else if (fact->is_lasting && build_scope(b) == SCOPE_TRAFFIC)
 		build_warn(b, why);
 	else
 		build_remark(b, why);

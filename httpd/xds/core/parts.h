@@ -33,6 +33,7 @@ struct build {
 	struct buf emitted[XDS_RESOURCE_COUNT]; /* struct pair: name, bytes */
 	const struct agent_service *service;	/* the proxy or gateway */
 	const struct json *settings;		/* its Proxy.Config */
+	struct slice node_address, node_wan_address; /* of its node */
 	struct slice trust_domain;
 	struct slice roots;	 /* as PEM */
 	struct issued_cert leaf; /* of a sidecar or an ingress gateway */
@@ -55,6 +56,12 @@ is_v3(const struct build *b)
 	return (b->input->api == XDS_V3);
 }
 
+static inline enum build_scope
+build_scope(const struct build *b)
+{
+	return (scope_of_unit(b->input->unit));
+}
+
 static inline bool
 is_ipv6(struct slice address)
 {
@@ -68,6 +75,11 @@ duration_for_envoy(struct duration d)
 	return (d.ns < SECONDS(INT32_MAX).ns ? d : SECONDS(INT32_MAX));
 }
 
+/* --- build.c --- */
+
+/* Returns whether the service is a proxy or gateway of a known kind. */
+bool build_takes(const struct agent_service *);
+
 /* --- needs.c --- */
 
 /* Sort and search an array of structs whose first member, a struct slice, is
@@ -75,10 +87,12 @@ duration_for_envoy(struct duration d)
 void keys_sort(void *items, size_t count, size_t size);
 void *keys_find(void *items, size_t count, size_t size, struct slice key);
 
+/* Note that a fact is used, or missing. Returns NULL if it is missing. */
+struct build_fact *build_use(struct build *, struct slice key);
 /* Return a fact's reply, or NULL if it is missing or has failed. After a NULL
  * from build_need(), the current part cannot be sent; after one from
- * build_want(), it is sent without what depends on the fact. Both put the token
- * into the request, and our datacenter if it has none. `subject` names the fact
+ * build_want(), it is sent without what depends on the fact. Both put our
+ * datacenter into the request if it has none. `subject` names the fact
  * in errors. */
 void *build_need(
     struct build *, enum fact_kind, struct slice subject, void *request);
@@ -144,6 +158,9 @@ void parts_deinit(struct build *);
 
 /* Add a resource to the result, and free all trees. */
 void build_emit(struct build *, enum xds_resource, struct tree *);
+/* Add the endpoints that a fact's product has, without copying them. */
+void build_emit_reference(
+    struct build *, struct slice cluster, const struct build_fact *);
 /* If Envoy has rejected a resource of this type, encode the tree as it is now
  * and return true. The caller then reduces the tree to a fallback, and emits
  * it. Otherwise do nothing, and return false. */
@@ -366,6 +383,8 @@ struct slice chain_cluster(
 
 /* Decide which clusters of a sidecar keep the name that they have in Envoy. */
 void aliases_choose(struct build *);
+/* Record the cluster of a tcp upstream for aliases_candidates(). */
+void aliases_note(struct build *, const struct chain *);
 /* Returns the name that Envoy gets for a result of chain_cluster(). */
 struct slice aliases_apply(
     const struct build *, const struct chain *, struct slice usual);
@@ -385,6 +404,23 @@ struct tree *route_table_put_host(
 /* Add the fallbacks of a table to its forms, if Envoy rejects any routes. */
 void route_table_offer(struct build *, struct tree *);
 
+/* --- endpoints.c --- */
+
+/* What a cluster's TLS must know of its endpoints. */
+struct peers {
+	struct slice sni;
+	struct buf identities; /* struct slice */
+};
+
+/* Add the URIs that the instances of a service have in their certificates. */
+void peers_add(struct build *, struct peers *, struct slice datacenter,
+    struct slice service, struct instances);
+struct slice_list peers_uris(struct peers *); /* sorted; lent by the peers */
+/* Emit the endpoints of a resolver. The caller frees the identities. */
+struct peers resolver_emit(struct build *, struct slice cluster,
+    const struct chain *, const struct chain_resolver *);
+void endpoints_build(struct build *); /* UNIT_ENDPOINTS */
+
 /* --- upstream.c --- */
 
 /* A service or prepared query to which the proxy sends traffic. */
@@ -403,7 +439,9 @@ void destination_put_forward(
 /* Returns NULL for a prepared query, and if chain_need() does. */
 const struct chain *upstream_chain(
     struct build *, const struct upstream *, const struct json *settings);
-void upstream_emit(struct build *, const struct upstream *);
+/* Emit all upstreams of a sidecar. In UNIT_UPSTREAMS this sees only the fields
+ * and settings that division.c copies. */
+void upstreams_emit(struct build *);
 
 /* --- ingress_service.c --- */
 
@@ -418,7 +456,9 @@ const struct json *ingress_service_settings(struct build *,
 /* --- sidecar.c, gateway.c, ingress.c: a function for each kind and scope. ---
  */
 
+int64_t sidecar_port(struct build *); /* of its public listener */
 void sidecar_build(struct build *);
+void sidecar_build_upstreams(struct build *);
 void mesh_gateway_build(struct build *);
 void terminating_gateway_build(struct build *);
 void ingress_gateway_build(struct build *);

@@ -117,7 +117,7 @@ build_emit(struct build *b, enum xds_resource resource, struct tree *t)
 {
 	struct pair emitted = { form_add(b, resource, t) };
 
-	assert(scope_of(resource) == b->input->scope);
+	assert(scope_of(resource) == build_scope(b));
 	assert(t->arena == &b->trees);
 	if (resource == XDS_ROUTES)
 		route_table_offer(b, t);
@@ -129,6 +129,19 @@ build_emit(struct build *b, enum xds_resource resource, struct tree *t)
 	b->is_unfit = false;
 	buf_reset(&b->forms);
 	arena_reset(&b->trees);
+}
+
+void
+build_emit_reference(
+    struct build *b, struct slice cluster, const struct build_fact *fact)
+{
+	struct pair emitted = { cluster };
+
+	buf_reset(&b->scratch);
+	protobuf_put_uint(
+	    &b->scratch, XDS_REFERENCE, (uint64_t)(fact - b->input->facts));
+	emitted.value = arena_copy(&b->arena, buf_slice(&b->scratch));
+	buf_put(&b->emitted[XDS_ENDPOINTS], &emitted, sizeof(emitted));
 }
 
 static bool

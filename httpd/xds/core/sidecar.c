@@ -7,6 +7,7 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 
+#include "common/base/ip.h"
 #include "parts.h"
 
 #define LOCAL_APP      SLICE("local_app")
@@ -17,6 +18,14 @@ bind_address(struct build *b)
 {
 	return (slice_or(setting_text(b, setting(b->settings, "bind_address")),
 	    listener_address(b)));
+}
+
+int64_t
+sidecar_port(struct build *b)
+{
+	int64_t port = setting_number(b, setting(b->settings, "bind_port"), 0);
+
+	return (port != 0 ? port : b->service->port);
 }
 
 /* Returns a cluster for one port of the service. */
@@ -82,8 +91,7 @@ public_listener_emit(struct build *b, struct slice protocol)
 {
 	struct forward f = { protocol, "", SLICE("public_listener"), LOCAL_APP,
 		.is_inbound = true };
-	struct service_address at = { bind_address(b),
-		setting_number(b, setting(b->settings, "bind_port"), 0) };
+	struct service_address at = { bind_address(b), sidecar_port(b) };
 	const struct tree *chains;
 	struct tree *t;
 
@@ -91,8 +99,6 @@ public_listener_emit(struct build *b, struct slice protocol)
 		local_route_emit(b, &f);
 	t = build_custom(
 	    b, XDS_LISTENERS, b->settings, "envoy_public_listener_json");
-	if (at.port == 0)
-		at.port = b->service->port;
 	if (t == NULL) {
 		t = listener_new(b, f.name, at);
 		listener_put_direction(b, t, true);
@@ -125,11 +131,11 @@ range_put(struct tree *chain, struct slice address, int bits)
 
 /* Let only this host through, whose agent runs the check. A connection to an
  * address of this host comes from that address. Envoy rejects a range that is
- * given twice. */
+ * given twice, and a host name, which a node of the catalog may have. */
 static void
 sources_put(struct build *b, struct tree *chain)
 {
-	struct slice agent = b->input->agent_address;
+	struct slice agent = b->node_address;
 	const char *own = arena_text(&b->trees, bind_address(b));
 	int family = is_ipv6(slice_of_text(own)) ? AF_INET6 : AF_INET;
 	struct in6_addr ip = { 0 };
@@ -137,7 +143,7 @@ sources_put(struct build *b, struct tree *chain)
 
 	range_put(chain, SLICE("127.0.0.1"), 8);
 	range_put(chain, SLICE("::1"), 128);
-	if (!is_v3(b) || !slice_is(agent, "::1"))
+	if (!is_v3(b) || (ip_is_valid(agent) && !slice_is(agent, "::1")))
 		range_put(chain, agent, is_ipv6(agent) ? 128 : 32);
 	if (is_v3(b) && inet_pton(family, own, &ip) == 1 &&
 	    !IN6_IS_ADDR_UNSPECIFIED(&ip) && !IN6_IS_ADDR_LOOPBACK(&ip) &&
@@ -246,11 +252,17 @@ sidecar_build(struct build *b)
 	build_need_leaf(
 	    b, p->destination_service_name, (struct slice_list){ 0 });
 	inbound_emit(b, protocol);
-	aliases_choose(b);
-	EACH(it, p->upstreams)
-		upstream_emit(b, it);
+	upstreams_emit(b);
 	EACH(it, p->expose.paths)
 		path_emit(b, it);
+}
+
+void
+sidecar_build_upstreams(struct build *b)
+{
+	build_need_leaf(b, b->service->proxy->destination_service_name,
+	    (struct slice_list){ 0 });
+	upstreams_emit(b);
 }
 
 void

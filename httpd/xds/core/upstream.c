@@ -5,48 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "common/match/filter.h"
-#include "common/model/spiffe.h"
 #include "parts.h"
-
-/* In percent. It is so high that one healthy instance prevents a failover. */
-#define OVERPROVISIONING 100000
-#define PRIORITY_MAX	 128 /* Envoy's */
-
-/* --- Identities. Consul 1.8.7 lets Envoy accept any (CVE-2021-32574). --- */
-
-static void
-identity_add(struct build *b, struct buf *identities, struct slice datacenter,
-    struct slice service)
-{
-	const struct spiffe_id id = { .kind = SPIFFE_SERVICE,
-		.host = b->trust_domain,
-		.datacenter = datacenter,
-		.name = service };
-	struct slice uri = spiffe_uri(&id, &b->arena);
-
-	buf_put(identities, &uri, sizeof(uri));
-}
-
-/* Append the URIs of a service, as slices. The catalog ignores case and Envoy
- * does not, so the spellings of the instances count too. */
-static void
-identities_add(struct build *b, struct buf *identities, struct slice datacenter,
-    struct slice service, struct instances instances)
-{
-	identity_add(b, identities, datacenter, service);
-	EACH(it, instances) {
-		const struct node_service *s = it->service;
-		struct slice name;
-
-		if (s == NULL)
-			continue;
-		name = slice_or(s->proxy.destination_service_name, s->service);
-		if (slice_equal_fold(name, service) &&
-		    !slice_equal(name, service))
-			identity_add(b, identities, datacenter, name);
-	}
-}
 
 /* --- Clusters. --- */
 
@@ -90,159 +49,34 @@ cluster_make(struct build *b, const struct destination *d, struct slice usual,
 	return (t);
 }
 
-/* Returns the cluster's name, which an alias or a user may have replaced. Frees
- * the identities. */
+/* Returns the cluster's name, which an alias or a user may have replaced. */
 static struct slice
-cluster_emit(struct build *b, const struct destination *d, struct slice name,
-    struct slice sni, struct buf *identities, struct duration timeout,
+cluster_name(struct build *b, const struct destination *d, struct slice usual)
+{
+	const struct tree *t = custom_of(b, d, XDS_CLUSTERS);
+
+	if (t == NULL && d->chain != NULL)
+		return (aliases_apply(b, d->chain, usual));
+	if (t != NULL && (t = tree_find(t, SLICE("name"))) != NULL)
+		return (t->text);
+	return (usual);
+}
+
+/* This frees the identities of the peers. */
+static void
+cluster_emit(struct build *b, const struct destination *d, struct slice usual,
+    struct peers *peers, struct duration timeout,
     const struct balancer *balancer)
 {
 	struct tree *t = custom_of(b, d, XDS_CLUSTERS);
-	struct slice_list uris = { (void *)identities->data,
-		identities->size / sizeof(struct slice) };
-	const struct tree *named;
 
 	if (t == NULL) {
-		t = cluster_make(b, d, name, timeout);
+		t = cluster_make(b, d, usual, timeout);
 		balancer_put(b, t, balancer);
 	}
-	if ((named = tree_find(t, SLICE("name"))) != NULL)
-		name = named->text;
-	slices_sort_unique(uris.items, &uris.count);
-	tls_put_client(b, t, sni, uris);
-	buf_deinit(identities);
+	tls_put_client(b, t, peers->sni, peers_uris(peers));
+	buf_deinit(&peers->identities);
 	build_emit(b, XDS_CLUSTERS, t);
-	return (name);
-}
-
-/* --- Resolvers. --- */
-
-/* A resolver's target, or one to which it fails over. */
-struct choice {
-	const struct chain_target *target;
-	struct instances instances;
-	struct instances gateways;
-	bool has_gateways; /* traffic goes through mesh gateways */
-	bool is_known;	   /* both lists have come */
-};
-
-struct choices {
-	struct choice *items;
-	size_t count;
-};
-
-/* Without its endpoints, Envoy would hold back all other clusters for a while.
- * So in version 3 a wrong filter empties its subset. */
-static const struct indexed_check_service_nodes *
-target_want(struct build *b, const struct chain_target *target,
-    struct service_specific_request *request)
-{
-	static const struct indexed_check_service_nodes none;
-	const struct indexed_check_service_nodes *reply = &none;
-	const struct filter *filter;
-	struct buf why = { 0 };
-
-	if (!is_v3(b) || target->subset.filter.size == 0 ||
-	    filter_read(target->subset.filter, &check_service_node_type,
-		&b->arena, &filter, &why) == ERR_OK)
-		reply = build_want(b, FACT_INSTANCES, target->id, request);
-	else
-		build_warn(b, FORMAT(b, "subset %.*s of %.*s is empty: %s",
-				  SLICE_ARGS(target->service_subset),
-				  SLICE_ARGS(target->service), buf_text(&why)));
-	buf_deinit(&why);
-	return (reply);
-}
-
-static struct choice
-choice_read(struct build *b, const struct chain_target *target)
-{
-	struct service_specific_request request = { .connect = true,
-		.datacenter = target->datacenter,
-		.service_name = target->service,
-		.options.filter = target->subset.filter };
-	const struct indexed_check_service_nodes *reply =
-	    target_want(b, target, &request);
-	bool is_local = slice_is(target->mesh_gateway.mode, "local");
-	struct choice c = { .target = target, .is_known = reply != NULL };
-
-	if (reply != NULL)
-		c.instances = INSTANCES(reply->nodes);
-	c.instances.is_only_passing = target->subset.only_passing;
-	/* A newer Consul gives a mode also to targets in our datacenter. */
-	c.has_gateways =
-	    !slice_equal(target->datacenter, b->input->datacenter) &&
-	    (is_local || slice_is(target->mesh_gateway.mode, "remote"));
-	if (c.has_gateways)
-		c.is_known &= instances_of_gateways(b,
-		    is_local ? b->input->datacenter : target->datacenter,
-		    &c.gateways);
-	return (c);
-}
-
-/* Returns whether the peer finds the service by the SNI. Version 2, as Consul
- * 1.8.7, knows that only of mesh gateways. */
-static bool
-needs_own_sni(const struct build *b, const struct choice *c)
-{
-	bool is_outside = c->target->is_external;
-
-	EACH(it, c->instances)
-		is_outside |= it->service != NULL && slice_is(it->service->kind,
-							 "terminating-gateway");
-	return (c->has_gateways || (is_v3(b) && is_outside));
-}
-
-/* Returns the choices that Envoy gets, the preferred one first. A gateway
- * routes by SNI, and a cluster has only one. So Envoy cannot fail over through
- * a gateway by itself, and gets just the first healthy choice. */
-static struct choices
-choices_read(
-    struct build *b, const struct chain *c, const struct chain_resolver *r)
-{
-	size_t count =
-	    1 + (r->failover != NULL ? r->failover->targets.count : 0);
-	struct choices all = {
-		arena_array(&b->arena, count, sizeof(*all.items)), count
-	};
-	bool has_gateways = false;
-
-	all.items[0] = choice_read(b, chain_target(c, r->target));
-	for (size_t i = 1; i < count; i++) {
-		all.items[i] = choice_read(
-		    b, chain_target(c, r->failover->targets.items[i - 1]));
-		has_gateways |= needs_own_sni(b, &all.items[i]);
-	}
-	if (!has_gateways)
-		return (all);
-	EACH(it, all)
-		if (instances_find_healthy(it->instances) != NULL)
-			return ((struct choices){ it, 1 });
-	return ((struct choices){ all.items, 1 });
-}
-
-static void
-choices_emit(struct build *b, struct slice cluster, struct choices all)
-{
-	struct tree *t = tree_new(&b->trees), *group;
-	int64_t priority = 0;
-
-	tree_text(t, "cluster_name", cluster);
-	EACH(it, all) {
-		if (!it->is_known || !build_may_grow(b) ||
-		    (is_v3(b) && priority > PRIORITY_MAX))
-			continue;
-		if (it->has_gateways)
-			group =
-			    endpoints_put(b, t, it->gateways, &it->instances);
-		else
-			group = endpoints_put(b, t, it->instances, NULL);
-		tree_number(group, "priority", priority++);
-	}
-	if (priority > 1)
-		tree_number(
-		    t, "policy.overprovisioning_factor", OVERPROVISIONING);
-	build_emit(b, XDS_ENDPOINTS, t);
 }
 
 void
@@ -250,23 +84,16 @@ destination_emit(struct build *b, const struct destination *d)
 {
 	EACH(node, d->chain->nodes) {
 		const struct chain_resolver *r = node->value.resolver;
-		struct buf identities = { 0 };
-		struct choices all;
-		struct slice name;
+		struct peers peers;
+		struct slice usual;
 
 		if (r == NULL || !build_may_grow(b))
 			continue;
-		all = choices_read(b, d->chain, r);
-		EACH(it, all)
-			identities_add(b, &identities, it->target->datacenter,
-			    it->target->service, it->instances);
-		name = cluster_emit(b, d, chain_cluster(b, d->chain, r),
-		    all.items[0].target->sni, &identities, r->connect_timeout,
+		usual = chain_cluster(b, d->chain, r);
+		peers =
+		    resolver_emit(b, cluster_name(b, d, usual), d->chain, r);
+		cluster_emit(b, d, usual, &peers, r->connect_timeout,
 		    node->value.balancer);
-		if (all.items[0].is_known)
-			choices_emit(b, name, all);
-		else
-			endpoints_emit_stand_in(b, name);
 	}
 }
 
@@ -335,7 +162,7 @@ query_emit(struct build *b, const struct upstream *u, struct destination *d)
 		.query_id_or_name = u->destination_name };
 	const struct prepared_query_execute_response *reply =
 	    build_want(b, FACT_QUERY, u->destination_name, &request);
-	struct buf identities = { 0 };
+	struct peers peers = { 0 };
 	struct slice name;
 
 	if (is_v3(b) && reply != NULL && reply->nodes.count > 1)
@@ -344,19 +171,21 @@ query_emit(struct build *b, const struct upstream *u, struct destination *d)
 	/* Only the reply tells the service. Until then an empty name, which no
 	 * certificate has, keeps Envoy from accepting all. */
 	if (reply == NULL)
-		identity_add(b, &identities, request.datacenter, SLICE(""));
+		peers_add(b, &peers, request.datacenter, SLICE(""),
+		    (struct instances){ 0 });
 	else
-		identities_add(b, &identities, reply->datacenter,
-		    reply->service, INSTANCES(reply->nodes));
+		peers_add(b, &peers, reply->datacenter, reply->service,
+		    INSTANCES(reply->nodes));
 	d->query_cluster = FORMAT(b, "%.*s.default.%.*s.query.%.*s",
 	    SLICE_ARGS(u->destination_name), SLICE_ARGS(request.datacenter),
 	    SLICE_ARGS(b->trust_domain));
 	d->query_cluster = build_name(b, d->query_cluster);
-	name =
-	    cluster_emit(b, d, d->query_cluster, d->query_cluster, &identities,
-		setting_ms(b, setting(d->settings, "connect_timeout_ms"),
-		    CONNECT_TIMEOUT_MS),
-		NULL);
+	peers.sni = d->query_cluster;
+	name = cluster_name(b, d, d->query_cluster);
+	cluster_emit(b, d, d->query_cluster, &peers,
+	    setting_ms(b, setting(d->settings, "connect_timeout_ms"),
+		CONNECT_TIMEOUT_MS),
+	    NULL);
 	if (reply != NULL)
 		endpoints_emit(b, name, INSTANCES(reply->nodes));
 	else
@@ -392,6 +221,7 @@ service_emit(struct build *b, const struct upstream *u, struct destination *d)
 	if ((d->chain = upstream_chain(b, u, d->settings)) == NULL)
 		return;
 	destination_emit(b, d);
+	aliases_note(b, d->chain);
 	if (!has_routes(b, d->chain))
 		return;
 	t = route_table_new(b, d->id);
@@ -447,7 +277,7 @@ upstream_listener_emit(
 	build_emit(b, XDS_LISTENERS, t);
 }
 
-void
+static void
 upstream_emit(struct build *b, const struct upstream *u)
 {
 	bool is_query = slice_is(u->destination_type, "prepared_query");
@@ -471,4 +301,12 @@ upstream_emit(struct build *b, const struct upstream *u)
 	if (!part_end(b, &part, subject))
 		part_keep_listener(b,
 		    is_custom ? SLICE("") : build_listener_name(b, d.id, at));
+}
+
+void
+upstreams_emit(struct build *b)
+{
+	aliases_choose(b);
+	EACH(it, b->service->proxy->upstreams)
+		upstream_emit(b, it);
 }

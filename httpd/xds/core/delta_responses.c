@@ -1,0 +1,281 @@
+/* Sends an Envoy what has changed; see delta.h. */
+#include <assert.h>
+
+#include "common/codec/protobuf.h"
+#include "delta_state.h"
+
+/* The numbers of the fields. */
+enum {
+	RESPONSE_RESOURCES = 2,
+	RESPONSE_TYPE = 4,
+	RESPONSE_NONCE,
+	RESPONSE_REMOVED
+};
+
+static void
+held_unmark(void *node, void *arg UNUSED)
+{
+	((struct held *)node)->is_built = false;
+}
+
+/* Mark what a build keeps, and return how many that adds to the marked. If
+ * it keeps all, mark none and return the number of all. */
+static size_t
+kept_mark(
+    struct delta *d, enum xds_resource r, const struct build_result *result)
+{
+	struct slice rest = buf_slice(&result->kept_listeners);
+	size_t all = d->types[r].held.count, count = 0;
+
+	assert(is_wildcard(r));
+	if (r == XDS_CLUSTERS)
+		return (result->keeps_clusters ? all : 0);
+	while (rest.size > 0) {
+		struct slice name = slice_take_field(&rest, '\0');
+		struct held *h = delta_held_find(d, r, name);
+
+		if (name.size == 0)
+			return (all);
+		if (h == NULL)
+			continue;
+		count += !h->is_built;
+		h->is_built = true;
+	}
+	return (count);
+}
+
+/* Envoy warms a changed cluster until its endpoints come again. */
+static void
+endpoints_repeat(struct delta *d, struct slice cluster)
+{
+	struct held *h = delta_held_find(d, XDS_ENDPOINTS, cluster);
+
+	if (h == NULL)
+		return;
+	delta_held_forget(h);
+	d->types[XDS_ENDPOINTS].is_due = true;
+}
+
+/* Returns the form of a rejected resource that Envoy is to have, or nothing. A
+ * new attempt waits for the end of the last, so no fallback starves. */
+static struct slice
+form_choose(const struct delta *d, enum xds_resource r, struct held *h,
+    struct slice first, struct reader rest)
+{
+	struct protobuf_field next = { .bytes = first };
+
+	assert(h->nonce <= d->types[r].answered);
+	for (unsigned i = 0; i < h->skips && next.bytes.size > 0; i++)
+		if (!protobuf_next(&rest, &next) || next.number != XDS_FALLBACK)
+			next.bytes = SLICE("");
+	if (h->epoch == d->types[r].epoch ||
+	    (h->version == 0 &&
+		(next.bytes.size > 0 || (r == XDS_FILTERS && h->skips == 1))))
+		return (next.bytes);
+	delta_held_forget(h);
+	return (first);
+}
+
+/* One pass over the resources of a type. */
+struct scan {
+	enum xds_resource resource;
+	size_t most; /* resources in the response */
+	struct buf *out;
+	size_t built, changed;
+};
+
+/* Append a resource if Envoy lacks it. `rest` begins with its fallbacks. If two
+ * units have a resource of one name, the first counts. */
+static void
+change_put(struct delta *d, struct scan *scan, struct protobuf_field field,
+    struct reader rest)
+{
+	enum xds_resource r = scan->resource;
+	const struct delta_type *type = &d->types[r];
+	struct pair is = resource_name_and_version(field.bytes);
+	struct held *h = is_wildcard(r) ? delta_held_get(d, r, is.key)
+					: delta_held_find(d, r, is.key);
+
+	if (h == NULL || (is_wildcard(r) && h->is_built) ||
+	    (field.number == XDS_STAND_IN && h->was_sent))
+		return;
+	scan->built++;
+	h->is_built = true;
+	if (h->reason != NULL) {
+		if (h->nonce > type->answered)
+			return;
+		field.bytes = form_choose(d, r, h, field.bytes, rest);
+		is = resource_name_and_version(field.bytes);
+	}
+	if (field.bytes.size == 0 ||
+	    h->version == delta_version_hash(d, is.value) ||
+	    ++scan->changed > scan->most)
+		return;
+	h->version = delta_version_hash(d, is.value);
+	h->nonce = d->nonce + 1;
+	h->epoch = h->skips == 0 ? type->epoch : h->epoch;
+	h->was_sent = field.number != XDS_STAND_IN;
+	protobuf_put_bytes(scan->out, RESPONSE_RESOURCES, field.bytes);
+	if (r == XDS_CLUSTERS)
+		endpoints_repeat(d, is.key);
+}
+
+/* Compare the resources of a product, and those to which it refers. Unless the
+ * whole type is due, slots that have not changed after `since` are skipped. */
+static void
+product_scan(
+    struct delta *d, struct scan *scan, const struct product *p, uint64_t since)
+{
+	struct reader rd =
+	    reader(buf_slice(&p->result.resources[scan->resource]));
+	bool is_due = d->types[scan->resource].is_due;
+	struct protobuf_field field;
+
+	while (protobuf_next(&rd, &field)) {
+		if (field.number == XDS_FALLBACK)
+			continue;
+		if (field.number != XDS_REFERENCE) {
+			change_put(d, scan, field, rd);
+			continue;
+		}
+		assert(field.varint < p->slot_count);
+		if (is_due || p->slots[field.varint].revision > since)
+			product_scan(
+			    d, scan, p->slots[field.varint].endpoints, 0);
+	}
+}
+
+/* The type stays due if more than `most` resources have changed. */
+static void
+changes_put(struct delta *d, enum xds_resource r, size_t most, struct buf *out)
+{
+	struct delta_type *type = &d->types[r];
+	struct scan scan = { r, most, out };
+
+	if (is_wildcard(r))
+		idmap_each(&type->held, held_unmark, NULL);
+	for (enum build_unit u = 0; u < STREAM_UNIT_COUNT; u++) {
+		struct delta_source *source = &d->sources[u];
+
+		if (source->product != NULL)
+			product_scan(
+			    d, &scan, source->product, source->sent_revision);
+		if (r == XDS_ENDPOINTS)
+			source->sent_revision = source->revision;
+	}
+	d->has_new_endpoints &= r != XDS_ENDPOINTS;
+	type->is_due = scan.changed > most;
+	if (!is_wildcard(r))
+		return;
+	scan.built += kept_mark(d, r, source_result(d, UNIT_PROXY));
+	scan.built += kept_mark(d, r, source_result(d, UNIT_UPSTREAMS));
+	type->has_surplus = type->held.count > scan.built;
+}
+
+struct removal {
+	struct delta *delta;
+	enum xds_resource resource;
+	struct buf *out;
+};
+
+static void
+held_remove(void *node, void *arg)
+{
+	struct removal *removal = arg;
+	struct held *h = node;
+
+	/* Envoy drops the resources of the other types by itself. */
+	assert(is_wildcard(removal->resource));
+	if (h->is_built)
+		return;
+	protobuf_put_text(removal->out, RESPONSE_REMOVED, h->name->text);
+	delta_held_free(removal->delta, removal->resource, h);
+}
+
+/* Envoy always asks for clusters and listeners. On a new stream it asks for all
+ * types before it acknowledges any. */
+static bool
+is_settled(const struct delta *d, enum xds_resource r)
+{
+	const struct delta_type *type = &d->types[r];
+
+	if (!type->is_requested)
+		return (!is_wildcard(r));
+	return (!type->is_due && type->awaited == 0);
+}
+
+static bool
+may_send(const struct delta *d, enum xds_resource r)
+{
+	if (scope_of(r) == SCOPE_SECURITY)
+		return (!d->sources[UNIT_SECURITY].is_suspended);
+	if (!has_traffic(d) || (d->is_resumed && !d->was_whole))
+		return (false);
+	return (r == XDS_CLUSTERS || r == XDS_ENDPOINTS ||
+		is_settled(d, XDS_CLUSTERS));
+}
+
+/* An old listener serves until the new one has its routes, secrets and filters.
+ * After a rejection it goes on, and needs the old clusters. */
+static bool
+may_remove(const struct delta *d, enum xds_resource what)
+{
+	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
+		if (what == XDS_CLUSTERS && r != XDS_CLUSTERS &&
+		    r != XDS_ENDPOINTS &&
+		    (!is_settled(d, r) || d->types[r].rejected > 0))
+			return (false);
+	return (true);
+}
+
+/* Envoy starts only when it has had a list of clusters and one of listeners,
+ * even an empty one. */
+static bool
+response_put(struct delta *d, enum xds_resource r, struct buf *out)
+{
+	struct delta_type *type = &d->types[r];
+	size_t before = out->size;
+
+	if (!type->is_requested || !may_send(d, r))
+		return (false);
+	type->is_careful = r == XDS_FILTERS || type->rejected > 0 ||
+			   (type->is_careful && !is_settled(d, r));
+	if (type->is_due || (r == XDS_ENDPOINTS && d->has_new_endpoints))
+		changes_put(d, r, type->is_careful ? 0 : SIZE_MAX, out);
+	if (type->has_surplus && may_remove(d, r)) {
+		size_t start = out->size;
+
+		idmap_each(
+		    &type->held, held_remove, &(struct removal){ d, r, out });
+		buf_put_slice(
+		    &type->removals, slice_tail(buf_slice(out), start));
+		type->has_surplus = false;
+	}
+	if (type->is_due && out->size == before)
+		changes_put(d, r, 1, out);
+	if (out->size == before && (type->is_answered || !is_wildcard(r)))
+		return (false);
+	type->is_answered = true;
+	type->awaited = ++d->nonce;
+	if (!type->is_careful)
+		type->last_batch = type->awaited;
+	protobuf_put_bytes(out, RESPONSE_TYPE, xds_type_url(XDS_V3, r));
+	message_counter_put(out, RESPONSE_NONCE, type->awaited);
+	delta_type_assert(d, type);
+	return (true);
+}
+
+/* The clusters come once more at the end: if listeners and routes were due but
+ * have not changed, nothing holds a removal back now. */
+bool
+delta_next(struct delta *d, struct buf *out)
+{
+	static const enum xds_resource order[] = { XDS_SECRETS, XDS_FILTERS,
+		XDS_CLUSTERS, XDS_ENDPOINTS, XDS_ROUTES, XDS_LISTENERS,
+		XDS_CLUSTERS };
+
+	for (size_t i = 0; i < COUNT_OF(order); i++)
+		if (response_put(d, order[i], out))
+			return (true);
+	return (false);
+}

@@ -1,0 +1,63 @@
+/* The records that delta.c keeps, and from which delta_responses.c decides what
+ * to send. Other files need only delta.h. */
+#ifndef HTTPD_XDS_DELTA_STATE_H
+#define HTTPD_XDS_DELTA_STATE_H
+
+#include "delta.h"
+
+/* A resource that Envoy has, or has asked for by name. */
+struct held {
+	struct idmap_node node;
+	struct resource_name *name; /* a reference */
+	uint64_t
+	    version;	/* from delta_version_hash(), or 0 if Envoy lacks it */
+	uint64_t nonce; /* of the response that had it last */
+	char *reason; /* owned; of a rejection, until Envoy takes the first form
+		       */
+	uint32_t epoch; /* of the type, when its first form was sent */
+	uint16_t skips; /* how many of its forms Envoy has just rejected */
+	bool is_built;	/* the last build has it, or keeps it */
+	bool was_sent;	/* on any stream, and not only as a stand-in */
+};
+
+/* Envoy asks for all clusters and listeners, and for the others by name. It
+ * drops those by itself when nothing refers to them. */
+static inline bool
+is_wildcard(enum xds_resource r)
+{
+	return (r == XDS_CLUSTERS || r == XDS_LISTENERS);
+}
+
+/* Returns an empty result for a unit without a product. */
+static inline const struct build_result *
+source_result(const struct delta *d, enum build_unit unit)
+{
+	static const struct build_result none;
+	const struct product *p = d->sources[unit].product;
+
+	return (p != NULL ? &p->result : &none);
+}
+
+/* Clusters and listeners that are not built get removed, so they are sent only
+ * while both of their units are there. */
+static inline bool
+has_traffic(const struct delta *d)
+{
+	return (d->sources[UNIT_PROXY].product != NULL &&
+		!d->sources[UNIT_PROXY].is_suspended &&
+		!d->sources[UNIT_UPSTREAMS].is_suspended);
+}
+
+void delta_type_assert(const struct delta *, const struct delta_type *);
+uint64_t delta_version_hash(const struct delta *, struct slice); /* never 0 */
+/* Returns the record of a name, or NULL. */
+struct held *delta_held_find(
+    const struct delta *, enum xds_resource, struct slice name);
+/* The same, but adds a record that is missing. */
+struct held *delta_held_get(
+    struct delta *, enum xds_resource, struct slice name);
+void delta_held_free(struct delta *, enum xds_resource, struct held *);
+/* Have the resource sent again, beginning with its first form. */
+void delta_held_forget(struct held *);
+
+#endif

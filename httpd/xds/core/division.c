@@ -1,0 +1,119 @@
+/* Divides a registration among the units of builds; see division.h. */
+#include <string.h>
+#include <sys/param.h>
+
+#include "division.h"
+#include "parts.h"
+
+static struct slice
+subject_encode(const struct proxy_found *found, struct arena *arena)
+{
+	struct buf bytes = { 0 };
+
+	type_encode(&proxy_found_type, found, &bytes);
+	return (arena_take(arena, &bytes));
+}
+
+/* A sidecar's own name is left out, because it may differ for each instance. */
+static struct slice
+shared_subject(const struct agent_service *whole,
+    struct connect_proxy_config proxy, struct arena *arena)
+{
+	struct agent_service s = { .kind = whole->kind, .proxy = &proxy };
+
+	if (!slice_is(whole->kind, "connect-proxy"))
+		s.service = whole->service;
+	proxy.destination_service_name = whole->proxy->destination_service_name;
+	return (subject_encode(
+	    &(struct proxy_found){ .services = { &s, 1 } }, arena));
+}
+
+/* Any JSON of the user's counts, since it may name a cluster (aliases.c). */
+static bool
+affects_upstreams(struct slice key, struct arena *arena)
+{
+	const char *lower = arena_text(arena, arena_lower(arena, key));
+
+	return (strstr(lower, "_json") != NULL ||
+		strcmp(lower, "max_request_headers_kb") == 0);
+}
+
+static struct slice
+upstreams_subject(const struct agent_service *s, struct arena *arena)
+{
+	const struct connect_proxy_config *all = s->proxy;
+	struct connect_proxy_config p = {
+		.upstreams = all->upstreams,
+		.mesh_gateway = all->mesh_gateway,
+		.access_logs = all->access_logs,
+		.config.items =
+		    arena_array(arena, all->config.count, sizeof(struct pair)),
+	};
+
+	EACH(it, all->config)
+		if (affects_upstreams(it->key, arena))
+			p.config.items[p.config.count++] = *it;
+	return (shared_subject(s, p, arena));
+}
+
+static int64_t
+public_port(const struct agent_service *s)
+{
+	struct build_result ignored = { 0 };
+	struct build b = { .result = &ignored, .service = s };
+	int64_t port;
+
+	b.settings = settings_read(&b, &s->proxy->config);
+	port = sidecar_port(&b);
+	buf_deinit(&b.scratch);
+	arena_deinit(&b.arena);
+	build_result_deinit(&ignored);
+	return (port);
+}
+
+/* If an upstream has the port of an inbound listener, one build must see both,
+ * to decide whether one of them is left out. */
+static bool
+has_separate_upstreams(const struct agent_service *s)
+{
+	uint8_t inbound[(UINT16_MAX + 1) / NBBY] = { 0 };
+	uint16_t port;
+
+	if (!slice_is(s->kind, "connect-proxy") ||
+	    s->proxy->upstreams.count == 0)
+		return (false);
+	port = (uint16_t)public_port(s);
+	setbit(inbound, port);
+	EACH(it, s->proxy->expose.paths)
+		setbit(inbound, (uint16_t)it->listener_port);
+	EACH(it, s->proxy->upstreams)
+		if (isset(inbound, (uint16_t)it->local_bind_port))
+			return (false);
+	return (true);
+}
+
+bool
+division_make(struct slice registration, enum xds_api api, struct arena *arena,
+    struct division *out)
+{
+	struct proxy_found found = { 0 };
+	struct agent_service *s;
+
+	if (type_decode_all(&proxy_found_type, registration, arena, &found) !=
+		ERR_OK ||
+	    found.services.count == 0 || !build_takes(found.services.items))
+		return (false);
+	s = found.services.items;
+	*out = (struct division){ slice_or(
+	    s->proxy->destination_service_name, s->service) };
+	if (api == XDS_V3)
+		out->subjects[UNIT_SECURITY] = shared_subject(
+		    s, (struct connect_proxy_config){ 0 }, arena);
+	if (api == XDS_V3 && has_separate_upstreams(s)) {
+		out->subjects[UNIT_UPSTREAMS] = upstreams_subject(s, arena);
+		s->proxy->upstreams.count = 0;
+	}
+	found.meta = (struct query_meta){ 0 };
+	out->subjects[UNIT_PROXY] = subject_encode(&found, arena);
+	return (true);
+}

@@ -1,0 +1,313 @@
+/*
+ * Builds the endpoints of a resolver's cluster from the instances of its
+ * targets.
+ *
+ * In version 3 this is a unit of its own, which all proxies share. The build of
+ * the cluster only refers to the endpoints, and reads the SNI and identities of
+ * the peers from their product. So it does not run when an instance changes.
+ *
+ * Tests  tests/cluster/xds_sharing_test.py, tests/fuzz/xds_fuzz.c
+ */
+#include "common/codec/protobuf.h"
+#include "common/match/filter.h"
+#include "common/model/spiffe.h"
+#include "parts.h"
+#include "product.h"
+
+/* In percent. It is so high that one healthy instance prevents a failover. */
+#define OVERPROVISIONING 100000
+#define PRIORITY_MAX	 128 /* Envoy's */
+
+/* The fields of `peers` in a build_result. */
+enum { PEERS_SNI = 1, PEERS_URI };
+
+/* clang-format off */
+/* The subject of UNIT_ENDPOINTS. The preferred target comes first. */
+#define ENDPOINTS_QUERY(F)                                                     \
+	F(STR,  _, cluster, "Cluster", 0, 0)                                   \
+	F(STR,  _, trust_domain, "TrustDomain", 0, 0)                          \
+	F(LIST, chain_target, targets, "Targets", 0, 0)
+
+TYPE_DECLARE(endpoints_query, ENDPOINTS_QUERY, "EndpointsQuery")
+TYPE_DEFINE(endpoints_query, ENDPOINTS_QUERY, "EndpointsQuery")
+/* clang-format on */
+
+/* --- Identities. Consul 1.8.7 lets Envoy accept any (CVE-2021-32574). --- */
+
+static void
+identity_add(struct build *b, struct buf *identities, struct slice datacenter,
+    struct slice service)
+{
+	const struct spiffe_id id = { .kind = SPIFFE_SERVICE,
+		.host = b->trust_domain,
+		.datacenter = datacenter,
+		.name = service };
+	struct slice uri = spiffe_uri(&id, &b->arena);
+
+	buf_put(identities, &uri, sizeof(uri));
+}
+
+/* The catalog ignores case and Envoy
+ * does not, so the spellings of the instances count too. */
+void
+peers_add(struct build *b, struct peers *peers, struct slice datacenter,
+    struct slice service, struct instances instances)
+{
+	identity_add(b, &peers->identities, datacenter, service);
+	EACH(it, instances) {
+		const struct node_service *s = it->service;
+		struct slice name;
+
+		if (s == NULL)
+			continue;
+		name = slice_or(s->proxy.destination_service_name, s->service);
+		if (slice_equal_fold(name, service) &&
+		    !slice_equal(name, service))
+			identity_add(b, &peers->identities, datacenter, name);
+	}
+}
+
+struct slice_list
+peers_uris(struct peers *peers)
+{
+	struct slice_list uris = { (void *)peers->identities.data,
+		peers->identities.size / sizeof(struct slice) };
+
+	slices_sort_unique(uris.items, &uris.count);
+	return (uris);
+}
+
+/* --- Resolvers. --- */
+
+/* A resolver's target, or one to which it fails over. */
+struct choice {
+	const struct chain_target *target;
+	struct instances instances;
+	struct instances gateways;
+	bool has_gateways; /* traffic goes through mesh gateways */
+	bool is_known;	   /* both lists have come */
+};
+
+struct choices {
+	struct choice *items;
+	size_t count;
+};
+
+/* Without its endpoints, Envoy would hold back all other clusters for a while.
+ * So in version 3 a wrong filter empties its subset. */
+static const struct indexed_check_service_nodes *
+target_want(struct build *b, const struct chain_target *target,
+    struct service_specific_request *request)
+{
+	static const struct indexed_check_service_nodes none;
+	const struct indexed_check_service_nodes *reply = &none;
+	const struct filter *filter;
+	struct buf why = { 0 };
+
+	if (!is_v3(b) || target->subset.filter.size == 0 ||
+	    filter_read(target->subset.filter, &check_service_node_type,
+		&b->arena, &filter, &why) == ERR_OK)
+		reply = build_want(b, FACT_INSTANCES, target->id, request);
+	else
+		build_warn(b, FORMAT(b, "subset %.*s of %.*s is empty: %s",
+				  SLICE_ARGS(target->service_subset),
+				  SLICE_ARGS(target->service), buf_text(&why)));
+	buf_deinit(&why);
+	return (reply);
+}
+
+static struct choice
+choice_read(struct build *b, const struct chain_target *target)
+{
+	struct service_specific_request request = { .connect = true,
+		.datacenter = target->datacenter,
+		.service_name = target->service,
+		.options.filter = target->subset.filter };
+	const struct indexed_check_service_nodes *reply =
+	    target_want(b, target, &request);
+	bool is_local = slice_is(target->mesh_gateway.mode, "local");
+	struct choice c = { .target = target, .is_known = reply != NULL };
+
+	if (reply != NULL)
+		c.instances = INSTANCES(reply->nodes);
+	c.instances.is_only_passing = target->subset.only_passing;
+	/* A newer Consul gives a mode also to targets in our datacenter. */
+	c.has_gateways =
+	    !slice_equal(target->datacenter, b->input->datacenter) &&
+	    (is_local || slice_is(target->mesh_gateway.mode, "remote"));
+	if (c.has_gateways)
+		c.is_known &= instances_of_gateways(b,
+		    is_local ? b->input->datacenter : target->datacenter,
+		    &c.gateways);
+	return (c);
+}
+
+/* Returns whether the peer finds the service by the SNI. Version 2, as Consul
+ * 1.8.7, knows that only of mesh gateways. */
+static bool
+needs_own_sni(const struct build *b, const struct choice *c)
+{
+	bool is_outside = c->target->is_external;
+
+	EACH(it, c->instances)
+		is_outside |= it->service != NULL && slice_is(it->service->kind,
+							 "terminating-gateway");
+	return (c->has_gateways || (is_v3(b) && is_outside));
+}
+
+/* Returns the choices that Envoy gets, the preferred one first. A gateway
+ * routes by SNI, and a cluster has only one. So Envoy cannot fail over through
+ * a gateway by itself, and gets just the first healthy choice. */
+static struct choices
+choices_read(struct build *b, const struct endpoints_query *q)
+{
+	size_t count = q->targets.count;
+	struct choices all = {
+		arena_array(&b->arena, count, sizeof(*all.items)), count
+	};
+	bool has_gateways = false;
+
+	all.items[0] = choice_read(b, &q->targets.items[0]);
+	for (size_t i = 1; i < count; i++) {
+		all.items[i] = choice_read(b, &q->targets.items[i]);
+		has_gateways |= needs_own_sni(b, &all.items[i]);
+	}
+	if (!has_gateways)
+		return (all);
+	EACH(it, all)
+		if (instances_find_healthy(it->instances) != NULL)
+			return ((struct choices){ it, 1 });
+	return ((struct choices){ all.items, 1 });
+}
+
+static void
+choices_emit(struct build *b, struct slice cluster, struct choices all)
+{
+	struct tree *t = tree_new(&b->trees), *group;
+	int64_t priority = 0;
+
+	tree_text(t, "cluster_name", cluster);
+	EACH(it, all) {
+		if (!it->is_known || !build_may_grow(b) ||
+		    (is_v3(b) && priority > PRIORITY_MAX))
+			continue;
+		if (it->has_gateways)
+			group =
+			    endpoints_put(b, t, it->gateways, &it->instances);
+		else
+			group = endpoints_put(b, t, it->instances, NULL);
+		tree_number(group, "priority", priority++);
+	}
+	if (priority > 1)
+		tree_number(
+		    t, "policy.overprovisioning_factor", OVERPROVISIONING);
+	build_emit(b, XDS_ENDPOINTS, t);
+}
+
+static struct peers
+targets_emit(struct build *b, const struct endpoints_query *q)
+{
+	struct choices all = choices_read(b, q);
+	struct peers peers = { all.items[0].target->sni };
+
+	EACH(it, all)
+		peers_add(b, &peers, it->target->datacenter,
+		    it->target->service, it->instances);
+	if (all.items[0].is_known)
+		choices_emit(b, q->cluster, all);
+	else
+		endpoints_emit_stand_in(b, q->cluster);
+	return (peers);
+}
+
+void
+endpoints_build(struct build *b)
+{
+	struct endpoints_query q = { 0 };
+	struct slice_list uris;
+	struct peers peers;
+
+	if (type_decode_all(&endpoints_query_type,
+		slice_tail(b->input->subject, 1), &b->arena, &q) != ERR_OK) {
+		build_refuse(b, SLICE("a target is malformed"));
+		return;
+	}
+	b->trust_domain = q.trust_domain;
+	peers = targets_emit(b, &q);
+	uris = peers_uris(&peers);
+	protobuf_put_bytes(&b->result->peers, PEERS_SNI, peers.sni);
+	EACH(it, uris)
+		protobuf_put_bytes(&b->result->peers, PEERS_URI, *it);
+	buf_deinit(&peers.identities);
+}
+
+/* --- The use of shared endpoints. --- */
+
+static void
+texts_repeat(struct build *b, const struct buf *texts,
+    void (*say)(struct build *, struct slice))
+{
+	struct slice rest = buf_slice(texts);
+
+	while (rest.size > 0)
+		say(b, slice_take_field(&rest, '\0'));
+}
+
+/* product_replace() must compare all that this function reads. */
+static struct peers
+result_adopt(struct build *b, const struct build_result *built)
+{
+	struct reader rd = reader(buf_slice(&built->peers));
+	struct peers peers = { SLICE("") };
+	struct protobuf_field field;
+
+	build_worsen(b, built->outcome, built->error);
+	texts_repeat(b, &built->omissions, build_warn);
+	texts_repeat(b, &built->warnings, build_remark);
+	while (protobuf_next(&rd, &field))
+		if (field.number == PEERS_SNI)
+			peers.sni = field.bytes;
+		else
+			buf_put(&peers.identities, &field.bytes,
+			    sizeof(field.bytes));
+	return (peers);
+}
+
+static struct peers
+targets_refer(struct build *b, const struct endpoints_query *q)
+{
+	struct peers peers = { q->targets.items[0].sni };
+	const struct build_fact *fact;
+
+	buf_reset(&b->scratch);
+	buf_put_u8(&b->scratch, KEY_OF_ENDPOINTS);
+	type_encode(&endpoints_query_type, q, &b->scratch);
+	fact = build_use(b, buf_slice(&b->scratch));
+	if (fact != NULL && fact->product != NULL) {
+		build_emit_reference(b, q->cluster, fact);
+		return (result_adopt(b, &fact->product->result));
+	}
+	build_worsen(b, BUILD_PARTIAL, SLICE(""));
+	endpoints_emit_stand_in(b, q->cluster);
+	EACH(it, q->targets)
+		identity_add(b, &peers.identities, it->datacenter, it->service);
+	return (peers);
+}
+
+struct peers
+resolver_emit(struct build *b, struct slice cluster, const struct chain *c,
+    const struct chain_resolver *r)
+{
+	size_t count =
+	    1 + (r->failover != NULL ? r->failover->targets.count : 0);
+	struct chain_target *targets =
+	    arena_array(&b->arena, count, sizeof(*targets));
+	const struct endpoints_query q = { cluster, b->trust_domain,
+		{ targets, count } };
+
+	targets[0] = *chain_target(c, r->target);
+	for (size_t i = 1; i < count; i++)
+		targets[i] =
+		    *chain_target(c, r->failover->targets.items[i - 1]);
+	return (is_v3(b) ? targets_refer(b, &q) : targets_emit(b, &q));
+}
