@@ -1,0 +1,145 @@
+#!/usr/bin/env python3
+"""Streams of xDS share their builds, and each still gets the configuration of its own proxy."""
+
+from harness import acls
+from harness.api import AGENT_MASTER, metric
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.delta_client import CLUSTERS, ENDPOINTS, LISTENERS, DeltaStream
+from harness.pods import Pod, registered
+from harness.waits import soon, wait_for
+from harness.xds_client import connect
+
+SERVICES, UPSTREAMS, PORT = 4, 3, 8502
+
+
+def server_start(f):
+    server = f.server(
+        "ours",
+        "s1",
+        "dc1",
+        **acls.settings(tokens={"agent_master": AGENT_MASTER}),
+        connect={"enabled": True},
+        ports={"grpc": PORT},
+        telemetry={"prometheus_retention_time": "1h"},
+    )
+    wait_for("a leaf", lambda: acls.manage(server, "GET", "agent/connect/ca/leaf/first"))
+    return server
+
+
+def register(server, registration):
+    acls.manage(server, "PUT", "catalog/register", registration)
+
+
+def stream_of(server, pod):
+    return DeltaStream(connect(f"{server.host}:{PORT}"), pod.proxy, pod.token, pod.node)
+
+
+def has(stream, kind, text):
+    return any(text.encode() in data for data in stream.resources(kind).values())
+
+
+def await_whole(stream):
+    def counts():
+        filled = [data for data in stream.resources(ENDPOINTS).values() if b"198.18." in data]
+        return len(filled), len(stream.resources(LISTENERS))
+
+    soon(counts, (UPSTREAMS, UPSTREAMS + 1))
+
+
+def builds_during(server, work):
+    before = metric(server, "xds_builds")
+    work()
+    return metric(server, "xds_builds") - before
+
+
+def rollout(f):
+    """an instance that comes and goes is built once each time, and changes only endpoints"""
+    server = server_start(f)
+    pods = registered(server, 3 * SERVICES, SERVICES, UPSTREAMS)
+    streams = {pod: stream_of(server, pod) for pod in pods}
+    for stream in streams.values():
+        await_whole(stream)
+    new = Pod(100, SERVICES, UPSTREAMS)
+    address = new.registration()["Service"]["Address"]
+    callers = [stream for pod, stream in streams.items() if new.service in pod.upstreams]
+
+    def come_and_go():
+        register(server, new.registration())
+        soon(lambda: sum(has(s, ENDPOINTS, address) for s in callers), len(callers))
+        acls.manage(server, "PUT", "catalog/deregister", {"Node": new.node, "ServiceID": new.proxy})
+        soon(lambda: sum(has(s, ENDPOINTS, address) for s in callers), 0)
+
+    # The first round may count the last builds of the start.
+    soon(lambda: builds_during(server, come_and_go), 2)
+    for stream in callers:
+        stream.log.clear()
+    come_and_go()
+    for stream in callers:
+        same([(kind, name[:3]) for kind, name, _ in stream.log], [(ENDPOINTS, "s0.")] * 2)
+
+    # Its own unit is built twice: to learn which facts it needs, and with them.
+    new.token = pods[0].token
+    register(server, new.registration())
+    wait_for("the new instance", lambda: has(callers[0], ENDPOINTS, address))
+    same(builds_during(server, lambda: await_whole(stream_of(server, new))), 2)
+
+    respelled = Pod(104, SERVICES, UPSTREAMS).registration()
+    respelled["Service"]["Proxy"]["DestinationServiceName"] = "S0"
+    register(server, respelled)
+    soon(lambda: sum(has(s, CLUSTERS, "/svc/S0") for s in callers), len(callers))
+
+
+def own_settings(f):
+    """a change of one sidecar leaves the other sidecar of its service as it is"""
+    server = server_start(f)
+    pods = registered(server, SERVICES + 1, SERVICES, UPSTREAMS)
+    changed, other = stream_of(server, pods[0]), stream_of(server, pods[-1])
+    await_whole(changed)
+    await_whole(other)
+    before, row = other.held, pods[0].registration()
+    upstreams = row["Service"]["Proxy"]["Upstreams"]
+    kept = {"public_listener:198.18.0.1:20000", "s2:127.0.0.1:10001", "s3:127.0.0.1:10002"}
+
+    upstreams[0].update(LocalBindAddress="198.18.0.1", LocalBindPort=20000)  # this is taken
+    register(server, row)
+    soon(lambda: set(changed.resources(LISTENERS)), kept)
+    upstreams[0].update(LocalBindPort=9000)
+    register(server, row)
+    soon(lambda: set(changed.resources(LISTENERS)), kept | {"s1:198.18.0.1:9000"})
+    same(other.held, before)
+
+
+def other_datacenter(f):
+    """a failover to another datacenter, whose instances are not shared, reaches each stream"""
+    server = server_start(f)
+    pods = registered(server, SERVICES + 1, SERVICES, UPSTREAMS)
+    streams = [stream_of(server, pod) for pod in (pods[0], pods[-1])]
+    for stream in streams:
+        await_whole(stream)
+    failover = {"*": {"Datacenters": ["dc2"]}}
+    entry = {"Kind": "service-resolver", "Name": "s1", "Failover": failover}
+    acls.manage(server, "PUT", "config", entry)
+    soon(lambda: sum(has(s, CLUSTERS, "/dc/dc2/svc/s1") for s in streams), 2)
+    register(server, Pod(101, SERVICES, UPSTREAMS).registration())
+    soon(lambda: sum(has(s, ENDPOINTS, "198.18.0.102") for s in streams), 2)
+
+
+def catalog_node(f):
+    """a sidecar goes by its own node's address, and is told what needs an agent"""
+    server = server_start(f)
+    (pod,) = registered(server, 1, SERVICES, 0)
+    stream, row = stream_of(server, pod), pod.registration()
+    path = {"Path": "/up", "ListenerPort": 21500, "LocalPathPort": 8080, "ParsedFromCheck": True}
+    row["Service"]["Proxy"]["Expose"] = {"Checks": True, "Paths": [path]}
+    row["Service"]["Proxy"]["Config"] = {"envoy_local_cluster_json": "{}"}
+    register(server, row)
+    wait_for("the node's address", lambda: has(stream, LISTENERS, row["Address"]))
+    register(server, row | {"Address": "node.test"})
+    wait_for("its end", lambda: not has(stream, LISTENERS, row["Address"]))
+    same((has(stream, LISTENERS, "/up"), has(stream, LISTENERS, "node.test")), (True, False))
+    wait_for("a warning", lambda: "Expose.Checks is ignored" in server.logged())
+    wait_for("another", lambda: "envoy_local_cluster_json is ignored" in server.logged())
+
+
+run_cases(rollout, own_settings, other_datacenter, catalog_node)
