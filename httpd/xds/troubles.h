@@ -3,8 +3,7 @@
  * proxy-frozen, proxy-rejects, proxy-omits and proxy-drains. Proxies that have
  * the same trouble share one condition.
  *
- * Tests  tests/envoy/rejects_test.py, tests/envoy/isolation_test.py,
- *        tests/cluster/dataplane_why_test.py
+ * Tests  tests/envoy/rejects_test.py, tests/envoy/isolation_test.py
  */
 #ifndef HTTPD_XDS_TROUBLES_H
 #define HTTPD_XDS_TROUBLES_H

@@ -12,9 +12,9 @@ SIDECAR = {
 # These servers have no gRPC port. cluster/dataplane_why_test.py tests the real answer.
 PRETEND_CONNECTED = """
 const real = window.fetch;
-window.fetch = async (url, options) => {
-    const response = await real(url, options);
-    if (!String(url).includes("why/proxies"))
+window.fetch = async (request) => {
+    const response = await real(request);
+    if (!response.url.includes("why/proxies"))
         return response;
     const told = await response.json();
     const Troubles = [{ Kind: "proxy-rejects", Text: "the port is taken" }];
@@ -32,7 +32,7 @@ def served(page):
         page.see("No server configures: cart-sidecar-proxy on pods-virtual", within=".served")
         page.accessible()
         page.run(PRETEND_CONNECTED)
-        page.go("dc1/services/cart/instances/pods-virtual/cart")
+        page.click("cart", selector=".list a")
         page.see("configured by s2 (1)", "proxy-rejects: the port is taken", within=".served")
         same("No server" in page.text(".served"), False)
     finally:
