@@ -1,4 +1,6 @@
 /* Sums up the rights of a proxy's token; see proxy_rights.h. */
+#include "common/ipc/mark.h"
+#include "common/ipc/proxy_claim.h"
 #include "common/model/proxy_types.h"
 #include "hide.h"
 #include "proxy_rights.h"
@@ -28,4 +30,26 @@ proxy_rights(const struct call *call, struct slice identity)
 	if (judge_allows(call, RESOURCE_INTENTION, identity, ACCESS_READ))
 		rights |= PROXY_READS_INTENTIONS;
 	return (rights);
+}
+
+bool
+proxy_rights_are_claimed(const struct call *call)
+{
+	return (judge_caller(call) != NULL &&
+		mark_get(call->body, MARK_PROXY_CLAIM).size > 0);
+}
+
+bool
+proxy_rights_refuse(struct call *call)
+{
+	struct slice claim = mark_get(call->body, MARK_PROXY_CLAIM), identity;
+
+	if (claim.size == 0)
+		return (false);
+	identity = slice_tail(claim, 1);
+	if (judge_allows(call, RESOURCE_SERVICE, identity, ACCESS_WRITE) &&
+	    (claim.data[0] & ~proxy_rights(call, identity)) == 0)
+		return (false);
+	call_fail(call, PROXY_CLAIM_LOST);
+	return (true);
 }

@@ -8,8 +8,10 @@
 #include "common/model/errors.h"
 #include "common/model/why_types.h"
 #include "hide.h"
+#include "proxy_rights.h"
 #include "routed.h"
 #include "rule.h"
+#include "trial.h"
 
 /* --- Requests. --- */
 
@@ -163,20 +165,37 @@ routed_refusal(const struct daemon *d, struct call *call, const void *request,
 	return (copy);
 }
 
+/* Returns whether proxies may share lookups on our word. A client judges by
+ * cached rights and its own default policy, so the servers may disagree. Older
+ * servers do not always say that they have filtered an answer. */
+static bool
+can_vouch(const struct call *call)
+{
+	const struct trial *t = call->trial;
+	const struct catalogd *c = t->resolving.owner;
+
+	return (c->daemon->config->is_server &&
+		!laggards_are_here(c, LEVEL_DATAPLANE));
+}
+
 /* A sidecar acts as its destination, and a gateway as itself. */
 static bool
 proxies_judge(struct call *call, struct agent_services *reply)
 {
+	reply->proxy_rights = 0;
 	for (size_t i = 0; i < reply->services.count; i++) {
 		const struct agent_service *s = &reply->services.items[i];
 		bool is_sidecar =
 		    s->proxy != NULL && slice_is(s->kind, "connect-proxy");
+		struct slice identity = is_sidecar
+					    ? s->proxy->destination_service_name
+					    : s->service;
 
-		if (!judge_needs_stored(call, RESOURCE_SERVICE,
-			is_sidecar ? s->proxy->destination_service_name
-				   : s->service,
-			ACCESS_WRITE))
+		if (!judge_needs_stored(
+			call, RESOURCE_SERVICE, identity, ACCESS_WRITE))
 			return (false);
+		if (i == 0 && can_vouch(call))
+			reply->proxy_rights = proxy_rights(call, identity);
 	}
 	reply->checks.count = 0;
 	return (true);

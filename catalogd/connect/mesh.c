@@ -6,6 +6,8 @@
 #include "catalogd/core/index.h"
 #include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
+#include "common/ipc/mark.h"
+#include "common/ipc/proxy_claim.h"
 #include "common/model/entry.h"
 #include "gateway.h"
 #include "mesh.h"
@@ -99,8 +101,13 @@ mesh_find(
 	view_shows(v, GEN_CHECKS_TABLE, SLICE(""));
 	/* A prepared query has no call here; only its rows are judged. */
 	if (v->call != NULL &&
-	    !judge_allows(v->call, RESOURCE_SERVICE, name, ACCESS_READ))
+	    !judge_allows(v->call, RESOURCE_SERVICE, name, ACCESS_READ)) {
+		/* Consul does not call this answer filtered, but httpd must not
+		 * give it to proxies with other tokens. */
+		v->has_hidden =
+		    slice_is(mark_get(v->call->body, MARK_CLIENT), CLIENT_XDS);
 		return (found);
+	}
 	if (q->connect)
 		proxies_add(v, q, with_floor, &found);
 	gateways_add(

@@ -73,7 +73,7 @@ on_proxy_config(struct daemon *d, struct call *call, const void *request)
 	    !judge_needs_stored(call, RESOURCE_SERVICE,
 		arena_copy(&call->arena, name_needed(q, s)), access_needed(q)))
 		judge_deny(call);
-	else
+	else if (!proxy_rights_refuse(call))
 		on_read(d, call, request);
 }
 

@@ -7,6 +7,7 @@
  * sees that it takes longer.
  */
 #include "catalogd/acl/judge.h"
+#include "catalogd/acl/proxy_rights.h"
 #include "catalogd/acl/routed.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/follow/client.h"
@@ -21,8 +22,9 @@ struct route {
 	unsigned tries;
 	struct call *call;
 	const void *request;
-	struct slice body;  /* the request as it is sent */
-	struct slice reply; /* until it is judged */
+	struct slice body;    /* the request as it is sent */
+	struct slice reply;   /* until it is judged */
+	struct watch *review; /* owned; of a proxy's rights, or NULL */
 };
 
 static void ask(struct route *);
@@ -96,6 +98,8 @@ on_answer(void *arg, const struct answer *answer)
 		return;
 	}
 	call->on_cancel = NULL;
+	watch_free(route->review);
+	route->review = NULL;
 	forwarded_note_write(catalogd_of(route->daemon), call->method);
 	if (answer->err != ERR_OK)
 		call_fail_text(call, answer->text);
@@ -111,6 +115,37 @@ on_cancel(struct call *call)
 	struct route *route = call->user_data;
 
 	edge_cancel(route->edge, route->ask);
+	watch_free(route->review);
+}
+
+static watch_fn on_review;
+
+/* A proxy that shares lookups makes no other request with its own token, so
+ * this one must notice at once when the token changes. */
+static void
+review_start(struct route *route)
+{
+	const struct thing rights[] = { thing_of(WATCH_RIGHTS, SLICE("")),
+		judge_token_thing(route->call) };
+
+	route->review = watch_new(catalogd_of(route->daemon), rights,
+	    COUNT_OF(rights), judge_due(route->call), on_review, route);
+}
+
+static void
+on_review(void *arg, bool is_due UNUSED)
+{
+	struct route *route = arg;
+	struct call *call = route->call;
+
+	route->review = NULL;
+	if (judge_confirm(call)) {
+		review_start(route);
+		return;
+	}
+	edge_cancel(route->edge, route->ask);
+	call->on_cancel = NULL;
+	dispatch_again(route->daemon, call, route->request, on_routed);
 }
 
 static void
@@ -139,6 +174,12 @@ on_routed(struct daemon *d, struct call *call, const void *request)
 		.request = request,
 		.body = call->body,
 	};
+	if (call->method == METHOD_Agent_ServicesAfter &&
+	    proxy_rights_are_claimed(call)) {
+		if (proxy_rights_refuse(call))
+			return;
+		review_start(route);
+	}
 	if (judge_caller(call) != NULL)
 		route->body = routed_request(
 		    catalogd_of(d), call, request, (struct slice_list){ 0 });

@@ -9,6 +9,7 @@
 #include "catalogd/follow/followed.h"
 #include "catalogd/follow/vector.h"
 #include "common/ipc/mark.h"
+#include "common/ipc/proxy_claim.h"
 #include "common/ipc/spared.h"
 #include "common/model/shared_types.h"
 #include "sparing.h"
@@ -23,7 +24,7 @@ is_of_user(const struct call *call)
 {
 	struct slice client = mark_get(call->body, MARK_CLIENT);
 
-	return (client.size > 0 && !slice_is(client, "xDS"));
+	return (client.size > 0 && !slice_is(client, CLIENT_XDS));
 }
 
 /* Returns whether a call is one by which an agent keeps its node, services and

@@ -281,8 +281,7 @@ leaf_fail(struct leaf *l, struct slice error)
 	    "service=%.*s error=\"%.*s\"", SLICE_ARGS(l->name.service),
 	    SLICE_ARGS(error));
 	leaf_renew_soon(l);
-	if (has_other_tokens && (error_is_denial(error) ||
-				    error_kind(error) == ERROR_RATE_EXCEEDED))
+	if (error_is_denial(error))
 		leaf_wake(l, NULL, error);
 }
 

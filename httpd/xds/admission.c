@@ -4,6 +4,7 @@
 
 #include "admission.h"
 #include "common/base/xmalloc.h"
+#include "common/ipc/proxy_claim.h"
 #include "common/model/errors.h"
 #include "common/model/proxy_types.h"
 #include "lookup.h"
@@ -14,6 +15,7 @@ struct admission {
 	struct slice token;
 	struct buf texts; /* of the name and the token */
 	bool is_local;
+	bool has_lost_rights; /* since the last reply */
 	bool is_terminating_gateway;
 	void (*changed)(void *);
 	void *arg;
@@ -62,18 +64,19 @@ identity_of(const struct agent_service *s)
 	return (s->service);
 }
 
-/* Returns whether the rights in the reply can be relied on. An agent without
- * ACLs judges nothing, although other agents may. A failure of healthd or a
- * limit on the token stops our request, while shared facts still come. */
-static bool
-is_judged(const struct admission *a)
+/* An agent without ACLs judges nothing, although other agents may. So there
+ * only streams with the same token share. */
+static void
+proxy_admit(struct admission *a, const struct agent_service *s, uint64_t rights)
 {
-	struct slice error = admission_warning(a);
-
-	if (!a->httpd->daemon->config->keys.acl.enabled)
-		return (false);
-	return (error.size == 0 ||
-		(!a->is_local && error_kind(error) != ERROR_RATE_EXCEEDED));
+	if (a->has_lost_rights || !a->httpd->daemon->config->keys.acl.enabled)
+		rights = 0;
+	a->is_terminating_gateway = slice_is(s->kind, "terminating-gateway");
+	audiences_join(a->httpd, a->places, a->token, identity_of(s), rights);
+	if (rights == 0)
+		return;
+	buf_put_u8(&a->lookup.claim, (uint8_t)rights);
+	buf_put_slice(&a->lookup.claim, identity_of(s));
 }
 
 static void
@@ -83,19 +86,28 @@ audiences_choose(struct admission *a)
 	struct arena arena = { 0 };
 	struct proxy_found found;
 
+	buf_reset(&a->lookup.claim);
 	if (reply != NULL &&
 	    type_decode_all(&proxy_found_type, buf_slice(&reply->bytes), &arena,
 		&found) == ERR_OK &&
-	    found.services.count > 0) {
-		const struct agent_service *s = found.services.items;
-
-		a->is_terminating_gateway =
-		    slice_is(s->kind, "terminating-gateway");
-		audiences_join(a->httpd, a->places, a->token, identity_of(s),
-		    is_judged(a) ? found.proxy_rights : 0);
-	} else
+	    found.services.count > 0)
+		proxy_admit(a, found.services.items, found.proxy_rights);
+	else
 		audiences_leave(a->places);
 	arena_deinit(&arena);
+}
+
+/* Returns whether anything has changed. */
+static bool
+failure_take(struct admission *a, struct slice error)
+{
+	if (slice_is(error_cause(error), PROXY_CLAIM_LOST)) {
+		a->has_lost_rights = true;
+		longpoll_stop(&a->lookup.poll);
+		longpoll_pause(&a->lookup.poll, SECONDS(0));
+		return (true);
+	}
+	return (lookup_fail(&a->lookup, error));
 }
 
 static void
@@ -108,10 +120,12 @@ on_answer(void *arg, const struct answer *answer)
 		struct reply *reply = reply_new(answer);
 
 		longpoll_next(&a->lookup.poll, reply_index(reply));
-		has_changed = lookup_set(&a->lookup, reply);
+		has_changed =
+		    lookup_set(&a->lookup, reply) || a->has_lost_rights;
+		a->has_lost_rights = false;
 		reply_release(reply);
 	} else
-		has_changed = lookup_fail(&a->lookup, answer->text);
+		has_changed = failure_take(a, answer->text);
 	if (!has_changed)
 		return;
 	audiences_choose(a);

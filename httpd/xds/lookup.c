@@ -1,5 +1,6 @@
 /* Keeps the last answer to a repeated request; see lookup.h. */
 #include "common/ipc/mark.h"
+#include "common/ipc/proxy_claim.h"
 #include "common/metrics/metrics.h"
 #include "common/model/errors.h"
 #include "lookup.h"
@@ -20,9 +21,22 @@ lookup_deinit(struct httpd *h, struct lookup *l)
 	metrics_add(METRIC_xds_lookups, (double)--h->xds.lookups);
 	longpoll_stop(&l->poll);
 	lookup_forget(l);
+	buf_deinit(&l->claim);
 }
 
-/* The mark makes catalogd name the missing right in a refusal. */
+static void
+claim_put(const struct lookup *l, struct buf *request)
+{
+	struct buf marked = { 0 };
+
+	mark_append(&marked, buf_slice(request), MARK_PROXY_CLAIM,
+	    buf_slice(&l->claim));
+	buf_reset(request);
+	buf_put_slice(request, buf_slice(&marked));
+	buf_deinit(&marked);
+}
+
+/* MARK_CLIENT makes catalogd name the missing right in a refusal. */
 void
 lookup_send(struct httpd *h, struct lookup *l, enum method method,
     const void *request, struct duration wait)
@@ -32,10 +46,12 @@ lookup_send(struct httpd *h, struct lookup *l, enum method method,
 
 	buf_reset(&h->scratch);
 	type_encode(method_rows[method].request, request, &h->scratch);
-	l->poll.ask_id =
-	    mark_ask(httpd_catalogd(h), method, buf_slice(&h->scratch),
-		MARK_CLIENT, h->daemon->config->keys.acl.enabled ? "xDS" : NULL,
-		NANOSECONDS(deadline_ns), longpoll_done, &l->poll);
+	if (l->claim.size > 0)
+		claim_put(l, &h->scratch);
+	l->poll.ask_id = mark_ask(httpd_catalogd(h), method,
+	    buf_slice(&h->scratch), MARK_CLIENT,
+	    h->daemon->config->keys.acl.enabled ? CLIENT_XDS : NULL,
+	    NANOSECONDS(deadline_ns), longpoll_done, &l->poll);
 }
 
 void

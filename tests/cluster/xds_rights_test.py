@@ -1,0 +1,285 @@
+#!/usr/bin/env python3
+"""Streams of xDS share lookups, yet each gets exactly what its own token may read.
+
+SEED chooses other tokens, policies and changes.
+"""
+
+import itertools
+import os
+import random
+import re
+import subprocess
+
+from harness import acls
+from harness.acls import MASTER, READ_ALL, manage
+from harness.api import metric
+from harness.cases import run_cases
+from harness.clusters import MEASURED
+from harness.comparisons import contains, same
+from harness.delta_client import ENDPOINTS, FILTERS, SECRETS, DeltaStream
+from harness.seeded import shuffled
+from harness.waits import settle, soon, wait_for
+from harness.xds_client import connect
+
+SEED = int(os.environ.get("SEED", "1"))
+SERVICES, UPSTREAMS, NODES = ("web", "api"), ("db", "cache"), ("n0", "n1")
+INSTANCES = list(itertools.product(UPSTREAMS, NODES))
+# A policy may deny any of these. An upstream's proxies have a name of their own.
+DENIABLE = [
+    *(("service", name + end) for name in UPSTREAMS for end in ("", "-proxy")),
+    *(("node", name) for name in NODES),
+]
+MESH = {
+    "connect": {"enabled": True, "test_ca_leaf_root_change_spread": "100ms"},
+    "ports": {"grpc": 8502},
+    **MEASURED,
+}
+NUMBERS = itertools.count()
+
+
+def secured_server(f):
+    """With this token_ttl, only catalogd's watch on a token can act in time."""
+    settings = acls.settings({"agent_master": acls.AGENT_MASTER}, token_ttl="1h")
+    server = f.server("ours", "s1", "dc1", **settings, **MESH)
+    settle(server, token=MASTER)
+    wait_for("the CA", lambda: manage(server, "GET", "connect/ca/roots")["Roots"])
+    publish(server, 0)
+    return server
+
+
+def proxy_of(service, **more):
+    settings = {"DestinationServiceName": service, **more}
+    return {"Kind": "connect-proxy", "Port": 20000, "Proxy": settings}
+
+
+def register(server, node, row):
+    manage(
+        server, "PUT", "catalog/register", {"Node": node, "Address": "192.0.2.1", "Service": row}
+    )
+
+
+def publish(server, step):
+    """Gives each instance an address, and each service an intention, that name this step."""
+    for number, (name, node) in enumerate(INSTANCES):
+        address = f"127.{step}.{number}.200"
+        register(server, node, {**proxy_of(name), "Service": name + "-proxy", "Address": address})
+    for name in SERVICES:
+        sources = [{"Name": f"calls{name}at{step}x", "Action": "allow"}]
+        manage(
+            server,
+            "PUT",
+            "config",
+            {"Kind": "service-intentions", "Name": name, "Sources": sources},
+        )
+
+
+def open_stream(agent, proxy, token, node=""):
+    """The stream also asks for the keys and rules of services that are not its own."""
+    stream = DeltaStream(connect(f"{agent.address}:8502"), proxy, token, node)
+    stream.subscribe(SECRETS, *(f"leaf:{name}" for name in SERVICES))
+    stream.subscribe(FILTERS, *(f"intentions:tcp:{name}" for name in SERVICES))
+    return stream
+
+
+def instances_in(data, step=r"\d+"):
+    return {INSTANCES[int(n)] for n in re.findall(rf"127\.{step}\.(\d)\.200".encode(), data)}
+
+
+def keys_of(stream):
+    return {name for _, name, data in stream.log if b"PRIVATE KEY" in data}
+
+
+class Pod:
+    """A sidecar with a token and a policy of its own, and a model of what it may get."""
+
+    def __init__(self, server, service, is_local, denied=(), access="write"):
+        self.server, self.service, self.name = server, service, f"pod{next(NUMBERS)}"
+        self.denied, self.access, self.intentions = set(denied), access, "read"
+        self.policy = acls.policy(server, self.name, self.rules())
+        self.token = acls.token(server, self.policy)
+        upstreams = [
+            {"DestinationName": name, "LocalBindPort": 9000 + n} for n, name in enumerate(UPSTREAMS)
+        ]
+        row = {**proxy_of(service, Upstreams=upstreams), "ID": self.name}
+        if is_local:
+            manage(server, "PUT", "agent/service/register", {**row, "Name": service + "-proxy"})
+        else:
+            register(server, "virtual", {**row, "Service": service + "-proxy"})
+        node = "" if is_local else "virtual"
+        self.stream = open_stream(server, self.name, self.token["SecretID"], node)
+        self.ending = None if access == "write" else "PERMISSION_DENIED"
+        self.steady_from = None  # the place in the log since which its rights are unchanged
+
+    def rules(self):
+        grants = f'policy = "{self.access}" intentions = "{self.intentions}"'
+        own = f'service "{self.service}" {{ {grants} }}'
+        denials = [f'{kind} "{name}" {{ policy = "deny" }}' for kind, name in sorted(self.denied)]
+        return "\n".join([READ_ALL, own, *denials])
+
+    def rewrite(self, denied=(), access="write", intentions="read"):
+        self.denied, self.access, self.intentions = set(denied), access, intentions
+        self.steady_from = None
+        if access != "write":
+            self.ending = "PERMISSION_DENIED"
+        body = {"Name": self.name, "Rules": self.rules()}
+        manage(self.server, "PUT", "acl/policy/" + self.policy["ID"], body)
+
+    def delete_token(self):
+        manage(self.server, "DELETE", "acl/token/" + self.token["AccessorID"])
+        self.ending = "UNAUTHENTICATED"
+
+    def readable(self):
+        """Returns the instances and the services' rules that the token may read."""
+        if self.ending:
+            return set(), set()
+        instances = {
+            (name, node)
+            for name, node in INSTANCES
+            if not self.denied & {("service", name), ("service", name + "-proxy"), ("node", node)}
+        }
+        return instances, {self.service} if self.intentions == "read" else set()
+
+    def seen(self, step):
+        """Returns the instances and the services' rules of this step that have ever come."""
+        data = b"".join(data for _, _, data in self.stream.log)
+        rules = {name for name in SERVICES if f"calls{name}at{step}x".encode() in data}
+        return instances_in(data, step), rules
+
+    def wait(self, step):
+        if self.ending:
+            contains(wait_for("the end of " + self.name, lambda: self.stream.end), self.ending)
+        else:
+            soon(
+                lambda: (self.stream.end, *self.seen(step), keys_of(self.stream)),
+                (None, *self.readable(), {"leaf:" + self.service}),
+            )
+
+    def check(self, step):
+        same(self.seen(step), self.readable())
+        log = list(self.stream.log)
+        for kind, name, data in log[self.steady_from or len(log) :]:
+            if kind == ENDPOINTS:
+                wanted = {one for one in self.readable()[0] if name.startswith(one[0] + ".")}
+                assert instances_in(data) >= wanted, f"{self.name} has lost instances of {name}"
+        self.steady_from = len(log)
+
+
+def check_step(server, pods, step):
+    publish(server, step)
+    for pod in pods:
+        pod.wait(step)
+    for pod in pods:
+        pod.check(step)
+
+
+def random_rights(f):
+    """with random policies and changes, no stream gets more or less than its token may read"""
+    server, rng, pods = secured_server(f), random.Random(SEED), []
+    print(f"# SEED={SEED}")
+
+    def denials(*counts):
+        return rng.sample(DENIABLE, rng.choice(counts))
+
+    def widen_and_narrow(pod):
+        pod.rewrite()
+        pod.rewrite(denials(1))
+
+    changes = [
+        Pod.delete_token,
+        Pod.rewrite,
+        widen_and_narrow,
+        lambda pod: pod.rewrite(denials(1, 2)),
+        lambda pod: pod.rewrite(access="read"),
+        lambda pod: pod.rewrite(intentions="deny"),
+    ]
+    for step, change in zip(range(1, 49, 2), shuffled(rng, changes), strict=False):
+        pods = [pod for pod in pods if not pod.ending]
+        for _ in range(8 - len(pods)):
+            pods.append(Pod(server, rng.choice(SERVICES), rng.random() < 0.5, denials(0, 0, 1, 2)))
+        check_step(server, pods, step)
+        for pod in rng.sample(pods, 2):
+            change(pod)
+        check_step(server, pods, step + 1)
+
+
+def lender_loses_rights(f):
+    """a stream loses nothing when the token with which its lookups are made is narrowed"""
+    server = secured_server(f)
+    lender = Pod(server, "web", is_local=True)
+    lender.wait(0)
+    for step, denial in enumerate(DENIABLE):
+        other = Pod(server, "web", is_local=step % 2)
+        check_step(server, [lender, other], 2 * step + 1)
+        lender.rewrite([denial])
+        check_step(server, [lender, other], 2 * step + 2)
+        lender.stream.close()
+        lender = other
+
+
+def one_leaf(f):
+    """a further pod costs one lookup, and the shared leaf is renewed without its first token"""
+    server = secured_server(f)
+    first = Pod(server, "web", is_local=False)
+    first.wait(0)
+    lookups = metric(server, "xds_lookups")
+    others = [Pod(server, "web", is_local) for is_local in (True, False, True, False)]
+    check_step(server, others, 1)
+    soon(lambda: metric(server, "xds_lookups"), lookups + len(others))
+
+    def leaves():
+        return {pod.stream.held[SECRETS, "leaf:web"] for pod in others}
+
+    old = {first.stream.held[SECRETS, "leaf:web"]}
+    same(leaves(), old)
+    for is_local in (True, False):
+        reader = Pod(server, "web", is_local, access="read")
+        reader.wait(1)
+        same(reader.stream.log, [])
+    first.delete_token()
+    words = ["openssl", "ecparam", "-name", "prime256v1", "-genkey", "-noout"]
+    key = subprocess.check_output(words, text=True)
+    manage(
+        server,
+        "PUT",
+        "connect/ca/configuration",
+        {"Provider": "consul", "Config": {"PrivateKey": key}},
+    )
+    wait_for("one new leaf", lambda: len(leaves()) == 1 and leaves() != old)
+    same({first.stream.held[SECRETS, "leaf:web"]}, old)
+
+
+def terminating_gateways(f):
+    """each stream of a terminating gateway gets only the keys that its own token may have"""
+    server = secured_server(f)
+    Pod(server, "web", is_local=False).wait(0)
+    links = [{"Name": name} for name in SERVICES]
+    manage(
+        server, "PUT", "config", {"Kind": "terminating-gateway", "Name": "exit", "Services": links}
+    )
+    register(server, "virtual", {"Kind": "terminating-gateway", "Service": "exit", "Port": 8443})
+    streams = []
+    for name in SERVICES:
+        writes = "".join(f' service "{one}" {{ policy = "write" }}' for one in ("exit", name))
+        token = acls.token_with_rules(server, name, READ_ALL + writes)
+        streams.append(open_stream(server, "exit", token["SecretID"], "virtual"))
+        wait_for("a key", lambda name=name: f"leaf:{name}" in keys_of(streams[-1]))
+    same([keys_of(stream) for stream in streams], [{"leaf:web"}, {"leaf:api"}])
+
+
+def lenient_client(f):
+    """a client that allows by default gives no key to a token that the servers refuse"""
+    server = secured_server(f)
+    client = f.client("ours", "c1", "dc1", **acls.settings(default_policy="allow"), **MESH)
+    settle(server, client, token=MASTER)
+    manage(client, "PUT", "agent/service/register", {**proxy_of("web"), "Name": "web-proxy"})
+    rightful = open_stream(client, "web-proxy", MASTER, "ignored")
+    soon(lambda: keys_of(rightful), {"leaf:web"})
+    token = acls.token(server)["SecretID"]
+    other = open_stream(client, "web-proxy", token)
+    refusal = "method=ConnectCA.Sign right=service:write"
+    wait_for("the answer", lambda: keys_of(other) or refusal in server.logged())
+    same(keys_of(other), set())
+
+
+if __name__ == "__main__":
+    run_cases(random_rights, lender_loses_rights, one_leaf, terminating_gateways, lenient_client)
