@@ -305,6 +305,12 @@ view_defaults(struct view *v, const void *request)
 }
 
 void
+view_expect_defaults(struct view *v)
+{
+	v->range.is_set = v->range.skips_long = false;
+}
+
+void
 view_merge_defaults(struct view *v, struct slice kind, struct slice service,
     struct connect_proxy_config *proxy)
 {

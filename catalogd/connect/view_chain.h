@@ -4,6 +4,9 @@
 
 #include "catalogd/read/view.h"
 
+/* Call this before a walk whose rows get defaults. It must visit all rows,
+ * since they name the entries to watch. */
+void view_expect_defaults(struct view *);
 /* Merge the defaults into a reply's copy of an instance, if that is a proxy or
  * a gateway, and watch their entries. Clients cannot follow such a view. */
 void view_merge_defaults(struct view *, struct slice kind, struct slice service,

@@ -163,9 +163,6 @@ view_instances(struct view *v, const struct service_specific_request *q,
 	struct row *row;
 
 	view_expect_near(v, &q->source);
-	/* All rows are needed to know which defaults to watch. */
-	if (q->merges_defaults)
-		v->range.is_set = v->range.skips_long = false;
 	WALK_EACH(&walk, v, row) {
 		is_there = true;
 		if (tags_match(&SERVICE_OF(row)->tags, tags))

@@ -392,6 +392,8 @@ view_service_nodes(struct view *v, const void *request)
 
 	reply->service_nodes.items =
 	    arena_array(v->arena, 1, sizeof(*reply->service_nodes.items));
+	if (q->merges_defaults)
+		view_expect_defaults(v);
 	if (q->service_address.size > 0)
 		service_nodes_at(v, q);
 	else if (q->service_name.size == 0)

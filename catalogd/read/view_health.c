@@ -299,6 +299,8 @@ view_check_service_nodes(struct view *v, const void *request)
 	}
 	reply->nodes.items =
 	    arena_array(v->arena, 1, sizeof(*reply->nodes.items));
+	if (q->merges_defaults)
+		view_expect_defaults(v);
 	if (q->connect || q->ingress)
 		instances_in_mesh(v, q);
 	else
