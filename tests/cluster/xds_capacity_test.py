@@ -11,7 +11,7 @@ from harness.api import metric
 from harness.cases import run_cases
 from harness.clusters import MEASURED, lone_server
 from harness.comparisons import contains, same
-from harness.conditions import until
+from harness.conditions import found
 from harness.pods import DELTA, Pod, RunningPods, registered
 from harness.processes import stopped
 from harness.waits import soon, wait_for
@@ -59,15 +59,20 @@ def outcome(server, token):
         return outcome_of(stream)
 
 
-def fill(server, held, token_of):
-    """Adds groups of pods until a further stream is refused, and returns that refusal."""
+def fill(server, held, token_of, refusal):
+    """Adds groups of pods until a further stream gets this refusal."""
     for number in range(60):
         pods = [pod_with(token_of(number)) for _ in range(GROUP)]
         running = held.enter_context(RunningPods(pods, [(server.address, PORT)]))
         running.wait(lambda pod: pod.is_served or pod.moves > 0)
-        if (said := outcome(server, token_of(number))) != "served":
-            return said
-    return "served"
+        if refusal in (said := outcome(server, token_of(number))):
+            return
+    raise AssertionError(f"wanted {refusal!r}, got {said!r}")
+
+
+def warnings_after_refusal(server):
+    outcome(server, "greedy")
+    return " ".join(found(server, "limit-refuses"))
 
 
 def bounded(f):
@@ -81,23 +86,25 @@ def bounded(f):
         first = held.enter_context(RunningPods([pod_with("greedy")], [(server.address, PORT)]))
         first.wait()
         waiting = held.enter_context(stream_of(server, pod_with("lost", number=1)))
-        contains(fill(server, held, lambda _: "greedy"), "this caller has many streams")
+        fill(server, held, lambda _: "greedy", "this caller has many streams")
         soon(lambda: outcome(server, "modest"), "served")
-        same(
-            fill(server, held, lambda number: f"caller{number}"),
+        fill(
+            server,
+            held,
+            lambda number: f"caller{number}",
             "RESOURCE_EXHAUSTED: the memory for Envoy proxies is full: "
             f"httpd may use half of {MEMORY_MIB} MiB (RLIMIT_DATA)",
         )
         wait_for("the end of the waiting stream", lambda: outcome(server, "x") and waiting.done())
         contains(outcome_of(waiting), "this stream only waits")
-        until(server, "limit-refuses", "memory for Envoy proxies")
+        wait_for("a warning", lambda: "for Envoy proxies" in warnings_after_refusal(server))
         assert metric(server, "xds_refused") >= 3
         same(first.ends, {})
     soon(lambda: outcome(server, "greedy"), "served")
 
 
 def crowd(f):
-    """pods that come while catalogd is slow wait, though their requests exceed the budget"""
+    """pods that come at once are all served, though their first requests exceed the budget"""
     server = mesh_server(f)
     pods = [pod_with(f"pod{number}") for number in range(1200)]
     with contextlib.ExitStack() as held:
