@@ -126,10 +126,15 @@ on_answer(void *arg, const struct answer *answer)
 		reply_release(reply);
 	} else
 		has_changed = failure_take(a, answer->text);
-	if (!has_changed)
-		return;
-	audiences_choose(a);
-	a->changed(a->arg);
+	if (has_changed)
+		audiences_choose(a);
+	/* A change of rights is answered with the same index. The usual pause
+	 * after that would let the stream share while nobody judges its token.
+	 */
+	if (answer->err == ERR_OK && a->lookup.claim.size > 0)
+		longpoll_pause(&a->lookup.poll, SECONDS(0));
+	if (has_changed)
+		a->changed(a->arg);
 }
 
 /* --- Requests. --- */

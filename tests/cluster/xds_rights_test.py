@@ -216,6 +216,18 @@ def lender_loses_rights(f):
         lender = other
 
 
+def quick_changes(f):
+    """a right that is granted and withdrawn at once is gone before the next write"""
+    server = secured_server(f)
+    pods = [Pod(server, "web", is_local) for is_local in (True, False, False)]
+    check_step(server, pods, 1)
+    for step, denial in enumerate(DENIABLE, 2):
+        for pod in pods[:2]:
+            pod.rewrite()
+            pod.rewrite([denial])
+        check_step(server, pods, step)
+
+
 def one_leaf(f):
     """a further pod costs one lookup, and the shared leaf is renewed without its first token"""
     server = secured_server(f)
@@ -282,4 +294,11 @@ def lenient_client(f):
 
 
 if __name__ == "__main__":
-    run_cases(random_rights, lender_loses_rights, one_leaf, terminating_gateways, lenient_client)
+    run_cases(
+        random_rights,
+        lender_loses_rights,
+        quick_changes,
+        one_leaf,
+        terminating_gateways,
+        lenient_client,
+    )
