@@ -22,12 +22,12 @@ from envoy import fields
 
 from harness.acls import MASTER
 from harness.api import Http
+from harness.dataplane import WATCH
 from harness.grpc_calls import DATA, END_HEADERS, END_STREAM, HEADERS, RESET, SETTINGS, frame, head
 from harness.waits import soon
 from harness.xds_client import put
 
 DELTA = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources"
-WATCH = "/hashicorp.consul.serverdiscovery.ServerDiscoveryService/WatchServers"
 URL = b"type.googleapis.com/envoy."
 CLUSTERS, LISTENERS = URL + b"config.cluster.v3.Cluster", URL + b"config.listener.v3.Listener"
 ENDPOINTS = URL + b"config.endpoint.v3.ClusterLoadAssignment"
