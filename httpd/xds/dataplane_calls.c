@@ -3,8 +3,7 @@
  * the parameters of Envoy's bootstrap, and DNS questions.
  *
  * Source  docs/consul/connect.md 15
- * Tests   tests/cluster/dataplane_calls_test.py,
- *         tests/release/grpc_compare_test.py
+ * Tests   tests/cluster/dataplane_calls_test.py
  */
 #include "common/base/ip.h"
 #include "common/model/errors.h"

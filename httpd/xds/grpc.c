@@ -15,36 +15,14 @@
 #define STATE_BYTES	 2048 /* of a method, for the budget */
 #define DISMISSAL	 SECONDS(5)
 
-#define CONSUL_SERVICES "/hashicorp.consul."
-#define DATAPLANE	CONSUL_SERVICES "dataplane.DataplaneService/"
-
-static const struct {
-	const char *path;
-	const struct grpc_method *method;
-} methods[] = {
-	{ "/envoy.service.discovery.v2.AggregatedDiscoveryService/"
-	  "StreamAggregatedResources",
-	    &discovery_method },
-	{ "/envoy.service.discovery.v3.AggregatedDiscoveryService/"
-	  "DeltaAggregatedResources",
-	    &delta_method },
-	{ "/envoy.service.auth.v2.Authorization/Check", &check_method },
-	{ "/envoy.service.auth.v2alpha.Authorization/Check", &check_method },
-	{ DATAPLANE "GetSupportedDataplaneFeatures", &features_method },
-	{ DATAPLANE "GetEnvoyBootstrapParams", &bootstrap_method },
-	{ CONSUL_SERVICES "dns.DNSService/Query", &dns_method },
-	{ CONSUL_SERVICES "serverdiscovery.ServerDiscoveryService/WatchServers",
-	    &watch_servers_method },
-	{ CONSUL_SERVICES "acl.ACLService/Login", &login_method },
-	{ CONSUL_SERVICES "acl.ACLService/Logout", &logout_method },
-};
-
 struct grpc_call {
-	struct httpd *httpd;	     /* lent */
-	struct http2_stream *stream; /* lent */
-	struct conn *carrier;	     /* lent */
-	const char *path;	     /* of the method */
+	struct httpd *httpd;		 /* lent */
+	struct http2_stream *stream;	 /* lent */
+	struct conn *carrier;		 /* lent */
+	const char *path;		 /* of the method */
+	const struct grpc_route *routes; /* lent */
 	const struct grpc_method *method;
+	enum grpc_kind kind;
 	void *state; /* the method's; NULL before the head and after the end */
 	struct account *account; /* lent by the carrier */
 	size_t charged;
@@ -59,12 +37,6 @@ struct grpc_call {
 	bool is_plaintext;   /* see plaintext_begin() */
 	struct buf trailers; /* empty until the call is ended */
 };
-
-static bool
-is_discovery(const struct grpc_call *c)
-{
-	return (c->method == &discovery_method || c->method == &delta_method);
-}
 
 /* --- Responses. --- */
 
@@ -82,7 +54,7 @@ grpc_send(struct grpc_call *c, struct slice message)
 {
 	if (c->trailers.size > 0)
 		return;
-	if (!c->has_head && is_discovery(c))
+	if (!c->has_head && c->kind == GRPC_DISCOVERY)
 		c->is_plaintext = plaintext_begin(&c->httpd->xds, c->carrier);
 	head_put(c);
 	buf_put_u8(&c->out, false);
@@ -228,11 +200,11 @@ method_open(struct grpc_call *c)
 		grpc_end(c, GRPC_INTERNAL, "malformed headers");
 		return;
 	}
-	for (size_t i = 0; i < COUNT_OF(methods); i++)
-		if (head.method == HTTP_POST &&
-		    slice_is(head.path, methods[i].path)) {
-			c->path = methods[i].path;
-			c->method = methods[i].method;
+	for (const struct grpc_route *r = c->routes; r->path != NULL; r++)
+		if (head.method == HTTP_POST && slice_is(head.path, r->path)) {
+			c->path = r->path;
+			c->method = r->method;
+			c->kind = r->kind;
 		}
 	if (c->method == NULL)
 		grpc_end(c, GRPC_UNIMPLEMENTED, "unknown method %.*s: %s",
@@ -315,13 +287,14 @@ on_wake(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 	}
 }
 
-void *
-grpc_open(struct httpd *h, struct conn *carrier, struct http2_stream *stream,
-    struct account *account)
+struct grpc_call *
+grpc_call_new(struct httpd *h, const struct grpc_route *routes,
+    struct conn *carrier, struct http2_stream *stream, struct account *account)
 {
 	struct grpc_call *c = xcalloc(1, sizeof(*c));
 
 	c->httpd = h;
+	c->routes = routes;
 	c->carrier = carrier;
 	c->stream = stream;
 	c->account = account;
@@ -355,7 +328,7 @@ grpc_hurry(void *call)
 {
 	struct grpc_call *c = call;
 
-	if (is_discovery(c) || c->method == &watch_servers_method)
+	if (c->kind != GRPC_UNARY)
 		grpc_end(c, GRPC_UNAVAILABLE, "the agent restarts or stops");
 }
 
@@ -364,7 +337,7 @@ grpc_dismiss(void *call)
 {
 	struct grpc_call *c = call;
 
-	if (is_discovery(c))
+	if (c->kind == GRPC_DISCOVERY)
 		httpd_timer_set(c->httpd, &c->dismissal, DISMISSAL);
 }
 

@@ -13,6 +13,8 @@
 #include "httpd/conn/http2.h"
 #include "httpd/httpd.h"
 
+#define CONSUL_SERVICES "/hashicorp.consul."
+
 enum grpc_status {
 	GRPC_OK = 0,
 	GRPC_INVALID_ARGUMENT = 3,
@@ -37,10 +39,26 @@ struct grpc_method {
 	void (*close)(void *state);
 };
 
+enum grpc_kind {
+	GRPC_UNARY,
+	GRPC_ENDLESS,
+	GRPC_DISCOVERY, /* endless, and carries a proxy's private key */
+};
+
+struct grpc_route {
+	const char *path; /* NULL ends a table */
+	const struct grpc_method *method;
+	enum grpc_kind kind;
+};
+
 extern const struct grpc_method discovery_method, delta_method, check_method;
 extern const struct grpc_method features_method, login_method, logout_method;
 extern const struct grpc_method bootstrap_method, dns_method;
 extern const struct grpc_method watch_servers_method;
+
+/* For grpc_routes.c, which has the table. The table is lent for good. */
+struct grpc_call *grpc_call_new(struct httpd *, const struct grpc_route *,
+    struct conn *carrier, struct http2_stream *, struct account *);
 
 /* For conn_callbacks. grpc_wake() also serves to have `run` called. */
 void *grpc_open(struct httpd *, struct conn *carrier, struct http2_stream *,

@@ -9,7 +9,7 @@
  * method that echoes; http2_fuzz.c and xds_fuzz.c cover the layers around.
  *
  * Decoder  httpd/xds/grpc.c
- * Links    httpd/conn/budget.c httpd/core/parse.c
+ * Links    httpd/conn/budget.c httpd/core/parse.c httpd/xds/grpc_routes.c
  */
 #include <assert.h>
 #include <stdlib.h>

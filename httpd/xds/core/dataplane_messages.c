@@ -1,4 +1,8 @@
-/* Messages of consul-dataplane; see dataplane_messages.h. */
+/*
+ * Messages of consul-dataplane; see dataplane_messages.h.
+ *
+ * Tests  tests/cluster/dataplane_calls_test.py, tests/fuzz/xds_fuzz.c
+ */
 #include <assert.h>
 
 #include "common/model/dns_name.h"

@@ -4,7 +4,6 @@
  * Memory  texts point into the request
  * Errors  ERR_INVALID if a message is malformed
  * Source  pbdataplane, pbdns and pbserverdiscovery of Consul 1.14.3
- * Tests   tests/cluster/dataplane_calls_test.py, tests/fuzz/xds_fuzz.c
  */
 #ifndef HTTPD_XDS_DATAPLANE_MESSAGES_H
 #define HTTPD_XDS_DATAPLANE_MESSAGES_H
