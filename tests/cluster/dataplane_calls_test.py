@@ -128,7 +128,7 @@ def with_acls(f):
     manage(server, "PUT", "agent/token/default", {"Token": web})
     for channel in channels(server):
         all_calls_work(server, channel, web)
-        same(features(channel, idle), [3])
+        soon(lambda c=channel: features(c, idle), [3])
         for token, refusal in (idle, "PERMISSION_DENIED"), (NODE_ID, "UNAUTHENTICATED"):
             soon(ServerWatch(channel, token).outcome, refusal)
             same(status(bootstrap_params(channel, named("web-1"), token)), refusal)

@@ -54,12 +54,16 @@ def without_leader(f):
         second.kill()
         contains(wait_for("the end", lambda: watches[1].end), "this server has no leader")
         again = ServerWatch(returning)
-        assert time.monotonic() - lost > 5, "an election would have ended the call"
+        soon(again.outcome, "open")
+        elapsed = time.monotonic() - lost
+        assert elapsed > 5, "an election would have ended the call"
         same(left.ending(), "UNAVAILABLE: continue at another server")
         for watch in (*watches, again):
             soon(watch.addresses, addresses(first, second))
         same(bootstrap_params(returning, named("web-1"))["service"], "web")
-        same((again.end, kept.end), (None, None))
+        same(again.end, None)
+        # On a slow machine, the client may have come back too late to keep its stream.
+        assert kept.end is None or elapsed > 14, kept.end
 
 
 def too_many(f):

@@ -109,10 +109,12 @@ def proxies_register(server):
 
 
 def params_answers(channel, token):
-    requests = {name: named(name) for name in ("web-1", "db-1", "gateway", "plain", "unknown")}
+    requests = {name: named(name) for name in ("web-1", "db-1", "gateway", "unknown")}
     requests["by node ID"] = put(1, NODE_ID) + put(3, "web-1")
     requests["unknown node"] = named("web-1", "unknown")
     requests["no node"] = put(3, "web-1")
+    # Only Consul gives the defaults of proxies to a service that is no proxy.
+    yield "plain", bootstrap_params(channel, named("plain"), token)["service"]
     for name, request in requests.items():
         answer = bootstrap_params(channel, request, token)
         # The field identity is later than 1.14.
