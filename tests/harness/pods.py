@@ -44,7 +44,7 @@ PREFACE = (
 # Envoy lists its extensions in its first request, which makes 49 kB.
 EXTENSIONS = put(9, put(1, "x" * 120)) * 395
 ENVOY = put(6, "envoy") + put(8, put(1, put(1, 1), put(2, 36), put(3, 2))) + EXTENSIONS
-PODS_A_NODE, WRITERS, PAUSE = 25, 16, 0.5
+PODS_A_NODE, WRITERS, PAUSE, EVENTS_A_TURN = 25, 16, 0.5, 32
 
 
 def below(data, number, *path):
@@ -295,11 +295,14 @@ class RunningPods:
             self.poll.modify(fd, wanted)
 
     def run(self):
+        """New pods wait while this thread is busy, or its handshakes would time out."""
+        ready = []
         while not self.stop.is_set():
-            for _ in range(100):
+            for _ in range(EVENTS_A_TURN - len(ready)):
                 if self.due and self.due[0][0] <= time.monotonic():
                     self.connect(self.due.popleft()[1])
-            for fd, events in self.poll.poll(0.05):
+            ready = self.poll.poll(0.05)
+            for fd, events in ready:
                 self.serve(fd, events)
             while not self.pinged.empty():
                 connection = self.pinged.get()

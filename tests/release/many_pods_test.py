@@ -15,7 +15,7 @@ from harness.processes import memory_mib
 from harness.tap import Skip
 from harness.waits import soon, wait_for
 
-PODS, SERVICES, UPSTREAMS, PORT, PATIENCE = 10_000, 1000, 5, 8503, 300
+PODS, SERVICES, UPSTREAMS, PORT, PATIENCE = 10_000, 1000, 5, 8503, 600
 DENIAL_SECONDS = 5
 
 
