@@ -4,46 +4,10 @@
 #include "catalogd/acl/proxy_rights.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
-#include "catalogd/core/node.h"
-#include "catalogd/core/service.h"
 #include "catalogd/handlers.h"
 #include "envoy_json.h"
+#include "proxy_find.h"
 #include "view_chain.h"
-
-/* Returns the node of a request, or NULL. */
-static const struct node *
-node_meant(
-    const struct state *state, struct arena *arena, const struct proxy_query *q)
-{
-	struct row *row = q->node.size > 0 ? node_find(state, arena, q->node)
-					   : node_find_id(state, q->node_id);
-
-	return (row != NULL ? NODE_OF(row) : NULL);
-}
-
-/* Returns a copy of the instance of a request, or NULL. */
-static struct node_service *
-instance_meant(
-    const struct state *state, struct arena *arena, const struct proxy_query *q)
-{
-	const struct node *node = node_meant(state, arena, q);
-	struct node_service *copy;
-	struct row *row;
-
-	if (node == NULL ||
-	    (row = service_find(state, arena, node->node, q->id)) == NULL)
-		return (NULL);
-	copy = arena_alloc(arena, sizeof(*copy));
-	service_to_node_service(SERVICE_OF(row), arena, copy);
-	return (copy);
-}
-
-bool
-proxy_is_registered(
-    const struct state *state, struct arena *arena, const struct proxy_query *q)
-{
-	return (instance_meant(state, arena, q) != NULL);
-}
 
 /* A sidecar acts as its destination, and a gateway as itself. */
 static struct slice
@@ -67,7 +31,7 @@ on_proxy_config(struct daemon *d, struct call *call, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
 	const struct proxy_query *q = request;
-	const struct node_service *s = instance_meant(c->state, &c->scratch, q);
+	const struct node_service *s = proxy_find(c->state, &c->scratch, q);
 
 	if (s != NULL &&
 	    !judge_needs_stored(call, RESOURCE_SERVICE,
@@ -112,8 +76,8 @@ void
 view_proxy_config(struct view *v, const void *request)
 {
 	const struct proxy_query *q = request;
-	const struct node *node = node_meant(v->state, v->arena, q);
-	struct node_service *s = instance_meant(v->state, v->arena, q);
+	const struct node *node = proxy_find_node(v->state, v->arena, q);
+	struct node_service *s = proxy_find(v->state, v->arena, q);
 	struct proxy_found *reply = v->reply;
 
 	view_shows(v, GEN_NODES_TABLE, SLICE(""));

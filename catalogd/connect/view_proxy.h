@@ -11,12 +11,8 @@
 
 #include "catalogd/read/view.h"
 #include "common/daemon/daemon.h"
-#include "common/model/proxy_types.h"
 
 call_fn on_proxy_config;
 view_fn view_proxy_config;
-/* Returns whether the state has the instance that a request names. */
-bool proxy_is_registered(
-    const struct state *, struct arena *, const struct proxy_query *);
 
 #endif

@@ -2,7 +2,7 @@
 #include "catch_up.h"
 #include "catalogd/acl/dc_role.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/connect/view_proxy.h"
+#include "catalogd/connect/proxy_find.h"
 #include "catalogd/core/acl.h"
 #include "peer.h"
 
@@ -62,7 +62,7 @@ lacks_row(const struct catching_up *w)
 
 	return (w->call->method == METHOD_Internal_ProxyConfig &&
 		!q->is_for_proxy &&
-		!proxy_is_registered(w->owner->state, &w->call->arena, q));
+		proxy_find(w->owner->state, &w->call->arena, q) == NULL);
 }
 
 static void

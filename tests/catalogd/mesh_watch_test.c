@@ -5,6 +5,7 @@
 #include "catalogd/core/entries.h"
 #include "common/model/entry.h"
 #include "common/model/gateway_types.h"
+#include "common/model/proxy_types.h"
 #include "watching.h"
 
 #define NAMES 6
