@@ -7,6 +7,7 @@
 #include "common/ipc/proxy_claim.h"
 #include "common/model/errors.h"
 #include "common/model/proxy_types.h"
+#include "httpd/xds/core/division.h"
 #include "lookup.h"
 
 struct admission {
@@ -20,6 +21,7 @@ struct admission {
 	void (*changed)(void *);
 	void *arg;
 	struct lookup lookup;
+	struct resource_name *upstreams; /* a reference */
 	struct lender places[REACH_COUNT];
 };
 
@@ -27,6 +29,12 @@ struct reply *
 admission_reply(const struct admission *a)
 {
 	return (a->lookup.reply);
+}
+
+struct slice
+admission_upstreams(const struct admission *a)
+{
+	return (a->upstreams->text);
 }
 
 struct slice
@@ -110,6 +118,26 @@ failure_take(struct admission *a, struct slice error)
 	return (lookup_fail(&a->lookup, error));
 }
 
+/* The upstreams can be most of a registration, so streams share their bytes.
+ * Returns whether anything has changed. */
+static bool
+reply_take(struct admission *a, struct reply *reply)
+{
+	struct resource_names *shared = &a->httpd->xds.names;
+	struct buf whole = reply->bytes, upstreams = { 0 };
+	struct resource_name *old = a->upstreams;
+	bool has_changed;
+
+	buf_init(&reply->bytes);
+	division_detach(buf_slice(&whole), &reply->bytes, &upstreams);
+	a->upstreams = names_hold(shared, buf_slice(&upstreams));
+	has_changed = lookup_set(&a->lookup, reply) || a->upstreams != old;
+	names_release(shared, old);
+	buf_deinit(&upstreams);
+	buf_deinit(&whole);
+	return (has_changed);
+}
+
 static void
 on_answer(void *arg, const struct answer *answer)
 {
@@ -120,8 +148,7 @@ on_answer(void *arg, const struct answer *answer)
 		struct reply *reply = reply_new(answer);
 
 		longpoll_next(&a->lookup.poll, reply_index(reply));
-		has_changed =
-		    lookup_set(&a->lookup, reply) || a->has_lost_rights;
+		has_changed = reply_take(a, reply) || a->has_lost_rights;
 		a->has_lost_rights = false;
 		reply_release(reply);
 	} else
@@ -212,6 +239,7 @@ admission_new(struct httpd *h, struct proxy_name name, struct slice token,
 	a->is_local =
 	    !config->is_server || name.node.size == 0 ||
 	    slice_equal_fold(name.node, slice_of_text(config->node_name));
+	a->upstreams = names_hold(&h->xds.names, SLICE(""));
 	a->changed = changed;
 	a->arg = arg;
 	lookup_start(h, &a->lookup, &kind, a);
@@ -225,6 +253,7 @@ admission_free(struct admission *a)
 		return;
 	audiences_leave(a->places);
 	lookup_deinit(a->httpd, &a->lookup);
+	names_release(&a->httpd->xds.names, a->upstreams);
 	explicit_bzero(a->texts.data, a->texts.size);
 	buf_deinit(&a->texts);
 	free(a);

@@ -31,8 +31,10 @@ void admission_free(struct admission *); /* NULL is fine */
 
 /* All results are lent until the next change. */
 
-/* Returns an encoded proxy_found, or NULL. */
+/* Returns an encoded proxy_found without upstreams, or NULL. */
 struct reply *admission_reply(const struct admission *);
+/* Returns the upstreams of that reply, for division_make(). */
+struct slice admission_upstreams(const struct admission *);
 /* Returns why there is no reply. The text is empty before the first answer. */
 struct slice admission_error(const struct admission *);
 /* Returns the error for which the reply may be outdated, or an empty text. */

@@ -54,10 +54,10 @@ registration_divide(
 	struct admission *admission = a->owner.admission;
 	const struct reply *reply = admission_reply(admission);
 
-	return (
-	    reply != NULL &&
-	    admission_audience(admission, REACH_SERVICE) != NULL &&
-	    division_make(buf_slice(&reply->bytes), a->owner.api, arena, out));
+	return (reply != NULL &&
+		admission_audience(admission, REACH_SERVICE) != NULL &&
+		division_make(buf_slice(&reply->bytes),
+		    admission_upstreams(admission), a->owner.api, arena, out));
 }
 
 /* Returns those of Envoy's clusters that may become aliases in this unit. */

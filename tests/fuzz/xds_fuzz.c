@@ -300,10 +300,13 @@ units_try(struct build_input in, const struct json *list, struct delta *d,
 {
 	struct slice registration =
 	    reply_make(&proxy_found_type, list->first, arena);
+	struct buf rest = { 0 }, upstreams = { 0 };
 	struct division division;
 
+	division_detach(registration, &rest, &upstreams);
 	in.api = d != NULL ? XDS_V3 : XDS_V2;
-	if (!division_make(registration, in.api, arena, &division))
+	if (!division_make(arena_take(arena, &rest),
+		arena_take(arena, &upstreams), in.api, arena, &division))
 		return;
 	for (in.unit = 0; in.unit < STREAM_UNIT_COUNT; in.unit++) {
 		in.subject = division.subjects[in.unit];

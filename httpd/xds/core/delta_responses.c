@@ -1,4 +1,8 @@
-/* Sends an Envoy what has changed; see delta.h. */
+/*
+ * Sends an Envoy what has changed; see delta.h.
+ *
+ * Tests  tests/httpd/delta_test.c
+ */
 #include <assert.h>
 
 #include "common/codec/protobuf.h"

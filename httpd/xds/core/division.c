@@ -1,4 +1,8 @@
-/* Divides a registration among the units of builds; see division.h. */
+/*
+ * Divides a registration among the units of builds; see division.h.
+ *
+ * Tests  tests/cluster/xds_sharing_test.py
+ */
 #include <string.h>
 #include <sys/param.h>
 
@@ -92,18 +96,46 @@ has_separate_upstreams(const struct agent_service *s)
 	return (true);
 }
 
+void
+division_detach(
+    struct slice registration, struct buf *rest, struct buf *upstreams)
+{
+	struct connect_proxy_config detached = { 0 }, *p = NULL;
+	struct proxy_found found = { 0 };
+	struct arena arena = { 0 };
+
+	if (type_decode_all(&proxy_found_type, registration, &arena, &found) !=
+	    ERR_OK) {
+		arena_deinit(&arena);
+		return;
+	}
+	if (found.services.count > 0)
+		p = found.services.items[0].proxy;
+	if (p != NULL) {
+		detached.upstreams = p->upstreams;
+		p->upstreams.count = 0;
+	}
+	found.meta = (struct query_meta){ 0 };
+	type_encode(&proxy_found_type, &found, rest);
+	type_encode(&connect_proxy_config_type, &detached, upstreams);
+	arena_deinit(&arena);
+}
+
 bool
-division_make(struct slice registration, enum xds_api api, struct arena *arena,
-    struct division *out)
+division_make(struct slice rest, struct slice upstreams, enum xds_api api,
+    struct arena *arena, struct division *out)
 {
 	struct proxy_found found = { 0 };
+	struct connect_proxy_config detached = { 0 };
 	struct agent_service *s;
 
-	if (type_decode_all(&proxy_found_type, registration, arena, &found) !=
-		ERR_OK ||
+	if (type_decode_all(&connect_proxy_config_type, upstreams, arena,
+		&detached) != ERR_OK ||
+	    type_decode_all(&proxy_found_type, rest, arena, &found) != ERR_OK ||
 	    found.services.count == 0 || !build_takes(found.services.items))
 		return (false);
 	s = found.services.items;
+	s->proxy->upstreams = detached.upstreams;
 	*out = (struct division){ slice_or(
 	    s->proxy->destination_service_name, s->service) };
 	if (api == XDS_V3)
@@ -113,7 +145,6 @@ division_make(struct slice registration, enum xds_api api, struct arena *arena,
 		out->subjects[UNIT_UPSTREAMS] = upstreams_subject(s, arena);
 		s->proxy->upstreams.count = 0;
 	}
-	found.meta = (struct query_meta){ 0 };
 	out->subjects[UNIT_PROXY] = subject_encode(&found, arena);
 	return (true);
 }

@@ -19,9 +19,12 @@ struct division {
 	struct slice subjects[STREAM_UNIT_COUNT];
 };
 
-/* Divide an encoded proxy_found. Returns false if it has no proxy or gateway.
- */
-bool division_make(
-    struct slice registration, enum xds_api, struct arena *, struct division *);
+/* Move the upstreams out of an encoded proxy_found, so that sidecars can share
+ * their bytes. Appends nothing if it is malformed. */
+void division_detach(
+    struct slice registration, struct buf *rest, struct buf *upstreams);
+/* Divide those two. Returns false if they have no proxy or gateway. */
+bool division_make(struct slice rest, struct slice upstreams, enum xds_api,
+    struct arena *, struct division *);
 
 #endif

@@ -1,4 +1,8 @@
-/* Shares the names of resources; see names.h. */
+/*
+ * Shares the names of resources; see names.h.
+ *
+ * Tests  tests/httpd/delta_test.c
+ */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,6 @@
 /*
- * Keeps one copy of each resource's name for all streams of an agent.
+ * Keeps one copy of each resource's name for all streams of an agent, and
+ * likewise of each encoded list of upstreams.
  *
  * Limits  names are told apart by a hash of 64 bits, so the seed must be secret
  * Tests   tests/httpd/delta_test.c

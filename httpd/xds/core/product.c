@@ -1,4 +1,8 @@
-/* Shares the results of builds; see product.h. */
+/*
+ * Shares the results of builds; see product.h.
+ *
+ * Tests  tests/httpd/delta_test.c
+ */
 #include <assert.h>
 #include <stdlib.h>
 
