@@ -177,14 +177,14 @@ render_node_service_list(const struct view *view, const void *const *replies,
 }
 
 static void
-node_ask(struct request *r, enum method method, render_fn *render)
+node_ask(struct request *r, enum method method, render_fn *render,
+    bool merges_defaults)
 {
 	struct node_specific_request q = { .datacenter = request_datacenter(r),
-		.node = r->argument };
+		.node = r->argument,
+		.merges_defaults = merges_defaults };
 	struct view view = { .render = render };
 
-	q.merges_defaults = method == METHOD_Catalog_NodeServiceList &&
-			    query_has(&r->query, "merge-central-config");
 	if (!request_options(r, &q.options))
 		return;
 	if (r->argument.size == 0)
@@ -196,11 +196,12 @@ node_ask(struct request *r, enum method method, render_fn *render)
 void
 api_catalog_node(struct request *r)
 {
-	node_ask(r, METHOD_Catalog_NodeServices, render_node_services);
+	node_ask(r, METHOD_Catalog_NodeServices, render_node_services, false);
 }
 
 void
 api_catalog_node_services(struct request *r)
 {
-	node_ask(r, METHOD_Catalog_NodeServiceList, render_node_service_list);
+	node_ask(r, METHOD_Catalog_NodeServiceList, render_node_service_list,
+	    query_has(&r->query, "merge-central-config"));
 }
