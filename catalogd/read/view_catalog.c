@@ -287,23 +287,6 @@ view_usage(struct view *v, const void *request UNUSED)
 
 /* --- Instances of one service. --- */
 
-const struct slice_list *
-tags_wanted(struct view *v, const struct service_specific_request *q)
-{
-	static const struct slice_list none;
-	struct slice_list *one;
-
-	if (!q->tag_filter)
-		return (&none);
-	if (q->service_tag.size == 0)
-		return (&q->service_tags);
-	one = arena_alloc(v->arena, sizeof(*one)); /* one tag: older agents */
-	one->items = arena_alloc(v->arena, sizeof(*one->items));
-	one->items[0] = q->service_tag;
-	one->count = 1;
-	return (one);
-}
-
 static bool
 address_matches(const struct service_row *service, struct slice address)
 {
