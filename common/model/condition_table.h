@@ -135,10 +135,10 @@
 	    "An upgrade has replaced only some of the agent's daemons.", \
 	    "Finish the upgrade with proconsul restart. See 'Steps' in proconsul help upgrade.") \
 	X(PROXY_FROZEN, "proxy-frozen", DEGRADED, "ProxyFrozen", " has an Envoy whose rules or certificates are not updated", \
-	    "The agent cannot read the intentions or get the certificate of one of its Envoy proxies, has ended that proxy's stream, or gets no confirmation of new rules. New denials may not take effect there. Only this agent reports the condition.", \
+	    "The agent cannot read the intentions or get the certificate of one of its Envoy proxies, has ended that proxy's stream, or gets no confirmation of new rules. New denials may not take effect there. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent.", \
 	    "Correct the cause that is named. If Envoy's token is gone, restart Envoy with a new one. See 'Intentions' in proconsul help envoy.md.") \
 	X(PROXY_REJECTS, "proxy-rejects", DEGRADED, "ProxyRejects", " has an Envoy that lacks a part of its configuration", \
-	    "An Envoy proxy of this agent has rejected a resource, or the agent cannot build a part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition.", \
+	    "An Envoy proxy of this agent has rejected a resource, or the agent cannot build a part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent.", \
 	    "Correct the cause that is named. See 'Envoy gets only part of its configuration' in proconsul help envoy.md.") \
 	\
 	X(DUTY_FALTERS, "duty-falters", WARNING, "DutyFalters", " falters at a duty", \
@@ -203,10 +203,10 @@
 	    "One of the agent's certificates, the last of its CA certificates, or the Connect root certificate expires within 30 days. Certificates that are renewed automatically do not count.", \
 	    "Renew it in time. See 'Certificates have expired' in proconsul help troubleshooting.") \
 	X(PROXY_OMITS, "proxy-omits", WARNING, "ProxyOmits", " omits a part of an Envoy's configuration", \
-	    "The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because proconsul lacks the feature, or because a lookup keeps failing. Only this agent reports the condition.", \
+	    "The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because proconsul lacks the feature, or because a lookup keeps failing. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent.", \
 	    "Correct the configuration entry, service registration or lookup that is named. See 'Envoy gets only part of its configuration' in proconsul help envoy.md.") \
 	X(PROXY_DRAINS, "proxy-drains", WARNING, "ProxyDrains", " has an Envoy that may still hold old connections", \
-	    "The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections from before. Intentions do not apply to the requests on them. Only this agent reports the condition.", \
+	    "The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections from before. Intentions do not apply to the requests on them. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent.", \
 	    "Wait for Envoy's drain time to pass, or restart the Envoys that are named. See 'Changing the protocol from tcp to http' in proconsul help envoy-intentions.") \
 	X(REPLICATION_OMITS, "replication-omits", WARNING, "ReplicationOmits", " cannot replicate everything", \
 	    "A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not have. It is left out in that datacenter, and such an intention denies connections there.", \

@@ -343,7 +343,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent cannot read the intentions or get the certificate of one of its Envoy proxies, has ended that proxy's stream, or gets no confirmation of new rules. New denials may not take effect there. Only this agent reports the condition."
+          summary: "{{ $labels.instance }} reports: The agent cannot read the intentions or get the certificate of one of its Envoy proxies, has ended that proxy's stream, or gets no confirmation of new rules. New denials may not take effect there. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent."
           description: "proconsul status there names the cause. Correct the cause that is named. If Envoy's token is gone, restart Envoy with a new one. See 'Intentions' in proconsul help envoy.md."
 
       - alert: ProconsulProxyRejects
@@ -351,7 +351,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected a resource, or the agent cannot build a part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition."
+          summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected a resource, or the agent cannot build a part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent."
           description: "proconsul status there names the cause. Correct the cause that is named. See 'Envoy gets only part of its configuration' in proconsul help envoy.md."
 
       - alert: ProconsulDutyFalters
@@ -495,7 +495,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because proconsul lacks the feature, or because a lookup keeps failing. Only this agent reports the condition."
+          summary: "{{ $labels.instance }} reports: The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because proconsul lacks the feature, or because a lookup keeps failing. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent."
           description: "proconsul status there names the cause. Correct the configuration entry, service registration or lookup that is named. See 'Envoy gets only part of its configuration' in proconsul help envoy.md."
 
       - alert: ProconsulProxyDrains
@@ -503,7 +503,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections from before. Intentions do not apply to the requests on them. Only this agent reports the condition."
+          summary: "{{ $labels.instance }} reports: The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections from before. Intentions do not apply to the requests on them. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent."
           description: "proconsul status there names the cause. Wait for Envoy's drain time to pass, or restart the Envoys that are named. See 'Changing the protocol from tcp to http' in proconsul help envoy-intentions."
 
       - alert: ProconsulReplicationOmits
