@@ -9,6 +9,7 @@
 #include "common/model/errors.h"
 #include "facts.h"
 #include "httpd/connect/leaves.h"
+#include "httpd/xds/core/instances.h"
 #include "lookup.h"
 
 #define POLL SECONDS(10)
@@ -195,6 +196,8 @@ on_answer(void *arg, const struct answer *answer)
 		return;
 	}
 	reply = reply_new(answer);
+	if (f->kind == FACT_INSTANCES)
+		instances_reduce(fact_key(f), &reply->bytes);
 	reply_take(f, reply);
 	reply_release(reply);
 }

@@ -142,4 +142,18 @@ def catalog_node(f):
     wait_for("another", lambda: "envoy_local_cluster_json is ignored" in server.logged())
 
 
-run_cases(rollout, own_settings, other_datacenter, catalog_node)
+def filter_on_upstreams(f):
+    """a mesh gateway can select a subset by the upstreams of its instances"""
+    server = server_start(f)
+    (pod,) = registered(server, 1, SERVICES, UPSTREAMS)
+    register(server, {"Node": "n", "Address": "192.0.2.2", "Service": {"Service": pod.service}})
+    subsets = {"calling": {"Filter": "Service.Proxy.Upstreams is not empty"}}
+    entry = {"Kind": "service-resolver", "Name": pod.service, "Subsets": subsets}
+    acls.manage(server, "PUT", "config", entry)
+    gateway = {"Kind": "mesh-gateway", "Name": "gateway", "Port": 8443}
+    acls.manage(server, "PUT", "agent/service/register", gateway)
+    stream = DeltaStream(connect(f"{server.host}:{PORT}"), "gateway", acls.MASTER)
+    soon(lambda: sum(b"198.18.0.1" in data for data in stream.resources(ENDPOINTS).values()), 2)
+
+
+run_cases(rollout, filter_on_upstreams, own_settings, other_datacenter, catalog_node)

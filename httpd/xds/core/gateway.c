@@ -9,6 +9,7 @@
 
 #include "common/base/ip.h"
 #include "common/match/filter.h"
+#include "instances.h"
 #include "parts.h"
 
 /* A cluster of the gateway. */
@@ -235,14 +236,18 @@ service_emit(struct build *b, struct gateway *g, struct exit e)
 {
 	struct service_specific_request request = { .service_name = e.name,
 		.connect = e.link == NULL };
-	const struct indexed_check_service_nodes *reply =
-	    build_want(b, FACT_INSTANCES, e.name, &request);
+	const struct indexed_check_service_nodes *reply;
 	const struct resolver_entry *found = MAP_FIND(g->resolvers, e.name);
 	static const struct config_entry none;
 	const struct config_entry *resolver =
 	    found != NULL ? found->entry : &none;
 	struct exit unnamed, subset;
 
+	EACH(it, resolver->subsets)
+		request.options.filter =
+		    slice_or(instances_filter_for(it->value.filter),
+			request.options.filter);
+	reply = build_want(b, FACT_INSTANCES, e.name, &request);
 	if (reply == NULL || reply->nodes.count == 0)
 		return;
 	e.sni = FORMAT(b, "%.*s.default.%.*s.internal.%.*s", SLICE_ARGS(e.name),
