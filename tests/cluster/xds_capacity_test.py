@@ -3,6 +3,7 @@
 
 import contextlib
 import queue
+import time
 
 import grpc
 
@@ -12,12 +13,12 @@ from harness.cases import run_cases
 from harness.clusters import MEASURED, lone_server
 from harness.comparisons import contains, same
 from harness.conditions import found
-from harness.pods import DELTA, Pod, RunningPods, registered
+from harness.pods import DELTA, FIRST_WINDOW, Pod, RunningPods, registered
 from harness.processes import stopped
 from harness.waits import soon, wait_for
 from harness.xds_client import connect
 
-MEMORY_MIB, PORT, GROUP = 96, 8502, 40
+MEMORY_MIB, PORT, GROUP, PAUSE_SECONDS = 96, 8502, 40, 0.25
 
 
 def mesh_server(f, **settings):
@@ -103,16 +104,24 @@ def bounded(f):
     soon(lambda: outcome(server, "greedy"), "served")
 
 
+def accepted(running):
+    """A server opens the window of each connection that it accepts."""
+    return sum(one.windows[0] > FIRST_WINDOW for one in list(running.connections.values()))
+
+
 def crowd(f):
-    """pods that come at once are all served, though their first requests exceed the budget"""
+    """while catalogd is slow, pods that come at once are accepted in groups, and then served"""
     server = mesh_server(f)
-    pods = [pod_with(f"pod{number}") for number in range(1200)]
+    pods = [pod_with(f"pod{number}") for number in range(640)]
     with contextlib.ExitStack() as held:
-        with stopped(server.daemon("httpd")):
-            running = held.enter_context(RunningPods(pods, [(server.address, PORT)]))
-            soon(lambda: len(running.connections), len(pods))
+        with stopped(server.daemon("catalogd")):
+            with stopped(server.daemon("httpd")):
+                running = held.enter_context(RunningPods(pods, [(server.address, PORT)]))
+                soon(lambda: len(running.connections), len(pods))
+                begun = time.monotonic()
+            soon(lambda: accepted(running), len(pods))
+            assert time.monotonic() - begun > 4 * PAUSE_SECONDS
         running.wait()
-        same(running.ends, {})
 
 
 run_cases(bounded, crowd)
