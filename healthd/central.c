@@ -127,7 +127,7 @@ on_answer(void *arg, const struct answer *answer)
 		longpoll_wake(&f->poll);
 	} else {
 		if (s != NULL)
-			mode_report(f, s, reply->mode);
+			mode_report(f, s, reply->defaults.mode);
 		if (s != NULL && !c->is_enabled)
 			lack_report(f, s, &reply->defaults);
 		else if (s != NULL &&

@@ -1,9 +1,12 @@
 /* The descriptions of the tables; see tables.h. */
 #include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
 
 #include "common/model/enroll_types.h"
 #include "common/model/safeguard_types.h"
 #include "common/model/shared_types.h"
+#include "common/model/virtual_types.h"
 #include "common/model/withdrawal_types.h"
 #include "packer.h"
 #include "tables.h"
@@ -71,6 +74,21 @@ machine_claim(const void *object)
 
 	return (slice_equal(machine->role, ENROLL_SERVER) ? CLAIM_OPERATOR
 							  : CLAIM_WORK);
+}
+
+static void
+virtual_ip_keys(struct packer *p, const void *object, struct slice *keys)
+{
+	const struct virtual_ip *ip = object;
+	char number[17], since[17];
+
+	snprintf(number, sizeof(number), "%016" PRIx64, ip->number);
+	snprintf(since, sizeof(since), "%016" PRIx64, ip->idle_since);
+	PACK_KEY(p, &keys[0], ip->service);
+	if (ip->service.size > 0)
+		PACK_KEY(p, &keys[1], slice_of_text(number));
+	if (ip->idle_since > 0)
+		PACK_KEY(p, &keys[2], slice_of_text(since), ip->service);
 }
 
 static void
@@ -306,6 +324,18 @@ const struct table_description state_tables[TABLE_COUNT] = {
 		.one_row = "a replacement of the CA or the tokens",
 		.keys = trust_keys,
 		.claim = operator_claim,
+	},
+	[TABLE_VIRTUAL_IPS] = {
+		.name = "virtual addresses",
+		.type = &virtual_ip_type,
+		.record = FSM_VIRTUAL_IP,
+		.order = ORDER_VIRTUAL_IPS,
+		.order_count = 3,
+		.digest = DIGEST_OTHERS,
+		.since = LEVEL_TRANSPARENT,
+		.one_row = "virtual addresses",
+		.keys = virtual_ip_keys,
+		.index = "proconsul-virtual-ips",
 	},
 	[TABLE_KEPT] = {
 		.order = ORDER_KEPT,

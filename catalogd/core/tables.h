@@ -41,10 +41,11 @@ enum table {
 	TABLE_WITHDRAWALS,
 	TABLE_SAFEGUARDS, /* limits and floors */
 	TABLE_JOIN_TOKENS,
-	TABLE_MACHINES, /* that have enrolled */
-	TABLE_SHARED,	/* definitions of shared services */
-	TABLE_TRUST,	/* of enrolled machines; one row at most */
-	TABLE_KEPT,	/* records that we only pass on to our snapshots */
+	TABLE_MACHINES,	   /* that have enrolled */
+	TABLE_SHARED,	   /* definitions of shared services */
+	TABLE_TRUST,	   /* of enrolled machines; one row at most */
+	TABLE_VIRTUAL_IPS, /* and their counter */
+	TABLE_KEPT,	   /* records that we only pass on to our snapshots */
 	TABLE_INDEXES,
 	TABLE_EVENTS, /* user events; only in the journal and the change log */
 	TABLE_COUNT,
@@ -111,6 +112,9 @@ enum order {
 	ORDER_ROLES_BY_NAME,	/* name */
 	ORDER_BINDING_RULES,	/* id */
 	ORDER_AUTH_METHODS,	/* name */
+	ORDER_VIRTUAL_IPS,	/* service; "" for the counter */
+	ORDER_VIRTUAL_IPS_AT,	/* number; without the counter */
+	ORDER_VIRTUAL_IPS_IDLE, /* IdleSince, service; only idle ones */
 	ORDER_INDEXES,		/* name */
 	ORDER_KEPT,		/* number */
 
@@ -126,6 +130,10 @@ enum order {
 	ORDER_TOKENS_OF_METHOD,	 /* links, by KEY(auth method) */
 	ORDER_ENTRY_LINKS,	 /* linked service, kind, name; counters */
 	ORDER_MESH_NAMES,	 /* destination, bytes of the name; counters */
+	/* These count the claims to ClusterIPs and manual addresses. */
+	ORDER_IP_CLAIMS,       /* address, inverted index, service */
+	ORDER_IP_CLAIMS_OF,    /* service, address */
+	ORDER_DIALED_DIRECTLY, /* destination; counters of such proxies */
 
 	ORDER_LATEST,  /* bytes of a key; its newest change */
 	ORDER_CHANGES, /* index, sequence; one for each track */

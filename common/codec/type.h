@@ -71,7 +71,10 @@ enum kind {
 #define WIRE_ENVOY     0xe0 /* WIRE_NEWER, for settings of Envoy since 1.8.7+11 */
 #define WIRE_MESH      0x1e0 /* the same, since 15.0.0 */
 #define WIRE_SESSION   0x9e0 /* the same, since 16.0.0 */
-#define WIRE_AUTO      0x200 /* earlier servers may lose the text TLS_AUTO */
+/* The same, since 19.2.0. The bits 0xf000 belong to secret_kinds.h. */
+#define WIRE_TRANSPARENT 0x109e0
+/* Earlier servers may lose the word for the default; see field_is_auto(). */
+#define WIRE_AUTO 0x200
 /* A refused field (newer.h) that is kept while it asks for nothing, so that it
  * is read back. Earlier servers may lose it. A peer is always kept. */
 #define WIRE_BLANK (0x400 | WIRE_OMITEMPTY | JSON_OMITEMPTY)
@@ -134,7 +137,7 @@ struct shape; /* type_shape.h */
  * of these pages. */
 struct field {
 	uint32_t limit;
-	uint16_t flags;
+	uint32_t flags;
 	uint16_t offset; /* in the C struct */
 	uint8_t kind;
 	uint8_t name_size;

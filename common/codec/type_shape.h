@@ -106,15 +106,19 @@ kind_is_empty(enum kind kind, const void *at)
 static inline bool
 field_is_blank(const struct field *f)
 {
-	return ((f->flags & WIRE_BLANK) == WIRE_BLANK);
+	return ((f->flags & WIRE_BLANK) == WIRE_BLANK ||
+		(f->flags & WIRE_TRANSPARENT) == WIRE_TRANSPARENT);
 }
 
 /* Returns whether a value is a word for the default, and so as good as none. */
 static inline bool
 field_is_auto(const struct field *f, const void *at)
 {
+	bool is_mode = (f->flags & WIRE_TRANSPARENT) == WIRE_TRANSPARENT;
+
 	return ((f->flags & WIRE_AUTO) != 0 &&
-		slice_is(*(const struct slice *)at, "TLS_AUTO"));
+		slice_is(*(const struct slice *)at,
+		    is_mode ? "direct" : "TLS_AUTO"));
 }
 
 static inline struct slice

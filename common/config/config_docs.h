@@ -40,6 +40,9 @@
 	X("proxy.local_service_address", "Where the proxy reaches the service.") \
 	X("proxy.local_service_port", "Where the proxy reaches the service.") \
 	X("proxy.mesh_gateway.mode", "Which gateways the proxy uses.") \
+	X("proxy.mode", "direct, or transparent if the service's connections are redirected to the proxy.") \
+	X("proxy.transparent_proxy.dialed_directly", "Let transparent proxies call this instance at its own address.") \
+	X("proxy.transparent_proxy.outbound_listener_port", "The port to which outgoing connections are redirected; 15001 by default.") \
 	X("proxy.upstreams", "Services that the proxy reaches: config, datacenter, destination_name, destination_namespace, destination_type, local_bind_address, local_bind_port, mesh_gateway.") \
 	X("socket_path", "Unix socket of the service; only stored and shown.") \
 	X("tagged_addresses", "More addresses by name: address and port.") \

@@ -116,6 +116,10 @@
 	F(STR, _, text_format, "text_format", 0, 0) \
 	F(STR, _, type, "type", 0, 0)
 
+#define CONFIG_TRANSPARENCY(F) \
+	F(BOOL, _, is_dialed_directly, "dialed_directly", 0, 0) \
+	F(INT, _, outbound_port, "outbound_listener_port", 0, 0)
+
 #define CONFIG_PROXY(F) \
 	F(PTR, config_access_logs, access_logs, "access_logs", 0, 0) \
 	F(MAP_ANY, _, config, "config", 0, SECRET_KIND(service_map)) \
@@ -125,6 +129,8 @@
 	F(STR, _, local_service_address, "local_service_address", 0, 0) \
 	F(INT, _, local_service_port, "local_service_port", 0, 0) \
 	F(STRUCT, config_mesh_gateway, mesh_gateway, "mesh_gateway", 0, 0) \
+	F(STR, _, mode, "mode", 0, 0) \
+	F(PTR, config_transparency, transparency, "transparent_proxy", 0, 0) \
 	F(LIST, config_upstream, upstreams, "upstreams", 0, 0)
 
 #define CONFIG_SERVICE(F) \
@@ -161,6 +167,7 @@
 	X(config_expose_path, expose_path, CONFIG_EXPOSE_PATH) \
 	X(config_expose, expose_config, CONFIG_EXPOSE) \
 	X(config_access_logs, access_logs, CONFIG_ACCESS_LOGS) \
+	X(config_transparency, transparency, CONFIG_TRANSPARENCY) \
 	X(config_proxy, connect_proxy_config, CONFIG_PROXY) \
 	X(config_service, service_definition, CONFIG_SERVICE)
 

@@ -18,6 +18,10 @@ usable_check(const struct connect_proxy_config *p, struct config_errors *errors)
 	if (mistake != NULL)
 		config_errors_add(errors, "Proxy.%s", mistake);
 	arena_deinit(&arena);
+	if (type_find_newer(&connect_proxy_config_type, p, WIRE_TRANSPARENT)
+		.size > 0)
+		config_errors_add(errors,
+		    "a transparent proxy is not supported by proconsul");
 	for (size_t i = 0; i < p->upstreams.count; i++)
 		if ((uint64_t)p->upstreams.items[i].local_bind_port > PORT_MAX)
 			config_errors_add(errors,

@@ -4,10 +4,12 @@
 
 #include "common/model/compare_types.h"
 #include "common/model/dataplane_types.h"
+#include "common/model/inferred_types.h"
 #include "common/model/load_types.h"
 #include "common/model/proxy_types.h"
 #include "common/model/served_types.h"
 #include "common/model/status_types.h"
+#include "common/model/virtual_types.h"
 #include "common/model/why_types.h"
 #include "rpc_methods.h"
 

@@ -63,6 +63,7 @@
 	X(Catalog, FloorApply,       catalogd, safeguard_request,        safeguard,                   WRITE,  FLOOR_WRITE,   FROM(httpd) | PEER) \
 	X(Catalog, FloorList,        catalogd, dc_specific_request,      indexed_safeguards,          READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Catalog, FloorHolds,       catalogd, deregister_request,       boolean,                     READ,   DEREGISTER,    FROM(healthd) | PEER) \
+	X(Catalog, VirtualIPForService, catalogd, service_specific_request, text,                     READ,   TOKEN,         PEER) \
 	X(Health,  ChecksInState,    catalogd, checks_in_state_request,  indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
 	X(Health,  NodeChecks,       catalogd, node_specific_request,    indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
 	X(Health,  ServiceChecks,    catalogd, service_specific_request, indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
@@ -121,6 +122,10 @@
 	X(Internal, GatewayServiceDump, catalogd, service_specific_request, indexed_service_dump,     READ,   GATEWAY_READ,  FROM(httpd) | PEER) \
 	X(Internal, TokenRights,     catalogd, acl_rights_request,       acl_rights,                  READ,   ACL_READ,      FROM(httpd) | PEER) \
 	X(Internal, ProxyConfig,     catalogd, proxy_query,              proxy_found,                 READ,   TOKEN,         FROM(httpd) | PEER) \
+	X(Internal, VirtualAddress,  catalogd, virtual_query,            virtual_found,               READ,   TOKEN,         FROM(httpd) | DNS | PEER) \
+	X(Internal, AssignManualServiceVIPs, catalogd, manual_ips_request, manual_ips_reply,          WRITE,  TOKEN,         FROM(httpd) | PEER) \
+	X(Internal, InferredUpstreams, catalogd, inferred_query,         inferred_upstreams,          READ,   TOKEN,         FROM(httpd) | PEER) \
+	X(Internal, IntentionUpstreams, catalogd, service_specific_request, indexed_service_list,     READ,   FILTERED,      PEER) \
 	X(Internal, EventFire,       catalogd, event_fire_request,       event_fire_response,         READ,   EVENT_WRITE,   FROM(httpd) | PEER) \
 	X(Operator, RaftGetConfiguration, catalogd, dc_specific_request, raft_configuration_response, READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, RaftRemovePeerByAddress, catalogd, raft_remove_peer_request,   empty,                       WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \

@@ -90,13 +90,14 @@
 	F(STR, _, id, "ID", NAME_BYTES_MAX, 0)
 
 /* Agents before Consul 1.7 send Upstreams, and read UpstreamConfigs. Those of
- * a newer Consul send the MeshGateway of their proxy. */
+ * a newer Consul send the MeshGateway and Mode of their proxy. */
 #define DEFAULTS_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
 	F(STRS, _, old_upstreams, "Upstreams", 0, 0) \
 	F(LIST, upstream_id, upstreams, "UpstreamIDs", 0, 0) \
 	F(PTR, mesh_gateway_config, mesh_gateway, "MeshGateway", 0, WIRE_OMITEMPTY) \
+	F(STR, _, mode, "Mode", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
 	F(INC, query_options, options, "", 0, 0)
 
 #define UPSTREAM_DEFAULTS(F) \
@@ -109,12 +110,13 @@
 	F(LIST, upstream_defaults, upstreams, "UpstreamIDConfigs", 0, 0) \
 	F(STRUCT, mesh_gateway_config, mesh_gateway, "MeshGateway", 0, 0) \
 	F(STRUCT, expose_config, expose, "Expose", 0, 0) \
+	F(STR, _, mode, "Mode", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
+	F(PTR, transparency, transparency, "TransparentProxy", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
 	F(PTR, access_logs, access_logs, "AccessLogs", 0, JSON_OMITEMPTY | WIRE_ENVOY)
 
 #define DEFAULTS_RESPONSE(F) \
 	F(INC, defaults, defaults, "", 0, 0) \
 	F(MAP_MAP_ANY, _, old_upstreams, "UpstreamConfigs", 0, 0) \
-	F(STR, _, mode, "Mode", 0, WIRE_OMITEMPTY) /* only a newer Consul sends it */ \
 	F(INC, query_meta, meta, "", 0, 0)
 
 #define CHAIN_TYPES(X) \

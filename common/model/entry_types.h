@@ -265,8 +265,7 @@
 	BLANK_PARTITION(F) \
 	F(INC, raft_index, indexes, "", 0, 0)
 #define OF_DEFAULTS(F) \
-	F(STR, _, mode, "Mode", 0, WIRE_BLANK) \
-	F(PTR, blank_block, transparency, "TransparentProxy", 0, WIRE_BLANK) \
+	PROXY_MODE(F) \
 	F(STR, _, mutual_tls_mode, "MutualTLSMode", 0, WIRE_BLANK) \
 	F(STRUCT, mesh_gateway_config, mesh_gateway, "MeshGateway", 0, 0) \
 	F(STRUCT, expose_config, expose, "Expose", 0, 0)

@@ -9,6 +9,7 @@
 #include "safeguard_types.h"
 #include "shared_types.h"
 #include "status_types.h"
+#include "virtual_types.h"
 #include "withdrawal_types.h"
 
 /* clang-format off */
@@ -102,6 +103,12 @@ static const struct fsm_kind own_kinds[] = {
 		.record = &enroll_trust_type,
 		.record_name = "EnrollTrust",
 		.label = "Step",
+	},
+	[FSM_VIRTUAL_IP - FSM_OWN] = {
+		.name = "virtual address",
+		.record = &virtual_ip_type,
+		.record_name = "VirtualAddress",
+		.label = "Service",
 	},
 };
 /* clang-format on */

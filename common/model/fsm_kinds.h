@@ -57,6 +57,7 @@ enum fsm_type {
 	FSM_MACHINE = 106,
 	FSM_SHARED = 107,
 	FSM_TRUST = 108,
+	FSM_VIRTUAL_IP = 109,
 };
 
 /* A server skips an entry of an unknown type if its first byte has this bit.

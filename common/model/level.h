@@ -49,6 +49,8 @@ enum level {
 #define LEVEL_TRUST LEVEL_SHARED
 /* MergeCentralConfig, and the calls about proxies without an agent. */
 #define LEVEL_DATAPLANE LEVEL_REPLICAS
+/* Fields with WIRE_TRANSPARENT, and virtual addresses. */
+#define LEVEL_TRANSPARENT LEVEL_REPLICAS
 
 /* Returns the level of an agent from the value of its tag and its release, such
  * as "18.0.0" or "1.8.7+11". Both may be empty. A level above ours counts as

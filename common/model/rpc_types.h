@@ -173,11 +173,22 @@
 	F(STR, _, json_format, "JSONFormat", 0, JSON_OMITEMPTY) \
 	F(STR, _, text_format, "TextFormat", 0, JSON_OMITEMPTY)
 
+#define TRANSPARENCY(F) \
+	F(INT, _, outbound_port, "OutboundListenerPort", 0, JSON_OMITEMPTY | WIRE_NEWER) \
+	F(BOOL, _, is_dialed_directly, "DialedDirectly", 0, JSON_OMITEMPTY | WIRE_NEWER)
+
+/* Registrations and central defaults have these. Earlier servers may lose the
+ * mode "direct" and an empty block. */
+#define PROXY_MODE(F) \
+	F(STR, _, mode, "Mode", 0, JSON_OMITEMPTY | WIRE_TRANSPARENT | WIRE_AUTO) \
+	F(PTR, transparency, transparency, "TransparentProxy", 0, JSON_OMITEMPTY | WIRE_TRANSPARENT)
+
 #define CONNECT_PROXY_CONFIG(F) \
 	F(STR, _, destination_service_name, "DestinationServiceName", NAME_BYTES_MAX, JSON_OMITEMPTY) \
 	F(STR, _, destination_service_id, "DestinationServiceID", NAME_BYTES_MAX, JSON_OMITEMPTY) \
 	F(STR, _, local_service_address, "LocalServiceAddress", NAME_BYTES_MAX, JSON_OMITEMPTY) \
 	F(INT, _, local_service_port, "LocalServicePort", 0, JSON_OMITEMPTY) \
+	PROXY_MODE(F) \
 	F(MAP_ANY, _, config, "Config", 0, JSON_OMITEMPTY) \
 	F(LIST, upstream, upstreams, "Upstreams", 0, JSON_OMITEMPTY) \
 	F(STRUCT, mesh_gateway_config, mesh_gateway, "MeshGateway", 0, JSON_OMITEMPTY) \
@@ -583,10 +594,13 @@
 	F(PTR, node, node, "Node", 0, 0) \
 	F(MAP, node_service, services, "Services", 0, 0)
 
+/* ShowsVirtual is ours. Without it, Catalog.NodeServiceList leaves out the
+ * addresses that servers assign, which older agents would try to remove. */
 #define NODE_SPECIFIC_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STR, _, node, "Node", NAME_BYTES_MAX, 0) \
 	F(INC, query_options, options, "", 0, 0)                               \
+	F(BOOL, _, shows_virtual, "ShowsVirtual", 0, JSON_SKIP | WIRE_OMITEMPTY) \
 	F(BOOL,     _, merges_defaults, "MergeCentralConfig", 0, JSON_SKIP | WIRE_OMITEMPTY)
 
 #define OPERATOR_HEALTH_REPLY(F) \
@@ -979,6 +993,7 @@
 	X(config_entry_query, CONFIG_ENTRY_QUERY, "ConfigEntryQuery") \
 	X(expose_config, EXPOSE_CONFIG, "ExposeConfig") \
 	X(access_logs, ACCESS_LOGS, "AccessLogsConfig") \
+	X(transparency, TRANSPARENCY, "TransparentProxyConfig") \
 	X(connect_proxy_config, CONNECT_PROXY_CONFIG, "ConnectProxyConfig") \
 	X(coordinate, COORDINATE, "Coordinate") \
 	X(coordinate_update_request, COORDINATE_UPDATE_REQUEST, "CoordinateUpdateRequest") \

@@ -229,6 +229,8 @@ proxy_fill(const struct connect_proxy_config *from, struct arena *arena,
 
 	*to = *from;
 	to->access_logs = access_logs_or_null(from->access_logs);
+	to->mode = (struct slice){ 0 };
+	to->transparency = NULL;
 	if (count == 0)
 		return;
 	to->upstreams.items =

@@ -123,6 +123,8 @@
 	    "Offers a service through an ingress gateway")                     \
 	X("connect proxy",             connect_proxy_spec,                     \
 	    "Carries a service's connections in mutual TLS")                   \
+	X("connect redirect-traffic",  connect_redirect_spec,                  \
+	    "Sends a service's connections through its proxy")                 \
 	X("daemon data-dir",           daemon_data_dir_spec,                   \
 	    "Prints the data directory of a configuration")                    \
 	X("daemon keeper",             daemon_keeper_spec,                     \

@@ -8,6 +8,7 @@
 #include "common/model/change_types.h"
 #include "common/model/compare_types.h"
 #include "common/model/dataplane_types.h"
+#include "common/model/inferred_types.h"
 #include "common/model/proxy_types.h"
 #include "common/model/served_types.h"
 #include "common/model/view_types.h"
@@ -16,6 +17,7 @@
 #include "common/model/safeguard_types.h"
 #include "common/model/shared_types.h"
 #include "common/model/status_types.h"
+#include "common/model/virtual_types.h"
 #include "common/model/why_types.h"
 #include "common/model/withdrawal_types.h"
 
@@ -29,7 +31,8 @@ static const struct {
 		VIEW_TYPES(X) WHY_TYPES(X) WITHDRAWAL_TYPES(X) COMPARE_TYPES(X)
 		    PROXY_TYPES(X) DATAPLANE_TYPES(X) SERVED_TYPES(X)
 			SAFEGUARD_TYPES(X) ENROLL_TYPES(X) SHARED_TYPES(X)
-			    X(defaults_response, _, _)
+			    VIRTUAL_TYPES(X) INFERRED_TYPES(X)
+				X(defaults_response, _, _)
 #undef X
 };
 
