@@ -16,6 +16,7 @@
 #include "common/codec/msgpack.h"
 #include "common/model/access_logs.h"
 #include "common/model/proxy_defaults.h"
+#include "common/model/proxy_mode.h"
 #include "view_chain.h"
 
 #define PROTOCOL SLICE("protocol")
@@ -181,6 +182,8 @@ global_take(struct view *v, struct defaults *d)
 	d->mesh_gateway = e->mesh_gateway;
 	d->expose = e->expose;
 	d->access_logs = access_logs_or_null(e->access_logs);
+	d->mode = e->mode;
+	d->transparency = transparency_or_null(e->transparency);
 	for (size_t i = 0; i < e->config.count; i++)
 		if (slice_equal(e->config.items[i].key, PROTOCOL))
 			protocol = e->config.items[i].value;
@@ -208,6 +211,10 @@ service_take(struct view *v, struct defaults *d, struct slice name,
 		d->expose.paths = e->expose.paths;
 	if (e->mesh_gateway.mode.size > 0)
 		d->mesh_gateway = e->mesh_gateway;
+	if (e->mode.size > 0)
+		d->mode = e->mode;
+	d->transparency =
+	    transparency_merge(e->transparency, d->transparency, v->arena);
 	return (e->upstreams);
 }
 

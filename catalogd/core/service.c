@@ -9,6 +9,7 @@
 #include "check.h"
 #include "common/model/access_logs.h"
 #include "common/model/meta.h"
+#include "common/model/proxy_mode.h"
 #include "derived.h"
 #include "index.h"
 #include "node.h"
@@ -64,6 +65,7 @@ service_from_node_service(struct state *s, struct slice node,
 	struct connect_proxy_config proxy = from->proxy;
 
 	proxy.access_logs = access_logs_or_null(proxy.access_logs);
+	proxy.transparency = transparency_or_null(proxy.transparency);
 	if (from->weights != NULL && weights_are_valid(from->weights))
 		weights = *from->weights;
 	*to = (struct service_row){

@@ -126,6 +126,8 @@ laggards_are_here(const struct catalogd *c, enum level needed)
 enum level
 laggards_level_of_entry(const struct config_entry *e)
 {
+	if (type_find_newer(&config_entry_type, e, WIRE_TRANSPARENT).size > 0)
+		return (LEVEL_TRANSPARENT);
 	if (type_find_newer(&config_entry_type, e, WIRE_MESH).size > 0)
 		return (LEVEL_MESH);
 	if (type_find_newer(&config_entry_type, e, WIRE_ENVOY).size > 0)
@@ -272,6 +274,7 @@ static const struct feature {
 	const char *words;  /* for users; the finder's word follows */
 	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
+	{ LEVEL_TRANSPARENT, FIELDS(WIRE_TRANSPARENT) },
 	{ LEVEL_REPLICAS, WHOLE_ROW(SHARED), if_replicas, "shared services that tell replicas apart" },
 	{ LEVEL_DATAPLANE, CALL(Catalog_NodeServiceList, node_specific_request, merges_defaults), if_true, "merge-central-config", "1.13" },
 	{ LEVEL_DATAPLANE, CALL(Catalog_ServiceNodes, service_specific_request, merges_defaults), if_true, "merge-central-config", "1.13" },

@@ -58,8 +58,10 @@ service_prepare(
 		service->newer = (struct service_newer){ 0 };
 	if (laggards_are_here(c, LEVEL_ENVOY))
 		service->proxy.access_logs = NULL;
-	service->proxy.mode = (struct slice){ 0 };
-	service->proxy.transparency = NULL;
+	if (laggards_are_here(c, LEVEL_TRANSPARENT)) {
+		service->proxy.mode = (struct slice){ 0 };
+		service->proxy.transparency = NULL;
+	}
 	if (service->id.size == 0)
 		service->id = service->service;
 	if (service->id.size > 0 && service->service.size == 0)

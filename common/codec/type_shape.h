@@ -106,8 +106,7 @@ kind_is_empty(enum kind kind, const void *at)
 static inline bool
 field_is_blank(const struct field *f)
 {
-	return ((f->flags & WIRE_BLANK) == WIRE_BLANK ||
-		(f->flags & WIRE_TRANSPARENT) == WIRE_TRANSPARENT);
+	return ((f->flags & WIRE_BLANK) == WIRE_BLANK);
 }
 
 /* Returns whether a value is a word for the default, and so as good as none. */

@@ -3,6 +3,7 @@
 #include "config_errors.h"
 #include "common/model/access_logs.h"
 #include "common/model/ports.h"
+#include "common/model/proxy_mode.h"
 #include "config_proxies.h"
 
 #define PORT_MAX 65535
@@ -18,10 +19,6 @@ usable_check(const struct connect_proxy_config *p, struct config_errors *errors)
 	if (mistake != NULL)
 		config_errors_add(errors, "Proxy.%s", mistake);
 	arena_deinit(&arena);
-	if (type_find_newer(&connect_proxy_config_type, p, WIRE_TRANSPARENT)
-		.size > 0)
-		config_errors_add(errors,
-		    "a transparent proxy is not supported by proconsul");
 	for (size_t i = 0; i < p->upstreams.count; i++)
 		if ((uint64_t)p->upstreams.items[i].local_bind_port > PORT_MAX)
 			config_errors_add(errors,
@@ -29,11 +26,22 @@ usable_check(const struct connect_proxy_config *p, struct config_errors *errors)
 }
 
 static void
+mode_check(const struct connect_proxy_config *p, struct config_errors *errors)
+{
+	const char *mistake = mode_mistake(p->mode, p->transparency);
+
+	if (mistake != NULL)
+		config_errors_add(errors, "Proxy.%s", mistake);
+}
+
+static void
 sidecar_check(
     const struct service_definition *sidecar, struct config_errors *errors)
 {
-	if (sidecar->proxy != NULL)
+	if (sidecar->proxy != NULL) {
 		usable_check(sidecar->proxy, errors);
+		mode_check(sidecar->proxy, errors);
+	}
 	if (sidecar->id.size > 0)
 		config_errors_add(errors,
 		    "A SidecarService cannot specify an ID as this is managed "
@@ -60,11 +68,16 @@ has_known_type(const struct upstream *u)
 		slice_is(type_of(u), "prepared_query"));
 }
 
+/* A transparent proxy reaches a service by its address, without a port of its
+ * own. A central Mode does not count, since it can change at any time. */
 static bool
-is_complete(const struct upstream *u)
+is_complete(const struct connect_proxy_config *proxy, const struct upstream *u)
 {
+	bool needs_port = !mode_is_transparent(proxy->mode) ||
+			  !slice_is(type_of(u), "service");
+
 	return (has_known_type(u) && u->destination_name.size > 0 &&
-		u->local_bind_port != 0);
+		(u->local_bind_port != 0 || !needs_port));
 }
 
 static void
@@ -108,7 +121,7 @@ upstream_check_unique(const struct connect_proxy_config *proxy, size_t at,
 
 	for (size_t i = 0; i < at; i++) {
 		other = &proxy->upstreams.items[i];
-		if (!is_complete(other))
+		if (!is_complete(proxy, other))
 			continue;
 		if (is_same_upstream(u, other)) {
 			config_errors_add(errors,
@@ -121,7 +134,8 @@ upstream_check_unique(const struct connect_proxy_config *proxy, size_t at,
 			    SLICE_ARGS(u->datacenter));
 			return;
 		}
-		if (u->local_bind_port == other->local_bind_port &&
+		if (u->local_bind_port != 0 &&
+		    u->local_bind_port == other->local_bind_port &&
 		    slice_equal(bind_address_of(u), bind_address_of(other))) {
 			config_errors_add(errors,
 			    "upstreams cannot contain duplicates by local "
@@ -188,7 +202,7 @@ connect_proxy_check(const struct node_service *s, struct config_errors *errors)
 	for (size_t i = 0; i < s->proxy.upstreams.count; i++) {
 		const struct upstream *u = &s->proxy.upstreams.items[i];
 
-		if (is_complete(u))
+		if (is_complete(&s->proxy, u))
 			upstream_check_unique(&s->proxy, i, errors);
 		else
 			upstream_refuse(u, errors);
@@ -253,6 +267,7 @@ config_proxy_check(const struct node_service *s, bool is_copy, struct buf *why)
 		config_errors_add(&errors, "%s", fault);
 	if (!is_copy)
 		usable_check(&s->proxy, &errors);
+	mode_check(&s->proxy, &errors);
 	if (s->connect.sidecar_service != NULL)
 		sidecar_check(s->connect.sidecar_service, &errors);
 	if (slice_is(s->kind, "connect-proxy"))

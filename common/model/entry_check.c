@@ -16,6 +16,7 @@
 #include "entry_tls.h"
 #include "entry_traffic.h"
 #include "entry_words.h"
+#include "proxy_mode.h"
 
 #define ENTRY_KIB_MAX 512 /* encoded; servers check entries in their loop */
 #define LABEL_MAX     63  /* bytes of a DNS label, as which a subset is used */
@@ -171,8 +172,17 @@ upstreams_check(struct checker *c, const struct upstream_configs *all)
 }
 
 static void
+proxy_mode_check(struct checker *c, const struct config_entry *e)
+{
+	const char *mistake = mode_mistake(e->mode, e->transparency);
+
+	REQUIRE(c, mistake == NULL, "%s", mistake);
+}
+
+static void
 service_check(struct checker *c, const struct config_entry *e)
 {
+	proxy_mode_check(c, e);
 	range_check(c, "", "MaxInboundConnections", e->max_inbound_connections,
 	    UINT32_MAX);
 	range_check(c, "", "LocalConnectTimeoutMs", e->local_connect_timeout_ms,
@@ -192,6 +202,7 @@ proxy_check(struct checker *c, const struct config_entry *e)
 	const char *mistake = access_logs_mistake(e->access_logs, c->arena);
 
 	REQUIRE(c, mistake == NULL, "%s", mistake);
+	proxy_mode_check(c, e);
 }
 
 /* --- service-router --- */

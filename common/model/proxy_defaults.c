@@ -2,6 +2,7 @@
 #include "proxy_defaults.h"
 #include "access_logs.h"
 #include "common/codec/msgpack.h"
+#include "proxy_mode.h"
 
 /* --- Free-form configuration. --- */
 
@@ -107,9 +108,10 @@ is_service(const struct upstream *u)
 		slice_is(u->destination_type, "service"));
 }
 
-static struct upstream
-upstream_merge(struct upstream u, const struct connect_proxy_config *own,
-    const struct defaults *defaults, struct arena *arena)
+struct upstream
+proxy_defaults_merge_upstream(struct upstream u,
+    const struct connect_proxy_config *own, const struct defaults *defaults,
+    struct arena *arena)
 {
 	if (!is_service(&u))
 		return (u);
@@ -153,6 +155,13 @@ proxy_defaults_merge(const struct connect_proxy_config *own,
 		p.mesh_gateway = defaults->mesh_gateway;
 	if (p.access_logs == NULL)
 		p.access_logs = access_logs_or_null(defaults->access_logs);
+	/* Gateways have no destination, and are never transparent. */
+	if (p.destination_service_name.size > 0) {
+		if (p.mode.size == 0)
+			p.mode = defaults->mode;
+		p.transparency = transparency_merge(
+		    p.transparency, defaults->transparency, arena);
+	}
 	p.expose.checks |= defaults->expose.checks;
 	if (p.expose.paths.count == 0)
 		p.expose.paths = defaults->expose.paths;
@@ -160,7 +169,7 @@ proxy_defaults_merge(const struct connect_proxy_config *own,
 		p.upstreams.items = arena_array(
 		    arena, p.upstreams.count, sizeof(struct upstream));
 	for (size_t i = 0; i < p.upstreams.count; i++)
-		p.upstreams.items[i] = upstream_merge(
+		p.upstreams.items[i] = proxy_defaults_merge_upstream(
 		    own->upstreams.items[i], own, defaults, arena);
 	return (p);
 }

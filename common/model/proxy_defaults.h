@@ -23,5 +23,9 @@ void proxy_defaults_name_upstreams(const struct connect_proxy_config *,
 struct connect_proxy_config proxy_defaults_merge(
     const struct connect_proxy_config *own, const struct defaults *,
     struct arena *);
+/* Returns one upstream of the proxy, merged in the same way. */
+struct upstream proxy_defaults_merge_upstream(struct upstream,
+    const struct connect_proxy_config *own, const struct defaults *,
+    struct arena *);
 
 #endif

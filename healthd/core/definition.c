@@ -14,6 +14,7 @@
 #include "common/model/access_logs.h"
 #include "common/model/meta.h"
 #include "common/model/ports.h"
+#include "common/model/proxy_mode.h"
 #include "definition.h"
 
 #define LOG_NAME	    "agent"
@@ -229,8 +230,7 @@ proxy_fill(const struct connect_proxy_config *from, struct arena *arena,
 
 	*to = *from;
 	to->access_logs = access_logs_or_null(from->access_logs);
-	to->mode = (struct slice){ 0 };
-	to->transparency = NULL;
+	to->transparency = transparency_or_null(from->transparency);
 	if (count == 0)
 		return;
 	to->upstreams.items =
