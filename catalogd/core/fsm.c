@@ -28,6 +28,7 @@
 #include "session.h"
 #include "sharing.h"
 #include "txn.h"
+#include "virtual_ips.h"
 #include "withdrawal.h"
 
 struct apply {
@@ -491,6 +492,7 @@ entry_apply(struct apply *a, uint8_t first, struct slice body)
 		err = sharing_follow(s);
 	if (err == ERR_OK) {
 		withdrawals_follow(s);
+		virtual_ips_follow(s);
 		sessions_update_checks(s);
 	} else {
 		assert(err == ERR_REFUSED);

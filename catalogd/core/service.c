@@ -14,6 +14,7 @@
 #include "index.h"
 #include "node.h"
 #include "service.h"
+#include "virtual_ips.h"
 
 struct row *
 service_find(const struct state *s, struct arena *arena, struct slice node,
@@ -291,6 +292,7 @@ service_set(
 	if (node_find(s, &s->arena, node) == NULL)
 		return (state_refuse(s, "Missing node registration"));
 	service_from_node_service(s, node, service, &new);
+	virtual_ip_tag(s, &new, destination_of(service));
 	if (row != NULL) {
 		if (service_same(s, &new, SERVICE_OF(row)))
 			return (ERR_OK);
