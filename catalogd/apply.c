@@ -8,6 +8,7 @@
 #include "catalogd/acl/dc_role.h"
 #include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/connect/mesh.h"
+#include "catalogd/connect/view_inferred.h"
 #include "catalogd/core/acl.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/index.h"
@@ -473,6 +474,7 @@ apply_changes(struct catalogd *c)
 		notify_streams(c);
 		mesh_notify(c);
 		addresses_notify(c);
+		inferred_notify(c);
 	}
 	lock_delays_note(&c->lock_delays, s, instant_now());
 	leader_changes(c);
@@ -481,6 +483,9 @@ apply_changes(struct catalogd *c)
 void
 apply_restored(struct catalogd *c)
 {
+	/* A snapshot does not say when an instance last lost a ClusterIP. This
+	 * is the latest index at which that may have happened. */
+	c->state->reassigned = index_of(c->state, INDEX_SERVICES);
 	count_all(c);
 	segments_invalidate_all(&c->feed.lists);
 	resolve_forget(c);

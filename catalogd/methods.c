@@ -3,6 +3,7 @@
 #include "catalogd/acl/legacy.h"
 #include "catalogd/acl/replication.h"
 #include "catalogd/connect/ca.h"
+#include "catalogd/connect/view_inferred.h"
 #include "catalogd/connect/view_proxy.h"
 #include "catalogd/enroll/enroll.h"
 #include "catalogd/login/login.h"
@@ -36,6 +37,8 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Health_NodeChecks] = on_read,
 	[METHOD_Health_ServiceChecks] = on_read,
 	[METHOD_Health_ServiceNodes] = on_read,
+	[METHOD_Internal_InferredUpstreams] = on_inferred_upstreams,
+	[METHOD_Internal_IntentionUpstreams] = on_intention_upstreams,
 	[METHOD_Internal_NodeInfo] = on_read,
 	[METHOD_Internal_NodeDump] = on_read,
 	[METHOD_Internal_ServiceDump] = on_read,
@@ -283,6 +286,8 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(Health,  NodeChecks,      view_node_checks,         node_specific_request,    indexed_health_checks)       \
 	X(Health,  ServiceChecks,   view_service_checks,      service_specific_request, indexed_health_checks)       \
 	X(Health,  ServiceNodes,    view_check_service_nodes, service_specific_request, indexed_check_service_nodes) \
+	X(Internal, InferredUpstreams, view_inferred_upstreams, inferred_query,         inferred_upstreams)          \
+	X(Internal, IntentionUpstreams, view_intention_upstreams, service_specific_request, indexed_service_list)    \
 	X(Internal, NodeInfo,       view_node_info,           node_specific_request,    indexed_node_dump)           \
 	X(Internal, NodeDump,       view_node_dump,           dc_specific_request,      indexed_node_dump)           \
 	X(Operator, Usage,          view_usage,               dc_specific_request,      indexed_usage)               \

@@ -13,6 +13,7 @@
 #include "catalogd/core/intention_entries.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/view.h"
+#include "intention_read.h"
 
 #define DESTINATION SLICE("destination")
 
@@ -307,19 +308,25 @@ rule_intention_check(
 				    q->check->destination_name, ACCESS_READ));
 }
 
+bool
+intention_default_allows(const struct catalogd *c)
+{
+	struct slice policy = c->daemon->config->keys.default_intention_policy;
+
+	if (policy.size > 0)
+		return (slice_is(policy, "allow"));
+	return (!c->daemon->config->keys.acl.enabled ||
+		identity_default(c) == RIGHTS_ALLOW);
+}
+
 static bool
 is_allowed(const struct catalogd *c, struct arena *arena,
     const struct intention_check *check)
 {
 	const struct intention *it = intention_deciding(c->state, arena, check);
-	struct slice policy = c->daemon->config->keys.default_intention_policy;
 
-	if (it != NULL)
-		return (intention_allows(it));
-	if (policy.size > 0)
-		return (slice_is(policy, "allow"));
-	return (!c->daemon->config->keys.acl.enabled ||
-		identity_default(c) == RIGHTS_ALLOW);
+	return (
+	    it != NULL ? intention_allows(it) : intention_default_allows(c));
 }
 
 void

@@ -280,8 +280,8 @@ upstreams_to_map(struct defaults_response *reply, struct arena *arena)
 	buf_deinit(&map);
 }
 
-static void
-defaults_find(
+void
+view_find_defaults(
     struct view *v, const struct defaults_request *q, struct defaults *d)
 {
 	struct slice protocol = global_take(v, d);
@@ -305,7 +305,7 @@ view_defaults(struct view *v, const void *request)
 	const struct defaults_request *q = request;
 	struct defaults_response *reply = v->reply;
 
-	defaults_find(v, q, &reply->defaults);
+	view_find_defaults(v, q, &reply->defaults);
 	if (q->upstreams.count == 0 && reply->defaults.upstreams.count > 0)
 		upstreams_to_map(reply, v->arena);
 	view_depends_on_entries(v);
@@ -328,6 +328,6 @@ view_merge_defaults(struct view *v, struct slice kind, struct slice service,
 	if (q.name.size == 0)
 		return;
 	proxy_defaults_name_upstreams(proxy, v->arena, &q);
-	defaults_find(v, &q, &defaults);
+	view_find_defaults(v, &q, &defaults);
 	*proxy = proxy_defaults_merge(proxy, &defaults, v->arena);
 }

@@ -3,7 +3,12 @@
 #define CATALOGD_CONNECT_VIEW_CHAIN_H
 
 #include "catalogd/read/view.h"
+#include "common/model/chain_types.h"
 
+/* Look up the defaults of a service's proxies, and watch their entries. The
+ * upstreams keep their order, but those without settings are left out. */
+void view_find_defaults(
+    struct view *, const struct defaults_request *, struct defaults *);
 /* Call this before a walk whose rows get defaults. It must visit all rows,
  * since they name the entries to watch. */
 void view_expect_defaults(struct view *);

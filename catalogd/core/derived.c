@@ -4,6 +4,7 @@
 #include "common/model/dns_instance.h"
 #include "common/model/entry.h"
 #include "derived.h"
+#include "ip_claims.h"
 #include "node.h"
 
 /* --- Checks by status. --- */
@@ -117,9 +118,11 @@ counter_step(
 	row_drop(row);
 }
 
-static void
-key_count(struct btree *tree, struct slice key, int step)
+void
+derived_count(struct state *s, enum order order, struct slice key, int step)
 {
+	struct btree *tree = &s->orders[order];
+
 	counter_step(tree, key, counter_get(tree, key), step);
 }
 
@@ -130,7 +133,7 @@ unusual_count(struct state *s, struct slice name, struct slice tags, int step)
 
 	tags_prefix_put(&key, name);
 	buf_put_slice(&key, tags);
-	key_count(&s->orders[ORDER_SERVICE_TAGS], buf_slice(&key), step);
+	derived_count(s, ORDER_SERVICE_TAGS, buf_slice(&key), step);
 	buf_deinit(&key);
 }
 
@@ -185,6 +188,41 @@ derived_mesh_key(const struct row *row)
 	return (slice_head(key, slice_find(key, '\0', 0) + 1));
 }
 
+struct slice
+derived_mesh_name(const struct row *row)
+{
+	struct slice key = derived_mesh_key(row);
+
+	return (key.size > 0 ? slice_head(key, key.size - 1) : key);
+}
+
+bool
+derived_is_dialed_directly(const struct row *row)
+{
+	struct connect_proxy_config proxy = { 0 };
+	struct arena arena = { 0 };
+	bool is_set = type_decode_all(&connect_proxy_config_type,
+			  SERVICE_OF(row)->proxy, &arena, &proxy) == ERR_OK &&
+		      proxy.transparency != NULL &&
+		      proxy.transparency->is_dialed_directly;
+
+	arena_deinit(&arena);
+	return (is_set);
+}
+
+/* Readers watch the instances of a service only while it has a counter here, so
+ * they must wake when that comes or goes. */
+static void
+direct_count(struct state *s, struct slice destination, int step)
+{
+	const struct btree *tree = &s->orders[ORDER_DIALED_DIRECTLY];
+	size_t before = btree_count(tree);
+
+	derived_count(s, ORDER_DIALED_DIRECTLY, destination, step);
+	if (btree_count(tree) != before)
+		s->reassigned = s->index;
+}
+
 /* Count an instance under the service to which it leads in the mesh, if any. */
 static void
 mesh_count(struct state *s, const struct row *row, int step)
@@ -196,8 +234,10 @@ mesh_count(struct state *s, const struct row *row, int step)
 		return;
 	buf_put_slice(&key, destination);
 	buf_put_slice(&key, SERVICE_OF(row)->name);
-	key_count(&s->orders[ORDER_MESH_NAMES], buf_slice(&key), step);
+	derived_count(s, ORDER_MESH_NAMES, buf_slice(&key), step);
 	buf_deinit(&key);
+	if (derived_is_dialed_directly(row))
+		direct_count(s, destination, step);
 }
 
 /* --- Links. --- */
@@ -349,7 +389,7 @@ entry_count(struct state *s, const struct row *entry, int step)
 		buf_reset(&key);
 		key_put(&key, names.items[i]);
 		buf_put_slice(&key, head);
-		key_count(&s->orders[ORDER_ENTRY_LINKS], buf_slice(&key), step);
+		derived_count(s, ORDER_ENTRY_LINKS, buf_slice(&key), step);
 	}
 	buf_deinit(&key);
 	arena_deinit(&arena);
@@ -381,6 +421,10 @@ derived_change(struct state *s, const struct row *old, struct row *new)
 		mesh_count(s, new, 1);
 		mesh_count(s, old, -1);
 		links_change(&s->orders[ORDER_SERVICES_AT], old, new);
+		ip_claims_change(s, old, new);
+		break;
+	case TABLE_VIRTUAL_IPS:
+		ip_claims_change(s, old, new);
 		break;
 	case TABLE_CHECKS:
 		check_change(s, old, new);

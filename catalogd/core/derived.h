@@ -35,6 +35,8 @@
 /* Update the derived orders after `new` has replaced `old` in its table. One of
  * them may be NULL. */
 void derived_change(struct state *, const struct row *old, struct row *new);
+/* Count one use more (1) or less (-1) of a key in an order of counters. */
+void derived_count(struct state *, enum order, struct slice key, int step);
 
 /* Returns an order that has all checks with this status, under their keys of
  * ORDER_CHECKS. It may have other checks too. For passing checks, which are
@@ -48,6 +50,10 @@ struct slice derived_name(const struct row *name);
 /* Returns KEY() of the service that the mesh reaches through this instance. The
  * key is empty if the instance is not in the mesh, or if the row is NULL. */
 struct slice derived_mesh_key(const struct row *);
+/* Returns the name in that key, which is in lower case. */
+struct slice derived_mesh_name(const struct row *);
+/* Returns whether an instance was registered with DialedDirectly. */
+bool derived_is_dialed_directly(const struct row *);
 
 typedef void derived_text_fn(void *arg, struct slice text);
 /* Call a function with each tag of the instances that have the name in this

@@ -35,6 +35,7 @@ state_init_copy(struct state *s, const struct state *of)
 	s->index = of->index;
 	s->log = of->log;
 	s->retargeted = of->retargeted;
+	s->reassigned = of->reassigned;
 }
 
 /* Returns a row's key in the i-th order of its table. The key has no data if

@@ -1,0 +1,326 @@
+/* Infers upstreams from intentions; see view_inferred.h. */
+#include "view_inferred.h"
+#include "catalogd/acl/hide.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/index.h"
+#include "catalogd/core/intentions.h"
+#include "catalogd/core/ip_claims.h"
+#include "catalogd/core/service.h"
+#include "catalogd/core/virtual_ips.h"
+#include "catalogd/handlers.h"
+#include "common/model/entry.h"
+#include "common/model/virtual_ip.h"
+#include "direct.h"
+#include "intention_read.h"
+#include "view_chain.h"
+
+#define WILDCARD SLICE("*")
+/* The key of WATCH_VIRTUAL_IPS for state.reassigned. It is no KEY(). */
+#define OWNERS	   SLICE("owners")
+#define NEEDS_NAME "Must provide a service name"
+
+/* A list that grows in the arena of a view. */
+struct gathered {
+	struct view *view; /* lent */
+	struct slice_list list;
+	size_t room;
+};
+
+static void
+gathered_add(void *arg, struct slice text)
+{
+	struct gathered *t = arg;
+
+	t->list.items = view_grow(
+	    t->view, t->list.items, t->list.count, &t->room, sizeof(text));
+	t->list.items[t->list.count++] = text;
+}
+
+static struct slice_list
+gathered_sorted(struct gathered *t)
+{
+	if (t->list.count > 1)
+		slices_sort_unique(t->list.items, &t->list.count);
+	return (t->list);
+}
+
+/* --- Intentions. --- */
+
+struct source {
+	struct slice name;
+	/* It may call the services that no intention names as destination. */
+	bool calls_others;
+};
+
+/* Permissions count as allowing, since the destination judges each request. */
+static bool
+is_allowed(struct view *v, struct slice from, struct slice to, bool fallback)
+{
+	const struct intention_check check = {
+		.source_ns = INTENTION_NAMESPACE,
+		.source_name = from,
+		.destination_ns = INTENTION_NAMESPACE,
+		.destination_name = to,
+	};
+	const struct intention *it =
+	    intention_deciding(v->state, v->arena, &check);
+
+	if (it == NULL)
+		return (fallback);
+	return (intention_allows(it) || it->permissions.count > 0);
+}
+
+/* Look a source up, and let the view depend on its intentions. */
+static struct source
+source_find(struct view *v, struct slice name, bool allows_by_default)
+{
+	view_raise(v, index_of(v->state, INDEX_INTENTIONS));
+	view_shows(v, GEN_INTENTIONS, SLICE(""));
+	view_watches(v, GEN_INTENTIONS, KEY(v->arena, SLICE("source"), name));
+	view_watches(
+	    v, GEN_INTENTIONS, KEY(v->arena, SLICE("source"), WILDCARD));
+	return ((struct source){
+	    name, is_allowed(v, name, WILDCARD, allows_by_default) });
+}
+
+static bool
+is_upstream(struct view *v, const struct source *from, struct slice name)
+{
+	if (slice_equal_fold(name, from->name) ||
+	    slice_equal(name, SERVICE_CONSUL))
+		return (false);
+	if (state_first(v->state, ORDER_INTENTIONS_TO,
+		KEY(v->arena, INTENTION_NAMESPACE, name)) == NULL)
+		return (from->calls_others);
+	return (is_allowed(v, from->name, name, from->calls_others));
+}
+
+/* --- Internal.InferredUpstreams. --- */
+
+static bool
+is_in_use(const struct virtual_ip *ip)
+{
+	return (ip != NULL && ip->service.size > 0 && ip->idle_since == 0);
+}
+
+static void
+candidate_add(struct gathered *names, const struct source *from,
+    const struct virtual_ip *ip)
+{
+	if (is_in_use(ip) && is_upstream(names->view, from, ip->service))
+		gathered_add(names, ip->service);
+}
+
+/* Try only the destinations of the intentions that apply to the source. */
+static void
+destinations_add(struct gathered *names, const struct source *from)
+{
+	struct intention_end end = { INTENTION_NAMESPACE, from->name };
+	struct view *v = names->view;
+	const struct row *row;
+
+	do {
+		struct slice prefix = KEY(v->arena, end.namespace, end.name);
+
+		STATE_EACH(v->state, ORDER_INTENTIONS_FROM, prefix, row)
+			candidate_add(names, from,
+			    virtual_ip_find(v->state, v->arena,
+				INTENTION_OF(row)->destination_name));
+	} while (intention_widen(&end));
+}
+
+/* A name gets the spelling of its row, so that no row is listed twice. */
+static void
+listed_add(struct gathered *names, const struct slice_list *listed)
+{
+	struct view *v = names->view;
+
+	for (size_t i = 0; i < listed->count && !state_is_over_budget(v->state);
+	     i++) {
+		const struct virtual_ip *ip =
+		    virtual_ip_find(v->state, v->arena, listed->items[i]);
+
+		state_spend(v->state, 1);
+		gathered_add(
+		    names, is_in_use(ip) ? ip->service : listed->items[i]);
+	}
+}
+
+static struct slice_list
+names_find(struct view *v, const struct inference *q)
+{
+	const struct source from =
+	    source_find(v, q->ours.service, q->allows_by_default);
+	struct gathered names = { .view = v };
+	const struct row *row;
+	size_t count;
+
+	if (from.calls_others) {
+		STATE_EACH(v->state, ORDER_VIRTUAL_IPS, SLICE(""), row)
+			candidate_add(&names, &from, VIRTUAL_IP_OF(row));
+	} else {
+		destinations_add(&names, &from);
+	}
+	listed_add(&names, &q->ours.listed);
+	count = names.list.count;
+	KEEP(names.list,
+	    judge_allows(v->call, RESOURCE_SERVICE, *it, ACCESS_READ));
+	v->has_hidden = names.list.count < count;
+	return (gathered_sorted(&names));
+}
+
+/* Give each name an element of the reply, with the caller's settings for it.
+ * The lookups go through a view of their own, whose watches are dropped: two
+ * for the kinds of defaults take less memory than one for each upstream. */
+static void
+settings_fill(struct view *v, struct slice service, struct slice_list names)
+{
+	const struct defaults_request q = { .name = service,
+		.old_upstreams = names };
+	struct view unwatched = { .state = v->state, .arena = v->arena };
+	struct inferred_upstreams *reply = v->reply;
+	struct defaults found = { 0 };
+
+	view_find_defaults(&unwatched, &q, &found);
+	reply->upstreams.count = names.count;
+	reply->upstreams.items =
+	    arena_array(v->arena, names.count, sizeof(*reply->upstreams.items));
+	for (size_t i = 0, at = 0; i < names.count; i++) {
+		struct upstream_defaults *u =
+		    &reply->upstreams.items[i].defaults;
+
+		u->upstream.id = names.items[i];
+		if (at < found.upstreams.count &&
+		    slice_equal(
+			found.upstreams.items[at].upstream.id, names.items[i]))
+			*u = found.upstreams.items[at++];
+	}
+}
+
+static void
+addresses_fill(struct view *v, struct inferred_upstream *u)
+{
+	struct slice name = u->defaults.upstream.id;
+	const struct virtual_ip *ip = virtual_ip_find(v->state, v->arena, name);
+	struct gathered addresses = { .view = v }, direct = { .view = v };
+
+	if (!is_in_use(ip))
+		return;
+	gathered_add(&addresses, virtual_ip_text(ip->number, v->arena));
+	ip_claims_each(v->state, v->arena, name, gathered_add, &addresses);
+	direct_each(v, name, gathered_add, &direct);
+	u->addresses = gathered_sorted(&addresses);
+	u->direct = gathered_sorted(&direct);
+}
+
+static void
+depend_on_tables(struct view *v)
+{
+	view_depends(v, GEN_ENTRIES_TABLE, INDEX_VIRTUAL_IPS);
+	view_raise(v, index_of(v->state, INDEX_VIRTUAL_IPS));
+
+	view_watches(v, WATCH_VIRTUAL_IPS, OWNERS);
+	view_shows(v, GEN_SERVICES_TABLE, SLICE(""));
+	view_shows(v, GEN_NODES_TABLE, SLICE(""));
+	view_raise(v, v->state->reassigned);
+
+	view_watches_named(v, GEN_ENTRIES_TABLE,
+	    KEY(v->arena, entry_kind_name(ENTRY_PROXY_DEFAULTS)));
+	view_watches_named(v, GEN_ENTRIES_TABLE,
+	    KEY(v->arena, entry_kind_name(ENTRY_SERVICE_DEFAULTS)));
+	view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
+	view_raise(v, index_of(v->state, INDEX_ENTRIES));
+}
+
+void
+view_inferred_upstreams(struct view *v, const void *request)
+{
+	const struct inference *q = request;
+	struct inferred_upstreams *reply = v->reply;
+
+	if (!judge_allows(
+		v->call, RESOURCE_SERVICE, q->ours.service, ACCESS_WRITE)) {
+		v->refusal = ACL_DENIED;
+		return;
+	}
+	depend_on_tables(v);
+	settings_fill(v, q->ours.service, names_find(v, q));
+	for (size_t i = 0;
+	     i < reply->upstreams.count && !state_is_over_budget(v->state); i++)
+		addresses_fill(v, &reply->upstreams.items[i]);
+	/* A read that was cut short cannot tell which upstreams are dialed
+	 * directly. */
+	if (state_is_over_budget(v->state))
+		view_watches_named(v, WATCH_VIRTUAL_IPS, SLICE(""));
+}
+
+/* The view judges at each read, but only a handler can explain and log a
+ * refusal. */
+void
+on_inferred_upstreams(struct daemon *d, struct call *call, const void *request)
+{
+	struct inference *q = arena_alloc(&call->arena, sizeof(*q));
+
+	q->ours = *(const struct inferred_query *)request;
+	q->allows_by_default = intention_default_allows(catalogd_of(d));
+	if (!judge_needs(call, RESOURCE_SERVICE, q->ours.service, ACCESS_WRITE))
+		judge_deny(call);
+	else if (q->ours.service.size == 0)
+		call_fail(call, NEEDS_NAME);
+	else
+		on_read(d, call, q);
+}
+
+void
+inferred_notify(struct catalogd *c)
+{
+	struct thing owners;
+
+	if (state_count(c->state, TABLE_VIRTUAL_IPS) == 0)
+		return;
+	owners = thing_of(WATCH_VIRTUAL_IPS, OWNERS);
+	if (c->state->reassigned == c->state->index)
+		watch_fire(c, owners, SLICE(""));
+	else if (watch_has(c, owners))
+		direct_notify(c);
+}
+
+/* --- Internal.IntentionUpstreams. --- */
+
+static bool
+has_plain_instance(struct view *v, struct slice name)
+{
+	struct slice prefix = KEY(v->arena, name);
+	const struct row *row;
+
+	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, prefix, row)
+		if (SERVICE_OF(row)->kind.size == 0)
+			return (true);
+	return (false);
+}
+
+void
+view_intention_upstreams(struct view *v, const void *request)
+{
+	const struct inference *q = request;
+	struct indexed_service_list *reply = v->reply;
+	struct source from;
+
+	view_service_list(v, request);
+	from = source_find(v, q->consuls.service_name, q->allows_by_default);
+	KEEP(reply->services,
+	    is_upstream(v, &from, it->name) && has_plain_instance(v, it->name));
+}
+
+void
+on_intention_upstreams(struct daemon *d, struct call *call, const void *request)
+{
+	struct inference *q = arena_alloc(&call->arena, sizeof(*q));
+
+	q->consuls = *(const struct service_specific_request *)request;
+	q->allows_by_default = intention_default_allows(catalogd_of(d));
+	if (q->consuls.service_name.size == 0)
+		call_fail(call, NEEDS_NAME);
+	else
+		on_read(d, call, q);
+}

@@ -1,0 +1,38 @@
+/*
+ * The upstreams of a transparent proxy: the services that intentions let it
+ * call. Internal.InferredUpstreams gives our proxies those that have a virtual
+ * address, with their addresses and settings. Internal.IntentionUpstreams gives
+ * the agents of a newer Consul the names of all plain services among them.
+ *
+ * Time   InferredUpstreams reads no instance, and neither wakes nor gets a
+ *        higher index when one comes or goes; direct.h has the exception. If
+ *        calls are denied by default, it reads only the caller's intentions
+ * Tests  tests/catalogd/inferred_test.c,
+ *        tests/cluster/inferred_upstreams_test.py
+ */
+#ifndef CATALOGD_CONNECT_VIEW_INFERRED_H
+#define CATALOGD_CONNECT_VIEW_INFERRED_H
+
+#include "catalogd/read/view.h"
+#include "common/daemon/daemon.h"
+#include "common/model/inferred_types.h"
+
+/* The request of both views. The handlers add the default policy, because a
+ * view may run in a thread, where it cannot read the configuration. */
+struct inference {
+	union {
+		struct inferred_query ours;
+		struct service_specific_request consuls;
+	};
+	bool allows_by_default;
+};
+
+call_fn on_inferred_upstreams;
+call_fn on_intention_upstreams;
+view_fn view_inferred_upstreams;
+view_fn view_intention_upstreams;
+
+/* Wake the requests whose addresses the last entry has changed. */
+void inferred_notify(struct catalogd *);
+
+#endif

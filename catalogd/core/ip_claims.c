@@ -1,0 +1,146 @@
+/* Claims to ClusterIPs and manual addresses; see ip_claims.h. */
+#include "ip_claims.h"
+#include "common/model/virtual_ip.h"
+#include "common/model/virtual_types.h"
+
+/* A key of ORDER_IP_CLAIMS has both indexes of its claim between the address
+ * and the service. They are inverted, so that the winner comes first. */
+#define RANK_BYTES 16
+
+struct ip_claim {
+	struct slice service;
+	struct slice address;
+	uint64_t modified;
+	uint64_t created; /* UINT64_MAX for a manual address */
+};
+
+/* Returns the name with which a row's key ends, and which starts at `offset`.
+ */
+static struct slice
+last_part(const struct row *row, size_t offset)
+{
+	struct slice rest = slice_tail(row->keys[0], offset);
+
+	return (slice_head(rest, rest.size - 1));
+}
+
+static struct slice
+owner_of(const struct state *s, struct arena *arena, struct slice canonical)
+{
+	struct slice prefix = KEY(arena, canonical);
+	const struct row *row = state_first(s, ORDER_IP_CLAIMS, prefix);
+
+	if (row == NULL)
+		return (SLICE(""));
+	return (last_part(row, prefix.size + RANK_BYTES));
+}
+
+struct slice
+ip_claims_owner(
+    const struct state *s, struct arena *arena, struct slice address)
+{
+	return (owner_of(s, arena, virtual_ip_claimable(address, arena)));
+}
+
+void
+ip_claims_each(const struct state *s, struct arena *arena, struct slice service,
+    derived_text_fn *fn, void *arg)
+{
+	struct slice prefix = KEY(arena, service);
+	struct slice name = slice_head(prefix, prefix.size - 1);
+	const struct row *row;
+
+	STATE_EACH(s, ORDER_IP_CLAIMS_OF, prefix, row) {
+		struct slice address = last_part(row, prefix.size);
+
+		if (slice_equal(ip_claims_owner(s, arena, address), name))
+			fn(arg, address);
+	}
+}
+
+/* --- Changes. --- */
+
+static struct slice
+claim_key(const struct ip_claim *claim, struct arena *arena)
+{
+	struct buf key = { 0 };
+
+	key_put(&key, claim->address);
+	buf_put_be64(&key, ~claim->modified);
+	buf_put_be64(&key, ~claim->created);
+	key_put(&key, claim->service);
+	return (arena_take(arena, &key));
+}
+
+static void
+claim_count(struct state *s, struct ip_claim claim, int step)
+{
+	struct arena arena = { 0 };
+
+	claim.address = virtual_ip_claimable(claim.address, &arena);
+	if (claim.address.size > 0) {
+		struct slice before =
+		    arena_copy(&arena, owner_of(s, &arena, claim.address));
+
+		derived_count(
+		    s, ORDER_IP_CLAIMS, claim_key(&claim, &arena), step);
+		derived_count(s, ORDER_IP_CLAIMS_OF,
+		    KEY(&arena, claim.service, claim.address), step);
+		if (!slice_equal(before, owner_of(s, &arena, claim.address)))
+			s->reassigned = s->index;
+	}
+	arena_deinit(&arena);
+}
+
+static void
+instance_count(struct state *s, const struct row *row, int step)
+{
+	const struct service_row *instance = SERVICE_OF(row);
+	struct ip_claim claim = {
+		.service = derived_mesh_name(row),
+		.modified = instance->indexes.modify_index,
+		.created = instance->indexes.create_index,
+	};
+
+	if (claim.service.size == 0)
+		return;
+	for (size_t i = 0; i < instance->address_count; i++) {
+		claim.address = instance->addresses[i].value.address;
+		if (slice_is(instance->addresses[i].key, TAG_CLUSTER_IP))
+			claim_count(s, claim, step);
+	}
+}
+
+static void
+manual_count(struct state *s, const struct virtual_ip *ip, int step)
+{
+	for (size_t i = 0; i < ip->manual.count; i++) {
+		const struct ip_claim claim = {
+			.service = ip->service,
+			.address = ip->manual.items[i].address,
+			.modified = ip->manual.items[i].index,
+			.created = UINT64_MAX,
+		};
+
+		claim_count(s, claim, step);
+	}
+}
+
+static void
+row_count(struct state *s, const struct row *row, int step)
+{
+	if (row == NULL)
+		return;
+	if (row->table == TABLE_SERVICES)
+		instance_count(s, row, step);
+	else
+		manual_count(s, row_object(row, TABLE_VIRTUAL_IPS), step);
+}
+
+/* New claims come first, so an owner that renews its claim never loses it. */
+void
+ip_claims_change(struct state *s, const struct row *old, const struct row *new)
+{
+	row_count(s, new, 1);
+	row_count(s, old, -1);
+}
