@@ -132,6 +132,7 @@ need_of_request(enum fact_kind kind, const void *request, struct slice identity)
 {
 	const struct config_entry_query *entries = request;
 	const struct leaf_query *certificate = request;
+	const struct inferred_query *caller = request;
 
 	switch (kind) {
 	case FACT_ROOTS:
@@ -154,6 +155,9 @@ need_of_request(enum fact_kind kind, const void *request, struct slice identity)
 	case FACT_INTENTIONS:
 		return (
 		    is_about(request, identity) ? NEED_INTENTIONS : NEED_TOKEN);
+	case FACT_INFERRED:
+		return (slice_equal(caller->service, identity) ? NEED_INTENTIONS
+							       : NEED_TOKEN);
 	default:
 		return (NEED_TOKEN);
 	}

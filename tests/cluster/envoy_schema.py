@@ -41,6 +41,7 @@ ROOTS = {
         "extensions.access_loggers.file.v3.FileAccessLog",
         "extensions.access_loggers.stream.v3.StderrAccessLog",
         "extensions.access_loggers.stream.v3.StdoutAccessLog",
+        "extensions.filters.listener.original_dst.v3.OriginalDst",
         "extensions.filters.listener.tls_inspector.v3.TlsInspector",
         HTTP + "grpc_http1_bridge.v3.Config",
         HTTP + "rbac.v3.RBAC",

@@ -125,7 +125,7 @@ name_take(const struct build *b, const struct alias *alias, bool *is_taken)
 }
 
 void
-aliases_choose(struct build *b)
+aliases_choose(struct build *b, struct upstreams upstreams)
 {
 	struct aliases all;
 	bool *is_taken;
@@ -134,7 +134,7 @@ aliases_choose(struct build *b)
 		return;
 	is_taken =
 	    arena_array(&b->arena, b->input->clusters.count, sizeof(*is_taken));
-	EACH(it, b->service->proxy->upstreams) {
+	EACH(it, upstreams) {
 		struct part part = part_begin(b);
 		const struct chain *c =
 		    upstream_chain(b, it, settings_read(b, &it->config));

@@ -22,6 +22,7 @@
 #include "common/model/chain_types.h"
 #include "common/model/errors.h"
 #include "common/model/gateway_types.h"
+#include "common/model/inferred_types.h"
 #include "common/model/intention_types.h"
 #include "common/model/proxy_types.h"
 
@@ -52,7 +53,8 @@
 	X(DATACENTERS, "the datacenters",        Catalog_ListDatacenters, datacenters_request,      texts) \
 	X(SERVICES,    "the services",           Catalog_ServiceList,     dc_specific_request,      indexed_service_list) \
 	X(LINKS,       "the gateway's services", Catalog_GatewayServices, service_specific_request, indexed_gateway_services) \
-	X(ENTRIES,     "the entries",            ConfigEntry_List,        config_entry_query,       indexed_config_entries)
+	X(ENTRIES,     "the entries",            ConfigEntry_List,        config_entry_query,       indexed_config_entries) \
+	X(INFERRED,    "the upstreams",          Internal_InferredUpstreams, inferred_query,        inferred_upstreams)
 
 #define LEAF_QUERY(F)                                                          \
 	F(STR,  _, service, "Service", 0, 0)                                   \

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/model/proxy_mode.h"
 #include "division.h"
 #include "parts.h"
 
@@ -46,6 +47,8 @@ static struct slice
 upstreams_subject(const struct agent_service *s, struct arena *arena)
 {
 	const struct connect_proxy_config *all = s->proxy;
+	struct transparency port = { .outbound_port =
+					 proxy_outbound_port(all) };
 	struct connect_proxy_config p = {
 		.upstreams = all->upstreams,
 		.mesh_gateway = all->mesh_gateway,
@@ -54,6 +57,10 @@ upstreams_subject(const struct agent_service *s, struct arena *arena)
 		    arena_array(arena, all->config.count, sizeof(struct pair)),
 	};
 
+	if (mode_is_transparent(all->mode)) {
+		p.mode = all->mode;
+		p.transparency = &port;
+	}
 	EACH(it, all->config)
 		if (affects_upstreams(it->key, arena))
 			p.config.items[p.config.count++] = *it;
@@ -81,10 +88,11 @@ static bool
 has_separate_upstreams(const struct agent_service *s)
 {
 	uint8_t inbound[(UINT16_MAX + 1) / NBBY] = { 0 };
+	bool is_transparent = mode_is_transparent(s->proxy->mode);
 	uint16_t port;
 
 	if (!slice_is(s->kind, "connect-proxy") ||
-	    s->proxy->upstreams.count == 0)
+	    (s->proxy->upstreams.count == 0 && !is_transparent))
 		return (false);
 	port = (uint16_t)public_port(s);
 	setbit(inbound, port);
@@ -93,7 +101,8 @@ has_separate_upstreams(const struct agent_service *s)
 	EACH(it, s->proxy->upstreams)
 		if (isset(inbound, (uint16_t)it->local_bind_port))
 			return (false);
-	return (true);
+	port = (uint16_t)proxy_outbound_port(s->proxy);
+	return (!is_transparent || isclr(inbound, port));
 }
 
 void
@@ -144,6 +153,7 @@ division_make(struct slice rest, struct slice upstreams, enum xds_api api,
 	if (api == XDS_V3 && has_separate_upstreams(s)) {
 		out->subjects[UNIT_UPSTREAMS] = upstreams_subject(s, arena);
 		s->proxy->upstreams.count = 0;
+		s->proxy->mode = SLICE("");
 	}
 	out->subjects[UNIT_PROXY] = subject_encode(&found, arena);
 	return (true);

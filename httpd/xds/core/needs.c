@@ -205,6 +205,8 @@ fact_read(struct build *b, enum fact_kind kind, struct slice subject,
 	struct slice why = SLICE("");
 
 	if (fact == NULL || fact->reply.size + fact->error.size == 0) {
+		b->awaited_count +=
+		    is_needed && b->result->outcome <= BUILD_BLOCKED;
 		build_worsen(
 		    b, is_needed ? BUILD_BLOCKED : BUILD_PARTIAL, SLICE(""));
 		return (NULL);
@@ -230,6 +232,8 @@ fact_read(struct build *b, enum fact_kind kind, struct slice subject,
 		return (fact->decoded);
 	if (kind == FACT_ENTRIES && error_kind(fact->error) == ERROR_NO_MESH)
 		return (NULL); /* no failure: no such entry can be written */
+	b->awaited_count +=
+	    is_needed && fact->error.size > 0 && !fact->is_lasting;
 	why = slice_or(fact->error, SLICE("malformed reply"));
 	why = FORMAT(b, "cannot get %s for %.*s: %.*s", row->name,
 	    SLICE_ARGS(subject), SLICE_ARGS(why));

@@ -20,6 +20,9 @@ struct build {
 	/* The size of those arenas and of the arenas of the enclosing parts. It
 	 * counts against XDS_BUILD_BYTES_MAX. */
 	size_t other_bytes;
+	/* Counts the needed facts that have not come, or have only just failed.
+	 */
+	size_t awaited_count;
 	struct arena trees; /* of the one resource that is being made */
 	struct buf scratch;
 	/* The encoded resource that is being made, and then its fallbacks. */
@@ -60,6 +63,20 @@ static inline enum build_scope
 build_scope(const struct build *b)
 {
 	return (scope_of_unit(b->input->unit));
+}
+
+struct upstreams {
+	struct upstream *items;
+	size_t count;
+};
+
+/* Returns the upstreams of the proxy's registration. */
+static inline struct upstreams
+upstreams_listed(const struct build *b)
+{
+	const struct connect_proxy_config *p = b->service->proxy;
+
+	return ((struct upstreams){ p->upstreams.items, p->upstreams.count });
 }
 
 static inline bool
@@ -281,6 +298,7 @@ void tls_put_files(
 	X(FILE_LOG,      "",                            "access_loggers.file",                     "access_loggers.file.v3.FileAccessLog") \
 	X(GRPC_BRIDGE,   "grpc_http1_bridge",           "filters.http.grpc_http1_bridge",          "filters.http.grpc_http1_bridge.v3.Config") \
 	X(HTTP,          "http_connection_manager",     "filters.network.http_connection_manager", "filters.network.http_connection_manager.v3.HttpConnectionManager") \
+	X(ORIGINAL_DST,  "",                            "filters.listener.original_dst",           "filters.listener.original_dst.v3.OriginalDst") \
 	X(RBAC_HTTP,     "",                            "filters.http.rbac",                       "filters.http.rbac.v3.RBAC") \
 	X(RBAC_TCP,      "",                            "filters.network.rbac",                    "filters.network.rbac.v3.RBAC") \
 	X(ROUTER,        "router",                      "filters.http.router",                     "filters.http.router.v3.Router") \
@@ -382,7 +400,7 @@ struct slice chain_cluster(
 /* --- aliases.c --- */
 
 /* Decide which clusters of a sidecar keep the name that they have in Envoy. */
-void aliases_choose(struct build *);
+void aliases_choose(struct build *, struct upstreams);
 /* Record the cluster of a tcp upstream for aliases_candidates(). */
 void aliases_note(struct build *, const struct chain *);
 /* Returns the name that Envoy gets for a result of chain_cluster(). */
@@ -439,9 +457,17 @@ void destination_put_forward(
 /* Returns NULL for a prepared query, and if chain_need() does. */
 const struct chain *upstream_chain(
     struct build *, const struct upstream *, const struct json *settings);
-/* Emit all upstreams of a sidecar. In UNIT_UPSTREAMS this sees only the fields
- * and settings that division.c copies. */
-void upstreams_emit(struct build *);
+/* Emit an upstream of a sidecar with its listener, as a part of its own. */
+void upstream_emit(struct build *, const struct upstream *);
+/* Emit the clusters and routes of a service that has no local port. Returns
+ * whether a filter chain can lead to the destination, which is filled in. */
+bool upstream_emit_unbound(
+    struct build *, const struct upstream *, struct destination *);
+
+/* --- outbound.c --- */
+
+/* Emit the outbound listener and all upstreams of a transparent sidecar. */
+void outbound_emit(struct build *);
 
 /* --- ingress_service.c --- */
 

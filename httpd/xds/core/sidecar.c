@@ -8,6 +8,7 @@
 #include <ctype.h>
 
 #include "common/base/ip.h"
+#include "common/model/proxy_mode.h"
 #include "parts.h"
 
 #define LOCAL_APP      SLICE("local_app")
@@ -239,6 +240,24 @@ inbound_emit(struct build *b, struct slice protocol)
 	public_listener_emit(b, protocol);
 	if (!part_end(b, &part, SLICE("the public listener")))
 		part_keep_listener(b, SLICE(""));
+}
+
+/* In UNIT_UPSTREAMS this sees only the fields that division.c copies. */
+static void
+upstreams_emit(struct build *b)
+{
+	const struct connect_proxy_config *p = b->service->proxy;
+
+	if (mode_is_transparent(p->mode) && is_v3(b)) {
+		outbound_emit(b);
+		return;
+	}
+	if (mode_is_transparent(p->mode))
+		build_warn(b, SLICE("Mode \"transparent\" is ignored: it needs "
+				    "xDS version 3"));
+	aliases_choose(b, upstreams_listed(b));
+	EACH(it, p->upstreams)
+		upstream_emit(b, it);
 }
 
 void

@@ -277,7 +277,7 @@ upstream_listener_emit(
 	build_emit(b, XDS_LISTENERS, t);
 }
 
-static void
+void
 upstream_emit(struct build *b, const struct upstream *u)
 {
 	bool is_query = slice_is(u->destination_type, "prepared_query");
@@ -303,10 +303,27 @@ upstream_emit(struct build *b, const struct upstream *u)
 		    is_custom ? SLICE("") : build_listener_name(b, d.id, at));
 }
 
-void
-upstreams_emit(struct build *b)
+bool
+upstream_emit_unbound(
+    struct build *b, const struct upstream *u, struct destination *d)
 {
-	aliases_choose(b);
-	EACH(it, b->service->proxy->upstreams)
-		upstream_emit(b, it);
+	struct tree *custom;
+	bool is_fit;
+
+	d->id = id_of(b, u, false);
+	d->settings = settings_read(b, &u->config);
+	d->protocol = setting_word(b, setting(d->settings, "protocol"));
+	service_emit(b, u, d);
+	if (d->chain == NULL)
+		return (false);
+	custom_cluster_follow(b, d);
+	if ((custom = custom_of(b, d, XDS_LISTENERS)) != NULL) {
+		build_emit(b, XDS_LISTENERS, custom);
+		return (false);
+	}
+	/* Try the filter alone, so that it cannot spoil the shared listener. */
+	destination_put_forward(b, tree_new(&b->trees), d);
+	is_fit = !b->is_unfit;
+	b->is_unfit = false;
+	return (is_fit);
 }

@@ -1,0 +1,308 @@
+/*
+ * Builds the listener to which a transparent proxy's service is redirected, and
+ * the upstreams that follow from intentions.
+ *
+ * Envoy drains a filter chain that changes, and all of them if anything else in
+ * the listener does. So each address has a chain of its own, which depends
+ * neither on instances nor on other upstreams.
+ *
+ * Tests  tests/cluster/xds_outbound_test.py, tests/envoy/transparent_test.py
+ */
+#include "common/base/ip.h"
+#include "common/model/proxy_defaults.h"
+#include "common/model/proxy_mode.h"
+#include "parts.h"
+
+#define LISTENER      SLICE("outbound_listener")
+#define PASSTHROUGH   SLICE("original-destination")
+#define LOOPBACK      SLICE("127.0.0.1")
+#define VIRTUAL_RANGE SLICE("240.0.0.0")
+#define VIRTUAL_BITS  4
+
+/* A service that the listener knows by its addresses. */
+struct callee {
+	const struct inferred_upstream *inferred;
+	struct upstream upstream; /* with the central settings */
+	struct destination destination;
+	bool is_served; /* otherwise calls to its addresses are closed */
+	struct slice direct_cluster; /* empty if there is none */
+};
+
+struct callees {
+	struct callee *items;
+	size_t count;
+	bool are_known; /* otherwise Envoy keeps the listener that it has */
+};
+
+/* --- The list of upstreams. --- */
+
+static bool
+is_local_service(const struct build *b, const struct upstream *u)
+{
+	return (!slice_is(u->destination_type, "prepared_query") &&
+		(u->datacenter.size == 0 ||
+		    slice_equal(u->datacenter, b->input->datacenter)));
+}
+
+static struct slice_list
+names_without_port(struct build *b)
+{
+	struct upstreams listed = upstreams_listed(b);
+	struct slice_list names = { arena_array(
+	    &b->arena, listed.count, sizeof(*names.items)) };
+
+	EACH(it, listed) {
+		if (it->local_bind_port != 0)
+			continue;
+		if (is_local_service(b, it))
+			names.items[names.count++] = it->destination_name;
+		else
+			build_warn(b,
+			    FORMAT(b,
+				"the upstream %.*s is left out: a prepared "
+				"query "
+				"or another datacenter needs a LocalBindPort",
+				SLICE_ARGS(it->destination_name)));
+	}
+	slices_sort_unique(names.items, &names.count);
+	return (names);
+}
+
+/* Returns NULL if the list has not come, or has failed. */
+static const struct inferred_upstreams *
+inferred_need(struct build *b)
+{
+	struct inferred_query query = {
+		.service = b->service->proxy->destination_service_name,
+		.listed = names_without_port(b),
+	};
+	struct part part = part_begin(b);
+	const struct inferred_upstreams *reply =
+	    build_need(b, FACT_INFERRED, query.service, &query);
+
+	if (reply == NULL && b->result->cause == ERROR_NO_METHOD) {
+		part_discard(b, &part);
+		build_warn(b, SLICE("Mode \"transparent\" is ignored: it needs "
+				    "servers of proconsul 19.2.0 or later"));
+		return (NULL);
+	}
+	return (
+	    part_end(b, &part, SLICE("the outbound listener")) ? reply : NULL);
+}
+
+/* The proxy's MeshGateway may be a central default, so it is left out here. It
+ * applies only if the upstream has no mode. */
+static struct upstream
+upstream_of(struct build *b, struct upstream_defaults central)
+{
+	const struct defaults defaults = { .upstreams = { &central, 1 } };
+	struct upstream u = { .destination_name = central.upstream.id };
+
+	EACH(it, b->service->proxy->upstreams) {
+		if (!is_local_service(b, it) ||
+		    !slice_equal_fold(it->destination_name, u.destination_name))
+			continue;
+		u = *it;
+		if (u.local_bind_port == 0)
+			break;
+	}
+	return (proxy_defaults_merge_upstream(
+	    u, &(struct connect_proxy_config){ 0 }, &defaults, &b->arena));
+}
+
+static struct callees
+callees_read(struct build *b)
+{
+	const struct inferred_upstreams *reply = inferred_need(b);
+	struct callees all = { .are_known = reply != NULL };
+
+	if (reply == NULL)
+		return (all);
+	all.items =
+	    arena_array(&b->arena, reply->upstreams.count, sizeof(*all.items));
+	EACH(it, reply->upstreams)
+		all.items[all.count++] =
+		    (struct callee){ it, upstream_of(b, it->defaults) };
+	return (all);
+}
+
+/* Returns each upstream that gets a cluster. */
+static struct upstreams
+upstreams_gather(struct build *b, struct callees callees)
+{
+	struct upstreams listed = upstreams_listed(b);
+	struct upstreams all = { arena_array(
+	    &b->arena, listed.count + callees.count, sizeof(*all.items)) };
+
+	EACH(it, listed)
+		if (it->local_bind_port != 0)
+			all.items[all.count++] = *it;
+	EACH(it, callees)
+		if (it->upstream.local_bind_port == 0)
+			all.items[all.count++] = it->upstream;
+	return (all);
+}
+
+/* --- Clusters. --- */
+
+/* Returns a cluster that connects to the address which the caller has dialed.
+ */
+static struct tree *
+passthrough_new(struct build *b, struct slice name, struct duration timeout)
+{
+	struct tree *t = cluster_new(b, name, timeout);
+
+	tree_word(t, "type", "ORIGINAL_DST");
+	tree_word(t, "lb_policy", "CLUSTER_PROVIDED");
+	return (t);
+}
+
+/* Returns the name of the cluster for instances with DialedDirectly. */
+static struct slice
+direct_cluster_emit(struct build *b, const struct upstream *u)
+{
+	const struct json *timeout =
+	    setting(settings_read(b, &u->config), "connect_timeout_ms");
+	struct peers peers = { FORMAT(b, "%.*s.default.%.*s.internal.%.*s",
+	    SLICE_ARGS(u->destination_name), SLICE_ARGS(b->input->datacenter),
+	    SLICE_ARGS(b->trust_domain)) };
+	struct slice name =
+	    FORMAT(b, "passthrough~%.*s", SLICE_ARGS(peers.sni));
+	struct tree *t = passthrough_new(
+	    b, name, setting_ms(b, timeout, CONNECT_TIMEOUT_MS));
+
+	peers_add(b, &peers, b->input->datacenter, u->destination_name,
+	    (struct instances){ 0 });
+	tls_put_client(b, t, peers.sni, peers_uris(&peers));
+	buf_deinit(&peers.identities);
+	build_emit(b, XDS_CLUSTERS, t);
+	return (name);
+}
+
+/* Returns false if a fact may still come. After any other failure the callee's
+ * addresses are closed, so that it cannot hold back the other upstreams. As in
+ * Consul, an upstream with a local port is served only at that port. */
+static bool
+callee_emit(struct build *b, struct callee *c)
+{
+	const struct upstream *u = &c->upstream;
+	struct slice subject =
+	    FORMAT(b, "the upstream %.*s", SLICE_ARGS(u->destination_name));
+	size_t awaited = b->awaited_count;
+	struct part part = part_begin(b);
+
+	if (u->local_bind_port == 0)
+		c->is_served = upstream_emit_unbound(b, u, &c->destination);
+	if (c->inferred->direct.count > 0)
+		c->direct_cluster = direct_cluster_emit(b, u);
+	if (!part_end(b, &part, subject)) {
+		c->is_served = false;
+		c->direct_cluster = SLICE("");
+	}
+	return (b->awaited_count == awaited);
+}
+
+/* --- The listener. --- */
+
+static void
+range_put(struct tree *chain, struct slice address, int bits)
+{
+	struct tree *t = tree_at(chain, "filter_chain_match.prefix_ranges[]");
+
+	tree_text(t, "address_prefix", address);
+	tree_number(t, "prefix_len", bits);
+}
+
+/* Returns a new filter chain, which closes connections until it gets a filter.
+ * Returns NULL for an invalid or repeated address, because Envoy would reject
+ * the whole listener. */
+static struct tree *
+chain_add(struct build *b, struct tree *listener, struct slice address)
+{
+	struct tree *chain;
+
+	if (!build_may_grow(b) || !ip_is_valid(address) ||
+	    !build_claim(b, address))
+		return (NULL);
+	chain = tree_at(listener, "filter_chains[]");
+	range_put(chain, address, is_ipv6(address) ? 128 : 32);
+	return (chain);
+}
+
+static void
+tcp_put(struct build *b, struct tree *chain, struct slice name,
+    struct slice cluster)
+{
+	const struct forward f = { SLICE("tcp"), "upstream_", name, cluster };
+
+	forward_put(b, chain, &f);
+}
+
+static void
+callee_put_chains(
+    struct build *b, struct tree *listener, const struct callee *c)
+{
+	EACH(it, c->inferred->addresses) {
+		struct tree *chain = chain_add(b, listener, *it);
+
+		if (chain != NULL && c->is_served)
+			destination_put_forward(b, chain, &c->destination);
+	}
+	EACH(it, c->inferred->direct) {
+		struct tree *chain = chain_add(b, listener, *it);
+
+		if (chain != NULL && c->direct_cluster.size > 0)
+			tcp_put(b, chain, c->upstream.destination_name,
+			    c->direct_cluster);
+	}
+}
+
+/* Returns false if Envoy is to keep the listener that it has. */
+static bool
+listener_emit(struct build *b, struct callees all, struct service_address at)
+{
+	struct part part = part_begin(b);
+	const struct config_entry *mesh = mesh_need(b);
+	bool passes_through =
+	    mesh == NULL || !mesh->transparent_proxy.mesh_destinations_only;
+	struct tree *t;
+
+	if (passes_through)
+		build_emit(b, XDS_CLUSTERS,
+		    passthrough_new(
+			b, PASSTHROUGH, MILLISECONDS(CONNECT_TIMEOUT_MS)));
+	t = listener_new(b, LISTENER, at);
+	listener_put_direction(b, t, false);
+	extension_put(
+	    b, tree_at(t, "listener_filters[]"), EXTENSION_ORIGINAL_DST);
+	/* Passing these through would let a call to a denied service hang, and
+	 * make a call to the listener itself go round in a loop. */
+	range_put(tree_at(t, "filter_chains[]"), VIRTUAL_RANGE, VIRTUAL_BITS);
+	chain_add(b, t, at.address);
+	EACH(it, all)
+		callee_put_chains(b, t, it);
+	if (passes_through)
+		tcp_put(b, tree_at(t, "default_filter_chain"), PASSTHROUGH,
+		    PASSTHROUGH);
+	build_emit(b, XDS_LISTENERS, t);
+	return (part_end(b, &part, SLICE("the outbound listener")));
+}
+
+void
+outbound_emit(struct build *b)
+{
+	const struct connect_proxy_config *p = b->service->proxy;
+	const struct service_address at = { LOOPBACK, proxy_outbound_port(p) };
+	struct callees all = callees_read(b);
+
+	aliases_choose(b, upstreams_gather(b, all));
+	EACH(it, p->upstreams)
+		if (it->local_bind_port != 0)
+			upstream_emit(b, it);
+	EACH(it, all)
+		all.are_known &= callee_emit(b, it);
+	if (all.are_known && listener_emit(b, all, at))
+		return;
+	part_keep_listener(b, build_listener_name(b, LISTENER, at));
+	b->result->keeps_clusters = true;
+}
