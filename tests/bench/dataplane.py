@@ -1,7 +1,8 @@
 """The rows of bench.py for sidecars without an agent; `scale` includes them.
 
-dataplane      each sidecar has 5 upstreams
-dataplane-all  each has all other services as upstreams
+dataplane           each sidecar has 5 upstreams
+dataplane-all       each has all other services as upstreams
+dataplane-inferred  each is transparent, and an intention lets it call all other services
 
 One server with ACLs serves --streams pods of --services services (harness/pods.py). Each pod has
 a row of the catalog, a token, and a connection with TLS. Memory is the growth of all the agent's
@@ -30,7 +31,7 @@ from harness.processes import memory_mib
 from harness.programs import OURS
 from harness.waits import wait_for
 
-ROWS = ["dataplane", "dataplane-all"]
+ROWS = ["dataplane", "dataplane-all", "dataplane-inferred"]
 SIZES = {"streams": 1000, "services": 100}
 UNITS = [
     ("KiB a stream", 0),
@@ -91,8 +92,14 @@ def changed(server: Any, meter: Processes, running: RunningPods, number: int) ->
     return [max(0, whole - sending), whole, (last - begun) * 1000]
 
 
-def measure(server: Any, upstreams: int, options: argparse.Namespace) -> list[float]:
-    pods = registered(server, options.streams, options.services, upstreams)
+def measure(server: Any, row: str, upstreams: int, options: argparse.Namespace) -> list[float]:
+    is_inferred = row == "dataplane-inferred"
+    if is_inferred:
+        everyone = {"Name": "*", "Sources": [{"Name": "*", "Action": "allow"}]}
+        acls.manage(server, "PUT", "config", {"Kind": "service-intentions", **everyone})
+    pods = registered(
+        server, options.streams, options.services, upstreams, is_transparent=is_inferred
+    )
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     time.sleep(options.wait_seconds / 4)
@@ -110,12 +117,12 @@ def measure(server: Any, upstreams: int, options: argparse.Namespace) -> list[fl
     return [memory, idle, *map(statistics.median, zip(*changes, strict=True)), start]
 
 
-def samples_of(kind: str, upstreams: int, options: argparse.Namespace) -> Any:
+def samples_of(kind: str, row: str, upstreams: int, options: argparse.Namespace) -> Any:
     if kind == "real":
         return Unable("it serves only the proxies of its own agent")
     with Federation(Loopback(reserve())) as f:
         try:
-            return [measure(server_start(f, kind), upstreams, options)]
+            return [measure(server_start(f, kind), row, upstreams, options)]
         except AssertionError as error:
             return [str(error)]
 
@@ -124,7 +131,7 @@ def lines(rows: list[str], kinds: list[str], options: argparse.Namespace) -> Ite
     """Yields the arguments of report(). The targets hold for the default sizes."""
     is_default = all(getattr(options, name) == size for name, size in SIZES.items())
     others = options.services - 1
-    for row, upstreams in zip(ROWS, (min(FEW_UPSTREAMS, others), others), strict=True):
+    for row, upstreams in zip(ROWS, (min(FEW_UPSTREAMS, others), others, others), strict=True):
         if row in rows:
-            samples = {NAMES[kind]: samples_of(kind, upstreams, options) for kind in kinds}
+            samples = {NAMES[kind]: samples_of(kind, row, upstreams, options) for kind in kinds}
             yield f"{row}: {upstreams} upstreams", samples, UNITS, TARGETS * is_default

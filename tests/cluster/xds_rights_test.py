@@ -16,13 +16,14 @@ from harness.api import metric
 from harness.cases import run_cases
 from harness.clusters import MEASURED
 from harness.comparisons import contains, same
-from harness.delta_client import ENDPOINTS, FILTERS, SECRETS, DeltaStream
+from harness.delta_client import ENDPOINTS, FILTERS, LISTENERS, SECRETS, DeltaStream
 from harness.seeded import shuffled
 from harness.waits import settle, soon, wait_for
 from harness.xds_client import connect
 
 SEED = int(os.environ.get("SEED", "1"))
 SERVICES, UPSTREAMS, NODES = ("web", "api"), ("db", "cache"), ("n0", "n1")
+CALLERS = {"db": ("web", "api"), "cache": ("web",)}
 INSTANCES = list(itertools.product(UPSTREAMS, NODES))
 # A policy may deny any of these. An upstream's proxies have a name of their own.
 DENIABLE = [
@@ -43,6 +44,8 @@ def secured_server(f):
     server = f.server("ours", "s1", "dc1", **settings, **MESH)
     settle(server, token=MASTER)
     wait_for("the CA", lambda: manage(server, "GET", "connect/ca/roots")["Roots"])
+    for name, sources in CALLERS.items():
+        allow(server, name, *sources)
     publish(server, 0)
     return server
 
@@ -58,19 +61,25 @@ def register(server, node, row):
     )
 
 
+def allow(server, name, *callers):
+    sources = [{"Name": caller, "Action": "allow"} for caller in callers]
+    manage(
+        server, "PUT", "config", {"Kind": "service-intentions", "Name": name, "Sources": sources}
+    )
+
+
+def cluster_ip(name, step):
+    return f"198.18.{step}.{200 + UPSTREAMS.index(name)}"
+
+
 def publish(server, step):
-    """Gives each instance an address, and each service an intention, that name this step."""
+    """Gives each instance addresses, and each service an intention, that name this step."""
     for number, (name, node) in enumerate(INSTANCES):
-        address = f"127.{step}.{number}.200"
-        register(server, node, {**proxy_of(name), "Service": name + "-proxy", "Address": address})
+        row = {"Service": name + "-proxy", "Address": f"127.{step}.{number}.200"}
+        row["TaggedAddresses"] = {"virtual": {"Address": cluster_ip(name, step)}}
+        register(server, node, proxy_of(name) | row)
     for name in SERVICES:
-        sources = [{"Name": f"calls{name}at{step}x", "Action": "allow"}]
-        manage(
-            server,
-            "PUT",
-            "config",
-            {"Kind": "service-intentions", "Name": name, "Sources": sources},
-        )
+        allow(server, name, f"calls{name}at{step}x")
 
 
 def open_stream(agent, proxy, token, node=""):
@@ -92,7 +101,8 @@ def keys_of(stream):
 class Pod:
     """A sidecar with a token and a policy of its own, and a model of what it may get."""
 
-    def __init__(self, server, service, is_local, denied=(), access="write"):
+    def __init__(self, server, service, is_local, denied=(), access="write", is_transparent=False):
+        self.is_transparent = is_transparent
         self.server, self.service, self.name = server, service, f"pod{next(NUMBERS)}"
         self.denied, self.access, self.intentions = set(denied), access, "read"
         self.policy = acls.policy(server, self.name, self.rules())
@@ -100,7 +110,8 @@ class Pod:
         upstreams = [
             {"DestinationName": name, "LocalBindPort": 9000 + n} for n, name in enumerate(UPSTREAMS)
         ]
-        row = {**proxy_of(service, Upstreams=upstreams), "ID": self.name}
+        settings = {"Mode": "transparent"} if is_transparent else {"Upstreams": upstreams}
+        row = {**proxy_of(service, **settings), "ID": self.name}
         if is_local:
             manage(server, "PUT", "agent/service/register", {**row, "Name": service + "-proxy"})
         else:
@@ -129,21 +140,30 @@ class Pod:
         self.ending = "UNAUTHENTICATED"
 
     def readable(self):
-        """Returns the instances and the services' rules that the token may read."""
+        """Returns the instances, the services' rules and the inferred upstreams that it may get."""
         if self.ending:
-            return set(), set()
+            return set(), set(), set()
+        inferred = {
+            name
+            for name in UPSTREAMS
+            if self.is_transparent
+            and self.service in CALLERS[name]
+            and ("service", name) not in self.denied
+        }
         instances = {
             (name, node)
             for name, node in INSTANCES
             if not self.denied & {("service", name), ("service", name + "-proxy"), ("node", node)}
+            and (name in inferred or not self.is_transparent)
         }
-        return instances, {self.service} if self.intentions == "read" else set()
+        return instances, {self.service} if self.intentions == "read" else set(), inferred
 
     def seen(self, step):
-        """Returns the instances and the services' rules of this step that have ever come."""
+        """Returns what has ever come of this step, in the form of readable()."""
         data = b"".join(data for _, _, data in self.stream.log)
         rules = {name for name in SERVICES if f"calls{name}at{step}x".encode() in data}
-        return instances_in(data, step), rules
+        inferred = {name for name in UPSTREAMS if cluster_ip(name, step).encode() in data}
+        return instances_in(data, step), rules, inferred
 
     def wait(self, step):
         if self.ending:
@@ -161,6 +181,11 @@ class Pod:
             if kind == ENDPOINTS:
                 wanted = {one for one in self.readable()[0] if name.startswith(one[0] + ".")}
                 assert instances_in(data) >= wanted, f"{self.name} has lost instances of {name}"
+            elif kind == LISTENERS and name.startswith("outbound_listener"):
+                for upstream in self.readable()[2]:
+                    assert f"{upstream}.default.".encode() in data, (
+                        f"{self.name} has lost {upstream}"
+                    )
         self.steady_from = len(log)
 
 
@@ -195,7 +220,9 @@ def random_rights(f):
     for step, change in zip(range(1, 49, 2), shuffled(rng, changes), strict=False):
         pods = [pod for pod in pods if not pod.ending]
         for _ in range(8 - len(pods)):
-            pods.append(Pod(server, rng.choice(SERVICES), rng.random() < 0.5, denials(0, 0, 1, 2)))
+            service, denied = rng.choice(SERVICES), denials(0, 0, 1, 2)
+            is_local, is_transparent = rng.random() < 0.5, rng.random() < 0.5
+            pods.append(Pod(server, service, is_local, denied, is_transparent=is_transparent))
         check_step(server, pods, step)
         for pod in rng.sample(pods, 2):
             change(pod)

@@ -6,7 +6,7 @@
  * Input  a request; or requests of version 3, as the fields of one message; or
  *        a resource as JSON; or lists in JSON, which one Envoy sees in turn.
  *        A list has the registration, a reply for each kind of fact (see
- *        reply_choose()), and then a text with Envoy's answers, in which "n"
+ *        reply_choose()), and last a text with Envoy's answers, in which "n"
  *        rejects a response
  *
  * Decoder  httpd/xds/core/
@@ -382,7 +382,7 @@ static void
 list_try(struct build_input in, const struct json *list, struct delta *d,
     struct arena *arena)
 {
-	const struct json *answers = item_at(list, 1 + FACT_KIND_COUNT);
+	const struct json *answers = item_at(list, list->count - 1);
 	struct buf reasons = { 0 };
 
 	units_try(in, list, NULL, arena);

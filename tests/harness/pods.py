@@ -85,8 +85,8 @@ def call_head(path, token, stream):
 class Pod:
     """A pod's rows of the catalog, and what its Envoy holds."""
 
-    def __init__(self, number, services, upstreams):
-        self.number, self.token = number, ""
+    def __init__(self, number, services, upstreams, is_transparent=False):
+        self.number, self.token, self.is_transparent = number, "", is_transparent
         self.node, self.service = f"n{number // PODS_A_NODE}-virtual", f"s{number % services}"
         self.proxy = f"pod{number}-sidecar-proxy"
         self.upstreams = [f"s{(number + n + 1) % services}" for n in range(upstreams)]
@@ -102,6 +102,8 @@ class Pod:
             "LocalServicePort": 8080,
             "Upstreams": [{"DestinationName": name, "LocalBindPort": n} for n, name in targets],
         }
+        if self.is_transparent:
+            proxy |= {"Mode": "transparent", "Upstreams": []}
         service = {
             "Kind": "connect-proxy",
             "ID": self.proxy,
@@ -111,6 +113,9 @@ class Pod:
             "Meta": {"pod-name": f"pod{self.number}"},
             "Proxy": proxy,
         }
+        if self.is_transparent:
+            high, low = divmod(int(self.service.removeprefix("s")), 250)
+            service["TaggedAddresses"] = {"virtual": {"Address": f"198.19.{high}.{low + 1}"}}
         check = {"CheckID": self.proxy, "Name": "ready", "ServiceID": self.proxy, "Status": status}
         return {"Node": self.node, "Address": "192.0.2.1", "Service": service, "Check": check}
 
@@ -137,14 +142,15 @@ class Pod:
                     self.versions[other][name] = None
                     self.missing += 1
                     wanted[other].append(subscription(name))
-        self.is_served = not self.missing and len(self.versions[LISTENERS]) > len(self.upstreams)
+        outbound = 1 if self.is_transparent else len(self.upstreams)
+        self.is_served = not self.missing and len(self.versions[LISTENERS]) > outbound
         requests = [put(2, other) + b"".join(names) for other, names in wanted.items()]
         return [*requests, put(2, kind) + put(6, nonce)]
 
 
-def registered(server, count, services, upstreams, has_acls=True):
+def registered(server, count, services, upstreams, has_acls=True, is_transparent=False):
     """Registers pods, gives each a token with the identity of its service, and returns them."""
-    pods = [Pod(number, services, upstreams) for number in range(count)]
+    pods = [Pod(number, services, upstreams, is_transparent) for number in range(count)]
 
     def write(http, path, body):
         answer = http.ask("PUT", f"/v1/{path}?token={MASTER}", json.dumps(body).encode())
