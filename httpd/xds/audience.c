@@ -16,6 +16,8 @@ struct audience_name {
 	struct slice token, identity;
 };
 
+TAILQ_HEAD(lender_queue, lender);
+
 struct audience {
 	struct audience_name name; /* first, as the key of the tree */
 	struct httpd *httpd;	   /* lent */
@@ -23,9 +25,9 @@ struct audience {
 	size_t references;
 	/* References to wider audiences of the same streams, or NULL. */
 	struct audience *catalog, *leaf;
-	TAILQ_HEAD(, lender) lenders; /* the first choice comes first */
-	LIST_HEAD(, loan) waiting;    /* for a lender */
-	struct buf token, identity;   /* the bytes of the name */
+	struct lender_queue lenders; /* the first choice comes first */
+	LIST_HEAD(, loan) waiting;   /* for a lender */
+	struct buf token, identity;  /* the bytes of the name */
 };
 
 /* The right that suffices for the whole of a fact. */
@@ -252,11 +254,19 @@ loan_take(struct loan *loan, struct audience *a)
 void
 loan_reject(struct loan *loan)
 {
-	struct lender *l = loan->lender;
+	struct lender_queue rejected = TAILQ_HEAD_INITIALIZER(rejected);
+	struct lender_queue *all;
 
-	assert(l != NULL);
-	TAILQ_REMOVE(&l->audience->lenders, l, link);
-	TAILQ_INSERT_TAIL(&l->audience->lenders, l, link);
+	assert(loan->lender != NULL);
+	all = &loan->lender->audience->lenders;
+	for (struct lender *l = TAILQ_FIRST(all), *next; l != NULL; l = next) {
+		next = TAILQ_NEXT(l, link);
+		if (!slice_equal(l->token, loan->lender->token))
+			continue;
+		TAILQ_REMOVE(all, l, link);
+		TAILQ_INSERT_TAIL(&rejected, l, link);
+	}
+	TAILQ_CONCAT(all, &rejected, link);
 	loan_end(loan);
 }
 

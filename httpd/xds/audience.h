@@ -79,7 +79,7 @@ struct credentials {
 struct credentials audience_credentials(struct audience *, struct slice key);
 /* Keep the present lender, or find one. Returns false if there is none. */
 bool loan_take(struct loan *, struct audience *);
-/* End the loan, and make its lender the last choice. */
+/* End the loan, and make all streams with its token the last choice. */
 void loan_reject(struct loan *);
 void loan_end(struct loan *);
 

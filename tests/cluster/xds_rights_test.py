@@ -243,6 +243,25 @@ def lender_loses_rights(f):
         lender = other
 
 
+def limited_lender(f):
+    """a rate-limited token is tried once for a lookup, however many streams have it"""
+    server = secured_server(f)
+    first = Pod(server, "api", is_local=False)
+    first.wait(0)
+    other = Pod(server, "web", is_local=False)
+    other.wait(0)
+    limited = Pod(server, "web", is_local=False)
+    secret, accessor = limited.token["SecretID"], limited.token["AccessorID"]
+    crowd = [open_stream(server, limited.name, secret, "virtual") for _ in range(12)]
+    wait_for("their keys", lambda: all(map(keys_of, crowd)))
+    manage(server, "PUT", f"operator/limits/token/{accessor}?read=0")
+    first.delete_token()  # its lookups pass to the newest stream
+    first.wait(0)
+    check_step(server, [other], 1)
+    refusals = metric(server, "limit_refused_calls_total")
+    assert 0 < refusals < len(crowd), refusals
+
+
 def quick_changes(f):
     """a right that is granted and withdrawn at once is gone before the next write"""
     server = secured_server(f)
@@ -324,6 +343,7 @@ if __name__ == "__main__":
     run_cases(
         random_rights,
         lender_loses_rights,
+        limited_lender,
         quick_changes,
         one_leaf,
         terminating_gateways,
