@@ -25,7 +25,7 @@ struct follower {
 	struct healthd *healthd; /* lent */
 	struct longpoll poll;
 	bool is_new;   /* its first request is open, and awaited */
-	char part[24]; /* of its conditions */
+	char part[24]; /* of its condition */
 };
 
 /* Returns NULL if the service was removed or replaced in this turn. */
@@ -86,23 +86,6 @@ lack_report(
 	buf_deinit(&names);
 }
 
-/* A newer Consul's servers may ask for a transparent proxy, which is not built.
- * The proxy then has listeners only for the upstreams that it lists. */
-static void
-mode_report(
-    const struct follower *f, const struct local_service *s, struct slice mode)
-{
-	if (slice_is(mode, "transparent") &&
-	    slice_is(s->service.kind, "connect-proxy"))
-		condition_raise_part(FAULT_PROXY_OMITS, f->part,
-		    "%.*s: the central Mode \"transparent\" is not supported, "
-		    "so this proxy reaches only the upstreams that its "
-		    "registration lists",
-		    SLICE_ARGS(f->row.id));
-	else
-		condition_clear_part(FAULT_PROXY_OMITS, f->part);
-}
-
 static void
 on_answer(void *arg, const struct answer *answer)
 {
@@ -126,8 +109,6 @@ on_answer(void *arg, const struct answer *answer)
 		longpoll_stop(&f->poll);
 		longpoll_wake(&f->poll);
 	} else {
-		if (s != NULL)
-			mode_report(f, s, reply->defaults.mode);
 		if (s != NULL && !c->is_enabled)
 			lack_report(f, s, &reply->defaults);
 		else if (s != NULL &&
@@ -170,7 +151,6 @@ follower_free(struct follower *f)
 	follower_settle(f);
 	table_remove(&h->central.followers, &f->row);
 	condition_clear_part(FAULT_CENTRAL_OFF, f->part);
-	condition_clear_part(FAULT_PROXY_OMITS, f->part);
 	buf_deinit(&f->id);
 	free(f);
 }

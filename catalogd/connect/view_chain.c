@@ -299,6 +299,46 @@ view_find_defaults(
 		    protocol, configs, q->mesh_gateway);
 }
 
+static bool
+is_listed(const struct defaults_request *q, struct slice name)
+{
+	for (size_t i = 0; i < q->upstreams.count; i++)
+		if (slice_equal_fold(q->upstreams.items[i].id, name))
+			return (true);
+	return (false);
+}
+
+/* A newer Consul's agent cannot list the upstreams of a transparent proxy. It
+ * expects all overrides, and the defaults under the name "*". Their discovery
+ * chains have the protocol of proxy-defaults, which "*" must not force on all.
+ */
+static void
+unlisted_take(
+    struct view *v, const struct defaults_request *q, struct defaults *d)
+{
+	const struct config_entry *e =
+	    entry_find(v, ENTRY_SERVICE_DEFAULTS, q->name);
+	const struct upstream_configs *all = e != NULL ? e->upstreams : NULL;
+	const struct upstream_defaults *listed = d->upstreams.items;
+	size_t count = all != NULL ? all->overrides.count : 0;
+
+	d->upstreams.items = arena_array(
+	    v->arena, d->upstreams.count + count + 1, sizeof(*listed));
+	for (size_t i = 0; i < d->upstreams.count; i++)
+		d->upstreams.items[i] = listed[i];
+	for (size_t i = 0; i < count && !state_is_over_budget(v->state); i++) {
+		struct slice name = all->overrides.items[i].name;
+
+		state_spend(v->state, q->upstreams.count);
+		if (!is_listed(q, name))
+			upstream_take(
+			    v, d, name, SLICE(""), all, q->mesh_gateway);
+	}
+	if (!is_listed(q, SLICE("*")))
+		upstream_take(
+		    v, d, SLICE("*"), SLICE(""), all, q->mesh_gateway);
+}
+
 void
 view_defaults(struct view *v, const void *request)
 {
@@ -308,6 +348,10 @@ view_defaults(struct view *v, const void *request)
 	view_find_defaults(v, q, &reply->defaults);
 	if (q->upstreams.count == 0 && reply->defaults.upstreams.count > 0)
 		upstreams_to_map(reply, v->arena);
+	if (q->mesh_gateway != NULL &&
+	    mode_is_transparent(
+		q->mode.size > 0 ? q->mode : reply->defaults.mode))
+		unlisted_take(v, q, &reply->defaults);
 	view_depends_on_entries(v);
 }
 

@@ -59,6 +59,8 @@ is_opaque(const struct type *type)
 bool
 json_read_has_aliases(const struct type *type)
 {
+	if (strcmp(type->name, "TransparentProxyConfig") == 0)
+		return (true);
 	return (is_opaque(type) && strncmp(type->name, "ACL", 3) != 0 &&
 		strcmp(type->name, "HealthCheckDefinition") != 0 &&
 		strcmp(type->name, "DeregisterRequest") != 0);

@@ -20,4 +20,7 @@ MUST_CHECK enum err config_proxy_check(
 MUST_CHECK enum err config_proxy_check_definition(
     const struct service_definition *, struct buf *why);
 
+/* The stanzas proxy and transparent_proxy, whose rows are in config_keys.h. */
+extern const struct type config_proxy_type, config_transparency_type;
+
 #endif

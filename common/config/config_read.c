@@ -12,11 +12,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/codec/json_read.h"
 #include "common/codec/newer.h"
 #include "common/codec/type_shape.h"
 #include "config_cures.h"
 #include "config_errors.h"
 #include "config_keys.h"
+#include "config_proxies.h"
 #include "config_tree.h"
 
 /* A place in the source, for error texts. */
@@ -56,6 +58,7 @@ static const struct {
 	{ &config_check_type_type, "serviceid", NULL },
 	{ &config_check_type_type, "service_id", NULL },
 	{ &config_check_type_type, "token", NULL },
+	{ &config_proxy_type, "transparentproxy", "transparent_proxy" },
 };
 
 static struct json *value_read(struct reading *, const struct path *, enum kind,
@@ -462,6 +465,11 @@ struct_read(struct reading *r, const struct path *path, const struct type *type,
 		if (child == NULL)
 			continue;
 		mark_taken(object, child, was_taken);
+		if (slot->type == &config_transparency_type ||
+		    (type == &config_proxy_type && slice_is(at.name, "mode")))
+			child = json_read_mode_value(child, slot->type != NULL);
+		if (child == NULL)
+			continue;
 		value =
 		    value_read(r, &at, slot->field->kind, slot->type, child);
 		if (value == NULL)

@@ -2,7 +2,7 @@
  * Mode and TransparentProxy, which registrations of proxies share with
  * proxy-defaults and service-defaults.
  *
- * Tests  tests/healthd/defaults_test.c
+ * Tests  tests/cluster/proxy_modes_test.py
  */
 #ifndef COMMON_PROXY_MODE_H
 #define COMMON_PROXY_MODE_H

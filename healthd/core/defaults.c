@@ -7,6 +7,7 @@
 
 #include "common/codec/msgpack.h"
 #include "common/model/proxy_defaults.h"
+#include "common/model/proxy_mode.h"
 #include "defaults.h"
 
 /* --- Services. --- */
@@ -111,6 +112,10 @@ defaults_put_lacking(
 	p = proxy_defaults_merge(&m.own, &m.defaults, &m.arena);
 	keys_put(out, m.own.config, p.config, SLICE(""),
 	    slice_is(s->service.kind, "connect-proxy"));
+	if (mode_is_transparent(p.mode) && m.own.mode.size == 0)
+		name_put(out, SLICE("Mode"), SLICE(""));
+	if (p.transparency != m.own.transparency)
+		name_put(out, SLICE("TransparentProxy"), SLICE(""));
 	if (p.access_logs != m.own.access_logs)
 		name_put(out, SLICE("AccessLogs"), SLICE(""));
 	if (p.expose.checks != m.own.expose.checks ||

@@ -3,6 +3,8 @@
 #include <assert.h>
 
 #include "common/log/log.h"
+#include "common/model/proxy_mode.h"
+#include "common/model/virtual_types.h"
 #include "common/model/errors.h"
 #include "common/model/withdrawal_echo.h"
 #include "common/model/withdrawal_types.h"
@@ -134,6 +136,9 @@ static bool
 service_is_same(struct node_service a, struct node_service b)
 {
 	a.indexes = b.indexes = (struct raft_index){ 0 };
+	/* A newer Consul sends this block even if it is empty. */
+	a.proxy.transparency = transparency_or_null(a.proxy.transparency);
+	b.proxy.transparency = transparency_or_null(b.proxy.transparency);
 	return (type_equal(&node_service_type, &a, &b));
 }
 
@@ -214,12 +219,52 @@ tags_take(
 		    arena_copy(&s->arena, theirs->tags.items[i]);
 }
 
+/* Leave out the address that servers assign to an instance in the mesh. */
+static void
+virtual_ip_drop(struct node_service *s, struct arena *arena)
+{
+	const struct service_address_entry *all = s->tagged_addresses.items;
+	size_t count = s->tagged_addresses.count, kept = 0;
+	struct service_address_entry *others;
+
+	if (!slice_is(s->kind, "connect-proxy") && !s->connect.native)
+		return;
+	others = arena_array(arena, count + 1, sizeof(*others));
+	for (size_t i = 0; i < count; i++)
+		if (!slice_is(all[i].key, TAG_VIRTUAL_IP))
+			others[kept++] = all[i];
+	s->tagged_addresses.items = others;
+	s->tagged_addresses.count = kept;
+}
+
+/* Returns whether the catalog has as much of a pushed service as its servers
+ * keep. The settings of a transparent proxy are pushed until they stay, since
+ * the servers assign no virtual addresses before that. */
+static bool
+service_is_kept(struct node_service ours, struct node_service theirs)
+{
+	static const struct service_newer none;
+	struct arena arena = { 0 };
+	bool is_kept;
+
+	if (type_equal(&service_newer_type, &theirs.newer, &none))
+		ours.newer = none;
+	if (theirs.proxy.access_logs == NULL)
+		ours.proxy.access_logs = NULL;
+	if (theirs.proxy.mode.size == 0 &&
+	    !mode_is_transparent(ours.proxy.mode))
+		ours.proxy.mode = theirs.proxy.mode;
+	virtual_ip_drop(&ours, &arena);
+	virtual_ip_drop(&theirs, &arena);
+	is_kept = service_is_same(ours, theirs);
+	arena_deinit(&arena);
+	return (is_kept);
+}
+
 static void
 service_compare(
     const struct sync *sync, struct local *l, const struct node_service *theirs)
 {
-	static const struct service_newer none;
-	struct node_service ours;
 	struct local_service *s =
 	    (struct local_service *)table_find(&l->services, theirs->id);
 
@@ -237,13 +282,9 @@ service_compare(
 	if (s->mark.is_deleted)
 		return;
 	tags_take(l, s, theirs);
-	ours = s->service;
-	if (s->offered == sync->round &&
-	    type_equal(&service_newer_type, &theirs->newer, &none))
-		ours.newer = none;
-	if (s->offered == sync->round && theirs->proxy.access_logs == NULL)
-		ours.proxy.access_logs = NULL;
-	s->is_in_catalog = service_is_same(ours, *theirs);
+	s->is_in_catalog = s->offered == sync->round
+			       ? service_is_kept(s->service, *theirs)
+			       : service_is_same(s->service, *theirs);
 	mark_compared(&s->mark, s->is_in_catalog);
 }
 

@@ -93,6 +93,11 @@ plan_of_service(const struct json *service)
 	if (json_get(json_get(proxy, "Config"), "telemetry") != NULL)
 		log_warn("proxy", "This proxy sends no metrics",
 		    "ignored=telemetry");
+	if (doc_is(proxy, "Mode", "transparent"))
+		log_warn("proxy",
+		    "This proxy is not transparent, and reaches only upstreams "
+		    "with a local port",
+		    "ignored=Mode");
 	return (plan);
 }
 

@@ -69,8 +69,6 @@ REFUSED = {
     "AccessLogs needs a Path": logs(Type="file"),
     "both JSONFormat and TextFormat": logs(JSONFormat="{}", TextFormat="x"),
     "must be a JSON object": logs(JSONFormat="[1]"),
-    "Mode (Consul 1.10) is not": {**WEB, "Mode": "transparent"},
-    "TransparentProxy (Consul 1.10) is": {**GLOBAL, "TransparentProxy": {"DialedDirectly": True}},
     "EnvoyExtensions (Consul 1.15) is not": {**WEB, "EnvoyExtensions": [{"Name": "builtin/lua"}]},
     "JWT (Consul 1.16) is not": {"Kind": "service-intentions", "Name": "a", "JWT": {"a": "b"}},
     "jwt-provider": {"Kind": "jwt-provider", "Name": "okta"},
@@ -84,7 +82,6 @@ def checked_and_merged(f):
     for error, body in REFUSED.items():
         contains(outcome(server, MASTER, "config", "PUT", body), error)
     for error, proxy in {
-        "Mode (Consul 1.10) is not": {"Mode": "transparent"},
         "EnvoyExtensions (Consul 1.15) is not": {"EnvoyExtensions": [{"Name": "builtin/lua"}]},
         "AccessLogs needs a Path": {"AccessLogs": {"Type": "file"}},
     }.items():

@@ -702,6 +702,46 @@ test_access_logs_that_the_catalog_drops(void)
 	end();
 }
 
+/* Returns how often two syncs push a proxy of which the catalog keeps neither
+ * the mode nor the tagged address. */
+static size_t
+pushes_of_dropped(const char *mode, const char *tag)
+{
+	static struct transparency empty;
+	struct service_address_entry address = { slice_of_text(tag),
+		{ SLICE("240.0.0.9") } };
+	struct connect_proxy_config proxy = { .mode = slice_of_text(mode) };
+	struct service_definition d = { .kind = SLICE("connect-proxy"),
+		.name = SLICE("proxy"),
+		.tagged_addresses = { &address, 1 },
+		.proxy = &proxy };
+	struct service_registration r = { .definition = &d };
+	struct buf why = { 0 };
+	size_t count = 0;
+
+	begin();
+	CHECK_EQ(local_register_service(&local, &r, now, &why), ERR_OK);
+	catalog_services[0] = local_service_find(&local, d.name)->service;
+	catalog_services[0].proxy.mode = SLICE("");
+	catalog_services[0].proxy.transparency = &empty;
+	catalog_services[0].tagged_addresses.count = 0;
+	catalog_service_count = 1;
+	for (int syncs = 0; syncs < 2; syncs++) {
+		compare();
+		count += push_all();
+	}
+	end();
+	return (count);
+}
+
+static void
+test_modes_and_addresses_that_the_catalog_drops(void)
+{
+	CHECK_EQ(pushes_of_dropped("direct", "consul-virtual"), 1);
+	CHECK_EQ(pushes_of_dropped("transparent", "consul-virtual"), 2);
+	CHECK_EQ(pushes_of_dropped("direct", "consul-other"), 2);
+}
+
 #define LIMITED "RPC rate limit exceeded: token t is limited"
 
 static void
@@ -775,6 +815,7 @@ main(void)
 	RUN(test_equal_rows_are_not_pushed);
 	RUN(test_fields_that_the_catalog_drops);
 	RUN(test_access_logs_that_the_catalog_drops);
+	RUN(test_modes_and_addresses_that_the_catalog_drops);
 	RUN(test_tags_that_may_be_overridden);
 	RUN(test_failed_pushes_wait);
 	RUN(test_refused_by_acls_counts_as_done);

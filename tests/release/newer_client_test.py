@@ -270,7 +270,7 @@ def nothing_dropped(stage):
     """an object is not shown without a setting that we lack"""
     sds = {"SDS": {"ClusterName": "c", "CertResource": "r"}}
     for field, kind, fields in (
-        ("Mode", "service-defaults", {"Mode": "transparent"}),
+        ("Addresses", "service-defaults", {"Destination": {"Addresses": ["a.test"], "Port": 1}}),
         ("Peer", "service-resolver", {"Redirect": REDIRECT}),
         ("ClusterName", "ingress-gateway", {"TLS": sds}),
     ):
@@ -306,10 +306,12 @@ def transparent(stage):
         return [text for text in conditions(stage.agent, "proxy-omits") if "transparent" in text]
 
     stage.write("service-defaults", "web", Protocol="http", Mode="transparent")
+    envoy = stage.start_envoy(stage.web)
     (warning,) = wait_for("the warning", warnings)
-    contains(warning, 'web-sidecar-proxy: the central Mode "transparent" is not supported')
+    contains(warning, 'Mode "transparent" is ignored: it needs servers of proconsul')
     stage.write("service-defaults", "web", Protocol="http")
     soon(warnings, [])
+    envoy.stop()
 
 
 def refusals(stage):

@@ -203,7 +203,10 @@ def forwarded_refusals(primary, secondary):
     for field, one in (
         ("Peer", intentions("db", {**allow("web"), "Peer": "east"})),
         ("Peer", entry("service-resolver", "db", Redirect={"Service": "x", "Peer": "east"})),
-        ("Mode", entry("proxy-defaults", "global", Mode="transparent")),
+        (
+            "Addresses",
+            entry("service-defaults", "far", Destination={"Addresses": ["a.test"], "Port": 1}),
+        ),
     ):
         contains(refusal(secondary, "config", one), field)
     peer = {"Action": "allow", "SourcePeer": "east"}

@@ -78,3 +78,27 @@ func TestSmallestEntriesAreTaken(t *testing.T) {
 		require.NotZero(t, first(entries.Get(entry.GetKind(), entry.GetName(), nil)).GetModifyIndex())
 	}
 }
+
+func TestTransparentProxyIsMerged(t *testing.T) {
+	require.True(t, first(client.ConfigEntries().Set(&api.ServiceConfigEntry{
+		Kind: api.ServiceDefaults, Name: "shop", Mode: api.ProxyModeTransparent,
+		TransparentProxy: &api.TransparentProxyConfig{DialedDirectly: true},
+	}, nil)))
+	must(client.Catalog().Register(&api.CatalogRegistration{
+		Node: "pods", Address: "192.0.2.9",
+		Service: &api.AgentService{
+			Kind: api.ServiceKindConnectProxy, Service: "shop-proxy", Port: 20000,
+			Proxy: &api.AgentServiceConnectProxyConfig{
+				DestinationServiceName: "shop",
+				TransparentProxy:       &api.TransparentProxyConfig{OutboundListenerPort: 16001},
+			},
+		},
+	}, nil))
+	defer client.Catalog().Deregister(&api.CatalogDeregistration{Node: "pods"}, nil)
+	merged := &api.QueryOptions{MergeCentralConfig: true}
+	service := first(client.Catalog().NodeServiceList("pods", merged)).Services[0]
+	require.Equal(t, api.ProxyModeTransparent, service.Proxy.Mode)
+	both := &api.TransparentProxyConfig{OutboundListenerPort: 16001, DialedDirectly: true}
+	require.Equal(t, both, service.Proxy.TransparentProxy)
+	require.Regexp(t, `^240\.`, service.TaggedAddresses["consul-virtual"].Address)
+}
