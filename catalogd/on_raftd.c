@@ -17,6 +17,7 @@
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/running.h"
 #include "catalogd/core/sharing.h"
+#include "catalogd/core/virtual_restore.h"
 #include "catalogd/write/quota.h"
 #include "catalogd/sharing/sharing.h"
 #include "catalogd/status/survey.h"
@@ -452,6 +453,25 @@ running_of(const struct catalogd *c)
 	    .is_own = identity != 0 && identity == c->trial.lineage.identity });
 }
 
+static struct virtual_restore
+addresses_of(const struct catalogd *c)
+{
+	return ((struct virtual_restore){ .present = c->state,
+	    .restored = c->trial.state,
+	    .is_successor = c->daemon->config->keys.successor,
+	    .log_id = c->raft.state.log_id });
+}
+
+static bool
+trial_changes_whole(const struct catalogd *c)
+{
+	const struct running running = running_of(c);
+	const struct virtual_restore addresses = addresses_of(c);
+
+	return (
+	    running_applies(&running) || virtual_restore_applies(&addresses));
+}
+
 /* Returns true, after appending why, if a whole snapshot must not be restored.
  * One that is amended is judged after that. */
 static bool
@@ -492,10 +512,9 @@ on_raft_try_snapshot(struct daemon *d, struct call *call, const void *request)
 	if (err == ERR_OK && piece->is_last && trial_refuse(c, piece, &why))
 		err = ERR_REFUSED;
 	if (err == ERR_OK) {
-		const struct running running = running_of(c);
 		const struct tried_piece reply = {
 			.amends_whole =
-			    piece->is_last && running_applies(&running),
+			    piece->is_last && trial_changes_whole(c),
 		};
 
 		c->leader.is_moving_in = piece->is_converted;
@@ -514,6 +533,8 @@ trial_amend(struct catalogd *c, const struct amendment_request *q,
     struct buf *lines, struct buf *why)
 {
 	const struct running running = running_of(c);
+	const struct virtual_restore addresses = addresses_of(c);
+	uint64_t index = MAX(c->state->index, c->trial.state->index) + 1;
 	const struct enroll_keys *keys = &c->daemon->config->keys.enroll;
 	const struct belonging belonging = {
 		.present = c->state,
@@ -524,14 +545,21 @@ trial_amend(struct catalogd *c, const struct amendment_request *q,
 		.backup_token = keys->backup_token,
 	};
 
+	if (!q->is_whole && virtual_restore_applies(&addresses))
+		return (FAIL(why, false,
+		    "virtual addresses would be reused, because they have just "
+		    "come into use or raftd runs an earlier release; restore "
+		    "it again"));
 	if (belonging_applies(c->state))
 		belonging_keep(&belonging, lines);
-	if (q->is_whole)
+	if (q->is_whole && running_applies(&running))
 		running_keep(&running, lines);
 	else if (state_count(c->state, TABLE_SHARED) > 0)
 		buf_put_text(lines, AMENDED_SHARED_PREFIX
 		    "replaced the running instances by those of the snapshot, "
 		    "because the leader's raftd runs an earlier release\n");
+	if (virtual_restore_applies(&addresses))
+		virtual_restore_amend(&addresses, index, lines);
 	return (!laggards_refuse_restore(
 	    c, c->trial.state, c->leader.is_moving_in, why));
 }

@@ -10,6 +10,7 @@
 #include "catalogd/acl/judge.h"
 #include "catalogd.h"
 #include "catalogd/core/belonging.h"
+#include "catalogd/core/virtual_ips.h"
 #include "catalogd/forward/peer.h"
 #include "catalogd/forward/remote.h"
 #include "common/log/log.h"
@@ -89,11 +90,12 @@ on_opened(void *arg, const struct answer *answer)
 }
 
 /* With shared services, a raftd that cannot keep them still passes our warning
- * on to the user. */
+ * on to the user. With virtual addresses, it passes on our refusal. */
 static bool
 needs_amending(const struct state *s)
 {
-	return (belonging_applies(s) || state_count(s, TABLE_SHARED) > 0);
+	return (belonging_applies(s) || state_count(s, TABLE_SHARED) > 0 ||
+		virtual_ips_are_on(s));
 }
 
 /* Open the archive at the server with this address; "" is our own. */
@@ -105,6 +107,8 @@ open_at(struct opening *o, struct slice address)
 		.address = address,
 		.request = o->call->body,
 		.datacenter = o->probe.datacenter,
+		.keeps_transparency =
+		    !laggards_are_here(o->owner, LEVEL_TRANSPARENT),
 		.is_amended = address.size == 0 &&
 			      o->request->op == SNAPSHOT_RESTORE &&
 			      needs_amending(o->owner->state),

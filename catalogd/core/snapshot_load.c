@@ -9,6 +9,7 @@
 #include "ca.h"
 #include "common/codec/msgpack.h"
 #include "common/model/fsm_kinds.h"
+#include "common/model/virtual_ip.h"
 #include "coordinate.h"
 #include "entries.h"
 #include "fsm.h"
@@ -19,6 +20,7 @@
 #include "session.h"
 #include "snapshot.h"
 #include "stamp.h"
+#include "virtual_ips.h"
 
 typedef enum err load_fn(struct snapshot_load *, const void *record);
 
@@ -43,7 +45,7 @@ snapshot_load_deinit(struct snapshot_load *load)
 	changelog_loader_deinit(&load->changelog);
 }
 
-/* --- One function for each of Consul's types of records. --- */
+/* --- One function for each type of records. --- */
 
 static enum err
 load_register(struct snapshot_load *load, const void *record)
@@ -132,6 +134,21 @@ load_index(struct snapshot_load *load, const void *record)
 	return (ERR_OK);
 }
 
+static enum err
+load_virtual_ip(struct snapshot_load *load, const void *record)
+{
+	const struct virtual_ip *ip = record;
+	struct state *s = load->state;
+
+	if (ip->number > VIRTUAL_IP_NUMBER_MAX)
+		return (state_refuse(s, "a virtual address is out of range"));
+	if (ip->service.size > 0 &&
+	    virtual_ip_at(s, &s->arena, ip->number) != NULL)
+		return (state_refuse(s, "a virtual address occurs twice"));
+	state_put(s, row_of_plain(TABLE_VIRTUAL_IPS, ip));
+	return (ERR_OK);
+}
+
 /* record_load() passes the other types to acl_fsm.c, ca.c or a plain table. */
 static load_fn *const loaders[] = {
 	[FSM_REGISTER] = load_register,
@@ -144,6 +161,7 @@ static load_fn *const loaders[] = {
 	[FSM_QUERY] = load_query,
 	[FSM_INDEX] = load_index,
 	[FSM_CONFIG_ENTRY] = load_entry,
+	[FSM_VIRTUAL_IP] = load_virtual_ip,
 };
 
 /* Records of features that we do not have. They are kept and written to our own

@@ -7,7 +7,8 @@
  * place what Raft.AmendSnapshot returns. Servers of any release can load that.
  *
  * Shared services change rows of nearly all kinds (catalogd/core/running.h).
- * With them, Raft.AmendSnapshot returns the whole file anew.
+ * With them, or with virtual addresses (catalogd/core/virtual_restore.h),
+ * Raft.AmendSnapshot returns the whole file anew.
  *
  * Tests  tests/cluster/enroll_restore_test.py
  */

@@ -1,4 +1,5 @@
 /* Converts the records of a newer Consul; see convert.h. */
+#include <assert.h>
 #include <string.h>
 
 #include "common/acl/rules.h"
@@ -9,6 +10,7 @@
 #include "common/model/entry_types.h"
 #include "common/model/fsm_kinds.h"
 #include "common/model/intention.h"
+#include "common/model/proxy_mode.h"
 #include "convert.h"
 
 #define CORRUPT	      "the snapshot is corrupt"
@@ -16,8 +18,8 @@
 #define LOCAL_PEER    SLICE("peer.~:")
 #define TYPE_RESOURCE 42
 
-/* The types of records that Consul has added since 1.8.7. We leave all of them
- * out. fsm_kinds.h has the types that we keep. */
+/* The types of records that Consul has added since 1.8.7. We leave them out,
+ * except for virtual addresses that are in use. fsm_kinds.h has our types. */
 /* clang-format off */
 static const struct newer_type {
 	uint8_t type;
@@ -60,6 +62,8 @@ void
 convert_deinit(struct convert *c)
 {
 	omissions_deinit(&c->omissions);
+	virtual_records_deinit(&c->addresses);
+	buf_deinit(&c->renumbered);
 	buf_deinit(&c->ca_root);
 	buf_deinit(&c->refusal);
 	buf_deinit(&c->newer_refusal);
@@ -123,6 +127,74 @@ fields_judge(struct convert *c, const struct type *type, struct slice encoded,
 		    arena_printf(&c->arena, "%.*s %s has the field %s" LIFTS,
 			SLICE_ARGS(noun), quote(c, name), quote(c, guard)));
 	return (has_any);
+}
+
+/* --- Transparent proxies. --- */
+
+static void
+setting_leave_out(struct convert *c, const char *field,
+    const struct type *owner, struct slice name)
+{
+	omissions_add(&c->omissions,
+	    arena_printf(&c->arena, "the field \"%s\" of %s (Consul 1.10)",
+		field, owner->name),
+	    name);
+}
+
+/* Returns whether settings of a proxy or an entry were removed. */
+static bool
+mode_convert(struct convert *c, const struct type *owner, struct slice name,
+    struct slice *mode, struct transparency **block)
+{
+	bool is_transparent = mode_is_transparent(*mode);
+	bool has_block = transparency_or_null(*block) != NULL;
+
+	c->is_transparent |= is_transparent;
+	if (!c->drops_transparency)
+		return (false);
+	if (is_transparent) {
+		setting_leave_out(c, "Mode", owner, name);
+		*mode = (struct slice){ 0 };
+	}
+	if (has_block) {
+		setting_leave_out(c, "TransparentProxy", owner, name);
+		*block = NULL;
+	}
+	return (is_transparent || has_block);
+}
+
+static bool
+registration_convert(
+    struct convert *c, const struct register_request *q, struct slice name)
+{
+	return (q->service != NULL &&
+		mode_convert(c, &connect_proxy_config_type, name,
+		    &q->service->proxy.mode, &q->service->proxy.transparency));
+}
+
+static void
+records_leave_out(struct convert *c, uint8_t type, size_t count)
+{
+	const struct newer_type *newer = newer_type_find(type);
+
+	assert(newer != NULL);
+	for (size_t i = 0; i < count; i++)
+		leave_out(c, slice_of_text(newer->left_out), SLICE(""));
+}
+
+/* Consul assigns addresses in every mesh. Keeping those that nothing uses would
+ * close the way back to earlier releases. */
+static void
+addresses_convert(struct convert *c, struct buf *out)
+{
+	struct virtual_records *all = &c->addresses;
+
+	if (!c->drops_transparency && (c->is_transparent || all->has_manual)) {
+		virtual_records_write(all, out, &c->renumbered);
+	} else {
+		records_leave_out(c, RECORD_VIRTUAL_IP, all->service_count);
+		records_leave_out(c, RECORD_FREE_IP, all->free_count);
+	}
 }
 
 /* --- Indexes. --- */
@@ -323,6 +395,8 @@ entry_convert(struct convert *c, const struct record *r, struct buf *out)
 		return;
 	e = &request->entry;
 	has_lost = convert_entry(c, e, encoded);
+	has_lost |=
+	    mode_convert(c, entry_face(e), e->name, &e->mode, &e->transparency);
 	if (entry_kind_of(kind) == ENTRY_INTENTIONS)
 		intentions_convert(c, e, encoded, out);
 	else if (has_lost)
@@ -341,6 +415,7 @@ plain_convert(struct convert *c, const struct record *r, struct slice name,
 	const void *object = decode(c, kind.record, r->body);
 	const struct ca_root *root = object;
 	const struct ca_provider_state *key = object;
+	bool has_lost;
 
 	if (object == NULL)
 		return;
@@ -360,9 +435,12 @@ plain_convert(struct convert *c, const struct record *r, struct slice name,
 	if (kind.record == &ca_provider_state_type && key->root_cert.size > 0)
 		c->has_ca_key |=
 		    slice_starts_with(buf_slice(&c->ca_root), key->root_cert);
+	has_lost = fields_judge(
+	    c, kind.record, r->body, slice_of_text(kind.name), name);
+	if (kind.record == &register_request_type)
+		has_lost |= registration_convert(c, object, name);
 	/* A later release must not find what was reported as left out. */
-	if (fields_judge(
-		c, kind.record, r->body, slice_of_text(kind.name), name))
+	if (has_lost)
 		encode(r->type, kind.record, object, out);
 	else
 		buf_put_slice(out, r->bytes);
@@ -427,14 +505,17 @@ convert_record(struct convert *c, const struct record *r, struct buf *out)
 		buf_put_slice(out, r->bytes);
 	else if (fsm_kind_of(r->type).is_record_taken)
 		known_convert(c, r, out);
+	else if (virtual_records_add(&c->addresses, r))
+		c->is_newer = true;
 	else
 		foreign_convert(c, r);
 }
 
 enum err
-convert_end(
-    const struct convert *c, const struct records *records, struct buf *why)
+convert_end(struct convert *c, const struct records *records, struct buf *out,
+    struct buf *why)
 {
+	addresses_convert(c, out);
 	if (c->refusal.size > 0)
 		buf_put_slice(why, buf_slice(&c->refusal));
 	else if (!records_are_whole(records))
@@ -449,18 +530,16 @@ convert_end(
 void
 convert_warn(const struct convert *c, const bool *has_connect, struct buf *out)
 {
-	bool has_ca = c->ca_root.size > 0, is_transparent = false;
+	bool has_ca = c->ca_root.size > 0;
 
-	for (size_t i = 0; i < c->omissions.count && has_connect == NULL; i++)
-		is_transparent |= slice_starts_with(
-		    c->omissions.items[i].what, SLICE("the field \"Mode\""));
 	if (has_ca && c->is_newer && (has_connect == NULL || !*has_connect))
 		buf_put_text(out, "Warning: Connect is off on servers without "
 				  "connect.enabled or consul_version\n");
 	if (has_ca && !c->has_ca_key)
 		buf_put_text(out, "Warning: the CA cannot sign: its key is "
 				  "missing, or kept by Vault or AWS\n");
-	if (is_transparent)
+	if (c->is_transparent && c->drops_transparency)
 		buf_put_text(out, "Warning: transparent proxies reach only the "
-				  "upstreams that they list\n");
+				  "upstreams that they list, because a server "
+				  "runs a release before 19.2.0\n");
 }

@@ -18,19 +18,24 @@
 #include "common/model/entry_types.h"
 #include "omissions.h"
 #include "records.h"
+#include "virtual_records.h"
 
 /* This index has the Unix time at which another cluster's state came in. */
 #define INDEX_RESTORE_TIME SLICE("proconsul-restore-time")
 
-/* Starts zeroed. */
+/* Starts zeroed, except for the first member. */
 struct convert {
+	bool drops_transparency; /* because some server could not keep it */
 	struct omissions omissions;
 	bool is_newer; /* than Consul 1.8.7, as far as the records have shown */
 	bool has_peer_indexes;
 	bool has_intention_entries;
-	struct buf ca_root; /* the active one, as PEM */
-	bool has_ca_key;    /* for that root, or for its intermediate */
-	struct buf refusal; /* the first */
+	bool is_transparent; /* some proxy or entry has that mode */
+	struct virtual_records addresses;
+	struct buf renumbered; /* lines for the user */
+	struct buf ca_root;    /* the active one, as PEM */
+	bool has_ca_key;       /* for that root, or for its intermediate */
+	struct buf refusal;    /* the first */
 	/* The first refusal that counts only if is_newer. Consul 1.8.7 ignores
 	 * newer rules too, and its snapshots restore whatever their CA is. */
 	struct buf newer_refusal;
@@ -42,10 +47,10 @@ void convert_deinit(struct convert *);
 void convert_record(struct convert *, const struct record *, struct buf *out);
 /* List and remove what we lack of an entry. Returns whether there is any. */
 bool convert_entry(struct convert *, struct config_entry *, struct slice wire);
-/* Judge the snapshot after its last record. ERR_REFUSED, and `why` gets the
- * cause. */
+/* Judge the snapshot after its last record, and append the records that had to
+ * wait for that. ERR_REFUSED, and `why` gets the cause. */
 MUST_CHECK enum err convert_end(
-    const struct convert *, const struct records *, struct buf *why);
+    struct convert *, const struct records *, struct buf *out, struct buf *why);
 /* Append a line for each thing that a restore keeps, but that does not work.
  * `has_connect` is NULL before a restore, while the servers are unknown. */
 void convert_warn(

@@ -3,13 +3,15 @@
 
 #include <errno.h>
 
-#include "common/archive/records.h"
+#include "common/archive/virtual_records.h"
 #include "common/base/called.h"
 #include "common/base/clock.h"
+#include "common/codec/msgpack.h"
 #include "common/model/shared_types.h"
 #include "proconsul/lib/files.h"
 #include "snapshot_file.h"
 
+#define CORRUPT "the snapshot is corrupt"
 #define CHANGED "the snapshot has changed while it was read"
 
 /* clang-format off */
@@ -31,8 +33,10 @@ struct pass {
 	struct records records;
 	int64_t size;		   /* of the records that stay, so far */
 	struct for_consul *survey; /* lent; only in the first pass */
+	size_t address_count;
 
 	int64_t surveyed_size;
+	struct slice addresses;
 	struct archive_writer *writer; /* owned; only in the second pass */
 	struct buf out;
 	for_consul_fn *put;
@@ -44,6 +48,7 @@ for_consul_deinit(struct for_consul *c)
 {
 	archive_reader_free(c->reader);
 	omissions_deinit(&c->left_out);
+	buf_deinit(&c->addresses);
 }
 
 /* Returns the words for a record that is left out, or NULL. */
@@ -54,6 +59,12 @@ own_words(const struct record *r)
 		if (own_types[i].type == r->type)
 			return (own_types[i].words);
 	return (NULL);
+}
+
+static bool
+is_address(const struct record *r)
+{
+	return (!r->is_header && r->type == FSM_VIRTUAL_IP);
 }
 
 static enum err
@@ -71,7 +82,7 @@ pass_run(struct pass *p, const struct for_consul *c, archive_state_fn *on_state,
 		errno_put(why, errno);
 	}
 	if (err == ERR_OK && !records_are_whole(&p->records))
-		err = FAIL(why, ERR_CORRUPT, "the snapshot is corrupt");
+		err = FAIL(why, ERR_CORRUPT, CORRUPT);
 	records_deinit(&p->records);
 	return (err);
 }
@@ -87,6 +98,19 @@ record_note(struct for_consul *c, const struct record *r)
 	if (r->type == FSM_SHARED &&
 	    slice_equal(record_text(r->body, "Kind"), SHARED_OF_SERVICE))
 		c->has_shared = true;
+	if (!c->is_transparent)
+		c->is_transparent = record_is_transparent(r);
+}
+
+/* Returns false if the record is corrupt. */
+static bool
+address_note(struct pass *p, const struct record *r)
+{
+	struct reader manual = reader(record_field(r->body, "Manual"));
+
+	p->address_count++;
+	p->survey->has_manual |= unpack_array(&manual) > 0;
+	return (virtual_record_for_consul(r, &p->survey->addresses));
 }
 
 /* A type of a later release may deny something, so it is not just dropped. */
@@ -100,6 +124,11 @@ on_surveyed(void *arg, struct slice bytes, struct buf *why)
 	while (records_next(&p->records, &r)) {
 		const char *words = own_words(&r);
 
+		if (is_address(&r)) {
+			if (!address_note(p, &r))
+				return (FAIL(why, false, CORRUPT));
+			continue;
+		}
 		if (words != NULL)
 			omissions_add(&p->survey->left_out,
 			    slice_of_text(words), SLICE(""));
@@ -122,7 +151,13 @@ for_consul_survey(struct for_consul *c, struct buf *why)
 	struct pass p = { .survey = c };
 	enum err err = pass_run(&p, c, on_surveyed, &c->reader, &c->meta, why);
 
-	c->meta.size = p.size;
+	if (c->omits_addresses || !c->is_transparent) {
+		buf_reset(&c->addresses);
+		for (size_t i = 0; i < p.address_count; i++)
+			omissions_add(&c->left_out,
+			    SLICE("records of virtual addresses"), SLICE(""));
+	}
+	c->meta.size = p.size + (int64_t)c->addresses.size;
 	return (err);
 }
 
@@ -132,6 +167,17 @@ for_consul_print(const struct for_consul *c, FILE *to)
 	struct buf lines = { 0 };
 
 	omissions_print(&c->left_out, "Left out ", &lines);
+	if (c->addresses.size > 0)
+		buf_put_text(&lines,
+		    "Kept the virtual addresses, which need Consul 1.14 or "
+		    "later. For an earlier one, save a snapshot with "
+		    "-no-virtual-addresses\n");
+	if (c->addresses.size > 0 && c->has_manual)
+		buf_put_text(&lines, "Warning: Consul before 1.16 drops manual "
+				     "virtual addresses\n");
+	if (c->omits_addresses && c->is_transparent)
+		buf_put_text(&lines, "Warning: transparent proxies lose their "
+				     "virtual addresses\n");
 	if (c->has_shared)
 		buf_put_text(&lines,
 		    "Warning: Consul runs no checks of shared services, so "
@@ -155,6 +201,18 @@ out_flush(struct pass *p)
 	buf_reset(&p->out);
 }
 
+/* Returns false if there is more than the survey has found. */
+static bool
+state_append(struct pass *p, struct slice bytes)
+{
+	p->size += (int64_t)bytes.size;
+	if (p->size > p->surveyed_size)
+		return (false);
+	if (bytes.size > 0)
+		archive_writer_put(p->writer, bytes, &p->out);
+	return (true);
+}
+
 static bool
 on_copied(void *arg, struct slice bytes, struct buf *why)
 {
@@ -163,12 +221,11 @@ on_copied(void *arg, struct slice bytes, struct buf *why)
 
 	records_put(&p->records, bytes);
 	while (records_next(&p->records, &r)) {
-		if (own_words(&r) != NULL)
+		if (own_words(&r) != NULL || is_address(&r))
 			continue;
-		p->size += (int64_t)r.bytes.size;
-		if (p->size > p->surveyed_size)
+		if (!state_append(p, r.bytes) ||
+		    (r.is_header && !state_append(p, p->addresses)))
 			return (FAIL(why, false, CHANGED));
-		archive_writer_put(p->writer, r.bytes, &p->out);
 	}
 	out_flush(p);
 	return (true);
@@ -180,6 +237,7 @@ for_consul_write(
 {
 	struct pass p = {
 		.surveyed_size = c->meta.size,
+		.addresses = buf_slice(&c->addresses),
 		.writer = archive_writer_new(&c->meta, wall_now().seconds),
 		.put = put,
 		.arg = arg,

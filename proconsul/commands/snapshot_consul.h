@@ -2,11 +2,15 @@
  * Converts a snapshot for Consul, which crashes on a record of one of our own
  * types. All other records stay byte for byte.
  *
+ * If a proxy is transparent, the virtual addresses become Consul's records.
+ * They come first, or Consul would assign new ones as it loads the proxies.
+ *
  * The archive is read twice, because the new one begins with the size of its
  * state.
  *
- * Memory  one record
- * Tests   tests/cluster/enroll_restore_test.py
+ * Memory  one record, and the virtual addresses
+ * Tests   tests/cluster/enroll_restore_test.py,
+ *         tests/cluster/virtual_restore_test.py
  */
 #ifndef PROCONSUL_SNAPSHOT_CONSUL_H
 #define PROCONSUL_SNAPSHOT_CONSUL_H
@@ -16,14 +20,16 @@
 #include "common/archive/archive.h"
 #include "common/archive/omissions.h"
 
-/* The caller sets the first two members, and zeroes the others. */
+/* The caller sets the first three members, and zeroes the others. */
 struct for_consul {
 	FILE *file;		       /* lent; must be seekable */
 	const char *name;	       /* lent; for errors */
+	bool omits_addresses;	       /* for Consul before 1.14 */
 	struct archive_reader *reader; /* owned; lends the texts of `meta` */
 	struct archive_meta meta;      /* of the new archive */
 	struct omissions left_out;
-	bool has_shared, has_permissions;
+	struct buf addresses; /* as Consul's records */
+	bool has_shared, has_permissions, has_manual, is_transparent;
 };
 
 /* Called with the next bytes of the new archive. */

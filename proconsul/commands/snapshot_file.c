@@ -155,10 +155,12 @@ download(struct run *run, bool is_stale, struct saving *saving, uint64_t *index)
 }
 
 static int
-convert(struct run *run, FILE *from, const char *name, struct saving *saving,
-    uint64_t *index)
+convert(struct run *run, const struct snapshot_source *source,
+    struct saving *whole, struct saving *saving, uint64_t *index)
 {
-	struct for_consul c = { .file = from, .name = name };
+	struct for_consul c = { .file = whole->file,
+		.name = buf_text(&whole->name),
+		.omits_addresses = source->omits_addresses };
 	enum err err = for_consul_survey(&c, &run->why);
 	int status;
 
@@ -194,8 +196,7 @@ fetch(struct run *run, const struct snapshot_source *source, const char *path,
 		status = download(run, source->is_stale, &whole, index);
 	}
 	if (status == 0)
-		status = convert(
-		    run, whole.file, buf_text(&whole.name), saving, index);
+		status = convert(run, source, &whole, saving, index);
 	save_end(&whole);
 	return (status);
 }

@@ -13,6 +13,7 @@ struct snapshot_source {
 	bool is_stale;
 	bool is_for_consul; /* see snapshot_consul.h */
 	const char *path;   /* convert this file, in place of asking an agent */
+	bool omits_addresses; /* from the snapshot for Consul */
 };
 
 /* Read a whole archive and check its sums. The reader lends the texts of *meta;

@@ -57,6 +57,7 @@ struct inspection {
 	struct shares types, keys;
 	struct buf removals; /* commands for what a newer Consul cannot take */
 	bool has_enrollment; /* which no command removes altogether */
+	bool has_addresses;  /* virtual ones, in our records */
 	bool is_bare;	     /* the file is a state.bin */
 	uint64_t size;	     /* of the state so far */
 };
@@ -204,6 +205,8 @@ on_state(void *arg, struct slice bytes, struct buf *why UNUSED)
 		    !record.is_header &&
 		    (record.type == FSM_JOIN_TOKEN ||
 			record.type == FSM_MACHINE || record.type == FSM_TRUST);
+		in->has_addresses |=
+		    !record.is_header && record.type == FSM_VIRTUAL_IP;
 	}
 	buf_deinit(&converted);
 	return (true);
@@ -316,33 +319,48 @@ json_print(struct inspection *in)
 }
 
 static void
+copy_advise(struct inspection *in, FILE *to)
+{
+	if (in->has_addresses)
+		fputs(
+		    "\nThis snapshot has virtual addresses, so Consul and the "
+		    "releases up to 19.1.0 cannot restore it.\n",
+		    to);
+	else if (in->has_enrollment)
+		fputs(
+		    "\nThis snapshot has records of enrollment, so Consul and "
+		    "the releases up to 18.0.0 cannot restore it.\n",
+		    to);
+	else
+		return;
+	fprintf(to,
+	    ADVICE("Make a copy for them with:\n"
+		   " proconsul snapshot save -for-consul -from=%s NEW_FILE\n"),
+	    in->is_bare ? "ARCHIVE" : run_word(in->run, in->run->argv[0]));
+}
+
+static void
 verdict_print(struct inspection *in, FILE *to)
 {
-	struct buf text = { 0 };
+	struct buf text = { 0 }, rest = { 0 };
 
-	if (convert_end(&in->convert, &in->records, &text) != ERR_OK) {
+	if (convert_end(&in->convert, &in->records, &rest, &text) != ERR_OK) {
 		fprintf(
 		    to, "\nA restore would be refused: %s\n", buf_text(&text));
 	} else {
 		convert_warn(&in->convert, NULL, &text);
+		buf_put_slice(&text, buf_slice(&in->convert.renumbered));
 		if (in->convert.omissions.count > 0)
 			buf_put_text(&text, "\nA restore would leave out:\n");
 		omissions_print(&in->convert.omissions, " ", &text);
 		fputs(buf_text(&text), to);
 	}
-	if (in->has_enrollment)
-		fprintf(to,
-		    ADVICE("\nThis snapshot has records of enrollment, so "
-			   "Consul and the releases up to 18.0.0 cannot "
-			   "restore it.\nMake a copy for them with:\n"
-			   " proconsul snapshot save -for-consul -from=%s "
-			   "NEW_FILE\n"),
-		    in->is_bare ? "ARCHIVE"
-				: run_word(in->run, in->run->argv[0]));
+	copy_advise(in, to);
 	if (in->removals.size > 0)
 		fprintf(to,
 		    "\nFor Consul 1.9 or later, run this and save again:\n%s",
 		    buf_text(&in->removals));
+	buf_deinit(&rest);
 	buf_deinit(&text);
 }
 

@@ -18,7 +18,10 @@
 	    "Leave out the records that only proconsul has, such as enrolled " \
 	    "machines, so that Consul can restore the snapshot.")              \
 	F(TEXT, from, "from", "path", NULL,                                    \
-	    "With -for-consul, convert this snapshot file, and ask no agent.")
+	    "With -for-consul, convert this snapshot file, and ask no agent.") \
+	F(BOOL, omits_addresses, "no-virtual-addresses", "", false,            \
+	    "With -for-consul, leave out the virtual addresses even if "       \
+	    "proxies are transparent. Use this for Consul before 1.14.")
 OPTIONS(snapshot_save_options, SNAPSHOT_SAVE_OPTIONS, CLIENT_FLAGS,
     SERVER_FLAGS)
 /* clang-format on */
@@ -144,7 +147,7 @@ snapshot_save_work(struct run *run, const void *options)
 {
 	const struct snapshot_save_options *o = options;
 	const struct snapshot_source source = { o->client.is_stale,
-		o->is_for_consul, o->from };
+		o->is_for_consul, o->from, o->omits_addresses };
 	FILE *report = stdout;
 	const char *path;
 	uint64_t index = 0;
@@ -157,6 +160,8 @@ snapshot_save_work(struct run *run, const void *options)
 	if (o->from != NULL && (!o->is_for_consul || o->facts != NULL))
 		return (say_error(
 		    "-from needs -for-consul, and excludes -append-filename"));
+	if (o->omits_addresses && !o->is_for_consul)
+		return (say_error("-no-virtual-addresses needs -for-consul"));
 	if (o->from == NULL && !run_connect(run, &o->client))
 		return (1);
 	path = run->argv[0];

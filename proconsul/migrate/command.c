@@ -58,6 +58,7 @@ survey(struct migration *m)
 				       "proconsul-migrate(1)"));
 	/* Only our tag `build` has a plus. */
 	m->is_to_consul = strchr(doc_text(run, to, "build"), '+') == NULL;
+	m->omits_addresses = strverscmp(doc_text(run, to, "build"), "1.14") < 0;
 	if (m->is_to_consul)
 		migrate_check_permissions(m);
 }

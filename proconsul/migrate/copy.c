@@ -90,14 +90,15 @@ static struct slice
 consul_version_of(struct migration *m, struct slice snapshot)
 {
 	struct run *run = m->run;
-	struct for_consul c = { .name = "the answer" };
+	struct for_consul c = { .name = "the answer",
+		.omits_addresses = m->omits_addresses };
 	struct buf converted = { 0 };
 	enum err err = ERR_IO;
 
 	c.file = fmemopen((void *)(uintptr_t)snapshot.data, snapshot.size, "r");
 	if (c.file != NULL)
 		err = for_consul_survey(&c, &run->why);
-	if (err == ERR_OK && c.left_out.count > 0) {
+	if (err == ERR_OK && (c.left_out.count > 0 || c.addresses.size > 0)) {
 		err = for_consul_write(&c, on_converted, &converted, &run->why);
 		snapshot = arena_take(&run->arena, &converted);
 		for_consul_print(&c, stdout);

@@ -35,6 +35,7 @@ struct migration {
 	bool is_rehearsal;
 	bool is_back;			  /* the source has the successors */
 	bool is_to_consul;		  /* the target runs Consul */
+	bool omits_addresses;		  /* that Consul is older than 1.14 */
 	struct slice id;		  /* of the successors' log */
 	struct slice_list consul_clients; /* as the successor has them */
 	char client[256]; /* the name of a live client of ours, or "" */

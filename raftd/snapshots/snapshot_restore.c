@@ -7,8 +7,9 @@
  * index. One transaction on disk makes it the newest snapshot and deletes the
  * log, so a crash leaves either the old state or the new one.
  *
- * With enrollment or shared services, catalogd amends the snapshot before that
- * (amended.h). Proposals wait meanwhile, so it sees every acknowledged write.
+ * With enrollment, shared services or virtual addresses, catalogd amends the
+ * snapshot before that (amended.h). Proposals wait meanwhile, so it sees every
+ * acknowledged write.
  *
  * Source  docs/consul/raft.md 7; Consul's snapshot.Restore, hashicorp/raft's
  *         Restore
@@ -115,6 +116,8 @@ snapshot_restore_begin(
 	if (digest_load(&why) == ERR_OK &&
 	    make_file(d, restoring, &why) == ERR_OK) {
 		restoring->reader = archive_reader_new(on_state, t);
+		restoring->convert.drops_transparency =
+		    !wanted->keeps_transparency;
 		if (wanted->is_amended)
 			restoring->amending.stage = AMENDING_READS;
 		buf_put_slice(&restoring->amending.accessor, wanted->accessor);
@@ -447,6 +450,19 @@ time_note(struct transfer *t, const struct archive_meta *meta, struct buf *why)
 	return (err);
 }
 
+static enum err
+conversion_end(struct restoring *r, struct buf *why)
+{
+	struct buf rest = { 0 };
+	enum err err = convert_end(&r->convert, &r->records, &rest, why);
+
+	if (err == ERR_OK && rest.size > 0)
+		err = snapshot_put(&r->file, buf_slice(&rest), why);
+	buf_put_slice(&r->amending.lines, buf_slice(&r->convert.renumbered));
+	buf_deinit(&rest);
+	return (err);
+}
+
 static void
 end(struct transfer *t)
 {
@@ -458,8 +474,7 @@ end(struct transfer *t)
 		fail(t, "", buf_text(&why));
 	else if (check_meta(t, &meta)) {
 		restoring->index = meta.index;
-		if (convert_end(&restoring->convert, &restoring->records,
-			&why) == ERR_OK &&
+		if (conversion_end(restoring, &why) == ERR_OK &&
 		    time_note(t, &meta, &why) == ERR_OK)
 			try_piece(t);
 		else

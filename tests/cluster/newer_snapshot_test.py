@@ -14,10 +14,7 @@ from harness.programs import binary
 from harness.waits import soon, wait_for
 
 LEFT_OUT = [
-    "virtual addresses of services: 1",
-    "unused virtual addresses: 1",
     'nodes, services and checks of peers: 2, the first is "east"',
-    'the field "Mode" of service_defaults (Consul 1.10): 1, "web"',
     'entries of the kind "api-gateway": 1, "edge"',
     'intentions that allow a peer: 1, "db"',
     "Consul's notes about its servers: 2",
@@ -71,6 +68,7 @@ def check_state(agent):
     same(agent.ask("GET", "/v1/catalog/service/web").headers["X-Consul-Index"], "700")
     same(agent.ask("GET", "/v1/connect/intentions").headers["X-Consul-Index"], "900")
     same(agent.call("GET", "config/service-defaults/web")["Protocol"], "http")
+    same(agent.call("GET", "config/service-defaults/web")["Mode"], "transparent")
     same(agent.call("GET", "config/proxy-defaults/global")["Config"], {"a": "b"})
     assert agent.call("GET", "config/mesh/mesh")["TransparentProxy"]["MeshDestinationsOnly"]
     same(stored_intentions(agent)["web", "db"]["ID"], newer_snapshot.LEGACY_ID)

@@ -31,6 +31,7 @@
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/enrollment.h"
 #include "catalogd/core/running.h"
+#include "catalogd/core/virtual_restore.h"
 #include "catalogd/core/sharing.h"
 #include "catalogd/core/snapshot.h"
 #include "catalogd/core/stamp.h"
@@ -189,6 +190,8 @@ backup_restore(struct cluster *c)
 	struct state restored;
 	const struct running running = { &c->state, &restored,
 		.is_own = c->is_own_backup };
+	const struct virtual_restore addresses = { .present = &c->state,
+		.restored = &restored };
 	struct buf lines = { 0 };
 
 	twin_load(&restored, buf_slice(&c->backup));
@@ -196,6 +199,8 @@ backup_restore(struct cluster *c)
 		machines_keep(&c->state, &restored, &lines);
 	if (running_applies(&running))
 		running_keep(&running, &lines);
+	if (virtual_restore_applies(&addresses))
+		virtual_restore_amend(&addresses, c->index + 1, &lines);
 	instances_check(&c->state, &restored);
 	states_end(c);
 	twin_restore(&c->state, &restored);

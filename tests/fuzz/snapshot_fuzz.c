@@ -60,13 +60,24 @@ load_in(struct slice all)
 	buf_deinit(&why);
 }
 
+static void
+convert_back(const struct record *r)
+{
+	struct buf out = { 0 };
+
+	(void)record_is_transparent(r);
+	if (r->type == FSM_VIRTUAL_IP && !virtual_record_for_consul(r, &out))
+		assert(out.size == 0);
+	buf_deinit(&out);
+}
+
 static bool
 convert(struct slice all, struct buf *out)
 {
 	const struct slice pieces[] = { slice_head(all, all.size / 2),
 		slice_tail(all, all.size / 2) };
 	struct records records = { 0 };
-	struct convert c = { 0 };
+	struct convert c = { .drops_transparency = all.size % 4 == 0 };
 	struct buf why = { 0 };
 	struct record record;
 	enum err err;
@@ -75,12 +86,13 @@ convert(struct slice all, struct buf *out)
 		records_put(&records, pieces[i]);
 		while (records_next(&records, &record)) {
 			convert_record(&c, &record, out);
+			convert_back(&record);
 			if (!record.is_header &&
 			    convert_type_name(record.type) == NULL)
 				assert(c.refusal.size > 0);
 		}
 	}
-	err = convert_end(&c, &records, &why);
+	err = convert_end(&c, &records, out, &why);
 	assert((err == ERR_OK) == (why.size == 0));
 	omissions_print(&c.omissions, "", &why);
 	convert_warn(&c, NULL, &why);

@@ -29,6 +29,14 @@ def inspect(f, snapshot):
     return subprocess.check_output([binary("ours"), "snapshot", "inspect", path], text=True)
 
 
+def save_for_consul(f, server, *flags):
+    """Returns the snapshot, and what the command has said about it."""
+    path = Path(f.folder, "for-consul")
+    done = server.cli("snapshot", "save", "-for-consul", *flags, str(path))
+    assert done.returncode == 0, done.stderr
+    return path.read_bytes(), done.stderr
+
+
 def faults(agent):
     status = agent.call("GET", "agent/status")
     return {row["Kind"]: row["Cause"] for row in status["Faults"] + status["Warnings"]}
@@ -68,7 +76,7 @@ def prepare_way_back(f, server):
     same(advice, " proconsul intention create -replace -deny edge web\n")
     done = server.cli(*shlex.split(advice)[1:])
     assert done.returncode == 0, done.stderr
-    snapshot = server.call("GET", "snapshot")
+    snapshot = save_for_consul(f, server)[0]
     assert WAY_BACK not in inspect(f, snapshot)
     return snapshot
 
@@ -76,7 +84,7 @@ def prepare_way_back(f, server):
 def primary(f, snapshot):
     told = inspect(f, snapshot)
     contains(told, CONNECT_OFF)
-    contains(told, "Warning: transparent proxies")
+    assert "transparent" not in told
     assert NO_KEY not in told
     server = start(f, "ours", "a", **TODAY)
     assert b"Warning" not in server.call("PUT", "snapshot", snapshot)

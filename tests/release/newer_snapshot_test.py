@@ -24,10 +24,12 @@ from harness.newer_restores import (
     check_signs,
     prepare_way_back,
     primary,
+    save_for_consul,
     start,
 )
 from harness.programs import binary, fetch_newer, need_real
 from harness.tap import Tap
+from harness.virtual_restores import migrates
 from harness.waits import soon, wait_for
 
 SIZES = [("ec", 224), ("ec", 384), ("ec", 521), ("rsa", 2048), ("rsa", 4096), ("ec", 256)]
@@ -136,7 +138,7 @@ def datacenters(f):
         second.call("PUT", f"agent/join/{first.address}?wan=1")
         check_leaf(new, first, "crossed", old, root)
         check_leaf(new, second, "crossed", old, root)
-        saved = second.call("GET", "snapshot")
+        saved = save_for_consul(new, second)[0]
         kept = first.call("GET", "config/service-intentions/web")
         back = prepare_way_back(new, first)
         rotate(first, PrivateKey=own_root(f)["PrivateKey"])
@@ -230,6 +232,9 @@ STORIES = {
     "auto_encrypt works under the restored CA": secured,
     "the restored key also serves Consul 1.8.7": to_the_oldest,
     "it restores what -for-consul saves of an enrolled cluster": lambda f: way_back(f, "newer"),
+    "virtual addresses survive a rehearsal, the move and the way back": lambda f: migrates(
+        f, "newer"
+    ),
     "its data directory is refused with advice that works": data_directory,
 }
 
