@@ -3,6 +3,7 @@
 #include "catalogd/acl/legacy.h"
 #include "catalogd/acl/replication.h"
 #include "catalogd/connect/ca.h"
+#include "catalogd/connect/on_virtual.h"
 #include "catalogd/connect/view_inferred.h"
 #include "catalogd/connect/view_proxy.h"
 #include "catalogd/enroll/enroll.h"
@@ -33,6 +34,9 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Catalog_FloorApply] = on_safeguard_apply,
 	[METHOD_Catalog_FloorList] = on_read,
 	[METHOD_Catalog_FloorHolds] = on_floor_holds,
+	[METHOD_Catalog_VirtualIPForService] = on_virtual_ip_for_service,
+	[METHOD_Internal_VirtualAddress] = on_virtual_address,
+	[METHOD_Internal_AssignManualServiceVIPs] = on_manual_ips,
 	[METHOD_Health_ChecksInState] = on_read,
 	[METHOD_Health_NodeChecks] = on_read,
 	[METHOD_Health_ServiceChecks] = on_read,
@@ -293,6 +297,7 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(Operator, Usage,          view_usage,               dc_specific_request,      indexed_usage)               \
 	X(Internal, ServiceDump,    view_service_dump,        service_summary_request,  service_summaries)           \
 	X(Internal, GatewayServiceDump, view_gateway_dump,    service_specific_request, indexed_service_dump)        \
+	X(Internal, VirtualAddress, view_virtual_address,     virtual_query,            virtual_found)               \
 	X(Internal, ProxyConfig,    view_proxy_config,        proxy_query,              proxy_found)                 \
 	X(KVS,     Get,             view_kv_get,              key_request,              indexed_dir_entries)         \
 	X(KVS,     List,            view_kv_list,             key_request,              indexed_dir_entries)         \

@@ -460,16 +460,47 @@ build_zone(struct build *b, const struct question *q, struct asking *asking,
  * resolvers find nothing in Consul, which says that these names do not exist.
  */
 static void
-build_parent(struct build *b, const struct question *q, struct draft *d)
+build_parent(struct build *b, struct slice datacenter, struct draft *d)
 {
 	const struct fact *f;
 
 	d->has_soa_authority = true;
-	if (slice_equal(q->datacenter, b->settings->zone.datacenter))
+	if (slice_equal(datacenter, b->settings->zone.datacenter))
 		return;
 	f = fact_find(
-	    b, FACT_SERVICE, q->datacenter, SLICE(SERVERS_SERVICE), SLICE(""));
+	    b, FACT_SERVICE, datacenter, SLICE(SERVERS_SERVICE), SLICE(""));
 	(void)fact_is_usable(f, d); /* or else there is no such datacenter */
+}
+
+/* --- Virtual addresses. --- */
+
+/* A name in another datacenter has no records, because the address from there
+ * would lead to another service here. */
+static void
+build_virtual(struct build *b, const struct question *q, struct asking *asking,
+    struct draft *d)
+{
+	struct slice ours = b->settings->zone.datacenter;
+	struct slice name =
+	    slice_equal(q->datacenter, ours) ? q->name : SLICE("");
+	const struct fact *f =
+	    fact_find(b, FACT_VIRTUAL, ours, name, SLICE(""));
+	uint8_t ip[16];
+	size_t size;
+
+	if (!fact_is_usable(f, d))
+		return;
+	size = instance_parse_ip(f->virtual.address, ip);
+	asking->ttl = b->settings->node_ttl;
+	if (size > 0 && (q->type == DNS_A || q->type == DNS_ANY))
+		address_record(
+		    b, asking, asking->owner, ip, size, &draft_add(d)->answers);
+	else if (f->virtual.is_enabled)
+		build_parent(b, q->datacenter, d);
+	else if (q->may_be_parent)
+		build_parent(b, QUESTION_VIRTUAL_LABEL, d);
+	else
+		no_such_name(d);
 }
 
 /* --- Reverse. --- */
@@ -623,7 +654,10 @@ build_any(struct build *b, const struct question *q, struct asking *asking,
 		build_address(b, q, asking, d);
 		break;
 	case QUESTION_PARENT:
-		build_parent(b, q, d);
+		build_parent(b, q->datacenter, d);
+		break;
+	case QUESTION_VIRTUAL:
+		build_virtual(b, q, asking, d);
 		break;
 	case QUESTION_EMPTY:
 		break;

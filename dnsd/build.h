@@ -8,7 +8,7 @@
 #define DNSD_BUILD_H
 
 #include "answer.h"
-#include "common/model/rpc_types.h"
+#include "common/model/virtual_types.h"
 #include "random.h"
 #include "settings.h"
 
@@ -24,6 +24,7 @@ enum fact_kind {
 	FACT_NODES,   /* Catalog.ListNodes, with at least those at an address */
 	FACT_ADDRESS, /* Catalog.ServiceNodes of a service address */
 	FACT_QUERY,   /* PreparedQuery.Execute */
+	FACT_VIRTUAL, /* Internal.VirtualAddress */
 	/* To tell whether a name has names below it: */
 	FACT_DOTTED_NODES, /* Catalog.ListNodes, those with a dot in the name */
 	FACT_TAGS,	   /* Health.ServiceNodes, whatever their tags */
@@ -56,6 +57,7 @@ struct fact {
 	struct indexed_nodes nodes;
 	struct indexed_service_nodes addresses;
 	struct prepared_query_execute_response query;
+	struct virtual_found virtual;
 	struct rr_list outside;
 };
 

@@ -286,12 +286,17 @@ static const struct reply replies[] = {
 	    offsetof(struct fact, addresses.meta) },
 	[FACT_QUERY] = { &prepared_query_execute_response_type,
 	    offsetof(struct fact, query), offsetof(struct fact, query.meta) },
+	[FACT_VIRTUAL] = { &virtual_found_type, offsetof(struct fact, virtual),
+	    offsetof(struct fact, virtual.meta) },
 };
 
-/* A prepared query that does not exist is a known fact without instances. */
+/* Returns whether an error stands for a known, empty fact: a prepared query
+ * does not exist, or the servers are too old for virtual addresses. */
 static bool
-is_no_query(const struct lookup *l, struct slice text)
+means_none(const struct lookup *l, struct slice text)
 {
+	if (l->fact.key.kind == FACT_VIRTUAL)
+		return (error_kind(text) == ERROR_NO_METHOD);
 	return (l->fact.key.kind == FACT_QUERY &&
 		error_kind(text) == ERROR_NO_QUERY);
 }
@@ -321,7 +326,7 @@ reply_fail(struct lookup *l, const struct answer *answer)
 		l->fact.state = FACT_HAS_NO_DATACENTER;
 		return;
 	}
-	if (answer->err == ERR_REFUSED && is_no_query(l, answer->text))
+	if (answer->err == ERR_REFUSED && means_none(l, answer->text))
 		return;
 	l->fact.state = FACT_HAS_FAILED;
 	if (answer->err != ERR_FULL && !may_be_askers_fault(l, answer->text))
@@ -531,6 +536,16 @@ ask_address(struct lookup *l, const struct query_options *options)
 	ask(l, METHOD_Catalog_ServiceNodes, &q);
 }
 
+static void
+ask_virtual(struct lookup *l, const struct query_options *options)
+{
+	struct virtual_query q = { .datacenter = l->fact.key.datacenter,
+		.service = l->fact.key.name,
+		.options = *options };
+
+	ask(l, METHOD_Internal_VirtualAddress, &q);
+}
+
 /* The query sorts instances by their distance from `source`, or from this
  * agent. */
 static void
@@ -592,6 +607,7 @@ lookup_ask(struct lookup *l)
 		[FACT_NODES] = ask_nodes,
 		[FACT_ADDRESS] = ask_address,
 		[FACT_QUERY] = ask_query,
+		[FACT_VIRTUAL] = ask_virtual,
 		[FACT_DOTTED_NODES] = ask_nodes,
 		[FACT_TAGS] = ask_service,
 	};

@@ -5,16 +5,6 @@
 #include "httpd.h"
 #include "request_newer.h"
 
-/* The controllers of consul-k8s go on without a virtual address only after the
- * status 404, which Consul gives before 1.16. */
-static int
-status_of_route(const struct newer *row)
-{
-	return (strcmp(row->name, "/v1/internal/service-virtual-ip") == 0
-		    ? 404
-		    : 501);
-}
-
 /* Returns false if it has refused the request. */
 static bool
 judge(struct request *r, const struct newer *row, struct slice value)
@@ -23,7 +13,7 @@ judge(struct request *r, const struct newer *row, struct slice value)
 	bool is_accepted = newer_accept_text(row, value, &why);
 
 	if (!is_accepted && row->area == NEWER_ROUTE)
-		request_text(r, status_of_route(row), "%s", buf_text(&why));
+		request_text(r, 501, "%s", buf_text(&why));
 	else if (!is_accepted)
 		request_text(r, 400, "Bad request: %s", buf_text(&why));
 	buf_deinit(&why);

@@ -151,6 +151,7 @@
 	X("/v1/internal/acl/rights",        GET_POST, api_acl_rights,    ROUTE_ACL, BODY_ANY)  \
 	X("/v1/internal/acl/anonymous",     GET, api_acl_anonymous,      ROUTE_ACL, BODY_ANY)  \
 	/* section 15: internal */                                                                \
+	X("/v1/internal/service-virtual-ip", PUT, api_service_virtual_ip,           0, BODY_ANY)  \
 	X("/v1/internal/ui/nodes",          GET, api_ui_nodes,    ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/internal/ui/node/",          GET, api_ui_node,     ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/internal/ui/privileges",     GET, api_ui_privileges, 0, BODY_ANY) \

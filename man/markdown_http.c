@@ -25,6 +25,7 @@
 #include "common/ipc/rpc_methods.h"
 #include "common/model/api_types.h"
 #include "common/model/why_types.h"
+#include "common/model/virtual_types.h"
 #include "httpd/route_rows.h"
 #include "pages.h"
 
@@ -82,6 +83,7 @@ static const struct phrase shared[] = {
 };
 
 #define BODIES(X) \
+	X(manual_ips_request) \
 	X(acl_auth_method) X(acl_binding_rule) X(acl_legacy) X(acl_login_params) \
 	X(acl_policy) X(acl_role) X(acl_token) X(ca_configuration) \
 	X(chain_overrides) X(check_definition) X(connect_authorize) \

@@ -21,6 +21,7 @@
 #include "index.h"
 #include "intentions.h"
 #include "kv.h"
+#include "manual_ips.h"
 #include "node.h"
 #include "queries.h"
 #include "safeguard.h"
@@ -428,6 +429,16 @@ apply_shared(struct apply *a, const void *request)
 	return (err);
 }
 
+static enum err
+apply_manual_ips(struct apply *a, const void *request)
+{
+	struct manual_ips_reply reply = { 0 };
+	enum err err = manual_ips_apply(a->state, request, &reply);
+
+	reply_set(a, &manual_ips_reply_type, &reply);
+	return (err);
+}
+
 /* --- All types. --- */
 
 /* Those of access control are in acl_fsm.c. */
@@ -454,6 +465,7 @@ static apply_fn *const appliers[] = {
 	[FSM_MACHINE] = apply_machine,
 	[FSM_SHARED] = apply_shared,
 	[FSM_TRUST] = apply_trust,
+	[FSM_VIRTUAL_IP] = apply_manual_ips,
 };
 
 void

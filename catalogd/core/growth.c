@@ -2,10 +2,12 @@
 #include <assert.h>
 
 #include "check.h"
+#include "common/model/proxy_mode.h"
 #include "common/model/withdrawal_types.h"
 #include "growth.h"
 #include "index.h"
 #include "service.h"
+#include "virtual_ips.h"
 
 #define RESERVE_BYTES_MIN ((size_t)1 << 20)
 #define ROW_GUESS_BYTES	  256 /* a row's struct and keys, which no entry has */
@@ -83,6 +85,13 @@ check_may_multiply(const struct state *s, const struct health_check *check)
 		is_large(SERVICE_OF(row)->name, &SERVICE_OF(row)->tags));
 }
 
+/* The first transparent mode gives an address to each instance in the mesh. */
+static bool
+turns_addresses_on(const struct state *s, struct slice mode)
+{
+	return (mode_is_transparent(mode) && !virtual_ips_are_on(s));
+}
+
 /* A withdrawal on the node may give a check to each of its services. */
 static bool
 service_may_multiply(const struct state *s, struct slice node,
@@ -94,7 +103,8 @@ service_may_multiply(const struct state *s, struct slice node,
 	    state_first(s, ORDER_WITHDRAWALS, KEY(&arena, node)) != NULL;
 
 	arena_deinit(&arena);
-	return (has_withdrawal || is_large(service->service, &service->tags));
+	return (has_withdrawal || is_large(service->service, &service->tags) ||
+		turns_addresses_on(s, service->proxy.mode));
 }
 
 static bool
@@ -129,7 +139,8 @@ txn_may_multiply(const struct state *s, const struct txn_request *txn)
 
 /* Returns true if an entry may add far more than its size, because many rows
  * get a copy of one text. Each source of a configuration entry becomes an
- * intention with the name and the metadata of the entry. */
+ * intention with the name and the metadata of the entry. A terminating gateway
+ * may give an address to every service. */
 static bool
 may_multiply(
     const struct state *s, uint8_t type, size_t size, const void *request)
@@ -144,8 +155,12 @@ may_multiply(
 	case FSM_KVS:
 		return (false);
 	case FSM_CONFIG_ENTRY:
-		return (
-		    config->entry.sources.count > 0 || size > SMALL_BYTES_MAX);
+		return (config->entry.sources.count > 0 ||
+			config->entry.services.count > 0 ||
+			turns_addresses_on(s, config->entry.mode) ||
+			size > SMALL_BYTES_MAX);
+	case FSM_VIRTUAL_IP:
+		return (!virtual_ips_are_on(s));
 	default: /* an empty text in a list takes 16 times its encoding */
 		return (type == FSM_WITHDRAWAL || type == FSM_SHARED ||
 			size > SMALL_BYTES_MAX);

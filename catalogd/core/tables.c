@@ -91,6 +91,18 @@ virtual_ip_keys(struct packer *p, const void *object, struct slice *keys)
 		PACK_KEY(p, &keys[2], slice_of_text(since), ip->service);
 }
 
+/* A number must not lower the claim of the write that causes it. A row turns
+ * idle through a deletion, which the quota never refuses. */
+static enum claim
+virtual_ip_claim(const void *object)
+{
+	const struct virtual_ip *ip = object;
+
+	if (ip->idle_since > 0)
+		return (CLAIM_FREE);
+	return (ip->manual.count > 0 ? CLAIM_DATA : CLAIM_OPERATOR);
+}
+
 static void
 trust_keys(struct packer *p, const void *object UNUSED, struct slice *keys)
 {
@@ -335,6 +347,7 @@ const struct table_description state_tables[TABLE_COUNT] = {
 		.since = LEVEL_TRANSPARENT,
 		.one_row = "virtual addresses",
 		.keys = virtual_ip_keys,
+		.claim = virtual_ip_claim,
 		.index = "proconsul-virtual-ips",
 	},
 	[TABLE_KEPT] = {

@@ -1,5 +1,6 @@
 /* The services that need a virtual address; see virtual_names.h. */
 #include "common/model/intention.h"
+#include "common/model/proxy_mode.h"
 #include "derived.h"
 #include "entries.h"
 #include "virtual_names.h"
@@ -48,7 +49,7 @@ virtual_names_is_transparent(const struct row *row)
 		mode = proxy_of(SERVICE_OF(row), &arena).mode;
 	else if (row->table == TABLE_ENTRIES)
 		mode = ENTRY_OF(row)->mode;
-	is_transparent = slice_is(mode, "transparent");
+	is_transparent = mode_is_transparent(mode);
 	arena_deinit(&arena);
 	return (is_transparent);
 }

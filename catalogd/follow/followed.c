@@ -4,6 +4,7 @@
 
 #include "catalogd/catalogd.h"
 #include "common/base/hex.h"
+#include "common/model/virtual_types.h"
 #include "followed.h"
 
 /* Servers from this level on feed prepared queries. */
@@ -17,6 +18,7 @@ union followed_request {
 	struct key_request key;
 	struct key_list_request keys;
 	struct prepared_query_execute_request query;
+	struct virtual_query virtual;
 };
 
 enum realm
@@ -32,6 +34,7 @@ followed_realm(enum method method)
 	case METHOD_Health_NodeChecks:
 	case METHOD_Health_ServiceChecks:
 	case METHOD_Health_ServiceNodes:
+	case METHOD_Internal_VirtualAddress:
 		return (REALM_CATALOG);
 	case METHOD_KVS_Get:
 	case METHOD_KVS_List:
@@ -119,6 +122,18 @@ merges_defaults(enum method method, const void *request)
 		service->merges_defaults);
 }
 
+/* Older servers lack the method, and only DNS asks often, which is by name. */
+static bool
+is_unfollowed_address(
+    const struct catalogd *c, enum method method, const void *request)
+{
+	const struct virtual_query *q = request;
+
+	return (
+	    method == METHOD_Internal_VirtualAddress &&
+	    (q->address.size > 0 || laggards_are_here(c, LEVEL_TRANSPARENT)));
+}
+
 bool
 followed_is_ours(
     const struct catalogd *c, enum method method, const void *request)
@@ -127,7 +142,8 @@ followed_is_ours(
 
 	if (followed_realm(method) == REALM_COUNT ||
 	    method == METHOD_PreparedQuery_Execute ||
-	    merges_defaults(method, request))
+	    merges_defaults(method, request) ||
+	    is_unfollowed_address(c, method, request))
 		return (false);
 	datacenter =
 	    member_at(request, c->forwarding.methods[method].datacenter);

@@ -14,6 +14,7 @@
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
 #include "common/metrics/condition.h"
+#include "common/model/virtual_types.h"
 #include "laggards.h"
 
 #define NEEDS_UPGRADE " needs %s on all servers; upgrade %s"
@@ -275,6 +276,7 @@ static const struct feature {
 	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
 	{ LEVEL_TRANSPARENT, FIELDS(WIRE_TRANSPARENT) },
+	{ LEVEL_TRANSPARENT, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), always, "a manual virtual address", "1.16" },
 	{ LEVEL_REPLICAS, WHOLE_ROW(SHARED), if_replicas, "shared services that tell replicas apart" },
 	{ LEVEL_DATAPLANE, CALL(Catalog_NodeServiceList, node_specific_request, merges_defaults), if_true, "merge-central-config", "1.13" },
 	{ LEVEL_DATAPLANE, CALL(Catalog_ServiceNodes, service_specific_request, merges_defaults), if_true, "merge-central-config", "1.13" },

@@ -10,6 +10,7 @@
 #include "catalogd/core/node.h"
 #include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
+#include "catalogd/core/virtual_ips.h"
 #include "common/model/dns_instance.h"
 #include "view.h"
 
@@ -484,12 +485,29 @@ node_services_merge(struct view *v, struct node_service_list *list)
 	view_depends_on_entries(v);
 }
 
+/* Leave out the address that the servers have added to an instance. Agents
+ * compare this list with their own, and would write at each sync. */
+static void
+virtual_ip_hide(struct view *v, struct node_service *s)
+{
+	struct service_address_entry *kept =
+	    arena_array(v->arena, s->tagged_addresses.count, sizeof(*kept));
+	size_t count = 0;
+
+	for (size_t i = 0; i < s->tagged_addresses.count; i++)
+		if (!slice_is(s->tagged_addresses.items[i].key, TAG_VIRTUAL_IP))
+			kept[count++] = s->tagged_addresses.items[i];
+	s->tagged_addresses.items = count > 0 ? kept : NULL;
+	s->tagged_addresses.count = count;
+}
+
 void
 view_node_service_list(struct view *v, const void *request)
 {
 	const struct node_specific_request *q = request;
 	struct indexed_node_service_list *reply = v->reply;
 	struct node_service_list *list = &reply->node_services;
+	bool hides_virtual = !q->shows_virtual && virtual_ips_are_on(v->state);
 	const struct node *node = node_of(v, request);
 	struct slice prefix;
 	size_t room = 0;
@@ -500,10 +518,14 @@ view_node_service_list(struct view *v, const void *request)
 	prefix = KEY(v->arena, node->node);
 	list->node = node_copy(v, node);
 	STATE_EACH(v->state, ORDER_SERVICES, prefix, row) {
+		struct node_service *service;
+
 		list->services.items = view_grow(v, list->services.items,
-		    list->services.count, &room, sizeof(*list->services.items));
-		service_to_node_service(SERVICE_OF(row), v->arena,
-		    &list->services.items[list->services.count++]);
+		    list->services.count, &room, sizeof(*service));
+		service = &list->services.items[list->services.count++];
+		service_to_node_service(SERVICE_OF(row), v->arena, service);
+		if (hides_virtual && derived_mesh_key(row).size > 0)
+			virtual_ip_hide(v, service);
 	}
 	if (q->merges_defaults)
 		node_services_merge(v, list);

@@ -309,7 +309,8 @@ route_parent(
 }
 
 static void
-route_zone(const struct dns_zone *zone, struct slice prefix, struct question *q)
+route_keyword(
+    const struct dns_zone *zone, struct slice prefix, struct question *q)
 {
 	struct labels labels;
 	size_t count, suffix, used = 0;
@@ -335,6 +336,37 @@ route_zone(const struct dns_zone *zone, struct slice prefix, struct question *q)
 		q->name = text_join(q, &used, &labels, count - 1, count);
 	else
 		q->name = text_join(q, &used, &labels, 0, count);
+}
+
+/* Take a name for NAME.virtual, with a place after it, if it has that form. */
+static void
+route_virtual(
+    const struct dns_zone *zone, struct slice prefix, struct question *q)
+{
+	struct labels labels;
+	size_t suffix, used = 0;
+
+	labels_split(prefix, &labels);
+	suffix = labels.count;
+	while (suffix > 0 && !slice_equal(label_at(&labels, suffix - 1),
+				 QUESTION_VIRTUAL_LABEL))
+		suffix--;
+	q->may_be_parent = q->kind == QUESTION_PARENT;
+	if (suffix == 0 || (q->may_be_parent && suffix < labels.count) ||
+	    !place_read(zone, &labels, suffix, &used, q))
+		return;
+	q->kind = QUESTION_VIRTUAL;
+	q->name = text_join(q, &used, &labels, 0, suffix - 1);
+}
+
+/* "virtual" is no keyword, since a service or a datacenter may be called so. It
+ * counts only in names that would otherwise have no records. */
+static void
+route_zone(const struct dns_zone *zone, struct slice prefix, struct question *q)
+{
+	route_keyword(zone, prefix, q);
+	if (q->kind == QUESTION_INVALID || q->kind == QUESTION_PARENT)
+		route_virtual(zone, prefix, q);
 }
 
 bool
@@ -377,6 +409,7 @@ question_route(const struct dns_zone *zone, struct slice name, uint16_t type,
 	q->type = type;
 	q->name = q->tag = q->datacenter = SLICE("");
 	q->address_size = 0;
+	q->may_be_parent = false;
 	q->source[0] = '\0';
 	if (zone_find(zone, name, &prefix)) {
 		if (type == DNS_SOA)

@@ -12,7 +12,8 @@
 #include "dns_name.h"
 
 /* A label's bytes may need four characters each ("\255"). */
-#define QUESTION_TEXT_MAX 1024
+#define QUESTION_TEXT_MAX      1024
+#define QUESTION_VIRTUAL_LABEL SLICE("virtual")
 
 /* The names that an agent answers for. */
 struct dns_zone {
@@ -35,6 +36,7 @@ enum question_kind {
 	QUESTION_QUERY, /* a prepared query */
 	QUESTION_CONNECT,
 	QUESTION_INGRESS,
+	QUESTION_VIRTUAL, /* its name is empty for "virtual.consul" */
 	QUESTION_ADDRESS,
 	QUESTION_EMPTY, /* addr with a wrong number of digits */
 };
@@ -52,6 +54,9 @@ struct question {
 	/* addr: the owner of the answer's records: the name as asked, in lower
 	 * case, but always under `domain`. */
 	struct dns_name owner;
+	/* virtual: the name is also a QUESTION_PARENT in a datacenter that is
+	 * called "virtual". */
+	bool may_be_parent;
 	/* query: the client's address, or empty. */
 	char source[INET6_ADDRSTRLEN];
 	char text[QUESTION_TEXT_MAX];

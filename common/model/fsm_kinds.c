@@ -106,6 +106,7 @@ static const struct fsm_kind own_kinds[] = {
 	},
 	[FSM_VIRTUAL_IP - FSM_OWN] = {
 		.name = "virtual address",
+		.entry = &manual_ips_request_type,
 		.record = &virtual_ip_type,
 		.record_name = "VirtualAddress",
 		.label = "Service",

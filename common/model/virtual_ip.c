@@ -36,3 +36,30 @@ virtual_ip_claimable(struct slice text, struct arena *arena)
 		return (SLICE(""));
 	return (ip_text(ip_unmap(ip_parse(text)), arena));
 }
+
+enum err
+virtual_ip_check_manual(
+    struct slice_list *addresses, struct arena *arena, struct buf *why)
+{
+	struct slice *texts;
+
+	if (addresses->count > VIRTUAL_IP_MANUAL_MAX)
+		return (FAIL(why, ERR_INVALID,
+		    "a service may have at most %d manual addresses",
+		    VIRTUAL_IP_MANUAL_MAX));
+	texts = arena_array(arena, addresses->count, sizeof(*texts));
+	for (size_t i = 0; i < addresses->count; i++) {
+		struct slice given = addresses->items[i];
+
+		texts[i] = virtual_ip_claimable(given, arena);
+		if (texts[i].size == 0)
+			return (FAIL(why, ERR_INVALID,
+			    "\"%.*s\" is not an IP address outside of "
+			    "240.0.0.0/4",
+			    SLICE_ARGS(
+				slice_at_most(given, INET6_ADDRSTRLEN))));
+	}
+	addresses->items = texts;
+	slices_sort_unique(texts, &addresses->count);
+	return (ERR_OK);
+}

@@ -53,6 +53,8 @@ route_fn api_limit_node;
 route_fn api_floors;
 route_fn api_floor;
 
+route_fn api_service_virtual_ip;
+
 route_fn api_health_node;
 route_fn api_health_checks;
 route_fn api_health_service;

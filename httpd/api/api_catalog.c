@@ -182,6 +182,7 @@ node_ask(struct request *r, enum method method, render_fn *render,
 {
 	struct node_specific_request q = { .datacenter = request_datacenter(r),
 		.node = r->argument,
+		.shows_virtual = method == METHOD_Catalog_NodeServiceList,
 		.merges_defaults = merges_defaults };
 	struct view view = { .render = render };
 

@@ -136,9 +136,8 @@ def syncs(f):
         same(injector.get(path)["Meta"], OWNER)
     same([injector.get(path).get("AccessLogs") for path in paths], [{}, None, None, None])
     same(injector.get("config/proxy-defaults"), [injector.get(paths[0])])
-    # After any other error, the controller takes the resource for failed.
     address = {"Service": "web", "ManualVIPs": ["192.0.2.7"]}
-    injector.ask("PUT", "internal/service-virtual-ip", address, 404)
+    injector.ask("PUT", "internal/service-virtual-ip", address)
     for path in paths:
         injector.ask("DELETE", path)
 

@@ -254,6 +254,12 @@ know(struct fact *f)
 		if (!slice_starts_with(f->key.name, SLICE("_")))
 			know_query(f);
 		break;
+	case FACT_VIRTUAL:
+		f->virtual.is_enabled = !slice_starts_with(
+		    f->key.name, SLICE("z"));
+		if (f->virtual.is_enabled && f->key.name.size > 0)
+			f->virtual.address = SLICE("240.0.0.1");
+		break;
 	case FACT_OUTSIDE_A:
 	case FACT_OUTSIDE_AAAA:
 	case FACT_OUTSIDE_TXT:
