@@ -299,17 +299,35 @@ has_plain_instance(struct view *v, struct slice name)
 	return (false);
 }
 
+/* The plain services are those that the wildcard of a gateway covers, so the
+ * same watch serves. As in Consul, a name comes in only one spelling. */
 void
 view_intention_upstreams(struct view *v, const void *request)
 {
 	const struct inference *q = request;
+	const struct source from =
+	    source_find(v, q->consuls.service_name, q->allows_by_default);
 	struct indexed_service_list *reply = v->reply;
-	struct source from;
+	struct slice last = SLICE("");
+	const struct row *row;
+	size_t room = 0;
 
-	view_service_list(v, request);
-	from = source_find(v, q->consuls.service_name, q->allows_by_default);
-	KEEP(reply->services,
-	    is_upstream(v, &from, it->name) && has_plain_instance(v, it->name));
+	view_watches(v, WATCH_WILDCARDS, SLICE(""));
+	view_shows(v, GEN_SERVICES_TABLE, SLICE(""));
+	view_raise(v, index_of(v->state, INDEX_SERVICES));
+	STATE_EACH(v->state, ORDER_SERVICE_NAMES, SLICE(""), row) {
+		struct slice name = derived_name(row);
+
+		if (slice_equal_fold(name, last) ||
+		    !is_upstream(v, &from, name) ||
+		    !has_plain_instance(v, name))
+			continue;
+		reply->services.items =
+		    view_grow(v, reply->services.items, reply->services.count,
+			&room, sizeof(*reply->services.items));
+		reply->services.items[reply->services.count++].name = name;
+		last = name;
+	}
 }
 
 void

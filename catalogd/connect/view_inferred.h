@@ -7,8 +7,7 @@
  * Time   InferredUpstreams reads no instance, and neither wakes nor gets a
  *        higher index when one comes or goes; direct.h has the exception. If
  *        calls are denied by default, it reads only the caller's intentions
- * Tests  tests/catalogd/inferred_test.c,
- *        tests/cluster/inferred_upstreams_test.py
+ * Tests  tests/catalogd/inferred_test.c
  */
 #ifndef CATALOGD_CONNECT_VIEW_INFERRED_H
 #define CATALOGD_CONNECT_VIEW_INFERRED_H

@@ -1,4 +1,8 @@
-/* Claims to ClusterIPs and manual addresses; see ip_claims.h. */
+/*
+ * Claims to ClusterIPs and manual addresses; see ip_claims.h.
+ *
+ * Tests  tests/catalogd/inferred_test.c
+ */
 #include "ip_claims.h"
 #include "common/model/virtual_ip.h"
 #include "common/model/virtual_types.h"

@@ -9,6 +9,7 @@
 struct watcher {
 	struct watch *watch; /* owned, or NULL */
 	uint64_t woken_by;
+	uint64_t index;	  /* of the reply */
 	struct buf reply; /* encoded, or the refusal */
 };
 
@@ -136,6 +137,7 @@ watcher_read(struct watcher *w, view_fn *look, const struct type *reply,
 	arena_reset(v.arena);
 	v.reply = arena_alloc(v.arena, reply->size);
 	look(&v, request);
+	w->index = v.index;
 	buf_reset(&w->reply);
 	if (v.refusal != NULL)
 		buf_put_text(&w->reply, v.refusal);
