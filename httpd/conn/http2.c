@@ -25,8 +25,9 @@
 #define STREAM_BYTES 1280
 /* One compressed byte can stand for a field of 4 KiB. This limits one head, and
  * the work of one http2_receive(). */
-#define HEADS_BYTES_MAX (4 * 1024 * 1024)
-#define FIELD_OVERHEAD	32 /* RFC 9113 6.5.2 */
+#define HEADS_BYTES_MAX	 (4 * 1024 * 1024)
+#define FIELD_OVERHEAD	 32 /* RFC 9113 6.5.2 */
+#define FRAME_HEAD_BYTES 9  /* RFC 9113 4.1 */
 
 struct http2_stream {
 	LIST_ENTRY(http2_stream) link;
@@ -53,6 +54,7 @@ struct http2 {
 	struct http2_head head; /* heads never interleave */
 	size_t out_size;	/* of all streams */
 	size_t decoded_size;	/* of fields, in this http2_receive() */
+	struct buf *frames;	/* lent during http2_send() */
 	bool has_warned;
 	bool is_gone_away;
 	bool has_failed;
@@ -266,20 +268,39 @@ body_end(struct http2_stream *s)
 	return (NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM);
 }
 
+/* Tell the size of the next frame of data. on_data_due() then copies it, so it
+ * never passes through the session's own buffer. */
 static ssize_t
-on_room(nghttp2_session *session UNUSED, int32_t id UNUSED, uint8_t *to,
+on_room(nghttp2_session *session UNUSED, int32_t id UNUSED, uint8_t *to UNUSED,
     size_t room, uint32_t *flags, nghttp2_data_source *source, void *arg UNUSED)
 {
 	struct http2_stream *s = source->ptr;
-	size_t size = drain(&s->out, to, room);
+	size_t size = MIN(s->out.size, room);
 
-	s->h2->out_size -= size;
-	if (s->out.size == 0 && s->has_answer)
+	if (size == s->out.size && s->has_answer)
 		*flags |= body_end(s);
 	else if (size == 0)
 		return (NGHTTP2_ERR_DEFERRED);
-	stream_changed(s);
+	*flags |= NGHTTP2_DATA_FLAG_NO_COPY;
 	return ((ssize_t)size);
+}
+
+/* The pause lets http2_send() see whether it has enough. */
+static int
+on_data_due(nghttp2_session *session UNUSED, nghttp2_frame *frame UNUSED,
+    const uint8_t *head, size_t size, nghttp2_data_source *source, void *arg)
+{
+	struct http2_stream *s = source->ptr;
+	struct http2 *h2 = arg;
+
+	buf_put(h2->frames, head, FRAME_HEAD_BYTES);
+	buf_put_slice(h2->frames, slice_head(buf_slice(&s->out), size));
+	buf_drop_front(&s->out, size);
+	if (s->out.size == 0)
+		buf_deinit(&s->out);
+	h2->out_size -= size;
+	stream_changed(s);
+	return (NGHTTP2_ERR_PAUSE);
 }
 
 /* RFC 9113 8.1: if the answer is complete before the request is, a reset
@@ -417,11 +438,13 @@ session_open(struct http2 *h2)
 	    on, on_frame_dropped);
 	nghttp2.session_callbacks_set_on_stream_close_callback(
 	    on, on_stream_closed);
+	nghttp2.session_callbacks_set_send_data_callback(on, on_data_due);
 	nghttp2.option_set_no_auto_window_update(option, 1);
 	nghttp2.option_set_no_closed_streams(option, 1);
 	nghttp2.option_set_no_http_messaging(
 	    option, h2->callbacks.allows_empty_authority);
-	if (nghttp2.session_server_new2(&h2->session, on, h2, option) != 0)
+	if (nghttp2.session_server_new3(
+		&h2->session, on, h2, option, &http2_allocator) != 0)
 		fatal("out of memory");
 	nghttp2.option_del(option);
 	nghttp2.session_callbacks_del(on);
@@ -477,15 +500,20 @@ http2_receive(struct http2 *h2, struct slice bytes)
 void
 http2_send(struct http2 *h2, size_t enough, struct buf *out)
 {
-	while (!h2->has_failed && out->size < enough) {
-		const uint8_t *frame;
-		ssize_t size = nghttp2.session_mem_send(h2->session, &frame);
+	size_t before = SIZE_MAX;
 
+	h2->frames = out;
+	while (!h2->has_failed && out->size < enough && out->size != before) {
+		const uint8_t *frame;
+		ssize_t size;
+
+		before = out->size;
+		size = nghttp2.session_mem_send(h2->session, &frame);
 		check(h2, size);
-		if (size <= 0)
-			return;
-		buf_put(out, frame, (size_t)size);
+		if (size > 0)
+			buf_put(out, frame, (size_t)size);
 	}
+	h2->frames = NULL;
 }
 
 void

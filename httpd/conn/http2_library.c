@@ -1,9 +1,48 @@
 /* Loads libnghttp2; see http2_library.h. */
-#include "http2_library.h"
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "common/base/library.h"
+#include "http2_library.h"
 
 struct http2_library nghttp2;
+
+/* The heap gives out pages that earlier blocks have used, so they are returned
+ * to the kernel. If that fails, they only stay in memory. */
+static void *
+on_malloc(size_t size, void *arg UNUSED)
+{
+	size_t page = (size_t)getpagesize();
+	char *block = malloc(size);
+	size_t head = page - (uintptr_t)block % page;
+
+	if (block != NULL && size > 2 * page)
+		(void)madvise(
+		    block + head, (size - head) / page * page, MADV_DONTNEED);
+	return (block);
+}
+
+static void
+on_free(void *block, void *arg UNUSED)
+{
+	free(block);
+}
+
+static void *
+on_calloc(size_t count, size_t size, void *arg UNUSED)
+{
+	return (calloc(count, size));
+}
+
+static void *
+on_realloc(void *block, size_t size, void *arg)
+{
+	return (block == NULL ? on_malloc(size, arg) : realloc(block, size));
+}
+
+nghttp2_mem http2_allocator = { NULL, on_malloc, on_free, on_calloc,
+	on_realloc };
 
 enum err
 http2_library_load(struct buf *why)

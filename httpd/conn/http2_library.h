@@ -25,7 +25,8 @@
 	X(session_callbacks_set_on_frame_send_callback)                        \
 	X(session_callbacks_set_on_frame_not_send_callback)                    \
 	X(session_callbacks_set_on_stream_close_callback)                      \
-	X(session_server_new2)                                                 \
+	X(session_callbacks_set_send_data_callback)                            \
+	X(session_server_new3)                                                 \
 	X(session_del)                                                         \
 	X(session_mem_recv)                                                    \
 	X(session_mem_send)                                                    \
@@ -57,6 +58,10 @@ struct http2_library {
 
 /* Filled in by http2_library_load(). */
 extern struct http2_library nghttp2;
+
+/* An allocator whose large blocks take memory only where they are written. Each
+ * session has a buffer of 16 KiB for a frame, of which we use little. */
+extern nghttp2_mem http2_allocator;
 
 /* Errors  as library_load() */
 MUST_CHECK enum err http2_library_load(struct buf *why);
