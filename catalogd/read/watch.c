@@ -24,7 +24,6 @@ struct watch_link {
 	LIST_ENTRY(watch_link) entry;
 	struct watch *watch;
 	struct topic *topic;
-	struct slice prefix; /* of the thing */
 };
 
 struct watch {
@@ -35,7 +34,8 @@ struct watch {
 	ev_timer timer;
 	uint64_t *first_entry; /* lent, or NULL */
 	bool has_fired;
-	bool is_over; /* answer even if nothing has changed */
+	bool is_over;		/* answer even if nothing has changed */
+	struct slice *prefixes; /* after the links; NULL if no thing has one */
 	size_t link_count;
 	struct watch_link links[];
 };
@@ -67,6 +67,14 @@ thing_of_prefix(struct slice prefix)
 	return (thing);
 }
 
+static struct slice
+link_prefix(const struct watch_link *link)
+{
+	const struct watch *w = link->watch;
+
+	return (w->prefixes != NULL ? w->prefixes[link - w->links] : SLICE(""));
+}
+
 static void
 link_add(struct watches *all, struct watch_link *link, struct thing thing)
 {
@@ -79,10 +87,9 @@ link_add(struct watches *all, struct watch_link *link, struct thing thing)
 		idmap_put(&all->topics, &topic->node);
 	}
 	link->topic = topic;
-	link->prefix = thing.prefix;
 	LIST_INSERT_HEAD(&topic->links, link, entry);
 	if (topic->kind == GEN_KV_TABLE)
-		all->prefix_counts[hashed_size(link->prefix)]++;
+		all->prefix_counts[hashed_size(link_prefix(link))]++;
 }
 
 static void
@@ -91,7 +98,7 @@ link_remove(struct watches *all, struct watch_link *link)
 	struct topic *topic = link->topic;
 
 	if (topic->kind == GEN_KV_TABLE)
-		all->prefix_counts[hashed_size(link->prefix)]--;
+		all->prefix_counts[hashed_size(link_prefix(link))]--;
 	LIST_REMOVE(link, entry);
 	if (LIST_EMPTY(&topic->links))
 		free(idmap_take(&all->topics, topic->node.id));
@@ -157,11 +164,30 @@ watch_set_until(struct watch *w, struct instant until)
 	ev_timer_start(w->owner->daemon->loop, &w->timer);
 }
 
+/* Few watches have prefixes, so only those get room for them. */
+static struct watch *
+watch_alloc(const struct thing *things, size_t count)
+{
+	size_t prefix_count = 0;
+	struct watch *w;
+
+	for (size_t i = 0; i < count; i++)
+		if (things[i].prefix.size > 0)
+			prefix_count = count;
+	w = xcalloc(1, sizeof(*w) + count * sizeof(*w->links) +
+			   prefix_count * sizeof(*w->prefixes));
+	if (prefix_count > 0)
+		w->prefixes = (void *)(w->links + count);
+	for (size_t i = 0; i < prefix_count; i++)
+		w->prefixes[i] = things[i].prefix;
+	return (w);
+}
+
 struct watch *
 watch_new(struct catalogd *c, const struct thing *things, size_t count,
     struct instant until, watch_fn *wake, void *arg)
 {
-	struct watch *w = xcalloc(1, sizeof(*w) + count * sizeof(*w->links));
+	struct watch *w = watch_alloc(things, count);
 
 	w->owner = c;
 	w->wake = wake;
@@ -215,7 +241,7 @@ watch_fire(struct catalogd *c, struct thing thing, struct slice key)
 		return;
 	LIST_FOREACH(link, &topic->links, entry) {
 		c->watches.visits++;
-		if (slice_starts_with(key, link->prefix))
+		if (slice_starts_with(key, link_prefix(link)))
 			fire(&c->watches, link->watch);
 	}
 }

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "arena.h"
+#include "arena_small.h"
 #include "xmalloc.h"
 
 #define ARENA_ALIGN	16
@@ -27,6 +28,13 @@ void
 arena_init(struct arena *a)
 {
 	*a = (struct arena){ 0 };
+}
+
+void
+arena_init_small(struct arena *a, size_t size)
+{
+	*a = (struct arena){ .blocks = xmalloc(sizeof(*a->blocks) + size) };
+	*a->blocks = (struct arena_block){ .size = size };
 }
 
 void

@@ -6,7 +6,7 @@
 #include "idmap.h"
 #include "xmalloc.h"
 
-#define BUCKETS_MIN 64
+#define BUCKETS_MIN 8
 
 void
 idmap_init(struct idmap *m)

@@ -5,6 +5,7 @@
 
 #include "audience.h"
 #include "builder.h"
+#include "common/base/arena_small.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
 #include "common/daemon/worker.h"
@@ -28,16 +29,25 @@
 #define SHORT_FACTS 64
 #define SHORT_TIME  MILLISECONDS(100)
 
-#define NO_SLOT SIZE_MAX
+#define NO_SLOT	   SIZE_MAX
+#define TOKEN_ROOM 64 /* bytes; a longer token gets another block */
 
 /* A fact, or the builder of one cluster's endpoints. */
 struct dependency {
 	LIST_ENTRY(dependency) link;
 	struct builder *owner; /* lent */
-	struct follower follower;
-	struct reply *reply; /* a reference during a build, or NULL */
-	struct builder_user user;
-	size_t slot; /* in the owner's product, or NO_SLOT */
+	bool is_fact;
+	union {
+		struct {
+			struct follower follower;
+			struct reply
+			    *reply; /* a reference during a build, or NULL */
+		};
+		struct {
+			struct builder_user user;
+			size_t slot; /* in the owner's product, or NO_SLOT */
+		};
+	};
 };
 
 struct builder {
@@ -136,7 +146,7 @@ endpoints_join(
 static void
 endpoints_narrow(struct dependency *d)
 {
-	const struct builder *wide = d->user.builder;
+	const struct builder *wide = d->is_fact ? NULL : d->user.builder;
 	struct builder *b = d->owner;
 
 	if (wide == NULL || !wide->needs_token)
@@ -156,10 +166,11 @@ dependency_add(struct builder *b, struct slice key)
 	struct dependency *d = xcalloc(1, sizeof(*d));
 
 	d->owner = b;
-	d->slot = NO_SLOT;
 	LIST_INSERT_HEAD(&b->dependencies, d, link);
 	b->has_new_facts = true;
-	if (key_is_of_endpoints(key)) {
+	d->is_fact = !key_is_of_endpoints(key);
+	if (!d->is_fact) {
+		d->slot = NO_SLOT;
 		endpoints_join(d, audience_widest(b->audience), key);
 		endpoints_take(d);
 		return;
@@ -174,22 +185,25 @@ static void
 dependency_free(struct dependency *d)
 {
 	LIST_REMOVE(d, link);
-	fact_leave(&d->follower);
-	builder_leave(&d->user);
+	if (d->is_fact)
+		fact_leave(&d->follower);
+	else
+		builder_leave(&d->user);
 	free(d);
 }
 
 static struct build_fact
 dependency_lend(struct dependency *d)
 {
-	const struct fact *fact = d->follower.fact;
+	const struct fact *fact;
 	struct build_fact lent = { .owner = d };
 
-	if (d->user.builder != NULL) {
+	if (!d->is_fact) {
 		lent.key = d->user.builder->input.subject;
 		lent.product = product_hold(d->user.builder->product);
 		return (lent);
 	}
+	fact = d->follower.fact;
 	lent.key = fact_key(fact);
 	if ((d->reply = fact_reply(fact)) != NULL) {
 		d->reply->references++;
@@ -229,7 +243,8 @@ facts_take_back(struct builder *b)
 	for (size_t i = 0; i < b->input.fact_count; i++) {
 		struct dependency *d = b->input.facts[i].owner;
 
-		reply_release(d->reply);
+		if (d->is_fact)
+			reply_release(d->reply);
 		product_release(b->input.facts[i].product);
 		if (!b->input.facts[i].is_used && !is_held)
 			dependency_free(d);
@@ -303,8 +318,10 @@ result_publish(struct builder *b)
 	for (size_t i = 0; i < b->input.fact_count; i++) {
 		struct dependency *d = facts[i].owner;
 
+		if (d->is_fact)
+			continue;
 		d->slot = i;
-		if (facts[i].is_used && d->user.builder != NULL)
+		if (facts[i].is_used)
 			endpoints_take(d);
 	}
 	b->has_new_facts = false;
@@ -466,6 +483,7 @@ builder_new(struct httpd *h, struct audience *audience,
 	b->httpd = h;
 	b->audience = audience_hold(audience);
 	b->input = *given;
+	arena_init_small(&b->arena, key.size + TOKEN_ROOM);
 	b->input.token = arena_copy(&b->arena, given->token);
 	b->input.clusters = texts_copy(&b->arena, &given->clusters);
 	b->key = arena_copy(&b->arena, key);

@@ -11,6 +11,7 @@
 
 #include "assembly.h"
 #include "capacity.h"
+#include "common/base/arena_small.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
 #include "common/metrics/metrics.h"
@@ -19,6 +20,7 @@
 #include "httpd/xds/core/delta.h"
 #include "troubles.h"
 
+#define TEXTS_BYTES	  192 /* hold a usual token, node and ID */
 #define REASON_HEAD_BYTES 200
 #define REASON_TAIL_BYTES 500
 #define STRANGERS_MAX	  8 /* refused streams that are reported on their word */
@@ -488,6 +490,7 @@ stream_open(struct httpd *h, struct grpc_call *call, struct slice token)
 
 	s->httpd = h;
 	s->call = call;
+	arena_init_small(&s->arena, TEXTS_BYTES);
 	s->token = arena_copy(&s->arena, token);
 	if (h->xds.names.seed == 0)
 		h->xds.names.seed = hash_seed();

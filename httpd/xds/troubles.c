@@ -1,6 +1,7 @@
 /* The conditions of Envoy proxies; see troubles.h. */
 #include <stdlib.h>
 
+#include "common/base/arena_small.h"
 #include "common/base/xmalloc.h"
 #include "common/metrics/condition.h"
 #include "common/model/served_types.h"
@@ -25,6 +26,8 @@ static const enum status_fault_kind kinds[TROUBLE_COUNT] = {
 	[TROUBLE_SECURITY_OMITS] = FAULT_PROXY_OMITS,
 	[TROUBLE_DRAINS] = FAULT_PROXY_DRAINS,
 };
+
+#define NAMES_BYTES 320 /* hold the usual names of a proxy */
 
 struct troubles {
 	LIST_ENTRY(troubles) link;
@@ -223,6 +226,7 @@ troubles_new(struct httpd *h, struct slice node, struct slice proxy_id,
 	struct roster *r = roster_of(h);
 
 	t->httpd = h;
+	arena_init_small(&t->arena, NAMES_BYTES);
 	t->node = arena_copy(&t->arena, foreign_node(h, node));
 	t->proxy_id = arena_copy(&t->arena, proxy_id);
 	t->key = served_key(&t->arena, node, proxy_id);

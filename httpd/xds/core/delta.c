@@ -30,7 +30,7 @@ delta_type_assert(const struct delta *d, const struct delta_type *type)
 	assert(type->awaited == 0 || type->awaited > type->answered);
 	assert(type->last_batch <= MAX(type->awaited, type->answered));
 	assert(type->awaited != 0 || type->removals.size == 0);
-	assert(type->rejected <= type->held.count);
+	assert(type->rejected.count <= type->held.count);
 	assert(type->is_requested || !type->is_answered);
 }
 
@@ -44,9 +44,10 @@ delta_version_hash(const struct delta *d, struct slice version)
 
 /* A name counts for each stream, since no other may share it. */
 static size_t
-held_size(const struct held *h)
+held_size(const struct delta *d, const struct held *h)
 {
-	return (sizeof(*h) + sizeof(*h->name) + h->name->text.size);
+	return (sizeof(*h) + sizeof(struct resource_name) +
+		held_name(d, h)->text.size);
 }
 
 struct held *
@@ -63,10 +64,9 @@ delta_held_get(struct delta *d, enum xds_resource r, struct slice name)
 	if (h != NULL)
 		return (h);
 	h = xcalloc(1, sizeof(*h));
-	h->name = names_hold(d->names, name);
-	h->node.id = h->name->node.id;
+	h->node.id = names_hold(d->names, name)->node.id;
 	idmap_put(&d->types[r].held, &h->node);
-	d->bytes += held_size(h);
+	d->bytes += held_size(d, h);
 	return (h);
 }
 
@@ -75,12 +75,10 @@ delta_held_free(struct delta *d, enum xds_resource r, struct held *h)
 {
 	if (h == NULL)
 		return;
-	assert(d->bytes >= held_size(h));
-	assert(h->reason == NULL || d->types[r].rejected > 0);
-	d->bytes -= held_size(h);
-	d->types[r].rejected -= h->reason != NULL;
-	free(h->reason);
-	names_release(d->names, h->name);
+	assert(d->bytes >= held_size(d, h));
+	d->bytes -= held_size(d, h);
+	free(idmap_take(&d->types[r].rejected, h->node.id));
+	names_release(d->names, held_name(d, h));
 	free(idmap_take(&d->types[r].held, h->node.id));
 }
 
@@ -105,7 +103,8 @@ delta_deinit(struct delta *d)
 	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++) {
 		while (d->types[r].held.count > 0)
 			delta_held_free(d, r, idmap_any(&d->types[r].held));
-		assert(d->types[r].rejected == 0);
+		assert(d->types[r].rejected.count == 0);
+		idmap_deinit(&d->types[r].rejected);
 		idmap_deinit(&d->types[r].held);
 		buf_deinit(&d->types[r].removals);
 	}
@@ -192,6 +191,7 @@ type_take(struct delta *d, enum xds_resource r, struct slice message)
 }
 
 struct answer {
+	const struct delta *delta;
 	struct delta_type *type;
 	uint64_t nonce;
 	bool is_rejection, is_news;
@@ -202,6 +202,18 @@ static bool
 reasons_equal(const char *a, const char *b)
 {
 	return (a == NULL || b == NULL ? a == b : strcmp(a, b) == 0);
+}
+
+static void
+rejection_add(const struct answer *a, const struct held *h)
+{
+	size_t size = strlen(a->reason) + 1;
+	struct rejection *it = xcalloc(1, sizeof(*it) + size);
+
+	it->node.id = h->node.id;
+	it->name = held_name(a->delta, h)->text;
+	memcpy(it->reason, a->reason, size);
+	idmap_put(&a->type->rejected, &it->node);
 }
 
 static void
@@ -216,11 +228,12 @@ held_answer(void *node, void *arg)
 		h->version = 0;
 	if (a->nonce <= a->type->last_batch)
 		return;
-	if (h->skips == 0 && !reasons_equal(h->reason, a->reason)) {
-		a->type->rejected += a->is_rejection - (h->reason != NULL);
+	if (h->skips == 0 &&
+	    !reasons_equal(held_reason(a->type, h), a->reason)) {
 		a->is_news = a->is_rejection;
-		free(h->reason);
-		h->reason = a->reason != NULL ? xstrdup(a->reason) : NULL;
+		free(idmap_take(&a->type->rejected, h->node.id));
+		if (a->reason != NULL)
+			rejection_add(a, h);
 	}
 	h->skips += a->is_rejection;
 }
@@ -231,7 +244,7 @@ answer_take(struct delta *d, enum xds_resource r, uint64_t nonce,
     const struct discovery_request *q)
 {
 	struct delta_type *type = &d->types[r];
-	struct answer a = { type, nonce, q->is_rejection };
+	struct answer a = { d, type, nonce, q->is_rejection };
 	struct reader rd = reader(buf_slice(&type->removals));
 	size_t size = r != XDS_SECRETS ? MIN(q->error.size, REASON_BYTES) : 0;
 	struct protobuf_field field;
@@ -246,7 +259,7 @@ answer_take(struct delta *d, enum xds_resource r, uint64_t nonce,
 	a.reason = (const char *)reason.data;
 	/* The count of rejections goes by whether a resource has a reason. */
 	assert((a.reason != NULL) == a.is_rejection);
-	if (q->is_rejection || type->rejected > 0) {
+	if (q->is_rejection || type->rejected.count > 0) {
 		idmap_each(&type->held, held_answer, &a);
 		type->is_due = type->is_careful = true;
 	}
@@ -302,22 +315,19 @@ delta_request(
 }
 
 static void
-held_tell(void *node, void *arg)
+rejection_tell(void *node, void *arg)
 {
-	const struct held *h = node;
+	const struct rejection *it = node;
 
-	if (h->reason != NULL)
-		buf_printf(arg, "Envoy rejects %.*s%s%c",
-		    SLICE_ARGS(slice_at_most(h->name->text, 160)), h->reason,
-		    0);
+	buf_printf(arg, "Envoy rejects %.*s%s%c",
+	    SLICE_ARGS(slice_at_most(it->name, 160)), it->reason, 0);
 }
 
 void
 delta_rejections(struct delta *d, struct buf *out)
 {
 	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
-		if (d->types[r].rejected > 0)
-			idmap_each(&d->types[r].held, held_tell, out);
+		idmap_each(&d->types[r].rejected, rejection_tell, out);
 }
 
 unsigned
@@ -326,7 +336,7 @@ delta_rejected_types(const struct delta *d)
 	unsigned types = 0;
 
 	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
-		if (d->types[r].rejected > 0)
+		if (d->types[r].rejected.count > 0)
 			types |= 1U << r;
 	return (types);
 }
@@ -389,27 +399,31 @@ delta_knows_clusters(const struct delta *d)
 	return (d->types[type_with_clusters(d)].is_requested);
 }
 
+struct listing {
+	const struct delta *delta;
+	struct arena *arena;
+	struct slice_list names;
+};
+
 static void
 held_list(void *node, void *arg)
 {
-	const struct held *h = node;
-	struct slice_list *names = arg;
+	struct listing *l = arg;
 
-	names->items[names->count++] = h->name->text;
+	l->names.items[l->names.count++] =
+	    arena_copy(l->arena, held_name(l->delta, node)->text);
 }
 
 struct slice_list
 delta_clusters(struct delta *d, struct arena *arena)
 {
 	struct idmap *held = &d->types[type_with_clusters(d)].held;
-	struct slice_list names = { arena_array(
-	    arena, held->count, sizeof(*names.items)) };
+	struct listing l = { .delta = d, .arena = arena };
 
-	idmap_each(held, held_list, &names);
-	for (size_t i = 0; i < names.count; i++)
-		names.items[i] = arena_copy(arena, names.items[i]);
-	slices_sort(names.items, names.count);
-	return (names);
+	l.names.items = arena_array(arena, held->count, sizeof(*l.names.items));
+	idmap_each(held, held_list, &l);
+	slices_sort(l.names.items, l.names.count);
+	return (l.names);
 }
 
 void
@@ -417,7 +431,7 @@ delta_retry(struct delta *d)
 {
 	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++) {
 		d->types[r].epoch++;
-		d->types[r].is_due |= d->types[r].rejected > 0;
+		d->types[r].is_due |= d->types[r].rejected.count > 0;
 	}
 }
 

@@ -48,9 +48,8 @@ struct delta_type {
 	/* Rises with each change that may have removed the cause of a
 	 * rejection. Rejected resources are then tried again. */
 	uint32_t epoch;
-	/* The number of resources that Envoy has rejected, and not accepted
-	 * since. */
-	size_t rejected;
+	/* The resources that Envoy has rejected, and not accepted since. */
+	struct idmap rejected;
 	bool is_requested;
 	bool is_answered; /* at least once */
 	bool is_due;	  /* Envoy may lack something */

@@ -105,7 +105,7 @@ change_put(struct delta *d, struct scan *scan, struct protobuf_field field,
 		return;
 	scan->built++;
 	h->is_built = true;
-	if (h->reason != NULL) {
+	if (held_reason(type, h) != NULL) {
 		if (h->nonce > type->answered)
 			return;
 		field.bytes = form_choose(d, r, h, field.bytes, rest);
@@ -192,7 +192,8 @@ held_remove(void *node, void *arg)
 	assert(is_wildcard(removal->resource));
 	if (h->is_built)
 		return;
-	protobuf_put_text(removal->out, RESPONSE_REMOVED, h->name->text);
+	protobuf_put_text(
+	    removal->out, RESPONSE_REMOVED, held_name(removal->delta, h)->text);
 	delta_held_free(removal->delta, removal->resource, h);
 }
 
@@ -227,7 +228,7 @@ may_remove(const struct delta *d, enum xds_resource what)
 	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
 		if (what == XDS_CLUSTERS && r != XDS_CLUSTERS &&
 		    r != XDS_ENDPOINTS &&
-		    (!is_settled(d, r) || d->types[r].rejected > 0))
+		    (!is_settled(d, r) || d->types[r].rejected.count > 0))
 			return (false);
 	return (true);
 }
@@ -242,7 +243,7 @@ response_put(struct delta *d, enum xds_resource r, struct buf *out)
 
 	if (!type->is_requested || !may_send(d, r))
 		return (false);
-	type->is_careful = r == XDS_FILTERS || type->rejected > 0 ||
+	type->is_careful = r == XDS_FILTERS || type->rejected.count > 0 ||
 			   (type->is_careful && !is_settled(d, r));
 	if (type->is_due || (r == XDS_ENDPOINTS && d->has_new_endpoints))
 		changes_put(d, r, type->is_careful ? 0 : SIZE_MAX, out);

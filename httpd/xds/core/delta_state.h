@@ -5,20 +5,41 @@
 
 #include "delta.h"
 
-/* A resource that Envoy has, or has asked for by name. */
+/* A resource that Envoy has, or has asked for by name. A server may have
+ * millions of these records, so names and reasons are kept apart. */
 struct held {
+	/* Its id is that of its name, to which it holds a reference. */
 	struct idmap_node node;
-	struct resource_name *name; /* a reference */
-	uint64_t
-	    version;	/* from delta_version_hash(), or 0 if Envoy lacks it */
-	uint64_t nonce; /* of the response that had it last */
-	char *reason; /* owned; of a rejection, until Envoy takes the first form
-		       */
-	uint32_t epoch; /* of the type, when its first form was sent */
-	uint16_t skips; /* how many of its forms Envoy has just rejected */
-	bool is_built;	/* the last build has it, or keeps it */
-	bool was_sent;	/* on any stream, and not only as a stand-in */
+	uint64_t version; /* from delta_version_hash(); 0 if Envoy lacks it */
+	uint64_t nonce;	  /* of the response that had it last */
+	uint32_t epoch;	  /* of the type, when its first form was sent */
+	uint16_t skips;	  /* how many of its forms Envoy has just rejected */
+	bool is_built;	  /* the last build has it, or keeps it */
+	bool was_sent;	  /* on any stream, and not only as a stand-in */
 };
+
+/* Why Envoy has rejected a resource. It lasts until Envoy takes the first form.
+ */
+struct rejection {
+	struct idmap_node node; /* with the id of the resource's record */
+	struct slice name;	/* lent by that record */
+	char reason[];
+};
+
+static inline struct resource_name *
+held_name(const struct delta *d, const struct held *h)
+{
+	return (idmap_get(&d->names->all, h->node.id));
+}
+
+/* Returns NULL unless the resource is rejected. */
+static inline const char *
+held_reason(const struct delta_type *type, const struct held *h)
+{
+	const struct rejection *it = idmap_get(&type->rejected, h->node.id);
+
+	return (it != NULL ? it->reason : NULL);
+}
 
 /* Envoy asks for all clusters and listeners, and for the others by name. It
  * drops those by itself when nothing refers to them. */
