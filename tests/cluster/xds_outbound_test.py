@@ -9,7 +9,7 @@ from harness.clusters import MEASURED
 from harness.comparisons import contains, same
 from harness.conditions import until
 from harness.dataplane import NODE, sidecar
-from harness.delta_client import CLUSTERS, LISTENERS, ROUTES, DeltaStream
+from harness.delta_client import CLUSTERS, ENDPOINTS, LISTENERS, ROUTES, DeltaStream
 from harness.waits import soon, wait_for
 from harness.xds_client import Envoy, connect, decode_value
 
@@ -174,6 +174,7 @@ def shared(f):
     wanted = DEFAULT | {upstream(server, "db"): "db"}
     first = caller(server)
     expect(first, wanted)
+    wait_for("an instance", lambda: b"192.0.2.1" in b"".join(first.resources(ENDPOINTS).values()))
     lookups = metric(server, "xds_lookups")
     second = caller(server, "web-2")
     expect(second, wanted)

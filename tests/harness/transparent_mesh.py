@@ -53,6 +53,7 @@ class Pod(Envoy):
         probe = {"Path": "/up", "LocalPathPort": SERVICE_PORT, "ListenerPort": PROBE_PORT}
         settings |= {"DestinationServiceName": self.name, "LocalServicePort": SERVICE_PORT}
         settings |= {"Mode": "transparent", "Expose": {"Paths": [probe]}}
+        settings["DestinationServiceID"] = self.name
         proxy = service | {"Kind": "connect-proxy", "Port": PUBLIC_PORT, "Proxy": settings}
         for name, row in (self.name, service), (self.name + "-proxy", proxy):
             if self.mesh.has_client:
@@ -143,7 +144,8 @@ def passthrough(mesh):
     """other hosts are reached, unless MeshDestinationsOnly is set"""
     mesh.expect("outside", GATE, mesh.outside.port)
     for is_closed in True, False:
-        mesh.entry("mesh", "mesh", TransparentProxy={"MeshDestinationsOnly": is_closed})
+        entry = {"Kind": "mesh", "TransparentProxy": {"MeshDestinationsOnly": is_closed}}
+        manage(mesh.agent, "PUT", "config", entry)
         mesh.expect(FAILS if is_closed else "outside", GATE, mesh.outside.port)
         same(mesh.web.call(CLUSTER_IPS["api"]), "api")
 

@@ -6,7 +6,8 @@
  * the listener does. So each address has a chain of its own, which depends
  * neither on instances nor on other upstreams.
  *
- * Tests  tests/cluster/xds_outbound_test.py, tests/envoy/transparent_test.py
+ * Tests  tests/cluster/xds_outbound_test.py, tests/envoy/transparent_test.py,
+ *        tests/httpd/outbound_test.c
  */
 #include "common/base/ip.h"
 #include "common/model/proxy_defaults.h"
