@@ -6,8 +6,7 @@
  * the listener does. So each address has a chain of its own, which depends
  * neither on instances nor on other upstreams.
  *
- * Tests  tests/cluster/xds_outbound_test.py, tests/envoy/transparent_test.py,
- *        tests/httpd/outbound_test.c
+ * Tests  tests/httpd/outbound_test.c, tests/cluster/xds_outbound_test.py
  */
 #include "common/base/ip.h"
 #include "common/model/proxy_defaults.h"
