@@ -167,6 +167,7 @@
 	X("/v1/internal/why/rights",        POST, api_why_rights,           ROUTE_ACL, BODY_ANY)  \
 	X("/v1/internal/why/sharing",       GET, api_why_sharing,                   0, BODY_ANY)  \
 	X("/v1/internal/why/sync",          GET, api_why_sync,                      0, BODY_ANY)  \
+	X("/v1/internal/why/virtual",       GET, api_why_virtual,                   0, BODY_ANY)  \
 	/* section 16: connect, config entries */                                                 \
 	X("/v1/connect/ca/roots",           GET, api_ca_roots, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/connect/ca/configuration",   GET_PUT, api_ca_configuration, ROUTE_TAKES_NS, BODY_ANY)  \

@@ -175,5 +175,6 @@ route_fn api_why_rights;
 route_fn api_why_proxies;
 route_fn api_why_sharing;
 route_fn api_why_sync;
+route_fn api_why_virtual;
 
 #endif

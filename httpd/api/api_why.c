@@ -3,6 +3,7 @@
 #include "common/metrics/why_pages.h"
 #include "common/model/dns_name.h"
 #include "common/model/served_types.h"
+#include "common/model/virtual_types.h"
 #include "common/model/why_types.h"
 #include "httpd/httpd.h"
 #include "render.h"
@@ -126,4 +127,28 @@ api_why_proxies(struct request *r)
 
 	ask(r, METHOD_Agent_WhyProxies, &q,
 	    &(struct view){ .render = render_proxies });
+}
+
+static void
+render_virtual(const struct view *view UNUSED, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
+{
+	out->content = CONTENT_JSON;
+	json_from_type(&virtual_found_type, replies[0], &out->body);
+}
+
+void
+api_why_virtual(struct request *r)
+{
+	struct virtual_query q = {
+		.datacenter = request_datacenter(r),
+		.service = query_get(&r->query, "service"),
+		.address = query_get(&r->query, "address"),
+	};
+
+	if ((q.service.size > 0) == (q.address.size > 0))
+		request_text(r, 400, "Give either service or address");
+	else if (request_options(r, &q.options))
+		ask(r, METHOD_Internal_VirtualAddress, &q,
+		    &(struct view){ .render = render_virtual });
 }

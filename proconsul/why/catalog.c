@@ -55,8 +55,8 @@ is_whole(const struct check_service_node *row)
 	return (row->node != NULL && row->service != NULL);
 }
 
-static bool
-instances_get(struct run *run, struct facts *f)
+bool
+why_get_instances(struct run *run, struct facts *f)
 {
 	struct instances all = { 0 };
 	struct request request;
@@ -66,6 +66,8 @@ instances_get(struct run *run, struct facts *f)
 	    : facts_are_of_mesh(f)		 ? "/v1/health/connect/"
 						 : "/v1/health/service/",
 	    f->service);
+	if (f->merges_defaults)
+		request_param(&request, "merge-central-config", "");
 	if (!get(run, f, &request, &instances_type, &all))
 		return (false);
 	for (size_t i = 0; i < all.list.count; i++)
@@ -98,8 +100,9 @@ is_address(const struct question *q, struct slice text)
 		memcmp(ip, q->address, q->address_size) == 0);
 }
 
-static bool
-owners_get(struct run *run, struct facts *f)
+bool
+why_get_nodes(
+    struct run *run, struct facts *f, struct node_info **nodes, size_t *count)
 {
 	struct request request;
 	struct dump all = { 0 };
@@ -107,8 +110,21 @@ owners_get(struct run *run, struct facts *f)
 	why_request(run, f, &request, "/v1/internal/ui/nodes", SLICE(""));
 	if (!get(run, f, &request, &dump_type, &all))
 		return (false);
-	for (size_t i = 0; i < all.list.count; i++) {
-		const struct node_info *of = &all.list.items[i];
+	*nodes = all.list.items;
+	*count = all.list.count;
+	return (true);
+}
+
+static bool
+owners_get(struct run *run, struct facts *f)
+{
+	struct node_info *nodes;
+	size_t count;
+
+	if (!why_get_nodes(run, f, &nodes, &count))
+		return (false);
+	for (size_t i = 0; i < count; i++) {
+		const struct node_info *of = &nodes[i];
 		struct check_service_node row = {
 			.node = arena_alloc(&run->arena, sizeof(*row.node)),
 		};
@@ -209,7 +225,7 @@ query_get(struct run *run, struct facts *f)
 	f->query_floor = result.floor;
 	if (!slice_equal(result.datacenter, f->question.datacenter))
 		f->failover = result.datacenter;
-	if (f->service.size > 0 && !instances_get(run, f))
+	if (f->service.size > 0 && !why_get_instances(run, f))
 		return (false);
 	chosen_add(run, f, &result);
 	return (true);
@@ -231,7 +247,9 @@ why_get_rows(struct run *run, struct facts *f)
 		is_done = query_get(run, f);
 	} else {
 		f->service = q->name;
-		is_done = instances_get(run, f);
+		is_done = q->kind == QUESTION_VIRTUAL
+			      ? why_get_virtual(run, f)
+			      : why_get_instances(run, f);
 	}
 	f->lookup = is_done ? LOOKUP_DONE
 		    : response_error_in(&run->why) == ERROR_NO_DATACENTER

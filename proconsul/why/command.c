@@ -1,4 +1,5 @@
-/* `why`: whether DNS finds a name, and what keeps it or its instances out. */
+/* `why`: whether DNS finds a name, and what keeps it or its instances out;
+ * or what the mesh does with a call. */
 #include "why.h"
 
 #define EXIT_NOT_FOUND 1
@@ -8,6 +9,9 @@
 #define WHY_OPTIONS(F)                                                         \
 	F(TEXT, format, "format", "string", "pretty",                          \
 	    "How to print it: pretty or json.", .initial = "\"pretty\"")       \
+	F(TEXT, caller, "from", "service", NULL,                               \
+	    "Say what the mesh does when this service calls NAME, which is "   \
+	    "then a service, a virtual name or an IP address.")                \
 	F(TEXT, type, "type", "string", NULL,                                  \
 	    "Type of the question: " DNS_TYPE_NAMES ". The default is SRV "    \
 	    "for names like _web._tcp.consul, PTR for addresses, else ANY.")
@@ -44,13 +48,6 @@ name_examine(struct run *run, struct facts *f, uint16_t type)
 	return (report_of(f, &run->arena));
 }
 
-static bool
-lacks_rights(const struct facts *f)
-{
-	return (f->has_rights &&
-		(!f->rights.sees_all_nodes || !f->rights.sees_all_services));
-}
-
 static struct report
 report_get(struct run *run, struct facts *f, uint16_t type)
 {
@@ -58,15 +55,39 @@ report_get(struct run *run, struct facts *f, uint16_t type)
 		.verdict = SLICE(VERDICT_UNKNOWN) };
 	bool needs_token;
 
-	client_set_timeout(run->client, WHY_PATIENCE);
 	if (why_get_agent(run, f)) {
 		why_get_as_root(run, f);
 		r = name_examine(run, f, type);
-		needs_token = r.unknown.count > 0 && lacks_rights(f);
+		needs_token = r.unknown.count > 0 && facts_lack_rights(f);
 	} else {
 		needs_token = response_status_in(&run->why) == 403;
 		why_note(run, f, "Could not get the agent's DNS settings");
 		r.unknown = f->unknown;
+	}
+	if (needs_token)
+		why_advise_token(run, &r);
+	return (r);
+}
+
+static struct report
+call_report_get(struct run *run, struct slice caller, struct slice dialed)
+{
+	struct call_facts c = { .caller.service = caller,
+		.callee.argument = dialed };
+	struct report r = { .name = dialed,
+		.caller = caller,
+		.verdict = SLICE(VERDICT_UNKNOWN) };
+	bool has_agent = why_get_agent(run, &c.caller), needs_token;
+
+	if (has_agent)
+		why_get_as_root(run, &c.caller);
+	if (has_agent && why_get_call(run, &c)) {
+		r = call_report_of(&c, &run->arena);
+		needs_token = facts_lack_rights(&c.caller);
+	} else {
+		needs_token = response_status_in(&run->why) == 403;
+		why_note(run, &c.caller, "Could not examine the call");
+		r.unknown = c.caller.unknown;
 	}
 	if (needs_token)
 		why_advise_token(run, &r);
@@ -81,6 +102,9 @@ arguments_check(const struct run *run, const struct why_options *o)
 		say_error("Unknown format: %s", o->format);
 	else if (o->type != NULL && type_of(o) == 0)
 		say_error("Unknown type %s: use " DNS_TYPE_NAMES, o->type);
+	else if (o->caller != NULL && (*o->caller == '\0' || o->type != NULL))
+		say_error(
+		    "-from needs the name of a service, and takes no -type");
 	else if (run->argc == 0 || *run->argv[0] == '\0')
 		say_error("Missing NAME argument");
 	else
@@ -98,14 +122,22 @@ why_work(struct run *run, const void *options)
 	if (!arguments_check(run, o) || !run_connect(run, &o->client))
 		return (EXIT_UNKNOWN);
 	facts.argument = slice_of_text(run->argv[0]);
-	r = report_get(run, &facts, type_of(o));
+	client_set_timeout(run->client, WHY_PATIENCE);
+	if (o->caller != NULL)
+		r = call_report_get(
+		    run, slice_of_text(o->caller), facts.argument);
+	else
+		r = report_get(run, &facts, type_of(o));
 	if (strcmp(o->format, "json") == 0)
 		why_print_json(&r);
 	else
 		why_print(&run->arena, &r);
 	if (slice_is(r.verdict, VERDICT_UNKNOWN))
 		return (EXIT_UNKNOWN);
-	return (slice_is(r.verdict, VERDICT_FOUND) ? 0 : EXIT_NOT_FOUND);
+	if (slice_is(r.verdict, VERDICT_NOT_FOUND) ||
+	    slice_is(r.verdict, VERDICT_REFUSED))
+		return (EXIT_NOT_FOUND);
+	return (0);
 }
 
 const struct command_spec why_spec = {
@@ -115,7 +147,8 @@ const struct command_spec why_spec = {
 		 "is a service, an IP address, or a DNS name such as "
 		 "v2.web.service.consul. "
 		 "Exits with 0 if it is found, 1 if it is not, and 2 if it "
-		 "cannot tell.",
+		 "cannot tell. With -from it explains a call in the mesh, and "
+		 "exits with 1 if that is refused.",
 	.options = why_options,
 	.work = why_work,
 	.flag_status = EXIT_UNKNOWN,

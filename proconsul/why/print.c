@@ -43,6 +43,24 @@ head_print(struct arena *arena, const struct report *r)
 	puts(".");
 }
 
+static void
+call_head_print(struct arena *arena, const struct report *r)
+{
+	bool is_known = !slice_is(r->verdict, VERDICT_UNKNOWN);
+
+	printf("%s call from %.*s to %.*s",
+	    is_known ? "A" : "Cannot tell what happens to a",
+	    SLICE_ARGS(status_safe(arena, r->caller)),
+	    SLICE_ARGS(status_safe(arena, r->name)));
+	if (r->service.size > 0 && !slice_starts_with(r->name, r->service))
+		printf(" (%.*s)", SLICE_ARGS(status_safe(arena, r->service)));
+	if (slice_is(r->verdict, VERDICT_PASSED))
+		fputs(" is passed through, outside the mesh", stdout);
+	else if (is_known)
+		printf(" is %.*s", SLICE_ARGS(r->verdict));
+	puts(".");
+}
+
 /* Print how many proxies each server configures. */
 static void
 servers_print(struct arena *arena, const struct report *r)
@@ -114,7 +132,10 @@ why_print(struct arena *arena, const struct report *r)
 {
 	const struct finding *all = r->findings.items;
 
-	head_print(arena, r);
+	if (r->caller.size > 0)
+		call_head_print(arena, r);
+	else
+		head_print(arena, r);
 	servers_print(arena, r);
 	for (size_t first = 0, end = 1; end <= r->findings.count; end++) {
 		if (end < r->findings.count &&

@@ -1,6 +1,6 @@
 /*
- * `why`: agent.c, catalog.c, dns.c and past.c get the facts over HTTP, core/
- * judges them, and print.c shows the report.
+ * `why`: agent.c, catalog.c, dns.c, mesh.c and past.c get the facts over HTTP,
+ * core/ judges them, and print.c shows the report.
  *
  * Errors  what cannot be found out is added to the facts' `unknown`
  */
@@ -8,7 +8,7 @@
 #define PROCONSUL_WHY_H
 
 #include "proconsul/lib/command.h"
-#include "proconsul/why/core/report.h"
+#include "proconsul/why/core/call.h"
 
 #define WHY_PATIENCE SECONDS(10) /* a server without a leader takes 7 s */
 
@@ -40,6 +40,11 @@ void why_advise_token(struct run *, struct report *);
 /* --- catalog.c --- */
 
 void why_get_rows(struct run *, struct facts *);
+/* Get the rows of the facts' service, or all nodes with their instances. On
+ * failure both return false, and run->why is set. */
+MUST_CHECK bool why_get_instances(struct run *, struct facts *);
+MUST_CHECK bool why_get_nodes(
+    struct run *, struct facts *, struct node_info **, size_t *count);
 /* Get the floor of the service, after its rows. */
 void why_get_floor(struct run *, struct facts *);
 /* Get the servers, if the rows have copies and sharing is off. */
@@ -51,6 +56,15 @@ void why_get_others(struct run *, struct facts *);
 
 /* Get what dnsd answers for the name, and for the aliases of the rows. */
 void why_get_answers(struct run *, struct facts *);
+
+/* --- mesh.c. On failure these return false, and run->why is set. --- */
+
+/* Get the virtual address of the facts' service. Without a service, get the
+ * owner of the address in the argument. */
+MUST_CHECK bool why_get_virtual(struct run *, struct facts *);
+/* Complete facts that have the caller's agent and service, and the callee's
+ * argument. */
+MUST_CHECK bool why_get_call(struct run *, struct call_facts *);
 
 /* --- past.c --- */
 

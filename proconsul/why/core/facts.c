@@ -82,6 +82,13 @@ facts_are_of_mesh(const struct facts *f)
 }
 
 bool
+facts_lack_rights(const struct facts *f)
+{
+	return (f->has_rights &&
+		(!f->rights.sees_all_nodes || !f->rights.sees_all_services));
+}
+
+bool
 name_is_escaped(struct slice part)
 {
 	return (slice_find(part, '\\', 0) != SIZE_MAX);

@@ -16,6 +16,7 @@
 #include "common/model/dns_instance.h"
 #include "common/model/dns_question.h"
 #include "common/model/served_types.h"
+#include "common/model/virtual_types.h"
 #include "common/model/why_types.h"
 
 /* The result of looking the name up in the catalog. */
@@ -70,8 +71,10 @@ struct facts {
 	struct slice service; /* of the question, or of its prepared query */
 	struct check_service_node *rows;
 	size_t row_count;
-	bool is_filtered;  /* the agent says that ACLs have left rows out */
-	bool lacks_leader; /* the rows were read without one */
+	bool is_filtered;     /* the agent says that ACLs have left rows out */
+	bool lacks_leader;    /* the rows were read without one */
+	bool merges_defaults; /* the rows have their central defaults */
+	struct virtual_found virtual_ip; /* a virtual name has no rows */
 
 	const struct prepared_query *query; /* NULL if it may not be read */
 	struct slice_list chosen; /* sorted keys of the rows that it returns */
@@ -114,6 +117,8 @@ struct dns_name facts_route(
     const struct facts *, struct slice name, uint16_t type, struct question *);
 /* Returns whether the name asks for proxies or gateways of the service mesh. */
 bool facts_are_of_mesh(const struct facts *);
+/* Returns whether the user's token may not read all nodes and services. */
+bool facts_lack_rights(const struct facts *);
 /* Returns whether rows of several nodes have one service, address and port, and
  * are of a kind that servers can share (copies.c). */
 bool facts_have_copies(const struct facts *, struct arena *);

@@ -63,6 +63,9 @@ void judge_sync(struct judge *);     /* agent.c */
 void judge_troubled(struct judge *); /* troubled.c */
 void judge_served(struct judge *);   /* served.c */
 void judge_name(struct judge *);     /* name.c */
+/* Returns false, after adding a finding, if these facts have no virtual
+ * address. */
+bool judge_virtual(struct judge *, const struct facts *); /* virtual.c */
 /* Returns the final verdict. `expected` follows from the catalog, and the real
  * answer of dnsd overrules it. */
 struct slice judge_answer(struct judge *, struct slice expected); /* answer.c */

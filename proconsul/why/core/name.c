@@ -269,6 +269,12 @@ judge_name(struct judge *j)
 			SLICE_ARGS(q->datacenter), SLICE_ARGS(q->name)),
 		    SLICE("Create it with POST /v1/query."));
 		j->report.near = names_near(&f->known, q->name, j->arena);
+	} else if (f->lookup == LOOKUP_DONE && q->kind == QUESTION_VIRTUAL) {
+		if (judge_virtual(j, f) && q->type != DNS_A &&
+		    q->type != DNS_ANY)
+			finding_block(j, CAUSE_WRONG_TYPE,
+			    SLICE("A virtual name has only an IPv4 address"),
+			    SLICE("Ask for A."));
 	} else if (f->lookup == LOOKUP_DONE && f->row_count == 0 &&
 		   !is_explained(j)) {
 		if (!j->is_partial)

@@ -18,7 +18,8 @@ may_hide(const struct facts *f)
 {
 	const struct why_rights *r = &f->rights;
 
-	if (f->lookup != LOOKUP_DONE || !f->agent.has_acls)
+	if (f->lookup != LOOKUP_DONE || !f->agent.has_acls ||
+	    f->question.kind == QUESTION_VIRTUAL)
 		return (false);
 	if (!f->has_rights || f->is_filtered)
 		return (true);
@@ -57,7 +58,7 @@ verdict_of(const struct judge *j)
 		return (SLICE(VERDICT_UNKNOWN));
 	if (f->question.kind == QUESTION_ADDRESS)
 		return (SLICE(VERDICT_FOUND));
-	if (j->report.given > 0)
+	if (j->report.given > 0 || f->virtual_ip.address.size > 0)
 		return (j->is_unsure ? SLICE(VERDICT_UNKNOWN)
 				     : SLICE(VERDICT_FOUND));
 	return (j->is_partial && !has_own_token(f) ? SLICE(VERDICT_UNKNOWN)

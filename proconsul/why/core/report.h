@@ -66,6 +66,18 @@
 	X(ADDRESS_IS_NAME,     "address-is-name",     true)                    \
 	X(WEIGHT_ZERO,         "weight-zero",         false)                   \
 	X(REPLICA_RENAMED,     "replica-renamed",     false)                   \
+	X(NOT_TRANSPARENT,     "not-transparent",     false)                   \
+	X(LOCAL_PORT,          "local-port",          false)                   \
+	X(OWN_SERVICE,         "own-service",         false)                   \
+	X(NO_VIRTUAL,          "no-virtual-address",  false)                   \
+	X(NOT_DIRECT,          "not-dialed-directly", false)                   \
+	X(INTENTION_DENIES,    "intention-denies",    false)                   \
+	X(PERMISSIONS,         "has-permissions",     false)                   \
+	X(REROUTED,            "rerouted",            false)                   \
+	X(NO_INSTANCE,         "no-healthy-instance", false)                   \
+	X(MESH_ONLY,           "mesh-only",           false)                   \
+	X(PASSTHROUGH,         "passthrough",         false)                   \
+	X(NEEDS_TLS,           "needs-mutual-tls",    false)                   \
 	X(PROXY_UNSERVED,      "proxy-unserved",      false)                   \
 	X(PROXY_REJECTS,       "proxy-rejects",       false)                   \
 	X(PROXY_OMITS,         "proxy-omits",         false)
@@ -83,8 +95,12 @@
 	F(STR, _, output, "Output", 0, 0) \
 	F(STR, _, advice, "Advice", 0, 0)
 
+/* Only the report of a call (call.h) has From and Service. Its Instances are
+ * the caller's sidecars. */
 #define REPORT(F) \
 	F(STR, _, name, "Name", 0, 0) \
+	F(STR, _, caller, "From", 0, JSON_OMITEMPTY) \
+	F(STR, _, service, "Service", 0, JSON_OMITEMPTY) \
 	F(STR, _, verdict, "Verdict", 0, 0) \
 	F(U64, _, instances, "Instances", 0, 0) /* in the catalog */ \
 	F(U64, _, given, "InDNS", 0, 0) \

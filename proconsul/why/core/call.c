@@ -1,0 +1,322 @@
+/* Judges a call in the mesh; see call.h. */
+#include "call.h"
+#include "common/base/called.h"
+#include "common/model/proxy_mode.h"
+#include "judge.h"
+
+/* If the caller's proxies differ, the last of these in order is the verdict. */
+enum outcome {
+	OUTCOME_ALLOWED,
+	OUTCOME_PASSED,
+	OUTCOME_UNKNOWN,
+	OUTCOME_REFUSED,
+};
+
+/* Add a finding that is the same for all of the caller's proxies, unless it is
+ * there already. Returns the outcome. */
+static enum outcome
+conclude(struct judge *j, enum outcome outcome, enum cause cause,
+    struct slice text, struct slice advice)
+{
+	if (j->findings[cause].count == 0)
+		finding_add(j, cause, text, advice)->keeps_out =
+		    outcome == OUTCOME_REFUSED;
+	return (outcome);
+}
+
+/* --- Calls that leave the mesh. --- */
+
+static bool
+are_all_transparent(const struct facts *f)
+{
+	for (size_t i = 0; i < f->row_count; i++)
+		if (!mode_is_transparent(f->rows[i].service->proxy.mode))
+			return (false);
+	return (f->row_count > 0);
+}
+
+/* Judge the arrival of a connection without mutual TLS. */
+static enum outcome
+plain_judge(struct judge *j, const struct call_facts *c)
+{
+	if (!are_all_transparent(&c->callee))
+		return (OUTCOME_PASSED);
+	return (conclude(j, OUTCOME_REFUSED, CAUSE_NEEDS_TLS,
+	    SAY(j, "The proxy of %.*s closes a connection without mutual TLS",
+		SLICE_ARGS(c->callee.service)),
+	    SLICE("Only the ports that its redirection excludes are open to "
+		  "such a call.")));
+}
+
+/* Judge an address that the caller's proxy has for none of its upstreams. */
+static enum outcome
+passthrough_judge(struct judge *j, const struct call_facts *c)
+{
+	struct slice text = SAY(j, "%.*s is not an address of an upstream",
+	    SLICE_ARGS(c->callee.argument));
+
+	if (c->is_mesh_only)
+		return (conclude(j, OUTCOME_REFUSED, CAUSE_MESH_ONLY,
+		    SAY(j, "%.*s, and the mesh entry has MeshDestinationsOnly",
+			SLICE_ARGS(text)),
+		    SLICE("Reach a host outside the mesh through a terminating "
+			  "gateway, or exclude it from the redirection.")));
+	conclude(j, OUTCOME_PASSED, CAUSE_PASSTHROUGH,
+	    SAY(j, "%.*s, so the proxy passes the call on without mutual TLS",
+		SLICE_ARGS(text)),
+	    SLICE("MeshDestinationsOnly in the mesh entry closes such calls."));
+	return (plain_judge(j, c));
+}
+
+/* --- Calls within the mesh. --- */
+
+static enum outcome
+denial_add(struct judge *j, const struct call_facts *c, enum outcome outcome)
+{
+	return (conclude(j, outcome, CAUSE_INTENTION_DENIES,
+	    c->intention.size > 0
+		? SAY(j, "The intention %.*s denies the call",
+		      SLICE_ARGS(c->intention))
+		: SAY(j,
+		      "No intention allows %.*s => %.*s, and the default is to "
+		      "deny",
+		      SLICE_ARGS(c->caller.service),
+		      SLICE_ARGS(c->callee.service)),
+	    ADVICE_SLICE("Allow it in the destination's service-intentions, or "
+			 "with proconsul intention create -replace.")));
+}
+
+static bool
+has_healthy_row(const struct facts *f)
+{
+	for (size_t i = 0; i < f->row_count; i++) {
+		const struct check_service_node *row = &f->rows[i];
+		bool is_healthy = true;
+
+		for (size_t k = 0; k < row->checks.count; k++)
+			is_healthy &=
+			    !slice_is(row->checks.items[k].status, "critical");
+		if (is_healthy)
+			return (true);
+	}
+	return (false);
+}
+
+static enum outcome
+detours_add(struct judge *j, const struct call_facts *c)
+{
+	struct slice names = c->detours.items[0];
+
+	for (size_t i = 1; i < c->detours.count; i++)
+		names = SAY(j, "%.*s, %.*s", SLICE_ARGS(names),
+		    SLICE_ARGS(c->detours.items[i]));
+	return (conclude(j, OUTCOME_ALLOWED, CAUSE_REROUTED,
+	    SAY(j, "Configuration entries may send the call to %.*s",
+		SLICE_ARGS(names)),
+	    SLICE("The intentions and the health of those services apply too, "
+		  "and were not examined.")));
+}
+
+static enum outcome
+upstream_judge(struct judge *j, const struct call_facts *c)
+{
+	if (!c->is_allowed)
+		return (denial_add(j, c, OUTCOME_REFUSED));
+	if (c->has_permissions)
+		conclude(j, OUTCOME_ALLOWED, CAUSE_PERMISSIONS,
+		    SAY(j, "The intention %.*s judges each request",
+			SLICE_ARGS(c->intention)),
+		    SLICE("A request that its Permissions do not allow gets "
+			  "the status 403."));
+	if (c->dialed == DIALED_INSTANCE)
+		return (OUTCOME_ALLOWED);
+	if (c->detours.count > 0)
+		return (detours_add(j, c));
+	if (has_healthy_row(&c->callee))
+		return (OUTCOME_ALLOWED);
+	if (j->is_partial)
+		return (OUTCOME_UNKNOWN);
+	return (conclude(j, OUTCOME_REFUSED, CAUSE_NO_INSTANCE,
+	    SAY(j, "%.*s has no healthy instance in the mesh",
+		SLICE_ARGS(c->callee.service)),
+	    SAY(j, "Run this command without -from for %.*s.connect.%.*s.",
+		SLICE_ARGS(c->callee.service),
+		SLICE_ARGS(c->callee.agent.domain))));
+}
+
+/* --- One proxy of the caller. --- */
+
+/* Returns the callee among a proxy's listed upstreams, or NULL. One without a
+ * local port is preferred. */
+static const struct upstream *
+listed_find(const struct call_facts *c, const struct connect_proxy_config *p)
+{
+	const struct upstream *found = NULL;
+
+	for (size_t i = 0; i < p->upstreams.count; i++) {
+		const struct upstream *u = &p->upstreams.items[i];
+
+		if (slice_equal_fold(u->destination_name, c->callee.service) &&
+		    !slice_is(u->destination_type, "prepared_query") &&
+		    (u->datacenter.size == 0 ||
+			slice_equal(
+			    u->datacenter, c->caller.agent.datacenter)) &&
+		    (found == NULL || u->local_bind_port == 0))
+			found = u;
+	}
+	return (found);
+}
+
+/* A listed upstream is routed before any intention is looked at. */
+static enum outcome
+listed_judge(struct judge *j, const struct call_facts *c)
+{
+	if (c->is_allowed || c->detours.count == 0)
+		return (upstream_judge(j, c));
+	detours_add(j, c);
+	return (denial_add(j, c, OUTCOME_UNKNOWN));
+}
+
+static enum outcome
+local_port_judge(struct judge *j, const struct call_facts *c,
+    const struct check_service_node *row, const struct upstream *u)
+{
+	bool is_missed = c->dialed != DIALED_SERVICE;
+
+	finding_add_row(j, CAUSE_LOCAL_PORT, row,
+	    SAY(j, "the proxy offers %.*s only at its local port %d",
+		SLICE_ARGS(c->callee.service), (int)u->local_bind_port),
+	    SLICE("Call that port. A transparent proxy serves the other "
+		  "addresses only for an upstream without a LocalBindPort."))
+	    ->keeps_out = is_missed;
+	return (is_missed ? OUTCOME_REFUSED : listed_judge(j, c));
+}
+
+/* Returns whether the dialed address leads anywhere without a proxy. */
+static bool
+is_routable(const struct call_facts *c)
+{
+	return (c->dialed != DIALED_SERVICE && c->dialed != DIALED_VIRTUAL);
+}
+
+static enum outcome
+bypass_judge(struct judge *j, const struct call_facts *c,
+    const struct check_service_node *row)
+{
+	enum outcome outcome =
+	    is_routable(c) ? plain_judge(j, c) : OUTCOME_REFUSED;
+
+	finding_add_row(j, CAUSE_NOT_TRANSPARENT, row,
+	    SLICE("the proxy is not transparent, so it does not carry the "
+		  "call"),
+	    SLICE("Set its Mode to \"transparent\" and redirect the traffic, "
+		  "or call the local port of a listed upstream."))
+	    ->keeps_out = outcome == OUTCOME_REFUSED;
+	return (outcome);
+}
+
+static enum outcome
+instance_judge(struct judge *j, const struct call_facts *c)
+{
+	const struct node_service *s = c->callee.rows[0].service;
+	const struct transparency *t = s->proxy.transparency;
+
+	if (t == NULL || !t->is_dialed_directly)
+		return (conclude(j, passthrough_judge(j, c), CAUSE_NOT_DIRECT,
+		    SAY(j,
+			"The address is that of %.*s, which lacks "
+			"DialedDirectly",
+			SLICE_ARGS(s->id)),
+		    SAY(j,
+			"Call %.*s.virtual.%.*s, or set DialedDirectly in its "
+			"service-defaults.",
+			SLICE_ARGS(c->callee.service),
+			SLICE_ARGS(c->callee.agent.domain))));
+	return (c->is_allowed ? upstream_judge(j, c)
+			      : denial_add(j, c, passthrough_judge(j, c)));
+}
+
+static enum outcome
+proxy_judge(struct judge *j, const struct call_facts *c,
+    const struct check_service_node *row)
+{
+	const struct connect_proxy_config *proxy = &row->service->proxy;
+	const struct upstream *listed = listed_find(c, proxy);
+	bool has_port = listed != NULL && listed->local_bind_port != 0;
+
+	if (has_port && c->dialed == DIALED_SERVICE)
+		return (local_port_judge(j, c, row, listed));
+	if (!mode_is_transparent(proxy->mode))
+		return (bypass_judge(j, c, row));
+	if (c->callee.service.size == 0 && j->is_partial)
+		return (OUTCOME_UNKNOWN);
+	if (c->dialed == DIALED_OUTSIDE)
+		return (passthrough_judge(j, c));
+	if (listed == NULL &&
+	    slice_equal_fold(c->caller.service, c->callee.service))
+		return (conclude(j,
+		    is_routable(c) ? passthrough_judge(j, c) : OUTCOME_REFUSED,
+		    CAUSE_OWN_SERVICE,
+		    SLICE("Intentions do not make a service its own upstream"),
+		    SLICE("List it among the upstreams of its proxy.")));
+	if (c->dialed == DIALED_INSTANCE)
+		return (instance_judge(j, c));
+	if (!judge_virtual(j, &c->callee))
+		return (OUTCOME_REFUSED);
+	if (listed != NULL && !has_port)
+		return (listed_judge(j, c));
+	if (!c->is_allowed && is_routable(c))
+		return (denial_add(j, c, passthrough_judge(j, c)));
+	return (has_port ? local_port_judge(j, c, row, listed)
+			 : upstream_judge(j, c));
+}
+
+/* --- The report. --- */
+
+static enum outcome
+proxies_judge(struct judge *j, const struct call_facts *c)
+{
+	enum outcome worst = OUTCOME_ALLOWED, one;
+
+	for (size_t i = 0; i < c->caller.row_count; i++) {
+		const struct check_service_node *row = &c->caller.rows[i];
+
+		if (!slice_is(row->service->kind, "connect-proxy"))
+			continue;
+		j->report.instances++;
+		if ((one = proxy_judge(j, c, row)) > worst)
+			worst = one;
+	}
+	if (j->report.instances > 0)
+		return (worst);
+	if (j->is_partial)
+		return (OUTCOME_UNKNOWN);
+	return (conclude(j, OUTCOME_UNKNOWN, CAUSE_NO_PROXY,
+	    SAY(j, "No sidecar of %.*s is registered",
+		SLICE_ARGS(c->caller.service)),
+	    SLICE("Give -from the name of the calling service, not that of "
+		  "its proxy.")));
+}
+
+struct report
+call_report_of(const struct call_facts *c, struct arena *arena)
+{
+	static const char *const verdicts[] = { VERDICT_ALLOWED, VERDICT_PASSED,
+		VERDICT_UNKNOWN, VERDICT_REFUSED };
+	struct judge j = { .facts = &c->caller,
+		.arena = arena,
+		.report = { .name = c->callee.argument,
+		    .caller = c->caller.service,
+		    .service = c->callee.service,
+		    .unknown = c->caller.unknown },
+		.is_partial = facts_lack_rights(&c->caller) };
+
+	if (j.is_partial)
+		finding_add_unknown(&j,
+		    SLICE("ACLs may hide proxies, instances and the owners of "
+			  "addresses from you."));
+	j.report.verdict = slice_of_text(verdicts[proxies_judge(&j, c)]);
+	judge_served(&j);
+	findings_collect(&j);
+	return (j.report);
+}
