@@ -135,7 +135,7 @@ callee_get(struct run *run, struct call_facts *c)
 		    run, "for a local port, give the name of its service"));
 	if (ip_is_valid(f->argument))
 		return (address_get(run, c));
-	if (f->question.kind == QUESTION_VIRTUAL) {
+	if (f->question.kind == QUESTION_VIRTUAL && f->question.name.size > 0) {
 		c->dialed = DIALED_VIRTUAL;
 		f->service = f->question.name;
 	} else if (slice_find(f->argument, '.', 0) == SIZE_MAX) {
