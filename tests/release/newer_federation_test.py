@@ -204,7 +204,7 @@ def forwarded_refusals(primary, secondary):
         ("Peer", intentions("db", {**allow("web"), "Peer": "east"})),
         ("Peer", entry("service-resolver", "db", Redirect={"Service": "x", "Peer": "east"})),
         (
-            "Addresses",
+            "Destination",
             entry("service-defaults", "far", Destination={"Addresses": ["a.test"], "Port": 1}),
         ),
     ):
