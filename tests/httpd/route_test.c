@@ -89,16 +89,16 @@ test_rows(void)
 	/* docs/consul/http.md has 115 patterns, and 143 pairs of pattern and
 	 * method. It counts /v1/query/ as 5 (GET, PUT, DELETE, execute,
 	 * explain), our table as 3. /v1/changes, /v1/rollback/, /v1/forget/,
-	 * /v1/agent/status, transfer-leader and ten below /v1/internal are
+	 * /v1/agent/status, transfer-leader and twelve below /v1/internal are
 	 * our own; two of them have two methods. /debug/pprof/ is one more.
 	 * /v1/catalog/maintenance is ours too, with and without a slash.
 	 * So are /v1/operator/top, /v1/operator/backup and /v1/agent/backup.
 	 * Limits and floors have five of ours, with eight methods.
 	 * Enrollment has five, with eight methods.
-	 * Later versions of Consul have added ten, with twelve methods.
+	 * Later versions of Consul have added eleven, with thirteen methods.
 	 */
-	CHECK_EQ(i, 115 + 15 + 1 + 2 + 3 + 10 + 5 + 5);
-	CHECK_EQ(pairs, 143 - 2 + 17 + 1 + 2 + 3 + 12 + 8 + 8);
+	CHECK_EQ(i, 115 + 17 + 1 + 2 + 3 + 11 + 5 + 5);
+	CHECK_EQ(pairs, 143 - 2 + 19 + 1 + 2 + 3 + 13 + 8 + 8);
 }
 
 int

@@ -1,4 +1,8 @@
-/* Judges a call in the mesh; see call.h. */
+/*
+ * Judges a call in the mesh; see call.h.
+ *
+ * Tests  tests/cluster/transparent_why_test.py
+ */
 #include "call.h"
 #include "common/base/called.h"
 #include "common/model/proxy_mode.h"

@@ -4,7 +4,6 @@
  * need only rights to read.
  *
  * Memory  as in report.h
- * Tests   tests/cluster/transparent_why_test.py
  */
 #ifndef WHY_CALL_H
 #define WHY_CALL_H
