@@ -147,7 +147,8 @@ virtual_restore_amend(
 		present_keep(&m);
 	STATE_EACH(&m.backup, ORDER_VIRTUAL_IPS_AT, SLICE(""), row)
 		backup_add(&m, *VIRTUAL_IP_OF(row));
-	virtual_ip_put(m.to, &(struct virtual_ip){ .number = m.counter });
+	virtual_ip_put(m.to,
+	    &(struct virtual_ip){ .service = SLICE(""), .number = m.counter });
 	virtual_ips_settle(m.to);
 	changes_tell(&m, lines);
 	state_deinit(&m.backup);

@@ -171,7 +171,9 @@ virtual_records_write(
 		buf_printf(lines, AMENDED_VIRTUAL_PREFIX "and %zu more\n",
 		    duplicates - AMENDED_VIRTUAL_LISTED_MAX);
 	if (all->counter > 0)
-		row_write(&(struct virtual_ip){ .number = all->counter }, out);
+		row_write(&(struct virtual_ip){ .service = SLICE(""),
+			      .number = all->counter },
+		    out);
 }
 
 /* --- For Consul. --- */

@@ -14,6 +14,7 @@ from harness.comparisons import contains, same
 from harness.programs import OURS, ROOT, binary
 from harness.shared_restores import BOTH, NEW, OLD, deploy, healthy, restore, save
 from harness.sharing import ask, beating, get, put, register
+from harness.virtual_restores import add as add_proxy
 from harness.waits import settle, wait_for
 
 RELEASE = "commit:ac9a71c9"
@@ -68,6 +69,15 @@ def earlier_raftd(f):
     same(healthy(server), [OLD, BOTH])
 
 
+def earlier_raftd_with_addresses(f):
+    """a raftd of 19.1.0 restores nothing over virtual addresses"""
+    server = mixed_server(f, "raftd")
+    backup = server.call("GET", "snapshot")
+    add_proxy(server, "api")
+    contains(server.error("PUT", "snapshot", backup), "virtual addresses would be reused")
+    same(add_proxy(server, "db"), "240.0.0.2")
+
+
 def earlier_catalogd(f):
     """a catalogd of 19.1.0 restores the backup's instances"""
     server = mixed_server(f, "catalogd")
@@ -98,4 +108,4 @@ if __name__ == "__main__":
     if not os.environ.get("PROCONSUL_EARLIER"):
         FOLDER = subprocess.check_output([f"{ROOT}/tests/lib/tool", RELEASE], text=True)
         os.environ["PROCONSUL_EARLIER"] = FOLDER.strip() + "/proconsul"
-    run_cases(followers, earlier_raftd, earlier_catalogd, many)
+    run_cases(followers, earlier_raftd, earlier_raftd_with_addresses, earlier_catalogd, many)
