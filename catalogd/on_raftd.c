@@ -545,6 +545,8 @@ trial_amend(struct catalogd *c, const struct amendment_request *q,
 		.backup_token = keys->backup_token,
 	};
 
+	if (c->trial.state->index == UINT64_MAX)
+		return (FAIL(why, false, "its index is too high"));
 	if (!q->is_whole && virtual_restore_applies(&addresses))
 		return (FAIL(why, false,
 		    "virtual addresses would be reused, because they have just "

@@ -1,4 +1,8 @@
-/* Keeps virtual addresses through a restore; see virtual_restore.h. */
+/*
+ * Keeps virtual addresses through a restore; see virtual_restore.h.
+ *
+ * Tests  tests/cluster/virtual_restore_test.py
+ */
 #include "virtual_restore.h"
 
 #include <sys/param.h>

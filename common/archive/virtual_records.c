@@ -14,8 +14,6 @@
 
 /* Go keeps an IPv4 address in 16 bytes, which begin with these. */
 #define IPV4_PREFIX SLICE("\0\0\0\0\0\0\0\0\0\0\377\377")
-/* Of one service. Kubernetes gives it one or two. */
-#define MANUAL_READ_MAX 1024
 
 struct collected {
 	struct virtual_ip ip;
@@ -62,7 +60,7 @@ manual_read(struct virtual_ip *ip, const struct record *r, struct arena *arena)
 	size_t count = unpack_array(&from);
 	uint64_t index = index_in(r, "ModifyIndex");
 
-	count = MIN(count, MANUAL_READ_MAX);
+	count = MIN(count, VIRTUAL_IP_MANUAL_MAX);
 	ip->manual.items = arena_array(arena, count, sizeof(struct manual_ip));
 	for (size_t i = 0; i < count; i++) {
 		struct slice address =

@@ -8,7 +8,7 @@ from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.membership import announce
 from harness.newer_restores import inspect, save_for_consul, start
-from harness.newer_snapshot import INDEXES, archive, entry, record, register
+from harness.newer_snapshot import INDEXES, archive, bundle, entry, meta, record, register
 from harness.processes import restart_daemon
 from harness.programs import need_real, release
 from harness.virtual_restores import add, address_of, migrates, proxy_of
@@ -109,6 +109,9 @@ def duplicates(f):
     for cause, number in (("occurs twice", 1), ("is out of range", 2**28)):
         rows = [record(109, Service="a", Number=1), record(109, Service="b", Number=number)]
         contains(server.error("PUT", "snapshot", archive(rows)), cause)
+    body = b"\x81\xa9LastIndex\xcf" + b"\xff" * 8
+    endless = bundle({"meta.json": meta(body), "state.bin": body})
+    contains(server.error("PUT", "snapshot", endless), "its index is too high")
 
 
 def first_use(f):

@@ -5,12 +5,13 @@
  *
  * Decoder  catalogd/core/snapshot*.c catalogd/core/changelog_records.c
  * Decoder  common/archive/convert.c common/archive/omissions.c
- * Decoder  common/archive/records.c
+ * Decoder  common/archive/records.c common/archive/virtual_records.c
  * Links    catalogd/core/
  */
 #include <assert.h>
 
 #include "catalogd/core/snapshot.h"
+#include "catalogd/core/virtual_restore.h"
 #include "common/archive/convert.h"
 #include "tests/catalogd/twin.h"
 
@@ -36,6 +37,21 @@ round_trip(const struct snapshot_load *load)
 	buf_deinit(&bytes);
 }
 
+/* Restore the state on new servers. */
+static void
+amend(struct state *s)
+{
+	struct state empty;
+	const struct virtual_restore r = { .present = &empty, .restored = s };
+	struct buf lines = { 0 };
+
+	state_init(&empty);
+	if (s->index < UINT64_MAX && virtual_restore_applies(&r))
+		virtual_restore_amend(&r, s->index + 1, &lines);
+	state_deinit(&empty);
+	buf_deinit(&lines);
+}
+
 static void
 load_in(struct slice all)
 {
@@ -53,8 +69,10 @@ load_in(struct slice all)
 		err = snapshot_load_piece(
 		    &load, slice_tail(all, size / 2), true, &why);
 	assert((err == ERR_OK) == (why.size == 0));
-	if (err == ERR_OK)
+	if (err == ERR_OK) {
 		round_trip(&load);
+		amend(&s);
+	}
 	snapshot_load_deinit(&load);
 	state_deinit(&s);
 	buf_deinit(&why);
