@@ -83,13 +83,12 @@ static const struct phrase shared[] = {
 };
 
 #define BODIES(X) \
-	X(manual_ips_request) \
 	X(acl_auth_method) X(acl_binding_rule) X(acl_legacy) X(acl_login_params) \
 	X(acl_policy) X(acl_role) X(acl_token) X(ca_configuration) \
 	X(chain_overrides) X(check_definition) X(connect_authorize) \
 	X(coordinate_update_request) X(deregister_request) X(intention) \
 	X(prepared_query) X(register_request) X(service_definition) X(session) \
-	X(why_names)
+	X(manual_ips_request) X(why_names)
 /* clang-format on */
 
 struct page {

@@ -1,4 +1,8 @@
-/* Manual addresses; see manual_ips.h. */
+/*
+ * Manual addresses; see manual_ips.h.
+ *
+ * Tests  tests/catalogd/virtual_ips_test.c
+ */
 #include "manual_ips.h"
 #include "common/model/virtual_ip.h"
 #include "ip_claims.h"

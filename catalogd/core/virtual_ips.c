@@ -1,4 +1,8 @@
-/* The table of virtual addresses; see virtual_ips.h. */
+/*
+ * The table of virtual addresses; see virtual_ips.h.
+ *
+ * Tests  tests/catalogd/virtual_ips_test.c
+ */
 #include <assert.h>
 #include <inttypes.h>
 

@@ -1,4 +1,8 @@
-/* The services that need a virtual address; see virtual_names.h. */
+/*
+ * The services that need a virtual address; see virtual_names.h.
+ *
+ * Tests  tests/catalogd/virtual_ips_test.c
+ */
 #include "common/model/intention.h"
 #include "common/model/proxy_mode.h"
 #include "derived.h"

@@ -486,7 +486,9 @@ node_services_merge(struct view *v, struct node_service_list *list)
 }
 
 /* Leave out the address that the servers have added to an instance. Agents
- * compare this list with their own, and would write at each sync. */
+ * compare this list with their own, and would write at each sync. An emptied
+ * map is not nil, since Consul's agents have an empty one and tell them apart.
+ */
 static void
 virtual_ip_hide(struct view *v, struct node_service *s)
 {
@@ -497,7 +499,7 @@ virtual_ip_hide(struct view *v, struct node_service *s)
 	for (size_t i = 0; i < s->tagged_addresses.count; i++)
 		if (!slice_is(s->tagged_addresses.items[i].key, TAG_VIRTUAL_IP))
 			kept[count++] = s->tagged_addresses.items[i];
-	s->tagged_addresses.items = count > 0 ? kept : NULL;
+	s->tagged_addresses.items = kept;
 	s->tagged_addresses.count = count;
 }
 

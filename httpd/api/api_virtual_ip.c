@@ -8,6 +8,7 @@ static void
 render_assigned(const struct view *view UNUSED, const void *const *replies,
     struct arena *arena UNUSED, struct response *out)
 {
+	out->content = CONTENT_JSON;
 	json_from_type(&manual_ips_reply_type, replies[0], &out->body);
 }
 
