@@ -80,6 +80,8 @@ static const struct {
 	{ NEWER_HEADER, "", "X-Consul-KV-Warning" },
 	{ NEWER_FIELD, "ACLReplicationStatus", "LastErrorMessage" },
 	{ NEWER_FIELD, "ACLTemplatedPolicy", "TemplateID" },
+	{ NEWER_RULE, "", "identity" },
+	{ NEWER_RULE, "", "identity_prefix" },
 };
 
 static void
