@@ -258,7 +258,9 @@ class PopulatedAgent:
         web = {"Name": "web", "Tags": ["v1"], "Port": 8080, "Check": check, "Connect": sidecar}
         self.call("PUT", "agent/service/register?replace-existing-checks", web)
         self.call("PUT", "agent/service/register", {"Name": "gate", "Kind": "ingress-gateway"})
-        self.call("PUT", "config", {"Kind": "service-defaults", "Name": "api"})
+        self.call(
+            "PUT", "config", {"Kind": "service-defaults", "Name": "api", "Mode": "transparent"}
+        )
         listener = {"Port": 80, "Services": [{"Name": "web"}]}
         self.call(
             "PUT", "config", {"Kind": "ingress-gateway", "Name": "gate", "Listeners": [listener]}
@@ -318,7 +320,7 @@ class PopulatedAgent:
         """Returns the secret of a token with these rights on all names."""
         rules = {}
         for resource, access in rights.items():
-            if resource in ("acl", "keyring", "operator"):
+            if resource in ("acl", "keyring", "mesh", "operator"):
                 rules[resource] = access
             elif resource != "intention":
                 rules[resource + "_prefix"] = {"": {"policy": access}}
