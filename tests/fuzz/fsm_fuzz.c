@@ -20,7 +20,8 @@
  * Decoder  catalogd/core/stamp.c catalogd/core/trust.c catalogd/core/txn.c
  * Decoder  catalogd/core/withdrawal.c catalogd/core/ancestry.c
  * Decoder  catalogd/core/belonging.c catalogd/core/running.c
- * Decoder  catalogd/core/replicas.c
+ * Decoder  catalogd/core/replicas.c catalogd/core/manual_ips.c
+ * Decoder  catalogd/core/virtual_ips.c catalogd/core/virtual_names.c
  * Links    catalogd/core/
  */
 #include <assert.h>
