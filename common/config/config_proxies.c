@@ -150,23 +150,20 @@ upstream_check_unique(const struct connect_proxy_config *proxy, size_t at,
 
 /* --- Exposed paths. --- */
 
+/* Unlike in Consul 1.8.7, one path may be exposed on several ports, because the
+ * probes of a pod often share their path. */
 static void
 path_check(const struct connect_proxy_config *proxy, size_t at,
     struct config_errors *errors)
 {
 	const struct expose_path *all = proxy->expose.paths.items;
 	const struct expose_path *path = &all[at];
-	bool has_twin = false, has_port_twin = false;
+	bool has_port_twin = false;
 
-	for (size_t i = 0; i < at; i++) {
-		has_twin |= slice_equal(all[i].path, path->path);
+	for (size_t i = 0; i < at; i++)
 		has_port_twin |= all[i].listener_port == path->listener_port;
-	}
 	if (path->path.size == 0)
 		config_errors_add(errors, "expose.paths: empty path exposed");
-	if (has_twin)
-		config_errors_add(
-		    errors, "expose.paths: duplicate paths exposed");
 	if (has_port_twin)
 		config_errors_add(
 		    errors, "expose.paths: duplicate listener ports exposed");

@@ -190,4 +190,16 @@ def pod(f):
     same(injector.get("catalog/node/" + NODE), None)
 
 
-run_cases(starts, syncs, pod)
+def probes(f):
+    """the three probes of a pod may expose the same path"""
+    injector = Injector(f)
+    ports = 20300, 20400, 20500
+    paths = [{"ListenerPort": port, "Path": "/health", "LocalPathPort": 8080} for port in ports]
+    proxy = {"DestinationServiceName": "web", "Mode": "transparent", "Expose": {"Paths": paths}}
+    fields = {"Kind": "connect-proxy", "Service": "web-sidecar-proxy", "Port": 20000}
+    injector.ask("PUT", "catalog/register", registration("p", "critical", Proxy=proxy, **fields))
+    (stored,) = injector.get("catalog/node-services/" + NODE)["Services"]
+    same(stored["Proxy"]["Expose"]["Paths"], paths)
+
+
+run_cases(starts, syncs, pod, probes)
