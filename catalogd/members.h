@@ -113,8 +113,8 @@ bool member_is_newer(const struct serf_member *); /* Consul 1.9 or later */
 /* Does the member run a Consul that is known to give its Envoys the TLS
  * settings of configuration entries? */
 bool member_applies_mesh_tls(const struct serf_member *);
-/* Returns "12.0.0" from the build "1.8.7:1.8.7+12.0.0", and "1.8.7+7" from
- * "1.8.7:1.8.7+7". Consul and our first releases have none. */
+/* Returns "18.0.0" from the build "1.8.7:1.8.7+18.0.0", and "1.8.7+11" from
+ * "1.8.7:1.8.7+11". Consul and our first releases have none. */
 struct slice member_release(const struct serf_member *);
 /* Is the member a live server of a newer Consul? We cannot apply its log. */
 bool member_is_newer_server(const struct serf_member *);

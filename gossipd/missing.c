@@ -32,7 +32,7 @@ see(struct missing *m, enum sighting sighting)
 		    m->catalogd.verdict == PRESENCE_MISSING);
 }
 
-/* Servers that read the tag have a release in `build`, like "1.8.7:1.8.7+7".
+/* Servers that read the tag have a release in `build`, like "1.8.7:1.8.7+11".
  * Others have a commit after the colon, or nothing. */
 static bool
 ignores_tag(const struct gossip_member *member)

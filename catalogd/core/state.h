@@ -79,8 +79,8 @@ struct state {
 	 * destination in the mesh without deleting it. Consul has no such
 	 * index, so snapshots leave it out. */
 	uint64_t retargeted;
-	/* The index of the last entry that gave a ClusterIP or a manual address
-	 * another owner, or none. It serves only to wake readers. */
+	/* The index at which an address last got another owner, or a service
+	 * began or ceased to be dialed directly. Snapshots leave it out. */
 	uint64_t reassigned;
 	struct pieces pieces; /* of large entries that are not complete yet */
 	struct arena arena;   /* of the entry being applied */

@@ -241,7 +241,7 @@ protected_name(const struct state *s, const struct deregister_request *q,
 		    : whole.service);
 }
 
-/* The agents of all failing instances ask, so the last count has to do. An
+/* The agents of all failing instances ask, so this uses the cached count. An
  * instance that is gone stays only while no other is healthy. Otherwise those
  * that deployments have killed would keep the floor in effect for ever. Only
  * the agent can tell that it is gone, and then names the check that shows it.

@@ -69,8 +69,8 @@ enum kind {
 #define WIRE_OMITEMPTY 0x20 /* not in msgpack if it is the zero value */
 #define WIRE_NEWER     0x60 /* the same, and earlier servers must not get it */
 #define WIRE_ENVOY     0xe0 /* WIRE_NEWER, for settings of Envoy since 1.8.7+11 */
-#define WIRE_MESH      0x1e0 /* the same, since 15.0.0 */
-#define WIRE_SESSION   0x9e0 /* the same, since 16.0.0 */
+#define WIRE_MESH      0x1e0 /* the same, from level 15 on */
+#define WIRE_SESSION   0x9e0 /* the same, from level 16 on */
 /* The same, since 19.2.0. The bits 0xf000 belong to secret_kinds.h. */
 #define WIRE_TRANSPARENT 0x109e0
 /* Earlier servers may lose the word for the default; see field_is_auto(). */

@@ -6,7 +6,7 @@
  *	   every size in the row, because another daemon has written the page
  * Builds  daemons of two builds read each other's pages during an upgrade. So
  *	   nothing here may move: new facts take spare bytes, and anything else
- *	   goes to the end. Pages before release 1.8.7+7 end before the facts
+ *	   goes to the end. Pages before release 1.8.7+11 end before the facts
  */
 #ifndef COMMON_METRICS_PAGE_H
 #define COMMON_METRICS_PAGE_H

@@ -1,4 +1,5 @@
-/* Finds out whether a command asks the agent of the units; see units.h. */
+/* Finds out whether a command's target is the local agent under systemd; see
+ * units.h. */
 #include <string.h>
 #include <unistd.h>
 

@@ -98,7 +98,7 @@ struct init {
 	const char *config_dir;
 	const char *gossip_key;
 	const char *next_key; /* NULL unless the gossip key is being changed */
-	const char *consul_version; /* NULL in a record from before 15.0.0 */
+	const char *consul_version; /* NULL in a record from before 18.0.0 */
 	struct init_token tokens[INIT_USE_COUNT];
 	struct machine *machines;
 	/* This run. */

@@ -4,7 +4,7 @@
  *
  *	datacenter|domain|config-dir|gossip-key VALUE
  *	management|dns|backup|prometheus ACCESSOR SECRET
- *	consul-version VALUE, unless the record is from before 15.0.0
+ *	consul-version VALUE, unless the record is from before 18.0.0
  *	enrolled, if the record is from `enroll create`
  *	next-gossip-key VALUE, while the key is being changed
  *	server|client NAME@ADDRESS[@HOST]... ACCESSOR SECRET [new]

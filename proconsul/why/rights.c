@@ -1,5 +1,5 @@
 /*
- * Gets root the facts without a token, and tells others which token they need;
+ * Lets root run `why` without a token, and tells others which token they need;
  * see why.h.
  *
  * Root uses only what it may read anyway: the agent's token for DNS from the

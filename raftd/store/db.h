@@ -143,8 +143,8 @@ MUST_CHECK enum err db_put_known(struct db *, const struct commit_mark *);
 MUST_CHECK enum err db_put_recovered(
     struct db *, uint64_t index, const struct membership *);
 
-/* Delete all entries and snapshots, and note the debt, in a transaction of its
- * own. */
+/* Delete all entries and snapshots, and record where the lost log ended, in a
+ * transaction of its own. */
 MUST_CHECK enum err db_put_emptied(struct db *, struct debt);
 
 /* Returns ERR_CORRUPT if the files have been deleted while they are open. */

@@ -4,7 +4,7 @@
  * that is less than the old one had, the new one has a debt (core/repair.h).
  *
  * A running server renews its log instead: it starts the new one with a
- *snapshot from memory, and so loses nothing.
+ * snapshot from memory, and so loses nothing.
  *
  * The old files are set aside, under these names:
  *

@@ -68,8 +68,8 @@ void store_write(struct store *, const struct write *, struct batch *);
 /* Copy the log as it is before later work, which erases committed entries; see
  * erased.h. There is no result: a failure ends the process. */
 void store_keep_copy(struct store *, uint64_t index, uint64_t term);
-/* Delete all entries and snapshots, and note the debt. Only store_close() may
- * follow. There is no result: a failure ends the process. */
+/* Delete all entries and snapshots, and record where the lost log ended. Only
+ * store_close() may follow. There is no result: a failure ends the process. */
 void store_empty(struct store *, struct debt);
 /* Check the next piece of the disk (scrub.h), or the first of a new pass. */
 void store_scrub(struct store *, bool is_first);

@@ -9,8 +9,8 @@
  *	                               of Consul's raft.db
  *
  * Order   the rename of the folder is the takeover. After a crash before it,
- *the next start begins anew Errors  *why names the file and the fault, and
- *nothing of a copy is left
+ *         the next start begins anew
+ * Errors  *why names the file and the fault, and nothing of a copy is left
  */
 #ifndef RAFTD_TAKEOVER_H
 #define RAFTD_TAKEOVER_H

@@ -20,7 +20,7 @@
  * what this agent has shown for its request. It still waits for one attempt to
  * refresh a suspended view. All reads of a turn share one confirmation.
  * review.c takes steps 3 to 5 in advance, so most stale reads pass them at
- *once.
+ * once.
  *
  * A server may be current and yet unable to call the leader. So a stale read
  * skips step 3 after FOLLOW_WAIVE_S, and later ones skip it at once until the

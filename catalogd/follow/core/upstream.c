@@ -273,7 +273,7 @@ hear(struct follow *f, const struct version_vector *t,
 		    now, NANOSECONDS(HEARTBEAT_WAIT.ns + HEARTBEAT_LATE.ns));
 }
 
-/* A server of release 13 or earlier does not say that it is behind, but it may
+/* A server of 1.8.7+11 or earlier does not say that it is behind, but it may
  * have missed a minimum index. */
 static enum replica_status
 status_in_heartbeat(
