@@ -43,6 +43,8 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Health_ServiceNodes] = on_read,
 	[METHOD_Internal_InferredUpstreams] = on_inferred_upstreams,
 	[METHOD_Internal_IntentionUpstreams] = on_intention_upstreams,
+	[METHOD_Internal_IntentionUpstreamsDestination] =
+	    on_intention_upstreams,
 	[METHOD_Internal_NodeInfo] = on_read,
 	[METHOD_Internal_NodeDump] = on_read,
 	[METHOD_Internal_ServiceDump] = on_read,
@@ -292,6 +294,7 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(Health,  ServiceNodes,    view_check_service_nodes, service_specific_request, indexed_check_service_nodes) \
 	X(Internal, InferredUpstreams, view_inferred_upstreams, inferred_query,         inferred_upstreams)          \
 	X(Internal, IntentionUpstreams, view_intention_upstreams, service_specific_request, indexed_service_list)    \
+	X(Internal, IntentionUpstreamsDestination, view_intention_destinations, service_specific_request, indexed_service_list)    \
 	X(Internal, NodeInfo,       view_node_info,           node_specific_request,    indexed_node_dump)           \
 	X(Internal, NodeDump,       view_node_dump,           dc_specific_request,      indexed_node_dump)           \
 	X(Operator, Usage,          view_usage,               dc_specific_request,      indexed_usage)               \

@@ -330,6 +330,14 @@ view_intention_upstreams(struct view *v, const void *request)
 	}
 }
 
+/* Those agents also wait for the upstreams that have a Destination. That field
+ * is refused, so there are none. */
+void
+view_intention_destinations(struct view *v, const void *request UNUSED)
+{
+	view_raise(v, 1);
+}
+
 void
 on_intention_upstreams(struct daemon *d, struct call *call, const void *request)
 {

@@ -16,7 +16,7 @@
 #include "common/daemon/daemon.h"
 #include "common/model/inferred_types.h"
 
-/* The request of both views. The handlers add the default policy, because a
+/* The request of these views. The handlers add the default policy, because a
  * view may run in a thread, where it cannot read the configuration. */
 struct inference {
 	union {
@@ -30,6 +30,7 @@ call_fn on_inferred_upstreams;
 call_fn on_intention_upstreams;
 view_fn view_inferred_upstreams;
 view_fn view_intention_upstreams;
+view_fn view_intention_destinations;
 
 /* Wake the requests whose addresses the last entry has changed. */
 void inferred_notify(struct catalogd *);

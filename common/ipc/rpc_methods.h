@@ -126,6 +126,7 @@
 	X(Internal, AssignManualServiceVIPs, catalogd, manual_ips_request, manual_ips_reply,          WRITE,  TOKEN,         FROM(httpd) | PEER) \
 	X(Internal, InferredUpstreams, catalogd, inferred_query,         inferred_upstreams,          READ,   TOKEN,         FROM(httpd) | PEER) \
 	X(Internal, IntentionUpstreams, catalogd, service_specific_request, indexed_service_list,     READ,   FILTERED,      PEER) \
+	X(Internal, IntentionUpstreamsDestination, catalogd, service_specific_request, indexed_service_list,     READ,   FILTERED,      PEER) \
 	X(Internal, EventFire,       catalogd, event_fire_request,       event_fire_response,         READ,   EVENT_WRITE,   FROM(httpd) | PEER) \
 	X(Operator, RaftGetConfiguration, catalogd, dc_specific_request, raft_configuration_response, READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, RaftRemovePeerByAddress, catalogd, raft_remove_peer_request,   empty,                       WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \

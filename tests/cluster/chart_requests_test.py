@@ -199,7 +199,7 @@ def probes(f):
     fields = {"Kind": "connect-proxy", "Service": "web-sidecar-proxy", "Port": 20000}
     injector.ask("PUT", "catalog/register", registration("p", "critical", Proxy=proxy, **fields))
     (stored,) = injector.get("catalog/node-services/" + NODE)["Services"]
-    same(stored["Proxy"]["Expose"]["Paths"], paths)
+    same(stored["Proxy"]["Expose"]["Paths"], [one | {"ParsedFromCheck": False} for one in paths])
 
 
 run_cases(starts, syncs, pod, probes)

@@ -1,5 +1,7 @@
 """What Internal.IntentionUpstreams must answer, with us and in Consul 1.14.3."""
 
+import time
+
 from harness import wire
 from harness.acls import MASTER, token_with_rules
 from harness.comparisons import contains, same
@@ -34,3 +36,9 @@ def check(server):
     narrow = token_with_rules(server, "narrow", 'service "api" { policy = "read" }')
     same(names(secret=narrow["SecretID"]), ["api"])
     contains(read(""), "Must provide a service name")
+    method, question = "Internal.IntentionUpstreamsDestination", {"ServiceName": "web"}
+    first = wire.call(server, method, **question)
+    same(first["Services"] or [], [])
+    begun = time.monotonic()
+    wire.call(server, method, **question, MinQueryIndex=first["Index"], MaxQueryTime=300_000_000)
+    assert time.monotonic() - begun > 0.25, "the read does not block"
