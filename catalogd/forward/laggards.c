@@ -384,8 +384,15 @@ laggards_refuse_request(const struct laggards *all, enum method method,
 	struct buf names = { 0 };
 	bool is_own = method == METHOD_Catalog_Register && !is_of_user;
 	bool is_refused = false;
+	struct register_request checks;
 	const struct laggard *l;
 
+	/* WIRE_SESSION also matches the later fields of a service. */
+	if (is_own) {
+		checks = *(const struct register_request *)request;
+		checks.service = NULL;
+		request = &checks;
+	}
 	LIST_FOREACH(l, all, entry)
 		if (l->later != NULL && !is_own &&
 		    (is_replicated(method) ||

@@ -171,4 +171,12 @@ def among_earlier(f):
     soon(lambda: listed(server), [(None, None)] * 2)
 
 
-run_cases(stored, merged, unmerged, for_consul, among_earlier)
+def among_consul(f):
+    """beside a server of Consul 1.8, an agent's transparent proxy still reaches the catalog"""
+    server = lone_server(f, **DEAF)
+    announce(f, server, 4, "lagging", "consul", "1.8.7:a4d0a2b1")
+    server.call("PUT", REGISTER, definition(**TRANSPARENT, TransparentProxy=DIALED))
+    soon(lambda: listed(server), [(None, None)])
+
+
+run_cases(stored, merged, unmerged, for_consul, among_earlier, among_consul)
