@@ -140,6 +140,22 @@ def steady_chains(f):
     same(len({str(decoded(data) | {"filter_chains": None}) for data in versions}), 1)
 
 
+def common_cluster(f):
+    """an upstream keeps its cluster when others lead to one of the same name"""
+    server = server_start(f)
+    entry(server, "service-resolver", "work", DefaultSubset="v1", Subsets={"v1": {}})
+    entry(server, "service-resolver", "alias", Redirect={"Service": "db"})
+    overrides = [{"Name": "db", "Limits": {"MaxConnections": 4321}}]
+    entry(server, "service-defaults", "web", UpstreamConfig={"Overrides": overrides})
+    targets = {"alias": "db", "db": "db", "v1.work": "v1", "work": "v1"}
+    wanted = {upstream(server, name): target for name, target in targets.items()}
+    web = caller(server)
+    expect(web, DEFAULT | wanted)
+    found = clusters(web)
+    has_limit = "4321" in str(found["db"].get("circuit_breakers"))
+    same((has_limit, "/svc/work" in str(found["v1"]["transport_socket"])), (True, True))
+
+
 def invalid_upstream(f):
     """the addresses of an invalid upstream are closed, and the other upstreams are updated"""
     server = server_start(f)
@@ -192,4 +208,12 @@ def version_2(f):
 
 
 if __name__ == "__main__":
-    run_cases(addresses, steady_chains, invalid_upstream, listed_upstreams, shared, version_2)
+    run_cases(
+        addresses,
+        steady_chains,
+        common_cluster,
+        invalid_upstream,
+        listed_upstreams,
+        shared,
+        version_2,
+    )

@@ -19,11 +19,20 @@
 #define VIRTUAL_RANGE SLICE("240.0.0.0")
 #define VIRTUAL_BITS  4
 
+/* Several upstreams may lead to clusters of one name, and the first that is
+ * emitted counts. They are emitted in the order of the sum of these bits. */
+enum {
+	RANK_REROUTED = 1, /* it leads to another service */
+	RANK_DOTTED = 2, /* the service "v1.db" collides with a subset of db */
+	RANK_COUNT = 4
+};
+
 /* A service that the listener knows by its addresses. */
 struct callee {
 	const struct inferred_upstream *inferred;
 	struct upstream upstream; /* with the central settings */
 	struct destination destination;
+	unsigned rank;
 	bool is_served; /* otherwise calls to its addresses are closed */
 	struct slice direct_cluster; /* empty if there is none */
 };
@@ -202,6 +211,43 @@ callee_emit(struct build *b, struct callee *c)
 	return (b->awaited_count == awaited);
 }
 
+static unsigned
+rank_of(struct build *b, const struct upstream *u)
+{
+	struct part part = part_begin(b);
+	const struct chain *c =
+	    upstream_chain(b, u, settings_read(b, &u->config));
+	unsigned rank = 0;
+
+	for (size_t i = 0; c != NULL && i < c->nodes.count; i++) {
+		const struct chain_resolver *r =
+		    c->nodes.items[i].value.resolver;
+		struct slice service;
+
+		if (r == NULL)
+			continue;
+		service = chain_target(c, r->target)->service;
+		if (!slice_equal(service, u->destination_name))
+			rank |= RANK_REROUTED;
+		if (slice_find(service, '.', 0) < service.size)
+			rank |= RANK_DOTTED;
+	}
+	part_discard(b, &part);
+	return (rank);
+}
+
+static void
+callees_emit(struct build *b, struct callees *all)
+{
+	EACH(it, *all)
+		if (it->upstream.local_bind_port == 0)
+			it->rank = rank_of(b, &it->upstream);
+	for (unsigned rank = 0; rank < RANK_COUNT; rank++)
+		EACH(it, *all)
+			if (it->rank == rank)
+				all->are_known &= callee_emit(b, it);
+}
+
 /* --- The listener. --- */
 
 static void
@@ -299,8 +345,7 @@ outbound_emit(struct build *b)
 	EACH(it, p->upstreams)
 		if (it->local_bind_port != 0)
 			upstream_emit(b, it);
-	EACH(it, all)
-		all.are_known &= callee_emit(b, it);
+	callees_emit(b, &all);
 	if (all.are_known && listener_emit(b, all, at))
 		return;
 	part_keep_listener(b, build_listener_name(b, LISTENER, at));
