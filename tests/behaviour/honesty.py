@@ -73,7 +73,7 @@ def bad_advice(said, servers, lost, has_acls):
     healthy, found = {*servers} - {*lost}, []
     for line, advice in said.advice():
         is_bad = not has_acls and "token" in advice
-        if re.search("force-leave|A server is dead", advice):
+        if re.search("force-leave|Replace a dead server", advice):
             blamed = [name for name in {*servers, *lost} if names(line, name)] or lost
             is_bad |= bool(healthy) and (said.agent in lost or not {*blamed} & {*lost})
         if re.search(r"peers\.json|(?<!is dead' in proconsul )help recovery", advice):

@@ -104,7 +104,9 @@ class Enrolled(Walk):
         """the gossip key changes, a server is replaced, and a client is removed"""
         self.shell(ENV + section("enrollment.md", "Change the gossip key")[0])
         self.lose(self.machines[2])
-        self.shell(ENV + re.sub(r"\bs[14]\b", "s3", section("recovery.md", "A server is dead")[1]))
+        self.shell(
+            ENV + re.sub(r"\bs[14]\b", "s3", section("recovery.md", "Replace a dead server")[1])
+        )
         self.shell(ENV + section("enrollment.md", "Remove a client")[0])
         self.machines.pop().kill()
         self.is_well()
