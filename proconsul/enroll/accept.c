@@ -77,13 +77,12 @@ secrets_check(
 	if (pem_set_meets(s->ca_cert, kept->trust.authority) &&
 	    slice_equal(s->dns_token, kept->dns_token))
 		return (0);
-	return (say_error(ADVICE(
-	    "This server does not expect these secrets, so nothing was "
-	    "changed. "
-	    "They are\noutdated or of another cluster, or the server was off "
-	    "when they were announced.\nIn that case, run the line of "
-	    "`proconsul "
-	    "enroll token create -role=server` on it.")));
+	return (say_error(
+	    ADVICE("This server does not expect these secrets, so nothing was "
+		   "changed. They are\noutdated or of another cluster, or the "
+		   "server was off when they were announced.\nIn that case, "
+		   "run a new join command on it, from\n`proconsul enroll "
+		   "token create -role=server`.")));
 }
 
 /* The CA comes first, so that a server never signs with one that it lacks. */

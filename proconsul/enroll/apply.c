@@ -32,7 +32,7 @@ apply_require_restart(const struct home *h)
 static int
 logs_advise(const struct supervisor *s)
 {
-	return (say_error("See `%s`, and then run the same line again.",
+	return (say_error("See `%s`, and then run the same command again.",
 	    supervisor_advice(s, SUPERVISOR_LOGS)));
 }
 

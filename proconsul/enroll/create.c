@@ -32,9 +32,9 @@
 	F(TEXT, domain, "domain", "string", NULL,                              \
 	    "Domain of the cluster; consul by default.")                       \
 	F(LIST, servers, "server", "addresses", { 0 },                         \
-	    "A host name of the servers, or a line that names a provider. It " \
-	    "goes into retry_join, and into the printed lines in place of "    \
-	    "this server's address. May be repeated.")                         \
+	    "A host name of the servers, or a provider= string for cloud "     \
+	    "auto-join. It goes into retry_join, and into the join commands "  \
+	    "in place of this server's address. May be repeated.")             \
 	F(DURATION, timeout, "timeout", "duration", SECONDS(120),              \
 	    "How long to wait for the agent.", .initial = "2m0s")              \
 	HOME_OPTIONS(F)
@@ -79,9 +79,8 @@ folder_choose(struct founding *f)
 	if (path_is_taken(init_path(&f->admin, INIT_RECORD)))
 		return (0);
 	say_error("This machine is a server of a cluster already, and %s is "
-		  "missing.\n"
-		  "Nothing was changed. If it has founded the cluster, give "
-		  "-dir with the folder that has admin/.",
+		  "missing.\nNothing was changed. If it has created the "
+		  "cluster, give -dir with the folder that has admin/.",
 	    init_path(&f->admin, INIT_RECORD));
 	if (*last != '\0' && f->admin.folder != last)
 		say_error(
@@ -178,15 +177,14 @@ folder_check(const struct founding *f)
 	    !kept_retires(h, fingerprint_first(admin->run, ca),
 		admin->tokens[INIT_USE_MANAGEMENT].secret))
 		return (0);
-	return (
-	    say_error(ADVICE("The CA or the tokens were replaced, and those in "
-			     "%s/ are not this server's.\n"
-			     "Nothing was changed. Copy here the folder in "
-			     "which `proconsul enroll replace` has run.\n"
-			     "If this server has missed the replacement, give "
-			     "it the line of\n"
-			     "`proconsul enroll token create -role=server`."),
-		init_path(admin, INIT_ADMIN)));
+	return (say_error(
+	    ADVICE(
+		"The CA or the tokens were replaced, and those in %s/ are not "
+		"this server's.\nNothing was changed. Copy here the folder in "
+		"which `proconsul enroll replace` has run.\nIf this server has "
+		"missed the replacement, run on it the join command "
+		"from\n`proconsul enroll token create -role=server`."),
+	    init_path(admin, INIT_ADMIN)));
 }
 
 /* A machine that has its files may only finish or repeat its own founding. */
@@ -204,8 +202,8 @@ repeat_check(const struct founding *f)
 	if (h->is_doubtful)
 		return (home_refuse(h));
 	return (say_error(
-	    ADVICE("This machine has joined the cluster of %s. For new "
-		   "lines, run `proconsul enroll token create`."),
+	    ADVICE("This machine has joined the cluster of %s. For a new join "
+		   "command, run `proconsul enroll token create`."),
 	    f->admin.folder));
 }
 
@@ -313,12 +311,10 @@ lines_print(struct founding *f)
 
 	if (founder_print_lines(&f->home, f->places) != 0)
 		return (1);
-	printf(
-	    ADVICE("Keep a copy of %s/ in a safe place off this machine. It "
-		   "has the CA and the\nmanagement token, and a recovery from "
-		   "a backup needs it.\n"
-		   "\nThe command line:\n"
-		   "    . %s/env && proconsul status\n"),
+	printf(ADVICE("Keep a copy of %s/ in a safe place off this machine. It "
+		      "has the CA and the\nmanagement token, and a recovery "
+		      "from a backup needs it.\n\nTo manage the cluster from "
+		      "this shell:\n    . %s/env && proconsul status\n"),
 	    admin, admin);
 	return (0);
 }
@@ -394,10 +390,10 @@ create_work(struct run *run, const void *options)
 
 const struct command_spec enroll_create_spec = {
 	.usage = "enroll create [options]",
-	.about = "Makes this machine the first server of a cluster with a "
-		 "gossip key, TLS, ACLs that deny, and Connect. It starts the "
-		 "agent, and prints one line for further servers and one for "
-		 "clients.",
+	.about =
+	    "Makes this machine the first server of a cluster with a gossip "
+	    "key, TLS, ACLs that deny, and Connect. It starts the agent, and "
+	    "prints one join command for further servers and one for clients.",
 	.options = enroll_create_options,
 	.work = create_work,
 };

@@ -95,7 +95,7 @@ secrets_fetch(struct founder *f, struct exchange *x)
 {
 	struct home *h = f->home;
 
-	printf("==> Founding the datacenter %s as the server %s\n",
+	printf("==> Creating the datacenter %s as the server %s\n",
 	    h->files.common.datacenter, h->name);
 	if (exchange_run(x) != 0)
 		return (1);
@@ -139,8 +139,8 @@ trust_copy(const struct founder *f)
 		doc_ask(run, "PUT", INIT_TRUST_PATH, "",
 		    doc_pick(run, theirs, keys)) != NULL))
 		return (0);
-	return (run_fail(run, "Error copying the record of trust; run the same "
-			      "line again"));
+	return (run_fail(run,
+	    "Error copying the record of trust; run the same command again"));
 }
 
 /* Returns the agent's token if it exists, or else NULL. */
@@ -189,7 +189,7 @@ server_record(const struct founder *f)
 	if (token != NULL && machine_record(run, &m, h->secret))
 		return (0);
 	return (run_fail(
-	    run, "Error recording %s; run the same line again", h->name));
+	    run, "Error recording %s; run the same command again", h->name));
 }
 
 static void
@@ -204,8 +204,8 @@ line_revoke(const struct founder *f, struct slice join_token)
 		NULL &&
 	    response_status_in(&run->why) != 404)
 		run_fail(run,
-		    ADVICE("Warning: this line may still be valid, so run "
-			   "`proconsul enroll token revoke %.*s`"),
+		    ADVICE("Warning: this join token may still be valid, so "
+			   "run `proconsul enroll token revoke %.*s`"),
 		    SLICE_ARGS(parts.id));
 	buf_reset(&run->why);
 }

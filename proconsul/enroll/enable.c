@@ -117,19 +117,18 @@ enable_locked(struct init *init)
 	for (const struct machine *m = init->machines; m != NULL; m = m->next)
 		if (machine_enable(init, m) != 0)
 			return (say_error(ADVICE(
-			    "Copy nothing yet. Mend the cause, and run "
-			    "this again. A machine whose token was\n"
-			    "deleted leaves the record by `proconsul init "
-			    "-remove`.")));
+			    "Copy nothing yet. Correct the cause, and run this "
+			    "again. A machine whose token was\ndeleted leaves "
+			    "the record by `proconsul init -remove`.")));
 	steps_print(init, HOLDER_SERVER,
 	    ADVICE("\nThe servers' files have the key of the CA. Do one server "
 		   "at a time, and wait until\n`proconsul status` is healthy "
 		   "before the next:\n"));
 	steps_print(init, HOLDER_CLIENT, "\nThen the clients, in any order:\n");
 	puts(INIT_SUPERVISORD_NOTE);
-	printf(
-	    ADVICE("\nThen get a line for new machines:\n    . %s/" INIT_ADMIN
-		   "/env && proconsul enroll token create -role=client\n"),
+	printf(ADVICE("\nThen get a join command for new machines:\n    . "
+		      "%s/" INIT_ADMIN
+		      "/env && proconsul enroll token create -role=client\n"),
 	    run_word(run, init->folder));
 	return (0);
 }

@@ -69,27 +69,28 @@ refusal_advise(const struct exchange *x, const char *error)
 	const char *name = run_word(run, x->home->name);
 
 	if (says(error, " on all servers"))
-		say_error("Upgrade those servers, and run this line again.");
+		say_error("Upgrade those servers, and run this command again.");
 	else if (says(error, "enrollment is off"))
 		say_error(ADVICE("Give every server its file from `proconsul "
 				 "enroll enable`, and restart it."));
 	else if (says(error, "another machine has used"))
 		say_error(
-		    ADVICE("Finish the founding on that machine, which then "
-			   "prints a line for further servers.\nIf it is lost, "
-			   "get a new line with `proconsul enroll token create "
-			   "-role=datacenter -new-dc=%s`.\nIf it was none of "
-			   "yours, it has the CA's key: run `proconsul enroll "
-			   "replace all`."),
+		    ADVICE("Finish the command on that machine, which then "
+			   "prints a join command for further servers.\nIf it "
+			   "is lost, get a new join command with `proconsul "
+			   "enroll token create -role=datacenter "
+			   "-new-dc=%s`.\nIf it was none of yours, it has the "
+			   "CA's key: run `proconsul enroll replace all`."),
 		    applicant_of(x));
 	else if (slice_equal(x->role, ENROLL_DATACENTER) &&
 		 says(error, "join token"))
-		say_error(ADVICE("Get a new line with `proconsul enroll token "
-				 "create -role=datacenter -new-dc=%s`."),
+		say_error(
+		    ADVICE("Get a new join command with `proconsul enroll "
+			   "token create -role=datacenter -new-dc=%s`."),
 		    applicant_of(x));
 	else if (says(error, "join token"))
-		say_error(ADVICE("Get a new line with `proconsul enroll token "
-				 "create -role=%s`."),
+		say_error(ADVICE("Get a new join command with `proconsul "
+				 "enroll token create -role=%s`."),
 		    arena_text(&run->arena, x->role));
 	else if (says(error, "has enrolled under"))
 		say_error(
@@ -99,31 +100,30 @@ refusal_advise(const struct exchange *x, const char *error)
 		    name,
 		    slice_equal(x->role, ENROLL_SERVER)
 			? ""
-			: "\nFor machines that come and go, make the line with "
-			  "-replace-dead.");
+			: "\nFor machines that come and go, create the join "
+			  "token with -replace-dead.");
 	else if (says(error, "a node with this name"))
 		say_error(
 		    ADVICE("Give another -name. A machine gets its own back "
-			   "only with its old address and data.\n"
-			   "If the node is this machine's or is gone for good, "
-			   "stop its agent, and run this\n"
-			   "line again after this, with the management token: "
-			   "proconsul force-leave -prune %s"),
+			   "only with its old address and data.\nIf the node "
+			   "is this machine's or is gone for good, stop its "
+			   "agent, and repeat the\njoin command after you have "
+			   "run this with the management token: proconsul "
+			   "force-leave -prune %s"),
 		    name);
 	else if (says(error, "only a server may"))
 		say_error("Give another -name.");
 	else if (says(error, "in another role") || says(error, "was deleted"))
-		say_error(
-		    ADVICE("Stop the agent, and run this line again after "
-			   "this, with the management token:\nproconsul "
-			   "enroll remove %s"),
+		say_error(ADVICE("Stop the agent, and run the following with "
+				 "the management token.\nThen repeat the join "
+				 "command.\nproconsul enroll remove %s"),
 		    name);
 	else if (says(error, "secret must"))
 		say_error("%s is damaged. Restore it.",
 		    init_path(&x->home->files, FILE_ENROLL));
 	else
-		say_error(ADVICE("Mend that, and run this line again; see "
-				 "proconsul-enroll(1)."));
+		say_error(ADVICE("Correct that, and run this command again; "
+				 "see proconsul-enroll(1)."));
 	if (strcmp(x->datacenter, INIT_DATACENTER) != 0 &&
 	    !slice_equal(x->role, ENROLL_DATACENTER))
 		say_error(
@@ -189,9 +189,10 @@ authority_find(struct attempts *a, struct server_call call)
 	if ((found = fingerprint_find(a->run, pem.value, a->x->fingerprint)) ==
 	    NULL) {
 		run_explain(a->run, "its CA does not have this fingerprint");
-		return (stranger(a, "Check that the line is complete, and that "
-				    "-server names servers of its cluster.\nIf "
-				    "the CA was replaced, get a new line."));
+		return (stranger(a,
+		    "Check that the join command is complete, and that "
+		    "-server names servers of its cluster.\nIf the CA was "
+		    "replaced, get a new join command."));
 	}
 	files.authorities = slice_of_text(found);
 	if ((a->cluster = client_tls_new(&files, &a->run->why)) == NULL)
@@ -207,7 +208,7 @@ end_judge(struct attempts *a, enum call_end end, const struct target *target)
 	if (end == CALL_DISTRUSTED)
 		return (stranger(a,
 		    "Check that -server names servers of the cluster, and that "
-		    "-dc and -domain are\nas in the printed line."));
+		    "-dc and -domain are\nas in the printed join command."));
 	return (end == CALL_FAILED ? error_judge(a, target) : OUTCOME_SILENT);
 }
 
@@ -228,8 +229,8 @@ kinship_ask(struct attempts *a, struct server_call *call)
 		return (OUTCOME_LATER);
 	}
 	run_explain(a->run, "its CA has not replaced one of this machine");
-	return (
-	    stranger(a, "Check that the line is for this machine's cluster."));
+	return (stranger(
+	    a, "Check that the join command is for this machine's cluster."));
 }
 
 /* A reply for a new datacenter has no agent token, and a client's has no key.
@@ -305,8 +306,9 @@ server_try(struct attempts *a, const struct target *target)
 	a->x->authorities = arena_text(&a->run->arena, pem.value);
 	/* A later run tells by this CA which cluster the secret is for. */
 	if (fingerprint_find(a->run, pem.value, a->x->fingerprint) == NULL) {
-		run_explain(a->run, "it no longer trusts the CA of this line");
-		return (stranger(a, "Get a new line."));
+		run_explain(
+		    a->run, "it no longer trusts the CA of this join command");
+		return (stranger(a, "Get a new join command."));
 	}
 	if (h->is_doubtful &&
 	    (outcome = kinship_ask(a, &call)) != OUTCOME_LATER)
@@ -364,7 +366,7 @@ rounds_run(struct attempts *a)
 			    misses, a->doubt));
 		if (!patience_lasts(&a->patience, misses))
 			return (say_error(
-			    "Check that %s, and run the same line again.",
+			    "Check that %s, and run the same command again.",
 			    counts[OUTCOME_CLOCK] > 0
 				? "the clocks of this machine and of the "
 				  "servers are right"

@@ -82,11 +82,11 @@ founder_recall(
 	if (f->is_reached || home_has_raft(h))
 		return (0);
 	return (say_error(
-	    ADVICE("This server has founded its cluster, has no data in %s "
-		   "now, and finds no other server.\nIf others run, give it "
-		   "the line of `proconsul enroll token create -role=server`."
-		   "\nIf all are lost, delete %s,\nempty that folder, run this "
-		   "again, and restore a backup."),
+	    ADVICE("This server has created its cluster, has no data in %s "
+		   "now, and finds no other server.\nIf others run, run on it "
+		   "the join command from `proconsul enroll token create "
+		   "-role=server`.\nIf all are lost, delete %s,\nempty that "
+		   "folder, run this again, and restore a backup."),
 	    h->data_dir, init_path(&h->files, FILE_MACHINE)));
 }
 
@@ -109,8 +109,8 @@ founder_start(struct founder *f)
 	agent_explain_start(h);
 	if (f->is_reached && home_has_raft(h))
 		return (0);
-	printf("Then run this command again. It prints the lines for the other "
-	       "machines.\n");
+	printf("Then run this command again. It prints the join commands for "
+	       "the other machines.\n");
 	return (INIT_NEEDS_YOU);
 }
 
@@ -158,7 +158,7 @@ founder_end(struct founder *f, const char *token, const char *path)
 	f->outfit.is_founding = false;
 	if (outfit_write(h, &f->outfit) != 0)
 		return (1);
-	printf("==> The cluster is founded, so this server will never found "
+	printf("==> The cluster exists now, so this server will never create "
 	       "another\n");
 	if (agent_is_startable(h))
 		return (apply_files(h) || founder_await(f, token, path));
@@ -213,6 +213,7 @@ founder_print_lines(struct home *h, const struct place *servers)
 	for (size_t i = 0; i < COUNT_OF(offers); i++)
 		if (offer_print(h, &offers[i], servers) != 0)
 			return (1);
-	printf("\nBoth lines are secrets. Run three or five servers.\n");
+	printf(
+	    "\nBoth join commands are secrets. Run three or five servers.\n");
 	return (0);
 }

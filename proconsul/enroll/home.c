@@ -261,8 +261,8 @@ data_refuse(const struct home *h)
 	const char *stop = supervisor_advice(&s, SUPERVISOR_STOP);
 
 	say_error("This machine has the data of another cluster, or of the "
-		  "sample server, in %s.\nNothing was changed. To give up "
-		  "that data, %srun this, and then the same line again:",
+		  "sample server, in %s.\nNothing was changed. To give up that "
+		  "data, %srun this, and then the same command again:",
 	    h->data_dir, stop == NULL ? "stop its agent, " : "");
 	if (stop != NULL)
 		say_error("    %s", stop);
@@ -431,8 +431,8 @@ result_check(struct home *h, const struct identity *id)
 
 	if (config == NULL)
 		return (run_fail(run,
-		    "No agent would start with %s. Mend this, and run the same "
-		    "line again",
+		    "No agent would start with %s. Correct this, and run the "
+		    "same command again",
 		    h->files.folder));
 	key = overridden_find(h, config, id);
 	h->advertised = run_printf(run, "%s", config->advertise_address);
@@ -440,7 +440,7 @@ result_check(struct home *h, const struct identity *id)
 	if (key == NULL)
 		return (0);
 	return (say_error("Another file in %s overrides %s. Delete that "
-			  "setting, and run the same line again.",
+			  "setting, and run the same command again.",
 	    h->files.folder, key));
 }
 

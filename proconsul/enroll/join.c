@@ -16,18 +16,19 @@
 	F(TEXT, domain, "domain", "string", INIT_DOMAIN,                       \
 	    "Domain of the cluster.", .initial = "\"" INIT_DOMAIN "\"")        \
 	F(TEXT, fingerprint, "fingerprint", "sha256:hex", "",                  \
-	    "Fingerprint of the cluster's CA, as in the printed line.")        \
+	    "Fingerprint of the cluster's CA, as in the printed join "         \
+	    "command.")                                                        \
 	F(TEXT, join_token, "join-token", "string", NULL,                      \
 	    "The join token, which also gives the role. Environment: "         \
 	    TOKEN_VARIABLE ".")                                                \
 	F(TEXT, token_file, "join-token-file", "path", NULL,                   \
 	    "File that holds the join token; - is standard input.")            \
 	F(TEXT, new_datacenter, "new-dc", "string", NULL,                      \
-	    "Name of the datacenter that a datacenter's join token founds.")   \
+	    "Name of the datacenter that a datacenter's join token creates.")  \
 	F(LIST, servers, "server", "addresses", { 0 },                         \
 	    "IP addresses or host names of servers, separated by commas, "     \
-	    "each with a port unless that is 8300; or a line that names a "    \
-	    "provider, as in retry_join. May be repeated.")                    \
+	    "each with a port unless that is 8300; or a provider= string "     \
+	    "for cloud auto-join, as in retry_join. May be repeated.")         \
 	F(DURATION, timeout, "timeout", "duration", SECONDS(600),              \
 	    "How long to wait for a server, and then for the agent.",          \
 	    .initial = "10m0s")                                                \
@@ -85,9 +86,9 @@ fingerprint_take(struct run *run, const char *given, struct exchange *x)
 	if (strncmp(text, FINGERPRINT_PREFIX, skip) == 0 &&
 	    enroll_is_digits(slice_of_text(text + skip), 2UL * DIGEST_BYTES))
 		return (0);
-	return (
-	    say_error("-fingerprint must be " FINGERPRINT_PREFIX
-		      " and 64 hexadecimal digits, as in the printed line"));
+	return (say_error(
+	    "-fingerprint must be " FINGERPRINT_PREFIX
+	    " and 64 hexadecimal digits, as in the printed join command"));
 }
 
 static int
@@ -97,8 +98,8 @@ flags_take(
 	const char *fault = record_settings_fault(&x->home->files);
 
 	if (run->argc > 0)
-		return (say_error("This command takes only flags. Put a line "
-				  "that names a provider in quotes."));
+		return (say_error("This command takes only flags. Put a "
+				  "provider= string in quotes."));
 	if (o->servers.count == 0)
 		return (
 		    say_error("Please name a server, as in -server=10.0.0.1"));
@@ -172,7 +173,7 @@ const struct command_spec enroll_join_spec = {
 	.usage = "enroll join [options]",
 	.about = "Adds this machine to a cluster, and starts its agent. It "
 		 "verifies the cluster by the fingerprint before it sends the "
-		 "join token. The same line may be repeated at any time.",
+		 "join token. It may be repeated at any time.",
 	.options = enroll_join_options,
 	.work = join_work,
 };

@@ -141,9 +141,10 @@ outfit_compare_address(const struct home *h, struct slice seen)
 	    (h->advertise != NULL && slice_is(text, h->address)))
 		return;
 	fflush(stdout);
-	say_error("Warning: the server sees this machine at %.*s, but its "
-		  "agent advertises %s.\nIf the other machines cannot reach "
-		  "that address, as behind NAT, run the line again with\n"
-		  "-advertise=%.*s, and let port 8301 through for TCP and UDP.",
+	say_error(
+	    "Warning: the server sees this machine at %.*s, but its agent "
+	    "advertises %s.\nIf the other machines cannot reach that address, "
+	    "as behind NAT, run the command again with\n-advertise=%.*s, and "
+	    "let port 8301 through for TCP and UDP.",
 	    SLICE_ARGS(text), h->advertised, SLICE_ARGS(text));
 }

@@ -118,11 +118,10 @@ refresh_work(struct run *run, const void *options)
 
 const struct command_spec enroll_refresh_spec = {
 	.usage = "enroll refresh [options]",
-	.about =
-	    "Brings the operator's folder up to date: the servers in env, "
-	    "the targets of Prometheus, the gossip key, and the files that "
-	    "follow from ca.pem, ca-key.pem and management.token. It "
-	    "changes nothing in the cluster.",
+	.about = "Brings the operator's folder up to date: the servers in env, "
+		 "the targets of Prometheus, the gossip key, and the files "
+		 "that are derived from ca.pem, ca-key.pem and "
+		 "management.token. It changes nothing in the cluster.",
 	.options = enroll_refresh_options,
 	.work = refresh_work,
 };

@@ -85,15 +85,15 @@ result_print(const struct replacing *r)
 		? "the deleted tokens"
 		: "the cluster's tokens");
 	if (r->plan.key.size > 0)
-		printf(ADVICE("All join tokens have ended. Make new lines with "
-			      "`proconsul enroll token create`.\n"));
+		printf(ADVICE(
+		    "All join tokens are invalid now. Create new join commands "
+		    "with\n`proconsul enroll token create`.\n"));
 	if (!r->folder.is_of_enroll)
 		printf(
 		    ADVICE("Run `proconsul enroll enable` before you copy the "
 			   "folder of a machine again.\n"));
-	printf(
-	    "Renew your safe copy of %s/, since a recovery needs it as it is "
-	    "now.\nThen run in each shell: . %s/env\n",
+	printf("Update your safe copy of %s/, since a recovery needs it as it "
+	       "is now.\nThen run in each shell: . %s/env\n",
 	    admin, run_word(r->folder.run, admin));
 }
 
@@ -142,7 +142,8 @@ replace_locked(struct replacing *r)
 		return (plan_make(r) ? 1 : plan_follow(r));
 	if (key_change(r) != 0)
 		return (1);
-	printf("Renew your safe copy of %s/, since a recovery needs the key.\n",
+	printf(
+	    "Update your safe copy of %s/, since a recovery needs the key.\n",
 	    init_path(folder, INIT_ADMIN));
 	return (0);
 }

@@ -15,7 +15,7 @@
 #define PAUSE_MS      250
 #define LONG_PAUSE_MS 2000 /* once a step has lasted for QUICK_TIME */
 #define QUICK_TIME    SECONDS(30)
-#define REPORT_PAUSE                                             \
+#define REPORT_PAUSE \
 	SECONDS(2) /* before the machines are named, and between \
 		    */
 #define NAMED_MAX 10
@@ -214,11 +214,10 @@ step_print(struct round *d, enum trust_step step)
 	    "==> Step %d of %d: %s\n", step + 1, TRUST_STEP_COUNT, words[step]);
 	if (step != TRUST_INSTALL)
 		return;
-	printf(
-	    "\n%s/ has the new secrets now, and the old ones work until the "
-	    "end.\nFirst give its new files to Prometheus, browsers and other "
-	    "users of HTTPS,\nand renew your safe copy. Then run this for each "
-	    "server, in any order:\n",
+	printf("\n%s/ has the new secrets now, and the old ones work until "
+	       "step 4.\nFirst give its new files to Prometheus, browsers and "
+	       "other users of HTTPS,\nand update your safe copy. Then run "
+	       "this for each server, in any order:\n",
 	    admin);
 	for (size_t i = 0; i < d->site_count; i++)
 		servers_print(d, &d->sites[i]);
@@ -235,8 +234,7 @@ absent_print(const struct round *d)
 		if (names->count == 0 || d->owner->plan.key.size == 0)
 			continue;
 		printf("These clients in %s are not alive. Any that has missed "
-		       "the "
-		       "first step needs a new line:\n   ",
+		       "the first step needs a new join command:\n   ",
 		    s->name);
 		for (size_t i = 0; i < names->count && i < NAMED_MAX; i++)
 			printf(" %.*s", SLICE_ARGS(names->items[i]));

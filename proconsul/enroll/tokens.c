@@ -94,8 +94,9 @@ folder_choose(struct run *run)
 	if (isatty(STDOUT_FILENO))
 		return (INSTALL_BIN "/");
 	fflush(stdout);
-	say_error(
-	    "Where PATH lacks " INSTALL_BIN ", begin this line with %s.", path);
+	say_error("Where PATH lacks " INSTALL_BIN
+		  ", begin this command with %s.",
+	    path);
 	return ("");
 }
 
@@ -145,7 +146,7 @@ token_obtain(struct run *run, const char *role, const char *earlier)
 	    "Remove a client of this token when it has not been alive for "    \
 	    "this time; 2160h (90 days) by default.")                          \
 	F(TEXT, new_datacenter, "new-dc", "string", NULL,                      \
-	    "Name of the datacenter that -role=datacenter founds.")            \
+	    "Name of the datacenter that -role=datacenter creates.")           \
 	F(BOOL, replaces_dead, "replace-dead", "", false,                      \
 	    "Let a new client take the name of a client of this token that "   \
 	    "has failed or left.")                                             \
@@ -154,9 +155,9 @@ token_obtain(struct run *run, const char *role, const char *earlier)
 	    "server of a further datacenter.",                                 \
 	    .initial = "\"client\"")                                           \
 	F(LIST, servers, "server", "addresses", { 0 },                         \
-	    "Put this into the line in place of the servers' addresses, such " \
-	    "as a host name or a line that names a provider. May be "          \
-	    "repeated.")                                                       \
+	    "Put this into the join command in place of the servers' "         \
+	    "addresses, such as a host name or a provider= string for cloud "  \
+	    "auto-join. May be repeated.")                                     \
 	F(DURATION, ttl, "ttl", "duration", { 0 },                             \
 	    "Time until the token expires; by default 720h for clients, and "  \
 	    "24h for the other roles.")                                        \
@@ -233,7 +234,7 @@ token_create_work(struct run *run, const void *options)
 const struct command_spec enroll_token_create_spec = {
 	.usage = "enroll token create [options]",
 	.about =
-	    "Creates a join token, and prints the line with which any "
+	    "Creates a join token, and prints the join command with which any "
 	    "number of machines can enroll. Nothing shows the token again.",
 	.options = token_create_options,
 	.work = token_create_work,

@@ -78,9 +78,9 @@ gossip_key_change(struct init *init)
 		return (1);
 	printf("==> Changed the gossip key in the cluster, the record and the "
 	       "folders\n"
-	       "Agents that run have it. Any other needs %s.\n",
-	    init->is_of_enroll ? "a line of `enroll join` again"
-			       : "a new copy of its folder");
+	       "Agents that run have it. Any other %s.\n",
+	    init->is_of_enroll ? "must run `enroll join` again"
+			       : "needs a new copy of its folder");
 	return (0);
 }
 

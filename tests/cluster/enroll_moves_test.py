@@ -267,7 +267,7 @@ class Story(FoundingOperator):
             . "$0/admin/env" && PATH=/usr/bin "$1" enroll token create"""
         words = "unshare", "--mount", "sh", "-c", script, self.folder, PROGRAM
         said = run(*words)
-        assert lines_in(said) and "begin this line with /usr/local/bin/proconsul" in said, said
+        assert lines_in(said) and "begin this command with /usr/local/bin/proconsul" in said, said
         ours, theirs = pty.openpty()
         subprocess.run(words, stdout=theirs, check=True)
         os.close(theirs)
@@ -297,7 +297,7 @@ class Story(FoundingOperator):
         self.replace_ca([self.s1, self.s2], "-skip=s3")
         self.s3.enroll("join", *self.line("-role=server"))
         self.s3.start_and_join()
-        contains(self.c3.enroll("join", *self.first_line, status=1), "get a new line")
+        contains(self.c3.enroll("join", *self.first_line, status=1), "get a new join command")
         line = self.line()
         self.c3.enroll("join", *line)
         self.c3.start_and_join()

@@ -171,7 +171,7 @@ class Story(Operator):
             command.kill()
         said = self.replace()
         contains(said, "Replaced the CA and the cluster's tokens")
-        assert re.search(r"needs a new line:\s+c2\n", said), said
+        assert re.search(r"needs a new join command:\s+c2\n", said), said
         load.finish()
         assert load.count > len(load.machines), load.count
 
