@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs docs/offline-ca.md and the mesh of docs/cluster.md against four machines with systemd.
+"""Runs docs/offline-ca.md and docs/cluster-mesh.md against four machines with systemd.
 
 The machines are those of e2e/machine.sh, each with a network of its own and the suite freshly
 installed. `ssh` and `scp` are scripts that enter them."""
