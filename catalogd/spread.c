@@ -80,6 +80,18 @@ leaderless_time(const struct catalogd *c)
 	return (NANOSECONDS(instant_now().ns - contact->last_contact));
 }
 
+static bool
+is_leaving(const struct catalogd *c)
+{
+	const struct member *m;
+
+	SERVERS_EACH(&c->leader.members, m)
+		if (slice_is(m->serf.name, c->daemon->config->node_name))
+			return (m->serf.status == MEMBER_LEAVING ||
+				m->serf.status == MEMBER_LEFT);
+	return (false);
+}
+
 /* A server that is cut off sees all others as failed, but its clients need
  * their addresses in order to leave it. */
 static bool
@@ -213,6 +225,7 @@ on_ready_servers(struct daemon *d, struct call *call, const void *request)
 		round_begin(c);
 	servers_list(c, &call->arena, &reply);
 	reply.share = s->share;
+	reply.is_leaving = is_leaving(c);
 	reply.leaderless = leaderless_time(c);
 	call_answer(call, &ready_servers_type, &reply);
 }

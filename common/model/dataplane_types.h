@@ -34,6 +34,7 @@
 #define READY_SERVERS(F)                                                       \
 	F(LIST, ready_server, servers, "Servers", RAFT_SERVERS_MAX, 0)         \
 	F(U64, _, share, "Share", 0, 0)                                        \
+	F(BOOL, _, is_leaving, "Leaving", 0, 0)                                \
 	F(DURATION, _, leaderless, "Leaderless", 0, 0)
 
 /* Message is a whole DNS message, and Source the IP address of the caller. */

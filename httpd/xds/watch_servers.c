@@ -1,7 +1,7 @@
 /*
  * WatchServers tells a client the servers that it may use. A client changes
  * servers when this call ends, so ending it is also how a server sends proxies
- * away: if it has more than its share, or if it has lost the leader.
+ * away: if it has more than its share, has lost the leader, or is leaving.
  *
  * The token is judged once. While there are calls, httpd asks catalogd for the
  * servers once a second, for all of them together.
@@ -77,6 +77,17 @@ leaderless_end(const struct server_watches *all, struct duration leaderless)
 			watch_end(w, "this server has no leader");
 }
 
+/* Clients move while this server still answers, because consul-dataplane drops
+ * the DNS questions of its pod while it has no server. */
+static void
+leaving_end(const struct server_watches *all)
+{
+	const struct watch *w;
+
+	TAILQ_FOREACH(w, &all->calls, link)
+		watch_end(w, "this server is leaving");
+}
+
 static void
 excess_end(struct server_watches *all, size_t share)
 {
@@ -130,7 +141,9 @@ on_servers(void *arg, const struct answer *answer)
 		return;
 	list_update(all, &ready, false);
 	list_update(all, &ready, true);
-	if (ready.leaderless.ns == 0)
+	if (ready.is_leaving)
+		leaving_end(all);
+	else if (ready.leaderless.ns == 0)
 		excess_end(all, ready.share);
 	else if (ready.servers.count > 1)
 		leaderless_end(all, ready.leaderless);

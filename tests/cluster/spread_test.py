@@ -15,8 +15,8 @@ from harness.xds_client import Envoy, connect
 SETTINGS = {"ports": {"grpc": 8502}, "connect": {"enabled": True}}
 
 
-def two_servers(f):
-    servers = [f.server("ours", name, "dc1", 2, **SETTINGS) for name in ("s1", "s2")]
+def two_servers(f, **more):
+    servers = [f.server("ours", name, "dc1", 2, **SETTINGS, **more) for name in ("s1", "s2")]
     settle(*servers)
     return servers
 
@@ -26,14 +26,14 @@ def addresses(*servers):
 
 
 def coming_and_going(f):
-    """the list follows the servers, and one that stops ends its calls"""
-    first, second = two_servers(f)
+    """the list follows the servers, and one that leaves ends its calls before it stops"""
+    first, second = two_servers(f, performance={"raft_multiplier": 2, "leave_drain_time": "5s"})
     with connect(first.host + ":8502") as one, connect(second.host + ":8502") as other:
         staying, leaving = ServerWatch(one), ServerWatch(other)
         for watch in staying, leaving:
             soon(watch.addresses, addresses(first, second))
         second.cli("leave")
-        soon(leaving.outcome, "UNAVAILABLE")
+        soon(lambda: leaving.end, "UNAVAILABLE: this server is leaving; use another server")
         soon(staying.addresses, [first.address])
         assert all(a != b for a, b in itertools.pairwise(staying.lists)), staying.lists
         restart_daemon(first, "httpd")
