@@ -32,14 +32,14 @@ MEASURED = {"telemetry": {"prometheus_retention_time": "1h", "disable_hostname":
 class SecuredCluster:
     """Three servers with gossip key, TLS and ACLs. Anybody may read the catalog."""
 
-    def __init__(self, f, multiplier=5, size=3):
-        self.f, self.multiplier = f, multiplier
+    def __init__(self, f, multiplier=5, size=3, kind="ours"):
+        self.f, self.multiplier, self.kind = f, multiplier, kind
         self.pool = ThreadPoolExecutor(16)
         self.certificates = os.path.join(f.folder, "certificates")
         words = ["tls", "init", "-dir=" + self.certificates, "-client=dc1/c", "-server=dc1/s"]
         subprocess.run([OURS, *words], check=True, capture_output=True)
         self.servers = [
-            f.server("ours", f"s{n + 1}", "dc1", size, **self.settings("s")) for n in range(size)
+            f.server(kind, f"s{n + 1}", "dc1", size, **self.settings("s")) for n in range(size)
         ]
         self.open_catalog()
         settle(*self.servers, token=MASTER)
@@ -66,7 +66,7 @@ class SecuredCluster:
         manage(self.servers[0], "PUT", "acl/token/" + ANONYMOUS, {"Policies": acls.links(policy)})
 
     def client(self, name, acl=None, **settings):
-        agent = self.f.client("ours", name, "dc1", **self.settings("c", **acl or {}), **settings)
+        agent = self.f.client(self.kind, name, "dc1", **self.settings("c", **acl or {}), **settings)
         self.wait_for_writes(agent)
         wait_for(
             f"{name} is in the catalog",

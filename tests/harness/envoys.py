@@ -86,11 +86,12 @@ class Envoy:
     """Started with the bootstrap of `connect envoy`, which gets `flags`."""
 
     OPTIONS = ("--disable-hot-restart", "--concurrency", "1", "--log-level", "warning")
+    bootstrapper = OURS  # the program that writes the bootstrap
 
     def __init__(self, stage, agent, name, which, secret, *flags):
         self.name, self.admin = name, next(PORTS)
         words = [
-            *(OURS, "connect", "envoy", "-bootstrap", "-envoy-version=1.36.2"),
+            *(self.bootstrapper, "connect", "envoy", "-bootstrap", "-envoy-version=1.36.2"),
             *(f"-http-addr={agent.address}:8500", f"-grpc-addr=https://{agent.address}:8503"),
             *(f"-grpc-ca-file={agent.settings['ca_file']}", f"-token={secret}"),
             f"-admin-bind=127.0.0.1:{self.admin}",

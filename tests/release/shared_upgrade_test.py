@@ -4,15 +4,18 @@
 import functools
 import itertools
 
+from rolling_upgrades import WRITES_A_STEP, check_writes
 from shared_releases import KEPT, WITH_SHARING, addresses, replace, replica, tell_apart
 
 from harness import sharing
+from harness.acls import MASTER
 from harness.cases import run_cases
 from harness.comparisons import same
 from harness.lookups import NOERROR, NXDOMAIN, lookup
 from harness.programs import release
 from harness.sampling import AnswerSampler
 from harness.sharing import get, put, register
+from harness.users import TolerantWriter
 from harness.waits import NotYet, settle, soon, wait_for
 
 TTL = "20s"
@@ -21,7 +24,7 @@ FIRST, SECOND = "192.0.2.11", "192.0.2.12"
 
 
 class Load:
-    """Registers instances, sends their heartbeats, and looks them up at every server."""
+    """Registers and looks up instances, sends heartbeats, and writes keys, at every server."""
 
     def __init__(self, servers):
         self.servers, self.turns, self.watcher = (
@@ -70,6 +73,7 @@ class Load:
         self.rounds += 1
 
     def begin(self):
+        self.writers = [TolerantWriter(server, 0.05, "w", "dc1") for server in self.servers]
         self.watcher.accompany(0.1, self.beat)
         for name, read in self.reads.items():
             self.watcher.watch(name, read, self.listed)
@@ -88,6 +92,8 @@ def step(load, server, kind):
     replace(load.servers, server, kind)
     for _ in load.servers:
         load.add_another()
+    for writer in load.writers:
+        writer.wait_for_writes(WRITES_A_STEP)
     load.check()
 
 
@@ -130,6 +136,8 @@ def upgrade(f, leader_place):
             # Until the last server is upgraded, the others may still go back.
             for place, kind in (0, "ours"), (1, "ours"), (0, earlier), (0, "ours"), (2, "ours"):
                 step(load, order[place], kind)
+            for writer in load.writers:
+                check_writes(writer, servers, MASTER)
             collides(load)
         finally:
             load.watcher.close()
@@ -137,12 +145,12 @@ def upgrade(f, leader_place):
 
 
 def leader_first(f):
-    """no instance is missing if the leader is upgraded first, and then replicas are told apart"""
+    """nothing is lost if the leader is upgraded first, and then replicas are told apart"""
     upgrade(f, 0)
 
 
 def leader_last(f):
-    """no instance is missing if the leader is upgraded last, and then replicas are told apart"""
+    """nothing is lost if the leader is upgraded last, and then replicas are told apart"""
     upgrade(f, 2)
 
 

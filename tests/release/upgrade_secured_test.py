@@ -7,52 +7,19 @@ import itertools
 import os
 import subprocess
 
+from rolling_upgrades import check_writes, levels, upgrade
+
 from harness import acls
-from harness.acls import MASTER, expect, manage, with_token
+from harness.acls import MASTER, expect, manage
 from harness.cases import run_cases
 from harness.comparisons import same
 from harness.init_folders import Folder, Machine
 from harness.programs import ROOT, binary, run
 from harness.users import TolerantWriter
-from harness.waits import NotYet, settle, soon, wait_for
+from harness.waits import settle, soon
 
 GOSSIP_KEY = "cg8StVXbQJ0gPvMd9o7yrg=="
-WRITES_A_STEP = 20
 RULES = 'key_prefix "w/" { policy = "write" }'
-
-
-def check_writes(writer, servers, secret):
-    """End the writes. Each of these servers must have all that were acknowledged."""
-    writer.finish()
-    path = with_token("/v1/kv/w/?keys&stale", secret)
-    for server in servers:
-        soon(lambda s=server: writer.acknowledged - set(s.get(path) or ()), set())
-    counts = f"{len(writer.acknowledged)} writes are on each server, and {writer.refused} failed"
-    print(f"# figure: through {writer.agent.name} to {writer.dc}, {counts}", flush=True)
-
-
-def has_no_fault(agent, secret):
-    flags = f"-http-addr={agent.host}:8500", f"-token={secret}"
-    done = subprocess.run([binary("ours"), "status", *flags], capture_output=True, text=True)
-    if done.returncode:
-        raise NotYet(done.stdout + done.stderr)
-    return True
-
-
-def upgrade(agent, neighbours, writers, secret):
-    """Restart an agent as this release. `neighbours` are all agents of its datacenter."""
-    agent.stop()
-    agent.kind = "ours"
-    agent.start()
-    settle(*neighbours, token=secret)
-    wait_for(f"a status without faults at {agent.name}", lambda: has_no_fault(agent, secret))
-    for writer in writers:
-        writer.wait_for_writes(WRITES_A_STEP)
-
-
-def levels(agent, secret, pool=""):
-    members = agent.get(with_token("/v1/agent/members" + pool, secret)) or ()
-    return {member["Tags"].get("level") for member in members}
 
 
 def from_init(f):

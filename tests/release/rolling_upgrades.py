@@ -1,0 +1,73 @@
+"""Upgrades one agent at a time, and checks that no write and no instance is lost."""
+
+import functools
+import subprocess
+
+from harness import sharing
+from harness.acls import with_token
+from harness.programs import binary
+from harness.sampling import AnswerSampler
+from harness.waits import NotYet, settle, soon, wait_for
+
+RELEASE_19_1 = "ac9a71c9"
+WRITES_A_STEP = 20
+
+
+class InstanceSampler(AnswerSampler):
+    """Requires these IDs in each answer that the agents give for a path below /v1/health/."""
+
+    def __init__(self, agents, path, wanted, secret):
+        super().__init__(0.1)
+        self.path, self.secret = f"health/{path}?passing", secret
+        self.names = [agent.name for agent in agents]
+        for agent in agents:
+            read = functools.partial(self.passing, agent)
+            soon(read, wanted)
+            self.watch(agent.name, read, wanted)
+
+    def passing(self, agent):
+        rows = sharing.get(agent, self.path, token=self.secret, caller=sharing.DIRECT)
+        return {row["Service"]["ID"] for row in rows}
+
+    def finish(self):
+        self.check(self.names)
+        self.stop()
+        print(f"# figure: {self.summary()}", flush=True)
+
+
+def check_writes(writer, servers, secret):
+    """End the writes. Each of these servers must have all that were acknowledged."""
+    writer.finish()
+    path = with_token("/v1/kv/w/?keys&stale", secret)
+    for server in servers:
+        soon(lambda s=server: writer.acknowledged - set(s.get(path) or ()), set())
+    counts = f"{len(writer.acknowledged)} writes are on each server, and {writer.refused} failed"
+    print(f"# figure: through {writer.agent.name} to {writer.dc}, {counts}", flush=True)
+
+
+def has_no_fault(agent, secret):
+    flags = f"-http-addr={agent.host}:8500", f"-token={secret}"
+    done = subprocess.run([binary("ours"), "status", *flags], capture_output=True, text=True)
+    if done.returncode:
+        raise NotYet(done.stdout + done.stderr)
+    return True
+
+
+def upgrade(agent, neighbours, writers, secret):
+    """Restart an agent as this release. `neighbours` are all agents of its datacenter."""
+    agent.stop()
+    agent.kind = "ours"
+    agent.start()
+    wait_for_return(agent, neighbours, writers, secret)
+
+
+def wait_for_return(agent, neighbours, writers, secret):
+    settle(*neighbours, token=secret)
+    wait_for(f"a status without faults at {agent.name}", lambda: has_no_fault(agent, secret))
+    for writer in writers:
+        writer.wait_for_writes(WRITES_A_STEP)
+
+
+def levels(agent, secret, pool=""):
+    members = agent.get(with_token("/v1/agent/members" + pool, secret)) or ()
+    return {member["Tags"].get("level") for member in members}

@@ -1,0 +1,108 @@
+#!/usr/bin/env python3
+"""Upgrades a cluster that the commands of 19.1.0 have enrolled, one agent at a time, under load."""
+
+import json
+import re
+import shlex
+import shutil
+from pathlib import Path
+
+from rolling_upgrades import RELEASE_19_1, InstanceSampler, check_writes, levels, wait_for_return
+
+from harness import sharing
+from harness.agents import Agent
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.programs import BUILD, release, run
+from harness.supervisors import PROGRAMS
+from harness.users import TolerantWriter
+from harness.waits import settle, soon, wait_for
+
+
+class Machine(Agent):
+    """Has its own copy of a release's programs, and the configuration that `enroll` writes."""
+
+    def __init__(self, f, name, source):
+        self.programs, self.etc = Path(f.folder, name + ".bin"), Path(f.folder, name + ".d")
+        address = f.network.address(f.first + len(f.agents))
+        super().__init__(str(self.programs / "proconsul"), name, address, f.folder, ())
+        self.programs.mkdir()
+        self.install(source)
+        f.agents.append(self)
+
+    def install(self, source):
+        for program in PROGRAMS:
+            if (source / program).exists():
+                draft = shutil.copy(source / program, self.programs / "draft")
+                draft.rename(self.programs / program)
+
+    def command(self):
+        settings = f"""
+            addresses {{ http = "{self.address}", dns = "{self.address}", grpc = "{self.address}" }}
+            retry_interval = "1s", restart_grace = "5m"
+            performance {{ leave_drain_time = "1s" }}"""
+        return [self.kind, "agent", f"-config-dir={self.etc}", "-hcl=" + settings]
+
+    def enroll(self, *words, status=0):
+        own = f"-config-dir={self.etc}", "-data-dir=" + self.data, "-name=" + self.name
+        return run(self.kind, "enroll", *words, *own, "-bind=" + self.address, status=status)
+
+    def join(self, flags):
+        self.enroll("join", *shlex.split(flags), "-no-start")
+        self.start()
+        wait_for(f"{self.name} joins", lambda: self.get("/v1/status/leader"))
+        return self
+
+
+def enrolled(f):
+    """no write, instance or lock is lost, and the join command of 19.1.0 keeps working"""
+    earlier, folder = Path(release(RELEASE_19_1)).parent, Path(f.folder, "cluster")
+    first = Machine(f, "s1", earlier)
+
+    def as_operator(command):
+        return run("sh", "-c", f". {folder}/admin/env && {command}").strip()
+
+    def call(agent, method, path, body=None):
+        return sharing.call(agent, method, path, body, token=secret, caller=sharing.DIRECT)
+
+    first.enroll("create", f"-dir={folder}", status=2)
+    first.start()
+    said = first.enroll("create", f"-dir={folder}")
+    for_servers, for_clients = re.findall(r"enroll join (-.*)", said)
+    secret = as_operator("printenv CONSUL_HTTP_TOKEN")
+    servers = [first, *(Machine(f, name, earlier).join(for_servers) for name in ("s2", "s3"))]
+    clients = [Machine(f, name, earlier).join(for_clients) for name in ("c1", "c2")]
+    settle(*f.agents, token=secret)
+    same(levels(first, secret), {"20"})
+
+    for agent in f.agents:
+        call(agent, "PUT", "agent/service/register", sharing.beating(agent.name))
+    sampler = InstanceSampler(f.agents, "service/web", {a.name for a in f.agents}, secret)
+    session = call(clients[0], "PUT", "session/create")["ID"]
+    same(call(clients[0], "PUT", "kv/lock?acquire=" + session), True)
+    writers = [TolerantWriter(client, 0.02, "w", "dc1", secret) for client in clients]
+
+    for agent in clients[0], *servers, clients[1]:
+        agent.install(BUILD)
+        run(agent.kind, "restart", "-in-turn", "-run-dir=" + agent.find_run_dir())
+        wait_for_return(agent, f.agents, writers, secret)
+        if agent is servers[1]:
+            Machine(f, "during", BUILD).join(for_clients)
+    soon(lambda: levels(first, secret), {"21"})
+    same([writer.refused for writer in writers], [0, 0])
+
+    # Only a restart of the whole agent replaces its launcher.
+    clients[0].stop()
+    clients[0].start()
+    wait_for_return(clients[0], f.agents, writers, secret)
+    Machine(f, "after", earlier).join(for_clients)
+
+    machines = json.loads(as_operator(first.kind + " enroll list -format=json"))
+    same({machine["Name"] for machine in machines}, {agent.name for agent in f.agents})
+    same(call(first, "GET", "kv/lock")[0].get("Session"), session)
+    sampler.finish()
+    for writer in writers:
+        check_writes(writer, servers, secret)
+
+
+run_cases(enrolled)
