@@ -298,7 +298,9 @@ endpoint_open(struct edge *e)
 	} else
 		e->endpoint = nn_connect(e->socket, url);
 	if (e->endpoint < 0)
-		fatal("cannot open edge %s: %s", e->path, strerror(errno));
+		fatal("cannot %s the Unix socket %s: %s",
+		    e->config.is_binder ? "listen on" : "connect to", e->path,
+		    strerror(errno));
 }
 
 static void
@@ -411,7 +413,8 @@ edge_new(const struct edge_config *config)
 	struct edge *e = xcalloc(1, sizeof(*e));
 
 	if (strlen(config->path) >= sizeof(e->path))
-		fatal("edge path too long: %s", config->path);
+		fatal(
+		    "the path of a Unix socket is too long: %s", config->path);
 	e->config = *config;
 	memcpy(e->path, config->path, strlen(config->path) + 1);
 	e->config.path = e->path;

@@ -165,7 +165,7 @@
 	X(RESTORE_ERASED, "restore-erased", WARNING, "RestoreErased", " has undone a restore that did not finish", \
 	    "A leader has lost its quorum while it restored a snapshot. The restore was answered with an error, and the server has returned to the cluster's data. The warning ends after 15 minutes.", \
 	    "Restore the snapshot again if it is still wanted. See 'Restoring all data' in proconsul help backup.") \
-	X(DROPPED, "server-dropped", WARNING, "ServerDropped", " misses a server", \
+	X(DROPPED, "server-dropped", WARNING, "ServerDropped", " reports a server that was removed from Raft", \
 	    "Autopilot has dropped a dead server from Raft, and that server has not returned, been replaced by another voter, or been removed by an operator.", \
 	    "Start that server again, or repair its network. See 'A server cannot be reached' in proconsul help troubleshooting.") \
 	X(KEPT_OUT, "server-kept-out", WARNING, "ServerKeptOut", " keeps a server out of Raft", \

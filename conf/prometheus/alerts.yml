@@ -35,7 +35,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not give its metrics"
+          summary: "Prometheus cannot scrape {{ $labels.instance }}"
           description: Run proconsul status there. If the machine is gone for good, remove it from targets.json.
 
       - alert: ProconsulAgentCutOff

@@ -63,7 +63,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, dc: a, instance: c1, job: proconsul}
             exp_annotations:
-              summary: c1 does not give its metrics
+              summary: Prometheus cannot scrape c1
               description: Run proconsul status there. If the machine is gone for good, remove it from targets.json.
 
   - name: an agent is cut off only while there is a leader

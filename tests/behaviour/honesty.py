@@ -76,7 +76,7 @@ def bad_advice(said, servers, lost, has_acls):
         if re.search("force-leave|Replace a dead server", advice):
             blamed = [name for name in {*servers, *lost} if names(line, name)] or lost
             is_bad |= bool(healthy) and (said.agent in lost or not {*blamed} & {*lost})
-        if re.search(r"peers\.json|(?<!is dead' in proconsul )help recovery", advice):
+        if re.search(r"peers\.json|(?<!dead server' in proconsul )help recovery", advice):
             is_bad |= len(healthy) > len(servers) / 2
         if is_bad:
             found.append(f"{said.agent} advises badly: {line} => {advice}")

@@ -88,7 +88,7 @@ def is_bad(line, advice, lost=(), has_acls=True):
 
 
 def only_a_lost_agent_may_be_removed():
-    for advice in "Use force-leave.", "See 'A server is\n  dead' in proconsul help recovery.":
+    for advice in "Use force-leave.", "See 'Replace a dead\n  server' in proconsul help recovery.":
         assert not is_bad("s2 is silent", advice, ["s2"])
         for lost in [], ["s3"], ["s2", "c5"]:
             assert is_bad("s2 is silent", advice, lost)

@@ -36,7 +36,8 @@ def cluster(f):
 
 
 def naming(server):
-    return rf". misses a server: {server.name} was dead, and autopilot dropped it at 2\S+Z"
+    cause = rf"{server.name} was dead, and autopilot dropped it at 2\S+Z"
+    return f". reports a server that was removed from Raft: {cause}"
 
 
 def drop(dead, witness):
