@@ -156,7 +156,7 @@
 	X("enroll replace",            enroll_replace_spec,                    \
 	    "Replaces the CA, the cluster's tokens or the gossip key")         \
 	X("enroll token create",       enroll_token_create_spec,               \
-	    "Creates a join token, and prints its line")                       \
+	    "Creates a join token, and its join command")                      \
 	X("enroll token list",         enroll_token_list_spec,                 \
 	    "Lists the join tokens")                                           \
 	X("enroll token revoke",       enroll_token_revoke_spec,               \
@@ -314,7 +314,7 @@
 	    "  The authority that signs the certificates of services.")        \
 	X("daemon",        "Sends signals to the daemons of this machine",     \
 	    "  For service managers, and for callers without a token.")        \
-	X("enroll",        "Sets up a secured cluster, one line a machine",    \
+	X("enroll",        "Sets up a secured cluster, and adds machines",     \
 	    "  Begin with `enroll create` on the first server.")               \
 	X("enroll token",  "Manages join tokens",                              \
 	    "  A join token lets new machines enroll until it expires.")       \
