@@ -15,9 +15,8 @@
 
 #define REVIEW_INTERVAL SECONDS(1)
 #define READ_INTERVAL	SECONDS(9) /* the pulse rounds it up to 10 s */
-#define READ_IF_FAILED                                         \
-	SECONDS(3) /* while gossip has lately called us failed \
-		    */
+/* While gossip has lately called us failed. */
+#define READ_IF_FAILED	  SECONDS(3)
 #define FAILED_LATELY	  SECONDS(60)
 #define READ_DEADLINE	  SECONDS(10) /* catalogd tries for 7 s */
 #define READ_PAUSE_MAX	  SECONDS(12)

@@ -20,9 +20,8 @@
 #define CA_LOG	     "agent.server.connect"
 #define CA_PROVIDER  "consul"
 #define CA_NOT_READY "the Connect CA is not initialized yet"
-#define CA_DRIFT_S                                                \
-	60 /* certificates begin so much earlier, for slow clocks \
-	    */
+/* Certificates begin so much earlier, for slow clocks. */
+#define CA_DRIFT_S 60
 #define CA_ONLY_LEAVES                                                      \
 	"the root of the primary datacenter has pathlen:0, so a secondary " \
 	"datacenter cannot issue valid leaves"

@@ -14,11 +14,10 @@
 #define GUESS_FACTOR	  8   /* by which rows may be larger than their entry */
 #define COPIED_BYTES_MAX \
 	1024 /* from a service to each check, without a trial */
-#define SMALL_BYTES_MAX                                                    \
-	16384		    /* of an entry of a rare type, without a trial \
-			     */
-#define LOCK_BYTES_MAX 4096 /* that a lock may take from the reserve */
-#define OUTPUT_CUT     " ... (cut: limits.state_max_bytes is exceeded)"
+/* Of an entry of a rare type, without a trial. */
+#define SMALL_BYTES_MAX 16384
+#define LOCK_BYTES_MAX	4096 /* that a lock may take from the reserve */
+#define OUTPUT_CUT	" ... (cut: limits.state_max_bytes is exceeded)"
 
 /* Returns the size that a write with this claim may not pass. The write of data
  * that crosses the quota needs a part of the reserve too. */

@@ -35,11 +35,10 @@ static const struct {
 
 /* Sets of the rows above, as bits. The key of a leaf is always of ECDSA. */
 #define CIPHERS_ECDSA 0x1fU
-#define CIPHERS_DEFAULT                                                   \
-	0x07U		   /* of these, the ones that Envoy has by itself \
-			    */
-#define CIPHERS_CBC  0x18U /* and the ones that work before TLS 1.2 */
-#define CIPHER_COUNT COUNT_OF(ciphers)
+/* Of these, the ones that Envoy has by itself. */
+#define CIPHERS_DEFAULT 0x07U
+#define CIPHERS_CBC	0x18U /* and the ones that work before TLS 1.2 */
+#define CIPHER_COUNT	COUNT_OF(ciphers)
 
 static enum version
 version_of(struct slice name, enum version usual)

@@ -32,11 +32,10 @@
 #include "common/daemon/notify.h"
 #include "place.h"
 
-#define RESTART_DELAY_STEP                                \
-	MILLISECONDS(50) /* doubles with each quick death \
-			  */
-#define RESTART_DELAY_MAX MILLISECONDS(400)
-#define WATCHDOG_TIME	  SECONDS(20)
+/* Doubles with each quick death. */
+#define RESTART_DELAY_STEP MILLISECONDS(50)
+#define RESTART_DELAY_MAX  MILLISECONDS(400)
+#define WATCHDOG_TIME	   SECONDS(20)
 /* A check that is later than this means that the launcher itself hung. */
 #define WATCHDOG_LATE SECONDS(2)
 /* A daemon that is ready sends one datagram per half watchdog period, and two

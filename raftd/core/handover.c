@@ -17,10 +17,9 @@
 #include "core.h"
 
 #define LOOK_AGAIN MILLISECONDS(2) /* for a follower with the whole log */
-#define OFFER_AGAIN                                               \
-	MILLISECONDS(200) /* an heir needs an fsync and a message \
-			   */
-#define OFFERS_FOR SECONDS(2)
+/* An heir needs an fsync and a message. */
+#define OFFER_AGAIN MILLISECONDS(200)
+#define OFFERS_FOR  SECONDS(2)
 
 #define SLOW_WRITES  3	/* in a row, before the leader hands over */
 #define FASTER_TIMES 4	/* a faster follower needs a quarter of our time */

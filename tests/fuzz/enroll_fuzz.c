@@ -35,9 +35,8 @@ enum setting {
 	WITHOUT_WAN = 1 << 10,
 };
 
-#define LIVENESS_SHIFT                                         \
-	14 /* the two highest bits are an enum enroll_liveness \
-	    */
+/* The two highest bits are an enum enroll_liveness. */
+#define LIVENESS_SHIFT 14
 
 static const struct join_token *
 token_make(unsigned settings, struct arena *arena)
