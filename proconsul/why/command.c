@@ -69,25 +69,28 @@ report_get(struct run *run, struct facts *f, uint16_t type)
 	return (r);
 }
 
+/* The facts are in the arena, because the report points into them. */
 static struct report
 call_report_get(struct run *run, struct slice caller, struct slice dialed)
 {
-	struct call_facts c = { .caller.service = caller,
-		.callee.argument = dialed };
+	struct call_facts *c = arena_alloc(&run->arena, sizeof(*c));
 	struct report r = { .name = dialed,
 		.caller = caller,
 		.verdict = SLICE(VERDICT_UNKNOWN) };
-	bool has_agent = why_get_agent(run, &c.caller), needs_token;
+	bool has_agent, needs_token;
 
+	c->caller.service = caller;
+	c->callee.argument = dialed;
+	has_agent = why_get_agent(run, &c->caller);
 	if (has_agent)
-		why_get_as_root(run, &c.caller);
-	if (has_agent && why_get_call(run, &c)) {
-		r = call_report_of(&c, &run->arena);
-		needs_token = facts_lack_rights(&c.caller);
+		why_get_as_root(run, &c->caller);
+	if (has_agent && why_get_call(run, c)) {
+		r = call_report_of(c, &run->arena);
+		needs_token = facts_lack_rights(&c->caller);
 	} else {
 		needs_token = response_status_in(&run->why) == 403;
-		why_note(run, &c.caller, "Could not examine the call");
-		r.unknown = c.caller.unknown;
+		why_note(run, &c->caller, "Could not examine the call");
+		r.unknown = c->caller.unknown;
 	}
 	if (needs_token)
 		why_advise_token(run, &r);

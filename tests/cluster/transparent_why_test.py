@@ -44,6 +44,7 @@ def expect(server, words, wanted, token=MASTER):
 
     def told():
         done = server.cli("why", "-token=" + token, "-format=json", *words.split())
+        assert done.stdout, f"exit status {done.returncode}: {done.stderr}"
         report = json.loads(done.stdout)
         same(done.returncode, STATUS[report["Verdict"]])
         causes = [one["Cause"] for one in report["Findings"] if one["Cause"] != "proxy-unserved"]
