@@ -3,6 +3,10 @@
 
 CHURN_MINUTES sets the duration. The first quarter fills the history and the caches, so the last
 quarter is compared with the second.
+
+A leak shows in the allocated bytes of one agent. Resident memory is compared only as a sum:
+a busy daemon keeps up to 8 MiB of freed pages (common/base/trim.c), and these gather at whichever
+server answers the client.
 """
 
 import collections
@@ -26,6 +30,11 @@ ROUND_SECONDS, ROUNDS_A_LEADER, LIFETIME_ROUNDS, PATIENCE = 10, 60, 5, 120
 LASTING_PODS, PODS_A_ROUND, SERVICES, UPSTREAMS, PORT = 40, 4, 20, 5, 8503
 KEYS, VALUE_BYTES = 16, 16384
 MORE_MEMORY, MORE_MIB, MORE_FILES = 1.05, 1, 5
+
+
+class Size(collections.namedtuple("Size", "resident allocated files")):
+    def __str__(self):
+        return f"{self.resident:.1f} MiB ({self.allocated:.1f} allocated), {self.files:.0f} files"
 
 
 class MeshCluster(SecuredCluster):
@@ -83,7 +92,9 @@ def keys_write(undo, agent, number):
 def size_of(agent):
     pids = agent.pids()
     files = sum(len(list(pathlib.Path(f"/proc/{pid}/fd").iterdir())) for pid in pids)
-    return memory_mib(pids)[1], files
+    gauges = manage(agent, "GET", "agent/metrics")["Gauges"]
+    [allocated] = (g["Value"] for g in gauges if g["Name"].endswith("runtime.alloc_bytes"))
+    return Size(memory_mib(pids)[1], allocated / 2**20, files)
 
 
 def churn(cluster, client):
@@ -101,16 +112,19 @@ def churn(cluster, client):
                 rounds.popleft().close()
             sizes = [size_of(agent) for agent in (*cluster.servers, client)]
             if number % ROUNDS_A_LEADER == 1:
-                words = [f"{memory:.1f} MiB and {files} files" for memory, files in sizes]
-                print(f"# round {number}: {', '.join(words)}", flush=True)
+                print(f"# round {number}: {'; '.join(map(str, sizes))}", flush=True)
                 manage(server, "POST", "operator/raft/transfer-leader")
             yield sizes
             time.sleep(max(0, begun + ROUND_SECONDS - time.monotonic()))
 
 
-def totals(samples):
-    """Returns the medians of all agents' memory and files together, since leaders change."""
-    return [statistics.median(sum(size[n] for size in row) for row in samples) for n in (0, 1)]
+def combined(how, sizes):
+    return Size(*map(how, zip(*sizes, strict=True)))
+
+
+def medians(samples):
+    """Returns the usual size of each agent."""
+    return [combined(statistics.median, sizes) for sizes in zip(*samples, strict=True)]
 
 
 def level(f):
@@ -124,13 +138,13 @@ def level(f):
         samples = list(churn(cluster, client))
         lasting.wait(limit=PATIENCE)
     quarter = len(samples) // 4
-    (memory, files), late = totals(samples[quarter : 2 * quarter]), totals(samples[-quarter:])
-    print(
-        f"# figure: in {len(samples)} rounds, four agents went from {memory:.1f} to "
-        f"{late[0]:.1f} MiB, and from {files:.0f} to {late[1]:.0f} open files"
-    )
-    assert late[0] <= memory * MORE_MEMORY + MORE_MIB, "the memory has grown"
-    assert late[1] <= files + MORE_FILES, "more files are open"
+    early, late = medians(samples[quarter : 2 * quarter]), medians(samples[-quarter:])
+    before, after = combined(sum, early), combined(sum, late)
+    print(f"# figure: in {len(samples)} rounds, four agents went from {before} to {after}")
+    for old, new in zip(early, late, strict=True):
+        assert new.allocated <= old.allocated * MORE_MEMORY + MORE_MIB, f"from {old} to {new}"
+    assert after.resident <= before.resident * MORE_MEMORY + MORE_MIB, "the memory has grown"
+    assert after.files <= before.files + MORE_FILES, "more files are open"
 
 
 run_cases(level)
