@@ -21,7 +21,6 @@
 #include "common/daemon/listen_given.h"
 #include "common/log/log.h"
 #include "conn.h"
-#include "conn_arrivals.h"
 #include "http2_library.h"
 #include "httpd/httpd.h"
 

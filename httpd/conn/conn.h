@@ -70,6 +70,9 @@ void conns_add(
  * was closed for that reason. */
 bool conns_add_grpc(
     struct conns *, int fd, const struct sockaddr_storage *peer, bool is_tls);
+/* Returns whether many handshakes wait for httpd, or so many connections of
+ * gRPC have no call yet that further ones would soon displace them. */
+bool conns_are_crowded(struct conns *);
 /* Close the connection that has waited for its client longest, if there is one.
  * Returns whether that has harmed its client. */
 enum room conns_make_room(struct conns *);

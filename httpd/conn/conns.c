@@ -8,7 +8,6 @@
 #include "common/base/limits.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
-#include "conn_arrivals.h"
 #include "conn_state.h"
 #include "http2.h"
 
