@@ -34,7 +34,7 @@ struct amending {
 	struct state *to;	     /* lent */
 	struct state backup;	     /* a copy of `to` as it was */
 	uint64_t known;		     /* see ancestry_join() */
-	struct names newer, added, dropped;
+	struct names newer, replaced, added, dropped;
 	size_t dropped_join_tokens, retired_tokens;
 };
 
@@ -68,6 +68,16 @@ has_machine(const struct amending *a, const struct state *s,
 
 	return (found != NULL && !found->is_removed &&
 		slice_equal(found->digest, m->digest));
+}
+
+/* Returns whether a state has any machine of this name that is not removed. */
+static bool
+has_name(const struct amending *a, const struct state *s, struct slice name)
+{
+	const struct enrolled_machine *found =
+	    machine_find(s, &a->to->arena, name);
+
+	return (found != NULL && !found->is_removed);
 }
 
 /* --- What the backup loses. --- */
@@ -104,7 +114,7 @@ machines_drop(struct amending *a)
 			names_add(&a->added, m);
 			continue;
 		}
-		if (!has_machine(a, a->present, m))
+		if (!has_name(a, a->present, m->name))
 			names_add(&a->dropped, m);
 		/* A machine that has enrolled again has a new token. */
 		if (!has_machine(a, a->present, m) ||
@@ -294,8 +304,10 @@ tokens_keep(struct amending *a, const struct belonging *b)
 	STATE_EACH(present, ORDER_MACHINES, SLICE(""), row) {
 		const struct enrolled_machine *m = MACHINE_OF(row);
 
-		if (!has_machine(a, &a->backup, m))
+		if (!has_name(a, &a->backup, m->name))
 			names_add(&a->newer, m);
+		else if (!has_machine(a, &a->backup, m))
+			names_add(&a->replaced, m);
 		token_keep(
 		    a, acl_find(present, ACL_TOKENS, m->accessor_id), true);
 	}
@@ -332,6 +344,8 @@ tell(struct amending *a, struct buf *out)
 	    AMENDED_PREFIX "kept the present machines and join tokens, the "
 			   "cluster's own ACL tokens, and yours\n");
 	names_tell(&a->newer, "kept machines that the snapshot lacks", out);
+	names_tell(&a->replaced,
+	    "kept machines that have replaced one of the same name", out);
 	names_tell(&a->added,
 	    "added machines of the snapshot that these servers never knew",
 	    out);
