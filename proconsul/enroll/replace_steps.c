@@ -155,6 +155,17 @@ sites_read(struct round *d)
 	return (true);
 }
 
+/* The cluster cannot see a server's files, so it asks for `enroll accept` until
+ * the agent has loaded them. Returns a reason that names both causes. */
+static struct slice
+reason_complete(struct round *d, struct slice why)
+{
+	if (!slice_is(why, "it needs `enroll accept`"))
+		return (why);
+	return (arena_printf(&d->run.arena,
+	    "%.*s, or only a reload if you have run that", SLICE_ARGS(why)));
+}
+
 static void
 machines_add(struct round *d, const struct site *s)
 {
@@ -167,7 +178,7 @@ machines_add(struct round *d, const struct site *s)
 				? all->items[i].key
 				: arena_printf(&d->run.arena, "%.*s in %s",
 				      SLICE_ARGS(all->items[i].key), s->name),
-			    all->items[i].value);
+			    reason_complete(d, all->items[i].value));
 	d->waiting_count += s->report.waiting_count - all->count;
 }
 
@@ -221,7 +232,10 @@ step_print(struct round *d, enum trust_step step)
 	    admin);
 	for (size_t i = 0; i < d->site_count; i++)
 		servers_print(d, &d->sites[i]);
-	printf("\n");
+	printf("These commands assume that each server has its configuration "
+	       "in %s,\nas the first one had. If a server uses another "
+	       "folder, give that as -config-dir.\n\n",
+	    d->owner->folder.config_dir);
 }
 
 static void

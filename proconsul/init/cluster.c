@@ -314,7 +314,7 @@ cluster_remove(struct init *init, const char *name)
 		    run, "Error removing %s; run this again", m->name));
 	if (folders_delete(init, m) || record_plan(init) || outputs_write(init))
 		return (1);
-	printf("==> Removed %s from the cluster, the record and the folders\n",
-	    m->name);
+	printf("==> Removed %s from the cluster, and from the files in %s/\n",
+	    m->name, init->folder);
 	return (0);
 }

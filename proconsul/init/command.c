@@ -27,11 +27,11 @@
 	    "Domain of the cluster; consul by default. Later runs remember "   \
 	    "it.")                                                             \
 	F(BOOL, changes_key, "new-gossip-key", "", false,                      \
-	    "Replace the gossip key in the running cluster, the record and "   \
-	    "the folders.")                                                    \
+	    "Replace the gossip key in the running cluster, and save the "     \
+	    "new key in the folder that -dir names.")                          \
 	F(TEXT, removed, "remove", "name", NULL,                               \
 	    "Take a machine that is not alive out of the running cluster, "    \
-	    "the record and the folders.")                                     \
+	    "and delete its files from the folder that -dir names.")           \
 	F(BOOL, renews, "renew", "", false,                                    \
 	    "Make all certificates anew, also if they have expired. The "      \
 	    "cluster need not answer.")                                        \

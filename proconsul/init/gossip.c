@@ -1,5 +1,5 @@
 /*
- * Keeps the gossip key of the cluster, the record and the folders the same; see
+ * Keeps the gossip key in the operator's folder the same as the cluster's; see
  * init.h. A new key is in the record, as the next one, before it is anywhere
  * else. Each later step may be repeated, so the next run finishes a change.
  */
@@ -76,9 +76,10 @@ gossip_key_change(struct init *init)
 		return (run_fail(run, "Error changing the gossip key"));
 	if (change_end(init) != 0)
 		return (1);
-	printf("==> Changed the gossip key in the cluster, the record and the "
-	       "folders\n"
+	printf("==> Changed the gossip key in the cluster, and saved it in "
+	       "%s/\n"
 	       "Agents that run have it. Any other %s.\n",
+	    init->folder,
 	    init->is_of_enroll ? "must run `enroll join` again"
 			       : "needs a new copy of its folder");
 	return (0);
@@ -102,7 +103,8 @@ gossip_key_follow(struct init *init)
 	init->next_key = arena_text(&run->arena, doc_first(used)->key);
 	if (folders_save(init) || change_end(init))
 		return (1);
-	printf("==> The cluster uses another gossip key; the record and the "
-	       "folders now have it\n");
+	printf("==> The cluster uses another gossip key; it is now saved in "
+	       "%s/\n",
+	    init->folder);
 	return (0);
 }

@@ -152,7 +152,8 @@ class Story(Operator):
     def replaces(self):
         """one command on each server finishes it, after kill -9 too, and no request fails"""
         load = Load([*self.servers, self.c1], self.app)
-        said = self.waits_for("s3: it needs `enroll accept`")
+        said = self.waits_for("s3: it needs `enroll accept`, or only a reload")
+        contains(said, f"assume that each server has its configuration in {self.s1.etc},")
         same(len(re.findall(r"ssh root@\S+ proconsul enroll accept .*<", said)), 3)
         assert all(self.admits(m, f) for m in (self.s1, self.c1) for f in (self.old, self.admin))
         contains(self.accept(self.c1, status=1), "Clients need no command")
@@ -171,6 +172,7 @@ class Story(Operator):
             command.kill()
         said = self.replace()
         contains(said, "Replaced the CA and the cluster's tokens")
+        contains(said, f"Changed the gossip key in the cluster, and saved it in {self.folder}/\n")
         assert re.search(r"needs a new join command:\s+c2\n", said), said
         load.finish()
         assert load.count > len(load.machines), load.count
