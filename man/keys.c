@@ -165,6 +165,12 @@ key_fate_print(const struct config_doc *doc)
 		puts("Applied on reload.");
 		return;
 	}
+	/* See is_reloadable_list() in common/config/config_changes.c. */
+	if (slice_is_among(
+		slice_of_text(doc->path), "retry_join retry_join_wan")) {
+		puts("Only a change of a provider needs a restart of gossipd.");
+		return;
+	}
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
 		if (doc->daemons == 1U << id) {
 			printf("Needs a restart of %s.\n", daemon_name(id));
