@@ -43,6 +43,49 @@ script_user_warn(struct run *run, struct slice user)
 		    say_text(&run->arena, user));
 }
 
+static bool
+is_script(struct slice_list args, struct duration interval)
+{
+	return (args.count > 0 && interval.ns > 0);
+}
+
+static bool
+service_has_script(const struct service_definition *service)
+{
+	for (size_t i = 0; i < service->checks.count; i++)
+		if (is_script(service->checks.items[i].script_args,
+			service->checks.items[i].interval))
+			return (true);
+	return (service->connect != NULL &&
+		service->connect->sidecar_service != NULL &&
+		service_has_script(service->connect->sidecar_service));
+}
+
+static bool
+has_script(const struct config *config)
+{
+	for (size_t i = 0; i < config->check_count; i++)
+		if (is_script(config->checks[i].script_args,
+			config->checks[i].interval))
+			return (true);
+	for (size_t i = 0; i < config->service_count; i++)
+		if (service_has_script(&config->services[i]))
+			return (true);
+	return (false);
+}
+
+/* This is no error, as in Consul, because a flag may enable scripts. */
+static void
+scripts_warn(const struct config *config)
+{
+	if (!config->keys.enable_script_checks &&
+	    !config->keys.enable_local_script_checks && has_script(config))
+		say_error("Warning: a check has args, but these files do not "
+			  "enable script checks. The agent refuses a script "
+			  "check unless enable_local_script_checks is set, in "
+			  "a file or by its flag");
+}
+
 static int
 validate_work(struct run *run, const void *options)
 {
@@ -67,6 +110,7 @@ validate_work(struct run *run, const void *options)
 	for (i = 0; i < config->warning_count; i++)
 		say_error("%s", config->warnings[i]);
 	script_user_warn(run, config->keys.script_user);
+	scripts_warn(config);
 	config_free(config);
 	if (!o->is_quiet)
 		puts("Configuration is valid!");

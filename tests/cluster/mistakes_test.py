@@ -5,6 +5,7 @@ import json
 from pathlib import Path
 
 from harness.cases import run_cases
+from harness.programs import PROGRAM, run
 from harness.waits import wait_for
 
 # The token matters: a daemon gets such a file from the reader without its lines.
@@ -135,10 +136,28 @@ def useless_files_are_named(f):
         assert ("is not in /etc/passwd" in done.stderr) == (user == "nosuchuser"), done
 
 
+def disabled_scripts_are_named(f):
+    """validate warns of a script check unless scripts are enabled, and succeeds"""
+    file = Path(f.folder, "agent.hcl")
+    script = 'check { name = "c", args = ["true"], interval = "1s" }'
+    for text, warns in (
+        (script, True),
+        (f'service {{ name = "a", {script} }}', True),
+        (f'service {{ name = "a", connect {{ sidecar_service {{ {script} }} }} }}', True),
+        (f"enable_local_script_checks = true\n{script}", False),
+        (f"enable_script_checks = true\n{script}", False),
+        ('service { name = "a", check { ttl = "1s" } }', False),
+    ):
+        file.write_text(f'data_dir = "data"\nbind_addr = "127.0.0.1"\n{text}')
+        said = run(PROGRAM, "validate", file)
+        assert ("do not enable script checks" in said) == warns, (text, said)
+
+
 if __name__ == "__main__":
     run_cases(
         start_names_the_line,
         reload_names_the_line,
         register_names_the_line,
         useless_files_are_named,
+        disabled_scripts_are_named,
     )
