@@ -216,7 +216,8 @@ def steps_run(tap, mesh):
         pod.stop()
 
 
-def main(kind):
+def main(kind, *further):
+    """`further` are cases that set up all that they need."""
     for which in OLDEST, NEWEST:
         program(which)  # while there is a network
     with Tap() as tap:
@@ -229,3 +230,5 @@ def main(kind):
         for first, has_client in (1, False), (11, True):
             with Federation(network.Loopback(AGENTS), first) as f:
                 steps_run(tap, TransparentMesh(f, kind, has_client))
+        for case in further:
+            tap.test(case.__doc__, case)
