@@ -13,7 +13,7 @@
 #define NOTICED_IN SECONDS(30)
 #define FLAP_APART SECONDS(120)
 #define FLAP_LASTS SECONDS(60)
-#define NAMED_MAX  10 /* nodes, for each kind of warning */
+#define NAMED_MAX  10 /* failed nodes, and nodes for each kind of warning */
 
 /* `at` is 0 for something that has not happened. */
 static bool
@@ -68,6 +68,24 @@ misleading_add(
 	status_add(s, arena, warning);
 }
 
+/* Count a failed node. All are named or none, since a part of a long list would
+ * suggest that a node which it lacks is alive. */
+static void
+failed_add(
+    const struct serf_member *m, struct agent_status *s, struct arena *arena)
+{
+	struct slice_list *names = &s->failed_names;
+
+	if (++s->failed_nodes > NAMED_MAX) {
+		*names = (struct slice_list){ 0 };
+		return;
+	}
+	if (names->items == NULL)
+		names->items =
+		    arena_array(arena, NAMED_MAX, sizeof(*names->items));
+	names->items[names->count++] = arena_copy(arena, m->name);
+}
+
 static bool
 is_seen(const struct member *m, const struct call *call)
 {
@@ -119,7 +137,7 @@ failures_judge(struct members *all, const struct call *call, struct instant now,
 		alive += m->serf.status == MEMBER_ALIVE;
 		if (m->serf.status != MEMBER_FAILED)
 			continue;
-		s->failed_nodes++;
+		failed_add(&m->serf, s, arena);
 		if (is_recent(all, m, s, now)) {
 			recent++;
 			first = instant_min(first, m->failed_at);

@@ -146,7 +146,8 @@
 /* Unknown says what could not be found out, and why. OlderServers counts those
  * of Consul and of earlier releases, which raise no conditions. OlderLeader
  * says that the leader is too old to give evidence of writes. FailedNodes counts
- * the failed members of the gossip pool that the token may see. */
+ * the failed members of the gossip pool that the token may see, and FailedNames
+ * has their names unless they are many. */
 #define AGENT_STATUS(F) \
 	F(STR, _, node, "Node", 0, 0) \
 	F(STR, _, datacenter, "Datacenter", 0, 0) \
@@ -160,6 +161,7 @@
 	F(BOOL, _, has_older_leader, "OlderLeader", 0, JSON_OMITEMPTY) \
 	F(PTR, status_services, services, "Services", 0, JSON_OMITEMPTY) \
 	F(U64, _, failed_nodes, "FailedNodes", 0, JSON_OMITEMPTY) \
+	F(STRS, _, failed_names, "FailedNames", 0, JSON_OMITEMPTY) \
 	F(LIST, status_fault, faults, "Faults", 0, JSON_EMPTY_LIST) \
 	F(LIST, status_fault, warnings, "Warnings", 0, JSON_EMPTY_LIST) \
 	F(STRS, _, unknown, "Unknown", 0, JSON_EMPTY_LIST)

@@ -235,6 +235,18 @@ lookup_print(struct arena *arena, const struct status_lookup *l)
 		    l->addresses == 1 ? "" : "es");
 }
 
+static void
+failed_print(struct arena *arena, struct slice_list names)
+{
+	if (names.count == 0)
+		return;
+	fputs("Failed nodes", stdout);
+	for (size_t i = 0; i < names.count; i++)
+		printf("%s%.*s", i == 0 ? ": " : ", ",
+		    SLICE_ARGS(status_safe(arena, names.items[i])));
+	putchar('\n');
+}
+
 void
 status_print(struct arena *arena, const struct agent_status *s)
 {
@@ -254,6 +266,7 @@ status_print(struct arena *arena, const struct agent_status *s)
 	for (size_t i = 0; i < s->lookups.count; i++)
 		lookup_print(arena, &s->lookups.items[i]);
 	streams_print(arena, s);
+	failed_print(arena, s->failed_names);
 	if (s->daemons.count > 0)
 		daemons_print(arena, s);
 	if (s->servers.count > 0)

@@ -60,6 +60,17 @@ test_many_are_a_tenth_and_at_least_two(void)
 }
 
 static void
+test_all_failed_nodes_are_named_or_none(void)
+{
+	pool_make(200);
+	members_set(0, 10, MEMBER_FAILED);
+	CHECK_EQ(status_in(0).failed_names.count, 10);
+	CHECK(slice_is(status_in(0).failed_names.items[9], "n9"));
+	members_set(10, 2, MEMBER_FAILED);
+	CHECK_EQ(status_in(0).failed_names.count, 0);
+}
+
+static void
 test_old_failures_are_only_counted(void)
 {
 	pool_make(5);
@@ -117,6 +128,7 @@ main(void)
 {
 	members_init(&all);
 	RUN(test_many_are_a_tenth_and_at_least_two);
+	RUN(test_all_failed_nodes_are_named_or_none);
 	RUN(test_old_failures_are_only_counted);
 	RUN(test_nodes_that_leave_or_are_replaced_are_no_warning);
 	RUN(test_a_client_that_has_just_started_does_not_warn);

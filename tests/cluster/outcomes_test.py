@@ -240,6 +240,7 @@ def many_nodes_fail(f):
     clients[0].kill()
     wait_for("the count", lambda: command(server).stdout.endswith(" 1 node has failed.\n"))
     contains(command(server).stdout, "All is well")
+    contains(command(server).stdout, "\nFailed nodes: c0\n")
     clients[1].kill()
     until(server, "nodes-failed", "Many nodes have failed: 2 of 4")
     same((command(server).returncode, kinds(server)), (0, ["nodes-failed"]))

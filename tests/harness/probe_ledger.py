@@ -56,6 +56,9 @@ class Status(NamedTuple):
             return not self.is_content()
         is_own_enough = not self.is_server or self.agent in self.signs
         words = self.signs | {self.agent} if is_own_enough else self.signs
+        failed = re.search(r"(?m)^Failed nodes: (.*)", self.text)
+        if failed and any(names(failed[1], sign) for sign in self.signs):
+            return True
         return any(
             any(names(line, word) for word in words) or (is_own_enough and mark != "*")
             for mark, line in re.findall(r"(?m)^([!*?]) (.*)", self.text)

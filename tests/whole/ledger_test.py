@@ -41,6 +41,8 @@ def short_failures_pass():
 
 def status_must_name_the_faulty_machine():
     assert not violations(LOCK, flapping, "* c1 keeps failing and returning")
+    assert not violations(LOCK, flapping, "Failed nodes: c2, c1")
+    assert violations(LOCK, flapping, "Failed nodes: c10") == {4}
     for text in "* s2 has a slow disk\n  Look at c1.", "! c10 reports faults", "! s1 lags":
         assert violations(LOCK, flapping, text) == {4}
         assert not violations(LOCK, flapping, text, signs=())
