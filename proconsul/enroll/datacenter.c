@@ -10,13 +10,12 @@
  *         it once the datacenter can keep local tokens
  * Tests   tests/cluster/enroll_datacenter_test.py
  */
+#include "backup_policy.h"
 #include "common/base/called.h"
 #include "common/base/uuid.h"
 #include "common/model/member_status.h"
 #include "enroll.h"
 #include "proconsul/acl/setup.h"
-
-#define BACKUP_POLICY "backup"
 
 /* --- In the primary. --- */
 
@@ -40,36 +39,6 @@ has_live_server(struct run *run, const char *datacenter)
 	return (false);
 }
 
-/* The CA of Connect needs to write as an operator. Reading a service includes
- * its intentions and configuration entries. */
-static int
-policy_extend(struct run *run)
-{
-	const struct json *old =
-	    doc_ask(run, "GET", "/v1/acl/policy/name/", BACKUP_POLICY, NULL);
-	struct buf wanted = { 0 };
-	struct json *policy;
-	const char *rules;
-
-	if (*doc_text(run, old, "ID") == '\0')
-		return (run_fail(run,
-		    "Error reading the policy \"" BACKUP_POLICY "\", which the "
-		    "servers' enroll.backup_token must have"));
-	setup_want(&wanted, RESOURCE_OPERATOR, "", ACCESS_WRITE);
-	setup_want(&wanted, RESOURCE_SERVICE, NULL, ACCESS_READ);
-	rules = setup_rules_extend(run, doc_text(run, old, "Rules"), &wanted);
-	buf_deinit(&wanted);
-	if (rules == NULL || doc_is(old, "Rules", rules))
-		return (rules == NULL);
-	policy = doc_copy(run, old, JSON_OBJECT);
-	doc_set_text(run, policy, "Rules", rules);
-	if (object_put(run, &policy_kind, doc_text(run, old, "ID"), policy) ==
-	    NULL)
-		return (run_fail(
-		    run, "Error extending the policy \"" BACKUP_POLICY "\""));
-	return (0);
-}
-
 int
 datacenter_prepare(struct run *run, const char *name)
 {
@@ -85,7 +54,7 @@ datacenter_prepare(struct run *run, const char *name)
 			   "run\n`proconsul enroll token create -role=server "
 			   "-datacenter=%s`."),
 		    name, name));
-	return (policy_extend(run));
+	return (backup_policy_allow_replication(run));
 }
 
 /* --- On the first server. --- */

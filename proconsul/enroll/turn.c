@@ -2,6 +2,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "backup_policy.h"
 #include "common/base/host_port.h"
 #include "turn.h"
 
@@ -131,6 +132,31 @@ health_read(struct turn *t)
 {
 	return (json_get(
 	    ask(t, "GET", "/v1/operator/autopilot/health", NULL), "Servers"));
+}
+
+/* Let the token of an enrolled server read the health, if its policy is too old
+ * for that. Otherwise this server would restart even while another is down. */
+static void
+health_allow(struct turn *t)
+{
+	struct instant end;
+	const struct json *token;
+
+	if (t->config->keys.enroll.ca_key.size == 0 || health_read(t) != NULL ||
+	    !t->is_refused)
+		return;
+	token = ask(t, "GET", "/v1/acl/token/self", NULL);
+	if (doc_find(json_get(token, "Policies"), "Name", BACKUP_POLICY) ==
+		NULL ||
+	    backup_policy_allow_health(t->run) != 0)
+		return;
+	say_error("Note: the policy \"" BACKUP_POLICY "\" now has "
+		  "operator:read, so that servers can restart in turn.");
+	/* A follower learns of the new rule a moment later. */
+	end = instant_add(instant_now(), ASK_TIMEOUT);
+	while (health_read(t) == NULL && instant_before(instant_now(), end))
+		sleep(1);
+	t->is_refused = false;
 }
 
 /* Returns whether the other voters are a quorum. One of two never is, so it
@@ -282,6 +308,7 @@ queue_await(struct turn *t)
 	struct instant usable_since = instant_now();
 	const char *holder = "";
 
+	health_allow(t);
 	do {
 		const struct json *first = queue_enter(t);
 

@@ -7,6 +7,7 @@ from itertools import pairwise
 
 from harness.comparisons import contains, same
 from harness.turns import Servers, walk
+from harness.waits import wait_for
 
 TIMES = "systemctl show --value -p {}TimestampMonotonic proconsul-raftd"
 
@@ -69,4 +70,17 @@ def by_hand(s):
     same(s.tickets(), [])
 
 
-walk(alone, mistakes, Servers.grow, reloads, take_turns, by_hand)
+def old_policy(s):
+    """with the policy of 19.0.0, a server still does not restart while another is down"""
+    first, _, third = s.machines
+    s.manage("acl policy update -name=backup -rules='acl = \"write\"'")
+    third.shell("systemctl stop proconsul.target")
+    wait_for("s3 is missed", lambda: "No further server" in s.manage("status || :"), every=1)
+    before = first.daemon_pids()
+    said, status = first.shell("proconsul restart -in-turn -timeout=5s dnsd", False)
+    contains(said, "now has operator:read")
+    contains(said, '"s3" is not')
+    same((status, first.daemon_pids()), (1, before))
+
+
+walk(alone, mistakes, Servers.grow, reloads, take_turns, by_hand, old_policy)
