@@ -158,8 +158,8 @@ founder_end(struct founder *f, const char *token, const char *path)
 	f->outfit.is_founding = false;
 	if (outfit_write(h, &f->outfit) != 0)
 		return (1);
-	printf("==> The cluster exists now, so this server will never create "
-	       "another\n");
+	printf("==> The cluster exists now, so bootstrapping is turned off on "
+	       "this server\n");
 	if (agent_is_startable(h))
 		return (apply_files(h) || founder_await(f, token, path));
 	h->action = AGENT_ACTION_MANUAL;
