@@ -159,18 +159,50 @@ health_allow(struct turn *t)
 	t->is_refused = false;
 }
 
-/* Returns whether the other voters are a quorum. One of two never is, so it
- * only has to be healthy. */
+/* Count the enrolled servers, once. Returns false and run->why on failure. */
+static bool
+enrolled_count(struct turn *t)
+{
+	const struct json *machines;
+
+	if (t->config->keys.enroll.ca_key.size == 0 || t->enrolled_count > 0)
+		return (true);
+	machines = ask(t, "GET", INIT_MACHINES_PATH, NULL);
+	DOC_FOREACH(one, machines)
+		t->enrolled_count += doc_is(one, "Role", "server") &&
+				     !doc_is(one, "Removed", "true");
+	return (machines != NULL);
+}
+
+/* Returns whether the cluster is meant to have only two servers. Three also
+ * have two voters for a while, after autopilot has dropped one that was slow to
+ * restart. */
+static bool
+is_pair(struct turn *t, size_t listed)
+{
+	size_t wanted = MAX(listed, (size_t)t->config->bootstrap_expect);
+
+	if (!enrolled_count(t))
+		return (false);
+	wanted = MAX(wanted, t->enrolled_count);
+	buf_reset(&t->run->why);
+	buf_printf(&t->run->why, "only 2 of %zu servers have a vote", wanted);
+	return (wanted == 2);
+}
+
+/* Returns whether the other voters are a quorum. In a cluster of two servers
+ * the other never is, so it only has to be healthy. */
 static bool
 can_be_spared(struct turn *t)
 {
 	const struct json *servers = health_read(t);
-	size_t voters = 0, others = 0, healthy = 0;
+	size_t listed = 0, voters = 0, others = 0, healthy = 0;
 
 	if (servers == NULL)
 		return (false);
 	buf_put_text(&t->run->why, "too few other servers are healthy");
 	DOC_FOREACH(server, servers) {
+		listed++;
 		if (!doc_is(server, "Voter", "true"))
 			continue;
 		voters++;
@@ -185,6 +217,8 @@ can_be_spared(struct turn *t)
 				t->run, doc_text(t->run, server, "Name")));
 	}
 	t->was_voter = others < voters;
+	if (voters == 2 && t->was_voter && healthy == 1)
+		return (is_pair(t, listed));
 	return (voters > 0 && healthy >= MIN(voters / 2 + 1, others));
 }
 

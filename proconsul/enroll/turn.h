@@ -25,6 +25,7 @@ struct turn {
 	bool has_answered;  /* any server has */
 	bool is_ranked;	    /* it has no ticket, but may read the health */
 	bool was_voter;
+	size_t enrolled_count; /* of servers; 0 until it is needed and read */
 };
 
 /* Wait until this agent may restart. Returns false, after printing why, if the

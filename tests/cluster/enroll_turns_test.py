@@ -75,12 +75,18 @@ def old_policy(s):
     first, _, third = s.machines
     s.manage("acl policy update -name=backup -rules='acl = \"write\"'")
     third.shell("systemctl stop proconsul.target")
-    wait_for("s3 is missed", lambda: "No further server" in s.manage("status || :"), every=1)
+    wait_for("s3 is dropped", lambda: "autopilot dropped" in s.manage("status || :"), every=1)
     before = first.daemon_pids()
-    said, status = first.shell("proconsul restart -in-turn -timeout=5s dnsd", False)
+    said, status = first.shell("proconsul restart -in-turn -timeout=8s dnsd", False)
     contains(said, "now has operator:read")
-    contains(said, '"s3" is not')
+    contains(said, "only 2 of 3 servers have a vote")
     same((status, first.daemon_pids()), (1, before))
 
 
-walk(alone, mistakes, Servers.grow, reloads, take_turns, by_hand, old_policy)
+def two_left(s):
+    """one of two servers restarts once the third is removed"""
+    s.manage("enroll remove s3")
+    contains(s.machines[0].shell("proconsul restart -in-turn dnsd"), "dnsd: restarted")
+
+
+walk(alone, mistakes, Servers.grow, reloads, take_turns, by_hand, old_policy, two_left)

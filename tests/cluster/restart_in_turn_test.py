@@ -51,6 +51,20 @@ def one_dead(f):
     is_refused(leader, "too few other servers are healthy")
 
 
+def one_dropped(f):
+    """nor after the dead one has lost its vote, which leaves two healthy voters"""
+    leader, _, dead = cluster(f, performance=STEADY)
+    dead.kill()
+
+    def is_dropped():
+        leader.ask("PUT", "/v1/agent/force-leave/" + dead.name)
+        servers = leader.ask("GET", "/v1/operator/autopilot/health").json()["Servers"] or []
+        return [one["Healthy"] for one in servers] == [True, True]
+
+    wait_for("two healthy voters", is_dropped, every=1)
+    is_refused(leader, "only 2 of 3 servers have a vote")
+
+
 def wrong_address(f):
     """an address that does not answer is not taken for a lost quorum"""
     server = f.server("ours", "s1", "dc1")
@@ -59,4 +73,4 @@ def wrong_address(f):
 
 
 if __name__ == "__main__":
-    run_cases(healthy, one_dead, wrong_address)
+    run_cases(healthy, one_dead, one_dropped, wrong_address)
