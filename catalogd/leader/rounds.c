@@ -173,8 +173,7 @@ static bool
 depends_on_time(const struct catalogd *c)
 {
 	return (!members_settled(&c->leader.members) ||
-		reconcile_grace_left(c) > 0 ||
-		ev_is_active(&c->leader.restarts));
+		reconcile_grace_left(c) > 0 || c->leader.restarts.active != 0);
 }
 
 /* What a server needs also depends on Raft's configuration, and on ours. */
