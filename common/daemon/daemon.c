@@ -30,6 +30,7 @@
 #include "configure.h"
 #include "daemon.h"
 #include "data_folders.h"
+#include "disk_queue.h"
 #include "inherited.h"
 #include "keeper.h"
 #include "listen_given.h"
@@ -538,6 +539,8 @@ daemon_confine(struct daemon *d, pid_t parent)
 	edges_open(d);
 	for (size_t i = 0; d->spec->has_workers && i < WORKER_COUNT; i++)
 		d->workers[i] = worker_new(d->loop);
+	if (daemon_rows[d->id].writes[0] != '\0')
+		d->disk = disk_queue_new(d->loop);
 	privsep_lock(d->id, d->config);
 }
 
@@ -566,6 +569,23 @@ threads_check(void)
 		      "processes and memory.",
 		    strerror(error));
 	pthread_join(thread, NULL);
+}
+
+/* Waits for the last writes, until the supervisor would lose its patience. */
+static void
+disk_finish(struct daemon *d)
+{
+	struct duration patience = DRAIN_MAX;
+
+	if (daemon_is_draining(d))
+		patience.ns -= daemon_drained_for(d).ns;
+	if (patience.ns < DRAIN_PATIENCE.ns)
+		patience = DRAIN_PATIENCE;
+	if (d->disk != NULL && !disk_queue_flush(d->disk, patience))
+		log_warn(LOG_NAME,
+		    "Daemon ends before its files are written, because the "
+		    "disk hangs",
+		    "daemon=%s", daemon_name(d->id));
 }
 
 int
@@ -630,6 +650,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	for (size_t i = 0; i < DAEMON_COUNT; i++)
 		if (d.edges[i] != NULL)
 			edge_flush(d.edges[i]);
+	disk_finish(&d);
 	log_output_flush();
 	/* nn_close would unlink sockets, which the sandbox forbids and nanomsg
 	 * does not survive. */

@@ -54,6 +54,7 @@
 #define EXIT_RESTART  66
 
 struct daemon_spec;
+struct disk_queue;
 struct tls;
 
 struct daemon {
@@ -70,6 +71,9 @@ struct daemon {
 	    *edges[DAEMON_COUNT]; /* by peer; NULL where there is none */
 	void *state;		  /* the daemon's own struct */
 	struct worker *workers[WORKER_COUNT]; /* if spec->has_workers */
+	/* For all work in the data directory after spec->start. It is NULL if
+	 * the daemon has no folder there (wiring.h). */
+	struct disk_queue *disk;
 	/* private to daemon.c */
 	struct drain drain;
 	ev_idle busy; /* see daemon_turn_again() */
@@ -102,7 +106,9 @@ struct daemon_spec {
 	 * the daemon has come (drain.h). It is NULL if the daemon only has to
 	 * answer its neighbours' open calls. */
 	enum drain_state (*drain)(struct daemon *);
-	void (*stop)(struct daemon *); /* may be NULL; before exit */
+	/* Called before the exit, which waits briefly for the jobs in d->disk.
+	 * May be NULL. */
+	void (*stop)(struct daemon *);
 	void (*on_peer)(struct daemon *, struct edge *, bool is_up);
 	/* METHOD_COUNT handlers, NULL for methods that are not served.
 	 * Edge.Monitor and Edge.Reload are served by daemon.c where the daemon

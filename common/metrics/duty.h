@@ -51,6 +51,8 @@ enum duty_weight {
 	    "Raise the limit that was reached, or find the program that holds so many connections. See 'Open files, ports and processes' in proconsul help resource-limits.") \
 	X(BE_REACHED, "being reached by other agents", 15, true, SERVED, \
 	    "While this node counts as failed, DNS leaves its services out and its sessions end. Let the other agents reach that address and port over both TCP and UDP. See 'Nodes fail' in proconsul help troubleshooting.") \
+	X(USE_DISK, "using the data directory", 5, true, NEEDED, \
+	    "Check the disk of the data directory. Meanwhile only the requests that need a file wait. See 'A disk hangs' in proconsul help daemon-faults.") \
 	X(STORE_LOG, "storing the Raft log and votes", 10, true, NEEDED, \
 	    "Check the disk that holds that server's data directory. The server recovers by itself once the disk works. See 'The disk' in proconsul help faults.") \
 	X(STORE_SNAPSHOT, "storing a snapshot", 60, true, NEEDED, \

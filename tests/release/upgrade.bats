@@ -22,3 +22,7 @@ load ../e2e/tools
 @test "a cluster of 19.0.0 is upgraded under writes" {
 	upgrade_from da7e0f0f
 }
+
+@test "a cluster of 19.1.0 is upgraded under writes" {
+	upgrade_from ac9a71c9
+}
