@@ -127,6 +127,9 @@ extern call_fn *const healthd_handlers[METHOD_COUNT];
 /* Answer the calls that wait for a change of services, if there was one. */
 void service_waiters_answer(struct healthd *);
 
+/* --- on_reload.c: a reload of the whole agent. --- */
+call_fn on_reload;
+
 /* --- unshared.c: instances that this server cannot share. --- */
 /* Log the new ones, and raise or clear their condition. */
 void unshared_review(struct healthd *);
