@@ -22,7 +22,7 @@ from harness.programs import OURS
 from harness.waits import wait_for
 
 FOLDER = Path(__file__).resolve().parent / "steps"
-SCRIPTS = ("server", "scraped", "enrolled", "shared")
+SCRIPTS = ("server", "scraped", "enrolled", "shared", "transparent")
 STEP = re.compile(r"(?:(\w+)=(\w+) )?(fails )?(.*?)(?: < (.*))?")
 STREAM_END = b'"ready"'
 

@@ -69,6 +69,7 @@ def main(commit: str) -> None:
     is_possible = {
         "enrolled": any(one.place == "enroll create" for one in offers),
         "shared": any(one.name == "shared_services" for one in offers),
+        "transparent": any(one.name == "transparent_proxy" for one in offers),
     }
     scripts = [script for script in SCRIPTS if is_possible.get(script, True)]
     earlier, added = recording.read(before=version), {}
