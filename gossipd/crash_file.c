@@ -1,13 +1,11 @@
 /* The record of crashes in the data directory; see crash_file.h. */
-#include <errno.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "common/base/file.h"
-#include "common/log/log.h"
 #include "common/metrics/crashes.h"
 #include "common/metrics/daemon_facts.h"
 #include "crash_file.h"
+#include "small_file.h"
 
 #define FILE_BYTES_MAX 1024
 
@@ -92,27 +90,17 @@ record_encode(
 	type_encode(&saved_crashes_type, &saved, out);
 }
 
-static void
-record_save(const char *path, const char *node_id)
-{
-	struct file_update update = { AT_FDCWD, path, DRAFT_REUSED, 0600,
-		.is_volatile = true };
-	struct buf bytes = { 0 };
-
-	record_encode(crashes_record(), node_id, &bytes);
-	if (!file_replace(&update, buf_slice(&bytes)))
-		log_warn("agent", "Failed to write serf/crashes",
-		    "error=\"%s\"", strerror(errno));
-	buf_deinit(&bytes);
-}
-
 void
 crash_file_update(struct crash_file *f, const struct daemon *d)
 {
 	bool is_at_work = crashes_record()->is_at_work != 0;
+	struct buf bytes = { 0 };
 
 	if (f->path[0] == '\0' || is_at_work == f->is_at_work)
 		return;
 	f->is_at_work = is_at_work;
-	record_save(f->path, d->config->node_id);
+	record_encode(crashes_record(), d->config->node_id, &bytes);
+	small_file_put(d->disk, f->path, buf_slice(&bytes),
+	    "Failed to write serf/crashes");
+	buf_deinit(&bytes);
 }

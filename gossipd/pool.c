@@ -26,8 +26,7 @@
 #include "tags.h"
 #include "timing.h"
 
-#define TCP_ONLY_PROBES	 3   /* in a row, before they count as failures */
-#define SNAPSHOT_FLUSH_S 0.5 /* serf snapshot.go, flushInterval */
+#define TCP_ONLY_PROBES 3 /* in a row, before they count as failures */
 #define HAS_QUIT                                                      \
 	"another node has the name of this agent: restart it with a " \
 	"node_name of its own"
@@ -336,30 +335,16 @@ on_tick(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 }
 
 static void
-on_flush(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
-{
-	struct pool *pool = w->data;
-
-	snapshot_flush(pool->snapshot, pool->core);
-}
-
-static void
 snapshot_turn(struct pool *pool)
 {
 	struct gossip_stats stats;
 
 	gossip_stats(pool->core, &stats);
 	gossip_metrics_stats(&pool->metrics, &stats);
-	if (pool->snapshot == NULL)
-		return;
 	/* The file has the times of the last event and query, not the next. */
 	snapshot_tick(
 	    pool->snapshot, &(struct snapshot_clocks){ stats.clock,
 				stats.event_clock - 1, stats.query_clock - 1 });
-	if (!snapshot_is_dirty(pool->snapshot) || ev_is_active(&pool->flush))
-		return;
-	ev_timer_set(&pool->flush, SNAPSHOT_FLUSH_S, 0);
-	ev_timer_start(pool->daemon->loop, &pool->flush);
 }
 
 void
@@ -571,6 +556,8 @@ pool_load(struct pool *pool, const char *folder)
 	pool_keys_load(pool, c);
 	snapshot_make(pool, c, folder);
 	core_make(pool, c);
+	snapshot_start(
+	    pool->snapshot, pool->daemon->loop, pool->daemon->disk, pool->core);
 }
 
 void
@@ -579,8 +566,7 @@ pool_start(struct pool *pool)
 	struct gossip_event event = { .kind = GOSSIP_START };
 
 	ev_timer_init(&pool->tick, on_tick, 0, 0);
-	ev_timer_init(&pool->flush, on_flush, 0, 0);
-	pool->tick.data = pool->flush.data = pool;
+	pool->tick.data = pool;
 	net_start(pool->net, pool->daemon->loop);
 	pool_step(pool, &event);
 }
@@ -605,7 +591,7 @@ void
 pool_stop(struct pool *pool)
 {
 	if (pool != NULL)
-		snapshot_flush(pool->snapshot, pool->core);
+		snapshot_stop(pool->snapshot);
 }
 
 bool

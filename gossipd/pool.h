@@ -64,6 +64,7 @@ struct pool {
 	struct pool_commands commands;
 	uint64_t last_command;
 	size_t keyring_calls; /* not answered yet (keys.h) */
+	size_t keyring_saves; /* that wait for the disk (keyring_saving.h) */
 	struct instant logged_at[GOSSIP_NOTE_COUNT]; /* pool_log.c */
 	unsigned tcp_only_count;     /* probes since the last answer over UDP */
 	struct instant udp_noted_at; /* as a success of the duty */
@@ -71,7 +72,6 @@ struct pool {
 	struct buf join_failure;     /* why the last join failed; see join.c */
 	ev_timer lonely;	     /* runs while that matters */
 	ev_timer tick;
-	ev_timer flush; /* writes the snapshot */
 };
 
 /* Open the ports, and libcrypto if there are keys; fatal() if that fails. */

@@ -1,13 +1,12 @@
 /* The planned end, and the start after it; see resume.h. */
-#include <errno.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "common/base/file.h"
 #include "common/daemon/signals.h"
 #include "common/log/log.h"
 #include "common/model/restart.h"
 #include "gossipd.h"
+#include "small_file.h"
 
 #define FILE_BYTES_MAX (1U << 20)
 #define FRESH_S	       30 /* a later replacement is not given old events */
@@ -38,14 +37,10 @@ TYPE_DEFINE(resume_file, RESUME_FILE, "ResumeFile")
 /* --- The file. --- */
 
 static void
-file_put(const char *path, struct slice content)
+file_put(const struct gossipd *g, struct slice content)
 {
-	struct file_update update = { AT_FDCWD, path, DRAFT_REUSED, 0600,
-		.is_volatile = true };
-
-	if (!file_replace(&update, content))
-		log_warn("agent", "Failed to write serf/resume", "error=\"%s\"",
-		    strerror(errno));
+	small_file_put(g->lan->daemon->disk, g->resume.path, content,
+	    "Failed to write serf/resume");
 }
 
 void
@@ -66,7 +61,7 @@ resume_save(struct daemon *d)
 			    slice_of_text(daemon_name(id));
 	events_list(&g->events, SLICE(""), &arena, &file.kept);
 	type_encode(&resume_file_type, &file, &bytes);
-	file_put(g->resume.path, buf_slice(&bytes));
+	file_put(g, buf_slice(&bytes));
 	buf_deinit(&bytes);
 	arena_deinit(&arena);
 }
@@ -100,7 +95,7 @@ file_load(struct gossipd *g)
 		&resume_file_type, buf_slice(&bytes), &arena, &file) == ERR_OK)
 		file_take(g, &file);
 	if (bytes.size > 0)
-		file_put(g->resume.path, SLICE(""));
+		file_put(g, SLICE(""));
 	arena_deinit(&arena);
 	buf_deinit(&bytes);
 }
@@ -226,7 +221,8 @@ is_awaited(const struct pool *pool)
 	LIST_FOREACH(c, &pool->commands, link)
 		if (c->reply == NULL && waited.ns < limit.ns)
 			return (true);
-	return (pool->keyring_calls > 0 && waited.ns < KEYRING_WAIT.ns);
+	return (pool->keyring_calls + pool->keyring_saves > 0 &&
+		waited.ns < KEYRING_WAIT.ns);
 }
 
 enum drain_state

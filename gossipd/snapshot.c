@@ -14,7 +14,9 @@
 #include "common/base/folder.h"
 #include "common/base/links.h"
 #include "common/base/xmalloc.h"
+#include "common/daemon/disk_queue.h"
 #include "common/log/log.h"
+#include "common/log/log_output.h"
 #include "common/metrics/metrics.h"
 #include "snapshot.h"
 
@@ -23,15 +25,31 @@
 #define BYTES_PER_NODE	  256
 #define PAST_NODES_MAX	  GOSSIP_NODES_MAX
 #define OPEN_FLAGS	  (O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC)
+#define FLUSH_S		  0.5 /* serf snapshot.go, flushInterval */
+#define RETRY_S		  2.0
+#define FAILED		  "serf: Failed to update snapshot"
+
+/* After the start, only the thread for the disk uses this. */
+struct open_file {
+	char *path;   /* owned */
+	int fd;	      /* owned */
+	bool is_torn; /* a failed write may have left a part of a line */
+};
 
 struct snapshot {
-	char *path;	      /* owned */
+	struct open_file file;
 	const char *log_name; /* lent */
-	int fd;		      /* owned; -1: cannot be written */
+	struct ev_loop *loop; /* lent, like the next two */
+	struct disk_queue *disk;
+	const struct gossip *core;
+	ev_timer flush;
 	bool keeps_after_leave;
 	bool has_left;
-	size_t size;
-	size_t alive; /* live members in the file, roughly */
+	bool is_writing;
+	bool needs_rewrite; /* `lines` stays empty meanwhile */
+	bool has_failed;    /* at the last write */
+	size_t size;	    /* of the file, once the queued write is done */
+	size_t alive;	    /* live members in the file, roughly */
 	struct snapshot_clocks clocks;
 	struct buf lines; /* to be written */
 };
@@ -153,7 +171,7 @@ past_read(struct snapshot *s, struct reading *r)
 {
 	struct buf text = { 0 };
 
-	if (file_read_open(s->fd, FILE_BYTES_MAX, &text)) {
+	if (file_read_open(s->file.fd, FILE_BYTES_MAX, &text)) {
 		read_lines(r, buf_slice(&text));
 		s->size = text.size;
 	}
@@ -165,13 +183,14 @@ past_read(struct snapshot *s, struct reading *r)
 static void
 link_replace(const struct snapshot *s)
 {
-	struct file_update update = { AT_FDCWD, s->path, DRAFT_REUSED, 0644 };
+	const char *path = s->file.path;
+	struct file_update update = { AT_FDCWD, path, DRAFT_REUSED, 0644 };
 	char name[FOLDER_NAME_MAX];
 
-	if (links_is_denied(AT_FDCWD, s->path, OPEN_FLAGS) &&
+	if (links_is_denied(AT_FDCWD, path, OPEN_FLAGS) &&
 	    file_replace(&update, SLICE("")))
 		log_warn(s->log_name, "Replacing " LINKS_DENIED, "path=%s",
-		    folder_name(s->path, name));
+		    folder_name(path, name));
 }
 
 struct snapshot *
@@ -183,12 +202,14 @@ snapshot_open(const char *path, bool keeps_after_leave, const char *log_name,
 	char name[FOLDER_NAME_MAX];
 
 	*past = (struct snapshot_past){ 0 };
-	s->path = xstrdup(path);
+	s->file.path = xstrdup(path);
 	s->log_name = log_name;
 	s->keeps_after_leave = keeps_after_leave;
 	link_replace(s);
-	s->fd = open(path, OPEN_FLAGS, 0644);
-	if (s->fd < 0)
+	disk_wait_begin();
+	s->file.fd = open(path, OPEN_FLAGS, 0644);
+	disk_wait_end();
+	if (s->file.fd < 0)
 		fatal("failed to open snapshot: open %s: %s",
 		    folder_name(path, name), strerror(errno));
 	past_read(s, &r);
@@ -197,7 +218,60 @@ snapshot_open(const char *path, bool keeps_after_leave, const char *log_name,
 	return (s);
 }
 
-/* --- Writing. --- */
+/* --- Writing, in the thread for the disk. --- */
+
+struct writing {
+	struct snapshot *snapshot; /* lent */
+	struct buf bytes;
+	bool is_whole; /* the bytes replace the file */
+	bool has_leave;
+	bool is_last; /* the event loop has stopped */
+	struct instant begun;
+	int error;
+};
+
+static bool
+append(struct open_file *f, struct slice lines)
+{
+	f->is_torn = (f->is_torn && !file_write_open(f->fd, SLICE("\n"))) ||
+		     !file_write_open(f->fd, lines);
+	return (!f->is_torn);
+}
+
+/* The new file is not synced, since an agent can start without it. */
+static bool
+replace(struct open_file *f, struct slice whole)
+{
+	struct file_update update = { AT_FDCWD, f->path, DRAFT_REUSED, 0644,
+		.is_volatile = true };
+	int fd;
+
+	if (!file_replace(&update, whole) ||
+	    (fd = open(f->path, O_WRONLY | O_APPEND | O_CLOEXEC)) < 0)
+		return (false);
+	close(f->fd);
+	f->fd = fd;
+	f->is_torn = false;
+	return (true);
+}
+
+static void
+writing_run(void *arg)
+{
+	struct writing *w = arg;
+	struct open_file *f = &w->snapshot->file;
+
+	if ((w->is_whole ? replace : append)(f, buf_slice(&w->bytes)))
+		return;
+	w->error = errno;
+	/* A full disk may still have room in the last block of the file. */
+	if (w->has_leave)
+		(void)append(f, SLICE("leave\n"));
+	if (w->is_last)
+		log_trouble(FAILED, strerror(w->error));
+}
+
+/* --- Gathering lines. --- */
 
 static void
 put_alive(struct buf *out, struct slice name, const struct endpoint *address)
@@ -217,6 +291,119 @@ put_clocks(struct buf *out, const struct snapshot_clocks *c)
 	    c->member, c->event, c->query);
 }
 
+static void
+whole_put(const struct snapshot *s, struct buf *out)
+{
+	struct gossip_member *members;
+	struct arena arena = { 0 };
+	size_t count;
+
+	gossip_members(s->core, &arena, &members, &count);
+	for (size_t i = 0; i < count; i++)
+		if (members[i].status == MEMBER_ALIVE)
+			put_alive(out, members[i].name, &members[i].address);
+	put_clocks(out, &s->clocks);
+	if (s->has_left)
+		buf_put_text(out, "leave\n");
+	arena_deinit(&arena);
+}
+
+static bool
+is_dirty(const struct snapshot *s)
+{
+	return (s->needs_rewrite || s->lines.size > 0);
+}
+
+/* Only one write is queued at a time, however long the disk hangs. */
+static void
+flush_plan(struct snapshot *s)
+{
+	if (s->needs_rewrite)
+		buf_deinit(&s->lines);
+	if (!is_dirty(s) || s->is_writing || ev_is_active(&s->flush))
+		return;
+	ev_timer_set(&s->flush, s->has_failed ? RETRY_S : FLUSH_S, 0);
+	ev_timer_start(s->loop, &s->flush);
+}
+
+static void
+writing_done(void *arg)
+{
+	struct writing *w = arg;
+	struct snapshot *s = w->snapshot;
+
+	if (w->error == 0)
+		metrics_add_since(
+		    w->is_whole ? METRIC_serf_compact : METRIC_serf_append,
+		    w->begun);
+	if (w->error != 0 && !s->has_failed)
+		log_error(
+		    s->log_name, FAILED, "error=\"%s\"", strerror(w->error));
+	if (w->error == 0 && s->has_failed)
+		log_info(s->log_name, "serf: Snapshot is up to date again", "");
+	s->has_failed = w->error != 0;
+	s->needs_rewrite |= s->has_failed;
+	s->is_writing = false;
+	buf_deinit(&w->bytes);
+	free(w);
+	flush_plan(s);
+}
+
+static void
+writing_begin(struct snapshot *s, bool is_last)
+{
+	struct writing *w = xmalloc(sizeof(*w));
+
+	*w = (struct writing){
+		.snapshot = s,
+		.bytes = s->lines,
+		.is_whole = s->needs_rewrite,
+		.has_leave = s->has_left,
+		.is_last = is_last,
+		.begun = instant_now(),
+	};
+	if (w->is_whole) {
+		whole_put(s, &w->bytes);
+		s->size = 0;
+	}
+	s->size += w->bytes.size;
+	s->lines = (struct buf){ 0 };
+	s->needs_rewrite = false;
+	s->is_writing = true;
+	disk_queue_add(s->disk, writing_run, writing_done, w);
+}
+
+static void
+on_flush(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
+{
+	writing_begin(w->data, false);
+}
+
+void
+snapshot_start(struct snapshot *s, struct ev_loop *loop,
+    struct disk_queue *disk, const struct gossip *core)
+{
+	if (s == NULL)
+		return;
+	s->loop = loop;
+	s->disk = disk;
+	s->core = core;
+	ev_timer_init(&s->flush, on_flush, 0, 0);
+	s->flush.data = s;
+}
+
+/* Lines that would make the file too long give way to a rewrite. That also
+ * bounds them while the disk hangs. */
+static void
+lines_added(struct snapshot *s)
+{
+	size_t size = s->size + s->lines.size;
+
+	if (size > COMPACT_BYTES_MIN && size > s->alive * BYTES_PER_NODE)
+		s->needs_rewrite = true;
+	flush_plan(s);
+}
+
 void
 snapshot_change(struct snapshot *s, const struct member_change *c)
 {
@@ -234,8 +421,9 @@ snapshot_change(struct snapshot *s, const struct member_change *c)
 		s->alive -= s->alive > 0;
 		break;
 	default:
-		break;
+		return;
 	}
+	lines_added(s);
 }
 
 void
@@ -245,6 +433,7 @@ snapshot_tick(struct snapshot *s, const struct snapshot_clocks *c)
 		return;
 	s->clocks = *c;
 	put_clocks(&s->lines, c);
+	lines_added(s);
 }
 
 void
@@ -254,88 +443,12 @@ snapshot_leave(struct snapshot *s)
 		return;
 	buf_put_text(&s->lines, "leave\n");
 	s->has_left = true;
-}
-
-bool
-snapshot_is_dirty(const struct snapshot *s)
-{
-	return (s != NULL && s->fd >= 0 && s->lines.size > 0);
-}
-
-static void
-give_up(struct snapshot *s)
-{
-	log_error(s->log_name, "serf: Failed to update snapshot",
-	    "error=\"%s\"", strerror(errno));
-	if (s->fd >= 0)
-		close(s->fd);
-	s->fd = -1;
-	buf_deinit(&s->lines);
-}
-
-static void
-whole_put(const struct snapshot *s, const struct gossip *g, struct buf *out)
-{
-	struct gossip_member *members;
-	struct arena arena = { 0 };
-	size_t count;
-
-	gossip_members(g, &arena, &members, &count);
-	for (size_t i = 0; i < count; i++)
-		if (members[i].status == MEMBER_ALIVE)
-			put_alive(out, members[i].name, &members[i].address);
-	put_clocks(out, &s->clocks);
-	arena_deinit(&arena);
-}
-
-/* Replace the file. It is not synced, because gossip would have to wait. */
-static bool
-compact(struct snapshot *s, const struct gossip *g)
-{
-	struct file_update update = { AT_FDCWD, s->path, DRAFT_REUSED, 0644,
-		.is_volatile = true };
-	struct buf whole = { 0 };
-	int fd = -1;
-
-	whole_put(s, g, &whole);
-	if (file_replace(&update, buf_slice(&whole)))
-		fd = open(s->path, O_WRONLY | O_APPEND | O_CLOEXEC);
-	if (fd >= 0) {
-		close(s->fd);
-		s->fd = fd;
-		s->size = whole.size;
-	}
-	buf_deinit(&whole);
-	return (fd >= 0);
+	flush_plan(s);
 }
 
 void
-snapshot_flush(struct snapshot *s, const struct gossip *g)
+snapshot_stop(struct snapshot *s)
 {
-	struct instant begun = instant_now();
-	size_t limit;
-	bool is_written;
-
-	if (!snapshot_is_dirty(s))
-		return;
-	limit = s->alive * BYTES_PER_NODE;
-	if (limit < COMPACT_BYTES_MIN)
-		limit = COMPACT_BYTES_MIN;
-	disk_wait_begin();
-	is_written = file_write_open(s->fd, buf_slice(&s->lines));
-	disk_wait_end();
-	if (!is_written) {
-		give_up(s);
-		return;
-	}
-	s->size += s->lines.size;
-	buf_deinit(&s->lines);
-	metrics_add_since(METRIC_serf_append, begun);
-	if (s->size <= limit || s->has_left)
-		return;
-	begun = instant_now();
-	if (compact(s, g))
-		metrics_add_since(METRIC_serf_compact, begun);
-	else
-		give_up(s);
+	if (s != NULL && is_dirty(s))
+		writing_begin(s, true);
 }

@@ -3,16 +3,22 @@
  * start. It is a text file that is appended to, and rewritten when it gets
  * long.
  *
- * Source  docs/consul/gossip.md 12; serf snapshot.go
- * Errors  a failed write is logged once; the pool goes on without the file
- * Tests   tests/cluster/serf_file_test.py
+ * Source   docs/consul/gossip.md 12; serf snapshot.go
+ * Threads  after snapshot_open(), only the thread for the disk uses the file
+ * Errors   a failed write is logged once. The file is then rewritten as soon as
+ *          that works, and the pool goes on meanwhile
+ * Tests    tests/gossipd/snapshot_test.c, tests/cluster/serf_file_test.py,
+ *          tests/cluster/frozen_gossip_test.py
  */
 #ifndef GOSSIPD_SNAPSHOT_H
 #define GOSSIPD_SNAPSHOT_H
 
+#include <ev.h>
+
 #include "common/base/arena.h"
 #include "gossipd/core/gossip.h"
 
+struct disk_queue;
 struct snapshot;
 
 struct snapshot_clocks {
@@ -36,13 +42,16 @@ struct snapshot_past {
 struct snapshot *snapshot_open(const char *path, bool keeps_after_leave,
     const char *log_name, struct arena *, struct snapshot_past *);
 
-/* These add lines for the next snapshot_flush(). */
+/* Call this before the functions below. A rewrite takes the members that are
+ * alive from the core. All arguments are lent for good. */
+void snapshot_start(struct snapshot *, struct ev_loop *, struct disk_queue *,
+    const struct gossip *);
+
+/* These add lines, which are written half a second later. */
 void snapshot_change(struct snapshot *, const struct member_change *);
 void snapshot_tick(struct snapshot *, const struct snapshot_clocks *);
 void snapshot_leave(struct snapshot *);
-bool snapshot_is_dirty(const struct snapshot *);
-/* Write the lines. If the file gets too long, it is rewritten with the members
- * that are alive. */
-void snapshot_flush(struct snapshot *, const struct gossip *);
+/* Queue the last lines, after the event loop has stopped. */
+void snapshot_stop(struct snapshot *);
 
 #endif

@@ -571,16 +571,18 @@ threads_check(void)
 	pthread_join(thread, NULL);
 }
 
-/* Waits for the last writes, until the supervisor would lose its patience. */
+/* Waits for the last writes. The drain, this wait and the log's second together
+ * end before a supervisor loses its patience. */
 static void
 disk_finish(struct daemon *d)
 {
+	const struct duration least = MILLISECONDS(500);
 	struct duration patience = DRAIN_MAX;
 
 	if (daemon_is_draining(d))
 		patience.ns -= daemon_drained_for(d).ns;
-	if (patience.ns < DRAIN_PATIENCE.ns)
-		patience = DRAIN_PATIENCE;
+	if (patience.ns < least.ns)
+		patience = least;
 	if (d->disk != NULL && !disk_queue_flush(d->disk, patience))
 		log_warn(LOG_NAME,
 		    "Daemon ends before its files are written, because the "

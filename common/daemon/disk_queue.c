@@ -16,6 +16,8 @@ struct disk_queue {
 	struct worker *worker; /* owned */
 	size_t count;	       /* of the jobs whose `done` is still to come */
 	sem_t flushed;
+	size_t
+	    flush_count; /* of the posts of `flushed` that are still to be taken */
 };
 
 struct disk_job {
@@ -117,8 +119,14 @@ disk_queue_flush(struct disk_queue *queue, struct duration patience)
 	if (disk_queue_is_idle(queue))
 		return (true);
 	disk_queue_add(queue, flush_run, NULL, &queue->flushed);
-	while (sem_clockwait(&queue->flushed, CLOCK_MONOTONIC, &until) != 0)
-		if (errno != EINTR)
+	/* A flush that has given up leaves its post to the next one. */
+	queue->flush_count++;
+	while (queue->flush_count > 0) {
+		if (sem_clockwait(&queue->flushed, CLOCK_MONOTONIC, &until) ==
+		    0)
+			queue->flush_count--;
+		else if (errno != EINTR)
 			return (false);
+	}
 	return (true);
 }

@@ -37,7 +37,8 @@ void disk_queue_close(struct disk_queue *, int fd);
 bool disk_queue_is_idle(const struct disk_queue *);
 /* Blocks until the jobs that were added so far have run, and returns true, or
  * until `patience` has passed. It calls no `done`. This is for the end of the
- * process, when the event loop has stopped. */
+ * process, when the event loop has stopped. So a daemon's `stop` must add all
+ * writes that it has held back for a `done`. */
 bool disk_queue_flush(struct disk_queue *, struct duration patience);
 
 #endif

@@ -4,8 +4,7 @@
 
 static struct crash_record *record; /* lent by the metrics page */
 static bool is_excused;
-/* The circumstances of the predecessor's crash. */
-static bool was_whole_agent, has_awaited_disk;
+static bool was_whole_agent; /* that has crashed last */
 
 /* A time in the future is from before the machine's last boot. */
 void
@@ -24,7 +23,6 @@ crashes_begin(struct crash_record *own, const struct crash_record *last,
 			own->returned_ns[count++] = last->returned_ns[i];
 	record = own;
 	is_excused = was_whole_agent = false;
-	has_awaited_disk = last->is_at_work != 0 && last->awaits_disk != 0;
 }
 
 void
@@ -40,24 +38,13 @@ crashes_record(void)
 	return (record);
 }
 
-const char *
-crashes_disk_advice(void)
-{
-	return ("Check the disk of the data directory. See 'A disk hangs' in "
-		"proconsul help daemon-faults.");
-}
-
 static void
 fault_raise(const char *daemon, struct duration span)
 {
 	condition_raise(FAULT_RESTARTS,
-	    "%s has crashed or was killed %d times within %d s%s",
+	    "%s has crashed or was killed %d times within %d s",
 	    was_whole_agent ? "the whole agent" : daemon, CRASHES_COUNT,
-	    (int)duration_seconds(span) + 1,
-	    has_awaited_disk ? ", the last time while it waited for the disk"
-			     : "");
-	if (has_awaited_disk)
-		condition_advise(FAULT_RESTARTS, "", crashes_disk_advice());
+	    (int)duration_seconds(span) + 1);
 }
 
 void

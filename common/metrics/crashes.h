@@ -37,8 +37,6 @@ void crashes_begin(struct crash_record *own, const struct crash_record *last,
 /* Begin again, from a record that has outlived the run directory. */
 void crashes_restore(const struct crash_record *last, struct instant now);
 const struct crash_record *crashes_record(void);
-/* Returns the advice for a daemon that is stuck in a write. */
-const char *crashes_disk_advice(void);
 /* Raise or clear the condition. Each daemon calls this with its pulse. */
 void crashes_review(const char *daemon, struct instant now);
 /* The end of this process is planned, even if it is killed after all. */

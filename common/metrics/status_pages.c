@@ -1,6 +1,5 @@
 /* An agent's status from its pages; see status_pages.h. */
 #include "common/model/status_faults.h"
-#include "crashes.h"
 #include "daemon_facts.h"
 #include "duty.h"
 #include "status_pages.h"
@@ -41,7 +40,9 @@ disk_blame(struct agent_status *s, struct arena *arena, enum daemon_id id)
 		f->cause = SLICE("it waits for the disk of the data directory");
 		f->text = arena_printf(arena, "%.*s: %.*s", SLICE_ARGS(f->text),
 		    SLICE_ARGS(f->cause));
-		f->advice = slice_of_text(crashes_disk_advice());
+		f->advice =
+		    SLICE("Check the disk of the data directory. See "
+			  "'A disk hangs' in proconsul help daemon-faults.");
 	}
 }
 

@@ -66,5 +66,9 @@ MUST_CHECK enum err keyring_load_open(
  * 0600. ERR_IO with *why. */
 MUST_CHECK enum err keyring_save(
     const struct keyring *, const char *path, struct buf *why);
+/* The two halves of keyring_save(). The first appends the text, which the
+ * caller wipes. Any thread may call the second; it returns false and errno. */
+void keyring_file_put(const struct keyring *, struct buf *);
+MUST_CHECK bool keyring_file_write(const char *path, struct slice text);
 
 #endif

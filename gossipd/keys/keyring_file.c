@@ -10,7 +10,8 @@
 #include "common/codec/secret.h"
 #include "keyring.h"
 
-#define FILE_BYTES_MAX ((size_t)KEYRING_KEYS_MAX * 64)
+#define LINE_BYTES_MAX 64
+#define FILE_BYTES_MAX ((size_t)KEYRING_KEYS_MAX * LINE_BYTES_MAX)
 
 static const char *
 key_install_text(struct keyring *k, const struct json *text)
@@ -83,20 +84,35 @@ keyring_load(struct keyring *k, const char *path, struct buf *why)
 	return (FAIL(why, ERR_CORRUPT, "%s", strerror(errno)));
 }
 
+void
+keyring_file_put(const struct keyring *k, struct buf *out)
+{
+	/* A buffer that grows would leave copies of the keys behind. */
+	buf_reserve(out, (keyring_count(k) + 1) * LINE_BYTES_MAX);
+	buf_put_u8(out, '[');
+	for (size_t i = 0; i < keyring_count(k); i++) {
+		buf_put_text(out, i > 0 ? ",\n  " : "\n  ");
+		json_put_base64(out, keyring_key(k, i));
+	}
+	buf_put_text(out, "\n]");
+}
+
+bool
+keyring_file_write(const char *path, struct slice text)
+{
+	struct file_update update = { AT_FDCWD, path, DRAFT_REUSED, 0600 };
+
+	return (file_replace(&update, text));
+}
+
 enum err
 keyring_save(const struct keyring *k, const char *path, struct buf *why)
 {
 	struct buf text = { 0 };
-	struct file_update update = { AT_FDCWD, path, DRAFT_REUSED, 0600 };
 	bool is_saved;
 
-	buf_put_u8(&text, '[');
-	for (size_t i = 0; i < keyring_count(k); i++) {
-		buf_put_text(&text, i > 0 ? ",\n  " : "\n  ");
-		json_put_base64(&text, keyring_key(k, i));
-	}
-	buf_put_text(&text, "\n]");
-	is_saved = file_replace(&update, buf_slice(&text));
+	keyring_file_put(k, &text);
+	is_saved = keyring_file_write(path, buf_slice(&text));
 	if (!is_saved)
 		buf_put_text(why, strerror(errno));
 	secret_wipe(&text);

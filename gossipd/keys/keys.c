@@ -8,8 +8,8 @@
 #include "common/codec/json.h"
 #include "common/log/log.h"
 #include "gossipd/wire/payload.h"
+#include "keyring_saving.h"
 #include "keys.h"
-#include "past_keys.h"
 
 #define NO_KEYRING "No keyring to modify (encryption not enabled)"
 #define NO_KEYS	   "Keyring is empty (encryption not enabled)"
@@ -20,11 +20,11 @@
 /* --- Queries of other members. --- */
 
 static void
-respond(struct pool *pool, const struct gossip_asked *asked, struct buf *answer)
+respond(struct pool *pool, uint64_t asked, struct buf *answer)
 {
 	struct gossip_event event = { .kind = GOSSIP_RESPOND };
 
-	event.as.respond.asked = asked->id;
+	event.as.respond.asked = asked;
 	event.as.respond.payload = buf_slice(answer);
 	pool_step(pool, &event);
 	buf_deinit(answer);
@@ -42,7 +42,7 @@ conflict_asked(struct pool *pool, const struct gossip_asked *asked)
 	if (slice_is(asked->payload, pool->name))
 		return;
 	conflict_response_put(is_known ? &member : NULL, &answer);
-	respond(pool, asked, &answer);
+	respond(pool, asked->id, &answer);
 }
 
 /* Add as many keys as fit; if that is not all of them, the message says so. */
@@ -71,24 +71,6 @@ list_fill(struct pool *pool, struct arena *arena, struct key_response *r)
 		    r->key_count, count);
 }
 
-const char *
-keys_keep(struct pool *pool, struct slice changed)
-{
-	struct buf why = { 0 };
-	enum err err = ERR_OK;
-
-	gossip_set_encrypted(pool->core, pool_is_encrypted(pool));
-	if (pool->keyring_path[0] != '\0') {
-		past_keys_add(pool->keyring_path, pool->keyring, changed);
-		err = keyring_save(pool->keyring, pool->keyring_path, &why);
-	}
-	if (err != ERR_OK)
-		log_error(pool->serf_log, "serf: Failed to write keyring file",
-		    "error=\"%s\"", buf_text(&why));
-	buf_deinit(&why);
-	return (err == ERR_OK ? NULL : "Failed to write keyring file");
-}
-
 typedef const char *keyring_fn(struct keyring *, struct slice key);
 
 static const struct operation {
@@ -103,36 +85,74 @@ static const struct operation {
 };
 #define OPERATION_COUNT COUNT_OF(operations)
 
+/* A query about keys, until it has its response. */
+struct key_query {
+	struct pool *pool; /* lent */
+	const struct operation *operation;
+	uint64_t asked;
+	struct arena arena;
+	struct slice from;
+	struct key_response response;
+};
+
+/* Respond, and free the query. */
+static void
+query_end(void *arg, const char *mistake)
+{
+	struct key_query *q = arg;
+	struct buf answer = { 0 };
+
+	if (mistake == NULL)
+		q->response.is_ok = true;
+	else
+		q->response.message = slice_of_text(mistake);
+	log_info(q->pool->serf_log, "serf: Received key query",
+	    "query=%s from=%.*s error=\"%s\"", q->operation->query + 6,
+	    SLICE_ARGS(q->from), mistake == NULL ? "" : mistake);
+	key_response_put(&q->response, &answer);
+	respond(q->pool, q->asked, &answer);
+	arena_deinit(&q->arena);
+	free(q);
+}
+
+/* The response to a change waits until the file is synced. A list waits for
+ * earlier changes, since its caller may take it for their confirmation. */
+static void
+operation_begin(struct key_query *q, struct slice key)
+{
+	const char *mistake = keyring_saving_refusal(q->pool);
+
+	if (mistake == NULL && q->operation->run != NULL)
+		mistake = q->operation->run(q->pool->keyring, key);
+	if (mistake != NULL) {
+		query_end(q, mistake);
+	} else if (q->operation->run != NULL) {
+		keyring_saving_begin(q->pool, key, query_end, q);
+	} else {
+		list_fill(q->pool, &q->arena, &q->response);
+		keyring_saving_await(q->pool, query_end, q);
+	}
+}
+
 /* Carry out an operation that another member requests with a query. Always
  * responds; after a failure, with the reason. */
 static void
 operation_asked(struct pool *pool, const struct gossip_asked *asked,
     const struct operation *operation)
 {
-	struct key_response response = { 0 };
-	struct arena arena = { 0 };
-	struct buf answer = { 0 };
-	const char *mistake = NULL;
+	struct key_query *q = xmalloc(sizeof(*q));
 	struct slice key;
 
+	*q = (struct key_query){
+		.pool = pool, .operation = operation, .asked = asked->id
+	};
+	q->from = arena_copy(&q->arena, asked->from);
 	if (key_request_get(asked->payload, &key) != ERR_OK)
-		mistake = "Failed to decode key request";
+		query_end(q, "Failed to decode key request");
 	else if (!pool_is_encrypted(pool))
-		mistake = operation->run == NULL ? NO_KEYS : NO_KEYRING;
-	else if (operation->run == NULL)
-		list_fill(pool, &arena, &response);
-	else if ((mistake = operation->run(pool->keyring, key)) == NULL)
-		mistake = keys_keep(pool, key);
-	if (mistake == NULL)
-		response.is_ok = true;
+		query_end(q, operation->run == NULL ? NO_KEYS : NO_KEYRING);
 	else
-		response.message = slice_of_text(mistake);
-	log_info(pool->serf_log, "serf: Received key query",
-	    "query=%s from=%.*s error=\"%s\"", operation->query + 6,
-	    SLICE_ARGS(asked->from), mistake == NULL ? "" : mistake);
-	key_response_put(&response, &answer);
-	respond(pool, asked, &answer);
-	arena_deinit(&arena);
+		operation_begin(q, key);
 }
 
 void

@@ -17,8 +17,4 @@ void keys_asked(struct pool *, const struct gossip_asked *);
 void keys_ask(
     struct pool *, struct call *, const struct serf_keyring_request *);
 
-/* Write the file after a change. Returns NULL, or the error text for the
- * reply. */
-const char *keys_keep(struct pool *, struct slice changed_key);
-
 #endif

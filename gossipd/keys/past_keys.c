@@ -33,19 +33,25 @@ file_open(const char *keyring_path, int flags, struct buf *digests)
 	return (-1);
 }
 
-/* Append the key's digest if it is missing, and return whether it was. Digests
- * may lie at any offset, after a write that was cut short. */
+/* Append the digest if it is missing, and return whether it was. Digests may
+ * lie at any offset, after a write that was cut short. */
+static bool
+digest_put(struct buf *digests, const uint8_t digest[BLAKE2B_BYTES])
+{
+	if (digests->size > 0 &&
+	    memmem(digests->data, digests->size, digest, BLAKE2B_BYTES) != NULL)
+		return (false);
+	buf_put(digests, digest, BLAKE2B_BYTES);
+	return (true);
+}
+
 static bool
 digest_add(struct buf *digests, struct slice key)
 {
 	uint8_t digest[BLAKE2B_BYTES];
 
 	blake2b(key, digest);
-	if (digests->size > 0 && memmem(digests->data, digests->size, digest,
-				     sizeof(digest)) != NULL)
-		return (false);
-	buf_put(digests, digest, sizeof(digest));
-	return (true);
+	return (digest_put(digests, digest));
 }
 
 bool
@@ -77,23 +83,50 @@ file_append(int fd, struct slice bytes)
 }
 
 void
+past_keys_put(const struct keyring *k, struct slice key, struct buf *digests)
+{
+	if (key.size > 0)
+		(void)digest_add(digests, key);
+	for (size_t i = 0; i < keyring_count(k); i++)
+		(void)digest_add(digests, keyring_key(k, i));
+}
+
+int
+past_keys_write(const char *keyring_path, struct slice digests)
+{
+	struct buf all = { 0 };
+	int fd = file_open(keyring_path, O_RDWR | O_CREAT, &all), error = 0;
+	size_t stored = all.size;
+
+	for (size_t at = 0; fd >= 0 && at < digests.size; at += BLAKE2B_BYTES)
+		(void)digest_put(&all, digests.data + at);
+	if (fd < 0 || !file_append(fd, slice_tail(buf_slice(&all), stored)))
+		error = errno;
+	if (fd >= 0)
+		close(fd);
+	buf_deinit(&all);
+	return (error);
+}
+
+void
+past_keys_report(const char *keyring_path, int error)
+{
+	char name[FOLDER_NAME_MAX];
+
+	if (error != 0)
+		log_warn("agent", "Failed to write the digests of gossip keys",
+		    "file=%s.past error=\"%s\"",
+		    folder_name(keyring_path, name), strerror(error));
+}
+
+void
 past_keys_add(
     const char *keyring_path, const struct keyring *k, struct slice key)
 {
-	char name[FOLDER_NAME_MAX];
 	struct buf digests = { 0 };
-	int fd = file_open(keyring_path, O_RDWR | O_CREAT, &digests);
-	size_t stored = digests.size;
 
-	if (key.size > 0)
-		(void)digest_add(&digests, key);
-	for (size_t i = 0; i < keyring_count(k); i++)
-		(void)digest_add(&digests, keyring_key(k, i));
-	if (fd < 0 || !file_append(fd, slice_tail(buf_slice(&digests), stored)))
-		log_warn("agent", "Failed to write the digests of gossip keys",
-		    "file=%s.past error=\"%s\"",
-		    folder_name(keyring_path, name), strerror(errno));
-	if (fd >= 0)
-		close(fd);
+	past_keys_put(k, key, &digests);
+	past_keys_report(
+	    keyring_path, past_keys_write(keyring_path, buf_slice(&digests)));
 	buf_deinit(&digests);
 }

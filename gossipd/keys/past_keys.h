@@ -19,4 +19,11 @@ bool past_keys_is_new(
 void past_keys_add(
     const char *keyring_path, const struct keyring *, struct slice key);
 
+/* The three steps of past_keys_add(). Any thread may take the second, which
+ * returns 0 or an errno for the third. */
+void past_keys_put(
+    const struct keyring *, struct slice key, struct buf *digests);
+int past_keys_write(const char *keyring_path, struct slice digests);
+void past_keys_report(const char *keyring_path, int error);
+
 #endif

@@ -7,7 +7,7 @@
 #include "common/daemon/data_folders.h"
 #include "common/log/log.h"
 #include "gossipd/gossipd.h"
-#include "keys.h"
+#include "keyring_saving.h"
 #include "past_keys.h"
 #include "pool_keys.h"
 
@@ -135,20 +135,13 @@ pool_keys_load(struct pool *pool, const struct config *c)
 	buf_deinit(&why);
 }
 
-void
-pool_keys_settle(struct pool *pool)
+/* The advice is about the file, so it follows the write. */
+static void
+on_replaced(void *arg, const char *mistake UNUSED)
 {
-	struct gossip_stats stats;
+	const struct pool *pool = arg;
 	char name[FOLDER_NAME_MAX];
 
-	if (!keyring_is_trying(pool->keyring))
-		return;
-	gossip_stats(pool->core, &stats);
-	if (stats.alive <= 1)
-		return;
-	if (!keyring_settle(pool->keyring))
-		return;
-	(void)keys_keep(pool, SLICE("")); /* logs its failure */
 	log_warn("agent",
 	    "The pool uses the key provided with -encrypt: it is the primary "
 	    "key now, and the former keys are dropped",
@@ -157,4 +150,16 @@ pool_keys_settle(struct pool *pool)
 	    "keyring -list` shows in the right one\"",
 	    pool->is_wan ? "WAN" : "LAN",
 	    folder_name(pool->keyring_path, name));
+}
+
+void
+pool_keys_settle(struct pool *pool)
+{
+	struct gossip_stats stats;
+
+	if (!keyring_is_trying(pool->keyring))
+		return;
+	gossip_stats(pool->core, &stats);
+	if (stats.alive > 1 && keyring_settle(pool->keyring))
+		keyring_saving_begin(pool, SLICE(""), on_replaced, pool);
 }

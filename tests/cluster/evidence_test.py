@@ -1,23 +1,21 @@
 #!/usr/bin/env python3
 """`status` knows of crashes, elections and hanging disks that their victim cannot report."""
 
-import contextlib
-import hashlib
 import os
 import shutil
-import socket
 from pathlib import Path
 
 from harness.cases import run_cases
 from harness.clusters import lone_server
 from harness.comparisons import contains, same
-from harness.conditions import command, found, until, wait_until_cleared
+from harness.conditions import command, found, until
 from harness.processes import kill_daemon
 from harness.raft import cluster
 from harness.waits import settle, wait_for
 
 CRASHES = r"has crashed or was killed 3 times within \d+ s"
 AT_WORK = b"AtWork\xc3"  # true, in MessagePack
+KEY = "A" * 43 + "="
 
 
 def wait_until_at_work(agent):
@@ -88,41 +86,27 @@ def lost_leaders(f):
     until(settle(*servers), "elections-frequent", warning)
 
 
-@contextlib.contextmanager
-def registration(agent):
-    """Register a service without waiting for the answer."""
-    with socket.create_connection((agent.host, 8500)) as connection:
-        connection.sendall(
-            b"PUT /v1/agent/service/register HTTP/1.1\r\nHost: localhost\r\n"
-            b'Content-Length: 14\r\n\r\n{"Name":"web"}'
-        )
-        yield
-
-
-def hanging_disk(f):
-    """a daemon that hangs in a write names the disk, also after it was killed for that"""
-    server = lone_server(f)
-    client = f.client("ours", "c1", "dc1", retry_join=[server.address])
-    settle(server, client)
-    for _ in range(2):
-        wait_for("healthd", lambda: client.get("/v1/agent/services") == {})
-        old = client.daemon("healthd")
-        kill_daemon(client, "healthd")
-        wait_for("a new healthd", lambda old=old: client.daemon("healthd") not in {None, old})
-    wait_for("healthd", lambda: client.get("/v1/agent/services") == {})
-    # Opening a FIFO blocks, as opening a file does on a disk that hangs.
-    draft = Path(client.data, "services", hashlib.md5(b"web").hexdigest() + ".tmp")
+def hanging_start(f):
+    """a daemon whose start hangs in a write names the disk"""
+    client = f.client("ours", "c1", "dc1", encrypt=KEY)
+    wait_until_at_work(client)
+    # Opening a FIFO blocks, as opening a file does on a disk that hangs. gossipd opens this one
+    # at its start if the keyring is missing.
+    draft = Path(client.data, "serf/local.keyring.tmp")
     os.mkfifo(draft)
     draft.chmod(0o666)
-    with registration(client):
-        until(client, "daemon-hangs", "healthd hangs: it waits for the disk of the data directory")
-        said = " ".join(command(client).stdout.split())
-        contains(said, "'A disk hangs'")
-        assert "kill -9" not in said, said
-        draft.unlink()
-        kill_daemon(client, "healthd")
-    until(client, "daemon-restarts", f".* healthd {CRASHES}, the last time while it waited .* disk")
-    wait_until_cleared(client, "daemon-hangs")
+    draft.with_suffix("").unlink()
+    kill_daemon(client, "gossipd")
+
+    def said():
+        return " ".join(command(client).stdout.split())
+
+    wait_for("the cause", lambda: "it waits for the disk of the data directory" in said())
+    contains(said(), "'A disk hangs'")
+    assert "kill -9" not in said(), said()
+    draft.unlink()
+    kill_daemon(client, "gossipd")
+    wait_for("the end of the fault", lambda: "for the disk" not in said())
 
 
-run_cases(killed_agent, lost_leaders, hanging_disk)
+run_cases(killed_agent, lost_leaders, hanging_start)

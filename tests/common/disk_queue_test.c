@@ -103,6 +103,20 @@ test_a_flush_gives_up(void)
 	idle_await();
 }
 
+static void
+test_a_flush_is_not_ended_by_an_earlier_one(void)
+{
+	disk_queue_add(queue, hang, NULL, &thaw);
+	CHECK(!disk_queue_flush(queue, MILLISECONDS(10)));
+	sem_post(&thaw);
+	idle_await();
+	disk_queue_add(queue, hang, NULL, &thaw);
+	CHECK(!disk_queue_flush(queue, MILLISECONDS(10)));
+	sem_post(&thaw);
+	CHECK(disk_queue_flush(queue, SECONDS(60)));
+	idle_await();
+}
+
 int
 main(void)
 {
@@ -113,5 +127,6 @@ main(void)
 	RUN(test_a_file_is_closed_after_the_earlier_jobs);
 	RUN(test_a_flush_waits_for_the_jobs);
 	RUN(test_a_flush_gives_up);
+	RUN(test_a_flush_is_not_ended_by_an_earlier_one);
 	return (tap_done());
 }
