@@ -94,8 +94,8 @@ log_output_prepare(void)
 		struct output *o = &outputs[i];
 
 		log_writer_init(&o->writer, line_write, note_put, o);
-		o->has_writer =
-		    fstat(o->fd, &st[i]) == 0 && !S_ISREG(st[i].st_mode);
+		o->has_writer = fstat(o->fd, &st[i]) == 0;
+		o->writer.yields = S_ISREG(st[i].st_mode);
 	}
 	is_shared = outputs[OUT].has_writer &&
 		    st[OUT].st_dev == st[ERRORS].st_dev &&

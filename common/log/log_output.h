@@ -1,22 +1,23 @@
 /*
  * Writes the log to standard output and standard error, and keeps a reader that
- * has stopped from blocking the process.
+ * has stopped, or a volume that is frozen, from blocking the process.
  *
- * By default, and always for a regular file, the caller writes each line
- * itself. A program that serves others leaves that to a thread (log_writer.h).
+ * By default the caller writes each line itself. A program that serves others
+ * leaves that to a thread (log_writer.h).
  * O_NONBLOCK would be simpler, but it would also apply to all other programs
  * that share the pipe, the socket or the terminal.
  *
  * Order    a forked child writes its lines itself again
  * Threads  any thread may add lines
- * Tests    tests/cluster/unread_log_test.py
+ * Tests    tests/cluster/unread_log_test.py, frozen_log_test.py
  */
 #ifndef COMMON_LOG_OUTPUT_H
 #define COMMON_LOG_OUTPUT_H
 
 #include "common/base/bytes.h"
 
-/* Stop waiting for the reader, in a process that may not have a thread yet. */
+/* Stop waiting for the reader, in a process that may not have a thread yet.
+ * A regular file is still waited for, since poll() always calls it ready. */
 void log_output_prepare(void);
 /* Stop waiting for the reader, and start the thread. Call this after the
  * process has given up its capabilities and entered Landlock, which only later
@@ -30,12 +31,12 @@ void log_output_put_error(struct slice lines);
  * this by themselves, and _exit() does not. */
 void log_output_flush(void);
 
-/* Two lines about the log itself, which any thread may make. They come from
+/* Two lines that any thread may make. They come from
  * log.c, which knows the format. */
 
 /* Append the line which says that `count` lines were dropped. */
 void log_put_dropped(uint64_t count, bool is_for_output, struct buf *out);
-/* Log an error on standard output only, because a copy of the log has it. */
+/* Log an error on standard output only, without the tap of log.h. */
 void log_trouble(const char *message, const char *why);
 
 #endif

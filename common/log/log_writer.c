@@ -6,6 +6,7 @@
 #define FLUSH_MS     1000
 #define PAUSE_MS_MIN 10 /* after a write that took nothing; it doubles */
 #define PAUSE_MS_MAX 640
+#define YIELD	     MILLISECONDS(50) /* in each second */
 #define STACK_BYTES  ((size_t)256 * 1024)
 
 static struct timespec
@@ -140,17 +141,43 @@ log_writer_start(struct log_writer *w)
 
 /* --- Lines. --- */
 
+/* Give the thread a moment to write the backlog. The time for that is renewed
+ * only if the thread has caught up. */
+static void
+yield(struct log_writer *w, bool was_empty)
+{
+	struct instant begun = instant_now();
+	struct timespec deadline;
+
+	if (was_empty && instant_before(w->yield_renewal, begun)) {
+		w->yield_renewal = instant_add(begun, SECONDS(1));
+		w->yield_left = YIELD;
+	}
+	if (w->yield_left.ns <= 0)
+		return;
+	deadline = deadline_in((long)(w->yield_left.ns / MILLISECONDS(1).ns));
+	pthread_cond_broadcast(&w->changed);
+	while (!backlog_is_empty(&w->backlog) && change_await(w, deadline))
+		continue;
+	w->yield_left.ns -= instant_since(instant_now(), begun).ns;
+}
+
 /* The lock fails if a signal handler has interrupted its holder, here and in
  * log_writer_flush(). */
 void
 log_writer_put(struct log_writer *w, struct slice lines)
 {
+	bool was_empty;
+
 	if (pthread_mutex_lock(&w->lock) != 0)
 		return;
-	if (backlog_is_empty(&w->backlog))
+	was_empty = backlog_is_empty(&w->backlog);
+	if (was_empty)
 		w->patience = deadline_in(FLUSH_MS);
 	backlog_put(&w->backlog, lines, w->note, w->arg);
 	offer(w);
+	if (w->yields && w->has_thread)
+		yield(w, was_empty);
 	pthread_mutex_unlock(&w->lock);
 	pthread_cond_broadcast(&w->changed);
 }

@@ -5,10 +5,15 @@
  * thread is started, each new line makes the caller write as much as the
  * destination takes at once.
  *
+ * A writer for a regular file lets its callers yield to the thread, so that a
+ * line is normally in the file before the process goes on, and outlasts a kill.
+ * They spend at most 50 ms in a second on that, and at most 50 ms in all while
+ * the file takes nothing.
+ *
  * Ownership  a writer and its `arg` must last until the process ends, because
  *            a thread that is stuck in write() cannot be stopped
  * Threads    any thread may add lines, but no forked child
- * Tests      tests/cluster/unread_log_test.py
+ * Tests      tests/cluster/unread_log_test.py, frozen_log_test.py
  */
 #ifndef COMMON_LOG_WRITER_H
 #define COMMON_LOG_WRITER_H
@@ -17,6 +22,7 @@
 #include <time.h>
 
 #include "backlog.h"
+#include "common/base/clock.h"
 
 /* Write a line, or the rest of one. Returns the number of bytes that are done
  * with; after 0 the call is repeated later. */
@@ -26,11 +32,14 @@ struct log_writer {
 	log_writer_fn *write;
 	backlog_note_fn *note;
 	void *arg;		/* lent; for both functions */
+	bool yields;		/* may be set before the first line */
 	pthread_mutex_t lock;	/* of what follows */
 	pthread_cond_t changed; /* likewise */
 	bool has_thread;
 	struct backlog backlog;
 	struct timespec patience; /* when a flush gives up on the oldest line */
+	struct duration yield_left; /* until `yield_renewal` */
+	struct instant yield_renewal;
 };
 
 void log_writer_init(
