@@ -2,6 +2,7 @@
 #include "probe_run.h"
 #include "common/daemon/configuration.h"
 #include "healthd/core/expose.h"
+#include "result.h"
 #include "script_faults.h"
 
 bool
@@ -16,6 +17,27 @@ probe_local_of(struct healthd *h, uint64_t run)
 	return (probe_is_shared(run) ? &h->shared.checks.local : &h->local);
 }
 
+/* Pass the run of a local check that has lacked a resource to the core, with
+ * the cause as the last line of its output. */
+static void
+starved_end(struct local *l, const struct probe_result *r)
+{
+	const struct local_check *c = local_check_find(l, r->check_id);
+	bool is_own = result_is_own_shortage(r->exit_code);
+	struct buf text = { 0 };
+
+	if (c == NULL)
+		return;
+	if (!is_own && r->output.size > 0)
+		buf_printf(&text, "%.*s\n", SLICE_ARGS(r->output));
+	buf_put_text(&text, "The check cannot start: ");
+	result_put_shortage(r->exit_code, c->kind == CHECK_SCRIPT, &text);
+	local_run_ended(l, r->check_id, r->run,
+	    is_own ? RUN_STARVED : RUN_EXHAUSTED, CHECK_CRITICAL,
+	    buf_slice(&text), instant_now());
+	buf_deinit(&text);
+}
+
 void
 probe_end(struct healthd *h, const struct probe_result *r)
 {
@@ -24,6 +46,10 @@ probe_end(struct healthd *h, const struct probe_result *r)
 		return; /* malformed; helpers are not trusted */
 	if (probe_is_shared(r->run)) {
 		shared_confirm_result(h, r);
+		return;
+	}
+	if (r->end == RUN_STARVED) {
+		starved_end(&h->local, r);
 		return;
 	}
 	script_faults_note(h, r);
@@ -83,8 +109,7 @@ probe_request_send(struct healthd *h, struct helper *helper, uint64_t run,
 	return (err);
 }
 
-/* A full queue says nothing about the service, so the check keeps its result.
- */
+/* A full queue ends the run with RUN_STARVED and STARVED_BY_QUEUE. */
 bool
 probe_start(struct healthd *h, struct local_check *c)
 {

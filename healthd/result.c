@@ -1,5 +1,6 @@
 /* Sends results of helpers to healthd; see result.h. */
 #include <errno.h>
+#include <inttypes.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 
@@ -48,10 +49,35 @@ static const struct shortage {
 const char *
 result_shortage_text(int64_t exit_code)
 {
+	if (exit_code == STARVED_BY_FORK)
+		return ("no process or memory is left to start the prober");
 	for (size_t i = 0; i < COUNT_OF(shortages); i++)
 		if (exit_code == -shortages[i].error)
 			return (shortages[i].text);
 	return ("a resource is used up");
+}
+
+void
+result_put_shortage(int64_t exit_code, bool is_script, struct buf *out)
+{
+	buf_put_text(
+	    out, is_script ? "the runner of scripts" : "healthd-prober");
+	if (exit_code == STARVED_BY_QUEUE)
+		buf_put_text(
+		    out, " does not take requests as fast as they come");
+	else if (exit_code > 0)
+		buf_printf(out,
+		    " has too many open files; its limit is %" PRId64,
+		    exit_code);
+	else
+		buf_printf(out, ": %s", result_shortage_text(exit_code));
+}
+
+bool
+result_is_own_shortage(int64_t exit_code)
+{
+	return (exit_code > 0 || exit_code == -EMFILE ||
+		exit_code == STARVED_BY_QUEUE || exit_code == STARVED_BY_FORK);
 }
 
 bool
@@ -72,13 +98,15 @@ result_files_max(void)
 }
 
 void
-result_send_starved(int healthd, const struct probe_request *q, int error)
+result_send_starved(
+    int healthd, const struct probe_request *q, int error, struct slice output)
 {
 	struct probe_result result = { .run = q->run,
 		.check_id = q->check_id,
 		.end = RUN_STARVED,
 		.exit_code = -error,
-		.status = CHECK_CRITICAL };
+		.status = CHECK_CRITICAL,
+		.output = output };
 
 	if (error == EMFILE && result_files_max() > 0)
 		result.exit_code = (int64_t)result_files_max();

@@ -176,7 +176,8 @@ script_begin(struct runner *r, struct script *s, const struct probe_request *q)
 		s->deadline = instant_add(instant_now(), q->timeout);
 	if (!script_start(s, q, &r->subreapers, &why)) {
 		if (q->kind == PROBE_CHECK && result_is_starved(s->start_error))
-			result_send_starved(r->healthd, q, s->start_error);
+			result_send_starved(
+			    r->healthd, q, s->start_error, buf_slice(&why));
 		else
 			script_report(r, s, RUN_NOT_STARTED, CHECK_CRITICAL,
 			    buf_slice(&why));
@@ -328,6 +329,50 @@ scripts_tend(struct runner *r, struct instant now)
 
 /* --- The prober. --- */
 
+static void
+refusal_send(const struct runner *r, const struct probe_request *q)
+{
+	struct probe_result result = { .run = q->run,
+		.check_id = q->check_id,
+		.end = RUN_STARVED,
+		.status = CHECK_CRITICAL,
+		.exit_code = STARVED_BY_FORK };
+
+	if (q->kind != PROBE_CHECK) {
+		result.end = RUN_NOT_STARTED;
+		result.exit_code = 0;
+		result.output = SLICE("The prober cannot be started for lack "
+				      "of processes or memory");
+	}
+	result_send(r->healthd, &result);
+}
+
+/* Answer the first request for a prober that cannot be forked. All its pieces
+ * are taken, so that no later prober gets half of it. A request may have
+ * secrets, which scripts must not inherit. */
+static void
+prober_refuse(struct runner *r, int socket)
+{
+	bool has_more = true;
+
+	while (has_more) {
+		ssize_t size = recv(socket, r->in, HELPER_MESSAGE_MAX, 0);
+		struct probe_request q;
+		struct arena arena = { 0 };
+		bool is_read;
+
+		if (size <= 0)
+			return;
+		is_read = type_decode_all(&probe_request_type,
+			      slice(r->in, (size_t)size), &arena, &q) == ERR_OK;
+		has_more = is_read && q.is_input_more;
+		if (is_read && !has_more && !q.is_cancel)
+			refusal_send(r, &q);
+		arena_deinit(&arena);
+		explicit_bzero(r->in, (size_t)size);
+	}
+}
+
 /* The prober gets its socket as PROBER_SOCKET, and no other descriptor of ours
  * but the standard ones. */
 static void
@@ -336,8 +381,11 @@ prober_start(struct runner *r, struct prober_slot *prober)
 	sigset_t none;
 
 	prober->pid = fork();
-	if (prober->pid != 0) {
-		prober->pid = prober->pid < 0 ? 0 : prober->pid;
+	if (prober->pid > 0)
+		return;
+	if (prober->pid < 0) {
+		prober->pid = 0;
+		prober_refuse(r, prober->socket);
 		return;
 	}
 	sigemptyset(&none);

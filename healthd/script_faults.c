@@ -37,7 +37,7 @@ script_faults_note(struct healthd *h, const struct probe_result *r)
 	bool was_denied;
 
 	if (c == NULL || c->kind != CHECK_SCRIPT || c->run != r->run ||
-	    r->end == RUN_GONE || r->end == RUN_STARVED)
+	    r->end == RUN_GONE)
 		return;
 	was_denied = c->denial.size > 0;
 	buf_deinit(&c->denial);

@@ -356,18 +356,13 @@ self_check_starved(struct healthd *h, int64_t shortage)
 		return;
 	v->starved_logged = now;
 	if (shortage == STARVED_BY_QUEUE)
-		log_warn("agent",
-		    "Too many queued requests to run a check, which keeps its "
-		    "last result",
+		log_warn("agent", "Too many queued requests to run a check",
 		    "limit=%d", HELPER_QUEUE_MAX);
 	else if (shortage < 0)
-		log_warn("agent",
-		    "Cannot start a check, which keeps its last result",
-		    "error=\"%s\"", result_shortage_text(shortage));
+		log_warn("agent", "Cannot start a check", "error=\"%s\"",
+		    result_shortage_text(shortage));
 	else
-		log_warn("agent",
-		    "Too many open files to run a check, which keeps its last "
-		    "result",
+		log_warn("agent", "Too many open files to run a check",
 		    "limit=%" PRId64, shortage);
 }
 
@@ -424,7 +419,7 @@ run_trouble(const struct local_check *c, struct instant now)
 		return (NULL);
 	if (c->losses > 0)
 		return ("healthd-prober keeps dying");
-	if (c->run == 0 || !agenda_has(&c->timer) ||
+	if (c->run == 0 || c->stage == STAGE_KILLED || !agenda_has(&c->timer) ||
 	    instant_since(c->timer.due, now).ns > RUN_GRACE.ns - RUN_LATE.ns)
 		return (NULL);
 	return (c->kind == CHECK_SCRIPT
@@ -439,23 +434,13 @@ starved_review(const struct local *l, int64_t shortage)
 {
 	for (size_t i = 0; i < l->checks.count; i++) {
 		const struct local_check *c = (void *)l->checks.rows[i];
-		const char *helper = c->kind == CHECK_SCRIPT
-					 ? "the runner of scripts"
-					 : "healthd-prober";
+		struct buf cause = { 0 };
 
 		if (!c->is_starved || c->mark.is_deleted)
 			continue;
-		if (shortage == STARVED_BY_QUEUE)
-			duty_fail(DUTY_RUN_CHECKS,
-			    "%s does not take requests as fast as they come",
-			    helper);
-		else if (shortage > 0)
-			duty_fail(DUTY_RUN_CHECKS,
-			    "%s has too many open files; its limit is %" PRId64,
-			    helper, shortage);
-		else
-			duty_fail(DUTY_RUN_CHECKS, "%s: %s", helper,
-			    result_shortage_text(shortage));
+		result_put_shortage(shortage, c->kind == CHECK_SCRIPT, &cause);
+		duty_fail(DUTY_RUN_CHECKS, "%s", buf_text(&cause));
+		buf_deinit(&cause);
 		return (true);
 	}
 	return (false);

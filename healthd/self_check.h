@@ -20,8 +20,6 @@
 
 #include "common/ipc/ipc.h"
 
-#define STARVED_BY_QUEUE 0 /* the queue to the helper is full */
-
 struct healthd;
 struct push;
 
@@ -55,8 +53,7 @@ void self_check_pushed(
 /* A report of the results of shared checks has ended. `failed` is NULL after a
  * success. */
 void self_check_reported(struct healthd *, const struct answer *failed);
-/* A run has ended with RUN_STARVED and this exit code (result.h), or with
- * STARVED_BY_QUEUE. */
+/* A run has ended with RUN_STARVED and this exit code (result.h). */
 void self_check_starved(struct healthd *, int64_t shortage);
 /* Call this in each turn. The daemon's pulse causes enough of them. */
 void self_check_turn(struct healthd *, struct instant now);

@@ -223,6 +223,7 @@ local_run_forget(struct local *l, struct local_check *c)
 	if (l->suspect_run == c->run)
 		l->suspect_run = 0;
 	c->run = 0;
+	c->stage = STAGE_RUNNING;
 }
 
 void

@@ -125,6 +125,13 @@ struct hold {
 	struct buf output;	   /* owned; of that result */
 };
 
+/* Says what it means if a check's timer expires during a run. */
+enum run_stage {
+	STAGE_RUNNING, /* the result is overdue */
+	STAGE_OVERDUE, /* the helper hangs */
+	STAGE_KILLED,  /* the script has timed out, and still has not exited */
+};
+
 struct local_check {
 	struct row row;	       /* must be first */
 	struct row in_service; /* the same ID, in the group of its service */
@@ -153,7 +160,11 @@ struct local_check {
 	 * catalog's status is the latest. */
 	bool is_unproven;
 	unsigned losses; /* runs in a row during which the prober died */
-	bool is_starved; /* its last run has ended with RUN_STARVED */
+	bool is_starved; /* its last run has lacked a resource */
+	enum run_stage stage;
+	/* While runs give no result, the time at which that next counts as a
+	 * failure. Otherwise it is INSTANT_NEVER. */
+	struct instant kept_until;
 	/* Since when a shared check fails without another server's opinion, or
 	 * INSTANT_NEVER; see shared_checks.h. */
 	struct instant doubted_since;
@@ -243,6 +254,9 @@ struct local {
 	bool has_exposed;
 	bool has_unsaved_ttls;
 	bool has_held_ttls;
+	/* The checks are of other machines, about which a fault of our helpers
+	 * says nothing. So they keep their results for as long as it lasts. */
+	bool is_shared;
 };
 
 void local_init(struct local *, const struct local_config *, uint64_t seed);
@@ -393,7 +407,10 @@ enum run_end {
 	RUN_GONE,	   /* after RUN_TIMED_OUT: the script has exited */
 	RUN_OUTPUT,	   /* not finished: a piece of a job's output */
 	RUN_AGAIN,	   /* not finished: the prober restarts */
-	RUN_STARVED,	   /* no result: the helper has no descriptor left */
+	RUN_STARVED,	   /* no result: the helper lacks a resource */
+	/* The whole machine lacks it, so the check has failed. Helpers send
+	 * RUN_STARVED for this too; see result.h. */
+	RUN_EXHAUSTED,
 };
 
 #define RUN_GRACE SECONDS(30) /* after the timeout; then the helper hangs */
@@ -413,7 +430,10 @@ void local_reap(
  * run is lost there becomes critical. */
 void local_run_lost(
     struct local *, struct local_check *, struct slice output, struct instant);
-/* A run has ended. Unknown checks and old runs are ignored. */
+/* A run has ended. Unknown checks and old runs are ignored. While its runs give
+ * no result (RUN_AGAIN, RUN_STARVED, lost ones), a check keeps the last one for
+ * three intervals or 30 seconds, whichever is longer. Then it fails once in
+ * each interval. The output of RUN_STARVED must name the cause. */
 void local_run_ended(struct local *, struct slice check_id, uint64_t run,
     enum run_end, enum check_status, struct slice output, struct instant now);
 

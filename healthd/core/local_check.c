@@ -172,6 +172,7 @@ status_keep(const struct local *l, struct local_check *c)
 	output_set(c, buf_slice(&old->output));
 	c->critical_since = old->critical_since;
 	c->is_unproven = old->is_unproven;
+	c->kept_until = old->kept_until;
 	if (c->kind == CHECK_TTL)
 		c->ttl = old->ttl;
 }
@@ -196,7 +197,7 @@ local_check_new(const struct local *l, const struct check_registration *r,
 	c->row.id = c->check.check_id;
 	c->source = r->source;
 	c->is_stand_in = r->is_stand_in;
-	c->critical_since = c->doubted_since = INSTANT_NEVER;
+	c->critical_since = c->doubted_since = c->kept_until = INSTANT_NEVER;
 	c->timer = (struct agenda_entry){ .kind = AGENDA_RUN, .owner = c };
 	c->output_timer =
 	    (struct agenda_entry){ .kind = AGENDA_OUTPUT, .owner = c };
@@ -278,6 +279,7 @@ schedule_move(struct local *l, struct local_check *from, struct local_check *to)
 	to->last_note = from->last_note;
 	from->last_note = (struct buf){ 0 };
 	to->run = from->run;
+	to->stage = from->stage;
 	from->run = 0;
 }
 
@@ -302,6 +304,7 @@ local_check_insert(struct local *l, struct local_check *c, bool keeps_schedule,
 
 	assert(c->mark.change == 0); /* it is in no table yet */
 	c->has_had_output = is_same && old->has_had_output;
+	c->is_starved = is_same && old->is_starved;
 	if (is_same && old->denial.size > 0)
 		buf_put_slice(&c->denial, buf_slice(&old->denial));
 	if (keeps)

@@ -14,6 +14,11 @@
 #define SUSPECT_LOSSES 2
 #define SUSPECT_WAIT   MILLISECONDS(100) /* while another suspect runs */
 #define STARVED_WAIT   SECONDS(2)	 /* at most, before the next try */
+/* Without a new result, the last one is kept for the longer of these. */
+#define KEEP_INTERVALS 3
+#define KEEP_MIN       SECONDS(30)
+/* Lets the failures of overdue runs reach the catalog before healthd ends. */
+#define HANG_WAIT SECONDS(3)
 
 static bool
 is_suspect(const struct local_check *c)
@@ -126,58 +131,6 @@ reap(struct local *l, struct instant now)
 		    instant_add(now, CHECK_REAP_INTERVAL));
 }
 
-static void
-check_due(struct local *l, struct local_check *c, struct instant now)
-{
-	assert(!c->mark.is_deleted); /* deregistering clears the timers */
-	if (c->kind == CHECK_TTL)
-		ttl_expire(l, c, now);
-	else if (c->run != 0)
-		local_effect(l, EFFECT_HANGS, c->row.id, c->run);
-	else if (is_suspect(c) && l->suspect_run != 0)
-		agenda_set(
-		    &l->agenda, &c->timer, instant_add(now, SUSPECT_WAIT));
-	else
-		run_start(l, c, now);
-}
-
-static void
-hold_end(struct local *l, struct local_check *c, struct instant now)
-{
-	local_set_status(l, c, c->hold.status, buf_slice(&c->hold.output), now);
-}
-
-bool
-local_due(struct local *l, struct instant now)
-{
-	struct agenda_entry *e;
-	bool is_sync_due = false;
-
-	while ((e = agenda_next(&l->agenda, now)) != NULL) {
-		switch (e->kind) {
-		case AGENDA_RUN:
-			check_due(l, e->owner, now);
-			break;
-		case AGENDA_OUTPUT:
-			local_check_changed(l, e->owner);
-			break;
-		case AGENDA_HOLD:
-			hold_end(l, e->owner, now);
-			break;
-		case AGENDA_REAP:
-			reap(l, now);
-			break;
-		case AGENDA_DEFERRAL:
-			deferral_end(l, e->owner);
-			break;
-		case AGENDA_SYNC:
-			is_sync_due = true;
-			break;
-		}
-	}
-	return (is_sync_due);
-}
-
 /* Log how the run ended. */
 static void
 run_log(const struct local_check *c, enum run_end end, struct slice output)
@@ -186,6 +139,7 @@ run_log(const struct local_check *c, enum run_end end, struct slice output)
 
 	switch (end) {
 	case RUN_NOT_STARTED:
+	case RUN_EXHAUSTED:
 		log_error(LOG_NAME, "Check failed to invoke",
 		    "check=%.*s error=\"%.*s\"", SLICE_ARGS(c->row.id),
 		    SLICE_ARGS(output));
@@ -240,21 +194,79 @@ count_log(const struct local_check *c, enum check_status status, bool counts)
 					: c->counts.failure_threshold));
 }
 
+/* Count a result, and show it once its threshold is reached. */
 static void
-run_repeat(struct local *l, struct local_check *c, struct instant now)
+result_count(struct local *l, struct local_check *c, enum check_status status,
+    struct slice output, struct instant now)
 {
+	bool counts = check_counts_add(&c->counts, status);
+
+	c->is_unproven = false;
+	absence_note(c, output);
+	count_log(c, status, counts);
+	if (counts)
+		local_set_status(l, c, status, output, now);
+	else if (check_counts_warn(&c->counts, &c->type))
+		local_set_status(l, c, CHECK_WARNING, output, now);
+}
+
+static struct instant
+keep_end(const struct local_check *c, struct instant now)
+{
+	struct instant end = now, earliest = instant_add(now, KEEP_MIN);
+
+	for (int i = 0; i < KEEP_INTERVALS; i++)
+		end = instant_add(end, check_interval(&c->type));
+	return (instant_before(end, earliest) ? earliest : end);
+}
+
+/* Note that a check has got no result, and fail it if that has lasted too long.
+ * Tries may be much more frequent than runs, so only one failure counts in each
+ * interval. */
+static void
+result_miss(struct local *l, struct local_check *c, struct slice cause,
+    struct instant now)
+{
+	if (l->is_shared)
+		return;
+	if (c->kept_until.ns == INSTANT_NEVER.ns)
+		c->kept_until = keep_end(c, now);
+	if (instant_before(now, c->kept_until))
+		return;
+	c->kept_until = instant_add(now, check_interval(&c->type));
+	result_count(l, c, CHECK_CRITICAL, cause, now);
+}
+
+static void
+run_repeat(struct local *l, struct local_check *c, struct slice cause,
+    struct instant now)
+{
+	result_miss(l, c, cause, now);
 	local_run_forget(l, c);
 	agenda_set(&l->agenda, &c->timer, now);
 }
 
-/* The run says nothing about the service, so the check keeps its result. */
 static void
-run_postpone(struct local *l, struct local_check *c, struct instant now)
+run_postpone(struct local *l, struct local_check *c, struct slice cause,
+    struct instant now)
 {
+	result_miss(l, c, cause, now);
 	local_run_forget(l, c);
 	agenda_set(&l->agenda, &c->timer,
 	    instant_min(instant_add(now, check_interval(&c->type)),
 		instant_add(now, STARVED_WAIT)));
+}
+
+/* A script that timed out must not run again before it has exited (RUN_GONE).
+ * On a hanging mount it never does, so the timer is set to when the next run
+ * would have timed out too. */
+static void
+exit_await(struct local *l, struct local_check *c, struct instant now)
+{
+	c->stage = STAGE_KILLED;
+	agenda_set(&l->agenda, &c->timer,
+	    instant_add(instant_add(now, check_interval(&c->type)),
+		check_timeout(&c->type)));
 }
 
 void
@@ -268,30 +280,23 @@ local_run_ended(struct local *l, struct slice check_id, uint64_t run,
 		return;
 	assert(check_is_probe(c->kind));
 	if (end == RUN_AGAIN) {
-		run_repeat(l, c, now);
+		run_repeat(l, c,
+		    SLICE("The prober keeps restarting before this check ends"),
+		    now);
 		return;
 	}
-	c->is_starved = end == RUN_STARVED;
-	if (c->is_starved) {
-		run_postpone(l, c, now);
+	c->is_starved = end == RUN_STARVED || end == RUN_EXHAUSTED;
+	if (end == RUN_STARVED) {
+		run_postpone(l, c, output, now);
 		return;
 	}
 	if (end != RUN_GONE) {
-		bool counts = check_counts_add(&c->counts, status);
-
-		c->is_unproven = false;
-		absence_note(c, output);
+		c->kept_until = INSTANT_NEVER;
 		run_log(c, end, output);
-		count_log(c, status, counts);
-		if (counts)
-			local_set_status(l, c, status, output, now);
-		else if (check_counts_warn(&c->counts, &c->type))
-			local_set_status(l, c, CHECK_WARNING, output, now);
+		result_count(l, c, status, output, now);
 	}
-	/* A script that timed out may still be there. It must not run again
-	 * before it has exited (RUN_GONE). */
 	if (end == RUN_TIMED_OUT) {
-		agenda_clear(&l->agenda, &c->timer);
+		exit_await(l, c, now);
 		return;
 	}
 	local_run_forget(l, c);
@@ -313,5 +318,111 @@ local_run_lost(struct local *l, struct local_check *c, struct slice output,
 		return;
 	}
 	c->losses++;
-	run_repeat(l, c, now);
+	run_repeat(l, c, output, now);
+}
+
+/* Returns whether a run has outlasted its timeout, or else RUN_GRACE. */
+static bool
+is_late(const struct local_check *c, struct instant now)
+{
+	int64_t left_ns = instant_since(c->timer.due, now).ns;
+
+	return (
+	    c->run != 0 && c->stage == STAGE_RUNNING &&
+	    (left_ns <= RUN_GRACE.ns || left_ns <= check_timeout(&c->type).ns));
+}
+
+/* Fail the checks that have long waited for a helper that hangs. healthd then
+ * restarts, which keeps their statuses but forgets their counts and times. If
+ * the next helper hung too, they would pass for ever. */
+static void
+late_runs_fail(struct local *l, bool of_scripts, struct instant now)
+{
+	struct slice cause =
+	    of_scripts ? SLICE("The runner of scripts gave no result in time")
+		       : SLICE("The prober gave no result in time");
+
+	for (size_t i = 0; i < l->checks.count; i++) {
+		struct local_check *c = (void *)l->checks.rows[i];
+
+		if ((c->kind == CHECK_SCRIPT) != of_scripts || !is_late(c, now))
+			continue;
+		c->stage = STAGE_OVERDUE;
+		c->is_unproven = false;
+		count_log(c, CHECK_CRITICAL, true);
+		local_set_status(l, c, CHECK_CRITICAL, cause, now);
+		agenda_set(&l->agenda, &c->timer, instant_add(now, HANG_WAIT));
+	}
+}
+
+/* The timer of a check has expired during its run. */
+static void
+run_due(struct local *l, struct local_check *c, struct instant now)
+{
+	if (c->stage == STAGE_KILLED) {
+		result_count(l, c, CHECK_CRITICAL,
+		    SLICE("Timed out running check, and the script has not "
+			  "exited since it was killed"),
+		    now);
+		exit_await(l, c, now);
+	} else if (c->stage == STAGE_OVERDUE || l->is_shared)
+		local_effect(l, EFFECT_HANGS, c->row.id, c->run);
+	else
+		late_runs_fail(l, c->kind == CHECK_SCRIPT, now);
+}
+
+static void
+check_due(struct local *l, struct local_check *c, struct instant now)
+{
+	assert(!c->mark.is_deleted); /* deregistering clears the timers */
+	if (c->kind == CHECK_TTL)
+		ttl_expire(l, c, now);
+	else if (c->run != 0)
+		run_due(l, c, now);
+	else if (is_suspect(c) && l->suspect_run != 0) {
+		result_miss(l, c,
+		    SLICE("The prober has died, and this check still waits "
+			  "for its turn to run again"),
+		    now);
+		agenda_set(
+		    &l->agenda, &c->timer, instant_add(now, SUSPECT_WAIT));
+	} else
+		run_start(l, c, now);
+}
+
+static void
+hold_end(struct local *l, struct local_check *c, struct instant now)
+{
+	local_set_status(l, c, c->hold.status, buf_slice(&c->hold.output), now);
+}
+
+bool
+local_due(struct local *l, struct instant now)
+{
+	struct agenda_entry *e;
+	bool is_sync_due = false;
+
+	while ((e = agenda_next(&l->agenda, now)) != NULL) {
+		switch (e->kind) {
+		case AGENDA_RUN:
+			check_due(l, e->owner, now);
+			break;
+		case AGENDA_OUTPUT:
+			local_check_changed(l, e->owner);
+			break;
+		case AGENDA_HOLD:
+			hold_end(l, e->owner, now);
+			break;
+		case AGENDA_REAP:
+			reap(l, now);
+			break;
+		case AGENDA_DEFERRAL:
+			deferral_end(l, e->owner);
+			break;
+		case AGENDA_SYNC:
+			is_sync_due = true;
+			break;
+		}
+	}
+	return (is_sync_due);
 }

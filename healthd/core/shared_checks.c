@@ -22,6 +22,7 @@ shared_checks_init(
 	renamings_init(&sc->renamings);
 	shared_checks_configure(sc, config);
 	sc->local.runs = SHARED_RUN_BIT;
+	sc->local.is_shared = true;
 }
 
 void

@@ -152,8 +152,8 @@ probe_end(struct probe *probe, enum run_end end, enum check_status status,
 		result.output = SLICE("The prober has too many open files");
 	if (probe->shortage != 0 && probe->request.kind == PROBE_CHECK &&
 	    status == CHECK_CRITICAL)
-		result_send_starved(
-		    probe->prober->healthd, &probe->request, probe->shortage);
+		result_send_starved(probe->prober->healthd, &probe->request,
+		    probe->shortage, output);
 	else
 		result_send(probe->prober->healthd, &result);
 	probe_free(probe);
@@ -565,12 +565,17 @@ on_asked(struct ev_loop *loop, ev_async *w, int events UNUSED)
 static void
 asker_start(struct probe *probe)
 {
+	int error;
+
 	probe->is_resolving = true;
 	probe->name = probe_text_of(probe, dial_host(probe));
 	ev_async_init(&probe->asked, on_asked);
 	probe->asked.data = probe;
 	ev_async_start(probe->prober->loop, &probe->asked);
-	if (pthread_create(&probe->asker, NULL, asker_run, probe) != 0) {
+	error = pthread_create(&probe->asker, NULL, asker_run, probe);
+	if (error != 0) {
+		/* libcurl's own lookup has then had no thread either. */
+		probe_note_error(probe, error);
 		ev_async_stop(probe->prober->loop, &probe->asked);
 		transfer_end(probe, CURLE_COULDNT_RESOLVE_HOST);
 	}

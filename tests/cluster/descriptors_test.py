@@ -187,7 +187,7 @@ def deregister(server, names):
 
 
 def prober_has_none(f):
-    """without descriptors the prober blames no service, and recovers"""
+    """without descriptors the prober blames no service at first, and recovers"""
     need_one_machine()
     server = cramped(f)
     good = {
@@ -212,10 +212,13 @@ def prober_has_none(f):
 
 
 def runner_has_none(f):
-    """without descriptors the runner of scripts blames no service, and recovers"""
+    """without descriptors a script keeps its result for a while, then fails, and recovers"""
     server = cramped(f, enable_script_checks=True)
     hog, checks = {"Args": ["sleep", "600"]}, {"script": {"Args": ["true"]}}
-    deregister(server, starve(server, "the runner of scripts", hog, FILES // 2, checks))
+    hogs = starve(server, "the runner of scripts", hog, FILES // 2, checks)
+    soon(lambda: statuses(server)["script"], "critical")
+    contains(server.call("GET", "agent/checks")["script"]["Output"], "the runner of scripts" + LACK)
+    deregister(server, hogs)
     soon(lambda: statuses(server), {"script": "passing"})
     is_content(server)
 

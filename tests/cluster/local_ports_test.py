@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""A check without a local port is the agent's failure, unless its target has used them up."""
+"""A check without a local port fails, and says why."""
 
 import subprocess
 import sys
 
 from harness import network
 from harness.clusters import Federation
-from harness.comparisons import same
+from harness.comparisons import contains, same
 from harness.tap import Tap
 from harness.waits import soon, wait_for
 
@@ -33,15 +33,21 @@ def status(server):
     return server.call("GET", "agent/checks")["web"]["Status"]
 
 
+def output(server):
+    return server.call("GET", "agent/checks")["web"]["Output"]
+
+
 def none_free(server):
-    """without any free local port, a check keeps its result"""
+    """without any free local port, a check fails, and status names the shortage"""
     configure(server, "reserved_ports", PORTS)
     register(server, "127.0.0.1:8999")
     text = "running checks: healthd-prober: no local port is free"
     wait_for("the fault", lambda: text in str(server.call("GET", "agent/status")["Faults"]))
-    same(status(server), "warning")
+    same(status(server), "critical")
+    contains(output(server), "connect: cannot assign requested address")
+    contains(output(server), "no local port is free")
     configure(server, "reserved_ports", "")
-    soon(lambda: status(server), "critical")
+    wait_for("a refused connection", lambda: "connection refused" in output(server))
     server.call("PUT", "agent/check/deregister/web")
 
 

@@ -222,7 +222,8 @@ test_a_timed_out_script_waits_for_its_end(void)
 	local_run_ended(&local, c->row.id, c->run, RUN_TIMED_OUT,
 	    CHECK_CRITICAL, SLICE("Timed out"), now);
 	CHECK(output_is("c", "Timed out"));
-	CHECK(!agenda_has(&c->timer));
+	pass(SECONDS(30));
+	CHECK_EQ(c->run, 1);
 	local_run_ended(&local, c->row.id, c->run, RUN_GONE, CHECK_CRITICAL,
 	    SLICE(""), now);
 	CHECK(output_is("c", "Timed out"));
@@ -708,6 +709,7 @@ test_a_helper_that_hangs_is_reported(void)
 	pass(SECONDS(39));
 	CHECK(effect_last(EFFECT_HANGS) == NULL);
 	pass(SECONDS(1));
+	pass(SECONDS(3));
 	CHECK(effect_last(EFFECT_HANGS) != NULL);
 	end();
 }

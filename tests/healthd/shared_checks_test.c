@@ -837,6 +837,20 @@ one_good_opinion_is_enough(void)
 }
 
 static void
+a_shortage_never_fails_a_check(void)
+{
+	begin(TCP, "passing");
+	for (int i = 0; i < 100; i++) {
+		struct shared_result r = run(CHECK_CRITICAL);
+
+		r.end = i % 2 == 0 ? RUN_STARVED : RUN_AGAIN;
+		CHECK(!shared_checks_ran(&sc, &r, now));
+	}
+	CHECK(shows("passing"));
+	end();
+}
+
+static void
 the_longest_timeout_is_no_hang(void)
 {
 	struct check_type patient = TCP;
@@ -1027,6 +1041,7 @@ main(void)
 	RUN(a_heartbeat_reaches_only_its_own_row);
 	RUN(many_checks_cost_no_more_each);
 	RUN(one_good_opinion_is_enough);
+	RUN(a_shortage_never_fails_a_check);
 	RUN(the_longest_timeout_is_no_hang);
 	RUN(a_failure_without_opinions_counts_late);
 	RUN(a_sole_server_needs_no_opinion);
