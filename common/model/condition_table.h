@@ -249,7 +249,7 @@
 	    "Set shared_services = true at all servers, or let the load balancer send each application to the same server every time. See 'Turn it on' in proconsul help shared-services.") \
 	X(SCRIPT_FAILS, "script-fails", WARNING, "ScriptFails", " has a script that fails", \
 	    "The last run of a watch's script has failed, or the script of a check has failed and printed that the system denied it access. Only this agent reports the condition.", \
-	    "Try the script as the user that is named. See 'Scripts' in proconsul help services.md.") \
+	    "The user that is named may lack a right, or healthd's systemd unit may forbid the access. See 'What scripts cannot do' in proconsul help services.md.") \
 	X(SANDBOX_INCOMPLETE, "sandbox-incomplete", WARNING, "SandboxIncomplete", " runs without a defence", \
 	    "The host cannot give a daemon a part of its sandbox, such as seccomp or Landlock's rules for files. The daemon works and keeps its other defences, but an intruder in it could do more.", \
 	    "Remove the cause and restart the agent, or accept the loss. See 'Hosts that cannot give a defence' in proconsul help privileges.") \

@@ -616,7 +616,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The last run of a watch's script has failed, or the script of a check has failed and printed that the system denied it access. Only this agent reports the condition."
-          description: "proconsul status there names the cause. Try the script as the user that is named. See 'Scripts' in proconsul help services.md."
+          description: "proconsul status there names the cause. The user that is named may lack a right, or healthd's systemd unit may forbid the access. See 'What scripts cannot do' in proconsul help services.md."
 
       - alert: ProconsulSandboxIncomplete
         expr: consul_proconsul_condition{kind="sandbox-incomplete"} > 0

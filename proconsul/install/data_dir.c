@@ -19,7 +19,7 @@
 #define HEADING \
 	"# `proconsul enroll` has written this for the agent's data_dir.\n"
 
-enum { UNIT_ALL, UNIT_SETUP };
+enum { UNIT_ALL, UNIT_SETUP, UNIT_HEALTHD };
 
 /* The folders are those of each unit's own ReadWritePaths=. */
 static const struct {
@@ -27,9 +27,9 @@ static const struct {
 } units[] = {
 	[UNIT_ALL] = { "" },
 	[UNIT_SETUP] = { "setup", { "" } },
+	[UNIT_HEALTHD] = { "healthd", { "/services", "/checks" } },
 	{ "raftd", { "/raft" } },
 	{ "gossipd", { "/serf" } },
-	{ "healthd", { "/services", "/checks" } },
 };
 
 static bool
@@ -77,6 +77,25 @@ way_put(struct install *in, const char *path, struct buf *text)
 	buf_printf(text, "BindPaths=\"-%s\"\n", path);
 }
 
+/* Likewise for healthd's unit. Its scripts must see the real machine, so it
+ * hides only a folder that is closed anyway. ProtectHome= would override a
+ * temporary file system on one of its own folders. */
+static void
+way_put_for_scripts(struct install *in, const char *path, struct buf *text)
+{
+	const char *closed = closed_find(in, path);
+
+	if (closed == NULL)
+		return;
+	if (strcmp(closed, "/root") == 0)
+		buf_put_text(text, "ProtectHome=no\nReadOnlyPaths=-/home "
+				   "-/run/user\n");
+	else if (strcmp(closed, "/home") == 0)
+		buf_put_text(text, "ProtectHome=tmpfs\n");
+	buf_printf(text, "TemporaryFileSystem=\"%s:ro\"\n", closed);
+	buf_printf(text, "BindPaths=\"-%s\"\n", path);
+}
+
 /* Returns the drop-in of a unit, which is empty if it needs none. */
 static struct slice
 drop_in_text(struct install *in, size_t unit, const char *path)
@@ -85,7 +104,10 @@ drop_in_text(struct install *in, size_t unit, const char *path)
 	struct buf keys = { 0 }, text = { 0 };
 
 	/* A unit's own drop-in hides the one for all units of that name. */
-	way_put(in, path, &keys);
+	if (unit == UNIT_HEALTHD)
+		way_put_for_scripts(in, path, &keys);
+	else
+		way_put(in, path, &keys);
 	for (size_t i = 0;
 	     i < COUNT_OF(units[unit].folders) && folders[i] != NULL; i++)
 		buf_printf(

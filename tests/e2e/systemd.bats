@@ -517,11 +517,12 @@ mesh_answers() {
 	# The manual's drop-in that lifts the limits is no difference.
 	drop_in proconsul-healthd.service lifted <<-'EOF'
 		[Service]
-		ProtectProc=default
-		PrivateTmp=no
-		ProtectHome=read-only
 		ReadWritePaths=/opt
-		MemoryDenyWriteExecute=no
+		DevicePolicy=auto
+		ProtectClock=no
+		ProtectKernelModules=no
+		ProtectKernelLogs=no
+		SystemCallFilter=@resources syslog adjtimex clock_adjtime
 	EOF
 	ctl restart proconsul-healthd
 	in_machine proconsul audit -quiet
