@@ -23,7 +23,7 @@ class LoopTrace:
         need_root()
         self.agent, self.daemons = agent, list(daemons)
         # A daemon reaches the folders that it holds open through /proc.
-        self.signs = [f"{agent.data}/", f"{agent.data}>", f'{agent.data}"', '"/proc/self/fd/', *also]
+        self.signs = [f"{agent.data}{end}" for end in '/>"'] + ['"/proc/self/fd/', *also]
         self.output = Path(agent.log).with_suffix(".trace")
 
     def __enter__(self) -> "LoopTrace":
