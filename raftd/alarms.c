@@ -5,6 +5,10 @@
  *
  * Tests  tests/cluster/emptied_test.py, tests/cluster/slow_disk_test.py
  */
+#include <stdlib.h>
+
+#include "common/base/xmalloc.h"
+#include "common/daemon/disk_queue.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/duty.h"
@@ -81,40 +85,67 @@ erased_copy(struct raftd *d, uint64_t first, uint64_t known)
 	d->alarms.awaits_copy = true;
 }
 
+/* A look for copies. */
+struct erased_look {
+	struct raftd *d; /* lent; the thread reads only the snapshots' folder */
+	char path[ERASED_PATH_BYTES], name[FOLDER_NAME_MAX];
+	const char *found; /* one of these, or NULL */
+};
+
+static struct erased_look *
+erased_look_new(struct raftd *d)
+{
+	struct erased_look *look = xcalloc(1, sizeof(*look));
+
+	look->d = d;
+	d->alarms.is_looking = true;
+	return (look);
+}
+
+static void
+erased_look_run(void *arg)
+{
+	struct erased_look *look = arg;
+
+	if (erased_find(look->d->snapshots.folder, look->path))
+		look->found = folder_name(look->path, look->name);
+}
+
 /* The copy itself makes the condition last, also across restarts. */
 static void
-erased_look(struct raftd *d)
+erased_look_done(void *arg)
 {
-	char path[ERASED_PATH_BYTES], name[FOLDER_NAME_MAX];
+	struct erased_look *look = arg;
+	struct alarms *a = &look->d->alarms;
 
-	d->alarms.looked_at = instant_now();
-	if (!erased_find(d->snapshots.folder, path)) {
+	a->is_looking = false;
+	a->looked_at = instant_now();
+	if (look->found != NULL) {
+		a->awaits_copy = false;
+		condition_raise(FAULT_COMMITTED_ERASED,
+		    "its former log is in %s, and this fault lasts until that "
+		    "folder is removed",
+		    look->found);
+	} else
 		condition_clear(FAULT_COMMITTED_ERASED);
-		return;
-	}
-	d->alarms.awaits_copy = false;
-	condition_raise(FAULT_COMMITTED_ERASED,
-	    "its former log is in %s, and this fault lasts until that folder "
-	    "is removed",
-	    folder_name(path, name));
+	free(look);
 }
 
 /* --- A disk that hangs. --- */
 
-/* A snapshot makes progress while its file grows. If it fails, that is the
- * condition snapshot-fails. */
+/* A snapshot makes progress while its file is written or read. If it fails,
+ * that is the condition snapshot-fails. */
 static void
 snapshot_follow(struct raftd *d)
 {
-	uint64_t bytes = d->taking.file.size + d->net.received.size;
 	bool is_busy = d->taking.is_wanted || d->raft.installing.is_running ||
-		       d->chores.is_running;
+		       d->chores.is_running || d->alarms.snapshot_reads > 0;
 
-	if (!is_busy || bytes != d->alarms.snapshot_bytes)
+	if (!is_busy || d->alarms.snapshot_steps > 0)
 		duty_succeed(DUTY_STORE_SNAPSHOT);
 	if (is_busy)
 		duty_await(DUTY_STORE_SNAPSHOT, NULL);
-	d->alarms.snapshot_bytes = bytes;
+	d->alarms.snapshot_steps = 0;
 }
 
 /* --- Entry points. --- */
@@ -122,11 +153,15 @@ snapshot_follow(struct raftd *d)
 void
 alarms_start(struct raftd *d)
 {
+	struct erased_look *look;
+
 	if (d->raft.is_incomplete)
 		incomplete_raise(&d->raft);
 	if (snapshots_are_in_memory(&d->snapshots))
 		return;
-	erased_look(d);
+	look = erased_look_new(d);
+	erased_look_run(look);
+	erased_look_done(look);
 	unconfirmed_start(d);
 }
 
@@ -176,7 +211,9 @@ alarms_turn(struct raftd *d)
 	elections_expire(&d->elections, instant_now());
 	if ((d->alarms.awaits_copy ||
 		condition_is_raised(FAULT_COMMITTED_ERASED)) &&
+	    !d->alarms.is_looking &&
 	    instant_since(instant_now(), d->alarms.looked_at).ns >=
 		LOOK_EVERY.ns)
-		erased_look(d);
+		disk_queue_add(d->daemon->disk, erased_look_run,
+		    erased_look_done, erased_look_new(d));
 }

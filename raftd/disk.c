@@ -10,20 +10,24 @@
  * Tests  tests/cluster/damage_test.py, tests/cluster/repair_test.py
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/statfs.h>
 #include <unistd.h>
 
 #include "common/base/file.h"
+#include "common/base/xmalloc.h"
+#include "common/daemon/disk_queue.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/model/raft_receipt.h"
 #include "raftd.h"
 #include "raftd/store/salvage.h"
 
-#define LOOK_EVERY SECONDS(1)
-#define PATH_BYTES 128
-#define MIB	   ((uint64_t)1024 * 1024)
+#define LOOK_EVERY     SECONDS(1)
+#define EMPTY_PATIENCE SECONDS(3600)
+#define PATH_BYTES     128
+#define MIB	       ((uint64_t)1024 * 1024)
 /* The disk is nearly full if the next snapshot would leave less than a tenth of
  * it, and less than this. */
 #define ROOM_BYTES (512 * MIB)
@@ -87,22 +91,82 @@ disk_open(struct raftd *d, const struct store_options *options, struct buf *why)
 	return (ERR_OK);
 }
 
-void
-disk_close(struct raftd *d)
+/* The event loop has stopped, so the store and the core are left to this. */
+static void
+close_run(void *arg)
 {
-	saved_commit_keep(d);
+	struct raftd *d = arg;
+
 	if (d->disk.is_diverged)
 		store_empty(d->store, raft_debt_if_emptied(&d->raft));
 	store_close(d->store);
 }
 
+/* The job follows the one that writes restore.erased. If the process ends
+ * first, that is like a crash. A log that must be emptied is copied first,
+ * which each start would begin anew, so that gets more time. */
+void
+disk_close(struct raftd *d)
+{
+	saved_commit_keep(d);
+	disk_queue_add(d->daemon->disk, close_run, NULL, d);
+	if (d->disk.is_diverged)
+		(void)disk_queue_flush(d->daemon->disk, EMPTY_PATIENCE);
+}
+
 /* --- Damage that is found later. --- */
+
+/* A job on damaged files. Of raftd, the thread reads only names of folders. */
+struct damage_job {
+	const struct raftd *d;	    /* lent */
+	char text[STORE_WHY_BYTES]; /* a cause, or the name of a snapshot */
+	int error;		    /* errno, or 0 */
+};
+
+static void
+damage_job_add(struct raftd *d, void (*run)(void *), void (*done)(void *),
+    const char *text)
+{
+	struct damage_job *job = xcalloc(1, sizeof(*job));
+
+	job->d = d;
+	snprintf(job->text, sizeof(job->text), "%s", text);
+	disk_queue_add(d->daemon->disk, run, done, job);
+}
+
+static void
+note_run(void *arg)
+{
+	const struct damage_job *job = arg;
+
+	salvage_note(job->d->disk.folder, job->text);
+}
 
 static void
 damage_note(struct raftd *d, const char *why)
 {
-	salvage_note(d->disk.folder, why);
+	d->disk.note_count++;
+	damage_job_add(d, note_run, free, why);
 	condition_raise(FAULT_DISK_DAMAGED, "%s", why);
+}
+
+static void
+aside_run(void *arg)
+{
+	struct damage_job *job = arg;
+
+	job->error = snapshots_set_aside(&job->d->snapshots, job->text);
+}
+
+static void
+aside_done(void *arg)
+{
+	struct damage_job *job = arg;
+
+	if (job->error != 0)
+		log_warn(LOG_SNAPSHOT, "failed to set a damaged snapshot aside",
+		    "id=%s error=\"%s\"", job->text, strerror(job->error));
+	free(job);
 }
 
 static void
@@ -159,7 +223,7 @@ disk_snapshot_stored(struct raftd *d, const struct store_result *result)
 	    d->raft.trail.last_index);
 }
 
-/* The event loop cannot wait to see whether an error passes. The scrub can. */
+/* Only the scrub waits to see whether an error passes. */
 void
 disk_snapshot_unreadable(struct raftd *d, const struct snapshot *snapshot,
     enum err err, const char *why)
@@ -203,7 +267,7 @@ disk_needs_snapshot(struct raftd *d)
 
 	if (strcmp(disk->newest, d->newest.name) != 0) {
 		if (disk->is_snapshot_damaged)
-			snapshots_set_aside(&d->snapshots, disk->newest);
+			damage_job_add(d, aside_run, aside_done, disk->newest);
 		memcpy(disk->newest, d->newest.name, sizeof(disk->newest));
 		disk->is_snapshot_damaged = false;
 		disk->wants_snapshot = disk->is_log_damaged;
@@ -226,34 +290,55 @@ disk_needs_snapshot(struct raftd *d)
 
 /* --- Conditions. --- */
 
+/* What the thread finds in the folder. One look is under way at most. */
+struct look {
+	struct raftd *d;     /* lent; the thread reads only the folder's name */
+	uint64_t note_count; /* when the look was queued */
+	bool has_note;
+	struct buf note;
+	uint64_t size, left; /* of the file system; a size of 0 is unknown */
+	bool has_log;
+};
+
+static void
+look_run(void *arg)
+{
+	struct look *look = arg;
+	const char *folder = look->d->disk.folder;
+	char path[PATH_BYTES];
+	struct statfs fs;
+
+	snprintf(path, sizeof(path), "%s/" SALVAGE_NOTE_FILE, folder);
+	look->has_note = file_read(path, 2 * STORE_WHY_BYTES, &look->note);
+	if (statfs(folder, &fs) == 0) {
+		look->size = (uint64_t)fs.f_frsize * fs.f_blocks;
+		look->left = (uint64_t)fs.f_frsize * fs.f_bavail;
+	}
+	snprintf(path, sizeof(path), "%s/raft.db", folder);
+	look->has_log = access(path, F_OK) == 0;
+}
+
 /* The condition lasts, across restarts, until the operator deletes the note. */
 static void
-note_look(const struct disk_watch *disk)
+note_judge(const struct disk_watch *disk, struct look *look)
 {
-	char path[PATH_BYTES];
-	struct buf cause = { 0 };
+	const char *cause = buf_text(&look->note);
 
-	snprintf(path, sizeof(path), "%s/" SALVAGE_NOTE_FILE, disk->folder);
-	if (file_read(path, 2 * STORE_WHY_BYTES, &cause))
+	if (look->note_count != disk->note_count)
+		return; /* a note is written after this look */
+	if (look->has_note)
 		condition_raise(FAULT_DISK_DAMAGED, "%.*s",
-		    (int)strcspn(buf_text(&cause), "\n"), buf_text(&cause));
+		    (int)strcspn(cause, "\n"), cause);
 	else if (!disk->is_log_damaged && !disk->is_snapshot_damaged)
 		condition_clear(FAULT_DISK_DAMAGED);
-	buf_deinit(&cause);
 }
 
 static void
-room_look(const struct raftd *d)
+room_judge(const struct raftd *d, uint64_t size, uint64_t left)
 {
-	uint64_t size, left, needed;
-	struct statfs fs;
-
-	if (statfs(d->disk.folder, &fs) != 0 || fs.f_blocks == 0)
-		return;
-	size = (uint64_t)fs.f_frsize * fs.f_blocks;
-	left = (uint64_t)fs.f_frsize * fs.f_bavail;
-	needed =
+	uint64_t needed =
 	    d->newest.size + (size / 10 < ROOM_BYTES ? size / 10 : ROOM_BYTES);
+
 	/* The margin keeps a disk at the limit from filling the log. */
 	if (condition_is_raised(FAULT_DISK_FULL))
 		needed += needed / 8;
@@ -266,26 +351,36 @@ room_look(const struct raftd *d)
 		    left / MIB, size / MIB, needed / MIB + 1);
 }
 
-/* An idle server would notice only at its next write. */
 static void
-deletion_look(struct raftd *d)
+look_done(void *arg)
 {
-	char path[PATH_BYTES];
+	struct look *look = arg;
+	struct raftd *d = look->d;
 
-	snprintf(path, sizeof(path), "%s/raft.db", d->disk.folder);
-	if (!d->disk.is_log_damaged && access(path, F_OK) != 0)
+	d->disk.is_looking = false;
+	note_judge(&d->disk, look);
+	if (look->size > 0)
+		room_judge(d, look->size, look->left);
+	/* An idle server would notice a deleted log only at its next write. */
+	if (!look->has_log && !d->disk.is_log_damaged)
 		scrub_pace_hurry(d);
+	buf_deinit(&look->note);
+	free(look);
 }
 
 void
 disk_turn(struct raftd *d)
 {
 	struct instant now = instant_now();
+	struct look *look;
 
-	if (d->disk.folder[0] == '\0' || instant_before(now, d->disk.look_at))
+	if (d->disk.folder[0] == '\0' || d->disk.is_looking ||
+	    instant_before(now, d->disk.look_at))
 		return;
 	d->disk.look_at = instant_add(now, LOOK_EVERY);
-	note_look(&d->disk);
-	room_look(d);
-	deletion_look(d);
+	d->disk.is_looking = true;
+	look = xcalloc(1, sizeof(*look));
+	look->d = d;
+	look->note_count = d->disk.note_count;
+	disk_queue_add(d->daemon->disk, look_run, look_done, look);
 }

@@ -9,6 +9,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
@@ -17,7 +18,6 @@
 #define FEED_QUEUE_BYTES_MAX (1024 * 1024)
 #define FEED_READ_BYTES	     (256 * 1024)
 #define FEED_PIECE_BYTES     (128 * 1024)
-#define FEED_CHECK_PIECES    16 /* in one turn: about 2 ms */
 #define FEED_AGAIN_S	     0.002
 
 static struct edge *
@@ -188,107 +188,74 @@ push_entries(struct raftd *d)
 
 /* --- Snapshots. --- */
 
-/* The snapshot that catalogd needs cannot be read. This frees *why. */
+static void on_fetched(void *arg, const struct fetched *);
+
 static void
-give_up(struct raftd *d, enum err err, struct buf *why)
+stop_restore(struct feed *feed)
 {
-	disk_unreadable(d, err, buf_text(why));
-	buf_deinit(why);
-	feed_stop(d);
+	fetch_free(feed->restore);
+	feed->restore = NULL;
+	feed->is_restoring = false;
 }
 
+/* The file is checked first, because catalogd would end at a damaged piece,
+ * before the checksum shows the damage. */
 static void
 start_restore(struct raftd *d)
 {
+	const struct fetch_options options = {
+		.piece_bytes = FEED_PIECE_BYTES,
+		.is_careful = true,
+		.on_piece = on_fetched,
+		.arg = d,
+	};
 	struct feed *feed = &d->feed;
-	struct buf why = { 0 };
-	enum err err;
 
 	assert(d->newest.index > 0);
-	err = snapshot_open(&d->snapshots, &d->newest, &feed->restore, &why);
-	if (err != ERR_OK) {
-		give_up(d, err, &why);
-		return;
-	}
-	/* A pause of the event loop costs less than the end of raftd. */
-	feed->restore.is_patient = true;
+	stop_restore(feed);
+	feed->restore = fetch_new(d, &d->newest, &options);
 	feed->restoring = d->newest;
-	feed->is_checked = false;
 	feed->is_restoring = true;
 	log_info(
 	    LOG_SNAPSHOT, "restoring snapshot", "id=%s", feed->restoring.name);
 }
 
+/* A snapshot that a newer one has replaced may have been deleted. */
 static void
-stop_restore(struct feed *feed)
+restore_fail(struct raftd *d, const struct fetched *fetched)
 {
-	snapshot_close(&feed->restore);
-	feed->is_restoring = false;
-}
-
-static bool
-read_piece(struct raftd *d)
-{
-	struct feed *feed = &d->feed;
-	struct buf why = { 0 };
-	enum err err;
-
-	buf_reset(&feed->piece);
-	err = snapshot_get(&feed->restore, &feed->restoring, FEED_PIECE_BYTES,
-	    &feed->piece, &why);
-	if (err != ERR_OK)
-		give_up(d, err, &why);
-	return (err == ERR_OK);
-}
-
-/* Read the snapshot once without sending it, a part in each turn. catalogd
- * would end at a damaged piece, before the checksum shows the damage. Returns
- * true once all of it is checked. */
-static bool
-check_some(struct raftd *d)
-{
-	struct feed *feed = &d->feed;
-
-	for (unsigned i = 0; i < FEED_CHECK_PIECES && read_piece(d); i++) {
-		if (feed->restore.size < feed->restoring.size)
-			continue;
-		feed->restore.size = feed->restore.crc = 0;
-		feed->is_checked = true;
-		return (true);
+	if (strcmp(d->feed.restoring.name, d->newest.name) != 0) {
+		start_restore(d);
+		return;
 	}
-	daemon_turn_again(d->daemon);
-	return (false);
+	disk_unreadable(d, fetched->err, fetched->why);
+	feed_stop(d);
 }
 
-/* Send the next piece. The last one is sent only if the file is whole. */
-static bool
-push_piece(struct raftd *d)
+/* Send a piece. The last one is read only if the file is whole. */
+static void
+on_fetched(void *arg, const struct fetched *fetched)
 {
+	struct raftd *d = arg;
 	struct feed *feed = &d->feed;
-	struct snapshot_piece piece = {
+	const struct snapshot_piece piece = {
 		.index = feed->restoring.index,
 		.term = feed->restoring.term,
-		.offset = feed->restore.size,
+		.offset = fetched->offset,
+		.data = fetched->data,
+		.is_last = fetched->is_last,
 	};
 
-	if (!feed->is_checked)
-		return (check_some(d));
-	if (!read_piece(d))
-		return (false);
-	piece.data = buf_slice(&feed->piece);
-	piece.is_last = feed->restore.size == feed->restoring.size;
-	if (!notify(
-		d, METHOD_Raft_RestorePiece, &snapshot_piece_type, &piece)) {
+	if (fetched->err != ERR_OK)
+		restore_fail(d, fetched);
+	else if (!notify(
+		     d, METHOD_Raft_RestorePiece, &snapshot_piece_type, &piece))
 		feed_stop(d);
-		return (false);
+	else if (piece.is_last) {
+		feed->sent_index = piece.index;
+		feed->sent_term = piece.term;
+		stop_restore(feed);
 	}
-	if (!piece.is_last)
-		return (true);
-	feed->sent_index = feed->restoring.index;
-	feed->sent_term = feed->restoring.term;
-	stop_restore(feed);
-	buf_deinit(&feed->piece);
-	return (true);
 }
 
 /* --- A replaced log. --- */
@@ -395,7 +362,6 @@ feed_stop(struct raftd *d)
 {
 	stop_restore(&d->feed);
 	d->feed.is_on = d->feed.has_tried = false;
-	buf_deinit(&d->feed.piece);
 	ev_timer_stop(d->daemon->loop, &d->again);
 }
 
@@ -440,8 +406,10 @@ push_some(struct raftd *d)
 {
 	struct feed *feed = &d->feed;
 
-	if (feed->is_restoring)
-		return (push_piece(d));
+	if (feed->is_restoring) {
+		fetch_next(feed->restore);
+		return (false);
+	}
 	if (feed->sent_index >= saved_commit_index(d))
 		return (false);
 	if (feed->sent_index + 1 < d->raft.trail.first_index) {
@@ -473,7 +441,8 @@ feed_push(struct raftd *d)
 	if (feed->is_on)
 		contact_notify(d);
 	if (feed->is_on && !feed->is_reading &&
-	    (feed->is_restoring || feed->sent_index < saved_commit_index(d))) {
+	    (feed->is_restoring ? !fetch_is_busy(feed->restore)
+				: feed->sent_index < saved_commit_index(d))) {
 		ev_timer_set(&d->again, FEED_AGAIN_S, 0);
 		ev_timer_start(d->daemon->loop, &d->again);
 	}

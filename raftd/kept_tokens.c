@@ -6,6 +6,7 @@
 #include "common/base/file.h"
 #include "common/codec/json.h"
 #include "common/codec/secret.h"
+#include "common/daemon/disk_queue.h"
 #include "common/log/log.h"
 #include "common/model/raft_file.h"
 #include "raftd.h"
@@ -13,15 +14,15 @@
 #define FILE_BYTES_MAX ((size_t)48 * TOKEN_BYTES_MAX) /* six, all escaped */
 #define PATH_BYTES     (FOLDER_HELD_MAX + sizeof("/" RAFT_FILE_TOKENS))
 
-/* A call on its way through the worker; in the arena of the call. */
+/* A call on its way through the thread; in the arena of the call. */
 struct keeping {
-	struct job job;
 	struct token_store *store;
 	struct call *call;
 	const struct agent_set_token *set; /* NULL: only list the tokens */
 	bool is_reload;
 	const char *folder; /* "": nothing is saved */
-	char path[PATH_BYTES];
+	char path[PATH_BYTES], name[FOLDER_NAME_MAX];
+	const char *shown; /* the one of these that users know */
 	struct kept_tokens tokens;
 	int load_error, save_error; /* errno, or 0 */
 };
@@ -123,27 +124,43 @@ keeping_run(void *arg)
 		secret_wipe(&store->json);
 		tokens_print(k, false, &store->json);
 	}
+	if (k->load_error != 0 || k->save_error != 0)
+		k->shown = folder_name(k->path, k->name);
+}
+
+static void
+keeping_answer(const struct keeping *k)
+{
+	if (k->load_error != 0)
+		log_warn("agent", "unable to load persisted tokens",
+		    "error=\"failed to decode tokens file %s: %s\"", k->shown,
+		    k->load_error == EBADMSG ? "not a JSON object of tokens"
+					     : strerror(k->load_error));
+	if (k->save_error != 0)
+		call_fail(k->call, "Failed to persist tokens - write %s: %s",
+		    k->shown, strerror(k->save_error));
+	else if (k->set != NULL)
+		call_answer(k->call, &empty_type, &(struct empty){});
+	else
+		call_answer(k->call, &kept_tokens_type, &k->tokens);
 }
 
 static void
 keeping_done(void *arg)
 {
 	const struct keeping *k = arg;
-	char name[FOLDER_NAME_MAX];
 
-	if (k->load_error != 0)
-		log_warn("agent", "unable to load persisted tokens",
-		    "error=\"failed to decode tokens file %s: %s\"",
-		    folder_name(k->path, name),
-		    k->load_error == EBADMSG ? "not a JSON object of tokens"
-					     : strerror(k->load_error));
-	if (k->save_error != 0)
-		call_fail(k->call, "Failed to persist tokens - write %s: %s",
-		    folder_name(k->path, name), strerror(k->save_error));
-	else if (k->set != NULL)
-		call_answer(k->call, &empty_type, &(struct empty){});
-	else
-		call_answer(k->call, &kept_tokens_type, &k->tokens);
+	k->store->jobs--;
+	keeping_answer(k);
+}
+
+static bool
+needs_thread(const struct keeping *k)
+{
+	if (k->store->jobs > 0)
+		return (true);
+	return (k->folder[0] != '\0' &&
+		(k->set != NULL || k->is_reload || !k->store->is_loaded));
 }
 
 void
@@ -154,7 +171,6 @@ on_kept_tokens(struct daemon *daemon, struct call *call, const void *request)
 	struct raftd *d = daemon->state;
 
 	*k = (struct keeping){
-		.job = { .run = keeping_run, .done = keeping_done, .arg = k },
 		.store = &d->tokens,
 		.call = call,
 		.folder = acl->enable_token_persistence ? d->folder : "",
@@ -165,5 +181,11 @@ on_kept_tokens(struct daemon *daemon, struct call *call, const void *request)
 	else
 		k->is_reload =
 		    ((const struct kept_tokens_request *)request)->is_reload;
-	worker_add(daemon->workers[WORKER_SHORT], &k->job);
+	if (needs_thread(k)) {
+		d->tokens.jobs++;
+		disk_queue_add(daemon->disk, keeping_run, keeping_done, k);
+		return;
+	}
+	keeping_run(k);
+	keeping_answer(k);
 }

@@ -3,8 +3,8 @@
  * disk and may be restarted alone. With enable_token_persistence they are also
  * in raft/acl-tokens.json, in Consul's format.
  *
- * Threads  only the short worker uses the tokens and the file, so calls keep
- *          their order and the event loop never waits for the disk
+ * Threads  a call that needs the file runs in the thread for the data
+ *          directory, and so do those behind it, which keeps their order
  * Source   docs/consul/acl.md 6.3
  * Tests    tests/e2e/acl_agent.bats, tests/compat/acl_agent.py
  */
@@ -16,6 +16,7 @@
 struct token_store {
 	struct buf json; /* an object: secrets by name */
 	bool is_loaded;
+	unsigned jobs; /* while there are any, only the thread uses the above */
 };
 
 /* Handles Raft.KeepToken and Raft.KeptTokens. */

@@ -3,18 +3,20 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/daemon/disk_queue.h"
 #include "common/model/raft_file.h"
 #include "common/model/trust_file.h"
 #include "raftd.h"
 
-/* A call on its way through the worker; in the arena of the call. */
+/* A call on its way through the thread; in the arena of the call. */
 struct keeping {
-	struct job job;
 	struct call *call;
 	const struct kept_trust *given; /* NULL if the call reads the file */
 	struct kept_trust found;
 	char path[FOLDER_HELD_MAX + sizeof("/" RAFT_FILE_TRUST)];
-	int error; /* errno, or 0 */
+	char name[FOLDER_NAME_MAX];
+	const char *shown; /* the one of these two that users know */
+	int error;	   /* errno, or 0 */
 };
 
 static void
@@ -26,16 +28,17 @@ keeping_run(void *arg)
 		? !trust_file_write(k->path, k->given)
 		: !trust_file_read(k->path, &k->call->arena, &k->found))
 		k->error = errno;
+	if (k->error != 0)
+		k->shown = folder_name(k->path, k->name);
 }
 
 static void
 keeping_done(void *arg)
 {
 	const struct keeping *k = arg;
-	char name[FOLDER_NAME_MAX];
 
 	if (k->error != 0)
-		call_fail(k->call, "%s: %s", folder_name(k->path, name),
+		call_fail(k->call, "%s: %s", k->shown,
 		    k->error == EBADMSG ? "the file is damaged"
 					: strerror(k->error));
 	else if (k->given != NULL)
@@ -51,7 +54,6 @@ on_kept_trust(struct daemon *daemon, struct call *call, const void *request)
 	const struct raftd *d = daemon->state;
 
 	*k = (struct keeping){
-		.job = { .run = keeping_run, .done = keeping_done, .arg = k },
 		.call = call,
 		.given = call->method == METHOD_Raft_KeepTrust ? request : NULL,
 	};
@@ -59,5 +61,5 @@ on_kept_trust(struct daemon *daemon, struct call *call, const void *request)
 	if (d->folder[0] == '\0')
 		keeping_done(k); /* This agent keeps nothing on disk. */
 	else
-		worker_add(daemon->workers[WORKER_SHORT], &k->job);
+		disk_queue_add(daemon->disk, keeping_run, keeping_done, k);
 }

@@ -3,7 +3,8 @@
  * which has no disk. Without it, the agent would trust only the CAs of ca_file
  * after its next start.
  *
- * Threads  only the short worker uses the file, so calls keep their order
+ * Threads  only the thread for the data directory uses the file, so calls keep
+ *          their order
  * Tests    tests/cluster/enroll_replace_test.py
  */
 #ifndef RAFTD_KEPT_TRUST_H

@@ -84,12 +84,11 @@ raftd_open(struct daemon *daemon)
 
 	d->daemon = daemon;
 	STAILQ_INIT(&d->changes);
+	TAILQ_INIT(&d->drafts);
 	d->readers_end = &d->readers;
 	net_open(&d->net, daemon, d);
 	exchanges_open(&d->exchanges, daemon);
 	umask(0077); /* the log holds tokens */
-	snapshot_file_init(&d->feed.restore);
-	snapshot_file_init(&d->taking.file);
 	if (!daemon->config->is_server)
 		return;
 	/* The library for the checksums of archives; it cannot be loaded later.

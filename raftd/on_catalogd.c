@@ -58,8 +58,7 @@ on_submit(struct daemon *daemon, struct call *call UNUSED, const void *request)
 static void
 on_snapshot_piece(struct daemon *daemon, struct call *call, const void *request)
 {
-	snapshot_take_piece(self(daemon), request);
-	call_answer(call, &empty_type, &(struct empty){});
+	snapshot_take_piece(self(daemon), call, request);
 }
 
 /* --- Raft.Verify: is this server still the leader? --- */

@@ -5,6 +5,13 @@
  * A turn passes finished disk writes and all that was received to raft_step(),
  * one event at a time, and carries out the effects of each at once. Then it
  * sends catalogd the entries that are committed.
+ *
+ * After the start, only these threads use the data directory:
+ *
+ *	the store's    the log, and the last sync of a snapshot
+ *	daemon->disk   unfinished snapshots, tokens, trust, notes and looks
+ *	short worker   reads snapshots, which works on a frozen volume too
+ *	long worker    syncs unfinished snapshots, and deletes old ones
  */
 #ifndef RAFTD_RAFTD_H
 #define RAFTD_RAFTD_H
@@ -23,6 +30,8 @@
 #include "raftd/core/raft.h"
 #include "raftd/net/exchange.h"
 #include "raftd/net/net.h"
+#include "raftd/snapshots/draft.h"
+#include "raftd/snapshots/fetch.h"
 #include "raftd/snapshots/transfer.h"
 #include "raftd/store/recent.h"
 #include "raftd/store/snapshot.h"
@@ -46,7 +55,6 @@ struct feed {
 	bool is_on;	   /* catalogd has called Raft.Follow */
 	bool is_reading;   /* entries are being read from disk */
 	bool is_restoring; /* a snapshot is being sent */
-	bool is_checked;   /* its checksum was found right before that */
 	bool has_tried;	   /* catalogd holds a user's snapshot, fully loaded */
 	bool is_state_due; /* Raft.State must be sent */
 	bool sent_is_leader; /* as in the last Raft.State sent */
@@ -55,9 +63,8 @@ struct feed {
 	/* catalogd may lead once it has all entries up to this one. */
 	uint64_t leads_from;
 	struct raft_contact contact; /* the last one sent */
-	struct snapshot_file restore;
-	struct snapshot restoring; /* the snapshot that `restore` reads */
-	struct buf piece;
+	struct fetch *restore;	     /* owned, while is_restoring */
+	struct snapshot restoring;   /* the snapshot that `restore` reads */
 };
 
 /* The highest entry known to be committed, according to the disk or catalogd;
@@ -74,9 +81,10 @@ struct known_so_far {
 /* A snapshot that catalogd was asked to make. */
 struct snapshot_take {
 	bool is_wanted;
-	struct snapshot_file file;
-	uint64_t index;
-	uint64_t term;
+	bool is_at_store;	  /* and its result is awaited */
+	struct draft *draft;	  /* owned, while the file is written */
+	struct snapshot snapshot; /* as far as it is known */
+	struct call *held; /* a piece that is not answered yet, or NULL */
 	struct instant asked_at;
 };
 
@@ -159,6 +167,8 @@ struct disk_watch {
 	bool wants_snapshot;   /* even if the log has not grown */
 	struct instant ask_at; /* for that snapshot */
 	struct instant look_at;
+	bool is_looking;
+	uint64_t note_count; /* of the notes of damage that were queued */
 };
 
 /* When the disk is read to find damage; scrub_pace.c. */
@@ -174,7 +184,9 @@ struct alarms {
 	bool awaits_copy;		   /* of a log that loses entries */
 	struct instant looked_at;	   /* for such copies */
 	unsigned slow_writes, fast_writes; /* in a row */
-	uint64_t snapshot_bytes;    /* of unfinished ones, in the last turn */
+	bool is_looking;
+	unsigned snapshot_reads; /* jobs that have not ended */
+	unsigned snapshot_steps; /* reads and writes that ended in this turn */
 	struct instant quiet_until; /* no slow write is logged before */
 };
 
@@ -182,6 +194,7 @@ struct alarms {
 struct unconfirmed {
 	uint64_t index;		    /* of its snapshot; 0: there is none */
 	struct instant warns_until; /* that one was erased; 0: no warning */
+	unsigned jobs; /* changes of its files that have not ended */
 };
 
 /* The planned end; main.c. */
@@ -209,6 +222,7 @@ struct raftd {
 	struct store *store;	      /* owned; NULL on a client: no log */
 	char folder[FOLDER_HELD_MAX]; /* of the log; "": it is in memory */
 	struct snapshots snapshots;
+	struct drafts drafts;
 	struct snapshot newest; /* index 0: there is none */
 	struct token_store tokens;
 	struct recent recent;
@@ -275,7 +289,7 @@ void feed_refuse(struct raftd *, uint64_t id, const char *why);
 /* Open and load the store. If it is damaged, salvage it first. */
 MUST_CHECK enum err disk_open(
     struct raftd *, const struct store_options *, struct buf *why);
-/* Finish the queued work, and close the store. */
+/* Have daemon->disk finish the queued work, and close the store. */
 void disk_close(struct raftd *);
 void disk_turn(struct raftd *);
 void disk_log_damaged(struct raftd *, const char *why);
@@ -369,7 +383,10 @@ void contact_notify(struct raftd *);
 
 void snapshot_take_on_timer(struct ev_loop *, ev_timer *, int events);
 void snapshot_take_on_write(struct raftd *, size_t bytes);
-void snapshot_take_piece(struct raftd *, const struct snapshot_piece *);
+/* Answer the call once the disk has room for the next piece. */
+void snapshot_take_piece(
+    struct raftd *, struct call *, const struct snapshot_piece *);
+void snapshot_take_turn(struct raftd *);
 void snapshot_take_stored(struct raftd *, const struct store_result *);
 void snapshot_take_stop(struct raftd *, const char *why);
 /* Ask catalogd for a snapshot now. Returns false if that is not possible. */

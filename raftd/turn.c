@@ -347,7 +347,9 @@ raftd_turn(struct daemon *daemon)
 		on_result(d, &result);
 	use_inbox(d);
 	net_report(&d->net);
+	install_turn(&d->net);
 	raft_server_resume(&d->net);
+	snapshot_take_turn(d);
 	member_changes_turn(d);
 	snapshot_save_turn(d);
 	snapshot_chores_turn(d);
@@ -363,6 +365,7 @@ raftd_turn(struct daemon *daemon)
 	alarms_turn(d);
 	report_turn(d);
 	snapshot_restore_turn(d);
+	drafts_turn(d);
 	raftd_answer_verifies(d);
 	set_timer(d);
 	net_turn(&d->net);

@@ -422,7 +422,6 @@ net_start(struct net *net)
 	TAILQ_INIT(&net->followers);
 	raft_server_init(net);
 	TAILQ_INIT(&net->snapshot_conns);
-	snapshot_file_init(&net->received);
 	if (net->fd < 0)
 		return;
 	acceptor_init(

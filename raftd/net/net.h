@@ -129,7 +129,7 @@ struct net {
 	struct idmap requests; /* from other servers, not answered yet */
 	uint64_t last_request;
 	struct leader_conn *receiving; /* sends us a snapshot; lent */
-	struct snapshot_file received; /* that snapshot */
+	struct draft *received;	       /* that snapshot; owned */
 	struct raft_watch watch;
 	/* A newer Consul counts as leading this server until then. */
 	struct instant newer_until;
@@ -205,8 +205,13 @@ bool install_is_repeated(const struct net *, const struct message *);
  * caller drops its bytes. */
 bool install_begin(struct net *, struct leader_conn *, const struct message *);
 void install_bytes(struct net *, struct slice);
-void install_stop(struct net *); /* drop an incomplete snapshot */
-/* The snapshot is complete: ask the core, which may call install_keep(). */
+void install_stop(struct net *);  /* drop an incomplete snapshot */
+void install_close(struct net *); /* the last byte has arrived */
+/* Returns whether the sender's connection must wait for the disk. */
+bool install_is_behind(const struct net *);
+/* Drop the snapshot if it cannot be written. */
+void install_turn(struct net *);
+/* The snapshot is written: ask the core, which may call install_keep(). */
 void install_end(struct net *, const struct message *);
 /* Write the snapshot to disk. */
 void install_keep(struct net *, const struct install *);

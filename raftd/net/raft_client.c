@@ -57,7 +57,7 @@ struct follower {
 	size_t read_count;
 	bool is_reading;
 	struct snapshot sending; /* on the lane `snapshot` */
-	struct snapshot_file file;
+	struct fetch *fetch;	 /* owned; NULL once all of it is read */
 };
 
 static void pump(struct follower *);
@@ -88,6 +88,13 @@ pop(struct lane *lane)
 	lane->count--;
 }
 
+static void
+fetch_stop(struct follower *follower)
+{
+	fetch_free(follower->fetch);
+	follower->fetch = NULL;
+}
+
 /* Close a lane, and report all its requests as unanswered. */
 static void
 lane_end(struct lane *lane)
@@ -108,7 +115,7 @@ lane_end(struct lane *lane)
 	}
 	lane_init(lane, follower);
 	if (lane == &follower->snapshot)
-		snapshot_close(&follower->file);
+		fetch_stop(follower);
 	if (lane != &follower->entries)
 		return;
 	/* Drop queued entries too: the follower would refuse them without the
@@ -452,26 +459,28 @@ time_for(const struct snapshot *snapshot)
 static void
 fill(struct follower *follower)
 {
-	struct lane *lane = &follower->snapshot;
-	struct snapshot_file *file = &follower->file;
-	struct buf why = { 0 };
+	if (follower->fetch != NULL &&
+	    link_waiting(follower->snapshot.link) < LANE_OUT_MAX)
+		fetch_next(follower->fetch);
+}
 
-	while (file->fd >= 0 && file->size < follower->sending.size &&
-	       link_waiting(lane->link) < LANE_OUT_MAX) {
-		enum err err = snapshot_get(file, &follower->sending,
-		    PIECE_BYTES, link_out(lane->link), &why);
+static void
+on_fetched(void *arg, const struct fetched *fetched)
+{
+	struct follower *follower = arg;
 
-		if (err == ERR_OK)
-			continue;
+	if (fetched->err != ERR_OK) {
 		disk_snapshot_unreadable(follower->net->raftd,
-		    &follower->sending, err, buf_text(&why));
+		    &follower->sending, fetched->err, fetched->why);
 		log_error(LOG_RAFT, "failed to send snapshot",
-		    "peer=%s error=\"%s\"", follower->name.text,
-		    buf_text(&why));
-		lane_end(lane);
-		break;
+		    "peer=%s error=\"%s\"", follower->name.text, fetched->why);
+		lane_end(&follower->snapshot);
+		return;
 	}
-	buf_deinit(&why);
+	buf_put_slice(link_out(follower->snapshot.link), fetched->data);
+	if (fetched->is_last)
+		fetch_stop(follower);
+	fill(follower);
 }
 
 static void
@@ -479,18 +488,16 @@ send_install(struct follower *follower, const struct message *message)
 {
 	struct raftd *d = follower->net->raftd;
 	struct lane *lane = &follower->snapshot;
-	struct buf why = { 0 };
-	enum err err = ERR_NOT_FOUND;
+	const struct fetch_options options = {
+		.piece_bytes = READ_BYTES,
+		.on_piece = on_fetched,
+		.arg = follower,
+	};
 
 	lane_end(lane);
-	if (message->as.install.index == d->newest.index)
-		err = snapshot_open(
-		    &d->snapshots, &d->newest, &follower->file, &why);
-	if (err != ERR_OK) {
-		disk_snapshot_unreadable(d, &d->newest, err, buf_text(&why));
+	if (message->as.install.index != d->newest.index) {
 		log_error(LOG_RAFT, "failed to open snapshot", "error=\"%s\"",
-		    buf_text(&why));
-		buf_deinit(&why);
+		    "a newer one has replaced it");
 		net_unreached(follower->net, &follower->name, &message->ticket);
 		return;
 	}
@@ -498,7 +505,9 @@ send_install(struct follower *follower, const struct message *message)
 	wire_put_install(lane_ask(lane, message), message, self(follower->net),
 	    &follower->sending);
 	link_set_timer(lane->link, time_for(&follower->sending));
-	fill(follower);
+	follower->fetch = fetch_new(d, &follower->sending, &options);
+	/* Nothing is read for a server that cannot be reached. */
+	lane->link->was_full = true; /* on_room() continues */
 }
 
 /* --- Followers. --- */
@@ -517,7 +526,6 @@ find(struct net *net, const struct raft_name *name)
 	lane_init(&follower->beats, follower);
 	lane_init(&follower->entries, follower);
 	lane_init(&follower->snapshot, follower);
-	snapshot_file_init(&follower->file);
 	TAILQ_INSERT_TAIL(&net->followers, follower, entry);
 	return (follower);
 }

@@ -52,9 +52,10 @@ struct leader_conn {
 	STAILQ_HEAD(requests, request) open;
 	size_t open_count;
 	bool was_refused; /* as foreign, which is logged once */
-	bool is_stopped;  /* not read while OPEN_MAX requests are open */
+	bool is_stopped;  /* not read, because of must_wait() */
 	/* A snapshot that is being received. */
 	uint64_t body_left;
+	bool is_body_over; /* and end_install() waits for the disk */
 	struct message install;
 	struct membership membership; /* `install` points to it */
 };
@@ -140,13 +141,21 @@ follows(const struct net *net, const struct raft_name *leader)
 		raft_name_is(&raft->leader, leader));
 }
 
+/* Returns whether the connection sends a snapshot that waits for our disk. */
+static bool
+awaits_disk(const struct leader_conn *conn)
+{
+	return (conn->net->receiving == conn && install_is_behind(conn->net));
+}
+
+/* A connection that awaits the disk is not read, so it may have ended. */
 static bool
 is_heard(const struct net *net, const struct raft_name *leader)
 {
 	const struct leader_conn *conn;
 
 	TAILQ_FOREACH(conn, &net->leaders, entry)
-		if (raft_name_is(&conn->leader, leader))
+		if (raft_name_is(&conn->leader, leader) && !awaits_disk(conn))
 			return (true);
 	return (false);
 }
@@ -418,6 +427,7 @@ end_install(struct leader_conn *conn)
 	struct net *net = conn->net;
 	struct message *message = &conn->install;
 
+	conn->is_body_over = false;
 	if (net->receiving != conn && install_is_repeated(net, message)) {
 		give(conn, message);
 		return;
@@ -431,6 +441,17 @@ end_install(struct leader_conn *conn)
 	message->as.install_reply.is_success = false;
 	message->term = net->raftd->raft.term;
 	raft_server_reply(net, message);
+}
+
+/* The last byte of a snapshot has arrived. */
+static void
+end_body(struct leader_conn *conn)
+{
+	if (conn->net->receiving == conn) {
+		conn->is_body_over = true;
+		install_close(conn->net);
+	} else
+		end_install(conn);
 }
 
 /* A heartbeat is an append whose fields are all zero. */
@@ -505,7 +526,7 @@ use_request(struct leader_conn *conn, uint8_t type, struct slice map)
 	if (err == ERR_OK && type == WIRE_INSTALL) {
 		begin_install(conn, &message, size);
 		if (size == 0)
-			end_install(conn);
+			end_body(conn);
 	} else if (err == ERR_OK) {
 		begun = instant_now();
 		metric = metric_of(&message);
@@ -532,7 +553,7 @@ use_body(struct leader_conn *conn, struct slice in)
 		install_bytes(net, in);
 	conn->body_left -= in.size;
 	if (conn->body_left == 0)
-		end_install(conn);
+		end_body(conn);
 	return (in.size);
 }
 
@@ -557,13 +578,22 @@ use_bytes(struct leader_conn *conn, struct slice in)
 	return (use_request(conn, in.data[0], map) ? 1 + map.size : SIZE_MAX);
 }
 
+/* Returns whether no more may be read from this connection now. Heartbeats have
+ * another one, so the leader is still heard. */
+static bool
+must_wait(const struct leader_conn *conn)
+{
+	return (conn->open_count >= OPEN_MAX || conn->is_body_over ||
+		awaits_disk(conn));
+}
+
 static void
 on_bytes(struct link *link)
 {
 	struct leader_conn *conn = link->user_data;
 	size_t used = 0;
 
-	while (used < link->in.size && conn->open_count < OPEN_MAX) {
+	while (used < link->in.size && !must_wait(conn)) {
 		size_t size =
 		    use_bytes(conn, slice_tail(buf_slice(&link->in), used));
 
@@ -576,11 +606,11 @@ on_bytes(struct link *link)
 		used += size;
 	}
 	buf_drop_front(&link->in, used);
-	conn->is_stopped = conn->open_count >= OPEN_MAX;
+	conn->is_stopped = must_wait(conn);
 	link_pause(link, conn->is_stopped);
 }
 
-/* Continue to read from connections that had too many open requests. */
+/* Continue to read from connections that have had to wait. */
 void
 raft_server_resume(struct net *net)
 {
@@ -588,7 +618,9 @@ raft_server_resume(struct net *net)
 
 	for (conn = TAILQ_FIRST(&net->leaders); conn != NULL; conn = next) {
 		next = TAILQ_NEXT(conn, entry);
-		if (conn->is_stopped && conn->open_count < OPEN_MAX) {
+		if (conn->is_body_over && !awaits_disk(conn))
+			end_install(conn);
+		if (conn->is_stopped && !must_wait(conn)) {
 			conn->is_stopped = false;
 			link_pause(conn->link, false);
 			on_bytes(conn->link);

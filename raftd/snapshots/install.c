@@ -6,7 +6,6 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "common/log/log.h"
 #include "raftd/raftd.h"
@@ -28,8 +27,6 @@ install_begin(
 	struct raftd *d = net->raftd;
 	struct wall now = wall_now();
 	char name[SNAPSHOT_NAME_MAX];
-	struct buf why = { 0 };
-	enum err err;
 
 	/* A snapshot of committed entries is received unless it is our newest,
 	 * because the core may find that they differ from the leader's. */
@@ -41,36 +38,48 @@ install_begin(
 	snprintf(name, sizeof(name), "%" PRIu64 "-%" PRIu64 "-%" PRId64,
 	    message->as.install.index_term, message->as.install.index,
 	    now.seconds * 1000 + now.ns / 1000000);
-	err = snapshot_create(&d->snapshots, name, &net->received, &why);
-	if (err != ERR_OK) {
-		log_error(LOG_RAFT, "failed to create snapshot to install",
-		    "error=\"%s\"", buf_text(&why));
-		disk_snapshot_failed(d, buf_text(&why));
-	} else
-		net->receiving = conn;
-	buf_deinit(&why);
-	return (err == ERR_OK);
+	net->received = draft_new(d, name);
+	net->receiving = conn;
+	return (true);
 }
 
 void
 install_stop(struct net *net)
 {
-	snapshot_abandon(&net->raftd->snapshots, &net->received);
+	draft_abandon(&net->received);
 	net->receiving = NULL;
 }
 
 void
 install_bytes(struct net *net, struct slice bytes)
 {
-	struct buf why = { 0 };
+	draft_put(net->received, bytes);
+}
 
-	if (snapshot_put(&net->received, bytes, &why) != ERR_OK) {
-		log_error(LOG_RAFT, "failed to copy snapshot", "error=\"%s\"",
-		    buf_text(&why));
-		disk_snapshot_failed(net->raftd, buf_text(&why));
-		install_stop(net);
-	}
-	buf_deinit(&why);
+void
+install_close(struct net *net)
+{
+	draft_close(net->received);
+}
+
+bool
+install_is_behind(const struct net *net)
+{
+	return (draft_is_ending(net->received) ? !draft_is_closed(net->received)
+					       : draft_is_full(net->received));
+}
+
+void
+install_turn(struct net *net)
+{
+	const char *why =
+	    net->received == NULL ? NULL : draft_error(net->received);
+
+	if (why == NULL)
+		return;
+	log_error(LOG_RAFT, "failed to copy snapshot", "error=\"%s\"", why);
+	disk_snapshot_failed(net->raftd, why);
+	install_stop(net);
 }
 
 void
@@ -79,10 +88,10 @@ install_end(struct net *net, const struct message *message)
 	struct raftd *d = net->raftd;
 
 	log_info(LOG_RAFT, "copied to local snapshot", "bytes=%" PRIu64,
-	    net->received.size);
+	    draft_size(net->received));
 	raftd_step(
 	    d, &(struct event){ .kind = RAFT_RECEIVE, .as.receive = message });
-	/* install_keep() has closed the file, or the core does not need it. */
+	/* install_keep() has taken the file, or the core does not need it. */
 	install_stop(net);
 }
 
@@ -95,13 +104,10 @@ install_keep(struct net *net, const struct install *wanted)
 		.term = wanted->term,
 		.membership_index = wanted->membership_index,
 		.membership = *wanted->membership,
-		.size = net->received.size,
-		.crc = net->received.crc,
 	};
 
-	memcpy(snapshot.name, net->received.name, sizeof(snapshot.name));
 	snapshot_take_stop(d, "a leader sends one");
-	snapshot_close(&net->received);
+	draft_finish(&net->received, &snapshot);
 	store_keep_snapshot(d->store, &snapshot, SNAPSHOT_INSTALLED);
 }
 
@@ -117,7 +123,7 @@ install_stored(struct net *net, const struct store_result *result)
 		log_info(LOG_RAFT, "Installed remote snapshot",
 		    "index=%" PRIu64, d->newest.index);
 	} else {
-		snapshot_failed(&d->snapshots, result);
+		drafts_discard(d, result);
 		disk_snapshot_failed(d, result->why);
 		log_error(LOG_RAFT, "failed to install snapshot",
 		    "error=\"%s\"", result->why);

@@ -5,7 +5,7 @@
  *
  * Tests  tests/cluster/large_test.py, tests/e2e/snapshots.bats
  */
-#include <string.h>
+#include <stdio.h>
 
 #include "raftd/raftd.h"
 
@@ -30,37 +30,21 @@ chores_done(void *arg)
 	d->chores.is_running = false;
 }
 
-/* Returns a snapshot that has grown enough since its last sync, or NULL. */
-static struct snapshot_file *
-unsynced_find(struct raftd *d)
-{
-	struct transfer *restore = d->transfers.restore;
-	struct snapshot_file *files[] = { &d->taking.file, &d->net.received,
-		restore == NULL ? NULL : &restore->as.restoring.file };
-
-	for (size_t i = 0; i < COUNT_OF(files); i++)
-		if (files[i] != NULL && files[i]->fd >= 0 &&
-		    files[i]->size - files[i]->synced >= SYNC_EVERY_BYTES)
-			return (files[i]);
-	return (NULL);
-}
-
 void
 snapshot_chores_turn(struct raftd *d)
 {
 	struct snapshot_chores *chores = &d->chores;
-	struct snapshot_file *file;
+	const char *name;
 
 	if (chores->is_running || snapshots_are_in_memory(&d->snapshots))
 		return;
-	file = unsynced_find(d);
 	if (chores->pruned_at != d->newest.index) {
 		chores->pruned_at = d->newest.index;
 		chores->unfinished[0] = '\0';
-	} else if (file != NULL) {
-		file->synced = file->size;
-		memcpy(chores->unfinished, file->name, sizeof(file->name));
-	} else
+	} else if ((name = drafts_take_grown(d, SYNC_EVERY_BYTES)) != NULL)
+		snprintf(
+		    chores->unfinished, sizeof(chores->unfinished), "%s", name);
+	else
 		return;
 	chores->is_running = true;
 	chores->job =

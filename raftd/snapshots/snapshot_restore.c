@@ -78,13 +78,14 @@ on_state(void *arg, struct slice bytes, struct buf *why)
 		err = FAIL(why, ERR_REFUSED,
 		    "its ACL tokens and machines take more than 1 GiB");
 	else if (converted.size > 0)
-		err = snapshot_put(&r->file, buf_slice(&converted), why);
+		draft_put(r->draft, buf_slice(&converted));
 	buf_deinit(&converted);
 	return (err == ERR_OK);
 }
 
-static enum err
-make_file(struct raftd *d, struct restoring *restoring, struct buf *why)
+/* Begin an empty file, in place of any earlier one. */
+static void
+make_file(struct raftd *d, struct restoring *restoring)
 {
 	char name[SNAPSHOT_NAME_MAX];
 	struct wall now = wall_now();
@@ -94,7 +95,8 @@ make_file(struct raftd *d, struct restoring *restoring, struct buf *why)
 		snapshot_take_stop(d, "a snapshot is restored");
 	snprintf(name, sizeof(name), "restored-%" PRId64,
 	    now.seconds * 1000 + now.ns / 1000000);
-	return (snapshot_create(&d->snapshots, name, &restoring->file, why));
+	draft_abandon(&restoring->draft);
+	restoring->draft = draft_new(d, name);
 }
 
 void
@@ -107,14 +109,13 @@ snapshot_restore_begin(
 	const char *text = "another snapshot is being restored";
 	struct buf why = { 0 };
 
-	snapshot_file_init(&restoring->file);
 	if (d->transfers.restore != NULL ||
 	    !raft_may_restore(&d->raft, &text)) {
 		fail(t, RAFT_ERROR, text);
 		return;
 	}
-	if (digest_load(&why) == ERR_OK &&
-	    make_file(d, restoring, &why) == ERR_OK) {
+	if (digest_load(&why) == ERR_OK) {
+		make_file(d, restoring);
 		restoring->reader = archive_reader_new(on_state, t);
 		restoring->convert.drops_transparency =
 		    !wanted->keeps_transparency;
@@ -161,7 +162,7 @@ snapshot_restore_deinit(struct transfer *t)
 	buf_deinit(&restoring->packed);
 	records_deinit(&restoring->records);
 	convert_deinit(&restoring->convert);
-	snapshot_abandon(&d->snapshots, &restoring->file);
+	draft_abandon(&restoring->draft);
 	archive_reader_free(restoring->reader);
 	if (d->transfers.restore == t)
 		d->transfers.restore = NULL;
@@ -196,6 +197,14 @@ check_meta(struct transfer *t, const struct archive_meta *meta)
 	return (is_right);
 }
 
+/* The core gets the snapshot only when all of it is written. */
+static void
+file_close(struct restoring *r)
+{
+	draft_close(r->draft);
+	r->awaits = AWAITS_CLOSE;
+}
+
 static void
 put_in_place(struct transfer *t)
 {
@@ -227,20 +236,6 @@ snapshot_restore_holds(const struct raftd *d)
 			     t->as.restoring.amending.stage == AMENDING_ASKS));
 }
 
-/* Returns false, after failing the transfer, if there is no empty file now. */
-static bool
-file_renew(struct transfer *t)
-{
-	struct buf why = { 0 };
-	enum err err;
-
-	snapshot_abandon(&t->d->snapshots, &t->as.restoring.file);
-	if ((err = make_file(t->d, &t->as.restoring, &why)) != ERR_OK)
-		fail(t, RAFT_ERROR, buf_text(&why));
-	buf_deinit(&why);
-	return (err == ERR_OK);
-}
-
 static void
 amend_begin(struct transfer *t)
 {
@@ -248,8 +243,8 @@ amend_begin(struct transfer *t)
 	struct raftd *d = t->d;
 
 	buf_deinit(&a->aside);
-	if (a->is_whole && !file_renew(t))
-		return;
+	if (a->is_whole)
+		make_file(d, &t->as.restoring);
 	raftd_propose(d);
 	a->stage = AMENDING_DRAINS;
 	a->last_index = d->raft.trail.last_index;
@@ -290,8 +285,6 @@ amend_end(struct transfer *t)
 	put_in_place(t);
 }
 
-static void amend_ask(struct transfer *, uint64_t first);
-
 static void
 on_amended(void *arg, const struct answer *answer)
 {
@@ -309,14 +302,15 @@ on_amended(void *arg, const struct answer *answer)
 		      &amendment_type, answer->body, &arena, &reply)) != ERR_OK)
 		buf_put_text(&why, "malformed answer of a daemon");
 	else if (reply.data.size > 0)
-		err = snapshot_put(&r->file, reply.data, &why);
+		draft_put(r->draft, reply.data);
 	buf_put_slice(&r->amending.lines, reply.lines);
 	if (err != ERR_OK)
 		fail(t, RAFT_ERROR, buf_text(&why));
-	else if (reply.next != 0)
-		amend_ask(t, reply.next);
-	else
-		amend_end(t);
+	else if (reply.next != 0) {
+		r->next_amendment = reply.next;
+		r->awaits = AWAITS_ROOM;
+	} else
+		file_close(r);
 	arena_deinit(&arena);
 	buf_deinit(&why);
 }
@@ -379,75 +373,73 @@ on_tried(void *arg, const struct answer *answer)
 	buf_deinit(&text);
 }
 
-/* Append the next bytes to try. What was set aside follows the file. */
-static enum err
-piece_read(const struct restoring *r, struct buf *out, struct buf *why)
+static uint64_t
+trial_size(const struct restoring *r)
 {
-	struct slice rest = buf_slice(&r->amending.aside);
-
-	if (r->tried < r->file.size)
-		return (
-		    snapshot_look(&r->file, r->tried, STATE_BYTES, out, why));
-	rest = slice_tail(rest, (size_t)(r->tried - r->file.size));
-	buf_put_slice(out, slice_at_most(rest, STATE_BYTES));
-	return (ERR_OK);
+	return (draft_size(r->draft) + r->amending.aside.size);
 }
 
-/* Let catalogd check the next piece; after the last one, restore. */
+static void
+try_ask(struct transfer *t, struct slice bytes)
+{
+	struct restoring *r = &t->as.restoring;
+	const struct snapshot_piece piece = {
+		.offset = r->tried,
+		.data = bytes,
+		.is_last = r->tried + bytes.size == trial_size(r),
+		.is_converted = r->convert.is_newer,
+		.is_amended = r->amending.stage != AMENDING_OFF,
+	};
+
+	r->tried += bytes.size;
+	r->ask = edge_ask(t->d->daemon->edges[DAEMON_catalogd],
+	    METHOD_Raft_TrySnapshot, &snapshot_piece_type, &piece, TRY_DEADLINE,
+	    on_tried, t);
+}
+
+/* Let catalogd check the next piece; after the last one, restore. What was set
+ * aside follows the file. */
 static void
 try_piece(struct transfer *t)
 {
-	struct raftd *d = t->d;
-	struct restoring *restoring = &t->as.restoring;
-	struct snapshot_piece piece = { .offset = restoring->tried,
-		.is_converted = restoring->convert.is_newer,
-		.is_amended = restoring->amending.stage != AMENDING_OFF };
-	uint64_t size = restoring->file.size + restoring->amending.aside.size;
-	struct buf bytes = { 0 }, why = { 0 };
+	struct restoring *r = &t->as.restoring;
+	uint64_t file_size = draft_size(r->draft);
+	struct slice rest = buf_slice(&r->amending.aside);
 
-	if (restoring->tried > 0 && restoring->tried == size) {
-		d->feed.has_tried = true;
-		if (piece.is_amended || restoring->amending.is_whole)
+	if (r->tried < file_size) {
+		draft_look(r->draft, r->tried, STATE_BYTES);
+		r->awaits = AWAITS_LOOK;
+	} else if (r->tried == 0 || r->tried < trial_size(r)) {
+		rest = slice_tail(rest, (size_t)(r->tried - file_size));
+		try_ask(t, slice_at_most(rest, STATE_BYTES));
+	} else {
+		t->d->feed.has_tried = true;
+		if (r->amending.stage != AMENDING_OFF || r->amending.is_whole)
 			amend_begin(t);
 		else
-			put_in_place(t);
-		return;
+			file_close(r);
 	}
-	if (piece_read(restoring, &bytes, &why) != ERR_OK)
-		fail(t, RAFT_ERROR, buf_text(&why));
-	else {
-		piece.data = buf_slice(&bytes);
-		restoring->tried += bytes.size;
-		piece.is_last = restoring->tried == size;
-		restoring->ask = edge_ask(d->daemon->edges[DAEMON_catalogd],
-		    METHOD_Raft_TrySnapshot, &snapshot_piece_type, &piece,
-		    TRY_DEADLINE, on_tried, t);
-	}
-	buf_deinit(&bytes);
-	buf_deinit(&why);
 }
 
 /* Begin the grace for the nodes of another cluster to join ours. */
-static enum err
-time_note(struct transfer *t, const struct archive_meta *meta, struct buf *why)
+static void
+time_note(struct transfer *t, const struct archive_meta *meta)
 {
 	struct index_entry row = { INDEX_RESTORE_TIME,
 		(uint64_t)wall_now().seconds };
 	const struct membership *ours = &t->d->raft.latest;
 	struct restoring *r = &t->as.restoring;
 	struct buf record = { 0 };
-	enum err err;
 
 	for (size_t i = 0; i < meta->configuration.servers.count; i++)
 		for (size_t k = 0; k < ours->count && !r->convert.is_newer; k++)
 			if (slice_is(meta->configuration.servers.items[i].id,
 				ours->members[k].id.text))
-				return (ERR_OK);
+				return;
 	buf_put_u8(&record, FSM_INDEX);
 	type_encode(&index_entry_type, &row, &record);
-	err = snapshot_put(&r->file, buf_slice(&record), why);
+	draft_put(r->draft, buf_slice(&record));
 	buf_deinit(&record);
-	return (err);
 }
 
 static enum err
@@ -457,7 +449,7 @@ conversion_end(struct restoring *r, struct buf *why)
 	enum err err = convert_end(&r->convert, &r->records, &rest, why);
 
 	if (err == ERR_OK && rest.size > 0)
-		err = snapshot_put(&r->file, buf_slice(&rest), why);
+		draft_put(r->draft, buf_slice(&rest));
 	buf_put_slice(&r->amending.lines, buf_slice(&r->convert.renumbered));
 	buf_deinit(&rest);
 	return (err);
@@ -474,10 +466,10 @@ end(struct transfer *t)
 		fail(t, "", buf_text(&why));
 	else if (check_meta(t, &meta)) {
 		restoring->index = meta.index;
-		if (conversion_end(restoring, &why) == ERR_OK &&
-		    time_note(t, &meta, &why) == ERR_OK)
+		if (conversion_end(restoring, &why) == ERR_OK) {
+			time_note(t, &meta);
 			try_piece(t);
-		else
+		} else
 			fail(t, RAFT_ERROR, buf_text(&why));
 	}
 	buf_deinit(&why);
@@ -555,24 +547,22 @@ changes_log(const struct restoring *r)
 void
 snapshot_restore_keep(struct raftd *d, const struct install *wanted)
 {
-	struct snapshot_file *file = &d->transfers.restore->as.restoring.file;
+	struct restoring *r = &d->transfers.restore->as.restoring;
 	struct wall now = wall_now();
 	struct snapshot snapshot = {
 		.index = wanted->index,
 		.term = wanted->term,
 		.membership_index = wanted->membership_index,
 		.membership = *wanted->membership,
-		.size = file->size,
-		.crc = file->crc,
 	};
 
-	changes_log(&d->transfers.restore->as.restoring);
+	changes_log(r);
 	snapshot_take_stop(d, "a snapshot is restored");
+	draft_finish(&r->draft, &snapshot);
+	memcpy(snapshot.draft, snapshot.name, sizeof(snapshot.draft));
 	snprintf(snapshot.name, sizeof(snapshot.name),
 	    "%" PRIu64 "-%" PRIu64 "-%" PRId64, wanted->term, wanted->index,
 	    now.seconds * 1000 + now.ns / 1000000);
-	memcpy(snapshot.draft, file->name, sizeof(snapshot.draft));
-	snapshot_close(file);
 	store_keep_snapshot(d->store, &snapshot, SNAPSHOT_INSTALLED);
 }
 
@@ -586,7 +576,7 @@ snapshot_restore_stored(struct raftd *d, const struct store_result *result)
 		d->newest = *result->snapshot;
 		snapshots_promote(&d->snapshots);
 	} else
-		snapshot_failed(&d->snapshots, result);
+		drafts_discard(d, result);
 	raftd_step(d, &(struct event){
 			  .kind = RAFT_INSTALLED,
 			  .as.installed = { .is_success = is_success },
@@ -637,21 +627,72 @@ applied_ask(struct transfer *t)
 		&empty_type, &(struct empty){}, TRY_DEADLINE, on_applied, t);
 }
 
+/* Returns whether the draft has done what the restore waits for. */
+static bool
+is_wait_over(const struct restoring *r)
+{
+	if (r->awaits == AWAITS_ROOM)
+		return (!draft_is_full(r->draft));
+	return (r->awaits != AWAITS_NOTHING && !draft_is_busy(r->draft));
+}
+
+static void
+wait_end(struct transfer *t)
+{
+	struct restoring *r = &t->as.restoring;
+	bool is_look = r->awaits == AWAITS_LOOK;
+
+	r->awaits = AWAITS_NOTHING;
+	if (is_look)
+		try_ask(t, draft_seen(r->draft));
+	else if (!draft_is_closed(r->draft))
+		amend_ask(t, r->next_amendment);
+	else if (r->amending.stage == AMENDING_ASKS)
+		amend_end(t);
+	else
+		put_in_place(t);
+}
+
+/* An error waits for the user's next write, which can report it. */
+static void
+writing_turn(struct transfer *t)
+{
+	const struct restoring *r = &t->as.restoring;
+	const char *error = draft_error(r->draft);
+
+	if (error != NULL && t->done != NULL)
+		fail(t, RAFT_ERROR, error);
+	else if (r->is_unpacking && !draft_is_full(r->draft))
+		unpack_some(t);
+	else if (is_wait_over(r))
+		wait_end(t);
+	else if (snapshot_restore_holds(t->d))
+		amend_turn(t);
+}
+
+/* The user gets no success while a file still calls the restore unconfirmed. */
+static void
+commit_turn(struct transfer *t)
+{
+	const struct raftd *d = t->d;
+	uint64_t index = t->as.restoring.noop_index;
+
+	if (d->raft.role != ROLE_LEADER || d->raft.noop_index != index)
+		fail(t, RAFT_ERROR, "leadership lost while committing log");
+	else if (raft_is_ready(&d->raft) && d->feed.is_on &&
+		 d->feed.sent_index >= index && d->unconfirmed.jobs == 0)
+		applied_ask(t);
+}
+
 void
 snapshot_restore_turn(struct raftd *d)
 {
 	struct transfer *t = d->transfers.restore;
-	uint64_t index = t == NULL ? 0 : t->as.restoring.noop_index;
 
-	if (t != NULL && t->as.restoring.is_unpacking)
-		unpack_some(t);
-	else if (snapshot_restore_holds(d))
-		amend_turn(t);
-	if (index == 0 || t->as.restoring.ask != 0)
+	if (t == NULL)
 		return;
-	if (d->raft.role != ROLE_LEADER || d->raft.noop_index != index)
-		fail(t, RAFT_ERROR, "leadership lost while committing log");
-	else if (raft_is_ready(&d->raft) && d->feed.is_on &&
-		 d->feed.sent_index >= index)
-		applied_ask(t);
+	if (t->as.restoring.draft != NULL)
+		writing_turn(t);
+	else if (t->as.restoring.noop_index != 0 && t->as.restoring.ask == 0)
+		commit_turn(t);
 }

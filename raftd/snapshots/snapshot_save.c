@@ -33,19 +33,22 @@
 enum saving_stage {
 	SAVING_WAITS,	  /* until catalogd can be asked */
 	SAVING_TAKING,	  /* catalogd is making the snapshot */
-	SAVING_SEARCHING, /* for the history in its file */
+	SAVING_SEARCHING, /* the worker looks for the history in its file */
 	SAVING_PACKING,	  /* the worker makes a piece */
-	SAVING_PACKED,	  /* the piece waits for a read */
+	SAVING_PACKED,	  /* the piece, or an error, waits for a read */
 };
 
-/* It outlives a transfer that ends while a piece is being packed. */
+/* It outlives its transfer, until the worker has closed the file. */
 struct saving {
+	struct raftd *d;	   /* lent */
 	struct transfer *transfer; /* lent; NULL if it has ended */
 	enum saving_stage stage;
 	struct job job;
 	struct buf given; /* the piece before `piece` */
 
-	/* While the stage is SAVING_PACKING, only the worker uses the rest. */
+	/* While it searches or packs, only the worker uses the rest. */
+	struct snapshots snapshots;
+	bool is_searched;
 	struct snapshot snapshot;
 	struct snapshot_file file;
 	struct history_search history;
@@ -60,6 +63,7 @@ snapshot_save_begin(struct transfer *t)
 	struct buf why = { 0 };
 
 	t->as.saving = xcalloc(1, sizeof(*t->as.saving));
+	t->as.saving->d = t->d;
 	t->as.saving->transfer = t;
 	snapshot_file_init(&t->as.saving->file);
 	if (digest_load(&why) != ERR_OK)
@@ -68,9 +72,23 @@ snapshot_save_begin(struct transfer *t)
 }
 
 static void
+job_begin(struct saving *saving, void (*run)(void *), void (*done)(void *))
+{
+	saving->d->alarms.snapshot_reads++;
+	saving->job = (struct job){ .run = run, .done = done, .arg = saving };
+	worker_add(saving->d->daemon->workers[WORKER_SHORT], &saving->job);
+}
+
+static void
+job_count(const struct saving *saving)
+{
+	saving->d->alarms.snapshot_reads--;
+	saving->d->alarms.snapshot_steps++;
+}
+
+static void
 saving_free(struct saving *saving)
 {
-	snapshot_close(&saving->file);
 	archive_writer_free(saving->writer);
 	buf_deinit(&saving->history.pending);
 	buf_deinit(&saving->given);
@@ -80,11 +98,29 @@ saving_free(struct saving *saving)
 	free(saving);
 }
 
+static void
+close_run(void *arg)
+{
+	struct saving *saving = arg;
+
+	snapshot_close(&saving->file);
+}
+
+static void
+close_done(void *arg)
+{
+	job_count(arg);
+	saving_free(arg);
+}
+
 void
 snapshot_save_deinit(struct saving *saving)
 {
 	saving->transfer = NULL;
-	if (saving->stage != SAVING_PACKING)
+	if (saving->stage == SAVING_PACKED)
+		job_begin(saving, close_run, close_done);
+	else if (saving->stage == SAVING_WAITS ||
+		 saving->stage == SAVING_TAKING)
 		saving_free(saving);
 }
 
@@ -141,9 +177,10 @@ pack_done(void *arg)
 {
 	struct saving *saving = arg;
 
+	job_count(saving);
 	saving->stage = SAVING_PACKED;
 	if (saving->transfer == NULL)
-		saving_free(saving);
+		snapshot_save_deinit(saving);
 	else if (saving->transfer->done != NULL)
 		snapshot_save_read(saving->transfer);
 }
@@ -154,9 +191,7 @@ pack_begin(struct transfer *t)
 	struct saving *saving = t->as.saving;
 
 	saving->stage = SAVING_PACKING;
-	saving->job =
-	    (struct job){ .run = pack_run, .done = pack_done, .arg = saving };
-	worker_add(t->d->daemon->workers[WORKER_SHORT], &saving->job);
+	job_begin(saving, pack_run, pack_done);
 }
 
 void
@@ -219,46 +254,61 @@ is_searched(const struct transfer *t)
 	const struct raftd *d = t->d;
 
 	return (t->as.saving->history.offset == d->newest.size &&
-		strcmp(d->taking.file.name, d->newest.name) == 0);
+		strcmp(d->taking.snapshot.name, d->newest.name) == 0);
+}
+
+static void
+search_run(void *arg)
+{
+	struct saving *saving = arg;
+
+	if (saving->file.fd < 0)
+		saving->err = snapshot_open(&saving->snapshots,
+		    &saving->snapshot, &saving->file, &saving->why);
+	if (saving->err != ERR_OK || saving->is_searched)
+		return;
+	saving->err = snapshot_get(&saving->file, &saving->snapshot,
+	    STATE_BYTES, &saving->history.pending, &saving->why);
+	if (saving->err == ERR_OK && !history_search_step(&saving->history))
+		saving->err = FAIL(&saving->why, ERR_CORRUPT,
+		    "the snapshot has a damaged record");
+	saving->is_searched = is_all_read(saving);
+}
+
+static void
+search_done(void *arg)
+{
+	struct saving *saving = arg;
+	struct transfer *t = saving->transfer;
+
+	job_count(saving);
+	fetch_warn_unlocked(&saving->file);
+	if (t != NULL && saving->err == ERR_OK && !saving->is_searched) {
+		job_begin(saving, search_run, search_done);
+		return;
+	}
+	saving->stage = SAVING_PACKED;
+	if (t == NULL)
+		snapshot_save_deinit(saving);
+	else if (saving->err != ERR_OK)
+		save_fail(t, saving->err, buf_text(&saving->why));
+	else
+		make_ready(t);
 }
 
 /* An archive begins with its size, so the history must be found first. */
 static void
 search_begin(struct transfer *t)
 {
-	struct raftd *d = t->d;
 	struct saving *saving = t->as.saving;
-	struct buf why = { 0 };
-	enum err err;
 
-	saving->snapshot = d->newest;
+	saving->snapshots = t->d->snapshots;
+	saving->snapshot = t->d->newest;
 	saving->stage = SAVING_SEARCHING;
-	err = snapshot_open(&d->snapshots, &d->newest, &saving->file, &why);
-	if (err != ERR_OK)
-		save_fail(t, err, buf_text(&why));
-	else if (is_searched(t))
-		make_ready(t);
-	else
+	saving->is_searched = is_searched(t);
+	if (!saving->is_searched)
 		search_forget(&saving->history);
-	buf_deinit(&why);
-	daemon_turn_again(d->daemon);
-}
-
-static void
-search_on(struct transfer *t)
-{
-	struct saving *saving = t->as.saving;
-	struct buf why = { 0 };
-	enum err err = snapshot_get(&saving->file, &saving->snapshot,
-	    STATE_BYTES, &saving->history.pending, &why);
-
-	if (err != ERR_OK)
-		save_fail(t, err, buf_text(&why));
-	else if (!history_search_step(&saving->history))
-		save_fail(t, ERR_CORRUPT, "the snapshot has a damaged record");
-	else if (is_all_read(saving))
-		make_ready(t);
-	buf_deinit(&why);
+	job_begin(saving, search_run, search_done);
 }
 
 /* --- Waiting for a snapshot. --- */
@@ -296,7 +346,7 @@ snapshot_save_written(struct raftd *d, const struct snapshot_piece *piece)
 		return;
 	buf_put_slice(&history->pending, piece->data);
 	if (!history_search_step(history))
-		search_forget(history); /* search_on() will report it */
+		search_forget(history); /* search_run() will report it */
 }
 
 void
@@ -325,10 +375,6 @@ snapshot_save_turn(struct raftd *d)
 	bool is_empty = d->newest.index == 0 && !is_new;
 	struct transfer *t, *next;
 
-	if ((t = first_at(d, SAVING_SEARCHING)) != NULL) {
-		search_on(t);
-		daemon_turn_again(d->daemon);
-	}
 	if (first_at(d, SAVING_WAITS) == NULL || d->taking.is_wanted ||
 	    !d->feed.is_on || d->feed.is_restoring)
 		return;

@@ -2,13 +2,16 @@
  * Takes snapshots of this server's state: asks catalogd for one when it is due,
  * and writes what catalogd sends into a file. Then the log is trimmed.
  *
+ * catalogd sends a piece only when the last one is answered. So a disk that is
+ * slow or hangs holds up that answer, and nothing else.
+ *
  * Source  hashicorp/raft, runSnapshots and takeSnapshot
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
-#include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "raftd/raftd.h"
@@ -43,12 +46,33 @@ is_due(const struct raftd *d)
 		is_log_long(d));
 }
 
+static void
+on_held_cancel(struct call *call)
+{
+	struct snapshot_take *taking = call->user_data;
+
+	taking->held = NULL;
+}
+
+static void
+held_answer(struct snapshot_take *taking)
+{
+	struct call *call = taking->held;
+
+	if (call == NULL)
+		return;
+	taking->held = NULL;
+	call->on_cancel = NULL;
+	call_answer(call, &empty_type, &(struct empty){});
+}
+
 void
 snapshot_take_stop(struct raftd *d, const char *why)
 {
-	snapshot_abandon(&d->snapshots, &d->taking.file);
-	d->taking.is_wanted = false;
+	d->taking.is_wanted = d->taking.is_at_store = false;
 	snapshot_save_taken(d, why);
+	draft_abandon(&d->taking.draft); /* which may hold `why` */
+	held_answer(&d->taking);
 }
 
 static void
@@ -64,6 +88,13 @@ fail(struct raftd *d, const char *why)
 {
 	disk_snapshot_failed(d, why);
 	give_up(d, why);
+}
+
+static bool
+awaits_disk(const struct snapshot_take *taking)
+{
+	return (taking->is_at_store ||
+		(taking->draft != NULL && draft_is_busy(taking->draft)));
 }
 
 static bool
@@ -101,7 +132,9 @@ snapshot_take_on_timer(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 	w->repeat = duration_seconds(wait);
 	ev_timer_again(loop, w);
 	if (d->taking.is_wanted && is_overdue(d))
-		fail(d, "catalogd has not sent it");
+		fail(d, awaits_disk(&d->taking)
+			    ? "the disk has not written it in time"
+			    : "catalogd has not sent it");
 	if (is_due(d))
 		(void)snapshot_take_ask(d);
 }
@@ -126,36 +159,31 @@ snapshot_take_on_write(struct raftd *d, size_t bytes)
 
 /* Does our log have the last entry of this snapshot? */
 static bool
-is_of_our_log(const struct raftd *d, const struct snapshot_piece *piece)
+is_of_our_log(const struct raftd *d, uint64_t index, uint64_t term)
 {
-	uint64_t term, newest = d->raft.trail.snapshot_index;
+	uint64_t own_term, newest = d->raft.trail.snapshot_index;
 
-	return ((piece->index > newest ||
-		    (piece->index == newest && d->disk.wants_snapshot)) &&
-		piece->index <= d->raft.commit_index &&
-		trail_term_of(&d->raft.trail, piece->index, &term) &&
-		term == piece->term);
+	return (
+	    (index > newest || (index == newest && d->disk.wants_snapshot)) &&
+	    index <= d->raft.commit_index &&
+	    trail_term_of(&d->raft.trail, index, &own_term) &&
+	    own_term == term);
 }
 
-static bool
+static void
 begin(struct raftd *d, const struct snapshot_piece *piece)
 {
-	char name[SNAPSHOT_NAME_MAX];
+	struct snapshot *snapshot = &d->taking.snapshot;
 	struct wall now = wall_now();
-	struct buf why = { 0 };
-	enum err err;
 
-	d->taking.index = piece->index;
-	d->taking.term = piece->term;
+	snapshot->index = piece->index;
+	snapshot->term = piece->term;
 	log_info(LOG_RAFT, "starting snapshot up to", "index=%" PRIu64,
 	    piece->index);
-	snprintf(name, sizeof(name), "%" PRIu64 "-%" PRIu64 "-%" PRId64,
-	    piece->term, piece->index, now.seconds * 1000 + now.ns / 1000000);
-	err = snapshot_create(&d->snapshots, name, &d->taking.file, &why);
-	if (err != ERR_OK)
-		fail(d, buf_text(&why));
-	buf_deinit(&why);
-	return (err == ERR_OK);
+	snprintf(snapshot->name, sizeof(snapshot->name),
+	    "%" PRIu64 "-%" PRIu64 "-%" PRId64, piece->term, piece->index,
+	    now.seconds * 1000 + now.ns / 1000000);
+	d->taking.draft = draft_new(d, snapshot->name);
 }
 
 /* A damaged log may be unable to give back the entries that have arrived since
@@ -180,72 +208,103 @@ static void
 end(struct raftd *d)
 {
 	struct snapshot_take *taking = &d->taking;
-	struct snapshot *snapshot;
 
-	if (d->raft.committed_index > taking->index) {
+	if (d->raft.committed_index > taking->snapshot.index) {
 		give_up(d, "cannot take snapshot now, wait until the "
 			   "configuration entry has been applied");
 		return;
 	}
-	snapshot = xcalloc(1, sizeof(*snapshot));
-	snprintf(
-	    snapshot->name, sizeof(snapshot->name), "%s", taking->file.name);
-	snapshot->index = taking->index;
-	snapshot->term = taking->term;
-	snapshot->membership = d->raft.committed;
-	snapshot->membership_index = d->raft.committed_index;
-	snapshot->size = taking->file.size;
-	snapshot->crc = taking->file.crc;
-	snapshot_close(&taking->file);
-	keep(d, snapshot);
-	free(snapshot);
+	taking->snapshot.membership = d->raft.committed;
+	taking->snapshot.membership_index = d->raft.committed_index;
+	draft_close(taking->draft);
 }
 
-void
-snapshot_take_piece(struct raftd *d, const struct snapshot_piece *piece)
+static void
+piece_use(struct raftd *d, const struct snapshot_piece *piece)
 {
 	struct snapshot_take *taking = &d->taking;
-	struct buf why = { 0 };
 
 	if (!taking->is_wanted)
 		return;
-	if (piece->offset == 0 && taking->file.fd < 0) {
-		if (!is_of_our_log(d, piece)) {
+	if (piece->offset == 0 && taking->draft == NULL) {
+		if (!is_of_our_log(d, piece->index, piece->term)) {
 			give_up(d, "it is not of this log");
 			return;
 		}
-		if (!begin(d, piece))
-			return;
+		begin(d, piece);
 	}
-	if (taking->file.fd < 0)
-		return; /* a later piece of a snapshot that has failed */
-	if (piece->index != taking->index ||
-	    piece->offset != taking->file.size) {
+	if (taking->draft == NULL || draft_is_ending(taking->draft))
+		return; /* a piece of a snapshot that has failed */
+	if (piece->index != taking->snapshot.index ||
+	    piece->offset != draft_size(taking->draft)) {
 		give_up(d, "its pieces are out of order");
 		return;
 	}
-	if (snapshot_put(&taking->file, piece->data, &why) != ERR_OK) {
-		fail(d, buf_text(&why));
-	} else {
-		snapshot_save_written(d, piece);
-		if (piece->is_last)
-			end(d);
+	draft_put(taking->draft, piece->data);
+	snapshot_save_written(d, piece);
+	if (piece->is_last)
+		end(d);
+}
+
+void
+snapshot_take_piece(
+    struct raftd *d, struct call *call, const struct snapshot_piece *piece)
+{
+	struct snapshot_take *taking = &d->taking;
+
+	held_answer(taking);
+	piece_use(d, piece);
+	taking->held = call;
+	call->user_data = taking;
+	call->on_cancel = on_held_cancel;
+	if (taking->draft == NULL || !draft_is_full(taking->draft) ||
+	    piece->is_last)
+		held_answer(taking);
+}
+
+/* Another snapshot may have replaced the log while this one was written. If one
+ * is about to, its result is awaited. */
+void
+snapshot_take_turn(struct raftd *d)
+{
+	struct snapshot_take *taking = &d->taking;
+	struct snapshot *snapshot = &taking->snapshot;
+
+	if (taking->draft == NULL)
+		return;
+	if (draft_error(taking->draft) != NULL) {
+		fail(d, draft_error(taking->draft));
+		return;
 	}
-	buf_deinit(&why);
+	if (!draft_is_full(taking->draft))
+		held_answer(taking);
+	if (!draft_is_closed(taking->draft) || d->raft.installing.is_running)
+		return;
+	if (!is_of_our_log(d, snapshot->index, snapshot->term)) {
+		give_up(d, "it is not of this log");
+		return;
+	}
+	draft_finish(&taking->draft, snapshot);
+	taking->is_at_store = true;
+	keep(d, snapshot);
 }
 
 void
 snapshot_take_stored(struct raftd *d, const struct store_result *result)
 {
 	const struct snapshot *snapshot = result->snapshot;
+	/* It may have been given up, and saves may wait for a later one. */
+	bool is_awaited = d->taking.is_at_store &&
+			  strcmp(snapshot->name, d->taking.snapshot.name) == 0;
 
 	disk_snapshot_stored(d, result);
 	if (result->kind == STORE_SNAPSHOT_FAILED) {
-		snapshot_failed(&d->snapshots, result);
+		drafts_discard(d, result);
 		fail(d, result->why);
 		return;
 	}
-	d->taking.is_wanted = false;
+	if (is_awaited)
+		d->taking.is_wanted = d->taking.is_at_store = false;
 	metrics_add_since(METRIC_raft_snapshot, d->taking.asked_at);
 	d->newest = *snapshot;
 	snapshots_promote(&d->snapshots);
@@ -259,5 +318,6 @@ snapshot_take_stored(struct raftd *d, const struct store_result *result)
 			      .is_renewal = result->renewal == RENEWAL_DONE,
 			  },
 		      });
-	snapshot_save_taken(d, NULL);
+	if (is_awaited)
+		snapshot_save_taken(d, NULL);
 }

@@ -25,6 +25,7 @@
 #include "common/archive/archive.h"
 #include "common/archive/convert.h"
 #include "common/base/idmap.h"
+#include "draft.h"
 #include "raftd/net/link.h"
 #include "raftd/store/snapshot.h"
 #include "raftd/store/store.h"
@@ -81,8 +82,15 @@ struct restoring {
 	struct records records;
 	struct convert convert;
 	struct amending amending;
-	struct snapshot_file file; /* of the converted state */
-	struct buf packed;	   /* of the write that is being unpacked */
+	struct draft *draft; /* of the converted state; owned */
+	enum {
+		AWAITS_NOTHING,
+		AWAITS_LOOK,  /* at the next piece to try */
+		AWAITS_ROOM,  /* for the amendment `next_amendment` */
+		AWAITS_CLOSE, /* before the core is told */
+	} awaits;	      /* from the draft */
+	uint64_t next_amendment;
+	struct buf packed; /* of the write that is being unpacked */
 	size_t packed_at;
 	bool is_unpacking;
 	bool is_last;	     /* no write follows */
@@ -152,7 +160,7 @@ void snapshot_save_read(struct transfer *);
 void snapshot_save_deinit(struct saving *);
 /* Get a snapshot for the saves that wait for one. */
 void snapshot_save_turn(struct raftd *);
-/* A piece of the snapshot that is being taken has been written. */
+/* A piece of the snapshot that is being taken has arrived. */
 void snapshot_save_written(struct raftd *, const struct snapshot_piece *);
 /* The snapshot is on disk, or has failed if `why` is set. */
 void snapshot_save_taken(struct raftd *, const char *why);

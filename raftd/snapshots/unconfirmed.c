@@ -11,9 +11,12 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "common/base/file.h"
+#include "common/base/xmalloc.h"
+#include "common/daemon/disk_queue.h"
 #include "common/metrics/condition.h"
 #include "raftd/raftd.h"
 
@@ -22,6 +25,13 @@
 #define PATH_BYTES  1024
 #define MARK_BYTES  48
 #define WARNING_FOR SECONDS(15 * 60)
+
+/* A change of one of the two files. */
+struct mark_job {
+	struct unconfirmed *owner; /* lent */
+	char path[PATH_BYTES];
+	char mark[MARK_BYTES]; /* "" removes the file */
+};
 
 static const char *
 path_of(const struct raftd *d, const char *name, char path[PATH_BYTES])
@@ -39,29 +49,52 @@ mark_of(const struct raftd *d, char mark[MARK_BYTES])
 	return (slice_of_text(mark));
 }
 
-static void
-mark_write(const struct raftd *d, const char *name)
+/* Returns whether the file was there. No power cut may bring it back. */
+static bool
+mark_remove(const char *path)
 {
-	char path[PATH_BYTES], mark[MARK_BYTES];
+	return (unlink(path) == 0 && folder_sync_above(path));
+}
+
+static void
+mark_run(void *arg)
+{
+	const struct mark_job *job = arg;
 	struct file_update update = {
 		.folder = AT_FDCWD,
-		.path = path_of(d, name, path),
+		.path = job->path,
 		.kind = DRAFT_REUSED,
 		.mode = 0600,
 		.is_volatile = true,
 	};
 
-	if (!file_replace(&update, mark_of(d, mark)))
+	if (job->mark[0] == '\0')
+		(void)mark_remove(job->path);
+	else if (!file_replace(&update, slice_of_text(job->mark)))
 		file_discard(&update);
 }
 
-/* Returns whether the file was there. No power cut may bring it back. */
-static bool
-mark_remove(const struct raftd *d, const char *name)
+static void
+mark_done(void *arg)
 {
-	char path[PATH_BYTES];
+	struct mark_job *job = arg;
 
-	return (unlink(path_of(d, name, path)) == 0 && folder_sync_above(path));
+	job->owner->jobs--;
+	free(job);
+}
+
+/* Have a file name the newest snapshot, or have it removed. */
+static void
+mark_set(struct raftd *d, const char *name, bool is_there)
+{
+	struct mark_job *job = xcalloc(1, sizeof(*job));
+
+	job->owner = &d->unconfirmed;
+	(void)path_of(d, name, job->path);
+	if (is_there)
+		(void)mark_of(d, job->mark);
+	d->unconfirmed.jobs++;
+	disk_queue_add(d->daemon->disk, mark_run, mark_done, job);
 }
 
 void
@@ -74,9 +107,9 @@ unconfirmed_start(struct raftd *d)
 	    slice_equal(buf_slice(&saved), mark_of(d, mark)))
 		d->unconfirmed.index = d->raft.trail.snapshot_index;
 	else
-		(void)mark_remove(d, OPEN_FILE);
+		(void)mark_remove(path);
 	buf_deinit(&saved);
-	if (!mark_remove(d, ERASED_FILE))
+	if (!mark_remove(path_of(d, ERASED_FILE, path)))
 		return;
 	d->unconfirmed.warns_until = instant_add(instant_now(), WARNING_FOR);
 	condition_raise(FAULT_RESTORE_ERASED,
@@ -94,7 +127,7 @@ has_restored(const struct effects *fx)
 }
 
 /* The user gets a success only after an entry that follows the snapshot has
- * been committed, so the file is gone by then. */
+ * been committed, and the file is gone. */
 void
 unconfirmed_step(struct raftd *d)
 {
@@ -102,11 +135,11 @@ unconfirmed_step(struct raftd *d)
 
 	if (has_restored(&d->fx) && !snapshots_are_in_memory(&d->snapshots)) {
 		u->index = d->raft.trail.snapshot_index;
-		mark_write(d, OPEN_FILE);
+		mark_set(d, OPEN_FILE, true);
 	}
 	if (u->index != 0 && saved_commit_index(d) > u->index) {
 		u->index = 0;
-		(void)mark_remove(d, OPEN_FILE);
+		mark_set(d, OPEN_FILE, false);
 	}
 }
 
@@ -115,7 +148,7 @@ unconfirmed_erase(struct raftd *d)
 {
 	if (d->unconfirmed.index == 0)
 		return (false);
-	mark_write(d, ERASED_FILE);
+	mark_set(d, ERASED_FILE, true);
 	return (true);
 }
 

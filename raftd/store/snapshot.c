@@ -92,10 +92,10 @@ crc_rounds(uint64_t crc, const uint8_t *at, size_t count)
 uint64_t
 crc64(uint64_t crc, struct slice bytes)
 {
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	size_t rounds = bytes.size / ROUND_BYTES;
 
-	if (crc_near.of[0][1] == 0)
-		crc_tables_fill();
+	pthread_once(&once, crc_tables_fill);
 	crc = ~crc;
 	if (rounds > 0)
 		crc = crc_rounds(crc, bytes.data, rounds);
@@ -294,23 +294,22 @@ snapshot_discard(struct snapshots *all, const char *name)
 	remove_one(all->folder, name);
 }
 
-void
-snapshot_failed(struct snapshots *all, const struct store_result *result)
+enum err
+snapshot_end(struct snapshot_file *file, struct buf *why)
 {
-	assert(result->kind == STORE_SNAPSHOT_FAILED);
-	if (result->is_unsure)
-		return;
-	snapshot_discard(all, result->snapshot->name);
-	if (result->snapshot->draft[0] != '\0')
-		snapshot_discard(all, result->snapshot->draft);
+	int fd = file->fd;
+
+	file->fd = -1;
+	if (!file->is_shared && close(fd) != 0 && errno != EINTR)
+		return (fail_errno(why, "write", file->name));
+	return (ERR_OK);
 }
 
 void
 snapshot_abandon(struct snapshots *all, struct snapshot_file *file)
 {
-	if (file->fd >= 0)
-		snapshot_discard(all, file->name);
 	snapshot_close(file);
+	snapshot_discard(all, file->name);
 }
 
 void
@@ -452,24 +451,22 @@ snapshots_remove(const struct snapshots *all)
 		closedir(dir);
 }
 
-static void
+/* Returns 0 or an errno. A snapshot that stays is pruned later. */
+static int
 rename_aside(const char *folder, const char *name)
 {
 	char from[PATH_BYTES], to[PATH_BYTES];
 
 	snprintf(from, sizeof(from), "%s/%s", folder, name);
 	snprintf(to, sizeof(to), "%s/%s" ASIDE, folder, name);
-	/* A snapshot that stays is pruned later. */
-	if (rename(from, to) != 0 && errno != ENOENT)
-		log_warn(LOG_NAME, "failed to set a damaged snapshot aside",
-		    "id=%s error=\"%s\"", name, strerror(errno));
+	return (rename(from, to) == 0 || errno == ENOENT ? 0 : errno);
 }
 
-void
+int
 snapshots_set_aside(const struct snapshots *all, const char *name)
 {
 	remove_ending_in(all->folder, SLICE(ASIDE));
-	rename_aside(all->folder, name);
+	return (rename_aside(all->folder, name));
 }
 
 void
@@ -479,6 +476,7 @@ snapshots_set_aside_after(const struct snapshots *all, uint64_t after)
 	bool is_first = true;
 	struct dirent *one;
 	uint64_t index;
+	int error;
 
 	while (dir != NULL && (one = readdir(dir)) != NULL) {
 		if (!snapshot_parse_index(one->d_name, &index) ||
@@ -487,7 +485,10 @@ snapshots_set_aside_after(const struct snapshots *all, uint64_t after)
 		if (is_first)
 			remove_ending_in(all->folder, SLICE(ASIDE));
 		is_first = false;
-		rename_aside(all->folder, one->d_name);
+		if ((error = rename_aside(all->folder, one->d_name)) != 0)
+			log_warn(LOG_NAME,
+			    "failed to set a damaged snapshot aside",
+			    "id=%s error=\"%s\"", one->d_name, strerror(error));
 	}
 	if (dir != NULL)
 		closedir(dir);
@@ -591,9 +592,7 @@ snapshot_open(struct snapshots *all, const struct snapshot *snapshot,
 		return (fail_reading(why, "open", path, true));
 	/* Where this lock fails, that of remove_slowly() fails too. */
 	if (flock(file->fd, LOCK_SH | LOCK_NB) != 0)
-		log_warn(LOG_NAME,
-		    "failed to lock a snapshot, reading it without the lock",
-		    "id=%s error=\"%s\"", snapshot->name, strerror(errno));
+		file->lock_error = errno;
 	return (ERR_OK);
 }
 

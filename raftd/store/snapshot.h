@@ -7,8 +7,9 @@
  *
  * Checksum CRC-64 (ECMA) of state.bin, as in Consul; kept in raft.db and
  *          compared whenever a snapshot is read
- * Threads  snapshot_get() and the functions that take a folder may run in any
- *          thread, all else in the loop's
+ * Threads  these functions wait for the disk, so after its start the event
+ *          loop leaves them to threads (snapshots/draft.h, snapshots/fetch.h).
+ *          A thread gets a copy of struct snapshots, which the loop changes
  * Source   docs/consul/raft.md 8, docs/libraries.md 2
  */
 #ifndef RAFTD_SNAPSHOT_H
@@ -32,8 +33,8 @@ struct snapshot_file {
 	int fd; /* -1: none */
 	char name[SNAPSHOT_NAME_MAX];
 	uint64_t size;	 /* so far */
-	uint64_t synced; /* the size when snapshot_sync() was last begun */
 	uint64_t crc;	 /* so far */
+	int lock_error;	 /* errno if snapshot_open() got no lock, or 0 */
 	bool is_shared;	 /* fd belongs to struct snapshots */
 	bool is_patient; /* a read that fails is tried again, for seconds */
 };
@@ -61,20 +62,20 @@ MUST_CHECK enum err snapshot_put(
 /* Read what was written, from offset `from`; appends at most `bytes`. */
 MUST_CHECK enum err snapshot_look(const struct snapshot_file *, uint64_t from,
     size_t bytes, struct buf *out, struct buf *why);
+/* Close a snapshot that was written, and report the errors that NFS has kept
+ * until then. */
+MUST_CHECK enum err snapshot_end(struct snapshot_file *, struct buf *why);
 /* Close and delete a snapshot that is being written. */
 void snapshot_abandon(struct snapshots *, struct snapshot_file *);
 /* Delete a snapshot that is complete, but could not be published. */
 void snapshot_discard(struct snapshots *, const char *name);
-/* Discard the snapshot of a failed result, unless raft.db may have its row
- * after a crash. */
-void snapshot_failed(struct snapshots *, const struct store_result *);
 /* Call this when the row of the last written snapshot is on disk: from then on
  * it counts as the newest one. */
 void snapshots_promote(struct snapshots *);
 
 /* Rename a snapshot, or all that end after `index`, to NAME.damaged. Those that
- * were set aside before are deleted then. */
-void snapshots_set_aside(const struct snapshots *, const char *name);
+ * were set aside before are deleted then. The first returns 0 or an errno. */
+int snapshots_set_aside(const struct snapshots *, const char *name);
 void snapshots_set_aside_after(const struct snapshots *, uint64_t index);
 
 /* Delete all snapshots that were published. */

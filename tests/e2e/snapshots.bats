@@ -57,6 +57,10 @@ repack() {
 	} | python3 - "$BATS_FILE_TMPDIR/base.snap" "$BATS_TEST_TMPDIR/$1"
 }
 
+has_no_draft() {
+	[ -z "$(find "$BATS_FILE_TMPDIR/one/raft/snapshots" -name '*.tmp')" ]
+}
+
 @test "save, inspect and restore" {
 	run cli snapshot save "$BATS_TEST_TMPDIR/a.snap"
 	[ "$status" -eq 0 ]
@@ -230,7 +234,7 @@ repack_variants() {
 	raftd=$(daemon_pid one raftd)
 	refuses "$dir/bomb" ")"
 	[ "$(awk '/VmHWM/ { print $2 }' "/proc/$raftd/status")" -lt 60000 ]
-	[ -z "$(find "$BATS_FILE_TMPDIR/one/raft/snapshots" -name '*.tmp')" ]
+	wait_until has_no_draft
 }
 
 @test "the snapshot RPC (first byte 5): good and bad requests" {

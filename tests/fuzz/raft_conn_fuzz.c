@@ -570,38 +570,75 @@ install_end(struct net *own, const struct message *message)
 }
 
 void
-snapshot_file_init(struct snapshot_file *file)
+install_close(struct net *own)
 {
-	*file = (struct snapshot_file){ .fd = -1 };
+	assert(own->receiving != NULL);
+}
+
+bool
+install_is_behind(const struct net *own)
+{
+	assert(own->receiving != NULL);
+	return (false);
+}
+
+struct fetch {
+	LIST_ENTRY(fetch) entry; /* of `fetches`, while a piece is asked for */
+	bool is_asked;
+	struct fetch_options options;
+	uint64_t offset, size;
+};
+
+static LIST_HEAD(fetch_list, fetch) fetches;
+
+struct fetch *
+fetch_new(struct raftd *d UNUSED, const struct snapshot *snapshot,
+    const struct fetch_options *options)
+{
+	struct fetch *fetch = xcalloc(1, sizeof(*fetch));
+
+	fetch->options = *options;
+	fetch->size = snapshot->size;
+	return (fetch);
 }
 
 void
-snapshot_close(struct snapshot_file *file)
+fetch_next(struct fetch *fetch)
 {
-	snapshot_file_init(file);
+	if (!fetch->is_asked)
+		LIST_INSERT_HEAD(&fetches, fetch, entry);
+	fetch->is_asked = run.peers.is_busy = true;
 }
 
-enum err
-snapshot_open(struct snapshots *all UNUSED,
-    const struct snapshot *snapshot UNUSED, struct snapshot_file *file,
-    struct buf *why UNUSED)
+void
+fetch_free(struct fetch *fetch)
 {
-	assert(file->fd < 0);
-	file->fd = INT32_MAX;
-	return (ERR_OK);
+	if (fetch != NULL && fetch->is_asked)
+		LIST_REMOVE(fetch, entry);
+	free(fetch);
 }
 
 /* Reading fails when the input has used up its filler. */
-enum err
-snapshot_get(struct snapshot_file *file, const struct snapshot *snapshot,
-    size_t bytes, struct buf *out, struct buf *why)
+static void
+fetch_answer(struct fetch *fetch)
 {
-	bytes = MIN(bytes, snapshot->size - file->size);
+	size_t bytes =
+	    MIN(fetch->options.piece_bytes, fetch->size - fetch->offset);
+	struct fetched fetched = { .offset = fetch->offset,
+		.why = "the file is too short" };
+	struct buf piece = { 0 };
+
+	LIST_REMOVE(fetch, entry);
+	fetch->is_asked = false;
 	if (bytes > run.peers.filler_left)
-		return (FAIL(why, ERR_CORRUPT, "the file is too short"));
-	peers_put_filler(&run.peers, bytes, out);
-	file->size += bytes;
-	return (ERR_OK);
+		fetched.err = ERR_CORRUPT;
+	else
+		peers_put_filler(&run.peers, bytes, &piece);
+	fetch->offset += piece.size;
+	fetched.data = buf_slice(&piece);
+	fetched.is_last = fetch->offset == fetch->size;
+	fetch->options.on_piece(fetch->options.arg, &fetched);
+	buf_deinit(&piece);
 }
 
 void
@@ -636,6 +673,8 @@ snapshot_server_tidy(struct net *own UNUSED)
 static void
 turn(void)
 {
+	while (!LIST_EMPTY(&fetches))
+		fetch_answer(LIST_FIRST(&fetches));
 	run.peers.is_busy |= links_greet(&net->links);
 	links_turn(&run.raftd.exchanges.links);
 	net_report(net);
