@@ -78,57 +78,46 @@ on_patience(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 }
 
 static void
-on_answered(struct ev_loop *loop, ev_io *w, int events UNUSED)
+on_reading(void *arg, enum err err, struct slice text)
 {
-	struct buf reading = { 0 }, why = { 0 };
-	struct auto_reload *r = w->data;
+	struct auto_reload *r = arg;
 
-	ev_io_stop(loop, w);
-	if (!configuration_watched(w->fd, &reading, &why))
-		return;
-	looks_end(r, reading.size > 0 && reading.data[0] != FILES_ACCEPTED);
-	if (r->is_due && why.size == 0) {
-		reading_use(r, buf_slice(&reading));
+	looks_end(r,
+	    err == ERR_OK && text.size > 0 && text.data[0] != FILES_ACCEPTED);
+	if (r->is_due && err == ERR_OK) {
+		reading_use(r, text);
 	} else if (r->is_due) {
 		log_error(LOG_NAME, "auto_reload_config has stopped",
-		    "error=\"%s\"", buf_text(&why));
-		ev_timer_stop(loop, &r->look);
+		    "error=\"%.*s\"", SLICE_ARGS(text));
+		ev_timer_stop(r->daemon->loop, &r->look);
 	}
 	r->is_due = false;
-	buf_deinit(&reading);
-	buf_deinit(&why);
 }
 
 static void
-reader_ask(struct auto_reload *r)
+reading_ask(struct auto_reload *r)
 {
-	const struct daemon *d = r->daemon;
-	uint64_t id = configuration_id(d->argc, d->argv);
-	struct buf request = { 0 };
-
-	buf_put(&request, &id, sizeof(id));
-	buf_put_u8(&request, CONFIGURATION_FILES_WATCH);
-	configuration_watch(d->configuration, buf_slice(&request));
-	buf_deinit(&request);
-	ev_io_start(d->loop, &r->answered);
+	if (!r->reading.is_open)
+		reader_link_ask(&r->reading, CONFIGURATION_FILES_WATCH,
+		    SLICE(""), on_reading, r);
 }
 
-/* A reload may drop the answer, so the timer does not wait for it. */
 static void
 on_look(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct auto_reload *r = w->data;
 
 	look_after(r, LOOK_S);
+	/* A reading now would only hold up the daemons that follow. */
+	if (r->ask != 0)
+		return;
 	r->is_due = true;
-	reader_ask(r);
+	reading_ask(r);
 }
 
 void
 auto_reload_look(struct auto_reload *r, struct files_look *look)
 {
-	struct buf late = { 0 }, why = { 0 };
-
 	if (r->daemon->configuration < 0) {
 		look->done(look, false);
 		return;
@@ -136,14 +125,9 @@ auto_reload_look(struct auto_reload *r, struct files_look *look)
 	LIST_INSERT_HEAD(&r->looks, look, entry);
 	if (ev_is_active(&r->patience))
 		return;
-	/* An answer that nobody has waited for is too old. */
-	if (configuration_watched(r->daemon->configuration, &late, &why)) {
-		buf_deinit(&late);
-		buf_deinit(&why);
-	}
 	ev_timer_set(&r->patience, PATIENCE_S, 0);
 	ev_timer_start(r->daemon->loop, &r->patience);
-	reader_ask(r);
+	reading_ask(r);
 }
 
 void
@@ -159,11 +143,6 @@ auto_reload_start(struct auto_reload *r, struct daemon *d)
 	ev_init(&r->look, on_look);
 	ev_init(&r->patience, on_patience);
 	r->look.data = r->patience.data = r;
-	if (d->configuration >= 0) {
-		ev_io_init(
-		    &r->answered, on_answered, d->configuration, EV_READ);
-		r->answered.data = r;
-	}
 	if (!d->config->keys.auto_reload_config)
 		return;
 	if (d->configuration >= 0)

@@ -34,7 +34,7 @@ struct auto_reload {
 	uint64_t ask;	       /* the open reload, or 0 */
 	bool is_due;	       /* the next reading may cause a reload */
 	ev_timer look;
-	ev_io answered;
+	struct reader_ask reading;
 	LIST_HEAD(, files_look) looks;
 	ev_timer patience; /* of the looks */
 };

@@ -1,10 +1,9 @@
 /*
- * Notices from other daemons: changes of members, a reload, log lines.
+ * Notices from other daemons: changes of members, and log lines.
  */
 #include "catalogd.h"
 #include "catalogd/forward/move.h"
 #include "common/base/utf8.h"
-#include "common/daemon/configure.h"
 #include "common/log/log.h"
 #include "handlers.h"
 
@@ -31,26 +30,6 @@ on_searched(
 {
 	catalogd_of(d)->bootstrap.has_searched = true;
 	bootstrap_check(catalogd_of(d));
-}
-
-/* healthd reloads first, and answers the API. Then we take the result, be it a
- * refusal, and notify the other daemons. */
-void
-on_reloaded(
-    struct daemon *d, struct call *call UNUSED, const void *request UNUSED)
-{
-	const struct empty notice = {};
-
-	if (configure_follow(d))
-		leader_bootstrap_entries(catalogd_of(d));
-	catalogd_of(d)->retention = (struct retention){ 0 };
-	for (size_t i = 0; i < DAEMON_COUNT; i++)
-		if (i != DAEMON_healthd && d->edges[i] != NULL &&
-		    edge_is_up(d->edges[i]))
-			(void)edge_notify(d->edges[i], METHOD_Edge_Reload,
-			    &empty_type, &notice);
-	/* enable_agent_tls_for_checks may be new. */
-	issued_tell(catalogd_of(d), DAEMON_healthd);
 }
 
 /* --- Monitor: httpd gets the log lines of all daemons. --- */

@@ -5,15 +5,13 @@
  * Source  docs/consul/acl.md 2
  * Tests   tests/compat/acl_objects.py
  */
-#include <errno.h>
 #include <inttypes.h>
-#include <sys/stat.h>
 
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
 #include "catalogd/handlers.h"
 #include "common/base/uuid.h"
-#include "common/daemon/configuration.h"
+#include "common/daemon/reader_link.h"
 #include "common/daemon/reset_file.h"
 #include "common/log/log.h"
 #include "objects.h"
@@ -22,18 +20,21 @@
 #define LOG_NAME  "agent.server.acl"
 #define LOOKS_MAX 20 /* in a second */
 
-/* The event loop waits for the reader, and the call needs no token. So the
- * reader is asked only if the file may exist, and not too often. */
-static bool
-may_look(struct catalogd *c, struct arena *arena)
-{
-	const char *folder = c->daemon->config->data_dir;
-	struct slice path = arena_printf(arena, "%s/" RESET_FILE, folder);
-	struct acl_upkeep *u = &c->leader.acl;
-	struct stat st;
+/* A call that waits for the number in the reset file. */
+struct reset {
+	struct daemon *daemon; /* lent */
+	struct call *call;
+	struct slice secret; /* lent by the call */
+	struct reader_ask ask;
+};
 
-	if (folder[0] == '\0' || (lstat(arena_text(arena, path), &st) != 0 &&
-				     errno == ENOENT && stat(folder, &st) == 0))
+/* The call needs no token, so the file is not looked for too often. */
+static bool
+may_look(struct catalogd *c)
+{
+	struct acl_upkeep *u = &c->leader.acl;
+
+	if (c->daemon->config->data_dir[0] == '\0')
 		return (false);
 	if (instant_before(u->looks_until, instant_now())) {
 		u->looks_until = instant_add(instant_now(), SECONDS(1));
@@ -42,57 +43,18 @@ may_look(struct catalogd *c, struct arena *arena)
 	return (u->look_count++ < LOOKS_MAX);
 }
 
-/* Returns the number in the reset file, or 0. */
-static uint64_t
-reset_index_take(const struct daemon *d, uint64_t last)
+/* `reset_index` is the number in the reset file, or 0. */
+static void
+bootstrap(struct catalogd *c, struct call *call, struct slice secret,
+    uint64_t reset_index)
 {
-	uint64_t id = configuration_id(d->argc, d->argv), index;
-	struct buf request = { 0 }, number = { 0 }, why = { 0 };
-	struct reader from;
-	enum err err;
-
-	buf_put(&request, &id, sizeof(id));
-	buf_put_u8(&request, CONFIGURATION_RESET);
-	buf_put_be64(&request, last);
-	if (d->configuration >= 0)
-		err = configuration_request(
-		    d->configuration, buf_slice(&request), &number, &why);
-	else
-		err = reset_file_take(d->config->data_dir, 0, &number, &why);
-	if (err != ERR_OK)
-		log_error(LOG_NAME, "bootstrap: failed to read path",
-		    "error=\"%s%s\"", buf_text(&why),
-		    d->configuration >= 0
-			? ""
-			: "; catalogd has no reader, and sees the file only "
-			  "after a restart");
-	from = reader(buf_slice(&number));
-	index = read_be64(&from);
-	if (index == last)
-		log_warn(LOG_NAME, "ACL bootstrap is reset",
-		    "reset_index=%" PRIu64, index);
-	buf_deinit(&request);
-	buf_deinit(&number);
-	buf_deinit(&why);
-	return (index);
-}
-
-void
-on_acl_bootstrap(struct daemon *d, struct call *call, const void *request)
-{
-	struct catalogd *c = catalogd_of(d);
 	uint64_t last = index_of(c->state, INDEX_ACL_BOOTSTRAP);
-	struct slice secret =
-	    ((const struct acl_bootstrap_request *)request)->secret;
-	struct acl_bootstrap_entry entry = { 0 };
+	struct acl_bootstrap_entry entry = { .reset_index = reset_index };
 
-	if (dc_role_awaits_initial(c)) {
-		call_fail(call, ACL_BOOTSTRAP_IS_OVER);
-		return;
-	}
-	if (last != 0 && may_look(c, &call->arena))
-		entry.reset_index = reset_index_take(d, last);
-	if (entry.reset_index == last) {
+	if (reset_index == last) {
+		if (last != 0)
+			log_warn(LOG_NAME, "ACL bootstrap is reset",
+			    "reset_index=%" PRIu64, last);
 		if (!acl_token_id_prepare(
 			c->state, call, "BootstrapSecret", &secret))
 			return;
@@ -100,15 +62,90 @@ on_acl_bootstrap(struct daemon *d, struct call *call, const void *request)
 		    "Bootstrap Token (Global Management)");
 		propose_call(c, call, FSM_ACL_BOOTSTRAP,
 		    &acl_bootstrap_entry_type, &entry);
-	} else if (entry.reset_index == 0) {
+	} else if (reset_index == 0) {
 		call_fail(call,
 		    ACL_BOOTSTRAP_IS_OVER " (reset index: %" PRIu64 ")", last);
 	} else {
 		call_fail(call,
 		    "Invalid bootstrap reset index (specified %" PRIu64
 		    ", reset index: %" PRIu64 ")",
-		    entry.reset_index, last);
+		    reset_index, last);
 	}
+}
+
+static void
+on_number(void *arg, enum err err, struct slice text)
+{
+	const struct reset *r = arg;
+	struct reader from = reader(err == ERR_OK ? text : SLICE(""));
+
+	if (err != ERR_OK)
+		log_error(LOG_NAME, "bootstrap: failed to read path",
+		    "error=\"%.*s%s\"", SLICE_ARGS(text),
+		    r->daemon->configuration >= 0
+			? ""
+			: "; catalogd has no reader, and sees the file only "
+			  "after a restart");
+	r->call->on_cancel = NULL;
+	bootstrap(catalogd_of(r->daemon), r->call, r->secret, read_be64(&from));
+}
+
+static void
+on_cancel(struct call *call)
+{
+	struct reset *r = call->user_data;
+
+	reader_link_cancel(&r->ask);
+}
+
+static void
+number_ask(struct reset *r, uint64_t last)
+{
+	struct buf index = { 0 };
+
+	buf_put_be64(&index, last);
+	r->call->on_cancel = on_cancel;
+	r->call->user_data = r;
+	reader_link_ask(
+	    &r->ask, CONFIGURATION_RESET, buf_slice(&index), on_number, r);
+	buf_deinit(&index);
+}
+
+/* Reads the file without a reader. */
+static void
+number_read(struct reset *r)
+{
+	struct buf number = { 0 }, why = { 0 };
+	enum err err =
+	    reset_file_take(r->daemon->config->data_dir, 0, &number, &why);
+
+	on_number(r, err, buf_slice(err == ERR_OK ? &number : &why));
+	buf_deinit(&number);
+	buf_deinit(&why);
+}
+
+void
+on_acl_bootstrap(struct daemon *d, struct call *call, const void *request)
+{
+	const struct acl_bootstrap_request *q = request;
+	struct catalogd *c = catalogd_of(d);
+	uint64_t last = index_of(c->state, INDEX_ACL_BOOTSTRAP);
+	struct reset *r;
+
+	if (dc_role_awaits_initial(c)) {
+		call_fail(call, ACL_BOOTSTRAP_IS_OVER);
+		return;
+	}
+	if (last == 0 || !may_look(c)) {
+		bootstrap(c, call, q->secret, 0);
+		return;
+	}
+	r = arena_alloc(&call->arena, sizeof(*r));
+	*r = (struct reset){ .daemon = d, .call = call, .secret = q->secret };
+	if (d->configuration >= 0)
+		number_ask(r, last);
+	else
+		number_read(r);
 }
 
 /* Real agents call this while they are in legacy mode. It knows no reset. */

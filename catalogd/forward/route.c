@@ -12,6 +12,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/follow/client.h"
 #include "catalogd/handlers.h"
+#include "catalogd/reloading.h"
 
 #define TRIES_MAX 3
 
@@ -25,6 +26,7 @@ struct route {
 	struct slice body;    /* the request as it is sent */
 	struct slice reply;   /* until it is judged */
 	struct watch *review; /* owned; of a proxy's rights, or NULL */
+	struct answer held;   /* to a reload, until all daemons have followed */
 };
 
 static void ask(struct route *);
@@ -88,6 +90,41 @@ reply_take(struct route *route, struct slice reply)
 }
 
 static void
+answer_pass(struct route *route, const struct answer *answer)
+{
+	struct call *call = route->call;
+
+	if (answer->err != ERR_OK)
+		call_fail_text(call, answer->text);
+	else if (judge_caller(call) != NULL)
+		reply_take(route, answer->body);
+	else
+		call_answer_bytes(call, answer->body);
+}
+
+static void
+held_pass(void *arg)
+{
+	struct route *route = arg;
+
+	route->call->user_data = route;
+	answer_pass(route, &route->held);
+}
+
+static void
+reload_hold(struct route *route, const struct answer *answer)
+{
+	struct call *call = route->call;
+
+	route->held.err = answer->err;
+	if (answer->err == ERR_OK)
+		route->held.body = arena_copy(&call->arena, answer->body);
+	else
+		route->held.text = arena_copy(&call->arena, answer->text);
+	reloading_await(route->daemon, call, held_pass, route);
+}
+
+static void
 on_answer(void *arg, const struct answer *answer)
 {
 	struct route *route = arg;
@@ -101,12 +138,10 @@ on_answer(void *arg, const struct answer *answer)
 	watch_free(route->review);
 	route->review = NULL;
 	forwarded_note_write(catalogd_of(route->daemon), call->method);
-	if (answer->err != ERR_OK)
-		call_fail_text(call, answer->text);
-	else if (judge_caller(call) != NULL)
-		reply_take(route, answer->body);
+	if (call->method == METHOD_Agent_Reload)
+		reload_hold(route, answer);
 	else
-		call_answer_bytes(call, answer->body);
+		answer_pass(route, answer);
 }
 
 static void

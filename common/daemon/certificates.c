@@ -250,25 +250,12 @@ reading_use(struct daemon *d, struct buf *copy, struct buf *why)
 }
 
 static void
-on_answered(struct ev_loop *loop, ev_io *w, int events UNUSED)
+on_watched(void *arg, enum err err, struct slice text)
 {
 	struct buf copy = { 0 }, why = { 0 };
-	struct daemon *d = w->data;
 
-	ev_io_stop(loop, w);
-	if (configuration_watched(d->configuration, &copy, &why))
-		reading_use(d, &copy, &why);
-}
-
-static void
-request_put(const struct daemon *d, const struct config *config, unsigned uses,
-    enum reader_request kind, struct buf *out)
-{
-	struct buf sets = configuration_sets(config, uses);
-
-	configuration_request_put(
-	    configuration_id(d->argc, d->argv), kind, buf_slice(&sets), out);
-	buf_deinit(&sets);
+	buf_put_slice(err == ERR_OK ? &copy : &why, text);
+	reading_use(arg, &copy, &why);
 }
 
 /* Read this daemon's files without a reader. */
@@ -344,9 +331,9 @@ expiries_warn(struct daemon *d, const struct config *config)
 }
 
 static void
-on_look(struct ev_loop *loop, ev_timer *w, int events UNUSED)
+on_look(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	struct buf copy = { 0 }, why = { 0 }, request = { 0 };
+	struct buf copy = { 0 }, why = { 0 }, sets;
 	struct daemon *d = w->data;
 	struct certificates *c = &d->certificates;
 
@@ -357,13 +344,13 @@ on_look(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 		reading_use(d, &copy, &why);
 		return;
 	}
-	/* A reload may drop the answer, so the timer does not wait for it. */
 	look_after(d, LOOK_S);
-	request_put(d, d->config, tls_uses_of(d->config, d->id),
-	    CONFIGURATION_TLS_WATCH, &request);
-	configuration_watch(d->configuration, buf_slice(&request));
-	buf_deinit(&request);
-	ev_io_start(loop, &c->answered);
+	if (c->watch.is_open)
+		return;
+	sets = configuration_sets(d->config, tls_uses_of(d->config, d->id));
+	reader_link_ask(&c->watch, CONFIGURATION_TLS_WATCH, buf_slice(&sets),
+	    on_watched, d);
+	buf_deinit(&sets);
 }
 
 /* --- Start and reload. --- */
@@ -396,28 +383,69 @@ has_files(const struct config *config, unsigned uses)
 	return (false);
 }
 
-static enum err
-fetch(struct daemon *d, const struct config *config, struct buf *copy,
-    struct buf *why)
+/* Returns the sets about which the reader must be asked, and sets *kind. A
+ * daemon without a use for TLS has all files checked, but only at a reload. */
+static struct buf
+sets_needed(const struct daemon *d, const struct config *config,
+    enum reader_request *kind)
 {
-	const struct certificates *c = &d->certificates;
 	unsigned own = tls_uses_of(config, d->id),
 		 uses = own != 0 ? own : TLS_ALL;
-	struct buf request = { 0 };
-	enum err err;
 
-	if (!has_files(config, uses) ||
-	    (own == 0 && (!c->has_reader || !c->is_started)))
-		return (ERR_OK);
-	if (c->has_reader) {
-		request_put(d, config, uses,
-		    own != 0 ? CONFIGURATION_TLS : CONFIGURATION_TLS_CHECK,
-		    &request);
+	*kind = own != 0 ? CONFIGURATION_TLS : CONFIGURATION_TLS_CHECK;
+	if (!d->certificates.has_reader || !has_files(config, uses) ||
+	    (own == 0 && !d->certificates.is_started))
+		return ((struct buf){ 0 });
+	return (configuration_sets(config, uses));
+}
+
+bool
+certificates_ask(const struct daemon *d, const struct config *config,
+    struct reader_ask *ask, reader_fn *done, void *arg)
+{
+	enum reader_request kind;
+	struct buf sets = sets_needed(d, config, &kind);
+	bool is_needed = sets.size > 0;
+
+	if (is_needed)
+		reader_link_ask(ask, kind, buf_slice(&sets), done, arg);
+	buf_deinit(&sets);
+	return (is_needed);
+}
+
+static enum err
+first_fetch(const struct daemon *d, const struct config *config,
+    struct buf *copy, struct buf *why)
+{
+	enum reader_request kind;
+	struct buf sets = sets_needed(d, config, &kind), request = { 0 };
+	enum err err = ERR_OK;
+
+	configuration_request_put(configuration_id(d->argc, d->argv), kind,
+	    buf_slice(&sets), &request);
+	if (sets.size > 0)
 		err = configuration_request(
 		    d->configuration, buf_slice(&request), copy, why);
-		buf_deinit(&request);
-		return (err);
+	buf_deinit(&request);
+	buf_deinit(&sets);
+	return (err);
+}
+
+static enum err
+fetch(const struct daemon *d, const struct config *config,
+    const struct certificates_answer *answer, struct buf *copy, struct buf *why)
+{
+	const struct certificates *c = &d->certificates;
+	enum err err;
+
+	if (c->has_reader && answer == NULL)
+		return (first_fetch(d, config, copy, why));
+	if (c->has_reader) {
+		buf_put_slice(answer->err == ERR_OK ? copy : why, answer->text);
+		return (answer->err);
 	}
+	if (!has_files(config, tls_uses_of(config, d->id)))
+		return (ERR_OK);
 	err = files_read(d, config, copy, why);
 	if (err != ERR_REFUSED || c->copy.size == 0 ||
 	    c->paths != paths_hash(d, config))
@@ -432,8 +460,8 @@ fetch(struct daemon *d, const struct config *config, struct buf *copy,
 }
 
 bool
-certificates_load(
-    struct daemon *d, const struct config *config, struct buf *why)
+certificates_load(struct daemon *d, const struct config *config,
+    const struct certificates_answer *answer, struct buf *why)
 {
 	struct certificates *c = &d->certificates;
 	struct buf copy = { 0 }, reason = { 0 };
@@ -442,18 +470,16 @@ certificates_load(
 	if (!c->is_started) {
 		c->has_reader = d->configuration >= 0;
 		ev_init(&c->look, on_look);
-		ev_io_init(
-		    &c->answered, on_answered, d->configuration, EV_READ);
-		c->look.data = c->answered.data = d;
+		c->look.data = d;
 	}
-	is_loaded = fetch(d, config, &copy, &reason) == ERR_OK &&
+	is_loaded = fetch(d, config, answer, &copy, &reason) == ERR_OK &&
 		    tls_keys_check(config, &reason) == ERR_OK &&
 		    apply(d, config, buf_slice(&copy), &reason);
 	if (is_loaded) {
 		c->is_started = true;
 		c->is_settled = false;
 		c->paths = paths_hash(d, config);
-		ev_io_stop(d->loop, &c->answered);
+		reader_link_cancel(&c->watch);
 		ev_timer_stop(d->loop, &c->look);
 		if (c->copy.size > 0)
 			look_after(d, LOOK_S);

@@ -16,6 +16,7 @@
 
 #include "common/config/config.h"
 #include "common/model/local_types.h"
+#include "reader_link.h"
 
 struct daemon;
 struct tls;
@@ -35,15 +36,25 @@ struct certificates {
 	bool is_started;
 	bool has_reader;
 	ev_timer look;
-	ev_io answered;
+	struct reader_ask watch;
 };
 
+/* The reader's answer to certificates_ask(). */
+struct certificates_answer {
+	enum err err;
+	struct slice text;
+};
+
+/* Asks the reader for what certificates_load() needs at a reload. Returns false
+ * if nothing is needed; `done` is then not called. */
+bool certificates_ask(const struct daemon *, const struct config *,
+    struct reader_ask *, reader_fn *done, void *arg);
 /* Loads the files that this configuration names, replaces the daemon's `tls`,
  * and watches the files from now on. On failure it changes nothing, and returns
  * false with the reason in *why. The first call must come before
- * privsep_drop(). */
-MUST_CHECK bool certificates_load(
-    struct daemon *, const struct config *, struct buf *why);
+ * privsep_drop(). It passes no answer, and waits for the reader. */
+MUST_CHECK bool certificates_load(struct daemon *, const struct config *,
+    const struct certificates_answer *, struct buf *why);
 /* Returns whether a port gets a certificate that catalogd renews. */
 bool certificates_are_renewed(const struct config *, enum tls_use);
 /* Combines the certificate and CAs that catalogd has obtained with the

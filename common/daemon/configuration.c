@@ -8,12 +8,13 @@
 
 #include "common/config/config_changes.h"
 #include "common/config/config_flags.h"
+#include "common/hash/hash.h"
 #include "common/log/log.h"
 #include "common/tls/tls_files.h"
 #include "configuration.h"
 #include "fd_message.h"
 
-#define ANSWER_S 10 /* shorter than the launcher waits for a silent daemon */
+#define ANSWER_S 10
 
 /* A daemon that starts serves nobody yet, and on a starved machine the reader
  * may need minutes to check the files. */
@@ -24,6 +25,9 @@
 
 #define ODD_1 0x9e3779b97f4a7c15U
 #define ODD_2 0xd6e8feb86659fd93U
+
+/* The upper half of a ticket. The lower half is random. */
+#define TICKET_MARK UINT64_C(0x72656164)
 
 static bool is_starting;
 
@@ -69,6 +73,18 @@ configuration_id(int argc, char **argv)
 	arena_deinit(&arena);
 	buf_deinit(&ignored);
 	return (id);
+}
+
+uint64_t
+configuration_ticket_new(void)
+{
+	return (TICKET_MARK << 32 | (uint32_t)hash_seed());
+}
+
+bool
+configuration_is_ticket(uint64_t value)
+{
+	return (value >> 32 == TICKET_MARK);
 }
 
 int
@@ -117,11 +133,12 @@ answer_read(int file, struct buf *out)
 	close(file);
 }
 
-static bool
-is_for_watch(char status)
+static enum err
+status_result(char status)
 {
-	return (status == CONFIGURATION_WATCH_COPY ||
-		status == CONFIGURATION_WATCH_REFUSED);
+	if (status == CONFIGURATION_COPY || status == CONFIGURATION_WATCH_COPY)
+		return (ERR_OK);
+	return (status == CONFIGURATION_OTHER ? ERR_NOT_FOUND : ERR_REFUSED);
 }
 
 static enum err
@@ -154,25 +171,47 @@ answer_await(int fd, char *status)
 }
 
 enum err
+configuration_send(int fd, struct slice request, struct buf *why)
+{
+	struct iovec part = { (void *)(uintptr_t)request.data, request.size };
+	struct msghdr message = { .msg_iov = &part, .msg_iovlen = 1 };
+
+	/* catalogd may not call send(). */
+	if (sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
+		return (silence_put(why));
+	return (ERR_OK);
+}
+
+bool
+configuration_receive(int fd, enum err *err, struct buf *text)
+{
+	char status = '?';
+	int file = answer_receive(fd, MSG_DONTWAIT, &status);
+
+	if (file < 0 && errno == EAGAIN)
+		return (false);
+	if (file < 0) {
+		*err = silence_put(text);
+		return (true);
+	}
+	answer_read(file, text);
+	*err = status_result(status);
+	return (true);
+}
+
+enum err
 configuration_request(
     int fd, struct slice request, struct buf *copy, struct buf *why)
 {
 	char status = '?';
 	int file;
 
-	/* Drop answers that came too late for an earlier request. */
-	while ((file = answer_receive(fd, MSG_DONTWAIT, &status)) >= 0)
-		close(file);
-	if (write(fd, request.data, request.size) != (ssize_t)request.size)
+	if (configuration_send(fd, request, why) != ERR_OK)
+		return (ERR_IO);
+	if ((file = answer_await(fd, &status)) < 0)
 		return (silence_put(why));
-	while ((file = answer_await(fd, &status)) >= 0 && is_for_watch(status))
-		close(file);
-	if (file < 0)
-		return (silence_put(why));
-	answer_read(file, status == CONFIGURATION_COPY ? copy : why);
-	if (status == CONFIGURATION_OTHER)
-		return (ERR_NOT_FOUND);
-	return (status == CONFIGURATION_COPY ? ERR_OK : ERR_REFUSED);
+	answer_read(file, status_result(status) == ERR_OK ? copy : why);
+	return (status_result(status));
 }
 
 enum err
@@ -183,8 +222,8 @@ configuration_ask(int fd, uint64_t id, struct buf *copy, struct buf *why)
 
 /* --- The accepted configuration. --- */
 
-/* After an upgrade a daemon reads this from an older reader, so new parts go at
- * the end. */
+/* After an upgrade a daemon reads this from an older reader, so anything new goes
+ * at the end of the whole state. */
 #define PARTS(X) X(files) X(base) X(refusal) X(awaited)
 
 void
@@ -197,6 +236,7 @@ configuration_state_put(const struct configuration_state *s, struct buf *out)
 	buf_put_slice(out, s->part);
 	PARTS(X)
 #undef X
+	buf_put_u8(out, s->is_reading);
 }
 
 struct configuration_state
@@ -210,6 +250,7 @@ configuration_state_of(struct slice bytes)
 #define X(part) s.part = read_bytes(&in, read_be32(&in));
 	PARTS(X)
 #undef X
+	s.is_reading = read_u8(&in);
 	return (s);
 }
 
@@ -303,41 +344,7 @@ configuration_request_put(
     uint64_t id, enum reader_request kind, struct slice sets, struct buf *out)
 {
 	buf_put(out, &id, sizeof(id));
-	buf_put_u8(out, (uint8_t)kind);
+	if (kind != CONFIGURATION_FILES)
+		buf_put_u8(out, (uint8_t)kind);
 	buf_put_slice(out, sets);
-}
-
-void
-configuration_watch(int fd, struct slice request)
-{
-	struct iovec part = { (void *)(uintptr_t)request.data, request.size };
-	struct msghdr message = { .msg_iov = &part, .msg_iovlen = 1 };
-
-	/* catalogd may not call send(). */
-	(void)sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
-}
-
-bool
-configuration_watched(int fd, struct buf *copy, struct buf *why)
-{
-	char status = '?', last_status = '?';
-	int file, last = -1;
-
-	/* A reader that was held up answers several requests at once. */
-	while ((file = answer_receive(fd, MSG_DONTWAIT, &status)) >= 0) {
-		if (last >= 0)
-			close(last);
-		last = file;
-		last_status = status;
-	}
-	if (is_for_watch(last_status)) {
-		answer_read(
-		    last, last_status == CONFIGURATION_WATCH_COPY ? copy : why);
-		return (true);
-	}
-	if (last >= 0)
-		close(last);
-	else if (errno != EAGAIN)
-		silence_put(why);
-	return (why->size > 0);
 }

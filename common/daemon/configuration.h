@@ -7,12 +7,18 @@
  * reader_requests.h lists the requests, and who may send each. Every request
  * begins with the daemon's configuration_id(), and goes on with its code. The
  * answer is a status byte and the descriptor of a file, which holds either the
- * result (the "copy") or the reason why there is none. A daemon does not wait
- * for the answer to a *_WATCH, so that has the status CONFIGURATION_WATCH_*.
+ * result (the "copy") or the reason why there is none. The answer to a
+ * *_WATCH has the status CONFIGURATION_WATCH_*. Once a daemon has started, it
+ * sends its requests through reader_link.h.
  *
  * FILES        Nothing follows the id, and the copy is a config_copy().
  * ACCEPTED     The copy is a configuration_state, as it is for RELOAD. Readers
- *              of earlier releases refuse these requests.
+ *              of early releases refuse these requests. If the request goes on
+ *              with CONFIGURATION_AFTER_READING, it waits for a reading that is
+ *              under way.
+ * RELOAD       The request may go on with tickets, each a be64. The files are
+ *              not read if they have been read for each of these already. The
+ *              readers of 19.2.0 ignore tickets.
  * TLS          The request goes on with one or more sets of paths, and the copy
  *              has a tls_files_copy() for each. Earlier releases accept only
  *              one set. TLS_WATCH is alike, and TLS_CHECK has an empty copy.
@@ -37,6 +43,11 @@
 #define CONFIGURATION_WATCH_COPY	'C'
 #define CONFIGURATION_WATCH_REFUSED	'R'
 #define CONFIGURATION_REQUEST_BYTES_MAX (5 * 4096)
+#define CONFIGURATION_AFTER_READING	"a"
+#define CONFIGURATION_TICKETS_BYTES_MAX (16 * sizeof(uint64_t))
+
+/* A daemon reports a reload as failed if it takes longer than this. */
+#define RELOAD_PATIENCE_S 60
 
 /* If this flag precedes the agent's flags, healthd only checks a configuration.
  * It reads a configuration_state from standard input, prints either why it
@@ -64,10 +75,16 @@ struct configuration_state {
 	struct slice base;
 	struct slice refusal; /* why the last reload failed, or empty */
 	struct slice awaited; /* changed keys that only a launcher uses */
+	bool is_reading;      /* a reading under way may replace this state */
 };
 
 /* Returns a hash of the agent's flags that say which files are read. */
 uint64_t configuration_id(int argc, char **argv);
+/* Returns a new ticket. A process that sends SIGHUP to several daemons gives it
+ * as the signal's value, so that one reading of the files serves them all. */
+uint64_t configuration_ticket_new(void);
+/* Returns whether the value of a signal is a ticket. */
+bool configuration_is_ticket(uint64_t value);
 /* Connects to the socket at this path. Returns -1 and errno on failure. */
 int configuration_connect(const char *path);
 /* While this is on, a request waits minutes for its answer, not seconds. */
@@ -102,15 +119,15 @@ bool configuration_sets_find(struct slice sets, struct slice copies,
     struct slice set, struct slice *copy);
 void configuration_request_put(
     uint64_t id, enum reader_request, struct slice sets, struct buf *);
-/* Like configuration_ask(), but sends any encoded request. */
+/* Like configuration_ask(), but sends any encoded request. After ERR_IO the
+ * connection must not be used again, because the answer may still come. */
 MUST_CHECK enum err configuration_request(
     int fd, struct slice request, struct buf *copy, struct buf *why);
-/* Sends a *_WATCH request without waiting for the answer. The request is
- * dropped if sending would block. */
-void configuration_watch(int fd, struct slice request);
-/* Reads the answer to configuration_watch() into *copy or *why. Returns false
- * if no answer has come yet. */
-MUST_CHECK bool configuration_watched(
-    int fd, struct buf *copy, struct buf *why);
+/* Sends a request without waiting. Returns ERR_IO if that fails. */
+MUST_CHECK enum err configuration_send(
+    int fd, struct slice request, struct buf *why);
+/* Returns false if no answer has come yet. Otherwise it sets *err as
+ * configuration_request() would, and puts the copy or the reason into *text. */
+MUST_CHECK bool configuration_receive(int fd, enum err *, struct buf *text);
 
 #endif

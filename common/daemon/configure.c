@@ -3,7 +3,6 @@
 #include <ctype.h>
 #include <errno.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "pending_keys.h"
@@ -27,6 +26,8 @@ static struct {
 	uint64_t hash;	    /* of the accepted files in use */
 	struct buf refusal; /* from the start until configure_show() */
 	struct buf awaited; /* likewise */
+	bool may_be_behind;
+	uint64_t first_refusal; /* its hash */
 } in_use;
 
 static void
@@ -72,15 +73,15 @@ tokens_check(const struct daemon *d)
 /* Fill *state, which is lent by *answer. A reader of an earlier release keeps
  * nothing, which looks as if nothing were accepted yet. */
 static enum err
-state_ask(const struct daemon *d, enum reader_request kind, struct buf *answer,
+state_ask(const struct daemon *d, struct buf *answer,
     struct configuration_state *state, struct buf *why)
 {
 	uint64_t id = configuration_id(d->argc, d->argv);
 	struct buf request = { 0 }, reason = { 0 };
 	enum err err = ERR_REFUSED;
 
-	buf_put(&request, &id, sizeof(id));
-	buf_put_u8(&request, (uint8_t)kind);
+	configuration_request_put(
+	    id, CONFIGURATION_ACCEPTED, SLICE(""), &request);
 	if (d->configuration >= 0)
 		err = configuration_request(
 		    d->configuration, buf_slice(&request), answer, &reason);
@@ -123,8 +124,7 @@ configure_connect(struct daemon *d)
 		    strerror(errno));
 	if (d->configuration < 0 || d->is_launched)
 		return;
-	if (state_ask(d, CONFIGURATION_ACCEPTED, &answer, &state, &why) !=
-		ERR_OK ||
+	if (state_ask(d, &answer, &state, &why) != ERR_OK ||
 	    is_mistaken(d, &state, &why)) {
 		log_warn(LOG_NAME,
 		    "Reading the configuration as this daemon's own user",
@@ -169,26 +169,38 @@ configure_is_accepted(void)
 
 /* --- Reloads. --- */
 
-static bool
-configuration_renew(
-    struct daemon *d, const struct configuration_state *state, struct buf *why)
+bool
+configure_uses(struct slice files)
 {
-	struct config *old = d->config;
-	struct config *config =
-	    state->has_files
-		? config_load_copy(d->argc, d->argv, state->files, why)
-		: configuration_read(d, why);
+	return (slice_hash(files) == in_use.hash);
+}
 
-	if (config == NULL)
-		return (false);
-	config_follow(old, config);
+bool
+configure_may_be_behind(void)
+{
+	return (in_use.may_be_behind);
+}
+
+bool
+configure_has_started_with(const struct configuration_state *state)
+{
+	return (configure_uses(state->files) &&
+		slice_hash(state->refusal) == in_use.first_refusal);
+}
+
+bool
+configure_apply(struct daemon *d, struct config *config,
+    const struct configuration_state *state,
+    const struct certificates_answer *answer, struct buf *why)
+{
+	const struct config *old = d->config;
+
 	if (config_check_acl(config, why) != ERR_OK ||
 	    (d->spec->check != NULL && !d->spec->check(d, config, why)) ||
-	    !certificates_load(d, config, why)) {
+	    !certificates_load(d, config, answer, why)) {
 		if (state->has_files || d->configuration < 0)
 			config_blame_loaded(config, d->argc, d->argv,
 			    state->has_files ? &state->files : NULL, why);
-		config_free(config);
 		return (false);
 	}
 	d->config = config;
@@ -199,27 +211,13 @@ configuration_renew(
 	pending_keys_show(d, state->awaited);
 	if (d->spec->reload != NULL)
 		d->spec->reload(d, old);
-	config_free(old);
 	return (true);
 }
 
-/* A refusal may hide an earlier reload that we have missed. */
-static bool
-state_apply(
-    struct daemon *d, const struct configuration_state *state, struct buf *why)
-{
-	if (state->refusal.size == 0)
-		return (configuration_renew(d, state, why));
-	if (!state->has_files || slice_hash(state->files) == in_use.hash ||
-	    configuration_renew(d, state, why))
-		buf_put_slice(why, state->refusal);
-	return (false);
-}
-
-/* Tell the service manager about a reload. The launcher does not need such
- * notifications, and kills a daemon that sends too many. */
-static void
-manager_notify(const struct daemon *d, const char *text)
+/* The launcher does not need such notifications, and kills a daemon that sends
+ * too many. */
+void
+configure_notify(const struct daemon *d, const char *text)
 {
 	if (!d->is_launched)
 		notify_send(d->notify, text);
@@ -272,10 +270,10 @@ summary_put(const char *why, struct buf *out)
 	buf_printf(out, "; %.*s", SLICE_ARGS(slice_tail(hint, 1)));
 }
 
-/* Report to the service manager and in our metrics page, which more users can
- * read than the log. `why` is NULL after a success. */
-static void
-result_show(const struct daemon *d, const char *why, const char *notice)
+/* More users can read the metrics page than the log, so it gets a summary. */
+void
+configure_result_show(
+    const struct daemon *d, const char *why, const char *notice)
 {
 	struct buf text = { 0 }, reason = { 0 };
 
@@ -286,59 +284,9 @@ result_show(const struct daemon *d, const char *why, const char *notice)
 		    &text, "Configuration was not read: %s", buf_text(&reason));
 	}
 	metrics_reloaded(why != NULL ? buf_text(&reason) : NULL);
-	manager_notify(d, buf_text(&text));
+	configure_notify(d, buf_text(&text));
 	buf_deinit(&text);
 	buf_deinit(&reason);
-}
-
-/* Logs a refusal, unless the reader or the daemon that we follow has. */
-static bool
-reload(struct daemon *d, enum reader_request kind, struct buf *why)
-{
-	struct buf text = { 0 }, answer = { 0 };
-	struct configuration_state state;
-	struct timespec now;
-	bool is_done;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	buf_printf(&text, "RELOADING=1\nMONOTONIC_USEC=%lld",
-	    (long long)now.tv_sec * 1000000 + now.tv_nsec / 1000);
-	manager_notify(d, buf_text(&text));
-	is_done = state_ask(d, kind, &answer, &state, why) == ERR_OK &&
-		  state_apply(d, &state, why);
-	if (!is_done &&
-	    !(state.is_logged && slice_equal(state.refusal, buf_slice(why))))
-		log_error(LOG_NAME, "Failed to reload configs", "error=\"%s\"",
-		    buf_text(why));
-	result_show(d, is_done ? NULL : buf_text(why), "READY=1\n");
-	buf_deinit(&text);
-	buf_deinit(&answer);
-	return (is_done);
-}
-
-bool
-daemon_reload(struct daemon *d, struct buf *why)
-{
-	return (reload(d, CONFIGURATION_RELOAD, why));
-}
-
-void
-configure_hang_up(struct daemon *d)
-{
-	struct buf why = { 0 };
-
-	(void)reload(d, CONFIGURATION_RELOAD, &why);
-	buf_deinit(&why);
-}
-
-bool
-configure_follow(struct daemon *d)
-{
-	struct buf why = { 0 };
-	bool is_done = reload(d, CONFIGURATION_ACCEPTED, &why);
-
-	buf_deinit(&why);
-	return (is_done);
 }
 
 /* --- The start. --- */
@@ -366,8 +314,7 @@ configure_start(struct daemon *d)
 	struct buf answer = { 0 }, why = { 0 };
 	struct configuration_state state;
 
-	if (state_ask(d, CONFIGURATION_ACCEPTED, &answer, &state, &why) !=
-	    ERR_OK)
+	if (state_ask(d, &answer, &state, &why) != ERR_OK)
 		fatal("%s", buf_text(&why));
 	d->config = state.has_files ? configuration_state_load(
 					  &state, d->argc, d->argv, &why)
@@ -376,6 +323,8 @@ configure_start(struct daemon *d)
 	if (d->config == NULL || config_check_acl(d->config, &why) != ERR_OK)
 		configure_fatal(d, &why);
 	state_note(&state);
+	in_use.may_be_behind = state.is_reading;
+	in_use.first_refusal = slice_hash(state.refusal);
 	buf_put_slice(&in_use.awaited, state.awaited);
 	buf_deinit(&answer);
 	log_configure(d->config);
@@ -391,6 +340,6 @@ configure_show(struct daemon *d)
 	if (!in_use.is_accepted)
 		return; /* the refusal is for configure_fatal() */
 	if (in_use.refusal.size > 0)
-		result_show(d, buf_text(&in_use.refusal), "");
+		configure_result_show(d, buf_text(&in_use.refusal), "");
 	buf_deinit(&in_use.refusal);
 }

@@ -1,6 +1,6 @@
 /*
- * Loads a daemon's configuration at its start and at each reload.
- * daemon_reload() is declared in daemon.h.
+ * Loads a daemon's configuration at its start, and replaces it for a reload
+ * (reload.h).
  *
  * A daemon that has a reader (configuration.h) starts with the configuration
  * that the reader accepted last. The reader takes up changed files only at a
@@ -11,6 +11,8 @@
 #define COMMON_DAEMON_CONFIGURE_H
 
 #include "daemon.h"
+
+struct configuration_state;
 
 /* Connect to the reader of the configuration, if there is one. */
 void configure_connect(struct daemon *);
@@ -23,13 +25,29 @@ void configure_show(struct daemon *);
  * if that is known. */
 void configure_fatal(const struct daemon *, struct buf *why)
     __attribute__((noreturn));
-/* Handles SIGHUP: reloads the configuration, and logs a refusal. */
-void configure_hang_up(struct daemon *);
-/* Applies the result of a reload that another daemon has requested. Returns
- * false if that reload was refused. */
-bool configure_follow(struct daemon *);
 /* Returns whether the configuration in use is one that a reader has accepted.
  */
 bool configure_is_accepted(void);
+
+/* --- For reload.c. --- */
+
+/* Returns whether these accepted files are the ones in use. */
+bool configure_uses(struct slice files);
+/* Returns whether the reader was reading when this daemon started. */
+bool configure_may_be_behind(void);
+/* Returns whether a state has the files and the refusal of this daemon's start.
+ */
+bool configure_has_started_with(const struct configuration_state *);
+/* Makes this d->config, and calls spec->reload. The caller frees the former
+ * one. After a refusal nothing has changed, and *why has Consul's text. */
+MUST_CHECK bool configure_apply(struct daemon *, struct config *,
+    const struct configuration_state *, const struct certificates_answer *,
+    struct buf *why);
+/* Tells the service manager about a reload. */
+void configure_notify(const struct daemon *, const char *text);
+/* Shows a result in the metrics page, and to the service manager after the
+ * lines of `notice`. `why` is NULL after a success. */
+void configure_result_show(
+    const struct daemon *, const char *why, const char *notice);
 
 #endif

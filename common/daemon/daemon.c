@@ -38,6 +38,8 @@
 #include "places.h"
 #include "privsep.h"
 #include "condition_sync.h"
+#include "reader_link.h"
+#include "reload.h"
 #include "signals.h"
 #include "starting.h"
 
@@ -47,7 +49,6 @@
 struct watchers {
 	struct daemon *daemon; /* lent */
 	ev_signal terminate;
-	ev_signal hang_up;
 	ev_signal dump;
 	ev_check begin;
 	ev_prepare turn;
@@ -129,14 +130,6 @@ on_terminate(struct ev_loop *loop UNUSED, ev_signal *w, int events UNUSED)
 	if (watchers->has_keeper && !daemon_is_draining(watchers->daemon))
 		listen_given_store_again();
 	daemon_drain(watchers->daemon, 0);
-}
-
-static void
-on_hang_up(struct ev_loop *loop UNUSED, ev_signal *w, int events UNUSED)
-{
-	struct watchers *watchers = w->data;
-
-	configure_hang_up(watchers->daemon);
 }
 
 static void
@@ -294,17 +287,17 @@ watchers_start(struct daemon *d, struct watchers *w)
 	 * Daemons notice the death of their helpers by their sockets. */
 	signal(SIGCHLD, SIG_DFL);
 	ev_signal_init(&w->terminate, on_terminate, SIGTERM);
-	ev_signal_init(&w->hang_up, on_hang_up, SIGHUP);
 	ev_signal_init(&w->dump, on_dump, SIGUSR1);
 	ev_check_init(&w->begin, on_begin);
 	ev_set_priority(&w->begin, EV_MAXPRI);
 	ev_idle_init(&d->busy, on_busy);
 	ev_prepare_init(&w->turn, on_turn);
 	ev_timer_init(&w->trim, on_trim, TRIM_AFTER_S, TRIM_EVERY_S);
-	w->terminate.data = w->hang_up.data = w->turn.data = w;
+	w->terminate.data = w->turn.data = w;
 	w->trim.data = w->dump.data = w;
 	signal_start(d->loop, &w->terminate);
-	ev_signal_start(d->loop, &w->hang_up);
+	reader_link_init(d);
+	reload_init(d);
 	/* The launcher sends SIGUSR1 to gossipd for a graceful leave. */
 	if (d->id != DAEMON_gossipd)
 		signal_start(d->loop, &w->dump);
@@ -387,13 +380,6 @@ on_monitor(struct daemon *d, struct call *call UNUSED, const void *request)
 }
 
 static void
-on_reload(
-    struct daemon *d, struct call *call UNUSED, const void *request UNUSED)
-{
-	(void)configure_follow(d);
-}
-
-static void
 on_issued(struct daemon *d, struct call *call UNUSED, const void *request)
 {
 	certificates_issued(d, request);
@@ -405,8 +391,8 @@ handlers_fill(struct daemon *d)
 	memcpy(d->handlers, d->spec->handlers, sizeof(d->handlers));
 	if (d->handlers[METHOD_Edge_Monitor] == NULL)
 		d->handlers[METHOD_Edge_Monitor] = on_monitor;
-	if (d->handlers[METHOD_Edge_Reload] == NULL)
-		d->handlers[METHOD_Edge_Reload] = on_reload;
+	d->handlers[METHOD_Edge_Reload] = on_edge_reload;
+	d->handlers[METHOD_Edge_AwaitReload] = on_edge_await_reload;
 	if (d->id == DAEMON_catalogd || d->id == DAEMON_raftd)
 		d->handlers[METHOD_Edge_Conditions] = on_conditions;
 	if (daemon_rows[d->id].reads & READ_TLS)
@@ -514,7 +500,7 @@ daemon_open(struct daemon *d)
 {
 	struct buf why = { 0 };
 
-	if (!certificates_load(d, d->config, &why))
+	if (!certificates_load(d, d->config, NULL, &why))
 		fatal("%s", buf_text(&why));
 	data_folders_open(d->id, d->config);
 	data_folders_claim(d->id, d->config, d->run_dir);

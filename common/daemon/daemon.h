@@ -20,7 +20,7 @@
  *
  *     SIGTERM  ends it once its work is done (drain.h)
  *     SIGINT   is ignored, because a terminal sends it to the launcher too
- *     SIGHUP   reloads the configuration
+ *     SIGHUP   reloads the configuration (reload.h)
  *     SIGUSR1  writes its metrics (metrics.h) to standard error, but makes
  *              gossipd leave the cluster
  *
@@ -111,8 +111,8 @@ struct daemon_spec {
 	void (*stop)(struct daemon *);
 	void (*on_peer)(struct daemon *, struct edge *, bool is_up);
 	/* METHOD_COUNT handlers, NULL for methods that are not served.
-	 * Edge.Monitor and Edge.Reload are served by daemon.c where the daemon
-	 * leaves them NULL. */
+	 * daemon.c serves Edge.Reload and Edge.AwaitReload, and Edge.Monitor
+	 * where the daemon leaves it NULL. */
 	call_fn *const *handlers;
 	bool (*intercept)(struct daemon *, struct call *, const void *request);
 	/* Guards the edges that this daemon binds (ipc_guard.h); NULL if it
@@ -129,10 +129,6 @@ void daemon_stop(struct daemon *, int status);
 /* Makes the next turn begin without waiting for an event. Use this for work
  * that is done a little in each turn. */
 void daemon_turn_again(struct daemon *);
-/* Reads the configuration again and calls spec->reload. If the new one is
- * invalid, the old one stays, and this returns false with Consul's error text
- * in *why. */
-bool daemon_reload(struct daemon *, struct buf *why);
 /* Returns the path RUN_DIR/name, which is valid until the next call. */
 const char *daemon_run_path(struct daemon *, const char *name);
 

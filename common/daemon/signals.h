@@ -8,12 +8,15 @@
  * sigqueue(3), as `proconsul daemon` does. After a SIGTERM from anybody else it
  * asks the launcher to restart it; the launcher does so unless the agent ends.
  *
- * A daemon without a launcher obeys everybody.
+ * A daemon without a launcher obeys everybody. So does every daemon for SIGHUP,
+ * whose value may be a ticket (configuration.h).
  */
 #ifndef COMMON_DAEMON_SIGNALS_H
 #define COMMON_DAEMON_SIGNALS_H
 
 #include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 /* Call this before the first signal_start(). `launcher` is 0 if there is none;
@@ -22,5 +25,11 @@ void signals_init(pid_t launcher, int notify);
 /* Like ev_signal_start(), but ignores a signal that the launcher has not sent,
  * unless there is no launcher. */
 void signal_start(struct ev_loop *, ev_signal *);
+
+/* Like ev_signal_start() for SIGHUP, but keeps the tickets of the signals. */
+void hang_up_start(struct ev_loop *, ev_signal *);
+/* Takes the ticket of a SIGHUP that has come, or 0 for one that had none.
+ * Returns false if all are taken. */
+bool hang_up_take(uint64_t *ticket);
 
 #endif

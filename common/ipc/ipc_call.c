@@ -252,6 +252,9 @@ is_allowed(const struct edge *e, enum frame_kind kind, enum method method)
 		return (false);
 	if (e->config.self == DAEMON_catalogd || kind == FRAME_NOTICE)
 		return ((row->from & FROM_BIT(e->config.peer)) != 0);
+	/* Every daemon answers this one (common/daemon/reload.h). */
+	if (row == &method_rows[METHOD_Edge_AwaitReload])
+		return (true);
 	return (row->owner == e->config.self);
 }
 

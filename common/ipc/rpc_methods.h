@@ -319,6 +319,7 @@
 	X(Raft,    RestorePiece,     catalogd, snapshot_piece,           empty,                       NOTICE, ANYONE,        FROM(raftd)) \
 	X(Edge,    Reloaded,         catalogd, empty,                    empty,                       NOTICE, ANYONE,        FROM(healthd)) \
 	X(Edge,    Reload,           healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
+	X(Edge,    AwaitReload,      healthd,  empty,                    empty,                       LOCAL,  ANYONE,        FROM(catalogd)) \
 	X(Edge,    ServerJoined,     healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Edge,    Resume,           healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Edge,    Sharing,          healthd,  shared_mode,              empty,                       NOTICE, ANYONE,        FROM(catalogd)) \

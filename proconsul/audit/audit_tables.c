@@ -161,13 +161,14 @@ requests_print(void)
 #undef X
 }
 
-/* Notices that daemon.c serves, whoever their owner is. */
+/* Methods that daemon.c serves, whoever their owner is. */
 static bool
 is_shared(size_t method, enum daemon_id peer)
 {
 	if (method == METHOD_Edge_Issued)
 		return ((daemon_rows[peer].reads & READ_TLS) != 0);
-	return (method == METHOD_Edge_Monitor || method == METHOD_Edge_Reload);
+	return (method == METHOD_Edge_Monitor || method == METHOD_Edge_Reload ||
+		method == METHOD_Edge_AwaitReload);
 }
 
 /* Print what `peer` may send to catalogd, and what catalogd may send to it, by
@@ -184,10 +185,10 @@ edge_print(enum daemon_id peer)
 	for (size_t i = 0; i < METHOD_COUNT; i++) {
 		const struct method_row *row = &method_rows[i];
 
-		if (row->kind == METHOD_NOTICE
-			? (row->from & FROM(catalogd)) != 0 &&
-			      (row->owner == peer || is_shared(i, peer))
-			: row->owner == peer)
+		if (is_shared(i, peer) ||
+		    (row->owner == peer &&
+			(row->kind != METHOD_NOTICE ||
+			    (row->from & FROM(catalogd)) != 0)))
 			printf("edge %s hears %s\n", name, row->name);
 	}
 }

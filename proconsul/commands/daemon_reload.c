@@ -1,11 +1,11 @@
 /* `daemon reload`: makes the named daemons read their configuration again, and
  * waits until each has taken or refused it. */
-#include <signal.h>
-
+#include "common/daemon/configuration.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/launcher/daemon_process.h"
 
-#define ANSWER_MS 20000 /* the longest that a daemon may hang */
+/* A daemon whose reader is slow says so before this. */
+#define ANSWER_MS ((RELOAD_PATIENCE_S + 5) * 1000)
 #define LOOK_MS	  5
 
 /* clang-format off */
@@ -39,7 +39,8 @@ answer_wait(const struct daemon_process *p,
 }
 
 static enum err
-reload_one(const char *run_dir, enum daemon_id id, struct buf *why)
+reload_one(
+    const char *run_dir, enum daemon_id id, uint64_t ticket, struct buf *why)
 {
 	struct metrics_reloads before;
 	struct daemon_process p;
@@ -49,7 +50,7 @@ reload_one(const char *run_dir, enum daemon_id id, struct buf *why)
 	if (err != ERR_OK)
 		return (err);
 	before = metrics_page_reloads(p.page);
-	err = daemon_process_signal(&p, SIGHUP, why);
+	err = daemon_process_hang_up(&p, ticket, why);
 	if (err == ERR_OK)
 		err = answer_wait(&p, &before, why);
 	daemon_process_close(&p);
@@ -60,6 +61,7 @@ static int
 reload_work(struct run *run, const void *options)
 {
 	const struct reload_options *o = options;
+	const uint64_t ticket = configuration_ticket_new();
 	enum daemon_id ids[DAEMON_COUNT], id;
 	int count = 0, status = 0, i;
 
@@ -75,7 +77,7 @@ reload_work(struct run *run, const void *options)
 	for (id = 0; run->argc == 0 && id < DAEMON_COUNT; id++)
 		ids[count++] = id;
 	for (i = 0; i < count; i++) {
-		if (reload_one(o->run_dir, ids[i], &run->why) != ERR_OK)
+		if (reload_one(o->run_dir, ids[i], ticket, &run->why) != ERR_OK)
 			status = run_fail(run, "Configuration was not read");
 	}
 	return (status);

@@ -102,7 +102,7 @@ look(const struct run *run, const struct sidecar_options *o, struct buf *out,
 	struct config *config;
 	struct accepted a;
 
-	accepted_open(&a, o->run_dir, &invocation);
+	accepted_peek(&a, o->run_dir, &invocation);
 	config = a.has_files ? config_load_copy(argc, argv, a.files, why)
 			     : config_load(argc, argv, why);
 	accepted_close(&a);

@@ -47,7 +47,7 @@ invocation_accepted(const char *run_dir, int argc, char **argv, struct buf *why)
 	struct config *config;
 	struct accepted a;
 
-	accepted_open(&a, run_dir, &invocation);
+	accepted_peek(&a, run_dir, &invocation);
 	argv = daemon_arguments_unmask(&arena, 0, argc, argv);
 	config = a.has_files ? config_load_copy(argc, argv, a.base, why)
 			     : config_load(argc, argv, why);

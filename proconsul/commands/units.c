@@ -137,7 +137,7 @@ units_compare_files(struct run *run, const char *run_dir, bool *have_changed)
 	if (argc < 0)
 		return (false);
 	invocation = invocation_of(argc, argv, &run->arena);
-	accepted_open(&a, run_dir, &invocation);
+	accepted_peek(&a, run_dir, &invocation);
 	has_record = a.has_files;
 	if (has_record)
 		*have_changed = config_copy(DAEMON_COUNT, argc, argv, &files,

@@ -185,13 +185,51 @@ refusal_note(struct accepted *a, const struct accepted *before, struct buf *why)
 		    SLICE_ARGS(a->refusal));
 }
 
+static bool
+has_ticket(const struct accepted *a, uint64_t ticket)
+{
+	struct reader in = reader(a->tickets);
+
+	while (in.rest.size >= sizeof(ticket))
+		if (read_be64(&in) == ticket)
+			return (true);
+	return (false);
+}
+
+bool
+acceptance_has_read(const struct accepted *a, struct slice tickets)
+{
+	struct reader in = reader(tickets);
+
+	while (in.rest.size >= sizeof(uint64_t))
+		if (!has_ticket(a, read_be64(&in)))
+			return (false);
+	return (tickets.size > 0 && reader_done(&in));
+}
+
+/* Adds tickets in front of the record's, and drops the oldest. */
+static void
+tickets_note(struct accepted *a, struct slice tickets)
+{
+	struct buf all = { 0 };
+
+	buf_put(
+	    &all, tickets.data, tickets.size - tickets.size % sizeof(uint64_t));
+	buf_put_slice(&all, a->tickets);
+	if (all.size > CONFIGURATION_TICKETS_BYTES_MAX)
+		all.size = CONFIGURATION_TICKETS_BYTES_MAX;
+	a->tickets = arena_copy(&a->arena, buf_slice(&all));
+	buf_deinit(&all);
+}
+
 struct loaded *
-acceptance_try(struct accepted *a)
+acceptance_try(struct accepted *a, struct slice tickets)
 {
 	const struct accepted before = *a;
 	struct buf files = { 0 }, why = { 0 };
 	struct loaded *next = NULL;
 
+	tickets_note(a, tickets);
 	if (loading_read(a->invocation, &files, &why) == ERR_OK)
 		next = files_load(a, buf_slice(&files), &why);
 	if (next != NULL && take(a, next, &why) == ERR_OK) {

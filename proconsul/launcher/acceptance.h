@@ -9,8 +9,12 @@
 #include "loading.h"
 
 /* Read the files and those of TLS, and save them in the record. If they are
- * refused, this returns NULL and changes only `refusal`. */
-MUST_CHECK struct loaded *acceptance_try(struct accepted *);
+ * refused, this returns NULL and changes only `refusal`. In both cases the
+ * record notes that the files were read for these tickets. */
+MUST_CHECK struct loaded *acceptance_try(
+    struct accepted *, struct slice tickets);
+/* Returns whether there are tickets, and the files were read for each. */
+bool acceptance_has_read(const struct accepted *, struct slice tickets);
 /* Takes over the configuration with which the launcher has started. It spares
  * the first acceptance_try() a checker, unless the files have changed by then.
  */

@@ -15,21 +15,23 @@
 #include "common/log/log.h"
 #include "daemon_process.h"
 #include "loading.h"
+#include "meanwhile.h"
 #include "parsed_cache.h"
 #include "place_parts.h"
 
 #define RECORD_BYTES_MAX (1U << 30)
 
 /* A record has each of these after its size. A later release reads it after an
- * upgrade, so new parts go at the end. */
+ * upgrade, so new parts go at the end. The tickets follow these, except in a
+ * record of 19.2.0. */
 #define PARTS(X) X(files) X(base) X(refusal) X(tls_paths) X(tls)
 
 static struct buf own;
 
-/* Returns the locked folder, or -1. After a cleaning of /tmp, a folder at this
+/* Returns the folder, or -1. After a cleaning of /tmp, a folder at this
  * path may be another user's. Root's is trusted, since sidecars read it. */
 static int
-folder_lock(const char *run_dir)
+folder_open(const char *run_dir)
 {
 	char path[PLACE_PATH_MAX];
 	struct stat st;
@@ -44,15 +46,25 @@ folder_lock(const char *run_dir)
 		close(fd);
 		return (-1);
 	}
-	while (fd >= 0 && flock(fd, LOCK_EX) != 0) {
+	return (fd);
+}
+
+/* Returns false if `flags` has LOCK_NB and the folder is locked already. */
+static bool
+folder_lock(int fd, const char *run_dir, int flags)
+{
+	while (fd >= 0 && flock(fd, LOCK_EX | flags) != 0) {
 		if (errno == EINTR)
 			continue;
+		if (errno == EWOULDBLOCK)
+			return (false);
 		log_warn("agent",
 		    "Cannot lock a folder, going on without the lock",
-		    "path=%s error=\"%s\"", path, strerror(errno));
+		    "path=%s/" ACCEPTED_FOLDER " error=\"%s\"", run_dir,
+		    strerror(errno));
 		break;
 	}
-	return (fd);
+	return (true);
 }
 
 static void
@@ -64,18 +76,21 @@ record_read(struct accepted *a, struct slice record)
 	PARTS(X)
 #undef X
 	a->has_files = !in.has_failed;
+	a->tickets = read_bytes(&in, read_be32(&in));
 }
 
-void
-accepted_open(struct accepted *a, const char *run_dir,
-    const struct invocation *invocation)
+static void
+record_open(struct accepted *a, const char *run_dir,
+    const struct invocation *invocation, int lock_flags)
 {
 	struct buf record = { 0 };
 	int file;
 
 	*a = (struct accepted){ .invocation = invocation };
 	arena_init(&a->arena);
-	a->folder = folder_lock(run_dir);
+	a->folder = folder_open(run_dir);
+	a->is_shared = !folder_lock(a->folder, run_dir, lock_flags) ||
+		       meanwhile_is_waiting();
 	if (a->folder < 0) {
 		record_read(a, buf_slice(&own));
 		return;
@@ -91,6 +106,20 @@ accepted_open(struct accepted *a, const char *run_dir,
 	secret_wipe(&record);
 }
 
+void
+accepted_open(struct accepted *a, const char *run_dir,
+    const struct invocation *invocation)
+{
+	record_open(a, run_dir, invocation, 0);
+}
+
+void
+accepted_peek(struct accepted *a, const char *run_dir,
+    const struct invocation *invocation)
+{
+	record_open(a, run_dir, invocation, LOCK_NB);
+}
+
 enum err
 accepted_save(const struct accepted *a, struct buf *why)
 {
@@ -103,12 +132,13 @@ accepted_save(const struct accepted *a, struct buf *why)
 	enum err err = ERR_OK;
 
 #define X(part) +sizeof(uint32_t) + a->part.size
-	buf_set_capacity(&record, 1 PARTS(X));
+	buf_set_capacity(&record, 1 PARTS(X) X(tickets));
 #undef X
 #define X(part)                                        \
 	buf_put_be32(&record, (uint32_t)a->part.size); \
 	buf_put_slice(&record, a->part);
 	PARTS(X)
+	X(tickets)
 #undef X
 	if (a->folder < 0) {
 		secret_wipe(&own);
@@ -168,8 +198,8 @@ accepted_folder_make(const char *run_dir, FILE *report, struct buf *why)
 	return (ERR_OK);
 }
 
-static bool
-is_agent_running(const char *run_dir)
+bool
+accepted_is_in_use(const char *run_dir)
 {
 	struct daemon_process p;
 	struct buf ignored = { 0 };
@@ -188,13 +218,14 @@ is_agent_running(const char *run_dir)
 void
 accepted_forget(const char *run_dir)
 {
-	int fd = folder_lock(run_dir);
+	int fd = folder_open(run_dir);
 	const struct dirent *entry;
 	DIR *folder;
 
 	if (fd < 0)
 		return;
-	if (is_agent_running(run_dir) || (folder = fdopendir(fd)) == NULL) {
+	(void)folder_lock(fd, run_dir, 0);
+	if (accepted_is_in_use(run_dir) || (folder = fdopendir(fd)) == NULL) {
 		close(fd);
 		return;
 	}

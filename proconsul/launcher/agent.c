@@ -26,6 +26,7 @@
 #include "checker.h"
 #include "children.h"
 #include "common/base/trim.h"
+#include "common/daemon/configuration.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/notify.h"
 #include "common/daemon/privsep_parents.h"
@@ -34,6 +35,7 @@
 #include "common/log/log_output.h"
 #include "common/model/restart.h"
 #include "configuration_server.h"
+#include "meanwhile.h"
 #include "move.h"
 #include "parent.h"
 #include "place.h"
@@ -75,6 +77,7 @@ struct agent {
 	bool leaves_on_interrupt;
 	bool is_server;
 	bool was_signalled;
+	uint64_t ticket; /* of a SIGHUP whose reading has not begun, or 0 */
 	struct buf listeners; /* owned; what agent_end() logs as stopped */
 	int signals;	      /* owned; a signalfd */
 	int notify; /* owned; to the service manager that started us */
@@ -170,22 +173,36 @@ level_apply(const struct agent *a, const struct agent_settings *settings)
 	agent_log_tap(&a->log, (enum log_level)settings->log_level);
 }
 
-/* The daemons get SIGHUP after a refusal too, so that they show it. */
+/* The daemons get the signal at once, and wait for the reading that has its
+ * ticket. So they show a refusal, and also a reading that does not end. */
+static void
+on_hang_up(struct agent *a)
+{
+	log_info(LOG_NAME, "Caught", "signal=hangup");
+	if (a->phase > RUNNING)
+		return;
+	if (a->ticket == 0)
+		a->ticket = configuration_ticket_new();
+	children_hang_up(&a->children, a->ticket);
+}
+
 static void
 reload(struct agent *a)
 {
+	const uint64_t ticket = a->ticket;
 	struct buf why = { 0 };
 	struct loaded *loaded;
 
 	log_info(LOG_NAME, "Reloading configuration...", "");
-	loaded = configuration_reload(a->children.invocation, &why);
+	a->ticket = 0;
+	loaded = configuration_reload(
+	    &a->configuration, a->children.invocation, ticket, &why);
 	if (loaded == NULL) {
 		log_error(LOG_NAME, "Failed to reload configs", "error=\"%s\"",
 		    buf_text(&why));
 	} else {
 		level_apply(a, &loaded->settings);
 	}
-	children_signal(&a->children, SIGHUP);
 	loaded_free(loaded);
 	buf_deinit(&why);
 	malloc_trim(0);
@@ -356,9 +373,7 @@ on_signals(struct agent *a)
 			reap(a);
 			break;
 		case SIGHUP:
-			log_info(LOG_NAME, "Caught", "signal=hangup");
-			if (a->phase <= RUNNING)
-				reload(a);
+			on_hang_up(a);
 			break;
 		case SIGUSR1:
 			dump(a);
@@ -452,43 +467,46 @@ children_tend(struct agent *a)
 	return (instant_min(next, instant_min(watch, children_end(c, now))));
 }
 
+/* Takes a turn of the loop. `wake` is a further descriptor, or -1. */
 static void
-loop(struct agent *a)
+turn(struct agent *a, int wake)
 {
+	const struct instant next =
+	    instant_min(children_tend(a), instant_min(a->trim_at, a->beat_at));
 	struct pollfd fds[] = {
 		{ .fd = a->signals, .events = POLLIN },
 		{ .fd = a->place.run.notify, .events = POLLIN },
 		/* -1, which poll skips, if there is no pipe. */
 		{ .fd = a->log.input, .events = POLLIN },
 		{ .fd = a->configuration.events, .events = POLLIN },
+		{ .fd = wake, .events = POLLIN },
 	};
-	struct instant next;
 
-	while (
-	    a->phase != STOPPING || children_count_running(&a->children) > 0) {
-		next = instant_min(
-		    children_tend(a), instant_min(a->trim_at, a->beat_at));
-		fds[1].fd = a->place.run.notify; /* a move replaces it */
-		if (poll(fds, 4, wait_ms(next)) < 0 && errno != EINTR)
-			fatal("poll: %s", strerror(errno));
-		if (!instant_before(instant_now(), a->trim_at)) {
-			a->trim_at = INSTANT_NEVER;
-			trim_memory();
-		}
-		beat(a);
-		/* Read notifications first: a daemon may have reported
-		 * readiness and then died. */
-		on_notify(a, a->place.run.notify);
-		if (a->move.old_notify >= 0)
-			on_notify(a, a->move.old_notify);
-		on_signals(a);
-		agent_log_read(&a->log);
-		if (fds[3].revents != 0)
-			configuration_serve(&a->configuration, &a->children);
-		if (a->phase >= LEAVING &&
-		    !instant_before(instant_now(), a->deadline))
-			on_deadline(a);
+	if (poll(fds, COUNT_OF(fds), wait_ms(next)) < 0 && errno != EINTR)
+		fatal("poll: %s", strerror(errno));
+	if (!instant_before(instant_now(), a->trim_at)) {
+		a->trim_at = INSTANT_NEVER;
+		trim_memory();
 	}
+	beat(a);
+	/* Read notifications first: a daemon may have reported readiness and
+	 * then died. */
+	on_notify(a, a->place.run.notify);
+	if (a->move.old_notify >= 0)
+		on_notify(a, a->move.old_notify);
+	on_signals(a);
+	agent_log_read(&a->log);
+	if (fds[3].revents != 0)
+		configuration_serve(&a->configuration, &a->children);
+	if (a->phase >= LEAVING && !instant_before(instant_now(), a->deadline))
+		on_deadline(a);
+}
+
+static bool
+is_over(const struct agent *a)
+{
+	return (
+	    a->phase == STOPPING && children_count_running(&a->children) == 0);
 }
 
 /* --- Start and end. --- */
@@ -516,12 +534,14 @@ signals_open(void)
 	return (fd);
 }
 
-static void
+/* Returns the exit status. */
+static int
 agent_end(struct agent *a)
 {
 	struct slice rest = buf_slice(&a->listeners);
 	size_t size;
 
+	agent_log_read(&a->log);
 	place_remove(&a->place);
 	log_info(LOG_NAME,
 	    a->is_server ? "consul server down" : "consul client down", "");
@@ -535,6 +555,19 @@ agent_end(struct agent *a)
 	log_info(LOG_NAME, "Endpoints down", "");
 	log_info(LOG_NAME, "Exit code", "code=%d", a->exit_status);
 	buf_deinit(&a->listeners);
+	agent_log_close(&a->log);
+	return (a->exit_status);
+}
+
+/* The agent ends without waiting for a file that is slow. */
+static void
+turn_meanwhile(void *arg, int wake)
+{
+	struct agent *a = arg;
+
+	if (is_over(a))
+		exit(agent_end(a));
+	turn(a, wake);
 }
 
 /* Log only the files that were taken over from another user, not those that
@@ -702,9 +735,12 @@ launcher_main(const struct invocation *invocation)
 	if (agent_start(&a, loaded) != 0)
 		return (1);
 	a.trim_at = instant_add(instant_now(), SECONDS(TRIM_AFTER_S));
-	loop(&a);
-	agent_log_read(&a.log);
-	agent_end(&a);
-	agent_log_close(&a.log);
-	return (a.exit_status);
+	meanwhile_set(turn_meanwhile, &a);
+	while (!is_over(&a)) {
+		if (a.ticket != 0)
+			reload(&a);
+		else
+			turn(&a, -1);
+	}
+	return (agent_end(&a));
 }

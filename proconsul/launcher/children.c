@@ -445,6 +445,16 @@ children_signal(struct children *c, int signal)
 	}
 }
 
+void
+children_hang_up(const struct children *c, uint64_t ticket)
+{
+	const union sigval value = { .sival_ptr = (void *)(uintptr_t)ticket };
+
+	for (size_t i = 0; i < DAEMON_COUNT; i++)
+		if (c->items[i].pid > 0)
+			sigqueue(c->items[i].pid, SIGHUP, value);
+}
+
 size_t
 children_count_running(const struct children *c)
 {

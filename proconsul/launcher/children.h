@@ -115,6 +115,8 @@ void child_is_alive(struct child *, struct instant now);
  * when to call again, or INSTANT_NEVER. */
 struct instant children_watch(struct children *, struct instant now);
 void children_signal(struct children *, int signal);
+/* Sends SIGHUP with a ticket (common/daemon/configuration.h). */
+void children_hang_up(const struct children *, uint64_t ticket);
 size_t children_count_running(const struct children *);
 bool children_are_ready(const struct children *); /* each has been ready once */
 

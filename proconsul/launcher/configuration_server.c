@@ -21,12 +21,12 @@
 #include "common/log/log.h"
 #include "configuration_server.h"
 #include "finder_start.h"
+#include "meanwhile.h"
 #include "parsed_cache.h"
 #include "place_parts.h"
 #include "tls_reader.h"
 
 #define QUEUE_MAX 16
-#define TURN_MAX  8 /* events; the rest is for the next turn of the loop */
 
 /* A request while it is served. */
 struct question {
@@ -43,13 +43,17 @@ struct question {
 static uint64_t logged; /* hash of the refusal that the launcher has logged */
 
 /* An event carries the descriptor in its low half, and the process at the other
- * end in its high half. That is 0 until the first request has come. */
+ * end in its high half. That is 0 until the first request has come. A
+ * connection reports one event, so that it is not served during its own
+ * request. */
 static bool
 watch(const struct configuration_server *s, int operation, int fd, pid_t pid)
 {
 	struct epoll_event event = { .events = EPOLLIN,
 		.data.u64 = (uint64_t)pid << 32 | (uint32_t)fd };
 
+	if (fd != s->listener)
+		event.events |= EPOLLONESHOT;
 	return (epoll_ctl(s->events, operation, fd, &event) == 0);
 }
 
@@ -90,6 +94,7 @@ configuration_listen(
 {
 	s->events = epoll_create1(EPOLL_CLOEXEC);
 	s->listener = -1;
+	s->postponed = (struct buf){ 0 };
 	return (configuration_move(s, run_dir, why));
 }
 
@@ -111,20 +116,39 @@ answer(int fd, char status, struct slice text)
 
 /* --- The answers. Each fills q->copy or q->why. --- */
 
+struct resetting {
+	struct question *question;
+	const char *data_dir;
+	enum err err;
+};
+
+static void
+reset_take(void *arg)
+{
+	struct resetting *r = arg;
+	struct question *q = r->question;
+	struct reader from = reader(q->rest);
+
+	r->err =
+	    reset_file_take(r->data_dir, read_be64(&from), &q->copy, &q->why);
+}
+
 /* The folder is that of our own configuration, so a daemon chooses no path. */
 static enum err
 reset_answer(struct question *q)
 {
 	const struct parsed_files *parsed =
 	    accepted_keys(&q->accepted, q->accepted.base, &q->why);
-	struct reader from = reader(q->rest);
+	struct resetting r = { .question = q };
 
 	if (parsed == NULL)
 		return (ERR_REFUSED);
 	if (*parsed->data_dir == '\0')
 		return (ERR_OK);
-	return (reset_file_take(
-	    parsed->data_dir, read_be64(&from), &q->copy, &q->why));
+	r.data_dir =
+	    arena_text(&q->accepted.arena, slice_of_text(parsed->data_dir));
+	meanwhile_run(reset_take, &r);
+	return (r.err);
 }
 
 /* The first request of an agent's life is like a reload whose refusal the
@@ -138,8 +162,8 @@ state_answer(struct question *q)
 	struct buf files = { 0 }, base = { 0 };
 	enum err err = ERR_OK;
 
-	if (is_reload || !a->has_files)
-		loaded_free(acceptance_try(a));
+	if (!a->has_files || (is_reload && !acceptance_has_read(a, q->rest)))
+		loaded_free(acceptance_try(a, is_reload ? q->rest : SLICE("")));
 	if (a->has_files)
 		err = parsed_cache_narrow(
 		    a->invocation, a->files, q->daemon, &files, &q->why);
@@ -151,6 +175,7 @@ state_answer(struct question *q)
 	state.files = buf_slice(&files);
 	state.base = buf_slice(&base);
 	state.refusal = a->refusal;
+	state.is_reading = a->is_shared;
 	state.awaited = acceptance_awaited();
 	configuration_state_put(&state, &q->copy);
 	secret_wipe(&files);
@@ -337,6 +362,42 @@ run_dir_of(int fd, struct sockaddr_un *at)
 	return (at->sun_path);
 }
 
+/* Opens the record if it is all that the request needs. If no daemon runs, the
+ * one that asks begins a start of the agent, and the record is void. */
+static bool
+record_peek(struct question *q, const struct invocation *invocation)
+{
+	struct accepted *a = &q->accepted;
+	bool is_reload = q->kind == CONFIGURATION_RELOAD;
+	bool is_state = q->kind == CONFIGURATION_ACCEPTED && q->rest.size == 0;
+
+	if (!is_reload && !is_state && q->kind != CONFIGURATION_TLS &&
+	    q->kind != CONFIGURATION_TLS_CHECK && q->kind != CONFIGURATION_FIND)
+		return (false);
+	accepted_peek(a, q->run_dir, invocation);
+	if (a->has_files && (!is_reload || acceptance_has_read(a, q->rest)) &&
+	    (!is_state || a->folder < 0 || accepted_is_in_use(q->run_dir)))
+		return (true);
+	accepted_close(a);
+	return (false);
+}
+
+static void
+record_open(struct question *q, const struct invocation *invocation)
+{
+	if (record_peek(q, invocation))
+		return;
+	/* The last daemon may have ended since must_wait(), and the lock is our
+	 * own. */
+	if (meanwhile_is_waiting()) {
+		accepted_peek(&q->accepted, q->run_dir, invocation);
+		return;
+	}
+	if (q->kind == CONFIGURATION_ACCEPTED)
+		accepted_forget(q->run_dir);
+	accepted_open(&q->accepted, q->run_dir, invocation);
+}
+
 /* Fill q->copy or q->why. Returns the status of the answer. */
 static char
 prepare(struct question *q, struct slice request,
@@ -352,14 +413,10 @@ prepare(struct question *q, struct slice request,
 	}
 	q->message = slice_tail(request, sizeof(id));
 	if (kind_read(q) && is_allowed(q)) {
-		/* If no daemon runs, the one that asks begins a start of the
-		 * agent. */
-		if (q->kind == CONFIGURATION_ACCEPTED)
-			accepted_forget(q->run_dir);
-		accepted_open(&q->accepted, q->run_dir, invocation);
+		record_open(q, invocation);
 		parsed_cache_read(q->accepted.folder);
 		err = dispatch(q);
-		if (q->accepted.has_files)
+		if (q->accepted.has_files && !q->accepted.is_shared)
 			parsed_cache_write(q->accepted.folder);
 		accepted_close(&q->accepted);
 	}
@@ -416,17 +473,42 @@ configuration_daemon_at(int fd)
 	return (id);
 }
 
-struct loaded *
-configuration_reload(const struct invocation *invocation, struct buf *why)
+/* Watches a connection for its next request, or closes it. */
+static void
+connection_resume(const struct configuration_server *s, uint64_t event)
 {
+	int fd = (int)(uint32_t)event;
+
+	if (!watch(s, EPOLL_CTL_MOD, fd, (pid_t)(event >> 32)))
+		close(fd);
+}
+
+static void
+postponed_resume(struct configuration_server *s)
+{
+	struct reader in = reader(buf_slice(&s->postponed));
+
+	while (in.rest.size > 0)
+		connection_resume(s, read_be64(&in));
+	buf_deinit(&s->postponed);
+}
+
+struct loaded *
+configuration_reload(struct configuration_server *s,
+    const struct invocation *invocation, uint64_t ticket, struct buf *why)
+{
+	struct buf tickets = { 0 };
 	struct loaded *loaded;
 	struct accepted a;
 
+	buf_put_be64(&tickets, ticket);
 	accepted_open(&a, NULL, invocation);
-	loaded = acceptance_try(&a);
+	loaded = acceptance_try(&a, buf_slice(&tickets));
 	buf_put_slice(why, a.refusal);
 	logged = slice_hash(a.refusal);
 	accepted_close(&a);
+	buf_deinit(&tickets);
+	postponed_resume(s);
 	return (loaded);
 }
 
@@ -488,42 +570,75 @@ peer_of(int fd)
 	return (peer.pid != getpid() ? peer.pid : sender_of(fd));
 }
 
-/* Returns false if the connection is to be closed. */
+/* Returns whether the next request must wait for the end of a reading. */
 static bool
-connection_serve(const struct configuration_server *s, int fd, pid_t pid,
+must_wait(int fd, const struct invocation *invocation)
+{
+	uint8_t
+	    head[sizeof(uint64_t) + 1 + CONFIGURATION_TICKETS_BYTES_MAX + 1];
+	struct question q = { 0 };
+	struct sockaddr_un at;
+	ssize_t size;
+	bool is_quick;
+
+	if (!meanwhile_is_waiting())
+		return (false);
+	size = recv(fd, head, sizeof(head), MSG_PEEK | MSG_DONTWAIT);
+	if (size < (ssize_t)sizeof(uint64_t))
+		return (false);
+	q.message = slice_tail(slice(head, (size_t)size), sizeof(uint64_t));
+	q.run_dir = run_dir_of(fd, &at);
+	is_quick = kind_read(&q) && record_peek(&q, invocation);
+	if (is_quick)
+		accepted_close(&q.accepted);
+	buf_deinit(&q.why);
+	return (!is_quick);
+}
+
+static void
+connection_serve(struct configuration_server *s, int fd, pid_t pid,
     struct children *children)
 {
 	const struct child *child;
+	uint64_t event;
 
 	if (pid == 0) {
 		pid = peer_of(fd);
 		/* Credentials would take the room of a request's descriptor. */
-		if (!credentials_pass(fd, false) ||
-		    !watch(s, EPOLL_CTL_MOD, fd, pid))
-			return (false);
+		if (!credentials_pass(fd, false)) {
+			close(fd);
+			return;
+		}
 	}
+	event = (uint64_t)pid << 32 | (uint32_t)fd;
 	child = pid > 0 ? children_find(children, pid) : NULL;
-	return (configuration_answer(fd,
-	    child != NULL ? child->id : DAEMON_COUNT, children->invocation));
+	if (must_wait(fd, children->invocation))
+		buf_put_be64(&s->postponed, event);
+	else if (configuration_answer(fd,
+		     child != NULL ? child->id : DAEMON_COUNT,
+		     children->invocation))
+		connection_resume(s, event);
+	else
+		close(fd);
 }
 
 void
-configuration_serve(
-    const struct configuration_server *s, struct children *children)
+configuration_serve(struct configuration_server *s, struct children *children)
 {
-	struct epoll_event events[TURN_MAX];
-	int count = epoll_wait(s->events, events, TURN_MAX, 0), i, fd;
+	struct epoll_event event;
+	int fd;
 
-	for (i = 0; i < count; i++) {
-		fd = (int)(uint32_t)events[i].data.u64;
-		if (fd != s->listener) {
-			if (!connection_serve(s, fd,
-				(pid_t)(events[i].data.u64 >> 32), children))
-				close(fd);
-			continue;
-		}
-		fd = accept4(s->listener, NULL, NULL, SOCK_CLOEXEC);
-		if (fd >= 0 && !watch(s, EPOLL_CTL_ADD, fd, 0))
-			close(fd);
+	if (epoll_wait(s->events, &event, 1, 0) != 1)
+		return;
+	fd = (int)(uint32_t)event.data.u64;
+	if (fd != s->listener) {
+		connection_serve(
+		    s, fd, (pid_t)(event.data.u64 >> 32), children);
+		if (!meanwhile_is_waiting())
+			postponed_resume(s);
+		return;
 	}
+	fd = accept4(s->listener, NULL, NULL, SOCK_CLOEXEC);
+	if (fd >= 0 && !watch(s, EPOLL_CTL_ADD, fd, 0))
+		close(fd);
 }

@@ -11,6 +11,9 @@
  * is kept beside the socket if `proconsul setup` has made the run directory, so
  * that several readers share it and each may be restarted. Otherwise it is kept
  * in this process.
+ *
+ * While files are slow (meanwhile.h), requests that need only the accepted
+ * configuration are still answered. The others wait for the end of the reading.
  */
 #ifndef PROCONSUL_CONFIGURATION_SERVER_H
 #define PROCONSUL_CONFIGURATION_SERVER_H
@@ -23,6 +26,7 @@
 struct configuration_server {
 	int listener; /* owned */
 	int events;   /* owned; readable when there is something to do */
+	struct buf postponed; /* the events of the connections that wait */
 };
 
 /* Listens in the run directory, for the launcher's own user only. */
@@ -31,20 +35,18 @@ MUST_CHECK enum err configuration_listen(
 /* Listens in another run directory instead. Connections stay open. */
 MUST_CHECK enum err configuration_move(
     struct configuration_server *, const char *run_dir, struct buf *why);
-/* Accepts new daemons, and answers a limited number of requests. */
-void configuration_serve(
-    const struct configuration_server *, struct children *);
+/* Accepts a new daemon, or answers one request. */
+void configuration_serve(struct configuration_server *, struct children *);
 /* Answers the request that waits on the connection of this daemon; DAEMON_COUNT
  * stands for any other process. Returns
  * false if the connection is over. */
 bool configuration_answer(int fd, enum daemon_id, const struct invocation *);
 /* Returns the daemon whose user has made this connection, or DAEMON_COUNT. */
 enum daemon_id configuration_daemon_at(int fd);
-/* For the launcher's SIGHUP: read the files anew. Returns NULL and *why if they
- * are refused. Send SIGHUP to the daemons in both cases, so that they show a
- * refusal; only the caller logs it. */
-MUST_CHECK struct loaded *configuration_reload(
-    const struct invocation *, struct buf *why);
+/* Reads the files anew for the launcher's SIGHUP, whose ticket the daemons have
+ * got. Returns NULL and *why if they are refused; only the caller logs that. */
+MUST_CHECK struct loaded *configuration_reload(struct configuration_server *,
+    const struct invocation *, uint64_t ticket, struct buf *why);
 /* Returns whether the configuration that was accepted last has restart_grace.
  */
 bool configuration_has_grace(const struct invocation *);

@@ -110,9 +110,9 @@ daemon_process_close(struct daemon_process *p)
 	p->pidfd = -1;
 }
 
-enum err
-daemon_process_signal(
-    const struct daemon_process *p, int signal, struct buf *why)
+static enum err
+signal_send(
+    const struct daemon_process *p, int signal, uint64_t value, struct buf *why)
 {
 	/* Send the signal as sigqueue(3) does: daemons with a launcher ignore
 	 * those that are sent by kill(2). */
@@ -120,12 +120,27 @@ daemon_process_signal(
 
 	info.si_pid = getpid();
 	info.si_uid = getuid();
+	info.si_value.sival_ptr = (void *)(uintptr_t)value;
 	if (p->pidfd >= 0 ? syscall(SYS_pidfd_send_signal, p->pidfd, signal,
 				&info, 0) == 0
 			  : sigqueue(p->pid, signal, info.si_value) == 0)
 		return (ERR_OK);
 	return (FAIL(why, ERR_REFUSED, "%s: cannot send it a signal: %s",
 	    daemon_name(p->id), strerror(errno)));
+}
+
+enum err
+daemon_process_signal(
+    const struct daemon_process *p, int signal, struct buf *why)
+{
+	return (signal_send(p, signal, 0, why));
+}
+
+enum err
+daemon_process_hang_up(
+    const struct daemon_process *p, uint64_t ticket, struct buf *why)
+{
+	return (signal_send(p, SIGHUP, ticket, why));
 }
 
 /* A process has ended if it is gone, or a zombie without further threads. */

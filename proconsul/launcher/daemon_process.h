@@ -36,6 +36,9 @@ bool daemon_process_watch(struct daemon_process *, enum daemon_id, pid_t pid);
 void daemon_process_close(struct daemon_process *);
 MUST_CHECK enum err daemon_process_signal(
     const struct daemon_process *, int signal, struct buf *why);
+/* Sends SIGHUP with a ticket (common/daemon/configuration.h). */
+MUST_CHECK enum err daemon_process_hang_up(
+    const struct daemon_process *, uint64_t ticket, struct buf *why);
 /* Wait until the daemon has ended; false if it still runs after so many
  * milliseconds. */
 bool daemon_process_wait(const struct daemon_process *, int ms);

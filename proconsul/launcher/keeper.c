@@ -24,6 +24,7 @@
 #include "configuration_server.h"
 #include "daemon_process.h"
 #include "finder_start.h"
+#include "meanwhile.h"
 #include "parent.h"
 #include "place_parts.h"
 
@@ -45,9 +46,10 @@ struct keeper {
 	struct children children;
 	struct ward wards[DAEMON_COUNT];
 	struct configuration_server configuration;
-	int notify; /* owned */
-	int ended;  /* owned; see finders_watch() */
-	int lock;   /* owned; of the run directory */
+	int notify;	  /* owned */
+	int ended;	  /* owned; see finders_watch() */
+	int lock;	  /* owned; of the run directory */
+	bool must_forget; /* the accepted configuration */
 };
 
 /* --- Daemons that start and end. --- */
@@ -58,6 +60,16 @@ fd_close(int *fd)
 	if (*fd >= 0)
 		close(*fd);
 	*fd = -1;
+}
+
+/* A reading that is under way has the record locked, and will save it. */
+static void
+forget(struct keeper *k)
+{
+	if (!k->must_forget || meanwhile_is_waiting())
+		return;
+	k->must_forget = false;
+	configuration_forget(k->children.run_dir);
 }
 
 /* Once all daemons have ended, the next start is one of the whole agent. */
@@ -81,7 +93,8 @@ ended_look(struct keeper *k, enum daemon_id id)
 	if (children_count_running(&k->children) > 0)
 		return;
 	children_release(&k->children);
-	configuration_forget(k->children.run_dir);
+	k->must_forget = true;
+	forget(k);
 }
 
 /* A process may start as a daemon if it has that daemon's user or ours, is no
@@ -168,12 +181,14 @@ nudge(struct keeper *k, enum daemon_id id, struct instant now)
 }
 
 static void
-turn(struct keeper *k)
+turn(void *arg, int wake)
 {
-	struct pollfd fds[DAEMON_COUNT + 3] = {
+	struct keeper *k = arg;
+	struct pollfd fds[DAEMON_COUNT + 4] = {
 		[DAEMON_COUNT] = { k->notify, POLLIN, 0 },
 		[DAEMON_COUNT + 1] = { k->configuration.events, POLLIN, 0 },
 		[DAEMON_COUNT + 2] = { k->ended, POLLIN, 0 },
+		[DAEMON_COUNT + 3] = { wake, POLLIN, 0 },
 	};
 	struct instant now = instant_now();
 	struct instant next = instant_min(children_watch(&k->children, now),
@@ -189,7 +204,7 @@ turn(struct keeper *k)
 			next = instant_min(
 			    next, instant_add(now, DAEMON_LOOK_EVERY));
 	}
-	if (poll(fds, DAEMON_COUNT + 3, wait_ms(next)) < 0 && errno != EINTR)
+	if (poll(fds, COUNT_OF(fds), wait_ms(next)) < 0 && errno != EINTR)
 		fatal("poll: %s", strerror(errno));
 	on_notify(k);
 	for (id = 0; id < DAEMON_COUNT; id++)
@@ -199,6 +214,7 @@ turn(struct keeper *k)
 		configuration_serve(&k->configuration, &k->children);
 	if (fds[DAEMON_COUNT + 2].revents != 0)
 		finders_reap(k->ended);
+	forget(k);
 }
 
 /* --- Our own start. --- */
@@ -301,7 +317,7 @@ int
 keeper_main(const struct invocation *invocation)
 {
 	struct buf why = { 0 };
-	struct keeper k;
+	struct keeper k = { 0 };
 
 	signal(SIGHUP, SIG_IGN);
 	if (rival_check(invocation->run_dir, &why) != ERR_OK)
@@ -324,6 +340,7 @@ keeper_main(const struct invocation *invocation)
 	/* A daemon may have given up waiting during a long setup. */
 	if (running_adopt(&k))
 		running_renew(invocation->run_dir);
+	meanwhile_set(turn, &k);
 	for (;;)
-		turn(&k);
+		turn(&k, -1);
 }

@@ -7,20 +7,35 @@
 #include "common/config/config_files.h"
 #include "common/log/log.h"
 #include "loading.h"
+#include "meanwhile.h"
+
+struct reading {
+	const struct invocation *invocation;
+	struct buf *files, *why;
+	enum err err;
+};
+
+static void
+files_read(void *arg)
+{
+	struct reading *r = arg;
+	struct slice paths = r->invocation->paths, path;
+	struct arena arena = { 0 };
+
+	while (r->err == ERR_OK && fields_list_next(&paths, &path))
+		r->err = config_files_read(arena_text(&arena, path),
+		    r->invocation->format, r->files, r->why);
+	arena_deinit(&arena);
+}
 
 enum err
 loading_read(
     const struct invocation *invocation, struct buf *files, struct buf *why)
 {
-	struct slice paths = invocation->paths, path;
-	struct arena arena = { 0 };
-	enum err err = ERR_OK;
+	struct reading r = { invocation, files, why, ERR_OK };
 
-	while (err == ERR_OK && fields_list_next(&paths, &path))
-		err = config_files_read(
-		    arena_text(&arena, path), invocation->format, files, why);
-	arena_deinit(&arena);
-	return (err);
+	meanwhile_run(files_read, &r);
+	return (r.err);
 }
 
 enum err

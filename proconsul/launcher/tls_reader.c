@@ -4,6 +4,7 @@
 #include "common/codec/secret.h"
 #include "common/hash/hash.h"
 #include "common/log/log.h"
+#include "meanwhile.h"
 
 /* One for each port and one for enroll.ca_key, before and after a reload. */
 #define VERDICTS_MAX (2 * (TLS_USE_COUNT + 1))
@@ -46,6 +47,20 @@ files_judge(struct slice set, struct slice copy, struct buf *why)
 	return (judge(JOB_tls, &input, hash_bytes(slice_hash(set), copy), why));
 }
 
+struct reading {
+	const struct config_tls *keys;
+	struct buf *copy, *why;
+	enum err err;
+};
+
+static void
+files_read(void *arg)
+{
+	struct reading *r = arg;
+
+	r->err = tls_files_copy(r->keys, r->copy, r->why);
+}
+
 /* Append a checked copy for each set: the one in `kept` if that is given and
  * has it, else one of the files as they are now. */
 static enum err
@@ -62,7 +77,10 @@ copies_make(const struct accepted *kept, struct slice sets, struct buf *copies,
 		if (kept == NULL || !tls_has_files(&keys) ||
 		    !configuration_sets_find(
 			kept->tls_paths, kept->tls, set, &copy)) {
-			err = tls_files_copy(&keys, &fresh, why);
+			struct reading r = { &keys, &fresh, why, ERR_OK };
+
+			meanwhile_run(files_read, &r);
+			err = r.err;
 			copy = buf_slice(&fresh);
 		}
 		if (fresh.size > 0 && tls_has_files(&keys))
