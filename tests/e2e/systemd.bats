@@ -256,11 +256,12 @@ listeners() {
 	configure extra <<<'service { name = "reloaded" port = 1 }'
 	ctl reload proconsul.target
 	api GET /v1/agent/services | jq -e .reloaded
-	# systemd reports it for each unit, and the daemon does so before.
-	for daemon in $DAEMONS; do
-		says "proconsul-$daemon" "Reloaded proconsul-$daemon.service"
-	done
+	says proconsul.guard "Reloaded proconsul.guard.service"
 	configure extra <<<'log_level = {'
+	ctl reload proconsul.target
+	for daemon in $DAEMONS; do
+		ctl status "proconsul-$daemon" | grep -q 'Status: "Configuration was not read: '
+	done
 	not ctl reload proconsul-httpd
 	says proconsul-httpd "Configuration was not read: httpd: "
 	ctl status proconsul-httpd | grep -q 'Status: "Configuration was not read: '
