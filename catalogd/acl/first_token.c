@@ -13,12 +13,14 @@
 #include "common/base/uuid.h"
 #include "common/daemon/reader_link.h"
 #include "common/daemon/reset_file.h"
+#include "common/daemon/worker.h"
 #include "common/log/log.h"
 #include "objects.h"
 #include "dc_role.h"
 
 #define LOG_NAME  "agent.server.acl"
-#define LOOKS_MAX 20 /* in a second */
+#define LOOKS_MAX 20  /* in a second */
+#define READS_MAX 256 /* that wait for the worker */
 
 /* A call that waits for the number in the reset file. */
 struct reset {
@@ -26,7 +28,14 @@ struct reset {
 	struct call *call;
 	struct slice secret; /* lent by the call */
 	struct reader_ask ask;
+	/* Without a reader, a worker reads the file. */
+	struct job job;
+	const char *folder; /* in the call's arena */
+	enum err err;
+	struct buf number, why;
 };
+
+static unsigned read_count;
 
 /* The call needs no token, so the file is not looked for too often. */
 static bool
@@ -34,7 +43,7 @@ may_look(struct catalogd *c)
 {
 	struct acl_upkeep *u = &c->leader.acl;
 
-	if (c->daemon->config->data_dir[0] == '\0')
+	if (c->daemon->config->data_dir[0] == '\0' || read_count == READS_MAX)
 		return (false);
 	if (instant_before(u->looks_until, instant_now())) {
 		u->looks_until = instant_add(instant_now(), SECONDS(1));
@@ -111,17 +120,36 @@ number_ask(struct reset *r, uint64_t last)
 	buf_deinit(&index);
 }
 
-/* Reads the file without a reader. */
+static void
+read_run(void *arg)
+{
+	struct reset *r = arg;
+
+	r->err = reset_file_take(r->folder, 0, &r->number, &r->why);
+}
+
+/* The answer to the call frees `r`. */
+static void
+read_done(void *arg)
+{
+	struct reset *r = arg;
+	struct buf number = r->number, why = r->why;
+
+	read_count--;
+	on_number(r, r->err, buf_slice(r->err == ERR_OK ? &number : &why));
+	buf_deinit(&number);
+	buf_deinit(&why);
+}
+
+/* Reads the file without a reader, in a worker, since its disk may hang. */
 static void
 number_read(struct reset *r)
 {
-	struct buf number = { 0 }, why = { 0 };
-	enum err err =
-	    reset_file_take(r->daemon->config->data_dir, 0, &number, &why);
-
-	on_number(r, err, buf_slice(err == ERR_OK ? &number : &why));
-	buf_deinit(&number);
-	buf_deinit(&why);
+	r->folder = arena_text(
+	    &r->call->arena, slice_of_text(r->daemon->config->data_dir));
+	r->job = (struct job){ .run = read_run, .done = read_done, .arg = r };
+	read_count++;
+	worker_add(r->daemon->workers[WORKER_LONG], &r->job);
 }
 
 void

@@ -110,6 +110,7 @@ def quiet_loops(f):
             same(server.cli("keyring", "-token=" + token, *words).returncode, 0)
         same(server.ask("GET", "/ui/missing").body, b"my page")
         same(server.ask("GET", "/v1/agent/host?token=" + token).status, 200)
+        same(server.ask("PUT", "/v1/acl/bootstrap").status, 403)
         restart_daemon(server, "gossipd")
     assert "gone" not in members_file(server)
 
