@@ -3,8 +3,8 @@
  * named, in order, and this server's role and term. If the log no longer has
  * the first of these entries, a snapshot goes first.
  *
- * Bounds  at most FEED_QUEUE_BYTES_MAX wait in catalogd's queue; entries are
- *         read from disk one piece at a time
+ * Bounds  nothing more is read while FEED_QUEUE_BYTES_MAX wait in catalogd's
+ *         queue; entries and snapshots are read from disk one part at a time
  */
 #include <assert.h>
 #include <inttypes.h>
@@ -18,6 +18,7 @@
 #define FEED_QUEUE_BYTES_MAX (1024 * 1024)
 #define FEED_READ_BYTES	     (256 * 1024)
 #define FEED_PIECE_BYTES     (128 * 1024)
+#define FEED_FETCH_BYTES     (1024 * 1024) /* few hand-overs between threads */
 #define FEED_AGAIN_S	     0.002
 
 static struct edge *
@@ -204,7 +205,7 @@ static void
 start_restore(struct raftd *d)
 {
 	const struct fetch_options options = {
-		.piece_bytes = FEED_PIECE_BYTES,
+		.piece_bytes = FEED_FETCH_BYTES,
 		.is_careful = true,
 		.on_piece = on_fetched,
 		.arg = d,
@@ -232,28 +233,42 @@ restore_fail(struct raftd *d, const struct fetched *fetched)
 	feed_stop(d);
 }
 
-/* Send a piece. The last one is read only if the file is whole. */
+static bool
+pieces_send(struct raftd *d, const struct fetched *fetched)
+{
+	struct slice rest = fetched->data;
+	struct snapshot_piece piece = {
+		.index = d->feed.restoring.index,
+		.term = d->feed.restoring.term,
+		.offset = fetched->offset,
+	};
+
+	do {
+		piece.data = slice_at_most(rest, FEED_PIECE_BYTES);
+		rest = slice_tail(rest, piece.data.size);
+		piece.is_last = fetched->is_last && rest.size == 0;
+		if (!notify(d, METHOD_Raft_RestorePiece, &snapshot_piece_type,
+			&piece))
+			return (false);
+		piece.offset += piece.data.size;
+	} while (rest.size > 0);
+	return (true);
+}
+
+/* The last part arrives only if the file is whole. */
 static void
 on_fetched(void *arg, const struct fetched *fetched)
 {
 	struct raftd *d = arg;
 	struct feed *feed = &d->feed;
-	const struct snapshot_piece piece = {
-		.index = feed->restoring.index,
-		.term = feed->restoring.term,
-		.offset = fetched->offset,
-		.data = fetched->data,
-		.is_last = fetched->is_last,
-	};
 
 	if (fetched->err != ERR_OK)
 		restore_fail(d, fetched);
-	else if (!notify(
-		     d, METHOD_Raft_RestorePiece, &snapshot_piece_type, &piece))
+	else if (!pieces_send(d, fetched))
 		feed_stop(d);
-	else if (piece.is_last) {
-		feed->sent_index = piece.index;
-		feed->sent_term = piece.term;
+	else if (fetched->is_last) {
+		feed->sent_index = feed->restoring.index;
+		feed->sent_term = feed->restoring.term;
 		stop_restore(feed);
 	}
 }

@@ -8,7 +8,7 @@
 #include "common/log/log.h"
 #include "raftd/raftd.h"
 
-#define CHECK_PIECES 32 /* in one job: a few milliseconds */
+#define CHECK_PIECES 8 /* in one job: a few milliseconds */
 
 struct fetch {
 	struct raftd *d; /* lent */
