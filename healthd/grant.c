@@ -59,16 +59,23 @@ grant_need_checks(struct grant *g, const struct arrivals *a)
 }
 
 bool
+grant_is_complete(const struct grant *g)
+{
+	for (size_t i = 0; i < g->needed.count; i++)
+		if (!slices_have(&g->granted, g->needed.items[i]))
+			return (false);
+	return (true);
+}
+
+bool
 grant_suffices(struct grant *g)
 {
 	const struct agent_needs reply = { g->needed };
 
-	for (size_t i = 0; i < g->needed.count; i++)
-		if (!slices_have(&g->granted, g->needed.items[i])) {
-			call_answer(g->call, &agent_needs_type, &reply);
-			return (false);
-		}
-	return (true);
+	if (grant_is_complete(g))
+		return (true);
+	call_answer(g->call, &agent_needs_type, &reply);
+	return (false);
 }
 
 bool

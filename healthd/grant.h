@@ -4,7 +4,8 @@
  * Rights go by the names of services, but requests give IDs, which only healthd
  * can look up. So a handler lists the names that its change touches. If one is
  * not granted, it changes nothing and replies with the list; catalogd judges
- * that, and asks again. Check and change happen in the same turn, so an ID
+ * that, and asks again. No other call changes a definition between check and
+ * change (change_queue.h), and after a reload the check is repeated. So an ID
  * cannot get another name between them.
  *
  * Source  docs/consul/acl.md 5.1
@@ -35,7 +36,9 @@ struct grant {
 void grant_need_service(struct grant *, const struct service_definition *);
 /* List the owners of these checks' IDs. */
 void grant_need_checks(struct grant *, const struct arrivals *);
-/* Returns false, and answers the call, if a listed name is not granted. */
+/* Returns whether all listed names are granted. */
+bool grant_is_complete(const struct grant *);
+/* The same, but answers the call if they are not. */
 MUST_CHECK bool grant_suffices(struct grant *);
 
 /* The same for a change to one service or check. As in Consul, an unknown ID

@@ -8,6 +8,7 @@
 
 #include <ev.h>
 
+#include "change_queue.h"
 #include "common/daemon/daemon.h"
 #include "common/ipc/longpoll.h"
 #include "errand.h"
@@ -62,6 +63,8 @@ struct healthd {
 	struct sync sync;
 	struct self_check self_check;
 	struct persist persist;
+	struct change_queue changes;
+	size_t waiting_heartbeat_count; /* of those that wait for the disk */
 	struct orphans orphans;
 	struct resume resume;
 	struct central central;
@@ -96,6 +99,15 @@ struct healthd {
 /* --- catalog.c: requests to the catalog. --- */
 void catalog_compare(struct healthd *);
 void catalog_push(struct healthd *);
+
+/* --- effects.c --- */
+/* Carry out the effects that the core has listed so far. */
+void effects_do(struct healthd *);
+
+/* --- heartbeat.c: heartbeats that wait for the disk. --- */
+/* Save the state that a call has given a TTL check, and answer the call. */
+void heartbeat_save(
+    struct healthd *, struct call *, const struct local_check *);
 
 /* --- orphans.c: checks of configuration files whose service is missing. --- */
 /* Leave out those whose service has a damaged file, or all of them. */

@@ -25,7 +25,6 @@
 #include "common/daemon/privsep.h"
 #include "common/log/log.h"
 #include "healthd.h"
-#include "healthd/core/claim.h"
 #include "persist_name.h"
 #include "script_user.h"
 #include "watch.h"
@@ -36,6 +35,8 @@ struct state {
 	/* During the start, why the checks of the configuration are invalid
 	 * without the saved services. It is empty if they are valid. */
 	struct buf checks_fault;
+	struct queued_change retry; /* of damaged files, after a reload */
+	bool is_retry_queued;
 };
 
 static struct healthd *
@@ -103,23 +104,6 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *w UNUSED, int events)
 	(void)events; /* only wakes the loop for turn() */
 }
 
-/* An effect that fails at once appends further effects. */
-static void
-effects_do(struct healthd *h)
-{
-	for (size_t i = 0; i < h->local.effect_count; i++) {
-		struct effect e = h->local.effects[i];
-
-		persist_do(&h->persist, &e);
-		probe_do(h, &e);
-		reaper_do(h, &e);
-		if (h->shared.mode != SHARING_OFF)
-			claim_note_removal(
-			    &h->local, &h->shared.recent, &e, instant_now());
-	}
-	local_effects_clear(&h->local);
-}
-
 static void
 timer_set(struct healthd *h, struct instant now)
 {
@@ -170,12 +154,13 @@ turn(struct daemon *d)
 
 	/* 1. Decide: handle everything that is due. */
 	h->local.wall_lead.ns = SECONDS(wall.seconds).ns + wall.ns - now.ns;
+	change_queue_run(h);
 	tokens_follow(h, now);
 	self_check_turn(h, now);
 	if (local_due(&h->local, now))
 		catalog_compare(h);
 	local_settle(&h->local, now);
-	/* 2. Save, and start runs. */
+	/* 2. Change files, and start runs. */
 	effects_do(h);
 	if (damages_follow(h, now)) {
 		local_settle(&h->local, now);
@@ -193,6 +178,7 @@ turn(struct daemon *d)
 		catalog_push(h);
 	waiters_answer(h);
 	service_waiters_answer(h);
+	persist_flush(&h->persist);
 	resume_reserve(h, now);
 	timer_set(h, now);
 }
@@ -252,7 +238,8 @@ saved_load(struct state *s, struct instant now)
 
 	for (size_t kind = 0; kind < SAVED_KIND_COUNT; kind++)
 		folders[kind] = data_folders_get(saved_folders[kind]);
-	persist_init(&h->persist, h->daemon->config->data_dir, folders);
+	persist_init(
+	    &h->persist, h->daemon->config->data_dir, folders, h->daemon->disk);
 	persist_load(&h->persist, &h->local, now);
 	if (s->checks_fault.size > 0)
 		waiting_checks_load(s, now);
@@ -317,6 +304,7 @@ healthd_open(struct daemon *d)
 	sync_node_from(d->config, &node);
 	local_init(&h->local, &config, seed);
 	sync_init(&h->sync, &node);
+	change_queue_init(&h->changes);
 	shared_open(h, &config);
 	self_check_init(&h->self_check, now);
 	configured_load(d->state, now);
@@ -449,12 +437,33 @@ changes_log(const struct reload_changes *changes)
 }
 
 static void
+retry_begin(void *arg)
+{
+	struct state *s = arg;
+
+	s->is_retry_queued = false;
+	persist_retry(&s->healthd.persist, &s->healthd.local);
+}
+
+/* Read the damaged files again. The reload does not wait for that. */
+static void
+retry_enqueue(struct state *s)
+{
+	if (s->is_retry_queued)
+		return;
+	s->is_retry_queued = true;
+	s->retry = (struct queued_change){ retry_begin, s };
+	change_queue_add(&s->healthd, &s->retry);
+}
+
+static void
 healthd_reload(struct daemon *d, const struct config *old UNUSED)
 {
 	struct healthd *h = healthd_of(d);
 	struct definitions all = definitions_from(d->config);
 	struct local_config config;
 	struct sync_node node;
+	uint64_t changes = h->local.changes;
 	struct arena arena = { 0 };
 	struct buf why = { 0 };
 
@@ -469,7 +478,10 @@ healthd_reload(struct daemon *d, const struct config *old UNUSED)
 		    buf_text(&why));
 	else
 		changes_log(&d->config->changes);
-	persist_retry(&h->persist, &h->local, instant_now());
+	/* A change that is being saved was judged by the old definitions. */
+	if (h->local.changes != changes)
+		persist_outdate(&h->persist);
+	retry_enqueue(d->state);
 	if (h->has_watches_begun)
 		watches_start(h);
 	arena_deinit(&arena);

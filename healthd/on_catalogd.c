@@ -2,32 +2,23 @@
  * Requests from catalogd, most of them on behalf of httpd: the agent's own
  * services, checks and maintenance mode.
  *
- * Writes are answered when the catalog has them, if there is a leader
- * (waiting.c). A push that fails is only logged (docs/consul/http.md 7).
+ * Writes begin in shared_calls.c. They are answered when the catalog has them,
+ * if there is a leader (waiting.c). A push that fails is only logged
+ * (docs/consul/http.md 7).
  *
  * Source  docs/consul/http.md 7; Consul agent/agent_endpoint.go
  */
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
 #include "common/config/config_changes.h"
 #include "common/config/config_proxies.h"
-#include "common/config/today.h"
-#include "common/ipc/status.h"
 #include "common/log/log.h"
-#include "grant.h"
 #include "healthd.h"
-#include "healthd/core/definition.h"
 #include "healthd/core/expose.h"
-#include "healthd/core/sidecar.h"
-#include "registration.h"
 #include "remote_exec.h"
 #include "watch.h"
-
-#define STATUS_BAD_REQUEST 400
-#define STATUS_NOT_FOUND   404
 
 static struct healthd *
 healthd_of(struct daemon *d)
@@ -254,298 +245,6 @@ on_checks(struct daemon *d, struct call *call, const void *request)
 	shared_read(healthd_of(d), call, q, checks_answer);
 }
 
-/* --- Writing: to the disk, to the tables, to the catalog. --- */
-
-/* Save and apply a registration, or do neither. */
-static enum err
-arrivals_save(struct healthd *h, struct arrivals *a, struct buf *why)
-{
-	enum err err = persist_arrivals(&h->persist, a, why);
-
-	if (err != ERR_OK)
-		arrivals_deinit(a);
-	else
-		local_arrive(&h->local, a, instant_now());
-	return (err);
-}
-
-#define SERVICES_MAX 2 /* a service and its sidecar */
-
-/* Register a service and its sidecar, and answer the call. Both are prepared
- * before the first is saved. */
-static void
-services_take(struct healthd *h, struct call *call,
-    const struct agent_register_service *q, const struct definitions *all,
-    struct buf *why)
-{
-	struct grant grant = GRANT(call, &h->local, q);
-	struct arrivals arrivals[SERVICES_MAX];
-	size_t prepared, saved = 0;
-	enum err err = ERR_OK;
-
-	assert(all->service_count <= SERVICES_MAX);
-	for (prepared = 0; err == ERR_OK && prepared < all->service_count;
-	     prepared++) {
-		struct service_registration r = {
-			.definition = &all->services[prepared],
-			.token = all->services[prepared].token,
-			.source = SOURCE_API,
-			.is_sidecar = all->is_sidecar[prepared],
-			.replaces_checks = q->replace_existing_checks,
-			.sender = q->sender,
-			.choice = q->choice <= SHARE_NEVER
-				      ? (enum share_choice)q->choice
-				      : SHARE_BY_CALLER,
-		};
-
-		grant_need_service(&grant, r.definition);
-		err = local_prepare_service(
-		    &h->local, &r, &arrivals[prepared], why);
-		if (err == ERR_OK)
-			grant_need_checks(&grant, &arrivals[prepared]);
-	}
-	if (grant_suffices(&grant)) {
-		while (err == ERR_OK && saved < prepared)
-			err = arrivals_save(h, &arrivals[saved++], why);
-		if (err == ERR_OK)
-			call_wait(h, call);
-		else
-			call_fail_text(call, buf_slice(why));
-	}
-	for (; saved < prepared; saved++)
-		arrivals_deinit(&arrivals[saved]);
-}
-
-static void
-own_service_register(struct healthd *h, struct local *seen, struct call *call,
-    const void *request)
-{
-	const struct agent_register_service *q = request;
-	struct service_definition service = q->service;
-	struct definitions one = { .services = &service, .service_count = 1 };
-	struct definitions all;
-	struct buf why = { 0 }, fault = { 0 };
-
-	service.token = q->token; /* that of the body is ignored */
-	if (!registration_service_is_valid(&service, &why)) {
-		call_fail_status(call, STATUS_BAD_REQUEST, buf_slice(&why));
-	} else if (sidecars_expand(seen, &one, &call->arena, &all, &fault) !=
-		   ERR_OK) {
-		buf_printf(&why, "Bad request: %s", buf_text(&fault));
-		call_fail_text(call, buf_slice(&why));
-	} else {
-		services_take(h, call, q, &all, &why);
-	}
-	buf_deinit(&why);
-	buf_deinit(&fault);
-}
-
-/* `what` is "check" or "service". */
-static void
-unknown_refuse(struct call *call, const char *what, struct slice id)
-{
-	struct buf why = { 0 };
-
-	buf_printf(&why, "Unknown %s ID ", what);
-	buf_put_quoted(&why, id);
-	buf_printf(&why, ". Ensure that the %s ID is passed, not the %s name.",
-	    what, what);
-	call_fail_status(call, STATUS_NOT_FOUND, buf_slice(&why));
-	buf_deinit(&why);
-}
-
-static void
-own_service_deregister(struct healthd *h, struct local *seen, struct call *call,
-    const void *request)
-{
-	const struct agent_id *q = request;
-	struct buf why = { 0 };
-
-	if (today(h->daemon->config, TODAY_unknown_removal) &&
-	    local_service_find(seen, q->id) == NULL) {
-		unknown_refuse(call, "service", q->id);
-		return;
-	}
-	if (!grant_has_service(GRANT(call, seen, q), q->id))
-		return;
-	if (q->id.size == 0)
-		call_fail(call, "ServiceID missing");
-	else if (seen != &h->local) /* the file is not the caller's either */
-		call_wait(h, call);
-	else if (persist_drop_service(&h->persist, q->id, &why) != ERR_OK)
-		call_fail_text(call, buf_slice(&why));
-	else {
-		local_deregister_service(seen, q->id);
-		call_wait(h, call);
-	}
-	buf_deinit(&why);
-}
-
-static void
-own_check_register(struct healthd *h, struct local *seen, struct call *call,
-    const void *request)
-{
-	const struct agent_register_check *q = request;
-	const struct check_definition *def = &q->check;
-	struct check_type type;
-	struct check_registration r = registration_of_check(q, &type);
-	struct arrivals arrivals;
-	struct buf why = { 0 };
-
-	if (!definition_check_validate(def, &why))
-		call_fail_status(call, STATUS_BAD_REQUEST, buf_slice(&why));
-	else if (!grant_has_new_check(GRANT(call, seen, q), &r.check))
-		return;
-	else if (today(h->daemon->config, TODAY_unknown_service) &&
-		 def->service_id.size > 0 &&
-		 local_service_find(seen, def->service_id) == NULL)
-		call_fail_status(call, STATUS_NOT_FOUND,
-		    arena_printf(&call->arena,
-			"ServiceID \"%.*s\" does not exist",
-			SLICE_ARGS(def->service_id)));
-	else if (local_prepare_check(seen, &r, &arrivals, &why) != ERR_OK)
-		call_fail_text(call, buf_slice(&why));
-	else if (arrivals_save(h, &arrivals, &why) != ERR_OK)
-		call_fail_text(call, buf_slice(&why));
-	else
-		call_wait(h, call);
-	buf_deinit(&why);
-}
-
-static void
-own_check_deregister(struct healthd *h, struct local *seen, struct call *call,
-    const void *request)
-{
-	const struct agent_id *q = request;
-	struct buf why = { 0 };
-
-	if (today(h->daemon->config, TODAY_unknown_removal) &&
-	    local_check_find(seen, q->id) == NULL) {
-		unknown_refuse(call, "check", q->id);
-		return;
-	}
-	if (!grant_has_check(GRANT(call, seen, q), q->id))
-		return;
-	if (q->id.size == 0)
-		call_fail(call, "CheckID missing");
-	else if (seen != &h->local) /* the file is not the caller's either */
-		call_wait(h, call);
-	else if (persist_drop_check(&h->persist, q->id, &why) != ERR_OK)
-		call_fail_text(call, buf_slice(&why));
-	else {
-		local_deregister_check(seen, q->id);
-		call_wait(h, call);
-	}
-	buf_deinit(&why);
-}
-
-/* A status that can't be saved is applied all the same: a full disk must not
- * make every healthy TTL check critical. */
-static void
-own_check_update(struct healthd *h, struct local *seen, struct call *call,
-    const void *request)
-{
-	const struct agent_check_update *q = request;
-	struct buf why = { 0 };
-	enum check_status status;
-
-	if (today(h->daemon->config, TODAY_unknown_ttl) &&
-	    local_check_find(seen, q->check_id) == NULL) {
-		unknown_refuse(call, "check", q->check_id);
-		return;
-	}
-	if (!grant_has_check(GRANT(call, seen, q), q->check_id))
-		return;
-	if (!check_status_parse(q->status, &status)) {
-		buf_printf(&why, "Invalid check status: '%.*s'",
-		    SLICE_ARGS(q->status));
-		call_fail_status(call, STATUS_BAD_REQUEST, buf_slice(&why));
-	} else if (local_update_ttl(seen, q->check_id, status, q->output,
-		       instant_now(), &why) != ERR_OK ||
-		   persist_state(&h->persist,
-		       local_check_find(seen, q->check_id), &why) != ERR_OK)
-		call_fail_text(call, buf_slice(&why));
-	else
-		call_wait(h, call);
-	buf_deinit(&why);
-}
-
-/* Maintenance mode is entered even if it can't be saved, as a machine with a
- * full disk needs it most. The caller gets an error, because a restart will end
- * it. */
-static void
-maintenance_set(struct healthd *h, struct call *call,
-    const struct agent_maintenance *q, const struct local_service *s)
-{
-	struct slice id = local_maintenance_id(s, &call->arena);
-	struct buf why = { 0 };
-	enum err err = ERR_OK;
-
-	if (!q->is_enabled)
-		err = persist_drop_check(&h->persist, id, &why);
-	if (err == ERR_OK)
-		local_maintenance(&h->local, s, q->is_enabled, q->reason,
-		    q->token, instant_now());
-	if (q->is_enabled)
-		err = persist_check(
-		    &h->persist, local_check_find(&h->local, id), &why);
-	if (err == ERR_OK)
-		call_wait(h, call);
-	else
-		call_fail_text(call, buf_slice(&why));
-	buf_deinit(&why);
-}
-
-static void
-own_service_maintain(struct healthd *h, struct local *seen, struct call *call,
-    const void *request)
-{
-	const struct agent_maintenance *q = request;
-	const struct local_service *s = local_service_find(seen, q->service_id);
-	struct buf why = { 0 };
-
-	if (s == NULL && today(h->daemon->config, TODAY_unknown_removal)) {
-		unknown_refuse(call, "service", q->service_id);
-		return;
-	}
-	if (!grant_has_service(GRANT(call, seen, q), q->service_id))
-		return;
-	if (s == NULL) {
-		buf_printf(&why, "No service registered with ID \"%.*s\"",
-		    SLICE_ARGS(q->service_id));
-		call_fail_status(call, STATUS_NOT_FOUND, buf_slice(&why));
-		buf_deinit(&why);
-		return;
-	}
-	maintenance_set(h, call, q, s);
-}
-
-static void
-on_node_maintenance(struct daemon *d, struct call *call, const void *request)
-{
-	maintenance_set(healthd_of(d), call, request, NULL);
-}
-
-static own_change_fn *const own_changes[METHOD_COUNT] = {
-	[METHOD_Agent_RegisterService] = own_service_register,
-	[METHOD_Agent_DeregisterService] = own_service_deregister,
-	[METHOD_Agent_ServiceMaintenance] = own_service_maintain,
-	[METHOD_Agent_RegisterCheck] = own_check_register,
-	[METHOD_Agent_DeregisterCheck] = own_check_deregister,
-	[METHOD_Agent_UpdateCheck] = own_check_update,
-};
-
-/* At a server, these changes may concern an instance of the cluster. */
-static void
-on_change(struct daemon *d, struct call *call, const void *request)
-{
-	struct healthd *h = healthd_of(d);
-
-	if (!shared_move_parks(h, call, request, on_change))
-		shared_change(
-		    h, call, request, own_changes[call->method], on_change);
-}
-
 /* --- The agent as a whole. --- */
 
 static struct slice
@@ -622,7 +321,7 @@ call_fn *const healthd_handlers[METHOD_COUNT] = {
 	[METHOD_Agent_RegisterService] = on_change,
 	[METHOD_Agent_DeregisterService] = on_change,
 	[METHOD_Agent_ServiceMaintenance] = on_change,
-	[METHOD_Agent_NodeMaintenance] = on_node_maintenance,
+	[METHOD_Agent_NodeMaintenance] = on_change,
 	[METHOD_Agent_RegisterCheck] = on_change,
 	[METHOD_Agent_DeregisterCheck] = on_change,
 	[METHOD_Agent_UpdateCheck] = on_change,

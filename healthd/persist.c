@@ -1,196 +1,27 @@
 /* Saves services and checks in the data directory; see persist.h. */
-#include <errno.h>
-#include <fcntl.h>
+#include <assert.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "common/base/disk_wait.h"
-#include "common/base/file.h"
-#include "common/base/xmalloc.h"
 #include "common/codec/json.h"
 #include "common/log/log.h"
-#include "common/metrics/duty.h"
 #include "health_types.h"
 #include "healthd/core/defaults.h"
-#include "healthd/core/probe_text.h"
-#include "persist.h"
-#include "persist_name.h"
+#include "persist_job.h"
 
-#define LOG_NAME   "agent"
-#define TEST_PAUSE SECONDS(8) /* longer than the patience of the duty */
-#define TEST_BYTES 4096
+#define LOG_NAME "agent"
 
 void
 persist_init(struct persist *p, const char *data_dir,
-    const int folders[SAVED_KIND_COUNT])
+    const int folders[SAVED_KIND_COUNT], struct disk_queue *disk)
 {
 	*p = (struct persist){
-		.services = folders[SAVED_KIND_SERVICE],
-		.checks = folders[SAVED_KIND_CHECK],
-		.states = folders[SAVED_KIND_STATE],
-		.defaults = folders[SAVED_KIND_DEFAULTS],
+		.disk = disk,
 		.damages = { .data_dir = p->data_dir },
 		.failing = -1,
 	};
+	memcpy(p->folders, folders, sizeof(p->folders));
 	snprintf(p->data_dir, sizeof(p->data_dir), "%s", data_dir);
-}
-
-/* --- The duty. --- */
-
-/* Report how a change in a folder has ended; `error` is 0 or an errno. */
-static void
-outcome_report(struct persist *p, int folder, int error)
-{
-	if (error != 0) {
-		p->failing = folder;
-		p->test_at = instant_add(instant_now(), TEST_PAUSE);
-		duty_fail(DUTY_SAVE_REGISTRATIONS, "%s: %s", p->data_dir,
-		    strerror(error));
-	} else if (folder == p->failing) {
-		p->failing = -1;
-		duty_succeed(DUTY_SAVE_REGISTRATIONS);
-	}
-}
-
-void
-persist_test(struct persist *p, struct instant now)
-{
-	static const uint8_t zeros[TEST_BYTES];
-	struct file_update update = { p->failing, "test", DRAFT_REUSED, 0600 };
-
-	if (p->failing < 0 || instant_before(now, p->test_at))
-		return;
-	outcome_report(p, p->failing,
-	    file_draft(&update, slice(zeros, sizeof(zeros))) ? 0 : errno);
-	file_discard(&update);
-}
-
-/* --- Files. --- */
-
-struct file {
-	int folder;	 /* lent */
-	struct slice id; /* lent */
-	struct persist_name name;
-	struct row by_name;
-	struct buf json;
-	bool is_volatile; /* not synced, so a power cut may lose it */
-};
-
-/* Note that the file of an ID has been replaced or deleted. */
-static void
-damage_end(struct persist *p, int folder, struct slice id)
-{
-	enum saved_kind kind = folder == p->services ? SAVED_KIND_SERVICE
-			       : folder == p->checks ? SAVED_KIND_CHECK
-			       : folder == p->states ? SAVED_KIND_STATE
-						     : SAVED_KIND_DEFAULTS;
-
-	damage_forget(&p->damages, damage_of(&p->damages, kind, id));
-}
-
-/* Write all files before renaming the first: if the disk is full, all old ones
- * stay. */
-static enum err
-files_save(struct persist *p, struct file *files, size_t count, struct buf *why)
-{
-	struct file_update *updates = xcalloc(count, sizeof(*updates));
-	int error = 0;
-
-	for (size_t i = 0; i < count && error == 0; i++) {
-		updates[i] =
-		    (struct file_update){ files[i].folder, files[i].name.text,
-			    DRAFT_REUSED, 0600, files[i].is_volatile };
-		if (!file_draft(&updates[i], buf_slice(&files[i].json))) {
-			error = errno;
-			outcome_report(p, files[i].folder, error);
-		}
-	}
-	for (size_t i = 0; i < count && error == 0; i++) {
-		error = file_commit(&updates[i]) ? 0 : errno;
-		outcome_report(p, files[i].folder, error);
-	}
-	for (size_t i = 0; i < count; i++) {
-		if (error != 0)
-			file_discard(&updates[i]);
-		else
-			damage_end(p, files[i].folder, files[i].id);
-		buf_deinit(&files[i].json);
-	}
-	free(updates);
-	if (error == 0)
-		return (ERR_OK);
-	buf_put_text(why, "cannot save it in the data directory: ");
-	probe_errno_text(error, why);
-	return (ERR_IO);
-}
-
-static struct file
-file_of(
-    int folder, struct slice id, const struct type *type, const void *object)
-{
-	struct file f = { folder, id, persist_name_find(folder, id) };
-
-	json_from_type(type, object, &f.json);
-	return (f);
-}
-
-/* Rename the file if one that is saved with it has taken its name. */
-static void
-file_set_apart(struct file *f, struct table *names)
-{
-	if (table_find(names, slice_of_text(f->name.text)) != NULL)
-		f->name = persist_name_sha256(f->id);
-	f->by_name.id = slice_of_text(f->name.text);
-	table_insert(names, &f->by_name);
-}
-
-static bool
-file_remove(int folder, struct persist_name name, bool is_volatile)
-{
-	bool is_gone;
-
-	disk_wait_begin();
-	if (unlinkat(folder, name.text, 0) != 0)
-		is_gone = errno == ENOENT;
-	else
-		is_gone = is_volatile || fsync(folder) == 0;
-	disk_wait_end();
-	return (is_gone);
-}
-
-/* If an ID has a file under each name, the outdated one goes first, so that a
- * crash in between cannot bring it back. */
-static enum err
-drop(struct persist *p, int folder, struct slice id, bool is_volatile,
-    struct buf *why)
-{
-	int error;
-
-	if (folder < 0 ||
-	    (file_remove(folder, persist_name_sha256(id), is_volatile) &&
-		file_remove(
-		    folder, persist_name_find(folder, id), is_volatile))) {
-		damage_end(p, folder, id);
-		return (ERR_OK);
-	}
-	error = errno;
-	outcome_report(p, folder, error);
-	buf_put_text(why, "cannot remove it from the data directory: ");
-	probe_errno_text(error, why);
-	return (ERR_IO);
-}
-
-static void
-drop_or_log(struct persist *p, int folder, struct slice id)
-{
-	struct buf why = { 0 };
-
-	if (drop(p, folder, id, true, &why) != ERR_OK)
-		log_error(LOG_NAME, "Failed to drop a saved definition",
-		    "id=%.*s error=\"%s\"", SLICE_ARGS(id), buf_text(&why));
-	buf_deinit(&why);
 }
 
 /* --- The contents of the files. --- */
@@ -202,12 +33,14 @@ source_text(enum source source)
 	return (source == SOURCE_API ? SLICE("remote") : SLICE("local"));
 }
 
-static struct file
-service_file(const struct persist *p, struct local_service *s)
+/* A proxy is saved as it was registered, without its defaults. */
+static void
+service_put(const struct local_service *s, struct buf *json)
 {
+	struct node_service registered = s->service;
 	struct saved_service saved = {
 		.token = s->token,
-		.service = &s->service,
+		.service = &registered,
 		.source = source_text(s->source),
 		.is_from_local = s->is_from_local,
 		.is_from_remote = s->is_from_remote,
@@ -216,11 +49,13 @@ service_file(const struct persist *p, struct local_service *s)
 		.is_never_shared = s->choice == SHARE_NEVER,
 	};
 
-	return (file_of(p->services, s->row.id, &saved_service_type, &saved));
+	if (s->merge != NULL)
+		registered.proxy = s->merge->own;
+	json_from_type(&saved_service_type, &saved, json);
 }
 
-static struct file
-check_file(const struct persist *p, struct local_check *c)
+static void
+check_put(struct local_check *c, struct buf *json)
 {
 	struct saved_check saved = {
 		.check = &c->check,
@@ -229,12 +64,11 @@ check_file(const struct persist *p, struct local_check *c)
 		.source = source_text(c->source),
 	};
 
-	return (file_of(p->checks, c->row.id, &saved_check_type, &saved));
+	json_from_type(&saved_check_type, &saved, json);
 }
 
-static struct file
-state_file(
-    const struct persist *p, const struct local_check *c, struct duration left)
+static void
+state_put(const struct local_check *c, struct duration left, struct buf *json)
 {
 	/* A hold does not outlast a crash, so the file has the true result. */
 	bool is_held = agenda_has(&c->hold.timer);
@@ -248,78 +82,104 @@ state_file(
 		.expires = wall_now().seconds + left.ns / SECONDS(1).ns,
 		.is_of_registration = !c->ttl.has_heartbeat,
 	};
-	struct file file =
-	    file_of(p->states, c->row.id, &saved_state_type, &saved);
 
-	/* Heartbeats are frequent, and the next one replaces a lost state. */
-	file.is_volatile = true;
-	return (file);
+	json_from_type(&saved_state_type, &saved, json);
 }
 
-enum err
-persist_arrivals(struct persist *p, const struct arrivals *a, struct buf *why)
-{
-	struct file *files;
-	struct table names = { 0 };
-	size_t count = 0;
-	enum err err;
+/* --- Files that follow the tables. --- */
 
-	if (p->services < 0)
-		return (ERR_OK);
-	files = xcalloc(a->check_count + 1, sizeof(*files));
-	for (; count < a->check_count; count++) {
-		files[count] = check_file(p, a->checks[count]);
-		file_set_apart(&files[count], &names);
+static void
+drop_log(struct slice id, const char *why)
+{
+	log_error(LOG_NAME, "Failed to drop a saved definition",
+	    "id=%.*s error=\"%s\"", SLICE_ARGS(id), why);
+}
+
+static void
+definition_log(struct slice id, const char *why)
+{
+	log_warn(LOG_NAME, "Failed to save a definition",
+	    "id=%.*s error=\"%s\"", SLICE_ARGS(id), why);
+}
+
+static void
+state_log(struct slice id, const char *why)
+{
+	log_warn(LOG_NAME, "Failed to save the state of a TTL check",
+	    "check=%.*s error=\"%s\"", SLICE_ARGS(id), why);
+}
+
+static void
+defaults_log(struct slice id, const char *why)
+{
+	log_error(LOG_NAME, "Failed to save the defaults of a proxy",
+	    "service=%.*s error=\"%s\"", SLICE_ARGS(id), why);
+}
+
+/* Returns the job for a file, or NULL if the file is to be left alone. That is
+ * so while a registration replaces it: the job would run afterwards, and undo a
+ * registration that takes effect only then. */
+static struct persist_job *
+job_for(struct persist *p, enum saved_kind kind, struct slice id)
+{
+	struct job_file *arriving =
+	    (struct job_file *)table_find(&p->change.files[kind], id);
+
+	if (arriving != NULL)
+		arriving->has_skipped_change = true;
+	if (arriving != NULL || p->folders[kind] < 0)
+		return (NULL);
+	return (persist_job_merged(p, kind, id));
+}
+
+static void
+drop(struct persist *p, enum saved_kind kind, struct slice id)
+{
+	struct persist_job *job = job_for(p, kind, id);
+
+	if (job == NULL)
+		return;
+	job->removes = true;
+	job->saves = false;
+	job->log = drop_log;
+}
+
+/* Returns the empty buffer for the content that a merged job saves. */
+static struct buf *
+content_of(struct persist_job *job, failure_log_fn *log)
+{
+	job->saves = true;
+	job->log = log;
+	buf_reset(&job->files[0].json);
+	return (&job->files[0].json);
+}
+
+void
+persist_state(
+    struct persist *p, const struct local_check *c, struct persist_wait *wait)
+{
+	struct persist_job *job = job_for(p, SAVED_KIND_STATE, c->row.id);
+
+	if (job == NULL) {
+		wait->done(wait->arg, PERSIST_DONE, SLICE(""));
+		return;
 	}
-	table_deinit(&names);
-	/* The service is last: if a crash comes between, loading drops the
-	 * checks, which lack their service. */
-	if (a->service != NULL)
-		files[count++] = service_file(p, a->service);
-	err = files_save(p, files, count, why);
-	free(files);
-	return (err);
-}
-
-enum err
-persist_check(struct persist *p, struct local_check *c, struct buf *why)
-{
-	struct file file;
-
-	if (p->checks < 0)
-		return (ERR_OK);
-	file = check_file(p, c);
-	return (files_save(p, &file, 1, why));
-}
-
-enum err
-persist_state(struct persist *p, const struct local_check *c, struct buf *why)
-{
-	struct file file;
-
-	if (p->states < 0)
-		return (ERR_OK);
-	file = state_file(p, c, c->type.ttl);
-	return (files_save(p, &file, 1, why));
+	state_put(c, c->type.ttl, content_of(job, NULL));
+	persist_job_await(job, wait);
 }
 
 static void
 ttl_save(struct persist *p, const struct local_check *c, struct instant now)
 {
+	struct persist_job *job = job_for(p, SAVED_KIND_STATE, c->row.id);
 	struct duration left = SECONDS(0);
-	struct buf why = { 0 };
-	struct file file;
 
 	/* Round to the nearest second, as the file has no fractions. */
 	if (agenda_has(&c->timer) && instant_before(now, c->timer.due))
 		left.ns =
 		    instant_since(c->timer.due, now).ns + SECONDS(1).ns / 2;
-	file = state_file(p, c, left);
-	if (files_save(p, &file, 1, &why) != ERR_OK)
-		log_warn(LOG_NAME, "Failed to save the state of a TTL check",
-		    "check=%.*s error=\"%s\"", SLICE_ARGS(c->row.id),
-		    buf_text(&why));
-	buf_deinit(&why);
+	if (job != NULL)
+		state_put(c, left, content_of(job, state_log));
 }
 
 void
@@ -331,11 +191,11 @@ persist_ttls(struct persist *p, struct local *l, struct instant now)
 		/* A held state that was not taken must not apply after a crash.
 		 * To delete a file costs far less than to replace it. */
 		if (c->ttl.is_held) {
-			drop_or_log(p, p->states, c->row.id);
+			drop(p, SAVED_KIND_STATE, c->row.id);
 			c->ttl.is_unsaved =
 			    !slice_is(c->check.status, "critical");
 		}
-		if (c->ttl.is_unsaved && !c->mark.is_deleted && p->states >= 0)
+		if (c->ttl.is_unsaved && !c->mark.is_deleted)
 			ttl_save(p, c, now);
 		c->ttl.is_unsaved = c->ttl.is_held = false;
 	}
@@ -343,42 +203,38 @@ persist_ttls(struct persist *p, struct local *l, struct instant now)
 }
 
 void
+persist_service_again(struct persist *p, struct local_service *s)
+{
+	struct persist_job *job = job_for(p, SAVED_KIND_SERVICE, s->row.id);
+
+	if (job != NULL)
+		service_put(s, content_of(job, definition_log));
+}
+
+void
+persist_check_again(struct persist *p, struct local_check *c)
+{
+	struct persist_job *job = job_for(p, SAVED_KIND_CHECK, c->row.id);
+
+	if (job != NULL)
+		check_put(c, content_of(job, definition_log));
+}
+
+void
 persist_defaults(struct persist *p, const struct local_service *s)
 {
 	const struct saved_defaults saved = { s->row.id, s->merge->defaults };
-	struct buf why = { 0 };
-	struct file file;
+	struct persist_job *job = job_for(p, SAVED_KIND_DEFAULTS, s->row.id);
 
-	if (p->defaults < 0)
-		return;
-	file = file_of(p->defaults, s->row.id, &saved_defaults_type, &saved);
-	/* One entry can change the files of all proxies at once. */
-	file.is_volatile = true;
-	if (files_save(p, &file, 1, &why) != ERR_OK)
-		log_error(LOG_NAME, "Failed to save the defaults of a proxy",
-		    "service=%.*s error=\"%s\"", SLICE_ARGS(s->row.id),
-		    buf_text(&why));
-	buf_deinit(&why);
+	if (job != NULL)
+		json_from_type(&saved_defaults_type, &saved,
+		    content_of(job, defaults_log));
 }
-
-enum err
-persist_drop_service(struct persist *p, struct slice id, struct buf *why)
-{
-	return (drop(p, p->services, id, false, why));
-}
-
-enum err
-persist_drop_check(struct persist *p, struct slice id, struct buf *why)
-{
-	return (drop(p, p->checks, id, false, why));
-}
-
-/* --- Effects. --- */
 
 void
 persist_drop_defaults(struct persist *p, struct slice id)
 {
-	drop_or_log(p, p->defaults, id);
+	drop(p, SAVED_KIND_DEFAULTS, id);
 }
 
 void
@@ -388,13 +244,13 @@ persist_do(struct persist *p, const struct effect *e)
 
 	switch (e->kind) {
 	case EFFECT_DROP_SERVICE:
-		drop_or_log(p, p->services, id);
+		drop(p, SAVED_KIND_SERVICE, id);
 		break;
 	case EFFECT_DROP_CHECK:
-		drop_or_log(p, p->checks, id);
+		drop(p, SAVED_KIND_CHECK, id);
 		break;
 	case EFFECT_DROP_STATE:
-		drop_or_log(p, p->states, id);
+		drop(p, SAVED_KIND_STATE, id);
 		break;
 	case EFFECT_RUN:
 	case EFFECT_CANCEL:
@@ -402,4 +258,166 @@ persist_do(struct persist *p, const struct effect *e)
 	case EFFECT_REAP:
 		break;
 	}
+}
+
+/* --- Changes of definitions. --- */
+
+/* Makes the file of a registration that takes no effect agree with the tables
+ * again. */
+static void
+file_restore(struct persist *p, const struct local *l, const struct job_file *f)
+{
+	struct local_service *s = local_service_find(l, f->row.id);
+	struct local_check *c = local_check_find(l, f->row.id);
+
+	if (f->kind == SAVED_KIND_SERVICE && s != NULL &&
+	    s->source != SOURCE_FILE)
+		persist_service_again(p, s);
+	else if (f->kind == SAVED_KIND_CHECK && c != NULL &&
+		 c->source != SOURCE_FILE && !c->is_stand_in)
+		persist_check_again(p, c);
+	else
+		drop(p, f->kind, f->row.id);
+}
+
+/* Returns whether a check is registered on its own, and its service has been
+ * removed meanwhile. */
+static bool
+has_lost_service(const struct persist_change *change)
+{
+	const struct arrivals *a = change->arrivals;
+	struct slice id;
+
+	if (a == NULL || a->service != NULL)
+		return (false);
+	id = a->checks[0]->check.service_id;
+	return (id.size > 0 && local_service_find(change->local, id) == NULL);
+}
+
+static void
+change_end(void *arg, enum persist_end end, struct slice why)
+{
+	struct persist *p = arg;
+	struct persist_change change = p->change;
+
+	p->change = (struct persist_change){ 0 };
+	if (end == PERSIST_DONE &&
+	    (change.is_outdated || has_lost_service(&change)))
+		end = PERSIST_OUTDATED;
+	for (size_t kind = 0; kind < SAVED_KIND_COUNT; kind++) {
+		for (size_t i = 0; i < change.files[kind].count; i++) {
+			const struct job_file *f =
+			    (struct job_file *)change.files[kind].rows[i];
+
+			if (end == PERSIST_OUTDATED ||
+			    (end == PERSIST_FAILED && f->has_skipped_change))
+				file_restore(p, change.local, f);
+		}
+		table_deinit(&change.files[kind]);
+	}
+	change.done(change.arg, end, why);
+}
+
+static void
+change_start(struct persist_job *job, persist_fn *done, void *arg)
+{
+	struct persist_change *change = &job->persist->change;
+
+	assert(!change->is_open);
+	change->is_open = true;
+	change->done = done;
+	change->arg = arg;
+	change->wait = (struct persist_wait){ change_end, job->persist };
+	persist_job_await(job, &change->wait);
+	persist_job_start(job);
+}
+
+/* Returns the empty buffer for a file of a registration. A sidecar may repeat
+ * the ID of a check of its service, and then replaces that check. */
+static struct buf *
+arrival_add(struct persist_job *job, enum saved_kind kind, struct slice id)
+{
+	struct table *files = &job->persist->change.files[kind];
+	struct job_file *f = (struct job_file *)table_find(files, id);
+
+	if (f == NULL) {
+		f = persist_job_add_file(job, kind, id);
+		table_insert(files, &f->row);
+	}
+	buf_reset(&f->json);
+	return (&f->json);
+}
+
+/* A service follows its checks: if a crash comes between, loading drops the
+ * checks, which lack their service. */
+static void
+arrivals_add(struct persist_job *job, const struct arrivals *a)
+{
+	for (size_t i = 0; i < a->check_count; i++)
+		check_put(a->checks[i],
+		    arrival_add(job, SAVED_KIND_CHECK, a->checks[i]->row.id));
+	if (a->service != NULL)
+		service_put(a->service,
+		    arrival_add(job, SAVED_KIND_SERVICE, a->service->row.id));
+}
+
+void
+persist_arrivals(struct persist *p, const struct local *l,
+    const struct arrivals *parts, size_t count, persist_fn *done, void *arg)
+{
+	struct persist_job *job;
+	size_t capacity = count;
+
+	if (p->folders[SAVED_KIND_SERVICE] < 0) {
+		done(arg, PERSIST_DONE, SLICE(""));
+		return;
+	}
+	for (size_t i = 0; i < count; i++)
+		capacity += parts[i].check_count;
+	job = persist_job_new(p, capacity);
+	job->saves = true;
+	for (size_t i = 0; i < count; i++)
+		arrivals_add(job, &parts[i]);
+	p->change.local = l;
+	p->change.arrivals = parts;
+	change_start(job, done, arg);
+}
+
+void
+persist_check(
+    struct persist *p, struct local_check *c, persist_fn *done, void *arg)
+{
+	struct persist_job *job;
+
+	if (p->folders[SAVED_KIND_CHECK] < 0) {
+		done(arg, PERSIST_DONE, SLICE(""));
+		return;
+	}
+	job = persist_job_new(p, 1);
+	job->saves = true;
+	check_put(
+	    c, &persist_job_add_file(job, SAVED_KIND_CHECK, c->row.id)->json);
+	change_start(job, done, arg);
+}
+
+void
+persist_remove(struct persist *p, enum saved_kind kind, struct slice id,
+    persist_fn *done, void *arg)
+{
+	struct persist_job *job;
+
+	if (p->folders[kind] < 0) {
+		done(arg, PERSIST_DONE, SLICE(""));
+		return;
+	}
+	job = persist_job_new(p, 1);
+	job->removes = job->syncs_removal = true;
+	persist_job_add_file(job, kind, id);
+	change_start(job, done, arg);
+}
+
+void
+persist_outdate(struct persist *p)
+{
+	p->change.is_outdated = p->change.is_open;
 }

@@ -59,6 +59,7 @@ damage_forget(struct damages *all, struct damage *d)
 	table_remove(&all->files[d->kind], &d->row);
 	buf_deinit(&d->id);
 	buf_deinit(&d->owner);
+	buf_deinit(&d->content);
 	free(d);
 }
 

@@ -37,6 +37,9 @@ struct damage {
 	struct buf owner; /* the ID of a check's service; empty for the node */
 	bool has_owner;
 	bool is_waiting; /* a sound check, whose service has a damaged file */
+	/* The bytes of a check's file, so that the event loop need not read it. */
+	struct buf content;
+	bool is_empty; /* the file could be read, and had no bytes */
 };
 
 struct damages {
@@ -73,8 +76,8 @@ void damages_apply(struct damages *, struct local *, struct instant now);
 /* --- persist_trace.c: what a damaged file was about. --- */
 
 /* Find IDs and owners by the names of the files, which are hashes of IDs, and
- * by what is left of the files in the folder of checks. */
-void damages_trace(struct damages *, const struct local *, int checks);
+ * by what is left of the files of checks. */
+void damages_trace(struct damages *, const struct local *);
 /* Find them by the checks that the catalog has for this node. */
 void damages_recognize(struct damages *, const struct local *,
     const struct health_check *, size_t count);

@@ -1,13 +1,17 @@
 /* Loads saved definitions at the start; see persist.h. */
+#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/xmalloc.h"
 #include "common/codec/json.h"
+#include "common/daemon/disk_queue.h"
 #include "common/log/log.h"
 #include "health_types.h"
 #include "healthd/core/defaults.h"
@@ -159,7 +163,6 @@ check_defer(struct loader *load, const char *name, const struct health_check *c)
 	damage_set_id(d, c->check_id);
 	damage_set_owner(
 	    &load->persist->damages, load->local, d, c->service_id);
-	d->is_waiting = true;
 	return (FILE_WAITS);
 }
 
@@ -229,21 +232,48 @@ state_load(
 
 /* --- Files and folders. --- */
 
-static int
-folder_of(const struct persist *p, enum saved_kind kind)
-{
-	const int folders[] = {
-		[SAVED_KIND_SERVICE] = p->services,
-		[SAVED_KIND_DEFAULTS] = p->defaults,
-		[SAVED_KIND_CHECK] = p->checks,
-		[SAVED_KIND_STATE] = p->states,
-	};
+/* What the disk says about a file. Any thread may fill it in. */
+struct reading {
+	enum saved_kind kind;
+	struct persist_name name;
+	struct arena arena;
+	bool is_gone, is_readable;
+	struct slice bytes;
+	const struct json *tree; /* or NULL, and then `why` is set */
+	bool is_outdated;	 /* its ID has a later file */
+	char why[JSON_WHY_MAX];
+};
 
-	return (folders[kind]);
+static void
+reading_parse(struct reading *r)
+{
+	struct json *tree;
+
+	if (json_parse_all(r->bytes, &r->arena, &tree, r->why) == ERR_OK)
+		r->tree = tree;
+}
+
+static void
+reading_fill(struct reading *r, const struct persist *p)
+{
+	const char *name = r->name.text;
+	int folder = p->folders[r->kind];
+	struct stat st;
+
+	r->is_readable =
+	    persist_name_read_bytes(folder, name, &r->arena, &r->bytes, r->why);
+	if (r->is_readable)
+		reading_parse(r);
+	else
+		r->is_gone =
+		    fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0 &&
+		    errno == ENOENT;
+	r->is_outdated =
+	    r->tree != NULL && persist_name_is_outdated(folder, name, r->tree);
 }
 
 static enum verdict
-file_judge(struct loader *load, enum saved_kind kind, const char *name)
+file_judge(struct loader *load, const struct reading *r)
 {
 	static load_fn *const loads[] = {
 		[SAVED_KIND_SERVICE] = service_load,
@@ -251,54 +281,73 @@ file_judge(struct loader *load, enum saved_kind kind, const char *name)
 		[SAVED_KIND_CHECK] = check_load,
 		[SAVED_KIND_STATE] = state_load,
 	};
-	int folder = folder_of(load->persist, kind);
-	const struct json *tree =
-	    persist_name_read(folder, name, &load->arena, load->why);
 
-	if (tree == NULL)
-		return (FILE_DAMAGED);
-	if (!persist_name_fits(name, tree))
+	if (r->tree == NULL)
+		return (damaged(load, r->why));
+	if (!persist_name_fits(r->name.text, r->tree))
 		return (damaged(load, "its name is not the hash of its ID"));
-	if (!persist_name_is_outdated(folder, name, tree))
-		return (loads[kind](load, name, tree));
+	if (!r->is_outdated)
+		return (loads[r->kind](load, r->name.text, r->tree));
 	log_warn(LOG_NAME,
 	    "skipped a saved definition that is not the file of its ID",
-	    "file=%s", name);
+	    "file=%s", r->name.text);
 	return (FILE_DONE);
+}
+
+static void
+damage_list(struct damages *all, const struct reading *r, enum verdict verdict)
+{
+	struct damage *d = damage_add(all, r->kind, r->name.text);
+
+	d->is_waiting = verdict == FILE_WAITS;
+	d->is_empty = r->is_readable && r->bytes.size == 0;
+	buf_reset(&d->content);
+	if (r->kind == SAVED_KIND_CHECK)
+		buf_put_slice(&d->content, r->bytes);
 }
 
 /* A damaged file is logged, listed and kept. */
 static enum verdict
-file_load(struct loader *load, enum saved_kind kind, const char *name)
+file_load(struct loader *load, const struct reading *r)
 {
 	struct damages *all = &load->persist->damages;
 	enum verdict verdict;
 
 	arena_init(&load->arena);
-	verdict = file_judge(load, kind, name);
+	verdict = file_judge(load, r);
 	arena_deinit(&load->arena);
-	if (verdict != FILE_DAMAGED)
-		return (verdict);
-	log_error(LOG_NAME, "failed decoding a saved definition",
-	    "file=%s/%s/%s error=\"%s\"", all->data_dir, saved_folders[kind],
-	    name, load->why);
-	if (kind != SAVED_KIND_DEFAULTS)
-		damage_add(all, kind, name)->is_waiting = false;
+	if (verdict == FILE_DAMAGED)
+		log_error(LOG_NAME, "failed decoding a saved definition",
+		    "file=%s/%s/%s error=\"%s\"", all->data_dir,
+		    saved_folders[r->kind], r->name.text, load->why);
+	if (verdict != FILE_DONE && r->kind != SAVED_KIND_DEFAULTS)
+		damage_list(all, r, verdict);
 	return (verdict);
+}
+
+static void
+entry_load(struct loader *load, enum saved_kind kind, const char *name)
+{
+	struct reading r = { kind };
+
+	snprintf(r.name.text, sizeof(r.name.text), "%.64s", name);
+	reading_fill(&r, load->persist);
+	file_load(load, &r);
+	arena_deinit(&r.arena);
 }
 
 /* Without the whole folder, any service might lack its checks. */
 static void
 folder_load(struct loader *load, enum saved_kind kind)
 {
-	int copy = openat(folder_of(load->persist, kind), ".",
+	int copy = openat(load->persist->folders[kind], ".",
 	    O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	DIR *dir = copy < 0 ? NULL : fdopendir(copy);
 	const struct dirent *entry;
 
 	while (dir != NULL && (errno = 0, entry = readdir(dir)) != NULL)
 		if (persist_name_is_hash(entry->d_name))
-			file_load(load, kind, entry->d_name);
+			entry_load(load, kind, entry->d_name);
 	if (dir == NULL || errno != 0)
 		fatal("cannot read %s/%s: %s", load->persist->data_dir,
 		    saved_folders[kind], strerror(errno));
@@ -320,7 +369,8 @@ states_distrust(struct loader *load)
 		struct buf output = { 0 };
 
 		if (c == NULL || c->kind != CHECK_TTL) {
-			(void)unlinkat(p->states, d->name.text, 0);
+			(void)unlinkat(
+			    p->folders[SAVED_KIND_STATE], d->name.text, 0);
 			continue;
 		}
 		buf_put_text(&output, "The saved state in ");
@@ -337,10 +387,10 @@ persist_load(struct persist *p, struct local *l, struct instant now)
 {
 	struct loader load = { .persist = p, .local = l, .now = now };
 
-	if (p->services < 0)
+	if (p->folders[SAVED_KIND_SERVICE] < 0)
 		return;
 	folder_load(&load, SAVED_KIND_SERVICE);
-	if (p->defaults >= 0)
+	if (p->folders[SAVED_KIND_DEFAULTS] >= 0)
 		folder_load(&load, SAVED_KIND_DEFAULTS);
 	folder_load(&load, SAVED_KIND_CHECK);
 }
@@ -350,40 +400,96 @@ persist_load_states(struct persist *p, struct local *l, struct instant now)
 {
 	struct loader load = { .persist = p, .local = l, .now = now };
 
-	if (p->states < 0)
+	if (p->folders[SAVED_KIND_STATE] < 0)
 		return;
 	folder_load(&load, SAVED_KIND_STATE);
-	damages_trace(&p->damages, l, p->checks);
+	damages_trace(&p->damages, l);
 	states_distrust(&load);
 }
 
 /* --- Second attempts. --- */
 
-static void
-file_retry(struct loader *load, struct damage *d)
-{
-	int folder = folder_of(load->persist, d->kind);
-	struct stat st;
-	bool is_gone =
-	    fstatat(folder, d->name.text, &st, AT_SYMLINK_NOFOLLOW) != 0 &&
-	    errno == ENOENT;
+/* The damaged files, while the thread for the disk reads them again. */
+struct retry {
+	struct persist *persist; /* lent */
+	struct local *local;	 /* lent */
+	size_t count;
+	struct reading readings[];
+};
 
-	if (is_gone || file_load(load, d->kind, d->name.text) == FILE_DONE)
-		damage_forget(&load->persist->damages, d);
+/* A file that is no longer listed has been replaced or deleted meanwhile. */
+static void
+file_retry(struct loader *load, const struct reading *r)
+{
+	struct damages *all = &load->persist->damages;
+	const struct table *files = &all->files[r->kind];
+	struct slice name = slice_of_text(r->name.text);
+
+	if (table_find(files, name) != NULL &&
+	    (r->is_gone || file_load(load, r) == FILE_DONE))
+		damage_forget(all, (struct damage *)table_find(files, name));
+}
+
+static void
+retry_run(void *arg)
+{
+	struct retry *retry = arg;
+
+	for (size_t i = 0; i < retry->count; i++)
+		reading_fill(&retry->readings[i], retry->persist);
+}
+
+static void
+retry_done(void *arg)
+{
+	struct retry *retry = arg;
+	struct loader load = { retry->persist, retry->local, instant_now() };
+
+	retry->persist->change = (struct persist_change){ 0 };
+	for (size_t i = 0; i < retry->count; i++) {
+		file_retry(&load, &retry->readings[i]);
+		arena_deinit(&retry->readings[i].arena);
+	}
+	damages_trace(&retry->persist->damages, retry->local);
+	free(retry);
 }
 
 void
-persist_retry(struct persist *p, struct local *l, struct instant now)
+persist_retry(struct persist *p, struct local *l)
 {
-	struct loader load = { .persist = p, .local = l, .now = now };
+	const struct table *files = p->damages.files;
+	struct retry *retry;
+	size_t count = 0;
 
-	for (size_t kind = 0; kind < SAVED_KIND_COUNT; kind++) {
-		const struct table *files = &p->damages.files[kind];
+	assert(!p->change.is_open);
+	for (size_t kind = 0; kind < SAVED_KIND_COUNT; kind++)
+		count += files[kind].count;
+	if (count == 0)
+		return;
+	retry = xcalloc(1, sizeof(*retry) + count * sizeof(struct reading));
+	retry->persist = p;
+	retry->local = l;
+	for (size_t kind = 0; kind < SAVED_KIND_COUNT; kind++)
+		for (size_t i = 0; i < files[kind].count; i++) {
+			const struct damage *d = (void *)files[kind].rows[i];
 
-		for (size_t i = files->count; i-- > 0;)
-			file_retry(&load, (struct damage *)files->rows[i]);
-	}
-	damages_trace(&p->damages, l, p->checks);
+			retry->readings[retry->count++] =
+			    (struct reading){ d->kind, d->name };
+		}
+	p->change.is_open = true;
+	disk_queue_add(p->disk, retry_run, retry_done, retry);
+}
+
+/* Loads a check whose service is back, from the bytes that its file had. */
+static void
+waiting_check_load(struct loader *load, const struct damage *d)
+{
+	struct reading r = { d->kind, d->name, .is_readable = true };
+
+	r.bytes = arena_copy(&r.arena, buf_slice(&d->content));
+	reading_parse(&r);
+	file_retry(load, &r);
+	arena_deinit(&r.arena);
 }
 
 bool
@@ -395,11 +501,11 @@ persist_review(struct persist *p, struct local *l, struct instant now)
 	if (!damages_are_due(&p->damages, l))
 		return (false);
 	for (size_t i = files->count; i-- > 0;) {
-		struct damage *d = (struct damage *)files->rows[i];
+		const struct damage *d = (struct damage *)files->rows[i];
 
 		if (d->is_waiting &&
 		    local_service_find(l, buf_slice(&d->owner)) != NULL)
-			file_retry(&load, d);
+			waiting_check_load(&load, d);
 	}
 	damages_apply(&p->damages, l, now);
 	return (true);

@@ -56,14 +56,12 @@ string_salvage(
 }
 
 static void
-check_salvage(
-    struct damages *all, const struct local *l, int folder, struct damage *d)
+check_salvage(struct damages *all, const struct local *l, struct damage *d)
 {
 	struct arena arena = { 0 };
-	struct slice text, id, owner;
-	char why[JSON_WHY_MAX];
+	struct slice text = buf_slice(&d->content), id, owner;
 
-	if (persist_name_read_bytes(folder, d->name.text, &arena, &text, why) &&
+	if (text.size > 0 &&
 	    string_salvage(text, "\"CheckID\":", &arena, &id) &&
 	    damage_of(all, SAVED_KIND_CHECK, id) == d) {
 		damage_set_id(d, id);
@@ -103,21 +101,13 @@ id_try(struct damages *all, const struct local *l, struct slice id,
  * its maintenance, or of a service's. An empty file is none, since Consul
  * leaves those behind. */
 static void
-maintenance_try(struct damages *all, const struct local *l, int folder,
-    struct slice id, struct slice owner)
+maintenance_try(struct damages *all, const struct local *l, struct slice id,
+    struct slice owner)
 {
-	struct slice text;
 	const struct damage *d = damage_of(all, SAVED_KIND_CHECK, id);
-	struct arena arena = { 0 };
-	char why[JSON_WHY_MAX];
 
-	if (d == NULL)
-		return;
-	if (!persist_name_read_bytes(
-		folder, d->name.text, &arena, &text, why) ||
-	    text.size > 0)
+	if (d != NULL && !d->is_empty)
 		id_try(all, l, id, owner);
-	arena_deinit(&arena);
 }
 
 /* Returns whether "service:ID" could also be a numbered check of another
@@ -135,13 +125,13 @@ is_ambiguous(const struct local *l, struct slice id)
 
 /* Try the IDs that the agent gives to checks which have none. */
 static void
-defaults_try(struct damages *all, const struct local *l, int folder,
-    const struct local_service *s)
+defaults_try(
+    struct damages *all, const struct local *l, const struct local_service *s)
 {
 	struct slice id = s->row.id;
 	struct arena arena = { 0 };
 
-	maintenance_try(all, l, folder, local_maintenance_id(s, &arena), id);
+	maintenance_try(all, l, local_maintenance_id(s, &arena), id);
 	if (!is_ambiguous(l, id))
 		id_try(all, l,
 		    arena_printf(&arena, "service:%.*s", SLICE_ARGS(id)), id);
@@ -159,7 +149,7 @@ defaults_try(struct damages *all, const struct local *l, int folder,
 }
 
 void
-damages_trace(struct damages *all, const struct local *l, int checks)
+damages_trace(struct damages *all, const struct local *l)
 {
 	const struct table *files = &all->files[SAVED_KIND_CHECK];
 
@@ -170,9 +160,9 @@ damages_trace(struct damages *all, const struct local *l, int checks)
 		struct damage *d = (struct damage *)files->rows[i];
 
 		if (!d->has_owner)
-			check_salvage(all, l, checks, d);
+			check_salvage(all, l, d);
 	}
-	maintenance_try(all, l, checks, SLICE(NODE_MAINTENANCE_ID), SLICE(""));
+	maintenance_try(all, l, SLICE(NODE_MAINTENANCE_ID), SLICE(""));
 	for (size_t i = 0; files->count > 0 && i < l->services.count; i++)
-		defaults_try(all, l, checks, (void *)l->services.rows[i]);
+		defaults_try(all, l, (void *)l->services.rows[i]);
 }

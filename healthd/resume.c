@@ -1,11 +1,14 @@
 /* The planned end, and the start after it; see resume.h. */
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/file.h"
+#include "common/base/xmalloc.h"
+#include "common/daemon/disk_queue.h"
 #include "common/daemon/signals.h"
 #include "common/log/log.h"
 #include "common/model/restart.h"
@@ -24,55 +27,92 @@
 #define RESERVE_STEP_BYTES  16384
 #define RESERVE_RETRY	    SECONDS(10)
 
+static int
+folder_of(const struct healthd *h)
+{
+	return (h->persist.folders[SAVED_KIND_STATE]);
+}
+
 /* --- The reserve. --- */
 
-static int
-reserve_open(const struct healthd *h, int flags)
+/* Work on the reserve, in the thread for the disk. */
+struct reserve_job {
+	struct resume *resume; /* lent; only for the event loop */
+	int folder;	       /* lent */
+	size_t size;	       /* to which the reserve is to grow */
+	int error;
+};
+
+static void
+reserve_job_start(
+    struct healthd *h, size_t size, void (*run)(void *), void (*done)(void *))
 {
-	return (openat(h->persist.states, RESERVE_NAME,
+	struct reserve_job *job = xmalloc(sizeof(*job));
+
+	*job = (struct reserve_job){ &h->resume, folder_of(h), size };
+	disk_queue_add(h->daemon->disk, run, done, job);
+}
+
+static int
+reserve_open(int folder, int flags)
+{
+	return (openat(folder, RESERVE_NAME,
 	    O_WRONLY | O_NOFOLLOW | O_CLOEXEC | flags, 0600));
 }
 
-static bool
-reserve_grow(const struct healthd *h, size_t size)
+static void
+reserve_grow(void *arg)
 {
 	static const uint8_t zeros[RESERVE_STEP_BYTES];
-	int fd = reserve_open(h, O_CREAT | O_APPEND);
-	struct stat st;
-	bool is_ok;
+	struct reserve_job *job = arg;
+	int fd = reserve_open(job->folder, O_CREAT | O_APPEND);
+	struct stat st = { 0 };
+	bool is_ok = fd >= 0 && fstat(fd, &st) == 0;
 
-	if (fd < 0)
-		return (false);
-	is_ok = fstat(fd, &st) == 0;
-	for (; is_ok && (size_t)st.st_size < size; st.st_size += sizeof(zeros))
+	for (; is_ok && (size_t)st.st_size < job->size;
+	     st.st_size += sizeof(zeros))
 		is_ok =
 		    file_write_open(fd, (struct slice){ zeros, sizeof(zeros) });
-	close(fd);
-	return (is_ok);
+	job->error = is_ok ? 0 : errno;
+	job->size = (size_t)st.st_size;
+	if (fd >= 0)
+		close(fd);
 }
 
 /* A failure is not logged: it matters only if resume_save() fails too. */
+static void
+on_reserve_grown(void *arg)
+{
+	struct reserve_job *job = arg;
+	struct resume *r = job->resume;
+
+	r->is_reserve_growing = false;
+	if (job->error == 0)
+		r->reserve_size = job->size;
+	else
+		r->reserve_retry = instant_add(instant_now(), RESERVE_RETRY);
+	free(job);
+}
+
 void
 resume_reserve(struct healthd *h, struct instant now)
 {
 	struct resume *r = &h->resume;
 	size_t size = h->local.checks.count * RESERVE_CHECK_BYTES;
 
-	if (h->persist.states < 0 || !r->gate.is_open ||
+	if (folder_of(h) < 0 || !r->gate.is_open || r->is_reserve_growing ||
 	    size <= r->reserve_size || instant_before(now, r->reserve_retry))
 		return;
-	if (reserve_grow(h, size))
-		r->reserve_size = size;
-	else
-		r->reserve_retry = instant_add(now, RESERVE_RETRY);
+	r->is_reserve_growing = true;
+	reserve_job_start(h, size, reserve_grow, on_reserve_grown);
 }
 
 /* Overwrite the start of the reserve, and make it the replacement's file. The
  * rest stays, so that the room is still there for the next restart. */
 static bool
-reserve_use(const struct healthd *h, struct slice content)
+reserve_use(int folder, struct slice content)
 {
-	int folder = h->persist.states, fd = reserve_open(h, 0);
+	int fd = reserve_open(folder, 0);
 	bool is_written = fd >= 0 && file_write_open(fd, content);
 
 	if (fd >= 0)
@@ -83,20 +123,29 @@ reserve_use(const struct healthd *h, struct slice content)
 
 /* Remove the predecessor's file. If it was the reserve, it is so again. */
 static void
-reserve_regain(const struct healthd *h)
+reserve_regain(void *arg)
 {
-	int folder = h->persist.states, fd;
+	struct reserve_job *job = arg;
+	int folder = job->folder, fd;
 
-	if (folder < 0)
-		return;
-	if ((fd = reserve_open(h, 0)) >= 0)
+	if ((fd = reserve_open(folder, 0)) >= 0)
 		close(fd);
 	else if (renameat(folder, FILE_NAME, folder, RESERVE_NAME) == 0)
 		return;
 	else if (errno != ENOENT)
-		log_warn("agent", "Failed to rename checks/state/" FILE_NAME,
-		    "error=\"%s\"", strerror(errno));
+		job->error = errno;
 	(void)unlinkat(folder, FILE_NAME, 0);
+}
+
+static void
+on_reserve_regained(void *arg)
+{
+	struct reserve_job *job = arg;
+
+	if (job->error != 0)
+		log_warn("agent", "Failed to rename checks/state/" FILE_NAME,
+		    "error=\"%s\"", strerror(job->error));
+	free(job);
 }
 
 /* --- The end. --- */
@@ -116,10 +165,17 @@ on_restart_signal(struct ev_loop *loop UNUSED, ev_signal *w, int events UNUSED)
 enum drain_state
 resume_drain(struct daemon *d)
 {
-	const struct healthd *h = d->state;
+	struct healthd *h = d->state;
+	struct resume *r = &h->resume;
+	struct instant now = instant_now();
 
+	if (h->persist.change.is_open || h->persist.started_count > 0) {
+		r->files_awaited = now;
+		return (DRAIN_FINISHING);
+	}
 	if ((h->waiters != NULL || h->sync.pushes > 0) &&
-	    daemon_drained_for(d).ns < CATALOG_WAIT.ns)
+	    (daemon_drained_for(d).ns < CATALOG_WAIT.ns ||
+		instant_since(now, r->files_awaited).ns < CATALOG_WAIT.ns))
 		return (DRAIN_FINISHING);
 	return (DRAIN_DONE);
 }
@@ -179,40 +235,54 @@ checks_put(const struct healthd *h, bool has_texts, struct buf *out)
 	arena_deinit(&arena);
 }
 
+/* The file for the replacement, while the thread for the disk writes it. */
+struct last_save {
+	int folder; /* lent */
+	struct buf whole, without_texts;
+	int error, reserve_error; /* both are set if the file is not written */
+};
+
 /* If the outputs of the checks do not fit, their statuses still do. */
-static bool
-save_to_reserve(const struct healthd *h, struct buf *bytes)
+static void
+last_save_run(void *arg)
 {
-	if (reserve_use(h, buf_slice(bytes)))
-		return (true);
-	checks_put(h, false, bytes);
-	return (reserve_use(h, buf_slice(bytes)));
+	struct last_save *s = arg;
+	struct file_update update = { s->folder, FILE_NAME, DRAFT_REUSED, 0600,
+		.is_volatile = true };
+
+	if (file_replace(&update, buf_slice(&s->whole)))
+		return;
+	s->error = errno;
+	file_discard(&update);
+	if (!reserve_use(s->folder, buf_slice(&s->whole)) &&
+	    !reserve_use(s->folder, buf_slice(&s->without_texts)))
+		s->reserve_error = errno;
 }
 
-/* While the gate is closed, the predecessor's file is still the latest. */
+/* While the gate is closed, the predecessor's file is still the latest. The
+ * event loop has ended, so this waits for the result, but not beyond the time
+ * of the drain. */
 void
 resume_save(struct daemon *d)
 {
-	const struct healthd *h = d->state;
-	struct file_update update = { h->persist.states, FILE_NAME,
-		DRAFT_REUSED, 0600, .is_volatile = true };
-	struct buf bytes = { 0 };
+	static struct last_save save; /* the thread may use it until the exit */
+	struct healthd *h = d->state;
+	struct duration patience;
 
-	if (h->persist.states < 0 || !daemon_is_draining(d) ||
+	persist_flush_all(&h->persist);
+	if (folder_of(h) < 0 || !daemon_is_draining(d) ||
 	    !h->resume.gate.is_open || h->local.checks.count == 0)
 		return;
-	checks_put(h, true, &bytes);
-	if (!file_replace(&update, buf_slice(&bytes))) {
-		int error = errno;
-
-		file_discard(&update);
-		if (!save_to_reserve(h, &bytes))
-			log_warn("agent",
-			    "Failed to write checks/state/" FILE_NAME,
-			    "error=\"%s\" reserve_error=\"%s\"",
-			    strerror(error), strerror(errno));
-	}
-	buf_deinit(&bytes);
+	save.folder = folder_of(h);
+	checks_put(h, true, &save.whole);
+	checks_put(h, false, &save.without_texts);
+	disk_queue_add(d->disk, last_save_run, NULL, &save);
+	patience.ns = DRAIN_MAX.ns - daemon_drained_for(d).ns;
+	if (patience.ns > 0 && disk_queue_flush(d->disk, patience) &&
+	    save.reserve_error != 0)
+		log_warn("agent", "Failed to write checks/state/" FILE_NAME,
+		    "error=\"%s\" reserve_error=\"%s\"", strerror(save.error),
+		    strerror(save.reserve_error));
 }
 
 /* --- The start. --- */
@@ -253,9 +323,9 @@ resume_open(struct healthd *h)
 void
 resume_load(struct healthd *h)
 {
-	int fd = h->persist.states < 0 ? -1
-				       : openat(h->persist.states, FILE_NAME,
-					     O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	int fd = folder_of(h) < 0 ? -1
+				  : openat(folder_of(h), FILE_NAME,
+					O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 
 	if (fd < 0) {
 		if (!h->local.has_held_ttls)
@@ -274,7 +344,8 @@ resume_end(struct healthd *h)
 {
 	if (h->resume.gate.is_open)
 		return;
-	reserve_regain(h);
+	if (folder_of(h) >= 0)
+		reserve_job_start(h, 0, reserve_regain, on_reserve_regained);
 	buf_deinit(&h->resume.saved);
 	gate_open(&h->resume.gate, h->daemon);
 }

@@ -31,6 +31,9 @@ struct resume {
 	/* When that signal came, and when its grace ends; else zero. */
 	struct instant restart_begun;
 	struct wall restart_limit;
+	/* When a drain has last waited for files; else zero. */
+	struct instant files_awaited;
+	bool is_reserve_growing;
 	size_t reserve_size; /* the reserve has at least so many bytes */
 	struct instant reserve_retry; /* after a failure; else zero */
 };
@@ -44,6 +47,7 @@ void resume_ask(struct healthd *);
 /* catalogd says that healthd alone was restarted. */
 void resume_take(struct healthd *);
 bool resume_intercept(struct daemon *, struct call *, const void *request);
+/* A stop finishes the changes that wait for the disk, and answers them. */
 enum drain_state resume_drain(struct daemon *);
 /* Let the reserve grow with the number of checks. Call it in each turn. */
 void resume_reserve(struct healthd *, struct instant now);

@@ -16,6 +16,7 @@
 
 #include <ev.h>
 
+#include "change_queue.h"
 #include "common/ipc/ipc.h"
 #include "health_types.h"
 #include "healthd/core/recent.h"
@@ -23,6 +24,14 @@
 #include "parked.h"
 
 struct healthd;
+
+/* How a move depends on the disk at present. */
+enum move_wait {
+	MOVE_WAIT_NONE,
+	MOVE_WAIT_TURN,	 /* the next instance is chosen after earlier changes */
+	MOVE_WAIT_FILES, /* the files of `id` are to be saved or deleted */
+	MOVE_WAIT_LATE,	 /* that takes long, so heartbeats go to the leader */
+};
 
 /* Instances move one at a time, in passes over all of them. */
 struct shared_move {
@@ -38,6 +47,16 @@ struct shared_move {
 	bool is_due;	   /* another pass is to begin */
 	ev_timer again;	   /* makes it due */
 	struct parked_calls parked; /* calls about `id` */
+	uint64_t
+	    departures; /* counts the services that the cluster has taken */
+	enum move_wait wait;
+	struct queued_change queued;
+	ev_timer patience; /* with the files */
+	/* The instance that is being taken back, until its copy is saved. */
+	struct shared_instance returning; /* in the arena */
+	struct arena arena;
+	struct arrivals copy;
+	bool is_copy_stale; /* the cluster may have newer statuses */
 };
 
 struct shared {
@@ -53,15 +72,9 @@ struct shared {
 };
 
 /* --- shared_calls.c --- */
-/* Carries out a change in the agent's own table, and answers the call. `seen`
- * is that table, or an empty one if the caller must not find its entry. */
-typedef void own_change_fn(
-    struct healthd *, struct local *seen, struct call *, const void *request);
-/* Send a change of a service or check to the cluster if it belongs there, and
- * otherwise pass it to `own`. If its service moves meanwhile, `again` gets the
- * call anew. */
-void shared_change(struct healthd *, struct call *, const void *request,
-    own_change_fn *own, call_fn *again);
+/* Takes a change of a service, a check or maintenance mode. It goes to the
+ * cluster if it belongs there, and otherwise to own_change.h. */
+call_fn on_change;
 
 /* --- shared_read.c --- */
 /* The shared instances in the answer to a request, and what they leave of the
@@ -93,6 +106,12 @@ void shared_move_turn(struct healthd *);
  * then gets the call again after the move. */
 bool shared_move_parks(
     struct healthd *, struct call *, const void *request, call_fn *);
+/* Returns whether a call is a heartbeat that must go to the leader, because the
+ * move of its instance waits for the disk. */
+bool shared_move_diverts(
+    const struct healthd *, struct call *, const void *request);
+/* Remove a service from the agent's table, because the cluster has it now. */
+void shared_move_depart(struct healthd *, struct local_service *);
 call_fn on_sharing; /* Edge.Sharing */
 
 /* --- shared_runs.c --- */

@@ -97,26 +97,33 @@ change_route(struct change *c)
 			  c->call->method == METHOD_Agent_DeregisterService &&
 			  local_service_find(&c->healthd->local, c->subject.id)
 			      ->has_shared_copy;
-	if (c->claim == CLAIM_OWN && !c->replaces_own)
+	if (c->claim == CLAIM_OWN && !c->replaces_own &&
+	    !shared_move_diverts(c->healthd, c->call, c->request))
 		change_keep(c);
 	else
 		senders[c->call->method](c);
 }
 
 void
-shared_change(struct healthd *h, struct call *call, const void *request,
-    own_change_fn *own, call_fn *again)
+on_change(struct daemon *d, struct call *call, const void *request)
 {
-	const struct subject subject = subject_of(h, call, request);
+	struct healthd *h = d->state;
+	bool is_of_node = call->method == METHOD_Agent_NodeMaintenance;
 	struct change *c;
 
-	if (h->shared.mode == SHARING_OFF || subject.id.size == 0) {
-		own(h, &h->local, call, request);
+	if (!is_of_node && shared_move_parks(h, call, request, on_change))
+		return;
+	c = arena_alloc(&call->arena, sizeof(*c));
+	*c = (struct change){ h, call, request };
+	if (!is_of_node)
+		c->subject = subject_of(h, call, request);
+	c->may_be_shared =
+	    h->shared.mode != SHARING_OFF && c->subject.id.size > 0;
+	if (!c->may_be_shared) {
+		change_keep(c);
 		return;
 	}
-	c = arena_alloc(&call->arena, sizeof(*c));
-	*c = (struct change){ h, call, request, own, again, subject,
-		.caller = caller_of(h, subject.sender, &call->arena) };
+	c->caller = caller_of(h, c->subject.sender, &call->arena);
 	if (call->method == METHOD_Agent_RegisterService)
 		change_register(c);
 	else

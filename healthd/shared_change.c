@@ -2,13 +2,14 @@
 #include "common/ipc/mark.h"
 #include "common/ipc/status.h"
 #include "common/model/errors.h"
-#include "shared_change.h"
+#include "own_change.h"
 
 /* catalogd holds a request for 7 s while there is no leader. */
 #define CHANGE_DEADLINE SECONDS(10)
 #define CHANGE_TRIES	3
 
 #define STATUS_CONFLICT 409
+#define STATUS_TOO_MANY 429
 
 /* --- The agent's own table. --- */
 
@@ -52,11 +53,11 @@ change_restarts(struct change *c)
 {
 	struct healthd *h = c->healthd;
 
-	if (shared_move_parks(h, c->call, c->request, c->again))
+	if (shared_move_parks(h, c->call, c->request, on_change))
 		return (true);
 	if (!has_entry(c->claim) || has_entry(claim_now(c).kind))
 		return (false);
-	c->again(h->daemon, c->call, c->request);
+	on_change(h->daemon, c->call, c->request);
 	return (true);
 }
 
@@ -75,23 +76,82 @@ registration_refuse(struct change *c)
 			SLICE_ARGS(c->subject.id)));
 }
 
-/* A caller that is barred from an entry gets the answer of an agent that has
- * nothing. */
-void
-change_keep(struct change *c)
+/* Refuses a change that finds the queue full, and otherwise calls `begin` in
+ * its turn. */
+static void
+change_enqueue(struct change *c, void (*begin)(void *))
 {
 	struct healthd *h = c->healthd;
-	struct local nothing = { .config = h->local.config };
+	struct call *call = c->call;
 
-	/* The check may have been all that kept its service here. */
-	if (c->call->method == METHOD_Agent_DeregisterCheck)
-		h->shared.move.is_due = true;
-	if (claim_now(c).kind != CLAIM_BARRED)
-		c->own(h, &h->local, c->call, c->request);
+	if (!change_queue_has_room(&h->changes, call->body.size)) {
+		call_fail_status(call, STATUS_TOO_MANY,
+		    arena_printf(&call->arena,
+			"%sToo many changes of services and checks wait for "
+			"the disk of the data directory (CHANGES_WAITING_MAX "
+			"is %d, CHANGES_WAITING_BYTES_MAX is %d)",
+			c->has_taken_effect ? "The change has taken effect, "
+					      "but is not saved. "
+					    : "",
+			CHANGES_WAITING_MAX, CHANGES_WAITING_BYTES_MAX));
+		return;
+	}
+	c->departures = h->shared.move.departures;
+	c->queued = (struct queued_change){ begin, c, call->body.size };
+	change_queue_add(h, &c->queued);
+}
+
+/* A caller that is barred from an entry gets the answer of an agent that has
+ * nothing. */
+static bool
+is_barred(const struct change *c)
+{
+	return (c->may_be_shared && claim_now(c).kind == CLAIM_BARRED);
+}
+
+/* Returns true if the call has been started again, because its entry has begun
+ * to move while the call was queued. An entry that was merely deregistered is
+ * no reason, since the call would lose its place. */
+static bool
+follows_move(struct change *c)
+{
+	struct healthd *h = c->healthd;
+
+	if (c->subject.id.size == 0)
+		return (false);
+	if (c->departures == h->shared.move.departures)
+		return (shared_move_parks(h, c->call, c->request, on_change));
+	return (change_restarts(c));
+}
+
+static void
+keep_begin(void *arg)
+{
+	struct change *c = arg;
+	struct local *own = &c->healthd->local;
+	struct local nothing = { .config = own->config };
+	const struct own_steps *steps = &own_steps[c->call->method];
+
+	if (follows_move(c))
+		return;
+	if (!is_barred(c))
+		steps->in_turn(c, own);
 	else if (c->call->method == METHOD_Agent_RegisterService)
 		registration_refuse(c);
 	else
-		c->own(h, &nothing, c->call, c->request);
+		steps->in_turn(c, &nothing);
+}
+
+void
+change_keep(struct change *c)
+{
+	struct local *own = &c->healthd->local;
+	struct local nothing = { .config = own->config };
+	const struct own_steps *steps = &own_steps[c->call->method];
+
+	if (steps->at_once == NULL ||
+	    steps->at_once(c, is_barred(c) ? &nothing : own))
+		change_enqueue(c, keep_begin);
 }
 
 /* --- Asking the leader. --- */
@@ -171,25 +231,39 @@ ids_note(struct change *c)
 }
 
 static void
-change_finish(struct change *c)
+on_replaced_removed(void *arg, enum persist_end end, struct slice why)
 {
+	struct change *c = arg;
 	struct healthd *h = c->healthd;
 	struct local_service *own =
 	    local_service_find(&h->local, c->subject.id);
-	struct buf why = { 0 };
 
-	if (!c->replaces_own || own == NULL) {
-		call_answer(c->call, &empty_type, &(struct empty){});
-	} else if (persist_drop_service(&h->persist, own->row.id, &why) !=
-		   ERR_OK) {
-		call_fail_text(c->call, buf_slice(&why));
-	} else {
-		own->is_handed_over =
-		    c->call->method == METHOD_Agent_RegisterService;
+	if (!own_change_is_saved(c, end, why))
+		return;
+	if (own != NULL && c->call->method == METHOD_Agent_RegisterService)
+		shared_move_depart(h, own);
+	else if (own != NULL)
 		local_deregister_service(&h->local, own->row.id);
-		call_wait(h, c->call);
-	}
-	buf_deinit(&why);
+	own_change_answer(c);
+}
+
+static void
+replaced_remove(void *arg)
+{
+	struct change *c = arg;
+
+	persist_remove(&c->healthd->persist, SAVED_KIND_SERVICE, c->subject.id,
+	    on_replaced_removed, c);
+}
+
+static void
+change_finish(struct change *c)
+{
+	if (c->replaces_own &&
+	    local_service_find(&c->healthd->local, c->subject.id) != NULL)
+		change_enqueue(c, replaced_remove);
+	else
+		call_answer(c->call, &empty_type, &(struct empty){});
 }
 
 /* Returns whether a call goes on with the agent's entry after the leader has

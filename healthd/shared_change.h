@@ -1,6 +1,6 @@
 /*
- * A call of the API that changes a service or a check at a server, on its way
- * to the leader or to the agent's own table.
+ * A call of the API that changes a service or a check, on its way to the leader
+ * or to the agent's own table.
  * shared_calls.c and shared_register.c choose the way.
  *
  * An ID may name a shared instance and an entry of the agent's own table.
@@ -22,9 +22,8 @@ struct change {
 	struct healthd *healthd; /* lent */
 	struct call *call;
 	const void *request;
-	own_change_fn *own;
-	call_fn *again;
-	struct subject subject;
+	struct subject subject; /* zero for the maintenance of the node */
+	bool may_be_shared;	/* if not, claims do not matter */
 	/* The claim that counts, now that the token's rights are known. */
 	enum claim_kind claim;
 	bool may_write_own; /* the token may write the entry of that claim */
@@ -33,6 +32,12 @@ struct change {
 	enum method method; /* these two are the request to the leader */
 	struct slice body;
 	unsigned tries;
+	/* The rest is for the agent's own table. */
+	const struct shared_list *copy; /* that it replaces, or NULL */
+	bool has_taken_effect;		/* before its turn */
+	uint64_t departures; /* of struct shared_move, when it was queued */
+	struct queued_change queued;
+	struct persist_wait wait;
 };
 
 /* Find the caller's claim. Returns false if it has answered the call with a
@@ -52,5 +57,7 @@ bool change_restarts(struct change *);
 /* --- shared_register.c --- */
 /* Decide whether a new instance is shared, and register it. */
 void change_register(struct change *);
+/* Like local_arrive(), for a service that replaces the shared `copy`. */
+void change_replace_copy(struct change *, struct arrivals *);
 
 #endif

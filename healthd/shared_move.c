@@ -11,6 +11,9 @@
  * twice meanwhile, pushes wait for up to MOVE_DEADLINE from when catalogd first
  * says that services are shared. During the move the instance's
  * pushes and the API's changes to it wait.
+ *
+ * While a move waits for its files, the catalog has the instance as a shared
+ * one. If the disk hangs, its heartbeats therefore go to the leader.
  */
 #include "common/config/own_host.h"
 #include "common/log/log.h"
@@ -20,9 +23,10 @@
 #include "healthd/core/shareable.h"
 #include "shared_caller.h"
 
-#define MOVE_DEADLINE SECONDS(10)
-#define AGAIN_PAUSE_S 1.0 /* between passes, while there is work left */
-#define STUCK_PAUSE_S 10.0
+#define MOVE_DEADLINE	SECONDS(10)
+#define AGAIN_PAUSE_S	1.0 /* between passes, while there is work left */
+#define STUCK_PAUSE_S	10.0
+#define DISK_PATIENCE_S 0.5 /* heartbeats wait so long for the files */
 
 static void
 ask(struct healthd *h, enum method method, const void *request, answer_fn *done)
@@ -34,18 +38,41 @@ ask(struct healthd *h, enum method method, const void *request, answer_fn *done)
 
 /* --- One move. --- */
 
+/* Hold back the pushes of the moving instance, in place of any earlier delay. */
+static void
+pushes_defer(struct healthd *h, struct instant until)
+{
+	struct local *l = &h->local;
+	struct slice id = buf_slice(&h->shared.move.id);
+	struct row *held = table_find(&l->deferred_services, id);
+
+	if (held != NULL)
+		deferral_end(l, (struct deferral *)held);
+	deferral_begin(l, &l->deferred_services, id, until);
+}
+
 static void
 move_begin(struct healthd *h, struct slice id)
 {
-	struct local *l = &h->local;
-	struct row *held = table_find(&l->deferred_services, id);
-
-	if (held != NULL) /* it may end before this move does */
-		deferral_end(l, (struct deferral *)held);
 	buf_reset(&h->shared.move.id);
 	buf_put_slice(&h->shared.move.id, id);
-	deferral_begin(l, &l->deferred_services, id,
-	    instant_add(instant_now(), MOVE_DEADLINE));
+	pushes_defer(h, instant_add(instant_now(), MOVE_DEADLINE));
+}
+
+/* Pass on the parked calls. Those that must still wait are parked again. */
+static void
+parked_release(struct healthd *h)
+{
+	struct parked_calls *all = &h->shared.move.parked;
+	const struct parked *last = TAILQ_LAST(all, parked_calls);
+	bool has_more = true;
+	struct parked *p;
+
+	while (has_more && (p = TAILQ_FIRST(all)) != NULL) {
+		has_more = p != last;
+		parked_remove(p);
+		p->handler(h->daemon, p->call, p->request);
+	}
 }
 
 static void
@@ -54,15 +81,13 @@ move_end(struct healthd *h)
 	struct shared_move *m = &h->shared.move;
 	struct row *deferral =
 	    table_find(&h->local.deferred_services, buf_slice(&m->id));
-	struct parked *p;
 
 	m->is_open = false;
+	m->returning = (struct shared_instance){ 0 };
+	arena_reset(&m->arena);
 	if (deferral != NULL)
 		deferral_end(&h->local, (struct deferral *)deferral);
-	while ((p = TAILQ_FIRST(&m->parked)) != NULL) {
-		parked_remove(p);
-		p->handler(h->daemon, p->call, p->request);
-	}
+	parked_release(h);
 }
 
 static void
@@ -79,21 +104,90 @@ move_fail(struct healthd *h, struct slice why)
 	    SLICE_ARGS(error_cause(why)));
 }
 
-static void
-own_copy_drop(struct healthd *h)
-{
-	struct slice id = buf_slice(&h->shared.move.id);
-	struct local_service *own = local_service_find(&h->local, id);
-	struct buf why = { 0 };
+/* --- The files of a move. --- */
 
-	if (persist_drop_service(&h->persist, id, &why) != ERR_OK) {
-		move_fail(h, buf_slice(&why));
-	} else if (own != NULL) {
-		own->is_handed_over = true;
-		local_deregister_service(&h->local, id);
-	}
-	buf_deinit(&why);
+/* Note that the copy of a returning instance must not be used. */
+static void
+copy_outdate(struct healthd *h)
+{
+	struct shared_move *m = &h->shared.move;
+
+	m->is_copy_stale = true;
+	if (m->copy.service != NULL)
+		persist_outdate(&h->persist);
 }
+
+/* This runs after DISK_PATIENCE_S, and then after each MOVE_DEADLINE. */
+static void
+on_patience(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
+{
+	struct healthd *h = w->data;
+
+	if (h->shared.move.wait == MOVE_WAIT_LATE) {
+		copy_outdate(h);
+		return;
+	}
+	h->shared.move.wait = MOVE_WAIT_LATE;
+	pushes_defer(h, INSTANT_NEVER);
+	parked_release(h);
+}
+
+/* Call `begin` in its turn, which changes the files of the moving instance. */
+static void
+files_await(struct healthd *h, void (*begin)(void *))
+{
+	struct shared_move *m = &h->shared.move;
+
+	m->is_open = true;
+	m->wait = MOVE_WAIT_FILES;
+	ev_timer_set(
+	    &m->patience, DISK_PATIENCE_S, duration_seconds(MOVE_DEADLINE));
+	ev_timer_start(h->daemon->loop, &m->patience);
+	m->queued = (struct queued_change){ begin, h };
+	change_queue_add(h, &m->queued);
+}
+
+static void
+files_wait_end(struct healthd *h)
+{
+	h->shared.move.wait = MOVE_WAIT_NONE;
+	ev_timer_stop(h->daemon->loop, &h->shared.move.patience);
+}
+
+void
+shared_move_depart(struct healthd *h, struct local_service *own)
+{
+	h->shared.move.departures++;
+	own->is_handed_over = true;
+	local_deregister_service(&h->local, own->row.id);
+}
+
+static void
+on_own_copy_dropped(void *arg, enum persist_end end, struct slice why)
+{
+	struct healthd *h = arg;
+	struct local_service *own =
+	    local_service_find(&h->local, buf_slice(&h->shared.move.id));
+
+	files_wait_end(h);
+	if (end == PERSIST_FAILED)
+		move_fail(h, why);
+	else if (own != NULL)
+		shared_move_depart(h, own);
+	move_end(h);
+}
+
+/* Remove the agent's copy of an instance, and end the move. */
+static void
+own_copy_drop(void *arg)
+{
+	struct healthd *h = arg;
+
+	persist_remove(&h->persist, SAVED_KIND_SERVICE,
+	    buf_slice(&h->shared.move.id), on_own_copy_dropped, h);
+}
+
+/* --- Answers and calls during a move. --- */
 
 static bool
 is_done(const struct answer *answer)
@@ -113,24 +207,49 @@ static struct slice
 service_of(const struct healthd *h, struct call *call, const void *request)
 {
 	const struct subject subject = subject_of(h, call, request);
+	const struct shared_instance *returning = &h->shared.move.returning;
 	const struct local_check *c;
 
 	if (!subject.is_check)
 		return (subject.id);
-	c = local_check_find(&h->local, subject.id);
-	return (c != NULL ? c->check.service_id : SLICE(""));
+	if ((c = local_check_find(&h->local, subject.id)) != NULL)
+		return (c->check.service_id);
+	for (size_t i = 0; i < returning->checks.count; i++)
+		if (slice_equal(
+			returning->checks.items[i].check.check_id, subject.id))
+			return (returning->id);
+	return (SLICE(""));
+}
+
+static bool
+is_about_move(const struct healthd *h, struct call *call, const void *request)
+{
+	const struct shared_move *m = &h->shared.move;
+
+	return (m->is_open && m->id.size > 0 &&
+		slice_equal(service_of(h, call, request), buf_slice(&m->id)));
+}
+
+bool
+shared_move_diverts(
+    const struct healthd *h, struct call *call, const void *request)
+{
+	return (h->shared.move.wait == MOVE_WAIT_LATE &&
+		call->method == METHOD_Agent_UpdateCheck &&
+		is_about_move(h, call, request));
 }
 
 bool
 shared_move_parks(
     struct healthd *h, struct call *call, const void *request, call_fn *handler)
 {
-	struct shared_move *m = &h->shared.move;
-
-	if (!m->is_open || m->id.size == 0 ||
-	    !slice_equal(service_of(h, call, request), buf_slice(&m->id)))
+	if (!is_about_move(h, call, request))
 		return (false);
-	parked_add(&m->parked, call, request, handler);
+	if (shared_move_diverts(h, call, request)) {
+		copy_outdate(h);
+		return (false);
+	}
+	parked_add(&h->shared.move.parked, call, request, handler);
 	return (true);
 }
 
@@ -210,10 +329,11 @@ on_adopted(void *arg, const struct answer *answer)
 	if (is_done(answer)) {
 		log_info("agent", "Service belongs to the cluster now",
 		    "service=%s", buf_text(&h->shared.move.id));
-		own_copy_drop(h);
-	} else if (answer->err != ERR_OK) {
-		move_fail(h, answer->text);
+		files_await(h, own_copy_drop);
+		return;
 	}
+	if (answer->err != ERR_OK)
+		move_fail(h, answer->text);
 	move_end(h);
 }
 
@@ -246,15 +366,8 @@ hand_over(struct healthd *h, struct local_service *s, bool is_own_address)
 static void
 service_pin(struct healthd *h, struct local_service *s)
 {
-	struct buf why = { 0 };
-
 	s->choice = SHARE_NEVER;
-	if (persist_arrivals(&h->persist, &(struct arrivals){ .service = s },
-		&why) != ERR_OK)
-		log_warn("agent", "Failed to save that a service stays here",
-		    "service=%.*s error=\"%s\"", SLICE_ARGS(s->row.id),
-		    buf_text(&why));
-	buf_deinit(&why);
+	persist_service_again(&h->persist, s);
 }
 
 /* A reload may have changed the service meanwhile. */
@@ -325,11 +438,15 @@ copy_remove(struct healthd *h, const struct local_service *s)
 /* The table may change between two moves. That makes another pass due, which
  * finds the rows that this one has skipped. */
 static void
-hand_over_next(struct healthd *h)
+hand_over_next(void *arg)
 {
+	struct healthd *h = arg;
 	struct shared_move *m = &h->shared.move;
 	const struct local *l = &h->local;
 
+	m->wait = MOVE_WAIT_NONE;
+	if (!m->is_in_pass) /* the mode has changed meanwhile */
+		return;
 	while (m->at < l->services.count) {
 		const struct local_service *s =
 		    (void *)l->services.rows[m->at++];
@@ -362,8 +479,10 @@ on_released(void *arg, const struct answer *answer)
 		    "service=%s", buf_text(&h->shared.move.id));
 	else if (answer->err != ERR_OK)
 		move_fail(h, answer->text);
-	else if (h->shared.move.has_arrived)
-		own_copy_drop(h);
+	else if (h->shared.move.has_arrived) {
+		files_await(h, own_copy_drop);
+		return;
+	}
 	move_end(h);
 }
 
@@ -399,28 +518,50 @@ conflicts_check(
 	return (ERR_OK);
 }
 
+static void
+release_ask(struct healthd *h)
+{
+	const struct shared_request request = {
+		.entry.service = h->shared.move.returning.service,
+		.entry.server = h->local.config.node,
+	};
+
+	ask(h, METHOD_Shared_Release, &request, on_released);
+}
+
 /* The entry that follows puts the rows into the catalog, so they need no push.
  * That matters with ACLs, because the instance's token is not known. */
-static enum err
-own_copy_add(
-    struct healthd *h, const struct shared_instance *from, struct buf *why)
+static void
+own_copy_arrive(struct healthd *h)
 {
+	struct shared_move *m = &h->shared.move;
+	struct slice id = buf_slice(&m->id);
 	struct local *l = &h->local;
-	struct arrivals arrivals;
 	struct local_check *c;
-	enum err err;
 
-	local_prepare_copy(l, from, &arrivals);
-	if ((err = persist_arrivals(&h->persist, &arrivals, why)) != ERR_OK) {
-		arrivals_deinit(&arrivals);
-		return (err);
-	}
-	local_arrive(l, &arrivals, instant_now());
-	local_service_assume_synced(l, local_service_find(l, from->id));
-	for (size_t i = 0; (c = local_check_of(l, from->id, i)) != NULL; i++)
+	local_arrive(l, &m->copy, instant_now());
+	local_service_assume_synced(l, local_service_find(l, id));
+	for (size_t i = 0; (c = local_check_of(l, id, i)) != NULL; i++)
 		if (!c->mark.is_deleted)
 			local_check_assume_synced(l, c);
-	return (ERR_OK);
+}
+
+/* An instance whose copy is outdated returns in the next pass. */
+static void
+on_own_copy_saved(void *arg, enum persist_end end, struct slice why)
+{
+	struct healthd *h = arg;
+
+	files_wait_end(h);
+	if (end == PERSIST_DONE) {
+		own_copy_arrive(h);
+		release_ask(h);
+		return;
+	}
+	arrivals_deinit(&h->shared.move.copy);
+	if (end == PERSIST_FAILED)
+		move_fail(h, why);
+	move_end(h);
 }
 
 /* Returns whether this agent must make a copy of an instance that it takes
@@ -436,21 +577,24 @@ needs_copy(const struct healthd *h, struct slice id)
 }
 
 static void
-take_back(struct healthd *h, const struct shared_instance *from)
+take_back(void *arg)
 {
-	const struct shared_request request = { .entry.service = from->service,
-		.entry.server = h->local.config.node };
+	struct healthd *h = arg;
 	struct shared_move *m = &h->shared.move;
 	struct buf why = { 0 };
 
-	move_begin(h, from->id);
-	m->has_arrived = needs_copy(h, from->id);
-	if (conflicts_check(&h->local, from, &why) == ERR_OK &&
-	    (!m->has_arrived || own_copy_add(h, from, &why) == ERR_OK)) {
-		ask(h, METHOD_Shared_Release, &request, on_released);
+	m->has_arrived = needs_copy(h, m->returning.id);
+	if (m->is_copy_stale) {
+		on_own_copy_saved(h, PERSIST_OUTDATED, SLICE(""));
+	} else if (conflicts_check(&h->local, &m->returning, &why) != ERR_OK) {
+		on_own_copy_saved(h, PERSIST_FAILED, buf_slice(&why));
+	} else if (m->has_arrived) {
+		local_prepare_copy(&h->local, &m->returning, &m->copy);
+		persist_arrivals(
+		    &h->persist, &h->local, &m->copy, 1, on_own_copy_saved, h);
 	} else {
-		move_fail(h, buf_slice(&why));
-		move_end(h);
+		files_wait_end(h);
+		release_ask(h);
 	}
 	buf_deinit(&why);
 }
@@ -459,18 +603,22 @@ static void
 on_next_return(void *arg, const struct answer *answer)
 {
 	struct healthd *h = arg;
-	struct arena arena = { 0 };
+	struct shared_move *m = &h->shared.move;
 	struct shared_instance reply;
 
 	move_end(h);
-	if (answer->err == ERR_OK &&
-	    type_decode_all(&shared_instance_type, answer->body, &arena,
-		&reply) == ERR_OK &&
-	    reply.id.size > 0)
-		take_back(h, &reply);
-	else
+	if (answer->err != ERR_OK ||
+	    type_decode_all(&shared_instance_type,
+		arena_copy(&m->arena, answer->body), &m->arena,
+		&reply) != ERR_OK ||
+	    reply.id.size == 0) {
 		pass_end(h);
-	arena_deinit(&arena);
+		return;
+	}
+	m->returning = reply;
+	m->is_copy_stale = false;
+	move_begin(h, reply.id);
+	files_await(h, take_back);
 }
 
 /* --- The turn. --- */
@@ -483,7 +631,8 @@ shared_move_turn(struct healthd *h)
 	struct shared_move *m = &h->shared.move;
 
 	if (!h->shared.is_told || h->shared.mode == SHARING_OFF || m->is_open ||
-	    !h->sync.has_compared || daemon_is_draining(h->daemon))
+	    m->wait != MOVE_WAIT_NONE || !h->sync.has_compared ||
+	    daemon_is_draining(h->daemon))
 		return;
 	if (!m->is_in_pass) {
 		if (!m->is_due && m->changes == h->local.service_changes)
@@ -494,11 +643,15 @@ shared_move_turn(struct healthd *h)
 		m->at = m->stuck = 0;
 		buf_reset(&m->id);
 	}
-	if (h->shared.mode == SHARING_ON)
-		hand_over_next(h);
-	else
+	if (h->shared.mode != SHARING_ON) {
 		ask(h, METHOD_Shared_NextReturn,
 		    &(struct text){ buf_slice(&m->id) }, on_next_return);
+		return;
+	}
+	/* An instance must not move while a change of it is being saved. */
+	m->wait = MOVE_WAIT_TURN;
+	m->queued = (struct queued_change){ hand_over_next, h };
+	change_queue_add(h, &m->queued);
 }
 
 void
@@ -525,4 +678,6 @@ shared_move_init(struct healthd *h)
 	TAILQ_INIT(&m->parked);
 	ev_timer_init(&m->again, on_again, 0, 0);
 	m->again.data = m;
+	ev_timer_init(&m->patience, on_patience, 0, 0);
+	m->patience.data = h;
 }

@@ -7,7 +7,6 @@
  */
 #include "common/base/ip.h"
 #include "common/config/own_host.h"
-#include "common/log/log.h"
 #include "healthd/core/shareable.h"
 #include "registration.h"
 #include "shared_change.h"
@@ -20,6 +19,7 @@ struct arrival {
 	struct change *change;
 	struct agent_register_service request; /* as it is carried out */
 	struct shared_query query;	       /* for its shared copy */
+	struct shared_list copy;
 };
 
 static const struct local_service *
@@ -50,43 +50,35 @@ check_inherit(
 	struct local *l = &h->local;
 	struct local_check *c = local_check_find(l, old->check_id);
 	struct arena arena = { 0 };
-	struct buf why = { 0 };
 	enum check_status status;
 
 	if (slice_equal(old->check_id, local_maintenance_id(s, &arena))) {
 		local_maintenance(
 		    l, s, true, old->notes, s->token, instant_now());
-		if (persist_check(&h->persist,
-			local_check_find(l, old->check_id), &why) != ERR_OK)
-			log_warn("agent", "Failed to save maintenance mode",
-			    "service=%.*s error=\"%s\"", SLICE_ARGS(s->row.id),
-			    buf_text(&why));
+		persist_check_again(
+		    &h->persist, local_check_find(l, old->check_id));
 	} else if (c != NULL && slice_equal(c->check.service_id, s->row.id) &&
 		   check_status_parse(old->status, &status)) {
 		local_restore_status(l, c, status, old->output, instant_now());
 	}
 	arena_deinit(&arena);
-	buf_deinit(&why);
 }
 
 /* shared_move.c removes the copy once the catalog has the agent's service, so
- * that no answer lacks the instance. The call may be freed before this returns,
- * so the list must not be in its arena. */
-static void
-copy_replace(struct arrival *a, const struct shared_list *copy)
+ * that no answer lacks the instance. */
+void
+change_replace_copy(struct change *c, struct arrivals *arrivals)
 {
-	struct healthd *h = a->change->healthd;
-	uint64_t changes = h->local.service_changes;
-	bool is_new = old_of(a) == NULL || !old_of(a)->has_shared_copy;
-	struct local_service *s;
+	struct healthd *h = c->healthd;
+	struct local_service *s = arrivals->service;
+	const struct local_service *old =
+	    local_service_find(&h->local, s->row.id);
+	bool is_new = old == NULL || !old->has_shared_copy;
 
-	change_keep(a->change);
-	s = local_service_find(&h->local, copy->services.items[0].id);
-	if (s == NULL || changes == h->local.service_changes)
-		return;
+	local_arrive(&h->local, arrivals, instant_now());
 	s->has_shared_copy = true;
-	for (size_t i = 0; is_new && i < copy->checks.count; i++)
-		check_inherit(h, s, &copy->checks.items[i]);
+	for (size_t i = 0; is_new && i < c->copy->checks.count; i++)
+		check_inherit(h, s, &c->copy->checks.items[i]);
 }
 
 static answer_fn on_copy;
@@ -103,8 +95,8 @@ static void
 on_copy(void *arg, const struct answer *answer)
 {
 	struct arrival *a = arg;
-	struct arena arena = { 0 };
-	struct shared_list list;
+	struct arena *arena = &a->change->call->arena;
+	struct shared_list *list = &a->copy;
 
 	if (answer->err == ERR_TIMEOUT && !a->query.options.allow_stale) {
 		a->query.options.allow_stale = true;
@@ -114,15 +106,13 @@ on_copy(void *arg, const struct answer *answer)
 	if (change_restarts(a->change))
 		return;
 	if (answer->err == ERR_OK &&
-	    type_decode_all(&shared_list_type, answer->body, &arena, &list) ==
-		ERR_OK &&
-	    list.services.count == 1 &&
-	    slice_equal(list.services.items[0].id, a->query.id) &&
-	    is_same_place(&list.services.items[0], a))
-		copy_replace(a, &list);
-	else
-		change_keep(a->change);
-	arena_deinit(&arena);
+	    type_decode_all(&shared_list_type, arena_copy(arena, answer->body),
+		arena, list) == ERR_OK &&
+	    list->services.count == 1 &&
+	    slice_equal(list->services.items[0].id, a->query.id) &&
+	    is_same_place(&list->services.items[0], a))
+		a->change->copy = list;
+	change_keep(a->change);
 }
 
 /* The instance may have been shared so far, as 19.1.0 did with containers. Only
@@ -260,7 +250,7 @@ change_register(struct change *c)
 	    !ip_is_loopback_host(sender->address))
 		d->address = sender->address;
 	if (!registration_service_is_valid(d, &why))
-		c->own(c->healthd, &c->healthd->local, c->call, c->request);
+		change_keep(c);
 	else if (a->request.choice == SHARE_NEVER ||
 		 !shareable_definition(d, &c->call->arena))
 		arrival_keep(a);

@@ -148,6 +148,8 @@ struct local_check {
 	struct slice token;
 	struct buf output;    /* check.output points to it */
 	struct buf last_note; /* of a TTL check; shown when it expires */
+	/* When the API has last asked for this maintenance mode, or zero. */
+	struct instant last_asked;
 	struct ttl_memory ttl;
 	struct hold hold;
 	struct check_counts counts;
@@ -313,7 +315,8 @@ MUST_CHECK enum err local_prepare_check(const struct local *,
  * its checks. It was validated when it was registered. */
 void local_prepare_copy(
     const struct local *, const struct shared_instance *, struct arrivals *);
-/* The second half: put what was prepared into the tables. */
+/* The second half: put what was prepared into the tables. Checks may have got
+ * results meanwhile, but the service of a separate check must still exist. */
 void local_arrive(struct local *, struct arrivals *, struct instant now);
 void arrivals_deinit(struct arrivals *); /* instead of local_arrive() */
 
@@ -479,6 +482,8 @@ void local_check_forget(struct local *, struct local_check *);
 struct local_check *local_check_new(const struct local *,
     const struct check_registration *, const struct local_service *);
 void local_check_free(struct local_check *);
+/* Give a new check the present status of the one that it will replace. */
+void local_check_inherit(const struct local *, struct local_check *);
 /* Add a check to the table of checks and to its indexes. */
 void local_check_link(struct local *, struct local_check *);
 void local_check_insert(struct local *, struct local_check *,

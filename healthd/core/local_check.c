@@ -161,8 +161,8 @@ is_maintenance(const struct local_check *c)
 
 /* A check that is registered again keeps its status and output (agent.go,
  * AddCheck). Maintenance mode is always critical, whatever it replaces. */
-static void
-status_keep(const struct local *l, struct local_check *c)
+void
+local_check_inherit(const struct local *l, struct local_check *c)
 {
 	const struct local_check *old = local_check_find(l, c->row.id);
 
@@ -209,7 +209,7 @@ local_check_new(const struct local *l, const struct check_registration *r,
 	check_fill(l, c, s, r->token);
 	if (r->is_typeless)
 		c->check.type = SLICE("");
-	status_keep(l, c);
+	local_check_inherit(l, c);
 	return (c);
 }
 

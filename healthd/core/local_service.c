@@ -239,9 +239,9 @@ local_arrive(struct local *l, struct arrivals *a, struct instant now)
 	for (size_t i = 0; i < a->check_count; i++) {
 		struct slice service_id = a->checks[i]->check.service_id;
 
-		/* Nothing deregisters the service between the two halves. */
 		assert(service_id.size == 0 ||
 		       local_service_find(l, service_id) != NULL);
+		local_check_inherit(l, a->checks[i]);
 		local_check_insert(l, a->checks[i], a->keeps_schedule, now);
 	}
 	if (a->replaces_checks)

@@ -140,7 +140,7 @@ render_error(const struct question *q, struct response *out)
 	today_reword(q->asking->httpd->daemon->config, out);
 	/* As Consul: no body if limits.rpc_rate is exceeded, or a profile is
 	 * denied. */
-	if ((status == 429 && q->err == ERR_REFUSED &&
+	if ((answer.status == 429 && q->err == ERR_REFUSED &&
 		out->retry_after.size == 0) ||
 	    (status == 403 && q->pieces[0].method == METHOD_Agent_Profile)) {
 		buf_reset(&out->body);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/base/file.h"
+#include "common/daemon/disk_queue.h"
 #include "common/log/log.h"
 #include "healthd/persist.h"
 #include "tests/lib/tap.h"
@@ -16,6 +17,23 @@ static char folder[] = "/tmp/persist_test.XXXXXX";
 static struct persist persist;
 static struct local local;
 static struct instant now;
+static struct disk_queue *disk;
+static enum persist_end last_end;
+
+static void
+on_end(void *arg UNUSED, enum persist_end end, struct slice why UNUSED)
+{
+	last_end = end;
+}
+
+/* Run all jobs to their ends. */
+static void
+settle(void)
+{
+	for (persist_flush(&persist); !disk_queue_is_idle(disk);
+	     persist_flush(&persist))
+		ev_run(EV_DEFAULT, EVRUN_ONCE);
+}
 
 static int
 folder_make(enum saved_kind kind)
@@ -40,7 +58,7 @@ begin(void)
 		folders[kind] =
 		    kind == SAVED_KIND_DEFAULTS ? -1 : folder_make(kind);
 	now = instant_now();
-	persist_init(&persist, folder, folders);
+	persist_init(&persist, folder, folders, disk);
 	local_init(&local, &config, 3);
 }
 
@@ -53,7 +71,7 @@ load(void)
 }
 
 static void
-drop_all(void)
+effects_pass(void)
 {
 	for (size_t i = 0; i < local.effect_count; i++)
 		persist_do(&persist, &local.effects[i]);
@@ -61,13 +79,33 @@ drop_all(void)
 }
 
 static void
+drop_all(void)
+{
+	effects_pass();
+	settle();
+}
+
+static void
+state_save(void)
+{
+	struct persist_wait wait = { on_end };
+
+	last_end = PERSIST_FAILED;
+	persist_state(
+	    &persist, local_check_find(&local, SLICE("service:api")), &wait);
+	settle();
+	CHECK_EQ(last_end, PERSIST_DONE);
+}
+
+static void
 end(void)
 {
+	settle();
 	local_deinit(&local);
 	damages_deinit(&persist.damages);
-	close(persist.services);
-	close(persist.checks);
-	close(persist.states);
+	for (size_t kind = 0; kind < SAVED_KIND_COUNT; kind++)
+		if (persist.folders[kind] >= 0)
+			close(persist.folders[kind]);
 }
 
 static void
@@ -122,8 +160,9 @@ file_put(const char *part, const char *id, const char *text)
 	fclose(file);
 }
 
-static enum err
-api_try(int64_t port)
+/* Begin to save a registration. */
+static void
+api_begin(int64_t port, struct arrivals *arrivals)
 {
 	struct pair meta = { SLICE("k"), SLICE("v") };
 	struct slice tag = SLICE("x");
@@ -144,23 +183,34 @@ api_try(int64_t port)
 		.definition = &d,
 		.source = SOURCE_API,
 	};
-	struct arrivals arrivals;
-	struct buf why = { 0 };
-	enum err err;
 
-	CHECK_EQ(local_prepare_service(&local, &r, &arrivals, &why), ERR_OK);
-	err = persist_arrivals(&persist, &arrivals, &why);
-	if (err == ERR_OK)
-		local_arrive(&local, &arrivals, now);
-	arrivals_deinit(&arrivals);
-	buf_deinit(&why);
-	return (err);
+	CHECK_EQ(local_prepare_service(&local, &r, arrivals, NULL), ERR_OK);
+	persist_arrivals(&persist, &local, arrivals, 1, on_end, NULL);
+}
+
+static enum persist_end
+api_finish(struct arrivals *arrivals)
+{
+	settle();
+	if (last_end == PERSIST_DONE)
+		local_arrive(&local, arrivals, now);
+	arrivals_deinit(arrivals);
+	return (last_end);
+}
+
+static enum persist_end
+api_try(int64_t port)
+{
+	struct arrivals arrivals;
+
+	api_begin(port, &arrivals);
+	return (api_finish(&arrivals));
 }
 
 static void
 api_register(int64_t port)
 {
-	CHECK_EQ(api_try(port), ERR_OK);
+	CHECK_EQ(api_try(port), PERSIST_DONE);
 }
 
 /* The files are the same as Consul 1.8.7 writes, byte for byte. */
@@ -216,9 +266,7 @@ test_restored_after_a_restart(void)
 	CHECK_EQ(local_update_ttl(&local, SLICE("service:api"), CHECK_WARNING,
 		     SLICE("hello"), now, &why),
 	    ERR_OK);
-	CHECK_EQ(persist_state(&persist,
-		     local_check_find(&local, SLICE("service:api")), &why),
-	    ERR_OK);
+	state_save();
 	end();
 	begin();
 	load();
@@ -287,6 +335,7 @@ held_start(bool is_of_file, bool is_alone, int64_t left_s)
 		local_resume(&local, now);
 	drop_all();
 	persist_ttls(&persist, &local, now);
+	settle();
 	return (text);
 }
 
@@ -432,13 +481,9 @@ damages_try(const char *part, const char *id)
 static void
 test_no_damage_makes_a_service_healthy(void)
 {
-	struct buf why = { 0 };
-
 	begin();
 	api_register(3);
-	CHECK_EQ(persist_state(&persist,
-		     local_check_find(&local, SLICE("service:api")), &why),
-	    ERR_OK);
+	state_save();
 	end();
 	CHECK_EQ(damages_try("checks", "service:api"), 0);
 	CHECK_EQ(damages_try("services", "api"), 0);
@@ -459,7 +504,7 @@ test_all_or_nothing(void)
 	snprintf(blocked, sizeof(blocked), "%s.tmp", name);
 	CHECK_EQ(mkdir(blocked, 0700), 0);
 	file_put("checks", "service:api", "as it was");
-	CHECK_EQ(api_try(4), ERR_IO);
+	CHECK_EQ(api_try(4), PERSIST_FAILED);
 	CHECK_EQ(local_service_find(&local, SLICE("api"))->service.port, 3);
 	CHECK(file_is("checks", "service:api", "as it was"));
 	path_of("checks", "service:api", name, sizeof(name));
@@ -472,6 +517,113 @@ test_all_or_nothing(void)
 	end();
 }
 
+/* The service is removed, as by the reaper, while it is registered again. */
+static enum persist_end
+reaped_meanwhile(void)
+{
+	struct arrivals arrivals;
+
+	api_begin(4, &arrivals);
+	local_deregister_service(&local, SLICE("api"));
+	effects_pass();
+	return (api_finish(&arrivals));
+}
+
+static void
+test_a_late_drop_spares_a_registration(void)
+{
+	char blocked[300], name[256];
+
+	begin();
+	api_register(3);
+	CHECK_EQ(reaped_meanwhile(), PERSIST_DONE);
+	CHECK(is_there("services", "api"));
+	CHECK(is_there("checks", "service:api"));
+	path_of("services", "api", name, sizeof(name));
+	snprintf(blocked, sizeof(blocked), "%s.tmp", name);
+	CHECK_EQ(mkdir(blocked, 0700), 0);
+	CHECK_EQ(reaped_meanwhile(), PERSIST_FAILED);
+	CHECK(!is_there("services", "api"));
+	CHECK(!is_there("checks", "service:api"));
+	CHECK_EQ(rmdir(blocked), 0);
+	end();
+}
+
+static void
+test_an_outdated_registration_is_set_back(void)
+{
+	struct arrivals arrivals;
+
+	begin();
+	api_register(3);
+	api_begin(4, &arrivals);
+	persist_outdate(&persist);
+	CHECK_EQ(api_finish(&arrivals), PERSIST_OUTDATED);
+	end();
+	begin();
+	load();
+	CHECK_EQ(local_service_find(&local, SLICE("api"))->service.port, 3);
+	end();
+}
+
+static void
+test_a_check_whose_service_goes_leaves_no_file(void)
+{
+	const struct check_type type = { .ttl = SECONDS(60) };
+	const struct check_registration r = { .type = &type,
+		.check = {
+		    .check_id = SLICE("late"), .service_id = SLICE("api") } };
+	struct arrivals arrivals;
+
+	begin();
+	api_register(3);
+	CHECK_EQ(local_prepare_check(&local, &r, &arrivals, NULL), ERR_OK);
+	persist_arrivals(&persist, &local, &arrivals, 1, on_end, NULL);
+	local_deregister_service(&local, SLICE("api"));
+	effects_pass();
+	CHECK_EQ(api_finish(&arrivals), PERSIST_OUTDATED);
+	CHECK(!is_there("checks", "late"));
+	end();
+}
+
+static void
+test_a_registration_keeps_a_later_status(void)
+{
+	const struct slice id = SLICE("service:api");
+	struct arrivals arrivals;
+
+	begin();
+	api_register(3);
+	api_begin(4, &arrivals);
+	CHECK_EQ(
+	    local_update_ttl(&local, id, CHECK_WARNING, SLICE(""), now, NULL),
+	    ERR_OK);
+	CHECK_EQ(api_finish(&arrivals), PERSIST_DONE);
+	CHECK(slice_is(local_check_find(&local, id)->check.status, "warning"));
+	end();
+}
+
+static void
+test_merged_states_keep_their_order(void)
+{
+	struct persist_wait waits[3] = { { on_end }, { on_end }, { on_end } };
+
+	begin();
+	api_register(3);
+	for (size_t i = 0; i < COUNT_OF(waits); i++)
+		persist_state(&persist,
+		    local_check_find(&local, SLICE("service:api")), &waits[i]);
+	CHECK_EQ(persist.merged[SAVED_KIND_STATE].count, 1);
+	local_effect(&local, EFFECT_DROP_STATE, SLICE("service:api"), 0);
+	drop_all();
+	CHECK(!is_there("checks/state", "service:api"));
+	local_effect(&local, EFFECT_DROP_STATE, SLICE("service:api"), 0);
+	effects_pass();
+	state_save();
+	CHECK(is_there("checks/state", "service:api"));
+	end();
+}
+
 static void
 test_nothing_without_a_folder(void)
 {
@@ -479,7 +631,7 @@ test_nothing_without_a_folder(void)
 
 	begin();
 	kept = persist;
-	persist_init(&persist, "", (const int[]){ -1, -1, -1, -1 });
+	persist_init(&persist, "", (const int[]){ -1, -1, -1, -1 }, disk);
 	api_register(3);
 	local_deregister_service(&local, SLICE("api"));
 	drop_all();
@@ -496,6 +648,7 @@ main(void)
 	log_set_level(LOG_LEVEL_NONE);
 	if (mkdtemp(folder) == NULL)
 		return (1);
+	disk = disk_queue_new(EV_DEFAULT);
 	RUN(test_files_are_consuls);
 	RUN(test_restored_after_a_restart);
 	RUN(test_an_expired_state_is_deleted);
@@ -505,6 +658,11 @@ main(void)
 	RUN(test_what_is_not_restored);
 	RUN(test_no_damage_makes_a_service_healthy);
 	RUN(test_all_or_nothing);
+	RUN(test_a_late_drop_spares_a_registration);
+	RUN(test_an_outdated_registration_is_set_back);
+	RUN(test_a_check_whose_service_goes_leaves_no_file);
+	RUN(test_a_registration_keeps_a_later_status);
+	RUN(test_merged_states_keep_their_order);
 	RUN(test_nothing_without_a_folder);
 	snprintf(command, sizeof(command), "rm -rf %s", folder);
 	return (system(command) == 0 ? tap_done() : 1);

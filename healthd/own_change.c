@@ -1,0 +1,480 @@
+/* The API's changes in the agent's own table; see own_change.h. */
+#include <assert.h>
+
+#include "common/config/today.h"
+#include "common/ipc/status.h"
+#include "healthd/core/definition.h"
+#include "healthd/core/sidecar.h"
+#include "own_change.h"
+#include "registration.h"
+
+#define STATUS_BAD_REQUEST 400
+#define STATUS_NOT_FOUND   404
+
+#define SERVICES_MAX 2 /* a service and its sidecar */
+
+/* --- The end of a change. --- */
+
+static void
+on_files_followed(
+    void *arg, enum persist_end end UNUSED, struct slice why UNUSED)
+{
+	struct change *c = arg;
+
+	call_wait(c->healthd, c->call);
+}
+
+/* If the answer came before the files of removed checks are gone, a crash could
+ * bring them back. */
+void
+own_change_answer(struct change *c)
+{
+	struct healthd *h = c->healthd;
+
+	effects_do(h);
+	persist_ttls(&h->persist, &h->local, instant_now());
+	c->wait = (struct persist_wait){ on_files_followed, c };
+	persist_await_all(&h->persist, &c->wait);
+}
+
+bool
+own_change_is_saved(struct change *c, enum persist_end end, struct slice why)
+{
+	if (end == PERSIST_FAILED)
+		call_fail_text(c->call, why);
+	else if (end == PERSIST_OUTDATED)
+		change_queue_repeat(c->healthd, &c->queued);
+	return (end == PERSIST_DONE);
+}
+
+/* --- Registrations. --- */
+
+/* A registration that is being saved. It is in the arena of its call. */
+struct pending {
+	struct change *change;
+	struct arrivals parts[SERVICES_MAX];
+	size_t count;
+};
+
+static struct pending *
+pending_new(struct change *c)
+{
+	struct pending *p = arena_alloc(&c->call->arena, sizeof(*p));
+
+	*p = (struct pending){ .change = c };
+	return (p);
+}
+
+static void
+pending_deinit(struct pending *p)
+{
+	for (size_t i = 0; i < p->count; i++)
+		arrivals_deinit(&p->parts[i]);
+}
+
+static void
+on_registration_saved(void *arg, enum persist_end end, struct slice why)
+{
+	struct pending *p = arg;
+	struct change *c = p->change;
+
+	if (end != PERSIST_DONE)
+		pending_deinit(p);
+	if (!own_change_is_saved(c, end, why))
+		return;
+	for (size_t i = 0; i < p->count; i++)
+		if (i == 0 && c->copy != NULL)
+			change_replace_copy(c, &p->parts[i]);
+		else
+			local_arrive(
+			    &c->healthd->local, &p->parts[i], instant_now());
+	own_change_answer(c);
+}
+
+static void
+pending_save(struct pending *p)
+{
+	struct healthd *h = p->change->healthd;
+
+	persist_arrivals(&h->persist, &h->local, p->parts, p->count,
+	    on_registration_saved, p);
+}
+
+/* Registers a service and its sidecar, or neither. */
+static void
+services_take(struct change *c, const struct definitions *all)
+{
+	const struct agent_register_service *q = c->request;
+	const struct local *l = &c->healthd->local;
+	struct grant grant = GRANT(c->call, l, q);
+	struct pending *p = pending_new(c);
+	struct buf why = { 0 };
+	enum err err = ERR_OK;
+
+	assert(all->service_count <= SERVICES_MAX);
+	for (; err == ERR_OK && p->count < all->service_count; p->count++) {
+		struct service_registration r = {
+			.definition = &all->services[p->count],
+			.token = all->services[p->count].token,
+			.source = SOURCE_API,
+			.is_sidecar = all->is_sidecar[p->count],
+			.replaces_checks = q->replace_existing_checks,
+			.sender = q->sender,
+			.choice = q->choice <= SHARE_NEVER
+				      ? (enum share_choice)q->choice
+				      : SHARE_BY_CALLER,
+		};
+
+		grant_need_service(&grant, r.definition);
+		err = local_prepare_service(l, &r, &p->parts[p->count], &why);
+		if (err == ERR_OK)
+			grant_need_checks(&grant, &p->parts[p->count]);
+	}
+	/* grant_suffices() may free the call, and `p` with it. */
+	if (err != ERR_OK || !grant_is_complete(&grant)) {
+		pending_deinit(p);
+		if (grant_suffices(&grant))
+			call_fail_text(c->call, buf_slice(&why));
+	} else {
+		pending_save(p);
+	}
+	buf_deinit(&why);
+}
+
+static bool
+service_validate(struct change *c, struct local *seen UNUSED)
+{
+	const struct agent_register_service *q = c->request;
+	struct buf why = { 0 };
+	bool is_valid = registration_service_is_valid(&q->service, &why);
+
+	if (!is_valid)
+		call_fail_status(c->call, STATUS_BAD_REQUEST, buf_slice(&why));
+	buf_deinit(&why);
+	return (is_valid);
+}
+
+static void
+service_register(struct change *c, struct local *seen)
+{
+	const struct agent_register_service *q = c->request;
+	struct service_definition service = q->service;
+	struct definitions one = { .services = &service, .service_count = 1 };
+	struct definitions all;
+	struct buf why = { 0 }, fault = { 0 };
+
+	service.token = q->token; /* that of the body is ignored */
+	if (sidecars_expand(seen, &one, &c->call->arena, &all, &fault) !=
+	    ERR_OK) {
+		buf_printf(&why, "Bad request: %s", buf_text(&fault));
+		call_fail_text(c->call, buf_slice(&why));
+	} else {
+		services_take(c, &all);
+	}
+	buf_deinit(&why);
+	buf_deinit(&fault);
+}
+
+static bool
+check_validate_request(struct change *c, struct local *seen UNUSED)
+{
+	const struct agent_register_check *q = c->request;
+	struct buf why = { 0 };
+	bool is_valid = definition_check_validate(&q->check, &why);
+
+	if (!is_valid)
+		call_fail_status(c->call, STATUS_BAD_REQUEST, buf_slice(&why));
+	buf_deinit(&why);
+	return (is_valid);
+}
+
+static void
+check_register(struct change *c, struct local *seen)
+{
+	const struct agent_register_check *q = c->request;
+	const struct slice service_id = q->check.service_id;
+	struct call *call = c->call;
+	struct check_type type;
+	struct check_registration r = registration_of_check(q, &type);
+	struct pending *p = pending_new(c);
+	struct buf why = { 0 };
+
+	if (!grant_has_new_check(GRANT(call, seen, q), &r.check))
+		return;
+	p->count = 1;
+	if (today(c->healthd->daemon->config, TODAY_unknown_service) &&
+	    service_id.size > 0 && local_service_find(seen, service_id) == NULL)
+		call_fail_status(call, STATUS_NOT_FOUND,
+		    arena_printf(&call->arena,
+			"ServiceID \"%.*s\" does not exist",
+			SLICE_ARGS(service_id)));
+	else if (local_prepare_check(seen, &r, &p->parts[0], &why) != ERR_OK)
+		call_fail_text(call, buf_slice(&why));
+	else
+		pending_save(p);
+	buf_deinit(&why);
+}
+
+/* --- Deregistrations. --- */
+
+/* `what` is "check" or "service". */
+static void
+unknown_refuse(struct call *call, const char *what, struct slice id)
+{
+	struct buf why = { 0 };
+
+	buf_printf(&why, "Unknown %s ID ", what);
+	buf_put_quoted(&why, id);
+	buf_printf(&why, ". Ensure that the %s ID is passed, not the %s name.",
+	    what, what);
+	call_fail_status(call, STATUS_NOT_FOUND, buf_slice(&why));
+	buf_deinit(&why);
+}
+
+static void
+on_service_removed(void *arg, enum persist_end end, struct slice why)
+{
+	struct change *c = arg;
+	const struct agent_id *q = c->request;
+
+	if (!own_change_is_saved(c, end, why))
+		return;
+	local_deregister_service(&c->healthd->local, q->id);
+	own_change_answer(c);
+}
+
+static void
+service_deregister(struct change *c, struct local *seen)
+{
+	const struct agent_id *q = c->request;
+	struct healthd *h = c->healthd;
+
+	if (today(h->daemon->config, TODAY_unknown_removal) &&
+	    local_service_find(seen, q->id) == NULL) {
+		unknown_refuse(c->call, "service", q->id);
+		return;
+	}
+	if (!grant_has_service(GRANT(c->call, seen, q), q->id))
+		return;
+	if (q->id.size == 0)
+		call_fail(c->call, "ServiceID missing");
+	else if (seen != &h->local) /* the file is not the caller's either */
+		call_wait(h, c->call);
+	else
+		persist_remove(&h->persist, SAVED_KIND_SERVICE, q->id,
+		    on_service_removed, c);
+}
+
+static void
+on_check_removed(void *arg, enum persist_end end, struct slice why)
+{
+	struct change *c = arg;
+	const struct agent_id *q = c->request;
+
+	if (!own_change_is_saved(c, end, why))
+		return;
+	local_deregister_check(&c->healthd->local, q->id);
+	/* The check may have been all that kept its service at this server. */
+	c->healthd->shared.move.is_due = true;
+	own_change_answer(c);
+}
+
+static void
+check_deregister(struct change *c, struct local *seen)
+{
+	const struct agent_id *q = c->request;
+	struct healthd *h = c->healthd;
+
+	if (today(h->daemon->config, TODAY_unknown_removal) &&
+	    local_check_find(seen, q->id) == NULL) {
+		unknown_refuse(c->call, "check", q->id);
+		return;
+	}
+	if (!grant_has_check(GRANT(c->call, seen, q), q->id))
+		return;
+	if (q->id.size == 0)
+		call_fail(c->call, "CheckID missing");
+	else if (seen != &h->local) /* the file is not the caller's either */
+		call_wait(h, c->call);
+	else
+		persist_remove(
+		    &h->persist, SAVED_KIND_CHECK, q->id, on_check_removed, c);
+}
+
+/* --- Heartbeats. --- */
+
+static bool
+check_update(struct change *c, struct local *seen)
+{
+	const struct agent_check_update *q = c->request;
+	struct healthd *h = c->healthd;
+	struct call *call = c->call;
+	struct buf why = { 0 };
+	enum check_status status;
+
+	if (today(h->daemon->config, TODAY_unknown_ttl) &&
+	    local_check_find(seen, q->check_id) == NULL) {
+		unknown_refuse(call, "check", q->check_id);
+		return (false);
+	}
+	if (!grant_has_check(GRANT(call, seen, q), q->check_id))
+		return (false);
+	if (!check_status_parse(q->status, &status)) {
+		buf_printf(&why, "Invalid check status: '%.*s'",
+		    SLICE_ARGS(q->status));
+		call_fail_status(call, STATUS_BAD_REQUEST, buf_slice(&why));
+	} else if (local_update_ttl(seen, q->check_id, status, q->output,
+		       instant_now(), &why) != ERR_OK)
+		call_fail_text(call, buf_slice(&why));
+	else
+		heartbeat_save(h, call, local_check_find(seen, q->check_id));
+	buf_deinit(&why);
+	return (false);
+}
+
+/* --- Maintenance mode. --- */
+
+/* Returns the service that a call is about. It is NULL for the node, and if the
+ * table lacks it. */
+static const struct local_service *
+maintained_service(const struct change *c, const struct local *l)
+{
+	const struct agent_maintenance *q = c->request;
+
+	if (c->call->method == METHOD_Agent_NodeMaintenance)
+		return (NULL);
+	return (local_service_find(l, q->service_id));
+}
+
+/* Returns the check that shows the maintenance mode, or NULL. */
+static struct local_check *
+maintenance_find(const struct change *c, const struct local_service *s)
+{
+	return (local_check_find(
+	    &c->healthd->local, local_maintenance_id(s, &c->call->arena)));
+}
+
+/* Returns false, and answers the call, if it is refused. */
+static bool
+maintenance_is_allowed(struct change *c, struct local *seen)
+{
+	const struct agent_maintenance *q = c->request;
+	const struct local_service *s = maintained_service(c, seen);
+	struct call *call = c->call;
+
+	if (call->method == METHOD_Agent_NodeMaintenance)
+		return (true);
+	if (s == NULL &&
+	    today(c->healthd->daemon->config, TODAY_unknown_removal)) {
+		unknown_refuse(call, "service", q->service_id);
+		return (false);
+	}
+	if (!grant_has_service(GRANT(call, seen, q), q->service_id))
+		return (false);
+	if (s == NULL)
+		call_fail_status(call, STATUS_NOT_FOUND,
+		    arena_printf(&call->arena,
+			"No service registered with ID \"%.*s\"",
+			SLICE_ARGS(q->service_id)));
+	return (s != NULL);
+}
+
+static struct local_check *
+maintenance_enter(struct change *c)
+{
+	const struct agent_maintenance *q = c->request;
+	struct local *l = &c->healthd->local;
+	const struct local_service *s = maintained_service(c, l);
+	struct local_check *check;
+
+	local_maintenance(l, s, true, q->reason, q->token, instant_now());
+	check = maintenance_find(c, s);
+	if (instant_before(check->last_asked, c->call->begun))
+		check->last_asked = c->call->begun;
+	return (check);
+}
+
+/* Maintenance mode is entered even if it can't be saved, as a machine with a
+ * full or hanging disk needs it most. The caller then gets an error or waits,
+ * because a restart would end the mode. */
+static bool
+maintenance_anticipate(struct change *c, struct local *seen)
+{
+	const struct agent_maintenance *q = c->request;
+
+	if (!q->is_enabled)
+		return (true);
+	if (!maintenance_is_allowed(c, seen))
+		return (false);
+	maintenance_enter(c);
+	c->has_taken_effect = true;
+	return (true);
+}
+
+static void
+on_maintenance_saved(void *arg, enum persist_end end, struct slice why)
+{
+	if (own_change_is_saved(arg, end, why))
+		own_change_answer(arg);
+}
+
+/* Returns whether a later call has entered the mode that this one ends. */
+static bool
+is_overtaken(const struct change *c, const struct local_service *s)
+{
+	const struct local_check *check = maintenance_find(c, s);
+
+	return (
+	    check != NULL && instant_before(c->call->begun, check->last_asked));
+}
+
+static void
+on_maintenance_removed(void *arg, enum persist_end end, struct slice why)
+{
+	struct change *c = arg;
+	const struct agent_maintenance *q = c->request;
+	struct local *l = &c->healthd->local;
+	const struct local_service *s = maintained_service(c, l);
+	bool is_gone =
+	    s == NULL && c->call->method != METHOD_Agent_NodeMaintenance;
+
+	if (!own_change_is_saved(c, end, why))
+		return;
+	if (!is_gone && !is_overtaken(c, s))
+		local_maintenance(
+		    l, s, false, q->reason, q->token, instant_now());
+	own_change_answer(c);
+}
+
+/* The mode is entered again, because an earlier change may have ended it. */
+static void
+maintenance_set(struct change *c, struct local *seen)
+{
+	const struct agent_maintenance *q = c->request;
+	const struct local_service *s = maintained_service(c, seen);
+	struct healthd *h = c->healthd;
+
+	if (!maintenance_is_allowed(c, seen))
+		return;
+	if (q->is_enabled)
+		persist_check(
+		    &h->persist, maintenance_enter(c), on_maintenance_saved, c);
+	else if (is_overtaken(c, s))
+		call_wait(h, c->call);
+	else
+		persist_remove(&h->persist, SAVED_KIND_CHECK,
+		    local_maintenance_id(s, &c->call->arena),
+		    on_maintenance_removed, c);
+}
+
+/* clang-format off */
+const struct own_steps own_steps[METHOD_COUNT] = {
+	[METHOD_Agent_RegisterService]    = { service_validate,       service_register },
+	[METHOD_Agent_DeregisterService]  = { NULL,                   service_deregister },
+	[METHOD_Agent_RegisterCheck]      = { check_validate_request, check_register },
+	[METHOD_Agent_DeregisterCheck]    = { NULL,                   check_deregister },
+	[METHOD_Agent_UpdateCheck]        = { check_update,           NULL },
+	[METHOD_Agent_ServiceMaintenance] = { maintenance_anticipate, maintenance_set },
+	[METHOD_Agent_NodeMaintenance]    = { maintenance_anticipate, maintenance_set },
+};
+/* clang-format on */
