@@ -34,8 +34,10 @@ struct queued_change {
 	STAILQ_ENTRY(queued_change) entry;
 };
 
+STAILQ_HEAD(queued_changes, queued_change);
+
 struct change_queue {
-	STAILQ_HEAD(, queued_change) waiting;
+	struct queued_changes waiting;
 	size_t count, size; /* of those */
 	bool is_running;    /* a `begin` has not returned yet */
 };

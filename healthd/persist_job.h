@@ -30,6 +30,8 @@ struct job_file {
 /* Logs that the file of an ID could not be changed. */
 typedef void failure_log_fn(struct slice id, const char *why);
 
+TAILQ_HEAD(persist_waits, persist_wait);
+
 struct persist_job {
 	struct row row;		 /* must be first; the ID of its first file */
 	struct persist *persist; /* lent */
@@ -39,7 +41,7 @@ struct persist_job {
 	bool removes, saves;
 	bool syncs_removal;
 	failure_log_fn *log; /* or NULL */
-	TAILQ_HEAD(, persist_wait) waits;
+	struct persist_waits waits;
 	/* The thread sets these to the errno of each step, or 0. */
 	int removal_error, save_error;
 	enum saved_kind failed_kind; /* of the file that was not saved */
