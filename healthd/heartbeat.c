@@ -14,6 +14,7 @@
 #include "healthd.h"
 
 #define TTL_PER_WAIT 3
+#define WAIT_MIN     SECONDS(1) /* so that a busy disk fails no short TTL */
 #define WAIT_MAX     SECONDS(5)
 /* Further heartbeats get the error at once. */
 #define HEARTBEATS_WAITING_MAX 16384
@@ -71,8 +72,9 @@ heartbeat_save(
     struct healthd *h, struct call *call, const struct local_check *c)
 {
 	struct heartbeat *b = arena_alloc(&call->arena, sizeof(*b));
-	struct duration patience = { MIN(
-	    c->type.ttl.ns / TTL_PER_WAIT, WAIT_MAX.ns) };
+	const int64_t share_ns = c->type.ttl.ns / TTL_PER_WAIT;
+	const struct duration patience = { MIN(
+	    MAX(share_ns, WAIT_MIN.ns), WAIT_MAX.ns) };
 
 	*b = (struct heartbeat){ h, call, { on_saved, b },
 		.is_beyond_limit =

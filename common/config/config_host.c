@@ -17,6 +17,11 @@
 #define NODE_ID_BYTES_MAX 64
 
 static host_ask_fn *delegate;
+static struct {
+	bool is_kept;
+	char node_id[NODE_ID_BYTES_MAX + 1];
+	int node_id_error;
+} start;
 
 static int
 name_look(const char *path UNUSED, struct buf *out)
@@ -200,6 +205,12 @@ host_ask(enum host_fact fact, const char *data_dir, struct buf *out)
 {
 	if (delegate != NULL)
 		return (delegate(fact, data_dir, out));
+	if (start.is_kept && fact == HOST_MEMBERS)
+		return (EPERM);
+	if (start.is_kept && fact == HOST_NODE_ID) {
+		buf_put_text(out, start.node_id);
+		return (start.node_id_error);
+	}
 	if (start_looks[fact].function != NULL)
 		return (look_take(&start_looks[fact], data_dir, out));
 	return (host_ask_for_reload(fact, data_dir, out));
@@ -219,6 +230,14 @@ void
 host_delegate(host_ask_fn *ask)
 {
 	delegate = ask;
+}
+
+void
+host_keep_start(const char *node_id, int node_id_error)
+{
+	start.is_kept = true;
+	snprintf(start.node_id, sizeof(start.node_id), "%s", node_id);
+	start.node_id_error = node_id_error;
 }
 
 void

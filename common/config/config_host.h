@@ -42,6 +42,10 @@ int host_check(enum host_fact, const char *data_dir);
 host_ask_fn host_ask_for_reload;
 /* From now on, this function answers in place of the machine. */
 void host_delegate(host_ask_fn *);
+/* From now on, a reload looks at nothing in the data directory, whose disk may
+ * hang. It gets this node ID, and EPERM for HOST_MEMBERS. Both facts matter
+ * only at the start. */
+void host_keep_start(const char *node_id, int node_id_error);
 
 struct interface_list;
 void host_interfaces(struct interface_list *);

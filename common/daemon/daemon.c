@@ -18,6 +18,7 @@
 #include "common/base/trim.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/newer.h"
+#include "common/config/config_host.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
 #include "common/metrics/crashes.h"
@@ -625,6 +626,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	data_folders_release();
 	metrics_past_take();
 	spec->start(&d);
+	host_keep_start(d.config->node_id, d.config->node_id_error);
 	configuration_set_starting(false);
 	meeting_start(&d, &watchers);
 	xfree_postpone();

@@ -62,7 +62,7 @@ keyring_saving_begin(struct pool *pool, struct slice changed_key,
 {
 	struct saving *s;
 
-	gossip_set_encrypted(pool->core, pool_is_encrypted(pool));
+	gossip_set_encrypted(pool->core, keyring_count(pool->keyring) > 0);
 	if (pool->keyring_path[0] == '\0') {
 		saved(arg, NULL);
 		return;

@@ -143,10 +143,8 @@ def queue_is_bounded(f):
 
 
 def loop_uses_no_file(f):
-    """the event loop makes no call in the data directory"""
+    """no event loop makes a call in the data directory"""
     agent = lone_server(f, enable_central_service_config=True)
-    # Without a join address, the configuration of any daemon looks for Serf's snapshot.
-    agent.settings["retry_join"] = [agent.address]
     sharing.switch(agent, False)
     put(agent, REGISTER, service("hurt", TTL="1h"))
     path = Path(agent.data, "services", hashlib.md5(b"hurt").hexdigest())
@@ -154,7 +152,7 @@ def loop_uses_no_file(f):
     path.write_bytes(sound[:9])
     after_crash(agent)
     until(agent, "saved-file-damaged", ".*")
-    with LoopTrace(agent, ["healthd"]):
+    with LoopTrace(agent):
         path.write_bytes(sound)
         put(agent, "agent/reload")
         wait_until_cleared(agent, "saved-file-damaged")
