@@ -72,6 +72,47 @@ pending_deinit(struct pending *p)
 		arrivals_deinit(&p->parts[i]);
 }
 
+/* As in any repeated registration, the checks keep their statuses and
+ * maintenance mode goes on. */
+static void
+check_inherit(
+    struct healthd *h, struct local_service *s, const struct health_check *old)
+{
+	struct local *l = &h->local;
+	struct local_check *c = local_check_find(l, old->check_id);
+	struct arena arena = { 0 };
+	enum check_status status;
+
+	if (slice_equal(old->check_id, local_maintenance_id(s, &arena))) {
+		local_maintenance(
+		    l, s, true, old->notes, s->token, instant_now());
+		persist_check_again(
+		    &h->persist, local_check_find(l, old->check_id));
+	} else if (c != NULL && slice_equal(c->check.service_id, s->row.id) &&
+		   check_status_parse(old->status, &status)) {
+		local_restore_status(l, c, status, old->output, instant_now());
+	}
+	arena_deinit(&arena);
+}
+
+/* Like local_arrive(), for a service that replaces a shared copy. shared_move.c
+ * removes the copy once the catalog has the agent's service, so that no answer
+ * lacks the instance. */
+static void
+copy_replace(struct change *c, struct arrivals *arrivals)
+{
+	struct healthd *h = c->healthd;
+	struct local_service *s = arrivals->service;
+	const struct local_service *old =
+	    local_service_find(&h->local, s->row.id);
+	bool is_new = old == NULL || !old->has_shared_copy;
+
+	local_arrive(&h->local, arrivals, instant_now());
+	s->has_shared_copy = true;
+	for (size_t i = 0; is_new && i < c->copy->checks.count; i++)
+		check_inherit(h, s, &c->copy->checks.items[i]);
+}
+
 static void
 on_registration_saved(void *arg, enum persist_end end, struct slice why)
 {
@@ -84,7 +125,7 @@ on_registration_saved(void *arg, enum persist_end end, struct slice why)
 		return;
 	for (size_t i = 0; i < p->count; i++)
 		if (i == 0 && c->copy != NULL)
-			change_replace_copy(c, &p->parts[i]);
+			copy_replace(c, &p->parts[i]);
 		else
 			local_arrive(
 			    &c->healthd->local, &p->parts[i], instant_now());

@@ -114,7 +114,7 @@ on_change(struct daemon *d, struct call *call, const void *request)
 	if (!is_of_node && shared_move_parks(h, call, request, on_change))
 		return;
 	c = arena_alloc(&call->arena, sizeof(*c));
-	*c = (struct change){ h, call, request };
+	*c = (struct change){ h, call, request, on_change };
 	if (!is_of_node)
 		c->subject = subject_of(h, call, request);
 	c->may_be_shared =

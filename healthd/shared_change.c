@@ -53,11 +53,11 @@ change_restarts(struct change *c)
 {
 	struct healthd *h = c->healthd;
 
-	if (shared_move_parks(h, c->call, c->request, on_change))
+	if (shared_move_parks(h, c->call, c->request, c->restart))
 		return (true);
 	if (!has_entry(c->claim) || has_entry(claim_now(c).kind))
 		return (false);
-	on_change(h->daemon, c->call, c->request);
+	c->restart(h->daemon, c->call, c->request);
 	return (true);
 }
 
@@ -120,7 +120,7 @@ follows_move(struct change *c)
 	if (c->subject.id.size == 0)
 		return (false);
 	if (c->departures == h->shared.move.departures)
-		return (shared_move_parks(h, c->call, c->request, on_change));
+		return (shared_move_parks(h, c->call, c->request, c->restart));
 	return (change_restarts(c));
 }
 

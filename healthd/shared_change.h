@@ -22,6 +22,7 @@ struct change {
 	struct healthd *healthd; /* lent */
 	struct call *call;
 	const void *request;
+	call_fn *restart;	/* handles the call anew */
 	struct subject subject; /* zero for the maintenance of the node */
 	bool may_be_shared;	/* if not, claims do not matter */
 	/* The claim that counts, now that the token's rights are known. */
@@ -57,7 +58,5 @@ bool change_restarts(struct change *);
 /* --- shared_register.c --- */
 /* Decide whether a new instance is shared, and register it. */
 void change_register(struct change *);
-/* Like local_arrive(), for a service that replaces the shared `copy`. */
-void change_replace_copy(struct change *, struct arrivals *);
 
 #endif
