@@ -12,6 +12,8 @@ followers, servers, clients, all
 
 import json
 import math
+import os
+import random
 import shutil
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -22,12 +24,15 @@ from slow_disk import SlowDisk
 
 from harness import delay, network
 from harness.agents import Agent
+from harness.volumes import Volume
 from harness.waits import settle, wait_for
 
 SERVERS = "leader", "follower", "second"
 CLIENTS = "leaders_client", "client", "seconds_client"
 GROUPS = {"followers": SERVERS[1:], "servers": SERVERS, "clients": CLIENTS}
 GROUPS |= {"majority": SERVERS[:2], "all": SERVERS + CLIENTS}
+VOLUME_MIB, PROCESSES_MAX = 256, 100
+USERS = range(1_000_000_000, 2_000_000_000)  # Clusters side by side must not share a user's limit.
 
 
 class Machine(Agent):
@@ -49,7 +54,24 @@ class Machine(Agent):
         self.environment = {"GOMAXPROCS": "1"}  # or the idle threads of many Consuls spin
         self.number = number
         self.disk = SlowDisk() if is_server and fleet.has_slow_disks else None
+        self.volume = Volume(self.data, VOLUME_MIB) if fleet.has_volumes else None
+        self.user = random.choice(USERS) if fleet.has_users else None
         fleet.machines.append(self)
+
+    def command(self):
+        """Root has no limit on processes, so an agent that shall reach one has its own user."""
+        words, count = super().command(), len(self.prefix)
+        if self.user:
+            words[count:count] = [
+                *("prlimit", f"--nproc={PROCESSES_MAX}"),
+                *("setpriv", f"--reuid={self.user}", f"--regid={self.user}", "--clear-groups"),
+            ]
+        return words
+
+    def launch(self):
+        if self.user:
+            os.chown(self.data, self.user, self.user)
+        super().launch()
 
     def start_with(self, settings):
         check = {"ttl": "1h", "status": "passing"}
@@ -75,9 +97,12 @@ class Machine(Agent):
 class Fleet:
     """`machines` has all that ever ran, and `roles` the present holder of each role."""
 
-    def __init__(self, kind, folder, settings, has_slow_disks):
+    def __init__(self, kind, folder, settings, steps):
         self.kind, self.folder, self.settings = kind, Path(folder), settings
-        self.has_slow_disks = has_slow_disks
+        shortages = {step[2] for step in steps if step[0] == "ail"}
+        self.has_slow_disks = any(verb == "slow_disks" for verb, *_ in steps)
+        self.has_volumes = bool(shortages & {"frozen", "space"})
+        self.has_users = bool(shortages & {"processes", "descriptors"})
         self.net, self.machines = network.Routed(0), []
         # Clusters that run side by side would otherwise wait for each other's syncs.
         (self.folder / "disks").mkdir()

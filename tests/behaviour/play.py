@@ -6,8 +6,9 @@ import itertools
 import threading
 import time
 
+from ailments import Ailments
 from fleet import Fleet
-from probes import GRACE_S, LATE_S, LOCK_WAIT_S, PAUSES_S, Probes
+from probes import GRACE_S, LATE_S, LOCK_WAIT_S, PAUSES_S, SPREAD_S, Probes
 from readers import Readers
 
 from harness.agents import crashes_tell
@@ -20,8 +21,12 @@ WATCH_S = 12, 60  # the least and the most time for which the probes go on after
 
 
 def key_of(scenario):
-    """Returns a digest of all that a recording depends on."""
+    """Returns a digest of all that a recording depends on.
+
+    The spread of the pauses matters only where syncs take a fixed time."""
     method = METHOD, HEALTH_S, CALM_S, WATCH_S, PAUSES_S, LATE_S, LOCK_WAIT_S, GRACE_S
+    if any(step[0] == "slow_disks" and step[2] for step in scenario.steps):
+        method += (SPREAD_S,)
     played = scenario.steps, scenario.settings, scenario.has_remote
     return hashlib.sha256(repr((played, method)).encode()).hexdigest()[:6]
 
@@ -67,8 +72,7 @@ def prepare(scenario, kind, folder):
     """Returns a fleet and its running probes, which all pass.
 
     The agents end with the namespaces of this process."""
-    has_slow_disks = any(verb == "slow_disks" for verb, *_ in scenario.steps)
-    fleet = Fleet(kind, folder, dict(scenario.settings), has_slow_disks)
+    fleet = Fleet(kind, folder, dict(scenario.settings), scenario.steps)
     fleet.set_up(scenario.has_remote)
     probes = Probes(fleet)
     probes.start()
@@ -77,14 +81,14 @@ def prepare(scenario, kind, folder):
     return fleet, probes
 
 
-def steps_take(steps, fleet, probes, readers=None):
+def steps_take(steps, fleet, probes, *actors):
     """Returns the events for the timeline. The second instances stay down afterwards."""
     roles = ", ".join(f"{role} is {one.name}" for role, one in fleet.roles.items())
     events = [(time.monotonic(), roles)]
     threading.Timer(HEALTH_S, setattr, (probes, "is_second_up", False)).start()
     for verb, *arguments in steps:
         events.append((time.monotonic(), " ".join([verb, *map(str, arguments)])))
-        getattr(fleet if hasattr(fleet, verb) else readers, verb)(*arguments)
+        getattr(next(one for one in (fleet, *actors) if hasattr(one, verb)), verb)(*arguments)
     return events
 
 
@@ -103,11 +107,12 @@ def play(scenario, kind, folder):
     begun, elections = time.monotonic(), fleet.elections()
     assert elections, "no log tells of the first election"
     readers = Readers(fleet)
-    events = steps_take(scenario.steps, fleet, probes, readers)
-    ended, probes.is_second_up = time.monotonic(), True
-    time.sleep(WATCH_S[0])
-    with contextlib.suppress(AssertionError):  # the figure `recovery` tells
-        wait_for("all probes pass again", lambda: is_calm(probes), WATCH_S[1] - WATCH_S[0], every=1)
+    with Ailments(fleet) as ailments:
+        events = steps_take(scenario.steps, fleet, probes, readers, ailments)
+        ended, probes.is_second_up = time.monotonic(), True
+        time.sleep(WATCH_S[0])
+        with contextlib.suppress(AssertionError):  # the figure `recovery` tells
+            wait_for("calm", lambda: is_calm(probes), WATCH_S[1] - WATCH_S[0], every=1)
     conclude(fleet, probes, events)
-    figures = figures_of(probes.callers, begun, ended) | readers.figures
+    figures = figures_of(probes.callers, begun, ended) | readers.figures | ailments.figures()
     return figures | {"elections": fleet.elections() - elections, "stall": probes.stall}

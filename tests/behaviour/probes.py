@@ -10,6 +10,7 @@ voters  a server knows each running server as a voter, and no more than three
 """
 
 import json
+import random
 import time
 from typing import NamedTuple
 
@@ -22,6 +23,7 @@ from harness.probe_ledger import Probe
 from harness.waits import Unanswered
 
 PAUSES_S = {"write": 1, "direct": 2, "lock": 3, "health": 2, "dns": 1, "remote": 1, "voters": 4}
+SPREAD_S = 1  # the width of the range from which a pause is drawn, around its mean
 LATE_S = 2  # an answer that takes longer has failed
 LOCK_WAIT_S = 15  # the holder of a lock is the one caller that waits for a late answer
 GRACE_S = 2  # for so long after a change, an answer may show either state
@@ -41,6 +43,19 @@ class Wrong(Exception):
     def __init__(self, text, missing=1):
         super().__init__(text)
         self.missing = missing
+
+
+class RandomRepeater(Repeater):
+    """Varies each pause. With fixed pauses, a caller falls into step with a slow disk."""
+
+    def repeat(self, pause, run, *arguments):
+        spread = min(pause, SPREAD_S)
+
+        def run_later():
+            if not self.stopping.wait(random.uniform(0, spread)):
+                run(*arguments)
+
+        super().repeat(pause - spread / 2, run_later)
 
 
 class Caller:
@@ -129,7 +144,7 @@ class Caller:
             raise Wrong(f"the voters are {sorted(voters)}")
 
 
-class Probes(Repeater):
+class Probes(RandomRepeater):
     def __init__(self, fleet):
         self.fleet, self.failures, self.is_second_up = fleet, [], True
         super().__init__(self.failures.append)
@@ -142,12 +157,12 @@ class Probes(Repeater):
     def start(self):
         for role in CLIENTS:
             self.tell_health(role)
-            self.repeat(1, self.tell_health, role)
+            Repeater.repeat(self, 1, self.tell_health, role)
         for caller in self.callers:
             caller.run()
             self.repeat(PAUSES_S[caller.probe.kind], caller.run)
         self.ticked = time.monotonic()
-        self.repeat(TICK_S, self.tick)
+        Repeater.repeat(self, TICK_S, self.tick)
 
     def tick(self):
         """Measure the longest time for which a busy machine has kept the test waiting."""

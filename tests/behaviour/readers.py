@@ -8,10 +8,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from fleet import CLIENTS
-from probes import LATE_S
+from probes import LATE_S, RandomRepeater
 
 from harness.api import Http, index_of, key_set
-from harness.background import Repeater
 from harness.waits import Unanswered
 
 PARTS = "large/a/", "large/b/", "large/c/"
@@ -54,7 +53,7 @@ class Readers:
     def repeat_for(self, seconds, pause, callers):
         """Each caller is a function, and the role and the timeout of the link that it gets."""
         errors = []
-        repeater = Repeater(errors.append)
+        repeater = RandomRepeater(errors.append)
         for function, role, timeout in callers:
             repeater.repeat(pause, function, self.link(role, timeout))
         time.sleep(seconds)

@@ -1,4 +1,4 @@
-"""The table of scenarios. A step is a method of Fleet or of Readers, with its arguments."""
+"""The table of scenarios. A step is a method of Fleet, Readers or Ailments, with its arguments."""
 
 import random
 from typing import NamedTuple
@@ -6,6 +6,7 @@ from typing import NamedTuple
 from firewall import Loss
 
 SEED, GENERATED = 1, 64
+CHECK_INTERVAL_S = 2
 LEAVING, STAYING = (("leave_on_terminate", True),), (("leave_on_terminate", False),)
 
 
@@ -13,12 +14,12 @@ class Scenario(NamedTuple):
     steps: list
     settings: tuple = ()
     has_remote: bool = False
-    release: str = "19.0.0"
+    release: str | None = "19.0.0"
 
     @property
     def others(self):
         """The programs that proconsul is compared with."""
-        return "consul", self.release
+        return ("consul", self.release) if self.release else ("consul",)
 
 
 def fault(seconds, *fields):
@@ -182,9 +183,36 @@ def disks(pick):
         yield disk(role, pick(0.3, 1, 3), pick(15, 30))
 
 
+def ailment(role, shortage, seconds, *meanwhile):
+    """The check needs what is short. If all servers ail, the services are at a client."""
+    kind = "script" if shortage == "processes" else "tcp"
+    steps = [
+        ("create_session",),
+        ("serve", "client" if role == "servers" else role, kind, CHECK_INTERVAL_S),
+        ("ail", role, shortage),
+        *meanwhile,
+        ("wait", 3),
+        ("kill_service",),
+        ("read_and_renew", seconds),
+        ("cure",),
+    ]
+    settings = (("enable_script_checks", True),) * (kind == "script")
+    return f"ailing-{role}-{shortage}", Scenario(steps, settings, release=None)
+
+
+def ailments():
+    """A lack of descriptors outlasts the 30 s for which proconsul retries a check."""
+    for role in "client", "follower", "leader":
+        yield ailment(role, "frozen", 25, ("add_node",))
+        yield ailment(role, "descriptors", 40)
+        for shortage in "processes", "ports", "space":
+            yield ailment(role, shortage, 15)
+    yield ailment("servers", "frozen", 25, ("save_snapshot",))
+
+
 def scenarios(seed=SEED):
     """Each generator draws its own numbers, so that a change to one leaves the others alone."""
     table = FAULTS | OPERATIONS | generated(seed, GENERATED)
     for generate in thin_links, distances, resets, disks:
         table |= {name: Scenario(steps, release="19.1.0") for name, steps in generate(picker(seed))}
-    return table
+    return table | dict(ailments())

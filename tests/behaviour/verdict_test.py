@@ -5,6 +5,7 @@ import unittest
 from fnmatch import filter as matching
 
 import recordings
+from ailments import Look, seconds_missing, seconds_until_gone
 from compare import HERE
 from play import key_of
 from readers import outdated_count
@@ -68,6 +69,22 @@ def a_read_is_outdated_only_if_it_began_after_the_write():
     assert outdated_count(writes, [(1.1, 5), (2.1, 5), (2.1, 10)]) == 3
 
 
+def looks(*answers):
+    return [Look(second, answer) for second, answer in enumerate(answers)]
+
+
+def a_dead_service_is_gone_only_once_an_answer_says_so_for_good():
+    assert seconds_until_gone(looks(True, True, True, False, None), 1) == 2
+    assert seconds_until_gone(looks(True, None, None, False), 0) == 3
+    assert seconds_until_gone(looks(True, False, True, False), 0) == 3
+    assert seconds_until_gone(looks(True, True, True, True), 1) == 2
+    assert seconds_until_gone(looks(False, False, False), 0.9) == 0
+
+
+def a_living_service_is_missing_without_an_answer_too():
+    assert seconds_missing(looks(True, False, None, True, True)) == 2
+
+
 def a_changed_scenario_has_no_recording():
     name = "follower-cut-off-4s"
     assert recordings.select(RECORDED, name, key_of(fault(4, "follower", "all")), "consul")
@@ -106,6 +123,8 @@ with Tap() as tap:
         an_exception_covers_only_what_it_names,
         bad_lines_are_refused,
         a_read_is_outdated_only_if_it_began_after_the_write,
+        a_dead_service_is_gone_only_once_an_answer_says_so_for_good,
+        a_living_service_is_missing_without_an_answer_too,
         a_changed_scenario_has_no_recording,
         the_files_fit_the_scenarios,
         the_known_faults_of_release_19_are_found,
