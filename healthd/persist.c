@@ -294,6 +294,28 @@ has_lost_service(const struct persist_change *change)
 	return (id.size > 0 && local_service_find(change->local, id) == NULL);
 }
 
+/* Returns whether an effect that is not carried out yet will delete a file of
+ * the registration. job_for() can spare the file only while the change is open,
+ * and a service may be reaped in the turn in which the change ends. */
+static bool
+has_listed_drop(const struct persist_change *change)
+{
+	const struct local *l = change->local;
+
+	for (size_t i = 0; l != NULL && i < l->effect_count; i++) {
+		const struct effect *e = &l->effects[i];
+		enum saved_kind kind = e->kind == EFFECT_DROP_SERVICE
+					   ? SAVED_KIND_SERVICE
+					   : SAVED_KIND_CHECK;
+
+		if ((e->kind == EFFECT_DROP_SERVICE ||
+			e->kind == EFFECT_DROP_CHECK) &&
+		    table_find(&change->files[kind], buf_slice(&e->id)) != NULL)
+			return (true);
+	}
+	return (false);
+}
+
 static void
 change_end(void *arg, enum persist_end end, struct slice why)
 {
@@ -302,7 +324,8 @@ change_end(void *arg, enum persist_end end, struct slice why)
 
 	p->change = (struct persist_change){ 0 };
 	if (end == PERSIST_DONE &&
-	    (change.is_outdated || has_lost_service(&change)))
+	    (change.is_outdated || has_lost_service(&change) ||
+		has_listed_drop(&change)))
 		end = PERSIST_OUTDATED;
 	for (size_t kind = 0; kind < SAVED_KIND_COUNT; kind++) {
 		for (size_t i = 0; i < change.files[kind].count; i++) {

@@ -566,6 +566,28 @@ test_an_outdated_registration_is_set_back(void)
 	end();
 }
 
+/* The service is removed in the turn in which its files are saved. */
+static void
+test_a_drop_that_is_still_listed_repeats_a_registration(void)
+{
+	struct arrivals arrivals;
+
+	begin();
+	api_register(3);
+	api_begin(4, &arrivals);
+	local_deregister_service(&local, SLICE("api"));
+	CHECK_EQ(api_finish(&arrivals), PERSIST_OUTDATED);
+	effects_pass();
+	api_begin(4, &arrivals);
+	local_effect(&local, EFFECT_DROP_SERVICE, SLICE("other"), 0);
+	local_effect(&local, EFFECT_DROP_CHECK, SLICE("api"), 0);
+	CHECK_EQ(api_finish(&arrivals), PERSIST_DONE);
+	drop_all();
+	CHECK(is_there("services", "api"));
+	CHECK(is_there("checks", "service:api"));
+	end();
+}
+
 static void
 test_a_check_whose_service_goes_leaves_no_file(void)
 {
@@ -660,6 +682,7 @@ main(void)
 	RUN(test_all_or_nothing);
 	RUN(test_a_late_drop_spares_a_registration);
 	RUN(test_an_outdated_registration_is_set_back);
+	RUN(test_a_drop_that_is_still_listed_repeats_a_registration);
 	RUN(test_a_check_whose_service_goes_leaves_no_file);
 	RUN(test_a_registration_keeps_a_later_status);
 	RUN(test_merged_states_keep_their_order);
