@@ -14,8 +14,8 @@
 #include "healthd.h"
 
 #define TTL_PER_WAIT 3
-#define WAIT_MIN     SECONDS(1) /* so that a busy disk fails no short TTL */
-#define WAIT_MAX     SECONDS(5)
+#define WAIT_MIN     SECONDS(1)	 /* so that a busy disk fails no short TTL */
+#define WAIT_MAX     SECONDS(25) /* httpd gives up after 30 s */
 /* Further heartbeats get the error at once. */
 #define HEARTBEATS_WAITING_MAX 16384
 
