@@ -97,6 +97,15 @@ mark_set(struct raftd *d, const char *name, bool is_there)
 	disk_queue_add(d->daemon->disk, mark_run, mark_done, job);
 }
 
+/* A leader takes no writes until the entry that follows its restore has been
+ * committed. They do not wait for the removal of the file, so the file may
+ * outlast a crash although they were acknowledged. */
+static bool
+may_have_writes(const struct trail *trail)
+{
+	return (trail->last_index > trail->snapshot_index + 1);
+}
+
 void
 unconfirmed_start(struct raftd *d)
 {
@@ -104,7 +113,8 @@ unconfirmed_start(struct raftd *d)
 	struct buf saved = { 0 };
 
 	if (file_read(path_of(d, OPEN_FILE, path), MARK_BYTES, &saved) &&
-	    slice_equal(buf_slice(&saved), mark_of(d, mark)))
+	    slice_equal(buf_slice(&saved), mark_of(d, mark)) &&
+	    !may_have_writes(&d->raft.trail))
 		d->unconfirmed.index = d->raft.trail.snapshot_index;
 	else
 		(void)mark_remove(path);

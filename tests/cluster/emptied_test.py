@@ -83,13 +83,24 @@ def way_out(f):
     soon(lambda: a.get("/v1/agent/status") and own_fault(a, "committed-erased"), None)
 
 
-def lost_restore(f):
+def mark_as_unconfirmed(server):
+    """Leave the file that a crash leaves while its removal waits for the disk."""
+    names = [path.name.split("-") for path in Path(server.data, "raft/snapshots").glob("*[0-9]")]
+    term, index = max((int(name[0]), int(name[1])) for name in names)
+    Path(server.data, "raft/restore.unconfirmed").write_text(f"{term}-{index}\n")
+
+
+def lost_restore(f, has_stale_mark=False):
     a, b, c = cluster(f)
     archive = a.call("GET", "snapshot")
     c.kill()
     wait_for("a restore", lambda: a.put("/v1/snapshot", archive, 60))
+    if has_stale_mark:
+        write(a, "acknowledged")
     for server in a, b:
         server.kill()
+    if has_stale_mark:
+        mark_as_unconfirmed(a)
     empty(b)
     b.start()
     peers_write(c, a, b, c)
@@ -132,6 +143,10 @@ if __name__ == "__main__":
             ),
             "peers.json ends the wait, and committed entries are copied before they go": (way_out,),
             "the loss of a restore that was acknowledged is critical": (lost_restore,),
+            "so is the loss of a later write, though a file calls the restore unconfirmed": (
+                lost_restore,
+                True,
+            ),
             "one of two servers is emptied, and the other leads": (pair,),
             "a leader of Consul fills an emptied server": (under_consul,),
         }
