@@ -28,6 +28,7 @@ def logged(server, text):
 
 def reported_until_deleted(server):
     wait_for_kind(server, "disk-damaged")
+    wait_for("the note of the damage", Path(server.data, "raft/damaged.txt").exists)
     assert damage.forget(server)
     wait_for_kind(server, "disk-damaged", False)
 
@@ -68,7 +69,8 @@ def leader_replaces_its_snapshot(trial):
         damage.flip(snapshot(server), value)
     lagging.start()
     trial.check(lagging)
-    assert any(list(Path(s.data).glob("raft/snapshots/*.damaged")) for s in (leader, other))
+    folders = [Path(server.data, "raft/snapshots") for server in (leader, other)]
+    wait_for("a snapshot is set aside", lambda: any(list(f.glob("*.damaged")) for f in folders))
     trial.write(leader, 1)
     for server in (leader, other):  # one of them still has its damaged one
         trial.check_one(server)

@@ -19,7 +19,7 @@ from harness.comparisons import contains, same
 from harness.conditions import certificate
 from harness.disks import library
 from harness.programs import OURS, ROOT
-from harness.waits import wait_for
+from harness.waits import soon, wait_for
 
 USER = 4321
 SETGID_MODES = (0o2710, 0o2750, 0o3770)
@@ -61,6 +61,7 @@ def restore(agent):
     backup = agent.ask("GET", "/v1/snapshot", timeout=60).body
     agent.call("PUT", "kv/k", b"later")
     answer = agent.ask("PUT", "/v1/snapshot", backup, timeout=60)
+    soon(lambda: list(Path(agent.data).glob("raft/snapshots/*.tmp")), [])
     same(list(Path(agent.data).rglob("*.tmp")), [])
     return answer
 

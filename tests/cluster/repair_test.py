@@ -308,6 +308,7 @@ def restore_alone(servers, archive):
         asked = pool.submit(leader.put, "/v1/snapshot", archive, 60)
         wait_for("its end", lambda: asked.done() or "restored user snapshot" in leader.logged())
         if "restored user snapshot" in leader.logged():
+            wait_for("its mark", (raft(leader) / "restore.unconfirmed").exists)
             kill_all(servers)
             return leader
     for follower in followers:
