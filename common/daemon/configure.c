@@ -27,7 +27,7 @@ static struct {
 	struct buf refusal; /* from the start until configure_show() */
 	struct buf awaited; /* likewise */
 	bool may_be_behind;
-	uint64_t first_refusal; /* its hash */
+	uint64_t last_refusal; /* its hash */
 } in_use;
 
 static void
@@ -182,10 +182,12 @@ configure_may_be_behind(void)
 }
 
 bool
-configure_has_started_with(const struct configuration_state *state)
+configure_note_news(const struct configuration_state *state)
 {
-	return (configure_uses(state->files) &&
-		slice_hash(state->refusal) == in_use.first_refusal);
+	uint64_t before = in_use.last_refusal;
+
+	in_use.last_refusal = slice_hash(state->refusal);
+	return (!configure_uses(state->files) || in_use.last_refusal != before);
 }
 
 bool
@@ -324,7 +326,7 @@ configure_start(struct daemon *d)
 		configure_fatal(d, &why);
 	state_note(&state);
 	in_use.may_be_behind = state.is_reading;
-	in_use.first_refusal = slice_hash(state.refusal);
+	in_use.last_refusal = slice_hash(state.refusal);
 	buf_put_slice(&in_use.awaited, state.awaited);
 	buf_deinit(&answer);
 	log_configure(d->config);

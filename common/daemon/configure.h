@@ -35,9 +35,9 @@ bool configure_is_accepted(void);
 bool configure_uses(struct slice files);
 /* Returns whether the reader was reading when this daemon started. */
 bool configure_may_be_behind(void);
-/* Returns whether a state has the files and the refusal of this daemon's start.
- */
-bool configure_has_started_with(const struct configuration_state *);
+/* Notes a state of the reader. Returns false if it has the files in use, and
+ * the same refusal as the state before it. */
+bool configure_note_news(const struct configuration_state *);
 /* Makes this d->config, and calls spec->reload. The caller frees the former
  * one. After a refusal nothing has changed, and *why has Consul's text. */
 MUST_CHECK bool configure_apply(struct daemon *, struct config *,

@@ -19,7 +19,7 @@ struct wish {
 	bool is_made;
 	bool is_signalled;
 	bool needs_reading;
-	bool is_catching_up; /* see reload_init() */
+	bool is_catching_up; /* see catch_up() */
 	struct buf tickets;  /* of the signals */
 	reload_fn *done;
 };
@@ -44,6 +44,8 @@ static struct {
 	ev_timer beginning;
 	ev_timer patience;
 } reloads;
+
+static void catch_up(void);
 
 /* --- Waiters. --- */
 
@@ -127,6 +129,8 @@ release(struct reload *r)
 static void
 finish(struct reload *r)
 {
+	const bool may_be_behind =
+	    r->state.is_reading && r->wish.tickets.size > 0;
 	const char *why = NULL;
 
 	if (r->why.size == 0)
@@ -143,6 +147,8 @@ finish(struct reload *r)
 		r->wish.done(reloads.daemon, why == NULL ? r->old : NULL);
 	waiters_end(why);
 	release(r);
+	if (may_be_behind && !reloads.next.is_made)
+		catch_up();
 }
 
 static void
@@ -222,7 +228,7 @@ on_state(void *arg, enum err err, struct slice text)
 	if (err == ERR_OK)
 		buf_put_slice(&r->answer, text);
 	r->state = configuration_state_of(buf_slice(&r->answer));
-	if (r->wish.is_catching_up && configure_has_started_with(s)) {
+	if (!configure_note_news(s) && r->wish.is_catching_up) {
 		waiters_end(NULL);
 		release(r);
 	} else if (s->refusal.size > 0 &&
@@ -255,6 +261,17 @@ begin(struct reload *r)
 	if (kind == CONFIGURATION_RELOAD && !r->wish.needs_reading)
 		rest = buf_slice(&r->wish.tickets);
 	reader_link_ask(&reloads.ask, kind, rest, on_state, r);
+}
+
+/* Asks for the result of the reading that was under way at the last answer. We
+ * may have missed its signal, either before our start or because the kernel has
+ * merged it with one that was pending. */
+static void
+catch_up(void)
+{
+	reloads.running.wish =
+	    (struct wish){ .is_made = true, .is_catching_up = true };
+	begin(&reloads.running);
 }
 
 static void
@@ -333,8 +350,6 @@ on_edge_await_reload(
 	reload_await_call(call, on_awaited);
 }
 
-/* A daemon that starts during a reading gets the configuration from before it,
- * and may have missed the signal. So it asks again for the result. */
 void
 reload_init(struct daemon *d)
 {
@@ -343,9 +358,6 @@ reload_init(struct daemon *d)
 	ev_init(&reloads.patience, on_patience);
 	ev_signal_init(&reloads.hang_up, on_hang_up, SIGHUP);
 	hang_up_start(d->loop, &reloads.hang_up);
-	if (!configure_may_be_behind())
-		return;
-	reloads.running.wish =
-	    (struct wish){ .is_made = true, .is_catching_up = true };
-	begin(&reloads.running);
+	if (configure_may_be_behind())
+		catch_up();
 }

@@ -8,6 +8,7 @@ import signal
 import socket
 import struct
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 from pathlib import Path
 
 from harness.cases import run_cases
@@ -134,6 +135,21 @@ def second_wish(f):
         same(one.words(), {"third"})
 
 
+def merged_signals(f):
+    """a daemon that gets two signals as one takes the result of the second reading"""
+    one = Server(f)
+    with SlowFile(one.slow) as slow, ExitStack() as pause:
+        pause.enter_context(stopped(one.agent.daemon("dnsd")))
+        one.configure("second")
+        one.hang_up()
+        soon(lambda: list(one.agent.call("GET", "agent/services")), ["second"])
+        one.configure("third")
+        with slow.hanging(one.hang_up):
+            pause.close()
+            soon(one.words, {"second"})
+        soon(one.words, {"third"})
+
+
 def single(f):
     """SIGHUP to one daemon reads the files for that daemon alone"""
     one = Server(f)
@@ -222,6 +238,7 @@ run_cases(
     once,
     applied_when_answered,
     second_wish,
+    merged_signals,
     single,
     supervises,
     automatic,
