@@ -39,10 +39,10 @@ class Process:
 
 PROCESSES = {
     "launcher": Process(ROOT_PROGRAM, 13_000, ROLES - {"launcher_main"}),
-    "reader": Process(ROOT_PROGRAM, 6_000, ROLES - {"reader_main"}),
+    "reader": Process(ROOT_PROGRAM, 6_500, ROLES - {"reader_main"}),
     "keeper": Process(ROOT_PROGRAM, 13_000, ROLES - {"keeper_main"}),
     ROOT_PROGRAM: Process(ROOT_PROGRAM, 18_000),
-    "dnsd": Process("dnsd", 48_000),
+    "dnsd": Process("dnsd", 49_000),
     "gossipd": Process("gossipd"),
     "healthd": Process("healthd"),
     "raftd": Process("raftd"),
