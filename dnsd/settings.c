@@ -89,15 +89,13 @@ settings_init(struct dns_settings *s, const struct config *c)
 	s->has_extra_addr = today(c, TODAY_addr_types);
 	s->denies_addresses = today(c, TODAY_unknown_address);
 	s->translates_wan_addresses = c->keys.translate_wan_addrs;
-	s->zone.datacenter =
-	    arena_copy(&s->arena, slice_of_text(c->datacenter));
+	s->zone.datacenter = slice_of_text(c->datacenter);
 	settings_reload(s, c);
 }
 
 void
 settings_deinit(struct dns_settings *s)
 {
-	arena_deinit(&s->arena);
 	arena_deinit(&s->ttl_arena);
 }
 

@@ -21,7 +21,6 @@ struct service_ttl {
 };
 
 struct dns_settings {
-	struct arena arena;	/* for texts that are never reloaded */
 	struct arena ttl_arena; /* for service_ttls */
 	struct dns_zone zone;
 	uint32_t node_ttl; /* in seconds, like the members below */
@@ -47,6 +46,7 @@ struct dns_settings {
 	size_t a_record_limit; /* 0: no limit */
 };
 
+/* The name of the datacenter stays lent by the configuration. */
 void settings_init(struct dns_settings *, const struct config *);
 /* Read the settings again, except domains, datacenter and address translation,
  * which stay as they were. */

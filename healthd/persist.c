@@ -16,12 +16,12 @@ persist_init(struct persist *p, const char *data_dir,
     const int folders[SAVED_KIND_COUNT], struct disk_queue *disk)
 {
 	*p = (struct persist){
+		.data_dir = data_dir,
 		.disk = disk,
-		.damages = { .data_dir = p->data_dir },
+		.damages = { .data_dir = data_dir },
 		.failing = -1,
 	};
 	memcpy(p->folders, folders, sizeof(p->folders));
-	snprintf(p->data_dir, sizeof(p->data_dir), "%s", data_dir);
 }
 
 /* --- The contents of the files. --- */

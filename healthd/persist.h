@@ -18,7 +18,6 @@
 #ifndef HEALTHD_PERSIST_H
 #define HEALTHD_PERSIST_H
 
-#include <limits.h>
 #include <sys/queue.h>
 
 #include "healthd/core/local.h"
@@ -62,9 +61,7 @@ struct persist_change {
 };
 
 struct persist {
-	/* A copy, since a reload frees the configuration. It is "" where
-	 * nothing is saved. */
-	char data_dir[PATH_MAX];
+	const char *data_dir;	       /* lent; "" where nothing is saved */
 	int folders[SAVED_KIND_COUNT]; /* -1 where nothing is saved */
 	struct disk_queue *disk;       /* lent */
 	struct damages damages;

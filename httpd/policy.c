@@ -149,10 +149,9 @@ policy_init(struct policy *p, const struct config *config)
 	/* As Consul: a transaction may be as large as a value. */
 	if (p->txn_max < p->kv_value_max)
 		p->txn_max = p->kv_value_max;
-	p->ui_path =
-	    arena_copy(&p->arena, slice_of_text(config->ui_content_path));
-	p->ui_dir = arena_copy(&p->arena, keys->ui_dir);
-	p->blocked = texts_copy(&p->arena, &keys->http_config.block_endpoints);
+	p->ui_path = slice_of_text(config->ui_content_path);
+	p->ui_dir = keys->ui_dir;
+	p->blocked = keys->http_config.block_endpoints;
 	headers_make(p, config);
 	writers_make(p, config);
 	newer_params_make(p);

@@ -21,7 +21,7 @@ struct newer_param {
 };
 
 struct policy {
-	struct arena arena;		   /* of all texts below */
+	struct arena arena;		   /* of the texts that are not lent */
 	struct duration handshake_timeout; /* of HTTPS; 0: none */
 	unsigned connections_max;	   /* of one client address */
 	uint64_t kv_value_max; /* bytes, for requests with Content-Length */
@@ -32,9 +32,9 @@ struct policy {
 	struct duration discovery_max_stale; /* 0: reads ask the leader */
 	struct slice api_headers;  /* "Name: value\r\n", on every /v1 answer */
 	struct slice ui_headers;   /* the same on files of the page */
-	struct slice ui_dir;	   /* files of the page; empty: our own */
-	struct slice ui_path;	   /* "/ui/" */
-	struct slice_list blocked; /* prefixes of paths */
+	struct slice ui_dir;	   /* lent; empty for our own files */
+	struct slice ui_path;	   /* lent; "/ui/" */
+	struct slice_list blocked; /* lent; prefixes of paths */
 	struct network *writers;
 	size_t writer_count;		  /* 0: everybody may write */
 	struct newer_param *newer_params; /* in the arena */

@@ -104,6 +104,7 @@ $(BUILD)/tests/catalogd/visits_test: override LDFLAGS += \
     -Wl,--wrap=btree_find,--wrap=btree_first,--wrap=btree_next
 $(BUILD)/tests/common/metrics_heap_test: override LDFLAGS += \
     -Wl,--wrap=mallinfo2,--wrap=process_stat_read
+$(BUILD)/tests/common/config_changes_test: override LDFLAGS += -Wl,--wrap=xfree
 $(BUILD)/tests/common/drain_test: override LDFLAGS += -Wl,--wrap=instant_now
 $(BUILD)/tests/catalogd/services_test: override LDFLAGS += -Wl,--wrap=btree_next
 $(BUILD)/tests/catalogd/periodic_test: override LDFLAGS += \

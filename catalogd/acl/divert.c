@@ -187,8 +187,7 @@ primary_ask(struct catalogd *c, struct call *call)
 
 	if (readdress(c, call->body, &body)) {
 		call->body = arena_copy(&call->arena, buf_slice(&body));
-		remote_forward(
-		    c, call, arena_copy(&call->arena, dc_role_primary(c)));
+		remote_forward(c, call, dc_role_primary(c));
 	} else
 		call_fail(call,
 		    "%s is not the primary datacenter: its primary_datacenter "

@@ -358,10 +358,9 @@ fetch_start(struct catalogd *c, struct slice secret, fetch_fn *done, void *arg)
 	f->arg = arg;
 	if (c->raft.lag == LAG_OUTDATED)
 		f->leader = arena_copy(&f->arena, c->raft.state.leader_address);
-	f->datacenter =
-	    arena_copy(&f->arena, config->is_server && f->leader.size == 0
-				      ? dc_role_primary(c)
-				      : slice_of_text(config->datacenter));
+	f->datacenter = config->is_server && f->leader.size == 0
+			    ? dc_role_primary(c)
+			    : slice_of_text(config->datacenter);
 	f->options.token = arena_copy(&f->arena, secret);
 	f->options.allow_stale = true;
 	f->ttl = NANOSECONDS(INT64_MAX);

@@ -30,7 +30,7 @@ struct reset {
 	struct reader_ask ask;
 	/* Without a reader, a worker reads the file. */
 	struct job job;
-	const char *folder; /* in the call's arena */
+	const char *folder; /* lent by the configuration */
 	enum err err;
 	struct buf number, why;
 };
@@ -145,8 +145,7 @@ read_done(void *arg)
 static void
 number_read(struct reset *r)
 {
-	r->folder = arena_text(
-	    &r->call->arena, slice_of_text(r->daemon->config->data_dir));
+	r->folder = r->daemon->config->data_dir;
 	r->job = (struct job){ .run = read_run, .done = read_done, .arg = r };
 	read_count++;
 	worker_add(r->daemon->workers[WORKER_LONG], &r->job);

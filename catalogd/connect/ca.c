@@ -396,8 +396,7 @@ primary_roots_ask(void *arg)
 	};
 
 	arena_reset(&p->request);
-	q.datacenter = arena_printf(
-	    &p->request, "%s", c->daemon->config->primary_datacenter);
+	q.datacenter = slice_of_text(c->daemon->config->primary_datacenter);
 	p->watch = (struct remote){ c, &p->request,
 		instant_add(instant_now(), WATCH_DEADLINE), q.datacenter,
 		METHOD_ConnectCA_Roots, longpoll_done, &p->poll };

@@ -416,8 +416,8 @@ request_made(struct ca_task *t)
 	struct ca_change *ch = change_of(t);
 	struct catalogd *c = t->owner;
 	const struct ca_sign_request q = {
-		.datacenter = arena_printf(
-		    &t->arena, "%s", c->daemon->config->primary_datacenter),
+		.datacenter =
+		    slice_of_text(c->daemon->config->primary_datacenter),
 		.csr = ch->csr,
 		.write.token = agent_token(c, AGENT_TOKEN_REPLICATION),
 	};

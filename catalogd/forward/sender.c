@@ -59,7 +59,6 @@ peer_of(struct slice body)
 		    : mark_get(body, MARK_AGENT));
 }
 
-/* Our own address is copied, since a call may outlast a reload. */
 static struct slice
 agent_find(struct catalogd *c, struct call *call)
 {
@@ -67,8 +66,7 @@ agent_find(struct catalogd *c, struct call *call)
 	struct slice first = SLICE("");
 
 	if (edge_peer(call->edge) != DAEMON_raftd)
-		return (arena_copy(&call->arena,
-		    slice_of_text(c->daemon->config->advertise_address)));
+		return (slice_of_text(c->daemon->config->advertise_address));
 	/* A raftd of an earlier release marks calls only if ACLs are on. */
 	if (!host_port_split(peer_of(call->body), &peer))
 		return (SLICE(""));

@@ -206,8 +206,7 @@ replica_ask(
 	r->remote = (struct remote){ .owner = r->owner,
 		.arena = &r->call_arena,
 		.deadline = instant_add(instant_now(), DEADLINE),
-		.datacenter =
-		    arena_copy(&r->call_arena, dc_role_primary(r->owner)),
+		.datacenter = dc_role_primary(r->owner),
 		.method = method,
 		.done = done,
 		.arg = r };

@@ -82,7 +82,7 @@ finish(const struct sorting *s)
 		all[i].median = median_to(s, here, all[i].name, rtts);
 	}
 	qsort(all, count, sizeof(*all), distant_compare);
-	names[0] = arena_copy(s->arena, slice_of_text(config->datacenter));
+	names[0] = slice_of_text(config->datacenter);
 	for (size_t i = 0; i < count; i++)
 		names[i + 1] = all[i].name;
 	s->done(s->arg, (struct slice_list){ names, count + 1 });

@@ -163,7 +163,7 @@ search_done(void *arg)
 	free(s);
 }
 
-/* The texts are copied, since a reload may come while the job runs. */
+/* The IDs are copied, since a reload may replace them while the job runs. */
 static void
 search_start(struct copies *copies, struct catalogd *c)
 {
@@ -178,7 +178,7 @@ search_start(struct copies *copies, struct catalogd *c)
 	slices_sort(ids, config->service_count);
 	s->of_files.items = ids;
 	s->of_files.count = config->service_count;
-	s->node = arena_copy(&s->arena, slice_of_text(config->node_name));
+	s->node = slice_of_text(config->node_name);
 	s->owner = c;
 	s->copies = copies;
 	s->job =

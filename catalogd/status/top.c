@@ -232,8 +232,8 @@ on_agent_load(struct daemon *d, struct call *call, const void *request)
 	if (c->meter != NULL) {
 		struct load_report own = meter_report(c->meter, call);
 
-		s->servers[s->count++].name = arena_copy(
-		    &call->arena, slice_of_text(d->config->node_name));
+		s->servers[s->count++].name =
+		    slice_of_text(d->config->node_name);
 		report_add(s, &own);
 	}
 	SERVERS_EACH(&c->leader.members, m)

@@ -47,21 +47,19 @@ on_look_cancel(struct call *call)
 	auto_reload_cancel(call->user_data);
 }
 
-/* The texts are copied, since a reload may come before the answer. */
 static struct why_agent
-agent_of(const struct config *config, struct call *call)
+agent_of(const struct config *config, const struct call *call)
 {
 	struct slice node = slice_of_text(config->node_name);
 	bool sees_agent = sees(call, RESOURCE_AGENT, node);
-	struct arena *arena = &call->arena;
 
 	if (!sees_agent && !sees(call, RESOURCE_NODE, node))
 		node = SLICE("");
 	return ((struct why_agent){
-	    .node = arena_copy(arena, node),
-	    .datacenter = arena_copy(arena, slice_of_text(config->datacenter)),
-	    .domain = arena_copy(arena, slice_of_text(config->domain)),
-	    .alt_domain = arena_copy(arena, slice_of_text(config->alt_domain)),
+	    .node = node,
+	    .datacenter = slice_of_text(config->datacenter),
+	    .domain = slice_of_text(config->domain),
+	    .alt_domain = slice_of_text(config->alt_domain),
 	    .has_port = config->dns_port > 0,
 	    .only_passing = config->keys.dns_config.only_passing,
 	    .allow_stale = config->keys.dns_config.allow_stale,

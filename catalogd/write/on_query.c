@@ -330,10 +330,9 @@ execution_new(
 	e->scan = (struct scan){ .owner = c, .call = call, .steps = &steps };
 	e->stamps[0] =
 	    stamp_of(c, genpage_bucket(GEN_QUERIES_TABLE, SLICE("")));
-	/* State and configuration may change before the scan ends. */
+	/* The state may change before the scan ends. */
 	type_copy(&prepared_query_type, query, &call->arena, &e->query);
-	e->datacenter = arena_copy(
-	    &call->arena, slice_of_text(c->daemon->config->datacenter));
+	e->datacenter = slice_of_text(c->daemon->config->datacenter);
 	return (e);
 }
 

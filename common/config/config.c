@@ -286,6 +286,6 @@ config_free(struct config *config)
 {
 	if (config == NULL)
 		return;
-	arena_deinit(&config->arena);
+	arena_wipe(&config->arena);
 	free(config);
 }

@@ -112,6 +112,13 @@ provider_next(const struct slice_list *list, size_t *index)
 	return (SLICE(""));
 }
 
+static bool
+is_list_to_join(const struct config_doc *doc)
+{
+	return (strcmp(doc->path, "retry_join") == 0 ||
+		strcmp(doc->path, "retry_join_wan") == 0);
+}
+
 /* Returns whether this is a list to join whose providers stay. gossipd reloads
  * its other elements, but the look-ups in a cloud are set up at the start. */
 static bool
@@ -123,8 +130,7 @@ is_reloadable_list(const struct config_doc *doc, const struct slot *slot,
 	struct slice provider;
 	size_t i = 0, j = 0;
 
-	if (strcmp(doc->path, "retry_join") != 0 &&
-	    strcmp(doc->path, "retry_join_wan") != 0)
+	if (!is_list_to_join(doc))
 		return (false);
 	do {
 		provider = provider_next(before, &i);
@@ -369,95 +375,68 @@ config_needs_whole_restart(const struct config *now, struct config *next)
 	return (w.has_shared_change);
 }
 
+/* Returns whether the key has one value for the life of the process. */
+static bool
+is_fixed(const struct config_doc *doc)
+{
+	return (doc->fate == CONFIG_RESTART && !is_list_to_join(doc));
+}
+
 static void
 pin_visit(struct walk *w, const struct config_doc *doc, const struct slot *slot,
     const void *now, void *next)
 {
-	if (doc->fate == CONFIG_RESTART && !slot_equal(slot, now, next) &&
-	    !is_reloadable_list(doc, slot, now, next))
+	if (is_fixed(doc))
+		memcpy((char *)next + slot->offset,
+		    (const char *)now + slot->offset, slot_size(slot));
+	else if (is_list_to_join(doc) &&
+		 !is_reloadable_list(doc, slot, now, next))
 		slot_copy(slot, now, w->arena, next);
 }
 
-static struct config_addresses
-addresses_copy(const struct config_addresses *from, struct arena *arena)
-{
-	struct config_addresses to = *from;
-
-	to.text = arena_array(arena, to.count, sizeof(*to.text));
-	for (size_t i = 0; i < to.count; i++)
-		to.text[i] = arena_text(arena, slice_of_text(from->text[i]));
-	return (to);
-}
-
-/* Keeps the old value of each member of struct config that is derived from keys
- * that need a restart. */
-static void
-derived_pin(const struct config *now, struct config *next)
-{
-#define PIN_TEXT(member) \
-	next->member = arena_text(&next->arena, slice_of_text(now->member))
-#define PIN_ADDRESSES(member) \
-	next->member = addresses_copy(&now->member, &next->arena)
-#define PIN(member) next->member = now->member
-	PIN_TEXT(data_dir);
-	PIN_TEXT(datacenter);
-	PIN_TEXT(primary_datacenter);
-	PIN_TEXT(node_name);
-	PIN_TEXT(node_id);
-	PIN_TEXT(domain);
-	PIN_TEXT(alt_domain);
-	PIN_TEXT(ui_content_path);
-	PIN_TEXT(bind_address);
-	PIN_TEXT(advertise_address);
-	PIN_TEXT(advertise_wan_address);
-	PIN_TEXT(serf_lan_address);
-	PIN_TEXT(serf_wan_address);
-	PIN(version);
-	PIN(is_today);
-	PIN(is_server);
-	PIN(is_dev);
-	PIN(is_bootstrap);
-	PIN(has_bootstrap);
-	PIN(has_ui);
-	PIN(bootstrap_expect);
-	PIN_ADDRESSES(client_addresses);
-	PIN_ADDRESSES(http_addresses);
-	PIN_ADDRESSES(https_addresses);
-	PIN_ADDRESSES(dns_addresses);
-	PIN(http_port);
-	PIN(https_port);
-	PIN_ADDRESSES(grpc_addresses);
-	PIN(grpc_port);
-	PIN_ADDRESSES(grpc_tls_addresses);
-	PIN(grpc_tls_port);
-	PIN(dns_port);
-	PIN(serf_lan_port);
-	PIN(serf_wan_port);
-	PIN(server_port);
-	PIN(log_json);
-	PIN(leave_on_terminate);
-	PIN(skip_leave_on_interrupt);
-#undef PIN_TEXT
-#undef PIN_ADDRESSES
-#undef PIN
-}
-
-static void
-tagged_addresses_pin(const struct config *now, struct config *next)
-{
-	struct pair_list *list = &next->tagged_addresses;
-	size_t i;
-
-	list->count = now->tagged_addresses.count;
-	list->items =
-	    arena_array(&next->arena, list->count, sizeof(*list->items));
-	for (i = 0; i < list->count; i++) {
-		const struct pair *from = &now->tagged_addresses.items[i];
-
-		list->items[i].key = arena_copy(&next->arena, from->key);
-		list->items[i].value = arena_copy(&next->arena, from->value);
-	}
-}
+/* These members of struct config are derived from keys that need a restart. */
+/* clang-format off */
+#define DERIVED(TEXT, ADDRESSES, PAIRS, VALUE) \
+	TEXT(data_dir) \
+	TEXT(datacenter) \
+	TEXT(primary_datacenter) \
+	TEXT(node_name) \
+	TEXT(node_id) \
+	TEXT(domain) \
+	TEXT(alt_domain) \
+	TEXT(ui_content_path) \
+	TEXT(bind_address) \
+	TEXT(advertise_address) \
+	TEXT(advertise_wan_address) \
+	TEXT(serf_lan_address) \
+	TEXT(serf_wan_address) \
+	ADDRESSES(client_addresses) \
+	ADDRESSES(http_addresses) \
+	ADDRESSES(https_addresses) \
+	ADDRESSES(dns_addresses) \
+	ADDRESSES(grpc_addresses) \
+	ADDRESSES(grpc_tls_addresses) \
+	PAIRS(tagged_addresses) \
+	VALUE(version) \
+	VALUE(is_today) \
+	VALUE(is_server) \
+	VALUE(is_dev) \
+	VALUE(is_bootstrap) \
+	VALUE(has_bootstrap) \
+	VALUE(has_ui) \
+	VALUE(bootstrap_expect) \
+	VALUE(http_port) \
+	VALUE(https_port) \
+	VALUE(grpc_port) \
+	VALUE(grpc_tls_port) \
+	VALUE(dns_port) \
+	VALUE(serf_lan_port) \
+	VALUE(serf_wan_port) \
+	VALUE(server_port) \
+	VALUE(log_json) \
+	VALUE(leave_on_terminate) \
+	VALUE(skip_leave_on_interrupt)
+/* clang-format on */
 
 void
 config_pin(const struct config *now, struct config *next)
@@ -465,8 +444,66 @@ config_pin(const struct config *now, struct config *next)
 	struct walk w = { pin_visit, &next->arena, NULL };
 
 	walk(&w, &config_keys_type, slice(NULL, 0), &now->keys, &next->keys);
-	derived_pin(now, next);
-	tagged_addresses_pin(now, next);
+#define PIN(member) next->member = now->member;
+	DERIVED(PIN, PIN, PIN, PIN)
+#undef PIN
+}
+
+static void
+move_visit(struct walk *w, const struct config_doc *doc,
+    const struct slot *slot, const void *now, void *next)
+{
+	if (is_fixed(doc))
+		slot_copy(slot, now, w->arena, next);
+}
+
+static void
+text_move(const char **text, struct arena *arena)
+{
+	*text = arena_text(arena, slice_of_text(*text));
+}
+
+static void
+addresses_move(struct config_addresses *all, struct arena *arena)
+{
+	const char **texts = arena_array(arena, all->count, sizeof(*texts));
+
+	for (size_t i = 0; i < all->count; i++)
+		texts[i] = arena_text(arena, slice_of_text(all->text[i]));
+	all->text = texts;
+}
+
+static void
+pairs_move(struct pair_list *all, struct arena *arena)
+{
+	struct pair *items = arena_array(arena, all->count, sizeof(*items));
+
+	for (size_t i = 0; i < all->count; i++) {
+		items[i].key = arena_copy(arena, all->items[i].key);
+		items[i].value = arena_copy(arena, all->items[i].value);
+	}
+	all->items = items;
+}
+
+void
+config_move_pinned(struct config *config, struct arena *arena)
+{
+	struct config_keys *before = xmalloc(sizeof(*before));
+	struct walk w = { move_visit, arena, NULL };
+
+	/* slot_copy() cannot copy a list onto itself. */
+	*before = config->keys;
+	walk(&w, &config_keys_type, slice(NULL, 0), before, &config->keys);
+	free(before);
+#define MOVE_TEXT(member)      text_move(&config->member, arena);
+#define MOVE_ADDRESSES(member) addresses_move(&config->member, arena);
+#define MOVE_PAIRS(member)     pairs_move(&config->member, arena);
+#define SKIP(member)
+	DERIVED(MOVE_TEXT, MOVE_ADDRESSES, MOVE_PAIRS, SKIP)
+#undef MOVE_TEXT
+#undef MOVE_ADDRESSES
+#undef MOVE_PAIRS
+#undef SKIP
 }
 
 void

@@ -5,6 +5,10 @@
  * keep the value that the agent was started with (config_pin), in every daemon,
  * so that no daemon applies a change that another one ignores.
  *
+ * Memory  In a daemon, the texts and lists of the keys that need a restart, and
+ *         those derived from them, stay at one address until it exits. Calls
+ *         and threads may keep them. A reload wipes and frees all others,
+ *         retry_join and retry_join_wan among them, and the struct itself.
  * Source  docs/consul/config.md, column R
  */
 #ifndef COMMON_CONFIG_CHANGES_H
@@ -44,8 +48,11 @@ void config_changes(const struct config *now, struct config *next);
 /* Returns whether a key differs that needs a restart of more than one daemon.
  * Only `keys` of both is used. */
 bool config_needs_whole_restart(const struct config *now, struct config *next);
-/* Gives `next` the values of `now` for all keys that need a restart. */
+/* Gives `next` the values of `now` for all keys that need a restart. Their
+ * texts are not copied, so they must live as long as `next`. */
 void config_pin(const struct config *now, struct config *next);
+/* Moves the texts that config_pin() passes on into this arena. */
+void config_move_pinned(struct config *, struct arena *);
 /* For a reload: lists the changes, then pins the keys that need a restart. */
 void config_follow(const struct config *now, struct config *next);
 

@@ -9,6 +9,7 @@
 
 #include "common/base/file.h"
 #include "common/base/limits.h"
+#include "common/codec/secret.h"
 #include "config_files.h"
 
 /* Go's text for a failed open: a path and what errno means, in lower case. */
@@ -69,7 +70,7 @@ file_add(struct buf *copy, int file, const char *path, const char *format,
 		err = text_read(file, path, &text, why);
 	if (err == ERR_OK)
 		config_files_put(copy, path, buf_slice(&text));
-	buf_deinit(&text);
+	secret_wipe(&text);
 	return (err);
 }
 

@@ -8,6 +8,7 @@
 #include "common/base/utf8.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/json_syntax.h"
+#include "common/codec/secret.h"
 #include "config_cures.h"
 #include "config_defaults.h"
 #include "config_definitions.h"
@@ -33,7 +34,7 @@ config_sources_init(struct config_sources *s)
 void
 config_sources_deinit(struct config_sources *s)
 {
-	arena_deinit(&s->arena);
+	arena_wipe(&s->arena);
 }
 
 void
@@ -366,7 +367,7 @@ files_read(
 	    flags->format, why);
 	if (err == ERR_OK && error.size > 0)
 		err = FAIL(why, ERR_IO, "%s", buf_text(&error));
-	buf_deinit(&copy);
+	secret_wipe(&copy);
 	buf_deinit(&error);
 	return (err);
 }

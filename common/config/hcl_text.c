@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "common/codec/secret.h"
 #include "hcl_scan.h"
 
 /* The value of `count` digits, or UINT32_MAX. */
@@ -213,6 +214,6 @@ hcl_text_value(
 		    &value);
 	if (err == ERR_OK)
 		*out = arena_copy(arena, buf_slice(&value));
-	buf_deinit(&value);
+	secret_wipe(&value);
 	return (err);
 }

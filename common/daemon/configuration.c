@@ -269,6 +269,7 @@ configuration_state_load(
 		return (NULL);
 	}
 	config_follow(base, config);
+	config_move_pinned(config, &config->arena);
 	config_free(base);
 	return (config);
 }

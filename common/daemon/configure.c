@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "pending_keys.h"
+#include "common/codec/secret.h"
 #include "common/config/config_blame.h"
 #include "common/config/config_changes.h"
 #include "common/config/config_check.h"
@@ -28,6 +29,7 @@ static struct {
 	struct buf awaited; /* likewise */
 	bool may_be_behind;
 	uint64_t last_refusal; /* its hash */
+	struct arena pinned;   /* never freed; see config_changes.h */
 } in_use;
 
 static void
@@ -132,7 +134,7 @@ configure_connect(struct daemon *d)
 		close(d->configuration);
 		d->configuration = -1;
 	}
-	buf_deinit(&answer);
+	secret_wipe(&answer);
 	buf_deinit(&why);
 }
 
@@ -150,7 +152,7 @@ configuration_read(struct daemon *d, struct buf *why)
 		configuration_id(d->argc, d->argv), &copy, why) == ERR_OK)
 		config =
 		    config_load_copy(d->argc, d->argv, buf_slice(&copy), why);
-	buf_deinit(&copy);
+	secret_wipe(&copy);
 	return (config);
 }
 
@@ -324,11 +326,12 @@ configure_start(struct daemon *d)
 	buf_put_slice(&in_use.refusal, state.refusal);
 	if (d->config == NULL || config_check_acl(d->config, &why) != ERR_OK)
 		configure_fatal(d, &why);
+	config_move_pinned(d->config, &in_use.pinned);
 	state_note(&state);
 	in_use.may_be_behind = state.is_reading;
 	in_use.last_refusal = slice_hash(state.refusal);
 	buf_put_slice(&in_use.awaited, state.awaited);
-	buf_deinit(&answer);
+	secret_wipe(&answer);
 	log_configure(d->config);
 	condition_sync_configure(d);
 	tokens_check(d);

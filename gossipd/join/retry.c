@@ -300,8 +300,7 @@ retry_start(struct retry *r, struct pool *pool)
 
 	r->pool = pool;
 	sources_make(r);
-	r->at_start = texts_copy(&r->arena,
-	    pool->is_wan ? &keys->start_join_wan : &keys->start_join);
+	r->at_start = pool->is_wan ? keys->start_join_wan : keys->start_join;
 	r->interval =
 	    pool->is_wan ? keys->retry_interval_wan : keys->retry_interval;
 	r->attempts_max = pool->is_wan ? keys->retry_max_wan : keys->retry_max;

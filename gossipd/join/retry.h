@@ -37,8 +37,8 @@ struct retry {
 	struct pool *pool; /* lent */
 	struct retry_source *sources;
 	size_t source_count;
-	struct slice_list at_start; /* start_join */
-	struct arena arena;	    /* of these, which outlast a reload */
+	struct slice_list at_start; /* start_join; lent */
+	struct arena arena;	    /* of the sources */
 	struct retry_source *plain; /* among the sources, or NULL */
 	struct arena plain_arena;   /* of its addresses */
 	struct duration interval;

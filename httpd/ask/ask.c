@@ -34,7 +34,7 @@ asking_new(struct httpd *h)
 
 	a->httpd = h;
 	turn_time_init(&a->clock, h->daemon->loop);
-	a->datacenter = xstrdup(h->daemon->config->datacenter);
+	a->datacenter = h->daemon->config->datacenter;
 	heartbeats_init(a);
 	listings_init(&a->listings);
 	room_init(&a->room, h->daemon->config);

@@ -83,8 +83,8 @@ struct heartbeats {
 };
 
 struct asking {
-	struct httpd *httpd; /* lent */
-	char *datacenter;    /* owned; ours, copied for the workers */
+	struct httpd *httpd;	/* lent */
+	const char *datacenter; /* lent; ours, for the workers */
 	uint64_t seed;
 	uint64_t random;      /* state of the jitter */
 	struct rounds rounds; /* of this turn; see confirm.h */

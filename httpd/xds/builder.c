@@ -397,22 +397,18 @@ build(void *arg)
 	b->took = instant_since(instant_now(), begun);
 }
 
-/* The texts are copied, because a reload frees the configuration. */
 static void
 settings_lend(struct builder *b)
 {
 	const struct config *config = b->httpd->daemon->config;
 	struct build_input *in = &b->input;
-	struct arena *arena = &b->facts;
 
 	in->allows_by_default = fallback_allows(verdict_fallback(config));
-	in->datacenter = arena_copy(arena, slice_of_text(config->datacenter));
-	in->domains[0] = arena_copy(arena, config->keys.domain);
-	in->domains[1] = arena_copy(arena, config->keys.alt_domain);
-	in->agent_address =
-	    arena_copy(arena, slice_of_text(config->advertise_address));
-	in->agent_wan_address =
-	    arena_copy(arena, slice_of_text(config->advertise_wan_address));
+	in->datacenter = slice_of_text(config->datacenter);
+	in->domains[0] = config->keys.domain;
+	in->domains[1] = config->keys.alt_domain;
+	in->agent_address = slice_of_text(config->advertise_address);
+	in->agent_wan_address = slice_of_text(config->advertise_wan_address);
 }
 
 static enum worker_id

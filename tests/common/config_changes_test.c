@@ -2,6 +2,7 @@
  * Changes each key of the table alone, and checks what a reload reports and
  * what it leaves unchanged (common/config/config_changes.c).
  */
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -187,8 +188,10 @@ test_again(void)
 			     "ports { dns = 5353 } translate_wan_addrs = true";
 	char *argv[] = { flag_dev, flag_bind, text, NULL };
 	struct config *now = config_make(""), *next;
+	struct arena pinned = { 0 };
 	struct buf why = { 0 };
 
+	config_move_pinned(now, &pinned);
 	next = config_load(3, argv, &why);
 	CHECK(next != NULL);
 	config_follow(now, next);
@@ -209,7 +212,104 @@ test_again(void)
 	text[5] = '}';
 	CHECK(config_load(3, argv, &why) == NULL);
 	config_free(now);
+	arena_deinit(&pinned);
 	buf_deinit(&why);
+}
+
+/* Takes the steps of a daemon's reload. */
+static struct config *
+reload(struct config *now, const char *hcl)
+{
+	struct config *next = config_make(hcl);
+
+	config_follow(now, next);
+	config_free(now);
+	return (next);
+}
+
+#define FIXED                                                     \
+	"node_name = \"n1\" start_join = [\"127.0.0.2\"] "        \
+	"tagged_addresses { far = \"192.0.2.1\" } http_config { " \
+	"response_headers { a = \"b\" } }"
+
+static void
+test_pinned_texts_stay(void)
+{
+	static struct config first;
+	struct config *c = config_make(FIXED);
+	struct arena pinned = { 0 };
+	size_t sizes[4];
+
+	config_move_pinned(c, &pinned);
+	first = *c;
+	for (size_t i = 0; i < COUNT_OF(sizes); i++) {
+		c = reload(c, i % 2 == 0 ? FIXED : "node_name = \"n2\"");
+		CHECK(c->node_name == first.node_name);
+		CHECK(c->keys.node_name.data == first.keys.node_name.data);
+		CHECK(c->keys.start_join.items == first.keys.start_join.items);
+		CHECK(c->http_addresses.text == first.http_addresses.text);
+		CHECK(
+		    c->tagged_addresses.items == first.tagged_addresses.items);
+		sizes[i] = pinned.size + c->arena.size;
+	}
+	CHECK_EQ(sizes[2], sizes[0]);
+	CHECK_EQ(sizes[3], sizes[1]);
+	CHECK(strcmp(first.node_name, "n1") == 0);
+	CHECK(slice_is(first.keys.node_name, "n1"));
+	CHECK(slice_is(first.keys.start_join.items[0], "127.0.0.2"));
+	CHECK(strcmp(first.http_addresses.text[0], "127.0.0.1") == 0);
+	CHECK(slice_is(first.tagged_addresses.items[0].key, "far"));
+	CHECK(slice_is(
+	    first.keys.http_config.response_headers.items[0].value, "b"));
+	config_free(c);
+	arena_deinit(&pinned);
+}
+
+#define TOKEN "Token-that-is-replaced"
+
+static unsigned freed_count, freed_token_count;
+
+void real_xfree(void *, size_t) __asm__("__real_xfree");
+void searching_xfree(void *, size_t) __asm__("__wrap_xfree");
+
+/* Reads the unused parts of a block too, which ASan may forbid. */
+static bool __attribute__((no_sanitize_address))
+has_token(const char *block, size_t size)
+{
+	size_t matched = 0;
+
+	for (size_t i = 0; i < size && TOKEN[matched] != '\0'; i++)
+		matched = block[i] == TOKEN[matched] ? matched + 1
+						     : block[i] == TOKEN[0];
+	return (TOKEN[matched] == '\0');
+}
+
+/* Looks into each block that an arena or a buffer frees. */
+void
+searching_xfree(void *block, size_t size)
+{
+	freed_count++;
+	freed_token_count += has_token(block, malloc_usable_size(block));
+	real_xfree(block, size);
+}
+
+static void
+test_replaced_secrets_are_wiped(void)
+{
+	struct config *c =
+	    config_make("acl { tokens { agent = \"" TOKEN "-1\" } }");
+	struct arena pinned = { 0 };
+
+	config_move_pinned(c, &pinned);
+	c = reload(c, "acl { tokens { agent = \"" TOKEN "-2\" } }");
+	CHECK(slice_is(c->keys.acl.tokens.agent, TOKEN "-2"));
+	c = reload(c, "");
+	CHECK_EQ(c->keys.acl.tokens.agent.size, 0);
+	/* The first token must not be among the pinned texts either. */
+	arena_deinit(&pinned);
+	CHECK(freed_count > 0);
+	CHECK_EQ(freed_token_count, 0);
+	config_free(c);
 }
 
 int
@@ -219,5 +319,7 @@ main(void)
 	RUN(test_counts);
 	RUN(test_addresses_to_join);
 	RUN(test_again);
+	RUN(test_pinned_texts_stay);
+	RUN(test_replaced_secrets_are_wiped);
 	return (tap_done());
 }

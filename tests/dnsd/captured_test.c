@@ -28,6 +28,7 @@ struct book {
 };
 
 static struct book book;
+static struct config *config; /* lends texts to the settings */
 
 static struct slice
 file_read(const char *path, struct arena *arena)
@@ -71,8 +72,8 @@ configure(struct slice name)
 	static char dev[] = "-dev", bind[] = "-bind=127.0.0.1", file[256];
 	static char *argv[] = { dev, bind, file, NULL };
 	struct buf why = { 0 };
-	struct config *config;
 
+	config_free(config);
 	snprintf(
 	    file, sizeof(file), "-config-file=" DATA "%.*s", SLICE_ARGS(name));
 	config = config_load(3, argv, &why);
@@ -82,7 +83,6 @@ configure(struct slice name)
 	}
 	settings_deinit(&book.settings);
 	settings_init(&book.settings, config);
-	config_free(config);
 }
 
 /* --- The recorded catalog. --- */
@@ -346,5 +346,6 @@ main(void)
 	arena_deinit(&book.scratch);
 	arena_deinit(&book.arena);
 	settings_deinit(&book.settings);
+	config_free(config);
 	return (tap_done());
 }
