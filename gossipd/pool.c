@@ -40,13 +40,21 @@ is_stopped(const struct pool *pool)
 	return (pool->has_quit || pool->daemon->drain.left.ns != 0);
 }
 
-void
-pool_step(struct pool *pool, struct gossip_event *event)
+static void
+step_with(struct pool *pool, struct gossip_event *event,
+    const struct join_cause *cause)
 {
 	if (is_stopped(pool))
 		return;
 	event->now = instant_now();
-	gossip_step(pool->core, event, &pool->effects[pool->filling]);
+	gossip_step_with(
+	    pool->core, event, cause, &pool->effects[pool->filling]);
+}
+
+void
+pool_step(struct pool *pool, struct gossip_event *event)
+{
+	step_with(pool, event, &(struct join_cause){ 0 });
 }
 
 static uint64_t *
@@ -80,7 +88,7 @@ pool_command(struct pool *pool, struct gossip_event *event,
 	kept->id = ++pool->last_command;
 	*id_of(event) = kept->id;
 	LIST_INSERT_HEAD(&pool->commands, kept, link);
-	pool_step(pool, event);
+	step_with(pool, event, &command->cause);
 }
 
 static struct pool_command *
@@ -360,6 +368,7 @@ pool_turn(struct pool *pool)
 		effects_do(pool, fx);
 		snapshot_turn(pool);
 	}
+	snapshot_home(pool->snapshot, gossip_home(pool->core));
 	tick_set(pool);
 }
 
@@ -556,6 +565,9 @@ pool_load(struct pool *pool, const char *folder)
 	pool_keys_load(pool, c);
 	snapshot_make(pool, c, folder);
 	core_make(pool, c);
+	if (!c->is_server)
+		gossip_home_start(pool->core, pool->past.home,
+		    c->keys.retry_join.count + c->keys.start_join.count > 0);
 	snapshot_start(
 	    pool->snapshot, pool->daemon->loop, pool->daemon->disk, pool->core);
 }

@@ -15,6 +15,7 @@
 #include "common/daemon/daemon.h"
 #include "gossip_metrics.h"
 #include "gossipd/core/gossip.h"
+#include "gossipd/core/home.h"
 #include "gossipd/keys/keyring.h"
 #include "net.h"
 #include "snapshot.h"
@@ -31,6 +32,7 @@ struct pool_command {
 	/* Called for each reply to a query; NULL for other commands. */
 	void (*reply)(void *arg, const struct gossip_reply *);
 	void *arg;
+	struct join_cause cause; /* of a JOIN; lent for the call */
 };
 LIST_HEAD(pool_commands, pool_command);
 

@@ -27,6 +27,7 @@
 #define OPEN_FLAGS	  (O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC)
 #define FLUSH_S		  0.5 /* serf snapshot.go, flushInterval */
 #define RETRY_S		  2.0
+#define HOME		  "# log-id: "
 #define FAILED		  "serf: Failed to update snapshot"
 
 /* After the start, only the thread for the disk uses this. */
@@ -51,6 +52,7 @@ struct snapshot {
 	size_t size;	    /* of the file, once the queued write is done */
 	size_t alive;	    /* live members in the file, roughly */
 	struct snapshot_clocks clocks;
+	struct buf home;
 	struct buf lines; /* to be written */
 };
 
@@ -140,7 +142,11 @@ read_line(struct reading *r, struct slice line)
 		read_alive(r, slice_tail(line, 7));
 	else if (slice_starts_with(line, SLICE("not-alive: ")))
 		read_not_alive(r, slice_tail(line, 11));
+	else if (slice_starts_with(line, SLICE(HOME)))
+		r->past->home =
+		    arena_copy(r->arena, slice_tail(line, strlen(HOME)));
 	else if (slice_is(line, "leave") && !r->keeps_after_leave) {
+		r->past->home = SLICE("");
 		r->past->count = 0;
 		r->past->clocks = (struct snapshot_clocks){ 0 };
 	}
@@ -215,6 +221,7 @@ snapshot_open(const char *path, bool keeps_after_leave, const char *log_name,
 	past_read(s, &r);
 	s->alive = past->count;
 	s->clocks = past->clocks;
+	buf_put_slice(&s->home, past->home);
 	return (s);
 }
 
@@ -292,6 +299,14 @@ put_clocks(struct buf *out, const struct snapshot_clocks *c)
 }
 
 static void
+put_home(struct buf *out, const struct buf *home)
+{
+	buf_put_text(out, HOME);
+	buf_put_slice(out, buf_slice(home));
+	buf_put_text(out, "\n");
+}
+
+static void
 whole_put(const struct snapshot *s, struct buf *out)
 {
 	struct gossip_member *members;
@@ -303,6 +318,8 @@ whole_put(const struct snapshot *s, struct buf *out)
 		if (members[i].status == MEMBER_ALIVE)
 			put_alive(out, members[i].name, &members[i].address);
 	put_clocks(out, &s->clocks);
+	if (s->home.size > 0)
+		put_home(out, &s->home);
 	if (s->has_left)
 		buf_put_text(out, "leave\n");
 	arena_deinit(&arena);
@@ -433,6 +450,18 @@ snapshot_tick(struct snapshot *s, const struct snapshot_clocks *c)
 		return;
 	s->clocks = *c;
 	put_clocks(&s->lines, c);
+	lines_added(s);
+}
+
+void
+snapshot_home(struct snapshot *s, struct slice log_id)
+{
+	if (s == NULL || s->has_left ||
+	    slice_equal(log_id, buf_slice(&s->home)))
+		return;
+	buf_reset(&s->home);
+	buf_put_slice(&s->home, log_id);
+	put_home(&s->lines, &s->home);
 	lines_added(s);
 }
 

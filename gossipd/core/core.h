@@ -12,6 +12,7 @@
 #include "broadcast.h"
 #include "coord.h"
 #include "gossip.h"
+#include "home.h"
 #include "random.h"
 #include "suspicion.h"
 
@@ -152,6 +153,7 @@ struct pull {
 	struct endpoint to;
 	bool is_pinging; /* `stream` pings the holder of our ID (clone.c) */
 	bool has_pinged; /* the holder has not answered */
+	bool is_asked;	 /* see struct join_cause */
 };
 
 /* A machine whose node ID another machine has too. */
@@ -228,6 +230,16 @@ struct leaving {
 	struct instant until;
 };
 
+/* The cluster of a client (home.h). All zero in a server. */
+struct home {
+	char id[HOME_ID_BYTES + 1]; /* "": none */
+	bool is_client;
+	bool may_hold; /* a join is configured */
+	bool is_held;  /* `id` counts even if no server is alive */
+	bool has_heard_foreign;
+	struct instant proven_at; /* if a server stays alive until then */
+};
+
 struct gossip {
 	struct gossip_options options; /* its slices point into `texts` */
 	struct arena texts;
@@ -261,6 +273,7 @@ struct gossip {
 	struct instant gossip_at, probe_at, push_pull_at, suspicion_at;
 	struct coord_self coord;
 	struct clones clones;
+	struct home home;
 
 	/* Serf */
 	size_t serf_count;
@@ -284,6 +297,7 @@ struct step {
 	struct gossip *g;
 	struct gossip_effects *fx;
 	struct instant now;
+	struct join_cause cause; /* of a GOSSIP_JOIN */
 	bool is_newcomer; /* merging our first state: no need to gossip it */
 };
 
@@ -402,6 +416,17 @@ bool rule_allows(const struct gossip *, const struct push_node *, size_t count,
 /* Returns Consul's error text for a member that has our ID. */
 struct slice rule_own_id_refusal(
     const struct gossip *, struct slice name, struct arena *);
+
+/* --- home.c --- */
+
+void home_tick(struct step *);
+/* Call this when the rule has refused an alive message. */
+void home_on_refused(struct gossip *, const struct push_node *);
+/* Returns whether the state lists a live server. */
+bool home_has_server(const struct push_pull *);
+/* Returns whether a state that another member has pushed is that of a join
+ * which a user has configured or asked for. */
+bool home_is_asked(const struct gossip *, const struct push_pull *);
 
 /* --- clone.c --- */
 

@@ -248,6 +248,7 @@ tick(struct step *s, const struct gossip_event *event UNUSED)
 	probe_tick(s);
 	swim_suspicions_tick(s);
 	pull_tick(s);
+	home_tick(s);
 	clone_tick(s);
 	serf_reap_tick(s);
 	serf_query_tick(s);
@@ -519,15 +520,24 @@ static on_event *const event_rules[GOSSIP_EVENT_COUNT] = {
 };
 
 void
-gossip_step(struct gossip *g, const struct gossip_event *event,
-    struct gossip_effects *fx)
+gossip_step_with(struct gossip *g, const struct gossip_event *event,
+    const struct join_cause *cause, struct gossip_effects *fx)
 {
-	struct step step = { .g = g, .fx = fx, .now = event->now };
+	struct step step = {
+		.g = g, .fx = fx, .now = event->now, .cause = *cause
+	};
 
 	assert(event->kind < GOSSIP_EVENT_COUNT);
 	assert(g->is_started || event->kind == GOSSIP_START);
 	event_rules[event->kind](&step, event);
 	serf_leave_tick(&step);
+}
+
+void
+gossip_step(struct gossip *g, const struct gossip_event *event,
+    struct gossip_effects *fx)
+{
+	gossip_step_with(g, event, &(struct join_cause){ 0 }, fx);
 }
 
 void

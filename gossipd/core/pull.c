@@ -40,6 +40,30 @@ is_pruned_alive(const struct member *member)
 		    member->prune_at.ns != INSTANT_NEVER.ns));
 }
 
+/* A join to a saved member sends a status of that member, but does not list it
+ * as alive. So it looks like a reconnect to home_is_asked(). */
+static bool
+is_saved_alive(const struct step *s, const struct member *member)
+{
+	return (member->state == SWIM_ALIVE &&
+		slice_equal(member_name(member), s->cause.saved_name));
+}
+
+/* No member acts on a status with the time 0. */
+static void
+saved_state(struct step *s, struct push_pull *state)
+{
+	struct slice name = s->cause.saved_name;
+	const struct member *known;
+
+	if (name.size == 0 || name.size > GOSSIP_NAME_BYTES_MAX)
+		return;
+	known = members_find(&s->g->members, name);
+	if (known == NULL || known->status == MEMBER_NONE)
+		state->status_times[state->status_count++] =
+		    (struct status_time){ arena_copy(&s->fx->arena, name), 0 };
+}
+
 static void
 nodes_state(struct step *s, struct push_pull *state)
 {
@@ -51,7 +75,7 @@ nodes_state(struct step *s, struct push_pull *state)
 	for (size_t i = 0; i < g->node_count; i++) {
 		const struct member *member = g->nodes[i];
 
-		if (is_pruned_alive(member))
+		if (is_pruned_alive(member) || is_saved_alive(s, member))
 			continue;
 		nodes[state->node_count++] = (struct push_node){
 			.name = arena_copy(arena, member_name(member)),
@@ -136,6 +160,7 @@ make_state(struct step *s, bool is_join)
 	state->is_join = is_join;
 	nodes_state(s, state);
 	serf_state(s, state);
+	saved_state(s, state);
 	events_state(s, state);
 	return (state);
 }
@@ -169,7 +194,8 @@ begin(struct step *s, enum pull_kind kind, uint64_t join,
 	*pull = (struct pull){ .kind = kind,
 		.stream = ++g->last_stream,
 		.join = join,
-		.to = *to };
+		.to = *to,
+		.is_asked = s->cause.is_asked };
 	stream = effects_stream(s->fx);
 	stream->kind = STREAM_PUSH_PULL;
 	stream->id = pull->stream;
@@ -408,6 +434,22 @@ merge(struct step *s, const struct push_pull *state, bool ignores_old_events,
 	return (true);
 }
 
+/* Merge a state. If a user wants this join, and it leads to a server, a client
+ * gives up its hold on its home. */
+static bool
+merge_with_home(struct step *s, const struct push_pull *state, bool is_asked,
+    bool ignores_old_events, struct slice *why)
+{
+	struct home *home = &s->g->home;
+	bool was_held = home->is_held;
+
+	home->is_held = was_held && !(is_asked && home_has_server(state));
+	if (merge(s, state, ignores_old_events, why))
+		return (true);
+	home->is_held = was_held;
+	return (false);
+}
+
 static void
 note_refused(struct step *s, const struct endpoint *from, struct slice why)
 {
@@ -423,6 +465,7 @@ pull_on_request(struct step *s, uint64_t id, const struct endpoint *from,
 {
 	const struct push_node *holder = clone_find_holder(s->g, state);
 	size_t known_count = s->g->node_count;
+	bool is_asked = home_is_asked(s->g, state);
 	struct gossip_stream *stream;
 	struct slice why;
 
@@ -438,7 +481,7 @@ pull_on_request(struct step *s, uint64_t id, const struct endpoint *from,
 	    !slice_equal(holder->name, s->g->options.name))
 		note_refused(s, from,
 		    rule_own_id_refusal(s->g, holder->name, &s->fx->arena));
-	else if (!merge(s, state, false, &why))
+	else if (!merge_with_home(s, state, is_asked, false, &why))
 		note_refused(s, from, why);
 	else if (state->is_join && s->g->node_count > known_count)
 		settle_begin(s);
@@ -485,6 +528,7 @@ holder_pass(struct step *s, struct pull *open)
 	open = begin(s, PULL_JOIN, pull.join, &pull.to);
 	assert(open != NULL);
 	open->has_pinged = true;
+	open->is_asked = pull.is_asked;
 }
 
 void
@@ -518,7 +562,8 @@ pull_on_answer(struct step *s, uint64_t stream, const struct push_pull *state)
 	pull = *open;
 	assert(pull.stream == stream);
 	open->kind = PULL_NONE;
-	is_ok = merge(s, state, pull.kind == PULL_JOIN, &why);
+	is_ok = merge_with_home(
+	    s, state, pull.is_asked, pull.kind == PULL_JOIN, &why);
 	if (is_ok && pull.kind == PULL_JOIN)
 		settle_begin(s);
 	if (!is_ok)

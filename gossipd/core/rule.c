@@ -6,6 +6,9 @@
 #include "core.h"
 #include "meta.h"
 
+#define CANNOT_MERGE \
+	"servers that began as separate clusters cannot be merged. "
+
 struct judging {
 	const struct gossip *g;
 	struct arena *arena;
@@ -156,7 +159,8 @@ log_id_of(const struct member *member)
 }
 
 /* Returns our own log ID, or else that of a live server other than `node`. So
- * clients take new servers once all old ones have failed or been emptied. */
+ * clients take new servers once all old ones have failed or been emptied,
+ * unless they hold on to their home (home.h). */
 static struct slice
 pool_log_id(const struct gossip *g, const struct push_node *node)
 {
@@ -166,7 +170,7 @@ pool_log_id(const struct gossip *g, const struct push_node *node)
 		if (g->nodes[i]->state == SWIM_ALIVE &&
 		    !slice_equal(member_name(g->nodes[i]), node->name))
 			id = log_id_of(g->nodes[i]);
-	return (id);
+	return (id.size == 0 && g->home.is_held ? gossip_home(g) : id);
 }
 
 /* Does the node's log ID count? That of our own past life does not. */
@@ -188,13 +192,28 @@ rule_is_foreign(const struct gossip *g, const struct push_node *node)
 	return (ours.size > 0 && !slice_equal(ours, tag(node, "log_id")));
 }
 
+/* Only a server without other members is told how to give up its data. */
+static struct slice
+other_log_advice(const struct gossip *g)
+{
+	if (log_id_of(g->self).size == 0)
+		return (SLICE(CANNOT_MERGE
+		    "This client stays with its cluster. If the servers were "
+		    "rebuilt, put one of the new ones into its retry_join"));
+	if (g->node_count > 1)
+		return (SLICE(CANNOT_MERGE
+		    "This server stays with its cluster. Check the join "
+		    "addresses of the agents that connect the two"));
+	return (g->options.other_log_advice);
+}
+
 /* Refuse members if all their servers are foreign. An agent of Consul may list
  * both kinds; the foreign ones are then refused one by one. */
 static bool
 is_our_cluster(struct judging *j, const struct push_node *nodes, size_t count)
 {
 	const struct push_node *foreign = NULL;
-	struct slice theirs, ours;
+	struct slice theirs, ours, advice;
 
 	for (size_t i = 0; i < count; i++) {
 		if (rule_is_foreign(j->g, &nodes[i]))
@@ -206,10 +225,11 @@ is_our_cluster(struct judging *j, const struct push_node *nodes, size_t count)
 		return (true);
 	theirs = tag(foreign, "log_id");
 	ours = pool_log_id(j->g, foreign);
+	advice = other_log_advice(j->g);
 	*j->why = arena_printf(j->arena,
 	    "Member '%.*s' has log ID '%.*s' (expected '%.*s'): %.*s",
 	    SLICE_ARGS(foreign->name), SLICE_ARGS(theirs), SLICE_ARGS(ours),
-	    SLICE_ARGS(j->g->options.other_log_advice));
+	    SLICE_ARGS(advice));
 	return (false);
 }
 

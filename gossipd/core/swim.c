@@ -374,6 +374,7 @@ is_allowed(struct step *s, const struct alive *a)
 		return (true);
 	effects_note(s->fx, GOSSIP_NOTE_REFUSED, a->node, why);
 	swim_on_refused(s, &node);
+	home_on_refused(s->g, &node);
 	clone_on_claim(s, s->g->self, &node);
 	return (false);
 }

@@ -202,6 +202,11 @@ address_join(struct joining *j)
 {
 	struct gossip_event event = { .kind = GOSSIP_JOIN };
 	struct endpoint *to = &j->resolved.addresses[j->next_address++];
+	struct pool_command command = {
+		.done = j->done == NULL ? on_unawaited : on_joined,
+		.arg = j,
+		.cause.is_asked = true,
+	};
 
 	to->port = j->port;
 	/* An exchange with ourselves would teach us nothing, and fail if any
@@ -212,14 +217,9 @@ address_join(struct joining *j)
 		return;
 	}
 	event.as.join.to = *to;
-	if (j->done == NULL) {
-		pool_command(j->pool, &event,
-		    &(struct pool_command){ .done = on_unawaited });
+	pool_command(j->pool, &event, &command);
+	if (j->done == NULL)
 		step_later(j);
-		return;
-	}
-	pool_command(j->pool, &event,
-	    &(struct pool_command){ .done = on_joined, .arg = j });
 }
 
 static void

@@ -120,7 +120,9 @@ advance(struct rejoin *r)
 	*attempt = (struct attempt){ r, node->name };
 	r->open_count++;
 	address_join(r->pool, &node->address,
-	    &(struct pool_command){ .done = on_attempted, .arg = attempt });
+	    &(struct pool_command){ .done = on_attempted,
+		.arg = attempt,
+		.cause.saved_name = r->pool->is_wan ? SLICE("") : node->name });
 }
 
 static void

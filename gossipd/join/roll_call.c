@@ -65,7 +65,9 @@ calls_make(struct roll_call *r, struct instant now)
 		event.as.join.to = one->node.address;
 		r->open_count++;
 		pool_command(r->pool, &event,
-		    &(struct pool_command){ .done = on_called, .arg = r });
+		    &(struct pool_command){ .done = on_called,
+			.arg = r,
+			.cause.saved_name = one->node.name });
 	}
 }
 

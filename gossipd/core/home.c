@@ -1,0 +1,137 @@
+/* Keeps a client with its cluster; see home.h. */
+#include <string.h>
+
+#include "common/model/move_key.h"
+#include "core.h"
+
+/* In probe intervals. A dead server is suspected long before this has passed. */
+#define PROOF_MULT 30
+
+static bool
+is_log_id(struct slice text)
+{
+	for (size_t i = 0; i < text.size; i++)
+		if (text.data[i] == '\0' ||
+		    strchr("0123456789abcdef", text.data[i]) == NULL)
+			return (false);
+	return (text.size == HOME_ID_BYTES);
+}
+
+static void
+home_set(struct home *h, struct slice id)
+{
+	memset(h->id, 0, sizeof(h->id));
+	if (is_log_id(id))
+		memcpy(h->id, id.data, id.size);
+	h->is_held = false;
+	h->has_heard_foreign = false;
+	h->proven_at = INSTANT_NEVER;
+}
+
+void
+gossip_home_start(struct gossip *g, struct slice id, bool has_join)
+{
+	home_set(&g->home, id);
+	g->home.is_client = true;
+	g->home.may_hold = has_join;
+	g->home.is_held = has_join && is_log_id(id);
+}
+
+struct slice
+gossip_home(const struct gossip *g)
+{
+	return (slice_of_text(g->home.id));
+}
+
+static bool
+has_role(struct slice meta, const char *role)
+{
+	struct slice value;
+
+	return (gossip_meta_tag(meta, "role", &value) && slice_is(value, role));
+}
+
+/* --- Following the live servers. --- */
+
+static void
+home_prove(struct step *s)
+{
+	struct home *h = &s->g->home;
+	int64_t interval_ns = s->g->options.timing.probe_interval.ns;
+
+	if (h->proven_at.ns == INSTANT_NEVER.ns)
+		h->proven_at =
+		    instant_add(s->now, NANOSECONDS(PROOF_MULT * interval_ns));
+	else if (is_due(s, h->proven_at))
+		h->is_held = h->may_hold && h->has_heard_foreign;
+}
+
+/* A client has no home during `migrate`, since the successors may take over
+ * while it is off. */
+void
+home_tick(struct step *s)
+{
+	struct home *h = &s->g->home;
+	const struct member *m;
+	struct slice live = { 0 }, id;
+
+	if (!h->is_client)
+		return;
+	LIST_FOREACH(m, &s->g->members.notable, notable_entry) {
+		if (m->place == UNLISTED || m->state != SWIM_ALIVE)
+			continue;
+		if (has_role(buf_slice(&m->meta), MOVE_ROLE)) {
+			home_set(h, SLICE(""));
+			return;
+		}
+		if (gossip_meta_tag(buf_slice(&m->meta), "log_id", &id))
+			live = id;
+	}
+	if (live.size == 0)
+		h->proven_at = INSTANT_NEVER;
+	else if (slice_is(live, h->id))
+		home_prove(s);
+	else
+		home_set(h, live);
+}
+
+/* A known member with a new log ID was emptied, and is of no other cluster. */
+void
+home_on_refused(struct gossip *g, const struct push_node *node)
+{
+	const struct member *known = members_find(&g->members, node->name);
+
+	if (g->home.has_heard_foreign || !rule_is_foreign(g, node) ||
+	    (known != NULL && endpoint_equal(&known->address, &node->address)))
+		return;
+	g->home.has_heard_foreign = true;
+	g->home.proven_at = INSTANT_NEVER;
+}
+
+/* --- Joins. --- */
+
+bool
+home_has_server(const struct push_pull *state)
+{
+	for (size_t i = 0; i < state->node_count; i++)
+		if (state->nodes[i].state == SWIM_ALIVE &&
+		    has_role(state->nodes[i].meta, "consul"))
+			return (true);
+	return (false);
+}
+
+/* The wire has no cause. But a member that reconnects to us, or has us among
+ * its saved members, sends a status of ours and does not list us as alive. */
+bool
+home_is_asked(const struct gossip *g, const struct push_pull *state)
+{
+	if (!state->is_join)
+		return (false);
+	for (size_t i = 0; i < state->node_count; i++)
+		if (slice_equal(state->nodes[i].name, g->options.name))
+			return (state->nodes[i].state == SWIM_ALIVE);
+	for (size_t i = 0; i < state->status_count; i++)
+		if (slice_equal(state->status_times[i].name, g->options.name))
+			return (false);
+	return (true);
+}

@@ -1,0 +1,40 @@
+/*
+ * Keeps a client with its home: the cluster whose servers it knew last.
+ *
+ * While a server with a log ID is alive, rule.c refuses those with another. If
+ * none is alive, a client takes any server, and so follows a cluster that was
+ * rebuilt. But a client with a configured join holds on to the log ID of its
+ * home in the two cases in which the members may be of another cluster:
+ *
+ *  - after its start, until its own servers have been alive for a while;
+ *  - once it has heard of a foreign server, and its own have outlived the news.
+ *
+ * Then only a join that a user has configured or asked for, here or at the
+ * other side, leads to another log ID.
+ *
+ * Tests  tests/gossipd/home_test.c, tests/cluster/home_test.py
+ */
+#ifndef GOSSIPD_HOME_H
+#define GOSSIPD_HOME_H
+
+#include "gossip.h"
+
+#define HOME_ID_BYTES 16
+
+/* The origin of a join's address. All zero if it is neither of these. */
+struct join_cause {
+	bool is_asked;		 /* a user has configured or typed it */
+	struct slice saved_name; /* this member of the last run had it */
+};
+
+/* Call this for a client's LAN pool, before the first step. `id` is what
+ * gossip_home() returned in the last run; a malformed one counts as none. */
+void gossip_home_start(struct gossip *, struct slice id, bool has_join);
+/* Returns the log ID of the home, or an empty text. It is valid until the next
+ * step. */
+struct slice gossip_home(const struct gossip *);
+/* Like gossip_step(), with the cause that belongs to a GOSSIP_JOIN. */
+void gossip_step_with(struct gossip *, const struct gossip_event *,
+    const struct join_cause *, struct gossip_effects *);
+
+#endif
