@@ -18,6 +18,7 @@
 #include "catalogd/core/running.h"
 #include "catalogd/core/sharing.h"
 #include "catalogd/core/virtual_restore.h"
+#include "catalogd/write/earlier.h"
 #include "catalogd/write/quota.h"
 #include "catalogd/sharing/sharing.h"
 #include "catalogd/status/survey.h"
@@ -486,7 +487,8 @@ trial_refuse(
 		    "has just begun or raftd runs an earlier release; restore "
 		    "it again"));
 	return (laggards_refuse_restore(
-	    c, c->trial.state, last->is_converted, why));
+		    c, c->trial.state, last->is_converted, why) ||
+		earlier_refuse_restore(c, c->trial.state, why));
 }
 
 /* Check a piece of a user's snapshot by loading it beside the state in use, so
@@ -563,7 +565,8 @@ trial_amend(struct catalogd *c, const struct amendment_request *q,
 	if (virtual_restore_applies(&addresses))
 		virtual_restore_amend(&addresses, index, lines);
 	return (!laggards_refuse_restore(
-	    c, c->trial.state, c->leader.is_moving_in, why));
+		    c, c->trial.state, c->leader.is_moving_in, why) &&
+		!earlier_refuse_restore(c, c->trial.state, why));
 }
 
 /* Append the next piece of the amended state. Returns the number of the one

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
+#include "common/codec/type_load.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
 #include "common/model/dns_instance.h"
@@ -385,7 +386,7 @@ reply_decode(void *arg)
 	const struct reply *reply = &replies[l->fact.key.kind];
 
 	l->is_decoded =
-	    type_decode_all(reply->type, buf_slice(&l->reply), &l->arena,
+	    type_load_all(reply->type, buf_slice(&l->reply), &l->arena,
 		(uint8_t *)&l->fact + reply->offset) == ERR_OK;
 }
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
+#include "common/codec/type_load.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
@@ -74,8 +75,8 @@ on_checks(void *arg, const struct answer *answer)
 	struct indexed_health_checks checks;
 
 	if (answer->err == ERR_OK &&
-	    type_decode_all(&indexed_health_checks_type, answer->body,
-		&c->arena, &checks) != ERR_OK)
+	    type_load_all(&indexed_health_checks_type, answer->body, &c->arena,
+		&checks) != ERR_OK)
 		answer = &malformed;
 	if (answer->err != ERR_OK) {
 		comparison_end(c, answer);
@@ -99,7 +100,7 @@ on_services(void *arg, const struct answer *answer)
 	if (answer->err == ERR_OK) {
 		/* The services are needed after this answer is freed. */
 		body = arena_copy(&c->arena, answer->body);
-		if (type_decode_all(&indexed_node_service_list_type, body,
+		if (type_load_all(&indexed_node_service_list_type, body,
 			&c->arena, &c->services) != ERR_OK)
 			answer = &malformed;
 	}

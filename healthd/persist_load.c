@@ -11,6 +11,7 @@
 
 #include "common/base/xmalloc.h"
 #include "common/codec/json.h"
+#include "common/codec/type_load.h"
 #include "common/daemon/disk_queue.h"
 #include "common/log/log.h"
 #include "health_types.h"
@@ -41,7 +42,7 @@ static bool
 decode(struct loader *load, const struct json *tree, const struct type *type,
     void *object)
 {
-	return (json_to_type(tree, JSON_API_LAX, type, &load->arena, object,
+	return (json_load_type(tree, JSON_API_LAX, type, &load->arena, object,
 		    load->why) == ERR_OK);
 }
 

@@ -8,6 +8,7 @@
 
 #include "common/base/file.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/type_load.h"
 #include "common/daemon/disk_queue.h"
 #include "common/daemon/signals.h"
 #include "common/log/log.h"
@@ -294,7 +295,7 @@ saved_decode(
 {
 	struct reader from = reader(buf_slice(&r->saved));
 
-	return (type_decode(&saved_progress_type, &from, arena, all) == ERR_OK);
+	return (type_load(&saved_progress_type, &from, arena, all) == ERR_OK);
 }
 
 /* Returns whether the file is of a restart of the whole agent whose grace still

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/codec/type_load.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
@@ -152,7 +153,7 @@ on_read(void *arg, const struct answer *answer)
 	else
 		read_failed(h, answer->text);
 	if (answer->err == ERR_OK &&
-	    type_decode_all(&indexed_health_checks_type, answer->body, &arena,
+	    type_load_all(&indexed_health_checks_type, answer->body, &arena,
 		&reply) == ERR_OK)
 		verdict_take(h, &reply);
 	arena_deinit(&arena);

@@ -1,4 +1,5 @@
 /* Carries a change to the leader or the agent's table; see shared_change.h. */
+#include "common/codec/type_load.h"
 #include "common/ipc/mark.h"
 #include "common/ipc/status.h"
 #include "common/model/errors.h"
@@ -219,7 +220,7 @@ ids_note(struct change *c)
 		return;
 	}
 	if (c->method != METHOD_Shared_Apply ||
-	    type_decode_all(&shared_request_type, c->body, &c->call->arena,
+	    type_load_all(&shared_request_type, c->body, &c->call->arena,
 		&sent) != ERR_OK)
 		return;
 	if (sent.entry.service != NULL)

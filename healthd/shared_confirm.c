@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
+#include "common/codec/type_load.h"
 #include "healthd.h"
 
 struct doubted_run {
@@ -20,7 +21,7 @@ on_opinion(void *arg, const struct answer *answer)
 	struct shared_opinion opinion;
 
 	if (answer->err != ERR_OK ||
-	    type_decode_all(&shared_opinion_type, answer->body, &run->arena,
+	    type_load_all(&shared_opinion_type, answer->body, &run->arena,
 		&opinion) != ERR_OK)
 		opinion = (struct shared_opinion){ 0 };
 	shared_checks_confirm(&run->healthd->shared.checks, &run->result,

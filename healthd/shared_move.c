@@ -15,6 +15,7 @@
  * While a move waits for its files, the catalog has the instance as a shared
  * one. If the disk hangs, its heartbeats therefore go to the leader.
  */
+#include "common/codec/type_load.h"
 #include "common/config/own_host.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
@@ -608,7 +609,7 @@ on_next_return(void *arg, const struct answer *answer)
 
 	move_end(h);
 	if (answer->err != ERR_OK ||
-	    type_decode_all(&shared_instance_type,
+	    type_load_all(&shared_instance_type,
 		arena_copy(&m->arena, answer->body), &m->arena,
 		&reply) != ERR_OK ||
 	    reply.id.size == 0) {

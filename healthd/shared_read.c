@@ -2,6 +2,7 @@
  * Reads the shared instances for the lists of /v1/agent/, and decides which
  * rows a caller sees if the agent's own table has the same IDs.
  */
+#include "common/codec/type_load.h"
 #include "common/model/errors.h"
 #include "healthd/core/claim.h"
 #include "shared_caller.h"
@@ -184,8 +185,8 @@ on_listed(void *arg, const struct answer *answer)
 
 	call->on_cancel = NULL;
 	if (answer->err == ERR_OK) {
-		if (type_decode_all(&shared_list_type, answer->body,
-			&call->arena, &list) == ERR_OK)
+		if (type_load_all(&shared_list_type, answer->body, &call->arena,
+			&list) == ERR_OK)
 			read_finish(r, list);
 		else
 			call_fail(call, "the leader's answer is malformed");

@@ -6,6 +6,7 @@
  * overrides both. An instance that changes sides leaves no copy on the other.
  */
 #include "common/base/ip.h"
+#include "common/codec/type_load.h"
 #include "common/config/own_host.h"
 #include "healthd/core/shareable.h"
 #include "registration.h"
@@ -66,7 +67,7 @@ on_copy(void *arg, const struct answer *answer)
 	if (change_restarts(a->change))
 		return;
 	if (answer->err == ERR_OK &&
-	    type_decode_all(&shared_list_type, arena_copy(arena, answer->body),
+	    type_load_all(&shared_list_type, arena_copy(arena, answer->body),
 		arena, list) == ERR_OK &&
 	    list->services.count == 1 &&
 	    slice_equal(list->services.items[0].id, a->query.id) &&

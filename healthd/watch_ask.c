@@ -1,5 +1,6 @@
 /* Queries of watches, and the JSON that their handlers get; see watch.h. */
 #include "common/codec/json.h"
+#include "common/codec/type_load.h"
 #include "common/model/agent_hash.h"
 #include "common/model/api_types.h"
 #include "common/model/passing.h"
@@ -186,7 +187,7 @@ text_shape(struct reading *r, struct slice text, const struct type *shape)
 
 	err = json_parse_all(text, &r->arena, &json, why);
 	if (err == ERR_OK)
-		err = json_to_type(
+		err = json_load_type(
 		    json, JSON_API_LAX, shape, &r->arena, object, why);
 	if (err == ERR_OK)
 		json_from_type(shape, object, r->json);

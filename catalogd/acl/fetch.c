@@ -8,6 +8,7 @@
 #include "common/acl/legacy_policy.h"
 #include "common/base/uuid.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/type_load.h"
 #include "common/metrics/duty.h"
 #include "common/model/errors.h"
 #include "common/model/status_faults.h"
@@ -173,7 +174,7 @@ on_answer(void *arg, const struct answer *answer)
 		end(f, FETCH_REFUSED, NULL, PEER_RATE_EXCEEDED);
 	else if (answer->err != ERR_OK)
 		failed(f, peer_failure(answer));
-	else if (type_decode_all(method_rows[f->method].reply,
+	else if (type_load_all(method_rows[f->method].reply,
 		     arena_copy(&f->arena, answer->body), &f->arena,
 		     f->reply) != ERR_OK)
 		end(f, FETCH_REFUSED, NULL,

@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "catalogd/core/queries.h"
+#include "common/codec/type_load.h"
 #include "common/ipc/scope.h"
 #include "hide.h"
 
@@ -237,8 +238,8 @@ hide_answer(struct call *call, struct slice reply)
 	assert(judge_is_authorized(call));
 	if (call->trial == NULL || call->method != METHOD_Txn_Apply) {
 		call_answer_bytes(call, reply);
-	} else if (type_decode_all(
-		       &txn_response_type, reply, &call->arena, &r) != ERR_OK) {
+	} else if (type_load_all(&txn_response_type, reply, &call->arena, &r) !=
+		   ERR_OK) {
 		call_fail(call, "the transaction has run, but its results are "
 				"too large to be filtered");
 	} else {

@@ -3,6 +3,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "common/codec/secret.h"
+#include "common/codec/type_load.h"
 #include "dc_role.h"
 
 #define BATCH_COUNT 128		 /* objects in a call or an entry */
@@ -108,7 +109,7 @@ on_objects(void *arg, const struct answer *answer)
 
 	if (answer->err != ERR_OK)
 		replica_fail(replica, "retrieve remote", answer->text);
-	else if (type_decode_all(
+	else if (type_load_all(
 		     method_rows[acl_methods[r->kind].batch_read].reply,
 		     arena_copy(arena, answer->body), arena, &found) != ERR_OK)
 		replica_fail(

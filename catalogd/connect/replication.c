@@ -13,6 +13,7 @@
 #include "catalogd/core/intention_entries.h"
 #include "common/archive/convert.h"
 #include "common/codec/msgpack.h"
+#include "common/codec/type_load.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
@@ -218,7 +219,7 @@ transaction_error(struct replica *r)
 {
 	struct txn_response reply;
 
-	if (type_decode_all(&txn_response_type,
+	if (type_load_all(&txn_response_type,
 		buf_slice(&r->owner->result.reply), &r->arena,
 		&reply) != ERR_OK ||
 	    reply.errors.count == 0)

@@ -21,6 +21,7 @@
 #include "changelog_records.h"
 #include "check.h"
 #include "common/codec/msgpack.h"
+#include "common/codec/type_load.h"
 #include "index.h"
 #include "kv.h"
 #include "service.h"
@@ -175,7 +176,7 @@ row_read(struct state *s, const struct form *form, struct reader *in)
 		(void)unpack(in);
 		return (NULL);
 	}
-	if (type_decode(form->type, in, &s->arena, &object) == ERR_OK)
+	if (type_load(form->type, in, &s->arena, &object) == ERR_OK)
 		row = row_of(s, form->table, &object, in);
 	if (row == NULL)
 		reader_fail(in);

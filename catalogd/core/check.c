@@ -8,6 +8,7 @@
 
 #include "check.h"
 #include "common/codec/msgpack.h"
+#include "common/codec/type_load.h"
 #include "index.h"
 #include "node.h"
 #include "service.h"
@@ -110,7 +111,7 @@ check_to_health_check(
 		to->exposed_port = unpack_int(&rd);
 	}
 	if (definition.size > 0 &&
-	    type_decode_all(&health_check_definition_type, definition, arena,
+	    type_load_all(&health_check_definition_type, definition, arena,
 		&to->definition) != ERR_OK)
 		memset(&to->definition, 0, sizeof(to->definition));
 }
@@ -126,9 +127,9 @@ definition_same(struct state *s, struct slice a, struct slice b)
 		return (true);
 	/* Equal definitions may list their headers in another order. */
 	return (a.size == b.size &&
-		type_decode_all(&health_check_definition_type, a, &s->arena,
+		type_load_all(&health_check_definition_type, a, &s->arena,
 		    &left) == ERR_OK &&
-		type_decode_all(&health_check_definition_type, b, &s->arena,
+		type_load_all(&health_check_definition_type, b, &s->arena,
 		    &right) == ERR_OK &&
 		type_equal(&health_check_definition_type, &left, &right));
 }

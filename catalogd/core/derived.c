@@ -1,6 +1,7 @@
 /* Derived orders; see derived.h. */
 #include <assert.h>
 
+#include "common/codec/type_load.h"
 #include "common/model/dns_instance.h"
 #include "common/model/entry.h"
 #include "derived.h"
@@ -201,7 +202,7 @@ derived_is_dialed_directly(const struct row *row)
 {
 	struct connect_proxy_config proxy = { 0 };
 	struct arena arena = { 0 };
-	bool is_set = type_decode_all(&connect_proxy_config_type,
+	bool is_set = type_load_all(&connect_proxy_config_type,
 			  SERVICE_OF(row)->proxy, &arena, &proxy) == ERR_OK &&
 		      proxy.transparency != NULL &&
 		      proxy.transparency->is_dialed_directly;

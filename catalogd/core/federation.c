@@ -5,6 +5,7 @@
  */
 #include <assert.h>
 
+#include "common/codec/type_load.h"
 #include "federation.h"
 #include "fsm.h"
 #include "index.h"
@@ -16,8 +17,8 @@ federation_of(const struct row *row, struct arena *arena)
 	struct federation_state_request *r = arena_alloc(arena, sizeof(*r));
 
 	if (record.data[0] != FSM_FEDERATION ||
-	    type_decode_all(&federation_state_request_type,
-		slice_tail(record, 1), arena, r) != ERR_OK)
+	    type_load_all(&federation_state_request_type, slice_tail(record, 1),
+		arena, r) != ERR_OK)
 		return (NULL);
 	return (r->state);
 }

@@ -10,6 +10,7 @@
 #include "ca.h"
 #include "changelog_keys.h"
 #include "check.h"
+#include "common/codec/type_load.h"
 #include "common/model/fsm_kinds.h"
 #include "common/model/status_types.h"
 #include "coordinate.h"
@@ -492,7 +493,7 @@ entry_apply(struct apply *a, uint8_t first, struct slice body)
 	uint8_t type = first & (uint8_t)~FSM_IGNORE_UNKNOWN;
 	struct state *s = a->state;
 	void *request = arena_alloc(&s->arena, shape->size);
-	enum err err = type_decode_all(shape, body, &s->arena, request);
+	enum err err = type_load_all(shape, body, &s->arena, request);
 
 	if (err != ERR_OK)
 		return (ERR_INVALID);

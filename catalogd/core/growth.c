@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "check.h"
+#include "common/codec/type_load.h"
 #include "common/model/proxy_mode.h"
 #include "common/model/withdrawal_types.h"
 #include "growth.h"
@@ -288,7 +289,7 @@ has_failed(struct state *s, uint8_t type, const void *request,
 	if (result->is_refused)
 		return (true);
 	if (type == FSM_TXN && s->change_count == 0)
-		return (type_decode_all(&txn_response_type, reply, &s->arena,
+		return (type_load_all(&txn_response_type, reply, &s->arena,
 			    &txn) != ERR_OK ||
 			txn.errors.count > 0);
 	if ((type == FSM_KVS && !slice_is(kvs->op, "set")) ||

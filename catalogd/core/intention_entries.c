@@ -157,11 +157,6 @@ intention_entry_load(struct state *s, const struct config_entry *e)
 	for (size_t i = 0; i < e->sources.count; i++) {
 		struct intention it = intention_of_source(e, i, &s->arena);
 
-		if (e->name.size > NAME_BYTES_MAX ||
-		    it.source_name.size > NAME_BYTES_MAX)
-			return (state_refuse(s,
-			    "a name in an intention is longer than %d bytes",
-			    (int)NAME_BYTES_MAX));
 		if (e->sources.items[i].peer.size == 0 &&
 		    intention_load(s, &it) != ERR_OK)
 			return (ERR_REFUSED);

@@ -4,6 +4,7 @@
 
 #include "check.h"
 #include "common/base/ip.h"
+#include "common/codec/type_load.h"
 #include "common/model/maintenance_id.h"
 #include "replicas.h"
 #include "service.h"
@@ -389,7 +390,7 @@ replicas_revive(
 	    tombstone_find(s, arena, TABLE_SERVICES, e->id, e->caller.address);
 	service = arena_alloc(arena, sizeof(*service));
 	if (row == NULL ||
-	    type_decode_all(&node_service_type,
+	    type_load_all(&node_service_type,
 		arena_copy(arena, SHARED_OF(row)->replaced), arena,
 		service) != ERR_OK ||
 	    !slice_equal(service->id, e->id))

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "check.h"
+#include "common/codec/type_load.h"
 #include "common/model/access_logs.h"
 #include "common/model/meta.h"
 #include "common/model/proxy_mode.h"
@@ -99,7 +100,7 @@ part_decode(const struct type *type, struct slice bytes, struct arena *arena,
     void *part)
 {
 	if (bytes.size == 0 ||
-	    type_decode_all(type, bytes, arena, part) != ERR_OK)
+	    type_load_all(type, bytes, arena, part) != ERR_OK)
 		memset(part, 0, type->size);
 }
 

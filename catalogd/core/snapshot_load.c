@@ -8,7 +8,9 @@
 #include "acl_fsm.h"
 #include "ca.h"
 #include "common/codec/msgpack.h"
+#include "common/codec/type_load.h"
 #include "common/model/fsm_kinds.h"
+#include "common/model/record_blame.h"
 #include "common/model/virtual_ip.h"
 #include "coordinate.h"
 #include "entries.h"
@@ -21,6 +23,8 @@
 #include "snapshot.h"
 #include "stamp.h"
 #include "virtual_ips.h"
+
+#define CORRUPT "the snapshot is corrupt"
 
 typedef enum err load_fn(struct snapshot_load *, const void *record);
 
@@ -208,23 +212,12 @@ type_refuse(struct buf *why, uint8_t type)
 }
 
 static enum err
-corrupt(struct snapshot_load *load, struct buf *why)
-{
-	buf_put_text(why, "the snapshot is corrupt");
-	if (load->state->why.size > 0) {
-		buf_put_text(why, ": ");
-		buf_put_slice(why, buf_slice(&load->state->why));
-	}
-	return (ERR_CORRUPT);
-}
-
-static enum err
 record_load(struct snapshot_load *load, uint8_t type, struct reader *from)
 {
 	const struct type *shape = fsm_kind_of(type).record;
 	struct arena *arena = &load->state->arena;
 	void *record = arena_alloc(arena, shape->size);
-	enum err err = type_decode(shape, from, arena, record);
+	enum err err = type_load(shape, from, arena, record);
 	enum table table;
 
 	if (err != ERR_OK)
@@ -265,7 +258,11 @@ body_load(struct snapshot_load *load, uint8_t type, struct slice body,
 		err = kept_load(load, type, body);
 	if (err == ERR_UNAVAILABLE)
 		return (type_refuse(why, type));
-	return (err == ERR_OK ? ERR_OK : corrupt(load, why));
+	if (err == ERR_OK)
+		return (ERR_OK);
+	buf_put_text(why, CORRUPT);
+	record_blame(type, body, buf_slice(&load->state->why), why);
+	return (ERR_CORRUPT);
 }
 
 static enum err
@@ -308,7 +305,8 @@ next_load(struct snapshot_load *load, struct reader *from, bool *is_whole,
 	if (load->has_head)
 		return (body_load(load, type, body, why));
 	if (head_load(load, body) != ERR_OK)
-		return (corrupt(load, why));
+		return (FAIL(
+		    why, ERR_CORRUPT, CORRUPT ": its header does not decode"));
 	return (ERR_OK);
 }
 
@@ -339,6 +337,7 @@ snapshot_load_piece(struct snapshot_load *load, struct slice piece,
 	load->state->is_loading = false;
 	state_begin(load->state, load->index);
 	if (load->pending.size > 0 || !load->has_head)
-		return (corrupt(load, why));
+		return (FAIL(why, ERR_CORRUPT,
+		    CORRUPT ": its last record is incomplete or malformed"));
 	return (ERR_OK);
 }

@@ -3,6 +3,7 @@
  *
  * Tests  tests/catalogd/virtual_ips_test.c
  */
+#include "common/codec/type_load.h"
 #include "common/model/intention.h"
 #include "common/model/proxy_mode.h"
 #include "derived.h"
@@ -21,7 +22,7 @@ proxy_of(const struct service_row *instance, struct arena *arena)
 	struct connect_proxy_config proxy;
 
 	if (instance->proxy.size == 0 ||
-	    type_decode_all(&connect_proxy_config_type, instance->proxy, arena,
+	    type_load_all(&connect_proxy_config_type, instance->proxy, arena,
 		&proxy) != ERR_OK)
 		return ((struct connect_proxy_config){ 0 });
 	return (proxy);

@@ -1,5 +1,6 @@
 /* Asks several servers at once; see fanout.h. */
 #include "catalogd/catalogd.h"
+#include "common/codec/type_load.h"
 #include "common/model/status_faults.h"
 #include "fanout.h"
 #include "peer.h"
@@ -12,7 +13,18 @@ struct pending {
 	void *arg;
 };
 
-/* The body is copied first, since the decoded reply points into it. */
+/* The body is copied first, since the decoded reply points into it. Replies
+ * about the status have limits on which their readers rely. */
+static bool
+reply_decode(const struct type *type, struct slice body, struct arena *arena,
+    void *reply)
+{
+	struct reader rd = reader(arena_copy(arena, body));
+
+	return (type_decode_derived(type, &rd, arena, reply) == ERR_OK &&
+		reader_done(&rd));
+}
+
 static void
 on_answer(void *arg, const struct answer *answer)
 {
@@ -21,8 +33,7 @@ on_answer(void *arg, const struct answer *answer)
 	void *reply = arena_alloc(f->arena, p->reply_type->size);
 	bool has_reply =
 	    answer->err == ERR_OK &&
-	    type_decode_all(p->reply_type, arena_copy(f->arena, answer->body),
-		f->arena, reply) == ERR_OK;
+	    reply_decode(p->reply_type, answer->body, f->arena, reply);
 
 	p->on_answer(p->arg, has_reply ? reply : NULL, answer);
 	f->left--;

@@ -13,6 +13,7 @@
 #include "catalogd/follow/client.h"
 #include "catalogd/handlers.h"
 #include "catalogd/reloading.h"
+#include "common/codec/type_load.h"
 
 #define TRIES_MAX 3
 
@@ -62,7 +63,7 @@ reply_judge(struct daemon *d, struct call *call, const void *request)
 	struct route *route = call->user_data;
 	const void *refused;
 
-	if (type_decode_all(type, route->reply, &call->arena, reply) != ERR_OK)
+	if (type_load_all(type, route->reply, &call->arena, reply) != ERR_OK)
 		call_fail(call, "malformed answer of a daemon");
 	else if ((refused = routed_refusal(d, call, request, reply)) != NULL)
 		grant_send(route, refused, (struct slice_list){ 0 });

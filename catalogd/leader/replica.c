@@ -7,6 +7,7 @@
 #include "catalogd/catalogd.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
+#include "common/codec/type_load.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/model/fsm_kinds.h"
@@ -222,8 +223,7 @@ compare(void *arg)
 	const struct type *type = method_rows[r->remote.method].reply;
 	void *list = arena_alloc(&r->arena, type->size);
 
-	if (type_decode_all(type, buf_slice(&r->list), &r->arena, list) ==
-	    ERR_OK)
+	if (type_load_all(type, buf_slice(&r->list), &r->arena, list) == ERR_OK)
 		r->kind->compare(r, &r->state, list);
 }
 

@@ -3,6 +3,7 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/core/rtt.h"
+#include "common/codec/type_load.h"
 #include "distance.h"
 
 #define POOL_DEADLINE SECONDS(2)
@@ -95,7 +96,7 @@ on_coordinates(void *arg, const struct answer *answer)
 
 	/* Without coordinates, all datacenters are equally far. */
 	if (answer->err != ERR_OK ||
-	    type_decode_all(
+	    type_load_all(
 		&coordinates_type, answer->body, s->arena, &s->known) != ERR_OK)
 		s->known = (struct coordinates){ 0 };
 	finish(s);

@@ -1,6 +1,7 @@
 /* Asking other datacenters; see query_failover.h. */
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/remote.h"
+#include "common/codec/type_load.h"
 #include "common/log/log.h"
 #include "distance.h"
 #include "query_failover.h"
@@ -48,7 +49,7 @@ on_reply(void *arg, const struct answer *answer)
 
 	if (answer->err != ERR_OK) {
 		failure_log(f, answer->text);
-	} else if (type_decode_all(&prepared_query_execute_response_type,
+	} else if (type_load_all(&prepared_query_execute_response_type,
 		       arena_copy(arena, answer->body), arena,
 		       &reply) != ERR_OK) {
 		failure_log(f, SLICE("malformed reply"));

@@ -5,6 +5,7 @@
 #include "catalogd/core/check.h"
 #include "catalogd/core/node.h"
 #include "catalogd/core/service.h"
+#include "common/codec/type_load.h"
 #include "common/model/served_types.h"
 #include "served.h"
 
@@ -125,7 +126,7 @@ on_listed(void *arg, const struct answer *answer)
 	struct served_proxies told;
 
 	if (answer->err != ERR_OK ||
-	    type_decode_all(&served_proxies_type, answer->body, &l->call->arena,
+	    type_load_all(&served_proxies_type, answer->body, &l->call->arena,
 		&told) != ERR_OK) {
 		buf_deinit(&l->proxies);
 		call_fail(l->call, "httpd has not listed its proxies");

@@ -9,6 +9,7 @@
 #include "catalogd/core/service.h"
 #include "catalogd/forward/peer.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/type_load.h"
 #include "services.h"
 
 #define DEADLINE	 SECONDS(2)
@@ -313,7 +314,7 @@ on_counted(void *arg, const struct answer *answer)
 	struct arena arena = { 0 };
 	struct status_services result;
 	bool is_known = answer->err == ERR_OK &&
-			type_decode_all(&status_services_type, answer->body,
+			type_load_all(&status_services_type, answer->body,
 			    &arena, &result) == ERR_OK;
 
 	end(arg, is_known ? &result : NULL);

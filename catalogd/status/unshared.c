@@ -11,6 +11,7 @@
 #include "catalogd/forward/fanout.h"
 #include "catalogd/forward/peer.h"
 #include "catalogd/handlers.h"
+#include "common/codec/type_load.h"
 #include "common/model/why_types.h"
 
 #define HEALTHD_DEADLINE SECONDS(1)
@@ -26,8 +27,8 @@ on_listed(void *arg, const struct answer *answer)
 
 	if (answer->err != ERR_OK) {
 		call_fail_text(call, answer->text);
-	} else if (type_decode_all(&why_sharing_type, answer->body,
-		       &call->arena, &reply) != ERR_OK) {
+	} else if (type_load_all(&why_sharing_type, answer->body, &call->arena,
+		       &reply) != ERR_OK) {
 		call_fail(call, "malformed answer of a daemon");
 	} else {
 		KEEP(reply.unshared,

@@ -12,6 +12,7 @@
 #include "catalogd/handlers.h"
 #include "catalogd/read/distance.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/type_load.h"
 #include "common/log/log.h"
 #include "quota.h"
 
@@ -228,7 +229,7 @@ on_coordinates(void *arg, const struct answer *answer)
 	struct datacenter_maps maps = { 0 };
 
 	if (answer->err != ERR_OK ||
-	    type_decode_all(&coordinates_type, answer->body, &call->arena,
+	    type_load_all(&coordinates_type, answer->body, &call->arena,
 		&known) != ERR_OK) {
 		call_fail_text(call, answer->text);
 		return;

@@ -13,6 +13,7 @@
 #include "common/log/log.h"
 #include "common/model/claim.h"
 #include "common/model/errors.h"
+#include "earlier.h"
 #include "quota.h"
 
 struct proposal {
@@ -24,6 +25,7 @@ struct proposal {
 	struct entry_locks locks; /* its part of proposals.locks */
 	bool is_upkeep;		  /* the quota does not apply */
 	size_t growth;		  /* its part of proposals.growth */
+	struct load_risk risk;
 };
 
 /* The text with which raftd refuses an entry that is not in its log. */
@@ -172,6 +174,36 @@ writer_of(struct catalogd *c, struct call *call)
 }
 
 static void
+risk_add(void *node, void *arg)
+{
+	const struct proposal *p = node;
+	struct load_risk *sum = arg;
+
+	sum->has_full_instance |= p->risk.has_full_instance;
+	sum->starts_addresses |= p->risk.starts_addresses;
+}
+
+/* Returns true, after appending why, if a server would stop at this entry, or
+ * at a later snapshot. */
+static bool
+is_unloadable(
+    struct catalogd *c, struct proposal *p, struct slice entry, struct buf *why)
+{
+	struct load_risk open = { 0 };
+
+	if (!loadable_judge(c->state, entry, &p->risk))
+		return (FAIL(why, true,
+		    "the servers could not decode this %s: it is malformed, "
+		    "nested too deeply, or needs too much memory",
+		    fsm_kind_of(entry.data[0]).name));
+	if (p->risk.has_full_instance || p->risk.starts_addresses)
+		idmap_each(&c->proposals.open, risk_add, &open);
+	else if (p->risk.excess == NULL)
+		return (false);
+	return (earlier_refuse_entry(c, &p->risk, &open, why));
+}
+
+static void
 submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
     const struct type *shape, const void *request)
 {
@@ -189,8 +221,9 @@ submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
 		stamp.accessor = judge_caller(p->call)->accessor;
 	stamp_entry(&entry, type, shape, request, &stamp, lineage_of(c));
 	submit.data = buf_slice(&entry);
-	if (!p->is_upkeep &&
-	    quota_refuse(c, p->call, submit.data, request, &p->growth, &why)) {
+	if (is_unloadable(c, p, submit.data, &why) ||
+	    (!p->is_upkeep && quota_refuse(c, p->call, submit.data, request,
+				  &p->growth, &why))) {
 		buf_deinit(&entry);
 		proposal_end(c, proposal_take(c, p->node.id), &why);
 		buf_deinit(&why);

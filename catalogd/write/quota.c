@@ -7,6 +7,7 @@
 #include "common/base/called.h"
 #include "common/base/memory_limit.h"
 #include "common/base/xmalloc.h"
+#include "common/ipc/mark.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
@@ -22,19 +23,24 @@
 #define FAR_PERCENT  75
 #define ASK_INTERVAL SECONDS(5)
 #define ASK_DEADLINE SECONDS(4)
+/* The answer of a catalogd that loads fields beyond their limits has this key.
+ */
+#define LOADS_ALL "LoadsAll"
 
-/* Another voter, as the leader knows it. */
-struct voter {
+/* Another server, as the leader knows it. */
+struct peer_quota {
 	struct buf address; /* empty if this slot is free */
 	struct buf name;
 	uint64_t bytes; /* its last answer; 0 if it has no quota */
 	bool is_asked;
+	bool has_vote;
+	bool loads_all; /* by its last answer */
 };
 
 struct quota {
 	struct memory_limit memory;
-	struct voter voters[RAFT_SERVERS_MAX];
-	size_t voter_count; /* slots that were ever used */
+	struct peer_quota servers[RAFT_SERVERS_MAX];
+	size_t server_count; /* slots that were ever used */
 	struct instant next_ask;
 	size_t logged;		  /* our own quota, as it was logged */
 	size_t shown_size, shown; /* what the metrics have */
@@ -82,10 +88,10 @@ least_quota(const struct catalogd *c)
 		return (least);
 	least = (struct least){ own_quota(c),
 		slice_of_text(c->daemon->config->node_name) };
-	for (size_t i = 0; i < q->voter_count; i++) {
-		const struct voter *v = &q->voters[i];
+	for (size_t i = 0; i < q->server_count; i++) {
+		const struct peer_quota *v = &q->servers[i];
 
-		if (v->address.size > 0 && v->bytes > 0 &&
+		if (v->address.size > 0 && v->has_vote && v->bytes > 0 &&
 		    (least.bytes == 0 || v->bytes < least.bytes))
 			least = (struct least){ v->bytes, buf_slice(&v->name) };
 	}
@@ -98,8 +104,13 @@ on_status_quota(struct daemon *d, struct call *call, const void *request UNUSED)
 	const struct catalogd *c = catalogd_of(d);
 	const struct status_quota reply = { c->quota != NULL ? own_quota(c)
 							     : 0 };
+	struct buf plain = { 0 }, marked = { 0 };
 
-	call_answer(call, &status_quota_type, &reply);
+	type_encode(&status_quota_type, &reply, &plain);
+	mark_put(&marked, buf_slice(&plain), LOADS_ALL, SLICE("1"));
+	call_answer_bytes(call, buf_slice(&marked));
+	buf_deinit(&plain);
+	buf_deinit(&marked);
 }
 
 void
@@ -112,7 +123,7 @@ quota_open(struct catalogd *c)
 	c->quota->logged = c->quota->shown_size = SIZE_MAX;
 }
 
-/* --- The quotas of the other voters. --- */
+/* --- The answers of the other servers. --- */
 
 /* A voter that does not answer keeps its last quota, since it must hold the
  * state when it is back. */
@@ -121,49 +132,55 @@ on_quota(void *arg, const struct answer *answer)
 {
 	struct arena arena = { 0 };
 	struct status_quota reply;
-	struct voter *v = arg;
+	struct peer_quota *v = arg;
 
 	v->is_asked = false;
 	if (answer->err == ERR_OK &&
 	    type_decode_all(&status_quota_type, answer->body, &arena, &reply) ==
-		ERR_OK)
+		ERR_OK) {
 		v->bytes = reply.bytes <= INT64_MAX ? reply.bytes : 0;
+		v->loads_all = mark_get(answer->body, LOADS_ALL).size > 0;
+	}
 	arena_deinit(&arena);
 }
 
 /* Returns the slot of this address, or a new one, or NULL if all are in use. */
-static struct voter *
-voter_at(struct quota *q, struct slice address)
+static struct peer_quota *
+server_at(struct quota *q, struct slice address)
 {
-	struct voter *v, *vacant = NULL;
+	struct peer_quota *v, *vacant = NULL;
 
-	for (v = q->voters; v < q->voters + q->voter_count; v++) {
+	for (v = q->servers; v < q->servers + q->server_count; v++) {
 		if (slice_equal(buf_slice(&v->address), address))
 			return (v);
 		if (v->address.size == 0 && !v->is_asked)
 			vacant = v;
 	}
-	if (vacant == NULL && q->voter_count < RAFT_SERVERS_MAX)
-		vacant = &q->voters[q->voter_count++];
+	if (vacant == NULL && q->server_count < RAFT_SERVERS_MAX)
+		vacant = &q->servers[q->server_count++];
 	if (vacant != NULL) {
 		buf_put_slice(&vacant->address, address);
 		vacant->bytes = 0;
+		vacant->loads_all = false;
 	}
 	return (vacant);
 }
 
 static void
-voter_ask(struct catalogd *c, const struct serf_member *m, struct slice address)
+server_ask(
+    struct catalogd *c, const struct serf_member *m, struct slice address)
 {
-	struct voter *v = voter_at(c->quota, address);
+	struct peer_quota *v = server_at(c->quota, address);
 
 	if (v == NULL || v->is_asked)
 		return;
+	v->has_vote = role_has_voter(c, address);
 	buf_reset(&v->name);
 	buf_put_slice(&v->name, m->name);
 	/* An earlier release has no quota, and would log the question. */
 	if (laggards_level_of(m) < LEVEL_COMPARE) {
 		v->bytes = 0;
+		v->loads_all = false;
 		return;
 	}
 	v->is_asked = true;
@@ -171,10 +188,29 @@ voter_ask(struct catalogd *c, const struct serf_member *m, struct slice address)
 	    ASK_DEADLINE, on_quota, v);
 }
 
-static void
-voters_update(struct catalogd *c)
+/* A server that has failed counts, since it may come back. */
+static bool
+is_other_server(const struct catalogd *c, const struct member *m)
 {
 	const struct config *config = c->daemon->config;
+
+	return (m != NULL && !member_is_gone(&m->serf) &&
+		member_is_server(&m->serf, config->datacenter) &&
+		!slice_is(m->serf.name, config->node_name));
+}
+
+static void
+server_review(struct catalogd *c, struct peer_quota *v)
+{
+	v->has_vote = role_has_voter(c, buf_slice(&v->address));
+	if (!v->has_vote && !is_other_server(c, members_find(&c->leader.members,
+						    buf_slice(&v->name))))
+		buf_reset(&v->address);
+}
+
+static void
+servers_update(struct catalogd *c)
+{
 	bool leads = c->raft.state.is_leader;
 	struct quota *q = c->quota;
 	struct arena arena = { 0 };
@@ -182,25 +218,53 @@ voters_update(struct catalogd *c)
 
 	if (leads && instant_before(c->turned_at, q->next_ask))
 		return;
-	for (struct voter *v = q->voters; v < q->voters + q->voter_count; v++)
-		if (!leads || !role_has_voter(c, buf_slice(&v->address)))
+	for (struct peer_quota *v = q->servers;
+	     v < q->servers + q->server_count; v++)
+		if (leads)
+			server_review(c, v);
+		else
 			buf_reset(&v->address);
 	q->next_ask = (struct instant){ 0 };
 	if (!leads)
 		return;
 	q->next_ask = instant_add(instant_now(), ASK_INTERVAL);
-	SERVERS_EACH(&c->leader.members, m) {
-		struct slice address;
-
-		if (m->serf.status != MEMBER_ALIVE ||
-		    !member_is_server(&m->serf, config->datacenter) ||
-		    slice_is(m->serf.name, config->node_name))
-			continue;
-		address = member_address(&m->serf, &arena);
-		if (role_has_voter(c, address))
-			voter_ask(c, &m->serf, address);
-	}
+	SERVERS_EACH(&c->leader.members, m)
+		if (m->serf.status == MEMBER_ALIVE && is_other_server(c, m))
+			server_ask(
+			    c, &m->serf, member_address(&m->serf, &arena));
 	arena_deinit(&arena);
+}
+
+static bool
+loads_all(const struct quota *q, struct slice address)
+{
+	for (size_t i = 0; i < q->server_count; i++)
+		if (slice_equal(buf_slice(&q->servers[i].address), address))
+			return (q->servers[i].loads_all);
+	return (false);
+}
+
+/* Gossip knows the servers without a vote, and Raft knows the voters even while
+ * gossipd is down. */
+struct slice
+quota_earlier_server(struct catalogd *c)
+{
+	const struct slice_list *voters = &c->raft.state.peers;
+	struct slice found = SLICE("");
+	struct arena arena = { 0 };
+	struct member *m;
+
+	for (size_t i = 0; i < voters->count; i++)
+		if (!slice_equal(
+			voters->items[i], c->raft.state.leader_address) &&
+		    !loads_all(c->quota, voters->items[i]))
+			found = voters->items[i];
+	SERVERS_EACH(&c->leader.members, m)
+		if (is_other_server(c, m) &&
+		    !loads_all(c->quota, member_address(&m->serf, &arena)))
+			found = m->serf.name;
+	arena_deinit(&arena);
+	return (found);
 }
 
 /* --- Metrics and conditions. --- */
@@ -243,7 +307,7 @@ quota_turn(struct catalogd *c)
 		    (uintmax_t)q->memory.bytes,
 		    q->memory.source != NULL ? q->memory.source : "unknown");
 	}
-	voters_update(c);
+	servers_update(c);
 	least = least_quota(c);
 	/* A replay passes through sizes that are long gone. */
 	if (!c->raft.has_replayed ||

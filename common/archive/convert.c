@@ -5,9 +5,11 @@
 #include "common/acl/rules.h"
 #include "common/codec/msgpack.h"
 #include "common/codec/newer.h"
+#include "common/codec/type_load.h"
 #include "common/model/acl_types.h"
 #include "common/model/ca_types.h"
 #include "common/model/entry_types.h"
+#include "common/model/record_blame.h"
 #include "common/model/fsm_kinds.h"
 #include "common/model/intention.h"
 #include "common/model/proxy_mode.h"
@@ -99,7 +101,7 @@ decode(struct convert *c, const struct type *type, struct slice body)
 {
 	void *object = arena_alloc(&c->arena, type->size);
 
-	if (type_decode_all(type, body, &c->arena, object) == ERR_OK)
+	if (type_load_all(type, body, &c->arena, object) == ERR_OK)
 		return (object);
 	refuse(&c->refusal, SLICE(CORRUPT));
 	return (NULL);
@@ -476,6 +478,8 @@ known_convert(struct convert *c, const struct record *r, struct buf *out)
 		entry_convert(c, r, out);
 	else
 		plain_convert(c, r, name_of(r, kind.label), out);
+	if (slice_is(buf_slice(&c->refusal), CORRUPT))
+		record_blame(r->type, r->body, SLICE(""), &c->refusal);
 }
 
 /* Leave out a record of a type that we lack. If the type is unknown, refuse the

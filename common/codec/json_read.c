@@ -14,6 +14,7 @@
 #include "msgpack.h"
 #include "common/base/base64.h"
 #include "common/base/xmalloc.h"
+#include "type_load.h"
 
 /* Aliases of keys. Each is used only for structs that have the key `real`. */
 /* clang-format off */
@@ -248,7 +249,7 @@ read_object(struct json_reader *r, const struct place *at,
 			continue;
 		inner.kind = slot->field->kind;
 		inner.type = slot->type;
-		inner.limit = slot->field->limit;
+		inner.limit = r->ignores_limits ? 0 : slot->field->limit;
 		field = (char *)out + slot->offset;
 		if (is_second_spelling(r, slot, value, &inner, &real_keys))
 			field = spelling_add(r, &others, slot);
@@ -504,7 +505,7 @@ read_struct(struct json_reader *r, const struct place *at,
 	}
 	inner.kind = bare->field->kind;
 	inner.type = bare->type;
-	inner.limit = bare->field->limit;
+	inner.limit = r->ignores_limits ? 0 : bare->field->limit;
 	json_read_value(r, &inner, value, out);
 }
 
@@ -602,23 +603,43 @@ json_read_value(struct json_reader *r, const struct place *at,
 		read_map(r, at, value, out);
 }
 
-enum err
-json_to_type(const struct json *tree, enum json_dialect dialect,
-    const struct type *type, struct arena *arena, void *object,
-    char why[JSON_WHY_MAX])
+static enum err
+read_root(struct json_reader *r, const struct json *tree,
+    const struct type *type, void *object, char why[JSON_WHY_MAX])
 {
-	struct json_reader r = { .dialect = dialect, .arena = arena };
 	const struct slot *bare = type_shape(type)->wire;
 	struct place root = { .kind = KIND_STRUCT, .type = type };
 
 	if (type->is_bare) {
 		root.kind = bare->field->kind;
 		root.type = bare->type;
-		root.limit = bare->field->limit;
+		root.limit = r->ignores_limits ? 0 : bare->field->limit;
 		root.owner = type;
 	}
-	json_read_value(&r, &root, tree, object);
-	return (json_read_result(&r, why));
+	json_read_value(r, &root, tree, object);
+	return (json_read_result(r, why));
+}
+
+enum err
+json_to_type(const struct json *tree, enum json_dialect dialect,
+    const struct type *type, struct arena *arena, void *object,
+    char why[JSON_WHY_MAX])
+{
+	struct json_reader r = { .dialect = dialect, .arena = arena };
+
+	return (read_root(&r, tree, type, object, why));
+}
+
+enum err
+json_load_type(const struct json *tree, enum json_dialect dialect,
+    const struct type *type, struct arena *arena, void *object,
+    char why[JSON_WHY_MAX])
+{
+	struct json_reader r = {
+		.dialect = dialect, .ignores_limits = true, .arena = arena
+	};
+
+	return (read_root(&r, tree, type, object, why));
 }
 
 void

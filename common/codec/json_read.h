@@ -14,6 +14,7 @@ struct place;
 
 struct json_reader {
 	enum json_dialect dialect;
+	bool ignores_limits; /* of the rows; see type_load.h */
 	struct arena *arena;
 	struct slice errors[JSON_ERRORS_MAX]; /* lent by the arena */
 	size_t error_count;

@@ -1,18 +1,27 @@
-/* Decodes msgpack to structs, within limits; see type.h. */
+/* Decodes msgpack to structs, within limits; see type.h and type_load.h. */
 #include <assert.h>
 #include <string.h>
 
 #include "msgpack.h"
 #include "msgpack_leads.h"
+#include "type_load.h"
 #include "type_shape.h"
 
 #define TIME_BYTES   15
 #define TIME_VERSION 1
 
+/* How the limits of the rows apply. */
+enum limits {
+	LIMITS_EXACT,
+	LIMITS_DERIVED, /* with room for what an agent derives */
+	LIMITS_NONE,
+};
+
 struct decoder {
 	struct reader *rd;
 	struct arena *arena;
 	size_t arena_bytes_max;
+	enum limits limits;
 	unsigned depth;
 	enum err err;	    /* the reason, once rd has failed */
 	struct slice *lost; /* gets a dropped setting's name; or NULL */
@@ -279,6 +288,18 @@ is_kept(const struct field *f, struct slice text)
 		slice_is(text, "sequential") || slice_is(text, "none"));
 }
 
+static size_t
+limit_of(const struct decoder *d, const struct field *f)
+{
+	if (d->limits == LIMITS_NONE)
+		return (SIZE_MAX);
+	if (d->limits == LIMITS_DERIVED &&
+	    ((f->kind == KIND_STR && f->limit == NAME_BYTES_MAX) ||
+		(kind_rows[f->kind].form == FORM_MAP && f->limit == PAIRS_MAX)))
+		return ((size_t)f->limit + TYPE_DERIVED_MAX);
+	return (f->limit);
+}
+
 /* A blank that asks for something is skipped, like an unknown field. */
 static void
 decode_slot(struct decoder *d, const struct slot *slot, void *object)
@@ -286,7 +307,7 @@ decode_slot(struct decoder *d, const struct slot *slot, void *object)
 	const struct field *f = slot->field;
 	void *at = (char *)object + slot->offset;
 
-	decode_value(d, f->kind, slot->type, f->limit, at);
+	decode_value(d, f->kind, slot->type, limit_of(d, f), at);
 	if (f->kind == KIND_STR && field_is_blank(f) &&
 	    !is_kept(f, *(struct slice *)at)) {
 		*(struct slice *)at = (struct slice){ 0 };
@@ -461,6 +482,7 @@ decode_rows(struct decoder *d, const struct type *type, void *object)
 		decode_fail(d, ERR_INVALID);
 }
 
+/* A box's own reader applies no limits, so its result is checked here. */
 static void
 decode_box(struct decoder *d, const struct type *type, void *object)
 {
@@ -472,6 +494,9 @@ decode_box(struct decoder *d, const struct type *type, void *object)
 		decode_rows(&inner, type, object);
 	else if (!type->box->read(&content, d->arena, object))
 		reader_fail(&content);
+	else if (d->limits != LIMITS_NONE &&
+		 type_find_excess(type, object) != NULL)
+		decode_fail(&inner, ERR_TOO_BIG);
 	if (content.has_failed)
 		decode_fail(d, inner.err);
 }
@@ -485,11 +510,13 @@ decode_type(struct decoder *d, const struct type *type, void *object)
 		decode_rows(d, type, object);
 }
 
-enum err
-type_decode(const struct type *type, struct reader *from, struct arena *arena,
-    void *object)
+static enum err
+decode_front(enum limits limits, const struct type *type, struct reader *from,
+    struct arena *arena, void *object)
 {
-	struct decoder d = { .rd = from, .arena = arena, .err = ERR_INVALID };
+	struct decoder d = {
+		.rd = from, .arena = arena, .limits = limits, .err = ERR_INVALID
+	};
 
 	d.arena_bytes_max = arena->size + TYPE_MEMORY_MIN +
 			    from->rest.size * TYPE_MEMORY_PER_BYTE;
@@ -498,16 +525,51 @@ type_decode(const struct type *type, struct reader *from, struct arena *arena,
 	return (from->has_failed ? d.err : ERR_OK);
 }
 
-enum err
-type_decode_all(const struct type *type, struct slice from, struct arena *arena,
-    void *object)
+static enum err
+decode_whole(enum limits limits, const struct type *type, struct slice from,
+    struct arena *arena, void *object)
 {
 	struct reader rd = reader(from);
-	enum err err = type_decode(type, &rd, arena, object);
+	enum err err = decode_front(limits, type, &rd, arena, object);
 
 	if (err == ERR_OK && !reader_done(&rd))
 		return (ERR_INVALID);
 	return (err);
+}
+
+enum err
+type_decode(const struct type *type, struct reader *from, struct arena *arena,
+    void *object)
+{
+	return (decode_front(LIMITS_EXACT, type, from, arena, object));
+}
+
+enum err
+type_decode_all(const struct type *type, struct slice from, struct arena *arena,
+    void *object)
+{
+	return (decode_whole(LIMITS_EXACT, type, from, arena, object));
+}
+
+enum err
+type_decode_derived(const struct type *type, struct reader *from,
+    struct arena *arena, void *object)
+{
+	return (decode_front(LIMITS_DERIVED, type, from, arena, object));
+}
+
+enum err
+type_load(const struct type *type, struct reader *from, struct arena *arena,
+    void *object)
+{
+	return (decode_front(LIMITS_NONE, type, from, arena, object));
+}
+
+enum err
+type_load_all(const struct type *type, struct slice from, struct arena *arena,
+    void *object)
+{
+	return (decode_whole(LIMITS_NONE, type, from, arena, object));
 }
 
 struct slice
@@ -516,7 +578,8 @@ type_find_lost(const struct type *type, struct slice from)
 	struct slice lost = SLICE("");
 	struct reader rd = reader(from);
 	struct arena arena = { 0 };
-	struct decoder d = { &rd, &arena, SIZE_MAX, .lost = &lost };
+	struct decoder d = { &rd, &arena, SIZE_MAX, LIMITS_NONE,
+		.lost = &lost };
 
 	decode_type(&d, type, arena_alloc(&arena, type->size));
 	arena_deinit(&arena);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/codec/type_load.h"
 #include "ipc_edge.h"
 #include "ipc_extend.h"
 #include "common/metrics/metrics.h"
@@ -269,18 +270,33 @@ is_strangers_fault(const struct call *call, enum err err)
 	    (err != ERR_INVALID || call->edge->config.peer == DAEMON_raftd));
 }
 
+/* httpd and dnsd pass on what callers have sent. The requests of healthd, and
+ * those of other agents, also have the fields that an agent derives. catalogd
+ * gives healthd what the servers have stored. */
+static enum err
+request_decode(const struct edge *e, struct call *call, void *request)
+{
+	const struct type *type = method_rows[call->method].request;
+	struct reader rd = reader(call->body);
+
+	if (e->config.self == DAEMON_healthd &&
+	    e->config.peer == DAEMON_catalogd)
+		return (type_load(type, &rd, &call->arena, request));
+	if (e->config.peer == DAEMON_healthd || e->config.peer == DAEMON_raftd)
+		return (type_decode_derived(type, &rd, &call->arena, request));
+	return (type_decode(type, &rd, &call->arena, request));
+}
+
 static void
 call_start(struct edge *e, struct call *call, struct slice payload)
 {
 	const struct type *type = method_rows[call->method].request;
-	struct reader rd;
 	void *request;
 	enum err err;
 
 	call->body = arena_copy(&call->arena, payload);
-	rd = reader(call->body);
 	request = arena_alloc(&call->arena, type->size);
-	err = type_decode(type, &rd, &call->arena, request);
+	err = request_decode(e, call, request);
 	if (err != ERR_OK) {
 		if (!is_strangers_fault(call, err))
 			edge_violation(e, "request does not decode");

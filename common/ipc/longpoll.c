@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "common/base/entropy.h"
+#include "common/codec/type_load.h"
 #include "ipc_edge.h"
 #include "longpoll.h"
 
@@ -84,7 +85,7 @@ longpoll_done(void *arg, const struct answer *answer)
 	}
 	if (answer->err == ERR_OK && p->reply_type != NULL) {
 		p->reply = arena_alloc(&arena, p->reply_type->size);
-		if (type_decode_all(p->reply_type, answer->body, &arena,
+		if (type_load_all(p->reply_type, answer->body, &arena,
 			p->reply) != ERR_OK)
 			answer = &bad;
 	}

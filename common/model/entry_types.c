@@ -18,6 +18,7 @@
 #include <stdlib.h>
 
 #include "common/codec/msgpack.h"
+#include "common/codec/type_load.h"
 #include "entry_types.h"
 
 #define ENTRY_BYTES_MIN 16 /* bounds the memory that a count can claim */
@@ -134,7 +135,7 @@ entry_read(struct slice kind_name, struct reader *rd, struct arena *arena,
 	enum entry_kind kind = entry_kind_of(kind_name);
 
 	if (kind == ENTRY_KIND_COUNT ||
-	    type_decode(wire_face(kind), rd, arena, e) != ERR_OK)
+	    type_load(wire_face(kind), rd, arena, e) != ERR_OK)
 		return (false);
 	e->kind = kind_name;	/* a request to delete has none inside */
 	if (kind == ENTRY_MESH) /* Consul stores no name */
@@ -230,7 +231,7 @@ found_read(struct reader *rd, struct arena *arena, void *object)
 	struct slice kind = unpack_raw(rd);
 
 	return (entries_read(rd, kind.size > 0 ? 1 : 0, &kind, arena, r) &&
-		type_decode(&query_meta_type, rd, arena, &r->meta) == ERR_OK);
+		type_load(&query_meta_type, rd, arena, &r->meta) == ERR_OK);
 }
 
 static void
@@ -248,7 +249,7 @@ all_read(struct reader *rd, struct arena *arena, void *object)
 	struct indexed_config_entries *r = object;
 
 	return (entries_read(rd, unpack_uint(rd), NULL, arena, r) &&
-		type_decode(&query_meta_type, rd, arena, &r->meta) == ERR_OK);
+		type_load(&query_meta_type, rd, arena, &r->meta) == ERR_OK);
 }
 
 static void
@@ -277,7 +278,7 @@ list_read(struct reader *rd, struct arena *arena, void *object)
 	struct reader entries;
 
 	r->kind = unpack_raw(rd);
-	if (type_decode(&wire_entries_type, rd, arena, &wire) != ERR_OK)
+	if (type_load(&wire_entries_type, rd, arena, &wire) != ERR_OK)
 		return (false);
 	r->meta = wire.meta;
 	entries = reader(wire.entries);

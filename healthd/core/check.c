@@ -227,11 +227,11 @@ bool
 check_counts_add(struct check_counts *c, enum check_status status)
 {
 	if (status == CHECK_CRITICAL) {
-		c->failures++;
+		c->failures += c->failures < INT64_MAX;
 		c->successes = 0;
 		return (c->failures >= c->failure_threshold);
 	}
-	c->successes++;
+	c->successes += c->successes < INT64_MAX;
 	c->failures = 0;
 	return (c->successes >= c->success_threshold);
 }

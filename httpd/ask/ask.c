@@ -6,6 +6,7 @@
 
 #include "common/base/xmalloc.h"
 #include "common/codec/delta.h"
+#include "common/codec/type_load.h"
 #include "common/hash/hash.h"
 #include "common/ipc/ipc_extend.h"
 #include "common/ipc/mark.h"
@@ -85,7 +86,7 @@ generation_of(const struct question *q)
 
 	arena_reset(arena);
 	reply = arena_alloc(arena, type->size);
-	if (type_decode_all(type, buf_slice(&q->pieces[0].reply->bytes), arena,
+	if (type_load_all(type, buf_slice(&q->pieces[0].reply->bytes), arena,
 		reply) != ERR_OK)
 		return (0);
 	return (*generation_at(type, reply));
@@ -580,8 +581,8 @@ question_continue(struct question *q)
 	struct part next = { 0 };
 
 	if (type_decode_all(first->request, wire, &arena, request) == ERR_OK &&
-	    type_decode_all(first->reply, buf_slice(&piece->reply->bytes),
-		&arena, reply) == ERR_OK)
+	    type_load_all(first->reply, buf_slice(&piece->reply->bytes), &arena,
+		reply) == ERR_OK)
 		error = q->then(request, reply, &arena, &next);
 	q->then = NULL;
 	if (error == NULL) {

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "common/codec/type_load.h"
 #include "common/ipc/mark.h"
 #include "common/ipc/status.h"
 #include "common/model/errors.h"
@@ -215,7 +216,7 @@ render_pieces(struct question *q, struct arena *arena, struct gzip *gzip,
 			     lost;
 		void *reply = arena_alloc(arena, type->size);
 
-		if (type_decode_all(type, bytes, arena, reply) != ERR_OK)
+		if (type_load_all(type, bytes, arena, reply) != ERR_OK)
 			return (false);
 		if ((lost = lost_find(piece->method, bytes, reply)).size > 0) {
 			response_text(out, 501,

@@ -4,6 +4,7 @@
 
 #include "admission.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/type_load.h"
 #include "common/ipc/proxy_claim.h"
 #include "common/model/errors.h"
 #include "common/model/proxy_types.h"
@@ -96,7 +97,7 @@ audiences_choose(struct admission *a)
 
 	buf_reset(&a->lookup.claim);
 	if (reply != NULL &&
-	    type_decode_all(&proxy_found_type, buf_slice(&reply->bytes), &arena,
+	    type_load_all(&proxy_found_type, buf_slice(&reply->bytes), &arena,
 		&found) == ERR_OK &&
 	    found.services.count > 0)
 		proxy_admit(a, found.services.items, found.proxy_rights);

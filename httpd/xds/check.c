@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
+#include "common/codec/type_load.h"
 #include "common/model/errors.h"
 #include "facts.h"
 #include "grpc.h"
@@ -61,7 +62,7 @@ check_decide(struct check *c, const struct reply *reply)
 	struct intention_matches matches;
 	struct verdict v;
 
-	if (type_decode_all(&intention_matches_type, buf_slice(&reply->bytes),
+	if (type_load_all(&intention_matches_type, buf_slice(&reply->bytes),
 		&c->arena, &matches) != ERR_OK)
 		check_fail(c, SLICE("malformed intentions"));
 	else if (verdict_reach(&matches, c->source, fallback, &c->arena, &v) !=

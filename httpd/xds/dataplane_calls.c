@@ -6,6 +6,7 @@
  * Tests   tests/cluster/dataplane_calls_test.py
  */
 #include "common/base/ip.h"
+#include "common/codec/type_load.h"
 #include "common/model/errors.h"
 #include "httpd/conn/conn.h"
 #include "httpd/xds/core/dataplane_messages.h"
@@ -73,7 +74,7 @@ on_proxy_found(void *arg, const struct answer *answer)
 
 	if (answer->err != ERR_OK)
 		unary_refuse(u, answer);
-	else if (type_decode_all(&proxy_found_type, answer->body, &h->arena,
+	else if (type_load_all(&proxy_found_type, answer->body, &h->arena,
 		     &found) != ERR_OK)
 		grpc_end(
 		    u->call, GRPC_INTERNAL, "malformed answer of a daemon");

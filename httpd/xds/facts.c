@@ -5,6 +5,7 @@
 
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
+#include "common/codec/type_load.h"
 #include "common/ipc/mark.h"
 #include "common/model/errors.h"
 #include "facts.h"
@@ -161,7 +162,7 @@ meta_of(const struct fact *f, const struct reply *reply)
 		return (meta);
 	}
 	arena_reset(arena);
-	if (type_decode_all(&indexed_config_entries_type,
+	if (type_load_all(&indexed_config_entries_type,
 		buf_slice(&reply->bytes), arena, &boxed) == ERR_OK)
 		meta = boxed.meta;
 	return (meta);

@@ -8,6 +8,7 @@
  * Source  agent/grpc-external/services of Consul 1.14.3
  * Tests   tests/cluster/grpc_login_test.py, tests/release/grpc_compare_test.py
  */
+#include "common/codec/type_load.h"
 #include "common/model/errors.h"
 #include "httpd/conn/conn.h"
 #include "httpd/xds/core/login_messages.h"
@@ -74,7 +75,7 @@ token_answer(const struct unary *u, struct slice reply)
 	struct buf response = { 0 };
 	struct acl_token token;
 
-	if (type_decode_all(&acl_token_type, reply, &u->httpd->arena, &token) !=
+	if (type_load_all(&acl_token_type, reply, &u->httpd->arena, &token) !=
 	    ERR_OK) {
 		grpc_end(
 		    u->call, GRPC_INTERNAL, "malformed answer of a daemon");

@@ -101,6 +101,11 @@ test_thresholds(void)
 	CHECK(!check_counts_add(&c, CHECK_CRITICAL));
 	CHECK(!check_counts_add(&c, CHECK_PASSING));
 	CHECK(!check_counts_add(&c, CHECK_CRITICAL));
+	t.failures_before_critical = t.success_before_passing = INT64_MAX;
+	check_counts_init(&c, &t);
+	CHECK(check_counts_add(&c, CHECK_CRITICAL));
+	check_counts_init(&c, &t);
+	CHECK(check_counts_add(&c, CHECK_PASSING));
 }
 
 static void

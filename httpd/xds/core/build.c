@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/codec/type_load.h"
 #include "parts.h"
 
 static const struct proxy_kind {
@@ -103,7 +104,7 @@ proxy_build(struct build *b)
 	const struct proxy_kind *kind = NULL;
 	struct proxy_found found = { 0 };
 
-	if (type_decode_all(&proxy_found_type, b->input->subject, &b->arena,
+	if (type_load_all(&proxy_found_type, b->input->subject, &b->arena,
 		&found) == ERR_OK &&
 	    found.services.count > 0)
 		kind = kind_find(found.services.items);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/codec/type_load.h"
 #include "common/model/proxy_mode.h"
 #include "division.h"
 #include "parts.h"
@@ -113,7 +114,7 @@ division_detach(
 	struct proxy_found found = { 0 };
 	struct arena arena = { 0 };
 
-	if (type_decode_all(&proxy_found_type, registration, &arena, &found) !=
+	if (type_load_all(&proxy_found_type, registration, &arena, &found) !=
 	    ERR_OK) {
 		arena_deinit(&arena);
 		return;
@@ -138,9 +139,9 @@ division_make(struct slice rest, struct slice upstreams, enum xds_api api,
 	struct connect_proxy_config detached = { 0 };
 	struct agent_service *s;
 
-	if (type_decode_all(&connect_proxy_config_type, upstreams, arena,
+	if (type_load_all(&connect_proxy_config_type, upstreams, arena,
 		&detached) != ERR_OK ||
-	    type_decode_all(&proxy_found_type, rest, arena, &found) != ERR_OK ||
+	    type_load_all(&proxy_found_type, rest, arena, &found) != ERR_OK ||
 	    found.services.count == 0 || !build_takes(found.services.items))
 		return (false);
 	s = found.services.items;

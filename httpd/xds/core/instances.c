@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "common/codec/type_load.h"
 #include "instances.h"
 #include "parts.h"
 
@@ -38,7 +39,7 @@ instances_reduce(struct slice key, struct buf *reply)
 	if (reply->size > REPLY_BYTES_MAX || mentions(key, UPSTREAMS) ||
 	    !mentions(buf_slice(reply), "LocalBindPort"))
 		return;
-	if (type_decode_all(type, buf_slice(reply), &arena, &all) == ERR_OK) {
+	if (type_load_all(type, buf_slice(reply), &arena, &all) == ERR_OK) {
 		EACH(it, all.nodes)
 			if (it->service != NULL)
 				it->service->proxy.upstreams.count = 0;

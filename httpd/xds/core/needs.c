@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/codec/type_load.h"
 #include "common/hash/hash.h"
 #include "parts.h"
 
@@ -214,8 +215,8 @@ fact_read(struct build *b, enum fact_kind kind, struct slice subject,
 	if (fact->decoded == NULL) {
 		void *reply = arena_alloc(&b->arena, row->reply->size);
 
-		if (type_decode_all(
-			row->reply, fact->reply, &b->arena, reply) == ERR_OK)
+		if (type_load_all(row->reply, fact->reply, &b->arena, reply) ==
+		    ERR_OK)
 			fact->decoded = reply;
 		if (fact->decoded != NULL && kind == FACT_ENTRIES)
 			why = ((struct indexed_config_entries *)reply)->lost;

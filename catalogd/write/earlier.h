@@ -1,0 +1,24 @@
+/*
+ * Refuses entries and restores that a server of 19.2.0 or earlier could not
+ * load (core/loadable.h), while the datacenter may have such a server.
+ *
+ * 19.2.0 has our level, so the leader goes by what each server's catalogd has
+ * answered (quota.h). A server that has not answered counts as an earlier one.
+ *
+ * Tests  tests/cluster/loadable_test.py
+ */
+#ifndef CATALOGD_EARLIER_H
+#define CATALOGD_EARLIER_H
+
+#include "catalogd/core/loadable.h"
+
+struct catalogd;
+
+/* Both return true, after appending why, if they refuse. `open` sums up the
+ * entries that are proposed, but not yet applied. */
+bool earlier_refuse_entry(struct catalogd *, const struct load_risk *entry,
+    const struct load_risk *open, struct buf *why);
+bool earlier_refuse_restore(
+    struct catalogd *, const struct state *, struct buf *why);
+
+#endif

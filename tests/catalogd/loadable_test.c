@@ -1,0 +1,342 @@
+/*
+ * What we have accepted, we can load. The cases come from the tables: each
+ * field of each log entry is set to its limit, and then beyond it.
+ */
+#include "catalogd/core/loadable.h"
+#include "common/codec/msgpack.h"
+#include "common/codec/type_load.h"
+#include "common/codec/type_shape.h"
+#include "fixture.h"
+#include "twin.h"
+
+#define ID	  "11111111-2222-3333-4444-555555555555"
+#define DEPTH_MAX 6
+
+/* One entry, whose fields are varied in turn. */
+struct sweep {
+	struct world world; /* to which each variant is applied */
+	uint8_t first;
+	void *request;
+	bool is_beyond; /* the limits are exceeded by one */
+	size_t variants, stored;
+};
+
+static const struct load_risk no_risk;
+
+static struct buf
+entry_of(uint8_t first, const void *request)
+{
+	struct buf entry = { 0 };
+
+	buf_put_u8(&entry, first);
+	type_encode(fsm_kind_of(first).entry, request, &entry);
+	return (entry);
+}
+
+/* Make a value of this many bytes or elements. Keys and tags differ. */
+static void
+value_fill(const struct slot *slot, size_t count, struct arena *arena, void *at)
+{
+	enum kind kind = slot->field->kind;
+	bool is_text = kind_rows[kind].form == FORM_ONE;
+	size_t size = is_text ? 1 : kind_element_size(kind, slot->type);
+	char *items = arena_array(arena, count, size);
+
+	if (is_text) {
+		*(struct slice *)at = slice(memset(items, 'a', count), count);
+		return;
+	}
+	*(struct any_list *)at = (struct any_list){ items, count };
+	if (kind == KIND_STRS || kind_rows[kind].form == FORM_MAP)
+		for (size_t i = 0; i < count; i++)
+			*(struct slice *)(void *)(items + i * size) =
+			    arena_printf(arena, "k%zu", i);
+}
+
+/* Earlier releases decode with type_decode(), which is the oracle here. */
+static void
+variant_check(struct sweep *w, struct slice entry, struct arena *arena)
+{
+	const struct type *type = fsm_kind_of(w->first).entry;
+	enum err as_earlier = type_decode_all(
+	    type, slice_tail(entry, 1), arena, arena_alloc(arena, type->size));
+	struct load_risk risk;
+	struct state s;
+
+	if (!w->is_beyond)
+		CHECK_EQ(as_earlier, ERR_OK);
+	CHECK(loadable_judge(&w->world.s, entry, &risk));
+	CHECK_EQ(risk.excess == NULL, as_earlier == ERR_OK);
+	state_init_copy(&s, &w->world.s);
+	CHECK_EQ(fsm_apply(&s, s.index + 1, entry, &w->world.result), ERR_OK);
+	w->variants++;
+	if (s.change_count > 0) {
+		w->stored++;
+		CHECK(digest_survives_snapshot(&s));
+		if (loadable_excess_after(&w->world.s, &risk, &no_risk) == NULL)
+			CHECK(loadable_excess_of(&s) == NULL);
+	}
+	state_deinit(&s);
+}
+
+static void
+slot_vary(struct sweep *w, const struct slot *slot, void *at)
+{
+	struct arena arena = { 0 };
+	void *before = arena_alloc(&arena, slot_size(slot));
+	struct buf entry;
+
+	memcpy(before, at, slot_size(slot));
+	value_fill(slot, slot->field->limit + w->is_beyond, &arena, at);
+	entry = entry_of(w->first, w->request);
+	memcpy(at, before, slot_size(slot));
+	variant_check(w, buf_slice(&entry), &arena);
+	buf_deinit(&entry);
+	arena_deinit(&arena);
+}
+
+/* A pointer or list that is empty gets one element while it is varied. */
+static void
+struct_vary(struct sweep *w, const struct type *type, void *object, int depth)
+{
+	const struct shape *shape = type_shape(type);
+
+	for (size_t i = 0; i < shape->wire_count && depth < DEPTH_MAX; i++) {
+		const struct slot *slot = &shape->wire[i];
+		enum kind kind = slot->field->kind;
+		void *at = (char *)object + slot->offset, **inner = at, *made;
+
+		if (slot->field->limit > 0)
+			slot_vary(w, slot, at);
+		if (kind == KIND_STRUCT)
+			struct_vary(w, slot->type, at, depth + 1);
+		if (kind != KIND_PTR && kind != KIND_LIST)
+			continue;
+		if (*inner != NULL) {
+			struct_vary(w, slot->type, *inner, depth + 1);
+			continue;
+		}
+		*inner = made = arena_alloc(&w->world.arena, slot->type->size);
+		if (kind == KIND_LIST)
+			((struct any_list *)at)->count = 1;
+		struct_vary(w, slot->type, made, depth + 1);
+		memset(at, 0, slot_size(slot));
+	}
+}
+
+static void
+proxy_put(struct world *w, const char *id, const char *mode, size_t addresses)
+{
+	struct node_service proxy = { .kind = T("connect-proxy"),
+		.id = T(id),
+		.service = T("proxy"),
+		.proxy = { .destination_service_name = T("web"),
+		    .mode = T(mode) },
+		.tagged_addresses = { arena_array(&w->arena, addresses,
+					  sizeof(struct service_address_entry)),
+		    addresses } };
+	struct register_request r = {
+		.node = T("n1"), .address = T("10.0.0.1"), .service = &proxy
+	};
+
+	for (size_t i = 0; i < addresses; i++)
+		proxy.tagged_addresses.items[i].key =
+		    arena_printf(&w->arena, "k%zu", i);
+	apply(w, FSM_REGISTER, &register_request_type, &r);
+}
+
+/* Returns how many variants have changed the state. */
+static size_t
+sweep(uint8_t first, void *request, bool is_beyond)
+{
+	struct sweep w = {
+		.first = first, .request = request, .is_beyond = is_beyond
+	};
+
+	world_init(&w.world);
+	proxy_put(&w.world, "first", "transparent", 0);
+	struct_vary(&w, fsm_kind_of(first).entry, request, 0);
+	printf("# %s: %zu of %zu variants are stored\n",
+	    fsm_kind_of(first).name, w.stored, w.variants);
+	world_deinit(&w.world);
+	return (w.stored);
+}
+
+static void
+sweep_valid(uint8_t first, void *request)
+{
+	CHECK(sweep(first, request, false) > 0);
+	CHECK(sweep(first, request, true) > 0);
+}
+
+static void
+test_fields_of_all_entries(void)
+{
+	for (unsigned first = 0; first <= UINT8_MAX; first++) {
+		const struct type *type = fsm_kind_of((uint8_t)first).entry;
+		bool is_repeated = first >= FSM_IGNORE_UNKNOWN &&
+				   first - FSM_IGNORE_UNKNOWN < FSM_OWN;
+		struct arena arena = { 0 };
+
+		if (type == NULL || type->box != NULL || is_repeated)
+			continue;
+		sweep((uint8_t)first, arena_alloc(&arena, type->size), false);
+		sweep((uint8_t)first, arena_alloc(&arena, type->size), true);
+		arena_deinit(&arena);
+	}
+}
+
+static void
+test_fields_of_the_catalog(void)
+{
+	struct node_service proxy = { .kind = T("connect-proxy"),
+		.id = T("p"),
+		.service = T("proxy"),
+		.proxy.destination_service_name = T("web") };
+	struct health_check check = {
+		.node = T("n1"), .check_id = T("c"), .service_id = T("p")
+	};
+	struct txn_service_op set = { T("set"), T("n1"), proxy };
+	struct txn_op op = { .service = &set };
+
+	sweep_valid(FSM_REGISTER, &(struct register_request){ .node = T("n1"),
+				      .address = T("10.0.0.1"),
+				      .service = &proxy,
+				      .check = &check });
+	sweep_valid(FSM_TXN, &(struct txn_request){ .ops = { &op, 1 } });
+}
+
+static void
+test_fields_of_other_tables(void)
+{
+	struct prepared_query query = { .id = T(ID),
+		.service.service = T("web") };
+	struct intention intention = {
+		.id = T(ID), .source_name = T("a"), .destination_name = T("b")
+	};
+	struct config_entry_request entry = { .op = T("upsert"),
+		.entry = { .kind = T("service-defaults"), .name = T("web") } };
+
+	sweep_valid(FSM_KVS,
+	    &(struct kvs_request){ .op = T("set"), .dir_ent.key = T("k") });
+	sweep_valid(
+	    FSM_SESSION, &(struct session_request){ .op = T("create"),
+			     .session = { .id = T(ID), .node = T("n1") } });
+	sweep_valid(FSM_QUERY, &(struct prepared_query_request){
+				   .op = T("create"), .query = &query });
+	sweep_valid(
+	    FSM_INTENTION, &(struct intention_request){
+			       .op = T("create"), .intention = &intention });
+	CHECK(sweep(FSM_CONFIG_ENTRY, &entry, false) > 0);
+}
+
+/* The two entries are harmless alone, so each is judged with the open ones. */
+static void
+test_room_for_the_virtual_address(void)
+{
+	const struct load_risk full = { .has_full_instance = true };
+	const struct load_risk starts = { .starts_addresses = true };
+	struct world w;
+
+	world_init(&w);
+	proxy_put(&w, "roomy", "", PAIRS_MAX - 1);
+	CHECK(loadable_excess_after(&w.s, &full, &no_risk) == NULL);
+	CHECK(loadable_excess_after(&w.s, &starts, &no_risk) == NULL);
+	CHECK(loadable_excess_after(&w.s, &full, &starts) != NULL);
+	CHECK(loadable_excess_after(&w.s, &starts, &full) != NULL);
+	proxy_put(&w, "full", "", PAIRS_MAX);
+	CHECK(loadable_excess_after(&w.s, &starts, &no_risk) != NULL);
+	CHECK(loadable_excess_of(&w.s) == NULL);
+	proxy_put(&w, "first", "transparent", 0);
+	CHECK(loadable_excess_of(&w.s) != NULL);
+	CHECK(digest_survives_snapshot(&w.s));
+	world_deinit(&w);
+}
+
+static enum err
+decode_with_id_of(size_t size)
+{
+	struct deregister_request q = { 0 };
+	struct arena arena = { 0 };
+	struct buf wire = { 0 };
+	struct reader rd;
+	enum err err;
+
+	q.check_id = slice(arena_alloc(&arena, size), size);
+	type_encode(&deregister_request_type, &q, &wire);
+	rd = reader(buf_slice(&wire));
+	err = type_decode_derived(&deregister_request_type, &rd, &arena, &q);
+	buf_deinit(&wire);
+	arena_deinit(&arena);
+	return (err);
+}
+
+static void
+test_requests_of_agents_stay_bounded(void)
+{
+	CHECK_EQ(decode_with_id_of(NAME_BYTES_MAX + TYPE_DERIVED_MAX), ERR_OK);
+	CHECK_EQ(decode_with_id_of(NAME_BYTES_MAX + TYPE_DERIVED_MAX + 1),
+	    ERR_TOO_BIG);
+}
+
+/* Each nil stands for a whole check, which is more than a byte may claim. */
+static void
+test_entry_that_does_not_decode(void)
+{
+	const size_t count = 100000;
+	struct buf entry = { 0 };
+	struct load_risk risk;
+	struct world w;
+
+	world_init(&w);
+	buf_put_u8(&entry, FSM_REGISTER);
+	pack_map(&entry, 1);
+	pack_text(&entry, "Checks");
+	pack_array(&entry, count);
+	for (size_t i = 0; i < count; i++)
+		pack_nil(&entry);
+	CHECK(!loadable_judge(&w.s, buf_slice(&entry), &risk));
+	CHECK(!loadable_judge(&w.s, SLICE("\x02zap"), &risk));
+	buf_deinit(&entry);
+	world_deinit(&w);
+}
+
+static void
+test_failed_load_names_its_record(void)
+{
+	struct health_check check = {
+		.node = T("n1"), .check_id = T("c"), .service_id = T("gone")
+	};
+	struct register_request r = { .node = T("n1"), .check = &check };
+	struct buf bytes = { 0 }, why = { 0 };
+	struct snapshot_load load;
+	struct state s;
+
+	pack_map(&bytes, 0);
+	buf_put_u8(&bytes, FSM_REGISTER);
+	type_encode(&register_request_type, &r, &bytes);
+	state_init(&s);
+	snapshot_load_init(&load, &s);
+	CHECK_EQ(snapshot_load_piece(&load, buf_slice(&bytes), true, &why),
+	    ERR_CORRUPT);
+	CHECK(slice_starts_with(buf_slice(&why),
+	    T("the snapshot is corrupt: record Register Node=\"n1\" "
+	      "CheckID=\"c\": failed inserting check")));
+	snapshot_load_deinit(&load);
+	state_deinit(&s);
+	buf_deinit(&bytes);
+	buf_deinit(&why);
+}
+
+int
+main(void)
+{
+	RUN(test_fields_of_all_entries);
+	RUN(test_fields_of_the_catalog);
+	RUN(test_fields_of_other_tables);
+	RUN(test_room_for_the_virtual_address);
+	RUN(test_requests_of_agents_stay_bounded);
+	RUN(test_entry_that_does_not_decode);
+	RUN(test_failed_load_names_its_record);
+	return (tap_done());
+}
