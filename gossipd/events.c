@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
+#include "common/codec/type_load.h"
 #include "common/log/log.h"
 #include "common/match/pattern.h"
 #include "common/model/user_event.h"
@@ -227,7 +228,7 @@ on_services(void *arg, const struct answer *answer)
 	struct agent_services services;
 
 	if (answer->err != ERR_OK ||
-	    type_decode_all(&agent_services_type, answer->body, &w->arena,
+	    type_load_all(&agent_services_type, answer->body, &w->arena,
 		&services) != ERR_OK)
 		log_error("agent", "Could not filter an event by services",
 		    "event_name=%.*s error=\"%.*s\"", SLICE_ARGS(w->entry.name),

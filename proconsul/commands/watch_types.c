@@ -1,6 +1,7 @@
 /* What can be watched; see watch.h. */
 #include <string.h>
 
+#include "common/codec/type_load.h"
 #include "common/model/api_types.h"
 #include "common/model/user_event.h"
 #include "kv.h"
@@ -221,8 +222,8 @@ watch_render(const struct watch_type *type, const struct json *json,
 	const struct api_kv_pairs *pairs = object;
 	enum err err;
 
-	err =
-	    json_to_type(json, JSON_API_LAX, type->answer, arena, object, why);
+	err = json_load_type(
+	    json, JSON_API_LAX, type->answer, arena, object, why);
 	if (err != ERR_OK)
 		return (err);
 	if (type->answer == &api_user_events_type)
