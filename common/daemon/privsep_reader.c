@@ -9,9 +9,10 @@
 #include "privsep.h"
 #include "privsep_parts.h"
 
-/* All other calls fail with EPERM. */
+/* All other calls fail with EPERM. pthread_once() needs futex, even in a
+ * process with one thread. */
 static const char *const calls[] = { "pread64", "lseek", "_llseek", "write",
-	"brk", "mmap", "mmap2", "mremap", "munmap", "sigaltstack",
+	"brk", "mmap", "mmap2", "mremap", "munmap", "sigaltstack", "futex",
 	"exit_group" };
 
 /* The unit of `proconsul setup` has the capabilities for a change of users, but
