@@ -106,7 +106,8 @@ class Walk:
         assert done.returncode == 1 and "rack.hcl" in done.stderr, done
         file.unlink()
         self.shell("ssh root@app1 proconsul reload")
-        logged = self.shell("ssh root@app1 journalctl -u proconsul-httpd").stdout
+        units = "-u proconsul-httpd -u proconsul.guard.service"
+        logged = self.shell(f"ssh root@app1 journalctl {units}").stdout
         assert "Reloaded" in logged and "/v1/agent/reload" not in logged, logged
 
     def explains_to_root(self):
