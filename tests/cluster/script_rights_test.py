@@ -81,7 +81,7 @@ def denied(f):
     agent.wait_for_log('watch handler: watch_handler="[sh, hidden, hidden]" ' + causes[1])
     until(agent, KIND, *(".*" + re.escape(cause) for cause in causes))
     soon(lambda: command(agent).returncode, 0)
-    contains(command(agent).stdout, "See 'Scripts' in")
+    contains(command(agent).stdout, "See 'What scripts cannot do' in")
     other = f.client("ours", "c1", "dc1")
     other.settle()
     same(found(other, KIND), [])
