@@ -74,6 +74,18 @@ log_set_journal(void)
 		state.is_journal = true;
 }
 
+bool
+log_is_json(void)
+{
+	return (state.is_json);
+}
+
+bool
+log_is_journal(void)
+{
+	return (state.is_journal);
+}
+
 void
 log_set_tap(enum log_level level, log_tap_fn *tap, void *arg)
 {

@@ -27,13 +27,15 @@ void log_output_start(void);
 void log_output_put(struct slice lines);
 /* The same for standard error. */
 void log_output_put_error(struct slice lines);
-/* Wait for the lines to be written, but at most a second. exit() and abort() do
- * this by themselves, and _exit() does not. */
+/* Wait for the lines to be written, but at most a second. exit() and the report
+ * of a crash do this by themselves, and _exit() does not. */
 void log_output_flush(void);
 
-/* Two lines that any thread may make. They come from
- * log.c, which knows the format. */
+/* Any thread may call the rest. It is in log.c, which knows the format. */
 
+/* Is the log in the JSON form? Does it go to the journal? */
+bool log_is_json(void);
+bool log_is_journal(void);
 /* Append the line which says that `count` lines were dropped. */
 void log_put_dropped(uint64_t count, bool is_for_output, struct buf *out);
 /* Log an error on standard output only, without the tap of log.h. */
