@@ -238,6 +238,8 @@ struct home {
 	bool is_held;  /* `id` counts even if no server is alive */
 	bool has_heard_foreign;
 	struct instant proven_at; /* if a server stays alive until then */
+	/* The last foreign server that was refused while no server was alive. */
+	struct endpoint foreign;
 };
 
 struct gossip {
@@ -422,6 +424,8 @@ struct slice rule_own_id_refusal(
 void home_tick(struct step *);
 /* Call this when the rule has refused an alive message. */
 void home_on_refused(struct gossip *, const struct push_node *);
+/* Call this when the rule has refused a whole state. */
+void home_on_refused_state(struct gossip *, const struct push_pull *);
 /* Returns whether the state lists a live server. */
 bool home_has_server(const struct push_pull *);
 /* Returns whether a state that another member has pushed is that of a join

@@ -43,6 +43,12 @@ gossip_home(const struct gossip *g)
 	return (slice_of_text(g->home.id));
 }
 
+const struct endpoint *
+gossip_home_foreign(const struct gossip *g)
+{
+	return (g->home.foreign.ip_size > 0 ? &g->home.foreign : NULL);
+}
+
 static bool
 has_role(struct slice meta, const char *role)
 {
@@ -87,12 +93,29 @@ home_tick(struct step *s)
 		if (gossip_meta_tag(buf_slice(&m->meta), "log_id", &id))
 			live = id;
 	}
-	if (live.size == 0)
+	if (live.size == 0) {
 		h->proven_at = INSTANT_NEVER;
-	else if (slice_is(live, h->id))
+		return;
+	}
+	h->foreign = (struct endpoint){ 0 };
+	if (slice_is(live, h->id))
 		home_prove(s);
 	else
 		home_set(h, live);
+}
+
+static void
+foreign_note(struct gossip *g, const struct push_node *node)
+{
+	if (g->home.is_held && rule_is_foreign(g, node))
+		g->home.foreign = node->address;
+}
+
+void
+home_on_refused_state(struct gossip *g, const struct push_pull *state)
+{
+	for (size_t i = 0; i < state->node_count; i++)
+		foreign_note(g, &state->nodes[i]);
 }
 
 /* A known member with a new log ID was emptied, and is of no other cluster. */
@@ -101,6 +124,7 @@ home_on_refused(struct gossip *g, const struct push_node *node)
 {
 	const struct member *known = members_find(&g->members, node->name);
 
+	foreign_note(g, node);
 	if (g->home.has_heard_foreign || !rule_is_foreign(g, node) ||
 	    (known != NULL && endpoint_equal(&known->address, &node->address)))
 		return;

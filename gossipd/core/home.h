@@ -33,6 +33,10 @@ void gossip_home_start(struct gossip *, struct slice id, bool has_join);
 /* Returns the log ID of the home, or an empty text. It is valid until the next
  * step. */
 struct slice gossip_home(const struct gossip *);
+/* Returns the address of a server that the client has refused for the sake of
+ * its home since it last knew a live one, or NULL. Whether that server belongs
+ * to another cluster, or to a rebuilt one, only a user can tell. */
+const struct endpoint *gossip_home_foreign(const struct gossip *);
 /* Like gossip_step(), with the cause that belongs to a GOSSIP_JOIN. */
 void gossip_step_with(struct gossip *, const struct gossip_event *,
     const struct join_cause *, struct gossip_effects *);

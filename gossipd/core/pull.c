@@ -447,6 +447,7 @@ merge_with_home(struct step *s, const struct push_pull *state, bool is_asked,
 	if (merge(s, state, ignores_old_events, why))
 		return (true);
 	home->is_held = was_held;
+	home_on_refused_state(s->g, state);
 	return (false);
 }
 

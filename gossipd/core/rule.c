@@ -196,7 +196,7 @@ rule_is_foreign(const struct gossip *g, const struct push_node *node)
 static struct slice
 other_log_advice(const struct gossip *g)
 {
-	if (log_id_of(g->self).size == 0)
+	if (g->home.is_client)
 		return (SLICE(CANNOT_MERGE
 		    "This client stays with its cluster. If the servers were "
 		    "rebuilt, put one of the new ones into its retry_join"));

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/called.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
 #include "common/config/cloud_line.h"
@@ -112,18 +113,39 @@ failure_forget(struct pool *pool)
 	condition_clear_part(FAULT_JOIN_FAILED, pool->is_wan ? "WAN" : "LAN");
 }
 
+/* A client whose join addresses are stale may have met the rebuilt servers
+ * through its saved members, and refused them. */
+static void
+foreign_advise(const struct pool *pool)
+{
+	const struct endpoint *server = gossip_home_foreign(pool->core);
+	char text[ENDPOINT_TEXT_MAX];
+	struct buf advice = { 0 };
+
+	if (server == NULL)
+		return;
+	buf_printf(&advice,
+	    ADVICE("This client has refused the server %s, which has another "
+		   "log ID. If your servers were rebuilt and that is one, put "
+		   "it into retry_join and run proconsul reload."),
+	    endpoint_print(server, text));
+	condition_advise(FAULT_JOIN_FAILED, "LAN", buf_text(&advice));
+	buf_deinit(&advice);
+}
+
 /* A failed join matters until a server is known, which may also join us. */
 static void
 on_lonely(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct pool *pool = w->data;
 
-	if (pool_knows_server(pool))
+	if (pool_knows_server(pool)) {
 		failure_forget(pool);
-	else
-		condition_raise_part(FAULT_JOIN_FAILED,
-		    pool->is_wan ? "WAN" : "LAN", "%s",
-		    buf_text(&pool->join_failure));
+		return;
+	}
+	condition_raise_part(FAULT_JOIN_FAILED, pool->is_wan ? "WAN" : "LAN",
+	    "%s", buf_text(&pool->join_failure));
+	foreign_advise(pool);
 }
 
 /* To reach only our own address is no success here. */

@@ -1,10 +1,14 @@
 #!/usr/bin/env python3
 """Saved members never lead a client with a configured join to another cluster."""
 
+import json
+from pathlib import Path
+
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.exempt_tests import QUICK, alone, empty, hello, own_id
 from harness.membership import alive, snapshot_of
+from harness.programs import release
 from harness.waits import soon, wait_for
 
 REFUSAL = "began as separate clusters"
@@ -146,5 +150,53 @@ def rebuilt(f):
     soon(lambda: hello(client), ["anew"])
 
 
+def rebuilt_elsewhere(f):
+    """status tells a client with a stale retry_join how to reach the rebuilt servers"""
+    old, new, client = misled(f)
+    old.kill()
+    saved_members_set(client, client_of(f, new, "fellow"))
+    client.start()
+    is_refused(client)
+    contains(client.logged(), "This client stays with its cluster")
+    advice = f"has refused the server {new.host}:8301"
+    wait_for("the advice", lambda: advice in client.cli("status").stdout)
+    client.settings["retry_join"] = [new.address]
+    Path(client.file).write_text(json.dumps(client.settings))
+    same(client.cli("reload").returncode, 0)
+    soon(lambda: hello(client), ["staging"])
+    wait_for("its end", lambda: advice not in client.cli("status").stdout)
+
+
+def upgraded(f):
+    """a client saves the ID in the file of 19.2.0, which can still read that file"""
+    production, staging = alone(f, "production"), alone(f, "staging")
+    log_id, _ = own_id(production), own_id(staging)
+    earlier = release("3520a574")
+    client = f.client(earlier, "client", "dc1", retry_join=[production.address], **QUICK)
+    soon(lambda: hello(client), ["production"])
+    client.settings["retry_join"] = [f.network.address(f.first + 9)]
+    for kind in ("ours", earlier):
+        stop_saved(client)
+        client.kind = kind
+        client.start()
+        soon(lambda: hello(client), ["production"])
+        wait_for("the ID", lambda: log_id in snapshot_of(client).read_text())
+    stop_saved(client)
+    production.kill()
+    saved_members_set(client, staging)
+    client.kind = "ours"
+    client.start()
+    client.wait_for_log(REFUSAL)
+    same(servers_of(client), [])
+
+
 if __name__ == "__main__":
-    run_cases(own_servers_down, own_servers_slow, asked, without_join, rebuilt)
+    run_cases(
+        own_servers_down,
+        own_servers_slow,
+        asked,
+        without_join,
+        rebuilt,
+        rebuilt_elsewhere,
+        upgraded,
+    )
