@@ -21,8 +21,7 @@ viewing_init(struct viewing *r, struct catalogd *c, struct call *call,
 		.row = row,
 		.request = request,
 		.options = (const void *)((const char *)request + row->options),
-		.datacenter = arena_copy(
-		    &call->arena, slice_of_text(c->daemon->config->datacenter)),
+		.datacenter = slice_of_text(c->daemon->config->datacenter),
 		.index_rises = today(c->daemon->config, TODAY_gone_index),
 	};
 	r->scan.extra_cost = filtered_cost(r->options->filter);

@@ -11,7 +11,7 @@ struct viewing {
 	const struct read_row *row;
 	const void *request;
 	const struct query_options *options;
-	struct slice datacenter; /* ours; a copy, which outlasts a reload */
+	struct slice datacenter; /* ours; lent by the configuration */
 	uint64_t min_index;	 /* only a higher index is an answer */
 	bool index_rises;	 /* see struct view */
 	/* Read no row of a long list, and give no reply for it. Its index and
