@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "common/codec/msgpack.h"
+#include "common/codec/type_load.h"
 #include "common/model/amended_line.h"
 #include "common/model/entry_types.h"
 #include "common/model/proxy_mode.h"
@@ -233,7 +234,7 @@ virtual_record_for_consul(const struct record *r, struct buf *out)
 {
 	struct arena arena = { 0 };
 	struct virtual_ip ip = { 0 };
-	enum err err = type_decode_all(&virtual_ip_type, r->body, &arena, &ip);
+	enum err err = type_load_all(&virtual_ip_type, r->body, &arena, &ip);
 
 	if (err == ERR_OK && ip.service.size == 0)
 		counter_pack(ip.number, out);
@@ -249,7 +250,7 @@ entry_is_transparent(struct slice body)
 	struct arena arena = { 0 };
 	struct config_entry_request q = { 0 };
 	enum err err =
-	    type_decode_all(&config_entry_request_type, body, &arena, &q);
+	    type_load_all(&config_entry_request_type, body, &arena, &q);
 	bool is_transparent =
 	    err == ERR_OK && mode_is_transparent(q.entry.mode);
 

@@ -106,7 +106,7 @@ after_set(struct question *q, uint64_t generation)
 
 	arena_reset(arena);
 	request = arena_alloc(arena, type->size);
-	err = type_decode_all(type, buf_slice(&piece->wire), arena, request);
+	err = type_load_all(type, buf_slice(&piece->wire), arena, request);
 	assert(err == ERR_OK); /* encoded by us */
 	*generation_at(type, request) = generation;
 	type_encode(type, request, &wire);
@@ -336,7 +336,7 @@ question_ask_as(struct question *q, bool allow_stale)
 
 	arena_reset(arena);
 	request = arena_alloc(arena, type->size);
-	err = type_decode_all(type, buf_slice(&piece->wire), arena, request);
+	err = type_load_all(type, buf_slice(&piece->wire), arena, request);
 	assert(err == ERR_OK); /* encoded by us */
 	options = (void *)(request + q->staleness.options_at);
 	options->allow_stale = allow_stale;

@@ -1,6 +1,7 @@
 /* `kv export`: keys and values below a prefix, as JSON or as files. */
 #include "common/archive/records.h"
 #include "common/base/base64.h"
+#include "common/codec/type_load.h"
 #include "common/model/api_types.h"
 #include "kv.h"
 #include "kv_folder.h"
@@ -73,7 +74,7 @@ record_take(struct pass *p, struct slice body, struct buf *why)
 	struct dir_entry entry;
 
 	arena_reset(&p->arena);
-	if (type_decode_all(&dir_entry_type, body, &p->arena, &entry) != ERR_OK)
+	if (type_load_all(&dir_entry_type, body, &p->arena, &entry) != ERR_OK)
 		return (FAIL(why, false, "the record of a key is damaged"));
 	if (!slice_starts_with(entry.key, p->prefix))
 		return (true);

@@ -9,6 +9,7 @@
 #include "command.h"
 #include "common/base/advice.h"
 #include "common/codec/newer.h"
+#include "common/codec/type_load.h"
 #include "common/config/config_today.h"
 #include "common/log/log.h"
 #include "files.h"
@@ -364,7 +365,7 @@ run_parse_type(
 
 	err = json_parse(text, &run->arena, &json, NULL, why);
 	if (err == ERR_OK)
-		err = json_to_type(
+		err = json_load_type(
 		    json, JSON_API_LAX, type, &run->arena, out, why);
 	if (err != ERR_OK)
 		buf_put_text(&run->why, why);

@@ -13,6 +13,7 @@
 #include "common/archive/archive.h"
 #include "common/archive/records.h"
 #include "common/codec/json.h"
+#include "common/codec/type_load.h"
 #include "common/model/fsm_kinds.h"
 #include "common/model/rpc_types.h"
 #include "raftd/store/snapshot.h"
@@ -61,7 +62,7 @@ body_check(const struct type *type, struct slice body, struct arena *arena)
 	if (type == NULL)
 		return (ERR_OK);
 	return (
-	    type_decode_all(type, body, arena, arena_alloc(arena, type->size)));
+	    type_load_all(type, body, arena, arena_alloc(arena, type->size)));
 }
 
 /* --- meta.json. --- */

@@ -145,6 +145,21 @@ proxy_put(struct world *w, const char *id, const char *mode, size_t addresses)
 	apply(w, FSM_REGISTER, &register_request_type, &r);
 }
 
+/* A binding rule needs its auth method, a machine its join token, and a shared
+ * instance its node. */
+static void
+referents_put(struct world *w)
+{
+	struct acl_auth_method method = { .name = T("first") };
+
+	apply(w, FSM_AUTH_METHOD, &acl_auth_methods_set_type,
+	    &(struct acl_batch){ .objects = { &method, 1 } });
+	apply(w, FSM_JOIN_TOKEN | FSM_IGNORE_UNKNOWN, &join_token_entry_type,
+	    &(struct join_token_entry){ T("set"), { T("first") } });
+	apply(w, FSM_SHARED | FSM_IGNORE_UNKNOWN, &shared_entry_type,
+	    &(struct shared_entry){ .op = T("begin") });
+}
+
 /* Returns how many variants have changed the state. */
 static size_t
 sweep(uint8_t first, void *request, bool is_beyond)
@@ -155,6 +170,7 @@ sweep(uint8_t first, void *request, bool is_beyond)
 
 	world_init(&w.world);
 	proxy_put(&w.world, "first", "transparent", 0);
+	referents_put(&w.world);
 	struct_vary(&w, fsm_kind_of(first).entry, request, 0);
 	printf("# %s: %zu of %zu variants are stored\n",
 	    fsm_kind_of(first).name, w.stored, w.variants);
@@ -227,7 +243,66 @@ test_fields_of_other_tables(void)
 	sweep_valid(
 	    FSM_INTENTION, &(struct intention_request){
 			       .op = T("create"), .intention = &intention });
+	sweep_valid(FSM_CA,
+	    &(struct ca_request){ .op = T("set-config"),
+		.config = &(struct ca_configuration){ .cluster_id = T(ID) } });
 	CHECK(sweep(FSM_CONFIG_ENTRY, &entry, false) > 0);
+}
+
+static void
+test_fields_of_acls(void)
+{
+	struct acl_token token = { .accessor_id = T(ID), .secret_id = T(ID) };
+	struct acl_policy policy = { .id = T(ID), .name = T("p") };
+	struct acl_role role = { .id = T(ID), .name = T("r") };
+	struct acl_auth_method method = { .name = T("m") };
+	struct acl_binding_rule rule = { .id = T(ID),
+		.auth_method = T("first") };
+
+	sweep_valid(FSM_TOKEN, &(struct acl_batch){ .objects = { &token, 1 } });
+	sweep_valid(
+	    FSM_POLICY, &(struct acl_batch){ .objects = { &policy, 1 } });
+	sweep_valid(FSM_ROLE, &(struct acl_batch){ .objects = { &role, 1 } });
+	sweep_valid(
+	    FSM_AUTH_METHOD, &(struct acl_batch){ .objects = { &method, 1 } });
+	sweep_valid(
+	    FSM_BINDING_RULE, &(struct acl_batch){ .objects = { &rule, 1 } });
+	sweep_valid(
+	    FSM_ACL_BOOTSTRAP, &(struct acl_bootstrap_entry){ .token = token });
+	sweep_valid(FSM_ACL_LEGACY,
+	    &(struct acl_legacy_request){ .op = T("set"), .acl.id = T(ID) });
+}
+
+static void
+test_fields_of_our_own_tables(void)
+{
+	struct node_service service = { .id = T("web"), .service = T("web") };
+	struct check_type ttl = { .ttl = SECONDS(10) };
+	struct shared_check check = { .type = &ttl, .check.check_id = T("c") };
+
+	sweep_valid(FSM_SHARED | FSM_IGNORE_UNKNOWN,
+	    &(struct shared_entry){ .op = T("register"),
+		.id = T("web"),
+		.service = &service,
+		.checks = { &check, 1 },
+		.server = T("s1") });
+	sweep_valid(FSM_JOIN_TOKEN | FSM_IGNORE_UNKNOWN,
+	    &(struct join_token_entry){ T("set"), { T("id"), T("client") } });
+	sweep_valid(FSM_MACHINE | FSM_IGNORE_UNKNOWN,
+	    &(struct machine_entry){ .op = T("join"),
+		.machine = { .name = T("m"), .join_token = T("first") },
+		.token = { .accessor_id = T(ID), .secret_id = T(ID) } });
+	sweep_valid(FSM_WITHDRAWAL | FSM_IGNORE_UNKNOWN,
+	    &(struct withdrawal_entry){
+		T("set"), { .node = T("n1"),
+			      .service_id = T("first"),
+			      .service_name = T("proxy") } });
+	sweep_valid(FSM_SAFEGUARD | FSM_IGNORE_UNKNOWN,
+	    &(struct safeguard_entry){ T("set"), { .kind = SAFEGUARD_SERVICE,
+						     .name = T("web"),
+						     .percent = 50 } });
+	sweep_valid(FSM_TRUST | FSM_IGNORE_UNKNOWN,
+	    &(struct enroll_trust){ 1, T("step") });
 }
 
 /* The two entries are harmless alone, so each is judged with the open ones. */
@@ -334,6 +409,8 @@ main(void)
 	RUN(test_fields_of_all_entries);
 	RUN(test_fields_of_the_catalog);
 	RUN(test_fields_of_other_tables);
+	RUN(test_fields_of_acls);
+	RUN(test_fields_of_our_own_tables);
 	RUN(test_room_for_the_virtual_address);
 	RUN(test_requests_of_agents_stay_bounded);
 	RUN(test_entry_that_does_not_decode);

@@ -112,6 +112,27 @@ def derived(f):
     same(client.ask("PUT", "/v1/agent/service/register", too_long).status, 400)
 
 
+def probed(f):
+    """a check with a derived ID runs, also after a restart, and the commands read its node"""
+    server = lone_server(f)
+    check = {"TCP": f"{server.host}:8301", "Interval": "1s"}
+    server.call("PUT", "agent/service/register", {"ID": LONG_ID, "Name": "web", "Check": check})
+
+    def status():
+        return server.call("GET", "agent/checks")["service:" + LONG_ID]["Status"]
+
+    soon(status, "passing")
+    server.call("PUT", "agent/service/register", {"ID": LONG_ID, "Name": "web", "Check": check})
+    restart(server)
+    soon(status, "passing")
+    server.call("PUT", "catalog/register", proxy(PAIRS))
+    for words in (("catalog", "services", "-node=far"), ("why", "web"), ("why", "p")):
+        done = server.cli(*words)
+        assert "larger than the limit" not in done.stdout + done.stderr, words
+    contains(server.cli("catalog", "services", "-node=far").stdout, "p")
+    assert "Malformed message" not in server.logged()
+
+
 def mixed(f):
     """the leader refuses what a server of 19.2.0 could not load, until that is upgraded"""
     leader = lone_server(f, autopilot={"server_stabilization_time": "1h"})
@@ -137,4 +158,4 @@ def mixed(f):
     check_whole(earlier)
 
 
-run_cases(spoiled, derived, mixed)
+run_cases(spoiled, derived, probed, mixed)

@@ -221,6 +221,20 @@ test_records_that_would_stop_catalogd(void)
 	buf_deinit(&many);
 }
 
+/* Consul has no limit for a name, and catalogd loads one of any length. */
+static void
+test_record_beyond_the_limits_of_requests(void)
+{
+	static const char name[NAME_BYTES_MAX + 1];
+	struct register_request r = { .node = slice(name, sizeof(name)) };
+	struct buf state = { 0 };
+
+	buf_put_slice(&state, SLICE("\x80\x00"));
+	type_encode(&register_request_type, &r, &state);
+	CHECK_EQ(read_state(buf_slice(&state)), ERR_OK);
+	buf_deinit(&state);
+}
+
 static void
 test_newest_whole_meta_page_counts(void)
 {
@@ -432,6 +446,7 @@ main(void)
 	RUN(test_gaps_and_terms);
 	RUN(test_entries_that_would_stop_catalogd);
 	RUN(test_records_that_would_stop_catalogd);
+	RUN(test_record_beyond_the_limits_of_requests);
 	RUN(test_newest_whole_meta_page_counts);
 	RUN(test_damaged_trees);
 	RUN(test_real_folders);
