@@ -108,7 +108,8 @@ def servers_are_silent(stage, _):
         waiting = [block(stage.pool, client, f"{names}x{n}") for n in range(4)]
         same(get(client, names + "y&stale").status, 200)
         httpd = [client.daemon("httpd")]
-        silent = [server.daemon("catalogd") for server in stage.servers]
+        # The leader's raftd confirms reads by itself, so it must be silent too.
+        silent = [one.daemon(name) for one in stage.servers for name in ("catalogd", "raftd")]
         # One answer is offered to httpd, and the others wait their turn.
         client.send_signal(signal.SIGSTOP, httpd)
         put(leader, f"long/new{change}", "")
