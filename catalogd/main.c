@@ -26,6 +26,7 @@
 #include "common/log/log.h"
 #include "compare.h"
 #include "guard.h"
+#include "load_main.h"
 #include "methods.h"
 #include "retention.h"
 
@@ -230,5 +231,7 @@ main(int argc, char **argv)
 
 	if (argc == 1 && strcmp(argv[0], FORKER_NAME) == 0)
 		return (ca_forker_main(argv[0]));
+	if (argc == 3 && strcmp(argv[1], "-load") == 0)
+		load_main(argv[2]);
 	return (daemon_main(&spec, argc, argv));
 }

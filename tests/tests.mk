@@ -158,6 +158,13 @@ $(BUILD)/next/$(1): $$(call objects,$(1)) $(BUILD)/obj/tests/e2e/next_table.o $$
 endef
 $(foreach d,$(DAEMONS),$(eval $(call next,$(d))))
 
+# A catalogd that crashes on certain keys (tests/e2e/planted_crash.c).
+PLANTED := $(BUILD)/planted/catalogd
+$(PLANTED): $(call objects,catalogd) $(BUILD)/obj/tests/e2e/planted_crash.o $(COMMON)
+	@mkdir -p $(@D)
+	$(call say,LD)$(CC) $(LDFLAGS) -Wl,--wrap=fsm_apply,--wrap=snapshot_load_piece \
+	    -o $@ $^ $(LIBS_catalogd) $(LIBS_common)
+
 # Plays a daemon that an attacker controls, for tests/e2e/taken_over.bats.
 HOSTILE := $(BUILD)/tests/e2e/hostile/hostile
 $(HOSTILE): $(call objects,tests/e2e/hostile) $(COMMON)
@@ -175,7 +182,7 @@ $(BENCH): $(BUILD)/tests/bench/%: $(BUILD)/obj/tests/bench/%.o $(COMMON)
 
 # The programs that the system tests start, and with them the unit tests.
 .PHONY: system-built tests-built
-system-built: all $(NEXT) $(HOSTILE) $(BENCH)
+system-built: all $(NEXT) $(PLANTED) $(HOSTILE) $(BENCH)
 tests-built: system-built $(TESTS) $(SIMS)
 
 .PHONY: quick

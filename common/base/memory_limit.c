@@ -2,12 +2,24 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/sysinfo.h>
 #include <unistd.h>
 
 #include "file.h"
 #include "memory_limit.h"
 
 #define FILE_BYTES_MAX 65536
+
+/* Where a version of cgroups shows what is in use. */
+struct usage {
+	const char *name;
+	const char *file_pages[2]; /* labels in memory.stat */
+};
+
+static const struct usage version_1_usage = { "memory.usage_in_bytes",
+	{ "total_active_file ", "total_inactive_file " } };
+static const struct usage version_2_usage = { "memory.current",
+	{ "active_file ", "inactive_file " } };
 
 static void
 lower(struct memory_limit *least, uint64_t bytes, const char *source)
@@ -28,41 +40,86 @@ number_after(const char *text, const char *label)
 	return (0);
 }
 
-/* Read one file of a cgroup and of all above it. A container may see only its
- * own cgroup, at the mount point, so missing folders are normal. The word "max"
- * reads as 0, which is no limit. */
-static void
-ancestors_read(struct memory_limit *least, const char *mount, const char *group,
-    const char *name, const char *label)
+/* Returns the number after `label` in a file, or 0. */
+static uint64_t
+number_read(const char *folder, const char *name, const char *label)
 {
 	struct buf path = { 0 }, text = { 0 };
+	uint64_t number = 0;
+
+	buf_printf(&path, "%s/%s", folder, name);
+	if (file_read(buf_text(&path), FILE_BYTES_MAX, &text))
+		number = number_after(buf_text(&text), label);
+	buf_deinit(&path);
+	buf_deinit(&text);
+	return (number);
+}
+
+/* Returns what a cgroup has left of a limit, but at least 1, since 0 is no
+ * limit. Cached files count as free, because the kernel can drop them. */
+static uint64_t
+rest_of(uint64_t limit, const char *folder, const struct usage *usage)
+{
+	uint64_t used = number_read(folder, usage->name, "");
+
+	for (size_t i = 0; i < COUNT_OF(usage->file_pages); i++) {
+		uint64_t cached =
+		    number_read(folder, "memory.stat", usage->file_pages[i]);
+
+		used = used > cached ? used - cached : 0;
+	}
+	return (limit > used ? limit - used : 1);
+}
+
+/* Read one file of a cgroup and of all above it, and subtract their usage
+ * unless that is NULL. A container may see only its own cgroup, at the mount
+ * point, so missing folders are normal. The word "max" reads as 0, which is no
+ * limit. */
+static void
+ancestors_read(struct memory_limit *least, const char *mount, const char *group,
+    const char *name, const char *label, const struct usage *usage)
+{
+	struct buf folder = { 0 };
 	const char *end = group + strlen(group);
 
 	for (; end != NULL; end = memrchr(group, '/', (size_t)(end - group))) {
-		buf_reset(&path);
-		buf_reset(&text);
-		buf_printf(
-		    &path, "%s%.*s/%s", mount, (int)(end - group), group, name);
-		if (file_read(buf_text(&path), FILE_BYTES_MAX, &text))
-			lower(
-			    least, number_after(buf_text(&text), label), name);
+		uint64_t bytes;
+
+		buf_reset(&folder);
+		buf_printf(&folder, "%s%.*s", mount, (int)(end - group), group);
+		bytes = number_read(buf_text(&folder), name, label);
+		if (bytes > 0 && usage != NULL)
+			bytes = rest_of(bytes, buf_text(&folder), usage);
+		lower(least, bytes, name);
 	}
-	buf_deinit(&path);
-	buf_deinit(&text);
+	buf_deinit(&folder);
 }
 
 /* memory.stat also shows the limits of cgroups that a container cannot see,
  * such as that of its task on ECS. */
 static void
-version_1_read(struct memory_limit *least, const char *mount, const char *group)
+version_1_read(struct memory_limit *least, const char *mount, const char *group,
+    bool wants_spare)
 {
-	ancestors_read(least, mount, group, "memory.limit_in_bytes", "");
-	ancestors_read(
-	    least, mount, group, "memory.stat", "hierarchical_memory_limit ");
+	const struct usage *usage = wants_spare ? &version_1_usage : NULL;
+
+	ancestors_read(least, mount, group, "memory.limit_in_bytes", "", usage);
+	ancestors_read(least, mount, group, "memory.stat",
+	    "hierarchical_memory_limit ", usage);
 }
 
-struct memory_limit
-memory_limit_of_cgroup(struct slice groups, const char *mount)
+static void
+version_2_read(struct memory_limit *least, const char *mount, const char *group,
+    bool wants_spare)
+{
+	const struct usage *usage = wants_spare ? &version_2_usage : NULL;
+
+	ancestors_read(least, mount, group, "memory.max", "", usage);
+	ancestors_read(least, mount, group, "memory.high", "", usage);
+}
+
+static struct memory_limit
+cgroups_read(struct slice groups, const char *mount, bool wants_spare)
 {
 	struct memory_limit least = { UINT64_MAX, NULL };
 	struct buf first = { 0 }, copy = { 0 };
@@ -79,17 +136,28 @@ memory_limit_of_cgroup(struct slice groups, const char *mount)
 		controllers = strsep(&line, ":");
 		if (line == NULL)
 			continue;
-		if (*controllers == '\0') {
-			ancestors_read(&least, mount, line, "memory.max", "");
-			ancestors_read(&least, mount, line, "memory.high", "");
-		}
+		if (*controllers == '\0')
+			version_2_read(&least, mount, line, wants_spare);
 		while ((name = strsep(&controllers, ",")) != NULL)
 			if (strcmp(name, "memory") == 0)
-				version_1_read(&least, buf_text(&first), line);
+				version_1_read(&least, buf_text(&first), line,
+				    wants_spare);
 	}
 	buf_deinit(&first);
 	buf_deinit(&copy);
 	return (least);
+}
+
+struct memory_limit
+memory_limit_of_cgroup(struct slice groups, const char *mount)
+{
+	return (cgroups_read(groups, mount, false));
+}
+
+uint64_t
+memory_spare_of_cgroup(struct slice groups, const char *mount)
+{
+	return (cgroups_read(groups, mount, true).bytes);
 }
 
 /* LXC keeps its limit on a cgroup that the container cannot see. lxcfs shows it
@@ -97,12 +165,8 @@ memory_limit_of_cgroup(struct slice groups, const char *mount)
 static void
 meminfo_read(struct memory_limit *least)
 {
-	struct buf text = { 0 };
-
-	if (file_read("/proc/meminfo", FILE_BYTES_MAX, &text))
-		lower(least, number_after(buf_text(&text), "MemTotal:") * 1024,
-		    "MemTotal");
-	buf_deinit(&text);
+	lower(least, number_read("/proc", "meminfo", "MemTotal:") * 1024,
+	    "MemTotal");
 }
 
 struct memory_limit
@@ -130,4 +194,21 @@ memory_limit(void)
 	    limit.rlim_cur != RLIM_INFINITY)
 		lower(&least, limit.rlim_cur / 2, "RLIMIT_AS/2");
 	return (least);
+}
+
+uint64_t
+memory_spare(void)
+{
+	uint64_t machine =
+	    number_read("/proc", "meminfo", "MemAvailable:") * 1024;
+	struct buf groups = { 0 };
+	struct sysinfo facts;
+	uint64_t cgroup;
+
+	if (machine == 0 && sysinfo(&facts) == 0)
+		machine = (uint64_t)facts.freeram * facts.mem_unit;
+	(void)file_read("/proc/self/cgroup", FILE_BYTES_MAX, &groups);
+	cgroup = memory_spare_of_cgroup(buf_slice(&groups), "/sys/fs/cgroup");
+	buf_deinit(&groups);
+	return (cgroup < machine ? cgroup : machine);
 }

@@ -24,4 +24,10 @@ struct memory_limit memory_limit(void);
 struct memory_limit memory_limit_of_cgroup(
     struct slice groups, const char *mount);
 
+/* Returns how many bytes can be taken now without pressing other processes: the
+ * least that the machine, our cgroup, or one above it has left. */
+uint64_t memory_spare(void);
+/* The same for the cgroups alone; UINT64_MAX if they have no limit. */
+uint64_t memory_spare_of_cgroup(struct slice groups, const char *mount);
+
 #endif

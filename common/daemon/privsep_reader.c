@@ -3,6 +3,8 @@
 #include <grp.h>
 #include <seccomp.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "common/log/log.h"
@@ -10,9 +12,10 @@
 #include "privsep_parts.h"
 
 /* All other calls fail with EPERM. pthread_once() needs futex, even in a
- * process with one thread. */
-static const char *const calls[] = { "pread64", "lseek", "_llseek", "write",
-	"brk", "mmap", "mmap2", "mremap", "munmap", "sigaltstack", "futex",
+ * process with one thread. The report of a crash needs the clock and a timer. */
+static const char *const calls[] = { "read", "pread64", "lseek", "_llseek",
+	"write", "brk", "mmap", "mmap2", "mremap", "munmap", "sigaltstack",
+	"futex", "madvise", "getrandom", "clock_gettime", "alarm", "setitimer",
 	"exit_group" };
 
 /* The unit of `proconsul setup` has the capabilities for a change of users, but
@@ -38,6 +41,9 @@ privsep_confine_reader(enum daemon_id id)
 
 	privsep_is_confined = true;
 	user_change(id);
+	/* The files hold all secrets. Either call suffices against a core dump. */
+	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
+	(void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
 	error = privsep_seccomp_list(
 	    calls, COUNT_OF(calls), SCMP_ACT_ALLOW, SCMP_ACT_ERRNO(EPERM));
 	/* Each daemon reports a host that refuses filters. */

@@ -3,9 +3,10 @@
  * tells the servers.
  *
  * A backup gets its name only when it is verified, and nothing is pruned
- * before. Backups are ordered by their Raft index, since a clock may jump.
+ * before. That includes loading it, where this machine can. Backups are ordered
+ * by their Raft index, since a clock may jump.
  *
- * Tests  tests/cluster/backup_test.py
+ * Tests  tests/cluster/backup_test.py, tests/cluster/backup_proof_test.py
  */
 #include <dirent.h>
 #include <errno.h>
@@ -20,12 +21,15 @@
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"
 #include "snapshot_file.h"
+#include "snapshot_proof.h"
 
 #define NAME_FORMAT    "proconsul-%s-%" PRIu64 ".snap"
 #define TIME_EXAMPLE   "20060102T150405Z"
 #define LOCK_NAME      ".proconsul-lock"
 #define NEW_NAME       ".proconsul-new" /* and its temporary files */
+#define BAD_NAME       "unloadable"
 #define SAVE_TIMEOUT   SECONDS(3600)
+#define LOAD_TIMEOUT   SECONDS(600)
 #define RECORD_TIMEOUT SECONDS(60)
 #define TELL_TIMEOUT   SECONDS(5)
 #define RETRY_PAUSE    SECONDS(60)
@@ -34,7 +38,10 @@
 #define SNAPSHOT_BACKUP_OPTIONS(F)                                             \
 	F(DURATION, interval, "interval", "duration", SECONDS(0),              \
 	    "Keep running, and pause this long after each backup; after a "    \
-	    "failure for a minute at most.")                                   \
+	    "failure for a minute at most, unless the backup does not load.")  \
+	F(UINT, cap_mib, "load-memory", "MiB", 0,                              \
+	    "The most memory for loading the backup as a test; 0 loads "       \
+	    "nothing. The default is what this machine can spare.")            \
 	F(DURATION, overdue, "overdue", "duration", SECONDS(0),                \
 	    "Let `status` report a fault if no backup follows within this "    \
 	    "time; with 0, never. The servers keep the last value given.")     \
@@ -46,6 +53,7 @@ OPTIONS(snapshot_backup_options, SNAPSHOT_BACKUP_OPTIONS, CLIENT_FLAGS)
 struct backup {
 	const char *name;
 	uint64_t index;
+	struct timespec time; /* of its file */
 };
 
 /* Print the error of a system call on a path. Returns 1. */
@@ -66,7 +74,9 @@ path_fail(struct run *run, const char *call, const char *path)
 static void
 holder_report(struct run *run, const char *folder, int lock)
 {
-	int64_t limit = (SAVE_TIMEOUT.ns + RECORD_TIMEOUT.ns) / SECONDS(1).ns;
+	int64_t limit =
+	    (SAVE_TIMEOUT.ns + LOAD_TIMEOUT.ns + RECORD_TIMEOUT.ns) /
+	    SECONDS(1).ns;
 	struct stat st;
 	int64_t age =
 	    fstat(lock, &st) == 0 ? wall_now().seconds - st.st_mtime : 0;
@@ -142,6 +152,7 @@ folder_survey(struct run *run, const char *folder, struct buf *list)
 			0 ||
 		    !S_ISREG(st.st_mode))
 			continue;
+		one.time = st.st_mtim;
 		if (strncmp(one.name, NEW_NAME, strlen(NEW_NAME)) == 0)
 			(void)unlinkat(dirfd(dir), one.name, 0);
 		else if (name_parse(run, one.name, &one.index))
@@ -162,6 +173,23 @@ backup_compare(const void *a, const void *b)
 	return (strcmp(y->name, x->name));
 }
 
+/* Returns the last backup from before the first that did not load, or NULL.
+ * Those since then could not be tried, so they may be as bad. */
+static const struct backup *
+last_good(const char *bad, const struct backup *sorted, size_t count)
+{
+	struct stat st;
+
+	if (lstat(bad, &st) != 0)
+		return (NULL);
+	for (const struct backup *one = sorted; count > 0; one++, count--)
+		if (one->time.tv_sec != st.st_mtim.tv_sec
+			? one->time.tv_sec < st.st_mtim.tv_sec
+			: one->time.tv_nsec <= st.st_mtim.tv_nsec)
+			return (one);
+	return (NULL);
+}
+
 /* Remove the older backups but `retain` - 1. One with a higher index than the
  * new one stays: the servers have lost their state, and it may be the cure. */
 static int
@@ -170,18 +198,21 @@ prune(struct run *run, const char *folder, struct buf *older,
 {
 	struct backup *all = (struct backup *)(void *)older->data;
 	size_t count = older->size / sizeof(*all), ahead = 0;
+	const struct backup *spared;
 	int64_t kept = 1;
 	int status = 0;
 
 	if (count > 0)
 		qsort(all, count, sizeof(*all), backup_compare);
+	spared = last_good(run_printf(run, "%s/" BAD_NAME, folder), all, count);
 	for (size_t i = 0; i < count; i++) {
 		const char *path =
 		    run_printf(run, "%s/%s", folder, all[i].name);
 
 		if (all[i].index > new->index)
 			ahead++;
-		else if (strcmp(all[i].name, new->name) == 0 || kept++ < retain)
+		else if (strcmp(all[i].name, new->name) == 0 ||
+			 kept++ < retain || &all[i] == spared)
 			continue;
 		else if (unlink(path) == 0)
 			printf("Pruned %s\n", path);
@@ -197,25 +228,84 @@ prune(struct run *run, const char *folder, struct buf *older,
 
 /* --- One backup. --- */
 
+/* The load must not make the next backup overdue. */
+static struct instant
+load_deadline(const struct snapshot_backup_options *o)
+{
+	struct duration limit = NANOSECONDS(o->overdue.ns / 4);
+
+	if (o->overdue.ns == 0 || limit.ns > LOAD_TIMEOUT.ns)
+		limit = LOAD_TIMEOUT;
+	return (instant_add(instant_now(), limit));
+}
+
+/* The backup of servers that run Consul or a later release is for them to load,
+ * so our refusal does not make it bad. */
+static struct proof
+prove(struct run *run, const struct snapshot_backup_options *o, FILE *file)
+{
+	uint64_t cap_mib =
+	    o->given.cap_mib ? o->cap_mib : snapshot_proof_spare_mib();
+	struct proof proof = { .result = PROOF_UNKNOWN,
+		.reason = "-load-memory is 0" };
+
+	if (cap_mib > 0)
+		proof = snapshot_prove(run, file, cap_mib, load_deadline(o));
+	if (proof.result == PROOF_BAD && proof.is_foreign)
+		proof.result = PROOF_UNKNOWN;
+	return (proof);
+}
+
+/* Keep the last bad file, since it has the newest data and a later release may
+ * load it. It gets the time of the first, for last_good(). Returns 1. */
 static int
-save(struct run *run, const char *folder, struct backup *new)
+set_aside(struct run *run, const char *from, const char *to, const char *reason)
+{
+	struct stat first;
+
+	if (lstat(to, &first) == 0)
+		(void)utimensat(AT_FDCWD, from,
+		    (struct timespec[]){ first.st_atim, first.st_mtim },
+		    AT_SYMLINK_NOFOLLOW);
+	buf_put_text(&run->why, reason);
+	if (rename(from, to) == 0)
+		buf_printf(&run->why,
+		    ". It is kept as %s, and no backup was deleted", to);
+	return (run_fail(run, "Error verifying snapshot file"));
+}
+
+static int
+save(struct run *run, const struct snapshot_backup_options *o,
+    const char *folder, struct backup *new, bool *is_unloadable)
 {
 	const char *from = run_printf(run, "%s/" NEW_NAME, folder), *to;
+	const char *bad = run_printf(run, "%s/" BAD_NAME, folder);
 	time_t now = (time_t)wall_now().seconds;
 	char time[sizeof(TIME_EXAMPLE)];
+	struct proof proof;
 	struct tm tm;
+	FILE *file;
 
 	if (gmtime_r(&now, &tm) == NULL ||
 	    strftime(time, sizeof(time), "%Y%m%dT%H%M%SZ", &tm) == 0)
 		return (say_error("The clock is out of range"));
 	client_set_timeout(run->client, SAVE_TIMEOUT);
-	if (snapshot_save(run, false, from, &new->index) != 0)
+	if (snapshot_save(run, false, from, &new->index) != 0 ||
+	    (file = snapshot_open(run, from)) == NULL)
 		return (1);
+	proof = prove(run, o, file);
+	fclose(file);
+	*is_unloadable = proof.result == PROOF_BAD;
+	if (*is_unloadable)
+		return (set_aside(run, from, bad, proof.reason));
 	new->name = run_printf(run, NAME_FORMAT, time, new->index);
 	to = run_printf(run, "%s/%s", folder, new->name);
 	if (rename(from, to) != 0 || !folder_sync_above(to))
 		return (path_fail(run, "rename", from));
 	printf("Saved and verified %s\n", to);
+	snapshot_proof_print(&proof, stdout);
+	if (proof.result == PROOF_LOADED)
+		(void)unlink(bad);
 	return (0);
 }
 
@@ -268,7 +358,7 @@ agent_tell(struct run *run, bool is_saved)
 
 static int
 backup_make(struct run *run, const struct snapshot_backup_options *o,
-    const char *folder)
+    const char *folder, bool *is_unloadable)
 {
 	struct backup new = { .name = "" };
 	struct buf older = { 0 };
@@ -284,7 +374,7 @@ backup_make(struct run *run, const struct snapshot_backup_options *o,
 	}
 	status = folder_survey(run, folder, &older);
 	if (status == 0)
-		status = save(run, folder, &new);
+		status = save(run, o, folder, &new, is_unloadable);
 	agent_tell(run, status == 0);
 	if (status == 0) {
 		if (o->retain > 0)
@@ -325,13 +415,17 @@ snapshot_backup_work(struct run *run, const void *options)
 	/* Each round has its own memory, and reads the token's file anew. */
 	for (;;) {
 		struct run round = { .spec = run->spec };
-		int status = backup_make(&round, o, run->argv[0]);
+		bool is_unloadable =
+		    false; /* which trying again does not cure */
+		int status =
+		    backup_make(&round, o, run->argv[0], &is_unloadable);
 
 		run_deinit(&round);
 		if (o->interval.ns == 0)
 			return (status);
 		fflush(stdout);
-		pause_for(status != 0 && o->interval.ns > RETRY_PAUSE.ns
+		pause_for(status != 0 && !is_unloadable &&
+				  o->interval.ns > RETRY_PAUSE.ns
 			      ? RETRY_PAUSE
 			      : o->interval);
 	}
@@ -339,7 +433,8 @@ snapshot_backup_work(struct run *run, const void *options)
 
 const struct command_spec snapshot_backup_spec = {
 	.usage = "snapshot backup [options] DIR",
-	.about = "Saves a snapshot into a folder and verifies it. Then removes "
+	.about = "Saves a snapshot into a folder, verifies its checksums, and "
+		 "loads it as a test if memory allows. Then removes "
 		 "the oldest backups there, and tells the servers, so that "
 		 "`status` shows the age of the last good one. The token needs "
 		 "acl:write, and the files hold all secrets of the cluster.",

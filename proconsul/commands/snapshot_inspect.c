@@ -1,6 +1,7 @@
 /*
  * `snapshot inspect`: verifies a snapshot file, and prints its metadata, what
- * takes its room, and what a restore would leave out.
+ * takes its room, and what a restore would leave out. With -load it also proves
+ * that the file can be restored.
  *
  * The first five lines are those of Consul 1.8.7. The tables are indented as in
  * later versions, so `^Index` still finds one line.
@@ -8,6 +9,7 @@
 #include <errno.h>
 #include <search.h>
 #include <strings.h>
+#include <sys/stat.h>
 
 #include "common/archive/convert.h"
 #include "common/base/called.h"
@@ -16,9 +18,11 @@
 #include "proconsul/lib/files.h"
 #include "proconsul/lib/table.h"
 #include "snapshot_file.h"
+#include "snapshot_proof.h"
 
-#define BARE_NAME  "state.bin"
-#define READ_BYTES (64 * 1024)
+#define BARE_NAME    "state.bin"
+#define READ_BYTES   (64 * 1024)
+#define EXIT_UNKNOWN 2
 
 /* clang-format off */
 #define SNAPSHOT_INSPECT_OPTIONS(F)                                            \
@@ -31,7 +35,13 @@
 	F(BOOL, wants_keys, "kvdetails", "", false,                            \
 	    "Also print the count and size of each group of keys.")            \
 	F(TEXT, prefix, "kvfilter", "string", "",                              \
-	    "With -kvdetails, count only the keys with this prefix.")
+	    "With -kvdetails, count only the keys with this prefix.")          \
+	F(BOOL, wants_load, "load", "", false,                                 \
+	    "Also load the records as a restore would, and name one that "     \
+	    "fails. Exits with 2 if they could not be tried.")                 \
+	F(UINT, cap_mib, "load-memory", "MiB", 0,                              \
+	    "With -load, the most memory to use. The default is what this "    \
+	    "machine can spare.")
 OPTIONS(snapshot_inspect_options, SNAPSHOT_INSPECT_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -428,6 +438,36 @@ inspect(struct run *run, const struct snapshot_inspect_options *o, FILE *file)
 	return (err == ERR_OK ? 0 : run_fail(run, "Error verifying snapshot"));
 }
 
+/* The load reads the file a second time. */
+static bool
+is_loadable(FILE *file, const char *path)
+{
+	struct stat st;
+
+	return (fstat(fileno(file), &st) == 0 && !S_ISFIFO(st.st_mode) &&
+		!S_ISCHR(st.st_mode) && !is_bare(file, path));
+}
+
+static int
+load(struct run *run, const struct snapshot_inspect_options *o, FILE *file)
+{
+	bool is_json = strcasecmp(o->format, "json") == 0;
+	struct proof proof = snapshot_prove(run, file,
+	    o->given.cap_mib ? o->cap_mib : snapshot_proof_spare_mib(),
+	    INSTANT_NEVER);
+
+	if (proof.result == PROOF_BAD) {
+		buf_put_text(&run->why, proof.reason);
+		return (run_fail(run, "Error loading snapshot"));
+	}
+	if (!is_json)
+		putchar('\n');
+	fflush(stdout);
+	snapshot_proof_print(
+	    &proof, is_json || proof.result != PROOF_LOADED ? stderr : stdout);
+	return (proof.result == PROOF_LOADED ? 0 : EXIT_UNKNOWN);
+}
+
 static int
 snapshot_inspect_work(struct run *run, const void *options)
 {
@@ -446,9 +486,16 @@ snapshot_inspect_work(struct run *run, const void *options)
 		return (say_error("-kvdepth must be at least 1"));
 	if (!o->wants_keys && (o->depth != 2 || o->prefix[0] != '\0'))
 		return (say_error("-kvdepth and -kvfilter need -kvdetails"));
+	if (o->given.cap_mib && (!o->wants_load || o->cap_mib == 0))
+		return (say_error("-load-memory needs -load, and at least 1"));
 	if ((file = snapshot_open(run, run->argv[0])) == NULL)
 		return (1);
-	status = inspect(run, o, file);
+	if (o->wants_load && !is_loadable(file, run->argv[0]))
+		status = say_error("-load needs an archive in a regular file");
+	else
+		status = inspect(run, o, file);
+	if (status == 0 && o->wants_load)
+		status = load(run, o, file);
 	fclose(file);
 	return (status);
 }

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/called.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"
 #include "snapshot_file.h"
@@ -142,6 +143,19 @@ special_save(struct run *run, const struct snapshot_source *source,
 
 /* --- The command. --- */
 
+/* Scripts expect Consul's one line, so only a terminal gets this one. */
+static void
+check_advise(struct run *run, const char *path)
+{
+	if (!isatty(STDERR_FILENO))
+		return;
+	fflush(stdout);
+	fprintf(stderr,
+	    ADVICE("Checked: only the checksums. To load the records too, run: "
+		   "proconsul snapshot inspect -load %s\n"),
+	    path_is_special(path) ? "FILE" : run_word(run, path));
+}
+
 static int
 snapshot_save_work(struct run *run, const void *options)
 {
@@ -172,11 +186,12 @@ snapshot_save_work(struct run *run, const void *options)
 		status = special_save(run, &source, path, &index, &report);
 	else
 		status = snapshot_save_from(run, &source, path, &index);
-	if (status == 0)
-		fprintf(report,
-		    "Saved and verified snapshot to index %" PRIu64 "\n",
-		    index);
-	return (status);
+	if (status != 0)
+		return (status);
+	fprintf(report, "Saved and verified snapshot to index %" PRIu64 "\n",
+	    index);
+	check_advise(run, path);
+	return (0);
 }
 
 const struct command_spec snapshot_save_spec = {
@@ -184,7 +199,8 @@ const struct command_spec snapshot_save_spec = {
 	.about = "Saves all that the servers hold at one moment into a "
 		 "file: keys, nodes and services, sessions, prepared "
 		 "queries, ACLs. With -stale any server will do, even "
-		 "without a leader.",
+		 "without a leader. Only the file's checksums are verified; "
+		 "`snapshot inspect -load` also loads its records.",
 	.options = snapshot_save_options,
 	.work = snapshot_save_work,
 };

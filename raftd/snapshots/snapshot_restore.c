@@ -19,6 +19,7 @@
 #include <string.h>
 
 #include "common/archive/amended.h"
+#include "common/archive/restorable.h"
 #include "common/hash/digest.h"
 #include "common/log/log.h"
 #include "raftd/raftd.h"
@@ -37,9 +38,6 @@
 
 /* The most that is set aside: the records of about two million ACL tokens. */
 #define ASIDE_BYTES_MAX ((size_t)1024 * 1024 * 1024)
-
-/* The only version of snapshots so far. */
-#define STATE_VERSION_MAX 1
 
 static void
 fail(struct transfer *t, const char *prefix, const char *text)
@@ -170,27 +168,12 @@ snapshot_restore_deinit(struct transfer *t)
 
 /* --- Checking a complete archive. --- */
 
-/* hashicorp/raft checks version and size, too. */
 static bool
 check_meta(struct transfer *t, const struct archive_meta *meta)
 {
-	uint64_t size = archive_reader_state_size(t->as.restoring.reader);
 	struct buf text = { 0 };
-	bool is_right;
+	bool is_right = restorable_check(meta, t->as.restoring.reader, &text);
 
-	if (meta->version < 0 || meta->version > STATE_VERSION_MAX)
-		buf_printf(&text, "unsupported snapshot version %" PRId64,
-		    meta->version);
-	else if (meta->size < 0 || (uint64_t)meta->size != size)
-		buf_printf(&text,
-		    "failed to write snapshot, size didn't match (%" PRIu64
-		    " != %" PRId64 ")",
-		    size, meta->size);
-	else if (meta->index > UINT64_MAX / 4)
-		buf_put_text(&text, "its index is too high");
-	else if (size == 0)
-		buf_put_text(&text, "the state is empty");
-	is_right = text.size == 0;
 	if (!is_right)
 		fail(t, RAFT_ERROR, buf_text(&text));
 	buf_deinit(&text);

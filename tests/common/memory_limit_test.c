@@ -66,6 +66,31 @@ test_version_1_shows_a_limit_that_is_out_of_sight(void)
 	CHECK(limit_of("4:memory:/ecs/task/container\n") > UINT32_MAX);
 }
 
+static uint64_t
+spare_of(const char *groups)
+{
+	return (memory_spare_of_cgroup(slice_of_text(groups), mount));
+}
+
+static void
+test_spare_memory_is_what_the_fullest_ancestor_has_left(void)
+{
+	put("slice/a:b/memory.current", "1000\n");
+	CHECK_EQ(spare_of("0::/slice/a:b\n"), 3000);
+	put("slice/memory.current", "4500\n");
+	CHECK_EQ(spare_of("0::/slice/a:b\n"), 500);
+	put("slice/memory.stat", "anon 9\ninactive_file 300\nactive_file 20\n");
+	CHECK_EQ(spare_of("0::/slice/a:b\n"), 820);
+	put("slice/a:b/memory.current", "4100\n");
+	CHECK_EQ(spare_of("0::/slice/a:b\n"), 1);
+	put("memory/memory.usage_in_bytes", "1500\n");
+	put("memory/memory.stat", "hierarchical_memory_limit 2000\n"
+				  "total_inactive_file 100\n");
+	CHECK_EQ(spare_of("4:memory:/\n"), 600);
+	CHECK(spare_of("") == UINT64_MAX);
+	CHECK(memory_spare() > 0);
+}
+
 static void
 test_without_cgroups_the_machine_counts(void)
 {
@@ -91,6 +116,7 @@ main(void)
 	RUN(test_version_2_takes_the_least_of_all_ancestors);
 	RUN(test_version_1_in_a_container_that_sees_only_its_own);
 	RUN(test_version_1_shows_a_limit_that_is_out_of_sight);
+	RUN(test_spare_memory_is_what_the_fullest_ancestor_has_left);
 	RUN(test_without_cgroups_the_machine_counts);
 	nftw(mount, drop, 4, FTW_DEPTH | FTW_PHYS);
 	return (tap_done());
