@@ -57,7 +57,13 @@ SECTIONS := -ffunction-sections -fdata-sections
 # support it. Neither this nor _FORTIFY_SOURCE=3 has a measurable cost.
 BRANCHES := $(patsubst x86_64%,-fcf-protection,$(filter x86_64%, \
 	    $(shell $(CC) -dumpmachine)))
-CFLAGS	 ?= -O2 -g
+# -g1 tells the line of a crash, and takes four fifths of the time of -g. Packages
+# have all symbols.
+ifeq ($(filter deb rpm dist release,$(MAKECMDGOALS)),)
+CFLAGS	 ?= -O2 -g1
+else
+export CFLAGS ?= -O2 -g
+endif
 # Returns the flags if compiler and C library take them without a warning.
 accepted = $(shell $(CC) -Werror $(1) $(CFLAGS) -E -include features.h -xc /dev/null \
 	    >/dev/null 2>&1 && echo $(1))
@@ -136,20 +142,22 @@ PAGES	 := $(patsubst man/%,$(BUILD)/man/%,$(sort $(wildcard man/*.[0-9])))
 .PHONY: all
 all: $(addprefix $(BUILD)/,$(PROGRAMS) $(HELPER_PROGRAMS)) $(PAGES)
 
+include conf/quick.mk
+
 $(BUILD)/obj/common/base/release.o: conf/debian/changelog
-%/obj/common/base/release.o: ALL_CFLAGS += $(RELEASE_FLAGS)
+%/obj/common/base/release.o: private ALL_CFLAGS += $(RELEASE_FLAGS)
 # The longest key fills the name of its field, which needs no NUL (type.h).
-%/obj/common/config/config_keys.o: WARNINGS += $(patsubst -W%,-Wno-%, \
+%/obj/common/config/config_keys.o: private WARNINGS += $(patsubst -W%,-Wno-%, \
     $(call accepted,-Wunterminated-string-initialization))
-$(BUILD)/obj/%.o: %.c
+$(BUILD)/obj/%.o: %.c | $(PRELUDES)
 	@mkdir -p $(@D)
-	$(call say,CC)$(CC) $(ALL_CFLAGS) -c -o $@ $< || \
+	$(call say,CC)$(CC) $(ALL_CFLAGS) $(PRELUDE) -c -o $@ $< || \
 	    { conf/packages -missing $(CC) $(CFLAGS); exit 1; }
 
 # The files of the web page are compiled in.
 UI_FILES := $(sort $(wildcard $(addprefix httpd/ui/*.,html js css svg)))
 $(BUILD)/obj/httpd/ui.o: httpd/ui/ $(UI_FILES)
-$(BUILD)/obj/httpd/ui.o: ALL_CFLAGS += -DUI_FILES='"$(notdir $(UI_FILES))"'
+$(BUILD)/obj/httpd/ui.o: private ALL_CFLAGS += -DUI_FILES='"$(notdir $(UI_FILES))"'
 
 $(COMMON): $(call objects,common) $(COUNTERS)
 	@mkdir -p $(@D)

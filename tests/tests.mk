@@ -204,7 +204,7 @@ endif
 .PHONY: check
 check:
 	@conf/packages build check
-	@+$(BUILD_ALL) tests-built
+	@+$(BUILD_ALL) tests-built bytecode
 	$(RUN_TESTS) check
 
 # What each part of CI builds. part_of() in tests/lib/runner/plan.py assigns the jobs.

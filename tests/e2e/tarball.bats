@@ -77,3 +77,16 @@ tarball() {
 	[[ $status -eq 0 && $output == *"LibYAML (yaml.h)" && $output != *dnf* ]]
 	[ -z "$("$TREE/conf/packages" -missing gcc 2>&1)" ]
 }
+
+@test "a precompiled header changes no machine code, and hides no dependency" {
+	local build=$BATS_TEST_TMPDIR/build object=obj/dnsd/serve.o
+	local make=(env -i PATH=/usr/bin:/bin make -C "$TREE" V=1 BUILD="$build")
+	run "${make[@]}" "$build/$object"
+	[[ $status -eq 0 && $output == *"-include $build/obj/usual/common/daemon/daemon.h"* ]]
+	run "${make[@]}" BUILD="$build-full" CFLAGS='-O2 -g' "$build-full/$object"
+	[[ $status -eq 0 && $output != *-include* ]]
+	diff <(cd "$build" && objdump -dr $object) <(cd "$build-full" && objdump -dr $object)
+	"${make[@]}" -q "$build/$object"
+	run "${make[@]}" -n -W common/log/log.h "$build/$object"
+	[[ $output == *"daemon.h.gch"*" dnsd/serve.c"* ]]
+}

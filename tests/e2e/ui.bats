@@ -47,13 +47,15 @@ needed() { # needed FILE...: prints these and all that they link or import
 }
 
 @test "every file is served as it is" {
-	local file name
-	for file in "$FILES"/*; do
-		name=${file##*/}
-		[ "$name" != index.html ] || continue
-		fetch "$name" | cmp - "$file"
-		fetch "$name" -H 'Accept-Encoding: gzip' | gunzip | cmp - "$file"
-	done
+	local files=("$FILES"/*) names
+	# One curl fetches them all, since its start costs more than a request.
+	names=$(IFS=, && echo "{${files[*]##*/}}")
+	cd "$BATS_TEST_TMPDIR"
+	fetch "$names" --create-dirs -o 'plain/#1'
+	fetch "$names" --create-dirs -o 'zipped/#1.gz' -H 'Accept-Encoding: gzip'
+	gunzip zipped/*
+	diff -r -x index.html plain "$FILES"
+	diff -r -x index.html zipped "$FILES"
 }
 
 @test "the first page loads at most 100 kB" {

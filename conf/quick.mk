@@ -1,0 +1,54 @@
+# What makes the usual build quick; included by the Makefile. None of it changes the
+# machine code of a daemon. A build with other debug information than -g1 uses none of
+# it, so that a debugger sees everything.
+
+ifneq ($(filter -g1,$(CFLAGS)),)
+
+# --- Unit tests. ---
+
+# A unit test's own file runs once, so optimizing it takes longer than it saves. Each test
+# links a whole daemon, and would hold a copy of all its debug information.
+ifndef SANITIZE
+UNOPTIMIZED := -O0 -U_FORTIFY_SOURCE
+GOLD	    := $(shell $(CC) -fuse-ld=gold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=gold)
+$(BUILD)/obj/tests/%_test.o: private ALL_CFLAGS += $(UNOPTIMIZED)
+$(TESTS): private override LDFLAGS += $(GOLD) -Wl,-S
+endif
+
+# --- Precompiled headers. ---
+
+# Reading headers is a third of the compiler's work. Only gcc gets them precompiled, and
+# not behind ccache, which could then cache nothing.
+COMPILER := $(shell realpath "$$(command -v $(firstword $(CC)))"; $(CC) -v 2>&1)
+ifeq ($(findstring gcc version,$(COMPILER))$(findstring /ccache,$(COMPILER)),gcc version)
+
+# The largest stands first. conf/precompiled chooses one of them for each file.
+PRECOMPILED := catalogd/catalogd.h common/daemon/daemon.h common/config/config.h \
+    common/model/rpc_types.h common/base/bytes.h
+# The choice is made once, and only if there is something to compile.
+CHOICES	     = $(eval CHOICES := $(shell conf/precompiled '$(PRECOMPILED)' \
+    $(foreach f,common $(PROGRAMS) $(HELPERS) tests,$(call sources,$(f)))))$(CHOICES)
+# gcc takes a precompiled header only with the optimization that it was made with.
+VARIANT	     = $(if $(and $(UNOPTIMIZED),$(filter tests/%_test.c,$<)),unoptimized,usual)
+PRELUDE	     = $(patsubst $<:%,-fpch-deps -include $(BUILD)/obj/$(VARIANT)/%, \
+    $(filter $<:%,$(CHOICES)))
+precompiled  = $(patsubst %,$(BUILD)/obj/$(1)/%.gch,$(PRECOMPILED))
+PRELUDES    := $(call precompiled,usual)
+
+ifdef UNOPTIMIZED
+$(TESTS:$(BUILD)/%=$(BUILD)/obj/%.o): | $(call precompiled,unoptimized)
+endif
+
+# If the flags have changed, gcc ignores the precompiled header and reads the file beside it.
+define precompile
+@mkdir -p $(@D) && echo '#include <$<>' >$(@:.gch=)
+$(call say,CC)$(CC) $(ALL_CFLAGS) $(1) -MT $@ -o $@ $(@:.gch=) || \
+    { conf/packages -missing $(CC) $(CFLAGS); exit 1; }
+endef
+$(call precompiled,usual): $(BUILD)/obj/usual/%.gch: %
+	$(call precompile)
+$(call precompiled,unoptimized): $(BUILD)/obj/unoptimized/%.gch: %
+	$(call precompile,$(UNOPTIMIZED))
+
+endif
+endif
