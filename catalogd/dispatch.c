@@ -38,6 +38,7 @@
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
 #include "common/ipc/mark.h"
+#include "common/log/crash_report.h"
 #include "handlers.h"
 #include "methods.h"
 
@@ -440,6 +441,7 @@ step_handle(struct daemon *d, struct call *call, const void *request)
 {
 	const struct catalogd *c = catalogd_of(d);
 	const struct trial *t = call->trial;
+	const char *outer = crash_note_method(method_rows[call->method].name);
 
 	if (d->config->keys.acl.enabled) {
 		assert(t != NULL);
@@ -451,6 +453,7 @@ step_handle(struct daemon *d, struct call *call, const void *request)
 	meter_resume(call);
 	c->methods->handlers[call->method](d, call, request);
 	meter_pause(catalogd_of(d));
+	crash_note_method(outer);
 }
 
 /* --- The start. --- */

@@ -25,6 +25,7 @@
 #include "common/base/called.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "common/metrics/crashes.h"
 #include "common/metrics/metrics.h"
 #include "common/model/amended_line.h"
 #include "compare.h"
@@ -50,6 +51,7 @@ catch_up(struct catalogd *c)
 {
 	struct raft_view *raft = &c->raft;
 
+	crashes_entry_review(c->applied, false);
 	if (raft->is_known && c->applied >= raft->state.commit_index)
 		raft->has_replayed = true;
 	if (raft->has_caught_up || !raft->is_known ||
@@ -58,6 +60,7 @@ catch_up(struct catalogd *c)
 	    c->applied < raft->state.commit_index)
 		return;
 	raft->has_caught_up = true;
+	crashes_entry_review(c->applied, true);
 	catalogd_ready(c);
 }
 
@@ -213,6 +216,7 @@ raftd_down(struct catalogd *c)
 static void
 cannot_apply(const struct raft_committed *entry, enum err err)
 {
+	crashes_entry_refuse();
 	fatal(ADVICE("entry %ju of the log, of type %u, cannot be applied by "
 		     "this version: %s. Upgrade this server, or see raftd(8) "
 		     "if a later Consul has written the entry"),
@@ -225,8 +229,10 @@ command_apply(
     struct catalogd *c, const struct raft_committed *entry, struct slice data)
 {
 	struct instant begun = instant_now();
-	enum err err = fsm_apply(c->state, entry->index, data, &c->result);
+	enum err err;
 
+	crashes_entry_begin(entry->index, data.size > 0 ? data.data[0] : 0);
+	err = fsm_apply(c->state, entry->index, data, &c->result);
 	if (err != ERR_OK)
 		cannot_apply(entry, err);
 	retention_note(c, data);
@@ -268,6 +274,7 @@ on_raft_committed(
 
 	if (entry->index <= c->applied)
 		return; /* applied before raftd restarted */
+	crashes_entry_begin(entry->index, 0);
 	if (entry->type == 0 && entry->extensions.size > 0)
 		piece_apply(c, entry);
 	else if (entry->type == 0)
@@ -276,6 +283,7 @@ on_raft_committed(
 	c->applied = entry->index;
 	c->applied_term = entry->term;
 	compare_applied(c);
+	crashes_entry_end();
 	catch_up(c);
 }
 

@@ -10,6 +10,7 @@ TRIPLET_amd64 := x86_64-linux-gnu
 TRIPLET_arm64 := aarch64-linux-gnu
 OWN_ARCH = $(patsubst x86_64,amd64,$(patsubst aarch64,arm64,$(shell uname -m)))
 zip_of	 = $(DIST)/consul_$(RELEASE)_linux_$(1).zip
+debug_of = $(DIST)/proconsul-$(RELEASE)-linux_$(1).debug
 
 .PHONY: dist $(ARCHES:%=dist-%)
 dist:
@@ -31,7 +32,8 @@ tarball:
 $(ARCHES:%=dist-%): dist-%: $(DIST)/%/root/LICENSES.txt $(BUNDLE)
 	@$(MAKE) --no-print-directory SINGLE_ARCH=$* DIST=$(DIST) \
 	    $(if $(filter-out $(OWN_ARCH),$*),BUILD=$(DIST)/$*/build BUNDLE=$(BUNDLE) \
-	    CC='$(TRIPLET_$*)-gcc --sysroot=$(DIST)/$*/root') $(call zip_of,$*)
+	    CC='$(TRIPLET_$*)-gcc --sysroot=$(DIST)/$*/root') \
+	    $(call zip_of,$*) $(call debug_of,$*)
 
 $(DIST)/%/root/LICENSES.txt: conf/dist/libraries conf/dist/apt
 	@conf/dist/libraries $* $(@D)
@@ -63,7 +65,7 @@ $(SINGLE)/obj/libcommon.a: $(call linked,$(filter-out %/base/library.o, \
 define single_part
 $(call part_of,$(1)): $(call linked,$(or $(OBJECTS_$(1)),$(call objects,$(1)))) \
     $(SINGLE)/obj/libcommon.a $(SINGLE)/root/LICENSES.txt
-	$$(call say,LD)$$(CC) -r -nostdlib -Wl,-S,--unique -o $$@.all \
+	$$(call say,LD)$$(CC) -r -nostdlib -Wl,--unique -o $$@.all \
 	    $$(filter %.o %.a,$$^) $(ROOT_LIBRARIES)/libnanomsg.a
 	@$(TRIPLET_$(SINGLE_ARCH))-objcopy --redefine-sym main=$(subst -,_,$(1))_main \
 	    -G $(subst -,_,$(1))_main $$@.all $$@ && rm $$@.all
@@ -77,12 +79,21 @@ $(SINGLE)/obj/parts.ld: proconsul/single/parts.ld proconsul/single/parts.h
 # glibc warns of each function that may load modules. main.c sees to it that
 # none does, so the linker's words are shown only if it fails. The file
 # is linked again when a library is replaced, as NOTICE promises.
-$(SINGLE)/consul: $(SINGLE)/obj/parts.ld $(SINGLE)/obj/proconsul/single/main.o \
+$(SINGLE)/obj/consul: $(SINGLE)/obj/parts.ld $(SINGLE)/obj/proconsul/single/main.o \
     $(call part_of,$(SINGLE_PROGRAMS)) $(wildcard $(ROOT_LIBRARIES)/*.a)
 	$(call say,LD)$(CC) --sysroot=$(ROOT) -B$(ROOT_LIBRARIES) -L$(ROOT_LIBRARIES) \
-	    -static-pie -s -Wl,-z,relro,-z,now,-z,noexecstack,--gc-sections -o $@ \
+	    -static-pie -Wl,-z,relro,-z,now,-z,noexecstack,--gc-sections \
+	    -Wl,--build-id=sha1 -o $@ \
 	    -T $(filter-out %.a,$^) $(SINGLE_LIBRARIES) 2>$(SINGLE)/obj/log || \
 	    ! cat $(SINGLE)/obj/log
+
+$(SINGLE)/consul: $(SINGLE)/obj/consul
+	$(call say,CUT)$(TRIPLET_$(SINGLE_ARCH))-strip -o $@ $<
+
+# The symbols, which resolve the report of a crash (common/log/crash_report.h).
+$(call debug_of,$(SINGLE_ARCH)): $(SINGLE)/obj/consul
+	$(call say,SYM)$(TRIPLET_$(SINGLE_ARCH))-objcopy --only-keep-debug \
+	    --compress-debug-sections $< $@ && chmod 644 $@
 
 $(SINGLE)/LICENSES.txt: LICENSE NOTICE $(SINGLE)/root/LICENSES.txt
 	@cat $^ >$@

@@ -23,6 +23,7 @@
 #include "common/daemon/configure.h"
 #include "common/daemon/data_folders.h"
 #include "common/daemon/privsep.h"
+#include "common/log/crash_report.h"
 #include "common/log/log.h"
 #include "healthd.h"
 #include "persist_name.h"
@@ -405,6 +406,7 @@ static void __attribute__((noreturn)) check_main(int argc, char **argv)
 	struct config *config;
 	struct local local;
 
+	crash_report_start("healthd", STDERR_FILENO);
 	if (!file_read_open(STDIN_FILENO, UINT32_MAX / 2, &input))
 		fatal("cannot read standard input: %s", strerror(errno));
 	state = configuration_state_of(buf_slice(&input));

@@ -17,6 +17,7 @@
 #include "common/base/xmalloc.h"
 #include "common/daemon/privsep.h"
 #include "common/daemon/script_account.h"
+#include "common/log/crash_report.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
 #include "errand.h"
@@ -690,6 +691,7 @@ runner_main(const struct runner_ends *ends)
 	prctl(PR_SET_NAME, "healthd-runner");
 	prober_find(r.prober_path);
 	r.children = children_watch();
+	crash_report_start("healthd-runner", STDOUT_FILENO);
 	r.in = xmalloc(HELPER_MESSAGE_MAX);
 	log_output_prepare();
 	settings_receive(&r, &arena, &keys);

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "common/base/clock.h"
+#include "common/log/crash_report.h"
 #include "subreaper.h"
 #include "launch.h"
 
@@ -261,6 +262,7 @@ subreaper_main(int line, const struct script_limits *limits)
 
 	/* Operators know the process by this name. */
 	prctl(PR_SET_NAME, "healthd-keeper");
+	crash_report_rename("healthd-keeper");
 	if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 || dup2(line, LINE) < 0 ||
 	    fcntl(LINE, F_SETFD, FD_CLOEXEC) != 0)
 		_exit(1);

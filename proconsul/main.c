@@ -21,6 +21,7 @@
 #include "common/codec/newer.h"
 #include "common/config/cloud_line.h"
 #include "common/daemon/inherited.h"
+#include "common/log/crash_report.h"
 #include "proconsul/checker/jobs.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/why/core/facts.h"
@@ -192,6 +193,7 @@ main(int argc, char **argv)
 		called_set(getenv(CALLED_VARIABLE), is_single_file);
 		checker_main();
 	}
+	crash_report_start("proconsul", STDERR_FILENO);
 	called_set(program_invocation_short_name, is_single_file);
 	arguments_mask(argc, argv);
 	inherited_reset();

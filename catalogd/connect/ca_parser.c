@@ -14,6 +14,7 @@
 #include "common/base/trim.h"
 #include "common/base/xmalloc.h"
 #include "common/daemon/privsep.h"
+#include "common/log/crash_report.h"
 #include "common/log/log.h"
 
 #define SOCKET		 3
@@ -32,6 +33,7 @@ static void __attribute__((noreturn)) parser_main(char *name, pid_t forker)
 	_Static_assert(sizeof(PARSER_NAME) == sizeof(FORKER_NAME),
 	    "one name replaces the other");
 	memcpy(name, PARSER_NAME, sizeof(PARSER_NAME));
+	crash_report_rename(PARSER_NAME);
 	prctl(PR_SET_NAME, name);
 	privsep_tie_to_parent(forker);
 	privsep_confine_parser();
@@ -69,6 +71,8 @@ ca_forker_main(char *name)
 {
 	pid_t self = getpid();
 
+	crash_report_start(FORKER_NAME, STDOUT_FILENO);
+	crash_report_forgo_calls();
 	prctl(PR_SET_NAME, name);
 	privsep_confine_forker();
 	trim_memory();

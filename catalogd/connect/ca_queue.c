@@ -4,6 +4,7 @@
  * The parser gets one request at a time, so its death fails only that one.
  */
 #include <errno.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -77,11 +78,17 @@ on_deadline(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 		ca_task_fail(first_take(c), PARSER_SILENT);
 }
 
+/* A parser that crashes may not raise its signal, so it exits with 128 plus the
+ * number. */
 static void
 end_log(int status)
 {
 	if (WIFSIGNALED(status))
 		log_error(CA_LOG, PARSER_ENDED, "signal=%d", WTERMSIG(status));
+	else if (WEXITSTATUS(status) > 128 &&
+		 WEXITSTATUS(status) != 128 + SIGSYS)
+		log_error(CA_LOG, PARSER_ENDED, "signal=%d",
+		    WEXITSTATUS(status) - 128);
 	else
 		log_error(
 		    CA_LOG, PARSER_ENDED, "status=%d", WEXITSTATUS(status));

@@ -19,6 +19,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/newer.h"
 #include "common/config/config_host.h"
+#include "common/log/crash_report.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
 #include "common/metrics/crashes.h"
@@ -588,6 +589,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	struct watchers watchers = { 0 };
 	pid_t parent = getppid();
 
+	crash_report_start(daemon_name(d.id), STDOUT_FILENO);
 	called_set(getenv(CALLED_VARIABLE), is_single_file);
 	inherited_reset();
 	log_output_prepare();

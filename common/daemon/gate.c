@@ -1,4 +1,5 @@
 /* Holds calls at the start; see gate.h. */
+#include "common/log/crash_report.h"
 #include "gate.h"
 
 struct held_call {
@@ -21,6 +22,16 @@ gate_hold(struct gate *gate, struct call *call, const void *request)
 	return (true);
 }
 
+static void
+held_handle(struct daemon *d, const struct held_call *held)
+{
+	struct call *call = held->call;
+	const char *outer = crash_note_method(method_rows[call->method].name);
+
+	d->spec->handlers[call->method](d, call, held->request);
+	crash_note_method(outer);
+}
+
 void
 gate_open(struct gate *gate, struct daemon *d)
 {
@@ -34,6 +45,6 @@ gate_open(struct gate *gate, struct daemon *d)
 		if (call_is_orphan(call))
 			call_fail(call, "the caller has gone");
 		else
-			d->spec->handlers[call->method](d, call, held->request);
+			held_handle(d, held);
 	}
 }

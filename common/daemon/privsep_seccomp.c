@@ -23,6 +23,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "common/log/crash_report.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
 #include "powers_record.h"
@@ -347,7 +348,8 @@ breach_name(int number)
 }
 
 /* Runs if on_breach() hangs: the forbidden call came from malloc, whose lock
- * the log needs, so write a shorter line without the log. */
+ * the log needs, so write a shorter line without the log. It also runs if the
+ * report of a crash hangs. */
 static void
 on_stuck(int signal_number UNUSED)
 {
@@ -361,18 +363,20 @@ on_stuck(int signal_number UNUSED)
 	};
 	ssize_t ignored;
 
+	crash_report_cut_short();
 	ignored = writev(STDOUT_FILENO, parts, 3);
 	(void)ignored;
 	_exit(128 + SIGSYS);
 }
 
 static void
-on_breach(int signal_number UNUSED, siginfo_t *info, void *context UNUSED)
+on_breach(int signal_number, siginfo_t *info, void *context)
 {
 	char *name;
 
 	breach_number = info->si_syscall;
 	(void)alarm(STUCK_AFTER_S);
+	crash_report_write(signal_number, info, context);
 	name =
 	    seccomp_syscall_resolve_num_arch(info->si_arch, info->si_syscall);
 	breach_log(name != NULL ? name : "?");
@@ -400,7 +404,7 @@ breach_catch(void)
  * The threads of nanomsg, of libcurl and our own block all signals, so a
  * forbidden call would end the process without a log line. They all call this
  * function instead of libc's, and it never blocks SIGSYS, which reports the
- * call, and SIGALRM, which ends a report that hangs.
+ * call, SIGALRM, which ends a report that hangs, or the signals of faults.
  */
 int
 pthread_sigmask(int how, const sigset_t *set, sigset_t *old)
@@ -411,6 +415,7 @@ pthread_sigmask(int how, const sigset_t *set, sigset_t *old)
 		copy = *set;
 		sigdelset(&copy, SIGSYS);
 		sigdelset(&copy, SIGALRM);
+		crash_report_spare_faults(&copy);
 		set = &copy;
 	}
 	return (sigprocmask(how, set, old) == 0 ? 0 : errno);

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
+#include "common/log/crash_report.h"
 #include "common/log/log.h"
 #include "worker.h"
 
@@ -19,7 +20,9 @@ struct worker {
 	struct ev_loop *loop; /* lent */
 	ev_async has_done;
 	pthread_cond_t has_job;
-	pthread_mutex_t lock; /* of the two lists */
+	pthread_cond_t has_started;
+	pthread_mutex_t lock; /* of the rest */
+	bool is_running;
 	struct jobs waiting;
 	struct jobs done;
 };
@@ -30,7 +33,10 @@ work(void *arg)
 	struct worker *w = arg;
 	struct job *job;
 
+	crash_report_thread();
 	pthread_mutex_lock(&w->lock);
+	w->is_running = true;
+	pthread_cond_signal(&w->has_started);
 	for (;;) {
 		while ((job = STAILQ_FIRST(&w->waiting)) == NULL)
 			pthread_cond_wait(&w->has_job, &w->lock);
@@ -61,7 +67,8 @@ on_done(struct ev_loop *loop UNUSED, ev_async *async, int events UNUSED)
 }
 
 /* The thread leaves signals to the event loop, except those that report its own
- * faults. */
+ * faults. Its start is awaited, because it makes a call that seccomp forbids
+ * afterwards. */
 static void
 thread_start(struct worker *w)
 {
@@ -71,12 +78,16 @@ thread_start(struct worker *w)
 
 	sigfillset(&blocked);
 	sigdelset(&blocked, SIGSYS);
-	sigdelset(&blocked, SIGSEGV);
+	crash_report_spare_faults(&blocked);
 	pthread_sigmask(SIG_SETMASK, &blocked, &before);
 	error = pthread_create(&thread, NULL, work, w);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (error != 0)
 		fatal("cannot start a thread: %s", strerror(error));
+	pthread_mutex_lock(&w->lock);
+	while (!w->is_running)
+		pthread_cond_wait(&w->has_started, &w->lock);
+	pthread_mutex_unlock(&w->lock);
 }
 
 struct worker *
@@ -87,6 +98,7 @@ worker_new(struct ev_loop *loop)
 	w->loop = loop;
 	pthread_mutex_init(&w->lock, NULL);
 	pthread_cond_init(&w->has_job, NULL);
+	pthread_cond_init(&w->has_started, NULL);
 	STAILQ_INIT(&w->waiting);
 	STAILQ_INIT(&w->done);
 	ev_async_init(&w->has_done, on_done);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/codec/type_load.h"
+#include "common/log/crash_report.h"
 #include "ipc_edge.h"
 #include "ipc_extend.h"
 #include "common/metrics/metrics.h"
@@ -287,6 +288,22 @@ request_decode(const struct edge *e, struct call *call, void *request)
 	return (type_decode(type, &rd, &call->arena, request));
 }
 
+/* The handler owns a call that has an ID, and may have freed it. */
+static void
+request_handle(struct edge *e, struct call *call, const void *request)
+{
+	const char *outer = crash_note_method(method_rows[call->method].name);
+	struct daemon *d = e->config.daemon;
+
+	if (call->node.id == 0) {
+		e->config.handlers[call->method](d, call, request);
+		call_free(call);
+	} else if (e->config.intercept == NULL ||
+		   !e->config.intercept(d, call, request))
+		e->config.handlers[call->method](d, call, request);
+	crash_note_method(outer);
+}
+
 static void
 call_start(struct edge *e, struct call *call, struct slice payload)
 {
@@ -312,16 +329,7 @@ call_start(struct edge *e, struct call *call, struct slice payload)
 	}
 	call->held = call->arena.size;
 	e->held_bytes += call->held;
-	if (call->node.id != 0) {
-		if (e->config.intercept == NULL ||
-		    !e->config.intercept(e->config.daemon, call, request))
-			e->config.handlers[call->method](
-			    e->config.daemon, call, request);
-		/* The handler owns the call now, and may have freed it. */
-		return;
-	}
-	e->config.handlers[call->method](e->config.daemon, call, request);
-	call_free(call);
+	request_handle(e, call, request);
 }
 
 /* Have the peer's requests reached their limits? Cancelled requests count until

@@ -7,13 +7,13 @@
 #include <link.h>
 #include <stdatomic.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <ucontext.h>
 #include <unistd.h>
 #include <unwind.h>
 
 #include "common/base/clock.h"
 #include "common/base/release.h"
-#include "common/base/xmalloc.h"
 #include "crash_report.h"
 #include "log_output.h"
 
@@ -38,7 +38,8 @@ static struct {
 	const char *name; /* lent; NULL before the start */
 	int fd;
 	bool forgoes_calls;
-	char *kept; /* lent, or NULL */
+	char *kept;	       /* lent, or NULL */
+	uint16_t *has_crashed; /* likewise */
 	char build_id[2 * BUILD_ID_BYTES_MAX + 1];
 	atomic_int number; /* of the signal that is being reported, or 0 */
 } process;
@@ -455,10 +456,9 @@ report_begin(int number)
 		none = 0;
 }
 
-/* The unwinder faults on some damaged stacks, and a write may hang. So the
- * cause is written before the unwinding, and each line is kept first. */
-static void
-report_write(int number, const siginfo_t *info, ucontext_t *context)
+/* A write may hang, so each line is kept first. */
+static struct crash
+cause_report(int number, const siginfo_t *info, const ucontext_t *context)
 {
 	struct crash crash = {
 		.number = number,
@@ -467,22 +467,34 @@ report_write(int number, const siginfo_t *info, ucontext_t *context)
 		.at = context_instruction(context),
 	};
 
-	if (process.kept != NULL)
+	if (process.kept != NULL) {
 		process.kept[0] = '\0';
+		*process.has_crashed = !crash.is_sent;
+	}
 	line_keep(put_cause, &crash);
 	line_write(put_cause, &crash);
-	stack_unwind(&crash, context);
-	line_keep(put_stack, &crash);
-	line_write(put_stack, &crash);
+	return (crash);
+}
+
+/* This comes last, because the unwinder faults on some damaged stacks. */
+static void
+stack_report(struct crash *crash, ucontext_t *context)
+{
+	stack_unwind(crash, context);
+	line_keep(put_stack, crash);
+	line_write(put_stack, crash);
 }
 
 void
 crash_report_write(int number, const siginfo_t *info, void *context)
 {
+	struct crash crash;
+
 	if (process.name == NULL)
 		return;
 	report_begin(number);
-	report_write(number, info, context);
+	crash = cause_report(number, info, context);
+	stack_report(&crash, context);
 	process.number = 0;
 	thread.is_reporting = false;
 }
@@ -492,10 +504,13 @@ crash_report_write(int number, const siginfo_t *info, void *context)
 static void
 on_fatal_signal(int number, siginfo_t *info, void *context)
 {
+	struct crash crash;
+
 	report_begin(number);
 	(void)alarm(PATIENCE_S);
-	report_write(number, info, context);
+	crash = cause_report(number, info, context);
 	log_output_flush();
+	stack_report(&crash, context);
 	process_end(number);
 }
 
@@ -545,11 +560,18 @@ crash_report_rename(const char *name)
 	process.name = name;
 }
 
+/* malloc() would give the thread a heap of its own, which costs memory. */
 void
 crash_report_thread(void)
 {
-	if (CATCHES_FAULTS)
-		stack_set(xmalloc(STACK_BYTES));
+	void *memory;
+
+	if (!CATCHES_FAULTS)
+		return;
+	memory = mmap(NULL, STACK_BYTES, PROT_READ | PROT_WRITE,
+	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	if (memory != MAP_FAILED)
+		stack_set(memory);
 }
 
 /* The unwinder calls futex() when it is first used. */
@@ -563,9 +585,10 @@ crash_report_forgo_calls(void)
 }
 
 void
-crash_report_keep(char area[CRASH_REPORT_BYTES_MAX])
+crash_report_keep(char area[CRASH_REPORT_BYTES_MAX], uint16_t *has_crashed)
 {
 	process.kept = area;
+	process.has_crashed = has_crashed;
 }
 
 /* --- Notes. --- */

@@ -34,9 +34,11 @@ void crash_report_thread(void);
 /* Prepare for a seccomp filter that allows neither signals nor futexes. The
  * process will exit with 128 plus the signal's number. */
 void crash_report_forgo_calls(void);
-/* Also copy the report as a text to `area`, which is lent until the next call.
- * NULL ends that. */
-void crash_report_keep(char area[CRASH_REPORT_BYTES_MAX]);
+/* Also copy the report as a text to `area`, and set *has_crashed to 1 unless
+ * another process has sent the signal. Both are lent until the next call. Two
+ * NULLs end that. */
+void crash_report_keep(
+    char area[CRASH_REPORT_BYTES_MAX], uint16_t *has_crashed);
 /* Remove the signals of faults from a set that is to be blocked. The kernel
  * skips the handler of a blocked fault. */
 void crash_report_spare_faults(sigset_t *blocked);

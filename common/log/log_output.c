@@ -2,7 +2,6 @@
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -59,22 +58,11 @@ on_fork_in_child(void)
 	is_prepared = false;
 }
 
-/* The last lines before an abort() may tell its cause. The flush allocates
- * nothing, and gives up if this thread holds the lock. */
-static void
-on_abort(int number)
-{
-	log_output_flush();
-	signal(number, SIG_DFL);
-	raise(number);
-}
-
 static void
 handlers_set(void)
 {
 	static bool are_set;
 
-	signal(SIGABRT, on_abort);
 	if (are_set)
 		return;
 	are_set = true;
@@ -126,7 +114,6 @@ log_output_flush(void)
 {
 	for (size_t i = 0; i < OUTPUT_COUNT; i++)
 		if (outputs[i].has_writer)
-			/* NOLINTNEXTLINE(bugprone-signal-handler): on_abort */
 			log_writer_flush(&outputs[i].writer);
 }
 

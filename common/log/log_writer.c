@@ -1,6 +1,7 @@
 /* Writes lines without waiting for their destination; see log_writer.h. */
 #include <signal.h>
 
+#include "crash_report.h"
 #include "log_writer.h"
 
 #define FLUSH_MS     1000
@@ -114,7 +115,7 @@ thread_start(struct log_writer *w)
 
 	sigfillset(&blocked);
 	sigdelset(&blocked, SIGSYS);
-	sigdelset(&blocked, SIGSEGV);
+	crash_report_spare_faults(&blocked);
 	pthread_attr_init(&attributes);
 	pthread_attr_setstacksize(&attributes, STACK_BYTES);
 	sigprocmask(SIG_SETMASK, &blocked, &before);

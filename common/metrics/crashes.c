@@ -1,10 +1,31 @@
 /* Notices that this daemon keeps crashing; see crashes.h. */
+#include "common/log/crash_report.h"
 #include "condition.h"
 #include "crashes.h"
 
 static struct crash_record *record; /* lent by the metrics page */
 static bool is_excused;
 static bool was_whole_agent; /* that has crashed last */
+
+static void
+fatal_entry_count(struct crash_record *own, const struct crash_record *last)
+{
+	if (last->entry == 0 || last->entry == last->fatal_entry) {
+		own->fatal_entry = last->fatal_entry;
+		own->fatal_count = last->fatal_count;
+		own->fatal_end = last->fatal_end;
+	}
+	if (last->entry == 0)
+		return;
+	own->fatal_entry = last->entry;
+	own->fatal_count++;
+	if (last->has_crashed != 0)
+		own->fatal_end = ENTRY_END_CRASHED;
+	else if (last->cannot_apply != 0)
+		own->fatal_end = ENTRY_END_REFUSED;
+	else
+		own->fatal_end = ENTRY_END_KILLED;
+}
 
 /* A time in the future is from before the machine's last boot. */
 void
@@ -21,6 +42,7 @@ crashes_begin(struct crash_record *own, const struct crash_record *last,
 		    last->returned_ns[i] > -SECONDS(CRASHES_RECENT_S).ns &&
 		    last->returned_ns[i] <= now.ns)
 			own->returned_ns[count++] = last->returned_ns[i];
+	fatal_entry_count(own, last);
 	record = own;
 	is_excused = was_whole_agent = false;
 }
@@ -67,4 +89,32 @@ crashes_excuse(void)
 {
 	is_excused = true;
 	record->is_at_work = 0;
+}
+
+void
+crashes_entry_begin(uint64_t index, unsigned type)
+{
+	crash_note_entry(index, type);
+	if (record != NULL)
+		record->entry = index;
+}
+
+void
+crashes_entry_end(void)
+{
+	crashes_entry_begin(0, 0);
+}
+
+void
+crashes_entry_refuse(void)
+{
+	if (record != NULL)
+		record->cannot_apply = 1;
+}
+
+void
+crashes_entry_review(uint64_t applied, bool is_caught_up)
+{
+	if (record != NULL && (is_caught_up || applied >= record->fatal_entry))
+		record->fatal_entry = record->fatal_count = 0;
 }

@@ -7,6 +7,9 @@
  * the end. The condition holds for CRASHES_FAULT_LASTS after a restart that is
  * the last of CRASHES_COUNT within CRASHES_SPAN.
  *
+ * The record also names the entry of the Raft log that is being applied, so the
+ * next process knows it even after SIGKILL.
+ *
  * Threads  only that of the event loop
  * Tests    tests/common/crashes_test.c, tests/cluster/descriptors_test.py
  */
@@ -20,6 +23,9 @@
 #define CRASHES_FAULT_LASTS SECONDS(45)
 #define CRASHES_RECENT_S    900 /* for the metric of recent crashes */
 
+/* How a process has ended while it applied an entry of the Raft log. */
+enum entry_end { ENTRY_END_KILLED, ENTRY_END_CRASHED, ENTRY_END_REFUSED };
+
 /* A part of the metrics page. Release 19.0.0 and older ones leave it zero. */
 struct crash_record {
 	uint64_t is_at_work; /* so an end is unplanned */
@@ -28,6 +34,13 @@ struct crash_record {
 	 * before the boot is negative. */
 	int64_t returned_ns[CRASHES_COUNT];
 	uint64_t awaits_disk; /* see disk_wait.h; zero up to release 19.1.0 */
+	/* The rest is zero up to release 19.2.0. */
+	uint64_t entry;	       /* the index that is being applied, or 0 */
+	uint16_t has_crashed;  /* by itself; see crash_report_keep() */
+	uint16_t cannot_apply; /* and so exits */
+	uint32_t fatal_end;    /* enum entry_end, of the last such process */
+	uint64_t fatal_entry;  /* still ahead, and has ended a process */
+	uint64_t fatal_count;  /* of those ends */
 };
 
 /* Begin this process's record from that of its predecessor. `own` is lent for
@@ -41,5 +54,17 @@ const struct crash_record *crashes_record(void);
 void crashes_review(const char *daemon, struct instant now);
 /* The end of this process is planned, even if it is killed after all. */
 void crashes_excuse(void);
+
+/* The rest is about entries of the Raft log, and needs no record. */
+
+/* These two enclose the application of an entry. Begin again once the type of
+ * its command is known. */
+void crashes_entry_begin(uint64_t index, unsigned type);
+void crashes_entry_end(void);
+/* The process is about to exit, because it cannot apply the entry. */
+void crashes_entry_refuse(void);
+/* Forget the entry that has ended earlier processes if the state is past it, or
+ * has caught up without it, as after the log was emptied. */
+void crashes_entry_review(uint64_t applied, bool is_caught_up);
 
 #endif

@@ -11,6 +11,7 @@
 
 #include "common/base/utf8.h"
 #include "common/model/status_types.h"
+#include "crash_facts.h"
 #include "daemon_facts.h"
 #include "daemon_watch.h"
 #include "metrics_page.h"
@@ -194,6 +195,56 @@ daemon_raised_read(const char *run_dir, enum daemon_id id, struct arena *arena,
 				       arena, out) == ERR_OK);
 }
 
+/* --- Crashes; see crash_facts.h. --- */
+
+static struct fatal_entry
+fatal_entry_of(const struct crash_record *record)
+{
+	if (record->fatal_count < 2 || record->fatal_end > ENTRY_END_REFUSED)
+		return ((struct fatal_entry){ 0 });
+	return ((struct fatal_entry){ record->fatal_entry, record->fatal_count,
+	    (enum entry_end)record->fatal_end });
+}
+
+struct fatal_entry
+crash_facts_read_entry(const char *run_dir)
+{
+	struct fatal_entry entry = { 0 };
+	struct page_facts facts;
+	int fd = page_open(run_dir, DAEMON_catalogd);
+
+	if (fd < 0)
+		return (entry);
+	if (PAGE_READ(fd, facts, &facts))
+		entry = fatal_entry_of(&facts.crashes);
+	close(fd);
+	return (entry);
+}
+
+bool
+crash_facts_read_report(
+    const char *run_dir, enum daemon_id id, struct buf *out, struct buf *why)
+{
+	char report[CRASH_REPORT_BYTES_MAX], *rest = NULL;
+	int fd = page_open(run_dir, id);
+	bool is_read;
+
+	if (fd < 0)
+		return (FAIL(why, false, "cannot open its metrics page: %s",
+		    strerror(errno)));
+	is_read = PAGE_READ(fd, last_crash, &report);
+	close(fd);
+	if (!is_read)
+		return (FAIL(why, false, "it is of an earlier release"));
+	report[sizeof(report) - 1] = '\0';
+	for (char *line = strtok_r(report, "\n", &rest); line != NULL;
+	     line = strtok_r(NULL, "\n", &rest)) {
+		text_clean(line, strlen(line) + 1);
+		buf_printf(out, "%s\n", line);
+	}
+	return (true);
+}
+
 /* --- Watching all pages; see daemon_watch.h. --- */
 
 void
@@ -225,6 +276,7 @@ counters_read(struct watched_page *page, struct instant now)
 		return (false);
 	page->reloads = reloads[0] + reloads[1];
 	page->raised_sequence = facts.raised_sequence;
+	page->fatal_entry = fatal_entry_of(&facts.crashes).index;
 	return (state_of(&facts, now) == DAEMON_IS_RUNNING);
 }
 
@@ -242,7 +294,8 @@ is_unchanged(const struct daemon_watch *w, const struct stat *folder)
 
 		if (!counters_read(&page, now) ||
 		    page.reloads != w->pages[id].reloads ||
-		    page.raised_sequence != w->pages[id].raised_sequence)
+		    page.raised_sequence != w->pages[id].raised_sequence ||
+		    page.fatal_entry != w->pages[id].fatal_entry)
 			return (false);
 	}
 	return (true);

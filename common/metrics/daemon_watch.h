@@ -17,6 +17,7 @@ struct daemon_watch {
 	struct watched_page {
 		int fd; /* owned, or -1 */
 		uint32_t reloads, raised_sequence;
+		uint64_t fatal_entry; /* see crash_facts.h */
 	} pages[DAEMON_COUNT];
 };
 

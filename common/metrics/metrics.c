@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <malloc.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -17,6 +18,7 @@
 #include "common/base/disk_wait.h"
 #include "common/base/links.h"
 #include "common/base/release.h"
+#include "common/log/crash_report.h"
 #include "common/log/log.h"
 #include "metrics.h"
 #include "metrics_heap.h"
@@ -646,6 +648,8 @@ page_retire(const char *path, int successor)
 	    sizeof(state.page->facts.restarts));
 	field_carry(fd, successor, offsetof(struct metrics_page, facts.crashes),
 	    sizeof(state.page->facts.crashes));
+	field_carry(fd, successor, offsetof(struct metrics_page, last_crash),
+	    sizeof(state.page->last_crash));
 	if (pwrite(fd, &is_over, sizeof(is_over),
 		offsetof(struct metrics_page, is_over)) < 0)
 		log_warn("agent", "cannot retire the old metrics page",
@@ -677,6 +681,7 @@ page_forget(void)
 {
 	state.page = NULL;
 	disk_wait_show(NULL);
+	crash_report_keep(NULL, NULL);
 	memset(state.known, 0, sizeof(state.known));
 }
 
@@ -753,6 +758,12 @@ metrics_past_take(void)
 		facts->restarts++;
 	crashes_begin(&facts->crashes, &last, instant_now());
 	disk_wait_show(&facts->crashes.awaits_disk);
+	crash_report_keep(state.page->last_crash, &facts->crashes.has_crashed);
+	if (last.entry != 0)
+		log_warn("agent",
+		    "Daemon ended while it applied an entry of the log",
+		    "daemon=catalogd index=%" PRIu64 " times=%" PRIu64,
+		    last.entry, facts->crashes.fatal_count);
 }
 
 void

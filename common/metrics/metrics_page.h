@@ -16,6 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/log/crash_report.h"
 #include "crashes.h"
 #include "daemon_facts.h"
 #include "metrics_read.h"
@@ -55,7 +56,7 @@ struct page_facts {
 	_Atomic uint32_t raised_sequence; /* like that of the report */
 	uint32_t raised_size;
 	struct crash_record crashes;
-	uint8_t spare[248];
+	uint8_t spare[216];
 };
 
 struct metrics_page {
@@ -74,7 +75,8 @@ struct metrics_page {
 	struct metric_value values[METRICS_VALUES_MAX];
 	struct page_facts facts;
 	uint8_t report[METRICS_REPORT_MAX];
-	uint8_t raised[METRICS_RAISED_MAX]; /* see condition.h */
+	uint8_t raised[METRICS_RAISED_MAX];	 /* see condition.h */
+	char last_crash[CRASH_REPORT_BYTES_MAX]; /* not up to release 19.2.0 */
 };
 
 _Static_assert(sizeof(struct page_facts) == 512, "other builds read this");

@@ -1,5 +1,6 @@
 /* An agent's status from its pages; see status_pages.h. */
 #include "common/model/status_faults.h"
+#include "crash_facts.h"
 #include "daemon_facts.h"
 #include "duty.h"
 #include "status_pages.h"
@@ -46,6 +47,37 @@ disk_blame(struct agent_status *s, struct arena *arena, enum daemon_id id)
 	}
 }
 
+/* catalogd cannot raise this itself, since it is down most of the time. Only a
+ * crash leads to the steps of recovery, because they lose writes. */
+static void
+fatal_entry_add(
+    struct agent_status *s, struct arena *arena, const char *run_dir)
+{
+	static const struct {
+		const char *words, *advice;
+	} ends[] = {
+		[ENTRY_END_KILLED] = { "was killed",
+		    "Check its memory. See 'A daemon fails' in proconsul help "
+		    "troubleshooting." },
+		[ENTRY_END_CRASHED] = { "has crashed",
+		    "See 'An entry crashes catalogd' in proconsul help "
+		    "recovery." },
+		[ENTRY_END_REFUSED] = { "has given up",
+		    "Read its log, which says why this release cannot apply "
+		    "the entry." },
+	};
+	struct fatal_entry entry = crash_facts_read_entry(run_dir);
+
+	if (entry.index == 0)
+		return;
+	status_add_fault(s, arena, FAULT_RESTARTS, SLICE("catalogd"),
+	    arena_printf(arena,
+		"it %s %ju times while it applied entry %ju of the Raft log",
+		ends[entry.end].words, (uintmax_t)entry.times,
+		(uintmax_t)entry.index),
+	    slice_of_text(ends[entry.end].advice));
+}
+
 void
 status_read_daemons(
     struct agent_status *s, struct arena *arena, const char *run_dir)
@@ -79,6 +111,7 @@ status_read_daemons(
 		};
 	}
 	status_judge_daemons(s, arena);
+	fatal_entry_add(s, arena, run_dir);
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
 		if (awaits_disk[id])
 			disk_blame(s, arena, id);

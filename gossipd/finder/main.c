@@ -9,6 +9,7 @@
 #include "common/daemon/finding.h"
 #include "common/daemon/names.h"
 #include "common/daemon/privsep.h"
+#include "common/log/crash_report.h"
 #include "common/log/log.h"
 #include "web.h"
 
@@ -62,6 +63,7 @@ main(void)
 	ssize_t size;
 	int pipe;
 
+	crash_report_start(FINDER_NAME, STDOUT_FILENO);
 	closefrom(STDERR_FILENO + 1);
 	/* A terminal sends these to the launcher and to all its children. */
 	signal(SIGINT, SIG_IGN);

@@ -1,8 +1,10 @@
 /* Starts the prober; see prober.h. */
 #include <signal.h>
+#include <unistd.h>
 
 #include "common/daemon/names.h"
 #include "common/daemon/privsep.h"
+#include "common/log/crash_report.h"
 #include "common/log/log.h"
 #include "healthd/runner.h"
 #include "prober.h"
@@ -12,6 +14,7 @@ main(void)
 {
 	struct ev_loop *loop = ev_default_loop(EVFLAG_NOENV);
 
+	crash_report_start("healthd-prober", STDOUT_FILENO);
 	if (loop == NULL)
 		fatal("libev has no loop for us");
 	/* The prober ends when its socket closes, not by signals. */

@@ -3,6 +3,8 @@
 #include <unistd.h>
 
 #include "common/base/release.h"
+#include "common/log/crash_report.h"
+#include "common/metrics/crash_facts.h"
 #include "debug.h"
 #include "proconsul/commands/status.h"
 #include "proconsul/lib/doc.h"
@@ -112,11 +114,33 @@ versions_add(struct debug *d)
 
 	buf_printf(
 	    &p->text, "proconsul %s of %s\n", release_text(), release_date());
+	buf_printf(&p->text, "build ID %s\n", crash_report_build_id());
 	if (uname(&system) == 0)
 		buf_printf(&p->text, "%s %s %s\n", system.sysname,
 		    system.release, system.machine);
 	if (!debug_file_read("/etc/os-release", 4096, &p->text))
 		buf_put_text(&p->text, "no /etc/os-release\n");
+}
+
+/* A log on a terminal or in a container is out of our reach, but the daemons'
+ * pages keep these lines. */
+static int
+crashes_make(struct debug *d, const struct part *p UNUSED)
+{
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		struct buf report = { 0 }, why = { 0 };
+
+		printf("%s:\n", daemon_name(id));
+		if (!crash_facts_read_report(d->run_dir, id, &report, &why))
+			printf("unknown: %s\n", buf_text(&why));
+		else if (report.size == 0)
+			puts("none since the agent started");
+		else
+			fputs(buf_text(&report), stdout);
+		buf_deinit(&report);
+		buf_deinit(&why);
+	}
+	return (0);
 }
 
 static void
@@ -149,8 +173,10 @@ parts_plan(struct debug *d)
 	else if ((d->captures & CAPTURE_AGENT) != 0 && d->run_dir == NULL)
 		buf_put_text(&part_add(d, "audit.txt", "", NULL)->why,
 		    "no agent runs here, or several do: see -run-dir");
-	else if ((d->captures & CAPTURE_AGENT) != 0)
+	else if ((d->captures & CAPTURE_AGENT) != 0) {
 		part_add(d, "audit.txt", "proconsul audit", audit_make);
+		part_add(d, "crashes.txt", d->run_dir, crashes_make);
+	}
 	for (size_t i = 0; i < COUNT_OF(answers); i++)
 		if ((d->captures & answers[i].capture) != 0)
 			part_add(

@@ -302,6 +302,7 @@ on_death(struct agent *a, struct child *child, int status)
 	struct instant now = instant_now();
 	bool is_planned =
 	    child->is_ready && WIFEXITED(status) && WEXITSTATUS(status) == 0;
+	bool was_aborted = child->kill_at.ns != INSTANT_NEVER.ns;
 	char text[32];
 
 	if (is_planned)
@@ -344,7 +345,7 @@ on_death(struct agent *a, struct child *child, int status)
 	}
 	log_error(LOG_NAME, "Daemon died, restarting",
 	    "daemon=%s status=\"%s\" delay=%lldms", daemon_name(child->id),
-	    status_text(status, text),
+	    was_aborted ? "aborted by the watchdog" : status_text(status, text),
 	    (long long)(instant_since(child->restart_at, now).ns / 1000000));
 }
 

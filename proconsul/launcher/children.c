@@ -42,6 +42,7 @@ children_init(struct children *c)
 		c->items[id].id = id;
 		c->items[id].restart_at = INSTANT_NEVER;
 		c->items[id].end_at = INSTANT_NEVER;
+		c->items[id].kill_at = INSTANT_NEVER;
 		c->items[id].away_since = INSTANT_NEVER;
 	}
 }
@@ -153,7 +154,7 @@ child_begin(struct child *child, pid_t pid, struct instant now)
 	child->has_left = child->has_stopped = false;
 	child->said = 0;
 	child->alive_at = INSTANT_NEVER;
-	child->end_at = INSTANT_NEVER;
+	child->end_at = child->kill_at = INSTANT_NEVER;
 }
 
 void
@@ -190,6 +191,7 @@ void
 child_ended(struct child *child, struct instant now)
 {
 	child->pid = 0;
+	child->kill_at = INSTANT_NEVER;
 	child->restart_at = now;
 	child->away_since = instant_min(child->away_since, now);
 }
@@ -345,8 +347,8 @@ child_is_alive(struct child *child, struct instant now)
 	child->alive_at = now;
 }
 
-/* Kill a daemon that has been silent for too long. While it hangs it obeys no
- * signal but SIGKILL. */
+/* Abort a daemon that has been silent for too long. A stopped one has to be
+ * continued for that. */
 static void
 child_watch(struct children *c, struct child *child, struct instant now)
 {
@@ -359,8 +361,29 @@ child_watch(struct children *c, struct child *child, struct instant now)
 		return;
 	log_error("agent", "Daemon hangs, killing it", "daemon=%s silent=%llds",
 	    daemon_name(child->id), (long long)(silent.ns / SECONDS(1).ns));
-	kill(child->pid, SIGKILL);
+	kill(child->pid, SIGABRT);
+	kill(child->pid, SIGCONT);
+	child->kill_at = instant_add(now, ABORT_TIME);
 	child->alive_at = INSTANT_NEVER;
+}
+
+/* Kill the daemons that have outlived their abort. Returns when to call again.
+ */
+static struct instant
+aborted_kill(struct children *c, struct instant now)
+{
+	struct instant next = INSTANT_NEVER;
+
+	for (size_t i = 0; i < DAEMON_COUNT; i++) {
+		struct child *child = &c->items[i];
+
+		if (child->pid > 0 && !instant_before(now, child->kill_at)) {
+			kill(child->pid, SIGKILL);
+			child->kill_at = INSTANT_NEVER;
+		}
+		next = instant_min(next, child->kill_at);
+	}
+	return (next);
 }
 
 static void
@@ -405,8 +428,9 @@ is_anyone_watched(const struct children *c)
 	return (false);
 }
 
-struct instant
-children_watch(struct children *c, struct instant now)
+/* Returns when to look again. */
+static struct instant
+all_watch(struct children *c, struct instant now)
 {
 	bool is_late =
 	    c->watched_next.ns != INSTANT_NEVER.ns &&
@@ -432,6 +456,14 @@ children_watch(struct children *c, struct instant now)
 	}
 	c->watched_next = instant_add(now, NANOSECONDS(c->watchdog.ns / 4));
 	return (c->watched_next);
+}
+
+struct instant
+children_watch(struct children *c, struct instant now)
+{
+	struct instant next = all_watch(c, now);
+
+	return (instant_min(next, aborted_kill(c, now)));
 }
 
 void

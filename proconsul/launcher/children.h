@@ -8,8 +8,9 @@
  *
  * Hanging daemons are found as systemd finds them: WATCHDOG_USEC asks each to
  * send "WATCHDOG=1" twice in that time, and one that has done so and then is
- * silent for that long is killed. httpd waits longer than that for an answer,
- * so it can repeat the request to the restarted daemon.
+ * silent for that long is aborted, so that it logs where it hangs, and killed
+ * ABORT_TIME later. httpd waits longer than that for an answer, so it can repeat
+ * the request to the restarted daemon.
  *
  * All daemons send to one socket, whose queue is short (11 datagrams by Linux's
  * default). A daemon that sends more than SAID_MAX in a quarter of
@@ -36,6 +37,7 @@
 #define RESTART_DELAY_STEP MILLISECONDS(50)
 #define RESTART_DELAY_MAX  MILLISECONDS(400)
 #define WATCHDOG_TIME	   SECONDS(20)
+#define ABORT_TIME	   MILLISECONDS(1500)
 /* A check that is later than this means that the launcher itself hung. */
 #define WATCHDOG_LATE SECONDS(2)
 /* A daemon that is ready sends one datagram per half watchdog period, and two
@@ -64,6 +66,7 @@ struct child {
 	struct instant alive_at; /* last WATCHDOG=1; INSTANT_NEVER: none yet */
 	struct instant restart_at; /* INSTANT_NEVER while it runs */
 	struct instant end_at;	   /* when to end it, see children_hear() */
+	struct instant kill_at;	   /* INSTANT_NEVER unless it was aborted */
 	int held[NOTIFY_FDS_MAX];  /* owned */
 	size_t held_count;
 	struct instant away_since; /* INSTANT_NEVER while it listens */

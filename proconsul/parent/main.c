@@ -16,6 +16,7 @@
 
 #include "common/base/called.h"
 #include "common/base/file.h"
+#include "common/log/crash_report.h"
 #include "common/log/log.h"
 #include "proconsul/launcher/checker.h"
 #include "proconsul/launcher/parent.h"
@@ -77,6 +78,7 @@ main(void)
 	static struct buf bytes;
 	struct invocation invocation;
 
+	crash_report_start("proconsul-parent", STDERR_FILENO);
 	invocation_receive(&invocation, &bytes);
 	(void)prctl(PR_SET_NAME, invocation.process_name);
 	called_set(program_invocation_short_name, false);

@@ -10,6 +10,7 @@
 #include "common/base/openssl_library.h"
 #include "common/base/xmalloc.h"
 #include "common/daemon/privsep.h"
+#include "common/log/crash_report.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
 #include "common/tls/tls.h"
@@ -183,6 +184,7 @@ main(int argc, char **argv)
 	struct buf why = { 0 };
 	enum log_level level;
 
+	crash_report_start("proconsul-relay", STDOUT_FILENO);
 	if (argc != 3 || !log_level_parse(slice_of_text(argv[1]), &level))
 		fatal("only the command `connect proxy` starts this program");
 	log_set_level(level);

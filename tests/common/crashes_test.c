@@ -103,6 +103,51 @@ test_restored_crashes_outlast_a_boot(void)
 	CHECK(is_fault_at(20));
 }
 
+static void
+entry_apply(uint64_t index)
+{
+	crashes_entry_begin(index, 0);
+	crashes_entry_end();
+	crashes_entry_review(index, false);
+}
+
+static void
+end_at_entry(uint64_t index)
+{
+	crashes_entry_begin(index, 0);
+	begin_at(2);
+}
+
+static void
+test_ends_at_one_entry_count_until_it_is_applied(void)
+{
+	first_run_at(1);
+	end_at_entry(50);
+	for (uint64_t times = 1; times <= 3; times++) {
+		end_at_entry(102);
+		entry_apply(101);
+		begin_at(2); /* after an end between two entries */
+		CHECK_EQ(page.fatal_entry, 102);
+		CHECK_EQ(page.fatal_count, times);
+	}
+	entry_apply(102);
+	begin_at(2);
+	CHECK_EQ(page.fatal_entry, 0);
+	CHECK_EQ(page.fatal_count, 0);
+}
+
+static void
+test_an_entry_is_forgotten_if_it_does_not_come(void)
+{
+	first_run_at(1);
+	end_at_entry(102);
+	crashes_entry_review(200, false); /* by a snapshot */
+	CHECK_EQ(page.fatal_entry, 0);
+	end_at_entry(102);
+	crashes_entry_review(7, true); /* in a new log */
+	CHECK_EQ(page.fatal_entry, 0);
+}
+
 int
 main(void)
 {
@@ -112,5 +157,7 @@ main(void)
 	RUN(test_starts_that_fail_do_not_count);
 	RUN(test_crashes_before_a_boot_are_forgotten);
 	RUN(test_restored_crashes_outlast_a_boot);
+	RUN(test_ends_at_one_entry_count_until_it_is_applied);
+	RUN(test_an_entry_is_forgotten_if_it_does_not_come);
 	return (tap_done());
 }

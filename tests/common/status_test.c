@@ -1,13 +1,16 @@
 /* The facts in a daemon's page, and the faults that are found in a status. */
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/base/release.h"
 #include "common/daemon/condition_sync.h"
+#include "common/log/log.h"
 #include "common/metrics/condition.h"
+#include "common/metrics/crash_facts.h"
 #include "common/metrics/metrics.h"
 #include "common/metrics/daemon_watch.h"
 #include "common/metrics/metrics_page.h"
@@ -133,10 +136,74 @@ test_a_watch_notices_each_change(void)
 	daemon_watch_deinit(&w);
 }
 
+/* A process ends at entry 102, by a signal or else as if it could not apply it.
+ * Its successor only counts that. */
+static void
+end_at_entry(int number)
+{
+	for (int life = 0; life < 2; life++) {
+		pid_t child = fork();
+
+		if (child == 0) {
+			log_set_level(LOG_LEVEL_NONE);
+			setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
+			crash_report_start("child", -1);
+			metrics_open(path, getgid());
+			metrics_past_take();
+			if (life == 0)
+				crashes_entry_begin(102, 0);
+			if (life == 0 && number != 0)
+				raise(number);
+			crashes_entry_refuse();
+			_exit(0);
+		}
+		CHECK_EQ(waitpid(child, NULL, 0), child);
+	}
+}
+
+/* Returns the cause of the fault daemon-restarts, or an empty text. */
+static struct slice
+restarts_cause(void)
+{
+	struct agent_status s = { 0 };
+
+	pages_link(true);
+	status_read_daemons(&s, &arena, run_dir);
+	pages_link(false);
+	for (size_t i = 0; i < s.faults.count; i++)
+		if (status_fault_kind(&s.faults.items[i]) == FAULT_RESTARTS)
+			return (s.faults.items[i].cause);
+	return (SLICE(""));
+}
+
+static void
+test_an_entry_that_keeps_ending_catalogd_is_named(void)
+{
+	struct buf report = { 0 }, why = { 0 };
+
+	end_at_entry(SIGKILL);
+	CHECK(slice_is(restarts_cause(), ""));
+	end_at_entry(SIGABRT);
+	CHECK(slice_is(restarts_cause(), "it has crashed 2 times while it "
+					 "applied entry 102 of the Raft log"));
+	end_at_entry(SIGKILL);
+	CHECK(slice_starts_with(restarts_cause(), SLICE("it was killed 3 ")));
+	end_at_entry(0);
+	CHECK(slice_starts_with(restarts_cause(), SLICE("it has given up 4 ")));
+	CHECK(crash_facts_read_report(run_dir, DAEMON_dnsd, &report, &why));
+	CHECK(strstr(buf_text(&report), " entry=102 entry_type=0\n") != NULL);
+	buf_deinit(&report);
+	metrics_open(path, getgid());
+	metrics_past_take();
+	crashes_entry_review(102, false);
+	CHECK(slice_is(restarts_cause(), ""));
+}
+
 static void
 test_pages_of_other_builds(void)
 {
 	const struct metrics_page *page;
+	struct buf report = { 0 }, why = { 0 };
 	pid_t child;
 
 	/* A page is cut only when nobody holds its mutex. */
@@ -147,6 +214,9 @@ test_pages_of_other_builds(void)
 	CHECK_EQ(waitpid(child, NULL, 0), child);
 	CHECK(truncate(path, 2 * sizeof(*page)) == 0);
 	CHECK(strcmp(facts().release, release_text()) == 0);
+	CHECK(truncate(path, offsetof(struct metrics_page, last_crash)) == 0);
+	CHECK(!crash_facts_read_report(run_dir, DAEMON_dnsd, &report, &why));
+	buf_deinit(&why);
 	CHECK(truncate(path, offsetof(struct metrics_page, facts)) == 0);
 	CHECK_EQ(facts().state, DAEMON_IS_UNKNOWN);
 	CHECK((page = metrics_page_map(path)) != NULL);
@@ -492,6 +562,7 @@ main(void)
 	RUN(test_minor_kinds);
 	RUN(test_a_life);
 	RUN(test_a_watch_notices_each_change);
+	RUN(test_an_entry_that_keeps_ending_catalogd_is_named);
 	RUN(test_pages_of_other_builds);
 	RUN(test_malformed_reports);
 	RUN(test_releases_differ);

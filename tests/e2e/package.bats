@@ -232,6 +232,18 @@ suggestion_try() {
 	done
 }
 
+@test "each program of the package has its symbols beside it" {
+	packages_make
+	local root=$BATS_TEST_TMPDIR/deb program id
+	dpkg-deb -x "$BATS_FILE_TMPDIR"/one/proconsul_*.deb "$root"
+	tar -xf "$BATS_FILE_TMPDIR"/one/*-deb-symbols_*.tar.xz -C "$root" --strip-components=1
+	for program in "$root"/usr/{bin/proconsul,libexec/proconsul/{catalogd,healthd-prober}}; do
+		id=$(readelf -n "$program" | grep 'Build ID')
+		readelf -n "$root/${program##*/}.debug" | grep -F "$id"
+		nm "$root/${program##*/}.debug" | grep ' T main$'
+	done
+}
+
 @test "the same programs make the same packages, byte by byte" {
 	packages_make
 	(

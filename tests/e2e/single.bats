@@ -84,6 +84,23 @@ anonymous() {
 	[ "$(stat -c %s "$FILE")" -lt "$(stat -Lc %s "$CONSUL_REAL")" ]
 }
 
+@test "the symbols of the release resolve a crash to a line" {
+	local debug log=$BATS_FILE_TMPDIR/one.log report
+	debug=$(echo "$BUILD"/dist/proconsul-*-linux_"$(dpkg --print-architecture)".debug)
+	[[ $(readelf -SW "$FILE") != *.@(symtab|debug_)* ]]
+	copy_start
+	kill -SEGV "$(daemon_pid one catalogd)"
+	wait_until grep -q 'Daemon died, restarting: daemon=catalogd status="signal 11"' "$log"
+	report=$(cat "$log")
+	: >"$log" # or this crash would fail the file
+	[[ $report =~ program=catalogd\ signal=SIGSEGV.*build_id=([0-9a-f]{40}) ]]
+	readelf -n "$debug" | grep "Build ID: ${BASH_REMATCH[1]}"
+	[[ $report =~ stack=\"([^\"]*)\" ]]
+	run xargs addr2line -fipe "$debug" <<<"${BASH_REMATCH[1]}"
+	[[ $output =~ daemon_main\ at\ [./]*common/daemon/daemon.c:([0-9]+) ]]
+	sed -n "${BASH_REMATCH[1]}p" "$BATS_TEST_DIRNAME/../../common/daemon/daemon.c" | grep ev_run
+}
+
 @test "commands work in a root that holds nothing else" {
 	need_root
 	mkdir "$BATS_TEST_TMPDIR/root"

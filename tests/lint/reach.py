@@ -38,11 +38,11 @@ class Process:
 
 
 PROCESSES = {
-    "launcher": Process(ROOT_PROGRAM, 13_000, ROLES - {"launcher_main"}),
-    "reader": Process(ROOT_PROGRAM, 6_500, ROLES - {"reader_main"}),
+    "launcher": Process(ROOT_PROGRAM, 14_000, ROLES - {"launcher_main"}),
+    "reader": Process(ROOT_PROGRAM, 7_500, ROLES - {"reader_main"}),
     "keeper": Process(ROOT_PROGRAM, 13_000, ROLES - {"keeper_main"}),
     ROOT_PROGRAM: Process(ROOT_PROGRAM, 18_000),
-    "dnsd": Process("dnsd", 49_000),
+    "dnsd": Process("dnsd", 50_000),
     "gossipd": Process("gossipd"),
     "healthd": Process("healthd"),
     "raftd": Process("raftd"),

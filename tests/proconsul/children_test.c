@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -120,10 +121,35 @@ test_hanging_daemon_is_killed(void)
 		CHECK_EQ(waitpid(child->pid, &status, WNOHANG), 0);
 		now = next;
 	}
+	kill(child->pid, SIGSTOP);
 	children_watch(&c, now);
 	CHECK_EQ(waitpid(child->pid, &status, 0), child->pid);
-	CHECK(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
+	CHECK(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
+	child_died(child, now);
 	CHECK_EQ(children_watch(&c, now).ns, INSTANT_NEVER.ns);
+}
+
+static void
+test_a_daemon_that_outlives_its_abort_is_killed(void)
+{
+	struct children c;
+	struct instant now = { 1000 * MS };
+	struct child *child = &c.items[DAEMON_httpd];
+	int status;
+
+	children_init(&c);
+	signal(SIGABRT, SIG_IGN);
+	child->pid = sleeper();
+	signal(SIGABRT, SIG_DFL);
+	child_is_alive(child, now);
+	now = instant_add(now, WATCHDOG_TIME);
+	CHECK_EQ(children_watch(&c, now).ns, now.ns + ABORT_TIME.ns);
+	CHECK_EQ(children_watch(&c, now).ns, now.ns + ABORT_TIME.ns);
+	CHECK_EQ(waitpid(child->pid, &status, WNOHANG), 0);
+	now = instant_add(now, ABORT_TIME);
+	CHECK_EQ(children_watch(&c, now).ns, INSTANT_NEVER.ns);
+	CHECK_EQ(waitpid(child->pid, &status, 0), child->pid);
+	CHECK(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
 }
 
 /* If the launcher itself was stopped, the time of all daemons starts again. */
@@ -288,11 +314,13 @@ int
 main(void)
 {
 	log_set_level(LOG_LEVEL_NONE);
+	setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
 	RUN(test_first_death);
 	RUN(test_backoff);
 	RUN(test_long_life);
 	RUN(test_ready);
 	RUN(test_hanging_daemon_is_killed);
+	RUN(test_a_daemon_that_outlives_its_abort_is_killed);
 	RUN(test_a_late_launcher_kills_nobody);
 	RUN(test_flooding_daemon_is_killed);
 	RUN(test_end_later);

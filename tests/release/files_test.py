@@ -69,6 +69,7 @@ def release(builds):
     wanted = [ZIP, f"consul_{VERSION}_SHA256SUMS", *DEBS]
     wanted += [f"{NAME}-1.{processor}.rpm", f"proconsul-consul-{VERSION}-1.noarch.rpm"]
     wanted += [NAME + end for end in (".tar.gz", "-lgpl-sources.tar", "-build-info.txt")]
+    wanted += [f"{NAME}-linux_{ARCH}.debug", f"{NAME}-deb-symbols_{ARCH}.tar.xz"]
     same({file.name for file in builds.release.iterdir()}, {*wanted, "SHA256SUMS"})
     checked = passes(builds.release, "sha256sum -c SHA256SUMS").splitlines()
     same(sorted(checked), sorted(f"{name}: OK" for name in wanted))
