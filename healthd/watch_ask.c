@@ -1,4 +1,6 @@
 /* Queries of watches, and the JSON that their handlers get; see watch.h. */
+#include <sys/param.h>
+
 #include "common/codec/json.h"
 #include "common/codec/type_load.h"
 #include "common/model/agent_hash.h"
@@ -10,6 +12,8 @@
 #define ASK_MARGIN     SECONDS(30)
 #define LOCAL_DEADLINE SECONDS(10)
 #define CHANGES_WAIT   SECONDS(15) /* an empty reply moves the cursor on */
+/* A longer wait gets the deadline of this one, which cannot overflow. */
+#define WAIT_LONGEST SECONDS(INT64_C(365) * 24 * 3600)
 
 struct watch_request {
 	struct longpoll *poll; /* lent */
@@ -138,7 +142,7 @@ watch_ask(struct longpoll *poll, const struct watch_plan *plan,
 			.max_query_time = wait,
 			.allow_stale = plan->is_stale,
 		},
-		.deadline = { wait.ns + ASK_MARGIN.ns },
+		.deadline = { MIN(wait.ns, WAIT_LONGEST.ns) + ASK_MARGIN.ns },
 	};
 
 	if (plan->kind == WATCH_KEY)

@@ -2,12 +2,17 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/ip.h"
 #include "common/base/limits.h"
 #include "common/log/log.h"
 #include "httpd/core/parse.h"
 #include "policy.h"
+
+/* A longer max_query_time counts as this, because deadlines are twice as long
+ * and must not overflow. */
+#define WAIT_LONGEST SECONDS(INT64_C(365) * 24 * 3600)
 
 struct network {
 	struct ip ip;
@@ -138,7 +143,7 @@ policy_init(struct policy *p, const struct config *config)
 		.txn_max = keys->limits.txn_max_req_len,
 		.txn_ops_max = keys->limits.txn_max_ops,
 		.wait_default = keys->default_query_time,
-		.wait_max = keys->max_query_time,
+		.wait_max = { MIN(keys->max_query_time.ns, WAIT_LONGEST.ns) },
 		.discovery_max_stale = keys->discovery_max_stale,
 		.has_cache = keys->http_config.use_cache,
 		.refuses_unprintable =
