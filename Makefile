@@ -98,9 +98,12 @@ BUILD	 := build-asan
 CFLAGS	 := -O1 -g1 -fsanitize=address,undefined -fno-sanitize-recover=all \
 	    -fno-omit-frame-pointer
 HARDEN	 := -fPIE
+# This object reports watchers that are freed too early. Its source names what it wraps.
+WATCHERS := $(BUILD)/obj/tests/lib/watchers.o
+WRAPS	 := $(shell sed -n 's/^WRAP[A-Z_]*.\([a-z_]*\),.*/-Wl,--wrap=\1/p' tests/lib/watchers.c)
 # At a fixed address the sanitizers' tables need no relocation, so a program starts in
 # two thirds of the time. gold links these large programs twice as fast.
-LDFLAGS	 := -no-pie -fsanitize=address,undefined -Wl,--as-needed \
+LDFLAGS	 := -no-pie -fsanitize=address,undefined $(WATCHERS) $(WRAPS) -Wl,--as-needed \
 	    $(if $(shell command -v ld.gold),-fuse-ld=gold)
 endif
 
@@ -159,7 +162,7 @@ UI_FILES := $(sort $(wildcard $(addprefix httpd/ui/*.,html js css svg)))
 $(BUILD)/obj/httpd/ui.o: httpd/ui/ $(UI_FILES)
 $(BUILD)/obj/httpd/ui.o: private ALL_CFLAGS += -DUI_FILES='"$(notdir $(UI_FILES))"'
 
-$(COMMON): $(call objects,common) $(COUNTERS)
+$(COMMON): $(call objects,common) $(COUNTERS) $(WATCHERS)
 	@mkdir -p $(@D)
 	$(call say,AR)rm -f $@ && $(AR) rcs $@ $(call objects,common)
 

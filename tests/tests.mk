@@ -91,8 +91,8 @@ $(BUILD)/tests/raftd/script_test: $(BUILD)/obj/tests/raftd/script_test.o \
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_common)
 
 # The tests of ipc need the guard that catalogd puts on its sockets.
-$(BUILD)/tests/common/ipc_test $(BUILD)/tests/common/ipc_large_test: \
-    $(BUILD)/obj/catalogd/guard.o
+$(BUILD)/tests/common/ipc_test $(BUILD)/tests/common/ipc_large_test \
+    $(BUILD)/tests/common/asan_test: $(BUILD)/obj/catalogd/guard.o
 
 # These unit tests start programs (tests/lib/start.h). The others need none.
 $(BUILD)/tests/catalogd/forward_test: | $(BUILD)/catalogd $(BUILD)/proconsul

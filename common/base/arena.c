@@ -1,4 +1,10 @@
-/* Arenas: blocks that double in size, freed together; see arena.h. */
+/*
+ * Arenas: blocks that double in size, freed together; see arena.h.
+ *
+ * With AddressSanitizer, only the bytes that were asked for may be touched, and
+ * a gap follows them. A reset keeps no block, because its next use would hide
+ * the pointers that are left from the last.
+ */
 #include <assert.h>
 #include <ctype.h>
 #include <stdarg.h>
@@ -9,6 +15,7 @@
 
 #include "arena.h"
 #include "arena_small.h"
+#include "asan.h"
 #include "xmalloc.h"
 
 #define ARENA_ALIGN	16
@@ -16,6 +23,7 @@
 #define ARENA_SPILL	(ARENA_BLOCK_MIN / 2) /* holds the rest of a long one */
 #define ARENA_SLACK	128		      /* for a few more short texts */
 #define ARENA_BLOCK_MAX (256 * 1024)
+#define ARENA_GAP	(ASAN_IS_ON ? ARENA_ALIGN : 0)
 
 struct arena_block {
 	struct arena_block *next;
@@ -35,6 +43,7 @@ arena_init_small(struct arena *a, size_t size)
 {
 	*a = (struct arena){ .blocks = xmalloc(sizeof(*a->blocks) + size) };
 	*a->blocks = (struct arena_block){ .size = size };
+	ASAN_FORBID(a->blocks->data, size);
 }
 
 void
@@ -54,8 +63,10 @@ arena_deinit(struct arena *a)
 void
 arena_wipe(struct arena *a)
 {
-	for (struct arena_block *b = a->blocks; b != NULL; b = b->next)
+	for (struct arena_block *b = a->blocks; b != NULL; b = b->next) {
+		ASAN_ALLOW(b->data, b->size);
 		explicit_bzero(b->data, b->size);
+	}
 	arena_deinit(a);
 }
 
@@ -64,8 +75,8 @@ arena_reset(struct arena *a)
 {
 	struct arena_block *block = a->blocks;
 
-	while (block != NULL &&
-	       (block->next != NULL || block->size > ARENA_BLOCK_MAX)) {
+	while (block != NULL && (ASAN_IS_ON || block->next != NULL ||
+				    block->size > ARENA_BLOCK_MAX)) {
 		struct arena_block *next = block->next;
 
 		xfree(block, block->size);
@@ -113,6 +124,7 @@ block_add(struct arena *a, size_t size)
 		room = size;
 	block = xmalloc(sizeof(*block) + room);
 	*block = (struct arena_block){ .next = a->blocks, .size = room };
+	ASAN_FORBID(block->data, room);
 	a->blocks = block;
 	return (block);
 }
@@ -121,16 +133,18 @@ void *
 arena_alloc(struct arena *a, size_t size)
 {
 	struct arena_block *block = a->blocks;
+	size_t padded;
 	void *memory;
 
 	assert(size < SIZE_MAX / 2);
-	size = (size + ARENA_ALIGN - 1) & ~(size_t)(ARENA_ALIGN - 1);
-	if (block == NULL || block->size - block->used < size)
-		block = block_add(a, size);
+	padded = (size + ARENA_ALIGN - 1) & ~(size_t)(ARENA_ALIGN - 1);
+	if (block == NULL || block->size - block->used < padded + ARENA_GAP)
+		block = block_add(a, padded + ARENA_GAP);
 	memory = block->data + block->used;
-	block->used += size;
-	a->size += size;
-	return (memset(memory, 0, size));
+	block->used += padded + ARENA_GAP;
+	a->size += padded;
+	ASAN_ALLOW(memory, size);
+	return (memset(memory, 0, ASAN_IS_ON ? size : padded));
 }
 
 void *

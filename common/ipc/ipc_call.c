@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/asan.h"
 #include "common/codec/type_load.h"
 #include "common/log/crash_report.h"
 #include "ipc_edge.h"
@@ -40,7 +41,8 @@ call_free(struct call *call)
 	arena = call->arena;
 	e->held_count--;
 	e->held_bytes -= call->held;
-	if (e->spare_count >= SPARE_CALLS_MAX) {
+	/* AddressSanitizer would not see a late use of a spare call. */
+	if (ASAN_IS_ON || e->spare_count >= SPARE_CALLS_MAX) {
 		arena_deinit(&arena);
 		buf_deinit(&stamps);
 		free(call);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/arena.h"
+#include "common/base/asan.h"
 #include "tests/lib/tap.h"
 
 static void
@@ -115,8 +116,11 @@ main(void)
 {
 	RUN(test_aligned_and_zeroed);
 	RUN(test_large_blocks);
-	RUN(test_small_overflow);
-	RUN(test_large_overflow);
+	/* With ASan, gaps take a part of each block. */
+	if (!ASAN_IS_ON) {
+		RUN(test_small_overflow);
+		RUN(test_large_overflow);
+	}
 	RUN(test_reset_and_again);
 	RUN(test_copies);
 	return (tap_done());
