@@ -13,6 +13,7 @@ import re
 import socket
 import socketserver
 import subprocess
+import sys
 import threading
 from http.server import ThreadingHTTPServer
 from pathlib import Path
@@ -76,6 +77,11 @@ class Backend:
             address_family = socket.AF_INET6 if ":" in host else socket.AF_INET
             request_queue_size = 128
             server_bind = socketserver.TCPServer.server_bind  # without a look-up of our name
+
+            def handle_error(self, *request):
+                """A proxy may reset a connection whose caller has gone."""
+                if not isinstance(sys.exception(), ConnectionError):
+                    super().handle_error(*request)
 
         self.port, self.status, self.last = port or next(PORTS), 200, None
         server = Server((host, self.port), Handler)

@@ -6,7 +6,6 @@ from itertools import takewhile
 
 from actions import do_chore
 from apps import Apps
-from machines import Installation
 from observer import Observer
 from steps import PLACES
 from writes import Writes
@@ -27,9 +26,9 @@ class Abort(Exception):
 
 
 class FaultRun:
-    def __init__(self, folder, seed, out):
+    def __init__(self, site, seed, out):
         self.seed, self.out, self.begun = seed, out, time.monotonic()
-        self.site, self.ledger = Installation(folder, LIVES_S[seed % 2]), Ledger(self.say)
+        self.site, self.ledger = site, Ledger(self.say)
 
     def say(self, text):
         self.out(f"{time.strftime('%T')} {time.monotonic() - self.begun:5.1f} s {text}")

@@ -40,6 +40,7 @@ def signal_daemon(world, rng, machine, number):
     name = rng.choice(DAEMONS)
     pid = wait_for(f"{name} runs on {machine.name}", lambda: machine.daemon(name))
     world.say(f"  {name} of {machine.name} gets {number.name}")
+    machine.killed[name] += number == signal.SIGKILL
     machine.send_signal(number, [pid])
     return pid
 

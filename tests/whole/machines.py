@@ -15,6 +15,7 @@ import secrets
 import shutil
 import subprocess
 import threading
+from collections import Counter
 from pathlib import Path
 
 from harness import disks, network
@@ -94,7 +95,10 @@ class Link(Http):
 
 
 class Machine(Agent):
-    """`is_cut_off` is true while no packet passes, and `is_hit` while a step has chosen it."""
+    """`is_cut_off` is true while no packet passes, and `is_hit` while a step has chosen it.
+
+    `settings` are further keys for install(). `killed` counts by name the daemons that a step
+    has killed."""
 
     def __init__(self, site, name, number, source):
         network.machine_make(number, network.addresses_of(number))
@@ -102,7 +106,8 @@ class Machine(Agent):
         super().__init__("ours", name, address, str(site.folder), (), prefix)
         self.site, self.number, self.is_server = site, number, name.startswith("s")
         self.source, self.own_secret = source, secrets.token_hex(32)
-        self.is_cut_off = self.is_hit = False
+        self.is_cut_off = self.is_hit = self.is_wanted = False
+        self.settings, self.killed = {}, Counter()
         self.copying = threading.Lock()
         self.etc = site.folder / f"{name}.etc"
         self.network = os.open(f"/proc/{network.MACHINES[number].pid}/ns/net", os.O_RDONLY)
@@ -135,7 +140,7 @@ class Machine(Agent):
                 "cert_ttl": f"{self.site.certificate_life}s",
                 "dns_token": self.token_of_init("dns"),
             }
-        (self.etc / "test.json").write_text(json.dumps(settings))
+        (self.etc / "test.json").write_text(json.dumps(settings | self.settings))
 
     def token_of_init(self, kind):
         text = (self.etc / "proconsul.machine.hcl").read_text()
@@ -151,6 +156,28 @@ class Machine(Agent):
     def start(self):
         with self.copying:
             super().start()
+            self.is_wanted = True
+
+    def stop(self):
+        self.is_wanted = False
+        return super().stop()
+
+    def kill(self):
+        """Stop all processes first, so that none logs the death of another."""
+        self.is_wanted = False
+        self.pause()
+        super().kill()
+
+    def unplanned_status(self):
+        """Returns the exit status of an agent that has ended by itself, or else None."""
+        process = self.process
+        status = process.poll() if process else None
+        return status if self.is_wanted and process is self.process else None
+
+    def parent(self):
+        """Returns the pid of the process that hands out the configuration, or None."""
+        process = self.process
+        return process and process.pid
 
     def copy_certificates(self):
         """An agent that starts amid the copy would refuse its half-written files, and exit."""
@@ -209,11 +236,15 @@ class Machine(Agent):
 class Installation:
     """The machines, and the operator's own. A new server takes the slot of the one it replaces."""
 
-    def __init__(self, folder, certificate_life):
+    def __init__(self, folder, certificate_life, classes=None):
+        """`classes` has, by name, the class of each machine that is no plain Machine."""
         self.folder, self.net = Path(folder), network.Routed(0)
         self.certificate_life = certificate_life  # in seconds, for enrolled agents
         self.network = os.open("/proc/self/ns/net", os.O_RDONLY)
-        self.machines = [Machine(self, name, n, SLOTS[name]) for n, name in enumerate(SLOTS, 1)]
+        self.machines = [
+            (classes or {}).get(name, Machine)(self, name, n, SLOTS[name])
+            for n, name in enumerate(SLOTS, 1)
+        ]
         self.former, self.turn = [], 0
         self.init("-consul-version=1.22", *map(self.flag_of, self.machines))
         self.secret = (self.folder / "cluster/admin/management.token").read_text().strip()

@@ -9,6 +9,7 @@ It checks four promises:
 4. `status` names the faulty machine while a promise is broken, and is content again within 70 s
    of the recovery.
 
+With --impatient it looks for faults of memory and threads instead (impatient_run.py).
 docs/developing.md describes it. The output is TAP, with one case for each seed.
 """
 
@@ -23,10 +24,13 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from itertools import islice
 
+import impatient_run
 from actions import ACTIONS
-from fault_run import FaultRun
+from fault_run import LIVES_S, FaultRun
 from faults import FAULTS
+from machines import Installation
 from steps import episodes
+from supervised import supervisor
 
 from harness import network
 from harness.envoys import NEWEST, program
@@ -43,27 +47,43 @@ def arguments(words):
     add("--episodes", type=int, help="stop after so many episodes")
     add("--long", type=float, default=0.5, help="the share of episodes that last over 30 s")
     add("--only", default="", help="use only these faults and actions, with commas between")
+    add("--impatient", action="store_true", help="add impatient callers, pauses and reloads")
+    add("--rate", type=float, default=10, help="how many of their calls begin in a second")
+    add("--rest", type=float, default=5, help="the seconds between two pauses")
     options = parser.parse_args(words)
-    names = set(options.only.split(",")) if options.only else {*FAULTS, *ACTIONS}
-    if not names <= {*FAULTS, *ACTIONS} or not names & {*FAULTS}:
-        parser.error(f"--only needs a fault, and knows {', '.join([*FAULTS, *ACTIONS])}")
+    if options.rate <= 0 or options.rest <= 0:
+        parser.error("--rate and --rest must be above 0")
+    faults, actions = FAULTS, ACTIONS
+    if options.impatient:
+        faults, actions, options.long = impatient_run.FAULTS, impatient_run.ACTIONS, 0
+    names = set(options.only.split(",")) if options.only else {*faults, *actions}
+    if not names <= {*faults, *actions} or not names & {*faults}:
+        parser.error(f"--only needs a fault, and knows {', '.join([*faults, *actions])}")
     options.tables = [
-        {name: row for name, row in table.items() if name in names} for table in (FAULTS, ACTIONS)
+        {name: row for name, row in table.items() if name in names} for table in (faults, actions)
     ]
     return options
 
 
 def flags_of(options, seed):
     flags = [f"--seed={seed}", f"--seconds={options.seconds:g}", f"--long={options.long:g}"]
+    if options.impatient:
+        flags += ["--impatient", f"--rate={options.rate:g}", f"--rest={options.rest:g}"]
     optional = {"only": options.only, "episodes": options.episodes}
     return flags + [f"--{name}={value}" for name, value in optional.items() if value]
 
 
-def run_here(tap, options):
-    """Run one seed in the namespaces of this process. After a failure its folder is kept."""
-    folder = tempfile.mkdtemp(prefix=f"proconsul-whole-{options.seed}-")
+def world_of(tap, options):
+    seed, folder = options.seed, tempfile.mkdtemp(prefix=f"proconsul-whole-{options.seed}-")
     os.chmod(folder, 0o755)
-    world, violations = FaultRun(folder, options.seed, tap.note), ["the test itself has failed"]
+    if options.impatient:
+        return impatient_run.ImpatientRun(folder, seed, tap.note, options.rate, options.rest)
+    return FaultRun(Installation(folder, LIVES_S[seed % 2]), seed, tap.note)
+
+
+def run_here(tap, options, world):
+    """Run one seed in the namespaces of this process. After a failure its folder is kept."""
+    folder, violations = world.site.folder, ["the test itself has failed"]
     try:
         plan = episodes(options.seed, *options.tables, options.long)
         violations = world.run(islice(plan, options.episodes), options.seconds)
@@ -98,9 +118,14 @@ def main(words):
             tap.skip("the whole keeps its promises", why)
             return
         program(NEWEST)
+        if options.impatient:
+            supervisor()
         if len(seeds) == 1:
             network.private()
-            tap.test(f"seed {options.seed} keeps the promises", run_here, tap, options)
+            world = world_of(tap, options)
+            tap.test(f"seed {options.seed} keeps the promises", run_here, tap, options, world)
+            if options.impatient:
+                tap.note(world.summary())
             return
         with ThreadPoolExecutor(options.side_by_side) as pool:
             results = pool.map(lambda seed: run_apart(options, seed), seeds)

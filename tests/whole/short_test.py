@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
-"""Runs two episodes of the test of the whole (run.py).
+"""Runs one episode of the test of the whole (run.py), among impatient callers.
 
-This seed has short-lived certificates. It has a short episode of three steps, in which a machine
-enrolls, and then a server whose disk hangs for 45 s. A new row in the tables changes that, so
-look at the timeline then, and keep the enrollment and one long episode.
+The leader is killed while a machine enrolls. CI runs this with the sanitizers.
 """
 
 import sys
 
 from run import main
 
-main(["--seed=77832", "--episodes=2", *sys.argv[1:]])
+FLAGS = "--impatient --seed=2 --episodes=1 --only=kill_leader,enroll --rate=40 --rest=1"
+main([*FLAGS.split(), *sys.argv[1:]])

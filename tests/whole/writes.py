@@ -47,6 +47,11 @@ class Writes:
         for worker in self.workers:
             worker.join(30)
 
+    def answered_count(self):
+        """Returns how many writes of shared keys have got an answer."""
+        ops = [op for worker in self.workers for op in list(worker.ops)]
+        return sum(op.returned is not None and op.kind != "get" for op in ops)
+
     def is_taken_back(self, begun, ended):
         return any(begun < last and first < ended for first, last in self.restores)
 
