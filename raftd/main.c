@@ -17,6 +17,7 @@
 #include "common/hash/hash.h"
 #include "common/log/log.h"
 #include "common/model/raft_file.h"
+#include "export.h"
 #include "peers_file.h"
 #include "raftd.h"
 #include "raftd/store/sqlite_library.h"
@@ -413,5 +414,7 @@ main(int argc, char **argv)
 {
 	if (argc == 3 && strcmp(argv[1], "-check") == 0)
 		return (check_main(argv[2]));
+	if (argc == 4 && strcmp(argv[1], "-export") == 0)
+		export_main(argv[2], argv[3]);
 	return (daemon_main(&spec, argc, argv));
 }

@@ -35,8 +35,8 @@ raft_receipt_put(struct buf *out, const struct raft_receipt *receipt)
 	buf_put_be64(out, hash_bytes(0, slice_tail(buf_slice(out), start)));
 }
 
-static bool
-receipt_parse(struct slice bytes, struct raft_receipt *out)
+bool
+raft_receipt_parse(struct slice bytes, struct raft_receipt *out)
 {
 	struct reader rd = reader(bytes);
 	struct slice magic = read_bytes(&rd, MAGIC.size), vote, summed;
@@ -73,7 +73,8 @@ raft_receipt_read(const char *folder, struct raft_receipt *out)
 		return (false);
 	size = file_read_patiently(fd, bytes, sizeof(bytes), 0);
 	close(fd);
-	return (size > 0 && receipt_parse(slice(bytes, (size_t)size), out));
+	return (
+	    size > 0 && raft_receipt_parse(slice(bytes, (size_t)size), out));
 }
 
 bool

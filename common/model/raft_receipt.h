@@ -37,6 +37,8 @@ void raft_receipt_put(struct buf *, const struct raft_receipt *);
 /* Read the receipt in the folder of a log. Returns false if it is missing,
  * damaged, or of another format. */
 bool raft_receipt_read(const char *folder, struct raft_receipt *);
+/* The same for the content of the file. */
+bool raft_receipt_parse(struct slice, struct raft_receipt *);
 /* Compare term, vote and the rest that only a new generation changes. */
 bool raft_receipt_has_same_state(
     const struct raft_receipt *, const struct raft_receipt *);

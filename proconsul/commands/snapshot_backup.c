@@ -415,8 +415,7 @@ snapshot_backup_work(struct run *run, const void *options)
 	/* Each round has its own memory, and reads the token's file anew. */
 	for (;;) {
 		struct run round = { .spec = run->spec };
-		bool is_unloadable =
-		    false; /* which trying again does not cure */
+		bool is_unloadable = false;
 		int status =
 		    backup_make(&round, o, run->argv[0], &is_unloadable);
 
@@ -424,6 +423,7 @@ snapshot_backup_work(struct run *run, const void *options)
 		if (o->interval.ns == 0)
 			return (status);
 		fflush(stdout);
+		/* Trying again does not cure a bad record. */
 		pause_for(status != 0 && !is_unloadable &&
 				  o->interval.ns > RETRY_PAUSE.ns
 			      ? RETRY_PAUSE

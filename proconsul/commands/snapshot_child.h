@@ -4,7 +4,7 @@
  * the data, after they have confined themselves.
  *
  * Errors  after any failure, snapshot_child_end() gives the reason
- * Time    nothing waits beyond the deadline
+ * Time    after the deadline, starting, sending and receiving fail
  */
 #ifndef PROCONSUL_SNAPSHOT_CHILD_H
 #define PROCONSUL_SNAPSHOT_CHILD_H

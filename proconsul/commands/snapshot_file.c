@@ -19,6 +19,7 @@
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"
 #include "snapshot_consul.h"
+#include "snapshot_offline.h"
 
 #define READ_BYTES (64 * 1024)
 
@@ -175,6 +176,24 @@ convert(struct run *run, const struct snapshot_source *source,
 	return (status);
 }
 
+static int
+data_dir_read(struct run *run, const struct snapshot_source *source,
+    struct saving *saving, uint64_t *index)
+{
+	struct snapshot_offline job = { source->data_dir, source->index,
+		on_data, saving };
+	int status;
+
+	/* A file that could not be made is reported without the long wait. */
+	if (saving->file != NULL && !snapshot_offline_write(&job, &run->why))
+		status = run_fail(run, "Error reading the data directory");
+	else if ((status = save_sync(run, saving)) == 0)
+		fputs(buf_text(&job.left_out), stderr);
+	*index = source->index;
+	buf_deinit(&job.left_out);
+	return (status);
+}
+
 /* Fill the file from the source. `path` says where another may be made. */
 static int
 fetch(struct run *run, const struct snapshot_source *source, const char *path,
@@ -183,6 +202,8 @@ fetch(struct run *run, const struct snapshot_source *source, const char *path,
 	struct saving whole = { 0 };
 	int status;
 
+	if (source->data_dir != NULL)
+		return (data_dir_read(run, source, saving, index));
 	if (!source->is_for_consul)
 		return (download(run, source->is_stale, saving, index));
 	if (source->path != NULL) {

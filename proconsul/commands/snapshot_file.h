@@ -14,6 +14,8 @@ struct snapshot_source {
 	bool is_for_consul; /* see snapshot_consul.h */
 	const char *path;   /* convert this file, in place of asking an agent */
 	bool omits_addresses; /* from the snapshot for Consul */
+	const char *data_dir; /* read this one, in place of asking an agent */
+	uint64_t index;	      /* the last entry to take from it */
 };
 
 /* Read a whole archive and check its sums. The reader lends the texts of *meta;
@@ -30,7 +32,7 @@ FILE *snapshot_open(struct run *, const char *path);
  * after printing why. */
 int snapshot_save(
     struct run *, bool is_stale, const char *path, uint64_t *index);
-/* The same from any source. What a conversion has left out goes to stderr. */
+/* The same from any source. A list of what was left out goes to stderr. */
 int snapshot_save_from(struct run *, const struct snapshot_source *,
     const char *path, uint64_t *index);
 /* The same, but write the verified snapshot to an open pipe or device. Until

@@ -8,6 +8,7 @@
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"
 #include "snapshot_file.h"
+#include "snapshot_offline.h"
 
 /* clang-format off */
 #define SNAPSHOT_SAVE_OPTIONS(F)                                               \
@@ -15,11 +16,16 @@
 	    "Facts about the agent to put before the extension of the file, "  \
 	    "with commas between them: version, dc, node, and status "         \
 	    "(leader or follower).")                                           \
+	F(TEXT, data_dir, "data-dir", "path", NULL,                            \
+	    "With -index, read the data directory of a server that is "        \
+	    "stopped, and ask no agent. Nothing in it changes.")               \
 	F(BOOL, is_for_consul, "for-consul", "", false,                        \
 	    "Leave out the records that only proconsul has, such as enrolled " \
 	    "machines, so that Consul can restore the snapshot.")              \
 	F(TEXT, from, "from", "path", NULL,                                    \
 	    "With -for-consul, convert this snapshot file, and ask no agent.") \
+	F(UINT, index, "index", "uint", 0,                                     \
+	    "With -data-dir, the last entry of the Raft log to apply.")        \
 	F(BOOL, omits_addresses, "no-virtual-addresses", "", false,            \
 	    "With -for-consul, leave out the virtual addresses even if "       \
 	    "proxies are transparent. Use this for Consul before 1.14.")
@@ -156,12 +162,28 @@ check_advise(struct run *run, const char *path)
 	    path_is_special(path) ? "FILE" : run_word(run, path));
 }
 
+/* Returns 0, or 1 after printing what is wrong. */
+static int
+data_dir_check(const struct snapshot_save_options *o, const char *path)
+{
+	if (o->data_dir == NULL || *o->data_dir == '\0' || o->index == 0)
+		return (say_error("-data-dir and -index need each other, and "
+				  "the first index is 1"));
+	if (o->is_for_consul || o->client.is_stale || o->facts != NULL)
+		return (say_error("-data-dir excludes -for-consul, -stale and "
+				  "-append-filename"));
+	if (snapshot_offline_is_inside(o->data_dir, path))
+		return (say_error("FILE must be outside the data directory"));
+	return (0);
+}
+
 static int
 snapshot_save_work(struct run *run, const void *options)
 {
 	const struct snapshot_save_options *o = options;
 	const struct snapshot_source source = { o->client.is_stale,
-		o->is_for_consul, o->from, o->omits_addresses };
+		o->is_for_consul, o->from, o->omits_addresses, o->data_dir,
+		o->index };
 	FILE *report = stdout;
 	const char *path;
 	uint64_t index = 0;
@@ -176,7 +198,11 @@ snapshot_save_work(struct run *run, const void *options)
 		    "-from needs -for-consul, and excludes -append-filename"));
 	if (o->omits_addresses && !o->is_for_consul)
 		return (say_error("-no-virtual-addresses needs -for-consul"));
-	if (o->from == NULL && !run_connect(run, &o->client))
+	if ((o->data_dir != NULL || o->given.index) &&
+	    data_dir_check(o, run->argv[0]) != 0)
+		return (1);
+	if (o->from == NULL && o->data_dir == NULL &&
+	    !run_connect(run, &o->client))
 		return (1);
 	path = run->argv[0];
 	if (o->facts != NULL && o->facts[0] != '\0' &&

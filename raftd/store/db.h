@@ -166,6 +166,12 @@ void db_holes_step(struct db *);
 MUST_CHECK enum err db_put_snapshot(
     struct db *, const struct snapshot *, enum snapshot_origin);
 
+/* Open the raft.db of `folder` for reading only, through descriptors that are
+ * lent. The caller loads SQLite and locks the file. `wal_fd` may be -1. A
+ * process can have one such database. */
+MUST_CHECK enum err db_open_given(
+    struct db *, const char *folder, int db_fd, int wal_fd);
+
 /* --- For salvage.c. --- */
 
 /* Make an empty database of this name, in place of any other. */

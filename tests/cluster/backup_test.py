@@ -169,6 +169,15 @@ class Test:
             same(len(names(self.top / "faults")), 2)
         same(indexes(self.top / "faults"), [1, 2])
 
+    def unloadable(self):
+        empty_key, unknown = newer_snapshot.record(2, Key=""), newer_snapshot.record(77)
+        for index, records in enumerate(([unknown], [*newer_snapshot.records(), empty_key]), 1):
+            said = cli(*self.mock_words("loads", index, newer_snapshot.archive(records))).stdout
+            contains(said, "The records were not loaded")
+        words = self.mock_words("loads", 3, newer_snapshot.archive([empty_key]))
+        contains(cli(*words, status=1).stderr, "record KVS: a key is empty. It is kept as")
+        same(indexes(self.top / "loads"), [1, 2])
+
     def killed(self):
         folder, gate = self.top / "faults", threading.Event()
         words = self.mock_words("faults", 3)
@@ -304,6 +313,7 @@ def main():
             tap.test("only our own files are pruned, by index and not by time", t.by_index)
             tap.test("backups of emptied servers do not push out the earlier ones", t.emptied)
             tap.test("a damaged snapshot is not kept, and prunes nothing", t.damaged)
+            tap.test("a bad record fails a backup, unless it is of a later program", t.unloadable)
             tap.test("a second run is refused, and kill -9 loses nothing", t.killed)
             tap.test("a full disk loses nothing", t.full_disk)
             tap.test("the program for supervisord goes on after a failure", t.supervisord)

@@ -24,12 +24,14 @@ from harness.waits import wait_for
 
 NAMES = "s1", "s2", "s3", "app1", "app2", "s4"  # at 10.0.0.1 and up
 BLOCK = re.compile(r"(?s)```sh\n(.*?)```(?:\s+```text\n(.*?)```)?")
-# The loss of all servers needs systemd, so these files run its sections of recovery.md.
+# These files run the sections of recovery.md that need systemd or a planted crash.
 ELSEWHERE = {
     "The servers": "tests/harness/cluster_guide.py",
     "The clients": "tests/harness/cluster_guide.py",
     "Checking the result": "tests/harness/cluster_guide.py",
     "Other datacenters": "tests/release/life_test.py",
+    "Save the state before the entry": "tests/cluster/past_entry_test.py",
+    "Start again from that backup": "tests/cluster/past_entry_test.py",
 }
 BOOT = """
 mount --bind "$1/sbin" /usr/sbin
