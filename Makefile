@@ -108,7 +108,8 @@ LDFLAGS	 := -no-pie -fsanitize=address,undefined $(WATCHERS) $(WRAPS) -Wl,--as-n
 endif
 
 # The name of the source folder is kept out, so every folder builds equal
-# programs.
+# programs. gcc takes that name from PWD, which may lead through a link.
+export PWD := $(CURDIR)
 ALL_CFLAGS = -std=gnu11 -D_GNU_SOURCE -DPROCONSUL_VERSION='"$(VERSION)"' \
 	     -fno-math-errno -ffile-prefix-map=$(CURDIR)=. \
 	     $(WARNINGS) $(HARDEN) $(CFLAGS) \

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs `make release` for this machine's processor, and builds its tarball a second time.
 
-The second build has another folder, umask, time zone and locale, and no git. Neither uses
-ccache. Both heed CFLAGS, so CFLAGS=-O0 makes the test quicker.
+The second build has another umask, time zone and locale, another folder behind a link, and no
+git. Neither uses ccache. Both heed CFLAGS, so CFLAGS=-O0 makes the test quicker.
 """
 
 import filecmp
@@ -113,7 +113,7 @@ def same_zip(builds):
     unpack = f"umask 077; tar -xf {builds.release}/{NAME}.tar.gz --no-same-permissions --touch"
     passes(builds.second.parent, unpack)
     same(builds.again("printf 't\\nz\\n' | sort"), "z\nt")
-    builds.again(f"make dist ARCHES={ARCH}")
+    builds.again(f"ln -s {NAME} ../link; cd ../link; make dist ARCHES={ARCH}")
     assert filecmp.cmp(builds.release / ZIP, builds.second / "build/dist" / ZIP, False), "differs"
     assert not (builds.folder / "git-ran").exists(), "the build has run git"
     same(builds.again(f"build/dist/{ARCH}/consul version | tail -n 1"), f"proconsul {VERSION}")
