@@ -211,6 +211,7 @@
 	X(clone,             "--------+-", THREAD)                             \
 	X(rt_sigaction,      "--------+-", SETXID)                             \
 	X(rt_sigprocmask,    "---------+", ANY)                                \
+	X(restart_syscall,   "---------+", ANY)                                \
 	X(set_robust_list,   "---------+", ANY)
 #else
 #define PRIVSEP_IS_SANITIZED 0

@@ -41,6 +41,7 @@ LIMIT_S = 300  # for the watchdog and for each wait, which only a hang may reach
 LIVES_S = 120, 30 * 86400
 PAUSE_S = 0.05, 3
 STALLED_CALLS = 8
+CALLS_PER_WRITE = 15  # impatient calls for each operation of a writer whose history is checked
 COUNTED = "calls", "given up", "pauses", "reloads", "restarts", "deaths", "reports"
 # A failed assertion gets a stack too. The quarantine is small, since there are 50 processes.
 OPTIONS = {
@@ -54,7 +55,9 @@ SERVER_SETTINGS = {
     "retry_join_wan": ["provider=srv service=wan domain=service.consul resolver=127.0.0.1:8600"],
     "retry_interval_wan": "10s",
 }
-SCRIPT = {"id": "script", "name": "script", "args": ["/bin/echo", "has run"], "interval": "10s"}
+# The script has a service of its own, because it often fails under ThreadSanitizer. That turns
+# vfork() into fork(), so healthd-keeper may read the message that is meant for its child.
+SCRIPT = {"args": ["/bin/echo", "has run"], "interval": "10s"}
 
 
 def rotate_ca(world: FaultRun, _rng: random.Random) -> None:
@@ -101,8 +104,9 @@ class ImpatientRun(FaultRun):
         os.environ.update(OPTIONS)
         for server in site.servers:
             server.settings = SERVER_SETTINGS
+        scripted = {"name": "script", "token": site.secret, "check": SCRIPT}
         for client in site.clients:
-            client.settings = {"enable_local_script_checks": True, "checks": [SCRIPT]}
+            client.settings = {"enable_local_script_checks": True, "services": [scripted]}
         self.watch.repeat(1, self.look)
         site.start()
         wan = {"Service": "wan", "Port": 8302}
@@ -112,7 +116,7 @@ class ImpatientRun(FaultRun):
         self.apps = Apps(site)
         self.apps.start()
         self.observer = Observer(site, self.apps, self.ledger)
-        self.writes = Writes(site, self.apps.expiring, self.seed)
+        self.writes = Writes(site, self.apps.expiring, self.seed, CALLS_PER_WRITE / self.rate)
         self.writes.start()
         self.watch.repeat(15, self.apps.expiring.renew)
         self.load.repeat(1 / self.rate, self.callers.begin)
@@ -228,7 +232,7 @@ class ImpatientRun(FaultRun):
         return proofs | {
             "Envoy": lambda: self.apps.call() == 200,
             "the finder": lambda: any("provider=srv count=1" in s.logged() for s in site.servers),
-            "the writers": lambda: self.writes.answered_count() > 20,
+            "the writers": lambda: self.writes.answered_count() > 10,
         }
 
     def check(self) -> None:

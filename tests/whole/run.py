@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """One test of the whole: a secured cluster with everything on, under a seed's faults and actions.
 
 It checks four promises:
@@ -49,7 +49,7 @@ def arguments(words):
     add("--only", default="", help="use only these faults and actions, with commas between")
     add("--impatient", action="store_true", help="add impatient callers, pauses and reloads")
     add("--rate", type=float, default=10, help="how many of their calls begin in a second")
-    add("--rest", type=float, default=5, help="the seconds between two pauses")
+    add("--rest", type=float, default=6, help="the seconds between two pauses")
     options = parser.parse_args(words)
     if options.rate <= 0 or options.rest <= 0:
         parser.error("--rate and --rest must be above 0")

@@ -15,8 +15,8 @@ PAUSE_S = 0.4
 class TimedWorker(Worker):
     """Also records when each key of its own was written, since a restore may take it back."""
 
-    def __init__(self, number, links, seed):
-        super().__init__(number, [], seed, ("default", "consistent"), 0, PAUSE_S)
+    def __init__(self, number, links, seed, pause):
+        super().__init__(number, [], seed, ("default", "consistent"), 0, pause)
         self.links, self.times = links, {}
 
     def write_alone(self):
@@ -28,14 +28,14 @@ class TimedWorker(Worker):
 class Writes:
     """`restores` has the times from the start of each backup to the end of its restore."""
 
-    def __init__(self, site, tokens, seed):
+    def __init__(self, site, tokens, seed, pause=PAUSE_S):
         self.site, self.restores = site, []
 
         def link(slot):
             return Link(lambda: site.machines[slot], lambda: tokens.secret, 3)
 
         slots = range(len(site.machines))
-        self.workers = [TimedWorker(n, [*map(link, slots)], seed) for n in range(WORKERS)]
+        self.workers = [TimedWorker(n, [*map(link, slots)], seed, pause) for n in range(WORKERS)]
 
     def start(self):
         for worker in self.workers:
