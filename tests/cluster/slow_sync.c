@@ -5,6 +5,9 @@
  * daemon gives up its right to open files.
  */
 #include <sys/mman.h>
+#include <sys/syscall.h>
+
+#include <linux/futex.h>
 
 #include <dlfcn.h>
 #include <errno.h>
@@ -12,6 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <time.h>
 #include <unistd.h>
 
 #define STEP_MS 50
@@ -36,6 +40,16 @@ delay_map(void)
 		delay = page;
 }
 
+/* Sleep on a futex, since not every daemon may call nanosleep(). */
+static void
+step_sleep(void)
+{
+	const struct timespec step = { .tv_nsec = STEP_MS * 1000000L };
+	uint32_t word = 0;
+
+	(void)syscall(SYS_futex, &word, FUTEX_WAIT_PRIVATE, 0, &step, NULL, 0);
+}
+
 /* Returns false if the sync is to fail. A shorter delay ends the wait. */
 static bool
 delay_wait(void)
@@ -44,7 +58,7 @@ delay_wait(void)
 
 	for (int64_t ms = 0; delay != NULL && ms < (wanted = *delay);
 	     ms += STEP_MS)
-		usleep(STEP_MS * 1000);
+		step_sleep();
 	if (wanted < 0)
 		errno = (int)-wanted;
 	return (wanted >= 0);
