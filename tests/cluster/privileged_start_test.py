@@ -24,7 +24,8 @@ TOKEN = "6c1f0b52-7e0d-4f0c-9d53-0a4f1c7b2e11"
 SECRET = b"only root may read this\n"
 NOBODY = 65534
 HEADER_BYTES = 100  # of raft.db
-CARRIED_BYTES = 40  # of a metrics page's record of crashes
+# The fields of a metrics page that are carried over: restarts, crashes, and the last report.
+CARRIED_BYTES = 8, 72, 2048
 
 
 def used_server(f):
@@ -79,7 +80,7 @@ def is_allowed(call):
             call.program == "catalogd" and "/genpage/" in path
         )
     if call.name == "sendfile":
-        return path.endswith(f"/metrics/{call.program}.new") and int(call.result) <= CARRIED_BYTES
+        return path.endswith(f"/metrics/{call.program}.new") and int(call.result) in CARRIED_BYTES
     is_header = call.name == "pread64" and int(call.result) <= HEADER_BYTES
     return call.program == "launcher" and path.endswith("/raft.db") and is_header
 
