@@ -289,7 +289,7 @@ put_place(struct line *line, uintptr_t address)
 		return;
 	}
 	name = basename(place.file);
-	for (size_t i = 0; name[i] != '\0' && i < FILE_NAME_MAX; i++)
+	for (size_t i = 0; i < FILE_NAME_MAX && name[i] != '\0'; i++)
 		put_char(line, name[i]);
 	put(line, name[0] != '\0' ? "+0x" : "0x");
 	put_number(line, place.offset, 16, 1);
@@ -564,12 +564,13 @@ crash_report_rename(const char *name)
 void
 crash_report_thread(void)
 {
+	const int flags = MAP_PRIVATE | MAP_ANONYMOUS;
 	void *memory;
 
 	if (!CATCHES_FAULTS)
 		return;
-	memory = mmap(NULL, STACK_BYTES, PROT_READ | PROT_WRITE,
-	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	/* cppcheck-suppress invalidFunctionArg ; -1 is right without a file */
+	memory = mmap(NULL, STACK_BYTES, PROT_READ | PROT_WRITE, flags, -1, 0);
 	if (memory != MAP_FAILED)
 		stack_set(memory);
 }
