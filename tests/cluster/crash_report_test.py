@@ -48,7 +48,8 @@ def crash(agent, name):
     contains(subprocess.check_output(["readelf", "-n", file], text=True), f"Build ID: {build_id}")
     offsets = [word for word in stack.split() if word.startswith("0x")]
     places = subprocess.check_output(["addr2line", "-fie", file, *offsets], text=True)
-    assert "main" in places.split(), f"{name}: {places}"
+    # A main() that ends by calling daemon_main() leaves no frame in an optimized build.
+    assert {"main", "daemon_main"} & set(places.split()), f"{name}: {places}"
     return stack
 
 
