@@ -168,3 +168,129 @@ error_retry_after(struct slice text)
 		return (SLICE(""));
 	return (slice_tail(text, at));
 }
+
+bool
+error_is_verdict(struct slice error)
+{
+	enum error_kind kind = error_kind(error);
+
+	return (error_is_denial(error) || kind == ERROR_OTHER ||
+		kind == ERROR_NO_SERVICE || kind == ERROR_NO_CHECK);
+}
+
+bool
+error_may_have_applied(struct slice error)
+{
+	return (error_may_arrive(error) || error_kind(error) == ERROR_OTHER);
+}
+
+bool
+error_may_arrive(struct slice error)
+{
+	static const char *const network_ends[] = { "i/o timeout",
+		"i/o deadline reached", "connection timed out",
+		"connection reset", "connection reset by peer", "broken pipe",
+		"no route to host" };
+	enum error_kind kind = error_kind(error);
+	struct slice cause = error_cause(error);
+
+	if (kind != ERROR_OTHER)
+		return (kind == ERROR_BROKEN || kind == ERROR_SILENT);
+	for (size_t i = 0; i < COUNT_OF(network_ends); i++)
+		if (slice_ends_with(cause, slice_of_text(network_ends[i])))
+			return (true);
+	return (slice_is(cause, err_text(ERR_TIMEOUT)) ||
+		slice_is(cause, err_text(ERR_PEER_GONE)));
+}
+
+bool
+error_allows_retry(struct slice error, bool is_repeatable)
+{
+	enum error_kind kind = error_kind(error);
+
+	return (kind == ERROR_NOT_SENT || kind == ERROR_TURNED_AWAY ||
+		kind == ERROR_NO_LEADER ||
+		(kind == ERROR_BROKEN && is_repeatable));
+}
+
+bool
+error_is_interruption(struct slice error)
+{
+	return (
+	    error_kind(error) == ERROR_BROKEN ||
+	    error_kind(error) == ERROR_SILENT ||
+	    slice_starts_with(error_cause(error), SLICE("leadership lost")));
+}
+
+bool
+error_is_own_dial(struct slice error)
+{
+	return (slice_starts_with(error, SLICE("rpc error getting client: ")));
+}
+
+bool
+error_is_beyond(struct slice error)
+{
+	struct slice cause = error_cause(error);
+	size_t own = error_is_own_dial(cause) ? 0 : SLICE(FORWARDED).size;
+
+	return (error.size - cause.size > own);
+}
+
+int
+error_http_status(enum error_kind kind)
+{
+	switch (kind) {
+	case ERROR_DENIED:
+		return (403);
+	case ERROR_NO_TOKEN:
+		return (403);
+	case ERROR_RATE_EXCEEDED:
+		return (429);
+	case ERROR_QUOTA_EXCEEDED:
+		return (507);
+	case ERROR_HISTORY_OFF:
+		return (501);
+	case ERROR_HISTORY_GONE:
+		return (410);
+	case ERROR_HISTORY_AHEAD:
+		return (400);
+	case ERROR_HISTORY_KEPT:
+		return (502);
+	case ERROR_BAD_SAFEGUARD:
+		return (400);
+	case ERROR_BAD_ENROLLMENT:
+		return (400);
+	case ERROR_NOT_ENROLLING:
+		return (409);
+	default:
+		return (500);
+	}
+}
+
+enum grpc_status
+error_login_status(struct slice text)
+{
+	text = error_cause(text);
+	switch (error_kind(text)) {
+	case ERROR_DENIED:
+		return (GRPC_PERMISSION_DENIED);
+	case ERROR_RATE_EXCEEDED:
+	case ERROR_QUOTA_EXCEEDED:
+		return (GRPC_RESOURCE_EXHAUSTED);
+	case ERROR_ACLS_DISABLED:
+	case ERROR_ACLS_LEGACY:
+		return (GRPC_FAILED_PRECONDITION);
+	case ERROR_NO_DATACENTER:
+		return (GRPC_UNAVAILABLE);
+	default:
+		break;
+	}
+	if (slice_starts_with(text, SLICE("256 logins are under way")))
+		return (GRPC_RESOURCE_EXHAUSTED);
+	if (error_is_outage(text))
+		return (GRPC_UNAVAILABLE);
+	if (slice_starts_with(text, SLICE("Token replication is required")))
+		return (GRPC_FAILED_PRECONDITION);
+	return (GRPC_UNAUTHENTICATED);
+}

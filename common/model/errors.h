@@ -14,6 +14,7 @@
 #define COMMON_ERRORS_H
 
 #include "common/base/bytes.h"
+#include "grpc_status.h"
 
 #define QUOTA_EXCEEDED "State quota exceeded"
 
@@ -89,8 +90,31 @@ bool error_is_leaderless(struct slice);
 /* Returns whether a request has failed because of the cluster or its network,
  * and not for what it asks. A limit that refuses it does not count. */
 bool error_is_outage(struct slice);
+/* Returns whether the error may be a verdict on the object or the token of a
+ * request. */
+bool error_is_verdict(struct slice);
+/* Returns whether the call may have changed the state. */
+bool error_may_have_applied(struct slice);
+/* Returns whether the call may still be on its way. */
+bool error_may_arrive(struct slice);
+/* Returns whether a forwarding agent may send the call again. `is_repeatable`
+ * says that the call does no harm if it is handled twice. */
+bool error_allows_retry(struct slice, bool is_repeatable);
+/* Returns whether a server or the leader was lost during the call, so that the
+ * sender of a repeatable call may ask the next. */
+bool error_is_interruption(struct slice);
+/* Returns whether this agent itself could not connect to the server. */
+bool error_is_own_dial(struct slice);
+/* Returns whether the error arose behind the server that this agent has
+ * called. */
+bool error_is_beyond(struct slice);
 /* Returns the digits for Retry-After if a stored limit has refused the call, or
  * else an empty text. */
 struct slice error_retry_after(struct slice);
+
+/* Returns the HTTP status of the kind, unless a method has its own. */
+int error_http_status(enum error_kind);
+/* Returns the status of gRPC for a login that has failed. */
+enum grpc_status error_login_status(struct slice);
 
 #endif

@@ -10,23 +10,11 @@
 #ifndef HTTPD_XDS_GRPC_H
 #define HTTPD_XDS_GRPC_H
 
+#include "common/model/grpc_status.h"
 #include "httpd/conn/http2.h"
 #include "httpd/httpd.h"
 
 #define CONSUL_SERVICES "/hashicorp.consul."
-
-enum grpc_status {
-	GRPC_OK = 0,
-	GRPC_INVALID_ARGUMENT = 3,
-	GRPC_NOT_FOUND = 5,
-	GRPC_PERMISSION_DENIED = 7,
-	GRPC_RESOURCE_EXHAUSTED = 8,
-	GRPC_FAILED_PRECONDITION = 9,
-	GRPC_UNIMPLEMENTED = 12,
-	GRPC_INTERNAL = 13,
-	GRPC_UNAVAILABLE = 14,
-	GRPC_UNAUTHENTICATED = 16,
-};
 
 struct conn;
 struct grpc_call;

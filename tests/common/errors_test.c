@@ -1,9 +1,15 @@
-/* The kinds of errors are found at the beginning of their texts. */
+/*
+ * The kinds of errors are found at the beginning of their texts, and each text
+ * has the properties that tests/vectors/errors.txt records.
+ *
+ * With -w, this prints that file with the present properties instead.
+ */
 #include "common/model/blame.h"
 #include "common/model/errors.h"
 #include "tests/lib/tap.h"
 
 #define FORWARDED "rpc error making call: "
+#define RECORD	  "tests/vectors/errors.txt"
 
 /* clang-format off */
 static const struct {
@@ -124,9 +130,119 @@ test_only_the_callers_errors_are_excused(void)
 		CHECK(blame_is_callers(slice_of_text(callers[i])));
 }
 
-int
-main(void)
+/* --- The record. --- */
+
+static void
+word_put(struct buf *out, bool is_true, const char *word)
 {
+	if (is_true)
+		buf_printf(out, " %s", word);
+}
+
+/* Append the properties that neither forwarding nor the end of a text changes.
+ */
+static void
+properties_put(struct buf *out, struct slice error)
+{
+	buf_printf(out, "%d %d", error_http_status(error_kind(error)),
+	    (int)error_login_status(error));
+	word_put(out, error_is_outage(error), "outage");
+	word_put(out, blame_is_callers(error), "callers");
+	word_put(out, error_is_verdict(error), "verdict");
+	word_put(out, error_may_have_applied(error), "applied");
+	word_put(out, error_is_interruption(error), "interruption");
+	word_put(out, error_allows_retry(error, true), "retry-read");
+	word_put(out, error_allows_retry(error, false), "retry-write");
+}
+
+static bool
+are_alike(struct slice one, struct slice other)
+{
+	struct buf a = { 0 }, b = { 0 };
+	bool is_equal;
+
+	properties_put(&a, one);
+	properties_put(&b, other);
+	is_equal = slice_equal(buf_slice(&a), buf_slice(&b));
+	buf_deinit(&a);
+	buf_deinit(&b);
+	return (is_equal);
+}
+
+/* Append the line of the record for an error. */
+static void
+line_put(struct buf *out, struct slice error)
+{
+	static const char *const hops[] = { "", FORWARDED,
+		FORWARDED FORWARDED };
+	struct buf whole = { 0 };
+
+	buf_printf(out, "%.*s\t", SLICE_ARGS(error));
+	for (size_t i = 0; i < COUNT_OF(hops); i++) {
+		buf_printf(&whole, "%s%.*s", hops[i], SLICE_ARGS(error));
+		CHECK(are_alike(buf_slice(&whole), error));
+		CHECK_EQ(error_may_arrive(buf_slice(&whole)),
+		    error_may_arrive(error));
+		buf_put_text(out, error_is_own_dial(buf_slice(&whole)) ? "d"
+				  : error_is_beyond(buf_slice(&whole)) ? "b"
+								       : "-");
+		buf_reset(&whole);
+	}
+	buf_put_text(out, " ");
+	properties_put(out, error);
+	word_put(out, error_may_arrive(error), "arrives");
+	buf_printf(&whole, "Bad key: %.*s", SLICE_ARGS(error));
+	CHECK(are_alike(buf_slice(&whole), SLICE("Bad key")));
+	word_put(out, error_may_arrive(buf_slice(&whole)), "quoted-arrives");
+	buf_put_text(out, "\n");
+	buf_deinit(&whole);
+}
+
+/* Compare each line of the record with the present one, or else print that. */
+static void
+record_walk(bool is_printing)
+{
+	FILE *file = fopen(RECORD, "r");
+	size_t capacity = 0, count = 0;
+	struct buf now = { 0 };
+	char *line = NULL;
+
+	CHECK(file != NULL);
+	if (file == NULL)
+		return;
+	for (; getline(&line, &capacity, file) > 0; count++) {
+		buf_reset(&now);
+		if (line[0] == '#')
+			buf_put_text(&now, line);
+		else
+			line_put(&now, slice(line, strcspn(line, "\t\n")));
+		if (is_printing) {
+			fputs(buf_text(&now), stdout);
+		} else if (strcmp(line, buf_text(&now)) != 0) {
+			printf("# was: %s# now: %s", line, buf_text(&now));
+			tap_is_ok = false;
+		}
+	}
+	CHECK(count > 100);
+	buf_deinit(&now);
+	free(line);
+	fclose(file);
+}
+
+static void
+test_each_text_has_its_recorded_properties(void)
+{
+	record_walk(false);
+}
+
+int
+main(int argc, char **argv)
+{
+	if (argc == 2 && strcmp(argv[1], "-w") == 0) {
+		record_walk(true);
+		return (0);
+	}
+	RUN(test_each_text_has_its_recorded_properties);
 	RUN(test_forwarding_keeps_the_kind);
 	RUN(test_a_quoted_error_has_no_kind);
 	RUN(test_only_a_stored_limit_names_a_wait);
