@@ -84,8 +84,7 @@ on_found(void *arg, const struct answer *answer)
 		return;
 	}
 	if (change.id.size == 0) {
-		call_fail(call,
-		    "%s \"%.*s\" was not found in the Raft configuration",
+		call_fail(call, "%s \"%.*s" NOT_IN_RAFT,
 		    removal->is_by_id ? "id" : "address",
 		    SLICE_ARGS(peer_of(removal)));
 		return;

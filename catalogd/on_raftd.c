@@ -28,6 +28,7 @@
 #include "common/metrics/crashes.h"
 #include "common/metrics/metrics.h"
 #include "common/model/amended_line.h"
+#include "common/model/errors.h"
 #include "compare.h"
 #include "handlers.h"
 #include "measure.h"
@@ -608,7 +609,7 @@ on_raft_amend_snapshot(struct daemon *d, struct call *call, const void *request)
 
 	if (c->trial.state == NULL || c->trial.state->is_loading ||
 	    (q->is_whole && q->first > 0 && c->amended == NULL)) {
-		call_fail(call, "catalogd has restarted");
+		call_fail_text(call, error_slice(ERROR_DAEMON_GONE));
 	} else if (q->first == 0 && !trial_amend(c, q, &lines, &why)) {
 		load_end(c, &c->trial);
 		call_fail_text(call, buf_slice(&why));

@@ -14,15 +14,15 @@
 #include "catalogd/forward/peer.h"
 #include "catalogd/forward/remote.h"
 #include "common/log/log.h"
+#include "common/model/errors.h"
 #include "handlers.h"
 
 /* Large snapshots take long. */
 #define OPEN_DEADLINE SECONDS(600)
 #define PING_DEADLINE SECONDS(10)
 /* Enough for a handover or a restart; Consul does not wait at all. */
-#define PAUSE_S	      0.05
-#define PAUSES_MAX    10
-#define NO_CONNECTION SLICE("rpc error getting client: failed to get conn: ")
+#define PAUSE_S	   0.05
+#define PAUSES_MAX 10
 
 /* A request to open an archive; in the arena of the call. */
 struct opening {
@@ -188,7 +188,7 @@ open_as_client(struct opening *o)
 	struct slice address = servers_first(&o->owner->servers);
 
 	if (address.size == 0) {
-		call_fail(o->call, "No known Consul servers");
+		call_fail_text(o->call, error_slice(ERROR_NO_SERVERS));
 		return;
 	}
 	o->address = arena_copy(&o->call->arena, address);
@@ -213,7 +213,7 @@ open_as_server(struct opening *o)
 		open_here(o);
 	else if (!c->raft.is_known || c->raft.state.leader_address.size == 0 ||
 		 slice_is(c->raft.state.role, "Leader"))
-		pause_or_fail(o, PEER_NO_LEADER);
+		pause_or_fail(o, error_slice(ERROR_NO_LEADER));
 	else
 		open_at(o, c->raft.state.leader_address);
 }
@@ -225,12 +225,14 @@ on_probed(void *arg, const struct answer *answer)
 	struct opening *o = arg;
 	struct slice why = answer->text;
 
-	if (call_is_orphan(o->call) || slice_equal(why, ROUTER_UNREACHABLE))
-		call_fail_text(o->call, ROUTER_NO_PATH);
+	if (call_is_orphan(o->call) ||
+	    slice_equal(why, error_slice(ERROR_DATACENTER_DOWN)))
+		call_fail_text(o->call, error_slice(ERROR_NO_DATACENTER));
 	else if (answer->err == ERR_OK)
 		open_at(o, o->probe.address);
-	else if (slice_starts_with(why, NO_CONNECTION))
-		call_fail_text(o->call, slice_tail(why, NO_CONNECTION.size));
+	else if (slice_starts_with(why, SLICE(NO_CONNECTION)))
+		call_fail_text(
+		    o->call, slice_tail(why, SLICE(NO_CONNECTION).size));
 	else
 		call_fail_text(o->call, why);
 }

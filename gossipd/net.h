@@ -20,6 +20,9 @@
 #define NET_STREAMS_MAX	 128 /* memberlist's maxPushPullRequests */
 #define NET_STREAM_BYTES (64U << 20)
 
+/* Why a stream fails if the two ends have no key in common. */
+#define NET_NO_KEY "No installed keys could decrypt the message"
+
 struct net;
 
 struct net_handlers {

@@ -31,8 +31,7 @@
 /* memberlist's error texts. */
 #define WHY_ENCRYPTED \
 	"Remote state is encrypted and encryption is not configured"
-#define WHY_CLEAR  "Encryption is configured but remote state is not encrypted"
-#define WHY_NO_KEY "No installed keys could decrypt the message"
+#define WHY_CLEAR "Encryption is configured but remote state is not encrypted"
 
 struct stream {
 	LIST_ENTRY(stream) link;
@@ -171,7 +170,7 @@ stream_open(struct stream *s, struct slice *message)
 	if (err == ERR_OK)
 		*message = arena_copy(&n->arena, buf_slice(&plain));
 	buf_deinit(&plain);
-	return (err == ERR_OK ? NULL : WHY_NO_KEY);
+	return (err == ERR_OK ? NULL : NET_NO_KEY);
 }
 
 /* A former address may still lead to us. We must not answer our own ping to it,

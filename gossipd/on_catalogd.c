@@ -7,6 +7,7 @@
 #include "common/codec/secret.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/status.h"
+#include "common/model/errors.h"
 #include "common/model/user_event.h"
 #include "gossipd.h"
 #include "gossipd/join/join.h"
@@ -192,7 +193,7 @@ on_force_leave(struct daemon *d, struct call *call, const void *request)
 		   gossip_member_find(g->wan->core, q->node, &member))
 		force_leave(g->wan, call, q->node, q->is_prune);
 	else
-		call_fail(call, "agent: No node found with name '%.*s'",
+		call_fail(call, "%s'%.*s'", error_text(ERROR_NO_MEMBER),
 		    SLICE_ARGS(q->node));
 }
 

@@ -1,6 +1,7 @@
 /* Keeps a change within its grant; see grant.h. */
 #include <string.h>
 
+#include "common/model/errors.h"
 #include "grant.h"
 
 static void
@@ -86,8 +87,8 @@ grant_has_service(struct grant g, struct slice id)
 	if (s != NULL)
 		need(&g, s->service.service);
 	else if (g.is_judged) {
-		call_fail(
-		    g.call, "Unknown service {\"%.*s\" {}}", SLICE_ARGS(id));
+		call_fail(g.call, "%s{\"%.*s\" {}}",
+		    error_text(ERROR_NO_SERVICE), SLICE_ARGS(id));
 		return (false);
 	}
 	return (grant_suffices(&g));
@@ -101,7 +102,8 @@ grant_has_check(struct grant g, struct slice id)
 	if (c != NULL)
 		need(&g, c->check.service_name);
 	else if (g.is_judged) {
-		call_fail(g.call, "Unknown check \"%.*s\"", SLICE_ARGS(id));
+		call_fail(g.call, "%s\"%.*s\"", error_text(ERROR_NO_CHECK),
+		    SLICE_ARGS(id));
 		return (false);
 	}
 	return (grant_suffices(&g));

@@ -64,16 +64,6 @@ is_servers_own(struct slice error)
 		error_kind(error) == ERROR_RATE_EXCEEDED);
 }
 
-/* Returns whether the error may be a server's verdict on a service or check. */
-static bool
-is_verdict(struct slice error)
-{
-	enum error_kind kind = error_kind(error);
-
-	return (error_is_denial(error) || kind == ERROR_OTHER ||
-		kind == ERROR_NO_SERVICE || kind == ERROR_NO_CHECK);
-}
-
 /* Append an error, with the missing right if a server has named it. */
 static void
 error_put(struct buf *out, struct slice error)
@@ -105,7 +95,7 @@ read_failed(struct healthd *h, struct slice error)
 	struct buf cause = { 0 };
 
 	if (error_is_denial(error))
-		buf_put_text(&cause, "the agent token is refused: ");
+		buf_put_text(&cause, AGENT_TOKEN_REFUSED ": ");
 	error_put(&cause, error);
 	duty_fail(DUTY_REACH_SERVERS, "%s", buf_text(&cause));
 	if (error_is_denial(error))
@@ -220,7 +210,7 @@ self_check_compared(struct healthd *h, const struct answer *failed)
 static void
 node_fail(struct self_check *v, struct slice error)
 {
-	round_fail(v, "the agent cannot register its node", error);
+	round_fail(v, NODE_NOT_REGISTERED, error);
 	if (error_kind(error) != ERROR_DENIED)
 		return;
 	sync_failure_report(v);
@@ -244,7 +234,7 @@ self_check_pushed(
 		return;
 	if (push->kind == PUSH_NODE)
 		node_fail(v, error);
-	else if (answer->err != ERR_REFUSED || !is_verdict(error))
+	else if (answer->err != ERR_REFUSED || !error_is_verdict(error))
 		round_fail(v, "a change does not reach the catalog", error);
 	else if (push->kind == PUSH_SERVICE || push->kind == PUSH_CHECK)
 		return;
@@ -268,7 +258,7 @@ refusal_add(const struct healthd *h, struct refusals *all, const char *what,
 {
 	struct slice error = buf_slice(&mark->failure.text);
 
-	if (mark->is_deleted || error.size == 0 || !is_verdict(error))
+	if (mark->is_deleted || error.size == 0 || !error_is_verdict(error))
 		return;
 	all->has_more = true;
 	if (!error_is_denial(error) &&

@@ -198,10 +198,7 @@ static bool
 is_interrupted(const struct answer *answer)
 {
 	return (answer->err == ERR_TIMEOUT || answer->err == ERR_PEER_GONE ||
-		error_kind(answer->text) == ERROR_BROKEN ||
-		error_kind(answer->text) == ERROR_SILENT ||
-		slice_starts_with(
-		    error_cause(answer->text), SLICE("leadership lost")));
+		error_is_interruption(answer->text));
 }
 
 /* Note the IDs that mean a shared instance to the caller from now on. */

@@ -328,15 +328,17 @@ failed(struct watch *w, struct slice why)
 	buf_deinit(&text);
 }
 
-/* Outages and limits have conditions of their own. They end long before the
- * next query, whose pause has grown meanwhile. */
+/* Outages and limits have conditions of their own, but an internal error need
+ * not. They end long before the next query, whose pause has grown meanwhile. */
 static const char *
 refusal_trouble(struct slice error)
 {
+	enum error_kind kind = error_kind(error);
+
 	if (error_is_denial(error))
 		return ("its token is refused");
-	if (error_is_outage(error) || error_is_leaderless(error) ||
-	    error_kind(error) == ERROR_RATE_EXCEEDED)
+	if ((error_is_outage(error) && kind != ERROR_INTERNAL) ||
+	    kind == ERROR_RATE_EXCEEDED)
 		return (NULL);
 	return ("its query is refused");
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
+#include "common/model/errors.h"
 #include "raftd.h"
 
 static void
@@ -52,7 +53,7 @@ begin(struct daemon *daemon, struct call *call, const void *request,
 	struct pending_change *one;
 
 	if (d->store == NULL || d->raft.role != ROLE_LEADER) {
-		call_fail(call, "node is not the leader");
+		call_fail_text(call, error_slice(ERROR_DEPOSED));
 		return;
 	}
 	one = xcalloc(1, sizeof(*one));
@@ -139,7 +140,7 @@ move_on(struct raftd *d, struct pending_change *one)
 	uint64_t term;
 
 	if (one->index == 0 && raft->role != ROLE_LEADER)
-		answer(d, one, "node is not the leader");
+		answer(d, one, error_text(ERROR_DEPOSED));
 	else if (one->index == 0 && is_stable(raft)) {
 		start(d, one);
 		if (one->refused != NULL)
@@ -153,7 +154,7 @@ move_on(struct raftd *d, struct pending_change *one)
 		     term == one->term))
 		answer(d, one, NULL);
 	else if (raft->role != ROLE_LEADER || raft->term != one->term)
-		answer(d, one, "leadership lost while committing log");
+		answer(d, one, error_text(ERROR_LEADERSHIP_LOST));
 	else
 		return (false);
 	return (true);

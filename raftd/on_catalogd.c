@@ -6,6 +6,7 @@
 #include "common/base/limits.h"
 #include "common/base/xmalloc.h"
 #include "common/model/auto_encrypt_types.h"
+#include "common/model/errors.h"
 #include "raftd.h"
 #include "report.h"
 #include "raftd/wire/codec.h"
@@ -34,13 +35,13 @@ on_submit(struct daemon *daemon, struct call *call UNUSED, const void *request)
 	struct inbox *inbox = &d->inbox;
 
 	if (d->store == NULL) {
-		feed_refuse(d, submit->id, "No cluster leader");
+		feed_refuse(d, submit->id, error_text(ERROR_NO_LEADER));
 		return;
 	}
 	/* The disk does not keep up. hashicorp/raft gives the same error after
 	 * a client has waited 30 s for a place in its queue. */
 	if (d->recent.bytes + inbox->arena.size > RAFT_BACKLOG_BYTES_MAX) {
-		feed_refuse(d, submit->id, "timed out enqueuing operation");
+		feed_refuse(d, submit->id, error_text(ERROR_LEADER_BUSY));
 		return;
 	}
 	if (inbox->count == inbox->capacity) {
@@ -85,7 +86,7 @@ on_verify(struct daemon *daemon, struct call *call, const void *request UNUSED)
 	struct verify *verify;
 
 	if (d->store == NULL || !raft_is_ready(&d->raft)) {
-		call_fail(call, "node is not the leader");
+		call_fail_text(call, error_slice(ERROR_DEPOSED));
 		return;
 	}
 	verify = xcalloc(1, sizeof(*verify));
@@ -106,7 +107,7 @@ answer(struct verify *verify, bool is_leader)
 	if (is_leader)
 		call_answer(verify->call, &empty_type, &(struct empty){});
 	else
-		call_fail(verify->call, "node is not the leader");
+		call_fail_text(verify->call, error_slice(ERROR_DEPOSED));
 	free(verify);
 }
 
@@ -305,7 +306,7 @@ on_forward(struct daemon *daemon, struct call *call, const void *request)
 	/* A connection lasts, so none is opened before we know how to verify
 	 * the server. */
 	if (certificates_are_awaited(daemon, TLS_RPC))
-		call_fail(call, "rpc error getting client: %s",
+		call_fail(call, NOT_SENT_PREFIX "%s",
 		    config_is_enrolled(daemon->config) ? ENROLL_NOT_YET
 						       : AUTO_ENCRYPT_NOT_YET);
 	else
@@ -322,8 +323,8 @@ raftd_on_peer(struct daemon *daemon, struct edge *edge UNUSED, bool is_up)
 	/* catalogd has gone or was restarted. A new one calls Raft.Follow, and
 	 * does not know the proposals of the old one. */
 	feed_stop(d);
-	snapshot_take_stop(d, "catalogd has restarted");
-	transfers_stop(d, "catalogd has restarted");
+	snapshot_take_stop(d, error_text(ERROR_DAEMON_GONE));
+	transfers_stop(d, error_text(ERROR_DAEMON_GONE));
 	feed_forget(d);
 	fitness_forget(d);
 	check_server_on_peer(&d->net, is_up);

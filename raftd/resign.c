@@ -7,6 +7,7 @@
  * agent.
  */
 #include "common/log/log.h"
+#include "common/model/errors.h"
 #include "raftd.h"
 
 #define TRANSFERS_WAIT SECONDS(4)
@@ -48,7 +49,7 @@ on_transfer(struct daemon *daemon, struct call *call, const void *request)
 		    "id \"%.*s\" is not a voter in the Raft configuration",
 		    SLICE_ARGS(wanted->id));
 	else if (d->resignation.stage != RESIGN_NONE)
-		call_fail(call, "leadership transfer in progress");
+		call_fail_text(call, error_slice(ERROR_TRANSFERRING));
 	else {
 		resign(d);
 		d->resignation.call = call;

@@ -12,26 +12,23 @@
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/duty.h"
+#include "common/model/errors.h"
 #include "raftd.h"
 #include "report.h"
 
 static const char *
 refusal_text(enum refusal why)
 {
-	/* Consul's error texts, as far as it has one for the reason. */
-	static const char *const texts[] = {
-		[REFUSED_NOT_LEADER] = "No cluster leader",
-		[REFUSED_LEADERSHIP_LOST] =
-		    "leadership lost while committing log",
-		[REFUSED_WRITE_FAILED] = "failed to write the Raft log",
-		[REFUSED_CHANGE_PENDING] =
-		    "a configuration change is not yet committed",
-		[REFUSED_CHANGE_UNSOUND] =
-		    "configuration must have a voter, and no server twice",
-		[REFUSED_RESTORED] = "snapshot restored while committing log",
+	static const enum error_kind kinds[] = {
+		[REFUSED_NOT_LEADER] = ERROR_NO_LEADER,
+		[REFUSED_LEADERSHIP_LOST] = ERROR_LEADERSHIP_LOST,
+		[REFUSED_WRITE_FAILED] = ERROR_LOG_FAILED,
+		[REFUSED_CHANGE_PENDING] = ERROR_CHANGE_PENDING,
+		[REFUSED_CHANGE_UNSOUND] = ERROR_CHANGE_UNSOUND,
+		[REFUSED_RESTORED] = ERROR_RESTORED,
 	};
 
-	return (texts[why]);
+	return (error_text(kinds[why]));
 }
 
 static void
@@ -151,7 +148,7 @@ on_failed(struct raftd *d, const struct store_result *result)
 	net_written(&d->net, result->number, true);
 	duty_fail(DUTY_STORE_LOG, "%s", result->why);
 	buf_reset(why);
-	buf_printf(why, "failed to write the Raft log: %s", result->why);
+	buf_printf(why, "%s: %s", error_text(ERROR_LOG_FAILED), result->why);
 	if (d->raft.stall == STALL_NONE)
 		log_error(LOG_RAFT, "failed to store logs", "error=\"%s\"",
 		    result->why);

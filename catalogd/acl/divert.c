@@ -6,8 +6,11 @@
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
 #include "common/codec/secret.h"
+#include "common/model/errors.h"
 #include "divert.h"
 #include "dc_role.h"
+
+#define ACL_IS_LEGACY SLICE(ACLS_ARE_LEGACY ".")
 
 #define MARK "ToPrimary" /* a key in the requests that we have diverted */
 
@@ -105,8 +108,7 @@ place_of(const struct catalogd *c, enum method method, const void *request,
 	case WITH_TOKENS:
 		return (dc_role_has_tokens(c) ? HERE : PRIMARY);
 	case WITH_LOCAL_TOKENS:
-		*why = "Token replication is required for auth methods to "
-		       "function";
+		*why = error_text(ERROR_NO_REPLICATION);
 		return (has_local_tokens(c) ? HERE : NOWHERE);
 	case WITH_ITS_TOKEN:
 		if (!is_about_local_token(c, method, request))

@@ -126,10 +126,7 @@ on_pause_over(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 static void
 give_up_or_pause(struct fetch *f, struct slice why)
 {
-	bool may_pass = peer_has_turned_away(why) || peer_was_not_sent(why) ||
-			peer_is_broken(why);
-
-	if (!may_pass || ++f->pauses > PAUSES_MAX) {
+	if (!peer_is_lost(why) || ++f->pauses > PAUSES_MAX) {
 		end(f, FETCH_DOWN, NULL, why);
 		return;
 	}
@@ -171,7 +168,7 @@ on_answer(void *arg, const struct answer *answer)
 	/* A flood of requests must not bring down_policy into effect. */
 	if (answer->err != ERR_OK &&
 	    error_kind(peer_failure(answer)) == ERROR_RATE_EXCEEDED)
-		end(f, FETCH_REFUSED, NULL, PEER_RATE_EXCEEDED);
+		end(f, FETCH_REFUSED, NULL, error_slice(ERROR_RATE_EXCEEDED));
 	else if (answer->err != ERR_OK)
 		failed(f, peer_failure(answer));
 	else if (type_load_all(method_rows[f->method].reply,
@@ -208,7 +205,7 @@ ask(struct fetch *f, enum method method, const void *request, void *reply,
 		peer_ask(
 		    c, f->address, method, request, DEADLINE, on_answer, f);
 	} else
-		end(f, FETCH_DOWN, NULL, SERVERS_NONE);
+		end(f, FETCH_DOWN, NULL, error_slice(ERROR_NO_SERVERS));
 }
 
 /* --- The steps, from the last to the first. --- */

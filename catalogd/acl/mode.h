@@ -21,8 +21,6 @@
 
 #include "common/ipc/ipc.h"
 
-#define ACL_IS_LEGACY SLICE("The ACL system is currently in legacy mode.")
-
 struct catalogd;
 
 /* The numbers are those of the tag. */

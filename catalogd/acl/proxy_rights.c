@@ -1,6 +1,7 @@
 /* Sums up the rights of a proxy's token; see proxy_rights.h. */
 #include "common/ipc/mark.h"
 #include "common/ipc/proxy_claim.h"
+#include "common/model/errors.h"
 #include "common/model/proxy_types.h"
 #include "hide.h"
 #include "proxy_rights.h"
@@ -50,6 +51,6 @@ proxy_rights_refuse(struct call *call)
 	if (judge_allows(call, RESOURCE_SERVICE, identity, ACCESS_WRITE) &&
 	    (claim.data[0] & ~proxy_rights(call, identity)) == 0)
 		return (false);
-	call_fail(call, PROXY_CLAIM_LOST);
+	call_fail_text(call, error_slice(ERROR_RIGHT_LOST));
 	return (true);
 }

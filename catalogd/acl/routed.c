@@ -241,9 +241,9 @@ error_without_names(struct slice error)
 		return (SLICE(ACL_NOT_FOUND));
 	case ERROR_NO_LEADER:
 	case ERROR_TURNED_AWAY:
-		return (SLICE("No cluster leader"));
+		return (error_slice(ERROR_NO_LEADER));
 	case ERROR_NO_SERVERS:
-		return (SLICE("No known Consul servers"));
+		return (error_slice(ERROR_NO_SERVERS));
 	case ERROR_QUOTA_EXCEEDED:
 		return (SLICE(QUOTA_EXCEEDED));
 	default:

@@ -14,6 +14,7 @@
 #include "catalogd/core/replicas.h"
 #include "catalogd/core/withdrawal.h"
 #include "common/ipc/mark.h"
+#include "common/model/errors.h"
 #include "common/model/maintenance_id.h"
 #include "rule.h"
 
@@ -147,8 +148,9 @@ may_register_check(struct catalogd *c, struct call *call,
 	service =
 	    service_find(c->state, &call->arena, q->node, check->service_id);
 	if (service == NULL) {
-		judge_words(call, "Unknown service '%.*s' for check '%.*s'",
-		    SLICE_ARGS(check->service_id), SLICE_ARGS(check->check_id));
+		judge_words(call, "%s'%.*s' for check '%.*s'",
+		    error_text(ERROR_NO_SERVICE), SLICE_ARGS(check->service_id),
+		    SLICE_ARGS(check->check_id));
 		return (false);
 	}
 	return (needs_stored_service(call, SERVICE_OF(service)->name) &&
@@ -206,14 +208,14 @@ rule_deregister(struct catalogd *c, struct call *call, const void *request)
 		if (row != NULL)
 			return (
 			    needs_stored_service(call, SERVICE_OF(row)->name));
-		judge_words(
-		    call, "Unknown service '%.*s'", SLICE_ARGS(q->service_id));
+		judge_words(call, "%s'%.*s'", error_text(ERROR_NO_SERVICE),
+		    SLICE_ARGS(q->service_id));
 	} else if (q->check_id.size > 0) {
 		row = check_find(c->state, &call->arena, q->node, q->check_id);
 		if (row != NULL)
 			return (may_remove_check(c, call, CHECK_OF(row)));
-		judge_words(
-		    call, "Unknown check '%.*s'", SLICE_ARGS(q->check_id));
+		judge_words(call, "%s'%.*s'", error_text(ERROR_NO_CHECK),
+		    SLICE_ARGS(q->check_id));
 	}
 	return (false);
 }

@@ -8,6 +8,7 @@
 #include "common/base/xmalloc.h"
 #include "common/hash/blake2b.h"
 #include "common/log/log.h"
+#include "common/model/errors.h"
 #include "fetch.h"
 #include "resolve.h"
 
@@ -192,7 +193,7 @@ token_cache_resolve(struct resolving *r)
 	if (is_current && instant_before(instant_now(), t->expires))
 		answer(t, r);
 	else if (t->queue != &cache->fetching && cache->fetching.count >= room)
-		r->done(r, NULL, PEER_RATE_EXCEEDED);
+		r->done(r, NULL, error_slice(ERROR_RATE_EXCEEDED));
 	else if (is_current && t->identity != NULL &&
 		 down_policy_is(c, "async-cache")) {
 		renew(t, r->secret);

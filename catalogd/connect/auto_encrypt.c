@@ -139,7 +139,7 @@ duty_report(const struct auto_encrypt *a, struct slice why)
 	if (slice_starts_with(why, prefix))
 		why = slice_tail(why, prefix.size);
 	is_queued = error_kind(why) == ERROR_RATE_EXCEEDED ||
-		    slice_is(error_cause(why), CA_RATE_LIMITED);
+		    error_kind(why) == ERROR_CA_BUSY;
 	if (why.size == 0 || error_kind(why) == ERROR_NO_LEADER ||
 	    (is_queued && issued_obstacle(a->owner).size == 0))
 		duty_succeed(DUTY_AUTO_ENCRYPT);
@@ -255,7 +255,7 @@ on_roots(struct auto_encrypt *a, struct slice why)
 {
 	const struct indexed_ca_roots *reply = a->poll.reply;
 
-	if (slice_ends_with(why, SLICE("tls: bad certificate")))
+	if (error_refuses_certificate(why))
 		renew_soon(a);
 	if (why.size > 0) {
 		attempt_fail(a, "ConnectCA.Roots RPC failed", why);

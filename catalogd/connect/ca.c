@@ -16,6 +16,7 @@
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/duty.h"
+#include "common/model/errors.h"
 
 #define UPKEEP_S       3600.0
 #define RETRIES_QUIET  5 /* further failures in a row raise a condition */
@@ -43,7 +44,8 @@ failures_follow(const char *part, unsigned failure_count, struct slice why)
 {
 	if (why.size == 0)
 		condition_clear_part(FAULT_REPLICATION_FAILS, part);
-	else if (failure_count >= RETRIES_QUIET || peer_is_late(why))
+	else if (failure_count >= RETRIES_QUIET ||
+		 error_kind(why) == ERROR_LATE)
 		condition_raise_part(
 		    FAULT_REPLICATION_FAILS, part, "%.*s", SLICE_ARGS(why));
 }

@@ -12,6 +12,7 @@
 #include "catalogd/acl/dc_role.h"
 #include "catalogd/core/index.h"
 #include "common/base/entropy.h"
+#include "common/model/errors.h"
 
 #define LIMIT_WAIT     MILLISECONDS(500) /* then a request is refused */
 #define LIMIT_PAUSE_MS 20
@@ -258,10 +259,9 @@ leaf_check(struct signing *s, const struct x509 *csr)
 		s->id.host = domain;
 		s->cert.uris.items[0] = spiffe_uri(&s->id, &t->arena);
 	} else if (!slice_equal_fold(s->id.host, domain)) {
-		buf_printf(&t->why,
-		    "SPIFFE ID in CSR from a different trust domain: %.*s, we "
-		    "are %.*s",
-		    SLICE_ARGS(s->id.host), SLICE_ARGS(domain));
+		buf_printf(&t->why, "%s: %.*s, we are %.*s",
+		    error_text(ERROR_FOREIGN_DOMAIN), SLICE_ARGS(s->id.host),
+		    SLICE_ARGS(domain));
 	} else {
 		form_check(s);
 	}

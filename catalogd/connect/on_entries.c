@@ -20,6 +20,7 @@
 #include "common/config/config_entries.h"
 #include "common/log/log.h"
 #include "common/model/entry.h"
+#include "common/model/errors.h"
 #include "idle.h"
 
 /* --- Rights. --- */
@@ -274,8 +275,7 @@ all_can_keep(
 	struct buf why = { 0 };
 	bool has_laggards;
 
-	buf_printf(
-	    &why, "needs %s on all servers; upgrade ", level_words(needed));
+	buf_printf(&why, "needs %s" UPGRADE_WORDS, level_words(needed));
 	has_laggards = laggards_name(&c->laggards, needed, NULL, &why);
 	if (has_laggards)
 		on_bootstrapped(c,

@@ -171,9 +171,9 @@ enroll_is_on(const struct catalogd *c, struct call *call)
 {
 	if (c->enroll.signer == NULL)
 		call_fail(call,
-		    ENROLL_REFUSED "enrollment is off, because the server %s "
-				   "has no enroll.ca_key",
-		    c->daemon->config->node_name);
+		    ENROLL_REFUSED
+		    "%s, because the server %s has no enroll.ca_key",
+		    enroll_refusal(ENROLL_OFF), c->daemon->config->node_name);
 	else if (dc_role_has_tokens(c))
 		return (true);
 	else if (c->daemon->config->keys.acl.enable_token_replication)

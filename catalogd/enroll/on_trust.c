@@ -11,6 +11,7 @@
 #include "common/codec/pem_set.h"
 #include "common/codec/secret.h"
 #include "common/codec/x509.h"
+#include "common/model/errors.h"
 #include "signer.h"
 
 #define LISTED_MAX 1000
@@ -104,7 +105,7 @@ lack_explain(struct catalogd *c, const struct member *m, enum trust_step step,
 		member_release(&m->serf)) < LEVEL_TRUST)
 		return ("it must be upgraded to 19.1.0 or later");
 	if (m->has_server_role && step == TRUST_INSTALL)
-		return ("it needs `enroll accept`");
+		return (NEEDS_ACCEPTING);
 	return ("it has not taken this step");
 }
 

@@ -17,6 +17,7 @@
 #include "common/ipc/longpoll.h"
 #include "common/log/log.h"
 #include "common/metrics/duty.h"
+#include "common/model/errors.h"
 #include "common/model/status_faults.h"
 #include "common/tls/pki.h"
 #include "common/tls/renewal.h"
@@ -258,7 +259,7 @@ enroll_renew_early(struct catalogd *c)
 void
 enroll_call_failed(struct catalogd *c, struct slice why)
 {
-	if (slice_ends_with(why, SLICE("tls: bad certificate")))
+	if (error_refuses_certificate(why))
 		enroll_renew_early(c);
 }
 

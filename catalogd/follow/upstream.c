@@ -6,6 +6,7 @@
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
+#include "common/model/errors.h"
 #include "follower.h"
 
 #define LOG_NAME "agent.client"
@@ -52,8 +53,7 @@ upstream_blame(struct follower *w, const struct answer *answer)
 
 	if (answer->err == ERR_PEER_GONE)
 		tell_failure(w, UPSTREAM_LINK_LOST, why);
-	else if (peer_is_broken(why) || peer_was_not_sent(why) ||
-		 peer_has_turned_away(why))
+	else if (peer_is_lost(why))
 		tell_failure(w, UPSTREAM_FAILED, why);
 	else
 		return (false);
@@ -123,7 +123,8 @@ void
 follower_leave(struct catalogd *c)
 {
 	if (c->follower->heartbeat != 0)
-		tell_failure(c->follower, UPSTREAM_LINK_LOST, SERVERS_NONE);
+		tell_failure(c->follower, UPSTREAM_LINK_LOST,
+		    error_slice(ERROR_NO_SERVERS));
 }
 
 /* Every kind of write counts among those of keys. */

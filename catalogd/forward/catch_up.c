@@ -4,6 +4,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/connect/proxy_find.h"
 #include "catalogd/core/acl.h"
+#include "common/model/errors.h"
 #include "peer.h"
 
 #define WAIT_MAX SECONDS(5)
@@ -79,7 +80,7 @@ static void
 give_up(struct catching_up *w)
 {
 	w->call->on_cancel = NULL;
-	call_fail_text(w->call, PEER_NO_LEADER);
+	call_fail_text(w->call, error_slice(ERROR_NO_LEADER));
 }
 
 static answer_fn on_index;

@@ -27,7 +27,6 @@
 #define SHORTCUT_DEADLINE MILLISECONDS(500)
 #define STRANDED_S	  11		    /* outlasts an attempt to connect */
 #define HEARD_AFTER	  MILLISECONDS(500) /* longer than a packet travels */
-#define NOT_READY	  SLICE(LEADER_NOT_READY)
 
 /* A call that another server answers, or that waits; in the arena of the
  * call. */
@@ -159,9 +158,8 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 		try(f);
 		return;
 	}
-	call_fail(f->call,
-	    "the server does not answer: %.*s may have done this, or not",
-	    SLICE_ARGS(f->address));
+	call_fail(f->call, "%s: %.*s may have done this, or not",
+	    error_text(ERROR_SILENT), SLICE_ARGS(f->address));
 }
 
 /* Wait for `pause`, or until the Raft state changes. */
@@ -221,15 +219,14 @@ has_ended(struct forward *f, struct slice why)
 static bool
 was_not_taken(struct slice why)
 {
-	return (error_is_leaderless(why) || peer_was_not_sent(why));
+	return (error_allows_retry(why, false));
 }
 
 /* Has only this one server failed, and at once? */
 static bool
 is_for_another(struct slice why)
 {
-	return (
-	    slice_starts_with(why, PEER_NOT_SENT) || peer_has_turned_away(why));
+	return (error_is_own_dial(why) || error_kind(why) == ERROR_TURNED_AWAY);
 }
 
 /* Set when to give up. If the other server reports that there is no leader, it
@@ -267,7 +264,7 @@ turn_away(struct forward *f, struct slice why)
 	const struct raft_view *raft = &f->owner->raft;
 	struct buf cause = { 0 };
 
-	if (!slice_starts_with(why, PEER_NOT_SENT)) {
+	if (!error_is_own_dial(why)) {
 		f->undialled_at = INSTANT_NEVER;
 		return (false);
 	}
@@ -292,7 +289,8 @@ put_failed(struct forward *f, const struct answer *answer)
 	bool is_client = !c->daemon->config->is_server;
 
 	f->call->cost.is_forwarded = !is_for_another(why);
-	if (is_client && !peer_has_turned_away(why) && !is_deferral(f, why)) {
+	if (is_client && error_kind(why) != ERROR_TURNED_AWAY &&
+	    !is_deferral(f, why)) {
 		log_error("agent.client", "RPC failed to server",
 		    "method=%s server=%.*s error=\"%.*s\"",
 		    method_rows[f->call->method].name, SLICE_ARGS(f->address),
@@ -305,8 +303,7 @@ put_failed(struct forward *f, const struct answer *answer)
 		    c->forwarding.ways, f->target.remote, f->address, answer);
 	else if (turn_away(f, why))
 		return;
-	if (!failure_allows_retry(peer_failure_kind(answer),
-		method_may_repeat(f->call->method))) {
+	if (!error_allows_retry(why, method_may_repeat(f->call->method))) {
 		call_fail_text(f->call, why);
 		return;
 	}
@@ -339,7 +336,7 @@ vector_answer(struct forward *f, const struct answer *answer)
 	if (verdict == FORWARDED_PASS)
 		return;
 	if (verdict == FORWARDED_LEADERLESS) {
-		call_fail_text(f->call, PEER_NO_LEADER);
+		call_fail_text(f->call, error_slice(ERROR_NO_LEADER));
 		return;
 	}
 	if (verdict == FORWARDED_ELSEWHERE)
@@ -538,8 +535,9 @@ wait_for_leader(struct forward *f)
 	const struct query_options *options = f->target.options;
 	bool is_leading = slice_is(f->owner->raft.state.role, "Leader");
 	bool is_consistent = options != NULL && options->require_consistent;
-	struct slice why =
-	    is_leading && is_consistent ? NOT_READY : PEER_NO_LEADER;
+	struct slice why = is_leading && is_consistent
+			       ? error_slice(ERROR_NOT_READY)
+			       : error_slice(ERROR_NO_LEADER);
 
 	if (!has_ended(f, f->why.size > 0 ? f->why : why))
 		wait_for(f, hold_timeout(f));
@@ -583,9 +581,9 @@ try_as_client(struct forward *f)
 	/* Without gossipd's word, we may know no server although there are
 	 * some. */
 	if (address.size == 0 && !f->owner->leader.members.is_complete)
-		obstacle = SERVERS_NONE;
+		obstacle = error_slice(ERROR_NO_SERVERS);
 	if (address.size == 0 && f->owner->leader.members.is_complete)
-		call_fail_text(f->call, SERVERS_NONE);
+		call_fail_text(f->call, error_slice(ERROR_NO_SERVERS));
 	else if (obstacle.size > 0) {
 		if (!has_ended(f, obstacle))
 			wait_for(f, pause_random(f));
@@ -639,7 +637,7 @@ try_remote(struct forward *f)
 
 	if (c->leader.members.is_complete || c->router.count > 0)
 		remote_forward(c, f->call, f->target.datacenter);
-	else if (!has_ended(f, ROUTER_NO_PATH))
+	else if (!has_ended(f, error_slice(ERROR_NO_DATACENTER)))
 		wait_for(f, pause_random(f));
 }
 

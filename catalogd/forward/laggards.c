@@ -14,10 +14,11 @@
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
 #include "common/metrics/condition.h"
+#include "common/model/errors.h"
 #include "common/model/virtual_types.h"
 #include "laggards.h"
 
-#define NEEDS_UPGRADE " needs %s on all servers; upgrade %s"
+#define NEEDS_UPGRADE " needs %s" UPGRADE_WORDS "%s"
 /* From this level on, a report with the agent token cannot add a check. */
 #define LEVEL_REPORTS LEVEL_SHARED
 

@@ -176,7 +176,7 @@ total_refuse(struct catalogd *c, struct call *call, const void *request)
 		     : "limits.request_limits.read_rate");
 	call->is_throttled = true;
 	/* Agents of all versions answer these words with 429. */
-	call_fail_text(call, PEER_RATE_EXCEEDED);
+	call_fail_text(call, error_slice(ERROR_RATE_EXCEEDED));
 	return (true);
 }
 
@@ -187,7 +187,7 @@ limiters_refuse(struct catalogd *c, struct call *call, const void *request)
 	    mark_get(call->body, MARK_OVER_RATE).size == 0 ||
 	    is_spared(c, call, request))
 		return (total_refuse(c, call, request));
-	refuse_late(c, call, PEER_RATE_EXCEEDED);
+	refuse_late(c, call, error_slice(ERROR_RATE_EXCEEDED));
 	return (true);
 }
 
@@ -224,7 +224,7 @@ limiters_refuse_sending(struct catalogd *c, struct call *call)
 	metrics_add(METRIC_client_exceeded, 1);
 	limit_warning_note(
 	    &c->limiters.sent.refusing, c->daemon->loop, "limits.rpc_rate");
-	call_fail_text(call, PEER_RATE_EXCEEDED);
+	call_fail_text(call, error_slice(ERROR_RATE_EXCEEDED));
 }
 
 /* --- Stored limits. --- */
@@ -306,7 +306,7 @@ refusal_text(
 	text = arena_printf(&call->arena,
 	    "%.*s: %.*s %.*s is limited to %g %s a second until %s" RETRY_AFTER
 	    "%.0f",
-	    SLICE_ARGS(PEER_RATE_EXCEEDED), SLICE_ARGS(row->kind),
+	    SLICE_ARGS(error_slice(ERROR_RATE_EXCEEDED)), SLICE_ARGS(row->kind),
 	    SLICE_ARGS(row->name), rate,
 	    method_rows[call->method].kind == METHOD_WRITE ? "writes" : "reads",
 	    buf_text(&date), fmax(1, ceil(fmin(wait, left))));

@@ -141,7 +141,8 @@ key_ask(void *arg)
 	q.options.max_query_time = SECONDS(10);
 	w->poll.reply_type = &indexed_dir_entries_type;
 	if (to.size == 0)
-		on_key(w, &(struct answer){ ERR_REFUSED, SERVERS_NONE });
+		on_key(w, &(struct answer){
+			      ERR_REFUSED, error_slice(ERROR_NO_SERVERS) });
 	else
 		w->poll.ask_id = peer_ask(c, to, METHOD_KVS_Get, &q,
 		    SECONDS(w->poll.pace.index > 0 ? 15 : 5), longpoll_done,

@@ -5,8 +5,6 @@
 
 #define PROBE_DEADLINE SECONDS(10)
 #define NO_SESSION     SLICE("00000000-0000-0000-0000-000000000000")
-/* Each agent on the way back puts this before an error. */
-#define ONE_HOP "rpc error making call: "
 
 static uint64_t
 ask(struct catalogd *c, struct peer_forward *wanted, enum method method,
@@ -88,24 +86,27 @@ peer_has_arrived(const struct answer *answer)
 enum failure
 peer_failure_kind(const struct answer *answer)
 {
-	struct slice why = peer_failure(answer), cause = error_cause(why);
-	/* An agent that cannot connect puts no prefix before its own error. */
-	size_t own =
-	    slice_starts_with(cause, PEER_NOT_SENT) ? 0 : SLICE(ONE_HOP).size;
-	bool is_beyond = why.size - cause.size > own;
+	struct slice why = peer_failure(answer);
+	bool is_beyond = error_is_beyond(why);
 
 	if (answer->err == ERR_PEER_GONE)
 		return (FAILURE_RESTART);
-	if (peer_was_not_sent(why) || peer_has_turned_away(why))
+	switch (error_kind(why)) {
+	case ERROR_NOT_SENT:
+	case ERROR_TURNED_AWAY:
 		return (is_beyond ? FAILURE_NOT_PASSED_ON : FAILURE_NOT_TAKEN);
-	if (peer_is_broken(why))
+	case ERROR_BROKEN:
 		return (is_beyond ? FAILURE_BROKEN_BEYOND : FAILURE_BROKEN);
-	if (error_kind(why) == ERROR_NO_LEADER)
+	case ERROR_NO_LEADER:
 		return (FAILURE_NO_LEADER);
-	if (error_kind(why) == ERROR_NO_DATACENTER ||
-	    slice_starts_with(cause, ROUTER_UNREACHABLE))
+	case ERROR_NO_DATACENTER:
+	case ERROR_DATACENTER_DOWN:
 		return (FAILURE_NO_DATACENTER);
-	return (peer_is_late(why) ? FAILURE_LATE : FAILURE_VERDICT);
+	case ERROR_LATE:
+		return (FAILURE_LATE);
+	default:
+		return (FAILURE_VERDICT);
+	}
 }
 
 struct slice
@@ -115,9 +116,9 @@ peer_failure(const struct answer *answer)
 	case ERR_REFUSED:
 		return (answer->text);
 	case ERR_PEER_GONE:
-		return (SLICE(ONE_HOP "EOF"));
+		return (SLICE(FORWARDED_PREFIX "EOF"));
 	case ERR_FULL:
-		return (PEER_RATE_EXCEEDED);
+		return (error_slice(ERROR_RATE_EXCEEDED));
 	default:
 		return (slice_of_text(err_text(answer->err)));
 	}
@@ -132,32 +133,16 @@ peer_lacks_method(struct slice why)
 }
 
 bool
-peer_was_not_sent(struct slice why)
+peer_is_lost(struct slice why)
 {
-	return (error_kind(why) == ERROR_NOT_SENT);
-}
+	enum error_kind kind = error_kind(why);
 
-bool
-peer_has_turned_away(struct slice why)
-{
-	return (error_kind(why) == ERROR_TURNED_AWAY);
-}
-
-bool
-peer_is_broken(struct slice why)
-{
-	return (error_kind(why) == ERROR_BROKEN);
-}
-
-bool
-peer_is_late(struct slice why)
-{
-	return (slice_is(error_cause(why), err_text(ERR_TIMEOUT)));
+	return (kind == ERROR_NOT_SENT || kind == ERROR_TURNED_AWAY ||
+		kind == ERROR_BROKEN);
 }
 
 bool
 peer_is_unreached(struct slice why)
 {
-	return (peer_was_not_sent(why) || peer_has_turned_away(why) ||
-		peer_is_broken(why) || peer_is_late(why));
+	return (peer_is_lost(why) || error_kind(why) == ERROR_LATE);
 }

@@ -6,10 +6,6 @@
 #include "common/ipc/ipc.h"
 #include "common/model/rpc_types.h"
 
-#define PEER_NOT_SENT	   SLICE("rpc error getting client: ") /* a prefix */
-#define PEER_NO_LEADER	   SLICE("No cluster leader")
-#define PEER_RATE_EXCEEDED SLICE("RPC rate limit exceeded")
-
 struct catalogd;
 struct wan_server;
 
@@ -41,15 +37,9 @@ enum failure peer_failure_kind(const struct answer *);
 struct slice peer_failure(const struct answer *);
 /* Does this error say that the server does not know the method? */
 bool peer_lacks_method(struct slice why);
-/* Does this error say that the last agent in a chain of forwards could not
- * connect to the next? */
-bool peer_was_not_sent(struct slice why);
-/* Does this error say that a server has turned the call away, unread? */
-bool peer_has_turned_away(struct slice why);
-/* Does this error say that a connection broke while the call was open? */
-bool peer_is_broken(struct slice why);
-/* Does this error say that the time for the call has run out? */
-bool peer_is_late(struct slice why);
+/* Does this error say that a server could not be reached, has turned the call
+ * away, or has lost the connection? */
+bool peer_is_lost(struct slice why);
 /* Does this error say that no server has taken the call and answered it? */
 bool peer_is_unreached(struct slice why);
 

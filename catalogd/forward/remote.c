@@ -84,7 +84,7 @@ on_refusal(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 static void
 refuse(struct remote *r, struct slice why)
 {
-	if (slice_equal(why, ROUTER_NO_PATH))
+	if (error_kind(why) == ERROR_NO_DATACENTER)
 		log_warn(LOG_NAME,
 		    "RPC request for DC is currently failing as no path was "
 		    "found",
@@ -107,7 +107,7 @@ on_answer(void *arg, const struct answer *answer)
 {
 	struct remote *r = arg;
 	struct wan_server *server = r->server;
-	bool was_not_taken, is_broken;
+	enum error_kind kind;
 
 	r->ask = 0;
 	detach(r);
@@ -127,16 +127,13 @@ on_answer(void *arg, const struct answer *answer)
 	    "server=%.*s datacenter=%.*s method=%s error=\"%.*s\"",
 	    SLICE_ARGS(r->address), SLICE_ARGS(r->datacenter),
 	    method_rows[r->method].name, SLICE_ARGS(r->why));
-	was_not_taken =
-	    peer_was_not_sent(r->why) || peer_has_turned_away(r->why);
-	is_broken = peer_is_broken(r->why);
-	if (server != NULL && (was_not_taken || is_broken ||
-				  error_kind(r->why) == ERROR_NO_DATACENTER ||
-				  error_kind(r->why) == ERROR_ACLS_LEGACY ||
-				  error_kind(r->why) == ERROR_NO_LEADER))
+	kind = error_kind(r->why);
+	if (server != NULL &&
+	    (peer_is_lost(r->why) || kind == ERROR_NO_DATACENTER ||
+		kind == ERROR_ACLS_LEGACY || kind == ERROR_NO_LEADER))
 		router_rotate(server);
-	if (r->tries < TRIES_MAX &&
-	    (was_not_taken || (is_broken && method_may_repeat(r->method))))
+	if (r->tries < TRIES_MAX && peer_is_lost(r->why) &&
+	    error_allows_retry(r->why, method_may_repeat(r->method)))
 		try(r);
 	else
 		fail(r);
@@ -266,7 +263,7 @@ remote_forward(struct catalogd *c, struct call *call, struct slice datacenter)
 	call->on_cancel = on_cancel;
 	call->user_data = r;
 	if (mark_has_crossed_wan(call->body)) {
-		refuse(r, ROUTER_NO_PATH);
+		refuse(r, error_slice(ERROR_NO_DATACENTER));
 		return;
 	}
 	body_set(r, call->body);

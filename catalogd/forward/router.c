@@ -6,6 +6,7 @@
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "common/model/errors.h"
 #include "peer.h"
 #include "remote.h"
 
@@ -92,9 +93,9 @@ router_note(struct wan_server *s, const struct answer *answer)
 {
 	if (answer->err != ERR_OK && answer->err != ERR_REFUSED)
 		return; /* raftd's failure says nothing about the server */
-	if (slice_starts_with(answer->text, PEER_NOT_SENT))
+	if (error_is_own_dial(answer->text))
 		mark_down(s, answer->text);
-	else if (!peer_is_broken(answer->text))
+	else if (error_kind(answer->text) != ERROR_BROKEN)
 		mark_up(s);
 }
 
@@ -366,7 +367,8 @@ router_pick(struct catalogd *c, struct slice datacenter, struct slice *why)
 			best = s;
 	}
 	if (best == NULL) {
-		*why = is_known ? ROUTER_UNREACHABLE : ROUTER_NO_PATH;
+		*why = is_known ? error_slice(ERROR_DATACENTER_DOWN)
+				: error_slice(ERROR_NO_DATACENTER);
 		datacenter_ping(c, datacenter);
 		return (NULL);
 	}

@@ -19,10 +19,6 @@
 
 #include "catalogd/acl/mode.h"
 #include "common/ipc/ipc.h"
-#include "common/model/errors.h"
-
-#define ROUTER_NO_PATH	   SLICE("No path to datacenter")
-#define ROUTER_UNREACHABLE SLICE(DATACENTER_UNREACHABLE)
 
 struct catalogd;
 
@@ -65,7 +61,7 @@ bool router_is_remote(const struct catalogd *, struct slice datacenter);
 struct slice_list router_others(const struct catalogd *, struct arena *);
 
 /* Returns the server for the next call, and starts watching it. Returns NULL
- * if there is none, with ROUTER_NO_PATH or ROUTER_UNREACHABLE in *why. */
+ * if there is none, with ERROR_NO_DATACENTER or ERROR_DATACENTER_DOWN in *why. */
 struct wan_server *router_pick(
     struct catalogd *, struct slice datacenter, struct slice *why);
 /* Draw conclusions about a server from the outcome of a call. */

@@ -20,8 +20,6 @@
 
 #include "common/model/local_types.h"
 
-#define SERVERS_NONE SLICE("No known Consul servers")
-
 struct catalogd;
 
 struct server {

@@ -4,6 +4,7 @@
 #include "catalogd/core/coordinate.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
+#include "common/model/errors.h"
 
 #define LOG_NAME	"agent.server.autopilot"
 #define HEALTH_S	2.0
@@ -246,7 +247,7 @@ autopilot_answer(struct catalogd *c, struct call *call)
 	struct duration age = instant_since(instant_now(), a->judged_at);
 
 	if (a->waiting_count == AUTOPILOT_WAITING_MAX) {
-		call_fail(call, "RPC rate limit exceeded");
+		call_fail_text(call, error_slice(ERROR_RATE_EXCEEDED));
 		return;
 	}
 	a->waiting[a->waiting_count++] = call;

@@ -295,9 +295,10 @@ live_check(
 		return (serf_check(arena, m, PASSING, OUTPUT_ALIVE));
 	return (serf_check(arena, m, CRITICAL,
 	    arena_printf(arena,
-		"Agent runs without %.*s, so the results of its checks do not "
-		"reach the catalog. Run the command `status` on that node, "
-		"and start what is missing",
+		AGENT_LACKS_DAEMON
+		"%.*s, so the results of its checks do not reach the catalog. "
+		"Run the command `status` on that node, and start what is "
+		"missing",
 		SLICE_ARGS(missing))));
 }
 

@@ -6,6 +6,7 @@
 #include "catalogd/acl/objects.h"
 #include "catalogd/catalogd.h"
 #include "common/base/xmalloc.h"
+#include "common/model/errors.h"
 #include "signature.h"
 
 #define INVALID_METHOD "Invalid Auth Method: "
@@ -203,9 +204,8 @@ on_acl_login(struct daemon *d, struct call *call, const void *request)
 		call_fail(
 		    call, "Invalid Login request: Missing auth parameters");
 	else if (c->logins.count >= LOGINS_MAX)
-		call_fail(call,
-		    "%d logins are under way already: try again later",
-		    LOGINS_MAX);
+		call_fail(call, "%s already: try again later",
+		    error_text(ERROR_LOGINS_BUSY));
 	else
 		login_begin(c, call, r->auth);
 }

@@ -12,6 +12,7 @@
 #include "catalogd/write/quota.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
+#include "common/model/errors.h"
 #include "sharing.h"
 
 #define REUSE_WARNING_S 600.0
@@ -39,7 +40,7 @@ on_verified(void *arg, const struct answer *answer)
 		u->owner->raft.state.term == u->term))
 		answer_whether(u->call, false);
 	else
-		forward_again(u->call, PEER_NO_LEADER);
+		forward_again(u->call, error_slice(ERROR_NO_LEADER));
 }
 
 /* A leader that was deposed without knowing it lacks the newer instances. It

@@ -88,7 +88,8 @@ on_witness_answer(void *arg, const struct answer *answer)
 	if (answer->err != ERR_OK &&
 	    error_kind(answer->text) == ERROR_NO_METHOD)
 		witness_end(w, "runs Consul or an older proconsul");
-	else if (answer->err != ERR_OK && peer_has_turned_away(answer->text) &&
+	else if (answer->err != ERR_OK &&
+		 error_kind(answer->text) == ERROR_TURNED_AWAY &&
 		 !instant_before(f->until, instant_now()))
 		ev_timer_again(f->owner->daemon->loop, &w->timer);
 	else if (answer->err != ERR_OK ||

@@ -28,9 +28,7 @@ struct proposal {
 	struct load_risk risk;
 };
 
-/* The text with which raftd refuses an entry that is not in its log. */
-#define NO_LEADER_TEXT "No cluster leader"
-#define OUTDATED_TEXT  "the token is being changed by other requests"
+#define OUTDATED_TEXT "the token is being changed by other requests"
 
 void
 propose_init(struct proposals *p)
@@ -99,7 +97,7 @@ proposal_fail(struct catalogd *c, struct proposal *p, struct slice text)
 static void
 proposal_return(struct catalogd *c, struct proposal *p)
 {
-	struct slice why = SLICE(NO_LEADER_TEXT);
+	struct slice why = error_slice(ERROR_NO_LEADER);
 
 	if (p->call == NULL) {
 		proposal_fail(c, p, why);
@@ -239,7 +237,7 @@ submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
 		return;
 	proposal_take(c, p->node.id);
 	if (err == ERR_FULL)
-		proposal_fail(c, p, SLICE(LEADER_BUSY));
+		proposal_fail(c, p, error_slice(ERROR_LEADER_BUSY));
 	else
 		proposal_return(c, p);
 }
@@ -344,7 +342,8 @@ propose_refused(struct catalogd *c, uint64_t id, struct slice why)
 
 	if (p == NULL)
 		return;
-	if (slice_is(why, NO_LEADER_TEXT))
+	/* raftd refuses in this way an entry that is not in its log. */
+	if (slice_equal(why, error_slice(ERROR_NO_LEADER)))
 		proposal_return(c, p);
 	else
 		proposal_fail(c, p, why);
@@ -357,6 +356,6 @@ propose_lost(struct catalogd *c)
 
 	while ((p = idmap_any(&c->proposals.open)) != NULL) {
 		proposal_take(c, p->node.id);
-		proposal_fail(c, p, SLICE(LEADERSHIP_LOST));
+		proposal_fail(c, p, error_slice(ERROR_LEADERSHIP_LOST));
 	}
 }

@@ -127,9 +127,9 @@ static void
 give_up(struct waiting_write *w)
 {
 	if (node_of(w).size > 0)
-		call_fail(w->call, LEADERSHIP_LOST);
+		call_fail_text(w->call, error_slice(ERROR_LEADERSHIP_LOST));
 	else
-		forward_again(w->call, PEER_NO_LEADER);
+		forward_again(w->call, error_slice(ERROR_NO_LEADER));
 }
 
 /* In a later term, another leader may have written before the trial. */
@@ -186,7 +186,7 @@ decide(struct waiting_write *w)
 	struct catalogd *c = w->owner;
 
 	if (!role_can_write(c))
-		forward_again(w->call, PEER_NO_LEADER);
+		forward_again(w->call, error_slice(ERROR_NO_LEADER));
 	else if (!w->must_follow && !has_effect(w))
 		verify(w);
 	else if (verb_count(w, "lock") > 0)

@@ -2,6 +2,7 @@
 #include "pending_keys.h"
 #include "common/config/config_changes.h"
 #include "common/metrics/condition.h"
+#include "common/model/errors.h"
 
 static void
 name_add(struct buf *names, struct slice name)
@@ -12,11 +13,11 @@ name_add(struct buf *names, struct slice name)
 }
 
 static void
-part_show(const char *part, const char *what, struct buf *names)
+part_show(const char *part, const char *words, struct buf *names)
 {
 	if (names->size > 0)
-		condition_raise_part(FAULT_RESTART_AWAITED, part,
-		    "restart %s for %s", what, buf_text(names));
+		condition_raise_part(FAULT_RESTART_AWAITED, part, "%s%s", words,
+		    buf_text(names));
 	else
 		condition_clear_part(FAULT_RESTART_AWAITED, part);
 	buf_deinit(names);
@@ -26,7 +27,7 @@ void
 pending_keys_show(const struct daemon *d, struct slice of_launcher)
 {
 	const struct reload_changes *changes = &d->config->changes;
-	struct buf own = { 0 }, whole = { 0 };
+	struct buf own = { 0 }, whole = { 0 }, own_words = { 0 };
 
 	for (size_t i = 0; i < changes->count; i++) {
 		const struct reload_change *change = &changes->items[i];
@@ -39,6 +40,8 @@ pending_keys_show(const struct daemon *d, struct slice of_launcher)
 	}
 	if (d->id == DAEMON_healthd && d->is_launched)
 		name_add(&whole, of_launcher);
-	part_show("#own", daemon_name(d->id), &own);
-	part_show("#whole", "the whole agent", &whole);
+	buf_printf(&own_words, "restart %s for ", daemon_name(d->id));
+	part_show("#own", buf_text(&own_words), &own);
+	part_show("#whole", RESTART_WHOLE_FOR, &whole);
+	buf_deinit(&own_words);
 }

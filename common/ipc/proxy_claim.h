@@ -13,7 +13,6 @@
 /* The text has the bits of enum proxy_right in one byte, and then the service
  * as which the token acts. */
 #define MARK_PROXY_CLAIM "ProxyClaim"
-#define PROXY_CLAIM_LOST "the token has lost a right"
 
 /* The MARK_CLIENT of all lookups for xDS. */
 #define CLIENT_XDS "xDS"

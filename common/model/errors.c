@@ -1,116 +1,279 @@
 /* The kinds of errors; see errors.h. */
+#include <assert.h>
 #include <string.h>
 
 #include "acl_types.h"
+#include "ca_types.h"
 #include "change_types.h"
 #include "common/base/err.h"
-#include "errors.h"
+#include "common/base/limits.h"
 #include "enroll_types.h"
+#include "errors.h"
 #include "history_types.h"
 #include "intention_types.h"
 #include "safeguard_types.h"
 #include "view_types.h"
 #include "withdrawal_types.h"
 
-#define FORWARDED "rpc error making call: "
+#define QUOTED(word)   #word
+#define DIGITS(number) QUOTED(number)
 
-static const char *const prefixes[] = { FORWARDED,
-	"Error communicating with the ACL Datacenter: " };
+/* --- The table. --- */
 
-/* The first row that fits counts. An error whose first words are few must also
- * have the row's middle and end. */
+enum culprit {
+	REQUEST, /* the error is a verdict on what was asked */
+	RULE,	 /* a limit, or a state that the operator wants */
+	CLUSTER,
+};
+
+enum applied {
+	NO,
+	MAYBE,
+	OPEN, /* the call may even arrive later */
+};
+
+enum retry {
+	NEVER,
+	ORIGIN,	    /* only the sender of a repeatable call asks again */
+	REPEATABLE, /* so does each agent that forwards such a call */
+	ALWAYS,	    /* no server has taken the call */
+};
+
+/* A row has no text if its errors have only the spellings below. Without a
+ * status, HTTP has 500, and gRPC has UNAVAILABLE unless the request is at fault.
+ */
 /* clang-format off */
 static const struct error_row {
+	enum culprit culprit;
+	enum applied applied;
+	enum retry retry;
+	const char *text;
+	int http;
+	enum grpc_status grpc;
+} rows[ERROR_KIND_COUNT] = {
+	/* Handlers refuse bad requests with hundreds of texts that have no
+	 * kind, and so do Consul's servers. */
+	[ERROR_OTHER]            = { REQUEST, MAYBE, NEVER },
+
+	[ERROR_NO_SERVERS]       = { CLUSTER, NO,    NEVER,      "No known Consul servers" },
+	[ERROR_NOT_SENT]         = { CLUSTER, NO,    ALWAYS,     NOT_SENT_PREFIX },
+	[ERROR_TURNED_AWAY]      = { CLUSTER, NO,    ALWAYS },
+	[ERROR_BROKEN]           = { CLUSTER, OPEN,  REPEATABLE, "EOF" },
+	[ERROR_SILENT]           = { CLUSTER, OPEN,  ORIGIN,     "the server does not answer" },
+	[ERROR_NETWORK]          = { CLUSTER, OPEN,  NEVER },
+	[ERROR_LATE]             = { CLUSTER, OPEN,  NEVER },
+	[ERROR_DAEMON_GONE]      = { CLUSTER, OPEN,  NEVER,      CATALOGD_GONE },
+	[ERROR_DAEMON_HANGS]     = { CLUSTER, OPEN,  NEVER,      CATALOGD_HANGS },
+	[ERROR_NO_LEADER]        = { CLUSTER, NO,    ALWAYS,     "No cluster leader" },
+	[ERROR_NO_DATACENTER]    = { RULE,    NO,    NEVER,      "No path to datacenter" },
+	[ERROR_DATACENTER_DOWN]  = { CLUSTER, NO,    NEVER,      "Remote DC has no server currently reachable" },
+	[ERROR_NO_METHOD]        = { RULE,    NO,    NEVER,      "rpc: can't find " },
+	[ERROR_OTHER_BUILD]      = { CLUSTER, NO,    NEVER,      "two daemons are of different builds" },
+	[ERROR_INTERNAL]         = { CLUSTER, MAYBE, NEVER },
+
+	[ERROR_DEPOSED]          = { CLUSTER, NO,    NEVER,      "node is not the leader" },
+	[ERROR_NOT_READY]        = { CLUSTER, NO,    NEVER,      "Not ready to serve consistent reads" },
+	[ERROR_LEADER_BUSY]      = { CLUSTER, NO,    NEVER,      "timed out enqueuing operation" },
+	[ERROR_LEADERSHIP_LOST]  = { CLUSTER, MAYBE, ORIGIN,     "leadership lost while committing log" },
+	[ERROR_LOG_FAILED]       = { CLUSTER, MAYBE, NEVER,      "failed to write the Raft log" },
+	[ERROR_RESTORED]         = { RULE,    MAYBE, NEVER,      "snapshot restored while committing log" },
+	[ERROR_TRANSFERRING]     = { RULE,    NO,    NEVER,      "leadership transfer in progress" },
+	[ERROR_CHANGE_PENDING]   = { RULE,    NO,    NEVER,      "a configuration change is not yet committed" },
+	[ERROR_CHANGE_UNSOUND]   = { REQUEST, NO,    NEVER,      "configuration must have a voter, and no server twice" },
+
+	[ERROR_RATE_EXCEEDED]    = { RULE,    NO,    NEVER,      "RPC rate limit exceeded", 429, GRPC_RESOURCE_EXHAUSTED },
+	[ERROR_QUOTA_EXCEEDED]   = { RULE,    NO,    NEVER,      QUOTA_EXCEEDED, 507, GRPC_RESOURCE_EXHAUSTED },
+	[ERROR_QUEUE_FULL]       = { RULE,    NO,    NEVER,      .grpc = GRPC_RESOURCE_EXHAUSTED },
+	[ERROR_VIEW_REFUSED]     = { RULE,    NO,    NEVER,      VIEW_REFUSED },
+	[ERROR_CA_BUSY]          = { RULE,    NO,    NEVER,      CA_RATE_LIMITED },
+	[ERROR_LOGINS_BUSY]      = { RULE,    NO,    NEVER,      DIGITS(LOGINS_MAX) " logins are under way", .grpc = GRPC_RESOURCE_EXHAUSTED },
+
+	/* httpd and dnsd find out for themselves whether a refused token was
+	 * the agent's. */
+	[ERROR_DENIED]           = { REQUEST, NO,    NEVER,      ACL_DENIED, 403, GRPC_PERMISSION_DENIED },
+	[ERROR_NO_TOKEN]         = { REQUEST, NO,    NEVER,      ACL_NOT_FOUND, 403, GRPC_UNAUTHENTICATED },
+	[ERROR_RIGHT_LOST]       = { REQUEST, NO,    NEVER,      "the token has lost a right" },
+	[ERROR_ACLS_DISABLED]    = { RULE,    NO,    NEVER,      ACL_DISABLED, .grpc = GRPC_FAILED_PRECONDITION },
+	[ERROR_ACLS_LEGACY]      = { RULE,    NO,    NEVER,      ACLS_ARE_LEGACY, .grpc = GRPC_FAILED_PRECONDITION },
+	[ERROR_NO_REPLICATION]   = { RULE,    NO,    NEVER,      "Token replication is required for auth methods to function", .grpc = GRPC_FAILED_PRECONDITION },
+	[ERROR_BOOTSTRAP_OVER]   = { RULE,    NO,    NEVER,      ACL_BOOTSTRAP_IS_OVER },
+
+	[ERROR_NODE_ID_TAKEN]    = { RULE,    NO,    NEVER },
+	[ERROR_NO_SERVICE]       = { REQUEST, NO,    NEVER,      "Unknown service " },
+	[ERROR_NO_CHECK]         = { REQUEST, NO,    NEVER,      "Unknown check " },
+	[ERROR_NO_MEMBER]        = { REQUEST, NO,    NEVER,      "agent: No node found with name " },
+	[ERROR_NO_PEER]          = { REQUEST, NO,    NEVER },
+	[ERROR_NO_QUERY]         = { REQUEST, NO,    NEVER,      QUERY_NOT_FOUND },
+	[ERROR_NO_MESH]          = { RULE,    NO,    NEVER,      "mesh needs proconsul " },
+	[ERROR_NO_INTENTION]     = { REQUEST, NO,    NEVER,      INTENTION_NOT_FOUND },
+	[ERROR_BAD_INTENTION_ID] = { REQUEST, NO,    NEVER,      "failed intention lookup: index error: " },
+	[ERROR_NAMESPACE]        = { REQUEST, NO,    NEVER },
+	[ERROR_FOREIGN_DOMAIN]   = { REQUEST, NO,    NEVER,      "SPIFFE ID in CSR from a different trust domain" },
+	[ERROR_BAD_CHANGES]      = { REQUEST, NO,    NEVER,      CHANGES_INVALID },
+	[ERROR_HISTORY_OFF]      = { RULE,    NO,    NEVER,      HISTORY_OFF, 501 },
+	[ERROR_HISTORY_GONE]     = { REQUEST, NO,    NEVER,      HISTORY_GONE, 410 },
+	[ERROR_HISTORY_AHEAD]    = { REQUEST, NO,    NEVER,      HISTORY_AHEAD, 400 },
+	[ERROR_HISTORY_KEPT]     = { RULE,    MAYBE, NEVER,      HISTORY_KEPT, 502 },
+	[ERROR_OF_SIDECAR]       = { REQUEST, NO,    NEVER },
+	[ERROR_BAD_SAFEGUARD]    = { REQUEST, NO,    NEVER,      .http = 400 },
+	[ERROR_BAD_ENROLLMENT]   = { REQUEST, NO,    NEVER,      ENROLL_INVALID, 400 },
+	[ERROR_NOT_ENROLLING]    = { RULE,    NO,    NEVER,      ENROLL_REFUSED, 409 },
+	[ERROR_NO_SUBJECT]       = { REQUEST, NO,    NEVER,      SAFEGUARD_UNKNOWN },
+};
+
+/* Further texts of these kinds, also those of Consul and of older releases.
+ * They are tried before the rows, and the first that fits counts. An error
+ * whose first words are few must also have the middle and the end. */
+static const struct spelling {
 	enum error_kind kind;
 	const char *begin, *middle, *end;
-} rows[] = {
-	{ ERROR_NO_SERVERS,       "No known Consul servers" },
-	{ ERROR_NOT_SENT,         "rpc error getting client: " },
+} spellings[] = {
 	/* In TLS 1.3 the server refuses a certificate only after the client has
 	 * sent its call, but it reads none of that. */
-	{ ERROR_NOT_SENT,         "remote error: tls: ", "certificate", "" },
-	{ ERROR_TURNED_AWAY,      "server ", TURNED_AWAY_WORDS, TURNED_AWAY_END },
-	{ ERROR_BROKEN,           "EOF" },
-	{ ERROR_BROKEN,           "unexpected EOF" },
-	{ ERROR_BROKEN,           "stream closed" },
-	{ ERROR_BROKEN,           "session shutdown" },
-	{ ERROR_BROKEN,           "keepalive timeout" },
-	{ ERROR_BROKEN,           "connection write timeout" },
-	{ ERROR_BROKEN,           "catalogd has restarted: EOF" },
-	{ ERROR_SILENT,           "the server does not answer" },
-	{ ERROR_NO_LEADER,        "No cluster leader" },
-	{ ERROR_NO_DATACENTER,    "No path to datacenter" },
-	{ ERROR_NO_METHOD,        "rpc: can't find " },
-	{ ERROR_OTHER_BUILD,      "two daemons are of different builds" },
-	{ ERROR_RATE_EXCEEDED,    "RPC rate limit exceeded" },
-	{ ERROR_QUOTA_EXCEEDED,   QUOTA_EXCEEDED },
-	{ ERROR_VIEW_REFUSED,     VIEW_REFUSED },
-	{ ERROR_BOOTSTRAP_OVER,   ACL_BOOTSTRAP_IS_OVER },
-	/* The same as the body of an HTTP answer. */
-	{ ERROR_BOOTSTRAP_OVER,   ACL_DENIED ": " ACL_BOOTSTRAP_IS_OVER },
-	{ ERROR_BOOTSTRAP_OVER,   ACL_DENIED ": " FORWARDED },
-	{ ERROR_DENIED,           ACL_DENIED },
-	{ ERROR_NO_TOKEN,         ACL_NOT_FOUND },
-	{ ERROR_NO_TOKEN,         ACL_NOT_BOOTSTRAPPED ": " ACL_NOT_FOUND },
-	{ ERROR_ACLS_DISABLED,    ACL_DISABLED },
-	{ ERROR_ACLS_LEGACY,      "The ACL system is currently in legacy mode" },
-	{ ERROR_NODE_ID_TAKEN,    "Node ID ", " belongs to another node", "" },
-	{ ERROR_NO_SERVICE,       "Unknown service " },
-	{ ERROR_NO_CHECK,         "Unknown check " },
-	{ ERROR_NO_QUERY,         QUERY_NOT_FOUND },
-	{ ERROR_NO_MESH,          "mesh needs proconsul " },
-	{ ERROR_NO_MESH,          "invalid config entry kind: mesh" },
-	{ ERROR_NO_INTENTION,     INTENTION_NOT_FOUND },
-	{ ERROR_BAD_INTENTION_ID, "failed intention lookup: index error: " },
-	{ ERROR_NAMESPACE,        "Invalid ", "NS(", "Consul Enterprise feature" },
-	{ ERROR_FOREIGN_DOMAIN,   "SPIFFE ID in CSR from a different trust domain" },
-	{ ERROR_BAD_CHANGES,      CHANGES_INVALID },
-	{ ERROR_HISTORY_OFF,      HISTORY_OFF },
-	{ ERROR_HISTORY_GONE,     HISTORY_GONE },
-	{ ERROR_HISTORY_AHEAD,    HISTORY_AHEAD },
-	{ ERROR_HISTORY_KEPT,     HISTORY_KEPT },
-	{ ERROR_OF_SIDECAR,       "\"", WITHDRAWAL_OF_SIDECAR, ": put that back" },
-	{ ERROR_BAD_SAFEGUARD,    SAFEGUARD_BAD_LIMIT },
-	{ ERROR_BAD_SAFEGUARD,    SAFEGUARD_BAD_FLOOR },
-	{ ERROR_BAD_ENROLLMENT,   ENROLL_INVALID },
-	{ ERROR_NOT_ENROLLING,    ENROLL_REFUSED },
-	{ ERROR_NO_SUBJECT,       SAFEGUARD_UNKNOWN },
+	{ ERROR_NOT_SENT,        "remote error: tls: ", "certificate", "" },
+	{ ERROR_TURNED_AWAY,     "server ", TURNED_AWAY_WORDS, TURNED_AWAY_END },
+	{ ERROR_BROKEN,          "unexpected EOF" },
+	{ ERROR_BROKEN,          "stream closed" },
+	{ ERROR_BROKEN,          "session shutdown" },
+	{ ERROR_BROKEN,          "keepalive timeout" },
+	{ ERROR_BROKEN,          "connection write timeout" },
+	{ ERROR_BROKEN,          CATALOGD_BROKEN },
+	{ ERROR_NETWORK,         "read tcp " },
+	{ ERROR_NETWORK,         "write tcp " },
+	{ ERROR_NETWORK,         "remote error: " },
+	{ ERROR_NETWORK,         "local error: " },
+	{ ERROR_NETWORK,         "tls: " },
+	{ ERROR_NETWORK,         "i/o deadline reached" },
+	{ ERROR_NETWORK,         "connection reset" },
+	{ ERROR_INTERNAL,        "raft is already shutdown" },
+	{ ERROR_LEADERSHIP_LOST, "leadership lost" },
+	/* These two are the body of an HTTP answer. */
+	{ ERROR_BOOTSTRAP_OVER,  ACL_DENIED ": " ACL_BOOTSTRAP_IS_OVER },
+	{ ERROR_BOOTSTRAP_OVER,  ACL_DENIED ": " FORWARDED_PREFIX },
+	{ ERROR_NO_TOKEN,        ACL_NOT_BOOTSTRAPPED ": " ACL_NOT_FOUND },
+	{ ERROR_NODE_ID_TAKEN,   "Node ID ", " belongs to another node", "" },
+	{ ERROR_NO_PEER,         "address \"", NOT_IN_RAFT, "" },
+	{ ERROR_NO_PEER,         "id \"", NOT_IN_RAFT, "" },
+	{ ERROR_NO_MESH,         "invalid config entry kind: mesh" },
+	{ ERROR_NAMESPACE,       "Invalid ", "NS(", "Consul Enterprise feature" },
+	{ ERROR_OF_SIDECAR,      "\"", WITHDRAWAL_OF_SIDECAR, ": put that back" },
+	{ ERROR_BAD_SAFEGUARD,   SAFEGUARD_BAD_LIMIT },
+	{ ERROR_BAD_SAFEGUARD,   SAFEGUARD_BAD_FLOOR },
+};
+
+/* The errors between daemons count only as the whole text. Those that are left
+ * out judge the request, as a handler does. */
+static const enum error_kind kinds_of_errs[ERR_COUNT] = {
+	[ERR_OK]          = ERROR_INTERNAL,
+	[ERR_FULL]        = ERROR_QUEUE_FULL,
+	[ERR_TIMEOUT]     = ERROR_LATE,
+	[ERR_PEER_GONE]   = ERROR_DAEMON_GONE,
+	[ERR_REFUSED]     = ERROR_INTERNAL,
+	[ERR_IO]          = ERROR_INTERNAL,
+	[ERR_CORRUPT]     = ERROR_INTERNAL,
+	[ERR_UNAVAILABLE] = ERROR_INTERNAL,
 };
 /* clang-format on */
+
+const char *
+error_text(enum error_kind kind)
+{
+	assert(kind < ERROR_KIND_COUNT);
+	assert(rows[kind].text != NULL);
+	return (rows[kind].text);
+}
+
+struct slice
+error_slice(enum error_kind kind)
+{
+	return (slice_of_text(error_text(kind)));
+}
+
+int
+error_http_status(enum error_kind kind)
+{
+	assert(kind < ERROR_KIND_COUNT);
+	return (rows[kind].http != 0 ? rows[kind].http : 500);
+}
+
+enum grpc_status
+error_grpc_status(enum error_kind kind, enum grpc_status otherwise)
+{
+	assert(kind < ERROR_KIND_COUNT);
+	if (rows[kind].grpc != GRPC_OK)
+		return (rows[kind].grpc);
+	return (rows[kind].culprit == REQUEST ? otherwise : GRPC_UNAVAILABLE);
+}
+
+/* --- Finding the kind of a text. --- */
+
+/* `words` may be NULL, but not empty. Most differ in their first byte, so their
+ * length is not needed. */
+static bool
+begins_with(struct slice text, const char *words)
+{
+	return (words != NULL && text.size > 0 &&
+		text.data[0] == (uint8_t)words[0] &&
+		slice_starts_with(text, slice_of_text(words)));
+}
+
+static bool
+contains(struct slice text, const char *words)
+{
+	return (text.size > 0 &&
+		memmem(text.data, text.size, words, strlen(words)) != NULL);
+}
+
+static bool
+fits(const struct spelling *s, struct slice text)
+{
+	return (begins_with(text, s->begin) &&
+		(s->middle == NULL ||
+		    (slice_ends_with(text, slice_of_text(s->end)) &&
+			contains(text, s->middle))));
+}
 
 struct slice
 error_cause(struct slice text)
 {
-	for (size_t i = 0; i < COUNT_OF(prefixes);) {
-		struct slice prefix = slice_of_text(prefixes[i++]);
+	static const char *const prefixes[] = { FORWARDED_PREFIX,
+		"Error communicating with the ACL Datacenter: " };
 
-		if (slice_starts_with(text, prefix)) {
-			text = slice_tail(text, prefix.size);
+	for (size_t i = 0; i < COUNT_OF(prefixes);) {
+		const char *prefix = prefixes[i++];
+
+		if (begins_with(text, prefix)) {
+			text = slice_tail(text, strlen(prefix));
 			i = 0;
 		}
 	}
 	return (text);
 }
 
-static bool
-fits(const struct error_row *row, struct slice text)
-{
-	if (!slice_starts_with(text, slice_of_text(row->begin)))
-		return (false);
-	return (row->middle == NULL ||
-		(slice_ends_with(text, slice_of_text(row->end)) &&
-		    memmem(text.data, text.size, row->middle,
-			strlen(row->middle)) != NULL));
-}
-
 enum error_kind
 error_kind(struct slice text)
 {
+	if (text.size == 0)
+		return (ERROR_OTHER);
 	text = error_cause(text);
-	for (size_t i = 0; i < COUNT_OF(rows); i++)
-		if (fits(&rows[i], text))
-			return (rows[i].kind);
+	for (size_t i = 0; i < COUNT_OF(spellings); i++)
+		if (fits(&spellings[i], text))
+			return (spellings[i].kind);
+	for (enum error_kind kind = 0; kind < ERROR_KIND_COUNT; kind++)
+		if (begins_with(text, rows[kind].text))
+			return (kind);
+	for (enum err err = 0; err < ERR_COUNT; err++)
+		if (slice_is(text, err_text(err)))
+			return (kinds_of_errs[err]);
 	return (ERROR_OTHER);
+}
+
+/* --- What follows from the kind. --- */
+
+static const struct error_row *
+row_of(struct slice text)
+{
+	return (&rows[error_kind(text)]);
 }
 
 bool
@@ -132,28 +295,84 @@ error_is_leaderless(struct slice text)
 bool
 error_is_outage(struct slice text)
 {
-	static const char *const others[] = { DATACENTER_UNREACHABLE,
-		LEADERSHIP_LOST, LEADER_BUSY, LEADER_NOT_READY,
-		"node is not the leader", "catalogd does not answer" };
-	struct slice cause = error_cause(text);
+	return (row_of(text)->culprit == CLUSTER);
+}
 
-	switch (error_kind(cause)) {
-	case ERROR_NO_SERVERS:
-	case ERROR_NOT_SENT:
-	case ERROR_TURNED_AWAY:
-	case ERROR_BROKEN:
-	case ERROR_SILENT:
-	case ERROR_NO_LEADER:
-	case ERROR_OTHER_BUILD:
-		return (true);
-	default:
-		break;
-	}
-	for (size_t i = 0; i < COUNT_OF(others); i++)
-		if (slice_starts_with(cause, slice_of_text(others[i])))
+bool
+error_is_verdict(struct slice text)
+{
+	return (row_of(text)->culprit == REQUEST);
+}
+
+bool
+error_may_have_applied(struct slice text)
+{
+	return (row_of(text)->applied != NO);
+}
+
+bool
+error_allows_retry(struct slice text, bool is_repeatable)
+{
+	enum retry retry = row_of(text)->retry;
+
+	return (retry == ALWAYS || (retry == REPEATABLE && is_repeatable));
+}
+
+bool
+error_is_interruption(struct slice text)
+{
+	enum retry retry = row_of(text)->retry;
+
+	return (retry == ORIGIN || retry == REPEATABLE);
+}
+
+/* --- Where an error arose. --- */
+
+bool
+error_is_own_dial(struct slice text)
+{
+	return (begins_with(text, NOT_SENT_PREFIX));
+}
+
+bool
+error_is_beyond(struct slice text)
+{
+	struct slice cause = error_cause(text);
+	/* An agent that cannot connect puts no prefix before its own error. */
+	size_t own = error_is_own_dial(cause) ? 0 : strlen(FORWARDED_PREFIX);
+
+	return (text.size - cause.size > own);
+}
+
+/* --- Words further back. A caller could forge them, so they give no kind. --- */
+
+bool
+error_may_arrive(struct slice text)
+{
+	static const char *const network_ends[] = { "i/o timeout",
+		"i/o deadline reached", "connection timed out",
+		"connection reset", "connection reset by peer", "broken pipe",
+		"no route to host" };
+	enum error_kind kind = error_kind(text);
+
+	if (kind != ERROR_OTHER)
+		return (rows[kind].applied == OPEN);
+	for (size_t i = 0; i < COUNT_OF(network_ends); i++)
+		if (slice_ends_with(text, slice_of_text(network_ends[i])))
 			return (true);
-	return (slice_is(cause, err_text(ERR_TIMEOUT)) ||
-		slice_is(cause, err_text(ERR_PEER_GONE)));
+	return (false);
+}
+
+bool
+error_refuses_certificate(struct slice text)
+{
+	return (slice_ends_with(text, SLICE("tls: bad certificate")));
+}
+
+bool
+error_asks_upgrade(struct slice text)
+{
+	return (contains(text, UPGRADE_WORDS));
 }
 
 struct slice
@@ -167,130 +386,4 @@ error_retry_after(struct slice text)
 	    !slice_ends_with(slice_head(text, at), SLICE(RETRY_AFTER)))
 		return (SLICE(""));
 	return (slice_tail(text, at));
-}
-
-bool
-error_is_verdict(struct slice error)
-{
-	enum error_kind kind = error_kind(error);
-
-	return (error_is_denial(error) || kind == ERROR_OTHER ||
-		kind == ERROR_NO_SERVICE || kind == ERROR_NO_CHECK);
-}
-
-bool
-error_may_have_applied(struct slice error)
-{
-	return (error_may_arrive(error) || error_kind(error) == ERROR_OTHER);
-}
-
-bool
-error_may_arrive(struct slice error)
-{
-	static const char *const network_ends[] = { "i/o timeout",
-		"i/o deadline reached", "connection timed out",
-		"connection reset", "connection reset by peer", "broken pipe",
-		"no route to host" };
-	enum error_kind kind = error_kind(error);
-	struct slice cause = error_cause(error);
-
-	if (kind != ERROR_OTHER)
-		return (kind == ERROR_BROKEN || kind == ERROR_SILENT);
-	for (size_t i = 0; i < COUNT_OF(network_ends); i++)
-		if (slice_ends_with(cause, slice_of_text(network_ends[i])))
-			return (true);
-	return (slice_is(cause, err_text(ERR_TIMEOUT)) ||
-		slice_is(cause, err_text(ERR_PEER_GONE)));
-}
-
-bool
-error_allows_retry(struct slice error, bool is_repeatable)
-{
-	enum error_kind kind = error_kind(error);
-
-	return (kind == ERROR_NOT_SENT || kind == ERROR_TURNED_AWAY ||
-		kind == ERROR_NO_LEADER ||
-		(kind == ERROR_BROKEN && is_repeatable));
-}
-
-bool
-error_is_interruption(struct slice error)
-{
-	return (
-	    error_kind(error) == ERROR_BROKEN ||
-	    error_kind(error) == ERROR_SILENT ||
-	    slice_starts_with(error_cause(error), SLICE("leadership lost")));
-}
-
-bool
-error_is_own_dial(struct slice error)
-{
-	return (slice_starts_with(error, SLICE("rpc error getting client: ")));
-}
-
-bool
-error_is_beyond(struct slice error)
-{
-	struct slice cause = error_cause(error);
-	size_t own = error_is_own_dial(cause) ? 0 : SLICE(FORWARDED).size;
-
-	return (error.size - cause.size > own);
-}
-
-int
-error_http_status(enum error_kind kind)
-{
-	switch (kind) {
-	case ERROR_DENIED:
-		return (403);
-	case ERROR_NO_TOKEN:
-		return (403);
-	case ERROR_RATE_EXCEEDED:
-		return (429);
-	case ERROR_QUOTA_EXCEEDED:
-		return (507);
-	case ERROR_HISTORY_OFF:
-		return (501);
-	case ERROR_HISTORY_GONE:
-		return (410);
-	case ERROR_HISTORY_AHEAD:
-		return (400);
-	case ERROR_HISTORY_KEPT:
-		return (502);
-	case ERROR_BAD_SAFEGUARD:
-		return (400);
-	case ERROR_BAD_ENROLLMENT:
-		return (400);
-	case ERROR_NOT_ENROLLING:
-		return (409);
-	default:
-		return (500);
-	}
-}
-
-enum grpc_status
-error_login_status(struct slice text)
-{
-	text = error_cause(text);
-	switch (error_kind(text)) {
-	case ERROR_DENIED:
-		return (GRPC_PERMISSION_DENIED);
-	case ERROR_RATE_EXCEEDED:
-	case ERROR_QUOTA_EXCEEDED:
-		return (GRPC_RESOURCE_EXHAUSTED);
-	case ERROR_ACLS_DISABLED:
-	case ERROR_ACLS_LEGACY:
-		return (GRPC_FAILED_PRECONDITION);
-	case ERROR_NO_DATACENTER:
-		return (GRPC_UNAVAILABLE);
-	default:
-		break;
-	}
-	if (slice_starts_with(text, SLICE("256 logins are under way")))
-		return (GRPC_RESOURCE_EXHAUSTED);
-	if (error_is_outage(text))
-		return (GRPC_UNAVAILABLE);
-	if (slice_starts_with(text, SLICE("Token replication is required")))
-		return (GRPC_FAILED_PRECONDITION);
-	return (GRPC_UNAUTHENTICATED);
 }

@@ -1,6 +1,8 @@
 /*
  * The kinds of errors that decide something: an HTTP status, a retry, a name
- * that does not exist.
+ * that does not exist. One table in errors.c gives each kind its text and its
+ * properties. Producers take the text from there, and readers ask for the kind
+ * or for a property.
  *
  * Between agents an error is only a text, and it may quote what the caller
  * sent. So a text is matched where it begins, after the prefixes that each
@@ -8,7 +10,7 @@
  * begin with words of its own.
  *
  * Source  docs/consul/rpc.md 5
- * Tests   tests/common/errors_test.c
+ * Tests   tests/common/errors_test.c, tests/vectors/errors.txt
  */
 #ifndef COMMON_ERRORS_H
 #define COMMON_ERRORS_H
@@ -16,16 +18,17 @@
 #include "common/base/bytes.h"
 #include "grpc_status.h"
 
-#define QUOTA_EXCEEDED "State quota exceeded"
-
-/* Errors of Consul that end a request by no fault of its caller. */
-#define DATACENTER_UNREACHABLE "Remote DC has no server currently reachable"
-#define LEADERSHIP_LOST	       "leadership lost while committing log"
-#define LEADER_BUSY	       "timed out enqueuing operation"
-#define LEADER_NOT_READY       "Not ready to serve consistent reads"
-
-/* The output of the check serfHealth for a member that gossip calls failed. */
-#define MEMBER_UNREACHABLE "Agent not live or unreachable"
+/* Parts of errors, for producers that put them together. */
+#define FORWARDED_PREFIX "rpc error making call: "
+#define NOT_SENT_PREFIX	 "rpc error getting client: "
+#define NO_CONNECTION	 NOT_SENT_PREFIX "failed to get conn: "
+#define CATALOGD_HANGS	 "catalogd does not answer"
+#define CATALOGD_GONE	 "catalogd has restarted"
+#define CATALOGD_BROKEN	 CATALOGD_GONE ": EOF"
+#define ACLS_ARE_LEGACY	 "The ACL system is currently in legacy mode"
+#define NOT_IN_RAFT	 "\" was not found in the Raft configuration"
+#define UPGRADE_WORDS	 " on all servers; upgrade "
+#define QUOTA_EXCEEDED	 "State quota exceeded"
 
 /* Stands before the seconds with which the refusal by a stored limit ends. */
 #define RETRY_AFTER "; seconds to wait: "
@@ -36,32 +39,67 @@
 #define TURNED_AWAY_WORDS  " takes no calls, as "
 #define TURNED_AWAY_END	   ": No cluster leader"
 
+/* The output of the check serfHealth for a member that gossip calls failed. */
+#define MEMBER_UNREACHABLE "Agent not live or unreachable"
+
+/* Words in conditions, reports and outputs of checks that commands read, also
+ * the commands of other releases. They must never change. */
+#define RESTART_WHOLE_FOR   "restart the whole agent for "
+#define AGENT_TOKEN_REFUSED "the agent token is refused"
+#define NODE_NOT_REGISTERED "the agent cannot register its node"
+#define NEEDS_ACCEPTING	    "it needs `enroll accept`"
+#define AGENT_LACKS_DAEMON  "Agent runs without "
+#define HELD_CRITICAL	    "Held critical until "
+
 enum error_kind {
 	ERROR_OTHER,
 	/* The way to a server. */
 	ERROR_NO_SERVERS,
 	ERROR_NOT_SENT, /* the last agent could not connect to the next */
 	ERROR_TURNED_AWAY,
-	ERROR_BROKEN, /* a connection ended while the call was open */
-	ERROR_SILENT, /* a client's server does not answer */
+	ERROR_BROKEN,  /* a connection ended while the call was open */
+	ERROR_SILENT,  /* a client's server does not answer */
+	ERROR_NETWORK, /* any other failure of an open connection */
+	ERROR_LATE,    /* the time for the call has run out */
+	ERROR_DAEMON_GONE,
+	ERROR_DAEMON_HANGS,
 	ERROR_NO_LEADER,
 	ERROR_NO_DATACENTER,
+	ERROR_DATACENTER_DOWN,
 	ERROR_NO_METHOD,
 	ERROR_OTHER_BUILD,
+	ERROR_INTERNAL, /* a daemon has failed, and gives no reason of its own */
+	/* Raft. */
+	ERROR_DEPOSED, /* unlike after ERROR_NO_LEADER, nobody asks again */
+	ERROR_NOT_READY,
+	ERROR_LEADER_BUSY,
+	ERROR_LEADERSHIP_LOST,
+	ERROR_LOG_FAILED,
+	ERROR_RESTORED,
+	ERROR_TRANSFERRING,
+	ERROR_CHANGE_PENDING,
+	ERROR_CHANGE_UNSOUND,
 	/* Limits. */
 	ERROR_RATE_EXCEEDED,
 	ERROR_QUOTA_EXCEEDED,
+	ERROR_QUEUE_FULL,
 	ERROR_VIEW_REFUSED,
+	ERROR_CA_BUSY,
+	ERROR_LOGINS_BUSY,
 	/* Access control. */
 	ERROR_DENIED,
 	ERROR_NO_TOKEN,
+	ERROR_RIGHT_LOST, /* one that a stream of xDS relies on */
 	ERROR_ACLS_DISABLED,
 	ERROR_ACLS_LEGACY,
+	ERROR_NO_REPLICATION,
 	ERROR_BOOTSTRAP_OVER,
 	/* Errors of single methods. */
 	ERROR_NODE_ID_TAKEN,
 	ERROR_NO_SERVICE,
 	ERROR_NO_CHECK,
+	ERROR_NO_MEMBER,
+	ERROR_NO_PEER,
 	ERROR_NO_QUERY,
 	ERROR_NO_MESH, /* some servers lack this kind of entry */
 	ERROR_NO_INTENTION,
@@ -78,7 +116,17 @@ enum error_kind {
 	ERROR_BAD_ENROLLMENT,
 	ERROR_NOT_ENROLLING,
 	ERROR_NO_SUBJECT, /* of a limit or floor, or of enrollment */
+	ERROR_KIND_COUNT
 };
+
+/* Return the words with which an error of this kind begins. The kind must have
+ * such words in its row. */
+const char *error_text(enum error_kind);
+struct slice error_slice(enum error_kind);
+/* Returns the HTTP status of the kind, unless a method has its own. */
+int error_http_status(enum error_kind);
+/* Returns `otherwise` for a verdict that has no status of its own. */
+enum grpc_status error_grpc_status(enum error_kind, enum grpc_status otherwise);
 
 /* Returns the text without the prefixes of forwarding. */
 struct slice error_cause(struct slice);
@@ -108,13 +156,12 @@ bool error_is_own_dial(struct slice);
 /* Returns whether the error arose behind the server that this agent has
  * called. */
 bool error_is_beyond(struct slice);
+/* Returns whether the other end of TLS has refused our certificate. */
+bool error_refuses_certificate(struct slice);
+/* Returns whether some servers are too old for the request. */
+bool error_asks_upgrade(struct slice);
 /* Returns the digits for Retry-After if a stored limit has refused the call, or
  * else an empty text. */
 struct slice error_retry_after(struct slice);
-
-/* Returns the HTTP status of the kind, unless a method has its own. */
-int error_http_status(enum error_kind);
-/* Returns the status of gRPC for a login that has failed. */
-enum grpc_status error_login_status(struct slice);
 
 #endif

@@ -7,6 +7,7 @@
 #include "common/model/move_key.h"
 #include "gossipd/address.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/net.h"
 #include "join.h"
 #include "past_names.h"
 
@@ -63,7 +64,8 @@ on_joined(void *arg, size_t joined, struct slice why)
 		log_debug(LOG_NAME,
 		    "Successfully performed flood-join for server at address",
 		    "%s", fields);
-	else if (memmem(why.data, why.size, "No installed keys", 17) != NULL)
+	else if (memmem(why.data, why.size, NET_NO_KEY, strlen(NET_NO_KEY)) !=
+		 NULL)
 		log_warn(LOG_NAME,
 		    "Servers of this datacenter have different WAN keys",
 		    "%s help=\"on each, copy serf/local.keyring over "

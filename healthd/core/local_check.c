@@ -9,6 +9,7 @@
 #include "alias.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "common/model/errors.h"
 #include "expose.h"
 #include "local.h"
 
@@ -402,7 +403,7 @@ hold_show(struct local *l, struct local_check *c)
 	assert(c->hold.timer.due.ns == c->hold.damping.until.ns);
 	log_warn(LOG_NAME, "Check is flapping, and is held critical",
 	    "check=%.*s", SLICE_ARGS(c->row.id));
-	buf_put_text(&text, "Held critical until ");
+	buf_put_text(&text, HELD_CRITICAL);
 	wall_print((struct wall){ until_ns / SECONDS(1).ns + 1, 0 }, 0, &text);
 	buf_put_text(&text, ", because the check is flapping");
 	if (cause.size > 0)

@@ -75,26 +75,6 @@ order_of(const struct sync *s, const struct local *l, const struct push *p)
 	return (order);
 }
 
-/* Returns whether a push with this error may still be on its way. */
-static bool
-is_lost(struct slice error)
-{
-	static const char *const network_ends[] = { "i/o timeout",
-		"i/o deadline reached", "connection timed out",
-		"connection reset", "connection reset by peer", "broken pipe",
-		"no route to host" };
-	enum error_kind kind = error_kind(error);
-	struct slice cause = error_cause(error);
-
-	if (kind != ERROR_OTHER)
-		return (kind == ERROR_BROKEN || kind == ERROR_SILENT);
-	for (size_t i = 0; i < COUNT_OF(network_ends); i++)
-		if (slice_ends_with(cause, slice_of_text(network_ends[i])))
-			return (true);
-	return (slice_is(cause, err_text(ERR_TIMEOUT)) ||
-		slice_is(cause, err_text(ERR_PEER_GONE)));
-}
-
 static bool
 has_lost_push(const struct doubt *d, struct instant now)
 {
@@ -132,9 +112,9 @@ doubt_pushed(struct sync *s, struct local *l, const struct push *p, bool is_ok,
 	struct doubt *d = &s->doubt;
 	enum order order = ORDER_KEPT;
 
-	if (!is_ok && is_lost(text))
+	if (!is_ok && error_may_arrive(text))
 		loss_note(d, p, now);
-	else if (is_ok || error_kind(text) == ERROR_OTHER)
+	else if (is_ok || error_may_have_applied(text))
 		order = order_of(s, l, p);
 	if (s->is_comparing && p->made.rows < d->comparable)
 		d->comparable = p->made.rows;

@@ -8,11 +8,10 @@
 #include "api.h"
 #include "common/metrics/daemon_facts.h"
 #include "common/metrics/status_pages.h"
+#include "common/model/errors.h"
 #include "common/model/load_types.h"
 #include "httpd/httpd.h"
 #include "render.h"
-
-#define NO_CATALOGD "catalogd does not answer"
 
 /* The view's note is the run directory. Without replies catalogd is away. */
 static void
@@ -23,7 +22,7 @@ render_status(const struct view *view, const void *const *replies,
 	struct agent_status status =
 	    replies != NULL
 		? *(const struct agent_status *)replies[0]
-		: status_without_catalogd(arena, run_dir, NO_CATALOGD);
+		: status_without_catalogd(arena, run_dir, CATALOGD_HANGS);
 
 	status_add_daemons(&status, arena, run_dir);
 	out->content = CONTENT_JSON;
@@ -44,7 +43,7 @@ api_agent_status(struct request *r)
 		ask(r, METHOD_Agent_Status, &caller, &view);
 	else if (d->config->keys.acl.enabled)
 		request_text(
-		    r, 503, NO_CATALOGD ", so the token cannot be checked");
+		    r, 503, CATALOGD_HANGS ", so the token cannot be checked");
 	else
 		ask_permission(r, METHOD_Agent_Status, &view);
 }

@@ -14,7 +14,6 @@
 #include "question.h"
 #include "translate.h"
 
-#define ANY_METHOD METHOD_COUNT
 #define NO_HISTORY                                                          \
 	"The servers keep no history of keys: they run Consul or an older " \
 	"proconsul"
@@ -28,8 +27,9 @@
 	"Enrollment needs proconsul 19.0.0 or later on the servers"
 #define NO_SAFEGUARDS "Limits and floors need proconsul 18.0.0 on the servers"
 
-/* The answers to errors; all others get 500 and their text. The body is `body`,
- * followed by the text unless `hides_text` is set. */
+/* The answers to errors of single methods; all others get the status of their
+ * kind, and their text. The body is `body`, followed by the text unless
+ * `hides_text` is set. */
 /* clang-format off */
 static const struct error_answer {
 	enum error_kind kind;
@@ -38,10 +38,6 @@ static const struct error_answer {
 	bool hides_text;
 	const char *body;
 } error_answers[] = {
-	{ ERROR_DENIED,           ANY_METHOD,                   403, false, "" },
-	{ ERROR_NO_TOKEN,         ANY_METHOD,                   403, false, "" },
-	{ ERROR_RATE_EXCEEDED,    ANY_METHOD,                   429, false, "" },
-	{ ERROR_QUOTA_EXCEEDED,   ANY_METHOD,                   507, false, "" },
 	{ ERROR_BOOTSTRAP_OVER,   METHOD_ACL_BootstrapTokens,   403, false, ACL_DENIED ": " },
 	{ ERROR_NO_QUERY,         METHOD_PreparedQuery_Get,     404, false, "" },
 	{ ERROR_NO_QUERY,         METHOD_PreparedQuery_Explain, 404, false, "" },
@@ -49,10 +45,6 @@ static const struct error_answer {
 	{ ERROR_NO_INTENTION,     METHOD_Intention_Get,         404, true,  INTENTION_NOT_FOUND },
 	{ ERROR_NAMESPACE,        METHOD_Intention_Apply,       400, false, "Bad request: " },
 	{ ERROR_BAD_INTENTION_ID, METHOD_Intention_Get,         400, false, "Bad request: " },
-	{ ERROR_HISTORY_OFF,      ANY_METHOD,                   501, false, "" },
-	{ ERROR_HISTORY_GONE,     ANY_METHOD,                   410, false, "" },
-	{ ERROR_HISTORY_AHEAD,    ANY_METHOD,                   400, false, "" },
-	{ ERROR_HISTORY_KEPT,     ANY_METHOD,                   502, false, "" },
 	{ ERROR_NO_METHOD,        METHOD_KVS_At,                501, true,  NO_HISTORY },
 	{ ERROR_NO_METHOD,        METHOD_KVS_History,           501, true,  NO_HISTORY },
 	{ ERROR_NO_METHOD,        METHOD_KVS_Rollback,          501, true,  NO_HISTORY },
@@ -67,33 +59,35 @@ static const struct error_answer {
 	{ ERROR_NO_METHOD,        METHOD_Catalog_FloorList,     501, true,  NO_SAFEGUARDS },
 	{ ERROR_NO_SUBJECT,       METHOD_Operator_LimitApply,   404, false, "" },
 	{ ERROR_NO_SUBJECT,       METHOD_Catalog_FloorApply,    404, false, "" },
-	{ ERROR_BAD_SAFEGUARD,    ANY_METHOD,                   400, false, "" },
 	{ ERROR_NO_METHOD,        METHOD_Enroll_TokenList,      501, true,  NO_ENROLLMENT },
 	{ ERROR_NO_METHOD,        METHOD_Enroll_MachineList,    501, true,  NO_ENROLLMENT },
 	{ ERROR_NO_SUBJECT,       METHOD_Enroll_TokenRevoke,    404, false, "" },
 	{ ERROR_NO_SUBJECT,       METHOD_Enroll_MachineRemove,  404, false, "" },
-	{ ERROR_BAD_ENROLLMENT,   ANY_METHOD,                   400, false, "" },
-	{ ERROR_NOT_ENROLLING,    ANY_METHOD,                   409, false, "" },
 };
 /* clang-format on */
 
-static struct error_answer
-error_answer(enum err err, enum error_kind kind, enum method method)
+/* A full queue means that the call was refused early, under load. */
+static enum error_kind
+kind_shown(enum err err, enum error_kind kind)
 {
-	if (err == ERR_FULL) /* refused early, under load */
-		kind = ERROR_RATE_EXCEEDED;
+	return (err == ERR_FULL ? ERROR_RATE_EXCEEDED : kind);
+}
+
+static struct error_answer
+error_answer(enum error_kind kind, enum method method)
+{
 	for (size_t i = 0; i < COUNT_OF(error_answers); i++)
 		if (error_answers[i].kind == kind &&
-		    (error_answers[i].method == ANY_METHOD ||
-			error_answers[i].method == method))
+		    error_answers[i].method == method)
 			return (error_answers[i]);
-	return ((struct error_answer){ .status = 500, .body = "" });
+	return ((struct error_answer){
+	    .status = error_http_status(kind), .body = "" });
 }
 
 int
 ask_status(enum err err, struct slice text)
 {
-	return (error_answer(err, error_kind(text), ANY_METHOD).status);
+	return (error_http_status(kind_shown(err, error_kind(text))));
 }
 
 static void
@@ -118,7 +112,7 @@ render_error(const struct question *q, struct response *out)
 	 */
 	if (kind == ERROR_NO_QUERY && q->is_of_cache)
 		kind = ERROR_OTHER;
-	answer = error_answer(q->err, kind, q->pieces[0].method);
+	answer = error_answer(kind_shown(q->err, kind), q->pieces[0].method);
 	status = status_take(&text, answer.status);
 	/* Consul's endpoint for events words these two by itself. */
 	if (status == 403 && q->pieces[0].method == METHOD_Internal_EventFire) {

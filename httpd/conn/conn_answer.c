@@ -7,7 +7,6 @@
 #include "conn_token.h"
 #include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
-#include "common/model/blame.h"
 #include "common/model/status_faults.h"
 
 /* Larger bodies are sent without copying them. The copies for a crowd would all
@@ -254,11 +253,11 @@ void
 conn_log_error(struct conn *c, struct slice why)
 {
 	conn_log_refusal(c, why);
-	if (c->is_counted || blame_is_callers(why))
+	if (c->is_counted || !error_is_outage(why))
 		return;
 	c->is_counted = true;
 	duty_fail(duty_of(c), "%.*s", SLICE_ARGS(status_error_brief(why)));
-	if (slice_is(error_cause(why), DATACENTER_UNREACHABLE))
+	if (error_kind(why) == ERROR_DATACENTER_DOWN)
 		duty_advise(duty_of(c), DUTY_MEND_DATACENTER);
 }
 

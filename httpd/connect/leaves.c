@@ -260,7 +260,7 @@ is_our_failure(const struct leaf *l, struct slice error)
 	    leaf_age(l).ns > l->lifetime.ns / 100 * RENEWED_BY_PERCENT;
 
 	return (l->reply != NULL && !error_is_denial(error) &&
-		(is_due || !slice_ends_with(error, SLICE(CA_RATE_LIMITED))));
+		(is_due || error_kind(error) != ERROR_CA_BUSY));
 }
 
 static void

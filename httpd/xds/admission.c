@@ -110,7 +110,7 @@ audiences_choose(struct admission *a)
 static bool
 failure_take(struct admission *a, struct slice error)
 {
-	if (slice_is(error_cause(error), PROXY_CLAIM_LOST)) {
+	if (error_kind(error) == ERROR_RIGHT_LOST) {
 		a->has_lost_rights = true;
 		longpoll_stop(&a->lookup.poll);
 		longpoll_pause(&a->lookup.poll, SECONDS(0));

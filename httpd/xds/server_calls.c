@@ -21,31 +21,13 @@
 static enum grpc_status
 status_of(const struct unary *u, enum err err, struct slice text)
 {
-	struct slice crowded = arena_printf(
-	    &u->httpd->arena, "%d logins are under way", LOGINS_MAX);
-
-	switch (error_kind(text)) {
-	case ERROR_DENIED:
-		return (GRPC_PERMISSION_DENIED);
-	case ERROR_RATE_EXCEEDED:
-	case ERROR_QUOTA_EXCEEDED:
+	if (err == ERR_FULL)
 		return (GRPC_RESOURCE_EXHAUSTED);
-	case ERROR_ACLS_DISABLED:
-	case ERROR_ACLS_LEGACY:
-		return (GRPC_FAILED_PRECONDITION);
-	case ERROR_NO_DATACENTER:
+	if (err != ERR_REFUSED)
 		return (GRPC_UNAVAILABLE);
-	default:
-		break;
-	}
-	if (err == ERR_FULL || slice_starts_with(text, crowded))
-		return (GRPC_RESOURCE_EXHAUSTED);
-	if (err != ERR_REFUSED || error_is_outage(text))
-		return (GRPC_UNAVAILABLE);
-	if (slice_starts_with(text, SLICE("Token replication is required")))
-		return (GRPC_FAILED_PRECONDITION);
-	return (u->method == METHOD_ACL_Login ? GRPC_UNAUTHENTICATED
-					      : GRPC_INTERNAL);
+	return (error_grpc_status(error_kind(text),
+	    u->method == METHOD_ACL_Login ? GRPC_UNAUTHENTICATED
+					  : GRPC_INTERNAL));
 }
 
 static void

@@ -128,15 +128,13 @@ unary_error(const struct answer *answer)
 void
 unary_refuse(const struct unary *u, const struct answer *answer)
 {
-	enum grpc_status status = GRPC_UNAVAILABLE;
 	struct slice text = unary_error(answer);
+	enum error_kind kind = error_kind(text);
+	enum grpc_status status = error_grpc_status(kind, GRPC_UNAVAILABLE);
 
-	if (error_kind(text) == ERROR_NO_TOKEN)
-		status = GRPC_UNAUTHENTICATED;
-	else if (error_kind(text) == ERROR_DENIED)
-		status = GRPC_PERMISSION_DENIED;
-	else if (error_kind(text) == ERROR_RATE_EXCEEDED)
-		status = GRPC_RESOURCE_EXHAUSTED;
+	/* This mode passes as the servers start, so the client must try again. */
+	if (kind == ERROR_ACLS_LEGACY)
+		status = GRPC_UNAVAILABLE;
 	grpc_log_error(u->call, text);
 	grpc_end(u->call, status, "%.*s", SLICE_ARGS(error_cause(text)));
 }

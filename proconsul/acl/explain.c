@@ -2,6 +2,7 @@
 #include "object.h"
 
 #include "common/acl/rules.h"
+#include "proconsul/lib/client_error.h"
 
 #define EXIT_DENIED 2
 

@@ -1,4 +1,5 @@
 /* The steps of `acl setup`, forwards and backwards; see setup.h. */
+#include "proconsul/lib/client_error.h"
 #include "setup.h"
 
 #include "common/base/called.h"

@@ -10,6 +10,7 @@
 
 #include "common/daemon/starting.h"
 #include "common/metrics/daemon_facts.h"
+#include "common/model/errors.h"
 #include "common/model/status_faults.h"
 #include "proconsul/launcher/daemon_process.h"
 #include "proconsul/audit/audit.h"
@@ -234,8 +235,8 @@ restart_awaited(struct run *run, const char *run_dir, struct buf *causes)
 
 			if (status_fault_kind(f) != FAULT_RESTART_AWAITED)
 				continue;
-			/* These are the words of pending_keys_show(). */
-			daemons |= strstr(cause, "the whole agent") != NULL
+			daemons |= slice_starts_with(
+				       f->cause, SLICE(RESTART_WHOLE_FOR))
 				       ? RESTART_WHOLE_AGENT
 				       : 1U << id;
 			buf_printf(causes, "%s%s", causes->size > 0 ? "; " : "",

@@ -3,6 +3,7 @@
  *
  * Tests  tests/cluster/safeguard_test.py
  */
+#include "common/model/errors.h"
 #include "proconsul/lib/doc.h"
 #include "proconsul/lib/table.h"
 

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "common/base/folder.h"
+#include "common/model/errors.h"
 #include "common/model/status_types.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"

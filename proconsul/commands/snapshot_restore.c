@@ -2,6 +2,7 @@
 #include "common/model/amended_line.h"
 #include "common/base/called.h"
 #include "common/model/acl_types.h"
+#include "proconsul/lib/client_error.h"
 #include "proconsul/lib/command.h"
 #include "snapshot_file.h"
 

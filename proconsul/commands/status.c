@@ -15,6 +15,7 @@
 #include "proconsul/audit/audit.h"
 #include "proconsul/install/supervisor.h"
 #include "proconsul/launcher/daemon_process.h"
+#include "proconsul/lib/client_error.h"
 #include "proconsul/lib/command.h"
 #include "status.h"
 

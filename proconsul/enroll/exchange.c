@@ -7,6 +7,8 @@
  */
 #include "common/base/called.h"
 #include "common/base/entropy.h"
+#include "common/model/enroll_verdict.h"
+#include "common/model/errors.h"
 #include "common/model/rpc_types.h"
 #include "enroll.h"
 #include "proconsul/lib/client_tls.h"
@@ -19,8 +21,6 @@
 #define PAUSE_MAX      SECONDS(10)
 /* Give up after this many rounds in which only strangers have answered. */
 #define STRANGE_ROUNDS_MAX 5
-/* Part of the refusal while the datacenter has a server of an old release. */
-#define NEEDS_UPGRADE " on all servers; upgrade "
 /* Part of the error for a certificate whose dates do not fit our clock. */
 #define WRONG_TIME "has expired or is not yet valid"
 
@@ -55,25 +55,34 @@ applicant_of(const struct exchange *x)
 
 /* --- Refusals. --- */
 
-static bool
-says(const char *error, const char *words)
+static void
+token_advise(const struct exchange *x)
 {
-	return (strstr(error, words) != NULL);
+	if (slice_equal(x->role, ENROLL_DATACENTER))
+		say_error(
+		    ADVICE("Get a new join command with `proconsul enroll "
+			   "token create -role=datacenter -new-dc=%s`."),
+		    applicant_of(x));
+	else
+		say_error(ADVICE("Get a new join command with `proconsul "
+				 "enroll token create -role=%s`."),
+		    arena_text(&x->home->files.run->arena, x->role));
 }
 
-/* The texts are those of catalogd/enroll/core/verdict.h. */
 static void
-refusal_advise(const struct exchange *x, const char *error)
+verdict_advise(const struct exchange *x, enum enroll_verdict verdict)
 {
-	struct run *run = x->home->files.run;
-	const char *name = run_word(run, x->home->name);
+	const char *name = run_word(x->home->files.run, x->home->name);
 
-	if (says(error, " on all servers"))
+	switch (verdict) {
+	case ENROLL_NEEDS_UPGRADE:
 		say_error("Upgrade those servers, and run this command again.");
-	else if (says(error, "enrollment is off"))
+		break;
+	case ENROLL_OFF:
 		say_error(ADVICE("Give every server its file from `proconsul "
 				 "enroll enable`, and restart it."));
-	else if (says(error, "another machine has used"))
+		break;
+	case ENROLL_USED_TOKEN:
 		say_error(
 		    ADVICE("Finish the command on that machine, which then "
 			   "prints a join command for further servers.\nIf it "
@@ -82,17 +91,15 @@ refusal_advise(const struct exchange *x, const char *error)
 			   "-new-dc=%s`.\nIf it was none of yours, it has the "
 			   "CA's key: run `proconsul enroll replace all`."),
 		    applicant_of(x));
-	else if (slice_equal(x->role, ENROLL_DATACENTER) &&
-		 says(error, "join token"))
-		say_error(
-		    ADVICE("Get a new join command with `proconsul enroll "
-			   "token create -role=datacenter -new-dc=%s`."),
-		    applicant_of(x));
-	else if (says(error, "join token"))
-		say_error(ADVICE("Get a new join command with `proconsul "
-				 "enroll token create -role=%s`."),
-		    arena_text(&run->arena, x->role));
-	else if (says(error, "has enrolled under"))
+		break;
+	case ENROLL_BAD_TOKEN:
+	case ENROLL_WRONG_TOKEN:
+	case ENROLL_EXPIRED_TOKEN:
+	case ENROLL_WRONG_ROLE:
+	case ENROLL_OTHER_DATACENTER:
+		token_advise(x);
+		break;
+	case ENROLL_NAME_ENROLLED:
 		say_error(
 		    ADVICE("Give another -name. If this machine replaces "
 			   "that one, first run with the\nmanagement token: "
@@ -102,7 +109,8 @@ refusal_advise(const struct exchange *x, const char *error)
 			? ""
 			: "\nFor machines that come and go, create the join "
 			  "token with -replace-dead.");
-	else if (says(error, "a node with this name"))
+		break;
+	case ENROLL_NAME_OF_NODE:
 		say_error(
 		    ADVICE("Give another -name. A machine gets its own back "
 			   "only with its old address and data.\nIf the node "
@@ -111,19 +119,32 @@ refusal_advise(const struct exchange *x, const char *error)
 			   "run this with the management token: proconsul "
 			   "force-leave -prune %s"),
 		    name);
-	else if (says(error, "only a server may"))
+		break;
+	case ENROLL_NAME_OF_SERVER:
 		say_error("Give another -name.");
-	else if (says(error, "in another role") || says(error, "was deleted"))
+		break;
+	case ENROLL_OTHER_ROLE:
+	case ENROLL_TOKEN_DELETED:
 		say_error(ADVICE("Stop the agent, and run the following with "
 				 "the management token.\nThen repeat the join "
 				 "command.\nproconsul enroll remove %s"),
 		    name);
-	else if (says(error, "secret must"))
+		break;
+	case ENROLL_BAD_SECRET:
 		say_error("%s is damaged. Restore it.",
 		    init_path(&x->home->files, FILE_ENROLL));
-	else
+		break;
+	default:
 		say_error(ADVICE("Correct that, and run this command again; "
 				 "see proconsul-enroll(1)."));
+	}
+}
+
+static void
+refusal_advise(const struct exchange *x, struct slice error)
+{
+	verdict_advise(x, error_asks_upgrade(error) ? ENROLL_NEEDS_UPGRADE
+						    : enroll_verdict_of(error));
 	if (strcmp(x->datacenter, INIT_DATACENTER) != 0 &&
 	    !slice_equal(x->role, ENROLL_DATACENTER))
 		say_error(
@@ -136,19 +157,19 @@ static enum attempt_outcome
 error_judge(const struct attempts *a, const struct target *target)
 {
 	struct slice why = buf_slice(&a->run->why);
+	enum error_kind kind = error_kind(why);
 	const char *error;
 
 	if (a->is_quiet)
 		return (OUTCOME_LATER);
-	if (!slice_starts_with(why, SLICE(ENROLL_REFUSED)) &&
-	    !slice_starts_with(why, SLICE(ENROLL_INVALID)) &&
-	    !says(buf_text(&a->run->why), NEEDS_UPGRADE))
+	if (kind != ERROR_NOT_ENROLLING && kind != ERROR_BAD_ENROLLMENT &&
+	    !error_asks_upgrade(why))
 		return (OUTCOME_LATER);
 	error = run_keep(a->run, &a->run->why);
 	fflush(stdout);
 	say_error("The server %s has refused %s:\n    %s", target->text,
 	    applicant_of(a->x), error);
-	refusal_advise(a->x, error);
+	refusal_advise(a->x, slice_of_text(error));
 	/* The servers do not know this secret, so the machine is as it was. */
 	if (a->has_new_secret)
 		home_abandon(a->x->home);
@@ -203,7 +224,8 @@ authority_find(struct attempts *a, struct server_call call)
 static enum attempt_outcome
 end_judge(struct attempts *a, enum call_end end, const struct target *target)
 {
-	if (end == CALL_DISTRUSTED && says(buf_text(&a->run->why), WRONG_TIME))
+	if (end == CALL_DISTRUSTED &&
+	    strstr(buf_text(&a->run->why), WRONG_TIME) != NULL)
 		return (OUTCOME_CLOCK);
 	if (end == CALL_DISTRUSTED)
 		return (stranger(a,

@@ -1,6 +1,7 @@
 /* `enroll list` and `enroll remove`; see enroll.h. */
 #include "common/base/called.h"
 #include "enroll.h"
+#include "proconsul/lib/client_error.h"
 #include "proconsul/lib/table.h"
 
 bool
@@ -156,7 +157,7 @@ server_prune(struct run *run, const struct client_options *o, const char *name)
 		return (false);
 	return (cluster_drop_member(
 		    run, name, true, doc_find(members, "Name", name) != NULL) ||
-		strstr(buf_text(&run->why), "No node found") != NULL);
+		response_error_in(&run->why) == ERROR_NO_MEMBER);
 }
 
 static int

@@ -9,6 +9,7 @@
 #include "common/base/called.h"
 #include "common/base/host_port.h"
 #include "common/codec/pem_set.h"
+#include "common/model/errors.h"
 #include "proconsul/lib/client_env.h"
 #include "replace.h"
 
@@ -160,7 +161,7 @@ sites_read(struct round *d)
 static struct slice
 reason_complete(struct round *d, struct slice why)
 {
-	if (!slice_is(why, "it needs `enroll accept`"))
+	if (!slice_is(why, NEEDS_ACCEPTING))
 		return (why);
 	return (arena_printf(&d->run.arena,
 	    "%.*s, or only a reload if you have run that", SLICE_ARGS(why)));

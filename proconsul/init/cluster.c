@@ -5,6 +5,7 @@
 #include "common/model/member_status.h"
 #include "init.h"
 #include "proconsul/acl/object.h"
+#include "proconsul/lib/client_error.h"
 #include "texts.h"
 
 /* An agent holds a request for 7 s while there is no leader. */
@@ -249,7 +250,7 @@ peer_drop(struct run *run, const struct machine *m, const struct json *members)
 	    run_printf(run, "%s:8300", machine_host(run, m)));
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=
 		ERR_OK &&
-	    strstr(buf_text(&run->why), "not found in the Raft") == NULL)
+	    response_error_in(&run->why) != ERROR_NO_PEER)
 		return (false);
 	buf_reset(&run->why);
 	return (true);

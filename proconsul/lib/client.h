@@ -18,7 +18,6 @@
 #include "common/base/err.h"
 #include "common/codec/type.h"
 #include "common/config/flags.h"
-#include "common/model/errors.h"
 
 /* Members hold NULL where a flag was not given. This is the first member in the
  * options of each command that talks to an agent. */
@@ -113,10 +112,9 @@ MUST_CHECK enum err client_ask_ok(struct client *, const struct request *,
 void response_why(const struct response *, struct buf *why);
 /* The same without the body, as Consul reports reads of keys. */
 void response_why_short(const struct response *, struct buf *why);
-/* Return the status and the kind of error in a text that one of these two has
- * made; 0 and ERROR_OTHER for any other text. */
+/* Returns the status in a text that one of these two has made, or 0 for any
+ * other text. */
 unsigned response_status_in(const struct buf *why);
-enum error_kind response_error_in(const struct buf *why);
 
 /* Start a call and return at once. `on_data` may be NULL: then the body is kept
  * for call_finish. */

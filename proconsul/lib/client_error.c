@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "client_call.h"
+#include "client_error.h"
 #include "common/base/url.h"
 #include "common/tls/tls_text.h"
 #include "files.h"

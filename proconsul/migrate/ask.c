@@ -1,5 +1,6 @@
 /* The requests of `migrate`, and its end after a failure; see migrate.h. */
 #include "common/base/url.h"
+#include "common/model/errors.h"
 #include "migrate.h"
 
 #define WAIT_MS	   100

@@ -1,6 +1,7 @@
 /* What `migrate` finds out before a move; see migrate.h. */
 #include "common/acl/rights.h"
 #include "common/base/called.h"
+#include "common/model/errors.h"
 #include "migrate.h"
 
 #define WRITE_WAIT_S 30	 /* after which a paused write fails */
@@ -138,13 +139,13 @@ migrate_check_successors(struct migration *m)
 		    !doc_is(json_get(doc_find(members, "Name", name), "Tags"),
 			"role", MOVE_ROLE))
 			continue;
-		if (strstr(cause, "the agent token is refused") != NULL)
+		if (strstr(cause, AGENT_TOKEN_REFUSED) != NULL)
 			say_error("Warning: the agent token of %s was unknown "
 				  "when it was last used. That is normal for "
 				  "a minute after the first copy. If it lasts, "
 				  "create the token at the source.",
 			    name);
-		else if (strstr(cause, "cannot register its node") != NULL)
+		else if (strstr(cause, NODE_NOT_REGISTERED) != NULL)
 			say_error(
 			    ADVICE(
 				"Warning: %s: %s\nCreate a token for it at the "

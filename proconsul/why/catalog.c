@@ -4,6 +4,7 @@
 #include "common/model/dns_instance.h"
 #include "common/model/shared_types.h"
 #include "proconsul/commands/status.h"
+#include "proconsul/lib/client_error.h"
 #include "proconsul/lib/doc.h"
 #include "why.h"
 

@@ -5,6 +5,7 @@
  */
 #include "common/base/ip.h"
 #include "common/model/virtual_ip.h"
+#include "proconsul/lib/client_error.h"
 #include "proconsul/lib/doc.h"
 #include "why.h"
 

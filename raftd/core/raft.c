@@ -4,6 +4,7 @@
  *
  * Tests  tests/raftd/script_test.c, tests/sim/raft_sim.c
  */
+#include "common/model/errors.h"
 #include "raft.h"
 
 #include <assert.h>
@@ -789,11 +790,11 @@ bool
 raft_may_restore(const struct raft *raft, const char **why)
 {
 	if (!raft_is_ready(raft))
-		*why = "node is not the leader";
+		*why = error_text(ERROR_DEPOSED);
 	else if (raft->installing.is_running)
 		*why = "another snapshot is being restored";
 	else if (raft->stall != STALL_NONE)
-		*why = "failed to write the Raft log";
+		*why = error_text(ERROR_LOG_FAILED);
 	else if (raft->latest_index != raft->committed_index)
 		*why = "cannot restore snapshot now, wait until the "
 		       "configuration entry has been applied";

@@ -18,6 +18,7 @@
 #include "common/ipc/mark.h"
 #include "common/metrics/metrics.h"
 #include "common/model/auto_encrypt_types.h"
+#include "common/model/errors.h"
 #include "common/tls/tls_files.h"
 #include "raftd/raftd.h"
 #include "raftd/wire/call_frame.h"
@@ -194,7 +195,7 @@ pass_on(
 	}
 	memcpy(&datacenter, request + at, sizeof(datacenter));
 	if (!slice_is(datacenter, a->net->daemon->config->datacenter)) {
-		refuse(a, SLICE("No path to datacenter"));
+		refuse(a, error_slice(ERROR_NO_DATACENTER));
 	} else if (net_turns_away(a->net)) {
 		turn_away(a);
 	} else {
@@ -222,9 +223,9 @@ serve(struct applicant *a, struct slice body)
 		    &(struct text){
 			a->net->daemon->certificates.issued.retired });
 	else if (!slice_equal(a->head.method, AUTO_ENCRYPT_SIGN))
-		refuse(
-		    a, arena_printf(&a->arena, "rpc: can't find service %.*s",
-			   SLICE_ARGS(a->head.method)));
+		refuse(a, arena_printf(&a->arena, "%sservice %.*s",
+			      error_text(ERROR_NO_METHOD),
+			      SLICE_ARGS(a->head.method)));
 	else if (!config->keys.connect.enabled)
 		refuse(a, SLICE(CONNECT_DISABLED));
 	else if (!config->keys.auto_encrypt.allow_tls)

@@ -48,7 +48,7 @@ static void
 drop(struct net *net, const struct message *message)
 {
 	if (!is_request(message))
-		raft_server_fail(net, message, "failed to write the Raft log");
+		raft_server_fail(net, message, error_text(ERROR_LOG_FAILED));
 	else if (message->kind == MESSAGE_APPEND ||
 		 message->kind == MESSAGE_INSTALL)
 		net_unreached(net, &message->peer, &message->ticket);

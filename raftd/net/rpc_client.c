@@ -21,6 +21,7 @@
 #include "common/base/xmalloc.h"
 #include "common/ipc/ipc_extend.h"
 #include "common/log/log.h"
+#include "common/model/errors.h"
 #include "queue_delay.h"
 #include "raftd/raftd.h"
 #include "raftd/wire/call_frame.h"
@@ -106,9 +107,6 @@ fail(struct client_call *one, const char *prefix, struct slice text)
 }
 
 static void start_waiting(struct rpc_client_conn *);
-
-#define MAKING	"rpc error making call: "
-#define GETTING "rpc error getting client: failed to get conn: "
 
 static void
 stream_finish(struct rpc_client_conn *conn, struct mux_stream *stream)
@@ -205,7 +203,7 @@ static void
 conn_end(struct rpc_client_conn *conn, const char *why)
 {
 	link_close(conn->link);
-	conn_free(conn, MAKING, why);
+	conn_free(conn, FORWARDED_PREFIX, why);
 }
 
 static void
@@ -327,7 +325,7 @@ on_reply(
 	struct call *call = one->call;
 
 	if (head->error.size > 0) {
-		fail(one, MAKING, head->error);
+		fail(one, FORWARDED_PREFIX, head->error);
 		stream_finish(conn, stream);
 		return;
 	}
@@ -343,7 +341,7 @@ give_up(struct client_call *one, const char *why)
 	struct rpc_client_conn *conn = one->conn;
 	struct mux_stream *stream = one->stream;
 
-	fail(one, MAKING, slice_of_text(why));
+	fail(one, FORWARDED_PREFIX, slice_of_text(why));
 	mux_reset(&conn->mux.mux, stream);
 }
 
@@ -417,7 +415,7 @@ on_stream_over(struct rpc_client_conn *conn, const struct mux_event *event)
 
 	stream_unkeep(conn, stream);
 	if (stream->user_data != NULL)
-		fail(stream->user_data, MAKING, SLICE("EOF"));
+		fail(stream->user_data, FORWARDED_PREFIX, SLICE("EOF"));
 	if (event->news == MUX_RESET)
 		mux_forget(&conn->mux.mux, stream);
 	else
@@ -528,12 +526,12 @@ on_end(struct link *link, const char *why)
 	 * an alert: TLS 1.3 refuses our certificate only after the handshake.
 	 */
 	if (link->is_connected)
-		conn_free(conn, MAKING,
+		conn_free(conn, FORWARDED_PREFIX,
 		    link->tls != NULL && tls_state(link->tls) == TLS_FAILED
 			? why
 			: "EOF");
 	else
-		conn_free(conn, GETTING, why);
+		conn_free(conn, NO_CONNECTION, why);
 }
 
 static const struct link_use use = {

@@ -15,7 +15,6 @@
 #include "common/log/log.h"
 #include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
-#include "common/model/blame.h"
 #include "common/model/errors.h"
 #include "common/model/status_faults.h"
 #include "raftd/raftd.h"
@@ -170,7 +169,7 @@ static void
 error_count(struct slice text)
 {
 	metrics_add(METRIC_rpc_request_error, 1);
-	if (blame_is_callers(text))
+	if (!error_is_outage(text))
 		duty_succeed(DUTY_RPC);
 	else if (error_kind(text) != ERROR_TURNED_AWAY)
 		duty_fail(
@@ -198,8 +197,6 @@ put_turned_away(struct server_call *one)
 	buf_deinit(&text);
 }
 
-static const struct slice too_many = SLICE("RPC rate limit exceeded");
-
 struct slice
 rpc_server_failure(const struct answer *answer)
 {
@@ -207,9 +204,9 @@ rpc_server_failure(const struct answer *answer)
 	case ERR_REFUSED:
 		return (answer->text);
 	case ERR_FULL:
-		return (too_many);
+		return (error_slice(ERROR_RATE_EXCEEDED));
 	case ERR_PEER_GONE:
-		return (SLICE("catalogd has restarted: EOF"));
+		return (SLICE(CATALOGD_BROKEN));
 	default:
 		return (slice_of_text(err_text(answer->err)));
 	}
@@ -251,7 +248,7 @@ on_answer(void *arg, const struct answer *answer)
 		put_error(one, rpc_server_failure(answer));
 	else if (caller->is_mux &&
 		 !mux_link_fits(&caller->mux, answer->body.size))
-		put_error(one, too_many);
+		put_error(one, error_slice(ERROR_RATE_EXCEEDED));
 	else
 		put_reply(one, answer_take(answer));
 	if (!caller->is_mux)
@@ -343,9 +340,9 @@ refuse(struct server_call *one)
 	if (dot == SIZE_MAX)
 		buf_put_text(&text, "rpc: service/method request ill-formed: ");
 	else if (is_service(slice_head(name, dot)))
-		buf_put_text(&text, "rpc: can't find method ");
+		buf_printf(&text, "%smethod ", error_text(ERROR_NO_METHOD));
 	else
-		buf_put_text(&text, "rpc: can't find service ");
+		buf_printf(&text, "%sservice ", error_text(ERROR_NO_METHOD));
 	buf_put_slice(&text, name);
 	put_error(one, buf_slice(&text));
 	buf_deinit(&text);
@@ -673,8 +670,8 @@ call_turn_away(struct server_call *one, bool is_hopeless)
 	if (one == NULL || one->ask == 0 || (one->is_due && !is_hopeless))
 		return;
 	if (one->is_due)
-		put_error(one, SLICE("catalogd does not answer: it may have "
-				     "done this, or not"));
+		put_error(one,
+		    SLICE(CATALOGD_HANGS ": it may have done this, or not"));
 	else
 		put_turned_away(one);
 	ask_end(one);

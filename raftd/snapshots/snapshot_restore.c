@@ -22,6 +22,7 @@
 #include "common/archive/restorable.h"
 #include "common/hash/digest.h"
 #include "common/log/log.h"
+#include "common/model/errors.h"
 #include "raftd/raftd.h"
 
 #define RAFT_ERROR "Raft error when restoring snapshot: "
@@ -241,10 +242,10 @@ static bool
 amend_may_continue(struct transfer *t)
 {
 	const struct raftd *d = t->d;
-	const char *why = "node is not the leader";
+	const char *why = error_text(ERROR_DEPOSED);
 
 	if (!d->feed.has_tried)
-		why = "catalogd has restarted";
+		why = error_text(ERROR_DAEMON_GONE);
 	else if (d->raft.term == t->as.restoring.amending.term &&
 		 raft_may_restore(&d->raft, &why))
 		return (true);
@@ -262,7 +263,8 @@ amend_end(struct transfer *t)
 	if (!amend_may_continue(t))
 		return;
 	for (size_t i = 0; i < inbox->count; i++)
-		feed_refuse(t->d, inbox->proposals[i].id, "No cluster leader");
+		feed_refuse(
+		    t->d, inbox->proposals[i].id, error_text(ERROR_NO_LEADER));
 	inbox->count = 0;
 	t->as.restoring.amending.stage = AMENDING_DONE;
 	put_in_place(t);
@@ -573,7 +575,7 @@ snapshot_restore_stored(struct raftd *d, const struct store_result *result)
 	if (!is_success)
 		fail(t, RAFT_ERROR, result->why);
 	else if (d->raft.role != ROLE_LEADER)
-		fail(t, RAFT_ERROR, "leadership lost while committing log");
+		fail(t, RAFT_ERROR, error_text(ERROR_LEADERSHIP_LOST));
 	else
 		t->as.restoring.noop_index = d->raft.noop_index;
 }
@@ -661,7 +663,7 @@ commit_turn(struct transfer *t)
 	uint64_t index = t->as.restoring.noop_index;
 
 	if (d->raft.role != ROLE_LEADER || d->raft.noop_index != index)
-		fail(t, RAFT_ERROR, "leadership lost while committing log");
+		fail(t, RAFT_ERROR, error_text(ERROR_LEADERSHIP_LOST));
 	else if (raft_is_ready(&d->raft) && d->feed.is_on &&
 		 d->feed.sent_index >= index && d->unconfirmed.jobs == 0)
 		applied_ask(t);

@@ -5,6 +5,7 @@
  * Tests  tests/e2e/snapshot.bats
  */
 #include "common/hash/hash.h"
+#include "common/model/errors.h"
 #include "transfer.h"
 
 #include <assert.h>
@@ -208,7 +209,7 @@ on_open_snapshot(struct daemon *daemon, struct call *call, const void *request)
 		return;
 	}
 	if (d->store == NULL) {
-		call_fail(call, "No cluster leader");
+		call_fail_text(call, error_slice(ERROR_NO_LEADER));
 		return;
 	}
 	t = transfer_new(d, is_save ? TRANSFER_SAVE : TRANSFER_RESTORE, call);

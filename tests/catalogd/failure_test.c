@@ -2,6 +2,7 @@
  * server. */
 #include "catalogd/forward/core/contest.h"
 #include "catalogd/forward/peer.h"
+#include "common/model/errors.h"
 #include "tests/lib/tap.h"
 
 #define HOP   "rpc error making call: "
@@ -26,6 +27,14 @@ static const struct {
 	{ HOP "No cluster leader",       true,  true,  BLAME_SERVER, BLAME_DOUBT },
 	{ HOP HOP "EOF",                 true,  false, BLAME_DOUBT,  BLAME_DOUBT },
 	{ HOP "deadline passed",         false, false, BLAME_DOUBT,  BLAME_DOUBT },
+	{ HOP "read tcp a: i/o timeout", false, false, BLAME_NONE,   BLAME_NONE },
+	{ HOP "catalogd has restarted",  false, false, BLAME_NONE,   BLAME_NONE },
+	{ HOP "catalogd does not answer", false, false, BLAME_NONE,  BLAME_NONE },
+	{ HOP "node is not the leader",  false, false, BLAME_NONE,   BLAME_NONE },
+	{ HOP "leadership lost",         false, false, BLAME_NONE,   BLAME_NONE },
+	{ HOP "the server does not answer", false, false, BLAME_NONE, BLAME_NONE },
+	{ HOP "stored data is corrupt",  false, false, BLAME_NONE,   BLAME_NONE },
+	{ HOP "queue full",              false, false, BLAME_NONE,   BLAME_NONE },
 	{ HOP LOST,                      false, false, BLAME_NONE,   BLAME_DOUBT },
 	{ HOP "No path to datacenter",   false, false, BLAME_NONE,   BLAME_DOUBT },
 	{ HOP "Permission denied",       false, false, BLAME_NONE,   BLAME_NONE },
@@ -42,10 +51,10 @@ test_what_follows_from_each_error(void)
 			.text = slice_of_text(errors[i].text) };
 		enum failure kind = peer_failure_kind(&answer);
 
-		CHECK_EQ(
-		    failure_allows_retry(kind, true), errors[i].repeats_read);
-		CHECK_EQ(
-		    failure_allows_retry(kind, false), errors[i].repeats_write);
+		CHECK_EQ(error_allows_retry(answer.text, true),
+		    errors[i].repeats_read);
+		CHECK_EQ(error_allows_retry(answer.text, false),
+		    errors[i].repeats_write);
 		CHECK_EQ(failure_blame(kind, false), errors[i].local);
 		CHECK_EQ(failure_blame(kind, true), errors[i].remote);
 	}
@@ -54,11 +63,11 @@ test_what_follows_from_each_error(void)
 static void
 test_a_restart_of_our_raftd_is_no_fault_of_the_server(void)
 {
-	enum failure kind =
-	    peer_failure_kind(&(struct answer){ .err = ERR_PEER_GONE });
+	const struct answer gone = { .err = ERR_PEER_GONE };
 
-	CHECK(!failure_allows_retry(kind, false));
-	CHECK_EQ(failure_blame(kind, false), BLAME_NONE);
+	CHECK(error_allows_retry(peer_failure(&gone), true));
+	CHECK(!error_allows_retry(peer_failure(&gone), false));
+	CHECK_EQ(failure_blame(peer_failure_kind(&gone), false), BLAME_NONE);
 }
 
 /* --- Contests, in milliseconds. --- */

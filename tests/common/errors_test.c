@@ -4,7 +4,6 @@
  *
  * With -w, this prints that file with the present properties instead.
  */
-#include "common/model/blame.h"
 #include "common/model/errors.h"
 #include "tests/lib/tap.h"
 
@@ -98,8 +97,10 @@ static void
 test_an_outage_is_not_the_callers_fault(void)
 {
 	static const char *const outages[] = { "No cluster leader",
-		FORWARDED "deadline passed", FORWARDED DATACENTER_UNREACHABLE,
-		FORWARDED FORWARDED LEADERSHIP_LOST, FORWARDED "EOF" };
+		FORWARDED "deadline passed",
+		FORWARDED "Remote DC has no server currently reachable",
+		FORWARDED FORWARDED "leadership lost while committing log",
+		FORWARDED "EOF" };
 	static const char *const others[] = { "No path to datacenter",
 		"Permission denied", "RPC rate limit exceeded",
 		"Unknown service \"deadline passed\"", "deadline passed away",
@@ -115,8 +116,8 @@ static void
 test_only_the_callers_errors_are_excused(void)
 {
 	static const char *const ours[] = { "No cluster leader",
-		FORWARDED LEADERSHIP_LOST, "stored data is corrupt",
-		FORWARDED "input or output failed",
+		FORWARDED "leadership lost while committing log",
+		"stored data is corrupt", FORWARDED "input or output failed",
 		FORWARDED "failed to write the Raft log: disk I/O error",
 		FORWARDED "remote error: tls: bad record MAC" };
 	static const char *const callers[] = { "No path to datacenter",
@@ -125,9 +126,9 @@ test_only_the_callers_errors_are_excused(void)
 		"Invalid key: input or output failed" };
 
 	for (size_t i = 0; i < COUNT_OF(ours); i++)
-		CHECK(!blame_is_callers(slice_of_text(ours[i])));
+		CHECK(error_is_outage(slice_of_text(ours[i])));
 	for (size_t i = 0; i < COUNT_OF(callers); i++)
-		CHECK(blame_is_callers(slice_of_text(callers[i])));
+		CHECK(!error_is_outage(slice_of_text(callers[i])));
 }
 
 /* --- The record. --- */
@@ -145,9 +146,9 @@ static void
 properties_put(struct buf *out, struct slice error)
 {
 	buf_printf(out, "%d %d", error_http_status(error_kind(error)),
-	    (int)error_login_status(error));
+	    (int)error_grpc_status(error_kind(error), GRPC_UNAUTHENTICATED));
 	word_put(out, error_is_outage(error), "outage");
-	word_put(out, blame_is_callers(error), "callers");
+	word_put(out, !error_is_outage(error), "callers");
 	word_put(out, error_is_verdict(error), "verdict");
 	word_put(out, error_may_have_applied(error), "applied");
 	word_put(out, error_is_interruption(error), "interruption");

@@ -208,19 +208,6 @@ enroll_judge_certify(struct slice secret, const struct enroll_facts *f)
 	return (f->has_acl_token ? ENROLL_KNOWN : ENROLL_TOKEN_DELETED);
 }
 
-const char *
-enroll_refusal(enum enroll_verdict verdict)
-{
-	static const char *const refusals[] = {
-#define X(id, words) words,
-		ENROLL_VERDICTS(X)
-#undef X
-	};
-
-	assert(verdict < COUNT_OF(refusals));
-	return (refusals[verdict]);
-}
-
 /* --- What the leader deletes by age. --- */
 
 /* Returns for how long a machine may be absent, or 0 for ever. */

@@ -29,6 +29,7 @@
  */
 #include <assert.h>
 
+#include "common/model/errors.h"
 #include "effects.h"
 
 #define HEARTBEAT_WAIT SECONDS(2)
@@ -185,7 +186,7 @@ choose(struct follow *f, enum upstream_state next, struct instant now)
 	struct server_list *servers = &f->upstream.servers;
 
 	if (servers->count == 0)
-		fail(f, SLICE("No known Consul servers"), now);
+		fail(f, error_slice(ERROR_NO_SERVERS), now);
 	else if (!servers->first.has_views) {
 		stop(f);
 		cached_views_step(f, VIEW_ON_END, now);
@@ -379,7 +380,7 @@ on_min_index_missed(
 static void
 on_heartbeat_late(struct follow *f, struct instant now)
 {
-	const struct slice why = SLICE("the server does not answer");
+	const struct slice why = error_slice(ERROR_SILENT);
 	struct upstream_server *u = &f->upstream;
 
 	if (u->state == UPSTREAM_OPEN &&

@@ -1,7 +1,6 @@
 /*
- * Decides what follows from a forwarded call that has failed. There are two
- * separate questions: whether the call may be sent again, and whether a client
- * leaves its server.
+ * Decides whether a client leaves its server after a forwarded call has failed.
+ * Whether the call may be sent again is a property of the error (errors.h).
  *
  * Source  docs/consul/rpc.md 7. Consul leaves a server after any error, which
  *	   would make the next server compute all views of the client
@@ -32,8 +31,6 @@ enum blame {
 	BLAME_SERVER, /* leave the server at once */
 };
 
-/* `is_repeatable` says that the call does no harm if it is handled twice. */
-bool failure_allows_retry(enum failure, bool is_repeatable);
 /* `is_remote` says that the call was for another datacenter. */
 enum blame failure_blame(enum failure, bool is_remote);
 

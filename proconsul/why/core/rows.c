@@ -7,6 +7,7 @@
 #include "common/base/advice.h"
 #include "common/base/called.h"
 #include "common/model/dns_instance.h"
+#include "common/model/errors.h"
 #include "common/model/maintenance_id.h"
 #include "common/model/shared_types.h"
 #include "common/model/withdrawal_echo.h"
@@ -68,7 +69,7 @@ state_add(struct judge *j, const struct check_service_node *row,
 	struct slice node = row->node->node, id = row->service->id;
 
 	if (slice_is(c->check_id, "serfHealth") &&
-	    slice_starts_with(c->output, SLICE("Agent runs without ")))
+	    slice_starts_with(c->output, SLICE(AGENT_LACKS_DAEMON)))
 		return (finding_add_row(j, CAUSE_DAEMON_MISSING, row,
 		    SLICE("the agent of the node lacks a daemon"),
 		    ADVICE_SLICE("Run proconsul status on the node.")));
@@ -108,7 +109,7 @@ check_add(struct judge *j, const struct check_service_node *row,
 	struct slice text = SAY(j, "%s \"%.*s\" is %.*s",
 	    c->service_id.size > 0 ? "check" : "the node's check",
 	    SLICE_ARGS(c->check_id), SLICE_ARGS(c->status));
-	struct slice held = SLICE("Held critical until ");
+	struct slice held = SLICE(HELD_CRITICAL);
 	size_t comma = slice_find(c->output, ',', 0);
 
 	/* healthd writes "Held critical until TIME, because ...". */
