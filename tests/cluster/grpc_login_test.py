@@ -8,10 +8,11 @@ import ssl
 import subprocess
 from pathlib import Path
 
-from harness import acls
+from harness import acls, network
 from harness.acls import MASTER, NOT_FOUND, expect, manage
 from harness.cases import need_one_machine, run_cases
 from harness.comparisons import contains, same
+from harness.disks import fill
 from harness.grpc_calls import (
     FEATURES,
     LOGIN,
@@ -24,6 +25,7 @@ from harness.grpc_calls import (
     token_of,
 )
 from harness.programs import OURS
+from harness.tap import Skip
 from harness.waits import settle, soon, wait_for
 from harness.xds_client import call, connect, put
 
@@ -156,4 +158,27 @@ def other_datacenter(f):
     expect(NOT_FOUND, first, secret, SELF)
 
 
-run_cases(without_acls, with_acls, other_datacenter)
+def full_disk(f):
+    """a full disk is not blamed on the bearer token"""
+    if not network.is_private():
+        raise Skip(network.can_unshare())
+    data = Path(f.folder, "s1")
+    network.run("mount", "--mkdir", "-t", "tmpfs", "-o", "size=8m,mode=755", "none", str(data))
+    try:
+        server = f.server("ours", "s1", "dc1", **acls.settings(), **PLAIN)
+        settle(server, token=MASTER)
+        bearer = auth_method(server)
+        listening(server)
+        fill(server.data)
+
+        def refusal():
+            answer = ask(server, LOGIN, login(bearer(), meta("padding", "." * 400)))
+            return isinstance(answer, str) and answer
+
+        contains(wait_for("a failed login", refusal), "UNAVAILABLE: failed to write the Raft log")
+        contains(ask(server, LOGIN, login("nonsense")), "UNAUTHENTICATED")
+    finally:
+        network.run("umount", "--lazy", str(data))
+
+
+run_cases(without_acls, with_acls, other_datacenter, full_disk)

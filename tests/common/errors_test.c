@@ -4,6 +4,8 @@
  *
  * With -w, this prints that file with the present properties instead.
  */
+#include "common/model/enroll_types.h"
+#include "common/model/enroll_verdict.h"
 #include "common/model/errors.h"
 #include "tests/lib/tap.h"
 
@@ -131,6 +133,89 @@ test_only_the_callers_errors_are_excused(void)
 		CHECK(!error_is_outage(slice_of_text(callers[i])));
 }
 
+/* --- Words that other programs read. --- */
+
+/* clang-format off */
+static const struct {
+	enum error_kind kind;
+	const char *text;
+} produced[] = {
+	{ ERROR_NO_SERVERS,      "No known Consul servers" },
+	{ ERROR_BROKEN,          "EOF" },
+	{ ERROR_SILENT,          "the server does not answer" },
+	{ ERROR_DAEMON_GONE,     "catalogd has restarted" },
+	{ ERROR_DAEMON_HANGS,    "catalogd does not answer" },
+	{ ERROR_NO_LEADER,       "No cluster leader" },
+	{ ERROR_NO_DATACENTER,   "No path to datacenter" },
+	{ ERROR_DATACENTER_DOWN, "Remote DC has no server currently reachable" },
+	{ ERROR_NO_METHOD,       "rpc: can't find " },
+	{ ERROR_DEPOSED,         "node is not the leader" },
+	{ ERROR_NOT_READY,       "Not ready to serve consistent reads" },
+	{ ERROR_LEADER_BUSY,     "timed out enqueuing operation" },
+	{ ERROR_LEADERSHIP_LOST, "leadership lost while committing log" },
+	{ ERROR_LOG_FAILED,      "failed to write the Raft log" },
+	{ ERROR_RESTORED,        "snapshot restored while committing log" },
+	{ ERROR_TRANSFERRING,    "leadership transfer in progress" },
+	{ ERROR_CHANGE_PENDING,  "a configuration change is not yet committed" },
+	{ ERROR_CHANGE_UNSOUND,  "configuration must have a voter, and no server twice" },
+	{ ERROR_RATE_EXCEEDED,   "RPC rate limit exceeded" },
+	{ ERROR_LOGINS_BUSY,     "256 logins are under way" },
+	{ ERROR_RIGHT_LOST,      "the token has lost a right" },
+	{ ERROR_NO_REPLICATION,  "Token replication is required for auth methods to function" },
+	{ ERROR_NO_SERVICE,      "Unknown service " },
+	{ ERROR_NO_CHECK,        "Unknown check " },
+	{ ERROR_NO_MEMBER,       "agent: No node found with name " },
+	{ ERROR_FOREIGN_DOMAIN,  "SPIFFE ID in CSR from a different trust domain" },
+};
+/* clang-format on */
+
+static void
+test_producers_keep_their_words(void)
+{
+	for (size_t i = 0; i < COUNT_OF(produced); i++) {
+		enum error_kind kind = produced[i].kind;
+
+		CHECK(slice_is(error_slice(kind), produced[i].text));
+		CHECK_EQ(error_kind(error_slice(kind)), kind);
+	}
+}
+
+static void
+test_commands_of_other_releases_find_their_words(void)
+{
+	CHECK(strcmp(RESTART_WHOLE_FOR, "restart the whole agent for ") == 0);
+	CHECK(strcmp(AGENT_TOKEN_REFUSED, "the agent token is refused") == 0);
+	CHECK(strcmp(NODE_NOT_REGISTERED,
+		  "the agent cannot register its node") == 0);
+	CHECK(strcmp(NEEDS_ACCEPTING, "it needs `enroll accept`") == 0);
+	CHECK(strcmp(AGENT_LACKS_DAEMON, "Agent runs without ") == 0);
+	CHECK(strcmp(HELD_CRITICAL, "Held critical until ") == 0);
+	CHECK(error_asks_upgrade(SLICE("a needs b on all servers; upgrade c")));
+	CHECK(!error_asks_upgrade(SLICE("a is missing on all servers")));
+}
+
+static void
+test_a_refusal_of_enrollment_gives_its_verdict(void)
+{
+	struct buf error = { 0 };
+
+	for (enum enroll_verdict v = ENROLL_UNDECIDED; v <= ENROLL_IS_SERVER;
+	     v++) {
+		buf_reset(&error);
+		buf_printf(
+		    &error, FORWARDED ENROLL_REFUSED "%s", enroll_refusal(v));
+		CHECK_EQ(enroll_verdict_of(buf_slice(&error)), v);
+	}
+	buf_deinit(&error);
+	CHECK_EQ(enroll_verdict_of(
+		     SLICE(ENROLL_REFUSED "enrollment is off, because")),
+	    ENROLL_OFF);
+	CHECK_EQ(enroll_verdict_of(SLICE(ENROLL_REFUSED "a secondary")),
+	    ENROLL_UNDECIDED);
+	CHECK_EQ(enroll_verdict_of(SLICE("the join token has expired")),
+	    ENROLL_UNDECIDED);
+}
+
 /* --- The record. --- */
 
 static void
@@ -148,7 +233,6 @@ properties_put(struct buf *out, struct slice error)
 	buf_printf(out, "%d %d", error_http_status(error_kind(error)),
 	    (int)error_grpc_status(error_kind(error), GRPC_UNAUTHENTICATED));
 	word_put(out, error_is_outage(error), "outage");
-	word_put(out, !error_is_outage(error), "callers");
 	word_put(out, error_is_verdict(error), "verdict");
 	word_put(out, error_may_have_applied(error), "applied");
 	word_put(out, error_is_interruption(error), "interruption");
@@ -170,6 +254,20 @@ are_alike(struct slice one, struct slice other)
 	return (is_equal);
 }
 
+/* A write that may have been applied is never sent again, and only a verdict is
+ * blamed on the token of a login. */
+static void
+properties_check(struct slice error)
+{
+	enum grpc_status status =
+	    error_grpc_status(error_kind(error), GRPC_UNAUTHENTICATED);
+
+	CHECK(!error_allows_retry(error, false) ||
+	      !error_may_have_applied(error));
+	CHECK(!error_is_interruption(error) || !error_is_verdict(error));
+	CHECK(status != GRPC_UNAUTHENTICATED || error_is_verdict(error));
+}
+
 /* Append the line of the record for an error. */
 static void
 line_put(struct buf *out, struct slice error)
@@ -178,6 +276,7 @@ line_put(struct buf *out, struct slice error)
 		FORWARDED FORWARDED };
 	struct buf whole = { 0 };
 
+	properties_check(error);
 	buf_printf(out, "%.*s\t", SLICE_ARGS(error));
 	for (size_t i = 0; i < COUNT_OF(hops); i++) {
 		buf_printf(&whole, "%s%.*s", hops[i], SLICE_ARGS(error));
@@ -244,6 +343,9 @@ main(int argc, char **argv)
 		return (0);
 	}
 	RUN(test_each_text_has_its_recorded_properties);
+	RUN(test_producers_keep_their_words);
+	RUN(test_commands_of_other_releases_find_their_words);
+	RUN(test_a_refusal_of_enrollment_gives_its_verdict);
 	RUN(test_forwarding_keeps_the_kind);
 	RUN(test_a_quoted_error_has_no_kind);
 	RUN(test_only_a_stored_limit_names_a_wait);

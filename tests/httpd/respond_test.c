@@ -2,6 +2,7 @@
 #include <string.h>
 #include <zlib.h>
 
+#include "httpd/ask/ask.h"
 #include "httpd/respond.h"
 #include "tests/lib/tap.h"
 
@@ -131,11 +132,20 @@ test_date(void)
 	CHECK(strcmp(date, "Thu, 01 Jan 1970 00:00:00 GMT") == 0);
 }
 
+static void
+test_only_our_own_full_queue_is_429(void)
+{
+	CHECK_EQ(ask_status(ERR_FULL, SLICE("queue full")), 429);
+	CHECK_EQ(ask_status(ERR_REFUSED, SLICE("queue full")), 500);
+	CHECK_EQ(ask_status(ERR_REFUSED, SLICE("ACL not found")), 403);
+}
+
 int
 main(void)
 {
 	RUN(test_read);
 	RUN(test_error);
+	RUN(test_only_our_own_full_queue_is_429);
 	RUN(test_not_found);
 	RUN(test_pretty);
 	RUN(test_gzip);
